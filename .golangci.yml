@@ -53,13 +53,13 @@ linters:
     - usetesting
 
   settings:
-    # Heavy modules have one home each, and pure packages have no way out. internal/archtest holds the whole table;
+    # Heavy modules have one home each, and pure packages have no way out. internal/test/archtest holds the whole table;
     # these rules say the same in the editor. A glob such as **/engine/**/*.go would miss the files directly in engine.
     depguard:
       rules:
         raft:
           list-mode: lax
-          files: ["!$test", "!**/cluster/**.go", "!**/internal/sim/**.go", "!**/bench/**.go"]
+          files: ["!$test", "!**/cluster/**.go", "!**/internal/test/sim/**.go", "!**/bench/**.go"]
           deny:
             - {pkg: github.com/hashicorp/raft, desc: Raft is known to cluster alone}
         bbolt:
@@ -211,11 +211,11 @@ linters:
         text: 'exported: comment on exported .* should be of the form'
       # Programs and tests print, exit and begin their own contexts.
       - linters: [forbidigo, sloglint]
-        path: '(_test\.go$|^((ai/)?(examples|bench)|docs|outbox/outboxtest|schedulertest|console/(ui|browser)|internal/(apitest|sim|harness|testmain)|store/storetest)/)'
+        path: '(_test\.go$|^((ai/)?(examples|bench)|docs|outbox/outboxtest|schedulertest|console/(ui|browser)|internal/test/(apitest|sim|harness|testmain)|store/storetest)/)'
       - linters: [containedctx, contextcheck, exhaustive, noctx, unparam]
         path: '(_test\.go$|^((ai/)?(examples|bench)|docs|outbox/outboxtest)/)'
       - linters: [godoclint, revive]
-        path: '(_test\.go$|^((ai/)?(examples|bench)|docs|outbox/outboxtest|internal/apitest)/)'
+        path: '(_test\.go$|^((ai/)?(examples|bench)|docs|outbox/outboxtest|internal/test/apitest)/)'
         text: '(exported|should start with symbol name|package-comments|should have a package comment|pkg-doc|unused-receiver|empty-block)'
       # What a test or a program leaves unclosed ends with it.
       - linters: [errcheck]

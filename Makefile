@@ -61,11 +61,11 @@ lint: ## golangci-lint
 
 .PHONY: archtest
 archtest: ## the import table and the length of files
-	$(GO) test ./internal/archtest
+	$(GO) test ./internal/test/archtest
 
 # No race can be in these, which take long under the detector: pure packages have no goroutine, and archtest reads sources.
 # Tests that CI has play more rounds play them once, in the step test.
-RACELESS := engine engine/cron dag store internal/spell internal/ledger internal/forecast internal/archtest
+RACELESS := engine engine/cron dag store internal/suggest internal/schedule/ledger internal/schedule/forecast internal/test/archtest
 
 .PHONY: race
 race: ## the tests under the race detector
@@ -115,8 +115,8 @@ OUTBOX_ROUNDS ?= 200
 
 .PHONY: crash
 crash: ## kill -9, freeze, fill and damage a real process CRASH_ROUNDS times (300), three nodes CLUSTER_ROUNDS (100), the outbox OUTBOX_ROUNDS (200)
-	ESCAPEMENT_CRASH_ROUNDS=$(CRASH_ROUNDS) $(GO) test -count 1 -timeout 2h -v ./internal/crashtest
-	ESCAPEMENT_CLUSTER_ROUNDS=$(CLUSTER_ROUNDS) $(GO) test -count 1 -timeout 2h -v ./internal/harness
+	ESCAPEMENT_CRASH_ROUNDS=$(CRASH_ROUNDS) $(GO) test -count 1 -timeout 2h -v ./internal/test/crashtest
+	ESCAPEMENT_CLUSTER_ROUNDS=$(CLUSTER_ROUNDS) $(GO) test -count 1 -timeout 2h -v ./internal/test/harness
 	ESCAPEMENT_OUTBOX_ROUNDS=$(OUTBOX_ROUNDS) $(GO) -C outbox/outboxtest test -count 1 -timeout 2h -v -run whatever_is_killed
 
 # How many hours are simulated for, and the first seed. Empty: three minutes, and seeds by the clock.
@@ -127,11 +127,11 @@ SEED  ?=
 .PHONY: sim
 sim: ## simulate clusters under all kinds of faults, then for HOURS (default: three minutes); SEED=n begins with that seed
 	ESCAPEMENT_SEED=$(SEED) ESCAPEMENT_SIM_FOR_MINUTES=$(if $(HOURS),$(shell expr $(HOURS) '*' 60),3) \
-		$(GO) test -count 1 -timeout 0 -failfast -v -run '^TestSim_' ./internal/apitest/cluster
+		$(GO) test -count 1 -timeout 0 -failfast -v -run '^TestSim_' ./internal/test/apitest/cluster
 
 .PHONY: sim-mutants
 sim-mutants: ## have the simulator find out what is wrong with products that lack a guard
-	ESCAPEMENT_MUTANTS=1 $(GO) test -count 1 -timeout 2h -v -run '^TestMutants' ./internal/sim
+	ESCAPEMENT_MUTANTS=1 $(GO) test -count 1 -timeout 2h -v -run '^TestMutants' ./internal/test/sim
 
 .PHONY: replay
 replay: ## play what older builds have decided: this one must make the same state of their logs, and decide the same

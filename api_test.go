@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/escapement-go/scheduler/internal/golden"
+	"github.com/escapement-go/scheduler/internal/test/golden"
 )
 
 // Applications are written against these names. A change that is meant is accepted by -update, and then shows in the review.

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/escapement-go/scheduler/internal/declare"
 	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -27,7 +27,7 @@ func (c Calendar) MarshalJSON() ([]byte, error) {
 	if c.err != nil {
 		return nil, c.err
 	}
-	return declare.Except(c.except)
+	return reconcile.Except(c.except)
 }
 
 // Except takes the ticks that are in any of the calendars out of the trigger. They
@@ -56,12 +56,12 @@ func Calendars(calendars ...Calendar) (all Calendar) {
 
 // Days are whole days in the trigger's zone, such as "2026-12-25".
 func Days(days ...string) Calendar {
-	return newCalendar(declare.Days(days))
+	return newCalendar(reconcile.Days(days))
 }
 
 // Blackout is the time from one instant up to another, which is not in it.
 func Blackout(from, to time.Time) Calendar {
-	return newCalendar(declare.Blackout(from, to))
+	return newCalendar(reconcile.Blackout(from, to))
 }
 
 // BlackoutWindow is a stretch of the given length from each time of a cron expression on, by
@@ -69,7 +69,7 @@ func Blackout(from, to time.Time) Calendar {
 // from Friday on Saturday, until the clock shows six. An hour that comes twice is in it both
 // times.
 func BlackoutWindow(expr string, length time.Duration) Calendar {
-	return newCalendar(declare.Window(expr, length))
+	return newCalendar(reconcile.Window(expr, length))
 }
 
 // ICS are the events of an iCalendar file (RFC 5545), of which DTSTART, DTEND,
@@ -77,7 +77,7 @@ func BlackoutWindow(expr string, length time.Duration) Calendar {
 // trigger's. At most 256 KiB and 5,000 events, which recur daily at most and take place
 // 20,000 times a year at most, all together.
 func ICS(file []byte) Calendar {
-	return newCalendar(declare.ICS(file))
+	return newCalendar(reconcile.ICS(file))
 }
 
 func newCalendar(x store.Exclusion, err error) Calendar {
@@ -91,7 +91,7 @@ func newCalendar(x store.Exclusion, err error) Calendar {
 // whatever that is at the time: a change of the calendar moves the next ticks of the schedules that
 // exclude it.
 func NamedCalendar(name string) Calendar {
-	return newCalendar(store.Exclusion{Calendar: name}, declare.Name("calendar name", name))
+	return newCalendar(store.Exclusion{Calendar: name}, reconcile.Name("calendar name", name))
 }
 
 // WithCalendar makes a named calendar when the scheduler starts, before schedules are declared.
@@ -99,7 +99,7 @@ func NamedCalendar(name string) Calendar {
 func WithCalendar(name string, c Calendar) Option {
 	return option(func(o *config) {
 		c := Calendars(c)
-		o.fault(cmp.Or(declare.Name("calendar name", name), c.err))
+		o.fault(cmp.Or(reconcile.Name("calendar name", name), c.err))
 		if slices.ContainsFunc(c.except, func(x store.Exclusion) bool { return x.Calendar != "" }) {
 			o.fault(fmt.Errorf("calendar %q holds a named one: %w", name, ErrInvalid))
 		}
@@ -123,7 +123,7 @@ func WithCalendar(name string, c Calendar) Option {
 func (s *Scheduler) SetCalendar(ctx context.Context, name string, c Calendar) (err error) {
 	defer during(&err, "set calendar %q", name)
 	c = Calendars(c)
-	if err := cmp.Or(s.check(), declare.Name("calendar name", name), c.err); err != nil {
+	if err := cmp.Or(s.check(), reconcile.Name("calendar name", name), c.err); err != nil {
 		return err
 	}
 	return in(s).node.Call(ctx, store.Command{Kind: store.KindPutCalendar, Calendar: &store.PutCalendar{

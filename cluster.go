@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
-	"github.com/escapement-go/scheduler/internal/declare"
 	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -23,7 +23,7 @@ import (
 func WithCluster(c cluster.Config) Option {
 	return option(func(o *config) {
 		if c.ID != "" {
-			o.fault(declare.Name("node ID", c.ID))
+			o.fault(reconcile.Name("node ID", c.ID))
 		}
 		o.Cluster = &c
 	})

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
-	"github.com/escapement-go/scheduler/internal/ask"
 	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/schedule/triggereval"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -44,7 +44,7 @@ var (
 	// ErrTriggerUnavailable means that the Go trigger of a schedule ([Custom]) gives no
 	// answer now: it takes too long, it panics, or a node that may have it cannot be
 	// reached. A query asks no other node, so it also fails on a node without the trigger.
-	ErrTriggerUnavailable = ask.ErrUnavailable
+	ErrTriggerUnavailable = triggereval.ErrUnavailable
 	// ErrOverloaded means that calls come faster than they can be made durable;
 	// see [OverloadedError].
 	ErrOverloaded = cluster.ErrOverloaded

@@ -12,8 +12,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/escapement-go/scheduler/internal/declare"
-	"github.com/escapement-go/scheduler/internal/plainjson"
+	"github.com/escapement-go/scheduler/internal/fastjson"
+	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -26,7 +26,7 @@ func decodes[In any](input []byte) error {
 
 // handler makes a worker's handler of a typed one.
 func handler[In, Out any](f func(context.Context, In) (Out, error)) worker.Handler {
-	decode, lost := plainjson.Decoder[In](), new(lostFields)
+	decode, lost := fastjson.Decoder[In](), new(lostFields)
 	return func(ctx context.Context, x *worker.Execution) ([]byte, error) {
 		input, err := inputOf(ctx, x)
 		if err != nil {
@@ -39,7 +39,7 @@ func handler[In, Out any](f func(context.Context, In) (Out, error)) worker.Handl
 			return nil, worker.Unreadable(unreadable[In](x.Unquoted(err)))
 		}
 		if !plain && lost.wanted() {
-			lost.tell(x, reflect.TypeFor[In](), plainjson.Unknown[In](input))
+			lost.tell(x, reflect.TypeFor[In](), fastjson.Unknown[In](input))
 		}
 
 		if err := x.OpenCheckpoint(ctx); err != nil {
@@ -70,7 +70,7 @@ func handler[In, Out any](f func(context.Context, In) (Out, error)) worker.Handl
 			}
 			return x.Seal(ctx, out)
 		}
-		result, err := plainjson.Marshal(out)
+		result, err := fastjson.Marshal(out)
 		if err != nil {
 			return nil, worker.Permanent(fmt.Errorf("encode result: %w", err))
 		}
@@ -258,7 +258,7 @@ func (x *Execution) Progress(fraction float64, note string) { x.attempt.Progress
 func (x *Execution) Checkpoint(v any) error {
 	err := x.attempt.Checkpoint(v)
 	if size, ok := errors.AsType[*worker.SizeError](err); ok {
-		return fmt.Errorf("scheduler: checkpoint: %w", declare.TooLarge("state", size.Size, size.Limit))
+		return fmt.Errorf("scheduler: checkpoint: %w", reconcile.TooLarge("state", size.Size, size.Limit))
 	}
 	if err != nil {
 		return fmt.Errorf("scheduler: %w", err)

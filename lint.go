@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/engine/cron"
-	"github.com/escapement-go/scheduler/internal/declare"
-	"github.com/escapement-go/scheduler/internal/forecast"
+	"github.com/escapement-go/scheduler/internal/schedule/forecast"
+	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 )
 
 // The rules of [Scheduler.Lint] that look at more than a trigger.
@@ -106,7 +106,7 @@ func (s *Scheduler) PreviewSchedule(ctx context.Context, id string, version int,
 	}
 
 	as := in(s).cfg.declares()
-	as.Schedules, as.File, as.Sources = []*declare.Definition{d}, "", nil
+	as.Schedules, as.File, as.Sources = []*reconcile.Definition{d}, "", nil
 	p, err := in(s).keeper.Plan(ctx, as, true, 0)
 	if err != nil {
 		return Schedule{}, nil, err
@@ -126,7 +126,7 @@ func (s *Scheduler) PreviewSchedule(ctx context.Context, id string, version int,
 }
 
 // lint looks at the schedules of a plan.
-func (s *Scheduler) lint(ctx context.Context, p *declare.Plan, started bool) (found []Finding, err error) {
+func (s *Scheduler) lint(ctx context.Context, p *reconcile.Plan, started bool) (found []Finding, err error) {
 	if started {
 		if p.Past.Took, err = in(s).keeper.Lately(ctx); err != nil {
 			return nil, err
@@ -146,7 +146,7 @@ func (s *Scheduler) lint(ctx context.Context, p *declare.Plan, started bool) (fo
 }
 
 // plan looks at all schedules, as they would be with the declarations.
-func plan(ctx context.Context, s *Scheduler, declared []Option) (p *declare.Plan, started bool, err error) {
+func plan(ctx context.Context, s *Scheduler, declared []Option) (p *reconcile.Plan, started bool, err error) {
 	if started = in(s).node.Begun(); started {
 		if err := s.reading(ctx); err != nil {
 			return nil, true, err
@@ -162,7 +162,7 @@ func plan(ctx context.Context, s *Scheduler, declared []Option) (p *declare.Plan
 
 // with returns what further declarations declare. Before Start, what the options declare is added: afterwards it is in the
 // state, and may be declared again. But files and sources are one set: with one of them come the others that the options name.
-func (c *config) with(declared []Option, started bool) (*declare.Config, error) {
+func (c *config) with(declared []Option, started bool) (*reconcile.Config, error) {
 	all := c.clone()
 	all.scheduleFile, all.sources, all.faults = "", nil, nil
 	if started {
@@ -181,7 +181,7 @@ func (c *config) with(declared []Option, started bool) (*declare.Config, error) 
 	if !started || all.scheduleFile != "" || len(all.sources) > 0 {
 		all.scheduleFile = cmp.Or(all.scheduleFile, c.scheduleFile)
 		for _, own := range c.sources {
-			if !slices.ContainsFunc(all.sources, func(s declare.Source) bool { return s.Name == own.Name }) {
+			if !slices.ContainsFunc(all.sources, func(s reconcile.Source) bool { return s.Name == own.Name }) {
 				all.sources = append(all.sources, own)
 			}
 		}

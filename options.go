@@ -18,11 +18,11 @@ import (
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/engine/cron"
+	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/clock"
-	"github.com/escapement-go/scheduler/internal/declare"
 	"github.com/escapement-go/scheduler/internal/dispatch"
-	"github.com/escapement-go/scheduler/internal/door"
 	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 	"github.com/escapement-go/scheduler/internal/telemetry"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -46,9 +46,9 @@ type config struct {
 
 	codec        Codec // of the application; Config.Codec is the same for the node
 	calendars    map[string][]store.Exclusion
-	schedules    []*declare.Definition
+	schedules    []*reconcile.Definition
 	scheduleFile string
-	sources      []declare.Source
+	sources      []reconcile.Source
 	prune        bool
 	zone         string // of cron expressions that name none; "" is UTC
 
@@ -127,7 +127,7 @@ func (c *config) process(s *Scheduler) node.Config {
 	p.Host = s
 	if s != nil { // a worker has the tasks that it was let in for, and no others
 		p.Handlers = maps.Clone(c.Handlers)
-		p.Handlers[declare.StepsTask] = handler(handsOver(writtenSteps))
+		p.Handlers[reconcile.StepsTask] = handler(handsOver(writtenSteps))
 	}
 	p.Declare = func(ctx context.Context) error { return in(s).keeper.Start(ctx) }
 	p.Undeclared = func() []string { return in(s).keeper.Reasons() }
@@ -145,7 +145,7 @@ func (c *config) process(s *Scheduler) node.Config {
 }
 
 // workerOf returns what the options say of a process that only executes runs. Options that such a process cannot follow are faults.
-func workerOf(opts []Option) (door.Worker, error) {
+func workerOf(opts []Option) (bridge.Worker, error) {
 	c, err := newConfig(opts)
 	faults := []error{err}
 	for _, o := range []struct {
@@ -182,7 +182,7 @@ func workerOf(opts []Option) (door.Worker, error) {
 	if err == nil && (len(c.Handlers) == 0 || c.Slots == 0) { // a handler that is at fault is missing too
 		faults = append(faults, fmt.Errorf("scheduler: a worker needs handlers, and a concurrency of 1 or more: %w", ErrInvalid))
 	}
-	return door.Worker{Config: c.process(nil), Drain: c.drainTimeout}, errors.Join(faults...)
+	return bridge.Worker{Config: c.process(nil), Drain: c.drainTimeout}, errors.Join(faults...)
 }
 
 // clone returns a copy to which further options can be applied.
@@ -232,7 +232,7 @@ func WithLog(open func(dir string) (cluster.LogStore, error)) Option {
 // folder. It must differ between nodes.
 func WithNodeID(id string) Option {
 	return option(func(c *config) {
-		c.fault(declare.Name("node ID", id))
+		c.fault(reconcile.Name("node ID", id))
 		c.ID = id
 	})
 }
@@ -284,7 +284,7 @@ func (c *config) addHandler(name string, base *settings, h worker.Handler, decod
 func WithTasks(names ...string) Option {
 	return option(func(c *config) {
 		for _, name := range names {
-			c.fault(declare.Name("task name", name))
+			c.fault(reconcile.Name("task name", name))
 		}
 		c.Tasks = append(c.Tasks, names...)
 	})
@@ -349,7 +349,7 @@ func WithZone(name string) Option {
 // others for schedules that it does not declare any more.
 func WithApp(name string, generation uint64) Option {
 	return option(func(c *config) {
-		c.fault(declare.Name("application name", name))
+		c.fault(reconcile.Name("application name", name))
 		c.App, c.Generation = name, generation
 	})
 }
@@ -520,7 +520,7 @@ func WithBackups(dir string, every time.Duration, keep int) Option {
 }
 
 // settings says what the options are, for people who look at a scheduler that runs. Nothing of it is secret.
-func (c *config) settings() []door.Setting {
+func (c *config) settings() []bridge.Setting {
 	usual, _ := newConfig(nil) // it has no options that could be wrong
 	all := c.say()
 	for i, s := range usual.say() {
@@ -529,7 +529,7 @@ func (c *config) settings() []door.Setting {
 	return all
 }
 
-func (c *config) say() []door.Setting {
+func (c *config) say() []bridge.Setting {
 	given := func(yes bool, format string, args ...any) string {
 		if !yes {
 			return ""
@@ -549,7 +549,7 @@ func (c *config) say() []door.Setting {
 		resources = append(resources, fmt.Sprintf("%d %s", r.N, r.Name))
 	}
 	keep := c.Retention
-	return []door.Setting{
+	return []bridge.Setting{
 		{Name: "WithApp", Value: given(c.App != "", "%s, generation %d", c.App, c.Generation)},
 		{Name: "WithDataDir", Value: c.Dir},
 		{Name: "WithNodeID", Value: c.ID},
@@ -584,7 +584,7 @@ func (c *config) say() []door.Setting {
 }
 
 // withParts has the node made of other parts, for tests.
-func withParts(p door.Parts) Option {
+func withParts(p bridge.Parts) Option {
 	return option(func(c *config) {
 		if p.Clock != nil {
 			c.Clock = p.Clock

@@ -8,9 +8,9 @@ import (
 	"math"
 	"slices"
 
-	"github.com/escapement-go/scheduler/internal/declare"
 	"github.com/escapement-go/scheduler/internal/dispatch"
 	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -21,13 +21,13 @@ import (
 // While no worker has them the run waits, and [Scheduler.Explain] and [Scheduler.Health] say so.
 func Requires(label string, anyOf ...string) RunOption {
 	return runOption(func(s *settings) {
-		s.check(declare.Own("label", label))
+		s.check(reconcile.Own("label", label))
 		wanted := slices.DeleteFunc(slices.Clone(s.spec.Labels), func(l store.Pair) bool { return l.Key == label })
 		if len(anyOf) == 0 {
 			wanted = append(wanted, store.Pair{Key: label})
 		}
 		for _, value := range anyOf {
-			s.check(declare.Name("value of label "+label, value))
+			s.check(reconcile.Name("value of label "+label, value))
 			wanted = append(wanted, store.Pair{Key: label, Value: value})
 		}
 		slices.SortFunc(wanted, func(a, b store.Pair) int { return cmp.Or(cmp.Compare(a.Key, b.Key), cmp.Compare(a.Value, b.Value)) })
@@ -42,7 +42,7 @@ func Requires(label string, anyOf ...string) RunOption {
 // what it has; one that waits so long that it leaves, and is called again later, gives it back.
 func Uses(resource string, n int) RunOption {
 	return runOption(func(s *settings) {
-		s.check(declare.Name("resource", resource))
+		s.check(reconcile.Name("resource", resource))
 		if n < 0 || n > math.MaxInt32 {
 			s.check(fmt.Errorf("use of %d %s: %w", n, resource, ErrInvalid))
 			return
@@ -83,7 +83,7 @@ func (s *Scheduler) SetCanary(ctx context.Context, task, version string, c Canar
 	if err := s.check(); err != nil {
 		return err
 	}
-	faults := []error{declare.Name("version", version)}
+	faults := []error{reconcile.Name("version", version)}
 	if !(c.Share >= 0 && c.Share <= 1) || c.Share == 0 && len(c.Tenants) == 0 {
 		faults = append(faults, fmt.Errorf("share of %v is not within 0 and 1, or it is 0 and there are no tenants: %w", c.Share, ErrInvalid))
 	}
@@ -94,7 +94,7 @@ func (s *Scheduler) SetCanary(ctx context.Context, task, version string, c Canar
 		faults = append(faults, fmt.Errorf("it is over after %d runs: that is for schedules, end it by EndCanary: %w", c.Runs, ErrInvalid))
 	}
 	for _, tenant := range c.Tenants {
-		faults = append(faults, declare.Name("tenant", tenant))
+		faults = append(faults, reconcile.Name("tenant", tenant))
 	}
 	if err := errors.Join(faults...); err != nil {
 		return err
@@ -116,7 +116,7 @@ func (s *Scheduler) EndCanary(ctx context.Context, task string) (err error) {
 // WithLabel says what kind of machine this node's worker is on, for runs with [Requires]: the kind of its GPU, its zone, its operating system.
 func WithLabel(label, value string) Option {
 	return option(func(c *config) {
-		c.fault(cmp.Or(declare.Own("label", label), declare.Name("value of label "+label, value)))
+		c.fault(cmp.Or(reconcile.Own("label", label), reconcile.Name("value of label "+label, value)))
 		at, twice := slices.BinarySearchFunc(c.Labels, label, func(l store.Pair, key string) int { return cmp.Compare(l.Key, key) })
 		if twice {
 			c.fault(fmt.Errorf("label %q: %w", label, ErrDuplicate))
@@ -129,7 +129,7 @@ func WithLabel(label, value string) Option {
 // WithResource says how much of something this node's worker has, for runs with [Uses].
 func WithResource(resource string, n int) Option {
 	return option(func(c *config) {
-		c.fault(declare.Name("resource", resource))
+		c.fault(reconcile.Name("resource", resource))
 		if n < 1 || n > math.MaxInt32 {
 			c.fault(fmt.Errorf("%d of resource %q: %w", n, resource, ErrInvalid))
 			return
@@ -165,7 +165,7 @@ func (x *Execution) Units(resource string) []int { return x.attempt.Units(resour
 // cause of ctx; those of every call.
 func (s *Scheduler) Lock(ctx context.Context, name string) (_ *Lock, err error) {
 	defer during(&err, "lock %q", name)
-	if err := cmp.Or(s.check(), declare.Name("lock", name)); err != nil {
+	if err := cmp.Or(s.check(), reconcile.Name("lock", name)); err != nil {
 		return nil, err
 	}
 	held, err := in(s).node.Lock(ctx, name)

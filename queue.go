@@ -9,7 +9,7 @@ import (
 	"math"
 	"time"
 
-	"github.com/escapement-go/scheduler/internal/declare"
+	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -174,7 +174,7 @@ func (r Rate) record(what string) (store.Rate, error) {
 }
 
 func (q Queue) record(name string) (store.Queue, error) {
-	if err := declare.Name("queue name", name); err != nil {
+	if err := reconcile.Name("queue name", name); err != nil {
 		return store.Queue{}, err
 	}
 	if q.Limit < 0 || q.Limit > math.MaxInt32 {
@@ -225,7 +225,7 @@ func (s *Scheduler) ResumeQueue(ctx context.Context, name string) (err error) {
 }
 
 func pauseQueue(ctx context.Context, s *Scheduler, name string, paused bool) error {
-	if err := cmp.Or(s.check(), declare.Name("queue name", name)); err != nil {
+	if err := cmp.Or(s.check(), reconcile.Name("queue name", name)); err != nil {
 		return err
 	}
 	return in(s).node.PutQueue(ctx, store.Queue{Name: name, Paused: paused, Known: name == DefaultQueue}, store.QueuePause)
@@ -276,7 +276,7 @@ type Tenant struct {
 
 func (t Tenant) record(name string) (store.Queue, error) {
 	if name != "" { // which is the tenant of runs that have none
-		if err := declare.Name("tenant name", name); err != nil {
+		if err := reconcile.Name("tenant name", name); err != nil {
 			return store.Queue{}, err
 		}
 	}

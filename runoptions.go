@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/escapement-go/scheduler/internal/declare"
+	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -41,11 +41,11 @@ type settings struct {
 }
 
 // DefaultQueue is the queue of runs that name none.
-const DefaultQueue = declare.DefaultQueue
+const DefaultQueue = reconcile.DefaultQueue
 
 func newSettings(task string) *settings {
-	s := &settings{spec: declare.NewSpec(task)}
-	s.check(declare.Own("task name", task))
+	s := &settings{spec: reconcile.NewSpec(task)}
+	s.check(reconcile.Own("task name", task))
 	return s
 }
 
@@ -79,7 +79,7 @@ type (
 )
 
 func (k aboutKey) applyRun(s *settings) {
-	s.check(declare.Name("key", string(k)))
+	s.check(reconcile.Name("key", string(k)))
 	s.spec.Key = string(k)
 }
 
@@ -87,7 +87,7 @@ func (k aboutKey) applySchedule(d *scheduleDef) { d.how = append(d.how, k) }
 func (k aboutKey) applyStep(s *stepSettings)    { s.run = append(s.run, k) }
 
 func (name ofTenant) applyRun(s *settings) {
-	s.check(declare.Own("tenant name", string(name)))
+	s.check(reconcile.Own("tenant name", string(name)))
 	if name == AnyTenant {
 		s.check(fmt.Errorf("tenant %q stands for all others: %w", string(name), ErrInvalid))
 	}
@@ -104,7 +104,7 @@ func (s *settings) like(opts []RunOption) (of *settings, key string, shared bool
 	for _, o := range opts {
 		switch o := o.(type) {
 		case aboutKey:
-			if declare.Name("key", string(o)) != nil {
+			if reconcile.Name("key", string(o)) != nil {
 				return nil, "", false // with says what is wrong
 			}
 			key = string(o)
@@ -161,7 +161,7 @@ func In(d time.Duration) RunOption {
 // At makes the run due at a time of day. A time that has passed is due at once.
 func At(t time.Time) RunOption {
 	return runOption(func(s *settings) {
-		if err := declare.Time(t); err != nil {
+		if err := reconcile.Time(t); err != nil {
 			s.check(err)
 			return
 		}
@@ -175,7 +175,7 @@ func At(t time.Time) RunOption {
 // InQueue names the queue in which the run waits. Default: [DefaultQueue].
 func InQueue(name string) RunOption {
 	return runOption(func(s *settings) {
-		s.check(declare.Own("queue name", name))
+		s.check(reconcile.Own("queue name", name))
 		s.spec.Queue = name
 	})
 }
@@ -228,7 +228,7 @@ func StartWithin(d time.Duration) RunOption {
 		if d <= 0 {
 			s.check(fmt.Errorf("start within %v: it must be positive: %w", d, ErrInvalid))
 		}
-		s.spec.Within = declare.Round(int64(d))
+		s.spec.Within = reconcile.Round(int64(d))
 	})
 }
 
@@ -247,7 +247,7 @@ const NoTimeout time.Duration = store.NoTimeout
 // if it has fewer than three ticks to come, there is none. Other runs have no limit.
 func Timeout(d time.Duration) RunOption {
 	return runOption(func(s *settings) {
-		s.check(declare.Timeout(d))
+		s.check(reconcile.Timeout(d))
 		s.spec.Timeout = int64(d)
 	})
 }
@@ -282,7 +282,7 @@ func TotalTimeout(d time.Duration) RunOption {
 // retried, d counts from when its turn has come.
 func ExpireAfter(d time.Duration) RunOption {
 	return runOption(func(s *settings) {
-		s.check(declare.Expiry(d))
+		s.check(reconcile.Expiry(d))
 		s.spec.ExpireAfter = int64(d)
 	})
 }
@@ -312,7 +312,7 @@ type Backoff struct {
 // Retry sets how handler errors are retried.
 func Retry(b Backoff) RunOption {
 	return runOption(func(s *settings) {
-		retry, err := declare.Backoff(b).Retry()
+		retry, err := reconcile.Backoff(b).Retry()
 		s.check(err)
 		s.spec.Retry = retry
 	})
@@ -322,7 +322,7 @@ func Retry(b Backoff) RunOption {
 // that run. The key has at most 255 bytes. It is free again when the run has ended, or later with [UniqueFor].
 func Unique(key string) RunOption {
 	return runOption(func(s *settings) {
-		s.check(declare.Name("unique key", key))
+		s.check(reconcile.Name("unique key", key))
 		s.unique = key
 	})
 }
@@ -341,7 +341,7 @@ func UniqueFor(d time.Duration) RunOption {
 // Meta attaches a key with a value to the run, to be found again on it. The steps of the run have it too, unless they have another value for the key.
 func Meta(key, value string) RunOption {
 	return runOption(func(s *settings) {
-		s.check(declare.Name("meta key", key))
+		s.check(reconcile.Name("meta key", key))
 		at, found := slices.BinarySearchFunc(s.meta, key, func(p store.Pair, k string) int { return cmp.Compare(p.Key, k) })
 		if found {
 			s.meta[at].Value = value

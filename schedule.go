@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/clock"
-	"github.com/escapement-go/scheduler/internal/declare"
 	"github.com/escapement-go/scheduler/internal/node"
-	"github.com/escapement-go/scheduler/internal/trigger"
+	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
+	"github.com/escapement-go/scheduler/internal/schedule/trigger"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -31,7 +31,7 @@ func (f scheduleOption) applySchedule(d *scheduleDef) { f(d) }
 
 // scheduleDef is what the options of a schedule are applied to.
 type scheduleDef struct {
-	def  declare.Definition
+	def  reconcile.Definition
 	when []TriggerOption // they win over the trigger's own
 	how  []RunOption     // they win over the call's own
 }
@@ -71,7 +71,7 @@ const overlapBits = 8
 
 // String names the policy: "skip", "allow", "queue(3)", "replace".
 func (p OverlapPolicy) String() string {
-	return declare.OverlapText(store.Overlap(p), uint32(p>>overlapBits))
+	return reconcile.OverlapText(store.Overlap(p), uint32(p>>overlapBits))
 }
 
 // Overlap sets the schedule's overlap policy. Default: [OverlapSkip].
@@ -127,7 +127,7 @@ func Paused() ScheduleOption {
 // or .json, and follows the files while the scheduler runs. It applies only what has changed in them, so changes by
 // hand stay ([WithSchedule]). Files with a fault change nothing: the log and [Scheduler.Health] say what is wrong, by
 // line and column. A schedule whose Go trigger cannot be asked ([Custom]), or whose tenant has as many as it may, is no such
-// fault: it waits, and the others do not. The form of the files is published as internal/schedfile/schedules.schema.json.
+// fault: it waits, and the others do not. The form of the files is published as internal/schedule/schedfile/schedules.schema.json.
 //
 // An entry may have steps instead of a task with its input: a workflow that needs no handler of its own. A run keeps
 // the steps that it began with.
@@ -159,19 +159,19 @@ func WithScheduleFile(path string) Option {
 // nothing. While f returns an error its last answer counts, so an outage of your database takes no schedule away.
 func WithScheduleSource(name string, f func(ctx context.Context) ([]byte, error)) Option {
 	return option(func(c *config) {
-		c.fault(declare.Name("name of a schedule source", name))
+		c.fault(reconcile.Name("name of a schedule source", name))
 		switch {
 		case f == nil:
 			c.fault(fmt.Errorf("schedule source %q: nil function: %w", name, ErrInvalid))
-		case slices.ContainsFunc(c.sources, func(other declare.Source) bool { return other.Name == name }):
+		case slices.ContainsFunc(c.sources, func(other reconcile.Source) bool { return other.Name == name }):
 			c.fault(fmt.Errorf("schedule source %q: %w", name, ErrDuplicate))
 		}
-		c.sources = append(c.sources, declare.Source{Name: name, Read: f})
+		c.sources = append(c.sources, reconcile.Source{Name: name, Read: f})
 	})
 }
 
 // newDefinition makes a definition of what the Go API has.
-func newDefinition(id string, when Trigger, call Call, opts []ScheduleOption) (*declare.Definition, error) {
+func newDefinition(id string, when Trigger, call Call, opts []ScheduleOption) (*reconcile.Definition, error) {
 	d := &scheduleDef{}
 	d.def.Schedule.ID = id
 	for _, o := range opts {
@@ -203,16 +203,16 @@ func newDefinition(id string, when Trigger, call Call, opts []ScheduleOption) (*
 }
 
 // declares returns what the options declare.
-func (c *config) declares() *declare.Config {
-	return &declare.Config{
+func (c *config) declares() *reconcile.Config {
+	return &reconcile.Config{
 		App: c.App, Generation: c.Generation, Prune: c.prune, Zone: c.zone, MaxPayload: c.MaxPayload,
 		Schedules: c.schedules, File: c.scheduleFile, Sources: c.sources, Calendars: c.calendars,
-		Task: func(name string) *declare.Task {
+		Task: func(name string) *reconcile.Task {
 			base := c.bases[name]
 			if base == nil {
 				return nil
 			}
-			return &declare.Task{Spec: base.spec, Meta: base.meta, Reads: c.decodes[name]}
+			return &reconcile.Task{Spec: base.spec, Meta: base.meta, Reads: c.decodes[name]}
 		},
 		Knows:   func(task string) bool { return c.Handlers[task] != nil || slices.Contains(c.Tasks, task) },
 		NoTasks: len(c.Handlers)+len(c.Tasks) == 0,
@@ -220,9 +220,9 @@ func (c *config) declares() *declare.Config {
 }
 
 // addSchedule adds a definition of an option, which may break a rule.
-func (c *config) addSchedule(d *declare.Definition, err error) {
+func (c *config) addSchedule(d *reconcile.Definition, err error) {
 	id := d.Schedule.ID
-	if slices.ContainsFunc(c.schedules, func(other *declare.Definition) bool { return other.Schedule.ID == id }) {
+	if slices.ContainsFunc(c.schedules, func(other *reconcile.Definition) bool { return other.Schedule.ID == id }) {
 		c.fault(fmt.Errorf("schedule %q: %w", id, ErrDuplicate))
 		return
 	}
@@ -330,7 +330,7 @@ func (s Schedule) Definition() json.RawMessage {
 	if s.record == nil {
 		return nil
 	}
-	return declare.Fields(s.record)
+	return reconcile.Fields(s.record)
 }
 
 // Schedules yields the schedules of these IDs, or all if none is given, in the order of their IDs. An ID that no schedule has is

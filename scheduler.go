@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
-	"github.com/escapement-go/scheduler/internal/declare"
-	"github.com/escapement-go/scheduler/internal/door"
+	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -28,8 +28,8 @@ type Scheduler struct {
 // compile its own copy of all generic code that these types reach, a second of work for a program of one line.
 type inside struct {
 	cfg    *config
-	node   *node.Node      // does the work
-	keeper *declare.Keeper // of the schedules, on the node
+	node   *node.Node        // does the work
+	keeper *reconcile.Keeper // of the schedules, on the node
 }
 
 // in is a function, and no method, for the same reason.
@@ -46,7 +46,7 @@ func New(opts ...Option) (*Scheduler, error) {
 	if in(s).node, err = node.New(cfg.process(s)); err != nil {
 		return nil, fmt.Errorf("scheduler: %w", err)
 	}
-	in(s).keeper = declare.NewKeeper(cfg.declares(), in(s).node)
+	in(s).keeper = reconcile.NewKeeper(cfg.declares(), in(s).node)
 	return s, nil
 }
 
@@ -158,7 +158,7 @@ func (s *Scheduler) Backup(ctx context.Context, w io.Writer) (err error) {
 func Restore(dir string, r io.Reader, nodeID string) (err error) {
 	defer during(&err, "restore %s", dir)
 	if nodeID != "" {
-		if err := declare.Name("node ID", nodeID); err != nil {
+		if err := reconcile.Name("node ID", nodeID); err != nil {
 			return err
 		}
 	}
@@ -179,7 +179,7 @@ func Restore(dir string, r io.Reader, nodeID string) (err error) {
 func RestoreAt(dir, backups string, t time.Time, nodeID string) (err error) {
 	defer during(&err, "restore %s", dir)
 	if nodeID != "" {
-		if err := declare.Name("node ID", nodeID); err != nil {
+		if err := reconcile.Name("node ID", nodeID); err != nil {
 			return err
 		}
 	}
@@ -212,7 +212,7 @@ func (s *Scheduler) At(ctx context.Context, t time.Time) (then *Scheduler, err e
 	if err != nil {
 		return nil, err
 	}
-	return &Scheduler{&inside{cfg: in(s).cfg, node: past, keeper: declare.NewKeeper(in(s).cfg.declares(), past)}}, nil
+	return &Scheduler{&inside{cfg: in(s).cfg, node: past, keeper: reconcile.NewKeeper(in(s).cfg.declares(), past)}}, nil
 }
 
 // Export writes what was decided between two times into w, as one file without personal data. schedulertest.Replay makes a test of it, and
@@ -244,13 +244,13 @@ func replay(ctx context.Context, recording io.Reader, opts []Option) (then *Sche
 	if err != nil {
 		return nil, nil, err
 	}
-	in(then).node, in(then).keeper = n, declare.NewKeeper(cfg.declares(), n)
+	in(then).node, in(then).keeper = n, reconcile.NewKeeper(cfg.declares(), n)
 	changed, err = play()
 	return then, changed, err
 }
 
 // What packages beside this one need of it, and its users do not, goes through the door.
-var _ = door.Open(door.Root[*Scheduler, Option, Call]{
+var _ = bridge.Open(bridge.Root[*Scheduler, Option, Call]{
 	Node:  func(s *Scheduler) *node.Node { return in(s).node },
 	Calls: newEnqueue,
 	Call:  callOf,
@@ -285,7 +285,7 @@ var _ = door.Open(door.Root[*Scheduler, Option, Call]{
 		})
 	},
 	Replay:   replay,
-	Settings: func(s *Scheduler) []door.Setting { return in(s).cfg.settings() },
+	Settings: func(s *Scheduler) []bridge.Setting { return in(s).cfg.settings() },
 })
 
 // check returns an error unless calls are accepted.

@@ -10,8 +10,8 @@ import (
 	"fmt"
 	"reflect"
 
-	"github.com/escapement-go/scheduler/internal/declare"
-	"github.com/escapement-go/scheduler/internal/plainjson"
+	"github.com/escapement-go/scheduler/internal/fastjson"
+	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -58,7 +58,7 @@ func (t Task[In, Out]) With(in In, opts ...RunOption) Call {
 		return c
 	}
 
-	input, err := plainjson.Marshal(in)
+	input, err := fastjson.Marshal(in)
 	if err != nil {
 		c.err = fmt.Errorf("encode input: %w: %w", ErrInvalid, err)
 		return c
@@ -166,7 +166,7 @@ func (c Call) check(maxPayload int) error {
 	case c.settings == nil:
 		return fmt.Errorf("zero Call, which Task.With has not made: %w", ErrInvalid)
 	}
-	return declare.Payload(c.input, c.settings.meta, maxPayload)
+	return reconcile.Payload(c.input, c.settings.meta, maxPayload)
 }
 
 // checkJSON refuses a type of which JSON keeps nothing: a struct that has fields, all of them unexported, and no form of its
@@ -281,7 +281,7 @@ func resultOfRun[Out any](run Run) (Out, error) {
 	if len(run.Result) == 0 {
 		return out, nil
 	}
-	if err := plainjson.Unmarshal(run.Result, &out); err != nil {
+	if err := fastjson.Unmarshal(run.Result, &out); err != nil {
 		return out, fmt.Errorf("scheduler: wait for run %v: decode result: %w", run.ID, err)
 	}
 	return out, nil

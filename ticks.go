@@ -9,10 +9,10 @@ import (
 	"math"
 	"time"
 
-	"github.com/escapement-go/scheduler/internal/declare"
-	"github.com/escapement-go/scheduler/internal/forecast"
-	"github.com/escapement-go/scheduler/internal/ledger"
 	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/schedule/forecast"
+	"github.com/escapement-go/scheduler/internal/schedule/ledger"
+	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -138,7 +138,7 @@ func openBook(ctx context.Context, s *Scheduler, id string) (*ledger.Book, error
 // has no Outcome. Errors: [ErrNotFound].
 func (s *Scheduler) ExplainTick(ctx context.Context, id string, at time.Time) (tick Tick, err error) {
 	defer during(&err, "explain a tick of schedule %q", id)
-	if err := declare.Time(at); err != nil {
+	if err := reconcile.Time(at); err != nil {
 		return Tick{}, err
 	}
 	book, err := openBook(ctx, s, id)
@@ -231,7 +231,7 @@ const maxForecast = 35 * 24 * time.Hour
 // of all other schedules: those have Go triggers that are not on this node or do not answer.
 func (s *Scheduler) Forecast(ctx context.Context, from, to time.Time, declared ...Option) (loads []Count, err error) {
 	defer during(&err, "forecast")
-	if err := cmp.Or(declare.Time(from), declare.Time(to)); err != nil {
+	if err := cmp.Or(reconcile.Time(from), reconcile.Time(to)); err != nil {
 		return nil, err
 	}
 	if window := to.Sub(from); window <= 0 || window > maxForecast {

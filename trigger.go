@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/engine/cron"
-	"github.com/escapement-go/scheduler/internal/ask"
-	"github.com/escapement-go/scheduler/internal/declare"
-	"github.com/escapement-go/scheduler/internal/trigger"
+	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
+	"github.com/escapement-go/scheduler/internal/schedule/trigger"
+	"github.com/escapement-go/scheduler/internal/schedule/triggereval"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -51,7 +51,7 @@ func newTrigger(data store.Trigger, err error, opts []TriggerOption) Trigger {
 // twice runs at the first. See package engine/cron for the language and [DST]
 // for other policies.
 func Cron(expr string, opts ...TriggerOption) Trigger {
-	data, err := declare.Cron(expr)
+	data, err := reconcile.Cron(expr)
 	return newTrigger(data, err, opts)
 }
 
@@ -74,13 +74,13 @@ func After(d time.Duration, opts ...TriggerOption) Trigger {
 //
 // Schedules that would wait for each other are refused with a [*dag.CycleError], which has the path.
 func AfterAll(ids ...string) Trigger {
-	data, err := declare.AfterAll(ids)
+	data, err := reconcile.AfterAll(ids)
 	return Trigger{data: data, err: err}
 }
 
 // Times triggers at each of the given times once. [Trigger.With] adds options.
 func Times(times ...time.Time) Trigger {
-	data, err := declare.Times(times)
+	data, err := reconcile.Times(times)
 	return Trigger{data: data, err: err}
 }
 
@@ -98,7 +98,7 @@ func Times(times ...time.Time) Trigger {
 // A schedule of [WithSchedule] or a file whose trigger cannot be asked stays as it is, and
 // is declared again until it can; Health of the node that declares it says so.
 func Custom(name string, params any, opts ...TriggerOption) Trigger {
-	data, err := declare.Custom(name, params)
+	data, err := reconcile.Custom(name, params)
 	return newTrigger(data, err, opts)
 }
 
@@ -113,7 +113,7 @@ func Custom(name string, params any, opts ...TriggerOption) Trigger {
 // a goroutine that does not return is left behind.
 func WithTrigger(name string, f func(params json.RawMessage) (cron.Schedule, error)) Option {
 	return option(func(c *config) {
-		c.fault(declare.Name("trigger name", name))
+		c.fault(reconcile.Name("trigger name", name))
 		switch {
 		case f == nil:
 			c.fault(fmt.Errorf("trigger %q is nil: %w", name, ErrInvalid))
@@ -121,7 +121,7 @@ func WithTrigger(name string, f func(params json.RawMessage) (cron.Schedule, err
 			c.fault(fmt.Errorf("trigger %q: %w", name, ErrDuplicate))
 		}
 		if c.Triggers == nil {
-			c.Triggers = make(map[string]ask.Func)
+			c.Triggers = make(map[string]triggereval.Func)
 		}
 		c.Triggers[name] = f
 	})
@@ -139,7 +139,7 @@ func (t Trigger) With(opts ...TriggerOption) Trigger {
 
 	// Only now all is there: one option may be valid only beside another.
 	if t.err == nil {
-		t.err = declare.Trigger(&t.data)
+		t.err = reconcile.Trigger(&t.data)
 	}
 	return t
 }
@@ -156,7 +156,7 @@ func Zone(name string) TriggerOption {
 // that fit both day fields. Default: cron.Standard|cron.OptionalSeconds.
 func Dialect(d cron.Dialect) TriggerOption {
 	return triggerOption(func(t *Trigger) {
-		t.err = cmp.Or(t.err, declare.SetDialect(&t.data, d))
+		t.err = cmp.Or(t.err, reconcile.SetDialect(&t.data, d))
 	})
 }
 
@@ -204,7 +204,7 @@ func (t Trigger) Next(after time.Time, n int) (ticks []time.Time, err error) {
 	if t.err != nil {
 		return nil, t.err
 	}
-	rule, err := ask.Compile(&t.data, trigger.Env{ID: t.id})
+	rule, err := triggereval.Compile(&t.data, trigger.Env{ID: t.id})
 	if err != nil {
 		return nil, err
 	}
@@ -315,9 +315,9 @@ func (t Trigger) MarshalJSON() ([]byte, error) {
 		return nil, t.err
 	}
 	v := struct {
-		declare.When
+		reconcile.When
 		Description string `json:"description,omitempty"`
-	}{When: declare.WhenOf(&t.data)}
+	}{When: reconcile.WhenOf(&t.data)}
 	if t.data.Kind != 0 {
 		v.Description = t.Describe()
 	}

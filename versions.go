@@ -12,7 +12,7 @@ import (
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/engine/cron"
-	"github.com/escapement-go/scheduler/internal/declare"
+	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -53,7 +53,7 @@ type Canary struct {
 }
 
 func (c Canary) applySchedule(d *scheduleDef) {
-	d.def.Canary = declare.Trial(c.Share, c.Failures, c.MaxLatency, c.Runs)
+	d.def.Canary = reconcile.Trial(c.Share, c.Failures, c.MaxLatency, c.Runs)
 	if len(c.Tenants) > 0 {
 		d.how = append(d.how, runOption(func(s *settings) {
 			s.check(fmt.Errorf("canary of a schedule for some tenants: that is for SetCanary: %w", ErrInvalid))
@@ -151,7 +151,7 @@ func fields(sc *store.Schedule) map[string]string {
 		"parameters": string(sc.Trigger.Params),
 		"dst":        cron.DSTPolicy(sc.Trigger.DST).String(), "hash key": sc.Trigger.HashKey,
 		"task": sc.Spec.Task, "options": string(spec), "input": string(sc.Input), "meta": strings.Join(meta, " "),
-		"overlap":  declare.OverlapText(sc.Overlap, sc.QueueMax),
+		"overlap":  reconcile.OverlapText(sc.Overlap, sc.QueueMax),
 		"catch-up": fmt.Sprintf("%v, age %v, count %d, pace %v", sc.CatchUp, time.Duration(sc.MaxAge), sc.MaxCount, time.Duration(sc.Pace)),
 		"max runs": fmt.Sprint(sc.MaxRuns), "times": timesText(sc.Trigger.Times),
 	}

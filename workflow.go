@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
-	"github.com/escapement-go/scheduler/internal/declare"
+	"github.com/escapement-go/scheduler/internal/fastjson"
 	"github.com/escapement-go/scheduler/internal/node"
-	"github.com/escapement-go/scheduler/internal/plainjson"
+	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -181,7 +181,7 @@ func once[T any](ctx context.Context, fl *flow, name string, f func(ctx context.
 		fl.Add(n, &here.spec)
 		return out, err
 	}
-	result, err := plainjson.Marshal(out)
+	result, err := fastjson.Marshal(out)
 	if err == nil {
 		n.Result, err = fl.attempt.Seal(ctx, result)
 	}
@@ -277,18 +277,18 @@ func handsOver[In, Out any](f func(ctx context.Context, in In) (Future[Out], err
 		case last.err != nil:
 			return nil, last.err
 		case last.given != nil:
-			return plainjson.Marshal(*last.given)
+			return fastjson.Marshal(*last.given)
 		}
 		return followed(ctx, store.RunID(last.id))
 	}
 }
 
 // StepsTask is the task of schedules that have steps in the place of a task ([WithScheduleFile]), and of their runs.
-const StepsTask = declare.StepsTask
+const StepsTask = reconcile.StepsTask
 
 // writtenSteps is the handler of schedules that have steps in the place of a task: it asks for what was written down.
 func writtenSteps(ctx context.Context, input json.RawMessage) (last Future[json.RawMessage], err error) {
-	steps, err := declare.ReadSteps(input)
+	steps, err := reconcile.ReadSteps(input)
 	if err != nil {
 		return last, err
 	}
@@ -381,7 +381,7 @@ func (s *Scheduler) Signal(ctx context.Context, run RunID, name string, value js
 	if err := s.check(); err != nil {
 		return err
 	}
-	if err := declare.Name("signal name", name); err != nil {
+	if err := reconcile.Name("signal name", name); err != nil {
 		return err
 	}
 	if len(value) > in(s).cfg.MaxPayload {
@@ -439,7 +439,7 @@ func flowOf(ctx context.Context) (*flow, error) {
 
 // known notes that the handler does a step itself, and returns its ID and what is known of it already.
 func (f *flow) known(ctx context.Context, name string) (store.RunID, *store.Run, error) {
-	if err := declare.Name("step name", name); err != nil {
+	if err := reconcile.Name("step name", name); err != nil {
 		return store.RunID{}, nil, err
 	}
 	return f.Name(ctx, name)
@@ -452,7 +452,7 @@ func (f *flow) ask(ctx context.Context, name string, call Call, o *stepSettings,
 			f.Stop(ctx, err)
 		}
 	}()
-	if err := cmp.Or(o.err, call.check(f.maxPayload), declare.Name("step name", name)); err != nil {
+	if err := cmp.Or(o.err, call.check(f.maxPayload), reconcile.Name("step name", name)); err != nil {
 		return store.RunID{}, err
 	}
 	set := call.whole()

@@ -7,7 +7,7 @@ import (
 	"path"
 	"testing"
 
-	"github.com/escapement-go/scheduler/internal/archtest"
+	"github.com/escapement-go/scheduler/internal/test/archtest"
 )
 
 // The import table is that of the whole repository, whose own test does not see this module.

@@ -11,8 +11,8 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/ai"
-	"github.com/escapement-go/scheduler/internal/apitest"
-	"github.com/escapement-go/scheduler/internal/thorough"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
 func lives(string) []scheduler.Option { return new(world).options() }

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
-	"github.com/escapement-go/scheduler/internal/testmain"
+	"github.com/escapement-go/scheduler/internal/test/testmain"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/boltstore"
 	"github.com/escapement-go/scheduler/store/memstore"

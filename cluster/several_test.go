@@ -11,8 +11,8 @@ import (
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/clock"
-	"github.com/escapement-go/scheduler/internal/harness"
-	"github.com/escapement-go/scheduler/internal/sim"
+	"github.com/escapement-go/scheduler/internal/test/harness"
+	"github.com/escapement-go/scheduler/internal/test/sim"
 	"github.com/escapement-go/scheduler/store"
 )
 

@@ -2,7 +2,7 @@ package console
 
 import (
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/door"
+	"github.com/escapement-go/scheduler/internal/bridge"
 )
 
 // A Cluster is all nodes, and how the one is that answers.
@@ -38,5 +38,5 @@ type nodePath struct {
 
 // Settings are the options that this node's application has given.
 type Settings struct {
-	Settings []door.Setting `json:"settings"`
+	Settings []bridge.Setting `json:"settings"`
 }

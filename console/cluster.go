@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/door"
+	"github.com/escapement-go/scheduler/internal/bridge"
 )
 
 // errNodes is for who sees a part of all runs: the nodes work for all, and say how much.
@@ -77,7 +77,7 @@ func (a *api) settings(q *request, _ none) (Settings, error) {
 		{"ReadOnly", a.config.ReadOnly},
 		{"Path", a.config.Path != ""},
 	} {
-		s := door.Setting{Name: "console.Config." + own.name, Usual: !own.set}
+		s := bridge.Setting{Name: "console.Config." + own.name, Usual: !own.set}
 		if own.set {
 			s.Value = "on"
 		}

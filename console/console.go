@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/door"
+	"github.com/escapement-go/scheduler/internal/bridge"
 )
 
 // New returns the console of a scheduler and its HTTP API, to be mounted on a server of yours under any path. The
@@ -26,7 +26,7 @@ func New(s *scheduler.Scheduler, c Config) http.Handler {
 		a.mux.Handle("/api/v1/advisor/", a.advisor())
 		a.features = append(a.features, "advisor")
 	}
-	if slices.ContainsFunc(behind.Settings(s), func(o door.Setting) bool { return o.Name == "WithBackups" && !o.Usual }) {
+	if slices.ContainsFunc(behind.Settings(s), func(o bridge.Setting) bool { return o.Name == "WithBackups" && !o.Usual }) {
 		a.features = append(a.features, "past") // the parameter as_of
 	}
 	slices.Sort(a.features)

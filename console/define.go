@@ -10,7 +10,7 @@ import (
 	"net/url"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/schedfile"
+	"github.com/escapement-go/scheduler/internal/schedule/schedfile"
 )
 
 // Fields define a schedule. They have the names that they have in schedule files, and so do their texts.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/console"
-	"github.com/escapement-go/scheduler/internal/golden"
+	"github.com/escapement-go/scheduler/internal/test/golden"
 )
 
 // The golden files have an example answer of each call, made by a real scheduler: what clients are written against.

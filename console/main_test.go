@@ -15,7 +15,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/console"
-	"github.com/escapement-go/scheduler/internal/testmain"
+	"github.com/escapement-go/scheduler/internal/test/testmain"
 )
 
 func TestMain(m *testing.M) { testmain.Run(m) }

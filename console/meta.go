@@ -7,11 +7,11 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/door"
+	"github.com/escapement-go/scheduler/internal/bridge"
 )
 
 // behind reaches what a scheduler does not show its users.
-var behind = door.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call]()
+var behind = bridge.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call]()
 
 // whole are the features that are about all runs, and closed to who sees a part of them.
 var whole = []string{"advisor", "audit", "export", "journal", "nodes", "settings"}

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/door"
+	"github.com/escapement-go/scheduler/internal/bridge"
 )
 
 // A scene is what the rules below look at: how things are now, and how they were lately.
@@ -79,7 +79,7 @@ func needHealth(s *scene) (found []Need) {
 		level = "failed"
 	}
 	for _, reason := range s.health.Reasons {
-		if reason == door.ClockDoubt { // nobody has to do anything
+		if reason == bridge.ClockDoubt { // nobody has to do anything
 			continue
 		}
 		found = append(found, Need{Kind: "health", Level: level, Title: "Node " + s.health.Node + " is not well", Text: reason, Values: NeedAbout{Node: s.health.Node}})

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/clock"
-	"github.com/escapement-go/scheduler/internal/door"
 	"github.com/escapement-go/scheduler/records"
 )
 
@@ -142,7 +142,7 @@ func (o *operation) together() int {
 // changeRuns does the action to some runs, and waits until others may follow. A run that has gone on by itself meanwhile does not count.
 func (a *api) changeRuns(o *operation, ids []scheduler.RunID) error {
 	first := o.state.Done == 0 && len(ids) == o.first
-	done, err := door.ChangeMany(o.ctx, func(yield func(scheduler.RunID, error) bool) {
+	done, err := bridge.ChangeMany(o.ctx, func(yield func(scheduler.RunID, error) bool) {
 		for _, id := range ids {
 			if !yield(id, nil) {
 				return

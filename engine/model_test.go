@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/engine"
-	"github.com/escapement-go/scheduler/internal/thorough"
+	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
 // model is the wheel as one would write it without a thought for speed: a list that is searched for the least.

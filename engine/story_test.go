@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/engine"
-	"github.com/escapement-go/scheduler/internal/golden"
+	"github.com/escapement-go/scheduler/internal/test/golden"
 )
 
 // TestStories plays the scripts in testdata, see [golden.Play].

@@ -11,13 +11,13 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/door"
+	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/store"
 )
 
 // root reaches what a scheduler does not show its users.
-var root = door.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call]()
+var root = bridge.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call]()
 
 // A Box is a table of your database that has the calls which are to become runs. It is safe for concurrent use.
 type Box struct {

@@ -9,11 +9,11 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/door"
+	"github.com/escapement-go/scheduler/internal/bridge"
 )
 
 // behind reaches what a scheduler does not show its users.
-var behind = door.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call]()
+var behind = bridge.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call]()
 
 // A Scheduler is one that runs in a test. All methods of [scheduler.Scheduler] work as ever.
 type Scheduler struct {
@@ -57,7 +57,7 @@ func RunAt(t *testing.T, begin time.Time, f func(t *testing.T, s *Scheduler), op
 			scheduler.WithLogger(slog.New(slog.NewTextHandler(t.Output(), nil))), scheduler.WithMiddleware(s.spoil),
 			scheduler.WithRetention(scheduler.Retention{}), // a test of a year can look at all of it
 		}, opts...)
-		s.opts = append(s.opts, behind.Test(door.Parts{Alone: true})) // in virtual time no network answers
+		s.opts = append(s.opts, behind.Test(bridge.Parts{Alone: true})) // in virtual time no network answers
 		s.start()
 		t.Cleanup(s.stop)
 		f(t, s)

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/escapement-go/scheduler/internal/golden"
+	"github.com/escapement-go/scheduler/internal/test/golden"
 	"github.com/escapement-go/scheduler/store"
 )
 

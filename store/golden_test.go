@@ -14,7 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 	"github.com/tinylib/msgp/msgp"
 
-	"github.com/escapement-go/scheduler/internal/golden"
+	"github.com/escapement-go/scheduler/internal/test/golden"
 	"github.com/escapement-go/scheduler/store"
 )
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/escapement-go/scheduler/internal/golden"
+	"github.com/escapement-go/scheduler/internal/test/golden"
 	"github.com/escapement-go/scheduler/store"
 )
 

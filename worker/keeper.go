@@ -5,7 +5,7 @@ import (
 	"math"
 	"time"
 
-	"github.com/escapement-go/scheduler/internal/precise"
+	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -25,7 +25,7 @@ const (
 
 // keep is the one goroutine that waits for moments. It sleeps as long as there is none.
 func (p *Pool) keep() {
-	alarm := precise.New()
+	alarm := clock.NewTimer()
 	defer alarm.Close()
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()

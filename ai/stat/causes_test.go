@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/escapement-go/scheduler/ai/stat"
-	"github.com/escapement-go/scheduler/internal/thorough"
+	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
 // traits are how many values a run's traits have: its worker, version, queue, hour, schedule, and whether the worker has just started.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/ai/stat"
-	"github.com/escapement-go/scheduler/internal/thorough"
+	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
 // messages are errors of Go programs. $w is a word, $n a number, $h a hexadecimal one, $u a UUID, $i an address, $d a duration, $p a path,

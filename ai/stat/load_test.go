@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/escapement-go/scheduler/ai/stat"
-	"github.com/escapement-go/scheduler/internal/thorough"
+	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
 const week = 7 * 24

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/ai/stat"
-	"github.com/escapement-go/scheduler/internal/thorough"
+	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
 // A partner is down for a minute or so. Retries wait 1 s, 2 s, 4 s and so on, with full jitter.

@@ -24,7 +24,7 @@ import (
 	"github.com/escapement-go/scheduler/bench/internal/conditions"
 	"github.com/escapement-go/scheduler/bench/internal/program"
 	"github.com/escapement-go/scheduler/bench/internal/spread"
-	"github.com/escapement-go/scheduler/internal/harness"
+	"github.com/escapement-go/scheduler/internal/test/harness"
 	"github.com/escapement-go/scheduler/worker/remote"
 )
 

@@ -13,7 +13,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/bench/internal/conditions"
-	"github.com/escapement-go/scheduler/internal/harness"
+	"github.com/escapement-go/scheduler/internal/test/harness"
 	"github.com/escapement-go/scheduler/worker/remote"
 )
 

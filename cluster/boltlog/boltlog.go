@@ -17,7 +17,7 @@ import (
 	bolterrors "go.etcd.io/bbolt/errors"
 
 	"github.com/escapement-go/scheduler/cluster"
-	"github.com/escapement-go/scheduler/internal/boltfile"
+	"github.com/escapement-go/scheduler/internal/disk"
 )
 
 // The names of the logs in a data folder: this one, and the default one.
@@ -52,11 +52,11 @@ func Open(dir string) (cluster.LogStore, error) {
 
 	path := filepath.Join(dir, name)
 	s, err := raftboltdb.New(raftboltdb.Options{Path: path, BoltOptions: options, MsgpackUseNewTimeFormat: true})
-	damage, is := errors.AsType[*boltfile.DamageError](err)
+	damage, is := errors.AsType[*disk.CorruptError](err)
 	switch {
 	case is:
 		return nil, fmt.Errorf("%w: open %s: %s", cluster.ErrDamaged, path, damage.Reason)
-	case errors.Is(err, bolterrors.ErrTimeout), errors.Is(err, boltfile.ErrLocked):
+	case errors.Is(err, bolterrors.ErrTimeout), errors.Is(err, disk.ErrLocked):
 		return nil, fmt.Errorf("%w: %s", cluster.ErrFolderInUse, path)
 	case errors.Is(err, bolterrors.ErrInvalid), errors.Is(err, bolterrors.ErrChecksum), errors.Is(err, bolterrors.ErrVersionMismatch):
 		return nil, fmt.Errorf("%w: open %s: %w", cluster.ErrDamaged, path, err)
@@ -87,16 +87,16 @@ func openChecked(path string, flag int, perm os.FileMode) (*os.File, error) {
 }
 
 func lockAndCheck(f *os.File) error {
-	if err := boltfile.Lock(f); err != nil {
+	if err := disk.Lock(f); err != nil {
 		return err
 	}
 	info, err := f.Stat()
 	if err != nil || info.Size() == 0 {
 		return err // bbolt turns it into a new file
 	}
-	content, err := boltfile.Check(f)
+	content, err := disk.CheckBolt(f)
 	if err == nil && content.Behind {
-		err = &boltfile.DamageError{Reason: "one of its two meta pages is unreadable, and the last entries may be lost with it"}
+		err = &disk.CorruptError{Reason: "one of its two meta pages is unreadable, and the last entries may be lost with it"}
 	}
 	return err
 }

@@ -7,7 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/escapement-go/scheduler/internal/durable"
+	"github.com/escapement-go/scheduler/internal/disk"
 )
 
 // folder is the directory of a log: the seam at which tests put a disk that loses power. Names are base names.
@@ -48,7 +48,7 @@ func openDir(dir string) (dirFolder, error) {
 	if err := os.MkdirAll(d.dir, 0o700); err != nil {
 		return d, fmt.Errorf("make folder: %w", err)
 	}
-	return d, durable.Folder(filepath.Dir(d.dir))
+	return d, disk.SyncDir(filepath.Dir(d.dir))
 }
 
 func (d dirFolder) path(name string) string { return filepath.Join(d.dir, name) }
@@ -88,7 +88,7 @@ func (d dirFolder) Create(name string) (file, error) { return d.open(name, os.O_
 func (d dirFolder) Open(name string) (file, error)   { return d.open(name, 0) }
 func (d dirFolder) Rename(from, to string) error     { return os.Rename(d.path(from), d.path(to)) }
 func (d dirFolder) Remove(name string) error         { return os.Remove(d.path(name)) }
-func (d dirFolder) Sync() error                      { return durable.Folder(d.dir) }
+func (d dirFolder) Sync() error                      { return disk.SyncDir(d.dir) }
 
 // osFile is a file of the operating system.
 type osFile struct{ *os.File }

@@ -13,7 +13,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/escapement-go/scheduler/cluster/seglog"
-	"github.com/escapement-go/scheduler/internal/testmain"
+	"github.com/escapement-go/scheduler/internal/test/testmain"
 )
 
 var update = flag.Bool("update", false, "write the golden files again")

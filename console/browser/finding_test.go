@@ -17,7 +17,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/console"
-	"github.com/escapement-go/scheduler/internal/harness"
+	"github.com/escapement-go/scheduler/internal/test/harness"
 )
 
 // One run of 100,000 is found by the end of its ID, by what it is about and by a text in its input. The address of what was found shows the

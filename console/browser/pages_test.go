@@ -15,7 +15,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/console"
-	"github.com/escapement-go/scheduler/internal/harness"
+	"github.com/escapement-go/scheduler/internal/test/harness"
 )
 
 //go:embed testdata/axe.min.js

@@ -101,8 +101,8 @@ func TestTheSchedulerStillSaysWhatIsTranslated(t *testing.T) {
 
 // speakers are the files with sentences that people read in the console, and not only in errors and logs.
 var speakers = []string{
-	"console/problem.go", "console/operations.go", "internal/declare/keeper.go", "internal/dispatch/gates.go", "internal/dispatch/breaker.go", "internal/dispatch/wants.go", "internal/dispatch/verdict.go",
-	"internal/forecast/lint.go", "internal/ledger/*.go", "internal/node/explain.go", "internal/node/health.go", "internal/node/canary.go", "internal/node/peers.go",
+	"console/problem.go", "console/operations.go", "internal/schedule/reconcile/keeper.go", "internal/dispatch/gates.go", "internal/dispatch/breaker.go", "internal/dispatch/wants.go", "internal/dispatch/verdict.go",
+	"internal/schedule/forecast/lint.go", "internal/schedule/ledger/*.go", "internal/node/explain.go", "internal/node/health.go", "internal/node/canary.go", "internal/node/peers.go",
 	"engine/cron/lint*.go", "engine/cron/parse.go", "engine/cron/field.go", "engine/cron/value.go", "engine/cron/modifier.go", "engine/cron/hint.go",
 	"engine/cron/zone.go", "store/ticks.go", "store/overlap.go", "store/timetable.go", "store/audit.go",
 }

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/engine/cron"
-	"github.com/escapement-go/scheduler/internal/thorough"
+	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
 // TestExpr_Days compares the days on which random day fields fit with the model, day by

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/escapement-go/scheduler/engine/cron"
-	"github.com/escapement-go/scheduler/internal/thorough"
+	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
 func TestExpr_String(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/escapement-go/scheduler/internal/spell"
+	"github.com/escapement-go/scheduler/internal/suggest"
 )
 
 // This file guesses what a faulty expression was meant to say.
@@ -44,7 +44,7 @@ func macroHint(name string) string {
 	}
 
 	for _, m := range [...]string{"@yearly", "@annually", "@monthly", "@weekly", "@daily", "@midnight", "@hourly"} {
-		if spell.Near(lower, m) {
+		if suggest.Near(lower, m) {
 			return fmt.Sprintf("did you mean %s?", m)
 		}
 	}
@@ -151,7 +151,7 @@ func (p *parser) nameHint(s string) string {
 	}
 
 	for i := 0; i < len(names); i += 3 {
-		if spell.Near(up, names[i:i+3]) {
+		if suggest.Near(up, names[i:i+3]) {
 			return fmt.Sprintf("did you mean %s?", names[i:i+3])
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/dispatch"
-	"github.com/escapement-go/scheduler/internal/thorough"
+	"github.com/escapement-go/scheduler/internal/test/thorough"
 	"github.com/escapement-go/scheduler/store"
 )
 

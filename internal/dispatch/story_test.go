@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/dispatch"
-	"github.com/escapement-go/scheduler/internal/golden"
+	"github.com/escapement-go/scheduler/internal/test/golden"
 	"github.com/escapement-go/scheduler/store"
 )
 

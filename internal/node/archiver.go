@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
-	"github.com/escapement-go/scheduler/internal/archive"
+	"github.com/escapement-go/scheduler/internal/backup/archive"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/boltstore"
 	"github.com/escapement-go/scheduler/store/frames"

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
-	"github.com/escapement-go/scheduler/internal/archive"
-	"github.com/escapement-go/scheduler/internal/durable"
+	"github.com/escapement-go/scheduler/internal/backup/archive"
+	"github.com/escapement-go/scheduler/internal/disk"
 )
 
 // Backups say where a node writes backups by itself, how often, and how many it keeps. None are written if Dir is "".
@@ -155,7 +155,7 @@ func (c *copies) write(ctx context.Context) (done Backup, err error) {
 		return done, err
 	}
 	done.File, done.Time = filepath.Join(dir, name), began
-	err = errors.Join(durable.Folder(dir), c.prune(dir))
+	err = errors.Join(disk.SyncDir(dir), c.prune(dir))
 	c.archive.look()
 	return done, err
 }

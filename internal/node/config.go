@@ -10,9 +10,9 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/escapement-go/scheduler/cluster"
-	"github.com/escapement-go/scheduler/internal/ask"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/dispatch"
+	"github.com/escapement-go/scheduler/internal/schedule/triggereval"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -32,20 +32,20 @@ type Config struct {
 	App        string
 	Generation uint64
 
-	Handlers   map[string]worker.Handler // by task
-	Tasks      []string                  // that are asked for here, besides those that have handlers
-	Queues     map[string]store.Queue    // that are declared
-	Tenants    map[string]store.Queue    // that are declared, by name
-	Uses       []string                  // queues of the tasks that have handlers
-	Middleware []Middleware              // the first one is the outermost
-	Slots      int                       // handlers at a time; 0: none
-	Packs      bool                      // some of the handlers do many runs at a time
-	Labels     []store.Pair              // of the worker, sorted
-	Resources  []store.Use               // that the worker has, sorted
-	Codec      worker.Codec              // nil: inputs and results are as they are
-	Host       any                       // what handlers get as the host of their attempt
-	MaxPayload int                       // bytes of a result and of a checkpoint
-	Triggers   map[string]ask.Func       // written in Go, by name
+	Handlers   map[string]worker.Handler   // by task
+	Tasks      []string                    // that are asked for here, besides those that have handlers
+	Queues     map[string]store.Queue      // that are declared
+	Tenants    map[string]store.Queue      // that are declared, by name
+	Uses       []string                    // queues of the tasks that have handlers
+	Middleware []Middleware                // the first one is the outermost
+	Slots      int                         // handlers at a time; 0: none
+	Packs      bool                        // some of the handlers do many runs at a time
+	Labels     []store.Pair                // of the worker, sorted
+	Resources  []store.Use                 // that the worker has, sorted
+	Codec      worker.Codec                // nil: inputs and results are as they are
+	Host       any                         // what handlers get as the host of their attempt
+	MaxPayload int                         // bytes of a result and of a checkpoint
+	Triggers   map[string]triggereval.Func // written in Go, by name
 	Retention  dispatch.Retention
 	Backups    Backups
 

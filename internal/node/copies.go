@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/escapement-go/scheduler/internal/calm"
+	"github.com/escapement-go/scheduler/internal/throttle"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/boltstore"
 )
@@ -20,8 +20,8 @@ type copies struct {
 	*replica
 	plan     Backups
 	log      *slog.Logger
-	calm     *calm.Budget // of testing the archive
-	inFolder bool         // the copies come from a data folder, which can be read again
+	calm     *throttle.Budget // of testing the archive
+	inFolder bool             // the copies come from a data folder, which can be read again
 
 	works   context.Context        //nolint:containedctx // ends with the node's work; set before the node is ready
 	writing sync.WaitGroup         // copies that are being written

@@ -11,11 +11,11 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/escapement-go/scheduler/internal/calm"
+	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/dispatch"
-	"github.com/escapement-go/scheduler/internal/precise"
 	"github.com/escapement-go/scheduler/internal/runlog"
 	"github.com/escapement-go/scheduler/internal/telemetry"
+	"github.com/escapement-go/scheduler/internal/throttle"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -36,7 +36,7 @@ type Node struct {
 	cfg      Config
 	tel      *telemetry.Telemetry
 	log      *slog.Logger
-	alarm    *precise.Timer
+	alarm    *clock.Timer
 	dispatch *dispatch.Dispatcher
 	host     *host
 	contact  *contact
@@ -46,8 +46,8 @@ type Node struct {
 	alerts   *alerts // nil if the application has no function for them
 	beside   background
 	reign    atomic.Pointer[reign]
-	others   sync.Map     // of Also: func() []string
-	calm     *calm.Budget // of work on the past
+	others   sync.Map         // of Also: func() []string
+	calm     *throttle.Budget // of work on the past
 
 	loops sync.WaitGroup
 	works context.Context    //nolint:containedctx // of the loops

@@ -13,7 +13,7 @@ import (
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/node"
-	"github.com/escapement-go/scheduler/internal/testmain"
+	"github.com/escapement-go/scheduler/internal/test/testmain"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/memstore"
 	"github.com/escapement-go/scheduler/worker"

@@ -14,7 +14,6 @@ import (
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/dispatch"
-	"github.com/escapement-go/scheduler/internal/precise"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -52,7 +51,7 @@ func (n *Node) openFolder(ctx context.Context) error {
 
 // openLog makes the dispatcher, which gets to work once this node leads, and opens the log below it.
 func (n *Node) openLog(ctx context.Context) error {
-	n.alarm = precise.New()
+	n.alarm = clock.NewTimer()
 	n.triggers.asker.Start(ctx)
 	n.connect(dispatch.New(dispatch.Config{
 		Kick:      func() { n.raft.Kick() },

@@ -12,11 +12,11 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
-	"github.com/escapement-go/scheduler/internal/archive"
-	"github.com/escapement-go/scheduler/internal/calm"
+	"github.com/escapement-go/scheduler/internal/backup/archive"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/dispatch"
 	"github.com/escapement-go/scheduler/internal/runlog"
+	"github.com/escapement-go/scheduler/internal/throttle"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -92,11 +92,11 @@ func bounded(st *store.State) error {
 }
 
 // newCalm returns what work on the past may take from the runs beside it: a tenth of a processor, where there are few.
-func newCalm() *calm.Budget {
+func newCalm() *throttle.Budget {
 	if runtime.GOMAXPROCS(0) > 4 {
 		return nil
 	}
-	return new(calm.Budget)
+	return new(throttle.Budget)
 }
 
 // frozen is a clock that shows one time.

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
-	"github.com/escapement-go/scheduler/internal/ask"
 	"github.com/escapement-go/scheduler/internal/dispatch"
 	"github.com/escapement-go/scheduler/internal/runlog"
+	"github.com/escapement-go/scheduler/internal/schedule/triggereval"
 	"github.com/escapement-go/scheduler/internal/session"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -20,14 +20,14 @@ import (
 // A question is what one node asks another, mostly the one that leads, because the answer is only there. Questions change
 // nothing. A node that does not know a field ignores it, and answers what is left.
 type question struct {
-	Gates   *store.RunID  `json:"gates,omitempty"`   // how the gates stand for this waiting run
-	Trigger *ask.Question `json:"trigger,omitempty"` // what a Go trigger says; of any node
-	Waits   string        `json:"waits,omitempty"`   // why this schedule waits for its trigger
-	Running *handlersOf   `json:"running,omitempty"` // how far the node's handlers are; of any node
-	Ready   bool          `json:"ready,omitempty"`   // what waits for a worker
-	Said    uint64        `json:"said,omitempty"`    // how far the handlers are of the worker with this session, which is no node
-	Workers bool          `json:"workers,omitempty"` // who is attached
-	Log     *logQuestion  `json:"log,omitempty"`     // what a run has said; of any node
+	Gates   *store.RunID          `json:"gates,omitempty"`   // how the gates stand for this waiting run
+	Trigger *triggereval.Question `json:"trigger,omitempty"` // what a Go trigger says; of any node
+	Waits   string                `json:"waits,omitempty"`   // why this schedule waits for its trigger
+	Running *handlersOf           `json:"running,omitempty"` // how far the node's handlers are; of any node
+	Ready   bool                  `json:"ready,omitempty"`   // what waits for a worker
+	Said    uint64                `json:"said,omitempty"`    // how far the handlers are of the worker with this session, which is no node
+	Workers bool                  `json:"workers,omitempty"` // who is attached
+	Log     *logQuestion          `json:"log,omitempty"`     // what a run has said; of any node
 }
 
 // handlersOf chooses the handler of one run, or all if the ID is zero.
@@ -37,11 +37,11 @@ type handlersOf struct {
 
 // An answer has what was asked for; the other fields are zero.
 type answer struct {
-	Gates   []dispatch.Gate  `json:"gates,omitempty"`
-	Ahead   int              `json:"ahead,omitempty"` // how many runs come before it
-	Trigger *ask.Reply       `json:"trigger,omitempty"`
-	Waits   string           `json:"waits,omitempty"` // "" if it does not
-	Running []worker.Running `json:"running,omitempty"`
+	Gates   []dispatch.Gate    `json:"gates,omitempty"`
+	Ahead   int                `json:"ahead,omitempty"` // how many runs come before it
+	Trigger *triggereval.Reply `json:"trigger,omitempty"`
+	Waits   string             `json:"waits,omitempty"` // "" if it does not
+	Running []worker.Running   `json:"running,omitempty"`
 
 	Ready   map[string]dispatch.ReadyRuns `json:"ready,omitzero"` // by queue; empty if nothing waits, nil if this node does not lead
 	Said    []session.Said                `json:"said,omitempty"`
@@ -56,7 +56,7 @@ const answerTime = time.Second
 type peers struct {
 	*replica
 	dispatch *dispatch.Dispatcher
-	asker    *ask.Asker
+	asker    *triggereval.Asker
 	host     *host
 	logs     *logs
 }

@@ -12,10 +12,10 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
-	"github.com/escapement-go/scheduler/internal/archive"
+	"github.com/escapement-go/scheduler/internal/backup/archive"
+	"github.com/escapement-go/scheduler/internal/backup/replay"
 	"github.com/escapement-go/scheduler/internal/dispatch"
-	"github.com/escapement-go/scheduler/internal/replay"
-	"github.com/escapement-go/scheduler/internal/trigger"
+	"github.com/escapement-go/scheduler/internal/schedule/trigger"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/memstore"
 )

@@ -9,7 +9,7 @@ import (
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/lists"
-	"github.com/escapement-go/scheduler/internal/spell"
+	"github.com/escapement-go/scheduler/internal/suggest"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -133,7 +133,7 @@ func (r *replica) Declared(task string) error {
 // unknownTask says which task was probably meant, or what makes one known.
 func (r *replica) unknownTask(name string) error {
 	hint := "register a handler with WithHandler; if only other processes have one, name the task in WithTasks of a node"
-	if meant := spell.Nearest(name, cluster.Walk(r.raft, (*store.State).Tasks)); meant != "" {
+	if meant := suggest.Nearest(name, cluster.Walk(r.raft, (*store.State).Tasks)); meant != "" {
 		hint = fmt.Sprintf("did you mean %q?", meant)
 	}
 	return fmt.Errorf("%w %q: %s", store.ErrUnknownTask, name, hint)
@@ -149,7 +149,7 @@ func (r *replica) PutQueue(ctx context.Context, q store.Queue, part store.QueueP
 		return fmt.Errorf("%w: it has no runs; SetTenant makes it known", err)
 	}
 	hint := "it has no runs; SetQueue makes it known"
-	if meant := spell.Nearest(q.Name, r.queueNames()); meant != "" {
+	if meant := suggest.Nearest(q.Name, r.queueNames()); meant != "" {
 		hint = fmt.Sprintf("did you mean %q?", meant)
 	}
 	return fmt.Errorf("%w: %s", err, hint)

@@ -13,8 +13,8 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/escapement-go/scheduler/cluster"
-	"github.com/escapement-go/scheduler/internal/archive"
-	"github.com/escapement-go/scheduler/internal/durable"
+	"github.com/escapement-go/scheduler/internal/backup/archive"
+	"github.com/escapement-go/scheduler/internal/disk"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/boltstore"
 )
@@ -134,7 +134,7 @@ func restore(dir string, r io.Reader, id string, after *since) error {
 	if err := fill(dir, r, id, after); err != nil {
 		return err
 	}
-	return errors.Join(os.Remove(mark), durable.Folder(dir))
+	return errors.Join(os.Remove(mark), disk.SyncDir(dir))
 }
 
 // leftovers are the names of what a restore may leave: the mark, the database, the log and the node's ID.
@@ -144,7 +144,7 @@ var leftovers = []string{restoringFile, "state.db", "state.new-*", "in-use-by", 
 // Errors: [store.ErrConflict]; [boltstore.ErrInUse] if that restore is still at work.
 func vacate(dir, mark string) error {
 	files, err := os.ReadDir(dir)
-	files = slices.DeleteFunc(files, func(f os.DirEntry) bool { return f.Name() == durable.LostAndFound }) // of a new disk
+	files = slices.DeleteFunc(files, func(f os.DirEntry) bool { return f.Name() == disk.LostAndFound }) // of a new disk
 	if err != nil || len(files) == 0 {
 		return err
 	}

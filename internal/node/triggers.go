@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/engine/cron"
-	"github.com/escapement-go/scheduler/internal/ask"
 	"github.com/escapement-go/scheduler/internal/dispatch"
-	"github.com/escapement-go/scheduler/internal/trigger"
+	"github.com/escapement-go/scheduler/internal/schedule/trigger"
+	"github.com/escapement-go/scheduler/internal/schedule/triggereval"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -17,18 +17,18 @@ import (
 // functions that only some nodes have and that may hang: so these are asked, with a patience.
 type triggers struct {
 	*replica
-	functions map[string]ask.Func
+	functions map[string]triggereval.Func
 	calendars trigger.Cache
-	asker     *ask.Asker
+	asker     *triggereval.Asker
 }
 
 // newAsker makes what asks Go triggers on this node and, over the network, on others.
-func (n *Node) newAsker() *ask.Asker {
-	return ask.New(ask.Config{
-		Trigger:   func(name string) ask.Func { return n.functions[name] },
+func (n *Node) newAsker() *triggereval.Asker {
+	return triggereval.New(triggereval.Config{
+		Trigger:   func(name string) triggereval.Func { return n.functions[name] },
 		Calendars: &n.calendars,
 		Peers:     n.otherNodes,
-		Ask: func(ctx context.Context, node string, q *ask.Question) (*ask.Reply, error) {
+		Ask: func(ctx context.Context, node string, q *triggereval.Question) (*triggereval.Reply, error) {
 			a, err := n.ask(ctx, node, question{Trigger: q})
 			if err != nil {
 				return nil, err
@@ -40,11 +40,11 @@ func (n *Node) newAsker() *ask.Asker {
 }
 
 // Query begins a query that may ask Go triggers of this node. It does not outlast ctx.
-func (t *triggers) Query(ctx context.Context) *ask.Query { return t.asker.Query(ctx) }
+func (t *triggers) Query(ctx context.Context) *triggereval.Query { return t.asker.Query(ctx) }
 
 // Env returns what the meaning of a schedule's trigger depends on: the named calendars, as find has them now, and Go triggers, of
 // which a nil query has none.
-func (t *triggers) Env(find func(name string) *store.Calendar, sc *store.Schedule, q *ask.Query) trigger.Env {
+func (t *triggers) Env(find func(name string) *store.Calendar, sc *store.Schedule, q *triggereval.Query) trigger.Env {
 	wall, elapsed := t.Now()
 	env := trigger.Env{ID: sc.ID, Cache: &t.calendars, Shift: wall - elapsed}
 	if q != nil {
@@ -71,7 +71,7 @@ func (t *triggers) compile(st *store.State, sc *store.Schedule) (*trigger.Rule, 
 	return rule, nil
 }
 
-// FirstTick asks the Go trigger of a schedule that does not exist yet for its first tick. Errors: [ask.ErrUnavailable],
+// FirstTick asks the Go trigger of a schedule that does not exist yet for its first tick. Errors: [triggereval.ErrUnavailable],
 // [store.ErrInvalid], that of ctx.
 func (t *triggers) FirstTick(ctx context.Context, sc *store.Schedule, patience time.Duration) (int64, error) {
 	wall, _ := t.LeaderNow()
@@ -84,7 +84,7 @@ func (t *triggers) FirstTick(ctx context.Context, sc *store.Schedule, patience t
 	}
 
 	next, err := t.asker.First(ctx, q, patience)
-	if err == nil || ctx.Err() != nil || errors.Is(err, ask.ErrUnavailable) {
+	if err == nil || ctx.Err() != nil || errors.Is(err, triggereval.ErrUnavailable) {
 		return next, err
 	}
 	return 0, fmt.Errorf("%w: %w", store.ErrInvalid, err)
@@ -92,5 +92,5 @@ func (t *triggers) FirstTick(ctx context.Context, sc *store.Schedule, patience t
 
 // NotAsked reports whether an error says that a Go trigger could not be asked. It may answer another time.
 func NotAsked(err error) bool {
-	return errors.Is(err, ask.ErrUnavailable) || errors.Is(err, ask.ErrMissing)
+	return errors.Is(err, triggereval.ErrUnavailable) || errors.Is(err, triggereval.ErrMissing)
 }

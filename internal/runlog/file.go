@@ -11,7 +11,7 @@ import (
 	"go.etcd.io/bbolt"
 	berrors "go.etcd.io/bbolt/errors"
 
-	"github.com/escapement-go/scheduler/internal/boltfile"
+	"github.com/escapement-go/scheduler/internal/disk"
 )
 
 // A file is a bbolt file with one bucket.
@@ -138,7 +138,7 @@ func (s *Store) judgeLocked(err error) error {
 		return nil
 	}
 	if errors.Is(err, errDamaged) {
-		_ = boltfile.Unlock(s.file.f)
+		_ = disk.Unlock(s.file.f)
 		_ = s.file.f.Close()
 	} else {
 		_ = s.file.db.Close()

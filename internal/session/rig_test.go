@@ -11,10 +11,10 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/dispatch"
-	"github.com/escapement-go/scheduler/internal/precise"
 	"github.com/escapement-go/scheduler/internal/session"
-	"github.com/escapement-go/scheduler/internal/testmain"
+	"github.com/escapement-go/scheduler/internal/test/testmain"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -165,7 +165,7 @@ func (r *rig) lead() *leader {
 	r.depose()
 	ctx, stop := context.WithCancel(r.ctx)
 	l := &leader{rig: r, kick: make(chan struct{}, 1), ctx: ctx, stop: stop}
-	alarm := precise.New()
+	alarm := clock.NewTimer()
 	l.d = dispatch.New(dispatch.Config{
 		Kick: func() {
 			select {

@@ -11,7 +11,7 @@ import (
 	"go.opentelemetry.io/otel/sdk/metric/metricdata"
 
 	"github.com/escapement-go/scheduler/internal/telemetry"
-	"github.com/escapement-go/scheduler/internal/testmain"
+	"github.com/escapement-go/scheduler/internal/test/testmain"
 )
 
 func TestMain(m *testing.M) { testmain.Run(m) }

@@ -24,7 +24,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/harness"
+	"github.com/escapement-go/scheduler/internal/test/harness"
 	"github.com/escapement-go/scheduler/outbox"
 	"github.com/escapement-go/scheduler/worker/remote"
 )

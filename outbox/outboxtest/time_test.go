@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/apitest"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/outbox"
 	"github.com/escapement-go/scheduler/schedulertest"
 	"github.com/escapement-go/scheduler/store"

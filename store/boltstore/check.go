@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/escapement-go/scheduler/internal/boltfile"
+	"github.com/escapement-go/scheduler/internal/disk"
 )
 
 func damaged(format string, args ...any) error {
@@ -14,8 +14,8 @@ func damaged(format string, args ...any) error {
 
 // lock takes the file's lock, without waiting. Errors: [ErrInUse].
 func lock(f *os.File) error {
-	err := boltfile.Lock(f)
-	if errors.Is(err, boltfile.ErrLocked) {
+	err := disk.Lock(f)
+	if errors.Is(err, disk.ErrLocked) {
 		return ErrInUse
 	}
 	return err
@@ -26,8 +26,8 @@ func lock(f *os.File) error {
 // log has what it lacks. Errors: [CorruptError], those of the operating system.
 // Cost: reads every page in use once.
 func checkFile(f *os.File) (map[string]uint64, error) {
-	content, err := boltfile.Check(f)
-	if damage, is := errors.AsType[*boltfile.DamageError](err); is {
+	content, err := disk.CheckBolt(f)
+	if damage, is := errors.AsType[*disk.CorruptError](err); is {
 		return nil, &CorruptError{Reason: damage.Reason}
 	}
 	return content.Rows, err

@@ -14,7 +14,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 	"go.etcd.io/bbolt"
 
-	"github.com/escapement-go/scheduler/internal/durable"
+	"github.com/escapement-go/scheduler/internal/disk"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -172,7 +172,7 @@ func (s *Store) replace(r io.Reader) error {
 	}
 	s.file, s.head, s.err, s.retry = f, head, nil, false
 	s.tallies = tallies{} // its transactions have other numbers
-	return durable.Folder(s.dir)
+	return disk.SyncDir(s.dir)
 }
 
 // CheckCopy reads a copy that [Store.Backup] has written to a file, from the disk where the

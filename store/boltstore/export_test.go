@@ -7,13 +7,13 @@ import (
 
 	"go.etcd.io/bbolt"
 
-	"github.com/escapement-go/scheduler/internal/boltfile"
+	"github.com/escapement-go/scheduler/internal/disk"
 )
 
 // BreakFile makes what is written to the file fail, once, as a disk does that
 // reports an error: reading mapped pages goes on.
 func (s *Store) BreakFile() {
-	_ = boltfile.Unlock(s.file.f)
+	_ = disk.Unlock(s.file.f)
 	_ = s.file.f.Close()
 }
 

@@ -12,8 +12,7 @@ import (
 	"go.etcd.io/bbolt"
 	berrors "go.etcd.io/bbolt/errors"
 
-	"github.com/escapement-go/scheduler/internal/boltfile"
-	"github.com/escapement-go/scheduler/internal/durable"
+	"github.com/escapement-go/scheduler/internal/disk"
 )
 
 // fileName is the state's file in its folder; a file that is to take its place
@@ -122,7 +121,7 @@ func createFile(path string) (*file, error) {
 		return nil, err
 	}
 
-	if err := durable.Folder(dir); err != nil {
+	if err := disk.SyncDir(dir); err != nil {
 		return nil, err
 	}
 	return openFile(path)
@@ -152,14 +151,14 @@ func makeDir(dir string) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
-	return durable.Folder(filepath.Dir(dir))
+	return disk.SyncDir(filepath.Dir(dir))
 }
 
 // close gives everything back, even if bbolt is stuck: if a fault has left its
 // locks taken for ever, only the file is closed.
 func (f *file) close(stuck bool) error {
 	if stuck {
-		return errors.Join(boltfile.Unlock(f.f), f.f.Close()) // the map stays, as long as the process does
+		return errors.Join(disk.Unlock(f.f), f.f.Close()) // the map stays, as long as the process does
 	}
 	return f.db.Close()
 }

@@ -3,7 +3,7 @@ package boltstore_test
 import (
 	"testing"
 
-	"github.com/escapement-go/scheduler/internal/testmain"
+	"github.com/escapement-go/scheduler/internal/test/testmain"
 )
 
 func TestMain(m *testing.M) { testmain.Run(m) }

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/escapement-go/scheduler/internal/thorough"
+	"github.com/escapement-go/scheduler/internal/test/thorough"
 	"github.com/escapement-go/scheduler/store"
 )
 

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/testmain"
+	"github.com/escapement-go/scheduler/internal/test/testmain"
 	"github.com/escapement-go/scheduler/worker/exec"
 )
 

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/door"
+	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/worker"
 )
 
@@ -96,7 +96,7 @@ func WithCommand(task scheduler.Task[Args, Exit], p Program) scheduler.Option {
 }
 
 // root lets options be refused.
-var root = door.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call]()
+var root = bridge.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call]()
 
 // findProgram returns the absolute path of a program.
 func findProgram(path string) (string, error) {

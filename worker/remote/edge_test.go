@@ -17,7 +17,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/apitest"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/worker"
 	"github.com/escapement-go/scheduler/worker/remote"
 )

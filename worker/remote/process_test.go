@@ -13,9 +13,9 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/apitest"
-	"github.com/escapement-go/scheduler/internal/harness"
-	"github.com/escapement-go/scheduler/internal/testmain"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+	"github.com/escapement-go/scheduler/internal/test/harness"
+	"github.com/escapement-go/scheduler/internal/test/testmain"
 	"github.com/escapement-go/scheduler/worker/remote"
 )
 

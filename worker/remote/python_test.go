@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/apitest"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
 // withGRPC returns a Python that has gRPC. The one that is found first may be another than Debian's, which has Debian's packages.

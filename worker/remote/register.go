@@ -15,13 +15,13 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/door"
+	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/store"
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
 
-var root = door.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call]()
+var root = bridge.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call]()
 
 // Register lets workers and clients that are processes of their own come to a scheduler, by a gRPC server of yours. The server's
 // listener, its credentials and its interceptors are yours too. In a cluster any node will do, and the more have it, the better: a

@@ -10,7 +10,7 @@ import (
 	"go.opentelemetry.io/otel/propagation"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/declare"
+	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 	"github.com/escapement-go/scheduler/store"
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
@@ -70,7 +70,7 @@ func readCalls(data []byte, maxPayload int) (*store.Enqueue, []string, error) {
 		if int(run.Spec) >= len(e.Specs) || run.ID.IsZero() {
 			return wrong(fmt.Errorf("run %d has no ID, or no task", i))
 		}
-		if err := errors.Join(optional("key", run.Key), declare.Payload(run.Input, run.Meta, maxPayload)); err != nil {
+		if err := errors.Join(optional("key", run.Key), reconcile.Payload(run.Input, run.Meta, maxPayload)); err != nil {
 			return nil, nil, err
 		}
 		if len(run.Input) > 0 && !json.Valid(run.Input) {
@@ -80,12 +80,12 @@ func readCalls(data []byte, maxPayload int) (*store.Enqueue, []string, error) {
 	return e, tasks, nil
 }
 
-// optional is [declare.Name] for what a run need not have.
+// optional is [reconcile.Name] for what a run need not have.
 func optional(what, name string) error {
 	if name == "" {
 		return nil
 	}
-	return declare.Own(what, name)
+	return reconcile.Own(what, name)
 }
 
 // readSpecs returns the names of the tasks that are asked for.
@@ -95,7 +95,7 @@ func readSpecs(encoded [][]byte) ([]string, error) {
 	for i, raw := range encoded {
 		spec, err := specs.Intern(raw)
 		if err == nil {
-			err = errors.Join(declare.Own("task name", spec.Task), declare.Own("queue name", spec.Queue), optional("tenant", spec.Tenant), declare.Wants(spec))
+			err = errors.Join(reconcile.Own("task name", spec.Task), reconcile.Own("queue name", spec.Queue), optional("tenant", spec.Tenant), reconcile.Wants(spec))
 		}
 		if err != nil {
 			return nil, err

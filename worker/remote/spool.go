@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/escapement-go/scheduler/internal/durable"
+	"github.com/escapement-go/scheduler/internal/disk"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -92,7 +92,7 @@ func (s *spool) write(data []byte) (name string, err error) {
 		err = os.Rename(f.Name(), name)
 	}
 	if err == nil {
-		err = durable.Folder(s.dir)
+		err = disk.SyncDir(s.dir)
 	}
 	if err != nil {
 		_ = os.Remove(f.Name()) // the first error says more

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/declare"
 	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
@@ -205,11 +205,11 @@ func (w workers) readSteps(ctx context.Context, q *pb.StepsRequest, data []byte)
 	for i := range add.Steps {
 		n := &add.Steps[i]
 		n.Error, n.Skipped = worker.CutError(n.Error), worker.CutError(n.Skipped)
-		if err := errors.Join(declare.Name("step name", n.Step.Name), optional("key", n.Run.Key), declare.Payload(n.Run.Input, n.Run.Meta, w.node.MaxPayload())); err != nil {
+		if err := errors.Join(reconcile.Name("step name", n.Step.Name), optional("key", n.Run.Key), reconcile.Payload(n.Run.Input, n.Run.Meta, w.node.MaxPayload())); err != nil {
 			return nil, err
 		}
 		if most := w.node.MaxPayload(); len(n.Result) > most {
-			return nil, declare.TooLarge("result", len(n.Result), most)
+			return nil, reconcile.TooLarge("result", len(n.Result), most)
 		}
 		for _, value := range [][]byte{n.Run.Input, n.Result} {
 			if len(value) > 0 && !json.Valid(value) {

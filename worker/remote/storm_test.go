@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/apitest"
-	"github.com/escapement-go/scheduler/internal/thorough"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
 var storm = scheduler.NewTask[time.Duration, int]("storm", apitest.Exact(0, 100))

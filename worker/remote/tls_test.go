@@ -19,7 +19,7 @@ import (
 	"google.golang.org/grpc/credentials"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/apitest"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/worker/remote"
 )
 

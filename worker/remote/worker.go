@@ -18,10 +18,10 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/clock"
-	"github.com/escapement-go/scheduler/internal/declare"
-	"github.com/escapement-go/scheduler/internal/door"
 	"github.com/escapement-go/scheduler/internal/runlog"
+	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 	"github.com/escapement-go/scheduler/internal/session"
 	"github.com/escapement-go/scheduler/internal/telemetry"
 	"github.com/escapement-go/scheduler/store"
@@ -36,7 +36,7 @@ type Worker struct {
 	pool     *worker.Pool // made by Run
 	spool    *spool
 	said     *runlog.Sender // takes what handlers say
-	opts     door.Worker
+	opts     bridge.Worker
 	client   *Client
 	tel      *telemetry.Telemetry
 	log      *slog.Logger
@@ -87,7 +87,7 @@ func NewWorker(cfg Config, opts ...scheduler.Option) (*Worker, error) {
 func nameOf(cfg Config) (string, error) {
 	if cfg.Name != "" || cfg.Dir == "" {
 		name := cmp.Or(cfg.Name, someName())
-		return name, declare.Name("name of the worker", name)
+		return name, reconcile.Name("name of the worker", name)
 	}
 	if err := os.MkdirAll(cfg.Dir, 0o700); err != nil {
 		return "", err
@@ -99,7 +99,7 @@ func nameOf(cfg Config) (string, error) {
 		kept = []byte(someName())
 		err = os.WriteFile(file, kept, 0o600)
 	}
-	return string(kept), errors.Join(err, declare.Name("name in "+file, string(kept)))
+	return string(kept), errors.Join(err, reconcile.Name("name in "+file, string(kept)))
 }
 
 // someName returns a name that no other process has.
@@ -109,7 +109,7 @@ func someName() string {
 		end[i] = byte(rand.Uint32())
 	}
 	host, err := os.Hostname()
-	if err != nil || declare.Name("host", host) != nil {
+	if err != nil || reconcile.Name("host", host) != nil {
 		host = "worker"
 	}
 	return host + "-" + hex.EncodeToString(end)

@@ -15,7 +15,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/declare"
+	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 	"github.com/escapement-go/scheduler/internal/session"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -32,12 +32,12 @@ func (w workers) Open(ctx context.Context, q *pb.OpenRequest) (*pb.OpenResponse,
 	if err := w.admit(ctx, q.Name, q.Tasks...); err != nil {
 		return nil, statusOf(err)
 	}
-	err := errors.Join(declare.Name("name of the worker", q.Name), checkPatience(time.Duration(q.Patience)))
+	err := errors.Join(reconcile.Name("name of the worker", q.Name), checkPatience(time.Duration(q.Patience)))
 	for _, task := range q.Tasks {
-		err = errors.Join(err, declare.Own("task name", task))
+		err = errors.Join(err, reconcile.Own("task name", task))
 	}
 	for _, queue := range q.Queues {
-		err = errors.Join(err, declare.Name("queue name", queue))
+		err = errors.Join(err, reconcile.Name("queue name", queue))
 	}
 	labels, resources, wrong := gearOf(q)
 	err = errors.Join(err, wrong)
@@ -67,11 +67,11 @@ func (w workers) Open(ctx context.Context, q *pb.OpenRequest) (*pb.OpenResponse,
 // gearOf returns the labels and the resources of a worker, sorted.
 func gearOf(q *pb.OpenRequest) (labels []store.Pair, resources []store.Use, err error) {
 	for _, key := range slices.Sorted(maps.Keys(q.Labels)) {
-		err = errors.Join(err, declare.Own("label", key), declare.Name("value of label "+key, q.Labels[key]))
+		err = errors.Join(err, reconcile.Own("label", key), reconcile.Name("value of label "+key, q.Labels[key]))
 		labels = append(labels, store.Pair{Key: key, Value: q.Labels[key]})
 	}
 	for _, name := range slices.Sorted(maps.Keys(q.Resources)) {
-		err = errors.Join(err, declare.Name("resource", name))
+		err = errors.Join(err, reconcile.Name("resource", name))
 		resources = append(resources, store.Use{Name: name, N: min(q.Resources[name], math.MaxInt32)})
 	}
 	return labels, resources, err
@@ -202,7 +202,7 @@ func (w workers) check(r *store.Report) error {
 		return fmt.Errorf("outcome %d: %w", r.Outcome, scheduler.ErrInvalid)
 	}
 	if most := w.node.MaxPayload(); len(r.Result) > most {
-		return declare.TooLarge("result", len(r.Result), most)
+		return reconcile.TooLarge("result", len(r.Result), most)
 	}
 	if len(r.Result) > 0 && !json.Valid(r.Result) {
 		return fmt.Errorf("the result is not JSON: %w", scheduler.ErrInvalid)
@@ -219,7 +219,7 @@ func (w workers) check(r *store.Report) error {
 func (w workers) Checkpoint(ctx context.Context, q *pb.CheckpointRequest) (*pb.CheckpointResponse, error) {
 	err := w.admitHolder(ctx, q.Session, runID(q.Run), q.Fence)
 	if most := w.node.MaxPayload(); err == nil && len(q.Data) > most {
-		err = declare.TooLarge("state", len(q.Data), most)
+		err = reconcile.TooLarge("state", len(q.Data), most)
 	}
 	if err != nil {
 		return nil, statusOf(err)

@@ -13,8 +13,8 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/apitest"
-	"github.com/escapement-go/scheduler/internal/sim"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+	"github.com/escapement-go/scheduler/internal/test/sim"
 	"github.com/escapement-go/scheduler/worker/remote"
 )
 

@@ -1,9 +1,0 @@
-package schedules_test
-
-import (
-	"testing"
-
-	"github.com/escapement-go/scheduler/internal/testmain"
-)
-
-func TestMain(m *testing.M) { testmain.Run(m) }

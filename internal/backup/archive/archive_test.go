@@ -1,0 +1,484 @@
+package archive_test
+
+import (
+	"bytes"
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/escapement-go/scheduler/internal/backup/archive"
+	"github.com/escapement-go/scheduler/internal/test/thorough"
+	"github.com/escapement-go/scheduler/store"
+	"github.com/escapement-go/scheduler/store/frames"
+	"github.com/escapement-go/scheduler/store/memstore"
+	"github.com/escapement-go/scheduler/store/storetest"
+)
+
+// A world is a state with its log, in which an entry is stamped a second after the one before.
+type world struct {
+	tb      testing.TB
+	state   *store.State
+	db      *memstore.Store
+	gen     *storetest.Generator
+	log     []store.Entry
+	digests []uint64 // after each entry
+}
+
+func newWorld(tb testing.TB, seed uint64) *world {
+	tb.Helper()
+	g := storetest.NewGenerator(seed)
+	g.Clock = false
+	return &world{tb: tb, state: store.NewState(), db: memstore.New(memstore.Options{}), gen: g}
+}
+
+// run applies n more entries.
+func (w *world) run(n int) {
+	w.tb.Helper()
+	for range n {
+		index := uint64(len(w.log) + 1)
+		b := w.gen.Next(w.state)
+		data, err := store.EncodeBatch(nil, b)
+		if err != nil {
+			w.tb.Fatal(err)
+		}
+		e := store.Entry{Index: index, Term: 1, Data: data}
+		own, err := store.DecodeBatch(bytes.Clone(data))
+		if err != nil {
+			w.tb.Fatal(err)
+		}
+		_, events := w.state.Apply(index, 1, own)
+		w.gen.Observe(index, events)
+		w.log, w.digests = append(w.log, e), append(w.digests, w.state.Digest())
+	}
+}
+
+// begin begins a piece with what there is now.
+func (w *world) begin(to *archive.Writer) { w.beginAs(to, nil) }
+
+// beginAs begins the piece of a cluster that was restored, if it has an origin.
+func (w *world) beginAs(to *archive.Writer, origin *store.Origin) {
+	w.tb.Helper()
+	if f := w.state.TakeFlush(); f != nil {
+		if err := w.db.Commit(f, nil); err != nil {
+			w.tb.Fatal(err)
+		}
+		w.state.Flushed(f)
+	}
+	img, err := w.db.Image()
+	if err != nil {
+		w.tb.Fatal(err)
+	}
+	img.Meta.Origin = origin
+	var live bytes.Buffer
+	if err := frames.WriteLive(&live, img); err != nil {
+		w.tb.Fatal(err)
+	}
+	if err := to.Begin(time.Unix(0, img.Meta.Wall), img.Meta, &live); err != nil {
+		w.tb.Fatal(err)
+	}
+}
+
+func (w *world) append(to *archive.Writer) {
+	w.tb.Helper()
+	if err := to.Append(w.log[to.Last():]); err != nil {
+		w.tb.Fatal(err)
+	}
+}
+
+func (w *world) time(index int) time.Time { return time.Unix(0, w.log[index-1].Wall()) }
+
+func open(tb testing.TB, dir string) *archive.Archive {
+	tb.Helper()
+	a, err := archive.Open(dir)
+	if err != nil {
+		tb.Fatal(err)
+	}
+	return a
+}
+
+func noCheck(*store.State) error { return nil }
+
+// wantStates asks for the state after each entry, and compares it with what it was.
+func (w *world) wantStates(a *archive.Archive, from, to int) {
+	w.tb.Helper()
+	for index := from; index <= to; index += max((to-from)/20, 1) {
+		if index < len(w.log) && w.time(index).Equal(w.time(index+1)) {
+			continue // no time tells the two apart
+		}
+		st, _, err := a.State(w.tb.Context(), w.time(index), ^uint64(0), noCheck)
+		if err != nil {
+			w.tb.Fatalf("state after entry %d: %v", index, err)
+		}
+		if got := st.Digest(); got != w.digests[index-1] || st.Meta().Index != uint64(index) {
+			w.tb.Fatalf("state after entry %d: at index %d with digest %x, want %x", index, st.Meta().Index, got, w.digests[index-1])
+		}
+	}
+}
+
+func TestArchive_has_the_state_after_each_entry(t *testing.T) {
+	for seed := range uint64(2) {
+		w := newWorld(t, seed)
+		dir := t.TempDir()
+		to := archive.New(dir, "a")
+		w.run(50)
+		w.begin(to)
+		w.run(60)
+		w.append(to)
+		w.begin(to)
+		w.run(40)
+		w.append(to)
+		w.wantStates(open(t, dir), 50, 150)
+	}
+}
+
+// A power cut leaves any part of what was written last. What is whole counts, and the writer goes on behind it.
+func TestWriter_goes_on_after_a_power_cut_at_each_byte(t *testing.T) {
+	w := newWorld(t, 1)
+	dir := t.TempDir()
+	to := archive.New(dir, "a")
+	w.run(20)
+	w.begin(to)
+	files, err := filepath.Glob(filepath.Join(dir, "*.log"))
+	if err != nil || len(files) != 1 {
+		t.Fatalf("pieces: %v, %v", files, err)
+	}
+	before := size(t, files[0])
+	w.run(3)
+	w.append(to)
+	whole, err := os.ReadFile(files[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	step := int64(41)
+	if thorough.All() {
+		step = 7
+	}
+	for cut := before; cut <= int64(len(whole)); cut += step {
+		dir := t.TempDir()
+		if err := os.WriteFile(filepath.Join(dir, filepath.Base(files[0])), whole[:cut], 0o600); err != nil {
+			t.Fatal(err)
+		}
+		again, err := archive.Resume(dir, "a")
+		if err != nil {
+			t.Fatalf("cut at %d: %v", cut, err)
+		}
+		if again.Last() < 20 || again.Last() > 23 || cut == before && again.Last() != 20 {
+			t.Fatalf("cut at %d: goes on after entry %d", cut, again.Last())
+		}
+		w.append(again)
+		if err := again.Close(); err != nil {
+			t.Fatal(err)
+		}
+		w.wantStates(open(t, dir), 23, 23)
+	}
+}
+
+func size(t *testing.T, path string) int64 {
+	t.Helper()
+	info, err := os.Stat(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return info.Size()
+}
+
+func TestArchive_names_what_is_missing(t *testing.T) {
+	w := newWorld(t, 2)
+	dir := t.TempDir()
+	a := archive.New(dir, "a")
+	w.run(10)
+	w.begin(a)
+	w.run(10)
+	w.append(a)
+	w.run(10) // the log was cut before they were read
+	w.begin(a)
+	w.run(10)
+	w.append(a)
+
+	t.Run("a time before all", func(t *testing.T) {
+		_, _, err := open(t, dir).State(t.Context(), w.time(1).Add(-time.Hour), ^uint64(0), noCheck)
+		if !errors.Is(err, store.ErrNotFound) || !strings.Contains(err.Error(), "moments can be opened from "+w.time(10).UTC().Add(time.Second-1).Truncate(time.Second).Format(time.RFC3339)) {
+			t.Errorf("got %v", err)
+		}
+	})
+	t.Run("a gap", func(t *testing.T) {
+		got := open(t, dir)
+		if spans := got.Spans(); len(spans) != 2 || !spans[0].To.Equal(w.time(20)) || !spans[1].From.Equal(w.time(30)) {
+			t.Errorf("spans: %v", spans)
+		}
+		w.wantStates(got, 10, 20)
+		w.wantStates(got, 30, 40)
+		if _, _, err := got.State(t.Context(), w.time(25), ^uint64(0), noCheck); !errors.Is(err, store.ErrNotFound) {
+			t.Errorf("within the gap: %v", err)
+		}
+	})
+	t.Run("another node fills it", func(t *testing.T) {
+		b := archive.New(dir, "b")
+		other := newWorld(t, 2)
+		other.run(15)
+		other.begin(b)
+		other.run(25)
+		other.append(b)
+		got := open(t, dir)
+		if spans := got.Spans(); len(spans) != 1 {
+			t.Errorf("spans: %v", spans)
+		}
+		w.wantStates(got, 10, 40)
+	})
+}
+
+func TestArchive_names_a_damaged_piece(t *testing.T) {
+	w := newWorld(t, 3)
+	dir := t.TempDir()
+	to := archive.New(dir, "a")
+	w.run(10)
+	w.begin(to)
+	first := size(t, one(t, dir))
+	path := one(t, dir)
+	w.run(10)
+	w.append(to)
+	w.begin(to)
+
+	b, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	b[first+(int64(len(b))-first)/2] ^= 1
+	if err := os.WriteFile(path, b, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	_, _, err = open(t, dir).State(t.Context(), w.time(19), ^uint64(0), noCheck)
+	if !errors.Is(err, store.ErrCorrupt) || !strings.Contains(err.Error(), path) {
+		t.Errorf("a flipped bit: got %v", err)
+	}
+	if err := os.Remove(path); err != nil {
+		t.Fatal(err)
+	}
+	if _, _, err = open(t, dir).State(t.Context(), w.time(19), ^uint64(0), noCheck); !errors.Is(err, store.ErrNotFound) {
+		t.Errorf("a missing file: got %v", err)
+	}
+}
+
+func TestArchive_names_a_damaged_live_state(t *testing.T) {
+	w := newWorld(t, 3)
+	dir := t.TempDir()
+	w.run(10)
+	w.begin(archive.New(dir, "a"))
+	b, err := os.ReadFile(one(t, dir))
+	if err != nil {
+		t.Fatal(err)
+	}
+	b[len(b)-1] ^= 1
+	if err := os.WriteFile(one(t, dir), b, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if _, _, err := open(t, dir).State(t.Context(), w.time(10), ^uint64(0), noCheck); !errors.Is(err, store.ErrCorrupt) || !strings.Contains(err.Error(), one(t, dir)) {
+		t.Errorf("got %v", err)
+	}
+}
+
+func one(t *testing.T, dir string) string {
+	t.Helper()
+	files, err := filepath.Glob(filepath.Join(dir, "*.log"))
+	if err != nil || len(files) != 1 {
+		t.Fatalf("pieces: %v, %v", files, err)
+	}
+	return files[0]
+}
+
+// Else a restore would give an older state than there is, and say nothing.
+func TestCopy_where_the_log_ends_first(t *testing.T) {
+	w := newWorld(t, 5)
+	dir := t.TempDir()
+	to := archive.New(dir, "a")
+	w.run(10)
+	w.begin(to)
+	w.run(10)
+	w.append(to)
+	w.run(20) // after a fault, nothing of it is archived
+	for _, index := range []int{10, 30} {
+		name := archive.Name{Begun: w.time(index), Index: uint64(index), Node: "a"}.File(archive.CopySuffix)
+		if err := os.WriteFile(filepath.Join(dir, name), nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	newest := w.time(40).Add(time.Hour)
+	for _, test := range []struct {
+		at          time.Time
+		from, index uint64
+	}{{w.time(15), 10, 15}, {newest, 30, 30}} {
+		if from, index, err := open(t, dir).Copy(test.at); err != nil || from.Index != test.from || index != test.index {
+			t.Errorf("at %v: got the copy at %d for entry %d, %v; want that at %d for %d", test.at, from.Index, index, err, test.from, test.index)
+		}
+	}
+
+	// The newest piece has more than all copies, and cannot be read.
+	w.begin(to)
+	pieces, err := filepath.Glob(filepath.Join(dir, "*.log"))
+	if err != nil || len(pieces) != 2 {
+		t.Fatalf("pieces: %v, %v", pieces, err)
+	}
+	if err := os.WriteFile(pieces[1], []byte("damaged"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if _, _, err := open(t, dir).Copy(newest); !errors.Is(err, store.ErrCorrupt) || !strings.Contains(err.Error(), pieces[1]) {
+		t.Errorf("the newest piece is damaged: got %v", err)
+	}
+	if _, index, err := open(t, dir).Copy(w.time(15)); err != nil || index != 15 {
+		t.Errorf("a time before the damaged piece: got entry %d, %v", index, err)
+	}
+}
+
+// The newest piece ends where it cannot be read on, unless there is more behind that.
+func TestCopy_where_the_newest_piece_is_damaged_within(t *testing.T) {
+	w := newWorld(t, 6)
+	dir := t.TempDir()
+	to := archive.New(dir, "a")
+	w.run(10)
+	w.begin(to)
+	copied := archive.Name{Begun: w.time(10), Index: 10, Node: "a"}.File(archive.CopySuffix)
+	if err := os.WriteFile(filepath.Join(dir, copied), nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	w.run(5)
+	w.append(to)
+	whole := size(t, one(t, dir))
+	w.run(5)
+	w.append(to)
+
+	b, err := os.ReadFile(one(t, dir))
+	if err != nil {
+		t.Fatal(err)
+	}
+	b[whole+20] ^= 1 // in entry 16
+	if err := os.WriteFile(one(t, dir), b, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	_, _, err = open(t, dir).Copy(w.time(20).Add(time.Hour))
+	if last := w.time(15).UTC().Format(time.RFC3339Nano); !errors.Is(err, store.ErrCorrupt) || !strings.Contains(err.Error(), "what came after "+last+" may be lost") {
+		t.Errorf("the newest moment: got %v", err)
+	}
+	if _, index, err := open(t, dir).Copy(w.time(15)); err != nil || index != 15 {
+		t.Errorf("the time that it names: got entry %d, %v", index, err)
+	}
+}
+
+func TestForget_removes_what_gone_nodes_have_left(t *testing.T) {
+	dir := t.TempDir()
+	day := time.Date(2026, 10, 1, 0, 0, 0, 0, time.UTC)
+	for node, begun := range map[string]time.Time{"gone:1": day, "just gone": day.Add(48 * time.Hour), "here": day} {
+		for i, suffix := range []string{archive.CopySuffix, ".log"} {
+			name := archive.Name{Begun: begun.Add(-time.Duration(i) * time.Hour), Index: 7, Node: node}.File(suffix)
+			if strings.ContainsAny(name, `:*?<>|"\\/`) {
+				t.Errorf("no file can be named %s on Windows", name)
+			}
+			if err := os.WriteFile(filepath.Join(dir, name), nil, 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	gone := func(node string) bool {
+		if node == "gone:1" { // another node removes the same files
+			_ = os.Remove(filepath.Join(dir, archive.Name{Begun: day, Index: 7, Node: node}.File(archive.CopySuffix)))
+		}
+		return node != "here"
+	}
+	if err := archive.Forget(dir, gone, day.Add(24*time.Hour)); err != nil {
+		t.Fatal(err)
+	}
+	left, err := archive.List(dir, archive.CopySuffix)
+	if err != nil || len(left) != 2 || left[0].Node != "here" || left[1].Node != "just gone" {
+		t.Errorf("left: %v, %v", left, err)
+	}
+}
+
+func TestPrune_keeps_what_a_copy_needs(t *testing.T) {
+	w := newWorld(t, 4)
+	dir := t.TempDir()
+	to := archive.New(dir, "a")
+	for range 4 {
+		w.run(10)
+		if to.Last() > 0 {
+			w.append(to)
+		}
+		w.begin(to)
+	}
+	if err := archive.Prune(dir, "a", 25); err != nil {
+		t.Fatal(err)
+	}
+	var left []string
+	for _, p := range open(t, dir).Pieces {
+		left = append(left, fmt.Sprint(p.Index))
+	}
+	if got := strings.Join(left, " "); got != "20 30 40" {
+		t.Errorf("pieces at %s, want 20 30 40", got)
+	}
+}
+
+func FuzzOpen(f *testing.F) {
+	w := newWorld(f, 5)
+	dir := f.TempDir()
+	to := archive.New(dir, "a")
+	w.run(5)
+	w.begin(to)
+	w.run(2)
+	w.append(to)
+	files, _ := filepath.Glob(filepath.Join(dir, "*.log"))
+	whole, err := os.ReadFile(files[0])
+	if err != nil {
+		f.Fatal(err)
+	}
+	f.Add(whole)
+	f.Add(whole[:len(whole)/2])
+	f.Fuzz(func(t *testing.T, data []byte) {
+		dir := t.TempDir()
+		if err := os.WriteFile(filepath.Join(dir, filepath.Base(files[0])), data, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		_, _, _ = open(t, dir).State(t.Context(), time.Now(), ^uint64(0), noCheck) // it may fail, and must not panic
+		if w, err := archive.Resume(dir, "a"); err == nil {
+			_ = w.Close()
+		}
+	})
+}
+
+var update = flag.Bool("update", false, "write the golden piece")
+
+// A piece of each release must replay to its digest for ever: an old entry does what it did. Until the first release the piece of format
+// level 1 is written again when what an entry does is changed on purpose: go test ./internal/backup/archive -run Format1 -update
+func TestFormat1_replays_to_its_digest(t *testing.T) {
+	const piece, sum = "testdata/20260301T120000Z-100-a.log", "testdata/digest"
+	if *update {
+		if err := os.RemoveAll("testdata"); err != nil {
+			t.Fatal(err)
+		}
+		w := newWorld(t, 6)
+		to := archive.New("testdata", "a")
+		w.run(100)
+		w.begin(to)
+		w.run(300)
+		w.append(to)
+		if err := errors.Join(os.Rename(one(t, "testdata"), piece), os.WriteFile(sum, fmt.Appendf(nil, "%x\n", w.digests[399]), 0o600)); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	want, err := os.ReadFile(sum)
+	if err != nil {
+		t.Fatal(err)
+	}
+	state, _, err := open(t, "testdata").State(t.Context(), time.Now(), ^uint64(0), noCheck)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := fmt.Sprintf("%x\n", state.Digest()); got != string(want) {
+		t.Errorf("digest: got %s, want %s", got, want)
+	}
+}

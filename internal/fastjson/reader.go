@@ -1,0 +1,328 @@
+package fastjson
+
+import (
+	"bytes"
+	"encoding"
+	"encoding/json"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// A reader reads the value that data begins with into v, which is zero and can be set, and returns what follows. It
+// reports false for all that is not exactly in the form that [json.Marshal] writes: then v is of no use.
+type reader func(data []byte, v reflect.Value) (rest []byte, ok bool)
+
+var (
+	unmarshaler     = reflect.TypeFor[json.Unmarshaler]()
+	textUnmarshaler = reflect.TypeFor[encoding.TextUnmarshaler]()
+	number          = reflect.TypeFor[json.Number]()
+)
+
+// readerOf returns the reader of a type, nil if there is none. within are the types that it is a part of: one that is a part
+// of itself has none.
+func readerOf(t reflect.Type, within []reflect.Type) reader {
+	if slices.Contains(within, t) || t == number {
+		return nil
+	}
+	within = append(slices.Clip(within), t)
+	if p := reflect.PointerTo(t); t.Kind() != reflect.Pointer && (p.Implements(unmarshaler) || p.Implements(textUnmarshaler)) {
+		return readerByMethod(t)
+	}
+
+	switch t.Kind() {
+	case reflect.String:
+		return readText
+	case reflect.Bool:
+		return readBool
+	case reflect.Int, reflect.Int8, reflect.Int16, reflect.Int32, reflect.Int64:
+		return readInt
+	case reflect.Uint, reflect.Uint8, reflect.Uint16, reflect.Uint32, reflect.Uint64, reflect.Uintptr:
+		return readUint
+	case reflect.Float32, reflect.Float64:
+		return readFloat
+	case reflect.Pointer:
+		return pointerReader(t, within)
+	case reflect.Slice:
+		return sliceReader(t, within)
+	case reflect.Map:
+		return mapReader(t, within)
+	case reflect.Struct:
+		return structReader(t, within)
+	default:
+		return nil
+	}
+}
+
+// readerByMethod returns the reader of a type that decodes itself, such as a time. It is for what is written as a text, or as an object
+// that has one text.
+func readerByMethod(t reflect.Type) reader {
+	if t.Name() == "" {
+		return nil // encoding/json does not look at the methods of such a type
+	}
+	return func(data []byte, v reflect.Value) ([]byte, bool) {
+		text, rest, ok := cutText(data)
+		object := !ok
+		if object {
+			_, _, rest, ok = cutObject(data)
+		}
+		if !ok {
+			return nil, false
+		}
+
+		switch u := v.Addr().Interface().(type) {
+		case json.Unmarshaler:
+			return rest, u.UnmarshalJSON(data[:len(data)-len(rest)]) == nil
+		case encoding.TextUnmarshaler:
+			return rest, !object && u.UnmarshalText(text) == nil
+		}
+		return nil, false
+	}
+}
+
+// cutObject cuts an object off data that has one text, as {"name":"text"}.
+func cutObject(data []byte) (name, text, rest []byte, ok bool) {
+	if len(data) == 0 || data[0] != '{' {
+		return nil, nil, nil, false
+	}
+	if name, rest, ok = cutText(data[1:]); !ok || len(rest) == 0 || rest[0] != ':' {
+		return nil, nil, nil, false
+	}
+	if text, rest, ok = cutText(rest[1:]); !ok {
+		return nil, nil, nil, false
+	}
+	rest, ok = bytes.CutPrefix(rest, []byte{'}'})
+	return name, text, rest, ok
+}
+
+// cutText cuts a text off data.
+func cutText(data []byte) (text, rest []byte, ok bool) {
+	if len(data) == 0 || data[0] != '"' {
+		return nil, nil, false
+	}
+	text, rest, ok = bytes.Cut(data[1:], []byte{'"'})
+	return text, rest, ok && verbatim(text)
+}
+
+func readText(data []byte, v reflect.Value) ([]byte, bool) {
+	text, rest, ok := cutText(data)
+	if ok {
+		v.SetString(string(text))
+	}
+	return rest, ok
+}
+
+func readBool(data []byte, v reflect.Value) ([]byte, bool) {
+	if rest, ok := bytes.CutPrefix(data, []byte("true")); ok {
+		v.SetBool(true)
+		return rest, true
+	}
+	return bytes.CutPrefix(data, []byte("false"))
+}
+
+// cutNumber cuts a number off data; num is empty if there is none.
+func cutNumber(data []byte) (num, rest []byte) {
+	i := 0
+	next := func(one string) bool {
+		if i == len(data) || strings.IndexByte(one, data[i]) < 0 {
+			return false
+		}
+		i++
+		return true
+	}
+	digits := func() bool {
+		from := i
+		for i < len(data) && data[i]-'0' <= 9 {
+			i++
+		}
+		return i > from
+	}
+
+	next("-")
+	whole := next("0") || digits() // nothing follows a leading zero
+	if !whole || next(".") && !digits() {
+		return nil, nil
+	}
+
+	if next("eE") {
+		next("+-")
+		if !digits() {
+			return nil, nil
+		}
+	}
+	return data[:i], data[i:]
+}
+
+func readInt(data []byte, v reflect.Value) ([]byte, bool) {
+	num, rest := cutNumber(data)
+	n, err := strconv.ParseInt(string(num), 10, 64)
+	if err != nil || v.OverflowInt(n) {
+		return nil, false
+	}
+	v.SetInt(n)
+	return rest, true
+}
+
+func readUint(data []byte, v reflect.Value) ([]byte, bool) {
+	num, rest := cutNumber(data)
+	n, err := strconv.ParseUint(string(num), 10, 64)
+	if err != nil || v.OverflowUint(n) {
+		return nil, false
+	}
+	v.SetUint(n)
+	return rest, true
+}
+
+func readFloat(data []byte, v reflect.Value) ([]byte, bool) {
+	num, rest := cutNumber(data)
+	n, err := strconv.ParseFloat(string(num), v.Type().Bits())
+	if err != nil {
+		return nil, false
+	}
+	v.SetFloat(n)
+	return rest, true
+}
+
+var null = []byte("null")
+
+func pointerReader(t reflect.Type, within []reflect.Type) reader {
+	read := readerOf(t.Elem(), within)
+	if read == nil {
+		return nil
+	}
+	return func(data []byte, v reflect.Value) ([]byte, bool) {
+		if rest, none := bytes.CutPrefix(data, null); none {
+			return rest, true
+		}
+		to := reflect.New(t.Elem())
+		v.Set(to)
+		return read(data, to.Elem())
+	}
+}
+
+// readList reads what stands between two brackets, separated by commas.
+func readList(data []byte, brackets string, one func(data []byte) ([]byte, bool)) (rest []byte, ok bool) {
+	if len(data) < 2 || data[0] != brackets[0] {
+		return nil, false
+	}
+	if data[1] == brackets[1] {
+		return data[2:], true
+	}
+	for more := true; more; more = data[0] == ',' {
+		if data, ok = one(data[1:]); !ok || len(data) == 0 {
+			return nil, false
+		}
+	}
+	return data[1:], data[0] == brackets[1]
+}
+
+func sliceReader(t reflect.Type, within []reflect.Type) reader {
+	read := readerOf(t.Elem(), within)
+	if read == nil || t.Elem().Kind() == reflect.Uint8 { // bytes are written as a text
+		return nil
+	}
+	return func(data []byte, v reflect.Value) ([]byte, bool) {
+		if rest, none := bytes.CutPrefix(data, null); none {
+			return rest, true
+		}
+		v.Set(reflect.MakeSlice(t, 0, 0))
+		return readList(data, "[]", func(data []byte) ([]byte, bool) {
+			n := v.Len()
+			v.Grow(1)
+			v.SetLen(n + 1)
+			return read(data, v.Index(n))
+		})
+	}
+}
+
+func mapReader(t reflect.Type, within []reflect.Type) reader {
+	read := readerOf(t.Elem(), within)
+	if read == nil || t.Key().Kind() != reflect.String || reflect.PointerTo(t.Key()).Implements(textUnmarshaler) {
+		return nil
+	}
+	return func(data []byte, v reflect.Value) ([]byte, bool) {
+		if rest, none := bytes.CutPrefix(data, null); none {
+			return rest, true
+		}
+		v.Set(reflect.MakeMap(t))
+		return readList(data, "{}", func(data []byte) ([]byte, bool) {
+			name, rest, ok := cutText(data)
+			if !ok || len(rest) == 0 || rest[0] != ':' {
+				return nil, false
+			}
+			key, value := reflect.New(t.Key()).Elem(), reflect.New(t.Elem()).Elem()
+			key.SetString(string(name))
+			rest, ok = read(rest[1:], value)
+			v.SetMapIndex(key, value)
+			return rest, ok
+		})
+	}
+}
+
+// A field of a struct.
+type field struct {
+	name  []byte // as it is written, with a comma before it and a colon after it
+	index int
+	read  reader
+}
+
+func structReader(t reflect.Type, within []reflect.Type) reader {
+	fields, ok := fieldsOf(t, within)
+	if !ok {
+		return nil
+	}
+	return func(data []byte, v reflect.Value) ([]byte, bool) {
+		if len(data) < 2 || data[0] != '{' {
+			return nil, false
+		}
+		data = data[1:]
+
+		// Fields that are empty may have been left out, and those that are new are not there yet. What is there
+		// stands in the order of the fields, or it was written by somebody else.
+		comma := 1 // none before the first one
+		for i := range fields {
+			f := &fields[i]
+			rest, found := bytes.CutPrefix(data, f.name[comma:])
+			if !found {
+				continue
+			}
+			if data, found = f.read(rest, v.Field(f.index)); !found {
+				return nil, false
+			}
+			comma = 0
+		}
+		return bytes.CutPrefix(data, []byte{'}'})
+	}
+}
+
+// fieldsOf returns the fields of a struct. It reports false if one of them has no reader, or a name or a tag that
+// encoding/json has rules for.
+func fieldsOf(t reflect.Type, within []reflect.Type) (fields []field, ok bool) {
+	known := make(map[string]bool)
+	for i := range t.NumField() {
+		f := t.Field(i)
+		tag := f.Tag.Get("json")
+		if !f.Anonymous && (!f.IsExported() || tag == "-") {
+			continue
+		}
+		name, options, _ := strings.Cut(tag, ",")
+		if name == "" {
+			name = f.Name
+		}
+		read := readerOf(f.Type, within)
+		if f.Anonymous || read == nil || known[name] || !simple(name) || strings.Contains(options, "string") {
+			return nil, false
+		}
+		known[name] = true
+		fields = append(fields, field{[]byte(`,"` + name + `":`), i, read})
+	}
+	return fields, true
+}
+
+// simple reports whether a name is surely taken as it stands.
+func simple(name string) bool {
+	return !strings.ContainsFunc(name, func(r rune) bool {
+		return (r < 'a' || r > 'z') && (r < 'A' || r > 'Z') && (r < '0' || r > '9') && r != '_' && r != '-'
+	})
+}

@@ -1,0 +1,138 @@
+package forecast_test
+
+import (
+	"errors"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/escapement-go/scheduler/engine/cron"
+	"github.com/escapement-go/scheduler/internal/schedule/forecast"
+	"github.com/escapement-go/scheduler/internal/schedule/trigger"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// In these tests it is 8 on a Monday. The elapsed clock shows an hour.
+var now = time.Date(2026, 6, 1, 8, 0, 0, 0, time.UTC)
+
+const elapsed = int64(time.Hour)
+
+func at(expr string) store.Trigger { return store.Trigger{Kind: store.TriggerCron, Expr: expr} }
+
+func every(d time.Duration) store.Trigger {
+	return store.Trigger{Kind: store.TriggerEvery, Every: int64(d)}
+}
+
+// schedule returns a schedule that was made just now, with further changes.
+func schedule(t *testing.T, id string, when store.Trigger, change ...func(sc *store.Schedule)) forecast.Schedule {
+	t.Helper()
+	sc := &store.Schedule{ID: id, Trigger: when, Spec: new(store.Spec)}
+	rule, err := trigger.Compile(&sc.Trigger, trigger.Env{ID: id})
+	if err != nil {
+		t.Fatal(err)
+	}
+	out := forecast.Schedule{Schedule: sc, Rule: rule}
+	clock := now.UnixNano()
+	if when.TickClock() == store.Elapsed {
+		out.Shift, clock = clock-elapsed, elapsed
+	}
+	sc.Next = rule.Next(clock)
+	for _, f := range change {
+		f(sc)
+	}
+	return out
+}
+
+func TestTicks(t *testing.T) {
+	for _, tc := range []struct {
+		name string
+		all  []forecast.Schedule
+		want []string
+	}{
+		{"ticks and schedules are counted by the minute", []forecast.Schedule{
+			schedule(t, "a", at("0 9 * * *")), schedule(t, "b", at("0,1 9 * * *")),
+		}, []string{"09:00 2 ticks of 2", "09:01 1 ticks of 1"}},
+		{"an interval is counted on its own clock, from its next tick", []forecast.Schedule{
+			schedule(t, "a", every(25*time.Minute)),
+		}, []string{"08:25 1 ticks of 1", "08:50 1 ticks of 1", "09:15 1 ticks of 1", "09:40 1 ticks of 1"}},
+		{"a schedule may have many ticks in a minute", []forecast.Schedule{
+			schedule(t, "a", every(20*time.Second), func(sc *store.Schedule) { sc.MaxRuns = 5 }),
+		}, []string{"08:00 2 ticks of 1", "08:01 3 ticks of 1"}},
+		{"a paused schedule has none, nor has one that has made all its runs", []forecast.Schedule{
+			schedule(t, "a", at("0 9 * * *"), func(sc *store.Schedule) { sc.Paused = true }),
+			schedule(t, "b", at("0 9 * * *"), func(sc *store.Schedule) { sc.MaxRuns, sc.Fired = 3, 3 }),
+		}, nil},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			minutes, err := forecast.Ticks(t.Context(), tc.all, now, now.Add(2*time.Hour))
+			if err != nil {
+				t.Fatal(err)
+			}
+			var got []string
+			for _, m := range minutes {
+				got = append(got, fmt.Sprintf("%s %d ticks of %d", m.Time.Format("15:04"), m.Ticks, m.Schedules))
+			}
+			if diff := cmp.Diff(tc.want, got); diff != "" {
+				t.Errorf("minutes (-want +got):\n%s", diff)
+			}
+		})
+	}
+}
+
+func TestLint(t *testing.T) {
+	run := store.NewRunID(now, store.Entropy(0, 0))
+	var crowd []forecast.Schedule
+	for i := range 10 {
+		crowd = append(crowd, schedule(t, fmt.Sprint("backup ", i), at("0 3 * * SUN")))
+	}
+
+	for _, tc := range []struct {
+		name string
+		all  []forecast.Schedule
+		past forecast.History
+		want []cron.Rule
+	}{
+		{"a good schedule", []forecast.Schedule{schedule(t, "a", at("0 9 * * *"))}, forecast.History{}, nil},
+		{"ten schedules in one minute of the week", crowd, forecast.History{}, []cron.Rule{forecast.RuleHotMinute}},
+		{
+			"runs that take longer than the gap between ticks",
+			[]forecast.Schedule{schedule(t, "a", every(time.Minute))},
+			forecast.History{Took: map[string]time.Duration{"a": 90 * time.Second}},
+			[]cron.Rule{forecast.RuleOverlaps},
+		},
+		{"catching up on each minute of an outage", []forecast.Schedule{
+			schedule(t, "a", every(time.Minute), func(sc *store.Schedule) { sc.CatchUp = store.CatchUpAll }),
+		}, forecast.History{}, []cron.Rule{forecast.RuleStorm}},
+		{"catching up at a pace", []forecast.Schedule{
+			schedule(t, "a", every(time.Minute), func(sc *store.Schedule) { sc.CatchUp, sc.Pace = store.CatchUpAll, int64(time.Second) }),
+		}, forecast.History{}, nil},
+		{"a list of times that have all passed", []forecast.Schedule{
+			schedule(t, "a", store.Trigger{Kind: store.TriggerTimes, Times: []int64{now.UnixNano() - 1}}),
+		}, forecast.History{}, []cron.Rule{cron.RuleOver}},
+		{"a run that hangs and silences its schedule", []forecast.Schedule{
+			schedule(t, "a", at("0 9 * * *"), func(sc *store.Schedule) { sc.Skips, sc.Live = store.ManySkips, []store.RunID{run} }),
+		}, forecast.History{}, []cron.Rule{forecast.RuleSilenced}},
+		{"a trigger that this node cannot evaluate", []forecast.Schedule{
+			{Schedule: &store.Schedule{ID: "a"}, Fault: errors.New("no such calendar")},
+		}, forecast.History{}, []cron.Rule{forecast.RuleBlocked}},
+		{"a schedule that the application does not declare any more", []forecast.Schedule{
+			schedule(t, "a", at("0 9 * * *"), func(sc *store.Schedule) { sc.Declared = 1 }),
+		}, forecast.History{Forgotten: []string{"a"}}, []cron.Rule{forecast.RuleForgotten}},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			found, err := forecast.Lint(t.Context(), tc.all, now, tc.past)
+			if err != nil {
+				t.Fatal(err)
+			}
+			var got []cron.Rule
+			for _, f := range found {
+				got = append(got, f.Rule)
+			}
+			if diff := cmp.Diff(tc.want, got); diff != "" {
+				t.Errorf("rules (-want +got):\n%s\n%+v", diff, found)
+			}
+		})
+	}
+}

@@ -1,0 +1,213 @@
+package ledger_test
+
+import (
+	"errors"
+	"fmt"
+	"iter"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/escapement-go/scheduler/internal/schedule/ledger"
+	"github.com/escapement-go/scheduler/internal/schedule/trigger"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// The schedule of these tests ticks at 9 each day of June 2026. It was made on the 1st, and now it is noon on the 10th.
+
+func nine(day int) int64 { return time.Date(2026, 6, day, 9, 0, 0, 0, time.UTC).UnixNano() }
+
+const hour = int64(time.Hour)
+
+// span is a row of the ticks from one day to another.
+func span(from, to int, outcome store.TickOutcome, reason string) store.Tick {
+	return store.Tick{Schedule: 1, Version: 1, From: nine(from), To: nine(to), Outcome: outcome, Reason: reason}
+}
+
+func backfilled(day int) store.Tick {
+	t := span(day, day, store.TickRan, "somebody asked for it")
+	t.Backfill = true
+	return t
+}
+
+// open opens the ledger with these rows on disk, in their order.
+func open(t *testing.T, disk ...store.Tick) *ledger.Book {
+	t.Helper()
+	sc := &store.Schedule{
+		ID: "report", Number: 1, Version: 1, Since: 1, CreatedAt: nine(1) - hour, Next: nine(11),
+		Trigger: store.Trigger{Kind: store.TriggerCron, Expr: "0 9 * * *"},
+	}
+	rule, err := trigger.Compile(&sc.Trigger, trigger.Env{ID: sc.ID})
+	if err != nil {
+		t.Fatal(err)
+	}
+	now := nine(10) + 3*hour
+	return &ledger.Book{
+		Schedule: sc, Rule: rule, Zone: time.UTC, Wall: now, Elapsed: now, Recent: make(ledger.Recent),
+		Unanswered: func() string { return "" },
+		Kept: func(_ uint64, from, to int64) iter.Seq2[*store.Tick, error] {
+			return func(yield func(*store.Tick, error) bool) {
+				for i := range disk {
+					if disk[i].To >= from && disk[i].From < to && !yield(&disk[i], nil) {
+						return
+					}
+				}
+			}
+		},
+	}
+}
+
+func day(ns int64) int { return time.Unix(0, ns).UTC().Day() }
+
+func TestBook_Ticks(t *testing.T) {
+	for _, tc := range []struct {
+		name string
+		disk []store.Tick
+		then func(b *ledger.Book) // what is different about the book
+		want []string             // ticks from the 2nd to the 8th
+	}{
+		{
+			name: "a span of ticks is one row, and is read as its ticks",
+			disk: []store.Tick{span(1, 3, store.TickMissed, "nothing ran"), span(4, 4, store.TickRan, "")},
+			want: []string{"2 missed: nothing ran", "3 missed: nothing ran", "4 ran"},
+		},
+		{
+			name: "a backfilled run takes the place of the outcome, and says what that was",
+			disk: []store.Tick{backfilled(3), span(2, 4, store.TickMissed, "nothing ran")},
+			want: []string{"2 missed: nothing ran", "3 ran: somebody asked for it; it was missed before: nothing ran", "4 missed: nothing ran"},
+		},
+		{
+			name: "a row that is not on disk yet replaces the one there",
+			disk: []store.Tick{span(2, 2, store.TickMissed, ""), span(5, 5, store.TickRan, "")},
+			then: func(b *ledger.Book) {
+				newer, other := span(2, 2, store.TickRan, ""), span(3, 3, store.TickSkipped, "")
+				b.Recent.Add(&newer)
+				b.Recent.Add(&other)
+			},
+			want: []string{"2 ran", "3 skipped", "5 ran"},
+		},
+		{
+			name: "a span of an earlier trigger stays whole, since nobody knows its ticks any more",
+			disk: []store.Tick{span(2, 4, store.TickMissed, "")},
+			then: func(b *ledger.Book) { b.Schedule.Since = 2 },
+			want: []string{"2 to 4 missed"},
+		},
+		{
+			name: "so it does if its first tick was backfilled",
+			disk: []store.Tick{backfilled(2), span(2, 4, store.TickMissed, "")},
+			then: func(b *ledger.Book) { b.Schedule.Since = 2 },
+			want: []string{"2 to 4 missed", "2 ran: somebody asked for it"},
+		},
+		{
+			name: "ticks of a pause that lasts have no row in the state, and are added",
+			then: func(b *ledger.Book) {
+				b.Schedule.Paused, b.Schedule.Next = true, nine(6)
+				b.AddUndecided()
+			},
+			want: []string{"6 paused: the schedule is paused", "7 paused: the schedule is paused"},
+		},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			b := open(t, tc.disk...)
+			if tc.then != nil {
+				tc.then(b)
+			}
+
+			var got []string
+			for tick, err := range b.Ticks(nine(2), nine(8)) {
+				if err != nil {
+					t.Fatal(err)
+				}
+				line := fmt.Sprint(day(tick.From))
+				if tick.To != tick.From {
+					line += fmt.Sprint(" to ", day(tick.To))
+				}
+				if line += " " + tick.Outcome.String(); tick.Reason != "" {
+					line += ": " + tick.Reason
+				}
+				got = append(got, line)
+			}
+			if diff := cmp.Diff(tc.want, got); diff != "" {
+				t.Errorf("ticks (-want +got):\n%s", diff)
+			}
+		})
+	}
+}
+
+func TestBook_Explain(t *testing.T) {
+	run := store.NewRunID(time.Unix(0, nine(9)), store.Entropy(0, 0))
+	for _, tc := range []struct {
+		name string
+		at   int64
+		then func(sc *store.Schedule)
+		want string
+	}{
+		{"a tick with an outcome", nine(3), nil, "it did not run, it was missed: nothing ran"},
+		{"a tick to come", nine(11), nil, "it is to come in 21h0m0s"},
+		{"a tick to come of a paused schedule", nine(11), func(sc *store.Schedule) { sc.Paused = true }, "it is to come in 21h0m0s, but the schedule is paused"},
+		{"a time that is no tick", nine(4) + hour, nil, "it is no tick of the schedule: the next one is at 2026-06-05 09:00:00 UTC"},
+		{"before the schedule", nine(1) - 24*hour, nil, "the schedule was made later, at 2026-06-01 08:00:00 UTC"},
+		{"after its end", nine(9), func(sc *store.Schedule) { sc.Deleted = nine(8) }, "the schedule was deleted at 2026-06-08 09:00:00 UTC"},
+		{"a tick that history has dropped", nine(5), nil, "its outcome is not kept any more"},
+		{"a tick whose turn has not come", nine(9), func(sc *store.Schedule) {
+			sc.Live, sc.Waiting = []store.RunID{run}, []store.Wait{{Kind: store.WaitQueued, From: nine(8), To: nine(9)}}
+		}, fmt.Sprintf("it waits for its turn: run %v has not ended", run)},
+		{"a tick that is made up beside others", nine(9), func(sc *store.Schedule) {
+			sc.Overlap, sc.Live = store.OverlapAllow, []store.RunID{run}
+			sc.Waiting = []store.Wait{{Kind: store.WaitMissed, From: nine(8), To: nine(9), At: nine(10) + 4*hour, Pace: 2 * hour}}
+		}, "it waits for its turn: one starts every 2h0m0s, and the next one in 1h0m0s"},
+		{"a tick to be made up that a quota holds back", nine(9), func(sc *store.Schedule) {
+			sc.Waiting = []store.Wait{{Kind: store.WaitMissed, From: nine(8), To: nine(9), At: nine(10) + 4*hour}}
+		}, "it waits for its turn: its queue or its tenant has as many runs waiting as it may, which is looked at again in 1h0m0s"},
+		{"a moment before a quota is looked at again", nine(9), func(sc *store.Schedule) {
+			sc.Waiting = []store.Wait{{Kind: store.WaitMissed, From: nine(8), To: nine(9), At: nine(10) + 3*hour + 1}}
+		}, "it waits for its turn: its queue or its tenant has as many runs waiting as it may, which is looked at again in 1s"},
+		{"a tick to be made up of a paused schedule", nine(9), func(sc *store.Schedule) {
+			sc.Paused, sc.Waiting = true, []store.Wait{{Kind: store.WaitMissed, From: nine(8), To: nine(9)}}
+		}, "it waits for its turn: the schedule is paused"},
+		{"a tick to be made up of an earlier trigger", nine(8) + hour, func(sc *store.Schedule) {
+			sc.Since, sc.Waiting = 2, []store.Wait{{Kind: store.WaitMissed, From: nine(8) + hour, To: nine(9) + hour, Since: 1}}
+		}, "the schedule had another trigger then; a tick that this had here waits for its turn"},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			b := open(t, span(2, 3, store.TickMissed, "nothing ran"))
+			if tc.then != nil {
+				tc.then(b.Schedule)
+			}
+			_, got, err := b.Explain(tc.at)
+			if err != nil || got != tc.want {
+				t.Errorf("got %q, %v\nwant %q", got, err, tc.want)
+			}
+		})
+	}
+}
+
+// Retention has dropped what is older than the 6th. A tick that was decided before and has no row may have run, so it is not
+// run again.
+func TestBook_Missing_leaves_out_what_may_have_run(t *testing.T) {
+	b := open(t, span(2, 2, store.TickRan, ""), span(3, 4, store.TickMissed, ""))
+	b.Schedule.Decided = []store.Span{{From: nine(1), To: nine(10)}}
+	b.Schedule.Waiting = []store.Wait{{Kind: store.WaitQueued, From: nine(7), To: nine(8)}}
+
+	missing, n, err := b.Missing(b.Schedule, nine(1), nine(30), func() int64 { return nine(6) - hour })
+	if err != nil {
+		t.Fatal(err)
+	}
+	var got []string
+	for _, s := range missing.Spans {
+		got = append(got, fmt.Sprint(day(s.From), " to ", day(s.To)))
+	}
+	want := []string{"3 to 4", "6 to 6", "9 to 10"}
+	if diff := cmp.Diff(want, got); diff != "" || n != 5 {
+		t.Errorf("%d ticks, want 5; spans (-want +got):\n%s", n, diff)
+	}
+}
+
+func TestBook_Missing_refuses_an_interval(t *testing.T) {
+	b := open(t)
+	b.Schedule.Trigger = store.Trigger{Kind: store.TriggerEvery, Every: hour}
+	if _, _, err := b.Missing(b.Schedule, nine(1), nine(2), func() int64 { return 0 }); !errors.Is(err, store.ErrInvalid) {
+		t.Errorf("got %v, want ErrInvalid: an interval has only the ticks that it had", err)
+	}
+}

@@ -1,0 +1,60 @@
+package reconcile
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/escapement-go/scheduler/internal/schedule/trigger"
+	"github.com/escapement-go/scheduler/internal/schedule/triggereval"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// Days excludes whole days, such as "2026-12-25".
+func Days(days []string) (x store.Exclusion, err error) {
+	for _, text := range days {
+		day, err := time.Parse(time.DateOnly, text)
+		if err != nil {
+			return x, fmt.Errorf("day %q: %w: want the form 2026-12-25; for a day of each year there is BlackoutWindow", text, store.ErrInvalid)
+		}
+		x.Days = append(x.Days, trigger.DayOf(day))
+	}
+	if len(days) == 0 {
+		return x, fmt.Errorf("no days: %w", store.ErrInvalid)
+	}
+	slices.Sort(x.Days)
+	x.Days = slices.Compact(x.Days)
+	return x, nil
+}
+
+// Blackout excludes the time from one instant up to another, which is not in it.
+func Blackout(from, to time.Time) (x store.Exclusion, err error) {
+	if err := cmp.Or(Time(from), Time(to)); err != nil {
+		return x, err
+	}
+	if !from.Before(to) {
+		return x, fmt.Errorf("the start %v is not before the end %v: %w", from, to, store.ErrInvalid)
+	}
+	x.Spans = []store.Span{{From: from.UnixNano(), To: to.UnixNano()}}
+	return x, nil
+}
+
+// Window excludes a stretch from each firing of a cron expression on.
+func Window(expr string, length time.Duration) (store.Exclusion, error) {
+	return compiles(store.Exclusion{Expr: expr, Length: int64(length)})
+}
+
+// ICS excludes the events of an iCalendar file.
+func ICS(file []byte) (store.Exclusion, error) {
+	if len(file) == 0 {
+		return store.Exclusion{}, fmt.Errorf("empty iCalendar file: %w", store.ErrInvalid)
+	}
+	return compiles(store.Exclusion{ICS: slices.Clone(file)})
+}
+
+// compiles returns an exclusion if it can be read.
+func compiles(x store.Exclusion) (store.Exclusion, error) {
+	_, err := triggereval.Compile(&store.Trigger{Kind: store.TriggerTimes, Except: []store.Exclusion{x}}, trigger.Env{})
+	return x, err
+}

@@ -1,0 +1,436 @@
+package reconcile
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/escapement-go/scheduler/engine/cron"
+	"github.com/escapement-go/scheduler/internal/schedule/schedfile"
+	"github.com/escapement-go/scheduler/internal/schedule/trigger"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// An entry is a schedule as a file has it, or some of its fields, on the way to a [Definition].
+//
+// A field that is written takes the place of what was before. What that is depends: a schedule of a file begins with the
+// defaults of its task, and a change of a schedule with the schedule as it is. A field that is null, or zero, goes back to the
+// default.
+type entry struct {
+	*schedfile.Schedule
+	was  *store.Schedule // nil if the schedule is defined from the beginning
+	bare store.Schedule  // with the defaults of its task
+	ics  func(x *schedfile.Except) ([]byte, error)
+}
+
+// define converts an entry to a definition. Each error says where it is.
+func (c *Config) define(e *entry) (*Definition, error) {
+	d := &Definition{At: e.At("id")}
+	d.Note = e.Note
+	d.Schedule = store.Schedule{ID: e.ID}
+	if e.was != nil {
+		d.Schedule = defined(e.was)
+		d.Zoned = e.was.Trigger.Kind == store.TriggerCron && !(e.Has("zone") && e.Zone == "")
+	}
+	sc := &d.Schedule
+	if err := e.when(sc); err != nil {
+		return nil, err
+	}
+
+	task, err := c.asksFor(d, e)
+	if err != nil {
+		return nil, err
+	}
+	if err := cmp.Or(e.work(sc, c.task(task), task), e.policies(sc)); err != nil {
+		return nil, err
+	}
+
+	d.Canary = e.trial()
+	if err := cmp.Or(d.Check(), c.Settle(d)); err != nil {
+		return nil, &schedfile.Error{Pos: e.Pos, Err: err}
+	}
+	return d, nil
+}
+
+// asksFor returns the task of a schedule. Steps are the input of a task of their own.
+func (c *Config) asksFor(d *Definition, e *entry) (task string, err error) {
+	if len(e.Steps) > 0 {
+		if e.Task != "" || e.Input != nil {
+			return "", e.fault("steps", fmt.Errorf("want steps, or task with input: %w", store.ErrInvalid))
+		}
+		if d.steps, err = c.steps(e.Schedule); err != nil {
+			if fault, ok := errors.AsType[*schedfile.Error](err); ok {
+				fault.Field = "steps" // that of the schedule, whatever is wrong in it
+			}
+			return "", err
+		}
+		e.Input, err = d.steps.encode(e.Steps)
+		e.Places["input"] = e.At("steps")
+		return StepsTask, e.fault("steps", err)
+	}
+
+	had := e.was != nil && e.was.Spec.Task == StepsTask
+	if task = e.Task; task == "" && e.was != nil && !(had && e.Has("steps")) {
+		task = e.was.Spec.Task
+	}
+	if had && task != StepsTask {
+		d.Schedule.Input = nil // no other task can read steps
+	}
+	return task, nil
+}
+
+// work fills in what runs, and how. known are the defaults of its task.
+func (e *entry) work(sc *store.Schedule, known *Task, task string) error {
+	e.bare = store.Schedule{Input: []byte("null"), Spec: &known.Spec, Meta: known.Meta}
+	if sc.Spec == nil {
+		sc.Spec, sc.Meta = e.bare.Spec, e.bare.Meta
+	}
+	sc.Spec = sc.Spec.Copy() // that of the state, or of the task, is shared
+	sc.Spec.Task = task
+
+	for _, fill := range []func(*store.Schedule) error{e.how, e.retry, e.input} {
+		if err := fill(sc); err != nil {
+			return err
+		}
+	}
+	if err := known.Reads(sc.Input); err != nil {
+		return e.fault("input", fmt.Errorf("input of task %q: %w: %w", task, store.ErrInvalid, err))
+	}
+	return nil
+}
+
+// defined returns what was defined of a schedule, without its place in time.
+func defined(sc *store.Schedule) store.Schedule {
+	return store.Schedule{
+		ID: sc.ID, Spec: sc.Spec, Trigger: sc.Trigger, Input: sc.Input, Meta: sc.Meta, Overlap: sc.Overlap, QueueMax: sc.QueueMax,
+		CatchUp: sc.CatchUp, MaxAge: sc.MaxAge, MaxCount: sc.MaxCount, Pace: sc.Pace, MaxRuns: sc.MaxRuns, Paused: sc.Paused,
+	}
+}
+
+// task returns what is known of a task. Of one whose handler is elsewhere that is nothing.
+func (c *Config) task(name string) *Task {
+	if name == StepsTask {
+		return &Task{Spec: NewSpec(name), Reads: func(input []byte) error {
+			_, err := ReadSteps(input)
+			return err
+		}}
+	}
+	if c.Task != nil {
+		if t := c.Task(name); t != nil {
+			return t
+		}
+	}
+	return &Task{Spec: NewSpec(name), Reads: readsAll}
+}
+
+func readsAll([]byte) error { return nil }
+
+func (e *entry) fault(field string, err error) error {
+	if err == nil {
+		return nil
+	}
+	return &schedfile.Error{Pos: e.At(field), Err: err, Field: field}
+}
+
+// when fills in the trigger.
+func (e *entry) when(sc *store.Schedule) error {
+	t, field, err := e.rule()
+	if err != nil {
+		return err
+	}
+	if field == "" {
+		t = sc.Trigger
+	} else {
+		keepOptions(&t, &sc.Trigger)
+	}
+
+	if e.Dialect != "" || e.Has("dialect") && t.Kind == store.TriggerCron {
+		dialect, err := cronDialect, error(nil)
+		if e.Dialect != "" {
+			dialect, err = cron.ParseDialect(e.Dialect)
+		}
+		if err != nil {
+			return e.fault("dialect", fmt.Errorf("%w: %w", store.ErrInvalid, err))
+		}
+		if err := SetDialect(&t, dialect); err != nil {
+			return e.fault("dialect", err)
+		}
+	}
+
+	if e.Has("dst") {
+		policies := []cron.DSTPolicy{cron.RunOnce, cron.Skip, cron.Shift, cron.Both}
+		p := slices.IndexFunc(policies, func(p cron.DSTPolicy) bool { return p.String() == cmp.Or(e.DST, cron.RunOnce.String()) })
+		if p < 0 {
+			return e.fault("dst", fmt.Errorf("policy %q: want run-once, skip, shift or both: %w", e.DST, store.ErrInvalid))
+		}
+		t.DST = uint8(policies[p])
+	}
+
+	// A schedule that has no zone is in UTC, and its definition says so. That must not make it another one.
+	if e.Has("zone") && !(e.Zone == "UTC" && e.was != nil && e.was.Trigger.Zone == "") {
+		t.Zone = e.Zone
+	}
+	set(e, "hash_key", &t.HashKey, e.HashKey)
+	set(e, "jitter", &t.Jitter, int64(e.Jitter))
+	set(e, "start", &t.From, max(trigger.Nanos(e.Start), 0))
+	set(e, "end", &t.Until, trigger.Nanos(e.End))
+	if err := e.except(&t); err != nil {
+		return err
+	}
+
+	sc.Trigger = t
+	return e.ruleFault(field, Trigger(&t))
+}
+
+// set sets a value if its field is written.
+func set[T any](e *entry, field string, to *T, value T) {
+	if e.Has(field) {
+		*to = value
+	}
+}
+
+// rule returns the trigger that the entry names, and the name of its field; "" if a change names none.
+func (e *entry) rule() (t store.Trigger, field string, err error) {
+	n := 0
+	for name, given := range map[string]bool{
+		"cron": e.Cron != "", "every": e.Every != 0, "after": e.After != 0, "after_all": len(e.AfterAll) > 0,
+		"times": len(e.Times) > 0, "custom": e.Custom != nil,
+	} {
+		if given {
+			field, n = name, n+1
+		}
+	}
+	if n > 1 || n == 0 && e.was == nil {
+		return t, "", &schedfile.Error{Pos: e.Pos, Err: fmt.Errorf("want one of cron, every, after, after_all, times and custom: %w", store.ErrInvalid)}
+	}
+
+	switch field {
+	case "cron":
+		t, err = Cron(e.Cron)
+	case "every":
+		t = store.Trigger{Kind: store.TriggerEvery, Every: int64(e.Every)}
+	case "after":
+		t = store.Trigger{Kind: store.TriggerDelay, Every: int64(e.After)}
+	case "after_all":
+		t, err = AfterAll(e.AfterAll)
+	case "times":
+		t, err = Times(e.Times)
+	case "custom":
+		t, err = Custom(e.Custom.Name, json.RawMessage(cmp.Or(string(e.Custom.Params), "null")))
+	}
+	return t, field, e.ruleFault(field, err)
+}
+
+// ruleFault says where the fault of a trigger is: in an expression by the column.
+func (e *entry) ruleFault(field string, err error) error {
+	if err == nil {
+		return nil
+	}
+	at := e.At(field)
+	if syntax, ok := errors.AsType[*cron.SyntaxError](err); ok && field == "cron" {
+		at.Column += syntax.Pos
+	}
+	if _, ok := errors.AsType[*cron.ZoneError](err); ok && e.Zone != "" {
+		at, field = e.At("zone"), "zone"
+	}
+	return &schedfile.Error{Pos: at, Err: err, Field: field}
+}
+
+// keepOptions gives a new rule the options of the one before, as far as they fit it.
+func keepOptions(t, was *store.Trigger) {
+	t.Jitter, t.From, t.Until = was.Jitter, was.From, was.Until
+	ofDay := t.Kind == store.TriggerCron || t.Kind == store.TriggerTimes || t.Kind == store.TriggerCustom
+	if ofDay {
+		t.Zone, t.DST, t.Except = was.Zone, was.DST, was.Except
+	}
+	if ofDay || t.Jitter > 0 {
+		t.HashKey = was.HashKey
+	}
+	if t.Kind == store.TriggerCron && was.Kind == store.TriggerCron {
+		t.Dialect, t.Version = was.Dialect, was.Version
+	}
+}
+
+// except fills in what the trigger excludes.
+func (e *entry) except(t *store.Trigger) error {
+	if !e.Has("except") {
+		return nil
+	}
+	t.Except = nil
+	for i := range e.Except {
+		x, err := e.exclusion(&e.Except[i])
+		if err != nil {
+			return &schedfile.Error{Pos: e.Except[i].Pos, Err: err, Field: "except"}
+		}
+		t.Except = append(t.Except, x)
+	}
+	return nil
+}
+
+func (e *entry) exclusion(x *schedfile.Except) (out store.Exclusion, err error) {
+	forms := 0
+	form := func(given bool, read func() (store.Exclusion, error)) {
+		if given {
+			forms++
+			out, err = read()
+		}
+	}
+
+	form(x.Calendar != "", func() (store.Exclusion, error) {
+		return store.Exclusion{Calendar: x.Calendar}, Name("calendar name", x.Calendar)
+	})
+	form(x.Window != "", func() (store.Exclusion, error) { return Window(x.Window, x.Length) })
+	form(len(x.Days) > 0, func() (store.Exclusion, error) { return Days(x.Days) })
+	form(!x.From.IsZero() || !x.To.IsZero(), func() (store.Exclusion, error) { return Blackout(x.From, x.To) })
+	form(x.ICS != "", func() (store.Exclusion, error) {
+		data, err := e.ics(x)
+		if err != nil {
+			return store.Exclusion{}, err
+		}
+		out, err := ICS(data)
+		if fault, ok := errors.AsType[*trigger.ICSError](err); ok && !x.Inline() { // who names a file may not be allowed to read it
+			err = fmt.Errorf("%s: %w: %w", x.ICS, store.ErrInvalid, fault.Bare())
+		}
+		return out, err
+	})
+
+	if forms != 1 || x.Length != 0 && x.Window == "" {
+		return out, fmt.Errorf("want one of days, calendar, window with length, from with to, and ics: %w", store.ErrInvalid)
+	}
+	return out, err
+}
+
+// how fills in the options of the runs.
+func (e *entry) how(sc *store.Schedule) error {
+	spec, bare := sc.Spec, e.bare.Spec
+	if err := Name("task name", spec.Task); err != nil {
+		return e.fault("task", err)
+	}
+
+	for _, x := range []struct {
+		field, what, value, bare string
+		to                       *string
+	}{{"queue", "queue name", e.Queue, bare.Queue, &spec.Queue}, {"tenant", "tenant name", e.Tenant, bare.Tenant, &spec.Tenant}, {"key", "key", e.Key, bare.Key, &spec.Key}} {
+		if !e.Has(x.field) {
+			continue
+		}
+		if *x.to = cmp.Or(x.value, x.bare); x.value != "" {
+			if err := Name(x.what, x.value); err != nil {
+				return e.fault(x.field, err)
+			}
+		}
+	}
+
+	set(e, "timeout", &spec.Timeout, cmp.Or(int64(e.Timeout), bare.Timeout))
+	set(e, "total_timeout", &spec.EndAfter, cmp.Or(int64(e.TotalTimeout), bare.EndAfter))
+	set(e, "exclusive", &spec.Exclusive, e.Exclusive)
+	set(e, "expire_after", &spec.ExpireAfter, cmp.Or(int64(e.ExpireAfter), bare.ExpireAfter))
+	if e.Has("priority") {
+		if spec.Priority = bare.Priority; e.Priority != "" {
+			words := []string{store.Low.String(), store.Normal.String(), store.High.String(), store.Critical.String()}
+			class := slices.Index(words, e.Priority)
+			if class < 0 {
+				return e.fault("priority", fmt.Errorf("priority %q: want low, normal, high or critical: %w", e.Priority, store.ErrInvalid))
+			}
+			spec.Priority = store.Priority(class)
+		}
+	}
+	return nil
+}
+
+// retry fills in how errors are retried. The defaults of the task are for a schedule that says nothing of it: if it names one
+// field, the others have the defaults of every task.
+func (e *entry) retry(sc *store.Schedule) error {
+	if e.was == nil && e.Attempts == 0 && e.Backoff == 0 && e.MaxBackoff == 0 && e.BackoffFactor == 0 && e.BackoffJitter == 0 {
+		return nil
+	}
+
+	var b Backoff
+	if was := sc.Spec.Retry; e.was != nil {
+		b = Backoff{time.Duration(was.Initial), time.Duration(was.Max), was.Factor, was.Jitter, was.Attempts}
+	}
+	set(e, "attempts", &b.Attempts, e.Attempts)
+	set(e, "backoff", &b.Initial, e.Backoff)
+	set(e, "max_backoff", &b.Max, e.MaxBackoff)
+	set(e, "backoff_factor", &b.Factor, e.BackoffFactor)
+	set(e, "backoff_jitter", &b.Jitter, e.BackoffJitter)
+
+	retry, err := b.Retry()
+	sc.Spec.Retry = retry
+	return e.fault("backoff", err)
+}
+
+// input fills in what the runs are given and carry.
+func (e *entry) input(sc *store.Schedule) error {
+	if e.Has("input") {
+		sc.Input = e.Input
+	}
+
+	if sc.Input == nil {
+		sc.Input = e.bare.Input
+	}
+	if !e.Has("meta") {
+		return nil
+	}
+
+	meta := make(map[string]string)
+	for _, p := range e.bare.Meta {
+		meta[p.Key] = p.Value
+	}
+	maps.Copy(meta, e.Meta)
+
+	sc.Meta = nil
+	for _, key := range slices.Sorted(maps.Keys(meta)) {
+		if err := Name("meta key", key); err != nil {
+			return e.fault("meta", err)
+		}
+		sc.Meta = append(sc.Meta, store.Pair{Key: key, Value: meta[key]})
+	}
+	return nil
+}
+
+// policies fills in how ticks become runs.
+func (e *entry) policies(sc *store.Schedule) error {
+	if e.Has("overlap") {
+		if err := setOverlap(sc, cmp.Or(e.Overlap, overlaps[store.OverlapSkip])); err != nil {
+			return e.fault("overlap", err)
+		}
+	}
+
+	if e.Has("catch_up") {
+		words := []string{store.CatchUpLatest.String(), store.CatchUpNone.String(), store.CatchUpAll.String()}
+		policy := slices.Index(words, cmp.Or(e.CatchUp, words[0]))
+		if policy < 0 {
+			return e.fault("catch_up", fmt.Errorf("catch-up policy %q: want latest, none or all: %w", e.CatchUp, store.ErrInvalid))
+		}
+		sc.CatchUp = store.CatchUp(policy)
+	}
+
+	set(e, "catch_up_age", &sc.MaxAge, int64(e.CatchUpAge))
+	set(e, "catch_up_count", &sc.MaxCount, uint32(e.CatchUpCount))
+	set(e, "catch_up_pace", &sc.Pace, int64(e.CatchUpPace))
+	set(e, "max_runs", &sc.MaxRuns, uint64(e.MaxRuns))
+	set(e, "paused", &sc.Paused, e.Paused)
+
+	return e.fault("catch_up", checkCatchUp(sc))
+}
+
+func (e *entry) trial() *store.Canary {
+	if e.Canary == nil {
+		return nil
+	}
+	return Trial(e.Canary.Share, e.Canary.Failures, e.Canary.MaxLatency, e.Canary.Runs)
+}
+
+// Trial returns a trial as it is stored. A share that cannot be is one that [Definition.Check] refuses.
+func Trial(share float64, failures int, maxLatency time.Duration, runs int) *store.Canary {
+	return &store.Canary{
+		Share: uint32(max(min(share, 2), 0)*1000 + 0.5), Allowed: uint32(min(max(failures, 0), math.MaxInt32)),
+		MaxTook: int64(max(maxLatency, 0)), Need: uint32(min(max(runs, 0), math.MaxInt32)),
+	}
+}

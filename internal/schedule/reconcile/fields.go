@@ -1,0 +1,234 @@
+package reconcile
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/escapement-go/scheduler/engine/cron"
+	"github.com/escapement-go/scheduler/internal/schedule/schedfile"
+	"github.com/escapement-go/scheduler/internal/schedule/trigger"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// Change returns the definition of a schedule of which some fields are to change: they are named as in schedule files. was is
+// the schedule as it is, nil if there is none: then the fields are all that it has.
+func (c *Config) Change(id string, was *store.Schedule, fields []byte) (*Definition, error) {
+	parsed, err := schedfile.ParseFields("fields", fields)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", store.ErrInvalid, err)
+	}
+	if parsed.ID != "" && parsed.ID != id {
+		return nil, fmt.Errorf("the fields belong to schedule %q: %w", parsed.ID, store.ErrInvalid)
+	}
+	parsed.ID = id
+	if was != nil && parsed.Has("paused") && parsed.Paused != was.Paused {
+		return nil, fmt.Errorf("paused is only for a new schedule: use PauseSchedule or ResumeSchedule: %w", store.ErrInvalid)
+	}
+
+	d, err := c.define(&entry{Schedule: parsed, was: was, ics: writtenICS})
+	if err != nil {
+		return nil, err
+	}
+	d.At = schedfile.Pos{}
+	return d, nil
+}
+
+// When are the fields of a schedule file that say when.
+type When struct {
+	Cron     string        `json:"cron,omitempty"`
+	Every    string        `json:"every,omitempty"`
+	After    string        `json:"after,omitempty"`
+	AfterAll []string      `json:"after_all,omitempty"`
+	Times    []time.Time   `json:"times,omitempty"`
+	Custom   *customFields `json:"custom,omitempty"`
+	Zone     string        `json:"zone,omitempty"`
+	Dialect  string        `json:"dialect,omitempty"`
+	DST      string        `json:"dst,omitempty"`
+	HashKey  string        `json:"hash_key,omitempty"`
+	Jitter   string        `json:"jitter,omitempty"`
+	Start    time.Time     `json:"start,omitzero"`
+	End      time.Time     `json:"end,omitzero"`
+}
+
+type customFields struct {
+	Name   string          `json:"name"`
+	Params json.RawMessage `json:"params,omitempty"`
+}
+
+// WhenOf returns the fields of a trigger, except what it excludes.
+func WhenOf(t *store.Trigger) When {
+	w := When{
+		Cron: t.Expr, AfterAll: t.After, Zone: t.Zone, HashKey: t.HashKey,
+		Jitter: duration(t.Jitter), Start: instant(t.From), End: instant(t.Until),
+	}
+	if t.Kind == store.TriggerCron && cron.Dialect(t.Dialect) != cronDialect {
+		_, w.Dialect, _ = strings.Cut(cron.Dialect(t.Dialect).String(), " ") // files name no version
+	}
+	if t.DST != 0 {
+		w.DST = cron.DSTPolicy(t.DST).String()
+	}
+
+	switch t.Kind {
+	case store.TriggerEvery:
+		w.Every = duration(t.Every)
+	case store.TriggerDelay:
+		w.After = duration(t.Every)
+	case store.TriggerCustom:
+		w.Custom = &customFields{t.Name, t.Params}
+	default: // an expression, times and other schedules have their fields for all kinds
+	}
+
+	for _, at := range t.Times {
+		w.Times = append(w.Times, instant(at))
+	}
+	return w
+}
+
+// allFields are the fields of an entry of a schedule file.
+type allFields struct {
+	ID string `json:"id"`
+	When
+	Except []exceptFields `json:"except,omitempty"`
+
+	workFields
+	Steps json.RawMessage `json:"steps,omitempty"` // in the place of a task with its input
+
+	Overlap      string `json:"overlap,omitempty"`
+	CatchUp      string `json:"catch_up,omitempty"`
+	CatchUpAge   string `json:"catch_up_age,omitempty"`
+	CatchUpCount uint32 `json:"catch_up_count,omitempty"`
+	CatchUpPace  string `json:"catch_up_pace,omitempty"`
+	MaxRuns      uint64 `json:"max_runs,omitempty"`
+	Paused       bool   `json:"paused,omitempty"`
+}
+
+// workFields say what runs, for a schedule or for a step.
+type workFields struct {
+	Task          string            `json:"task,omitempty"`
+	Input         json.RawMessage   `json:"input,omitempty"`
+	Queue         string            `json:"queue"`
+	Tenant        string            `json:"tenant,omitempty"`
+	Key           string            `json:"key,omitempty"`
+	Priority      string            `json:"priority"`
+	Timeout       string            `json:"timeout,omitempty"`
+	TotalTimeout  string            `json:"total_timeout,omitempty"`
+	ExpireAfter   string            `json:"expire_after,omitempty"`
+	Exclusive     bool              `json:"exclusive,omitempty"`
+	Attempts      any               `json:"attempts"`
+	Backoff       string            `json:"backoff"`
+	MaxBackoff    string            `json:"max_backoff"`
+	BackoffFactor float64           `json:"backoff_factor,omitempty"`
+	BackoffJitter *float64          `json:"backoff_jitter,omitempty"`
+	Meta          map[string]string `json:"meta,omitempty"`
+}
+
+type exceptFields struct {
+	Days     []string  `json:"days,omitempty"`
+	Calendar string    `json:"calendar,omitempty"`
+	Window   string    `json:"window,omitempty"`
+	Length   string    `json:"length,omitempty"`
+	ICS      string    `json:"ics,omitempty"`
+	From     time.Time `json:"from,omitzero"`
+	To       time.Time `json:"to,omitzero"`
+}
+
+// Fields returns the definition of a schedule as JSON, with the fields of an entry of a schedule file. [Config.Change] turns
+// them into the same schedule again, even if it is gone. So a default that an application may have set otherwise is written out.
+func Fields(sc *store.Schedule) json.RawMessage {
+	f := allFields{
+		ID: sc.ID, When: WhenOf(&sc.Trigger), workFields: workFieldsOf(sc.Spec, sc.Input, sc.Meta),
+		CatchUpAge: duration(sc.MaxAge), CatchUpCount: sc.MaxCount, CatchUpPace: duration(sc.Pace), MaxRuns: sc.MaxRuns, Paused: sc.Paused,
+	}
+
+	if expr, err := trigger.Expr(&sc.Trigger, sc.ID); err == nil && expr.AST().Zone == "" {
+		f.Zone = cmp.Or(f.Zone, "UTC")
+	}
+	for i := range sc.Trigger.Except {
+		f.Except = append(f.Except, exclusionFields(&sc.Trigger.Except[i])...)
+	}
+	if sc.Spec.Task == StepsTask && json.Unmarshal(sc.Input, &f) == nil {
+		f.Task, f.Input = "", nil
+	}
+
+	if sc.Overlap != store.OverlapSkip {
+		f.Overlap = OverlapText(sc.Overlap, sc.QueueMax)
+	}
+	if sc.CatchUp != store.CatchUpLatest {
+		f.CatchUp = sc.CatchUp.String()
+	}
+	data, err := json.Marshal(f)
+	if err != nil { // what is stored was JSON, and its times and numbers can all be written
+		panic(fmt.Sprintf("declare: fields of schedule %q: %v", sc.ID, err))
+	}
+	return data
+}
+
+func workFieldsOf(spec *store.Spec, input []byte, meta []store.Pair) workFields {
+	retry := spec.Retry
+	f := workFields{
+		Task: spec.Task, Input: input, Queue: spec.Queue, Tenant: spec.Tenant, Key: spec.Key, Priority: spec.Priority.String(),
+		Timeout: duration(spec.Timeout), TotalTimeout: duration(spec.EndAfter), ExpireAfter: duration(spec.ExpireAfter),
+		Exclusive: spec.Exclusive,
+		Attempts:  retry.Attempts, Backoff: duration(retry.Initial), MaxBackoff: duration(retry.Max),
+	}
+
+	// Values that have a word of their own, and those that are the default of every task.
+	if spec.Timeout == store.NoTimeout {
+		f.Timeout = "none"
+	}
+	if retry.Attempts == store.Unlimited {
+		f.Attempts = "unlimited"
+	}
+	if retry.Factor != defaultFactor {
+		f.BackoffFactor = retry.Factor
+	}
+	if jitter := retry.Jitter; jitter != defaultJitter {
+		if jitter == noJitter {
+			jitter = 0
+		}
+		f.BackoffJitter = &jitter
+	}
+
+	for _, p := range meta {
+		if f.Meta == nil {
+			f.Meta = make(map[string]string)
+		}
+		f.Meta[p.Key] = p.Value
+	}
+	return f
+}
+
+// Except returns exclusions as JSON, in the form of "except" in a schedule file.
+func Except(all []store.Exclusion) ([]byte, error) {
+	list := []exceptFields{}
+	for i := range all {
+		list = append(list, exclusionFields(&all[i])...)
+	}
+	return json.Marshal(list)
+}
+
+// exclusionFields returns an exclusion as a file has it: of several spans one after another.
+func exclusionFields(x *store.Exclusion) (list []exceptFields) {
+	for _, span := range x.Spans {
+		list = append(list, exceptFields{From: instant(span.From), To: instant(span.To)})
+	}
+	if len(list) > 0 {
+		return list
+	}
+	f := exceptFields{Calendar: x.Calendar, Window: x.Expr, Length: duration(x.Length), ICS: string(x.ICS)}
+	for _, day := range x.Days {
+		f.Days = append(f.Days, time.Unix(int64(day)*86_400, 0).UTC().Format(time.DateOnly))
+	}
+	return []exceptFields{f}
+}
+
+// duration returns the text of a duration, "" of 0.
+func duration(ns int64) string {
+	if ns == 0 {
+		return ""
+	}
+	return time.Duration(ns).String()
+}

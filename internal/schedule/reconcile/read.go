@@ -1,0 +1,160 @@
+package reconcile
+
+import (
+	"context"
+	"iter"
+	"slices"
+	"time"
+
+	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/schedule/ledger"
+	"github.com/escapement-go/scheduler/internal/schedule/trigger"
+	"github.com/escapement-go/scheduler/internal/schedule/triggereval"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// Schedules yields the schedules of these IDs that there are, or all if none is given, in no order.
+func (k *Keeper) Schedules(ids ...string) iter.Seq[*store.Schedule] {
+	return func(yield func(*store.Schedule) bool) {
+		for _, id := range slices.Compact(slices.Sorted(slices.Values(ids))) {
+			var sc *store.Schedule
+			k.node.View(func(st *store.State) { sc = st.Schedule(id) })
+			if sc != nil && !yield(sc) {
+				return
+			}
+		}
+		if len(ids) > 0 {
+			return
+		}
+
+		for p := range node.Walk(k.node, (*store.State).Schedules) {
+			if !yield(p.Schedule()) {
+				return
+			}
+		}
+	}
+}
+
+// remembered returns a schedule, or what is left of a deleted one; nil if there was none.
+func remembered(st *store.State, id string) *store.Schedule {
+	if sc := st.Schedule(id); sc != nil {
+		return sc
+	}
+	return st.DeletedSchedule(id)
+}
+
+// Versions returns the kept versions of a schedule, in order, also of one that was deleted. Errors: [store.ErrNotFound].
+func (k *Keeper) Versions(id string) ([]*store.ScheduleVersion, error) {
+	var sc *store.Schedule
+	k.node.View(func(st *store.State) { sc = remembered(st, id) })
+	if sc == nil {
+		return nil, store.ErrNotFound
+	}
+
+	// A version that is not on disk yet takes the place of the row there. It is nil if the row is to be deleted.
+	recent := make(map[uint64]*store.ScheduleVersion)
+	for v := range node.Walk(k.node, (*store.State).UnflushedVersions) {
+		if v.Key.Number == sc.Number {
+			recent[v.Key.Version] = v.Version
+		}
+	}
+
+	var rows []*store.ScheduleVersion
+	for row, err := range k.node.Storage().Versions(sc.Number) {
+		if err != nil {
+			return nil, node.StorageError(err)
+		}
+		if _, newer := recent[row.Version]; !newer {
+			rows = append(rows, row)
+		}
+	}
+
+	for _, row := range recent {
+		if row != nil {
+			rows = append(rows, row)
+		}
+	}
+
+	slices.SortFunc(rows, func(a, b *store.ScheduleVersion) int { return int(a.Version) - int(b.Version) })
+	return rows, nil
+}
+
+// Book opens the ledger of a schedule. Errors: [store.ErrNotFound], that of
+// ctx.
+func (k *Keeper) Book(ctx context.Context, id string) (*ledger.Book, error) {
+	b := &ledger.Book{
+		Zone: time.UTC, Recent: make(ledger.Recent), Unanswered: func() string { return k.node.Unanswered(ctx, id) },
+		Kept: func(number uint64, from, to int64) iter.Seq2[*store.Tick, error] {
+			return until(ctx, k.node.Storage().Ticks(number, from, to, false))
+		},
+	}
+	var env trigger.Env
+	look := func(st *store.State) {
+		if b.Schedule = remembered(st, id); b.Schedule != nil {
+			env = k.node.Env(st.Calendar, b.Schedule, k.node.Query(ctx))
+		}
+	}
+
+	// The schedule is looked at twice. Its numbers say which rows are its own; and its next tick, which may be one that waits
+	// for an answer, must be none of those that were decided meanwhile.
+	if k.node.View(look); b.Schedule != nil {
+		own, other := b.Schedule.Ledgers()
+		for t := range node.Walk(k.node, (*store.State).UnflushedTicks) {
+			if t.Schedule == own || t.Schedule == other && other != 0 {
+				b.Recent.Add(t)
+			}
+		}
+		k.node.View(look)
+	}
+	if b.Schedule == nil {
+		return nil, store.ErrNotFound
+	}
+
+	b.Wall, b.Elapsed = k.node.Now()
+	if b.Rule, b.Fault = triggereval.Compile(&b.Schedule.Trigger, env); b.Rule != nil {
+		b.Zone = b.Rule.Location()
+	}
+	b.AddUndecided()
+	if b.Rule != nil && b.Rule.Err() != nil { // it has not answered the question of AddUndecided
+		b.Rule, b.Fault = nil, b.Rule.Err()
+	}
+
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+	return b, nil
+}
+
+// until yields rows until ctx ends.
+func until(ctx context.Context, rows iter.Seq2[*store.Tick, error]) iter.Seq2[*store.Tick, error] {
+	return func(yield func(*store.Tick, error) bool) {
+		for row, err := range rows {
+			if err == nil {
+				err = ctx.Err()
+			}
+			if !yield(row, node.StorageError(err)) {
+				return
+			}
+		}
+	}
+}
+
+// Missing returns the ticks in [from, to) that have not run, as the backfill that runs them, and how many there are. The state
+// has to show what any node has acknowledged. Errors: those of [Keeper.Book] and [ledger.Book.Missing].
+func (k *Keeper) Missing(ctx context.Context, id string, from, to int64) (*store.Backfill, int, error) {
+	var sc *store.Schedule
+	k.node.View(func(st *store.State) { sc = st.Schedule(id) })
+	if sc == nil {
+		return nil, 0, store.ErrNotFound
+	}
+	wall, elapsed := k.node.LeaderNow()
+
+	book, err := k.Book(ctx, id)
+	if err != nil {
+		return nil, 0, err
+	}
+	return book.Missing(sc, from, min(to, clockTime(sc.Trigger.TickClock(), wall, elapsed)+1), func() (pruned int64) {
+		k.node.View(func(st *store.State) { pruned = st.Meta().Pruned })
+		return pruned
+	})
+}

@@ -1,0 +1,150 @@
+package reconcile_test
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// shop is what the options of an application say for all schedules.
+var shop = reconcile.Config{App: "shop", Generation: 7, Zone: "Europe/Berlin", MaxPayload: 100}
+
+// The fields of a schedule are all there is to it: an application with other defaults makes the same one from them.
+func TestFields_make_the_same_schedule_elsewhere(t *testing.T) {
+	other := reconcile.Config{App: "other", Zone: "Asia/Shanghai", MaxPayload: 1000}
+	for _, fields := range []string{
+		`{"task": "report", "cron": "0 9 * * MON-FRI"}`,
+		`{"task": "report", "cron": "H H * * *", "dialect": "standard|hash", "hash_key": "shop", "jitter": "5m"}`,
+		`{"task": "report", "cron": "0 9 * * *", "except": [{"days": ["2026-12-25"]}, {"window": "0 22 * * *", "length": "8h"}]}`,
+		`{"task": "report", "every": "90s", "overlap": "queue(3)", "catch_up": "all", "catch_up_count": 10, "catch_up_pace": "1s"}`,
+		`{"task": "report", "after": "1h", "attempts": 3, "backoff": "10s", "backoff_jitter": 0, "timeout": "5m"}`,
+		`{"task": "report", "after_all": ["load", "clean"], "priority": "high", "queue": "slow", "tenant": "a"}`,
+		`{"task": "report", "times": ["2026-06-01T12:00:00Z"], "input": {"n": 12345678901234567890}, "meta": {"team": "data"}}`,
+	} {
+		t.Run(fields, func(t *testing.T) {
+			made, err := shop.Change("id", nil, []byte(fields))
+			if err != nil {
+				t.Fatal(err)
+			}
+			written := reconcile.Fields(&made.Schedule)
+			again, err := other.Change("id", nil, written)
+			if err != nil {
+				t.Fatalf("%s: %v", written, err)
+			}
+			if !store.SameDefinition(&made.Schedule, &again.Schedule) {
+				t.Errorf("the other one differs (-want +got):\n%s", cmp.Diff(string(written), string(reconcile.Fields(&again.Schedule))))
+			}
+		})
+	}
+}
+
+// A change names some fields. All others stay as they are, also where the options have another default now.
+func TestConfig_Change_leaves_other_fields_alone(t *testing.T) {
+	made, err := shop.Change("id", nil, []byte(`{"task": "report", "cron": "0 9 * * *", "overlap": "allow", "timeout": "5m"}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	moved := reconcile.Config{Zone: "Asia/Shanghai", MaxPayload: 100}
+	changed, err := moved.Change("id", &made.Schedule, []byte(`{"cron": "0 10 * * *"}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	want := made.Schedule
+	want.Trigger.Expr = "0 10 * * *"
+	if !store.SameDefinition(&want, &changed.Schedule) {
+		t.Errorf("fields (-want +got):\n%s", cmp.Diff(string(reconcile.Fields(&want)), string(reconcile.Fields(&changed.Schedule))))
+	}
+}
+
+func TestConfig_Change_says_what_is_wrong(t *testing.T) {
+	for _, tc := range []struct{ fields, want string }{
+		{`{"task": "report"}`, "want one of cron, every, after, after_all, times and custom"},
+		{`{"task": "report", "cron": "@daily", "every": "1h"}`, "want one of cron, every, after, after_all, times and custom"},
+		{`{"task": "report", "cron": "0 25 * * *"}`, "25 is outside 0-23"},
+		{`{"task": "report", "every": "1h", "zone": "UTC"}`, "an interval has no zone or DST policy"},
+		{`{"task": "report", "every": "1h", "start": "2026-06-02T00:00:00Z", "end": "2026-06-01T00:00:00Z"}`, "is not before the end"},
+		{`{"task": "report", "cron": "@daily", "overlap": "wait"}`, "want skip, allow, replace or queue(n)"},
+		{`{"task": "report", "cron": "@daily", "catch_up_count": 5}`, "only CatchUpAll takes them"},
+		{`{"task": "report", "cron": "@daily", "tsak": "x"}`, `unknown field "tsak"`},
+		{`{"task": "report", "cron": "@daily", "input": "` + strings.Repeat("x", 99) + `"}`, "input of 101 bytes"},
+		{`{"id": "another", "task": "report", "cron": "@daily"}`, `the fields belong to schedule "another"`},
+	} {
+		t.Run(tc.fields, func(t *testing.T) {
+			_, err := shop.Change("id", nil, []byte(tc.fields))
+			if err == nil || !strings.Contains(err.Error(), tc.want) {
+				t.Errorf("got %v, want an error with %q", err, tc.want)
+			}
+		})
+	}
+}
+
+// Any file of a folder may name the owner. It owns the schedules of all files.
+func TestConfig_ReadFiles(t *testing.T) {
+	folder := t.TempDir()
+	write := func(name, text string) {
+		t.Helper()
+		if err := os.WriteFile(filepath.Join(folder, name), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	write("a.yaml", "schedules:\n  - {id: one, task: report, cron: '@daily'}\n")
+	write("b.json", `{"owner": "ops", "generation": 3, "prune": true, "schedules": [{"id": "two", "task": "report", "every": "1h"}]}`)
+	write("notes.txt", "not a file of schedules")
+
+	set, err := shop.ReadFiles(folder)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var got []string
+	for _, d := range set.Definitions {
+		got = append(got, d.Schedule.ID+" by "+d.Author)
+	}
+	// The application is at generation 7, which is later than the one of the files.
+	if diff := cmp.Diff([]string{"one by ops/7", "two by ops/7"}, got); diff != "" || !set.Prune {
+		t.Errorf("prune %v; schedules (-want +got):\n%s", set.Prune, diff)
+	}
+
+	// Each fault says where it is, and the good entries do not hide the bad ones.
+	write("c.yaml", "owner: dev\nschedules:\n  - {id: one, task: report, cron: '@daily'}\n  - {id: three, task: report}\n")
+	_, err = shop.ReadFiles(folder)
+	if !errors.Is(err, store.ErrDuplicate) || !errors.Is(err, store.ErrConflict) || !errors.Is(err, store.ErrInvalid) {
+		t.Errorf("got %v, want a second owner, a second schedule of one ID, and a schedule without a trigger", err)
+	}
+	for _, place := range []string{"c.yaml:1:8: ", "c.yaml:3:10: ", "c.yaml:4:5: "} {
+		if err == nil || !strings.Contains(err.Error(), place) {
+			t.Errorf("got %v, want a fault at %s", err, place)
+		}
+	}
+}
+
+func TestBackoff_Retry(t *testing.T) {
+	usual := store.Retry{Initial: int64(time.Second), Max: int64(time.Hour), Factor: 2, Jitter: 1, Attempts: 25}
+	slow := usual
+	slow.Initial, slow.Max = int64(2*time.Hour), int64(2*time.Hour)
+	for _, tc := range []struct {
+		name string
+		in   reconcile.Backoff
+		want store.Retry
+	}{
+		{"a zero field has its default", reconcile.Backoff{}, usual},
+		{"the longest delay is no shorter than the first", reconcile.Backoff{Initial: 2 * time.Hour}, slow},
+	} {
+		if got, err := tc.in.Retry(); err != nil || got != tc.want {
+			t.Errorf("%s: got %+v, %v; want %+v", tc.name, got, err, tc.want)
+		}
+	}
+	for _, bad := range []reconcile.Backoff{{Initial: -1}, {Factor: 0.5}, {Jitter: 2}} {
+		if _, err := bad.Retry(); !errors.Is(err, store.ErrInvalid) {
+			t.Errorf("%+v: got %v, want ErrInvalid", bad, err)
+		}
+	}
+}

@@ -1,0 +1,166 @@
+package reconcile
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/escapement-go/scheduler/engine/cron"
+	"github.com/escapement-go/scheduler/internal/schedule/trigger"
+	"github.com/escapement-go/scheduler/internal/schedule/triggereval"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// cronDialect is what [Cron] reads: five fields or, with seconds first, six.
+const cronDialect = cron.Standard&^cron.Every | cron.OptionalSeconds | cron.DialectVersion<<24
+
+// Cron returns the trigger of an expression. "@every 90s" gives an interval. What is wrong with other expressions,
+// [Trigger] finds: it depends on the dialect.
+func Cron(expr string) (store.Trigger, error) {
+	if strings.HasPrefix(strings.TrimSpace(expr), "@every") {
+		e, err := cron.Parse(expr)
+		if err != nil {
+			return store.Trigger{}, fmt.Errorf("%w: %w", store.ErrInvalid, err)
+		}
+		return store.Trigger{Kind: store.TriggerEvery, Every: int64(e.AST().Every)}, nil
+	}
+	return store.Trigger{Kind: store.TriggerCron, Expr: expr, Dialect: uint32(cronDialect), Version: cron.DialectVersion}, nil
+}
+
+// SetDialect sets how the expression of a trigger is read.
+func SetDialect(t *store.Trigger, d cron.Dialect) error {
+	switch {
+	case t.Kind == store.TriggerCron:
+		stored := (d &^ cron.Every).Pinned() // of @every Cron makes an interval
+		t.Dialect, t.Version = uint32(stored), uint32(stored.Version())
+	case t.Kind == store.TriggerEvery && d.Has(cron.Every): // it may be such an interval
+	default:
+		return fmt.Errorf("dialect %v: only cron expressions have one: %w", d, store.ErrInvalid)
+	}
+	return nil
+}
+
+// Times returns the trigger of a list of times.
+func Times(times []time.Time) (store.Trigger, error) {
+	t := store.Trigger{Kind: store.TriggerTimes}
+	if len(times) == 0 {
+		return t, fmt.Errorf("no times: %w", store.ErrInvalid)
+	}
+	for _, at := range times {
+		if err := Time(at); err != nil {
+			return t, err
+		}
+		t.Times = append(t.Times, at.UnixNano())
+	}
+	slices.Sort(t.Times)
+	t.Times = slices.Compact(t.Times)
+	return t, nil
+}
+
+// AfterAll returns the trigger of a schedule that ticks after others.
+func AfterAll(ids []string) (store.Trigger, error) {
+	t := store.Trigger{Kind: store.TriggerAfterAll, After: slices.Compact(slices.Sorted(slices.Values(ids)))}
+	if len(ids) == 0 {
+		return t, fmt.Errorf("after all of no schedules: %w", store.ErrInvalid)
+	}
+	for _, id := range ids {
+		if err := Name("schedule ID", id); err != nil {
+			return t, err
+		}
+	}
+	return t, nil
+}
+
+// Custom returns the trigger of a Go function with parameters, which have to have a JSON form.
+func Custom(name string, params any) (store.Trigger, error) {
+	t := store.Trigger{Kind: store.TriggerCustom, Name: name}
+	if err := Name("trigger name", name); err != nil {
+		return t, err
+	}
+	data, err := json.Marshal(params)
+	if err != nil {
+		return t, fmt.Errorf("parameters of trigger %q: %w: %w", name, store.ErrInvalid, err)
+	}
+	t.Params = data
+	return t, nil
+}
+
+// Trigger reports what no scheduler could accept. Which calendars and Go triggers there are, is known to a scheduler alone.
+func Trigger(t *store.Trigger) error {
+	every := time.Duration(t.Every)
+	interval := t.Kind == store.TriggerEvery || t.Kind == store.TriggerDelay
+	switch {
+	case t.Kind == 0:
+		return fmt.Errorf("zero Trigger: %w", store.ErrInvalid)
+	case t.Kind == store.TriggerEvery && every < time.Millisecond:
+		return fmt.Errorf("every %v: %w: shorter than a millisecond", every, store.ErrInvalid)
+	case t.Kind == store.TriggerDelay && every < time.Millisecond:
+		return fmt.Errorf("after %v: %w: shorter than a millisecond", every, store.ErrInvalid)
+	case t.Kind == store.TriggerAfterAll && (t.Zone != "" || t.DST != 0 || len(t.Except) > 0):
+		return fmt.Errorf("after all of other schedules: it has no time of day, and so no zone, DST policy or calendar: %w", store.ErrInvalid)
+	case interval && (t.Zone != "" || t.DST != 0):
+		return fmt.Errorf("every %v: an interval has no zone or DST policy: %w", every, store.ErrInvalid)
+	case t.Kind == store.TriggerEvery && t.HashKey != "" && t.Jitter == 0:
+		return fmt.Errorf("every %v: an interval without jitter has no use for a hash key: %w", every, store.ErrInvalid)
+	case t.Jitter < 0:
+		return fmt.Errorf("jitter %v: %w", time.Duration(t.Jitter), store.ErrInvalid)
+	case t.From != 0 && t.Until != 0 && t.From >= t.Until:
+		return fmt.Errorf("the start %v is not before the end %v: %w", instant(t.From), instant(t.Until), store.ErrInvalid)
+	}
+
+	_, err := triggereval.Compile(t, anywhere(""))
+	return err
+}
+
+// Fires returns an error for a cron expression that no time fits.
+func Fires(rule *trigger.Rule, t *store.Trigger) error {
+	if c := rule.Cron(); c != nil && c.Next(time.Unix(0, 0)).IsZero() {
+		return fmt.Errorf("cron %q never fires: %w", t.Expr, store.ErrInvalid)
+	}
+	return nil
+}
+
+// Fires returns an error for a definition whose expression no time fits. Other faults are found elsewhere.
+func (d *Definition) Fires() error {
+	if d.Refused {
+		return nil
+	}
+	rule, err := triggereval.Compile(&d.Schedule.Trigger, anywhere(d.Schedule.ID))
+	if err != nil {
+		return nil //nolint:nilerr // Check and Settle have told, or the zone is known to others
+	}
+	return Fires(rule, &d.Schedule.Trigger)
+}
+
+// inZone gives a cron expression a zone if it names none.
+func inZone(t *store.Trigger, id, zone string) {
+	if zone == "" || t.Zone != "" {
+		return
+	}
+	expr, err := trigger.Expr(t, id)
+	if err != nil || expr.AST().Zone != "" { // it is no cron expression, or has a prefix
+		return
+	}
+	t.Zone = zone
+}
+
+// anywhere stands for what a scheduler has, where none runs: every calendar, which is empty, and every Go trigger.
+func anywhere(id string) trigger.Env {
+	return trigger.Env{ID: id, Calendar: anyCalendar, Custom: func(string, []byte) (cron.Schedule, error) { return never{}, nil }}
+}
+
+func anyCalendar(name string) *store.Calendar { return &store.Calendar{Name: name} }
+
+type never struct{}
+
+func (never) Next(time.Time) time.Time { return time.Time{} }
+
+// instant returns a time as it is shown; 0 is the zero time.
+func instant(ns int64) time.Time {
+	if ns == 0 {
+		return time.Time{}
+	}
+	return time.Unix(0, ns).UTC()
+}

@@ -1,0 +1,23 @@
+package triggereval
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/escapement-go/scheduler/internal/schedule/trigger"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// Compile gives a trigger its meaning. Errors: [store.ErrInvalid]; of one whose Go trigger is asked [ErrUnavailable], and that
+// of the query's context.
+func Compile(t *store.Trigger, env trigger.Env) (*trigger.Rule, error) {
+	r, err := trigger.Compile(t, env)
+	switch {
+	case err == nil:
+		return r, nil
+	case errors.Is(err, ErrUnavailable), errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
+		return nil, err
+	}
+	return nil, fmt.Errorf("%w: %w", store.ErrInvalid, err)
+}

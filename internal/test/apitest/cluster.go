@@ -1,0 +1,267 @@
+package apitest
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/clock"
+	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/test/harness"
+	"github.com/escapement-go/scheduler/internal/test/sim"
+)
+
+// Hang is how long a test waits for what must happen.
+const Hang = 5 * time.Minute
+
+// Secret is what the nodes of the tests have in common.
+const Secret = "known to the nodes of the tests"
+
+func Within(t *testing.T) context.Context {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), Hang)
+	t.Cleanup(cancel)
+	return ctx
+}
+
+// Several is a cluster of schedulers with folders: in virtual time over a simulated network, outside of a bubble on loopback ports.
+type Several struct {
+	T     *testing.T
+	Net   *sim.Network // nil outside of a bubble
+	Peers []cluster.Peer
+	Dirs  map[string]string
+	Nodes map[string]*scheduler.Scheduler
+	opts  func(id string) []scheduler.Option
+}
+
+// StartSeveral starts the nodes a, b and c, which live until the test ends.
+func StartSeveral(t *testing.T, opts func(id string) []scheduler.Option) *Several {
+	t.Helper()
+	c := &Several{T: t, Dirs: make(map[string]string), Nodes: make(map[string]*scheduler.Scheduler), opts: opts}
+	if clock.Virtual() {
+		c.Net = sim.NewNetwork(1, sim.Path{Latency: time.Millisecond})
+		t.Cleanup(func() { time.Sleep(time.Hour) }) // runs last, and gives what was shut down time to go
+	}
+	for _, id := range []string{"a", "b", "c"} {
+		address := id + ":1"
+		if c.Net == nil {
+			address = harness.FreeAddress()
+		}
+		c.Peers = append(c.Peers, cluster.Peer{ID: id, Address: address})
+		c.Dirs[id] = t.TempDir()
+	}
+
+	var all sync.WaitGroup
+	var mu sync.Mutex
+	for _, p := range c.Peers {
+		all.Go(func() {
+			if s := c.Start(p.ID); s != nil {
+				mu.Lock()
+				c.Nodes[p.ID] = s
+				mu.Unlock()
+			}
+		})
+	}
+	all.Wait()
+
+	t.Cleanup(func() {
+		for id := range c.Nodes {
+			c.Stop(id)
+		}
+	})
+	return c
+}
+
+// Start makes and starts a node. The caller puts it among the others.
+func (c *Several) Start(id string, more ...scheduler.Option) *scheduler.Scheduler {
+	s := c.Make(id, more...)
+	if s == nil {
+		return nil
+	}
+	if err := s.Start(Within(c.T)); err != nil {
+		c.T.Errorf("start %s: %v", id, err)
+	}
+	return s
+}
+
+// Make makes a node that is yet to start, with the folder that it had.
+func (c *Several) Make(id string, more ...scheduler.Option) *scheduler.Scheduler {
+	cfg := cluster.Config{ID: id, Peers: c.Peers, Secret: Secret}
+	for _, p := range c.Peers {
+		if p.ID == id {
+			cfg.Bind = p.Address
+		}
+	}
+	if c.Net != nil {
+		cfg.Network = c.Net.Host(id)
+	}
+	opts := append([]scheduler.Option{Quiet}, c.opts(id)...)
+	s, err := scheduler.New(append(append(opts, more...), scheduler.WithDataDir(c.Dirs[id]), scheduler.WithCluster(cfg))...)
+	if err != nil {
+		c.T.Errorf("new %s: %v", id, err)
+		return nil
+	}
+	return s
+}
+
+func (c *Several) Stop(id string) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(c.T.Context()), Hang)
+	defer cancel()
+	if err := c.Nodes[id].Shutdown(ctx); err != nil {
+		c.T.Errorf("shutdown %s: %v", id, err)
+	}
+	delete(c.Nodes, id)
+}
+
+func (c *Several) Leader() string {
+	c.T.Helper()
+	ctx := Within(c.T)
+	for {
+		for id, s := range c.Nodes {
+			if s.Health(ctx).Role == "leader" {
+				return id
+			}
+		}
+		select {
+		case <-time.After(time.Millisecond):
+		case <-ctx.Done():
+			c.T.Fatal("nobody leads")
+		}
+	}
+}
+
+// World is a cluster of schedulers in virtual time, over a simulated network.
+type World struct {
+	T     *testing.T
+	Net   *sim.Network
+	Ids   []string
+	disks map[string]*sim.Disk
+	hosts map[string]*sim.Host // of those that were not given another network
+	Nodes map[string]*scheduler.Scheduler
+	opts  func(id string) []scheduler.Option
+}
+
+// InBubble runs a test of three nodes, a, b and c, that have started. The test of the bubble is w.t.
+func InBubble(t *testing.T, opts func(id string) []scheduler.Option, run func(w *World)) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		w := &World{
+			T: t, Net: sim.NewNetwork(1, sim.Path{Latency: time.Millisecond}), Ids: []string{"a", "b", "c"},
+			disks: make(map[string]*sim.Disk), hosts: make(map[string]*sim.Host), Nodes: make(map[string]*scheduler.Scheduler), opts: opts,
+		}
+
+		started := make(chan error, len(w.Ids))
+		for i, id := range w.Ids {
+			w.disks[id] = sim.NewDisk(uint64(i), time.Millisecond, 0)
+			s := w.Make(id, cluster.Config{Peers: w.Peers()})
+			go func() { started <- s.Start(t.Context()) }()
+		}
+		for range w.Ids {
+			if err := <-started; err != nil {
+				t.Fatal(err)
+			}
+		}
+
+		run(w)
+		w.Net.Heal()
+		time.Sleep(10 * time.Second) // what has begun ends while there is a majority that takes its reports
+		for id := range w.Nodes {
+			w.Stop(id)
+		}
+		time.Sleep(time.Minute) // raft leaves timers behind
+	})
+}
+
+func (w *World) Peers() (peers []cluster.Peer) {
+	for _, id := range w.Ids {
+		peers = append(peers, cluster.Peer{ID: id, Address: id + ":1"})
+	}
+	return peers
+}
+
+// Make makes a node that is yet to start.
+func (w *World) Make(id string, c cluster.Config) *scheduler.Scheduler {
+	w.T.Helper()
+	mount := w.disks[id].Mount()
+	c.ID, c.Bind = id, id+":1"
+	if c.Network == nil {
+		w.hosts[id] = w.Net.Host(id)
+		c.Network = w.hosts[id]
+	}
+	if c.Secret == "" {
+		c.Secret = Secret
+	}
+	s, err := scheduler.New(append([]scheduler.Option{
+		Quiet, scheduler.WithCluster(c),
+		WithDisk(mount.OpenLog, func() (node.Storage, error) { return mount.OpenStorage(nil), nil }),
+	}, w.opts(id)...)...)
+	if err != nil {
+		w.T.Fatal(err)
+	}
+	w.Nodes[id] = s
+	return s
+}
+
+func (w *World) Stop(id string) {
+	w.T.Helper()
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(w.T.Context()), time.Minute)
+	defer cancel()
+	if err := w.Nodes[id].Shutdown(ctx); err != nil {
+		w.T.Errorf("shutdown of %s: %v", id, err)
+	}
+	delete(w.Nodes, id)
+}
+
+// Disk returns the disk of a node.
+func (w *World) Disk(id string) *sim.Disk { return w.disks[id] }
+
+// Kill ends a process at once: nothing that it does counts any more.
+func (w *World) Kill(id string) {
+	w.disks[id].Crash()
+	w.hosts[id].Kill(false)
+	ctx, cancel := context.WithCancel(w.T.Context())
+	cancel()
+	_ = w.Nodes[id].Shutdown(ctx) // so that its goroutines end
+	delete(w.Nodes, id)
+}
+
+// Leader returns who leads, once somebody does.
+func (w *World) Leader() string {
+	for {
+		for id, s := range w.Nodes {
+			if s.Health(w.T.Context()).Role == "leader" {
+				return id
+			}
+		}
+		time.Sleep(10 * time.Millisecond)
+	}
+}
+
+// Followers returns who does not lead, by ID.
+func (w *World) Followers() []string {
+	leader := w.Leader()
+	return slices.DeleteFunc(slices.Clone(w.Ids), func(id string) bool { return id == leader })
+}
+
+// Soon returns a context for calls that must come to an end.
+func (w *World) Soon(d time.Duration) context.Context {
+	ctx, cancel := context.WithTimeout(w.T.Context(), d)
+	w.T.Cleanup(cancel)
+	return ctx
+}
+
+// CutOff cuts a node of the world off from the others.
+func (w *World) CutOff(id string) {
+	for _, other := range w.Ids {
+		if other != id {
+			w.Net.SetCut(id, other, true)
+			w.Net.SetCut(other, id, true)
+			w.Net.Reset(id, other)
+		}
+	}
+}

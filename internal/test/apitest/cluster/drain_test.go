@@ -1,0 +1,121 @@
+package cluster_test
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+	"github.com/escapement-go/scheduler/worker"
+)
+
+// once is a task whose runs may be attempted once.
+var once = scheduler.NewJob[int]("once", scheduler.Retry(scheduler.Backoff{Attempts: 1}))
+
+// wantInterrupts fails the test unless the run has succeeded after so many interrupts and no crash.
+func wantInterrupts(t *testing.T, s *scheduler.Scheduler, id scheduler.RunID, want int) {
+	t.Helper()
+	r, err := s.Await(t.Context(), id)
+	if err != nil || r.State != scheduler.Succeeded || r.Interrupts != want || r.Crashes != 0 {
+		t.Errorf("got %v (%s) after %d interrupts and %d crashes, %v; want it to succeed after %d interrupts",
+			r.State, r.Error, r.Interrupts, r.Crashes, err, want)
+	}
+}
+
+// Who stops a container sends TERM, and KILL ten seconds later. However often that comes in the middle of a run, the run
+// has no part in it.
+func TestShutdown_that_is_cut_off_costs_a_run_nothing(t *testing.T) {
+	const times = 3
+	handler := scheduler.WithFunc(once, func(ctx context.Context, _ int) error {
+		select {
+		case <-time.After(30 * time.Second):
+		case <-ctx.Done():
+		}
+		return ctx.Err()
+	})
+	t.Run("on a lone node", func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			dir := t.TempDir()
+			s := apitest.Start(t, scheduler.WithDataDir(dir), handler)
+			id, err := s.Enqueue(t.Context(), once.With(1))
+			if err != nil {
+				t.Fatal(err)
+			}
+			for range times {
+				time.Sleep(time.Second)
+				ctx, cancel := context.WithCancel(t.Context())
+				stopped := make(chan struct{})
+				go func() {
+					defer close(stopped)
+					_ = s.Shutdown(ctx) // whatever it says, the process is of no interest any more
+				}()
+				left := apitest.Killed(t, dir)
+				cancel()
+				<-stopped
+
+				dir = left
+				s = apitest.Start(t, scheduler.WithDataDir(dir), handler)
+			}
+			wantInterrupts(t, s, id, times)
+		})
+	})
+	t.Run("on one of several", func(t *testing.T) {
+		apitest.InBubble(t, func(id string) []scheduler.Option {
+			if id != "b" {
+				return nil
+			}
+			return []scheduler.Option{handler}
+		}, func(w *apitest.World) {
+			t := w.T
+			id, err := w.Nodes["a"].Enqueue(t.Context(), once.With(1))
+			if err != nil {
+				t.Fatal(err)
+			}
+			for range times {
+				time.Sleep(5 * time.Second)
+				s := w.Nodes["b"]
+				go func() { _ = s.Shutdown(context.WithoutCancel(t.Context())) }() // ends when it is killed
+				time.Sleep(3 * time.Second)
+				w.Kill("b")
+				if err := w.Make("b", cluster.Config{Peers: w.Peers()}).Start(w.Soon(time.Minute)); err != nil {
+					t.Fatal(err)
+				}
+			}
+			wantInterrupts(t, w.Nodes["a"], id, times)
+		})
+	})
+}
+
+// Of nodes that all stop, the last one has no majority to report to.
+func TestShutdown_gives_up_what_nobody_takes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		began, end := make(chan struct{}), make(chan struct{})
+		slow := scheduler.NewJob[int]("slow")
+		c := apitest.StartSeveral(t, func(id string) []scheduler.Option {
+			if id != "a" {
+				return nil
+			}
+			return []scheduler.Option{scheduler.WithFunc(slow, func(context.Context, int) error {
+				close(began)
+				<-end
+				return nil
+			})}
+		})
+		last := c.Nodes["a"]
+		if _, err := last.Enqueue(t.Context(), slow.With(1)); err != nil {
+			t.Fatal(err)
+		}
+		<-began
+		c.Stop("b")
+		c.Stop("c")
+		delete(c.Nodes, "a")
+		close(end)
+		if err := last.Shutdown(context.WithoutCancel(t.Context())); !errors.Is(err, worker.ErrNotDrained) {
+			t.Errorf("shutdown: got %v, want %v", err, worker.ErrNotDrained)
+		}
+	})
+}

@@ -1,0 +1,56 @@
+package cluster_test
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+)
+
+// A node with a slow disk may get a step before it has heard of what the step needs. That is no failure of the step, which may be tried only once.
+func TestFlow_AStepOnANodeThatIsBehind(t *testing.T) {
+	last := scheduler.NewTask[string, string]("last", apitest.Exact(0, 1))
+	join := scheduler.NewTask[[]scheduler.Future[string], string]("join", apitest.Exact(0, 1))
+	both := scheduler.NewTask[string, string]("both", apitest.Exact(0, 1))
+	apitest.InBubble(t, func(id string) []scheduler.Option {
+		if id == "a" {
+			return []scheduler.Option{
+				scheduler.WithHandler(last, apitest.Echoes),
+				scheduler.WithHandler(join, func(ctx context.Context, in []scheduler.Future[string]) (string, error) {
+					all, err := scheduler.WaitAll(ctx, in)
+					if err != nil {
+						return "", err
+					}
+					return all[0], nil
+				}),
+			}
+		}
+		return []scheduler.Option{
+			scheduler.WithHandler(apitest.Echo, apitest.Echoes),
+			scheduler.WithHandler(both, func(ctx context.Context, in string) (string, error) {
+				first := apitest.Echo.Step(ctx, "first", in)
+				from, with := last.From(ctx, "last", first), join.Step(ctx, "join", []scheduler.Future[string]{first})
+				if _, err := from.Wait(ctx); err != nil {
+					return "", err
+				}
+				return with.Wait(ctx)
+			}),
+		}
+	}, func(w *apitest.World) {
+		t := w.T
+		if w.Leader() == "a" { // then it is behind nobody
+			w.CutOff("a")
+			time.Sleep(20 * time.Second)
+			w.Net.Heal()
+		}
+		time.Sleep(3 * time.Second) // all are in contact
+		w.Disk("a").SetLatency(300*time.Millisecond, 0)
+		got, err := apitest.Enqueue(t, w.Nodes["b"], both, "x").Wait(w.Soon(time.Minute))
+		if got != "x" || err != nil {
+			t.Errorf("got %q, %v", got, err)
+		}
+		w.Disk("a").SetLatency(time.Millisecond, 0)
+	})
+}

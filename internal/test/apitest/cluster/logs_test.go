@@ -1,0 +1,126 @@
+package cluster_test
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+	"github.com/escapement-go/scheduler/internal/test/thorough"
+)
+
+// talker is a handler that says a number a second, and returns the name of its node.
+func talker(node string) scheduler.Option {
+	return scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
+		for i := range 10 {
+			if _, err := fmt.Fprintln(scheduler.Current(ctx).Output(), node, i+1); err != nil {
+				return "", err
+			}
+			select {
+			case <-time.After(time.Second):
+			case <-ctx.Done():
+				return "", context.Cause(ctx)
+			}
+		}
+		return node, nil
+	})
+}
+
+func talkers(id string) []scheduler.Option { return []scheduler.Option{talker(id)} }
+
+func TestLogs_are_the_same_at_each_node(t *testing.T) {
+	apitest.InBubble(t, talkers, func(w *apitest.World) {
+		f := apitest.Enqueue(w.T, w.Nodes["a"], apitest.Echo, "")
+		time.Sleep(50 * time.Millisecond) // all have heard of the run
+		var reading sync.WaitGroup
+		for id, s := range w.Nodes {
+			reading.Go(func() { // ends with the run, awaited below
+				n := 0
+				for l, err := range s.Logs(w.Soon(time.Minute), f.ID(), scheduler.LogFilter{Follow: true}) {
+					if n++; err != nil || !strings.HasSuffix(l.Text, fmt.Sprintf(" %d", n)) || time.Since(l.Time) > 400*time.Millisecond {
+						w.T.Errorf("node %s: line %d is %+v, %v, at %v", id, n, l, err, time.Now())
+					}
+				}
+				if n != 10 {
+					w.T.Errorf("node %s tells %d lines, want 10", id, n)
+				}
+			})
+		}
+		reading.Wait()
+	})
+}
+
+func TestLogs_name_the_node_that_does_not_answer(t *testing.T) {
+	apitest.InBubble(t, talkers, func(w *apitest.World) {
+		f := apitest.Enqueue(w.T, w.Nodes["a"], apitest.Echo, "")
+		at, err := f.Wait(w.Soon(time.Minute))
+		if err != nil {
+			w.T.Fatal(err)
+		}
+		w.CutOff(at)
+		for id, s := range w.Nodes {
+			if id == at {
+				continue
+			}
+			lines := apitest.Collect(w.T, s.Logs(w.Soon(time.Minute), f.ID(), scheduler.LogFilter{}))
+			if want := fmt.Sprintf("there may be more lines: node %s does not answer", at); len(lines) != 1 || lines[0].Text != want || lines[0].Source != "gap" {
+				w.T.Errorf("node %s: got %+v, want %q", id, lines, want)
+			}
+		}
+	})
+}
+
+// Whatever happens to the nodes: the lines of an attempt ascend, and each number that is missing lies in a gap.
+func TestLogs_have_no_gap_that_is_not_named(t *testing.T) {
+	for seed := range uint64(thorough.Rounds(t, 1, 20)) {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			apitest.InBubble(t, talkers, func(w *apitest.World) {
+				rnd := rand.New(rand.NewPCG(seed, 0))
+				var reading sync.WaitGroup
+				for range 5 {
+					id := w.Ids[rnd.IntN(3)]
+					f, err := apitest.Echo.Enqueue(w.Soon(10*time.Minute), w.Nodes[id], "")
+					if err != nil {
+						w.T.Fatal(err)
+					}
+					for id, s := range w.Nodes {
+						reading.Go(func() { // ends with the run, awaited below
+							if _, err := s.Get(scheduler.Linearizable(w.Soon(time.Hour)), f.ID()); err != nil { // it may not have heard of the run yet
+								w.T.Errorf("node %s: %v", id, err)
+							}
+							checkLog(w, s, id, f.ID(), scheduler.LogFilter{Follow: true})
+							checkLog(w, s, id, f.ID(), scheduler.LogFilter{})
+						})
+					}
+					time.Sleep(time.Duration(rnd.IntN(5000)) * time.Millisecond)
+					w.CutOff(w.Ids[rnd.IntN(3)])
+					time.Sleep(time.Duration(rnd.IntN(15_000)) * time.Millisecond)
+					w.Net.Heal()
+				}
+				reading.Wait()
+			})
+		})
+	}
+}
+
+func checkLog(w *apitest.World, s *scheduler.Scheduler, node string, id scheduler.RunID, f scheduler.LogFilter) {
+	last := make(map[int]int64) // by attempt
+	for l, err := range s.Logs(w.Soon(time.Hour), id, f) {
+		if err != nil {
+			w.T.Errorf("node %s: %v", node, err)
+			return
+		}
+		switch before := last[l.Attempt]; {
+		case l.Source == "gap" && l.Number >= before:
+		case l.Source != "gap" && l.Number == before+1 && strings.HasSuffix(l.Text, fmt.Sprintf(" %d", l.Number)):
+		default:
+			w.T.Errorf("node %s, %+v: after line %d comes %+v", node, f, before, l)
+		}
+		last[l.Attempt] = l.Number
+	}
+}

@@ -1,0 +1,695 @@
+package cluster_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+	"github.com/escapement-go/scheduler/internal/test/sim"
+)
+
+// answers are what a scheduler says of everything that there is, as lines. What is not in any log is left out.
+func answers(t *testing.T, s *scheduler.Scheduler) (lines []string) {
+	t.Helper()
+	add := func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }
+	for _, r := range apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{})) {
+		why, err := s.Explain(t.Context(), r.ID)
+		if err != nil {
+			t.Fatal(err)
+		}
+		add("run %v %v attempt %d result %s: %s", r.ID, r.State, r.Attempt, r.Result, why.Reason)
+	}
+	for _, sc := range apitest.Collect(t, s.Schedules(t.Context())) {
+		add("schedule %s version %d next %v %s", sc.ID, sc.Version, sc.Next, sc.Definition())
+		for _, tick := range apitest.Collect(t, s.Ticks(t.Context(), sc.ID, time.Time{}, time.Time{})) {
+			add("tick %v %v %v", tick.Nominal, tick.Outcome, tick.Run)
+		}
+		for _, v := range apitest.Collect(t, s.ScheduleVersions(t.Context(), sc.ID)) {
+			add("version %d of %s", v.Version, sc.ID)
+		}
+	}
+	for _, e := range apitest.Collect(t, s.Events(t.Context(), scheduler.EventFilter{})) {
+		add("event %d %s %v %s", e.Index, e.Kind, e.Run, e.Schedule)
+	}
+	counts, err := s.Count(t.Context(), scheduler.RunFilter{}, "state")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range counts {
+		add("count %v %d", c.State, c.N)
+	}
+	stats, err := s.Stats(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	add("%d live, %d ended, %d schedules, queues %v", stats.Live, stats.History, stats.Schedules, stats.Queues)
+	return lines
+}
+
+// flaky fails the first attempt of each run.
+func flaky(ctx context.Context, in string) (string, error) {
+	if scheduler.Current(ctx).Attempt() == 1 && strings.HasPrefix(in, "flaky") {
+		return "", fmt.Errorf("%s fails at first", in)
+	}
+	return in, nil
+}
+
+func TestAt_answers_as_the_scheduler_did_then(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithNodeID("a"), scheduler.WithHandler(apitest.Echo, flaky),
+			scheduler.WithBackups(t.TempDir(), time.Hour, 5), scheduler.WithConcurrency(2))
+		apitest.MustSchedule(t, s, "hourly", scheduler.Cron("@hourly"))
+
+		type moment struct {
+			at   time.Time
+			told []string
+		}
+		var moments []moment
+		for i := range 12 {
+			apitest.Enqueue(t, s, apitest.Echo, fmt.Sprintf("flaky %d", i))
+			apitest.Enqueue(t, s, apitest.Echo, "later", scheduler.In(time.Duration(i)*time.Hour+time.Second))
+			switch i {
+			case 4:
+				apitest.MustSchedule(t, s, "hourly", scheduler.Cron("30 * * * *"))
+			case 8:
+				if err := s.DeleteSchedule(t.Context(), "hourly"); err != nil {
+					t.Fatal(err)
+				}
+			}
+			time.Sleep(17 * time.Minute)
+			synctest.Wait()
+			moments = append(moments, moment{time.Now(), answers(t, s)})
+			time.Sleep(time.Minute)
+		}
+
+		for _, m := range moments {
+			then, err := s.At(t.Context(), m.at)
+			if err != nil {
+				t.Fatal(err)
+			}
+			apitest.WantLines(t, "answers at "+m.at.Format(time.TimeOnly), answers(t, then), m.told...)
+		}
+	})
+}
+
+// What has happened since the piece of the archive began is in memory alone, however much it is: no flush takes it.
+func TestAt_counts_what_was_in_no_database(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithHandler(apitest.Echo, apitest.Echoes), scheduler.WithBackups(t.TempDir(), time.Hour, 5))
+		time.Sleep(time.Minute)
+		const runs = 1500
+		if _, err := apitest.Echo.EnqueueMany(t.Context(), s, make([]string, runs)); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Minute)
+
+		then, err := s.At(t.Context(), time.Now())
+		if err != nil {
+			t.Fatal(err)
+		}
+		counts, err := then.Count(t.Context(), scheduler.RunFilter{}, "state")
+		if err != nil || len(counts) != 1 || counts[0].N != runs {
+			t.Errorf("got %+v, %v; want %d runs that have succeeded", counts, err, runs)
+		}
+	})
+}
+
+func TestAt_changes_nothing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithHandler(apitest.Echo, apitest.Echoes), scheduler.WithBackups(t.TempDir(), time.Hour, 5))
+		run := apitest.Enqueue(t, s, apitest.Echo, "x", scheduler.In(time.Hour))
+		time.Sleep(time.Minute)
+		then, err := s.At(t.Context(), time.Now())
+		if err != nil {
+			t.Fatal(err)
+		}
+		before := answers(t, s)
+
+		_, enqueued := apitest.Echo.Enqueue(t.Context(), then, "y")
+		_, awaited := then.Await(t.Context(), run.ID())
+		for what, err := range map[string]error{
+			"enqueue": enqueued, "await": awaited, "cancel": then.Cancel(t.Context(), run.ID()), "retry": then.RetryNow(t.Context(), run.ID()),
+			"schedule": then.Schedule(t.Context(), "new", scheduler.Cron("@daily"), apitest.Echo.With("z")),
+			"pause":    then.PauseQueue(t.Context(), scheduler.DefaultQueue), "backup": then.Backup(t.Context(), os.Stderr), "start": then.Start(t.Context()),
+		} {
+			apitest.WantErr(t, what, err, scheduler.ErrClosed)
+		}
+		if _, err := then.Stats(scheduler.Linearizable(t.Context())); err != nil {
+			t.Errorf("a linearizable question: %v", err)
+		}
+		if err := then.Shutdown(t.Context()); err != nil {
+			t.Errorf("shutdown: %v", err)
+		}
+		apitest.WantLines(t, "the present", answers(t, s), before...)
+	})
+}
+
+func TestAt_says_which_times_there_are(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithBackups(t.TempDir(), time.Hour, 2))
+		time.Sleep(time.Minute)
+		_, err := s.At(t.Context(), apitest.Epoch.Add(-time.Second))
+		apitest.WantErr(t, "before the archive", err, scheduler.ErrNotFound)
+		if !strings.Contains(err.Error(), "since 2000-01-01T00:00:00Z") {
+			t.Errorf("the error does not say which times can be opened: %v", err)
+		}
+		_, err = s.At(t.Context(), time.Now().Add(time.Second))
+		apitest.WantErr(t, "a time to come", err, scheduler.ErrInvalid)
+
+		_, err = apitest.Start(t).At(t.Context(), time.Now())
+		apitest.WantErr(t, "without WithBackups", err, scheduler.ErrNotFound)
+	})
+}
+
+// A piece of the log reaches back for days where little happens, and the copies do not.
+func TestRestoreAt_accepts_the_times_that_it_offers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		backups := t.TempDir()
+		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithNodeID("a"), scheduler.WithBackups(backups, time.Hour, 2),
+			scheduler.WithHandler(apitest.Echo, apitest.Echoes))
+		apitest.MustSchedule(t, s, "hourly", scheduler.Cron("30 * * * *"))
+		time.Sleep(25*time.Hour + time.Minute)
+		since := s.Health(t.Context()).Backup.Since
+		if since.Before(time.Now().Add(-2*time.Hour)) || since.After(time.Now().Add(-time.Hour)) {
+			t.Errorf("health says since %v, and it is %v", since, time.Now())
+		}
+		apitest.Shutdown(t, s)
+
+		dir := filepath.Join(t.TempDir(), "restored")
+		err := scheduler.RestoreAt(dir, backups, time.Now().Add(-24*time.Hour), "")
+		if !errors.Is(err, scheduler.ErrNotFound) {
+			t.Fatalf("yesterday: got %v, want %v", err, scheduler.ErrNotFound)
+		}
+		if offer := since.Format(time.RFC3339); !strings.Contains(err.Error(), "moments can be restored from "+offer) {
+			t.Errorf("it does not offer %s: %v", offer, err)
+		}
+		if err := scheduler.RestoreAt(dir, backups, since, ""); err != nil {
+			t.Errorf("the time that it offers: %v", err)
+		}
+	})
+}
+
+// A heavy log says that it takes 2 GiB.
+type heavy struct{ cluster.LogStore }
+
+func (heavy) Bytes() int64 { return 2 << 30 }
+
+// The archive's disk is lost for so long that the log goes on without it.
+func TestWithBackups_a_gap(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		data, backups, away := t.TempDir(), filepath.Join(t.TempDir(), "backups"), filepath.Join(t.TempDir(), "away")
+		disk := sim.NewDisk(1, 0, 0)
+		start := func(weigh func(cluster.LogStore) cluster.LogStore) *scheduler.Scheduler {
+			log := func(string) (cluster.LogStore, error) {
+				l, err := disk.Mount().OpenLog()
+				return weigh(l), err
+			}
+			return apitest.Start(t, scheduler.WithDataDir(data), scheduler.WithNodeID("a"), scheduler.WithHandler(apitest.Echo, apitest.Echoes),
+				scheduler.WithBackups(backups, 24*time.Hour, 3), scheduler.WithLog(log))
+		}
+		ran := 0
+		run := func(s *scheduler.Scheduler, n int) {
+			for range n {
+				if _, err := apitest.Enqueue(t, s, apitest.Echo, "x").Wait(t.Context()); err != nil {
+					t.Fatal(err)
+				}
+				ran++
+			}
+		}
+		reasons := func(s *scheduler.Scheduler) string { return strings.Join(s.Health(t.Context()).Reasons, "; ") }
+
+		s := start(func(l cluster.LogStore) cluster.LogStore { return l })
+		run(s, 1)
+		time.Sleep(time.Minute)
+		apitest.Shutdown(t, s)
+
+		own, _ := filepath.Glob(filepath.Join(backups, "*", "*-a.log"))
+		if len(own) != 1 {
+			t.Fatalf("pieces: %q, want one", own)
+		}
+		if err := os.Link(own[0], strings.TrimSuffix(own[0], "a.log")+"lost.log"); err != nil { // of a node that is gone: it must not hide the gap
+			t.Fatal(err)
+		}
+
+		if err := errors.Join(os.Rename(backups, away), os.WriteFile(backups, nil, 0o600)); err != nil {
+			t.Fatal(err)
+		}
+		s = start(func(l cluster.LogStore) cluster.LogStore { return heavy{l} })
+		run(s, 1200)
+		time.Sleep(time.Second)
+		within := time.Now()
+		time.Sleep(time.Minute)
+		apitest.Shutdown(t, s)
+		s = start(func(l cluster.LogStore) cluster.LogStore { return heavy{l} }) // it counts again what there is
+		run(s, 10)
+		time.Sleep(time.Minute)
+		if got := reasons(s); !strings.Contains(got, "the log is not archived") {
+			t.Errorf("without the disk, health says %q", got)
+		}
+
+		if err := errors.Join(os.Remove(backups), os.Rename(away, backups)); err != nil {
+			t.Fatal(err)
+		}
+		back := time.Now()
+		time.Sleep(5 * time.Minute)
+		if got := reasons(s); !strings.Contains(got, "the archive of the log has a gap from") || strings.Contains(got, "not archived") {
+			t.Errorf("with the disk again, health says %q", got)
+		}
+		if b := s.Health(t.Context()).Backup; b.Time.Before(back) || b.Since.Before(back) {
+			t.Errorf("no new backup was written at once: %+v", b)
+		}
+		_, err := s.At(t.Context(), within)
+		apitest.WantErr(t, "a moment in the gap", err, scheduler.ErrNotFound)
+		run(s, 1)
+		time.Sleep(time.Minute)
+		apitest.Shutdown(t, s)
+
+		dir := filepath.Join(t.TempDir(), "restored")
+		if err := scheduler.RestoreAt(dir, backups, time.Time{}, ""); err != nil {
+			t.Fatal(err)
+		}
+		if got := len(apitest.Collect(t, apitest.Start(t, scheduler.WithDataDir(dir)).Runs(t.Context(), scheduler.RunFilter{}))); got != ran {
+			t.Errorf("%d runs are restored, want %d", got, ran)
+		}
+	})
+}
+
+func TestRestoreAt_goes_back_to_any_moment(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		backups := t.TempDir()
+		var given fences
+		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithNodeID("a"), given.handler(), scheduler.WithBackups(backups, time.Hour, 5))
+		var times []time.Time
+		var ids []scheduler.RunID
+		for range 10 {
+			f := apitest.Enqueue(t, s, apitest.Echo, "x")
+			if _, err := f.Wait(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			times, ids = append(times, time.Now()), append(ids, f.ID())
+			time.Sleep(25 * time.Minute)
+		}
+		apitest.Shutdown(t, s)
+		_, highest := given.ends()
+
+		for i, at := range append(slices.Clone(times), time.Time{}) {
+			dir := filepath.Join(t.TempDir(), "restored")
+			if err := scheduler.RestoreAt(dir, backups, at, ""); err != nil {
+				t.Fatalf("restore to %v: %v", at, err)
+			}
+			back := apitest.Start(t, scheduler.WithDataDir(dir), given.handler())
+			var got []scheduler.RunID
+			for _, r := range apitest.Collect(t, back.Runs(t.Context(), scheduler.RunFilter{})) {
+				got = append(got, r.ID)
+			}
+			slices.Reverse(got)
+			if want := ids[:min(i+1, len(ids))]; !slices.Equal(got, want) {
+				t.Errorf("runs at %v: got %v, want %v", at, got, want)
+			}
+			runTen(t, back)
+			lowest, last := given.ends()
+			if lowest <= highest {
+				t.Errorf("fences begin at %d, though %d was given out", lowest, highest)
+			}
+			highest = last
+			apitest.Shutdown(t, back)
+			time.Sleep(time.Second) // what is done takes no time in a bubble
+		}
+	})
+}
+
+// A piece begins with what the storage has, which may be more than the archive has read: then nothing between the two may be missing.
+func TestRestoreAt_where_a_piece_began_behind_the_log(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		backups := t.TempDir()
+		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithNodeID("a"), scheduler.WithHandler(apitest.Echo, apitest.Echoes),
+			scheduler.WithBackups(backups, 24*time.Hour, 5))
+		time.Sleep(time.Minute + time.Second/2) // another piece may begin, and the archive looks in half a second
+
+		const runs = 120
+		large := strings.Repeat("x", 200<<10) // three pieces' worth in all
+		for range runs {
+			apitest.Enqueue(t, s, apitest.Echo, large, scheduler.In(time.Hour))
+		}
+		if err := s.Backup(t.Context(), io.Discard); err != nil { // the storage has everything now
+			t.Fatal(err)
+		}
+		time.Sleep(5 * time.Second)
+		apitest.Shutdown(t, s)
+
+		dir := filepath.Join(t.TempDir(), "restored")
+		if err := scheduler.RestoreAt(dir, backups, time.Time{}, ""); err != nil {
+			t.Fatal(err)
+		}
+		back := apitest.Start(t, scheduler.WithDataDir(dir))
+		if got := len(apitest.Collect(t, back.Runs(t.Context(), scheduler.RunFilter{}))); got != runs {
+			t.Errorf("%d runs are restored, want %d", got, runs)
+		}
+	})
+}
+
+// What is damaged costs what came after it, and no more: the error names the time up to which all is there.
+func TestRestoreAt_goes_back_to_where_the_archive_is_damaged(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		backups := t.TempDir()
+		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithNodeID("a"), scheduler.WithHandler(apitest.Echo, apitest.Echoes),
+			scheduler.WithBackups(backups, 24*time.Hour, 5))
+		time.Sleep(time.Minute + time.Second/2) // the first copy is written, and the archive looks in half a second
+
+		const runs = 60
+		var late time.Time // after the damage
+		large := strings.Repeat("x", 200<<10)
+		for n := range runs { // more than a piece's worth
+			apitest.Enqueue(t, s, apitest.Echo, large, scheduler.In(time.Hour))
+			if n == 50 {
+				late = time.Now()
+			}
+			time.Sleep(time.Microsecond) // each has a time of its own, and the archive does not look meanwhile
+		}
+		if err := s.Backup(t.Context(), io.Discard); err != nil { // the storage has everything now, so the next piece begins behind it all
+			t.Fatal(err)
+		}
+		time.Sleep(5 * time.Second)
+		apitest.Shutdown(t, s)
+
+		pieces, err := filepath.Glob(filepath.Join(backups, "*", "*.log"))
+		if err != nil || len(pieces) < 2 {
+			t.Fatalf("pieces: %v, %v", pieces, err)
+		}
+		data, err := os.ReadFile(pieces[0])
+		if err == nil {
+			data[len(data)/2] ^= 1
+			err = os.WriteFile(pieces[0], data, 0o600)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		dir := filepath.Join(t.TempDir(), "restored")
+		damage := scheduler.RestoreAt(dir, backups, late, "")
+		_, named, _ := strings.Cut(fmt.Sprint(damage), "what came after ")
+		named, _, _ = strings.Cut(named, " ")
+		whole, err := time.Parse(time.RFC3339Nano, named)
+		if err != nil {
+			t.Fatalf("the error names no time to go back to: %v", damage)
+		}
+		if err := scheduler.RestoreAt(dir, backups, whole, ""); err != nil {
+			t.Fatalf("the time that the error names: %v", err)
+		}
+		got := len(apitest.Collect(t, apitest.Start(t, scheduler.WithDataDir(dir)).Runs(t.Context(), scheduler.RunFilter{})))
+		if got == 0 || got >= 50 {
+			t.Errorf("%d runs are restored, want those from before the damage", got)
+		}
+	})
+}
+
+// A disk loses what it had, and nobody reads old files but who needs them.
+func TestWithBackups_tests_the_archive_daily(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		backups := t.TempDir()
+		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithNodeID("a"), scheduler.WithHandler(apitest.Echo, apitest.Echoes),
+			scheduler.WithBackups(backups, 24*time.Hour, 4))
+		time.Sleep(time.Minute)
+		large := strings.Repeat("x", 200<<10)
+		for range 50 { // a piece's worth
+			apitest.Enqueue(t, s, apitest.Echo, large)
+		}
+		time.Sleep(24 * time.Hour)
+		const failed = "the archive has failed its daily test"
+		if got := strings.Join(s.Health(t.Context()).Reasons, "; "); strings.Contains(got, failed) {
+			t.Errorf("a sound archive: %s", got)
+		}
+
+		pieces, err := filepath.Glob(filepath.Join(backups, "*", "*.log"))
+		if err != nil || len(pieces) != 2 {
+			t.Fatalf("pieces: %v, %v", pieces, err)
+		}
+		old, err := os.ReadFile(pieces[0])
+		if err == nil {
+			old[len(old)/2] ^= 1
+			err = os.WriteFile(pieces[0], old, 0o600)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(24*time.Hour + 2*time.Minute)
+		h := s.Health(t.Context())
+		if got := strings.Join(h.Reasons, "; "); !strings.Contains(got, failed) || !strings.Contains(got, pieces[0]) {
+			t.Errorf("a damaged archive: %q", got)
+		}
+		if copies := backupsIn(t, backups); len(copies) != 4 {
+			t.Errorf("backups: %q, want one a day and another one at once", copies)
+		}
+
+		time.Sleep(24 * time.Hour) // the oldest backup goes, and the log before the next one
+		if got := strings.Join(s.Health(t.Context()).Reasons, "; "); strings.Contains(got, failed) {
+			t.Errorf("the damaged file is gone, and health says %q", got)
+		}
+	})
+}
+
+// Its log has other entries under the numbers that are archived, and soon more of them. Together they would be a state that never was.
+func TestWithBackups_a_folder_that_was_set_back_is_not_archived(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		backups, dir, copied := t.TempDir(), t.TempDir(), filepath.Join(t.TempDir(), "copied")
+		live := func(dir string, runs int) (reasons string) {
+			s := apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithNodeID("a"), scheduler.WithHandler(apitest.Echo, apitest.Echoes),
+				scheduler.WithBackups(backups, time.Hour, 5))
+			for range runs {
+				if _, err := apitest.Enqueue(t, s, apitest.Echo, "x").Wait(t.Context()); err != nil {
+					t.Fatal(err)
+				}
+				time.Sleep(time.Second)
+			}
+			time.Sleep(2 * time.Second) // the archive has looked again
+			reasons = strings.Join(s.Health(t.Context()).Reasons, "; ")
+			apitest.Shutdown(t, s)
+			return reasons
+		}
+
+		live(dir, 1)
+		if err := os.CopyFS(copied, os.DirFS(dir)); err != nil {
+			t.Fatal(err)
+		}
+		const fault = "was its data folder set back by hand?"
+		if got := live(dir, 3); strings.Contains(got, fault) {
+			t.Errorf("a restart: %s", got)
+		}
+		files := func() []string {
+			all, err := filepath.Glob(filepath.Join(backups, "*", "*.backup"))
+			if err != nil || len(all) == 0 {
+				t.Fatalf("backups: %v, %v", all, err)
+			}
+			return all
+		}
+		before := files()
+		time.Sleep(time.Hour) // a backup is due
+		if got := live(copied, 30); !strings.Contains(got, fault) {
+			t.Errorf("the log of the older folder is longer than the archive by now, and health says only: %q", got)
+		}
+		if after := files(); !slices.Equal(after, before) {
+			t.Errorf("backups of both lives lie side by side: %q", after)
+		}
+	})
+}
+
+// The restored cluster writes into the same folder. Both lives can be opened from there.
+func TestAt_opens_the_time_that_was_given_up(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		backups := t.TempDir()
+		start := func(dir string) *scheduler.Scheduler {
+			return apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithNodeID("a"), scheduler.WithHandler(apitest.Echo, apitest.Echoes), scheduler.WithBackups(backups, time.Hour, 5))
+		}
+		run := func(s *scheduler.Scheduler, in string) {
+			if _, err := apitest.Enqueue(t, s, apitest.Echo, in).Wait(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(time.Minute)
+		}
+		inputs := func(s *scheduler.Scheduler) string {
+			var all []string
+			for _, r := range apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{})) {
+				all = append(all, string(r.Input))
+			}
+			slices.Reverse(all)
+			return strings.Join(all, " ")
+		}
+
+		s := start(t.TempDir())
+		run(s, "kept")
+		back := time.Now()
+		time.Sleep(time.Minute)
+		run(s, "given up")
+		lost := time.Now()
+		apitest.Shutdown(t, s)
+		time.Sleep(time.Hour)
+
+		dir := filepath.Join(t.TempDir(), "restored")
+		if err := scheduler.RestoreAt(dir, backups, back, ""); err != nil {
+			t.Fatal(err)
+		}
+		s = start(dir)
+		run(s, "after")
+		for _, test := range []struct {
+			at   time.Time
+			want string
+		}{{back, `"kept"`}, {lost, `"kept" "given up"`}, {time.Now(), `"kept" "after"`}} {
+			then, err := s.At(t.Context(), test.at)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got := inputs(then); got != test.want {
+				t.Errorf("at %v: got %s, want %s", test.at, got, test.want)
+			}
+		}
+
+		// A recording is of one life.
+		apitest.WantErr(t, "a recording of both lives", s.Export(t.Context(), io.Discard, back, time.Time{}), scheduler.ErrInvalid)
+		if err := s.Export(t.Context(), io.Discard, back, lost); err != nil {
+			t.Errorf("a recording of the time that was given up: %v", err)
+		}
+
+		// Another restore goes on from the newest life.
+		apitest.Shutdown(t, s)
+		again := filepath.Join(t.TempDir(), "again")
+		early := scheduler.RestoreAt(again, backups, apitest.Epoch.Add(-time.Hour), "")
+		apitest.WantErr(t, "a time before both lives", early, scheduler.ErrNotFound)
+		if strings.Count(early.Error(), " to 2000-") != 2 {
+			t.Errorf("the error does not name the times of both lives: %v", early)
+		}
+		if err := scheduler.RestoreAt(again, backups, time.Time{}, ""); err != nil {
+			t.Fatal(err)
+		}
+		if got, want := inputs(start(again)), `"kept" "after"`; got != want {
+			t.Errorf("the newest moment: got %s, want %s", got, want)
+		}
+	})
+}
+
+func TestRestoreAt_with_a_clock_that_is_behind(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		backups, ahead := t.TempDir(), apitest.At(apitest.Epoch.Add(30*apitest.Year))
+		var given fences
+		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithNodeID("a"), apitest.WithClock(ahead), given.handler(), scheduler.WithBackups(backups, time.Hour, 5))
+		runTen(t, s)
+		time.Sleep(time.Minute) // the first copy is written: else there is nothing to go back to
+		apitest.Shutdown(t, s)
+		_, highest := given.ends()
+		for range 3 { // each counts from where the archive of the one before it ended
+			dir := filepath.Join(t.TempDir(), "restored")
+			if err := scheduler.RestoreAt(dir, backups, time.Time{}, ""); err != nil {
+				t.Fatal(err)
+			}
+			s := apitest.Start(t, scheduler.WithDataDir(dir), given.handler(), scheduler.WithBackups(backups, time.Hour, 5))
+			runTen(t, s)
+			lowest, last := given.ends()
+			if lowest <= highest {
+				t.Errorf("fences begin at %d, though %d was given out", lowest, highest)
+			}
+			highest = last
+			time.Sleep(time.Minute)
+			apitest.Shutdown(t, s)
+		}
+	})
+}
+
+// The folder is a new disk, and so was that of the backups once.
+func TestRestoreAt_with_folders_that_are_whole_disks(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir, backups := t.TempDir(), t.TempDir()
+		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithBackups(backups, time.Hour, 5))
+		time.Sleep(time.Minute)
+		apitest.Shutdown(t, s)
+		all, err := os.ReadDir(backups)
+		if err != nil || len(all) != 1 {
+			t.Fatalf("backups: %v, %v", all, err)
+		}
+
+		// What a repair of the disk has found is no archive. Mostly the folder cannot even be read, but root can.
+		found := os.DirFS(filepath.Join(backups, all[0].Name()))
+		if err := errors.Join(os.CopyFS(filepath.Join(backups, "lost+found"), found), os.Mkdir(filepath.Join(dir, "lost+found"), 0o700)); err != nil {
+			t.Fatal(err)
+		}
+		if err := scheduler.RestoreAt(dir, backups, time.Time{}, ""); err != nil {
+			t.Fatal(err)
+		}
+		apitest.Start(t, scheduler.WithDataDir(dir))
+	})
+}
+
+func TestRestoreAt_refuses_what_it_cannot_know(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		backups := t.TempDir()
+		for range 2 { // clusters that have nothing in common
+			s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithNodeID("a"), scheduler.WithBackups(backups, time.Hour, 5))
+			time.Sleep(time.Minute)
+			apitest.Shutdown(t, s)
+		}
+		to := func() string { return filepath.Join(t.TempDir(), "restored") }
+		err := scheduler.RestoreAt(to(), backups, time.Time{}, "")
+		apitest.WantErr(t, "two clusters", err, scheduler.ErrInvalid)
+		all, readErr := os.ReadDir(backups)
+		if readErr != nil {
+			t.Fatal(readErr)
+		}
+		for _, f := range all {
+			if !strings.Contains(err.Error(), f.Name()) {
+				t.Errorf("the error does not name %s: %v", f.Name(), err)
+			}
+			if err := scheduler.RestoreAt(to(), filepath.Join(backups, f.Name()), time.Time{}, ""); err != nil {
+				t.Errorf("one of them by name: %v", err)
+			}
+		}
+		one := filepath.Join(backups, all[0].Name())
+		apitest.WantErr(t, "a time before the archive", scheduler.RestoreAt(to(), one, apitest.Epoch.Add(-time.Hour), ""), scheduler.ErrNotFound)
+		apitest.WantErr(t, "an empty folder", scheduler.RestoreAt(to(), t.TempDir(), time.Time{}, ""), scheduler.ErrNotFound)
+	})
+}
+
+// Each node writes an archive of its own into the same folder. One that was killed has a gap there, which the others fill.
+func TestAt_in_a_cluster_that_loses_its_leader(t *testing.T) {
+	backups := t.TempDir()
+	options := func(string) []scheduler.Option {
+		return []scheduler.Option{scheduler.WithHandler(apitest.Echo, flaky), scheduler.WithBackups(backups, time.Hour, 5)}
+	}
+	apitest.InBubble(t, options, func(w *apitest.World) {
+		t := w.T
+		time.Sleep(5 * time.Second) // the cluster has a name, and each archive has begun
+		var times []time.Time
+		var told [][]string
+		for i := range 6 {
+			s := w.Nodes[w.Leader()]
+			apitest.Enqueue(t, s, apitest.Echo, fmt.Sprintf("flaky %d", i))
+			apitest.Enqueue(t, s, apitest.Echo, "later", scheduler.In(time.Hour))
+			time.Sleep(20 * time.Second)
+			synctest.Wait()
+			times, told = append(times, time.Now()), append(told, answers(t, s))
+			time.Sleep(time.Second)
+			if i == 2 {
+				w.Kill(w.Leader())
+				time.Sleep(20 * time.Second)
+			}
+		}
+
+		for id, s := range w.Nodes {
+			for i, at := range times {
+				then, err := s.At(t.Context(), at)
+				if err != nil {
+					t.Fatalf("node %s: %v", id, err)
+				}
+				apitest.WantLines(t, fmt.Sprintf("node %s at moment %d", id, i), answers(t, then), told[i]...)
+			}
+		}
+	})
+}

@@ -1,0 +1,319 @@
+package cluster_test
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// fences notes which fences the attempts of a task get.
+type fences struct {
+	mu  sync.Mutex
+	all []uint64
+}
+
+func (f *fences) handler() scheduler.Option {
+	return scheduler.WithHandler(apitest.Echo, func(ctx context.Context, in string) (string, error) {
+		f.mu.Lock()
+		defer f.mu.Unlock()
+		f.all = append(f.all, scheduler.Current(ctx).Fence())
+		return in, nil
+	})
+}
+
+// ends returns the lowest and the highest, and forgets all.
+func (f *fences) ends() (lowest, highest uint64) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	lowest, highest = slices.Min(f.all), slices.Max(f.all)
+	f.all = nil
+	return lowest, highest
+}
+
+func runTen(t *testing.T, s *scheduler.Scheduler) {
+	t.Helper()
+	for range 10 {
+		if _, err := apitest.Enqueue(t, s, apitest.Echo, "").Wait(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func restored(t *testing.T, backup []byte, nodeID string) (dir string) {
+	t.Helper()
+	dir = filepath.Join(t.TempDir(), "restored")
+	if err := scheduler.Restore(dir, bytes.NewReader(backup), nodeID); err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
+
+// Who heeds fences refuses one that is lower than another that it has seen, whichever
+// life of the cluster has given it out.
+func TestRestore_fences_are_above_all_that_were_given_out(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var given fences
+		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), given.handler())
+		runTen(t, s)
+		var backup bytes.Buffer
+		if err := s.Backup(t.Context(), &backup); err != nil {
+			t.Fatal(err)
+		}
+		runTen(t, s)
+		_, highest := given.ends()
+
+		for _, life := range []string{"the first restore", "another one of the same backup"} {
+			time.Sleep(time.Second) // what is done takes no time in a bubble
+			s := apitest.Start(t, scheduler.WithDataDir(restored(t, backup.Bytes(), "")), given.handler())
+			runTen(t, s)
+			lowest, last := given.ends()
+			if lowest <= highest {
+				t.Errorf("%s: fences begin at %d, though %d was given out", life, lowest, highest)
+			}
+			highest = last
+		}
+	})
+}
+
+// What was at work when the backup was made has places of its queue, its tenant and its key. No worker of the new cluster has it, so they
+// are free again.
+func TestRestore_places_are_free_again(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var backup bytes.Buffer
+		var s *scheduler.Scheduler
+		handler := scheduler.WithHandler(apitest.Echo, func(ctx context.Context, in string) (string, error) {
+			if in == "back up" && backup.Len() == 0 {
+				return in, s.Backup(ctx, &backup)
+			}
+			return in, nil
+		})
+		opts := []scheduler.Option{
+			handler, scheduler.WithQueue("narrow", scheduler.Queue{Limit: 1, KeyLimit: 1}), scheduler.WithTenant("acme", scheduler.Tenant{Limit: 1}),
+		}
+		wants := []scheduler.RunOption{scheduler.InQueue("narrow"), scheduler.Key("a"), scheduler.ForTenant("acme")}
+		s = apitest.Start(t, append(opts, scheduler.WithDataDir(t.TempDir()))...)
+		first := apitest.Enqueue(t, s, apitest.Echo, "back up", wants...)
+		if _, err := first.Wait(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+
+		s = apitest.Start(t, append(opts, scheduler.WithDataDir(restored(t, backup.Bytes(), "")))...)
+		for _, run := range []scheduler.Future[string]{apitest.Enqueue(t, s, apitest.Echo, "after it", wants...), apitest.Echo.Future(s, first.ID())} {
+			if _, err := run.Wait(t.Context()); err != nil {
+				t.Error(err)
+			}
+		}
+		if r := apitest.Get(t, s, first.ID()); r.State != scheduler.Succeeded || r.Attempt != 2 {
+			t.Errorf("what was at work: %+v, want it to succeed with its second attempt", r)
+		}
+	})
+}
+
+// A payment service that goes by the keys does not pay again what was paid after the backup.
+func TestRestore_steps_keep_their_idempotency_keys(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var backup bytes.Buffer
+		var keys []scheduler.RunID
+		pay := scheduler.NewTask[string, string]("pay")
+		s := new(scheduler.Scheduler)
+		handlers := []scheduler.Option{
+			scheduler.WithHandler(pay, func(ctx context.Context, in string) (string, error) {
+				keys = append(keys, scheduler.Current(ctx).IdempotencyKey())
+				return in, nil
+			}),
+			scheduler.WithHandler(apitest.Echo, func(ctx context.Context, in string) (string, error) {
+				if backup.Len() == 0 {
+					if err := s.Backup(ctx, &backup); err != nil {
+						return "", err
+					}
+				}
+				return pay.Step(ctx, "pay", in).Wait(ctx)
+			}),
+		}
+		s = apitest.Start(t, append(handlers, scheduler.WithDataDir(t.TempDir()))...)
+		run := apitest.Enqueue(t, s, apitest.Echo, "ann").ID()
+		for _, life := range []string{"the first", "the restored one"} {
+			if _, err := apitest.Echo.Future(s, run).Wait(t.Context()); err != nil {
+				t.Fatalf("%s: %v", life, err)
+			}
+			if life == "the first" {
+				s = apitest.Start(t, append(handlers, scheduler.WithDataDir(restored(t, backup.Bytes(), "")))...)
+			}
+		}
+		if len(keys) != 2 || keys[0] != keys[1] {
+			t.Errorf("got the keys %v, want the same twice", keys)
+		}
+	})
+}
+
+func meta(s *scheduler.Scheduler) (m store.Meta) {
+	apitest.Root.Node(s).View(func(st *store.State) { m = st.Meta() })
+	return m
+}
+
+func TestRestore_makes_another_cluster(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithNodeID("old"), scheduler.WithHandler(apitest.Echo, apitest.Echoes))
+		f := apitest.Enqueue(t, s, apitest.Echo, "kept")
+		if _, err := f.Wait(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		var backup bytes.Buffer
+		if err := s.Backup(t.Context(), &backup); err != nil {
+			t.Fatal(err)
+		}
+		was := meta(s)
+		if was.Cluster == "" || was.Origin != nil {
+			t.Errorf("the first cluster: ID %q, origin %v; want an ID and no origin", was.Cluster, was.Origin)
+		}
+
+		seen := []string{was.Cluster}
+		for nodeID, want := range map[string]string{"": "old", "new": "new"} {
+			dir := restored(t, backup.Bytes(), nodeID)
+			for range 2 { // it stays so when it starts again
+				s := apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithHandler(apitest.Echo, apitest.Echoes))
+				if got := s.Health(t.Context()).Node; got != want {
+					t.Errorf("restored as %q: node %q, want %q", nodeID, got, want)
+				}
+				if run, err := s.Get(t.Context(), f.ID()); err != nil || run.State != scheduler.Succeeded {
+					t.Errorf("restored as %q: the run of before: %+v, %v", nodeID, run, err)
+				}
+				now := meta(s)
+				if now.Origin == nil || now.Origin.Cluster != was.Cluster || now.Origin.Index == 0 || now.Origin.Index > was.Index {
+					t.Errorf("restored as %q: origin %+v, want cluster %s up to %d at most", nodeID, now.Origin, was.Cluster, was.Index)
+				}
+				if last := seen[len(seen)-1]; now.Cluster != last {
+					if slices.Contains(seen, now.Cluster) {
+						t.Errorf("restored as %q: it has the ID of another cluster", nodeID)
+					}
+					seen = append(seen, now.Cluster)
+				}
+				apitest.Shutdown(t, s)
+			}
+		}
+		if len(seen) != 3 {
+			t.Errorf("clusters: got %d, want the first one and one for each restore", len(seen))
+		}
+	})
+}
+
+func TestRestore_refuses_what_no_node_can_be_called(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "restored")
+	if err := scheduler.Restore(dir, strings.NewReader(""), "a\nb"); !errors.Is(err, scheduler.ErrInvalid) {
+		t.Errorf("got %v, want %v", err, scheduler.ErrInvalid)
+	}
+}
+
+// A member of before that comes back would bring the future that was given up.
+func TestSeveral_a_restored_node_and_the_old_ones_are_strangers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := apitest.StartSeveral(t, func(string) []scheduler.Option { return nil })
+		ctx := apitest.Within(t)
+		var backup bytes.Buffer
+		if err := c.Nodes["a"].Backup(ctx, &backup); err != nil {
+			t.Fatal(err)
+		}
+		nodes, err := c.Nodes["a"].Nodes(ctx)
+		if err != nil {
+			t.Fatal(err)
+		}
+		config := cluster.Config{Bind: "restored:1", Network: c.Net.Host("restored"), Secret: apitest.Secret}
+		for _, n := range nodes {
+			if n.ID != "a" {
+				config.Peers = append(config.Peers, cluster.Peer{ID: n.ID, Address: n.Address})
+			}
+		}
+		config.Peers = append(config.Peers, cluster.Peer{ID: "a", Address: "nowhere:1"})
+
+		// It has the name of a member and is told where the others are.
+		s, err := scheduler.New(apitest.Quiet, scheduler.WithDataDir(restored(t, backup.Bytes(), "a")), scheduler.WithCluster(config))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := s.Start(ctx); err != nil {
+			t.Fatal(err)
+		}
+		defer func() { _ = s.Shutdown(context.WithoutCancel(ctx)) }()
+		if got, err := s.Nodes(ctx); err != nil || len(got) != 1 || !got[0].Leader {
+			t.Errorf("nodes of the restored cluster: %+v, %v; want itself alone", got, err)
+		}
+		if got, err := c.Nodes["b"].Nodes(ctx); err != nil || len(got) != len(nodes) {
+			t.Errorf("nodes of the old cluster: %+v, %v; want %d", got, err, len(nodes))
+		}
+		if mine, theirs := meta(s).Cluster, meta(c.Nodes["b"]).Cluster; mine == theirs || mine == "" {
+			t.Errorf("clusters %q and %q are one", mine, theirs)
+		}
+	})
+}
+
+// Else a scheduler would start there as if nothing had ever been.
+func TestRestore_a_folder_that_was_not_filled_cannot_be_opened(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var backup bytes.Buffer
+		if err := apitest.Start(t, scheduler.WithDataDir(t.TempDir())).Backup(t.Context(), &backup); err != nil {
+			t.Fatal(err)
+		}
+		dir, whole := t.TempDir(), backup.Bytes()
+		apitest.WantErr(t, "restore of half a backup", scheduler.Restore(dir, bytes.NewReader(whole[:len(whole)/2]), ""), scheduler.ErrCorrupt)
+		apitest.WantErr(t, "start", apitest.NewScheduler(t, scheduler.WithDataDir(dir)).Start(t.Context()), scheduler.ErrCorrupt)
+
+		if err := scheduler.Restore(dir, bytes.NewReader(whole), ""); err != nil {
+			t.Fatalf("a second try: %v", err)
+		}
+		apitest.Start(t, scheduler.WithDataDir(dir))
+	})
+}
+
+// meanwhile is a reader that has nothing, and calls a function instead.
+type meanwhile func()
+
+func (f meanwhile) Read([]byte) (int, error) {
+	f()
+	return 0, io.EOF
+}
+
+func TestRestore_again_removes_only_what_a_restore_has_left(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var backup bytes.Buffer
+		if err := apitest.Start(t, scheduler.WithDataDir(t.TempDir())).Backup(t.Context(), &backup); err != nil {
+			t.Fatal(err)
+		}
+		dir, whole := t.TempDir(), backup.Bytes()
+		again := func() error { return scheduler.Restore(dir, bytes.NewReader(whole), "") }
+
+		var second error
+		first := io.MultiReader(meanwhile(func() { second = again() }), bytes.NewReader(whole))
+		if err := scheduler.Restore(dir, first, ""); err != nil {
+			t.Fatal(err)
+		}
+		apitest.WantErr(t, "a restore into a folder that another one fills", second, scheduler.ErrInUse)
+
+		// As if it had been cut short right before its end.
+		copies := filepath.Join(dir, "copies")
+		if err := errors.Join(os.WriteFile(filepath.Join(dir, "restoring"), nil, 0o600), os.Mkdir(copies, 0o700)); err != nil {
+			t.Fatal(err)
+		}
+		apitest.WantErr(t, "a restore into a folder with other files", again(), scheduler.ErrConflict)
+		if err := os.Remove(copies); err != nil {
+			t.Fatalf("the other files: %v", err)
+		}
+		if err := again(); err != nil {
+			t.Fatal(err)
+		}
+		apitest.Start(t, scheduler.WithDataDir(dir))
+	})
+}

@@ -1,0 +1,46 @@
+package cluster_test
+
+import (
+	"encoding/json"
+	"testing"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/engine/cron"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+	"github.com/escapement-go/scheduler/internal/test/sim"
+)
+
+// hourly is a Go trigger.
+type hourly struct{}
+
+func (hourly) Next(t time.Time) time.Time { return t.Truncate(time.Hour).Add(time.Hour) }
+
+// A follower's clock may be off: nothing that is asked of it may go by that.
+func TestSeveral_a_follower_counts_ticks_by_the_leaders_clock(t *testing.T) {
+	for _, off := range []time.Duration{3 * time.Hour, -3 * time.Hour} {
+		clocks := make(map[string]*sim.Clock)
+		apitest.InBubble(t, func(id string) []scheduler.Option {
+			clocks[id] = sim.NewClock()
+			return append(squares(id), apitest.WithClock(clocks[id]),
+				scheduler.WithTrigger("hourly", func(json.RawMessage) (cron.Schedule, error) { return hourly{}, nil }))
+		}, func(w *apitest.World) {
+			t := w.T
+			id := w.Followers()[0]
+			clocks[id].Step(off)
+			time.Sleep(10 * time.Second) // the leader's answers mention it
+			if err := w.Nodes[id].Schedule(t.Context(), "hourly", scheduler.Custom("hourly", nil), square.With(2)); err != nil {
+				t.Fatal(err)
+			}
+			for sc, err := range w.Nodes[w.Leader()].Schedules(scheduler.Linearizable(t.Context())) {
+				if want := apitest.Epoch.Add(time.Hour); err != nil || !sc.Next.Equal(want) {
+					t.Errorf("clock off by %v: the first tick is %v, %v, want %v", off, sc.Next, err, want)
+				}
+			}
+			n, err := w.Nodes[id].Backfill(t.Context(), "hourly", apitest.Epoch.Add(-2*time.Hour), apitest.Epoch.Add(5*time.Hour), 0)
+			if n != 3 || err != nil {
+				t.Errorf("clock off by %v: %d ticks backfilled, %v, want the 3 of the past", off, n, err)
+			}
+		})
+	}
+}

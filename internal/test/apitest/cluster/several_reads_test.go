@@ -1,0 +1,185 @@
+package cluster_test
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+)
+
+// A node that is alone knows what it knew. Whoever wants to know what anybody was
+// told must not be given that.
+func TestSeveral_linearizable_reads_need_a_majority(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := apitest.StartSeveral(t, func(string) []scheduler.Option {
+			return []scheduler.Option{
+				scheduler.WithHandler(square, func(_ context.Context, n int) (int, error) { return n * n, nil }),
+				scheduler.WithSchedule("each", scheduler.Every(time.Hour), square.With(1)),
+			}
+		})
+		f, err := square.Enqueue(apitest.Within(t), c.Nodes["c"], 3)
+		if err != nil {
+			t.Fatal(err)
+		}
+		c.Stop("a")
+		c.Stop("b")
+		s := c.Nodes["c"]
+		reads := map[string]func(ctx context.Context) error{
+			"get": func(ctx context.Context) error { _, err := s.Get(ctx, f.ID()); return err },
+			"runs": func(ctx context.Context) (err error) {
+				for _, err = range s.Runs(ctx, scheduler.RunFilter{}) {
+				}
+				return err
+			},
+			"ticks": func(ctx context.Context) (err error) {
+				for _, err = range s.Ticks(ctx, "each", time.Time{}, time.Time{}) {
+				}
+				return err
+			},
+			"schedules": func(ctx context.Context) (err error) {
+				for _, err = range s.Schedules(ctx) {
+				}
+				return err
+			},
+			"events": func(ctx context.Context) (err error) {
+				for _, err = range s.Events(ctx, scheduler.EventFilter{}) {
+				}
+				return err
+			},
+			"stats":   func(ctx context.Context) error { _, err := s.Stats(ctx); return err },
+			"explain": func(ctx context.Context) error { _, err := s.Explain(ctx, f.ID()); return err },
+			"nodes":   func(ctx context.Context) error { _, err := s.Nodes(ctx); return err },
+		}
+		for name, read := range reads {
+			if err := read(apitest.Within(t)); err != nil {
+				t.Errorf("%s of what the node knows: %v", name, err)
+			}
+			short, cancel := context.WithTimeout(apitest.Within(t), 50*time.Millisecond)
+			err := read(scheduler.Linearizable(short))
+			cancel()
+			if !errors.Is(err, scheduler.ErrNoLeader) && !errors.Is(err, context.DeadlineExceeded) {
+				t.Errorf("linearizable %s without a majority: got %v, want no leader", name, err)
+			}
+		}
+	})
+}
+
+// Whoever follows a node gets what was acknowledged before he ends it, also what the node has not heard of yet. And he comes to an end where
+// nobody leads.
+func TestSeveral_Events_Follow_ends(t *testing.T) {
+	apitest.InBubble(t, func(string) []scheduler.Option { return []scheduler.Option{scheduler.WithTasks("echo")} }, func(w *apitest.World) {
+		t := w.T
+		follower := w.Followers()[0]
+		s := w.Nodes[follower]
+		for _, alone := range []bool{false, true} {
+			ctx, cancel := context.WithCancel(scheduler.Linearizable(t.Context()))
+			events := s.Events(ctx, scheduler.EventFilter{Follow: true, Kinds: []string{"enqueued"}})
+			n, ended := 0, make(chan error, 1)
+			go func() {
+				for _, err := range events {
+					if err != nil {
+						ended <- err
+						return
+					}
+					n++
+				}
+			}()
+			time.Sleep(time.Second)
+			apitest.Enqueue(t, s, apitest.Echo, "")
+			if alone {
+				time.Sleep(time.Second)
+				w.CutOff(follower)
+				time.Sleep(time.Minute)
+			}
+			cancel()
+
+			select {
+			case err := <-ended:
+				if !errors.Is(err, context.Canceled) || n != 1 {
+					t.Errorf("cut off %t: got %d events and then %v, want 1 and the end of the context", alone, n, err)
+				}
+			case <-time.After(time.Minute):
+				t.Errorf("cut off %t: it does not end", alone)
+			}
+		}
+	})
+}
+
+// What a handler says of its run is in the memory of its node alone. Every node shows it, and none hangs when that node
+// cannot be reached.
+func TestSeveral_progress_is_seen_from_every_node(t *testing.T) {
+	load := scheduler.NewJob[int]("import")
+	apitest.InBubble(t, func(id string) []scheduler.Option {
+		if id != "b" {
+			return []scheduler.Option{scheduler.WithTasks("import")}
+		}
+		return []scheduler.Option{scheduler.WithFunc(load, func(ctx context.Context, n int) error {
+			scheduler.Current(ctx).Progress(float64(n)/10, "importing")
+			<-ctx.Done()
+			return ctx.Err()
+		})}
+	}, func(w *apitest.World) {
+		t := w.T
+		time.Sleep(3 * time.Second) // all are in contact
+		ids := make(map[scheduler.RunID]float64)
+		for n := 1; n <= 2; n++ {
+			ids[apitest.Enqueue(t, w.Nodes["a"], load, n).ID()] = float64(n) / 10
+		}
+		time.Sleep(time.Second)
+		for id, s := range w.Nodes {
+			for run, done := range ids {
+				if r := apitest.Get(t, s, run); r.Progress != done || r.Note != "importing" {
+					t.Errorf("Get of node %s: %v done, %q; want %v", id, r.Progress, r.Note, done)
+				}
+				if e, err := s.Explain(t.Context(), run); err != nil || !strings.HasSuffix(e.Reason, "0 % done: importing") {
+					t.Errorf("Explain of node %s: %q, %v", id, e.Reason, err)
+				}
+			}
+			runs := apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{States: []scheduler.RunState{scheduler.Running}}))
+			if len(runs) != 2 {
+				t.Errorf("Runs of node %s: got %d, want 2", id, len(runs))
+			}
+			for _, r := range runs {
+				if r.Progress != ids[r.ID] || r.Note != "importing" {
+					t.Errorf("Runs of node %s: %v done, %q; want %v", id, r.Progress, r.Note, ids[r.ID])
+				}
+			}
+		}
+
+		w.Net.SetCut("a", "b", true)
+		w.Net.SetCut("b", "a", true)
+		began := time.Now()
+		for run := range ids {
+			if r := apitest.Get(t, w.Nodes["a"], run); r.State != scheduler.Running || r.Note != "" {
+				t.Errorf("Get while its worker cannot be reached: %v, %q", r.State, r.Note)
+			}
+		}
+		if took := time.Since(began); took > 2*time.Second {
+			t.Errorf("that took %v", took)
+		}
+		w.Net.Heal()
+		for run := range ids {
+			if err := w.Nodes["a"].Cancel(w.Soon(time.Minute), run); err != nil {
+				t.Error(err)
+			}
+		}
+	})
+}
+
+// An autoscaler asks any node, and has to hear from all of them that nothing waits.
+func TestSeveral_demand_while_nothing_waits(t *testing.T) {
+	apitest.InBubble(t, squares, func(w *apitest.World) {
+		t := w.T
+		time.Sleep(3 * time.Second) // all are in contact
+		for _, id := range w.Ids {
+			if _, err := w.Nodes[id].Demand(t.Context()); err != nil {
+				t.Errorf("node %s: %v", id, err)
+			}
+		}
+	})
+}

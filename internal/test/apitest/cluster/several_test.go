@@ -1,0 +1,438 @@
+package cluster_test
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+)
+
+var square = scheduler.NewTask[int, int]("square")
+
+func TestSeveral_runs_are_done_by_every_node(t *testing.T) {
+	t.Parallel()
+	var done [3]atomic.Int64
+	c := apitest.StartSeveral(t, func(id string) []scheduler.Option {
+		return []scheduler.Option{scheduler.WithConcurrency(4), scheduler.WithHandler(square, func(_ context.Context, n int) (int, error) {
+			done[id[0]-'a'].Add(1)
+			time.Sleep(time.Millisecond)
+			return n * n, nil
+		})}
+	})
+	ctx := apitest.Within(t)
+	ask := func(id string, s *scheduler.Scheduler) {
+		futures, err := square.EnqueueMany(ctx, s, []int{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20})
+		if err != nil {
+			t.Fatalf("node %s: %v; done: %v %v %v", id, err, done[0].Load(), done[1].Load(), done[2].Load())
+		}
+		for i, f := range futures {
+			if got, err := f.Wait(ctx); err != nil || got != (i+1)*(i+1) {
+				t.Errorf("node %s: run %d: %d, %v", id, i+1, got, err)
+			}
+		}
+	}
+	for id, s := range c.Nodes {
+		ask(id, s)
+	}
+	for i := range done {
+		for done[i].Load() == 0 { // its worker may get in contact after the others have done everything
+			ask("a", c.Nodes["a"])
+		}
+	}
+}
+
+func TestSeveral_a_node_gets_only_what_it_has_a_handler_for(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := apitest.StartSeveral(t, func(id string) []scheduler.Option {
+			if id != "b" {
+				return nil
+			}
+			return []scheduler.Option{scheduler.WithHandler(square, func(_ context.Context, n int) (int, error) { return n * n, nil })}
+		})
+		ctx := apitest.Within(t)
+		for id, s := range c.Nodes {
+			f, err := square.Enqueue(ctx, s, 7)
+			if err != nil {
+				t.Fatalf("node %s: %v", id, err)
+			}
+			if got, err := f.Wait(ctx); got != 49 || err != nil {
+				t.Errorf("node %s: %d, %v", id, got, err)
+			}
+		}
+	})
+}
+
+func TestSeveral_a_rolling_restart_under_load_loses_nothing(t *testing.T) {
+	t.Parallel()
+	var starts sync.Map // runs by input
+	c := apitest.StartSeveral(t, func(string) []scheduler.Option {
+		return []scheduler.Option{scheduler.WithConcurrency(8), scheduler.WithHandler(square, func(_ context.Context, n int) (int, error) {
+			if _, twice := starts.LoadOrStore(n, true); twice {
+				return 0, scheduler.Permanent(fmt.Errorf("run %d has been executed before", n))
+			}
+			return n * n, nil
+		})}
+	})
+	ctx := apitest.Within(t)
+	var asked []scheduler.Future[int] // for the square of their place, from 1
+	stop := make(chan struct{})
+	var load sync.WaitGroup
+	var mu sync.Mutex // guards c.nodes and asked
+	load.Go(func() {
+		for {
+			select {
+			case <-stop:
+				return
+			default:
+			}
+			mu.Lock()
+			for _, s := range c.Nodes {
+				f, err := square.Enqueue(ctx, s, len(asked)+1)
+				if err != nil {
+					t.Errorf("enqueue: %v", err)
+					mu.Unlock()
+					return
+				}
+				asked = append(asked, f)
+			}
+			mu.Unlock()
+		}
+	})
+	for range 2 {
+		for _, p := range c.Peers {
+			mu.Lock()
+			s := c.Nodes[p.ID]
+			delete(c.Nodes, p.ID)
+			mu.Unlock()
+			if err := s.Shutdown(ctx); err != nil {
+				t.Errorf("shutdown %s: %v", p.ID, err)
+			}
+			s = c.Start(p.ID)
+			mu.Lock()
+			c.Nodes[p.ID] = s
+			mu.Unlock()
+		}
+	}
+	close(stop)
+	load.Wait()
+	if len(asked) < 2*len(c.Peers) {
+		t.Fatalf("only %d runs were asked for", len(asked))
+	}
+	for i, f := range asked {
+		got, err := square.Future(c.Nodes["a"], f.ID()).Wait(scheduler.Linearizable(ctx))
+		if want := (i + 1) * (i + 1); err != nil || got != want {
+			t.Fatalf("run %v: %d, %v, want %d", f.ID(), got, err, want)
+		}
+	}
+}
+
+func TestSeveral_a_tick_has_one_outcome_when_the_leader_goes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var mu sync.Mutex
+		ran := make(map[time.Time]int)
+		task := scheduler.NewJob[int]("tick")
+		c := apitest.StartSeveral(t, func(string) []scheduler.Option {
+			return []scheduler.Option{
+				scheduler.WithFunc(task, func(ctx context.Context, _ int) error {
+					mu.Lock()
+					defer mu.Unlock()
+					ran[scheduler.Current(ctx).ScheduledAt().UTC()]++
+					return nil
+				}),
+				scheduler.WithSchedule("each", scheduler.Every(100*time.Millisecond), task.With(1)),
+			}
+		})
+		ctx := apitest.Within(t)
+		for range 3 {
+			id := c.Leader()
+			c.Stop(id)
+			c.Nodes[id] = c.Start(id)
+		}
+		s := c.Nodes[c.Leader()]
+		if err := s.PauseSchedule(ctx, "each"); err != nil {
+			t.Fatal(err)
+		}
+		for {
+			st, err := s.Stats(scheduler.Linearizable(ctx))
+			if err != nil {
+				t.Fatal(err)
+			}
+			if st.Live == 0 {
+				break
+			}
+			<-time.After(time.Millisecond)
+		}
+		ticks := apitest.Collect(t, s.Ticks(scheduler.Linearizable(ctx), "each", time.Time{}, time.Now().Add(time.Hour)))
+		if len(ticks) == 0 {
+			t.Fatal("the ledger is empty")
+		}
+		mu.Lock()
+		defer mu.Unlock()
+		next := ticks[0].Nominal
+		for _, tick := range ticks {
+			at := tick.Nominal.UTC()
+			if !tick.Nominal.Equal(next) {
+				t.Errorf("after the tick before %v comes that of %v", next, at)
+			}
+			if want := map[bool]int{true: 1}[tick.Outcome == scheduler.TickRan]; ran[at] != want {
+				t.Errorf("tick %v is %v and was executed %d times", at, tick.Outcome, ran[at])
+			}
+			delete(ran, at)
+			if next = tick.Nominal; !tick.Until.IsZero() {
+				next = tick.Until
+			}
+			next = next.Add(100 * time.Millisecond)
+		}
+		for at := range ran {
+			t.Errorf("tick %v was executed and is not in the ledger", at)
+		}
+	})
+}
+
+func TestSeveral_any_node_explains_a_waiting_run(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := apitest.StartSeveral(t, func(string) []scheduler.Option {
+			return []scheduler.Option{
+				scheduler.WithFunc(scheduler.NewJob[int]("other"), func(context.Context, int) error { return nil }),
+				scheduler.WithTasks("square"),
+			}
+		})
+		ctx := apitest.Within(t)
+		for id, s := range c.Nodes {
+			f, err := square.Enqueue(ctx, s, 7)
+			if err != nil {
+				t.Fatalf("node %s: %v", id, err)
+			}
+			for other, s := range c.Nodes {
+				e, err := s.Explain(scheduler.Linearizable(ctx), f.ID())
+				if err != nil || apitest.Closed(e).Name != "handler" {
+					t.Errorf("node %s of a run of node %s: %+v, %v", other, id, e, err)
+				}
+			}
+		}
+	})
+}
+
+func TestSeveral_a_backup_begins_a_cluster_of_its_own(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := apitest.StartSeveral(t, func(string) []scheduler.Option {
+			return []scheduler.Option{scheduler.WithHandler(square, func(_ context.Context, n int) (int, error) { return n * n, nil })}
+		})
+		ctx := apitest.Within(t)
+		done, err := square.Enqueue(ctx, c.Nodes["b"], 7)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := done.Wait(ctx); err != nil {
+			t.Fatal(err)
+		}
+		later, err := square.Enqueue(ctx, c.Nodes["b"], 8, scheduler.In(time.Hour))
+		if err != nil {
+			t.Fatal(err)
+		}
+		var backup bytes.Buffer
+		if err := c.Nodes["b"].Backup(ctx, &backup); err != nil {
+			t.Fatal(err)
+		}
+
+		dir := filepath.Join(t.TempDir(), "restored")
+		if err := scheduler.Restore(dir, &backup, "first"); err != nil {
+			t.Fatal(err)
+		}
+		start := func(dir, name string, join ...string) *scheduler.Scheduler {
+			s, err := scheduler.New(apitest.Quiet, scheduler.WithDataDir(dir),
+				scheduler.WithCluster(cluster.Config{ID: name, Bind: name + ":1", Network: c.Net.Host(name), Secret: apitest.Secret, Join: join}),
+				scheduler.WithHandler(square, func(_ context.Context, n int) (int, error) { return n * n, nil }))
+			if err != nil {
+				t.Fatal(err)
+			}
+			if err := s.Start(ctx); err != nil {
+				t.Fatal(err)
+			}
+			t.Cleanup(func() { _ = s.Shutdown(context.WithoutCancel(ctx)) })
+			return s
+		}
+		first := start(dir, "first")
+		nodes, err := first.Nodes(ctx)
+		if err != nil || len(nodes) != 1 {
+			t.Fatalf("nodes of the restored cluster: %+v, %v", nodes, err)
+		}
+		second := start(t.TempDir(), "second", nodes[0].Address)
+		if run, err := second.Get(scheduler.Linearizable(ctx), done.ID()); err != nil || run.State != scheduler.Succeeded {
+			t.Errorf("the ended run: %+v, %v", run, err)
+		}
+		if err := second.RetryNow(ctx, later.ID()); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := square.Future(second, later.ID()).Wait(ctx); got != 64 || err != nil {
+			t.Errorf("the waiting run: %d, %v", got, err)
+		}
+	})
+}
+
+func TestSeveral_options_are_checked(t *testing.T) {
+	_, err := scheduler.New(scheduler.WithCluster(cluster.Config{ID: "a", Bind: "127.0.0.1:0", Secret: apitest.Secret}))
+	if !errors.Is(err, scheduler.ErrInvalid) {
+		t.Errorf("without a folder: %v", err)
+	}
+	_, err = scheduler.New(scheduler.WithNodeID("b"), scheduler.WithDataDir(t.TempDir()), scheduler.WithCluster(cluster.Config{ID: "a", Bind: "127.0.0.1:0", Secret: apitest.Secret}))
+	if !errors.Is(err, scheduler.ErrInvalid) {
+		t.Errorf("with two IDs: %v", err)
+	}
+}
+
+// A node that was given the wrong ID has not taken the folder.
+func TestSeveral_a_faulty_configuration_touches_nothing(t *testing.T) {
+	dir := t.TempDir()
+	peers := []cluster.Peer{{ID: "a", Address: "127.0.0.1:1"}}
+	for name, c := range map[string]cluster.Config{
+		"no address":     {ID: "a", Secret: apitest.Secret},
+		"not a peer":     {ID: "zz", Bind: "127.0.0.1:0", Secret: apitest.Secret, Peers: peers},
+		"open to all":    {ID: "a", Bind: "127.0.0.1:0", Peers: peers},
+		"a short secret": {ID: "a", Bind: "127.0.0.1:0", Peers: peers, Secret: "1234"},
+		"timers":         {ID: "a", Bind: "127.0.0.1:0", Secret: apitest.Secret, Heartbeat: 100 * time.Millisecond},
+		"peers and join": {ID: "a", Bind: "127.0.0.1:0", Secret: apitest.Secret, Peers: peers, Join: []string{"127.0.0.1:2"}},
+	} {
+		if _, err := scheduler.New(scheduler.WithDataDir(dir), scheduler.WithCluster(c)); !errors.Is(err, scheduler.ErrInvalid) {
+			t.Errorf("%s: got %v, want %v", name, err, scheduler.ErrInvalid)
+		}
+	}
+	if files, err := os.ReadDir(dir); err != nil || len(files) > 0 {
+		t.Errorf("folder: got %v, %v, want nothing in it", files, err)
+	}
+}
+
+func TestSeveral_a_start_that_finds_nobody_can_be_ended(t *testing.T) {
+	s, err := scheduler.New(scheduler.WithDataDir(t.TempDir()), scheduler.WithCluster(cluster.Config{
+		ID: "a", Bind: "127.0.0.1:0", Secret: apitest.Secret, Peers: []cluster.Peer{{ID: "a", Address: "127.0.0.1:1"}, {ID: "b", Address: "127.0.0.1:1"}},
+	}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	started := make(chan error)
+	go func() { started <- s.Start(t.Context()) }()
+	if err := s.Shutdown(apitest.Within(t)); err != nil {
+		t.Errorf("shutdown: %v", err)
+	}
+	if err := <-started; !errors.Is(err, scheduler.ErrClosed) {
+		t.Errorf("start: %v, want %v", err, scheduler.ErrClosed)
+	}
+}
+
+func TestSeveral_a_start_that_finds_nobody_says_whom_it_waits_for(t *testing.T) {
+	s, err := scheduler.New(scheduler.WithDataDir(t.TempDir()), scheduler.WithCluster(cluster.Config{
+		ID: "a", Bind: "127.0.0.1:0", Secret: apitest.Secret, Peers: []cluster.Peer{{ID: "a", Address: "127.0.0.1:1"}, {ID: "b", Address: "127.0.0.1:1"}},
+	}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	started := make(chan error, 1)
+	go func() { started <- s.Start(ctx) }()
+	const want = "1 of 2 is here; b at 127.0.0.1:1: connection refused"
+	for patience := apitest.Within(t); !strings.Contains(strings.Join(s.Health(ctx).Reasons, "; "), want) && patience.Err() == nil; {
+		<-time.After(time.Millisecond)
+	}
+	cancel()
+	if err := <-started; !errors.Is(err, context.Canceled) || !strings.Contains(err.Error(), want) {
+		t.Errorf("start: got %v, want %v and that %s", err, context.Canceled, want)
+	}
+}
+
+func TestSeveral_a_removed_node_comes_back_with_an_empty_folder(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := apitest.StartSeveral(t, func(string) []scheduler.Option {
+			return []scheduler.Option{scheduler.WithHandler(square, func(_ context.Context, n int) (int, error) { return n * n, nil })}
+		})
+		ctx := apitest.Within(t)
+		id := "a"
+		if c.Leader() == id {
+			id = "b"
+		}
+		if err := c.Nodes[c.Leader()].RemoveNode(ctx, id); err != nil {
+			t.Fatal(err)
+		}
+		for { // until it has heard of it
+			_, err := square.Enqueue(ctx, c.Nodes[id], 1)
+			if errors.Is(err, scheduler.ErrParked) {
+				break
+			}
+			if err != nil && !errors.Is(err, scheduler.ErrOutcomeUnknown) {
+				t.Fatalf("a call of the removed node: %v", err)
+			}
+			if ctx.Err() != nil {
+				t.Fatal("the removed node goes on as if it were none")
+			}
+			time.Sleep(time.Millisecond)
+		}
+		if err := c.Nodes[c.Leader()].RemoveNode(ctx, id); !errors.Is(err, scheduler.ErrNotFound) {
+			t.Errorf("removed twice: %v", err)
+		}
+		c.Stop(id)
+		again := c.Make(id)
+		if err := again.Start(ctx); !errors.Is(err, cluster.ErrNotMember) || errors.Is(err, scheduler.ErrCorrupt) || !strings.Contains(err.Error(), "with an empty folder") {
+			t.Errorf("start with the old folder: got %v, want %v and what to do", err, cluster.ErrNotMember)
+		}
+		if err := again.Shutdown(ctx); err != nil {
+			t.Errorf("shutdown: %v", err)
+		}
+		c.Dirs[id] = t.TempDir()
+		c.Nodes[id] = c.Start(id)
+		f, err := square.Enqueue(ctx, c.Nodes[id], 9)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, err := f.Wait(ctx); got != 81 || err != nil {
+			t.Errorf("%d, %v", got, err)
+		}
+	})
+}
+
+func TestSeveral_a_call_without_a_majority_says_that_there_is_no_leader(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := apitest.StartSeveral(t, func(string) []scheduler.Option { return nil })
+		for _, id := range []string{"b", "c"} {
+			c.Stop(id)
+		}
+		s := c.Nodes["a"]
+		for ctx := apitest.Within(t); s.Health(ctx).Role == "leader"; {
+			select {
+			case <-time.After(time.Millisecond):
+			case <-ctx.Done():
+				t.Fatal("it leads alone")
+			}
+		}
+		for patience := apitest.Within(t); ; {
+			ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
+			_, err := s.Enqueue(ctx, scheduler.NewJob[int]("job").With(1))
+			cancel()
+			if errors.Is(err, scheduler.ErrOutcomeUnknown) && patience.Err() == nil {
+				continue // it was sent to a leader that was about to go
+			}
+			if !errors.Is(err, scheduler.ErrNoLeader) || !errors.Is(err, context.DeadlineExceeded) {
+				t.Errorf("enqueue: %v", err)
+			}
+			break
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
+		defer cancel()
+		if _, err := s.Stats(scheduler.Linearizable(ctx)); !errors.Is(err, scheduler.ErrNoLeader) {
+			t.Errorf("a linearizable read: %v", err)
+		}
+		if _, err := s.Stats(t.Context()); err != nil {
+			t.Errorf("a local read: %v", err)
+		}
+	})
+}

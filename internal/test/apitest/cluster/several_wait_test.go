@@ -1,0 +1,160 @@
+package cluster_test
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"log/slog"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+)
+
+// A notebook is a log whose lines can be read.
+type notebook struct {
+	mu  sync.Mutex // guards all
+	all strings.Builder
+}
+
+func (n *notebook) Write(b []byte) (int, error) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.all.Write(b)
+}
+
+// count returns how many lines have the text.
+func (n *notebook) count(text string) (lines int) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for line := range strings.Lines(n.all.String()) {
+		if strings.Contains(line, text) {
+			lines++
+		}
+	}
+	return lines
+}
+
+func (n *notebook) clear() {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.all.Reset()
+}
+
+func (n *notebook) option() scheduler.Option {
+	return scheduler.WithLogger(slog.New(slog.NewTextHandler(n, &slog.HandlerOptions{Level: slog.LevelWarn})))
+}
+
+// It waits for hours if it has to, so whoever looks must be able to see for whom.
+func TestSeveral_a_member_without_a_majority_says_whom_it_waits_for(t *testing.T) {
+	const want = "waits for a majority: 1 of 3 is here; b at b:1: "
+	var log notebook
+	apitest.InBubble(t, func(string) []scheduler.Option { return []scheduler.Option{log.option()} }, func(w *apitest.World) {
+		t := w.T
+		for _, id := range w.Ids {
+			w.Stop(id)
+		}
+		log.clear()
+		s := w.Make("a", cluster.Config{Peers: w.Peers()})
+		started := make(chan error, 1)
+		go func() { started <- s.Start(w.Soon(70 * time.Second)) }()
+
+		time.Sleep(5 * time.Second)
+		if h := s.Health(t.Context()); h.OK || h.Role != "starting" || h.Node != "a" || len(h.Reasons) != 1 || !strings.Contains(h.Reasons[0], want) {
+			t.Errorf("health while it starts: got %+v, want one that %s", h, want)
+		}
+		if n := log.count(want); n != 1 {
+			t.Errorf("the log says so %d times within 5 s, want once", n)
+		}
+		if err := <-started; !errors.Is(err, context.DeadlineExceeded) || !strings.Contains(err.Error(), want) {
+			t.Errorf("start: got %v, want one that says %s", err, want)
+		}
+		if n := log.count(want); n != 3 {
+			t.Errorf("the log says so %d times within 70 s, want every 30 s", n)
+		}
+	})
+}
+
+func TestRun_ends_when_the_node_was_removed(t *testing.T) {
+	apitest.InBubble(t, squares, func(w *apitest.World) {
+		t := w.T
+		id := w.Followers()[0]
+		w.Stop(id)
+		s := w.Make(id, cluster.Config{Peers: w.Peers()})
+		ended := make(chan error, 1)
+		go func() { ended <- s.Run(t.Context()) }()
+		<-s.Ready()
+		time.Sleep(3 * time.Second) // all are in contact
+		if err := w.Nodes[w.Leader()].RemoveNode(t.Context(), id); err != nil {
+			t.Fatal(err)
+		}
+		if err := <-ended; !errors.Is(err, scheduler.ErrParked) {
+			t.Errorf("Run: got %v, want %v", err, scheduler.ErrParked)
+		}
+	})
+}
+
+// All works while one of three nodes is away, and somebody has to know that the next one is one too many.
+func TestHealth_names_a_node_that_is_lost(t *testing.T) {
+	apitest.InBubble(t, squares, func(w *apitest.World) {
+		t, lost := w.T, w.Followers()[0]
+		leads := w.Nodes[w.Leader()]
+		time.Sleep(time.Minute)
+		if h := leads.Health(t.Context()); len(h.Reasons) != 0 {
+			t.Errorf("while all are there: %q", h.Reasons)
+		}
+
+		w.Kill(lost)
+		time.Sleep(15 * time.Second)
+		h := leads.Health(t.Context())
+		if !h.OK || len(h.Reasons) != 1 || !strings.HasPrefix(h.Reasons[0], `node "`+lost+`" has been out of contact since`) || !strings.HasSuffix(h.Reasons[0], "nothing new starts") {
+			t.Errorf("got %+v, want it to be well and to name node %s", h, lost)
+		}
+	})
+}
+
+// The hour in which a backup is needed is no time to change the configuration of every node.
+func TestRestore_the_configuration_of_before_works(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := apitest.StartSeveral(t, squares)
+		ctx := apitest.Within(t)
+		f, err := square.Enqueue(ctx, c.Nodes["a"], 3)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := f.Wait(ctx); err != nil {
+			t.Fatal(err)
+		}
+		var backup bytes.Buffer
+		if err := c.Nodes["a"].Backup(ctx, &backup); err != nil {
+			t.Fatal(err)
+		}
+
+		// All is lost but the backup.
+		for _, p := range c.Peers {
+			c.Stop(p.ID)
+			c.Dirs[p.ID] = t.TempDir()
+		}
+		c.Dirs["a"] = restored(t, backup.Bytes(), "a")
+		for _, p := range c.Peers {
+			c.Nodes[p.ID] = c.Start(p.ID)
+		}
+		if run, err := c.Nodes["c"].Get(scheduler.Linearizable(ctx), f.ID()); err != nil || run.State != scheduler.Succeeded {
+			t.Errorf("the run of before: %+v, %v", run, err)
+		}
+		if f, err = square.Enqueue(ctx, c.Nodes["b"], 4); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := f.Wait(ctx); got != 16 || err != nil {
+			t.Errorf("a new run: %d, %v", got, err)
+		}
+		if nodes, err := c.Nodes["b"].Nodes(ctx); err != nil || len(nodes) != 3 {
+			t.Errorf("nodes: %+v, %v; want all three", nodes, err)
+		}
+	})
+}

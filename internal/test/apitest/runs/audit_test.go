@@ -1,0 +1,69 @@
+package runs_test
+
+import (
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+)
+
+func audit(t *testing.T, s *scheduler.Scheduler) (rows []string) {
+	t.Helper()
+	for _, e := range apitest.Collect(t, s.Events(t.Context(), scheduler.EventFilter{Kinds: []string{"changed"}})) {
+		rows = append(rows, strings.TrimSpace(e.Author+": "+e.Action+" "+e.Target+" "+e.Note))
+	}
+	return rows
+}
+
+func TestEvents_the_audit_log_says_who_has_done_what(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := scheduler.WithDataDir(t.TempDir())
+		opts := []scheduler.Option{dir, scheduler.WithApp("shop", 7), scheduler.WithHandler(apitest.Echo, apitest.Echoes), scheduler.WithQueue("mail", scheduler.Queue{Limit: 3})}
+		s := apitest.NewScheduler(t, opts...)
+		if err := s.Start(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+
+		ann := scheduler.By(t.Context(), "ann", "the bank is down")
+		run := apitest.Enqueue(t, s, apitest.Echo, "later", scheduler.In(time.Hour)) // an application's own runs are no changes
+		for _, err := range []error{
+			s.PauseQueue(ann, "mail"), s.PauseQueue(ann, "mail"), s.Cancel(ann, run.ID()),
+			s.Schedule(ann, "nightly", scheduler.Cron("0 2 * * *"), apitest.Echo.With("")), s.DeleteSchedule(t.Context(), "nightly"),
+		} {
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+		apitest.WantErr(t, "a cancel that came too late", s.Cancel(ann, run.ID()), scheduler.ErrConflict)
+
+		want := []string{
+			"shop/7: set queue mail", "ann: pause queue mail the bank is down", "ann: cancel " + run.ID().String() + " the bank is down",
+			"ann: set schedule nightly the bank is down", "shop/7: delete schedule nightly",
+		}
+		apitest.WantLines(t, "the audit log", audit(t, s), want...)
+		apitest.Shutdown(t, s)
+		s = apitest.Start(t, opts...)
+		apitest.WantLines(t, "after a restart", audit(t, s), want...)
+		apitest.Shutdown(t, s)
+	})
+}
+
+func TestEvents_kinds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
+		if _, err := apitest.Enqueue(t, s, apitest.Echo, "x").Wait(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		got := apitest.Collect(t, s.Events(t.Context(), scheduler.EventFilter{Kinds: []string{"finished"}}))
+		if len(got) != 1 || got[0].Kind != "finished" {
+			t.Errorf("got %+v, want the end of the run", got)
+		}
+		for _, err := range s.Events(t.Context(), scheduler.EventFilter{Kinds: []string{"finnished"}}) {
+			apitest.WantErr(t, "a kind that does not exist", err, scheduler.ErrInvalid)
+		}
+		apitest.Shutdown(t, s)
+	})
+}

@@ -1,0 +1,206 @@
+package runs_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"runtime"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+)
+
+// What follows a scheduler begins where it is called, misses nothing, and has its last look when it is told to stop.
+func TestEvents_Follow(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithHandler(apitest.Echo, apitest.Echoes))
+		wait := func(in string) scheduler.RunID {
+			t.Helper()
+			run := apitest.Enqueue(t, s, apitest.Echo, in)
+			if _, err := run.Wait(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			return run.ID()
+		}
+		wait("before")
+
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		finished := scheduler.EventFilter{Follow: true, Kinds: []string{"finished"}}
+		events := s.Events(ctx, finished)
+		first := wait("before the loop")
+		var told apitest.Journal
+		names := map[scheduler.RunID]string{first: "first"}
+		var last scheduler.Event
+		go func() {
+			for e, err := range events {
+				if err != nil {
+					told.Add("%v", errors.Is(err, context.Canceled))
+					return
+				}
+				last = e
+				told.Add("%s %s %v", e.Task, names[e.Run], e.State)
+			}
+		}()
+		synctest.Wait()
+		apitest.WantLines(t, "what came before the loop", told.Take(), "echo first succeeded")
+
+		time.Sleep(time.Hour)
+		for range 3 {
+			wait("later")
+		}
+		time.Sleep(time.Second)
+		apitest.WantLines(t, "later", told.Take(), "echo  succeeded", "echo  succeeded", "echo  succeeded")
+
+		wait("at the end")
+		cancel()
+		time.Sleep(time.Second)
+		synctest.Wait()
+		apitest.WantLines(t, "at the end", told.Take(), "echo  succeeded", "true")
+
+		// It goes on where it was, and ends with the scheduler.
+		wait("meanwhile")
+		finished.After = last.Index
+		again := s.Events(t.Context(), finished)
+		go func() {
+			for e, err := range again {
+				told.Add("%s %v", e.Task, errors.Is(err, scheduler.ErrClosed))
+			}
+		}()
+		synctest.Wait()
+		apitest.Shutdown(t, s)
+		time.Sleep(time.Second)
+		apitest.WantLines(t, "until the shutdown", told.Take(), "echo false", " true")
+	})
+}
+
+// A loop that is at work when it is told to stop misses nothing either.
+func TestEvents_Follow_that_is_ended_at_work(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		events := s.Events(ctx, scheduler.EventFilter{Follow: true, Kinds: []string{"finished"}})
+		for range 3 {
+			if _, err := apitest.Enqueue(t, s, apitest.Echo, "").Wait(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+		}
+
+		n := 0
+		for _, err := range events {
+			if err != nil {
+				apitest.WantErr(t, "the end", err, context.Canceled)
+				break
+			}
+			cancel()
+			n++
+		}
+		if n != 3 {
+			t.Errorf("got %d events, want all 3 that were before", n)
+		}
+	})
+}
+
+func TestWithBackground(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var told apitest.Journal
+		s := apitest.Start(t,
+			scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
+				time.Sleep(time.Second)
+				told.Add("the handler is done")
+				return "", nil
+			}),
+			scheduler.WithBackground(func(ctx context.Context, s *scheduler.Scheduler) error {
+				_, err := apitest.Echo.Enqueue(ctx, s, "")
+				<-ctx.Done()
+				_, last := apitest.Echo.Enqueue(context.WithoutCancel(ctx), s, "")
+				told.Add("%v, %v, %v", err, context.Cause(ctx), last)
+				return ctx.Err()
+			}),
+			scheduler.WithBackground(func(context.Context, *scheduler.Scheduler) error { return nil }))
+		synctest.Wait()
+		apitest.Shutdown(t, s)
+		apitest.WantLines(t, "in their order", told.Take(), "the handler is done", fmt.Sprintf("<nil>, %v, <nil>", scheduler.ErrShutdown))
+	})
+}
+
+// A relay that cannot work is no secret: the process ends, and its supervisor sees why.
+func TestWithBackground_an_error_ends_Run(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.NewScheduler(t, scheduler.WithBackground(func(context.Context, *scheduler.Scheduler) error {
+			time.Sleep(time.Minute)
+			return errors.New("no database")
+		}))
+		began := time.Now()
+		err := s.Run(t.Context())
+		if want := "scheduler: shutdown: function of WithBackground: no database"; err == nil || err.Error() != want || time.Since(began) != time.Minute {
+			t.Errorf("after %v got %v, want %s", time.Since(began), err, want)
+		}
+	})
+}
+
+// A panic must not kill the handlers of the process.
+func TestWithBackground_a_panic_is_an_error(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.NewScheduler(t, scheduler.WithBackground(func(context.Context, *scheduler.Scheduler) error { panic("no map") }))
+		err := s.Run(t.Context())
+		if want := "scheduler: shutdown: function of WithBackground: panic: no map"; err == nil || err.Error() != want {
+			t.Errorf("got %v, want %s", err, want)
+		}
+	})
+}
+
+// Who has called Start alone is told by Health.
+func TestWithBackground_an_error_is_in_Health(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.NewScheduler(t, scheduler.WithBackground(func(context.Context, *scheduler.Scheduler) error { return errors.New("no database") }))
+		if err := s.Start(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		synctest.Wait()
+		const want = "a function of WithBackground has failed: no database"
+		if h := s.Health(t.Context()); !h.OK || !slices.Contains(h.Reasons, want) {
+			t.Errorf("got OK %t and %q, want true and %q", h.OK, h.Reasons, want)
+		}
+		if err := s.Shutdown(t.Context()); err == nil {
+			t.Error("the shutdown does not return the error")
+		}
+	})
+}
+
+// A function that uses t.FailNow, or what does the same, is over and has not returned.
+func TestWithBackground_the_end_of_its_goroutine_is_an_error(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.NewScheduler(t, scheduler.WithBackground(func(context.Context, *scheduler.Scheduler) error {
+			runtime.Goexit()
+			return nil
+		}))
+		began := time.Now()
+		err := s.Run(t.Context())
+		if want := "scheduler: shutdown: function of WithBackground: it has left its goroutine"; err == nil || err.Error() != want || !time.Now().Equal(began) {
+			t.Errorf("after %v got %v, want %s at once", time.Since(began), err, want)
+		}
+	})
+}
+
+func TestWithBackground_who_does_not_return_is_given_up(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		release := make(chan struct{})
+		s := apitest.Start(t, scheduler.WithBackground(func(context.Context, *scheduler.Scheduler) error { <-release; return nil }))
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		began := time.Now()
+		if err := s.Shutdown(ctx); err != nil {
+			t.Error(err)
+		}
+		if took := time.Since(began); took < time.Minute || took > 2*time.Minute {
+			t.Errorf("it took %v, want a minute and a little more", took)
+		}
+		close(release)
+	})
+}

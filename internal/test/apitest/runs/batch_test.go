@@ -1,0 +1,280 @@
+package runs_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+)
+
+var embed = scheduler.NewTask[int, int]("embed", apitest.Exact(time.Minute, 3))
+
+// batches notes the inputs of each call, and when it began.
+type batches struct {
+	mu    sync.Mutex
+	calls []string
+}
+
+// square is a function that takes a second. What then ends it early is the end of its context.
+func (b *batches) square(ctx context.Context, in []int) ([]int, error) {
+	b.mu.Lock()
+	sorted := slices.Sorted(slices.Values(in))
+	b.calls = append(b.calls, fmt.Sprintf("%v %v", time.Since(apitest.Epoch).Round(time.Millisecond), sorted))
+	b.mu.Unlock()
+
+	select {
+	case <-time.After(time.Second):
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+	out := make([]int, len(in))
+	for i, n := range in {
+		out[i] = n * n
+	}
+	return out, nil
+}
+
+func (b *batches) want(t *testing.T, want ...string) {
+	t.Helper()
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if diff := cmp.Diff(want, b.calls); diff != "" {
+		t.Errorf("calls (-want +got):\n%s", diff)
+	}
+}
+
+func ask(t *testing.T, s *scheduler.Scheduler, in ...int) []scheduler.Future[int] {
+	t.Helper()
+	fs, err := embed.EnqueueMany(t.Context(), s, in)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return fs
+}
+
+// A GPU takes one call at a time. What it gets must be full all the same, although a run that waits has no slot.
+func TestBatch_is_as_full_as_it_can_be(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var b batches
+		s := apitest.Start(t, scheduler.WithConcurrency(1), scheduler.WithBatch(embed, 4, 100*time.Millisecond, b.square))
+		fs := ask(t, s, 1, 2, 3, 4, 5, 6)
+		for i, f := range fs {
+			if got, err := f.Wait(t.Context()); got != (i+1)*(i+1) || err != nil {
+				t.Errorf("result of %d: got %d, %v", i+1, got, err)
+			}
+		}
+		b.want(t, "0s [1 2 3 4]", "1.1s [5 6]")
+	})
+}
+
+// A run that is executed alone, since another failure would end it, takes nobody away from the batch that gathers meanwhile.
+func TestBatch_is_as_full_beside_a_run_alone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var b batches
+		twice := scheduler.NewTask[int, int]("embed", apitest.Exact(time.Minute, 2))
+		s := apitest.Start(t, scheduler.WithConcurrency(2), scheduler.WithBatch(twice, 3, 10*time.Second, func(ctx context.Context, in []int) ([]int, error) {
+			out, err := b.square(ctx, in)
+			if in[0] == 1 && time.Since(apitest.Epoch) < time.Minute {
+				err = errors.New("once more")
+			}
+			return out, err
+		}))
+		apitest.Enqueue(t, s, twice, 1)
+		time.Sleep(65 * time.Second)
+		apitest.Enqueue(t, s, twice, 2)
+		time.Sleep(6500 * time.Millisecond)
+		apitest.Enqueue(t, s, twice, 3)
+		apitest.Enqueue(t, s, twice, 4)
+		time.Sleep(time.Minute)
+		b.want(t, "10s [1]", "1m11s [1]", "1m11.5s [2 3 4]")
+	})
+}
+
+func TestBatch_each_run_has_its_own_end(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var b batches
+		s := apitest.Start(t, scheduler.WithBatch(embed, 5, time.Second, func(ctx context.Context, in []int) ([]int, error) {
+			out, _ := b.square(ctx, in) // nothing ends it
+			errs := make(scheduler.BatchError, len(in))
+			for i, n := range in {
+				switch {
+				case n == 2:
+					errs[i] = scheduler.Permanent(errors.New("two"))
+				case n == 3 && scheduler.CurrentBatch(ctx)[i].Attempt() == 1:
+					errs[i] = errors.New("three")
+				}
+			}
+			return out, errs
+		}))
+		fs := ask(t, s, 1, 2, 3, 4, 5)
+		time.Sleep(time.Hour)
+		for i, want := range []scheduler.RunState{scheduler.Succeeded, scheduler.Failed, scheduler.Succeeded, scheduler.Succeeded, scheduler.Succeeded} {
+			apitest.WantState(t, s, fs[i].ID(), want)
+		}
+		b.want(t, "0s [1 2 3 4 5]", "1m2s [3]")
+	})
+}
+
+func TestBatch_cancel(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var b batches
+		s := apitest.Start(t, scheduler.WithBatch(embed, 10, time.Second, b.square))
+		fs := ask(t, s, 1, 2, 3)
+		cancel := func(fs ...scheduler.Future[int]) {
+			for _, f := range fs {
+				if err := f.Cancel(t.Context()); err != nil {
+					t.Error(err)
+				}
+			}
+		}
+		time.Sleep(500 * time.Millisecond)
+		cancel(fs[0]) // while it waits for others
+		time.Sleep(time.Second)
+		cancel(fs[1]) // while the call goes on
+		if got, err := fs[2].Wait(t.Context()); got != 9 || err != nil {
+			t.Errorf("the run that is left: got %d, %v", got, err)
+		}
+		b.want(t, "1s [2 3]")
+
+		// The call is told to stop when nobody wants its results any more.
+		begun := time.Now()
+		fs = ask(t, s, 4, 5)
+		time.Sleep(1500 * time.Millisecond)
+		cancel(fs...)
+		synctest.Wait()
+		ask(t, s, 6)
+		time.Sleep(time.Minute)
+		b.want(t, "1s [2 3]", fmt.Sprintf("%v [4 5]", begun.Sub(apitest.Epoch)+time.Second), fmt.Sprintf("%v [6]", begun.Sub(apitest.Epoch)+2500*time.Millisecond))
+
+		// And it does not begin when nobody is left that waits for it.
+		fs = ask(t, s, 7, 8)
+		time.Sleep(500 * time.Millisecond)
+		cancel(fs...)
+		time.Sleep(time.Minute)
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		if n := len(b.calls); n != 3 {
+			t.Errorf("calls: got %v, want three", b.calls)
+		}
+	})
+}
+
+// What a function does wrong costs its runs one attempt, and the process nothing.
+func TestBatch_a_function_that_fails(t *testing.T) {
+	for name, c := range map[string]struct {
+		do   func(in []int) ([]int, error)
+		want string
+	}{
+		"an error":          {func([]int) ([]int, error) { return nil, errors.New("no GPU") }, "no GPU"},
+		"a panic":           {func([]int) ([]int, error) { panic("no GPU") }, "handler panicked: no GPU"},
+		"too few results":   {func(in []int) ([]int, error) { return in[1:], nil }, "the batch has 3 runs, and its function has returned 2 results"},
+		"too many results":  {func(in []int) ([]int, error) { return append(in, 0), nil }, "the batch has 3 runs, and its function has returned 4 results"},
+		"too few errors":    {func(in []int) ([]int, error) { return in, scheduler.BatchError{nil} }, "the batch has 3 runs, and its function has returned 1 errors"},
+		"errors of nothing": {func([]int) ([]int, error) { return nil, make(scheduler.BatchError, 3) }, "the batch has 3 runs, and its function has returned 0 results"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var b batches
+				s := apitest.Start(t, scheduler.WithBatch(embed, 3, time.Second, func(ctx context.Context, in []int) ([]int, error) {
+					if scheduler.CurrentBatch(ctx)[0].Attempt() == 1 {
+						return c.do(in)
+					}
+					return b.square(ctx, in)
+				}))
+				fs := ask(t, s, 1, 2, 3)
+				time.Sleep(time.Second)
+				for _, f := range fs {
+					if got := apitest.Get(t, s, f.ID()).Error; !strings.HasPrefix(got, c.want) {
+						t.Errorf("error: got %q, want %q", got, c.want)
+					}
+				}
+				time.Sleep(time.Hour)
+				for _, f := range fs {
+					apitest.WantState(t, s, f.ID(), scheduler.Succeeded)
+				}
+			})
+		})
+	}
+}
+
+// An input that no call survives has the others fail with it, but not for good.
+func TestBatch_one_run_does_not_end_others(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithBatch(embed, 3, time.Second, func(_ context.Context, in []int) ([]int, error) {
+			if slices.Contains(in, 13) {
+				panic("13")
+			}
+			return in, nil
+		}))
+		fs := ask(t, s, 1, 13, 2)
+		time.Sleep(time.Hour)
+		for i, want := range []scheduler.RunState{scheduler.Succeeded, scheduler.Failed, scheduler.Succeeded} {
+			apitest.WantState(t, s, fs[i].ID(), want)
+		}
+	})
+}
+
+// A scheduler that stops lets a call finish, and gives back what waits for one.
+func TestBatch_drain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var b batches
+		s := apitest.NewScheduler(t, scheduler.WithBatch(embed, 2, time.Minute, b.square))
+		if err := s.Start(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		fs := ask(t, s, 1, 2)
+		synctest.Wait() // they are alike, so which of three are first would be chance
+		fs = append(fs, ask(t, s, 3)...)
+		time.Sleep(500 * time.Millisecond)
+
+		ended := make(chan scheduler.Run, 3)
+		for _, f := range fs[:2] {
+			go func() { // ends with the call
+				run, err := s.Await(t.Context(), f.ID())
+				if err != nil {
+					t.Error(err)
+				}
+				ended <- run
+			}()
+		}
+		synctest.Wait()
+		apitest.Shutdown(t, s)
+		if at := time.Since(apitest.Epoch); at < time.Second || at > 2*time.Second {
+			t.Errorf("it has stopped after %v, want soon after the call of a second", at)
+		}
+		for range 2 {
+			if run := <-ended; run.State != scheduler.Succeeded {
+				t.Errorf("a run of the call: got %+v, want success", run)
+			}
+		}
+		b.want(t, "0s [1 2]")
+	})
+}
+
+// Two schedulers of a process may have the same options. Their runs are not executed together.
+func TestBatch_of_two_schedulers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var b batches
+		option := scheduler.WithBatch(embed, 2, time.Minute, b.square)
+		first, second := apitest.Start(t, option), apitest.Start(t, option)
+		fs := ask(t, first, 1)
+		time.Sleep(time.Second)
+		fs = append(fs, ask(t, second, 2)...)
+		for i, f := range fs {
+			if got, err := f.Wait(t.Context()); got != (i+1)*(i+1) || err != nil {
+				t.Errorf("result of %d: got %d, %v", i+1, got, err)
+			}
+		}
+		b.want(t, "1m0s [1]", "1m1s [2]")
+	})
+}

@@ -1,0 +1,59 @@
+package runs_test
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+)
+
+// Two hours of an outage cost the runs that wait none of their attempts, and once it is over all of them succeed.
+func TestBreaker_spares_the_attempts_of_what_waits(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var down atomic.Bool
+		var calls atomic.Int64
+		down.Store(true)
+		s := apitest.Start(t, scheduler.WithQueue("partner", scheduler.Queue{Limit: 10, Breaker: scheduler.Breaker{Min: 10}}),
+			scheduler.WithHandler(apitest.Echo, func(_ context.Context, in string) (string, error) {
+				calls.Add(1)
+				if down.Load() {
+					return "", errors.New("connection refused")
+				}
+				return in, nil
+			}))
+		runs, err := apitest.Echo.EnqueueMany(t.Context(), s, make([]string, 500), scheduler.InQueue("partner"),
+			scheduler.Retry(scheduler.Backoff{Initial: time.Second, Max: time.Minute, Attempts: 5}))
+		if err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(5 * time.Second)
+		if got := strings.Join(s.Health(t.Context()).Reasons, "\n"); !strings.Contains(got, `queue "partner" is closed`) {
+			t.Errorf("Health says %q", got)
+		}
+		why, err := s.Explain(t.Context(), runs[499].ID())
+		if err != nil || !strings.HasPrefix(why.Reason, `queue "partner" is closed, since 10 of 10 attempts have failed: one run starts in `) {
+			t.Errorf("a run that waits: %q, %v", why.Reason, err)
+		}
+
+		time.Sleep(2 * time.Hour)
+		if n := calls.Load(); n > 50 {
+			t.Errorf("the partner was called %d times while it was down", n)
+		}
+		down.Store(false)
+		time.Sleep(11 * time.Minute)
+		for _, run := range runs {
+			if _, err := run.Wait(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if h := s.Health(t.Context()); !h.OK || strings.Contains(strings.Join(h.Reasons, ""), "partner") {
+			t.Errorf("after the outage Health says %q", h.Reasons)
+		}
+	})
+}

@@ -1,0 +1,537 @@
+package runs_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"runtime"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+)
+
+func TestEnqueue(t *testing.T) {
+	t.Run("a run succeeds and its Future gives the result", func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
+			got, err := apitest.Enqueue(t, s, apitest.Echo, "hello").Wait(t.Context())
+			if err != nil || got != "hello" {
+				t.Errorf("Wait: got %q, %v; want %q", got, err, "hello")
+			}
+			if !time.Now().Equal(apitest.Epoch) {
+				t.Errorf("an idle scheduler took %v to run it", time.Since(apitest.Epoch))
+			}
+		})
+	})
+	t.Run("In starts exactly when it is due", func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			var started time.Time
+			s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, func(context.Context, string) (string, error) {
+				started = time.Now()
+				return "", nil
+			}))
+			const delay = 90*time.Minute + 3*time.Nanosecond
+			f := apitest.Enqueue(t, s, apitest.Echo, "", scheduler.In(delay))
+			apitest.WantState(t, s, f.ID(), scheduler.Scheduled)
+			if got := apitest.Get(t, s, f.ID()).Due; !got.Equal(apitest.Epoch.Add(delay)) {
+				t.Errorf("Due: got %v, want %v", got, apitest.Epoch.Add(delay))
+			}
+			if _, err := f.Wait(t.Context()); err != nil {
+				t.Error(err)
+			}
+			if !started.Equal(apitest.Epoch.Add(delay)) {
+				t.Errorf("started %v after it was due", started.Sub(apitest.Epoch.Add(delay)))
+			}
+		})
+	})
+	t.Run("At starts exactly at its time, at once if that has passed", func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
+			due := apitest.Epoch.Add(time.Hour)
+			if _, err := apitest.Enqueue(t, s, apitest.Echo, "", scheduler.At(due)).Wait(t.Context()); err != nil {
+				t.Error(err)
+			}
+			if !time.Now().Equal(due) {
+				t.Errorf("done at %v, want %v", time.Now(), due)
+			}
+			if _, err := apitest.Enqueue(t, s, apitest.Echo, "", scheduler.At(apitest.Epoch)).Wait(t.Context()); err != nil {
+				t.Error(err)
+			}
+			if !time.Now().Equal(due) {
+				t.Errorf("a time that has passed was waited for until %v", time.Now())
+			}
+		})
+	})
+	t.Run("all its options are found again on the run", func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			s := apitest.Start(t, scheduler.WithTasks("echo"))
+			id := apitest.Get(t, s, apitest.Enqueue(t, s, apitest.Echo, "").ID()).ID // any valid ID
+			id[15] ^= 1
+			f := apitest.Enqueue(t, s, apitest.Echo, "in", scheduler.WithID(id), scheduler.InQueue("mail"), scheduler.Priority(scheduler.High),
+				scheduler.ForTenant("acme"), scheduler.Unique("k"), scheduler.Meta("b", "2"), scheduler.Meta("a", "1"),
+				scheduler.Meta("b", "3"), scheduler.In(time.Minute))
+			got := apitest.Get(t, s, f.ID())
+			want := scheduler.Run{
+				ID: id, Task: "echo", Queue: "mail", Tenant: "acme", Priority: scheduler.High, State: scheduler.Scheduled,
+				Due: apitest.Epoch.Add(time.Minute), Created: apitest.Epoch, UniqueKey: "k", Meta: map[string]string{"a": "1", "b": "3"},
+				Input: []byte(`"in"`),
+			}
+			if diff := cmp.Diff(want, got, cmp.AllowUnexported(scheduler.Run{})); diff != "" {
+				t.Errorf("run (-want +got):\n%s", diff)
+			}
+		})
+	})
+	t.Run("options of a call come on top of its task's", func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			task := scheduler.NewTask[string, string]("echo", scheduler.InQueue("slow"), scheduler.Meta("from", "task"))
+			s := apitest.Start(t, scheduler.WithTasks("echo"))
+			first := apitest.Enqueue(t, s, task, "", scheduler.Meta("from", "call"), scheduler.Priority(scheduler.Low))
+			second := apitest.Enqueue(t, s, task, "")
+			if r := apitest.Get(t, s, first.ID()); r.Queue != "slow" || r.Meta["from"] != "call" || r.Priority != scheduler.Low {
+				t.Errorf("with options: got %q, %v, %v", r.Queue, r.Meta, r.Priority)
+			}
+			if r := apitest.Get(t, s, second.ID()); r.Queue != "slow" || r.Meta["from"] != "task" || r.Priority != scheduler.Normal {
+				t.Errorf("options of one call have changed the task: got %q, %v, %v", r.Queue, r.Meta, r.Priority)
+			}
+		})
+	})
+	t.Run("tasks without a result", func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			job := scheduler.NewJob[int]("job")
+			var got int
+			s := apitest.Start(t, scheduler.WithFunc(job, func(_ context.Context, n int) error {
+				got = n
+				return nil
+			}))
+			f := apitest.Enqueue(t, s, job, 7)
+			if _, err := f.Wait(t.Context()); err != nil || got != 7 {
+				t.Errorf("got %d, %v; want 7", got, err)
+			}
+			if r := apitest.Get(t, s, f.ID()); r.Result != nil {
+				t.Errorf("Result: got %q, want none", r.Result)
+			}
+		})
+	})
+}
+
+func TestEnqueue_WithID(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
+		first := apitest.Enqueue(t, s, apitest.Echo, "a")
+		if _, err := first.Wait(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		for _, age := range []time.Duration{0, time.Hour} { // in memory, and in the history
+			time.Sleep(age)
+			_, err := apitest.Echo.Enqueue(t.Context(), s, "b", scheduler.WithID(first.ID()))
+			apitest.WantErr(t, "an ID in use", err, scheduler.ErrConflict)
+		}
+		if r := apitest.Get(t, s, first.ID()); string(r.Input) != `"a"` || r.State != scheduler.Succeeded {
+			t.Errorf("the first run has changed: %+v", r)
+		}
+		id := first.ID()
+		id[15] ^= 1
+		calls := []scheduler.Call{apitest.Echo.With("c", scheduler.WithID(id)), apitest.Echo.With("d", scheduler.WithID(id))}
+		_, err := s.EnqueueMany(t.Context(), calls)
+		apitest.WantErr(t, "one ID twice in a call", err, scheduler.ErrConflict)
+		_, err = s.Get(t.Context(), id)
+		apitest.WantErr(t, "a run of a refused call", err, scheduler.ErrNotFound)
+	})
+}
+
+// Of many calls for one ID at a time one is accepted, however soon its run ends.
+func TestEnqueue_WithIDByManyAtOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var runs atomic.Int64
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, func(context.Context, string) (string, error) {
+			runs.Add(1)
+			return "", nil
+		}))
+		const rounds = 300
+		for range rounds {
+			id := scheduler.NewRunID()
+			var callers sync.WaitGroup
+			for range 32 {
+				callers.Go(func() {
+					if _, err := apitest.Echo.Enqueue(t.Context(), s, "", scheduler.WithID(id)); err != nil {
+						apitest.WantErr(t, "Enqueue", err, scheduler.ErrConflict)
+					}
+				})
+			}
+			callers.Wait()
+		}
+		time.Sleep(time.Second)
+		if got := runs.Load(); got != rounds {
+			t.Errorf("runs of %d IDs: got %d", rounds, got)
+		}
+	})
+}
+
+func TestEnqueueMany(t *testing.T) {
+	t.Run("the IDs are in the order of the inputs", func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
+			var in []string
+			for i := range 1000 {
+				in = append(in, fmt.Sprint(i))
+			}
+			futures, err := apitest.Echo.EnqueueMany(t.Context(), s, in, scheduler.Meta("bulk", "yes"))
+			if err != nil || len(futures) != len(in) {
+				t.Fatalf("got %d futures, %v", len(futures), err)
+			}
+			for i, f := range futures {
+				got, err := f.Wait(t.Context())
+				if err != nil || got != in[i] {
+					t.Fatalf("run %d: got %q, %v", i, got, err)
+				}
+			}
+			if r := apitest.Get(t, s, futures[17].ID()); r.Meta["bulk"] != "yes" {
+				t.Errorf("Meta: got %v", r.Meta)
+			}
+		})
+	})
+	t.Run("IDs ascend, within a millisecond too", func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			c := apitest.At(apitest.Epoch)
+			s := apitest.Start(t, scheduler.WithTasks("echo"), apitest.WithClock(c))
+			var last scheduler.RunID
+			mint := func(what string) {
+				t.Helper()
+				for range 10 { // without a moment between them
+					futures, err := apitest.Echo.EnqueueMany(t.Context(), s, make([]string, 1000))
+					if err != nil {
+						t.Fatal(err)
+					}
+					for _, f := range futures {
+						if f.ID().Compare(last) <= 0 {
+							t.Fatalf("%s: %v comes after %v", what, f.ID(), last)
+						}
+						last = f.ID()
+					}
+				}
+			}
+			mint("at one instant")
+			c.Step(-500 * time.Millisecond)
+			mint("the clock a little back")
+			c.Step(-time.Hour)
+			last = scheduler.RunID{}
+			mint("the clock an hour back")
+			if at := last.Time(); at.After(apitest.Epoch.Add(-50 * time.Minute)) {
+				t.Errorf("IDs stay at %v", at)
+			}
+		})
+	})
+	t.Run("none of them is there when one is refused", func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			other := scheduler.NewTask[string, string]("unknown")
+			s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
+			held := apitest.Enqueue(t, s, apitest.Echo, "x", scheduler.Unique("held"), scheduler.In(time.Hour))
+			for _, c := range []struct {
+				name string
+				bad  scheduler.Call
+				want error
+			}{
+				{"unknown task", other.With("x"), scheduler.ErrUnknownTask},
+				{"unique key held", apitest.Echo.With("x", scheduler.Unique("held")), scheduler.ErrConflict},
+				{"too large", apitest.Echo.With(strings.Repeat("x", 256<<10)), scheduler.ErrPayloadTooLarge},
+				{"zero call", scheduler.Call{}, scheduler.ErrInvalid},
+				{"ID in use", apitest.Echo.With("x", scheduler.WithID(held.ID())), scheduler.ErrConflict},
+			} {
+				ids, err := s.EnqueueMany(t.Context(), []scheduler.Call{apitest.Echo.With("a", scheduler.In(time.Hour)), c.bad})
+				apitest.WantErr(t, c.name, err, c.want)
+				if ids != nil || apitest.Live(t, s) != 1 {
+					t.Errorf("%s: got IDs %v and %d runs, want none and 1", c.name, ids, apitest.Live(t, s))
+				}
+			}
+		})
+	})
+	t.Run("of tasks of several kinds and options", func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			s := apitest.Start(t, scheduler.WithTasks("echo", "block"))
+			ids, err := s.EnqueueMany(t.Context(), []scheduler.Call{
+				apitest.Echo.With("a"), apitest.Block.With(1, scheduler.InQueue("q")), apitest.Echo.With("b", scheduler.Priority(scheduler.Low)), apitest.Echo.With("c"),
+			})
+			if err != nil {
+				t.Fatal(err)
+			}
+			var got []string
+			for _, id := range ids {
+				r := apitest.Get(t, s, id)
+				got = append(got, fmt.Sprintf("%s %s %d %s", r.Task, r.Queue, r.Priority, r.Input))
+			}
+			apitest.WantLines(t, "runs", got, `echo default 1 "a"`, `block q 1 1`, `echo default 0 "b"`, `echo default 1 "c"`)
+		})
+	})
+	t.Run("none is no fault", func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			s := apitest.Start(t)
+			if ids, err := s.EnqueueMany(t.Context(), nil); err != nil || ids != nil {
+				t.Errorf("got %v, %v", ids, err)
+			}
+		})
+	})
+	t.Run("small calls count as what they take", func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			nothing := scheduler.NewJob[scheduler.None]("nothing")
+			s := apitest.Start(t, scheduler.WithTasks("nothing"))
+			const n = 120_000
+			if _, err := nothing.EnqueueMany(t.Context(), s, make([]scheduler.None, n)); err != nil {
+				t.Fatal(err)
+			}
+			if got := apitest.Live(t, s); got != n {
+				t.Errorf("live: got %d, want %d", got, n)
+			}
+		})
+	})
+	t.Run("over the bound of an entry it is refused", func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			s := apitest.Start(t, scheduler.WithTasks("echo"))
+			in := make([]string, 25)
+			for i := range in {
+				in[i] = strings.Repeat("x", 200<<10)
+			}
+			_, err := apitest.Echo.EnqueueMany(t.Context(), s, in)
+			apitest.WantErr(t, "5 MB in one call", err, scheduler.ErrPayloadTooLarge)
+			if text := fmt.Sprint(err); !regexp.MustCompile(`5[12]\d{5} bytes in one call, and 4194304 are the most`).MatchString(text) {
+				t.Errorf("the error: got %s, want the size and the limit", text)
+			}
+			if n := apitest.Live(t, s); n != 0 {
+				t.Errorf("%d runs are there", n)
+			}
+			apitest.Enqueue(t, s, apitest.Echo, "x")
+		})
+	})
+}
+
+func TestTask_Future(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
+		id := apitest.Enqueue(t, s, apitest.Echo, "x", scheduler.In(time.Minute)).ID()
+		parsed, err := scheduler.ParseRunID(id.String())
+		if err != nil || parsed != id {
+			t.Fatalf("ParseRunID: got %v, %v", parsed, err)
+		}
+		f := apitest.Echo.Future(s, parsed)
+		for _, when := range []string{"before it ended", "after"} {
+			if got, err := f.Wait(t.Context()); got != "x" || err != nil {
+				t.Errorf("%s: got %q, %v", when, got, err)
+			}
+		}
+		id[15] ^= 1
+		_, err = apitest.Echo.Future(s, id).Wait(t.Context())
+		apitest.WantErr(t, "of no run", err, scheduler.ErrNotFound)
+		_, err = scheduler.Future[string]{}.Wait(t.Context())
+		apitest.WantErr(t, "zero Future", err, scheduler.ErrInvalid)
+		apitest.WantErr(t, "zero Future", scheduler.Future[string]{}.Cancel(t.Context()), scheduler.ErrInvalid)
+		if _, err := scheduler.ParseRunID("nonsense"); err == nil {
+			t.Error("ParseRunID took nonsense")
+		}
+	})
+}
+
+func TestFuture_WaitByThousandsThatLeave(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithTasks("echo"))
+		f := apitest.Enqueue(t, s, apitest.Echo, "")
+		ctx, leave := context.WithCancel(t.Context())
+		var all sync.WaitGroup
+		for range 10_000 {
+			all.Go(func() { _, _ = f.Wait(ctx) })
+		}
+		synctest.Wait()
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		leave()
+		all.Wait()
+		runtime.ReadMemStats(&after)
+		if got := (after.TotalAlloc - before.TotalAlloc) >> 20; got > 50 {
+			t.Errorf("letting them go took %d MB", got)
+		}
+	})
+}
+
+func TestFuture_Wait(t *testing.T) {
+	t.Run("ends with its context", func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			s := apitest.Start(t, scheduler.WithTasks("echo"))
+			f := apitest.Enqueue(t, s, apitest.Echo, "x")
+			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+			defer cancel()
+			_, err := f.Wait(ctx)
+			apitest.WantErr(t, "Wait", err, context.DeadlineExceeded)
+			why := errors.New("a reason")
+			withCause, end := context.WithCancelCause(t.Context())
+			end(why)
+			_, err = f.Wait(withCause)
+			if !errors.Is(err, why) && !errors.Is(err, context.Canceled) {
+				t.Errorf("Wait: got %v", err)
+			}
+			apitest.WantState(t, s, f.ID(), scheduler.Ready)
+		})
+	})
+	t.Run("a failure is a RunError", func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, func(context.Context, string) (string, error) {
+				return "", errors.New("no paper")
+			}))
+			f := apitest.Enqueue(t, s, apitest.Echo, "x", scheduler.Retry(scheduler.Backoff{Attempts: 2}))
+			_, err := f.Wait(t.Context())
+			var re *scheduler.RunError
+			if !errors.As(err, &re) || re.Run != f.ID() || re.Attempt != 2 || re.Err.Error() != "no paper" {
+				t.Errorf("got %#v", err)
+			}
+		})
+	})
+	t.Run("the scheduler's end lets everybody go", func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			s := apitest.Start(t, scheduler.WithTasks("echo"))
+			f := apitest.Enqueue(t, s, apitest.Echo, "x")
+			got := make(chan error)
+			go func() {
+				_, err := f.Wait(t.Context())
+				got <- err
+			}()
+			synctest.Wait()
+			go apitest.Shutdown(t, s)
+			apitest.WantErr(t, "Wait", <-got, scheduler.ErrClosed)
+		})
+	})
+	t.Run("a result of another type is an error", func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
+			id := apitest.Enqueue(t, s, apitest.Echo, "text").ID()
+			if n, err := scheduler.NewTask[string, int]("echo").Future(s, id).Wait(t.Context()); err == nil {
+				t.Errorf("got %d, want an error", n)
+			}
+		})
+	})
+}
+
+func TestEnqueue_Unique(t *testing.T) {
+	t.Run("one run per key and task", func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			s := apitest.Start(t, scheduler.WithTasks("echo", "block"))
+			holder := apitest.Enqueue(t, s, apitest.Echo, "a", scheduler.Unique("k"))
+			_, err := apitest.Echo.Enqueue(t.Context(), s, "b", scheduler.Unique("k"))
+			var ue *scheduler.UniqueError
+			if !errors.As(err, &ue) || ue.Key != "k" || ue.Holder != holder.ID() || !errors.Is(err, scheduler.ErrConflict) {
+				t.Errorf("got %v", err)
+			}
+			apitest.Enqueue(t, s, apitest.Echo, "c", scheduler.Unique("K"))
+			apitest.Enqueue(t, s, apitest.Block, 1, scheduler.Unique("k"))
+			_, err = apitest.Echo.EnqueueMany(t.Context(), s, []string{"d", "e"}, scheduler.Unique("twice"))
+			apitest.WantErr(t, "a key twice in one call", err, scheduler.ErrConflict)
+			apitest.Enqueue(t, s, apitest.Echo, "f", scheduler.Unique("twice"))
+		})
+	})
+	t.Run("UniqueFor holds it longer than the run", func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
+			opts := []scheduler.RunOption{scheduler.Unique("k"), scheduler.UniqueFor(time.Hour)}
+			if _, err := apitest.Enqueue(t, s, apitest.Echo, "a", opts...).Wait(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(time.Hour - time.Millisecond)
+			_, err := apitest.Echo.Enqueue(t.Context(), s, "b", opts...)
+			apitest.WantErr(t, "within the window", err, scheduler.ErrConflict)
+			time.Sleep(time.Millisecond)
+			apitest.Enqueue(t, s, apitest.Echo, "c", opts...)
+		})
+	})
+}
+
+func TestEnqueue_ExpireAfter(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		handle, release := apitest.Blocker()
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Block, handle), scheduler.WithConcurrency(1))
+		first := apitest.Enqueue(t, s, apitest.Block, 1, scheduler.ExpireAfter(time.Minute))
+		second := apitest.Enqueue(t, s, apitest.Block, 2, scheduler.ExpireAfter(time.Minute))
+		delayed := apitest.Enqueue(t, s, apitest.Block, 3, scheduler.In(2*time.Minute), scheduler.ExpireAfter(time.Minute))
+		time.Sleep(time.Minute - time.Millisecond)
+		apitest.WantState(t, s, second.ID(), scheduler.Ready)
+		time.Sleep(200 * time.Millisecond)
+		apitest.WantState(t, s, first.ID(), scheduler.Running) // it has started in time
+		apitest.WantState(t, s, second.ID(), scheduler.Expired)
+		apitest.WantState(t, s, delayed.ID(), scheduler.Expired)
+		_, err := second.Wait(t.Context())
+		apitest.WantErr(t, "Wait", err, scheduler.ErrExpired)
+		close(release)
+		if _, err := first.Wait(t.Context()); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+func TestEnqueue_UnknownTask(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithTasks("declared"))
+		_, err := apitest.Echo.Enqueue(t.Context(), s, "x")
+		apitest.WantErr(t, "never seen", err, scheduler.ErrUnknownTask)
+		f := apitest.Enqueue(t, s, scheduler.NewTask[string, string]("declared"), "x")
+		e, err := s.Explain(t.Context(), f.ID())
+		if err != nil || apitest.Closed(e).Name != "handler" || !strings.Contains(e.Reason, `"declared"`) {
+			t.Errorf("Explain: got %+v, %v", e, err)
+		}
+	})
+}
+
+func TestEnqueue_ContextEnded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithTasks("echo"))
+		ctx, cancel := context.WithCancel(t.Context())
+		cancel()
+		calls := map[string]func() error{
+			"Enqueue":     func() error { _, err := apitest.Echo.Enqueue(ctx, s, "x"); return err },
+			"EnqueueMany": func() error { _, err := apitest.Echo.EnqueueMany(ctx, s, []string{"x", "y"}); return err },
+			"Schedule":    func() error { return s.Schedule(ctx, "s", scheduler.Every(time.Hour), apitest.Echo.With("x")) },
+			"PauseQueue":  func() error { return s.PauseQueue(ctx, "q") },
+		}
+		for name, call := range calls {
+			apitest.WantErr(t, name, call(), context.Canceled)
+		}
+		synctest.Wait()
+		stats, err := s.Stats(t.Context())
+		if err != nil || stats.Live != 0 || stats.Schedules != 0 || len(stats.Queues) != 0 {
+			t.Errorf("something was done: %+v, %v", stats, err)
+		}
+	})
+}
+
+func TestEnqueue_AtAndInWhenTheClockSteps(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		c := apitest.At(apitest.Epoch)
+		opts := []scheduler.Option{scheduler.WithDataDir(dir), apitest.WithClock(c), scheduler.WithHandler(apitest.Echo, apitest.Echoes)}
+		s := apitest.Start(t, opts...)
+		in := apitest.Enqueue(t, s, apitest.Echo, "", scheduler.In(3*time.Hour))
+		abs := apitest.Enqueue(t, s, apitest.Echo, "", scheduler.At(apitest.Epoch.Add(time.Hour)))
+		far := apitest.Enqueue(t, s, apitest.Echo, "", scheduler.At(apitest.Epoch.Add(90*time.Minute)))
+		c.Step(-time.Hour)
+		time.Sleep(90 * time.Minute) // the clock shows half an hour
+		apitest.WantState(t, s, abs.ID(), scheduler.Scheduled)
+		c.Step(45 * time.Minute) // an hour and a quarter
+		time.Sleep(2 * time.Second)
+		synctest.Wait()
+		apitest.WantState(t, s, abs.ID(), scheduler.Succeeded)
+		apitest.WantState(t, s, far.ID(), scheduler.Scheduled)
+		apitest.WantState(t, s, in.ID(), scheduler.Scheduled)
+		c.Step(10 * 365 * 24 * time.Hour)
+		time.Sleep(2 * time.Second)
+		apitest.WantState(t, s, far.ID(), scheduler.Succeeded)
+		apitest.WantState(t, s, in.ID(), scheduler.Scheduled)
+		time.Sleep(90*time.Minute - 5*time.Second)
+		apitest.WantState(t, s, in.ID(), scheduler.Scheduled)
+		time.Sleep(2 * time.Second)
+		synctest.Wait()
+		apitest.WantState(t, s, in.ID(), scheduler.Succeeded)
+	})
+}

@@ -1,0 +1,271 @@
+package runs_test
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"log/slog"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// mirror is a codec that turns data round, and notes whose they were.
+type mirror struct{ owners chan string }
+
+func (m mirror) Encode(_ context.Context, r scheduler.Run, plain []byte) ([]byte, error) {
+	select {
+	case m.owners <- r.Task + "/" + r.Tenant + "/" + r.Meta["customer"]:
+	default:
+	}
+	return turned(plain), nil
+}
+
+func (m mirror) Decode(_ context.Context, _ scheduler.Run, data []byte) ([]byte, error) {
+	return turned(data), nil
+}
+
+func turned(data []byte) []byte {
+	out := make([]byte, len(data))
+	for i, b := range data {
+		out[len(data)-1-i] = b ^ 0xff
+	}
+	return out
+}
+
+func TestWithCodec_nothing_leaves_the_process_in_plain_text(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		type secret struct{ Word string }
+		const word = "xyzzy"
+		outer := scheduler.NewTask[secret, secret]("outer")
+		inner := scheduler.NewTask[secret, secret]("inner")
+		answer := scheduler.NewSignal[secret]("answer")
+		echo := func(_ context.Context, in secret) (secret, error) { return in, nil }
+		var resumed []string
+
+		codec := mirror{make(chan string, 1)}
+		s := apitest.Start(t, scheduler.WithCodec(codec), scheduler.WithHandler(inner, echo),
+			scheduler.WithHandler(outer, func(ctx context.Context, in secret) (secret, error) {
+				var saved secret
+				x := scheduler.Current(ctx)
+				if x.Resume(&saved) {
+					resumed = append(resumed, saved.Word)
+				} else if err := errors.Join(x.Checkpoint(in), errors.New("once more")); err != nil {
+					return in, err
+				}
+
+				here, err := scheduler.Step(ctx, "here", func(context.Context) (secret, error) { return in, nil })
+				if err != nil {
+					return in, err
+				}
+				first := inner.Step(ctx, "first", here)
+				second, err := inner.From(ctx, "second", first).Wait(ctx)
+				if err != nil {
+					return in, err
+				}
+				told, err := answer.Next(ctx).Wait(ctx)
+				return secret{second.Word + " " + told.Word}, err
+			}))
+
+		f := apitest.Enqueue(t, s, outer, secret{word}, scheduler.ForTenant("acme"), scheduler.Meta("customer", "ann"))
+		if owner := <-codec.owners; owner != "outer/acme/ann" {
+			t.Errorf("the codec was told of %q", owner)
+		}
+		time.Sleep(time.Minute)
+		if err := answer.Send(t.Context(), s, f.ID(), secret{"plugh"}); err != nil {
+			t.Fatal(err)
+		}
+		if out, err := f.Wait(t.Context()); out.Word != word+" plugh" || err != nil {
+			t.Errorf("got %q, %v", out.Word, err)
+		}
+		if len(resumed) == 0 || resumed[0] != word {
+			t.Errorf("resumed from %q", resumed)
+		}
+
+		steps := 0
+		for r, err := range s.Runs(t.Context(), scheduler.RunFilter{}) {
+			if err != nil {
+				t.Fatal(err)
+			}
+			steps++
+			if text := string(r.Input) + string(r.Result); strings.Contains(text, word) || strings.Contains(text, "plugh") {
+				t.Errorf("%s %s is kept as %s", r.Task, r.Step, text)
+			}
+			plain, err := r.Plain(t.Context(), s)
+			if err != nil || !strings.Contains(string(plain.Result), `"Word"`) {
+				t.Errorf("%s %s is decoded as %s, %v", r.Task, r.Step, plain.Result, err)
+			}
+		}
+		if steps != 5 {
+			t.Errorf("there are %d runs, want 5", steps)
+		}
+		apitest.Root.Node(s).View(func(st *store.State) {
+			for r := range st.LiveRuns() {
+				if r.More != nil && bytes.Contains(r.More.Checkpoint, []byte(word)) {
+					t.Error("the checkpoint is kept in plain text")
+				}
+			}
+		})
+	})
+}
+
+func TestWithCodec_a_text_that_looks_encoded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithCodec(mirror{}), scheduler.WithHandler(apitest.Echo, func(_ context.Context, in string) (string, error) {
+			return in, nil
+		}))
+		for _, text := range []string{"$codec:", `\u0024codec:`} {
+			if out, err := apitest.Enqueue(t, s, apitest.Echo, text).Wait(t.Context()); out != text || err != nil {
+				t.Errorf("%q became %q, %v", text, out, err)
+			}
+		}
+	})
+}
+
+// away is a codec that cannot reach its keys when it is to decode a checkpoint for the first time.
+type away struct {
+	mirror
+	asked atomic.Bool
+}
+
+func (a *away) Decode(ctx context.Context, r scheduler.Run, data []byte) ([]byte, error) {
+	plain, err := a.mirror.Decode(ctx, r, data)
+	if string(plain) == `"half"` && !a.asked.Swap(true) {
+		return nil, errors.New("the keys cannot be reached")
+	}
+	return plain, err
+}
+
+func TestWithCodec_a_checkpoint_that_cannot_be_read_now_is_not_none(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		begun := 0
+		s := apitest.Start(t, scheduler.WithCodec(new(away)), scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
+			var done string
+			if x := scheduler.Current(ctx); !x.Resume(&done) {
+				begun++
+				return "", errors.Join(x.Checkpoint("half"), errors.New("once more"))
+			}
+			return done, nil
+		}))
+		out, err := apitest.Enqueue(t, s, apitest.Echo, "hello").Wait(t.Context())
+		synctest.Wait()
+		if out != "half" || err != nil || begun != 1 {
+			t.Errorf("got %q, %v; the handler has begun %d times, want 1", out, err, begun)
+		}
+	})
+}
+
+func TestWithCodec_that_a_process_lacks(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		with := apitest.NewScheduler(t, scheduler.WithDataDir(dir), scheduler.WithCodec(mirror{}), scheduler.WithTasks("echo"))
+		if err := with.Start(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		f := apitest.Enqueue(t, with, apitest.Echo, "hello")
+		apitest.Shutdown(t, with)
+
+		s := apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithHandler(apitest.Echo, apitest.Echoes))
+		time.Sleep(time.Minute)
+		r := apitest.Get(t, s, f.ID())
+		if r.State.Final() || r.Failures > 0 || !strings.Contains(r.Error, "this process has no codec") {
+			t.Errorf("the run is %v after %d failures: %s", r.State, r.Failures, r.Error)
+		}
+	})
+}
+
+// The type of a salary was changed while runs of it wait, and while a workflow waits for its step.
+func TestWithCodec_an_error_of_decoding_quotes_nothing(t *testing.T) {
+	before, after := scheduler.NewTask[float64, float64]("salary"), scheduler.NewTask[int, int]("salary")
+	outer := scheduler.NewTask[float64, int]("outer")
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithCodec(mirror{}),
+			scheduler.WithHandler(after, func(_ context.Context, n int) (int, error) { return n, nil }),
+			scheduler.WithHandler(outer, func(ctx context.Context, n float64) (int, error) {
+				if scheduler.Current(ctx).Attempt() > 1 {
+					return scheduler.Step(ctx, "half", func(context.Context) (int, error) { return 0, nil })
+				}
+				_, err := scheduler.Step(ctx, "half", func(context.Context) (float64, error) { return n / 2, nil })
+				return 0, errors.Join(err, errors.New("once more"))
+			}))
+		input := apitest.Enqueue(t, s, before, 5000.5)
+		result := apitest.Enqueue(t, s, outer, 10001)
+		time.Sleep(time.Minute)
+		for _, id := range []scheduler.RunID{input.ID(), result.ID()} {
+			if r := apitest.Get(t, s, id); !strings.Contains(r.Error, "number") || strings.Contains(r.Error, "5000") {
+				t.Errorf("the error of %s is %q", r.Task, r.Error)
+			}
+		}
+	})
+}
+
+func TestWithCodec_the_log_quotes_no_checkpoint(t *testing.T) {
+	var said bytes.Buffer
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithCodec(mirror{}), scheduler.WithLogger(slog.New(slog.NewTextHandler(&said, nil))),
+			scheduler.WithHandler(apitest.Echo, func(ctx context.Context, in string) (string, error) {
+				if x := scheduler.Current(ctx); x.Attempt() == 1 {
+					return in, errors.Join(x.Checkpoint(5000.5), errors.New("once more"))
+				}
+				var cents int // in this release
+				scheduler.Current(ctx).Resume(&cents)
+				return in, nil
+			}))
+		if _, err := apitest.Enqueue(t, s, apitest.Echo, "salary").Wait(t.Context()); err != nil {
+			t.Error(err)
+		}
+		apitest.Shutdown(t, s)
+		if text := said.String(); !strings.Contains(text, "checkpoint does not fit") || strings.Contains(text, "5000") {
+			t.Errorf("the log says %s", text)
+		}
+	})
+}
+
+// distant is a codec whose keys are elsewhere: it asks for them as long as its context lasts.
+type distant struct{ mirror }
+
+func (d distant) Encode(ctx context.Context, r scheduler.Run, plain []byte) ([]byte, error) {
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+	return d.mirror.Encode(ctx, r, plain)
+}
+
+// A handler may still save where it was once its context has ended, and what it returns then counts.
+func TestWithCodec_encodes_what_a_handler_leaves_when_its_time_is_over(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		calls := 0
+		s := apitest.Start(t, scheduler.WithCodec(distant{}), scheduler.WithHandler(apitest.Echo, func(ctx context.Context, in string) (string, error) {
+			calls++
+			<-ctx.Done()
+			return in, scheduler.Current(ctx).Checkpoint("half")
+		}))
+		out, err := apitest.Enqueue(t, s, apitest.Echo, "hello", scheduler.Timeout(time.Second)).Wait(t.Context())
+		if out != "hello" || err != nil || calls != 1 {
+			t.Errorf("got %q, %v after %d calls, want one", out, err, calls)
+		}
+	})
+}
+
+// A handler may ask for what tidies up when it is told that its time is over.
+func TestWithCodec_encodes_what_a_handler_asks_for_at_its_end(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		shop := new(shop)
+		s := apitest.Start(t, append(shop.options(), scheduler.WithCodec(distant{}),
+			scheduler.WithHandler(apitest.Echo, func(ctx context.Context, in string) (string, error) {
+				<-ctx.Done()
+				refund.Step(ctx, "refund", in, scheduler.Finally())
+				return "", ctx.Err()
+			}))...)
+		_, err := apitest.Enqueue(t, s, apitest.Echo, "visa", scheduler.Timeout(time.Second), apitest.Exact(0, 1)).Wait(t.Context())
+		if shop.log() != "refund visa" || err == nil {
+			t.Errorf("done: %q, %v; want the refund", shop.log(), err)
+		}
+	})
+}

@@ -1,0 +1,179 @@
+package runs_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+)
+
+// startMixed has a run in most states, on disk and not yet there, of two tasks, failing for two causes.
+func startMixed(t *testing.T, opts ...scheduler.Option) *scheduler.Scheduler {
+	t.Helper()
+	charge := scheduler.NewTask[int, string]("billing.charge", scheduler.ForTenant("acme"))
+	s := apitest.Start(t, append(opts, scheduler.WithHandler(apitest.Echo, apitest.Echoes), scheduler.WithHandler(charge, func(_ context.Context, n int) (string, error) {
+		time.Sleep(time.Duration(n) * time.Second)
+		switch {
+		case n%5 == 0:
+			return "", scheduler.Permanent(fmt.Errorf("order %d: card declined", n))
+		case n%7 == 0:
+			return "", fmt.Errorf("order %d: no answer", n)
+		}
+		return "", nil
+	}))...)
+	for round := range 3 {
+		for n := range 20 {
+			if _, err := charge.Enqueue(t.Context(), s, n); err != nil {
+				t.Fatal(err)
+			}
+		}
+		apitest.Enqueue(t, s, apitest.Echo, "", scheduler.In(time.Hour))
+		apitest.Enqueue(t, s, apitest.Echo, "")
+		if round < 2 {
+			time.Sleep(50 * time.Second)
+		}
+	}
+	return s
+}
+
+// What Count says is what one gets by looking at each run.
+func TestCount_is_that_of_the_runs_that_are_listed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for place, opts := range map[string][]scheduler.Option{"memory": nil, "disk": {scheduler.WithDataDir(t.TempDir())}} {
+			s := startMixed(t, opts...)
+			synctest.Wait() // a run that ends between two questions is counted otherwise
+			for _, f := range []scheduler.RunFilter{
+				{}, {Tasks: []string{"echo"}}, {States: []scheduler.RunState{scheduler.Failed}}, {Took: 5 * time.Second}, {Text: "declined"},
+			} {
+				for _, by := range [][]string{nil, {"task"}, {"state", "task"}, {"minute"}, {"hour", "tenant", "queue"}, {"cause"}} {
+					want := make(map[string]int)
+					for r, err := range s.Runs(t.Context(), f) {
+						if err != nil {
+							t.Fatal(err)
+						}
+						want[alike(&r, by)]++
+					}
+					counts, err := s.Count(t.Context(), f, by...)
+					if err != nil {
+						t.Fatal(err)
+					}
+					for _, c := range counts {
+						state := ""
+						if slices.Contains(by, "state") {
+							state = c.State.String()
+						}
+						key := strings.Join([]string{c.Time.Format(time.TimeOnly), c.Task, state, c.Queue, c.Tenant, c.Cause}, "|")
+						if want[key] != c.N {
+							t.Errorf("%s, %+v by %v: %d runs of %q, want %d", place, f, by, c.N, key, want[key])
+						}
+						delete(want, key)
+					}
+					if len(want) > 0 {
+						t.Errorf("%s, %+v by %v: not counted: %v", place, f, by, want)
+					}
+				}
+			}
+			if err := s.Shutdown(t.Context()); err != nil {
+				t.Error(err)
+			}
+		}
+	})
+}
+
+// alike returns what a run has in common with others, as text.
+func alike(r *scheduler.Run, by []string) string {
+	has := func(name, value string) string {
+		if slices.Contains(by, name) {
+			return value
+		}
+		return ""
+	}
+	at := time.Time{}
+	if slices.Contains(by, "minute") {
+		at = r.ID.Time().UTC().Truncate(time.Minute)
+	} else if slices.Contains(by, "hour") {
+		at = r.ID.Time().UTC().Truncate(time.Hour)
+	}
+	return strings.Join([]string{
+		at.Format(time.TimeOnly), has("task", r.Task), has("state", r.State.String()), has("queue", r.Queue), has("tenant", r.Tenant), has("cause", r.Cause()),
+	}, "|")
+}
+
+func TestCount_finds_causes_and_times(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := startMixed(t)
+		failed := scheduler.RunFilter{States: []scheduler.RunState{scheduler.Failed}}
+		counts, err := s.Count(t.Context(), failed, "cause")
+		if err != nil || len(counts) != 1 || counts[0].Cause == "" {
+			t.Fatalf("causes: %+v, %v, want one", counts, err)
+		}
+		same, err := s.Count(t.Context(), scheduler.RunFilter{Cause: counts[0].Cause})
+		if err != nil || len(same) != 1 || same[0].N != counts[0].N {
+			t.Errorf("runs of the cause: %+v, %v, want %d", same, err, counts[0].N)
+		}
+		ended, err := s.Count(t.Context(), scheduler.RunFilter{Tasks: []string{"billing.charge"}})
+		if err != nil || len(ended) != 1 {
+			t.Fatalf("got %+v, %v", ended, err)
+		}
+		if took := ended[0].Took.Quantile(1); took < 18*time.Second || took > 20*time.Second {
+			t.Errorf("the longest took %v, want 19 s", took)
+		}
+		for _, err := range []error{
+			errorOf(s.Count(t.Context(), scheduler.RunFilter{}, "colour")), errorOf(s.Count(t.Context(), scheduler.RunFilter{Cause: "x"})),
+		} {
+			if !errors.Is(err, scheduler.ErrInvalid) {
+				t.Errorf("%v, want ErrInvalid", err)
+			}
+		}
+	})
+}
+
+func errorOf(_ []scheduler.Count, err error) error { return err }
+
+// While much changes, a question has all changes written first, which runs wait for. A relaxed one does without.
+func TestCount_relaxed_has_nothing_written(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const runs = 3000
+		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithHandler(apitest.Echo, apitest.Echoes))
+		calls := make([]scheduler.Call, runs)
+		for i := range calls {
+			calls[i] = apitest.Echo.With("", scheduler.In(time.Hour))
+		}
+		if _, err := s.EnqueueMany(t.Context(), calls); err != nil {
+			t.Fatal(err)
+		}
+
+		count := func(ctx context.Context) (n, unwritten int) {
+			t.Helper()
+			counts, err := s.Count(ctx, scheduler.RunFilter{})
+			if err != nil {
+				t.Fatal(err)
+			}
+			stats, err := s.Stats(t.Context())
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, c := range counts {
+				n += c.N
+			}
+			return n, stats.Unflushed
+		}
+		if n, left := count(scheduler.Relaxed(t.Context())); n != 0 || left < runs {
+			t.Errorf("a relaxed question counts %d runs and leaves %d changes to be written, want 0 and %d", n, left, runs)
+		}
+		if n, left := count(t.Context()); n != runs || left >= runs {
+			t.Errorf("another question counts %d runs and leaves %d changes to be written, want %d and nearly none", n, left, runs)
+		}
+		time.Sleep(10 * time.Second) // all is written within a second or two
+		if n, _ := count(scheduler.Relaxed(t.Context())); n != runs {
+			t.Errorf("later, a relaxed question counts %d runs, want %d", n, runs)
+		}
+	})
+}

@@ -1,0 +1,49 @@
+package runs_test
+
+import (
+	"context"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+)
+
+// A queue has a rate, and one tenant has asked for a hundred runs. Another tenant's run comes next, however long the runs take.
+func TestForTenant_InAQueueWithARate(t *testing.T) {
+	for _, takes := range []time.Duration{0, 100 * time.Millisecond, 700 * time.Millisecond} {
+		t.Run(takes.String(), func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				mail := scheduler.NewJob[string]("mail", scheduler.InQueue("mail"))
+				s := apitest.Start(t, scheduler.WithQueue("mail", scheduler.Queue{Limit: 5, Rate: scheduler.Rate{N: 10, Per: time.Second}}),
+					scheduler.WithHandler(apitest.Echo, apitest.Echoes), scheduler.WithFunc(mail, func(context.Context, string) error { time.Sleep(takes); return nil }))
+				// At first the tenant has all slots, and does nothing with them for long.
+				if _, err := apitest.Enqueue(t, s, apitest.Echo, "").Wait(t.Context()); err != nil {
+					t.Fatal(err)
+				}
+				if _, err := apitest.Echo.EnqueueMany(t.Context(), s, make([]string, 100), scheduler.ForTenant("acme")); err != nil {
+					t.Fatal(err)
+				}
+				if _, err := mail.EnqueueMany(t.Context(), s, make([]string, 100), scheduler.ForTenant("acme")); err != nil {
+					t.Fatal(err)
+				}
+				time.Sleep(2050 * time.Millisecond)
+
+				for _, opts := range [][]scheduler.RunOption{nil, {scheduler.Priority(scheduler.High)}} {
+					began := time.Now()
+					id, err := mail.Enqueue(t.Context(), s, "", opts...)
+					if err != nil {
+						t.Fatal(err)
+					}
+					if _, err := id.Wait(t.Context()); err != nil {
+						t.Fatal(err)
+					}
+					if waited := time.Since(began) - takes; waited > time.Second {
+						t.Errorf("it waited for %v", waited)
+					}
+				}
+			})
+		})
+	}
+}

@@ -1,0 +1,175 @@
+package runs_test
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+)
+
+// inputs returns the inputs of the runs that match, as JSON.
+func inputs(t *testing.T, s *scheduler.Scheduler, f scheduler.RunFilter) (lines []string) {
+	t.Helper()
+	for _, r := range apitest.Collect(t, s.Runs(t.Context(), f)) {
+		lines = append(lines, string(r.Input))
+	}
+	return lines
+}
+
+func TestRunFilter(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		refuses := func(_ context.Context, in string) (string, error) {
+			if in == "c" {
+				return "", scheduler.Permanent(errors.New("card declined"))
+			}
+			return in + "!", nil
+		}
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, refuses))
+		var ids []scheduler.RunID
+		for _, r := range []struct {
+			in   string
+			opts []scheduler.RunOption
+		}{
+			{"a", []scheduler.RunOption{scheduler.ForTenant("x"), scheduler.Meta("k", "1"), scheduler.Meta("l", "2")}},
+			{`b "<ü>"`, []scheduler.RunOption{scheduler.ForTenant("y"), scheduler.Meta("k", "1")}},
+			{"c", nil},
+			{"later", []scheduler.RunOption{scheduler.In(time.Hour)}},
+		} {
+			ids = append(ids, apitest.Enqueue(t, s, apitest.Echo, r.in, r.opts...).ID())
+			time.Sleep(time.Second)
+		}
+		const a, b, c, later = `"a"`, `"b \"\u003cü\u003e\""`, `"c"`, `"later"`
+		for what, look := range map[string]struct {
+			f    scheduler.RunFilter
+			want []string
+		}{
+			"tenants":                {scheduler.RunFilter{Tenants: []string{"x", "y"}}, []string{b, a}},
+			"meta":                   {scheduler.RunFilter{Meta: map[string]string{"k": "1"}}, []string{b, a}},
+			"all of the meta":        {scheduler.RunFilter{Meta: map[string]string{"k": "1", "l": "2"}}, []string{a}},
+			"another value":          {scheduler.RunFilter{Meta: map[string]string{"k": "2"}}, nil},
+			"ended since then":       {scheduler.RunFilter{FinishedSince: apitest.Epoch.Add(time.Second)}, []string{c, b}},
+			"text of an input":       {scheduler.RunFilter{Text: "late"}, []string{later}},
+			"text as it reads":       {scheduler.RunFilter{Text: `"<ü`}, []string{b}},
+			"text of a result":       {scheduler.RunFilter{Text: "a!"}, []string{a}},
+			"text of an error":       {scheduler.RunFilter{Text: "declined"}, []string{c}},
+			"the newest":             {scheduler.RunFilter{Limit: 1}, []string{later}},
+			"before a run":           {scheduler.RunFilter{Before: ids[2]}, []string{b, a}},
+			"a page":                 {scheduler.RunFilter{Before: ids[3], Limit: 2}, []string{c, b}},
+			"a page of those chosen": {scheduler.RunFilter{Before: ids[3], Limit: 1, Tenants: []string{"x"}}, []string{a}},
+		} {
+			apitest.WantLines(t, what, inputs(t, s, look.f), look.want...)
+		}
+		for _, err := range s.Runs(t.Context(), scheduler.RunFilter{Limit: -1}) {
+			apitest.WantErr(t, "a negative limit", err, scheduler.ErrInvalid)
+		}
+	})
+}
+
+// Pages of any size are all runs once, also where memory and history meet.
+func TestRunFilter_Before_pages(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
+		for i := range 30 {
+			apitest.Enqueue(t, s, apitest.Echo, string(rune('a'+i)))
+			if i == 15 {
+				time.Sleep(time.Hour) // these are in the history now
+			}
+		}
+		all := inputs(t, s, scheduler.RunFilter{})
+		var paged []string
+		f := scheduler.RunFilter{Limit: 7}
+		for {
+			page := apitest.Collect(t, s.Runs(t.Context(), f))
+			if len(page) == 0 {
+				break
+			}
+			for _, r := range page {
+				paged = append(paged, string(r.Input))
+			}
+			f.Before = page[len(page)-1].ID
+		}
+		if len(all) != 30 || !slices.Equal(all, paged) {
+			t.Errorf("got pages of %q, want %q", paged, all)
+		}
+	})
+}
+
+func TestRetryMany(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		works := false
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, func(_ context.Context, in string) (string, error) {
+			if !works && in != "good" {
+				return "", scheduler.Permanent(errors.New("down"))
+			}
+			return in, nil
+		}))
+		for _, in := range []string{"a", "b", "good", "c"} {
+			apitest.Enqueue(t, s, apitest.Echo, in)
+		}
+		synctest.Wait()
+		for what, f := range map[string]scheduler.RunFilter{"no field": {}, "a limit alone": {Limit: 2}, "empty lists": {Tasks: []string{}}} {
+			n, err := s.RetryMany(t.Context(), f)
+			if apitest.WantErr(t, what, err, scheduler.ErrInvalid); n != 0 {
+				t.Errorf("%s: %d runs were retried", what, n)
+			}
+		}
+
+		works = true
+		retry := func(what string, f scheduler.RunFilter, want int) {
+			t.Helper()
+			if n, err := s.RetryMany(t.Context(), f); n != want || err != nil {
+				t.Errorf("%s: got %d, %v; want %d", what, n, err, want)
+			}
+			synctest.Wait()
+		}
+		failed := scheduler.RunFilter{States: []scheduler.RunState{scheduler.Failed}, Text: "down", Limit: 1}
+		retry("the newest", failed, 1)
+		retry("those of the task, of which two have succeeded", scheduler.RunFilter{Tasks: []string{"echo"}}, 2)
+		retry("none is left", failed, 0)
+		apitest.WantLines(t, "succeeded", inputs(t, s, scheduler.RunFilter{States: []scheduler.RunState{scheduler.Succeeded}}), `"c"`, `"good"`, `"b"`, `"a"`)
+	})
+}
+
+// An error says how many runs were retried before it.
+func TestRetryMany_ends_with_its_context(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
+		apitest.Enqueue(t, s, apitest.Echo, "", scheduler.In(time.Hour))
+		ctx, cancel := context.WithCancel(t.Context())
+		cancel()
+		if n, err := s.RetryMany(ctx, scheduler.RunFilter{Tasks: []string{"echo"}}); n != 0 || !errors.Is(err, context.Canceled) {
+			t.Errorf("got %d, %v", n, err)
+		}
+	})
+}
+
+func TestCancelMany(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
+		ended := apitest.Enqueue(t, s, apitest.Echo, "ended")
+		if _, err := ended.Wait(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		calls := make([]string, 600) // more than are canceled at a time
+		if _, err := apitest.Echo.EnqueueMany(t.Context(), s, calls, scheduler.In(time.Hour), scheduler.ForTenant("acme")); err != nil {
+			t.Fatal(err)
+		}
+		other := apitest.Enqueue(t, s, apitest.Echo, "other", scheduler.In(time.Hour))
+
+		for _, want := range []int{600, 0} {
+			if n, err := s.CancelMany(t.Context(), scheduler.RunFilter{Tenants: []string{"acme"}}); n != want || err != nil {
+				t.Errorf("canceled %d, %v, want %d", n, err, want)
+			}
+		}
+		apitest.WantState(t, s, other.ID(), scheduler.Scheduled)
+		apitest.WantState(t, s, ended.ID(), scheduler.Succeeded)
+		_, err := s.CancelMany(t.Context(), scheduler.RunFilter{Limit: 3})
+		apitest.WantErr(t, "a filter that chooses nothing", err, scheduler.ErrInvalid)
+		apitest.Shutdown(t, s)
+	})
+}

@@ -1,0 +1,81 @@
+package runs_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+	"github.com/escapement-go/scheduler/internal/test/sim"
+)
+
+func TestHealth_tells_that_the_disk_hangs(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		disk := sim.NewDisk(1, time.Millisecond, 0)
+		mount := disk.Mount()
+		s, err := scheduler.New(
+			scheduler.WithNodeID("a"),
+			apitest.WithDisk(mount.OpenLog, func() (node.Storage, error) { return mount.OpenStorage(nil), nil }),
+			scheduler.WithTasks("later"),
+		)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := s.Start(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		later := scheduler.NewTask[int, int]("later")
+
+		disk.Hang(true)
+		patient := make(chan error, 1)
+		go func() {
+			_, err := later.Enqueue(t.Context(), s, 1)
+			patient <- err
+		}()
+		time.Sleep(10 * time.Second)
+		h := s.Health(t.Context())
+		if h.OK || h.Role != "stopped" || h.Leader != "" || len(h.Reasons) != 1 || !strings.Contains(h.Reasons[0], "the disk hangs") {
+			t.Errorf("health: got %+v, want one that is stopped since its disk hangs", h)
+		}
+		if _, err := later.Enqueue(t.Context(), s, 2); !errors.Is(err, scheduler.ErrStorage) {
+			t.Errorf("enqueue: got %v, want %v", err, scheduler.ErrStorage)
+		}
+
+		disk.Hang(false)
+		if err := <-patient; err != nil {
+			t.Errorf("the call that has waited: %v", err)
+		}
+		time.Sleep(10 * time.Second)
+		if h := s.Health(t.Context()); !h.OK || h.Role != "leader" {
+			t.Errorf("health once the disk goes on: got %+v, want a leader that is well", h)
+		}
+		if err := s.Shutdown(t.Context()); err != nil {
+			t.Error(err)
+		}
+		time.Sleep(time.Minute) // raft leaves timers behind
+	})
+}
+
+func TestHealth_names_a_handler_that_ignores_the_end_of_its_context(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		handle, release := apitest.Blocker()
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Block, func(ctx context.Context, n int) (int, error) { return handle(context.WithoutCancel(ctx), n) }))
+		f := apitest.Enqueue(t, s, apitest.Block, 1, scheduler.Timeout(time.Minute))
+		time.Sleep(time.Minute + time.Second)
+		if got := s.Health(t.Context()).Reasons; len(got) != 0 {
+			t.Errorf("a second after its timeout: %q", got)
+		}
+		time.Sleep(time.Minute)
+		want := fmt.Sprintf(`handler of task "block" ignores the end of its context: run %v, since 2000-01-01 00:00 UTC; the log has its stack`, f.ID())
+		apitest.WantLines(t, "reasons", s.Health(t.Context()).Reasons, want)
+		close(release)
+		synctest.Wait()
+		apitest.WantLines(t, "reasons once it has returned", s.Health(t.Context()).Reasons)
+	})
+}

@@ -1,0 +1,194 @@
+package runs_test
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+	"github.com/escapement-go/scheduler/internal/test/sim"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// counted is a cluster that counts how often its runs are executed.
+type counted struct {
+	*apitest.Several
+	runs     atomic.Int64
+	lead     *scheduler.Scheduler
+	slow     *scheduler.Scheduler // hears late of what happens
+	slowNode string
+}
+
+func startCounted(t *testing.T) *counted {
+	t.Helper()
+	c := new(counted)
+	c.Several = apitest.StartSeveral(t, func(string) []scheduler.Option {
+		return []scheduler.Option{scheduler.WithHandler(apitest.Echo, func(_ context.Context, in string) (string, error) {
+			c.runs.Add(1)
+			return in, nil
+		})}
+	})
+	lead := c.Leader()
+	c.slowNode = map[string]string{"a": "b", "b": "c", "c": "a"}[lead]
+	c.lead, c.slow = c.Nodes[lead], c.Nodes[c.slowNode]
+	c.Net.SetPath(lead, c.slowNode, sim.Path{Latency: 40 * time.Millisecond})
+	return c
+}
+
+// once fails the test unless each of so many IDs has run once, and nothing more comes.
+func (c *counted) once(ids int) {
+	c.T.Helper()
+	time.Sleep(5 * time.Second)
+	if got := int(c.runs.Load()); got != ids {
+		c.T.Errorf("runs of %d IDs: got %d", ids, got)
+	}
+}
+
+func TestWithID_is_known_to_a_node_that_lags(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := startCounted(t)
+		const rounds = 50
+		for range rounds {
+			id := scheduler.NewRunID()
+			if _, err := apitest.Enqueue(t, c.lead, apitest.Echo, "", scheduler.WithID(id)).Wait(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			_, err := apitest.Echo.Enqueue(t.Context(), c.slow, "", scheduler.WithID(id))
+			apitest.WantErr(t, "an ID of a run that has ended elsewhere", err, scheduler.ErrConflict)
+		}
+		c.once(rounds)
+	})
+}
+
+// A call that named no ID is repeated by the one that it was told.
+func TestWithID_repeats_a_call_that_gave_none(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := startCounted(t)
+		f := apitest.Enqueue(t, c.lead, apitest.Echo, "")
+		if _, err := f.Wait(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		_, err := apitest.Echo.Enqueue(t.Context(), c.slow, "", scheduler.WithID(f.ID()))
+		apitest.WantErr(t, "the ID of an earlier call", err, scheduler.ErrConflict)
+		c.once(1)
+	})
+}
+
+// Calls for one ID are under way from three nodes, and the first run has ended before
+// the others' calls arrive.
+func TestWithID_is_given_once_by_many_nodes_at_once(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := startCounted(t)
+		const rounds = 50
+		for range rounds {
+			id := scheduler.NewRunID()
+			var accepted atomic.Int64
+			var callers sync.WaitGroup
+			for _, s := range c.Nodes {
+				callers.Go(func() {
+					_, err := apitest.Echo.Enqueue(t.Context(), s, "", scheduler.WithID(id))
+					if err == nil {
+						accepted.Add(1)
+					} else if !errors.Is(err, scheduler.ErrConflict) {
+						t.Errorf("enqueue: %v", err)
+					}
+				})
+			}
+			callers.Wait()
+			if n := accepted.Load(); n != 1 {
+				t.Errorf("%d calls for one ID were accepted", n)
+			}
+		}
+		c.once(rounds)
+	})
+}
+
+func TestWithID_that_is_known_refuses_all_of_a_bulk_call(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := startCounted(t)
+		f := apitest.Enqueue(t, c.lead, apitest.Echo, "", scheduler.WithID(scheduler.NewRunID()))
+		if _, err := f.Wait(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		_, err := c.slow.EnqueueMany(t.Context(), []scheduler.Call{apitest.Echo.With(""), apitest.Echo.With("", scheduler.WithID(f.ID()))})
+		apitest.WantErr(t, "a bulk call with a known ID", err, scheduler.ErrConflict)
+		c.once(1)
+	})
+}
+
+// A call is on its way while its run is made by another, ends, and all nodes but the
+// caller's restart: the state remembers it, though not from memory.
+func TestWithID_outlives_a_restart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := startCounted(t)
+		id := scheduler.NewRunID()
+		cut := func(cut bool) {
+			for node := range c.Dirs {
+				c.Net.SetCut(node, c.slowNode, cut)
+				c.Net.SetCut(c.slowNode, node, cut)
+			}
+		}
+		cut(true)
+		late := make(chan error, 1)
+		go func() {
+			_, err := apitest.Echo.Enqueue(t.Context(), c.slow, "", scheduler.WithID(id))
+			late <- err
+		}()
+		time.Sleep(time.Millisecond) // it has looked
+		if _, err := apitest.Enqueue(t, c.lead, apitest.Echo, "", scheduler.WithID(id)).Wait(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		for node := range c.Dirs {
+			if node == c.slowNode {
+				continue
+			}
+			c.Stop(node)
+			c.Nodes[node] = c.Start(node)
+		}
+		if len(late) > 0 {
+			t.Fatal("the call has arrived before the restarts")
+		}
+		cut(false)
+		apitest.WantErr(t, "a call that was on its way", <-late, scheduler.ErrConflict)
+		for node, s := range c.Nodes {
+			_, err := apitest.Echo.Enqueue(t.Context(), s, "", scheduler.WithID(id))
+			apitest.WantErr(t, "a later call of "+node, err, scheduler.ErrConflict)
+		}
+		c.once(1)
+	})
+}
+
+// A call that was on its way for so long that nobody remembers what has happened since
+// looks again, and is carried out once.
+func TestEnqueue_that_comes_very_late(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithTasks(apitest.Echo.Name()))
+		apitest.Enqueue(t, s, apitest.Echo, "", scheduler.WithID(scheduler.NewRunID()))
+		inside, runs := apitest.Root.Node(s), 1
+		forgotten := func() (index uint64) {
+			inside.View(func(st *store.State) { index = st.Meta().Forgotten })
+			return index
+		}
+		for bulk := make([]string, 1<<14); forgotten() == 0; runs += len(bulk) {
+			if _, err := apitest.Echo.EnqueueMany(t.Context(), s, bulk); err != nil {
+				t.Fatal(err)
+			}
+		}
+		late, err := apitest.Root.Calls(t.Context(), []scheduler.Call{apitest.Echo.With("")}, 1<<10, false)
+		if err != nil {
+			t.Fatal(err)
+		}
+		late.AsOf = 1
+		if err := inside.Enqueue(t.Context(), "echo", late); err != nil {
+			t.Fatal(err)
+		}
+		if got := apitest.Live(t, s); got != runs+1 {
+			t.Errorf("runs: got %d, want %d", got, runs+1)
+		}
+	})
+}

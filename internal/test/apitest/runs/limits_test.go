@@ -1,0 +1,278 @@
+package runs_test
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+)
+
+func TestKeyLimit_keeps_runs_about_the_same_thing_apart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		handle, release := apitest.Blocker()
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Block, handle), scheduler.WithQueue("sync", scheduler.Queue{KeyLimit: 1}))
+		ask := func(key, tenant string) scheduler.RunID {
+			opts := []scheduler.RunOption{scheduler.InQueue("sync"), scheduler.Key(key)}
+			if tenant != "" {
+				opts = append(opts, scheduler.ForTenant(tenant))
+			}
+			return apitest.Enqueue(t, s, apitest.Block, 0, opts...).ID()
+		}
+		first, second, other, elsewhere := ask("a", ""), ask("a", ""), ask("b", ""), ask("a", "acme")
+		synctest.Wait()
+		for _, id := range []scheduler.RunID{first, other, elsewhere} {
+			apitest.WantState(t, s, id, scheduler.Running)
+		}
+		e, err := s.Explain(t.Context(), second)
+		want := `key "a" of queue "sync" runs 1 at a time, and run ` + first.String() + ` has it`
+		if err != nil || apitest.Closed(e).Name != "key_limit" || e.Reason != want {
+			t.Errorf("Explain: got %+v, %v, want %s", e, err, want)
+		}
+		if g := apitest.Closed(e); g.Have != 1 || g.Most != 1 || g.By != first {
+			t.Errorf("the gate has %d of %d by %v, want 1 of 1 by %v", g.Have, g.Most, g.By, first)
+		}
+
+		if err := s.Cancel(t.Context(), first); err != nil {
+			t.Fatal(err)
+		}
+		synctest.Wait()
+		apitest.WantState(t, s, second, scheduler.Running)
+		close(release)
+	})
+}
+
+// Keys matter as soon as their queue has bounds for them, also those of runs that were there before.
+func TestKeyLimit_set_while_runs_wait(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		handle, release := apitest.Blocker()
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Block, handle), scheduler.WithQueue("sync", scheduler.Queue{Limit: 1}))
+		var runs []scheduler.RunID
+		for _, key := range []string{"a", "a", "b", "b"} {
+			runs = append(runs, apitest.Enqueue(t, s, apitest.Block, 0, scheduler.InQueue("sync"), scheduler.Key(key)).ID())
+		}
+		for _, c := range []struct {
+			queue scheduler.Queue
+			at    []scheduler.RunState
+		}{
+			{scheduler.Queue{KeyLimit: 1}, []scheduler.RunState{scheduler.Running, scheduler.Ready, scheduler.Running, scheduler.Ready}},
+			{scheduler.Queue{}, []scheduler.RunState{scheduler.Running, scheduler.Running, scheduler.Running, scheduler.Running}},
+		} {
+			if err := s.SetQueue(t.Context(), "sync", c.queue); err != nil {
+				t.Fatal(err)
+			}
+			synctest.Wait()
+			for i, want := range c.at {
+				apitest.WantState(t, s, runs[i], want)
+			}
+		}
+		close(release)
+	})
+}
+
+// A run that waits for one of its own key stood still for ever, if it kept the key meanwhile.
+func TestKeyLimit_parent_and_child(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		family := scheduler.NewTask[int, int]("family", scheduler.InQueue("sync"), scheduler.Key("a"))
+		var s *scheduler.Scheduler
+		s = apitest.Start(t, scheduler.WithQueue("sync", scheduler.Queue{KeyLimit: 1}), scheduler.WithHandler(family, func(ctx context.Context, below int) (int, error) {
+			if below == 0 {
+				return 1, nil
+			}
+			child, err := family.Enqueue(ctx, s, below-1)
+			if err != nil {
+				return 0, err
+			}
+			n, err := child.Wait(ctx)
+			return n + 1, err
+		}))
+		if n, err := apitest.Enqueue(t, s, family, 3).Wait(t.Context()); n != 4 || err != nil {
+			t.Errorf("got %d runs, %v, want 4", n, err)
+		}
+	})
+}
+
+// Starts are spaced by their rate, also over a restart, and whoever asks.
+func TestRate(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var starts apitest.Journal
+		mail := scheduler.NewJob[string]("mail", scheduler.InQueue("mail"))
+		dir := t.TempDir()
+		start := func() *scheduler.Scheduler {
+			return apitest.Start(t, scheduler.WithDataDir(dir),
+				scheduler.WithQueue("mail", scheduler.Queue{Rate: scheduler.Rate{N: 6, Per: time.Minute, Burst: 2}}),
+				scheduler.WithFunc(mail, func(_ context.Context, to string) error {
+					starts.Add("%s at %v", to, time.Since(apitest.Epoch).Round(time.Second))
+					return nil
+				}))
+		}
+		s := start()
+		var waits scheduler.RunID
+		for _, to := range []string{"a", "b", "c", "d"} {
+			waits = apitest.Enqueue(t, s, mail, to).ID()
+		}
+		synctest.Wait()
+		e, err := s.Explain(t.Context(), waits)
+		if err != nil || apitest.Closed(e).Name != "queue_rate" || e.Reason != `queue "mail" starts 6 in 1m0s, and the next one in 10s` {
+			t.Errorf("Explain: got %+v, %v", e, err)
+		}
+		time.Sleep(15 * time.Second)
+
+		apitest.Shutdown(t, s)
+		s = start()
+		apitest.Enqueue(t, s, mail, "e")
+		time.Sleep(time.Minute)
+		began := starts.Take()
+		slices.Sort(began) // the first two start at the same moment
+		apitest.WantLines(t, "starts", began, "a at 0s", "b at 0s", "c at 10s", "d at 20s", "e at 30s")
+		for range 2 { // after a pause two may start at once again
+			apitest.Enqueue(t, s, mail, "f")
+		}
+		synctest.Wait()
+		apitest.WantLines(t, "starts", starts.Take(), "f at 1m15s", "f at 1m15s")
+	})
+}
+
+// A run that a deploy has interrupted goes on at once, and not when its rate lets the next one start: that may be a day later.
+func TestRate_lets_interrupted_runs_go_on(t *testing.T) {
+	daily := scheduler.Rate{N: 1, Per: 24 * time.Hour}
+	for name, queue := range map[string]scheduler.Queue{"of a key": {KeyRate: daily}, "of a queue": {Rate: daily}} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				handle, release := apitest.Blocker()
+				opts := []scheduler.Option{
+					scheduler.WithDataDir(t.TempDir()), scheduler.WithHandler(apitest.Block, handle), scheduler.WithQueue("reports", queue),
+				}
+				s := apitest.Start(t, opts...)
+				ask := func() scheduler.RunID {
+					return apitest.Enqueue(t, s, apitest.Block, 0, scheduler.InQueue("reports"), scheduler.Key("a")).ID()
+				}
+				first, second := ask(), ask()
+				for range 3 { // deploys
+					time.Sleep(time.Minute)
+					apitest.WantState(t, s, first, scheduler.Running)
+					apitest.WantState(t, s, second, scheduler.Ready)
+					apitest.Shutdown(t, s)
+					s = apitest.Start(t, opts...)
+				}
+
+				time.Sleep(time.Minute)
+				release <- struct{}{}
+				time.Sleep(time.Hour)
+				apitest.WantState(t, s, first, scheduler.Succeeded)
+				apitest.WantState(t, s, second, scheduler.Ready)
+				time.Sleep(23 * time.Hour)
+				apitest.WantState(t, s, second, scheduler.Running)
+				close(release)
+			})
+		})
+	}
+}
+
+// Nor does one wait for a day whose process was killed.
+func TestRate_lets_runs_go_on_after_a_crash(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		handle, release := apitest.Blocker()
+		defer close(release)
+		dir := t.TempDir()
+		start := func(dir string) *scheduler.Scheduler {
+			return apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithHandler(apitest.Block, handle),
+				scheduler.WithQueue("reports", scheduler.Queue{KeyRate: scheduler.Rate{N: 1, Per: 24 * time.Hour}}))
+		}
+		run := apitest.Enqueue(t, start(dir), apitest.Block, 0, scheduler.InQueue("reports"), scheduler.Key("a")).ID()
+		time.Sleep(time.Minute)
+
+		s := start(apitest.Killed(t, dir))
+		time.Sleep(10 * time.Minute)
+		apitest.WantState(t, s, run, scheduler.Running)
+		if r, err := s.Get(t.Context(), run); err != nil || len(r.Attempts) != 1 {
+			t.Errorf("got %+v, %v, want one attempt that was lost", r.Attempts, err)
+		}
+	})
+}
+
+// What a schedule starts and what callers ask for is apart if it is about the same thing.
+func TestKey_of_a_schedule(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		handle, release := apitest.Blocker()
+		about := []scheduler.RunOption{scheduler.InQueue("sync"), scheduler.Key("a")}
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Block, handle), scheduler.WithQueue("sync", scheduler.Queue{KeyLimit: 1}),
+			scheduler.WithSchedule("hourly", scheduler.Every(time.Hour), apitest.Block.With(1, about...)))
+		time.Sleep(time.Hour)
+		asked := apitest.Enqueue(t, s, apitest.Block, 2, about...).ID()
+		synctest.Wait()
+		apitest.WantState(t, s, asked, scheduler.Ready)
+		release <- struct{}{}
+		synctest.Wait()
+		apitest.WantState(t, s, asked, scheduler.Running)
+		close(release)
+	})
+}
+
+// A worker with short runs is given more than it has slots for. Still there are never more at work than the limit says, which is as many as there
+// are slots, and those that only urgent runs may have would be too many.
+func TestLimit_of_all_slots_is_never_passed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const slots = 8
+		var mu sync.Mutex // guards both
+		var busy, most int
+		job := scheduler.NewJob[int]("short", scheduler.InQueue("api"))
+		s := apitest.Start(t, scheduler.WithConcurrency(slots), scheduler.WithQueue("api", scheduler.Queue{Limit: slots}),
+			scheduler.WithFunc(job, func(context.Context, int) error {
+				mu.Lock()
+				busy++
+				most = max(most, busy)
+				mu.Unlock()
+				time.Sleep(100 * time.Microsecond)
+				mu.Lock()
+				busy--
+				mu.Unlock()
+				return nil
+			}))
+
+		calls := make([]scheduler.Call, 3000)
+		for i := range calls {
+			if calls[i] = job.With(i); i%100 == 99 {
+				calls[i] = job.With(i, scheduler.Priority(scheduler.Critical))
+			}
+		}
+		ids, err := s.EnqueueMany(t.Context(), calls)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, id := range ids {
+			if _, err := s.Await(t.Context(), id); err != nil {
+				t.Fatal(err)
+			}
+		}
+		synctest.Wait()
+		if most != slots {
+			t.Errorf("handlers at work: got up to %d, want %d", most, slots)
+		}
+	})
+}
+
+// What a rate holds back was due long ago: its gate opens with the next start.
+func TestExplain_says_when_a_rate_opens(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes),
+			scheduler.WithQueue("hourly", scheduler.Queue{Rate: scheduler.Rate{N: 1, Per: time.Hour}}))
+		began := time.Now()
+		for _, due := range []scheduler.RunOption{scheduler.In(0), scheduler.At(began)} { // each clock
+			first := apitest.Enqueue(t, s, apitest.Echo, "", scheduler.InQueue("hourly"))
+			second := apitest.Enqueue(t, s, apitest.Echo, "", scheduler.InQueue("hourly"), due)
+			time.Sleep(time.Minute)
+			e, err := s.Explain(t.Context(), second.ID())
+			if g := apitest.Closed(e); err != nil || g.Name != "queue_rate" || g.Until.Sub(began).Round(time.Minute) != time.Hour {
+				t.Errorf("got %+v, %v, want that it opens an hour after %v", g, err, began)
+			}
+			for _, id := range []scheduler.RunID{first.ID(), second.ID()} {
+				_ = s.Cancel(t.Context(), id) // the first one has ended in the first round
+			}
+		}
+	})
+}

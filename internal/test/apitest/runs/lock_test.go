@@ -1,0 +1,201 @@
+package runs_test
+
+import (
+	"context"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+)
+
+// Callers have a lock one after the other, in the order in which they asked, and each fence is higher than the one before.
+func TestLock_TakesTurns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t)
+		first, err := s.Lock(t.Context(), "reindex")
+		if err != nil {
+			t.Fatal(err)
+		}
+		other, err := s.Lock(t.Context(), "vacuum")
+		if err != nil {
+			t.Fatal(err)
+		}
+		other.Unlock()
+
+		short, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		_, err = s.Lock(short, "reindex")
+		apitest.WantErr(t, "a lock that another one has", err, context.DeadlineExceeded)
+
+		turns, last := make(chan int), first.Fence()
+		for i := range 3 {
+			go func() { // ends when it has had its turn
+				lock, err := s.Lock(t.Context(), "reindex")
+				if err != nil {
+					t.Error(err)
+					return
+				}
+				if lock.Fence() <= last {
+					t.Errorf("fence %d after %d", lock.Fence(), last)
+				}
+				last = lock.Fence()
+				time.Sleep(time.Second)
+				lock.Unlock()
+				turns <- i
+			}()
+			synctest.Wait()
+		}
+		if first.Context().Err() != nil {
+			t.Error("the lock has ended before Unlock")
+		}
+		first.Unlock()
+		first.Unlock()
+		if first.Context().Err() == nil {
+			t.Error("the context goes on after Unlock")
+		}
+		for i := range 3 {
+			if got := <-turns; got != i {
+				t.Errorf("turn %d was that of caller %d", i, got)
+			}
+		}
+	})
+}
+
+// Handlers that wait for a lock leave their slots and places to the one that has it, and no limit of tenants holds for locks.
+func TestLock_OfHandlersWithOneSlot(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var s *scheduler.Scheduler
+		job, part := scheduler.NewJob[int]("job"), scheduler.NewJob[int]("part")
+		busy := 0
+		s = apitest.Start(t, scheduler.WithConcurrency(1), scheduler.WithQueue(scheduler.DefaultQueue, scheduler.Queue{Limit: 1}),
+			scheduler.WithTenant(scheduler.AnyTenant, scheduler.Tenant{Limit: 1}),
+			scheduler.WithFunc(part, func(context.Context, int) error { time.Sleep(time.Second); return nil }),
+			scheduler.WithFunc(job, func(ctx context.Context, n int) error {
+				lock, err := s.Lock(ctx, "shared")
+				if err != nil {
+					return err
+				}
+				defer lock.Unlock()
+				if busy++; busy > 1 {
+					t.Error("two have the lock")
+				}
+				defer func() { busy-- }()
+				child, err := part.Enqueue(lock.Context(), s, n) // it needs the slot and the place of those that wait
+				if err != nil {
+					return err
+				}
+				_, err = child.Wait(ctx)
+				return err
+			}))
+		futures, err := job.EnqueueMany(t.Context(), s, make([]int, 5))
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, f := range futures {
+			if _, err := f.Wait(t.Context()); err != nil {
+				t.Error(err)
+			}
+		}
+	})
+}
+
+// What is done under a lock may need the only slot, also if its caller is no handler.
+func TestLock_LeavesTheSlotToOthers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithConcurrency(1), scheduler.WithHandler(apitest.Echo, apitest.Echoes))
+		lock, err := s.Lock(t.Context(), "reindex")
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer lock.Unlock()
+
+		within, cancel := context.WithTimeout(lock.Context(), time.Hour)
+		defer cancel()
+		if _, err := apitest.Enqueue(t, s, apitest.Echo, "").Wait(within); err != nil {
+			t.Errorf("a run while somebody has a lock: %v", err)
+		}
+	})
+}
+
+// Who has a lock and who waits is seen like all runs, and can be ended like them.
+func TestLock_IsARun(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t)
+		lock, err := s.Lock(t.Context(), "reindex")
+		if err != nil {
+			t.Fatal(err)
+		}
+		refused := make(chan error, 1)
+		go func() { // ends when its run is canceled
+			_, err := s.Lock(t.Context(), "reindex")
+			refused <- err
+		}()
+		synctest.Wait()
+
+		all := apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{}))
+		if len(all) != 2 || all[0].Key != "reindex" {
+			t.Fatalf("runs: %+v", all)
+		}
+		why, err := s.Explain(t.Context(), all[0].ID)
+		if want := `another one has lock "reindex": run ` + all[1].ID.String(); err != nil || why.Reason != want {
+			t.Errorf("why it waits: %q, %v; want %q", why.Reason, err, want)
+		}
+		if err := s.SetQueue(t.Context(), all[0].Queue, scheduler.Queue{KeyLimit: 5}); err != nil {
+			t.Fatal(err)
+		}
+		synctest.Wait()
+		apitest.WantState(t, s, all[0].ID, scheduler.Ready) // two holders are no lock
+
+		if err := s.Cancel(t.Context(), all[0].ID); err != nil {
+			t.Fatal(err)
+		}
+		apitest.WantErr(t, "the one that waited", <-refused, scheduler.ErrCanceled)
+		lock.Unlock()
+	})
+}
+
+// Whoever has a lock is asked for it if its run is canceled, and nobody else has it before he gives it back.
+func TestLock_IsAskedForAndNotTaken(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t)
+		lock, err := s.Lock(t.Context(), "reindex")
+		if err != nil {
+			t.Fatal(err)
+		}
+		held := apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{}))[0].ID
+		next := make(chan *scheduler.Lock, 1)
+		go func() { // ends when it has the lock
+			second, err := s.Lock(t.Context(), "reindex")
+			if err != nil {
+				t.Error(err)
+			}
+			next <- second
+		}()
+		synctest.Wait()
+
+		if err := s.Cancel(t.Context(), held); err != nil {
+			t.Fatal(err)
+		}
+		<-lock.Context().Done()
+		apitest.WantErr(t, "the one that has it", context.Cause(lock.Context()), scheduler.ErrCanceled)
+		time.Sleep(time.Minute)
+		if len(next) > 0 {
+			t.Error("two have the lock")
+		}
+		lock.Unlock()
+		(<-next).Unlock()
+	})
+}
+
+func TestLock_RefusesWhatIsWrong(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		_, err := apitest.Start(t).Lock(t.Context(), "")
+		apitest.WantErr(t, "a lock without a name", err, scheduler.ErrInvalid)
+		_, err = apitest.Start(t, scheduler.WithConcurrency(scheduler.NoWorkers)).Lock(t.Context(), "x")
+		apitest.WantErr(t, "a node without a worker", err, scheduler.ErrInvalid)
+		_, err = apitest.NewScheduler(t).Lock(t.Context(), "x")
+		apitest.WantErr(t, "a scheduler that has not started", err, scheduler.ErrClosed)
+	})
+}

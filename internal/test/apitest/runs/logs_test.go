@@ -1,0 +1,194 @@
+package runs_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"path/filepath"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/runlog"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// told returns the lines of a run's log, with their numbers and where they come from.
+func told(t *testing.T, s *scheduler.Scheduler, id scheduler.RunID, f scheduler.LogFilter) (lines []string) {
+	t.Helper()
+	for _, l := range apitest.Collect(t, s.Logs(t.Context(), id, f)) {
+		lines = append(lines, fmt.Sprintf("%d.%d %s %v %s", l.Attempt, l.Number, l.Source, l.Level, l.Text))
+	}
+	return lines
+}
+
+// speaks says something in all ways, and fails at first.
+func speaks(ctx context.Context, in string) (string, error) {
+	x := scheduler.Current(ctx)
+	log := x.Logger().With("file", "a b").WithGroup("size")
+	log.Debug("nobody needs this")
+	log.Info("reads", "rows", 3, slog.Group("of", "table", "t"), "at", apitest.Epoch)
+	x.Logger().Warn("that was slow")
+	fmt.Fprint(x.Output(), "one\ntwo\nno end")
+	if x.Attempt() == 1 {
+		return "", errors.New("not yet")
+	}
+	return in, nil
+}
+
+func TestLogs_have_what_handlers_say(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var passed apitest.Journal
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, speaks), scheduler.WithLogger(slog.New(apitest.Handle(func(r slog.Record) {
+			if r.Level == slog.LevelDebug && r.Message == "output" {
+				passed.Add("output")
+			}
+		}))))
+		f := apitest.Enqueue(t, s, apitest.Echo, "", apitest.Exact(time.Minute, 2))
+		if _, err := f.Wait(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+
+		second := []string{
+			`2.1 log INFO reads file="a b" size.rows=3 size.of.table=t size.at=2000-01-01T00:00:00Z`,
+			"2.2 log WARN that was slow", "2.3 output INFO one", "2.4 output INFO two", "2.5 output INFO no end",
+		}
+		var both []string
+		for _, line := range second {
+			both = append(both, "1"+line[1:])
+		}
+		both = append(both, second...)
+		apitest.WantLines(t, "all", told(t, s, f.ID(), scheduler.LogFilter{}), both...)
+		apitest.WantLines(t, "the second attempt", told(t, s, f.ID(), scheduler.LogFilter{Attempt: 2}), second...)
+		apitest.WantLines(t, "the newest lines", told(t, s, f.ID(), scheduler.LogFilter{Last: 7}), both[3:]...)
+		apitest.WantLines(t, "a log that is followed to its end", told(t, s, f.ID(), scheduler.LogFilter{Follow: true}), both...)
+		if n := len(passed.Take()); n != 6 {
+			t.Errorf("the application's logger got %d lines of output, want 6", n)
+		}
+	})
+}
+
+func TestLogs_are_followed_while_the_run_works(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, func(ctx context.Context, in string) (string, error) {
+			for i := range 3 {
+				time.Sleep(time.Minute)
+				_, _ = fmt.Fprintln(scheduler.Current(ctx).Output(), i)
+			}
+			time.Sleep(time.Minute)
+			return in, nil
+		}))
+		f := apitest.Enqueue(t, s, apitest.Echo, "", scheduler.In(time.Hour))
+		begun, n := time.Now(), 0
+		for l, err := range s.Logs(t.Context(), f.ID(), scheduler.LogFilter{Follow: true}) {
+			if err != nil {
+				t.Fatal(err)
+			}
+			n++
+			if late := time.Since(begun) - time.Hour - time.Duration(n)*time.Minute; l.Text != fmt.Sprint(n-1) || late > 300*time.Millisecond {
+				t.Errorf("line %d is %q, and comes %v late", n, l.Text, late)
+			}
+		}
+		if late := time.Since(begun) - time.Hour - 4*time.Minute; n != 3 || late > 10*time.Millisecond {
+			t.Errorf("%d lines; the end comes %v after that of the run", n, late)
+		}
+	})
+}
+
+func TestLogs_survive(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		opts := []scheduler.Option{scheduler.WithDataDir(dir), scheduler.WithHandler(apitest.Echo, func(ctx context.Context, in string) (string, error) {
+			_, err := fmt.Fprint(scheduler.Current(ctx).Output(), in)
+			if in == "long" {
+				_, _ = io.WriteString(scheduler.Current(ctx).Output(), " way\n")
+				<-ctx.Done()
+			}
+			return in, err
+		})}
+		s := apitest.NewScheduler(t, opts...)
+		if err := s.Start(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		long := apitest.Enqueue(t, s, apitest.Echo, "long")
+		time.Sleep(time.Second)
+		killed := apitest.Killed(t, dir)
+
+		// What was said last is there too after a shutdown.
+		short := apitest.Enqueue(t, s, apitest.Echo, "short")
+		if _, err := short.Wait(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		apitest.Shutdown(t, s)
+		for _, err := range s.Logs(t.Context(), short.ID(), scheduler.LogFilter{}) {
+			apitest.WantErr(t, "a scheduler that is shut down", err, scheduler.ErrClosed)
+		}
+		again := apitest.Start(t, opts...)
+		apitest.WantLines(t, "after a restart", told(t, again, short.ID(), scheduler.LogFilter{}), "1.1 output INFO short")
+
+		// And what was said a moment before the end is there after a kill.
+		opts[0] = scheduler.WithDataDir(killed)
+		other := apitest.Start(t, opts...)
+		lines := told(t, other, long.ID(), scheduler.LogFilter{Attempt: 1})
+		apitest.WantLines(t, "after a kill", lines, "1.1 output INFO long way")
+	})
+}
+
+func TestLogs_go_with_the_history(t *testing.T) {
+	hourly := scheduler.WithCron("hourly", "@hourly", func(context.Context) error { return nil })
+	for name, others := range map[string]scheduler.Option{"others go on": hourly, "nothing else happens": apitest.Quiet} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) { testLogsGo(t, others) })
+		})
+	}
+}
+
+func testLogsGo(t *testing.T, others scheduler.Option) {
+	dir := t.TempDir()
+	s := apitest.NewScheduler(t, scheduler.WithRetention(scheduler.Retention{MaxAge: 24 * time.Hour}), scheduler.WithDataDir(dir),
+		scheduler.WithHandler(apitest.Echo, speaks), others)
+	if err := s.Start(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	f := apitest.Enqueue(t, s, apitest.Echo, "")
+	time.Sleep(20 * time.Hour)
+	if lines := told(t, s, f.ID(), scheduler.LogFilter{}); len(lines) != 10 {
+		t.Errorf("there are %d lines, want 10", len(lines))
+	}
+
+	time.Sleep(48 * time.Hour)
+	for _, err := range s.Logs(t.Context(), f.ID(), scheduler.LogFilter{}) {
+		apitest.WantErr(t, "a run that is gone", err, scheduler.ErrNotFound)
+	}
+	apitest.Shutdown(t, s)
+	wantForgotten(t, dir, f.ID())
+}
+
+func wantForgotten(t *testing.T, dir string, id scheduler.RunID) {
+	t.Helper()
+	kept := runlog.NewStore(filepath.Join(dir, "logs.db"), slog.New(slog.DiscardHandler))
+	if p, err := kept.Read(runlog.Query{Run: store.RunID(id)}); err != nil || len(p.Chunks) > 0 {
+		t.Errorf("of a run that is gone there is %+v, %v", p, err)
+	}
+	if err := kept.Close(); err != nil {
+		t.Error(err)
+	}
+}
+
+// The history has an hour again in which an old run was asked for. That says nothing of the hours since then.
+func TestLogs_go_though_an_older_run_has_just_ended(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		s := apitest.Start(t, scheduler.WithRetention(scheduler.Retention{MaxAge: 24 * time.Hour}), scheduler.WithDataDir(dir), scheduler.WithHandler(apitest.Echo, speaks))
+		apitest.Enqueue(t, s, apitest.Echo, "", scheduler.In(25*time.Hour))
+		time.Sleep(2 * time.Hour)
+		f := apitest.Enqueue(t, s, apitest.Echo, "")
+		time.Sleep(30 * time.Hour)
+		apitest.Shutdown(t, s)
+		wantForgotten(t, dir, f.ID())
+	})
+}

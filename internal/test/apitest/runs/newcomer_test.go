@@ -1,0 +1,315 @@
+package runs_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+)
+
+// Each of these scenes went wrong in silence when somebody met the library for the first time.
+
+func TestSignal_of_a_misspelled_name_is_explained(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		publish := scheduler.NewTask[string, string]("publish")
+		approve, aprove := scheduler.NewSignal[scheduler.Approval]("approve"), scheduler.NewSignal[scheduler.Approval]("aprove")
+		s := apitest.Start(t, scheduler.WithHandler(publish, func(ctx context.Context, _ string) (string, error) {
+			answer, err := approve.Next(ctx).Wait(ctx)
+			return answer.By, err
+		}))
+		run := apitest.Enqueue(t, s, publish, "v1")
+		synctest.Wait()
+		step := apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{Parent: run.ID()}))[0].ID
+
+		// It may be for later, so it is no error. But whoever asks why the run waits gets to know of it.
+		ann := scheduler.Approval{Approved: true, By: "ann"}
+		if err := aprove.Send(t.Context(), s, run.ID(), ann); err != nil {
+			t.Fatal(err)
+		}
+		const unasked = `; signal "aprove" has come, which it has not asked for`
+		explain(t, s, run.ID(), unasked)
+		explain(t, s, step, `it waits for signal "approve"`+unasked)
+		time.Sleep(time.Hour) // its handler has left
+		explain(t, s, run.ID(), unasked)
+
+		// The step knows its name.
+		err := aprove.Send(t.Context(), s, step, ann)
+		if !errors.Is(err, scheduler.ErrInvalid) || !strings.Contains(err.Error(), `it waits for signal "approve"`) {
+			t.Errorf("sent to the step: got %v, want ErrInvalid and the right name", err)
+		}
+		if err := approve.Send(t.Context(), s, step, ann); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := run.Wait(t.Context()); got != "ann" || err != nil {
+			t.Errorf("got %q, %v; want ann", got, err)
+		}
+	})
+}
+
+// While a fault lasts, most runs that it concerns have not failed for good: they try again.
+func TestRunFilter_Retrying(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		down := true
+		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithHandler(apitest.Echo, func(_ context.Context, in string) (string, error) {
+			if down && in != "well" {
+				return "", errors.New("no connection")
+			}
+			return in, nil
+		}))
+		again := apitest.Enqueue(t, s, apitest.Echo, "again", apitest.Exact(10*time.Hour, 2))
+		apitest.Enqueue(t, s, apitest.Echo, "failed", apitest.Exact(time.Hour, 1))
+		apitest.Enqueue(t, s, apitest.Echo, "well")
+		apitest.Enqueue(t, s, apitest.Echo, "later", scheduler.In(10*time.Hour))
+		retrying := scheduler.RunFilter{Retrying: true}
+		for _, where := range []string{"memory", "the database"} {
+			synctest.Wait()
+			got := apitest.Collect(t, s.Runs(t.Context(), retrying))
+			if len(got) != 1 || got[0].ID != again.ID() {
+				t.Errorf("in %s: got %d runs, want the one that is tried again", where, len(got))
+			}
+			counts, err := s.Count(t.Context(), retrying, "task")
+			if err != nil || len(counts) != 1 || counts[0].N != 1 {
+				t.Errorf("in %s: got %+v, %v; want one run", where, counts, err)
+			}
+			for _, since := range []time.Time{{}, time.Now().Add(-5 * time.Hour)} {
+				tonight := scheduler.RunFilter{States: []scheduler.RunState{scheduler.Failed}, Retrying: true, FinishedSince: since}
+				if all := apitest.Collect(t, s.Runs(t.Context(), tonight)); len(all) != 2 {
+					t.Errorf("in %s: with those that have failed for good since %v: got %d runs, want 2", where, since, len(all))
+				}
+			}
+			time.Sleep(time.Hour)
+		}
+
+		down = false
+		if n, err := s.RetryMany(t.Context(), retrying); n != 1 || err != nil {
+			t.Errorf("RetryMany: got %d, %v; want 1", n, err)
+		}
+		if got, err := again.Wait(t.Context()); got != "again" || err != nil {
+			t.Errorf("got %q, %v", got, err)
+		}
+	})
+}
+
+// Nothing is wrong with a run that a deploy has interrupted.
+func TestRunFilter_Retrying_leaves_out_what_was_interrupted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		options := []scheduler.Option{
+			scheduler.WithDataDir(t.TempDir()), scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
+				<-ctx.Done()
+				return "", context.Cause(ctx)
+			}),
+		}
+		s := apitest.Start(t, options...)
+		run := apitest.Enqueue(t, s, apitest.Echo, "")
+		synctest.Wait()
+		ctx, cancel := context.WithCancel(t.Context())
+		cancel()
+		if err := s.Shutdown(ctx); err != nil {
+			t.Log(err) // it had no time
+		}
+
+		s = apitest.Start(t, options...)
+		synctest.Wait()
+		if r := apitest.Get(t, s, run.ID()); r.Interrupts != 1 || r.Error != "" || r.Cause() != "" || len(r.Attempts) != 1 {
+			t.Errorf("got %d interrupts, error %q, cause %q and %d attempts; want one interrupted attempt and no error", r.Interrupts, r.Error, r.Cause(), len(r.Attempts))
+		}
+		if got := apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{Retrying: true})); len(got) != 0 {
+			t.Errorf("got %d runs that are tried again, want none", len(got))
+		}
+		if err := s.Cancel(t.Context(), run.ID()); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+// Ann clicks twice, and the run asks twice. The second click must not answer the second question.
+func TestExplain_names_the_question(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		publish := scheduler.NewTask[string, string]("publish")
+		approve := scheduler.NewSignal[scheduler.Approval]("approve")
+		s := apitest.Start(t, scheduler.WithHandler(publish, func(ctx context.Context, _ string) (string, error) {
+			first, err := approve.Next(ctx).Wait(ctx)
+			if err != nil {
+				return "", err
+			}
+			second, err := approve.Next(ctx).Wait(ctx)
+			return first.By + " and " + second.By, err
+		}))
+		run := apitest.Enqueue(t, s, publish, "v1")
+		ask := func() scheduler.RunID {
+			t.Helper()
+			synctest.Wait()
+			e, err := s.Explain(t.Context(), run.ID())
+			if err != nil || !strings.Contains(e.Reason, `it waits for signal "approve"`) || e.Question.IsZero() {
+				t.Fatalf("got %q and question %v, %v", e.Reason, e.Question, err)
+			}
+			if of, err := s.Explain(t.Context(), e.Question); err != nil || of.Question != e.Question {
+				t.Errorf("the question of the question: got %v, %v; want itself", of.Question, err)
+			}
+			return e.Question
+		}
+
+		first := ask()
+		if err := approve.Send(t.Context(), s, first, scheduler.Approval{By: "ann"}); err != nil {
+			t.Fatal(err)
+		}
+		second := ask()
+		apitest.WantErr(t, "the second click", approve.Send(t.Context(), s, first, scheduler.Approval{By: "ann"}), scheduler.ErrConflict)
+		if again := ask(); again != second || second == first {
+			t.Errorf("the second question is %v and then %v, the first one was %v", second, again, first)
+		}
+
+		if err := approve.Send(t.Context(), s, second, scheduler.Approval{By: "bob"}); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := run.Wait(t.Context()); got != "ann and bob" || err != nil {
+			t.Errorf("got %q, %v", got, err)
+		}
+		if e, err := s.Explain(t.Context(), run.ID()); err != nil || !e.Question.IsZero() {
+			t.Errorf("a run that has ended asks %v, %v", e.Question, err)
+		}
+	})
+}
+
+// Steps that were asked for together have the same times.
+func TestRun_StepNumber(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		fan := scheduler.NewTask[int, string]("fan")
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes), scheduler.WithHandler(fan, func(ctx context.Context, n int) (string, error) {
+			for i := range n {
+				apitest.Echo.Step(ctx, fmt.Sprint("step ", i+1), "")
+			}
+			return "", nil
+		}))
+		run := apitest.Enqueue(t, s, fan, 20)
+		if _, err := run.Wait(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		steps := apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{Parent: run.ID()}))
+		if len(steps) != 20 {
+			t.Errorf("got %d steps, want 20", len(steps))
+		}
+		for _, step := range steps {
+			if want := fmt.Sprint("step ", step.StepNumber); step.Step != want {
+				t.Errorf("%q has number %d", step.Step, step.StepNumber)
+			}
+		}
+	})
+}
+
+// An order whose steps were undone cannot go on where it was. RetryMany says so, and what does help.
+func TestRunAgain_begins_what_was_undone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		shop := &shop{fail: "ship"}
+		s := apitest.Start(t, shop.options()...)
+		undone := apitest.Enqueue(t, s, order, "visa", scheduler.Meta("customer", "7"), scheduler.Key("seven"))
+		if _, err := undone.Wait(t.Context()); err == nil {
+			t.Fatal("the order has not failed")
+		}
+		shop.fail = ""
+
+		n, err := s.RetryMany(t.Context(), scheduler.RunFilter{Tasks: []string{"order"}, States: []scheduler.RunState{scheduler.Failed}})
+		if n != 0 || !errors.Is(err, scheduler.ErrConflict) || !strings.Contains(err.Error(), "RunAgain") || !strings.Contains(err.Error(), undone.ID().String()) {
+			t.Errorf("RetryMany: got %d, %v; want ErrConflict that names the run and RunAgain", n, err)
+		}
+		if err := s.RetryNow(t.Context(), undone.ID()); !errors.Is(err, scheduler.ErrConflict) || !strings.Contains(err.Error(), "RunAgain") {
+			t.Errorf("RetryNow: got %v, want ErrConflict that names RunAgain", err)
+		}
+
+		id := scheduler.NewRunID()
+		for _, want := range []error{nil, scheduler.ErrConflict} { // the second call is the first one repeated
+			if _, err := s.RunAgain(t.Context(), undone.ID(), scheduler.WithID(id)); !errors.Is(err, want) {
+				t.Errorf("RunAgain: got %v, want %v", err, want)
+			}
+		}
+		if got, err := order.Future(s, id).Wait(t.Context()); got != "parcel with 2 shoes" || err != nil {
+			t.Errorf("the new order: got %q, %v", got, err)
+		}
+		if r := apitest.Get(t, s, id); r.Meta["customer"] != "7" || r.Key != "seven" {
+			t.Errorf("the new order has Meta %v and Key %q, want those of the old one", r.Meta, r.Key)
+		}
+
+		// What a step works with is the business of its run.
+		for r, err := range s.Runs(t.Context(), scheduler.RunFilter{Parent: id, Tasks: []string{"ship"}}) {
+			if err != nil {
+				t.Fatal(err)
+			}
+			_, err = s.RunAgain(t.Context(), r.ID)
+			apitest.WantErr(t, "a step again", err, scheduler.ErrInvalid)
+		}
+		_, err = s.RunAgain(t.Context(), scheduler.NewRunID())
+		apitest.WantErr(t, "no run again", err, scheduler.ErrNotFound)
+	})
+}
+
+// Runs that wait for each other pass an error on. It is still one line that a person can read.
+func TestWait_says_once_what_went_wrong(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var s *scheduler.Scheduler
+		dig := scheduler.NewTask[int, string]("dig")
+		s = apitest.Start(t, scheduler.WithHandler(dig, func(ctx context.Context, depth int) (string, error) {
+			if depth == 0 {
+				return "", scheduler.Permanent(errors.New("rock"))
+			}
+			deeper, err := dig.Enqueue(ctx, s, depth-1)
+			if err != nil {
+				return "", err
+			}
+			if _, err := deeper.Wait(ctx); err != nil {
+				return "", scheduler.Permanent(fmt.Errorf("below %d: %w", depth, err))
+			}
+			return "", nil
+		}))
+		_, err := apitest.Enqueue(t, s, dig, 2).Wait(t.Context())
+		failed, ok := errors.AsType[*scheduler.RunError](err)
+		if !ok {
+			t.Fatalf("got %v, want a RunError", err)
+		}
+		text := failed.Err.Error()
+		for _, r := range apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{})) {
+			text = strings.ReplaceAll(text, r.ID.String(), "X")
+		}
+		if want := "below 2: run X: below 1: run X: rock"; text != want {
+			t.Errorf("got  %s\nwant %s", text, want)
+		}
+	})
+}
+
+// A job of each minute that fails for an hour is one alarm and one all-clear, if the application wants it so.
+func TestWithOnRecovered(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var told apitest.Journal
+		began := time.Now()
+		s := apitest.Start(t,
+			scheduler.WithCron("sync", "* * * * *", func(context.Context) error {
+				if since := time.Since(began); since > 10*time.Minute && since < 70*time.Minute {
+					return errors.New("no connection")
+				}
+				return nil
+			}, scheduler.Retry(scheduler.Backoff{Attempts: 1})),
+			scheduler.WithOnFailed(func(_ context.Context, r scheduler.Run) {
+				if r.FailedInARow == 1 || r.FailedInARow%30 == 0 {
+					told.Add("%s has failed %d times", r.Schedule, r.FailedInARow)
+				}
+			}),
+			scheduler.WithOnRecovered(func(_ context.Context, r scheduler.Run) {
+				told.Add("%s is %v after %d failures", r.Schedule, r.State, r.FailedInARow)
+			}))
+		time.Sleep(2 * time.Hour)
+		synctest.Wait()
+		apitest.WantLines(t, "told", told.Take(), "sync has failed 1 times", "sync has failed 30 times", "sync is succeeded after 59 failures")
+
+		// A schedule that has been changed has the same past.
+		if err := s.DefineSchedule(t.Context(), "sync", 0, []byte(`{"cron": "*/5 * * * *"}`)); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Hour)
+		apitest.WantLines(t, "told", told.Take())
+	})
+}

@@ -1,0 +1,186 @@
+package runs_test
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+)
+
+// Two runs that use GPUs of one machine have others each, and there are never more than it has.
+func TestUses_GivesEachRunUnitsOfItsOwn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		train := scheduler.NewTask[int, []int]("train", scheduler.Uses("gpu", 2))
+		s := apitest.Start(t, scheduler.WithResource("gpu", 5), scheduler.WithLabel("kind", "h100"),
+			scheduler.WithHandler(train, func(ctx context.Context, _ int) ([]int, error) {
+				time.Sleep(time.Second)
+				return scheduler.Current(ctx).Units("gpu"), nil
+			}))
+		began := time.Now()
+		runs, err := train.EnqueueMany(t.Context(), s, make([]int, 4))
+		if err != nil {
+			t.Fatal(err)
+		}
+		synctest.Wait()
+		if why, err := s.Explain(t.Context(), runs[3].ID()); err != nil || !strings.Contains(why.Reason, "has so much free") {
+			t.Errorf("the last one: %q, %v", why.Reason, err)
+		}
+
+		var got [][]int
+		for _, f := range runs {
+			units, err := f.Wait(t.Context())
+			if err != nil {
+				t.Fatal(err)
+			}
+			got = append(got, units)
+		}
+		slices.SortFunc(got, slices.Compare)
+		if diff := cmp.Diff([][]int{{0, 1}, {0, 1}, {2, 3}, {2, 3}}, got); diff != "" {
+			t.Errorf("units (-want +got):\n%s", diff)
+		}
+		if took := time.Since(began); took < 2*time.Second {
+			t.Errorf("four runs that use two of five have taken %v", took)
+		}
+
+		workers, err := s.Workers(t.Context())
+		if err != nil || len(workers) != 1 || workers[0].Labels["kind"] != "h100" || workers[0].Resources["gpu"] != 5 {
+			t.Errorf("workers: %+v, %v", workers, err)
+		}
+	})
+}
+
+// A run can have all the memory of its worker, or nearly so.
+func TestUses_AllThatAWorkerHas(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes), scheduler.WithResource("memory_mb", 16384))
+		for _, mb := range []int{16384, 16383, 16001} {
+			within, cancel := context.WithTimeout(t.Context(), time.Minute)
+			defer cancel()
+			if _, err := apitest.Enqueue(t, s, apitest.Echo, "", scheduler.Uses("memory_mb", mb)).Wait(within); err != nil {
+				t.Errorf("a run that uses %d MB of it: %v", mb, err)
+			}
+		}
+	})
+}
+
+// A handler that ignores its end still has its GPU, and nobody else gets it meanwhile.
+func TestUses_KeepsWhatAHandlerHasThatWasCanceled(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var busy int // only one handler at a time
+		page := scheduler.NewJob[time.Duration]("print", scheduler.Uses("printer", 1))
+		s := apitest.Start(t, scheduler.WithResource("printer", 1), scheduler.WithFunc(page, func(_ context.Context, d time.Duration) error {
+			if busy++; busy > 1 {
+				t.Error("two have the printer")
+			}
+			time.Sleep(d)
+			busy--
+			return nil
+		}))
+		first := apitest.Enqueue(t, s, page, 10*time.Second)
+		synctest.Wait()
+		if err := first.Cancel(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := apitest.Enqueue(t, s, page, time.Second).Wait(t.Context()); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+// What no worker has is a reason, and not a silent wait.
+func TestRequires_SaysWhatNoWorkerHas(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes), scheduler.WithLabel("zone", "eu"), scheduler.WithResource("gpu", 2))
+		for want, opts := range map[string][]scheduler.RunOption{
+			"no live worker with its handler has zone = asia or us":                        {scheduler.Requires("zone", "us", "asia")},
+			"no live worker with its handler has kind, and zone = eu":                      {scheduler.Requires("kind"), scheduler.Requires("zone", "eu")},
+			"it needs 4 gpu, and no live worker with its handler has more than 2":          {scheduler.Uses("gpu", 4)},
+			"it needs 4321 memory_mb, and no live worker with its handler has more than 0": {scheduler.Uses("memory_mb", 4321)},
+		} {
+			f := apitest.Enqueue(t, s, apitest.Echo, "", opts...)
+			why, err := s.Explain(t.Context(), f.ID())
+			if err != nil || why.Reason != want {
+				t.Errorf("got %q, %v; want %q", why.Reason, err, want)
+			}
+			if all := strings.Join(s.Health(t.Context()).Reasons, "\n"); !strings.Contains(all, `1 runs of task "echo" wait: `+want) {
+				t.Errorf("health says %q, and not %q", all, want)
+			}
+		}
+
+		// The call's own wishes take the place of the task's.
+		near := scheduler.NewTask[string, string]("echo", scheduler.Requires("zone", "us"), scheduler.Uses("gpu", 9))
+		if _, err := apitest.Enqueue(t, s, near, "", scheduler.Requires("zone", "eu"), scheduler.Uses("gpu", 0)).Wait(t.Context()); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+func TestPlacement_RefusesWhatIsWrong(t *testing.T) {
+	for what, o := range map[string]scheduler.Option{
+		"a label without a name": scheduler.WithLabel("", "x"), "a label without a value": scheduler.WithLabel("zone", ""),
+		"none of a resource": scheduler.WithResource("gpu", 0), "a resource without a name": scheduler.WithResource("", 1),
+	} {
+		_, err := scheduler.New(o)
+		apitest.WantErr(t, what, err, scheduler.ErrInvalid)
+	}
+	_, err := scheduler.New(scheduler.WithQueue("mail", scheduler.Queue{Routing: "randomly"}))
+	apitest.WantErr(t, "an unknown routing", err, scheduler.ErrInvalid)
+	_, err = scheduler.New(scheduler.WithLabel("zone", "eu"), scheduler.WithLabel("zone", "us"))
+	apitest.WantErr(t, "two zones", err, scheduler.ErrDuplicate)
+
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
+		for what, o := range map[string]scheduler.RunOption{
+			"less than nothing": scheduler.Uses("gpu", -1), "a use of nothing": scheduler.Uses("", 1),
+			"no label": scheduler.Requires(""), "an empty value": scheduler.Requires("zone", ""),
+		} {
+			_, err := apitest.Echo.Enqueue(t.Context(), s, "", o)
+			apitest.WantErr(t, what, err, scheduler.ErrInvalid)
+		}
+	})
+}
+
+// A long run makes room for an urgent one, and goes on from where it was.
+func TestPreemptible_MakesRoomAndGoesOn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		render := scheduler.NewTask[int, int]("render", scheduler.Preemptible(), scheduler.Retry(scheduler.Backoff{Attempts: 1}))
+		s := apitest.Start(t, scheduler.WithConcurrency(1), scheduler.WithHandler(apitest.Echo, apitest.Echoes),
+			scheduler.WithHandler(render, func(ctx context.Context, frames int) (int, error) {
+				x, done := scheduler.Current(ctx), 0
+				x.Resume(&done)
+				for ; done < frames; done++ {
+					select {
+					case <-time.After(time.Second):
+					case <-ctx.Done():
+						apitest.WantErr(t, "why it is to stop", context.Cause(ctx), scheduler.ErrPreempted)
+						return 0, errors.Join(context.Cause(ctx), x.Checkpoint(done))
+					}
+				}
+				return x.Attempt(), nil
+			}))
+		began := time.Now()
+		long := apitest.Enqueue(t, s, render, 60)
+		time.Sleep(20 * time.Second)
+		asked := time.Now()
+		if _, err := apitest.Enqueue(t, s, apitest.Echo, "", scheduler.Priority(scheduler.Critical)).Wait(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		if took := time.Since(asked); took > time.Second {
+			t.Errorf("the urgent run has taken %v", took)
+		}
+		if attempts, err := long.Wait(t.Context()); err != nil || attempts != 2 {
+			t.Errorf("the long run: %d attempts, %v", attempts, err)
+		}
+		if took := time.Since(began); took > 62*time.Second {
+			t.Errorf("60 seconds of work have taken %v", took)
+		}
+	})
+}

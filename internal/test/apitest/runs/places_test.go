@@ -1,0 +1,59 @@
+package runs_test
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+)
+
+// However a run ends, the next one of its queue, its tenant and its key starts.
+func TestFieldBug12_places_are_free_after_each_end(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t,
+			scheduler.WithTenant("acme", scheduler.Tenant{Limit: 1}), scheduler.WithQueue("narrow", scheduler.Queue{Limit: 1, KeyLimit: 1}),
+			scheduler.WithHandler(apitest.Echo, func(ctx context.Context, how string) (string, error) {
+				switch how {
+				case "panic":
+					panic("as asked")
+				case "permanent":
+					return "", scheduler.Permanent(errors.New("never"))
+				case "snooze":
+					if scheduler.Current(ctx).Run().Snoozes == 0 {
+						return "", scheduler.Snooze(time.Minute)
+					}
+				case "cancel", "timeout", "expire":
+					<-ctx.Done()
+					return "", context.Cause(ctx)
+				}
+				return how, nil
+			}))
+		ask := func(how string, opts ...scheduler.RunOption) scheduler.Future[string] {
+			return apitest.Enqueue(t, s, apitest.Echo, how, append(opts, scheduler.InQueue("narrow"), scheduler.ForTenant("acme"), scheduler.Key("a"),
+				apitest.Exact(time.Second, 1))...)
+		}
+
+		for _, how := range []string{"panic", "permanent", "snooze", "cancel", "timeout", "expire"} {
+			first := ask(how, scheduler.Timeout(10*time.Second))
+			if how == "expire" { // while the first one runs
+				ask("late", scheduler.ExpireAfter(time.Second))
+			}
+			synctest.Wait()
+			if how == "cancel" {
+				if err := first.Cancel(t.Context()); err != nil {
+					t.Fatal(err)
+				}
+			}
+
+			within, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+			if got, err := ask("next").Wait(within); got != "next" || err != nil {
+				t.Errorf("after %q: got %q, %v, want the next run to succeed", how, got, err)
+			}
+			cancel()
+		}
+	})
+}

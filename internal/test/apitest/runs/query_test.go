@@ -1,0 +1,368 @@
+package runs_test
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+)
+
+func TestRuns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		fails := scheduler.NewTask[string, string]("fails", scheduler.InQueue("other"))
+		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithHandler(apitest.Echo, apitest.Echoes),
+			scheduler.WithHandler(fails, func(context.Context, string) (string, error) {
+				return "", scheduler.Permanent(errors.New("no"))
+			}))
+		names := make(map[scheduler.RunID]string)
+		note := func(name string, id scheduler.RunID) { names[id] = name }
+		note("old", apitest.Enqueue(t, s, apitest.Echo, "").ID())
+		note("later", apitest.Enqueue(t, s, apitest.Echo, "", scheduler.In(24*time.Hour)).ID())
+		time.Sleep(time.Hour) // long flushed
+		note("failed", apitest.Enqueue(t, s, fails, "").ID())
+		time.Sleep(time.Minute)
+		if err := s.Schedule(t.Context(), "sched", scheduler.Times(time.Now().Add(time.Second)), apitest.Echo.With("")); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Second + time.Millisecond) // the scheduled run has an ID of its nominal time
+		note("recent", apitest.Enqueue(t, s, apitest.Echo, "").ID())
+		synctest.Wait() // ended, and not flushed yet
+
+		type states = []scheduler.RunState
+		for _, c := range []struct {
+			name   string
+			filter scheduler.RunFilter
+			want   string
+		}{
+			{"all, the newest first", scheduler.RunFilter{}, "recent scheduled failed later old"},
+			{"by task", scheduler.RunFilter{Tasks: []string{"fails", "none"}}, "failed"},
+			{"by queue", scheduler.RunFilter{Queues: []string{"default"}}, "recent scheduled later old"},
+			{"by state", scheduler.RunFilter{States: states{scheduler.Failed, scheduler.Scheduled}}, "failed later"},
+			{"that live", scheduler.RunFilter{States: states{scheduler.Scheduled, scheduler.Ready, scheduler.Running}}, "later"},
+			{"by schedule", scheduler.RunFilter{Schedule: "sched"}, "scheduled"},
+			{"from a time on", scheduler.RunFilter{From: apitest.Epoch.Add(time.Hour)}, "recent scheduled failed"},
+			{"before a time", scheduler.RunFilter{To: apitest.Epoch.Add(time.Hour)}, "later old"},
+			{"in a range", scheduler.RunFilter{From: apitest.Epoch.Add(time.Hour), To: apitest.Epoch.Add(time.Hour + time.Minute)}, "failed"},
+			{"by several", scheduler.RunFilter{Tasks: []string{"echo"}, States: states{scheduler.Succeeded}, To: apitest.Epoch.Add(time.Minute)}, "old"},
+			{"none", scheduler.RunFilter{Tasks: []string{"none"}}, ""},
+		} {
+			var got []string
+			for _, r := range apitest.Collect(t, s.Runs(t.Context(), c.filter)) {
+				name := names[r.ID]
+				if r.Schedule == "sched" {
+					name = "scheduled"
+				}
+				got = append(got, name)
+			}
+			if diff := cmp.Diff(strings.Fields(c.want), got, cmpopts.EquateEmpty()); diff != "" {
+				t.Errorf("%s (-want +got):\n%s", c.name, diff)
+			}
+		}
+		for _, err := range s.Runs(t.Context(), scheduler.RunFilter{}) {
+			if err != nil {
+				t.Error(err)
+			}
+			break // leaving early is no fault
+		}
+	})
+}
+
+func TestGet_FromEachPlace(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		opts := []scheduler.Option{scheduler.WithDataDir(dir), scheduler.WithHandler(apitest.Echo, apitest.Echoes)}
+		s := apitest.Start(t, opts...)
+		f := apitest.Enqueue(t, s, apitest.Echo, "x", scheduler.Meta("k", "v"))
+		if _, err := f.Wait(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		want := apitest.Get(t, s, f.ID())
+		if string(want.Result) != `"x"` || want.Meta["k"] != "v" || !want.Finished.Equal(apitest.Epoch) || !want.Started.Equal(apitest.Epoch) {
+			t.Errorf("just ended: %+v", want)
+		}
+		same := func(where string) {
+			t.Helper()
+			if diff := cmp.Diff(want, apitest.Get(t, s, f.ID()), cmp.AllowUnexported(scheduler.Run{})); diff != "" {
+				t.Errorf("%s (-want +got):\n%s", where, diff)
+			}
+		}
+		time.Sleep(time.Hour)
+		same("in the history")
+		apitest.Shutdown(t, s)
+		s = apitest.Start(t, opts...)
+		same("after a restart")
+		if got, err := apitest.Echo.Future(s, f.ID()).Wait(t.Context()); got != "x" || err != nil {
+			t.Errorf("Wait after a restart: got %q, %v", got, err)
+		}
+	})
+}
+
+func TestExplain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		handle, release := apitest.Blocker()
+		flaky := scheduler.NewTask[string, string]("flaky")
+		s := apitest.Start(t, scheduler.WithConcurrency(1), scheduler.WithHandler(apitest.Block, handle), scheduler.WithTasks("nobody"),
+			scheduler.WithHandler(flaky, func(context.Context, string) (string, error) { return "", errors.New("first line\nsecond") }))
+		explain := func(id scheduler.RunID) string {
+			e, err := s.Explain(t.Context(), id)
+			if err != nil {
+				return err.Error()
+			}
+			until := ""
+			if !apitest.Closed(e).Until.IsZero() {
+				until = " until " + apitest.Closed(e).Until.Sub(apitest.Epoch).String()
+			}
+			return fmt.Sprintf("%v [%s] %s%s", e.Run.State, apitest.Closed(e).Name, e.Reason, until)
+		}
+		retried := apitest.Enqueue(t, s, flaky, "", apitest.Exact(time.Minute, 2))
+		synctest.Wait()
+		running := apitest.Enqueue(t, s, apitest.Block, 1)
+		synctest.Wait()
+		busy := apitest.Enqueue(t, s, apitest.Block, 2)
+		time.Sleep(time.Second)
+		later := apitest.Enqueue(t, s, apitest.Block, 3, scheduler.In(time.Hour))
+		nobody := apitest.Enqueue(t, s, scheduler.NewTask[int, int]("nobody"), 1)
+		apitest.WantLines(t, "explanations", []string{
+			explain(retried.ID()), explain(running.ID()), explain(busy.ID()), explain(later.ID()), explain(nobody.ID()),
+		},
+			`scheduled [due] it waits for its next attempt after: first line until 1m0s`,
+			`running [] attempt 1 runs since 2000-01-01T00:00:00Z`,
+			`ready [worker] the one slot for task "block" is in use; raise WithConcurrency`,
+			`scheduled [due] it is not due yet until 1h0m1s`,
+			`ready [handler] no live worker has a handler for task "nobody"`)
+		if e, err := s.Explain(t.Context(), running.ID()); err != nil || !e.Run.Started.Equal(apitest.Epoch) {
+			t.Errorf("a run that executes has begun at %v, %v", e.Run.Started, err)
+		}
+		if r := apitest.Get(t, s, running.ID()); !r.Started.Equal(apitest.Epoch) {
+			t.Errorf("Get: a run that executes has begun at %v", r.Started)
+		}
+		for r, err := range s.Runs(t.Context(), scheduler.RunFilter{States: []scheduler.RunState{scheduler.Running}}) {
+			if err != nil || !r.Started.Equal(apitest.Epoch) {
+				t.Errorf("Runs: a run that executes has begun at %v, %v", r.Started, err)
+			}
+		}
+		close(release)
+		if _, err := retried.Wait(t.Context()); err == nil {
+			t.Error("flaky has succeeded")
+		}
+		if err := later.Cancel(t.Context()); err != nil {
+			t.Error(err)
+		}
+		apitest.WantLines(t, "explanations", []string{explain(retried.ID()), explain(busy.ID()), explain(later.ID())},
+			`failed [] it has failed: first line`, `succeeded [] it has succeeded`, `canceled [] it was canceled`)
+		_, err := s.Explain(t.Context(), scheduler.RunID{})
+		apitest.WantErr(t, "Explain of no run", err, scheduler.ErrNotFound)
+	})
+}
+
+func TestEvents(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		opts := []scheduler.Option{scheduler.WithDataDir(dir), scheduler.WithHandler(apitest.Echo, func(_ context.Context, in string) (string, error) {
+			if in == "fail" {
+				return "", errors.New("no")
+			}
+			return "", nil
+		})}
+		s := apitest.Start(t, opts...)
+		f := apitest.Enqueue(t, s, apitest.Echo, "fail", apitest.Exact(time.Minute, 2))
+		if _, err := f.Wait(t.Context()); err == nil {
+			t.Fatal("it has succeeded")
+		}
+		history := func() (lines []string, last uint64) {
+			for _, e := range apitest.Collect(t, s.Events(t.Context(), scheduler.EventFilter{Run: f.ID()})) {
+				lines = append(lines, fmt.Sprintf("%v %s %v %s %d", e.Time.Sub(apitest.Epoch), e.Kind, e.State, e.Outcome, e.Attempt))
+				last = e.Index
+			}
+			return lines, last
+		}
+		want := []string{
+			"0s enqueued scheduled  0", "0s leased running  1", "0s rescheduled scheduled failed 1",
+			"1m0s leased running  2", "1m0s finished failed failed 2",
+		}
+		got, last := history()
+		if len(got) == len(want) { // the lease is granted a moment ahead
+			want[3] = strings.Replace(got[3], "59.99s", "1m0s", 1)
+		}
+		apitest.WantLines(t, "at once", got, append(slices.Clone(want[:3]), got[3], want[4])...)
+		time.Sleep(time.Hour)
+		flushed, _ := history()
+		apitest.WantLines(t, "from the folder", flushed, got...)
+		apitest.Shutdown(t, s)
+		s = apitest.Start(t, opts...)
+		again, _ := history()
+		apitest.WantLines(t, "after a restart", again, got...)
+
+		apitest.Enqueue(t, s, apitest.Echo, "ok")
+		synctest.Wait()
+		var kinds []string
+		for _, e := range apitest.Collect(t, s.Events(t.Context(), scheduler.EventFilter{After: last})) {
+			kinds = append(kinds, e.Kind)
+		}
+		apitest.WantLines(t, "after an index", kinds, "session_opened", "enqueued", "leased", "finished")
+	})
+}
+
+// A reader that begins with what a young scheduler says of its log has missed nothing.
+func TestEvents_after_the_start_of_a_new_scheduler(t *testing.T) {
+	for name, opts := range map[string][]scheduler.Option{
+		"with a handler":    {scheduler.WithHandler(apitest.Echo, apitest.Echoes)},
+		"without a handler": {scheduler.WithTasks(apitest.Echo.Name())},
+		"with a folder":     {scheduler.WithTasks(apitest.Echo.Name()), scheduler.WithDataDir(t.TempDir())},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s := apitest.Start(t, opts...)
+				at := s.Health(t.Context()).Applied
+				apitest.Enqueue(t, s, apitest.Echo, "")
+				time.Sleep(time.Hour) // it is in the storage by then
+				if got := apitest.Collect(t, s.Events(t.Context(), scheduler.EventFilter{After: at, Kinds: []string{"enqueued"}})); len(got) != 1 {
+					t.Errorf("got %d events, want 1", len(got))
+				}
+			})
+		})
+	}
+}
+
+func TestStats(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithHandler(apitest.Echo, apitest.Echoes))
+		apitest.Enqueue(t, s, apitest.Echo, "")
+		apitest.Enqueue(t, s, apitest.Echo, "", scheduler.In(time.Hour), scheduler.InQueue("q"))
+		if err := s.Schedule(t.Context(), "s", scheduler.Every(24*time.Hour), apitest.Echo.With("")); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Minute)
+		got, err := s.Stats(t.Context())
+		want := scheduler.Stats{
+			Live: 1, Schedules: 1, History: 1,
+			Queues: []scheduler.QueueStats{{Name: "default"}, {Name: "q", Waiting: 1}},
+		}
+		if diff := cmp.Diff(want, got); err != nil || diff != "" {
+			t.Errorf("Stats: %v (-want +got):\n%s", err, diff)
+		}
+	})
+}
+
+// A run that is taken up again is no part of the history until it has ended again.
+func TestStats_OfARunThatWasTakenUpAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		s := apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithTasks("echo"))
+		f := apitest.Enqueue(t, s, apitest.Echo, "")
+		want := func(live int, history int64) {
+			t.Helper()
+			got, err := s.Stats(t.Context())
+			if err != nil || got.Live != live || got.History != history {
+				t.Errorf("Stats: got %d live and %d ended, %v, want %d and %d", got.Live, got.History, err, live, history)
+			}
+		}
+		for range 3 {
+			want(1, 0)
+			if err := f.Cancel(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			want(0, 1)
+			if err := s.RetryNow(t.Context(), f.ID()); err != nil {
+				t.Fatal(err)
+			}
+		}
+		want(1, 0)
+		apitest.Shutdown(t, s)
+		s = apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithTasks("echo"))
+		want(1, 0)
+	})
+}
+
+func TestBackup(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithHandler(apitest.Echo, apitest.Echoes))
+		apitest.Enqueue(t, s, apitest.Echo, "")
+		var whole, cut bytes.Buffer
+		if err := s.Backup(t.Context(), &whole); err != nil || whole.Len() == 0 {
+			t.Errorf("Backup: %d bytes, %v", whole.Len(), err)
+		}
+		if err := s.Backup(t.Context(), &failing{w: &cut, left: whole.Len() / 2}); !errors.Is(err, errFull) {
+			t.Errorf("Backup to a writer that fails: %v", err)
+		}
+		if _, err := apitest.Enqueue(t, s, apitest.Echo, "").Wait(t.Context()); err != nil {
+			t.Errorf("after a failed backup: %v", err)
+		}
+	})
+}
+
+var errFull = errors.New("no room")
+
+// failing is a writer that fails after some bytes.
+type failing struct {
+	w    *bytes.Buffer
+	left int
+}
+
+func (f *failing) Write(b []byte) (int, error) {
+	if f.left -= len(b); f.left < 0 {
+		return 0, errFull
+	}
+	return f.w.Write(b)
+}
+
+func TestHealth(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.NewScheduler(t, scheduler.WithNodeID("one"))
+		if h := s.Health(t.Context()); h.OK || h.Role != "stopped" || h.Node != "one" || len(h.Reasons) != 1 {
+			t.Errorf("before Start: %+v", h)
+		}
+		if err := s.Start(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		h := s.Health(t.Context())
+		if !h.OK || h.Role != "leader" || h.Leader != "one" || !h.Volatile || h.Applied == 0 || len(h.Reasons) != 0 {
+			t.Errorf("running: %+v", h)
+		}
+		apitest.Shutdown(t, s)
+		if h := s.Health(t.Context()); h.OK || h.Role != "stopped" {
+			t.Errorf("after Shutdown: %+v", h)
+		}
+	})
+}
+
+// A run that was taken up again is what it has become, not what its older row says.
+func TestRuns_of_a_run_that_has_ended_twice(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		broken := true
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, func(_ context.Context, in string) (string, error) {
+			if broken {
+				return "", scheduler.Permanent(errors.New("broken"))
+			}
+			return in, nil
+		}))
+		f := apitest.Enqueue(t, s, apitest.Echo, "")
+		time.Sleep(time.Minute) // until it is in the history
+		failed := scheduler.RunFilter{States: []scheduler.RunState{scheduler.Failed}}
+		if got := apitest.Collect(t, s.Runs(t.Context(), failed)); len(got) != 1 {
+			t.Fatalf("failed runs: got %d, want 1", len(got))
+		}
+		broken = false
+		if err := s.RetryNow(t.Context(), f.ID()); err != nil {
+			t.Fatal(err)
+		}
+		synctest.Wait()
+		if got := apitest.Collect(t, s.Runs(t.Context(), failed)); len(got) != 0 {
+			t.Errorf("failed runs after it has succeeded: got %+v", got)
+		}
+		if got := apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{})); len(got) != 1 || got[0].State != scheduler.Succeeded {
+			t.Errorf("all runs: got %+v", got)
+		}
+	})
+}

@@ -1,0 +1,284 @@
+package runs_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"runtime"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+)
+
+// queueStats returns the counts of one queue.
+func queueStats(t *testing.T, s *scheduler.Scheduler, name string) scheduler.QueueStats {
+	t.Helper()
+	stats, err := s.Stats(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, q := range stats.Queues {
+		if q.Name == name {
+			return q
+		}
+	}
+	t.Fatalf("no queue %q in %+v", name, stats.Queues)
+	return scheduler.QueueStats{}
+}
+
+func TestQueueLimit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		handle, release := apitest.Blocker()
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Block, handle), scheduler.WithConcurrency(10),
+			scheduler.WithQueue("narrow", scheduler.Queue{Limit: 2}))
+		var futures []scheduler.Future[int]
+		for i := range 5 {
+			futures = append(futures, apitest.Enqueue(t, s, apitest.Block, i, scheduler.InQueue("narrow")))
+		}
+		other := apitest.Enqueue(t, s, apitest.Block, 9)
+		synctest.Wait()
+		want := scheduler.QueueStats{Name: "narrow", Limit: 2, Waiting: 3, Leased: 2}
+		if diff := cmp.Diff(want, queueStats(t, s, "narrow")); diff != "" {
+			t.Errorf("queue (-want +got):\n%s", diff)
+		}
+		apitest.WantState(t, s, other.ID(), scheduler.Running)
+		e, err := s.Explain(t.Context(), futures[4].ID())
+		if err != nil || apitest.Closed(e).Name != "queue_limit" || e.Reason != `queue "narrow" runs 2 at a time and 2 are running` || e.Ahead != 2 {
+			t.Errorf("Explain: got %+v, %v", e, err)
+		}
+		for i := range 6 {
+			release <- struct{}{}
+			synctest.Wait()
+			if got := queueStats(t, s, "narrow"); got.Leased > 2 {
+				t.Errorf("%d at a time after %d", got.Leased, i+1)
+			}
+		}
+		for i, f := range futures {
+			if got, err := f.Wait(t.Context()); err != nil || got != i {
+				t.Errorf("run %d: got %d, %v", i, got, err)
+			}
+		}
+	})
+}
+
+func TestWorkers_say_who_executes_what(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithNodeID("a"), scheduler.WithApp("shop", 7), scheduler.WithConcurrency(3), scheduler.WithHandler(apitest.Echo, apitest.Echoes))
+		want := []scheduler.Worker{{Node: "a", App: "shop", Generation: 7, Connected: true, Slots: 3, Tasks: []string{"echo"}, Since: apitest.Epoch, Health: 100}}
+		got, err := s.Workers(t.Context())
+		if diff := cmp.Diff(want, got); diff != "" || err != nil {
+			t.Errorf("%v (-want +got):\n%s", err, diff)
+		}
+	})
+}
+
+func TestPauseQueue(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		handle, release := apitest.Blocker()
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Block, handle))
+		first := apitest.Enqueue(t, s, apitest.Block, 1, scheduler.InQueue("q"))
+		delayed := apitest.Enqueue(t, s, apitest.Block, 2, scheduler.InQueue("q"), scheduler.In(time.Minute))
+		synctest.Wait()
+		for range 2 { // pausing twice is no fault
+			if err := s.PauseQueue(t.Context(), "q"); err != nil {
+				t.Fatal(err)
+			}
+		}
+		second := apitest.Enqueue(t, s, apitest.Block, 3, scheduler.InQueue("q"))
+		time.Sleep(time.Hour)
+		apitest.WantState(t, s, first.ID(), scheduler.Running)
+		apitest.WantState(t, s, second.ID(), scheduler.Ready)
+		apitest.WantState(t, s, delayed.ID(), scheduler.Ready)
+		if e, err := s.Explain(t.Context(), second.ID()); err != nil || apitest.Closed(e).Name != "paused" || e.Reason != `queue "q" is paused` {
+			t.Errorf("Explain: got %+v, %v", e, err)
+		}
+		if err := s.ResumeQueue(t.Context(), "q"); err != nil {
+			t.Fatal(err)
+		}
+		synctest.Wait()
+		for _, f := range []scheduler.Future[int]{second, delayed} {
+			apitest.WantState(t, s, f.ID(), scheduler.Running)
+		}
+		close(release)
+	})
+}
+
+func TestPauseQueue_InTheLastMoment(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
+		f := apitest.Enqueue(t, s, apitest.Echo, "", scheduler.In(time.Minute), scheduler.InQueue("q"))
+		time.Sleep(time.Minute - 5*time.Millisecond) // released ahead already
+		apitest.WantState(t, s, f.ID(), scheduler.Assigned)
+		if e, err := s.Explain(t.Context(), f.ID()); err != nil || apitest.Closed(e).Name != "due" || !apitest.Closed(e).Until.Equal(apitest.Epoch.Add(time.Minute)) {
+			t.Errorf("Explain: got %+v, %v", e, err)
+		}
+		time.Sleep(5 * time.Millisecond)
+		synctest.Wait()
+		apitest.WantState(t, s, f.ID(), scheduler.Succeeded)
+	})
+}
+
+func TestPriority(t *testing.T) {
+	t.Run("higher classes first, then by the time they are due", func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			var notes apitest.Journal
+			s := apitest.Start(t, scheduler.WithConcurrency(1), scheduler.WithHandler(apitest.Echo, func(_ context.Context, in string) (string, error) {
+				notes.Add("%s", in)
+				return "", nil
+			}))
+			if err := s.PauseQueue(t.Context(), scheduler.DefaultQueue); err != nil {
+				t.Fatal(err)
+			}
+			classes := []scheduler.PriorityClass{scheduler.Normal, scheduler.Low, scheduler.Critical, scheduler.High}
+			for round := range 2 {
+				for _, class := range classes {
+					apitest.Enqueue(t, s, apitest.Echo, fmt.Sprintf("%d.%d", class, round), scheduler.Priority(class))
+				}
+				time.Sleep(time.Second)
+			}
+			if err := s.ResumeQueue(t.Context(), scheduler.DefaultQueue); err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(time.Second)
+			apitest.WantLines(t, "order", notes.Take(), "3.0", "3.1", "2.0", "2.1", "1.0", "1.1", "0.0", "0.1")
+		})
+	})
+	t.Run("waiting raises the class, so nothing starves", func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			hold := scheduler.NewTask[string, string]("hold")
+			s := apitest.Start(t, scheduler.WithConcurrency(1), scheduler.WithHandler(hold, func(_ context.Context, in string) (string, error) {
+				time.Sleep(2 * time.Second)
+				return "", nil
+			}))
+			var low scheduler.Future[string]
+			for i := range 300 { // twice as much High work as there is room for
+				apitest.Enqueue(t, s, hold, "", scheduler.Priority(scheduler.High))
+				if i == 0 {
+					low = apitest.Enqueue(t, s, hold, "", scheduler.Priority(scheduler.Low))
+				}
+				time.Sleep(time.Second)
+			}
+			r := apitest.Get(t, s, low.ID())
+			if r.State != scheduler.Succeeded || r.Finished.Sub(apitest.Epoch) > 5*time.Minute {
+				t.Errorf("the low run: %v at %v", r.State, r.Finished)
+			}
+			for range apitest.Live(t, s) {
+				time.Sleep(2 * time.Second)
+			}
+		})
+	})
+}
+
+func TestWithQueue_AfterRestart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		opts := func(limit int) []scheduler.Option {
+			return []scheduler.Option{
+				scheduler.WithDataDir(dir), scheduler.WithHandler(apitest.Echo, apitest.Echoes),
+				scheduler.WithQueue("q", scheduler.Queue{Limit: limit}),
+			}
+		}
+		s := apitest.Start(t, opts(3)...)
+		if err := s.PauseQueue(t.Context(), "q"); err != nil {
+			t.Fatal(err)
+		}
+		apitest.Shutdown(t, s)
+		s = apitest.Start(t, opts(4)...)
+		want := scheduler.QueueStats{Name: "q", Limit: 4, Paused: true}
+		if diff := cmp.Diff(want, queueStats(t, s, "q")); diff != "" {
+			t.Errorf("the new limit holds and the pause stays (-want +got):\n%s", diff)
+		}
+
+		if err := s.SetQueue(t.Context(), "q", scheduler.Queue{Limit: 9}); err != nil {
+			t.Fatal(err)
+		}
+		apitest.Shutdown(t, s)
+		s = apitest.Start(t, opts(4)...)
+		if got := queueStats(t, s, "q"); got.Limit != 9 {
+			t.Errorf("the limit that was set by hand is %d after a restart, want 9", got.Limit)
+		}
+	})
+}
+
+func TestSetQueue(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		handle, release := apitest.Blocker()
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Block, handle), scheduler.WithConcurrency(10), scheduler.WithQueue("q", scheduler.Queue{Limit: 1}))
+		for i := range 5 {
+			apitest.Enqueue(t, s, apitest.Block, i, scheduler.InQueue("q"))
+		}
+
+		// A change holds at once: more runs start under a higher limit, and those that have
+		// started go on under a lower one.
+		for _, c := range []struct{ limit, running int }{{1, 1}, {3, 3}, {2, 3}, {0, 5}} {
+			if err := s.SetQueue(t.Context(), "q", scheduler.Queue{Limit: c.limit}); err != nil {
+				t.Fatal(err)
+			}
+			synctest.Wait()
+			if got := queueStats(t, s, "q"); got.Limit != c.limit || got.Leased != c.running {
+				t.Errorf("limit %d: got %+v, want %d runs to execute", c.limit, got, c.running)
+			}
+		}
+		close(release)
+
+		apitest.WantErr(t, "a negative limit", s.SetQueue(t.Context(), "q", scheduler.Queue{Limit: -1}), scheduler.ErrInvalid)
+		apitest.WantErr(t, "a queue without a name", s.SetQueue(t.Context(), "", scheduler.Queue{}), scheduler.ErrInvalid)
+	})
+}
+
+// A queue that is to run 20 at a time runs 20, and a critical run does not wait for one of them.
+func TestWithConcurrency_IsOrdinaryRuns(t *testing.T) {
+	limit := func(n int) scheduler.Option { return scheduler.WithQueue("default", scheduler.Queue{Limit: n}) }
+	for name, c := range map[string]struct {
+		opts   []scheduler.Option
+		want   int
+		warned bool
+	}{
+		"as many as are asked for": {[]scheduler.Option{scheduler.WithConcurrency(20)}, 20, false},
+		"32 by default":            {nil, max(32, 4*runtime.GOMAXPROCS(0)), false},
+		"as many as the queue may": {[]scheduler.Option{scheduler.WithConcurrency(20), limit(20)}, 20, false},
+		"fewer than the queue may": {[]scheduler.Option{scheduler.WithConcurrency(20), limit(21)}, 20, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var log lines
+				handle, release := apitest.Blocker()
+				s := apitest.Start(t, append(c.opts, scheduler.WithHandler(apitest.Block, handle), scheduler.WithLogger(slog.New(slog.NewTextHandler(&log, nil))))...)
+				for i := range 2 * c.want {
+					apitest.Enqueue(t, s, apitest.Block, i)
+				}
+				urgent := apitest.Enqueue(t, s, apitest.Block, 0, scheduler.Priority(scheduler.Critical), scheduler.InQueue("urgent"))
+				synctest.Wait()
+				if got := queueStats(t, s, "default").Leased; got != c.want {
+					t.Errorf("%d run, want %d", got, c.want)
+				}
+				apitest.WantState(t, s, urgent.ID(), scheduler.Running)
+				want := `msg="queue cannot reach its limit: raise WithConcurrency" queue=default limit=21 slots=20`
+				if got := strings.Contains(log.String(), want); got != c.warned {
+					t.Errorf("warned: %v, want %v:\n%s", got, c.warned, log.String())
+				}
+				close(release)
+			})
+		})
+	}
+}
+
+// A program that pauses each queue that there is would stop at that one.
+func TestPauseQueue_that_is_refused_makes_no_queue(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t)
+		if err := s.PauseQueue(t.Context(), "mial"); !errors.Is(err, scheduler.ErrNotFound) {
+			t.Errorf("got %v, want ErrNotFound", err)
+		}
+		if stats, err := s.Stats(t.Context()); err != nil || len(stats.Queues) > 0 {
+			t.Errorf("there are the queues %+v, %v; want none", stats.Queues, err)
+		}
+	})
+}

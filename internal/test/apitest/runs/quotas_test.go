@@ -1,0 +1,398 @@
+package runs_test
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+)
+
+// overloaded returns the error of a call that a quota has refused.
+func overloaded(t *testing.T, what string, err error) scheduler.OverloadedError {
+	t.Helper()
+	busy := new(scheduler.OverloadedError)
+	if !errors.As(err, &busy) {
+		t.Fatalf("%s: got %v, want an OverloadedError", what, err)
+	}
+	return *busy
+}
+
+func TestMaxWaiting_refuses_new_runs_alone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		handle, release := apitest.Blocker()
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Block, handle),
+			scheduler.WithTenant("acme", scheduler.Tenant{Limit: 1, MaxWaiting: 3}), scheduler.WithQueue("small", scheduler.Queue{Limit: 1, MaxWaiting: 1}))
+		ask := func(n int, opts ...scheduler.RunOption) error {
+			_, err := apitest.Block.EnqueueMany(t.Context(), s, make([]int, n), opts...)
+			synctest.Wait()
+			return err
+		}
+		acme, small := scheduler.ForTenant("acme"), scheduler.InQueue("small")
+		for _, n := range []int{1, 2, 1} { // the first one runs
+			if err := ask(n, acme); err != nil {
+				t.Fatal(err)
+			}
+		}
+		busy := overloaded(t, "a run too many", ask(1, acme))
+		if busy.Tenant != "acme" || busy.What != `tenant "acme" has 3 runs waiting, and may have 3` || busy.RetryAfter < 800*time.Millisecond || busy.RetryAfter > 1200*time.Millisecond {
+			t.Errorf("got %+v, want the quota of acme and about a second", busy)
+		}
+		if err := ask(1); err != nil {
+			t.Errorf("a run of another tenant: %v", err)
+		}
+		release <- struct{}{}
+		synctest.Wait()
+		if err := ask(1, acme); err != nil {
+			t.Errorf("once there is room: %v", err)
+		}
+
+		for _, ok := range []bool{true, true, false} {
+			if err := ask(1, small); (err == nil) != ok {
+				t.Errorf("a run in the small queue: %v, want it accepted: %v", err, ok)
+			}
+		}
+		if busy := overloaded(t, "a run too many in the queue", ask(1, small)); busy.Tenant != "" {
+			t.Errorf("the queue is full, and not the quota of tenant %q", busy.Tenant)
+		}
+		close(release)
+	})
+}
+
+// A schedule goes on ticking whatever waits, and its ledger says what became of each tick.
+func TestMaxWaiting_blocks_ticks(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes), scheduler.WithTenant("acme", scheduler.Tenant{MaxWaiting: 1}),
+			scheduler.WithSchedule("hourly", scheduler.Every(time.Hour), apitest.Echo.With("", scheduler.ForTenant("acme"))))
+		if err := s.PauseTenant(t.Context(), "acme"); err != nil {
+			t.Fatal(err)
+		}
+		apitest.Enqueue(t, s, apitest.Echo, "", scheduler.ForTenant("acme"))
+		time.Sleep(90 * time.Minute)
+		if err := s.ResumeTenant(t.Context(), "acme"); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Hour)
+		var got []string
+		for _, tick := range apitest.Collect(t, s.Ticks(t.Context(), "hourly", apitest.Epoch, time.Now())) {
+			got = append(got, tick.Outcome.String()+": "+tick.Reason)
+		}
+		apitest.WantLines(t, "ticks", got, `blocked: tenant "acme" has 1 runs waiting, and may have 1`, "ran: ")
+	})
+}
+
+// The tick that an outage has cost is late anyway: it waits until there is room.
+func TestMaxWaiting_does_not_block_the_tick_that_was_missed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		opts := []scheduler.Option{
+			scheduler.WithDataDir(t.TempDir()), scheduler.WithHandler(apitest.Echo, apitest.Echoes),
+			scheduler.WithQueue("bank", scheduler.Queue{MaxWaiting: 1}),
+			scheduler.WithSchedule("payroll", scheduler.Cron("0 2 * * *"), apitest.Echo.With("", scheduler.InQueue("bank"))),
+		}
+		s := apitest.Start(t, opts...)
+		if err := s.PauseQueue(t.Context(), "bank"); err != nil {
+			t.Fatal(err)
+		}
+		apitest.Enqueue(t, s, apitest.Echo, "", scheduler.InQueue("bank"))
+		apitest.Shutdown(t, s)
+		time.Sleep(3 * time.Hour)
+
+		s = apitest.Start(t, opts...)
+		time.Sleep(65 * time.Second)
+		two := apitest.Epoch.Add(2 * time.Hour)
+		tick, err := s.ExplainTick(t.Context(), "payroll", two)
+		if want := "it waits for its turn: its queue or its tenant has as many runs waiting as it may"; err != nil || !strings.HasPrefix(tick.Reason, want) {
+			t.Errorf("got %q, %v, want %q", tick.Reason, err, want)
+		}
+		if err := s.ResumeQueue(t.Context(), "bank"); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Minute)
+		if tick, err = s.ExplainTick(t.Context(), "payroll", two); err != nil || tick.Outcome != scheduler.TickRan {
+			t.Errorf("once there is room: %+v, %v", tick, err)
+		}
+	})
+}
+
+// What is asked for by hand is refused, and ticks that are made up later wait until there is room.
+func TestMaxWaiting_holds_for_all_starts_of_a_schedule(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes), scheduler.WithTenant("acme", scheduler.Tenant{MaxWaiting: 1}),
+			scheduler.WithSchedule("hourly", scheduler.Cron("0 * * * *"), apitest.Echo.With("", scheduler.ForTenant("acme"))))
+		if err := s.PauseTenant(t.Context(), "acme"); err != nil {
+			t.Fatal(err)
+		}
+		from := time.Now().Add(time.Second)
+		apitest.Enqueue(t, s, apitest.Echo, "", scheduler.ForTenant("acme"))
+		time.Sleep(3*time.Hour + time.Minute)
+		_, err := s.RunNow(t.Context(), "hourly")
+		if busy := overloaded(t, "a run by hand", err); busy.Tenant != "acme" {
+			t.Errorf("got %+v, want the tenant's quota", busy)
+		}
+		if n, err := s.Backfill(t.Context(), "hourly", from, time.Now(), 0); n != 3 || err != nil {
+			t.Fatalf("backfill: %d ticks, %v", n, err)
+		}
+		time.Sleep(time.Minute)
+		stats, err := s.Stats(t.Context())
+		if err != nil || stats.Live != 1 {
+			t.Errorf("while the tenant has as many as it may: %d runs, %v, want the first alone", stats.Live, err)
+		}
+
+		if err := s.ResumeTenant(t.Context(), "acme"); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Minute)
+		var ran int
+		for _, tick := range apitest.Collect(t, s.Ticks(t.Context(), "hourly", from, time.Now())) {
+			if tick.Outcome == scheduler.TickRan {
+				ran++
+			}
+		}
+		if ran != 3 {
+			t.Errorf("once there was room, %d of 3 ticks ran", ran)
+		}
+	})
+}
+
+// Of ticks that may run beside each other, no more are made up at a time than there is room for.
+func TestMaxWaiting_holds_for_ticks_made_up_together(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes), scheduler.WithTenant("acme", scheduler.Tenant{MaxWaiting: 2}),
+			scheduler.WithSchedule("hourly", scheduler.Cron("0 * * * *"), apitest.Echo.With("", scheduler.ForTenant("acme")),
+				scheduler.Overlap(scheduler.OverlapAllow)))
+		if err := s.PauseTenant(t.Context(), "acme"); err != nil {
+			t.Fatal(err)
+		}
+		from := time.Now().Add(time.Second)
+		early := []scheduler.Future[string]{
+			apitest.Enqueue(t, s, apitest.Echo, "", scheduler.ForTenant("acme")), apitest.Enqueue(t, s, apitest.Echo, "", scheduler.ForTenant("acme")),
+		}
+		time.Sleep(5*time.Hour + time.Minute)
+		for _, run := range early {
+			if err := run.Cancel(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+		}
+
+		if n, err := s.Backfill(t.Context(), "hourly", from, time.Now(), 0); n != 5 || err != nil {
+			t.Fatalf("backfill: %d ticks, %v", n, err)
+		}
+		time.Sleep(time.Minute)
+		if n := apitest.Live(t, s); n != 2 {
+			t.Errorf("%d runs of the tenant wait, want the 2 that may", n)
+		}
+	})
+}
+
+// The last part of a queue's room is not for runs of class Low.
+func TestMaxWaiting_keeps_room_for_others(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes), scheduler.WithQueue("small", scheduler.Queue{MaxWaiting: 10}))
+		if err := s.PauseQueue(t.Context(), "small"); err != nil {
+			t.Fatal(err)
+		}
+		ask := func(n int, class scheduler.PriorityClass) error {
+			_, err := apitest.Echo.EnqueueMany(t.Context(), s, make([]string, n), scheduler.InQueue("small"), scheduler.Priority(class))
+			return err
+		}
+		if err := ask(7, scheduler.Low); err != nil {
+			t.Fatal(err)
+		}
+		overloaded(t, "a run of class Low beyond 7", ask(1, scheduler.Low))
+		apitest.WantErr(t, "more of class Low than there is ever room for", ask(8, scheduler.Low), scheduler.ErrInvalid)
+		if err := ask(3, scheduler.Normal); err != nil {
+			t.Errorf("runs of class Normal: %v", err)
+		}
+	})
+}
+
+func TestCalls_and_MaxSchedules(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes),
+			scheduler.WithTenant("acme", scheduler.Tenant{Calls: scheduler.Rate{N: 1, Per: time.Second}, MaxSchedules: 1}))
+		acme := scheduler.ForTenant("acme")
+		if _, err := apitest.Echo.EnqueueMany(t.Context(), s, make([]string, 10), acme); err != nil {
+			t.Fatalf("many runs in one call: %v", err)
+		}
+		_, err := apitest.Echo.Enqueue(t.Context(), s, "", acme)
+		if busy := overloaded(t, "a call too soon", err); busy.RetryAfter != 10*time.Second || busy.Tenant != "acme" {
+			t.Errorf("got %+v, want to come back in 10s", busy)
+		}
+		time.Sleep(10 * time.Second)
+
+		hourly := func(id string) error {
+			return s.Schedule(t.Context(), id, scheduler.Every(time.Hour), apitest.Echo.With("", acme))
+		}
+		if err := hourly("first"); err != nil {
+			t.Fatal(err)
+		}
+		if busy := overloaded(t, "a schedule too many", hourly("second")); busy.RetryAfter != 0 {
+			t.Errorf("got %+v, want to be told that waiting does not help", busy)
+		}
+		if err := s.DeleteSchedule(t.Context(), "first"); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Second)
+		if err := hourly("second"); err != nil {
+			t.Errorf("in the place of a deleted one: %v", err)
+		}
+	})
+}
+
+// A schedule that gets another tenant is one more of that tenant.
+func TestMaxSchedules_holds_for_schedules_that_change_hands(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes), scheduler.WithTenant("acme", scheduler.Tenant{MaxSchedules: 1}))
+		set := func(id, input string, opts ...scheduler.RunOption) error {
+			return s.Schedule(t.Context(), id, scheduler.Every(time.Hour), apitest.Echo.With(input, opts...))
+		}
+		acme := scheduler.ForTenant("acme")
+		for _, err := range []error{set("first", "", acme), set("second", ""), set("first", "other input", acme)} {
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+		err := s.Schedule(t.Context(), "second", scheduler.Every(time.Hour), apitest.Echo.With("", acme), scheduler.Canary{Share: 1})
+		if busy := overloaded(t, "a trial for the tenant", err); busy.Tenant != "acme" {
+			t.Errorf("got %+v, want the quota of acme", busy)
+		}
+		if busy := overloaded(t, "a second schedule for the tenant", set("second", "", acme)); busy.Tenant != "acme" {
+			t.Errorf("got %+v, want the quota of acme", busy)
+		}
+	})
+}
+
+// Whoever changes schedules asks as often as who makes them. What the application declares is no call of the tenant: a release may have
+// thousands of new schedules, and the tenant's own calls must not wait for them.
+func TestCalls_count_what_is_asked_of_schedules(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		opts := []scheduler.Option{
+			scheduler.WithHandler(apitest.Echo, apitest.Echoes),
+			scheduler.WithTenant(scheduler.AnyTenant, scheduler.Tenant{Calls: scheduler.Rate{N: 1, Per: time.Hour}}),
+		}
+		for _, id := range []string{"a", "b", "c"} {
+			opts = append(opts, scheduler.WithSchedule(id, scheduler.Every(time.Hour), apitest.Echo.With("")))
+		}
+		s := apitest.Start(t, opts...)
+		if h := s.Health(t.Context()); len(h.Reasons) > 0 {
+			t.Errorf("after the start: %q", h.Reasons)
+		}
+
+		set := func(input string) error {
+			return s.Schedule(t.Context(), "a", scheduler.Every(time.Hour), apitest.Echo.With(input))
+		}
+		if err := set("one"); err != nil {
+			t.Fatal(err)
+		}
+		if busy := overloaded(t, "a second change", set("two")); busy.RetryAfter != time.Hour {
+			t.Errorf("got %+v, want to come back in an hour", busy)
+		}
+		time.Sleep(time.Hour)
+		if err := set("two"); err != nil {
+			t.Errorf("an hour later: %v", err)
+		}
+		time.Sleep(time.Minute) // no tick is due now
+		_, err := s.RunNow(t.Context(), "b")
+		overloaded(t, "a start by hand, which is a call too", err)
+		time.Sleep(time.Hour)
+		if _, err := s.RunNow(t.Context(), "b"); err != nil {
+			t.Errorf("a start by hand another hour later: %v", err)
+		}
+		_, err = apitest.Echo.Enqueue(t.Context(), s, "")
+		overloaded(t, "a call after it", err)
+	})
+}
+
+// What holds for all tenants holds for schedules without one too. That must not keep the application from starting.
+func TestMaxSchedules_lets_the_application_start(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes), scheduler.WithTenant(scheduler.AnyTenant, scheduler.Tenant{MaxSchedules: 1}),
+			scheduler.WithSchedule("first", scheduler.Every(time.Hour), apitest.Echo.With("")),
+			scheduler.WithSchedule("second", scheduler.Every(time.Hour), apitest.Echo.With("")))
+		if h := s.Health(t.Context()); !h.OK || len(h.Reasons) != 1 || !strings.Contains(h.Reasons[0], `"second"`) {
+			t.Errorf("Health: got %+v, want the schedule that is not in force", h)
+		}
+		if err := s.SetTenant(t.Context(), "", scheduler.Tenant{MaxSchedules: scheduler.Unlimited}); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Minute)
+		if h := s.Health(t.Context()); len(h.Reasons) > 0 {
+			t.Errorf("once there is room: %q", h.Reasons)
+		}
+	})
+}
+
+// A node that refuses a call asks nobody, and nothing is written meanwhile. So it must know itself what time it is.
+func TestCalls_are_free_again_while_nothing_else_happens(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes),
+			scheduler.WithTenant("acme", scheduler.Tenant{Calls: scheduler.Rate{N: 1, Per: time.Minute}}))
+		for range 3 {
+			if _, err := apitest.Enqueue(t, s, apitest.Echo, "", scheduler.ForTenant("acme")).Wait(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(2 * time.Minute)
+		}
+	})
+}
+
+// To wait would not help a call that is larger than its quota: a handler that came back with it would do so for ever.
+func TestMaxWaiting_refuses_for_good_what_never_fits(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes), scheduler.WithTenant("acme", scheduler.Tenant{MaxWaiting: 3}))
+		_, err := apitest.Echo.EnqueueMany(t.Context(), s, make([]string, 4), scheduler.ForTenant("acme"))
+		apitest.WantErr(t, "4 runs where 3 may wait", err, scheduler.ErrInvalid)
+		if _, err := apitest.Echo.EnqueueMany(t.Context(), s, make([]string, 3), scheduler.ForTenant("acme")); err != nil {
+			t.Errorf("as many as may wait: %v", err)
+		}
+	})
+}
+
+// A handler that is refused comes back when there may be room, and spends no attempt.
+func TestOverloaded_handler_is_called_again(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		spread := scheduler.NewJob[int]("spread", scheduler.ForTenant("acme"), scheduler.Retry(scheduler.Backoff{Attempts: 1}))
+		var s *scheduler.Scheduler
+		s = apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes),
+			scheduler.WithTenant("acme", scheduler.Tenant{Calls: scheduler.Rate{N: 1, Per: time.Minute}}),
+			scheduler.WithFunc(spread, func(ctx context.Context, _ int) error {
+				_, err := apitest.Echo.Enqueue(ctx, s, "")
+				return err
+			}))
+		f := apitest.Enqueue(t, s, spread, 0)
+		if _, err := f.Wait(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		if r := apitest.Get(t, s, f.ID()); r.Snoozes != 1 || r.Finished.Sub(apitest.Epoch) < time.Minute {
+			t.Errorf("after %d snoozes at %v", r.Snoozes, r.Finished)
+		}
+	})
+}
+
+// Who is refused comes back when there is probably room: a run takes ten seconds here, and one after the other starts.
+func TestMaxWaiting_says_when_there_is_room(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		long := scheduler.NewJob[int]("long", scheduler.InQueue("small"))
+		s := apitest.Start(t, scheduler.WithQueue("small", scheduler.Queue{Limit: 1, MaxWaiting: 10}),
+			scheduler.WithFunc(long, func(context.Context, int) error { time.Sleep(10 * time.Second); return nil }))
+		if _, err := long.EnqueueMany(t.Context(), s, make([]int, 10)); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(5 * time.Second)
+		ask := func(n int) time.Duration {
+			_, err := long.EnqueueMany(t.Context(), s, make([]int, n))
+			return overloaded(t, "too many", err).RetryAfter
+		}
+		ask(4)
+		time.Sleep(30 * time.Second)
+		for n, want := range map[int]time.Duration{5: 10 * time.Second, 7: 30 * time.Second} { // six wait, and ten may
+			if got := ask(n); got < want*8/10 || got > want*12/10 {
+				t.Errorf("%d runs: come back in %v, want about %v", n, got, want)
+			}
+		}
+	})
+}

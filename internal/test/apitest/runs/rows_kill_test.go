@@ -1,0 +1,163 @@
+package runs_test
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+)
+
+// The attempt of a killed node is declared lost, the retry policy applies, and
+// later ticks run. Nobody resets anything by hand.
+func TestFieldBug05_KilledInTheMiddleOfARun(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		var notes apitest.Journal
+		opts := func(dir string) []scheduler.Option {
+			return []scheduler.Option{scheduler.WithDataDir(dir), scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
+				x := scheduler.Current(ctx)
+				notes.Add("%v: attempt %d of %v", time.Since(apitest.Epoch), x.Attempt(), x.ScheduledAt().Sub(apitest.Epoch))
+				time.Sleep(50 * time.Second)
+				return "", nil
+			})}
+		}
+		s := apitest.Start(t, opts(dir)...)
+		apitest.MustSchedule(t, s, "s", scheduler.Cron("*/10 * * * * *"))
+		time.Sleep(15 * time.Second)
+		left := apitest.Killed(t, dir)
+		apitest.Shutdown(t, s) // takes until 60 s
+		notes.Take()
+		time.Sleep(5 * time.Second)
+		s = apitest.Start(t, opts(left)...)
+		time.Sleep(100 * time.Second)
+		got := notes.Take()
+		if len(got) != 2 || !strings.Contains(got[0], "attempt 2 of 10s") || !strings.Contains(got[1], "attempt 1") {
+			t.Errorf("attempts: %q, want the second of the lost run, then a new run", got)
+		}
+		found := false
+		for _, r := range apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{States: []scheduler.RunState{scheduler.Succeeded}})) {
+			lost := r.Nominal.Equal(apitest.Epoch.Add(10 * time.Second))
+			found = found || lost
+			if lost && (r.Crashes != 1 || r.Attempts[0].Outcome != "crashed" || r.Attempts[0].Error != "worker lost") {
+				t.Errorf("the lost attempt is not on record: %+v", r)
+			}
+		}
+		if !found {
+			t.Error("the lost run has not succeeded")
+		}
+	})
+}
+
+// A queued job whose worker is killed is taken over; if it was killed after the
+// handler's return the handler may run twice, but one result is kept.
+func TestFieldBug10_KilledWithATaskInHand(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		handle, release := apitest.Blocker()
+		s := apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithHandler(apitest.Block, handle))
+		f := apitest.Enqueue(t, s, apitest.Block, 7)
+		left := apitest.Killed(t, dir)
+		close(release)
+		if _, err := f.Wait(t.Context()); err != nil {
+			t.Error(err)
+		}
+		apitest.Shutdown(t, s)
+		s = apitest.Start(t, scheduler.WithDataDir(left), scheduler.WithHandler(apitest.Block, handle))
+		got, err := apitest.Block.Future(s, f.ID()).Wait(t.Context())
+		r := apitest.Get(t, s, f.ID())
+		if got != 7 || err != nil || r.Attempt != 2 || r.Crashes != 1 || r.Failures != 0 {
+			t.Errorf("got %d, %v: %+v", got, err, r)
+		}
+	})
+}
+
+// A handler that only waits has no part in the loss of its process, however often that happens.
+func TestKilledWhileAHandlerWaits_TheRunGoesOn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		flow := scheduler.NewTask[string, string]("flow")
+		opts := func(dir string) []scheduler.Option {
+			return []scheduler.Option{
+				scheduler.WithDataDir(dir), scheduler.WithHandler(apitest.Echo, apitest.Echoes),
+				scheduler.WithHandler(flow, func(ctx context.Context, in string) (string, error) {
+					return apitest.Echo.Step(ctx, "later", in, scheduler.In(10*time.Minute)).Wait(ctx)
+				}),
+			}
+		}
+
+		s := apitest.Start(t, opts(dir)...)
+		f := apitest.Enqueue(t, s, flow, "done", apitest.Exact(time.Second, 1))
+		for range 4 {
+			time.Sleep(10 * time.Second)
+			left := apitest.Killed(t, dir)
+			ctx, cancel := context.WithCancel(t.Context())
+			cancel()
+			s.Shutdown(ctx) // the old process is of no interest any more
+			dir = left
+			s = apitest.Start(t, opts(dir)...)
+		}
+		got, err := flow.Future(s, f.ID()).Wait(t.Context())
+		if r := apitest.Get(t, s, f.ID()); got != "done" || err != nil || r.Crashes != 0 {
+			t.Errorf("got %q, %v: %+v", got, err, r)
+		}
+	})
+}
+
+// A run that kills its process is stopped by the number of its attempts, with the
+// reason; the healthy ones beside it run.
+func TestFieldBug16_PoisonRun(t *testing.T) {
+	for attempts, starts := range map[uint32]int{1: 1, 2: 2, 3: 3, 25: 3} {
+		t.Run(fmt.Sprintf("%d attempts", attempts), func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				dir := t.TempDir()
+				started := 0
+				work := scheduler.NewTask[string, string]("work", scheduler.InQueue("narrow"))
+				opts := func(dir string) []scheduler.Option {
+					return []scheduler.Option{
+						scheduler.WithDataDir(dir), scheduler.WithQueue("narrow", scheduler.Queue{Limit: 1}),
+						scheduler.WithHandler(work, func(ctx context.Context, in string) (string, error) {
+							if in == "poison" {
+								started++
+								<-ctx.Done() // the copy of the folder is as if it had ended the process
+								return "", ctx.Err()
+							}
+							return "", nil
+						}),
+					}
+				}
+				s := apitest.Start(t, opts(dir)...)
+				poison := apitest.Enqueue(t, s, work, "poison", apitest.Exact(time.Second, attempts))
+				var healthy []scheduler.Future[string]
+				for range 10 {
+					healthy = append(healthy, apitest.Enqueue(t, s, work, ""))
+				}
+				for range 5 {
+					synctest.Wait()
+					time.Sleep(time.Minute)
+					left := apitest.Killed(t, dir)
+					ctx, cancel := context.WithCancel(t.Context())
+					cancel()
+					s.Shutdown(ctx) // the old process is of no interest any more
+					time.Sleep(time.Minute)
+					dir = left
+					s = apitest.Start(t, opts(dir)...)
+				}
+				time.Sleep(time.Minute)
+				_, err := work.Future(s, poison.ID()).Wait(t.Context())
+				apitest.WantErr(t, "Wait for the poison", err, scheduler.ErrWorkerLost)
+				r := apitest.Get(t, s, poison.ID())
+				if r.State != scheduler.Failed || !strings.HasPrefix(r.Error, "worker lost: ") || started != starts {
+					t.Errorf("%d starts, want %d: %+v", started, starts, r)
+				}
+				for _, f := range healthy {
+					apitest.WantState(t, s, f.ID(), scheduler.Succeeded)
+				}
+			})
+		})
+	}
+}

@@ -1,0 +1,111 @@
+package runs_test
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+)
+
+// branch is the task of all steps of this test: it gives on what it gets, with its own letter, unless that fails.
+var branch = scheduler.NewTask[string, string]("branch", apitest.Exact(time.Second, 3))
+
+// branches asks for A, then B and C, and after B for D and then E.
+func branches(ctx context.Context, fails string) []scheduler.Future[string] {
+	give := func(name string, opts ...scheduler.StepOption) scheduler.Future[string] {
+		if strings.Contains(fails, name) {
+			name += " fails"
+		}
+		return branch.Step(ctx, name[:1], name, opts...)
+	}
+	a := give("A")
+	b := branch.From(ctx, "B", a, scheduler.InQueue("of B"))
+	c := give("C", scheduler.Needs(a))
+	d := give("D", scheduler.Needs(b), scheduler.In(3*time.Hour))
+	return []scheduler.Future[string]{a, b, c, d, branch.From(ctx, "E", d)}
+}
+
+// No step stays pending in a workflow that is over, and the workflow is over once all that can still run has ended.
+func TestFieldBug25_StepsBehindAFailure(t *testing.T) {
+	waits, hands := scheduler.NewTask[string, string]("waits"), scheduler.NewTask[string, string]("hands over")
+	for _, tt := range []struct {
+		name, fails string
+		cancelB     bool
+		want        string // the states of A to E
+	}{
+		{"C and D fail", "CD", false, "succeeded succeeded failed failed skipped"},
+		{"C fails", "C", false, "succeeded succeeded failed succeeded succeeded"},
+		{"B is canceled in its queue", "", true, "succeeded canceled succeeded skipped skipped"},
+		{"none fails, and the others' history is dropped meanwhile", "", false, "succeeded succeeded succeeded succeeded succeeded"},
+	} {
+		for _, form := range []scheduler.Task[string, string]{waits, hands} {
+			t.Run(tt.name+", "+form.Name(), func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					s := apitest.Start(t, apitest.Quiet, scheduler.WithRetention(scheduler.Retention{MaxAge: time.Minute}), scheduler.WithQueue("of B", scheduler.Queue{}),
+						scheduler.WithHandler(branch, func(_ context.Context, in string) (string, error) {
+							if strings.Contains(in, "fails") {
+								return "", errors.New(in)
+							}
+							return in, nil
+						}),
+						scheduler.WithWorkflow(hands, func(ctx context.Context, fails string) (scheduler.Future[string], error) {
+							return branches(ctx, fails)[4], nil
+						}),
+						scheduler.WithHandler(waits, func(ctx context.Context, fails string) (last string, err error) {
+							for _, step := range branches(ctx, fails) {
+								var wrong error
+								if last, wrong = step.Wait(ctx); wrong != nil {
+									err = wrong
+								}
+							}
+							return last, err
+						}))
+					if tt.cancelB {
+						if err := s.PauseQueue(t.Context(), "of B"); err != nil {
+							t.Fatal(err)
+						}
+					}
+					run := apitest.Enqueue(t, s, form, tt.fails)
+					time.Sleep(time.Minute)
+					if tt.cancelB {
+						_, steps := stepsOf(t, s, run.ID())
+						if err := s.Cancel(t.Context(), steps["B"].ID); err != nil {
+							t.Fatal(err)
+						}
+					}
+
+					_, err := run.Wait(t.Context())
+					r, steps := stepsOf(t, s, run.ID())
+					var states []string
+					for _, name := range []string{"A", "B", "C", "D", "E"} {
+						states = append(states, steps[name].State.String())
+					}
+					if got := strings.Join(states, " "); got != tt.want {
+						t.Errorf("got %s\nwant %s", got, tt.want)
+					}
+					if ok := !strings.Contains(tt.want, "failed") && !tt.cancelB; ok != (err == nil) || ok != (r.State == scheduler.Succeeded) {
+						t.Errorf("the workflow is %v: %v", r.State, err)
+					}
+					if e := steps["E"]; e.State == scheduler.Skipped && !strings.Contains(e.Error, `step "D"`) {
+						t.Errorf("E is skipped without the reason: %q", e.Error)
+					}
+				})
+			})
+		}
+	}
+}
+
+// stepsOf returns a run, and its steps by name.
+func stepsOf(t *testing.T, s *scheduler.Scheduler, id scheduler.RunID) (run scheduler.Run, steps map[string]scheduler.Run) {
+	t.Helper()
+	steps = make(map[string]scheduler.Run)
+	for _, r := range apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{Parent: id})) {
+		steps[r.Step] = r
+	}
+	return apitest.Get(t, s, id), steps
+}

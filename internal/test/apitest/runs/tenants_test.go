@@ -1,0 +1,135 @@
+package runs_test
+
+import (
+	"context"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+)
+
+func tenantStats(t *testing.T, s *scheduler.Scheduler) []scheduler.TenantStats {
+	t.Helper()
+	stats, err := s.Stats(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return stats.Tenants
+}
+
+// A tier is a tenant that others are like: what is set of it holds for them at once.
+func TestTenants_are_like_others(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		handle, release := apitest.Blocker()
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Block, handle), scheduler.WithConcurrency(20),
+			scheduler.WithTenant(scheduler.AnyTenant, scheduler.Tenant{Limit: 1}),
+			scheduler.WithTenant("acme", scheduler.Tenant{Like: "pro"}),
+			scheduler.WithTenant("pro", scheduler.Tenant{Limit: 2, Weight: 4}))
+		for _, tenant := range []string{"acme", "other"} {
+			for range 5 {
+				apitest.Enqueue(t, s, apitest.Block, 0, scheduler.ForTenant(tenant))
+			}
+		}
+		synctest.Wait()
+		want := []scheduler.TenantStats{
+			{Name: "*", Weight: 1, Limit: 1},
+			{Name: "acme", Like: "pro", Weight: 4, Limit: 2, Waiting: 3, Leased: 2},
+			{Name: "other", Weight: 1, Limit: 1, Waiting: 4, Leased: 1},
+			{Name: "pro", Weight: 4, Limit: 2},
+		}
+		if diff := cmp.Diff(want, tenantStats(t, s)); diff != "" {
+			t.Errorf("tenants (-want +got):\n%s", diff)
+		}
+
+		if err := s.SetTenant(t.Context(), "pro", scheduler.Tenant{Limit: 4}); err != nil {
+			t.Fatal(err)
+		}
+		if err := s.SetTenant(t.Context(), "other", scheduler.Tenant{Limit: scheduler.Unlimited}); err != nil {
+			t.Fatal(err)
+		}
+		synctest.Wait()
+		for _, got := range tenantStats(t, s) {
+			if want := map[string]int{"acme": 4, "other": 5}[got.Name]; got.Leased != want {
+				t.Errorf("tenant %s: %d are running, want %d", got.Name, got.Leased, want)
+			}
+		}
+		apitest.WantErr(t, "a tenant like an unknown one", s.SetTenant(t.Context(), "x", scheduler.Tenant{Like: "por"}), scheduler.ErrInvalid)
+		apitest.WantErr(t, "a tenant like one that is like another", s.SetTenant(t.Context(), "x", scheduler.Tenant{Like: "acme"}), scheduler.ErrInvalid)
+		apitest.WantErr(t, "all others like one", s.SetTenant(t.Context(), scheduler.AnyTenant, scheduler.Tenant{Like: "pro"}), scheduler.ErrInvalid)
+		apitest.WantErr(t, "a pause of an unknown tenant", s.PauseTenant(t.Context(), "x"), scheduler.ErrNotFound)
+		apitest.WantErr(t, "a pause of all tenants", s.PauseTenant(t.Context(), scheduler.AnyTenant), scheduler.ErrInvalid)
+		close(release)
+	})
+}
+
+// A tier may move into another one. Its customers were without any limit then.
+func TestTenants_are_like_one_that_is_like_another_now(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		handle, release := apitest.Blocker()
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Block, handle), scheduler.WithTenant("large", scheduler.Tenant{Limit: 2}),
+			scheduler.WithTenant("pro", scheduler.Tenant{Limit: 1}), scheduler.WithTenant("acme", scheduler.Tenant{Like: "pro"}))
+		if err := s.SetTenant(t.Context(), "pro", scheduler.Tenant{Like: "large"}); err != nil {
+			t.Fatal(err)
+		}
+		for range 5 {
+			apitest.Enqueue(t, s, apitest.Block, 0, scheduler.ForTenant("acme"))
+		}
+		synctest.Wait()
+		for _, got := range tenantStats(t, s) {
+			if got.Name == "acme" && (got.Leased != 2 || got.Limit != 2) {
+				t.Errorf("got %+v, want 2 at a time", got)
+			}
+		}
+		close(release)
+	})
+}
+
+// Parents and children under one limit of their tenant stood still for ever, if parents kept their places while they wait.
+func TestTenants_parents_and_children_under_one_limit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		family := scheduler.NewTask[int, int]("family")
+		var s *scheduler.Scheduler
+		s = apitest.Start(t, scheduler.WithTenant("acme", scheduler.Tenant{Limit: 2}), scheduler.WithHandler(family, func(ctx context.Context, below int) (int, error) {
+			time.Sleep(time.Second)
+			sum := 1
+			var children []scheduler.Future[int]
+			for range below { // they are the tenant's too
+				child, err := family.Enqueue(ctx, s, below-1)
+				if err != nil {
+					return 0, err
+				}
+				children = append(children, child)
+			}
+			for _, child := range children {
+				n, err := child.Wait(ctx)
+				if err != nil {
+					return 0, err
+				}
+				sum += n
+			}
+			return sum, nil
+		}))
+		first := apitest.Enqueue(t, s, family, 3, scheduler.ForTenant("acme"))
+		gates := make(map[string]bool) // that have kept one which had waited from going on
+		for range 40 {
+			time.Sleep(250 * time.Millisecond)
+			for _, r := range apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{States: []scheduler.RunState{scheduler.Running}})) {
+				e, err := s.Explain(t.Context(), r.ID)
+				if err != nil {
+					t.Fatal(err)
+				}
+				gates[apitest.Closed(e).Name] = true
+			}
+		}
+		if !gates["tenant_limit"] {
+			t.Errorf("no run was told to wait for the limit of its tenant: %v", gates)
+		}
+		if n, err := first.Wait(t.Context()); n != 16 || err != nil {
+			t.Errorf("got %d runs, %v, want 16", n, err)
+		}
+	})
+}

@@ -1,0 +1,159 @@
+package runs_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+)
+
+// A step that fails again and again is what somebody looks for who asks why its run takes so long: while the handler still waits in its place,
+// and after it has left.
+func TestWorkflow_SaysWhyAStepIsTriedAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		pay := scheduler.NewTask[string, string]("pay", scheduler.Retry(scheduler.Backoff{Initial: 20 * time.Second, Factor: 1, Jitter: scheduler.NoJitter, Attempts: 9}))
+		s := apitest.Start(t,
+			scheduler.WithHandler(pay, func(context.Context, string) (string, error) {
+				return "", errors.New("bank closed\nat the back door too")
+			}),
+			scheduler.WithHandler(order, func(ctx context.Context, card string) (string, error) { return pay.Step(ctx, "salary", card).Wait(ctx) }))
+		run := apitest.Enqueue(t, s, order, "visa")
+		synctest.Wait()
+		explain(t, s, run.ID(), `0 of 1 steps have ended, and "salary" has not; "salary" is tried again after attempt 1: bank closed`)
+		time.Sleep(90 * time.Second)
+		explain(t, s, run.ID(), `it waits for step "salary"; "salary" is tried again after attempt 5: bank closed`)
+	})
+}
+
+// A handler adds to the error of its step what it was about. The step is named all the same, and nobody has to look up a run's ID.
+func TestWorkflow_NamesTheStepInAnErrorThatWasWrapped(t *testing.T) {
+	for name, wrap := range map[string]func(error) error{
+		`step "salary": no money`:                  func(err error) error { return err },
+		`pay ann: step "salary": no money (again)`: func(err error) error { return fmt.Errorf("pay ann: %w (again)", err) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				pay := scheduler.NewTask[string, string]("pay")
+				s := apitest.Start(t,
+					scheduler.WithHandler(pay, func(context.Context, string) (string, error) { return "", scheduler.Permanent(errors.New("no money")) }),
+					scheduler.WithHandler(order, func(ctx context.Context, card string) (string, error) {
+						_, err := pay.Step(ctx, "salary", card).Wait(ctx)
+						return "", wrap(err)
+					}))
+				_, err := apitest.Enqueue(t, s, order, "visa").Wait(t.Context())
+				if err == nil || !strings.HasSuffix(err.Error(), "attempt 1: "+name) {
+					t.Errorf("got %v, want it to end with %q", err, name)
+				}
+			})
+		})
+	}
+}
+
+// Whoever repairs it has to know of each step that has failed. A run of its own that has failed too does not have them tried again.
+func TestWorkflow_NamesAllStepsOfAJoinedError(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		pay := scheduler.NewTask[string, string]("pay")
+		s := apitest.Start(t,
+			scheduler.WithHandler(pay, func(_ context.Context, to string) (string, error) {
+				return "", scheduler.Permanent(errors.New("no money for " + to))
+			}),
+			scheduler.WithHandler(order, func(ctx context.Context, _ string) (string, error) {
+				run, err := pay.Enqueue(ctx, scheduler.Current(ctx).Client(), "cid")
+				if err != nil {
+					return "", err
+				}
+				_, other := run.Wait(ctx)
+				a, b := pay.Step(ctx, "salary", "ann"), pay.Step(ctx, "rent", "bob")
+				_, first := a.Wait(ctx)
+				_, second := b.Wait(ctx)
+				return "", errors.Join(other, first, second)
+			}))
+		_, err := apitest.Enqueue(t, s, order, "visa").Wait(t.Context())
+		if want := `: no money for cid; step "salary": no money for ann; step "rent": no money for bob`; err == nil || !strings.HasSuffix(err.Error(), want) {
+			t.Errorf("got %v, want it to end with %q", err, want)
+		}
+	})
+}
+
+// The error of one step is why many others are skipped. With a stack in it for each of them they would fit into no entry of the log.
+func TestWorkflow_ManyStepsAreSkippedForOneLongError(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		pay := scheduler.NewTask[string, string]("pay")
+		s := apitest.Start(t,
+			scheduler.WithHandler(pay, func(context.Context, string) (string, error) {
+				return "", scheduler.Permanent(errors.New("no money" + strings.Repeat("\n\tat the bank", 1000)))
+			}),
+			scheduler.WithHandler(order, func(ctx context.Context, card string) (string, error) {
+				salary := pay.Step(ctx, "salary", card)
+				_, _ = salary.Wait(ctx)
+				var letter scheduler.Future[string]
+				for i := range 1000 {
+					letter = pay.Step(ctx, fmt.Sprint("letter ", i), "", scheduler.Needs(salary))
+				}
+				return letter.Wait(ctx)
+			}))
+		_, err := apitest.Enqueue(t, s, order, "visa").Wait(t.Context())
+		if want := `: step "letter 999": skipped: step "salary" failed: no money`; err == nil || !strings.HasSuffix(err.Error(), want) {
+			t.Errorf("got %v, want it to end with %q", err, want)
+		}
+	})
+}
+
+// Who looks at a step that never ran wants to know why, and so does he whose run has succeeded but for what tidies up.
+func TestWorkflow_SaysWhyAStepHasNotRun(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		tidy := scheduler.NewTask[string, string]("tidy")
+		shop := &shop{fail: "charge"}
+		s := apitest.Start(t, append(shop.options(),
+			scheduler.WithHandler(tidy, func(context.Context, string) (string, error) {
+				return "", scheduler.Permanent(errors.New("no broom"))
+			}),
+			scheduler.WithHandler(scheduler.NewTask[string, string]("tidies"), func(ctx context.Context, _ string) (string, error) {
+				tidy.Step(ctx, "sweep", "", scheduler.Finally())
+				return "", nil
+			}))...)
+		failed := apitest.Enqueue(t, s, order, "visa")
+		succeeded := apitest.Enqueue(t, s, scheduler.NewTask[string, string]("tidies"), "")
+		time.Sleep(time.Minute)
+
+		explain(t, s, succeeded.ID(), `it has succeeded; step "sweep" failed: no broom`)
+		for r, err := range s.Runs(t.Context(), scheduler.RunFilter{Parent: failed.ID(), States: []scheduler.RunState{scheduler.Skipped}}) {
+			if err != nil || r.Step != "refund" {
+				t.Errorf("step %q was skipped, %v", r.Step, err)
+			}
+			explain(t, s, r.ID, `it was skipped: step "charge" failed: no charge`)
+		}
+	})
+}
+
+// The steps of all tries have numbers. After a retry nobody can tell from them how many there are this time.
+func TestExplain_counts_no_steps_of_earlier_tries(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		pay := scheduler.NewTask[string, string]("pay")
+		var open atomic.Bool
+		s := apitest.Start(t,
+			scheduler.WithHandler(pay, func(context.Context, string) (string, error) {
+				if !open.Load() {
+					return "", scheduler.Permanent(errors.New("bank closed"))
+				}
+				time.Sleep(20 * time.Second)
+				return "paid", nil
+			}),
+			scheduler.WithHandler(order, func(ctx context.Context, card string) (string, error) { return pay.Step(ctx, "salary", card).Wait(ctx) }))
+		run := apitest.Enqueue(t, s, order, "visa")
+		time.Sleep(time.Second)
+		open.Store(true)
+		if err := s.RetryNow(t.Context(), run.ID()); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Second)
+		explain(t, s, run.ID(), `Z; it ends after step "salary"`)
+	})
+}

@@ -1,0 +1,123 @@
+package runs_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+)
+
+// A paused run keeps still through a restart, with all of its steps, and then goes on where it was.
+func TestPauseRun_HoldsTheRunAndItsSteps(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		shop := new(shop)
+		slow := scheduler.NewTask[string, string]("slow")
+		options := append(shop.options(), scheduler.WithDataDir(t.TempDir()), scheduler.WithNodeID("a"),
+			scheduler.WithHandler(slow, func(ctx context.Context, card string) (string, error) {
+				if _, err := charge.Step(ctx, "first", card).Wait(ctx); err != nil {
+					return "", err
+				}
+				if err := scheduler.Sleep(ctx, "calm", time.Hour); err != nil {
+					return "", err
+				}
+				return charge.Step(ctx, "second", card).Wait(ctx)
+			}))
+		s := apitest.Start(t, options...)
+		run := apitest.Enqueue(t, s, slow, "visa")
+		time.Sleep(time.Minute)
+		if err := s.PauseRun(t.Context(), run.ID()); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(3 * time.Hour)
+		explain(t, s, run.ID(), "it is paused, and goes on after ResumeRun")
+		apitest.Shutdown(t, s)
+
+		s = apitest.Start(t, options...)
+		time.Sleep(time.Hour)
+		if r, err := s.Get(t.Context(), run.ID()); err != nil || !r.Paused || shop.log() != "charge" {
+			t.Errorf("paused %v, %v, after %s; want it paused after one charge", r.Paused, err, shop.log())
+		}
+		if err := s.ResumeRun(t.Context(), run.ID()); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := slow.Future(s, run.ID()).Wait(t.Context()); err != nil || shop.log() != "charge, charge" {
+			t.Errorf("got %q, %v after %s", got, err, shop.log())
+		}
+		apitest.WantErr(t, "pause of what has ended", s.PauseRun(t.Context(), run.ID()), scheduler.ErrConflict)
+	})
+}
+
+// What is due while its run is paused must not keep others from starting.
+func TestPauseRun_IsNotInTheWayOfOthers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithConcurrency(1), scheduler.WithHandler(apitest.Echo, func(_ context.Context, in string) (string, error) { return in, nil }))
+		late := apitest.Enqueue(t, s, apitest.Echo, "a", scheduler.In(time.Minute))
+		if err := s.PauseRun(t.Context(), late.ID()); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Hour)
+		if got, err := apitest.Enqueue(t, s, apitest.Echo, "b").Wait(t.Context()); got != "b" || err != nil {
+			t.Errorf("got %q, %v", got, err)
+		}
+		explain(t, s, late.ID(), "it is paused")
+		if err := s.ResumeRun(t.Context(), late.ID()); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := late.Wait(t.Context()); got != "a" || err != nil {
+			t.Errorf("got %q, %v", got, err)
+		}
+	})
+}
+
+func TestTotalTimeout(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		shop := new(shop)
+		fails := scheduler.NewTask[string, string]("fails")
+		hangs := scheduler.NewTask[string, string]("hangs")
+		buys := scheduler.NewTask[string, string]("buys")
+		bounds := scheduler.NewTask[string, string]("bounds")
+		var cause error
+		s := apitest.Start(t, append(shop.options(),
+			scheduler.WithHandler(fails, func(context.Context, string) (string, error) { return "", errors.New("no luck") }),
+			scheduler.WithHandler(hangs, func(ctx context.Context, _ string) (string, error) {
+				<-ctx.Done()
+				cause = context.Cause(ctx)
+				return "", cause
+			}),
+			scheduler.WithHandler(buys, func(ctx context.Context, card string) (string, error) {
+				refund.From(ctx, "refund", charge.Step(ctx, "charge", card), scheduler.Undo())
+				return hangs.Step(ctx, "hang", "").Wait(ctx)
+			}),
+			scheduler.WithHandler(bounds, func(ctx context.Context, _ string) (string, error) {
+				_, err := hangs.Step(ctx, "hang", "", scheduler.In(time.Hour), scheduler.TotalTimeout(time.Minute)).Wait(ctx)
+				return fmt.Sprint(errors.Is(err, scheduler.ErrTimeout), err), nil
+			}))...)
+
+		for name, task := range map[string]scheduler.Task[string, string]{"retries": fails, "hangs": hangs, "has steps": buys} {
+			began := time.Now()
+			run := apitest.Enqueue(t, s, task, "visa", scheduler.In(time.Hour), scheduler.TotalTimeout(10*time.Minute))
+			if _, err := run.Wait(t.Context()); !errors.Is(err, scheduler.ErrTimeout) {
+				t.Errorf("%s: got %v, want it timed out", name, err)
+			}
+			if took := time.Since(began); took < 70*time.Minute || took > 71*time.Minute {
+				t.Errorf("%s: it took %v, want 1h10m", name, took)
+			}
+			synctest.Wait() // the handler has returned
+			if name == "hangs" && !errors.Is(cause, scheduler.ErrTimeout) {
+				t.Errorf("the handler's context has ended for %v", cause)
+			}
+		}
+		if got, want := shop.log(), "charge, refund payment of visa"; got != want {
+			t.Errorf("done: %s, want %s", got, want)
+		}
+		if got, err := apitest.Enqueue(t, s, bounds, "").Wait(t.Context()); !strings.HasPrefix(got, "true") {
+			t.Errorf("got %q, %v, want the timeout of the step", got, err)
+		}
+	})
+}

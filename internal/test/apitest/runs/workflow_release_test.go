@@ -1,0 +1,186 @@
+package runs_test
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+)
+
+// A release in which a step's name means another task does not fail the run, which would undo its work: the run waits for
+// code that fits.
+func TestWorkflow_ANameThatMeansAnotherTask_WaitsForCodeThatFits(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		buy := scheduler.NewTask[string, string]("buy")
+		dir := t.TempDir()
+		release := func(shop *shop, pay scheduler.Task[string, string]) *scheduler.Scheduler {
+			return apitest.Start(t, append(shop.options(), scheduler.WithDataDir(dir), scheduler.WithNodeID("a"),
+				scheduler.WithHandler(apitest.Echo, func(_ context.Context, in string) (string, error) { return in, nil }),
+				scheduler.WithHandler(buy, func(ctx context.Context, card string) (string, error) {
+					paid := pay.Step(ctx, "pay", card)
+					refund.From(ctx, "refund", paid, scheduler.Undo())
+					if err := scheduler.Sleep(ctx, "calm", time.Hour); err != nil {
+						return "", err
+					}
+					return paid.Wait(ctx)
+				}))...)
+		}
+		first, second, third := new(shop), new(shop), new(shop)
+		s := release(first, charge)
+		run := apitest.Enqueue(t, s, buy, "visa")
+		time.Sleep(10 * time.Minute)
+		apitest.Shutdown(t, s)
+
+		s = release(second, apitest.Echo)
+		time.Sleep(5 * time.Hour)
+		const want = `step "pay" was a run of task "charge", and this release asks for task "echo"`
+		explain(t, s, run.ID(), want)
+		if h := s.Health(t.Context()); !slices.ContainsFunc(h.Reasons, func(r string) bool { return strings.Contains(r, want) }) {
+			t.Errorf("Health says %q, want %q", h.Reasons, want)
+		}
+		if r, err := s.Get(t.Context(), run.ID()); err != nil || r.State.Final() || r.Failures != 0 {
+			t.Errorf("it is %v after %d failures, %v", r.State, r.Failures, err)
+		}
+		apitest.Shutdown(t, s)
+
+		s = release(third, charge)
+		got, err := buy.Future(s, run.ID()).Wait(t.Context())
+		if want := "payment of visa"; got != want || err != nil {
+			t.Errorf("got %q, %v; want %q", got, err, want)
+		}
+		if first.log() != "charge" || second.log()+third.log() != "" {
+			t.Errorf("done: %q, then %q, then %q; want one charge", first.log(), second.log(), third.log())
+		}
+	})
+}
+
+// Likewise if the type of a result was changed: a step that cannot be read has not failed.
+func TestWorkflow_AResultThatDoesNotDecode_WaitsForCodeThatFits(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		count, report := scheduler.NewTask[string, int]("count"), scheduler.NewTask[string, string]("report")
+		changed := scheduler.NewTask[string, string]("count")
+		counts := func(context.Context, string) (int, error) { return 7, nil }
+		dir := t.TempDir()
+		release := func(opts ...scheduler.Option) *scheduler.Scheduler {
+			return apitest.Start(t, append(opts, scheduler.WithDataDir(dir), scheduler.WithNodeID("a"))...)
+		}
+		s := release(scheduler.WithHandler(count, counts), scheduler.WithHandler(report, reports(count, time.Hour)))
+		run := apitest.Enqueue(t, s, report, "")
+		time.Sleep(10 * time.Minute)
+		apitest.Shutdown(t, s)
+
+		s = release(scheduler.WithHandler(changed, apitest.Echoes), scheduler.WithHandler(report, reports(changed, time.Hour)))
+		time.Sleep(5 * time.Hour)
+		explain(t, s, run.ID(), `step "count" has a result that this release cannot read`)
+		apitest.Shutdown(t, s)
+
+		s = release(scheduler.WithHandler(count, counts), scheduler.WithHandler(report, reports(count, time.Hour)))
+		if got, err := report.Future(s, run.ID()).Wait(t.Context()); got != "it is 7" || err != nil {
+			t.Errorf("got %q, %v", got, err)
+		}
+	})
+}
+
+// A step may wait for code that can read its input. Who has mended that need not wait for its next try.
+func TestWorkflow_AStepWhoseInputDoesNotFit_GoesOnByRetryMany(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		number, text := scheduler.NewTask[int, string]("pay", apitest.Exact(time.Hour, 1)), scheduler.NewTask[string, string]("pay", apitest.Exact(time.Hour, 1))
+		buy := scheduler.NewTask[string, string]("buy")
+		dir := t.TempDir()
+		release := func(pay scheduler.Option) *scheduler.Scheduler {
+			return apitest.Start(t, pay, scheduler.WithDataDir(dir), scheduler.WithNodeID("a"),
+				scheduler.WithHandler(buy, func(ctx context.Context, card string) (string, error) { return text.Step(ctx, "pay", card).Wait(ctx) }))
+		}
+		s := release(scheduler.WithHandler(number, func(context.Context, int) (string, error) { return "", nil }))
+		run := apitest.Enqueue(t, s, buy, "visa")
+		time.Sleep(10 * time.Minute)
+		if h := s.Health(t.Context()); !slices.ContainsFunc(h.Reasons, func(r string) bool { return strings.HasPrefix(r, `1 runs of task "pay" wait for code`) }) {
+			t.Errorf("Health says %q, want the step", h.Reasons)
+		}
+		apitest.Shutdown(t, s)
+
+		s = release(scheduler.WithHandler(text, apitest.Echoes))
+		began := time.Now()
+		if n, err := s.RetryMany(t.Context(), scheduler.RunFilter{Tasks: []string{"pay"}, Retrying: true}); n != 1 || err != nil {
+			t.Errorf("%d runs are retried, %v, want the step", n, err)
+		}
+		if got, err := buy.Future(s, run.ID()).Wait(t.Context()); got != "visa" || err != nil || time.Since(began) > time.Minute {
+			t.Errorf("got %q, %v after %v", got, err, time.Since(began))
+		}
+	})
+}
+
+// A step that a release leaves out is canceled, which is no failure of the run, also where the log judges the steps.
+func TestWorkflow_AStepThatIsLeftOut_FailsNothing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		nightly := scheduler.NewTask[string, string]("nightly")
+		dir := t.TempDir()
+		release := func(newer bool) *scheduler.Scheduler {
+			return apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithNodeID("a"), scheduler.WithHandler(apitest.Echo, apitest.Echoes),
+				scheduler.WithWorkflow(nightly, func(ctx context.Context, in string) (last scheduler.Future[string], _ error) {
+					if !newer {
+						apitest.Echo.Step(ctx, "survey", "was it good?", scheduler.In(100*time.Hour))
+					}
+					if err := scheduler.Sleep(ctx, "calm", time.Hour); err != nil {
+						return last, err
+					}
+					return apitest.Echo.Step(ctx, "report", in), nil
+				}))
+		}
+		s := release(false)
+		run := apitest.Enqueue(t, s, nightly, "done")
+		time.Sleep(10 * time.Minute)
+		apitest.Shutdown(t, s)
+
+		s = release(true)
+		if got, err := nightly.Future(s, run.ID()).Wait(t.Context()); got != "done" || err != nil {
+			t.Errorf("got %q, %v; want %q", got, err, "done")
+		}
+	})
+}
+
+// So it is with a release that needs no steps at all any more. The run does not wait for what the old one had asked for.
+func TestWorkflow_AReleaseWithoutSteps_WaitsForNone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		nightly := scheduler.NewTask[string, string]("nightly")
+		dir := t.TempDir()
+		release := func(newer bool) *scheduler.Scheduler {
+			return apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithNodeID("a"), scheduler.WithHandler(apitest.Echo, apitest.Echoes),
+				scheduler.WithHandler(nightly, func(ctx context.Context, in string) (string, error) {
+					if newer {
+						return in, nil
+					}
+					apitest.Echo.Step(ctx, "survey", "was it good?", scheduler.In(100*time.Hour))
+					return "", scheduler.Sleep(ctx, "calm", time.Hour)
+				}))
+		}
+		s := release(false)
+		run := apitest.Enqueue(t, s, nightly, "done")
+		time.Sleep(10 * time.Minute)
+		apitest.Shutdown(t, s)
+
+		s = release(true)
+		time.Sleep(2 * time.Hour)
+		if r := apitest.Get(t, s, run.ID()); r.State != scheduler.Succeeded {
+			t.Errorf("it is %v, and waits for steps that this release does not ask for", r.State)
+		}
+	})
+}
+
+// reports returns a handler that reads the result of its first step late.
+func reports[T any](count scheduler.Task[string, T], after time.Duration) func(context.Context, string) (string, error) {
+	return func(ctx context.Context, _ string) (string, error) {
+		counted := count.Step(ctx, "count", "")
+		if err := scheduler.Sleep(ctx, "calm", after); err != nil {
+			return "", err
+		}
+		n, err := counted.Wait(ctx)
+		return fmt.Sprint("it is ", n), err
+	}
+}

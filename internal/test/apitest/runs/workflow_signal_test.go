@@ -1,0 +1,281 @@
+package runs_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+)
+
+var goesLive = scheduler.NewSignal[scheduler.Approval]("go-live")
+
+// releases asks whether something may go live while the tests still run, which take an hour.
+func releases(ctx context.Context, version string) (scheduler.Future[string], error) {
+	tests := apitest.Echo.Step(ctx, "tests", version)
+	ok := goesLive.Next(ctx, scheduler.Needs(tests))
+	return charge.Step(ctx, "deploy", version, scheduler.Needs(ok)), nil
+}
+
+func TestSignal_CountsOnceTheTestsHaveSucceeded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		shop, publish := new(shop), scheduler.NewTask[string, string]("publish")
+		s := apitest.Start(t, append(shop.options(), scheduler.WithWorkflow(publish, releases), scheduler.WithHandler(apitest.Echo,
+			func(_ context.Context, version string) (string, error) {
+				if time.Sleep(time.Hour); version == "bad" {
+					return "", scheduler.Permanent(errors.New("a test has failed"))
+				}
+				return version, nil
+			}))...)
+		good, bad := apitest.Enqueue(t, s, publish, "good"), apitest.Enqueue(t, s, publish, "bad")
+		time.Sleep(time.Minute)
+
+		ctx := scheduler.By(t.Context(), "ann", "")
+		yes := scheduler.Approval{Approved: true, By: "ann"}
+		var question scheduler.RunID
+		for _, r := range apitest.Collect(t, s.Runs(ctx, scheduler.RunFilter{Parent: good.ID(), Tasks: []string{"go-live"}})) {
+			question = r.ID
+		}
+		explain(t, s, question, `it needs step "tests"`)
+		if err := errors.Join(goesLive.Send(ctx, s, question, yes), goesLive.Send(ctx, s, bad.ID(), yes)); err != nil {
+			t.Fatal(err)
+		}
+		explain(t, s, question, `ann has answered it, and it needs step "tests"`)
+		explain(t, s, bad.ID(), `it ends after step "tests"`)
+
+		_, failed := bad.Wait(ctx)
+		_, err := good.Wait(ctx)
+		if failed == nil || err != nil || shop.log() != "charge" {
+			t.Errorf("got %v and %v, and it did %q; want one charge, where the tests have succeeded", failed, err, shop.log())
+		}
+		for _, run := range []scheduler.RunID{question, good.ID()} {
+			want := "ann has answered it already, at 2000-01-01T00:01:00Z"
+			if run != question {
+				want = "it has ended as succeeded"
+			}
+			err := goesLive.Send(ctx, s, run, yes)
+			if apitest.WantErr(t, "a second answer", err, scheduler.ErrConflict); !strings.Contains(fmt.Sprint(err), want) {
+				t.Errorf("got %v, want %q", err, want)
+			}
+		}
+	})
+}
+
+// Who approves early is told that this was accepted. So it counts for the run that is tried again, too.
+func TestSignal_ThatNobodyHasRead_OutlivesAFailure(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var broken atomic.Bool
+		broken.Store(true)
+		publish := scheduler.NewTask[string, string]("publish")
+		s := apitest.Start(t, scheduler.WithHandler(publish, func(ctx context.Context, version string) (string, error) {
+			if time.Sleep(time.Hour); broken.Load() {
+				return "", scheduler.Permanent(errors.New("no disk"))
+			}
+			ok, err := goesLive.Next(ctx).Wait(ctx)
+			return version + " by " + ok.By, err
+		}))
+		run := apitest.Enqueue(t, s, publish, "v2")
+		time.Sleep(time.Minute)
+		if err := goesLive.Send(t.Context(), s, run.ID(), scheduler.Approval{Approved: true, By: "ann"}); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := run.Wait(t.Context()); err == nil {
+			t.Fatal("it has not failed")
+		}
+
+		broken.Store(false)
+		if err := s.RetryNow(t.Context(), run.ID()); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := run.Wait(t.Context()); got != "v2 by ann" || err != nil {
+			t.Errorf("got %q, %v", got, err)
+		}
+	})
+}
+
+// byCustomer is a codec with a key for each customer.
+type byCustomer struct{ mirror }
+
+func (c byCustomer) Encode(ctx context.Context, r scheduler.Run, plain []byte) ([]byte, error) {
+	if r.Meta["customer"] == "" || r.Tenant == "" {
+		return nil, fmt.Errorf("customer %q of tenant %q has no key", r.Meta["customer"], r.Tenant)
+	}
+	return c.mirror.Encode(ctx, r, plain)
+}
+
+// A workflow is said once whose data it has. All its steps and the answers to them are encoded for the same customer.
+func TestWithCodec_a_key_for_each_customer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		publish := scheduler.NewTask[string, string]("publish")
+		s := apitest.Start(t, scheduler.WithCodec(byCustomer{}), scheduler.WithHandler(apitest.Echo, apitest.Echoes),
+			scheduler.WithHandler(publish, func(ctx context.Context, version string) (string, error) {
+				built, err := apitest.Echo.Step(ctx, "build", version, scheduler.Meta("os", "linux")).Wait(ctx)
+				if err != nil {
+					return "", err
+				}
+				answer, err := goesLive.Next(ctx).Wait(ctx)
+				return built + " " + answer.By, err
+			}))
+		for _, toStep := range []bool{false, true} {
+			run := apitest.Enqueue(t, s, publish, "v2", scheduler.ForTenant("acme"), scheduler.Meta("customer", "ann"))
+			time.Sleep(time.Minute)
+			to := run.ID()
+			for _, r := range apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{Parent: run.ID(), Tasks: []string{"go-live"}})) {
+				if toStep {
+					to = r.ID
+				}
+			}
+			if err := goesLive.Send(t.Context(), s, to, scheduler.Approval{By: "bob"}); err != nil {
+				t.Fatal(err)
+			}
+			if got, err := run.Wait(t.Context()); got != "v2 bob" || err != nil {
+				t.Errorf("got %q, %v", got, err)
+			}
+		}
+	})
+}
+
+// The money moves, whoever cancels the step that is at it. So it comes to its end, as it does when its run alone is canceled, and is undone then.
+func TestCancelMany_WhileSomethingIsDoneThatHasToBeUndone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var refunds atomic.Int32
+		buy := scheduler.NewTask[string, string]("buy")
+		s := apitest.Start(t, scheduler.WithConcurrency(100),
+			scheduler.WithHandler(charge, func(_ context.Context, card string) (string, error) {
+				time.Sleep(time.Minute)
+				return card, nil
+			}),
+			scheduler.WithFunc(refund, func(context.Context, string) error {
+				refunds.Add(1)
+				return nil
+			}),
+			scheduler.WithHandler(buy, func(ctx context.Context, card string) (string, error) {
+				paid := charge.Step(ctx, "charge", card)
+				refund.From(ctx, "refund", paid, scheduler.Undo())
+				return paid.Wait(ctx)
+			}))
+		var runs []scheduler.Future[string]
+		for range 8 {
+			runs = append(runs, apitest.Enqueue(t, s, buy, "visa", scheduler.ForTenant("acme")))
+		}
+		time.Sleep(time.Second)
+		for _, want := range []int{len(runs), 0} { // the second call changes nothing
+			if n, err := s.CancelMany(t.Context(), scheduler.RunFilter{Tenants: []string{"acme"}}); n != want || err != nil {
+				t.Errorf("canceled %d, %v, want %d", n, err, want)
+			}
+		}
+		for _, run := range runs {
+			if _, err := run.Wait(t.Context()); !errors.Is(err, scheduler.ErrCanceled) {
+				t.Errorf("got %v, want it canceled", err)
+			}
+		}
+		if n := int(refunds.Load()); n != len(runs) {
+			t.Errorf("%d of %d charges were refunded", n, len(runs))
+		}
+	})
+}
+
+// A step of a step ends with the whole workflow too, if that is canceled by the same call.
+func TestCancelMany_LeavesStepsOfStepsToTheirWorkflow(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		buy, trip := scheduler.NewTask[string, string]("buy"), scheduler.NewTask[string, string]("trip")
+		refunded := ""
+		s := apitest.Start(t,
+			scheduler.WithHandler(charge, func(_ context.Context, card string) (string, error) {
+				time.Sleep(time.Minute)
+				return card, nil
+			}),
+			scheduler.WithFunc(refund, func(_ context.Context, card string) error {
+				time.Sleep(time.Minute)
+				refunded = card
+				return nil
+			}),
+			scheduler.WithHandler(buy, func(ctx context.Context, card string) (string, error) {
+				paid := charge.Step(ctx, "charge", card)
+				refund.From(ctx, "refund", paid, scheduler.Undo())
+				return paid.Wait(ctx)
+			}),
+			scheduler.WithHandler(trip, func(ctx context.Context, card string) (string, error) { return buy.Step(ctx, "buy", card).Wait(ctx) }))
+		run := apitest.Enqueue(t, s, trip, "visa")
+		time.Sleep(time.Second)
+		if n, err := s.CancelMany(t.Context(), scheduler.RunFilter{Tasks: []string{"trip", "charge"}}); n != 1 || err != nil {
+			t.Errorf("canceled %d, %v, want the trip alone", n, err)
+		}
+
+		// Nobody tries again what is being undone, so it is not among what is tried again either.
+		time.Sleep(90 * time.Second)
+		for r, err := range s.Runs(t.Context(), scheduler.RunFilter{Retrying: true}) {
+			t.Errorf("task %q is tried again for %q, %v", r.Task, r.Error, err)
+		}
+		if r := apitest.Get(t, s, run.ID()); !r.Canceled || r.State != scheduler.Running || r.Cause() != "" {
+			t.Errorf("the trip is %v, canceled %v, for the cause %q", r.State, r.Canceled, r.Cause())
+		}
+
+		if _, err := run.Wait(t.Context()); !errors.Is(err, scheduler.ErrCanceled) {
+			t.Errorf("got %v, want it canceled", err)
+		}
+		if refunded != "visa" {
+			t.Error("nobody has refunded the charge")
+		}
+	})
+}
+
+// Who cancels all runs of a tenant cancels workflows. What they have done is undone all the same.
+func TestCancelMany_LeavesWhatUndoes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		shop, wait := new(shop), scheduler.NewTask[string, string]("wait")
+		s := apitest.Start(t, append(shop.options(), scheduler.WithHandler(wait, func(ctx context.Context, card string) (string, error) {
+			paid := charge.Step(ctx, "charge", card)
+			refund.From(ctx, "refund", paid, scheduler.Undo())
+			if _, err := paid.Wait(ctx); err != nil {
+				return "", err
+			}
+			return "", scheduler.Sleep(ctx, "calm", 100*time.Hour)
+		}))...)
+		var runs []scheduler.Future[string]
+		for range 8 { // in the list a step is before its run or after it, by chance
+			runs = append(runs, apitest.Enqueue(t, s, wait, "visa", scheduler.ForTenant("acme")))
+		}
+		time.Sleep(time.Hour)
+		if _, err := s.CancelMany(t.Context(), scheduler.RunFilter{Tenants: []string{"acme"}}); err != nil {
+			t.Fatal(err)
+		}
+		for _, run := range runs {
+			if _, err := run.Wait(t.Context()); err == nil {
+				t.Error("a run has succeeded")
+			}
+		}
+		if n := strings.Count(shop.log(), "refund"); n != len(runs) {
+			t.Errorf("%d of %d charges were refunded", n, len(runs))
+		}
+	})
+}
+
+// The newest runs may all be steps of one workflow. A limit is one of what is canceled, or a call would do nothing, and so would all after it.
+func TestCancelMany_WithALimit_CountsNoSteps(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		many := scheduler.NewTask[string, string]("many")
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes),
+			scheduler.WithHandler(many, func(ctx context.Context, in string) (string, error) {
+				for n := range 20 {
+					apitest.Echo.Step(ctx, fmt.Sprint("echo ", n), in, scheduler.In(1000*time.Hour))
+				}
+				return "", scheduler.Sleep(ctx, "calm", 100*time.Hour)
+			}))
+		for range 4 {
+			apitest.Enqueue(t, s, many, "", scheduler.ForTenant("acme"))
+			time.Sleep(time.Second)
+		}
+		for _, want := range []int{3, 1, 0} {
+			if n, err := s.CancelMany(t.Context(), scheduler.RunFilter{Tenants: []string{"acme"}, Limit: 3}); n != want || err != nil {
+				t.Errorf("canceled %d, %v, want %d", n, err, want)
+			}
+		}
+	})
+}

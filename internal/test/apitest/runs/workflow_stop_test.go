@@ -1,0 +1,204 @@
+package runs_test
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+)
+
+// A deploy in the middle of what a handler does itself is no failure of that. So a handler that would go on without it does not.
+func TestStep_AShutdownIsNoFailure(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ask, dir := scheduler.NewTask[string, string]("ask"), t.TempDir()
+		release := func(answers bool) *scheduler.Scheduler {
+			return apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithNodeID("a"),
+				scheduler.WithHandler(ask, func(ctx context.Context, _ string) (string, error) {
+					reply, err := scheduler.Step(ctx, "model", func(ctx context.Context) (string, error) {
+						if !answers {
+							<-ctx.Done()
+						}
+						return "yes", ctx.Err()
+					})
+					if err != nil {
+						reply = "nobody knows"
+					}
+					return reply, nil
+				}))
+		}
+		s := release(false)
+		run := apitest.Enqueue(t, s, ask, "")
+		time.Sleep(time.Minute)
+		apitest.Shutdown(t, s)
+
+		s = release(true)
+		if got, err := ask.Future(s, run.ID()).Wait(t.Context()); got != "yes" || err != nil {
+			t.Errorf("got %q, %v; want what the model says", got, err)
+		}
+	})
+}
+
+// A payment that a deploy cuts off may have been made. If its function says that nobody must try again, the run has failed for good.
+func TestStep_WhatADeployCutsOffIsNotRepeatedIfItSaysSo(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		pay, dir, calls := scheduler.NewTask[string, string]("pay"), t.TempDir(), 0
+		release := func() *scheduler.Scheduler {
+			return apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithNodeID("a"),
+				scheduler.WithHandler(pay, func(ctx context.Context, _ string) (string, error) {
+					return scheduler.Step(ctx, "bank", func(ctx context.Context) (string, error) {
+						calls++
+						<-ctx.Done()
+						return "", scheduler.Permanent(errors.New("nobody knows whether it was paid"))
+					})
+				}))
+		}
+		s := release()
+		run := apitest.Enqueue(t, s, pay, "")
+		time.Sleep(time.Minute)
+		apitest.Shutdown(t, s)
+
+		s = release()
+		time.Sleep(time.Minute)
+		if r := apitest.Get(t, s, run.ID()); r.State != scheduler.Failed || calls != 1 {
+			t.Errorf("the run is %v after %d calls: %s", r.State, calls, r.Error)
+		}
+	})
+}
+
+// A handler whose time is over leaves at its next wait. If that was its last attempt, what it had asked for to tidy up runs all the same.
+func TestWorkflow_TidiesUpAfterATimeout(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		shop, slow := new(shop), scheduler.NewTask[string, string]("slow", apitest.Exact(0, 1), scheduler.Timeout(time.Minute))
+		s := apitest.Start(t, append(shop.options(), scheduler.WithHandler(slow, func(ctx context.Context, card string) (string, error) {
+			refund.Step(ctx, "refund", "by hand", scheduler.Finally())
+			time.Sleep(2 * time.Minute)
+			return charge.Step(ctx, "charge", card).Wait(ctx)
+		}))...)
+
+		_, err := apitest.Enqueue(t, s, slow, "visa").Wait(t.Context())
+		if log, want := shop.log(), "refund by hand"; log != want || err == nil {
+			t.Errorf("done: %q, %v\nwant: %q", log, err, want)
+		}
+	})
+}
+
+// A handler may bound a wait by a context, however long the time is. It goes on when that is over, also after a deploy.
+func TestWorkflow_AContextBoundsAWait(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		publish, dir := scheduler.NewTask[string, string]("publish"), t.TempDir()
+		release := func() *scheduler.Scheduler {
+			return apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithNodeID("a"),
+				scheduler.WithHandler(publish, func(ctx context.Context, _ string) (string, error) {
+					short, cancel := context.WithTimeout(ctx, 2*time.Hour)
+					defer cancel()
+					if _, err := goesLive.Next(ctx).Wait(short); !errors.Is(err, context.DeadlineExceeded) {
+						return "", err
+					}
+					return "nobody has answered", nil
+				}))
+		}
+		s := release()
+		first := apitest.Enqueue(t, s, publish, "")
+		time.Sleep(3 * time.Hour)
+		second := apitest.Enqueue(t, s, publish, "")
+		time.Sleep(time.Hour)
+		apitest.Shutdown(t, s)
+
+		s = release()
+		time.Sleep(3 * time.Hour)
+		for _, run := range []scheduler.RunID{first.ID(), second.ID()} {
+			if r := apitest.Get(t, s, run); r.State != scheduler.Succeeded {
+				t.Errorf("it is %v, and its time is long over", r.State)
+			}
+		}
+	})
+}
+
+// What was done is undone only after the steps that may still do something. These must not go on trying for days, also if they are steps of a step.
+func TestCancel_waits_for_no_retry_of_steps(t *testing.T) {
+	create, remove := scheduler.NewJob[string]("create"), scheduler.NewJob[string]("remove")
+	account, onboard := scheduler.NewJob[string]("account"), scheduler.NewJob[string]("onboard")
+	synctest.Test(t, func(t *testing.T) {
+		calls, removed := 0, 0
+		forever := scheduler.Retry(scheduler.Backoff{Initial: 10 * time.Hour, Max: 10 * time.Hour, Jitter: scheduler.NoJitter, Attempts: scheduler.Unlimited})
+		s := apitest.Start(t,
+			scheduler.WithFunc(create, func(context.Context, string) error { calls++; return errors.New("bad gateway") }),
+			scheduler.WithFunc(remove, func(context.Context, string) error { removed++; return nil }),
+			scheduler.WithFunc(account, func(ctx context.Context, name string) error {
+				remove.Step(ctx, "remove if unsure", name, scheduler.Undo())
+				_, err := create.Step(ctx, "create", name, forever).Wait(ctx)
+				return err
+			}),
+			scheduler.WithFunc(onboard, func(ctx context.Context, name string) error {
+				made := account.Step(ctx, "account", name)
+				remove.Step(ctx, "remove", name, scheduler.Needs(made), scheduler.Undo())
+				_, err := made.Wait(ctx)
+				return err
+			}))
+		run := apitest.Enqueue(t, s, onboard, "ann")
+		time.Sleep(time.Hour)
+		if err := s.Cancel(t.Context(), run.ID()); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Minute)
+		synctest.Wait()
+		if r := apitest.Get(t, s, run.ID()); r.State != scheduler.Canceled || calls != 2 || removed != 1 {
+			t.Errorf("a minute later it is %v after %d calls, and %d were undone; want it canceled after a last call, and one undone", r.State, calls, removed)
+		}
+	})
+}
+
+// Who has mended a bug does not want to look for the steps that wait for their next attempts, whether the handler of their run waits in its place or
+// has left it, and whatever the steps wait for.
+func TestRetryNow_of_a_workflow_that_waits_hastens_its_steps(t *testing.T) {
+	send, shop := scheduler.NewJob[picky]("send"), scheduler.NewJob[string]("shop")
+	for why, bug := range map[string]error{
+		"a failure": errors.New("a bug"), "an answer that it is too early": scheduler.Snooze(10 * time.Hour), "an input that does not fit": errMisfit,
+	} {
+		for _, later := range []time.Duration{10 * time.Second, time.Hour} {
+			t.Run(why+" after "+later.String(), func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					mended := false
+					unfit = func() bool { return !mended && errors.Is(bug, errMisfit) }
+					s := apitest.Start(t, scheduler.WithFunc(send, func(context.Context, picky) error {
+						if !mended {
+							return bug
+						}
+						return nil
+					}), scheduler.WithFunc(shop, func(ctx context.Context, _ string) error {
+						_, err := send.Step(ctx, "send", picky{}, apitest.Exact(10*time.Hour, 5)).Wait(ctx)
+						return err
+					}))
+					run := apitest.Enqueue(t, s, shop, "")
+					time.Sleep(later)
+					synctest.Wait()
+					mended = true
+					if err := s.RetryNow(t.Context(), run.ID()); err != nil {
+						t.Fatal(err)
+					}
+					time.Sleep(time.Minute)
+					apitest.WantState(t, s, run.ID(), scheduler.Succeeded)
+				})
+			})
+		}
+	}
+}
+
+// picky is an input that handlers can read only at some times.
+type picky struct{}
+
+var (
+	errMisfit = errors.New("it does not fit")
+	unfit     func() bool
+)
+
+func (*picky) UnmarshalJSON([]byte) error {
+	if unfit() {
+		return errMisfit
+	}
+	return nil
+}

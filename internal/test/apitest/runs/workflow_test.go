@@ -1,0 +1,800 @@
+package runs_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+	"github.com/escapement-go/scheduler/internal/test/thorough"
+)
+
+var (
+	reserve = scheduler.NewTask[int, string]("reserve")
+	release = scheduler.NewTask[string, scheduler.None]("release")
+	refund  = scheduler.NewTask[string, scheduler.None]("refund")
+	ship    = scheduler.NewTask[parcel, string]("ship")
+	order   = scheduler.NewTask[string, string]("order")
+)
+
+type parcel struct {
+	Stock scheduler.Future[string]
+}
+
+// A shop's handlers write down what they have done.
+type shop struct {
+	mu   sync.Mutex
+	done []string
+	fail string // what does not work
+}
+
+func (s *shop) do(what string) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.done = append(s.done, what)
+	if strings.HasPrefix(what, s.fail) && s.fail != "" {
+		return scheduler.Permanent(errors.New("no " + s.fail))
+	}
+	return nil
+}
+
+func (s *shop) log() string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return strings.Join(s.done, ", ")
+}
+
+func (s *shop) options() []scheduler.Option {
+	return []scheduler.Option{
+		scheduler.WithHandler(reserve, func(_ context.Context, n int) (string, error) {
+			return fmt.Sprintf("%d shoes", n), s.do("reserve")
+		}),
+		scheduler.WithFunc(release, func(_ context.Context, stock string) error { return s.do("release " + stock) }),
+		scheduler.WithHandler(charge, func(_ context.Context, card string) (string, error) { return "payment of " + card, s.do("charge") }),
+		scheduler.WithFunc(refund, func(_ context.Context, payment string) error { return s.do("refund " + payment) }),
+		scheduler.WithHandler(ship, func(ctx context.Context, p parcel) (string, error) {
+			stock, err := p.Stock.Wait(ctx)
+			if err != nil {
+				return "", err
+			}
+			return "parcel with " + stock, s.do("ship " + stock)
+		}),
+		scheduler.WithHandler(order, fulfil),
+	}
+}
+
+func fulfil(ctx context.Context, card string) (string, error) {
+	stock := reserve.Step(ctx, "reserve", 2)
+	release.From(ctx, "release", stock, scheduler.Undo())
+	paid := charge.Step(ctx, "charge", card, scheduler.Needs(stock))
+	refund.From(ctx, "refund", paid, scheduler.Undo())
+	if _, err := paid.Wait(ctx); err != nil {
+		return "", err
+	}
+	return ship.Step(ctx, "ship", parcel{stock}).Wait(ctx)
+}
+
+func TestWorkflow_Saga(t *testing.T) {
+	for _, tt := range []struct{ fail, want, log string }{
+		{"", "parcel with 2 shoes", "reserve, charge, ship 2 shoes"},
+		{"charge", "no charge", "reserve, charge, release 2 shoes"},
+		{"ship", "no ship", "reserve, charge, ship 2 shoes, refund payment of visa, release 2 shoes"},
+		{"reserve", "skipped", "reserve"},
+	} {
+		t.Run("fails at "+tt.fail, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				shop := &shop{fail: tt.fail}
+				s := apitest.Start(t, shop.options()...)
+				got, err := apitest.Enqueue(t, s, order, "visa").Wait(t.Context())
+				if err != nil {
+					got = err.Error()
+				}
+				if !strings.Contains(got, tt.want) {
+					t.Errorf("got %q, want %q", got, tt.want)
+				}
+				if log := shop.log(); log != tt.log {
+					t.Errorf("done: %s\nwant: %s", log, tt.log)
+				}
+			})
+		})
+	}
+}
+
+// A handler that waits for long leaves its slot, and what it has done is not done again.
+func TestWorkflow_WaitsForHours(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		approval := scheduler.NewSignal[scheduler.Approval]("go-live")
+		publish := scheduler.NewTask[string, string]("publish")
+		calls, built := 0, 0
+		dir := t.TempDir()
+		options := []scheduler.Option{
+			scheduler.WithDataDir(dir), scheduler.WithNodeID("a"),
+			scheduler.WithHandler(publish, func(ctx context.Context, version string) (string, error) {
+				calls++
+				if _, err := scheduler.Step(ctx, "build", func(context.Context) (int, error) { built++; return built, nil }); err != nil {
+					return "", err
+				}
+				answer, err := approval.Next(ctx, scheduler.ExpireAfter(6*time.Hour)).Wait(ctx)
+				if errors.Is(err, scheduler.ErrExpired) {
+					why := err.Error()[strings.LastIndex(err.Error(), ": ")+2:]
+					return why, nil
+				}
+				if err := scheduler.Sleep(ctx, "calm", time.Hour); err != nil {
+					return "", err
+				}
+				return version + " is live, says " + answer.By, err
+			}),
+		}
+		s := apitest.Start(t, options...)
+		run, silent := apitest.Enqueue(t, s, publish, "v2"), apitest.Enqueue(t, s, publish, "v3")
+		time.Sleep(2 * time.Hour)
+		explain(t, s, run.ID(), `it waits for signal "go-live"`)
+		if r, err := s.Get(t.Context(), run.ID()); err != nil || r.State != scheduler.Running {
+			t.Errorf("it is %v, %v; want it running", r.State, err)
+		}
+		var waits []string
+		for r, err := range s.Runs(t.Context(), scheduler.RunFilter{Parent: run.ID(), States: []scheduler.RunState{scheduler.Blocked}}) {
+			waits = append(waits, r.Signal)
+			if err != nil {
+				t.Error(err)
+			}
+		}
+		if r := apitest.Get(t, s, run.ID()); r.Steps != 2 || !slices.Equal(waits, []string{"go-live"}) {
+			t.Errorf("of its %d steps those that wait for a signal: got %q, want go-live of 2", r.Steps, waits)
+		}
+		apitest.Shutdown(t, s)
+
+		s = apitest.Start(t, options...)
+		time.Sleep(time.Hour)
+		if err := s.Signal(t.Context(), run.ID(), "approval", []byte("yes")); !errors.Is(err, scheduler.ErrInvalid) {
+			t.Errorf("a message that is no JSON, and that nobody could list: got %v, want ErrInvalid", err)
+		}
+		if err := approval.Send(t.Context(), s, run.ID(), scheduler.Approval{Approved: true, By: "ann"}); err != nil {
+			t.Fatal(err)
+		}
+		got, err := publish.Future(s, run.ID()).Wait(t.Context())
+		if want := "v2 is live, says ann"; got != want || err != nil {
+			t.Errorf("got %q, %v; want %q", got, err, want)
+		}
+		got, err = publish.Future(s, silent.ID()).Wait(t.Context())
+		if want := `signal "go-live" did not come in time`; got != want || err != nil {
+			t.Errorf("got %q, %v; want %q", got, err, want)
+		}
+		for r, err := range s.Runs(t.Context(), scheduler.RunFilter{Parent: silent.ID(), States: []scheduler.RunState{scheduler.Expired}}) {
+			if err != nil {
+				t.Fatal(err)
+			}
+			explain(t, s, r.ID, `signal "go-live" did not come in time`)
+		}
+		if built != 2 || calls > 8 {
+			t.Errorf("built %d times in %d calls, want 2 times", built, calls)
+		}
+	})
+}
+
+// While a handler waits for a step that runs, people see how far it is.
+func TestWorkflow_SaysHowFarItIs(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		shop := new(shop)
+		slow, waits := scheduler.NewTask[string, string]("slow"), scheduler.NewTask[string, string]("waits")
+		s := apitest.Start(t, append(shop.options(),
+			scheduler.WithHandler(slow, func(_ context.Context, in string) (string, error) { time.Sleep(30 * time.Second); return in, nil }),
+			scheduler.WithHandler(waits, func(ctx context.Context, card string) (string, error) {
+				return slow.From(ctx, "slow", charge.Step(ctx, "charge", card)).Wait(ctx)
+			}))...)
+		run := apitest.Enqueue(t, s, waits, "visa")
+		time.Sleep(10 * time.Second)
+		explain(t, s, run.ID(), `1 of 2 steps have ended, and "slow" has not`)
+	})
+}
+
+func explain(t *testing.T, s *scheduler.Scheduler, id scheduler.RunID, want string) {
+	t.Helper()
+	e, err := s.Explain(t.Context(), id)
+	if err != nil || !strings.Contains(e.Reason, want) {
+		t.Errorf("got %q, %v; want %q", e.Reason, err, want)
+	}
+}
+
+func TestWorkflow_FanOut(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		square := scheduler.NewTask[int, int]("square")
+		sum := scheduler.NewTask[int, int]("sum")
+		s := apitest.Start(t,
+			scheduler.WithHandler(square, func(_ context.Context, n int) (int, error) { return n * n, nil }),
+			scheduler.WithHandler(sum, func(ctx context.Context, n int) (int, error) {
+				squares := make([]scheduler.Future[int], n)
+				for i := range squares {
+					squares[i] = square.Step(ctx, fmt.Sprint("square ", i), i)
+				}
+				all, err := scheduler.WaitAll(ctx, squares)
+				total := 0
+				for _, n := range all {
+					total += n
+				}
+				return total, err
+			}))
+		got, err := apitest.Enqueue(t, s, sum, 3000).Wait(t.Context())
+		if want := 2999 * 3000 * 5999 / 6; got != want || err != nil {
+			t.Errorf("got %d, %v; want %d", got, err, want)
+		}
+	})
+}
+
+// Graphs that are long, and graphs that are wide.
+func TestWorkflow_LargeGraphs(t *testing.T) {
+	side := thorough.Rounds(t, 30, 100)
+	add := scheduler.NewTask[[]scheduler.Future[int], int]("add")
+	chain, layers := scheduler.NewTask[int, int]("chain"), scheduler.NewTask[int, int]("layers")
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t,
+			scheduler.WithHandler(add, func(ctx context.Context, in []scheduler.Future[int]) (int, error) {
+				all, err := scheduler.WaitAll(ctx, in)
+				return slices.Max(append(all, 0)) + 1, err
+			}),
+			scheduler.WithWorkflow(chain, func(ctx context.Context, n int) (last scheduler.Future[int], _ error) {
+				last = scheduler.Value(0)
+				for i := range n {
+					last = add.Step(ctx, fmt.Sprint(i), []scheduler.Future[int]{last})
+				}
+				return last, nil
+			}),
+			scheduler.WithWorkflow(layers, func(ctx context.Context, n int) (scheduler.Future[int], error) {
+				var above []scheduler.Future[int]
+				for i := range n {
+					layer := make([]scheduler.Future[int], n)
+					for j := range layer {
+						layer[j] = add.Step(ctx, fmt.Sprint(i, " ", j), above)
+					}
+					above = layer
+				}
+				return add.Step(ctx, "last", above), nil
+			}))
+		if got, err := apitest.Enqueue(t, s, chain, side*side).Wait(t.Context()); got != side*side || err != nil {
+			t.Errorf("a chain of %d: got %d, %v", side*side, got, err)
+		}
+		if got, err := apitest.Enqueue(t, s, layers, side).Wait(t.Context()); got != side+1 || err != nil {
+			t.Errorf("%d layers of as many: got %d, %v", side, got, err)
+		}
+	})
+}
+
+// A step ends, and the next one is leased, in one entry of the log: so a chain costs an fsync for each step.
+func TestWorkflow_AStepTakesOneEntry(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const steps = 20
+		add := scheduler.NewTask[int, int]("add")
+		chain := scheduler.NewTask[int, int]("chain")
+		s := apitest.Start(t,
+			scheduler.WithHandler(add, func(_ context.Context, n int) (int, error) { return n + 1, nil }),
+			scheduler.WithWorkflow(chain, func(ctx context.Context, n int) (scheduler.Future[int], error) {
+				last := add.Step(ctx, "step 0", n)
+				for i := 1; i < steps; i++ {
+					last = add.From(ctx, fmt.Sprint("step ", i), last)
+				}
+				return last, nil
+			}))
+		synctest.Wait()
+		before := s.Health(t.Context()).Applied
+		if got, err := apitest.Enqueue(t, s, chain, 0).Wait(t.Context()); got != steps || err != nil {
+			t.Fatalf("got %d, %v; want %d", got, err, steps)
+		}
+
+		// One for each step, one for the run, one for its steps, and one for its own report. On a busy machine a report now and then misses the
+		// entry that is being made. If the end of a step and the start of the next one were two entries, there would be twice as many.
+		if got := s.Health(t.Context()).Applied - before; got > steps*3/2 {
+			t.Errorf("%d steps took %d entries, want about one for each", steps, got)
+		}
+	})
+}
+
+// A graph that was handed over goes on without its handler.
+func TestWorkflow_Graph(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		word := scheduler.NewTask[string, string]("word")
+		pair := scheduler.NewTask[[]scheduler.Future[string], string]("pair")
+		nightly := scheduler.NewTask[string, string]("nightly")
+		calls := 0
+		s := apitest.Start(t,
+			scheduler.WithHandler(word, func(_ context.Context, in string) (string, error) {
+				if in == "bad" {
+					return "", scheduler.Permanent(errors.New("a bad word"))
+				}
+				return in + "!", nil
+			}),
+			scheduler.WithHandler(pair, func(ctx context.Context, in []scheduler.Future[string]) (string, error) {
+				words, err := scheduler.WaitAll(ctx, in)
+				return strings.Join(words, " "), err
+			}),
+			scheduler.WithWorkflow(nightly, func(ctx context.Context, in string) (scheduler.Future[string], error) {
+				calls++
+				a := word.Step(ctx, "a", in)
+				b := word.From(ctx, "b", a, scheduler.In(time.Hour))
+				word.Step(ctx, "c", "bad", scheduler.Optional())
+				return pair.Step(ctx, "pair", []scheduler.Future[string]{a, b, scheduler.Value("end")}), nil
+			}))
+		got, err := apitest.Enqueue(t, s, nightly, "hello").Wait(t.Context())
+		if want := "hello! hello!! end"; got != want || err != nil || calls != 1 {
+			t.Errorf("got %q, %v after %d calls; want %q", got, err, calls, want)
+		}
+		_, err = apitest.Enqueue(t, s, nightly, "bad").Wait(t.Context())
+		if err == nil || !strings.Contains(err.Error(), `step "a" failed: a bad word`) {
+			t.Errorf("got %v, want it to name the step that has failed", err)
+		}
+	})
+}
+
+// The step that gives the result may be over before the run's handler has reported that it is.
+func TestWorkflow_TheStepOfTheResultHasEnded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		hasty := scheduler.NewTask[string, string]("hasty")
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, func(_ context.Context, in string) (string, error) {
+			if in == "bad" {
+				return "", scheduler.Permanent(errors.New("a bad word"))
+			}
+			return in, nil
+		}), scheduler.WithWorkflow(hasty, func(ctx context.Context, in string) (scheduler.Future[string], error) {
+			word := apitest.Echo.Step(ctx, "word", in)
+			_, _ = word.Wait(ctx)
+			return word, nil
+		}))
+		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
+		defer cancel()
+		if got, err := apitest.Enqueue(t, s, hasty, "hello").Wait(ctx); got != "hello" || err != nil {
+			t.Errorf("got %q, %v; want %q", got, err, "hello")
+		}
+		if _, err := apitest.Enqueue(t, s, hasty, "bad").Wait(ctx); err == nil || !strings.Contains(err.Error(), "a bad word") {
+			t.Errorf("got %v, want the error of the step", err)
+		}
+	})
+}
+
+func TestWorkflow_Cancel_UndoesWhatWasDone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		shop := new(shop)
+		wait := scheduler.NewTask[string, string]("wait")
+		s := apitest.Start(t, append(shop.options(), scheduler.WithHandler(wait, func(ctx context.Context, card string) (string, error) {
+			paid := charge.Step(ctx, "charge", card)
+			refund.From(ctx, "refund", paid, scheduler.Undo())
+			release.Step(ctx, "unlock", "site", scheduler.Finally())
+			if _, err := paid.Wait(ctx); err != nil {
+				return "", err
+			}
+			return "", scheduler.Sleep(ctx, "calm", 100*time.Hour)
+		}))...)
+		run := apitest.Enqueue(t, s, wait, "visa")
+		time.Sleep(time.Hour)
+		if err := s.Cancel(t.Context(), run.ID()); err != nil {
+			t.Fatal(err)
+		}
+		if err := s.Cancel(t.Context(), run.ID()); !errors.Is(err, scheduler.ErrConflict) { // who has pressed twice must not stop the refund
+			t.Errorf("a second cancel: got %v, want ErrConflict", err)
+		}
+		if _, err := run.Wait(t.Context()); !errors.Is(err, scheduler.ErrCanceled) {
+			t.Errorf("got %v, want it canceled", err)
+		}
+		if got, want := shop.log(), "charge, release site, refund payment of visa"; got != want {
+			t.Errorf("done: %s\nwant: %s", got, want)
+		}
+	})
+}
+
+func TestWorkflow_RetryNow_DoesNotRepeatWhatHasSucceeded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		shop := &shop{fail: "ship"}
+		plain := scheduler.NewTask[string, string]("plain")
+		s := apitest.Start(t, append(shop.options(), scheduler.WithHandler(plain, func(ctx context.Context, _ string) (string, error) {
+			stock, err := reserve.Step(ctx, "reserve", 2).Wait(ctx)
+			if err != nil {
+				return "", err
+			}
+			return ship.Step(ctx, "ship", parcel{scheduler.Value(stock)}).Wait(ctx)
+		}))...)
+		run := apitest.Enqueue(t, s, plain, "")
+		if _, err := run.Wait(t.Context()); err == nil {
+			t.Fatal("it has succeeded")
+		}
+		shop.fail = ""
+		if err := s.RetryNow(t.Context(), run.ID()); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := run.Wait(t.Context()); got != "parcel with 2 shoes" || err != nil {
+			t.Errorf("got %q, %v", got, err)
+		}
+		if got, want := shop.log(), "reserve, ship 2 shoes, ship 2 shoes"; got != want {
+			t.Errorf("done: %s\nwant: %s", got, want)
+		}
+	})
+}
+
+// A payment may have been made although its step has failed: the answer was lost. The payment service knows it by the key.
+func TestIdempotencyKey_outlives_a_retry_of_the_workflow(t *testing.T) {
+	lock, pay, shop := scheduler.NewJob[string]("lock"), scheduler.NewJob[string]("pay"), scheduler.NewJob[string]("shop")
+	for _, tidies := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			var ids, keys []scheduler.RunID
+			s := apitest.Start(t,
+				scheduler.WithFunc(lock, func(context.Context, string) error { return nil }),
+				scheduler.WithFunc(pay, func(ctx context.Context, _ string) error {
+					x := scheduler.Current(ctx)
+					if ids, keys = append(ids, x.ID()), append(keys, x.IdempotencyKey()); len(ids) < 3 {
+						return scheduler.Permanent(errors.New("no answer"))
+					}
+					return nil
+				}),
+				scheduler.WithFunc(shop, func(ctx context.Context, _ string) error {
+					locked := lock.Step(ctx, "lock", "")
+					if tidies { // what needs the lock is done again with it
+						lock.Step(ctx, "unlock", "", scheduler.Needs(locked), scheduler.Finally())
+					}
+					_, err := pay.Step(ctx, "pay", "", scheduler.Needs(locked)).Wait(ctx)
+					return err
+				}))
+			run := apitest.Enqueue(t, s, shop, "")
+			for range 2 {
+				if _, err := run.Wait(t.Context()); err == nil {
+					t.Fatal("it has succeeded")
+				}
+				if err := s.RetryNow(t.Context(), run.ID()); err != nil {
+					t.Fatal(err)
+				}
+			}
+			if _, err := run.Wait(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			want := []scheduler.RunID{ids[0], ids[0], ids[0]}
+			if tidies {
+				want = ids
+			}
+			if ids[0] == ids[1] || ids[1] == ids[2] || !slices.Equal(keys, want) {
+				t.Errorf("with a step that tidies %v: the runs %v had the keys %v, want %v", tidies, ids, keys, want)
+			}
+		})
+	}
+}
+
+// What a step tidies up that comes last is gone. A retry does it again, with all that needs it, and tidies it up again.
+func TestWorkflow_RetryNow_RepeatsWhatWasTidiedUp(t *testing.T) {
+	for _, waits := range []bool{false, true} { // the step that comes last is asked for before, or after, what it needs has succeeded
+		synctest.Test(t, func(t *testing.T) {
+			shop := &shop{fail: "ship"}
+			site := scheduler.NewTask[string, string]("site")
+			s := apitest.Start(t, append(shop.options(), scheduler.WithHandler(site, func(ctx context.Context, _ string) (string, error) {
+				paid := charge.Step(ctx, "charge", "visa")
+				stock := reserve.Step(ctx, "reserve", 2, scheduler.Needs(paid))
+				if waits {
+					if _, err := stock.Wait(ctx); err != nil {
+						return "", err
+					}
+				}
+				release.From(ctx, "release", stock, scheduler.Finally())
+				return ship.Step(ctx, "ship", parcel{stock}).Wait(ctx)
+			}))...)
+			run := apitest.Enqueue(t, s, site, "")
+			if _, err := run.Wait(t.Context()); err == nil {
+				t.Fatal("it has succeeded")
+			}
+			if err := s.RetryNow(t.Context(), run.ID()); err != nil {
+				t.Fatal(err)
+			}
+			if _, err := run.Wait(t.Context()); err == nil {
+				t.Fatal("it has succeeded")
+			}
+			shop.fail = ""
+			if err := s.RetryNow(t.Context(), run.ID()); err != nil {
+				t.Fatal(err)
+			}
+			if got, err := run.Wait(t.Context()); got != "parcel with 2 shoes" || err != nil {
+				t.Errorf("got %q, %v", got, err)
+			}
+			again := "reserve, ship 2 shoes, release 2 shoes"
+			if got, want := shop.log(), "charge, "+strings.Join([]string{again, again, again}, ", "); got != want {
+				t.Errorf("waits %v: done: %s\nwant: %s", waits, got, want)
+			}
+		})
+	}
+}
+
+// Likewise if the handler leaves in the middle of the retry, and finds the lock that the retry has taken when it is called again.
+func TestWorkflow_RetryNow_RepeatsWhatNeedsAStepThatWasRepeated(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		shop := &shop{fail: "ship"}
+		lock, site := scheduler.NewTask[string, string]("lock"), scheduler.NewTask[string, string]("site")
+		s := apitest.Start(t, append(shop.options(), scheduler.WithHandler(lock, func(_ context.Context, in string) (string, error) {
+			time.Sleep(10 * time.Minute) // nobody waits in memory for so long
+			return in, shop.do("lock")
+		}), scheduler.WithHandler(site, func(ctx context.Context, _ string) (string, error) {
+			locked := lock.Step(ctx, "lock", "site")
+			release.From(ctx, "unlock", locked, scheduler.Finally())
+			if _, err := locked.Wait(ctx); err != nil {
+				return "", err
+			}
+			paid := charge.Step(ctx, "charge", "visa", scheduler.Needs(locked))
+			return ship.Step(ctx, "ship", parcel{paid}).Wait(ctx)
+		}))...)
+		run := apitest.Enqueue(t, s, site, "")
+		if _, err := run.Wait(t.Context()); err == nil {
+			t.Fatal("it has succeeded")
+		}
+		shop.fail = ""
+		if err := s.RetryNow(t.Context(), run.ID()); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := run.Wait(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		all := "lock, charge, ship payment of visa, release site"
+		if got, want := shop.log(), all+", "+all; got != want {
+			t.Errorf("done: %s\nwant: %s", got, want)
+		}
+	})
+}
+
+func TestWorkflow_Misuse(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		misuse := scheduler.NewTask[string, []string]("misuse")
+		shop := new(shop)
+		strange := scheduler.NewTask[scheduler.Future[string], scheduler.None]("strange", apitest.Exact(0, 1))
+		s := apitest.Start(t, append(shop.options(), scheduler.WithFunc(strange, func(ctx context.Context, f scheduler.Future[string]) error {
+			_, err := release.From(ctx, "release", f).Wait(ctx)
+			return err
+		}), scheduler.WithHandler(misuse, func(ctx context.Context, _ string) (errs []string, _ error) {
+			say := func(f scheduler.Future[string]) {
+				_, err := f.Wait(ctx)
+				errs = append(errs, fmt.Sprint(err))
+			}
+			reserve.Step(ctx, "twice", 1)
+			say(reserve.Step(ctx, "twice", 1))
+			say(reserve.Step(ctx, "", 1))
+			say(reserve.Step(ctx, "unique", 1, scheduler.Unique("key")))
+			say(reserve.Step(ctx, "plain", 1, nil))
+			return errs, nil
+		}))...)
+		got, err := apitest.Enqueue(t, s, misuse, "").Wait(t.Context())
+		want := []string{
+			`scheduler: step "twice": asked for twice: declared twice`,
+			`scheduler: step "": step name is empty: invalid`,
+			`scheduler: step "unique": Unique and WithID are not for steps, which are known by their names: invalid`,
+			`scheduler: step "plain": nil option: invalid`,
+		}
+		if err != nil || !slices.Equal(got, want) {
+			t.Errorf("got %q, %v; want %q", got, err, want)
+		}
+
+		other := apitest.Enqueue(t, s, reserve, 1, scheduler.In(time.Hour))
+		_, err = apitest.Enqueue(t, s, strange, other).Wait(t.Context())
+		if err == nil || !strings.Contains(err.Error(), fmt.Sprintf("step \"release\" needs run %v, which is no step of this run", other.ID())) {
+			t.Errorf("a step that needs a run which is none: got %v", err)
+		}
+		if _, err := reserve.Step(t.Context(), "outside", 1).Wait(t.Context()); !errors.Is(err, scheduler.ErrInvalid) {
+			t.Errorf("outside of a handler: got %v, want ErrInvalid", err)
+		}
+	})
+}
+
+// Whoever needs a step may get a value in its place, and a step that could not be asked for says why.
+func TestNeeds_AFutureWithoutARun(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		shop, buy := new(shop), scheduler.NewTask[string, string]("buy", apitest.Exact(0, 1))
+		s := apitest.Start(t, append(shop.options(), scheduler.WithHandler(buy, func(ctx context.Context, card string) (string, error) {
+			stock := scheduler.Value("shoes")
+			if card == "" {
+				stock = reserve.Step(ctx, "", 2)
+			}
+			return charge.Step(ctx, "charge", card, scheduler.Needs(stock)).Wait(ctx)
+		}))...)
+		if got, err := apitest.Enqueue(t, s, buy, "visa").Wait(t.Context()); got != "payment of visa" || err != nil {
+			t.Errorf("with a value: got %q, %v", got, err)
+		}
+		if _, err := apitest.Enqueue(t, s, buy, "").Wait(t.Context()); err == nil || !strings.Contains(err.Error(), "step name is empty") {
+			t.Errorf("with a step that has no name: got %v", err)
+		}
+	})
+}
+
+// A step that runs at the end of its run comes too late for the handler and for the result. Who wants it all the same is told, and does not
+// wait for ever.
+func TestWorkflow_NobodyWaitsForTheEnd(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		waits := scheduler.NewTask[string, string]("waits", apitest.Exact(0, 1))
+		follows := scheduler.NewTask[string, string]("follows", apitest.Exact(0, 1))
+		s := apitest.Start(t,
+			scheduler.WithHandler(apitest.Echo, func(_ context.Context, in string) (string, error) { return in, nil }),
+			scheduler.WithHandler(waits, func(ctx context.Context, in string) (string, error) {
+				return apitest.Echo.Step(ctx, "tidy", in, scheduler.Finally()).Wait(ctx)
+			}),
+			scheduler.WithWorkflow(follows, func(ctx context.Context, in string) (scheduler.Future[string], error) {
+				return apitest.Echo.Step(ctx, "tidy", in, scheduler.Finally()), nil
+			}))
+		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
+		defer cancel()
+		for _, task := range []scheduler.Task[string, string]{waits, follows} {
+			if _, err := apitest.Enqueue(t, s, task, "x").Wait(ctx); err == nil || !strings.Contains(err.Error(), "at the end") {
+				t.Errorf("task %q: got %v, want an error that says when the step runs", task.Name(), err)
+			}
+		}
+	})
+}
+
+// A handler that fails before its steps are in the log may have done something itself. What was to tidy up after it runs all the same;
+// other steps never begin, and so nothing of them is undone.
+func TestWorkflow_TidiesUpAfterAnError(t *testing.T) {
+	for _, final := range []bool{true, false} {
+		synctest.Test(t, func(t *testing.T) {
+			shop := new(shop)
+			fails := scheduler.NewTask[string, string]("fails")
+			s := apitest.Start(t, append(shop.options(), scheduler.WithHandler(fails, func(ctx context.Context, _ string) (string, error) {
+				refund.Step(ctx, "refund", "by hand", scheduler.Finally())
+				release.From(ctx, "release", reserve.Step(ctx, "reserve", 2), scheduler.Undo())
+				err := shop.do("fail")
+				if final || scheduler.Current(ctx).Attempt() == 2 {
+					err = scheduler.Permanent(errors.New("broken"))
+				} else if err == nil {
+					err = errors.New("not yet")
+				}
+				return "", err
+			}))...)
+
+			_, err := apitest.Enqueue(t, s, fails, "").Wait(t.Context())
+			want := "fail, refund by hand"
+			if !final {
+				want = "fail, fail, refund by hand"
+			}
+			if log := shop.log(); log != want || err == nil || !strings.Contains(err.Error(), "broken") {
+				t.Errorf("done: %s, %v\nwant: %s", log, err, want)
+			}
+		})
+	}
+}
+
+// A step that the log refuses takes nothing with it: what the handler has done itself is not done twice, and is tidied up after.
+func TestWorkflow_KeepsWhatIsBesideARefusedStep(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		shop := new(shop)
+		unheard := scheduler.NewTask[string, string]("unheard-of")
+		payroll := scheduler.NewTask[string, int]("payroll")
+		s := apitest.Start(t, append(shop.options(), scheduler.WithHandler(payroll, func(ctx context.Context, _ string) (int, error) {
+			refund.Step(ctx, "refund", "by hand", scheduler.Finally())
+			unheard.Step(ctx, "unheard", "")
+			n, err := scheduler.Step(ctx, "pay", func(context.Context) (int, error) { return 1, shop.do("pay") })
+			if scheduler.Current(ctx).Attempt() == 3 {
+				err = scheduler.Permanent(errors.New("broken"))
+			}
+			return n, err
+		}))...)
+
+		_, err := apitest.Enqueue(t, s, payroll, "").Wait(t.Context())
+		if log, want := shop.log(), "pay, refund by hand"; log != want || err == nil {
+			t.Errorf("done: %s, %v\nwant: %s", log, err, want)
+		}
+	})
+}
+
+// What a handler does itself may be cut short by a cancel, or by the end of the process. Who was to tidy up after it is known by then.
+func TestStep_IsTidiedUpAfterACancel(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		shop := new(shop)
+		payroll := scheduler.NewTask[string, int]("payroll")
+		s := apitest.Start(t, append(shop.options(), scheduler.WithHandler(payroll, func(ctx context.Context, _ string) (int, error) {
+			refund.Step(ctx, "refund", "by hand", scheduler.Undo())
+			return scheduler.Step(ctx, "pay", func(ctx context.Context) (int, error) {
+				err := shop.do("pay")
+				<-ctx.Done()
+				return 0, err
+			})
+		}))...)
+		run := apitest.Enqueue(t, s, payroll, "")
+		time.Sleep(time.Minute)
+		if err := s.Cancel(t.Context(), run.ID()); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := run.Wait(t.Context()); !errors.Is(err, scheduler.ErrCanceled) {
+			t.Errorf("got %v, want it canceled", err)
+		}
+		if got, want := shop.log(), "pay, refund by hand"; got != want {
+			t.Errorf("done: %s\nwant: %s", got, want)
+		}
+	})
+}
+
+func TestWorkflow_TidiesUpAfterAPanic(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		shop := new(shop)
+		panics := scheduler.NewTask[string, string]("panics")
+		s := apitest.Start(t, append(shop.options(), scheduler.WithHandler(panics, func(ctx context.Context, _ string) (string, error) {
+			refund.Step(ctx, "refund", "by hand", scheduler.Finally())
+			panic("broken")
+		}))...)
+
+		_, err := apitest.Enqueue(t, s, panics, "", scheduler.Retry(scheduler.Backoff{Attempts: 1})).Wait(t.Context())
+		if log, want := shop.log(), "refund by hand"; log != want || err == nil {
+			t.Errorf("done: %s, %v\nwant: %s", log, err, want)
+		}
+	})
+}
+
+// People expect it, as they do of runs that they ask for one by one.
+func TestStep_under_a_limit_begin_in_the_order_asked_for(t *testing.T) {
+	letter, spell := scheduler.NewJob[string]("letter"), scheduler.NewJob[string]("spell")
+	var spelt strings.Builder
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithQueue("slow", scheduler.Queue{Limit: 1}),
+			scheduler.WithFunc(letter, func(_ context.Context, l string) error {
+				spelt.WriteString(l)
+				time.Sleep(time.Second)
+				return nil
+			}),
+			scheduler.WithFunc(spell, func(ctx context.Context, word string) error {
+				var letters []scheduler.Future[scheduler.None]
+				for i, l := range word {
+					letters = append(letters, letter.Step(ctx, fmt.Sprint(i), string(l), scheduler.InQueue("slow")))
+				}
+				_, err := scheduler.WaitAll(ctx, letters)
+				return err
+			}))
+		const word = "ABCDEFGHIJKLMNOPQRST"
+		if _, err := apitest.Enqueue(t, s, spell, word).Wait(t.Context()); err != nil || spelt.String() != word {
+			t.Errorf("got %q, %v; want %q", spelt.String(), err, word)
+		}
+	})
+}
+
+func TestExplain_says_that_a_run_is_being_undone_and_who_canceled_it(t *testing.T) {
+	act, undo, flow := scheduler.NewJob[string]("act"), scheduler.NewJob[string]("undo"), scheduler.NewJob[string]("flow")
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t,
+			scheduler.WithFunc(act, func(context.Context, string) error { return nil }),
+			scheduler.WithFunc(undo, func(context.Context, string) error { time.Sleep(time.Minute); return nil }),
+			scheduler.WithFunc(flow, func(ctx context.Context, _ string) error {
+				for _, name := range []string{"a", "b"} {
+					done := act.Step(ctx, name, "")
+					undo.Step(ctx, "undo "+name, "", scheduler.Needs(done), scheduler.Undo())
+					if _, err := done.Wait(ctx); err != nil {
+						return err
+					}
+				}
+				return scheduler.Sleep(ctx, "rest", time.Hour)
+			}))
+		run := apitest.Enqueue(t, s, flow, "")
+		time.Sleep(time.Second)
+		if err := s.Cancel(scheduler.By(t.Context(), "desk", "he has changed his mind"), run.ID()); err != nil {
+			t.Fatal(err)
+		}
+
+		for _, c := range []struct {
+			after time.Duration
+			want  string
+		}{
+			{time.Second, `it was canceled by desk: he has changed his mind; what it has done is being undone by step "undo b" and 1 more`},
+			{time.Minute, `it was canceled by desk: he has changed his mind; what it has done is being undone by step "undo a"`},
+			{time.Minute, `it was canceled by desk: he has changed his mind`},
+		} {
+			time.Sleep(c.after)
+			if why, err := s.Explain(t.Context(), run.ID()); err != nil || why.Reason != c.want || !why.Run.Canceled {
+				t.Errorf("got %q, canceled %v, %v; want %q", why.Reason, why.Run.Canceled, err, c.want)
+			}
+		}
+
+		plain, next := apitest.Enqueue(t, s, act, "", scheduler.In(time.Hour)), apitest.Enqueue(t, s, act, "", scheduler.In(time.Hour))
+		for _, run := range []scheduler.RunID{plain.ID(), next.ID()} { // they are one row of the audit log, which names the first
+			err := s.Cancel(scheduler.By(t.Context(), "desk", "he has changed his mind"), run)
+			if why, lost := s.Explain(t.Context(), run); err != nil || lost != nil || why.Reason != "it was canceled by desk: he has changed his mind" {
+				t.Errorf("got %q, %v, %v", why.Reason, err, lost)
+			}
+		}
+		for e, err := range s.Events(t.Context(), scheduler.EventFilter{Run: plain.ID(), Kinds: []string{"changed"}}) {
+			if err != nil || e.Author != "desk" {
+				t.Errorf("got %+v, %v", e, err)
+			}
+			return
+		}
+		t.Error("the events of the run do not say who has changed it")
+	})
+}

@@ -1,0 +1,259 @@
+package runs_test
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+)
+
+// tree is a task whose runs ask for as many runs below them and wait for each. Its
+// result is the number of runs in all.
+var tree = scheduler.NewTask[int, int]("tree", scheduler.InQueue("narrow"))
+
+// forest counts the handlers at work: those that do not wait for others.
+type forest struct {
+	s       *scheduler.Scheduler
+	working atomic.Int32
+	most    atomic.Int32
+}
+
+func (f *forest) work(d time.Duration) {
+	n := f.working.Add(1)
+	for most := f.most.Load(); n > most && !f.most.CompareAndSwap(most, n); most = f.most.Load() {
+	}
+	time.Sleep(d)
+	f.working.Add(-1)
+}
+
+func (f *forest) handle(ctx context.Context, below int) (int, error) {
+	f.work(10 * time.Millisecond)
+	sum := 1
+	var kids []scheduler.Future[int]
+	for range below {
+		kid, err := tree.Enqueue(ctx, f.s, below-1)
+		if err != nil {
+			return 0, err
+		}
+		kids = append(kids, kid)
+	}
+	for _, kid := range kids {
+		n, err := kid.Wait(ctx)
+		if err != nil {
+			return 0, err
+		}
+		sum += n
+		f.work(time.Millisecond)
+	}
+	return sum, nil
+}
+
+// Runs that wait for others in their own queue stood still for ever once they had filled
+// it.
+func TestYield_in_a_full_queue(t *testing.T) {
+	for _, limit := range []int{1, 3} {
+		synctest.Test(t, func(t *testing.T) {
+			f := new(forest)
+			f.s = apitest.Start(t, scheduler.WithHandler(tree, f.handle), scheduler.WithConcurrency(4),
+				scheduler.WithQueue("narrow", scheduler.Queue{Limit: limit}))
+			var roots []scheduler.Future[int]
+			for range 5 {
+				roots = append(roots, apitest.Enqueue(t, f.s, tree, 3))
+			}
+			time.Sleep(time.Hour)
+			for _, r := range roots {
+				apitest.WantState(t, f.s, r.ID(), scheduler.Succeeded)
+				if n, err := r.Wait(t.Context()); n != 16 || err != nil {
+					t.Errorf("got %d runs, %v, want 16", n, err)
+				}
+			}
+			if most := f.most.Load(); most != int32(limit) {
+				t.Errorf("%d were at work at a time, the limit is %d", most, limit)
+			}
+		})
+	}
+}
+
+// A run that may be attempted once, and one whose queue spaces its starts, get a slot that is free and no place in line for one. The slot
+// that a waiting handler has given back is free, so the two do not wait for each other.
+func TestYield_frees_a_slot_for_runs_that_want_it_at_once(t *testing.T) {
+	for name, like := range map[string]scheduler.RunOption{
+		"one attempt":   scheduler.Retry(scheduler.Backoff{Attempts: 1}),
+		"spaced starts": scheduler.InQueue("mail"),
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				outer := scheduler.NewTask[string, string]("outer")
+				var s *scheduler.Scheduler
+				s = apitest.Start(t, scheduler.WithConcurrency(1), scheduler.WithHandler(apitest.Echo, apitest.Echoes),
+					scheduler.WithQueue("mail", scheduler.Queue{Rate: scheduler.Rate{N: 1, Per: time.Second}}),
+					scheduler.WithHandler(outer, func(ctx context.Context, in string) (string, error) {
+						inner, err := apitest.Echo.Enqueue(ctx, s, in, like)
+						if err != nil {
+							return "", err
+						}
+						return inner.Wait(ctx)
+					}))
+				ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+				defer cancel()
+				if got, err := apitest.Enqueue(t, s, outer, "deep").Wait(ctx); got != "deep" || err != nil {
+					t.Errorf("got %q, %v, want the result of the run inside", got, err)
+				}
+			})
+		})
+	}
+}
+
+// kinds returns how many events of each kind the run has.
+func kinds(t *testing.T, s *scheduler.Scheduler, id scheduler.RunID) map[string]int {
+	t.Helper()
+	n := make(map[string]int)
+	for _, e := range apitest.Collect(t, s.Events(t.Context(), scheduler.EventFilter{Run: id})) {
+		n[e.Kind]++
+	}
+	return n
+}
+
+func TestYield_follows_the_limit(t *testing.T) {
+	// The parent waits for a child in its queue, which starts after half a minute and takes
+	// a whole one, and works for another minute. A short child takes half a second in all.
+	begin := func(t *testing.T, opts ...scheduler.Option) (s *scheduler.Scheduler, parent scheduler.Future[string]) {
+		t.Helper()
+		child := scheduler.NewTask[string, string]("child", scheduler.InQueue("narrow"))
+		s = apitest.Start(t, append(opts, scheduler.WithHandler(child, func(_ context.Context, in string) (string, error) {
+			if in == "short" {
+				time.Sleep(500 * time.Millisecond)
+				return in, nil
+			}
+			time.Sleep(time.Minute)
+			return in, nil
+		}), scheduler.WithHandler(apitest.Echo, func(ctx context.Context, in string) (string, error) {
+			delay := 30 * time.Second
+			if in == "short" {
+				delay = 0
+			}
+			kid, err := child.Enqueue(ctx, s, in, scheduler.In(delay))
+			if err != nil {
+				return "", err
+			}
+			_, err = kid.Wait(ctx)
+			if err == nil {
+				time.Sleep(time.Minute)
+			}
+			return in, err
+		}))...)
+		parent = apitest.Enqueue(t, s, apitest.Echo, "", scheduler.InQueue("narrow"))
+		return s, parent
+	}
+
+	t.Run("without one only a long wait is written", func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			s, parent := begin(t)
+			time.Sleep(time.Hour)
+			apitest.WantState(t, s, parent.ID(), scheduler.Succeeded)
+			if n := kinds(t, s, parent.ID()); n["yielded"] != 1 || n["resumed"] != 1 {
+				t.Errorf("events of a wait for a minute and a half: %v", n)
+			}
+
+			short := apitest.Enqueue(t, s, apitest.Echo, "short")
+			time.Sleep(time.Hour)
+			apitest.WantState(t, s, short.ID(), scheduler.Succeeded)
+			if n := kinds(t, s, short.ID()); n["yielded"]+n["resuming"]+n["resumed"] != 0 {
+				t.Errorf("events of a wait for half a second: %v", n)
+			}
+		})
+	})
+
+	t.Run("one that is set while it waits", func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			s, parent := begin(t, scheduler.WithConcurrency(2))
+			time.Sleep(10 * time.Second)
+			if err := s.SetQueue(t.Context(), "narrow", scheduler.Queue{Limit: 1}); err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(time.Hour)
+			apitest.WantState(t, s, parent.ID(), scheduler.Succeeded)
+			if n := kinds(t, s, parent.ID()); n["yielded"] != 1 || n["resumed"] != 1 {
+				t.Errorf("events: %v", n)
+			}
+		})
+	})
+
+	t.Run("it says what it waits for", func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			s, parent := begin(t, scheduler.WithQueue("narrow", scheduler.Queue{Limit: 1}))
+			explain := func(id scheduler.RunID, gate, reason string) {
+				t.Helper()
+				if e, err := s.Explain(t.Context(), id); err != nil || apitest.Closed(e).Name != gate || !strings.HasSuffix(e.Reason, reason) {
+					t.Errorf("Explain: got %+v, %v, want gate %q and %q", e, err, gate, reason)
+				}
+			}
+			time.Sleep(time.Minute)
+			explain(parent.ID(), "", `; it waits, and has given its place in queue "narrow" to others`)
+			slow := scheduler.NewTask[string, string]("child", scheduler.InQueue("narrow"))
+			next := apitest.Enqueue(t, s, slow, "")
+			if err := s.PauseQueue(t.Context(), "narrow"); err != nil { // it keeps runs from starting, and the parent has
+				t.Fatal(err)
+			}
+			time.Sleep(time.Minute)
+			apitest.WantState(t, s, next.ID(), scheduler.Ready)
+			if n := kinds(t, s, parent.ID()); n["yielded"] != 1 || n["resumed"] != 1 {
+				t.Errorf("events: %v, want that it goes on", n)
+			}
+			time.Sleep(time.Hour)
+			apitest.WantState(t, s, parent.ID(), scheduler.Succeeded)
+		})
+	})
+}
+
+// A handler whose context ends while it waits for its place does not stand still, and
+// leaves nothing behind.
+func TestYield_heeds_the_handlers_context(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		long := scheduler.NewJob[int]("long", scheduler.InQueue("narrow"))
+		var s *scheduler.Scheduler
+		errs := make(chan error, 1)
+		s = apitest.Start(t, scheduler.WithQueue("narrow", scheduler.Queue{Limit: 1}),
+			scheduler.WithFunc(long, func(context.Context, int) error { time.Sleep(time.Hour); return nil }),
+			scheduler.WithHandler(apitest.Echo, func(ctx context.Context, in string) (string, error) {
+				kid, err := long.Enqueue(ctx, s, 0)
+				if err != nil {
+					return "", err
+				}
+				patience, cancel := context.WithTimeout(ctx, time.Second)
+				defer cancel()
+				_, err = kid.Wait(patience)
+				errs <- err
+				return in, err
+			}))
+		parent := apitest.Enqueue(t, s, apitest.Echo, "", scheduler.InQueue("narrow"), scheduler.Timeout(time.Minute), scheduler.Retry(scheduler.Backoff{Attempts: 1}))
+		time.Sleep(30 * time.Second)
+		if e, err := s.Explain(t.Context(), parent.ID()); err != nil || apitest.Closed(e).Name != "queue_limit" ||
+			!strings.HasSuffix(e.Reason, `as soon as queue "narrow" has room: it runs 1 at a time and 1 are running`) {
+			t.Errorf("Explain: got %+v, %v", e, err)
+		}
+		next := apitest.Enqueue(t, s, apitest.Echo, "", scheduler.InQueue("narrow"))
+		if e, err := s.Explain(t.Context(), next.ID()); err != nil ||
+			!strings.HasSuffix(e.Reason, "1 are running; 1 that have waited for other runs go on before it") {
+			t.Errorf("Explain: got %+v, %v", e, err)
+		}
+		if err := s.Cancel(t.Context(), next.ID()); err != nil {
+			t.Fatal(err)
+		}
+		if err := <-errs; !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("Wait: %v", err)
+		}
+		synctest.Wait()
+		apitest.WantState(t, s, parent.ID(), scheduler.Failed)
+		if q := queueStats(t, s, "narrow"); q.Leased != 1 || q.Waiting != 0 {
+			t.Errorf("queue: %+v, want the long run alone", q)
+		}
+		time.Sleep(time.Hour)
+	})
+}

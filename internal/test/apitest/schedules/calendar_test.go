@@ -1,0 +1,105 @@
+package schedules_test
+
+import (
+	"context"
+	"encoding/json"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+)
+
+// Times have a zone for their calendars, and to be shown in.
+func TestTimes_in_a_zone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithTasks("echo"))
+		tokyo := scheduler.Zone("Asia/Tokyo") // nine hours ahead
+		times := scheduler.Times(apitest.Epoch.Add(14*time.Hour), apitest.Epoch.Add(16*time.Hour), apitest.Epoch.Add(40*time.Hour))
+		apitest.MustSchedule(t, s, "s", times.With(tokyo, scheduler.Except(scheduler.Days("2000-01-01"))))
+		if got := schedule(t, s, "s").Next.Format(time.DateTime); got != "2000-01-02 01:00:00" {
+			t.Errorf("next %s", got)
+		}
+		_, err := times.With(scheduler.Zone("Mars")).Next(apitest.Epoch, 1)
+		apitest.WantErr(t, "a zone that is not known", err, scheduler.ErrInvalid)
+	})
+}
+
+// A schedule that is declared with a named calendar starts on an empty folder, and what
+// was set later stays.
+func TestWithCalendar(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		newYear := scheduler.NamedCalendar("holidays")
+		opts := []scheduler.Option{
+			scheduler.WithDataDir(dir), scheduler.WithTasks("echo"),
+			scheduler.WithCalendar("holidays", scheduler.Days("2000-01-02")),
+			scheduler.WithSchedule("s", scheduler.Cron("0 9 * * *", scheduler.Except(newYear)), apitest.Echo.With("")),
+		}
+		s := apitest.Start(t, opts...)
+		if got := schedule(t, s, "s").Next.Format(time.DateTime); got != "2000-01-01 09:00:00" {
+			t.Errorf("next %s", got)
+		}
+		if err := s.SetCalendar(t.Context(), "holidays", scheduler.Days("2000-01-01")); err != nil {
+			t.Fatal(err)
+		}
+		apitest.Shutdown(t, s)
+		s = apitest.Start(t, opts...)
+		if got := schedule(t, s, "s").Next.Format(time.DateTime); got != "2000-01-02 09:00:00" {
+			t.Errorf("next after a restart: %s", got)
+		}
+		_, err := scheduler.New(scheduler.WithCalendar("a", newYear), scheduler.WithCalendar("a", scheduler.Days("2000-01-01")))
+		apitest.WantErr(t, "a named one in a named one", err, scheduler.ErrInvalid)
+		apitest.WantErr(t, "one name twice", err, scheduler.ErrDuplicate)
+	})
+}
+
+// Whoever changes a calendar that others have set begins with what is there.
+func TestCalendar_is_read_as_files_have_it(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithCalendar("holidays", scheduler.Calendars(
+			scheduler.Days("2000-01-02", "2000-12-25"), scheduler.BlackoutWindow("0 22 * * FRI", 8*time.Hour),
+			scheduler.Blackout(apitest.Epoch, apitest.Epoch.Add(time.Hour)))))
+		c, err := s.Calendar(t.Context(), "holidays")
+		if err != nil {
+			t.Fatal(err)
+		}
+		got, err := json.Marshal(c)
+		want := `[{"days":["2000-01-02","2000-12-25"]},{"window":"0 22 * * FRI","length":"8h0m0s"},{"from":"2000-01-01T00:00:00Z","to":"2000-01-01T01:00:00Z"}]`
+		if err != nil || string(got) != want {
+			t.Errorf("got %s, %v, want %s", got, err, want)
+		}
+		if err := s.SetCalendar(t.Context(), "weekend", scheduler.Calendars(c, scheduler.Days("2000-01-09"))); err != nil {
+			t.Error(err)
+		}
+		_, err = s.Calendar(t.Context(), "nobody's")
+		apitest.WantErr(t, "a calendar that is not there", err, scheduler.ErrNotFound)
+		apitest.Shutdown(t, s)
+	})
+}
+
+// A schedule that has made all its runs makes no more, though a calendar that it
+// excludes is changed, or the node starts again.
+func TestSetCalendar_revives_no_schedule_that_is_over(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir, runs := t.TempDir(), make(chan struct{}, 10)
+		up := func() *scheduler.Scheduler {
+			return apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithCalendar("h", scheduler.Days("2031-01-01")),
+				scheduler.WithHandler(apitest.Echo, func(_ context.Context, in string) (string, error) { runs <- struct{}{}; return in, nil }),
+				scheduler.WithSchedule("s", scheduler.Cron("@hourly", scheduler.Except(scheduler.NamedCalendar("h"))), apitest.Echo.With(""), scheduler.MaxRuns(1)))
+		}
+		s := up()
+		time.Sleep(2 * time.Hour)
+		if err := s.SetCalendar(t.Context(), "h", scheduler.Days("2032-01-01")); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(2 * time.Hour)
+		apitest.Shutdown(t, s)
+		s = up()
+		time.Sleep(2 * time.Hour)
+		if got := schedule(t, s, "s").Next; !got.IsZero() || len(runs) != 1 {
+			t.Errorf("%d runs, next %v, want one, and none to come", len(runs), got)
+		}
+	})
+}

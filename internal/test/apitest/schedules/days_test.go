@@ -1,0 +1,102 @@
+package schedules_test
+
+import (
+	"context"
+	"errors"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/cluster/boltlog"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+)
+
+// An application has its days pass in a bubble, to see what its schedules do.
+func days(t *testing.T, n int, opts ...scheduler.Option) int {
+	t.Helper()
+	var bills, cleaned atomic.Int32
+	synctest.Test(t, func(t *testing.T) {
+		bill := scheduler.NewJob[string]("bill")
+		var s *scheduler.Scheduler
+		s = apitest.NewScheduler(t, append(opts,
+			scheduler.WithFunc(bill, func(context.Context, string) error { bills.Add(1); return nil }),
+			scheduler.WithCron("bills", "0 2 * * *", func(ctx context.Context) error {
+				_, err := bill.EnqueueMany(ctx, s, []string{"ann", "bob", "cat"})
+				return err
+			}, scheduler.Zone("Europe/Berlin")),
+			scheduler.WithCron("sync", "@hourly", func(context.Context) error { return nil }),
+			scheduler.WithCron("clean up", "30 3 * * *", func(context.Context) error {
+				if cleaned.Add(1)%2 == 0 {
+					return nil
+				}
+				return errors.New("try again")
+			}),
+		)...)
+		if err := s.Start(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Duration(n) * 24 * time.Hour)
+		apitest.Shutdown(t, s)
+	})
+	return int(bills.Load())
+}
+
+func TestDays(t *testing.T) {
+	dir := t.TempDir()
+	for name, opts := range map[string][]scheduler.Option{
+		"in memory":    nil,
+		"in a folder":  {scheduler.WithDataDir(dir)},
+		"with boltlog": {scheduler.WithDataDir(t.TempDir()), scheduler.WithLog(boltlog.Open)},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if got, want := days(t, 3, opts...), 9; got != want {
+				t.Errorf("bills of three days: got %d, want %d", got, want)
+			}
+		})
+	}
+}
+
+// Within a bubble a scheduler may stop and start again on its folder, as it does when an application is deployed.
+func TestWithDataDir_in_a_bubble(t *testing.T) {
+	dir := t.TempDir()
+	synctest.Test(t, func(t *testing.T) {
+		at := scheduler.WithDataDir(dir)
+		s := apitest.NewScheduler(t, at, scheduler.WithTasks(apitest.Echo.Name()))
+		if err := s.Start(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		waits := apitest.Enqueue(t, s, apitest.Echo, "later", scheduler.In(time.Hour))
+		apitest.Shutdown(t, s)
+		time.Sleep(30 * time.Minute)
+
+		s = apitest.Start(t, at, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
+		again := apitest.Echo.Future(s, waits.ID())
+		time.Sleep(29 * time.Minute)
+		apitest.WantState(t, s, waits.ID(), scheduler.Scheduled)
+		if got, err := again.Wait(t.Context()); err != nil || got != "later" {
+			t.Errorf("result: got %q, %v", got, err)
+		}
+		if got, want := time.Since(apitest.Epoch), time.Hour; got < want || got > want+time.Second {
+			t.Errorf("it ran after %v, want %v", got, want)
+		}
+	})
+}
+
+// BenchmarkDays is three days of an application in a bubble: with a hundred runs, and with 4,320 more.
+func BenchmarkDays(b *testing.B) {
+	for name, opts := range map[string][]scheduler.Option{
+		"few runs":    nil,
+		"each minute": {scheduler.WithCron("poll", "* * * * *", func(context.Context) error { return nil })},
+	} {
+		b.Run(name, func(b *testing.B) {
+			for b.Loop() {
+				all := func(string, string) (bool, error) { return true, nil }
+				if !testing.RunTests(all, []testing.InternalTest{{Name: "Days", F: func(t *testing.T) { t.Helper(); days(t, 3, opts...) }}}) {
+					b.Fatal("they do not pass")
+				}
+			}
+		})
+	}
+}

@@ -1,0 +1,293 @@
+package schedules_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/engine/cron"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+)
+
+// find returns a schedule.
+func find(t *testing.T, s *scheduler.Scheduler, id string) scheduler.Schedule {
+	t.Helper()
+	for _, sc := range apitest.Collect(t, s.Schedules(t.Context())) {
+		if sc.ID == id {
+			return sc
+		}
+	}
+	t.Fatalf("there is no schedule %q", id)
+	return scheduler.Schedule{}
+}
+
+// define changes fields of a schedule, whatever its version.
+func define(t *testing.T, s *scheduler.Scheduler, id, fields string) {
+	t.Helper()
+	if err := s.DefineSchedule(t.Context(), id, 0, json.RawMessage(fields)); err != nil {
+		t.Fatalf("DefineSchedule %s: %v", fields, err)
+	}
+}
+
+const holidays = "BEGIN:VCALENDAR\r\nBEGIN:VEVENT\r\nDTSTART;VALUE=DATE:20000501\r\nEND:VEVENT\r\nEND:VCALENDAR\r\n"
+
+// triggers and options are all that a schedule can be made of, with values that are easily lost on the way.
+func triggers() []scheduler.Trigger {
+	at := apitest.Epoch.Add(time.Hour + time.Nanosecond)
+	return []scheduler.Trigger{
+		scheduler.Cron("0 9 * * MON-FRI"), scheduler.Cron("H H(2-4) * * *"), scheduler.Cron("TZ=Asia/Tokyo 30 0 9 * * *"), scheduler.Cron("@every 90s"),
+		scheduler.Cron("0 0 12 ? * 2#1 2000-2030", scheduler.Dialect(cron.Quartz)),
+		scheduler.Cron("0 13 * FRI 2030", scheduler.Dialect(cron.Standard|cron.OptionalYear|cron.And)),
+		scheduler.Every(1500 * time.Microsecond), scheduler.After(90 * time.Minute), scheduler.AfterAll("b", "a"), scheduler.Times(at, at.Add(time.Hour)),
+		scheduler.Custom("hourly", map[string]any{"z": 1, "a": "<é>"}), scheduler.Custom("hourly", nil),
+	}
+}
+
+func options() []scheduler.ScheduleOption {
+	at := apitest.Epoch
+	return []scheduler.ScheduleOption{
+		scheduler.Zone("Asia/Shanghai"), scheduler.DST(scheduler.DSTSkip), scheduler.DST(scheduler.DSTBoth), scheduler.HashKey("other"),
+		scheduler.Jitter(time.Second + 1), scheduler.Between(at, at.AddDate(10, 0, 0)), scheduler.Between(time.Time{}, at.AddDate(10, 0, 0)),
+		scheduler.Except(scheduler.Days("2000-12-25", "2001-01-01"), scheduler.NamedCalendar("closed")),
+		scheduler.Except(scheduler.Blackout(at, at.Add(time.Nanosecond)), scheduler.BlackoutWindow("0 22 * * FRI", 8*time.Hour), scheduler.ICS([]byte(holidays))),
+
+		scheduler.Timeout(time.Minute), scheduler.Timeout(scheduler.NoTimeout), scheduler.TotalTimeout(time.Hour), scheduler.ExpireAfter(time.Hour), scheduler.Exclusive(),
+		scheduler.InQueue("slow"), scheduler.ForTenant("acme"), scheduler.Priority(scheduler.Low), scheduler.Priority(scheduler.Critical),
+		scheduler.Retry(scheduler.Backoff{Initial: time.Minute, Jitter: scheduler.NoJitter, Attempts: scheduler.Unlimited}),
+		scheduler.Retry(scheduler.Backoff{Initial: 2 * time.Hour, Factor: 1.1, Jitter: 1.0 / 3, Attempts: 1}),
+		scheduler.Meta("order", "4711"), scheduler.Meta("said", "\u2028 😀 \u007f \x01"),
+
+		scheduler.Overlap(scheduler.OverlapAllow), scheduler.Overlap(scheduler.OverlapReplace), scheduler.Overlap(scheduler.OverlapQueue(3)),
+		scheduler.CatchUp{Policy: scheduler.CatchUpNone},
+		scheduler.CatchUp{MaxAge: time.Hour},
+		scheduler.CatchUp{Policy: scheduler.CatchUpAll, MaxCount: 7, Pace: time.Second},
+		scheduler.MaxRuns(12), scheduler.Paused(),
+	}
+}
+
+var anything = scheduler.NewTask[json.RawMessage, json.RawMessage]("anything",
+	scheduler.InQueue("usual"), scheduler.Priority(scheduler.High), scheduler.Retry(scheduler.Backoff{Attempts: 3}))
+
+var inputs = []string{`null`, `"<a>"`, `{"z": 12345678901234567890, "a": [1.0, 1e400, "\ud83d\ude00"], "A": {"input": null}}`}
+
+// What Definition says makes the same schedule again, beside the one that is there and in the place of one that is gone.
+func TestDefinition_loses_nothing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithTasks(anything.Name()), scheduler.WithCalendar("closed", scheduler.Days("2000-01-01")),
+			scheduler.WithTrigger("hourly", func(json.RawMessage) (cron.Schedule, error) { return cron.MustParse("@hourly"), nil }))
+		random := rand.New(rand.NewPCG(1, 2))
+		said := make(map[string]bool)
+
+		for n := 0; n < 150; {
+			id, all := fmt.Sprint("s", n), options()
+			when := triggers()[random.IntN(len(triggers()))]
+			random.Shuffle(len(all), func(i, k int) { all[i], all[k] = all[k], all[i] })
+			call := anything.With(json.RawMessage(inputs[random.IntN(len(inputs))]))
+			if err := s.Schedule(t.Context(), id, when, call, all[:random.IntN(6)]...); err != nil {
+				continue // options that do not go together
+			}
+			n++
+
+			first := find(t, s, id).Definition()
+			if err := s.DefineSchedule(t.Context(), id, 1, first); err != nil {
+				t.Fatalf("%s: %v", first, err)
+			}
+			if v := find(t, s, id).Version; v != 1 {
+				t.Fatalf("%s has made version %d", first, v)
+			}
+			if err := s.DeleteSchedule(t.Context(), id); err != nil {
+				t.Fatal(err)
+			}
+			define(t, s, id, string(first))
+			if diff := cmp.Diff(string(first), string(find(t, s, id).Definition())); diff != "" {
+				t.Fatalf("made again (-first +second):\n%s", diff)
+			}
+			versions := apitest.Collect(t, s.ScheduleVersions(t.Context(), id))
+			for _, c := range versions[len(versions)-1].Changes {
+				if c.Field != "expression" || strings.TrimPrefix(c.To, "UTC ") != c.From { // no zone is UTC
+					t.Fatalf("%s made again: %v", first, c)
+				}
+			}
+
+			var fields map[string]json.RawMessage
+			if err := json.Unmarshal(first, &fields); err != nil {
+				t.Fatal(err)
+			}
+			for name := range fields {
+				said[name] = true
+			}
+		}
+
+		for _, name := range schemaFields(t) {
+			if !said[name] && name != "note" && name != "canary" && name != "steps" { // the first two are of a change, and code has no steps
+				t.Errorf("no definition has the field %q", name)
+			}
+		}
+	})
+}
+
+// schemaFields returns the names that the published form of schedule files has for a schedule.
+func schemaFields(t *testing.T) (names []string) {
+	t.Helper()
+	data, err := os.ReadFile("../../../schedule/schedfile/schedules.schema.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var schema struct {
+		Defs struct {
+			Schedule struct{ Properties map[string]any }
+		} `json:"$defs"`
+	}
+	if err := json.Unmarshal(data, &schema); err != nil {
+		t.Fatal(err)
+	}
+	for name := range schema.Defs.Schedule.Properties {
+		names = append(names, name)
+	}
+	slices.Sort(names)
+	return names
+}
+
+func TestDefineSchedule_changes_what_is_named(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithZone("Europe/Berlin"), scheduler.WithHandler(apitest.Echo, apitest.Echoes))
+		define(t, s, "a", `{"cron": "0 9 * * *", "task": "echo", "input": "x", "timeout": "1m", "jitter": "5s", "meta": {"k": "v"}}`)
+		for _, x := range []struct{ change, want string }{
+			{`{"timeout": "2m"}`, `"cron":"0 9 * * *","zone":"Europe/Berlin","jitter":"5s" "timeout":"2m0s"`},
+			{`{"timeout": null, "zone": "Asia/Tokyo"}`, `"cron":"0 9 * * *","zone":"Asia/Tokyo","jitter":"5s"`},
+			{`{"cron": "0 10 * * *", "dialect": "quartz|year?"}`, ""}, // five fields are none of it
+			{`{"cron": "0 10 * * *"}`, `"cron":"0 10 * * *","zone":"Asia/Tokyo","jitter":"5s"`},
+			{`{"every": "1h"}`, `"every":"1h0m0s","jitter":"5s"`},
+			{`{"jitter": null, "overlap": "queue(2)", "catch_up": "all"}`, `"every":"1h0m0s" "overlap":"queue(2)","catch_up":"all"`},
+			{`{"cron": "@daily", "overlap": null, "catch_up": null, "meta": null}`, `"cron":"@daily","zone":"Europe/Berlin"`},
+		} {
+			err := s.DefineSchedule(t.Context(), "a", 0, json.RawMessage(x.change))
+			if (err == nil) != (x.want != "") {
+				t.Errorf("%s: %v", x.change, err)
+			}
+			got := string(find(t, s, "a").Definition())
+			for part := range strings.SplitSeq(x.want, " \"") {
+				if !strings.Contains(got, part) {
+					t.Errorf("%s: got %s, want %s", x.change, got, part)
+				}
+			}
+		}
+		if got := string(find(t, s, "a").Definition()); !strings.Contains(got, `"input":"x"`) || strings.Contains(got, "meta") || strings.Contains(got, "overlap") {
+			t.Errorf("in the end: %s", got)
+		}
+	})
+}
+
+func TestDefineSchedule_refuses(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
+		apitest.MustSchedule(t, s, "a", scheduler.Cron("@daily"))
+		for _, x := range []struct {
+			id      string
+			version int
+			fields  string
+			err     error
+			text    string
+		}{
+			{"a", 2, `{"timeout": "1m"}`, scheduler.ErrConflict, "another version"},
+			{"a", -1, `{"timeout": "1m"}`, scheduler.ErrInvalid, "version -1"},
+			{"b", 1, `{"cron": "@daily", "task": "echo"}`, scheduler.ErrNotFound, ""},
+			{"b", 0, `{"timeout": "1m"}`, scheduler.ErrInvalid, "want one of cron"},
+			{"b", 0, `{"cron": "@daily"}`, scheduler.ErrInvalid, "task name is empty"},
+			{"b", 0, `{"cron": "@daily", "task": "none"}`, scheduler.ErrUnknownTask, "none"},
+			{"a", 0, `{"id": "b"}`, scheduler.ErrInvalid, `schedule "b"`},
+			{"a", 0, `{"paused": true}`, scheduler.ErrInvalid, "PauseSchedule"},
+			{"a", 0, `{"input": 5}`, scheduler.ErrInvalid, "fields:1:11: input of task"},
+			{"a", 0, "{\n  \"cron\": \"0 25 * * *\"}", scheduler.ErrInvalid, "fields:2:14: "},
+			{"a", 0, `{"cron": "@daily", "every": "1m"}`, scheduler.ErrInvalid, "want one of cron"},
+			{"a", 0, `{"except": [{"ics": "/etc/passwd"}]}`, scheduler.ErrInvalid, "not the text of an iCalendar file"},
+			{"a", 0, `{"timeout": "1m", "timeout": "2m"}`, scheduler.ErrInvalid, "comes twice"},
+			{"a", 0, `{"colour": "red"}`, scheduler.ErrInvalid, `fields:1:2: unknown field "colour"`},
+			{"a", 0, `timeout: 1m`, scheduler.ErrInvalid, "fields:1:2: want a JSON object"},
+			{"a", 0, `[]`, scheduler.ErrInvalid, "want a mapping"},
+			{"a", 0, ``, scheduler.ErrInvalid, "want a JSON object"},
+			{"a", 0, `{"canary": {"share": 0.5}, "cron": "@hourly"}`, scheduler.ErrInvalid, "a version on trial changes what runs"},
+		} {
+			err := s.DefineSchedule(t.Context(), x.id, x.version, json.RawMessage(x.fields))
+			apitest.WantErr(t, x.fields, err, x.err)
+			if err != nil && !strings.Contains(err.Error(), x.text) {
+				t.Errorf("%s: %v; want %q in it", x.fields, err, x.text)
+			}
+			if x.text == "none" || strings.Contains(x.text, "trial") {
+				continue // only the state knows
+			}
+			_, _, err = s.PreviewSchedule(t.Context(), x.id, x.version, json.RawMessage(x.fields))
+			apitest.WantErr(t, "preview "+x.fields, err, x.err)
+		}
+		if sc := find(t, s, "a"); sc.Version != 1 {
+			t.Errorf("version %d, want 1: nothing was changed", sc.Version)
+		}
+	})
+}
+
+// Each of many callers changes a field of its own. No change is lost, though each is written with all that the caller has read.
+func TestDefineSchedule_keeps_what_others_change_meanwhile(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
+		apitest.MustSchedule(t, s, "a", scheduler.Cron("@daily"))
+		var all sync.WaitGroup
+		fields := []string{`"timeout":"1m0s"`, `"queue":"slow"`, `"tenant":"acme"`, `"overlap":"allow"`, `"max_runs":5`, `"jitter":"7s"`, `"attempts":2`}
+		for _, field := range fields {
+			all.Go(func() {
+				if err := s.DefineSchedule(t.Context(), "a", 0, json.RawMessage("{"+field+"}")); err != nil {
+					t.Errorf("%s: %v", field, err)
+				}
+			})
+		}
+		all.Wait()
+		got := string(find(t, s, "a").Definition())
+		for _, field := range fields {
+			if !strings.Contains(got, field) {
+				t.Errorf("%s is lost: %s", field, got)
+			}
+		}
+	})
+}
+
+func TestPreviewSchedule_shows_what_a_change_would_do(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
+		apitest.MustSchedule(t, s, "a", scheduler.Cron("@daily"))
+		fields := json.RawMessage(`{"cron": "0 25-30/9 * * *"}`)
+		if _, _, err := s.PreviewSchedule(t.Context(), "a", 1, fields); err == nil {
+			t.Error("an expression that cannot be is shown")
+		}
+
+		fields = json.RawMessage(`{"cron": "* 6 * * *", "timeout": "1m"}`)
+		meant, found, err := s.PreviewSchedule(t.Context(), "a", 1, fields)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !slices.ContainsFunc(found, func(f scheduler.Finding) bool { return f.Rule == cron.RuleStarMinute }) {
+			t.Errorf("found %v, want what the expression probably does not mean", found)
+		}
+		if sc := find(t, s, "a"); sc.Version != 1 || string(sc.Definition()) == string(meant.Definition()) {
+			t.Errorf("the preview has changed the schedule: %s", sc.Definition())
+		}
+
+		define(t, s, "a", string(fields))
+		if sc := find(t, s, "a"); string(sc.Definition()) != string(meant.Definition()) {
+			t.Errorf("it was shown as\n%s\nand is\n%s", meant.Definition(), sc.Definition())
+		}
+
+		_, found, err = s.PreviewSchedule(t.Context(), "new", 0, json.RawMessage(`{"cron": "@daily", "task": "none"}`))
+		if err != nil || len(found) != 1 || found[0].Rule != scheduler.RuleRefused {
+			t.Errorf("a schedule with an unknown task: %v, %v; want that it would be refused", found, err)
+		}
+	})
+}

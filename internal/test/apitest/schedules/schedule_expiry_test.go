@@ -1,0 +1,121 @@
+package schedules_test
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+)
+
+// An expiry counts from the time for which a tick was promised, not from when somebody came
+// to make its run.
+func TestExpireAfter_OfASchedule(t *testing.T) {
+	const missed = " missed: it had expired before it could start"
+	inTime := apitest.Echo.With("", scheduler.ExpireAfter(10*time.Minute))
+	t.Run("a process that was down for too long does not make up for it", func(t *testing.T) {
+		for _, c := range []struct {
+			policy scheduler.CatchUpPolicy
+			back   time.Duration // after the tick of 3h
+			want   []string
+		}{
+			{scheduler.CatchUpLatest, 30 * time.Minute, []string{"1h0m0s" + missed, "2h0m0s" + missed, "3h0m0s" + missed}},
+			{scheduler.CatchUpAll, 30 * time.Minute, []string{"1h0m0s" + missed, "2h0m0s" + missed, "3h0m0s" + missed}},
+			{scheduler.CatchUpAll, 5 * time.Minute, []string{"1h0m0s" + missed, "2h0m0s" + missed, "3h0m0s ran late 5m0s: the scheduler was not running"}},
+		} {
+			synctest.Test(t, func(t *testing.T) {
+				var notes apitest.Journal
+				opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir()), beat(&notes)}
+				s := apitest.Start(t, opts...)
+				if err := s.Schedule(t.Context(), "s", scheduler.Cron("@hourly"), inTime, scheduler.CatchUp{Policy: c.policy}); err != nil {
+					t.Fatal(err)
+				}
+				apitest.Shutdown(t, s)
+				time.Sleep(3*time.Hour + c.back)
+				s = apitest.Start(t, opts...)
+				time.Sleep(time.Second)
+				apitest.WantLines(t, "ledger", apitest.Ledger(t, s, "s", 0, 4*time.Hour), c.want...)
+
+				// What somebody asks for counts from its turn.
+				notes.Take()
+				if n, err := s.Backfill(t.Context(), "s", apitest.Epoch.Add(time.Hour), apitest.Epoch.Add(2*time.Hour), 0); n != 1 || err != nil {
+					t.Fatalf("Backfill: %d, %v", n, err)
+				}
+				time.Sleep(time.Second)
+				wantStarts(t, notes.Take(), (3*time.Hour+c.back+time.Second).String()+" for 1h0m0s")
+			})
+		}
+	})
+	t.Run("a late run has what is left of its time", func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir()), scheduler.WithTasks("echo")}
+			s := apitest.Start(t, opts...)
+			if err := s.Schedule(t.Context(), "s", scheduler.Cron("@hourly"), inTime); err != nil {
+				t.Fatal(err)
+			}
+			apitest.Shutdown(t, s)
+			time.Sleep(67 * time.Minute)
+			s = apitest.Start(t, opts...)
+			time.Sleep(2 * time.Minute)
+			run := apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{Schedule: "s"}))[0]
+			if run.State != scheduler.Ready {
+				t.Errorf("after 9 minutes it is %v", run.State)
+			}
+			time.Sleep(2 * time.Minute)
+			apitest.WantState(t, s, run.ID, scheduler.Expired)
+			if err := s.RetryNow(t.Context(), run.ID); err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(9 * time.Minute)
+			apitest.WantState(t, s, run.ID, scheduler.Ready)
+			time.Sleep(2 * time.Minute)
+			apitest.WantState(t, s, run.ID, scheduler.Expired)
+		})
+	})
+	t.Run("a run that had started has its time again when it is taken up", func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, func(context.Context, string) (string, error) {
+				return "", errors.New("no")
+			}))
+			run := apitest.Enqueue(t, s, apitest.Echo, "", scheduler.ExpireAfter(10*time.Minute), apitest.Exact(time.Hour, 2))
+			time.Sleep(2 * time.Hour)
+			apitest.WantState(t, s, run.ID(), scheduler.Failed) // its second attempt was not too late: it had started
+			if err := s.PauseQueue(t.Context(), scheduler.DefaultQueue); err != nil {
+				t.Fatal(err)
+			}
+			if err := s.RetryNow(t.Context(), run.ID()); err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(9 * time.Minute)
+			apitest.WantState(t, s, run.ID(), scheduler.Ready)
+			time.Sleep(2 * time.Minute)
+			apitest.WantState(t, s, run.ID(), scheduler.Expired)
+		})
+	})
+	t.Run("a tick that waits too long for its turn is missed, and a start by hand is not", func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			slow := true
+			s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, func(context.Context, string) (string, error) {
+				if slow {
+					slow = false
+					time.Sleep(75 * time.Minute)
+				}
+				return "", nil
+			}))
+			if err := s.Schedule(t.Context(), "s", scheduler.Cron("@hourly"), inTime, scheduler.Overlap(scheduler.OverlapQueue(5))); err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(61 * time.Minute)
+			id, err := s.RunNow(t.Context(), "s")
+			if err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(75 * time.Minute)
+			apitest.WantLines(t, "ledger", apitest.Ledger(t, s, "s", 0, 150*time.Minute), "1h0m0s ran", "2h0m0s"+missed)
+			apitest.WantState(t, s, id, scheduler.Succeeded)
+		})
+	})
+}

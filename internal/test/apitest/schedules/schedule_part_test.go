@@ -1,0 +1,194 @@
+package schedules_test
+
+import (
+	"context"
+	"errors"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+)
+
+// An invoice has the date that the expression means, in winter and in summer.
+func TestScheduledAt_IsInTheZoneOfTheTrigger(t *testing.T) {
+	const layout = "2006-01-02 15:04 MST"
+	for name, trigger := range map[string]scheduler.Trigger{
+		"an option":                scheduler.Cron("30 0 * * *", scheduler.Zone("Europe/Berlin")),
+		"a prefix":                 scheduler.Cron("TZ=Europe/Berlin 30 0 * * *"),
+		"that of all expressions":  scheduler.Cron("30 0 * * *"),
+		"a list of times":          scheduler.Times(apitest.Epoch.Add(23*time.Hour + 30*time.Minute)).With(scheduler.Zone("Europe/Berlin")),
+		"and after it was changed": scheduler.Cron("30 0 * * *"),
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var notes apitest.Journal
+				s := apitest.Start(t, scheduler.WithZone("Europe/Berlin"), scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
+					notes.Add("%s", scheduler.Current(ctx).ScheduledAt().Format(layout))
+					return "", nil
+				}))
+				if name == "and after it was changed" {
+					apitest.MustSchedule(t, s, "s", scheduler.Cron("30 0 * * *", scheduler.Zone("Asia/Tokyo")))
+				}
+				apitest.MustSchedule(t, s, "s", trigger)
+				time.Sleep(24 * time.Hour)
+				apitest.WantLines(t, "ScheduledAt", notes.Take(), "2000-01-02 00:30 CET")
+				run := apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{Schedule: "s"}))[0]
+				tick := apitest.Collect(t, s.Ticks(t.Context(), "s", time.Time{}, time.Time{}))[0]
+				for what, at := range map[string]time.Time{"Run.Nominal": run.Nominal, "Tick.Nominal": tick.Nominal} {
+					if got := at.Format(layout); got != "2000-01-02 00:30 CET" {
+						t.Errorf("%s is %s", what, got)
+					}
+				}
+			})
+		})
+	}
+}
+
+// The parts of the runs that succeed add up to all there is, whatever comes between.
+func TestSince_LeavesNoGap(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var notes apitest.Journal
+		var down atomic.Bool
+		opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir()), scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
+			if down.Load() {
+				return "", errors.New("down")
+			}
+			x := scheduler.Current(ctx)
+			since := "the beginning"
+			if !x.Since().IsZero() {
+				since = x.Since().Sub(apitest.Epoch).String()
+			}
+			notes.Add("%s to %v", since, x.ScheduledAt().Sub(apitest.Epoch))
+			return "", nil
+		})}
+		s := apitest.Start(t, opts...)
+		apitest.MustSchedule(t, s, "s", scheduler.Cron("@hourly"), apitest.Exact(10*time.Hour, 3))
+		time.Sleep(150 * time.Minute)
+		apitest.WantLines(t, "first runs", notes.Take(), "0s to 1h0m0s", "1h0m0s to 2h0m0s")
+
+		down.Store(true)
+		time.Sleep(3 * time.Hour) // the run of 3h tries at 4h and at 5h, and has failed for good
+		down.Store(false)
+		time.Sleep(time.Hour)
+		apitest.WantLines(t, "after a run that has failed", notes.Take(), "2h0m0s to 6h0m0s")
+
+		apitest.Shutdown(t, s)
+		time.Sleep(4 * time.Hour)
+		s = apitest.Start(t, opts...)
+		time.Sleep(time.Minute)
+		apitest.WantLines(t, "after an outage", notes.Take(), "6h0m0s to 10h0m0s")
+
+		if _, err := s.RunNow(t.Context(), "s"); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Hour)
+		apitest.WantLines(t, "by hand, and after it", notes.Take(), "10h0m0s to 10h31m0s", "10h31m0s to 11h0m0s")
+
+		apitest.MustSchedule(t, s, "s", scheduler.Every(2*time.Hour))
+		time.Sleep(150 * time.Minute)
+		apitest.WantLines(t, "with another trigger", notes.Take(), "11h0m0s to 13h31m0s")
+
+		if n, err := s.Backfill(t.Context(), "s", apitest.Epoch, apitest.Epoch.Add(time.Hour), 0); err == nil {
+			t.Errorf("an interval is backfilled: %d", n)
+		}
+		apitest.MustSchedule(t, s, "s", scheduler.Cron("@daily"))
+		if n, err := s.Backfill(t.Context(), "s", apitest.Epoch, apitest.Epoch.Add(time.Hour), 0); n != 1 || err != nil {
+			t.Fatalf("Backfill: %d, %v", n, err)
+		}
+		time.Sleep(time.Second)
+		apitest.WantLines(t, "backfilled", notes.Take(), "-24h0m0s to 0s")
+	})
+}
+
+// What was missed before the first run is its part too.
+func TestSince_BeginsOnePeriodBeforeTheFirstTick(t *testing.T) {
+	berlin := scheduler.Zone("Europe/Berlin")
+	feb := time.Date(2000, 2, 1, 0, 0, 0, 0, time.UTC)
+	for name, c := range map[string]struct {
+		trigger scheduler.Trigger
+		want    string
+	}{
+		"each day":               {scheduler.Cron("0 6 * * *", berlin), "12-31 06:00 to 01-03 06:00"},
+		"without a day":          {scheduler.Cron("0 6 * * *", berlin, scheduler.Except(scheduler.Days("1999-12-31"))), "12-30 06:00 to 01-03 06:00"},
+		"from a day on":          {scheduler.Cron("0 6 * * *", berlin, scheduler.Between(feb, time.Time{})), "01-31 06:00 to 02-01 06:00"},
+		"from a day on, without": {scheduler.Cron("0 6 * * *", berlin, scheduler.Between(feb, time.Time{}), scheduler.Except(scheduler.Days("2000-01-31"))), "01-30 06:00 to 02-01 06:00"},
+		"an interval":            {scheduler.Every(24 * time.Hour), "01-01 00:00 to 01-03 00:00"},
+		"once":                   {scheduler.Times(apitest.Epoch.Add(24 * time.Hour)), "01-01 00:00 to 01-02 00:00"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var notes apitest.Journal
+				opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir()), scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
+					const layout = "01-02 15:04"
+					x := scheduler.Current(ctx)
+					notes.Add("%s to %s", x.Since().Format(layout), x.ScheduledAt().Format(layout))
+					return "", nil
+				})}
+				s := apitest.Start(t, opts...)
+				apitest.MustSchedule(t, s, "s", c.trigger)
+				time.Sleep(time.Hour)
+				apitest.Shutdown(t, s)
+				time.Sleep(60 * time.Hour)
+				apitest.Start(t, opts...)
+				time.Sleep(30 * 24 * time.Hour)
+				apitest.WantLines(t, "first part", notes.Take()[:1], c.want)
+			})
+		})
+	}
+}
+
+// What a start by hand has done in a pause is not done once more by the tick that runs late.
+func TestSince_IsNotBeforeAStartByHand(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var notes apitest.Journal
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
+			x := scheduler.Current(ctx)
+			notes.Add("%v to %v", x.Since().Sub(apitest.Epoch), x.ScheduledAt().Sub(apitest.Epoch))
+			return "", nil
+		}))
+		apitest.MustSchedule(t, s, "s", scheduler.Cron("@hourly"))
+		time.Sleep(90 * time.Minute)
+		if err := s.PauseSchedule(t.Context(), "s"); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Hour)
+		if _, err := s.RunNow(t.Context(), "s"); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(10 * time.Minute)
+		if err := s.ResumeSchedule(t.Context(), "s"); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Hour)
+		apitest.WantLines(t, "parts", notes.Take(), "0s to 1h0m0s", "1h0m0s to 2h30m0s", "2h0m0s to 2h0m0s", "2h30m0s to 3h0m0s")
+	})
+}
+
+// The runs of a clock that was wrong for an hour say nothing of the work that is done by the right one.
+func TestSince_GoesOnOnceTheClockIsRight(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var notes apitest.Journal
+		c := apitest.At(apitest.Epoch)
+		s := apitest.Start(t, apitest.WithClock(c), scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
+			x := scheduler.Current(ctx)
+			part := "chosen by the handler"
+			if !x.Since().IsZero() {
+				part = x.ScheduledAt().Sub(x.Since()).String()
+			}
+			notes.Add("%s: %s", x.ScheduledAt().Format("2006 15:04"), part)
+			return "", nil
+		}))
+		apitest.MustSchedule(t, s, "s", scheduler.Cron("@hourly"))
+		time.Sleep(90 * time.Minute)
+		c.Step(10 * apitest.Year)
+		time.Sleep(time.Hour)
+		notes.Take()
+
+		c.Step(-10 * apitest.Year)
+		time.Sleep(3 * time.Hour)
+		apitest.WantLines(t, "parts", notes.Take(), "2000 03:00: 1h0m0s", "2000 04:00: 1h0m0s", "2000 05:00: 1h0m0s")
+	})
+}

@@ -1,0 +1,38 @@
+package schedules_test
+
+import (
+	"context"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+)
+
+// Who has paused or deleted a schedule sees no run of it start any more.
+func TestSchedule_StandsStillOnceACallHasReturned(t *testing.T) {
+	for name, stop := range map[string]func(*scheduler.Scheduler, context.Context, string) error{
+		"pause": (*scheduler.Scheduler).PauseSchedule, "delete": (*scheduler.Scheduler).DeleteSchedule,
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
+				apitest.MustSchedule(t, s, "early", scheduler.Cron("* * * * *"))
+				apitest.MustSchedule(t, s, "right before", scheduler.Cron("* * * * *"))
+				for _, c := range []struct {
+					id       string
+					at, back time.Duration
+				}{{"early", 30 * time.Second, 30 * time.Second}, {"right before", time.Minute - 50*time.Millisecond, time.Minute}} {
+					time.Sleep(time.Until(apitest.Epoch.Add(c.at)))
+					if err := stop(s, t.Context(), c.id); err != nil {
+						t.Fatal(err)
+					}
+					if now := time.Since(apitest.Epoch); now != c.back {
+						t.Errorf("%s: the call has returned at %v, want %v", c.id, now, c.back)
+					}
+				}
+			})
+		})
+	}
+}

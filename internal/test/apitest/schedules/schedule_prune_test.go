@@ -1,0 +1,168 @@
+package schedules_test
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+)
+
+// scheduleIDs returns the IDs of all schedules.
+func scheduleIDs(t *testing.T, s *scheduler.Scheduler) (ids []string) {
+	t.Helper()
+	for _, sc := range apitest.Collect(t, s.Schedules(t.Context())) {
+		ids = append(ids, sc.ID)
+	}
+	return ids
+}
+
+// What is renamed in code must not run twice, or not silently.
+func TestWithPrune(t *testing.T) {
+	daily := func(id string) scheduler.Option {
+		return scheduler.WithSchedule(id, scheduler.Cron("@daily"), apitest.Echo.With(id))
+	}
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		var log bytes.Buffer
+		release := func(generation uint64, opts ...scheduler.Option) *scheduler.Scheduler {
+			t.Helper()
+			log.Reset()
+			return apitest.Start(t, append(opts, scheduler.WithDataDir(dir), scheduler.WithTasks("echo"), scheduler.WithApp("app", generation),
+				scheduler.WithLogger(slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelWarn}))))...)
+		}
+		s := release(1, daily("daily-invoices"), daily("paused"))
+		apitest.MustSchedule(t, s, "by hand", scheduler.Cron("@daily"))
+		if err := s.PauseSchedule(t.Context(), "paused"); err != nil {
+			t.Fatal(err)
+		}
+		apitest.Shutdown(t, s)
+
+		s = release(2, daily("invoices-daily"))
+		apitest.WantLines(t, "without it all stay", scheduleIDs(t, s), "by hand", "daily-invoices", "invoices-daily", "paused")
+		found, err := s.Lint(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		var undeclared []string
+		for _, f := range found {
+			if f.Rule == scheduler.RuleForgotten {
+				undeclared = append(undeclared, f.Schedule)
+			}
+		}
+		apitest.WantLines(t, "Lint", undeclared, "daily-invoices", "paused")
+		apitest.Shutdown(t, s)
+		if text := log.String(); strings.Count(text, "is no longer declared and still runs") != 1 || !strings.Contains(text, "schedule_id=daily-invoices") {
+			t.Errorf("log:\n%s", text)
+		}
+
+		s = release(1, daily("daily-invoices"), scheduler.WithPrune()) // an older release takes nothing away
+		apitest.WantLines(t, "an older generation", scheduleIDs(t, s), "by hand", "daily-invoices", "invoices-daily")
+		apitest.Shutdown(t, s)
+
+		s = release(2, daily("invoices-daily"), scheduler.WithPrune())
+		apitest.WantLines(t, "a newer generation", scheduleIDs(t, s), "by hand", "invoices-daily")
+	})
+
+	_, err := scheduler.New(scheduler.WithPrune())
+	apitest.WantErr(t, "WithPrune without WithApp", err, scheduler.ErrInvalid)
+}
+
+// What a release takes away does not run once more for the time before it, and people are told.
+func TestWithPrune_TellsOfTheTickThatWasMissed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var missed apitest.Journal
+		opts := []scheduler.Option{
+			scheduler.WithDataDir(t.TempDir()), scheduler.WithTasks("echo"), scheduler.WithApp("app", 1), scheduler.WithPrune(),
+			scheduler.WithOnMissed(func(_ context.Context, schedule string, tick scheduler.Tick) {
+				missed.Add("%s of %v: %s", schedule, tick.Nominal.Sub(apitest.Epoch), tick.Reason)
+			}),
+		}
+		s := apitest.Start(t, append(opts, scheduler.WithSchedule("payroll", scheduler.Cron("@daily"), apitest.Echo.With("")))...)
+		apitest.Shutdown(t, s)
+		time.Sleep(25 * time.Hour)
+
+		s = apitest.Start(t, opts...)
+		synctest.Wait()
+		apitest.WantLines(t, "told", missed.Take(), "payroll of 24h0m0s: the schedule was deleted")
+		tick, err := s.ExplainTick(t.Context(), "payroll", apitest.Epoch.Add(24*time.Hour))
+		if err != nil || tick.Outcome != scheduler.TickMissed {
+			t.Fatalf("got %+v, %v, want a missed tick", tick, err)
+		}
+		run, err := s.Get(t.Context(), tick.Run)
+		if want := "canceled: the schedule was deleted before it began"; err != nil || run.State != scheduler.Canceled || run.Error != want {
+			t.Errorf("its run is %v: %q, %v, want %q", run.State, run.Error, err, want)
+		}
+	})
+}
+
+// A release that is rolled out must not take away what the one before still declares.
+func TestWithPrune_WaitsForOlderNodes(t *testing.T) {
+	generation := uint64(1)
+	opts := func(string) []scheduler.Option {
+		return []scheduler.Option{
+			scheduler.WithTasks("echo"), scheduler.WithApp("app", generation), scheduler.WithPrune(),
+			scheduler.WithSchedule(fmt.Sprint("of ", generation), scheduler.Cron("@daily"), apitest.Echo.With("")),
+		}
+	}
+	apitest.InBubble(t, opts, func(w *apitest.World) {
+		t := w.T
+		generation = 2
+		for i, id := range w.Ids {
+			w.Stop(id)
+			if err := w.Make(id, cluster.Config{Peers: w.Peers()}).Start(w.Soon(time.Minute)); err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(time.Minute)
+			want := []string{"of 1", "of 2"}
+			if i == len(w.Ids)-1 {
+				want = want[1:]
+			}
+			if got := scheduleIDs(t, w.Nodes[id]); !slices.Equal(got, want) {
+				t.Errorf("after %d of %d nodes: got %q, want %q", i+1, len(w.Ids), got, want)
+			}
+		}
+	})
+}
+
+func TestHealth_NamesTasksWithoutAHandler(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithTasks("echo"))
+		for range 3 {
+			apitest.Enqueue(t, s, apitest.Echo, "")
+		}
+		synctest.Wait()
+		apitest.WantLines(t, "reasons", s.Health(t.Context()).Reasons, `3 runs of task "echo" wait: no live worker has a handler`)
+	})
+}
+
+// A task is renamed while runs of it wait. Nothing fails, so the log has to say it.
+func TestStart_LogsTasksWithoutAHandler(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		s := apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithTasks("echo"))
+		for range 3 {
+			apitest.Enqueue(t, s, apitest.Echo, "")
+		}
+		apitest.Shutdown(t, s)
+
+		var log apitest.Journal
+		s = apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithFunc(scheduler.NewJob[string]("echoes"), func(context.Context, string) error { return nil }),
+			scheduler.WithLogger(slog.New(apitest.Handle(func(r slog.Record) {
+				if r.Level >= slog.LevelWarn {
+					r.Attrs(func(a slog.Attr) bool { log.Add("%s: %s", r.Message, a.Value); return true })
+				}
+			}))))
+		time.Sleep(time.Minute)
+		apitest.WantLines(t, "log", log.Take(), `runs have no worker: 3 runs of task "echo" wait: no live worker has a handler`)
+		apitest.Shutdown(t, s)
+	})
+}

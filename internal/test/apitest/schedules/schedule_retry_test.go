@@ -1,0 +1,155 @@
+package schedules_test
+
+import (
+	"context"
+	"errors"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+)
+
+var errDown = errors.New("the database is down")
+
+// A database that is back is used from the next tick on, however long it was down.
+func TestSchedule_WorksAgainWithTheNextTickAfterAnOutage(t *testing.T) {
+	for _, back := range []time.Duration{7*time.Hour + time.Minute, 7*time.Hour + 27*time.Minute, 7*time.Hour + 44*time.Minute} {
+		synctest.Test(t, func(t *testing.T) {
+			var at atomic.Int64 // the first success
+			s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, func(context.Context, string) (string, error) {
+				now := time.Since(apitest.Epoch)
+				if now > 2*time.Hour && now < back {
+					return "", errDown
+				}
+				if now > 2*time.Hour {
+					at.CompareAndSwap(0, int64(now))
+				}
+				return "", nil
+			}))
+			apitest.MustSchedule(t, s, "s", scheduler.Cron("*/5 * * * *"))
+			time.Sleep(back + time.Hour)
+
+			first := time.Duration(at.Load())
+			if next := back.Truncate(5*time.Minute) + 5*time.Minute; first == 0 || first > next {
+				t.Errorf("down until %v: the first success is at %v, want it at %v at the latest", back, first, next)
+			}
+			for _, tick := range apitest.Collect(t, s.Ticks(t.Context(), "s", time.Time{}, time.Time{})) {
+				if tick.Outcome != scheduler.TickRan && tick.Outcome != scheduler.TickMerged {
+					t.Errorf("tick %v is %v: %s", tick.Nominal, tick.Outcome, tick.Reason)
+				}
+			}
+		})
+	}
+}
+
+// Ticks must not use up the tries of a run whose input no worker can read yet.
+func TestSchedule_AnInputThatDoesNotFitWaitsForAnotherRelease(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		old, next := scheduler.NewTask[string, string]("echo"), scheduler.NewTask[int, string]("echo")
+		s := apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithHandler(old, apitest.Echoes))
+		if err := s.Schedule(t.Context(), "s", scheduler.Cron("* * * * *"), old.With("five")); err != nil {
+			t.Fatal(err)
+		}
+		apitest.Shutdown(t, s)
+
+		s = apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithHandler(next, func(context.Context, int) (string, error) { return "", nil }))
+		time.Sleep(2 * time.Hour)
+		failed := apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{States: []scheduler.RunState{scheduler.Failed}}))
+		if len(failed) > 0 {
+			t.Errorf("%d runs have failed, the first by %q", len(failed), failed[0].Error)
+		}
+	})
+}
+
+// What a tick does that meets a run which waits.
+func TestSchedule_OverlapWithARunThatWaits(t *testing.T) {
+	const (
+		merged = " merged: the run of 00:01 "
+		again  = merged + "tries again now"
+		asked  = merged + "tries again when its handler has asked for"
+		queued = " ran: it waited for an earlier run"
+	)
+	fails := func(err error) scheduler.Option {
+		return scheduler.WithHandler(apitest.Echo, func(context.Context, string) (string, error) { return "", err })
+	}
+	for name, c := range map[string]struct {
+		handler scheduler.Option
+		opts    []scheduler.ScheduleOption
+		want    []string
+	}{
+		"it tries again until it has failed for good": {
+			fails(errDown),
+			[]scheduler.ScheduleOption{apitest.Exact(time.Hour, 3)},
+			[]string{"1m0s ran", "2m0s" + again, "3m0s" + again, "4m0s ran", "5m0s merged: the run of 00:04 tries again now"},
+		},
+		"it has one attempt": {
+			fails(errDown),
+			[]scheduler.ScheduleOption{apitest.Exact(time.Hour, 1)},
+			[]string{"1m0s ran", "2m0s ran", "3m0s ran", "4m0s ran", "5m0s ran"},
+		},
+		"its handler has asked for a time": {
+			fails(scheduler.RetryAfter(errDown, 150*time.Second)),
+			[]scheduler.ScheduleOption{apitest.Exact(time.Hour, 2)},
+			[]string{"1m0s ran", "2m0s" + asked, "3m0s" + asked, "4m0s ran", "5m0s merged: the run of 00:04 tries again when its handler has asked for"},
+		},
+		"its handler has snoozed": {
+			fails(scheduler.Snooze(time.Hour)), nil,
+			[]string{"1m0s ran", "2m0s" + asked, "3m0s" + asked, "4m0s" + asked, "5m0s" + asked},
+		},
+		"no worker has a handler": {
+			scheduler.WithTasks("echo"), nil,
+			[]string{
+				"1m0s ran", "2m0s" + merged + "has not started yet", "3m0s" + merged + "has not started yet",
+				"4m0s" + merged + "has not started yet", "5m0s" + merged + "has not started yet",
+			},
+		},
+		"no worker has a handler, and a later run takes the place of an earlier one": {
+			scheduler.WithTasks("echo"),
+			[]scheduler.ScheduleOption{scheduler.Overlap(scheduler.OverlapReplace)},
+			[]string{
+				"1m0s ran", "2m0s" + merged + "has not started yet", "3m0s" + merged + "has not started yet",
+				"4m0s" + merged + "has not started yet", "5m0s" + merged + "has not started yet",
+			},
+		},
+		"the tick waits for its turn": {
+			fails(errDown),
+			[]scheduler.ScheduleOption{apitest.Exact(time.Hour, 2), scheduler.Overlap(scheduler.OverlapQueue(3))},
+			[]string{"1m0s ran", "2m0s" + queued, "3m0s" + queued, "4m0s" + queued, "5m0s" + queued},
+		},
+		"the tick takes its place": {
+			fails(errDown),
+			[]scheduler.ScheduleOption{apitest.Exact(time.Hour, 2), scheduler.Overlap(scheduler.OverlapReplace)},
+			[]string{
+				"1m0s ran", "2m0s ran: it took the place of an earlier run", "3m0s ran: it took the place of an earlier run",
+				"4m0s ran: it took the place of an earlier run", "5m0s ran: it took the place of an earlier run",
+			},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s := apitest.Start(t, c.handler)
+				apitest.MustSchedule(t, s, "s", scheduler.Cron("* * * * *"), c.opts...)
+				time.Sleep(5*time.Minute + time.Second)
+				apitest.WantLines(t, "ledger", apitest.Ledger(t, s, "s", 0, time.Hour), c.want...)
+			})
+		})
+	}
+}
+
+// No tick comes to a run whose end its schedule waits for, so it waits no longer itself.
+func TestAfter_TriesAgainAsOftenAsItWouldRun(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var notes apitest.Journal
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, func(context.Context, string) (string, error) {
+			notes.Add("%v", time.Since(apitest.Epoch))
+			return "", errDown
+		}))
+		apitest.MustSchedule(t, s, "s", scheduler.After(10*time.Minute), apitest.Exact(time.Hour, 2))
+		time.Sleep(45 * time.Minute)
+		apitest.WantLines(t, "attempts", notes.Take(), "10m0s", "20m0s", "30m0s", "40m0s")
+	})
+}

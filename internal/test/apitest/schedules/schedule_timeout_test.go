@@ -1,0 +1,143 @@
+package schedules_test
+
+import (
+	"bytes"
+	"context"
+	"log/slog"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+)
+
+// A run of a schedule may take up to the third tick after its own unless a timeout says
+// otherwise.
+func TestTimeout_OfASchedule(t *testing.T) {
+	never := 24 * 7 * time.Hour
+	for name, c := range map[string]struct {
+		trigger scheduler.Trigger
+		opts    []scheduler.ScheduleOption
+		want    time.Duration
+	}{
+		"an hour at least":           {scheduler.Cron("*/5 * * * *"), nil, time.Hour},
+		"the third tick":             {scheduler.Cron("0 */2 * * *"), nil, 6 * time.Hour},
+		"ticks that are not regular": {scheduler.Cron("0,5 1 * * *"), nil, 24*time.Hour + 5*time.Minute},
+		"the third tick is far":      {scheduler.Cron("0 0 2 * *"), nil, (31 + 29 + 31) * 24 * time.Hour},
+		"an interval":                {scheduler.Every(2 * time.Hour), nil, 6 * time.Hour},
+		"after the end of a run":     {scheduler.After(10 * time.Minute), nil, time.Hour},
+		"a Go trigger":               {scheduler.Custom("each", map[string]any{"Every": time.Hour}), nil, 24 * time.Hour},
+		"the last tick":              {scheduler.Times(apitest.Epoch.Add(time.Hour)), nil, never},
+		"a timeout of its own":       {scheduler.Cron("*/5 * * * *"), []scheduler.ScheduleOption{scheduler.Timeout(time.Second)}, time.Second},
+		"none at all":                {scheduler.Cron("*/5 * * * *"), []scheduler.ScheduleOption{scheduler.Timeout(scheduler.NoTimeout)}, never},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				got := make(chan time.Duration, 1)
+				s := apitest.Start(t, scheduler.WithTrigger("each", each), scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
+					left := never
+					if deadline, ok := ctx.Deadline(); ok {
+						left = time.Until(deadline)
+					}
+					select {
+					case got <- left:
+					default:
+					}
+					return "", nil
+				}))
+				apitest.MustSchedule(t, s, "s", c.trigger, c.opts...)
+				if left := <-got; left != c.want {
+					t.Errorf("the handler of a tick has %v, want %v", left, c.want)
+				}
+				if name == "the last tick" {
+					return
+				}
+				time.Sleep(time.Second) // it has ended
+				id, err := s.RunNow(t.Context(), "s")
+				if err != nil {
+					t.Fatal(err)
+				}
+				left := <-got
+				if left < min(c.want, time.Hour) {
+					t.Errorf("the handler of a start by hand has %v", left)
+				}
+				time.Sleep(time.Second)
+				if _, err := s.RunAgain(t.Context(), id); err != nil {
+					t.Fatal(err)
+				}
+				if again := <-got; again != left {
+					t.Errorf("the handler of the same run again has %v, want %v", again, left)
+				}
+			})
+		})
+	}
+}
+
+// A handler that hangs does not silence its schedule for ever, and does not do so silently.
+func TestSchedule_WhoseHandlerHangs(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var log bytes.Buffer
+		var notes apitest.Journal
+		s := apitest.Start(t, scheduler.WithLogger(slog.New(slog.NewTextHandler(&log, nil))),
+			scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
+				notes.Add("%v", time.Since(apitest.Epoch))
+				<-ctx.Done()
+				return "", ctx.Err()
+			}))
+		apitest.MustSchedule(t, s, "s", scheduler.Every(11*time.Minute), apitest.Exact(time.Hour, 1))
+		time.Sleep(35 * time.Minute)
+		if h := s.Health(t.Context()); !h.OK || len(h.Reasons) != 0 {
+			t.Errorf("after two ticks that were skipped: %+v", h)
+		}
+
+		time.Sleep(21 * time.Minute)
+		const want = `has skipped 4 ticks in a row: run `
+		if h := s.Health(t.Context()); len(h.Reasons) != 1 || !strings.Contains(h.Reasons[0], want) {
+			t.Errorf("Health: %q, want it to say that the schedule %s", h.Reasons, want)
+		}
+		found, err := s.Lint(t.Context())
+		if err != nil || len(found) != 1 || found[0].Rule != scheduler.RuleSilenced || !strings.Contains(found[0].Text, want) {
+			t.Errorf("Lint: %v, %v", found, err)
+		}
+
+		time.Sleep(40 * time.Minute)
+		apitest.WantLines(t, "starts", notes.Take(), "11m0s", "1h17m0s")
+		failed := apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{States: []scheduler.RunState{scheduler.Failed}}))
+		if len(failed) != 1 || !strings.Contains(failed[0].Error, "timed out after 1h0m0s, the default for runs of its schedule: set scheduler.Timeout") {
+			t.Errorf("the run that hung: %+v", failed)
+		}
+		apitest.Shutdown(t, s)
+		if n := strings.Count(log.String(), "has skipped 3 ticks in a row"); n != 1 {
+			t.Errorf("%d lines are about it:\n%s", n, &log)
+		}
+	})
+}
+
+// A run that hangs is no matter of its schedule once the others run beside it.
+func TestSchedule_that_ticks_again_beside_a_run_that_hangs(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		hang := make(chan struct{})
+		var another atomic.Bool
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, func(context.Context, string) (string, error) {
+			if !another.Swap(true) {
+				<-hang
+			}
+			return "", nil
+		}))
+		apitest.MustSchedule(t, s, "s", scheduler.Cron("*/5 * * * *"))
+		time.Sleep(21 * time.Minute)
+		if h := s.Health(t.Context()); len(h.Reasons) != 1 || !strings.Contains(h.Reasons[0], "has skipped 3 ticks in a row") {
+			t.Errorf("Health: %q", h.Reasons)
+		}
+
+		apitest.MustSchedule(t, s, "s", scheduler.Cron("*/5 * * * *"), scheduler.Overlap(scheduler.OverlapAllow))
+		time.Sleep(5 * time.Minute)
+		if h := s.Health(t.Context()); len(h.Reasons) != 0 {
+			t.Errorf("Health after a tick that ran: %q", h.Reasons)
+		}
+		close(hang)
+	})
+}

@@ -1,0 +1,367 @@
+package schedules_test
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/engine/cron"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+)
+
+func TestAfter(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var notes apitest.Journal
+		opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir()), scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
+			notes.Add("%v", time.Since(apitest.Epoch))
+			time.Sleep(10 * time.Second)
+			return "", errors.New("failed")
+		})}
+		s := apitest.Start(t, opts...)
+		if err := s.Schedule(t.Context(), "s", scheduler.After(30*time.Second), apitest.Echo.With("", apitest.Exact(5*time.Second, 2))); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(2 * time.Minute)
+		apitest.WantLines(t, "starts", notes.Take(), "30s", "45s", "1m25s", "1m40s") // each run has two attempts
+		apitest.WantLines(t, "ledger", apitest.Ledger(t, s, "s", 0, time.Hour), "30s ran", "1m25s ran")
+		if sc := schedule(t, s, "s"); !sc.Next.Equal(apitest.Epoch.Add(140 * time.Second)) {
+			t.Errorf("next %v", sc.Next)
+		}
+		apitest.Shutdown(t, s) // an outage over the tick
+		time.Sleep(10 * time.Minute)
+		s = apitest.Start(t, opts...)
+		time.Sleep(time.Minute + 5*time.Second)
+		apitest.WantLines(t, "starts", notes.Take(), "12m0s", "12m15s", "12m55s")
+		if _, err := s.RunNow(t.Context(), "s"); !errors.Is(err, scheduler.ErrConflict) {
+			t.Errorf("Trigger beside a run: %v", err)
+		}
+	})
+}
+
+// A start by hand is a run before the next tick too, whether it ends before the time for
+// which that was armed or after it.
+func TestAfter_ARunThatWasStartedByHand(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var notes apitest.Journal
+		s := apitest.Start(t, slowly(&notes))
+		if err := s.Schedule(t.Context(), "s", scheduler.After(time.Hour), apitest.Echo.With("slow")); err != nil {
+			t.Fatal(err)
+		}
+		for _, wait := range []time.Duration{40 * time.Minute, 65 * time.Minute} {
+			time.Sleep(wait)
+			if _, err := s.RunNow(t.Context(), "s"); err != nil {
+				t.Fatal(err)
+			}
+		}
+		time.Sleep(2 * time.Hour)
+		apitest.WantLines(t, "starts", notes.Take(), "slow for 40m0s", "slow for 1h45m0s", "slow for 2h55m0s")
+	})
+}
+
+func TestMaxRuns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var notes apitest.Journal
+		s := apitest.Start(t, beat(&notes))
+		minutely := scheduler.Cron("* * * * *")
+		apitest.MustSchedule(t, s, "s", minutely, scheduler.MaxRuns(2))
+		time.Sleep(5*time.Minute + time.Second)
+		apitest.WantLines(t, "starts", notes.Take(), "1m0s", "2m0s")
+		if sc := schedule(t, s, "s"); !sc.Next.IsZero() {
+			t.Errorf("it goes on at %v", sc.Next)
+		}
+		apitest.MustSchedule(t, s, "s", minutely, scheduler.MaxRuns(3))
+		time.Sleep(5 * time.Minute)
+		apitest.WantLines(t, "starts", notes.Take(), "6m0s")
+		apitest.WantLines(t, "ledger", apitest.Ledger(t, s, "s", 0, time.Hour), "1m0s ran", "2m0s ran", "6m0s ran")
+	})
+	synctest.Test(t, func(t *testing.T) { // what is made up counts
+		var notes apitest.Journal
+		s := apitest.Start(t, beat(&notes))
+		apitest.MustSchedule(t, s, "s", scheduler.Cron("* * * * *"), scheduler.MaxRuns(2), scheduler.Paused(),
+			scheduler.CatchUp{Policy: scheduler.CatchUpAll})
+		time.Sleep(4*time.Minute + time.Second)
+		if err := s.ResumeSchedule(t.Context(), "s"); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(5 * time.Minute)
+		wantStarts(t, notes.Take(), "4m1s for 1m0s", "4m1s for 2m0s")
+		const last = " missed: the schedule had made its last run"
+		apitest.WantLines(t, "ledger", apitest.Ledger(t, s, "s", 0, time.Hour), "1m0s ran late 3m1s: it was made up", "2m0s ran late 2m1s: it was made up",
+			"3m0s"+last, "4m0s"+last)
+	})
+}
+
+func TestSchedule_Between(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var notes apitest.Journal
+		s := apitest.Start(t, beat(&notes))
+		apitest.MustSchedule(t, s, "s", scheduler.Cron("* * * * *"), scheduler.Between(apitest.Epoch.Add(3*time.Minute), apitest.Epoch.Add(5*time.Minute)))
+		time.Sleep(10 * time.Minute)
+		apitest.WantLines(t, "starts", notes.Take(), "3m0s", "4m0s")
+		err := s.Schedule(t.Context(), "s", scheduler.Cron("* * * * *"), apitest.Echo.With(""), scheduler.Between(apitest.Epoch.Add(1), apitest.Epoch.Add(1)))
+		apitest.WantErr(t, "an end before the start", err, scheduler.ErrInvalid)
+	})
+}
+
+// Whatever a trigger or a run may have, a schedule may have too.
+func TestSchedule_ItsOptionsWinOverThoseOfTriggerAndCall(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
+		at9 := scheduler.Cron("0 9 * * *", scheduler.Zone("Europe/Berlin"))
+		call := apitest.Echo.With("x", scheduler.InQueue("of the call"), scheduler.Priority(scheduler.Low), scheduler.Meta("kept", "yes"))
+		err := s.Schedule(t.Context(), "s", at9, call, scheduler.Zone("Asia/Shanghai"), scheduler.InQueue("of the schedule"), scheduler.Meta("more", "too"))
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		sc := schedule(t, s, "s")
+		if want := time.Date(2000, 1, 1, 1, 0, 0, 0, time.UTC); !sc.Next.Equal(want) {
+			t.Errorf("the next tick: got %v, want %v", sc.Next, want)
+		}
+		id, err := s.RunNow(t.Context(), "s")
+		if err != nil {
+			t.Fatal(err)
+		}
+		run, err := s.Await(t.Context(), id)
+		if err != nil || run.Queue != "of the schedule" || run.Priority != scheduler.Low || run.Meta["kept"] != "yes" || run.Meta["more"] != "too" {
+			t.Errorf("the run: got %+v", run)
+		}
+
+		for name, o := range map[string]scheduler.ScheduleOption{
+			"In": scheduler.In(time.Hour), "At": scheduler.At(apitest.Epoch.Add(time.Hour)), "Unique": scheduler.Unique("k"),
+			"WithID": scheduler.WithID(scheduler.NewRunID()), "a negative timeout": scheduler.Timeout(-1),
+			"a zone of an interval": scheduler.Dialect(cron.Quartz),
+		} {
+			apitest.WantErr(t, name, s.Schedule(t.Context(), "refused", scheduler.Every(time.Hour), apitest.Echo.With(""), o), scheduler.ErrInvalid)
+		}
+	})
+}
+
+// The share of a tick depends on the schedule and the tick alone.
+func TestJitter(t *testing.T) {
+	starts := func(t *testing.T, ids ...string) (starts []string) {
+		t.Helper()
+		synctest.Test(t, func(t *testing.T) {
+			var notes apitest.Journal
+			s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, func(ctx context.Context, id string) (string, error) {
+				late := time.Since(apitest.Epoch) - scheduler.Current(ctx).ScheduledAt().Sub(apitest.Epoch)
+				if late < 0 || late >= 30*time.Second {
+					t.Errorf("a start %v after its tick", late)
+				}
+				notes.Add("%v %s", late, id)
+				return "", nil
+			}))
+			for _, id := range ids {
+				apitest.MustSchedule(t, s, id, scheduler.Cron("* * * * *", scheduler.Jitter(30*time.Second)))
+			}
+			time.Sleep(3*time.Minute + 31*time.Second)
+			starts = notes.Take()
+			if got := len(apitest.Ledger(t, s, ids[0], 0, 3*time.Minute+time.Second)); got != 3 {
+				t.Errorf("%d ticks, want 3", got)
+			}
+		})
+		return starts
+	}
+	all, again := starts(t, "a"), starts(t, "a", "b")
+	if len(all) != 3 || len(again) != 6 {
+		t.Fatalf("starts: %v, %v", all, again)
+	}
+	seen := make(map[string]bool)
+	for _, line := range again {
+		seen[line] = true
+	}
+	for _, line := range all {
+		if !seen[line] {
+			t.Errorf("%s differs beside another schedule: %v", line, again)
+		}
+	}
+	if len(seen) != 6 {
+		t.Errorf("starts come together: %v", again)
+	}
+}
+
+func TestExcept(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var notes apitest.Journal
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, func(ctx context.Context, id string) (string, error) {
+			notes.Add("%s %s", id, scheduler.Current(ctx).ScheduledAt().Format("02 15"))
+			return "", nil
+		}))
+		apitest.MustSchedule(t, s, "days", scheduler.Cron("0 12 * * *", scheduler.Except(scheduler.Days("2000-01-02", "2000-01-03"))))
+		apitest.MustSchedule(t, s, "window", scheduler.Cron("0 */12 * * *", scheduler.Except(
+			scheduler.BlackoutWindow("0 22 * * *", 4*time.Hour), scheduler.Blackout(apitest.Epoch.Add(12*time.Hour), apitest.Epoch.Add(13*time.Hour)))))
+		time.Sleep(4*24*time.Hour - time.Hour)
+		got := notes.Take()
+		slices.SortStableFunc(got, func(a, b string) int { // those of one time start in any order
+			return cmp.Or(strings.Compare(a[len(a)-len("02 15"):], b[len(b)-len("02 15"):]), strings.Compare(a, b))
+		})
+		apitest.WantLines(t, "starts", got, "days 01 12", "window 02 12", "window 03 12", "days 04 12", "window 04 12")
+	})
+	for what, c := range map[string]scheduler.Calendar{
+		"zero": {}, "no days": scheduler.Days(), "no day": scheduler.Days("2000-13-01"), "no length": scheduler.BlackoutWindow("0 0 * * *", 0),
+		"no expression": scheduler.BlackoutWindow("x", time.Hour), "no file": scheduler.ICS(nil), "no calendar": scheduler.ICS([]byte("x")),
+		"no time": scheduler.Blackout(apitest.Epoch, apitest.Epoch), "no name": scheduler.NamedCalendar(""),
+	} {
+		_, err := scheduler.Cron("@daily", scheduler.Except(c)).Next(apitest.Epoch, 1)
+		apitest.WantErr(t, what, err, scheduler.ErrInvalid)
+	}
+	_, err := scheduler.Every(time.Hour, scheduler.Except(scheduler.Days("2000-01-01"))).Next(apitest.Epoch, 1)
+	apitest.WantErr(t, "an interval", err, scheduler.ErrInvalid)
+}
+
+// A named calendar is edited without touching the schedules that exclude it.
+func TestSetCalendar(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		var notes apitest.Journal
+		opts := []scheduler.Option{scheduler.WithDataDir(dir), beat(&notes)}
+		s := apitest.Start(t, opts...)
+		daily := scheduler.Cron("0 12 * * *", scheduler.Except(scheduler.NamedCalendar("holidays")))
+		apitest.WantErr(t, "a calendar that nobody knows", s.Schedule(t.Context(), "s", daily, apitest.Echo.With("")), scheduler.ErrInvalid)
+		set := func(days ...string) {
+			t.Helper()
+			if err := s.SetCalendar(t.Context(), "holidays", scheduler.Days(days...)); err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(time.Second)
+		}
+		next := func(want string) {
+			t.Helper()
+			if got := schedule(t, s, "s").Next.Format("01-02"); got != want {
+				t.Errorf("next %s, want %s", got, want)
+			}
+		}
+		set("2000-01-01")
+		apitest.MustSchedule(t, s, "s", daily)
+		next("01-02")
+		set("2000-01-02", "2000-01-03")
+		next("01-01") // sooner
+		set("2000-01-01", "2000-01-02")
+		next("01-03") // later
+		apitest.Shutdown(t, s)
+		s = apitest.Start(t, opts...)
+		next("01-03")
+		set("2000-01-01")
+		next("01-02")
+		time.Sleep(3 * 24 * time.Hour)
+		apitest.WantLines(t, "starts", notes.Take(), "36h0m0s", "60h0m0s")
+		if sc := schedule(t, s, "s"); sc.Version != 1 {
+			t.Errorf("version %d", sc.Version)
+		}
+		apitest.WantErr(t, "DeleteCalendar of one in use", s.DeleteCalendar(t.Context(), "holidays"), scheduler.ErrConflict)
+		apitest.WantErr(t, "DeleteCalendar of none", s.DeleteCalendar(t.Context(), "none"), scheduler.ErrNotFound)
+		apitest.WantErr(t, "a calendar of calendars", s.SetCalendar(t.Context(), "x", scheduler.NamedCalendar("holidays")), scheduler.ErrInvalid)
+		apitest.MustSchedule(t, s, "s", scheduler.Cron("0 12 * * *"))
+		if err := s.DeleteCalendar(t.Context(), "holidays"); err != nil {
+			t.Error(err)
+		}
+		if names, err := s.Calendars(t.Context()); err != nil || len(names) != 0 {
+			t.Errorf("calendars %v, %v", names, err)
+		}
+	})
+}
+
+// Each clock has its own ticks: what was decided on one of them stays so while the
+// trigger is on the other, though the wall clock is set meanwhile, and two alike are two.
+func TestSchedule_changes_its_clock(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var notes apitest.Journal
+		wall := apitest.At(apitest.Epoch)
+		opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir()), beat(&notes), apitest.WithClock(wall)}
+		s := apitest.Start(t, opts...)
+		minutely, every := scheduler.Cron("* * * * *"), scheduler.Every(time.Minute)
+		apitest.MustSchedule(t, s, "s", minutely)
+		time.Sleep(3*time.Minute + time.Second)
+		apitest.MustSchedule(t, s, "s", every)
+		time.Sleep(2 * time.Minute) // 4m1s and 5m1s
+		wall.Step(-4 * time.Minute) // to 1m1s
+		time.Sleep(time.Second)
+		apitest.MustSchedule(t, s, "s", minutely)
+		time.Sleep(90 * time.Second) // to 2m32s of the wall clock: 2m was decided
+		apitest.MustSchedule(t, s, "s", scheduler.Cron("1 * * * * *"))
+		apitest.Shutdown(t, s)
+		s = apitest.Start(t, opts...)
+		time.Sleep(3 * time.Minute) // to 5m32s: all seconds of 3m, 4m and 5m are new
+		want := []string{"1m0s", "2m0s", "3m0s", "4m1s", "5m1s", "3m1s", "4m1s", "5m1s"}
+		got := notes.Take()
+		for i, line := range got {
+			got[i] = line[strings.LastIndex(line, " ")+1:] // nominal
+		}
+		apitest.WantLines(t, "starts", got, want...)
+		apitest.WantLines(t, "ledger", apitest.Ledger(t, s, "s", 0, time.Hour),
+			"1m0s ran", "2m0s ran", "3m0s ran", "3m1s ran", "4m1s ran", "4m1s ran", "5m1s ran", "5m1s ran")
+		if n, err := s.Backfill(t.Context(), "s", apitest.Epoch.Add(2*time.Minute), apitest.Epoch.Add(3*time.Minute), 0); n != 1 || err != nil {
+			t.Errorf("Backfill of 2m1s: %d, %v", n, err) // the elapsed clock had no part in it
+		}
+		time.Sleep(time.Second)
+		apitest.MustSchedule(t, s, "s", every)
+		if err := s.DeleteSchedule(t.Context(), "s"); err != nil {
+			t.Fatal(err)
+		}
+		apitest.MustSchedule(t, s, "s", minutely) // goes on with both ledgers
+		if got := len(apitest.Ledger(t, s, "s", 0, 6*time.Minute)); got != 9 {
+			t.Errorf("%d ticks, want 9", got)
+		}
+	})
+}
+
+// The limits of a trigger are times of day, also of an interval, whose ticks are not: a clock
+// that was wrong and is set right must not keep it from beginning, or from ending.
+func TestSchedule_BetweenOfAnIntervalAfterTheClockWasSet(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var notes apitest.Journal
+		c := apitest.At(apitest.Epoch)
+		s := apitest.Start(t, beat(&notes), apitest.WithClock(c))
+		time.Sleep(time.Minute)
+		jump(c, apitest.Epoch.Add(24*time.Hour), time.Second)
+		time.Sleep(time.Minute)
+		soon := c.Now().Add(150 * time.Minute)
+		for id, trigger := range map[string]scheduler.Trigger{
+			"every until": scheduler.Every(time.Hour, scheduler.Between(time.Time{}, soon)),
+			"after until": scheduler.After(time.Hour, scheduler.Between(time.Time{}, soon)),
+			"every from":  scheduler.Every(time.Hour, scheduler.Between(soon, time.Time{})),
+			"after from":  scheduler.After(time.Hour, scheduler.Between(soon, time.Time{})),
+		} {
+			if err := s.Schedule(t.Context(), id, trigger, apitest.Echo.With("")); err != nil {
+				t.Fatal(err)
+			}
+		}
+		time.Sleep(5 * time.Hour)
+		for _, id := range []string{"every until", "after until", "every from", "after from"} {
+			if n := len(apitest.Collect(t, s.Ticks(t.Context(), id, time.Time{}, time.Time{}))); n != 2 {
+				t.Errorf("%s: %d ticks, want 2", id, n)
+			}
+		}
+	})
+}
+
+// A clock that was wrong when a schedule was made, and is set right, must not have it begin or end
+// at another time of day than it says.
+func TestSchedule_BetweenOfAnIntervalMadeWhileTheClockWasWrong(t *testing.T) {
+	for name, off := range map[string]time.Duration{"ahead": 24 * time.Hour, "behind": -24 * time.Hour} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var notes apitest.Journal
+				c := apitest.At(apitest.Epoch.Add(off))
+				s := apitest.Start(t, beat(&notes), apitest.WithClock(c))
+				from := apitest.Epoch.Add(150 * time.Minute)
+				trigger := scheduler.Every(time.Hour, scheduler.Between(from, from.Add(150*time.Minute)))
+				if err := s.Schedule(t.Context(), "s", trigger, apitest.Echo.With("")); err != nil {
+					t.Fatal(err)
+				}
+				time.Sleep(time.Minute)
+				c.Step(-off)
+				time.Sleep(8 * time.Hour)
+				if got := notes.Take(); len(got) != 2 {
+					t.Errorf("runs %q, want two, an hour apart, from %v on", got, from.Add(time.Hour))
+				}
+			})
+		})
+	}
+}

@@ -1,0 +1,328 @@
+package schedules_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+)
+
+// slowly is a handler of echo that notes what it is given and for when; the input "slow"
+// takes it ten minutes.
+func slowly(notes *apitest.Journal) scheduler.Option {
+	return scheduler.WithHandler(apitest.Echo, func(ctx context.Context, in string) (string, error) {
+		notes.Add("%s for %v", in, scheduler.Current(ctx).ScheduledAt().Sub(apitest.Epoch))
+		if in == "slow" {
+			select {
+			case <-time.After(10 * time.Minute):
+			case <-ctx.Done():
+				return "", context.Cause(ctx)
+			}
+		}
+		return in, nil
+	})
+}
+
+// behind has two starts by hand and a backfill of three ticks wait behind the run of a tick
+// of "s", and returns the IDs of the former. The schedule's first version has the input
+// "new" and another trigger.
+func behind(t *testing.T, s *scheduler.Scheduler, hourly scheduler.Trigger) []scheduler.RunID {
+	t.Helper()
+	overlap := scheduler.Overlap(scheduler.OverlapQueue(5))
+	for _, err := range []error{
+		s.Schedule(t.Context(), "s", scheduler.Cron("0 5 * * *"), apitest.Echo.With("new"), overlap),
+		s.Schedule(t.Context(), "s", hourly, apitest.Echo.With("slow"), overlap),
+	} {
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	time.Sleep(time.Hour)
+	var ids []scheduler.RunID
+	for range 2 {
+		time.Sleep(10 * time.Second)
+		id, err := s.RunNow(t.Context(), "s")
+		if err != nil {
+			t.Fatal(err)
+		}
+		ids = append(ids, id)
+	}
+	if n, err := s.Backfill(t.Context(), "s", apitest.Epoch.Add(-3*time.Hour), apitest.Epoch, 0); n != 3 || err != nil {
+		t.Fatalf("Backfill: %d, %v", n, err)
+	}
+	return ids
+}
+
+// What was asked for is not lost when its schedule changes: it runs, for the times for which
+// it was asked, as the schedule is by then.
+func TestSchedule_ChangedWhileWhatWasAskedForWaits(t *testing.T) {
+	hourly := scheduler.Cron("@hourly")
+	set := func(trigger scheduler.Trigger, opts ...scheduler.ScheduleOption) func(*testing.T, *scheduler.Scheduler, ...scheduler.Option) *scheduler.Scheduler {
+		return func(t *testing.T, s *scheduler.Scheduler, _ ...scheduler.Option) *scheduler.Scheduler {
+			t.Helper()
+			if err := s.Schedule(t.Context(), "s", trigger, apitest.Echo.With("new"), opts...); err != nil {
+				t.Fatal(err)
+			}
+			return s
+		}
+	}
+	for name, c := range map[string]struct {
+		from   scheduler.Trigger
+		change func(*testing.T, *scheduler.Scheduler, ...scheduler.Option) *scheduler.Scheduler
+	}{
+		"another input":          {hourly, set(hourly)},
+		"another expression":     {hourly, set(scheduler.Cron("0 7 * * MON"))},
+		"another clock":          {hourly, set(scheduler.Every(1000 * time.Hour))},
+		"fewer runs":             {hourly, set(hourly, scheduler.MaxRuns(1))},
+		"one Go trigger no more": {scheduler.Custom("each", map[string]any{"Every": time.Hour}), set(hourly)},
+		"a rollback": {hourly, func(t *testing.T, s *scheduler.Scheduler, _ ...scheduler.Option) *scheduler.Scheduler {
+			t.Helper()
+			if err := s.RollbackSchedule(t.Context(), "s", 1); err != nil {
+				t.Fatal(err)
+			}
+			return s
+		}},
+		"another declaration at the next start": {hourly, func(t *testing.T, s *scheduler.Scheduler, opts ...scheduler.Option) *scheduler.Scheduler {
+			t.Helper()
+			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+			defer cancel()
+			if err := s.Shutdown(ctx); err != nil && !errors.Is(err, context.DeadlineExceeded) {
+				t.Fatal(err)
+			}
+			return apitest.Start(t, append(opts, scheduler.WithSchedule("s", scheduler.Cron("0 7 * * MON"), apitest.Echo.With("new")))...)
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var notes apitest.Journal
+				opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir()), slowly(&notes), scheduler.WithTrigger("each", each)}
+				s := apitest.Start(t, opts...)
+				ids := behind(t, s, c.from)
+				s = c.change(t, s, opts...)
+				notes.Take()
+				time.Sleep(45 * time.Minute)
+
+				var got []string
+				for _, line := range notes.Take() {
+					if !strings.HasPrefix(line, "slow") { // the run that was live goes on after a restart
+						got = append(got, line)
+					}
+				}
+				apitest.WantLines(t, "starts", got, "new for 1h0m10s", "new for 1h0m20s", "new for -3h0m0s", "new for -2h0m0s", "new for -1h0m0s")
+				for _, id := range ids {
+					apitest.WantState(t, s, id, scheduler.Succeeded)
+				}
+				var ticks []string
+				for _, tick := range apitest.Collect(t, s.Ticks(t.Context(), "s", apitest.Epoch.Add(-3*time.Hour), apitest.Epoch)) {
+					ticks = append(ticks, fmt.Sprint(tick.Nominal.Sub(apitest.Epoch), " ", tick.Outcome, " ", tick.Backfilled))
+				}
+				apitest.WantLines(t, "ledger", ticks, "-3h0m0s ran true", "-2h0m0s ran true", "-1h0m0s ran true")
+			})
+		})
+	}
+}
+
+// What a schedule's deletion ends before its turn says so.
+func TestDeleteSchedule_WhileStartsWait(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var notes apitest.Journal
+		s := apitest.Start(t, slowly(&notes))
+		ids := behind(t, s, scheduler.Cron("@hourly"))
+		for _, id := range ids {
+			if r := apitest.Get(t, s, id); r.State != scheduler.Scheduled || !r.Due.IsZero() || r.Created.Sub(apitest.Epoch) < time.Hour {
+				t.Errorf("a run that waits for its turn: %+v", r)
+			}
+		}
+		if err := s.Cancel(t.Context(), ids[0]); err != nil {
+			t.Fatal(err)
+		}
+		if n := schedule(t, s, "s").Waiting; n != 2 {
+			t.Errorf("%d starts wait after one was canceled, want a run and a span", n)
+		}
+		if err := s.DeleteSchedule(t.Context(), "s"); err != nil {
+			t.Fatal(err)
+		}
+		if r := apitest.Get(t, s, ids[1]); r.State != scheduler.Canceled || r.Error != "canceled: the schedule was deleted before its turn came" {
+			t.Errorf("a run whose schedule was deleted: %v, %q", r.State, r.Error)
+		}
+		var told []string
+		for _, e := range apitest.Collect(t, s.Events(t.Context(), scheduler.EventFilter{Schedule: "s"})) {
+			if e.Kind == "tick" && e.Nominal.Before(apitest.Epoch) {
+				told = append(told, e.Outcome)
+			}
+		}
+		apitest.WantLines(t, "events of backfilled ticks", told, "missed")
+		time.Sleep(45 * time.Minute)
+		apitest.WantLines(t, "starts", notes.Take(), "slow for 1h0m0s")
+		if n := apitest.Live(t, s); n != 0 {
+			t.Errorf("%d runs are live", n)
+		}
+	})
+}
+
+// A tick that waits for its turn when its schedule is deleted does no work, and people are told.
+func TestDeleteSchedule_TellsOfTheTickThatWaited(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var notes, missed apitest.Journal
+		s := apitest.Start(t, slowly(&notes), scheduler.WithOnMissed(func(_ context.Context, schedule string, tick scheduler.Tick) {
+			missed.Add("%s of %v: %s", schedule, tick.Nominal.Sub(apitest.Epoch), tick.Reason)
+		}))
+		apitest.MustSchedule(t, s, "slow", scheduler.Cron("*/5 * * * *"), scheduler.Overlap(scheduler.OverlapQueue(5)))
+		time.Sleep(11 * time.Minute)
+		if err := s.DeleteSchedule(t.Context(), "slow"); err != nil {
+			t.Fatal(err)
+		}
+		synctest.Wait()
+		apitest.WantLines(t, "told", missed.Take(), "slow of 10m0s: the schedule was deleted")
+	})
+}
+
+// A run goes on when its schedule is deleted. The schedule that is made in its place begins where that run has ended.
+func TestDeleteSchedule_WhatItsLastRunDoesIsNotDoneAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var periods apitest.Journal
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, func(ctx context.Context, in string) (string, error) {
+			run := scheduler.Current(ctx)
+			periods.Add("%v to %v", run.Since().Sub(apitest.Epoch), run.ScheduledAt().Sub(apitest.Epoch))
+			time.Sleep(10 * time.Minute)
+			return in, nil
+		}))
+		apitest.MustSchedule(t, s, "payroll", scheduler.Cron("@hourly"))
+		time.Sleep(65 * time.Minute)
+		if err := s.DeleteSchedule(t.Context(), "payroll"); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(10 * time.Minute)
+		apitest.MustSchedule(t, s, "payroll", scheduler.Cron("@hourly"))
+		time.Sleep(time.Hour)
+		apitest.WantLines(t, "periods", periods.Take(), "0s to 1h0m0s", "1h0m0s to 2h0m0s")
+	})
+}
+
+// A pause and a message leave something in the record of a run, as steps do. It waits for its turn all the same.
+func TestExplain_OfARunThatWaitsForItsTurn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var notes apitest.Journal
+		s := apitest.Start(t, slowly(&notes))
+		ids := behind(t, s, scheduler.Cron("@hourly"))
+		for _, err := range []error{
+			s.PauseRun(t.Context(), ids[0]), s.ResumeRun(t.Context(), ids[0]),
+			s.Signal(t.Context(), ids[1], "go", nil),
+		} {
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+		for _, id := range ids {
+			if e, err := s.Explain(t.Context(), id); err != nil || apitest.Closed(e).Name != "overlap" {
+				t.Errorf("got %q, %v; want the gate overlap", e.Reason, err)
+			}
+		}
+	})
+}
+
+// failThrice starts three runs of a schedule that fail, and returns them.
+func failThrice(t *testing.T, s *scheduler.Scheduler, overlap scheduler.OverlapPolicy) []scheduler.RunID {
+	t.Helper()
+	apitest.MustSchedule(t, s, "s", scheduler.Cron("@yearly"), scheduler.Overlap(overlap))
+	var failed []scheduler.RunID
+	for range 3 {
+		id, err := s.RunNow(t.Context(), "s")
+		if err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Second)
+		apitest.WantState(t, s, id, scheduler.Failed)
+		failed = append(failed, id)
+	}
+	return failed
+}
+
+// Retried runs pass the gate of their schedule, as all starts do.
+func TestRetryNow_OfASchedule(t *testing.T) {
+	for _, overlap := range []scheduler.OverlapPolicy{scheduler.OverlapSkip, scheduler.OverlapQueue(1), scheduler.OverlapReplace, scheduler.OverlapAllow} {
+		t.Run(overlap.String(), func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var ok atomic.Bool
+				var running, beside atomic.Int32
+				s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithHandler(apitest.Echo, func(context.Context, string) (string, error) {
+					if !ok.Load() {
+						return "", scheduler.Permanent(errors.New("no"))
+					}
+					if running.Add(1) > 1 {
+						beside.Add(1)
+					}
+					time.Sleep(time.Minute)
+					running.Add(-1)
+					return "", nil
+				}), scheduler.WithConcurrency(8))
+				failed := failThrice(t, s, overlap)
+				ok.Store(true)
+				first, err := s.RunNow(t.Context(), "s")
+				if err != nil {
+					t.Fatal(err)
+				}
+				time.Sleep(time.Second)
+				if err := s.PauseSchedule(t.Context(), "s"); err != nil { // which holds back no run that was asked for
+					t.Fatal(err)
+				}
+				for _, id := range failed {
+					for range 2 { // the second call changes nothing
+						if err := s.RetryNow(t.Context(), id); err != nil && overlap != scheduler.OverlapAllow {
+							t.Fatal(err)
+						}
+					}
+				}
+				if overlap == scheduler.OverlapAllow {
+					time.Sleep(time.Second)
+					if n := running.Load(); n != 4 {
+						t.Errorf("%d runs at a time, want all", n)
+					}
+					return
+				}
+				for _, id := range failed {
+					e, err := s.Explain(t.Context(), id)
+					if want := fmt.Sprintf("it waits for its turn: run %v of its schedule has not ended", first); err != nil || apitest.Closed(e).Name != "overlap" || e.Reason != want {
+						t.Errorf("Explain: got %q, %q, %v; want %q", apitest.Closed(e).Name, e.Reason, err, want)
+					}
+				}
+				time.Sleep(10 * time.Minute)
+				for _, id := range append(failed, first) {
+					apitest.WantState(t, s, id, scheduler.Succeeded)
+				}
+				if n := beside.Load(); n != 0 {
+					t.Errorf("%d runs started beside another one", n)
+				}
+			})
+		})
+	}
+	t.Run("whose schedule is deleted before its turn", func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			var notes apitest.Journal
+			s := apitest.Start(t, slowly(&notes))
+			ids := behind(t, s, scheduler.Cron("@hourly"))
+			if err := s.Cancel(t.Context(), ids[0]); err != nil {
+				t.Fatal(err)
+			}
+			if err := s.RetryNow(t.Context(), ids[0]); err != nil {
+				t.Fatal(err)
+			}
+			if err := s.DeleteSchedule(t.Context(), "s"); err != nil {
+				t.Fatal(err)
+			}
+			apitest.WantState(t, s, ids[0], scheduler.Canceled)
+			if err := s.RetryNow(t.Context(), ids[0]); err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(time.Second)
+			apitest.WantState(t, s, ids[0], scheduler.Running) // nothing holds it any more
+		})
+	})
+}

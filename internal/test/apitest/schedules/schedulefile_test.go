@@ -1,0 +1,492 @@
+package schedules_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+)
+
+// write writes a file of schedules; each call has another modification time.
+func write(t *testing.T, path, text string) {
+	t.Helper()
+	if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.Chtimes(path, time.Time{}, time.Now()); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// listed returns the schedules as lines.
+func listed(t *testing.T, s *scheduler.Scheduler) (lines []string) {
+	t.Helper()
+	for _, sc := range apitest.Collect(t, s.Schedules(t.Context())) {
+		lines = append(lines, fmt.Sprintf("%s v%d %s", sc.ID, sc.Version, sc.Trigger.Describe()))
+	}
+	return lines
+}
+
+const (
+	dailyA  = "schedules:\n  - {id: a, cron: '@daily', task: echo, input: x}\n"
+	hourlyB = "  - {id: b, cron: '@hourly', task: echo, input: y}\n"
+)
+
+func TestWithScheduleFile(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		path := filepath.Join(t.TempDir(), "schedules.yaml")
+		write(t, path, dailyA+hourlyB)
+		var notes apitest.Journal
+		s := apitest.Start(t, beat(&notes), scheduler.WithApp("mailer", 1), scheduler.WithScheduleFile(path))
+		const a, b = "a v1 at 00:00 every day", "b v1 every hour"
+		apitest.WantLines(t, "at the start", listed(t, s), a, b)
+		fault := func(want string) {
+			t.Helper()
+			h := s.Health(t.Context())
+			if got := strings.Join(h.Reasons, "; "); !h.OK || !strings.Contains(got, want) || want == "" && got != "" {
+				t.Errorf("health %v, %q; want %q", h.OK, got, want)
+			}
+		}
+		change := func(text string) {
+			t.Helper()
+			time.Sleep(time.Second)
+			write(t, path, text)
+			time.Sleep(3 * time.Second)
+		}
+		change("schedules:\n  - {id: a, cron: '@daily', task: echo, input: z}\n" + hourlyB)
+		apitest.WantLines(t, "one has changed", listed(t, s), "a v2 at 00:00 every day", b)
+		fault("")
+		for text, want := range map[string]string{
+			"schedules: [": "schedules.yaml:",
+			dailyA + "  - {id: c, cron: '* 25 * * *', task: echo}\n":                                "schedules.yaml:3:22: invalid: ",
+			dailyA + "  - {id: c, cron: '@daily', task: none}\n":                                    `schedules.yaml:3:10: schedule "c": unknown task "none"`,
+			dailyA + "  - {id: c, task: echo}\n":                                                    "schedules.yaml:3:5: want one of cron, every, after, after_all, times and custom",
+			dailyA + "  - {id: a, cron: '@daily', task: echo}\n":                                    `schedules.yaml:3:10: schedule "a": declared twice: it is in `,
+			dailyA + "  - {id: c, cron: '@daily', task: echo, overlap: queue(0)}\n":                 `schedules.yaml:3:50: overlap policy "queue(0)"`,
+			dailyA + "  - {id: c, cron: '@daily', task: echo, except: [{calendar: none}]}\n":        `schedules.yaml:3:10: schedule "c": invalid: unknown calendar "none"`,
+			dailyA + "  - {id: c, cron: '@daily', task: echo, zone: Atlantis/Town}\n":               "schedules.yaml:3:47: invalid: ",
+			dailyA + "  - {id: c, cron: '@daily', task: echo, catch_up: none, catch_up_count: 1}\n": "schedules.yaml:3:51: catch-up count 1",
+			dailyA + "  - {id: c, cron: '@daily', task: echo, timeout: 1s, priority: urgent}\n":     `schedules.yaml:3:64: priority "urgent"`,
+			dailyA + "  - {id: c, cron: '@daily', task: echo, input: {n: 1}}\n":                     `schedules.yaml:3:48: input of task "echo"`,
+			dailyA + "  - {id: c, cron: '@daily', task: echo, dst: sometimes}\n":                    `schedules.yaml:3:46: policy "sometimes"`,
+		} {
+			change(text)
+			apitest.WantLines(t, "after a fault", listed(t, s), "a v2 at 00:00 every day", b)
+			fault(want)
+		}
+		change(dailyA) // b is not in it, and stays
+		apitest.WantLines(t, "without prune", listed(t, s), "a v3 at 00:00 every day", b)
+		fault("")
+		apitest.MustSchedule(t, s, "by hand", scheduler.Cron("@yearly"))
+		change("prune: true\n" + dailyA)
+		apitest.WantLines(t, "pruned", listed(t, s), "a v3 at 00:00 every day", "by hand v1 at 00:00 on the 1st of January")
+		if err := os.Remove(path); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(3 * time.Second)
+		apitest.WantLines(t, "the file is gone", listed(t, s), "a v3 at 00:00 every day", "by hand v1 at 00:00 on the 1st of January")
+		fault("no such file")
+		time.Sleep(25 * time.Hour)
+		if got := notes.Take(); len(got) != 1 { // of a: b was deleted within its first hour
+			t.Errorf("starts %q", got)
+		}
+	})
+}
+
+func TestWithScheduleFile_prunes_nothing_that_is_in_code(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		path := filepath.Join(t.TempDir(), "schedules.yaml")
+		write(t, path, "prune: true\n"+dailyA)
+		s := apitest.Start(t, scheduler.WithTasks("echo"), scheduler.WithApp("mailer", 1), scheduler.WithScheduleFile(path),
+			scheduler.WithSchedule("in code", scheduler.Cron("@yearly"), apitest.Echo.With("")))
+		time.Sleep(3 * time.Second)
+		apitest.WantLines(t, "schedules", listed(t, s), "a v1 at 00:00 every day", "in code v1 at 00:00 on the 1st of January")
+	})
+}
+
+func TestWithScheduleFile_applies_all_or_nothing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		path := filepath.Join(t.TempDir(), "schedules.yaml")
+		write(t, path, dailyA+"  - {id: never, cron: '0 0 30 2 *', task: echo}\n")
+		s := apitest.Start(t, scheduler.WithTasks("echo"), scheduler.WithScheduleFile(path))
+		time.Sleep(3 * time.Second)
+		apitest.WantLines(t, "with one that never fires", listed(t, s))
+		if h := s.Health(t.Context()); !strings.Contains(strings.Join(h.Reasons, ";"), ":3:") {
+			t.Errorf("health: %q, want the line of the fault", h.Reasons)
+		}
+
+		// What a file names may come to be later.
+		write(t, path, dailyA+"  - {id: work, cron: '@daily', task: echo, except: [{calendar: holidays}]}\n")
+		time.Sleep(3 * time.Second)
+		apitest.WantLines(t, "without its calendar", listed(t, s))
+		if err := s.SetCalendar(t.Context(), "holidays", scheduler.Days("2000-01-02")); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(3 * time.Second)
+		if got := listed(t, s); len(got) != 2 {
+			t.Errorf("with its calendar: %q", got)
+		}
+	})
+}
+
+func TestWithScheduleFile_Folder(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir, data := t.TempDir(), t.TempDir()
+		write(t, filepath.Join(dir, "a.yaml"), dailyA)
+		write(t, filepath.Join(dir, "b.json"), `{"schedules": [{"id": "b", "every": "90s", "task": "echo", "input": {"n": 1}}]}`)
+		write(t, filepath.Join(dir, "notes.txt"), "nonsense")
+		opts := []scheduler.Option{scheduler.WithDataDir(data), scheduler.WithTasks("echo")}
+		s := apitest.Start(t, append(opts, scheduler.WithApp("mailer", 2), scheduler.WithScheduleFile(dir))...)
+		want := []string{"a v1 at 00:00 every day", "b v1 every 1m30s"}
+		apitest.WantLines(t, "of both files", listed(t, s), want...)
+		write(t, filepath.Join(dir, "c.yml"), "prune: true\nschedules:\n  - {id: c, after: 1m, task: echo}\n")
+		if err := os.Remove(filepath.Join(dir, "b.json")); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(3 * time.Second)
+		want = []string{"a v1 at 00:00 every day", "c v1 1m after the run before has ended"}
+		apitest.WantLines(t, "a file more and one less", listed(t, s), want...)
+		apitest.Shutdown(t, s)
+
+		// An older release that comes back takes nothing back; another owner takes nothing.
+		write(t, filepath.Join(dir, "c.yml"), "prune: true\nschedules: []\n")
+		write(t, filepath.Join(dir, "a.yaml"), "schedules:\n  - {id: a, cron: '@hourly', task: echo}\n")
+		s = apitest.Start(t, append(opts, scheduler.WithApp("mailer", 1), scheduler.WithScheduleFile(dir))...)
+		apitest.WantLines(t, "an older release", listed(t, s), want...)
+		apitest.Shutdown(t, s)
+		s = apitest.Start(t, append(opts, scheduler.WithApp("other", 9), scheduler.WithScheduleFile(dir))...)
+		apitest.WantLines(t, "another owner", listed(t, s), want...)
+		if h := s.Health(t.Context()); len(h.Reasons) != 1 || !strings.Contains(h.Reasons[0], `a.yaml:2:10: schedule "a": it is declared by "mailer"`) {
+			t.Errorf("health: %q", h.Reasons)
+		}
+	})
+	_, err := scheduler.New(scheduler.WithScheduleFile(""))
+	apitest.WantErr(t, "no path", err, scheduler.ErrInvalid)
+	_, err = scheduler.New(scheduler.WithScheduleFile("a"), scheduler.WithScheduleFile("b"))
+	apitest.WantErr(t, "two paths", err, scheduler.ErrDuplicate)
+}
+
+func TestWithScheduleFile_Calendars(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		path, holidays := filepath.Join(dir, "schedules.yaml"), filepath.Join(dir, "holidays.ics")
+		holiday := func(minute string) string {
+			return "BEGIN:VCALENDAR\r\nVERSION:2.0\r\nPRODID:x\r\nBEGIN:VEVENT\r\nUID:1\r\nDTSTAMP:20000101T000000Z\r\n" +
+				"DTSTART:20000101T00" + minute + "00Z\r\nDURATION:PT1M\r\nEND:VEVENT\r\nEND:VCALENDAR\r\n"
+		}
+		entry := func(except string) string {
+			return "schedules:\n  - {id: a, cron: '* * * * *', task: echo, except: [" + except + "]}\n"
+		}
+		write(t, holidays, holiday("02"))
+		write(t, path, entry("{ics: holidays.ics}, {from: 2000-01-01T00:03:00Z, to: 2000-01-01T00:05:00Z}"))
+		var notes apitest.Journal
+		s := apitest.Start(t, scheduler.WithScheduleFile(path), beat(&notes))
+		time.Sleep(6*time.Minute + time.Second)
+		apitest.WantLines(t, "starts", notes.Take(), "1m0s", "5m0s", "6m0s")
+		write(t, holidays, holiday("08")) // the file of schedules itself is left alone
+		time.Sleep(3 * time.Minute)
+		apitest.WantLines(t, "starts", notes.Take(), "7m0s", "9m0s")
+		const forms = ":2:53: want one of days, calendar, window with length, from with to, and ics"
+		for text, want := range map[string]string{
+			"{ics: none.ics}":                   "none.ics: no such file",
+			"{ics: schedules.yaml}":             ":2:53: schedules.yaml: invalid: iCalendar file: it cannot be read", // and no word of it
+			"{ics: ../secret.ics}":              ":2:53: openat ../secret.ics: path escapes from parent",
+			"{from: 2000-01-03T00:00:00Z}":      ":2:53: time 0001-01-01",
+			"{days: [2000-01-01], calendar: x}": forms,
+			"{window: 0 0 * * *}":               ":2:53: ",
+			"{length: 1h}":                      forms,
+			"{from: yesterday, to: never}":      `:2:60: "yesterday" is not a time`,
+			"{}":                                forms,
+			"{ics: holidays.ics, window: '@daily', length: 1h}": forms,
+		} {
+			write(t, path, entry(text))
+			time.Sleep(3 * time.Second)
+			wantReason(t, s, want)
+		}
+	})
+}
+
+func TestWithScheduleFile_Custom(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		path := filepath.Join(t.TempDir(), "schedules.json")
+		write(t, path, `{"schedules": [{"id": "s", "custom": {"name": "each", "params": {"Every": 90000000000}}, "task": "echo"}]}`)
+		var notes apitest.Journal
+		s := apitest.Start(t, beat(&notes), scheduler.WithTrigger("each", each), scheduler.WithScheduleFile(path))
+		time.Sleep(200 * time.Second)
+		apitest.WantLines(t, "starts", notes.Take(), "1m30s", "3m0s")
+		write(t, path, `{"schedules": [{"id": "s", "custom": {"name": "none"}, "task": "echo"}]}`)
+		time.Sleep(3 * time.Second)
+		wantReason(t, s, `schedules.json:1:24: schedule "s": invalid: trigger "none": no node that can be asked has it`)
+		write(t, path, `{"schedules": [{"id": "s", "custom": {"name": "each", "params": 1}, "task": "echo"}]}`)
+		time.Sleep(3 * time.Second)
+		wantReason(t, s, `want a period`)
+	})
+}
+
+// A trial that a file asks for is made once: neither a change of the file elsewhere nor a
+// restart starts it again.
+func TestWithScheduleFile_Canary(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		path := filepath.Join(t.TempDir(), "schedules.yaml")
+		opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir()), scheduler.WithScheduleFile(path), scheduler.WithHandler(apitest.Echo,
+			func(_ context.Context, in string) (string, error) {
+				if in == "bad" {
+					return "", scheduler.Permanent(errors.New("bad"))
+				}
+				return "", nil
+			})}
+		entry := func(input, more string) string {
+			return "schedules:\n  - {id: s, cron: '* * * * *', task: echo, input: " + input + ", canary: {share: 1, runs: 3}}\n" + more
+		}
+		write(t, path, entry("good", ""))
+		s := apitest.Start(t, opts...)
+		state := func(what string, version, trial int) {
+			t.Helper()
+			if sc := schedule(t, s, "s"); sc.Version != version || sc.Trial != trial {
+				t.Errorf("%s: version %d, trial %d; want %d and %d", what, sc.Version, sc.Trial, version, trial)
+			}
+		}
+		change := func(text string) {
+			write(t, path, text)
+			time.Sleep(3 * time.Second)
+		}
+		state("a new schedule", 1, 0)
+		change(entry("better", ""))
+		state("a change", 1, 2)
+		change(entry("better", hourlyB))
+		state("a change elsewhere", 1, 2)
+		apitest.Shutdown(t, s)
+		s = apitest.Start(t, opts...)
+		state("a restart", 1, 2)
+		time.Sleep(4 * time.Minute)
+		state("after three runs", 2, 0)
+		change(entry("better", ""))
+		state("what has taken over", 2, 0)
+		change(entry("bad", ""))
+		state("another change", 2, 3)
+		time.Sleep(2 * time.Minute)
+		state("one that fails", 2, 0)
+		change(entry("bad", hourlyB))
+		apitest.Shutdown(t, s)
+		s = apitest.Start(t, opts...)
+		state("what was reverted", 2, 0)
+		wantReason(t, s, "")
+		change(entry("best", ""))
+		state("a further change", 2, 4)
+		change(strings.ReplaceAll(entry("bad", ""), "'* * * * *'", "'@hourly'"))
+		wantReason(t, s, `schedules.yaml:2:10: schedule "s": invalid: a trial changes what runs, not when`)
+	})
+}
+
+func TestWithScheduleFile_Owners(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		write(t, filepath.Join(dir, "a.yaml"), "owner: mail\n"+dailyA)
+		write(t, filepath.Join(dir, "b.yaml"), "schedules:\n"+hourlyB) // goes with the other
+		s := apitest.Start(t, scheduler.WithTasks("echo"), scheduler.WithScheduleFile(dir),
+			scheduler.WithSchedule("in code", scheduler.Cron("@yearly"), apitest.Echo.With("")))
+		wantReason(t, s, "")
+		want := listed(t, s)
+		write(t, filepath.Join(dir, "c.yaml"), "prune: true\nowner: ops\nschedules: []\n")
+		time.Sleep(3 * time.Second)
+		wantReason(t, s, `c.yaml:2:8: owner "ops": it is "mail" in `)
+		write(t, filepath.Join(dir, "c.yaml"), "prune: true\nschedules:\n  - {id: in code, cron: '@daily', task: echo}\n")
+		time.Sleep(3 * time.Second)
+		wantReason(t, s, `c.yaml:3:10: schedule "in code": declared twice: it is in the code too. Leave it out of one of them; its time can be changed in the console`)
+		apitest.WantLines(t, "after faults", listed(t, s), want...)
+	})
+}
+
+// A folder whose files are swapped by a link, as a ConfigMap's are, has changed though no
+// size and no time did.
+func TestWithScheduleFile_Links(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		at := time.Now()
+		version := func(name, cron string) {
+			folder := filepath.Join(dir, name)
+			if err := os.Mkdir(folder, 0o755); err != nil {
+				t.Fatal(err)
+			}
+			write(t, filepath.Join(folder, "s.yaml"), "schedules:\n  - {id: s, cron: '"+cron+"', task: echo}\n")
+			if err := os.Chtimes(filepath.Join(folder, "s.yaml"), at, at); err != nil {
+				t.Fatal(err)
+			}
+			link := filepath.Join(dir, "..new")
+			if err := errors.Join(os.Symlink(name, link), os.Rename(link, filepath.Join(dir, "..data"))); err != nil {
+				t.Fatal(err)
+			}
+		}
+		version("..1", "0 1 * * *")
+		if err := os.Symlink(filepath.Join("..data", "s.yaml"), filepath.Join(dir, "s.yaml")); err != nil {
+			t.Fatal(err)
+		}
+		s := apitest.Start(t, scheduler.WithTasks("echo"), scheduler.WithScheduleFile(dir))
+		apitest.WantLines(t, "at first", listed(t, s), "s v1 at 01:00 every day")
+		time.Sleep(5 * time.Second)
+		version("..2", "0 2 * * *")
+		time.Sleep(3 * time.Second)
+		apitest.WantLines(t, "swapped", listed(t, s), "s v2 at 02:00 every day")
+	})
+}
+
+// A folder that is not mounted looks empty.
+func TestWithScheduleFile_an_empty_folder_deletes_nothing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		path := filepath.Join(dir, "a.yaml")
+		write(t, path, dailyA)
+		s := apitest.Start(t, scheduler.WithTasks("echo"), scheduler.WithApp("mailer", 1), scheduler.WithPrune(), scheduler.WithScheduleFile(dir))
+		if err := os.Remove(path); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Minute)
+		apitest.WantLines(t, "without files", listed(t, s), "a v1 at 00:00 every day")
+		if got := strings.Join(s.Health(t.Context()).Reasons, "; "); !strings.Contains(got, "has no schedule files") {
+			t.Errorf("health %q", got)
+		}
+
+		write(t, path, "schedules: []")
+		time.Sleep(time.Minute)
+		apitest.WantLines(t, "without schedules", listed(t, s))
+	})
+}
+
+func TestWithScheduleSource(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var ask atomic.Pointer[func() ([]byte, error)]
+		says := func(text string, err error) {
+			ask.Store(new(func() ([]byte, error) { return []byte(text), err }))
+		}
+		dir := t.TempDir()
+		file := filepath.Join(dir, "schedules.yaml")
+		write(t, file, dailyA)
+		begin := func() *scheduler.Scheduler {
+			t.Helper()
+			return apitest.Start(t, scheduler.WithTasks("echo"), scheduler.WithApp("mailer", 1), scheduler.WithDataDir(filepath.Join(dir, "data")),
+				scheduler.WithScheduleFile(file),
+				scheduler.WithScheduleSource("table", func(context.Context) ([]byte, error) { return (*ask.Load())() }))
+		}
+		const a, b = "a v1 at 00:00 every day", "b v1 every hour"
+		want := func(s *scheduler.Scheduler, reason string, lines ...string) {
+			t.Helper()
+			time.Sleep(20 * time.Second)
+			apitest.WantLines(t, "schedules", listed(t, s), lines...)
+			h := s.Health(t.Context())
+			if got := strings.Join(h.Reasons, "; "); !h.OK || !strings.Contains(got, reason) || reason == "" && got != "" {
+				t.Errorf("health %v, %q; want %q", h.OK, got, reason)
+			}
+		}
+
+		says("prune: true\nschedules:\n"+hourlyB, nil)
+		s := begin()
+		apitest.WantLines(t, "at the start", listed(t, s), a, b)
+		says("", errors.New("connection refused"))
+		want(s, `schedule source "table": connection refused`, a, b)
+		says("schedules:\n  - {id: b, cron: '@hourly', task: none}\n", nil)
+		want(s, `table:2:10: schedule "b": unknown task "none"`, a, b)
+		says("schedules:\n  - {id: b, cron: '@hourly', task: echo, except: [{ics: schedules.yaml}]}\n", nil)
+		want(s, `"schedules.yaml" is not the text of an iCalendar file`, a, b)
+		ask.Store(new(func() ([]byte, error) { panic("on fire") }))
+		want(s, "it panics: on fire", a, b)
+
+		// What it declares is not known after a start, and must not be taken for gone.
+		apitest.Shutdown(t, s)
+		says("", errors.New("connection refused"))
+		write(t, file, "prune: true\n"+dailyA)
+		s = begin()
+		want(s, "connection refused", a, b)
+		says("schedules: []", nil)
+		want(s, "", a)
+
+		hang := make(chan struct{})
+		ask.Store(new(func() ([]byte, error) { <-hang; return []byte("schedules:\n" + hourlyB), nil }))
+		want(s, "it has not returned", a)
+		close(hang)
+		want(s, "", a, "b v2 every hour") // its versions outlive it
+	})
+
+	f := func(context.Context) ([]byte, error) { return nil, nil }
+	_, err := scheduler.New(scheduler.WithScheduleSource("", f))
+	apitest.WantErr(t, "no name", err, scheduler.ErrInvalid)
+	_, err = scheduler.New(scheduler.WithScheduleSource("table", nil))
+	apitest.WantErr(t, "no function", err, scheduler.ErrInvalid)
+	_, err = scheduler.New(scheduler.WithScheduleSource("table", f), scheduler.WithScheduleSource("table", f))
+	apitest.WantErr(t, "one name twice", err, scheduler.ErrDuplicate)
+}
+
+// What a source says after its time may be out of date, and must not take back what has changed since.
+func TestWithScheduleSource_an_answer_that_comes_too_late_does_not_count(t *testing.T) {
+	for when, after := range map[string]time.Duration{"between two questions": 22 * time.Second, "while it is waited for": 27 * time.Second} {
+		t.Run(when, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				now := func() []byte { return []byte("schedules:\n" + hourlyB) }
+				var ask atomic.Pointer[func() []byte]
+				ask.Store(&now)
+				s := apitest.Start(t, scheduler.WithTasks("echo"),
+					scheduler.WithScheduleSource("table", func(context.Context) ([]byte, error) { return (*ask.Load())(), nil }))
+
+				hang := make(chan struct{})
+				ask.Store(new(func() []byte { <-hang; return []byte(dailyA) }))
+				time.Sleep(after)
+				ask.Store(&now)
+				close(hang)
+				time.Sleep(time.Minute)
+				apitest.WantLines(t, "schedules", listed(t, s), "b v1 every hour")
+			})
+		})
+	}
+}
+
+func TestWithScheduleSource_may_use_its_buffer_again(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var hour atomic.Int32
+		var buf []byte
+		s := apitest.Start(t, scheduler.WithTasks("echo"), scheduler.WithScheduleSource("table", func(context.Context) ([]byte, error) {
+			buf = fmt.Appendf(buf[:0], "schedules:\n  - {id: a, cron: '0 %d * * *', task: echo}\n", hour.Load())
+			return buf, nil
+		}))
+		hour.Store(5)
+		time.Sleep(20 * time.Second)
+		apitest.WantLines(t, "schedules", listed(t, s), "a v2 at 05:00 every day")
+	})
+}
+
+// A customer may have more schedules in the table than his quota allows. That is no matter of the customers after him, and it ends as soon as there is room.
+func TestWithScheduleSource_a_quota_holds_up_its_own_tenant_alone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const first, second = "  - {id: a1, cron: '@daily', task: echo, tenant: acme}\n", "  - {id: a2, cron: '@daily', task: echo, tenant: acme}\n"
+		var text atomic.Pointer[string]
+		text.Store(new("prune: true\nschedules:\n" + first + second + hourlyB))
+		s := apitest.Start(t, scheduler.WithTasks("echo"), scheduler.WithTenant("acme", scheduler.Tenant{MaxSchedules: 1}),
+			scheduler.WithSchedule("c", scheduler.Every(time.Hour), apitest.Echo.With("", scheduler.ForTenant("acme"))),
+			scheduler.WithScheduleSource("table", func(context.Context) ([]byte, error) { return []byte(*text.Load()), nil }))
+		const b, c = "b v1 every hour", "c v1 every 1h"
+		want := func(reason string, lines ...string) {
+			t.Helper()
+			apitest.WantLines(t, "schedules", listed(t, s), lines...)
+			if got := strings.Join(s.Health(t.Context()).Reasons, "; "); !strings.Contains(got, reason) || reason == "" && got != "" {
+				t.Errorf("health %q, want %q", got, reason)
+			}
+		}
+
+		want(`schedule "a2": overloaded: tenant "acme" has 1 schedules, as many as it may`, b, c)
+		if err := s.DeleteSchedule(t.Context(), "c"); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Minute)
+		want(`schedule "a2"`, "a1 v1 at 00:00 every day", b)
+		text.Store(new("prune: true\nschedules:\n" + second + hourlyB))
+		time.Sleep(time.Minute)
+		want("", "a2 v1 at 00:00 every day", b)
+	})
+}

@@ -1,0 +1,219 @@
+package schedules_test
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+)
+
+var (
+	export  = scheduler.NewTask[string, []int]("sales.export", scheduler.InQueue("slow"))
+	clean   = scheduler.NewTask[[]int, int]("sales.clean")
+	summary = scheduler.NewTask[int, string]("sales.summary")
+	tidy    = scheduler.NewJob[any]("sales.tidy")
+)
+
+// sales are the handlers of those tasks. Each notes what it does.
+func sales(notes *apitest.Journal, broken string) []scheduler.Option {
+	do := func(ctx context.Context, task string, in any) error {
+		notes.Add("%s %v", task, in)
+		if task == broken {
+			return scheduler.Permanent(errors.New("broken"))
+		}
+		return nil
+	}
+	return []scheduler.Option{
+		apitest.Quiet,
+		scheduler.WithHandler(export, func(ctx context.Context, city string) ([]int, error) { return []int{1, 2, 3}, do(ctx, "export", city) }),
+		scheduler.WithHandler(clean, func(ctx context.Context, rows []int) (int, error) { return len(rows), do(ctx, "clean", rows) }),
+		scheduler.WithHandler(summary, func(ctx context.Context, n int) (string, error) { return strings.Repeat("x", n), do(ctx, "summary", n) }),
+		scheduler.WithFunc(tidy, func(ctx context.Context, in any) error { return do(ctx, "tidy", in) }),
+	}
+}
+
+const nightly = `
+schedules:
+  - id: nightly
+    cron: 0 2 * * *
+    steps:
+      - {name: tidy up, task: sales.tidy, finally: true}
+      - {name: undo, task: sales.tidy, from: export, undo: true}
+      - {name: report, task: sales.summary, from: clean, needs: [export]}
+      - {name: clean, task: sales.clean, from: export}
+      - {name: export, task: sales.export, input: Berlin}
+      - {name: last, task: sales.summary, from: clean, needs: [report]}
+`
+
+// lastRun returns the newest run of a schedule, and its steps by name.
+func lastRun(t *testing.T, s *scheduler.Scheduler, id string) (run scheduler.Run, steps map[string]scheduler.Run) {
+	t.Helper()
+	runs := apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{Schedule: id, Limit: 1}))
+	if len(runs) == 0 {
+		t.Fatalf("schedule %q has no run", id)
+	}
+	steps = make(map[string]scheduler.Run)
+	for _, r := range apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{Parent: runs[0].ID})) {
+		steps[r.Step] = r
+	}
+	return runs[0], steps
+}
+
+func TestSteps_of_a_file_run(t *testing.T) {
+	for _, tt := range []struct {
+		broken, log string
+		state       scheduler.RunState
+	}{
+		{"", "export Berlin, clean [1 2 3], summary 3, summary 3, tidy <nil>", scheduler.Succeeded},
+		{"clean", "export Berlin, clean [1 2 3], tidy [1 2 3], tidy <nil>", scheduler.Failed},
+		{"export", "export Berlin, tidy <nil>", scheduler.Failed},
+	} {
+		t.Run("broken "+tt.broken, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				path := filepath.Join(t.TempDir(), "schedules.yaml")
+				write(t, path, nightly)
+				var notes apitest.Journal
+				s := apitest.Start(t, append(sales(&notes, tt.broken), scheduler.WithScheduleFile(path))...)
+				time.Sleep(3 * time.Hour)
+
+				run, steps := lastRun(t, s, "nightly")
+				if got := strings.Join(notes.Take(), ", "); got != tt.log {
+					t.Errorf("done: %s\nwant: %s", got, tt.log)
+				}
+				if run.State != tt.state || len(steps) != 6 || steps["export"].Queue != "slow" {
+					t.Errorf("%v run with %d steps, export %+v", run.State, len(steps), steps["export"])
+				}
+				if want := `"xxx"`; run.State == scheduler.Succeeded && string(run.Result) != want {
+					t.Errorf("result %s, want %s", run.Result, want)
+				}
+			})
+		})
+	}
+}
+
+// A run has the steps that its schedule had when it began, also after the file has changed and the process has died.
+func TestSteps_of_a_live_run_stay(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		path := filepath.Join(t.TempDir(), "schedules.yaml")
+		write(t, path, nightly)
+		dir := t.TempDir()
+		var notes apitest.Journal
+		options := func(dir string) []scheduler.Option {
+			return append(sales(&notes, ""), scheduler.WithScheduleFile(path), scheduler.WithDataDir(dir), scheduler.WithNodeID("a"),
+				scheduler.WithQueue("slow", scheduler.Queue{Limit: 1}))
+		}
+		first := apitest.NewScheduler(t, options(dir)...)
+		if err := first.Start(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		if err := first.PauseQueue(t.Context(), "slow"); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(3 * time.Hour)
+		why, err := first.Explain(t.Context(), func() scheduler.RunID { r, _ := lastRun(t, first, "nightly"); return r.ID }())
+		if err != nil || !strings.Contains(why.Reason, "export") {
+			t.Errorf("Explain: %q, %v", why.Reason, err)
+		}
+		write(t, path, "schedules:\n  - {id: nightly, cron: 0 2 * * *, steps: [{name: only, task: sales.tidy}]}\n")
+		time.Sleep(3 * time.Second)
+		left := apitest.Killed(t, dir)
+		apitest.Shutdown(t, first)
+		notes.Take()
+
+		s := apitest.Start(t, options(left)...)
+		if err := s.ResumeQueue(t.Context(), "slow"); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Minute)
+		if run, steps := lastRun(t, s, "nightly"); run.State != scheduler.Succeeded || len(steps) != 6 {
+			t.Errorf("the run that lived is %v, with %d steps", run.State, len(steps))
+		}
+		time.Sleep(24 * time.Hour)
+		if run, steps := lastRun(t, s, "nightly"); run.State != scheduler.Succeeded || len(steps) != 1 {
+			t.Errorf("the next run is %v, with %d steps", run.State, len(steps))
+		}
+	})
+}
+
+func TestSteps_Faults(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		path := filepath.Join(t.TempDir(), "schedules.yaml")
+		const begin = "schedules:\n  - id: a\n    cron: '@daily'\n    steps:\n"
+		const ok = begin + "      - {name: x, task: sales.tidy}\n"
+		write(t, path, ok)
+		var notes apitest.Journal
+		s := apitest.Start(t, append(sales(&notes, ""), scheduler.WithScheduleFile(path))...)
+		for text, want := range map[string]string{
+			begin + "      - {name: x, task: sales.clean, from: y}\n      - {name: y, task: sales.clean, needs: [x]}\n": `:6:45: steps would wait for each other: cycle: x → y → x`,
+			ok + "      - {name: x, task: sales.tidy}\n":                                                                `:6:16: step "x": declared twice`,
+			ok + "      - {name: y, task: sales.tidy, needs: [x, z]}\n":                                                 `:6:44: step "y" needs step "z", which is not there`,
+			ok + "      - {name: y, task: sales.tdy}\n":                                                                 `:6:25: schedule "a": step "y": unknown task "sales.tdy"`,
+			ok + "      - {name: y, task: sales.export, input: 5}\n":                                                    `:6:46: input of task "sales.export"`,
+			ok + "      - {name: y, task: sales.export, from: x, input: a}\n":                                           `:6:55: step "y": want from or input`,
+			ok + "      - {name: y, task: sales.tidy, undo: true, finally: true}\n":                                     `:6:58: step "y": want undo or finally`,
+			ok + "      - {name: y, task: sales.tidy, priority: urgent}\n":                                              `:6:47: priority "urgent"`,
+			ok + "      - {name: y}\n":                                                                                  `:6:9: a step has a name and a task`,
+			ok + "      - {name: y, task: sales.tidy, cron: '@daily'}\n":                                                `:6:37: unknown field "cron"`,
+			ok + "    task: sales.tidy\n":                                                                               `:5:7: want steps, or task with input`,
+			begin + "      - {name: x, task: sales.tidy, undo: true}\n":                                                 `:5:7: all steps are for the end of the run`,
+			ok + "      - {name: u, task: sales.tidy, undo: true}\n      - {name: y, task: sales.tidy, needs: [u]}\n":   `:7:44: step "y" needs step "u", which runs at the end`,
+			"schedules:\n  - {id: a, cron: '@daily', steps: []}\n":                                                      `:2:5: task name is empty`,
+		} {
+			write(t, path, text)
+			time.Sleep(3 * time.Second)
+			if got := strings.Join(s.Health(t.Context()).Reasons, "; "); !strings.Contains(got, "schedules.yaml"+want) {
+				t.Errorf("%s\n got %s\nwant %s", text, got, want)
+			}
+		}
+	})
+}
+
+// A schedule with steps can be read, made again, and changed by field as any other one.
+func TestSteps_Definition(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var notes apitest.Journal
+		s := apitest.Start(t, sales(&notes, "")...)
+		define(t, s, "a", `{"cron": "@hourly", "steps": [
+			{"name": "export", "task": "sales.export", "input": "Berlin", "attempts": 3, "timeout": "none", "backoff_jitter": 0},
+			{"name": "clean", "task": "sales.clean", "from": "export", "total_timeout": "1h", "meta": {"k": "v"}}]}`)
+		first := find(t, s, "a").Definition()
+		for _, want := range []string{`"steps":[{"name":"export","task":"sales.export","input":"Berlin","queue":"slow"`, `"from":"export"`, `"meta":{"k":"v"}`} {
+			if !strings.Contains(string(first), want) {
+				t.Errorf("no %s in %s", want, first)
+			}
+		}
+		if strings.Contains(string(first), "schedule.steps") {
+			t.Errorf("the definition has the task of the steps: %s", first)
+		}
+		define(t, s, "a", string(first))
+		if v := find(t, s, "a").Version; v != 1 {
+			t.Errorf("the same definition has made version %d", v)
+		}
+		define(t, s, "b", strings.Replace(string(first), `"id":"a"`, `"id":"b"`, 1))
+		if diff := cmp.Diff(strings.Replace(string(first), `"id":"a"`, `"id":"b"`, 1), string(find(t, s, "b").Definition())); diff != "" {
+			t.Errorf("made again (-first +second):\n%s", diff)
+		}
+
+		define(t, s, "a", `{"overlap": "allow", "queue": "other"}`)
+		if got := string(find(t, s, "a").Definition()); !strings.Contains(got, `"steps":[{"name":"export"`) || !strings.Contains(got, `"queue":"other"`) {
+			t.Errorf("with another queue: %s", got)
+		}
+		define(t, s, "a", `{"task": "sales.tidy"}`)
+		if got := string(find(t, s, "a").Definition()); strings.Contains(got, "steps") || !strings.Contains(got, `"task":"sales.tidy","input":null`) {
+			t.Errorf("with a task: %s", got)
+		}
+		err := s.DefineSchedule(t.Context(), "b", 0, json.RawMessage(`{"steps": [{"name": "x", "task": "none"}]}`))
+		apitest.WantErr(t, "a step of an unknown task", err, scheduler.ErrUnknownTask)
+		err = s.DefineSchedule(t.Context(), "b", 0, json.RawMessage(`{"steps": null}`))
+		apitest.WantErr(t, "neither steps nor a task", err, scheduler.ErrInvalid)
+	})
+}

@@ -1,0 +1,435 @@
+package schedules_test
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/engine/cron"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+	"github.com/escapement-go/scheduler/internal/test/thorough"
+)
+
+// each ticks at the multiples of its parameter.
+func each(params json.RawMessage) (cron.Schedule, error) {
+	var p struct{ Every time.Duration }
+	if err := json.Unmarshal(params, &p); err != nil || p.Every <= 0 {
+		return nil, fmt.Errorf("want a period: %w", errors.Join(err))
+	}
+	return beats(p.Every), nil
+}
+
+type beats time.Duration
+
+func (b beats) Next(after time.Time) time.Time {
+	return after.Truncate(time.Duration(b)).Add(time.Duration(b))
+}
+
+func TestCustom(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var notes apitest.Journal
+		opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir()), beat(&notes)}
+		with := append(opts, scheduler.WithTrigger("each", each))
+		s := apitest.Start(t, with...)
+		custom := scheduler.Custom("each", map[string]any{"Every": 90 * time.Second})
+		apitest.MustSchedule(t, s, "s", custom, scheduler.CatchUp{Policy: scheduler.CatchUpAll})
+		time.Sleep(200 * time.Second)
+		apitest.WantLines(t, "starts", notes.Take(), "1m30s", "3m0s")
+		for what, trigger := range map[string]scheduler.Trigger{
+			"another name": scheduler.Custom("none", nil), "bad parameters": scheduler.Custom("each", 1), "no JSON": scheduler.Custom("each", func() {}),
+		} {
+			apitest.WantErr(t, what, s.Schedule(t.Context(), "x", trigger, apitest.Echo.With("")), scheduler.ErrInvalid)
+		}
+		apitest.Shutdown(t, s)
+
+		// A build without it: the schedule stands still and says so, others go on.
+		s = apitest.Start(t, opts...)
+		apitest.MustSchedule(t, s, "other", scheduler.Cron("* * * * *"))
+		time.Sleep(400*time.Second - time.Since(apitest.Epoch))
+		apitest.WantLines(t, "starts of the other", notes.Take(), "4m0s", "5m0s", "6m0s")
+		ticks := apitest.Collect(t, s.Ticks(t.Context(), "s", apitest.Epoch.Add(200*time.Second), apitest.Epoch.Add(time.Hour)))
+		if len(ticks) != 1 || ticks[0].Outcome != scheduler.TickBlocked || ticks[0].Nominal.Sub(apitest.Epoch) != 270*time.Second {
+			t.Errorf("ledger: got %+v, want the tick of 4m30s to be blocked", ticks)
+		}
+		apitest.Shutdown(t, s)
+
+		apitest.Start(t, with...)
+		time.Sleep(time.Second)
+		if got := notes.Take(); len(got) != 2 {
+			t.Errorf("starts: %v, want the ticks of 4m30s and 6m0s to be made up", got)
+		}
+	})
+}
+
+// moody ticks each minute, in the way that its mood says.
+type moody struct {
+	mood  atomic.Pointer[func()] // called before each answer; nil: nothing
+	stuck atomic.Int64           // calls that have not returned
+}
+
+func (m *moody) set(f func()) { m.mood.Store(&f) }
+
+func (m *moody) trigger(name string) scheduler.Option {
+	return scheduler.WithTrigger(name, func(json.RawMessage) (cron.Schedule, error) { return m, nil })
+}
+
+func (m *moody) Next(after time.Time) time.Time {
+	if f := m.mood.Load(); f != nil && *f != nil {
+		m.stuck.Add(1)
+		defer m.stuck.Add(-1)
+		(*f)()
+	}
+	return after.Truncate(time.Minute).Add(time.Minute)
+}
+
+// wantReason fails the test unless one of the reasons of the node's health has the text;
+// "" is for none at all.
+func wantReason(t *testing.T, s *scheduler.Scheduler, text string) {
+	t.Helper()
+	h := s.Health(t.Context())
+	if got := strings.Join(h.Reasons, "; "); !h.OK || !strings.Contains(got, text) || text == "" && got != "" {
+		t.Errorf("health: %v, %q; want %q", h.OK, got, text)
+	}
+}
+
+// wantExplained fails the test unless the explanation of a tick has the text.
+func wantExplained(t *testing.T, s *scheduler.Scheduler, id string, at time.Duration, text string) {
+	t.Helper()
+	e, err := s.ExplainTick(t.Context(), id, apitest.Epoch.Add(at))
+	if err != nil || !strings.Contains(e.Reason, text) {
+		t.Errorf("tick of %v: %q, %v; want %q", at, e.Reason, err, text)
+	}
+}
+
+func TestCustom_a_panic_holds_up_its_own_schedule_alone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var notes apitest.Journal
+		var m moody
+		s := apitest.Start(t, beat(&notes), m.trigger("moody"),
+			scheduler.WithTrigger("at once", func(json.RawMessage) (cron.Schedule, error) { panic("no") }))
+		apitest.MustSchedule(t, s, "s", scheduler.Custom("moody", nil))
+		apitest.MustSchedule(t, s, "other", scheduler.Cron("*/4 * * * *"))
+		err := s.Schedule(t.Context(), "x", scheduler.Custom("at once", nil), apitest.Echo.With(""))
+		if p, ok := errors.AsType[*scheduler.PanicError](err); !ok || p.Value != "no" || !bytes.Contains(p.Stack, []byte("triggers_test.go")) {
+			t.Errorf("a trigger that panics when it is made: got %v", err)
+		}
+		time.Sleep(90 * time.Second)
+		m.set(func() { panic("on fire") })
+		time.Sleep(40 * time.Second)
+		wantExplained(t, s, "s", 3*time.Minute, `it is to come in 50s, but its trigger "moody" gives no answer for `)
+		time.Sleep(2*time.Minute + 21*time.Second)
+		apitest.WantLines(t, "starts", notes.Take(), "1m0s", "2m0s", "4m0s") // what follows 2m was known
+		const told = `its trigger "moody" gives no answer for `
+		wantReason(t, s, `schedule "s" waits: `+told)
+		wantReason(t, s, "it panics: on fire")
+		wantExplained(t, s, "s", 3*time.Minute, "it was blocked: "+told)
+		m.set(nil)
+		time.Sleep(31 * time.Second)
+		wantReason(t, s, "")
+		if got := notes.Take(); len(got) != 1 {
+			t.Errorf("starts: %v, want the last that was missed", got)
+		}
+		const why = "the trigger had given no answer"
+		apitest.WantLines(t, "ledger", apitest.Ledger(t, s, "s", 0, 5*time.Minute), "1m0s ran", "2m0s ran", "3m0s merged: "+why, "4m0s merged: "+why)
+	})
+}
+
+func TestCustom_one_that_hangs_holds_up_its_own_schedule_alone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var notes apitest.Journal
+		var m moody
+		release := make(chan struct{})
+		s := apitest.Start(t, beat(&notes), m.trigger("moody"))
+		apitest.MustSchedule(t, s, "s", scheduler.Custom("moody", nil))
+		apitest.MustSchedule(t, s, "other", scheduler.Cron("*/2 * * * *"))
+		time.Sleep(time.Second)
+		m.set(func() { <-release })
+		time.Sleep(10*time.Minute + time.Second)
+		apitest.WantLines(t, "starts", notes.Take(), "1m0s", "2m0s", "4m0s", "6m0s", "8m0s", "10m0s")
+		wantReason(t, s, "it has not answered in time")
+		wantExplained(t, s, "s", 2*time.Minute, "it was blocked: ")
+		loads, err := s.Forecast(t.Context(), time.Now(), time.Now().Add(time.Hour))
+		apitest.WantErr(t, "Forecast", err, scheduler.ErrTriggerUnavailable)
+		if len(loads) != 30 {
+			t.Errorf("Forecast: %d minutes, want the thirty of the other schedule", len(loads))
+		}
+		for range 10 { // queries do not pile up what hangs
+			err := s.Schedule(t.Context(), "s", scheduler.Custom("moody", 1), apitest.Echo.With(""))
+			if !errors.Is(err, scheduler.ErrTriggerUnavailable) || errors.Is(err, scheduler.ErrInvalid) {
+				t.Errorf("Schedule: %v", err)
+			}
+			_, err = s.Backfill(t.Context(), "s", apitest.Epoch, apitest.Epoch.Add(time.Minute), 0)
+			apitest.WantErr(t, "Backfill", err, scheduler.ErrTriggerUnavailable)
+			wantExplained(t, s, "s", 30*time.Second, "it has not answered in time")
+		}
+		if n := m.stuck.Load(); n > 2 {
+			t.Errorf("%d calls of the trigger hang, want one for the schedule and one for queries at most", n)
+		}
+		m.set(nil)
+		close(release)
+		time.Sleep(31 * time.Second)
+		wantReason(t, s, "")
+		time.Sleep(2 * time.Minute)
+		if got := notes.Take(); len(got) < 3 {
+			t.Errorf("starts after it has come back: %v", got)
+		}
+		release = make(chan struct{}) // it hangs over the shutdown
+		m.set(func() { <-release })
+		time.Sleep(5 * time.Minute)
+		apitest.Shutdown(t, s)
+		close(release)
+	})
+}
+
+// One that needs longer than the patience for a question, and less than an interval,
+// makes no tick late.
+func TestCustom_a_slow_one_is_asked_in_time(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var notes apitest.Journal
+		var m moody
+		opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir()), beat(&notes), m.trigger("moody")}
+		s := apitest.Start(t, opts...)
+		apitest.MustSchedule(t, s, "s", scheduler.Custom("moody", nil))
+		m.set(func() { time.Sleep(12 * time.Second) })
+		time.Sleep(4*time.Minute + time.Second)
+		apitest.WantLines(t, "starts", notes.Take(), "1m0s", "2m0s", "3m0s", "4m0s")
+		apitest.Shutdown(t, s) // an outage: it takes a few calls to find out what was missed
+		time.Sleep(3 * time.Minute)
+		s = apitest.Start(t, opts...)
+		time.Sleep(5 * time.Minute)
+		got := notes.Take()
+		if len(got) < 3 {
+			t.Errorf("starts after the outage: %v", got)
+		}
+		m.set(nil)
+		for at := 5 * time.Minute; at < 12*time.Minute; at += time.Minute {
+			if rows := apitest.Ledger(t, s, "s", at, at+time.Second); len(rows) != 1 {
+				t.Errorf("tick of %v: %v", at, rows)
+			}
+		}
+	})
+}
+
+// What is asked of an older definition is no answer for the newer one; a pause has its
+// say over ticks that were asked for before it.
+func TestCustom_changed_while_it_is_asked(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var notes apitest.Journal
+		var m moody
+		s := apitest.Start(t, beat(&notes), m.trigger("moody"), scheduler.WithTrigger("each", each))
+		apitest.MustSchedule(t, s, "s", scheduler.Custom("moody", nil), scheduler.CatchUp{Policy: scheduler.CatchUpNone})
+		m.set(func() { time.Sleep(4 * time.Second) })
+		time.Sleep(61 * time.Second) // 2m is armed, and asked about
+		if err := s.PauseSchedule(t.Context(), "s"); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(5 * time.Minute)
+		if err := s.ResumeSchedule(t.Context(), "s"); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(70 * time.Second)
+		if got := notes.Take(); len(got) != 2 { // 1m and 7m
+			t.Errorf("starts: %v", got)
+		}
+		m.set(nil)
+		const why = " paused: the schedule was paused"
+		apitest.WantLines(t, "ledger", apitest.Ledger(t, s, "s", 0, 7*time.Minute), "1m0s ran", "2m0s"+why, "3m0s"+why, "4m0s"+why, "5m0s"+why, "6m0s"+why)
+		m.set(func() { time.Sleep(4 * time.Second) })
+		time.Sleep(time.Until(apitest.Epoch.Add(8*time.Minute + 2*time.Second))) // 9m is armed, and asked about
+		apitest.MustSchedule(t, s, "s", scheduler.Custom("each", map[string]any{"Every": 90 * time.Second}))
+		time.Sleep(5 * time.Minute)
+		apitest.WantLines(t, "starts", notes.Take(), "8m0s", "9m0s", "10m30s", "12m0s")
+	})
+}
+
+func TestCustom_is_asked_of_a_node_that_has_it(t *testing.T) {
+	thorough.Only(t)
+	synctest.Test(t, func(t *testing.T) {
+		var notes apitest.Journal
+		c := apitest.StartSeveral(t, func(string) []scheduler.Option { return []scheduler.Option{beat(&notes)} })
+		// One of the followers is replaced by a build that has the trigger.
+		lead := c.Leader()
+		has := map[string]string{"a": "b", "b": "c", "c": "a"}[lead]
+		first := c.Nodes[lead]
+		minutely := scheduler.Custom("each", map[string]any{"Every": time.Minute})
+		apitest.WantErr(t, "a trigger that no node has", first.Schedule(t.Context(), "s", minutely, apitest.Echo.With("")), scheduler.ErrInvalid)
+		c.Stop(has)
+		with := func() { c.Nodes[has] = c.Start(has, scheduler.WithTrigger("each", each)) }
+		with()
+		if c.Leader() != lead {
+			t.Fatalf("%s leads, want %s", c.Leader(), lead)
+		}
+		at := func() time.Duration { return time.Since(apitest.Epoch) }
+		wait := func(until time.Duration) { time.Sleep(until - at()) }
+		wait(time.Minute)
+		apitest.MustSchedule(t, first, "s", minutely) // by a node that lacks it
+		wait(4*time.Minute + time.Second)
+		apitest.WantLines(t, "starts", notes.Take(), "2m0s", "3m0s", "4m0s")
+		wantReason(t, first, "")
+
+		// It goes away, and comes back.
+		c.Stop(has)
+		wait(7*time.Minute + time.Second)
+		apitest.WantLines(t, "starts", notes.Take(), "5m0s")
+		wantReason(t, first, "no node that can be asked has it")
+		apitest.WantErr(t, "a trigger that no node has that is there", first.Schedule(t.Context(), "x", minutely, apitest.Echo.With("")), scheduler.ErrTriggerUnavailable)
+		apitest.MustSchedule(t, first, "s", minutely) // as it is
+		apitest.MustSchedule(t, first, "s", minutely, scheduler.Overlap(scheduler.OverlapAllow))
+		for id, s := range c.Nodes {
+			if e, err := s.ExplainTick(t.Context(), "s", apitest.Epoch.Add(6*time.Minute)); err != nil || e.Outcome != scheduler.TickBlocked ||
+				!strings.Contains(e.Reason, "no node that can be asked has it") {
+				t.Errorf("node %s: tick of 6m: %+v, %v", id, e, err)
+			}
+		}
+		with()
+		time.Sleep(5 * time.Second) // long before the pause of a question is over
+		if got := notes.Take(); len(got) != 1 {
+			t.Errorf("starts: %v, want the last that was missed", got)
+		}
+		wantReason(t, first, "")
+
+		// Another leads, that lacks it too or has it.
+		c.Stop(lead)
+		time.Sleep(5 * time.Second)
+		wait(at().Truncate(time.Minute) + 3*time.Minute + time.Second)
+		if got := notes.Take(); len(got) != 3 {
+			t.Errorf("starts under another leader: %v, want three", got)
+		}
+		for id, s := range c.Nodes {
+			if reasons := s.Health(t.Context()).Reasons; strings.Contains(strings.Join(reasons, "; "), `schedule "s"`) {
+				t.Errorf("node %s: the schedule waits: %q", id, reasons)
+			}
+			for i, row := range apitest.Ledger(t, s, "s", 2*time.Minute, at()) {
+				if want := fmt.Sprint(2*time.Minute + time.Duration(i)*time.Minute); !strings.HasPrefix(row, want) {
+					t.Errorf("node %s: row %d: %s, want %s", id, i, row, want)
+				}
+			}
+		}
+	})
+}
+
+// A calendar that a follower has just set is found by what it asks next.
+func TestCustom_finds_the_calendar_that_was_just_set(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var notes apitest.Journal
+		c := apitest.StartSeveral(t, func(string) []scheduler.Option {
+			return []scheduler.Option{beat(&notes), scheduler.WithTrigger("each", each)}
+		})
+		lead := c.Leader()
+		for id, s := range c.Nodes {
+			if id == lead {
+				continue
+			}
+			name := "holidays of " + id
+			if err := s.SetCalendar(t.Context(), name, scheduler.Days("2100-01-01")); err != nil {
+				t.Fatal(err)
+			}
+			apitest.MustSchedule(t, s, id, scheduler.Custom("each", map[string]any{"Every": time.Minute}, scheduler.Except(scheduler.NamedCalendar(name))))
+		}
+	})
+}
+
+// A trigger that cannot be asked keeps its own schedule out of force, not the scheduler
+// from starting. One that was in force before is not asked.
+func TestWithSchedule_Custom(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var notes apitest.Journal
+		var m moody
+		release := make(chan struct{})
+		m.set(func() { <-release })
+		opts := []scheduler.Option{
+			scheduler.WithDataDir(t.TempDir()), beat(&notes), m.trigger("moody"), scheduler.WithTrigger("each", each),
+			scheduler.WithSchedule("hangs", scheduler.Custom("moody", nil), apitest.Echo.With("")),
+			scheduler.WithSchedule("missing", scheduler.Custom("none", nil), apitest.Echo.With("")),
+			scheduler.WithSchedule("well", scheduler.Custom("each", map[string]any{"Every": time.Hour}), apitest.Echo.With("")),
+		}
+		s := apitest.Start(t, opts...)
+		ids := func() (ids []string) {
+			for _, sc := range apitest.Collect(t, s.Schedules(t.Context())) {
+				ids = append(ids, sc.ID)
+			}
+			return ids
+		}
+		apitest.WantLines(t, "schedules", ids(), "well")
+		wantReason(t, s, `not in force yet: schedule "hangs": trigger "moody": no answer of the Go trigger: it has not answered in time`)
+		wantReason(t, s, `schedule "missing": invalid: trigger "none": no node that can be asked has it`)
+		m.set(nil)
+		close(release)
+		time.Sleep(40 * time.Second)
+		apitest.WantLines(t, "schedules", ids(), "hangs", "well")
+		apitest.Shutdown(t, s)
+
+		release = make(chan struct{})
+		m.set(func() { <-release })
+		began := time.Now()
+		s = apitest.Start(t, opts...)
+		if took := time.Since(began); took > time.Second {
+			t.Errorf("a start with schedules that are in force took %v", took)
+		}
+		m.set(nil)
+		close(release)
+
+		bad := apitest.NewScheduler(t, scheduler.WithTrigger("each", each), scheduler.WithSchedule("bad", scheduler.Custom("each", 1), apitest.Echo.With("")))
+		apitest.WantErr(t, "a parameter that the trigger does not take", bad.Start(t.Context()), scheduler.ErrInvalid)
+	})
+}
+
+func TestWithScheduleFile_a_trigger_holds_up_its_own_schedule_alone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		path := filepath.Join(t.TempDir(), "schedules.yaml")
+		custom := func(id, trigger string) string {
+			return fmt.Sprintf("  - {id: %s, custom: {name: %s, params: {Every: 60000000000}}, task: echo}\n", id, trigger)
+		}
+		head := "owner: mail\nprune: true\nschedules:\n" + hourlyB
+		write(t, path, head+custom("hangs", "moody")+custom("missing", "none")+custom("panics", "fire")+custom("well", "each"))
+		var notes apitest.Journal
+		var m, fire moody
+		release := make(chan struct{})
+		m.set(func() { <-release })
+		fire.set(func() { panic("on fire") })
+		s := apitest.Start(t, beat(&notes), m.trigger("moody"), fire.trigger("fire"), scheduler.WithTrigger("each", each), scheduler.WithScheduleFile(path))
+		ids := func() (ids []string) {
+			for _, sc := range apitest.Collect(t, s.Schedules(t.Context())) {
+				ids = append(ids, fmt.Sprint(sc.ID, " v", sc.Version))
+			}
+			return ids
+		}
+		apitest.WantLines(t, "schedules", ids(), "b v1", "well v1")
+		for _, why := range []string{
+			`schedules.yaml:5:10: schedule "hangs": trigger "moody": no answer of the Go trigger: it has not answered in time`,
+			`schedules.yaml:6:10: schedule "missing": invalid: trigger "none": no node that can be asked has it`,
+			`schedules.yaml:7:10: schedule "panics": trigger "fire": no answer of the Go trigger: it panics: on fire`,
+		} {
+			wantReason(t, s, why)
+		}
+		fire.set(nil)
+		m.set(nil)
+		close(release)
+		time.Sleep(10 * time.Second)
+		apitest.WantLines(t, "schedules", ids(), "b v1", "hangs v1", "panics v1", "well v1")
+
+		// What is in force is not asked again when something else changes.
+		release = make(chan struct{})
+		m.set(func() { <-release })
+		write(t, path, head+custom("hangs", "moody")+custom("new", "each"))
+		time.Sleep(3 * time.Second)
+		wantReason(t, s, "")
+		apitest.WantLines(t, "schedules", ids(), "b v1", "hangs v1", "new v1")
+		m.set(nil)
+		close(release)
+
+		// What a trigger does not take is a fault of the files.
+		write(t, path, head+"  - {id: bad, custom: {name: each, params: 1}, task: echo}\n")
+		time.Sleep(3 * time.Second)
+		apitest.WantLines(t, "schedules", ids(), "b v1", "hangs v1", "new v1")
+		wantReason(t, s, "the schedule files are not in force: ")
+	})
+}

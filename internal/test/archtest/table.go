@@ -1,0 +1,230 @@
+package archtest
+
+import "strings"
+
+// A Table is the architecture: the rows say who may import whom inside the module, the homes say where a module
+// from outside may be imported. Paths of our own are relative to the module, "." being the root; "x/..." is x
+// and everything below it.
+type Table struct {
+	Module         string
+	Rows           []Row
+	Everyone       []string // may be imported by every package that is not pure
+	Homes          []Home
+	RootNeverLinks []string // neither directly nor through others; "./x" is a path of our own
+}
+
+// A Row is one package, or one tree of packages.
+type Row struct {
+	Path string
+	May  []string // our packages that it may import
+	Pure bool     // takes time and input as arguments and returns effects: see [CheckPure]
+	But  []string // what a pure package imports all the same; its reason stands beside it
+}
+
+// A Home is where an outside module may be imported; In is empty for what only tests and benchmarks may use.
+type Home struct {
+	Module string
+	In     []string
+	Why    string
+}
+
+// Escapement is the table of this module. An arrow that is missing here is missing on purpose: whoever needs one
+// adds it, together with the reason, in the change that uses it.
+var Escapement = Table{
+	Module: "github.com/escapement-go/scheduler",
+
+	Rows: []Row{
+		// The root turns options into data and records into public values. What works is the node.
+		{Path: ".", May: []string{
+			"internal/node", "internal/bridge", "internal/schedule/reconcile", "internal/schedule/forecast", "internal/schedule/ledger", "cluster", "worker", "internal/dispatch", "engine/cron", "store", "internal/telemetry",
+			"internal/schedule/trigger", "internal/schedule/schedfile", "internal/schedule/triggereval", "internal/fastjson",
+		}},
+
+		// The node is one process: it opens and closes the rooms below, which do not know of each other.
+		{Path: "internal/node", May: []string{
+			"cluster", "worker", "internal/dispatch", "engine/cron", "store", "store/boltstore", "store/frames", "store/memstore",
+			"internal/session", "internal/telemetry", "internal/schedule/trigger", "internal/schedule/triggereval", "internal/suggest", "internal/starts",
+			"internal/lists", "internal/schedule/forecast", "internal/runlog", "internal/backup/archive", "internal/throttle", "internal/backup/replay", "dag",
+		}},
+
+		// The way into the root for those beside it, which may see the node.
+		{Path: "internal/bridge", May: []string{"internal/node", "cluster", "store", "worker"}},
+
+		// Pure cores.
+		{Path: "engine", Pure: true},
+		// The zones that cron has loaded are the same for every reader, and never change: a sync.Map of them is no state.
+		{Path: "engine/cron", Pure: true, But: []string{"sync"}, May: []string{"internal/suggest"}},
+		{Path: "dag", Pure: true},
+		{Path: "store", Pure: true, May: []string{"dag"}},
+		{Path: "internal/suggest", Pure: true},
+
+		// Shells around the cores.
+		{Path: "store/boltstore", May: []string{"store"}},
+		{Path: "store/memstore", May: []string{"store", "store/frames"}},
+		{Path: "store/frames", May: []string{"store"}},
+		{Path: "store/storetest", May: []string{"internal/test/thorough", "store"}},
+		{Path: "cluster", May: []string{"store", "cluster/seglog", "internal/telemetry"}},
+		{Path: "cluster/seglog"},
+		{Path: "worker", May: []string{"store", "internal/runlog", "internal/telemetry"}},
+		{Path: "internal/dispatch", May: []string{"store", "engine", "internal/telemetry"}},
+		// The log between copies. Whoever reads it applies it, and needs no Raft.
+		{Path: "internal/backup/archive", May: []string{"store", "store/frames"}},
+		// Work that must not delay runs: that of the advisor, and on the past.
+		{Path: "internal/throttle"},
+		// What was decided is decided once more, by the same dispatcher.
+		{Path: "internal/backup/replay", May: []string{"store", "internal/dispatch"}},
+		// What attempts say has its own file, which may be lost without harm.
+		{Path: "internal/runlog", May: []string{"store"}},
+		{Path: "internal/session", May: []string{"store", "worker", "internal/dispatch"}},
+
+		// What a trigger's data means, cron expressions included.
+		{Path: "internal/schedule/trigger", May: []string{"store", "engine/cron"}},
+
+		// The ledger is read by the rule that made it.
+		{Path: "internal/schedule/ledger", Pure: true, May: []string{"store", "internal/schedule/trigger"}},
+
+		{Path: "internal/schedule/forecast", Pure: true, May: []string{"store", "engine/cron", "internal/schedule/trigger"}},
+
+		// Go triggers fail as handlers do.
+		{Path: "internal/schedule/triggereval", May: []string{"store", "engine/cron", "worker", "internal/dispatch", "internal/schedule/trigger"}},
+
+		// The runs of the state and of the database, as one list.
+		{Path: "internal/lists", May: []string{"store", "cluster"}},
+
+		{Path: "internal/schedule/schedfile"},
+		// It makes definitions of files, puts them in force on a node, and says what all schedules would be with them.
+		{Path: "internal/schedule/reconcile", May: []string{
+			"store", "engine/cron", "cluster", "internal/node", "internal/schedule/triggereval", "internal/dispatch", "internal/schedule/forecast", "internal/schedule/ledger",
+			"internal/schedule/schedfile", "internal/schedule/trigger", "dag",
+		}},
+
+		// Small tools that the rooms share.
+		{Path: "internal/disk"},
+		{Path: "internal/fastjson"},
+		{Path: "internal/starts"},
+		{Path: "internal/clock"},
+		{Path: "internal/telemetry", May: []string{"store"}},
+
+		// What only some applications use. Nothing that the root links imports these. Those that answer a person
+		// also read the two pure packages whose errors are part of the public API.
+		{Path: "cluster/boltlog", May: []string{"cluster"}},
+		// A worker elsewhere has the pool and the session of a node; its telemetry and the rules for names are those of nodes too.
+		{Path: "worker/remote", May: []string{
+			".", "worker", "store", "internal/bridge", "internal/node", "internal/runlog", "internal/session", "internal/schedule/reconcile", "internal/telemetry", "worker/remote/remotepb",
+		}},
+		{Path: "worker/remote/remotepb/..."},
+		{Path: "worker/exec", May: []string{".", "worker", "internal/bridge"}}, // which says when a lease is lost
+		// The advisor is a module of its own, and a test of it looks at these rows. Its arithmetic knows nothing of schedulers.
+		{Path: "ai", May: []string{".", "records", "ai/stat", "internal/throttle"}},
+		{Path: "ai/stat", Pure: true},
+		{Path: "ai/openai", May: []string{"ai"}},
+		{Path: "ai/mcp", May: []string{".", "ai"}},
+		{Path: "ai/examples/...", May: []string{".", "ai", "ai/openai"}},
+		{Path: "ai/bench/...", May: []string{".", "ai"}},
+		{Path: "console", May: []string{".", "engine/cron", "dag", "records", "internal/bridge", "internal/schedule/schedfile"}}, // in which field of a schedule a fault is
+		{Path: "schedulertest", May: []string{".", "store", "internal/bridge", "internal/node"}},
+		// Its calls travel as those of remote clients do.
+		{Path: "outbox", May: []string{".", "store", "internal/bridge", "internal/node", "internal/telemetry"}},
+		{Path: "records", May: []string{".", "store", "internal/bridge", "internal/node"}},
+		{Path: "docs/...", May: []string{".", "cluster", "console", "schedulertest", "worker/exec"}},
+		{Path: "examples/...", May: []string{
+			".", "cluster", "worker", "worker/remote", "worker/exec", "console", "schedulertest",
+			"engine/cron", "dag",
+		}},
+
+		// Proof: these look at everything.
+		{Path: "internal/test/archtest"},
+		{Path: "internal/test/thorough"},
+		{Path: "internal/test/golden"},
+		{Path: "internal/test/testmain", May: []string{"internal/test/thorough"}},
+		// The tests of the public API, and what they share.
+		{Path: "internal/test/apitest/...", May: []string{
+			".", "cluster", "cluster/boltlog", "worker", "dag", "engine/cron", "store", "internal/test/apitest", "internal/bridge", "internal/node",
+			"internal/test/harness", "internal/runlog", "internal/test/sim",
+		}},
+		{Path: "internal/test/crashtest", May: []string{"."}},
+		{Path: "internal/test/sim", May: []string{
+			".", "cluster", "cluster/seglog", "worker", "internal/dispatch", "engine", "engine/cron", "dag", "store",
+			"store/boltstore", "store/memstore", "internal/telemetry",
+		}},
+		{Path: "internal/test/harness", May: []string{
+			".", "cluster", "cluster/seglog", "worker", "worker/remote", "worker/exec", "internal/dispatch", "engine",
+			"engine/cron", "dag", "store", "store/boltstore", "store/memstore", "internal/telemetry",
+			"internal/test/crashtest",
+		}},
+	},
+
+	Everyone: []string{"internal/clock", "internal/disk"},
+
+	Homes: []Home{
+		{"github.com/hashicorp/raft", []string{"cluster", "cluster/seglog", "internal/test/sim"}, "Raft is known to cluster alone; a simulated disk keeps its log"},
+		{"github.com/hashicorp/raft-boltdb", []string{"cluster/boltlog"}, "raft-boltdb is known to cluster/boltlog alone"},
+		{"go.etcd.io/bbolt", []string{"store/boltstore", "cluster/boltlog", "internal/runlog"}, "bbolt is known to store/boltstore, cluster/boltlog and internal/runlog"},
+		{"go.yaml.in/yaml/v3", []string{"internal/schedule/schedfile"}, "files of schedules are read in one place"},
+		{"github.com/emersion/go-ical", []string{"internal/schedule/trigger"}, "calendars are known to internal/schedule/trigger alone"},
+		{"github.com/teambition/rrule-go", []string{"internal/schedule/trigger"}, "calendars are known to internal/schedule/trigger alone"},
+		{"google.golang.org/grpc", []string{"worker/remote/...", "examples/..."}, "gRPC is known to worker/remote alone"},
+		{"google.golang.org/protobuf", []string{"worker/remote/..."}, "gRPC is known to worker/remote alone"},
+		{"code.dny.dev/ssrf", []string{"worker/exec"}, "which addresses may be called is judged in one place"},
+		{"github.com/openai/openai-go", []string{"ai/openai"}, "OpenAI is known to ai/openai alone"},
+		{"github.com/modelcontextprotocol/go-sdk", []string{"ai/mcp"}, "MCP is known to ai/mcp alone"},
+		// Raft itself links both template packages, through its codec and net/rpc, so the root's dependencies cannot
+		// be free of them; our own code can.
+		{"html/template", []string{"console"}, "templates are known to console alone"},
+		{"text/template", []string{"console"}, "templates are known to console alone"},
+		{"go.opentelemetry.io/otel/sdk", []string{"examples/..."}, "libraries use OpenTelemetry's API and are given its SDK"},
+		{"testing", testKits, "a library that links testing gives its users testing's flags"},
+		{"github.com/anishathalye/porcupine", []string{"internal/test/sim"}, "a checker, for tests"},
+		{"github.com/google/go-cmp", testKits, "for tests"},
+		{"go.uber.org/goleak", testKits, "for tests"},
+		{"github.com/robfig/cron", nil, "a yardstick, for tests and benchmarks"},
+	},
+
+	RootNeverLinks: []string{
+		"google.golang.org/grpc", "google.golang.org/protobuf", "github.com/openai/openai-go",
+		"github.com/modelcontextprotocol/go-sdk", "go.opentelemetry.io/otel/sdk",
+		"github.com/hashicorp/raft-boltdb", "github.com/boltdb/bolt",
+		"./cluster/boltlog", "./worker/remote", "./worker/exec", "./ai", "./console", "./records", "./outbox", "./schedulertest", "./internal/test/sim", "./internal/test/harness",
+	},
+}
+
+// testKits are the packages that are made for tests to import.
+var testKits = []string{"internal/test/testmain", "internal/test/golden", "internal/test/apitest", "store/storetest", "schedulertest", "internal/test/sim", "internal/test/harness"}
+
+// rel cuts the module off path; the root is ".".
+func (t Table) rel(path string) (rel string, ours bool) {
+	if path == t.Module {
+		return ".", true
+	}
+	return strings.CutPrefix(path, t.Module+"/")
+}
+
+// row finds the row of a package of ours: the one with its exact path before the one of a tree it lies in.
+func (t Table) row(rel string) (Row, bool) {
+	var tree Row
+	var ok bool
+	for _, r := range t.Rows {
+		if r.Path == rel {
+			return r, true
+		}
+		if !ok && match(r.Path, rel) {
+			tree, ok = r, true
+		}
+	}
+	return tree, ok
+}
+
+// match reports whether rel is what pattern names.
+func match(pattern, rel string) bool {
+	tree, ok := strings.CutSuffix(pattern, "/...")
+	return pattern == rel || ok && (rel == tree || strings.HasPrefix(rel, tree+"/"))
+}
+
+func matchAny(patterns []string, rel string) bool {
+	for _, p := range patterns {
+		if match(p, rel) {
+			return true
+		}
+	}
+	return false
+}
