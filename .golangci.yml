@@ -53,50 +53,9 @@ linters:
     - usetesting
 
   settings:
-    # Heavy modules have one home each, and pure packages have no way out. internal/test/archtest holds the whole table;
-    # these rules say the same in the editor. A glob such as **/engine/**/*.go would miss the files directly in engine.
+    # Import rules between packages are in internal/test/archtest.
     depguard:
       rules:
-        raft:
-          list-mode: lax
-          files: ["!$test", "!**/cluster/**.go", "!**/internal/test/sim/**.go", "!**/bench/**.go"]
-          deny:
-            - {pkg: github.com/hashicorp/raft, desc: Raft is known to cluster alone}
-        bbolt:
-          list-mode: lax
-          files: ["!$test", "!**/store/boltstore/**.go", "!**/cluster/boltlog/*.go", "!**/internal/runlog/*.go", "!**/bench/**.go"]
-          deny:
-            - {pkg: go.etcd.io/bbolt, desc: "bbolt is known to store/boltstore, cluster/boltlog and internal/runlog"}
-        grpc:
-          list-mode: lax
-          files: ["!$test", "!**/worker/remote/**.go", "!**/examples/**.go", "!**/bench/**.go"]
-          deny:
-            - {pkg: google.golang.org/grpc, desc: gRPC is known to worker/remote alone}
-        openai:
-          list-mode: lax
-          files: ["!$test", "!**/ai/openai/*.go"]
-          deny:
-            - {pkg: github.com/openai/openai-go, desc: OpenAI is known to ai/openai alone}
-        templates:
-          list-mode: lax
-          files: ["!$test", "!**/console/**.go"]
-          deny:
-            - {pkg: html/template, desc: templates are known to console alone}
-        pure:
-          list-mode: lax
-          files: ["**/engine/**.go", "**/dag/**.go", "**/store/*.go", "!$test"]
-          deny:
-            - {pkg: os, desc: "a pure package takes its input as arguments"}
-            - {pkg: net, desc: "a pure package takes its input as arguments"}
-            - {pkg: log, desc: "a pure package returns effects, and its shell logs them"}
-            - {pkg: math/rand, desc: "chance is data: it comes with the command"}
-            - {pkg: crypto/rand, desc: "chance is data: it comes with the command"}
-        lockless:
-          list-mode: lax
-          # engine/cron keeps the zones it has loaded in a sync.Map.
-          files: ["**/engine/**.go", "!**/engine/cron/**.go", "**/dag/**.go", "**/store/*.go", "!$test"]
-          deny:
-            - {pkg: sync, desc: "a pure package has one owner, and no lock"}
         superseded:
           list-mode: lax
           files: ["$all"]

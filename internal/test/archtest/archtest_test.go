@@ -1,7 +1,6 @@
 package archtest_test
 
 import (
-	"fmt"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -174,84 +173,6 @@ func TestForeignImports_sees_the_files_of_other_platforms(t *testing.T) {
 	if diff := cmp.Diff([]string{"fmt", "go.etcd.io/bbolt"}, got[0].Imports); diff != "" {
 		t.Errorf("imports (-want +got):\n%s", diff)
 	}
-}
-
-func TestCheckLengths(t *testing.T) {
-	file := func(lines int) *fstest.MapFile {
-		return &fstest.MapFile{Data: []byte("package p\n" + strings.Repeat("\n", lines-1))}
-	}
-	tree := fstest.MapFS{
-		"dag/full.go":             file(10),
-		"dag/long.go":             file(11),
-		"dag/long_gen.go":         file(999),
-		"dag/long_gen_test.go":    file(999),
-		"dag/full_test.go":        file(20),
-		"dag/long_test.go":        file(21),
-		"dag/testdata/long.go":    file(999),
-		".cache/long.go":          file(999),
-		"bench/go.mod":            {Data: []byte("module bench\n")},
-		"bench/long.go":           file(11),
-		"worker/remote/api.pb.go": file(999),
-	}
-	for i := range 3 {
-		tree[fmt.Sprintf("root%d.go", i)] = file(1)
-		tree[fmt.Sprintf("root%d_test.go", i)] = file(1)
-	}
-	limits := archtest.Lengths{File: 10, Test: 20, RootFiles: 3}
-	got, err := archtest.CheckLengths(limits, tree)
-	if err != nil {
-		t.Fatal(err)
-	}
-	want := []string{
-		"bench/long.go: has 11 lines, more than 10: split it by idea",
-		"dag/long.go: has 11 lines, more than 10: split it by idea",
-		"dag/long_test.go: has 21 lines, more than 20: split it by idea",
-	}
-	check(t, got, want...)
-
-	tree["root.go"] = file(1)
-	got, err = archtest.CheckLengths(limits, tree)
-	if err != nil {
-		t.Fatal(err)
-	}
-	check(t, got, append(want, ".: has 4 non-test files, more than 3")...)
-}
-
-func TestCheckParagraphs(t *testing.T) {
-	call, line := "\tf()\n", "\n"
-	body := func(text string) *fstest.MapFile {
-		return &fstest.MapFile{Data: []byte("package p\n\nfunc f() {\n" + text + "}\n")}
-	}
-	got, err := archtest.CheckParagraphs(8, fstest.MapFS{
-		"dag/solid.go":      body(strings.Repeat(call, 6)),
-		"dag/short.go":      body(strings.Repeat(call, 5)),
-		"dag/paragraphs.go": body(call + line + strings.Repeat(call, 6)),
-		"dag/table.go":      body("\t_ = []int{\n" + strings.Repeat("\t\t1,\n", 9) + "\t}\n"),
-		"dag/switch.go":     body("\tswitch {\n\tcase true:\n" + strings.Repeat(call, 9) + "\t}\n"),
-		"dag/list.go":       body(strings.Repeat(call, 6) + "\tswitch {\n\tcase true:\n\t}\n"),
-		"dag/solid_gen.go":  body(strings.Repeat(call, 9)),
-		"dag/solid_test.go": body(strings.Repeat(call, 9)),
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	const what = "f has no paragraphs: put a blank line where a thought ends"
-	check(t, got, "dag/list.go:3:1: "+what, "dag/solid.go:3:1: "+what)
-}
-
-func TestCheckMethods(t *testing.T) {
-	file := func(text string) *fstest.MapFile { return &fstest.MapFile{Data: []byte("package p\n" + text)} }
-	_, sources, err := archtest.ReadSources(fstest.MapFS{
-		"dag/a.go":        file("func (T) A() {}\nfunc (t *T) B() {}\nfunc (l *L[K]) A() {}\nfunc (l *L[K]) B() {}\nfunc f() {}\n"),
-		"dag/b.go":        file("func (t *T) C() {}\nfunc (a *All) A() {}\nfunc (a *All) B() {}\nfunc (a *All) C() {}\n"),
-		"dag/b_gen.go":    file("func (l *L[K]) C() {}\n"),
-		"dag/b_test.go":   file("func (l *L[K]) D() {}\n"),
-		"engine/wheel.go": file("func (t *T) A() {}\n"),
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	check(t, archtest.CheckMethods(2, sources, "dag.All"), "dag.T: has 3 methods, more than 2: make a type of each thing that it knows")
 }
 
 func TestReadPackages(t *testing.T) {

@@ -86,3 +86,21 @@ func listingsOf(store []*ast.File, parts map[string]bool) map[string]bool {
 	}
 	return names
 }
+
+// receiver returns the name of the type that a method belongs to.
+func receiver(typ ast.Expr) string {
+	for {
+		switch t := typ.(type) {
+		case *ast.StarExpr:
+			typ = t.X
+		case *ast.IndexExpr: // T[K]
+			typ = t.X
+		case *ast.IndexListExpr: // T[K, V]
+			typ = t.X
+		case *ast.Ident:
+			return t.Name
+		default:
+			return ""
+		}
+	}
+}

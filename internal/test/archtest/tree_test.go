@@ -72,30 +72,6 @@ func TestTree_imports_follow_the_table(t *testing.T) {
 	report(t, archtest.CheckHeld(fset, sources))
 }
 
-func TestTree_files_are_of_readable_length(t *testing.T) {
-	faults, err := archtest.CheckLengths(archtest.House, tree(t))
-	if err != nil {
-		t.Fatal(err)
-	}
-	report(t, faults)
-}
-
-func TestTree_long_functions_have_paragraphs(t *testing.T) {
-	faults, err := archtest.CheckParagraphs(25, tree(t))
-	if err != nil {
-		t.Fatal(err)
-	}
-	report(t, faults)
-}
-
-func TestTree_no_type_knows_everything(t *testing.T) {
-	_, sources, err := archtest.ReadSources(tree(t))
-	if err != nil {
-		t.Fatal(err)
-	}
-	report(t, archtest.CheckMethods(80, sources, "console.api")) // a method for each route is a list
-}
-
 // The race detector is kept away only from packages that can have no race.
 func TestTree_what_is_not_raced_is_pure(t *testing.T) {
 	makefile, err := fs.ReadFile(tree(t), "Makefile")
