@@ -28,7 +28,20 @@ type Step struct {
 	Needs    []RunID  `msg:"x,omitempty"` // steps of the same parent that must have succeeded before it starts
 	First    RunID    `msg:"f,omitzero"`  // the run that did the same before its parent was retried, if what that did may still be there
 
+	// The following fields require format level 2.
+
+	At             int64     `msg:"ca,omitempty"` // earliest start, ns wall; 0 if there is none
+	UndoWithParent bool      `msg:"cu,omitempty"` // when it succeeds, its parent adopts its [StepUndo] steps
+	Adoption       *Adoption `msg:"co,omitempty"` // nil unless an ancestor has adopted this step
+
 	tie *tie // nil unless the step is live
+}
+
+// An Adoption records that a [StepUndo] step outlives its parent, which
+// succeeded, and is now part of the cleanup of an ancestor.
+type Adoption struct {
+	Owner RunID    `msg:"o"` // the ancestor
+	Path  []uint32 `msg:"p"` // step numbers from the ancestor down to the step
 }
 
 // StepKind says what a step does.
@@ -64,6 +77,37 @@ type Steps struct {
 	Paused  bool     `msg:"p,omitempty"` // nothing new of it starts, see [State.PausedBy]
 	Cut     bool     `msg:"c,omitempty"` // it has ended badly, and its steps are being canceled, some with each entry
 	Signals []Signal `msg:"s,omitempty"` // that nobody has read yet, in order; of a step that waits for one: see [Run.Answer]
+
+	// The following fields require format level 2.
+
+	Revoked       []RevokedLease  `msg:"cr,omitempty"` // handlers that must return before cleanup starts
+	StopBy        int64           `msg:"cs,omitempty"` // ns elapsed at which cleanup stops waiting, see [StopTimeout]
+	HoldsKey      bool            `msg:"ck,omitempty"` // counts against [Queue].KeyLimit during its cleanup
+	FailedCleanup []FailedCleanup `msg:"cf,omitempty"` // of the run and its descendants, in order of failure
+	Published     *Published      `msg:"cp,omitempty"`
+}
+
+// A RevokedLease identifies an attempt that was canceled or timed out, and
+// whose handler may still be executing.
+type RevokedLease struct {
+	Run     RunID  `msg:"i"`
+	Fence   uint64 `msg:"g"`
+	Session uint64 `msg:"w"`
+}
+
+// A FailedCleanup identifies a [StepUndo] or [StepFinally] step that did not
+// succeed. The step's own record shows whether it has been retried since.
+type FailedCleanup struct {
+	Run  RunID  `msg:"i"`
+	Name string `msg:"n"`
+	Undo bool   `msg:"u,omitempty"`
+}
+
+// Published is the state that a handler exposes to queries.
+type Published struct {
+	Value []byte `msg:"v"`
+	Fence uint64 `msg:"g"` // of the attempt that published it
+	Seq   uint64 `msg:"n"` // position among that attempt's publications, from 1
 }
 
 // A Signal is a message to a run from outside.
@@ -96,6 +140,10 @@ type AddSteps struct {
 
 	Specs [][]byte  `msg:"s,zerocopy"`
 	Steps []NewStep `msg:"t"`
+
+	// Publish replaces the run's published state. A command that sets it adds
+	// no steps. It requires format level 2.
+	Publish *Published `msg:"cp,omitempty"`
 }
 
 // NewStep is a step to be. Its Number and Parent are given to it.

@@ -10,12 +10,16 @@ import (
 func (z *AddSteps) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(5)
-	var zb0001Mask uint8 /* 5 bits */
+	zb0001Len := uint32(6)
+	var zb0001Mask uint8 /* 6 bits */
 	_ = zb0001Mask
 	if z.Before == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x4
+	}
+	if z.Publish == nil {
+		zb0001Len--
+		zb0001Mask |= 0x20
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -51,6 +55,24 @@ func (z *AddSteps) MarshalMsg(b []byte) (o []byte, err error) {
 			if err != nil {
 				err = msgp.WrapError(err, "Steps", za0002)
 				return
+			}
+		}
+		if (zb0001Mask & 0x20) == 0 { // if not omitted
+			// string "cp"
+			o = append(o, 0xa2, 0x63, 0x70)
+			if z.Publish == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				// map header, size 3
+				// string "v"
+				o = append(o, 0x83, 0xa1, 0x76)
+				o = msgp.AppendBytes(o, z.Publish.Value)
+				// string "g"
+				o = append(o, 0xa1, 0x67)
+				o = msgp.AppendUint64(o, z.Publish.Fence)
+				// string "n"
+				o = append(o, 0xa1, 0x6e)
+				o = msgp.AppendUint64(o, z.Publish.Seq)
 			}
 		}
 	}
@@ -131,6 +153,58 @@ func (z *AddSteps) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "cp":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Publish = nil
+			} else {
+				if z.Publish == nil {
+					z.Publish = new(Published)
+				}
+				var zb0004 uint32
+				zb0004, bts, err = msgp.ReadMapHeaderBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Publish")
+					return
+				}
+				for zb0004 > 0 {
+					zb0004--
+					field, bts, err = msgp.ReadMapKeyZC(bts)
+					if err != nil {
+						err = msgp.WrapError(err, "Publish")
+						return
+					}
+					switch msgp.UnsafeString(field) {
+					case "v":
+						z.Publish.Value, bts, err = msgp.ReadBytesBytes(bts, z.Publish.Value)
+						if err != nil {
+							err = msgp.WrapError(err, "Publish", "Value")
+							return
+						}
+					case "g":
+						z.Publish.Fence, bts, err = msgp.ReadUint64Bytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Publish", "Fence")
+							return
+						}
+					case "n":
+						z.Publish.Seq, bts, err = msgp.ReadUint64Bytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Publish", "Seq")
+							return
+						}
+					default:
+						bts, err = msgp.Skip(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Publish")
+							return
+						}
+					}
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -153,6 +227,182 @@ func (z *AddSteps) Msgsize() (s int) {
 	for za0002 := range z.Steps {
 		s += z.Steps[za0002].Msgsize()
 	}
+	s += 3
+	if z.Publish == nil {
+		s += msgp.NilSize
+	} else {
+		s += 1 + 2 + msgp.BytesPrefixSize + len(z.Publish.Value) + 2 + msgp.Uint64Size + 2 + msgp.Uint64Size
+	}
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *Adoption) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// map header, size 2
+	// string "o"
+	o = append(o, 0x82, 0xa1, 0x6f)
+	o, err = z.Owner.MarshalMsg(o)
+	if err != nil {
+		err = msgp.WrapError(err, "Owner")
+		return
+	}
+	// string "p"
+	o = append(o, 0xa1, 0x70)
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Path)))
+	for za0001 := range z.Path {
+		o = msgp.AppendUint32(o, z.Path[za0001])
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *Adoption) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "o":
+			bts, err = z.Owner.UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Owner")
+				return
+			}
+		case "p":
+			var zb0002 uint32
+			zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Path")
+				return
+			}
+			if cap(z.Path) >= int(zb0002) {
+				z.Path = (z.Path)[:zb0002]
+			} else {
+				z.Path = make([]uint32, zb0002)
+			}
+			for za0001 := range z.Path {
+				z.Path[za0001], bts, err = msgp.ReadUint32Bytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Path", za0001)
+					return
+				}
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *Adoption) Msgsize() (s int) {
+	s = 1 + 2 + z.Owner.Msgsize() + 2 + msgp.ArrayHeaderSize + (len(z.Path) * (msgp.Uint32Size))
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *FailedCleanup) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// check for omitted fields
+	zb0001Len := uint32(3)
+	var zb0001Mask uint8 /* 3 bits */
+	_ = zb0001Mask
+	if z.Undo == false {
+		zb0001Len--
+		zb0001Mask |= 0x4
+	}
+	// variable map header, size zb0001Len
+	o = append(o, 0x80|uint8(zb0001Len))
+
+	// skip if no fields are to be emitted
+	if zb0001Len != 0 {
+		// string "i"
+		o = append(o, 0xa1, 0x69)
+		o, err = z.Run.MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Run")
+			return
+		}
+		// string "n"
+		o = append(o, 0xa1, 0x6e)
+		o = msgp.AppendString(o, z.Name)
+		if (zb0001Mask & 0x4) == 0 { // if not omitted
+			// string "u"
+			o = append(o, 0xa1, 0x75)
+			o = msgp.AppendBool(o, z.Undo)
+		}
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *FailedCleanup) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "i":
+			bts, err = z.Run.UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Run")
+				return
+			}
+		case "n":
+			z.Name, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Name")
+				return
+			}
+		case "u":
+			z.Undo, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Undo")
+				return
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *FailedCleanup) Msgsize() (s int) {
+	s = 1 + 2 + z.Run.Msgsize() + 2 + msgp.StringPrefixSize + len(z.Name) + 2 + msgp.BoolSize
 	return
 }
 
@@ -291,6 +541,150 @@ func (z *NewStep) UnmarshalMsg(bts []byte) (o []byte, err error) {
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *NewStep) Msgsize() (s int) {
 	s = 1 + 2 + z.Run.Msgsize() + 2 + z.Step.Msgsize() + 2 + msgp.Uint32Size + 2 + msgp.BytesPrefixSize + len(z.Result) + 2 + msgp.StringPrefixSize + len(z.Error) + 2 + msgp.StringPrefixSize + len(z.Skipped)
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *Published) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// map header, size 3
+	// string "v"
+	o = append(o, 0x83, 0xa1, 0x76)
+	o = msgp.AppendBytes(o, z.Value)
+	// string "g"
+	o = append(o, 0xa1, 0x67)
+	o = msgp.AppendUint64(o, z.Fence)
+	// string "n"
+	o = append(o, 0xa1, 0x6e)
+	o = msgp.AppendUint64(o, z.Seq)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *Published) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "v":
+			z.Value, bts, err = msgp.ReadBytesBytes(bts, z.Value)
+			if err != nil {
+				err = msgp.WrapError(err, "Value")
+				return
+			}
+		case "g":
+			z.Fence, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Fence")
+				return
+			}
+		case "n":
+			z.Seq, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Seq")
+				return
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *Published) Msgsize() (s int) {
+	s = 1 + 2 + msgp.BytesPrefixSize + len(z.Value) + 2 + msgp.Uint64Size + 2 + msgp.Uint64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *RevokedLease) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// map header, size 3
+	// string "i"
+	o = append(o, 0x83, 0xa1, 0x69)
+	o, err = z.Run.MarshalMsg(o)
+	if err != nil {
+		err = msgp.WrapError(err, "Run")
+		return
+	}
+	// string "g"
+	o = append(o, 0xa1, 0x67)
+	o = msgp.AppendUint64(o, z.Fence)
+	// string "w"
+	o = append(o, 0xa1, 0x77)
+	o = msgp.AppendUint64(o, z.Session)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *RevokedLease) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "i":
+			bts, err = z.Run.UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Run")
+				return
+			}
+		case "g":
+			z.Fence, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Fence")
+				return
+			}
+		case "w":
+			z.Session, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Session")
+				return
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *RevokedLease) Msgsize() (s int) {
+	s = 1 + 2 + z.Run.Msgsize() + 2 + msgp.Uint64Size + 2 + msgp.Uint64Size
 	return
 }
 
@@ -467,8 +861,8 @@ func (z *Signal) Msgsize() (s int) {
 func (z *Step) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(9)
-	var zb0001Mask uint16 /* 9 bits */
+	zb0001Len := uint32(12)
+	var zb0001Mask uint16 /* 12 bits */
 	_ = zb0001Mask
 	if z.Kind == 0 {
 		zb0001Len--
@@ -493,6 +887,18 @@ func (z *Step) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.First.IsZero() {
 		zb0001Len--
 		zb0001Mask |= 0x100
+	}
+	if z.At == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x200
+	}
+	if z.UndoWithParent == false {
+		zb0001Len--
+		zb0001Mask |= 0x400
+	}
+	if z.Adoption == nil {
+		zb0001Len--
+		zb0001Mask |= 0x800
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -551,6 +957,38 @@ func (z *Step) MarshalMsg(b []byte) (o []byte, err error) {
 			if err != nil {
 				err = msgp.WrapError(err, "First")
 				return
+			}
+		}
+		if (zb0001Mask & 0x200) == 0 { // if not omitted
+			// string "ca"
+			o = append(o, 0xa2, 0x63, 0x61)
+			o = msgp.AppendInt64(o, z.At)
+		}
+		if (zb0001Mask & 0x400) == 0 { // if not omitted
+			// string "cu"
+			o = append(o, 0xa2, 0x63, 0x75)
+			o = msgp.AppendBool(o, z.UndoWithParent)
+		}
+		if (zb0001Mask & 0x800) == 0 { // if not omitted
+			// string "co"
+			o = append(o, 0xa2, 0x63, 0x6f)
+			if z.Adoption == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				// map header, size 2
+				// string "o"
+				o = append(o, 0x82, 0xa1, 0x6f)
+				o, err = z.Adoption.Owner.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Adoption", "Owner")
+					return
+				}
+				// string "p"
+				o = append(o, 0xa1, 0x70)
+				o = msgp.AppendArrayHeader(o, uint32(len(z.Adoption.Path)))
+				for za0002 := range z.Adoption.Path {
+					o = msgp.AppendUint32(o, z.Adoption.Path[za0002])
+				}
 			}
 		}
 	}
@@ -650,6 +1088,77 @@ func (z *Step) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "First")
 				return
 			}
+		case "ca":
+			z.At, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "At")
+				return
+			}
+		case "cu":
+			z.UndoWithParent, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "UndoWithParent")
+				return
+			}
+		case "co":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Adoption = nil
+			} else {
+				if z.Adoption == nil {
+					z.Adoption = new(Adoption)
+				}
+				var zb0005 uint32
+				zb0005, bts, err = msgp.ReadMapHeaderBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Adoption")
+					return
+				}
+				for zb0005 > 0 {
+					zb0005--
+					field, bts, err = msgp.ReadMapKeyZC(bts)
+					if err != nil {
+						err = msgp.WrapError(err, "Adoption")
+						return
+					}
+					switch msgp.UnsafeString(field) {
+					case "o":
+						bts, err = z.Adoption.Owner.UnmarshalMsg(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Adoption", "Owner")
+							return
+						}
+					case "p":
+						var zb0006 uint32
+						zb0006, bts, err = msgp.ReadArrayHeaderBytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Adoption", "Path")
+							return
+						}
+						if cap(z.Adoption.Path) >= int(zb0006) {
+							z.Adoption.Path = (z.Adoption.Path)[:zb0006]
+						} else {
+							z.Adoption.Path = make([]uint32, zb0006)
+						}
+						for za0002 := range z.Adoption.Path {
+							z.Adoption.Path[za0002], bts, err = msgp.ReadUint32Bytes(bts)
+							if err != nil {
+								err = msgp.WrapError(err, "Adoption", "Path", za0002)
+								return
+							}
+						}
+					default:
+						bts, err = msgp.Skip(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Adoption")
+							return
+						}
+					}
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -668,7 +1177,12 @@ func (z *Step) Msgsize() (s int) {
 	for za0001 := range z.Needs {
 		s += z.Needs[za0001].Msgsize()
 	}
-	s += 2 + z.First.Msgsize()
+	s += 2 + z.First.Msgsize() + 3 + msgp.Int64Size + 3 + msgp.BoolSize + 3
+	if z.Adoption == nil {
+		s += msgp.NilSize
+	} else {
+		s += 1 + 2 + z.Adoption.Owner.Msgsize() + 2 + msgp.ArrayHeaderSize + (len(z.Adoption.Path) * (msgp.Uint32Size))
+	}
 	return
 }
 
@@ -732,8 +1246,8 @@ func (z StepWhen) Msgsize() (s int) {
 func (z *Steps) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(10)
-	var zb0001Mask uint16 /* 10 bits */
+	zb0001Len := uint32(15)
+	var zb0001Mask uint16 /* 15 bits */
 	_ = zb0001Mask
 	if z.Awaits == nil {
 		zb0001Len--
@@ -766,6 +1280,26 @@ func (z *Steps) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Signals == nil {
 		zb0001Len--
 		zb0001Mask |= 0x200
+	}
+	if z.Revoked == nil {
+		zb0001Len--
+		zb0001Mask |= 0x400
+	}
+	if z.StopBy == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x800
+	}
+	if z.HoldsKey == false {
+		zb0001Len--
+		zb0001Mask |= 0x1000
+	}
+	if z.FailedCleanup == nil {
+		zb0001Len--
+		zb0001Mask |= 0x2000
+	}
+	if z.Published == nil {
+		zb0001Len--
+		zb0001Mask |= 0x4000
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -845,6 +1379,91 @@ func (z *Steps) MarshalMsg(b []byte) (o []byte, err error) {
 					err = msgp.WrapError(err, "Signals", za0003)
 					return
 				}
+			}
+		}
+		if (zb0001Mask & 0x400) == 0 { // if not omitted
+			// string "cr"
+			o = append(o, 0xa2, 0x63, 0x72)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Revoked)))
+			for za0004 := range z.Revoked {
+				// map header, size 3
+				// string "i"
+				o = append(o, 0x83, 0xa1, 0x69)
+				o, err = z.Revoked[za0004].Run.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Revoked", za0004, "Run")
+					return
+				}
+				// string "g"
+				o = append(o, 0xa1, 0x67)
+				o = msgp.AppendUint64(o, z.Revoked[za0004].Fence)
+				// string "w"
+				o = append(o, 0xa1, 0x77)
+				o = msgp.AppendUint64(o, z.Revoked[za0004].Session)
+			}
+		}
+		if (zb0001Mask & 0x800) == 0 { // if not omitted
+			// string "cs"
+			o = append(o, 0xa2, 0x63, 0x73)
+			o = msgp.AppendInt64(o, z.StopBy)
+		}
+		if (zb0001Mask & 0x1000) == 0 { // if not omitted
+			// string "ck"
+			o = append(o, 0xa2, 0x63, 0x6b)
+			o = msgp.AppendBool(o, z.HoldsKey)
+		}
+		if (zb0001Mask & 0x2000) == 0 { // if not omitted
+			// string "cf"
+			o = append(o, 0xa2, 0x63, 0x66)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.FailedCleanup)))
+			for za0005 := range z.FailedCleanup {
+				// check for omitted fields
+				zb0003Len := uint32(3)
+				var zb0003Mask uint8 /* 3 bits */
+				_ = zb0003Mask
+				if z.FailedCleanup[za0005].Undo == false {
+					zb0003Len--
+					zb0003Mask |= 0x4
+				}
+				// variable map header, size zb0003Len
+				o = append(o, 0x80|uint8(zb0003Len))
+
+				// skip if no fields are to be emitted
+				if zb0003Len != 0 {
+					// string "i"
+					o = append(o, 0xa1, 0x69)
+					o, err = z.FailedCleanup[za0005].Run.MarshalMsg(o)
+					if err != nil {
+						err = msgp.WrapError(err, "FailedCleanup", za0005, "Run")
+						return
+					}
+					// string "n"
+					o = append(o, 0xa1, 0x6e)
+					o = msgp.AppendString(o, z.FailedCleanup[za0005].Name)
+					if (zb0003Mask & 0x4) == 0 { // if not omitted
+						// string "u"
+						o = append(o, 0xa1, 0x75)
+						o = msgp.AppendBool(o, z.FailedCleanup[za0005].Undo)
+					}
+				}
+			}
+		}
+		if (zb0001Mask & 0x4000) == 0 { // if not omitted
+			// string "cp"
+			o = append(o, 0xa2, 0x63, 0x70)
+			if z.Published == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				// map header, size 3
+				// string "v"
+				o = append(o, 0x83, 0xa1, 0x76)
+				o = msgp.AppendBytes(o, z.Published.Value)
+				// string "g"
+				o = append(o, 0xa1, 0x67)
+				o = msgp.AppendUint64(o, z.Published.Fence)
+				// string "n"
+				o = append(o, 0xa1, 0x6e)
+				o = msgp.AppendUint64(o, z.Published.Seq)
 			}
 		}
 	}
@@ -968,6 +1587,178 @@ func (z *Steps) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "cr":
+			var zb0005 uint32
+			zb0005, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Revoked")
+				return
+			}
+			if cap(z.Revoked) >= int(zb0005) {
+				z.Revoked = (z.Revoked)[:zb0005]
+			} else {
+				z.Revoked = make([]RevokedLease, zb0005)
+			}
+			for za0004 := range z.Revoked {
+				var zb0006 uint32
+				zb0006, bts, err = msgp.ReadMapHeaderBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Revoked", za0004)
+					return
+				}
+				for zb0006 > 0 {
+					zb0006--
+					field, bts, err = msgp.ReadMapKeyZC(bts)
+					if err != nil {
+						err = msgp.WrapError(err, "Revoked", za0004)
+						return
+					}
+					switch msgp.UnsafeString(field) {
+					case "i":
+						bts, err = z.Revoked[za0004].Run.UnmarshalMsg(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Revoked", za0004, "Run")
+							return
+						}
+					case "g":
+						z.Revoked[za0004].Fence, bts, err = msgp.ReadUint64Bytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Revoked", za0004, "Fence")
+							return
+						}
+					case "w":
+						z.Revoked[za0004].Session, bts, err = msgp.ReadUint64Bytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Revoked", za0004, "Session")
+							return
+						}
+					default:
+						bts, err = msgp.Skip(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Revoked", za0004)
+							return
+						}
+					}
+				}
+			}
+		case "cs":
+			z.StopBy, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "StopBy")
+				return
+			}
+		case "ck":
+			z.HoldsKey, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "HoldsKey")
+				return
+			}
+		case "cf":
+			var zb0007 uint32
+			zb0007, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "FailedCleanup")
+				return
+			}
+			if cap(z.FailedCleanup) >= int(zb0007) {
+				z.FailedCleanup = (z.FailedCleanup)[:zb0007]
+			} else {
+				z.FailedCleanup = make([]FailedCleanup, zb0007)
+			}
+			for za0005 := range z.FailedCleanup {
+				var zb0008 uint32
+				zb0008, bts, err = msgp.ReadMapHeaderBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "FailedCleanup", za0005)
+					return
+				}
+				for zb0008 > 0 {
+					zb0008--
+					field, bts, err = msgp.ReadMapKeyZC(bts)
+					if err != nil {
+						err = msgp.WrapError(err, "FailedCleanup", za0005)
+						return
+					}
+					switch msgp.UnsafeString(field) {
+					case "i":
+						bts, err = z.FailedCleanup[za0005].Run.UnmarshalMsg(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "FailedCleanup", za0005, "Run")
+							return
+						}
+					case "n":
+						z.FailedCleanup[za0005].Name, bts, err = msgp.ReadStringBytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "FailedCleanup", za0005, "Name")
+							return
+						}
+					case "u":
+						z.FailedCleanup[za0005].Undo, bts, err = msgp.ReadBoolBytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "FailedCleanup", za0005, "Undo")
+							return
+						}
+					default:
+						bts, err = msgp.Skip(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "FailedCleanup", za0005)
+							return
+						}
+					}
+				}
+			}
+		case "cp":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Published = nil
+			} else {
+				if z.Published == nil {
+					z.Published = new(Published)
+				}
+				var zb0009 uint32
+				zb0009, bts, err = msgp.ReadMapHeaderBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Published")
+					return
+				}
+				for zb0009 > 0 {
+					zb0009--
+					field, bts, err = msgp.ReadMapKeyZC(bts)
+					if err != nil {
+						err = msgp.WrapError(err, "Published")
+						return
+					}
+					switch msgp.UnsafeString(field) {
+					case "v":
+						z.Published.Value, bts, err = msgp.ReadBytesBytes(bts, z.Published.Value)
+						if err != nil {
+							err = msgp.WrapError(err, "Published", "Value")
+							return
+						}
+					case "g":
+						z.Published.Fence, bts, err = msgp.ReadUint64Bytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Published", "Fence")
+							return
+						}
+					case "n":
+						z.Published.Seq, bts, err = msgp.ReadUint64Bytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Published", "Seq")
+							return
+						}
+					default:
+						bts, err = msgp.Skip(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Published")
+							return
+						}
+					}
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -993,6 +1784,20 @@ func (z *Steps) Msgsize() (s int) {
 	s += 2 + msgp.BoolSize + 2 + msgp.BoolSize + 2 + msgp.ArrayHeaderSize
 	for za0003 := range z.Signals {
 		s += z.Signals[za0003].Msgsize()
+	}
+	s += 3 + msgp.ArrayHeaderSize
+	for za0004 := range z.Revoked {
+		s += 1 + 2 + z.Revoked[za0004].Run.Msgsize() + 2 + msgp.Uint64Size + 2 + msgp.Uint64Size
+	}
+	s += 3 + msgp.Int64Size + 3 + msgp.BoolSize + 3 + msgp.ArrayHeaderSize
+	for za0005 := range z.FailedCleanup {
+		s += 1 + 2 + z.FailedCleanup[za0005].Run.Msgsize() + 2 + msgp.StringPrefixSize + len(z.FailedCleanup[za0005].Name) + 2 + msgp.BoolSize
+	}
+	s += 3
+	if z.Published == nil {
+		s += msgp.NilSize
+	} else {
+		s += 1 + 2 + msgp.BytesPrefixSize + len(z.Published.Value) + 2 + msgp.Uint64Size + 2 + msgp.Uint64Size
 	}
 	return
 }
