@@ -13,8 +13,8 @@ import (
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/fastjson"
-	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
+	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -399,16 +399,16 @@ var errNoHandler = fmt.Errorf("not called by a handler of this scheduler: %w", E
 // A flowHost is a worker that is a process of its own, whose handlers ask a node for their steps.
 type flowHost interface {
 	Client
-	StepLog(x *worker.Execution) node.StepLog
+	StepLog(x *worker.Execution) workflow.StepLog
 	MaxPayload() int
 }
 
 // A flow is an attempt whose handler asks for steps.
 type flow struct {
-	*node.Flow
+	*workflow.Flow
 	attempt *worker.Execution
 	client  Client // of the futures
-	log     node.StepLog
+	log     workflow.StepLog
 
 	maxPayload int
 }
@@ -432,7 +432,7 @@ func flowOf(ctx context.Context) (*flow, error) {
 		return nil, errNoHandler
 	}
 	return x.Flow(func() any {
-		f.Flow = node.NewFlow(x, f.log)
+		f.Flow = workflow.NewFlow(x, f.log)
 		return f
 	}).(*flow), nil
 }

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
+	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
@@ -24,7 +24,7 @@ type host struct {
 
 func (h host) MaxPayload() int { return h.maxPayload }
 
-func (h host) StepLog(x *worker.Execution) node.StepLog { return stepLog{h.w, x.ID(), x.Fence()} }
+func (h host) StepLog(x *worker.Execution) workflow.StepLog { return stepLog{h.w, x.ID(), x.Fence()} }
 
 // A stepLog is the log of an attempt's steps, as a node has it that is asked for each of them.
 type stepLog struct {

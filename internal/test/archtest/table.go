@@ -36,19 +36,22 @@ var Escapement = Table{
 	Rows: []Row{
 		// The root turns options into data and records into public values. What works is the node.
 		{Path: ".", May: []string{
-			"internal/node", "internal/bridge", "internal/schedule/reconcile", "internal/schedule/forecast", "internal/schedule/ledger", "cluster", "worker", "internal/dispatch", "engine/cron", "store", "internal/telemetry",
+			"internal/node", "internal/workflow", "internal/bridge", "internal/schedule/reconcile", "internal/schedule/forecast", "internal/schedule/ledger", "cluster", "worker", "internal/dispatch", "engine/cron", "store", "internal/telemetry",
 			"internal/schedule/trigger", "internal/schedule/schedfile", "internal/schedule/triggereval", "internal/fastjson",
 		}},
 
 		// The node is one process: it opens and closes the rooms below, which do not know of each other.
 		{Path: "internal/node", May: []string{
-			"cluster", "worker", "internal/dispatch", "engine/cron", "store", "store/boltstore", "store/frames", "store/memstore",
+			"internal/workflow", "cluster", "worker", "internal/dispatch", "engine/cron", "store", "store/boltstore", "store/frames", "store/memstore",
 			"internal/session", "internal/telemetry", "internal/schedule/trigger", "internal/schedule/triggereval", "internal/suggest", "internal/starts",
 			"internal/lists", "internal/schedule/forecast", "internal/runlog", "internal/backup/archive", "internal/throttle", "internal/backup/replay", "dag",
 		}},
 
 		// The way into the root for those beside it, which may see the node.
 		{Path: "internal/bridge", May: []string{"internal/node", "cluster", "store", "worker"}},
+
+		// The handler side of workflows, shared by nodes and remote workers.
+		{Path: "internal/workflow", May: []string{"cluster", "store", "worker"}},
 
 		// Pure cores.
 		{Path: "engine", Pure: true},
@@ -110,7 +113,7 @@ var Escapement = Table{
 		{Path: "cluster/boltlog", May: []string{"cluster"}},
 		// A worker elsewhere has the pool and the session of a node; its telemetry and the rules for names are those of nodes too.
 		{Path: "worker/remote", May: []string{
-			".", "worker", "store", "internal/bridge", "internal/node", "internal/runlog", "internal/session", "internal/schedule/reconcile", "internal/telemetry", "worker/remote/remotepb",
+			".", "worker", "store", "internal/bridge", "internal/node", "internal/workflow", "internal/runlog", "internal/session", "internal/schedule/reconcile", "internal/telemetry", "worker/remote/remotepb",
 		}},
 		{Path: "worker/remote/remotepb/..."},
 		{Path: "worker/exec", May: []string{".", "worker", "internal/bridge"}}, // which says when a lease is lost

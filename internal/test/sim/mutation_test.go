@@ -246,7 +246,7 @@ var mutants = []struct {
 		}`, `		s.ends.answer(r)`},
 	}},
 	{"a retry repeats what has succeeded", lone, []patch{
-		{"internal/node/flow.go", `case try < int64(revived) && (r.State != store.Succeeded || f.tidied(r)):`, `case try < int64(revived):`},
+		{"internal/workflow/flow.go", `case try < int64(revived) && (r.State != store.Succeeded || f.tidied(r)):`, `case try < int64(revived):`},
 	}},
 	{"a step is skipped because another one has ended", lone, []patch{
 		{"store/followup.go", `other.run != n.Step.Parent && n.State != Succeeded`, `other.run != n.Step.Parent && (n.State != Succeeded || other.open > 1)`},

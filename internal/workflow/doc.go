@@ -1,0 +1,3 @@
+// Package workflow implements the handler side of durable workflows. It runs
+// on nodes and on remote workers, and reaches the cluster through a [StepLog].
+package workflow
