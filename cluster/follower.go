@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/escapement-go/scheduler/internal/message"
 )
 
 // follower keeps a connection to the node that leads, as long as that is another node. This node's
@@ -250,17 +252,17 @@ func (f *follower) ask(ctx context.Context, id string, addresses []string) (lead
 func (f *follower) lacking(missing map[string]string) lack {
 	elect := f.electorate()
 	if len(elect) == 0 { // it has just been let in, or has no log now
-		why := strings.Join(append([]string{"waits to hear from the leader"}, slices.Sorted(maps.Values(missing))...), "; ")
+		why := strings.Join(append([]string{message.AwaitingLeaderContact}, slices.Sorted(maps.Values(missing))...), "; ")
 		return lack{why, electedWithin}
 	}
 
 	maps.DeleteFunc(missing, func(id, _ string) bool { return !elect[id] })
 	here := len(elect) - len(missing)
-	what, patience := "waits for a majority: ", complainAfter
+	format, patience := message.AwaitingQuorum, complainAfter
 	if 2*here > len(elect) {
-		what, patience = "waits for a leader: ", electedWithin
+		format, patience = message.AwaitingElection, electedWithin
 	}
-	return lack{what + count(here, len(elect), slices.Collect(maps.Values(missing))), patience}
+	return lack{fmt.Sprintf(format, count(here, len(elect), slices.Collect(maps.Values(missing)))), patience}
 }
 
 // electorate returns who votes for the next leader: raft goes by what its log has, committed

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/escapement-go/scheduler/internal/message"
 )
 
 // waiting is what a node lacks to take part in its cluster. [Status] has it at once, and the
@@ -98,5 +100,5 @@ func count(here, needed int, missing []string) string {
 		are = "is"
 	}
 	slices.Sort(missing)
-	return strings.Join(append([]string{fmt.Sprintf("%d of %d %s here", here, needed, are)}, missing...), "; ")
+	return strings.Join(append([]string{fmt.Sprintf(message.NodesReachable, here, needed, are)}, missing...), "; ")
 }

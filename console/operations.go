@@ -11,6 +11,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/clock"
+	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/records"
 )
 
@@ -31,7 +32,7 @@ type operation struct {
 	told    time.Time
 }
 
-var errStopped = errors.New("somebody has stopped it")
+var errStopped = errors.New(message.BulkStopped)
 
 func newOperation(q *request, id scheduler.RunID, action string, in *bulkInput) *operation {
 	o := &operation{asked: in.State, first: in.Body.First, rate: in.Body.Rate, state: Operation{
@@ -177,7 +178,7 @@ func causeOf(ctx context.Context, err error) error {
 	return err
 }
 
-var errFirst = errors.New("the first runs have not succeeded")
+var errFirst = errors.New(message.BulkSampleFailed)
 
 // succeed waits until the first runs have succeeded. One that fails again may have many attempts before it: the first one
 // is enough to leave all others alone.
@@ -285,7 +286,7 @@ const silent = time.Minute
 func (a *api) operation(q *request, in operationPath) (Operation, error) {
 	_, r, err := a.findOperation(q, in.ID)
 	if err == nil && r.Version != 0 && r.Value.Ended.IsZero() && time.Since(r.Changed) > silent {
-		r.Value.State, r.Value.Reason, r.Value.Ended = "stopped", "its node has gone: begin it again for what is left", r.Changed
+		r.Value.State, r.Value.Reason, r.Value.Ended = "stopped", message.BulkNodeLost, r.Changed
 	}
 	return r.Value, err
 }

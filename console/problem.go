@@ -14,6 +14,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/dag"
 	"github.com/escapement-go/scheduler/engine/cron"
+	"github.com/escapement-go/scheduler/internal/message"
 )
 
 // A Problem is an error as the API answers it (RFC 9457, application/problem+json). A Go program that calls the API over
@@ -48,14 +49,14 @@ const problemType = "urn:escapement:problem:"
 var (
 	errForbidden = errors.New("not allowed")
 	errReadOnly  = errors.New("the console is read only")
-	errOrigin    = errors.New("the request comes from another website")
+	errOrigin    = errors.New(message.CrossOrigin)
 	errMedia     = errors.New("the body is not application/json")
-	errChanged   = errors.New("it has been changed since it was read")
+	errChanged   = errors.New(message.ModifiedSinceRead)
 	errBusy      = errors.New("too many requests")
-	errGone      = errors.New("the history does not reach back so far")
-	errNoRoute   = errors.New("there is no such call")
-	errPanic     = errors.New("it has failed in a way that was not foreseen, and the log says how")
-	errSlow      = fmt.Errorf("it is still being counted, since the history has to be read first: ask again in a moment: %w", context.DeadlineExceeded)
+	errGone      = errors.New(message.BeyondHistory)
+	errNoRoute   = errors.New(message.NoSuchEndpoint)
+	errPanic     = errors.New(message.UnexpectedError)
+	errSlow      = fmt.Errorf(message.HistoryLoading+": %w", context.DeadlineExceeded)
 )
 
 // kinds maps errors to problems and back. The first one that fits counts.
@@ -65,33 +66,33 @@ var kinds = []struct {
 	title  string
 	err    error
 }{
-	{"forbidden", http.StatusForbidden, "You may not do that", errForbidden},
-	{"read-only", http.StatusForbidden, "Nothing can be changed here", errReadOnly},
-	{"cross-origin", http.StatusForbidden, "Another website has sent this request", errOrigin},
-	{"media-type", http.StatusUnsupportedMediaType, "The body has to be JSON", errMedia},
-	{"changed", http.StatusPreconditionFailed, "Somebody else has changed it meanwhile", errChanged},
-	{"too-many", http.StatusTooManyRequests, "Too many requests", errBusy},
-	{"gone", http.StatusGone, "It was too long ago", errGone},
-	{"no-route", http.StatusNotFound, "There is no such call", errNoRoute},
+	{"forbidden", http.StatusForbidden, message.TitleForbidden, errForbidden},
+	{"read-only", http.StatusForbidden, message.TitleReadOnly, errReadOnly},
+	{"cross-origin", http.StatusForbidden, message.TitleCrossOrigin, errOrigin},
+	{"media-type", http.StatusUnsupportedMediaType, message.TitleMediaType, errMedia},
+	{"changed", http.StatusPreconditionFailed, message.TitleChanged, errChanged},
+	{"too-many", http.StatusTooManyRequests, message.TitleTooMany, errBusy},
+	{"gone", http.StatusGone, message.TitleGone, errGone},
+	{"no-route", http.StatusNotFound, message.TitleNoRoute, errNoRoute},
 
 	// An unknown outcome comes first: it may wrap why nobody knows.
-	{"outcome-unknown", http.StatusGatewayTimeout, "Nobody knows yet whether it has happened", scheduler.ErrOutcomeUnknown},
-	{"too-large", http.StatusRequestEntityTooLarge, "Too large", scheduler.ErrPayloadTooLarge},
-	{"unknown-task", http.StatusUnprocessableEntity, "No node knows the task", scheduler.ErrUnknownTask},
-	{"duplicate", http.StatusConflict, "Declared twice", scheduler.ErrDuplicate},
-	{"syntax", http.StatusBadRequest, "The expression cannot be read", cron.ErrSyntax},
-	{"zone", http.StatusBadRequest, "There is no such time zone", cron.ErrUnknownZone},
-	{"invalid", http.StatusBadRequest, "That can never be accepted", scheduler.ErrInvalid},
-	{"not-found", http.StatusNotFound, "There is no such thing", scheduler.ErrNotFound},
-	{"conflict", http.StatusConflict, "Something else came first", scheduler.ErrConflict},
-	{"no-leader", http.StatusServiceUnavailable, "The cluster has no leader just now", scheduler.ErrNoLeader},
-	{"trigger-unavailable", http.StatusServiceUnavailable, "The schedule's Go trigger gives no answer", scheduler.ErrTriggerUnavailable},
-	{"overloaded", http.StatusServiceUnavailable, "Calls come faster than they can be made durable", scheduler.ErrOverloaded},
-	{"storage", http.StatusServiceUnavailable, "The disk takes no writes", scheduler.ErrStorage},
-	{"parked", http.StatusServiceUnavailable, "This node has stopped for good", scheduler.ErrParked},
-	{"closed", http.StatusServiceUnavailable, "The scheduler is not running", scheduler.ErrClosed},
-	{"slow", http.StatusServiceUnavailable, "It takes longer than a request may", context.DeadlineExceeded},
-	{"damaged", http.StatusInternalServerError, "The data is damaged", scheduler.ErrCorrupt},
+	{"outcome-unknown", http.StatusGatewayTimeout, message.TitleOutcomeUnknown, scheduler.ErrOutcomeUnknown},
+	{"too-large", http.StatusRequestEntityTooLarge, message.TitleTooLarge, scheduler.ErrPayloadTooLarge},
+	{"unknown-task", http.StatusUnprocessableEntity, message.TitleUnknownTask, scheduler.ErrUnknownTask},
+	{"duplicate", http.StatusConflict, message.TitleDuplicate, scheduler.ErrDuplicate},
+	{"syntax", http.StatusBadRequest, message.TitleSyntax, cron.ErrSyntax},
+	{"zone", http.StatusBadRequest, message.TitleZone, cron.ErrUnknownZone},
+	{"invalid", http.StatusBadRequest, message.TitleInvalid, scheduler.ErrInvalid},
+	{"not-found", http.StatusNotFound, message.TitleNotFound, scheduler.ErrNotFound},
+	{"conflict", http.StatusConflict, message.TitleConflict, scheduler.ErrConflict},
+	{"no-leader", http.StatusServiceUnavailable, message.TitleNoLeader, scheduler.ErrNoLeader},
+	{"trigger-unavailable", http.StatusServiceUnavailable, message.TitleTriggerUnavailable, scheduler.ErrTriggerUnavailable},
+	{"overloaded", http.StatusServiceUnavailable, message.TitleOverloaded, scheduler.ErrOverloaded},
+	{"storage", http.StatusServiceUnavailable, message.TitleStorage, scheduler.ErrStorage},
+	{"parked", http.StatusServiceUnavailable, message.TitleParked, scheduler.ErrParked},
+	{"closed", http.StatusServiceUnavailable, message.TitleClosed, scheduler.ErrClosed},
+	{"slow", http.StatusServiceUnavailable, message.TitleSlow, context.DeadlineExceeded},
+	{"damaged", http.StatusInternalServerError, message.TitleCorrupt, scheduler.ErrCorrupt},
 }
 
 // problemOf returns what the API answers instead of an error.
@@ -99,7 +100,7 @@ func problemOf(err error) *Problem {
 	if p := new(Problem); errors.As(err, &p) {
 		return p
 	}
-	p := &Problem{Type: "about:blank", Title: "It did not work", Status: http.StatusInternalServerError, Detail: err.Error()}
+	p := &Problem{Type: "about:blank", Title: message.TitleInternal, Status: http.StatusInternalServerError, Detail: err.Error()}
 	for _, k := range kinds {
 		if errors.Is(err, k.err) {
 			p.Type, p.Title, p.Status = problemType+k.word, k.title, k.status
@@ -108,19 +109,19 @@ func problemOf(err error) *Problem {
 	}
 
 	if e := new(scheduler.UniqueError); errors.As(err, &e) {
-		p.Type, p.Title, p.Key, p.Holder = problemType+"unique", "Another run is in the way", e.Key, &e.Holder
+		p.Type, p.Title, p.Key, p.Holder = problemType+"unique", message.TitleUnique, e.Key, &e.Holder
 	}
 	if e := new(scheduler.OverloadedError); errors.As(err, &e) {
 		p.What, p.RetryAfter = e.What, e.RetryAfter.String()
 		if p.Tenant = e.Tenant; e.Tenant != "" {
-			p.Title, p.Status = "A quota is used up", http.StatusTooManyRequests
+			p.Title, p.Status = message.TitleQuota, http.StatusTooManyRequests
 		}
 	}
 	if e := new(cron.SyntaxError); errors.As(err, &e) {
 		p.Expr, p.Field, p.Pos = e.Expr, e.Field.String(), &e.Pos
 	}
 	if e := new(dag.CycleError); errors.As(err, &e) {
-		p.Type, p.Title, p.Status, p.Path = problemType+"cycle", "They wait for each other", http.StatusBadRequest, e.Path
+		p.Type, p.Title, p.Status, p.Path = problemType+"cycle", message.TitleCycle, http.StatusBadRequest, e.Path
 	}
 	return p
 }

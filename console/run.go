@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/message"
 )
 
 // target finds the run, which may be gone, or out of what the caller may see.
@@ -35,8 +36,8 @@ func (a *api) explain(q *request, in runPath) (Explanation, error) {
 
 // crowded says what holds a run behind others, without saying which they are and how many.
 var crowded = map[string]string{
-	"breaker": "its queue is closed for a while", "queue_limit": "its queue has no room", "tenant_limit": "its tenant has no room",
-	"worker": "no worker has room",
+	"breaker": message.RedactedBreaker, "queue_limit": message.RedactedQueueLimit, "tenant_limit": message.RedactedTenantLimit,
+	"worker": message.RedactedWorkersBusy,
 }
 
 // why explains a run without secrets. Who sees a part of all runs does not learn of the others that are before it.

@@ -3,6 +3,8 @@ package cron
 import (
 	"fmt"
 	"strings"
+
+	"github.com/escapement-go/scheduler/internal/message"
 )
 
 // bounds are the least and the greatest value of a field. Weekdays are counted
@@ -74,17 +76,17 @@ func (p *parser) characters(w word) bool {
 		case c >= '0' && c <= '9', c >= 'A' && c <= 'Z', c >= 'a' && c <= 'z', c == '*', c == ',', c == '-', c == '/':
 		case (c == '(' || c == ')') && p.dialect.Has(Hashed):
 		case c == '?' && !p.field.isDay():
-			return p.fail(KindBadQuestion, at, "? only belongs in a day field", "write *")
+			return p.fail(KindBadQuestion, at, message.CronQuestionField, fmt.Sprintf(message.HintUse, "*"))
 		case c == '?' && w.text != "?":
-			return p.fail(KindBadQuestion, at, "? must stand alone", "")
+			return p.fail(KindBadQuestion, at, message.CronQuestionAlone, "")
 		case c == '?':
 		case (c == '#' || c == '+') && p.field != FieldDayOfWeek:
-			return p.fail(KindBadModifier, at, "# and + only belong in the weekday field", "")
+			return p.fail(KindBadModifier, at, message.CronWeekdayModifier, "")
 		case c == '+':
-			return p.fail(KindBadModifier, at, "+ only as first character", "")
+			return p.fail(KindBadModifier, at, message.CronPlusPosition, "")
 		case c == '#':
 		default:
-			return p.fail(KindBadChar, at, fmt.Sprintf("character %q", c), charHint(c))
+			return p.fail(KindBadChar, at, fmt.Sprintf(message.CronBadCharacter, c), charHint(c))
 		}
 	}
 	return true
@@ -93,7 +95,7 @@ func (p *parser) characters(w word) bool {
 // item reads one item of a list, or all of a field that is none.
 func (p *parser) item(w word, inList bool) (Node, bool) {
 	if w.text == "" {
-		return nil, p.fail(KindShape, w.pos, "empty list item", "remove the extra comma, or the blank after it")
+		return nil, p.fail(KindShape, w.pos, message.CronEmptyItem, message.HintExtraComma)
 	}
 
 	// Letters such as L, W and # have a meaning in one day field only. The rest of this function reads what all
@@ -141,9 +143,9 @@ func (p *parser) base(w word) (Node, bool) {
 	case w.text == "*":
 		return Wildcard{}, true
 	case w.text == "":
-		return nil, p.fail(KindBadStep, w.pos, "step without a base", "write */n")
+		return nil, p.fail(KindBadStep, w.pos, message.CronStepNoBase, fmt.Sprintf(message.HintUse, "*/n"))
 	case strings.Contains(w.text, "*"):
-		return nil, p.fail(KindShape, w.pos, "* mixed with other text", starHint(w.text))
+		return nil, p.fail(KindShape, w.pos, message.CronStarMixed, starHint(w.text))
 	case p.dialect.Has(Hashed) && (w.text == "H" || strings.ContainsAny(w.text, "()")):
 		return p.hash(w)
 	case strings.Contains(w.text, "-"):
@@ -162,7 +164,7 @@ func (p *parser) base(w word) (Node, bool) {
 func (p *parser) span(w word) (Range, bool) {
 	from, to, _ := strings.Cut(w.text, "-")
 	if from == "" || to == "" || strings.Contains(to, "-") {
-		return Range{}, p.fail(KindBadRange, w.pos, "range with a missing or surplus end", "write from-to")
+		return Range{}, p.fail(KindBadRange, w.pos, message.CronRangeEnds, fmt.Sprintf(message.HintUse, "from-to"))
 	}
 
 	a, ok := p.value(word{from, w.pos})
@@ -179,7 +181,7 @@ func (p *parser) span(w word) (Range, bool) {
 	}
 
 	if a > b && (!p.dialect.Has(Wrap) || p.field == FieldYear) {
-		return Range{}, p.fail(KindBadRange, w.pos, "range runs backwards", fmt.Sprintf("did you mean %s-%s, or the Wrap dialect?", to, from))
+		return Range{}, p.fail(KindBadRange, w.pos, message.CronRangeReversed, fmt.Sprintf(message.HintReversedRange, to, from))
 	}
 	if p.field == FieldDayOfWeek && a == 7 { // 7-2 is 0-2, 7-7 is 0
 		a, b = 0, b%7
@@ -194,23 +196,23 @@ const maxStep = 9999
 // step reads what comes after the slash; n is what came before.
 func (p *parser) step(w word, n Node) (int, bool) {
 	if strings.Contains(w.text, "/") {
-		return 0, p.fail(KindBadStep, w.pos, "two slashes", "")
+		return 0, p.fail(KindBadStep, w.pos, message.CronTwoSlashes, "")
 	}
 
 	v, digits := number(w.text)
 	switch {
 	case !digits:
-		return 0, p.fail(KindBadStep, w.pos, fmt.Sprintf("step %q is not a whole number", w.text), "")
+		return 0, p.fail(KindBadStep, w.pos, fmt.Sprintf(message.CronStepNotInteger, w.text), "")
 	case v == 0:
-		return 0, p.fail(KindBadStep, w.pos, "step of zero", "")
+		return 0, p.fail(KindBadStep, w.pos, message.CronStepZero, "")
 	case v > maxStep:
-		return 0, p.fail(KindBadStep, w.pos, "step too large", "")
+		return 0, p.fail(KindBadStep, w.pos, message.CronStepTooLarge, "")
 	}
 
 	if b, single := n.(Value); single && !p.dialect.Has(NStep) {
 		_, hi := p.field.bounds()
-		return 0, p.fail(KindBadStep, w.pos-1, "step on a single value",
-			fmt.Sprintf("did you mean %s?", p.field.text(p.dialect, Step{Range{b.N, hi}, v})))
+		return 0, p.fail(KindBadStep, w.pos-1, message.CronStepOnValue,
+			fmt.Sprintf(message.HintDidYouMean, p.field.text(p.dialect, Step{Range{b.N, hi}, v})))
 	}
 
 	return v, true
@@ -221,9 +223,9 @@ func (p *parser) hash(w word) (Node, bool) {
 	lo, hi := p.field.bounds()
 	switch {
 	case p.field == FieldYear:
-		return nil, p.fail(KindBadHash, w.pos, "H has no meaning in the year field", "")
+		return nil, p.fail(KindBadHash, w.pos, message.CronHashInYear, "")
 	case p.key == "":
-		return nil, p.fail(KindBadHash, w.pos, "H needs a hash key", "")
+		return nil, p.fail(KindBadHash, w.pos, message.CronHashNoKey, "")
 	case w.text == "H":
 		if p.field == FieldDayOfMonth {
 			hi = 28 // a day that every month has
@@ -234,14 +236,14 @@ func (p *parser) hash(w word) (Node, bool) {
 	inner, opened := strings.CutPrefix(w.text, "H(")
 	inner, closed := strings.CutSuffix(inner, ")")
 	if !opened || !closed || strings.ContainsAny(inner, "()") || !strings.Contains(inner, "-") {
-		return nil, p.fail(KindBadHash, w.pos, fmt.Sprintf("%q is no form of H", w.text), "write H or H(from-to)")
+		return nil, p.fail(KindBadHash, w.pos, fmt.Sprintf(message.CronHashSyntax, w.text), message.HintHashSyntax)
 	}
 	r, ok := p.span(word{inner, w.pos + 2})
 	switch {
 	case !ok:
 		return nil, false
 	case r.From > r.To:
-		return nil, p.fail(KindBadHash, w.pos, "H does not take a range that runs backwards", "")
+		return nil, p.fail(KindBadHash, w.pos, message.CronHashReversed, "")
 	}
 	return Hash{From: r.From, To: r.To}, true
 }

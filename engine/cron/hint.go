@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/internal/suggest"
 )
 
@@ -14,21 +15,21 @@ import (
 func countHint(n int, words []word) string {
 	switch {
 	case n == 3 && words[0].text == "every" && strings.HasPrefix(words[2].text, "minute"):
-		return fmt.Sprintf("did you mean */%s * * * *?", words[1].text)
+		return fmt.Sprintf(message.HintDidYouMean, "*/"+words[1].text+" * * * *")
 	case n == 1 && macros["@"+words[0].text].Macro != "":
-		return fmt.Sprintf("did you mean @%s?", words[0].text)
+		return fmt.Sprintf(message.HintDidYouMean, "@"+words[0].text)
 	case n == 1 && strings.ContainsRune(words[0].text, '\u00a0'):
-		return "the blanks are no-break spaces: write plain ones"
+		return message.HintNoBreakSpace
 	case n < 5:
-		return "the fields are minute hour day-of-month month day-of-week"
+		return message.HintFields
 	case n == 5:
-		return "a seconds field comes first in this dialect; 0 for the full minute"
+		return message.HintSecondsFirst
 	case n == 6:
-		return "a seconds field in front needs the Seconds dialect, a year behind the Year dialect"
+		return message.HintSixFields
 	case n == 7:
-		return "seconds in front and a year behind need the Seconds and the Year dialect"
+		return message.HintSevenFields
 	default:
-		return "blanks separate fields: lists have none after a comma"
+		return message.HintSpaceInList
 	}
 }
 
@@ -38,54 +39,54 @@ func macroHint(name string) string {
 	lower := strings.ToLower(word)
 	if _, ok := macros[lower]; ok {
 		if more {
-			return "a macro stands alone"
+			return message.HintMacroAlone
 		}
-		return fmt.Sprintf("did you mean %s?", lower)
+		return fmt.Sprintf(message.HintDidYouMean, lower)
 	}
 
 	for _, m := range [...]string{"@yearly", "@annually", "@monthly", "@weekly", "@daily", "@midnight", "@hourly"} {
 		if suggest.Near(lower, m) {
-			return fmt.Sprintf("did you mean %s?", m)
+			return fmt.Sprintf(message.HintDidYouMean, m)
 		}
 	}
-	return "the macros are @yearly @monthly @weekly @daily @hourly"
+	return message.HintMacros
 }
 
 // durationHint explains what is missing from a duration.
 func durationHint(arg string) string {
 	if _, digits := number(arg); digits {
-		return fmt.Sprintf("did you mean %ss?", arg)
+		return fmt.Sprintf(message.HintDidYouMean, arg+"s")
 	}
 	if n, ok := strings.CutSuffix(arg, "d"); ok {
 		if v, digits := number(n); digits && v < 10000 {
-			return fmt.Sprintf("a day is no fixed length: write %dh", v*24)
+			return fmt.Sprintf(message.HintDaysAsHours, v*24)
 		}
 	}
 	if _, err := time.ParseDuration(strings.ReplaceAll(arg, " ", "")); err == nil {
-		return "a duration has no blanks"
+		return message.HintDurationSpaces
 	}
-	return "write 90s, 5m or 1h30m"
+	return message.HintDuration
 }
 
 // charHint names the plain character that was probably meant.
 func charHint(c rune) string {
 	switch {
 	case c == '"' || c == '\'' || c == '`' || c == '“' || c == '”':
-		return "leave out the quotes"
+		return message.HintQuotes
 	case c == '∗' || c == '＊' || c == '⁎':
-		return "write a plain *"
+		return fmt.Sprintf(message.HintASCII, "*")
 	case c == '–' || c == '—' || c == '−' || c == '－':
-		return "write a plain -"
+		return fmt.Sprintf(message.HintASCII, "-")
 	case c == '，' || c == '、':
-		return "write a plain comma"
+		return fmt.Sprintf(message.HintASCII, "comma")
 	case c == '\n' || c == '\r' || c == '\u00a0' || c == '\u3000':
-		return "only spaces and tabs separate fields"
+		return message.HintSeparators
 	case c >= '０' && c <= '９':
-		return fmt.Sprintf("write %c", '0'+c-'０')
+		return fmt.Sprintf(message.HintUse, string('0'+c-'０'))
 	case c == '~':
-		return "random ranges are not offered; H chooses a stable value"
+		return message.HintRandomRange
 	case c == ';' || c == '|' || c == '&':
-		return "separate the items of a list with commas"
+		return message.HintCommas
 	default:
 		return ""
 	}
@@ -95,7 +96,7 @@ func charHint(c rune) string {
 func starHint(text string) string {
 	if n := strings.Trim(text, "*"); n != text {
 		if _, digits := number(n); digits && strings.Count(text, "*") == 1 {
-			return fmt.Sprintf("did you mean */%s?", n)
+			return fmt.Sprintf(message.HintDidYouMean, "*/"+n)
 		}
 	}
 	return ""
@@ -105,19 +106,19 @@ func starHint(text string) string {
 func (p *parser) rangeHint(n int) string {
 	switch {
 	case p.field == FieldHour && n == 24:
-		return "midnight is 0"
+		return message.HintMidnight
 	case (p.field == FieldMinute || p.field == FieldSecond) && n == 60:
-		return "the full " + map[Field]string{FieldMinute: "hour", FieldSecond: "minute"}[p.field] + " is 0"
+		return fmt.Sprintf(message.HintStartOfUnit, map[Field]string{FieldMinute: "hour", FieldSecond: "minute"}[p.field])
 	case p.field == FieldDayOfMonth && n == 0:
-		return "days start at 1; the last day is L"
+		return message.HintDayRange
 	case p.field == FieldMonth && n == 0:
-		return "months start at 1"
+		return message.HintMonthRange
 	case p.field == FieldDayOfWeek && p.dialect.Has(quartzDays):
-		return "in this dialect 1 is Sunday and 7 Saturday"
+		return message.HintQuartzWeekdays
 	case p.field == FieldDayOfWeek:
-		return "0 and 7 are Sunday, 6 is Saturday"
+		return message.HintWeekdayRange
 	case p.field == FieldMinute && n > 60:
-		return "for a time of day write the minute first, then the hour"
+		return message.HintMinuteFirst
 	default:
 		return ""
 	}
@@ -126,33 +127,33 @@ func (p *parser) rangeHint(n int) string {
 // nameHint finds the name that was meant.
 func (p *parser) nameHint(s string) string {
 	up := strings.ToUpper(s)
-	names, other, otherField := "", "", ""
+	names, other, wrongFieldHint := "", "", ""
 	switch p.field {
 	case FieldMonth:
-		names, other, otherField = monthNames, dayNames, "weekday: the fifth of the five fields"
+		names, other, wrongFieldHint = monthNames, dayNames, message.HintIsWeekday
 	case FieldDayOfWeek:
-		names, other, otherField = dayNames, monthNames, "month: the fourth of the five fields"
+		names, other, wrongFieldHint = dayNames, monthNames, message.HintIsMonth
 	case FieldDayOfMonth:
 		if up == "L" || strings.TrimLeft(up, "0123456789") == "W" {
-			return "L and W are written in capitals and take no step"
+			return message.HintUppercase
 		}
 	default:
 	}
 
 	if up == "H" {
-		return "H needs the Hashed dialect"
+		return message.HintRequiresHashed
 	}
 	if nameIndex(other, s) >= 0 {
-		return fmt.Sprintf("%s is a %s", up, otherField)
+		return fmt.Sprintf(wrongFieldHint, up)
 	}
 
 	if len(s) > 3 && nameIndex(names, s[:3]) >= 0 {
-		return fmt.Sprintf("did you mean %s?", up[:3])
+		return fmt.Sprintf(message.HintDidYouMean, up[:3])
 	}
 
 	for i := 0; i < len(names); i += 3 {
 		if suggest.Near(up, names[i:i+3]) {
-			return fmt.Sprintf("did you mean %s?", names[i:i+3])
+			return fmt.Sprintf(message.HintDidYouMean, names[i:i+3])
 		}
 	}
 	return ""

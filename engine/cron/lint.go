@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/escapement-go/scheduler/internal/message"
 )
 
 // Severity says how much a finding matters.
@@ -102,19 +104,19 @@ func (l *linter) firings() bool {
 	case !next.IsZero() && next.Before(l.to):
 		return true
 	case !next.IsZero():
-		l.add(Note, RuleQuiet, FieldExpression, []time.Time{next}, "does not fire in the window; the next firing is on %s", date(next))
+		l.add(Note, RuleQuiet, FieldExpression, []time.Time{next}, message.CronQuiet, date(next))
 		return true
 	}
 
 	// It does not fire again: say whether it ever did.
 	if last := l.e.Prev(l.from); !last.IsZero() {
-		l.add(Fault, RuleOver, FieldExpression, []time.Time{last}, "never fires again; the last firing was on %s", date(last))
+		l.add(Fault, RuleOver, FieldExpression, []time.Time{last}, message.CronOver, date(last))
 		return false
 	}
 
-	text := "never fires: there is no such date"
+	text := message.CronNoSuchDate
 	if l.ast.DayOfMonth != nil && !wild(l.ast.DayOfMonth) && !wild(l.ast.DayOfWeek) {
-		text = "never fires: no date fits both day fields"
+		text = message.CronDaysDisjoint
 	}
 	l.add(Fault, RuleNever, FieldExpression, nil, "%s", text)
 	return false
@@ -128,7 +130,7 @@ func (l *linter) everyDays() {
 	for _, s := range l.e.zone.spans[1:] {
 		if at := time.Unix(s.start, 0).In(l.e.zone.loc); !at.Before(l.from) && at.Before(l.to) {
 			l.add(Note, RuleEveryDay, FieldExpression, []time.Time{at},
-				"%s is elapsed time: the time of day moves when the clock is changed on %s", l.e.every, date(at))
+				message.CronEveryDrifts, l.e.every, date(at))
 			return
 		}
 	}

@@ -3,6 +3,8 @@ package cron
 import (
 	"fmt"
 	"time"
+
+	"github.com/escapement-go/scheduler/internal/message"
 )
 
 // This file has the rules about changes of the clock.
@@ -56,17 +58,17 @@ func (l *linter) gaps(gaps []shift) {
 	case l.e.elapsed && l.ast.hourly():
 		return // an hourly beat loses nothing that elapsed time has
 	case l.e.elapsed:
-		outcome = "nothing is made up, since * and */n follow elapsed time"
+		outcome = message.CronGapElapsed
 	case l.e.opts.DST == Skip:
-		outcome = "that firing is left out"
+		outcome = message.CronGapSkipped
 	case l.e.opts.DST == Shift:
-		outcome = "it fires as much later as the clock jumps"
+		outcome = message.CronGapShifted
 	default:
 		severity = Note
-		outcome = fmt.Sprintf("it fires at %s instead", gaps[0].at.Format("15:04"))
+		outcome = fmt.Sprintf(message.CronGapMoved, gaps[0].at.Format("15:04"))
 	}
 
-	l.shift(severity, RuleGap, gaps, "does not exist", outcome)
+	l.shift(severity, RuleGap, gaps, message.CronDSTGap, outcome)
 }
 
 // overlaps reports firings whose time of day comes twice.
@@ -80,29 +82,29 @@ func (l *linter) overlaps(overlaps []shift) {
 	case l.e.elapsed && l.ast.hourly():
 		return
 	case l.e.elapsed:
-		outcome = "it fires on both passes, since * and */n follow elapsed time"
+		outcome = message.CronOverlapElapsed
 	case l.e.opts.DST == Both:
-		outcome = "it fires on both passes"
+		outcome = message.CronOverlapBoth
 	default:
 		severity = Note
-		outcome = "it fires on the first pass only"
+		outcome = message.CronOverlapFirst
 	}
 
-	l.shift(severity, RuleOverlap, overlaps, "comes twice", outcome)
+	l.shift(severity, RuleOverlap, overlaps, message.CronDSTOverlap, outcome)
 }
 
 // shift words a finding: what happens to the first reading, when, and with what outcome.
-func (l *linter) shift(severity Severity, r Rule, shifts []shift, what, outcome string) {
+func (l *linter) shift(severity Severity, r Rule, shifts []shift, format, outcome string) {
 	var times []time.Time
 	for _, s := range shifts {
 		times = append(times, s.at)
 	}
 	first := wall(shifts[0].reading)
-	more := ""
+	dates := date(first)
 	if n := len(shifts) - 1; n > 0 {
-		more = fmt.Sprintf(" (and %s in the window)", count(n, "more time"))
+		dates = fmt.Sprintf(message.CronDSTMoreDates, dates, count(n, "more time"))
 	}
-	l.add(severity, r, FieldHour, times, "%s %s in %s on %s%s: %s", first.Format("15:04"), what, l.e.zone.loc, date(first), more, outcome)
+	l.add(severity, r, FieldHour, times, format, first.Format("15:04"), l.e.zone.loc, dates, outcome)
 }
 
 // hourly reports whether the hour is a plain *: the beat has no hour to lose.

@@ -5,6 +5,8 @@ import (
 	"math/bits"
 	"strings"
 	"time"
+
+	"github.com/escapement-go/scheduler/internal/message"
 )
 
 // This file has the rules about the fields themselves.
@@ -21,13 +23,13 @@ func (l *linter) dayFields() {
 	switch {
 	case s.dow == 1<<7-1 || s.dom == 1<<32-2:
 		l.add(Warning, RuleEitherDay, FieldDayOfWeek, nil,
-			"fires every day, since either day field is enough and one names all days; write * in it, or +%s for both at once", dow)
+			message.CronEitherDayAll, dow)
 	case s.dom == 0xfe && bits.OnesCount8(s.dow) == 1 && !s.hasNth:
 		l.add(Warning, RuleEitherDay, FieldDayOfWeek, nil,
-			"fires on days 1 to 7 and also %s, since either day field is enough; for the first one of the month write %s#1 and * as day of month", w.weekdays(s, ""), dayName(time.Weekday(bits.TrailingZeros8(s.dow))))
+			message.CronEitherDayFirstWeek, w.weekdays(s, ""), dayName(time.Weekday(bits.TrailingZeros8(s.dow))))
 	default:
 		l.add(Warning, RuleEitherDay, FieldDayOfWeek, nil,
-			"fires %s and also %s, since either day field is enough; for both at once write +%s", w.monthDays(s, "the month"), w.weekdays(s, "the month"), dow)
+			message.CronEitherDay, w.monthDays(s, "the month"), w.weekdays(s, "the month"), dow)
 	}
 }
 
@@ -44,9 +46,9 @@ func (l *linter) starMinute() {
 
 	switch {
 	case l.ast.Second != nil && wild(l.ast.Second) && fixed(l.ast.Minute):
-		l.add(Warning, RuleStarMinute, FieldSecond, nil, "fires every second of the minute; for once write 0 as second")
+		l.add(Warning, RuleStarMinute, FieldSecond, nil, message.CronStarSecond)
 	case wild(l.ast.Minute) && fixed(l.ast.Hour):
-		l.add(Warning, RuleStarMinute, FieldMinute, nil, "fires every minute of the hour; for once write 0 as minute")
+		l.add(Warning, RuleStarMinute, FieldMinute, nil, message.CronStarMinute)
 	}
 }
 
@@ -72,7 +74,7 @@ func (l *linter) weekdays() {
 		day, _, _ = strings.Cut(day, "#")
 		if strings.ContainsAny(day, "1234567") && !strings.HasPrefix(day, "H") {
 			l.add(Note, RuleWeekday, FieldDayOfWeek, nil,
-				"numbers weekdays from 1 for Sunday, as this dialect does and others do not; %s says the same", FieldDayOfWeek.text(l.e.opts.Dialect, l.ast.DayOfWeek))
+				message.CronWeekdayNumbers, FieldDayOfWeek.text(l.e.opts.Dialect, l.ast.DayOfWeek))
 			return
 		}
 	}
@@ -119,15 +121,15 @@ func (l *linter) step(f Field, n Node) {
 
 	switch last := lo + (size-1)/s.N*s.N; {
 	case s.N >= size && s.N > 1:
-		l.add(Warning, RuleLongStep, f, nil, "*/%d is %d alone, not every %d %ss: a step starts over in each field", s.N, lo, s.N, unit)
+		l.add(Warning, RuleLongStep, f, nil, message.CronLongStep, s.N, lo, s.N, unit)
 	case f == FieldDayOfMonth && s.N > 1:
-		l.add(Note, RuleUnevenStep, f, nil, "*/%d starts over on the 1st of each month, however long the month before was", s.N)
+		l.add(Note, RuleUnevenStep, f, nil, message.CronMonthStep, s.N)
 	case size%s.N != 0:
 		sev := Warning
 		if f == FieldDayOfWeek {
 			sev = Note
 		}
-		l.add(sev, RuleUnevenStep, f, nil, "*/%d does not divide %d: from %d to %d it is %s, not %d", s.N, size, last, lo, count(size-(last-lo), unit), s.N)
+		l.add(sev, RuleUnevenStep, f, nil, message.CronUnevenStep, s.N, size, last, lo, count(size-(last-lo), unit), s.N)
 	}
 }
 
@@ -145,7 +147,7 @@ func (l *linter) wrap(f Field, n Node) {
 		n = s.Of
 	}
 	if r, ok := n.(Range); ok && r.From > r.To {
-		l.add(Note, RuleWrap, f, nil, "%s runs through the end of the field", f.text(l.e.opts.Dialect, r))
+		l.add(Note, RuleWrap, f, nil, message.CronWraps, f.text(l.e.opts.Dialect, r))
 	}
 }
 
@@ -172,7 +174,7 @@ func (l *linter) duplicates(f Field, n Node) {
 	}
 
 	if twice != 0 {
-		l.add(Note, RuleDuplicate, f, nil, "names %s more than once, which fires once", english{}.list(mapped(values(twice), func(v int) string { return f.text(l.e.opts.Dialect, Value{v}) })))
+		l.add(Note, RuleDuplicate, f, nil, message.CronDuplicate, english{}.list(mapped(values(twice), func(v int) string { return f.text(l.e.opts.Dialect, Value{v}) })))
 	}
 }
 
@@ -183,14 +185,14 @@ func (l *linter) years() {
 	switch {
 	case c.kinds == allKinds:
 	case c.kinds&common == 0:
-		l.add(Warning, RuleLeapYears, FieldDayOfMonth, l.e.NextN(l.from, 3), "fires in leap years only")
+		l.add(Warning, RuleLeapYears, FieldDayOfMonth, l.e.NextN(l.from, 3), message.CronLeapYears)
 	default:
 		times := l.e.NextN(l.from, 3)
 		var years []string
 		for _, t := range times {
 			years = append(years, fmt.Sprint(t.Year()))
 		}
-		l.add(Note, RuleRareYears, FieldExpression, times, "not every year has such a day; the next firings are in %s", english{}.list(years))
+		l.add(Note, RuleRareYears, FieldExpression, times, message.CronRareYears, english{}.list(years))
 	}
 }
 
@@ -213,18 +215,18 @@ func (l *linter) months() {
 
 	var parts []string
 	if len(never) > 0 {
-		parts = append(parts, "never fires in "+english{}.list(never))
+		parts = append(parts, fmt.Sprintf(message.CronNeverInMonths, english{}.list(never)))
 	}
 
 	switch {
 	case len(seldom) > 6:
-		parts = append(parts, "passes over some months")
+		parts = append(parts, message.CronSkipsMonths)
 	case len(seldom) > 0:
-		parts = append(parts, "in some years not in "+english{}.list(seldom))
+		parts = append(parts, fmt.Sprintf(message.CronSometimesSkips, english{}.list(seldom)))
 	}
 
 	if len(parts) > 0 {
-		l.add(Warning, RuleMissingDays, FieldDayOfMonth, nil, "%s, where there is no such day", strings.Join(parts, ", and "))
+		l.add(Warning, RuleMissingDays, FieldDayOfMonth, nil, message.CronMissingDays, strings.Join(parts, ", and "))
 	}
 }
 

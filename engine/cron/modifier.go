@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/escapement-go/scheduler/internal/message"
 )
 
 // This file reads the items that only a day field has: L, W and #. Each reader says
@@ -18,7 +20,7 @@ func (p *parser) refuseModifiers(w word) (done, ok bool) {
 	if strings.Trim(w.text, "0123456789LW") != "" {
 		return false, false // JUL
 	}
-	return true, p.fail(KindBadModifier, w.pos+len(w.text)-1, fmt.Sprintf("%c does not belong in this field", end), "")
+	return true, p.fail(KindBadModifier, w.pos+len(w.text)-1, fmt.Sprintf(message.CronModifierField, end), "")
 }
 
 // specialDay reads L, L-n, LW, L-nW and nW.
@@ -27,21 +29,21 @@ func (p *parser) specialDay(w word, inList bool) (n Node, done, ok bool) {
 	before, fromEnd := strings.CutPrefix(body, "L-")
 
 	if nearest && inList && body != "W" {
-		return nil, true, p.fail(KindBadModifier, w.pos, "W may not stand in a list", "")
+		return nil, true, p.fail(KindBadModifier, w.pos, message.CronWInList, "")
 	}
 
 	switch {
 	case w.text == "L":
 		return Last{}, true, true
 	case w.text == "W":
-		return nil, true, p.fail(KindBadModifier, w.pos, "W needs a day", "write 15W")
+		return nil, true, p.fail(KindBadModifier, w.pos, message.CronWNoDay, fmt.Sprintf(message.HintUse, "15W"))
 	case fromEnd || nearest && body == "L":
 		n, ok = p.fromLast(w, before, body == "L", nearest)
 		return n, true, ok
 	case !nearest:
 		return nil, false, false
 	case strings.ContainsAny(body, "-/*"):
-		return nil, true, p.fail(KindBadModifier, w.pos, "W takes one day, no range or step", "")
+		return nil, true, p.fail(KindBadModifier, w.pos, message.CronWRange, "")
 	}
 
 	// nW is left, or a word that ends in W.
@@ -57,7 +59,7 @@ func (p *parser) specialDay(w word, inList bool) (n Node, done, ok bool) {
 // fromLast reads L-n, LW and L-nW.
 func (p *parser) fromLast(w word, before string, plain, nearest bool) (Node, bool) {
 	if !p.dialect.Has(Ext) {
-		return nil, p.fail(KindBadModifier, w.pos, w.text+" needs the Ext dialect", "")
+		return nil, p.fail(KindBadModifier, w.pos, fmt.Sprintf(message.CronRequiresExt, w.text), "")
 	}
 
 	v := 0
@@ -65,10 +67,10 @@ func (p *parser) fromLast(w word, before string, plain, nearest bool) (Node, boo
 		var digits bool
 		v, digits = number(before)
 		if !digits {
-			return nil, p.fail(KindBadModifier, w.pos+2, "L- needs a number", "write L-3 for three days before the last")
+			return nil, p.fail(KindBadModifier, w.pos+2, message.CronLNoOffset, message.HintLastOffset)
 		}
 		if v > 30 {
-			return nil, p.fail(KindOutOfRange, w.pos+2, before+" is outside 0-30", "")
+			return nil, p.fail(KindOutOfRange, w.pos+2, fmt.Sprintf(message.CronOutOfRange, before, 0, 30), "")
 		}
 	}
 
@@ -91,9 +93,9 @@ func (p *parser) specialWeekday(w word, inList bool) (n Node, done, ok bool) {
 		if p.dialect.Has(quartzDays) && !inList {
 			return Value{int(time.Saturday)}, true, true
 		}
-		return nil, true, p.fail(KindBadModifier, w.pos, "a bare L has no meaning here", "for the last Friday of the month write FRIL")
+		return nil, true, p.fail(KindBadModifier, w.pos, message.CronBareL, message.HintLastFriday)
 	case end == 'W':
-		return nil, true, p.fail(KindBadModifier, w.pos+len(w.text)-1, "W belongs in the day-of-month field", "for working days write MON-FRI")
+		return nil, true, p.fail(KindBadModifier, w.pos+len(w.text)-1, message.CronWField, message.HintWeekdays)
 	case end == 'L':
 		n, ok = p.lastWeekday(word{w.text[:len(w.text)-1], w.pos}, inList)
 		return n, true, ok
@@ -104,10 +106,10 @@ func (p *parser) specialWeekday(w word, inList bool) (n Node, done, ok bool) {
 // nth reads day#n and day#L.
 func (p *parser) nth(w word, day, nth string, inList bool) (Node, bool) {
 	if p.dialect.Has(quartzDays) && inList {
-		return nil, p.fail(KindBadModifier, w.pos, "Quartz takes a single # item only", "give the others an expression of their own")
+		return nil, p.fail(KindBadModifier, w.pos, message.CronQuartzNth, message.HintSeparateExpression)
 	}
 	if day == "" || strings.ContainsAny(day, "-*/") {
-		return nil, p.fail(KindBadModifier, w.pos, "# takes one weekday", "write MON#2 for the second Monday")
+		return nil, p.fail(KindBadModifier, w.pos, message.CronNthWeekday, message.HintNthWeekday)
 	}
 
 	v, ok := p.value(word{day, w.pos})
@@ -123,9 +125,9 @@ func (p *parser) nth(w word, day, nth string, inList bool) (Node, bool) {
 	k, digits := number(nth)
 	switch {
 	case !digits:
-		return nil, p.fail(KindBadModifier, at, "# needs a number", "write MON#2 for the second Monday")
+		return nil, p.fail(KindBadModifier, at, message.CronNthNoNumber, message.HintNthWeekday)
 	case k < 1 || k > 5:
-		return nil, p.fail(KindOutOfRange, at, "occurrence must be 1-5", "for the last one write L")
+		return nil, p.fail(KindOutOfRange, at, message.CronNthRange, message.HintLastOccurrence)
 	}
 
 	return NthWeekday{time.Weekday(v % 7), k}, true
@@ -134,14 +136,14 @@ func (p *parser) nth(w word, day, nth string, inList bool) (Node, bool) {
 // lastWeekday reads the day of dayL.
 func (p *parser) lastWeekday(w word, inList bool) (Node, bool) {
 	if strings.ContainsAny(w.text, "-*/") {
-		return nil, p.fail(KindBadModifier, w.pos, "L takes one weekday", "")
+		return nil, p.fail(KindBadModifier, w.pos, message.CronLWeekday, "")
 	}
 	v, ok := p.value(w)
 	if !ok {
 		return nil, false
 	}
 	if p.dialect.Has(quartzDays) && inList {
-		return nil, p.fail(KindBadModifier, w.pos, "Quartz takes L alone, not with other weekdays", "give the others an expression of their own")
+		return nil, p.fail(KindBadModifier, w.pos, message.CronQuartzL, message.HintSeparateExpression)
 	}
 	return NthWeekday{time.Weekday(v % 7), LastWeek}, true
 }

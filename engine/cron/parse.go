@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/escapement-go/scheduler/internal/message"
 )
 
 // parser reads one expression. fail is the only way out of the middle: it records
@@ -23,7 +25,7 @@ func parse(expr string, o Options) (ast AST, z *zone, err error) {
 	p := parser{expr: expr, dialect: o.Dialect, key: o.HashKey}
 	if len(expr) > MaxLength {
 		p.expr = expr[:MaxLength]
-		p.fail(KindTooLong, MaxLength, fmt.Sprintf("%d bytes, at most %d are read", len(expr), MaxLength), "")
+		p.fail(KindTooLong, MaxLength, fmt.Sprintf(message.CronTooLong, len(expr), MaxLength), "")
 		return AST{}, nil, p.err
 	}
 	if !p.expression(&ast) || !p.fits(&ast) {
@@ -40,7 +42,7 @@ func (p *parser) fits(ast *AST) bool {
 	}
 	if n := len(ast.text(p.dialect)); n > MaxLength {
 		p.field = FieldExpression
-		return p.fail(KindTooLong, 0, fmt.Sprintf("%d bytes with its weekdays by name, at most %d are read", n, MaxLength), "")
+		return p.fail(KindTooLong, 0, fmt.Sprintf(message.CronTooLongExpanded, n, MaxLength), "")
 	}
 	return true
 }
@@ -63,9 +65,9 @@ func (p *parser) expression(ast *AST) bool {
 	pos = p.skipBlanks(pos)
 	switch {
 	case pos == len(p.expr) && p.zone != nil:
-		return p.fail(KindFieldCount, pos, "zone prefix and nothing after it", "")
+		return p.fail(KindFieldCount, pos, message.CronOnlyZone, "")
 	case pos == len(p.expr):
-		return p.fail(KindEmpty, 0, "nothing but blanks", "for every minute write * * * * *")
+		return p.fail(KindEmpty, 0, message.CronEmpty, message.HintEveryMinute)
 	case p.expr[pos] == '@':
 		return p.macro(ast, pos)
 	}
@@ -84,14 +86,14 @@ func (p *parser) prefix(ast *AST, pos int) (end int, ok bool) {
 	at := pos + strings.IndexByte(rest, '=') + 1
 	if !p.dialect.Has(ZonePrefix) {
 		p.field = FieldMinute
-		return pos, p.fail(KindBadChar, at-1, "character '='", "a zone prefix needs the ZonePrefix dialect")
+		return pos, p.fail(KindBadChar, at-1, fmt.Sprintf(message.CronBadCharacter, '='), message.HintZonePrefix)
 	}
 
 	for end = at; end < len(p.expr) && !blank(p.expr[end]); {
 		end++
 	}
 	if end == at {
-		return pos, p.fail(KindShape, at, "zone prefix without a zone", "write CRON_TZ=Europe/Berlin")
+		return pos, p.fail(KindShape, at, message.CronNoZone, fmt.Sprintf(message.HintUse, "CRON_TZ=Europe/Berlin"))
 	}
 
 	ast.Zone = p.expr[at:end]
@@ -137,7 +139,7 @@ func (p *parser) fields(ast *AST, pos int) bool {
 		if n < least {
 			want = least
 		}
-		return p.fail(KindFieldCount, words[0].pos, fmt.Sprintf("%d fields where %d are wanted", n, want), countHint(n, words[:min(n, 7)]))
+		return p.fail(KindFieldCount, words[0].pos, fmt.Sprintf(message.CronFieldCount, n, want), countHint(n, words[:min(n, 7)]))
 	}
 
 	in := words[:n]
@@ -177,7 +179,7 @@ func (p *parser) questions(ast *AST, pos int) bool {
 	dom, _ := ast.DayOfMonth.(Wildcard)
 	dow, _ := ast.DayOfWeek.(Wildcard)
 	if dom.Question == dow.Question {
-		return p.fail(KindBadQuestion, pos, "exactly one of the two day fields must be ?", "put ? in the day field that does not matter")
+		return p.fail(KindBadQuestion, pos, message.CronQuestionRequired, message.HintQuestion)
 	}
 	return true
 }
@@ -211,9 +213,9 @@ func (p *parser) macro(ast *AST, pos int) bool {
 		*ast = m
 		return true
 	case name == "@reboot":
-		return p.fail(KindUnsupportedMacro, pos, "@reboot is an event, not a time", "")
+		return p.fail(KindUnsupportedMacro, pos, message.CronReboot, "")
 	default:
-		return p.fail(KindBadMacro, pos, fmt.Sprintf("unknown macro %q", name), macroHint(name))
+		return p.fail(KindBadMacro, pos, fmt.Sprintf(message.CronUnknownMacro, name), macroHint(name))
 	}
 }
 
@@ -223,24 +225,24 @@ const minEvery = time.Millisecond
 // every reads "@every d".
 func (p *parser) every(ast *AST, pos int, text string) bool {
 	if !p.dialect.Has(Every) {
-		return p.fail(KindUnsupportedMacro, pos, "@every needs the Every dialect", "")
+		return p.fail(KindUnsupportedMacro, pos, message.CronRequiresEvery, "")
 	}
 
 	rest := text[len("@every"):]
 	arg := strings.TrimLeft(rest, " \t")
 	if arg == "" || len(arg) == len(rest) {
-		return p.fail(KindBadDuration, pos, "@every needs a duration", `write "@every 5m"`)
+		return p.fail(KindBadDuration, pos, message.CronEveryNoDuration, fmt.Sprintf(message.HintUse, `"@every 5m"`))
 	}
 
 	at := pos + len(text) - len(arg)
 	d, err := time.ParseDuration(arg)
 	switch {
 	case err != nil:
-		return p.fail(KindBadDuration, at, fmt.Sprintf("%q is not a duration", arg), durationHint(arg))
+		return p.fail(KindBadDuration, at, fmt.Sprintf(message.CronBadDuration, arg), durationHint(arg))
 	case d <= 0:
-		return p.fail(KindBadDuration, at, "duration must be positive", "")
+		return p.fail(KindBadDuration, at, message.CronDurationPositive, "")
 	case d < minEvery:
-		return p.fail(KindBadDuration, at, "duration must be at least "+minEvery.String(), "")
+		return p.fail(KindBadDuration, at, fmt.Sprintf(message.CronDurationMinimum, minEvery.String()), "")
 	}
 
 	ast.Every = d

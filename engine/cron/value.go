@@ -1,6 +1,10 @@
 package cron
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/escapement-go/scheduler/internal/message"
+)
 
 // monthNames and dayNames are the names of three letters, in the order of their numbers.
 const (
@@ -35,7 +39,7 @@ func (p *parser) value(w word) (int, bool) {
 
 	for i := range len(w.text) {
 		if c := w.text[i] | 0x20; c < 'a' || c > 'z' {
-			return 0, p.fail(KindShape, w.pos, fmt.Sprintf("%q is neither number nor name", w.text), p.nameHint(w.text))
+			return 0, p.fail(KindShape, w.pos, fmt.Sprintf(message.CronBadValue, w.text), p.nameHint(w.text))
 		}
 	}
 
@@ -50,7 +54,7 @@ func (p *parser) value(w word) (int, bool) {
 		}
 	}
 
-	return 0, p.fail(KindBadName, w.pos, fmt.Sprintf("%q is no name for this field", w.text), p.nameHint(w.text))
+	return 0, p.fail(KindBadName, w.pos, fmt.Sprintf(message.CronBadName, w.text), p.nameHint(w.text))
 }
 
 // inRange checks n as it is written in this dialect.
@@ -64,7 +68,7 @@ func (p *parser) inRange(w word, n int) (int, bool) {
 		}
 	}
 	if n < lo || n > hi {
-		return 0, p.fail(KindOutOfRange, w.pos, fmt.Sprintf("%s is outside %d-%d", w.text, lo, hi), p.rangeHint(n))
+		return 0, p.fail(KindOutOfRange, w.pos, fmt.Sprintf(message.CronOutOfRange, w.text, lo, hi), p.rangeHint(n))
 	}
 	return n - shift, true
 }

@@ -1,11 +1,14 @@
 package cron
 
 import (
+	"fmt"
 	"math"
 	"strings"
 	"sync"
 	"time"
 	_ "time/tzdata" // the fallback where the system has no zone database, as in slim containers
+
+	"github.com/escapement-go/scheduler/internal/message"
 )
 
 // zone is a time zone laid out for searching: the spans of constant offset that
@@ -167,7 +170,7 @@ func loadZone(name string, pos int) (*zone, error) {
 
 	loc, err := time.LoadLocation(name)
 	if err != nil {
-		return nil, &ZoneError{Zone: name, Pos: pos, Msg: "unknown zone", Hint: zoneHint(name)}
+		return nil, &ZoneError{Zone: name, Pos: pos, Msg: message.ZoneUnknown, Hint: zoneHint(name)}
 	}
 
 	z, _ := zones.LoadOrStore(name, newZone(loc))
@@ -177,17 +180,17 @@ func loadZone(name string, pos int) (*zone, error) {
 // refuseZone says why a name is not looked up at all: because it depends on the
 // machine, or cannot be a zone.
 func refuseZone(name string) (msg, hint string) {
-	const placeHint = "give a place, such as Europe/Berlin"
+	const placeHint = message.HintZoneName
 	switch name {
 	case "Local", "localtime", "posixrules", "Factory":
-		return "means something else on every machine", placeHint
+		return message.ZoneMachineDependent, placeHint
 	}
 	if strings.HasPrefix(name, "right/") || strings.HasPrefix(name, "posix/") {
-		return "counts leap seconds, or is there on some machines only", "leave out " + name[:6]
+		return message.ZoneNotPortable, fmt.Sprintf(message.HintRemove, name[:6])
 	}
 	// One name for one zone: with its slashes doubled a file would be found as well.
 	if len(name) > 64 || strings.ContainsFunc(name, notInZone) || strings.Contains("/"+name+"/", "//") {
-		return "unknown zone", zoneHint(name)
+		return message.ZoneUnknown, zoneHint(name)
 	}
 	return "", ""
 }
@@ -206,11 +209,11 @@ func zoneHint(name string) string {
 	rest := strings.TrimPrefix(strings.TrimPrefix(strings.ToUpper(name), "UTC"), "GMT")
 	switch {
 	case rest == "" || rest == "Z":
-		return "write UTC"
+		return fmt.Sprintf(message.HintUse, "UTC")
 	case rest[0] == '+' || rest[0] == '-' || rest[0] >= '0' && rest[0] <= '9':
-		return "an offset is no zone: give a place, such as Asia/Shanghai, or Etc/GMT-8 for eight hours east of UTC"
+		return message.HintZoneOffset
 	case !strings.Contains(name, "/"):
-		return "give a place, such as Europe/Berlin"
+		return message.HintZoneName
 	default:
 		return ""
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -99,6 +100,6 @@ func (b *backlog) sayShut(e *draft) {
 
 // tells says why the breaker holds a run.
 func (q *queue) tells(elapsed int64) string {
-	return fmt.Sprintf("queue %q is closed, since %d of %d attempts have failed: one run starts in %v",
+	return fmt.Sprintf(message.BreakerTripped,
 		q.Name, q.Shut.Failed, q.Shut.Of, time.Duration(q.Shut.Until-elapsed).Round(time.Millisecond))
 }

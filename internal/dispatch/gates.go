@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -123,7 +124,7 @@ var gates = [...]gate{
 		name:   "paused",
 		holder: itsQueue,
 		holds:  func(l *look) bool { return l.queue.Paused },
-		says:   func(l *look) string { return fmt.Sprintf("queue %q is paused", l.at.queue) },
+		says:   func(l *look) string { return fmt.Sprintf(message.QueuePaused, l.at.queue) },
 	},
 	{
 		name:   "breaker",
@@ -136,14 +137,14 @@ var gates = [...]gate{
 		name:   "tenant_paused",
 		holder: itsTenant,
 		holds:  func(l *look) bool { return l.tenant.Paused },
-		says:   func(l *look) string { return fmt.Sprintf("tenant %q is paused", l.at.tenant) },
+		says:   func(l *look) string { return fmt.Sprintf(message.TenantPaused, l.at.tenant) },
 	},
 	{
 		name:   "tenant_limit",
 		holder: itsTenant,
 		holds:  func(l *look) bool { return l.tenant.full(l.tenant.Limit) && !l.tenant.ample(l) },
 		says: func(l *look) string {
-			return fmt.Sprintf("tenant %q runs %d at a time and %d are running", l.at.tenant, l.tenant.Limit, l.tenant.atWork(l.slots))
+			return fmt.Sprintf(message.TenantAtLimit, l.at.tenant, l.tenant.Limit, l.tenant.atWork(l.slots))
 		},
 		counts: func(l *look, g *Gate) { g.Have, g.Most = l.tenant.atWork(l.slots), int(l.tenant.Limit) },
 	},
@@ -152,9 +153,9 @@ var gates = [...]gate{
 		holder: itsQueue,
 		holds:  func(l *look) bool { return l.queue.full(l.queue.Limit) && !l.queue.ample(l) },
 		says: func(l *look) string {
-			text := fmt.Sprintf("queue %q runs %d at a time and %d are running", l.at.queue, l.queue.Limit, l.queue.atWork(l.slots))
+			text := fmt.Sprintf(message.QueueAtLimit, l.at.queue, l.queue.Limit, l.queue.atWork(l.slots))
 			if n := l.queue.places[store.PlaceResuming]; n > 0 {
-				text += fmt.Sprintf("; %d that have waited for other runs go on before it", n)
+				text += fmt.Sprintf("; "+message.ResumingAhead, n)
 			}
 			return text
 		},
@@ -166,13 +167,12 @@ var gates = [...]gate{
 		holds:  func(l *look) bool { return l.key != nil && l.key.full(l.queue.KeyLimit) },
 		says: func(l *look) string {
 			if l.at.queue == store.Locks {
-				return fmt.Sprintf("another one has lock %q: run %v", l.key.Key, l.key.last)
+				return fmt.Sprintf(message.LockHeld, l.key.Key, l.key.last)
 			}
-			text := fmt.Sprintf("key %q of queue %q runs %d at a time", l.key.Key, l.at.queue, l.queue.KeyLimit)
 			if l.queue.KeyLimit == 1 {
-				return fmt.Sprintf("%s, and run %v has it", text, l.key.last)
+				return fmt.Sprintf(message.KeyHeld, l.key.Key, l.at.queue, l.queue.KeyLimit, l.key.last)
 			}
-			return text + " and as many are running"
+			return fmt.Sprintf(message.KeyAtLimit, l.key.Key, l.at.queue, l.queue.KeyLimit)
 		},
 		counts: func(l *look, g *Gate) { g.Have, g.Most, g.By = l.key.busy(), int(l.queue.KeyLimit), l.key.last },
 	},
@@ -181,7 +181,7 @@ var gates = [...]gate{
 		holder: itsTenant,
 		holds:  func(l *look) bool { return l.tenant.Rate.Opens(l.tenant.next) > l.elapsed },
 		says: func(l *look) string {
-			return fmt.Sprintf("tenant %q starts %s", l.at.tenant, l.rated(l.tenant.Rate, l.tenant.next))
+			return fmt.Sprintf(message.TenantRateLimited, l.at.tenant, l.rated(l.tenant.Rate, l.tenant.next))
 		},
 		opens: func(l *look) int64 { return l.tenant.Rate.Opens(l.tenant.next) },
 	},
@@ -190,7 +190,7 @@ var gates = [...]gate{
 		holder: itsQueue,
 		holds:  func(l *look) bool { return l.queue.Rate.Opens(l.queue.next) > l.elapsed },
 		says: func(l *look) string {
-			return fmt.Sprintf("queue %q starts %s", l.at.queue, l.rated(l.queue.Rate, l.queue.next))
+			return fmt.Sprintf(message.QueueRateLimited, l.at.queue, l.rated(l.queue.Rate, l.queue.next))
 		},
 		opens: func(l *look) int64 { return l.queue.Rate.Opens(l.queue.next) },
 	},
@@ -199,7 +199,7 @@ var gates = [...]gate{
 		holder: itsKey,
 		holds:  func(l *look) bool { return l.key != nil && l.queue.KeyRate.Opens(l.key.next) > l.elapsed },
 		says: func(l *look) string {
-			return fmt.Sprintf("key %q of queue %q starts %s", l.key.Key, l.at.queue, l.rated(l.queue.KeyRate, l.key.next))
+			return fmt.Sprintf(message.KeyRateLimited, l.key.Key, l.at.queue, l.rated(l.queue.KeyRate, l.key.next))
 		},
 		opens: func(l *look) int64 { return l.queue.KeyRate.Opens(l.key.next) },
 	},
@@ -207,7 +207,7 @@ var gates = [...]gate{
 		name:  "clock",
 		holds: func(l *look) bool { return l.doubt },
 		says: func(*look) string {
-			return "it has expired if this machine's clock is right, which is not known yet since the start: until then it neither starts nor expires"
+			return message.ExpiryUnverified
 		},
 	},
 	{name: "handler", holds: lacks("handler"), says: whatLacks},
@@ -217,7 +217,7 @@ var gates = [...]gate{
 		name:   "due",
 		holder: itsLine,
 		holds:  func(l *look) bool { return l.left() > l.ahead() },
-		says:   func(l *look) string { return "it is not due yet" },
+		says:   func(l *look) string { return message.NotDue },
 		opens:  func(l *look) int64 { return l.elapsedAt(l.clock, l.due) },
 	},
 	{
@@ -233,13 +233,13 @@ var gates = [...]gate{
 // rated tells a rate, and when the next run may start under it.
 func (l *look) rated(r store.Rate, next int64) string {
 	wait := time.Duration(r.Opens(next) - l.elapsed).Round(time.Millisecond)
-	return fmt.Sprintf("%d in %v, and the next one in %v", r.N, time.Duration(r.Per), wait)
+	return fmt.Sprintf(message.RateAndNextStart, r.N, time.Duration(r.Per), wait)
 }
 
 // busy says why no worker takes the run.
 func (l *look) busy() string {
 	if l.short() {
-		return fmt.Sprintf("it needs %s, and no worker with a handler for task %q has so much free", useText(l.at.wants.uses), l.at.task)
+		return fmt.Sprintf(message.ResourcesBusy, useText(l.at.wants.uses), l.at.task)
 	}
 
 	slots := 0
@@ -253,15 +253,15 @@ func (l *look) busy() string {
 	}
 	switch sole := l.sole(); {
 	case slots == 0: // they are stopping, or about to begin
-		return fmt.Sprintf("no worker with a handler for task %q takes runs now", l.at.task)
+		return fmt.Sprintf(message.NoWorkerAccepting, l.at.task)
 	case sole != nil && slots == 1:
-		return fmt.Sprintf("tenant %q has the one slot for task %q; raise WithConcurrency", sole.name(), l.at.task)
+		return fmt.Sprintf(message.TenantUsesOnlySlot, sole.name(), l.at.task)
 	case sole != nil:
-		return fmt.Sprintf("tenant %q has all %d slots for task %q; a limit of its runs leaves room for others", sole.name(), slots, l.at.task)
+		return fmt.Sprintf(message.TenantUsesAllSlots, sole.name(), slots, l.at.task)
 	case slots == 1:
-		return fmt.Sprintf("the one slot for task %q is in use; raise WithConcurrency", l.at.task)
+		return fmt.Sprintf(message.OnlySlotBusy, l.at.task)
 	}
-	return fmt.Sprintf("all %d slots for task %q are in use; raise WithConcurrency", slots, l.at.task)
+	return fmt.Sprintf(message.AllSlotsBusy, slots, l.at.task)
 }
 
 // sole returns the tenant that has all slots which the run could have, nil if it is the run's own one, if there are several, or if runs

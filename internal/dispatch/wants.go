@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -130,11 +131,11 @@ func (l *look) lacking() (gate, what string) {
 
 	switch {
 	case able == 0:
-		return "handler", fmt.Sprintf("no live worker has a handler for task %q", l.at.task)
+		return "handler", fmt.Sprintf(message.NoHandler, l.at.task)
 	case l.at.queue == store.Locks:
-		return "labels", "the process that asks for the lock is out of contact"
+		return "labels", message.LockRequesterLost
 	case len(labeled) == 0:
-		return "labels", "no live worker with its handler has " + labelText(n.labels)
+		return "labels", fmt.Sprintf(message.NoMatchingWorker, labelText(n.labels))
 	}
 	for _, u := range n.uses {
 		most := 0
@@ -142,10 +143,10 @@ func (l *look) lacking() (gate, what string) {
 			most = max(most, w.gear.Has(u.Name))
 		}
 		if most < int(u.N) {
-			return "resources", fmt.Sprintf("it needs %d %s, and no live worker with its handler has more than %d", u.N, u.Name, most)
+			return "resources", fmt.Sprintf(message.ResourceTooLarge, u.N, u.Name, most)
 		}
 	}
-	return "resources", fmt.Sprintf("no live worker with its handler has %s", useText(n.uses))
+	return "resources", fmt.Sprintf(message.NoMatchingWorker, useText(n.uses))
 }
 
 // lacks returns a gate's question: whether that is what all workers lack.

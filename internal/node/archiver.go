@@ -16,6 +16,7 @@ import (
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/backup/archive"
+	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/boltstore"
 	"github.com/escapement-go/scheduler/store/frames"
@@ -351,7 +352,7 @@ func (a *archiver) prove(ctx context.Context) {
 // reasons says from when on every moment can be opened and restored, without a gap or a restore in between, and what is missing in the archive.
 func (a *archiver) reasons() (since time.Time, reasons []string) {
 	if fault := a.fault.Load(); fault != nil {
-		reasons = append(reasons, "the log is not archived, so newer moments cannot be opened: "+*fault)
+		reasons = append(reasons, fmt.Sprintf(message.ArchivingFailed, *fault))
 	}
 	if doubt := a.doubt.Load(); doubt != nil {
 		reasons = append(reasons, *doubt)
@@ -362,17 +363,17 @@ func (a *archiver) reasons() (since time.Time, reasons []string) {
 	}
 
 	for _, f := range all.Faults {
-		reasons = append(reasons, "a file of the archive is damaged: "+f.Err.Error())
+		reasons = append(reasons, fmt.Sprintf(message.ArchiveCorrupt, f.Err.Error()))
 	}
 	spans := all.Spans()
 	for i := 1; i < len(spans); i++ {
-		reasons = append(reasons, fmt.Sprintf("the archive of the log has a gap from %s to %s",
+		reasons = append(reasons, fmt.Sprintf(message.ArchiveGap,
 			spans[i-1].To.Format(time.RFC3339), spans[i].From.Format(time.RFC3339)))
 	}
 	if back := all.Restorable(); len(back) > 0 && back[len(back)-1].To.IsZero() {
 		since = back[len(back)-1].From
 	} else if len(spans) > 1 {
-		reasons[len(reasons)-1] += ", and what came after it cannot be restored before the next backup is written"
+		reasons[len(reasons)-1] = fmt.Sprintf(message.ArchiveNeedsBackup, reasons[len(reasons)-1])
 	}
 	return since, reasons
 }

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/worker"
 )
 
@@ -55,7 +56,7 @@ func (b *background) judge(ctx context.Context, err error) error {
 
 	b.log.Error("function of WithBackground has failed", keyError, err)
 	b.mu.Lock()
-	b.faults = append(b.faults, "a function of WithBackground has failed: "+FirstLine(err.Error()))
+	b.faults = append(b.faults, fmt.Sprintf(message.BackgroundFailed, FirstLine(err.Error())))
 	b.mu.Unlock()
 	wake(b.failed)
 	return fmt.Errorf("function of WithBackground: %w", err)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/escapement-go/scheduler/internal/dispatch"
+	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -47,7 +48,7 @@ func (n *Node) canariesOver() (over []string) {
 	for r := range Walk(n, (*store.State).Records) {
 		var c dispatch.Canary
 		if r.Space == dispatch.Canaries && json.Unmarshal(r.Data, &c) == nil && c.Over() {
-			over = append(over, fmt.Sprintf("version %q of task %q gets no more runs: %d attempts have failed, the last one with: %s",
+			over = append(over, fmt.Sprintf(message.CanaryStopped,
 				c.Version, r.Key, c.Failed, FirstLine(c.Error)))
 		}
 	}

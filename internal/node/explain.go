@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/dispatch"
+	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -43,7 +44,7 @@ func (r *runs) Explain(ctx context.Context, id store.RunID) (*Explanation, error
 	switch phase := run.Phase(r.Now()); {
 	case phase.Final():
 		e.Reason = finalWords[phase]
-		switch text := FirstLine(errorOf(run)); {
+		switch text := displayError(run); {
 		case text == "":
 		case phase == store.Succeeded: // but a step that came last has not
 			e.Reason += "; " + text
@@ -64,13 +65,13 @@ func (r *runs) Explain(ctx context.Context, id store.RunID) (*Explanation, error
 		gate, waits := r.waitingReason(id)
 		e.Reason = runningReason(run, &e.Handler) + r.stepsReason(run) + r.unaskedReason(run) + waits
 		if r.pauseReason(run) != "" {
-			e.Reason += "; it is paused, so nothing else of it starts"
+			e.Reason += "; " + message.RunPausedWhileRunning
 		}
 		if gate != "" {
 			e.Gates = []dispatch.Gate{{Name: gate, Reason: strings.TrimPrefix(waits, "; ")}}
 		}
 	case phase == store.Assigned:
-		e.hold("due", "a worker has it and starts it when it is due")
+		e.hold("due", message.RunAssigned)
 		e.Gates[0].Until = run.Due
 	default:
 		err = r.explainWaiting(ctx, e)
@@ -93,11 +94,11 @@ func (r *runs) explainWaiting(ctx context.Context, e *Explanation) error {
 	e.Gates, e.Ahead = slices.Clone(all), ahead
 	for i := range e.Gates {
 		if g := &e.Gates[i]; g.Name == "due" && !g.Open && (run.Failures+run.Crashes > 0 || run.UnreadableTo() != 0) {
-			why := "it waits for its next attempt after: "
+			format := message.AwaitingRetry
 			if run.UnreadableTo() != 0 { // no attempt is spent
-				why = "it waits for code that fits it: "
+				format = message.AwaitingCompatibleCode
 			}
-			g.Reason = why + FirstLine(errorOf(run))
+			g.Reason = fmt.Sprintf(format, displayError(run))
 		}
 	}
 	closed := slices.IndexFunc(e.Gates, func(g dispatch.Gate) bool { return !g.Open })
@@ -105,9 +106,9 @@ func (r *runs) explainWaiting(ctx context.Context, e *Explanation) error {
 	case closed >= 0:
 		e.Reason = e.Gates[closed].Reason
 	case len(all) > 0:
-		e.Reason = "nothing holds it, and it is about to start"
+		e.Reason = message.RunAboutToStart
 	default: // it does not wait any more
-		e.Reason = "it is about to change"
+		e.Reason = message.RunChangingState
 	}
 	return nil
 }
@@ -118,9 +119,9 @@ func (r *runs) pauseReason(run *store.Run) (why string) {
 		switch by := st.PausedBy(run); {
 		case by == nil:
 		case by.ID == run.ID:
-			why = "it is paused, and goes on after ResumeRun"
+			why = message.RunPaused
 		default:
-			why = fmt.Sprintf("run %v is paused, of which it is a step", by.ID)
+			why = fmt.Sprintf(message.ParentPaused, by.ID)
 		}
 	})
 	return why
@@ -138,10 +139,10 @@ func (r *runs) stepsReason(run *store.Run) string {
 		return ""
 	}
 	if run.More.Revived > 0 { // the steps of earlier tries count too, and nobody knows how many were asked for again
-		return "; it ends after " + stepsFrom(first, more-late)
+		return "; " + fmt.Sprintf(message.FinishesAfter, stepsFrom(first, more-late))
 	}
 	all, open := int(run.Steps().Added)-late, more+1-late
-	return fmt.Sprintf("; %d of %d steps have ended, and %q has not", all-open, all, first.Step.Name) + againReason(first)
+	return fmt.Sprintf("; "+message.StepsProgress, all-open, all, first.Step.Name) + againReason(first)
 }
 
 // againReason says after which error a live step is tried again; "" if no attempt at it has failed.
@@ -154,7 +155,7 @@ func againReason(step *store.Run) string {
 		all = all[:len(all)-1]
 	}
 	last := &all[len(all)-1]
-	return fmt.Sprintf("; %q is tried again after attempt %d: %s", step.Step.Name, last.Number, FirstLine(last.Error))
+	return fmt.Sprintf("; "+message.StepRetrying, step.Step.Name, last.Number, FirstLine(last.Error))
 }
 
 // waitsForSteps reports whether a run waits for steps, or is itself a step that is due at no time. Another run that is due at no time waits for its
@@ -174,43 +175,43 @@ func (r *runs) needsReason(run *store.Run) string {
 	steps := run.Steps()
 	switch {
 	case steps != nil && steps.Ending == store.Succeeded:
-		return "its handler has returned, and it ends after " + which
+		return fmt.Sprintf(message.HandlerReturned, which)
 	case steps != nil && steps.Ending != 0:
 		why := finalWords[steps.Ending]
 		if steps.Ending == store.Failed {
-			why += ": " + FirstLine(errorOf(run))
+			why += ": " + displayError(run)
 		} else if steps.Ending == store.Canceled {
-			why += strings.TrimPrefix(FirstLine(errorOf(run)), steps.Ending.String())
+			why += strings.TrimPrefix(displayError(run), steps.Ending.String())
 		}
 		if first != nil && first.Step.When == store.StepUndo {
-			return why + "; what it has done is being undone by " + which
+			return why + "; " + fmt.Sprintf(message.Compensating, which)
 		}
-		return why + "; it ends after " + which
+		return why + "; " + fmt.Sprintf(message.FinishesAfter, which)
 	case steps != nil && len(steps.Awaits) > 0:
-		return "it waits for " + which
+		return fmt.Sprintf(message.WaitingFor, which)
 	case run.Step.Kind == store.StepSignal && first == nil:
-		return fmt.Sprintf("it waits for signal %q", run.Spec.Task)
+		return fmt.Sprintf(message.WaitingForSignal, run.Spec.Task)
 	case run.Answer() != nil:
-		return fmt.Sprintf("%s has answered it, and it needs %s", cmp.Or(run.Answer().By, "somebody"), which)
+		return fmt.Sprintf(message.SignalReceived, cmp.Or(run.Answer().By, "somebody"), which)
 	case run.Step.Kind == store.StepSleep:
-		return "it waits until its time is over"
+		return message.Sleeping
 	case run.Step.When != store.StepNow:
-		return "it runs at the end of its run"
+		return message.StepDeferred
 	}
-	return "it needs " + which
+	return fmt.Sprintf(message.DependsOn, which)
 }
 
 // stepsFrom names the first of some live steps, if it is known, and says how many more there are.
 func stepsFrom(first *store.Run, more int) string {
-	which, again := "other steps", ""
+	which, again := message.OtherSteps, ""
 	if first != nil {
-		which, again = fmt.Sprintf("step %q", first.Step.Name), againReason(first)
+		which, again = fmt.Sprintf(message.NamedStep, first.Step.Name), againReason(first)
 		if first.Step.Kind == store.StepSignal {
-			which = fmt.Sprintf("signal %q", first.Spec.Task)
+			which = fmt.Sprintf(message.NamedSignal, first.Spec.Task)
 		}
 	}
 	if more > 0 {
-		which += fmt.Sprintf(" and %d more", more)
+		which = fmt.Sprintf(message.AndMore, which, more)
 	}
 	return which + again
 }
@@ -240,9 +241,9 @@ func (r *runs) unaskedReason(run *store.Run) string {
 	for step := range r.liveSteps(run.ID) {
 		asked[step.Spec.Task] = asked[step.Spec.Task] || step.Step.Kind == store.StepSignal
 	}
-	for _, message := range run.Steps().Signals {
-		if !asked[message.Name] {
-			return fmt.Sprintf("; signal %q has come, which it has not asked for", message.Name)
+	for _, signal := range run.Steps().Signals {
+		if !asked[signal.Name] {
+			return fmt.Sprintf("; "+message.UnreadSignal, signal.Name)
 		}
 	}
 	return ""
@@ -282,9 +283,9 @@ func (r *runs) turnReason(run *store.Run) (why string) {
 		}
 		switch before, waits := sc.WaitsFor(run.ID); {
 		case waits && before == run.ID:
-			why = "its turn has come, and it is about to start"
+			why = message.NextInSchedule
 		case waits:
-			why = fmt.Sprintf("it waits for its turn: run %v of its schedule has not ended", before)
+			why = fmt.Sprintf(message.BehindScheduleRun, before)
 		}
 	})
 	return why
@@ -300,7 +301,7 @@ func (r *runs) waitingReason(id store.RunID) (gate, reason string) {
 		switch q := st.Queue(run.Spec.Queue); run.Place {
 		case store.PlaceYielded:
 			if counted(st, run) {
-				reason = fmt.Sprintf("; it waits, and has given its place in queue %q to others", q.Name)
+				reason = fmt.Sprintf("; "+message.PermitReleased, q.Name)
 			}
 		case store.PlaceResuming:
 			gate, reason = goesOn(st, run, &q)
@@ -316,37 +317,40 @@ func goesOn(st *store.State, run *store.Run, q *store.QueueStats) (gate, reason 
 	most := st.Bounds(t.Name).Limit
 	switch {
 	case q.Limit > 0 && q.Leased-q.Yielded >= int(q.Limit):
-		return "queue_limit", fmt.Sprintf("; it has waited and goes on as soon as queue %q has room: it runs %d at a time and %d are running",
+		return "queue_limit", fmt.Sprintf("; "+message.ResumeAwaitsQueue,
 			q.Name, q.Limit, q.Leased-q.Yielded)
 	case most > 0 && t.Leased-t.Yielded >= int(most):
-		return "tenant_limit", fmt.Sprintf("; it has waited and goes on as soon as tenant %q has room: it runs %d at a time and %d are running",
+		return "tenant_limit", fmt.Sprintf("; "+message.ResumeAwaitsTenant,
 			run.Spec.Tenant, most, t.Leased-t.Yielded)
 	case run.Key != "":
-		return "key_limit", fmt.Sprintf("; it has waited and goes on as soon as no other run of key %q is at work in queue %q", run.Key, q.Name)
+		return "key_limit", fmt.Sprintf("; "+message.ResumeAwaitsKey, run.Key, q.Name)
 	}
-	return "", "; it has waited, and is about to go on"
+	return "", "; " + message.AboutToResume
 }
 
 // runningReason says how far a run is that a worker has and that is due. The handler is zero if its node has not answered.
 func runningReason(run *store.Run, h *worker.Running) string {
-	text := fmt.Sprintf("a worker has attempt %d", run.Attempt)
+	text := fmt.Sprintf(message.AttemptRunning, run.Attempt)
 	if !h.Since.IsZero() { // a worker elsewhere says only how far it is
-		text = fmt.Sprintf("attempt %d runs since %s", run.Attempt, h.Since.UTC().Format(time.RFC3339Nano))
+		text = fmt.Sprintf(message.AttemptRunningSince, run.Attempt, h.Since.UTC().Format(time.RFC3339Nano))
 	}
-	if h.Progress > 0 || h.Note != "" {
-		text += fmt.Sprintf(", %.0f %% done", 100*h.Progress)
-	}
-	if h.Note != "" {
-		text += ": " + h.Note
+	switch {
+	case h.Note != "":
+		return fmt.Sprintf(message.WithProgressNote, text, 100*h.Progress, h.Note)
+	case h.Progress > 0:
+		return fmt.Sprintf(message.WithProgress, text, 100*h.Progress)
 	}
 	return text
 }
 
 // finalWords say what became of a run.
 var finalWords = map[store.RunState]string{
-	store.Succeeded: "it has succeeded", store.Failed: "it has failed", store.Canceled: "it was canceled",
-	store.Expired: "it expired before it started", store.Skipped: "it was skipped",
+	store.Succeeded: message.RunSucceeded, store.Failed: message.RunFailed, store.Canceled: message.RunCanceled,
+	store.Expired: message.RunExpired, store.Skipped: message.RunSkipped,
 }
+
+// displayError returns the first line of a run's last error, worded for display.
+func displayError(run *store.Run) string { return message.Display(FirstLine(errorOf(run))) }
 
 // errorOf returns the text of a run's last error, "" if it has none.
 func errorOf(run *store.Run) string {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/internal/schedule/forecast"
 	"github.com/escapement-go/scheduler/internal/telemetry"
 	"github.com/escapement-go/scheduler/store"
@@ -27,7 +28,7 @@ type Health struct {
 }
 
 // ClockDoubt is a reason in [Health] that ends by itself, within minutes of the start.
-const ClockDoubt = "it is not known yet if the clock was right at the start: history is not dropped for its age, and runs that have expired by that clock wait"
+const ClockDoubt = message.ClockUnverified
 
 // roles are the values of Health's role. A node that has won its election counts as a candidate until it has applied all earlier entries.
 var roles = map[cluster.Role]string{
@@ -50,7 +51,7 @@ func (n *Node) Health() Health {
 
 	if n.past {
 		h.Role, h.Applied = "past", st.Applied
-		h.Reasons = []string{"it is the past, as it was at " + n.clock.Now().UTC().Format(time.RFC3339)}
+		h.Reasons = []string{fmt.Sprintf(message.HistoricalView, n.clock.Now().UTC().Format(time.RFC3339))}
 		return h
 	}
 
@@ -72,11 +73,11 @@ func (n *Node) Health() Health {
 	}
 	if r := n.pressure.look(); r != nil {
 		h.Pressure = r.level.String()
-		takes := "no runs of class Low, and none of tenants that have more than twice their share"
+		takes := message.SheddingLow
 		if r.level == red {
-			takes = "no new runs but those of class Critical"
+			takes = message.SheddingAll
 		}
-		h.Reasons = append(h.Reasons, fmt.Sprintf("%s: while this node leads it takes %s", r.why, takes))
+		h.Reasons = append(h.Reasons, fmt.Sprintf(message.Backpressure, r.why, takes))
 	}
 	h.Reasons = append(h.Reasons, lost(n.raft.Members())...)
 	if n.cfg.Undeclared != nil {
@@ -85,7 +86,7 @@ func (n *Node) Health() Health {
 	if b := n.copies.last.Load(); b != nil {
 		h.Backup = *b
 		if b.Error != "" {
-			h.Reasons = append(h.Reasons, "the last backup has failed: "+b.Error)
+			h.Reasons = append(h.Reasons, fmt.Sprintf(message.BackupFailed, b.Error))
 		}
 		var reasons []string
 		h.Backup.Since, reasons = n.copies.archive.reasons()
@@ -102,18 +103,18 @@ func (n *Node) Health() Health {
 // unable says what keeps a node from its work.
 func unable(st cluster.Status) (reasons []string) {
 	if st.Parked != nil {
-		reasons = append(reasons, "the node has stopped applying: "+st.Parked.Error())
+		reasons = append(reasons, fmt.Sprintf(message.ApplyStopped, st.Parked.Error()))
 	}
 	if st.Fault != nil {
-		reasons = append(reasons, "this node cannot write to its disk: "+st.Fault.Error())
+		reasons = append(reasons, fmt.Sprintf(message.DiskUnwritable, st.Fault.Error()))
 	} else if st.LeaderID == "" { // after a fault raft is opened again, and knows no leader meanwhile
-		reasons = append(reasons, "no leader is known: calls wait and nothing new starts")
+		reasons = append(reasons, message.NoLeader)
 	}
 	if st.Waits != "" {
-		reasons = append(reasons, "the node "+st.Waits)
+		reasons = append(reasons, fmt.Sprintf(message.NodeWaiting, st.Waits))
 	}
 	if st.Skewed {
-		reasons = append(reasons, "this machine's clock differs from the clocks of the other nodes")
+		reasons = append(reasons, message.ClockSkewed)
 	}
 	return reasons
 }
@@ -127,12 +128,12 @@ func lost(members []cluster.Member) (reasons []string) {
 	for _, m := range members {
 		if m.Silent >= while {
 			spare--
-			reasons = append(reasons, fmt.Sprintf("node %q has been out of contact since %s", m.ID, time.Now().Add(-m.Silent).UTC().Format("2006-01-02 15:04:05 MST")))
+			reasons = append(reasons, fmt.Sprintf(message.NodeUnreachable, m.ID, time.Now().Add(-m.Silent).UTC().Format("2006-01-02 15:04:05 MST")))
 		}
 	}
 	for i := range reasons {
 		if spare <= 0 {
-			reasons[i] += ": if another one is lost, nothing new starts"
+			reasons[i] += ": " + message.QuorumAtRisk
 		}
 	}
 	return reasons
@@ -163,18 +164,18 @@ func (n *Node) outline() (h Health, works bool) {
 	h.Role = "stopped"
 	switch phase {
 	case idle:
-		h.Reasons = []string{"it has not been started"}
+		h.Reasons = []string{message.NodeNotStarted}
 	case starting:
-		h.Role, h.Reasons = "starting", []string{"it " + step}
+		h.Role, h.Reasons = "starting", []string{fmt.Sprintf(message.NodeStarting, step)}
 		if raft != nil {
 			st := raft.Status()
-			h.Node, h.Leader, h.Applied, h.Reasons = st.ID, st.LeaderID, st.Applied, []string{"it " + cmp.Or(st.Waits, step)}
+			h.Node, h.Leader, h.Applied, h.Reasons = st.ID, st.LeaderID, st.Applied, []string{fmt.Sprintf(message.NodeStarting, cmp.Or(st.Waits, step))}
 		}
 	case running:
 	case stopping:
-		h.Reasons = []string{"it is shutting down"}
+		h.Reasons = []string{message.NodeShuttingDown}
 	case stopped:
-		h.Reasons = []string{"it was shut down"}
+		h.Reasons = []string{message.NodeShutDown}
 	}
 	return h, works
 }
@@ -184,39 +185,39 @@ func (n *Node) outline() (h Health, works bool) {
 func (n *Node) waiting() []string {
 	var unasked, silenced, lacking, unfit, unread, shut []string
 	for _, u := range n.dispatch.Unanswered() {
-		unasked = append(unasked, fmt.Sprintf("schedule %q waits: %s", u.Schedule, unanswered(u)))
+		unasked = append(unasked, fmt.Sprintf(message.ScheduleBlocked, u.Schedule, unanswered(u)))
 	}
 
 	for sc := range Walk(n, (*store.State).Silenced) {
-		silenced = append(silenced, fmt.Sprintf("schedule %q %s", sc.ID, forecast.Silenced(sc)))
+		silenced = append(silenced, fmt.Sprintf(message.ScheduleSkipping, sc.ID, forecast.Silenced(sc)))
 	}
 	for l := range Walk(n, (*store.State).Lacks) {
-		lacking = append(lacking, fmt.Sprintf("schedule %q does not tick: it waits for schedule %q, which does not exist", l.Schedule, l.After))
+		lacking = append(lacking, fmt.Sprintf(message.ScheduleMissingUpstream, l.Schedule, l.After))
 	}
 	for run := range Walk(n, (*store.State).Misfits) {
-		unfit = append(unfit, fmt.Sprintf("run %v waits for code that fits its steps: %s", run.ID, FirstLine(errorOf(run))))
+		unfit = append(unfit, fmt.Sprintf(message.StepsIncompatible, run.ID, FirstLine(errorOf(run))))
 	}
 	for u := range Walk(n, (*store.State).Unread) {
-		unread = append(unread, fmt.Sprintf("%d runs of task %q wait for code that can read their input: %s", u.Runs, u.Task, FirstLine(u.Error)))
+		unread = append(unread, fmt.Sprintf(message.InputUndecodable, u.Runs, u.Task, FirstLine(u.Error)))
 	}
 	for q := range Walk(n, (*store.State).AllQueues) {
 		if q.Shut.Pause > 0 {
-			shut = append(shut, fmt.Sprintf("queue %q is closed, since %d of %d attempts have failed: it lets one run through every %v",
+			shut = append(shut, fmt.Sprintf(message.BreakerProbing,
 				q.Name, q.Shut.Failed, q.Shut.Of, time.Duration(q.Shut.Pause)))
 		}
 	}
 
-	return slices.Concat(few(shut, "further queues are closed"), few(n.canariesOver(), "further releases have failed"), few(unasked, "further schedules wait for their triggers"),
-		n.unmanned(), few(silenced, "further schedules skip their ticks"), few(lacking, "further schedules wait for others that do not exist"),
-		few(unfit, "further runs wait for code that fits their steps"), few(unread, "further tasks wait for code that can read their input"))
+	return slices.Concat(few(shut, message.MoreBreakers), few(n.canariesOver(), message.MoreCanaries), few(unasked, message.MoreBlockedSchedules),
+		n.unmanned(), few(silenced, message.MoreSkippingSchedules), few(lacking, message.MoreMissingUpstream),
+		few(unfit, message.MoreIncompatibleRuns), few(unread, message.MoreUndecodableTasks))
 }
 
 // unmanned says for which tasks runs wait that no live worker could have, on the leader.
 func (n *Node) unmanned() (reasons []string) {
 	for of, runs := range n.dispatch.Unmanned() {
-		reasons = append(reasons, fmt.Sprintf("%d runs of task %q wait: %s", runs, of.Task, cmp.Or(of.Why, "no live worker has a handler")))
+		reasons = append(reasons, fmt.Sprintf(message.TaskUnschedulable, runs, of.Task, cmp.Or(of.Why, message.TaskNoHandler)))
 	}
-	return few(reasons, "further tasks have no worker")
+	return few(reasons, message.MoreUnschedulableTasks)
 }
 
 // warnOfUnmanned logs what unmanned says: once the workers have had time to come after a start, and then each hour. A task that was renamed with runs
@@ -243,18 +244,18 @@ func (h *host) stuck() (reasons []string) {
 		return nil
 	}
 	for _, x := range h.pool.Stuck() {
-		reasons = append(reasons, fmt.Sprintf("handler of task %q ignores the end of its context: run %v, since %s; the log has its stack",
+		reasons = append(reasons, fmt.Sprintf(message.HandlerStuck,
 			x.Task, x.ID, x.Since.UTC().Format("2006-01-02 15:04 MST")))
 	}
-	return few(reasons, "further handlers ignore the end of their contexts")
+	return few(reasons, message.MoreStuckHandlers)
 }
 
 // few returns the first ten reasons, sorted, and how many further ones there are.
-func few(reasons []string, further string) []string {
+func few(reasons []string, moreFormat string) []string {
 	const most = 10
 	slices.Sort(reasons)
 	if n := len(reasons) - most; n > 0 {
-		reasons = append(reasons[:most], fmt.Sprintf("%d %s", n, further))
+		reasons = append(reasons[:most], fmt.Sprintf(moreFormat, n))
 	}
 	return reasons
 }

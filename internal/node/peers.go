@@ -10,6 +10,7 @@ import (
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/dispatch"
+	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/internal/runlog"
 	"github.com/escapement-go/scheduler/internal/schedule/triggereval"
 	"github.com/escapement-go/scheduler/internal/session"
@@ -227,7 +228,7 @@ func (p *peers) unansweredHere(id string) string {
 }
 
 func unanswered(u dispatch.Unanswered) string {
-	return fmt.Sprintf("its trigger %q gives no answer for %v: %v", u.Trigger, u.For.Round(time.Second), u.Err)
+	return fmt.Sprintf(message.TriggerUnresponsive, u.Trigger, u.For.Round(time.Second), u.Err)
 }
 
 // Unanswered says why a schedule waits for its Go trigger; "" if it does not. Without a leader nothing is known.

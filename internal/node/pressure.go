@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -94,11 +95,11 @@ const (
 func (p *pressure) measures() []measure {
 	waits := p.raft.Strain()
 	all := []measure{{
-		waits.Seconds(), 1, 10, fmt.Sprintf("calls wait %v for the log", waits.Round(100*time.Millisecond)), waits,
+		waits.Seconds(), 1, 10, fmt.Sprintf(message.LogLatency, waits.Round(100*time.Millisecond)), waits,
 	}}
 	if live, most := heap(); most > 0 {
 		used := float64(live) / float64(most)
-		all = append(all, measure{used, 0.7, 0.85, fmt.Sprintf("%.0f %% of the memory is in use", 100*used), calmFor})
+		all = append(all, measure{used, 0.7, 0.85, fmt.Sprintf(message.MemoryUsed, 100*used), calmFor})
 	}
 	return all
 }
@@ -199,11 +200,11 @@ func (r *reading) refuses(spec *store.Spec) (what string) {
 	case spec.Priority == store.Critical, spec.Task == store.Locks: // who cannot have a lock cannot end what he does
 		return ""
 	case r.level == red:
-		return r.why + ", and only runs of class Critical are taken"
+		return fmt.Sprintf(message.RejectedNotCritical, r.why)
 	case spec.Priority == store.Low:
-		return r.why + ", and no runs of class Low are taken"
+		return fmt.Sprintf(message.RejectedLow, r.why)
 	case r.greedy[store.TenantQueue(spec.Tenant)]:
-		return fmt.Sprintf("%s, and tenant %q has more than twice its share of the runs that wait", r.why, spec.Tenant)
+		return fmt.Sprintf(message.RejectedOverShare, r.why, spec.Tenant)
 	}
 	return ""
 }

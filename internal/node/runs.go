@@ -12,6 +12,7 @@ import (
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/lists"
+	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/internal/telemetry"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -208,7 +209,7 @@ func (r *runs) Signal(ctx context.Context, id store.RunID, name string, value []
 		a := run.Answer()
 		return fmt.Errorf("%s has answered it already, at %s: %w", cmp.Or(a.By, "somebody"), time.Unix(0, a.At).UTC().Format(time.RFC3339), store.ErrConflict)
 	case run.State.Final():
-		return fmt.Errorf("it has ended as %v: %w", run.State, store.ErrConflict)
+		return fmt.Errorf(message.AlreadyFinished+": %w", run.State, store.ErrConflict)
 	}
 	return err
 }
@@ -221,7 +222,7 @@ func (r *runs) change(ctx context.Context, kind store.Kind, id store.RunID) erro
 		case err != nil:
 			return err
 		case run.State.Final() && (kind != store.KindRetryNow || run.State == store.Succeeded):
-			return fmt.Errorf("it has ended as %v: %w", run.State, store.ErrConflict)
+			return fmt.Errorf(message.AlreadyFinished+": %w", run.State, store.ErrConflict)
 		case run.State.Final():
 			if c, err = r.finalRow(ctx, id); err != nil {
 				return err

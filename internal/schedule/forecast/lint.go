@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/engine/cron"
+	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -59,10 +60,10 @@ func Lint(ctx context.Context, all []Schedule, now time.Time, past History) (fou
 
 		// All ticks that were wanted of a Go trigger have been asked for by now.
 		if sc.Rule != nil && sc.Rule.Err() != nil {
-			about.say(cron.Fault, RuleBlocked, "its ticks could not be looked at: "+sc.Rule.Err().Error())
+			about.say(cron.Fault, RuleBlocked, fmt.Sprintf(message.LintTicksUnavailable, sc.Rule.Err().Error()))
 		}
 		if sc.Declared != 0 && slices.Contains(past.Forgotten, sc.ID) { // otherwise it is one of the declarations given
-			about.say(cron.Warning, RuleForgotten, "it is no longer declared: DeleteSchedule, or scheduler.WithPrune()")
+			about.say(cron.Warning, RuleForgotten, message.LintUndeclared)
 		}
 	}
 	return found, nil
@@ -77,7 +78,7 @@ func neverAfter(all []Schedule) (found []Finding) {
 	for i := range all {
 		for _, other := range all[i].Trigger.After {
 			if !exists[other] {
-				notes{&all[i], &found}.say(cron.Warning, cron.RuleNever, fmt.Sprintf("it waits for schedule %q, which does not exist", other))
+				notes{&all[i], &found}.say(cron.Warning, cron.RuleNever, fmt.Sprintf(message.LintMissingUpstream, other))
 			}
 		}
 	}
@@ -104,11 +105,11 @@ func (n notes) say(severity cron.Severity, rule cron.Rule, text string) {
 // lint looks at a schedule alone.
 func (sc *Schedule) lint(now time.Time, took time.Duration, about notes) {
 	if sc.Rule == nil {
-		about.say(cron.Fault, RuleBlocked, "its trigger cannot be evaluated: "+sc.Fault.Error())
+		about.say(cron.Fault, RuleBlocked, fmt.Sprintf(message.LintBadTrigger, sc.Fault.Error()))
 		return
 	}
 	if sc.Skips >= store.ManySkips {
-		about.say(cron.Warning, RuleSilenced, "it "+Silenced(sc.Schedule))
+		about.say(cron.Warning, RuleSilenced, fmt.Sprintf(message.LintSkipping, Silenced(sc.Schedule)))
 	}
 
 	over := false // the expression has said already that there are no ticks any more
@@ -120,7 +121,7 @@ func (sc *Schedule) lint(now time.Time, took time.Duration, about notes) {
 	}
 	follows := sc.Trigger.Kind == store.TriggerDelay || sc.Trigger.Kind == store.TriggerAfterAll // its next tick depends on runs
 	if sc.Next == 0 && !follows && !over && sc.Rule.Err() == nil {
-		about.say(cron.Warning, cron.RuleOver, "it has no tick any more: its trigger, its calendars or its number of runs leave none")
+		about.say(cron.Warning, cron.RuleOver, message.LintNoTicks)
 	}
 	sc.lintDay(now.UnixNano(), took, about)
 }
@@ -128,7 +129,7 @@ func (sc *Schedule) lint(now time.Time, took time.Duration, about notes) {
 // Silenced says since when a schedule skips its ticks, and for which run.
 func Silenced(sc *store.Schedule) string {
 	run := sc.Live[0]
-	return fmt.Sprintf("has skipped %d ticks in a row: run %v has not ended since %s; set scheduler.Timeout if it should have",
+	return fmt.Sprintf(message.SkippedInARow,
 		sc.Skips, run, run.Time().UTC().Format("2006-01-02 15:04 MST"))
 }
 
@@ -152,7 +153,7 @@ func (sc *Schedule) lintDay(now int64, took time.Duration, about notes) {
 		if sc.MaxCount > 0 {
 			n = min(n, int(sc.MaxCount))
 		}
-		about.say(cron.Warning, RuleStorm, fmt.Sprintf("after an outage of a day, %d ticks or more are caught up at once: set a Pace", n))
+		about.say(cron.Warning, RuleStorm, fmt.Sprintf(message.LintCatchUpStorm, n))
 	}
 }
 
@@ -167,17 +168,17 @@ func (sc *Schedule) lintOverlap(gap, took time.Duration, about notes) {
 	}
 
 	what := map[store.Overlap]string{
-		store.OverlapSkip: "ticks will be skipped or merged", store.OverlapAllow: "runs will be beside each other",
-		store.OverlapQueue: "ticks will wait, and be skipped", store.OverlapReplace: "runs will be canceled",
+		store.OverlapSkip: message.LintOverlapSkips, store.OverlapAllow: message.LintOverlapAllows,
+		store.OverlapQueue: message.LintOverlapQueues, store.OverlapReplace: message.LintOverlapCancels,
 	}[sc.Overlap]
 	var why []string
 	if jitter > 0 {
-		why = append(why, fmt.Sprintf("a run starts up to %v after its tick", jitter))
+		why = append(why, fmt.Sprintf(message.LintJitter, jitter))
 	}
 	if took > 0 {
-		why = append(why, fmt.Sprintf("a run took %v lately", took.Round(time.Millisecond)))
+		why = append(why, fmt.Sprintf(message.LintDuration, took.Round(time.Millisecond)))
 	}
-	about.say(cron.Warning, RuleOverlaps, fmt.Sprintf("%s, and ticks are only %v apart: %s", strings.Join(why, ", "), gap, what))
+	about.say(cron.Warning, RuleOverlaps, fmt.Sprintf(message.LintOverlap, strings.Join(why, ", "), gap, what))
 }
 
 // hotMinutes finds the minutes of the coming week in which far more schedules start runs than in one of it on average.
@@ -205,7 +206,7 @@ func hotMinutes(ctx context.Context, all []Schedule, now time.Time) ([]Finding, 
 			f.Times = append(f.Times, m.Time)
 		}
 	}
-	f.Text = fmt.Sprintf("%d schedules start in the minute of %s, and many in %d minutes of the week: H or Jitter spreads them",
+	f.Text = fmt.Sprintf(message.LintHotMinute,
 		hottest.Schedules, hottest.Time.UTC().Format("2006-01-02 15:04 MST"), len(f.Times))
 	return []Finding{f}, nil
 }

@@ -5,6 +5,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/internal/schedule/trigger"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -46,7 +47,7 @@ func (b *Book) AddUndecided() {
 
 	switch {
 	case sc.Paused:
-		t.Outcome, t.Reason = store.TickPaused, "the schedule is paused"
+		t.Outcome, t.Reason = store.TickPaused, message.ScheduleIsPaused
 		if b.Rule != nil {
 			t.To = b.Rule.Last(sc.Next, b.Now())
 		}

@@ -6,6 +6,7 @@ import (
 	"sort"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -28,23 +29,22 @@ func (b *Book) Explain(at int64) (tick store.Tick, why string, err error) {
 func sentence(t *store.Tick) string {
 	why := ""
 	if t.Reason != "" {
-		why = ": " + t.Reason
+		why = ": " + message.Display(t.Reason)
 	}
 
 	switch t.Outcome {
 	case store.TickRan:
-		late := ""
 		if d := time.Duration(t.Late); d >= time.Second {
-			late = fmt.Sprintf(", %v late", d.Round(time.Second))
+			return fmt.Sprintf(message.TickRanLate, d.Round(time.Second), t.Run, t.Version) + why
 		}
-		return fmt.Sprintf("it ran%s, as run %v of version %d%s", late, t.Run, t.Version, why)
+		return fmt.Sprintf(message.TickRan, t.Run, t.Version) + why
 	case store.TickSkipped, store.TickMerged:
 		if !t.Run.IsZero() {
-			why += fmt.Sprintf(" (run %v)", t.Run)
+			why = fmt.Sprintf(message.WithRun, why, t.Run)
 		}
 	default: // the reason says it all
 	}
-	return fmt.Sprintf("it did not run, it was %v%s", t.Outcome, why)
+	return fmt.Sprintf(message.TickNotRun, t.Outcome) + why
 }
 
 // absence says why the ledger has nothing at a time. The first reason that holds is given: that the schedule or its trigger
@@ -56,40 +56,40 @@ func (b *Book) absence(at int64) string {
 
 	switch {
 	case sc.Deleted != 0 && at > sc.Deleted+now-b.Elapsed:
-		return "the schedule was deleted at " + b.text(sc.Deleted+b.Wall-b.Elapsed)
+		return fmt.Sprintf(message.ScheduleDeletedAt, b.text(sc.Deleted+b.Wall-b.Elapsed))
 	case sc.Trigger.Kind == store.TriggerCustom && at == sc.Next && at > now && !sc.Paused:
 		if why := b.Unanswered(); why != "" {
-			return b.toCome(at) + ", but " + why
+			return fmt.Sprintf(message.TickDueBut, b.toCome(at), why)
 		}
 		return b.toCome(at)
 	case b.Rule == nil:
-		return "this node cannot evaluate its trigger: " + b.Fault.Error()
+		return fmt.Sprintf(message.TriggerUnavailableHere, b.Fault.Error())
 	case wait != nil && wait.Since != 0:
-		return "the schedule had another trigger then; a tick that this had here waits for its turn" + b.turn()
+		return message.TickQueuedOldTrigger + b.turn()
 	case !interval && b.Rule.Next(at-1) != at:
 		return b.noTick(at)
 	case wait != nil:
-		return "it waits for its turn" + b.turn()
+		return message.TickQueued + b.turn()
 	case at < sc.CreatedAt+now-b.Wall:
-		return "the schedule was made later, at " + b.text(sc.CreatedAt)
+		return fmt.Sprintf(message.ScheduleCreatedLater, b.text(sc.CreatedAt))
 	case sc.Next == 0 && sc.MaxRuns > 0 && sc.Fired >= sc.MaxRuns:
-		return fmt.Sprintf("the schedule has made all the runs that it may: %d", sc.MaxRuns)
+		return fmt.Sprintf(message.MaxRunsReached, sc.MaxRuns)
 	case at > now && interval && b.upcoming(at) != at:
 		return b.noBeat(at)
 	case sc.Trigger.Kind == store.TriggerAfterAll && sc.Next == 0:
 		return b.waitsForOthers()
 	case at > now && sc.Paused:
-		return b.toCome(at) + ", but the schedule is paused"
+		return fmt.Sprintf(message.TickDueBut, b.toCome(at), message.ScheduleIsPaused)
 	case at > now:
 		return b.toCome(at)
 	case at == sc.Next:
-		return "its time has come, and it is about to be decided"
+		return message.TickDueNow
 	case interval:
-		return "it is no tick of the schedule, whose ticks are counted from the one before"
+		return message.NoIntervalTick
 	case sc.Since > 1:
-		return "the schedule had another trigger then, or its outcome is not kept any more"
+		return message.TickUnknown
 	}
-	return "its outcome is not kept any more"
+	return message.TickNotRetained
 }
 
 // turn says what holds up the first of the schedule's starts that wait for their turn; "" if nothing does.
@@ -98,15 +98,15 @@ func (b *Book) turn() string {
 	first := &sc.Waiting[0]
 	switch next := time.Duration(first.At - b.Elapsed + int64(time.Second) - 1).Truncate(time.Second); { // up to its last moment there is a reason
 	case sc.Paused:
-		return ": the schedule is paused"
+		return ": " + message.ScheduleIsPaused
 	case sc.Room() == 0 && sc.Overlap == store.OverlapAllow:
-		return fmt.Sprintf(": %d runs have not ended, and ticks are made up beside %d at most", len(sc.Live), store.MaxMadeUp-1)
+		return fmt.Sprintf(": "+message.CatchUpAtLimit, len(sc.Live), store.MaxMadeUp-1)
 	case sc.Room() == 0:
-		return fmt.Sprintf(": run %v has not ended", sc.Live[0])
+		return fmt.Sprintf(": "+message.RunUnfinished, sc.Live[0])
 	case next > 0 && first.Pace > 0:
-		return fmt.Sprintf(": one starts every %v, and the next one in %v", time.Duration(first.Pace), next)
+		return fmt.Sprintf(": "+message.CatchUpPaced, time.Duration(first.Pace), next)
 	case next > 0:
-		return fmt.Sprintf(": its queue or its tenant has as many runs waiting as it may, which is looked at again in %v", next)
+		return fmt.Sprintf(": "+message.CatchUpQueueFull, next)
 	}
 	return ""
 }
@@ -115,11 +115,11 @@ func (b *Book) turn() string {
 func (b *Book) waitsForOthers() string {
 	sc := b.Schedule
 	open := slices.DeleteFunc(slices.Clone(sc.Trigger.After), func(id string) bool { return slices.Contains(sc.Succeeded, id) })
-	return fmt.Sprintf("it is no tick of the schedule as far as is known: the next one comes once %q has succeeded, and %d more", open[0], len(open)-1)
+	return fmt.Sprintf(message.NoTickUntilUpstream, open[0], len(open)-1)
 }
 
 func (b *Book) toCome(at int64) string {
-	return fmt.Sprintf("it is to come in %v", time.Duration(at-b.Now()).Round(time.Second))
+	return fmt.Sprintf(message.TickDueIn, time.Duration(at-b.Now()).Round(time.Second))
 }
 
 // upcoming returns the first tick of an interval that is not before a time to come; 0 if there is none, or if it depends on
@@ -137,39 +137,37 @@ func (b *Book) upcoming(at int64) int64 {
 
 // noBeat says why an interval has no tick at a time to come.
 func (b *Book) noBeat(at int64) string {
-	const text = "it is no tick of the schedule"
 	if next := b.upcoming(at); next != 0 {
-		return text + ": the next one is at " + b.text(next)
+		return fmt.Sprintf(message.NoTickNextAt, b.text(next))
 	}
 	if b.Schedule.Trigger.Kind == store.TriggerDelay {
-		return text + " as far as is known: each is counted from the end of the run before"
+		return message.NoTickUntilRunEnds
 	}
-	return text
+	return message.NoTick
 }
 
 // noTick says why a time of day is no tick.
 func (b *Book) noTick(at int64) string {
-	text := "it is no tick of the schedule"
+	text := message.NoTick
 	if end := b.Rule.Excluded(at); end != 0 {
-		text = "a calendar of the trigger excludes it, up to " + b.text(end)
+		text = fmt.Sprintf(message.CalendarExcludes, b.text(end))
 	} else {
 		if next := b.Rule.Next(at); next != 0 {
-			text += ": the next one is at " + b.text(next)
+			text = fmt.Sprintf(message.NoTickNextAt, b.text(next))
 		}
-		if step := b.clockStep(at); step != "" {
-			text += ", and " + step
-		}
+		text = b.withClockChange(text, at)
 	}
 
 	// A Go trigger that has failed meanwhile says never to all questions.
 	if err := b.Rule.Err(); err != nil {
-		return "this node cannot evaluate its trigger: " + err.Error()
+		return fmt.Sprintf(message.TriggerUnavailableHere, err.Error())
 	}
 	return text
 }
 
-// clockStep says if the zone's offset changes within half a day of a time; "" if it does not.
-func (b *Book) clockStep(at int64) string {
+// withClockChange appends a note to text if the zone's UTC offset changes
+// within 12 hours of at.
+func (b *Book) withClockChange(text string, at int64) string {
 	const near = int64(12 * time.Hour)
 	offset := func(ns int64) int {
 		_, sec := time.Unix(0, ns).In(b.Zone).Zone()
@@ -177,17 +175,17 @@ func (b *Book) clockStep(at int64) string {
 	}
 	before, after := offset(at-near), offset(at+near)
 	if before == after {
-		return ""
+		return text
 	}
 
 	// The offset changes once in that day, so the second of the change is found by halving.
 	first := sort.Search(int(2*near/1e9), func(sec int) bool { return offset(at-near+int64(sec)*1e9) != before })
-	way := "forward"
+	format := message.ClockMovesForward
 	if after < before {
-		way = "back"
+		format = message.ClockMovesBack
 	}
-	return fmt.Sprintf("the clock of %v is put %s by %v at %s",
-		b.Zone, way, time.Duration(max(after-before, before-after))*time.Second, b.text(at-near+int64(first)*1e9))
+	return fmt.Sprintf(format, text,
+		b.Zone, time.Duration(max(after-before, before-after))*time.Second, b.text(at-near+int64(first)*1e9))
 }
 
 func (b *Book) text(ns int64) string {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/dispatch"
+	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/schedule/schedfile"
 	"github.com/escapement-go/scheduler/internal/schedule/triggereval"
@@ -84,14 +85,14 @@ func (k *Keeper) Start(ctx context.Context) error {
 // Reasons says what is declared and not in force.
 func (k *Keeper) Reasons() (reasons []string) {
 	if fault := k.fault.Load(); fault != nil {
-		reasons = append(reasons, "the schedule files are not in force: "+(*fault).Error())
+		reasons = append(reasons, fmt.Sprintf(message.ScheduleFilesRejected, (*fault).Error()))
 	}
 	if fault := k.unheard.Load(); fault != nil {
-		reasons = append(reasons, "schedules are as they were last: "+(*fault).Error())
+		reasons = append(reasons, fmt.Sprintf(message.SchedulesUnchanged, (*fault).Error()))
 	}
 	for _, held := range []*atomic.Pointer[error]{&k.codeHeld, &k.filesHeld} {
 		if fault := held.Load(); fault != nil {
-			reasons = append(reasons, "not in force yet: "+(*fault).Error())
+			reasons = append(reasons, fmt.Sprintf(message.DeclarationPending, (*fault).Error()))
 		}
 	}
 	return reasons

@@ -56,8 +56,9 @@ var Escapement = Table{
 		// Pure cores.
 		{Path: "engine", Pure: true},
 		// The zones that cron has loaded are the same for every reader, and never change: a sync.Map of them is no state.
-		{Path: "engine/cron", Pure: true, But: []string{"sync"}, May: []string{"internal/suggest"}},
+		{Path: "engine/cron", Pure: true, But: []string{"sync"}, May: []string{"internal/message", "internal/suggest"}},
 		{Path: "dag", Pure: true},
+		{Path: "internal/message", Pure: true},
 		{Path: "store", Pure: true, May: []string{"dag"}},
 		{Path: "internal/suggest", Pure: true},
 
@@ -84,9 +85,9 @@ var Escapement = Table{
 		{Path: "internal/schedule/trigger", May: []string{"store", "engine/cron"}},
 
 		// The ledger is read by the rule that made it.
-		{Path: "internal/schedule/ledger", Pure: true, May: []string{"store", "internal/schedule/trigger"}},
+		{Path: "internal/schedule/ledger", Pure: true, May: []string{"internal/message", "store", "internal/schedule/trigger"}},
 
-		{Path: "internal/schedule/forecast", Pure: true, May: []string{"store", "engine/cron", "internal/schedule/trigger"}},
+		{Path: "internal/schedule/forecast", Pure: true, May: []string{"internal/message", "store", "engine/cron", "internal/schedule/trigger"}},
 
 		// Go triggers fail as handlers do.
 		{Path: "internal/schedule/triggereval", May: []string{"store", "engine/cron", "worker", "internal/dispatch", "internal/schedule/trigger"}},
@@ -157,7 +158,7 @@ var Escapement = Table{
 		}},
 	},
 
-	Everyone: []string{"internal/clock", "internal/disk"},
+	Everyone: []string{"internal/clock", "internal/disk", "internal/message"},
 
 	Homes: []Home{
 		{"github.com/hashicorp/raft", []string{"cluster", "cluster/seglog", "internal/test/sim"}, "Raft is known to cluster alone; a simulated disk keeps its log"},
