@@ -143,6 +143,9 @@ type Enqueue struct {
 	// of the history. It is refused with [CodeOutdated] if that is too long ago.
 	AsOf  uint64 `msg:"a,omitempty"`
 	Named bool   `msg:"n,omitempty"` // IDs are of the caller's making: others may ask for them too
+
+	// Signal is placed in the inbox of the first run. It requires format level 2.
+	Signal *Signal `msg:"ws,omitempty"`
 }
 
 // NewRun is a run to be. Its ID is minted by the client, so that a call of
@@ -190,7 +193,8 @@ type Report struct {
 	Delay    int64   `msg:"d,omitempty"` // ns; OutcomeRetryAfter and OutcomeSnoozed: asked for by the handler; OutcomeReleased: by the worker
 	Backoff  int64   `msg:"j,omitempty"` // ns; OutcomeFailed, OutcomeUnreadable: stamped by the leader with [Retry.Delay]
 
-	Awaits []RunID `msg:"a,omitempty"` // OutcomeWaits: the steps whose ends the handler waits for
+	Awaits    []RunID `msg:"a,omitempty"`  // OutcomeWaits: the steps whose ends the handler waits for
+	AwaitsAny bool    `msg:"wa,omitempty"` // one of Awaits is enough; requires format level 2
 
 	// Follow is the step whose result is the run's, if the handler has left the rest to its steps. Followed says that it
 	// has ended already, and that Result is its result.

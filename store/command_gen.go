@@ -2702,8 +2702,8 @@ func (z EndSession) Msgsize() (s int) {
 func (z *Enqueue) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(4)
-	var zb0001Mask uint8 /* 4 bits */
+	zb0001Len := uint32(5)
+	var zb0001Mask uint8 /* 5 bits */
 	_ = zb0001Mask
 	if z.AsOf == 0 {
 		zb0001Len--
@@ -2712,6 +2712,10 @@ func (z *Enqueue) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Named == false {
 		zb0001Len--
 		zb0001Mask |= 0x8
+	}
+	if z.Signal == nil {
+		zb0001Len--
+		zb0001Mask |= 0x10
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -2743,6 +2747,19 @@ func (z *Enqueue) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "n"
 			o = append(o, 0xa1, 0x6e)
 			o = msgp.AppendBool(o, z.Named)
+		}
+		if (zb0001Mask & 0x10) == 0 { // if not omitted
+			// string "ws"
+			o = append(o, 0xa2, 0x77, 0x73)
+			if z.Signal == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Signal.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Signal")
+					return
+				}
+			}
 		}
 	}
 	return
@@ -2816,6 +2833,23 @@ func (z *Enqueue) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Named")
 				return
 			}
+		case "ws":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Signal = nil
+			} else {
+				if z.Signal == nil {
+					z.Signal = new(Signal)
+				}
+				bts, err = z.Signal.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Signal")
+					return
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -2838,7 +2872,12 @@ func (z *Enqueue) Msgsize() (s int) {
 	for za0002 := range z.Runs {
 		s += z.Runs[za0002].Msgsize()
 	}
-	s += 2 + msgp.Uint64Size + 2 + msgp.BoolSize
+	s += 2 + msgp.Uint64Size + 2 + msgp.BoolSize + 3
+	if z.Signal == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Signal.Msgsize()
+	}
 	return
 }
 
@@ -4364,8 +4403,8 @@ func (z *RearmTick) Msgsize() (s int) {
 func (z *Report) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(13)
-	var zb0001Mask uint16 /* 13 bits */
+	zb0001Len := uint32(14)
+	var zb0001Mask uint16 /* 14 bits */
 	_ = zb0001Mask
 	if z.Started == 0 {
 		zb0001Len--
@@ -4399,13 +4438,17 @@ func (z *Report) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x400
 	}
-	if z.Follow.IsZero() {
+	if z.AwaitsAny == false {
 		zb0001Len--
 		zb0001Mask |= 0x800
 	}
-	if z.Followed == false {
+	if z.Follow.IsZero() {
 		zb0001Len--
 		zb0001Mask |= 0x1000
+	}
+	if z.Followed == false {
+		zb0001Len--
+		zb0001Mask |= 0x2000
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -4477,6 +4520,11 @@ func (z *Report) MarshalMsg(b []byte) (o []byte, err error) {
 			}
 		}
 		if (zb0001Mask & 0x800) == 0 { // if not omitted
+			// string "wa"
+			o = append(o, 0xa2, 0x77, 0x61)
+			o = msgp.AppendBool(o, z.AwaitsAny)
+		}
+		if (zb0001Mask & 0x1000) == 0 { // if not omitted
 			// string "w"
 			o = append(o, 0xa1, 0x77)
 			o, err = z.Follow.MarshalMsg(o)
@@ -4485,7 +4533,7 @@ func (z *Report) MarshalMsg(b []byte) (o []byte, err error) {
 				return
 			}
 		}
-		if (zb0001Mask & 0x1000) == 0 { // if not omitted
+		if (zb0001Mask & 0x2000) == 0 { // if not omitted
 			// string "x"
 			o = append(o, 0xa1, 0x78)
 			o = msgp.AppendBool(o, z.Followed)
@@ -4591,6 +4639,12 @@ func (z *Report) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "wa":
+			z.AwaitsAny, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "AwaitsAny")
+				return
+			}
 		case "w":
 			bts, err = z.Follow.UnmarshalMsg(bts)
 			if err != nil {
@@ -4621,7 +4675,7 @@ func (z *Report) Msgsize() (s int) {
 	for za0001 := range z.Awaits {
 		s += z.Awaits[za0001].Msgsize()
 	}
-	s += 2 + z.Follow.Msgsize() + 2 + msgp.BoolSize
+	s += 3 + msgp.BoolSize + 2 + z.Follow.Msgsize() + 2 + msgp.BoolSize
 	return
 }
 

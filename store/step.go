@@ -34,6 +34,10 @@ type Step struct {
 	UndoWithParent bool      `msg:"cu,omitempty"` // when it succeeds, its parent adopts its [StepUndo] steps
 	Adoption       *Adoption `msg:"co,omitempty"` // nil unless an ancestor has adopted this step
 
+	More   *StepMore `msg:"wm,omitempty"`
+	Marker bool      `msg:"wk,omitempty"` // a [StepValue] that records the outcome of a wait rather than work
+	Nested bool      `msg:"wn,omitempty"` // declared inside an inline step, so a replay may not declare it again
+
 	tie *tie // nil unless the step is live
 }
 
@@ -85,6 +89,9 @@ type Steps struct {
 	HoldsKey      bool            `msg:"ck,omitempty"` // counts against [Queue].KeyLimit during its cleanup
 	FailedCleanup []FailedCleanup `msg:"cf,omitempty"` // of the run and its descendants, in order of failure
 	Published     *Published      `msg:"cp,omitempty"`
+
+	Waits     *Waits `msg:"ww,omitempty"`
+	AwaitsAny bool   `msg:"wa,omitempty"` // the first of Awaits to finish resumes the handler
 }
 
 // A RevokedLease identifies an attempt that was canceled or timed out, and
@@ -116,6 +123,11 @@ type Signal struct {
 	Value []byte `msg:"v"`
 	By    string `msg:"b,omitempty"` // who has sent it; the state notes that, and the time
 	At    int64  `msg:"t,omitempty"` // ns wall
+
+	// The following fields require format level 2.
+
+	Key    string `msg:"wk,omitempty"` // idempotency key; only set in commands
+	Direct bool   `msg:"wd,omitempty"` // addressed to a step rather than to its run; set by the state
 }
 
 // Bounds of a run's steps.
@@ -144,6 +156,8 @@ type AddSteps struct {
 	// Publish replaces the run's published state. A command that sets it adds
 	// no steps. It requires format level 2.
 	Publish *Published `msg:"cp,omitempty"`
+
+	Waits *WaitUpdate `msg:"ww,omitempty"` // requires format level 2
 }
 
 // NewStep is a step to be. Its Number and Parent are given to it.

@@ -10,8 +10,8 @@ import (
 func (z *AddSteps) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(6)
-	var zb0001Mask uint8 /* 6 bits */
+	zb0001Len := uint32(7)
+	var zb0001Mask uint8 /* 7 bits */
 	_ = zb0001Mask
 	if z.Before == 0 {
 		zb0001Len--
@@ -20,6 +20,10 @@ func (z *AddSteps) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Publish == nil {
 		zb0001Len--
 		zb0001Mask |= 0x20
+	}
+	if z.Waits == nil {
+		zb0001Len--
+		zb0001Mask |= 0x40
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -73,6 +77,19 @@ func (z *AddSteps) MarshalMsg(b []byte) (o []byte, err error) {
 				// string "n"
 				o = append(o, 0xa1, 0x6e)
 				o = msgp.AppendUint64(o, z.Publish.Seq)
+			}
+		}
+		if (zb0001Mask & 0x40) == 0 { // if not omitted
+			// string "ww"
+			o = append(o, 0xa2, 0x77, 0x77)
+			if z.Waits == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Waits.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Waits")
+					return
+				}
 			}
 		}
 	}
@@ -205,6 +222,23 @@ func (z *AddSteps) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					}
 				}
 			}
+		case "ww":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Waits = nil
+			} else {
+				if z.Waits == nil {
+					z.Waits = new(WaitUpdate)
+				}
+				bts, err = z.Waits.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Waits")
+					return
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -232,6 +266,12 @@ func (z *AddSteps) Msgsize() (s int) {
 		s += msgp.NilSize
 	} else {
 		s += 1 + 2 + msgp.BytesPrefixSize + len(z.Publish.Value) + 2 + msgp.Uint64Size + 2 + msgp.Uint64Size
+	}
+	s += 3
+	if z.Waits == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Waits.Msgsize()
 	}
 	return
 }
@@ -761,8 +801,8 @@ func (z *SendSignal) Msgsize() (s int) {
 func (z *Signal) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(4)
-	var zb0001Mask uint8 /* 4 bits */
+	zb0001Len := uint32(6)
+	var zb0001Mask uint8 /* 6 bits */
 	_ = zb0001Mask
 	if z.By == "" {
 		zb0001Len--
@@ -771,6 +811,14 @@ func (z *Signal) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.At == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x8
+	}
+	if z.Key == "" {
+		zb0001Len--
+		zb0001Mask |= 0x10
+	}
+	if z.Direct == false {
+		zb0001Len--
+		zb0001Mask |= 0x20
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -792,6 +840,16 @@ func (z *Signal) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "t"
 			o = append(o, 0xa1, 0x74)
 			o = msgp.AppendInt64(o, z.At)
+		}
+		if (zb0001Mask & 0x10) == 0 { // if not omitted
+			// string "wk"
+			o = append(o, 0xa2, 0x77, 0x6b)
+			o = msgp.AppendString(o, z.Key)
+		}
+		if (zb0001Mask & 0x20) == 0 { // if not omitted
+			// string "wd"
+			o = append(o, 0xa2, 0x77, 0x64)
+			o = msgp.AppendBool(o, z.Direct)
 		}
 	}
 	return
@@ -839,6 +897,18 @@ func (z *Signal) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "At")
 				return
 			}
+		case "wk":
+			z.Key, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Key")
+				return
+			}
+		case "wd":
+			z.Direct, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Direct")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -853,7 +923,7 @@ func (z *Signal) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Signal) Msgsize() (s int) {
-	s = 1 + 2 + msgp.StringPrefixSize + len(z.Name) + 2 + msgp.BytesPrefixSize + len(z.Value) + 2 + msgp.StringPrefixSize + len(z.By) + 2 + msgp.Int64Size
+	s = 1 + 2 + msgp.StringPrefixSize + len(z.Name) + 2 + msgp.BytesPrefixSize + len(z.Value) + 2 + msgp.StringPrefixSize + len(z.By) + 2 + msgp.Int64Size + 3 + msgp.StringPrefixSize + len(z.Key) + 3 + msgp.BoolSize
 	return
 }
 
@@ -861,8 +931,8 @@ func (z *Signal) Msgsize() (s int) {
 func (z *Step) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(12)
-	var zb0001Mask uint16 /* 12 bits */
+	zb0001Len := uint32(15)
+	var zb0001Mask uint16 /* 15 bits */
 	_ = zb0001Mask
 	if z.Kind == 0 {
 		zb0001Len--
@@ -899,6 +969,18 @@ func (z *Step) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Adoption == nil {
 		zb0001Len--
 		zb0001Mask |= 0x800
+	}
+	if z.More == nil {
+		zb0001Len--
+		zb0001Mask |= 0x1000
+	}
+	if z.Marker == false {
+		zb0001Len--
+		zb0001Mask |= 0x2000
+	}
+	if z.Nested == false {
+		zb0001Len--
+		zb0001Mask |= 0x4000
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -990,6 +1072,29 @@ func (z *Step) MarshalMsg(b []byte) (o []byte, err error) {
 					o = msgp.AppendUint32(o, z.Adoption.Path[za0002])
 				}
 			}
+		}
+		if (zb0001Mask & 0x1000) == 0 { // if not omitted
+			// string "wm"
+			o = append(o, 0xa2, 0x77, 0x6d)
+			if z.More == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.More.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "More")
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x2000) == 0 { // if not omitted
+			// string "wk"
+			o = append(o, 0xa2, 0x77, 0x6b)
+			o = msgp.AppendBool(o, z.Marker)
+		}
+		if (zb0001Mask & 0x4000) == 0 { // if not omitted
+			// string "wn"
+			o = append(o, 0xa2, 0x77, 0x6e)
+			o = msgp.AppendBool(o, z.Nested)
 		}
 	}
 	return
@@ -1159,6 +1264,35 @@ func (z *Step) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					}
 				}
 			}
+		case "wm":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.More = nil
+			} else {
+				if z.More == nil {
+					z.More = new(StepMore)
+				}
+				bts, err = z.More.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "More")
+					return
+				}
+			}
+		case "wk":
+			z.Marker, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Marker")
+				return
+			}
+		case "wn":
+			z.Nested, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Nested")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -1183,6 +1317,13 @@ func (z *Step) Msgsize() (s int) {
 	} else {
 		s += 1 + 2 + z.Adoption.Owner.Msgsize() + 2 + msgp.ArrayHeaderSize + (len(z.Adoption.Path) * (msgp.Uint32Size))
 	}
+	s += 3
+	if z.More == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.More.Msgsize()
+	}
+	s += 3 + msgp.BoolSize + 3 + msgp.BoolSize
 	return
 }
 
@@ -1246,8 +1387,8 @@ func (z StepWhen) Msgsize() (s int) {
 func (z *Steps) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(15)
-	var zb0001Mask uint16 /* 15 bits */
+	zb0001Len := uint32(17)
+	var zb0001Mask uint32 /* 17 bits */
 	_ = zb0001Mask
 	if z.Awaits == nil {
 		zb0001Len--
@@ -1301,8 +1442,16 @@ func (z *Steps) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x4000
 	}
+	if z.Waits == nil {
+		zb0001Len--
+		zb0001Mask |= 0x8000
+	}
+	if z.AwaitsAny == false {
+		zb0001Len--
+		zb0001Mask |= 0x10000
+	}
 	// variable map header, size zb0001Len
-	o = append(o, 0x80|uint8(zb0001Len))
+	o = msgp.AppendMapHeader(o, zb0001Len)
 
 	// skip if no fields are to be emitted
 	if zb0001Len != 0 {
@@ -1465,6 +1614,24 @@ func (z *Steps) MarshalMsg(b []byte) (o []byte, err error) {
 				o = append(o, 0xa1, 0x6e)
 				o = msgp.AppendUint64(o, z.Published.Seq)
 			}
+		}
+		if (zb0001Mask & 0x8000) == 0 { // if not omitted
+			// string "ww"
+			o = append(o, 0xa2, 0x77, 0x77)
+			if z.Waits == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Waits.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Waits")
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x10000) == 0 { // if not omitted
+			// string "wa"
+			o = append(o, 0xa2, 0x77, 0x61)
+			o = msgp.AppendBool(o, z.AwaitsAny)
 		}
 	}
 	return
@@ -1759,6 +1926,29 @@ func (z *Steps) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					}
 				}
 			}
+		case "ww":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Waits = nil
+			} else {
+				if z.Waits == nil {
+					z.Waits = new(Waits)
+				}
+				bts, err = z.Waits.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Waits")
+					return
+				}
+			}
+		case "wa":
+			z.AwaitsAny, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "AwaitsAny")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -1773,7 +1963,7 @@ func (z *Steps) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Steps) Msgsize() (s int) {
-	s = 1 + 2 + msgp.Uint32Size + 2 + msgp.ArrayHeaderSize
+	s = 3 + 2 + msgp.Uint32Size + 2 + msgp.ArrayHeaderSize
 	for za0001 := range z.Awaits {
 		s += z.Awaits[za0001].Msgsize()
 	}
@@ -1799,5 +1989,12 @@ func (z *Steps) Msgsize() (s int) {
 	} else {
 		s += 1 + 2 + msgp.BytesPrefixSize + len(z.Published.Value) + 2 + msgp.Uint64Size + 2 + msgp.Uint64Size
 	}
+	s += 3
+	if z.Waits == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Waits.Msgsize()
+	}
+	s += 3 + msgp.BoolSize
 	return
 }

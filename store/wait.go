@@ -1,0 +1,131 @@
+package store
+
+import "slices"
+
+// The records in this file require format level 2.
+
+// Waits records what a run's handler did with the outcomes of its steps, and
+// what became of its signals. It is immutable and survives a retry of the run.
+type Waits struct {
+	// Handled holds the steps whose outcome the handler has moved past:
+	// failures that a retry must not repeat, and signals that were decoded.
+	Handled StepSet `msg:"h,omitempty"`
+	// Causes holds the handled failures that ended the last attempt after all.
+	// Retrying the finished run moves them to Repeat.
+	Causes []RunID `msg:"c,omitempty"`
+	Repeat []RunID `msg:"r,omitempty"`
+
+	Withdrawn  StepSet  `msg:"w,omitempty"` // see [Withdrawal]
+	Rejected   []Signal `msg:"x,omitempty"` // the latest undecodable signals
+	SignalKeys []uint64 `msg:"k,omitempty"` // hashes of the latest idempotency keys
+
+	Origin      RunID         `msg:"o,omitzero"` // first run of the chain that this run continues
+	Next        *Continuation `msg:"n,omitempty"`
+	ContinuedAs RunID         `msg:"s,omitzero"` // replaces Next once the successor exists
+}
+
+// A WaitUpdate changes a run's [Waits] as part of [AddSteps], before the steps
+// are added. Applying it twice has the same effect as applying it once.
+type WaitUpdate struct {
+	Handled  []uint32      `msg:"h,omitempty"` // step numbers to add
+	Causes   []RunID       `msg:"c,omitempty"` // replaces the stored list
+	Withdraw []Withdrawal  `msg:"w,omitempty"`
+	Next     *Continuation `msg:"n,omitempty"`
+
+	// Resume lists unsuccessful child workflows that continue where they
+	// stopped, because their parent was retried.
+	Resume []RunCommand `msg:"r,omitempty"`
+}
+
+// A Withdrawal retires a signal wait whose signal the handler did not read.
+// Without a Signal, the step must be live and is canceled. Otherwise the step
+// has received Signal, which returns to the run's inbox or is set aside.
+type Withdrawal struct {
+	Step     RunID   `msg:"i"`
+	Number   uint32  `msg:"#"`
+	Signal   *Signal `msg:"s,omitempty"`
+	Rejected bool    `msg:"x,omitempty"` // Signal is undecodable
+}
+
+// A Continuation describes the run that replaces its predecessor if the attempt
+// with the given fence succeeds.
+type Continuation struct {
+	Run   RunID  `msg:"i"`
+	Fence uint64 `msg:"g"`
+	Input []byte `msg:"n,omitempty"`
+}
+
+// StepMore holds the fields that few steps have. It is immutable.
+type StepMore struct {
+	// Shape describes the values that a [StepSignal] accepts, as a JSON
+	// prototype: null matches anything, 0 an integer, 0.5 any number, and the
+	// key "*" every member of an object. Empty accepts all values.
+	Shape string `msg:"s,omitempty"`
+	// ExpireAt is the expiry, in ns elapsed, that a [StepSignal] inherits from
+	// the withdrawn wait that it replaces.
+	ExpireAt int64 `msg:"x,omitempty"`
+	// Positions counts the unnamed waits made inside a [StepValue], which a
+	// replay skips.
+	Positions []Position `msg:"p,omitempty"`
+	// Resumed is the parent's [RunMore].Revived when the step last resumed.
+	Resumed uint32 `msg:"r,omitempty"`
+}
+
+// A Position counts waits in a sequence that is identified by order.
+type Position struct {
+	Sequence string `msg:"s"`
+	Count    uint32 `msg:"n"`
+}
+
+// A StepSet is an immutable bitmap of step numbers.
+type StepSet []uint64
+
+// Has reports whether the set contains a step number.
+func (s StepSet) Has(number uint32) bool {
+	return int(number/64) < len(s) && s[number/64]&(1<<(number%64)) != 0
+}
+
+// With returns the set with the given numbers added.
+func (s StepSet) With(numbers ...uint32) StepSet {
+	if len(numbers) == 0 {
+		return s
+	}
+	set := make(StepSet, max(len(s), int(slices.Max(numbers)/64)+1))
+	copy(set, s)
+	for _, n := range numbers {
+		set[n/64] |= 1 << (n % 64)
+	}
+	return set
+}
+
+// noWaits is shared by the runs that have no Waits.
+var noWaits Waits
+
+// Waits returns the run's wait state. It is never nil and must not be modified.
+func (r *Run) Waits() *Waits {
+	if st := r.Steps(); st != nil && st.Waits != nil {
+		return st.Waits
+	}
+	return &noWaits
+}
+
+// waits replaces st.Waits with a copy that may be modified until the run is
+// published.
+func (st *Steps) waits() *Waits {
+	w := new(Waits)
+	if st.Waits != nil {
+		*w = *st.Waits
+	}
+	st.Waits = w
+	return w
+}
+
+// retried returns the wait state with which a finished run is retried.
+func (w *Waits) retried() *Waits {
+	if w == nil {
+		return nil
+	}
+	n := *w
+	n.Repeat, n.Causes, n.Next = slices.Concat(w.Repeat, w.Causes), nil, nil
+	return &n
+}
