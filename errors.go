@@ -62,7 +62,15 @@ var (
 	// ErrInHandler means that a handler has called [Scheduler.Shutdown], which waits
 	// for the handler, without a deadline that would end this.
 	ErrInHandler = node.ErrInHandler
+	// ErrFormatLevel means that the call uses a feature that some nodes of the
+	// cluster do not support yet; see [LevelError].
+	ErrFormatLevel = store.ErrFormatLevel
 )
+
+// LevelError reports that a feature is unavailable until every node of the
+// cluster has been upgraded. The rejected call had no effect. It wraps
+// [ErrFormatLevel].
+type LevelError = store.LevelError
 
 // errNoClient is for a call without a scheduler.
 var errNoClient = fmt.Errorf("there is no scheduler, the Client is nil: %w", ErrInvalid)

@@ -593,6 +593,7 @@ func withParts(p bridge.Parts) Option {
 			c.OpenLog, c.Storage = func(string) (cluster.LogStore, error) { return p.OpenLog() }, p.Storage
 		}
 		c.Behind = cmp.Or(p.Behind, c.Behind)
+		c.MaxLevel = cmp.Or(p.MaxLevel, c.MaxLevel)
 		if p.Alone {
 			c.Cluster = nil
 		}

@@ -71,12 +71,15 @@ func (c *caretaker) news(meta *store.Meta, members raft.Configuration) *store.Se
 		set.Put = append(set.Put, c.founding.founders...)
 	}
 
-	level := uint16(store.FormatLevel)
+	level := c.cfg.MaxLevel
 	for _, s := range members.Servers {
 		rec, _ := meta.Node(string(s.ID))
 		now := c.recordOf(string(s.ID), meta)
 		if now != rec && !slices.ContainsFunc(set.Put, func(r store.NodeRecord) bool { return r.ID == now.ID }) {
 			set.Put = append(set.Put, now)
+		}
+		if i := slices.IndexFunc(set.Put, func(r store.NodeRecord) bool { return r.ID == string(s.ID) }); i >= 0 && now.Level == 0 {
+			now = set.Put[i] // reported during bootstrap, so a new cluster starts at its final level
 		}
 		level = min(level, now.Level) // 0 for one that nothing is known of
 	}

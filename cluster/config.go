@@ -121,6 +121,11 @@ type Setup struct {
 	// (256 MiB), for followers that fell behind.
 	TrailingBytes int64
 
+	// MaxLevel is the highest format level this node agrees to, and so holds the
+	// whole cluster at that level. It cannot lower a level that is already active.
+	// Default: [store.FormatLevel].
+	MaxLevel uint16
+
 	// Archived returns the index up to which an archive has the log. What it lacks stays in the log, up to [MaxHeldBack] bytes
 	// more than otherwise. nil: there is none. It is called on the flusher's goroutine and must not block.
 	Archived func() uint64
@@ -192,6 +197,7 @@ func (c Setup) withDefaults() (Setup, error) {
 	setDefault(&c.Election, DefaultElection)
 	setDefault(&c.Lease, DefaultLease)
 	setDefault(&c.MaxBatchBytes, DefaultMaxBatchBytes)
+	setDefault(&c.MaxLevel, store.FormatLevel)
 	setDefault(&c.Depth, DefaultDepth)
 	setDefault(&c.MaxWaiting, DefaultMaxWaiting)
 	setDefault(&c.MaxUnflushed, DefaultMaxUnflushed)
@@ -218,6 +224,7 @@ func (c Setup) withDefaults() (Setup, error) {
 	bad(c.ID == "", "no ID")
 	bad(c.Storage == nil, "no Storage")
 	bad(c.MaxBatchBytes < 0 || c.MaxBatchBytes > MaxEntryBytes, "batch of %d bytes is not in 1…%d", c.MaxBatchBytes, MaxEntryBytes)
+	bad(c.MaxLevel > store.FormatLevel, "MaxLevel must be at most %d, got %d", store.FormatLevel, c.MaxLevel)
 	bad(c.Depth < 1 || c.Depth > 4, "depth %d is not in 1…4", c.Depth)
 	bad(c.MaxWaiting < 0 || c.MaxUnflushed < 0 || c.TrailingBytes < 0, "negative bound")
 	return c, errors.Join(found...)

@@ -265,7 +265,7 @@ func (f *founding) askToJoin(ctx context.Context, conn net.Conn, w *welcome) (te
 		conn = to
 	}
 
-	reply, err := request(ctx, conn, &joinRequest{Level: store.FormatLevel, Observer: f.node.cfg.Cluster.Observer})
+	reply, err := request(ctx, conn, &joinRequest{Level: f.node.cfg.MaxLevel, Observer: f.node.cfg.Cluster.Observer})
 	if err != nil {
 		return err.Error(), false
 	}

@@ -17,7 +17,7 @@ func (l *links) judge(h *hello) welcome {
 	meta := n.replica.meta()
 	cluster := meta.Cluster
 	w := welcome{
-		Cluster: cluster, From: n.cfg.ID, Incarnation: n.incarnation, Process: l.process, Level: store.FormatLevel,
+		Cluster: cluster, From: n.cfg.ID, Incarnation: n.incarnation, Process: l.process, Level: n.cfg.MaxLevel,
 		Founded: n.founding.begun.Load(), Member: n.membership.knows(meta, h), Stranger: n.membership.removed(meta, h),
 	}
 	w.Leader, w.LeaderAddress = n.leader()

@@ -122,6 +122,6 @@ func (n *Node) silence(id string) time.Duration {
 // record is what the cluster is to know of this node.
 func (n *Node) record() store.NodeRecord {
 	return store.NodeRecord{
-		ID: n.cfg.ID, Incarnation: n.incarnation, Address: n.links.address, Level: store.FormatLevel, Observer: n.cfg.Cluster.Observer,
+		ID: n.cfg.ID, Incarnation: n.incarnation, Address: n.links.address, Level: n.cfg.MaxLevel, Observer: n.cfg.Cluster.Observer,
 	}
 }

@@ -101,7 +101,7 @@ func (r *replica) prepare(b *store.Batch) (leading bool) {
 	// Several nodes are named by their leader, who has to hear from all of them first, see
 	// caretaker. And of several nodes the elapsed clock needs no proof by one wall clock.
 	if r.cfg.Cluster == nil {
-		nameCluster(b, meta)
+		nameCluster(b, meta, r.cfg.MaxLevel)
 		b.Known = r.clocks.news(b, meta) && r.clocks.sure(b)
 	}
 
@@ -113,11 +113,11 @@ func (r *replica) prepare(b *store.Batch) (leading bool) {
 
 // nameCluster adds the ID of a lone node's cluster and the format level of its build to a batch,
 // unless the state has them.
-func nameCluster(b *store.Batch, known store.Meta) {
-	if known.Cluster != "" && known.Level >= store.FormatLevel {
+func nameCluster(b *store.Batch, known store.Meta, level uint16) {
+	if known.Cluster != "" && known.Level >= level {
 		return
 	}
-	set := &store.SetCluster{ID: uuid.NewString(), Level: store.FormatLevel}
+	set := &store.SetCluster{ID: uuid.NewString(), Level: level}
 	b.Commands = append(b.Commands, store.Command{Kind: store.KindSetCluster, Cluster: set})
 }
 

@@ -57,8 +57,12 @@ func (s *session) acked() uint64 {
 // is that of ctx and nothing happened; after that it is [ErrOutcomeUnknown].
 //
 // Errors: [ErrNotLeader], [ErrOverloaded], [ErrTooLarge], [ErrStorage],
-// [ErrParked], [ErrClosed]: nothing happened; [ErrOutcomeUnknown].
+// [ErrParked], [ErrClosed], [store.LevelError]: nothing happened; [ErrOutcomeUnknown].
 func (n *Node) Propose(ctx context.Context, cmd store.Command) (store.Result, error) {
+	level, feature := cmd.RequiredLevel()
+	if err := n.RequireLevel(ctx, level, feature); err != nil {
+		return store.Result{}, err
+	}
 	if n.rehearses.Load() {
 		return n.enterOne(cmd)
 	}

@@ -185,9 +185,9 @@ func (b *Box) Wake() {
 // encode returns a call as a row has it: as it travels to other processes, too.
 func encode(spec []byte, run store.NewRun) ([]byte, error) {
 	run.Spec = 0
-	return store.EncodeBatch(nil, &store.Batch{Level: store.FormatLevel, Commands: []store.Command{{
+	return store.EncodeCommand(store.Command{
 		Kind: store.KindEnqueue, Enqueue: &store.Enqueue{Specs: [][]byte{spec}, Runs: []store.NewRun{run}},
-	}}})
+	})
 }
 
 // decode returns the call of a row. It may have been tried since a time of day, ns; 0: it was not.

@@ -23,12 +23,8 @@ type base struct {
 	between func() // see [State.Rest]; mostly nil
 }
 
-// firstLevel is the format level at which every state begins, whatever the build:
-// the nodes of a cluster begin alike. A command raises it.
-const firstLevel = 1
-
 func newBase() *base {
-	return &base{meta: Meta{Format: FormatLevel, Level: firstLevel}, dirty: newFlush(0), window: 1}
+	return &base{meta: Meta{Format: Level1, Level: Level1}, dirty: newFlush(0), window: 1}
 }
 
 // Meta returns the state's position and clocks.

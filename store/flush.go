@@ -76,7 +76,7 @@ type PackedEvents struct {
 
 // Meta is the part of the state that is one small row.
 type Meta struct {
-	Format   uint16 `msg:"f"` // FormatLevel of the build that wrote it
+	Format   uint16 `msg:"f"` // format level required to read the state; 0 if nothing was committed
 	Level    uint16 `msg:"l"`
 	Index    uint64 `msg:"i"` // last applied log index
 	Term     uint64 `msg:"t"` // its term

@@ -20,6 +20,9 @@ import (
 
 var update = golden.Update
 
+// frozenLevel is the highest format level whose golden files are immutable.
+const frozenLevel = store.Level1
+
 // record is anything that is encoded by itself.
 type record interface {
 	msgp.Marshaler
@@ -185,12 +188,12 @@ func goldenBatch() *store.Batch {
 	return &store.Batch{Level: 1, Leap: store.LeapSettled, False: 3, Known: true, Wall: epoch, Elapsed: epoch + 1, Commands: bodies}
 }
 
-// goldenFile returns a file's bytes, which are kept as hex in lines. want are those
-// that -update writes.
-func goldenFile(t *testing.T, name string, want []byte) []byte {
+// goldenFile returns the bytes of a hex file of a format level. With -update it
+// first writes want, unless the level is frozen.
+func goldenFile(t *testing.T, level int, name string, want []byte) []byte {
 	t.Helper()
-	path := filepath.Join("testdata", "format1", name+".hex")
-	if *update && want != nil {
+	path := filepath.Join("testdata", fmt.Sprintf("format%d", level), name+".hex")
+	if *update && want != nil && level > frozenLevel {
 		var text strings.Builder
 		for line := range chunks(want, 32) {
 			fmt.Fprintln(&text, hex.EncodeToString(line))
@@ -227,13 +230,16 @@ var ignoreCaches = cmp.Options{
 	cmpopts.IgnoreUnexported(store.Spec{}, store.Run{}, store.Step{}),
 }
 
-func TestFormat1_records_read_and_write_as_ever(t *testing.T) {
-	for name, want := range goldenRecords() {
+func TestFormat1_RecordsMatchGoldens(t *testing.T) { checkGoldens(t, store.Level1, goldenRecords()) }
+
+func checkGoldens(t *testing.T, level int, records map[string]record) {
+	t.Helper()
+	for name, want := range records {
 		encoded, err := want.MarshalMsg(nil)
 		if err != nil {
 			t.Fatal(err)
 		}
-		golden := goldenFile(t, name, encoded)
+		golden := goldenFile(t, level, name, encoded)
 		if !bytes.Equal(encoded, golden) {
 			t.Errorf("%s: written as\n%x\nwant\n%x", name, encoded, golden)
 		}
@@ -248,8 +254,8 @@ func TestFormat1_records_read_and_write_as_ever(t *testing.T) {
 }
 
 // Every kind of command is in the golden batch, and DecodeBatch takes it.
-func TestFormat1_batch_has_every_command(t *testing.T) {
-	b, err := store.DecodeBatch(goldenFile(t, "batch", nil))
+func TestFormat2_BatchHasEveryCommand(t *testing.T) {
+	b, err := store.DecodeBatch(goldenFile(t, store.Level2, "batch", nil))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -301,7 +307,7 @@ func TestFormat1_journal_reads_and_writes_as_ever(t *testing.T) {
 	}
 	for _, name := range []string{"journal-run", "journal-schedule", "journal-queue"} {
 		script[name]()
-		golden := goldenFile(t, name, row())
+		golden := goldenFile(t, store.Level1, name, row())
 		if !bytes.Equal(row(), golden) {
 			t.Errorf("%s: written as %x, want %x", name, row(), golden)
 		}

@@ -6,4 +6,4 @@ package store
 // replicated level is the lowest of its members'; nothing above it is written. A
 // batch above a build's FormatLevel, or a command it does not know, is an error
 // that stops the node: skipping it would be divergence.
-const FormatLevel = 1
+const FormatLevel = Level2

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
-	"flag"
 	"fmt"
 	"math/rand/v2"
 	"testing"
@@ -15,8 +14,6 @@ import (
 	"github.com/escapement-go/scheduler/cluster/seglog"
 	"github.com/escapement-go/scheduler/internal/test/testmain"
 )
-
-var update = flag.Bool("update", false, "write the golden files again")
 
 func TestMain(m *testing.M) { testmain.Run(m) }
 

@@ -211,21 +211,11 @@ func TestLog_ReadersWritersAndTruncation(t *testing.T) {
 	}
 }
 
-// TestOpen_Format1 opens what version 1 of the format has written: testdata/v1, made by -update of this version.
+// TestOpen_Format1 opens what version 1 of the format has written: testdata/v1, which is frozen.
 func TestOpen_Format1(t *testing.T) {
 	want := state{values: map[string]uint64{"CurrentTerm": 7}}
 	want.logs = append(append(entries(4, 1, 3, 600), entries(7, 2, 2, 30)...), entry(9, 2, 0))
 	golden := filepath.Join("testdata", "v1")
-	if *update {
-		l := open(t, golden, small...)
-		store(t, l, entries(1, 1, 8, 600)...)
-		for _, err := range []error{l.DeleteRange(1, 3), l.DeleteRange(7, 8), l.SetUint64([]byte("CurrentTerm"), 7)} {
-			wantError(t, err, nil)
-		}
-		store(t, l, want.logs[3:5]...)
-		store(t, l, want.logs[5])
-		closeLog(t, l)
-	}
 	dir := t.TempDir()
 	if err := os.CopyFS(dir, os.DirFS(golden)); err != nil {
 		t.Fatal(err)

@@ -80,6 +80,8 @@ type Parts struct {
 	Storage func() (node.Storage, error)
 	Behind  int64 // bytes of the log that one of several nodes keeps for the others
 	Alone   bool  // whatever the options say of a cluster
+
+	MaxLevel uint16 // highest format level the node agrees to
 }
 
 // root is written once, while the root package is initialised.

@@ -28,6 +28,8 @@ type Config struct {
 	Cluster *cluster.Config                            // nil: the node is alone
 	Behind  int64                                      // bytes of the log that are kept for other nodes; 0: as usual
 
+	MaxLevel uint16 // highest format level the node agrees to; 0: [store.FormatLevel]
+
 	// The application, and its release.
 	App        string
 	Generation uint64

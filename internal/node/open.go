@@ -97,6 +97,7 @@ func (n *Node) setup() cluster.Setup {
 
 		OpenLog:   n.cfg.OpenLog,
 		Storage:   n.storage,
+		MaxLevel:  n.cfg.MaxLevel,
 		Clock:     n.cfg.Clock,
 		Logger:    n.log,
 		Opened:    n.setRaft,

@@ -16,13 +16,22 @@ import (
 
 var update = flag.Bool("update", false, "write the golden files anew")
 
-// format1 has a state.db of the first format, with a row of everything, and what
-// it has.
-func TestFormat1_opens_and_reads_as_ever(t *testing.T) {
-	golden := filepath.Join("testdata", "format1")
+// The level-1 database is frozen: -update does not rewrite it.
+func TestFormat1_DatabaseMatchesGolden(t *testing.T) {
+	checkGolden(t, filepath.Join("testdata", "format1"))
+}
+
+func TestFormat2_DatabaseMatchesGolden(t *testing.T) {
+	golden := filepath.Join("testdata", "format2")
 	if *update {
 		writeGolden(t, golden)
 	}
+	checkGolden(t, golden)
+}
+
+// checkGolden opens a state.db with rows of every kind and verifies its content.
+func checkGolden(t *testing.T, golden string) {
+	t.Helper()
 	dir := t.TempDir()
 	unzip(t, filepath.Join(golden, "state.db.gz"), stateFile(dir))
 	var want content

@@ -27,6 +27,9 @@ type Generator struct {
 	// Leaps makes leaps of the elapsed clock a part of it, too, and Steps workflows. Both are off by default.
 	Leaps, Steps bool
 
+	// Level is the format level that the first batch activates. Default: [store.FormatLevel].
+	Level uint16
+
 	rng           *rand.Rand
 	index         uint64
 	wall, elapsed int64
@@ -59,7 +62,7 @@ const keptIDs = 400
 func NewGenerator(seed uint64) *Generator {
 	start := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC).UnixNano()
 	return &Generator{
-		Clock: true, Prune: true,
+		Clock: true, Prune: true, Level: store.FormatLevel,
 		rng:  rand.New(rand.NewPCG(seed, 0)),
 		wall: start, elapsed: start,
 		rows: make(map[store.RunID]finalRow),
@@ -70,7 +73,7 @@ func NewGenerator(seed uint64) *Generator {
 func (g *Generator) Next(s *store.State) *store.Batch {
 	g.stepped = false
 	g.advance()
-	b := &store.Batch{Level: store.FormatLevel}
+	b := &store.Batch{Level: s.Meta().Level}
 	if g.Leaps {
 		g.leap(b)
 	}
@@ -78,6 +81,9 @@ func (g *Generator) Next(s *store.State) *store.Batch {
 	g.forget(s)
 	if len(g.sessions) == 0 {
 		b.Commands = append(b.Commands, g.openSession())
+		if !s.AtLevel(g.Level) {
+			b.Commands = append(b.Commands, store.Command{Kind: store.KindSetCluster, Cluster: &store.SetCluster{Level: g.Level}})
+		}
 		return b
 	}
 	if g.stepped {

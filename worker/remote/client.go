@@ -100,9 +100,7 @@ func (c *Client) EnqueueMany(ctx context.Context, calls []scheduler.Call) ([]sch
 		}
 		ids[i] = scheduler.RunID(run.ID)
 	}
-	data, err := store.EncodeBatch(nil, &store.Batch{
-		Level: store.FormatLevel, Commands: []store.Command{{Kind: store.KindEnqueue, Enqueue: e}},
-	})
+	data, err := store.EncodeCommand(store.Command{Kind: store.KindEnqueue, Enqueue: e})
 	if err != nil {
 		return nil, fmt.Errorf("remote: enqueue %q: %w", calls[0].Task(), err)
 	}

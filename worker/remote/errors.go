@@ -3,6 +3,7 @@ package remote
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 	"time"
 
@@ -32,6 +33,7 @@ var known = []struct {
 	{scheduler.ErrOverloaded, "overloaded", codes.ResourceExhausted},
 	{scheduler.ErrPayloadTooLarge, "payload_too_large", codes.InvalidArgument},
 	{scheduler.ErrUnknownTask, "unknown_task", codes.FailedPrecondition},
+	{scheduler.ErrFormatLevel, formatLevel, codes.FailedPrecondition},
 	{scheduler.ErrInvalid, "invalid", codes.InvalidArgument},
 	{scheduler.ErrNotFound, "not_found", codes.NotFound},
 	{scheduler.ErrLeaseLost, "lease_lost", codes.FailedPrecondition},
@@ -40,7 +42,13 @@ var known = []struct {
 	{scheduler.ErrCorrupt, "corrupt", codes.DataLoss},
 }
 
-const unknownOutcome = "outcome_unknown"
+const (
+	unknownOutcome = "outcome_unknown"
+	formatLevel    = "format_level"
+
+	// levelsKey is the format of the key of a formatLevel fault.
+	levelsKey = "required=%d active=%d"
+)
 
 // statusOf returns an error as it travels.
 func statusOf(err error) error {
@@ -58,6 +66,9 @@ func statusOf(err error) error {
 		}
 		if busy, ok := errors.AsType[*node.OverloadedError](err); ok {
 			fault.Key, fault.What, fault.RetryAfter = busy.Tenant, busy.What, int64(busy.RetryAfter)
+		}
+		if low, ok := errors.AsType[*scheduler.LevelError](err); ok {
+			fault.Key, fault.What = fmt.Sprintf(levelsKey, low.Required, low.Active), low.Feature
 		}
 		st, wrong := status.New(k.code, err.Error()).WithDetails(fault)
 		if wrong != nil {
@@ -96,6 +107,11 @@ func errorOf(err error) error {
 			}
 			f := &fault{text: st.Message(), is: k.err, name: k.name, code: k.code}
 			switch {
+			case d.Name == formatLevel:
+				low := &scheduler.LevelError{Feature: d.What}
+				if _, err := fmt.Sscanf(d.Key, levelsKey, &low.Required, &low.Active); err == nil {
+					f.is = low
+				}
 			case d.Run != nil:
 				f.is = &scheduler.UniqueError{Key: d.Key, Holder: scheduler.RunID(runID(d.Run))}
 			case d.What != "":

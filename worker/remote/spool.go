@@ -53,10 +53,7 @@ func (s *spool) keep(session uint64, reports []store.Report) {
 
 // encode returns the entry of the log that reports are to become, and decode what it reports.
 func encode(session uint64, reports []store.Report) ([]byte, error) {
-	return store.EncodeBatch(nil, &store.Batch{
-		Level:    store.FormatLevel,
-		Commands: []store.Command{{Kind: store.KindComplete, Complete: &store.Complete{Session: session, Reports: reports}}},
-	})
+	return store.EncodeCommand(store.Command{Kind: store.KindComplete, Complete: &store.Complete{Session: session, Reports: reports}})
 }
 
 func decode(data []byte) (*store.Complete, error) {

@@ -65,9 +65,7 @@ func stepOf(res *pb.StepsResponse) (*store.Run, error) {
 }
 
 func (l stepLog) Add(ctx context.Context, steps *store.AddSteps) (missed bool, err error) {
-	data, err := store.EncodeBatch(nil, &store.Batch{
-		Level: store.FormatLevel, Commands: []store.Command{{Kind: store.KindAddSteps, Steps: steps}},
-	})
+	data, err := store.EncodeCommand(store.Command{Kind: store.KindAddSteps, Steps: steps})
 	if err != nil {
 		return false, fmt.Errorf("remote: steps: %w", err)
 	}

@@ -3,7 +3,6 @@ package archive_test
 import (
 	"bytes"
 	"errors"
-	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -449,28 +448,10 @@ func FuzzOpen(f *testing.F) {
 	})
 }
 
-var update = flag.Bool("update", false, "write the golden piece")
-
-// A piece of each release must replay to its digest for ever: an old entry does what it did. Until the first release the piece of format
-// level 1 is written again when what an entry does is changed on purpose: go test ./internal/backup/archive -run Format1 -update
-func TestFormat1_replays_to_its_digest(t *testing.T) {
-	const piece, sum = "testdata/20260301T120000Z-100-a.log", "testdata/digest"
-	if *update {
-		if err := os.RemoveAll("testdata"); err != nil {
-			t.Fatal(err)
-		}
-		w := newWorld(t, 6)
-		to := archive.New("testdata", "a")
-		w.run(100)
-		w.begin(to)
-		w.run(300)
-		w.append(to)
-		if err := errors.Join(os.Rename(one(t, "testdata"), piece), os.WriteFile(sum, fmt.Appendf(nil, "%x\n", w.digests[399]), 0o600)); err != nil {
-			t.Fatal(err)
-		}
-	}
-
-	want, err := os.ReadFile(sum)
+// The archive segment in testdata was written at level 1 and is frozen. A
+// different digest means that State.Apply changed its level-1 behavior.
+func TestFormat1_ReplaysToFrozenDigest(t *testing.T) {
+	want, err := os.ReadFile("testdata/digest")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/test/thorough"
+	"github.com/escapement-go/scheduler/store"
 )
 
 // Three nodes are replaced, one after the other and under load, by a build that can
@@ -34,11 +35,11 @@ func TestUpgrade_rolls_to_the_next_format_level(t *testing.T) {
 		if i == len(c.ids)-1 {
 			break
 		}
-		if level := c.level(id); level != 1 {
+		if level := c.level(id); level != store.FormatLevel {
 			t.Fatalf("the cluster is at level %d when only %d nodes of 3 can read it", level, i+1)
 		}
 	}
-	for end := time.Now().Add(hang); c.level("a") != 2; {
+	for end := time.Now().Add(hang); c.level("a") != store.FormatLevel+1; {
 		if time.Now().After(end) {
 			t.Fatal("the level does not rise though all nodes can read it")
 		}

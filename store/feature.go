@@ -1,0 +1,69 @@
+package store
+
+import (
+	"errors"
+	"fmt"
+)
+
+// Format levels. Every state starts at Level1, and the leader raises the level
+// through the log once all members support the next one. The commands, fields
+// and [State.Apply] behavior of a released level never change.
+const (
+	Level1 = 1 // frozen at commit d5bda56b
+	Level2 = 2
+)
+
+// ErrFormatLevel is wrapped by [LevelError].
+var ErrFormatLevel = errors.New("cluster format level is too low")
+
+// A LevelError reports that a feature is unavailable until every node of the
+// cluster has been upgraded. The rejected call had no effect.
+type LevelError struct {
+	Feature  string
+	Required uint16 // format level that introduced the feature
+	Active   uint16 // format level of the cluster
+}
+
+// Error implements error.
+func (e *LevelError) Error() string {
+	return fmt.Sprintf("%s requires format level %d, but the cluster is at level %d: upgrade all nodes first", e.Feature, e.Required, e.Active)
+}
+
+// Unwrap returns [ErrFormatLevel].
+func (e *LevelError) Unwrap() error { return ErrFormatLevel }
+
+// AtLevel reports whether the given format level is active. Once true, it
+// stays true.
+func (s *base) AtLevel(level uint16) bool { return s.meta.Level >= level }
+
+// A feature is a command kind or field that was added after [Level1].
+type feature struct {
+	name   string // as shown in a [LevelError]
+	level  uint16
+	usedBy func(*Command) bool
+}
+
+// features lists what must stay out of the log until its level is active. An
+// older node would stop at an unknown kind, and would skip an unknown field and
+// diverge.
+var features = []feature{}
+
+// RequiredLevel returns the lowest format level that can represent c and, above
+// [Level1], the name of the feature that requires it.
+func (c *Command) RequiredLevel() (level uint16, name string) {
+	level = Level1
+	for _, f := range features {
+		if f.level > level && f.usedBy(c) {
+			level, name = f.level, f.name
+		}
+	}
+	return level, name
+}
+
+// EncodeCommand encodes c as a single-command batch at the lowest possible
+// format level. It is for commands that are sent or stored outside the log,
+// where the reader may be an older release.
+func EncodeCommand(c Command) ([]byte, error) {
+	level, _ := c.RequiredLevel()
+	return EncodeBatch(nil, &Batch{Level: level, Commands: []Command{c}})
+}
