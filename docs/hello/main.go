@@ -1,38 +1,45 @@
-// Command hello is the program that the README begins with.
+// Hello is the program shown in the README. It enqueues a run and prints its
+// result.
 package main
 
 import (
 	"context"
+	"fmt"
 	"log"
-	"os"
-	"os/signal"
-	"syscall"
 
 	"github.com/escapement-go/scheduler"
 )
 
+// Email is the input of SendEmail.
 type Email struct{ To, Subject string }
 
-// A task is declared once, and shared by those who ask for it and those who do it.
+// SendEmail is a task: a name with typed input and output.
 var SendEmail = scheduler.NewTask[Email, string]("email.send")
 
-func send(ctx context.Context, e Email) (string, error) { return "sent to " + e.To, nil }
-
-func cleanUp(ctx context.Context) error { return os.RemoveAll("tmp") }
+func send(_ context.Context, e Email) (string, error) { return "sent to " + e.To, nil }
 
 func main() {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	context.AfterFunc(ctx, stop) // a second Ctrl-C ends the process at once, which is safe
-
+	ctx := context.Background()
 	s, err := scheduler.New(
-		scheduler.WithDataDir("data"), // without it, everything is in memory
+		scheduler.WithDataDir("data"), // omit to keep everything in memory
 		scheduler.WithHandler(SendEmail, send),
-		scheduler.WithCron("clean-up", "0 3 * * *", cleanUp),
 	)
+	check(err)
+	check(s.Start(ctx))
+
+	// Once Enqueue returns, the run is on disk and survives a crash.
+	run, err := SendEmail.Enqueue(ctx, s, Email{To: "a@example.com"})
+	check(err)
+
+	result, err := run.Wait(ctx)
+	check(err)
+	fmt.Println(result) // sent to a@example.com
+
+	check(s.Shutdown(ctx))
+}
+
+func check(err error) {
 	if err != nil {
-		log.Fatal(err)
-	}
-	if err := s.Run(ctx); err != nil { // returns after a signal; handlers have 5 s to finish
 		log.Fatal(err)
 	}
 }
