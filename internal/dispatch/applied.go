@@ -2,8 +2,8 @@ package dispatch
 
 import "github.com/escapement-go/scheduler/store"
 
-// Applied follows what an applied entry changed; b may be an entry that this leader
-// did not propose. Called under the state's lock.
+// Applied updates the dispatcher after an entry was applied, possibly one from an
+// earlier leader. The caller holds the state lock.
 func (d *Dispatcher) Applied(st *store.State, b *store.Batch, results []store.Result, events []store.Event) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -30,11 +30,11 @@ func (d *Dispatcher) Applied(st *store.State, b *store.Batch, results []store.Re
 	}
 	d.cutting = st.Cutting()
 	d.compact(st, now)
-	d.nudge() // without an event too: what was taken back may let others go
+	d.nudge() // even without events: a reverted lease may unblock runs
 }
 
-// answered takes back decisions that the state refused, and what was counted on before it had
-// its say. It looks again at what a change of a calendar has overtaken.
+// handleResult reverts the optimistic bookkeeping of a rejected command, and
+// handles the results that produce no event.
 func (d *Dispatcher) answered(st *store.State, c *store.Command, res *store.Result) {
 	switch {
 	case c.Lease != nil && (res.Code != store.OK || res.Each != nil):
@@ -63,7 +63,6 @@ func (d *Dispatcher) answered(st *store.State, c *store.Command, res *store.Resu
 	}
 }
 
-// follow follows one event.
 func (d *Dispatcher) follow(st *store.State, e *store.Event, now moment) {
 	switch e.Kind {
 	case store.EventEnqueued, store.EventRescheduled:
@@ -104,11 +103,11 @@ func (d *Dispatcher) follow(st *store.State, e *store.Event, now moment) {
 		d.agenda.questions.hurry()
 	case store.EventSessionEnded:
 		d.roster.sessionForgotten(e.Session)
-	default: // of no concern here
+	default: // irrelevant to dispatch
 	}
 }
 
-// runWaits follows a run that is new, or goes back to waiting.
+// runPending handles a run that was enqueued or rescheduled.
 func (d *Dispatcher) runWaits(st *store.State, e *store.Event, now moment) {
 	if e.Fence != 0 {
 		d.roster.ended(e)
@@ -116,28 +115,27 @@ func (d *Dispatcher) runWaits(st *store.State, e *store.Event, now moment) {
 			d.backlog.startReturned(st, e.Run)
 		}
 	} else if e.Kind == store.EventRescheduled {
-		d.agenda.stale++ // it was due at another time, and may have a timer for that
+		d.agenda.stale++ // it may have a timer for its old due time
 	}
-	if st.Newest(e.Run) { // else a later event of the entry says what has come of it
+	if st.Newest(e.Run) { // otherwise a later event in the entry supersedes this one
 		d.agenda.arm(e.Run, now)
 	}
 }
 
-// runEnded follows a run that has ended for good.
 func (d *Dispatcher) runEnded(st *store.State, e *store.Event) {
 	d.agenda.unwatch(e.Run)
 	if e.Fence != 0 {
 		d.roster.ended(e)
 		d.roster.ran(e.Run)
 	} else {
-		d.agenda.stale++ // its timer, if it has one, is not wanted any more
+		d.agenda.stale++ // its timer, if any, is now stale
 		d.backlog.ended(st, e.Run)
 	}
 	d.agenda.freed(st, e.Run)
 }
 
-// Dropped follows a batch that was not, or not surely, committed: what it reserved
-// is decided again from the state. Called under the state's lock.
+// Dropped rebuilds the dispatcher from the state after a batch failed or its
+// outcome is unknown. The caller holds the state lock.
 func (d *Dispatcher) Dropped(st *store.State) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -146,22 +144,22 @@ func (d *Dispatcher) Dropped(st *store.State) {
 	}
 }
 
-// leapt follows a leap of the elapsed clock that has begun to be in doubt, or is settled; untrue is how much of it has
-// not been.
+// clockLeapChanged handles a jump of the elapsed clock that was detected or
+// resolved. untrue is the part of the jump that proved false, in ns.
 func (d *Dispatcher) leapt(st *store.State, untrue int64, now moment) {
 	before := d.agenda.leap
 	d.agenda.leap = st.Meta().Leap
 	switch {
 	case untrue > 0:
-		d.lead(st, true) // everything on that clock is due at another time now
+		d.lead(st, true) // all due times on that clock have changed
 	case d.agenda.leap == nil:
-		d.history.by = d.history.next // for the history that was spared in doubt
+		d.history.by = d.history.next // pruning was suspended
 		d.armRuns(st, now, func(r *store.Run) bool { return r.More != nil && before.Passed(r.Deadline()) })
-	default: // what has come to be in doubt is let go when its turn comes
+	default: // affected runs are skipped when popped
 	}
 }
 
-// compact sets all timers again once most of them are out of date.
+// compact rebuilds all timers once most of them are stale.
 func (d *Dispatcher) compact(st *store.State, now moment) {
 	if !d.agenda.crowded(st.Live()) {
 		return

@@ -8,16 +8,15 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// breaker is what the leader has seen of a queue's attempts lately. It closes the queue while what the handlers call is down, see
-// [store.Breaker]: for ten seconds at first, and for twice as long each time that a run has found it still down.
+// breaker counts a queue's recent attempts for its circuit breaker
+// ([store.Breaker]). Tripping pauses the queue for ten seconds, and each failed
+// probe doubles the pause. A slow probe delays the next one by at most one pause.
 //
-// Only what comes of it is in the log: that the queue is closed, until when, and that it is open again. A new leader begins to count
-// afresh, and a closed queue stays closed.
-//
-// A run that finds out whether the queue may open holds up the next one for as long as the queue was closed, and no longer: it may take hours.
+// Only trips and resets are replicated. A new leader restarts the counts, but a
+// tripped breaker stays tripped.
 type breaker struct {
-	half   int64     // ns elapsed at which the present half of the time began, for which attempts are counted
-	failed [2]uint32 // in this half and in the one before
+	half   int64     // start of the current half window, elapsed ns
+	failed [2]uint32 // current and previous half window
 	of     [2]uint32
 }
 
@@ -26,8 +25,8 @@ const (
 	lastPause  = int64(10 * time.Minute)
 )
 
-// tried counts an attempt that has ended with the lease, and closes or opens the queue for it. What says nothing about the handler's work
-// does not count: it was canceled, say, or its worker was lost.
+// recordAttempt counts a finished attempt and trips or resets the breaker.
+// Inconclusive outcomes, such as cancellation or a lost worker, are not counted.
 func (b *backlog) tried(l *lease, outcome store.Outcome) {
 	q := l.queue
 	if q.Breaker.Min == 0 {
@@ -39,8 +38,8 @@ func (b *backlog) tried(l *lease, outcome store.Outcome) {
 	case store.OutcomeFailed, store.OutcomeRetryAfter, store.OutcomePermanent:
 		failed = 1
 	default:
-		// Nobody knows more than before, so the next run finds out. A thousand runs that wait for their steps would keep the queue closed
-		// for days, if each of them took a pause.
+		// Allow the next probe immediately. Otherwise a thousand workflows that
+		// merely suspend would each cost a pause and block the queue for days.
 		if l.trial && q.Shut.Pause > 0 {
 			next := q.Shut
 			next.Until = 0
@@ -50,7 +49,7 @@ func (b *backlog) tried(l *lease, outcome store.Outcome) {
 	}
 
 	if q.Shut.Pause > 0 {
-		if !l.trial { // it began before the queue was closed
+		if !l.trial { // it started before the breaker tripped
 			return
 		}
 		next := store.Shut{}
@@ -70,7 +69,7 @@ func (b *backlog) tried(l *lease, outcome store.Outcome) {
 	}
 }
 
-// count adds an attempt to the present half, after what is too old was forgotten.
+// count slides the window and records an attempt.
 func (k *breaker) count(half, elapsed int64, failed uint32) {
 	switch since := elapsed - k.half; {
 	case since >= 2*half:
@@ -82,7 +81,7 @@ func (k *breaker) count(half, elapsed int64, failed uint32) {
 	k.failed[0] += failed
 }
 
-// shut closes a queue, or opens it. The entry that is being prepared says so to the others, see [backlog.sayShut].
+// setBreaker trips or resets a queue's breaker; proposeBreakers replicates the change.
 func (b *backlog) shut(q *queue, next store.Shut) {
 	if q.Shut.Pause > 0 && next.Pause == 0 {
 		b.joinAll(q)
@@ -98,7 +97,7 @@ func (b *backlog) sayShut(e *draft) {
 	b.shuts = nil
 }
 
-// tells says why the breaker holds a run.
+// breakerReason explains why the breaker blocks a run.
 func (q *queue) tells(elapsed int64) string {
 	return fmt.Sprintf(message.BreakerTripped,
 		q.Name, q.Shut.Failed, q.Shut.Of, time.Duration(q.Shut.Until-elapsed).Round(time.Millisecond))

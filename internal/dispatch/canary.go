@@ -12,29 +12,30 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A Canary is a release of a task's handler on trial: workers of that release get a part of the task's runs, and the other workers the rest.
-// While one of the two has no live worker, the other has all.
+// A Canary routes a share of a task's runs to workers of a new version, and the
+// rest to the other workers. If either side has no live worker, the other gets all runs.
 //
-// It is a record of the cluster, so it needs no table of its own. The leader counts what has failed and changes the record, which happens
-// seldom: once too much has, nothing goes to that release any more.
+// It is stored as a cluster record, which the leader updates on failures. Once they
+// exceed the threshold, the version receives no more runs.
 type Canary struct {
-	Version    string        `json:"version"`           // as the label of its workers says
-	Share      float64       `json:"share,omitempty"`   // of the tenants, or of the runs that have none
-	Tenants    []string      `json:"tenants,omitempty"` // that belong to it in any case
+	Version    string        `json:"version"`           // value of the workers' version label
+	Share      float64       `json:"share,omitempty"`   // fraction of tenants, or of runs without a tenant
+	Tenants    []string      `json:"tenants,omitempty"` // always routed to the canary
 	Failures   int           `json:"failures,omitempty"`
 	MaxLatency time.Duration `json:"max_latency,omitempty"`
 
 	Failed int    `json:"failed,omitempty"` // attempts
-	Error  string `json:"error,omitempty"`  // of the last one
+	Error  string `json:"error,omitempty"`  // most recent failure
 }
 
-// Canaries is the space of the records, and their keys are tasks.
+// Canaries is the record space for canaries, keyed by task.
 const Canaries = "scheduler.canaries"
 
-// Over reports whether too much has failed.
+// Over reports whether the failure threshold was exceeded.
 func (c *Canary) Over() bool { return c.Failed > c.Failures }
 
-// has reports whether a run belongs to the release on trial. All runs of a tenant do, or none; of a run without a tenant all attempts.
+// has reports whether a run is routed to the canary. The choice is stable per
+// tenant, or per run if it has no tenant.
 func (c *Canary) has(tenant string, id store.RunID) bool {
 	if c.Over() {
 		return false
@@ -53,15 +54,15 @@ func (c *Canary) has(tenant string, id store.RunID) bool {
 	return float64(h.Sum64()>>11)/(1<<53) < c.Share
 }
 
-// canary is what the leader knows of one.
+// canary is the leader's copy of a Canary record.
 type canary struct {
 	Canary
 	record uint64 // the version of its record
-	news   bool   // something has failed that the record does not say
-	said   []byte // what an entry that is on its way makes of the record; nil: there is none
+	news   bool   // has failures that are not yet proposed
+	said   []byte // record data in flight, or nil
 }
 
-// release says which workers are to have a run.
+// release selects canary or stable workers.
 type release uint8
 
 const (
@@ -81,8 +82,9 @@ func (b *backlog) releaseOf(spec *store.Spec, id store.RunID) release {
 	return inForce
 }
 
-// able returns the workers that could have runs of a task with these wants. Without heed the release does not matter. With it, those that
-// stop are left out: the last one of a release may take hours for what it has, and the other release has workers.
+// eligible returns the workers that can execute a task with the given requirements.
+// byRelease also requires the matching release and excludes draining workers, which
+// may take hours to stop.
 func (b *backlog) able(task string, n *wants, heed bool) (workers []*worker) {
 	c := b.canaries[task]
 	heed = heed && c != nil && n != nil && n.release != anyRelease
@@ -94,19 +96,19 @@ func (b *backlog) able(task string, n *wants, heed bool) (workers []*worker) {
 	return workers
 }
 
-// turned follows a worker that takes no runs any more, or begins to.
+// drainChanged handles a worker that stopped or resumed accepting runs.
 func (b *backlog) turned() {
-	if len(b.canaries) > 0 { // else it makes no difference who could have what
+	if len(b.canaries) > 0 { // only canary routing depends on it
 		b.rankAll()
 	}
 }
 
-// of reports whether a worker is of the release on trial.
+// of reports whether a worker runs the canary version.
 func (c *Canary) of(ses *store.Session) bool {
 	return ses.Labeled([]store.Pair{{Key: store.VersionLabel, Value: c.Version}})
 }
 
-// tested counts an attempt that has ended if a release on trial has had it, and has failed.
+// recordCanaryFailure counts a failure if why is set and a canary worker ran the attempt.
 func (r *roster) tested(run *store.Run, session uint64, why string) {
 	c := r.backlog.canaries[run.Spec.Task]
 	if ses := r.gears[session]; c == nil || why == "" || c.Over() || ses == nil || !c.of(ses) {
@@ -116,7 +118,7 @@ func (r *roster) tested(run *store.Run, session uint64, why string) {
 	c.Error, c.news = why[:min(len(why), 500)], true
 }
 
-// fault says why an attempt counts against its release, "" if it does not.
+// failure returns why an attempt counts against the canary, or "".
 func (c *Canary) fault(rep *store.Report) string {
 	took := time.Duration(rep.Finished - rep.Started)
 	switch rep.Outcome {
@@ -126,12 +128,12 @@ func (c *Canary) fault(rep *store.Report) string {
 		if c.MaxLatency > 0 && took > c.MaxLatency {
 			return "it has taken " + took.Round(time.Millisecond).String()
 		}
-	default: // says nothing about the code
+	default: // inconclusive
 	}
 	return ""
 }
 
-// sayCanaries brings into the log what has failed since the last entry that did.
+// propose adds the unreplicated failure counts to the entry.
 func (b *backlog) sayCanaries(e *draft) {
 	for _, task := range slices.Sorted(maps.Keys(b.canaries)) {
 		c := b.canaries[task]
@@ -147,9 +149,10 @@ func (b *backlog) sayCanaries(e *draft) {
 	}
 }
 
-// canarySet follows a change of a canary's record. It reports whether runs have to be put in line again, for other workers.
+// recordChanged handles a write to a canary record, and reports whether runs must
+// be regrouped.
 func (b *backlog) canarySet(st *store.State, put *store.Record, res *store.Result) (again bool) {
-	if c := b.canaries[put.Key]; c != nil && c.said != nil && bytes.Equal(put.Data, c.said) { // else somebody has set another one
+	if c := b.canaries[put.Key]; c != nil && c.said != nil && bytes.Equal(put.Data, c.said) { // our own update
 		if c.said = nil; res.Code == store.OK {
 			c.record = res.N
 		}
@@ -162,7 +165,7 @@ func (b *backlog) canarySet(st *store.State, put *store.Record, res *store.Resul
 	return true
 }
 
-// readCanaries learns from the state what is on trial.
+// load reads the canaries from the state.
 func (b *backlog) readCanaries(st *store.State) {
 	had := b.canaries
 	b.canaries = nil
@@ -173,11 +176,11 @@ func (b *backlog) readCanaries(st *store.State) {
 		c := had[r.Key]
 		if c == nil || c.record != r.Version {
 			c = &canary{record: r.Version}
-			if json.Unmarshal(r.Data, &c.Canary) != nil { // it is not one of ours
+			if json.Unmarshal(r.Data, &c.Canary) != nil { // not a canary record
 				continue
 			}
 		}
-		c.news, c.said = c.news || c.said != nil, nil // what was on its way may be lost
+		c.news, c.said = c.news || c.said != nil, nil // the update in flight may be lost
 		if b.canaries == nil {
 			b.canaries = make(map[string]*canary)
 		}

@@ -7,7 +7,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// The keys of log lines.
+// Log attribute keys.
 const (
 	keyBy       = "by" // a duration
 	keyError    = "error"
@@ -15,8 +15,7 @@ const (
 	keyTrigger  = "trigger"
 )
 
-// A Rule gives meaning to a schedule's trigger. Times are ns on the trigger's
-// clock.
+// A Rule is a compiled trigger. Times are ns on the trigger's clock.
 type Rule interface {
 	// Next returns the first tick strictly after the given time, 0 if there is
 	// none.
@@ -26,21 +25,21 @@ type Rule interface {
 	Last(armed, at int64) int64
 }
 
-// A Grant is a lease on its way to the worker that holds it.
+// A Grant delivers a leased run to its worker.
 type Grant struct {
 	Run *store.Run
 	In  time.Duration // until it is due; ≤ 0 if it is
 }
 
-// A Worker receives what it is granted. Its methods are called under locks: they
-// must be quick and must not call back.
+// A Worker receives grants. Its methods are called under locks, so they must be
+// fast and must not call the dispatcher.
 type Worker interface {
-	// Assign gives the worker its grants. One may come again, when it is not sure
-	// that the worker has it; a run is executed once under each fence.
+	// Assign delivers grants at least once. The worker must execute each run only
+	// once per fence.
 	Assign(grants []Grant)
-	// Cancel says that a granted run has been taken back, final or not.
+	// Cancel reports that a lease was revoked.
 	Cancel(run *store.Run, fence uint64)
-	// Preempt asks for the slot of a granted run, which keeps its lease until its worker reports.
+	// Preempt requests that a run stop. It keeps its lease until the worker reports.
 	Preempt(run *store.Run, fence uint64)
 }
 
@@ -51,26 +50,24 @@ type Alarm interface {
 	C() <-chan time.Time
 }
 
-// Config is what a dispatcher needs from its surroundings.
+// Config holds a dispatcher's dependencies.
 type Config struct {
-	// Kick asks for a batch to be proposed soon, even if nobody has a command for
-	// it. It must not block.
+	// Kick requests a batch even if no command is pending. It must not block.
 	Kick func()
-	// Now returns the leader's clocks as a batch would be stamped with now, ns.
+	// Now returns the leader's clocks in ns.
 	Now func() (wall, elapsed int64)
-	// Compile gives meaning to a schedule's trigger.
+	// Compile compiles a schedule's trigger.
 	Compile func(*store.State, *store.Schedule) (Rule, error)
-	// Ask takes a question about a schedule with a Go trigger to where it can be
-	// answered, and has [Dispatcher.Told] called in the end, whatever comes of it. It is
-	// called under locks and must not block. nil: such triggers are given meaning by
-	// Compile, as the others are.
+	// Query starts evaluating a custom trigger and must eventually cause a call to
+	// [Dispatcher.Deliver]. It is called under locks and must not block. If nil,
+	// custom triggers use Compile.
 	Ask func(*Question)
 	// Random returns 64 uniform random bits; safe for concurrent use.
 	Random func() uint64
-	// Mint returns the ID of a tick's run if it has one already, since the tick is decided a second time. nil: none has.
+	// Mint, if set, returns the original run ID of a tick that is being replayed.
 	Mint func(schedule string, nominal int64) store.RunID
 
-	// Steady says that the wall clock is never set: nobody has to look whether it was.
+	// Steady disables polling for wall clock steps.
 	Steady bool
 
 	Alarm     Alarm
@@ -80,8 +77,8 @@ type Config struct {
 	LostAfter time.Duration
 }
 
-// Retention bounds the history. A bound of 0 is none. What it keeps it keeps at
-// least: history is dropped a segment at a time, once all of it is over a bound.
+// Retention limits the history; 0 means unlimited. The limits are lower bounds,
+// because history is dropped in whole segments.
 type Retention struct {
 	MaxAge   time.Duration
 	MaxRuns  int64

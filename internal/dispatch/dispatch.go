@@ -8,36 +8,30 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A Dispatcher decides on the leader what happens next: which ticks and runs are due, which of the
-// runs that wait may start, and on which worker. Safe for concurrent use.
+// A Dispatcher runs on the leader and decides which ticks and runs are due, which
+// pending runs may start, and on which worker. It is safe for concurrent use.
 //
-// It changes nothing itself. Each decision is a command that it adds to an entry before that is
-// written, and it learns from the applied entry what has come of it:
+// It never changes the state. It appends commands to an entry before that is
+// written, and observes the results once it is applied:
 //
 //	calls ─▶ batch ── Prepare ──▶ Raft log ─▶ State.Apply ── Applied ──▶ Worker.Assign
-//	                     ▲                                      │
-//	                     └──── agenda ─▶ backlog ─▶ roster ◀────┘
 //
-// What it remembers has three subjects, which a run passes in this order:
+// A run moves from the [timerQueue] to the [readyQueue] to the [leaseTracker]. The
+// ready queue consults the [limiter], [fairShare] and [workerIndex].
 //
-//	agenda   what is due, and when: timers of runs and schedules, questions to Go triggers
-//	backlog  what waits for a worker: lanes by queue and task, and the gates before a lease
-//	roster   who has what: workers, their leases, and leases whose worker is gone
+// Several entries are in flight at once, so decisions are marked when proposed: a
+// tick as [deciding], a lease by a zero fence. State.Apply validates each one, and
+// rejected decisions are reverted and made again.
 //
-// Several entries are on their way at a time, so what was decided is marked at once, and not
-// decided again by the next: a tick by [deciding], a lease by having no fence. State checks all of
-// it again. What it refuses is taken back, and decided again from what the state is by then.
-//
-// What was rejected, and why:
-//   - To grant a run after its entry was applied. It is the obvious way, and costs a second fsync
-//     for each run.
-//   - To take single marks back when an entry is lost. Nobody knows whether such an entry is in
-//     the log. So everything is filled again from the state, which is rare and takes milliseconds.
-//   - To have no marks, and let State refuse what is decided twice. With a full queue and four
-//     entries on their way, three of four would be refused.
+// Rejected alternatives:
+//   - Leasing a run after its enqueue is applied costs a second fsync per run.
+//   - Reverting individual marks after a failed proposal is unsafe, since the entry
+//     may still commit. Rebuilding from the state is rare and fast.
+//   - Without marks, a full queue with four entries in flight would have three of
+//     four leases rejected.
 type Dispatcher struct {
 	cfg  Config
-	wake chan struct{} // 1: a wake-up that is pending is as good as two
+	wake chan struct{} // capacity 1: wake-ups coalesce
 
 	mu      sync.Mutex // guards all below
 	leading bool
@@ -45,13 +39,13 @@ type Dispatcher struct {
 	backlog backlog
 	roster  roster
 	history history
-	cutting bool // steps wait to be canceled, see [store.State.Cutting]
-	astray  bool // what waits has to be put in line again
+	cutting bool // steps are awaiting cancellation
+	astray  bool // the ready queue must be rebuilt
 
-	until int64 // the loop sleeps until then, ns elapsed; 0: it wants to be woken
+	until int64 // when the loop wakes, elapsed ns; 0 if it awaits a wake-up
 }
 
-// New returns a dispatcher that leads nothing yet.
+// New returns a dispatcher that is inactive until [Dispatcher.Lead].
 func New(cfg Config) *Dispatcher {
 	d := &Dispatcher{cfg: cfg, wake: make(chan struct{}, 1)}
 	d.agenda = agenda{cfg: &d.cfg, backlog: &d.backlog}
@@ -69,8 +63,7 @@ func (d *Dispatcher) reset() {
 	d.backlog.reset(d.roster.workers)
 }
 
-// Lead starts leading from what the state holds, or stops. Called under the
-// state's lock.
+// Lead rebuilds the dispatcher from st, or deactivates it. The caller holds the state lock.
 func (d *Dispatcher) Lead(st *store.State, leading bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -97,7 +90,7 @@ func (d *Dispatcher) lead(st *store.State, leading bool) {
 		d.backlog.setQueue(&q.Queue)
 	}
 	for _, t := range st.Tenants() {
-		if t.Queue != (store.Queue{Name: t.Name}) { // somebody has configured it
+		if t.Queue != (store.Queue{Name: t.Name}) { // it has a configuration
 			d.backlog.setTenant(&t.Queue)
 		}
 	}
@@ -113,7 +106,7 @@ func (d *Dispatcher) lead(st *store.State, leading bool) {
 		}
 	}
 
-	// A lease that was applied while nobody led is one that no worker knows of.
+	// Leases applied between terms were never delivered.
 	for session := range d.roster.workers {
 		d.roster.assignHeld(st, session)
 	}
@@ -129,7 +122,7 @@ func (d *Dispatcher) lead(st *store.State, leading bool) {
 	d.wakeUp()
 }
 
-// armRuns sets the timers of live runs. Of those that a worker has, or whose lease is on its way, only their end is watched.
+// armRuns sets the timers of the selected live runs. Leased runs get only a deadline timer.
 func (d *Dispatcher) armRuns(st *store.State, now moment, which func(*store.Run) bool) {
 	for r := range st.LiveRuns() {
 		if !which(r) {
@@ -143,8 +136,8 @@ func (d *Dispatcher) armRuns(st *store.State, now moment, which func(*store.Run)
 	}
 }
 
-// Attach gives a session a worker that can do the named tasks, slots of them at a
-// time; it wants nothing until [Dispatcher.SetCapacity]. Leases the session holds stay its own.
+// Attach registers a session's worker with its tasks and slots. The worker keeps
+// the session's leases, and gets no new ones until [Dispatcher.SetCapacity].
 func (d *Dispatcher) Attach(session uint64, w Worker, tasks []string, slots int) {
 	known := make(map[string]bool, len(tasks))
 	for _, name := range tasks {
@@ -158,8 +151,8 @@ func (d *Dispatcher) Attach(session uint64, w Worker, tasks []string, slots int)
 	d.wakeUp()
 }
 
-// Detach takes a session's worker away. Leases it still holds are given up once
-// LostAfter is over, unless it is attached again.
+// Detach removes a session's worker. Its leases are revoked after LostAfter unless
+// it reattaches.
 func (d *Dispatcher) Detach(session uint64) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -168,8 +161,7 @@ func (d *Dispatcher) Detach(session uint64) {
 	d.wakeUp()
 }
 
-// SetCapacity changes how many grants a session's worker wants to hold, and how
-// many of class Critical beyond that.
+// SetCapacity sets how many grants a worker accepts, and how many more for Critical runs.
 func (d *Dispatcher) SetCapacity(session uint64, capacity, reserved int) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -183,13 +175,13 @@ func (d *Dispatcher) SetCapacity(session uint64, capacity, reserved int) {
 	if turned {
 		d.backlog.turned()
 	}
-	if grown || turned { // others may have what a worker that stops was to have
+	if grown || turned { // a draining worker's runs may now go to others
 		d.wakeUp()
 	}
 }
 
-// SetSlots changes how many runs a session's worker executes at a time: handlers that wait for other runs have given their slots back, and
-// those runs may need them. 0 changes nothing.
+// SetSlots updates a worker's effective slot count, which grows while handlers
+// yield their slots to wait for other runs. Zero is ignored.
 func (d *Dispatcher) SetSlots(session uint64, slots int) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -204,7 +196,6 @@ func (d *Dispatcher) SetSlots(session uint64, slots int) {
 	}
 }
 
-// wakeUp makes the loop look at what to do next.
 func (d *Dispatcher) wakeUp() {
 	select {
 	case d.wake <- struct{}{}:
@@ -212,8 +203,8 @@ func (d *Dispatcher) wakeUp() {
 	}
 }
 
-// nudge is wakeUp if the loop sleeps for too long. Mostly it does not, and its turn would only stand between an entry and the handler that
-// the entry starts. Called under the lock.
+// wakeIfDueLocked wakes the loop only if it would otherwise oversleep. A needless
+// wake-up would delay the handlers that the entry starts.
 func (d *Dispatcher) nudge() {
 	now := d.cfg.now()
 	if d.until <= now.elapsed || now.elapsed+int64(d.nextLocked(now)) < d.until {
@@ -221,8 +212,7 @@ func (d *Dispatcher) nudge() {
 	}
 }
 
-// Run sleeps until the next thing that can happen and asks for a batch then. It
-// returns when ctx ends.
+// Run requests a batch whenever a decision is due, until ctx is done.
 func (d *Dispatcher) Run(ctx context.Context) {
 	for {
 		sleep := d.Next()
@@ -240,15 +230,14 @@ func (d *Dispatcher) Run(ctx context.Context) {
 	}
 }
 
-// watchClock is how often the wall clock is compared with the elapsed one: a
-// step of the wall clock makes no timer fire by itself.
+// watchClock is the polling interval for wall clock steps, which fire no timer.
 const watchClock = time.Second
 
-// idle is how long a dispatcher sleeps at most that has nothing to wait for.
+// idle is the longest the loop sleeps.
 const idle = time.Hour
 
-// Next returns how long nothing can be decided, at most watchClock while
-// leading, unless the wall clock is steady; zero or less if something can be now.
+// Next returns the time until the next decision is due; zero or less means now. On
+// the leader it is capped at watchClock unless the clock is steady.
 func (d *Dispatcher) Next() time.Duration {
 	now := d.cfg.now()
 	d.mu.Lock()

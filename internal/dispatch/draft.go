@@ -6,19 +6,18 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// moment is one moment on both clocks, ns.
+// An instant is a reading of both clocks, in ns.
 type moment struct{ wall, elapsed int64 }
 
-// now returns the moment that a batch would be stamped with.
 func (c *Config) now() moment {
 	wall, elapsed := c.Now()
 	return moment{wall, elapsed}
 }
 
-// appliedAt returns the moment of the last applied entry.
+// appliedAt returns the time of the last applied entry.
 func appliedAt(st *store.State) moment { return moment{st.Meta().Wall, st.Meta().Elapsed} }
 
-// on returns the moment on one of the clocks.
+// on returns the reading of clock c.
 func (m moment) on(c store.Clock) int64 {
 	if c == store.Wall {
 		return m.wall
@@ -26,35 +25,33 @@ func (m moment) on(c store.Clock) int64 {
 	return m.elapsed
 }
 
-// elapsedAt returns the elapsed time at which a clock shows, or has shown, a time.
+// elapsedAt converts time t on clock c to the elapsed clock.
 func (m moment) elapsedAt(c store.Clock, t int64) int64 { return m.elapsed + t - m.on(c) }
 
 // until returns how long it is until a run is due; zero or less if it is.
 func (m moment) until(r *store.Run) time.Duration { return time.Duration(r.Due - m.on(r.Clock)) }
 
-// Bounds of what one entry may decide, so that it stays small and the others in
-// flight are not kept waiting. What is left over is decided in the next.
+// Per-entry limits keep entries small. The remainder is decided in the next entry.
 const (
 	maxGrants    = 2048
-	maxDecisions = 1024 // about schedules
+	maxDecisions = 1024 // ticks and starts
 	maxPopped    = 8192
 	maxOrphans   = 1024
 	maxExpired   = 4096
 )
 
-// A draft is the entry that is being prepared: the batch of the callers' commands, to which
-// the leader adds its own.
+// A draftEntry is a log entry under construction: the callers' commands, followed
+// by the leader's.
 type draft struct {
-	moment // the one that the entry will have
+	moment // the entry's timestamp
 	b      *store.Batch
 	st     *store.State
 
-	decisions int        // about schedules, see maxDecisions
-	fresh     []freshRun // runs that the entry makes and that may have a lease in it
+	decisions int // see maxDecisions
+	fresh     []freshRun
 }
 
-// freshRun is a run that the state does not have yet, or not as one that can start: the
-// entry that is being prepared makes it so.
+// A freshRun is a run that the draft entry creates or unblocks, and may also lease.
 type freshRun struct {
 	id    store.RunID
 	spec  *store.Spec

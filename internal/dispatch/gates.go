@@ -9,39 +9,39 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// look is what the gates look at: a run that asks to be granted, at a time. It carries what they would look up for each
-// run, so it must not outlive the lock under which it was made: queues are forgotten, and crews made again.
+// gateInput describes a candidate run to the gates. It caches pointers into the
+// dispatcher, so it is valid only while the lock is held.
 type look struct {
 	moment
 	slots  uint64 // [store.State.Slots]
 	at     laneKey
 	queue  *queue
 	tenant *tenant
-	key    *key // nil: of none that matters
+	key    *key // nil if the queue does not use keys
 	crew   *crew
 	class  store.Priority
 	clock  store.Clock
 	due    int64
-	shuns  uint32 // the lower half of the session whose worker could not read the run's input; 0 if there is none
-	doubt  bool   // nobody knows yet if it has expired; such a run is in no lane
+	shuns  uint32 // low 32 bits of the session that could not decode the input, or 0
+	doubt  bool   // see [timerQueue.inDoubt]
 
 	care care
 
-	saving *saving // which worker is kept for another run
+	saving *saving
 
-	crowd  int     // see [crew.crowd]
-	worker *worker // whom it would be granted to; set by the last gate
+	crowd  int     // see [workerGroup.loadLimit]
+	worker *worker // chosen by the last gate
 
-	leases map[store.RunID]lease // all there are, for who wants to know why it waits
+	leases map[store.RunID]lease // set only by Explain
 }
 
-// care says how early a run may be granted, and to whom.
+// A prefetchPolicy limits how early a run may be sent to a worker.
 type care uint8
 
 const (
-	careless care = iota // up to releaseAhead before it is due, and as soon as its worker wants more
-	careful              // the loss of its worker would end the run: when it is due, and there is a slot for it, or nearly so; see spare
-	exact                // its start has to be spaced from others: when it is due, and there is a slot for it
+	careless care = iota // up to releaseAhead early, within the worker's capacity
+	careful              // losing the worker would fail the run: when due; see lastAttemptDivisor
+	exact                // rate limited: when due and a slot is free
 	numCares
 )
 
@@ -57,7 +57,8 @@ func careOf(q *queue, t *tenant, lastChance bool) care {
 
 func (w *line) care() care { return careOf(w.lane.queue, w.lane.tenant, w.head().careful) }
 
-// look returns a look at a run of that kind that is in no lane, with as many crashes. Its time is still to be set.
+// inputFor returns the gate input for a run that is not queued. The caller sets its
+// due time.
 func (b *backlog) look(id store.RunID, spec *store.Spec, key store.KeyID, crashes uint32, now moment) look {
 	wants := b.wantsOf(spec, id)
 	l := look{moment: now, slots: b.slots, queue: b.queue(spec.Queue), tenant: b.tenant(spec.Tenant), crew: b.crew(spec.Task, wants), class: spec.Priority}
@@ -67,7 +68,7 @@ func (b *backlog) look(id store.RunID, spec *store.Spec, key store.KeyID, crashe
 	return l
 }
 
-// about makes the look one at a run that is like the others but for its key.
+// setKey reuses the input for a run that differs only in its key.
 func (l *look) about(b *backlog, key store.KeyID) {
 	l.key, l.at.key = nil, nil
 	if l.queue.Keyed() {
@@ -76,7 +77,7 @@ func (l *look) about(b *backlog, key store.KeyID) {
 	}
 }
 
-// lookAt returns a look at the head of a line.
+// headInput returns the gate input for the first run of w.
 func (b *backlog) lookAt(w *line, now moment) look {
 	e := w.head()
 	return look{
@@ -87,7 +88,7 @@ func (b *backlog) lookAt(w *line, now moment) look {
 
 // ahead returns how long before it is due the run may be granted (ns).
 func (l *look) ahead() int64 {
-	if l.care != careless || l.queue.Rate.N > 0 || l.queue.KeyRate.N > 0 || l.tenant.Rate.N > 0 { // a rate counts when a run is granted
+	if l.care != careless || l.queue.Rate.N > 0 || l.queue.KeyRate.N > 0 || l.tenant.Rate.N > 0 { // rate limits are charged at grant time
 		return 0
 	}
 	return releaseAhead
@@ -96,19 +97,19 @@ func (l *look) ahead() int64 {
 // left returns the ns until the run is due.
 func (l *look) left() int64 { return l.due - l.on(l.clock) }
 
-// A gate holds a run back, or lets it pass.
+// A gate is one condition that a run must meet before it is leased.
 type gate struct {
 	name string
-	// holder returns what else the gate holds together with the head of a line: all of its queue, of its key, or of the line.
-	// These leave their tier until the holder lets them go. nil: the gate holds all that wait for the same workers.
+	// blocker returns the scope blocked along with a heap's head: its queue,
+	// tenant, key or the heap itself. If nil, the gate blocks the whole tier.
 	holder func(*line) holder
-	// holds reports whether the run must wait.
+	// blocks reports whether the run must wait.
 	holds func(*look) bool
-	// says tells why in a sentence.
+	// reason explains why.
 	says func(*look) string
-	// counts fills in the numbers of a limit; nil: the gate has none.
+	// counts, if set, fills in the usage of a concurrency limit.
 	counts func(*look, *Gate)
-	// opens returns when the gate will open by itself, ns elapsed; nil: time alone does not open it.
+	// opens, if set, returns when the gate opens, in elapsed ns.
 	opens func(*look) int64
 }
 
@@ -117,8 +118,7 @@ func itsTenant(w *line) holder { return w.lane.tenant }
 func itsKey(w *line) holder    { return w.lane.at.key }
 func itsLine(w *line) holder   { return w }
 
-// gates are what a run passes before it is granted, in order. This list is the
-// only one: granting and explaining both walk it.
+// gates lists the gates in evaluation order. Granting and Explain share it.
 var gates = [...]gate{
 	{
 		name:   "paused",
@@ -224,19 +224,19 @@ var gates = [...]gate{
 		name: "worker",
 		holds: func(l *look) bool {
 			l.worker = l.choose()
-			return l.worker == nil && len(l.crew.workers) > 0 // where there is none, a gate before it holds the run
+			return l.worker == nil && len(l.crew.workers) > 0 // with no workers, an earlier gate blocks the run
 		},
 		says: (*look).busy,
 	},
 }
 
-// rated tells a rate, and when the next run may start under it.
+// rated describes a rate limit and its next start.
 func (l *look) rated(r store.Rate, next int64) string {
 	wait := time.Duration(r.Opens(next) - l.elapsed).Round(time.Millisecond)
 	return fmt.Sprintf(message.RateAndNextStart, r.N, time.Duration(r.Per), wait)
 }
 
-// busy says why no worker takes the run.
+// busy explains why no worker accepts the run.
 func (l *look) busy() string {
 	if l.short() {
 		return fmt.Sprintf(message.ResourcesBusy, useText(l.at.wants.uses), l.at.task)
@@ -252,7 +252,7 @@ func (l *look) busy() string {
 		}
 	}
 	switch sole := l.sole(); {
-	case slots == 0: // they are stopping, or about to begin
+	case slots == 0: // all are draining or starting
 		return fmt.Sprintf(message.NoWorkerAccepting, l.at.task)
 	case sole != nil && slots == 1:
 		return fmt.Sprintf(message.TenantUsesOnlySlot, sole.name(), l.at.task)
@@ -264,12 +264,12 @@ func (l *look) busy() string {
 	return fmt.Sprintf(message.AllSlotsBusy, slots, l.at.task)
 }
 
-// sole returns the tenant that has all slots which the run could have, nil if it is the run's own one, if there are several, or if runs
-// without a tenant have some: there is none to name.
+// soleTenant returns the other, named tenant that occupies all slots available to
+// the run, or nil.
 func (l *look) sole() (t *tenant) {
 	for _, has := range l.leases {
 		if has.place == store.PlaceYielded || has.queue.Name == store.Locks || !slices.ContainsFunc(l.crew.workers, func(w *worker) bool { return w.session == has.session }) {
-			continue // it takes none of them
+			continue // occupies none of those slots
 		}
 		if has.tenant == l.tenant || has.tenant.name() == "" || t != nil && t != has.tenant {
 			return nil
@@ -279,7 +279,7 @@ func (l *look) sole() (t *tenant) {
 	return t
 }
 
-// blocked returns the first gate that holds the run, or nil.
+// blocked returns the first gate that blocks the run, or nil.
 func (l *look) blocked() *gate {
 	for i := range gates {
 		if gates[i].holds(l) {
@@ -289,20 +289,19 @@ func (l *look) blocked() *gate {
 	return nil
 }
 
-// A Gate is how one of the gates stands for a run.
+// A Gate is the result of evaluating one gate for a run.
 type Gate struct {
 	Name   string `json:"name"`
 	Open   bool   `json:"open,omitempty"`
 	Reason string `json:"reason,omitempty"` // why it is closed, a sentence
-	Until  int64  `json:"until,omitempty"`  // when time alone opens it, ns on the run's clock; 0 if it does not
+	Until  int64  `json:"until,omitempty"`  // when it opens, ns on the run's clock; 0 if unknown
 
-	// Of a limit of runs at a time that is closed.
-	Have int         `json:"have,omitempty"` // how many are at work
-	Most int         `json:"most,omitempty"` // how many may be
-	By   store.RunID `json:"by,omitzero"`    // the last one that has started, if the limit is that of a key
+	// Set when a concurrency limit is reached.
+	Have int         `json:"have,omitempty"` // runs executing
+	Most int         `json:"most,omitempty"` // the limit
+	By   store.RunID `json:"by,omitzero"`    // for a key limit, the most recently started run
 }
 
-// stands returns how the gate stands for a run.
 func (g *gate) stands(l *look) Gate {
 	if !g.holds(l) {
 		return Gate{Name: g.name, Open: true}
@@ -317,8 +316,8 @@ func (g *gate) stands(l *look) Gate {
 	return closed
 }
 
-// Explain asks all gates about a waiting run. They are in order: the first one that is closed holds the run. It answers
-// only on the leader; ok is false elsewhere.
+// Explain evaluates all gates for a pending run, in order; the first closed one
+// blocks it. ok is false on a follower.
 func (d *Dispatcher) Explain(r *store.Run) (all []Gate, ok bool) {
 	now := d.cfg.now()
 	d.mu.Lock()

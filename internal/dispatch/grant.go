@@ -8,8 +8,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// urgency orders what may be granted: by what its tenant has had, then by class, raised by the time waited, then by
-// when it was due, then by ID.
+// urgency orders grantable runs by tenant usage, aged priority, due time and ID.
 type urgency struct {
 	order float64
 	rank  int64
@@ -17,13 +16,12 @@ type urgency struct {
 	id    store.RunID
 }
 
-// The ends of the order.
 var (
 	mostUrgent  = urgency{order: math.Inf(-1)}
 	leastUrgent = urgency{order: math.Inf(+1)}
 )
 
-// urgencyOf returns the urgency of the head of a line.
+// urgencyOf returns the urgency of the first run of w.
 func (b *backlog) urgencyOf(w *line, elapsed int64) urgency {
 	e := w.head()
 	return urgency{b.orderOf(w.lane.tenant), e.rank(w.class, w.lane.at.within, elapsed), e.since, e.id}
@@ -42,21 +40,20 @@ func (u *urgency) before(v *urgency) bool {
 	return u.id.Compare(v.id) < 0
 }
 
-// granting decides the leases of one entry: for what waits in the backlog, and for the runs that
-// the entry itself adds, each when nothing that waits is more urgent.
+// A grantPass chooses the leases of one entry, merging queued and fresh runs by urgency.
 type granting struct {
 	*draft
 	agenda  *agenda
 	backlog *backlog
 	roster  *roster
 
-	left    int                     // leases that the entry may still have
-	waiting urgency                 // nothing in the backlog that may be granted is more urgent
+	left    int                     // leases remaining for this entry
+	waiting urgency                 // upper bound on the urgency of grantable queued runs
 	leases  map[uint64]*store.Lease // by session
 
-	like look        // at the last fresh run
-	last freshRun    // that one
-	held *store.Spec // of the last one that had to wait, whatever its key: all like it do, since gates only close while grants are made
+	like look // input of the previous fresh run, for reuse
+	last freshRun
+	held *store.Spec // last spec blocked regardless of key; gates never reopen within a pass
 }
 
 func (d *Dispatcher) granting(e *draft) *granting {
@@ -66,7 +63,7 @@ func (d *Dispatcher) granting(e *draft) *granting {
 	return &granting{draft: e, agenda: &d.agenda, backlog: &d.backlog, roster: &d.roster, left: maxGrants, waiting: mostUrgent}
 }
 
-// grant adds the leases of the entry, for the runs of its calls too.
+// grant adds leases to the entry, including for runs that its calls create.
 func (d *Dispatcher) grant(e *draft, calls []store.Command) {
 	g := d.granting(e)
 	for i := range calls {
@@ -86,12 +83,12 @@ func (d *Dispatcher) grant(e *draft, calls []store.Command) {
 
 // finish adds the leases to the entry.
 func (g *granting) finish() {
-	for _, session := range slices.Sorted(maps.Keys(g.leases)) { // in order, so that a simulation can be repeated
+	for _, session := range slices.Sorted(maps.Keys(g.leases)) { // sorted for determinism
 		g.add(store.Command{Kind: store.KindLease, Lease: g.leases[session]})
 	}
 }
 
-// grantEnqueued grants runs that a call of the entry adds, as long as they are due.
+// grantEnqueued grants the runs of c that are due.
 func (g *granting) grantEnqueued(c *store.Enqueue) {
 	specs := make([]*store.Spec, len(c.Specs))
 	for i := range c.Runs {
@@ -101,7 +98,7 @@ func (g *granting) grantEnqueued(c *store.Enqueue) {
 	}
 }
 
-// grantSteps grants steps that a call of the entry adds, if they need no others.
+// grantSteps grants the steps of c that have no pending dependencies.
 func (g *granting) grantSteps(c *store.AddSteps) {
 	specs := make([]*store.Spec, len(c.Specs))
 	for i := range c.Steps {
@@ -112,8 +109,8 @@ func (g *granting) grantSteps(c *store.AddSteps) {
 	}
 }
 
-// grantNew grants a run that a call adds. specs are the specs of the call that were read already. What is wrong here the state
-// will refuse.
+// grantNew grants a run created by a call; specs caches the call's decoded specs.
+// Invalid runs are skipped, since Apply rejects them.
 func (g *granting) grantNew(r *store.NewRun, encoded [][]byte, specs []*store.Spec, flows bool) {
 	if g.left == 0 || int(r.Spec) >= len(specs) {
 		return
@@ -127,13 +124,13 @@ func (g *granting) grantNew(r *store.NewRun, encoded [][]byte, specs []*store.Sp
 		specs[r.Spec] = spec
 	}
 	if spec == g.held {
-		return // before the look-up, since a call may have 40,000 of them
+		return // fast path for large batches
 	}
 	g.grantFresh(freshRun{r.ID, spec, spec.KeyID(r.Key), store.Elapsed, g.elapsed, flows})
 }
 
-// grantFresh grants a run that the entry itself lets start, if every gate is open, nothing of its line waits, and nothing
-// else that could be granted is more urgent.
+// grantFresh grants r if all gates are open, its heap is empty and no grantable run
+// is more urgent.
 func (g *granting) grantFresh(r freshRun) {
 	if r.spec == g.held {
 		return
@@ -143,14 +140,14 @@ func (g *granting) grantFresh(r freshRun) {
 	if r.flows {
 		since = standsSince(r.id, r.spec, since, g.moment)
 	}
-	if g.last.spec != r.spec || len(g.backlog.canaries) > 0 { // most are like the one before
+	if g.last.spec != r.spec || len(g.backlog.canaries) > 0 { // consecutive runs usually share a spec
 		g.like = g.backlog.look(r.id, r.spec, r.key, 0, g.moment)
 	} else if g.like.queue.Keyed() {
 		g.like.about(g.backlog, r.key)
 	}
 	g.grantWaiting(urgency{g.backlog.orderOf(g.like.tenant), int64(r.spec.Priority), since, r.id})
 	g.last, g.like.clock, g.like.due = r, r.clock, r.due
-	if _, leased := g.roster.leases[r.id]; leased || g.left == 0 { // if its call is repeated, the run may have waited, and have got its lease just now
+	if _, leased := g.roster.leases[r.id]; leased || g.left == 0 { // a retried call's run may just have been leased from the queue
 		return
 	}
 
@@ -164,8 +161,8 @@ func (g *granting) grantFresh(r freshRun) {
 	g.lease(&g.like, r.id)
 }
 
-// lease reserves the run for the worker that the gates have found, and adds it to the entry's leases. They must have been
-// asked since the last lease.
+// lease reserves the run for the worker chosen by the gates, which must have been
+// evaluated since the previous lease.
 func (g *granting) lease(l *look, run store.RunID) {
 	w := l.worker
 	if g.leases == nil {
@@ -188,26 +185,25 @@ func (g *granting) lease(l *look, run store.RunID) {
 	g.left--
 }
 
-// candidate is the head of a line, and no gate holds it.
+// A candidate is the first run of a heap, with all gates open.
 type candidate struct {
 	line *line
 	look look
 	urgency
 }
 
-// grantWaiting grants from the backlog what is more urgent than the bound, always the
-// most urgent head that no gate holds.
+// grantWaiting grants queued runs that are more urgent than bound, most urgent first.
 func (g *granting) grantWaiting(bound urgency) {
 	for g.left > 0 && g.waiting.before(&bound) {
 		best := g.pick()
-		g.waiting = best.urgency // gates only close while grants are made
+		g.waiting = best.urgency // gates never reopen within a pass
 		if best.line != nil && best.before(&bound) {
 			g.take(&best)
 		}
 	}
 }
 
-// pick returns the most urgent head that no gate holds.
+// pick returns the most urgent candidate.
 func (g *granting) pick() candidate {
 	best := candidate{urgency: leastUrgent}
 	for t := range g.backlog.tiers() {
@@ -222,8 +218,8 @@ func (g *granting) pick() candidate {
 	return best
 }
 
-// front is [backlog.front] of what is near its time. A run that no longer is, because the wall
-// clock was set back, goes back to the agenda: it would bar what is behind it.
+// front is like [readyQueue.front], but returns runs to the timer queue if a
+// backward clock step made them no longer due. They would block the runs behind them.
 func (g *granting) front(t *tier) (*line, look, *gate) {
 	for {
 		w, lk, closed := g.backlog.front(t, g.moment)
@@ -235,8 +231,8 @@ func (g *granting) front(t *tier) (*line, look, *gate) {
 	}
 }
 
-// take grants the candidate unless it is out of date: canceled, paused, or waiting for another time or for proof that it has
-// not expired. A paused run leaves the backlog, where it would bar others, and comes back when it goes on.
+// take pops the candidate and leases it unless it was canceled, rescheduled, paused
+// or may have expired. A paused run is requeued when it resumes.
 func (g *granting) take(c *candidate) {
 	e := g.backlog.pop(c.line)
 	r := g.st.LiveRun(e.id)

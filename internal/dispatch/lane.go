@@ -4,20 +4,20 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// agingStep is the wait that raises a run's effective priority by one class, so
-// that a steady stream of higher classes does not starve it (ns). Callers may say otherwise: [store.Spec.Within].
+// agingStep is the default wait (ns) that raises a run's priority by one class,
+// which prevents starvation. [store.Spec.Within] overrides it.
 const agingStep = int64(30e9)
 
 type laneKey struct {
 	queue  string
 	task   string
 	tenant string
-	key    *key   // nil: none that matters, or one that cannot hold them: see [queue.apart]
+	key    *key   // see [queue.laneKeyFor]
 	within int64  // [store.Spec.Within]
-	wants  *wants // of its worker; nil: only a handler
+	wants  *wants // nil if only a handler is required
 }
 
-// A lane holds the waiting runs of one task in one queue, and of one key if the queue has bounds for keys.
+// A lane holds the pending runs that share a laneKey.
 type lane struct {
 	at     laneKey
 	queue  *queue
@@ -26,33 +26,31 @@ type lane struct {
 	lines  [store.NumPriorities]line // by class
 }
 
-// A line holds the waiting runs of one class in a lane: a binary heap of entries,
-// the earliest on top. That one, its head, alone asks to be granted; one that is
-// held back bars those behind it.
+// A runHeap holds a lane's runs of one priority, earliest first. Only its head is
+// offered to the gates. It avoids container/heap, which would allocate to box each entry.
 type line struct {
 	ranked
 	heap  []entry
 	lane  *lane
 	class store.Priority
-	share *share // nil: it has never been in one
-	by    holder // a key that holds it, or the line itself while its head is not due; nil: neither does
+	share *share // nil until first ranked
+	by    holder // the blocking key, the heap itself if its head is not due, or nil
 }
 
-// entry is a run that waits in a line. It may be out of date; the state is asked
-// before it is granted.
+// An entry is a queued run. It may be stale.
 type entry struct {
 	id    store.RunID
 	due   int64 // ns on clock
-	since int64 // ns elapsed from which on it stands in line: what orders it; see standsSince
+	since int64 // sort key, elapsed ns; see queuedSince
 	clock store.Clock
 
-	careful bool // see look
+	careful bool // see prefetchLimited
 
-	loose *key // that it is about and that has no lane for it; see [queue.apart]
+	loose *key // the run's key, if it waits in a keyless lane
 	shuns uint32
 }
 
-// came and gone count the lane where it must not be forgotten.
+// retain and release maintain the lane counts that keep a queue, tenant and key alive.
 func (l *lane) came() {
 	l.queue.lanes++
 	l.tenant.lanes++
@@ -78,7 +76,7 @@ func (l *lane) empty() bool {
 	return true
 }
 
-// risesIn returns the wait that raises a run by one class.
+// agingInterval returns the wait that raises a run by one class.
 func risesIn(class store.Priority, within int64) int64 {
 	if within > 0 && class < store.Critical {
 		return max(within/int64(store.Critical-class), 1)
@@ -86,7 +84,7 @@ func risesIn(class store.Priority, within int64) int64 {
 	return agingStep
 }
 
-// rank grows with the urgency of an entry: its class, raised by the time waited.
+// rank returns the entry's priority after aging.
 func (a *entry) rank(class store.Priority, within, elapsed int64) int64 {
 	raised := int64(class)
 	if waited := elapsed - a.since; waited > 0 {
@@ -95,18 +93,18 @@ func (a *entry) rank(class store.Priority, within, elapsed int64) int64 {
 	return raised
 }
 
-// ofWorkflow reports whether a run is a step, or has steps and goes on.
+// ofWorkflow reports whether r is a step or a resuming workflow.
 func ofWorkflow(r *store.Run) bool { return r.Step != nil || r.Steps() != nil }
 
-// standsSince returns from when on a run of a workflow stands in line that is due at a time, ns elapsed: since the workflow began. So
-// those that have begun end before others begin, as people expect, and few steps are live at a time. But it goes before what was
-// due earlier by no more than half the wait that raises a class, and never by more than 15 seconds: old workflows do not keep others
-// from starting.
+// queuedSince returns the sort key (elapsed ns) of a workflow run, backdated to the
+// start of the workflow so that started workflows finish before new ones begin. To
+// avoid starving other runs, it backdates by at most half an aging interval, and at
+// most 15 seconds.
 func standsSince(id store.RunID, spec *store.Spec, due int64, now moment) int64 {
 	if due > now.elapsed {
-		return due // the first of a line bars the others until it is due, so it must be the earliest
+		return due // a head that is not due blocks its heap, so it must sort last
 	}
-	began := now.elapsed - (now.wall - id.Time().UnixNano()) // a step's ID has the time of the first run above it
+	began := now.elapsed - (now.wall - id.Time().UnixNano()) // step IDs carry the root run's timestamp
 	return min(due, max(began, due-min(risesIn(spec.Priority, spec.Within), agingStep)/2))
 }
 
@@ -118,7 +116,8 @@ func (a *entry) before(b *entry) bool {
 	return a.id.Compare(b.id) < 0
 }
 
-// count returns how many entries come first, most at most, from a place of the heap on. Below one that does not come first, none does.
+// count returns the number of entries that satisfy first in the subtree at index
+// at, up to limit. first must be monotonic in heap order.
 func (w *line) count(at, most int, first func(*entry) bool) int {
 	if most <= 0 || at >= len(w.heap) || !first(&w.heap[at]) {
 		return 0
@@ -127,7 +126,7 @@ func (w *line) count(at, most int, first func(*entry) bool) int {
 	return n + w.count(2*at+2, most-n, first)
 }
 
-// urgent counts runs that wait if they are of class Critical.
+// countCritical adjusts the counts of pending Critical runs.
 func (w *line) urgent(n int) {
 	if w.class == store.Critical {
 		w.lane.queue.urgent += n
@@ -160,7 +159,7 @@ func (w *line) pop() entry {
 	e, i := w.heap[last], 0
 	w.heap = w.heap[:last]
 
-	// The last one goes to the first place on the way down where nothing below comes before it.
+	// Sift the last entry down.
 	for 2*i+1 < last {
 		kid := 2*i + 1
 		if kid+1 < last && w.heap[kid+1].before(&w.heap[kid]) {
@@ -175,14 +174,14 @@ func (w *line) pop() entry {
 	if last > 0 {
 		w.heap[i] = e
 	}
-	if cap(w.heap) > 1024 && last < cap(w.heap)/4 { // give a past burst's memory back
+	if cap(w.heap) > 1024 && last < cap(w.heap)/4 { // release memory after a burst
 		w.heap = append(make([]entry, 0, cap(w.heap)/2), w.heap...)
 	}
 	w.headChanged()
 	return top
 }
 
-// headChanged gives the line its place again. Its new head may be due.
+// headChanged repositions the heap, whose new head may be due.
 func (w *line) headChanged() {
 	if w.by == holder(w) {
 		w.by = nil
@@ -190,7 +189,7 @@ func (w *line) headChanged() {
 	w.seat()
 }
 
-// hold keeps the line back until its head is due.
+// block removes the heap from its tier until its head is due.
 func (w *line) hold(*line) {
 	w.by = w
 	w.seat()

@@ -7,13 +7,13 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// strayLocks reports whether something may wait for a lock in the name of a process that is gone.
+// strayLocks reports whether a lock request may belong to a process that is gone.
 func (b *backlog) strayLocks() bool {
 	q := b.queues[store.Locks]
 	return b.strays && q != nil && q.lanes > 0
 }
 
-// dropLocks cancels what waits for a lock in the name of a process that is gone: nobody else could ever have these runs.
+// dropLocks cancels the lock requests of ended sessions, which no worker could execute.
 func (b *backlog) dropLocks(e *draft) {
 	stray := b.strayLocks()
 	if b.strays = false; !stray {
@@ -27,11 +27,11 @@ func (b *backlog) dropLocks(e *draft) {
 		}
 		own := slices.IndexFunc(at.wants.labels, func(l store.Pair) bool { return l.Key == store.SessionLabel })
 		if own < 0 {
-			continue // the application has put a run of its own into this queue
+			continue // an application run in the lock queue
 		}
 		session, err := strconv.ParseUint(at.wants.labels[own].Value, 10, 64)
 		if ses, ok := e.st.Session(session); err == nil && ok && !ses.Ended {
-			continue // it is out of contact, and may come back
+			continue // disconnected, but may reconnect
 		}
 		for c := range l.lines {
 			for _, waits := range l.lines[c].heap {
@@ -39,7 +39,7 @@ func (b *backlog) dropLocks(e *draft) {
 			}
 		}
 	}
-	slices.SortFunc(gone, store.RunID.Compare) // so that a simulation can be repeated
+	slices.SortFunc(gone, store.RunID.Compare) // sorted for determinism
 	for _, id := range gone {
 		e.add(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id}})
 	}

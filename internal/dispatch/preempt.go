@@ -8,24 +8,24 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A Critical run that has found no slot for a moment may have that of a run which allows it ([store.Spec.Preemptible]).
+// A Critical run that finds no slot may preempt a [store.Spec.Preemptible] run.
 //
-// Such a run is asked, and never forced: its handler is told to stop, and keeps its lease until it has. So there are never two of it. Asking
-// is no entry of the log; a new leader asks again.
+// Preemption is cooperative: the victim keeps its lease until its handler returns,
+// so it never runs twice at once. Requests are not replicated; a new leader repeats them.
 const (
-	preemptAfter = int64(100 * time.Millisecond) // that the Critical run waits
-	leastWork    = int64(10 * time.Second)       // that the other one has had since its start
-	mostPreempts = 3                             // of a run, deploys included
-	answerWithin = int64(10 * time.Second)       // then another one is asked
+	preemptAfter = int64(100 * time.Millisecond) // minimum wait of the Critical run
+	leastWork    = int64(10 * time.Second)       // minimum run time of the victim
+	mostPreempts = 3                             // per run, including interruptions by deploys
+	answerWithin = int64(10 * time.Second)       // then another victim is chosen
 )
 
-// A giver is a lease of a run that gives its slot to a Critical one.
+// A preemptionVictim tracks the lease of a preemptible run.
 type giver struct {
-	since int64 // ns elapsed at which it was leased
-	asked int64 // likewise; 0 if it was not
+	since int64 // lease time, elapsed ns
+	asked int64 // time of the preemption request, or 0
 }
 
-// critical yields the first runs of class Critical that wait for a worker and find none with room.
+// critical yields the head of each Critical tier that lacks only a free worker.
 func (b *backlog) critical(now moment, yield func(w *line, l *look)) {
 	for _, c := range b.crews {
 		for _, ladder := range c.ladders {
@@ -39,8 +39,8 @@ func (b *backlog) critical(now moment, yield func(w *line, l *look)) {
 	}
 }
 
-// nextPreempt returns the ns until a Critical run has waited long enough to have another one's slot. While it finds none, somebody looks
-// once a second: others work on until they can be asked.
+// nextPreempt returns the ns until preemption should be tried, capped at sleep. It
+// is retried every second, since victims become eligible over time.
 func (d *Dispatcher) nextPreempt(now moment, sleep int64) int64 {
 	if len(d.roster.givers) == 0 {
 		return sleep
@@ -55,7 +55,7 @@ func (d *Dispatcher) nextPreempt(now moment, sleep int64) int64 {
 	return sleep
 }
 
-// preempt asks runs to give their slots to Critical ones that have found none.
+// preempt requests slots for Critical runs that have waited for preemptAfter.
 func (d *Dispatcher) preempt(e *draft) {
 	if len(d.roster.givers) == 0 {
 		return
@@ -68,7 +68,8 @@ func (d *Dispatcher) preempt(e *draft) {
 	})
 }
 
-// askFor asks as many runs for their slots as wait for one, but no more than an eighth of the crew's slots at a time.
+// preemptFor preempts up to wanted runs, but at most an eighth of the group's slots
+// at once.
 func (r *roster) askFor(e *draft, l *look, wanted int) {
 	slots, asked := 0, 0
 	for _, w := range l.crew.workers {
@@ -89,7 +90,8 @@ func (r *roster) askFor(e *draft, l *look, wanted int) {
 		}
 	}
 
-	// Of the tenant that has had most, the lowest class, and of those the last to start: it loses least.
+	// Prefer the tenant with the highest usage, then the lowest priority, then the
+	// newest run.
 	slices.SortFunc(could, func(a, b *store.Run) int {
 		return cmp.Or(
 			cmp.Compare(r.backlog.orderOf(r.backlog.tenant(b.Spec.Tenant)), r.backlog.orderOf(r.backlog.tenant(a.Spec.Tenant))),
@@ -99,7 +101,7 @@ func (r *roster) askFor(e *draft, l *look, wanted int) {
 	for _, run := range could[:min(len(could), max(min(wanted, max(slots/8, 1))-asked, 0))] {
 		w := r.workers[run.Session]
 		if e.elapsed > w.keptUntil {
-			w.kept = 0 // nobody has come for it
+			w.kept = 0 // the reservation expired
 		}
 		w.kept, w.keptUntil = w.kept+1, e.elapsed+answerWithin
 		r.givers[run.ID].asked = e.elapsed
@@ -107,7 +109,7 @@ func (r *roster) askFor(e *draft, l *look, wanted int) {
 	}
 }
 
-// makesRoom reports whether the end of one of its runs would leave a worker enough for another one.
+// makesRoom reports whether freeing the resources in has would let the run fit on w.
 func (w *worker) makesRoom(l *look, has []store.Use) bool {
 	for _, u := range l.crew.uses {
 		left := w.gear.Has(u.Name) - w.used[u.Name]
@@ -123,7 +125,7 @@ func (w *worker) makesRoom(l *look, has []store.Use) bool {
 	return true
 }
 
-// keeps returns how many slots a worker keeps free for Critical runs that have asked for them.
+// keeps returns the number of preempted slots reserved for Critical runs.
 func (w *worker) keeps(l *look) int {
 	if w.kept == 0 || l.class == store.Critical || l.elapsed > w.keptUntil {
 		return 0

@@ -6,10 +6,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Prepare adds to a batch that is about to be proposed what the leader has to
-// decide at the batch's time: ticks, expired runs, lost leases, and leases for
-// all that is ready, the batch's own runs included. It also stamps what the
-// batch's commands lack. Called under the state's read lock.
+// Prepare appends the leader's decisions to a batch that is about to be proposed:
+// ticks, expiries, lost leases and new leases, including for the batch's own runs.
+// The caller holds the state's read lock.
 func (d *Dispatcher) Prepare(b *store.Batch, st *store.State) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -37,7 +36,7 @@ func (d *Dispatcher) Prepare(b *store.Batch, st *store.State) {
 	d.roster.endOrphans(e)
 	d.agenda.decide(e)
 	d.backlog.dropLocks(e)
-	if st.Cutting() { // each entry cancels some steps, so there has to be one
+	if st.Cutting() { // each entry cancels a bounded number of steps, so force one
 		e.add(store.Command{Kind: store.KindExpire, Expire: new(store.Expire)})
 	}
 
@@ -48,10 +47,10 @@ func (d *Dispatcher) Prepare(b *store.Batch, st *store.State) {
 	if d.history.due(e.elapsed) {
 		d.prune(e)
 	}
-	d.nudge() // the batch may turn out empty: then no entry will
+	d.nudge() // Applied is not called for an empty batch
 }
 
-// stamp adds to a caller's command what only the leader knows.
+// stamp fills in the fields of a command that the leader determines.
 func (d *Dispatcher) stamp(e *draft, c *store.Command) {
 	switch {
 	case c.Complete != nil:
@@ -59,20 +58,20 @@ func (d *Dispatcher) stamp(e *draft, c *store.Command) {
 	case c.Schedule != nil:
 		d.agenda.triggers.stamp(e, c.Schedule)
 	case c.RunNow != nil:
-		c.RunNow.Limit = blindLimit // another call of the entry may make the schedule
+		c.RunNow.Limit = blindLimit // another call in the entry may create the schedule
 		if sc := e.st.Schedule(c.RunNow.Schedule); sc != nil {
 			c.RunNow.Limit = d.agenda.triggers.limit(e, sc, 0)
 		}
 	}
 }
 
-// setFree notes the runs that wait for no other one any more once the reports of the entry are applied. They get their lease
-// in it too: so from one step of a workflow to the next there is one entry.
+// addUnblocked records the runs that the entry's reports unblock. Leasing them in
+// the same entry makes a workflow advance one step per log entry.
 func (e *draft) setFree(calls []store.Command) {
 	for r := range e.st.SetFree(reports(calls)) {
 		switch {
 		case e.st.PausedBy(r) != nil:
-		case r.Crashes > 0 || r.UnreadableTo() != 0: // the gates want to know more of it than of a new run
+		case r.Crashes > 0 || r.UnreadableTo() != 0: // the gates need more than a freshRun carries
 		case r.Step != nil && r.Due == store.Never && r.Steps() == nil:
 			if r.Step.Kind == store.StepTask {
 				e.fresh = append(e.fresh, freshRun{r.ID, r.Spec, r.KeyID(), store.Elapsed, e.elapsed + r.Step.Delay, true})
@@ -83,7 +82,6 @@ func (e *draft) setFree(calls []store.Command) {
 	}
 }
 
-// reports yields the reports of some commands.
 func reports(calls []store.Command) iter.Seq[*store.Report] {
 	return func(yield func(*store.Report) bool) {
 		for i := range calls {
@@ -98,8 +96,7 @@ func reports(calls []store.Command) iter.Seq[*store.Report] {
 	}
 }
 
-// prune drops what is kept no longer: history, ended sessions that hold nothing, and queues that
-// were merely used.
+// prune drops expired history, ended sessions without leases, and idle queues.
 func (d *Dispatcher) prune(e *draft) {
 	d.backlog.forgetIdle(e.elapsed)
 	d.history.prune(e, d.agenda.leap != nil)

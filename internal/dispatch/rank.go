@@ -2,19 +2,16 @@ package dispatch
 
 import "container/heap"
 
-// A tier holds what is of one class, waits for the same workers and takes the same care: so its first run starts before all others.
-//
-//	tier ─▶ groups, by what queue may hold them ─▶ shares, one a tenant ─▶ lines ─▶ entries
-//
-// Groups and shares stand in the order of their tenants (see [tenant]), then of their first runs. What cannot start anyway is not
-// among them: see [holder].
+// A tier holds the runs that share a priority, worker group and prefetch policy.
+// They are ordered by tenant usage, then by due time. Blocked runs are left out;
+// see [blocker].
 type tier struct {
 	groups ranking[*group]
-	held   ranking[*group] // those that their queues hold back
-	free   *group          // of all queues that hold nothing back
+	held   ranking[*group] // blocked by their queue
+	free   *group          // shared by all queues that cannot block
 }
 
-// A group has the shares of a queue that may hold runs back, or those of all other queues.
+// A queueGroup holds a tier's runs from one queue that can block, or from all that cannot.
 type group struct {
 	ranked
 	tier   *tier
@@ -22,7 +19,7 @@ type group struct {
 	of     map[*tenant]*share
 }
 
-// A share is what a tenant has in a group.
+// A tenantShare holds one tenant's runs in a queueGroup.
 type share struct {
 	ranked
 	group  *group
@@ -30,9 +27,9 @@ type share struct {
 	lines  ranking[*line]
 }
 
-// ranked is the place of something in a ranking.
+// heapPosition is an element's position in a ranking.
 type ranked struct {
-	at   int // -1: it is not in it
+	at   int // -1 if absent
 	held bool
 }
 
@@ -45,7 +42,7 @@ func (s *share) owner() *tenant { return s.tenant }
 func (g *group) head() *entry   { return g.shares[0].head() }
 func (g *group) owner() *tenant { return g.shares[0].tenant }
 
-// ranking is a heap of what has a head: the first is the one whose tenant has had least, of one tenant the earliest.
+// A ranking is a heap ordered by tenant usage, then by earliest run.
 type ranking[T interface {
 	head() *entry
 	owner() *tenant
@@ -84,7 +81,7 @@ func (r *ranking[T]) Pop() any {
 	return t
 }
 
-// put gives something its place after its head has changed, or takes it out.
+// put inserts or repositions t if in is true, and removes it otherwise.
 func (r *ranking[T]) put(t T, in bool) {
 	switch at := t.place().at; {
 	case in && at < 0:
@@ -96,7 +93,7 @@ func (r *ranking[T]) put(t T, in bool) {
 	}
 }
 
-// seat gives the line its place after its head has changed, or what holds it.
+// reposition restores the order of the enclosing heaps after w's head or blocker changed.
 func (w *line) seat() {
 	to := w.share
 	if len(w.heap) > 0 {
@@ -116,7 +113,7 @@ func (w *line) seat() {
 }
 
 func (s *share) seat() {
-	if s.tenant.Paused { // at once: others begin at what those have had that are in their groups, see [backlog.leastOf]
+	if s.tenant.Paused { // block eagerly, so that [fairShare.minUsage] ignores it
 		s.held, s.tenant.holding = true, true
 	}
 	s.group.shares.put(s, len(s.lines) > 0 && !s.held)
@@ -125,7 +122,7 @@ func (s *share) seat() {
 
 func (g *group) seat() { g.among().put(g, len(g.shares) > 0) }
 
-// among returns the ranking that the group belongs to.
+// parent returns the ranking that contains the group.
 func (g *group) among() *ranking[*group] {
 	if g.held {
 		return &g.tier.held
@@ -133,7 +130,7 @@ func (g *group) among() *ranking[*group] {
 	return &g.tier.groups
 }
 
-// hold takes the group out of its tier, or lets it go.
+// block moves the group to or from the tier's blocked ranking.
 func (g *group) hold(held bool) {
 	if g.held != held {
 		g.among().put(g, false)
@@ -142,7 +139,7 @@ func (g *group) hold(held bool) {
 	}
 }
 
-// home returns the share to which the line belongs, as its queue is and its head.
+// findShare returns the share that w belongs in, creating it if needed.
 func (w *line) home() *share {
 	t := w.lane.crew.tier(w)
 	g := t.free

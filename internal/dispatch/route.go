@@ -6,28 +6,27 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// well is the health of a worker that lacks nothing, and ill that below which it gets only what nobody else can take, in percent.
+// Worker health in percent. Below poorHealth a worker is used only as a last resort.
 const (
 	well = 100
 	ill  = 30
 )
 
-// choose returns the worker that is to have the run, of those with room; nil if none has.
+// choose returns the best worker with capacity for the run, or nil.
 func (l *look) choose() *worker {
 	if l.queue.Routing == store.RouteByKey && l.key != nil {
 		l.crowd = l.crew.crowd()
 	}
 	var best *worker
 	for _, w := range l.crew.workers {
-		if w.room(l) && !l.saving.bars(w, l) && (best == nil || l.prefers(w, best)) { // of equals the first session
+		if w.room(l) && !l.saving.bars(w, l) && (best == nil || l.prefers(w, best)) { // ties go to the oldest session
 			best = w
 		}
 	}
 	return best
 }
 
-// prefers reports whether one worker comes before another one. First come those that nothing speaks against, and then it is as the queue
-// says.
+// prefers reports whether w is a better choice than other under the queue's routing.
 func (l *look) prefers(w, other *worker) bool {
 	if a, b := l.avoids(w), l.avoids(other); a != b {
 		return b
@@ -45,13 +44,14 @@ func (l *look) prefers(w, other *worker) bool {
 	return w.held*other.capacity*other.health < other.held*w.capacity*w.health
 }
 
-// avoids reports whether a worker gets the run only if there is no other: it is ill, or could not read the run's input.
+// avoids reports whether w is a last resort: it is unhealthy, or could not decode
+// the input.
 func (l *look) avoids(w *worker) bool {
 	return w.health < ill || l.shuns != 0 && uint32(w.session) == l.shuns
 }
 
-// affinity orders workers for a key, always in the same way (rendezvous hashing). So the runs of a key meet again what an earlier one has
-// loaded, and one worker more or less moves few keys.
+// affinity scores a worker for a key by rendezvous hashing, so that adding or
+// removing a worker moves few keys.
 func affinity(key store.KeyID, w *worker) uint64 {
 	var h xxhash.Digest
 	h.Reset()
@@ -62,8 +62,9 @@ func affinity(key store.KeyID, w *worker) uint64 {
 	return h.Sum64()
 }
 
-// crowd returns how many runs a worker may have before it is crowded: a quarter above the average, and one. From then on keys that it would
-// get go on to the next, or one busy key would hold up the others of its worker while the rest has nothing to do.
+// loadLimit returns 125% of the average load, plus one. Above it, key routing
+// spills to the next worker, so that a hot key does not block other keys while
+// workers are idle.
 func (c *crew) crowd() int {
 	all, n := 0, max(len(c.workers), 1)
 	for _, w := range c.workers {
@@ -72,11 +73,11 @@ func (c *crew) crowd() int {
 	return (5*all + 4*n) / (4 * n)
 }
 
-// turn tells when it is a worker's turn in the queue: whoever has the lowest number is next. Each run that a worker gets puts it back by one,
-// or by less if it has more slots than others. Nobody saves up turns while he has no room.
+// turn returns a worker's virtual time for round-robin routing; the lowest goes
+// next. A busy worker accumulates no credit.
 func (q *queue) turn(w *worker) float64 { return max(q.turns[w.session], q.last) }
 
-// took moves the turns of a queue after a worker got a run.
+// advanceTurn advances w's turn by the inverse of its weight.
 func (q *queue) took(w *worker) {
 	if q.Routing != store.RouteInTurn && q.Routing != store.RouteWeighted {
 		return
@@ -92,7 +93,7 @@ func (q *queue) took(w *worker) {
 	q.turns[w.session] = q.last + 1/weight
 }
 
-// SetHealth says how a session's worker is, in percent.
+// SetHealth sets a worker's health in percent.
 func (d *Dispatcher) SetHealth(session uint64, health int) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -101,7 +102,7 @@ func (d *Dispatcher) SetHealth(session uint64, health int) {
 	}
 }
 
-// Attached is what the leader knows of a worker that is attached to it.
+// Attached is the load and health of an attached worker.
 type Attached struct {
 	Runs   int `json:"runs"`
 	Health int `json:"health"` // percent

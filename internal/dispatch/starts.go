@@ -4,11 +4,11 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// maxStarts bounds the waiting starts of a schedule that one command begins.
+// maxStarts limits the number of runs that one start command creates.
 const maxStarts = 16
 
-// armWait sets the timer of the first of a schedule's waiting starts, if it can
-// start then as far as is known.
+// armWait sets the timer for a schedule's first pending start, if the schedule has
+// capacity.
 func (a *agenda) armWait(sc *store.Schedule, elapsed int64) {
 	at, armed := a.waits[sc.Number]
 	if sc.Room() == 0 {
@@ -19,7 +19,7 @@ func (a *agenda) armWait(sc *store.Schedule, elapsed int64) {
 	}
 	due := elapsed
 	if next := sc.Waiting[0].At; next > elapsed {
-		due = next + releaseAhead - gather // nothing starts early: the loop wakes for this at next
+		due = next + releaseAhead - gather // offset so that the loop wakes exactly at next
 	}
 	if armed && at != deciding && at <= due {
 		return
@@ -30,7 +30,7 @@ func (a *agenda) armWait(sc *store.Schedule, elapsed int64) {
 	a.timers[store.Elapsed].Set(due, scheduleTimer(sc.Number, startDue))
 }
 
-// unwait forgets the timer of a schedule's waiting starts, which stays behind.
+// disarmWait marks a schedule's start timer as stale.
 func (a *agenda) unwait(number uint64) {
 	if at, armed := a.waits[number]; armed && at != deciding {
 		a.stale++
@@ -38,7 +38,7 @@ func (a *agenda) unwait(number uint64) {
 	delete(a.waits, number)
 }
 
-// freed looks for what waited for the end of a run.
+// freed rearms the pending starts of a schedule whose run finished.
 func (a *agenda) freed(st *store.State, r *store.Run) {
 	if r.More == nil || r.More.Schedule == "" {
 		return
@@ -48,7 +48,7 @@ func (a *agenda) freed(st *store.State, r *store.Run) {
 	}
 }
 
-// start begins what of a schedule waits for its turn and has it.
+// start proposes a schedule's first pending start, if it is eligible.
 func (a *agenda) start(e *draft, number uint64, due int64) {
 	if a.waits[number] != due {
 		a.stale-- // it has been decided, or moved
@@ -62,9 +62,9 @@ func (a *agenda) start(e *draft, number uint64, due int64) {
 	}
 
 	if a.roll.armed(number) == deciding && sc.Waiting[0].Kind > store.WaitQueued {
-		return // a tick goes before what is made up, and arms it again
+		return // the tick goes first, and applying it rearms this timer
 	}
-	if sc.Waiting[0].At > e.elapsed { // one before it has started meanwhile
+	if sc.Waiting[0].At > e.elapsed { // an earlier start has moved its time
 		a.armWait(sc, e.elapsed)
 		return
 	}
@@ -72,7 +72,7 @@ func (a *agenda) start(e *draft, number uint64, due int64) {
 	rule, asked := a.startRule(e, sc)
 	if rule == nil {
 		if asked {
-			a.waits[number] = due // its timer comes with the answer
+			a.waits[number] = due // resume sets the timer
 		}
 		return
 	}
@@ -82,8 +82,8 @@ func (a *agenda) start(e *draft, number uint64, due int64) {
 	e.add(store.Command{Kind: store.KindStart, Start: a.begins(e, rule, sc)})
 }
 
-// startRule returns a rule that knows the ticks of what has its turn, nil if there is
-// none, or not yet: then asked says that a Go trigger was asked for them.
+// startRule returns the rule for the first pending start, or nil. In that case
+// queried reports whether a custom trigger's result is outstanding.
 func (a *agenda) startRule(e *draft, sc *store.Schedule) (rule Rule, asked bool) {
 	w := &sc.Waiting[0]
 	if w.From == w.To { // a run, or a single tick
@@ -97,13 +97,13 @@ func (a *agenda) startRule(e *draft, sc *store.Schedule) (rule Rule, asked bool)
 		return rule, false
 	}
 
-	// The trigger may have been changed since the ticks were asked for.
+	// The trigger may have changed since the ticks were queued.
 	then := *sc
 	then.Trigger = *sc.TriggerOf(w)
 	if !a.triggers.asks(&then) {
 		rule, err := a.cfg.Compile(e.st, &then)
 		if err != nil {
-			a.cfg.Logger.Error("trigger cannot be evaluated, what waits stands still", keySchedule, sc.ID, keyError, err)
+			a.cfg.Logger.Error("cannot evaluate trigger; pending starts are stalled", keySchedule, sc.ID, keyError, err)
 			return nil, false
 		}
 		return rule, false
@@ -115,7 +115,7 @@ func (a *agenda) startRule(e *draft, sc *store.Schedule) (rule Rule, asked bool)
 	return listed(answer.Ticks), true
 }
 
-// begins makes the command that begins the first of a schedule's waiting starts.
+// startCommand builds the command for a schedule's first pending start.
 func (a *agenda) begins(e *draft, rule Rule, sc *store.Schedule) *store.StartCommand {
 	w := sc.Waiting[0]
 	c := &store.StartCommand{Schedule: sc.ID, Wait: w}
@@ -148,15 +148,15 @@ func (a *agenda) begins(e *draft, rule Rule, sc *store.Schedule) *store.StartCom
 	return c
 }
 
-// startRefused decides a refused start again.
+// startRejected rearms a start that Apply rejected.
 func (a *agenda) startRefused(st *store.State, c *store.StartCommand, res *store.Result) {
 	sc := st.Schedule(c.Schedule)
 	if sc == nil || a.waits[sc.Number] != deciding {
 		return
 	}
 	delete(a.waits, sc.Number)
-	if res.Code == store.CodeInvalid { // deciding it again would end the same way
-		a.cfg.Logger.Error("start refused as invalid, what waits stands still", keySchedule, sc.ID)
+	if res.Code == store.CodeInvalid { // a retry would fail too
+		a.cfg.Logger.Error("start command rejected as invalid; pending starts are stalled", keySchedule, sc.ID)
 		return
 	}
 	a.armWait(sc, st.Meta().Elapsed)

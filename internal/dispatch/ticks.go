@@ -7,7 +7,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// deciding stands in for an armed tick, or a waiting start, whose decision is in an entry on its way.
+// deciding marks an armed tick or pending start whose command is in flight.
 const deciding = int64(-1 << 63)
 
 // heldTick is a tick that is decided when it is due, and not ahead of time.
@@ -28,7 +28,7 @@ func (a *agenda) armTick(st *store.State, sc *store.Schedule) {
 	}
 	a.setTick(store.Armed{ID: sc.ID, Number: sc.Number, Tick: sc.Next, Clock: sc.Trigger.TickClock()})
 	if a.triggers.asks(sc) {
-		a.ask(st, sc, AskTick) // so that the answer is there when the tick is due
+		a.ask(st, sc, AskTick) // prefetch the result
 	}
 }
 
@@ -37,7 +37,7 @@ func (a *agenda) setTick(t store.Armed) {
 	a.timers[t.Clock].Set(t.Tick, scheduleTimer(t.Number, tickDue))
 }
 
-// armAll sets the timers of all schedules; none is set.
+// armAll sets the timers of all schedules on empty wheels.
 func (a *agenda) armAll(st *store.State, elapsed int64) {
 	for sc := range st.Awake() {
 		a.armTick(st, sc)
@@ -48,7 +48,7 @@ func (a *agenda) armAll(st *store.State, elapsed int64) {
 	}
 }
 
-// disarm forgets a schedule's armed tick. The timer that it has stays behind.
+// disarm marks a schedule's tick timer as stale.
 func (a *agenda) disarm(number uint64) {
 	if at := a.roll.armed(number); at != 0 && at != deciding {
 		a.stale++
@@ -56,7 +56,7 @@ func (a *agenda) disarm(number uint64) {
 	a.roll.arm(number, 0)
 }
 
-// tick decides a tick that is due, or soon.
+// tick handles a fired tick timer.
 func (a *agenda) tick(e *draft, number uint64, due int64) {
 	if a.roll.armed(number) != due {
 		a.stale-- // the tick was decided or moved
@@ -69,7 +69,7 @@ func (a *agenda) tick(e *draft, number uint64, due int64) {
 
 	clock := sc.Trigger.TickClock()
 	if due > e.on(clock) && sc.Contended() {
-		// The run before it may end in time: decided when it is due.
+		// The previous run may still finish in time, so do not decide early.
 		a.held = append(a.held, heldTick{clock, due, sc.ID})
 		return
 	}
@@ -104,14 +104,14 @@ func (a *agenda) decideTick(e *draft, sc *store.Schedule) {
 	}
 }
 
-// decideAsked is decideTick for a schedule whose trigger has to be asked: it is done once
-// the answer is there.
+// decideCustom is decideTick for a custom trigger. It does nothing until the result
+// arrives.
 func (a *agenda) decideAsked(e *draft, sc *store.Schedule) {
 	answer := a.await(e.st, sc, AskTick)
 	asked := a.questions.get(sc.Number, AskTick)
 	if answer != nil {
-		// The answer is as old as the arming of the tick. Since then more ticks may have come, or
-		// the wall clock may have been set back.
+		// Since the query was sent, more ticks may have become due or the clock may
+		// have stepped back.
 		more := answer.Tick == nil && answer.Next != 0 && answer.Next <= e.wall
 		back := answer.Tick != nil && asked.question.Now > e.wall+stepBack
 		if more || back {
@@ -133,7 +133,7 @@ func (a *agenda) decideAsked(e *draft, sc *store.Schedule) {
 	}
 }
 
-// excuse gives ticks that are late the right reason: the trigger gave no answer.
+// blameTrigger attributes late ticks to the failed trigger rather than to downtime.
 func excuse(t *store.TickCommand) {
 	if t.Reason == notRunning {
 		t.Reason = noAnswer
@@ -146,7 +146,7 @@ func excuse(t *store.TickCommand) {
 	}
 }
 
-// decideBy is decideTick by a rule.
+// decideBy is decideTick with a given rule.
 func (a *agenda) decideBy(e *draft, rule Rule, sc *store.Schedule) {
 	t, next := decision(rule, sc, e.on(sc.Trigger.TickClock()), a.triggers.fellAway(e.st, sc))
 	if t != nil {
@@ -154,7 +154,7 @@ func (a *agenda) decideBy(e *draft, rule Rule, sc *store.Schedule) {
 		return
 	}
 
-	// The armed tick is none, or is decided already, and the one after it is still to come.
+	// The armed tick is excluded or already decided, and the next is not due.
 	e.decisions++
 	a.roll.arm(sc.Number, deciding)
 	e.add(store.Command{Kind: store.KindRearm, Rearm: &store.Rearm{Ticks: []store.RearmTick{rearmed(e.st, sc, next)}}})
@@ -179,7 +179,7 @@ func (a *agenda) propose(e *draft, sc *store.Schedule, t *store.TickCommand) {
 	}
 }
 
-// mint makes the ID of a tick's run: its time is the nominal one.
+// mint returns a run ID whose timestamp is the tick's nominal time.
 func (a *agenda) mint(schedule string, nominal int64) store.RunID {
 	if a.cfg.Mint != nil {
 		if id := a.cfg.Mint(schedule, nominal); !id.IsZero() {
@@ -190,22 +190,22 @@ func (a *agenda) mint(schedule string, nominal int64) store.RunID {
 	return store.NewRunID(time.Unix(0, max(nominal, 0)), store.Entropy(uint16(random()), random()))
 }
 
-// tickRefused decides a tick again whose decision the state has refused.
+// tickRejected rearms a tick whose command Apply rejected.
 func (a *agenda) tickRefused(st *store.State, t *store.TickCommand, res *store.Result) {
 	sc := st.Schedule(t.Schedule)
 	if sc == nil || a.roll.armed(sc.Number) != deciding {
 		return
 	}
-	if res.Code == store.CodeInvalid { // deciding it again would end the same way
-		a.cfg.Logger.Error("tick refused as invalid, its schedule stands still", keySchedule, sc.ID)
+	if res.Code == store.CodeInvalid { // a retry would fail too
+		a.cfg.Logger.Error("tick command rejected as invalid; schedule is stalled", keySchedule, sc.ID)
 		return
 	}
 	a.armAgain(st, sc)
 }
 
-// armAgain sets the timers of a schedule whose decision has changed nothing.
+// armAgain resets a schedule's timers after a command that had no effect.
 func (a *agenda) armAgain(st *store.State, sc *store.Schedule) {
 	a.roll.arm(sc.Number, 0)
 	a.armTick(st, sc)
-	a.armWait(sc, st.Meta().Elapsed) // which may have let the tick go first
+	a.armWait(sc, st.Meta().Elapsed) // it may have deferred to the tick
 }

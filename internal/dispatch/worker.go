@@ -2,40 +2,37 @@ package dispatch
 
 import "github.com/escapement-go/scheduler/store"
 
-// maxEarly is how many grants that are not yet due a worker may hold beyond its
-// capacity, as long as it is not busy: they take no slot until they are due.
+// maxEarly limits a worker's grants that are not yet due. They do not count against
+// its capacity.
 const maxEarly = 16384
 
-// spare is the part of its slots for which a worker may hold more runs that its loss would end. They keep the slots busy
-// while a report is on its way to the log and the next lease comes back.
-//
-// A process that is killed gives them back when it starts again: it has noted what had begun. But of a machine that is
-// lost nobody knows, and all that it held has failed. So they are few. With half as many as slots, a report may take half as long as a
-// handler before slots stand idle.
+// A worker may prefetch slots/lastAttemptDivisor runs that are on their last
+// attempt. Prefetching hides the commit latency, but if the machine is lost those
+// runs fail without having started.
 const spare = 2
 
-// worker is a session's worker and what it holds.
+// worker is an attached worker and its load.
 type worker struct {
 	Worker
 	session  uint64
 	tasks    map[string]bool
-	slots    int  // what it runs at a time, without what it keeps for class Critical
-	able     int  // the same by now: one more for each handler that has given its slot back, and still counts in held
-	retired  bool // the state has said that it gets nothing more
+	slots    int  // concurrency, excluding slots reserved for Critical runs
+	able     int  // slots, plus one per handler that has yielded its slot
+	retired  bool // Apply rejected its session
 	health   int  // percent
 	capacity int
-	reserved int     // grants of class Critical wanted beyond capacity
-	held     int     // grants out, or about to be
-	early    []int64 // due times (ns elapsed) of grants made ahead, in no order; pass drops those that have come
+	reserved int     // extra capacity for Critical runs
+	held     int     // applied and proposed leases
+	early    []int64 // due times (elapsed ns) of grants that are not yet due
 
-	kept      int   // slots that are kept for Critical runs which have asked for them
+	kept      int   // preempted slots reserved for Critical runs
 	keptUntil int64 // ns elapsed
 
-	gear *store.Session // tells its labels and resources, and the name of its node or process, which outlives the session
-	used map[string]int // of its resources, by the runs that it holds
+	gear *store.Session // labels, resources and stable name
+	used map[string]int // resources in use
 }
 
-// pass forgets the early grants whose time has come.
+// expireEarly drops the early grants that are now due.
 func (w *worker) pass(elapsed int64) {
 	n := 0
 	for _, due := range w.early {
@@ -47,12 +44,12 @@ func (w *worker) pass(elapsed int64) {
 	w.early = w.early[:n]
 }
 
-// stops reports whether the worker takes nothing more, whatever becomes free.
+// draining reports whether the worker accepts no more runs.
 func (w *worker) stops() bool { return w.retired || w.capacity == 0 }
 
-// room reports whether the worker wants one more grant, for the run looked at.
+// accepts reports whether the worker has capacity for the run.
 func (w *worker) room(l *look) bool {
-	if l.at.task == store.Locks { // who has it works elsewhere, and takes no slot
+	if l.at.task == store.Locks { // locks use no slot
 		return !w.stops()
 	}
 	early := l.left() > 0

@@ -9,38 +9,34 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// An agenda knows what is due, and when: runs that start later or expire, the ticks of
-// schedules, and starts of schedules that wait for their turn.
+// A timerQueue tracks everything that becomes due later: delayed runs, deadlines,
+// schedule ticks and pending schedule starts. It has one timing wheel per clock.
 //
-// All of it is in two timing wheels, one a clock. A timer is never looked up to be canceled,
-// since that would take a map from each run to its timer, to serve the few that are canceled.
-// So a timer may be out of date. The code that pops one compares it with the state, or with roll and
-// waits, and ignores it if what it was set for has moved. The wheels are made again once most
-// timers are out of date, see [Dispatcher.compact].
-//
-// Only a run that expires, or has a time for all its attempts, has a handle, since its timer is often days away and nearly
-// always canceled.
+// Timers are not canceled, because that would need a map entry per run. A popped
+// timer is checked against the state and ignored if stale, and [Dispatcher.compact]
+// rebuilds the wheels once most are stale. Deadline timers are the exception: they
+// are often days away and nearly always canceled, so they keep a handle.
 type agenda struct {
 	cfg     *Config
-	backlog *backlog // where runs go when their time has come
+	backlog *backlog // receives runs that become due
 
 	timers   [2]*engine.Wheel[timer]       // by store.Clock
-	stale    int                           // timers that are out of date, about
-	expiries map[store.RunID]engine.Handle // of the runs that end by themselves, see watch
+	stale    int                           // approximate number of stale timers
+	expiries map[store.RunID]engine.Handle // deadline timers; see watch
 
-	roll      roll             // the schedules, and which tick of each has a timer
-	waits     map[uint64]int64 // schedule number → ns elapsed at which the first of its waiting starts is looked at
-	held      []heldTick       // ticks that may not be decided before they are due
-	recounts  []uint64         // numbers of schedules whose next tick must be found again
+	roll      roll
+	waits     map[uint64]int64 // timer of the first pending start (elapsed ns), by schedule number
+	held      []heldTick       // ticks that must not be decided early
+	recounts  []uint64         // schedule numbers whose next tick must be recomputed
 	triggers  triggers
 	questions questions
 
-	leap   *store.Leap // of the elapsed clock, as long as it is in doubt
+	leap   *store.Leap // unconfirmed jump of the elapsed clock, if any
 	offset int64       // wall - elapsed, as last seen
 }
 
-// timer is what a timing wheel holds: a run that becomes due or expires, or something of a
-// schedule, whose number is in the ID's first eight bytes.
+// A timer refers to a run, or to a schedule whose number is stored in the first
+// eight bytes of id.
 type timer struct {
 	id   store.RunID
 	kind timerKind
@@ -63,10 +59,8 @@ func scheduleTimer(number uint64, kind timerKind) timer {
 
 func (t timer) schedule() uint64 { return binary.BigEndian.Uint64(t.id[:]) }
 
-// What is due later is released when the earliest of it is less than releaseAhead
-// less gather away, and then everything due within releaseAhead: so what is due
-// close together shares an entry of the log, and each has gather at least for its
-// commit (ns).
+// When the earliest timer is releaseAhead-gather away, everything due within
+// releaseAhead is released. Nearby timers thus share a log entry (ns).
 const (
 	releaseAhead = int64(100 * time.Millisecond)
 	gather       = int64(25 * time.Millisecond)
@@ -83,16 +77,16 @@ func (a *agenda) reset() {
 	}
 }
 
-// lead begins to lead at a moment: nothing has a timer yet.
+// lead creates empty wheels at the start of a leader term.
 func (a *agenda) lead(st *store.State, now moment) {
 	a.leap = st.Meta().Leap
-	// The first entry sees what the wall clock did while nobody led.
+	// Start from the stored offset to detect clock steps between terms.
 	a.offset = st.Meta().Wall - st.Meta().Elapsed
 	a.timers[store.Elapsed] = engine.New[timer](now.elapsed)
 	a.timers[store.Wall] = engine.New[timer](now.wall)
 }
 
-// next returns the ns until a timer, a held tick or a question wants something, at most those given.
+// next returns the ns until the next timer, held tick or query retry, capped at sleep.
 func (a *agenda) next(now moment, sleep int64) int64 {
 	for clock, wheel := range a.timers {
 		if t, ok := wheel.Next(); ok {
@@ -105,20 +99,20 @@ func (a *agenda) next(now moment, sleep int64) int64 {
 	return min(sleep, a.questions.again-now.elapsed)
 }
 
-// inDoubt reports whether nobody knows yet if a waiting run has expired. It is not leased
-// until that is known, and then armed again.
+// inDoubt reports whether r's expiry depends on an unconfirmed clock jump. Such a
+// run is not leased, and is rearmed once the jump is resolved.
 func (a *agenda) inDoubt(r *store.Run) bool {
 	return r.More != nil && a.leap.Passed(r.More.ExpireAt)
 }
 
-// arm sets the timers of a waiting run, or puts it into the backlog if it is due.
+// arm sets the timers of a pending run, or adds it to the ready queue if it is due.
 func (a *agenda) arm(r *store.Run, now moment) {
 	if a.inDoubt(r) {
 		return
 	}
 
 	switch {
-	case r.Due == store.Never: // an event says when its turn has come
+	case r.Due == store.Never: // a later event releases it
 	case r.Due-now.on(r.Clock) <= releaseAhead:
 		a.backlog.enter(r, now)
 	default:
@@ -128,8 +122,8 @@ func (a *agenda) arm(r *store.Run, now moment) {
 	a.watch(r)
 }
 
-// resumed arms a run that goes on after a pause, and its steps: what came up in the pause has left the backlog, also while the entry that ends the
-// pause was on its way.
+// resumed rearms a resumed run and its steps, which were dropped from the ready
+// queue if they became due during the pause.
 func (a *agenda) resumed(st *store.State, id store.RunID, now moment) {
 	for r := range st.Tree(id) {
 		if r.State == store.Scheduled {
@@ -138,19 +132,19 @@ func (a *agenda) resumed(st *store.State, id store.RunID, now moment) {
 	}
 }
 
-// watch sets the timer that ends a run if it has not started, or not ended, in time.
+// watch sets the timer for r's expiry or total deadline.
 func (a *agenda) watch(r *store.Run) {
 	a.unwatch(r)
 	if at := r.Deadline(); at != 0 {
-		at = min(at, math.MaxInt64-releaseAhead) + releaseAhead // nothing ends early
+		at = min(at, math.MaxInt64-releaseAhead) + releaseAhead // never expire early
 		a.expiries[r.ID] = a.timers[store.Elapsed].Set(at, timer{r.ID, runExpires})
 	}
 }
 
-// unwatch drops the timer that watch has set.
+// unwatch cancels the timer set by watch.
 func (a *agenda) unwatch(r *store.Run) {
 	if m := r.More; m == nil || m.ExpireAt == 0 && m.EndBy == 0 && m.Steps == nil {
-		return // a run without any of these never had one
+		return // it never had a deadline
 	}
 	if h, watched := a.expiries[r.ID]; watched {
 		a.timers[store.Elapsed].Cancel(h)
@@ -158,9 +152,9 @@ func (a *agenda) unwatch(r *store.Run) {
 	}
 }
 
-// crowded reports whether so many timers are out of date that the wheels are worth making again. That costs a look at all
-// live runs. So there are as many as a quarter of the runs at least: of some that are counted nobody knows if they have a
-// timer at all, and steps of workflows have none.
+// needsCompaction reports whether enough timers are stale to justify a scan of all
+// live runs. The live/4 term is needed because stale overcounts: workflow steps,
+// for example, have no timers.
 func (a *agenda) crowded(live int) bool {
 	timers := a.timers[store.Elapsed].Len() + a.timers[store.Wall].Len()
 	return a.stale >= max(1024, timers/2, live/4)
@@ -176,32 +170,31 @@ func (a *agenda) clear(now moment) {
 	clear(a.waits)
 }
 
-// startTimer is a timer of a schedule's waiting starts that was popped.
+// A startTimer is a fired timer for a schedule's pending starts.
 type startTimer struct {
 	number uint64
 	due    int64
 }
 
-// decide adds what must be decided at the moment of the entry: ticks, waiting starts and runs
-// that have expired. Runs whose time has come go to the backlog.
+// decide adds commands for due ticks, pending starts and expired runs to the entry,
+// and moves due runs to the ready queue.
 func (a *agenda) decide(e *draft) {
 	starts, expired := a.popTimers(e)
 	a.decideHeld(e)
 
-	// A tick goes before what its schedule makes up, so starts come after all ticks.
+	// On-time ticks take precedence over catch-up ticks.
 	for _, t := range starts {
 		a.start(e, t.number, t.due)
 	}
-	if len(expired) > 0 { // the state looks whether they still wait
+	if len(expired) > 0 { // Apply checks that they are still overdue
 		e.add(store.Command{Kind: store.KindExpire, Expire: &store.Expire{Runs: expired}})
 	}
 }
 
-// popTimers takes what is due, or soon, from the timing wheels.
+// popTimers pops the timers that are due within releaseAhead.
 func (a *agenda) popTimers(e *draft) (starts []startTimer, expired []store.RunID) {
 	for clock, wheel := range a.timers {
-		// What is due within releaseAhead is decided now, so that its lease is on disk and at
-		// the worker when its time comes.
+		// Decide early, so the lease is durable and at the worker by the due time.
 		until := e.on(store.Clock(clock)) + releaseAhead
 
 		for popped := 0; popped < maxPopped && e.decisions+len(starts) < maxDecisions && len(expired) < maxExpired; popped++ {
@@ -225,7 +218,7 @@ func (a *agenda) popTimers(e *draft) (starts []startTimer, expired []store.RunID
 	return starts, expired
 }
 
-// runIsDue moves a run whose time has come, or is near, to the backlog.
+// runIsDue moves a run to the ready queue unless its timer is stale.
 func (a *agenda) runIsDue(e *draft, id store.RunID, clock store.Clock, due int64) {
 	r := e.st.LiveRun(id)
 	if r == nil || r.State != store.Scheduled || r.Clock != clock || r.Due != due {
@@ -235,10 +228,10 @@ func (a *agenda) runIsDue(e *draft, id store.RunID, clock store.Clock, due int64
 	a.backlog.enter(r, e.moment)
 }
 
-// scheduleSet follows a schedule that was set, or whose armed tick has moved.
+// scheduleSet rearms a schedule that was updated or advanced to its next tick.
 func (a *agenda) scheduleSet(st *store.State, e *store.Event) {
-	// As it is after the entry: a run of it that ended later in the entry has replaced the
-	// record without an event.
+	// Reload it: a run that finished later in the entry replaces the record without
+	// an event.
 	sc := st.Schedule(e.Schedule.ID)
 	if sc == nil || sc.Number != e.Schedule.Number {
 		return
@@ -251,11 +244,10 @@ func (a *agenda) scheduleSet(st *store.State, e *store.Event) {
 	a.armWait(sc, st.Meta().Elapsed)
 
 	if sc.Pause.To == st.Meta().Wall && sc.Trigger.TickClock() == store.Wall {
-		a.recounts = append(a.recounts, sc.Number) // the clock may have been set back in its pause
+		a.recounts = append(a.recounts, sc.Number) // the clock may have stepped back during the pause
 	}
 }
 
-// scheduleGone forgets a deleted schedule.
 func (a *agenda) scheduleGone(sc *store.Schedule) {
 	a.disarm(sc.Number)
 	a.unwait(sc.Number)

@@ -6,46 +6,44 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A QuestionKind says what a [Question] asks for.
+// A QueryKind selects the result of a [Query].
 type QuestionKind uint8
 
-// The kinds of questions. They are sent between nodes and never renumbered.
+// Query kinds are sent between nodes and must not be renumbered.
 const (
-	AskTick   QuestionKind = 1 + iota // what happens to the armed tick, and to the ticks after it up to Now
+	AskTick   QuestionKind = 1 + iota // outcomes of the ticks from the armed one up to Now
 	AskStarts                         // the first ticks of the first waiting start
 	AskNext                           // the first tick after Now
 
 	lastKind = AskNext
 )
 
-// A Question asks what the Go trigger of a schedule says. It is read-only.
+// A Query is an immutable request to evaluate a schedule's custom trigger.
 type Question struct {
 	Kind QuestionKind
-	// Schedule has what an answer depends on, and the exclusions of named calendars in
-	// the place of their names.
+	// Schedule holds only the relevant fields, with named calendars resolved.
 	Schedule *store.Schedule
 	Now      int64 // ns wall
-	Fell     bool  // of AskTick: the armed tick is gone: a calendar excludes it now
+	Fell     bool  // for QueryTick: a calendar now excludes the armed tick
 }
 
-// An Answer is what a trigger says to a [Question].
+// A QueryResult is the result of a [Query].
 type Answer struct {
-	// Tick decides the armed tick and the ticks after it, all but the ID of a run; nil if
-	// none of those to be decided had come yet.
+	// Tick is the command for the due ticks, without a run ID, or nil if none is due.
 	Tick *store.TickCommand
 	// Next is the tick after the armed one, or the one after Now; 0 if there is none.
 	Next int64
-	// Ticks answer AskStarts, in order. Rest says that there are more.
+	// Ticks is the ordered result of QueryStarts. Rest reports that it was truncated.
 	Ticks []int64
 	Rest  bool
 }
 
-// maxListed is how many ticks an answer to AskStarts has at most.
+// maxListed limits the number of ticks that QueryStarts returns.
 const maxListed = 256
 
-// Answer answers the question by the rule of its schedule. It calls the Go trigger about
-// a hundred times after an outage, once for each tick that is to be made up if their
-// number is bounded, and a few times else.
+// Evaluate computes the result using rule. It normally calls the trigger a few
+// times; after an outage about a hundred times, plus once per catch-up tick if
+// their number is limited.
 func (q *Question) Answer(rule Rule) Answer {
 	sc := q.Schedule
 	w := &walker{Rule: rule, known: make(map[int64]int64)}
@@ -62,12 +60,12 @@ func (q *Question) Answer(rule Rule) Answer {
 	}
 }
 
-// Valid reports whether the question is one that can be answered.
+// Valid reports whether the query is well formed.
 func (q *Question) Valid() bool {
 	return q.Kind >= AskTick && q.Kind <= AskNext && (q.Kind != AskStarts || len(q.Schedule.Waiting) > 0)
 }
 
-// NewQuestion makes a question about sc.
+// NewQuery returns a query for sc.
 func NewQuestion(st *store.State, sc *store.Schedule, kind QuestionKind, now int64) *Question {
 	q := &Question{Kind: kind, Now: now, Schedule: &store.Schedule{
 		ID: sc.ID, Number: sc.Number, Version: sc.Version, Trigger: sc.Trigger, Spec: sc.Spec, CatchUp: sc.CatchUp, MaxAge: sc.MaxAge,
@@ -90,7 +88,7 @@ func NewQuestion(st *store.State, sc *store.Schedule, kind QuestionKind, now int
 	return q
 }
 
-// known is a rule that knows an armed tick and the one after it.
+// tickPair is a Rule consisting of an armed tick and its successor.
 type known struct{ armed, next int64 }
 
 func (k known) Next(after int64) int64 {
@@ -107,7 +105,7 @@ func (k known) Last(armed, at int64) int64 {
 	return armed
 }
 
-// listed is a rule that knows some ticks, in order.
+// tickList is a Rule backed by a sorted list.
 type listed []int64
 
 func (l listed) Next(after int64) int64 {
@@ -117,16 +115,16 @@ func (l listed) Next(after int64) int64 {
 	return 0
 }
 
-// Last is not asked of it.
+// Last is never called.
 func (listed) Last(armed, _ int64) int64 { return armed }
 
-// walker asks a Go trigger, which is all that a tick costs there, as seldom as can be.
+// cachedRule minimizes calls to a custom trigger.
 type walker struct {
 	Rule
 	known map[int64]int64
 }
 
-// maxKnown bounds what a walker remembers.
+// maxKnown limits the size of the cache.
 const maxKnown = 1 << 16
 
 func (w *walker) Next(after int64) int64 {
@@ -139,7 +137,7 @@ func (w *walker) Next(after int64) int64 {
 	return next
 }
 
-// Last goes from tick to tick at first, since mostly few were missed.
+// Last tries a short linear scan first, since usually few ticks were missed.
 func (w *walker) Last(armed, at int64) int64 {
 	for range 16 {
 		next := w.Next(armed)
@@ -164,8 +162,8 @@ func (w *walker) list(wait store.Wait) Answer {
 	return a
 }
 
-// nthBefore does the same as the function nthBefore: it goes forward from a time from which on
-// there may be as many, and from an earlier one if there are not.
+// nthBefore is like the function nthBefore, but scans forward over a window that
+// doubles until it contains n ticks.
 func (w *walker) nthBefore(armed, last, first int64, n int) int64 {
 	before := w.Last(armed, last-1)
 	if before >= last {
@@ -190,7 +188,7 @@ func (w *walker) nthBefore(armed, last, first int64, n int) int64 {
 			return ring[found%n]
 		case found > 0 && from == first:
 			return ring[0]
-		case from == first: // it contradicts itself
+		case from == first: // the trigger is inconsistent
 			return last
 		}
 	}

@@ -7,20 +7,18 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// The armed tick of a schedule is in the state. It can become the wrong one in three ways: the
-// wall clock is set back, and there are ticks before it again; a calendar is changed, which takes
-// ticks away or gives them back; the limits of an interval are on the wall clock, and that was set.
-// Then the schedule's next tick is counted again, and the state arms that one instead.
+// A schedule's armed tick must be recomputed when the wall clock steps back, when
+// one of its calendars changes, or when a clock step moves the wall-clock bounds of
+// an interval.
 
-// stepBack is how far the wall clock must fall behind the elapsed one to count
-// as set back. Less than that only makes ticks wait a little longer.
+// stepBack is the smallest change in clock offset that counts as a step.
 const stepBack = int64(time.Second)
 
 func stepped(offset, seen int64) bool { return offset < seen-stepBack || offset > seen+stepBack }
 
-// followClock notices a step of the wall clock. Forward, the timers that were jumped over are
-// simply due. Backward, ticks are counted again from the new time; what was decided already stays
-// so. It reports whether the clock was set back: then the timers of runs on it are gone.
+// followClock handles a wall clock step. After a forward step, skipped timers are
+// simply due. After a backward step, undecided ticks are recomputed and it returns
+// true: the caller must then rearm the runs on the wall clock.
 func (a *agenda) followClock(e *draft) (back bool) {
 	offset, before := e.wall-e.elapsed, a.offset
 	a.offset = offset
@@ -40,7 +38,7 @@ func (a *agenda) followClock(e *draft) (back bool) {
 	return back
 }
 
-// turnBack sets the timers of all ticks on the wall clock again, and counts them again.
+// turnBack resets the wall clock wheel and recomputes all of its ticks.
 func (a *agenda) turnBack(e *draft) {
 	a.held = slices.DeleteFunc(a.held, func(h heldTick) bool { return h.clock == store.Wall })
 	a.timers[store.Wall].Reset(e.wall)
@@ -59,7 +57,7 @@ func (a *agenda) turnBack(e *draft) {
 			continue
 		}
 		if asked := a.questions.get(sc.Number, AskNext); asked != nil {
-			asked.outdated = true // it was asked about a later time
+			asked.outdated = true // it was evaluated for a later time
 		}
 		if a.roll.armed(sc.Number) != deciding {
 			a.roll.arm(sc.Number, 0)
@@ -69,19 +67,19 @@ func (a *agenda) turnBack(e *draft) {
 	}
 }
 
-// recount has the next tick of a schedule counted again.
+// recompute queues sc to have its next tick recomputed.
 func (a *agenda) recount(sc *store.Schedule) {
 	a.roll.name(sc.Number, sc.ID)
 	a.recounts = append(a.recounts, sc.Number)
 }
 
-// mayRecount reports whether a schedule waits to be counted again whose tick is not on its way.
+// mayRecompute reports whether any queued schedule has no decision in flight.
 func (a *agenda) mayRecount() bool {
 	return slices.ContainsFunc(a.recounts, func(number uint64) bool { return a.roll.armed(number) != deciding })
 }
 
-// recountAll has the state arm other ticks where the count gives others. A tick that is due is
-// decided as it is. A schedule whose tick is on its way has its turn once that was applied.
+// recomputeAll proposes new armed ticks for the queued schedules. It leaves due
+// ticks alone, and defers schedules with a decision in flight.
 func (a *agenda) recountAll(e *draft) {
 	if len(a.recounts) == 0 {
 		return
@@ -109,12 +107,11 @@ func (a *agenda) recountAll(e *draft) {
 	}
 }
 
-// rearmed arms another tick of sc.
 func rearmed(st *store.State, sc *store.Schedule, next int64) store.RearmTick {
 	return store.RearmTick{Schedule: sc.ID, Version: sc.Version, Armed: sc.Next, Next: next, Calendars: st.CalendarsOf(sc)}
 }
 
-// rearmRefused decides those armed ticks again whose time had come and that were not moved.
+// rearmRejected resets the timers of due ticks that a Rearm command did not move.
 func (a *agenda) rearmRefused(st *store.State, m *store.Rearm) {
 	for i := range m.Ticks {
 		t := &m.Ticks[i]
@@ -124,8 +121,8 @@ func (a *agenda) rearmRefused(st *store.State, m *store.Rearm) {
 	}
 }
 
-// nextTick returns the first tick that is to come and has no outcome yet. It reports
-// false if nobody can say, or not yet: then the schedule has its turn again later.
+// nextTick returns the next undecided tick, or false if the trigger cannot be
+// evaluated yet.
 func (a *agenda) nextTick(e *draft, sc *store.Schedule) (int64, bool) {
 	if a.triggers.asks(sc) {
 		answer := a.await(e.st, sc, AskNext)
@@ -146,14 +143,14 @@ func (a *agenda) nextTick(e *draft, sc *store.Schedule) (int64, bool) {
 	return nextUndecided(rule, sc, e.wall), true
 }
 
-// nextBeat returns the next tick of an interval whose limits have moved: the armed one, if it is
-// still the first one within them.
+// nextIntervalTick returns the next tick of an interval whose bounds moved, keeping
+// the armed tick if it is still valid.
 func nextBeat(rule Rule, sc *store.Schedule, now int64) int64 {
 	every := sc.Trigger.Every
 	switch {
-	case sc.Trigger.Kind == store.TriggerAfterAll: // other schedules decide when it comes
+	case sc.Trigger.Kind == store.TriggerAfterAll: // driven by other schedules
 		return sc.Next
-	case sc.Trigger.Kind == store.TriggerDelay && len(sc.Live) > 0: // it is counted when they have ended
+	case sc.Trigger.Kind == store.TriggerDelay && len(sc.Live) > 0: // computed when its runs finish
 		return sc.Next
 	case sc.Next != 0 && sc.Next <= now+every && rule.Next(sc.Next-every) == sc.Next:
 		return sc.Next
@@ -161,11 +158,11 @@ func nextBeat(rule Rule, sc *store.Schedule, now int64) int64 {
 	return rule.Next(now)
 }
 
-// justNow is for how long before the last entry of an earlier leader a calendar may have
-// been changed that it did not come to heed: far more than there is between two entries.
+// recentCalendarChange is a generous bound on the age of a calendar change that the
+// previous leader may not have processed.
 const justNow = int64(10 * time.Minute)
 
-// followCalendars counts what the leader before may not have come to count.
+// followCalendars reprocesses recent calendar changes at the start of a term.
 func (a *agenda) followCalendars(st *store.State) {
 	for _, c := range st.Calendars() {
 		if c.Changed > st.Meta().Wall-justNow {
@@ -174,10 +171,10 @@ func (a *agenda) followCalendars(st *store.State) {
 	}
 }
 
-// calendarSet has the schedules that exclude a calendar counted again.
+// calendarSet recomputes the schedules that exclude the named calendar.
 func (a *agenda) calendarSet(st *store.State, name string) {
 	for sc := range st.SchedulesWithout(name) {
-		if a.triggers.forget(sc.Number) { // what was due meanwhile has no timer any more
+		if a.triggers.forget(sc.Number) { // timers that fired while it failed to compile are gone
 			a.disarm(sc.Number)
 			a.armTick(st, sc)
 			a.armWait(sc, st.Meta().Elapsed)
@@ -187,8 +184,8 @@ func (a *agenda) calendarSet(st *store.State, name string) {
 	}
 }
 
-// overtaken counts a schedule again that was set, if a calendar was changed since its first tick
-// was found.
+// checkCalendars recomputes a schedule if a calendar changed after its first tick
+// was computed.
 func (a *agenda) overtaken(st *store.State, put *store.PutSchedule) {
 	if put.Calendars == st.CalendarsOf(&put.Schedule) {
 		return

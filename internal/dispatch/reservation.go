@@ -7,23 +7,23 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// saving keeps together what a run needs that needs much. Else small runs would take each unit that becomes free, and the large one would
-// never start.
+// A reservation keeps small runs from starving a run that needs many resources.
 //
-// It is for the first in line of all runs that find too little, and one worker at a time: that gets no other run which uses the same. Nobody
-// knows when enough will be free there. So the worker is kept for a while, then left to others for as long, and then kept for twice as long.
-// In the end that is longer than its runs take; and at most half of what the worker has lies idle meanwhile.
+// One worker at a time is reserved for the most urgent such run, and gets no other
+// runs that use those resources. Since run times are unknown, the reservation
+// alternates between on and off, doubling the period each cycle. It eventually
+// outlasts the worker's runs, and idles at most half of its capacity.
 type saving struct {
 	run    store.RunID
-	lane   *lane   // that the run waits in; its crew is made again whenever a worker comes or goes
-	worker *worker // nil while it is left to others
-	turn   int64   // ns that this turn takes
-	until  int64   // ns elapsed at which it is over
+	lane   *lane   // the run's lane; unlike its group, it survives worker changes
+	worker *worker // nil during the off phase
+	turn   int64   // length of this phase, ns
+	until  int64   // end of this phase, elapsed ns
 }
 
 const firstTurn = int64(30 * time.Second)
 
-// save looks for whom resources are to be kept, once an entry has granted what it can.
+// updateReservation starts, advances or ends the reservation after a grant pass.
 func (b *backlog) save(now moment) {
 	if len(b.wanted) == 0 {
 		return
@@ -45,7 +45,7 @@ func (b *backlog) save(now moment) {
 		*s = saving{}
 	case s.run != first.id || s.lane != in:
 		*s = saving{run: first.id, lane: in, worker: wants.nearest(), turn: firstTurn, until: now.elapsed + firstTurn}
-	case s.worker != nil && !slices.Contains(wants.crew.workers, s.worker): // it has gone
+	case s.worker != nil && !slices.Contains(wants.crew.workers, s.worker): // it detached
 		s.worker = wants.nearest()
 	case now.elapsed < s.until:
 	case s.worker != nil:
@@ -56,7 +56,8 @@ func (b *backlog) save(now moment) {
 	}
 }
 
-// nearest returns the worker that has most of what the run lacks, nil if all of them stop.
+// nearest returns the worker with the smallest resource shortfall, or nil if all
+// are draining.
 func (l *look) nearest() (best *worker) {
 	least := 0
 	for _, w := range l.crew.workers {
@@ -74,7 +75,7 @@ func (l *look) nearest() (best *worker) {
 	return best
 }
 
-// bars reports whether a worker is kept for a run that would lack what this one uses.
+// excludes reports whether the run would use resources reserved on w.
 func (s *saving) bars(w *worker, l *look) bool {
 	return s.worker == w && s.lane.crew != l.crew && slices.ContainsFunc(l.crew.uses, func(u store.Use) bool {
 		return slices.ContainsFunc(s.lane.crew.uses, func(kept store.Use) bool { return kept.Name == u.Name })

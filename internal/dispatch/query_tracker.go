@@ -9,48 +9,42 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// questions know what was asked of Go triggers, and the answers.
+// A queryTracker tracks outstanding queries to custom triggers and their results.
 //
-// A Go trigger may take its time, hang or panic, and may be on another node. So the
-// dispatcher never calls one. What it has to know is a [Question], which it asks in
-// time, as soon as a tick is armed, and whose answer comes back by [Dispatcher.Told]; it
-// decides when it has the answer, and what has to wait for one is late alone. Of what an
-// answer says nothing is left to be asked again: it goes into the log.
-//
-//	tick armed ── Config.Ask ──▶ … ── Told ──▶ the tick is due: decided
-//	                             │
-//	                             └─ Told with an error: asked again after a pause
+// A custom trigger may be slow, hang, panic or exist only on another node, so the
+// dispatcher never calls one. It sends a [Query] as soon as a tick is armed and
+// receives the result through [Dispatcher.Deliver]. A missing result delays only
+// its own schedule, and a failed query is retried with backoff.
 type questions struct {
 	cfg   *Config
 	asked map[askKey]*ask
-	again int64 // ns elapsed at which the first of them is to be asked again
+	again int64 // earliest retry, elapsed ns
 }
 
 type askKey struct {
-	number uint64 // of the schedule
+	number uint64 // schedule number
 	kind   QuestionKind
 }
 
-// ask is a question and what has come of it.
+// A pendingQuery is a query with its result and retry state.
 type ask struct {
 	question *Question
-	answer   *Answer // nil before it is there
-	late     bool    // something waits for the answer, which wakes it
-	outdated bool    // the answer, if there is one, does not count any more
-	healed   bool    // the answer came after a failure
+	answer   *Answer // nil until delivered
+	late     bool    // a decision is blocked on the result
+	outdated bool    // any result must be discarded
+	healed   bool    // the result followed a failure
 
 	failures int
-	failed   int64 // ns elapsed of the first failure in a row
-	again    int64 // ns elapsed after which it is asked again; 0 while the question is out
+	failed   int64 // first consecutive failure, elapsed ns
+	again    int64 // retry time, elapsed ns; 0 while in flight
 	err      error
 }
 
-// ErrSlow is wrapped by the error for a trigger that is still at it: asking again gets
-// what it comes to meanwhile.
+// ErrSlow reports that a trigger is still computing. A retry picks up its result.
 var ErrSlow = errors.New("it has not answered in time")
 
-// The pause after a question that has failed grows up to askMost. After [ErrSlow] it grows up to
-// slowMost only: the trigger may have its answer soon.
+// Backoff for failed queries. The cap is lower after [ErrSlow], since the result
+// may be ready soon.
 const (
 	askFirst = time.Second
 	askMost  = 30 * time.Second
@@ -61,14 +55,14 @@ func (q *questions) get(number uint64, kind QuestionKind) *ask { return q.asked[
 
 func (q *questions) drop(number uint64, kind QuestionKind) { delete(q.asked, askKey{number, kind}) }
 
-// forget drops all questions about a schedule.
+// forget drops all queries for a schedule.
 func (q *questions) forget(number uint64) {
 	for kind := AskTick; kind <= lastKind; kind++ {
 		q.drop(number, kind)
 	}
 }
 
-// outdate has all questions about a schedule asked again when their answers are wanted.
+// invalidate marks a schedule's queries to be resent when next needed.
 func (q *questions) outdate(number uint64) {
 	for kind := AskTick; kind <= lastKind; kind++ {
 		if a := q.get(number, kind); a != nil {
@@ -77,7 +71,7 @@ func (q *questions) outdate(number uint64) {
 	}
 }
 
-// hurry has what has failed asked again at once: a node has come that may have the trigger.
+// retryNow cancels all backoff, because a node that just joined may have the trigger.
 func (q *questions) hurry() {
 	for _, a := range q.asked {
 		if a.again != 0 {
@@ -86,12 +80,13 @@ func (q *questions) hurry() {
 	}
 }
 
-// told keeps the answer to a question, or the error. It reports whether something waits for the answer.
+// deliver records a query's result or error, and reports whether a decision is
+// waiting for it.
 func (q *questions) told(question *Question, answer *Answer, err error, slow bool) (awaited bool) {
 	sc := question.Schedule
 	a := q.get(sc.Number, question.Kind)
 	if a == nil || a.question != question {
-		return false // it is not wanted any more
+		return false // superseded
 	}
 	if err != nil {
 		q.failed(a, err, slow)
@@ -106,7 +101,7 @@ func (q *questions) told(question *Question, answer *Answer, err error, slow boo
 	return awaited
 }
 
-// failed notes that a question has no answer, and when it is asked again.
+// failed records a failure and schedules the retry.
 func (q *questions) failed(a *ask, err error, slow bool) {
 	elapsed := q.cfg.now().elapsed
 	if a.failures == 0 {
@@ -125,7 +120,7 @@ func (q *questions) failed(a *ask, err error, slow bool) {
 	q.again = min(q.again, a.again)
 }
 
-// about reports whether the question is still the one to be asked about sc.
+// matches reports whether the query is still valid for sc.
 func (a *ask) about(sc *store.Schedule) bool {
 	was := a.question.Schedule
 	switch {
@@ -137,19 +132,19 @@ func (a *ask) about(sc *store.Schedule) bool {
 		return was.Waiting[0] == sc.Waiting[0]
 	}
 
-	// The list serves for as long as it has enough for the next start.
+	// The list is valid while it has enough ticks for the next start.
 	w := sc.Waiting[0]
 	at, found := slices.BinarySearch(a.answer.Ticks, w.From)
 	return found && was.Waiting[0].To == w.To && was.Waiting[0].Since == w.Since && (!a.answer.Rest || len(a.answer.Ticks)-at > maxStarts)
 }
 
-// ask returns the answer to a question about a schedule, nil as long as it is not
-// there. If nobody has asked it yet, it is asked.
+// query returns the result of a query for sc, or nil if it has not arrived. It
+// sends the query if necessary.
 func (a *agenda) ask(st *store.State, sc *store.Schedule, kind QuestionKind) *Answer {
 	asked := a.questions.get(sc.Number, kind)
 	if asked == nil || !asked.about(sc) {
 		again := new(ask)
-		if asked != nil && asked.question.Schedule.Version == sc.Version { // it is as ill as before
+		if asked != nil && asked.question.Schedule.Version == sc.Version { // carry over the failure state
 			again.failures, again.failed, again.err = asked.failures, asked.failed, asked.err
 			again.late = asked.late && asked.question.Schedule.Next == sc.Next
 		}
@@ -161,15 +156,13 @@ func (a *agenda) ask(st *store.State, sc *store.Schedule, kind QuestionKind) *An
 	return asked.answer
 }
 
-// await is ask for what cannot go on without the answer: it is looked at again once
-// that is there.
+// await is like query, and also resumes the blocked decision when the result arrives.
 func (a *agenda) await(st *store.State, sc *store.Schedule, kind QuestionKind) *Answer {
 	answer := a.ask(st, sc, kind)
 	a.questions.get(sc.Number, kind).late = answer == nil
 	return answer
 }
 
-// pose sends a question to where it can be answered.
 func (a *agenda) pose(st *store.State, sc *store.Schedule, kind QuestionKind, asked *ask) {
 	asked.question = NewQuestion(st, sc, kind, a.cfg.now().wall)
 	asked.question.Fell = kind == AskTick && a.triggers.fellAway(st, sc)
@@ -177,10 +170,10 @@ func (a *agenda) pose(st *store.State, sc *store.Schedule, kind QuestionKind, as
 	a.cfg.Ask(asked.question)
 }
 
-// Told gives the answer to a question of [Config].Ask, or says why there is none. It may
-// be called from anywhere, and late: an answer that is not wanted any more is ignored.
+// Deliver supplies the result or error of a query sent through [Config].Query. It
+// is safe for concurrent use and ignores superseded queries.
 func (d *Dispatcher) Told(q *Question, answer Answer, err error) {
-	slow := errors.Is(err, ErrSlow) // not under the lock: the error may be the application's
+	slow := errors.Is(err, ErrSlow) // outside the lock: err may run application code
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.agenda.questions.told(q, &answer, err, slow) {
@@ -189,7 +182,7 @@ func (d *Dispatcher) Told(q *Question, answer Answer, err error) {
 	d.wakeUp()
 }
 
-// goOn looks again at what has waited for an answer.
+// resume requeues the decision that was waiting for q.
 func (a *agenda) goOn(q *Question) {
 	sc := q.Schedule
 	switch q.Kind {
@@ -204,7 +197,7 @@ func (a *agenda) goOn(q *Question) {
 	}
 }
 
-// askAgain asks what has failed, if its pause is over.
+// retryQueries resends the failed queries whose backoff has elapsed.
 func (a *agenda) askAgain(e *draft) {
 	q := &a.questions
 	if e.elapsed < q.again {
@@ -228,7 +221,6 @@ func (a *agenda) askAgain(e *draft) {
 	}
 }
 
-// wanted reports whether an answer would be of use.
 func wanted(sc *store.Schedule, kind QuestionKind) bool {
 	switch kind {
 	case AskTick:
@@ -240,16 +232,16 @@ func wanted(sc *store.Schedule, kind QuestionKind) bool {
 	}
 }
 
-// Unanswered is a schedule that waits for its Go trigger.
+// A StalledSchedule is a schedule blocked by its failing custom trigger.
 type Unanswered struct {
 	Schedule string
 	Trigger  string
 	Err      error
-	For      time.Duration // how long it does
+	For      time.Duration // time since the first failure
 }
 
-// Unanswered returns, in no order, the schedules that wait for their Go triggers, each
-// with the question that has failed for the longest.
+// StalledSchedules returns the stalled schedules in no particular order, each with
+// its longest-failing query.
 func (d *Dispatcher) Unanswered() []Unanswered {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -9,32 +9,30 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A roster knows who has what: the workers, the leases that they hold, and the leases whose worker
-// is gone.
+// A leaseTracker tracks workers and their leases.
 //
-// A lease takes a place under the limit of its queue and a slot of its worker from the moment it
-// is proposed: the next entry is prepared while this one is on its way. It has no fence until the
-// entry is applied, see [roster.leased].
+// A lease occupies a permit and a slot as soon as it is proposed, because the next
+// entry is prepared while this one is in flight. It gets its fence when applied.
 type roster struct {
 	cfg     *Config
-	backlog *backlog // whose queues know how many leases there are
+	backlog *backlog
 
 	workers map[uint64]*worker // by session
 	leases  map[store.RunID]lease
 	orphans []orphan
-	again   map[uint64]bool           // sessions whose worker is to be given again what it holds
-	gears   map[uint64]*store.Session // what the state knows of the workers
+	again   map[uint64]bool           // sessions whose grants must be redelivered
+	gears   map[uint64]*store.Session // session records from the state
 	dead    map[uint64]bool           // ended sessions to be forgotten
 
-	silent map[uint64]int64 // ns elapsed at which workers without contact are forgotten that are processes of their own, by session
+	silent map[uint64]int64 // when to drop disconnected remote workers (elapsed ns), by session
 
-	givers map[store.RunID]*giver // the leases of runs that give their slots to Critical ones
-	looked int64                  // ns elapsed at which somebody last looked for one
+	givers map[store.RunID]*giver
+	looked int64 // last preemption check, elapsed ns
 
-	took map[string]time.Duration // by an attempt, lately, by task
+	took map[string]time.Duration // moving average of attempt duration, by task
 
-	grants map[*worker][]Grant // of the entry that is being followed
-	at     moment              // when they were made
+	grants map[*worker][]Grant // collected from the entry being applied
+	at     moment              // when grants was started
 }
 
 // An orphan is a lease whose session has no worker.
@@ -42,7 +40,7 @@ type orphan struct {
 	run     store.RunID
 	fence   uint64
 	session uint64
-	due     int64 // ns elapsed at which the worker is given up
+	due     int64 // when it is revoked, elapsed ns
 }
 
 // reset forgets everything except the workers.
@@ -58,18 +56,18 @@ func (r *roster) reset() {
 	}
 }
 
-// forgetAfter is how long (ns) a worker that is a process of its own may be gone until its session is forgotten. A node has a
-// session for ever, but each container that starts may be a worker of another name.
+// forgetAfter is how long (ns) a disconnected remote worker's session is retained.
+// Unlike nodes, workers may get a new name with every container.
 const forgetAfter = 10 * int64(time.Minute)
 
-// meet learns of a session that is new, or new to this leader.
+// trackSession starts the removal timer of a remote worker that is not attached.
 func (r *roster) meet(ses *store.Session, elapsed int64) {
 	if _, known := r.silent[ses.ID]; ses.Worker && !ses.Ended && !known && r.workers[ses.ID] == nil {
 		r.silent[ses.ID] = elapsed + r.lostAfter(ses) + forgetAfter
 	}
 }
 
-// equip learns from the state what the workers have. That comes before they are mustered.
+// loadSessions loads the workers' capabilities. It must precede [readyQueue.setWorkers].
 func (r *roster) equip(st *store.State) {
 	if r.gears == nil {
 		r.gears = make(map[uint64]*store.Session)
@@ -85,7 +83,7 @@ func (r *roster) equip(st *store.State) {
 	}
 }
 
-// lostAfter returns for how long (ns) a session keeps its leases without contact.
+// lostAfter returns how long (ns) a disconnected session keeps its leases.
 func (r *roster) lostAfter(ses *store.Session) int64 {
 	return cmp.Or(ses.Patience, int64(r.cfg.LostAfter))
 }
@@ -102,7 +100,7 @@ func (r *roster) adopt(st *store.State, run *store.Run, elapsed int64) {
 	r.orphan(st, run, elapsed)
 }
 
-// take counts a lease that the state has.
+// take accounts for a lease that already exists in the state.
 func (r *roster) take(run *store.Run) lease {
 	l := lease{
 		session: run.Session, fence: run.Fence, queue: r.backlog.queue(run.Spec.Queue), tenant: r.backlog.tenant(run.Spec.Tenant), place: run.Place,
@@ -116,14 +114,13 @@ func (r *roster) take(run *store.Run) lease {
 	return l
 }
 
-// giving notes a lease if its run gives its slot to Critical ones.
 func (r *roster) giving(run *store.Run, elapsed int64) {
 	if run.Spec.Preemptible {
 		r.givers[run.ID] = &giver{since: elapsed}
 	}
 }
 
-// orphan notes a lease whose session has no worker.
+// orphan schedules the revocation of a lease whose session has no worker.
 func (r *roster) orphan(st *store.State, run *store.Run, elapsed int64) {
 	due := elapsed
 	if ses, ok := st.Session(run.Session); ok && !ses.Ended {
@@ -134,7 +131,8 @@ func (r *roster) orphan(st *store.State, run *store.Run, elapsed int64) {
 	r.orphans = append(r.orphans, orphan{run.ID, run.Fence, run.Session, due})
 }
 
-// orphanAll notes all leases of a session that has no worker any more. due says when the worker of a run is given up.
+// orphanAll schedules the revocation of all of a session's leases at the times
+// given by due.
 func (r *roster) orphanAll(session uint64, due func(store.RunID) int64) {
 	had := len(r.orphans)
 	for id, l := range r.leases {
@@ -145,7 +143,7 @@ func (r *roster) orphanAll(session uint64, due func(store.RunID) int64) {
 	slices.SortFunc(r.orphans[had:], func(a, b orphan) int { return a.run.Compare(b.run) })
 }
 
-// attach gives a session a worker. Leases that the session holds stay its own.
+// attach registers a worker, which keeps its session's leases.
 func (r *roster) attach(w *worker) {
 	w.gear = cmp.Or(r.gears[w.session], new(store.Session))
 	for _, l := range r.leases {
@@ -160,7 +158,6 @@ func (r *roster) attach(w *worker) {
 	delete(r.silent, w.session)
 }
 
-// detach takes a session's worker away.
 func (r *roster) detach(session uint64) {
 	delete(r.workers, session)
 	ses := cmp.Or(r.gears[session], new(store.Session))
@@ -171,8 +168,8 @@ func (r *roster) detach(session uint64) {
 	}
 }
 
-// sessionsChanged follows sessions that were opened, and so may have ended others: it gives up the leases of the ended ones, and
-// their workers, if they still have one. It reports whether a worker has gone.
+// sessionsChanged drops the workers and leases of sessions that a new session
+// ended. It reports whether a worker was removed.
 func (r *roster) sessionsChanged(st *store.State) (gone bool) {
 	r.equip(st)
 	for ses := range st.Sessions() {
@@ -191,9 +188,9 @@ func (r *roster) sessionsChanged(st *store.State) (gone bool) {
 	return gone
 }
 
-// stillAt returns for how long (ns) after its session has ended a worker may still execute a run. A node that has another session is a
-// new process, and the one before is dead. But a node that was removed may live on, cut off from us, and so may the process that had a
-// worker's name. An exclusive run is nobody else's until that has stopped.
+// revokeDelay returns how long (ns) an exclusive run may keep executing after its
+// session ended. A restarted node's old process is certainly dead, but a removed
+// node or a replaced remote worker may only be partitioned.
 func (r *roster) stillAt(st *store.State, ses *store.Session, run *store.Run) int64 {
 	if run == nil || !run.Spec.Exclusive || !ses.Worker && startedAgain(st, ses) {
 		return 0
@@ -201,7 +198,7 @@ func (r *roster) stillAt(st *store.State, ses *store.Session, run *store.Run) in
 	return r.lostAfter(ses)
 }
 
-// startedAgain reports whether a node has a later session.
+// restarted reports whether the node has a newer session.
 func startedAgain(st *store.State, ses *store.Session) bool {
 	for later := range st.Sessions() {
 		if later.Node == ses.Node && !later.Worker && later.ID > ses.ID {
@@ -211,7 +208,7 @@ func startedAgain(st *store.State, ses *store.Session) bool {
 	return false
 }
 
-// assignAgain gives workers again all that they hold, if they are to have it.
+// assignAgain redelivers the grants of reattached workers.
 func (r *roster) assignAgain(st *store.State) {
 	for session := range r.again {
 		r.assignHeld(st, session)
@@ -219,7 +216,7 @@ func (r *roster) assignAgain(st *store.State) {
 	clear(r.again)
 }
 
-// assignHeld gives a session's worker all that it holds.
+// assignHeld delivers all of a session's leases to its worker.
 func (r *roster) assignHeld(st *store.State, session uint64) {
 	w := r.workers[session]
 	if w == nil {
@@ -240,7 +237,7 @@ func (r *roster) assignHeld(st *store.State, session uint64) {
 	}
 }
 
-// reserve notes a lease that is being proposed.
+// reserve accounts for a proposed lease.
 func (r *roster) reserve(run store.RunID, look *look) {
 	w := look.worker
 	l := lease{session: w.session, queue: look.queue, tenant: look.tenant, key: look.key, uses: look.crew.uses, urgent: look.class == store.Critical}
@@ -249,15 +246,15 @@ func (r *roster) reserve(run store.RunID, look *look) {
 	w.count(&l, +1)
 	look.queue.took(w)
 	if look.class == store.Critical && w.kept > 0 {
-		w.kept-- // it has what was kept for it
+		w.kept-- // it consumed a preempted slot
 	}
 }
 
-// leased gives a lease its fence, and the run to its worker once the whole entry was followed.
+// leased records an applied lease's fence and queues its grant for assign.
 func (r *roster) leased(st *store.State, e *store.Event) {
 	l, known := r.leases[e.Run.ID]
 	reserved := known && l.session == e.Session
-	if !reserved { // another leader has granted it
+	if !reserved { // granted by another leader
 		if known {
 			r.release(e.Run.ID, l)
 		}
@@ -267,17 +264,17 @@ func (r *roster) leased(st *store.State, e *store.Event) {
 		}
 	}
 	l.fence = e.Fence
-	if !reserved || l.trial { // else all was counted when it was proposed
+	if !reserved || l.trial { // otherwise reserve has accounted for it
 		l.follow(st)
 	}
 	r.leases[e.Run.ID] = l
 	r.giving(e.Run, st.Meta().Elapsed)
 
-	if !st.Newest(e.Run) { // a later event of the entry has ended the lease
+	if !st.Newest(e.Run) { // a later event in the entry ended the lease
 		return
 	}
 	w := r.workers[e.Session]
-	if w == nil { // detached while the lease was on its way
+	if w == nil { // detached while the lease was in flight
 		r.orphan(st, e.Run, st.Meta().Elapsed)
 		return
 	}
@@ -287,7 +284,7 @@ func (r *roster) leased(st *store.State, e *store.Event) {
 	r.grants[w] = append(r.grants[w], Grant{Run: e.Run, In: r.at.until(e.Run)})
 }
 
-// assign gives the workers what the entry has granted them.
+// assign delivers the entry's grants.
 func (r *roster) assign() {
 	for w, grants := range r.grants {
 		w.Assign(grants)
@@ -295,7 +292,7 @@ func (r *roster) assign() {
 	r.grants = nil
 }
 
-// placed follows a run that gives its place under the limit of its queue back, or wants it again.
+// permitChanged handles a run that yields or reacquires its concurrency permit.
 func (r *roster) placed(e *store.Event) {
 	l, ok := r.leases[e.Run.ID]
 	if !ok || l.fence != e.Fence {
@@ -308,8 +305,7 @@ func (r *roster) placed(e *store.Event) {
 	r.leases[e.Run.ID] = l
 }
 
-// ended frees a lease that a report or a command has ended, and tells the worker,
-// who ignores what it has reported itself.
+// ended releases a lease, and notifies the worker if it may have been revoked.
 func (r *roster) ended(e *store.Event) {
 	if l, ok := r.leases[e.Run.ID]; ok && l.fence == e.Fence {
 		r.release(e.Run.ID, l)
@@ -321,11 +317,11 @@ func (r *roster) ended(e *store.Event) {
 	switch e.Outcome {
 	case store.OutcomeCanceled, store.OutcomeTimedOut, store.OutcomeCrashed, store.OutcomeInterrupted:
 		w.Cancel(e.Run, e.Fence)
-	default: // only its own reports end leases so
+	default: // the worker reported this outcome itself
 	}
 }
 
-// ran notes how long the last attempt of an ended run took. Of what others take, a tenth counts.
+// recordDuration updates the task's moving average, weighting the new sample by 0.1.
 func (r *roster) ran(run *store.Run) {
 	if run.Started == 0 {
 		return
@@ -337,7 +333,7 @@ func (r *roster) ran(run *store.Run) {
 	r.took[run.Spec.Task] = max(took, 1)
 }
 
-// refused frees the leases of a command that the state has not granted, and returns their runs.
+// rejected releases the leases that Apply rejected, and returns their runs.
 func (r *roster) refused(st *store.State, l *store.Lease, res *store.Result) (runs []store.RunID) {
 	if w := r.workers[l.Session]; w != nil && res.Code == store.CodeSessionGone && !w.retired {
 		w.retired = true
@@ -356,7 +352,8 @@ func (r *roster) refused(st *store.State, l *store.Lease, res *store.Result) (ru
 	return runs
 }
 
-// keep notes the lease of a run again if the state has not ended it, though a report was to end it: see [roster.settle].
+// keep restores a lease that [leaseTracker.settle] released for a report that was
+// then rejected.
 func (r *roster) keep(st *store.State, id store.RunID) {
 	run := st.LiveRun(id)
 	if _, known := r.leases[id]; !known && run != nil && run.State == store.Running {
@@ -364,7 +361,8 @@ func (r *roster) keep(st *store.State, id store.RunID) {
 	}
 }
 
-// askBack tells the holder of a lock that somebody has canceled its run. Nobody else gets the lock before he gives it back.
+// recallLock notifies a lock's holder that its run was canceled. The lock stays
+// held until the holder releases it.
 func (r *roster) askBack(run *store.Run) {
 	if run == nil || run.State != store.Running || run.Spec.Task != store.Locks {
 		return
@@ -374,7 +372,7 @@ func (r *roster) askBack(run *store.Run) {
 	}
 }
 
-// release forgets a lease, or a grant that was being proposed.
+// release drops an applied or proposed lease.
 func (r *roster) release(run store.RunID, l lease) {
 	delete(r.leases, run)
 	delete(r.givers, run)
@@ -384,9 +382,8 @@ func (r *roster) release(run store.RunID, l lease) {
 	}
 }
 
-// settle frees what the reports of a Complete hold, so that the same entry can
-// grant the next, and stamps the backoff of failed attempts. If the state refuses a
-// report, such as that of a session that has ended meanwhile, the lease is noted again.
+// settle optimistically releases the leases of reported attempts, so that the same
+// entry can grant the next runs, and stamps the backoff of failures.
 func (r *roster) settle(st *store.State, c *store.Complete) {
 	for i := range c.Reports {
 		rep := &c.Reports[i]
@@ -415,7 +412,7 @@ func (r *roster) settle(st *store.State, c *store.Complete) {
 	}
 }
 
-// endOrphans ends leases whose worker is gone for good.
+// endOrphans revokes the orphaned leases that are due.
 func (r *roster) endOrphans(e *draft) {
 	left := r.orphans[:0]
 	ended := 0
@@ -438,7 +435,7 @@ func (r *roster) endLease(e *draft, o orphan) {
 	if run == nil || run.Fence != o.fence {
 		return
 	}
-	// A worker that stops may be killed before its handlers are done, and a handler that waits does nothing: neither is their doing.
+	// Do not blame the canary for a worker killed while draining, or for an idle handler.
 	if ses, _ := e.st.Session(o.session); !ses.Stops && run.Place == store.PlaceHeld {
 		r.tested(run, o.session, "its process was lost")
 	}
@@ -448,14 +445,13 @@ func (r *roster) endLease(e *draft, o orphan) {
 	}})
 }
 
-// sessionForgotten follows the end of a session's record.
 func (r *roster) sessionForgotten(session uint64) {
 	delete(r.dead, session)
 	delete(r.gears, session)
 	delete(r.silent, session)
 }
 
-// forgetSessions ends sessions of which no lease is left.
+// forgetSessions removes ended sessions that have no leases.
 func (r *roster) forgetSessions(e *draft) {
 	for id, due := range r.silent {
 		if due <= e.elapsed {
@@ -471,14 +467,14 @@ func (r *roster) forgetSessions(e *draft) {
 			holds[l.session] = true
 		}
 	}
-	for _, id := range slices.Sorted(maps.Keys(r.dead)) { // in order, so that a simulation can be repeated
+	for _, id := range slices.Sorted(maps.Keys(r.dead)) { // sorted for determinism
 		if !holds[id] {
 			e.add(store.Command{Kind: store.KindEndSession, End: &store.EndSession{ID: id}})
 		}
 	}
 }
 
-// next returns the ns until a worker is given up, at most those given.
+// next returns the ns until the next revocation, capped at sleep.
 func (r *roster) next(now moment, sleep int64) int64 {
 	for _, o := range r.orphans {
 		sleep = min(sleep, o.due-now.elapsed)

@@ -1,14 +1,14 @@
 package dispatch
 
-// A roll has what the dispatcher knows of each schedule, by its number. Numbers are dense, so pages of them take half the
-// memory of a map; a page goes when none of its schedules is there any more.
+// A scheduleTable maps schedule numbers to IDs and armed ticks. Numbers are dense,
+// so pages take half the memory of a plain map. Empty pages are freed.
 type roll map[uint64]*page
 
 const pageSize = 256
 
 type page struct {
 	schedules [pageSize]enrolled
-	n         int // those that are there
+	n         int // rows in use
 }
 
 type enrolled struct {
@@ -48,13 +48,12 @@ func (r roll) set(number uint64, s enrolled) {
 func (r roll) id(number uint64) string   { return r.get(number).id }
 func (r roll) armed(number uint64) int64 { return r.get(number).armed }
 
-// name notes the ID of a schedule.
 func (r roll) name(number uint64, id string) { r.set(number, enrolled{id, r.armed(number)}) }
 
-// arm notes the armed tick of a schedule, 0 for none.
+// arm sets a schedule's armed tick; 0 clears it.
 func (r roll) arm(number uint64, tick int64) { r.set(number, enrolled{r.id(number), tick}) }
 
-// disarm forgets the armed ticks of all.
+// disarm clears all armed ticks.
 func (r roll) disarm() {
 	for key, p := range r {
 		for i := range p.schedules {

@@ -6,24 +6,23 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// history knows how much of the past is kept, and when that is looked at.
+// A pruner enforces the retention limits.
 type history struct {
 	keep Retention
-	next int64 // ns elapsed from which an entry looks at the bounds
-	by   int64 // ns elapsed at which that is done in any case
+	next int64 // earliest next check, elapsed ns
+	by   int64 // latest next check, elapsed ns
 }
 
-// While there are entries anyway, the history's bounds are looked at every pruneEvery.
-// Otherwise once in pruneIdle is enough: only the age of the history grows then, and its
-// segments are an hour long.
+// Retention is checked every pruneEvery while entries are being written. When idle,
+// history only ages, and segments span an hour.
 const (
 	pruneEvery = int64(10 * time.Second)
 	pruneIdle  = int64(time.Hour)
 )
 
-// What is left of a deleted schedule is kept for as long as its ledger. There are at most
-// maxDeleted of them, without those that were deleted within keepDeleted: a tick may have
-// been released ahead when the schedule was deleted, and must have passed.
+// A deleted schedule's tombstone is retained as long as its ledger, up to
+// maxDeleted of them. It is always retained for keepDeleted, since a tick may have
+// been released early.
 const (
 	maxDeleted  = 10_000
 	keepDeleted = int64(time.Minute)
@@ -34,7 +33,7 @@ func (h *history) lead(elapsed int64) {
 	h.by = h.next
 }
 
-// due reports whether an entry looks at the bounds. It does so once.
+// due reports whether retention should be checked now, and schedules the next check.
 func (h *history) due(elapsed int64) bool {
 	if elapsed < h.next {
 		return false
@@ -43,8 +42,8 @@ func (h *history) due(elapsed int64) bool {
 	return true
 }
 
-// prune drops the history that is over its bounds, the oldest first. While the elapsed
-// clock is in doubt nothing is too old.
+// prune drops history beyond the limits, oldest first. MaxAge is ignored while a
+// clock jump is unconfirmed.
 func (h *history) prune(e *draft, doubt bool) {
 	drop := &store.Prune{Segments: h.segmentsOver(e, doubt)}
 	if !doubt {
@@ -55,12 +54,13 @@ func (h *history) prune(e *draft, doubt bool) {
 	}
 }
 
-// segmentsOver returns the segments to drop. None goes to make room while an older one of its kind stays: what is new is what people look for.
+// segmentsOver returns the segments to drop. A size limit never drops a segment
+// while keeping an older one of the same kind.
 func (h *history) segmentsOver(e *draft, doubt bool) (over []store.SegmentKey) {
 	rows := [...]int64{store.RunSegment: e.st.HistoryRows(store.RunSegment), store.TickSegment: e.st.HistoryRows(store.TickSegment)}
 	bytes := e.st.HistoryBytes()
 
-	// A bound is 0 if it is not reached, and from the first segment on that it keeps.
+	// Each limit is zeroed once it is satisfied.
 	most, mostBytes := [...]int64{store.RunSegment: h.keep.MaxRuns, store.TickSegment: h.keep.MaxTicks}, h.keep.MaxBytes
 	for kind, n := range rows {
 		if n < most[kind] {
@@ -76,7 +76,7 @@ func (h *history) segmentsOver(e *draft, doubt bool) (over []store.SegmentKey) {
 		if !old && most == [2]int64{} && mostBytes == 0 {
 			break // all that follow are newer
 		}
-		if e.st.Pinned(s.Key()) { // it cannot go, and nothing newer goes in its place
+		if e.st.Pinned(s.Key()) { // retained, but not at the expense of newer segments
 			rows[s.Kind] -= s.Rows
 			bytes -= s.Bytes
 			continue

@@ -7,14 +7,12 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// missedAfter is how late a tick may still run under CatchUpNone: lateness of an
-// election or a restart is not a missed tick.
+// missedAfter is how late a tick may run under CatchUpNone. It covers an election
+// or a restart.
 const missedAfter = int64(10 * time.Second)
 
-// decision says what happens to the armed tick of sc and all after it up to now, as verdict
-// does, if it is one that is to be decided: not if it fell away, or had its outcome before,
-// because the wall clock was set back and a change of the trigger has armed it again. Then
-// it gives way to the next one; t is nil if that is still to come.
+// decision is like verdict, but skips an armed tick that is excluded or was already
+// decided before the clock stepped back. t is nil if the next tick is not yet due.
 func decision(rule Rule, sc *store.Schedule, now int64, fell bool) (t *store.TickCommand, next int64) {
 	if _, done := sc.DecidedAt(sc.Next); done || fell {
 		next = nextUndecided(rule, sc, sc.Next)
@@ -31,9 +29,8 @@ func decision(rule Rule, sc *store.Schedule, now int64, fell bool) (t *store.Tic
 	return t, t.Next
 }
 
-// verdict says what happens to the armed tick of sc and all after it up to now, on the
-// trigger's clock. The run has no ID yet. The overlap policy has its say when the state
-// applies it.
+// verdict applies the catch-up policy to the ticks from the armed one up to now.
+// The caller sets the run ID, and Apply enforces the overlap policy.
 func verdict(rule Rule, sc *store.Schedule, now int64) *store.TickCommand {
 	t := &store.TickCommand{Schedule: sc.ID, Version: sc.Version, Armed: sc.Next}
 	last := sc.Next
@@ -68,15 +65,15 @@ func verdict(rule Rule, sc *store.Schedule, now int64) *store.TickCommand {
 	return t
 }
 
-// The reasons of outcomes.
+// These reasons are persisted in the ledger and must not change.
 const (
 	notRunning = "the scheduler was not running"
 	noAnswer   = "the trigger had given no answer"
 	tooMany    = "more ticks were missed than the schedule makes up"
 )
 
-// madeUp returns the first tick, of those from the armed one to the last, from
-// which on they run, 0 if none does, and what happens to the ticks before it.
+// firstToRun returns the first tick up to last that should run, or 0, and the
+// outcome of the ticks before it.
 func madeUp(rule Rule, sc *store.Schedule, last, now int64) (first int64, let store.DecidedSpan) {
 	oldest, old := int64(math.MinInt64), store.TooOld
 	if sc.MaxAge > 0 {
@@ -140,8 +137,8 @@ func inPause(sc *store.Schedule, tick int64) bool {
 	return sc.Pause.To != 0 && sc.Pause.From <= tick && tick <= sc.Pause.To
 }
 
-// letGo returns the ticks from the armed one up to the last that have no outcome
-// yet, as spans like the given one; ticks that came in a pause get spans of their own.
+// skippedSpans returns the undecided ticks up to last as spans with the outcome of
+// like, except that ticks within a pause are marked as paused.
 func letGo(rule Rule, sc *store.Schedule, last int64, like store.DecidedSpan) (spans []store.DecidedSpan) {
 	paused := store.DecidedSpan{Outcome: store.TickPaused, Reason: store.WasPaused}
 	add := func(like store.DecidedSpan, from, to int64) {
@@ -156,7 +153,7 @@ func letGo(rule Rule, sc *store.Schedule, last int64, like store.DecidedSpan) (s
 		return spans
 	}
 
-	// The ticks before the pause and after it are as asked for, those in between were paused.
+	// Split the range around the pause.
 	in, after := sc.Next, tickAfter(rule, sc, sc.Pause.To)
 	if sc.Pause.From > sc.Next {
 		in = tickAfter(rule, sc, sc.Pause.From-1)
@@ -171,9 +168,8 @@ func letGo(rule Rule, sc *store.Schedule, last int64, like store.DecidedSpan) (s
 	return spans
 }
 
-// lastUndecided returns the latest tick up to now that has no outcome yet; the
-// armed one has none. Ticks between them may have one: the wall clock was set
-// back, and then forward again over what had been decided before.
+// lastUndecided returns the latest tick up to now that has no outcome. Ticks after
+// the armed one can have outcomes if the clock stepped back and then forward.
 func lastUndecided(rule Rule, sc *store.Schedule, now int64) int64 {
 	last := rule.Last(sc.Next, now)
 	for {

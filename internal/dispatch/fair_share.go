@@ -6,31 +6,33 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A tenant is what the gates know of a tenant, and whose turn it is: a free slot goes to the tenant that has had least for its weight.
+// A tenant holds a tenant's limits and usage.
 //
-// What a tenant has had is the time that its runs have had slots. It is counted as it passes, since nobody knows beforehand how long a
-// run takes. Each slot that it holds counts a second more. So when many slots become free at once, they go round.
+// Usage is slot time divided by weight, accrued as it passes because run times are
+// unknown in advance. Each held slot adds one second, so slots that free up
+// together are spread across tenants.
 //
-// Rejected: to give tenants turns (deficit round robin). It has to know what a run costs before it starts, and a tenant with long runs
-// would get the more of the workers the longer they are.
+// Deficit round robin was rejected: it needs a run's cost up front, and would
+// otherwise favor tenants with long runs.
 type tenant struct {
-	queue  // its own, see [store.TenantQueue]
+	queue  // effective limits; see [store.TenantQueue]
 	shares []*share
 
-	own   store.Queue // what is configured of itself; queue has the bounds of others too
-	liked bool        // others may be like it
+	own   store.Queue // configuration before inheritance
+	liked bool        // other tenants may inherit from it
 
-	had   float64 // slot time by weight, seconds up to since
+	had   float64 // weighted slot seconds, as of since
 	since int64   // ns elapsed
 	order float64 // see [tenant.orderAt]
-	asOf  int64   // ns elapsed, of order
+	asOf  int64   // when order was computed, elapsed ns
 
-	moving []*share // only to be used again
+	moving []*share // scratch buffer
 
-	holding bool // some shares are held
+	holding bool // some shares are blocked
 }
 
-// shortRun is what each start counts at least (s): where a queue has a rate, tenants share the starts, though their runs take no time.
+// shortRun is the minimum usage (s) charged per start, so that tenants share a rate
+// limit even if their runs are instantaneous.
 const shortRun = 1e-3
 
 func (t *tenant) name() string {
@@ -38,22 +40,22 @@ func (t *tenant) name() string {
 	return name
 }
 
-// weight is that of its share of the workers.
 func (t *tenant) weight() float64 { return float64(max(t.Weight, 1)) }
 
-// orderAt returns what the tenant has had at a time. Those with less go first.
+// orderAt returns the tenant's sort key at the given time; lower goes first.
 func (t *tenant) orderAt(elapsed int64) float64 {
 	return t.had + float64(t.places[store.PlaceHeld])*(float64(elapsed-t.since)/1e9+1)/t.weight()
 }
 
-// settle adds up what the tenant has had until now. That comes before each change of its slots.
+// accrue brings the usage up to date. It must precede any change in held slots.
 func (t *tenant) settle(elapsed int64) {
 	t.had += float64(t.places[store.PlaceHeld]) * float64(elapsed-t.since) / 1e9 / t.weight()
 	t.since = elapsed
 }
 
-// move gives the tenant's shares the places that they have by now. An order only grows while no run ends. So it is computed again when
-// a run of the tenant starts or ends, and else when the tenant is the first: nobody who is behind it can be before it.
+// reorder recomputes the sort key and repositions the tenant's shares. Between
+// lease changes the key only grows, so it suffices to refresh a tenant when it
+// reaches the front.
 func (t *tenant) move(elapsed int64) {
 	t.asOf = elapsed
 	order := t.orderAt(elapsed)
@@ -61,7 +63,7 @@ func (t *tenant) move(elapsed int64) {
 		return
 	}
 
-	// All are taken out first: a heap can be mended only after one change at a time.
+	// Remove all shares first: a heap can repair only one change at a time.
 	stands := t.moving[:0]
 	for _, s := range t.shares {
 		if s.at >= 0 {
@@ -77,7 +79,7 @@ func (t *tenant) move(elapsed int64) {
 	t.moving = stands
 }
 
-// hold takes the share of a line out of its group.
+// block removes w's share from its group.
 func (t *tenant) hold(w *line) {
 	t.holding, w.share.held = true, true
 	w.share.seat()
@@ -96,15 +98,15 @@ func (t *tenant) letGo() {
 	}
 }
 
-// oldUse is how much use (seconds of all slots) is remembered of a tenant that had more than others. Who could have little for a day, such as under a
-// limit or a rate, does not have all slots for a day afterwards, and neither has a newcomer that begins at the same.
+// usageWindow caps the remembered difference between tenants, in seconds of all
+// slots. A tenant throttled for a day must not get every slot for the next day.
 const oldUse = 60
 
-// oldest returns how much use is remembered.
+// maxLead returns usageWindow in slot seconds.
 func (b *backlog) oldest() float64 { return oldUse * float64(b.workerSlots) }
 
-// served notes what a tenant has had whose turn it was. Old use is forgotten in steps: in between, those that have had little still take turns, as
-// under a rate that they share.
+// served records that t was granted a run. The floor rises in steps, so that
+// between steps low-usage tenants stay distinct and take turns.
 func (b *backlog) served(t *tenant) {
 	b.settle(t)
 	if b.level = max(b.level, t.had); b.level > b.floor+2*b.oldest() {
@@ -112,27 +114,26 @@ func (b *backlog) served(t *tenant) {
 	}
 }
 
-// settle is [tenant.settle], and forgets old use of the others.
+// accrue is [tenant.accrue], clamped to the floor.
 func (b *backlog) settle(t *tenant) {
 	t.settle(b.elapsed)
 	t.had = max(t.had, b.floor)
 }
 
-// move gives a tenant's shares the places that they have by now.
 func (b *backlog) move(t *tenant) {
 	b.settle(t)
 	t.move(b.elapsed)
 }
 
-// leastOf returns the least that a tenant of those that wait has had; infinity if none waits. Others may wait in queues that are held, such as by
-// a rate. The second that each slot counts more is left out: of short runs a tenant holds thousands now and few a moment later, and whoever
-// began with such a number would wait until the others have had it too.
+// minUsage returns the lowest usage among tenants with pending runs, including in
+// blocked queues, or +Inf. It omits the per-slot surcharge, which fluctuates widely
+// with short runs and would penalize a joining tenant.
 func (b *backlog) leastOf() float64 {
 	least := math.Inf(1)
 	for tier := range b.tiers() {
 		for _, groups := range [...]*ranking[*group]{&tier.groups, &tier.held} {
 			for len(*groups) > 0 && (*groups)[0].owner().asOf != b.elapsed {
-				b.move((*groups)[0].owner()) // it may not be the first any more
+				b.move((*groups)[0].owner()) // it may no longer be first
 			}
 			if t := b.firstServed(*groups, 0, nil); t != nil {
 				b.settle(t)
@@ -143,18 +144,18 @@ func (b *backlog) leastOf() float64 {
 	return least
 }
 
-// firstServed returns the tenant that has had least of those whose runs start now and then, among best and the groups from a place of a heap on;
-// nil if there is none. What the others have had stands still, and says nothing. Thousands of queues may be held, so only those are looked at
-// that may be before best.
+// firstServed returns the lowest-usage tenant among best and the subtree at index
+// at, or nil. It skips tenants whose runs cannot start at all, since their usage is
+// frozen, and prunes subtrees that cannot beat best.
 func (b *backlog) firstServed(groups ranking[*group], at int, best *tenant) *tenant {
 	if at >= len(groups) {
 		return best
 	}
 	l := groups[at].shares[0].lines[0].lane
-	if l.crew.locks || len(l.crew.workers) == 0 { // as for all of the tier
+	if l.crew.locks || len(l.crew.workers) == 0 { // true for the whole tier
 		return nil
 	}
-	if best != nil && l.tenant.order >= best.orderAt(b.elapsed) { // an order only grows
+	if best != nil && l.tenant.order >= best.orderAt(b.elapsed) { // sort keys only grow
 		return best
 	}
 
@@ -165,11 +166,11 @@ func (b *backlog) firstServed(groups ranking[*group], at int, best *tenant) *ten
 	return b.firstServed(groups, 2*at+2, best)
 }
 
-// stopped reports whether a queue is paused or closed.
+// stopped reports whether a queue is paused or its breaker has tripped.
 func stopped(q *store.Queue) bool { return q.Paused || q.Shut.Pause > 0 }
 
-// join lets a tenant begin that had nothing to do, or was paused: at the least of those that wait, since idling earns nothing. What it had
-// long ago is forgotten. Who has runs at work and none that wait was not idle, and keeps what it had.
+// join raises the usage of an idle or paused tenant to the current minimum, so
+// idling earns no credit, and caps its lead. A tenant with only running runs was not idle.
 func (b *backlog) join(t *tenant) {
 	least := b.leastOf()
 	if math.IsInf(least, 1) {
@@ -184,7 +185,7 @@ func (b *backlog) join(t *tenant) {
 	t.move(b.elapsed)
 }
 
-// joinAll lets the tenants begin that have runs in a queue which is about to go on.
+// joinAll joins the tenants of a queue that is about to resume.
 func (b *backlog) joinAll(q *queue) {
 	for _, g := range q.groups {
 		for t := range g.of {
@@ -193,10 +194,10 @@ func (b *backlog) joinAll(q *queue) {
 	}
 }
 
-// contested reports whether there are tenants to choose from.
+// contested reports whether there is more than one tenant.
 func (b *backlog) contested() bool { return len(b.tenants) > 1 }
 
-// orderOf returns what the tenant has had by now; 0 if there is no other.
+// orderOf returns t's current sort key, or 0 if it is the only tenant.
 func (b *backlog) orderOf(t *tenant) float64 {
 	switch {
 	case !b.contested():
@@ -209,7 +210,7 @@ func (b *backlog) orderOf(t *tenant) float64 {
 	return t.order
 }
 
-// tenant returns a tenant by name.
+// tenant returns the named tenant, creating it if needed.
 func (b *backlog) tenant(name string) *tenant {
 	t := b.tenants[name]
 	if t == nil {
@@ -217,7 +218,7 @@ func (b *backlog) tenant(name string) *tenant {
 		t.own.Name = store.TenantQueue(name)
 		b.tenants[name] = t
 		b.resolve(t)
-		if len(b.tenants) == 2 { // nobody has moved the first, which was alone
+		if len(b.tenants) == 2 { // a sole tenant's order is not maintained
 			for _, other := range b.tenants {
 				other.move(b.elapsed)
 			}
@@ -226,7 +227,7 @@ func (b *backlog) tenant(name string) *tenant {
 	return t
 }
 
-// resolve finds out what holds for a tenant, and reports whether its rate has changed.
+// resolve computes a tenant's effective limits, and reports whether its rate changed.
 func (b *backlog) resolve(t *tenant) (rate bool) {
 	var others []*store.Queue
 	for like := t.own.Like; like != "" && b.tenants[like] != nil; like = b.tenants[like].own.Like {
@@ -244,7 +245,7 @@ func (b *backlog) resolve(t *tenant) (rate bool) {
 	return true
 }
 
-// setTenant follows a tenant that was configured or paused.
+// setTenant applies a tenant's configuration, and reports whether any rate changed.
 func (b *backlog) setTenant(set *store.Queue) {
 	name, _ := set.OfTenant()
 	if set.Like != "" {
@@ -259,7 +260,7 @@ func (b *backlog) setTenant(set *store.Queue) {
 	if t.liked || name == store.AnyTenant {
 		for _, other := range b.tenants {
 			changed = b.resolve(other) || changed
-			other.move(b.elapsed) // by another weight
+			other.move(b.elapsed) // its weight may have changed
 			other.letGo()
 		}
 	}

@@ -11,21 +11,19 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// wants are what runs ask of their worker besides a handler: labels that it must have, and resources that they take of it. Runs that ask
-// for the same have the same wants, and most have none (nil).
-//
-// They are a part of what makes a [crew]. So all that waits in one tier can be had by the same workers, and takes as much of them: if the
-// first does not fit, none does.
+// requirements are the labels and resources that runs need from a worker. Values
+// are interned, and nil means none. They determine the [workerGroup], so if the
+// first run of a tier does not fit a worker, none does.
 type wants struct {
 	labels  []store.Pair
 	uses    []store.Use
 	release release          // see [Canary]
-	crewOf  map[string]*crew // by task, as [backlog.crewOf] is for runs without wants
+	crewOf  map[string]*crew // by task
 
 	backlog *backlog
 }
 
-// wantsOf returns what a run of a spec asks for.
+// requirementsOf returns the interned requirements of a run.
 func (b *backlog) wantsOf(spec *store.Spec, id store.RunID) *wants {
 	of := b.releaseOf(spec, id)
 	if len(spec.Labels)+len(spec.Uses) == 0 && of == anyRelease {
@@ -47,10 +45,11 @@ func (b *backlog) wantsOf(spec *store.Spec, id store.RunID) *wants {
 	return n
 }
 
-// maxWanted is the number of different wants, and of crews, up to which none is forgotten.
+// maxInterned is the number of requirements, or groups, below which none is dropped.
 const maxWanted = 256
 
-// forgetWants forgets what nothing that waits wants any more, once that may be half of all: callers may want something else each time.
+// pruneRequirements drops unused requirements after their number has doubled, since
+// every run may have different ones.
 func (b *backlog) forgetWants() {
 	if len(b.wanted) <= max(2*b.wantedLeft, maxWanted) {
 		return
@@ -65,9 +64,9 @@ func (b *backlog) forgetWants() {
 	}
 }
 
-// rounded returns what runs with these uses are counted to take of their worker. Amounts above 64 are rounded up to two digits: so there are
-// few crews, each of which granting looks at, though callers may reckon the memory of each run. But no amount is more than what one of these
-// workers has, who could all have such a run alone.
+// rounded returns the resources charged for a run. Amounts are rounded up to two
+// significant digits to keep the number of groups small, but never beyond an
+// eligible worker's total.
 func rounded(uses []store.Use, workers []*worker) []store.Use {
 	all := slices.Clone(uses)
 	for i := range all {
@@ -86,12 +85,12 @@ func rounded(uses []store.Use, workers []*worker) []store.Use {
 	return all
 }
 
-// could reports whether a worker could have runs with these wants if it had nothing else to do.
+// satisfies reports whether w, when idle, meets the requirements.
 func (w *worker) could(n *wants) bool {
 	return n == nil || w.gear.Labeled(n.labels) && !slices.ContainsFunc(n.uses, func(u store.Use) bool { return w.gear.Has(u.Name) < int(u.N) })
 }
 
-// spares reports whether so much of a worker's resources is free.
+// hasFree reports whether w has the given resources available.
 func (w *worker) spares(uses []store.Use) bool {
 	for _, u := range uses {
 		if w.used[u.Name]+int(u.N) > w.gear.Has(u.Name) {
@@ -101,7 +100,7 @@ func (w *worker) spares(uses []store.Use) bool {
 	return true
 }
 
-// count adds what a lease takes of its worker, or takes it away.
+// count adds n (+1 or -1) times the lease's slot and resources to w.
 func (w *worker) count(l *lease, n int) {
 	w.held += n
 	for _, u := range l.uses {
@@ -112,7 +111,7 @@ func (w *worker) count(l *lease, n int) {
 	}
 }
 
-// lacking says why no worker at all could have the run: by which gate, and what none has.
+// lacking returns the gate and reason if no worker is eligible for the run.
 func (l *look) lacking() (gate, what string) {
 	if len(l.crew.workers) > 0 {
 		return "", ""
@@ -149,7 +148,7 @@ func (l *look) lacking() (gate, what string) {
 	return "resources", fmt.Sprintf(message.NoMatchingWorker, useText(n.uses))
 }
 
-// lacks returns a gate's question: whether that is what all workers lack.
+// lacks returns a predicate that is true if lacking names the given gate.
 func lacks(gate string) func(*look) bool {
 	return func(l *look) bool {
 		if len(l.crew.workers) > 0 { // nearly always
@@ -165,7 +164,7 @@ func whatLacks(l *look) string {
 	return what
 }
 
-// short reports whether a worker has a slot for the run, and all that keeps it are resources that others use.
+// short reports whether the run is blocked only by resources in use, not by slots.
 func (l *look) short() bool {
 	if len(l.crew.uses) == 0 {
 		return false
@@ -175,7 +174,7 @@ func (l *look) short() bool {
 	return bare.choose() != nil
 }
 
-// labelText tells which labels are wanted: "gpu = a100 or h100, and zone = eu".
+// labelText formats labels as "gpu = a100 or h100, and zone = eu".
 func labelText(labels []store.Pair) string {
 	var text strings.Builder
 	for i, l := range labels {
@@ -193,7 +192,7 @@ func labelText(labels []store.Pair) string {
 	return text.String()
 }
 
-// useText tells how much is wanted: "4 gpu and 100 memory_mb".
+// useText formats resources as "4 gpu and 100 memory_mb".
 func useText(uses []store.Use) string {
 	each := make([]string, len(uses))
 	for i, u := range uses {

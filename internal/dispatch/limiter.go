@@ -6,28 +6,29 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A holder keeps lines out of their tiers while they cannot start anyway, and lets them go when that may have changed.
+// A blocker keeps run heaps out of their tiers until they may be able to start.
 type holder interface {
 	hold(w *line)
 	letGo()
 }
 
-// usage is what the runs of a queue, or of a key, take of its bounds. Leases count from when they are proposed.
+// usage counts the permits and rate budget used by a queue or key. A lease counts
+// from the moment it is proposed.
 type usage struct {
-	places [store.PlaceResuming + 1]int32 // leases, by what they have of the limit
+	places [store.PlaceResuming + 1]int32 // leases by permit state
 	lanes  int32
 	next   int64 // see [store.Rate.Opens]
 }
 
-// full reports whether a limit keeps runs from starting. Handlers that want to go on are before them.
+// full reports whether limit blocks new starts. Resuming handlers go first.
 func (u *usage) full(limit uint32) bool {
 	return limit > 0 && u.busy() >= int(limit)
 }
 
-// busy returns how many are leased, and have a place or want it back.
+// busy returns the number of leases that hold or are reacquiring a permit.
 func (u *usage) busy() int { return int(u.places[store.PlaceHeld] + u.places[store.PlaceResuming]) }
 
-// room returns how many more may be at work beside so many.
+// freePermits returns the number of unused permits; a limit of 0 is unlimited.
 func room(limit uint32, busy int) int {
 	if limit == 0 {
 		return math.MaxInt
@@ -35,41 +36,42 @@ func room(limit uint32, busy int) int {
 	return max(int(limit)-busy, 0)
 }
 
-// ample reports whether a limit holds nobody up below class Critical, since all workers together have no more slots than that: see
-// [store.State.Slots]. Then workers may get runs ahead of time. While a Critical run waits they get none, or it would wait for ever.
+// limitExceedsSlots reports whether the workers have too few slots to exceed the
+// limit (see [store.State.Slots]), so that they may prefetch runs. It is false
+// while a Critical run is pending, which prefetching would starve.
 func (q *queue) ample(l *look) bool {
 	return l.class < store.Critical && q.urgent == 0 && q.places[store.PlaceResuming] == 0 && l.slots+uint64(q.critical) <= uint64(q.Limit)
 }
 
-// atWork returns how many runs have handlers at work, as far as anybody knows: of those that a worker was given ahead of time some wait there.
+// executing estimates the number of running handlers, excluding prefetched runs.
 func (q *queue) atWork(slots uint64) int {
 	return int(min(uint64(q.places[store.PlaceHeld]), slots+uint64(q.critical)))
 }
 
 func (u *usage) unused() bool { return u.lanes == 0 && u.places == [len(u.places)]int32{} }
 
-// queue is what the gates know of a queue, and what of it waits. If it has no bounds, that is in groups of others.
+// queue is the configuration and usage of a queue, as seen by the gates.
 type queue struct {
 	store.Queue
 	usage
 	breaker
 	critical int // leases of class Critical
-	urgent   int // runs of that class that wait
+	urgent   int // pending Critical runs
 	groups   []*group
 
 	turns map[uint64]float64 // see [queue.turn]; by session
-	last  float64            // of the worker that got the last run
+	last  float64            // turn of the most recently chosen worker
 }
 
-// holds reports whether the queue may hold its runs back.
+// mayBlock reports whether the queue has any setting that can block runs.
 func (q *queue) holds() bool { return q.Limit > 0 || q.Rate.N > 0 || q.Paused || q.Breaker.Min > 0 }
 
-// idle reports whether nothing is lost if the queue is forgotten.
+// idle reports whether the queue's state can be dropped.
 func (q *queue) idle() bool {
 	return !q.holds() && !q.Keyed() && q.Routing == "" && q.unused()
 }
 
-// group returns the queue's group of the tier, a new one if it has none.
+// group returns the queue's group in t, creating it if needed.
 func (q *queue) group(t *tier) *group {
 	for _, g := range q.groups {
 		if g.tier == t {
@@ -81,7 +83,7 @@ func (q *queue) group(t *tier) *group {
 	return g
 }
 
-// hold takes the whole group of a line out of its tier.
+// block removes w's whole group from its tier.
 func (q *queue) hold(w *line) { w.share.group.hold(true) }
 
 func (q *queue) letGo() {
@@ -90,16 +92,17 @@ func (q *queue) letGo() {
 	}
 }
 
-// key is what the gates know of a key, in a queue that has bounds for keys. Each run makes one, so it is small.
+// key is the usage of one key in a queue with per-key limits. There may be one per
+// run, so keep it small.
 type key struct {
 	usage
-	loose int32 // its runs that wait in lanes of no key: see [queue.apart]
+	loose int32 // runs waiting in keyless lanes; see [queue.laneKeyFor]
 	store.Keyed
 	last  store.RunID // the last run that was leased
-	lines []*line     // that it holds
+	lines []*line     // blocked by this key
 }
 
-// idle reports whether nothing is lost if the key is forgotten.
+// idle reports whether the key's state can be dropped.
 func (k *key) idle(elapsed int64) bool { return k.unused() && k.loose == 0 && k.next <= elapsed }
 
 func (k *key) hold(w *line) {
@@ -117,23 +120,23 @@ func (k *key) letGo() {
 	}
 }
 
-// A lease is what a run takes up, from when it is proposed to its end.
+// A lease records the capacity a run occupies, from proposal to release.
 type lease struct {
 	session uint64
 	fence   uint64 // 0 while the grant is being proposed
-	queue   *queue // which is not forgotten while there is a lease of it
+	queue   *queue // retained while it has leases
 	tenant  *tenant
-	key     *key // nil: of none that matters
+	key     *key // nil if the queue does not use keys
 	place   store.RunPlace
-	uses    []store.Use // of its worker
-	trial   bool        // it finds out for the breaker of the queue whether others may start
-	urgent  bool        // of class Critical
+	uses    []store.Use // worker resources
+	trial   bool        // probe for the queue's tripped circuit breaker
+	urgent  bool        // Critical priority
 }
 
-// in returns the queues that the run of the lease is in.
+// queues returns the run's queue and its tenant's queue.
 func (l *lease) in() [2]*queue { return [2]*queue{l.queue, &l.tenant.queue} }
 
-// start counts a start that is proposed.
+// start charges a proposed lease to its limits and rates.
 func (b *backlog) start(l *lease, run store.RunID) {
 	l.tenant.had += shortRun / l.tenant.weight()
 	b.count(l, +1)
@@ -150,7 +153,7 @@ func (b *backlog) start(l *lease, run store.RunID) {
 	}
 }
 
-// count adds a lease to what its place is of, or takes it away.
+// count adds n (+1 or -1) to the permit counts of the lease's queue, tenant and key.
 func (b *backlog) count(l *lease, n int) {
 	b.settle(l.tenant)
 	for _, q := range l.in() {
@@ -166,7 +169,7 @@ func (b *backlog) count(l *lease, n int) {
 	}
 }
 
-// end takes a lease away. One that has come to nothing was no start either. Most keys have no other run: so nothing has to be known of them then.
+// end releases a lease, refunding its rate budget if it was never applied.
 func (b *backlog) end(l *lease) {
 	b.count(l, -1)
 	if l.fence == 0 {
@@ -178,7 +181,7 @@ func (b *backlog) end(l *lease) {
 	}
 }
 
-// stepBack takes back a start.
+// refundRate returns one start to the rate limits.
 func (l *lease) stepBack() {
 	for _, q := range l.in() {
 		q.next = q.Rate.Undo(q.next)
@@ -188,16 +191,17 @@ func (l *lease) stepBack() {
 	}
 }
 
-// startReturned follows a run that gives back the start that it has had. That comes with the run itself: if its report made the room, another run
-// could have the start before it is in line again.
+// startReturned refunds the rate budget of a run that did not use its start. This
+// happens when the run is requeued, not when it is reported, so that another run
+// cannot take the refund first.
 func (b *backlog) startReturned(st *store.State, r *store.Run) {
 	l := lease{queue: b.queue(r.Spec.Queue), tenant: b.tenant(r.Spec.Tenant), key: b.keyOf(r)}
 	l.stepBack()
-	l.follow(st) // it gives nothing back that was over, and the same entry may have other starts
+	l.follow(st) // the refund may have expired, or the entry may contain other starts
 	l.letGo()
 }
 
-// letGo lets others have the room that there may be now.
+// unblock reconsiders the runs blocked by the lease's queue, tenant and key.
 func (l *lease) letGo() {
 	l.queue.letGo()
 	l.tenant.letGo()
@@ -206,8 +210,8 @@ func (l *lease) letGo() {
 	}
 }
 
-// follow takes over from the state how far the starts are ahead of their rates: what others have leased counts too, and what was
-// refused did not.
+// syncRates catches up with the rate limiter state in st, which includes other
+// leaders' leases.
 func (l *lease) follow(st *store.State) {
 	if l.trial {
 		l.queue.Shut = st.Queue(l.queue.Name).Shut

@@ -12,20 +12,19 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A backlog knows what waits for a worker: runs that are due, or nearly so.
+// A readyQueue holds the runs that are due, or nearly due, and need a worker.
 //
-// The hard part is to find the next run when a million wait, and most of them cannot start: their
-// queue is full, or their workers are busy. One heap of all would be looked through from the top
-// each time. So the runs are ranked in steps, and finding the next one costs the logarithm of what
-// waits, however many queues and tasks there are:
+// It must find the next run among a million when most are blocked by a limit or by
+// busy workers. A single heap would be rescanned each time, so runs are kept in
+// nested heaps and selection is logarithmic:
 //
-//	crew ─▶ tiers, by class and care ─▶ groups, by queue ─▶ shares, by tenant ─▶ lines ─▶ entries
+//	workerGroup ─▶ tier (priority, prefetch policy) ─▶ queueGroup ─▶ tenantShare ─▶ runHeap ─▶ entry
 //
-// All heads of a tier wait for the same workers: if its first is held back by these, so are all behind it. What a queue holds
-// back is one group of the tier, what a tenant holds back are a few shares, and what a key holds back is a line. They leave the
-// tier until there is room again. So each is looked at once, however long it waits.
+// All runs in a tier compete for the same workers: if the first finds none, neither
+// do the rest. A blocked queue, tenant or key removes its subtree from the tier
+// until it has capacity again, so blocked runs are inspected only once.
 //
-// An entry may be out of date, like a timer of the agenda: the state is asked when its turn comes.
+// Entries may be stale and are checked against the state when popped.
 type backlog struct {
 	lanes    map[laneKey]*lane // those that are not empty
 	queues   map[string]*queue
@@ -55,23 +54,23 @@ type backlog struct {
 	specs store.Specs
 }
 
-// A crew is all workers that have the handler of a task and what its runs want besides, and what waits for them.
-// Runs that the same workers can have share one if they take as much of them, so there are few. Crews are made again
-// when a worker comes or goes.
+// A workerGroup is the set of workers eligible for a kind of run, along with the
+// runs waiting for them. Runs with the same eligible workers and resource needs
+// share a group. Groups are rebuilt when a worker attaches or detaches.
 type crew struct {
 	workers []*worker   // by session
-	uses    []store.Use // what each run is counted to take of its worker, see rounded; nil: nothing but a slot
-	locks   bool        // its runs are locks: they take no slot, so what waits for one must not be before them
+	uses    []store.Use // resources charged per run (see rounded); nil for only a slot
+	locks   bool        // lock runs need no slot, so they must not queue behind runs that do
 	ladders []*ladder
 }
 
-// A ladder has the runs that rise by waiting as fast as each other: so who has waited longest is the first for ever.
+// An agingGroup holds runs whose priority ages at the same rate, so their order
+// never changes.
 type ladder struct {
 	within int64 // [store.Spec.Within]
 	tiers  [store.NumPriorities][numCares]tier
 }
 
-// tier returns the tier to which a line belongs.
 func (c *crew) tier(w *line) *tier {
 	for _, l := range c.ladders {
 		if l.within == w.lane.at.within {
@@ -89,19 +88,18 @@ func (b *backlog) reset(workers map[uint64]*worker) {
 	b.clear(workers)
 }
 
-// lead begins to lead at a moment.
 func (b *backlog) lead(now moment) {
 	b.elapsed = max(b.elapsed, now.elapsed)
 	b.later = engine.New[holder](now.elapsed)
 }
 
-// clear drops all that waits.
+// clear drops all queued runs.
 func (b *backlog) clear(workers map[uint64]*worker) {
 	for _, l := range b.lanes {
 		l.gone()
 		for c := range l.lines {
 			l.lines[c].urgent(-len(l.lines[c].heap))
-			l.lines[c].heap = nil // a key may hold the line still
+			l.lines[c].heap = nil // a key may still reference the heap
 		}
 	}
 	for k := range b.keys.All() {
@@ -111,7 +109,7 @@ func (b *backlog) clear(workers map[uint64]*worker) {
 	b.muster(workers)
 }
 
-// muster follows workers that have come or gone.
+// setWorkers regroups the runs after workers attached or detached.
 func (b *backlog) muster(workers map[uint64]*worker) {
 	b.workers = slices.SortedFunc(maps.Values(workers), func(v, w *worker) int { return cmp.Compare(v.session, w.session) })
 	b.workerSlots = 0
@@ -121,7 +119,7 @@ func (b *backlog) muster(workers map[uint64]*worker) {
 	b.rankAll()
 }
 
-// rankAll makes the crews again and ranks all that waits.
+// rankAll rebuilds the worker groups and reinserts every lane.
 func (b *backlog) rankAll() {
 	b.crews, b.crewOf = nil, make(map[string]*crew)
 	for _, n := range b.wanted {
@@ -142,7 +140,7 @@ func (b *backlog) rankAll() {
 	}
 }
 
-// seatAll gives the lines of a queue, or of a tenant, their places again after a rate has changed: their heads may start earlier now.
+// repositionAll repositions the matching lanes after a rate change.
 func (b *backlog) seatAll(of func(*lane) bool) {
 	for _, l := range b.lanes {
 		if of(l) {
@@ -153,7 +151,7 @@ func (b *backlog) seatAll(of func(*lane) bool) {
 	}
 }
 
-// crew returns the workers that could have the runs of a task.
+// group returns the workers eligible for a task with the given requirements.
 func (b *backlog) crew(task string, n *wants) *crew {
 	known := b.crewOf
 	if n != nil {
@@ -168,7 +166,7 @@ func (b *backlog) crew(task string, n *wants) *crew {
 		workers = b.able(task, n, false)
 	}
 	var uses []store.Use
-	if n != nil && len(workers) > 0 { // what nobody can have waits together
+	if n != nil && len(workers) > 0 { // unschedulable runs share one group
 		uses = rounded(n.uses, workers)
 	}
 
@@ -193,7 +191,7 @@ func (b *backlog) queue(name string) *queue {
 	return q
 }
 
-// key returns what is known of a key of a queue, nil for that of a run without one.
+// key returns the state of a key, creating it if needed, or nil for the empty key.
 func (b *backlog) key(id store.KeyID) *key {
 	if id.Key == "" {
 		return nil
@@ -201,18 +199,18 @@ func (b *backlog) key(id store.KeyID) *key {
 	return b.keys.At(b.keys.Hash(id), id)
 }
 
-// forgetKey forgets a key if nothing has to be known of it any more.
+// forgetKey drops a key's state if it is idle.
 func (b *backlog) forgetKey(k *key) {
 	if k.idle(b.elapsed) {
 		b.keys.Delete(k)
 	}
 }
 
-// fewKeys is the number of keys up to which none is looked for to be forgotten.
+// fewKeys is the number of keys below which forgetKeys does nothing.
 const fewKeys = 4096
 
-// forgetKeys forgets those keys whose last run did not end as others do, or is behind it while their starts are ahead of their rate, once they
-// may be half of all. So a look at all keys is rare.
+// forgetKeys sweeps the idle keys that were not dropped with their last lease. It
+// runs only after the number of keys has doubled, which amortizes the scan.
 func (b *backlog) forgetKeys() {
 	if b.keys.Len() <= max(2*b.keysLeft, fewKeys) {
 		return
@@ -223,8 +221,9 @@ func (b *backlog) forgetKeys() {
 	b.keysLeft = b.keys.Len()
 }
 
-// apart returns the key whose lane a run has to wait in, or nil if it may wait among those without a key: while there is room for all runs of
-// a key, the key cannot hold any of them. So a hundred thousand keys that have a run or two each cost hardly more than none.
+// laneKeyFor returns k if its runs need their own lane, or nil if they can share
+// the keyless lane because the key has capacity for all of them. Many keys with a
+// run or two each therefore cost almost nothing.
 func (q *queue) apart(k *key, elapsed int64) *key {
 	if k == nil || !sorts(&q.Queue) && k.lanes == 0 && min(room(q.KeyLimit, k.busy()), q.KeyRate.Room(k.next, elapsed)) > int(k.loose) {
 		return nil
@@ -232,10 +231,10 @@ func (q *queue) apart(k *key, elapsed int64) *key {
 	return k
 }
 
-// sorts reports whether each key of a queue needs a lane, however few runs it has.
+// lanePerKey reports whether every key of q needs its own lane.
 func sorts(q *store.Queue) bool { return q.Routing == store.RouteByKey }
 
-// setSlots follows workers that have come or gone: limits may hold more now, or less.
+// setSlots updates the cluster's slot count, which affects [queue.limitExceedsSlots].
 func (b *backlog) setSlots(n uint64) {
 	if b.slots == n {
 		return
@@ -249,8 +248,8 @@ func (b *backlog) setSlots(n uint64) {
 	}
 }
 
-// setQueue follows a queue that was configured or paused. It reports whether keys matter in it from now on, or no longer: then its
-// runs have to be put in line again.
+// setQueue applies a queue's configuration. It reports whether the queue's runs
+// must be reinserted because its use of keys changed.
 func (b *backlog) setQueue(set *store.Queue) (again bool) {
 	q := b.queue(set.Name)
 	was, held := q.Queue, q.holds()
@@ -270,14 +269,14 @@ func (b *backlog) setQueue(set *store.Queue) (again bool) {
 			k.letGo()
 		}
 	}
-	if held != q.holds() || was.Rate != set.Rate || was.KeyRate != set.KeyRate { // they belong into other tiers or groups now
+	if held != q.holds() || was.Rate != set.Rate || was.KeyRate != set.KeyRate { // its lanes belong to different tiers or groups now
 		b.seatAll(func(l *lane) bool { return l.queue == q })
 	}
 	q.letGo()
 	return was.Keyed() != set.Keyed() || sorts(&was) != sorts(set)
 }
 
-// startsAhead learns how far the starts of a queue, or of a key, are ahead of their rate.
+// restoreRate loads the stored rate limiter state of a queue, tenant or key.
 func (b *backlog) startsAhead(r *store.Rated) {
 	switch tenant, is := strings.CutPrefix(r.Key, "\x00"); {
 	case is:
@@ -290,7 +289,7 @@ func (b *backlog) startsAhead(r *store.Rated) {
 	}
 }
 
-// forgetIdle forgets queues and tenants that were merely used.
+// forgetIdle drops idle queues and tenants that have no configuration.
 func (b *backlog) forgetIdle(elapsed int64) {
 	for name, q := range b.queues {
 		if q.idle() {
@@ -307,7 +306,7 @@ func (b *backlog) forgetIdle(elapsed int64) {
 	}
 }
 
-// keyOf returns what is known of a run's key if that matters in its queue, else nil.
+// keyOf returns the state of r's key, or nil if its queue does not use keys.
 func (b *backlog) keyOf(r *store.Run) *key {
 	if r.Key == "" {
 		return nil
@@ -334,12 +333,11 @@ func (b *backlog) lane(at laneKey) *lane {
 	return l
 }
 
-// laneOf returns the key of the lane that a run of a key waits in.
 func (b *backlog) laneOf(r *store.Run, k *key) laneKey {
 	return laneKey{r.Spec.Queue, r.Spec.Task, r.Spec.Tenant, k, r.Spec.Within, b.wantsOf(r.Spec, r.ID)}
 }
 
-// enter puts a run that is due now or soon into its lane.
+// push adds a run that is due or nearly due.
 func (b *backlog) enter(r *store.Run, now moment) {
 	e, k := entryOf(r, now), b.keyOf(r)
 	at := b.queue(r.Spec.Queue).apart(k, now.elapsed)
@@ -350,11 +348,12 @@ func (b *backlog) enter(r *store.Run, now moment) {
 	l := b.lane(b.laneOf(r, at))
 	l.lines[r.Spec.Priority].push(e)
 	if l.crew.locks && len(l.crew.workers) == 0 {
-		b.strays = true // it may have come back from a process that is gone
+		b.strays = true // the process that requested the lock may be gone
 	}
 }
 
-// leave tells a look at a run that has its turn about its key, if that had no say in its lane. It reports whether the run may start.
+// admitKey checks the key limits of a run popped from the keyless lane. If they
+// block it, the run is requeued and admitKey returns false.
 func (b *backlog) leave(e *entry, r *store.Run, l *look) bool {
 	if e.loose == nil {
 		return true
@@ -363,7 +362,7 @@ func (b *backlog) leave(e *entry, r *store.Run, l *look) bool {
 	if !l.key.full(l.queue.KeyLimit) && l.queue.KeyRate.Opens(l.key.next) <= l.elapsed {
 		return true
 	}
-	b.enter(r, l.moment) // the limit was lowered, or the rate
+	b.enter(r, l.moment) // the limit or rate was lowered
 	return false
 }
 
@@ -372,7 +371,7 @@ func entryOf(r *store.Run, now moment) entry {
 	if ofWorkflow(r) {
 		since = standsSince(r.ID, r.Spec, since, now)
 	}
-	if r.Step != nil && since <= now.elapsed { // nanoseconds keep the steps of a run in the order in which it has asked for them
+	if r.Step != nil && since <= now.elapsed { // a nanosecond offset keeps steps in declaration order
 		since += int64(r.Step.Number) - store.MaxSteps
 	}
 	return entry{
@@ -381,11 +380,11 @@ func entryOf(r *store.Run, now moment) entry {
 	}
 }
 
-// MostAhead is up to where [Dispatcher.Ahead] counts: the lock is held meanwhile, and behind a thousand a person waits long anyway.
+// MaxAhead caps the count of [Dispatcher.Ahead], which holds the lock while counting.
 const MostAhead = 1000
 
-// Ahead returns how many runs of its queue and its tenant come before a run that is due, on the leader; 0 elsewhere. Those canceled meanwhile
-// count until their turn comes.
+// Ahead returns how many runs of the same queue and tenant precede a due run, or 0
+// on a follower. Canceled runs count until they are popped.
 func (d *Dispatcher) Ahead(r *store.Run) int {
 	now := d.cfg.now()
 	d.mu.Lock()
@@ -402,7 +401,7 @@ func (d *Dispatcher) Ahead(r *store.Run) int {
 		}
 		for c := range l.lines {
 			n += l.lines[c].count(0, MostAhead-n, func(e *entry) bool {
-				if e.id == run.id { // the wall clock may have moved since it has come
+				if e.id == run.id { // its position may differ if the wall clock has moved
 					return false
 				}
 				other := e.rank(store.Priority(c), key.within, now.elapsed)
@@ -413,7 +412,7 @@ func (d *Dispatcher) Ahead(r *store.Run) int {
 	return n
 }
 
-// pop takes the head out of a line, and the lane away if it was its last run.
+// pop removes the first entry of w, and drops the lane if it is now empty.
 func (b *backlog) pop(w *line) entry {
 	e := w.pop()
 	if e.loose != nil {
@@ -426,10 +425,11 @@ func (b *backlog) pop(w *line) entry {
 	return e
 }
 
-// ended takes a run away that has ended without a worker, if it is the first of its line: else it would be told of as the one
-// that waits longest. Others like it may come up behind it; what is left is found out when its turn comes.
+// ended handles a run that finished without a lease. It pops finished runs from the
+// top of the heap so that they are not reported as the oldest pending run; deeper
+// ones are dropped later.
 func (b *backlog) ended(st *store.State, r *store.Run) {
-	if r.ID == b.saving.run { // others may have what was kept for it
+	if r.ID == b.saving.run {
 		b.saving = saving{}
 	}
 	for _, k := range [...]*key{nil, b.keyOf(r)} {
@@ -441,13 +441,13 @@ func (b *backlog) ended(st *store.State, r *store.Run) {
 	}
 }
 
-// front returns the first run of a tier that is held back by nothing except its workers, and the gate that holds it, nil if none
-// does. The line is nil if there is no such run.
+// front returns the first heap of a tier that no queue, tenant or key blocks, or
+// nil. The gate is the one that still blocks its head, if any.
 func (b *backlog) front(t *tier, now moment) (*line, look, *gate) {
 	for len(t.groups) > 0 {
 		w := t.groups[0].shares[0].lines[0]
 		if own := w.lane.tenant; own.asOf != b.elapsed && b.contested() {
-			b.move(own) // it may not be the first any more
+			b.move(own) // it may no longer be first
 			continue
 		}
 		lk := b.lookAt(w, now)
@@ -460,7 +460,7 @@ func (b *backlog) front(t *tier, now moment) (*line, look, *gate) {
 	return nil, look{}, nil
 }
 
-// hold takes a line, or all of its queue, out of its tier until what holds it lets go.
+// block removes w, or its whole queue or tenant, from its tier until the gate reopens.
 func (b *backlog) hold(w *line, l *look, g *gate) {
 	by := g.holder(w)
 	by.hold(w)
@@ -469,7 +469,7 @@ func (b *backlog) hold(w *line, l *look, g *gate) {
 	}
 }
 
-// rouse lets go what was held until now.
+// advance moves the clock forward and unblocks the gates whose time has come.
 func (b *backlog) rouse(elapsed int64) {
 	b.elapsed = max(b.elapsed, elapsed)
 	for {
@@ -481,9 +481,8 @@ func (b *backlog) rouse(elapsed int64) {
 	}
 }
 
-// next returns the ns until a waiting run could be granted without any other
-// event, as far as time alone decides. It looks at the first of each tier, which is
-// enough: they are the earliest.
+// next returns the ns until the passage of time alone could make a run grantable.
+// Checking the head of each tier suffices.
 func (b *backlog) next(now moment) int64 {
 	b.rouse(now.elapsed)
 	wait := int64(time.Hour)
@@ -505,7 +504,7 @@ func (b *backlog) next(now moment) int64 {
 	return wait
 }
 
-// tiers yields the tiers of all crews that are not empty. Most are, and granting asks for them before each lease.
+// tiers yields the non-empty tiers of all groups.
 func (b *backlog) tiers() iter.Seq[*tier] {
 	return func(yield func(*tier) bool) {
 		for _, c := range b.crews {

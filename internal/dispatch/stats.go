@@ -6,14 +6,14 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Unmanned are runs of a task that no live worker could have.
+// Unschedulable identifies runs that no live worker can execute.
 type Unmanned struct {
 	Task string
-	Why  string // what they want that none has, a sentence; "" if there is no handler
+	Why  string // the unmet requirement; "" if the handler is missing
 }
 
-// Unmanned returns, on the leader, how many due runs wait because no live worker has a handler for their task, or what they want besides.
-// It costs a look at every lane.
+// Unschedulable counts the due runs that no live worker can execute. It scans every
+// lane, and is empty on a follower.
 func (d *Dispatcher) Unmanned() map[Unmanned]int {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -33,23 +33,23 @@ func (d *Dispatcher) Unmanned() map[Unmanned]int {
 	return runs
 }
 
-// ReadyRuns is what waits in a queue for a worker.
+// ReadyRuns summarizes a queue's due runs.
 type ReadyRuns struct {
-	Runs   int           `json:"runs"`           // due runs; those canceled meanwhile count until their turn comes
-	Held   int           `json:"held,omitempty"` // of them, those that wait for a limit, a rate or a pause: more workers would not help
-	Work   time.Duration `json:"work,omitempty"` // how long all will take that no rate and no key holds back, if they take as long as those before
-	Oldest time.Duration `json:"oldest"`         // since the first of them was due
-	First  store.RunID   `json:"first"`          // that one
+	Runs   int           `json:"runs"`           // includes canceled runs not yet popped
+	Held   int           `json:"held,omitempty"` // blocked by a limit or pause, so more workers would not help
+	Work   time.Duration `json:"work,omitempty"` // estimated total run time, excluding runs blocked by a rate or key
+	Oldest time.Duration `json:"oldest"`         // wait of the oldest run
+	First  store.RunID   `json:"first"`          // the oldest run
 
-	// Gates has the due runs by the gate that holds them, "worker" for those that wait for a slot alone.
+	// Gates counts the runs by blocking gate; "worker" means they only need a slot.
 	Gates map[string]int `json:"gates,omitempty"`
 
-	// Unmanned has the first run of each task that no live worker could have.
+	// Unschedulable lists the first run of each lane without an eligible worker.
 	Unmanned []store.RunID `json:"unmanned,omitempty"`
 }
 
-// Ready returns what waits, by queue, on the leader; nil elsewhere. It costs a look
-// at every lane.
+// Ready summarizes the due runs by queue, or returns nil on a follower. It scans
+// every lane.
 func (d *Dispatcher) Ready() map[string]ReadyRuns {
 	now := d.cfg.now()
 	d.mu.Lock()
@@ -98,11 +98,11 @@ func (d *Dispatcher) Ready() map[string]ReadyRuns {
 	return ready
 }
 
-// heldBy returns the name of the gate that holds a line, "worker" if it only needs a slot.
+// heldBy returns the name of the gate that blocks w, or "worker".
 func (b *backlog) heldBy(w *line, now moment) string {
 	l := b.lookAt(w, now)
 	for i := range gates {
-		if gates[i].name == "due" { // what follows is about the workers
+		if gates[i].name == "due" { // the remaining gates concern workers
 			break
 		}
 		if gates[i].holds(&l) {
@@ -112,16 +112,16 @@ func (b *backlog) heldBy(w *line, now moment) string {
 	return "worker"
 }
 
-// demandAhead is how far ahead the starts of a rate are counted that call for workers (ns). If only those of this moment did, the demand
-// would be gone with each start, and come back with the next: an autoscaler would let workers come and go.
+// demandAhead is the window (ns) over which rate-limited starts count as demand. An
+// instantaneous count would make an autoscaler flap.
 const demandAhead = int64(time.Minute)
 
-// openings are what the bounds of a queue, or of a tenant, leave for its lanes.
+// headroom is the unused capacity of a queue or tenant.
 type openings struct {
-	places int            // for runs at a time, and no more than most
+	places int            // free permits, capped at starts
 	most   int            // starts within demandAhead
-	asked  int            // runs of all lanes that want one
-	taken  map[*queue]int // places, by the lanes of a queue: see could
+	asked  int            // runs competing for them
+	taken  map[*queue]int // permits assigned, by queue; see startable
 }
 
 func (q *queue) openings(elapsed int64, slots uint64) *openings {
@@ -130,20 +130,20 @@ func (q *queue) openings(elapsed int64, slots uint64) *openings {
 	switch {
 	case q.Paused, q.Shut.Until > end:
 		most = 0
-	case q.Shut.Pause > 0: // one run finds out whether the others may start
+	case q.Shut.Pause > 0: // only a probe may start
 		most = min(most, 1)
 	}
 	places := room(q.Limit, q.atWork(slots)+int(q.places[store.PlaceResuming]))
 	return &openings{places: min(places, most), most: most, taken: make(map[*queue]int)}
 }
 
-// part returns which part of the runs may start that want to.
+// fraction returns the fraction of the demand that may start.
 func (o *openings) part() float64 { return min(float64(o.most)/float64(max(o.asked, 1)), 1) }
 
-// in returns the queues that the runs of the lane are in.
+// queues returns the lane's queue and its tenant's queue.
 func (l *lane) in() [2]*queue { return [2]*queue{l.queue, &l.tenant.queue} }
 
-// wants returns how many runs of the lane may start within demandAhead as far as their key lets them.
+// demand returns how many of the lane's runs its key allows within demandAhead.
 func (l *lane) wants(elapsed int64) (n int) {
 	for c := range l.lines {
 		n += len(l.lines[c].heap)
@@ -154,7 +154,7 @@ func (l *lane) wants(elapsed int64) (n int) {
 	return n
 }
 
-// ask adds what the lane wants to what is asked of the openings that it needs.
+// addDemand adds the lane's demand to the headroom of its queue and tenant.
 func (l *lane) ask(elapsed int64, slots uint64, open map[*queue]*openings) {
 	none := false
 	for _, q := range l.in() {
@@ -171,10 +171,10 @@ func (l *lane) ask(elapsed int64, slots uint64, open map[*queue]*openings) {
 	}
 }
 
-// could returns how many runs of the lane would start if there were workers enough, and how many would follow one another then, these
-// included: who waits for a place of the queue or the tenant has one as soon as another run ends. Each lane has its part of the starts under a
-// rate, and a tenant has its places in each of its queues: the workers of one may never come to have them all. So it makes no difference which lane
-// comes first, and an autoscaler that asks twice is told the same.
+// startable returns how many of the lane's runs could start immediately given
+// enough workers, and how many within demandAhead. Rate budget is split
+// proportionally, and a tenant's permits count in each of its queues, so the totals
+// do not depend on lane order.
 func (l *lane) could(elapsed int64, open map[*queue]*openings) (at int, follow float64) {
 	own, tenant := open[l.queue], open[&l.tenant.queue]
 	if own.places == 0 || tenant.places == 0 {
