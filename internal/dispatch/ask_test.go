@@ -13,14 +13,14 @@ import (
 // wait until the test answers them.
 type asking struct {
 	*world
-	asked []*dispatch.Question
+	asked []*dispatch.Query
 }
 
 func newAsking(t *testing.T) *asking {
 	t.Helper()
 	a := new(asking)
 	a.world = newWorld(t, 100, func(c *dispatch.Config) {
-		c.Ask = func(q *dispatch.Question) { a.asked = append(a.asked, q) }
+		c.Ask = func(q *dispatch.Query) { a.asked = append(a.asked, q) }
 	})
 	return a
 }
@@ -34,7 +34,7 @@ func (a *asking) answer() {
 	for len(a.asked) > 0 {
 		q := a.asked[0]
 		a.asked = a.asked[1:]
-		a.d.Told(q, q.Answer(every(minute)), nil)
+		a.d.Deliver(q, q.Evaluate(every(minute)), nil)
 		a.batch()
 	}
 }
@@ -43,7 +43,7 @@ func (a *asking) fail(text string) {
 	asked := a.asked
 	a.asked = nil
 	for _, q := range asked {
-		a.d.Told(q, dispatch.Answer{}, errors.New(text))
+		a.d.Deliver(q, dispatch.QueryResult{}, errors.New(text))
 	}
 }
 
@@ -162,7 +162,7 @@ func TestDispatcher_Ask(t *testing.T) {
 			a.pass(10 * time.Minute)
 			change(a)
 			for _, q := range old {
-				a.d.Told(q, dispatch.Answer{Next: noon + 1}, nil)
+				a.d.Deliver(q, dispatch.QueryResult{Next: noon + 1}, nil)
 			}
 			a.batch()
 			if sc := a.st.Schedule("s"); sc != nil {
@@ -180,7 +180,7 @@ func TestDispatcher_Ask(t *testing.T) {
 		a := newAsking(t)
 		a.put("s", time.Minute, goTrigger)
 		for _, q := range a.asked {
-			a.d.Told(q, dispatch.Answer{}, nil)
+			a.d.Deliver(q, dispatch.QueryResult{}, nil)
 		}
 		a.asked = nil
 		a.pass(time.Hour)
@@ -216,10 +216,10 @@ func TestDispatcher_Ask_CatchUp(t *testing.T) {
 			for len(a.asked) > 0 {
 				q := a.asked[0]
 				a.asked = a.asked[1:]
-				if q.Kind == dispatch.AskStarts {
+				if q.Kind == dispatch.QueryStarts {
 					starts++
 				}
-				a.d.Told(q, q.Answer(counted{every(minute), &calls}), nil)
+				a.d.Deliver(q, q.Evaluate(counted{every(minute), &calls}), nil)
 			}
 			a.batch()
 			for _, g := range a.take() {
@@ -295,7 +295,7 @@ func TestDispatcher_Ask_found_anew(t *testing.T) {
 	b.wall -= 3650 * 1440 * minute
 	b.pass(time.Second)
 	for _, q := range far {
-		b.d.Told(q, q.Answer(every(minute)), nil)
+		b.d.Deliver(q, q.Evaluate(every(minute)), nil)
 	}
 	b.answer()
 	b.pass(time.Minute)

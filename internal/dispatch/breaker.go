@@ -27,7 +27,7 @@ const (
 
 // recordAttempt counts a finished attempt and trips or resets the breaker.
 // Inconclusive outcomes, such as cancellation or a lost worker, are not counted.
-func (b *backlog) tried(l *lease, outcome store.Outcome) {
+func (lim *limiter) recordAttempt(l *lease, outcome store.Outcome) {
 	q := l.queue
 	if q.Breaker.Min == 0 {
 		return
@@ -40,32 +40,32 @@ func (b *backlog) tried(l *lease, outcome store.Outcome) {
 	default:
 		// Allow the next probe immediately. Otherwise a thousand workflows that
 		// merely suspend would each cost a pause and block the queue for days.
-		if l.trial && q.Shut.Pause > 0 {
+		if l.probe && q.Shut.Pause > 0 {
 			next := q.Shut
 			next.Until = 0
-			b.shut(q, next)
+			lim.setBreaker(q, next)
 		}
 		return
 	}
 
 	if q.Shut.Pause > 0 {
-		if !l.trial { // it started before the breaker tripped
+		if !l.probe { // it started before the breaker tripped
 			return
 		}
 		next := store.Shut{}
 		if failed > 0 {
 			next = q.Shut
 			next.Pause = min(2*next.Pause, lastPause)
-			next.Until = b.elapsed + next.Pause
+			next.Until = lim.elapsed + next.Pause
 		}
-		b.shut(q, next)
+		lim.setBreaker(q, next)
 		return
 	}
 
-	q.count(q.Breaker.Within/2, b.elapsed, failed)
+	q.count(q.Breaker.Within/2, lim.elapsed, failed)
 	all, bad := q.of[0]+q.of[1], q.failed[0]+q.failed[1]
 	if all >= q.Breaker.Min && float64(bad) >= q.Breaker.Share*float64(all) {
-		b.shut(q, store.Shut{Until: b.elapsed + firstPause, Pause: firstPause, Failed: bad, Of: all})
+		lim.setBreaker(q, store.Shut{Until: lim.elapsed + firstPause, Pause: firstPause, Failed: bad, Of: all})
 	}
 }
 
@@ -82,23 +82,23 @@ func (k *breaker) count(half, elapsed int64, failed uint32) {
 }
 
 // setBreaker trips or resets a queue's breaker; proposeBreakers replicates the change.
-func (b *backlog) shut(q *queue, next store.Shut) {
+func (lim *limiter) setBreaker(q *queue, next store.Shut) {
 	if q.Shut.Pause > 0 && next.Pause == 0 {
-		b.joinAll(q)
+		lim.fair.joinAll(q)
 	}
-	q.Shut, q.breaker = next, breaker{half: b.elapsed}
-	b.shuts = append(b.shuts, q)
+	q.Shut, q.breaker = next, breaker{half: lim.elapsed}
+	lim.changedBreakers = append(lim.changedBreakers, q)
 }
 
-func (b *backlog) sayShut(e *draft) {
-	for _, q := range b.shuts {
+func (lim *limiter) proposeBreakers(e *draftEntry) {
+	for _, q := range lim.changedBreakers {
 		e.add(store.Command{Kind: store.KindPutQueue, QueuePart: store.QueueShut, Queue: &store.Queue{Name: q.Name, Shut: q.Shut}})
 	}
-	b.shuts = nil
+	lim.changedBreakers = nil
 }
 
 // breakerReason explains why the breaker blocks a run.
-func (q *queue) tells(elapsed int64) string {
+func (q *queue) breakerReason(elapsed int64) string {
 	return fmt.Sprintf(message.BreakerTripped,
 		q.Name, q.Shut.Failed, q.Shut.Of, time.Duration(q.Shut.Until-elapsed).Round(time.Millisecond))
 }

@@ -166,7 +166,7 @@ func TestDispatcher_an_armed_tick_that_is_decided_gives_way(t *testing.T) {
 type calendars struct {
 	*world
 	rule  func(except []store.Exclusion) without
-	asked []*dispatch.Question
+	asked []*dispatch.Query
 }
 
 func withCalendars(t *testing.T, asks bool) *calendars {
@@ -192,7 +192,7 @@ func withCalendars(t *testing.T, asks bool) *calendars {
 			return r, nil
 		}
 		if asks {
-			kind, cfg.Ask = store.TriggerCustom, func(q *dispatch.Question) { w.asked = append(w.asked, q) }
+			kind, cfg.Ask = store.TriggerCustom, func(q *dispatch.Query) { w.asked = append(w.asked, q) }
 		}
 	})
 	w.batch(calendar("holidays", store.Span{From: 1, To: 2}), calendar("other"))
@@ -214,7 +214,7 @@ func (w *calendars) batch(cmds ...store.Command) {
 	for len(w.asked) > 0 {
 		q := w.asked[0]
 		w.asked = w.asked[1:]
-		w.d.Told(q, q.Answer(w.rule(q.Schedule.Trigger.Except)), nil)
+		w.d.Deliver(q, q.Evaluate(w.rule(q.Schedule.Trigger.Except)), nil)
 		w.world.batch()
 	}
 }

@@ -54,12 +54,15 @@ func (c *Canary) has(tenant string, id store.RunID) bool {
 	return float64(h.Sum64()>>11)/(1<<53) < c.Share
 }
 
+// A canaryTracker holds the active canaries.
+type canaryTracker struct{ byTask map[string]*canary }
+
 // canary is the leader's copy of a Canary record.
 type canary struct {
 	Canary
-	record uint64 // the version of its record
-	news   bool   // has failures that are not yet proposed
-	said   []byte // record data in flight, or nil
+	record   uint64 // the version of its record
+	dirty    bool   // has failures that are not yet proposed
+	proposed []byte // record data in flight, or nil
 }
 
 // release selects canary or stable workers.
@@ -67,40 +70,19 @@ type release uint8
 
 const (
 	anyRelease release = iota
-	onTrial
-	inForce
+	canaryRelease
+	stableRelease
 )
 
-func (b *backlog) releaseOf(spec *store.Spec, id store.RunID) release {
-	c := b.canaries[spec.Task]
+func (t *canaryTracker) releaseOf(spec *store.Spec, id store.RunID) release {
+	c := t.byTask[spec.Task]
 	switch {
 	case c == nil:
 		return anyRelease
 	case c.has(spec.Tenant, id):
-		return onTrial
+		return canaryRelease
 	}
-	return inForce
-}
-
-// eligible returns the workers that can execute a task with the given requirements.
-// byRelease also requires the matching release and excludes draining workers, which
-// may take hours to stop.
-func (b *backlog) able(task string, n *wants, heed bool) (workers []*worker) {
-	c := b.canaries[task]
-	heed = heed && c != nil && n != nil && n.release != anyRelease
-	for _, w := range b.workers {
-		if w.tasks[task] && w.could(n) && (!heed || !w.stops() && c.of(w.gear) == (n.release == onTrial)) {
-			workers = append(workers, w)
-		}
-	}
-	return workers
-}
-
-// drainChanged handles a worker that stopped or resumed accepting runs.
-func (b *backlog) turned() {
-	if len(b.canaries) > 0 { // only canary routing depends on it
-		b.rankAll()
-	}
+	return stableRelease
 }
 
 // of reports whether a worker runs the canary version.
@@ -109,17 +91,17 @@ func (c *Canary) of(ses *store.Session) bool {
 }
 
 // recordCanaryFailure counts a failure if why is set and a canary worker ran the attempt.
-func (r *roster) tested(run *store.Run, session uint64, why string) {
-	c := r.backlog.canaries[run.Spec.Task]
-	if ses := r.gears[session]; c == nil || why == "" || c.Over() || ses == nil || !c.of(ses) {
+func (r *leaseTracker) recordCanaryFailure(run *store.Run, session uint64, why string) {
+	c := r.canaries.byTask[run.Spec.Task]
+	if ses := r.sessions[session]; c == nil || why == "" || c.Over() || ses == nil || !c.of(ses) {
 		return
 	}
 	c.Failed++
-	c.Error, c.news = why[:min(len(why), 500)], true
+	c.Error, c.dirty = why[:min(len(why), 500)], true
 }
 
 // failure returns why an attempt counts against the canary, or "".
-func (c *Canary) fault(rep *store.Report) string {
+func (c *Canary) failure(rep *store.Report) string {
 	took := time.Duration(rep.Finished - rep.Started)
 	switch rep.Outcome {
 	case store.OutcomeFailed, store.OutcomePermanent:
@@ -134,26 +116,26 @@ func (c *Canary) fault(rep *store.Report) string {
 }
 
 // propose adds the unreplicated failure counts to the entry.
-func (b *backlog) sayCanaries(e *draft) {
-	for _, task := range slices.Sorted(maps.Keys(b.canaries)) {
-		c := b.canaries[task]
-		if !c.news || c.said != nil {
+func (t *canaryTracker) propose(e *draftEntry) {
+	for _, task := range slices.Sorted(maps.Keys(t.byTask)) {
+		c := t.byTask[task]
+		if !c.dirty || c.proposed != nil {
 			continue
 		}
 		data, err := json.Marshal(&c.Canary)
 		if err != nil {
 			panic("dispatch: encode canary: " + err.Error()) // no field of it can fail
 		}
-		c.news, c.said = false, data
+		c.dirty, c.proposed = false, data
 		e.add(store.Command{Kind: store.KindPutRecord, Record: &store.PutRecord{Record: store.Record{Space: Canaries, Key: task, Version: c.record, Data: data}}})
 	}
 }
 
 // recordChanged handles a write to a canary record, and reports whether runs must
 // be regrouped.
-func (b *backlog) canarySet(st *store.State, put *store.Record, res *store.Result) (again bool) {
-	if c := b.canaries[put.Key]; c != nil && c.said != nil && bytes.Equal(put.Data, c.said) { // our own update
-		if c.said = nil; res.Code == store.OK {
+func (t *canaryTracker) recordChanged(st *store.State, put *store.Record, res *store.Result) (again bool) {
+	if c := t.byTask[put.Key]; c != nil && c.proposed != nil && bytes.Equal(put.Data, c.proposed) { // our own update
+		if c.proposed = nil; res.Code == store.OK {
 			c.record = res.N
 		}
 		return c.Over()
@@ -161,14 +143,14 @@ func (b *backlog) canarySet(st *store.State, put *store.Record, res *store.Resul
 	if res.Code != store.OK {
 		return false
 	}
-	b.readCanaries(st)
+	t.load(st)
 	return true
 }
 
 // load reads the canaries from the state.
-func (b *backlog) readCanaries(st *store.State) {
-	had := b.canaries
-	b.canaries = nil
+func (t *canaryTracker) load(st *store.State) {
+	had := t.byTask
+	t.byTask = nil
 	for r := range st.Records() {
 		if r.Space != Canaries {
 			continue
@@ -180,10 +162,10 @@ func (b *backlog) readCanaries(st *store.State) {
 				continue
 			}
 		}
-		c.news, c.said = c.news || c.said != nil, nil // the update in flight may be lost
-		if b.canaries == nil {
-			b.canaries = make(map[string]*canary)
+		c.dirty, c.proposed = c.dirty || c.proposed != nil, nil // the update in flight may be lost
+		if t.byTask == nil {
+			t.byTask = make(map[string]*canary)
 		}
-		b.canaries[r.Key] = c
+		t.byTask[r.Key] = c
 	}
 }

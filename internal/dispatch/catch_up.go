@@ -13,8 +13,8 @@ const missedAfter = int64(10 * time.Second)
 
 // decision is like verdict, but skips an armed tick that is excluded or was already
 // decided before the clock stepped back. t is nil if the next tick is not yet due.
-func decision(rule Rule, sc *store.Schedule, now int64, fell bool) (t *store.TickCommand, next int64) {
-	if _, done := sc.DecidedAt(sc.Next); done || fell {
+func decision(rule Rule, sc *store.Schedule, now int64, excluded bool) (t *store.TickCommand, next int64) {
+	if _, done := sc.DecidedAt(sc.Next); done || excluded {
 		next = nextUndecided(rule, sc, sc.Next)
 		if next == 0 || next > now {
 			return nil, next
@@ -39,13 +39,13 @@ func verdict(rule Rule, sc *store.Schedule, now int64) *store.TickCommand {
 	}
 
 	t.Next = nextUndecided(rule, sc, last)
-	first, let := madeUp(rule, sc, last, now)
+	first, skipped := firstToRun(rule, sc, last, now)
 	switch {
 	case first == 0:
-		t.Spans = letGo(rule, sc, last, let)
+		t.Spans = skippedSpans(rule, sc, last, skipped)
 		return t
 	case first > sc.Next:
-		t.Spans = letGo(rule, sc, rule.Last(sc.Next, first-1), let)
+		t.Spans = skippedSpans(rule, sc, rule.Last(sc.Next, first-1), skipped)
 	}
 
 	if first == last {
@@ -74,7 +74,7 @@ const (
 
 // firstToRun returns the first tick up to last that should run, or 0, and the
 // outcome of the ticks before it.
-func madeUp(rule Rule, sc *store.Schedule, last, now int64) (first int64, let store.DecidedSpan) {
+func firstToRun(rule Rule, sc *store.Schedule, last, now int64) (first int64, skipped store.DecidedSpan) {
 	oldest, old := int64(math.MinInt64), store.TooOld
 	if sc.MaxAge > 0 {
 		oldest = now - sc.MaxAge
@@ -83,30 +83,30 @@ func madeUp(rule Rule, sc *store.Schedule, last, now int64) (first int64, let st
 		oldest, old = now-after-sc.Trigger.Jitter, store.HadExpired
 	}
 
-	let = store.DecidedSpan{Outcome: store.TickMissed, Reason: notRunning}
+	skipped = store.DecidedSpan{Outcome: store.TickMissed, Reason: notRunning}
 	if last < oldest {
-		let.Reason = old
-		return 0, let
+		skipped.Reason = old
+		return 0, skipped
 	}
 
 	switch sc.CatchUp {
 	case store.CatchUpNone:
 		if now-last > missedAfter || inPause(sc, last) {
-			return 0, let
+			return 0, skipped
 		}
 	case store.CatchUpAll:
 		first = max(sc.Next, oldest)
-		if let.Reason = old; first > sc.Next {
+		if skipped.Reason = old; first > sc.Next {
 			first = tickAfter(rule, sc, first-1)
 		}
 		if n := nthBefore(rule, sc, last, first, sc.MaxCount); n > first {
-			first, let.Reason = n, tooMany
+			first, skipped.Reason = n, tooMany
 		}
-		return first, let
+		return first, skipped
 	default: // CatchUpLatest
-		let.Outcome = store.TickMerged
+		skipped.Outcome = store.TickMerged
 	}
-	return last, let
+	return last, skipped
 }
 
 // nthBefore returns the first of the n ticks that end with the last one, but none
@@ -115,7 +115,7 @@ func nthBefore(rule Rule, sc *store.Schedule, last, first int64, n uint32) int64
 	if n == 0 {
 		return first
 	}
-	if w, walks := rule.(*walker); walks {
+	if w, walks := rule.(*cachedRule); walks {
 		return w.nthBefore(sc.Next, last, first, int(n))
 	}
 	at := last
@@ -139,7 +139,7 @@ func inPause(sc *store.Schedule, tick int64) bool {
 
 // skippedSpans returns the undecided ticks up to last as spans with the outcome of
 // like, except that ticks within a pause are marked as paused.
-func letGo(rule Rule, sc *store.Schedule, last int64, like store.DecidedSpan) (spans []store.DecidedSpan) {
+func skippedSpans(rule Rule, sc *store.Schedule, last int64, like store.DecidedSpan) (spans []store.DecidedSpan) {
 	paused := store.DecidedSpan{Outcome: store.TickPaused, Reason: store.WasPaused}
 	add := func(like store.DecidedSpan, from, to int64) {
 		for _, span := range undecided(rule, sc, from, min(to, last)) {

@@ -33,14 +33,18 @@ type Dispatcher struct {
 	cfg  Config
 	wake chan struct{} // capacity 1: wake-ups coalesce
 
-	mu      sync.Mutex // guards all below
-	leading bool
-	agenda  agenda
-	backlog backlog
-	roster  roster
-	history history
-	cutting bool // steps are awaiting cancellation
-	astray  bool // the ready queue must be rebuilt
+	mu           sync.Mutex // guards all below
+	leading      bool
+	timers       timerQueue
+	ready        readyQueue
+	limits       limiter
+	fair         fairShare
+	index        workerIndex
+	canaries     canaryTracker
+	tracker      leaseTracker
+	pruner       pruner
+	cutting      bool // steps are awaiting cancellation
+	needsRebuild bool // the ready queue must be rebuilt
 
 	until int64 // when the loop wakes, elapsed ns; 0 if it awaits a wake-up
 }
@@ -48,19 +52,28 @@ type Dispatcher struct {
 // New returns a dispatcher that is inactive until [Dispatcher.Lead].
 func New(cfg Config) *Dispatcher {
 	d := &Dispatcher{cfg: cfg, wake: make(chan struct{}, 1)}
-	d.agenda = agenda{cfg: &d.cfg, backlog: &d.backlog}
-	d.roster = roster{cfg: &d.cfg, backlog: &d.backlog, workers: make(map[uint64]*worker)}
-	d.history.keep = cfg.Retention
+	d.index = workerIndex{canaries: &d.canaries}
+	d.fair = fairShare{index: &d.index}
+	d.limits = limiter{fair: &d.fair}
+	d.ready = readyQueue{limits: &d.limits, fair: &d.fair, index: &d.index}
+	d.timers = timerQueue{cfg: &d.cfg, ready: &d.ready}
+	d.tracker = leaseTracker{
+		cfg: &d.cfg, ready: &d.ready, limits: &d.limits, fair: &d.fair, canaries: &d.canaries,
+		workers: make(map[uint64]*worker),
+	}
+	d.pruner.keep = cfg.Retention
 	d.reset()
 	return d
 }
 
 // reset forgets everything except the workers.
 func (d *Dispatcher) reset() {
-	d.cutting, d.astray = false, false
-	d.agenda.reset()
-	d.roster.reset()
-	d.backlog.reset(d.roster.workers)
+	d.cutting, d.needsRebuild = false, false
+	d.timers.reset()
+	d.tracker.reset()
+	d.limits.reset()
+	d.fair.reset()
+	d.ready.clear(d.tracker.workers)
 }
 
 // Lead rebuilds the dispatcher from st, or deactivates it. The caller holds the state lock.
@@ -71,8 +84,8 @@ func (d *Dispatcher) Lead(st *store.State, leading bool) {
 }
 
 func (d *Dispatcher) lead(st *store.State, leading bool) {
-	d.roster.gears = nil
-	d.roster.equip(st)
+	d.tracker.sessions = nil
+	d.tracker.loadSessions(st)
 	d.reset()
 	d.leading = leading
 	if !leading {
@@ -80,58 +93,58 @@ func (d *Dispatcher) lead(st *store.State, leading bool) {
 	}
 
 	now := d.cfg.now()
-	d.backlog.slots = st.Slots()
-	d.backlog.readCanaries(st)
-	d.agenda.lead(st, now)
-	d.backlog.lead(now)
-	d.backlog.strays = true
-	d.history.lead(now.elapsed)
+	d.limits.slots = st.Slots()
+	d.canaries.load(st)
+	d.timers.lead(st, now)
+	d.limits.lead(now)
+	d.ready.strays = true
+	d.pruner.lead(now.elapsed)
 	for _, q := range st.Queues() {
-		d.backlog.setQueue(&q.Queue)
+		d.ready.setQueue(&q.Queue)
 	}
 	for _, t := range st.Tenants() {
 		if t.Queue != (store.Queue{Name: t.Name}) { // it has a configuration
-			d.backlog.setTenant(&t.Queue)
+			d.ready.setTenant(&t.Queue)
 		}
 	}
 	for _, r := range st.StartsAhead() {
-		d.backlog.startsAhead(r)
+		d.limits.restoreRate(r)
 	}
 	for r := range st.LiveRuns() {
 		if r.State == store.Running {
-			d.roster.adopt(st, r, now.elapsed)
-			d.agenda.watch(r)
+			d.tracker.adopt(st, r, now.elapsed)
+			d.timers.watch(r)
 		} else {
-			d.agenda.arm(r, now)
+			d.timers.arm(r, now)
 		}
 	}
 
 	// Leases applied between terms were never delivered.
-	for session := range d.roster.workers {
-		d.roster.assignHeld(st, session)
+	for session := range d.tracker.workers {
+		d.tracker.assignHeld(st, session)
 	}
 	for ses := range st.Sessions() {
-		d.roster.meet(&ses, now.elapsed)
+		d.tracker.trackSession(&ses, now.elapsed)
 		if ses.Ended {
-			d.roster.dead[ses.ID] = true
+			d.tracker.dead[ses.ID] = true
 		}
 	}
 
-	d.agenda.armAll(st, now.elapsed)
-	d.agenda.followCalendars(st)
+	d.timers.armAll(st, now.elapsed)
+	d.timers.followCalendars(st)
 	d.wakeUp()
 }
 
 // armRuns sets the timers of the selected live runs. Leased runs get only a deadline timer.
-func (d *Dispatcher) armRuns(st *store.State, now moment, which func(*store.Run) bool) {
+func (d *Dispatcher) armRuns(st *store.State, now instant, which func(*store.Run) bool) {
 	for r := range st.LiveRuns() {
 		if !which(r) {
 			continue
 		}
-		if _, leased := d.roster.leases[r.ID]; leased || r.State != store.Scheduled {
-			d.agenda.watch(r)
+		if _, leased := d.tracker.leases[r.ID]; leased || r.State != store.Scheduled {
+			d.timers.watch(r)
 		} else {
-			d.agenda.arm(r, now)
+			d.timers.arm(r, now)
 		}
 	}
 }
@@ -146,8 +159,8 @@ func (d *Dispatcher) Attach(session uint64, w Worker, tasks []string, slots int)
 
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.roster.attach(&worker{Worker: w, session: session, tasks: known, slots: slots, able: slots, health: well})
-	d.backlog.muster(d.roster.workers)
+	d.tracker.attach(&worker{Worker: w, session: session, tasks: known, slots: slots, effectiveSlots: slots, health: fullHealth})
+	d.ready.setWorkers(d.tracker.workers)
 	d.wakeUp()
 }
 
@@ -156,8 +169,8 @@ func (d *Dispatcher) Attach(session uint64, w Worker, tasks []string, slots int)
 func (d *Dispatcher) Detach(session uint64) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.roster.detach(session)
-	d.backlog.muster(d.roster.workers)
+	d.tracker.detach(session)
+	d.ready.setWorkers(d.tracker.workers)
 	d.wakeUp()
 }
 
@@ -165,15 +178,15 @@ func (d *Dispatcher) Detach(session uint64) {
 func (d *Dispatcher) SetCapacity(session uint64, capacity, reserved int) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	w := d.roster.workers[session]
+	w := d.tracker.workers[session]
 	if w == nil {
 		return
 	}
-	grown, stopped := capacity > w.capacity || reserved > w.reserved, w.stops()
+	grown, stopped := capacity > w.capacity || reserved > w.reserved, w.draining()
 	w.capacity, w.reserved = capacity, reserved
-	turned := w.stops() != stopped
+	turned := w.draining() != stopped
 	if turned {
-		d.backlog.turned()
+		d.ready.drainChanged()
 	}
 	if grown || turned { // a draining worker's runs may now go to others
 		d.wakeUp()
@@ -185,12 +198,12 @@ func (d *Dispatcher) SetCapacity(session uint64, capacity, reserved int) {
 func (d *Dispatcher) SetSlots(session uint64, slots int) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	w := d.roster.workers[session]
+	w := d.tracker.workers[session]
 	if w == nil || slots <= 0 {
 		return
 	}
-	grown := slots > w.able
-	w.able = slots
+	grown := slots > w.effectiveSlots
+	w.effectiveSlots = slots
 	if grown {
 		d.wakeUp()
 	}
@@ -205,7 +218,7 @@ func (d *Dispatcher) wakeUp() {
 
 // wakeIfDueLocked wakes the loop only if it would otherwise oversleep. A needless
 // wake-up would delay the handlers that the entry starts.
-func (d *Dispatcher) nudge() {
+func (d *Dispatcher) wakeIfDueLocked() {
 	now := d.cfg.now()
 	if d.until <= now.elapsed || now.elapsed+int64(d.nextLocked(now)) < d.until {
 		d.wakeUp()
@@ -249,11 +262,11 @@ func (d *Dispatcher) Next() time.Duration {
 	return sleep
 }
 
-func (d *Dispatcher) nextLocked(now moment) time.Duration {
+func (d *Dispatcher) nextLocked(now instant) time.Duration {
 	if !d.leading {
 		return idle
 	}
-	if stepped(now.wall-now.elapsed, d.agenda.offset) || d.agenda.mayRecount() || len(d.roster.again) > 0 || d.cutting || d.backlog.strayLocks() {
+	if stepped(now.wall-now.elapsed, d.timers.offset) || d.timers.mayRecompute() || len(d.tracker.redeliver) > 0 || d.cutting || d.ready.strayLocks() {
 		return 0
 	}
 
@@ -261,15 +274,15 @@ func (d *Dispatcher) nextLocked(now moment) time.Duration {
 	if d.cfg.Steady {
 		sleep = int64(idle)
 	}
-	sleep = d.agenda.next(now, sleep)
-	sleep = d.roster.next(now, sleep)
-	sleep = min(sleep, d.history.by-now.elapsed)
+	sleep = d.timers.next(now, sleep)
+	sleep = d.tracker.next(now, sleep)
+	sleep = min(sleep, d.pruner.by-now.elapsed)
 	sleep = d.nextPreempt(now, sleep)
-	if s := &d.backlog.saving; s.lane != nil {
+	if s := &d.ready.reservation; s.lane != nil {
 		sleep = min(sleep, s.until-now.elapsed)
 	}
 	if sleep > 0 {
-		sleep = min(sleep, d.backlog.next(now))
+		sleep = min(sleep, d.ready.next(now))
 	}
 	return time.Duration(sleep)
 }

@@ -7,18 +7,18 @@ import (
 )
 
 // An instant is a reading of both clocks, in ns.
-type moment struct{ wall, elapsed int64 }
+type instant struct{ wall, elapsed int64 }
 
-func (c *Config) now() moment {
+func (c *Config) now() instant {
 	wall, elapsed := c.Now()
-	return moment{wall, elapsed}
+	return instant{wall, elapsed}
 }
 
 // appliedAt returns the time of the last applied entry.
-func appliedAt(st *store.State) moment { return moment{st.Meta().Wall, st.Meta().Elapsed} }
+func appliedAt(st *store.State) instant { return instant{st.Meta().Wall, st.Meta().Elapsed} }
 
 // on returns the reading of clock c.
-func (m moment) on(c store.Clock) int64 {
+func (m instant) on(c store.Clock) int64 {
 	if c == store.Wall {
 		return m.wall
 	}
@@ -26,10 +26,10 @@ func (m moment) on(c store.Clock) int64 {
 }
 
 // elapsedAt converts time t on clock c to the elapsed clock.
-func (m moment) elapsedAt(c store.Clock, t int64) int64 { return m.elapsed + t - m.on(c) }
+func (m instant) elapsedAt(c store.Clock, t int64) int64 { return m.elapsed + t - m.on(c) }
 
 // until returns how long it is until a run is due; zero or less if it is.
-func (m moment) until(r *store.Run) time.Duration { return time.Duration(r.Due - m.on(r.Clock)) }
+func (m instant) until(r *store.Run) time.Duration { return time.Duration(r.Due - m.on(r.Clock)) }
 
 // Per-entry limits keep entries small. The remainder is decided in the next entry.
 const (
@@ -42,10 +42,10 @@ const (
 
 // A draftEntry is a log entry under construction: the callers' commands, followed
 // by the leader's.
-type draft struct {
-	moment // the entry's timestamp
-	b      *store.Batch
-	st     *store.State
+type draftEntry struct {
+	instant // the entry's timestamp
+	b       *store.Batch
+	st      *store.State
 
 	decisions int // see maxDecisions
 	fresh     []freshRun
@@ -61,4 +61,4 @@ type freshRun struct {
 	flows bool // see ofWorkflow
 }
 
-func (e *draft) add(c store.Command) { e.b.Commands = append(e.b.Commands, c) }
+func (e *draftEntry) add(c store.Command) { e.b.Commands = append(e.b.Commands, c) }

@@ -10,14 +10,14 @@ import (
 func (d *Dispatcher) Timers() int {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return d.agenda.timers[0].Len() + d.agenda.timers[1].Len()
+	return d.timers.wheels[0].Len() + d.timers.wheels[1].Len()
 }
 
 // Wanted returns how many different wants are remembered.
 func (d *Dispatcher) Wanted() int {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return len(d.backlog.wanted)
+	return len(d.index.interned)
 }
 
 // Miscounted returns what the gates know of a queue, a tenant or a key that does not follow from the leases, or nil.
@@ -26,17 +26,17 @@ func (d *Dispatcher) Miscounted() error {
 	defer d.mu.Unlock()
 	type places = [store.PlaceResuming + 1]int32
 	has, want := make(map[*usage]places), make(map[*usage]places)
-	for _, q := range d.backlog.queues {
-		has[&q.usage] = q.places
+	for _, q := range d.limits.queues {
+		has[&q.usage] = q.permits
 	}
-	for _, t := range d.backlog.tenants {
-		has[&t.usage] = t.places
+	for _, t := range d.fair.tenants {
+		has[&t.usage] = t.permits
 	}
-	for k := range d.backlog.keys.All() {
-		has[&k.usage] = k.places
+	for k := range d.limits.keys.All() {
+		has[&k.usage] = k.permits
 	}
 
-	for _, l := range d.roster.leases {
+	for _, l := range d.tracker.leases {
 		of := []*usage{&l.queue.usage, &l.tenant.usage}
 		if l.key != nil {
 			of = append(of, &l.key.usage)
@@ -60,14 +60,14 @@ func (d *Dispatcher) Miscounted() error {
 func (d *Dispatcher) GrantByScan(b *store.Batch, st *store.State) (int, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.backlog.rouse(b.Elapsed)
-	g := d.granting(&draft{moment: moment{b.Wall, b.Elapsed}, b: b, st: st})
+	d.limits.advance(b.Elapsed)
+	g := d.newGrantPass(&draftEntry{instant: instant{b.Wall, b.Elapsed}, b: b, st: st})
 	for g.left > 0 {
 		want, got := g.scan(), g.pick()
-		if got.line != want.line || got.urgency != want.urgency {
-			return 0, fmt.Errorf("pick: got %+v of %+v, a scan has %+v of %+v, %s", got.urgency, got.look.at, want.urgency, want.look.at, want.line.where())
+		if got.heap != want.heap || got.urgency != want.urgency {
+			return 0, fmt.Errorf("pick: got %+v of %+v, a scan has %+v of %+v, %s", got.urgency, got.input.at, want.urgency, want.input.at, want.heap.where())
 		}
-		if got.line == nil {
+		if got.heap == nil {
 			break
 		}
 		g.take(&got)
@@ -77,17 +77,17 @@ func (d *Dispatcher) GrantByScan(b *store.Batch, st *store.State) (int, error) {
 }
 
 // scan is pick by a look at every line.
-func (g *granting) scan() candidate {
+func (g *grantPass) scan() candidate {
 	best := candidate{urgency: leastUrgent}
-	for _, l := range g.backlog.lanes {
-		for c := range l.lines {
-			w := &l.lines[c]
-			if len(w.heap) == 0 {
+	for _, l := range g.ready.lanes {
+		for c := range l.heaps {
+			w := &l.heaps[c]
+			if len(w.entries) == 0 {
 				continue
 			}
 			e := w.head()
-			u := urgency{g.backlog.orderOf(l.tenant), e.rank(w.class, l.at.within, g.elapsed), e.since, e.id}
-			lk := g.backlog.lookAt(w, g.moment)
+			u := urgency{g.fair.orderOf(l.tenant), e.rank(w.class, l.at.within, g.elapsed), e.since, e.id}
+			lk := g.ready.headInput(w, g.instant)
 			if u.before(&best.urgency) && lk.blocked() == nil {
 				best = candidate{w, lk, u}
 			}
@@ -97,16 +97,16 @@ func (g *granting) scan() candidate {
 }
 
 // where tells what keeps a line out of its tier.
-func (w *line) where() string {
+func (w *runHeap) where() string {
 	if w == nil || w.share == nil {
 		return "which has no place"
 	}
 	s, g := w.share, w.share.group
 	fronts := ""
 	if g.tier.groups.Len() > 0 {
-		f := g.tier.groups[0].shares[0].lines[0]
-		fronts = fmt.Sprintf("; first of its tier is %+v, care %v, due %v", f.lane.at, f.care(), f.head())
+		f := g.tier.groups[0].shares[0].heaps[0]
+		fronts = fmt.Sprintf("; first of its tier is %+v, care %v, due %v", f.lane.at, f.prefetch(), f.head())
 	}
 	return fmt.Sprintf("held by %T, share held %v, group held %v; places %d, %d, %d; care %v, its tier %v%s",
-		w.by, s.held, g.held, w.at, s.at, g.at, w.care(), w.lane.crew.tier(w) == g.tier, fronts)
+		w.blockedBy, s.held, g.held, w.at, s.at, g.at, w.prefetch(), w.lane.group.tier(w) == g.tier, fronts)
 }

@@ -6,6 +6,19 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
+// fairShare orders tenants so that a free slot goes to the one with the lowest
+// weighted usage.
+type fairShare struct {
+	index *workerIndex
+
+	tenants map[string]*tenant
+	elapsed int64   // set by [limiter.advance]
+	level   float64 // highest usage of a tenant when it was served
+	floor   float64 // minimum usage of every tenant
+}
+
+func (f *fairShare) reset() { f.tenants, f.level, f.floor = make(map[string]*tenant), 0, 0 }
+
 // A tenant holds a tenant's limits and usage.
 //
 // Usage is slot time divided by weight, accrued as it passes because run times are
@@ -16,17 +29,17 @@ import (
 // otherwise favor tenants with long runs.
 type tenant struct {
 	queue  // effective limits; see [store.TenantQueue]
-	shares []*share
+	shares []*tenantShare
 
-	own   store.Queue // configuration before inheritance
-	liked bool        // other tenants may inherit from it
+	own       store.Queue // configuration before inheritance
+	inherited bool        // other tenants may inherit from it
 
-	had   float64 // weighted slot seconds, as of since
+	used  float64 // weighted slot seconds, as of since
 	since int64   // ns elapsed
 	order float64 // see [tenant.orderAt]
 	asOf  int64   // when order was computed, elapsed ns
 
-	moving []*share // scratch buffer
+	moving []*tenantShare // scratch buffer
 
 	holding bool // some shares are blocked
 }
@@ -44,19 +57,19 @@ func (t *tenant) weight() float64 { return float64(max(t.Weight, 1)) }
 
 // orderAt returns the tenant's sort key at the given time; lower goes first.
 func (t *tenant) orderAt(elapsed int64) float64 {
-	return t.had + float64(t.places[store.PlaceHeld])*(float64(elapsed-t.since)/1e9+1)/t.weight()
+	return t.used + float64(t.permits[store.PlaceHeld])*(float64(elapsed-t.since)/1e9+1)/t.weight()
 }
 
 // accrue brings the usage up to date. It must precede any change in held slots.
-func (t *tenant) settle(elapsed int64) {
-	t.had += float64(t.places[store.PlaceHeld]) * float64(elapsed-t.since) / 1e9 / t.weight()
+func (t *tenant) accrue(elapsed int64) {
+	t.used += float64(t.permits[store.PlaceHeld]) * float64(elapsed-t.since) / 1e9 / t.weight()
 	t.since = elapsed
 }
 
 // reorder recomputes the sort key and repositions the tenant's shares. Between
 // lease changes the key only grows, so it suffices to refresh a tenant when it
 // reaches the front.
-func (t *tenant) move(elapsed int64) {
+func (t *tenant) reorder(elapsed int64) {
 	t.asOf = elapsed
 	order := t.orderAt(elapsed)
 	if order == t.order {
@@ -64,28 +77,28 @@ func (t *tenant) move(elapsed int64) {
 	}
 
 	// Remove all shares first: a heap can repair only one change at a time.
-	stands := t.moving[:0]
+	ranked := t.moving[:0]
 	for _, s := range t.shares {
 		if s.at >= 0 {
-			stands = append(stands, s)
+			ranked = append(ranked, s)
 			s.group.shares.put(s, false)
-			s.group.seat()
+			s.group.reposition()
 		}
 	}
 	t.order = order
-	for _, s := range stands {
-		s.seat()
+	for _, s := range ranked {
+		s.reposition()
 	}
-	t.moving = stands
+	t.moving = ranked
 }
 
 // block removes w's share from its group.
-func (t *tenant) hold(w *line) {
+func (t *tenant) block(w *runHeap) {
 	t.holding, w.share.held = true, true
-	w.share.seat()
+	w.share.reposition()
 }
 
-func (t *tenant) letGo() {
+func (t *tenant) unblock() {
 	if !t.holding {
 		return
 	}
@@ -93,51 +106,51 @@ func (t *tenant) letGo() {
 	for _, s := range t.shares {
 		if s.held {
 			s.held = false
-			s.seat()
+			s.reposition()
 		}
 	}
 }
 
 // usageWindow caps the remembered difference between tenants, in seconds of all
 // slots. A tenant throttled for a day must not get every slot for the next day.
-const oldUse = 60
+const usageWindow = 60
 
 // maxLead returns usageWindow in slot seconds.
-func (b *backlog) oldest() float64 { return oldUse * float64(b.workerSlots) }
+func (f *fairShare) maxLead() float64 { return usageWindow * float64(f.index.workerSlots) }
 
 // served records that t was granted a run. The floor rises in steps, so that
 // between steps low-usage tenants stay distinct and take turns.
-func (b *backlog) served(t *tenant) {
-	b.settle(t)
-	if b.level = max(b.level, t.had); b.level > b.floor+2*b.oldest() {
-		b.floor = b.level - b.oldest()
+func (f *fairShare) served(t *tenant) {
+	f.accrue(t)
+	if f.level = max(f.level, t.used); f.level > f.floor+2*f.maxLead() {
+		f.floor = f.level - f.maxLead()
 	}
 }
 
 // accrue is [tenant.accrue], clamped to the floor.
-func (b *backlog) settle(t *tenant) {
-	t.settle(b.elapsed)
-	t.had = max(t.had, b.floor)
+func (f *fairShare) accrue(t *tenant) {
+	t.accrue(f.elapsed)
+	t.used = max(t.used, f.floor)
 }
 
-func (b *backlog) move(t *tenant) {
-	b.settle(t)
-	t.move(b.elapsed)
+func (f *fairShare) reorder(t *tenant) {
+	f.accrue(t)
+	t.reorder(f.elapsed)
 }
 
 // minUsage returns the lowest usage among tenants with pending runs, including in
 // blocked queues, or +Inf. It omits the per-slot surcharge, which fluctuates widely
 // with short runs and would penalize a joining tenant.
-func (b *backlog) leastOf() float64 {
+func (f *fairShare) minUsage() float64 {
 	least := math.Inf(1)
-	for tier := range b.tiers() {
-		for _, groups := range [...]*ranking[*group]{&tier.groups, &tier.held} {
-			for len(*groups) > 0 && (*groups)[0].owner().asOf != b.elapsed {
-				b.move((*groups)[0].owner()) // it may no longer be first
+	for tier := range f.index.tiers() {
+		for _, groups := range [...]*ranking[*queueGroup]{&tier.groups, &tier.held} {
+			for len(*groups) > 0 && (*groups)[0].owner().asOf != f.elapsed {
+				f.reorder((*groups)[0].owner()) // it may no longer be first
 			}
-			if t := b.firstServed(*groups, 0, nil); t != nil {
-				b.settle(t)
-				least = min(least, t.had)
+			if t := f.firstServed(*groups, 0, nil); t != nil {
+				f.accrue(t)
+				least = min(least, t.used)
 			}
 		}
 	}
@@ -147,23 +160,23 @@ func (b *backlog) leastOf() float64 {
 // firstServed returns the lowest-usage tenant among best and the subtree at index
 // at, or nil. It skips tenants whose runs cannot start at all, since their usage is
 // frozen, and prunes subtrees that cannot beat best.
-func (b *backlog) firstServed(groups ranking[*group], at int, best *tenant) *tenant {
+func (f *fairShare) firstServed(groups ranking[*queueGroup], at int, best *tenant) *tenant {
 	if at >= len(groups) {
 		return best
 	}
-	l := groups[at].shares[0].lines[0].lane
-	if l.crew.locks || len(l.crew.workers) == 0 { // true for the whole tier
+	l := groups[at].shares[0].heaps[0].lane
+	if l.group.locks || len(l.group.workers) == 0 { // true for the whole tier
 		return nil
 	}
-	if best != nil && l.tenant.order >= best.orderAt(b.elapsed) { // sort keys only grow
+	if best != nil && l.tenant.order >= best.orderAt(f.elapsed) { // sort keys only grow
 		return best
 	}
 
-	if !stopped(&l.queue.Queue) && (best == nil || l.tenant.orderAt(b.elapsed) < best.orderAt(b.elapsed)) {
+	if !stopped(&l.queue.Queue) && (best == nil || l.tenant.orderAt(f.elapsed) < best.orderAt(f.elapsed)) {
 		best = l.tenant
 	}
-	best = b.firstServed(groups, 2*at+1, best)
-	return b.firstServed(groups, 2*at+2, best)
+	best = f.firstServed(groups, 2*at+1, best)
+	return f.firstServed(groups, 2*at+2, best)
 }
 
 // stopped reports whether a queue is paused or its breaker has tripped.
@@ -171,56 +184,56 @@ func stopped(q *store.Queue) bool { return q.Paused || q.Shut.Pause > 0 }
 
 // join raises the usage of an idle or paused tenant to the current minimum, so
 // idling earns no credit, and caps its lead. A tenant with only running runs was not idle.
-func (b *backlog) join(t *tenant) {
-	least := b.leastOf()
+func (f *fairShare) join(t *tenant) {
+	least := f.minUsage()
 	if math.IsInf(least, 1) {
-		least = b.level
+		least = f.level
 	}
 
-	b.settle(t)
-	if t.places[store.PlaceHeld] == 0 || t.lanes > 0 {
-		t.had = max(t.had, least)
+	f.accrue(t)
+	if t.permits[store.PlaceHeld] == 0 || t.lanes > 0 {
+		t.used = max(t.used, least)
 	}
-	t.had = min(t.had, least+b.oldest())
-	t.move(b.elapsed)
+	t.used = min(t.used, least+f.maxLead())
+	t.reorder(f.elapsed)
 }
 
 // joinAll joins the tenants of a queue that is about to resume.
-func (b *backlog) joinAll(q *queue) {
+func (f *fairShare) joinAll(q *queue) {
 	for _, g := range q.groups {
 		for t := range g.of {
-			b.join(t)
+			f.join(t)
 		}
 	}
 }
 
 // contested reports whether there is more than one tenant.
-func (b *backlog) contested() bool { return len(b.tenants) > 1 }
+func (f *fairShare) contested() bool { return len(f.tenants) > 1 }
 
 // orderOf returns t's current sort key, or 0 if it is the only tenant.
-func (b *backlog) orderOf(t *tenant) float64 {
+func (f *fairShare) orderOf(t *tenant) float64 {
 	switch {
-	case !b.contested():
+	case !f.contested():
 		return 0
 	case t.unused():
-		b.join(t)
-	case t.asOf != b.elapsed:
-		b.move(t)
+		f.join(t)
+	case t.asOf != f.elapsed:
+		f.reorder(t)
 	}
 	return t.order
 }
 
 // tenant returns the named tenant, creating it if needed.
-func (b *backlog) tenant(name string) *tenant {
-	t := b.tenants[name]
+func (f *fairShare) tenant(name string) *tenant {
+	t := f.tenants[name]
 	if t == nil {
-		t = &tenant{since: b.elapsed}
+		t = &tenant{since: f.elapsed}
 		t.own.Name = store.TenantQueue(name)
-		b.tenants[name] = t
-		b.resolve(t)
-		if len(b.tenants) == 2 { // a sole tenant's order is not maintained
-			for _, other := range b.tenants {
-				other.move(b.elapsed)
+		f.tenants[name] = t
+		f.resolve(t)
+		if len(f.tenants) == 2 { // a sole tenant's order is not maintained
+			for _, other := range f.tenants {
+				other.reorder(f.elapsed)
 			}
 		}
 	}
@@ -228,15 +241,15 @@ func (b *backlog) tenant(name string) *tenant {
 }
 
 // resolve computes a tenant's effective limits, and reports whether its rate changed.
-func (b *backlog) resolve(t *tenant) (rate bool) {
+func (f *fairShare) resolve(t *tenant) (rate bool) {
 	var others []*store.Queue
-	for like := t.own.Like; like != "" && b.tenants[like] != nil; like = b.tenants[like].own.Like {
-		others = append(others, &b.tenants[like].own)
+	for like := t.own.Like; like != "" && f.tenants[like] != nil; like = f.tenants[like].own.Like {
+		others = append(others, &f.tenants[like].own)
 	}
-	if all := b.tenants[store.AnyTenant]; all != nil {
+	if all := f.tenants[store.AnyTenant]; all != nil {
 		others = append(others, &all.own)
 	}
-	t.settle(b.elapsed)
+	t.accrue(f.elapsed)
 	was := t.Rate
 	if t.Queue = t.own.As(others...); t.Rate == was {
 		return false
@@ -246,27 +259,25 @@ func (b *backlog) resolve(t *tenant) (rate bool) {
 }
 
 // setTenant applies a tenant's configuration, and reports whether any rate changed.
-func (b *backlog) setTenant(set *store.Queue) {
+func (f *fairShare) setTenant(set *store.Queue) bool {
 	name, _ := set.OfTenant()
 	if set.Like != "" {
-		b.tenant(set.Like).liked = true
+		f.tenant(set.Like).inherited = true
 	}
-	t := b.tenant(name)
+	t := f.tenant(name)
 	if t.own.Paused && !set.Paused {
-		b.join(t)
+		f.join(t)
 	}
 	t.own = *set
-	changed := b.resolve(t)
-	if t.liked || name == store.AnyTenant {
-		for _, other := range b.tenants {
-			changed = b.resolve(other) || changed
-			other.move(b.elapsed) // its weight may have changed
-			other.letGo()
+	changed := f.resolve(t)
+	if t.inherited || name == store.AnyTenant {
+		for _, other := range f.tenants {
+			changed = f.resolve(other) || changed
+			other.reorder(f.elapsed) // its weight may have changed
+			other.unblock()
 		}
 	}
-	t.move(b.elapsed)
-	t.letGo()
-	if changed { // runs under a rate are of other tiers
-		b.seatAll(func(*lane) bool { return true })
-	}
+	t.reorder(f.elapsed)
+	t.unblock()
+	return changed
 }

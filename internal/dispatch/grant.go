@@ -22,9 +22,9 @@ var (
 )
 
 // urgencyOf returns the urgency of the first run of w.
-func (b *backlog) urgencyOf(w *line, elapsed int64) urgency {
+func (f *fairShare) urgencyOf(w *runHeap, elapsed int64) urgency {
 	e := w.head()
-	return urgency{b.orderOf(w.lane.tenant), e.rank(w.class, w.lane.at.within, elapsed), e.since, e.id}
+	return urgency{f.orderOf(w.lane.tenant), e.rank(w.class, w.lane.at.within, elapsed), e.since, e.id}
 }
 
 func (u *urgency) before(v *urgency) bool {
@@ -41,31 +41,36 @@ func (u *urgency) before(v *urgency) bool {
 }
 
 // A grantPass chooses the leases of one entry, merging queued and fresh runs by urgency.
-type granting struct {
-	*draft
-	agenda  *agenda
-	backlog *backlog
-	roster  *roster
+type grantPass struct {
+	*draftEntry
+	timers  *timerQueue
+	ready   *readyQueue
+	fair    *fairShare
+	index   *workerIndex
+	tracker *leaseTracker
 
 	left    int                     // leases remaining for this entry
 	waiting urgency                 // upper bound on the urgency of grantable queued runs
 	leases  map[uint64]*store.Lease // by session
 
-	like look // input of the previous fresh run, for reuse
-	last freshRun
-	held *store.Spec // last spec blocked regardless of key; gates never reopen within a pass
+	input gateInput // input of the previous fresh run, for reuse
+	last  freshRun
+	held  *store.Spec // last spec blocked regardless of key; gates never reopen within a pass
 }
 
-func (d *Dispatcher) granting(e *draft) *granting {
-	for _, w := range d.roster.workers {
-		w.pass(e.elapsed)
+func (d *Dispatcher) newGrantPass(e *draftEntry) *grantPass {
+	for _, w := range d.tracker.workers {
+		w.expireEarly(e.elapsed)
 	}
-	return &granting{draft: e, agenda: &d.agenda, backlog: &d.backlog, roster: &d.roster, left: maxGrants, waiting: mostUrgent}
+	return &grantPass{
+		draftEntry: e, timers: &d.timers, ready: &d.ready, fair: &d.fair, index: &d.index, tracker: &d.tracker,
+		left: maxGrants, waiting: mostUrgent,
+	}
 }
 
 // grant adds leases to the entry, including for runs that its calls create.
-func (d *Dispatcher) grant(e *draft, calls []store.Command) {
-	g := d.granting(e)
+func (d *Dispatcher) grant(e *draftEntry, calls []store.Command) {
+	g := d.newGrantPass(e)
 	for i := range calls {
 		if c := calls[i].Enqueue; c != nil {
 			g.grantEnqueued(c)
@@ -82,14 +87,14 @@ func (d *Dispatcher) grant(e *draft, calls []store.Command) {
 }
 
 // finish adds the leases to the entry.
-func (g *granting) finish() {
+func (g *grantPass) finish() {
 	for _, session := range slices.Sorted(maps.Keys(g.leases)) { // sorted for determinism
 		g.add(store.Command{Kind: store.KindLease, Lease: g.leases[session]})
 	}
 }
 
 // grantEnqueued grants the runs of c that are due.
-func (g *granting) grantEnqueued(c *store.Enqueue) {
+func (g *grantPass) grantEnqueued(c *store.Enqueue) {
 	specs := make([]*store.Spec, len(c.Specs))
 	for i := range c.Runs {
 		if r := &c.Runs[i]; r.Clock == store.Elapsed && r.Due <= 0 {
@@ -99,7 +104,7 @@ func (g *granting) grantEnqueued(c *store.Enqueue) {
 }
 
 // grantSteps grants the steps of c that have no pending dependencies.
-func (g *granting) grantSteps(c *store.AddSteps) {
+func (g *grantPass) grantSteps(c *store.AddSteps) {
 	specs := make([]*store.Spec, len(c.Specs))
 	for i := range c.Steps {
 		n := &c.Steps[i]
@@ -111,14 +116,14 @@ func (g *granting) grantSteps(c *store.AddSteps) {
 
 // grantNew grants a run created by a call; specs caches the call's decoded specs.
 // Invalid runs are skipped, since Apply rejects them.
-func (g *granting) grantNew(r *store.NewRun, encoded [][]byte, specs []*store.Spec, flows bool) {
+func (g *grantPass) grantNew(r *store.NewRun, encoded [][]byte, specs []*store.Spec, flows bool) {
 	if g.left == 0 || int(r.Spec) >= len(specs) {
 		return
 	}
 	spec := specs[r.Spec]
 	if spec == nil {
 		var err error
-		if spec, err = g.backlog.specs.Intern(encoded[r.Spec]); err != nil {
+		if spec, err = g.ready.specs.Intern(encoded[r.Spec]); err != nil {
 			return
 		}
 		specs[r.Spec] = spec
@@ -131,39 +136,39 @@ func (g *granting) grantNew(r *store.NewRun, encoded [][]byte, specs []*store.Sp
 
 // grantFresh grants r if all gates are open, its heap is empty and no grantable run
 // is more urgent.
-func (g *granting) grantFresh(r freshRun) {
+func (g *grantPass) grantFresh(r freshRun) {
 	if r.spec == g.held {
 		return
 	}
 
 	since := g.elapsedAt(r.clock, r.due)
 	if r.flows {
-		since = standsSince(r.id, r.spec, since, g.moment)
+		since = queuedSince(r.id, r.spec, since, g.instant)
 	}
-	if g.last.spec != r.spec || len(g.backlog.canaries) > 0 { // consecutive runs usually share a spec
-		g.like = g.backlog.look(r.id, r.spec, r.key, 0, g.moment)
-	} else if g.like.queue.Keyed() {
-		g.like.about(g.backlog, r.key)
+	if g.last.spec != r.spec || len(g.index.canaries.byTask) > 0 { // consecutive runs usually share a spec
+		g.input = g.ready.inputFor(r.id, r.spec, r.key, 0, g.instant)
+	} else if g.input.queue.Keyed() {
+		g.input.setKey(g.ready.limits, r.key)
 	}
-	g.grantWaiting(urgency{g.backlog.orderOf(g.like.tenant), int64(r.spec.Priority), since, r.id})
-	g.last, g.like.clock, g.like.due = r, r.clock, r.due
-	if _, leased := g.roster.leases[r.id]; leased || g.left == 0 { // a retried call's run may just have been leased from the queue
+	g.grantWaiting(urgency{g.fair.orderOf(g.input.tenant), int64(r.spec.Priority), since, r.id})
+	g.last, g.input.clock, g.input.due = r, r.clock, r.due
+	if _, leased := g.tracker.leases[r.id]; leased || g.left == 0 { // a retried call's run may just have been leased from the queue
 		return
 	}
 
-	l := g.backlog.lanes[g.like.at]
-	if l != nil && len(l.lines[r.spec.Priority].heap) > 0 || g.like.blocked() != nil {
-		if g.like.left() <= 0 && g.like.at.key == nil {
+	l := g.ready.lanes[g.input.at]
+	if l != nil && len(l.heaps[r.spec.Priority].entries) > 0 || g.input.blocked() != nil {
+		if g.input.left() <= 0 && g.input.at.key == nil {
 			g.held = r.spec
 		}
 		return
 	}
-	g.lease(&g.like, r.id)
+	g.lease(&g.input, r.id)
 }
 
 // lease reserves the run for the worker chosen by the gates, which must have been
 // evaluated since the previous lease.
-func (g *granting) lease(l *look, run store.RunID) {
+func (g *grantPass) lease(l *gateInput, run store.RunID) {
 	w := l.worker
 	if g.leases == nil {
 		g.leases = make(map[uint64]*store.Lease)
@@ -175,10 +180,10 @@ func (g *granting) lease(l *look, run store.RunID) {
 	}
 	c.Runs = append(c.Runs, run)
 
-	if g.backlog.contested() && !l.crew.locks {
-		g.backlog.served(l.tenant)
+	if g.fair.contested() && !l.group.locks {
+		g.fair.served(l.tenant)
 	}
-	g.roster.reserve(run, l)
+	g.tracker.reserve(run, l)
 	if left := l.left(); left > 0 {
 		w.early = append(w.early, g.elapsed+left)
 	}
@@ -187,31 +192,31 @@ func (g *granting) lease(l *look, run store.RunID) {
 
 // A candidate is the first run of a heap, with all gates open.
 type candidate struct {
-	line *line
-	look look
+	heap  *runHeap
+	input gateInput
 	urgency
 }
 
 // grantWaiting grants queued runs that are more urgent than bound, most urgent first.
-func (g *granting) grantWaiting(bound urgency) {
+func (g *grantPass) grantWaiting(bound urgency) {
 	for g.left > 0 && g.waiting.before(&bound) {
 		best := g.pick()
 		g.waiting = best.urgency // gates never reopen within a pass
-		if best.line != nil && best.before(&bound) {
+		if best.heap != nil && best.before(&bound) {
 			g.take(&best)
 		}
 	}
 }
 
 // pick returns the most urgent candidate.
-func (g *granting) pick() candidate {
+func (g *grantPass) pick() candidate {
 	best := candidate{urgency: leastUrgent}
-	for t := range g.backlog.tiers() {
+	for t := range g.index.tiers() {
 		w, lk, closed := g.front(t)
 		if w == nil || closed != nil {
 			continue
 		}
-		if u := g.backlog.urgencyOf(w, g.elapsed); u.before(&best.urgency) {
+		if u := g.fair.urgencyOf(w, g.elapsed); u.before(&best.urgency) {
 			best = candidate{w, lk, u}
 		}
 	}
@@ -220,26 +225,26 @@ func (g *granting) pick() candidate {
 
 // front is like [readyQueue.front], but returns runs to the timer queue if a
 // backward clock step made them no longer due. They would block the runs behind them.
-func (g *granting) front(t *tier) (*line, look, *gate) {
+func (g *grantPass) front(t *tier) (*runHeap, gateInput, *gate) {
 	for {
-		w, lk, closed := g.backlog.front(t, g.moment)
+		w, lk, closed := g.ready.front(t, g.instant)
 		if w == nil || lk.left() <= releaseAhead {
 			return w, lk, closed
 		}
-		e := g.backlog.pop(w)
-		g.agenda.timers[e.clock].Set(e.due, timer{e.id, runDue})
+		e := g.ready.pop(w)
+		g.timers.wheels[e.clock].Set(e.due, timer{e.id, runDue})
 	}
 }
 
 // take pops the candidate and leases it unless it was canceled, rescheduled, paused
 // or may have expired. A paused run is requeued when it resumes.
-func (g *granting) take(c *candidate) {
-	e := g.backlog.pop(c.line)
+func (g *grantPass) take(c *candidate) {
+	e := g.ready.pop(c.heap)
 	r := g.st.LiveRun(e.id)
-	if r == nil || r.State != store.Scheduled || r.Due != e.due || r.Clock != e.clock || g.agenda.inDoubt(r) || g.st.PausedBy(r) != nil {
+	if r == nil || r.State != store.Scheduled || r.Due != e.due || r.Clock != e.clock || g.timers.inDoubt(r) || g.st.PausedBy(r) != nil {
 		return
 	}
-	if _, out := g.roster.leases[e.id]; !out && g.backlog.leave(&e, r, &c.look) {
-		g.lease(&c.look, e.id)
+	if _, out := g.tracker.leases[e.id]; !out && g.ready.admitKey(&e, r, &c.input) {
+		g.lease(&c.input, e.id)
 	}
 }

@@ -67,7 +67,7 @@ func TestRetention_keeps_new_runs_beside_a_large_workflow(t *testing.T) {
 
 // The leader looks every few seconds, for years. What it makes tells how much it looks at.
 func TestRetention_a_look_at_a_long_history(t *testing.T) {
-	look := func(hours int) float64 {
+	input := func(hours int) float64 {
 		w := newWorld(t, 1, func(c *dispatch.Config) {
 			c.Retention = dispatch.Retention{MaxAge: 1 << 62, MaxRuns: 5000, MaxBytes: 1 << 40}
 		})
@@ -79,14 +79,14 @@ func TestRetention_a_look_at_a_long_history(t *testing.T) {
 			w.prepare()
 		})
 	}
-	if short, long := look(10), look(1000); long > short {
+	if short, long := input(10), input(1000); long > short {
 		t.Errorf("a look takes %v allocations after ten hours, and %v after a thousand", short, long)
 	}
 }
 
 // Whether the steps of a live workflow hold an hour takes a look at all live workflows. There may be a million of them.
 func TestRetention_looks_at_no_workflows_while_there_is_room(t *testing.T) {
-	look := func(workflows int) float64 {
+	input := func(workflows int) float64 {
 		w := newWorld(t, 1000, func(c *dispatch.Config) {
 			c.Retention = dispatch.Retention{MaxAge: 1 << 62, MaxRuns: 5000, MaxBytes: 1 << 40}
 		})
@@ -100,7 +100,7 @@ func TestRetention_looks_at_no_workflows_while_there_is_room(t *testing.T) {
 			w.pass(time.Minute)
 		})
 	}
-	if none, many := look(0), look(100); many > none {
+	if none, many := input(0), input(100); many > none {
 		t.Errorf("a look takes %v allocations without workflows, and %v with a hundred", none, many)
 	}
 }

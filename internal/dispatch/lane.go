@@ -9,12 +9,12 @@ import (
 const agingStep = int64(30e9)
 
 type laneKey struct {
-	queue  string
-	task   string
-	tenant string
-	key    *key   // see [queue.laneKeyFor]
-	within int64  // [store.Spec.Within]
-	wants  *wants // nil if only a handler is required
+	queue    string
+	task     string
+	tenant   string
+	key      *key          // see [queue.laneKeyFor]
+	within   int64         // [store.Spec.Within]
+	requires *requirements // nil if only a handler is required
 }
 
 // A lane holds the pending runs that share a laneKey.
@@ -22,19 +22,19 @@ type lane struct {
 	at     laneKey
 	queue  *queue
 	tenant *tenant
-	crew   *crew
-	lines  [store.NumPriorities]line // by class
+	group  *workerGroup
+	heaps  [store.NumPriorities]runHeap // by class
 }
 
 // A runHeap holds a lane's runs of one priority, earliest first. Only its head is
 // offered to the gates. It avoids container/heap, which would allocate to box each entry.
-type line struct {
-	ranked
-	heap  []entry
-	lane  *lane
-	class store.Priority
-	share *share // nil until first ranked
-	by    holder // the blocking key, the heap itself if its head is not due, or nil
+type runHeap struct {
+	heapPosition
+	entries   []entry
+	lane      *lane
+	class     store.Priority
+	share     *tenantShare // nil until first ranked
+	blockedBy blocker      // the blocking key, the heap itself if its head is not due, or nil
 }
 
 // An entry is a queued run. It may be stale.
@@ -44,14 +44,14 @@ type entry struct {
 	since int64 // sort key, elapsed ns; see queuedSince
 	clock store.Clock
 
-	careful bool // see prefetchLimited
+	lastAttempt bool // see prefetchLimited
 
-	loose *key // the run's key, if it waits in a keyless lane
-	shuns uint32
+	loose        *key // the run's key, if it waits in a keyless lane
+	avoidSession uint32
 }
 
 // retain and release maintain the lane counts that keep a queue, tenant and key alive.
-func (l *lane) came() {
+func (l *lane) retain() {
 	l.queue.lanes++
 	l.tenant.lanes++
 	if l.at.key != nil {
@@ -59,7 +59,7 @@ func (l *lane) came() {
 	}
 }
 
-func (l *lane) gone() {
+func (l *lane) release() {
 	l.queue.lanes--
 	l.tenant.lanes--
 	if l.at.key != nil {
@@ -68,8 +68,8 @@ func (l *lane) gone() {
 }
 
 func (l *lane) empty() bool {
-	for i := range l.lines {
-		if len(l.lines[i].heap) > 0 {
+	for i := range l.heaps {
+		if len(l.heaps[i].entries) > 0 {
 			return false
 		}
 	}
@@ -77,7 +77,7 @@ func (l *lane) empty() bool {
 }
 
 // agingInterval returns the wait that raises a run by one class.
-func risesIn(class store.Priority, within int64) int64 {
+func agingInterval(class store.Priority, within int64) int64 {
 	if within > 0 && class < store.Critical {
 		return max(within/int64(store.Critical-class), 1)
 	}
@@ -88,7 +88,7 @@ func risesIn(class store.Priority, within int64) int64 {
 func (a *entry) rank(class store.Priority, within, elapsed int64) int64 {
 	raised := int64(class)
 	if waited := elapsed - a.since; waited > 0 {
-		raised = min(raised+waited/risesIn(class, within), int64(store.Critical))
+		raised = min(raised+waited/agingInterval(class, within), int64(store.Critical))
 	}
 	return raised
 }
@@ -100,12 +100,12 @@ func ofWorkflow(r *store.Run) bool { return r.Step != nil || r.Steps() != nil }
 // start of the workflow so that started workflows finish before new ones begin. To
 // avoid starving other runs, it backdates by at most half an aging interval, and at
 // most 15 seconds.
-func standsSince(id store.RunID, spec *store.Spec, due int64, now moment) int64 {
+func queuedSince(id store.RunID, spec *store.Spec, due int64, now instant) int64 {
 	if due > now.elapsed {
 		return due // a head that is not due blocks its heap, so it must sort last
 	}
 	began := now.elapsed - (now.wall - id.Time().UnixNano()) // step IDs carry the root run's timestamp
-	return min(due, max(began, due-min(risesIn(spec.Priority, spec.Within), agingStep)/2))
+	return min(due, max(began, due-min(agingInterval(spec.Priority, spec.Within), agingStep)/2))
 }
 
 // before orders entries of one class by when they are due, then by ID.
@@ -118,8 +118,8 @@ func (a *entry) before(b *entry) bool {
 
 // count returns the number of entries that satisfy first in the subtree at index
 // at, up to limit. first must be monotonic in heap order.
-func (w *line) count(at, most int, first func(*entry) bool) int {
-	if most <= 0 || at >= len(w.heap) || !first(&w.heap[at]) {
+func (w *runHeap) count(at, most int, first func(*entry) bool) int {
+	if most <= 0 || at >= len(w.entries) || !first(&w.entries[at]) {
 		return 0
 	}
 	n := 1 + w.count(2*at+1, most-1, first)
@@ -127,76 +127,76 @@ func (w *line) count(at, most int, first func(*entry) bool) int {
 }
 
 // countCritical adjusts the counts of pending Critical runs.
-func (w *line) urgent(n int) {
+func (w *runHeap) countCritical(n int) {
 	if w.class == store.Critical {
 		w.lane.queue.urgent += n
 		w.lane.tenant.urgent += n
 	}
 }
 
-func (w *line) push(e entry) {
-	w.urgent(+1)
-	w.heap = append(w.heap, e)
-	i := len(w.heap) - 1
+func (w *runHeap) push(e entry) {
+	w.countCritical(+1)
+	w.entries = append(w.entries, e)
+	i := len(w.entries) - 1
 	for i > 0 {
 		up := (i - 1) / 2
-		if !e.before(&w.heap[up]) {
+		if !e.before(&w.entries[up]) {
 			break
 		}
-		w.heap[i] = w.heap[up]
+		w.entries[i] = w.entries[up]
 		i = up
 	}
-	w.heap[i] = e
+	w.entries[i] = e
 	if i == 0 {
 		w.headChanged()
 	}
 }
 
-func (w *line) pop() entry {
-	w.urgent(-1)
-	top := w.heap[0]
-	last := len(w.heap) - 1
-	e, i := w.heap[last], 0
-	w.heap = w.heap[:last]
+func (w *runHeap) pop() entry {
+	w.countCritical(-1)
+	top := w.entries[0]
+	last := len(w.entries) - 1
+	e, i := w.entries[last], 0
+	w.entries = w.entries[:last]
 
 	// Sift the last entry down.
 	for 2*i+1 < last {
 		kid := 2*i + 1
-		if kid+1 < last && w.heap[kid+1].before(&w.heap[kid]) {
+		if kid+1 < last && w.entries[kid+1].before(&w.entries[kid]) {
 			kid++
 		}
-		if !w.heap[kid].before(&e) {
+		if !w.entries[kid].before(&e) {
 			break
 		}
-		w.heap[i] = w.heap[kid]
+		w.entries[i] = w.entries[kid]
 		i = kid
 	}
 	if last > 0 {
-		w.heap[i] = e
+		w.entries[i] = e
 	}
-	if cap(w.heap) > 1024 && last < cap(w.heap)/4 { // release memory after a burst
-		w.heap = append(make([]entry, 0, cap(w.heap)/2), w.heap...)
+	if cap(w.entries) > 1024 && last < cap(w.entries)/4 { // release memory after a burst
+		w.entries = append(make([]entry, 0, cap(w.entries)/2), w.entries...)
 	}
 	w.headChanged()
 	return top
 }
 
 // headChanged repositions the heap, whose new head may be due.
-func (w *line) headChanged() {
-	if w.by == holder(w) {
-		w.by = nil
+func (w *runHeap) headChanged() {
+	if w.blockedBy == blocker(w) {
+		w.blockedBy = nil
 	}
-	w.seat()
+	w.reposition()
 }
 
 // block removes the heap from its tier until its head is due.
-func (w *line) hold(*line) {
-	w.by = w
-	w.seat()
+func (w *runHeap) block(*runHeap) {
+	w.blockedBy = w
+	w.reposition()
 }
 
-func (w *line) letGo() {
-	if w.by == holder(w) {
+func (w *runHeap) unblock() {
+	if w.blockedBy == blocker(w) {
 		w.headChanged()
 	}
 }

@@ -13,26 +13,29 @@ import (
 //
 // A lease occupies a permit and a slot as soon as it is proposed, because the next
 // entry is prepared while this one is in flight. It gets its fence when applied.
-type roster struct {
-	cfg     *Config
-	backlog *backlog
+type leaseTracker struct {
+	cfg      *Config
+	ready    *readyQueue
+	limits   *limiter
+	fair     *fairShare
+	canaries *canaryTracker
 
-	workers map[uint64]*worker // by session
-	leases  map[store.RunID]lease
-	orphans []orphan
-	again   map[uint64]bool           // sessions whose grants must be redelivered
-	gears   map[uint64]*store.Session // session records from the state
-	dead    map[uint64]bool           // ended sessions to be forgotten
+	workers   map[uint64]*worker // by session
+	leases    map[store.RunID]lease
+	orphans   []orphan
+	redeliver map[uint64]bool           // sessions whose grants must be redelivered
+	sessions  map[uint64]*store.Session // session records from the state
+	dead      map[uint64]bool           // ended sessions to be forgotten
 
 	silent map[uint64]int64 // when to drop disconnected remote workers (elapsed ns), by session
 
-	givers map[store.RunID]*giver
-	looked int64 // last preemption check, elapsed ns
+	victims     map[store.RunID]*preemptionVictim
+	lastPreempt int64 // last preemption check, elapsed ns
 
 	took map[string]time.Duration // moving average of attempt duration, by task
 
 	grants map[*worker][]Grant // collected from the entry being applied
-	at     moment              // when grants was started
+	at     instant             // when grants was started
 }
 
 // An orphan is a lease whose session has no worker.
@@ -44,11 +47,11 @@ type orphan struct {
 }
 
 // reset forgets everything except the workers.
-func (r *roster) reset() {
+func (r *leaseTracker) reset() {
 	r.orphans, r.grants = nil, nil
-	r.leases, r.givers = make(map[store.RunID]lease), make(map[store.RunID]*giver)
+	r.leases, r.victims = make(map[store.RunID]lease), make(map[store.RunID]*preemptionVictim)
 	r.took = make(map[string]time.Duration)
-	r.again = make(map[uint64]bool)
+	r.redeliver = make(map[uint64]bool)
 	r.dead = make(map[uint64]bool)
 	r.silent = make(map[uint64]int64)
 	for _, w := range r.workers {
@@ -61,38 +64,38 @@ func (r *roster) reset() {
 const forgetAfter = 10 * int64(time.Minute)
 
 // trackSession starts the removal timer of a remote worker that is not attached.
-func (r *roster) meet(ses *store.Session, elapsed int64) {
+func (r *leaseTracker) trackSession(ses *store.Session, elapsed int64) {
 	if _, known := r.silent[ses.ID]; ses.Worker && !ses.Ended && !known && r.workers[ses.ID] == nil {
 		r.silent[ses.ID] = elapsed + r.lostAfter(ses) + forgetAfter
 	}
 }
 
 // loadSessions loads the workers' capabilities. It must precede [readyQueue.setWorkers].
-func (r *roster) equip(st *store.State) {
-	if r.gears == nil {
-		r.gears = make(map[uint64]*store.Session)
+func (r *leaseTracker) loadSessions(st *store.State) {
+	if r.sessions == nil {
+		r.sessions = make(map[uint64]*store.Session)
 	}
 	for ses := range st.Sessions() {
-		if r.gears[ses.ID] == nil {
+		if r.sessions[ses.ID] == nil {
 			own := ses
-			r.gears[ses.ID] = &own
+			r.sessions[ses.ID] = &own
 		}
 	}
 	for session, w := range r.workers {
-		w.gear = cmp.Or(r.gears[session], w.gear)
+		w.capabilities = cmp.Or(r.sessions[session], w.capabilities)
 	}
 }
 
 // lostAfter returns how long (ns) a disconnected session keeps its leases.
-func (r *roster) lostAfter(ses *store.Session) int64 {
+func (r *leaseTracker) lostAfter(ses *store.Session) int64 {
 	return cmp.Or(ses.Patience, int64(r.cfg.LostAfter))
 }
 
 // adopt takes over a lease that an earlier leader granted.
-func (r *roster) adopt(st *store.State, run *store.Run, elapsed int64) {
+func (r *leaseTracker) adopt(st *store.State, run *store.Run, elapsed int64) {
 	l := r.take(run)
 	r.leases[run.ID] = l
-	r.giving(run, elapsed)
+	r.trackPreemptible(run, elapsed)
 	if w := r.workers[run.Session]; w != nil {
 		w.count(&l, +1)
 		return
@@ -101,39 +104,39 @@ func (r *roster) adopt(st *store.State, run *store.Run, elapsed int64) {
 }
 
 // take accounts for a lease that already exists in the state.
-func (r *roster) take(run *store.Run) lease {
+func (r *leaseTracker) take(run *store.Run) lease {
 	l := lease{
-		session: run.Session, fence: run.Fence, queue: r.backlog.queue(run.Spec.Queue), tenant: r.backlog.tenant(run.Spec.Tenant), place: run.Place,
+		session: run.Session, fence: run.Fence, queue: r.limits.queue(run.Spec.Queue), tenant: r.fair.tenant(run.Spec.Tenant), place: run.Place,
 		uses: run.Spec.Uses, urgent: run.Spec.Priority == store.Critical,
 	}
-	l.trial = l.queue.Shut.Pause > 0 && run.Fence > l.queue.Shut.Fence
-	if l.key = r.backlog.keyOf(run); l.key != nil {
+	l.probe = l.queue.Shut.Pause > 0 && run.Fence > l.queue.Shut.Fence
+	if l.key = r.limits.keyOf(run); l.key != nil {
 		l.key.last = run.ID
 	}
-	r.backlog.count(&l, +1)
+	r.limits.count(&l, +1)
 	return l
 }
 
-func (r *roster) giving(run *store.Run, elapsed int64) {
+func (r *leaseTracker) trackPreemptible(run *store.Run, elapsed int64) {
 	if run.Spec.Preemptible {
-		r.givers[run.ID] = &giver{since: elapsed}
+		r.victims[run.ID] = &preemptionVictim{since: elapsed}
 	}
 }
 
 // orphan schedules the revocation of a lease whose session has no worker.
-func (r *roster) orphan(st *store.State, run *store.Run, elapsed int64) {
+func (r *leaseTracker) orphan(st *store.State, run *store.Run, elapsed int64) {
 	due := elapsed
 	if ses, ok := st.Session(run.Session); ok && !ses.Ended {
 		due += r.lostAfter(&ses)
 	} else if ok {
-		due += r.stillAt(st, &ses, run)
+		due += r.revokeDelay(st, &ses, run)
 	}
 	r.orphans = append(r.orphans, orphan{run.ID, run.Fence, run.Session, due})
 }
 
 // orphanAll schedules the revocation of all of a session's leases at the times
 // given by due.
-func (r *roster) orphanAll(session uint64, due func(store.RunID) int64) {
+func (r *leaseTracker) orphanAll(session uint64, due func(store.RunID) int64) {
 	had := len(r.orphans)
 	for id, l := range r.leases {
 		if l.session == session && l.fence != 0 {
@@ -144,23 +147,23 @@ func (r *roster) orphanAll(session uint64, due func(store.RunID) int64) {
 }
 
 // attach registers a worker, which keeps its session's leases.
-func (r *roster) attach(w *worker) {
-	w.gear = cmp.Or(r.gears[w.session], new(store.Session))
+func (r *leaseTracker) attach(w *worker) {
+	w.capabilities = cmp.Or(r.sessions[w.session], new(store.Session))
 	for _, l := range r.leases {
 		if l.session == w.session {
 			w.count(&l, +1)
 		}
 	}
 	if w.held > 0 {
-		r.again[w.session] = true
+		r.redeliver[w.session] = true
 	}
 	r.workers[w.session] = w
 	delete(r.silent, w.session)
 }
 
-func (r *roster) detach(session uint64) {
+func (r *leaseTracker) detach(session uint64) {
 	delete(r.workers, session)
-	ses := cmp.Or(r.gears[session], new(store.Session))
+	ses := cmp.Or(r.sessions[session], new(store.Session))
 	due := r.cfg.now().elapsed + r.lostAfter(ses)
 	r.orphanAll(session, func(store.RunID) int64 { return due })
 	if ses.Worker {
@@ -170,10 +173,10 @@ func (r *roster) detach(session uint64) {
 
 // sessionsChanged drops the workers and leases of sessions that a new session
 // ended. It reports whether a worker was removed.
-func (r *roster) sessionsChanged(st *store.State) (gone bool) {
-	r.equip(st)
+func (r *leaseTracker) sessionsChanged(st *store.State) (gone bool) {
+	r.loadSessions(st)
 	for ses := range st.Sessions() {
-		r.meet(&ses, st.Meta().Elapsed)
+		r.trackSession(&ses, st.Meta().Elapsed)
 		if !ses.Ended || r.dead[ses.ID] {
 			continue
 		}
@@ -183,7 +186,7 @@ func (r *roster) sessionsChanged(st *store.State) (gone bool) {
 			gone = true
 		}
 		now := r.cfg.now().elapsed
-		r.orphanAll(ses.ID, func(run store.RunID) int64 { return now + r.stillAt(st, &ses, st.LiveRun(run)) })
+		r.orphanAll(ses.ID, func(run store.RunID) int64 { return now + r.revokeDelay(st, &ses, st.LiveRun(run)) })
 	}
 	return gone
 }
@@ -191,15 +194,15 @@ func (r *roster) sessionsChanged(st *store.State) (gone bool) {
 // revokeDelay returns how long (ns) an exclusive run may keep executing after its
 // session ended. A restarted node's old process is certainly dead, but a removed
 // node or a replaced remote worker may only be partitioned.
-func (r *roster) stillAt(st *store.State, ses *store.Session, run *store.Run) int64 {
-	if run == nil || !run.Spec.Exclusive || !ses.Worker && startedAgain(st, ses) {
+func (r *leaseTracker) revokeDelay(st *store.State, ses *store.Session, run *store.Run) int64 {
+	if run == nil || !run.Spec.Exclusive || !ses.Worker && restarted(st, ses) {
 		return 0
 	}
 	return r.lostAfter(ses)
 }
 
 // restarted reports whether the node has a newer session.
-func startedAgain(st *store.State, ses *store.Session) bool {
+func restarted(st *store.State, ses *store.Session) bool {
 	for later := range st.Sessions() {
 		if later.Node == ses.Node && !later.Worker && later.ID > ses.ID {
 			return true
@@ -209,15 +212,15 @@ func startedAgain(st *store.State, ses *store.Session) bool {
 }
 
 // assignAgain redelivers the grants of reattached workers.
-func (r *roster) assignAgain(st *store.State) {
-	for session := range r.again {
+func (r *leaseTracker) assignAgain(st *store.State) {
+	for session := range r.redeliver {
 		r.assignHeld(st, session)
 	}
-	clear(r.again)
+	clear(r.redeliver)
 }
 
 // assignHeld delivers all of a session's leases to its worker.
-func (r *roster) assignHeld(st *store.State, session uint64) {
+func (r *leaseTracker) assignHeld(st *store.State, session uint64) {
 	w := r.workers[session]
 	if w == nil {
 		return
@@ -238,20 +241,20 @@ func (r *roster) assignHeld(st *store.State, session uint64) {
 }
 
 // reserve accounts for a proposed lease.
-func (r *roster) reserve(run store.RunID, look *look) {
-	w := look.worker
-	l := lease{session: w.session, queue: look.queue, tenant: look.tenant, key: look.key, uses: look.crew.uses, urgent: look.class == store.Critical}
-	r.backlog.start(&l, run)
+func (r *leaseTracker) reserve(run store.RunID, input *gateInput) {
+	w := input.worker
+	l := lease{session: w.session, queue: input.queue, tenant: input.tenant, key: input.key, uses: input.group.uses, urgent: input.class == store.Critical}
+	r.limits.start(&l, run)
 	r.leases[run] = l
 	w.count(&l, +1)
-	look.queue.took(w)
-	if look.class == store.Critical && w.kept > 0 {
+	input.queue.advanceTurn(w)
+	if input.class == store.Critical && w.kept > 0 {
 		w.kept-- // it consumed a preempted slot
 	}
 }
 
 // leased records an applied lease's fence and queues its grant for assign.
-func (r *roster) leased(st *store.State, e *store.Event) {
+func (r *leaseTracker) leased(st *store.State, e *store.Event) {
 	l, known := r.leases[e.Run.ID]
 	reserved := known && l.session == e.Session
 	if !reserved { // granted by another leader
@@ -264,11 +267,11 @@ func (r *roster) leased(st *store.State, e *store.Event) {
 		}
 	}
 	l.fence = e.Fence
-	if !reserved || l.trial { // otherwise reserve has accounted for it
-		l.follow(st)
+	if !reserved || l.probe { // otherwise reserve has accounted for it
+		l.syncRates(st)
 	}
 	r.leases[e.Run.ID] = l
-	r.giving(e.Run, st.Meta().Elapsed)
+	r.trackPreemptible(e.Run, st.Meta().Elapsed)
 
 	if !st.Newest(e.Run) { // a later event in the entry ended the lease
 		return
@@ -285,7 +288,7 @@ func (r *roster) leased(st *store.State, e *store.Event) {
 }
 
 // assign delivers the entry's grants.
-func (r *roster) assign() {
+func (r *leaseTracker) assign() {
 	for w, grants := range r.grants {
 		w.Assign(grants)
 	}
@@ -293,20 +296,20 @@ func (r *roster) assign() {
 }
 
 // permitChanged handles a run that yields or reacquires its concurrency permit.
-func (r *roster) placed(e *store.Event) {
+func (r *leaseTracker) permitChanged(e *store.Event) {
 	l, ok := r.leases[e.Run.ID]
 	if !ok || l.fence != e.Fence {
 		return
 	}
-	r.backlog.count(&l, -1)
+	r.limits.count(&l, -1)
 	l.place = e.Run.Place
-	r.backlog.count(&l, +1)
-	l.letGo()
+	r.limits.count(&l, +1)
+	l.unblock()
 	r.leases[e.Run.ID] = l
 }
 
 // ended releases a lease, and notifies the worker if it may have been revoked.
-func (r *roster) ended(e *store.Event) {
+func (r *leaseTracker) ended(e *store.Event) {
 	if l, ok := r.leases[e.Run.ID]; ok && l.fence == e.Fence {
 		r.release(e.Run.ID, l)
 	}
@@ -322,7 +325,7 @@ func (r *roster) ended(e *store.Event) {
 }
 
 // recordDuration updates the task's moving average, weighting the new sample by 0.1.
-func (r *roster) ran(run *store.Run) {
+func (r *leaseTracker) recordDuration(run *store.Run) {
 	if run.Started == 0 {
 		return
 	}
@@ -334,10 +337,10 @@ func (r *roster) ran(run *store.Run) {
 }
 
 // rejected releases the leases that Apply rejected, and returns their runs.
-func (r *roster) refused(st *store.State, l *store.Lease, res *store.Result) (runs []store.RunID) {
+func (r *leaseTracker) rejected(st *store.State, l *store.Lease, res *store.Result) (runs []store.RunID) {
 	if w := r.workers[l.Session]; w != nil && res.Code == store.CodeSessionGone && !w.retired {
 		w.retired = true
-		r.backlog.turned()
+		r.ready.drainChanged()
 	}
 	for i, id := range l.Runs {
 		if res.Code == store.OK && res.Each[i] == store.OK {
@@ -345,7 +348,7 @@ func (r *roster) refused(st *store.State, l *store.Lease, res *store.Result) (ru
 		}
 		if held, ok := r.leases[id]; ok && held.fence == 0 {
 			r.release(id, held)
-			held.follow(st)
+			held.syncRates(st)
 			runs = append(runs, id)
 		}
 	}
@@ -354,7 +357,7 @@ func (r *roster) refused(st *store.State, l *store.Lease, res *store.Result) (ru
 
 // keep restores a lease that [leaseTracker.settle] released for a report that was
 // then rejected.
-func (r *roster) keep(st *store.State, id store.RunID) {
+func (r *leaseTracker) keep(st *store.State, id store.RunID) {
 	run := st.LiveRun(id)
 	if _, known := r.leases[id]; !known && run != nil && run.State == store.Running {
 		r.adopt(st, run, st.Meta().Elapsed)
@@ -363,7 +366,7 @@ func (r *roster) keep(st *store.State, id store.RunID) {
 
 // recallLock notifies a lock's holder that its run was canceled. The lock stays
 // held until the holder releases it.
-func (r *roster) askBack(run *store.Run) {
+func (r *leaseTracker) recallLock(run *store.Run) {
 	if run == nil || run.State != store.Running || run.Spec.Task != store.Locks {
 		return
 	}
@@ -373,10 +376,10 @@ func (r *roster) askBack(run *store.Run) {
 }
 
 // release drops an applied or proposed lease.
-func (r *roster) release(run store.RunID, l lease) {
+func (r *leaseTracker) release(run store.RunID, l lease) {
 	delete(r.leases, run)
-	delete(r.givers, run)
-	r.backlog.end(&l)
+	delete(r.victims, run)
+	r.limits.end(&l)
 	if w := r.workers[l.session]; w != nil {
 		w.count(&l, -1)
 	}
@@ -384,18 +387,18 @@ func (r *roster) release(run store.RunID, l lease) {
 
 // settle optimistically releases the leases of reported attempts, so that the same
 // entry can grant the next runs, and stamps the backoff of failures.
-func (r *roster) settle(st *store.State, c *store.Complete) {
+func (r *leaseTracker) settle(st *store.State, c *store.Complete) {
 	for i := range c.Reports {
 		rep := &c.Reports[i]
 		l, ok := r.leases[rep.Run]
 		if !ok || l.fence != rep.Fence {
 			continue
 		}
-		r.backlog.tried(&l, rep.Outcome)
+		r.limits.recordAttempt(&l, rep.Outcome)
 		r.release(rep.Run, l)
-		if len(r.backlog.canaries) > 0 {
-			if run := st.LiveRun(rep.Run); run != nil && r.backlog.canaries[run.Spec.Task] != nil {
-				r.tested(run, l.session, r.backlog.canaries[run.Spec.Task].fault(rep))
+		if len(r.canaries.byTask) > 0 {
+			if run := st.LiveRun(rep.Run); run != nil && r.canaries.byTask[run.Spec.Task] != nil {
+				r.recordCanaryFailure(run, l.session, r.canaries.byTask[run.Spec.Task].failure(rep))
 			}
 		}
 
@@ -413,7 +416,7 @@ func (r *roster) settle(st *store.State, c *store.Complete) {
 }
 
 // endOrphans revokes the orphaned leases that are due.
-func (r *roster) endOrphans(e *draft) {
+func (r *leaseTracker) endOrphans(e *draftEntry) {
 	left := r.orphans[:0]
 	ended := 0
 	for _, o := range r.orphans {
@@ -430,14 +433,14 @@ func (r *roster) endOrphans(e *draft) {
 	r.orphans = left
 }
 
-func (r *roster) endLease(e *draft, o orphan) {
+func (r *leaseTracker) endLease(e *draftEntry, o orphan) {
 	run := e.st.LiveRun(o.run)
 	if run == nil || run.Fence != o.fence {
 		return
 	}
 	// Do not blame the canary for a worker killed while draining, or for an idle handler.
 	if ses, _ := e.st.Session(o.session); !ses.Stops && run.Place == store.PlaceHeld {
-		r.tested(run, o.session, "its process was lost")
+		r.recordCanaryFailure(run, o.session, "its process was lost")
 	}
 	e.add(store.Command{Kind: store.KindEndLease, EndLease: &store.EndLease{
 		Run: o.run, Fence: o.fence, Reason: store.WorkerLost,
@@ -445,14 +448,14 @@ func (r *roster) endLease(e *draft, o orphan) {
 	}})
 }
 
-func (r *roster) sessionForgotten(session uint64) {
+func (r *leaseTracker) sessionForgotten(session uint64) {
 	delete(r.dead, session)
-	delete(r.gears, session)
+	delete(r.sessions, session)
 	delete(r.silent, session)
 }
 
 // forgetSessions removes ended sessions that have no leases.
-func (r *roster) forgetSessions(e *draft) {
+func (r *leaseTracker) forgetSessions(e *draftEntry) {
 	for id, due := range r.silent {
 		if due <= e.elapsed {
 			r.dead[id] = true
@@ -475,7 +478,7 @@ func (r *roster) forgetSessions(e *draft) {
 }
 
 // next returns the ns until the next revocation, capped at sleep.
-func (r *roster) next(now moment, sleep int64) int64 {
+func (r *leaseTracker) next(now instant, sleep int64) int64 {
 	for _, o := range r.orphans {
 		sleep = min(sleep, o.due-now.elapsed)
 	}

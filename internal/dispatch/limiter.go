@@ -1,122 +1,148 @@
 package dispatch
 
 import (
-	"math"
+	"slices"
+	"strings"
 
+	"github.com/escapement-go/scheduler/engine"
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A blocker keeps run heaps out of their tiers until they may be able to start.
-type holder interface {
-	hold(w *line)
-	letGo()
+// A limiter accounts for concurrency limits, rate limits and circuit breakers.
+type limiter struct {
+	fair *fairShare
+
+	queues          map[string]*queue
+	keys            store.KeyMap[key, *key] // only for queues with per-key limits
+	keysLeft        int                     // size after the last forgetKeys
+	reopenTimers    *engine.Wheel[blocker]  // blockers that open at a known time
+	changedBreakers []*queue                // breaker changes not yet proposed
+	elapsed         int64                   // monotonic, ns
+	slots           uint64                  // [store.State.Slots]
 }
 
-// usage counts the permits and rate budget used by a queue or key. A lease counts
-// from the moment it is proposed.
-type usage struct {
-	places [store.PlaceResuming + 1]int32 // leases by permit state
-	lanes  int32
-	next   int64 // see [store.Rate.Opens]
+func (lim *limiter) reset() {
+	*lim = limiter{fair: lim.fair, queues: make(map[string]*queue), elapsed: lim.elapsed, slots: lim.slots}
 }
 
-// full reports whether limit blocks new starts. Resuming handlers go first.
-func (u *usage) full(limit uint32) bool {
-	return limit > 0 && u.busy() >= int(limit)
+func (lim *limiter) lead(now instant) {
+	lim.reopenTimers = engine.New[blocker](now.elapsed)
+	lim.advance(now.elapsed)
 }
 
-// busy returns the number of leases that hold or are reacquiring a permit.
-func (u *usage) busy() int { return int(u.places[store.PlaceHeld] + u.places[store.PlaceResuming]) }
+// fewKeys is the number of keys below which forgetKeys does nothing.
+const fewKeys = 4096
 
-// freePermits returns the number of unused permits; a limit of 0 is unlimited.
-func room(limit uint32, busy int) int {
-	if limit == 0 {
-		return math.MaxInt
+func (lim *limiter) queue(name string) *queue {
+	q := lim.queues[name]
+	if q == nil {
+		q = &queue{Queue: store.NewQueue(name)}
+		lim.queues[name] = q
 	}
-	return max(int(limit)-busy, 0)
+	return q
 }
 
-// limitExceedsSlots reports whether the workers have too few slots to exceed the
-// limit (see [store.State.Slots]), so that they may prefetch runs. It is false
-// while a Critical run is pending, which prefetching would starve.
-func (q *queue) ample(l *look) bool {
-	return l.class < store.Critical && q.urgent == 0 && q.places[store.PlaceResuming] == 0 && l.slots+uint64(q.critical) <= uint64(q.Limit)
+// key returns the state of a key, creating it if needed, or nil for the empty key.
+func (lim *limiter) key(id store.KeyID) *key {
+	if id.Key == "" {
+		return nil
+	}
+	return lim.keys.At(lim.keys.Hash(id), id)
 }
 
-// executing estimates the number of running handlers, excluding prefetched runs.
-func (q *queue) atWork(slots uint64) int {
-	return int(min(uint64(q.places[store.PlaceHeld]), slots+uint64(q.critical)))
+// forgetKey drops a key's state if it is idle.
+func (lim *limiter) forgetKey(k *key) {
+	if k.idle(lim.elapsed) {
+		lim.keys.Delete(k)
+	}
 }
 
-func (u *usage) unused() bool { return u.lanes == 0 && u.places == [len(u.places)]int32{} }
-
-// queue is the configuration and usage of a queue, as seen by the gates.
-type queue struct {
-	store.Queue
-	usage
-	breaker
-	critical int // leases of class Critical
-	urgent   int // pending Critical runs
-	groups   []*group
-
-	turns map[uint64]float64 // see [queue.turn]; by session
-	last  float64            // turn of the most recently chosen worker
+// forgetKeys sweeps the idle keys that were not dropped with their last lease. It
+// runs only after the number of keys has doubled, which amortizes the scan.
+func (lim *limiter) forgetKeys() {
+	if lim.keys.Len() <= max(2*lim.keysLeft, fewKeys) {
+		return
+	}
+	for _, k := range slices.Collect(lim.keys.All()) {
+		lim.forgetKey(k)
+	}
+	lim.keysLeft = lim.keys.Len()
 }
 
-// mayBlock reports whether the queue has any setting that can block runs.
-func (q *queue) holds() bool { return q.Limit > 0 || q.Rate.N > 0 || q.Paused || q.Breaker.Min > 0 }
-
-// idle reports whether the queue's state can be dropped.
-func (q *queue) idle() bool {
-	return !q.holds() && !q.Keyed() && q.Routing == "" && q.unused()
+// setSlots updates the cluster's slot count, which affects [queue.limitExceedsSlots].
+func (lim *limiter) setSlots(n uint64) {
+	if lim.slots == n {
+		return
+	}
+	lim.slots = n
+	for _, q := range lim.queues {
+		q.unblock()
+	}
+	for _, t := range lim.fair.tenants {
+		t.unblock()
+	}
 }
 
-// group returns the queue's group in t, creating it if needed.
-func (q *queue) group(t *tier) *group {
-	for _, g := range q.groups {
-		if g.tier == t {
-			return g
+// restoreRate loads the stored rate limiter state of a queue, tenant or key.
+func (lim *limiter) restoreRate(r *store.Rated) {
+	switch tenant, is := strings.CutPrefix(r.Key, "\x00"); {
+	case is:
+		lim.fair.tenant(tenant).next = r.Next
+	case strings.Contains(r.Key, "\x00"):
+		id := store.KeyNamed(r.Key)
+		lim.key(id).next = r.Next
+	default:
+		lim.queue(r.Key).next = r.Next
+	}
+}
+
+// forgetIdle drops idle queues and tenants that have no configuration.
+func (lim *limiter) forgetIdle(elapsed int64) {
+	for name, q := range lim.queues {
+		if q.idle() {
+			delete(lim.queues, name)
 		}
 	}
-	g := newGroup(t)
-	q.groups = append(q.groups, g)
-	return g
-}
-
-// block removes w's whole group from its tier.
-func (q *queue) hold(w *line) { w.share.group.hold(true) }
-
-func (q *queue) letGo() {
-	for _, g := range q.groups {
-		g.hold(false)
+	for name, t := range lim.fair.tenants {
+		if t.own == (store.Queue{Name: t.own.Name}) && !t.inherited && t.unused() && t.next <= elapsed {
+			for _, s := range t.shares {
+				delete(s.group.of, t)
+			}
+			delete(lim.fair.tenants, name)
+		}
 	}
 }
 
-// key is the usage of one key in a queue with per-key limits. There may be one per
-// run, so keep it small.
-type key struct {
-	usage
-	loose int32 // runs waiting in keyless lanes; see [queue.laneKeyFor]
-	store.Keyed
-	last  store.RunID // the last run that was leased
-	lines []*line     // blocked by this key
+// keyOf returns the state of r's key, or nil if its queue does not use keys.
+func (lim *limiter) keyOf(r *store.Run) *key {
+	if r.Key == "" {
+		return nil
+	}
+	if !lim.queue(r.Spec.Queue).Keyed() {
+		return nil
+	}
+	return lim.key(r.KeyID())
 }
 
-// idle reports whether the key's state can be dropped.
-func (k *key) idle(elapsed int64) bool { return k.unused() && k.loose == 0 && k.next <= elapsed }
-
-func (k *key) hold(w *line) {
-	w.by = k
-	k.lines = append(k.lines, w)
-	w.seat()
+// block removes w, or its whole queue or tenant, from its tier until the gate reopens.
+func (lim *limiter) block(w *runHeap, l *gateInput, g *gate) {
+	by := g.blocker(w)
+	by.block(w)
+	if g.opens != nil {
+		lim.reopenTimers.Set(g.opens(l), by)
+	}
 }
 
-func (k *key) letGo() {
-	lines := k.lines
-	k.lines = nil
-	for _, w := range lines {
-		w.by = nil
-		w.seat()
+// advance moves the clock forward and unblocks the gates whose time has come.
+func (lim *limiter) advance(elapsed int64) {
+	lim.elapsed = max(lim.elapsed, elapsed)
+	lim.fair.elapsed = lim.elapsed
+	for {
+		by, _, ok := lim.reopenTimers.Pop(elapsed)
+		if !ok {
+			return
+		}
+		by.unblock()
 	}
 }
 
@@ -129,61 +155,61 @@ type lease struct {
 	key     *key // nil if the queue does not use keys
 	place   store.RunPlace
 	uses    []store.Use // worker resources
-	trial   bool        // probe for the queue's tripped circuit breaker
+	probe   bool        // probe for the queue's tripped circuit breaker
 	urgent  bool        // Critical priority
 }
 
 // queues returns the run's queue and its tenant's queue.
-func (l *lease) in() [2]*queue { return [2]*queue{l.queue, &l.tenant.queue} }
+func (l *lease) queues() [2]*queue { return [2]*queue{l.queue, &l.tenant.queue} }
 
 // start charges a proposed lease to its limits and rates.
-func (b *backlog) start(l *lease, run store.RunID) {
-	l.tenant.had += shortRun / l.tenant.weight()
-	b.count(l, +1)
+func (lim *limiter) start(l *lease, run store.RunID) {
+	l.tenant.used += shortRun / l.tenant.weight()
+	lim.count(l, +1)
 	if l.queue.Shut.Pause > 0 {
-		l.trial = true
-		l.queue.Shut = l.queue.Shut.After(b.elapsed)
+		l.probe = true
+		l.queue.Shut = l.queue.Shut.After(lim.elapsed)
 	}
-	for _, q := range l.in() {
-		q.next = q.Rate.After(q.next, b.elapsed)
+	for _, q := range l.queues() {
+		q.next = q.Rate.After(q.next, lim.elapsed)
 	}
 	if l.key != nil {
-		l.key.next = l.queue.KeyRate.After(l.key.next, b.elapsed)
+		l.key.next = l.queue.KeyRate.After(l.key.next, lim.elapsed)
 		l.key.last = run
 	}
 }
 
 // count adds n (+1 or -1) to the permit counts of the lease's queue, tenant and key.
-func (b *backlog) count(l *lease, n int) {
-	b.settle(l.tenant)
-	for _, q := range l.in() {
-		if q.places[l.place] += int32(n); l.urgent {
+func (lim *limiter) count(l *lease, n int) {
+	lim.fair.accrue(l.tenant)
+	for _, q := range l.queues() {
+		if q.permits[l.place] += int32(n); l.urgent {
 			q.critical += n
 		}
 	}
 	if l.key != nil {
-		l.key.places[l.place] += int32(n)
+		l.key.permits[l.place] += int32(n)
 	}
-	if b.contested() {
-		l.tenant.move(b.elapsed)
+	if lim.fair.contested() {
+		l.tenant.reorder(lim.elapsed)
 	}
 }
 
 // end releases a lease, refunding its rate budget if it was never applied.
-func (b *backlog) end(l *lease) {
-	b.count(l, -1)
+func (lim *limiter) end(l *lease) {
+	lim.count(l, -1)
 	if l.fence == 0 {
-		l.stepBack()
+		l.refundRate()
 	}
-	l.letGo()
+	l.unblock()
 	if l.key != nil && l.fence != 0 {
-		b.forgetKey(l.key)
+		lim.forgetKey(l.key)
 	}
 }
 
 // refundRate returns one start to the rate limits.
-func (l *lease) stepBack() {
-	for _, q := range l.in() {
+func (l *lease) refundRate() {
+	for _, q := range l.queues() {
 		q.next = q.Rate.Undo(q.next)
 	}
 	if l.key != nil {
@@ -194,29 +220,29 @@ func (l *lease) stepBack() {
 // startReturned refunds the rate budget of a run that did not use its start. This
 // happens when the run is requeued, not when it is reported, so that another run
 // cannot take the refund first.
-func (b *backlog) startReturned(st *store.State, r *store.Run) {
-	l := lease{queue: b.queue(r.Spec.Queue), tenant: b.tenant(r.Spec.Tenant), key: b.keyOf(r)}
-	l.stepBack()
-	l.follow(st) // the refund may have expired, or the entry may contain other starts
-	l.letGo()
+func (lim *limiter) startReturned(st *store.State, r *store.Run) {
+	l := lease{queue: lim.queue(r.Spec.Queue), tenant: lim.fair.tenant(r.Spec.Tenant), key: lim.keyOf(r)}
+	l.refundRate()
+	l.syncRates(st) // the refund may have expired, or the entry may contain other starts
+	l.unblock()
 }
 
 // unblock reconsiders the runs blocked by the lease's queue, tenant and key.
-func (l *lease) letGo() {
-	l.queue.letGo()
-	l.tenant.letGo()
+func (l *lease) unblock() {
+	l.queue.unblock()
+	l.tenant.unblock()
 	if l.key != nil {
-		l.key.letGo()
+		l.key.unblock()
 	}
 }
 
 // syncRates catches up with the rate limiter state in st, which includes other
 // leaders' leases.
-func (l *lease) follow(st *store.State) {
-	if l.trial {
+func (l *lease) syncRates(st *store.State) {
+	if l.probe {
 		l.queue.Shut = st.Queue(l.queue.Name).Shut
 	}
-	for _, q := range l.in() {
+	for _, q := range l.queues() {
 		if q.Rate.N > 0 {
 			q.next = max(q.next, st.NextStart(store.KeyID{Queue: q.Name}))
 		}

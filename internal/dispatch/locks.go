@@ -8,13 +8,13 @@ import (
 )
 
 // strayLocks reports whether a lock request may belong to a process that is gone.
-func (b *backlog) strayLocks() bool {
-	q := b.queues[store.Locks]
+func (b *readyQueue) strayLocks() bool {
+	q := b.limits.queues[store.Locks]
 	return b.strays && q != nil && q.lanes > 0
 }
 
 // dropLocks cancels the lock requests of ended sessions, which no worker could execute.
-func (b *backlog) dropLocks(e *draft) {
+func (b *readyQueue) dropLocks(e *draftEntry) {
 	stray := b.strayLocks()
 	if b.strays = false; !stray {
 		return
@@ -22,19 +22,19 @@ func (b *backlog) dropLocks(e *draft) {
 
 	var gone []store.RunID
 	for at, l := range b.lanes {
-		if at.queue != store.Locks || at.wants == nil || len(l.crew.workers) > 0 {
+		if at.queue != store.Locks || at.requires == nil || len(l.group.workers) > 0 {
 			continue
 		}
-		own := slices.IndexFunc(at.wants.labels, func(l store.Pair) bool { return l.Key == store.SessionLabel })
+		own := slices.IndexFunc(at.requires.labels, func(l store.Pair) bool { return l.Key == store.SessionLabel })
 		if own < 0 {
 			continue // an application run in the lock queue
 		}
-		session, err := strconv.ParseUint(at.wants.labels[own].Value, 10, 64)
+		session, err := strconv.ParseUint(at.requires.labels[own].Value, 10, 64)
 		if ses, ok := e.st.Session(session); err == nil && ok && !ses.Ended {
 			continue // disconnected, but may reconnect
 		}
-		for c := range l.lines {
-			for _, waits := range l.lines[c].heap {
+		for c := range l.heaps {
+			for _, waits := range l.heaps[c].entries {
 				gone = append(gone, waits.id)
 			}
 		}

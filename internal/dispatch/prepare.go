@@ -16,58 +16,58 @@ func (d *Dispatcher) Prepare(b *store.Batch, st *store.State) {
 		return
 	}
 
-	e := &draft{moment: moment{b.Wall, b.Elapsed}, b: b, st: st}
-	d.backlog.rouse(e.elapsed)
-	d.backlog.forgetWants()
-	d.backlog.forgetKeys()
+	e := &draftEntry{instant: instant{b.Wall, b.Elapsed}, b: b, st: st}
+	d.limits.advance(e.elapsed)
+	d.ready.pruneRequirements()
+	d.limits.forgetKeys()
 	calls := b.Commands
 	for i := range calls {
 		d.stamp(e, &calls[i])
 	}
-	d.backlog.sayShut(e)
-	d.roster.assignAgain(st)
-	e.setFree(calls)
+	d.limits.proposeBreakers(e)
+	d.tracker.assignAgain(st)
+	e.addUnblocked(calls)
 
-	if d.agenda.followClock(e) {
-		d.armRuns(st, e.moment, func(r *store.Run) bool { return r.Clock == store.Wall })
+	if d.timers.followClock(e) {
+		d.armRuns(st, e.instant, func(r *store.Run) bool { return r.Clock == store.Wall })
 	}
-	d.agenda.recountAll(e)
-	d.agenda.askAgain(e)
-	d.roster.endOrphans(e)
-	d.agenda.decide(e)
-	d.backlog.dropLocks(e)
+	d.timers.recomputeAll(e)
+	d.timers.retryQueries(e)
+	d.tracker.endOrphans(e)
+	d.timers.decide(e)
+	d.ready.dropLocks(e)
 	if st.Cutting() { // each entry cancels a bounded number of steps, so force one
 		e.add(store.Command{Kind: store.KindExpire, Expire: new(store.Expire)})
 	}
 
-	d.backlog.sayCanaries(e)
+	d.canaries.propose(e)
 	d.grant(e, calls)
 	d.preempt(e)
-	d.backlog.save(e.moment)
-	if d.history.due(e.elapsed) {
+	d.ready.updateReservation(e.instant)
+	if d.pruner.due(e.elapsed) {
 		d.prune(e)
 	}
-	d.nudge() // Applied is not called for an empty batch
+	d.wakeIfDueLocked() // Applied is not called for an empty batch
 }
 
 // stamp fills in the fields of a command that the leader determines.
-func (d *Dispatcher) stamp(e *draft, c *store.Command) {
+func (d *Dispatcher) stamp(e *draftEntry, c *store.Command) {
 	switch {
 	case c.Complete != nil:
-		d.roster.settle(e.st, c.Complete)
+		d.tracker.settle(e.st, c.Complete)
 	case c.Schedule != nil:
-		d.agenda.triggers.stamp(e, c.Schedule)
+		d.timers.triggers.stamp(e, c.Schedule)
 	case c.RunNow != nil:
-		c.RunNow.Limit = blindLimit // another call in the entry may create the schedule
+		c.RunNow.Limit = fallbackTimeout // another call in the entry may create the schedule
 		if sc := e.st.Schedule(c.RunNow.Schedule); sc != nil {
-			c.RunNow.Limit = d.agenda.triggers.limit(e, sc, 0)
+			c.RunNow.Limit = d.timers.triggers.limit(e, sc, 0)
 		}
 	}
 }
 
 // addUnblocked records the runs that the entry's reports unblock. Leasing them in
 // the same entry makes a workflow advance one step per log entry.
-func (e *draft) setFree(calls []store.Command) {
+func (e *draftEntry) addUnblocked(calls []store.Command) {
 	for r := range e.st.SetFree(reports(calls)) {
 		switch {
 		case e.st.PausedBy(r) != nil:
@@ -97,8 +97,8 @@ func reports(calls []store.Command) iter.Seq[*store.Report] {
 }
 
 // prune drops expired history, ended sessions without leases, and idle queues.
-func (d *Dispatcher) prune(e *draft) {
-	d.backlog.forgetIdle(e.elapsed)
-	d.history.prune(e, d.agenda.leap != nil)
-	d.roster.forgetSessions(e)
+func (d *Dispatcher) prune(e *draftEntry) {
+	d.limits.forgetIdle(e.elapsed)
+	d.pruner.prune(e, d.timers.leap != nil)
+	d.tracker.forgetSessions(e)
 }

@@ -7,28 +7,28 @@ import (
 )
 
 // A QueryKind selects the result of a [Query].
-type QuestionKind uint8
+type QueryKind uint8
 
 // Query kinds are sent between nodes and must not be renumbered.
 const (
-	AskTick   QuestionKind = 1 + iota // outcomes of the ticks from the armed one up to Now
-	AskStarts                         // the first ticks of the first waiting start
-	AskNext                           // the first tick after Now
+	QueryTick   QueryKind = 1 + iota // outcomes of the ticks from the armed one up to Now
+	QueryStarts                      // the first ticks of the first waiting start
+	QueryNext                        // the first tick after Now
 
-	lastKind = AskNext
+	lastKind = QueryNext
 )
 
 // A Query is an immutable request to evaluate a schedule's custom trigger.
-type Question struct {
-	Kind QuestionKind
+type Query struct {
+	Kind QueryKind
 	// Schedule holds only the relevant fields, with named calendars resolved.
 	Schedule *store.Schedule
 	Now      int64 // ns wall
-	Fell     bool  // for QueryTick: a calendar now excludes the armed tick
+	Excluded bool  // for QueryTick: a calendar now excludes the armed tick
 }
 
 // A QueryResult is the result of a [Query].
-type Answer struct {
+type QueryResult struct {
 	// Tick is the command for the due ticks, without a run ID, or nil if none is due.
 	Tick *store.TickCommand
 	// Next is the tick after the armed one, or the one after Now; 0 if there is none.
@@ -44,35 +44,35 @@ const maxListed = 256
 // Evaluate computes the result using rule. It normally calls the trigger a few
 // times; after an outage about a hundred times, plus once per catch-up tick if
 // their number is limited.
-func (q *Question) Answer(rule Rule) Answer {
+func (q *Query) Evaluate(rule Rule) QueryResult {
 	sc := q.Schedule
-	w := &walker{Rule: rule, known: make(map[int64]int64)}
+	w := &cachedRule{Rule: rule, known: make(map[int64]int64)}
 	switch {
-	case q.Kind == AskStarts:
+	case q.Kind == QueryStarts:
 		return w.list(sc.Waiting[0])
-	case q.Kind != AskTick:
-		return Answer{Next: nextUndecided(w, sc, q.Now)}
+	case q.Kind != QueryTick:
+		return QueryResult{Next: nextUndecided(w, sc, q.Now)}
 	case q.Now < sc.Next:
-		return Answer{Next: nextUndecided(w, sc, sc.Next)}
+		return QueryResult{Next: nextUndecided(w, sc, sc.Next)}
 	default:
-		t, next := decision(w, sc, q.Now, q.Fell)
-		return Answer{Tick: t, Next: next}
+		t, next := decision(w, sc, q.Now, q.Excluded)
+		return QueryResult{Tick: t, Next: next}
 	}
 }
 
 // Valid reports whether the query is well formed.
-func (q *Question) Valid() bool {
-	return q.Kind >= AskTick && q.Kind <= AskNext && (q.Kind != AskStarts || len(q.Schedule.Waiting) > 0)
+func (q *Query) Valid() bool {
+	return q.Kind >= QueryTick && q.Kind <= QueryNext && (q.Kind != QueryStarts || len(q.Schedule.Waiting) > 0)
 }
 
 // NewQuery returns a query for sc.
-func NewQuestion(st *store.State, sc *store.Schedule, kind QuestionKind, now int64) *Question {
-	q := &Question{Kind: kind, Now: now, Schedule: &store.Schedule{
+func NewQuery(st *store.State, sc *store.Schedule, kind QueryKind, now int64) *Query {
+	q := &Query{Kind: kind, Now: now, Schedule: &store.Schedule{
 		ID: sc.ID, Number: sc.Number, Version: sc.Version, Trigger: sc.Trigger, Spec: sc.Spec, CatchUp: sc.CatchUp, MaxAge: sc.MaxAge,
 		MaxCount: sc.MaxCount, Next: sc.Next, Decided: sc.Decided, Pause: sc.Pause,
 	}}
 	t := &q.Schedule.Trigger
-	if kind == AskStarts {
+	if kind == QueryStarts {
 		q.Schedule.Waiting = sc.Waiting[:1:1]
 		*t = *sc.TriggerOf(&sc.Waiting[0])
 	}
@@ -89,16 +89,16 @@ func NewQuestion(st *store.State, sc *store.Schedule, kind QuestionKind, now int
 }
 
 // tickPair is a Rule consisting of an armed tick and its successor.
-type known struct{ armed, next int64 }
+type tickPair struct{ armed, next int64 }
 
-func (k known) Next(after int64) int64 {
+func (k tickPair) Next(after int64) int64 {
 	if after < k.armed {
 		return k.armed
 	}
 	return k.next
 }
 
-func (k known) Last(armed, at int64) int64 {
+func (k tickPair) Last(armed, at int64) int64 {
 	if k.next != 0 && k.next <= at {
 		return k.next
 	}
@@ -106,9 +106,9 @@ func (k known) Last(armed, at int64) int64 {
 }
 
 // tickList is a Rule backed by a sorted list.
-type listed []int64
+type tickList []int64
 
-func (l listed) Next(after int64) int64 {
+func (l tickList) Next(after int64) int64 {
 	if at, _ := slices.BinarySearch(l, after+1); at < len(l) {
 		return l[at]
 	}
@@ -116,10 +116,10 @@ func (l listed) Next(after int64) int64 {
 }
 
 // Last is never called.
-func (listed) Last(armed, _ int64) int64 { return armed }
+func (tickList) Last(armed, _ int64) int64 { return armed }
 
 // cachedRule minimizes calls to a custom trigger.
-type walker struct {
+type cachedRule struct {
 	Rule
 	known map[int64]int64
 }
@@ -127,7 +127,7 @@ type walker struct {
 // maxKnown limits the size of the cache.
 const maxKnown = 1 << 16
 
-func (w *walker) Next(after int64) int64 {
+func (w *cachedRule) Next(after int64) int64 {
 	next, ok := w.known[after]
 	if !ok {
 		if next = w.Rule.Next(after); len(w.known) < maxKnown {
@@ -138,7 +138,7 @@ func (w *walker) Next(after int64) int64 {
 }
 
 // Last tries a short linear scan first, since usually few ticks were missed.
-func (w *walker) Last(armed, at int64) int64 {
+func (w *cachedRule) Last(armed, at int64) int64 {
 	for range 16 {
 		next := w.Next(armed)
 		if next == 0 || next > at {
@@ -150,8 +150,8 @@ func (w *walker) Last(armed, at int64) int64 {
 }
 
 // list returns the first ticks of a waiting start.
-func (w *walker) list(wait store.Wait) Answer {
-	var a Answer
+func (w *cachedRule) list(wait store.Wait) QueryResult {
+	var a QueryResult
 	for at := wait.From; at != 0 && at <= wait.To; at = w.Next(at) {
 		if len(a.Ticks) == maxListed {
 			a.Rest = true
@@ -164,7 +164,7 @@ func (w *walker) list(wait store.Wait) Answer {
 
 // nthBefore is like the function nthBefore, but scans forward over a window that
 // doubles until it contains n ticks.
-func (w *walker) nthBefore(armed, last, first int64, n int) int64 {
+func (w *cachedRule) nthBefore(armed, last, first int64, n int) int64 {
 	before := w.Last(armed, last-1)
 	if before >= last {
 		return last

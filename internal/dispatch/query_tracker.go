@@ -15,28 +15,28 @@ import (
 // dispatcher never calls one. It sends a [Query] as soon as a tick is armed and
 // receives the result through [Dispatcher.Deliver]. A missing result delays only
 // its own schedule, and a failed query is retried with backoff.
-type questions struct {
-	cfg   *Config
-	asked map[askKey]*ask
-	again int64 // earliest retry, elapsed ns
+type queryTracker struct {
+	cfg     *Config
+	pending map[queryKey]*pendingQuery
+	retryAt int64 // earliest retry, elapsed ns
 }
 
-type askKey struct {
+type queryKey struct {
 	number uint64 // schedule number
-	kind   QuestionKind
+	kind   QueryKind
 }
 
 // A pendingQuery is a query with its result and retry state.
-type ask struct {
-	question *Question
-	answer   *Answer // nil until delivered
-	late     bool    // a decision is blocked on the result
-	outdated bool    // any result must be discarded
-	healed   bool    // the result followed a failure
+type pendingQuery struct {
+	query     *Query
+	result    *QueryResult // nil until delivered
+	awaited   bool         // a decision is blocked on the result
+	outdated  bool         // any result must be discarded
+	recovered bool         // the result followed a failure
 
 	failures int
 	failed   int64 // first consecutive failure, elapsed ns
-	again    int64 // retry time, elapsed ns; 0 while in flight
+	retryAt  int64 // retry time, elapsed ns; 0 while in flight
 	err      error
 }
 
@@ -46,25 +46,27 @@ var ErrSlow = errors.New("it has not answered in time")
 // Backoff for failed queries. The cap is lower after [ErrSlow], since the result
 // may be ready soon.
 const (
-	askFirst = time.Second
-	askMost  = 30 * time.Second
-	slowMost = 4 * time.Second
+	minQueryBackoff = time.Second
+	maxQueryBackoff = 30 * time.Second
+	maxSlowBackoff  = 4 * time.Second
 )
 
-func (q *questions) get(number uint64, kind QuestionKind) *ask { return q.asked[askKey{number, kind}] }
+func (q *queryTracker) get(number uint64, kind QueryKind) *pendingQuery {
+	return q.pending[queryKey{number, kind}]
+}
 
-func (q *questions) drop(number uint64, kind QuestionKind) { delete(q.asked, askKey{number, kind}) }
+func (q *queryTracker) drop(number uint64, kind QueryKind) { delete(q.pending, queryKey{number, kind}) }
 
 // forget drops all queries for a schedule.
-func (q *questions) forget(number uint64) {
-	for kind := AskTick; kind <= lastKind; kind++ {
+func (q *queryTracker) forget(number uint64) {
+	for kind := QueryTick; kind <= lastKind; kind++ {
 		q.drop(number, kind)
 	}
 }
 
 // invalidate marks a schedule's queries to be resent when next needed.
-func (q *questions) outdate(number uint64) {
-	for kind := AskTick; kind <= lastKind; kind++ {
+func (q *queryTracker) invalidate(number uint64) {
+	for kind := QueryTick; kind <= lastKind; kind++ {
 		if a := q.get(number, kind); a != nil {
 			a.outdated = true
 		}
@@ -72,20 +74,20 @@ func (q *questions) outdate(number uint64) {
 }
 
 // retryNow cancels all backoff, because a node that just joined may have the trigger.
-func (q *questions) hurry() {
-	for _, a := range q.asked {
-		if a.again != 0 {
-			a.again, q.again = 1, 0
+func (q *queryTracker) retryNow() {
+	for _, a := range q.pending {
+		if a.retryAt != 0 {
+			a.retryAt, q.retryAt = 1, 0
 		}
 	}
 }
 
 // deliver records a query's result or error, and reports whether a decision is
 // waiting for it.
-func (q *questions) told(question *Question, answer *Answer, err error, slow bool) (awaited bool) {
-	sc := question.Schedule
-	a := q.get(sc.Number, question.Kind)
-	if a == nil || a.question != question {
+func (q *queryTracker) deliver(query *Query, result *QueryResult, err error, slow bool) (awaited bool) {
+	sc := query.Schedule
+	a := q.get(sc.Number, query.Kind)
+	if a == nil || a.query != query {
 		return false // superseded
 	}
 	if err != nil {
@@ -96,136 +98,136 @@ func (q *questions) told(question *Question, answer *Answer, err error, slow boo
 	if a.failures > 0 {
 		q.cfg.Logger.Info("trigger answers again", keySchedule, sc.ID, keyTrigger, sc.Trigger.Name)
 	}
-	a.answer, a.healed, a.failures, a.err = answer, a.failures > 0, 0, nil
-	awaited, a.late = a.late, false
+	a.result, a.recovered, a.failures, a.err = result, a.failures > 0, 0, nil
+	awaited, a.awaited = a.awaited, false
 	return awaited
 }
 
 // failed records a failure and schedules the retry.
-func (q *questions) failed(a *ask, err error, slow bool) {
+func (q *queryTracker) failed(a *pendingQuery, err error, slow bool) {
 	elapsed := q.cfg.now().elapsed
 	if a.failures == 0 {
 		a.failed = elapsed
-		sc := a.question.Schedule
+		sc := a.query.Schedule
 		q.cfg.Logger.Error("trigger does not answer, its schedule waits", keySchedule, sc.ID, keyTrigger, sc.Trigger.Name, keyError, err)
 	}
 	a.err = err
 
-	most := askMost
+	most := maxQueryBackoff
 	if slow {
-		most = slowMost
+		most = maxSlowBackoff
 	}
-	a.again = elapsed + int64(min(askFirst<<min(a.failures, 10), most))
+	a.retryAt = elapsed + int64(min(minQueryBackoff<<min(a.failures, 10), most))
 	a.failures++
-	q.again = min(q.again, a.again)
+	q.retryAt = min(q.retryAt, a.retryAt)
 }
 
 // matches reports whether the query is still valid for sc.
-func (a *ask) about(sc *store.Schedule) bool {
-	was := a.question.Schedule
+func (a *pendingQuery) matches(sc *store.Schedule) bool {
+	was := a.query.Schedule
 	switch {
 	case a.outdated || was.Version != sc.Version:
 		return false
-	case a.question.Kind != AskStarts:
+	case a.query.Kind != QueryStarts:
 		return was.Next == sc.Next && was.Pause == sc.Pause && slices.Equal(was.Decided, sc.Decided)
-	case a.answer == nil:
+	case a.result == nil:
 		return was.Waiting[0] == sc.Waiting[0]
 	}
 
 	// The list is valid while it has enough ticks for the next start.
 	w := sc.Waiting[0]
-	at, found := slices.BinarySearch(a.answer.Ticks, w.From)
-	return found && was.Waiting[0].To == w.To && was.Waiting[0].Since == w.Since && (!a.answer.Rest || len(a.answer.Ticks)-at > maxStarts)
+	at, found := slices.BinarySearch(a.result.Ticks, w.From)
+	return found && was.Waiting[0].To == w.To && was.Waiting[0].Since == w.Since && (!a.result.Rest || len(a.result.Ticks)-at > maxStarts)
 }
 
 // query returns the result of a query for sc, or nil if it has not arrived. It
 // sends the query if necessary.
-func (a *agenda) ask(st *store.State, sc *store.Schedule, kind QuestionKind) *Answer {
-	asked := a.questions.get(sc.Number, kind)
-	if asked == nil || !asked.about(sc) {
-		again := new(ask)
-		if asked != nil && asked.question.Schedule.Version == sc.Version { // carry over the failure state
+func (a *timerQueue) query(st *store.State, sc *store.Schedule, kind QueryKind) *QueryResult {
+	asked := a.queries.get(sc.Number, kind)
+	if asked == nil || !asked.matches(sc) {
+		again := new(pendingQuery)
+		if asked != nil && asked.query.Schedule.Version == sc.Version { // carry over the failure state
 			again.failures, again.failed, again.err = asked.failures, asked.failed, asked.err
-			again.late = asked.late && asked.question.Schedule.Next == sc.Next
+			again.awaited = asked.awaited && asked.query.Schedule.Next == sc.Next
 		}
 		asked = again
-		a.questions.asked[askKey{sc.Number, kind}] = asked
-		a.roll.name(sc.Number, sc.ID)
-		a.pose(st, sc, kind, asked)
+		a.queries.pending[queryKey{sc.Number, kind}] = asked
+		a.schedules.setID(sc.Number, sc.ID)
+		a.sendQuery(st, sc, kind, asked)
 	}
-	return asked.answer
+	return asked.result
 }
 
 // await is like query, and also resumes the blocked decision when the result arrives.
-func (a *agenda) await(st *store.State, sc *store.Schedule, kind QuestionKind) *Answer {
-	answer := a.ask(st, sc, kind)
-	a.questions.get(sc.Number, kind).late = answer == nil
-	return answer
+func (a *timerQueue) await(st *store.State, sc *store.Schedule, kind QueryKind) *QueryResult {
+	result := a.query(st, sc, kind)
+	a.queries.get(sc.Number, kind).awaited = result == nil
+	return result
 }
 
-func (a *agenda) pose(st *store.State, sc *store.Schedule, kind QuestionKind, asked *ask) {
-	asked.question = NewQuestion(st, sc, kind, a.cfg.now().wall)
-	asked.question.Fell = kind == AskTick && a.triggers.fellAway(st, sc)
-	asked.answer, asked.again, asked.outdated = nil, 0, false
-	a.cfg.Ask(asked.question)
+func (a *timerQueue) sendQuery(st *store.State, sc *store.Schedule, kind QueryKind, asked *pendingQuery) {
+	asked.query = NewQuery(st, sc, kind, a.cfg.now().wall)
+	asked.query.Excluded = kind == QueryTick && a.triggers.excluded(st, sc)
+	asked.result, asked.retryAt, asked.outdated = nil, 0, false
+	a.cfg.Ask(asked.query)
 }
 
 // Deliver supplies the result or error of a query sent through [Config].Query. It
 // is safe for concurrent use and ignores superseded queries.
-func (d *Dispatcher) Told(q *Question, answer Answer, err error) {
+func (d *Dispatcher) Deliver(q *Query, result QueryResult, err error) {
 	slow := errors.Is(err, ErrSlow) // outside the lock: err may run application code
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.agenda.questions.told(q, &answer, err, slow) {
-		d.agenda.goOn(q)
+	if d.timers.queries.deliver(q, &result, err, slow) {
+		d.timers.resume(q)
 	}
 	d.wakeUp()
 }
 
 // resume requeues the decision that was waiting for q.
-func (a *agenda) goOn(q *Question) {
+func (a *timerQueue) resume(q *Query) {
 	sc := q.Schedule
 	switch q.Kind {
-	case AskTick:
+	case QueryTick:
 		a.held = append(a.held, heldTick{store.Wall, sc.Next, sc.ID})
-	case AskStarts:
+	case QueryStarts:
 		if at, armed := a.waits[sc.Number]; armed && at != deciding {
-			a.timers[store.Elapsed].Set(at, scheduleTimer(sc.Number, startDue))
+			a.wheels[store.Elapsed].Set(at, scheduleTimer(sc.Number, startDue))
 		}
-	case AskNext:
-		a.recounts = append(a.recounts, sc.Number)
+	case QueryNext:
+		a.toRecompute = append(a.toRecompute, sc.Number)
 	}
 }
 
 // retryQueries resends the failed queries whose backoff has elapsed.
-func (a *agenda) askAgain(e *draft) {
-	q := &a.questions
-	if e.elapsed < q.again {
+func (a *timerQueue) retryQueries(e *draftEntry) {
+	q := &a.queries
+	if e.elapsed < q.retryAt {
 		return
 	}
 
-	q.again = math.MaxInt64
-	for key, asked := range q.asked {
+	q.retryAt = math.MaxInt64
+	for key, asked := range q.pending {
 		switch {
-		case asked.again == 0:
+		case asked.retryAt == 0:
 			continue
-		case asked.again > e.elapsed:
-			q.again = min(q.again, asked.again)
+		case asked.retryAt > e.elapsed:
+			q.retryAt = min(q.retryAt, asked.retryAt)
 			continue
 		}
-		if sc := e.st.Schedule(a.roll.id(key.number)); sc != nil && sc.Number == key.number && wanted(sc, key.kind) {
-			a.pose(e.st, sc, key.kind, asked)
+		if sc := e.st.Schedule(a.schedules.id(key.number)); sc != nil && sc.Number == key.number && queryNeeded(sc, key.kind) {
+			a.sendQuery(e.st, sc, key.kind, asked)
 		} else {
-			delete(q.asked, key)
+			delete(q.pending, key)
 		}
 	}
 }
 
-func wanted(sc *store.Schedule, kind QuestionKind) bool {
+func queryNeeded(sc *store.Schedule, kind QueryKind) bool {
 	switch kind {
-	case AskTick:
+	case QueryTick:
 		return !sc.Paused && sc.Next != 0
-	case AskStarts:
+	case QueryStarts:
 		return !sc.Paused && len(sc.Waiting) > 0
 	default:
 		return true
@@ -233,7 +235,7 @@ func wanted(sc *store.Schedule, kind QuestionKind) bool {
 }
 
 // A StalledSchedule is a schedule blocked by its failing custom trigger.
-type Unanswered struct {
+type StalledSchedule struct {
 	Schedule string
 	Trigger  string
 	Err      error
@@ -242,20 +244,20 @@ type Unanswered struct {
 
 // StalledSchedules returns the stalled schedules in no particular order, each with
 // its longest-failing query.
-func (d *Dispatcher) Unanswered() []Unanswered {
+func (d *Dispatcher) Unanswered() []StalledSchedule {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	oldest := make(map[uint64]*ask)
-	for key, a := range d.agenda.questions.asked {
+	oldest := make(map[uint64]*pendingQuery)
+	for key, a := range d.timers.queries.pending {
 		if was := oldest[key.number]; a.err != nil && (was == nil || a.failed < was.failed) {
 			oldest[key.number] = a
 		}
 	}
 
 	elapsed := d.cfg.now().elapsed
-	list := make([]Unanswered, 0, len(oldest))
+	list := make([]StalledSchedule, 0, len(oldest))
 	for _, a := range oldest {
-		list = append(list, Unanswered{a.question.Schedule.ID, a.question.Schedule.Trigger.Name, a.err, time.Duration(elapsed - a.failed)})
+		list = append(list, StalledSchedule{a.query.Schedule.ID, a.query.Schedule.Trigger.Name, a.err, time.Duration(elapsed - a.failed)})
 	}
 	return list
 }

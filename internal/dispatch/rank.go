@@ -6,47 +6,47 @@ import "container/heap"
 // They are ordered by tenant usage, then by due time. Blocked runs are left out;
 // see [blocker].
 type tier struct {
-	groups ranking[*group]
-	held   ranking[*group] // blocked by their queue
-	free   *group          // shared by all queues that cannot block
+	groups ranking[*queueGroup]
+	held   ranking[*queueGroup] // blocked by their queue
+	free   *queueGroup          // shared by all queues that cannot block
 }
 
 // A queueGroup holds a tier's runs from one queue that can block, or from all that cannot.
-type group struct {
-	ranked
+type queueGroup struct {
+	heapPosition
 	tier   *tier
-	shares ranking[*share]
-	of     map[*tenant]*share
+	shares ranking[*tenantShare]
+	of     map[*tenant]*tenantShare
 }
 
 // A tenantShare holds one tenant's runs in a queueGroup.
-type share struct {
-	ranked
-	group  *group
+type tenantShare struct {
+	heapPosition
+	group  *queueGroup
 	tenant *tenant
-	lines  ranking[*line]
+	heaps  ranking[*runHeap]
 }
 
 // heapPosition is an element's position in a ranking.
-type ranked struct {
+type heapPosition struct {
 	at   int // -1 if absent
 	held bool
 }
 
-func (r *ranked) place() *ranked { return r }
+func (r *heapPosition) place() *heapPosition { return r }
 
-func (w *line) head() *entry    { return &w.heap[0] }
-func (w *line) owner() *tenant  { return w.lane.tenant }
-func (s *share) head() *entry   { return s.lines[0].head() }
-func (s *share) owner() *tenant { return s.tenant }
-func (g *group) head() *entry   { return g.shares[0].head() }
-func (g *group) owner() *tenant { return g.shares[0].tenant }
+func (w *runHeap) head() *entry       { return &w.entries[0] }
+func (w *runHeap) owner() *tenant     { return w.lane.tenant }
+func (s *tenantShare) head() *entry   { return s.heaps[0].head() }
+func (s *tenantShare) owner() *tenant { return s.tenant }
+func (g *queueGroup) head() *entry    { return g.shares[0].head() }
+func (g *queueGroup) owner() *tenant  { return g.shares[0].tenant }
 
 // A ranking is a heap ordered by tenant usage, then by earliest run.
 type ranking[T interface {
 	head() *entry
 	owner() *tenant
-	place() *ranked
+	place() *heapPosition
 }] []T
 
 func (r ranking[T]) Len() int { return len(r) }
@@ -94,36 +94,36 @@ func (r *ranking[T]) put(t T, in bool) {
 }
 
 // reposition restores the order of the enclosing heaps after w's head or blocker changed.
-func (w *line) seat() {
+func (w *runHeap) reposition() {
 	to := w.share
-	if len(w.heap) > 0 {
-		to = w.home()
+	if len(w.entries) > 0 {
+		to = w.findShare()
 	}
 	if to == nil {
 		return
 	}
 
 	if from := w.share; from != nil && from != to {
-		from.lines.put(w, false)
-		from.seat()
+		from.heaps.put(w, false)
+		from.reposition()
 	}
 	w.share = to
-	to.lines.put(w, len(w.heap) > 0 && w.by == nil)
-	to.seat()
+	to.heaps.put(w, len(w.entries) > 0 && w.blockedBy == nil)
+	to.reposition()
 }
 
-func (s *share) seat() {
+func (s *tenantShare) reposition() {
 	if s.tenant.Paused { // block eagerly, so that [fairShare.minUsage] ignores it
 		s.held, s.tenant.holding = true, true
 	}
-	s.group.shares.put(s, len(s.lines) > 0 && !s.held)
-	s.group.seat()
+	s.group.shares.put(s, len(s.heaps) > 0 && !s.held)
+	s.group.reposition()
 }
 
-func (g *group) seat() { g.among().put(g, len(g.shares) > 0) }
+func (g *queueGroup) reposition() { g.parent().put(g, len(g.shares) > 0) }
 
 // parent returns the ranking that contains the group.
-func (g *group) among() *ranking[*group] {
+func (g *queueGroup) parent() *ranking[*queueGroup] {
 	if g.held {
 		return &g.tier.held
 	}
@@ -131,19 +131,19 @@ func (g *group) among() *ranking[*group] {
 }
 
 // block moves the group to or from the tier's blocked ranking.
-func (g *group) hold(held bool) {
+func (g *queueGroup) block(held bool) {
 	if g.held != held {
-		g.among().put(g, false)
+		g.parent().put(g, false)
 		g.held = held
-		g.seat()
+		g.reposition()
 	}
 }
 
 // findShare returns the share that w belongs in, creating it if needed.
-func (w *line) home() *share {
-	t := w.lane.crew.tier(w)
+func (w *runHeap) findShare() *tenantShare {
+	t := w.lane.group.tier(w)
 	g := t.free
-	if w.lane.queue.holds() {
+	if w.lane.queue.mayBlock() {
 		g = w.lane.queue.group(t)
 	} else if g == nil {
 		g = newGroup(t)
@@ -155,13 +155,13 @@ func (w *line) home() *share {
 
 	s := g.of[w.lane.tenant]
 	if s == nil {
-		s = &share{ranked: ranked{at: -1}, group: g, tenant: w.lane.tenant}
+		s = &tenantShare{heapPosition: heapPosition{at: -1}, group: g, tenant: w.lane.tenant}
 		g.of[s.tenant] = s
 		s.tenant.shares = append(s.tenant.shares, s)
 	}
 	return s
 }
 
-func newGroup(t *tier) *group {
-	return &group{ranked: ranked{at: -1}, tier: t, of: make(map[*tenant]*share)}
+func newGroup(t *tier) *queueGroup {
+	return &queueGroup{heapPosition: heapPosition{at: -1}, tier: t, of: make(map[*tenant]*tenantShare)}
 }

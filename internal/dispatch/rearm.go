@@ -19,7 +19,7 @@ func stepped(offset, seen int64) bool { return offset < seen-stepBack || offset 
 // followClock handles a wall clock step. After a forward step, skipped timers are
 // simply due. After a backward step, undecided ticks are recomputed and it returns
 // true: the caller must then rearm the runs on the wall clock.
-func (a *agenda) followClock(e *draft) (back bool) {
+func (a *timerQueue) followClock(e *draftEntry) (back bool) {
 	offset, before := e.wall-e.elapsed, a.offset
 	a.offset = offset
 	if !stepped(offset, before) {
@@ -33,66 +33,66 @@ func (a *agenda) followClock(e *draft) (back bool) {
 	}
 	for sc := range e.st.Limited() {
 		a.triggers.forget(sc.Number)
-		a.recount(sc)
+		a.recompute(sc)
 	}
 	return back
 }
 
 // turnBack resets the wall clock wheel and recomputes all of its ticks.
-func (a *agenda) turnBack(e *draft) {
+func (a *timerQueue) turnBack(e *draftEntry) {
 	a.held = slices.DeleteFunc(a.held, func(h heldTick) bool { return h.clock == store.Wall })
-	a.timers[store.Wall].Reset(e.wall)
+	a.wheels[store.Wall].Reset(e.wall)
 
 	for t := range e.st.Armed() {
 		if t.Clock != store.Wall {
 			continue
 		}
-		if a.roll.armed(t.Number) != deciding {
+		if a.schedules.armed(t.Number) != deciding {
 			a.setTick(t)
 		}
-		a.recounts = append(a.recounts, t.Number)
+		a.toRecompute = append(a.toRecompute, t.Number)
 	}
 	for sc := range e.st.Awake() {
 		if sc.Trigger.TickClock() != store.Wall || sc.Paused || sc.Next == 0 {
 			continue
 		}
-		if asked := a.questions.get(sc.Number, AskNext); asked != nil {
+		if asked := a.queries.get(sc.Number, QueryNext); asked != nil {
 			asked.outdated = true // it was evaluated for a later time
 		}
-		if a.roll.armed(sc.Number) != deciding {
-			a.roll.arm(sc.Number, 0)
+		if a.schedules.armed(sc.Number) != deciding {
+			a.schedules.arm(sc.Number, 0)
 			a.armTick(e.st, sc)
 		}
-		a.recounts = append(a.recounts, sc.Number)
+		a.toRecompute = append(a.toRecompute, sc.Number)
 	}
 }
 
 // recompute queues sc to have its next tick recomputed.
-func (a *agenda) recount(sc *store.Schedule) {
-	a.roll.name(sc.Number, sc.ID)
-	a.recounts = append(a.recounts, sc.Number)
+func (a *timerQueue) recompute(sc *store.Schedule) {
+	a.schedules.setID(sc.Number, sc.ID)
+	a.toRecompute = append(a.toRecompute, sc.Number)
 }
 
 // mayRecompute reports whether any queued schedule has no decision in flight.
-func (a *agenda) mayRecount() bool {
-	return slices.ContainsFunc(a.recounts, func(number uint64) bool { return a.roll.armed(number) != deciding })
+func (a *timerQueue) mayRecompute() bool {
+	return slices.ContainsFunc(a.toRecompute, func(number uint64) bool { return a.schedules.armed(number) != deciding })
 }
 
 // recomputeAll proposes new armed ticks for the queued schedules. It leaves due
 // ticks alone, and defers schedules with a decision in flight.
-func (a *agenda) recountAll(e *draft) {
-	if len(a.recounts) == 0 {
+func (a *timerQueue) recomputeAll(e *draftEntry) {
+	if len(a.toRecompute) == 0 {
 		return
 	}
 
 	m := new(store.Rearm)
-	left := a.recounts[:0]
-	for _, number := range a.recounts {
-		if a.roll.armed(number) == deciding || len(m.Ticks) == maxDecisions {
+	left := a.toRecompute[:0]
+	for _, number := range a.toRecompute {
+		if a.schedules.armed(number) == deciding || len(m.Ticks) == maxDecisions {
 			left = append(left, number)
 			continue
 		}
-		sc := e.st.Schedule(a.roll.id(number))
+		sc := e.st.Schedule(a.schedules.id(number))
 		if sc == nil || sc.Number != number || sc.Next != 0 && sc.Next <= e.on(sc.Trigger.TickClock()) {
 			continue
 		}
@@ -100,7 +100,7 @@ func (a *agenda) recountAll(e *draft) {
 			m.Ticks = append(m.Ticks, rearmed(e.st, sc, next))
 		}
 	}
-	a.recounts = left
+	a.toRecompute = left
 
 	if len(m.Ticks) > 0 {
 		e.add(store.Command{Kind: store.KindRearm, Rearm: m})
@@ -112,10 +112,10 @@ func rearmed(st *store.State, sc *store.Schedule, next int64) store.RearmTick {
 }
 
 // rearmRejected resets the timers of due ticks that a Rearm command did not move.
-func (a *agenda) rearmRefused(st *store.State, m *store.Rearm) {
+func (a *timerQueue) rearmRejected(st *store.State, m *store.Rearm) {
 	for i := range m.Ticks {
 		t := &m.Ticks[i]
-		if sc := st.Schedule(t.Schedule); sc != nil && sc.Next == t.Armed && a.roll.armed(sc.Number) == deciding {
+		if sc := st.Schedule(t.Schedule); sc != nil && sc.Next == t.Armed && a.schedules.armed(sc.Number) == deciding {
 			a.armAgain(st, sc)
 		}
 	}
@@ -123,14 +123,14 @@ func (a *agenda) rearmRefused(st *store.State, m *store.Rearm) {
 
 // nextTick returns the next undecided tick, or false if the trigger cannot be
 // evaluated yet.
-func (a *agenda) nextTick(e *draft, sc *store.Schedule) (int64, bool) {
-	if a.triggers.asks(sc) {
-		answer := a.await(e.st, sc, AskNext)
-		if answer == nil {
+func (a *timerQueue) nextTick(e *draftEntry, sc *store.Schedule) (int64, bool) {
+	if a.triggers.isCustom(sc) {
+		result := a.await(e.st, sc, QueryNext)
+		if result == nil {
 			return 0, false
 		}
-		a.questions.drop(sc.Number, AskNext)
-		return answer.Next, true
+		a.queries.drop(sc.Number, QueryNext)
+		return result.Next, true
 	}
 
 	rule, err := a.triggers.rule(e.st, sc)
@@ -138,14 +138,14 @@ func (a *agenda) nextTick(e *draft, sc *store.Schedule) (int64, bool) {
 		return 0, false
 	}
 	if sc.Trigger.TickClock() == store.Elapsed {
-		return nextBeat(rule, sc, e.elapsed), true
+		return nextIntervalTick(rule, sc, e.elapsed), true
 	}
 	return nextUndecided(rule, sc, e.wall), true
 }
 
 // nextIntervalTick returns the next tick of an interval whose bounds moved, keeping
 // the armed tick if it is still valid.
-func nextBeat(rule Rule, sc *store.Schedule, now int64) int64 {
+func nextIntervalTick(rule Rule, sc *store.Schedule, now int64) int64 {
 	every := sc.Trigger.Every
 	switch {
 	case sc.Trigger.Kind == store.TriggerAfterAll: // driven by other schedules
@@ -160,37 +160,37 @@ func nextBeat(rule Rule, sc *store.Schedule, now int64) int64 {
 
 // recentCalendarChange is a generous bound on the age of a calendar change that the
 // previous leader may not have processed.
-const justNow = int64(10 * time.Minute)
+const recentCalendarChange = int64(10 * time.Minute)
 
 // followCalendars reprocesses recent calendar changes at the start of a term.
-func (a *agenda) followCalendars(st *store.State) {
+func (a *timerQueue) followCalendars(st *store.State) {
 	for _, c := range st.Calendars() {
-		if c.Changed > st.Meta().Wall-justNow {
+		if c.Changed > st.Meta().Wall-recentCalendarChange {
 			a.calendarSet(st, c.Name)
 		}
 	}
 }
 
 // calendarSet recomputes the schedules that exclude the named calendar.
-func (a *agenda) calendarSet(st *store.State, name string) {
+func (a *timerQueue) calendarSet(st *store.State, name string) {
 	for sc := range st.SchedulesWithout(name) {
 		if a.triggers.forget(sc.Number) { // timers that fired while it failed to compile are gone
 			a.disarm(sc.Number)
 			a.armTick(st, sc)
 			a.armWait(sc, st.Meta().Elapsed)
 		}
-		a.questions.outdate(sc.Number)
-		a.recount(sc)
+		a.queries.invalidate(sc.Number)
+		a.recompute(sc)
 	}
 }
 
 // checkCalendars recomputes a schedule if a calendar changed after its first tick
 // was computed.
-func (a *agenda) overtaken(st *store.State, put *store.PutSchedule) {
+func (a *timerQueue) checkCalendars(st *store.State, put *store.PutSchedule) {
 	if put.Calendars == st.CalendarsOf(&put.Schedule) {
 		return
 	}
 	if sc := st.Schedule(put.Schedule.ID); sc != nil {
-		a.recount(sc)
+		a.recompute(sc)
 	}
 }

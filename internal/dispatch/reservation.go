@@ -13,60 +13,60 @@ import (
 // runs that use those resources. Since run times are unknown, the reservation
 // alternates between on and off, doubling the period each cycle. It eventually
 // outlasts the worker's runs, and idles at most half of its capacity.
-type saving struct {
+type reservation struct {
 	run    store.RunID
 	lane   *lane   // the run's lane; unlike its group, it survives worker changes
 	worker *worker // nil during the off phase
-	turn   int64   // length of this phase, ns
+	phase  int64   // length of this phase, ns
 	until  int64   // end of this phase, elapsed ns
 }
 
-const firstTurn = int64(30 * time.Second)
+const firstPhase = int64(30 * time.Second)
 
 // updateReservation starts, advances or ends the reservation after a grant pass.
-func (b *backlog) save(now moment) {
-	if len(b.wanted) == 0 {
+func (b *readyQueue) updateReservation(now instant) {
+	if len(b.index.interned) == 0 {
 		return
 	}
-	first, wants, in := leastUrgent, (*look)(nil), (*lane)(nil)
-	for t := range b.tiers() {
+	first, needs, in := leastUrgent, (*gateInput)(nil), (*lane)(nil)
+	for t := range b.index.tiers() {
 		w, lk, g := b.front(t, now)
 		if w == nil || g == nil || g.name != "worker" || lk.left() > 0 || !lk.short() {
 			continue
 		}
-		if u := b.urgencyOf(w, now.elapsed); u.before(&first) {
-			first, wants, in = u, &lk, w.lane
+		if u := b.fair.urgencyOf(w, now.elapsed); u.before(&first) {
+			first, needs, in = u, &lk, w.lane
 		}
 	}
 
-	s := &b.saving
+	s := &b.reservation
 	switch {
-	case wants == nil:
-		*s = saving{}
+	case needs == nil:
+		*s = reservation{}
 	case s.run != first.id || s.lane != in:
-		*s = saving{run: first.id, lane: in, worker: wants.nearest(), turn: firstTurn, until: now.elapsed + firstTurn}
-	case s.worker != nil && !slices.Contains(wants.crew.workers, s.worker): // it detached
-		s.worker = wants.nearest()
+		*s = reservation{run: first.id, lane: in, worker: needs.nearest(), phase: firstPhase, until: now.elapsed + firstPhase}
+	case s.worker != nil && !slices.Contains(needs.group.workers, s.worker): // it detached
+		s.worker = needs.nearest()
 	case now.elapsed < s.until:
 	case s.worker != nil:
-		s.worker, s.until = nil, now.elapsed+s.turn
+		s.worker, s.until = nil, now.elapsed+s.phase
 	default:
-		s.turn *= 2
-		s.worker, s.until = wants.nearest(), now.elapsed+s.turn
+		s.phase *= 2
+		s.worker, s.until = needs.nearest(), now.elapsed+s.phase
 	}
 }
 
 // nearest returns the worker with the smallest resource shortfall, or nil if all
 // are draining.
-func (l *look) nearest() (best *worker) {
+func (l *gateInput) nearest() (best *worker) {
 	least := 0
-	for _, w := range l.crew.workers {
-		if w.stops() {
+	for _, w := range l.group.workers {
+		if w.draining() {
 			continue
 		}
 		lacks := 0
-		for _, u := range l.crew.uses {
-			lacks += max(w.used[u.Name]+int(u.N)-w.gear.Has(u.Name), 0)
+		for _, u := range l.group.uses {
+			lacks += max(w.used[u.Name]+int(u.N)-w.capabilities.Has(u.Name), 0)
 		}
 		if best == nil || lacks < least {
 			best, least = w, lacks
@@ -76,8 +76,8 @@ func (l *look) nearest() (best *worker) {
 }
 
 // excludes reports whether the run would use resources reserved on w.
-func (s *saving) bars(w *worker, l *look) bool {
-	return s.worker == w && s.lane.crew != l.crew && slices.ContainsFunc(l.crew.uses, func(u store.Use) bool {
-		return slices.ContainsFunc(s.lane.crew.uses, func(kept store.Use) bool { return kept.Name == u.Name })
+func (s *reservation) excludes(w *worker, l *gateInput) bool {
+	return s.worker == w && s.lane.group != l.group && slices.ContainsFunc(l.group.uses, func(u store.Use) bool {
+		return slices.ContainsFunc(s.lane.group.uses, func(kept store.Use) bool { return kept.Name == u.Name })
 	})
 }

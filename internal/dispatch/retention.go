@@ -7,7 +7,7 @@ import (
 )
 
 // A pruner enforces the retention limits.
-type history struct {
+type pruner struct {
 	keep Retention
 	next int64 // earliest next check, elapsed ns
 	by   int64 // latest next check, elapsed ns
@@ -28,13 +28,13 @@ const (
 	keepDeleted = int64(time.Minute)
 )
 
-func (h *history) lead(elapsed int64) {
+func (h *pruner) lead(elapsed int64) {
 	h.next = elapsed + pruneEvery
 	h.by = h.next
 }
 
 // due reports whether retention should be checked now, and schedules the next check.
-func (h *history) due(elapsed int64) bool {
+func (h *pruner) due(elapsed int64) bool {
 	if elapsed < h.next {
 		return false
 	}
@@ -44,7 +44,7 @@ func (h *history) due(elapsed int64) bool {
 
 // prune drops history beyond the limits, oldest first. MaxAge is ignored while a
 // clock jump is unconfirmed.
-func (h *history) prune(e *draft, doubt bool) {
+func (h *pruner) prune(e *draftEntry, doubt bool) {
 	drop := &store.Prune{Segments: h.segmentsOver(e, doubt)}
 	if !doubt {
 		drop.Schedules = h.deletedOver(e)
@@ -56,24 +56,24 @@ func (h *history) prune(e *draft, doubt bool) {
 
 // segmentsOver returns the segments to drop. A size limit never drops a segment
 // while keeping an older one of the same kind.
-func (h *history) segmentsOver(e *draft, doubt bool) (over []store.SegmentKey) {
+func (h *pruner) segmentsOver(e *draftEntry, doubt bool) (over []store.SegmentKey) {
 	rows := [...]int64{store.RunSegment: e.st.HistoryRows(store.RunSegment), store.TickSegment: e.st.HistoryRows(store.TickSegment)}
 	bytes := e.st.HistoryBytes()
 
 	// Each limit is zeroed once it is satisfied.
-	most, mostBytes := [...]int64{store.RunSegment: h.keep.MaxRuns, store.TickSegment: h.keep.MaxTicks}, h.keep.MaxBytes
+	most, maxBytes := [...]int64{store.RunSegment: h.keep.MaxRuns, store.TickSegment: h.keep.MaxTicks}, h.keep.MaxBytes
 	for kind, n := range rows {
 		if n < most[kind] {
 			most[kind] = 0
 		}
 	}
-	if bytes < mostBytes {
-		mostBytes = 0
+	if bytes < maxBytes {
+		maxBytes = 0
 	}
 
 	for s := range e.st.Segments() {
 		old := h.keep.MaxAge > 0 && e.elapsed-s.Last > int64(h.keep.MaxAge) && !doubt
-		if !old && most == [2]int64{} && mostBytes == 0 {
+		if !old && most == [2]int64{} && maxBytes == 0 {
 			break // all that follow are newer
 		}
 		if e.st.Pinned(s.Key()) { // retained, but not at the expense of newer segments
@@ -85,10 +85,10 @@ func (h *history) segmentsOver(e *draft, doubt bool) (over []store.SegmentKey) {
 		if rows[s.Kind]-s.Rows < most[s.Kind] {
 			most[s.Kind] = 0
 		}
-		if bytes-s.Bytes < mostBytes {
-			mostBytes = 0
+		if bytes-s.Bytes < maxBytes {
+			maxBytes = 0
 		}
-		if !old && most[s.Kind] == 0 && mostBytes == 0 {
+		if !old && most[s.Kind] == 0 && maxBytes == 0 {
 			continue
 		}
 		over = append(over, s.Key())
@@ -99,7 +99,7 @@ func (h *history) segmentsOver(e *draft, doubt bool) (over []store.SegmentKey) {
 }
 
 // deletedOver returns the deleted schedules to forget.
-func (h *history) deletedOver(e *draft) (ids []string) {
+func (h *pruner) deletedOver(e *draftEntry) (ids []string) {
 	age := int64(h.keep.MaxAge)
 	gone := e.st.DeletedSchedules()
 	for i, sc := range gone {

@@ -9,7 +9,7 @@ import (
 
 func TestRoll_agrees_with_a_map_and_gives_pages_back(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(1, 1))
-	r, model := make(roll), make(map[uint64]enrolled)
+	r, model := make(scheduleTable), make(map[uint64]scheduleRow)
 	for range 50_000 {
 		n := rnd.Uint64N(3 * pageSize)
 		if rnd.IntN(3) == 0 {
@@ -19,7 +19,7 @@ func TestRoll_agrees_with_a_map_and_gives_pages_back(t *testing.T) {
 		switch rnd.IntN(4) {
 		case 0:
 			s.id = strconv.FormatUint(n, 10)
-			r.name(n, s.id)
+			r.setID(n, s.id)
 		case 1:
 			s.armed = rnd.Int64()
 			r.arm(n, s.armed)
@@ -27,7 +27,7 @@ func TestRoll_agrees_with_a_map_and_gives_pages_back(t *testing.T) {
 			s.armed = 0
 			r.arm(n, 0)
 		default:
-			s = enrolled{}
+			s = scheduleRow{}
 			r.set(n, s)
 		}
 		if model[n] = s; r.get(n) != s || r.id(n) != s.id || r.armed(n) != s.armed {
@@ -39,7 +39,7 @@ func TestRoll_agrees_with_a_map_and_gives_pages_back(t *testing.T) {
 		if got := r.get(n); got.armed != 0 || got.id != s.id {
 			t.Fatalf("schedule %d after all are disarmed: got %+v, want %q", n, got, s.id)
 		}
-		r.set(n, enrolled{})
+		r.set(n, scheduleRow{})
 	}
 	if len(r) != 0 {
 		t.Errorf("%d pages are left of no schedules", len(r))

@@ -8,18 +8,18 @@ import (
 
 // Worker health in percent. Below poorHealth a worker is used only as a last resort.
 const (
-	well = 100
-	ill  = 30
+	fullHealth = 100
+	poorHealth = 30
 )
 
 // choose returns the best worker with capacity for the run, or nil.
-func (l *look) choose() *worker {
+func (l *gateInput) choose() *worker {
 	if l.queue.Routing == store.RouteByKey && l.key != nil {
-		l.crowd = l.crew.crowd()
+		l.loadLimit = l.group.loadLimit()
 	}
 	var best *worker
-	for _, w := range l.crew.workers {
-		if w.room(l) && !l.saving.bars(w, l) && (best == nil || l.prefers(w, best)) { // ties go to the oldest session
+	for _, w := range l.group.workers {
+		if w.accepts(l) && !l.reservation.excludes(w, l) && (best == nil || l.prefers(w, best)) { // ties go to the oldest session
 			best = w
 		}
 	}
@@ -27,7 +27,7 @@ func (l *look) choose() *worker {
 }
 
 // prefers reports whether w is a better choice than other under the queue's routing.
-func (l *look) prefers(w, other *worker) bool {
+func (l *gateInput) prefers(w, other *worker) bool {
 	if a, b := l.avoids(w), l.avoids(other); a != b {
 		return b
 	}
@@ -36,7 +36,7 @@ func (l *look) prefers(w, other *worker) bool {
 	case q.Routing == store.RouteInTurn, q.Routing == store.RouteWeighted:
 		return q.turn(w) < q.turn(other)
 	case q.Routing == store.RouteByKey && l.key != nil:
-		if a, b := w.held > l.crowd, other.held > l.crowd; a != b {
+		if a, b := w.held > l.loadLimit, other.held > l.loadLimit; a != b {
 			return b
 		}
 		return affinity(l.key.KeyID, w) > affinity(l.key.KeyID, other)
@@ -46,8 +46,8 @@ func (l *look) prefers(w, other *worker) bool {
 
 // avoids reports whether w is a last resort: it is unhealthy, or could not decode
 // the input.
-func (l *look) avoids(w *worker) bool {
-	return w.health < ill || l.shuns != 0 && uint32(w.session) == l.shuns
+func (l *gateInput) avoids(w *worker) bool {
+	return w.health < poorHealth || l.avoidSession != 0 && uint32(w.session) == l.avoidSession
 }
 
 // affinity scores a worker for a key by rendezvous hashing, so that adding or
@@ -55,7 +55,7 @@ func (l *look) avoids(w *worker) bool {
 func affinity(key store.KeyID, w *worker) uint64 {
 	var h xxhash.Digest
 	h.Reset()
-	for _, part := range [...]string{key.Queue, key.Tenant, key.Key, w.gear.Node} {
+	for _, part := range [...]string{key.Queue, key.Tenant, key.Key, w.capabilities.Node} {
 		_, _ = h.WriteString(part) // it cannot fail
 		_, _ = h.WriteString("\x00")
 	}
@@ -65,7 +65,7 @@ func affinity(key store.KeyID, w *worker) uint64 {
 // loadLimit returns 125% of the average load, plus one. Above it, key routing
 // spills to the next worker, so that a hot key does not block other keys while
 // workers are idle.
-func (c *crew) crowd() int {
+func (c *workerGroup) loadLimit() int {
 	all, n := 0, max(len(c.workers), 1)
 	for _, w := range c.workers {
 		all += w.held
@@ -78,13 +78,13 @@ func (c *crew) crowd() int {
 func (q *queue) turn(w *worker) float64 { return max(q.turns[w.session], q.last) }
 
 // advanceTurn advances w's turn by the inverse of its weight.
-func (q *queue) took(w *worker) {
+func (q *queue) advanceTurn(w *worker) {
 	if q.Routing != store.RouteInTurn && q.Routing != store.RouteWeighted {
 		return
 	}
 	weight := 1.0
 	if q.Routing == store.RouteWeighted {
-		weight = float64(max(w.slots, 1)*w.health) / well
+		weight = float64(max(w.slots, 1)*w.health) / fullHealth
 	}
 	if q.turns == nil {
 		q.turns = make(map[uint64]float64)
@@ -97,8 +97,8 @@ func (q *queue) took(w *worker) {
 func (d *Dispatcher) SetHealth(session uint64, health int) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if w := d.roster.workers[session]; w != nil {
-		w.health = min(max(health, 1), well)
+	if w := d.tracker.workers[session]; w != nil {
+		w.health = min(max(health, 1), fullHealth)
 	}
 }
 
@@ -115,8 +115,8 @@ func (d *Dispatcher) Attached() map[uint64]Attached {
 	if !d.leading {
 		return nil
 	}
-	all := make(map[uint64]Attached, len(d.roster.workers))
-	for session, w := range d.roster.workers {
+	all := make(map[uint64]Attached, len(d.tracker.workers))
+	for session, w := range d.tracker.workers {
 		all[session] = Attached{w.held, w.health}
 	}
 	return all

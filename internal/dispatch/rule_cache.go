@@ -8,13 +8,13 @@ import (
 )
 
 // A ruleCache caches compiled triggers. Custom triggers use a [Query] instead.
-type triggers struct {
+type ruleCache struct {
 	cfg   *Config
-	rules map[uint64]compiled // by schedule number
+	rules map[uint64]compiledRule // by schedule number
 }
 
 // A compiledRule is the result of compiling one version of a schedule's trigger.
-type compiled struct {
+type compiledRule struct {
 	version uint64
 	rule    Rule
 	err     error
@@ -25,19 +25,19 @@ type compiled struct {
 const maxRules = 1 << 16
 
 // isCustom reports whether sc's trigger must be evaluated through a query.
-func (t *triggers) asks(sc *store.Schedule) bool {
+func (t *ruleCache) isCustom(sc *store.Schedule) bool {
 	return t.cfg.Ask != nil && sc.Trigger.Kind == store.TriggerCustom
 }
 
 // rule returns the compiled trigger of a schedule.
-func (t *triggers) rule(st *store.State, sc *store.Schedule) (Rule, error) {
+func (t *ruleCache) rule(st *store.State, sc *store.Schedule) (Rule, error) {
 	c, ok := t.rules[sc.Number]
 	if ok && c.version == sc.Version {
 		return c.rule, c.err
 	}
 
 	rule, err := t.cfg.Compile(st, sc)
-	c = compiled{sc.Version, rule, err}
+	c = compiledRule{sc.Version, rule, err}
 	if len(t.rules) >= maxRules && !ok {
 		for other := range t.rules { // evict an arbitrary rule
 			delete(t.rules, other)
@@ -52,15 +52,15 @@ func (t *triggers) rule(st *store.State, sc *store.Schedule) (Rule, error) {
 }
 
 // forget evicts a rule, and reports whether it had failed to compile.
-func (t *triggers) forget(number uint64) (failed bool) {
+func (t *ruleCache) forget(number uint64) (failed bool) {
 	failed = t.rules[number].err != nil
 	delete(t.rules, number)
 	return failed
 }
 
 // stamp computes a schedule's first tick using the leader's clock and time zone data.
-func (t *triggers) stamp(e *draft, put *store.PutSchedule) {
-	if t.asks(&put.Schedule) {
+func (t *ruleCache) stamp(e *draftEntry, put *store.PutSchedule) {
+	if t.isCustom(&put.Schedule) {
 		return // the caller has evaluated it
 	}
 	rule, err := t.cfg.Compile(e.st, &put.Schedule)
@@ -76,15 +76,15 @@ func (t *triggers) stamp(e *draft, put *store.PutSchedule) {
 
 // wasAhead reports whether the schedule's last success is in the future. The clock
 // was wrong then, so that time cannot mark the start of the next period.
-func (*triggers) wasAhead(e *draft, sc *store.Schedule) bool {
+func (*ruleCache) wasAhead(e *draftEntry, sc *store.Schedule) bool {
 	return sc.Done > e.on(sc.Trigger.TickClock())+releaseAhead
 }
 
 // before returns the tick preceding tick, or 0 if there is none or the trigger is
 // custom. rule may be nil.
-func (t *triggers) before(st *store.State, sc *store.Schedule, rule Rule, tick int64) int64 {
+func (t *ruleCache) before(st *store.State, sc *store.Schedule, rule Rule, tick int64) int64 {
 	switch trigger := &sc.Trigger; {
-	case t.asks(sc):
+	case t.isCustom(sc):
 		return 0
 	case trigger.Every != 0:
 		return tick - trigger.Every
@@ -102,8 +102,8 @@ func (t *triggers) before(st *store.State, sc *store.Schedule, rule Rule, tick i
 // Default attempt timeouts (ns): the minimum, and the value for schedules whose
 // future ticks are unknown.
 const (
-	leastLimit = int64(time.Hour)
-	blindLimit = int64(24 * time.Hour)
+	minDefaultTimeout = int64(time.Hour)
+	fallbackTimeout   = int64(24 * time.Hour)
 )
 
 // limit returns the default attempt timeout for a run of sc: the time until the
@@ -112,16 +112,16 @@ const (
 //
 // Apply ignores the value if the schedule has a timeout. Only for ticks is that
 // certain here, since only they are rejected when the schedule changes in the same entry.
-func (t *triggers) limit(e *draft, sc *store.Schedule, tick int64) int64 {
+func (t *ruleCache) limit(e *draftEntry, sc *store.Schedule, tick int64) int64 {
 	if tick != 0 && sc.Spec.Timeout != 0 && (sc.Canary == nil || sc.Canary.Spec.Timeout != 0) {
 		return 0
 	}
-	if t.asks(sc) || sc.Trigger.Kind == store.TriggerAfterAll {
-		return blindLimit
+	if t.isCustom(sc) || sc.Trigger.Kind == store.TriggerAfterAll {
+		return fallbackTimeout
 	}
 	rule, err := t.rule(e.st, sc)
 	if err != nil {
-		return blindLimit
+		return fallbackTimeout
 	}
 
 	from := max(e.on(sc.Trigger.TickClock()), tick) // the tick may be released early
@@ -131,16 +131,16 @@ func (t *triggers) limit(e *draft, sc *store.Schedule, tick int64) int64 {
 			return 0
 		}
 	}
-	return max(at-from, leastLimit)
+	return max(at-from, minDefaultTimeout)
 }
 
 // excluded reports whether a calendar that changed before the armed tick was due
 // now excludes it. Later changes do not affect the tick.
-func (t *triggers) fellAway(st *store.State, sc *store.Schedule) bool {
+func (t *ruleCache) excluded(st *store.State, sc *store.Schedule) bool {
 	if st.CalendarsOf(sc) == 0 {
 		return false
 	}
-	asks := t.asks(sc)
+	asks := t.isCustom(sc)
 	if !asks {
 		if rule, err := t.rule(st, sc); err != nil || rule.Next(sc.Next-1) == sc.Next {
 			return false

@@ -2,41 +2,41 @@ package dispatch
 
 // A scheduleTable maps schedule numbers to IDs and armed ticks. Numbers are dense,
 // so pages take half the memory of a plain map. Empty pages are freed.
-type roll map[uint64]*page
+type scheduleTable map[uint64]*schedulePage
 
 const pageSize = 256
 
-type page struct {
-	schedules [pageSize]enrolled
+type schedulePage struct {
+	schedules [pageSize]scheduleRow
 	n         int // rows in use
 }
 
-type enrolled struct {
+type scheduleRow struct {
 	id    string
 	armed int64 // the armed tick that has a timer, or deciding; 0 if there is none
 }
 
-func (r roll) get(number uint64) enrolled {
+func (r scheduleTable) get(number uint64) scheduleRow {
 	if p := r[number/pageSize]; p != nil {
 		return p.schedules[number%pageSize]
 	}
-	return enrolled{}
+	return scheduleRow{}
 }
 
-func (r roll) set(number uint64, s enrolled) {
+func (r scheduleTable) set(number uint64, s scheduleRow) {
 	p := r[number/pageSize]
 	if p == nil {
-		if s == (enrolled{}) {
+		if s == (scheduleRow{}) {
 			return
 		}
-		p = new(page)
+		p = new(schedulePage)
 		r[number/pageSize] = p
 	}
 	place := &p.schedules[number%pageSize]
-	if *place != (enrolled{}) {
+	if *place != (scheduleRow{}) {
 		p.n--
 	}
-	if s != (enrolled{}) {
+	if s != (scheduleRow{}) {
 		p.n++
 	}
 	*place = s
@@ -45,16 +45,18 @@ func (r roll) set(number uint64, s enrolled) {
 	}
 }
 
-func (r roll) id(number uint64) string   { return r.get(number).id }
-func (r roll) armed(number uint64) int64 { return r.get(number).armed }
+func (r scheduleTable) id(number uint64) string   { return r.get(number).id }
+func (r scheduleTable) armed(number uint64) int64 { return r.get(number).armed }
 
-func (r roll) name(number uint64, id string) { r.set(number, enrolled{id, r.armed(number)}) }
+func (r scheduleTable) setID(number uint64, id string) {
+	r.set(number, scheduleRow{id, r.armed(number)})
+}
 
 // arm sets a schedule's armed tick; 0 clears it.
-func (r roll) arm(number uint64, tick int64) { r.set(number, enrolled{r.id(number), tick}) }
+func (r scheduleTable) arm(number uint64, tick int64) { r.set(number, scheduleRow{r.id(number), tick}) }
 
 // disarm clears all armed ticks.
-func (r roll) disarm() {
+func (r scheduleTable) disarm() {
 	for key, p := range r {
 		for i := range p.schedules {
 			r.arm(key*pageSize+uint64(i), 0)

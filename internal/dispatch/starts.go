@@ -9,11 +9,11 @@ const maxStarts = 16
 
 // armWait sets the timer for a schedule's first pending start, if the schedule has
 // capacity.
-func (a *agenda) armWait(sc *store.Schedule, elapsed int64) {
+func (a *timerQueue) armWait(sc *store.Schedule, elapsed int64) {
 	at, armed := a.waits[sc.Number]
 	if sc.Room() == 0 {
 		if armed {
-			a.unwait(sc.Number)
+			a.disarmWait(sc.Number)
 		}
 		return
 	}
@@ -24,14 +24,14 @@ func (a *agenda) armWait(sc *store.Schedule, elapsed int64) {
 	if armed && at != deciding && at <= due {
 		return
 	}
-	a.unwait(sc.Number)
+	a.disarmWait(sc.Number)
 	a.waits[sc.Number] = due
-	a.roll.name(sc.Number, sc.ID)
-	a.timers[store.Elapsed].Set(due, scheduleTimer(sc.Number, startDue))
+	a.schedules.setID(sc.Number, sc.ID)
+	a.wheels[store.Elapsed].Set(due, scheduleTimer(sc.Number, startDue))
 }
 
 // disarmWait marks a schedule's start timer as stale.
-func (a *agenda) unwait(number uint64) {
+func (a *timerQueue) disarmWait(number uint64) {
 	if at, armed := a.waits[number]; armed && at != deciding {
 		a.stale++
 	}
@@ -39,7 +39,7 @@ func (a *agenda) unwait(number uint64) {
 }
 
 // freed rearms the pending starts of a schedule whose run finished.
-func (a *agenda) freed(st *store.State, r *store.Run) {
+func (a *timerQueue) freed(st *store.State, r *store.Run) {
 	if r.More == nil || r.More.Schedule == "" {
 		return
 	}
@@ -49,19 +49,19 @@ func (a *agenda) freed(st *store.State, r *store.Run) {
 }
 
 // start proposes a schedule's first pending start, if it is eligible.
-func (a *agenda) start(e *draft, number uint64, due int64) {
+func (a *timerQueue) start(e *draftEntry, number uint64, due int64) {
 	if a.waits[number] != due {
 		a.stale-- // it has been decided, or moved
 		return
 	}
 	delete(a.waits, number)
 
-	sc := e.st.Schedule(a.roll.id(number))
+	sc := e.st.Schedule(a.schedules.id(number))
 	if sc == nil || sc.Number != number || sc.Room() == 0 {
 		return
 	}
 
-	if a.roll.armed(number) == deciding && sc.Waiting[0].Kind > store.WaitQueued {
+	if a.schedules.armed(number) == deciding && sc.Waiting[0].Kind > store.WaitQueued {
 		return // the tick goes first, and applying it rearms this timer
 	}
 	if sc.Waiting[0].At > e.elapsed { // an earlier start has moved its time
@@ -79,17 +79,17 @@ func (a *agenda) start(e *draft, number uint64, due int64) {
 
 	e.decisions++
 	a.waits[number] = deciding
-	e.add(store.Command{Kind: store.KindStart, Start: a.begins(e, rule, sc)})
+	e.add(store.Command{Kind: store.KindStart, Start: a.startCommand(e, rule, sc)})
 }
 
 // startRule returns the rule for the first pending start, or nil. In that case
 // queried reports whether a custom trigger's result is outstanding.
-func (a *agenda) startRule(e *draft, sc *store.Schedule) (rule Rule, asked bool) {
+func (a *timerQueue) startRule(e *draftEntry, sc *store.Schedule) (rule Rule, asked bool) {
 	w := &sc.Waiting[0]
 	if w.From == w.To { // a run, or a single tick
-		return listed{w.From}, false
+		return tickList{w.From}, false
 	}
-	if w.Since == 0 && !a.triggers.asks(sc) {
+	if w.Since == 0 && !a.triggers.isCustom(sc) {
 		rule, err := a.triggers.rule(e.st, sc)
 		if err != nil {
 			return nil, false
@@ -100,7 +100,7 @@ func (a *agenda) startRule(e *draft, sc *store.Schedule) (rule Rule, asked bool)
 	// The trigger may have changed since the ticks were queued.
 	then := *sc
 	then.Trigger = *sc.TriggerOf(w)
-	if !a.triggers.asks(&then) {
+	if !a.triggers.isCustom(&then) {
 		rule, err := a.cfg.Compile(e.st, &then)
 		if err != nil {
 			a.cfg.Logger.Error("cannot evaluate trigger; pending starts are stalled", keySchedule, sc.ID, keyError, err)
@@ -108,15 +108,15 @@ func (a *agenda) startRule(e *draft, sc *store.Schedule) (rule Rule, asked bool)
 		}
 		return rule, false
 	}
-	answer := a.await(e.st, &then, AskStarts)
-	if answer == nil {
+	result := a.await(e.st, &then, QueryStarts)
+	if result == nil {
 		return nil, true
 	}
-	return listed(answer.Ticks), true
+	return tickList(result.Ticks), true
 }
 
 // startCommand builds the command for a schedule's first pending start.
-func (a *agenda) begins(e *draft, rule Rule, sc *store.Schedule) *store.StartCommand {
+func (a *timerQueue) startCommand(e *draftEntry, rule Rule, sc *store.Schedule) *store.StartCommand {
 	w := sc.Waiting[0]
 	c := &store.StartCommand{Schedule: sc.ID, Wait: w}
 	if w.Kind.OfRun() {
@@ -149,7 +149,7 @@ func (a *agenda) begins(e *draft, rule Rule, sc *store.Schedule) *store.StartCom
 }
 
 // startRejected rearms a start that Apply rejected.
-func (a *agenda) startRefused(st *store.State, c *store.StartCommand, res *store.Result) {
+func (a *timerQueue) startRejected(st *store.State, c *store.StartCommand, res *store.Result) {
 	sc := st.Schedule(c.Schedule)
 	if sc == nil || a.waits[sc.Number] != deciding {
 		return

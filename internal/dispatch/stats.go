@@ -7,27 +7,27 @@ import (
 )
 
 // Unschedulable identifies runs that no live worker can execute.
-type Unmanned struct {
+type Unschedulable struct {
 	Task string
 	Why  string // the unmet requirement; "" if the handler is missing
 }
 
 // Unschedulable counts the due runs that no live worker can execute. It scans every
 // lane, and is empty on a follower.
-func (d *Dispatcher) Unmanned() map[Unmanned]int {
+func (d *Dispatcher) Unmanned() map[Unschedulable]int {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	runs := make(map[Unmanned]int)
-	for key, l := range d.backlog.lanes {
-		if len(l.crew.workers) > 0 {
+	runs := make(map[Unschedulable]int)
+	for key, l := range d.ready.lanes {
+		if len(l.group.workers) > 0 {
 			continue
 		}
-		gate, why := (&look{at: key, crew: l.crew}).lacking()
+		gate, why := (&gateInput{at: key, group: l.group}).lacking()
 		if gate == "handler" {
 			why = ""
 		}
-		for c := range l.lines {
-			runs[Unmanned{key.task, why}] += len(l.lines[c].heap)
+		for c := range l.heaps {
+			runs[Unschedulable{key.task, why}] += len(l.heaps[c].entries)
 		}
 	}
 	return runs
@@ -59,38 +59,38 @@ func (d *Dispatcher) Ready() map[string]ReadyRuns {
 	}
 
 	ready := make(map[string]ReadyRuns)
-	open := make(map[*queue]*openings)
-	for _, l := range d.backlog.lanes {
-		l.ask(now.elapsed, d.backlog.slots, open)
+	open := make(map[*queue]*headroom)
+	for _, l := range d.ready.lanes {
+		l.addDemand(now.elapsed, d.limits.slots, open)
 	}
-	for key, l := range d.backlog.lanes {
+	for key, l := range d.ready.lanes {
 		r := ready[key.queue]
 		if r.Gates == nil {
 			r.Gates = make(map[string]int)
 		}
 		var first *entry
 		n := 0
-		for c := range l.lines {
-			h := l.lines[c].heap
+		for c := range l.heaps {
+			h := l.heaps[c].entries
 			if len(h) == 0 {
 				continue
 			}
 			n += len(h)
-			r.Gates[d.backlog.heldBy(&l.lines[c], now)] += len(h)
+			r.Gates[d.ready.heldBy(&l.heaps[c], now)] += len(h)
 			if first == nil || h[0].before(first) {
 				first = &h[0]
 			}
 		}
 
-		could, follow := l.could(now.elapsed, open)
+		eligible, follow := l.startable(now.elapsed, open)
 		r.Runs += n
-		r.Held += n - could
-		r.Work += time.Duration(follow * float64(d.roster.took[key.task]))
+		r.Held += n - eligible
+		r.Work += time.Duration(follow * float64(d.tracker.took[key.task]))
 
 		if waits := time.Duration(now.on(first.clock) - first.due); r.First.IsZero() || waits > r.Oldest {
 			r.First, r.Oldest = first.id, waits
 		}
-		if len(l.crew.workers) == 0 {
+		if len(l.group.workers) == 0 {
 			r.Unmanned = append(r.Unmanned, first.id)
 		}
 		ready[key.queue] = r
@@ -99,13 +99,13 @@ func (d *Dispatcher) Ready() map[string]ReadyRuns {
 }
 
 // heldBy returns the name of the gate that blocks w, or "worker".
-func (b *backlog) heldBy(w *line, now moment) string {
-	l := b.lookAt(w, now)
+func (b *readyQueue) heldBy(w *runHeap, now instant) string {
+	l := b.headInput(w, now)
 	for i := range gates {
 		if gates[i].name == "due" { // the remaining gates concern workers
 			break
 		}
-		if gates[i].holds(&l) {
+		if gates[i].blocks(&l) {
 			return gates[i].name
 		}
 	}
@@ -117,14 +117,14 @@ func (b *backlog) heldBy(w *line, now moment) string {
 const demandAhead = int64(time.Minute)
 
 // headroom is the unused capacity of a queue or tenant.
-type openings struct {
-	places int            // free permits, capped at starts
-	most   int            // starts within demandAhead
-	asked  int            // runs competing for them
-	taken  map[*queue]int // permits assigned, by queue; see startable
+type headroom struct {
+	permits int            // free permits, capped at starts
+	starts  int            // starts within demandAhead
+	demand  int            // runs competing for them
+	taken   map[*queue]int // permits assigned, by queue; see startable
 }
 
-func (q *queue) openings(elapsed int64, slots uint64) *openings {
+func (q *queue) headroom(elapsed int64, slots uint64) *headroom {
 	end := elapsed + demandAhead
 	most := q.Rate.RoomUntil(q.next, elapsed, end)
 	switch {
@@ -133,41 +133,41 @@ func (q *queue) openings(elapsed int64, slots uint64) *openings {
 	case q.Shut.Pause > 0: // only a probe may start
 		most = min(most, 1)
 	}
-	places := room(q.Limit, q.atWork(slots)+int(q.places[store.PlaceResuming]))
-	return &openings{places: min(places, most), most: most, taken: make(map[*queue]int)}
+	places := freePermits(q.Limit, q.executing(slots)+int(q.permits[store.PlaceResuming]))
+	return &headroom{permits: min(places, most), starts: most, taken: make(map[*queue]int)}
 }
 
 // fraction returns the fraction of the demand that may start.
-func (o *openings) part() float64 { return min(float64(o.most)/float64(max(o.asked, 1)), 1) }
+func (o *headroom) fraction() float64 { return min(float64(o.starts)/float64(max(o.demand, 1)), 1) }
 
 // queues returns the lane's queue and its tenant's queue.
-func (l *lane) in() [2]*queue { return [2]*queue{l.queue, &l.tenant.queue} }
+func (l *lane) queues() [2]*queue { return [2]*queue{l.queue, &l.tenant.queue} }
 
 // demand returns how many of the lane's runs its key allows within demandAhead.
-func (l *lane) wants(elapsed int64) (n int) {
-	for c := range l.lines {
-		n += len(l.lines[c].heap)
+func (l *lane) demand(elapsed int64) (n int) {
+	for c := range l.heaps {
+		n += len(l.heaps[c].entries)
 	}
 	if k := l.at.key; k != nil {
-		n = min(n, room(l.queue.KeyLimit, k.busy()), l.queue.KeyRate.RoomUntil(k.next, elapsed, elapsed+demandAhead))
+		n = min(n, freePermits(l.queue.KeyLimit, k.busy()), l.queue.KeyRate.RoomUntil(k.next, elapsed, elapsed+demandAhead))
 	}
 	return n
 }
 
 // addDemand adds the lane's demand to the headroom of its queue and tenant.
-func (l *lane) ask(elapsed int64, slots uint64, open map[*queue]*openings) {
+func (l *lane) addDemand(elapsed int64, slots uint64, open map[*queue]*headroom) {
 	none := false
-	for _, q := range l.in() {
+	for _, q := range l.queues() {
 		if open[q] == nil {
-			open[q] = q.openings(elapsed, slots)
+			open[q] = q.headroom(elapsed, slots)
 		}
-		none = none || open[q].places == 0
+		none = none || open[q].permits == 0
 	}
 	if none {
 		return
 	}
-	for _, q := range l.in() {
-		open[q].asked += l.wants(elapsed)
+	for _, q := range l.queues() {
+		open[q].demand += l.demand(elapsed)
 	}
 }
 
@@ -175,14 +175,46 @@ func (l *lane) ask(elapsed int64, slots uint64, open map[*queue]*openings) {
 // enough workers, and how many within demandAhead. Rate budget is split
 // proportionally, and a tenant's permits count in each of its queues, so the totals
 // do not depend on lane order.
-func (l *lane) could(elapsed int64, open map[*queue]*openings) (at int, follow float64) {
+func (l *lane) startable(elapsed int64, open map[*queue]*headroom) (at int, follow float64) {
 	own, tenant := open[l.queue], open[&l.tenant.queue]
-	if own.places == 0 || tenant.places == 0 {
+	if own.permits == 0 || tenant.permits == 0 {
 		return 0, 0
 	}
-	n := l.wants(elapsed)
-	at = min(n, own.places-own.taken[l.queue], tenant.places-tenant.taken[l.queue])
+	n := l.demand(elapsed)
+	at = min(n, own.permits-own.taken[l.queue], tenant.permits-tenant.taken[l.queue])
 	own.taken[l.queue] += at
 	tenant.taken[l.queue] += at
-	return at, float64(n) * min(own.part(), tenant.part())
+	return at, float64(n) * min(own.fraction(), tenant.fraction())
+}
+
+// MaxAhead caps the count of [Dispatcher.Ahead], which holds the lock while counting.
+const MaxAhead = 1000
+
+// Ahead returns how many runs of the same queue and tenant precede a due run, or 0
+// on a follower. Canceled runs count until they are popped.
+func (d *Dispatcher) Ahead(r *store.Run) int {
+	now := d.cfg.now()
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if !d.leading || r.Due-now.on(r.Clock) > releaseAhead {
+		return 0
+	}
+
+	run, n := entryOf(r, now), 0
+	rank := run.rank(r.Spec.Priority, r.Spec.Within, now.elapsed)
+	for key, l := range d.ready.lanes {
+		if key.queue != r.Spec.Queue || key.tenant != r.Spec.Tenant {
+			continue
+		}
+		for c := range l.heaps {
+			n += l.heaps[c].count(0, MaxAhead-n, func(e *entry) bool {
+				if e.id == run.id { // its position may differ if the wall clock has moved
+					return false
+				}
+				other := e.rank(store.Priority(c), key.within, now.elapsed)
+				return other > rank || other == rank && e.before(&run)
+			})
+		}
+	}
+	return n
 }

@@ -18,8 +18,8 @@ type heldTick struct {
 }
 
 // armTick sets the timer of a schedule's armed tick.
-func (a *agenda) armTick(st *store.State, sc *store.Schedule) {
-	if a.roll.armed(sc.Number) == sc.Next && !sc.Paused {
+func (a *timerQueue) armTick(st *store.State, sc *store.Schedule) {
+	if a.schedules.armed(sc.Number) == sc.Next && !sc.Paused {
 		return
 	}
 	a.disarm(sc.Number)
@@ -27,18 +27,18 @@ func (a *agenda) armTick(st *store.State, sc *store.Schedule) {
 		return
 	}
 	a.setTick(store.Armed{ID: sc.ID, Number: sc.Number, Tick: sc.Next, Clock: sc.Trigger.TickClock()})
-	if a.triggers.asks(sc) {
-		a.ask(st, sc, AskTick) // prefetch the result
+	if a.triggers.isCustom(sc) {
+		a.query(st, sc, QueryTick) // prefetch the result
 	}
 }
 
-func (a *agenda) setTick(t store.Armed) {
-	a.roll.set(t.Number, enrolled{t.ID, t.Tick})
-	a.timers[t.Clock].Set(t.Tick, scheduleTimer(t.Number, tickDue))
+func (a *timerQueue) setTick(t store.Armed) {
+	a.schedules.set(t.Number, scheduleRow{t.ID, t.Tick})
+	a.wheels[t.Clock].Set(t.Tick, scheduleTimer(t.Number, tickDue))
 }
 
 // armAll sets the timers of all schedules on empty wheels.
-func (a *agenda) armAll(st *store.State, elapsed int64) {
+func (a *timerQueue) armAll(st *store.State, elapsed int64) {
 	for sc := range st.Awake() {
 		a.armTick(st, sc)
 		a.armWait(sc, elapsed)
@@ -49,20 +49,20 @@ func (a *agenda) armAll(st *store.State, elapsed int64) {
 }
 
 // disarm marks a schedule's tick timer as stale.
-func (a *agenda) disarm(number uint64) {
-	if at := a.roll.armed(number); at != 0 && at != deciding {
+func (a *timerQueue) disarm(number uint64) {
+	if at := a.schedules.armed(number); at != 0 && at != deciding {
 		a.stale++
 	}
-	a.roll.arm(number, 0)
+	a.schedules.arm(number, 0)
 }
 
 // tick handles a fired tick timer.
-func (a *agenda) tick(e *draft, number uint64, due int64) {
-	if a.roll.armed(number) != due {
+func (a *timerQueue) tick(e *draftEntry, number uint64, due int64) {
+	if a.schedules.armed(number) != due {
 		a.stale-- // the tick was decided or moved
 		return
 	}
-	sc := e.st.Schedule(a.roll.id(number))
+	sc := e.st.Schedule(a.schedules.id(number))
 	if sc == nil || sc.Number != number || sc.Paused || sc.Next != due {
 		return
 	}
@@ -77,7 +77,7 @@ func (a *agenda) tick(e *draft, number uint64, due int64) {
 }
 
 // decideHeld decides the held ticks that are due now.
-func (a *agenda) decideHeld(e *draft) {
+func (a *timerQueue) decideHeld(e *draftEntry) {
 	left := a.held[:0]
 	for _, h := range a.held {
 		if h.due > e.on(h.clock) {
@@ -85,7 +85,7 @@ func (a *agenda) decideHeld(e *draft) {
 			continue
 		}
 		sc := e.st.Schedule(h.schedule)
-		if sc != nil && !sc.Paused && sc.Next == h.due && a.roll.armed(sc.Number) == h.due {
+		if sc != nil && !sc.Paused && sc.Next == h.due && a.schedules.armed(sc.Number) == h.due {
 			a.decideTick(e, sc)
 		}
 	}
@@ -94,9 +94,9 @@ func (a *agenda) decideHeld(e *draft) {
 
 // decideTick adds the command that decides the armed tick of sc and all after it up
 // to now.
-func (a *agenda) decideTick(e *draft, sc *store.Schedule) {
-	if a.triggers.asks(sc) {
-		a.decideAsked(e, sc)
+func (a *timerQueue) decideTick(e *draftEntry, sc *store.Schedule) {
+	if a.triggers.isCustom(sc) {
+		a.decideCustom(e, sc)
 		return
 	}
 	if rule, err := a.triggers.rule(e.st, sc); err == nil {
@@ -106,35 +106,35 @@ func (a *agenda) decideTick(e *draft, sc *store.Schedule) {
 
 // decideCustom is decideTick for a custom trigger. It does nothing until the result
 // arrives.
-func (a *agenda) decideAsked(e *draft, sc *store.Schedule) {
-	answer := a.await(e.st, sc, AskTick)
-	asked := a.questions.get(sc.Number, AskTick)
-	if answer != nil {
+func (a *timerQueue) decideCustom(e *draftEntry, sc *store.Schedule) {
+	result := a.await(e.st, sc, QueryTick)
+	asked := a.queries.get(sc.Number, QueryTick)
+	if result != nil {
 		// Since the query was sent, more ticks may have become due or the clock may
 		// have stepped back.
-		more := answer.Tick == nil && answer.Next != 0 && answer.Next <= e.wall
-		back := answer.Tick != nil && asked.question.Now > e.wall+stepBack
+		more := result.Tick == nil && result.Next != 0 && result.Next <= e.wall
+		back := result.Tick != nil && asked.query.Now > e.wall+stepBack
 		if more || back {
 			asked.outdated = true
-			answer = a.await(e.st, sc, AskTick)
+			result = a.await(e.st, sc, QueryTick)
 		}
 	}
 
 	switch {
-	case answer == nil:
-	case answer.Tick != nil:
-		t := *answer.Tick
-		if asked.healed {
-			excuse(&t)
+	case result == nil:
+	case result.Tick != nil:
+		t := *result.Tick
+		if asked.recovered {
+			blameTrigger(&t)
 		}
 		a.propose(e, sc, &t)
 	default:
-		a.decideBy(e, known{sc.Next, answer.Next}, sc)
+		a.decideBy(e, tickPair{sc.Next, result.Next}, sc)
 	}
 }
 
 // blameTrigger attributes late ticks to the failed trigger rather than to downtime.
-func excuse(t *store.TickCommand) {
+func blameTrigger(t *store.TickCommand) {
 	if t.Reason == notRunning {
 		t.Reason = noAnswer
 	}
@@ -147,8 +147,8 @@ func excuse(t *store.TickCommand) {
 }
 
 // decideBy is decideTick with a given rule.
-func (a *agenda) decideBy(e *draft, rule Rule, sc *store.Schedule) {
-	t, next := decision(rule, sc, e.on(sc.Trigger.TickClock()), a.triggers.fellAway(e.st, sc))
+func (a *timerQueue) decideBy(e *draftEntry, rule Rule, sc *store.Schedule) {
+	t, next := decision(rule, sc, e.on(sc.Trigger.TickClock()), a.triggers.excluded(e.st, sc))
 	if t != nil {
 		a.propose(e, sc, t)
 		return
@@ -156,14 +156,14 @@ func (a *agenda) decideBy(e *draft, rule Rule, sc *store.Schedule) {
 
 	// The armed tick is excluded or already decided, and the next is not due.
 	e.decisions++
-	a.roll.arm(sc.Number, deciding)
+	a.schedules.arm(sc.Number, deciding)
 	e.add(store.Command{Kind: store.KindRearm, Rearm: &store.Rearm{Ticks: []store.RearmTick{rearmed(e.st, sc, next)}}})
 }
 
 // propose adds the command that decides the armed tick of sc.
-func (a *agenda) propose(e *draft, sc *store.Schedule, t *store.TickCommand) {
+func (a *timerQueue) propose(e *draftEntry, sc *store.Schedule, t *store.TickCommand) {
 	e.decisions++
-	a.roll.arm(sc.Number, deciding)
+	a.schedules.arm(sc.Number, deciding)
 
 	t.Calendars = e.st.CalendarsOf(sc)
 	if t.Nominal != 0 {
@@ -180,7 +180,7 @@ func (a *agenda) propose(e *draft, sc *store.Schedule, t *store.TickCommand) {
 }
 
 // mint returns a run ID whose timestamp is the tick's nominal time.
-func (a *agenda) mint(schedule string, nominal int64) store.RunID {
+func (a *timerQueue) mint(schedule string, nominal int64) store.RunID {
 	if a.cfg.Mint != nil {
 		if id := a.cfg.Mint(schedule, nominal); !id.IsZero() {
 			return id
@@ -191,9 +191,9 @@ func (a *agenda) mint(schedule string, nominal int64) store.RunID {
 }
 
 // tickRejected rearms a tick whose command Apply rejected.
-func (a *agenda) tickRefused(st *store.State, t *store.TickCommand, res *store.Result) {
+func (a *timerQueue) tickRejected(st *store.State, t *store.TickCommand, res *store.Result) {
 	sc := st.Schedule(t.Schedule)
-	if sc == nil || a.roll.armed(sc.Number) != deciding {
+	if sc == nil || a.schedules.armed(sc.Number) != deciding {
 		return
 	}
 	if res.Code == store.CodeInvalid { // a retry would fail too
@@ -204,8 +204,8 @@ func (a *agenda) tickRefused(st *store.State, t *store.TickCommand, res *store.R
 }
 
 // armAgain resets a schedule's timers after a command that had no effect.
-func (a *agenda) armAgain(st *store.State, sc *store.Schedule) {
-	a.roll.arm(sc.Number, 0)
+func (a *timerQueue) armAgain(st *store.State, sc *store.Schedule) {
+	a.schedules.arm(sc.Number, 0)
 	a.armTick(st, sc)
 	a.armWait(sc, st.Meta().Elapsed) // it may have deferred to the tick
 }

@@ -16,20 +16,20 @@ import (
 // timer is checked against the state and ignored if stale, and [Dispatcher.compact]
 // rebuilds the wheels once most are stale. Deadline timers are the exception: they
 // are often days away and nearly always canceled, so they keep a handle.
-type agenda struct {
-	cfg     *Config
-	backlog *backlog // receives runs that become due
+type timerQueue struct {
+	cfg   *Config
+	ready *readyQueue // receives runs that become due
 
-	timers   [2]*engine.Wheel[timer]       // by store.Clock
+	wheels   [2]*engine.Wheel[timer]       // by store.Clock
 	stale    int                           // approximate number of stale timers
 	expiries map[store.RunID]engine.Handle // deadline timers; see watch
 
-	roll      roll
-	waits     map[uint64]int64 // timer of the first pending start (elapsed ns), by schedule number
-	held      []heldTick       // ticks that must not be decided early
-	recounts  []uint64         // schedule numbers whose next tick must be recomputed
-	triggers  triggers
-	questions questions
+	schedules   scheduleTable
+	waits       map[uint64]int64 // timer of the first pending start (elapsed ns), by schedule number
+	held        []heldTick       // ticks that must not be decided early
+	toRecompute []uint64         // schedule numbers whose next tick must be recomputed
+	triggers    ruleCache
+	queries     queryTracker
 
 	leap   *store.Leap // unconfirmed jump of the elapsed clock, if any
 	offset int64       // wall - elapsed, as last seen
@@ -66,29 +66,29 @@ const (
 	gather       = int64(25 * time.Millisecond)
 )
 
-func (a *agenda) reset() {
-	*a = agenda{
-		cfg: a.cfg, backlog: a.backlog,
+func (a *timerQueue) reset() {
+	*a = timerQueue{
+		cfg: a.cfg, ready: a.ready,
 		expiries:  make(map[store.RunID]engine.Handle),
-		roll:      make(roll),
+		schedules: make(scheduleTable),
 		waits:     make(map[uint64]int64),
-		triggers:  triggers{cfg: a.cfg, rules: make(map[uint64]compiled)},
-		questions: questions{cfg: a.cfg, asked: make(map[askKey]*ask), again: math.MaxInt64},
+		triggers:  ruleCache{cfg: a.cfg, rules: make(map[uint64]compiledRule)},
+		queries:   queryTracker{cfg: a.cfg, pending: make(map[queryKey]*pendingQuery), retryAt: math.MaxInt64},
 	}
 }
 
 // lead creates empty wheels at the start of a leader term.
-func (a *agenda) lead(st *store.State, now moment) {
+func (a *timerQueue) lead(st *store.State, now instant) {
 	a.leap = st.Meta().Leap
 	// Start from the stored offset to detect clock steps between terms.
 	a.offset = st.Meta().Wall - st.Meta().Elapsed
-	a.timers[store.Elapsed] = engine.New[timer](now.elapsed)
-	a.timers[store.Wall] = engine.New[timer](now.wall)
+	a.wheels[store.Elapsed] = engine.New[timer](now.elapsed)
+	a.wheels[store.Wall] = engine.New[timer](now.wall)
 }
 
 // next returns the ns until the next timer, held tick or query retry, capped at sleep.
-func (a *agenda) next(now moment, sleep int64) int64 {
-	for clock, wheel := range a.timers {
+func (a *timerQueue) next(now instant, sleep int64) int64 {
+	for clock, wheel := range a.wheels {
 		if t, ok := wheel.Next(); ok {
 			sleep = min(sleep, t-releaseAhead+gather-now.on(store.Clock(clock)))
 		}
@@ -96,17 +96,17 @@ func (a *agenda) next(now moment, sleep int64) int64 {
 	for _, h := range a.held {
 		sleep = min(sleep, h.due-now.on(h.clock))
 	}
-	return min(sleep, a.questions.again-now.elapsed)
+	return min(sleep, a.queries.retryAt-now.elapsed)
 }
 
 // inDoubt reports whether r's expiry depends on an unconfirmed clock jump. Such a
 // run is not leased, and is rearmed once the jump is resolved.
-func (a *agenda) inDoubt(r *store.Run) bool {
+func (a *timerQueue) inDoubt(r *store.Run) bool {
 	return r.More != nil && a.leap.Passed(r.More.ExpireAt)
 }
 
 // arm sets the timers of a pending run, or adds it to the ready queue if it is due.
-func (a *agenda) arm(r *store.Run, now moment) {
+func (a *timerQueue) arm(r *store.Run, now instant) {
 	if a.inDoubt(r) {
 		return
 	}
@@ -114,9 +114,9 @@ func (a *agenda) arm(r *store.Run, now moment) {
 	switch {
 	case r.Due == store.Never: // a later event releases it
 	case r.Due-now.on(r.Clock) <= releaseAhead:
-		a.backlog.enter(r, now)
+		a.ready.push(r, now)
 	default:
-		a.timers[r.Clock].Set(r.Due, timer{r.ID, runDue})
+		a.wheels[r.Clock].Set(r.Due, timer{r.ID, runDue})
 	}
 
 	a.watch(r)
@@ -124,7 +124,7 @@ func (a *agenda) arm(r *store.Run, now moment) {
 
 // resumed rearms a resumed run and its steps, which were dropped from the ready
 // queue if they became due during the pause.
-func (a *agenda) resumed(st *store.State, id store.RunID, now moment) {
+func (a *timerQueue) resumed(st *store.State, id store.RunID, now instant) {
 	for r := range st.Tree(id) {
 		if r.State == store.Scheduled {
 			a.arm(r, now)
@@ -133,21 +133,21 @@ func (a *agenda) resumed(st *store.State, id store.RunID, now moment) {
 }
 
 // watch sets the timer for r's expiry or total deadline.
-func (a *agenda) watch(r *store.Run) {
+func (a *timerQueue) watch(r *store.Run) {
 	a.unwatch(r)
 	if at := r.Deadline(); at != 0 {
 		at = min(at, math.MaxInt64-releaseAhead) + releaseAhead // never expire early
-		a.expiries[r.ID] = a.timers[store.Elapsed].Set(at, timer{r.ID, runExpires})
+		a.expiries[r.ID] = a.wheels[store.Elapsed].Set(at, timer{r.ID, runExpires})
 	}
 }
 
 // unwatch cancels the timer set by watch.
-func (a *agenda) unwatch(r *store.Run) {
+func (a *timerQueue) unwatch(r *store.Run) {
 	if m := r.More; m == nil || m.ExpireAt == 0 && m.EndBy == 0 && m.Steps == nil {
 		return // it never had a deadline
 	}
 	if h, watched := a.expiries[r.ID]; watched {
-		a.timers[store.Elapsed].Cancel(h)
+		a.wheels[store.Elapsed].Cancel(h)
 		delete(a.expiries, r.ID)
 	}
 }
@@ -155,18 +155,18 @@ func (a *agenda) unwatch(r *store.Run) {
 // needsCompaction reports whether enough timers are stale to justify a scan of all
 // live runs. The live/4 term is needed because stale overcounts: workflow steps,
 // for example, have no timers.
-func (a *agenda) crowded(live int) bool {
-	timers := a.timers[store.Elapsed].Len() + a.timers[store.Wall].Len()
+func (a *timerQueue) needsCompaction(live int) bool {
+	timers := a.wheels[store.Elapsed].Len() + a.wheels[store.Wall].Len()
 	return a.stale >= max(1024, timers/2, live/4)
 }
 
 // clear drops all timers.
-func (a *agenda) clear(now moment) {
+func (a *timerQueue) clear(now instant) {
 	a.stale = 0
-	a.timers[store.Elapsed].Reset(now.elapsed)
-	a.timers[store.Wall].Reset(now.wall)
+	a.wheels[store.Elapsed].Reset(now.elapsed)
+	a.wheels[store.Wall].Reset(now.wall)
 	clear(a.expiries)
-	a.roll.disarm()
+	a.schedules.disarm()
 	clear(a.waits)
 }
 
@@ -178,7 +178,7 @@ type startTimer struct {
 
 // decide adds commands for due ticks, pending starts and expired runs to the entry,
 // and moves due runs to the ready queue.
-func (a *agenda) decide(e *draft) {
+func (a *timerQueue) decide(e *draftEntry) {
 	starts, expired := a.popTimers(e)
 	a.decideHeld(e)
 
@@ -192,8 +192,8 @@ func (a *agenda) decide(e *draft) {
 }
 
 // popTimers pops the timers that are due within releaseAhead.
-func (a *agenda) popTimers(e *draft) (starts []startTimer, expired []store.RunID) {
-	for clock, wheel := range a.timers {
+func (a *timerQueue) popTimers(e *draftEntry) (starts []startTimer, expired []store.RunID) {
+	for clock, wheel := range a.wheels {
 		// Decide early, so the lease is durable and at the worker by the due time.
 		until := e.on(store.Clock(clock)) + releaseAhead
 
@@ -219,17 +219,17 @@ func (a *agenda) popTimers(e *draft) (starts []startTimer, expired []store.RunID
 }
 
 // runIsDue moves a run to the ready queue unless its timer is stale.
-func (a *agenda) runIsDue(e *draft, id store.RunID, clock store.Clock, due int64) {
+func (a *timerQueue) runIsDue(e *draftEntry, id store.RunID, clock store.Clock, due int64) {
 	r := e.st.LiveRun(id)
 	if r == nil || r.State != store.Scheduled || r.Clock != clock || r.Due != due {
 		a.stale--
 		return
 	}
-	a.backlog.enter(r, e.moment)
+	a.ready.push(r, e.instant)
 }
 
 // scheduleSet rearms a schedule that was updated or advanced to its next tick.
-func (a *agenda) scheduleSet(st *store.State, e *store.Event) {
+func (a *timerQueue) scheduleSet(st *store.State, e *store.Event) {
 	// Reload it: a run that finished later in the entry replaces the record without
 	// an event.
 	sc := st.Schedule(e.Schedule.ID)
@@ -244,14 +244,14 @@ func (a *agenda) scheduleSet(st *store.State, e *store.Event) {
 	a.armWait(sc, st.Meta().Elapsed)
 
 	if sc.Pause.To == st.Meta().Wall && sc.Trigger.TickClock() == store.Wall {
-		a.recounts = append(a.recounts, sc.Number) // the clock may have stepped back during the pause
+		a.toRecompute = append(a.toRecompute, sc.Number) // the clock may have stepped back during the pause
 	}
 }
 
-func (a *agenda) scheduleGone(sc *store.Schedule) {
+func (a *timerQueue) scheduleGone(sc *store.Schedule) {
 	a.disarm(sc.Number)
-	a.unwait(sc.Number)
+	a.disarmWait(sc.Number)
 	a.triggers.forget(sc.Number)
-	a.questions.forget(sc.Number)
-	a.roll.set(sc.Number, enrolled{})
+	a.queries.forget(sc.Number)
+	a.schedules.set(sc.Number, scheduleRow{})
 }

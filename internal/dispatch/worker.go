@@ -9,31 +9,31 @@ const maxEarly = 16384
 // A worker may prefetch slots/lastAttemptDivisor runs that are on their last
 // attempt. Prefetching hides the commit latency, but if the machine is lost those
 // runs fail without having started.
-const spare = 2
+const lastAttemptDivisor = 2
 
 // worker is an attached worker and its load.
 type worker struct {
 	Worker
-	session  uint64
-	tasks    map[string]bool
-	slots    int  // concurrency, excluding slots reserved for Critical runs
-	able     int  // slots, plus one per handler that has yielded its slot
-	retired  bool // Apply rejected its session
-	health   int  // percent
-	capacity int
-	reserved int     // extra capacity for Critical runs
-	held     int     // applied and proposed leases
-	early    []int64 // due times (elapsed ns) of grants that are not yet due
+	session        uint64
+	tasks          map[string]bool
+	slots          int  // concurrency, excluding slots reserved for Critical runs
+	effectiveSlots int  // slots, plus one per handler that has yielded its slot
+	retired        bool // Apply rejected its session
+	health         int  // percent
+	capacity       int
+	reserved       int     // extra capacity for Critical runs
+	held           int     // applied and proposed leases
+	early          []int64 // due times (elapsed ns) of grants that are not yet due
 
 	kept      int   // preempted slots reserved for Critical runs
 	keptUntil int64 // ns elapsed
 
-	gear *store.Session // labels, resources and stable name
-	used map[string]int // resources in use
+	capabilities *store.Session // labels, resources and stable name
+	used         map[string]int // resources in use
 }
 
 // expireEarly drops the early grants that are now due.
-func (w *worker) pass(elapsed int64) {
+func (w *worker) expireEarly(elapsed int64) {
 	n := 0
 	for _, due := range w.early {
 		if due > elapsed {
@@ -45,28 +45,28 @@ func (w *worker) pass(elapsed int64) {
 }
 
 // draining reports whether the worker accepts no more runs.
-func (w *worker) stops() bool { return w.retired || w.capacity == 0 }
+func (w *worker) draining() bool { return w.retired || w.capacity == 0 }
 
 // accepts reports whether the worker has capacity for the run.
-func (w *worker) room(l *look) bool {
+func (w *worker) accepts(l *gateInput) bool {
 	if l.at.task == store.Locks { // locks use no slot
-		return !w.stops()
+		return !w.draining()
 	}
 	early := l.left() > 0
-	if w.retired || !w.spares(l.crew.uses) {
+	if w.retired || !w.hasFree(l.group.uses) {
 		return false
 	}
 	if early && len(w.early) >= maxEarly {
 		return false
 	}
-	most, slots := w.capacity, w.able
+	most, slots := w.capacity, w.effectiveSlots
 	if l.class == store.Critical {
 		most, slots = most+w.reserved, slots+w.reserved
 	}
-	switch l.care {
-	case careful:
-		most = min(most, slots+slots/spare)
-	case exact:
+	switch l.prefetch {
+	case prefetchLimited:
+		most = min(most, slots+slots/lastAttemptDivisor)
+	case prefetchNone:
 		most = min(most, slots)
 	default:
 	}

@@ -1,7 +1,9 @@
 package dispatch
 
 import (
+	"cmp"
 	"fmt"
+	"iter"
 	"maps"
 	"slices"
 	"strconv"
@@ -11,21 +13,138 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
+// A workerIndex maps tasks and requirements to the workers that can execute them.
+type workerIndex struct {
+	canaries *canaryTracker
+
+	workers      []*worker // sorted by session
+	workerSlots  int       // total
+	groups       []*workerGroup
+	groupOf      map[string]*workerGroup // by task, for runs without requirements
+	interned     map[string]*requirements
+	internedLeft int // size after the last pruneRequirements
+}
+
+func (x *workerIndex) setWorkers(workers map[uint64]*worker) {
+	x.workers = slices.SortedFunc(maps.Values(workers), func(v, w *worker) int { return cmp.Compare(v.session, w.session) })
+	x.workerSlots = 0
+	for _, w := range x.workers {
+		x.workerSlots += w.slots
+	}
+}
+
+func (x *workerIndex) resetGroups() {
+	x.groups, x.groupOf = nil, make(map[string]*workerGroup)
+	for _, n := range x.interned {
+		n.groupOf = make(map[string]*workerGroup)
+	}
+}
+
+// group returns the workers eligible for a task with the given requirements.
+func (x *workerIndex) group(task string, n *requirements) *workerGroup {
+	known := x.groupOf
+	if n != nil {
+		known = n.groupOf
+	}
+	if c := known[task]; c != nil {
+		return c
+	}
+
+	workers := x.eligible(task, n, true)
+	if len(workers) == 0 {
+		workers = x.eligible(task, n, false)
+	}
+	var uses []store.Use
+	if n != nil && len(workers) > 0 { // unschedulable runs share one group
+		uses = rounded(n.uses, workers)
+	}
+
+	locks := task == store.Locks
+	i := slices.IndexFunc(x.groups, func(c *workerGroup) bool {
+		return c.locks == locks && slices.Equal(c.workers, workers) && slices.Equal(c.uses, uses)
+	})
+	if i < 0 {
+		i = len(x.groups)
+		x.groups = append(x.groups, &workerGroup{workers: workers, uses: uses, locks: locks})
+	}
+	known[task] = x.groups[i]
+	return x.groups[i]
+}
+
+// tiers yields the non-empty tiers of all groups.
+func (x *workerIndex) tiers() iter.Seq[*tier] {
+	return func(yield func(*tier) bool) {
+		for _, c := range x.groups {
+			for _, l := range c.aging {
+				for class := range l.tiers {
+					for i := range l.tiers[class] {
+						if t := &l.tiers[class][i]; len(t.groups)+len(t.held) > 0 && !yield(t) {
+							return
+						}
+					}
+				}
+			}
+		}
+	}
+}
+
+// eligible returns the workers that can execute a task with the given requirements.
+// byRelease also requires the matching release and excludes draining workers, which
+// may take hours to stop.
+func (x *workerIndex) eligible(task string, n *requirements, byRelease bool) (workers []*worker) {
+	c := x.canaries.byTask[task]
+	byRelease = byRelease && c != nil && n != nil && n.release != anyRelease
+	for _, w := range x.workers {
+		if w.tasks[task] && w.satisfies(n) && (!byRelease || !w.draining() && c.of(w.capabilities) == (n.release == canaryRelease)) {
+			workers = append(workers, w)
+		}
+	}
+	return workers
+}
+
+// A workerGroup is the set of workers eligible for a kind of run, along with the
+// runs waiting for them. Runs with the same eligible workers and resource needs
+// share a group. Groups are rebuilt when a worker attaches or detaches.
+type workerGroup struct {
+	workers []*worker   // by session
+	uses    []store.Use // resources charged per run (see rounded); nil for only a slot
+	locks   bool        // lock runs need no slot, so they must not queue behind runs that do
+	aging   []*agingGroup
+}
+
+// An agingGroup holds runs whose priority ages at the same rate, so their order
+// never changes.
+type agingGroup struct {
+	within int64 // [store.Spec.Within]
+	tiers  [store.NumPriorities][numPrefetchPolicies]tier
+}
+
+func (c *workerGroup) tier(w *runHeap) *tier {
+	for _, l := range c.aging {
+		if l.within == w.lane.at.within {
+			return &l.tiers[w.class][w.prefetch()]
+		}
+	}
+	l := &agingGroup{within: w.lane.at.within}
+	c.aging = append(c.aging, l)
+	return &l.tiers[w.class][w.prefetch()]
+}
+
 // requirements are the labels and resources that runs need from a worker. Values
 // are interned, and nil means none. They determine the [workerGroup], so if the
 // first run of a tier does not fit a worker, none does.
-type wants struct {
+type requirements struct {
 	labels  []store.Pair
 	uses    []store.Use
-	release release          // see [Canary]
-	crewOf  map[string]*crew // by task
+	release release                 // see [Canary]
+	groupOf map[string]*workerGroup // by task
 
-	backlog *backlog
+	index *workerIndex
 }
 
 // requirementsOf returns the interned requirements of a run.
-func (b *backlog) wantsOf(spec *store.Spec, id store.RunID) *wants {
-	of := b.releaseOf(spec, id)
+func (x *workerIndex) requirementsOf(spec *store.Spec, id store.RunID) *requirements {
+	of := x.canaries.releaseOf(spec, id)
 	if len(spec.Labels)+len(spec.Uses) == 0 && of == anyRelease {
 		return nil
 	}
@@ -37,32 +156,16 @@ func (b *backlog) wantsOf(spec *store.Spec, id store.RunID) *wants {
 	for _, u := range spec.Uses {
 		name = strconv.AppendUint(append(append(append(name, 1), u.Name...), 0), uint64(u.N), 10)
 	}
-	n := b.wanted[string(name)]
+	n := x.interned[string(name)]
 	if n == nil {
-		n = &wants{labels: spec.Labels, uses: spec.Uses, release: of, crewOf: make(map[string]*crew), backlog: b}
-		b.wanted[string(name)] = n
+		n = &requirements{labels: spec.Labels, uses: spec.Uses, release: of, groupOf: make(map[string]*workerGroup), index: x}
+		x.interned[string(name)] = n
 	}
 	return n
 }
 
 // maxInterned is the number of requirements, or groups, below which none is dropped.
-const maxWanted = 256
-
-// pruneRequirements drops unused requirements after their number has doubled, since
-// every run may have different ones.
-func (b *backlog) forgetWants() {
-	if len(b.wanted) <= max(2*b.wantedLeft, maxWanted) {
-		return
-	}
-	wanted := make(map[*wants]bool)
-	for at := range b.lanes {
-		wanted[at.wants] = true
-	}
-	maps.DeleteFunc(b.wanted, func(_ string, n *wants) bool { return !wanted[n] })
-	if b.wantedLeft = len(b.wanted); len(b.crews) > maxWanted {
-		b.rankAll()
-	}
-}
+const maxInterned = 256
 
 // rounded returns the resources charged for a run. Amounts are rounded up to two
 // significant digits to keep the number of groups small, but never beyond an
@@ -79,21 +182,21 @@ func rounded(uses []store.Use, workers []*worker) []store.Use {
 			u.N = (u.N + step - 1) / step * step
 		}
 		for _, w := range workers {
-			u.N = min(u.N, uint32(w.gear.Has(u.Name)))
+			u.N = min(u.N, uint32(w.capabilities.Has(u.Name)))
 		}
 	}
 	return all
 }
 
 // satisfies reports whether w, when idle, meets the requirements.
-func (w *worker) could(n *wants) bool {
-	return n == nil || w.gear.Labeled(n.labels) && !slices.ContainsFunc(n.uses, func(u store.Use) bool { return w.gear.Has(u.Name) < int(u.N) })
+func (w *worker) satisfies(n *requirements) bool {
+	return n == nil || w.capabilities.Labeled(n.labels) && !slices.ContainsFunc(n.uses, func(u store.Use) bool { return w.capabilities.Has(u.Name) < int(u.N) })
 }
 
 // hasFree reports whether w has the given resources available.
-func (w *worker) spares(uses []store.Use) bool {
+func (w *worker) hasFree(uses []store.Use) bool {
 	for _, u := range uses {
-		if w.used[u.Name]+int(u.N) > w.gear.Has(u.Name) {
+		if w.used[u.Name]+int(u.N) > w.capabilities.Has(u.Name) {
 			return false
 		}
 	}
@@ -112,17 +215,17 @@ func (w *worker) count(l *lease, n int) {
 }
 
 // lacking returns the gate and reason if no worker is eligible for the run.
-func (l *look) lacking() (gate, what string) {
-	if len(l.crew.workers) > 0 {
+func (l *gateInput) lacking() (gate, what string) {
+	if len(l.group.workers) > 0 {
 		return "", ""
 	}
-	n, able, labeled := l.at.wants, 0, []*worker(nil)
+	n, able, labeled := l.at.requires, 0, []*worker(nil)
 	if n != nil {
-		for _, w := range n.backlog.workers {
+		for _, w := range n.index.workers {
 			if !w.tasks[l.at.task] {
 				continue
 			}
-			if able++; w.gear.Labeled(n.labels) {
+			if able++; w.capabilities.Labeled(n.labels) {
 				labeled = append(labeled, w)
 			}
 		}
@@ -139,7 +242,7 @@ func (l *look) lacking() (gate, what string) {
 	for _, u := range n.uses {
 		most := 0
 		for _, w := range labeled {
-			most = max(most, w.gear.Has(u.Name))
+			most = max(most, w.capabilities.Has(u.Name))
 		}
 		if most < int(u.N) {
 			return "resources", fmt.Sprintf(message.ResourceTooLarge, u.N, u.Name, most)
@@ -149,9 +252,9 @@ func (l *look) lacking() (gate, what string) {
 }
 
 // lacks returns a predicate that is true if lacking names the given gate.
-func lacks(gate string) func(*look) bool {
-	return func(l *look) bool {
-		if len(l.crew.workers) > 0 { // nearly always
+func lacks(gate string) func(*gateInput) bool {
+	return func(l *gateInput) bool {
+		if len(l.group.workers) > 0 { // nearly always
 			return false
 		}
 		by, _ := l.lacking()
@@ -159,18 +262,18 @@ func lacks(gate string) func(*look) bool {
 	}
 }
 
-func whatLacks(l *look) string {
+func lackingReason(l *gateInput) string {
 	_, what := l.lacking()
 	return what
 }
 
 // short reports whether the run is blocked only by resources in use, not by slots.
-func (l *look) short() bool {
-	if len(l.crew.uses) == 0 {
+func (l *gateInput) short() bool {
+	if len(l.group.uses) == 0 {
 		return false
 	}
 	bare := *l
-	bare.crew, bare.saving = &crew{workers: l.crew.workers}, new(saving)
+	bare.group, bare.reservation = &workerGroup{workers: l.group.workers}, new(reservation)
 	return bare.choose() != nil
 }
 

@@ -108,7 +108,7 @@ func (f frozen) Now() time.Time { return time.Time(f) }
 func (n *Node) still(ctx context.Context, state *store.State, index uint64, t time.Time) (*Node, error) {
 	p, err := stillNode(ctx, n.cfg, &scene{
 		id: n.id, state: state, clock: frozen(t), storage: &pastStorage{Storage: n.storage, upTo: index, state: state, wall: t.UnixNano()},
-		dispatch: func(c *dispatch.Config) { c.Ask = func(*dispatch.Question) {} },
+		dispatch: func(c *dispatch.Config) { c.Ask = func(*dispatch.Query) {} },
 	})
 	if err != nil {
 		return nil, err

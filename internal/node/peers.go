@@ -227,7 +227,7 @@ func (p *peers) unansweredHere(id string) string {
 	return ""
 }
 
-func unanswered(u dispatch.Unanswered) string {
+func unanswered(u dispatch.StalledSchedule) string {
 	return fmt.Sprintf(message.TriggerUnresponsive, u.Trigger, u.For.Round(time.Second), u.Err)
 }
 

@@ -35,7 +35,7 @@ func (n *Node) newAsker() *triggereval.Asker {
 			}
 			return a.Trigger, nil
 		},
-		Told: func(q *dispatch.Question, a dispatch.Answer, err error) { n.dispatch.Told(q, a, err) },
+		Told: func(q *dispatch.Query, a dispatch.QueryResult, err error) { n.dispatch.Deliver(q, a, err) },
 	})
 }
 
@@ -75,8 +75,8 @@ func (t *triggers) compile(st *store.State, sc *store.Schedule) (*trigger.Rule, 
 // [store.ErrInvalid], that of ctx.
 func (t *triggers) FirstTick(ctx context.Context, sc *store.Schedule, patience time.Duration) (int64, error) {
 	wall, _ := t.LeaderNow()
-	var q *dispatch.Question
-	t.View(func(st *store.State) { q = dispatch.NewQuestion(st, sc, dispatch.AskNext, wall) })
+	var q *dispatch.Query
+	t.View(func(st *store.State) { q = dispatch.NewQuery(st, sc, dispatch.QueryNext, wall) })
 	for _, x := range q.Schedule.Trigger.Except {
 		if x.Calendar != "" {
 			return 0, fmt.Errorf("%w: %w calendar %q", store.ErrInvalid, trigger.ErrUnknown, x.Calendar)

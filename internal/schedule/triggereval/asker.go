@@ -20,7 +20,7 @@ type Config struct {
 	Peers     func() []string // the other nodes
 	// Ask asks another node, which answers by [Asker.Reply].
 	Ask  func(ctx context.Context, node string, asked *Question) (*Reply, error)
-	Told func(*dispatch.Question, dispatch.Answer, error)
+	Told func(*dispatch.Query, dispatch.QueryResult, error)
 }
 
 // A Func makes a Go trigger of its parameters.
@@ -76,7 +76,7 @@ func (a *Asker) Close() {
 
 // A queue has questions that wait to be asked, in order.
 type queue struct {
-	questions []*dispatch.Question
+	questions []*dispatch.Query
 	askers    int // that work on it
 }
 
@@ -85,7 +85,7 @@ type queue struct {
 const maxAskers = 128
 
 // Begin takes the dispatcher's question to where it is answered. It does not block.
-func (a *Asker) Begin(q *dispatch.Question) {
+func (a *Asker) Begin(q *dispatch.Query) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.ctx.Err() != nil {
@@ -113,7 +113,7 @@ func (a *Asker) serve(w *queue) {
 }
 
 // next takes the next question; nil ends the asker.
-func (a *Asker) next(w *queue) *dispatch.Question {
+func (a *Asker) next(w *queue) *dispatch.Query {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if len(w.questions) == 0 || a.ctx.Err() != nil {
@@ -129,7 +129,7 @@ func (a *Asker) next(w *queue) *dispatch.Question {
 // First asks for the first tick of a schedule that does not exist yet.
 // Errors: [ErrUnavailable], [ErrMissing], that of ctx, and others that say what the trigger
 // does not take.
-func (a *Asker) First(ctx context.Context, q *dispatch.Question, patience time.Duration) (int64, error) {
+func (a *Asker) First(ctx context.Context, q *dispatch.Query, patience time.Duration) (int64, error) {
 	bounded, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	for {
@@ -147,9 +147,9 @@ func (a *Asker) First(ctx context.Context, q *dispatch.Question, patience time.D
 
 // ask has a question answered: here if this node has the trigger, else on a node that
 // has it. While an earlier question about the schedule hangs here, others are asked too.
-func (a *Asker) ask(ctx context.Context, q *dispatch.Question) (dispatch.Answer, error) {
+func (a *Asker) ask(ctx context.Context, q *dispatch.Query) (dispatch.QueryResult, error) {
 	name := q.Schedule.Trigger.Name
-	here := func(ctx context.Context) (dispatch.Answer, error) { return a.here(ctx, q) }
+	here := func(ctx context.Context) (dispatch.QueryResult, error) { return a.here(ctx, q) }
 
 	if a.cfg.Trigger(name) != nil {
 		if !a.calls.hangs(callKey{schedule: q.Schedule.ID}, q) {
@@ -186,9 +186,9 @@ func (a *Asker) settle(name, node string) {
 }
 
 // others returns what asks the other nodes.
-func (a *Asker) others(q *dispatch.Question, name string) (list []asker) {
+func (a *Asker) others(q *dispatch.Query, name string) (list []asker) {
 	for _, id := range a.cfg.Peers() {
-		list = append(list, func(ctx context.Context) (dispatch.Answer, error) {
+		list = append(list, func(ctx context.Context) (dispatch.QueryResult, error) {
 			answer, err := a.there(ctx, q, id)
 			if err == nil {
 				a.settle(name, id)
@@ -200,8 +200,8 @@ func (a *Asker) others(q *dispatch.Question, name string) (list []asker) {
 }
 
 // there has a question answered by another node.
-func (a *Asker) there(ctx context.Context, q *dispatch.Question, node string) (dispatch.Answer, error) {
-	var none dispatch.Answer
+func (a *Asker) there(ctx context.Context, q *dispatch.Query, node string) (dispatch.QueryResult, error) {
+	var none dispatch.QueryResult
 	asked, err := encodeQuestion(q)
 	if err != nil {
 		return none, err
@@ -217,13 +217,13 @@ func (a *Asker) there(ctx context.Context, q *dispatch.Question, node string) (d
 }
 
 // here has a question answered by this node.
-func (a *Asker) here(ctx context.Context, q *dispatch.Question) (dispatch.Answer, error) {
-	return a.calls.do(ctx.Done(), Patience, callKey{schedule: q.Schedule.ID}, q, func() (answer dispatch.Answer, err error) {
+func (a *Asker) here(ctx context.Context, q *dispatch.Query) (dispatch.QueryResult, error) {
+	return a.calls.do(ctx.Done(), Patience, callKey{schedule: q.Schedule.ID}, q, func() (answer dispatch.QueryResult, err error) {
 		rule, err := trigger.Compile(&q.Schedule.Trigger, trigger.Env{ID: q.Schedule.ID, Cache: a.cfg.Calendars, Custom: a.custom})
 		if err != nil {
 			return answer, err
 		}
-		return q.Answer(rule), nil
+		return q.Evaluate(rule), nil
 	})
 }
 
@@ -232,13 +232,13 @@ func (a *Asker) custom(name string, params []byte) (cron.Schedule, error) {
 }
 
 // An asker asks one node.
-type asker func(ctx context.Context) (dispatch.Answer, error)
+type asker func(ctx context.Context) (dispatch.QueryResult, error)
 
 // anyOf returns the first answer. If all fail, it returns the error with the highest rank.
-func anyOf(ctx context.Context, askers []asker) (dispatch.Answer, error) {
+func anyOf(ctx context.Context, askers []asker) (dispatch.QueryResult, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	type told struct {
-		answer dispatch.Answer
+		answer dispatch.QueryResult
 		err    error
 	}
 	all := make(chan told, len(askers)) // each sends once, and may do so after the first answer
@@ -263,7 +263,7 @@ func anyOf(ctx context.Context, askers []asker) (dispatch.Answer, error) {
 			failed = r.err
 		}
 	}
-	return dispatch.Answer{}, failed
+	return dispatch.QueryResult{}, failed
 }
 
 // A rank says how much a failure says about the trigger itself.

@@ -36,11 +36,11 @@ type callKey struct {
 
 // A call is being made, or has its answer, which somebody has still to take.
 type call struct {
-	question *dispatch.Question // that it answers; nil of a query
+	question *dispatch.Query // that it answers; nil of a query
 	began    time.Time
 	waiting  int           // for the answer to question; guarded by mu of calls
 	done     chan struct{} // closed once what follows is set
-	answer   dispatch.Answer
+	answer   dispatch.QueryResult
 	err      error
 }
 
@@ -58,7 +58,7 @@ func (c *call) over() bool {
 // lasts, and for a call no longer than [Patience] from its beginning.
 // Errors: [dispatch.ErrSlow], also if done is closed; those of f, and a
 // [*worker.PanicError].
-func (c *calls) do(done <-chan struct{}, patience time.Duration, key callKey, q *dispatch.Question, f func() (dispatch.Answer, error)) (dispatch.Answer, error) {
+func (c *calls) do(done <-chan struct{}, patience time.Duration, key callKey, q *dispatch.Query, f func() (dispatch.QueryResult, error)) (dispatch.QueryResult, error) {
 	for end := time.Now().Add(patience); ; {
 		e, mine := c.enter(key, q, f)
 		over := e.wait(done, time.Until(end))
@@ -72,7 +72,7 @@ func (c *calls) do(done <-chan struct{}, patience time.Duration, key callKey, q 
 		c.mu.Unlock()
 		switch {
 		case !over:
-			return dispatch.Answer{}, dispatch.ErrSlow
+			return dispatch.QueryResult{}, dispatch.ErrSlow
 		case mine:
 			return e.answer, e.err
 		}
@@ -80,7 +80,7 @@ func (c *calls) do(done <-chan struct{}, patience time.Duration, key callKey, q 
 }
 
 // enter returns the call that has to be over next, and whether it answers q.
-func (c *calls) enter(key callKey, q *dispatch.Question, f func() (dispatch.Answer, error)) (e *call, mine bool) {
+func (c *calls) enter(key callKey, q *dispatch.Query, f func() (dispatch.QueryResult, error)) (e *call, mine bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	e = c.running[key]
@@ -108,7 +108,7 @@ func (c *call) wait(done <-chan struct{}, patience time.Duration) bool {
 	return c.over()
 }
 
-func (c *calls) run(key callKey, e *call, f func() (dispatch.Answer, error)) {
+func (c *calls) run(key callKey, e *call, f func() (dispatch.QueryResult, error)) {
 	defer func() {
 		if v := recover(); v != nil {
 			e.err = &panicked{panicked: worker.PanicError{Value: v, Stack: debug.Stack()}}
@@ -134,7 +134,7 @@ func (c *calls) drop(key callKey, e *call) {
 
 // hangs reports whether a call is being made, or its answer is there, that does not
 // answer q.
-func (c *calls) hangs(key callKey, q *dispatch.Question) bool {
+func (c *calls) hangs(key callKey, q *dispatch.Query) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	e := c.running[key]
@@ -143,9 +143,9 @@ func (c *calls) hangs(key callKey, q *dispatch.Question) bool {
 
 // same reports whether the answer to one question is one to the other too, which is
 // asked later.
-func same(a, b *dispatch.Question) bool {
+func same(a, b *dispatch.Query) bool {
 	x, y := a.Schedule, b.Schedule
-	return a.Kind == b.Kind && a.Fell == b.Fell && a.Now <= b.Now && x.Number == y.Number && x.Version == y.Version && x.Next == y.Next && x.Pause == y.Pause &&
+	return a.Kind == b.Kind && a.Excluded == b.Excluded && a.Now <= b.Now && x.Number == y.Number && x.Version == y.Version && x.Next == y.Next && x.Pause == y.Pause &&
 		slices.Equal(x.Decided, y.Decided) && slices.Equal(x.Waiting, y.Waiting) &&
 		store.SameTrigger(&x.Trigger, &y.Trigger) // its calendars may have changed
 }

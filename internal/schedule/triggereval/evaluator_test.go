@@ -65,11 +65,11 @@ func (m *moody) peak() int {
 // told is what became of questions, by schedule.
 type told struct {
 	mu      sync.Mutex // guards all below
-	answers map[string]dispatch.Answer
+	answers map[string]dispatch.QueryResult
 	errs    map[string]error
 }
 
-func (g *told) of(id string) (dispatch.Answer, error) {
+func (g *told) of(id string) (dispatch.QueryResult, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.answers[id], g.errs[id]
@@ -84,7 +84,7 @@ func (g *told) len() int {
 // newAsker makes an Asker of one trigger "moody", and of others that the peer is asked for.
 func newAsker(t *testing.T, m *moody, peer func(ctx context.Context, node string, asked *triggereval.Question) (*triggereval.Reply, error)) (*triggereval.Asker, *told) {
 	t.Helper()
-	got := &told{answers: make(map[string]dispatch.Answer), errs: make(map[string]error)}
+	got := &told{answers: make(map[string]dispatch.QueryResult), errs: make(map[string]error)}
 	a := triggereval.New(triggereval.Config{
 		Trigger: func(name string) triggereval.Func {
 			if name != "moody" {
@@ -100,7 +100,7 @@ func newAsker(t *testing.T, m *moody, peer func(ctx context.Context, node string
 			return []string{"peer"}
 		},
 		Ask: peer,
-		Told: func(q *dispatch.Question, answer dispatch.Answer, err error) {
+		Told: func(q *dispatch.Query, answer dispatch.QueryResult, err error) {
 			got.mu.Lock()
 			defer got.mu.Unlock()
 			got.answers[q.Schedule.ID], got.errs[q.Schedule.ID] = answer, err
@@ -112,12 +112,12 @@ func newAsker(t *testing.T, m *moody, peer func(ctx context.Context, node string
 }
 
 // question asks for the first tick after noon of a schedule that excludes some minutes.
-func question(id, name string, except ...int64) *dispatch.Question {
+func question(id, name string, except ...int64) *dispatch.Query {
 	sc := &store.Schedule{ID: id, Number: 7, Version: 1, Trigger: store.Trigger{Kind: store.TriggerCustom, Name: name}}
 	for _, at := range except {
 		sc.Trigger.Except = append(sc.Trigger.Except, store.Exclusion{Spans: []store.Span{{From: at * minute, To: at*minute + 1}}})
 	}
-	return &dispatch.Question{Kind: dispatch.AskNext, Now: 720 * minute, Schedule: sc}
+	return &dispatch.Query{Kind: dispatch.QueryNext, Now: 720 * minute, Schedule: sc}
 }
 
 func TestAsker_Begin(t *testing.T) {

@@ -78,7 +78,7 @@ func (t *queried) Err() error { return t.err }
 
 func (t *queried) call(f func() error) {
 	q := t.q
-	_, err := q.a.calls.do(q.done, q.patience, callKey{t.id, true}, nil, func() (dispatch.Answer, error) { return dispatch.Answer{}, f() })
+	_, err := q.a.calls.do(q.done, q.patience, callKey{t.id, true}, nil, func() (dispatch.QueryResult, error) { return dispatch.QueryResult{}, f() })
 	switch {
 	case err == nil:
 	case q.ended() != nil:

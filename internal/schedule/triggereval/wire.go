@@ -14,10 +14,10 @@ import (
 // A Question is a [dispatch.Question] on its way to another node. Who does not know a
 // field ignores it.
 type Question struct {
-	Kind     dispatch.QuestionKind `json:"kind"`
-	Now      int64                 `json:"now"`
-	Schedule []byte                `json:"schedule"` // as it is stored
-	Fell     bool                  `json:"fell,omitempty"`
+	Kind     dispatch.QueryKind `json:"kind"`
+	Now      int64              `json:"now"`
+	Schedule []byte             `json:"schedule"` // as it is stored
+	Fell     bool               `json:"fell,omitempty"`
 }
 
 // A Reply is a [dispatch.Answer] on its way back, or says why there is none.
@@ -34,17 +34,17 @@ type Reply struct {
 	Rest  bool    `json:"rest,omitempty"`
 }
 
-func encodeQuestion(q *dispatch.Question) (*Question, error) {
+func encodeQuestion(q *dispatch.Query) (*Question, error) {
 	sc, err := q.Schedule.MarshalMsg(nil)
 	if err != nil {
 		return nil, fmt.Errorf("question of the trigger: %w", err)
 	}
-	return &Question{q.Kind, q.Now, sc, q.Fell}, nil
+	return &Question{q.Kind, q.Now, sc, q.Excluded}, nil
 }
 
 // Reply answers a question of another node.
 func (a *Asker) Reply(asked *Question) *Reply {
-	q := &dispatch.Question{Kind: asked.Kind, Now: asked.Now, Fell: asked.Fell, Schedule: new(store.Schedule)}
+	q := &dispatch.Query{Kind: asked.Kind, Now: asked.Now, Excluded: asked.Fell, Schedule: new(store.Schedule)}
 	if _, err := q.Schedule.UnmarshalMsg(asked.Schedule); err != nil || !q.Valid() {
 		return &Reply{Unknown: true} // of a build to come
 	}
@@ -75,8 +75,8 @@ func (a *Asker) Reply(asked *Question) *Reply {
 }
 
 // decodeAnswer reads the reply of a node; nil is the reply of an earlier build.
-func decodeAnswer(r *Reply, node string) (dispatch.Answer, error) {
-	var none dispatch.Answer
+func decodeAnswer(r *Reply, node string) (dispatch.QueryResult, error) {
+	var none dispatch.QueryResult
 	switch {
 	case r == nil || r.Unknown:
 		return none, fmt.Errorf("node %q: %w", node, ErrMissing)
@@ -87,7 +87,7 @@ func decodeAnswer(r *Reply, node string) (dispatch.Answer, error) {
 	case r.Fault != "":
 		return none, fmt.Errorf("node %q: %s", node, r.Fault)
 	}
-	said := dispatch.Answer{Next: r.Next, Ticks: r.Ticks, Rest: r.Rest}
+	said := dispatch.QueryResult{Next: r.Next, Ticks: r.Ticks, Rest: r.Rest}
 	if r.Tick != nil {
 		said.Tick = new(store.TickCommand)
 		if _, err := said.Tick.UnmarshalMsg(r.Tick); err != nil {

@@ -1,0 +1,134 @@
+package dispatch
+
+import (
+	"math"
+
+	"github.com/escapement-go/scheduler/store"
+)
+
+// A blocker keeps run heaps out of their tiers until they may be able to start.
+type blocker interface {
+	block(w *runHeap)
+	unblock()
+}
+
+// usage counts the permits and rate budget used by a queue or key. A lease counts
+// from the moment it is proposed.
+type usage struct {
+	permits [store.PlaceResuming + 1]int32 // leases by permit state
+	lanes   int32
+	next    int64 // see [store.Rate.Opens]
+}
+
+// full reports whether limit blocks new starts. Resuming handlers go first.
+func (u *usage) full(limit uint32) bool {
+	return limit > 0 && u.busy() >= int(limit)
+}
+
+// busy returns the number of leases that hold or are reacquiring a permit.
+func (u *usage) busy() int { return int(u.permits[store.PlaceHeld] + u.permits[store.PlaceResuming]) }
+
+// freePermits returns the number of unused permits; a limit of 0 is unlimited.
+func freePermits(limit uint32, busy int) int {
+	if limit == 0 {
+		return math.MaxInt
+	}
+	return max(int(limit)-busy, 0)
+}
+
+// limitExceedsSlots reports whether the workers have too few slots to exceed the
+// limit (see [store.State.Slots]), so that they may prefetch runs. It is false
+// while a Critical run is pending, which prefetching would starve.
+func (q *queue) limitExceedsSlots(l *gateInput) bool {
+	return l.class < store.Critical && q.urgent == 0 && q.permits[store.PlaceResuming] == 0 && l.slots+uint64(q.critical) <= uint64(q.Limit)
+}
+
+// executing estimates the number of running handlers, excluding prefetched runs.
+func (q *queue) executing(slots uint64) int {
+	return int(min(uint64(q.permits[store.PlaceHeld]), slots+uint64(q.critical)))
+}
+
+func (u *usage) unused() bool { return u.lanes == 0 && u.permits == [len(u.permits)]int32{} }
+
+// queue is the configuration and usage of a queue, as seen by the gates.
+type queue struct {
+	store.Queue
+	usage
+	breaker
+	critical int // leases of class Critical
+	urgent   int // pending Critical runs
+	groups   []*queueGroup
+
+	turns map[uint64]float64 // see [queue.turn]; by session
+	last  float64            // turn of the most recently chosen worker
+}
+
+// mayBlock reports whether the queue has any setting that can block runs.
+func (q *queue) mayBlock() bool { return q.Limit > 0 || q.Rate.N > 0 || q.Paused || q.Breaker.Min > 0 }
+
+// idle reports whether the queue's state can be dropped.
+func (q *queue) idle() bool {
+	return !q.mayBlock() && !q.Keyed() && q.Routing == "" && q.unused()
+}
+
+// group returns the queue's group in t, creating it if needed.
+func (q *queue) group(t *tier) *queueGroup {
+	for _, g := range q.groups {
+		if g.tier == t {
+			return g
+		}
+	}
+	g := newGroup(t)
+	q.groups = append(q.groups, g)
+	return g
+}
+
+// block removes w's whole group from its tier.
+func (q *queue) block(w *runHeap) { w.share.group.block(true) }
+
+func (q *queue) unblock() {
+	for _, g := range q.groups {
+		g.block(false)
+	}
+}
+
+// key is the usage of one key in a queue with per-key limits. There may be one per
+// run, so keep it small.
+type key struct {
+	usage
+	loose int32 // runs waiting in keyless lanes; see [queue.laneKeyFor]
+	store.Keyed
+	last  store.RunID // the last run that was leased
+	heaps []*runHeap  // blocked by this key
+}
+
+// idle reports whether the key's state can be dropped.
+func (k *key) idle(elapsed int64) bool { return k.unused() && k.loose == 0 && k.next <= elapsed }
+
+func (k *key) block(w *runHeap) {
+	w.blockedBy = k
+	k.heaps = append(k.heaps, w)
+	w.reposition()
+}
+
+func (k *key) unblock() {
+	lines := k.heaps
+	k.heaps = nil
+	for _, w := range lines {
+		w.blockedBy = nil
+		w.reposition()
+	}
+}
+
+// laneKeyFor returns k if its runs need their own lane, or nil if they can share
+// the keyless lane because the key has capacity for all of them. Many keys with a
+// run or two each therefore cost almost nothing.
+func (q *queue) laneKeyFor(k *key, elapsed int64) *key {
+	if k == nil || !lanePerKey(&q.Queue) && k.lanes == 0 && min(freePermits(q.KeyLimit, k.busy()), q.KeyRate.Room(k.next, elapsed)) > int(k.loose) {
+		return nil
+	}
+	return k
+}
+
+// lanePerKey reports whether every key of q needs its own lane.
+func lanePerKey(q *store.Queue) bool { return q.Routing == store.RouteByKey }
