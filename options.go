@@ -225,6 +225,9 @@ func WithLog(open func(dir string) (cluster.LogStore, error)) Option {
 			c.fault(fmt.Errorf("log is nil: %w", ErrInvalid))
 		}
 		c.OpenLog = open
+		if isDefaultLog(open) {
+			c.OpenLog = nil
+		}
 	})
 }
 

@@ -63,6 +63,16 @@ type Explanation struct {
 	// Question is the step of the run that waits for a signal, if one does. Who sends the answer to it by [Signal.Send], and not to the
 	// run, answers this question and no later one.
 	Question RunID `json:"question,omitzero"`
+
+	// Gate is the name of the first closed gate, or "" if there is none.
+	//
+	// Deprecated: Use Gates.
+	Gate string `json:"-"`
+
+	// Until is when that gate opens, or zero if it does not depend on time.
+	//
+	// Deprecated: Use Gates.
+	Until time.Time `json:"-"`
 }
 
 // A Gate is what a waiting run has to pass before it starts. These are the names, in order, and what closes the gate:
@@ -116,6 +126,7 @@ func (s *Scheduler) Explain(ctx context.Context, id RunID) (e Explanation, err e
 		}
 		e.Gates = append(e.Gates, gate)
 	}
+	e.setClosedGate()
 	return e, nil
 }
 

@@ -215,6 +215,16 @@ type Count struct {
 	N         int       `json:"n"`
 	Schedules int       `json:"schedules,omitzero"` // that have any of the ticks
 	Took      Histogram `json:"took,omitzero"`      // how long the runs took that have ended
+
+	// Minute equals Time in the results of [Scheduler.Forecast].
+	//
+	// Deprecated: Use Time.
+	Minute time.Time `json:"-"`
+
+	// Ticks equals N in the results of [Scheduler.Forecast].
+	//
+	// Deprecated: Use N.
+	Ticks int `json:"-"`
 }
 
 // maxForecast bounds the window of a forecast.
@@ -249,7 +259,7 @@ func (s *Scheduler) Forecast(ctx context.Context, from, to time.Time, declared .
 	}
 
 	for _, m := range minutes {
-		loads = append(loads, Count{Time: m.Time, N: m.Ticks, Schedules: m.Schedules})
+		loads = append(loads, Count{Time: m.Time, N: m.Ticks, Schedules: m.Schedules, Minute: m.Time, Ticks: m.Ticks})
 	}
 	return loads, p.Unanswered()
 }

@@ -74,14 +74,24 @@ func (e *OverloadedError) Error() string {
 
 func (e *OverloadedError) Unwrap() error { return cluster.ErrOverloaded }
 
+// callTooLargeError is [store.ErrPayloadTooLarge] for a call that does not fit
+// in one log entry. It also wraps the cause, which has the sizes.
+type callTooLargeError struct{ cause *cluster.TooLargeError }
+
+func (e callTooLargeError) Error() string {
+	return fmt.Sprintf("%v: %d bytes in one call, limit is %d: split it, for example with slices.Chunk",
+		store.ErrPayloadTooLarge, e.cause.Bytes, e.cause.Limit)
+}
+
+func (e callTooLargeError) Unwrap() []error { return []error{store.ErrPayloadTooLarge, e.cause} }
+
 // callError returns what a caller is told instead of an error of the cluster.
 func callError(err error) error {
 	if busy, ok := errors.AsType[*cluster.OverloadedError](err); ok {
 		return &OverloadedError{"", busy.What, busy.RetryAfter}
 	}
 	if large, ok := errors.AsType[*cluster.TooLargeError](err); ok {
-		return fmt.Errorf("%w: %d bytes in one call, and %d are the most: split it, for example with slices.Chunk",
-			store.ErrPayloadTooLarge, large.Bytes, large.Limit)
+		return callTooLargeError{large}
 	}
 	return err
 }

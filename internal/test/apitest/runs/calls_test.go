@@ -301,7 +301,7 @@ func TestEnqueueMany(t *testing.T) {
 			}
 			_, err := apitest.Echo.EnqueueMany(t.Context(), s, in)
 			apitest.WantErr(t, "5 MB in one call", err, scheduler.ErrPayloadTooLarge)
-			if text := fmt.Sprint(err); !regexp.MustCompile(`5[12]\d{5} bytes in one call, and 4194304 are the most`).MatchString(text) {
+			if text := fmt.Sprint(err); !regexp.MustCompile(`5[12]\d{5} bytes in one call, limit is 4194304`).MatchString(text) {
 				t.Errorf("the error: got %s, want the size and the limit", text)
 			}
 			if n := apitest.Live(t, s); n != 0 {
