@@ -9,9 +9,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// BenchmarkDispatcher_Grant is the granting of one waiting run, with all it takes of
-// Prepare, from lanes that hold 20,000 due runs: a worker of few slots reports and
-// is granted the next.
+// BenchmarkDispatcher_Grant measures one report and grant with 20,000 due runs.
 func BenchmarkDispatcher_Grant(b *testing.B) {
 	for _, lanes := range []int{1, 10, 4_000} {
 		b.Run(fmt.Sprintf("lanes=%d", lanes), func(b *testing.B) { benchmarkGrant(b, lanes) })
@@ -24,33 +22,32 @@ func benchmarkGrant(b *testing.B, lanes int) {
 	for i := range specs {
 		specs[i] = spec(func(s *store.Spec) { s.Queue = fmt.Sprint("q", i) }).Encode()
 	}
-	m := newMill(b)
-	m.grind(b, 20_000, func() { m.fill(specs, 20_000, 0) })
+	m := newBenchFixture(b)
+	m.measure(b, 20_000, func() { m.fill(specs, 20_000, 0) })
 }
 
-// BenchmarkDispatcher_Grant_by_key is the same with many workers, of which the run's key chooses one: it costs a look at each.
-func BenchmarkDispatcher_Grant_by_key(b *testing.B) {
+// BenchmarkDispatcher_GrantByKey adds key routing, which scans all workers.
+func BenchmarkDispatcher_GrantByKey(b *testing.B) {
 	for _, workers := range []int{10, 1000} {
 		b.Run(fmt.Sprintf("workers=%d", workers), func(b *testing.B) {
-			m := newMill(b)
+			m := newBenchFixture(b)
 			m.apply(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "default", Routing: store.RouteByKey}})
-			for range workers { // which have no room
+			for range workers { // with zero capacity
 				m.d.Attach(m.apply(store.Command{Kind: store.KindOpenSession, Open: &store.OpenSession{Node: fmt.Sprint(m.index), Tasks: []string{"work"}}})[0].N,
-					&m.worker, []string{"work"}, millSlots)
+					&m.worker, []string{"work"}, benchSlots)
 			}
-			m.grind(b, 20_000, func() { m.fill([][]byte{spec().Encode()}, 20_000, 100) })
+			m.measure(b, 20_000, func() { m.fill([][]byte{spec().Encode()}, 20_000, 100) })
 		})
 	}
 }
 
-// BenchmarkDispatcher_Grant_beside_a_backlog is the same where a million runs wait, in 100,000 keys of 10,000 tenants, each of which has its
-// one run at work elsewhere: only 1 % may start, which are of a hundred other tenants. A grant may cost twice as much as from 20,000 runs in one
-// line.
-func BenchmarkDispatcher_Grant_beside_a_backlog(b *testing.B) {
+// BenchmarkDispatcher_GrantWithBacklog grants while a million runs are blocked on
+// 100,000 keys of 10,000 tenants. The target is at most twice the cost without them.
+func BenchmarkDispatcher_GrantWithBacklog(b *testing.B) {
 	const tenants, keys, free = 10_000, 100_000, 100
 	b.Run("none", func(b *testing.B) { benchmarkGrant(b, 1) })
 	b.Run("held", func(b *testing.B) {
-		m := newMill(b)
+		m := newBenchFixture(b)
 		m.apply(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "default", KeyLimit: 1}})
 		specs := func(prefix string, n int) [][]byte {
 			all := make([][]byte, n)
@@ -79,23 +76,23 @@ func BenchmarkDispatcher_Grant_beside_a_backlog(b *testing.B) {
 			m.fill(held, keys, keys)
 		}
 		others := specs("free", free)
-		m.grind(b, 10_000, func() { m.fill(others, 10_000, 0) })
+		m.measure(b, 10_000, func() { m.fill(others, 10_000, 0) })
 	})
 }
 
-// BenchmarkDispatcher_Grant_newcomer is a run of a tenant that has nothing else, while another one has a backlog: what others have had is
-// looked up for it. How many queues there are makes no difference.
-func BenchmarkDispatcher_Grant_newcomer(b *testing.B) {
+// BenchmarkDispatcher_GrantIdleTenant measures fairShare.join, whose cost must not
+// depend on the number of queues.
+func BenchmarkDispatcher_GrantIdleTenant(b *testing.B) {
 	for _, queues := range []int{1, 10_000} {
 		b.Run(fmt.Sprintf("queues=%d", queues), func(b *testing.B) {
-			m := newMill(b)
+			m := newBenchFixture(b)
 			for i := range queues {
 				m.apply(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: fmt.Sprint("q", i), Limit: 100}})
 			}
 			m.fill([][]byte{spec(func(s *store.Spec) { s.Tenant = "busy" }).Encode()}, 20_000, 0)
 			newcomer := [][]byte{spec(func(s *store.Spec) { s.Tenant = "quiet" }).Encode()}
 			calls := 0
-			m.d.SetCapacity(m.session, millSlots, 0)
+			m.d.SetCapacity(m.session, benchSlots, 0)
 			m.apply()
 			for b.Loop() {
 				m.apply(store.Command{Kind: store.KindEnqueue, Enqueue: &store.Enqueue{Specs: newcomer, Runs: []store.NewRun{{ID: m.id()}}}})
@@ -108,29 +105,29 @@ func BenchmarkDispatcher_Grant_newcomer(b *testing.B) {
 	}
 }
 
-// A mill is a world in which a worker of few slots always has something to do.
-type mill struct {
+// benchFixture keeps a small worker saturated.
+type benchFixture struct {
 	*world
 	made int
 }
 
-const millSlots = 16
+const benchSlots = 16
 
-func newMill(b *testing.B) *mill {
+func newBenchFixture(b *testing.B) *benchFixture {
 	b.Helper()
-	m := &mill{world: &world{st: store.NewState(), wall: noon, elapsed: noon}}
+	m := &benchFixture{world: &world{st: store.NewState(), wall: noon, elapsed: noon}}
 	m.d = dispatch.New(dispatch.Config{
 		Kick: func() {}, Now: func() (int64, int64) { return m.wall, m.elapsed },
 		Random: func() uint64 { return 1 }, Logger: slog.New(slog.DiscardHandler),
 	})
 	m.d.Lead(m.st, true)
-	m.session = m.apply(store.Command{Kind: store.KindOpenSession, Open: &store.OpenSession{Node: "n", Tasks: []string{"work"}, Slots: millSlots}})[0].N
-	m.d.Attach(m.session, &m.worker, []string{"work"}, millSlots)
+	m.session = m.apply(store.Command{Kind: store.KindOpenSession, Open: &store.OpenSession{Node: "n", Tasks: []string{"work"}, Slots: benchSlots}})[0].N
+	m.d.Attach(m.session, &m.worker, []string{"work"}, benchSlots)
 	return m
 }
 
-// apply is without the codec, which is not measured.
-func (m *mill) apply(cmds ...store.Command) []store.Result {
+// apply skips the codec, which is not being measured.
+func (m *benchFixture) apply(cmds ...store.Command) []store.Result {
 	e := &store.Batch{Level: store.FormatLevel, Wall: m.wall, Elapsed: m.elapsed, Commands: cmds}
 	m.d.Prepare(e, m.st)
 	m.index++
@@ -139,8 +136,8 @@ func (m *mill) apply(cmds ...store.Command) []store.Result {
 	return results
 }
 
-// fill adds runs of the specs by turns, about some keys.
-func (m *mill) fill(specs [][]byte, runs, keys int) {
+// fill enqueues runs, cycling through the specs and keys.
+func (m *benchFixture) fill(specs [][]byte, runs, keys int) {
 	m.st.Flushed(m.st.TakeFlush())
 	e := &store.Enqueue{Specs: specs, Runs: make([]store.NewRun, runs)}
 	for i := range e.Runs {
@@ -153,15 +150,15 @@ func (m *mill) fill(specs [][]byte, runs, keys int) {
 	m.apply(store.Command{Kind: store.KindEnqueue, Enqueue: e})
 }
 
-// grind measures reports, each of which lets the next run start. fill adds some runs.
-func (m *mill) grind(b *testing.B, runs int, fill func()) {
+// measure times reports, each of which frees a slot, and calls fill to replenish the queue.
+func (m *benchFixture) measure(b *testing.B, runs int, fill func()) {
 	b.Helper()
 	fill()
-	m.d.SetCapacity(m.session, millSlots, 0)
+	m.d.SetCapacity(m.session, benchSlots, 0)
 	m.apply()
 	done := 0
 	for b.Loop() {
-		if done == runs-millSlots {
+		if done == runs-benchSlots {
 			b.StopTimer()
 			fill()
 			done = 0
@@ -173,7 +170,7 @@ func (m *mill) grind(b *testing.B, runs int, fill func()) {
 }
 
 // report ends the run that was granted first.
-func (m *mill) report() {
+func (m *benchFixture) report() {
 	g := m.worker.grants[0]
 	m.worker.grants = m.worker.grants[1:]
 	m.apply(store.Command{Kind: store.KindComplete, Complete: &store.Complete{
@@ -181,9 +178,9 @@ func (m *mill) report() {
 	}})
 }
 
-// BenchmarkDispatcher_limits is what a run costs the leader from its call to its end, under limits that hold nobody up: a call of a
-// thousand runs of one tenant, with the reports of those before.
-func BenchmarkDispatcher_limits(b *testing.B) {
+// BenchmarkDispatcher_Limits measures the per-run overhead of limits that are never
+// reached, in batches of 1,000.
+func BenchmarkDispatcher_Limits(b *testing.B) {
 	much := store.Rate{N: 1_000_000, Per: second, Burst: 1_000_000}
 	for _, c := range []struct {
 		name          string
@@ -191,25 +188,25 @@ func BenchmarkDispatcher_limits(b *testing.B) {
 		queue, tenant store.Queue
 	}{
 		{name: "none"},
-		{name: "queue", queue: store.Queue{Limit: millSlots}},
+		{name: "queue", queue: store.Queue{Limit: benchSlots}},
 		{name: "tenants", tenants: 10_000, tenant: store.Queue{Limit: 1000}},
 		{name: "keys", keys: 100_000, queue: store.Queue{KeyLimit: 10}},
 		{
 			name: "all", tenants: 10_000, keys: 100_000,
-			queue: store.Queue{Limit: millSlots, KeyLimit: 10, Rate: much, KeyRate: much}, tenant: store.Queue{Limit: 1000, Rate: much},
+			queue: store.Queue{Limit: benchSlots, KeyLimit: 10, Rate: much, KeyRate: much}, tenant: store.Queue{Limit: 1000, Rate: much},
 		},
 	} {
 		b.Run(c.name, func(b *testing.B) {
-			m := newMill(b)
+			m := newBenchFixture(b)
 			c.queue.Name, c.tenant.Name = "default", store.TenantQueue(store.AnyTenant)
 			m.apply(store.Command{Kind: store.KindPutQueue, Queue: &c.queue}, store.Command{Kind: store.KindPutQueue, Queue: &c.tenant})
 			m.d.SetCapacity(m.session, 4000, 0)
-			m.grindCalls(b, c.tenants, c.keys)
+			m.measureCalls(b, c.tenants, c.keys)
 		})
 	}
 }
 
-func (m *mill) grindCalls(b *testing.B, tenants, keys int) {
+func (m *benchFixture) measureCalls(b *testing.B, tenants, keys int) {
 	b.Helper()
 	const runs = 1000
 	of := ""

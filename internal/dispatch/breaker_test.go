@@ -7,7 +7,6 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A queue whose attempts fail is closed. One run at a time finds out whether it may open, and what waits spends no attempt.
 func TestBreaker(t *testing.T) {
 	w := newWorld(t, 100)
 	w.batch(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{
@@ -16,7 +15,7 @@ func TestBreaker(t *testing.T) {
 	partner := spec(func(s *store.Spec) { s.Queue = "partner"; s.Retry.Attempts = 100 })
 	shut := func() store.Shut { return w.st.Queue("partner").Shut }
 
-	// A failure in five is usual. Then the partner is down.
+	// One success, then only failures.
 	for i := range 15 {
 		w.enqueue(partner, 0)
 		g := w.take()[0]
@@ -27,30 +26,30 @@ func TestBreaker(t *testing.T) {
 		}
 		if shut().Pause != 0 {
 			if i != 4 {
-				t.Fatalf("closed after %d attempts, want 5", i+1)
+				t.Fatalf("tripped after %d attempts, want 5", i+1)
 			}
 			break
 		}
 	}
 	if got := shut(); got.Failed != 4 || got.Of != 5 || got.Until != w.elapsed+10*second {
-		t.Fatalf("after four failures of five: got %+v, want it closed for 10 s", got)
+		t.Fatalf("after four failures in five: got %+v, want tripped for 10s", got)
 	}
 
-	// What waits is held, and says why. Other queues are open.
+	// Only this queue is blocked.
 	first, second2 := w.enqueue(partner, 0), w.enqueue(partner, 0)
 	w.wantGranted()
 	if got := w.holds(first); got != "breaker" {
-		t.Errorf("a run of the closed queue is held by %q", got)
+		t.Errorf("blocking gate = %q, want breaker", got)
 	}
 	w.wantGranted(w.enqueue(spec(), 0))
 
-	// After the pause one run goes through, and only one. It fails: twice as long.
+	// After the pause a single probe starts. Its failure doubles the pause.
 	w.pass(10 * time.Second)
 	g := w.wantGranted(first)
 	w.pass(9 * time.Second)
 	w.wantGranted()
 	if got := w.holds(second2); got != "breaker" {
-		t.Errorf("beside the run that finds out, the next is held by %q", got)
+		t.Errorf("blocking gate during the probe = %q, want breaker", got)
 	}
 	w.complete(g[0], store.OutcomeFailed)
 	if got := shut(); got.Pause != 20*second || got.Until != w.elapsed+20*second {
@@ -58,10 +57,10 @@ func TestBreaker(t *testing.T) {
 	}
 	w.wantGranted()
 
-	// A new leader knows that the queue is closed, and goes on.
+	// The breaker stays tripped across a leader change.
 	w.d.Lead(w.st, false)
 	w.d.Lead(w.st, true)
-	w.take() // what its worker has already
+	w.take() // redelivered grants
 	w.pass(19 * time.Second)
 	w.wantGranted()
 	w.pass(time.Second)
@@ -70,21 +69,20 @@ func TestBreaker(t *testing.T) {
 		t.Fatalf("after the second pause: %d runs start, want one", len(g))
 	}
 
-	// Neither does it forget which run finds out.
+	// A new leader also recognizes the probe.
 	w.d.Lead(w.st, false)
 	w.d.Lead(w.st, true)
 	w.take()
 	w.complete(g[0], store.OutcomeSucceeded)
 	if got := shut(); got != (store.Shut{}) {
-		t.Errorf("after a success: got %+v, want it open", got)
+		t.Errorf("after a success: got %+v, want reset", got)
 	}
 	if got := len(w.take()); got != 1 {
-		t.Errorf("once it is open %d runs start, want the other one", got)
+		t.Errorf("%d grants after the reset, want 1", got)
 	}
 }
 
-// What is too old does not close a queue, and neither does what the handler has not decided.
-func TestBreaker_judges_what_was_lately(t *testing.T) {
+func TestBreaker_IgnoresOldAndInconclusiveAttempts(t *testing.T) {
 	w := newWorld(t, 100)
 	w.batch(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{
 		Name: "partner", Breaker: store.Breaker{Share: 0.5, Min: 3, Within: minute},
@@ -103,24 +101,23 @@ func TestBreaker_judges_what_was_lately(t *testing.T) {
 		w.take()
 	}
 	if got := w.st.Queue("partner").Shut; got.Pause != 0 {
-		t.Errorf("a failure every 31 s: got %+v, want the queue open", got)
+		t.Errorf("one failure every 31s: got %+v, want not tripped", got)
 	}
 
-	// ResumeQueue opens a queue that is closed.
+	// ResumeQueue resets the breaker.
 	w.pass(2 * time.Minute)
 	w.take()
 	for range 3 {
 		end(store.OutcomePermanent)
 	}
 	if got := w.st.Queue("partner").Shut; got.Pause == 0 {
-		t.Fatal("after three failures the queue is open")
+		t.Fatal("not tripped after three failures")
 	}
 	w.batch(store.Command{Kind: store.KindPutQueue, QueuePart: store.QueuePause, Queue: &store.Queue{Name: "partner"}})
 	w.wantGranted(w.enqueue(partner, 0))
 }
 
-// A run that neither succeeds nor fails, such as one that waits for its steps, leaves it to the next one to find out.
-func TestBreaker_lets_the_next_one_find_out(t *testing.T) {
+func TestBreaker_ProbesAgainAfterInconclusiveProbe(t *testing.T) {
 	w := newWorld(t, 100)
 	w.batch(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{
 		Name: "partner", Breaker: store.Breaker{Share: 0.5, Min: 3, Within: minute},
@@ -137,15 +134,14 @@ func TestBreaker_lets_the_next_one_find_out(t *testing.T) {
 	w.complete(w.wantGranted(first)[0], store.OutcomeSnoozed)
 	w.complete(w.wantGranted(second2)[0], store.OutcomeSucceeded)
 	if got := w.st.Queue("partner").Shut; got != (store.Shut{}) {
-		t.Errorf("after a success: got %+v, want the queue open", got)
+		t.Errorf("after a success: got %+v, want reset", got)
 	}
 	if g := w.take(); len(g) == 0 || g[0].Run.ID != third {
-		t.Errorf("once it is open: got %d grants, want run %v first", len(g), third)
+		t.Errorf("after the reset: got %d grants, want run %v first", len(g), third)
 	}
 }
 
-// Who changes the limit of a closed queue does not open it, and who changes its breaker does.
-func TestBreaker_stays_closed_under_another_limit(t *testing.T) {
+func TestBreaker_ResetsOnlyWhenItsOwnSettingsChange(t *testing.T) {
 	for _, part := range []store.QueuePart{store.QueueConfig, store.QueueDeclare} {
 		w := newWorld(t, 100)
 		set := func(limit, after uint32) {
@@ -162,7 +158,7 @@ func TestBreaker_stays_closed_under_another_limit(t *testing.T) {
 
 		set(4, 3)
 		if got := w.st.Queue("partner"); got.Limit != 4 || got.Shut.Pause == 0 {
-			t.Errorf("with another limit: got %+v, want it set and the queue closed", got.Queue)
+			t.Errorf("after changing Limit: got %+v, want still tripped", got.Queue)
 		}
 		waits := w.enqueue(partner, 0)
 		w.wantGranted()

@@ -10,12 +10,12 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A leader may fall right after a calendar was changed, before it has armed other ticks.
-func TestDispatcher_Lead_heeds_calendars_that_were_just_changed(t *testing.T) {
+// The leader may fail after a calendar change but before rearming ticks.
+func TestLead_AppliesRecentCalendarChanges(t *testing.T) {
 	for name, c := range map[string]struct {
-		after    time.Duration // until another one leads
+		after    time.Duration // time without a leader
 		from, to int64         // of the new exclusion, both included
-		other    bool          // another calendar is changed before it leads
+		other    bool          // also change another calendar
 		want     []int64       // the ticks that run within twelve minutes
 	}{
 		"before the tick":                   {10 * time.Second, noon, noon + 10*minute, false, []int64{noon + 11*minute, noon + 12*minute}},
@@ -29,7 +29,7 @@ func TestDispatcher_Lead_heeds_calendars_that_were_just_changed(t *testing.T) {
 			t.Run(name+kind, func(t *testing.T) {
 				w := withCalendars(t, asks)
 				w.pass(time.Second)
-				w.d.Lead(w.st, false) // it falls with the change
+				w.d.Lead(w.st, false)
 				w.batch(calendar("holidays", store.Span{From: c.from, To: c.to + 1}))
 				w.wall, w.elapsed = w.wall+int64(c.after), w.elapsed+int64(c.after)
 				if c.other {
@@ -56,12 +56,10 @@ func TestDispatcher_Lead_heeds_calendars_that_were_just_changed(t *testing.T) {
 	}
 }
 
-// What was decided before the entry that changes a calendar, and comes after it, is
-// decided again.
-func TestDispatcher_a_calendar_on_the_way(t *testing.T) {
+func TestCalendar_ChangeInFlight(t *testing.T) {
 	excluded := calendar("holidays", store.Span{From: noon + minute, To: noon + minute + 1})
 	const ahead = time.Minute - 50*time.Millisecond
-	t.Run("refuses a tick", func(t *testing.T) {
+	t.Run("rejects a tick", func(t *testing.T) {
 		w := withCalendars(t, false)
 		w.skip(ahead)
 		change, tick := w.entry(excluded), w.prepared(store.KindTick)
@@ -69,23 +67,23 @@ func TestDispatcher_a_calendar_on_the_way(t *testing.T) {
 		w.apply(tick)
 		w.wantFirst(noon + 2*minute)
 	})
-	t.Run("refuses a tick in its own entry", func(t *testing.T) {
+	t.Run("rejects a tick in the same entry", func(t *testing.T) {
 		w := withCalendars(t, false)
 		w.skip(ahead)
 		w.batch(excluded)
 		w.wantFirst(noon + 2*minute)
 	})
-	t.Run("refuses what another one has moved", func(t *testing.T) {
+	t.Run("rejects a rearm for an earlier change", func(t *testing.T) {
 		w := withCalendars(t, false)
 		w.apply(w.entry(excluded))
 		change, moved := w.entry(calendar("holidays", store.Span{From: 1, To: 2})), w.prepared(store.KindRearm)
 		w.apply(change)
-		next := w.prepared(0) // all is as it was
+		next := w.prepared(0) // the original tick is valid again
 		w.apply(moved)
 		w.apply(next)
 		w.wantFirst(noon + minute)
 	})
-	t.Run("refuses what gives way to the next tick", func(t *testing.T) {
+	t.Run("rejects a skip to the next tick", func(t *testing.T) {
 		w := withCalendars(t, false)
 		w.d.Lead(w.st, false)
 		w.apply(w.entry(excluded))
@@ -98,7 +96,7 @@ func TestDispatcher_a_calendar_on_the_way(t *testing.T) {
 		w.apply(moved)
 		w.wantFirst(noon + 4*minute)
 	})
-	t.Run("counts for a schedule that is made", func(t *testing.T) {
+	t.Run("applies to a new schedule", func(t *testing.T) {
 		for name, c := range map[string]struct {
 			was  store.Span
 			is   store.Span
@@ -121,17 +119,15 @@ func TestDispatcher_a_calendar_on_the_way(t *testing.T) {
 	})
 }
 
-// A schedule stands still as long as this build cannot give one of its calendars meaning.
-func TestDispatcher_a_calendar_without_meaning(t *testing.T) {
+func TestCalendar_ScheduleResumesAfterCompileErrorIsFixed(t *testing.T) {
 	w := withCalendars(t, false)
-	w.batch(calendar("holidays")) // the test can read none without a span
+	w.batch(calendar("holidays")) // an empty calendar fails to compile in this fixture
 	w.pass(90 * time.Second)
 	w.batch(calendar("holidays", store.Span{From: 1, To: 2}))
 	w.wantFirst(noon + minute)
 }
 
-// A tick that had its outcome may be armed again, and others of it may be due.
-func TestDispatcher_an_armed_tick_that_is_decided_gives_way(t *testing.T) {
+func TestTick_SkipsAlreadyDecidedArmedTick(t *testing.T) {
 	for kind, asks := range map[string]bool{"": false, "of a Go trigger": true} {
 		t.Run(kind, func(t *testing.T) {
 			w := withCalendars(t, asks)
@@ -161,19 +157,19 @@ func TestDispatcher_an_armed_tick_that_is_decided_gives_way(t *testing.T) {
 	}
 }
 
-// calendars is a world with the calendars "holidays" and "other", and a schedule "s" of
-// every minute that keeps to both.
-type calendars struct {
+// calendarFixture has a schedule "s" that ticks every minute and excludes the
+// calendarFixture "holidays" and "other".
+type calendarFixture struct {
 	*world
-	rule  func(except []store.Exclusion) without
-	asked []*dispatch.Query
+	rule    func(except []store.Exclusion) excludingRule
+	queries []*dispatch.Query
 }
 
-func withCalendars(t *testing.T, asks bool) *calendars {
+func withCalendars(t *testing.T, asks bool) *calendarFixture {
 	t.Helper()
-	w := new(calendars)
-	w.rule = func(except []store.Exclusion) without {
-		r := without{every: every(minute)}
+	w := new(calendarFixture)
+	w.rule = func(except []store.Exclusion) excludingRule {
+		r := excludingRule{every: every(minute)}
 		for _, x := range except {
 			if x.Calendar != "" {
 				x = w.st.Calendar(x.Calendar).Except[0]
@@ -187,12 +183,12 @@ func withCalendars(t *testing.T, asks bool) *calendars {
 		cfg.Compile = func(_ *store.State, sc *store.Schedule) (dispatch.Rule, error) {
 			r := w.rule(sc.Trigger.Except)
 			if len(sc.Trigger.Except) > 0 && len(r.spans) == 0 {
-				return nil, errors.New("what is that")
+				return nil, errors.New("invalid calendar")
 			}
 			return r, nil
 		}
 		if asks {
-			kind, cfg.Ask = store.TriggerCustom, func(q *dispatch.Query) { w.asked = append(w.asked, q) }
+			kind, cfg.Ask = store.TriggerCustom, func(q *dispatch.Query) { w.queries = append(w.queries, q) }
 		}
 	})
 	w.batch(calendar("holidays", store.Span{From: 1, To: 2}), calendar("other"))
@@ -200,39 +196,41 @@ func withCalendars(t *testing.T, asks bool) *calendars {
 	return w
 }
 
-// excepting puts the schedule.
-func (w *calendars) excepting(kind store.TriggerKind) store.Command {
+// excepting returns the command that creates the schedule.
+func (w *calendarFixture) excepting(kind store.TriggerKind) store.Command {
 	return store.Command{Kind: store.KindPutSchedule, Schedule: &store.PutSchedule{Next: noon + minute, Schedule: store.Schedule{
 		ID: "s", Spec: spec(), Overlap: store.OverlapAllow,
 		Trigger: store.Trigger{Kind: kind, Every: minute, Except: []store.Exclusion{{Calendar: "holidays"}, {Calendar: "other"}}},
 	}}}
 }
 
-// batch is the batch of a world in which all questions are answered.
-func (w *calendars) batch(cmds ...store.Command) {
+// batch also responds to all trigger queries.
+func (w *calendarFixture) batch(cmds ...store.Command) {
 	w.world.batch(cmds...)
-	for len(w.asked) > 0 {
-		q := w.asked[0]
-		w.asked = w.asked[1:]
+	for len(w.queries) > 0 {
+		q := w.queries[0]
+		w.queries = w.queries[1:]
 		w.d.Deliver(q, q.Evaluate(w.rule(q.Schedule.Trigger.Except)), nil)
 		w.world.batch()
 	}
 }
 
-func (w *calendars) pass(d time.Duration) {
+func (w *calendarFixture) pass(d time.Duration) {
 	w.skip(d)
 	w.batch()
 }
 
-func (w *calendars) skip(d time.Duration) { w.wall, w.elapsed = w.wall+int64(d), w.elapsed+int64(d) }
+func (w *calendarFixture) skip(d time.Duration) {
+	w.wall, w.elapsed = w.wall+int64(d), w.elapsed+int64(d)
+}
 
-// entry is one that has not been applied; the leader adds nothing to it.
-func (w *calendars) entry(cmds ...store.Command) *store.Batch {
+// entry builds a batch without preparing or applying it.
+func (w *calendarFixture) entry(cmds ...store.Command) *store.Batch {
 	return &store.Batch{Level: store.FormatLevel, Wall: w.wall, Elapsed: w.elapsed, Commands: cmds}
 }
 
-// prepared is an entry of the leader that begins with a command of a kind; 0 is for none.
-func (w *calendars) prepared(kind store.Kind) *store.Batch {
+// prepared returns a leader entry and checks the kind of its first command (0 for empty).
+func (w *calendarFixture) prepared(kind store.Kind) *store.Batch {
 	w.t.Helper()
 	b := w.entry()
 	w.d.Prepare(b, w.st)
@@ -242,14 +240,14 @@ func (w *calendars) prepared(kind store.Kind) *store.Batch {
 	return b
 }
 
-func (w *calendars) apply(b *store.Batch) {
+func (w *calendarFixture) apply(b *store.Batch) {
 	w.index++
 	res, ev := w.st.Apply(w.index, 1, b)
 	w.d.Applied(w.st, b, res, ev)
 }
 
-// wantFirst fails the test unless a tick is the first one with an outcome: it has run.
-func (w *calendars) wantFirst(at int64) {
+// wantFirst checks that the first ledger row is a tick that ran at the given time.
+func (w *calendarFixture) wantFirst(at int64) {
 	w.t.Helper()
 	for range 360 {
 		w.pass(time.Second)
@@ -265,13 +263,13 @@ func calendar(name string, spans ...store.Span) store.Command {
 	}}
 }
 
-// without is a rule less what spans hold, To not included.
-type without struct {
+// excludingRule omits the ticks within half-open spans.
+type excludingRule struct {
 	every
 	spans []store.Span
 }
 
-func (r without) Next(after int64) int64 {
+func (r excludingRule) Next(after int64) int64 {
 	for {
 		next := r.every.Next(after)
 		at := slices.IndexFunc(r.spans, func(s store.Span) bool { return s.From <= next && next < s.To })
@@ -282,7 +280,7 @@ func (r without) Next(after int64) int64 {
 	}
 }
 
-func (r without) Last(armed, at int64) int64 {
+func (r excludingRule) Last(armed, at int64) int64 {
 	for next := r.Next(armed); next <= at; next = r.Next(armed) {
 		armed = next
 	}

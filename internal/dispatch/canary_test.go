@@ -9,14 +9,14 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-func (w *world) try(c dispatch.Canary) {
+func (w *world) setCanary(c dispatch.Canary) {
 	w.t.Helper()
-	if res := w.batch(w.trial(c)); res[0].Code != store.OK {
+	if res := w.batch(w.canaryCommand(c)); res[0].Code != store.OK {
 		w.t.Fatalf("put canary: got %+v, want OK", res[0])
 	}
 }
 
-func (w *world) trial(c dispatch.Canary) store.Command {
+func (w *world) canaryCommand(c dispatch.Canary) store.Command {
 	w.t.Helper()
 	data, err := json.Marshal(c)
 	if err != nil {
@@ -40,12 +40,11 @@ func (w *world) ended(g dispatch.Grant, o store.Outcome) store.Command {
 	}}}}
 }
 
-// A release on trial gets the tenants that it is to have, until it has failed too often.
 func TestCanary(t *testing.T) {
 	w := newWorld(t, 0)
 	before := w.machine("a", []store.Pair{{Key: "version", Value: "1"}})
 	next := w.machine("b", []store.Pair{{Key: "version", Value: "2"}})
-	w.try(dispatch.Canary{Version: "2", Tenants: []string{"beta"}, Failures: 1, MaxLatency: time.Minute})
+	w.setCanary(dispatch.Canary{Version: "2", Tenants: []string{"beta"}, Failures: 1, MaxLatency: time.Minute})
 
 	run := func(tenant string, want uint64) dispatch.Grant {
 		t.Helper()
@@ -57,10 +56,10 @@ func TestCanary(t *testing.T) {
 	}
 	for range 3 {
 		w.end(run("beta", next), store.OutcomeSucceeded)
-		w.end(run("acme", before), store.OutcomePermanent) // which is not its fault
+		w.end(run("acme", before), store.OutcomePermanent) // does not count against the canary
 	}
 
-	// While one release has no worker, the other does its work.
+	// Without a canary worker, stable workers take over.
 	w.d.Detach(next)
 	w.end(run("beta", before), store.OutcomeSucceeded)
 	w.d.Attach(next, &w.worker, []string{"work"}, 10)
@@ -69,38 +68,36 @@ func TestCanary(t *testing.T) {
 	w.end(run("beta", next), store.OutcomePermanent)
 	w.d.Lead(w.st, false)
 	w.d.Lead(w.st, true)
-	w.end(run("beta", next), store.OutcomePermanent) // one more than may
+	w.end(run("beta", next), store.OutcomePermanent) // exceeds the threshold
 	w.end(run("beta", before), store.OutcomeSucceeded)
 	w.d.Lead(w.st, false)
 	w.d.Lead(w.st, true)
 	w.end(run("beta", before), store.OutcomeSucceeded)
 
-	// Whoever puts another release on trial begins afresh.
-	w.try(dispatch.Canary{Version: "2", Tenants: []string{"beta"}, MaxLatency: 500 * time.Millisecond})
+	// A new canary resets the count.
+	w.setCanary(dispatch.Canary{Version: "2", Tenants: []string{"beta"}, MaxLatency: 500 * time.Millisecond})
 	w.end(run("beta", next), store.OutcomeSucceeded) // too slow
 	w.end(run("beta", before), store.OutcomeSucceeded)
 }
 
-// Whoever sets another trial has the last word, also if the leader notes a failure of the one before in the same entry.
-func TestCanary_set_while_another_one_fails(t *testing.T) {
+func TestCanary_ReplacementWinsOverConcurrentFailure(t *testing.T) {
 	w := newWorld(t, 0)
 	w.machine("a", []store.Pair{{Key: "version", Value: "2"}})
 	next := w.machine("b", []store.Pair{{Key: "version", Value: "3"}})
-	w.try(dispatch.Canary{Version: "2", Tenants: []string{"beta"}, Failures: 5})
+	w.setCanary(dispatch.Canary{Version: "2", Tenants: []string{"beta"}, Failures: 5})
 	g := w.wantGranted(w.enqueue(spec(of("beta")), 0))[0]
 
-	w.batch(w.ended(g, store.OutcomePermanent), w.trial(dispatch.Canary{Version: "3", Tenants: []string{"beta"}}))
+	w.batch(w.ended(g, store.OutcomePermanent), w.canaryCommand(dispatch.Canary{Version: "3", Tenants: []string{"beta"}}))
 	if g := w.wantGranted(w.enqueue(spec(of("beta")), 0))[0]; g.Run.Session != next {
-		t.Errorf("a run goes to session %d, want %d: that of the release that is on trial now", g.Run.Session, next)
+		t.Errorf("session = %d, want the new canary's %d", g.Run.Session, next)
 	}
 }
 
-// While the only worker of a release stops, which may take hours, the other release does its work.
-func TestCanary_of_a_worker_that_stops(t *testing.T) {
+func TestCanary_FallsBackWhileWorkerDrains(t *testing.T) {
 	w := newWorld(t, 0)
 	before := w.machine("a", nil)
 	next := w.machine("b", []store.Pair{{Key: "version", Value: "2"}})
-	w.try(dispatch.Canary{Version: "2", Tenants: []string{"beta"}})
+	w.setCanary(dispatch.Canary{Version: "2", Tenants: []string{"beta"}})
 	for _, c := range []struct {
 		capacity int
 		want     uint64
@@ -112,9 +109,7 @@ func TestCanary_of_a_worker_that_stops(t *testing.T) {
 	}
 }
 
-// A process that stops may be killed before its handlers are done, and one whose handler waits is lost for another reason. Their release has
-// no part in that.
-func TestCanary_of_a_process_that_is_lost(t *testing.T) {
+func TestCanary_CountsLostWorkerOnlyWhileExecuting(t *testing.T) {
 	for name, c := range map[string]struct {
 		before func(g *store.Run) store.Command
 		counts bool
@@ -134,7 +129,7 @@ func TestCanary_of_a_process_that_is_lost(t *testing.T) {
 			other := w.machine("a", nil)
 			version := []store.Pair{{Key: "version", Value: "2"}}
 			lost := w.machine("b", version)
-			w.try(dispatch.Canary{Version: "2", Tenants: []string{"beta"}})
+			w.setCanary(dispatch.Canary{Version: "2", Tenants: []string{"beta"}})
 			w.batch(c.before(w.wantGranted(w.enqueue(spec(of("beta")), 0))[0].Run))
 
 			w.d.Detach(lost)
@@ -152,12 +147,12 @@ func TestCanary_of_a_process_that_is_lost(t *testing.T) {
 	}
 }
 
-// A share is that of the tenants: each has one release. Runs without a tenant are drawn one by one.
+// Sampling is per tenant, or per run if there is no tenant.
 func TestCanary_Share(t *testing.T) {
 	w := newWorld(t, 0)
 	w.machine("a", nil)
 	next := w.machine("b", []store.Pair{{Key: "version", Value: "2"}})
-	w.try(dispatch.Canary{Version: "2", Share: 0.3})
+	w.setCanary(dispatch.Canary{Version: "2", Share: 0.3})
 	for what, tenant := range map[string]func(i int) string{
 		"tenants": func(i int) string { return "t" + string(rune('a'+i%500)) },
 		"runs":    func(int) string { return "" },
@@ -176,7 +171,7 @@ func TestCanary_Share(t *testing.T) {
 			w.end(g, store.OutcomeSucceeded)
 		}
 		if tried < 200 || tried > 400 {
-			t.Errorf("%s: %d of 1000 runs go to the release on trial, want about 300", what, tried)
+			t.Errorf("%s: %d of 1000 runs went to the canary, want about 300", what, tried)
 		}
 	}
 }

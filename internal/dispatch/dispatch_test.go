@@ -22,7 +22,7 @@ func TestDispatcher_Grant(t *testing.T) {
 			t.Errorf("entries: got %d, want %d", got, want)
 		}
 	})
-	t.Run("capacity holds back, a report lets the next one go in its own entry", func(t *testing.T) {
+	t.Run("report and next lease share an entry", func(t *testing.T) {
 		w := newWorld(t, 1)
 		first, second := w.enqueue(spec(), 0), w.enqueue(spec(), 0)
 		g := w.wantGranted(first)
@@ -71,7 +71,7 @@ func TestDispatcher_Grant(t *testing.T) {
 		w.pass(time.Minute - 5*time.Millisecond)
 		w.wantGranted()
 	})
-	t.Run("a task without a handler waits and says so", func(t *testing.T) {
+	t.Run("missing handler blocks the run", func(t *testing.T) {
 		w := newWorld(t, 4)
 		w.batch(store.Command{Kind: store.KindOpenSession, Open: &store.OpenSession{Node: "m", Tasks: []string{"elsewhere"}}})
 		id := w.enqueue(spec(func(s *store.Spec) { s.Task = "elsewhere" }), 0)
@@ -88,7 +88,7 @@ func TestDispatcher_Grant(t *testing.T) {
 		w.batch()
 		w.wantGranted(stays)
 	})
-	t.Run("what is kept for critical runs is not barred by runs that have waited longer", func(t *testing.T) {
+	t.Run("aged runs do not block reserved critical slots", func(t *testing.T) {
 		w := newWorld(t, 1)
 		w.d.SetCapacity(w.session, 1, 1)
 		busy := w.enqueue(spec(), 0)
@@ -99,7 +99,7 @@ func TestDispatcher_Grant(t *testing.T) {
 		w.batch()
 		w.wantGranted(critical)
 	})
-	t.Run("a worker that wants nothing is not granted what it hands back ahead of time", func(t *testing.T) {
+	t.Run("draining worker is not regranted a released run", func(t *testing.T) {
 		w := newWorld(t, 1)
 		id := w.enqueue(spec(), time.Minute)
 		w.pass(time.Minute - 20*time.Millisecond)
@@ -109,9 +109,9 @@ func TestDispatcher_Grant(t *testing.T) {
 		w.batch()
 		w.wantGranted()
 	})
-	t.Run("a run that the loss of its worker would end is granted only to start at once", func(t *testing.T) {
+	t.Run("last attempt is not prefetched", func(t *testing.T) {
 		once := func(s *store.Spec) { s.Retry.Attempts = 1 }
-		w := newWorld(t, 10) // of which one is a slot
+		w := newWorld(t, 10) // capacity 10, one slot
 		first, second := w.enqueue(spec(once), 0), w.enqueue(spec(once), 0)
 		g := w.wantGranted(first)
 		if got := w.holds(second); got != "worker" {
@@ -126,7 +126,7 @@ func TestDispatcher_Grant(t *testing.T) {
 		w.pass(5 * time.Millisecond)
 		w.wantGranted(later)
 	})
-	t.Run("what is known of one run's workers and queue does not outlive its entry", func(t *testing.T) {
+	t.Run("cached gate input does not outlive its entry", func(t *testing.T) {
 		w := newWorld(t, 1)
 		g := w.wantGranted(w.enqueue(spec(), 0))
 		w.complete(g[0], store.OutcomeSucceeded)
@@ -148,18 +148,18 @@ func TestDispatcher_Grant(t *testing.T) {
 		}
 		w.wantGranted()
 	})
-	t.Run("a call that is repeated while its run waits takes one place", func(t *testing.T) {
+	t.Run("retried enqueue takes one permit", func(t *testing.T) {
 		w := newWorld(t, 0)
 		w.batch(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "default", Limit: 2}})
 		call := store.Command{Kind: store.KindEnqueue, Enqueue: &store.Enqueue{Specs: [][]byte{spec().Encode()}, Runs: []store.NewRun{{ID: w.id()}}}}
 		w.batch(call)
 		w.pass(time.Second)
 		w.d.SetCapacity(w.session, 4, 0)
-		w.batch(call) // with it the run gets its turn
+		w.batch(call) // this entry also leases it
 		w.wantGranted(call.Enqueue.Runs[0].ID)
 		w.wantGranted(w.enqueue(spec(), 0))
 	})
-	t.Run("a refused call reserves nothing", func(t *testing.T) {
+	t.Run("rejected enqueue reserves nothing", func(t *testing.T) {
 		w := newWorld(t, 1)
 		unknown := spec(func(s *store.Spec) { s.Task = "work"; s.Queue = "q" })
 		id := w.id()
@@ -179,7 +179,7 @@ func TestDispatcher_Queue(t *testing.T) {
 	limit := func(w *world, n uint32, paused bool) {
 		w.batch(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "default", Limit: n, Paused: paused}})
 	}
-	t.Run("the limit is never passed, and explained", func(t *testing.T) {
+	t.Run("limit is enforced and explained", func(t *testing.T) {
 		w := newWorld(t, 10)
 		limit(w, 2, false)
 		a, b, c := w.enqueue(spec(), 0), w.enqueue(spec(), 0), w.enqueue(spec(), 0)
@@ -202,7 +202,7 @@ func TestDispatcher_Queue(t *testing.T) {
 		w.batch()
 		w.wantGranted(a)
 	})
-	t.Run("one queue's limit does not hold up another", func(t *testing.T) {
+	t.Run("limit does not affect other queues", func(t *testing.T) {
 		w := newWorld(t, 10)
 		limit(w, 1, false)
 		a := w.enqueue(spec(), 0)
@@ -229,7 +229,7 @@ func TestDispatcher_Retry(t *testing.T) {
 			t.Errorf("state: got %v, want %v", got, want)
 		}
 	})
-	t.Run("a lost worker's lease ends only after the bound", func(t *testing.T) {
+	t.Run("lost worker keeps its lease until the timeout", func(t *testing.T) {
 		w := newWorld(t, 1)
 		id := w.enqueue(spec(), 0)
 		w.take()
@@ -243,7 +243,7 @@ func TestDispatcher_Retry(t *testing.T) {
 			t.Errorf("crashes: got %d, want %d", got, want)
 		}
 	})
-	t.Run("so does a lease that was on its way to the worker", func(t *testing.T) {
+	t.Run("in-flight lease of a lost worker is revoked", func(t *testing.T) {
 		w := newWorld(t, 1)
 		id := w.id()
 		b := &store.Batch{Level: store.FormatLevel, Wall: w.wall, Elapsed: w.elapsed, Commands: []store.Command{{
@@ -270,7 +270,7 @@ func TestDispatcher_Retry(t *testing.T) {
 			t.Errorf("crashes: got %d, want %d", got, want)
 		}
 	})
-	t.Run("so it does if the old one still has its worker, which gets nothing more", func(t *testing.T) {
+	t.Run("new session evicts the old session's worker", func(t *testing.T) {
 		w := newWorld(t, 2)
 		id := w.enqueue(spec(), 0)
 		w.take()
@@ -282,7 +282,7 @@ func TestDispatcher_Retry(t *testing.T) {
 		w.enqueue(spec(), 0)
 		w.wantGranted()
 	})
-	t.Run("a worker that comes back too late is told", func(t *testing.T) {
+	t.Run("late worker is notified of the revocation", func(t *testing.T) {
 		w := newWorld(t, 1)
 		id := w.enqueue(spec(), 0)
 		w.take()
@@ -298,7 +298,7 @@ func TestDispatcher_Retry(t *testing.T) {
 			t.Errorf("canceled: got %v, want [%v]", got, id)
 		}
 	})
-	t.Run("a canceled run's worker is told", func(t *testing.T) {
+	t.Run("worker is notified of cancellation", func(t *testing.T) {
 		w := newWorld(t, 1)
 		id := w.enqueue(spec(), 0)
 		w.take()
@@ -334,7 +334,7 @@ func TestDispatcher_Expire(t *testing.T) {
 			t.Errorf("timers: got %d, want none", got)
 		}
 	})
-	t.Run("an end of time is never", func(t *testing.T) {
+	t.Run("maximum duration never expires", func(t *testing.T) {
 		w := newWorld(t, 1)
 		id := w.enqueue(expires(math.MaxInt64), time.Minute)
 		w.pass(time.Minute)
@@ -343,7 +343,7 @@ func TestDispatcher_Expire(t *testing.T) {
 }
 
 func TestDispatcher_LeadAnew(t *testing.T) {
-	t.Run("what waits is armed and what is leased is kept", func(t *testing.T) {
+	t.Run("rearms pending runs and keeps leases", func(t *testing.T) {
 		w := newWorld(t, 1)
 		running := w.enqueue(spec(), 0)
 		waiting := w.enqueue(spec(), 0)
@@ -352,7 +352,7 @@ func TestDispatcher_LeadAnew(t *testing.T) {
 		w.d.Lead(w.st, false)
 		w.d.Lead(w.st, true)
 		w.batch()
-		w.wantGranted(running) // again: it may not know
+		w.wantGranted(running) // redelivered
 		g2 := g[0]
 		w.complete(g2, store.OutcomeSucceeded)
 		g = w.wantGranted(waiting)
@@ -362,7 +362,7 @@ func TestDispatcher_LeadAnew(t *testing.T) {
 	})
 }
 
-func TestDispatcher_LeaseAppliedWhileNobodyLed(t *testing.T) {
+func TestDispatcher_DeliversLeaseAppliedBetweenTerms(t *testing.T) {
 	w := newWorld(t, 1)
 	id := w.id()
 	b := &store.Batch{Level: store.FormatLevel, Wall: w.wall, Elapsed: w.elapsed, Commands: []store.Command{{
@@ -396,8 +396,7 @@ type alarm struct{ *time.Timer }
 func (a alarm) Reset(d time.Duration) { a.Timer.Reset(d) }
 func (a alarm) C() <-chan time.Time   { return a.Timer.C }
 
-// A refused lease gives its place to another at once, though nothing else happens.
-func TestDispatcher_RefusedLeaseLetsAnotherGo(t *testing.T) {
+func TestDispatcher_RejectedLeaseWakesLoop(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, 1, func(c *dispatch.Config) { c.Alarm = alarm{time.NewTimer(time.Hour)} })
 		w.d.SetCapacity(w.session, 0, 0)
@@ -409,7 +408,7 @@ func TestDispatcher_RefusedLeaseLetsAnotherGo(t *testing.T) {
 			{Kind: store.KindCancel, Run: &store.RunCommand{ID: gone}},
 		}}
 		w.index++
-		res, ev := w.st.Apply(w.index, 1, cancel) // an entry that was before it
+		res, ev := w.st.Apply(w.index, 1, cancel) // ordered before the lease
 		w.d.Applied(w.st, cancel, res, ev)
 		var loop sync.WaitGroup
 		ctx, stop := context.WithCancel(t.Context())
@@ -423,7 +422,7 @@ func TestDispatcher_RefusedLeaseLetsAnotherGo(t *testing.T) {
 		stop()
 		loop.Wait()
 		if w.kicked == 0 {
-			t.Error("no batch is asked for")
+			t.Error("Kick was not called")
 		}
 		w.batch()
 		w.wantGranted(next)
@@ -432,8 +431,7 @@ func TestDispatcher_RefusedLeaseLetsAnotherGo(t *testing.T) {
 
 var _ dispatch.Worker = (*fakeWorker)(nil)
 
-// A worker that could not read a run's input, as one of an older release, gets it again only if there is no other.
-func TestDispatcher_AnotherWorkerTriesToRead(t *testing.T) {
+func TestDispatcher_AvoidsWorkerThatCannotDecodeInput(t *testing.T) {
 	w := newWorld(t, 10)
 	other := new(fakeWorker)
 	opened := w.batch(store.Command{Kind: store.KindOpenSession, Open: &store.OpenSession{Node: "other", Tasks: []string{"work"}}})

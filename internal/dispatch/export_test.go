@@ -13,14 +13,14 @@ func (d *Dispatcher) Timers() int {
 	return d.timers.wheels[0].Len() + d.timers.wheels[1].Len()
 }
 
-// Wanted returns how many different wants are remembered.
+// Wanted returns the number of interned requirements.
 func (d *Dispatcher) Wanted() int {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return len(d.index.interned)
 }
 
-// Miscounted returns what the gates know of a queue, a tenant or a key that does not follow from the leases, or nil.
+// Miscounted returns an error if the permit counts disagree with the leases.
 func (d *Dispatcher) Miscounted() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -49,14 +49,14 @@ func (d *Dispatcher) Miscounted() error {
 	}
 	for u, p := range has {
 		if p != want[u] {
-			return fmt.Errorf("places: got %v, the leases have %v", p, want[u])
+			return fmt.Errorf("permits = %v, want %v", p, want[u])
 		}
 	}
 	return nil
 }
 
-// GrantByScan grants what waits as Prepare does, and compares each pick with that of
-// a look at every line. It returns how many it granted.
+// GrantByScan grants queued runs, checks each pick against a full scan, and returns
+// the number granted.
 func (d *Dispatcher) GrantByScan(b *store.Batch, st *store.State) (int, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -76,7 +76,7 @@ func (d *Dispatcher) GrantByScan(b *store.Batch, st *store.State) (int, error) {
 	return maxGrants - g.left, nil
 }
 
-// scan is pick by a look at every line.
+// scan is a brute-force pick.
 func (g *grantPass) scan() candidate {
 	best := candidate{urgency: leastUrgent}
 	for _, l := range g.ready.lanes {
@@ -96,17 +96,17 @@ func (g *grantPass) scan() candidate {
 	return best
 }
 
-// where tells what keeps a line out of its tier.
+// where describes the heap's position for failure messages.
 func (w *runHeap) where() string {
 	if w == nil || w.share == nil {
-		return "which has no place"
+		return "not ranked"
 	}
 	s, g := w.share, w.share.group
 	fronts := ""
 	if g.tier.groups.Len() > 0 {
 		f := g.tier.groups[0].shares[0].heaps[0]
-		fronts = fmt.Sprintf("; first of its tier is %+v, care %v, due %v", f.lane.at, f.prefetch(), f.head())
+		fronts = fmt.Sprintf("; tier head %+v, prefetch %v, due %v", f.lane.at, f.prefetch(), f.head())
 	}
-	return fmt.Sprintf("held by %T, share held %v, group held %v; places %d, %d, %d; care %v, its tier %v%s",
+	return fmt.Sprintf("blocked by %T, share %v, group %v; positions %d, %d, %d; prefetch %v, correct tier %v%s",
 		w.blockedBy, s.held, g.held, w.at, s.at, g.at, w.prefetch(), w.lane.group.tier(w) == g.tier, fronts)
 }

@@ -8,16 +8,13 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// interval is the rule of an interval: a tick is that far from the one before, which
-// only the schedule knows.
+// interval is a rule whose ticks are relative to the armed tick.
 type interval int64
 
 func (e interval) Next(after int64) int64     { return after + int64(e) }
 func (e interval) Last(armed, at int64) int64 { return armed + (at-armed)/int64(e)*int64(e) }
 
-// A pause that begins or ends between ticks, with no leader there until some
-// later ones have gone by, leaves the ticks of an interval where they are.
-func TestDispatcher_Tick_of_an_interval_keeps_its_place_over_a_pause(t *testing.T) {
+func TestTick_IntervalKeepsPhaseAcrossPause(t *testing.T) {
 	w := newWorld(t, 1, func(c *dispatch.Config) {
 		c.Compile = func(_ *store.State, sc *store.Schedule) (dispatch.Rule, error) {
 			return interval(sc.Trigger.Every), nil
@@ -29,7 +26,7 @@ func TestDispatcher_Tick_of_an_interval_keeps_its_place_over_a_pause(t *testing.
 		b := &store.Batch{Level: store.FormatLevel, Wall: w.wall, Elapsed: w.elapsed}
 		b.Commands = []store.Command{{Kind: store.KindPauseSchedule, Pause: cmd}}
 		w.index++
-		results, events := w.st.Apply(w.index, 1, b) // by a leader that is gone right after
+		results, events := w.st.Apply(w.index, 1, b) // the leader then fails
 		w.d.Applied(w.st, b, results, events)
 	}
 	wait := func(d time.Duration) { w.wall, w.elapsed = w.wall+int64(d), w.elapsed+int64(d) }

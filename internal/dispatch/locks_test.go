@@ -8,8 +8,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// keeper attaches the worker of a node whose callers can have locks, and returns its session.
-func (w *world) keeper(node string) uint64 {
+// lockWorker attaches a worker that can hold locks, and returns its session.
+func (w *world) lockWorker(node string) uint64 {
 	w.t.Helper()
 	tasks := []string{"work", store.Locks}
 	session := w.batch(store.Command{Kind: store.KindOpenSession, Open: &store.OpenSession{Node: node, Tasks: tasks}})[0].N
@@ -18,7 +18,7 @@ func (w *world) keeper(node string) uint64 {
 	return session
 }
 
-// lock asks for a lock in the name of a session.
+// lock requests a lock for a session.
 func (w *world) lock(session uint64, name string) store.RunID {
 	w.t.Helper()
 	s := &store.Spec{
@@ -31,14 +31,13 @@ func (w *world) lock(session uint64, name string) store.RunID {
 	return id
 }
 
-// Who waits for a lock has it as soon as it is free, also while runs that may be attempted once, as a lock, wait for a slot.
-func TestLocks_do_not_wait_for_slots(t *testing.T) {
+func TestLocks_DoNotWaitForSlots(t *testing.T) {
 	w := newWorld(t, 0)
 	w.d.Detach(w.session)
-	session := w.keeper("m")
+	session := w.lockWorker("m")
 	first := w.wantGranted(w.lock(session, "a"))[0]
 	w.wantGranted(w.lock(session, "b"))
-	w.wantGranted(w.lock(session, "c")) // so locks have had more than their share
+	w.wantGranted(w.lock(session, "c")) // locks now exceed their fair share
 	w.d.SetSlots(session, 4)
 	w.d.SetCapacity(session, 4, 0)
 	once := func(s *store.Spec) { s.Retry.Attempts = 1 }
@@ -56,15 +55,14 @@ func TestLocks_do_not_wait_for_slots(t *testing.T) {
 	w.wantGranted(next)
 }
 
-// A process that is killed while it stops has its runs given back. A lock among them can be nobody else's, and does not wait for ever.
-func TestLocks_of_a_process_that_is_gone(t *testing.T) {
+func TestLocks_CanceledAfterProcessDiesWhileDraining(t *testing.T) {
 	w := newWorld(t, 0)
-	session := w.keeper("m")
+	session := w.lockWorker("m")
 	id := w.lock(session, "a")
 	w.wantGranted(id)
 	w.batch(store.Command{Kind: store.KindStopSession, End: &store.EndSession{ID: session}})
 	w.d.Detach(session)
-	w.keeper("m") // the process has started again
+	w.lockWorker("m") // the process has started again
 	for range 3 {
 		w.pass(time.Second)
 	}

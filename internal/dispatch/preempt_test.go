@@ -7,36 +7,35 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-func gives(s *store.Spec)  { s.Preemptible = true }
-func urgent(s *store.Spec) { s.Priority = store.Critical }
+func preemptible(s *store.Spec) { s.Preemptible = true }
+func urgent(s *store.Spec)      { s.Priority = store.Critical }
 
-// A Critical run gets the slot of one that gives it, once that has worked for a while; nobody else gets it meanwhile.
-func TestPreempt_asks_for_a_slot(t *testing.T) {
+func TestPreempt_FreesSlotForCriticalRun(t *testing.T) {
 	w := newWorld(t, 2)
 	w.d.Attach(w.session, &w.worker, []string{"work"}, 2)
 	w.d.SetCapacity(w.session, 2, 0)
-	older := w.wantGranted(w.enqueue(spec(gives), 0))
+	older := w.wantGranted(w.enqueue(spec(preemptible), 0))
 	w.pass(time.Second)
-	last := w.wantGranted(w.enqueue(spec(gives), 0))
+	last := w.wantGranted(w.enqueue(spec(preemptible), 0))
 	w.pass(time.Second)
 	normal, critical := w.enqueue(spec(), 0), w.enqueue(spec(urgent), 0)
 	w.pass(time.Second)
 	if len(w.worker.preempted) > 0 {
-		t.Fatal("a run was asked that has just begun")
+		t.Fatal("preempted a run that had just started")
 	}
 
-	w.pass(7500 * time.Millisecond) // the older one has had more than ten seconds
+	w.pass(7500 * time.Millisecond) // the older run passes ten seconds
 	if got := w.worker.preempted; len(got) != 1 || got[0] != older[0].Run.ID {
-		t.Fatalf("asked: %v, want the older run alone", got)
+		t.Fatalf("preempted = %v, want only the older run", got)
 	}
 	w.pass(time.Second)
 	if got := w.worker.preempted; len(got) != 1 {
-		t.Errorf("one run waits, and %d were asked", len(got))
+		t.Errorf("preempted %d runs, want 1", len(got))
 	}
 	w.complete(older[0], store.OutcomeInterrupted)
 	w.wantGranted(critical)
 	if r := w.st.LiveRun(older[0].Run.ID); r.Failures+r.Crashes > 0 || r.Due != older[0].Run.Due {
-		t.Errorf("the run that has made room: %+v, want no attempt spent, and its place in line", r)
+		t.Errorf("preempted run = %+v, want its attempts and due time unchanged", r)
 	}
 
 	w.complete(last[0], store.OutcomeSucceeded)
@@ -44,31 +43,32 @@ func TestPreempt_asks_for_a_slot(t *testing.T) {
 	_ = normal
 }
 
-// A handler that does not heed it keeps its lease, and another one is asked. No run is asked more than three times.
-func TestPreempt_does_not_insist(t *testing.T) {
+// A handler that ignores preemption keeps its lease, and no run is preempted more
+// than three times.
+func TestPreempt_IsCooperativeAndBounded(t *testing.T) {
 	w := newWorld(t, 2)
 	w.d.Attach(w.session, &w.worker, []string{"work"}, 2)
 	w.d.SetCapacity(w.session, 2, 0)
-	w.wantGranted(w.enqueue(spec(gives), 0))
-	w.wantGranted(w.enqueue(spec(gives), 0))
+	w.wantGranted(w.enqueue(spec(preemptible), 0))
+	w.wantGranted(w.enqueue(spec(preemptible), 0))
 	w.pass(11 * time.Second)
 	w.enqueue(spec(urgent), 0)
 	for range 30 {
 		w.pass(time.Second)
 	}
 	if got := w.worker.preempted; len(got) != 2 || got[0] == got[1] {
-		t.Errorf("asked: %v, want each once", got)
+		t.Errorf("preempted = %v, want each run once", got)
 	}
 
 	w = newWorld(t, 1)
-	id := w.enqueue(spec(gives), 0)
+	id := w.enqueue(spec(preemptible), 0)
 	for i := range 5 {
 		g := w.wantGranted(id)
 		w.pass(11 * time.Second)
 		above := w.enqueue(spec(urgent), 0)
 		w.pass(time.Second)
 		if asked := len(w.worker.preempted) > i; asked != (i < 3) {
-			t.Fatalf("time %d: asked is %v", i+1, asked)
+			t.Fatalf("round %d: preempted = %v", i+1, asked)
 		} else if !asked {
 			return
 		}
@@ -77,8 +77,7 @@ func TestPreempt_does_not_insist(t *testing.T) {
 	}
 }
 
-// A run that was due on the wall clock does not wait for that again if it is interrupted.
-func TestInterrupted_runs_do_not_wait_for_the_wall_clock(t *testing.T) {
+func TestInterrupt_ResumesDespiteClockStep(t *testing.T) {
 	w := newWorld(t, 1)
 	id := w.id()
 	w.batch(store.Command{Kind: store.KindEnqueue, Enqueue: &store.Enqueue{
@@ -92,8 +91,7 @@ func TestInterrupted_runs_do_not_wait_for_the_wall_clock(t *testing.T) {
 	w.wantGranted(id)
 }
 
-// Small runs do not keep a large one from ever starting, and have their turns meanwhile.
-func TestSaving_lets_large_runs_start(t *testing.T) {
+func TestReservation_PreventsStarvation(t *testing.T) {
 	w := newWorld(t, 0)
 	w.machine("m", nil, store.Use{Name: "gpu", N: 4})
 	type busy struct {
@@ -128,8 +126,7 @@ func TestSaving_lets_large_runs_start(t *testing.T) {
 	t.Error("the large run has waited for an hour")
 }
 
-// Elsewhere workers come and go all the time. What has become free for a large run stays free for it.
-func TestSaving_outlasts_a_change_of_workers(t *testing.T) {
+func TestReservation_SurvivesWorkerChange(t *testing.T) {
 	w := newWorld(t, 0)
 	w.machine("m", nil, store.Use{Name: "gpu", N: 4})
 	first, second := w.enqueue(spec(gpus(2)), 0), w.enqueue(spec(gpus(2)), 0)
@@ -144,8 +141,7 @@ func TestSaving_outlasts_a_change_of_workers(t *testing.T) {
 	w.wantGranted(large)
 }
 
-// Nothing is kept for a run that somebody has canceled, and the leader does not sleep over it.
-func TestSaving_ends_with_its_run(t *testing.T) {
+func TestReservation_EndsWhenRunIsCanceled(t *testing.T) {
 	w := newWorld(t, 0)
 	w.machine("m", nil, store.Use{Name: "gpu", N: 4})
 	w.wantGranted(w.enqueue(spec(gpus(2)), 0))
@@ -162,18 +158,17 @@ func TestSaving_ends_with_its_run(t *testing.T) {
 	w.wantGranted(small)
 }
 
-// What becomes free on a worker that stops is of no use: nobody there is asked for his slot, and nothing there is kept for a large run.
-func TestStopping_workers_make_no_room(t *testing.T) {
+func TestDrainingWorker_IsNeitherPreemptedNorReserved(t *testing.T) {
 	f := newFleet(t, store.RouteLeastLoaded, 1, 1)
-	stays := f.wantGranted(f.enqueue(spec(gives), 0))[0]
+	stays := f.wantGranted(f.enqueue(spec(preemptible), 0))[0]
 	f.pass(time.Second)
-	last := f.wantGranted(f.enqueue(spec(gives), 0))[0]
+	last := f.wantGranted(f.enqueue(spec(preemptible), 0))[0]
 	f.pass(11 * time.Second)
 	f.d.SetCapacity(last.Run.Session, 0, 0)
 	f.enqueue(spec(urgent), 0)
 	f.pass(time.Second)
 	if got := f.worker.preempted; len(got) != 1 || got[0] != stays.Run.ID {
-		t.Errorf("asked: %v, want the run of the worker that stays", got)
+		t.Errorf("preempted = %v, want the run on the active worker", got)
 	}
 
 	w := newWorld(t, 0)

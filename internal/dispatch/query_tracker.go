@@ -244,7 +244,7 @@ type StalledSchedule struct {
 
 // StalledSchedules returns the stalled schedules in no particular order, each with
 // its longest-failing query.
-func (d *Dispatcher) Unanswered() []StalledSchedule {
+func (d *Dispatcher) StalledSchedules() []StalledSchedule {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	oldest := make(map[uint64]*pendingQuery)

@@ -12,37 +12,35 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Whatever has happened, the next run is the one that a look at all that waits
-// finds.
 func TestDispatcher_PicksAsAScanDoes(t *testing.T) {
 	granted, seeds := 0, thorough.Rounds(t, 8, 100)
 	for seed := range uint64(seeds) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			c := newCrowd(t, seed)
+			c := newRandomFixture(t, seed)
 			for range 200 {
 				granted += c.step()
 			}
 		})
 	}
 	if granted < 10*seeds {
-		t.Errorf("granted: %d runs, too few to tell anything", granted)
+		t.Errorf("only %d grants; the test is ineffective", granted)
 	}
 }
 
-// A crowd is a leader with several workers, queues and tasks.
-type crowd struct {
+// A randomFixture has several workers, queues and tasks with random settings.
+type randomFixture struct {
 	*world
 	rnd      *rand.Rand
 	sessions []uint64
 	tasks    [][]string // by session
 	running  []dispatch.Grant
 	waiting  []store.RunID
-	wide     int // 2: workers say how many slots they have, and some limits are above that
+	wide     int // if 2, workers declare slots and some limits exceed them
 }
 
-func newCrowd(t *testing.T, seed uint64) *crowd {
+func newRandomFixture(t *testing.T, seed uint64) *randomFixture {
 	t.Helper()
-	c := &crowd{world: newWorld(t, 0), rnd: rand.New(rand.NewPCG(seed, 2)), wide: 1 + int(seed%2)}
+	c := &randomFixture{world: newWorld(t, 0), rnd: rand.New(rand.NewPCG(seed, 2)), wide: 1 + int(seed%2)}
 	if c.wide == 2 {
 		c.staff(1, 0)
 	}
@@ -57,13 +55,13 @@ func newCrowd(t *testing.T, seed uint64) *crowd {
 	return c
 }
 
-func (c *crowd) attach(i int) {
+func (c *randomFixture) attach(i int) {
 	c.d.Attach(c.sessions[i], &c.worker, c.tasks[i], 1+c.rnd.IntN(3))
 	c.d.SetCapacity(c.sessions[i], c.rnd.IntN(5), c.rnd.IntN(2))
 }
 
-// step lets something happen, and grants.
-func (c *crowd) step() (granted int) {
+// step performs a random operation and a grant pass.
+func (c *randomFixture) step() (granted int) {
 	c.wall, c.elapsed = c.wall+c.rnd.Int64N(second), 0
 	c.elapsed = c.wall
 	switch c.rnd.IntN(8) {
@@ -108,17 +106,17 @@ func (c *crowd) step() (granted int) {
 	return granted
 }
 
-// rate draws one of those that are often none.
-func (c *crowd) rate() store.Rate {
+// rate returns a random rate, usually unlimited.
+func (c *randomFixture) rate() store.Rate {
 	if c.rnd.IntN(3) > 0 {
 		return store.Rate{}
 	}
 	return store.Rate{N: uint32(1 + c.rnd.IntN(200)), Per: second, Burst: uint32(c.rnd.IntN(4))}
 }
 
-func (c *crowd) queue() string { return []string{"default", "a", "b", "c", "d"}[c.rnd.IntN(5)] }
+func (c *randomFixture) queue() string { return []string{"default", "a", "b", "c", "d"}[c.rnd.IntN(5)] }
 
-func (c *crowd) enqueueSome() {
+func (c *randomFixture) enqueueSome() {
 	e := new(store.Enqueue)
 	for range c.rnd.IntN(10) {
 		e.Specs = append(e.Specs, spec(func(s *store.Spec) {
@@ -148,7 +146,7 @@ func (c *crowd) enqueueSome() {
 	c.running = append(c.running, c.take()...)
 }
 
-func (c *crowd) completeSome() {
+func (c *randomFixture) completeSome() {
 	var kept []dispatch.Grant
 	outcomes := []store.Outcome{store.OutcomeSucceeded, store.OutcomeSucceeded, store.OutcomeFailed, store.OutcomeReleased}
 	for _, g := range c.running {
@@ -163,8 +161,7 @@ func (c *crowd) completeSome() {
 	c.running = append(kept, c.take()...)
 }
 
-// What a batch adds does not get before what waits and is as urgent, in whatever
-// lane.
+// Fresh runs must not overtake equally urgent queued runs in other lanes.
 func TestDispatcher_NewRunsTakeTheirTurn(t *testing.T) {
 	low := func(s *store.Spec) { s.Priority = store.Low }
 	elsewhere := func(s *store.Spec) { s.Queue = "elsewhere" }
@@ -196,9 +193,7 @@ func TestDispatcher_NewRunsTakeTheirTurn(t *testing.T) {
 	}
 }
 
-// What a queue held back is granted as soon as the queue lets it pass, and in its
-// turn.
-func TestDispatcher_ParkedQueue(t *testing.T) {
+func TestDispatcher_BlockedQueueResumesInOrder(t *testing.T) {
 	limit := func(w *world, n uint32) {
 		w.batch(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "narrow", Limit: n}})
 	}
@@ -226,8 +221,7 @@ func TestDispatcher_ParkedQueue(t *testing.T) {
 	w.wantGranted(b)
 }
 
-// What has waited longest is told by its ID, also after a longer wait was canceled.
-func TestDispatcher_Ready_names_the_first(t *testing.T) {
+func TestReady_SkipsCanceledRuns(t *testing.T) {
 	w := newWorld(t, 0)
 	w.d.Detach(w.session)
 	w.d.Attach(w.session, &w.worker, []string{"work"}, 1)
@@ -238,7 +232,7 @@ func TestDispatcher_Ready_names_the_first(t *testing.T) {
 	}
 	nobody := w.enqueue(spec(func(s *store.Spec) { s.Task = "other" }), 0)
 
-	for _, i := range []int{1, 0} { // the second comes up when the first has gone
+	for _, i := range []int{1, 0} { // the second is exposed when the first is popped
 		w.batch(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: runs[i]}})
 	}
 	ready := w.d.Ready()["default"]
@@ -246,13 +240,11 @@ func TestDispatcher_Ready_names_the_first(t *testing.T) {
 		t.Errorf("first: %v for %v, want %v for 1s", ready.First, ready.Oldest, runs[2])
 	}
 	if !slices.Equal(ready.Unmanned, []store.RunID{nobody}) {
-		t.Errorf("unmanned: %v, want %v", ready.Unmanned, nobody)
+		t.Errorf("Unschedulable = %v, want %v", ready.Unmanned, nobody)
 	}
 }
 
-// A run under a rate is granted when it is due, and others a little before. So one that waits for its time goes once its queue has no
-// rate any more.
-func TestDispatcher_Ahead_without_a_rate(t *testing.T) {
+func TestDispatcher_PrefetchesAfterRateIsRemoved(t *testing.T) {
 	w := newWorld(t, 10)
 	rate := func(r store.Rate) {
 		w.batch(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "narrow", Rate: r}})
@@ -266,9 +258,7 @@ func TestDispatcher_Ahead_without_a_rate(t *testing.T) {
 	w.wantGranted(id)
 }
 
-// A tenant may have two runs at work, and waits in two queues. Whoever asks twice is told the same, and neither queue is told that it needs no
-// worker: those of the other may never take both places.
-func TestDispatcher_Ready_of_a_tenant_in_two_queues(t *testing.T) {
+func TestReady_CountsTenantPermitsInEachQueue(t *testing.T) {
 	w := newWorld(t, 0)
 	w.batch(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: store.TenantQueue("acme"), Limit: 2}})
 	for _, queue := range []string{"a", "b"} {

@@ -7,8 +7,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// While the entry that resumes a run is on its way, the run comes near its time, and leaves the backlog since it is still paused.
-func TestDispatcher_a_run_comes_due_while_its_pause_ends(t *testing.T) {
+func TestDispatcher_RunBecomesDueWhileResumeIsInFlight(t *testing.T) {
 	w := newWorld(t, 1)
 	id := w.enqueue(spec(), time.Minute)
 	change := func(kind store.Kind) store.Command { return store.Command{Kind: kind, Run: &store.RunCommand{ID: id}} }

@@ -7,7 +7,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A fleet is several workers without labels, and a queue whose runs they share in some way.
+// A fleet is a set of workers serving one queue.
 type fleet struct {
 	*world
 	sessions []uint64
@@ -26,7 +26,7 @@ func newFleet(t *testing.T, routing string, slots ...int) *fleet {
 	return f
 }
 
-// run asks for a run, ends it at once if it is to, and returns which worker had it.
+// run enqueues a run, optionally completes it, and returns the index of its worker.
 func (f *fleet) run(key string, ends bool) int {
 	f.t.Helper()
 	id := f.id()
@@ -45,7 +45,7 @@ func (f *fleet) run(key string, ends bool) int {
 	return -1
 }
 
-func TestRouting_in_turn(t *testing.T) {
+func TestRouting_Distribution(t *testing.T) {
 	for routing, want := range map[string][3]int{store.RouteLeastLoaded: {12, 0, 0}, store.RouteInTurn: {4, 4, 4}, store.RouteWeighted: {6, 3, 3}} {
 		f := newFleet(t, routing, 8, 4, 4)
 		var had [3]int
@@ -58,8 +58,8 @@ func TestRouting_in_turn(t *testing.T) {
 	}
 }
 
-// The runs of a key meet again, also after another worker has gone, and a busy key does not hold up its worker's others.
-func TestRouting_by_key(t *testing.T) {
+// Keys stick to their worker when another leaves, and a hot key spills over.
+func TestRouting_ByKey(t *testing.T) {
 	f := newFleet(t, store.RouteByKey, 8, 8, 8, 8)
 	at := make(map[string]int)
 	for i := range 100 {
@@ -79,7 +79,7 @@ func TestRouting_by_key(t *testing.T) {
 		}
 	}
 	if moved < 10 || moved > 45 {
-		t.Errorf("%d of 100 keys were those of one worker in four", moved)
+		t.Errorf("%d of 100 keys moved, want about 25", moved)
 	}
 
 	had := make(map[int]int)
@@ -87,12 +87,11 @@ func TestRouting_by_key(t *testing.T) {
 		had[f.run("busy", false)]++
 	}
 	if len(had) != 3 {
-		t.Errorf("a key with many runs has had %d workers of three", len(had))
+		t.Errorf("hot key used %d workers, want 3", len(had))
 	}
 }
 
-// A worker that is ill gets a run only if nobody else can take it.
-func TestRouting_spares_the_ill(t *testing.T) {
+func TestRouting_AvoidsUnhealthyWorker(t *testing.T) {
 	for _, routing := range []string{store.RouteLeastLoaded, store.RouteInTurn, store.RouteByKey} {
 		f := newFleet(t, routing, 8, 2)
 		f.d.SetHealth(f.sessions[0], 20)
@@ -101,7 +100,7 @@ func TestRouting_spares_the_ill(t *testing.T) {
 		}
 		f.d.SetHealth(f.sessions[0], 100)
 		if got := f.run("k", false); got != 0 {
-			t.Errorf("%q: after it got well the run went to %d", routing, got)
+			t.Errorf("%q: after recovery the run went to %d, want 0", routing, got)
 		}
 	}
 }

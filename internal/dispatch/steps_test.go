@@ -37,8 +37,7 @@ func (w *world) succeeded(follow store.RunID, grants ...dispatch.Grant) store.Co
 
 var none store.RunID
 
-// From one step of a workflow to the next there is one entry: it has the end of the one and the lease of the other.
-func TestDispatcher_Steps_of_a_chain_take_one_entry_each(t *testing.T) {
+func TestSteps_ChainTakesOneEntryPerStep(t *testing.T) {
 	for _, n := range []int{1, 2, 10} {
 		w := newWorld(t, 10)
 		before := w.index
@@ -64,7 +63,7 @@ func TestDispatcher_Steps_of_a_chain_take_one_entry_each(t *testing.T) {
 	}
 }
 
-func TestDispatcher_Steps_that_end_together_open_the_join_once(t *testing.T) {
+func TestSteps_JoinIsGrantedOnce(t *testing.T) {
 	w := newWorld(t, 10)
 	id := w.enqueue(spec(), 0)
 	workflow := w.wantGranted(id)[0]
@@ -76,7 +75,7 @@ func TestDispatcher_Steps_that_end_together_open_the_join_once(t *testing.T) {
 	w.batch(w.succeeded(none, both[0]), w.succeeded(none, both[1]))
 	w.wantGranted(join.Run.ID)
 
-	// In entries of their own the second one opens it.
+	// The same with separate entries.
 	c, d := w.newStep("c"), w.newStep("d")
 	second := w.newStep("second join", c, d)
 	w.batch(w.newSteps(workflow, c, d, second))
@@ -87,8 +86,7 @@ func TestDispatcher_Steps_that_end_together_open_the_join_once(t *testing.T) {
 	w.wantGranted(second.Run.ID)
 }
 
-// A step can be a workflow itself, and what needs it starts in the entry in which its last step ends.
-func TestDispatcher_Steps_of_a_step_open_what_needs_it(t *testing.T) {
+func TestSteps_ChildWorkflowUnblocksDependentsInOneEntry(t *testing.T) {
 	w := newWorld(t, 10)
 	id := w.enqueue(spec(), 0)
 	workflow := w.wantGranted(id)[0]
@@ -107,8 +105,7 @@ func TestDispatcher_Steps_of_a_step_open_what_needs_it(t *testing.T) {
 	}
 }
 
-// A handler that has left is called again in the entry that ends the last step for which it waits.
-func TestDispatcher_Steps_call_the_handler_again_in_their_last_entry(t *testing.T) {
+func TestSteps_SuspendedHandlerResumesInSameEntry(t *testing.T) {
 	w := newWorld(t, 10)
 	id := w.enqueue(spec(), 0)
 	workflow := w.wantGranted(id)[0]
@@ -123,8 +120,7 @@ func TestDispatcher_Steps_call_the_handler_again_in_their_last_entry(t *testing.
 	w.wantGranted(id)
 }
 
-// What was looked at beforehand can turn out wrong: a cancel in the same entry comes between.
-func TestDispatcher_Steps_that_are_canceled_in_the_same_entry_do_not_start(t *testing.T) {
+func TestSteps_CancelInSameEntryPreventsGrant(t *testing.T) {
 	w := newWorld(t, 10)
 	id := w.enqueue(spec(), 0)
 	workflow := w.wantGranted(id)[0]
@@ -144,9 +140,7 @@ func TestDispatcher_Steps_that_are_canceled_in_the_same_entry_do_not_start(t *te
 	}
 }
 
-// A worker that hears nothing reports again, perhaps while the entry with its first report is on its way. What the report sets free takes up
-// one slot, and one place in its queue.
-func TestDispatcher_Steps_set_free_twice_have_one_lease(t *testing.T) {
+func TestSteps_DuplicateReportCreatesOneLease(t *testing.T) {
 	w := newWorld(t, 10)
 	workflow := w.wantGranted(w.enqueue(spec(), 0))[0]
 	a := w.newStep("a")
@@ -168,10 +162,9 @@ func TestDispatcher_Steps_set_free_twice_have_one_lease(t *testing.T) {
 	}
 }
 
-// Workflows that have begun end before others begin, but old ones do not keep the others from starting.
-func TestDispatcher_Steps_go_before_what_came_after_their_workflow(t *testing.T) {
+func TestSteps_PrecedeNewerRunsWithinBound(t *testing.T) {
 	for _, c := range []struct {
-		waits time.Duration // a run, until the workflow asks for a step
+		waits time.Duration // how long the other run has waited
 		step  bool          // goes first
 	}{{time.Second, true}, {14 * time.Second, true}, {16 * time.Second, false}} {
 		w := newWorld(t, 1)
@@ -193,11 +186,10 @@ func TestDispatcher_Steps_go_before_what_came_after_their_workflow(t *testing.T)
 	}
 }
 
-// A run that must not start early bars what is behind it in its line. So a step with a delay does not go before what is due now.
-func TestDispatcher_Steps_with_a_delay_do_not_bar_what_is_due(t *testing.T) {
+func TestSteps_DelayedStepDoesNotBlockDueRuns(t *testing.T) {
 	w := newWorld(t, 4)
 	w.d.SetSlots(w.session, 4)
-	once := spec(func(s *store.Spec) { s.Retry.Attempts = 1 }) // starts when it is due, no earlier
+	once := spec(func(s *store.Spec) { s.Retry.Attempts = 1 }) // never prefetched
 	workflow := w.wantGranted(w.enqueue(spec(), 0))[0]
 	step := w.newStep("step")
 	w.pass(10 * time.Second)

@@ -44,7 +44,7 @@ func TestDispatcher_Tick(t *testing.T) {
 			t.Errorf("ledger: got %+v, want a second row: ran", rows)
 		}
 	})
-	t.Run("an overlapping tick is skipped with the run that was in its way", func(t *testing.T) {
+	t.Run("skipped tick names the overlapping run", func(t *testing.T) {
 		w := newWorld(t, 2)
 		w.put("s", time.Minute)
 		w.pass(time.Minute)
@@ -56,7 +56,7 @@ func TestDispatcher_Tick(t *testing.T) {
 		}
 		w.wantGranted()
 	})
-	t.Run("overlap allow runs beside", func(t *testing.T) {
+	t.Run("allowed overlap runs concurrently", func(t *testing.T) {
 		w := newWorld(t, 2)
 		w.put("s", time.Minute, func(sc *store.Schedule) { sc.Overlap = store.OverlapAllow })
 		w.pass(time.Minute)
@@ -65,7 +65,7 @@ func TestDispatcher_Tick(t *testing.T) {
 			t.Errorf("grants: got %d, want %d", got, want)
 		}
 	})
-	t.Run("an edit on the way refuses the tick, which is decided again", func(t *testing.T) {
+	t.Run("tick rejected by a concurrent edit is retried", func(t *testing.T) {
 		w := newWorld(t, 1)
 		w.put("s", time.Minute)
 		w.wall, w.elapsed = w.wall+minute, w.elapsed+minute
@@ -87,7 +87,7 @@ func TestDispatcher_Tick(t *testing.T) {
 			t.Errorf("ledger: got %+v, want one row of version 2 at noon + 1 min", rows)
 		}
 	})
-	t.Run("a start by hand has a time limit, though its schedule changes in the same entry", func(t *testing.T) {
+	t.Run("manual run gets a default timeout despite a concurrent edit", func(t *testing.T) {
 		for name, start := range map[string]func(w *world) store.Command{
 			"new": func(w *world) store.Command {
 				return store.Command{Kind: store.KindRunNow, RunNow: &store.RunNow{Schedule: "s", Run: w.id()}}
@@ -108,7 +108,7 @@ func TestDispatcher_Tick(t *testing.T) {
 			}
 		}
 	})
-	t.Run("a start that waits for its turn has a time limit, though its schedule loses its timeout in the same entry", func(t *testing.T) {
+	t.Run("pending start gets a default timeout despite a concurrent edit", func(t *testing.T) {
 		w := newWorld(t, 1)
 		change := func(timeout int64) func(*store.Schedule) {
 			return func(sc *store.Schedule) {
@@ -120,14 +120,14 @@ func TestDispatcher_Tick(t *testing.T) {
 			w.batch(store.Command{Kind: store.KindRunNow, RunNow: &store.RunNow{Schedule: "s", Run: w.id()}})
 		}
 		w.complete(w.take()[0], store.OutcomeSucceeded)
-		w.put("s", time.Hour, change(0)) // with it the second one gets its turn
+		w.put("s", time.Hour, change(0)) // this entry also starts the second run
 		w.batch()
 		second := w.take()[0].Run
 		if limit, _ := second.Timeout(); limit < int64(time.Hour) {
 			t.Errorf("its attempts may take %v, want an hour or more", time.Duration(limit))
 		}
 	})
-	t.Run("a run that another declaration puts into another queue counts there, though it was to start in the same entry", func(t *testing.T) {
+	t.Run("run moved by a redeclaration counts in its new queue", func(t *testing.T) {
 		w := newWorld(t, 0)
 		w.batch(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "money", Limit: 1}})
 		w.put("s", time.Hour)
@@ -146,7 +146,7 @@ func TestDispatcher_Tick(t *testing.T) {
 			t.Errorf("the next run of the queue is held by %q", gate)
 		}
 	})
-	t.Run("ticks that were not decided when another trigger was declared are all made up", func(t *testing.T) {
+	t.Run("undecided ticks of a replaced trigger are caught up", func(t *testing.T) {
 		w := newWorld(t, 10)
 		declare := func(sum uint64, period int64) {
 			w.batch(store.Command{Kind: store.KindPutSchedule, Schedule: &store.PutSchedule{Declared: sum, Schedule: store.Schedule{
@@ -176,7 +176,7 @@ func TestDispatcher_Tick(t *testing.T) {
 			t.Errorf("timers: got %d, want no more than a few thousand", got)
 		}
 	})
-	t.Run("a trigger that this build cannot evaluate stands still, others go on", func(t *testing.T) {
+	t.Run("invalid trigger stalls only its own schedule", func(t *testing.T) {
 		w := newWorld(t, 4, func(c *dispatch.Config) {
 			inner := c.Compile
 			c.Compile = func(st *store.State, sc *store.Schedule) (dispatch.Rule, error) {
@@ -303,8 +303,7 @@ func TestDispatcher_ClockSetBack(t *testing.T) {
 	}
 }
 
-// Pauses in quick succession leave the leader no time to decide what was met in the first.
-func TestDispatcher_a_tick_met_in_a_pause_stays_so(t *testing.T) {
+func TestTick_StaysPausedAcrossRapidPauses(t *testing.T) {
 	w := newWorld(t, 1)
 	w.put("s", time.Minute, func(sc *store.Schedule) { sc.CatchUp = store.CatchUpNone })
 	set := func(paused bool) {

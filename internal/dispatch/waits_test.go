@@ -7,8 +7,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// The schedule is changed by an entry that is on its way when a start is decided: the
-// next start keeps its distance nevertheless.
+// Pacing must hold even if a schedule change is in flight when a start is decided.
 func TestDispatcher_WaitsKeepTheirPace(t *testing.T) {
 	w := newWorld(t, 8)
 	w.put("s", time.Minute, onWall, func(sc *store.Schedule) { sc.Overlap = store.OverlapAllow })

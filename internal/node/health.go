@@ -184,7 +184,7 @@ func (n *Node) outline() (h Health, works bool) {
 // for a run that does not end.
 func (n *Node) waiting() []string {
 	var unasked, silenced, lacking, unfit, unread, shut []string
-	for _, u := range n.dispatch.Unanswered() {
+	for _, u := range n.dispatch.StalledSchedules() {
 		unasked = append(unasked, fmt.Sprintf(message.ScheduleBlocked, u.Schedule, unanswered(u)))
 	}
 

@@ -219,7 +219,7 @@ func (p *peers) Workers(ctx context.Context) []Worker {
 
 // unansweredHere says, on the leader, why a schedule waits for its Go trigger; "" if it does not.
 func (p *peers) unansweredHere(id string) string {
-	for _, u := range p.dispatch.Unanswered() {
+	for _, u := range p.dispatch.StalledSchedules() {
 		if u.Schedule == id {
 			return unanswered(u)
 		}

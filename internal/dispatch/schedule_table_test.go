@@ -7,13 +7,13 @@ import (
 	"testing"
 )
 
-func TestRoll_agrees_with_a_map_and_gives_pages_back(t *testing.T) {
+func TestScheduleTable_MatchesMapAndFreesPages(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(1, 1))
 	r, model := make(scheduleTable), make(map[uint64]scheduleRow)
 	for range 50_000 {
 		n := rnd.Uint64N(3 * pageSize)
 		if rnd.IntN(3) == 0 {
-			n += 1 << 40 // schedules come and go for years
+			n += 1 << 40 // sparse numbers
 		}
 		s := model[n]
 		switch rnd.IntN(4) {
@@ -42,6 +42,6 @@ func TestRoll_agrees_with_a_map_and_gives_pages_back(t *testing.T) {
 		r.set(n, scheduleRow{})
 	}
 	if len(r) != 0 {
-		t.Errorf("%d pages are left of no schedules", len(r))
+		t.Errorf("empty table has %d pages", len(r))
 	}
 }

@@ -10,24 +10,24 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// world is a leader without a log: batches are applied as soon as they are
-// prepared, at times the test sets.
+// A fixture is a leader without a log: batches are applied immediately, on clocks
+// that the test controls.
 type world struct {
-	t       *testing.T
-	st      *store.State
-	d       *dispatch.Dispatcher
-	wall    int64
-	elapsed int64
-	index   uint64
-	session uint64
-	minted  uint64
-	kicked  int
-	worker  fakeWorker
-	rules   map[string]dispatch.Rule
-	saw     func([]store.Event) // is told of what each entry has changed, if it is set
+	t        *testing.T
+	st       *store.State
+	d        *dispatch.Dispatcher
+	wall     int64
+	elapsed  int64
+	index    uint64
+	session  uint64
+	minted   uint64
+	kicked   int
+	worker   fakeWorker
+	rules    map[string]dispatch.Rule
+	onEvents func([]store.Event) // if set, receives each entry's events
 }
 
-// fakeWorker keeps what it is granted.
+// fakeWorker records its calls.
 type fakeWorker struct {
 	grants   []dispatch.Grant
 	canceled []store.RunID
@@ -44,7 +44,7 @@ const (
 	minute = int64(time.Minute)
 )
 
-// noon is where every world begins.
+// noon is the start time of every fixture.
 var noon = time.Date(2026, 3, 4, 12, 0, 0, 0, time.UTC).UnixNano()
 
 type option func(*dispatch.Config)
@@ -72,7 +72,7 @@ func newWorld(t *testing.T, capacity int, opts ...option) *world {
 	return w
 }
 
-// staff gives the worker another session, which says how many runs it executes at a time, and forgets the one before.
+// reopen replaces the worker's session with one that declares its slots.
 func (w *world) staff(slots, capacity int) {
 	w.t.Helper()
 	tasks, before := []string{"work", "other"}, w.session
@@ -123,8 +123,8 @@ func (w *world) apply(b *store.Batch) []store.Result {
 	}
 	w.index++
 	results, events := w.st.Apply(w.index, 1, decoded)
-	if w.saw != nil {
-		w.saw(events)
+	if w.onEvents != nil {
+		w.onEvents(events)
 	}
 	w.d.Applied(w.st, decoded, results, events)
 	return results
@@ -170,7 +170,7 @@ func (w *world) complete(g dispatch.Grant, o store.Outcome) store.Result {
 	}})[0]
 }
 
-// holds returns the name of the gate that holds a waiting run, "" if none does.
+// blockingGate returns the first closed gate for a run, or "".
 func (w *world) holds(id store.RunID) string {
 	w.t.Helper()
 	all, ok := w.d.Explain(w.st.LiveRun(id))
@@ -232,7 +232,7 @@ func (w *world) put(id string, period time.Duration, change ...func(*store.Sched
 // onWall makes a schedule count on the wall clock, as cron does.
 func onWall(sc *store.Schedule) { sc.Trigger.Kind = store.TriggerCron }
 
-// ticks returns the ledger's rows that are not flushed, which is all of it here.
+// ticks returns the whole ledger; the fixture never flushes.
 func (w *world) ticks() []store.Tick {
 	var rows []store.Tick
 	for t := range w.st.UnflushedTicks() {

@@ -13,24 +13,23 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A chance is a leader that anything may happen to, with entries on their way.
-type chance struct {
+// A chaosFixture applies random operations and faults with entries in flight.
+type chaosFixture struct {
 	*world
-	rnd      *rand.Rand
-	flight   []*store.Batch // prepared and not applied
-	granted  map[store.RunID]dispatch.Grant
-	periods  map[string]time.Duration
-	attached bool
-	asked    store.Command // the last call for a run
+	rnd         *rand.Rand
+	flight      []*store.Batch // prepared and not applied
+	granted     map[store.RunID]dispatch.Grant
+	periods     map[string]time.Duration
+	attached    bool
+	lastEnqueue store.Command // the last enqueue
 }
 
-// Whatever happens, nothing gets stuck: once it is over, every run comes to its
-// end and every schedule ticks on. Meanwhile the leader never turns in circles: an
-// entry that stays empty is followed by sleep.
+// After the faults stop, every run finishes and every schedule ticks. The loop
+// never spins: an empty entry is followed by a sleep.
 func TestDispatcher_NothingGetsStuck(t *testing.T) {
 	for seed := range uint64(thorough.Rounds(t, 15, 100)) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			c := &chance{
+			c := &chaosFixture{
 				world: newWorld(t, 4), rnd: rand.New(rand.NewPCG(seed, 1)), attached: true,
 				granted: make(map[store.RunID]dispatch.Grant), periods: make(map[string]time.Duration),
 			}
@@ -42,7 +41,7 @@ func TestDispatcher_NothingGetsStuck(t *testing.T) {
 	}
 }
 
-func (c *chance) step() {
+func (c *chaosFixture) step() {
 	switch c.rnd.IntN(14) {
 	case 0, 1, 2:
 		c.propose(c.enqueueOne())
@@ -59,7 +58,7 @@ func (c *chance) step() {
 			c.wall += c.rnd.Int64N(2*int64(time.Hour)) - int64(time.Hour)
 		}
 	case 9:
-		c.trouble()
+		c.injectFault()
 	case 10:
 		c.land()
 	case 11:
@@ -74,13 +73,13 @@ func (c *chance) step() {
 	}
 }
 
-func (c *chance) tick(d time.Duration) {
+func (c *chaosFixture) tick(d time.Duration) {
 	c.wall, c.elapsed = c.wall+int64(d), c.elapsed+int64(d)
 	c.propose()
 }
 
 // propose prepares an entry.
-func (c *chance) propose(cmds ...store.Command) {
+func (c *chaosFixture) propose(cmds ...store.Command) {
 	b := &store.Batch{Level: store.FormatLevel, Wall: c.wall, Elapsed: c.elapsed, Commands: cmds}
 	c.d.Prepare(b, c.st)
 	c.receive()
@@ -93,8 +92,8 @@ func (c *chance) propose(cmds ...store.Command) {
 	}
 }
 
-// land applies the oldest entry on its way.
-func (c *chance) land() {
+// land applies the oldest entry in flight.
+func (c *chaosFixture) land() {
 	if len(c.flight) == 0 {
 		return
 	}
@@ -117,15 +116,14 @@ func (c *chance) land() {
 	c.receive()
 }
 
-// receive has the worker take what it was granted.
-func (c *chance) receive() {
+func (c *chaosFixture) receive() {
 	for _, g := range c.take() {
 		c.granted[g.Run.ID] = g
 	}
 }
 
-// trouble is what a leader goes through.
-func (c *chance) trouble() {
+// injectFault drops entries, changes the leader, or detaches or attaches the worker.
+func (c *chaosFixture) injectFault() {
 	switch c.rnd.IntN(4) {
 	case 0: // entries are lost; a worker delivers its reports again
 		for _, b := range c.flight {
@@ -155,7 +153,7 @@ func (c *chance) trouble() {
 	}
 }
 
-func (c *chance) attach() {
+func (c *chaosFixture) attach() {
 	if !c.attached {
 		c.d.Attach(c.session, &c.worker, []string{"work", "other"}, 4)
 		c.d.SetCapacity(c.session, 4, 1)
@@ -163,9 +161,9 @@ func (c *chance) attach() {
 	}
 }
 
-// live returns all live runs, and held those that the worker has. They are in order, so that most seeds play the same story again. In the others a
-// leader that begins, or whose clock is set back, has several things due at once: it decides them in the order of a map, and the log says in which.
-func (c *chance) live() (ids []store.RunID) {
+// live returns the live runs, sorted so that seeds are reproducible. Map order in a
+// new leader's simultaneous decisions can still vary.
+func (c *chaosFixture) live() (ids []store.RunID) {
 	for r := range c.st.LiveRuns() {
 		ids = append(ids, r.ID)
 	}
@@ -173,13 +171,13 @@ func (c *chance) live() (ids []store.RunID) {
 	return ids
 }
 
-func (c *chance) held() []store.RunID {
+func (c *chaosFixture) held() []store.RunID {
 	return slices.SortedFunc(maps.Keys(c.granted), store.RunID.Compare)
 }
 
-func (c *chance) enqueueOne() store.Command {
-	if c.rnd.IntN(4) == 0 && c.asked.Enqueue != nil {
-		return c.asked // its caller has had no answer
+func (c *chaosFixture) enqueueOne() store.Command {
+	if c.rnd.IntN(4) == 0 && c.lastEnqueue.Enqueue != nil {
+		return c.lastEnqueue // retry after a lost response
 	}
 	s := spec(func(s *store.Spec) {
 		s.Priority = store.Priority(c.rnd.IntN(store.NumPriorities))
@@ -194,11 +192,11 @@ func (c *chance) enqueueOne() store.Command {
 	if c.rnd.IntN(4) == 0 {
 		n.Clock, n.Due = store.Wall, c.wall+c.rnd.Int64N(minute)
 	}
-	c.asked = store.Command{Kind: store.KindEnqueue, Enqueue: &store.Enqueue{Specs: [][]byte{s.Encode()}, Runs: []store.NewRun{n}}}
-	return c.asked
+	c.lastEnqueue = store.Command{Kind: store.KindEnqueue, Enqueue: &store.Enqueue{Specs: [][]byte{s.Encode()}, Runs: []store.NewRun{n}}}
+	return c.lastEnqueue
 }
 
-func (c *chance) completeSome() []store.Command {
+func (c *chaosFixture) completeSome() []store.Command {
 	done := &store.Complete{Session: c.session}
 	for _, id := range c.held() {
 		g := c.granted[id]
@@ -217,8 +215,8 @@ func (c *chance) completeSome() []store.Command {
 	return []store.Command{{Kind: store.KindComplete, Complete: done}}
 }
 
-// yieldSome has handlers wait, or want to go on.
-func (c *chance) yieldSome() (cmds []store.Command) {
+// yieldSome makes handlers yield or resume.
+func (c *chaosFixture) yieldSome() (cmds []store.Command) {
 	for _, id := range c.held() {
 		y := &store.Yield{Run: id, Fence: c.granted[id].Run.Fence, Back: c.rnd.IntN(2) == 0}
 		cmds = append(cmds, store.Command{Kind: store.KindYield, Yield: y})
@@ -226,8 +224,8 @@ func (c *chance) yieldSome() (cmds []store.Command) {
 	return cmds
 }
 
-// pauseSome pauses runs that wait, or lets them go on.
-func (c *chance) pauseSome() (cmds []store.Command) {
+// pauseSome pauses or resumes the pending runs.
+func (c *chaosFixture) pauseSome() (cmds []store.Command) {
 	kind := []store.Kind{store.KindPauseRun, store.KindResumeRun}[c.rnd.IntN(2)]
 	for _, id := range c.live() {
 		if c.st.LiveRun(id).State == store.Scheduled {
@@ -237,8 +235,8 @@ func (c *chance) pauseSome() (cmds []store.Command) {
 	return cmds
 }
 
-// change is a call about a schedule, a queue or a run.
-func (c *chance) change() store.Command {
+// change returns a random command on a schedule, queue or run.
+func (c *chaosFixture) change() store.Command {
 	id := []string{"a", "b", "c"}[c.rnd.IntN(3)]
 	switch c.rnd.IntN(7) {
 	case 0:
@@ -273,7 +271,7 @@ func (c *chance) change() store.Command {
 	return store.Command{Kind: store.KindPutSchedule, Schedule: &store.PutSchedule{Schedule: sc, Next: every(period).Next(now)}}
 }
 
-func (c *chance) resume(id string) *store.Command {
+func (c *chaosFixture) resume(id string) *store.Command {
 	sc := c.st.Schedule(id)
 	if sc == nil || !sc.Paused {
 		return nil
@@ -281,8 +279,8 @@ func (c *chance) resume(id string) *store.Command {
 	return &store.Command{Kind: store.KindPauseSchedule, Pause: &store.PauseSchedule{ID: id}}
 }
 
-// settle lets everything come to rest and looks whether it does.
-func (c *chance) settle() {
+// settle ends all faults and checks that the work drains.
+func (c *chaosFixture) settle() {
 	c.t.Helper()
 	c.attach()
 	c.d.SetCapacity(c.session, 100, 0)
@@ -329,12 +327,12 @@ func (c *chance) settle() {
 		if sc.Trigger.TickClock() == store.Wall {
 			now = c.wall
 		}
-		// Runs take a second here: ticks that come as fast leave no room to make up others.
+		// Runs take a second here, so fast schedules cannot catch up.
 		if n := len(sc.Waiting); n > int(sc.QueueMax) && sc.Trigger.Every > 10*second {
 			c.t.Errorf("schedule %q: %d spans still wait: %+v; live %v overlap %d every %v", sc.ID, n, sc.Waiting, sc.Live, sc.Overlap, time.Duration(sc.Trigger.Every))
 		}
 		if late := now - sc.Next; late > minute || -late > 2*minute+int64(2*time.Hour) {
-			c.t.Errorf("schedule %q stands still: its next tick is %v away", sc.ID, time.Duration(-late))
+			c.t.Errorf("schedule %q is stalled: next tick is %v away", sc.ID, time.Duration(-late))
 		}
 	}
 }

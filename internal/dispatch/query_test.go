@@ -9,18 +9,18 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// asking is a world whose schedules have a Go trigger that ticks each minute. Questions
-// wait until the test answers them.
-type asking struct {
+// queryFixture has a custom trigger that ticks every minute. Queries stay pending
+// until the test responds.
+type queryFixture struct {
 	*world
-	asked []*dispatch.Query
+	queries []*dispatch.Query
 }
 
-func newAsking(t *testing.T) *asking {
+func newQueryFixture(t *testing.T) *queryFixture {
 	t.Helper()
-	a := new(asking)
+	a := new(queryFixture)
 	a.world = newWorld(t, 100, func(c *dispatch.Config) {
-		c.Ask = func(q *dispatch.Query) { a.asked = append(a.asked, q) }
+		c.Ask = func(q *dispatch.Query) { a.queries = append(a.queries, q) }
 	})
 	return a
 }
@@ -29,25 +29,25 @@ func goTrigger(sc *store.Schedule) {
 	sc.Trigger.Kind, sc.Trigger.Name = store.TriggerCustom, "each"
 }
 
-// answer answers all questions, and lets the leader decide.
-func (a *asking) answer() {
-	for len(a.asked) > 0 {
-		q := a.asked[0]
-		a.asked = a.asked[1:]
+// respond delivers the results of all pending queries.
+func (a *queryFixture) respond() {
+	for len(a.queries) > 0 {
+		q := a.queries[0]
+		a.queries = a.queries[1:]
 		a.d.Deliver(q, q.Evaluate(every(minute)), nil)
 		a.batch()
 	}
 }
 
-func (a *asking) fail(text string) {
-	asked := a.asked
-	a.asked = nil
+func (a *queryFixture) fail(text string) {
+	asked := a.queries
+	a.queries = nil
 	for _, q := range asked {
 		a.d.Deliver(q, dispatch.QueryResult{}, errors.New(text))
 	}
 }
 
-func (a *asking) wantTicks(want ...store.Tick) {
+func (a *queryFixture) wantTicks(want ...store.Tick) {
 	a.t.Helper()
 	got := a.ticks()
 	ok := len(got) == len(want)
@@ -62,30 +62,30 @@ func (a *asking) wantTicks(want ...store.Tick) {
 
 func ran(at int64) store.Tick { return store.Tick{From: at, To: at, Outcome: store.TickRan} }
 
-func TestDispatcher_Ask(t *testing.T) {
-	t.Run("what is known in time makes no tick late", func(t *testing.T) {
-		a := newAsking(t)
+func TestQuery_CustomTrigger(t *testing.T) {
+	t.Run("prefetched result keeps the tick on time", func(t *testing.T) {
+		a := newQueryFixture(t)
 		a.put("s", time.Minute, goTrigger)
-		a.answer()
+		a.respond()
 		a.pass(time.Minute - 5*time.Millisecond)
 		if g := a.take(); len(g) != 1 || g[0].In != 5*time.Millisecond {
 			t.Errorf("grants: got %+v, want one that is due in 5 ms", g)
 		}
 		a.wantTicks(ran(noon + minute))
 	})
-	t.Run("a trigger that is slow holds up its own schedule alone", func(t *testing.T) {
-		a := newAsking(t)
+	t.Run("slow trigger delays only its own schedule", func(t *testing.T) {
+		a := newQueryFixture(t)
 		a.put("slow", time.Minute, goTrigger)
-		slow := a.asked
+		slow := a.queries
 		a.put("other", time.Minute, onWall)
 		a.pass(time.Minute)
 		a.wantTicks(ran(noon + minute))
 		if sleep := a.d.Next(); sleep <= 0 {
-			t.Errorf("the dispatcher would turn round and round: %v", sleep)
+			t.Errorf("Next = %v, want a positive sleep", sleep)
 		}
 		a.pass(90 * time.Second)
-		a.asked = slow
-		a.answer() // it is found that more was missed, and asked again
+		a.queries = slow
+		a.respond() // more ticks were missed, so it is queried again
 		if got := a.st.Schedule("slow").Next; got != noon+3*minute {
 			t.Errorf("next: got noon + %v, want noon + 3 min", time.Duration(got-noon))
 		}
@@ -93,17 +93,17 @@ func TestDispatcher_Ask(t *testing.T) {
 			t.Errorf("ledger: %+v", a.ticks())
 		}
 	})
-	t.Run("a failure is told and asked again after a pause", func(t *testing.T) {
-		a := newAsking(t)
+	t.Run("failure is reported and retried with backoff", func(t *testing.T) {
+		a := newQueryFixture(t)
 		a.put("s", time.Minute, goTrigger)
 		a.fail("on fire")
-		if got := a.d.Unanswered(); len(got) != 1 || got[0].Schedule != "s" || got[0].Trigger != "each" || got[0].Err.Error() != "on fire" {
-			t.Errorf("unanswered: %+v", got)
+		if got := a.d.StalledSchedules(); len(got) != 1 || got[0].Schedule != "s" || got[0].Trigger != "each" || got[0].Err.Error() != "on fire" {
+			t.Errorf("StalledSchedules = %+v", got)
 		}
 		var pauses []time.Duration
 		for range 7 {
 			sleep := time.Duration(0)
-			for len(a.asked) == 0 {
+			for len(a.queries) == 0 {
 				a.pass(time.Second)
 				sleep += time.Second
 			}
@@ -116,49 +116,49 @@ func TestDispatcher_Ask(t *testing.T) {
 				t.Fatalf("pauses: got %v, want %v s", pauses, want)
 			}
 		}
-		// A node that starts may have it.
+		// A new node may have the trigger.
 		a.batch(store.Command{Kind: store.KindOpenSession, Open: &store.OpenSession{Node: "m"}})
 		a.batch()
-		if len(a.asked) != 1 {
-			t.Fatalf("%d questions after a node has come, want 1", len(a.asked))
+		if len(a.queries) != 1 {
+			t.Fatalf("%d queries after a node joined, want 1", len(a.queries))
 		}
-		a.answer()
-		if got := a.d.Unanswered(); len(got) != 0 {
-			t.Errorf("unanswered: %+v", got)
+		a.respond()
+		if got := a.d.StalledSchedules(); len(got) != 0 {
+			t.Errorf("StalledSchedules = %+v", got)
 		}
 		if got := a.st.Schedule("s").Next; got <= a.wall {
-			t.Errorf("the schedule stands still")
+			t.Errorf("schedule is stalled")
 		}
 	})
-	t.Run("a schedule is told of once, with what has failed for the longest", func(t *testing.T) {
-		a := newAsking(t)
+	t.Run("reports only the oldest failure of a schedule", func(t *testing.T) {
+		a := newQueryFixture(t)
 		a.put("s", time.Minute, goTrigger)
 		a.fail("on fire")
 		a.pass(10 * time.Second)
-		a.wall -= 30 * minute // asks for another kind
+		a.wall -= 30 * minute // causes a QueryNext
 		a.batch()
 		a.fail("flooded")
-		if got := a.d.Unanswered(); len(got) != 1 || got[0].For != 10*time.Second {
-			t.Errorf("unanswered: %+v", got)
+		if got := a.d.StalledSchedules(); len(got) != 1 || got[0].For != 10*time.Second {
+			t.Errorf("StalledSchedules = %+v", got)
 		}
 	})
-	t.Run("an answer to what has changed meanwhile is ignored", func(t *testing.T) {
-		for what, change := range map[string]func(a *asking){
-			"another version": func(a *asking) { a.put("s", 7*time.Minute, goTrigger) },
-			"a pause": func(a *asking) {
+	t.Run("stale result is ignored", func(t *testing.T) {
+		for what, change := range map[string]func(a *queryFixture){
+			"another version": func(a *queryFixture) { a.put("s", 7*time.Minute, goTrigger) },
+			"a pause": func(a *queryFixture) {
 				for _, paused := range []bool{true, false} {
 					a.batch(store.Command{Kind: store.KindPauseSchedule, Pause: &store.PauseSchedule{ID: "s", Paused: paused}})
 				}
 			},
-			"another leader": func(a *asking) { a.d.Lead(a.st, true) },
-			"deleted": func(a *asking) {
+			"another leader": func(a *queryFixture) { a.d.Lead(a.st, true) },
+			"deleted": func(a *queryFixture) {
 				a.batch(store.Command{Kind: store.KindDeleteSchedule, Delete: &store.DeleteSchedule{ID: "s"}})
 			},
 		} {
-			a := newAsking(t)
+			a := newQueryFixture(t)
 			a.put("s", time.Minute, goTrigger)
-			old := a.asked
-			a.asked = nil
+			old := a.queries
+			a.queries = nil
 			a.pass(10 * time.Minute)
 			change(a)
 			for _, q := range old {
@@ -167,66 +167,65 @@ func TestDispatcher_Ask(t *testing.T) {
 			a.batch()
 			if sc := a.st.Schedule("s"); sc != nil {
 				if sc.Next == noon+1 {
-					t.Errorf("%s: the old answer counts", what)
+					t.Errorf("%s: stale result was used", what)
 				}
-				a.answer()
+				a.respond()
 				if sc = a.st.Schedule("s"); sc.Next <= a.wall {
-					t.Errorf("%s: the schedule stands still at noon + %v", what, time.Duration(sc.Next-noon))
+					t.Errorf("%s: schedule is stalled at noon + %v", what, time.Duration(sc.Next-noon))
 				}
 			}
 		}
 	})
-	t.Run("a trigger that says never ends its schedule", func(t *testing.T) {
-		a := newAsking(t)
+	t.Run("exhausted trigger ends its schedule", func(t *testing.T) {
+		a := newQueryFixture(t)
 		a.put("s", time.Minute, goTrigger)
-		for _, q := range a.asked {
+		for _, q := range a.queries {
 			a.d.Deliver(q, dispatch.QueryResult{}, nil)
 		}
-		a.asked = nil
+		a.queries = nil
 		a.pass(time.Hour)
 		a.wantTicks(ran(noon + minute))
-		if a.pass(time.Hour); len(a.asked) != 0 {
-			t.Errorf("it is asked for more: %+v", a.asked)
+		if a.pass(time.Hour); len(a.queries) != 0 {
+			t.Errorf("unexpected queries: %+v", a.queries)
 		}
 	})
 }
 
-// After an outage the cost does not grow with its length, and what is made up comes in
-// order, a list at a time.
-func TestDispatcher_Ask_CatchUp(t *testing.T) {
+// The number of trigger calls must not grow with the length of an outage.
+func TestQuery_CatchUp(t *testing.T) {
 	for what, test := range map[string]struct {
 		change func(*store.Schedule)
 		runs   int
-		asked  int // questions for starts, at most
+		asked  int // maximum number of QueryStarts
 	}{
 		"latest":       {func(*store.Schedule) {}, 1, 0},
 		"none":         {func(sc *store.Schedule) { sc.CatchUp = store.CatchUpNone }, 0, 0},
 		"the last 700": {func(sc *store.Schedule) { sc.CatchUp, sc.MaxCount = store.CatchUpAll, 700 }, 700, 4},
 		"a day's":      {func(sc *store.Schedule) { sc.CatchUp, sc.MaxAge = store.CatchUpAll, 1440*minute }, 1440, 8},
 	} {
-		a := newAsking(t)
+		a := newQueryFixture(t)
 		a.put("s", time.Minute, goTrigger, allow, test.change)
-		a.answer()
+		a.respond()
 		const outage = 365*1440*minute + 30*second
 		a.wall, a.elapsed = a.wall+outage, a.elapsed+outage
 		a.d.Lead(a.st, true)
 		calls := 0
 		runs, starts := 0, 0
 		for range 3000 {
-			for len(a.asked) > 0 {
-				q := a.asked[0]
-				a.asked = a.asked[1:]
+			for len(a.queries) > 0 {
+				q := a.queries[0]
+				a.queries = a.queries[1:]
 				if q.Kind == dispatch.QueryStarts {
 					starts++
 				}
-				a.d.Deliver(q, q.Evaluate(counted{every(minute), &calls}), nil)
+				a.d.Deliver(q, q.Evaluate(countingRule{every(minute), &calls}), nil)
 			}
 			a.batch()
 			for _, g := range a.take() {
 				runs++
 				a.complete(g, store.OutcomeSucceeded)
 			}
-			if runs >= test.runs && len(a.asked) == 0 && a.d.Next() > 0 {
+			if runs >= test.runs && len(a.queries) == 0 && a.d.Next() > 0 {
 				break
 			}
 		}
@@ -237,20 +236,20 @@ func TestDispatcher_Ask_CatchUp(t *testing.T) {
 			t.Errorf("%s: the trigger was called %d times, want at most %d", what, calls, most)
 		}
 		if got := a.st.Schedule("s").Next; got <= a.wall {
-			t.Errorf("%s: the schedule stands still", what)
+			t.Errorf("%s: schedule is stalled", what)
 		}
 	}
 }
 
-type counted struct {
+type countingRule struct {
 	every
 	calls *int
 }
 
-func (c counted) Next(after int64) int64 { *c.calls++; return c.every.Next(after) }
+func (c countingRule) Next(after int64) int64 { *c.calls++; return c.every.Next(after) }
 
-// Last is as a Go trigger's: by halving.
-func (c counted) Last(armed, at int64) int64 {
+// Last uses binary search, as for a real custom trigger.
+func (c countingRule) Last(armed, at int64) int64 {
 	low, high := armed, at
 	for low < high {
 		mid := low + (high-low)/2
@@ -264,41 +263,40 @@ func (c counted) Last(armed, at int64) int64 {
 	return armed
 }
 
-// A wall clock that was set back, and a changed calendar, make ticks be found again.
-func TestDispatcher_Ask_found_anew(t *testing.T) {
-	a := newAsking(t)
+func TestQuery_RecomputesAfterClockStep(t *testing.T) {
+	a := newQueryFixture(t)
 	a.put("s", time.Minute, goTrigger, allow)
-	a.answer()
+	a.respond()
 	for range 3 {
 		a.pass(time.Minute)
-		a.answer()
+		a.respond()
 	}
 	a.wantTicks(ran(noon+minute), ran(noon+2*minute), ran(noon+3*minute))
 	a.wall -= 30 * minute
 	a.batch()
-	a.answer()
+	a.respond()
 	if got := a.st.Schedule("s").Next; got != a.wall+minute {
 		t.Errorf("next after the clock was set back: noon + %v", time.Duration(got-noon))
 	}
 	a.pass(time.Minute)
-	a.answer()
+	a.respond()
 	a.wantTicks(ran(noon+minute), ran(noon+2*minute), ran(noon+3*minute), ran(noon-26*minute))
 
-	// An answer for all up to a time that the clock was taken back from decides nothing.
-	b := newAsking(t)
+	// A result computed before a backward step is discarded.
+	b := newQueryFixture(t)
 	b.put("s", time.Minute, goTrigger, allow)
-	b.answer()
+	b.respond()
 	b.wall += 3650 * 1440 * minute
 	b.pass(time.Second)
-	far := b.asked
-	b.asked = nil
+	far := b.queries
+	b.queries = nil
 	b.wall -= 3650 * 1440 * minute
 	b.pass(time.Second)
 	for _, q := range far {
 		b.d.Deliver(q, q.Evaluate(every(minute)), nil)
 	}
-	b.answer()
+	b.respond()
 	b.pass(time.Minute)
-	b.answer()
+	b.respond()
 	b.wantTicks(ran(noon + minute))
 }

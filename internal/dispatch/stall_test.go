@@ -10,9 +10,8 @@ import (
 // allow lets the runs of a schedule overlap.
 func allow(sc *store.Schedule) { sc.Overlap = store.OverlapAllow }
 
-// What must not make a schedule stand still: a tick is armed once only, so one
-// that gets lost is the last.
-func TestDispatcher_ScheduleGoesOn(t *testing.T) {
+// Each tick arms the next, so losing one would stall the schedule permanently.
+func TestSchedule_KeepsTicking(t *testing.T) {
 	t.Run("when a run of it expires in the entry of its tick", func(t *testing.T) {
 		w := newWorld(t, 0)
 		w.put("s", time.Minute, allow, func(sc *store.Schedule) { sc.Spec.ExpireAfter = minute / 2 })
@@ -48,7 +47,7 @@ func TestDispatcher_ScheduleGoesOn(t *testing.T) {
 		w := newWorld(t, 2)
 		w.put("s", time.Minute)
 		w.pass(time.Minute)
-		w.pass(time.Minute - 5*time.Millisecond) // held: the run before it has not ended
+		w.pass(time.Minute - 5*time.Millisecond) // held: the previous run is still live
 		w.wall -= 2 * int64(time.Hour)
 		w.pass(time.Millisecond)
 		w.pass(4 * time.Millisecond)
@@ -92,7 +91,7 @@ func TestDispatcher_ScheduleGoesOn(t *testing.T) {
 			t.Errorf("ledger: got %d rows, want %d", got, want)
 		}
 	})
-	t.Run("when a run that was due is not any more, for the wall clock was set back", func(t *testing.T) {
+	t.Run("when a clock step makes a due run pending again", func(t *testing.T) {
 		w := newWorld(t, 0)
 		w.batch(store.Command{Kind: store.KindEnqueue, Enqueue: &store.Enqueue{
 			Specs: [][]byte{spec().Encode()}, Runs: []store.NewRun{{ID: w.id(), Clock: store.Wall, Due: w.wall}},
@@ -104,7 +103,7 @@ func TestDispatcher_ScheduleGoesOn(t *testing.T) {
 		w.batch()
 		w.wantGranted(id)
 	})
-	t.Run("when the wall clock was set back while nobody led", func(t *testing.T) {
+	t.Run("when the wall clock was set back between terms", func(t *testing.T) {
 		w := newWorld(t, 10)
 		w.put("s", time.Minute, onWall, allow)
 		w.pass(time.Minute)
@@ -118,7 +117,7 @@ func TestDispatcher_ScheduleGoesOn(t *testing.T) {
 			t.Errorf("ticks in ten minutes: got %d, want about 10", got)
 		}
 	})
-	t.Run("when the wall clock is set back while its tick is on the way", func(t *testing.T) {
+	t.Run("when the wall clock is set back with a tick in flight", func(t *testing.T) {
 		w := newWorld(t, 10)
 		w.put("s", time.Minute, onWall, allow)
 		w.wall, w.elapsed = w.wall+minute, w.elapsed+minute

@@ -10,7 +10,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// hour lets n runs end, and an hour pass.
+// hour completes n runs and advances the clock by an hour.
 func (w *world) hour(n int) {
 	w.t.Helper()
 	for range n {
@@ -20,8 +20,8 @@ func (w *world) hour(n int) {
 	w.pass(time.Hour)
 }
 
-// The hours are of different size. One that is small enough to go must not go in place of an older one: it may be the one that has just begun.
-func TestRetention_keeps_the_newest_runs(t *testing.T) {
+// A small recent segment must not be dropped in place of a large older one.
+func TestRetention_KeepsNewestRuns(t *testing.T) {
 	w := newWorld(t, 1, func(c *dispatch.Config) { c.Retention.MaxRuns = 10 })
 	for _, test := range []struct {
 		runs int
@@ -46,8 +46,7 @@ func TestRetention_keeps_the_newest_runs(t *testing.T) {
 	}
 }
 
-// The steps of a workflow that lives stay, however many they are. If they took up the room of others, nobody could see any more how a run has ended.
-func TestRetention_keeps_new_runs_beside_a_large_workflow(t *testing.T) {
+func TestRetention_PinnedStepsDoNotEvictNewRuns(t *testing.T) {
 	w := newWorld(t, 10, func(c *dispatch.Config) { c.Retention = dispatch.Retention{MaxRuns: 3, MaxBytes: 1000} })
 	w.enqueue(spec(), 0)
 	workflow := w.take()[0]
@@ -65,9 +64,9 @@ func TestRetention_keeps_new_runs_beside_a_large_workflow(t *testing.T) {
 	}
 }
 
-// The leader looks every few seconds, for years. What it makes tells how much it looks at.
-func TestRetention_a_look_at_a_long_history(t *testing.T) {
-	input := func(hours int) float64 {
+// Allocations serve as a deterministic proxy for cost.
+func TestRetention_CostIsIndependentOfHistoryLength(t *testing.T) {
+	allocs := func(hours int) float64 {
 		w := newWorld(t, 1, func(c *dispatch.Config) {
 			c.Retention = dispatch.Retention{MaxAge: 1 << 62, MaxRuns: 5000, MaxBytes: 1 << 40}
 		})
@@ -79,14 +78,13 @@ func TestRetention_a_look_at_a_long_history(t *testing.T) {
 			w.prepare()
 		})
 	}
-	if short, long := input(10), input(1000); long > short {
-		t.Errorf("a look takes %v allocations after ten hours, and %v after a thousand", short, long)
+	if short, long := allocs(10), allocs(1000); long > short {
+		t.Errorf("%v allocations with 10 hours of history, %v with 1000", short, long)
 	}
 }
 
-// Whether the steps of a live workflow hold an hour takes a look at all live workflows. There may be a million of them.
-func TestRetention_looks_at_no_workflows_while_there_is_room(t *testing.T) {
-	input := func(workflows int) float64 {
+func TestRetention_SkipsWorkflowScanBelowLimits(t *testing.T) {
+	allocs := func(workflows int) float64 {
 		w := newWorld(t, 1000, func(c *dispatch.Config) {
 			c.Retention = dispatch.Retention{MaxAge: 1 << 62, MaxRuns: 5000, MaxBytes: 1 << 40}
 		})
@@ -100,7 +98,7 @@ func TestRetention_looks_at_no_workflows_while_there_is_room(t *testing.T) {
 			w.pass(time.Minute)
 		})
 	}
-	if none, many := input(0), input(100); many > none {
-		t.Errorf("a look takes %v allocations without workflows, and %v with a hundred", none, many)
+	if none, many := allocs(0), allocs(100); many > none {
+		t.Errorf("%v allocations without workflows, %v with 100", none, many)
 	}
 }

@@ -10,15 +10,15 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// What a leader counts is what the state counts: unless he has begun again while leases were on their way, none is refused.
-func TestLeases_are_never_refused(t *testing.T) {
+// The dispatcher's accounting must match the state's.
+func TestLeases_AreNeverRejected(t *testing.T) {
 	for seed := range uint64(thorough.Rounds(t, 10, 30)) {
 		rng := rand.New(rand.NewPCG(seed, 0))
 		w := newWorld(t, 0)
 		for range 3 {
 			w.machine("m", nil, store.Use{Name: "gpu", N: 2})
 		}
-		if seed%2 == 1 { // those that are handed back, or interrupted, give their starts back
+		if seed%2 == 1 { // exercise rate refunds
 			for _, q := range []store.Queue{
 				{Name: "default", Rate: store.Rate{N: 2, Per: second, Burst: uint32(seed % 4)}, KeyRate: store.Rate{N: 1, Per: second}, KeyLimit: uint32(seed % 3)},
 				{Name: store.TenantQueue(""), Rate: store.Rate{N: 3, Per: 2 * second, Burst: 2}},
@@ -26,7 +26,7 @@ func TestLeases_are_never_refused(t *testing.T) {
 				w.batch(store.Command{Kind: store.KindPutQueue, Queue: &q})
 			}
 		}
-		var at []dispatch.Grant // work
+		var at []dispatch.Grant // running
 		for range 200 {
 			at = append(at, w.take()...)
 			var cmds []store.Command
@@ -71,8 +71,7 @@ func TestLeases_are_never_refused(t *testing.T) {
 	}
 }
 
-// A process that was replaced may still send a report. It changes nothing, and the run goes to another worker.
-func TestReport_of_a_session_that_has_ended(t *testing.T) {
+func TestReport_FromEndedSessionIsIgnored(t *testing.T) {
 	w := newWorld(t, 1)
 	id := w.enqueue(spec(), 0)
 	fence, gone := w.wantGranted(id)[0].Run.Fence, w.session
@@ -84,7 +83,7 @@ func TestReport_of_a_session_that_has_ended(t *testing.T) {
 		Session: gone, Reports: []store.Report{{Run: id, Fence: fence, Outcome: store.OutcomeSucceeded}},
 	}})
 	if res[0].Code != store.CodeSessionGone {
-		t.Fatalf("the late report: got %+v, want that its session is gone", res[0])
+		t.Fatalf("late report: got %+v, want CodeSessionGone", res[0])
 	}
 	w.pass(time.Second)
 	w.pass(time.Minute)

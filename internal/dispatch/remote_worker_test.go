@@ -7,7 +7,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// open opens the session of a worker that is a process of its own.
+// open opens a remote worker's session.
 func (w *world) open(name string, patience time.Duration) uint64 {
 	w.t.Helper()
 	res := w.batch(store.Command{Kind: store.KindOpenSession, Open: &store.OpenSession{
@@ -16,14 +16,13 @@ func (w *world) open(name string, patience time.Duration) uint64 {
 	return res[0].N
 }
 
-func (w *world) knows(session uint64) bool {
+func (w *world) hasSession(session uint64) bool {
 	ses, ok := w.st.Session(session)
 	return ok && !ses.Ended
 }
 
-// Workers that are processes of their own say for how long they keep their leases, and are forgotten when they do not come back.
-func TestDispatcher_Processes(t *testing.T) {
-	t.Run("a lease outlives contact for as long as its worker has said", func(t *testing.T) {
+func TestDispatcher_RemoteWorkers(t *testing.T) {
+	t.Run("lease lasts for the worker's own timeout", func(t *testing.T) {
 		for _, elected := range []bool{false, true} {
 			w := newWorld(t, 0)
 			session := w.open("press", time.Hour)
@@ -33,7 +32,7 @@ func TestDispatcher_Processes(t *testing.T) {
 			w.wantGranted(id)
 			w.d.Detach(session)
 			if elected {
-				w.d.Lead(w.st, true) // by a leader that has never met the worker
+				w.d.Lead(w.st, true) // a new leader
 			}
 
 			w.pass(time.Hour - time.Second)
@@ -46,17 +45,17 @@ func TestDispatcher_Processes(t *testing.T) {
 			}
 		}
 	})
-	t.Run("a worker of a node's name does the node no harm", func(t *testing.T) {
+	t.Run("worker may share a node's name", func(t *testing.T) {
 		w := newWorld(t, 1)
 		id := w.enqueue(spec(), 0)
 		w.wantGranted(id)
 		w.open("n", 0)
 		w.batch()
-		if got := w.st.LiveRun(id); got.Crashes != 0 || !w.knows(w.session) {
-			t.Errorf("the node's session has ended: %+v", got)
+		if got := w.st.LiveRun(id); got.Crashes != 0 || !w.hasSession(w.session) {
+			t.Errorf("node lost its session: %+v", got)
 		}
 	})
-	t.Run("one that does not come back is forgotten", func(t *testing.T) {
+	t.Run("disconnected worker is eventually removed", func(t *testing.T) {
 		w := newWorld(t, 1)
 		never, left, stays := w.open("never attached", 0), w.open("left", 0), w.open("stays", 0)
 		w.d.Attach(left, &w.worker, nil, 1)
@@ -65,20 +64,20 @@ func TestDispatcher_Processes(t *testing.T) {
 		w.d.Detach(w.session) // a node's session stays
 
 		w.pass(10 * time.Minute)
-		if !w.knows(never) || !w.knows(left) {
+		if !w.hasSession(never) || !w.hasSession(left) {
 			t.Fatal("they were forgotten too soon")
 		}
-		for range 10 { // the leader looks now and then
+		for range 10 { // pruning is periodic
 			w.pass(time.Minute)
 		}
-		if w.knows(never) || w.knows(left) || !w.knows(stays) || !w.knows(w.session) {
+		if w.hasSession(never) || w.hasSession(left) || !w.hasSession(stays) || !w.hasSession(w.session) {
 			t.Errorf("known: got %v, %v, %v and %v; want false, false, true and true",
-				w.knows(never), w.knows(left), w.knows(stays), w.knows(w.session))
+				w.hasSession(never), w.hasSession(left), w.hasSession(stays), w.hasSession(w.session))
 		}
 	})
 }
 
-// A node that is removed may be cut off and alive. Its exclusive runs must not begin elsewhere before it has stopped them.
+// A removed node may be partitioned and still executing its exclusive runs.
 func TestDispatcher_ExclusiveRunsOutlastTheRemovalOfTheirNode(t *testing.T) {
 	for name, end := range map[string]struct {
 		by    store.Command

@@ -13,25 +13,25 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// TestStories plays the scripts in testdata, see [golden.Play]. An answer is what comes of a command, by the wall clock. Each story
-// begins at noon with one worker that has two slots.
+// TestScripts runs the golden scripts in testdata. Each starts at noon with one
+// two-slot worker.
 //
 //	> schedule NAME PERIOD [overlap=queue|allow|replace] [catch-up=none|all]
 //	> run NAME [in=DURATION] [queue=NAME]
-//	> pass DURATION          the leader's loop sleeps and decides
-//	> done NAME, fail NAME   the handler returns; a tick's run is called after its schedule and its time: mail@12:01
+//	> pass DURATION          advance time
+//	> done NAME, fail NAME   report a run; a tick's run is named like mail@12:01
 //	> cancel NAME
 //	> pause NAME, resume NAME
-//	> queue NAME LIMIT       how many runs of it may run at a time
-//	> backfill NAME FROM TO  times of the day
-//	> clock DURATION         the wall clock is set, ahead or back
-//	> away DURATION          nobody leads, and then another leader does
+//	> queue NAME LIMIT       set the concurrency limit
+//	> backfill NAME FROM TO  times of day
+//	> clock DURATION         step the wall clock
+//	> away DURATION          advance time without a leader
 //	> worker lost, worker new
-//	> why NAME               the gate that holds a run
-func TestStories(t *testing.T) {
+//	> why NAME               print the blocking gate
+func TestScripts(t *testing.T) {
 	golden.Play(t, "testdata/*.txt", func(t *testing.T, out *strings.Builder) func([]string) error {
-		s := &story{world: newWorld(t, 2, steady), out: out, names: make(map[store.RunID]string)}
-		s.saw = s.tell
+		s := &script{world: newWorld(t, 2, steady), out: out, names: make(map[store.RunID]string)}
+		s.onEvents = s.printEvents
 		return func(words []string) error {
 			err := s.do(words)
 			s.settle()
@@ -40,16 +40,16 @@ func TestStories(t *testing.T) {
 	})
 }
 
-// steady makes the loop sleep until there is something to do: the clock is set by the story, which says so.
+// steady disables clock polling; scripts step the clock explicitly.
 func steady(c *dispatch.Config) { c.Steady = true }
 
-type story struct {
+type script struct {
 	*world
 	out   *strings.Builder
 	names map[store.RunID]string
 }
 
-func (s *story) do(args []string) error {
+func (s *script) do(args []string) error {
 	verb, name := args[0], args[1]
 	rest, options := args[2:], make(map[string]string)
 	for _, arg := range rest {
@@ -100,7 +100,7 @@ func (s *story) do(args []string) error {
 	return nil
 }
 
-func (s *story) schedule(name, period string, options map[string]string) error {
+func (s *script) schedule(name, period string, options map[string]string) error {
 	every, err := time.ParseDuration(period)
 	s.put(name, every, onWall, func(sc *store.Schedule) {
 		overlaps := []string{"", "allow", "queue", "replace"}
@@ -111,7 +111,7 @@ func (s *story) schedule(name, period string, options map[string]string) error {
 	return err
 }
 
-func (s *story) run(name string, options map[string]string) error {
+func (s *script) run(name string, options map[string]string) error {
 	var delay time.Duration
 	if in := options["in"]; in != "" {
 		var err error
@@ -132,7 +132,7 @@ func (s *story) run(name string, options map[string]string) error {
 	return nil
 }
 
-func (s *story) report(name string, o store.Outcome) error {
+func (s *script) report(name string, o store.Outcome) error {
 	id, err := s.find(name)
 	if err != nil {
 		return err
@@ -141,7 +141,7 @@ func (s *story) report(name string, o store.Outcome) error {
 	return nil
 }
 
-func (s *story) backfill(name, from, to string) error {
+func (s *script) backfill(name, from, to string) error {
 	var times [2]int64
 	for i, text := range []string{from, to} {
 		at, err := time.Parse("15:04", text)
@@ -157,8 +157,8 @@ func (s *story) backfill(name, from, to string) error {
 	return nil
 }
 
-// time lets time go by, or sets the wall clock.
-func (s *story) time(verb string, d time.Duration) {
+// time advances or steps the clocks.
+func (s *script) time(verb string, d time.Duration) {
 	switch verb {
 	case "clock":
 		s.wall += int64(d)
@@ -182,19 +182,19 @@ func (s *story) time(verb string, d time.Duration) {
 	}
 }
 
-// settle lets the leader decide all that it can decide now.
-func (s *story) settle() {
+// settle runs the dispatcher until it would sleep.
+func (s *script) settle() {
 	for range 100 {
 		if s.d.Next() > 0 {
 			return
 		}
 		s.batch()
 	}
-	s.t.Error("the leader's loop does not come to rest")
+	s.t.Error("dispatcher never sleeps")
 }
 
-// work takes the worker away, or brings another one.
-func (s *story) work(what string) {
+// work detaches the worker or attaches a new one.
+func (s *script) work(what string) {
 	if what == "lost" {
 		s.d.Detach(s.session)
 		return
@@ -207,7 +207,7 @@ func (s *story) work(what string) {
 }
 
 // find returns the live run of a name.
-func (s *story) find(name string) (store.RunID, error) {
+func (s *script) find(name string) (store.RunID, error) {
 	for r := range s.st.LiveRuns() {
 		if s.name(r) == name {
 			return r.ID, nil
@@ -216,21 +216,21 @@ func (s *story) find(name string) (store.RunID, error) {
 	return store.RunID{}, fmt.Errorf("no live run %s", name)
 }
 
-func (s *story) name(r *store.Run) string {
+func (s *script) name(r *store.Run) string {
 	if r.More != nil && r.More.Schedule != "" {
 		return r.More.Schedule + "@" + clock(r.More.Nominal)
 	}
 	return s.names[r.ID]
 }
 
-// clock writes a time of the day, as short as it can be.
+// clock formats a time of day compactly.
 func clock(at int64) string {
 	text := time.Unix(0, at).UTC().Format("15:04:05.999")
 	return strings.TrimSuffix(text, ":00")
 }
 
-// tell writes down what an entry has changed.
-func (s *story) tell(events []store.Event) {
+// printEvents writes an entry's events to the script output.
+func (s *script) printEvents(events []store.Event) {
 	for i := range events {
 		e := &events[i]
 		switch e.Kind {
@@ -251,7 +251,7 @@ func (s *story) tell(events []store.Event) {
 	}
 }
 
-func (s *story) tick(e *store.Event) {
+func (s *script) tick(e *store.Event) {
 	times := clock(e.Tick.From)
 	if e.Tick.To != e.Tick.From {
 		times += " to " + clock(e.Tick.To)
@@ -260,7 +260,7 @@ func (s *story) tick(e *store.Event) {
 }
 
 // left returns the ns until a run is due.
-func (s *story) left(r *store.Run) int64 {
+func (s *script) left(r *store.Run) int64 {
 	if r.Clock == store.Wall {
 		return r.Due - s.wall
 	}
