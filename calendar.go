@@ -13,16 +13,16 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A Calendar is a set of times in which a trigger has no ticks: give it to [Except],
-// or keep it in the cluster under a name with [Scheduler.SetCalendar]. Make one with
-// [Days], [Blackout], [BlackoutWindow], [ICS], [NamedCalendar], or several of them with
-// [Calendars]. Faults are reported by whatever uses it.
+// A Calendar is a set of times to exclude from a trigger. Pass it to [Except], or
+// store it under a name with [Scheduler.SetCalendar]. Create one with [Days],
+// [Blackout], [BlackoutWindow], [ICS] or [NamedCalendar], and combine several with
+// [Calendars]. Validation errors are reported when the calendar is used.
 type Calendar struct {
 	except []store.Exclusion
 	err    error
 }
 
-// MarshalJSON writes the calendar as "except" has it in a schedule file.
+// MarshalJSON encodes the calendar like a schedule file's "except" field.
 func (c Calendar) MarshalJSON() ([]byte, error) {
 	if c.err != nil {
 		return nil, c.err
@@ -30,17 +30,17 @@ func (c Calendar) MarshalJSON() ([]byte, error) {
 	return reconcile.Except(c.except)
 }
 
-// Except takes the ticks that are in any of the calendars out of the trigger. They
-// leave no trace in the ledger: they are no ticks. Not for intervals.
+// Except excludes the times in the calendars from a trigger. Excluded times are not
+// recorded in the ledger. Interval triggers do not support it.
 func Except(calendars ...Calendar) TriggerOption {
 	return triggerOption(func(t *Trigger) {
 		c := Calendars(calendars...)
-		t.data.Except = slices.Concat(t.data.Except, c.except) // the trigger that this one was made from keeps its own list
+		t.data.Except = slices.Concat(t.data.Except, c.except) // copy: the original trigger shares the slice
 		t.err = cmp.Or(t.err, c.err)
 	})
 }
 
-// Calendars are the times of all the calendars.
+// Calendars returns the union of the calendars.
 func Calendars(calendars ...Calendar) (all Calendar) {
 	var faults []error
 	for _, c := range calendars {
@@ -54,28 +54,28 @@ func Calendars(calendars ...Calendar) (all Calendar) {
 	return all
 }
 
-// Days are whole days in the trigger's zone, such as "2026-12-25".
+// Days returns a calendar of dates, such as "2026-12-25", in the trigger's zone.
 func Days(days ...string) Calendar {
 	return newCalendar(reconcile.Days(days))
 }
 
-// Blackout is the time from one instant up to another, which is not in it.
+// Blackout returns a calendar that covers [from, to).
 func Blackout(from, to time.Time) Calendar {
 	return newCalendar(reconcile.Blackout(from, to))
 }
 
-// BlackoutWindow is a stretch of the given length from each time of a cron expression on, by
-// the clock of the trigger's zone: BlackoutWindow("0 22 * * FRI", 8*time.Hour) is each night
-// from Friday on Saturday, until the clock shows six. An hour that comes twice is in it both
-// times.
+// BlackoutWindow returns a calendar of recurring windows, each starting when the
+// cron expression matches. The length is wall-clock time in the trigger's zone:
+// BlackoutWindow("0 22 * * FRI", 8*time.Hour) always ends at 06:00 on Saturday. An
+// hour repeated by daylight saving time is covered both times.
 func BlackoutWindow(expr string, length time.Duration) Calendar {
 	return newCalendar(reconcile.Window(expr, length))
 }
 
-// ICS are the events of an iCalendar file (RFC 5545), of which DTSTART, DTEND,
-// DURATION, RRULE, RDATE and EXDATE are read; days and times without a zone are in the
-// trigger's. At most 256 KiB and 5,000 events, which recur daily at most and take place
-// 20,000 times a year at most, all together.
+// ICS returns a calendar of the events in an iCalendar file (RFC 5545). It reads
+// DTSTART, DTEND, DURATION, RRULE, RDATE and EXDATE; floating times use the
+// trigger's zone. The limits are 256 KiB, 5,000 events, daily recurrence and 20,000
+// occurrences per year in total.
 func ICS(file []byte) Calendar {
 	return newCalendar(reconcile.ICS(file))
 }
@@ -87,15 +87,14 @@ func newCalendar(x store.Exclusion, err error) Calendar {
 	return Calendar{except: []store.Exclusion{x}}
 }
 
-// NamedCalendar is what [WithCalendar] or [Scheduler.SetCalendar] has set under the name,
-// whatever that is at the time: a change of the calendar moves the next ticks of the schedules that
-// exclude it.
+// NamedCalendar refers to a calendar stored by [WithCalendar] or
+// [Scheduler.SetCalendar]. Updates to it affect every schedule that uses it.
 func NamedCalendar(name string) Calendar {
 	return newCalendar(store.Exclusion{Calendar: name}, reconcile.Name("calendar name", name))
 }
 
-// WithCalendar makes a named calendar when the scheduler starts, before schedules are declared.
-// A calendar of that name that exists already stays as it is: only [Scheduler.SetCalendar] changes it.
+// WithCalendar creates a named calendar at startup, before schedules are declared.
+// It does not modify an existing one; use [Scheduler.SetCalendar].
 func WithCalendar(name string, c Calendar) Option {
 	return option(func(o *config) {
 		c := Calendars(c)
@@ -113,13 +112,14 @@ func WithCalendar(name string, c Calendar) Option {
 	})
 }
 
-// SetCalendar keeps a calendar in the cluster under a name, or replaces it. The next
-// ticks of schedules that exclude it move at once; what was decided stays. It cannot
-// hold named ones.
+// SetCalendar creates or replaces a named calendar, which must not contain a
+// [NamedCalendar]. Schedules that use it recompute their next tick immediately;
+// recorded outcomes do not change.
 //
-// Leave the times of the past as they were: which ticks a span of [Scheduler.Ticks] has, and which of a span still
-// wait to be made up, is found by the calendar as it is now.
-// Errors: [ErrInvalid], and those of every call.
+// Avoid editing past dates: [Scheduler.Ticks] and pending catch-ups expand spans of
+// ticks using the current calendar.
+//
+// Errors: [ErrInvalid] and the common write errors.
 func (s *Scheduler) SetCalendar(ctx context.Context, name string, c Calendar) (err error) {
 	defer during(&err, "set calendar %q", name)
 	c = Calendars(c)
@@ -131,8 +131,8 @@ func (s *Scheduler) SetCalendar(ctx context.Context, name string, c Calendar) (e
 	}})
 }
 
-// DeleteCalendar deletes a named calendar. Errors: [ErrNotFound]; [ErrConflict] if a
-// schedule excludes it.
+// DeleteCalendar deletes a named calendar. It returns [ErrNotFound] if there is
+// none and [ErrConflict] if a schedule uses it.
 func (s *Scheduler) DeleteCalendar(ctx context.Context, name string) (err error) {
 	defer during(&err, "delete calendar %q", name)
 	if err := s.check(); err != nil {
@@ -143,7 +143,7 @@ func (s *Scheduler) DeleteCalendar(ctx context.Context, name string) (err error)
 	}})
 }
 
-// Calendars returns the names of the calendars kept in the cluster, sorted.
+// Calendars returns the sorted names of the stored calendars.
 func (s *Scheduler) Calendars(ctx context.Context) ([]string, error) {
 	if err := s.reading(ctx); err != nil {
 		return nil, failure(err, "calendars")
@@ -156,9 +156,10 @@ func (s *Scheduler) Calendars(ctx context.Context) ([]string, error) {
 	return names, nil
 }
 
-// Calendar returns the calendar that is kept in the cluster under a name. Errors: [ErrNotFound].
+// Calendar returns the named calendar, or [ErrNotFound].
 //
-// To bring back a calendar that was changed or deleted, read it from a scheduler of [Scheduler.At], and give it to [Scheduler.SetCalendar].
+// To recover an earlier version, read it from a historical view ([Scheduler.At])
+// and pass it to [Scheduler.SetCalendar].
 func (s *Scheduler) Calendar(ctx context.Context, name string) (c Calendar, err error) {
 	defer during(&err, "calendar %q", name)
 	if err := s.reading(ctx); err != nil {

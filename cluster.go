@@ -13,13 +13,12 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// WithCluster makes the scheduler one node of several, which share one state and
-// all work: any of them takes any call, each of them executes runs of the tasks it
-// has handlers for, and every acknowledged call outlives the loss of a minority of
-// them. It needs [WithDataDir]. All nodes of a cluster should declare the same
-// schedules and queues.
+// WithCluster makes the scheduler a node of a Raft cluster. Every node accepts
+// calls and executes the tasks it has handlers for. Acknowledged writes survive the
+// loss of any minority of nodes. It requires [WithDataDir], and all nodes should
+// declare the same schedules and queues.
 //
-// The ID of c may be left out if [WithNodeID] or the folder says it.
+// c.ID may be empty if [WithNodeID] or the data directory provides it.
 func WithCluster(c cluster.Config) Option {
 	return option(func(o *config) {
 		if c.ID != "" {
@@ -29,7 +28,7 @@ func WithCluster(c cluster.Config) Option {
 	})
 }
 
-// checkCluster settles what other options say of the cluster too.
+// checkCluster validates the cluster configuration against the other options.
 func (c *config) checkCluster() {
 	if c.Cluster == nil {
 		return
@@ -48,25 +47,26 @@ func (c *config) checkCluster() {
 	}
 }
 
-// A Node is a member of the cluster, as the node that is asked knows it.
+// A Node describes a cluster member, as seen by the queried node.
 type Node struct {
 	ID       string `json:"id"`
-	Address  string `json:"address,omitzero"` // "" if unknown, and on a lone node
-	Voter    bool   `json:"voter,omitzero"`   // it counts for the majority; false while it catches up, and for an observer
+	Address  string `json:"address,omitzero"` // empty if unknown or not clustered
+	Voter    bool   `json:"voter,omitzero"`   // counts toward the quorum; false for observers and while catching up
 	Leader   bool   `json:"leader,omitzero"`
 	Observer bool   `json:"observer,omitzero"`
 
-	// Only the leader knows the following. Contact is the time since the leader last heard from the node,
-	// negative if it never has. ClockOffset is how far the node's clock is ahead of the leader's. It may be
-	// wrong by ClockError; if that is 0 the offset is not known. ClockDrift is by how many seconds the offset
-	// grows each second; it is 0 in the first minute.
+	// The remaining fields are set only on the leader. Contact is the time since
+	// the node's last message, or negative if there was none. ClockOffset is how
+	// far its clock is ahead of the leader's, within ±ClockError; a zero
+	// ClockError means unknown. ClockDrift is the change in offset in seconds per
+	// second, and is zero for the first minute.
 	Contact     time.Duration `json:"contact,omitzero"`
 	ClockOffset time.Duration `json:"clock_offset,omitzero"`
 	ClockError  time.Duration `json:"clock_error,omitzero"`
 	ClockDrift  float64       `json:"clock_drift,omitzero"`
 }
 
-// MarshalJSON implements [json.Marshaler]. Durations are texts such as "1m30s".
+// MarshalJSON implements [json.Marshaler]. Durations are strings like "1m30s".
 func (n Node) MarshalJSON() ([]byte, error) {
 	type plain Node
 	return json.Marshal(struct {
@@ -77,7 +77,7 @@ func (n Node) MarshalJSON() ([]byte, error) {
 	}{plain(n), duration(n.Contact), duration(n.ClockOffset), duration(n.ClockError)})
 }
 
-// Nodes returns the nodes of the cluster, by ID.
+// Nodes returns the cluster's members, sorted by ID.
 func (s *Scheduler) Nodes(ctx context.Context) (list []Node, err error) {
 	defer during(&err, "nodes")
 	if err := s.reading(ctx); err != nil {
@@ -92,28 +92,31 @@ func (s *Scheduler) Nodes(ctx context.Context) (list []Node, err error) {
 	return list, nil
 }
 
-// A Worker executes runs: it is the part of a node that has handlers, or a process of package worker/remote.
+// A Worker executes runs, either inside a node or as a separate process (package
+// worker/remote).
 type Worker struct {
-	Node       string    `json:"node"`            // the ID of the node, or the name of the process
-	Remote     bool      `json:"remote,omitzero"` // it is a process of package worker/remote
-	App        string    `json:"app,omitzero"`    // the application that it is of, and its release; see [WithApp]
+	Node       string    `json:"node"`            // node ID or remote worker name
+	Remote     bool      `json:"remote,omitzero"` // true for a remote worker
+	App        string    `json:"app,omitzero"`    // see [WithApp]
 	Generation uint64    `json:"generation,omitzero"`
-	Connected  bool      `json:"connected,omitzero"` // to the leader; false also while none is known
-	Runs       int       `json:"runs,omitzero"`      // that it has now, also those that are about to start
-	Slots      int       `json:"slots"`              // handlers at a time; a few more may run for Critical runs
-	Tasks      []string  `json:"tasks,omitempty"`    // those that it has handlers for, by name
-	Stopping   bool      `json:"stopping,omitzero"`  // it finishes what it has, and gets nothing new
+	Connected  bool      `json:"connected,omitzero"` // connected to the leader; false if there is no leader
+	Runs       int       `json:"runs,omitzero"`      // leased runs, including prefetched ones
+	Slots      int       `json:"slots"`              // concurrency, excluding the reserve for Critical runs
+	Tasks      []string  `json:"tasks,omitempty"`    // sorted names of the tasks it handles
+	Stopping   bool      `json:"stopping,omitzero"`  // draining; receives no new runs
 	Since      time.Time `json:"since,omitzero"`
 
 	Labels    map[string]string `json:"labels,omitempty"`    // see [WithLabel]
 	Resources map[string]int    `json:"resources,omitempty"` // see [WithResource]
 
-	// Health is how well it can do its work, in percent: it falls while its process has to wait for processors, or is near its memory limit.
-	// Below 30 it gets only runs that no other worker can take. 0: it is not known.
+	// Health is a score from 1 to 100, or 0 if unknown. It drops under CPU
+	// contention and near the memory limit. Below 30, the worker receives only runs
+	// that no other worker can execute.
 	Health int `json:"health,omitzero"`
 }
 
-// Workers returns who executes runs, by node. Nodes without handlers are left out. A worker that was lost is listed until its leases end.
+// Workers returns the workers, sorted by name. Nodes without handlers are omitted.
+// A lost worker is listed until its leases expire.
 func (s *Scheduler) Workers(ctx context.Context) (list []Worker, err error) {
 	defer during(&err, "workers")
 	if err := s.reading(ctx); err != nil {
@@ -138,10 +141,10 @@ func (s *Scheduler) Workers(ctx context.Context) (list []Worker, err error) {
 	return list, nil
 }
 
-// RemoveNode takes a node out of the cluster for good, whether it runs or not. Other nodes get its
-// runs. It can join again with an empty folder.
+// RemoveNode permanently removes a node, running or not, from the cluster and
+// reassigns its runs. It can rejoin with an empty data directory.
 //
-// Errors: [ErrNotFound]; [ErrNoLeader]; the error of ctx.
+// Errors: [ErrNotFound], [ErrNoLeader], or the context's error.
 func (s *Scheduler) RemoveNode(ctx context.Context, id string) (err error) {
 	defer during(&err, "remove node %q", id)
 	if err := s.check(); err != nil {
@@ -150,22 +153,23 @@ func (s *Scheduler) RemoveNode(ctx context.Context, id string) (err error) {
 	return in(s).node.Remove(ctx, id)
 }
 
-// Linearizable returns a context for queries that must see everything that any node has acknowledged
-// before. Such a query needs a leader, and costs a round trip to the leader and one from there to a majority.
+// Linearizable returns a context whose queries observe every write acknowledged by
+// any node. Such a query requires a leader and costs one round trip to it plus one
+// from the leader to a quorum.
 //
-// Without it a node answers from its own state. That has everything that this node has acknowledged, and
-// may be a little behind the other nodes.
+// By default, queries read local state, which includes this node's acknowledged
+// writes but may lag behind other nodes.
 func Linearizable(ctx context.Context) context.Context { return node.Linearizable(ctx) }
 
-// Relaxed returns a context for queries that may miss what has happened in the last seconds, such as those of a report. While thousands of
-// runs change each second, [Scheduler.Runs] and [Scheduler.Count] have the disk write all changes before they answer, and runs wait for that.
-// With this context they answer by what was written last.
+// Relaxed returns a context whose queries may be a few seconds stale. Under heavy
+// load, [Scheduler.Runs] and [Scheduler.Count] normally flush pending changes
+// first, which delays runs. Relaxed queries read the last flush instead.
 func Relaxed(ctx context.Context) context.Context { return node.Relaxed(ctx) }
 
-// ours reports whether a task is one of which each node has a handler that the application has not registered.
+// ours reports whether task is built into every node.
 func ours(task string) bool { return task == StepsTask || task == store.Locks }
 
-// put sets a value in a map, which is made for the first one.
+// put sets a map entry, allocating the map if necessary.
 func put[V any](in *map[string]V, key string, v V) {
 	if *in == nil {
 		*in = make(map[string]V)

@@ -1,8 +1,8 @@
-// Package scheduler is a durable job scheduler that runs inside your process:
-// cron, delayed and queued runs, retries and workflows that survive crashes, with no
-// server beside it.
+// Package scheduler is an embedded, durable job scheduler. It runs cron
+// schedules, background jobs and workflows that survive crashes, with no
+// external database or broker.
 //
-// An application declares tasks, registers handlers for them, and asks for runs or schedules them:
+// Declare tasks, register their handlers and run the scheduler:
 //
 //	var SendEmail = scheduler.NewTask[Email, string]("email.send")
 //
@@ -14,62 +14,70 @@
 //	…
 //	err = s.Run(ctx)
 //
-// Elsewhere in the program:
+// Then enqueue runs from anywhere in the program:
 //
-//	email, err := SendEmail.Enqueue(ctx, s, Email{To: "a@example.com"}) // returns once it is on disk
-//	text, err := email.Wait(ctx)
+//	run, err := SendEmail.Enqueue(ctx, s, Email{To: "a@example.com"})
+//	result, err := run.Wait(ctx)
 //
-// # The model
+// # Concepts
 //
 //	Schedule ── Tick ──┐
 //	                   ├──▶ Run ── waits in a Queue ──▶ Attempt ──▶ Handler
 //	Task.Enqueue ──────┘     ▲                             │
 //	                         └──── retry, lost worker ─────┘
 //
-// A [Task] is a kind of work, and a [Run] is one execution of it. A worker tries a run; if the attempt fails, the run is tried
-// again. A schedule makes a run at each tick of its [Trigger], and keeps what became of each tick.
+// A [Task] is a kind of work, and a [Run] is one execution of it, made up of one
+// or more attempts. A schedule creates a run at each tick of its [Trigger] and
+// records every tick's outcome in its ledger.
 //
-// # What it promises
+// # Guarantees
 //
-// An acknowledged call is never lost. Each tick of a schedule has exactly one
-// recorded outcome. A run has one valid lease at a time and one accepted result.
+// Acknowledged writes are durable. Each tick has exactly one recorded outcome.
+// A run has at most one valid lease at a time and one accepted result.
 //
-// A handler may still run twice, when its process was lost in the middle
-// of it or was cut off: side effects happen at least once. [Execution.Fence] is a
-// number by which a store of yours can refuse the older of two attempts.
+// Execution is at least once: a crash or network partition can cause a handler
+// to run again. See [Execution.IdempotencyKey] and [Execution.Fence].
 //
-// # What handlers return
+// # Handler errors
 //
-// After nil the run has succeeded. After an error it is tried again, as the task's [Backoff] says;
-// [Permanent], [RetryAfter] and [Snooze] say otherwise. A panic is an error with
-// its stack. The handler's context ends with a cause: [ErrTimeout],
-// [ErrCanceled], [ErrLeaseLost], [ErrPreempted] or [ErrShutdown].
+// Errors and panics are retried according to the task's [Backoff], which
+// [Permanent], [RetryAfter] and [Snooze] override. When a handler's context is
+// canceled, the cause is [ErrTimeout], [ErrCanceled], [ErrLeaseLost],
+// [ErrPreempted] or [ErrShutdown].
 //
-// # Stopping
+// # Common write errors
 //
-// [Scheduler.Shutdown], which [Scheduler.Run] calls at its end, does this in order:
+// Any method that changes state can return [ErrClosed], [ErrNoLeader],
+// [ErrOverloaded], [ErrStorage], [ErrParked] or the context's error. If the
+// write may nevertheless have been committed, the error is [ErrOutcomeUnknown].
 //
-//  1. It starts no more runs, and hands back those that have not started.
-//  2. Running handlers may finish until its context ends. Then their contexts end with [ErrShutdown], and their runs are
-//     executed again later, without losing a retry.
-//  3. It writes every result, ends the functions of [WithBackground], and closes the folder.
+// # Graceful shutdown
 //
-// Handlers can call the scheduler until they have returned. Later calls get [ErrClosed].
+// [Scheduler.Shutdown], which [Scheduler.Run] calls before returning:
 //
-// # Where to find what
+//  1. Stops starting runs and releases prefetched ones.
+//  2. Waits for handlers until its context is done, then cancels them with
+//     [ErrShutdown]. Interrupted runs execute again without using a retry.
+//  3. Persists results, stops [WithBackground] functions and closes the data
+//     directory.
 //
-//   - Tasks and runs: [NewTask], [Task.Enqueue], [WithHandler], [In], [Retry], [Timeout], [Unique]; [Scheduler.Runs],
-//     [Scheduler.Cancel], [Scheduler.RetryNow]
-//   - Why something happens or does not: [Scheduler.Explain], [Scheduler.ExplainTick], [Scheduler.Health], [Scheduler.Events],
-//     [Scheduler.Lint]
-//   - Schedules: [WithCron], [WithSchedule], [Cron], [Every], [Overlap], [CatchUp], [Canary]; [Scheduler.Ticks],
-//     [Scheduler.Backfill], [Scheduler.Forecast]
+// Handlers can call the scheduler until they return. Later calls return
+// [ErrClosed].
+//
+// # API overview
+//
+//   - Runs: [NewTask], [WithHandler], [Task.Enqueue], [In], [Retry], [Timeout],
+//     [Unique], [Scheduler.Runs], [Scheduler.Cancel], [Scheduler.RetryNow]
+//   - Handlers: [Current], [Execution.Progress], [Execution.Checkpoint]
+//   - Schedules: [WithCron], [WithSchedule], [Cron], [Every], [Overlap],
+//     [CatchUp], [Canary], [Scheduler.Ticks], [Scheduler.Backfill]
 //   - Workflows: [Task.Step], [Step], [Sleep], [Undo], [NewSignal]
 //   - Queues: [InQueue], [WithQueue], [Priority]
-//   - In a handler: [Current], [Execution.Progress], [Execution.Checkpoint], [Execution.Output]; [Scheduler.Logs]
-//   - Several nodes: [WithCluster], [Scheduler.Nodes], [Linearizable], [Relaxed]
+//   - Diagnostics: [Scheduler.Explain], [Scheduler.ExplainTick],
+//     [Scheduler.Health], [Scheduler.Events], [Scheduler.Logs], [Scheduler.Lint]
+//   - Clustering: [WithCluster], [Scheduler.Nodes], [Linearizable], [Relaxed]
 //   - Backups: [WithBackups], [Scheduler.Backup], [Restore]
 //
-// Package worker/exec has tasks that run programs, HTTP calls and containers. Package schedulertest tests schedules and
-// handlers in virtual time.
+// Package worker/exec runs programs, HTTP requests and containers as tasks.
+// Package schedulertest tests schedules and handlers in virtual time.
 package scheduler

@@ -13,54 +13,51 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// Errors of New and of calls that ask for something impossible.
+// Validation errors.
 var (
-	// ErrInvalid is wrapped by errors about names, options and inputs that can
-	// never be accepted.
+	// ErrInvalid is wrapped by errors about invalid names, options and inputs.
 	ErrInvalid = store.ErrInvalid
-	// ErrPayloadTooLarge means that an input, or what [Meta] attaches, is over [WithMaxPayload], or that calls
-	// together do not fit into one entry of the log.
+	// ErrPayloadTooLarge means that an input or [Meta] exceeds [WithMaxPayload], or
+	// that a batch does not fit in one Raft log entry.
 	ErrPayloadTooLarge = store.ErrPayloadTooLarge
-	// ErrUnknownTask means that no node has ever had a handler for the task, and none
-	// has named it in [WithTasks].
+	// ErrUnknownTask means that no node has ever registered a handler for the task
+	// or declared it with [WithTasks].
 	ErrUnknownTask = store.ErrUnknownTask
-	// ErrDuplicate means that New was given two things of one name.
+	// ErrDuplicate means that two options passed to New define the same name.
 	ErrDuplicate = store.ErrDuplicate
 )
 
-// Errors of calls.
+// Errors returned by scheduler operations.
 var (
-	// ErrOutcomeUnknown means that nobody knows yet whether the call has an effect. Ask later,
-	// with the ID that comes with the error.
+	// ErrOutcomeUnknown means that a write may or may not have been committed. Use
+	// the ID returned with the error to check later.
 	ErrOutcomeUnknown = cluster.ErrOutcomeUnknown
-	// ErrNotFound means that there is no such run or schedule, or that its
-	// history is gone.
+	// ErrNotFound means that the run or schedule does not exist or was removed by
+	// retention.
 	ErrNotFound = store.ErrNotFound
-	// ErrConflict means that something else came first: the ID is in use, the run has
-	// ended, or the schedule has changed.
+	// ErrConflict means that the current state does not allow the operation: for
+	// example, the ID is in use, the run has finished or the schedule has changed.
 	ErrConflict = store.ErrConflict
-	// ErrNoLeader means that no leader was found before the context ended.
+	// ErrNoLeader means that no leader was found before the context was done.
 	ErrNoLeader = cluster.ErrNotLeader
-	// ErrTriggerUnavailable means that the Go trigger of a schedule ([Custom]) gives no
-	// answer now: it takes too long, it panics, or a node that may have it cannot be
-	// reached. A query asks no other node, so it also fails on a node without the trigger.
+	// ErrTriggerUnavailable means that a [Custom] trigger timed out, panicked or is
+	// on an unreachable node. Queries evaluate triggers locally, so they also
+	// return it on nodes that have not registered the trigger.
 	ErrTriggerUnavailable = triggereval.ErrUnavailable
-	// ErrOverloaded means that calls come faster than they can be made durable;
-	// see [OverloadedError].
+	// ErrOverloaded means that backpressure or a quota rejected the call; see
+	// [OverloadedError].
 	ErrOverloaded = cluster.ErrOverloaded
-	// ErrStorage means that the disk refuses writes, or hangs. Nothing acknowledged is
-	// lost; calls are accepted again once it takes them. One node of several sends its
-	// calls to another one meanwhile.
+	// ErrStorage means that disk writes are failing or stalled. Acknowledged data
+	// is safe, and calls succeed again once the disk recovers. A clustered node
+	// forwards calls to another node in the meantime.
 	ErrStorage = cluster.ErrStorage
-	// ErrParked means that the node has stopped for good, because it could not
-	// carry out an entry of the log and must not skip it. [Scheduler.Health] says
-	// why.
+	// ErrParked means that the node halted because it could not apply a log entry
+	// or was removed from its cluster. [Scheduler.Health] reports the reason.
 	ErrParked = cluster.ErrParked
-	// ErrClosed means that the scheduler takes no calls: it has not started yet, or it is shut down. The text says
-	// which.
+	// ErrClosed means that the scheduler has not started or has shut down.
 	ErrClosed = cluster.ErrClosed
-	// ErrInHandler means that a handler has called [Scheduler.Shutdown], which waits
-	// for the handler, without a deadline that would end this.
+	// ErrInHandler means that a handler called [Scheduler.Shutdown] without a
+	// deadline, which would deadlock.
 	ErrInHandler = node.ErrInHandler
 	// ErrFormatLevel means that the call uses a feature that some nodes of the
 	// cluster do not support yet; see [LevelError].
@@ -72,23 +69,22 @@ var (
 // [ErrFormatLevel].
 type LevelError = store.LevelError
 
-// errNoClient is for a call without a scheduler.
 var errNoClient = fmt.Errorf("there is no scheduler, the Client is nil: %w", ErrInvalid)
 
-// during adds to the error of a public method, if there is one, what was asked for. It is for defer. What is within gives
-// the cause alone, so that nothing is said twice.
+// during, when deferred, prefixes a public method's error with the operation. Inner
+// layers return only the cause, so the context appears once.
 func during(err *error, asked string, args ...any) {
 	if *err != nil {
 		*err = failure(*err, asked, args...)
 	}
 }
 
-// failure is during for calls that come in thousands: a deferred call would allocate its arguments each time.
+// failure is like during, for hot paths where deferred arguments would allocate.
 func failure(err error, asked string, args ...any) error {
 	return fmt.Errorf("scheduler: %s: %w", fmt.Sprintf(asked, args...), public(err))
 }
 
-// public returns an error that callers find by the types of this package, and of the inner packages too.
+// public makes an internal error also match the corresponding exported type.
 func public(err error) error {
 	var typed error
 	if held, ok := errors.AsType[*node.HeldError](err); ok {
@@ -104,7 +100,7 @@ func public(err error) error {
 	return publicError{err, typed}
 }
 
-// A publicError has the text of an error and, besides what that wraps, a type of this package.
+// A publicError adds an exported error type to an error's chain.
 type publicError struct {
 	error
 	typed error
@@ -112,37 +108,38 @@ type publicError struct {
 
 func (e publicError) Unwrap() []error { return []error{e.typed, e.error} }
 
-// Errors of Start.
+// Errors returned by Start.
 var (
-	// ErrInUse means that another process, or another Scheduler, has the folder.
+	// ErrInUse means that another process or Scheduler has locked the data directory.
 	ErrInUse = node.ErrInUse
-	// ErrNewer means that the folder was written by a newer version.
+	// ErrNewer means that the data was written in a newer, unsupported format.
 	ErrNewer = node.ErrNewer
-	// ErrCorrupt means that the folder's files are damaged.
+	// ErrCorrupt means that stored data failed an integrity check.
 	ErrCorrupt = node.ErrCorrupt
 )
 
-// Causes of a handler's context, and of runs that ended without a result of
-// their handler.
+// Cancellation causes of handler contexts, and reasons for which a run can finish
+// without a handler result.
 var (
-	ErrLeaseLost = worker.ErrLeaseLost // another worker may have the run
-	ErrTimeout   = worker.ErrTimeout   // the attempt's time is over
+	ErrLeaseLost = worker.ErrLeaseLost // the run may have been reassigned
+	ErrTimeout   = worker.ErrTimeout   // the attempt timed out
 	ErrCanceled  = worker.ErrCanceled  // the run was canceled
 	ErrPreempted = worker.ErrPreempted // a more urgent run needs the slot
 	ErrShutdown  = worker.ErrShutdown  // the process is stopping
-	// ErrExpired means that the run did not start in time, or that a [Signal] did not come in time.
+	// ErrExpired means that a run did not start, or a [Signal] did not arrive, in time.
 	ErrExpired = errors.New("run expired before it started")
-	// ErrSkipped means that the run was a step which never started: one that it needs has not succeeded.
+	// ErrSkipped means that a step never started because a dependency did not succeed.
 	ErrSkipped = errors.New("skipped")
-	// ErrWorkerLost means that the workers of too many attempts were lost.
+	// ErrWorkerLost means that a run failed after too many worker crashes.
 	ErrWorkerLost = errors.New("worker lost")
 )
 
-// OverloadedError is [ErrOverloaded] with a hint when to try again. A handler that returns one is called again then, and spends no attempt.
+// OverloadedError wraps [ErrOverloaded] with a retry hint. If a handler returns one
+// with a positive RetryAfter, its run is snoozed for that long.
 type OverloadedError struct {
-	Tenant     string        // whose quota is used up, see [Tenant]; "": calls come too fast, or a queue has as much waiting as it may
-	What       string        // what there is too much of
-	RetryAfter time.Duration // when there may be room; 0: waiting does not help
+	Tenant     string        // tenant over its quota; empty for backpressure or a full queue
+	What       string        // the limit that was exceeded
+	RetryAfter time.Duration // suggested delay; 0 if retrying will not help
 }
 
 // Error implements error.
@@ -151,23 +148,23 @@ func (e *OverloadedError) Error() string { return (*node.OverloadedError)(e).Err
 // Unwrap returns [ErrOverloaded].
 func (e *OverloadedError) Unwrap() error { return ErrOverloaded }
 
-// PanicError is the panic of a Go trigger ([Custom]). The panic of a handler is in the text of the run's error.
+// PanicError reports a panic in a [Custom] trigger. Handler panics are recorded in
+// [Run].Error instead.
 type PanicError struct {
 	Value any
-	Stack []byte // of the goroutine, from the function that panicked on
+	Stack []byte // starts at the panicking function
 }
 
 // Error returns the value and the stack.
 func (e *PanicError) Error() string { return (*worker.PanicError)(e).Error() }
 
-// UniqueError names the run that is in the way of another one: it holds the [Unique] key, or
-// it is an earlier run of a schedule whose [Overlap] policy allows none beside it. It wraps
-// [ErrConflict].
+// UniqueError identifies the run that prevents a new one, either by holding its
+// [Unique] key or through the schedule's [Overlap] policy. It wraps [ErrConflict].
 type UniqueError struct {
-	Key    string // "" if the run is in the way as an earlier run of the schedule
+	Key    string // empty for an overlap conflict
 	Holder RunID
 
-	reason string // a sentence of the overlap policy
+	reason string // describes an overlap conflict
 }
 
 // Error implements error.
@@ -178,7 +175,7 @@ func (e *UniqueError) Error() string {
 // Unwrap returns [ErrConflict].
 func (e *UniqueError) Unwrap() error { return ErrConflict }
 
-// RunError says how a run ended that did not succeed.
+// RunError describes a run that finished without succeeding.
 type RunError struct {
 	Run     RunID
 	Attempt int
@@ -187,14 +184,15 @@ type RunError struct {
 
 // Error implements error.
 func (e *RunError) Error() string {
-	if e.Attempt == 0 { // it has not begun, or no worker executes it
+	if e.Attempt == 0 { // never started, or has no handler
 		return fmt.Sprintf("scheduler: run %v: %v", e.Run, e.Err)
 	}
 	return fmt.Sprintf("scheduler: run %v, attempt %d: %v", e.Run, e.Attempt, e.Err)
 }
 
-// Unwrap returns what ended the run: [ErrCanceled], [ErrExpired], [ErrSkipped], [ErrWorkerLost], [ErrTimeout] after a [TotalTimeout], or an
-// error with the handler's text.
+// Unwrap returns the cause: [ErrCanceled], [ErrExpired], [ErrSkipped],
+// [ErrWorkerLost], [ErrTimeout] after a [TotalTimeout], or an error with the
+// handler's message.
 func (e *RunError) Unwrap() error { return e.Err }
 
 func newRunError(r Run) *RunError {
@@ -213,12 +211,12 @@ func newRunError(r Run) *RunError {
 	case r.TimedOut:
 		e.Err = fmt.Errorf("%w: %s", ErrTimeout, node.FirstLine(r.Error))
 	default:
-		e.Err = errors.New(node.FirstLine(r.Error)) // of a panic without its stack, which is in Run.Error
+		e.Err = errors.New(node.FirstLine(r.Error)) // omit panic stacks, which remain in Run.Error
 	}
 	return e
 }
 
-// runErrors returns the errors of other runs that stand in the error of a handler, also if it has joined several.
+// runErrors returns the outermost RunErrors in err's tree.
 func runErrors(err error) (all []*RunError) {
 	switch e := err.(type) { //nolint:errorlint // each error of the tree has its turn
 	case *RunError:
@@ -233,8 +231,8 @@ func runErrors(err error) (all []*RunError) {
 	return all
 }
 
-// passedOn shortens the text of a handler's error in which the [RunError] of other runs stands: that is the error of a run itself soon, and
-// runs may wait for each other many deep.
+// passedOn shortens the RunError messages embedded in a handler's error, so that
+// prefixes do not pile up across nested workflows.
 func passedOn(err error) error {
 	others := runErrors(err)
 	if len(others) == 0 {
@@ -247,7 +245,7 @@ func passedOn(err error) error {
 	return passedError{err, text}
 }
 
-// A passedError has another text than the error that it wraps.
+// A passedError replaces the message of the error it wraps.
 type passedError struct {
 	error
 	text string
@@ -256,27 +254,29 @@ type passedError struct {
 func (e passedError) Error() string { return e.text }
 func (e passedError) Unwrap() error { return e.error }
 
-// lostWorker reports whether a run has failed because its last worker was lost.
+// lostWorker reports whether the run failed because its last worker was lost.
 func (r *Run) lostWorker() bool {
 	n := len(r.Attempts)
 	return r.State == Failed && n > 0 && r.Attempts[n-1].Outcome == store.OutcomeCrashed.String()
 }
 
-// Permanent marks an error of a handler as final: the run fails without a retry.
+// Permanent wraps a handler error so that the run fails without a retry.
 //
-// If a deploy or a timeout has ended the handler's context, an err that wraps [context.Canceled], [context.DeadlineExceeded] or the
-// context's cause is not final. It only says that the context has ended, so the run is tried again.
+// If a shutdown or timeout canceled the handler's context and err wraps
+// [context.Canceled], [context.DeadlineExceeded] or the context's cause, the run is
+// still retried, because err only reflects the cancellation.
 func Permanent(err error) error { return worker.Permanent(err) }
 
-// IsPermanent reports whether the error of a handler is a [Permanent] one, for its tests and for [WithMiddleware].
+// IsPermanent reports whether err was wrapped by [Permanent].
 func IsPermanent(err error) bool { return worker.IsPermanent(err) }
 
-// RetryAfter marks an error of a handler: the run is retried after d, and not
-// after the task's backoff.
+// RetryAfter wraps a handler error so that the run is retried after d, overriding
+// the task's backoff.
 func RetryAfter(err error, d time.Duration) error { return worker.RetryAfter(err, d) }
 
-// Snooze, returned by a handler, runs it again after d. It spends no attempt.
+// Snooze returns an error that reschedules the run after d without counting as a failure.
 func Snooze(d time.Duration) error { return worker.Snooze(d) }
 
-// IsSnooze reports whether the error of a handler is a [Snooze]. [WithMiddleware] sees these too, and they are no failures.
+// IsSnooze reports whether err was created by [Snooze]. Middleware can use it to
+// distinguish snoozes from failures.
 func IsSnooze(err error) bool { return worker.IsSnooze(err) }

@@ -18,13 +18,13 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// decodes reports why an input cannot be read as an In.
+// decodes checks that input can be decoded as an In.
 func decodes[In any](input []byte) error {
 	var in In
 	return json.Unmarshal(input, &in)
 }
 
-// handler makes a worker's handler of a typed one.
+// handler adapts a typed function to a worker.Handler.
 func handler[In, Out any](f func(context.Context, In) (Out, error)) worker.Handler {
 	decode, lost := fastjson.Decoder[In](), new(lostFields)
 	return func(ctx context.Context, x *worker.Execution) ([]byte, error) {
@@ -46,10 +46,10 @@ func handler[In, Out any](f func(context.Context, In) (Out, error)) worker.Handl
 			return nil, fmt.Errorf("decode checkpoint: %w", err)
 		}
 
-		// What the handler returns counts only once the steps that it asked for are in the log.
+		// Commit the steps that the handler declared before reporting its result.
 		out, err := tidily(ctx, x, f, in)
 		if had := x.Run().Steps(); had != nil && had.Added > 0 {
-			_, _ = flowOf(ctx) // this release may ask for none, and those of the one before are canceled then
+			_, _ = flowOf(ctx) // cancel steps that an earlier release declared and this one does not
 		}
 		if steps, ok := x.Flow(nil).(*flow); ok {
 			err = steps.over(ctx, err)
@@ -65,7 +65,7 @@ func handler[In, Out any](f func(context.Context, In) (Out, error)) worker.Handl
 		case None:
 			return nil, nil
 		case json.RawMessage:
-			if len(out) > 0 && !json.Valid(out) { // nobody could list the run any more, and no node takes it from a remote worker
+			if len(out) > 0 && !json.Valid(out) { // invalid JSON would break listings, and nodes reject it from remote workers
 				return nil, worker.Permanent(errors.New("encode result: it is not JSON"))
 			}
 			return x.Seal(ctx, out)
@@ -78,7 +78,7 @@ func handler[In, Out any](f func(context.Context, In) (Out, error)) worker.Handl
 	}
 }
 
-// tidily calls a handler. If it panics, the steps that tidy up after it come into the log all the same.
+// tidily calls a handler and commits its cleanup steps even if it panics.
 func tidily[In, Out any](ctx context.Context, x *worker.Execution, f func(context.Context, In) (Out, error), in In) (out Out, err error) {
 	returned := false
 	defer func() {
@@ -86,7 +86,7 @@ func tidily[In, Out any](ctx context.Context, x *worker.Execution, f func(contex
 			return
 		}
 		if steps, ok := x.Flow(nil).(*flow); ok && !x.Left() && steps.Unfit() == nil {
-			_ = steps.Fail(ctx) // the panic says more
+			_ = steps.Fail(ctx) // the panic takes precedence
 		}
 	}()
 	out, err = f(ctx, in)
@@ -94,7 +94,7 @@ func tidily[In, Out any](ctx context.Context, x *worker.Execution, f func(contex
 	return out, err
 }
 
-// unreadable says in what way an input does not fit the type of its task.
+// unreadable describes a mismatch between an input and the task's input type.
 func unreadable[In any](err error) error {
 	in := reflect.TypeFor[In]()
 	wrong, ok := errors.AsType[*json.UnmarshalTypeError](err)
@@ -107,21 +107,21 @@ func unreadable[In any](err error) error {
 	return fmt.Errorf("decode input: %s is a JSON %s, and %v has %v: was the type changed?", wrong.Field, wrong.Value, in, wrong.Type)
 }
 
-// lostFields warns of inputs that have fields which the type of their task lacks, as after one was renamed: the handler gets
-// the input without them. It does so once in the life of a process.
+// lostFields warns, once per process, about input fields that the task's type does
+// not declare. They usually indicate a renamed field.
 type lostFields struct {
-	inputs atomic.Int64 // that might have such fields
+	inputs atomic.Int64 // inputs that may have unknown fields
 	told   atomic.Bool
 }
 
-// wanted reports whether to look at an input, which takes longer than to decode it.
+// wanted samples inputs, because checking one costs more than decoding it.
 func (l *lostFields) wanted() bool {
 	const all = 1000
 	n := l.inputs.Add(1)
 	return !l.told.Load() && (n <= all || n%all == 0)
 }
 
-// Keys of a log line.
+// Log attribute keys.
 const (
 	keyFields = "fields"
 	keyType   = "type"
@@ -134,7 +134,7 @@ func (l *lostFields) tell(x *worker.Execution, in reflect.Type, names []string) 
 	}
 }
 
-// inputOf returns what a handler is to read: the input or, for some steps, the result of another step.
+// inputOf returns the handler's input, which may be another step's result.
 func inputOf(ctx context.Context, x *worker.Execution) ([]byte, error) {
 	r := x.Run()
 	if r.Step == nil || !bytes.HasPrefix(r.Input, []byte(resultOf)) {
@@ -162,14 +162,13 @@ func inputOf(ctx context.Context, x *worker.Execution) ([]byte, error) {
 	return run.Result, nil
 }
 
-// An Execution is one attempt at a run, as its handler sees it: [Current] returns it. Its methods are safe for concurrent
-// use. It must not be used once the handler has returned.
+// An Execution is a handler's view of the current attempt; see [Current]. It is
+// safe for concurrent use but must not be used after the handler returns.
 type Execution struct {
 	attempt *worker.Execution
 }
 
-// Current returns the attempt that the context belongs to, nil outside a
-// handler.
+// Current returns the attempt that ctx belongs to, or nil outside a handler.
 func Current(ctx context.Context) *Execution {
 	x := worker.Current(ctx)
 	if x == nil {
@@ -178,50 +177,58 @@ func Current(ctx context.Context) *Execution {
 	return &Execution{x}
 }
 
-// Client returns what the handler can ask for other runs: the [*Scheduler] that executes it or, in a process that is a remote worker, its client.
+// Client returns a client for enqueueing and querying other runs: the [*Scheduler],
+// or a remote client on a remote worker.
 func (x *Execution) Client() Client { return x.attempt.Host().(Client) }
 
 // ID returns the run's ID.
 func (x *Execution) ID() RunID { return RunID(x.attempt.ID()) }
 
-// IdempotencyKey is what to give to another service, so that it does not do the work of the run twice. It is the run's ID and so the same in all
-// attempts. A step that has failed for good is a new run when its workflow is retried, and keeps the key of the first one. It has a new key if what
-// the first one did was undone, or if it belongs to a step that is a workflow itself and starts from its beginning.
+// IdempotencyKey returns a key that external services can use to deduplicate the
+// run's side effects. It is the run ID, so it is stable across attempts.
+//
+// Retrying a workflow recreates its failed steps as new runs with their original
+// keys. A step gets a new key only if it was compensated or belongs to a child
+// workflow that restarts from the beginning.
 func (x *Execution) IdempotencyKey() RunID { return RunID(x.attempt.First()) }
 
 // Task returns the name of the run's task.
 func (x *Execution) Task() string { return x.attempt.Task() }
 
-// Attempt returns the number of this attempt, from 1.
+// Attempt returns the attempt number, starting at 1.
 func (x *Execution) Attempt() int { return x.attempt.Attempt() }
 
-// Fence returns the number of this attempt's lease. It is higher than the fence of any lease granted before, of this run or
-// another: a side effect that is guarded by it ("not if a higher fence was here") happens in order, and not twice.
+// Fence returns the attempt's fencing token, which is greater than that of every
+// earlier lease of any run. An external store can reject stale attempts by
+// remembering the highest token it has seen.
 func (x *Execution) Fence() uint64 { return x.attempt.Fence() }
 
-// Schedule returns the ID of the schedule that made the run, "" if none did.
+// Schedule returns the ID of the schedule that created the run, if any.
 func (x *Execution) Schedule() string { return x.attempt.Schedule() }
 
-// ScheduledAt returns the nominal time of a schedule's run, which is the same for all its attempts: that of its tick, or
-// of the call if it was started by hand. It is in the zone of the schedule's trigger, so that its date is the one that the
-// trigger means. The tick of an interval ([Every], [After]) has its time on the elapsed clock, which differs from the time of
-// day once that was set. Of another run it is the time for which this attempt was due, in UTC.
+// ScheduledAt returns the nominal time of a scheduled run, in the trigger's zone:
+// the time of its tick or of the [Scheduler.RunNow] call. It is the same for every
+// attempt. Interval ticks ([Every], [After]) use the cluster's monotonic clock,
+// which diverges from the wall clock if that is adjusted.
+//
+// For other runs, it returns the attempt's due time in UTC.
 func (x *Execution) ScheduledAt() time.Time {
 	return x.attempt.ScheduledAt().In(zoneNamed(x.attempt.Run().Spec.Zone))
 }
 
-// Since returns the beginning of the period that the run covers. It is the ScheduledAt of the schedule's latest run
-// that had succeeded when this one was made. So the period is longer after an outage, and after ticks that were skipped
-// or merged, or whose runs have failed. It is empty if a tick runs late, and a later start by hand has done its work. All
-// attempts of a run cover the same period.
+// Since returns the start of the period that a scheduled run covers: the
+// ScheduledAt of the schedule's latest successful run when this run was created.
+// The period therefore includes missed, skipped, merged and failed ticks. It is the
+// same for every attempt, and is empty if a later manual run has already covered a
+// late tick.
 //
-// Until a run has succeeded, the period begins at the tick that would have been before the schedule's first one, so
-// that the first run covers a whole period. If there is no such tick, as with a trigger in Go, it begins when the
-// schedule was made. A backfilled run covers the period before its own tick.
+// Until a run succeeds, the period starts one tick before the schedule's first, or
+// at the schedule's creation if that tick cannot be computed. A backfilled run
+// covers the period before its own tick.
 //
-// Since is zero without a schedule, and where only a trigger in Go could tell the tick before. Periods may overlap if
-// runs are beside each other ([OverlapAllow]), or if a run is backfilled, or retried by hand after a later one has
-// succeeded.
+// Since is zero for unscheduled runs and when only a [Custom] trigger could compute
+// the previous tick. Periods can overlap under [OverlapAllow], and when a run is
+// backfilled or manually retried after a later one succeeded.
 func (x *Execution) Since() time.Time {
 	r := x.attempt.Run()
 	if r.More == nil || r.More.Since == 0 {
@@ -230,11 +237,11 @@ func (x *Execution) Since() time.Time {
 	return time.Unix(0, r.More.Since).In(zoneNamed(r.Spec.Zone))
 }
 
-// Run returns the run as it was when this attempt began, with what the handler has said since by Progress.
+// Run returns the run as of the start of this attempt, with current progress.
 func (x *Execution) Run() Run {
 	r := x.attempt.Run()
 
-	// A handler knows no present offset between the clocks, but it knows when its attempt was due.
+	// Derive the offset between the two clocks from the attempt's due time.
 	wall, elapsed := r.Due, r.Due
 	if r.Clock == store.Elapsed {
 		wall = x.attempt.Due().UnixNano()
@@ -244,17 +251,18 @@ func (x *Execution) Run() Run {
 	return v
 }
 
-// Progress notes how far the handler is, from 0 to 1, and what it is doing. [Scheduler.Get], [Scheduler.Runs] and
-// [Scheduler.Explain] show it until the attempt ends. It costs nothing but memory; what the next attempt has to know is
-// for Checkpoint. Of the note 1 KiB is kept.
+// Progress reports the completed fraction, from 0 to 1, and a note that is
+// truncated to 1 KiB. [Scheduler.Get], [Scheduler.Runs] and [Scheduler.Explain]
+// show both until the attempt ends. They are not persisted; see Checkpoint.
 func (x *Execution) Progress(fraction float64, note string) { x.attempt.Progress(fraction, note) }
 
-// Checkpoint keeps v, as JSON, for the next attempt of the run, which reads it with Resume. When it returns nil, v is on
-// disk. A run that goes on from a checkpoint has its lost workers forgiven: only those since count.
+// Checkpoint durably stores v as JSON for later attempts to read with Resume, and
+// resets the run's crash count. It can still be called during the grace period
+// after a shutdown or preemption.
 //
-// Errors: [ErrPayloadTooLarge]; [ErrLeaseLost] or [ErrCanceled] when the run is no longer this attempt's, and the handler
-// should return. After another error it is not known whether v was kept. A handler that is told to stop can still call it
-// in its last seconds.
+// Errors: [ErrPayloadTooLarge]; [ErrLeaseLost] or [ErrCanceled] if the attempt no
+// longer owns the run, in which case the handler should return. After any other
+// error, v may or may not have been stored.
 func (x *Execution) Checkpoint(v any) error {
 	err := x.attempt.Checkpoint(v)
 	if size, ok := errors.AsType[*worker.SizeError](err); ok {
@@ -266,36 +274,40 @@ func (x *Execution) Checkpoint(v any) error {
 	return nil
 }
 
-// Resume decodes the run's last checkpoint, of this attempt or one before it, into v, which is a pointer. It returns false
-// if there is none. One that does not fit v, because its type has changed, is logged and counts as none, though parts of v
-// may be set.
+// Resume decodes the run's latest checkpoint into the pointer v and reports whether
+// there was one. If decoding fails, it logs the error and returns false; v may be
+// partially set.
 func (x *Execution) Resume(v any) bool { return x.attempt.Resume(v) }
 
-// Logger returns the logger of [WithLogger] with the attributes run_id, task, attempt and fence. What is Info or above is a line of the
-// run's log too: see [Scheduler.Logs].
+// Logger returns the [WithLogger] logger with the attributes run_id, task, attempt
+// and fence. Records at Info and above also go to [Scheduler.Logs].
 func (x *Execution) Logger() *slog.Logger { return x.attempt.Logger() }
 
-// Output returns a writer into the run's log: each line that is written becomes a line there, see [Scheduler.Logs]. Writing never waits
-// and never fails. The logger of [WithLogger] gets the lines too, as Debug.
+// Output returns a writer that appends lines to the run's log ([Scheduler.Logs])
+// and sends them to the [WithLogger] logger at Debug level. Writes never block or fail.
 //
 //	cmd.Stdout = scheduler.Current(ctx).Output()
 func (x *Execution) Output() io.Writer { return x.attempt.Output() }
 
-// String names the run and the attempt.
+// String identifies the run and attempt.
 func (x *Execution) String() string { return x.attempt.String() }
 
-// WithBatch registers a function that does the work of many runs of a task by one call: for a service that takes a list, or a model on a
-// GPU. It gets up to n inputs. The first of them waits for others for as long as given, from when it could start.
+// WithBatch registers a handler that processes up to n runs per call, for bulk APIs
+// or GPU inference. Once its first run can start, a batch waits up to wait for
+// more. n is at most 1,000 and wait at most one minute.
 //
-// The function returns a result for each input, in the same order. An error is that of all runs, unless it is a [BatchError], which has
-// one for each. Each run is retried, canceled and listed by itself. One that would fail for good after one more error, or whose workers
-// were lost, is executed alone the last time, so that no run fails because of another.
+// f returns one result per input, in order. An error fails every run unless it is a
+// [BatchError]. Runs are retried, canceled and listed individually. A run on its
+// last attempt, whether through errors or crashes, executes alone so that another
+// run's input cannot fail it permanently.
 //
-// A batch takes one slot of [WithConcurrency], and as many places in its queue as it has runs. Runs are executed together if they have
-// the same [Timeout] and [Priority]. Of runs that may be attempted only once, a worker gets hardly more than it has slots. A run that is
-// canceled meanwhile leaves the others alone; ctx ends when no run is left that may go on.
+// A batch occupies one [WithConcurrency] slot, but each run counts toward its
+// queue's limit. Only runs with equal [Timeout] and [Priority] share a batch.
+// Single-attempt runs are barely prefetched, so their batches are limited to about
+// the worker's concurrency. ctx is canceled once every run in the batch has been stopped.
 //
-// [CurrentBatch] says which runs they are. [Current] returns nil, and [WithMiddleware] is around each run, not around the call.
+// Inside f, use [CurrentBatch]; [Current] returns nil. [WithMiddleware] wraps each
+// run rather than the batch.
 func WithBatch[In, Out any](task Task[In, Out], n int, wait time.Duration, f func(ctx context.Context, in []In) ([]Out, error)) Option {
 	switch {
 	case n < 1 || n > maxBatch:
@@ -308,8 +320,8 @@ func WithBatch[In, Out any](task Task[In, Out], n int, wait time.Duration, f fun
 	return packs(func() Option { return WithHandler(task, worker.NewBatch(n, wait, each(f)).Do) })
 }
 
-// packs returns an option of a handler that takes many runs at once. Each scheduler that gets the option has a handler of its own: what waits
-// there to be executed together has slots of one pool.
+// packs registers a batch handler. It creates one per scheduler, because the runs
+// in a batch must belong to the same worker pool.
 func packs(handler func() Option) Option {
 	return option(func(c *config) {
 		handler().applyScheduler(c)
@@ -317,11 +329,11 @@ func packs(handler func() Option) Option {
 	})
 }
 
-// maxBatch is how many runs a batch may have: a fraction of what a worker may be given at a time.
+// maxBatch is the maximum batch size, well below a worker's lease limit.
 const maxBatch = 1000
 
-// A BatchError is what a function of [WithBatch] returns if some of its runs have failed: an error for each input, and nil for those
-// that have a result. They mean what they mean in a handler; see [Permanent].
+// A BatchError reports partial failure from a [WithBatch] handler. It has one
+// element per input, nil for success. Wrappers such as [Permanent] apply per run.
 type BatchError []error
 
 // Error implements error.
@@ -336,7 +348,7 @@ func (e BatchError) Error() string {
 // Unwrap returns the errors.
 func (e BatchError) Unwrap() []error { return e }
 
-// each returns a function with an error for each input, or one for all.
+// each adapts f to return either one error per input or one for the whole batch.
 func each[In, Out any](f func(context.Context, []In) ([]Out, error)) func(context.Context, []In) ([]Out, []error) {
 	return func(ctx context.Context, in []In) ([]Out, []error) {
 		out, err := f(ctx, in)
@@ -350,7 +362,7 @@ func each[In, Out any](f func(context.Context, []In) ([]Out, error)) func(contex
 			return nil, []error{err}
 		}
 
-		if len(out) == 0 && reflect.TypeFor[Out]().Size() == 0 { // as of a job
+		if len(out) == 0 && reflect.TypeFor[Out]().Size() == 0 { // tasks without a result
 			out = make([]Out, len(in))
 		}
 		if len(out) == len(in) {
@@ -365,8 +377,8 @@ func each[In, Out any](f func(context.Context, []In) ([]Out, error)) func(contex
 	}
 }
 
-// CurrentBatch returns the attempts that a function of [WithBatch] works for, in the order of its inputs: for the IDs of the runs, their
-// logs and their progress. Outside of one it returns nil.
+// CurrentBatch returns the attempts of the current [WithBatch] call in input order,
+// or nil outside a batch handler.
 func CurrentBatch(ctx context.Context) []*Execution {
 	xs := worker.CurrentBatch(ctx)
 	if xs == nil {

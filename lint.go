@@ -14,32 +14,31 @@ import (
 	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 )
 
-// The rules of [Scheduler.Lint] that look at more than a trigger.
+// Rules that [Scheduler.Lint] checks in addition to those of [Trigger.Lint].
 const (
 	RuleHotMinute = forecast.RuleHotMinute // many schedules start in the same minute
-	RuleOverlaps  = forecast.RuleOverlaps  // runs take longer than it is to the next tick
-	RuleStorm     = forecast.RuleStorm     // an outage would be followed by many runs at once
-	RuleBlocked   = forecast.RuleBlocked   // the trigger cannot be evaluated here
-	RuleRefused   = forecast.RuleRefused   // a declaration would not be applied
-	RuleSilenced  = forecast.RuleSilenced  // a run does not end, so ticks are skipped
-	RuleForgotten = forecast.RuleForgotten // its application does not declare it any more
+	RuleOverlaps  = forecast.RuleOverlaps  // runs take longer than the tick interval
+	RuleStorm     = forecast.RuleStorm     // catch-up would start a burst of runs
+	RuleBlocked   = forecast.RuleBlocked   // the trigger cannot be evaluated on this node
+	RuleRefused   = forecast.RuleRefused   // a declaration would be rejected
+	RuleSilenced  = forecast.RuleSilenced  // a stuck run causes ticks to be skipped
+	RuleForgotten = forecast.RuleForgotten // the application no longer declares the schedule
 )
 
-// A Severity says how much a [Finding] matters.
+// A Severity ranks a [Finding].
 type Severity = cron.Severity
 
-// The severities.
+// Severity levels.
 const (
-	Note    = cron.Note    // worth knowing
-	Warning = cron.Warning // probably not what was meant
-	Fault   = cron.Fault   // surely not what was meant
+	Note    = cron.Note    // informational
+	Warning = cron.Warning // probably a mistake
+	Fault   = cron.Fault   // certainly a mistake
 )
 
-// A Finding is something that is probably not meant, or a fault: of a schedule, of a trigger
-// alone ([Trigger.Lint]), or of all schedules together.
+// A Finding is a likely mistake in a trigger, a schedule or a set of schedules.
 type Finding struct {
-	Schedule string `json:"schedule,omitzero"` // "" if it is not about one schedule
-	Where    string `json:"where,omitzero"`    // file:line:column of the definition, if that is one of a file and not yet applied
+	Schedule string `json:"schedule,omitzero"` // empty unless specific to one schedule
+	Where    string `json:"where,omitzero"`    // file:line:column of a definition that has not been applied
 	cron.Finding
 }
 
@@ -54,24 +53,24 @@ func (f Finding) String() string {
 	return text
 }
 
-// Lint looks at all schedules for what is probably not meant. It finds:
+// Lint checks all schedules for likely mistakes, most severe first:
 //
-//   - what [Trigger.Lint] finds
-//   - ticks that never come, also because [AfterAll] names a schedule that does not exist
-//   - minutes of the coming week in which many schedules start
-//   - runs that take longer than the time to the next tick, by the last ten thousand runs of the history and the
-//     trigger's jitter
-//   - catch-up policies that would start a storm of runs after an outage of a day
+//   - the findings of [Trigger.Lint]
+//   - schedules that never fire, including [AfterAll] with a missing schedule
+//   - minutes in the next week in which many schedules fire
+//   - runs that outlast the tick interval, based on jitter and the last 10,000 runs
+//   - catch-up policies that would start a burst of runs after a one-day outage
 //
-// The worst comes first.
+// Given declarations ([WithSchedule], [WithCron], [WithScheduleFile],
+// [WithScheduleSource]), Lint does a dry run of them and also reports those that
+// would be rejected. A file replaces the configured file, and a source replaces the
+// one with the same name.
 //
-// With declarations ([WithSchedule], [WithCron], [WithScheduleFile], [WithScheduleSource]) it looks at the schedules as they would be with
-// these, and applies nothing. It also finds what would be refused. A file given here is read instead of the options' own,
-// and a source instead of the one of its name. Before Start there are only the schedules that the options and the
-// declarations declare, so that files can be checked where nothing runs. Named calendars then count as empty, and tasks
-// are looked up among the tasks of the options, if there are any.
+// Before Start, Lint checks only declared schedules, which suits CI. Named
+// calendars are then treated as empty, and task names are checked against the
+// configured tasks, if any.
 //
-// Errors: the errors of reading; the faults of declarations, joined, each of a file with its line and column.
+// Invalid declarations produce a joined error, with line and column for files.
 func (s *Scheduler) Lint(ctx context.Context, declared ...Option) (found []Finding, err error) {
 	defer during(&err, "lint")
 	p, started, err := plan(ctx, s, declared)
@@ -81,11 +80,10 @@ func (s *Scheduler) Lint(ctx context.Context, declared ...Option) (found []Findi
 	return s.lint(ctx, p, started)
 }
 
-// PreviewSchedule returns what [Scheduler.DefineSchedule] would make of a schedule, and what [Scheduler.Lint] would say about it then.
-// It changes nothing. What it returns has no version; its Trigger tells the next ticks. What would be refused for the
-// schedule as a whole, such as an unknown task, is a finding.
-//
-// Errors: those of DefineSchedule.
+// PreviewSchedule is a dry run of [Scheduler.DefineSchedule] and returns the same
+// errors. It returns the resulting schedule, without a version, and its
+// [Scheduler.Lint] findings. Reasons to reject the schedule as a whole, such as an
+// unknown task, are reported as findings.
 func (s *Scheduler) PreviewSchedule(ctx context.Context, id string, version int, fields json.RawMessage) (sc Schedule, found []Finding, err error) {
 	defer during(&err, "preview schedule %q", id)
 	if version < 0 {
@@ -125,7 +123,6 @@ func (s *Scheduler) PreviewSchedule(ctx context.Context, id string, version int,
 	return sc, slices.DeleteFunc(all, func(f Finding) bool { return f.Schedule != id }), nil
 }
 
-// lint looks at the schedules of a plan.
 func (s *Scheduler) lint(ctx context.Context, p *reconcile.Plan, started bool) (found []Finding, err error) {
 	if started {
 		if p.Past.Took, err = in(s).keeper.Lately(ctx); err != nil {
@@ -145,7 +142,7 @@ func (s *Scheduler) lint(ctx context.Context, p *reconcile.Plan, started bool) (
 	return found, nil
 }
 
-// plan looks at all schedules, as they would be with the declarations.
+// plan computes the schedules that would exist if declared were applied.
 func plan(ctx context.Context, s *Scheduler, declared []Option) (p *reconcile.Plan, started bool, err error) {
 	if started = in(s).node.Begun(); started {
 		if err := s.reading(ctx); err != nil {
@@ -160,8 +157,9 @@ func plan(ctx context.Context, s *Scheduler, declared []Option) (p *reconcile.Pl
 	return p, started, err
 }
 
-// with returns what further declarations declare. Before Start, what the options declare is added: afterwards it is in the
-// state, and may be declared again. But files and sources are one set: with one of them come the others that the options name.
+// with returns the declarations to plan. Before Start they include c's own
+// schedules; afterward those are stored and may be redeclared. Files and sources
+// form one set, so overriding one of them includes the others.
 func (c *config) with(declared []Option, started bool) (*reconcile.Config, error) {
 	all := c.clone()
 	all.scheduleFile, all.sources, all.faults = "", nil, nil

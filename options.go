@@ -30,27 +30,27 @@ import (
 
 // An Option configures a [Scheduler].
 type Option interface {
-	applyScheduler(any) // a *config, hidden as [inside] is
+	applyScheduler(any) // takes a *config; see [inside] for why it is untyped
 }
 
 type option func(*config)
 
 func (f option) applyScheduler(c any) { f(c.(*config)) }
 
-// config is what the options of New add up to: what the process is made of, and what the application declares.
+// config holds the resolved options passed to New.
 type config struct {
 	node.Config
 
-	bases   map[string]*settings                // the defaults of the tasks that have handlers here
-	decodes map[string]func(input []byte) error // whether their handlers can read an input
+	bases   map[string]*settings                // run defaults of locally handled tasks
+	decodes map[string]func(input []byte) error // input validators of those tasks
 
-	codec        Codec // of the application; Config.Codec is the same for the node
+	codec        Codec // Config.Codec is its internal adapter
 	calendars    map[string][]store.Exclusion
 	schedules    []*reconcile.Definition
 	scheduleFile string
 	sources      []reconcile.Source
 	prune        bool
-	zone         string // of cron expressions that name none; "" is UTC
+	zone         string // default cron time zone; empty means UTC
 
 	drainTimeout time.Duration
 	background   []func(ctx context.Context, s *Scheduler) error
@@ -58,19 +58,20 @@ type config struct {
 	faults []error
 }
 
-// The defaults of [New].
+// Defaults for [New].
 const (
 	defaultMaxPayload   = 256 << 10
 	defaultDrainTimeout = 5 * time.Second
 )
 
-// Retention limits how much history of ended runs and decided ticks is kept. Zero is no limit.
-// History is dropped in whole segments of up to a million rows, so a little more than the limit
-// is kept, never less. What live workflows need of their steps is kept beside it.
+// Retention limits the history of finished runs and ticks. A zero field means no
+// limit. History is deleted in segments of up to a million rows, so more than the
+// limit may be retained, but never less. Steps that unfinished workflows still need
+// are always retained.
 type Retention struct {
 	MaxAge   time.Duration
 	MaxRuns  int64
-	MaxTicks int64 // rows of the ledger; a span of ticks with the same outcome is one
+	MaxTicks int64 // ledger rows; consecutive ticks with the same outcome share a row
 	MaxBytes int64
 }
 
@@ -103,7 +104,7 @@ func newConfig(opts []Option) (*config, error) {
 		o.applyScheduler(c)
 	}
 
-	c.settleSchedules() // options come in any order
+	c.settleSchedules() // after all options, since their order is arbitrary
 	if c.prune && c.App == "" {
 		c.fault(fmt.Errorf("WithPrune needs WithApp, which says whose schedules it may delete: %w", ErrInvalid))
 	}
@@ -121,11 +122,11 @@ func newConfig(opts []Option) (*config, error) {
 	return c, errors.Join(c.faults...)
 }
 
-// process returns what the node of a scheduler is made of.
+// process returns the node configuration for s, which is nil for a remote worker.
 func (c *config) process(s *Scheduler) node.Config {
 	p := c.Config
 	p.Host = s
-	if s != nil { // a worker has the tasks that it was let in for, and no others
+	if s != nil { // remote workers handle only the tasks they are authorized for
 		p.Handlers = maps.Clone(c.Handlers)
 		p.Handlers[reconcile.StepsTask] = handler(handsOver(writtenSteps))
 	}
@@ -144,7 +145,7 @@ func (c *config) process(s *Scheduler) node.Config {
 	return p
 }
 
-// workerOf returns what the options say of a process that only executes runs. Options that such a process cannot follow are faults.
+// workerOf builds a remote worker's configuration, rejecting node-only options.
 func workerOf(opts []Option) (bridge.Worker, error) {
 	c, err := newConfig(opts)
 	faults := []error{err}
@@ -179,7 +180,7 @@ func workerOf(opts []Option) (bridge.Worker, error) {
 		}
 	}
 
-	if err == nil && (len(c.Handlers) == 0 || c.Slots == 0) { // a handler that is at fault is missing too
+	if err == nil && (len(c.Handlers) == 0 || c.Slots == 0) { // an invalid handler was already reported
 		faults = append(faults, fmt.Errorf("scheduler: a worker needs handlers, and a concurrency of 1 or more: %w", ErrInvalid))
 	}
 	return bridge.Worker{Config: c.process(nil), Drain: c.drainTimeout}, errors.Join(faults...)
@@ -196,16 +197,16 @@ func (c *config) clone() *config {
 	return &d
 }
 
-// fault notes what is wrong with the options.
+// fault records a validation error, if err is not nil.
 func (c *config) fault(err error) {
 	if err != nil {
 		c.faults = append(c.faults, err)
 	}
 }
 
-// WithDataDir keeps everything in a folder, which is made if it does not exist
-// and belongs to one Scheduler at a time. Without this option everything is in
-// memory and is lost with the process, which suits tests.
+// WithDataDir persists all state in dir, creating it if necessary. Only one
+// Scheduler can use a directory at a time. By default, state is held in memory and
+// lost when the process exits.
 func WithDataDir(dir string) Option {
 	return option(func(c *config) {
 		if dir == "" {
@@ -215,10 +216,10 @@ func WithDataDir(dir string) Option {
 	})
 }
 
-// WithLog sets what keeps the Raft log in the data folder: boltlog.Open of package
-// cluster/boltlog does so with hashicorp/raft-boltdb. Default: preallocated segments, with one
-// write and one fsync an entry. A folder stays with the kind of log that it began with, and
-// [Restore] makes segments. Nodes of a cluster may differ.
+// WithLog selects the Raft log store; for example, boltlog.Open uses
+// hashicorp/raft-boltdb. The default uses preallocated segments, with one write and
+// one fsync per entry. An existing data directory cannot switch stores, and
+// [Restore] always creates segments. Nodes in a cluster may differ.
 func WithLog(open func(dir string) (cluster.LogStore, error)) Option {
 	return option(func(c *config) {
 		if open == nil {
@@ -231,8 +232,8 @@ func WithLog(open func(dir string) (cluster.LogStore, error)) Option {
 	})
 }
 
-// WithNodeID names this node. Default: a random name that is kept in the data
-// folder. It must differ between nodes.
+// WithNodeID sets the node's ID, which must be unique in the cluster. The default
+// is a random ID stored in the data directory.
 func WithNodeID(id string) Option {
 	return option(func(c *config) {
 		c.fault(reconcile.Name("node ID", id))
@@ -240,9 +241,9 @@ func WithNodeID(id string) Option {
 	})
 }
 
-// WithHandler registers the function that does a task's work. Up to [WithConcurrency] handlers run at
-// the same time. The first ones may be called before Start returns, since runs of an earlier process may
-// be waiting. A handler that asks for runs itself has the scheduler by [Execution.Client].
+// WithHandler registers the function that executes a task. Handlers run
+// concurrently, up to [WithConcurrency], and may be called before Start returns if
+// runs are already pending. They reach the scheduler through [Execution.Client].
 func WithHandler[In, Out any](task Task[In, Out], f func(ctx context.Context, in In) (Out, error)) Option {
 	if f == nil {
 		return refusal(fmt.Errorf("handler of task %q is nil: %w", task.name, ErrInvalid))
@@ -250,7 +251,7 @@ func WithHandler[In, Out any](task Task[In, Out], f func(ctx context.Context, in
 	return handles(task.name, task.base, handler(f), decodes[In])
 }
 
-// WithFunc registers a handler of a task without a result; see [NewJob].
+// WithFunc registers the handler for a task without a result; see [NewJob].
 func WithFunc[In any](task Task[In, None], f func(ctx context.Context, in In) error) Option {
 	if f == nil {
 		return WithHandler[In, None](task, nil)
@@ -258,11 +259,11 @@ func WithFunc[In any](task Task[In, None], f func(ctx context.Context, in In) er
 	return WithHandler(task, func(ctx context.Context, in In) (None, error) { return None{}, f(ctx, in) })
 }
 
-// refusal returns an option for which [New] fails.
+// refusal returns an option that makes [New] fail with err.
 func refusal(err error) Option { return option(func(c *config) { c.fault(err) }) }
 
-// handles returns the option that registers a handler. Functions with type parameters call it, since their bodies are compiled
-// where they are called: they name no type that reaches the whole node, see [inside].
+// handles returns an option that registers a handler. It keeps *config out of
+// generic functions, which are compiled in the caller's package; see [inside].
 func handles(name string, base *settings, h worker.Handler, decodes func(input []byte) error) Option {
 	return option(func(c *config) { c.addHandler(name, base, h, decodes) })
 }
@@ -282,8 +283,7 @@ func (c *config) addHandler(name string, base *settings, h worker.Handler, decod
 	}
 }
 
-// WithTasks declares tasks that this process asks for without having handlers
-// of them.
+// WithTasks declares tasks that this process enqueues but does not handle.
 func WithTasks(names ...string) Option {
 	return option(func(c *config) {
 		for _, name := range names {
@@ -293,28 +293,27 @@ func WithTasks(names ...string) Option {
 	})
 }
 
-// WithSchedule declares a schedule in code. When the scheduler starts, the schedule is created, or changed
-// to this definition; see [Scheduler.Schedule].
+// WithSchedule declares a schedule, which is created or updated at startup; see
+// [Scheduler.Schedule].
 //
-// A declaration counts when it is new or has changed. So a change by hand, by [Scheduler.Schedule] or
-// [Scheduler.RollbackSchedule] or by the end of a trial, stays when a process starts again with the same
-// declaration; the log says so. A schedule that is no longer declared stays too, unless [WithPrune] is
-// given. A schedule that was deleted by hand is created again.
+// A declaration is applied only when it is new or has changed. Runtime edits,
+// rollbacks and canary outcomes therefore survive a restart with the same
+// declaration, and the difference is logged. A deleted schedule is recreated. One
+// that is no longer declared keeps running unless [WithPrune] is set.
 //
-// Runs that the schedule has made before and no handler has had yet get the new input and options. So a tick that
-// came while no scheduler ran, and runs late, runs as it is declared now. If the trigger has changed too, ticks that
-// came before and wait for their turn still run, unless it has turned from times of day to an interval, or back.
+// Runs that have never started, including catch-up runs, receive the new input and
+// options. Queued ticks still run after a trigger change, unless it switches
+// between wall-clock times and an interval.
 func WithSchedule(id string, trigger Trigger, call Call, opts ...ScheduleOption) Option {
 	return option(func(c *config) {
 		c.addSchedule(newDefinition(id, trigger, call, opts))
 	})
 }
 
-// WithCron declares a task without input or result, its handler, and the schedule that runs
-// it, all in one: a line of a crontab. The name is the task's and the schedule's. expr is
-// read as by [Cron], in the zone of [WithZone]. It takes the options of [WithSchedule], such
-// as [Zone], [Timeout] and [Overlap]. An error is retried as that of any run, for hours if no [Retry] says
-// otherwise.
+// WithCron declares a task, its handler and its schedule under one name, like a
+// crontab line. expr is parsed by [Cron] in the [WithZone] time zone, and opts are
+// those of [WithSchedule]. Unlike with crontab, errors are retried, by default for
+// several hours; see [Retry].
 func WithCron(name, expr string, f func(ctx context.Context) error, opts ...ScheduleOption) Option {
 	return option(func(c *config) {
 		job := NewJob[None](name)
@@ -327,12 +326,12 @@ func WithCron(name, expr string, f func(ctx context.Context) error, opts ...Sche
 	})
 }
 
-// WithZone names the IANA time zone of all cron expressions that name none, in code, in files
-// and in calls of this scheduler. [Zone] and a TZ= prefix win over it. Other triggers, such as
-// "@every 90s", ignore it. Default: UTC.
+// WithZone sets the default IANA time zone for cron expressions in code, files and
+// calls. [Zone] and a TZ= prefix override it, and other triggers, including "@every
+// 90s", ignore it. The default is UTC.
 //
-// The zone is stored with each schedule. When WithZone changes, the schedules that are declared again
-// change with it; all others keep their zone. Nodes that declare the same schedules need the same zone.
+// The zone is stored with each schedule, so a change affects only schedules that
+// are declared again. Nodes that declare the same schedules must use the same zone.
 func WithZone(name string) Option {
 	return option(func(c *config) {
 		if _, err := cron.Parse("* * * * *", cron.WithZone(name)); err != nil {
@@ -343,13 +342,13 @@ func WithZone(name string) Option {
 	})
 }
 
-// WithApp names the application that declares schedules in code, and its generation, a number that grows
-// with every release. When an older release restarts during a rollout, it does not overwrite the
-// definitions of the newer one. So an earlier release that is to take the place of a bad one needs a higher
-// generation too; the log names the schedules that stay as they are.
+// WithApp names the application that owns the declared schedules and sets its
+// generation, which must increase with every release. An older generation that
+// restarts during a rollout does not overwrite newer declarations, and logs the
+// ones it skips. A rollback therefore also needs a higher generation.
 //
-// Applications that share a cluster need a name each. Otherwise each of them takes the schedules of the
-// others for schedules that it does not declare any more.
+// Applications that share a cluster need distinct names. Otherwise each treats the
+// others' schedules as its own obsolete ones.
 func WithApp(name string, generation uint64) Option {
 	return option(func(c *config) {
 		c.fault(reconcile.Name("application name", name))
@@ -357,32 +356,30 @@ func WithApp(name string, generation uint64) Option {
 	})
 }
 
-// WithPrune deletes, at the start, the schedules that this application ([WithApp]) has declared before and
-// does not declare now, in code or in files. So a schedule that is renamed does not run twice. Default: they
-// stay and go on running, and the log and [Scheduler.Lint] name them.
+// WithPrune deletes, at startup, the schedules that this application ([WithApp]) no
+// longer declares in code or files, so that a renamed schedule does not run twice.
+// By default they keep running and are reported in the log and by [Scheduler.Lint].
 //
-// Runs that such a schedule has made go on. Only those for ticks that came while no scheduler ran are canceled, unless a
-// handler has had them, and [WithOnMissed] tells of these ticks.
+// Existing runs continue, except that catch-up runs that have never started are
+// canceled and reported to [WithOnMissed].
 //
-// Each node deletes what it does not declare itself. So all nodes of an application must declare the same
-// schedules; a process that declares others needs a name of its own.
-//
-// Schedules that a later generation declares stay. As long as nodes of an earlier generation are members of the
-// cluster, nothing is deleted, so that a release can be taken back.
+// Each node prunes against its own declarations, so all nodes of an application
+// must declare the same schedules. Schedules from a later generation are kept. To
+// allow rollback, nothing is pruned while a node of an earlier generation is a
+// cluster member.
 func WithPrune() Option {
 	return option(func(c *config) { c.prune = true })
 }
 
-// NoWorkers as the argument of [WithConcurrency] makes a node that asks for runs
-// and executes none.
+// NoWorkers, passed to [WithConcurrency], prevents a node from executing runs.
 const NoWorkers = 0
 
-// maxSlots is how many handlers may run at a time. Whoever counts them can add to that.
+// maxSlots caps concurrency so that arithmetic on slot counts cannot overflow.
 const maxSlots = 1 << 20
 
-// WithConcurrency sets how many handlers run at a time on this node. If n is 4 or more, a few more handlers
-// may run for [Critical] runs: n/8, and at least one. Default: 32, or four times GOMAXPROCS if that is more,
-// since most handlers wait for a network. More than a million, such as [math.MaxInt], means a million.
+// WithConcurrency sets the maximum number of concurrent handlers on this node,
+// capped at 2^20. If n is at least 4, another max(1, n/8) slots are reserved for
+// [Critical] runs. The default is max(32, 4*GOMAXPROCS), since most handlers are I/O-bound.
 func WithConcurrency(n int) Option {
 	return option(func(c *config) {
 		if n < 0 {
@@ -392,20 +389,18 @@ func WithConcurrency(n int) Option {
 	})
 }
 
-// WithLogger sets where the scheduler logs. Default: [slog.Default], which gets warnings and
-// errors alone, and all that handlers of tasks write. [slog.DiscardHandler] makes it silent.
+// WithLogger sets the logger. By default, the scheduler's warnings and errors and
+// all handler logs go to [slog.Default]. Use [slog.DiscardHandler] to disable logging.
 //
-// A failed attempt is a warning with its error and the time of the next attempt. A panic, and a run that
-// has failed for good, are errors. Equal lines of one task come once a second at most, with the number of
-// those that were left out. In a cluster only the leader logs this. Texts are cut at 1 KiB.
+// The leader logs failed attempts at Warn, and panics and permanent failures at
+// Error. Identical records for a task are limited to one per second, with a count
+// of those suppressed. Strings are truncated to 1 KiB. Inputs and results are never
+// logged, but error messages may contain user data; the example shows how to drop them.
 //
-// Inputs and results are never logged, but the text of an error may have data in it. If such data must
-// not get into the log, let the logger's handler drop the attribute "error", as the example does.
-//
-// The logger's handler is called on a goroutine of its own, one line at a time and in order. So it may
-// block, and may call the scheduler. Up to a thousand lines wait for it; more are dropped, and a line says
-// how many. When its level changes, that counts after a second. Lines that a task's handler writes
-// ([Execution.Logger]) do not wait.
+// Records are delivered in order on a dedicated goroutine, so the logger may block
+// or call the scheduler. Up to 1,000 are buffered; the rest are dropped and
+// counted. Level changes take effect within a second. [Execution.Logger] bypasses
+// the buffer.
 func WithLogger(l *slog.Logger) Option {
 	return option(func(c *config) {
 		if l == nil {
@@ -416,20 +411,19 @@ func WithLogger(l *slog.Logger) Option {
 	})
 }
 
-// WithTracerProvider makes the scheduler trace calls and attempts. Each attempt has a link to the call that
-// asked for its run. Only calls and handlers wait for the tracer. Default: no traces.
+// WithTracerProvider enables tracing of calls and attempts. An attempt's span links
+// to the call that enqueued the run. A slow tracer blocks only callers and handlers.
 func WithTracerProvider(p trace.TracerProvider) Option {
 	return option(func(c *config) { c.Tracers = p })
 }
 
-// WithMeterProvider makes the scheduler measure itself. It never waits for the
-// provider's instruments. Default: no metrics.
+// WithMeterProvider enables metrics. The scheduler never blocks on the provider.
 func WithMeterProvider(p metric.MeterProvider) Option {
 	return option(func(c *config) { c.Meters = p })
 }
 
-// WithDrainTimeout sets how long [Scheduler.Run] lets handlers finish. Default:
-// 5 s, so that all is over before Docker kills the process, after 10 s.
+// WithDrainTimeout sets how long [Scheduler.Run] waits for handlers at shutdown.
+// The default, 5 seconds, fits within Docker's 10-second grace period.
 func WithDrainTimeout(d time.Duration) Option {
 	return option(func(c *config) {
 		if d < 0 {
@@ -439,8 +433,8 @@ func WithDrainTimeout(d time.Duration) Option {
 	})
 }
 
-// WithRetention bounds the history. Default: seven days, ten million runs, twenty
-// million rows of the ledger and 8 GiB, whichever is reached first.
+// WithRetention limits the history. The default is 7 days, 10 million runs, 20
+// million ledger rows or 8 GiB, whichever is reached first.
 func WithRetention(r Retention) Option {
 	return option(func(c *config) {
 		if r.MaxAge < 0 || r.MaxRuns < 0 || r.MaxTicks < 0 || r.MaxBytes < 0 {
@@ -450,9 +444,10 @@ func WithRetention(r Retention) Option {
 	})
 }
 
-// WithMaxPayload limits the encoded size of each input, result and checkpoint, and of all [Meta] of a run
-// together, in bytes. A larger call is refused with [ErrPayloadTooLarge]. A run with a larger result fails
-// for good: a retry would only do the work again. Default: 256 KiB; at most 1 MiB.
+// WithMaxPayload limits the encoded size, in bytes, of each input, result and
+// checkpoint, and of a run's combined [Meta]. Oversized calls return
+// [ErrPayloadTooLarge]. An oversized result fails the run permanently, since a
+// retry would only repeat the work. The default is 256 KiB and the maximum 1 MiB.
 func WithMaxPayload(n int) Option {
 	return option(func(c *config) {
 		if n < 1 || n > 1<<20 {
@@ -462,17 +457,19 @@ func WithMaxPayload(n int) Option {
 	})
 }
 
-// WithMiddleware sets a function around each attempt of each handler of this node, for what all handlers need: a value in
-// the context, a metric, a report of errors. If the option is given several times, the first function is the outermost.
-// Default: none.
+// WithMiddleware wraps every attempt on this node in f. If the option is repeated,
+// the first function is outermost. [Current] identifies the run.
 //
-// next calls the handler, with a context that is made from ctx. It returns the handler's error, also that of an input that
-// cannot be decoded. What the function returns counts in its place: after nil the run has succeeded, without a result if
-// next failed or was not called. Not each error is a failure: see [IsSnooze], and [ErrShutdown] and [ErrCanceled] as causes of ctx. A panic
-// passes through the function, which may recover from it and return an error. If the handler leaves, since it waits for a step
-// that takes long, next does not return, and only deferred calls run. A deadline that the function sets also bounds such waits,
-// so use [Timeout] for how long an attempt may work. [Current] tells which run it is. next must be called on the function's own
-// goroutine.
+// next runs the handler and returns its error, or an input decoding error. It must
+// be called on f's goroutine, with a context derived from ctx. The error that f
+// returns decides the attempt: nil means success, without a result if next failed
+// or was not called. Not every error is a failure; see [IsSnooze] and the context
+// causes [ErrShutdown] and [ErrCanceled]. Panics propagate through f, which may
+// recover them.
+//
+// If a workflow is suspended during a long wait, next does not return and only
+// deferred calls run. A deadline set by f also applies to such waits, so prefer
+// [Timeout] to limit an attempt.
 func WithMiddleware(f func(ctx context.Context, next func(ctx context.Context) error) error) Option {
 	return option(func(c *config) {
 		if f == nil {
@@ -483,31 +480,28 @@ func WithMiddleware(f func(ctx context.Context, next func(ctx context.Context) e
 	})
 }
 
-// WithBackups makes this node write a backup into a folder of yours at an interval, and remove
-// all but the newest ones. It also keeps the log between them, so every moment since the oldest
-// one can be opened: [Scheduler.At] looks at it, [RestoreAt] goes back to it. In a cluster each
-// node that has this option writes its own files; one is enough, and a second one fills its gaps.
-// The folder may be the same for all of them, and should be on another disk. It needs [WithDataDir].
+// WithBackups writes a backup to dir at the given interval and retains the newest
+// keep. It also archives the Raft log once per second, so [Scheduler.At] and
+// [RestoreAt] can reach any time since the oldest backup. It requires
+// [WithDataDir], and dir should be on another disk. The interval carries over restarts.
 //
-// The files of a cluster are in a folder of their own, named by the beginning of its ID. The name of
-// a file has the time in UTC, the index of the log and the node, so that the last by name is the
-// newest: 20260102T030405Z-4711-a.backup. A file of that name is complete, and was read again
-// after it was written. The log is in files that end with .log, and is written once a second. Of
-// other nodes only the files of those that are no members any more are removed, once they are older
-// than keep intervals. A process that starts again goes on with the interval.
+// In a cluster, one node with this option is enough; a second fills gaps in the
+// archive. Nodes may share dir. Each deletes only its own files, and those of
+// former members that are older than keep intervals.
 //
-// A folder that cannot be written, or is full or slow, costs no run and holds up no call. It is a
-// warning in the log and in [Health], and is tried again: a backup after a tenth of the interval, a
-// minute at least. What the folder lacks stays in the data folder, up to 1 GiB more than otherwise,
-// and on Linux, macOS and FreeBSD only while 256 MiB are free there.
-// After that the archive of the log has a gap, which [Health] names, and a new backup follows at once.
+// Files go in a subdirectory named after the cluster ID. A backup is named by UTC
+// time, log index and node, as in 20260102T030405Z-4711-a.backup, and gets that
+// name only after verification. Archive segments end in .log.
 //
-// To restore the newest moment:
+// A slow, full or unwritable dir never blocks runs or calls. The failure is logged,
+// reported by [Health] and retried after a tenth of the interval, but at least a
+// minute. Meanwhile the data directory retains up to 1 GiB of unarchived log (on
+// Linux, macOS and FreeBSD, only while 256 MiB remain free). Beyond that the
+// archive has a gap, which Health reports, and a new backup starts immediately.
 //
-//  1. Stop all nodes. Keep their folders until all is well: they have what happened since.
-//  2. Fill an empty folder by [RestoreAt], under the ID of one of the nodes.
-//  3. Start that node with this folder and its usual configuration.
-//  4. Start the others with empty folders and their usual configuration: they join.
+// To restore, stop all nodes and set their data directories aside. Call [RestoreAt]
+// with an empty directory and one node's ID, and start that node. Then start the
+// others with empty directories; they join automatically.
 func WithBackups(dir string, every time.Duration, keep int) Option {
 	return option(func(c *config) {
 		switch {
@@ -522,9 +516,9 @@ func WithBackups(dir string, every time.Duration, keep int) Option {
 	})
 }
 
-// settings says what the options are, for people who look at a scheduler that runs. Nothing of it is secret.
+// settings describes the options for display in the console, omitting secrets.
 func (c *config) settings() []bridge.Setting {
-	usual, _ := newConfig(nil) // it has no options that could be wrong
+	usual, _ := newConfig(nil) // the defaults are valid
 	all := c.say()
 	for i, s := range usual.say() {
 		all[i].Usual = all[i].Value == s.Value
@@ -586,7 +580,7 @@ func (c *config) say() []bridge.Setting {
 	}
 }
 
-// withParts has the node made of other parts, for tests.
+// withParts replaces node components in tests.
 func withParts(p bridge.Parts) Option {
 	return option(func(c *config) {
 		if p.Clock != nil {

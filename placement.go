@@ -14,11 +14,12 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Requires says which workers may have the run: those whose label ([WithLabel]) is one of the values or, without values, those that have
-// the label at all. Given several times, a worker needs all of the labels; the same label again takes the place of the one before, such as
-// that of the task.
+// Requires restricts a run to workers whose label ([WithLabel]) has one of the
+// given values, or any value if none is given. A worker must match every required
+// label. Repeating a label replaces the earlier requirement.
 //
-// While no worker has them the run waits, and [Scheduler.Explain] and [Scheduler.Health] say so.
+// If no worker matches, the run waits, and [Scheduler.Explain] and
+// [Scheduler.Health] report why.
 func Requires(label string, anyOf ...string) RunOption {
 	return runOption(func(s *settings) {
 		s.check(reconcile.Own("label", label))
@@ -35,11 +36,12 @@ func Requires(label string, anyOf ...string) RunOption {
 	})
 }
 
-// Uses says how much the run takes of a resource of its worker ([WithResource]): GPUs, memory, licenses. A worker gets no more runs at a time
-// than it has resources for. The same resource again takes the place of the amount before, and 0 is none.
+// Uses reserves n units of a worker resource ([WithResource]), such as GPUs or
+// memory, while the run executes. Repeating a resource replaces the earlier amount,
+// and 0 removes it. See also [Execution.Units].
 //
-// Of a resource of which a worker has 64 at most, [Execution.Units] says which ones are the run's. A handler that waits for another run keeps
-// what it has; one that waits so long that it leaves, and is called again later, gives it back.
+// A handler keeps its resources while it waits for another run, but releases them
+// if it is suspended.
 func Uses(resource string, n int) RunOption {
 	return runOption(func(s *settings) {
 		s.check(reconcile.Name("resource", resource))
@@ -56,28 +58,31 @@ func Uses(resource string, n int) RunOption {
 	})
 }
 
-// Preemptible lets a [Critical] run have the slot of this one if no other is free. That is for long work that can go on from a checkpoint.
+// Preemptible allows a [Critical] run to take this run's slot when none is free.
+// Use it for long tasks that can resume from a checkpoint.
 //
-// The handler's context ends with [ErrPreempted], and it has ten seconds to return, in which [Execution.Checkpoint] works. The run keeps its
-// place in line, and spends no attempt. If the handler does not return, it goes on, and another run is asked for its slot. No run is asked in its
-// first ten seconds, nor after three interruptions.
+// The handler's context is canceled with [ErrPreempted], and it has 10 seconds to
+// checkpoint and return. The run keeps its queue position and retry budget. A
+// handler that does not return keeps running, and another is preempted instead.
+// Runs are not preempted in their first 10 seconds or after three interruptions.
 func Preemptible() RunOption {
 	return runOption(func(s *settings) { s.spec.Preemptible = true })
 }
 
-// SetCanary puts a release of a task's handler on trial: the workers of that version get a part of the task's runs, and all others the rest.
-// A worker's version is its label "version" ([WithLabel]), or else the generation of its application ([WithApp]).
+// SetCanary routes a share of a task's runs to workers of the given version and the
+// rest to other workers. A worker's version is its "version" label ([WithLabel])
+// or, failing that, its [WithApp] generation.
 //
-// Share is that of the tenants: each has its runs in one release, and those of Tenants are in the new one in any case. Runs without a tenant
-// are drawn one by one, and their retries stay where they are. While one of the releases has no live worker, the other does its work.
+// c.Share selects whole tenants, and c.Tenants are always selected. Runs without a
+// tenant are selected individually, and their retries stay on the same side. If one
+// side has no live workers, the other takes its runs. c.Runs must be zero.
 //
-// An attempt counts against the version if it fails, if it takes longer than MaxLatency, or if its process is lost. A lost process does not
-// count if the handler was waiting for another run, or if the process was told to stop. Once more attempts than Failures have counted, the
-// version gets no more runs while other workers are live, and [Scheduler.Health] says so until [Scheduler.EndCanary].
+// An attempt counts against the canary if it fails, exceeds c.MaxLatency or loses
+// its worker, unless the worker was draining or the handler was waiting for another
+// run. After more than c.Failures such attempts, the version gets no runs while
+// other workers are live, and [Scheduler.Health] reports this until [Scheduler.EndCanary].
 //
-// The field Runs is for schedules alone.
-//
-// Errors: [ErrInvalid], [ErrUnknownTask], and those of every call.
+// Errors: [ErrInvalid], [ErrUnknownTask] and the common write errors.
 func (s *Scheduler) SetCanary(ctx context.Context, task, version string, c Canary) (err error) {
 	defer during(&err, "set canary of task %q", task)
 	if err := s.check(); err != nil {
@@ -104,7 +109,7 @@ func (s *Scheduler) SetCanary(ctx context.Context, task, version string, c Canar
 	})
 }
 
-// EndCanary ends the trial of a handler: all workers get the task's runs again. It is no error if there is none.
+// EndCanary removes a task's canary, if any, so that all workers receive its runs.
 func (s *Scheduler) EndCanary(ctx context.Context, task string) (err error) {
 	defer during(&err, "end canary of task %q", task)
 	if err := s.check(); err != nil {
@@ -113,7 +118,7 @@ func (s *Scheduler) EndCanary(ctx context.Context, task string) (err error) {
 	return in(s).node.PutCanary(ctx, task, nil)
 }
 
-// WithLabel says what kind of machine this node's worker is on, for runs with [Requires]: the kind of its GPU, its zone, its operating system.
+// WithLabel sets a worker label, such as a zone or GPU model; see [Requires].
 func WithLabel(label, value string) Option {
 	return option(func(c *config) {
 		c.fault(cmp.Or(reconcile.Own("label", label), reconcile.Name("value of label "+label, value)))
@@ -126,7 +131,7 @@ func WithLabel(label, value string) Option {
 	})
 }
 
-// WithResource says how much of something this node's worker has, for runs with [Uses].
+// WithResource declares that the worker has n units of a resource; see [Uses].
 func WithResource(resource string, n int) Option {
 	return option(func(c *config) {
 		c.fault(reconcile.Name("resource", resource))
@@ -143,12 +148,13 @@ func WithResource(resource string, n int) Option {
 	})
 }
 
-// Units returns which units of a resource the run has, from 0: with Uses("gpu", 2) for example 4 and 5. No other run of the worker has them
-// meanwhile. It is nil if the run does not use the resource, or if the worker has more than 64 of it.
+// Units returns the zero-based indexes of the resource units reserved for the run,
+// such as [4 5] for Uses("gpu", 2). It returns nil if the run does not use the
+// resource or the worker has more than 64 units.
 func (x *Execution) Units(resource string) []int { return x.attempt.Units(resource) }
 
-// Lock waits until nobody else in the whole cluster has the lock of this name. Callers get it in the order in which they have asked. ctx
-// bounds the waiting alone.
+// Lock blocks until it acquires the named cluster-wide lock. Callers acquire it in
+// FIFO order. ctx limits only the wait.
 //
 //	lock, err := s.Lock(ctx, "reindex")
 //	if err != nil {
@@ -157,12 +163,12 @@ func (x *Execution) Units(resource string) []int { return x.attempt.Units(resour
 //	defer lock.Unlock()
 //	return reindex(lock.Context())
 //
-// A lock is a run that the caller executes himself. So [Scheduler.Runs] and the console list who has one and who waits, and [Scheduler.Explain]
-// says for whom. [Scheduler.Cancel] ends the waiting. If the caller has the lock already, it ends the lock's context with [ErrCanceled], and the
-// next caller gets the lock after Unlock.
+// Each lock request is a run, so [Scheduler.Runs], [Scheduler.Explain] and the
+// console show holders and waiters. [Scheduler.Cancel] aborts a wait, or cancels a
+// holder's context with [ErrCanceled]; the holder must still call Unlock.
 //
-// Errors: [ErrInvalid] for a name that is not possible, and on a node with [NoWorkers]; [ErrCanceled] if somebody has ended the waiting; the
-// cause of ctx; those of every call.
+// Errors: [ErrInvalid] for an invalid name or on a node with [NoWorkers];
+// [ErrCanceled]; the context's cause; the common write errors.
 func (s *Scheduler) Lock(ctx context.Context, name string) (_ *Lock, err error) {
 	defer during(&err, "lock %q", name)
 	if err := cmp.Or(s.check(), reconcile.Name("lock", name)); err != nil {
@@ -175,18 +181,22 @@ func (s *Scheduler) Lock(ctx context.Context, name string) (_ *Lock, err error) 
 	return &Lock{held}, nil
 }
 
-// A Lock is one that the caller has, see [Scheduler.Lock].
+// A Lock is a held cluster-wide lock; see [Scheduler.Lock].
 type Lock struct{ held *node.Lock }
 
-// Context returns a context for what is done under the lock. It has the values of the one that Lock was called with, and ends with the lock:
-// by Unlock, and before anybody else can have it. So it ends with [ErrLeaseLost] seven seconds after this node has lost contact with the
-// others, who may have the lock three seconds later. When the scheduler stops it ends with [ErrShutdown], and the next one has
-// the lock after Unlock, or once this node is gone.
+// Context returns a context that is canceled before another caller can acquire the
+// lock. It carries the values of the context passed to [Scheduler.Lock].
+//
+// If the node loses contact with the cluster, the context is canceled with
+// [ErrLeaseLost] after 7 seconds, and the lock can be reassigned 3 seconds later.
+// At shutdown the cause is [ErrShutdown], and the lock is held until Unlock or
+// until the node exits.
 func (l *Lock) Context() context.Context { return l.held.Ctx }
 
-// Fence returns a number that is higher than that of any holder before. A store that refuses writes with a lower fence than it has seen is
-// safe from a holder that goes on too long.
+// Fence returns a fencing token greater than that of every earlier holder. An
+// external store can use it to reject writes from a stale holder.
 func (l *Lock) Fence() uint64 { return l.held.Fence }
 
-// Unlock lets the next one have the lock. It must be called also after the lock's context has ended. A second call does nothing.
+// Unlock releases the lock. It is idempotent, and must be called even if the lock's
+// context is done.
 func (l *Lock) Unlock() { l.held.Unlock() }

@@ -13,41 +13,44 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A Queue says what holds for the runs of a queue, over all nodes. A field of zero is no bound.
+// A Queue configures a queue's cluster-wide limits. Zero fields mean no limit.
 type Queue struct {
-	// Limit is how many runs are executed at a time. One whose handler waits for another run ([Future.Wait]) does not count meanwhile.
+	// Limit is the maximum number of concurrent runs. Handlers blocked in
+	// [Future.Wait] do not count.
 	Limit int
-	// KeyLimit is the same for the runs of each [Key]. With 1, the next run about a thing starts once the one before has ended.
+	// KeyLimit is the maximum number of concurrent runs per [Key].
 	KeyLimit int
 
-	// Rate is how often a run starts, retries included. A run that a deploy has interrupted gives its start back. KeyRate is the same for
-	// the runs of each key.
+	// Rate limits starts, including retries, and KeyRate does so per key. A start
+	// interrupted by a shutdown is refunded.
 	Rate, KeyRate Rate
 
-	// MaxWaiting is how many runs may wait. A call that asks for more gets an [*OverloadedError], and a schedule's tick is [TickBlocked].
+	// MaxWaiting is the maximum number of pending runs. Beyond it, enqueueing
+	// returns an [*OverloadedError] and ticks are recorded as [TickBlocked].
 	MaxWaiting int
 
-	// Breaker closes the queue while what its handlers call is down.
+	// Breaker suspends the queue while most of its attempts fail.
 	Breaker Breaker
 
-	// Routing says which worker gets a run, of those that have room: [LeastLoaded], which is the default, [RoundRobin], [Weighted] or [ByKey].
+	// Routing chooses among workers with capacity. The default is [LeastLoaded].
 	Routing Routing
 }
 
-// A Routing is how the runs of a queue are shared among the workers.
+// A Routing is a strategy for distributing a queue's runs among workers.
 type Routing string
 
-// The values of [Queue].Routing.
+// Routing strategies.
 const (
-	LeastLoaded Routing = "least_loaded" // the worker with the fewest runs for its slots and its health
+	LeastLoaded Routing = "least_loaded" // fewest runs relative to concurrency and health
 	RoundRobin  Routing = store.RouteInTurn
-	Weighted    Routing = store.RouteWeighted // in turn, and more often to those with more slots and better health
-	// ByKey sends the runs of a [Key] to the same worker as far as possible, which may have loaded what they are about. If that worker has much
-	// more to do than others, they go to another one, always the same too. Runs without a key go to the least loaded.
+	Weighted    Routing = store.RouteWeighted // round-robin, weighted by concurrency and health
+	// ByKey sends runs with the same [Key] to the same worker, for cache locality.
+	// If that worker is overloaded, they spill to a consistent second choice. Runs
+	// without a key use LeastLoaded.
 	ByKey Routing = store.RouteByKey
 )
 
-// record returns the routing as it is kept.
+// record validates r and returns its stored form.
 func (r Routing) record() (string, error) {
 	switch r {
 	case "", LeastLoaded:
@@ -58,15 +61,16 @@ func (r Routing) record() (string, error) {
 	return "", fmt.Errorf("routing %.40q: want %s, %s, %s or %s: %w", string(r), LeastLoaded, RoundRobin, Weighted, ByKey, ErrInvalid)
 }
 
-// A Breaker keeps the runs of a queue from starting when most attempts fail, so that the outage of a service costs the runs that wait none
-// of their attempts. It closes the queue for ten seconds, then lets one run through. If that succeeds, the queue opens; if it fails, the
-// queue stays closed for twice as long, up to ten minutes. [Scheduler.ResumeQueue] opens it at once.
+// A Breaker is a circuit breaker that stops a queue when most attempts fail, so
+// that a downstream outage does not exhaust the retries of pending runs. Ten
+// seconds after tripping it starts one probe run. Success resumes the queue;
+// failure doubles the delay, up to 10 minutes. [Scheduler.ResumeQueue] resets it.
 //
-// The zero Breaker does nothing. If one field is set, the others have their defaults.
+// The zero Breaker is disabled. If any field is set, the others use their defaults.
 type Breaker struct {
-	Share  float64       // of the attempts that have failed, from which on the queue closes; default 0.8
-	Min    int           // attempts that it takes to judge; default 20
-	Within time.Duration // the time for which attempts count; default a minute
+	Share  float64       // failure ratio that trips the breaker; default 0.8
+	Min    int           // minimum attempts in the window; default 20
+	Within time.Duration // length of the window; default 1 minute
 }
 
 type breakerJSON struct {
@@ -80,7 +84,8 @@ func (b Breaker) MarshalJSON() ([]byte, error) {
 	return json.Marshal(breakerJSON{b.Share, b.Min, b.Within.String()})
 }
 
-// UnmarshalJSON implements [json.Unmarshaler]. Within is a duration such as "1m". A field with another name is an error.
+// UnmarshalJSON implements [json.Unmarshaler]. Within is a string like "1m".
+// Unknown fields are rejected.
 func (b *Breaker) UnmarshalJSON(data []byte) (err error) {
 	var read breakerJSON
 	if err := readExactly(data, &read); err != nil {
@@ -91,14 +96,15 @@ func (b *Breaker) UnmarshalJSON(data []byte) (err error) {
 	return err
 }
 
-// readExactly reads JSON and refuses fields that are not there: a bound of which only the name of a field is wrong would be taken for none.
+// readExactly decodes JSON and rejects unknown fields, so that a typo cannot
+// silently disable a limit.
 func readExactly(data []byte, to any) error {
 	dec := json.NewDecoder(bytes.NewReader(data))
 	dec.DisallowUnknownFields()
 	return dec.Decode(to)
 }
 
-// durationOf reads a duration as Go writes it; an empty text is none.
+// durationOf parses a Go duration. An empty string is zero.
 func durationOf(field, text string) (time.Duration, error) {
 	if text == "" {
 		return 0, nil
@@ -112,12 +118,12 @@ func durationOf(field, text string) (time.Duration, error) {
 
 func breakerOf(b store.Breaker) Breaker { return Breaker{b.Share, int(b.Min), time.Duration(b.Within)} }
 
-// record returns the breaker as data, or what is wrong with it.
+// record validates b and returns its stored form.
 func (b Breaker) record() (store.Breaker, error) {
 	switch {
 	case b == Breaker{}:
 		return store.Breaker{}, nil
-	case !(b.Share >= 0 && b.Share <= 1): // so that NaN is none
+	case !(b.Share >= 0 && b.Share <= 1): // also rejects NaN
 		return store.Breaker{}, fmt.Errorf("breaker with a share of %v: it is from 0 to 1: %w", b.Share, ErrInvalid)
 	case b.Min < 0 || b.Min > math.MaxInt32:
 		return store.Breaker{}, fmt.Errorf("breaker after %d attempts: %w", b.Min, ErrInvalid)
@@ -127,12 +133,12 @@ func (b Breaker) record() (store.Breaker, error) {
 	return store.Breaker{Share: cmp.Or(b.Share, 0.8), Min: uint32(cmp.Or(b.Min, 20)), Within: int64(cmp.Or(b.Within, time.Minute))}, nil
 }
 
-// A Rate is N runs in each Per. Their starts are evenly spaced: with N = 10 and Per = time.Minute, one run may start every six seconds,
-// and never more than ten in a minute; with a Burst, that many more less one.
+// A Rate allows N evenly spaced starts per Per. For example, 10 per minute allows
+// one every 6 seconds. No period contains more than N+Burst-1 starts.
 type Rate struct {
 	N   int
 	Per time.Duration
-	// Burst is how many may start at once when none has started for a while; default 1.
+	// Burst is the number of starts allowed at once after an idle period; default 1.
 	Burst int
 }
 
@@ -147,7 +153,8 @@ func (r Rate) MarshalJSON() ([]byte, error) {
 	return json.Marshal(rateJSON{r.N, r.Per.String(), r.Burst})
 }
 
-// UnmarshalJSON implements [json.Unmarshaler]. Per is a duration such as "1m". A field with another name is an error.
+// UnmarshalJSON implements [json.Unmarshaler]. Per is a string like "1m". Unknown
+// fields are rejected.
 func (r *Rate) UnmarshalJSON(data []byte) (err error) {
 	var read rateJSON
 	if err := readExactly(data, &read); err != nil {
@@ -160,7 +167,7 @@ func (r *Rate) UnmarshalJSON(data []byte) (err error) {
 
 func rateOf(r store.Rate) Rate { return Rate{int(r.N), time.Duration(r.Per), int(r.Burst)} }
 
-// record returns the rate as data, or what is wrong with it.
+// record validates r and returns its stored form.
 func (r Rate) record(what string) (store.Rate, error) {
 	switch {
 	case r == Rate{}:
@@ -196,9 +203,9 @@ func (q Queue) record(name string) (store.Queue, error) {
 	}, cmp.Or(err, keyErr, breakerErr, routeErr)
 }
 
-// SetQueue configures a queue. A pause that is in force stays, and runs that have started go
-// on, even if they are more than a new limit. Queues need not be configured: one that is not
-// has no limit. A queue that was configured stays in the lists: Queue{} takes its bounds away, and not the queue.
+// SetQueue replaces a queue's configuration. It does not resume a paused queue or
+// stop runs that exceed a new limit. Unconfigured queues have no limits. Setting
+// Queue{} removes the limits, but the queue remains listed.
 func (s *Scheduler) SetQueue(ctx context.Context, name string, q Queue) (err error) {
 	defer during(&err, "set queue %q", name)
 	rec, err := q.record(name)
@@ -208,17 +215,17 @@ func (s *Scheduler) SetQueue(ctx context.Context, name string, q Queue) (err err
 	return in(s).node.PutQueue(ctx, rec, store.QueueConfig)
 }
 
-// PauseQueue keeps the queue's runs from starting; those that have started go
-// on. Calls are still accepted.
+// PauseQueue stops a queue's runs from starting. Running handlers continue, and
+// runs can still be enqueued.
 //
-// Errors: [ErrNotFound] for a queue that has no runs and that nobody has named: neither [WithQueue] or
-// [Scheduler.SetQueue], nor a schedule, nor a task with a handler. It is probably misspelled.
+// To catch typos, it returns [ErrNotFound] if the queue is empty, unconfigured and
+// not used by any schedule or handler.
 func (s *Scheduler) PauseQueue(ctx context.Context, name string) (err error) {
 	defer during(&err, "pause queue %q", name)
 	return pauseQueue(ctx, s, name, true)
 }
 
-// ResumeQueue ends a pause, also that of a [Breaker].
+// ResumeQueue resumes a paused queue and resets its [Breaker].
 func (s *Scheduler) ResumeQueue(ctx context.Context, name string) (err error) {
 	defer during(&err, "resume queue %q", name)
 	return pauseQueue(ctx, s, name, false)
@@ -231,15 +238,15 @@ func pauseQueue(ctx context.Context, s *Scheduler, name string, paused bool) err
 	return in(s).node.PutQueue(ctx, store.Queue{Name: name, Paused: paused, Known: name == DefaultQueue}, store.QueuePause)
 }
 
-// WithQueue declares a queue when the scheduler starts. As with schedules, a declaration counts
-// when it is new or another one than the last time: what [Scheduler.SetQueue] has set since
-// stays, and an older generation of the application ([WithApp]) takes nothing back.
+// WithQueue declares a queue's configuration at startup. It is applied only when
+// the declaration is new or has changed, so [Scheduler.SetQueue] changes survive
+// restarts. Older generations ([WithApp]) do not overwrite it.
 func WithQueue(name string, q Queue) Option {
 	rec, err := q.record(name)
 	return option(func(c *config) { c.addQueue(c.Queues, "queue", name, rec, err) })
 }
 
-// addQueue adds the record of a queue, or of a tenant, to those that are declared. err says what is wrong with the record.
+// addQueue records a queue or tenant declaration, or its validation error.
 func (c *config) addQueue(all map[string]store.Queue, what, name string, rec store.Queue, err error) {
 	if _, twice := all[name]; twice {
 		err = cmp.Or(err, ErrDuplicate)
@@ -251,31 +258,30 @@ func (c *config) addQueue(all map[string]store.Queue, what, name string, rec sto
 	all[name] = rec
 }
 
-// AnyTenant is the tenant whose [Tenant] holds for all others, in place of fields that are zero. Runs that have no tenant are those of
-// the tenant "", and it holds for them too.
+// AnyTenant names the [Tenant] configuration that supplies defaults for all
+// tenants. Runs without a tenant belong to the tenant "", which also inherits them.
 const AnyTenant = store.AnyTenant
 
-// A Tenant says what holds for the runs of a tenant ([ForTenant]) in all queues, over all nodes.
+// A Tenant configures cluster-wide limits for a tenant's runs ([ForTenant]) across
+// all queues. Zero fields are inherited from Like, then from [AnyTenant].
 //
-// A free slot of a worker goes to the tenant that has had least: so one that asks for a million runs does not hold up the others. No
-// tenant has to be configured for that.
-//
-// A field that is zero is as the tenant Like has it, then as [AnyTenant] has it.
+// Fair sharing needs no configuration: a free slot goes to the least-served tenant,
+// so one tenant's backlog does not block the others.
 type Tenant struct {
-	Like   string // another tenant, often one that stands for a tier, such as "pro"
-	Weight int    // of its share of the workers; default 1: one with 4 gets four times as much while both have enough to do
-	Limit  int    // runs at a time, counted as in [Queue]; [Unlimited] lifts the limit of Like and AnyTenant
-	Rate   Rate   // of starts
+	Like   string // tenant to inherit from, often a tier such as "pro"
+	Weight int    // relative share of workers under contention; default 1
+	Limit  int    // concurrency, as in [Queue]; [Unlimited] overrides an inherited limit
+	Rate   Rate   // rate limit on starts
 
-	// Quotas: who asks for more gets an [*OverloadedError] with the tenant's name. What is in already is not refused: retries, and steps of
-	// workflows that have begun.
-	MaxWaiting   int  // runs that wait, in all queues. A schedule's tick beyond it is [TickBlocked]
-	MaxSchedules int  // schedules whose runs are the tenant's; for a version on trial that counts when the trial begins
-	Calls        Rate // runs asked for, and schedules set. A call may ask for many runs at once, and the next has to wait the longer
+	// Exceeding a quota returns an [*OverloadedError] that names the tenant.
+	// Retries and steps of started workflows are exempt.
+	MaxWaiting   int  // pending runs across all queues; further ticks are [TickBlocked]
+	MaxSchedules int  // schedules; a canary version is checked when it starts
+	Calls        Rate // runs enqueued and schedules set; a large batch delays the next call
 }
 
 func (t Tenant) record(name string) (store.Queue, error) {
-	if name != "" { // which is the tenant of runs that have none
+	if name != "" { // "" is the default tenant
 		if err := reconcile.Name("tenant name", name); err != nil {
 			return store.Queue{}, err
 		}
@@ -296,7 +302,7 @@ func (t Tenant) record(name string) (store.Queue, error) {
 	if t.Like == name && name != "" || t.Like == AnyTenant {
 		return store.Queue{}, fmt.Errorf("it is like %q: name another tenant, or none: %w", t.Like, ErrInvalid)
 	}
-	if name == AnyTenant && t.Like != "" { // nobody would look for its bounds there
+	if name == AnyTenant && t.Like != "" { // inheritance stops at AnyTenant
 		return store.Queue{}, fmt.Errorf("it is like %q, and holds for all others: give it bounds of its own: %w", t.Like, ErrInvalid)
 	}
 	rate, err := t.Rate.record("rate")
@@ -307,8 +313,9 @@ func (t Tenant) record(name string) (store.Queue, error) {
 	}, cmp.Or(err, callsErr)
 }
 
-// SetTenant configures a tenant. A pause that is in force stays, and runs that have started go on. Errors: [ErrInvalid], also if Like
-// names a tenant that was never configured, or that is like another one itself.
+// SetTenant replaces a tenant's configuration. It does not resume a paused tenant
+// or stop running handlers. It returns [ErrInvalid] if Like names an unconfigured
+// tenant or one that sets Like itself.
 func (s *Scheduler) SetTenant(ctx context.Context, name string, t Tenant) (err error) {
 	defer during(&err, "set tenant %q", name)
 	rec, err := t.record(name)
@@ -318,16 +325,17 @@ func (s *Scheduler) SetTenant(ctx context.Context, name string, t Tenant) (err e
 	return in(s).node.PutQueue(ctx, rec, store.QueueConfig)
 }
 
-// PauseTenant keeps the tenant's runs from starting; those that have started go on. Calls are still accepted.
+// PauseTenant stops a tenant's runs from starting. Running handlers continue, and
+// runs can still be enqueued.
 //
-// Errors: [ErrNotFound] for a tenant that has no runs and was never configured. It is probably misspelled. [ErrInvalid] for [AnyTenant]:
-// name the tenants, or the queues.
+// Errors: [ErrNotFound] if the tenant has no runs and no configuration;
+// [ErrInvalid] for [AnyTenant].
 func (s *Scheduler) PauseTenant(ctx context.Context, name string) (err error) {
 	defer during(&err, "pause tenant %q", name)
 	return pauseTenant(ctx, s, name, true)
 }
 
-// ResumeTenant ends a pause.
+// ResumeTenant resumes a paused tenant.
 func (s *Scheduler) ResumeTenant(ctx context.Context, name string) (err error) {
 	defer during(&err, "resume tenant %q", name)
 	return pauseTenant(ctx, s, name, false)
@@ -338,14 +346,14 @@ func pauseTenant(ctx context.Context, s *Scheduler, name string, paused bool) er
 	if err := cmp.Or(s.check(), err); err != nil {
 		return err
 	}
-	if name == AnyTenant { // who pauses everything in an emergency must not believe that it was done
+	if name == AnyTenant { // must not look like a successful global pause
 		return fmt.Errorf("it stands for the bounds of others, and has no runs: %w", ErrInvalid)
 	}
 	rec.Paused = paused
 	return in(s).node.PutQueue(ctx, rec, store.QueuePause)
 }
 
-// WithTenant declares a tenant when the scheduler starts. It counts as [WithQueue] does.
+// WithTenant declares a tenant's configuration at startup, like [WithQueue].
 func WithTenant(name string, t Tenant) Option {
 	rec, err := t.record(name)
 	return option(func(c *config) { c.addQueue(c.Tenants, "tenant", name, rec, err) })

@@ -12,7 +12,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A RunOption changes how one run, or the runs of a task or of a schedule, are handled.
+// A RunOption configures one run, or all runs of a task or schedule.
 type RunOption interface {
 	ScheduleOption
 	StepOption
@@ -24,8 +24,7 @@ type runOption func(*settings)
 func (f runOption) applyRun(s *settings)         { f(s) }
 func (f runOption) applySchedule(d *scheduleDef) { d.how = append(d.how, f) }
 
-// settings are a run's options, resolved. They are shared and never changed once
-// encode was called.
+// settings holds resolved run options. After encode it is shared and immutable.
 type settings struct {
 	spec   store.Spec
 	raw    []byte // spec, encoded
@@ -37,10 +36,10 @@ type settings struct {
 	tried  int64 // see [store.NewRun]
 	err    error
 
-	tenants *tenants // settings like these; nil unless they are those of a task
+	tenants *tenants // per-tenant cache; set only on a task's defaults
 }
 
-// DefaultQueue is the queue of runs that name none.
+// DefaultQueue is the queue used when [InQueue] is not set.
 const DefaultQueue = reconcile.DefaultQueue
 
 func newSettings(task string) *settings {
@@ -65,14 +64,14 @@ func (s *settings) apply(opts []RunOption) {
 	}
 }
 
-// encode makes raw. A key is not in it: each run has its own, and a spec is shared by many.
+// encode sets raw. It omits the key so that many runs can share one spec.
 func (s *settings) encode() {
 	bare := s.spec
 	bare.Key = ""
 	s.raw = bare.Encode()
 }
 
-// aboutKey and ofTenant are the options in which the runs of a task differ most often, see [settings.like].
+// Key and ForTenant have their own types so that [settings.like] can detect them.
 type (
 	aboutKey string
 	ofTenant string
@@ -97,15 +96,15 @@ func (name ofTenant) applyRun(s *settings) {
 func (name ofTenant) applySchedule(d *scheduleDef) { d.how = append(d.how, name) }
 func (name ofTenant) applyStep(s *stepSettings)    { s.run = append(s.run, name) }
 
-// like returns settings that others share, and a key beside them, if the options say nothing but whose runs they are and what about. So a call
-// for each customer's order copies no settings.
+// like is the fast path for options that set only a key or tenant. It returns
+// shared settings and the key, avoiding a copy per call.
 func (s *settings) like(opts []RunOption) (of *settings, key string, shared bool) {
 	of = s
 	for _, o := range opts {
 		switch o := o.(type) {
 		case aboutKey:
 			if reconcile.Name("key", string(o)) != nil {
-				return nil, "", false // with says what is wrong
+				return nil, "", false // the slow path reports the error
 			}
 			key = string(o)
 		case ofTenant:
@@ -120,7 +119,7 @@ func (s *settings) like(opts []RunOption) (of *settings, key string, shared bool
 	return of, key, s.raw != nil
 }
 
-// tenants are settings of a task that were asked for lately and differ from the task's by the tenant alone.
+// tenants caches a task's settings for recently used tenants.
 type tenants struct {
 	seed maphash.Seed
 	sets [64]atomic.Pointer[settings]
@@ -146,19 +145,20 @@ func (s *settings) with(opts []RunOption) *settings {
 	n.tenants = nil
 	n.meta = slices.Clone(s.meta)
 	n.apply(opts)
-	if n.unique == "" && n.spec.UniqueFor != s.spec.UniqueFor { // as a task's default it is for the calls that have a key
+	if n.unique == "" && n.spec.UniqueFor != s.spec.UniqueFor { // a task default applies only to calls with a key
 		n.check(fmt.Errorf("UniqueFor holds the key of Unique, which is missing: %w", ErrInvalid))
 	}
 	n.encode()
 	return &n
 }
 
-// In delays the run by d; if d is not positive, it is due at once. A change of the machine's time of day does not matter.
+// In delays the run by d, regardless of wall-clock adjustments. If d is not
+// positive, the run is due immediately.
 func In(d time.Duration) RunOption {
 	return runOption(func(s *settings) { s.delay, s.at = max(d, 0), time.Time{} })
 }
 
-// At makes the run due at a time of day. A time that has passed is due at once.
+// At makes the run due at wall-clock time t, or immediately if t has passed.
 func At(t time.Time) RunOption {
 	return runOption(func(s *settings) {
 		if err := reconcile.Time(t); err != nil {
@@ -166,13 +166,13 @@ func At(t time.Time) RunOption {
 			return
 		}
 		if epoch := time.Unix(0, 1); t.Before(epoch) {
-			t = epoch // so that the time until then fits into 64 bits
+			t = epoch // keep time differences within int64
 		}
 		s.at, s.delay = t, 0
 	})
 }
 
-// InQueue names the queue in which the run waits. Default: [DefaultQueue].
+// InQueue sets the run's queue. The default is [DefaultQueue].
 func InQueue(name string) RunOption {
 	return runOption(func(s *settings) {
 		s.check(reconcile.Own("queue name", name))
@@ -180,13 +180,13 @@ func InQueue(name string) RunOption {
 	})
 }
 
-// Key says what the run is about: a customer, a repository, an account. [Queue].KeyLimit and [Queue].KeyRate bound the runs of each
-// key. A key belongs to its queue and its tenant, so the same text elsewhere is another key.
+// Key sets the run's concurrency key, such as a customer or account ID, for
+// [Queue].KeyLimit and [Queue].KeyRate. Keys are scoped to a queue and tenant.
 func Key(key string) RunOption {
 	return aboutKey(key)
 }
 
-// PriorityClass is the class of a run; a higher one is served first.
+// PriorityClass is a run's priority. Higher classes start first.
 type PriorityClass uint8
 
 // The priority classes. The default is Normal.
@@ -197,7 +197,7 @@ const (
 	Critical
 )
 
-// String returns the class's word, such as "high".
+// String returns the class's name, such as "high".
 func (p PriorityClass) String() string { return store.Priority(p).String() }
 
 // MarshalText implements [encoding.TextMarshaler].
@@ -208,8 +208,8 @@ func (p *PriorityClass) UnmarshalText(text []byte) error {
 	return parseWord(p, Critical, "priority class", text)
 }
 
-// Priority sets the run's class. A run that waits rises step by step, so that a stream of more urgent runs
-// cannot hold it up for ever.
+// Priority sets the run's priority. To prevent starvation, it rises as the run
+// waits; see [StartWithin].
 func Priority(class PriorityClass) RunOption {
 	return runOption(func(s *settings) {
 		if class > Critical {
@@ -219,8 +219,9 @@ func Priority(class PriorityClass) RunOption {
 	})
 }
 
-// StartWithin says how fast the run becomes urgent: waiting raises its class evenly, to [Critical] after d. Default: 30 seconds for each
-// class. Of the runs of one tenant, those of a higher class start first.
+// StartWithin controls priority aging: a waiting run's priority rises evenly and
+// reaches [Critical] after d. The default is 30 seconds per class. Priorities order
+// runs within a tenant.
 //
 // d is rounded up to 1, 2 or 5 times a power of ten.
 func StartWithin(d time.Duration) RunOption {
@@ -232,19 +233,20 @@ func StartWithin(d time.Duration) RunOption {
 	})
 }
 
-// ForTenant says whose run it is. Tenants share the workers evenly, see [Tenant]. A step has the tenant of its run.
+// ForTenant assigns the run and its steps to a tenant; see [Tenant].
 func ForTenant(name string) RunOption {
 	return ofTenant(name)
 }
 
-// NoTimeout as the argument of [Timeout] lets a schedule's run take as long as it likes.
+// NoTimeout, passed to [Timeout], disables a scheduled run's default timeout.
 const NoTimeout time.Duration = store.NoTimeout
 
-// Timeout ends an attempt's context after d with cause [ErrTimeout].
+// Timeout cancels each attempt's context after d, with cause [ErrTimeout].
 //
-// Default: a run of a schedule may take until the third tick after its start, and at least an hour. So a
-// handler that hangs does not stop its schedule for ever. If the schedule has a Go trigger, the limit is a day;
-// if it has fewer than three ticks to come, there is none. Other runs have no limit.
+// Enqueued runs have no default timeout. So that a hung handler cannot block its
+// schedule, a scheduled run times out at the third tick after it starts, but not
+// before an hour. The default is one day for [Custom] triggers, and none if fewer
+// than three ticks remain.
 func Timeout(d time.Duration) RunOption {
 	return runOption(func(s *settings) {
 		s.check(reconcile.Timeout(d))
@@ -252,19 +254,22 @@ func Timeout(d time.Duration) RunOption {
 	})
 }
 
-// Exclusive makes sure that an attempt has stopped before the next one of the run begins, also if its worker cannot reach the
-// scheduler. Such a worker ends the handler's context with [ErrLeaseLost] seven seconds after the last contact, and the handler has
-// three more seconds to return. A worker of package worker/remote with more patience has more time for both.
+// Exclusive prevents a run's attempts from overlapping during a network partition.
+// A disconnected worker cancels the handler's context with [ErrLeaseLost] after 7
+// seconds, leaving it 3 seconds to return. Both periods are longer on a remote
+// worker with a longer lease timeout.
 //
-// Default: the attempt goes on, and its result counts if there is contact again before the run is given to another worker. An outage
-// of all nodes looks the same to a worker, and would end all that runs.
+// By default the attempt continues, and its result is accepted if the worker
+// reconnects before the run is reassigned. A worker cannot distinguish a partition
+// from a cluster outage, so an outage also stops exclusive runs.
 func Exclusive() RunOption {
 	return runOption(func(s *settings) { s.spec.Exclusive = true })
 }
 
-// TotalTimeout ends the run d after it was due, with all its attempts and its steps: it fails with [ErrTimeout], whatever
-// its [Backoff] says, and what was done is undone. For a step d counts from when it has all that it needs. Steps with [Undo]
-// and [Finally] take the time that they need. Default: no limit.
+// TotalTimeout limits the whole run, including retries and steps, to d from when it
+// is due or, for a step, from when its dependencies succeed. The run then fails
+// with [ErrTimeout] regardless of its [Backoff]. [Undo] and [Finally] steps still
+// run and are not subject to d. The default is no limit.
 func TotalTimeout(d time.Duration) RunOption {
 	return runOption(func(s *settings) {
 		if d <= 0 {
@@ -274,12 +279,12 @@ func TotalTimeout(d time.Duration) RunOption {
 	})
 }
 
-// ExpireAfter ends the run as [Expired] if it has not started d after it was asked for. Default: it never
-// expires.
+// ExpireAfter marks the run [Expired] if it has not started within d of being
+// enqueued. By default, runs do not expire.
 //
-// The run of a schedule's tick expires d after the tick's nominal time. A tick that is later than that, for
-// example after an outage, makes no run and is missed. For a run that is started by hand, backfilled or
-// retried, d counts from when its turn has come.
+// For a tick, d counts from the nominal time, and an older tick is recorded as
+// missed. For a schedule's manual, backfilled and retried runs, it counts from when
+// the overlap policy releases the run.
 func ExpireAfter(d time.Duration) RunOption {
 	return runOption(func(s *settings) {
 		s.check(reconcile.Expiry(d))
@@ -287,26 +292,28 @@ func ExpireAfter(d time.Duration) RunOption {
 	})
 }
 
-// Unlimited as Backoff.Attempts retries for ever.
+// Unlimited, used as Backoff.Attempts, retries indefinitely.
 const Unlimited = store.Unlimited
 
-// NoJitter as Backoff.Jitter makes every delay exactly the computed one.
+// NoJitter, used as Backoff.Jitter, disables jitter.
 const NoJitter = 1e-300
 
-// Backoff says how handler errors are retried: retry n waits Initial × Factorⁿ⁻¹,
-// at most Max, less a random share of up to Jitter. A zero field has its default.
+// Backoff configures retries. Retry n waits min(Initial × Factorⁿ⁻¹, Max),
+// reduced by a random fraction of up to Jitter. Zero fields use their defaults.
 //
-// A process that dies in the middle of a run counts too: after Attempts such deaths, or three, the run fails. So a run
-// with one attempt, such as a payment, never begins twice, unless its process was stopping. If its process dies, it has
-// failed, and somebody has to find out how far it came before [Scheduler.RetryNow].
+// Worker crashes are counted separately: a run fails after min(Attempts, 3) of
+// them. A single-attempt run therefore never starts twice, unless a graceful
+// shutdown interrupted it. After a crash, check its side effects before calling
+// [Scheduler.RetryNow].
 //
-// Runs that a killed process had not begun yet do not fail. If a whole machine is lost, a few of them may.
+// Runs that a killed process had leased but not started do not fail, although a few
+// may if the whole machine is lost.
 type Backoff struct {
 	Initial  time.Duration // default 1 s
 	Max      time.Duration // default 1 h
 	Factor   float64       // default 2; at least 1
-	Jitter   float64       // default 1, which is full jitter; [NoJitter] is none
-	Attempts uint32        // default 25, the first one included; [Unlimited] is no bound
+	Jitter   float64       // default 1 (full jitter); see [NoJitter]
+	Attempts uint32        // including the first; default 25; see [Unlimited]
 }
 
 // Retry sets how handler errors are retried.
@@ -318,8 +325,9 @@ func Retry(b Backoff) RunOption {
 	})
 }
 
-// Unique allows one live run of the task with this key. Another call is refused with a [*UniqueError], which names
-// that run. The key has at most 255 bytes. It is free again when the run has ended, or later with [UniqueFor].
+// Unique allows only one unfinished run of the task with this key, which is at most
+// 255 bytes. A duplicate returns a [*UniqueError]. The key is released when the run
+// finishes, or later with [UniqueFor].
 func Unique(key string) RunOption {
 	return runOption(func(s *settings) {
 		s.check(reconcile.Name("unique key", key))
@@ -327,8 +335,8 @@ func Unique(key string) RunOption {
 	})
 }
 
-// UniqueFor holds the run's key of [Unique] for at least d from when it was asked for, even if the run ends sooner. A call with UniqueFor
-// and without a key is refused.
+// UniqueFor holds the [Unique] key for at least d after enqueueing, even if the run
+// finishes sooner. Passing it to a call without a key is an error.
 func UniqueFor(d time.Duration) RunOption {
 	return runOption(func(s *settings) {
 		if d <= 0 {
@@ -338,7 +346,8 @@ func UniqueFor(d time.Duration) RunOption {
 	})
 }
 
-// Meta attaches a key with a value to the run, to be found again on it. The steps of the run have it too, unless they have another value for the key.
+// Meta attaches a searchable key-value pair to the run. Steps inherit it unless
+// they set the same key.
 func Meta(key, value string) RunOption {
 	return runOption(func(s *settings) {
 		s.check(reconcile.Name("meta key", key))
@@ -351,11 +360,10 @@ func Meta(key, value string) RunOption {
 	})
 }
 
-// WithID gives the run an ID that the caller has made by [NewRunID]. A second call with the same ID is refused
-// with [ErrConflict], on every node, also if the first run has ended. So a call can be repeated safely, also after
-// [ErrOutcomeUnknown].
-//
-// This holds as long as the history has the first run. Once retention has deleted it, the ID may be used again.
+// WithID sets the run's ID, which should come from [NewRunID]. Reusing an ID
+// returns [ErrConflict] on any node, even after the run has finished, so enqueueing
+// is idempotent and safe to retry after [ErrOutcomeUnknown]. The guarantee lasts
+// until retention deletes the run.
 func WithID(id RunID) RunOption {
 	return runOption(func(s *settings) {
 		if s.id = store.RunID(id); !s.id.Valid() {

@@ -17,26 +17,26 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// A Scheduler is a node: it keeps the state, decides what is due and executes
-// runs. [New] makes one, [Scheduler.Run] or [Scheduler.Start] starts it.
-// It is safe for concurrent use.
+// A Scheduler stores, dispatches and executes runs, alone or as a cluster node.
+// Create one with [New] and start it with [Scheduler.Run] or [Scheduler.Start]. It
+// is safe for concurrent use.
 type Scheduler struct {
-	inside any // *inside, see there
+	inside any // *inside
 }
 
-// inside is what a scheduler is made of. It is hidden even from the compiler: else each package that imports this one would
-// compile its own copy of all generic code that these types reach, a second of work for a program of one line.
+// inside holds a Scheduler's components. It is stored as an any because otherwise
+// every importing package would instantiate the generic code reachable from these
+// types, adding about a second to its build.
 type inside struct {
 	cfg    *config
-	node   *node.Node        // does the work
-	keeper *reconcile.Keeper // of the schedules, on the node
+	node   *node.Node
+	keeper *reconcile.Keeper // reconciles declared schedules
 }
 
-// in is a function, and no method, for the same reason.
+// in returns s's components. A method would expose their types to importers.
 func in(s *Scheduler) *inside { return s.inside.(*inside) }
 
-// New makes a scheduler from its options and starts nothing. Its error lists all
-// faults of the options at once.
+// New creates a scheduler without starting it. It reports all invalid options in one error.
 func New(opts ...Option) (*Scheduler, error) {
 	cfg, err := newConfig(opts)
 	if err != nil {
@@ -50,13 +50,12 @@ func New(opts ...Option) (*Scheduler, error) {
 	return s, nil
 }
 
-// Run starts the scheduler, waits until ctx ends or another call has shut it down,
-// and shuts down within [WithDrainTimeout]. It returns what Shutdown returns, or
-// the error of [Scheduler.Start].
+// Run starts the scheduler, blocks until ctx is done or Shutdown is called, and
+// then drains handlers for up to [WithDrainTimeout]. It returns any error from
+// [Scheduler.Start] or [Scheduler.Shutdown].
 //
-// A node that was removed from its cluster, or that cannot carry out an entry of the log, stops
-// for good by itself. Run then shuts down too and returns [ErrParked] with the reason, so that
-// a supervisor of the process notices.
+// If the node is removed from its cluster or cannot apply a log entry, Run shuts
+// down and returns [ErrParked], so that a process supervisor notices.
 func (s *Scheduler) Run(ctx context.Context) error {
 	if err := s.Start(ctx); err != nil {
 		return err
@@ -71,28 +70,31 @@ func (s *Scheduler) Run(ctx context.Context) error {
 	return errors.Join(parked, s.Shutdown(ctx))
 }
 
-// Start opens the data folder, and returns once the node accepts calls and all schedules and queues
-// of the options are in force. Only schedules whose Go triggers cannot be asked ([Custom]), or whose tenants have as many
-// as they may, follow later. ctx limits the start, not the life of the scheduler. A scheduler can be started once.
+// Start opens the data directory and returns once the node accepts calls and the
+// declared schedules and queues are active. Schedules blocked by an unavailable
+// [Custom] trigger or a tenant quota are applied later. ctx limits only startup. A
+// scheduler can be started once.
 //
-// If another process has the folder, Start waits for up to 5 s: a process that was killed may still
-// be writing.
+// If the directory is locked, Start waits up to 5 seconds, since a killed process
+// may still be exiting.
 //
-// Errors: [ErrInUse], [ErrNewer], [ErrCorrupt]; [ErrClosed] if the scheduler was started or
-// shut down before; errors of the operating system about the folder; the error of ctx.
+// Errors: [ErrInUse], [ErrNewer], [ErrCorrupt]; [ErrClosed] if already started or
+// shut down; file system errors; the context's error.
 func (s *Scheduler) Start(ctx context.Context) (err error) {
 	defer during(&err, "start")
 	return in(s).node.Start(ctx)
 }
 
-// WithBackground has f called beside the scheduler, on a goroutine of its own: from the end of [Scheduler.Start] until the shutdown,
-// which waits for it. It is for what an application does as long as it has a scheduler, such as the relay of package outbox. The
-// option may be given several times. Default: none.
+// WithBackground runs f on its own goroutine once [Scheduler.Start] completes, for
+// startup work or a service such as the outbox relay. The option may be repeated,
+// and f may return at any time.
 //
-// The context of f ends with [ErrShutdown] when the handlers are done; f may still make its last calls then. It may also return before. If it
-// returns an error, or panics, [Scheduler.Run] shuts the scheduler down, and returns the error as Shutdown does. After Start alone the scheduler goes
-// on, and [Health] names the error. A function that does not return is given up when the time for the shutdown is over, but has a second at least.
-// f must not wait for Shutdown itself.
+// At shutdown, after handlers finish, ctx is canceled with [ErrShutdown] and f can
+// make its final calls. Shutdown waits for f until its deadline, and at least one
+// second, so f must not wait for Shutdown.
+//
+// If f fails or panics, [Scheduler.Run] shuts down and returns the error. A
+// scheduler started with Start keeps running and reports it in [Health].
 func WithBackground(f func(ctx context.Context, s *Scheduler) error) Option {
 	return option(func(c *config) {
 		if f == nil {
@@ -106,55 +108,51 @@ func WithBackground(f func(ctx context.Context, s *Scheduler) error) Option {
 // Ready returns a channel that is closed once Start has succeeded.
 func (s *Scheduler) Ready() <-chan struct{} { return in(s).node.Ready() }
 
-// Shutdown stops the scheduler; the package's documentation has the order. Handlers may finish
-// until ctx ends. Then their contexts end with [ErrShutdown], and they get two more seconds to
-// return. Shutdown returns nil only if every result was written. A scheduler that is shut down
-// before Start cannot be started any more.
+// Shutdown stops the scheduler gracefully, as described in the package
+// documentation. It waits for handlers until ctx is done, then cancels them with
+// [ErrShutdown] and waits 2 more seconds. It returns nil only if every result was
+// persisted. A scheduler cannot be started after Shutdown.
 //
-// All calls share one shutdown: each waits for it and returns its result, and the
-// ctx that ends first counts for all.
+// Concurrent calls share one shutdown and its result, and the earliest deadline applies.
 //
-// A node of several that finds no leader for ten seconds, once no handler runs, gives up the
-// results that nobody has taken. Their runs are executed again.
+// A clustered node that finds no leader for 10 seconds after its handlers return
+// discards their uncommitted results, and those runs execute again.
 //
-// A shutdown waits for the handlers, so a handler must not wait for the shutdown. When a handler
-// calls Shutdown, it returns as soon as ctx ends, and the shutdown goes on without it. If ctx has no
-// deadline, it does nothing and returns [ErrInHandler]. To stop the scheduler without waiting, a
-// handler calls Shutdown in a goroutine, with [context.WithoutCancel].
+// Called from a handler, Shutdown returns when ctx is done while the shutdown
+// continues; if ctx has no deadline, it does nothing and returns [ErrInHandler]. A
+// handler can instead call it in a new goroutine with [context.WithoutCancel].
 func (s *Scheduler) Shutdown(ctx context.Context) (err error) {
 	defer during(&err, "shutdown")
 	return in(s).node.Shutdown(ctx)
 }
 
-// Backup writes a consistent copy of all data to w, while the scheduler works. The copy has
-// everything that this node has acknowledged before the call or, if ctx is [Linearizable], any
-// node. [Restore] fills a folder from it. After an error, what w has got is no backup.
-// [WithBackups] writes backups into files by itself.
+// Backup writes a consistent online backup to w, for use with [Restore]. It
+// includes every write acknowledged by this node or, if ctx is [Linearizable], by
+// any node. On error, discard the output. See [WithBackups] for periodic backups.
 //
-// The copy is first made in the data folder, which needs free space for it. Backup refuses if the copy
-// would take more than three quarters of the free space.
+// The backup is staged in the data directory, and fails if it would take more than
+// three quarters of the free space.
 //
-// Errors: [ErrClosed], also while the scheduler shuts down; the errors of ctx, of w and of the disk.
+// Errors: [ErrClosed], including during shutdown; errors from ctx, w or the disk.
 func (s *Scheduler) Backup(ctx context.Context, w io.Writer) (err error) {
 	defer during(&err, "backup")
 	return in(s).node.Backup(ctx, w)
 }
 
-// Restore fills a folder from what [Scheduler.Backup] wrote. [WithDataDir] opens it. The folder must be
-// empty or not exist. After an error or a crash the folder cannot be opened: restore again.
+// Restore creates a data directory from the output of [Scheduler.Backup]. dir must
+// be empty or absent. If Restore fails or is interrupted, the directory cannot be
+// opened; run it again.
 //
-// The restored node is a new cluster of one node, also if the backup was made of several. Stop all old
-// nodes first; they cannot join the new cluster with their old folders, but with empty ones. nodeID names
-// the node. If it is "", the node keeps its old name, or gets a new one if the backup was made of several
-// nodes.
+// The result is a new single-node cluster. Stop all old nodes first; they can join
+// it only with empty data directories. If nodeID is empty, a single node's backup
+// keeps its ID and a cluster's backup gets a new one.
 //
-// What happened after the backup is forgotten, so runs that ended since may run again. Fences after the
-// restore are higher than all fences before it. They are counted from the time of day, so the clock of
-// this machine must be right.
+// Changes made after the backup are lost, so runs that finished since may execute
+// again. New fencing tokens exceed all earlier ones, provided that this machine's
+// clock is correct.
 //
-// Errors: [ErrInvalid] for a name that no node can have; [ErrConflict] if the folder has
-// something; [ErrInUse] while another restore fills it; [ErrCorrupt] if the backup is damaged or
-// cut short; [ErrNewer].
+// Errors: [ErrInvalid] for an invalid nodeID; [ErrConflict] if dir is not empty;
+// [ErrInUse] during another restore; [ErrCorrupt]; [ErrNewer].
 func Restore(dir string, r io.Reader, nodeID string) (err error) {
 	defer during(&err, "restore %s", dir)
 	if nodeID != "" {
@@ -165,17 +163,17 @@ func Restore(dir string, r io.Reader, nodeID string) (err error) {
 	return node.Restore(dir, r, nodeID)
 }
 
-// RestoreAt fills a folder, as [Restore] does, with everything as it was at a time, out of the folder of [WithBackups]. The zero time
-// means the newest moment that is there: at most a second before the disk was lost.
+// RestoreAt is like [Restore], but recovers the state at time t from a
+// [WithBackups] directory by replaying the archived log onto the preceding backup.
+// A zero t selects the latest archived state. [BackupHealth] reports the earliest
+// available time. If backups holds unrelated clusters, pass one cluster's subdirectory.
 //
-// It takes the newest copy before that time and applies the log since then: [BackupHealth] says since when that can be done. All that was
-// said of Restore holds. Calls that were acknowledged after that time are forgotten, though what their runs did has happened: runs that
-// were live then run again. To look at them before anything runs, start the folder with WithConcurrency([NoWorkers]), and cancel what must
-// not run twice.
+// Writes acknowledged after t are lost, and runs unfinished at t execute again. To
+// review them first, start with WithConcurrency([NoWorkers]) and cancel those that
+// must not repeat.
 //
-// If the folder has the archives of several clusters that do not stem from each other, name the folder of one in it.
-//
-// Errors: those of Restore; [ErrNotFound] if the archive does not have the time: the text says which times it has.
+// Errors: those of Restore; [ErrNotFound], listing the available ranges, if t is
+// not archived.
 func RestoreAt(dir, backups string, t time.Time, nodeID string) (err error) {
 	defer during(&err, "restore %s", dir)
 	if nodeID != "" {
@@ -186,23 +184,22 @@ func RestoreAt(dir, backups string, t time.Time, nodeID string) (err error) {
 	return node.RestoreAt(dir, backups, t, nodeID)
 }
 
-// At returns the scheduler as it was at a time. It answers every question, such as [Scheduler.Runs], [Scheduler.Explain],
-// [Scheduler.Schedules] and [Scheduler.Ticks]. Calls that change something return [ErrClosed]. It has no goroutine and needs no Shutdown.
+// At returns a read-only view of the scheduler at time t, built from the
+// [WithBackups] archive. It supports every query, returns [ErrClosed] for writes,
+// and needs no Shutdown. At(ctx, event.Time) shows the state just after an [Event].
+// If the wall clock was set back, the first occurrence of t is used.
 //
-// [WithBackups] keeps what it needs; [Health] says since when every moment can be opened. At(ctx, event.Time) shows what there was right
-// after an [Event]. Where the wall clock was set back, the first time that it showed a time counts.
+// The view lacks handler progress, history since deleted by retention, and the
+// earlier outcome of a run since retried. Custom triggers use the current code.
+// [Scheduler.Events] starts at the archive segment that contains t; for a run's
+// earlier events, open the times in its [Run] record.
 //
-// Some things are not there: progress and notes of handlers, which are in no log; ended runs and ticks that retention has dropped
-// since; the first end of a run that was retried since. Triggers written in Go answer as their code does today.
+// The view is held in memory. Its cost grows with the number of unfinished runs and
+// of entries to replay, and the work is throttled on machines with few CPUs.
 //
-// [Scheduler.Events] begins where the piece of the log does in which the time lies, some minutes before it or more. For what a run did earlier, open the
-// times that its record names: when it was asked for, and when its attempts began and ended.
-//
-// The cost grows with the live runs, and with what has happened since that piece began. Where processors are few it is done slowly, so that the runs
-// beside it start on time: 10,000 live runs take a second or two. All of that is in memory for as long as the result is.
-//
-// Errors: [ErrNotFound] if the time is not in the archive: the text says which times are; [ErrInvalid] for a time to come;
-// [ErrOverloaded] if it would take more than 1 GiB of memory; [ErrCorrupt] for a damaged archive; [ErrClosed]; that of ctx.
+// Errors: [ErrNotFound], listing the available ranges, if t is not archived;
+// [ErrInvalid] if t is in the future; [ErrOverloaded] if the view needs more than 1
+// GiB; [ErrCorrupt]; [ErrClosed]; the context's error.
 func (s *Scheduler) At(ctx context.Context, t time.Time) (then *Scheduler, err error) {
 	defer during(&err, "at %s", t.UTC().Format(time.RFC3339))
 	if err := s.check(); err != nil {
@@ -215,15 +212,15 @@ func (s *Scheduler) At(ctx context.Context, t time.Time) (then *Scheduler, err e
 	return &Scheduler{&inside{cfg: in(s).cfg, node: past, keeper: reconcile.NewKeeper(in(s).cfg.declares(), past)}}, nil
 }
 
-// Export writes what was decided between two times into w, as one file without personal data. schedulertest.Replay makes a test of it, and
-// plays it against another release. The zero time for to means now.
+// Export writes an anonymized recording of the scheduling decisions between from
+// and to, for schedulertest.Replay. A zero to means now. Like [Scheduler.At], it is
+// throttled on machines with few CPUs.
 //
-// The file has the names of tasks, schedules, queues and calendars, and what triggers say. Inputs, results, checkpoints and the texts of calendars are
-// not in it. Tenants, keys, errors, authors and the values of [Meta] become words that stand for them in this file alone.
+// The recording includes triggers and the names of tasks, schedules, queues and
+// calendars. It omits inputs, results, checkpoints and calendar descriptions.
+// Tenants, keys, errors, authors and [Meta] values are replaced with per-file pseudonyms.
 //
-// Like At it works slowly where processors are few: a million runs take some minutes.
-//
-// Errors: as of [Scheduler.At], [ErrInvalid] if to is not after from or the cluster was restored in between, and those of w.
+// Errors: those of At and w; [ErrInvalid] if the range is empty or spans a restore.
 func (s *Scheduler) Export(ctx context.Context, w io.Writer, from, to time.Time) (err error) {
 	defer during(&err, "export")
 	if err := s.check(); err != nil {
@@ -232,7 +229,8 @@ func (s *Scheduler) Export(ctx context.Context, w io.Writer, from, to time.Time)
 	return in(s).node.Record(ctx, w, from, to)
 }
 
-// replay plays what Export has written. It returns the scheduler at the end, which changes no more, and what was decided otherwise.
+// replay replays a recording from Export. It returns a read-only view of the final
+// state and the decisions that differ from the recording.
 func replay(ctx context.Context, recording io.Reader, opts []Option) (then *Scheduler, changed []node.Difference, err error) {
 	defer during(&err, "replay")
 	cfg, err := newConfig(opts)
@@ -249,7 +247,7 @@ func replay(ctx context.Context, recording io.Reader, opts []Option) (then *Sche
 	return then, changed, err
 }
 
-// What packages beside this one need of it, and its users do not, goes through the door.
+// Expose internals to sibling packages without adding them to the public API.
 var _ = bridge.Open(bridge.Root[*Scheduler, Option, Call]{
 	Node:  func(s *Scheduler) *node.Node { return in(s).node },
 	Calls: newEnqueue,
@@ -260,7 +258,7 @@ var _ = bridge.Open(bridge.Root[*Scheduler, Option, Call]{
 		}
 		return NewTask[json.RawMessage, json.RawMessage](name), nil
 	},
-	Codec:  func(o Option) worker.Codec { cfg, _ := newConfig([]Option{o}); return cfg.Codec }, // New says what is wrong
+	Codec:  func(o Option) worker.Codec { cfg, _ := newConfig([]Option{o}); return cfg.Codec }, // New reports the error
 	Worker: workerOf,
 	Test:   withParts,
 	Zone:   func(s *Scheduler) string { return cmp.Or(in(s).cfg.zone, "UTC") },
@@ -290,13 +288,13 @@ var _ = bridge.Open(bridge.Root[*Scheduler, Option, Call]{
 
 // check returns an error unless calls are accepted.
 func (s *Scheduler) check() error {
-	if s == nil { // a variable that is not set yet
+	if s == nil {
 		return errNoClient
 	}
 	return in(s).node.Check()
 }
 
-// reading returns an error unless the state may be read, as new as ctx asks for.
+// reading waits until the state can be read at the consistency that ctx requires.
 func (s *Scheduler) reading(ctx context.Context) error {
 	if s == nil {
 		return errNoClient

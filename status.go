@@ -13,33 +13,33 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Health says how the node is.
+// Health describes a node's status.
 type Health struct {
 	Node        string    `json:"node,omitzero"`
-	Role        string    `json:"role,omitzero"`         // starting, leader, follower, candidate, past ([Scheduler.At]); stopped: it takes no part, for example because its disk hangs or is full
+	Role        string    `json:"role,omitzero"`         // starting, leader, follower, candidate, past ([Scheduler.At]) or stopped (for example, by a disk failure)
 	Leader      string    `json:"leader,omitzero"`       // node ID; "" if none is known
-	LeaderSince time.Time `json:"leader_since,omitzero"` // when this node saw it take over
-	OK          bool      `json:"ok"`                    // calls are accepted and runs are executed; after a fault of the disk, for 5 s already
-	Volatile    bool      `json:"volatile,omitzero"`     // everything is in memory and gone with the process
-	Applied     uint64    `json:"applied,omitzero"`      // log index of the state
-	Level       int       `json:"level,omitzero"`        // format level of the log: the newest that all nodes can read
+	LeaderSince time.Time `json:"leader_since,omitzero"` // when this node observed the current leader's election
+	OK          bool      `json:"ok"`                    // accepting calls and executing runs; false until 5 s after a disk failure clears
+	Volatile    bool      `json:"volatile,omitzero"`     // state is in memory only
+	Applied     uint64    `json:"applied,omitzero"`      // index of the last applied log entry
+	Level       int       `json:"level,omitzero"`        // active format level: the highest that all nodes support
 	Reasons     []string  `json:"reasons,omitempty"`
-	Pressure    string    `json:"pressure,omitzero"` // yellow, red: if this node leads, it refuses some new runs, or most, with an [*OverloadedError]
+	Pressure    string    `json:"pressure,omitzero"` // backpressure: yellow or red when the leader rejects some or most new runs
 
 	Backup BackupHealth `json:"backup,omitzero"`
 }
 
-// BackupHealth is how the backups of [WithBackups] are doing.
+// BackupHealth is the status of [WithBackups].
 type BackupHealth struct {
-	Time  time.Time `json:"time,omitzero"`  // when the newest was begun, also by an earlier process; zero if there is none
-	File  string    `json:"file,omitzero"`  // where it is
-	Error string    `json:"error,omitzero"` // why the last attempt has failed; "" if it has not
-	Since time.Time `json:"since,omitzero"` // from when on every moment can be opened by [Scheduler.At], and restored by [RestoreAt]; zero while that takes another backup. The error of RestoreAt also names the times before a gap or a restore
+	Time  time.Time `json:"time,omitzero"`  // start of the latest backup; zero if none
+	File  string    `json:"file,omitzero"`  // path of the latest backup
+	Error string    `json:"error,omitzero"` // error from the last attempt, if it failed
+	Since time.Time `json:"since,omitzero"` // start of the gap-free range available to [Scheduler.At] and [RestoreAt]; zero until a backup begins one
 }
 
-// Health reports how the node is. Reasons says in words what is wrong. A disk that does not finish a write
-// counts as faulty after five seconds. Health may be called at any time: during [Scheduler.Start] it says
-// what the start waits for.
+// Health returns the node's status, with any problems described in Reasons. A disk
+// write that takes more than 5 seconds counts as a failure. Health can be called at
+// any time; during [Scheduler.Start] it reports what startup is waiting for.
 func (s *Scheduler) Health(context.Context) Health {
 	h := in(s).node.Health()
 	return Health{
@@ -48,20 +48,20 @@ func (s *Scheduler) Health(context.Context) Health {
 	}
 }
 
-// An Explanation says why a run is where it is.
+// An Explanation describes why a run is in its current state.
 type Explanation struct {
 	Run    Run    `json:"run"`
-	Reason string `json:"reason"` // a sentence
+	Reason string `json:"reason"` // human-readable summary
 
-	// Gates are what a waiting run has to pass before it starts, in order. The first closed gate holds the run. A run that
-	// does not wait has none.
+	// Gates lists, in order, the conditions for a pending run to start. The first
+	// closed gate is the one blocking it.
 	Gates []Gate `json:"gates,omitempty"`
 
-	// Ahead is how many runs of its queue come before a run that is due: its place in line. From 1,000 on nobody counts.
+	// Ahead is the number of runs before a due run in its queue, capped at 1,000.
 	Ahead int `json:"ahead,omitzero"`
 
-	// Question is the step of the run that waits for a signal, if one does. Who sends the answer to it by [Signal.Send], and not to the
-	// run, answers this question and no later one.
+	// Question is the step that is waiting for a signal, if any. Pass it to
+	// [Signal.Send] instead of the run ID to target that wait and no later one.
 	Question RunID `json:"question,omitzero"`
 
 	// Gate is the name of the first closed gate, or "" if there is none.
@@ -75,36 +75,39 @@ type Explanation struct {
 	Until time.Time `json:"-"`
 }
 
-// A Gate is what a waiting run has to pass before it starts. These are the names, in order, and what closes the gate:
+// A Gate is a condition that a pending run must meet to start. The gates, in order,
+// and the reasons they close are:
 //
-//	needs                     the run is a step, and another step that it needs has not succeeded
-//	overlap                   the run waits for an earlier run of its schedule
-//	paused, tenant_paused     the run, its queue or its tenant is paused
-//	breaker                   what the queue calls seems to be down, see [Breaker]
-//	tenant_limit              as many runs of the tenant are at work as may be
-//	queue_limit, key_limit    as many runs of the queue, or of the key, are at work as may be
-//	tenant_rate               the tenant has started as many runs as its rate allows
-//	queue_rate, key_rate      the queue, or the key, has started as many runs as its rate allows
-//	clock                     it is not known yet whether the run has expired
-//	handler                   no live worker has a handler for the task
-//	labels, resources         no live worker has the labels, or the resources, that the run wants
+//	needs                     a dependency of the step has not succeeded
+//	overlap                   an earlier run of the schedule is unfinished
+//	paused, tenant_paused     the run, queue or tenant is paused
+//	breaker                   the queue's circuit breaker has tripped
+//	tenant_limit              the tenant is at its concurrency limit
+//	queue_limit, key_limit    the queue or key is at its concurrency limit
+//	tenant_rate               the tenant is rate limited
+//	queue_rate, key_rate      the queue or key is rate limited
+//	clock                     expiry is undecided until the clock is verified
+//	handler                   no live worker handles the task
+//	labels, resources         no live worker meets the run's requirements
 //	due                       the run is not due yet
-//	worker                    the workers that could take the run are busy
+//	worker                    all eligible workers are busy
 type Gate struct {
 	Name   string    `json:"name"`
 	Open   bool      `json:"open"`
-	Reason string    `json:"reason,omitzero"` // why it is closed, a sentence
-	Until  time.Time `json:"until,omitzero"`  // when it opens by itself; zero if time alone does not open it
+	Reason string    `json:"reason,omitzero"` // why the gate is closed
+	Until  time.Time `json:"until,omitzero"`  // when it opens, if that depends only on time
 
-	// Of a limit of runs at a time that is closed.
-	Have int   `json:"have,omitzero"` // how many are at work
-	Most int   `json:"most,omitzero"` // how many may be
-	By   RunID `json:"by,omitzero"`   // the last one that has started, if the limit is that of a key
+	// The remaining fields are set for a closed concurrency gate.
+	Have int   `json:"have,omitzero"` // current concurrency
+	Most int   `json:"most,omitzero"` // the limit
+	By   RunID `json:"by,omitzero"`   // for a key limit, the most recently started run
 }
 
-// Explain says why a run has not started, how far it is, or how it ended. For a waiting
-// run it asks the same gates that decide when the run starts. Errors: [ErrNotFound];
-// [ErrNoLeader] for a waiting run if no leader answers before ctx ends.
+// Explain reports why a run has not started, its progress, or how it finished. For
+// a pending run, it evaluates the same gates as the dispatcher.
+//
+// Errors: [ErrNotFound]; [ErrNoLeader] if the run is pending and no leader responds
+// before ctx is done.
 func (s *Scheduler) Explain(ctx context.Context, id RunID) (e Explanation, err error) {
 	defer during(&err, "explain run %v", id)
 	if err := s.check(); err != nil {
@@ -130,7 +133,7 @@ func (s *Scheduler) Explain(ctx context.Context, id RunID) (e Explanation, err e
 	return e, nil
 }
 
-// An Event is something that happened to a run, a schedule, a queue or a node.
+// An Event records a change to a run, schedule, queue or node.
 type Event struct {
 	Index    uint64    `json:"index"` // of the log entry; several events may share one
 	Time     time.Time `json:"time,omitzero"`
@@ -140,46 +143,45 @@ type Event struct {
 	State    RunState  `json:"state,omitzero"` // of the run, after the event
 	Attempt  int       `json:"attempt,omitzero"`
 	Fence    uint64    `json:"fence,omitzero"`
-	Outcome  string    `json:"outcome,omitzero"` // how an attempt ended, or what became of a tick
+	Outcome  string    `json:"outcome,omitzero"` // outcome of the attempt or tick
 	Schedule string    `json:"schedule,omitzero"`
 	Nominal  time.Time `json:"nominal,omitzero"` // of a tick
 	Queue    string    `json:"queue,omitzero"`
-	Tenant   string    `json:"tenant,omitzero"` // that was configured or paused
+	Tenant   string    `json:"tenant,omitzero"` // the tenant that was configured or paused
 
-	// Of the kinds "changed" and "refused": who did what ([By]), or was refused to. Many things that are done at once are
-	// one event.
+	// The remaining fields are set on audit events ("changed" and "refused"); see
+	// [By]. A bulk operation produces one event.
 	Author string    `json:"author,omitzero"`
 	Note   string    `json:"note,omitzero"`
-	From   string    `json:"from,omitzero"`   // network address, if a console knows it
+	From   string    `json:"from,omitzero"`   // client address, for console requests
 	Action string    `json:"action,omitzero"` // such as "cancel", "pause queue" or "set schedule"
-	Target string    `json:"target,omitzero"` // the ID or name of what was changed, of several the first
+	Target string    `json:"target,omitzero"` // ID or name of the first affected object
 	Detail string    `json:"detail,omitzero"`
-	Count  int       `json:"count,omitzero"` // how many were changed
-	Until  time.Time `json:"until,omitzero"` // when the last of them was
+	Count  int       `json:"count,omitzero"` // number of affected objects
+	Until  time.Time `json:"until,omitzero"` // time of the last change in a bulk operation
 }
 
-// EventFilter chooses events. An empty field does not choose.
+// EventFilter selects events. Zero fields match everything.
 type EventFilter struct {
-	After    uint64   // events of later log entries only
+	After    uint64   // only events with a greater Index
 	Kinds    []string // see [Event]
-	Run      RunID    // also what somebody has changed of it, or was refused; not of its steps
+	Run      RunID    // includes the run's audit events, but not its steps
 	Schedule string
 
-	// Follow begins with what happens from the call of Events on, or after the entry After, and goes on until ctx ends.
-	// The loop still gets what was before that, and then the error of ctx.
+	// Follow streams events, starting from After or else from the call to Events.
+	// When ctx is done, it yields the events that preceded it and then ctx's error.
 	Follow bool
 }
 
-// Events yields what has happened, oldest first. It ends with the newest event, unless it is to follow what happens. The journal has the newest
-// 64 MiB, or 16 MiB without a folder.
-// Events of the kinds "changed" and "refused" alone are the audit log, which reaches back much further: the newest 20,000 rows.
+// Events yields matching events, oldest first. The journal retains the latest 64
+// MiB, or 16 MiB without a data directory. A filter for only the kinds "changed"
+// and "refused" reads the audit log, which retains 20,000 rows.
 //
-// What the journal has dropped of a run is still in the archive of [WithBackups]. It is not searched by itself, since that would mean to replay all
-// that has happened in the run's life. Ask a scheduler of [Scheduler.At] for the events of the run: at the times that [Run] has, such as when it was
-// enqueued, and when an attempt ended.
+// Older events remain in the [WithBackups] archive, which is too costly to search
+// automatically. Query [Scheduler.At] at the times in the [Run] record.
 //
-// Errors: [ErrNotFound] if the journal has dropped events after f.After, so that a reader that was away for too long knows of the gap;
-// [ErrInvalid] for a kind that does not exist; [ErrClosed], also where Follow waits when the scheduler stops; the error of ctx.
+// Errors: [ErrNotFound] if events after f.After have been dropped, so that readers
+// can detect gaps; [ErrInvalid] for an unknown kind; [ErrClosed]; the context's error.
 func (s *Scheduler) Events(ctx context.Context, f EventFilter) iter.Seq2[Event, error] {
 	wrong := cmp.Or(s.check(), f.check())
 	if wrong == nil && f.Follow && f.After == 0 {
@@ -222,7 +224,6 @@ func (s *Scheduler) Events(ctx context.Context, f EventFilter) iter.Seq2[Event, 
 	}
 }
 
-// check reports a kind that no event has.
 func (f *EventFilter) check() error {
 	for _, kind := range f.Kinds {
 		if kind != refused && !slices.Contains(store.EventKinds(), kind) {
@@ -232,10 +233,10 @@ func (f *EventFilter) check() error {
 	return nil
 }
 
-// refused is the kind of an event that somebody was refused something. It is a row of the audit log, as "changed" is.
+// refused is the kind of audit event that records a denied request.
 const refused = "refused"
 
-// audits reports whether the audit log has all that the filter asks for.
+// audits reports whether f selects only audit events.
 func (f *EventFilter) audits() bool {
 	other := func(kind string) bool { return kind != refused && kind != store.EventChanged.String() }
 	return len(f.Kinds) > 0 && !slices.ContainsFunc(f.Kinds, other)
@@ -273,49 +274,49 @@ func viewEvent(e *store.EventRecord) Event {
 	return v
 }
 
-// Stats counts what there is.
+// Stats summarizes the scheduler's current state.
 type Stats struct {
-	Live      int           `json:"live"` // runs that have not ended
+	Live      int           `json:"live"` // unfinished runs
 	Schedules int           `json:"schedules"`
-	Queues    []QueueStats  `json:"queues,omitempty"`   // by name
-	Tenants   []TenantStats `json:"tenants,omitempty"`  // by name: those that are configured or have live runs
-	History   int64         `json:"history"`            // ended runs kept
-	Unflushed int           `json:"unflushed,omitzero"` // rows that are in the log and not yet in the folder's database
+	Queues    []QueueStats  `json:"queues,omitempty"`   // sorted by name
+	Tenants   []TenantStats `json:"tenants,omitempty"`  // configured or active tenants, sorted by name
+	History   int64         `json:"history"`            // retained finished runs
+	Unflushed int           `json:"unflushed,omitzero"` // rows committed to the log but not yet flushed to the database
 }
 
-// QueueStats is a queue's configuration and what is in it.
+// QueueStats holds a queue's configuration and run counts.
 type QueueStats struct {
 	Name    string `json:"name"`
-	Limit   int    `json:"limit,omitzero"` // runs executed at a time; 0 is no limit
+	Limit   int    `json:"limit,omitzero"` // maximum concurrency; 0 means no limit
 	Paused  bool   `json:"paused,omitzero"`
 	Waiting int    `json:"waiting"`
 	Leased  int    `json:"leased"`
 
-	// The other bounds, as in [Queue].
+	// See [Queue] for the remaining limits.
 	KeyLimit   int  `json:"key_limit,omitzero"`
 	Rate       Rate `json:"rate,omitzero"`
 	KeyRate    Rate `json:"key_rate,omitzero"`
 	MaxWaiting int  `json:"max_waiting,omitzero"`
 
 	Breaker Breaker `json:"breaker,omitzero"`
-	Closed  bool    `json:"closed,omitzero"` // by its breaker: what it calls seems to be down
+	Closed  bool    `json:"closed,omitzero"` // the circuit breaker has tripped
 
-	Routing Routing `json:"routing,omitzero"` // "": the least loaded worker
+	Routing Routing `json:"routing,omitzero"` // empty means LeastLoaded
 }
 
-// Queue returns what is set of the queue. [Scheduler.SetQueue] sets all of it, so that is what to change a part of.
+// Queue returns the configuration, to modify and pass to [Scheduler.SetQueue].
 func (q *QueueStats) Queue() Queue {
 	return Queue{
 		Limit: q.Limit, KeyLimit: q.KeyLimit, Rate: q.Rate, KeyRate: q.KeyRate, MaxWaiting: q.MaxWaiting, Breaker: q.Breaker, Routing: q.Routing,
 	}
 }
 
-// TenantStats is what holds for a tenant, also by Like and [AnyTenant], and what there is of it.
+// TenantStats holds a tenant's run counts and effective limits, including inherited ones.
 type TenantStats struct {
 	Name    string `json:"name"`
 	Like    string `json:"like,omitzero"`
 	Weight  int    `json:"weight"`
-	Limit   int    `json:"limit,omitzero"` // runs executed at a time; 0 is no limit
+	Limit   int    `json:"limit,omitzero"` // maximum concurrency; 0 means no limit
 	Rate    Rate   `json:"rate,omitzero"`
 	Paused  bool   `json:"paused,omitzero"`
 	Waiting int    `json:"waiting"`
@@ -327,7 +328,7 @@ type TenantStats struct {
 	Calls        Rate `json:"calls,omitzero"`
 }
 
-// tenantStats returns what there is of each tenant. An application without tenants has none.
+// tenantStats lists tenants, omitting the default tenant unless it is configured.
 func (s *Scheduler) tenantStats() (list []TenantStats) {
 	for t := range node.Walk(in(s).node, (*store.State).AllTenants) {
 		name, _ := t.OfTenant()
@@ -346,7 +347,7 @@ func (s *Scheduler) tenantStats() (list []TenantStats) {
 	return list
 }
 
-// Stats returns counts as of now.
+// Stats returns current run, schedule, queue and tenant counts.
 func (s *Scheduler) Stats(ctx context.Context) (Stats, error) {
 	if err := s.reading(ctx); err != nil {
 		return Stats{}, failure(err, "stats")
@@ -373,20 +374,20 @@ func (s *Scheduler) Stats(ctx context.Context) (Stats, error) {
 	return stats, nil
 }
 
-// Demand is what the runs of a queue want of the workers, for whoever decides how many there are.
+// Demand describes a queue's need for workers, for autoscaling.
 type Demand struct {
 	Queue   string        `json:"queue"`
-	Running int           `json:"running"`         // runs that workers have, also those whose handlers wait and take no slot meanwhile
-	Ready   int           `json:"ready"`           // due runs that more workers would start; under a rate, those that may start within a minute
-	Held    int           `json:"held"`            // the other due runs: they wait for a limit, a rate or a pause, and more workers would not help
-	Oldest  time.Duration `json:"oldest,omitzero"` // how long the first due run has waited
+	Running int           `json:"running"`         // leased runs, including waiting handlers that hold no slot
+	Ready   int           `json:"ready"`           // due runs that more workers could start; if rate limited, within a minute
+	Held    int           `json:"held"`            // due runs blocked by a limit or pause, which more workers would not start
+	Oldest  time.Duration `json:"oldest,omitzero"` // wait time of the oldest due run
 
-	// Work is how long the due runs will take one after the other, if they take as long as others of their tasks lately. Those that a
-	// rate, a pause or their key holds back are left out.
+	// Work estimates the total execution time of due runs from recent durations. It
+	// excludes runs blocked by a rate limit, key limit or pause.
 	Work time.Duration `json:"work,omitzero"`
 }
 
-// MarshalJSON implements [json.Marshaler]. Durations are texts such as "1m30s".
+// MarshalJSON implements [json.Marshaler]. Durations are strings like "1m30s".
 func (d Demand) MarshalJSON() ([]byte, error) {
 	type plain Demand
 	return json.Marshal(struct {
@@ -396,8 +397,8 @@ func (d Demand) MarshalJSON() ([]byte, error) {
 	}{plain(d), duration(d.Oldest), duration(d.Work)})
 }
 
-// Slots returns how many runs at a time it takes to have started all that is ready within a time. What runs now is counted, so an
-// autoscaler that asks again does not order twice.
+// Slots returns the total concurrency, including current runs, needed to start all
+// ready runs within the given time.
 func (d Demand) Slots(within time.Duration) int {
 	if within <= 0 || d.Ready == 0 {
 		return d.Running
@@ -405,7 +406,8 @@ func (d Demand) Slots(within time.Duration) int {
 	return d.Running + min(max(int((d.Work+within-1)/within), 1), d.Ready)
 }
 
-// Demand returns what each queue wants, by name. The leader is asked; without one [ErrNoLeader] is returned.
+// Demand queries the leader for each queue's demand, sorted by queue name. It
+// returns [ErrNoLeader] if there is no leader.
 func (s *Scheduler) Demand(ctx context.Context) (list []Demand, err error) {
 	defer during(&err, "demand")
 	if err := s.reading(ctx); err != nil {
@@ -426,19 +428,20 @@ func (s *Scheduler) Demand(ctx context.Context) (list []Demand, err error) {
 	return list, nil
 }
 
-// countedBy is what [Scheduler.Count] counts by.
+// countedBy maps the grouping names of [Scheduler.Count] to store fields.
 var countedBy = map[string]store.Field{
 	"minute": store.ByMinute, "hour": store.ByHour, "task": store.ByTask, "state": store.ByState, "queue": store.ByQueue,
 	"tenant": store.ByTenant, "cause": store.ByCause,
 }
 
-// Count counts the runs that match, together or by what they have in common: "minute" or "hour" of the time in their ID,
-// "task", "state", "queue", "tenant", "cause", or several of these. Each run counts once, live or ended, and groups without
-// a run are left out. Counts are in the order of their time, then the largest first. A limit of the filter does not count.
+// Count counts matching runs, optionally grouped by any of "task", "state",
+// "queue", "tenant", "cause", and the "minute" or "hour" of [RunID.Time]. Empty
+// groups are omitted and f.Limit is ignored. Results are sorted by time, then by
+// descending count.
 //
 //	s.Count(ctx, scheduler.RunFilter{From: time.Now().Add(-time.Hour)}, "task", "state")
 //
-// Errors: [ErrInvalid], [ErrCorrupt], the error of ctx.
+// Errors: [ErrInvalid], [ErrCorrupt], or the context's error.
 func (s *Scheduler) Count(ctx context.Context, f RunFilter, by ...string) (counts []Count, err error) {
 	defer during(&err, "count runs")
 	var set store.Field
@@ -476,29 +479,27 @@ func (s *Scheduler) Count(ctx context.Context, f RunFilter, by ...string) (count
 	return counts, nil
 }
 
-// A Histogram has the times that runs took, from the start of the last attempt to the end, to 1 %.
+// A Histogram holds the durations of runs' last attempts, accurate to 1%.
 type Histogram struct{ took store.Histogram }
 
-// N returns how many runs are in it: those that a worker has started and that have ended.
+// N returns the number of samples, one per run that started and finished.
 func (h Histogram) N() int { return int(h.took.N()) }
 
-// Quantile returns the time that a share of the runs, from 0 to 1, did not exceed: 0.5 for the median. It is 0 if there are
-// no runs.
+// Quantile returns the duration at a quantile from 0 to 1, or 0 if h is empty.
 func (h Histogram) Quantile(share float64) time.Duration {
 	return time.Duration(h.took.Quantile(share))
 }
 
-// IsZero reports whether there are no runs in it.
+// IsZero reports whether h is empty.
 func (h Histogram) IsZero() bool { return len(h.took) == 0 }
 
-// MarshalJSON implements [json.Marshaler]: the number of runs, the median and the times that 10 %, 1 % and none exceeded.
+// MarshalJSON encodes the sample count, p50, p90, p99 and maximum.
 func (h Histogram) MarshalJSON() ([]byte, error) {
 	return fmt.Appendf(nil, `{"n":%d,"p50":%q,"p90":%q,"p99":%q,"max":%q}`,
 		h.N(), h.Quantile(0.5), h.Quantile(0.9), h.Quantile(0.99), h.Quantile(1)), nil
 }
 
-// MarshalJSON implements [json.Marshaler]. The state is the state of a run, and left out where there
-// is none.
+// MarshalJSON implements [json.Marshaler]. State appears only in run events.
 func (e Event) MarshalJSON() ([]byte, error) {
 	type plain Event
 	v := struct {

@@ -16,9 +16,8 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// A Task is a named kind of work with typed input and output. It is a plain
-// value, declared once and shared by those who ask for the work and those who do
-// it. Inputs and results travel as JSON.
+// A Task is a named kind of work with typed input and output, both encoded as JSON.
+// Declare it once and share the value between producers and workers.
 type Task[In, Out any] struct {
 	name string
 	base *settings
@@ -47,8 +46,8 @@ func NewJob[In any](name string, defaults ...RunOption) Task[In, None] {
 // Name returns the task's name.
 func (t Task[In, Out]) Name() string { return t.name }
 
-// With makes a call of the task: the input and the options as data, for schedules and for calls in bulk. If
-// the input has no JSON form, whatever uses the call returns [ErrInvalid].
+// With binds an input and options to the task, for use in a schedule or batch. If
+// the input cannot be encoded as JSON, using the Call returns [ErrInvalid].
 func (t Task[In, Out]) With(in In, opts ...RunOption) Call {
 	if t.base == nil {
 		return Call{err: fmt.Errorf("zero Task, which NewTask has not made: %w", ErrInvalid)}
@@ -67,12 +66,11 @@ func (t Task[In, Out]) With(in In, opts ...RunOption) Call {
 	return c
 }
 
-// Enqueue asks for one run of the task. When it returns without an error, the run is on disk. ctx limits the
-// call, not the run.
+// Enqueue creates a run of the task. If it returns nil, the run is durable. ctx
+// applies to the call, not the run. Errors are as for [Scheduler.Enqueue].
 //
-// If ctx ends in the middle of the call, its outcome may be unknown. The error is then [ErrOutcomeUnknown], and
-// the Future is valid: [Future.Wait] or [Scheduler.Get] tells later. The errors are those of
-// [Scheduler.Enqueue].
+// If ctx is done mid-call, the error may be [ErrOutcomeUnknown]. The Future is then
+// still valid, and [Future.Wait] or [Scheduler.Get] can resolve the outcome.
 func (t Task[In, Out]) Enqueue(ctx context.Context, c Client, in In, opts ...RunOption) (Future[Out], error) {
 	if c == nil {
 		return Future[Out]{}, fmt.Errorf("scheduler: enqueue %q: %w", t.name, errNoClient)
@@ -84,8 +82,8 @@ func (t Task[In, Out]) Enqueue(ctx context.Context, c Client, in In, opts ...Run
 	return Future[Out]{client: c, id: id}, err
 }
 
-// EnqueueMany asks for one run per input, all or none, in one entry of the log.
-// The options hold for each of them. Errors: those of [Scheduler.EnqueueMany].
+// EnqueueMany atomically enqueues one run per input, applying opts to each. See
+// [Scheduler.EnqueueMany] for limits and errors.
 func (t Task[In, Out]) EnqueueMany(ctx context.Context, c Client, ins []In, opts ...RunOption) ([]Future[Out], error) {
 	if c == nil {
 		return nil, fmt.Errorf("scheduler: enqueue %q: %w", t.name, errNoClient)
@@ -112,21 +110,20 @@ func (t Task[In, Out]) EnqueueMany(ctx context.Context, c Client, ins []In, opts
 	return futures, err
 }
 
-// Future returns the future of a run of this task that was asked for earlier.
+// Future returns a handle to an existing run of the task.
 func (t Task[In, Out]) Future(c Client, id RunID) Future[Out] {
 	return Future[Out]{client: c, id: id}
 }
 
-// A Call is a task with its input and options, as data. Make one with
-// [Task.With].
+// A Call is a task bound to an input and options; see [Task.With].
 type Call struct {
 	settings *settings
-	key      string // "": that of the settings
+	key      string // overrides the key in settings if not empty
 	input    []byte
 	err      error
 }
 
-// Task returns the name of the task that is called.
+// Task returns the task's name.
 func (c Call) Task() string {
 	if c.settings == nil {
 		return ""
@@ -134,7 +131,7 @@ func (c Call) Task() string {
 	return c.settings.spec.Task
 }
 
-// with returns the call with further options.
+// with returns a copy of c with opts applied.
 func (c Call) with(opts []RunOption) Call {
 	if c.err != nil || c.settings == nil || len(opts) == 0 {
 		return c
@@ -149,7 +146,7 @@ func (c Call) with(opts []RunOption) Call {
 	return c
 }
 
-// whole returns the settings with the call's own key.
+// whole returns the settings with the call's key merged in.
 func (c Call) whole() *settings {
 	if c.key == "" {
 		return c.settings
@@ -169,8 +166,8 @@ func (c Call) check(maxPayload int) error {
 	return reconcile.Payload(c.input, c.settings.meta, maxPayload)
 }
 
-// checkJSON refuses a type of which JSON keeps nothing: a struct that has fields, all of them unexported, and no form of its
-// own.
+// checkJSON rejects structs that would encode as {} because all their fields are
+// unexported and they have no custom marshaler.
 func checkJSON(what string, t reflect.Type) error {
 	of := t
 	for of.Kind() == reflect.Pointer || of.Kind() == reflect.Slice || of.Kind() == reflect.Array {
@@ -192,49 +189,49 @@ func checkJSON(what string, t reflect.Type) error {
 	return fmt.Errorf("%s of type %v has no exported field, so JSON keeps nothing of it: %w", what, t, ErrInvalid)
 }
 
-// ownForm reports whether a type, or a pointer to it, says itself how it is written.
+// ownForm reports whether t or *t has a custom JSON or text marshaler.
 func ownForm(t reflect.Type) bool {
 	p := reflect.PointerTo(t)
 	return p.Implements(reflect.TypeFor[json.Marshaler]()) || p.Implements(reflect.TypeFor[encoding.TextMarshaler]())
 }
 
-// Client is what asks for runs and asks about them: a [Scheduler], or a client
-// of one.
+// A Client enqueues and queries runs. [*Scheduler] and remote clients implement it.
 type Client interface {
 	Enqueue(ctx context.Context, call Call) (RunID, error)
 	EnqueueMany(ctx context.Context, calls []Call) ([]RunID, error)
-	// Get returns the run as it is now.
+	// Get returns a run's current state.
 	Get(ctx context.Context, id RunID) (Run, error)
-	// Await returns the run once it has ended.
+	// Await blocks until the run finishes and returns it.
 	Await(ctx context.Context, id RunID) (Run, error)
 	Cancel(ctx context.Context, id RunID) error
-	// Signal sends a message to a run, see [Signal.Send].
+	// Signal sends a signal to a run; see [Signal.Send].
 	Signal(ctx context.Context, run RunID, name string, value json.RawMessage) error
-	// Codec returns that of [WithCodec], nil if there is none.
+	// Codec returns the codec set by [WithCodec], or nil.
 	Codec() Codec
 }
 
-// A Future is the handle of a run whose result has type Out. It is a value; the
-// zero Future is of no run.
+// A Future is a handle to a run with result type Out. It can be copied. The zero
+// Future refers to no run.
 type Future[Out any] struct {
 	client Client
 	id     RunID
-	given  *Out  // of [Value]
-	err    error // why there is no run
+	given  *Out  // set by [Value]
+	err    error // why the run could not be created
 }
 
 // ID returns the run's ID.
 func (f Future[Out]) ID() RunID { return f.id }
 
-// there reports whether the future is one of [Value], or why it has no run.
+// there reports whether f came from [Value], and any error from creating its run.
 func (f Future[Out]) there() (bool, error) { return f.given != nil, f.err }
 
-// Wait returns the run's result once it has ended. A run that did not succeed is
-// a [*RunError]. ctx bounds the waiting.
+// Wait blocks until the run finishes or ctx is done, and returns the result. If the
+// run did not succeed, the error is a [*RunError].
 //
-// While a handler waits, another run gets its slot and, if its queue has a limit, its place there. So a handler may wait
-// for runs in its own full queue. Wait returns once the handler has both back, which it gets before runs that have not
-// started. That may take a while after ctx has ended too. To limit it, give the run that is waited for a [Timeout].
+// A waiting handler releases its worker slot and its queue's concurrency permit, so
+// it can wait for a run in its own full queue. Wait reacquires both, ahead of runs
+// that have not started, before returning. This can outlast ctx; to bound it, give
+// the awaited run a [Timeout].
 func (f Future[Out]) Wait(ctx context.Context) (Out, error) {
 	if f.given != nil {
 		return *f.given, nil
@@ -247,7 +244,7 @@ func (f Future[Out]) Wait(ctx context.Context) (Out, error) {
 	return f.resultOf(ctx, run)
 }
 
-// resultOf returns the result of the future's run, which has ended.
+// resultOf decodes the result of the future's finished run.
 func (f Future[Out]) resultOf(ctx context.Context, run Run) (out Out, err error) {
 	if run, err = run.readable(ctx, f.asked(ctx)); err != nil {
 		return out, err
@@ -259,8 +256,8 @@ func (f Future[Out]) resultOf(ctx context.Context, run Run) (out Out, err error)
 	return out, err
 }
 
-// misfit is for the result of a run that does not decode. If it is a step of the handler that waits, another release may be able
-// to read it.
+// misfit handles an undecodable result. If run is a step of the current workflow,
+// it reports a code mismatch, since another release may be able to decode it.
 func misfit(ctx context.Context, run Run, err error) error {
 	x := worker.Current(ctx)
 	if x == nil {
@@ -272,7 +269,7 @@ func misfit(ctx context.Context, run Run, err error) error {
 	return x.Unquoted(err)
 }
 
-// resultOfRun returns what the handler of an ended run has returned.
+// resultOfRun returns a finished run's result or error.
 func resultOfRun[Out any](run Run) (Out, error) {
 	var out Out
 	if run.State != Succeeded {
@@ -287,9 +284,9 @@ func resultOfRun[Out any](run Run) (Out, error) {
 	return out, nil
 }
 
-// asked returns who is asked about the run, nil if nobody can be.
+// asked returns the client through which to query the run, or nil.
 func (f Future[Out]) asked(ctx context.Context) Client {
-	if x := worker.Current(ctx); f.client == nil && x != nil { // it was a part of the handler's input
+	if x := worker.Current(ctx); f.client == nil && x != nil { // f was decoded from the handler's input
 		client, _ := x.Host().(Client)
 		return client
 	}
@@ -322,7 +319,7 @@ func (f Future[Out]) await(ctx context.Context) (Run, error) {
 	return run, err
 }
 
-// awaitKnown returns a run once it has ended. The handler has its ID from the log, which this node may be behind.
+// awaitKnown waits for a run that is known to exist, even if this node lags.
 func awaitKnown(ctx context.Context, client Client, id RunID) (Run, error) {
 	run, err := client.Await(ctx, id)
 	if errors.Is(err, ErrNotFound) {
@@ -331,8 +328,8 @@ func awaitKnown(ctx context.Context, client Client, id RunID) (Run, error) {
 	return run, err
 }
 
-// endedRun returns a run of which this node knows that it has ended, without waiting for anything. So it is with all that a step has
-// needed, of which there may be thousands.
+// endedRun returns a finished run from local state without blocking. It is the fast
+// path for a step's dependencies, which can number in the thousands.
 func endedRun(client Client, id RunID) (run Run, known bool) {
 	s, here := client.(*Scheduler)
 	if !here {
@@ -345,7 +342,7 @@ func endedRun(client Client, id RunID) (run Run, known bool) {
 	return ended(r), true
 }
 
-// Cancel ends the run; see [Scheduler.Cancel].
+// Cancel cancels the run; see [Scheduler.Cancel].
 func (f Future[Out]) Cancel(ctx context.Context) error {
 	if f.client == nil {
 		return fmt.Errorf("scheduler: cancel run %v: %w", f.id, errNoClient)
@@ -353,16 +350,17 @@ func (f Future[Out]) Cancel(ctx context.Context) error {
 	return f.client.Cancel(ctx, f.id)
 }
 
-// futureForm is how a Future stands in the input of a step.
+// futureForm is the JSON encoding of a Future.
 type futureForm struct {
 	Run   *RunID          `json:"$run,omitempty"`
 	Value json.RawMessage `json:"$value,omitempty"`
 }
 
-// futureMark begins a Future in JSON. It is in no text, where each quote has a backslash before it.
+// futureMark starts an encoded Future. It cannot occur inside a JSON string, where
+// quotes are escaped.
 var futureMark = []byte(`{"$run":"`)
 
-// futuresIn returns the runs of the futures in an input.
+// futuresIn returns the run IDs of the futures in an encoded input.
 func futuresIn(input []byte) (ids []store.RunID) {
 	for {
 		at := bytes.Index(input, futureMark)
@@ -376,7 +374,7 @@ func futuresIn(input []byte) (ids []store.RunID) {
 	}
 }
 
-// MarshalJSON implements [json.Marshaler]: a future may be a part of a step's input.
+// MarshalJSON implements [json.Marshaler], so a step's input can hold futures.
 func (f Future[Out]) MarshalJSON() ([]byte, error) {
 	if f.err != nil {
 		return nil, f.err
@@ -388,13 +386,13 @@ func (f Future[Out]) MarshalJSON() ([]byte, error) {
 		}
 		return json.Marshal(futureForm{Value: value})
 	}
-	data := append(make([]byte, 0, len(futureMark)+38), futureMark...) // a join has thousands of them
+	data := append(make([]byte, 0, len(futureMark)+38), futureMark...) // fast path for large joins
 	return append(append(data, f.id.String()...), `"}`...), nil
 }
 
 // UnmarshalJSON implements [json.Unmarshaler].
 func (f *Future[Out]) UnmarshalJSON(data []byte) error {
-	if text, ours := bytes.CutPrefix(data, futureMark); ours && len(text) == 38 { // a join has thousands of them
+	if text, ours := bytes.CutPrefix(data, futureMark); ours && len(text) == 38 { // fast path for large joins
 		if id, err := store.ParseRunID(string(text[:36])); err == nil {
 			*f = Future[Out]{id: RunID(id)}
 			return nil

@@ -16,20 +16,20 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// TickOutcome is what became of a tick.
+// TickOutcome is the recorded outcome of a schedule's tick.
 type TickOutcome uint8
 
-// The outcomes of ticks. The zero value is none.
+// Tick outcomes. The zero value means that none is recorded.
 const (
-	TickRan     TickOutcome = iota + 1 // it made the run named in Tick.Run
-	TickSkipped                        // an earlier run, Tick.Run, had not ended
-	TickMerged                         // the run of another tick does its work: of a later one or, if Tick.Run is set, of that earlier one
-	TickMissed                         // its time has passed, and it makes no run: Tick.Reason says why
-	TickPaused                         // it came in a pause, and the catch-up policy does not run it
-	TickBlocked                        // it could not be decided; Tick.Reason says why
+	TickRan     TickOutcome = iota + 1 // created the run Tick.Run
+	TickSkipped                        // an earlier run, Tick.Run, was unfinished
+	TickMerged                         // covered by a later tick's run or, if set, by the earlier Tick.Run
+	TickMissed                         // too late to run; see Tick.Reason
+	TickPaused                         // fell in a pause and was not caught up
+	TickBlocked                        // could not be processed; see Tick.Reason
 )
 
-// String returns the outcome's word, such as "skipped".
+// String returns the outcome's name, such as "skipped".
 func (o TickOutcome) String() string { return store.TickOutcome(o).String() }
 
 // MarshalText implements [encoding.TextMarshaler].
@@ -40,25 +40,25 @@ func (o *TickOutcome) UnmarshalText(text []byte) error {
 	return parseWord(o, TickBlocked, "outcome of a tick", text)
 }
 
-// A Tick is a nominal time of a schedule and what became of it.
+// A Tick is one firing time of a schedule, with its outcome.
 type Tick struct {
 	Nominal time.Time `json:"nominal,omitzero"` // in the trigger's zone
-	// Until is the end of a span of ticks with the same outcome, if it cannot be split into
-	// its ticks because the trigger has changed since; else zero.
+	// Until is set if this entry covers a span of ticks with the same outcome that
+	// cannot be expanded because the trigger has changed.
 	Until   time.Time     `json:"until,omitzero"`
 	Outcome TickOutcome   `json:"outcome"`
 	Reason  string        `json:"reason,omitzero"`
 	Run     RunID         `json:"run,omitzero"`
 	Version int           `json:"version,omitzero"` // of the schedule
 	Decided time.Time     `json:"decided,omitzero"` // when the outcome was recorded
-	Late    time.Duration `json:"late,omitzero"`    // of a tick that ran: from its nominal time until it was decided
+	Late    time.Duration `json:"late,omitzero"`    // delay from Nominal to Decided, if the tick ran
 
-	// Backfilled means that the run was asked for by [Scheduler.Backfill]. Reason has
-	// what had become of the tick before.
+	// Backfilled reports that [Scheduler.Backfill] created the run. Reason then
+	// gives the tick's previous outcome.
 	Backfilled bool `json:"backfilled,omitzero"`
 }
 
-// tickJSON is a Tick whose duration is a text: the field here hides the one of the Tick.
+// tickJSON encodes a Tick with Late as a duration string.
 type tickJSON struct {
 	*plainTick
 	Late string `json:"late,omitempty"`
@@ -82,7 +82,7 @@ func (t *Tick) UnmarshalJSON(data []byte) error {
 	return err
 }
 
-// viewTick returns a row of the ledger as a Tick, with its times in a zone.
+// viewTick converts a ledger row to a Tick in the given zone.
 func viewTick(row *store.Tick, zone *time.Location) Tick {
 	t := Tick{
 		Nominal: instant(row.From).In(zone), Outcome: TickOutcome(row.Outcome), Reason: row.Reason, Run: RunID(row.Run), Version: int(row.Version),
@@ -94,11 +94,12 @@ func viewTick(row *store.Tick, zone *time.Location) Tick {
 	return t
 }
 
-// Ticks yields the ledger of a schedule: the one outcome of each tick with a nominal time in [from, to), in order. A
-// zero time is no bound. Nominal times of an interval are on the elapsed clock. A schedule that was deleted still has
-// its ledger. Ticks that retention has dropped are missing.
+// Ticks yields, in order, a schedule's ledger: the outcome of each retained tick
+// with a nominal time in [from, to). A zero time means no bound. Interval ticks use
+// the cluster's monotonic clock. The ledger outlives a deleted schedule.
 //
-// Errors: [ErrNotFound]; [ErrTriggerUnavailable] where only a Go trigger knows which ticks a row stands for.
+// Errors: [ErrNotFound]; [ErrTriggerUnavailable] if expanding a span needs an
+// unavailable [Custom] trigger.
 func (s *Scheduler) Ticks(ctx context.Context, id string, from, to time.Time) iter.Seq2[Tick, error] {
 	lo, hi := max(nanos(from), 0), int64(math.MaxInt64)
 	if !to.IsZero() {
@@ -132,10 +133,9 @@ func openBook(ctx context.Context, s *Scheduler, id string) (*ledger.Book, error
 	return in(s).keeper.Book(ctx, id)
 }
 
-// ExplainTick answers why a schedule did, or did not, run at a time. The answer is the
-// Reason, a whole sentence: out of the ledger if the time is a tick that was decided, else by
-// looking at the trigger and at what holds the tick up. A time without an entry in the ledger
-// has no Outcome. Errors: [ErrNotFound].
+// ExplainTick explains, in the result's Reason, why a schedule did or did not run
+// at the given time. If the ledger has no entry for that time, Outcome is zero and
+// the reason is derived from the trigger and current state. Errors: [ErrNotFound].
 func (s *Scheduler) ExplainTick(ctx context.Context, id string, at time.Time) (tick Tick, err error) {
 	defer during(&err, "explain a tick of schedule %q", id)
 	if err := reconcile.Time(at); err != nil {
@@ -158,18 +158,18 @@ func (s *Scheduler) ExplainTick(ctx context.Context, id string, at time.Time) (t
 	return tick, nil
 }
 
-// Backfill runs the ticks in [from, to) that have not run yet, the earliest first, one after another, pace apart at
-// least. The range may begin before the schedule was made. Ticks in the future, and ticks that already wait for their
-// turn, are left out. Ticks that come meanwhile go before those that are backfilled. It returns the number of ticks.
+// Backfill runs the ticks in [from, to) that never ran and returns their number.
+// They run sequentially, oldest first and at least pace apart, yielding to regular
+// ticks. The range may precede the schedule's creation.
 //
-// No tick runs twice: one whose outcome the history has dropped ([WithRetention]) may have run, and is left out.
+// It excludes future and queued ticks, and ticks whose outcome retention has
+// deleted, so no tick runs twice. It includes skipped, merged, missed and paused
+// ticks. A handler that uses [Execution.Since] has already covered those, so
+// backfill its schedule only for times before its creation.
 //
-// Skipped, merged, missed and paused ticks have not run, and so they are backfilled. But a handler that begins at
-// [Execution.Since] has done their work in a later run: backfill its schedule only for the time before it was made.
-//
-// Errors: [ErrNotFound]; [ErrInvalid] for an empty range, for an interval, which has only the ticks that it had, and
-// for more than 100,000 ticks, or so many scattered ones that they make more than 1,024 spans; [ErrTriggerUnavailable];
-// the errors of every call.
+// Errors: [ErrNotFound]; [ErrInvalid] for an empty range, an interval trigger, or
+// more than 100,000 ticks or 1,024 separate spans; [ErrTriggerUnavailable]; the
+// common write errors.
 func (s *Scheduler) Backfill(ctx context.Context, id string, from, to time.Time, pace time.Duration) (n int, err error) {
 	defer during(&err, "backfill schedule %q", id)
 	if pace < 0 {
@@ -180,7 +180,7 @@ func (s *Scheduler) Backfill(ctx context.Context, id string, from, to time.Time,
 	}
 
 	for {
-		if err := s.reading(Linearizable(ctx)); err != nil { // the leader refuses what is asked for of an older state
+		if err := s.reading(Linearizable(ctx)); err != nil { // the leader rejects backfills based on stale state
 			return 0, err
 		}
 		b, n, err := in(s).keeper.Missing(ctx, id, nanos(from), nanos(to))
@@ -193,7 +193,7 @@ func (s *Scheduler) Backfill(ctx context.Context, id string, from, to time.Time,
 			return 0, err
 		}
 		if res.Code == store.CodeConflict && ctx.Err() == nil {
-			continue // the schedule has moved since its ledger was read
+			continue // the schedule changed after its ledger was read
 		}
 		if err := node.ResultError(res); err != nil {
 			return 0, err
@@ -202,10 +202,10 @@ func (s *Scheduler) Backfill(ctx context.Context, id string, from, to time.Time,
 	}
 }
 
-// A Count is how much there is that has something in common: ticks of a minute ([Scheduler.Forecast]), or runs
-// ([Scheduler.Count]). What was not asked for is zero.
+// A Count is one group of runs from [Scheduler.Count] or one minute of ticks from
+// [Scheduler.Forecast]. Fields not used for grouping are zero.
 type Count struct {
-	Time   time.Time `json:"time,omitzero"` // the beginning of its minute or hour
+	Time   time.Time `json:"time,omitzero"` // start of the minute or hour
 	Task   string    `json:"task,omitzero"`
 	State  RunState  `json:"state,omitzero"` // [Scheduled] is the zero state, so JSON leaves it out
 	Queue  string    `json:"queue,omitzero"`
@@ -213,8 +213,8 @@ type Count struct {
 	Cause  string    `json:"cause,omitzero"` // see [Run.Cause]
 
 	N         int       `json:"n"`
-	Schedules int       `json:"schedules,omitzero"` // that have any of the ticks
-	Took      Histogram `json:"took,omitzero"`      // how long the runs took that have ended
+	Schedules int       `json:"schedules,omitzero"` // number of schedules with a tick in the minute
+	Took      Histogram `json:"took,omitzero"`      // durations of the finished runs
 
 	// Minute equals Time in the results of [Scheduler.Forecast].
 	//
@@ -230,15 +230,15 @@ type Count struct {
 // maxForecast bounds the window of a forecast.
 const maxForecast = 35 * 24 * time.Hour
 
-// Forecast returns the ticks of all schedules that are not paused in [from, to), counted by the minute; minutes without
-// a tick are left out. The window is 35 days at most. Ticks count at their nominal times: Forecast does not know of
-// jitter, of how long runs take, nor of the overlap policy. The cost grows with the number of ticks.
+// Forecast counts the ticks of unpaused schedules per minute in [from, to), a
+// window of at most 35 days, omitting empty minutes. It uses nominal times and
+// ignores jitter, run durations and overlap policies. Its cost grows with the
+// number of ticks.
 //
-// With declarations ([WithSchedule], [WithCron], [WithScheduleFile], [WithScheduleSource]) it counts as if they were applied, and applies
-// nothing; see [Scheduler.Lint]. That works before Start too.
+// Like [Scheduler.Lint], it can do a dry run of declarations and works before Start.
 //
-// Errors: [ErrInvalid]; the error of ctx; the faults of declarations. With [ErrTriggerUnavailable] it returns the ticks
-// of all other schedules: those have Go triggers that are not on this node or do not answer.
+// Errors: [ErrInvalid], declaration errors, or the context's error. With
+// [ErrTriggerUnavailable], the result still covers all other schedules.
 func (s *Scheduler) Forecast(ctx context.Context, from, to time.Time, declared ...Option) (loads []Count, err error) {
 	defer during(&err, "forecast")
 	if err := cmp.Or(reconcile.Time(from), reconcile.Time(to)); err != nil {
@@ -264,11 +264,10 @@ func (s *Scheduler) Forecast(ctx context.Context, from, to time.Time, declared .
 	return loads, p.Unanswered()
 }
 
-// WithOnMissed sets a function that is called with each tick of a schedule that does no work: it was skipped, missed or
-// blocked, and t.Reason says why. After an outage one call may stand for a span of ticks with the same outcome: then t.Until
-// is its end. The function does not get ticks that were merged, or that came in a pause. Default: none.
-//
-// The function is called in the same way as the one of [WithOnFailed]. [Scheduler.Ticks] has all ticks.
+// WithOnMissed sets a hook that is called for skipped, missed and blocked ticks,
+// but not merged or paused ones. After an outage, one call may cover a span of
+// ticks ending at t.Until. See [WithOnFailed] for delivery guarantees;
+// [Scheduler.Ticks] is the authoritative record.
 func WithOnMissed(f func(ctx context.Context, schedule string, t Tick)) Option {
 	return option(func(c *config) {
 		if f == nil {

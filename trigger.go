@@ -14,15 +14,16 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A Trigger is a rule that says when, as data. Make one with [Cron], [Every],
-// [After], [AfterAll], [Times] or [Custom]. Faults are reported by whatever uses it.
+// A Trigger defines when a schedule fires. Create one with [Cron], [Every],
+// [After], [AfterAll], [Times] or [Custom]. Validation errors are reported when the
+// trigger is used.
 type Trigger struct {
 	data store.Trigger
-	id   string // the schedule's that has it, "" if none does yet: the hash key if it names none
+	id   string // ID of the owning schedule, if any; the default hash key
 	err  error
 }
 
-// A TriggerOption changes a [Trigger], or the trigger of a schedule.
+// A TriggerOption configures a [Trigger]. It is also a [ScheduleOption].
 type TriggerOption interface {
 	ScheduleOption
 	applyTrigger(*Trigger)
@@ -33,84 +34,76 @@ type triggerOption func(*Trigger)
 func (f triggerOption) applyTrigger(t *Trigger)      { f(t) }
 func (f triggerOption) applySchedule(d *scheduleDef) { d.when = append(d.when, f) }
 
-// newTrigger returns a trigger of data that was checked, with options.
 func newTrigger(data store.Trigger, err error, opts []TriggerOption) Trigger {
 	t := Trigger{data: data, err: err}
 	return t.With(opts...)
 }
 
-// Cron triggers by a cron expression: five fields (minute, hour, day of month,
-// month, weekday), six with seconds first, or a macro such as @daily; [Dialect] has
-// it read otherwise. The zone is the one of a TZ= prefix or of [Zone], else the scheduler's
-// that it is given to ([WithZone]), else UTC.
-// "@every 90s" is [Every]. Errors: [*cron.SyntaxError], and those of zones and dialects that
-// package engine/cron has, all of them [ErrInvalid].
+// Cron returns a trigger for a cron expression: five fields (minute, hour, day of
+// month, month, weekday), six with seconds first, or a macro such as @daily.
+// "@every 90s" is equivalent to [Every]. See package engine/cron for the syntax and
+// [Dialect] for alternatives. Errors, including [*cron.SyntaxError], match [ErrInvalid].
 //
-// In a zone with daylight saving time, an expression with fixed hours whose time
-// does not exist on a day runs once right after the gap; one whose time comes
-// twice runs at the first. See package engine/cron for the language and [DST]
-// for other policies.
+// The time zone comes from a TZ= prefix or [Zone], then [WithZone], then UTC. A
+// fixed time skipped by daylight saving time fires once after the gap, and a
+// repeated one fires at its first occurrence; see [DST].
 func Cron(expr string, opts ...TriggerOption) Trigger {
 	data, err := reconcile.Cron(expr)
 	return newTrigger(data, err, opts)
 }
 
-// Every triggers each d on the elapsed clock, the first time d after the
-// schedule was made; no step of the time of day moves it. d is at least a
-// millisecond.
+// Every returns a trigger that fires at a fixed rate, first d after the schedule is
+// created, regardless of wall-clock adjustments. d must be at least 1 ms.
 func Every(d time.Duration, opts ...TriggerOption) Trigger {
 	return newTrigger(store.Trigger{Kind: store.TriggerEvery, Every: int64(d)}, nil, opts)
 }
 
-// After triggers d after the run before has ended, however it did, and the first
-// time d after the schedule was made; d is on the elapsed clock and at least a
-// millisecond. Runs of it never overlap. One that has failed tries again after d at the latest.
+// After returns a fixed-delay trigger that fires d after the schedule is created
+// and d after each run finishes, whatever its outcome. Runs never overlap, and
+// retry backoff is capped at d. d is monotonic time and must be at least 1 ms.
 func After(d time.Duration, opts ...TriggerOption) Trigger {
 	return newTrigger(store.Trigger{Kind: store.TriggerDelay, Every: int64(d)}, nil, opts)
 }
 
-// AfterAll triggers once each of the named schedules has succeeded since the tick before. A run that was started by hand, or
-// retried, counts as well. The schedules need not exist yet.
-//
-// Schedules that would wait for each other are refused with a [*dag.CycleError], which has the path.
+// AfterAll returns a trigger that fires once every named schedule has succeeded
+// since the previous tick. Manual and retried runs count, and the schedules need
+// not exist yet. Cyclic dependencies are rejected with a [*dag.CycleError].
 func AfterAll(ids ...string) Trigger {
 	data, err := reconcile.AfterAll(ids)
 	return Trigger{data: data, err: err}
 }
 
-// Times triggers at each of the given times once. [Trigger.With] adds options.
+// Times returns a trigger that fires once at each time. Add options with [Trigger.With].
 func Times(times ...time.Time) Trigger {
 	data, err := reconcile.Times(times)
 	return Trigger{data: data, err: err}
 }
 
-// Custom triggers by a Go function that is registered under the name ([WithTrigger]) on
-// at least one node. params are its parameters, which are stored as JSON.
+// Custom returns a trigger computed by the function that at least one node has
+// registered under name with [WithTrigger]. params is stored as JSON.
 //
-// The leader asks for the next tick as soon as one is armed: itself, or else a node that
-// has the function. As long as none has it, or it panics or does not return, the
-// schedule waits, alone: [Scheduler.Health] of the leader says so, and from the time of
-// its tick on the ledger and [Scheduler.ExplainTick], which show it as blocked. It is
-// asked again, after 30 s at most, and goes on by itself, with its catch-up policy for
-// what came meanwhile. Calls that need its ticks at once return [ErrTriggerUnavailable]
-// then.
+// The leader computes each tick in advance, locally or on a node that has the
+// function. If the function is unavailable, panics or hangs, only this schedule is
+// blocked, as reported by the leader's [Scheduler.Health], the ledger and
+// [Scheduler.ExplainTick]. Calls that need its ticks return
+// [ErrTriggerUnavailable]. Evaluation is retried at least every 30 seconds, and the
+// catch-up policy applies on recovery.
 //
-// A schedule of [WithSchedule] or a file whose trigger cannot be asked stays as it is, and
-// is declared again until it can; Health of the node that declares it says so.
+// A declaration whose trigger is unavailable is retried until it succeeds, and
+// appears in the declaring node's Health meanwhile.
 func Custom(name string, params any, opts ...TriggerOption) Trigger {
 	data, err := reconcile.Custom(name, params)
 	return newTrigger(data, err, opts)
 }
 
-// WithTrigger registers a Go trigger under a name for [Custom]. Nodes may have different ones.
+// WithTrigger registers a [Custom] trigger. Nodes may register different ones.
 //
-// f turns the parameters into a schedule, which is then asked for the first tick strictly after
-// a time; the zero Time means never. Any schedule of github.com/robfig/cron/v3 will do. Equal
-// questions must have equal answers on every node that has the function: the same question may
-// be asked of several nodes, and more than once.
+// f builds a schedule whose Next method returns the first tick strictly after a
+// time, or the zero time if there is none. Schedules from github.com/robfig/cron/v3
+// qualify. Results must be deterministic, since the same tick may be computed
+// repeatedly and on several nodes.
 //
-// f is called without a lock, for each schedule on a goroutine of its own. It has five seconds;
-// a goroutine that does not return is left behind.
+// f runs without locks, on one goroutine per schedule, and is abandoned after 5 seconds.
 func WithTrigger(name string, f func(params json.RawMessage) (cron.Schedule, error)) Option {
 	return option(func(c *config) {
 		c.fault(reconcile.Name("trigger name", name))
@@ -127,7 +120,7 @@ func WithTrigger(name string, f func(params json.RawMessage) (cron.Schedule, err
 	})
 }
 
-// With returns the trigger with further options.
+// With returns a copy of the trigger with opts applied.
 func (t Trigger) With(opts ...TriggerOption) Trigger {
 	for _, o := range opts {
 		if o == nil {
@@ -137,56 +130,57 @@ func (t Trigger) With(opts ...TriggerOption) Trigger {
 		o.applyTrigger(&t)
 	}
 
-	// Only now all is there: one option may be valid only beside another.
+	// Validate last, since one option may be valid only with another.
 	if t.err == nil {
 		t.err = reconcile.Trigger(&t.data)
 	}
 	return t
 }
 
-// Zone names the IANA time zone in which a cron expression is read, and the days and
-// windows of calendars ([Except]) with it. The times of [Custom] are shown in it, for which [WithZone] does not hold. A zone
-// that this build does not know is an error, never UTC.
+// Zone sets the IANA time zone of a cron expression and its calendars ([Except]).
+// It also sets the display zone of a [Custom] trigger, which ignores [WithZone]. An
+// unknown zone is an error.
 func Zone(name string) TriggerOption {
 	return triggerOption(func(t *Trigger) { t.data.Zone = name })
 }
 
-// Dialect says in which dialect a cron expression is read. It is stored with the trigger. cron.Quartz has the
-// expressions of the Java scheduler; cron.Standard|cron.OptionalYear|cron.And has a year field last, and needs days
-// that fit both day fields. Default: cron.Standard|cron.OptionalSeconds.
+// Dialect sets the cron syntax, which is stored with the trigger. For example,
+// cron.Quartz accepts Quartz expressions, and
+// cron.Standard|cron.OptionalYear|cron.And adds a year field and requires both day
+// fields to match. The default is cron.Standard|cron.OptionalSeconds.
 func Dialect(d cron.Dialect) TriggerOption {
 	return triggerOption(func(t *Trigger) {
 		t.err = cmp.Or(t.err, reconcile.SetDialect(&t.data, d))
 	})
 }
 
-// Between limits the trigger to ticks from the first time on and before the
-// second. A zero time is no limit.
+// Between limits a trigger to ticks in [from, to). A zero time means no bound.
 func Between(from, to time.Time) TriggerOption {
 	return triggerOption(func(t *Trigger) { t.data.From, t.data.Until = max(nanos(from), 0), nanos(to) })
 }
 
-// Jitter makes each run start later than its tick, by a share of d that depends only on the hash key and the tick. So
-// schedules with the same expression do not start together. The nominal time stays the tick's. Default: 0.
+// Jitter delays each run by up to d to spread out schedules that share an
+// expression. The delay is determined by the [HashKey] and the tick, and does not
+// change the nominal time. The default is 0.
 //
-// A run that has not started yet counts as live for the overlap policy. So d should be shorter than the time between
-// two ticks: otherwise ticks are merged or skipped, which [Scheduler.Lint] warns about.
+// A delayed run counts as unfinished for the overlap policy, so keep d below the
+// tick interval. [Scheduler.Lint] checks this.
 func Jitter(d time.Duration) TriggerOption {
 	return triggerOption(func(t *Trigger) { t.data.Jitter = int64(d) })
 }
 
-// HashKey is the identity from which H in a cron expression chooses its value,
-// and [Jitter] its share. Default: the schedule's ID.
+// HashKey seeds [Jitter] and H fields in cron expressions. The default is the
+// schedule's ID.
 func HashKey(key string) TriggerOption {
 	return triggerOption(func(t *Trigger) { t.data.HashKey = key })
 }
 
 // The policies for daylight saving time.
 const (
-	DSTRunOnce = cron.RunOnce // a missing time runs once after the gap, a repeated one at the first pass
-	DSTSkip    = cron.Skip    // a missing time does not run
-	DSTShift   = cron.Shift   // a missing time runs later by the length of the gap
-	DSTBoth    = cron.Both    // a repeated time runs at both passes
+	DSTRunOnce = cron.RunOnce // a skipped time fires after the gap, a repeated one only the first time
+	DSTSkip    = cron.Skip    // a skipped time does not fire
+	DSTShift   = cron.Shift   // a skipped time is shifted by the length of the gap
+	DSTBoth    = cron.Both    // a repeated time fires twice
 )
 
 // DST sets the policy for daylight saving time. Default: [DSTRunOnce].
@@ -194,11 +188,10 @@ func DST(p cron.DSTPolicy) TriggerOption {
 	return triggerOption(func(t *Trigger) { t.data.DST = uint8(p) })
 }
 
-// Next returns the first n ticks strictly after a time; fewer if there are no
-// more. An interval is counted from after. H in a cron expression goes by [HashKey];
-// without one, by the ID of the schedule if the trigger was read from one.
-// Errors: those of the trigger itself; [ErrInvalid] for one that needs what only a
-// scheduler knows, which are named calendars and Go triggers.
+// Next returns up to n ticks strictly after the given time, from which intervals
+// are also counted. H fields use [HashKey], or the ID of the schedule that the
+// trigger was read from. It returns [ErrInvalid] if the trigger is invalid, custom
+// or uses a named calendar.
 func (t Trigger) Next(after time.Time, n int) (ticks []time.Time, err error) {
 	defer during(&err, "next ticks")
 	if t.err != nil {
@@ -218,10 +211,8 @@ func (t Trigger) Next(after time.Time, n int) (ticks []time.Time, err error) {
 	return ticks, nil
 }
 
-// Lint looks for what is well formed but probably meant otherwise, and for what
-// daylight saving time will do to it from the given time on for a year. The worst
-// comes first; nil if there is nothing to say, and for triggers that are not cron
-// expressions.
+// Lint reports likely mistakes in a cron expression and the effects of daylight
+// saving time in the year after from, most severe first. It returns nil for other triggers.
 func (t Trigger) Lint(from time.Time) []Finding {
 	if t.err != nil {
 		return nil
@@ -237,16 +228,15 @@ func (t Trigger) Lint(from time.Time) []Finding {
 	return found
 }
 
-// nanos returns a time as it is stored: 0 is the zero time, and one beyond the
-// range of 64 bits is an end of it.
+// nanos converts t to Unix nanoseconds, saturating. The zero time maps to 0.
 func nanos(t time.Time) int64 { return trigger.Nanos(t) }
 
-// Describe says in plain English when the trigger fires, such as "at 09:00 on
-// weekdays"; the error's text if the trigger is faulty.
+// Describe returns an English description, such as "at 09:00 on weekdays", or the
+// error message if the trigger is invalid.
 func (t Trigger) Describe() string { return t.DescribeIn(cron.English) }
 
-// DescribeIn is Describe in a language: [cron.Chinese] says "工作日 09:00". One that is
-// not known is taken for English, and errors are told in English.
+// DescribeIn is like Describe in the given language, such as "工作日 09:00" for
+// [cron.Chinese]. Errors and unsupported languages use English.
 func (t Trigger) DescribeIn(lang cron.Lang) string {
 	if t.err != nil {
 		return t.err.Error()
@@ -289,10 +279,10 @@ func (t Trigger) describe(lang cron.Lang, w words) string {
 	return text
 }
 
-// words are the sentences in which a language describes triggers.
+// words holds one language's format strings for describing triggers.
 type words struct {
-	every, after, afterAll, times, custom string // the kinds
-	zone, jitter, except                  string // what comes behind them
+	every, after, afterAll, times, custom string // one per trigger kind
+	zone, jitter, except                  string // suffixes
 }
 
 func wordsOf(lang cron.Lang) words {
@@ -308,8 +298,8 @@ func wordsOf(lang cron.Lang) words {
 	}
 }
 
-// MarshalJSON implements [json.Marshaler]: an object with the fields of a schedule file that
-// say when, and a description in English. What [Except] excludes is in none of them.
+// MarshalJSON encodes the trigger as schedule file fields plus an English
+// description. It omits [Except] calendars.
 func (t Trigger) MarshalJSON() ([]byte, error) {
 	if t.err != nil {
 		return nil, t.err
@@ -324,7 +314,7 @@ func (t Trigger) MarshalJSON() ([]byte, error) {
 	return json.Marshal(v)
 }
 
-// duration returns the text of a duration, "" of 0.
+// duration formats d, returning "" for zero.
 func duration(d time.Duration) string {
 	if d == 0 {
 		return ""

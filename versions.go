@@ -16,17 +16,17 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// By returns a context whose calls say who changes something, and why. [Scheduler.Events] of the kinds "changed" and "refused"
-// are the audit log; schedules also have [Scheduler.ScheduleVersions]. Without By, changes are the application's ([WithApp]). A call
-// refuses an author that is longer than 255 bytes or has control characters, and a note of
-// more than 1 KiB, with [ErrInvalid].
+// By returns a context that attributes changes to author, with a note, in the audit
+// log ([Scheduler.Events]) and [Scheduler.ScheduleVersions]. The default author is
+// the application ([WithApp]). Calls return [ErrInvalid] if author exceeds 255
+// bytes or contains control characters, or if note exceeds 1 KiB.
 func By(ctx context.Context, author, note string) context.Context {
 	return cluster.By(ctx, &store.Author{Name: author, Note: note})
 }
 
 type change struct{ author, note string }
 
-// changeOf returns who makes a call, and why. An empty author is the application. Errors: [ErrInvalid].
+// changeOf returns the validated attribution set by [By], if any.
 func changeOf(ctx context.Context) (change, error) {
 	by := cluster.AuthorOf(ctx)
 	if by == nil {
@@ -35,21 +35,21 @@ func changeOf(ctx context.Context) (change, error) {
 	return change{by.Name, by.Note}, by.Check()
 }
 
-// Canary is the [ScheduleOption] that puts a change of a schedule on trial. The new version runs for a share of the
-// ticks, and the version in force for the others, until the new one is reverted by itself or takes over. Which ticks
-// these are depends only on the schedule and the tick.
+// Canary is a [ScheduleOption] that rolls out a change gradually. The new version
+// handles a deterministic share of ticks until it is promoted or reverted.
 //
-// Only what runs may change: the task, its input and options. Any other change of the schedule ends the trial; the same
-// one again changes nothing. A schedule that is new has no trial.
+// A canary can change only the task, input and run options. Any other update ends
+// it, and repeating the same update has no effect. New schedules ignore it.
 //
-// A trial that is declared, in code or in a file, takes place once. After it was reverted, only a changed declaration
-// begins another. Another declaration ends the trial, even if it declares the version in force.
+// A canary declared in code or a file runs once; after a revert, only a changed
+// declaration starts another. A different declaration ends the canary, even if it
+// matches the active version.
 type Canary struct {
-	Share      float64       // of the ticks that the new version runs: from 0.001 to 1
-	Failures   int           // runs of it that may fail for good; one more reverts it. Default 0
-	MaxLatency time.Duration // a run whose last attempt takes longer has failed; 0 is no bound
-	Tenants    []string      // whose runs it gets in any case; for [Scheduler.SetCanary] alone
-	Runs       int           // after as many of its runs have ended it takes the schedule over; 0: it stays on trial until [Scheduler.PromoteSchedule]
+	Share      float64       // fraction of ticks for the new version, from 0.001 to 1
+	Failures   int           // permanent failures tolerated before reverting; default 0
+	MaxLatency time.Duration // a slower last attempt counts as a failure; 0 means no limit
+	Tenants    []string      // tenants always included; [Scheduler.SetCanary] only
+	Runs       int           // promote after this many finished runs; 0 waits for [Scheduler.PromoteSchedule]
 }
 
 func (c Canary) applySchedule(d *scheduleDef) {
@@ -61,23 +61,23 @@ func (c Canary) applySchedule(d *scheduleDef) {
 	}
 }
 
-// A ScheduleVersion is what a schedule was, or is, or tries to be.
+// A ScheduleVersion is a past, active or canary definition of a schedule.
 type ScheduleVersion struct {
 	Version int       `json:"version"`
 	At      time.Time `json:"at,omitzero"`
 	Author  string    `json:"author,omitzero"`
 	Note    string    `json:"note,omitzero"`
-	Trial   string    `json:"trial,omitzero"` // how its trial ended, if it had one
+	Trial   string    `json:"trial,omitzero"` // outcome of its canary, if any
 
 	Trigger Trigger         `json:"trigger"`
 	Task    string          `json:"task"`
 	Queue   string          `json:"queue,omitzero"`    // of its runs
 	Tenant  string          `json:"tenant,omitzero"`   // of its runs
 	Input   json.RawMessage `json:"input,omitempty"`   // read-only
-	Changes []Change        `json:"changes,omitempty"` // against the version kept before it; nil for the first
+	Changes []Change        `json:"changes,omitempty"` // differences from the previous retained version
 }
 
-// A Change is a field of a schedule that differs from the version before.
+// A Change is a difference in one field between two schedule versions.
 type Change struct {
 	Field string `json:"field"`
 	From  string `json:"from"`
@@ -87,8 +87,8 @@ type Change struct {
 // String returns "field: from → to".
 func (c Change) String() string { return fmt.Sprintf("%s: %s → %s", c.Field, c.From, c.To) }
 
-// ScheduleVersions yields the last fifty versions of a schedule, the oldest first, also
-// of one that was deleted. Errors: [ErrNotFound].
+// ScheduleVersions yields a schedule's last 50 versions, oldest first, even if it
+// was deleted. Errors: [ErrNotFound].
 func (s *Scheduler) ScheduleVersions(ctx context.Context, id string) iter.Seq2[ScheduleVersion, error] {
 	return func(yield func(ScheduleVersion, error) bool) {
 		err := s.reading(ctx)
@@ -127,7 +127,7 @@ func changes(a, b *store.Schedule) (list []Change) {
 	return list
 }
 
-// fields are a definition's fields, readable.
+// fields formats a definition's fields for comparison and display.
 func fields(sc *store.Schedule) map[string]string {
 	t := triggerOf(sc)
 	spec, err := json.Marshal(sc.Spec)
@@ -182,12 +182,11 @@ func between(from, until int64) (text string) {
 	return text
 }
 
-// RollbackSchedule makes a kept version's definition the schedule's newest version. As
-// with every change of a trigger, the next tick is counted from now. A schedule that is
-// declared, in code or in a file, stays rolled back until its declaration changes; see
-// [WithSchedule]. A version on trial ([Canary]) is reverted, also if the version to go back
-// to is the one in force.
-// Errors: [ErrNotFound]; [ErrConflict] if the schedule is changed at the same time.
+// RollbackSchedule restores a retained definition as a new version and reverts any
+// [Canary]. A changed trigger takes effect from now. A declared schedule stays
+// rolled back until its declaration changes; see [WithSchedule].
+//
+// Errors: [ErrNotFound]; [ErrConflict] on a concurrent update.
 func (s *Scheduler) RollbackSchedule(ctx context.Context, id string, version int) error {
 	by, err := changeOf(ctx)
 	if err == nil {
@@ -200,14 +199,14 @@ func (s *Scheduler) RollbackSchedule(ctx context.Context, id string, version int
 	return err
 }
 
-// PromoteSchedule ends the trial of a version ([Canary]): it takes the schedule over.
-// Errors: [ErrNotFound]; [ErrConflict] if no version is on trial.
+// PromoteSchedule makes a schedule's [Canary] version the active one. Errors:
+// [ErrNotFound]; [ErrConflict] if there is no canary.
 func (s *Scheduler) PromoteSchedule(ctx context.Context, id string) error {
 	return endTrial(ctx, s, id, true)
 }
 
-// RevertSchedule ends the trial of a version: it runs no more ticks. Errors:
-// [ErrNotFound]; [ErrConflict] if no version is on trial.
+// RevertSchedule discards a schedule's [Canary] version. Errors: [ErrNotFound];
+// [ErrConflict] if there is no canary.
 func (s *Scheduler) RevertSchedule(ctx context.Context, id string) error {
 	return endTrial(ctx, s, id, false)
 }
