@@ -8,46 +8,48 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A Batch executes up to so many attempts of one task by one call. [Batch.Do] is what their handlers call.
+// A Batch executes several attempts of one task in a single function call. Their
+// handlers call [Batch.Do].
 //
-// Each attempt stays one like any other, with its own handler, timeout and report. The first one has a slot, which the call takes over.
-// For a while after that, others of the task start without slots and join, until the call has as many as it may.
+// Each attempt keeps its own timeout and report. The call takes over the first
+// attempt's slot, and further attempts join without one until the batch is full.
 //
-// An attempt that ends while it waits leaves the others alone. One that ends later stays until the call has returned, since that
-// works on its input. The context of the call ends once those of all its attempts have.
+// An attempt canceled before the call begins leaves the batch. One canceled later
+// waits for the call, which is using its input. The call's context is canceled once
+// those of all its attempts are.
 type Batch[In, Out any] struct {
 	size int
 	wait time.Duration
 	call func(ctx context.Context, in []In) ([]Out, []error)
 
-	open map[alike]*group[In, Out] // that others may join; guarded by the pool's mu
+	open map[alike]*group[In, Out] // groups accepting members; guarded by the pool's mu
 }
 
-// NewBatch returns a batch of up to size attempts, the first of which waits for others as long as given. call returns a result and
-// an error for each input, or one error for all. A batch is for one pool.
+// NewBatch returns a batch that collects up to size attempts for at most wait. call
+// returns a result and an error per input, or one error for all. A Batch must be
+// used with a single pool.
 func NewBatch[In, Out any](size int, wait time.Duration, call func(ctx context.Context, in []In) ([]Out, []error)) *Batch[In, Out] {
 	return &Batch[In, Out]{size: size, wait: wait, call: call, open: make(map[alike]*group[In, Out])}
 }
 
-// alike is what attempts must have in common to be executed together, since a call has it once: how urgently it needs a slot, and
-// when it has to stop.
+// batchClass holds the properties that attempts must share to be batched.
 type alike struct {
 	class     store.Priority
 	timeout   int64
 	exclusive bool
 }
 
-// A group is the attempts that one call works for. The pool's mu guards it.
+// A batchGroup is the set of attempts in one call. The pool's mu guards it.
 type group[In, Out any] struct {
 	like    alike
-	members []*member[In, Out] // in the order of their arrival; they stay the same once the call has begun
+	members []*member[In, Out] // in arrival order; fixed once begun
 	begun   bool
-	ended   int // members whose contexts have ended since
+	ended   int // members canceled during the call
 
-	full chan struct{} // closed when nobody can join any more
+	full chan struct{} // closed when no more members may join
 	done chan struct{} // closed when the members have their results
 
-	// call stands for the call wherever the pool looks for an attempt: as who has the slot, in line for one, and behind the context.
+	// call is a synthetic Execution that owns the call's slot and context.
 	call *Execution
 }
 
@@ -58,7 +60,7 @@ type member[In, Out any] struct {
 	err error
 }
 
-// Do works on the input of a handler, together with others, and returns its own result. ctx is the handler's, or made of that.
+// Do adds in to a batch and returns its result. ctx must derive from the handler's context.
 func (b *Batch[In, Out]) Do(ctx context.Context, in In) (Out, error) {
 	m := &member[In, Out]{x: Current(ctx), in: in}
 	g := b.join(m)
@@ -86,7 +88,8 @@ func (b *Batch[In, Out]) Do(ctx context.Context, in In) (Out, error) {
 	return m.out, m.err
 }
 
-// join puts an attempt into the group that is open for its like, or begins one. It returns nil if the pool is about to end.
+// join adds an attempt to a matching open group, or starts one. It returns nil if
+// the pool is draining.
 func (b *Batch[In, Out]) join(m *member[In, Out]) *group[In, Out] {
 	x, p := m.x, m.x.pool
 	now := p.now().at
@@ -106,33 +109,33 @@ func (b *Batch[In, Out]) join(m *member[In, Out]) *group[In, Out] {
 			like: like, full: make(chan struct{}), done: make(chan struct{}),
 			call: &Execution{pool: p, run: x.run, class: x.class, hasSlot: x.hasSlot},
 		}
-		x.hasSlot = false // the call has it now
+		x.hasSlot = false // transferred to the call
 		if !alone {
 			b.open[like] = g
-		} else if b.open[like] != nil && !g.call.hasSlot { // it was invited, and another one may come in its place
+		} else if b.open[like] != nil && !g.call.hasSlot { // free its seat in the open group
 			p.inviteLocked(x.Task(), p.slots.places[x.Task()]+1)
 		}
-		go b.execute(g) // ends when the call has returned, or the last attempt has left, which waits for it
+		go b.execute(g) // the group's members wait for it
 	}
 
 	g.members = append(g.members, m)
 	if alone || len(g.members) == b.size {
 		b.closeLocked(g)
 	}
-	x.yields++ // a drain ends it at once, for as long as it waits
+	x.yields++ // a drain interrupts it while it waits
 	return g
 }
 
-// lastTry reports whether one more failure, or the loss of one more worker, would end a run that has had some. It is executed alone
-// then, so that no run ends for good because of another one.
+// lastTry reports whether a run that has failed or crashed before is on its last
+// attempt. It then executes alone, so that another run's input cannot fail it permanently.
 func (x *Execution) lastTry() bool {
 	r := x.run
 	return r.Failures > 0 && r.Failures+1 >= r.Spec.Retry.Attempts || r.Crashes > 0 && r.Spec.LastChance(r.Crashes)
 }
 
-// closeLocked lets nobody join the group any more.
+// closeLocked stops g from accepting members.
 func (b *Batch[In, Out]) closeLocked(g *group[In, Out]) {
-	if b.open[g.like] == g { // else those who are invited are to join another one
+	if b.open[g.like] == g { // otherwise the open seats belong to another group
 		delete(b.open, g.like)
 		g.call.pool.slots.places[g.call.Task()] = 0
 	}
@@ -144,8 +147,8 @@ func (b *Batch[In, Out]) closeLocked(g *group[In, Out]) {
 	}
 }
 
-// leave takes an attempt whose context has ended out of its group, unless the call has begun. last tells whether no other is left that
-// may go on.
+// leave removes a canceled attempt unless the call has begun. last reports that no
+// uncanceled member remains.
 func (b *Batch[In, Out]) leave(g *group[In, Out], m *member[In, Out]) (left, last bool) {
 	p := m.x.pool
 	p.mu.Lock()
@@ -164,7 +167,7 @@ func (b *Batch[In, Out]) leave(g *group[In, Out], m *member[In, Out]) (left, las
 	return true, true
 }
 
-// execute waits until the group is complete, and works for it.
+// execute waits for the group to fill or time out, and makes the call.
 func (b *Batch[In, Out]) execute(g *group[In, Out]) {
 	b.takeSlot(g)
 	timer := time.NewTimer(b.wait)
@@ -180,7 +183,7 @@ func (b *Batch[In, Out]) execute(g *group[In, Out]) {
 		return
 	}
 
-	// The function may panic, or end its goroutine, as a handler may.
+	// Like a handler, the function may panic or call runtime.Goexit.
 	var out []Out
 	errs := []error{ErrGoexit}
 	defer func() { b.finish(g, out, errs) }()
@@ -193,12 +196,12 @@ func (b *Batch[In, Out]) execute(g *group[In, Out]) {
 	}
 }
 
-// takeSlot returns once the call has a slot, or nobody waits for it any more. From then on others may join without one.
+// takeSlot blocks until the call has a slot or no members, and then admits further members.
 func (b *Batch[In, Out]) takeSlot(g *group[In, Out]) {
 	p := g.call.pool
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if !g.call.hasSlot && len(g.members) > 0 { // the first attempt was to join another group, which had begun by then
+	if !g.call.hasSlot && len(g.members) > 0 { // the first member started without a slot but missed its group
 		r := p.lineUpLocked(g.call)
 		p.mu.Unlock()
 		<-r.ready
@@ -209,7 +212,7 @@ func (b *Batch[In, Out]) takeSlot(g *group[In, Out]) {
 	}
 }
 
-// begin returns the inputs of all who are there. From then on nobody joins or leaves.
+// begin fixes the group's membership and returns the inputs.
 func (b *Batch[In, Out]) begin(g *group[In, Out]) (in []In) {
 	p := g.call.pool
 	p.mu.Lock()
@@ -222,7 +225,7 @@ func (b *Batch[In, Out]) begin(g *group[In, Out]) (in []In) {
 	g.begun = true
 	g.call.started = p.now()
 	for _, m := range g.members {
-		m.x.yields-- // what it has waited for has begun
+		m.x.yields-- // no longer waiting
 		in = append(in, m.in)
 	}
 	return in
@@ -232,13 +235,13 @@ func (b *Batch[In, Out]) giveSlotBackLocked(g *group[In, Out]) {
 	if p := g.call.pool; g.call.hasSlot {
 		now := p.now().at
 		p.vacateLocked(g.call)
-		p.slots.away++ // as before the call: it counts as one of its attempts that has the slot
+		p.slots.away++ // balances the member whose slot the call took
 		p.resumeLocked(now)
 		p.wakeGoroutineLocked(now)
 	}
 }
 
-// finish gives the members their results.
+// finish distributes the results.
 func (b *Batch[In, Out]) finish(g *group[In, Out], out []Out, errs []error) {
 	for i, m := range g.members {
 		if m.err = errs[min(i, len(errs)-1)]; m.err == nil {
@@ -248,7 +251,7 @@ func (b *Batch[In, Out]) finish(g *group[In, Out], out []Out, errs []error) {
 
 	p := g.call.pool
 	now := p.now().at
-	_ = g.call.close(now) // why it has ended is each member's to know
+	_ = g.call.close(now) // each member tracks its own cause
 	p.mu.Lock()
 	for _, m := range g.members {
 		m.x.share = max((now-g.call.started.at)/int64(len(g.members)), 1)
@@ -261,7 +264,7 @@ func (b *Batch[In, Out]) finish(g *group[In, Out], out []Out, errs []error) {
 // batchKey is the context key of a call's attempts.
 type batchKey struct{}
 
-// context returns the context of the call. It is that of no single attempt.
+// context returns the call's context, in which [Current] is nil.
 func (g *group[In, Out]) context(ctx context.Context) context.Context {
 	xs := make([]*Execution, len(g.members))
 	for i, m := range g.members {
@@ -270,7 +273,8 @@ func (g *group[In, Out]) context(ctx context.Context) context.Context {
 	return context.WithValue(context.WithValue(ctx, executionKey{}, (*Execution)(nil)), batchKey{}, xs)
 }
 
-// CurrentBatch returns the attempts that a call of a [Batch] works for, in the order of their inputs, or nil outside of one.
+// CurrentBatch returns the attempts of a [Batch] call in input order, or nil
+// outside of one.
 func CurrentBatch(ctx context.Context) []*Execution {
 	xs, _ := ctx.Value(batchKey{}).([]*Execution)
 	return xs

@@ -12,20 +12,20 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A Codec makes data of a run unreadable for others, and readable again.
+// A Codec transforms a run's payloads, typically to encrypt them.
 type Codec interface {
 	Encode(ctx context.Context, r *store.Run, plain []byte) ([]byte, error)
 	Decode(ctx context.Context, r *store.Run, data []byte) ([]byte, error)
 }
 
-// sealed begins what a codec has made: a JSON string, so that whoever expects JSON still gets it. Its dollar sign is escaped, as no encoder of JSON
-// writes one. So no text of a user begins like that, whatever it says.
+// sealed prefixes codec output, which is stored as a JSON string. JSON encoders
+// never escape a dollar sign, so user data cannot collide with it.
 var sealed = []byte(`"\u0024codec:`)
 
-// errSealed is for a process that lacks the codec.
-var errSealed = errors.New("it is encoded, and this process has no codec: give it WithCodec")
+var errSealed = errors.New("payload is encoded, but this process has no codec: set WithCodec")
 
-// Seal returns JSON as a codec encodes it. Without a codec, and if it is encoded already, it returns it as it is.
+// Seal encodes plain with c. It returns plain unchanged if c is nil or plain is
+// already encoded.
 func Seal[R any](ctx context.Context, c interface {
 	Encode(ctx context.Context, r R, plain []byte) ([]byte, error)
 }, r R, plain []byte,
@@ -42,7 +42,7 @@ func Seal[R any](ctx context.Context, c interface {
 	return append(out, '"'), nil
 }
 
-// Open is the reverse of [Seal]. JSON that no codec has encoded it returns as it is.
+// Open reverses [Seal]. Unencoded JSON is returned unchanged.
 func Open[R any](ctx context.Context, c interface {
 	Decode(ctx context.Context, r R, data []byte) ([]byte, error)
 }, r R, text []byte,
@@ -68,8 +68,8 @@ func (x *Execution) Input(ctx context.Context) ([]byte, error) {
 	return Open(ctx, x.pool.cfg.Codec, x.run, x.run.Input)
 }
 
-// OpenCheckpoint decodes the checkpoint of an earlier attempt. After an error no handler is to be called: [Execution.Resume] can only say that there
-// is none, and the handler would do again what it has done already.
+// OpenCheckpoint decodes an earlier attempt's checkpoint. If it fails the handler
+// must not be called, because it would see no checkpoint and repeat its work.
 func (x *Execution) OpenCheckpoint(ctx context.Context) error {
 	saved := x.Saved()
 	if !bytes.HasPrefix(saved, sealed) {
@@ -82,8 +82,8 @@ func (x *Execution) OpenCheckpoint(ctx context.Context) error {
 	return err
 }
 
-// Seal encodes what is kept for the run. It has the time of a write, also if the context of the handler has ended: the work is done, and would be done
-// again.
+// Seal encodes a payload of the run. It uses [Execution.Lasting], so finished work
+// is not lost when the handler's context is canceled.
 func (x *Execution) Seal(ctx context.Context, plain []byte) ([]byte, error) {
 	if x.pool.cfg.Codec == nil {
 		return plain, nil
@@ -93,28 +93,29 @@ func (x *Execution) Seal(ctx context.Context, plain []byte) ([]byte, error) {
 	return Seal(ctx, x.pool.cfg.Codec, x.run, plain)
 }
 
-// Lasting returns a context that has the values of ctx, and the time of a write if the context of the handler has ended.
+// Lasting returns a context with the values of ctx that outlives the handler's
+// context by Config.Grace, unless the attempt has lost the run.
 func (x *Execution) Lasting(ctx context.Context) (context.Context, func()) {
 	write, cancel := x.writeContext()
 	return valued{write, ctx}, cancel
 }
 
-// Unquoted returns an error of decoding without the data that it may quote, if a codec keeps that from others: the error of a run and the log are in
-// plain text.
+// Unquoted strips payload data from a decoding error if a codec is set, since run
+// errors and logs are stored in plain text.
 func (x *Execution) Unquoted(err error) error {
 	if x.pool.cfg.Codec == nil || err == nil {
 		return err
 	}
 	wrong, ok := errors.AsType[*json.UnmarshalTypeError](err)
 	if !ok {
-		return errors.New("nothing of it is quoted, since there is a codec")
+		return errors.New("details redacted because a codec is set")
 	}
 	bare := *wrong
 	bare.Value, _, _ = strings.Cut(wrong.Value, " ") // "number 5000"
 	return &bare
 }
 
-// valued is a context that has the values of another one.
+// valuesContext combines one context's cancellation with another's values.
 type valued struct {
 	context.Context                 //nolint:containedctx // it is one
 	values          context.Context //nolint:containedctx // likewise

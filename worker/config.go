@@ -14,71 +14,74 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A Handler does a task's work. Its context ends when the attempt must stop, for a reason that [context.Cause] gives,
-// and in any case when the handler has returned. The result is the pool's once returned. What the error means is said in
-// the package's documentation. The goroutine goes on to execute other attempts: what a handler does to it, such as
-// runtime.LockOSThread or setting its labels, it must undo.
+// A Handler executes an attempt. Its context is canceled when the attempt must stop
+// ([context.Cause] gives the reason) and after it returns. The pool takes ownership
+// of the result; see the package documentation for errors. The goroutine is reused,
+// so a handler must revert changes such as runtime.LockOSThread.
 type Handler func(ctx context.Context, x *Execution) (result []byte, err error)
 
-// Config is what a [Pool] is made of. Durations and sizes that are zero take their defaults.
+// Config configures a [Pool]. Zero durations and sizes select the defaults.
 type Config struct {
-	Slots    int                // handlers that run at a time, and a few more for critical runs; at least 1
+	Slots    int                // concurrency, excluding slots reserved for critical runs; at least 1
 	Handlers map[string]Handler // by task
-	Has      []store.Use        // its resources, see [Execution.Units]
-	Host     any                // who has the pool, for [Execution.Host]
+	Has      []store.Use        // resources; see [Execution.Units]
+	Host     any                // returned by [Execution.Host]
 
-	// Report commits how attempts ended, and returns once that is done. A report that is out of date is the
-	// scheduler's to ignore, not an error: after an error the same reports are offered again, in the same order, with a
-	// growing delay up to a second, until they are taken. There is one call at a time; meanwhile the next batch
-	// gathers. It must return when ctx ends. The slice is lent for the call.
+	// Report commits the outcomes of attempts. Stale reports are not an error.
+	// After an error the same reports are retried in order, with backoff up to one
+	// second. Calls are serialized. It must return when ctx is done, and must not
+	// retain the slice.
 	Report func(ctx context.Context, reports []store.Report) error
-	// Checkpoint commits what a handler wants to resume from. For a lease that has moved on it returns an error that is
-	// [ErrLeaseLost]. Concurrent calls are for different runs, unless a handler makes them itself.
+	// Checkpoint commits a checkpoint, or returns [ErrLeaseLost] for a stale lease.
+	// It may be called concurrently.
 	Checkpoint func(ctx context.Context, c store.Checkpoint) error
 
-	// Yield, if set, has a run not count under the limits of runs at a time while its handler waits for something. It is
-	// called when the handler begins to wait, and returns nil once back is closed and the run counts again; an error means
-	// that the handler must not go on. It must return when ctx ends, the handler's.
+	// Yield, if set, releases a run's concurrency permit while its handler waits.
+	// It returns nil once back is closed and the permit is reacquired; after an
+	// error the handler must not continue. It must return when ctx is done.
 	Yield func(ctx context.Context, run *store.Run, back <-chan struct{}) error
 
-	// OnCapacity, if set, is called with [Pool.Capacity] after each change that matters: by more than an eighth, by a slot that a
-	// handler has given or taken back, by a drain. There is one call at a time. It must not block. It may call the pool.
+	// OnCapacity, if set, receives [Pool.Capacity] when that changes by more than
+	// an eighth, a handler yields or resumes, or the pool drains. Calls are
+	// serialized. It must not block, but may call the pool.
 	OnCapacity func(capacity int)
 
-	// Codec encodes results and checkpoints, and decodes inputs and checkpoints. Nil: they are as they are.
+	// Codec, if set, encodes results and checkpoints, and decodes inputs and checkpoints.
 	Codec Codec
 
 	Observer Observer
-	Logger   *slog.Logger     // of the pool's own lines; must not block; default: none
-	Now      func() time.Time // time of day for the stamps of reports; default: time.Now
+	Logger   *slog.Logger     // for the pool itself; must not block; default: discard
+	Now      func() time.Time // wall clock for reports; default: time.Now
 
-	// HandlerLogger is behind [Execution.Logger]. It is called by handlers alone, who may wait for it. Default: Logger.
+	// HandlerLogger backs [Execution.Logger]. Only handlers call it, so it may
+	// block. Default: Logger.
 	HandlerLogger *slog.Logger
-	// Log, if set, takes what handlers say by [Execution.Logger] and [Execution.Output].
+	// Log, if set, receives run logs from [Execution.Logger] and [Execution.Output].
 	Log *runlog.Sender
 
 	MaxResult     int // bytes of a handler's result; default 256 KiB
 	MaxCheckpoint int // bytes of an encoded checkpoint; default 256 KiB
-	MaxError      int // bytes of an error's text, which is cut; default 8 KiB, at least 256
+	MaxError      int // bytes before an error is truncated; default 8 KiB, at least 256
 
-	// Asleep returns for how long the machine has been suspended since some time: [Pool.StartUntil] takes that into account.
+	// Asleep returns the machine's cumulative suspend time, for [Pool.StartUntil].
 	// Default: [clock.Asleep].
 	Asleep func() time.Duration
 
-	// StuckAfter is how long after the end of its context a handler that has not returned is called stuck. Default
-	// 10 s.
+	// StuckAfter is how long a handler may ignore cancellation before it is
+	// reported as stuck. Default 10 s.
 	StuckAfter time.Duration
-	// Grace is how long handlers have to return after the end of a drain, and reports to be delivered after that.
-	// Default 5 s.
+	// Grace is how long handlers have to return after a drain times out, and again
+	// for their reports to be delivered. Default 5 s.
 	Grace time.Duration
 }
 
-// An Observer sees attempts, never under a lock. Its functions may be nil. They must be quick, must not panic, and are called
-// concurrently.
+// An Observer receives callbacks about attempts, concurrently and outside of locks.
+// Each may be nil, must be fast and must not panic.
 type Observer struct {
 	// Started is called just before the handler; late is the time since the attempt was due.
 	Started func(run *store.Run, late time.Duration)
-	// Reported is called for each attempt that has executed, once its report is committed; delay is the time from its end until then.
+	// Reported is called when an executed attempt's report is committed, with the
+	// time since the attempt finished.
 	Reported func(delay time.Duration)
 }
 
@@ -90,7 +93,7 @@ const (
 	defaultGrace      = 5 * time.Second
 )
 
-// complete returns a copy with the defaults filled in, and all that is wrong with c.
+// complete returns c with defaults applied, and all validation errors.
 func (c Config) complete() (Config, error) {
 	var faults []error
 	fault := func(format string, args ...any) {
@@ -98,13 +101,13 @@ func (c Config) complete() (Config, error) {
 	}
 
 	if c.Slots < 1 {
-		fault("%d slots, at least one is needed", c.Slots)
+		fault("Slots must be at least 1, got %d", c.Slots)
 	}
 	if c.Report == nil {
-		fault("no Report")
+		fault("Report is required")
 	}
 	if c.Checkpoint == nil {
-		fault("no Checkpoint")
+		fault("Checkpoint is required")
 	}
 	for task, h := range c.Handlers {
 		if h == nil {
@@ -112,7 +115,7 @@ func (c Config) complete() (Config, error) {
 		}
 	}
 	if c.MaxResult < 0 || c.MaxCheckpoint < 0 || c.MaxError < 0 || c.StuckAfter < 0 || c.Grace < 0 {
-		fault("a negative limit")
+		fault("limits must not be negative")
 	}
 
 	c.Handlers = maps.Clone(c.Handlers)
@@ -145,7 +148,7 @@ const (
 	keyTook     = "took"
 	keyIgnored  = "ignored"
 	keyStack    = "stack"
-	keyLeftOut  = "left_out" // how many
+	keyLeftOut  = "left_out" // a count
 	keyReports  = "reports"
 	keyRuns     = "runs"
 	keyError    = "error"

@@ -7,10 +7,9 @@ import (
 	"time"
 )
 
-// handlerContext is an Execution, seen as the context of its handler. Most handlers never look at their context, so
-// the machinery of one (a channel, a timer for the timeout) is made when it is first asked for: a context of the
-// standard library, to which everything is passed on from then on. Contexts that are derived from it depend on that one
-// directly, and [context.Cause] finds its causes.
+// handlerContext is an Execution viewed as its handler's context. Most handlers
+// never use the Done channel, so the underlying standard context and its timer are
+// created lazily.
 type handlerContext Execution
 
 type inner struct {
@@ -19,7 +18,7 @@ type inner struct {
 	stop   context.CancelFunc // of the timeout; nil if there is none
 }
 
-// Deadline returns when the run's timeout ends it.
+// Deadline implements [context.Context].
 func (c *handlerContext) Deadline() (time.Time, bool) {
 	if c.deadline == 0 {
 		return time.Time{}, false
@@ -27,10 +26,10 @@ func (c *handlerContext) Deadline() (time.Time, bool) {
 	return c.pool.epoch.Add(time.Duration(c.deadline)), true
 }
 
-// Done returns a channel that is closed when the attempt must stop, or has ended.
+// Done implements [context.Context].
 func (c *handlerContext) Done() <-chan struct{} { return c.std().Done() }
 
-// Err says whether the context has ended, and whether a timeout did it.
+// Err implements [context.Context].
 func (c *handlerContext) Err() error {
 	if in := c.inner.Load(); in != nil {
 		return in.ctx.Err()
@@ -41,7 +40,7 @@ func (c *handlerContext) Err() error {
 	return nil
 }
 
-// Value finds the Execution, and what the context of Pool.Run has.
+// Value returns the Execution or a value from the context passed to Pool.Run.
 func (c *handlerContext) Value(key any) any {
 	if key == (executionKey{}) {
 		return (*Execution)(c)
@@ -56,7 +55,7 @@ func (c *handlerContext) Value(key any) any {
 // String keeps fmt from reading the fields.
 func (c *handlerContext) String() string { return "worker.Context(" + (*Execution)(c).String() + ")" }
 
-// std returns the standard context behind c.
+// std returns the underlying standard context, creating it if needed.
 func (c *handlerContext) std() context.Context {
 	if in := c.inner.Load(); in != nil {
 		return in.ctx
@@ -82,8 +81,7 @@ func (c *handlerContext) std() context.Context {
 	return in.ctx
 }
 
-// timedOut returns the cause of a context whose time is over. Who has set no timeout is told
-// which one it was.
+// timedOut returns the timeout cause, naming the default if no timeout was set.
 func (c *handlerContext) timedOut() error {
 	if t, set := c.run.Timeout(); !set {
 		return fmt.Errorf("%w after %v, the default for runs of its schedule: set scheduler.Timeout", ErrTimeout, time.Duration(t))
@@ -91,7 +89,7 @@ func (c *handlerContext) timedOut() error {
 	return ErrTimeout
 }
 
-// end ends the context, if nothing has yet, and lets cause have its say about the outcome.
+// end cancels the context and records cause for determining the outcome.
 func (x *Execution) end(cause error) {
 	x.mu.Lock()
 	if rank(cause) > rank(x.verdict) {
@@ -112,8 +110,8 @@ func (x *Execution) end(cause error) {
 	}
 }
 
-// Lost returns a channel that is closed once the lease is lost. The context's cause does not tell that if it has ended before for another
-// reason, and whoever cleans up since then has to hurry.
+// Lost returns a channel that is closed when the lease is lost, even if the context
+// was already canceled for another reason.
 func (x *Execution) Lost() <-chan struct{} {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -127,7 +125,7 @@ func (x *Execution) goneLocked() chan struct{} {
 	return x.gone
 }
 
-// endLocked returns what is still to be canceled with the cause, without mu.
+// endLocked records the first cause, and returns the context to cancel after unlocking.
 func (x *Execution) endLocked(cause error) *inner {
 	if x.cause == nil {
 		x.cause = cause
@@ -136,8 +134,8 @@ func (x *Execution) endLocked(cause error) *inner {
 	return x.inner.Load()
 }
 
-// close ends the context of a handler that has returned, and returns the reason that decides about the outcome: nil if
-// its context had not ended before.
+// close cancels the context after the handler returned. It returns the cause that
+// determines the outcome, or nil if there was none.
 func (x *Execution) close(now int64) error {
 	x.mu.Lock()
 	verdict := x.verdict
@@ -157,7 +155,7 @@ func (x *Execution) close(now int64) error {
 	return verdict
 }
 
-// rank orders the reasons for which a context ends by their say about the outcome.
+// rank orders cancellation causes by their precedence in determining the outcome.
 func rank(cause error) int {
 	switch {
 	case cause == nil:

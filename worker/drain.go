@@ -7,27 +7,25 @@ import (
 	"time"
 )
 
-// Drain brings the pool to its end, as the package's documentation says under Shutdown, and returns when that is reached.
-// It returns nil if every attempt that the pool was assigned has ended and its report is committed; else a [*DrainError]
-// with what was left. It takes up to twice Config.Grace longer than ctx. Of several calls, the one whose context ends
-// first has its way; all return the same.
+// Drain shuts the pool down as described in the package documentation, taking up to
+// twice Config.Grace longer than ctx. It returns nil if every attempt finished and
+// was reported, and a [*DrainError] otherwise. With concurrent calls the first
+// context to be done applies, and all return the same result.
 func (p *Pool) Drain(ctx context.Context) error {
 	p.beginDrain()
-	p.stop(ErrShutdown, func(x *Execution) bool { return x.yields > 0 }) // what they wait for may never begin
+	p.stop(ErrShutdown, func(x *Execution) bool { return x.yields > 0 }) // the runs they await may never start
 
-	last := false // whether it is this call that has closed the pool
+	last := false // this call closed the pool
 	closeLocked := func() bool {
 		last = last || p.closeLocked()
 		return true
 	}
 
-	settled := func() bool { // it closes the pool under the same lock, or something could be assigned in between
+	settled := func() bool { // closes under the same lock, so nothing is assigned in between
 		done := p.running.n == 0 && p.deliveredLocked()
 		return p.state == closed || done && closeLocked()
 	}
 
-	// Until ctx ends handlers may go on. Then they are told to stop and have Grace to return, and their reports have
-	// the same time again to be delivered. What is left after that is in the error.
 	if !p.waitFor(settled, ctx.Done(), never) {
 		p.stop(ErrShutdown, func(*Execution) bool { return true })
 		grace := int64(p.cfg.Grace)
@@ -43,7 +41,8 @@ func (p *Pool) Drain(ctx context.Context) error {
 	return p.drainErr
 }
 
-// beginDrain stops starting and hands back what has not started. A pool that was never run ends here.
+// beginDrain releases the attempts that have not started, and closes a pool that
+// was never opened.
 func (p *Pool) beginDrain() {
 	now := p.now()
 	p.mu.Lock()
@@ -67,13 +66,13 @@ func (p *Pool) beginDrain() {
 
 func (p *Pool) deliveredLocked() bool { return len(p.out) == 0 && len(p.inFlight) == 0 }
 
-// CutOff tells the handlers of exclusive runs to stop, because the scheduler is about to give these to others. A session calls it
-// when contact has been lost for long.
+// CutOff cancels the handlers of exclusive runs. A session calls it after a long
+// disconnection, before the scheduler reassigns them.
 func (p *Pool) CutOff() {
 	p.stop(errCutOff, func(x *Execution) bool { return x.run.Spec.Exclusive })
 }
 
-// stop tells the handlers that are chosen to stop; choose is called with mu held.
+// stop cancels the handlers selected by choose, which is called with mu held.
 func (p *Pool) stop(cause error, choose func(*Execution) bool) {
 	var xs []*Execution
 	now := p.now().at
@@ -87,7 +86,7 @@ func (p *Pool) stop(cause error, choose func(*Execution) bool) {
 	p.mu.Unlock()
 
 	if len(xs) > 0 {
-		p.cfg.Logger.LogAttrs(p.base, slog.LevelInfo, "handlers are told to stop", slog.Int(keyRuns, len(xs)))
+		p.cfg.Logger.LogAttrs(p.base, slog.LevelInfo, "canceling handlers", slog.Int(keyRuns, len(xs)))
 	}
 
 	for _, x := range xs {
@@ -95,7 +94,7 @@ func (p *Pool) stop(cause error, choose func(*Execution) bool) {
 	}
 }
 
-// closeLocked tells the pool's goroutines to end. It reports false if that was done before.
+// closeLocked stops the pool's goroutines. It returns false if already closed.
 func (p *Pool) closeLocked() bool {
 	if p.state == closed {
 		return false
@@ -106,14 +105,14 @@ func (p *Pool) closeLocked() bool {
 	close(p.closed)
 
 	for _, g := range p.slots.idle {
-		g.wake <- struct{}{} // has room, as in wakeGoroutineLocked
+		g.wake <- struct{}{} // never blocks; see wakeGoroutineLocked
 	}
 	p.slots.idle = nil
 	p.notifyLocked()
 	return true
 }
 
-// end awaits the reporter of a closed pool and says what is lost.
+// end logs abandoned handlers, waits for the reporter and sets drainErr.
 func (p *Pool) end() {
 	now := p.now()
 
@@ -149,13 +148,13 @@ func (p *Pool) lossLocked() error {
 	return e
 }
 
-// awaitSlots returns when all goroutines have ended, except those whose handlers were left behind.
+// awaitSlots waits for all executors except those with abandoned handlers.
 func (p *Pool) awaitSlots() {
 	p.waitFor(func() bool { return p.slots.goroutines <= p.running.n }, nil, never)
 }
 
-// waitFor waits until ok, which is called with mu held. It reports false if stop is closed or the limit (ns) passes
-// before. Whatever changes what these conditions look at calls notifyLocked.
+// waitFor blocks until ok, called with mu held, is true. It returns false if stop
+// is closed or limit (ns) elapses first. Code that affects ok must call notifyLocked.
 func (p *Pool) waitFor(ok func() bool, stop <-chan struct{}, limit int64) bool {
 	var expired <-chan time.Time
 	if limit != never {
@@ -187,7 +186,7 @@ func (p *Pool) waitFor(ok func() bool, stop <-chan struct{}, limit int64) bool {
 	}
 }
 
-// notifyLocked wakes those in waitFor.
+// notifyLocked wakes the callers of waitFor.
 func (p *Pool) notifyLocked() {
 	if p.changed != nil {
 		close(p.changed)

@@ -28,35 +28,35 @@ type Execution struct {
 	// Guarded by pool.mu, or written before the handler is called and not again.
 	state    executionState
 	hasSlot  bool
-	lost     bool     // its lease is gone: the scheduler does not count it any more
+	lost     bool     // its lease was revoked
 	yields   int32    // calls of Yield that have not resumed
-	resumer  *resumer // in line for a slot
-	leave    *leave   // the last one; nil if the handler never waited
+	resumer  *resumer // set while queued for a slot
+	leave    *leave   // the latest; nil if the handler never yielded
 	readyAt  int64    // ns on the pool's clock
 	started  moment
 	deadline int64 // ns on the pool's clock; 0 if it has no timeout
-	awayAt   int64 // since when it has no slot
-	awayFor  int64 // how long it had none, before that
-	share    int64 // ns that its part of a batch has taken; 0 if it was in none
-	stuckAt  int64 // when to log that it is stuck; 0 while there is no reason
+	awayAt   int64 // when it yielded its slot
+	awayFor  int64 // total of earlier yields, ns
+	share    int64 // its share of a batch's duration, ns; 0 if not batched
+	stuckAt  int64 // when it counts as stuck, or 0
 	g        *goroutine
 	prev     *Execution // in pool.running
-	next     *Execution // there, or in a queue before it starts
+	next     *Execution // in pool.running, or in a queue before it starts
 
 	progress   atomic.Pointer[progress]
-	speech     atomic.Pointer[speech] // nil for most
-	checkpoint atomic.Pointer[[]byte] // the last one, decoded; nil: it is that of the run, as it is there
+	speech     atomic.Pointer[speech] // created lazily
+	checkpoint atomic.Pointer[[]byte] // latest, decoded; if nil, use the run's
 
 	inner atomic.Pointer[inner] // set once, under mu
 	over  atomic.Bool           // cause is set; written under mu
 
-	logged bool // as stuck; guarded by pool.mu. It is here because there is room: an Execution has 256 bytes
+	logged bool // as stuck; guarded by pool.mu; placed here to fit in 256 bytes
 
-	mu      sync.Mutex    // guards what follows
-	cause   error         // why its context has ended: the first reason
-	verdict error         // of all reasons, the one that decides the outcome
+	mu      sync.Mutex    // guards the fields below
+	cause   error         // first cancellation cause
+	verdict error         // highest-ranking cancellation cause
 	gone    chan struct{} // see Lost; nil until it is needed
-	steps   *steps        // nil for most
+	steps   *steps        // created lazily
 }
 
 type executionState uint8
@@ -87,13 +87,13 @@ func newExecution(p *Pool, a *Assignment, now int64) *Execution {
 // begin is called with pool.mu held, by the goroutine that will call the handler.
 func (x *Execution) begin(g *goroutine, now moment) {
 	x.state, x.started, x.g = stateRunning, now, g
-	if t, _ := x.run.Timeout(); t > 0 && t < never/2 { // nobody waits for a century
+	if t, _ := x.run.Timeout(); t > 0 && t < never/2 { // avoid overflow
 		x.deadline = now.at + t
 		x.stuckAt = x.deadline + int64(x.pool.cfg.StuckAfter)
 	}
 }
 
-// call calls the handler and makes an error of its panic. It does not return if the handler ends its goroutine.
+// call invokes the handler and converts a panic to an error.
 func (x *Execution) call() (result []byte, err error) {
 	if x.handler == nil {
 		return nil, ErrNoHandler
@@ -114,7 +114,7 @@ func (x *Execution) call() (result []byte, err error) {
 	return result, err
 }
 
-// InHandler reports whether its caller is on the goroutine of a handler, of whatever pool. It walks the stack.
+// InHandler reports whether the caller is on a handler's goroutine, by walking the stack.
 func InHandler() bool {
 	call := runtime.FuncForPC(reflect.ValueOf((*Execution).call).Pointer()).Name()
 
@@ -147,7 +147,7 @@ func Current(ctx context.Context) *Execution {
 // ID returns the run's ID.
 func (x *Execution) ID() store.RunID { return x.run.ID }
 
-// First returns the run's ID or, of a step that is done once more, that of the run which did it first.
+// First returns the ID of the original run of a retried step, or else the run's own ID.
 func (x *Execution) First() store.RunID {
 	if step := x.run.Step; step != nil && !step.First.IsZero() {
 		return step.First
@@ -164,11 +164,11 @@ func (x *Execution) Run() *store.Run { return x.run }
 // Attempt returns the number of this attempt, from 1.
 func (x *Execution) Attempt() int { return int(x.run.Attempt) }
 
-// Fence returns the number of this attempt's lease. It is higher than the fence of any lease granted before, of this run or
-// another: a side effect that is guarded by it ("not if a higher fence was here") happens in order, and not twice.
+// Fence returns the lease's fencing token, which is greater than that of every
+// earlier lease. An external system can use it to reject writes from stale attempts.
 func (x *Execution) Fence() uint64 { return x.fence }
 
-// Schedule returns the ID of the schedule that made the run, "" if none did.
+// Schedule returns the ID of the schedule that created the run, or "".
 func (x *Execution) Schedule() string {
 	if m := x.run.More; m != nil {
 		return m.Schedule
@@ -176,8 +176,9 @@ func (x *Execution) Schedule() string {
 	return ""
 }
 
-// ScheduledAt returns the nominal time of a schedule's run, which is the same for all its attempts: that of its tick, or
-// of the call if it was started by hand. Of another run it is the time for which this attempt was due.
+// ScheduledAt returns the tick time of a scheduled run, or the creation time if it
+// was triggered manually; both are stable across attempts. For other runs it
+// returns this attempt's due time.
 func (x *Execution) ScheduledAt() time.Time {
 	if m := x.run.More; m != nil && m.Schedule != "" {
 		return time.Unix(0, cmp.Or(m.Nominal, x.run.Created)).UTC()
@@ -188,14 +189,14 @@ func (x *Execution) ScheduledAt() time.Time {
 // String names the run and the attempt.
 func (x *Execution) String() string { return fmt.Sprintf("run %v, attempt %d", x.ID(), x.Attempt()) }
 
-// Due returns when the attempt was due, by this node's time of day.
+// Due returns the attempt's due time on the local wall clock.
 func (x *Execution) Due() time.Time { return time.Unix(0, x.started.wall-(x.started.at-x.due)) }
 
-// maxNote is how many bytes of a handler's note are kept.
+// maxNote limits a progress note, in bytes.
 const maxNote = 1 << 10
 
-// Progress notes how far the handler is, from 0 to 1, and what it is doing. It is kept in memory until the attempt ends,
-// and seen in [Pool.Snapshot].
+// Progress records the handler's progress (0 to 1) and a note. They are held in
+// memory for the duration of the attempt; see [Pool.Snapshot].
 func (x *Execution) Progress(fraction float64, note string) {
 	if !(fraction >= 0) { // NaN too
 		fraction = 0
@@ -203,7 +204,7 @@ func (x *Execution) Progress(fraction float64, note string) {
 	x.progress.Store(&progress{min(fraction, 1), cutText(note, maxNote)})
 }
 
-// Said returns what the handler said last by Progress.
+// Said returns the values last passed to Progress.
 func (x *Execution) Said() (fraction float64, note string) {
 	if at := x.progress.Load(); at != nil {
 		return at.fraction, at.note
@@ -219,9 +220,9 @@ func (x *Execution) named(to *slog.Logger) *slog.Logger {
 		slog.Int(keyAttempt, x.Attempt()), slog.Uint64(keyFence, x.fence))
 }
 
-// list is the executions that run, doubly linked in the order of their start.
+// executionList is a doubly linked list of running attempts in start order.
 type list struct {
-	root Execution // before the first and after the last
+	root Execution // sentinel
 	n    int
 }
 

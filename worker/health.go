@@ -9,25 +9,24 @@ import (
 	"github.com/escapement-go/scheduler/internal/clock"
 )
 
-// vitals measure how well this process can do its work: how long goroutines that could run have to wait for a processor, and how much of its
-// memory limit is in use. Handlers that have much to do do not make it ill, as long as there are processors for them.
+// A healthSampler measures goroutine scheduling latency between samples.
 type vitals struct {
-	mu     sync.Mutex // guards what follows
-	before []uint64   // the waits of goroutines that were counted by the last look
+	mu     sync.Mutex // guards before
+	before []uint64   // histogram at the previous sample
 }
 
-// What is good, and what leaves a tenth of the health.
+// Thresholds for a score of 100 and of 10.
 const (
-	shortWait, longWait = 1e-3, 50e-3 // seconds, of the one goroutine in a hundred that waits longest
+	shortWait, longWait = 1e-3, 50e-3 // p99 scheduling latency, seconds
 	muchMemory, allOfIt = 0.70, 0.95  // of the limit
-	fewWaits            = 100         // tell nothing
+	fewWaits            = 100         // fewer samples are ignored
 )
 
-// Health returns how well the process can do its work, in percent: the least of processors and memory, for an idle processor does not make
-// good a full memory. It is about the time since the last call.
+// Health scores the process from 10 to 100 by the worse of its scheduling latency
+// since the previous call and its use of the memory limit.
 func (p *Pool) Health() int {
 	if clock.Virtual() {
-		return 100 // a test's time has nothing to do with the machine's
+		return 100 // machine load must not affect virtual-time tests
 	}
 	v := &p.vitals
 	v.mu.Lock()
@@ -36,7 +35,7 @@ func (p *Pool) Health() int {
 	read := []metrics.Sample{{Name: "/sched/latencies:seconds"}, {Name: "/gc/heap/live:bytes"}, {Name: "/gc/gomemlimit:bytes"}}
 	metrics.Read(read)
 	wait := v.wait(read[0].Value.Float64Histogram())
-	full := float64(read[1].Value.Uint64()) / float64(read[2].Value.Uint64()) // without a limit that is nothing
+	full := float64(read[1].Value.Uint64()) / float64(read[2].Value.Uint64()) // about 0 without a limit
 	return min(score(math.Log(wait), math.Log(shortWait), math.Log(longWait)), score(full, muchMemory, allOfIt))
 }
 
@@ -45,7 +44,7 @@ func score(x, good, bad float64) int {
 	return int(100 - 90*min(max((x-good)/(bad-good), 0), 1))
 }
 
-// wait returns how long, in seconds, one goroutine in a hundred has waited at least since the last call.
+// wait returns the p99 scheduling latency since the previous call, in seconds.
 func (v *vitals) wait(h *metrics.Float64Histogram) float64 {
 	all, since := uint64(0), slices.Clone(h.Counts)
 	for i := range since {

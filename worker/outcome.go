@@ -14,7 +14,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// unstarted returns the outcome of an attempt that is taken back before it starts; 0 if there is nothing to report.
+// unstarted returns the outcome of an attempt canceled before it started, or 0 for
+// no report.
 func unstarted(cause error) store.Outcome {
 	switch {
 	case errors.Is(cause, ErrLeaseLost):
@@ -25,8 +26,8 @@ func unstarted(cause error) store.Outcome {
 	return store.OutcomeCanceled
 }
 
-// conclude closes the handler's context and says how the attempt ended. The outcome is 0 if that concerns nobody,
-// because the lease was lost.
+// conclude cancels the handler's context and builds the report. Its outcome is 0 if
+// the lease was lost.
 func (x *Execution) conclude(result []byte, err error, now moment) store.Report {
 	rep := store.Report{Run: x.run.ID, Fence: x.fence, Started: x.started.wall, Finished: now.wall}
 
@@ -44,7 +45,7 @@ func (x *Execution) conclude(result []byte, err error, now moment) store.Report 
 	}
 
 	if verdict == nil && err == nil && len(result) <= x.pool.cfg.MaxResult {
-		rep.Outcome, rep.Result = store.OutcomeSucceeded, result // nearly always
+		rep.Outcome, rep.Result = store.OutcomeSucceeded, result // fast path
 		return rep
 	}
 
@@ -62,7 +63,7 @@ func (x *Execution) conclude(result []byte, err error, now moment) store.Report 
 	return rep
 }
 
-// judge names the outcome for what the handler returned and the reason for which its context had ended, if it had.
+// classify maps the handler's error and the cancellation cause, if any, to an outcome.
 func judge(err, verdict error) (outcome store.Outcome, delay int64) {
 	switch {
 	case rank(verdict) == rank(ErrLeaseLost):
@@ -80,7 +81,7 @@ func judge(err, verdict error) (outcome store.Outcome, delay int64) {
 		return store.OutcomeFailed, 0
 	}
 
-	// What a handler says of its work holds also after its context has ended. Not so if it only passes on that the context has.
+	// A permanent error overrides cancellation, unless it merely wraps the context's error.
 	_, permanent := errors.AsType[*permanentError](err)
 	ended := verdict != nil && (passesOn(err, verdict) || errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded))
 	switch {
@@ -103,12 +104,13 @@ func judge(err, verdict error) (outcome store.Outcome, delay int64) {
 	return store.OutcomeFailed, 0
 }
 
-// passesOn reports whether an error is, or wraps, the reason for which its context had ended. Each timeout that nobody has set is an error of its own.
+// wrapsCause reports whether err wraps the cancellation cause. Default timeouts are
+// distinct error values, so they are matched through ErrTimeout.
 func passesOn(err, verdict error) bool {
 	return errors.Is(err, verdict) || errors.Is(verdict, ErrTimeout) && errors.Is(err, ErrTimeout)
 }
 
-// errorText returns the text to record for err, in bounds.
+// errorText returns the truncated message to record for err.
 func (x *Execution) errorText(err, verdict error, outcome store.Outcome) string {
 	text := fmt.Sprint(err) // unlike err.Error, it survives a method that panics
 
@@ -120,12 +122,12 @@ func (x *Execution) errorText(err, verdict error, outcome store.Outcome) string 
 	return cutText(text, x.pool.cfg.MaxError)
 }
 
-// CutError returns the text of an error as it is kept, in bounds and valid UTF-8. It is for errors that no attempt of a [Pool] has ended
-// with.
+// CutError truncates an error message to the default limit and makes it valid
+// UTF-8, as a [Pool] does.
 func CutError(text string) string { return cutText(text, defaultMaxError) }
 
-// cutText returns text, made valid UTF-8 and no longer than limit bytes. What is cut is said at the end. The result
-// does not keep a longer text in memory.
+// cutText returns text as valid UTF-8 of at most limit bytes, marking any
+// truncation. The result does not retain a longer input.
 func cutText(text string, limit int) string {
 	size := len(text)
 	if size > limit {
@@ -139,8 +141,7 @@ func cutText(text string, limit int) string {
 	return strings.ToValidUTF8(text, "?")
 }
 
-// panicStack drops the frames of the recovery itself from a stack, down to the function that panicked, so that
-// what is kept of a long one is the part that tells something.
+// panicStack removes the recovery frames from the top of a stack trace.
 func panicStack(stack []byte) []byte {
 	head, _, _ := bytes.Cut(stack, []byte("\n"))
 	_, below, ok := bytes.Cut(stack, []byte("\npanic("))

@@ -18,18 +18,15 @@ type Assignment struct {
 	In    time.Duration // until it is due, counted from the call of Assign; now if it is not positive
 }
 
-// A Pool executes the attempts it is assigned. Its methods are safe for concurrent use.
+// A Pool executes the attempts it is assigned. It is safe for concurrent use.
 //
-// The problem: an attempt must start within a millisecond of its due time, ten thousand may be due at one instant, and a
-// handler may take a microsecond or a week. A timer and a goroutine for each attempt would cost more than short handlers
-// do, and leave their order to chance.
+// Attempts must start within a millisecond of their due time, even when thousands
+// are due at once, and a timer and goroutine for each would cost more than a short
+// handler. The pool therefore has one precise timer and reuses goroutines, each of
+// which takes its next attempt in the critical section that finishes the previous one.
 //
-// The idea: everything that a pool knows lies under one lock, and every call moves it on. One goroutine, the keeper,
-// waits for moments, on one exact alarm. The goroutines that execute attempts are kept: each takes its next attempt under
-// the same lock under which it hands in the last one. So while there is work, none sleeps between two attempts.
-//
-// The lock must be free when an attempt comes due. So nobody works on more than atOnce attempts while holding it, and
-// handlers and hooks are never called under it.
+// One mutex guards the pool and its parts. It is held for at most lockChunk
+// attempts at a time, and never during handlers or hooks.
 //
 //	fresh ── Open ──▶ open ── Drain ──▶ draining ──▶ closed
 //	  └─────────────────────── Drain ──────────────────┘
@@ -38,7 +35,7 @@ type Pool struct {
 	epoch    time.Time // of the pool's clock, which is monotonic
 	reserved int       // slots for critical runs alone, besides the slots of Config
 
-	keeper   chan struct{} // capacity 1, a token: something for the keeper to look at
+	keeper   chan struct{} // wakes the timer loop
 	reported chan struct{} // capacity 1, a token: out is no longer empty
 	closed   chan struct{} // closed when nothing will be delivered any more
 	silent   chan struct{} // closed when the reporter has ended
@@ -50,22 +47,22 @@ type Pool struct {
 
 	leaves sync.WaitGroup // calls of Config.Yield; none is added once the pool is closed
 
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards the fields below
 	state   poolState
 	run     bool          // Run was called
-	changed chan struct{} // closed and replaced by what Drain waits for; nil while nobody waits
+	changed chan struct{} // see waitFor; nil without waiters
 
-	live     map[uint64]*Execution // assigned, and not yet acked, by fence: no two leases ever have the same
+	live     map[uint64]*Execution // assigned and not yet acknowledged, by fence
 	seen     seen
 	waiting  waiting
 	ready    ready
 	joining  queue // due, and to start without a slot
-	running  list  // those with a handler running, with a slot or without
-	slots    slots // who may run
+	running  list  // includes handlers that have yielded
+	slots    slots
 	prefetch prefetch
 	units    units
-	vitals   vitals         // with a lock of their own
-	chores   chores         // what the keeper has to do when
+	vitals   vitals // has its own lock
+	chores   chores
 	bound    int64          // ns on the pool's clock: nothing starts later
 	slept    time.Duration  // what Config.Asleep said when bound was set
 	asleep   time.Duration  // what it has said last
@@ -85,8 +82,8 @@ const (
 	closed
 )
 
-// New returns a pool that does nothing until it is run; assignments are kept until then. It reports all faults of the
-// configuration at once.
+// New returns a pool that queues assignments until it is run. It reports all
+// configuration errors together.
 func New(cfg Config) (*Pool, error) {
 	cfg, err := cfg.complete()
 	if err != nil {
@@ -115,9 +112,9 @@ func New(cfg Config) (*Pool, error) {
 	return p, nil
 }
 
-// Open makes the pool take part from now on: whatever it is assigned is executed or reported, also if it is drained
-// before [Pool.Run] has begun. Run must follow, for a Drain waits for it. Handlers see the values of ctx. A second call
-// returns [ErrStarted].
+// Open activates the pool: every assignment is now executed or reported, even if
+// Drain is called before [Pool.Run]. Run must follow, because Drain waits for it.
+// Handlers see the values of ctx. A second call returns [ErrStarted].
 func (p *Pool) Open(ctx context.Context) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -134,9 +131,10 @@ func (p *Pool) openLocked(ctx context.Context) {
 	p.state = open
 }
 
-// Run executes what is assigned until the pool is drained; it opens the pool if that was not done. If ctx ends first, it
-// drains at once: handlers are told to stop. It returns what Drain returns, when everything the pool has started has
-// ended, except for handlers that a [*DrainError] names. A pool runs once: the second call returns [ErrStarted].
+// Run opens the pool if necessary and executes assignments until it is drained. If
+// ctx is done first, it drains immediately, canceling the handlers. It returns the
+// result of Drain once all goroutines have exited, except handlers listed in a
+// [*DrainError]. A second call returns [ErrStarted].
 func (p *Pool) Run(ctx context.Context) error {
 	p.mu.Lock()
 	if p.state == closed && p.base == nil {
@@ -170,10 +168,10 @@ func (p *Pool) Run(ctx context.Context) error {
 	return p.drainErr
 }
 
-// A moment is one reading of both clocks, ns.
+// An instant is a reading of both clocks, in ns.
 type moment struct {
-	at   int64 // the pool's: monotonic, since it was made
-	wall int64 // the time of day
+	at   int64 // monotonic, since the pool was created
+	wall int64
 }
 
 func (p *Pool) now() moment {
@@ -186,9 +184,9 @@ func (p *Pool) now() moment {
 	return m
 }
 
-// Assign takes over leased runs. It never blocks. An assignment that the pool has, or has lately executed, is ignored.
-// While the pool is draining what it gets is handed back; once it has been drained nothing is accepted, and the lease
-// must end by the end of its session.
+// Assign queues leased runs without blocking, ignoring current and recent
+// duplicates. A draining pool releases them. A closed pool drops them, and their
+// leases expire with the session.
 func (p *Pool) Assign(as []Assignment) {
 	now := p.now()
 	for part := range slices.Chunk(as, atOnce) {
@@ -196,8 +194,7 @@ func (p *Pool) Assign(as []Assignment) {
 	}
 }
 
-// atOnce is how many attempts are worked on under the lock before others get it: an attempt that is due at this moment
-// must not wait for thousands that come or go.
+// lockChunk limits the attempts processed per critical section, which bounds start latency.
 const atOnce = 128
 
 func (p *Pool) assign(as []Assignment, now moment) {
@@ -227,15 +224,15 @@ func (p *Pool) assign(as []Assignment, now moment) {
 
 	p.wakeGoroutineLocked(now.at)
 	if due, ok := p.waiting.next(); ok && due < p.chores.alarmAt {
-		p.chores.alarmAt = due // the keeper sets the alarm
+		p.chores.alarmAt = due
 		wake(p.keeper)
 	}
 }
 
-// Cancel ends the context of a running attempt with the given cause. One that has not started never will: it is reported
-// as canceled, as released if the cause is [ErrPreempted] or [ErrShutdown], and not at all if it is [ErrLeaseLost]. What
-// the pool does not have is ignored. A cause that is none of this package's, or nil, counts as [ErrCanceled]. It does not
-// wait for the handler.
+// Cancel cancels a running attempt with the given cause, without waiting for it. An
+// attempt that has not started is dropped and reported as canceled, as released for
+// [ErrPreempted] and [ErrShutdown], or not at all for [ErrLeaseLost]. Unknown
+// attempts are ignored, and a nil or unknown cause counts as [ErrCanceled].
 func (p *Pool) Cancel(run store.RunID, fence uint64, cause error) {
 	if cause == nil {
 		cause = ErrCanceled
@@ -255,8 +252,8 @@ func (p *Pool) Cancel(run store.RunID, fence uint64, cause error) {
 		return
 	}
 
-	// The scheduler does not count the run any more, but its handler still has a slot. So the pool asks for
-	// one run less until the handler has returned.
+	// The handler occupies a slot that the scheduler no longer counts, so reduce
+	// the capacity until it returns.
 	p.expectReturnLocked(x, now.at)
 	if !x.lost && !errors.Is(cause, ErrPreempted) && !errors.Is(cause, ErrShutdown) {
 		x.lost = true
@@ -266,13 +263,13 @@ func (p *Pool) Cancel(run store.RunID, fence uint64, cause error) {
 	}
 	p.mu.Unlock()
 
-	x.end(cause) // runs what the handler has hung on its context: not under the lock
+	x.end(cause) // outside the lock: may run the handler's callbacks
 }
 
-// StartUntil forbids starting anything after t, by the monotonic clock and the time that the machine has been suspended; later calls replace earlier ones, and the zero
-// time lifts the bound. A session calls it at each contact with its scheduler: when contact is lost for too long, the
-// scheduler will give the runs to others. An attempt that comes up for starting too late is handed back, with all
-// others that have not started.
+// StartUntil sets the deadline for starting attempts, counting time the machine
+// spends suspended; the zero time removes it. After the deadline, attempts that
+// have not started are released. A session extends it on each heartbeat, since the
+// scheduler reassigns the runs of a disconnected worker.
 func (p *Pool) StartUntil(t time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -283,14 +280,14 @@ func (p *Pool) StartUntil(t time.Time) {
 	}
 }
 
-// tooLateLocked reports whether the bound has passed. The pool's clock stands still while the machine is suspended, and the
-// scheduler gives the runs to others all the same.
+// passed reports whether the deadline has passed. The monotonic clock stops during
+// suspend, so suspend time is added.
 func (p *Pool) tooLateLocked(now moment) bool {
 	return p.bound != math.MaxInt64 && now.at+int64(p.asleepLocked(now)-p.slept) > p.bound
 }
 
-// asleepLocked returns what Config.Asleep says. To ask it before each start would cost as much as the rest of the start. A machine that goes to
-// sleep takes more than a millisecond for it, on the clock that it stops: so an answer is good for as long.
+// suspended returns Config.Asleep, cached for a millisecond because the call costs
+// as much as a start. Entering suspend takes longer than that.
 func (p *Pool) asleepLocked(now moment) time.Duration {
 	if now.at-p.askedAt > int64(time.Millisecond) {
 		p.asleep, p.askedAt = p.cfg.Asleep(), now.at
@@ -298,7 +295,7 @@ func (p *Pool) asleepLocked(now moment) time.Duration {
 	return p.asleep
 }
 
-// dropLocked ends an attempt that has not started. With no outcome nothing is reported.
+// dropLocked finishes an attempt that has not started. A zero outcome is not reported.
 func (p *Pool) dropLocked(x *Execution, outcome store.Outcome, now moment) {
 	x.state = stateDone
 	if outcome == 0 {
@@ -310,7 +307,7 @@ func (p *Pool) dropLocked(x *Execution, outcome store.Outcome, now moment) {
 	p.notifyLocked()
 }
 
-// dropAllLocked hands back everything that has not started.
+// dropAllLocked releases all attempts that have not started.
 func (p *Pool) dropAllLocked(now moment) {
 	for _, x := range p.live {
 		if x.state == stateWaiting {
@@ -320,13 +317,13 @@ func (p *Pool) dropAllLocked(now moment) {
 	p.waiting, p.ready, p.joining = waiting{}, ready{}, queue{}
 }
 
-// forgetLocked ends the care for an attempt: only that it was here is remembered.
+// forgetLocked removes an attempt, remembering its fence to detect duplicates.
 func (p *Pool) forgetLocked(fence uint64) {
 	delete(p.live, fence)
 	p.seen.add(fence)
 }
 
-// Running returns the number of handlers that run, those included that have given their slot back.
+// Running returns the number of running handlers, including those that have yielded.
 func (p *Pool) Running() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -2,22 +2,21 @@ package worker
 
 import "time"
 
-// prefetch decides how many attempts the pool wants to hold beyond those it executes: as many as keep its slots busy
-// while a report is on its way and the next assignment comes, and for a moment more, going by how long handlers and
-// commits have taken lately. It is zero for handlers that take longer than that.
+// A prefetchEstimator computes how many extra attempts keep the slots busy during a
+// commit round trip, from recent handler and commit durations.
 type prefetch struct {
 	slots   int
 	typical int64 // ns a handler holds its slot: a moving average; 0 before the first
 	commit  int64 // ns until a report is acked, likewise
 	offered int   // the capacity last offered
-	away    int   // the part of it that replaces slots given back, less those held without a lease
+	away    int   // yielded minus lost slots at that time
 }
 
 const (
-	ahead       = int64(5 * time.Millisecond)  // of work for each slot, and that for the time of two commits
-	maxAhead    = int64(50 * time.Millisecond) // but well below patience, or what was prefetched would be handed back
+	ahead       = int64(5 * time.Millisecond)  // work buffered per slot, in addition to two commits
+	maxAhead    = int64(50 * time.Millisecond) // well below maxSlotWait, or prefetched runs would be released
 	maxPrefetch = 8192
-	smoothing   = 16 // runs, or commits, after which a change has come through by two thirds
+	smoothing   = 16 // time constant of the moving averages, in samples
 )
 
 func (f *prefetch) measure(took int64) {
@@ -31,8 +30,8 @@ func (f *prefetch) measure(took int64) {
 
 func (f *prefetch) measureCommit(took int64) { f.commit += (took - f.commit) / smoothing }
 
-// collapse is for when attempts have waited for too long: the average does not know yet of handlers that are still
-// running. It recovers with the next short ones.
+// collapse disables prefetching until fast handlers are seen again. The average
+// cannot detect slow handlers that are still running.
 func (f *prefetch) collapse() { f.typical = max(f.typical, int64(f.slots)*maxAhead+1) }
 
 func (f *prefetch) want() int {
@@ -43,19 +42,18 @@ func (f *prefetch) want() int {
 	return int(min(int64(f.slots)*work/f.typical, maxPrefetch))
 }
 
-// Capacity returns how many assignments of any class the pool wants to hold at a time, waiting, running and not yet
-// acked together: its slots without those for critical runs alone, one more for each handler that has given its slot back, one less
-// for each that still runs though its lease is gone, and a prefetch while handlers are short: work for each slot for 5 ms
-// and the time of two commits, 50 ms at most, and no more than 8,192 runs. It is zero once the pool drains.
-// A run that is not due yet takes no slot: as many of these may be assigned as the scheduler likes.
+// Capacity returns how many unacknowledged assignments the pool accepts, not
+// counting runs that are not yet due. It is [Pool.Slots] plus a prefetch of 5 ms
+// and two commits of work per slot, capped at 50 ms and 8,192 runs. It is zero
+// while draining.
 func (p *Pool) Capacity() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.capacityLocked()
 }
 
-// Reserved returns how many assignments of class [store.Critical] the pool wants to hold beyond [Pool.Capacity].
-// Others, assigned in their place, would wait for an ordinary slot and be handed back.
+// Reserved returns how many [store.Critical] assignments the pool accepts beyond
+// [Pool.Capacity].
 func (p *Pool) Reserved() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -65,8 +63,8 @@ func (p *Pool) Reserved() int {
 	return p.reserved
 }
 
-// Slots returns how many runs of any class the pool executes at a time: one more than it was made for with each handler that has given its
-// slot back. It is zero once the pool drains.
+// Slots returns Config.Slots, plus one per yielded handler and minus one per
+// handler still running after its lease was revoked. It is zero while draining.
 func (p *Pool) Slots() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -83,11 +81,12 @@ func (p *Pool) capacityLocked() int {
 	return max(0, p.cfg.Slots+p.slots.away-p.slots.lost+p.soughtLocked()+p.prefetch.want())
 }
 
-// satedFor is for how long (ns) no runs are asked for to fill batches after that has brought runs of other tasks, for which there was
-// no slot.
+// batchFillPause is how long (ns) the pool stops requesting runs for batches after
+// it received runs of other tasks instead.
 const satedFor = int64(10 * time.Second)
 
-// inviteLocked lets so many attempts of a task start without slots, to join a batch. Those that wait for a slot already go first.
+// openSeatsLocked lets n attempts of a task start without slots to join a batch,
+// beginning with those already queued.
 func (p *Pool) inviteLocked(task string, n int) {
 	for _, x := range p.ready.pull(task, n) {
 		p.joining.push(x)
@@ -98,8 +97,8 @@ func (p *Pool) inviteLocked(task string, n int) {
 	p.offerLocked()
 }
 
-// soughtLocked returns how many runs the pool wants for its batches. A worker with few slots, as one for a GPU, would not get them else.
-// Which tasks they are of is not its choice.
+// batchDemand returns the number of open batch seats. Without this extra capacity,
+// a worker with few slots could never fill a batch.
 func (p *Pool) soughtLocked() (n int) {
 	if len(p.slots.places) == 0 || int64(time.Since(p.epoch)) < p.slots.sated {
 		return 0
@@ -110,14 +109,14 @@ func (p *Pool) soughtLocked() (n int) {
 	return n
 }
 
-// measureLocked takes in how long (ns) a handler held its slot.
+// measureLocked records how long (ns) a handler held its slot.
 func (p *Pool) measureLocked(took int64) {
 	p.prefetch.measure(took)
 	p.offerLocked()
 }
 
-// offerLocked has the keeper tell the capacity if it has changed by more than an eighth, or because of a slot that was
-// given or taken back: a handler may be waiting for a run that only this makes room for.
+// offerLocked schedules OnCapacity if the capacity changed by more than an eighth,
+// or by a yield: the yielding handler may be waiting for a run that needs that slot.
 func (p *Pool) offerLocked() {
 	c, f := p.capacityLocked(), &p.prefetch
 	away := p.slots.away - p.slots.lost

@@ -2,7 +2,7 @@ package worker
 
 import "github.com/escapement-go/scheduler/store"
 
-// waiting holds the attempts that are not due yet, by priority class.
+// delayQueue holds the attempts that are not yet due, by priority.
 type waiting [store.NumPriorities]timeline
 
 func (w *waiting) push(x *Execution) { w[x.class].push(x) }
@@ -17,7 +17,6 @@ func (w *waiting) next() (due int64, ok bool) {
 	return due, ok
 }
 
-// size returns how many attempts wait.
 func (w *waiting) size() (n int) {
 	for c := range w {
 		n += len(w[c].heap)
@@ -25,8 +24,8 @@ func (w *waiting) size() (n int) {
 	return n
 }
 
-// timeline is a binary heap by due time; attempts of equal time are in the order of their arrival. A canceled one stays
-// until its time comes, which is soon.
+// dueHeap orders attempts by due time, then arrival. Canceled attempts remain until
+// due. It avoids container/heap, which would allocate for each element.
 type timeline struct {
 	heap []waiter
 	seq  uint64
@@ -84,13 +83,14 @@ func (w *timeline) pop() *Execution {
 	}
 }
 
-// ready holds attempts that are due and wait for a slot, by priority class. Canceled ones are counted until they come up.
+// readyQueue holds the due attempts that need a slot, by priority. Canceled
+// attempts remain until popped.
 type ready struct {
 	lines [store.NumPriorities]line
 	n     int
 }
 
-// aging is how long (ns) an attempt waits for a slot until its class no longer counts, and only its age does.
+// aging is the wait (ns) after which age overrides priority.
 const aging = int64(50e6)
 
 func (r *ready) push(x *Execution) {
@@ -123,7 +123,8 @@ func (r *ready) pop(now int64, critical bool) *Execution {
 	return r.lines[best].pop()
 }
 
-// overdue removes and returns those that have been ready since limit or longer, but not the first keep that would start.
+// overdue removes and returns the attempts ready since limit or earlier, except the
+// first keep.
 func (r *ready) overdue(limit int64, keep int) (out []*Execution) {
 	for c := len(r.lines) - 1; c >= 0; c-- {
 		out = append(out, r.lines[c].sift(r.lines[c].n, func(x *Execution) bool {
@@ -135,7 +136,7 @@ func (r *ready) overdue(limit int64, keep int) (out []*Execution) {
 	return out
 }
 
-// pull removes and returns the first attempts of a task, at most so many.
+// pull removes and returns up to limit attempts of a task.
 func (r *ready) pull(task string, most int) (out []*Execution) {
 	for c := len(r.lines) - 1; c >= 0 && len(out) < most; c-- {
 		out = append(out, r.lines[c].sift(most-len(out), func(x *Execution) bool { return x.Task() == task })...)
@@ -144,21 +145,21 @@ func (r *ready) pull(task string, most int) (out []*Execution) {
 	return out
 }
 
-// line holds the attempts of one class. Those of a tenant start in the order in which they became ready, and the tenants
-// take turns: a worker fetches thousands of short runs ahead, and the one run of another tenant must not stand behind them.
-// How much each tenant gets in the long run is not decided here, but by what the scheduler assigns.
+// A fairQueue is FIFO within a tenant and round-robin between tenants, so that one
+// tenant's prefetched runs do not delay another's. Long-term fairness is up to the
+// dispatcher.
 type line struct {
-	first, last *chain            // the tenants, by turns; one alone stays when it has no attempts left
-	of          map[string]*chain // the same, as soon as there have been two
+	first, last *chain            // round-robin order; the last one stays when empty
+	of          map[string]*chain // by tenant; nil until there have been two
 	spare       *chain
 	n           int
 }
 
-// chain holds attempts of one tenant.
+// A tenantQueue holds one tenant's attempts.
 type chain struct {
 	tenant string
 	queue
-	next *chain // whose turn comes after it
+	next *chain
 }
 
 func (l *line) push(x *Execution) {
@@ -166,12 +167,12 @@ func (l *line) push(x *Execution) {
 	l.n++
 }
 
-// chainOf returns the chain of a tenant, and makes it if there is none.
+// queueOf returns a tenant's queue, creating it if needed.
 func (l *line) chainOf(tenant string) *chain {
 	switch {
 	case l.last != nil && l.last.tenant == tenant:
 		return l.last
-	case l.last != nil && l.n == 0: // it stands for nobody
+	case l.last != nil && l.n == 0: // reuse the empty queue
 		delete(l.of, l.last.tenant)
 		l.last.tenant = tenant
 		if l.of != nil {
@@ -218,7 +219,7 @@ func (l *line) pop() *Execution {
 	return x
 }
 
-// sift removes and returns the first attempts that are wanted, at most so many. It asks in the order in which they would start.
+// sift removes and returns up to limit matching attempts, in start order.
 func (l *line) sift(most int, wanted func(x *Execution) bool) (out []*Execution) {
 	var passed line
 	for l.n > 0 && len(out) < most {
@@ -234,7 +235,7 @@ func (l *line) sift(most int, wanted func(x *Execution) bool) (out []*Execution)
 		return out
 	}
 
-	// Those that were passed over stand before the others of their tenants again.
+	// Put the skipped attempts back at the front.
 	for c := passed.first; c != nil; c = c.next {
 		l.chainOf(c.tenant).putBefore(&c.queue)
 	}
@@ -258,12 +259,12 @@ func (q *queue) push(x *Execution) {
 func (q *queue) pop() *Execution {
 	x := q.first
 	if q.first, x.next = x.next, nil; q.first == nil {
-		q.last = nil // or its input would stay in memory until the next one comes
+		q.last = nil // do not retain its input
 	}
 	return x
 }
 
-// putBefore puts the attempts of another queue before those of q.
+// putBefore prepends other to q.
 func (q *queue) putBefore(other *queue) {
 	switch {
 	case other.first == nil:

@@ -7,32 +7,32 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A Snapshot is what a pool has at one moment.
+// A Snapshot is the state of a pool at one point in time.
 type Snapshot struct {
-	Slots, Reserved, Capacity int // as of [Config], [Pool.Reserved] and [Pool.Capacity]
+	Slots, Reserved, Capacity int // see [Config], [Pool.Reserved] and [Pool.Capacity]
 
-	Running    []Running // the longest first
-	Used       int       // slots in use: less than Running if handlers have given theirs back
-	Waiting    int       // attempts that are not due yet; canceled ones count until they would be
+	Running    []Running // oldest first
+	Used       int       // slots in use; excludes yielded handlers
+	Waiting    int       // attempts not yet due, including canceled ones
 	Ready      int       // attempts that are due and wait for a slot
-	Unreported int       // attempts that have ended and whose reports are not acked
-	Started    uint64    // attempts started since the pool was made
+	Unreported int       // finished attempts not yet acknowledged
+	Started    uint64    // total attempts started
 }
 
-// Running is an attempt whose handler runs.
+// Running describes a running handler.
 type Running struct {
 	ID      store.RunID
 	Task    string
 	Attempt int
 	Fence   uint64
-	Since   time.Time // of day
-	Yielded bool      // it has given its slot back, and waits for something
+	Since   time.Time // wall clock
+	Yielded bool      // it is waiting without a slot
 
-	Progress float64 // 0 to 1, and what the handler says to it; see [Execution.Progress]
+	Progress float64 // see [Execution.Progress]
 	Note     string
 }
 
-// Snapshot returns what the pool has now. It is O(running).
+// Snapshot returns the pool's current state. It is O(running).
 func (p *Pool) Snapshot() Snapshot {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -50,14 +50,14 @@ func (p *Pool) Snapshot() Snapshot {
 	return s
 }
 
-// Gauge returns what metrics have of the pool.
+// Gauge returns the pool's gauge metrics.
 func (p *Pool) Gauge() telemetry.WorkerGauge {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return telemetry.WorkerGauge{Slots: p.cfg.Slots + p.reserved, Used: p.slots.used, Unreported: len(p.out) + len(p.inFlight)}
 }
 
-// Find returns the attempt of a run whose handler runs, if there is one here. It is O(running).
+// Find returns a run's running attempt, if this pool has one. It is O(running).
 func (p *Pool) Find(run store.RunID) (found Running, ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -69,8 +69,8 @@ func (p *Pool) Find(run store.RunID) (found Running, ok bool) {
 	return found, ok
 }
 
-// Stuck returns the attempts whose handlers ignore the end of their contexts for longer than Config.StuckAfter, the longest
-// first. It is O(running).
+// Stuck returns the handlers that have ignored cancellation for Config.StuckAfter,
+// oldest first. It is O(running).
 func (p *Pool) Stuck() (all []Running) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -88,8 +88,8 @@ type Lease struct {
 	Fence uint64
 }
 
-// Held returns the leases of all that the pool has been assigned and that is not over yet, in no order: attempts that
-// wait or run, and ended ones whose reports are not acked. It is O(held).
+// Held returns the leases of all queued, running and unacknowledged attempts, in no
+// particular order.
 func (p *Pool) Held() []Lease {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -6,33 +6,31 @@ import (
 	"sync"
 )
 
-// A leave is a stretch of time in which a handler waits and its run does not count under the limits of runs at a time.
+// A permitYield is a period during which a waiting handler holds no concurrency permit.
 type leave struct {
-	back chan struct{} // closed when the handler wants to go on
-	over chan struct{} // closed when it may, or must not: then err says why
+	back chan struct{} // closed to request the permit
+	over chan struct{} // closed when it is reacquired, or err is set
 	err  error
 }
 
-// A resumer is a handler in line for a slot.
+// A slotWaiter is a handler queued to reacquire a slot.
 type resumer struct {
 	x     *Execution
-	ready chan struct{} // closed when it may go on
+	ready chan struct{} // closed when it may continue
 }
 
-// Yield gives the handler's slot back while it waits for something that needs a slot itself, such as another run, and its
-// run's place under the limit of its queue. The handler must call resume before it goes on with work of its own: resume
-// waits for both, ahead of everything that has not started, and returns nil. If ctx ends before there is a slot, it
-// returns the cause; the handler runs without one then, and should return. For the place ctx does not count, only the
-// handler's own context: a limit is not passed because somebody has lost patience.
+// Yield releases the handler's slot and concurrency permit while it waits, for
+// example for another run. The pool takes on other work meanwhile, so the number of
+// yielded handlers is unbounded.
 //
-// Meanwhile the pool takes on other work, and asks for more: runs that each wait for another are all begun, however many
-// there are, unless those they wait for are of a higher class or in another queue than they are.
+// The handler must call resume before continuing. resume reacquires both, ahead of
+// attempts that have not started. If ctx is done before a slot is free, it returns
+// the cause and the handler should return. Only the handler's own context
+// interrupts the wait for the permit, so that limits are never exceeded. resume is
+// idempotent, and with concurrent yields the last one reacquires the slot.
 //
-// Several goroutines of a handler may do so at a time: the slot stays away until the last of them has resumed. Calling a
-// resume again does nothing.
-//
-// While the pool drains nothing begins, and what is waited for may never come: the handler's context ends with
-// [ErrShutdown] then, at once.
+// If the pool is draining, the handler is canceled with [ErrShutdown], since the
+// awaited run may never start.
 func (x *Execution) Yield() (resume func(ctx context.Context) error) {
 	resume, over := x.yield()
 	if over {
@@ -63,10 +61,10 @@ func (x *Execution) yield() (resume func(ctx context.Context) error, over bool) 
 	}, p.state >= draining
 }
 
-// standAsideLocked gives the slot of a handler to others.
+// yieldSlotLocked releases a running handler's slot.
 func (p *Pool) standAsideLocked(x *Execution, now int64) {
 	if !x.hasSlot {
-		// Another goroutine of the handler was about to fetch the slot. It need not: the slot stays away now.
+		// Another goroutine of the handler may be queued for the slot; release it.
 		p.leaveLineLocked(x)
 		return
 	}
@@ -78,10 +76,10 @@ func (p *Pool) standAsideLocked(x *Execution, now int64) {
 	p.offerLocked()
 }
 
-// leaveLocked has the run of a handler that begins to wait not count under limits.
+// yieldPermitLocked releases a waiting handler's concurrency permit.
 func (p *Pool) leaveLocked(x *Execution) {
 	if p.cfg.Yield == nil || p.state == closed {
-		x.leave = nil // the one before is over, and resume would end it again
+		x.leave = nil // or resume would close the previous one twice
 		return
 	}
 
@@ -91,7 +89,7 @@ func (p *Pool) leaveLocked(x *Execution) {
 	p.leaves.Go(func() { // ends with the handler's context at the latest; awaited by Run
 		defer close(l.over)
 		if last != nil {
-			<-last.over // another goroutine of the handler was about to go on
+			<-last.over // another goroutine of the handler is still resuming
 		}
 		l.err = p.cfg.Yield((*handlerContext)(x), x.run, l.back)
 	})
@@ -109,8 +107,7 @@ func (x *Execution) resume(ctx context.Context) error {
 	}
 	p.mu.Unlock()
 
-	// The place comes first and the slot second, as for a run that starts. Nobody who has a slot waits for a place, so
-	// whoever has a place gets a slot in the end.
+	// Acquire the permit before the slot, as a starting run does, to avoid deadlock.
 	if l != nil {
 		close(l.back)
 		<-l.over
@@ -136,14 +133,14 @@ func (x *Execution) resume(ctx context.Context) error {
 
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if x.resumer != r { // just now it could go on
+	if x.resumer != r { // granted concurrently
 		return nil
 	}
 	p.leaveLineLocked(x)
 	return context.Cause(ctx)
 }
 
-// lineUpLocked puts a handler into the line for a slot.
+// awaitSlotLocked queues a handler for a slot.
 func (p *Pool) lineUpLocked(x *Execution) *resumer {
 	r := &resumer{x, make(chan struct{})}
 	x.resumer = r
@@ -152,7 +149,7 @@ func (p *Pool) lineUpLocked(x *Execution) *resumer {
 	return r
 }
 
-// resumeLocked gives free slots to the handlers that want theirs back.
+// resumeWaiters hands free slots to resuming handlers.
 func (p *Pool) resumeLocked(now int64) {
 	if len(p.slots.resuming) == 0 {
 		return
@@ -174,7 +171,7 @@ func (p *Pool) resumeLocked(now int64) {
 	p.offerLocked()
 }
 
-// leaveLineLocked takes x out of the line for a slot, if it is there, and lets it go on without.
+// cancelWait unblocks x without a slot if it is queued for one.
 func (p *Pool) leaveLineLocked(x *Execution) {
 	if x.resumer == nil {
 		return

@@ -7,22 +7,22 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// units know what there is of the worker's resources, and who has it. What is counted in small numbers, such as GPUs, has a number each:
-// so no two handlers take the same one for theirs.
+// A resourceAllocator assigns the worker's resources to attempts. Small resources
+// such as GPUs are numbered, so that each handler gets distinct units.
 //
-// The scheduler assigns no more than there is. But a handler that ignores the end of its lease still has what it had, which only the pool
-// knows.
+// The scheduler never overcommits, but only the pool can account for handlers that
+// keep running after their lease is revoked.
 type units struct {
 	of   map[string]*resource
-	held map[uint64][]uint64 // by fence: for each of the run's uses, in order, which units it has
+	held map[uint64][]uint64 // by fence: a bitmap of units for each of the run's uses
 }
 
-// numbered is how many units of a resource are told apart.
+// numbered is the largest resource whose units are tracked individually.
 const numbered = 64
 
 type resource struct {
 	n, used int
-	free    uint64 // which are, if they are numbered
+	free    uint64 // bitmap
 }
 
 func newUnits(all []store.Use) units {
@@ -33,7 +33,7 @@ func newUnits(all []store.Use) units {
 	return u
 }
 
-// take gives an attempt what it uses, or reports that others have it.
+// take allocates x's resources, or returns false if they are in use.
 func (u *units) take(x *Execution) bool {
 	uses := x.run.Spec.Uses
 	for _, use := range uses {
@@ -59,7 +59,7 @@ func (u *units) take(x *Execution) bool {
 	return true
 }
 
-// drop takes back what a handler had that has returned.
+// drop frees x's resources.
 func (u *units) drop(x *Execution) {
 	has, ok := u.held[x.fence]
 	if !ok {
@@ -78,7 +78,8 @@ func (p *Pool) lacksUnitsLocked(x *Execution) bool {
 	return len(x.run.Spec.Uses) > 0 && !p.units.take(x)
 }
 
-// Units returns which units of a resource the attempt has, from 0. They are nil if it uses none, and if the worker has more than 64.
+// Units returns the zero-based units of a resource allocated to the attempt. It
+// returns nil if there are none or the worker has more than 64.
 func (x *Execution) Units(resource string) (which []int) {
 	at := slices.IndexFunc(x.run.Spec.Uses, func(u store.Use) bool { return u.Name == resource })
 	if at < 0 {

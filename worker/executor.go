@@ -7,35 +7,33 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// slots counts who may run. A slot is a right, not a goroutine: the goroutines that execute attempts take a slot for
-// each, keep on as long as there is work, and then sit idle; there are never more of them than slots, and those whose
-// handlers have given their slot back.
+// A slotManager accounts for a pool's slots. The pool's mu guards it.
 type slots struct {
 	used     int            // slots in use
-	ordinary int            // of these by runs below store.Critical
+	ordinary int            // slots used by non-critical runs
 	away     int            // running handlers without a slot
 	lost     int            // running handlers without a lease
-	lostBy   map[string]int // these, by schedule
-	resuming []*resumer     // handlers that want their slot back, first come first; they go before what has not started
+	lostBy   map[string]int // lost, by schedule
+	resuming []*resumer     // FIFO; served before new attempts
 	started  uint64         // attempts ever started
 
-	places map[string]int // by task: how many attempts may start without a slot, for they join a batch; 0 while there is none
-	sated  int64          // until when no runs are asked for to fill them: that has brought runs of other tasks
+	places map[string]int // open batch seats, by task
+	sated  int64          // see batchFillPause
 
-	idle       []*goroutine // the one that was busy last is taken first
-	goroutines int          // all of them
-	waking     bool         // one was woken and has not looked for work yet; it wakes the next
+	idle       []*goroutine // LIFO
+	goroutines int          // total
+	waking     bool         // one is waking up, and will wake the next
 }
 
-// A goroutine of the pool that executes attempts.
+// An executor is a reusable goroutine that runs handlers.
 type goroutine struct {
-	id   int64         // of the runtime, to find its stack; 0 if unknown
-	wake chan struct{} // capacity 1: it gets one token each time it is taken off the idle
-	cur  *Execution    // what it executes; seen by itself alone
-	news bool          // the reporter is to be woken as soon as the pool's lock is free; likewise
+	id   int64         // runtime goroutine ID, or 0
+	wake chan struct{} // capacity 1; signaled once per removal from the idle list
+	cur  *Execution    // accessed only by the executor
+	news bool          // wake the reporter after unlocking
 }
 
-// tell wakes the reporter if need be. Woken earlier, it would only wait for the lock.
+// wakeReporter is called after unlocking, so that the reporter does not wake only to block.
 func (g *goroutine) tell(p *Pool) {
 	if g.news {
 		g.news = false
@@ -43,7 +41,7 @@ func (g *goroutine) tell(p *Pool) {
 	}
 }
 
-// reservedOf returns how many slots there are for critical runs beside n for all.
+// reservedOf returns the number of critical slots added to n ordinary ones.
 func reservedOf(n int) int {
 	if n < 4 {
 		return 0
@@ -51,7 +49,7 @@ func reservedOf(n int) int {
 	return max(1, n/8)
 }
 
-// admitsLocked reports whether a run of the class may take a slot now.
+// admits reports whether a slot is free for the given priority.
 func (p *Pool) admitsLocked(class store.Priority) bool {
 	if p.slots.used >= p.cfg.Slots+p.reserved {
 		return false
@@ -88,14 +86,13 @@ func (p *Pool) startableLocked(now int64) bool {
 	}
 
 	if due, ok := p.waiting.next(); ok && due <= now {
-		return true // whether its class has a slot shows when it is taken
+		return true // its priority is checked when it is taken
 	}
 	return p.ready.n > 0 && p.admitsLocked(store.Low) || p.ready.lines[store.Critical].n > 0
 }
 
-// wakeGoroutineLocked sees to it that work which could start is looked at by a goroutine. It wakes or starts one at a time, and
-// that one the next, before it begins with its own work: while handlers are short there are soon enough awake,
-// and the others are left asleep.
+// wakeGoroutineLocked wakes or starts one executor if work can start. That executor
+// wakes the next, so short handlers wake only as many as they need.
 func (p *Pool) wakeGoroutineLocked(now int64) {
 	if !p.startableLocked(now) {
 		if p.ready.n > 0 {
@@ -112,15 +109,15 @@ func (p *Pool) wakeGoroutineLocked(now int64) {
 		g := p.slots.idle[n-1]
 		p.slots.idle[n-1] = nil
 		p.slots.idle = p.slots.idle[:n-1]
-		g.wake <- struct{}{} // has room: g was idle, so it has used up its last token
+		g.wake <- struct{}{} // never blocks: an idle executor has consumed its signal
 		return
 	}
 
 	p.slots.goroutines++
-	go p.work(&goroutine{wake: make(chan struct{}, 1)}) // ends when there are enough idle, or the pool is closed; awaited by Run
+	go p.work(&goroutine{wake: make(chan struct{}, 1)}) // exits when surplus or closed; Run waits for it
 }
 
-// work executes one attempt after the other.
+// work is an executor's main loop.
 func (p *Pool) work(g *goroutine) {
 	defer p.leave(g)
 	g.id = goroutineID()
@@ -139,8 +136,8 @@ func (p *Pool) work(g *goroutine) {
 	}
 }
 
-// leave ends a goroutine. If that was the doing of a handler (runtime.Goexit), its attempt has failed and somebody else
-// takes over the line.
+// exitExecutor accounts for an exiting executor, and finishes its attempt if the
+// handler called runtime.Goexit.
 func (p *Pool) leave(g *goroutine) {
 	if x := g.cur; x != nil {
 		g.cur = nil
@@ -153,7 +150,7 @@ func (p *Pool) leave(g *goroutine) {
 	p.notifyLocked()
 }
 
-// nextLocked returns the next attempt for g to execute, and waits for one if need be. It returns nil when g must end.
+// nextLocked waits for g's next attempt. It returns nil if g should exit.
 func (p *Pool) nextLocked(g *goroutine, now moment) *Execution {
 	for {
 		if x := p.takeLocked(g, now); x != nil {
@@ -175,7 +172,7 @@ func (p *Pool) nextLocked(g *goroutine, now moment) *Execution {
 	}
 }
 
-// takeLocked starts the attempt whose turn it is, if there is one and a slot for it.
+// takeLocked starts and returns the next attempt, or nil if none can start.
 func (p *Pool) takeLocked(g *goroutine, now moment) *Execution {
 	p.rouseLocked(now.at)
 	if p.state != open || p.ready.n == 0 && p.joining.first == nil {
@@ -196,7 +193,7 @@ func (p *Pool) takeLocked(g *goroutine, now moment) *Execution {
 			p.slots.away++
 			x.awayAt = now.at
 			if x.Task() == store.Locks {
-				p.offerLocked() // it counts as one of the runs that the pool has, and the slots are still free
+				p.offerLocked() // it counts against the capacity but uses no slot
 			}
 			p.startLocked(x, g, now)
 			return x
@@ -233,9 +230,9 @@ func (p *Pool) startLocked(x *Execution, g *goroutine, now moment) {
 	}
 }
 
-// readyLocked takes an attempt that is due.
+// readyLocked queues an attempt that is due.
 func (p *Pool) readyLocked(x *Execution) {
-	if x.Task() == store.Locks { // it does no work of its own
+	if x.Task() == store.Locks { // locks need no slot
 		p.joining.push(x)
 		return
 	}
@@ -247,19 +244,17 @@ func (p *Pool) readyLocked(x *Execution) {
 	p.ready.push(x)
 }
 
-// crowdedPause is after how long a run is offered again that has found earlier handlers in its way: those of its schedule, or those that
-// still have what it uses.
+// crowdedPause delays a run that is blocked by canceled handlers that are still running.
 const crowdedPause = time.Second
 
-// crowdedLocked reports whether handlers of the attempt's schedule that ignore the end of their contexts hold as many slots
-// as one schedule may fill with them: an eighth, or two, so that the next run need not wait for one that ends soon. A
-// schedule that replaces its runs would else fill the pool with them, tick by tick, until nothing else starts.
+// crowded reports whether canceled handlers of x's schedule occupy an eighth of the
+// slots (at least two). Otherwise a schedule that replaces stuck runs would fill the pool.
 func (p *Pool) crowdedLocked(x *Execution) bool {
 	schedule := x.Schedule()
 	return schedule != "" && p.slots.lostBy[schedule] >= max(1, min(2, p.cfg.Slots-1), p.cfg.Slots/8)
 }
 
-// postponeLocked hands an attempt back for a while. It spends nothing.
+// postponeLocked releases an attempt with a delay, without consuming it.
 func (p *Pool) postponeLocked(x *Execution, now moment) {
 	x.state = stateDone
 	p.sendLocked(store.Report{
@@ -268,9 +263,8 @@ func (p *Pool) postponeLocked(x *Execution, now moment) {
 	p.notifyLocked()
 }
 
-// rouseLocked makes ready what has become due, critical attempts first, and at most atOnce of them: when ten thousand are
-// due at one instant, the first must not wait until all have been moved. Each attempt that is taken rouses more, and the
-// keeper comes back at once as long as something that is due still waits.
+// promoteDueLocked moves up to lockChunk due attempts to the ready queue, highest
+// priority first. Each start and each timer loop iteration moves more.
 func (p *Pool) rouseLocked(now int64) {
 	left := atOnce
 
@@ -287,7 +281,6 @@ func (p *Pool) rouseLocked(now int64) {
 	}
 }
 
-// execute runs the handler.
 func (p *Pool) execute(x *Execution) (result []byte, err error) {
 	if f := p.cfg.Observer.Started; f != nil {
 		f(x.run, time.Duration(x.started.at-x.due))
@@ -295,7 +288,8 @@ func (p *Pool) execute(x *Execution) (result []byte, err error) {
 	return x.call()
 }
 
-// finish ends an attempt whose handler has returned, and returns the next one for g. Without g it returns nil.
+// finish reports an attempt whose handler returned, and returns g's next attempt,
+// or nil if g is nil.
 func (p *Pool) finish(g *goroutine, x *Execution, result []byte, err error) *Execution {
 	x.hush()
 	now := p.now()
@@ -320,7 +314,7 @@ func (p *Pool) finish(g *goroutine, x *Execution, result []byte, err error) *Exe
 	} else {
 		p.slots.away--
 		x.awayFor += now.at - x.awayAt
-		p.leaveLineLocked(x) // a goroutine of the handler that is left behind must not get a slot
+		p.leaveLineLocked(x) // a leaked goroutine of the handler must not get a slot
 	}
 
 	switch {

@@ -13,24 +13,24 @@ const (
 	maxBatchBytes = 1 << 20 // of results and error texts in one call, unless a single report has more
 	firstBackoff  = 10 * time.Millisecond
 	maxBackoff    = time.Second
-	maxSpare      = 4 * maxBatch // reports that a slice may have room for to be kept for later
+	maxSpare      = 4 * maxBatch // largest slice capacity retained for reuse
 )
 
-// sendLocked gives a report to the reporter.
+// sendLocked queues a report and wakes the reporter.
 func (p *Pool) sendLocked(rep store.Report) {
 	if p.gatherLocked(rep) {
 		wake(p.reported)
 	}
 }
 
-// gatherLocked keeps a report for the reporter, and says whether that has to be woken. What gathers while it is busy is its next batch. The
-// number is bounded by the scheduler, which counts an attempt as held until its report is acked.
+// gatherLocked queues a report, and returns true if the reporter must be woken. The
+// queue is bounded, because unacknowledged attempts count against the pool's capacity.
 func (p *Pool) gatherLocked(rep store.Report) (first bool) {
 	p.out = append(p.out, rep)
 	return len(p.out) == 1
 }
 
-// report delivers reports until the pool is closed. What is left then stays in inFlight and out.
+// run delivers reports until ctx is done. Undelivered ones remain queued.
 func (p *Pool) report() {
 	defer close(p.silent)
 	for {
@@ -58,7 +58,7 @@ func (p *Pool) report() {
 	}
 }
 
-// collect waits for reports. It returns nil when the pool is closed.
+// collect waits for a batch. It returns nil once ctx is done.
 func (p *Pool) collect() []store.Report {
 	for {
 		p.mu.Lock()
@@ -94,15 +94,15 @@ func batchLen(reports []store.Report) int {
 	return len(reports)
 }
 
-// deliver calls Report until it has worked, and returns how long (ns) the last call took; ok is false if the pool is
-// closed before.
+// deliver retries Report until it succeeds, and returns the duration (ns) of the
+// last call. ok is false if ctx is done first.
 func (p *Pool) deliver(batch []store.Report) (took int64, ok bool) {
 	for wait := firstBackoff; ; wait = min(2*wait, maxBackoff) {
 		begin := time.Now()
 		err := p.cfg.Report(p.writes, batch)
 		if err == nil {
 			if wait > firstBackoff {
-				p.cfg.Logger.LogAttrs(p.base, slog.LevelInfo, "reports delivered again", slog.Int(keyReports, len(batch)))
+				p.cfg.Logger.LogAttrs(p.base, slog.LevelInfo, "report delivery recovered", slog.Int(keyReports, len(batch)))
 			}
 			return int64(time.Since(begin)), true
 		}
@@ -112,7 +112,7 @@ func (p *Pool) deliver(batch []store.Report) (took int64, ok bool) {
 		}
 
 		if wait == firstBackoff {
-			p.cfg.Logger.LogAttrs(p.base, slog.LevelWarn, "reports are kept: they could not be delivered",
+			p.cfg.Logger.LogAttrs(p.base, slog.LevelWarn, "cannot deliver reports; retrying",
 				slog.Int(keyReports, len(batch)), slog.Any(keyError, err))
 		}
 		if !p.pause(wait) {
@@ -121,8 +121,7 @@ func (p *Pool) deliver(batch []store.Report) (took int64, ok bool) {
 	}
 }
 
-// Unreported returns how attempts have ended that Report has not brought to the log: those of the present call first, then the others in the order in
-// which they will come.
+// Unreported returns the uncommitted reports in delivery order.
 func (p *Pool) Unreported() []store.Report {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -141,7 +140,7 @@ func (p *Pool) pause(d time.Duration) bool {
 	}
 }
 
-// acked forgets attempts that the scheduler has recorded, which took it the given time (ns).
+// acked handles reports that were committed in took ns.
 func (p *Pool) acked(done, rest []store.Report, took int64) {
 	for part := range slices.Chunk(done, atOnce) {
 		p.mu.Lock()

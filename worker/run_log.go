@@ -12,13 +12,13 @@ import (
 	"github.com/escapement-go/scheduler/internal/runlog"
 )
 
-// A speech is what an attempt has said. Most say nothing.
+// An attemptLog holds an attempt's run log writers.
 type speech struct {
 	voice  *runlog.Voice
 	output *runlog.Output
 }
 
-// speak returns the attempt's speech, nil if the pool keeps no logs.
+// openLog returns the attempt's log, or nil if run logs are disabled.
 func (x *Execution) speak() *speech {
 	s := x.speech.Load()
 	if s != nil || x.pool.cfg.Log == nil {
@@ -31,14 +31,14 @@ func (x *Execution) speak() *speech {
 	return x.speech.Load()
 }
 
-// hush ends the last line of the output. The handler has returned.
+// closeLog flushes a partial output line after the handler returned.
 func (x *Execution) hush() {
 	if s := x.speech.Load(); s != nil {
 		s.output.Close()
 	}
 }
 
-// Output returns a writer into the log of the run: each line that is written becomes a line there. It never waits, and takes everything.
+// Output returns a writer that appends lines to the run log. It never blocks or fails.
 func (x *Execution) Output() io.Writer {
 	if s := x.speak(); s != nil {
 		return s.output
@@ -46,7 +46,7 @@ func (x *Execution) Output() io.Writer {
 	return io.Discard
 }
 
-// Say adds a line to the log of the run. The logger for handlers gets it too, for those who want to have everything in one place.
+// Say appends a line to the run log, and copies it to the handler logger at Debug level.
 func (x *Execution) Say(source, line string) {
 	if s := x.speak(); s != nil {
 		s.voice.Say(runlog.Line{Time: x.pool.now().wall, Source: source, Text: line})
@@ -56,8 +56,8 @@ func (x *Execution) Say(source, line string) {
 	}
 }
 
-// Logger returns the logger for handlers with the attributes run_id, task, attempt and fence. What is Info or above is a line of the run's
-// log too.
+// Logger returns the handler logger with the attributes run_id, task, attempt and
+// fence. Records at Info or above also go to the run log.
 func (x *Execution) Logger() *slog.Logger {
 	to := x.named(x.pool.cfg.HandlerLogger)
 	if x.pool.cfg.Log == nil {
@@ -66,12 +66,12 @@ func (x *Execution) Logger() *slog.Logger {
 	return slog.New(&logHandler{x: x, to: to.Handler()})
 }
 
-// A logHandler writes into the log of a run, and passes everything on.
+// A logHandler copies records to the run log.
 type logHandler struct {
 	x     *Execution
 	to    slog.Handler
-	attrs string // of [slog.Logger.With], as they stand in a line
-	group string // before the keys, with a dot at its end
+	attrs string // preformatted
+	group string // key prefix, ending in a dot
 }
 
 // Enabled implements [slog.Handler].
@@ -115,7 +115,7 @@ func (h *logHandler) WithGroup(name string) slog.Handler {
 	return &logHandler{h.x, h.to.WithGroup(name), h.attrs, h.group + name + "."}
 }
 
-// writeAttr writes an attribute as people read it: key=value, with quotes around what has spaces.
+// writeAttr writes key=value, quoting the value if necessary.
 func writeAttr(to *strings.Builder, group string, a slog.Attr) {
 	value := a.Value.Resolve()
 	switch {

@@ -9,21 +9,21 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// chores are what the keeper does at certain times (ns on the pool's clock), never if there is nothing to do.
+// timerState holds the timer loop's deadlines, in ns on the pool's clock or never.
 type chores struct {
 	alarmAt int64  // an attempt becomes due
-	lineAt  int64  // look for attempts that have waited too long for a slot
+	lineAt  int64  // check for attempts that waited too long for a slot
 	stuckAt int64  // look for handlers that ignore the end of their context
-	mark    uint64 // slots.started when lineAt was set
+	mark    uint64 // slots.started when overdueAt was set
 	offer   bool   // the capacity has changed
 }
 
 const (
 	never    = int64(math.MaxInt64)
-	patience = int64(100 * time.Millisecond) // an attempt waits for a slot before it is handed back
+	patience = int64(100 * time.Millisecond) // before an attempt is released
 )
 
-// keep is the one goroutine that waits for moments. It sleeps as long as there is none.
+// timerLoop serves all of the pool's timers until it is closed.
 func (p *Pool) keep() {
 	alarm := clock.NewTimer()
 	defer alarm.Close()
@@ -55,15 +55,15 @@ func (p *Pool) keep() {
 
 func (p *Pool) until(at int64) time.Duration { return time.Duration(at) - time.Since(p.epoch) }
 
-// wake leaves a token in a channel that has room for one. Whoever waits for it looks at once; whoever is busy looks again afterwards.
+// wake signals a channel of capacity 1 without blocking.
 func wake(c chan<- struct{}) {
 	select {
 	case c <- struct{}{}:
-	default: // it will look anyway
+	default: // already signaled
 	}
 }
 
-// doChores does what it is time for, and returns when the next attempt becomes due.
+// fireTimers handles expired deadlines and returns the next attempt's due time.
 func (p *Pool) doChores() (due int64) {
 	now := p.now()
 	p.mu.Lock()
@@ -86,7 +86,7 @@ func (p *Pool) doChores() (due int64) {
 		p.cfg.OnCapacity(capacity)
 	}
 	if released > 0 {
-		p.cfg.Logger.LogAttrs(p.base, slog.LevelDebug, "runs handed back: no slot became free", slog.Int(keyRuns, released))
+		p.cfg.Logger.LogAttrs(p.base, slog.LevelDebug, "released runs that found no free slot", slog.Int(keyRuns, released))
 	}
 	p.logStuck(stuck, now.at)
 	return due
@@ -98,7 +98,7 @@ func (p *Pool) nextChore() int64 {
 	return min(p.chores.lineAt, p.chores.stuckAt)
 }
 
-// watchLineLocked is called when attempts wait for a slot.
+// watchOverdueLocked schedules a check for attempts that wait too long for a slot.
 func (p *Pool) watchLineLocked(now int64) {
 	if p.chores.lineAt == never {
 		p.chores.lineAt, p.chores.mark = now+patience, p.slots.started
@@ -106,8 +106,9 @@ func (p *Pool) watchLineLocked(now int64) {
 	}
 }
 
-// releaseOverdueLocked hands back what has waited too long for a slot, so that another worker can have it. It keeps as many
-// as were started since the last look: so many, the first in line, need not wait for much longer.
+// releaseOverdueLocked releases attempts that waited too long, so that other
+// workers can take them. It keeps as many as started since the last check, since
+// those will start soon.
 func (p *Pool) releaseOverdueLocked(now moment) (released int) {
 	if now.at < p.chores.lineAt {
 		return 0
@@ -129,7 +130,7 @@ func (p *Pool) releaseOverdueLocked(now moment) (released int) {
 		}
 	}
 
-	// The pool has asked for too much, since handlers have become long. It asks for less at once.
+	// Handlers have slowed down, so stop prefetching.
 	if released > 0 {
 		p.prefetch.collapse()
 		p.offerLocked()

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// expectReturnLocked expects a handler to return, now that its context ends.
+// expectReturn starts the stuck timer of a handler that is being canceled.
 func (p *Pool) expectReturnLocked(x *Execution, now int64) {
 	if at := now + int64(p.cfg.StuckAfter); !x.logged && (x.stuckAt == 0 || at < x.stuckAt) {
 		x.stuckAt = at
@@ -16,7 +16,7 @@ func (p *Pool) expectReturnLocked(x *Execution, now int64) {
 	}
 }
 
-// lookForStuckLocked has the keeper look at time at, or before.
+// checkBy schedules a check no later than at.
 func (p *Pool) lookForStuckLocked(at int64) {
 	if at < p.chores.stuckAt {
 		p.chores.stuckAt = at
@@ -24,7 +24,7 @@ func (p *Pool) lookForStuckLocked(at int64) {
 	}
 }
 
-// takeStuckLocked returns the handlers that should have returned and are not in the log yet.
+// takeStuck returns the handlers that have newly become stuck.
 func (p *Pool) takeStuckLocked(now int64) (stuck []*Execution) {
 	if now < p.chores.stuckAt {
 		return nil
@@ -44,8 +44,7 @@ func (p *Pool) takeStuckLocked(now int64) (stuck []*Execution) {
 	return stuck
 }
 
-// logStuck logs the handlers that ignore the end of their context, and where they are. Of each task it logs one, and how many more there are:
-// they probably wait for the same.
+// logStuck logs one stack trace and a count per task. It is called without the lock.
 func (p *Pool) logStuck(stuck []*Execution, now int64) {
 	if len(stuck) == 0 {
 		return
@@ -64,11 +63,11 @@ func (p *Pool) logStuck(stuck []*Execution, now int64) {
 		if n := len(alike) - 1; n > 0 {
 			attrs = append(attrs, slog.Int(keyLeftOut, n))
 		}
-		x.logger().LogAttrs(p.base, slog.LevelWarn, "handler ignores the end of its context", attrs...)
+		x.logger().LogAttrs(p.base, slog.LevelWarn, "handler ignores cancellation", attrs...)
 	}
 }
 
-// maxStacks bounds the dump of all goroutines; a stack that lies beyond it is not found.
+// maxStacks limits the size of a goroutine dump.
 const maxStacks = 16 << 20
 
 // allStacks returns the stacks of all goroutines. It stops the world for as long as that takes.
@@ -81,7 +80,7 @@ func allStacks() []byte {
 	}
 }
 
-// stackOf returns the part of a dump that is about one goroutine, or nil.
+// stackOf extracts one goroutine's stack from a dump, or returns nil.
 func stackOf(dump []byte, id int64) []byte {
 	head := strconv.AppendInt([]byte("goroutine "), id, 10)
 	for part := range bytes.SplitSeq(dump, []byte("\n\n")) {
@@ -92,8 +91,7 @@ func stackOf(dump []byte, id int64) []byte {
 	return nil
 }
 
-// goroutineID returns the runtime's number of this goroutine, for finding its stack in a dump, and for nothing else.
-// There is no other way to tell where one handler among many is than to look for its goroutine in the text.
+// goroutineID returns the runtime's ID of the current goroutine, or 0.
 func goroutineID() int64 {
 	var buf [64]byte
 	text, _ := bytes.CutPrefix(buf[:runtime.Stack(buf[:], false)], []byte("goroutine "))
