@@ -22,27 +22,27 @@ type Batch[In, Out any] struct {
 	wait time.Duration
 	call func(ctx context.Context, in []In) ([]Out, []error)
 
-	open map[alike]*group[In, Out] // groups accepting members; guarded by the pool's mu
+	open map[batchClass]*batchGroup[In, Out] // groups accepting members; guarded by the pool's mu
 }
 
 // NewBatch returns a batch that collects up to size attempts for at most wait. call
 // returns a result and an error per input, or one error for all. A Batch must be
 // used with a single pool.
 func NewBatch[In, Out any](size int, wait time.Duration, call func(ctx context.Context, in []In) ([]Out, []error)) *Batch[In, Out] {
-	return &Batch[In, Out]{size: size, wait: wait, call: call, open: make(map[alike]*group[In, Out])}
+	return &Batch[In, Out]{size: size, wait: wait, call: call, open: make(map[batchClass]*batchGroup[In, Out])}
 }
 
 // batchClass holds the properties that attempts must share to be batched.
-type alike struct {
+type batchClass struct {
 	class     store.Priority
 	timeout   int64
 	exclusive bool
 }
 
 // A batchGroup is the set of attempts in one call. The pool's mu guards it.
-type group[In, Out any] struct {
-	like    alike
-	members []*member[In, Out] // in arrival order; fixed once begun
+type batchGroup[In, Out any] struct {
+	like    batchClass
+	members []*batchMember[In, Out] // in arrival order; fixed once begun
 	begun   bool
 	ended   int // members canceled during the call
 
@@ -53,7 +53,7 @@ type group[In, Out any] struct {
 	call *Execution
 }
 
-type member[In, Out any] struct {
+type batchMember[In, Out any] struct {
 	x   *Execution
 	in  In
 	out Out
@@ -62,7 +62,7 @@ type member[In, Out any] struct {
 
 // Do adds in to a batch and returns its result. ctx must derive from the handler's context.
 func (b *Batch[In, Out]) Do(ctx context.Context, in In) (Out, error) {
-	m := &member[In, Out]{x: Current(ctx), in: in}
+	m := &batchMember[In, Out]{x: Current(ctx), in: in}
 	g := b.join(m)
 	if g == nil {
 		m.x.end(ErrShutdown)
@@ -90,7 +90,7 @@ func (b *Batch[In, Out]) Do(ctx context.Context, in In) (Out, error) {
 
 // join adds an attempt to a matching open group, or starts one. It returns nil if
 // the pool is draining.
-func (b *Batch[In, Out]) join(m *member[In, Out]) *group[In, Out] {
+func (b *Batch[In, Out]) join(m *batchMember[In, Out]) *batchGroup[In, Out] {
 	x, p := m.x, m.x.pool
 	now := p.now().at
 	p.mu.Lock()
@@ -100,12 +100,12 @@ func (b *Batch[In, Out]) join(m *member[In, Out]) *group[In, Out] {
 	}
 
 	timeout, _ := x.run.Timeout()
-	like, alone := alike{x.class, timeout, x.run.Spec.Exclusive}, x.lastTry()
+	like, alone := batchClass{x.class, timeout, x.run.Spec.Exclusive}, x.lastTry()
 	g := b.open[like]
 	if g != nil && !alone {
-		p.standAsideLocked(x, now)
+		p.yieldSlotLocked(x, now)
 	} else {
-		g = &group[In, Out]{
+		g = &batchGroup[In, Out]{
 			like: like, full: make(chan struct{}), done: make(chan struct{}),
 			call: &Execution{pool: p, run: x.run, class: x.class, hasSlot: x.hasSlot},
 		}
@@ -113,7 +113,7 @@ func (b *Batch[In, Out]) join(m *member[In, Out]) *group[In, Out] {
 		if !alone {
 			b.open[like] = g
 		} else if b.open[like] != nil && !g.call.hasSlot { // free its seat in the open group
-			p.inviteLocked(x.Task(), p.slots.places[x.Task()]+1)
+			p.openSeatsLocked(x.Task(), p.slots.seats[x.Task()]+1)
 		}
 		go b.execute(g) // the group's members wait for it
 	}
@@ -134,10 +134,10 @@ func (x *Execution) lastTry() bool {
 }
 
 // closeLocked stops g from accepting members.
-func (b *Batch[In, Out]) closeLocked(g *group[In, Out]) {
+func (b *Batch[In, Out]) closeLocked(g *batchGroup[In, Out]) {
 	if b.open[g.like] == g { // otherwise the open seats belong to another group
 		delete(b.open, g.like)
-		g.call.pool.slots.places[g.call.Task()] = 0
+		g.call.pool.slots.seats[g.call.Task()] = 0
 	}
 
 	select {
@@ -149,7 +149,7 @@ func (b *Batch[In, Out]) closeLocked(g *group[In, Out]) {
 
 // leave removes a canceled attempt unless the call has begun. last reports that no
 // uncanceled member remains.
-func (b *Batch[In, Out]) leave(g *group[In, Out], m *member[In, Out]) (left, last bool) {
+func (b *Batch[In, Out]) leave(g *batchGroup[In, Out], m *batchMember[In, Out]) (left, last bool) {
 	p := m.x.pool
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -158,17 +158,17 @@ func (b *Batch[In, Out]) leave(g *group[In, Out], m *member[In, Out]) (left, las
 		return false, g.ended == len(g.members)
 	}
 
-	g.members = slices.DeleteFunc(g.members, func(other *member[In, Out]) bool { return other == m })
+	g.members = slices.DeleteFunc(g.members, func(other *batchMember[In, Out]) bool { return other == m })
 	if len(g.members) > 0 {
 		return true, false
 	}
 	b.closeLocked(g)
-	p.leaveLineLocked(g.call)
+	p.slots.cancelWait(g.call)
 	return true, true
 }
 
 // execute waits for the group to fill or time out, and makes the call.
-func (b *Batch[In, Out]) execute(g *group[In, Out]) {
+func (b *Batch[In, Out]) execute(g *batchGroup[In, Out]) {
 	b.takeSlot(g)
 	timer := time.NewTimer(b.wait)
 	defer timer.Stop()
@@ -197,29 +197,29 @@ func (b *Batch[In, Out]) execute(g *group[In, Out]) {
 }
 
 // takeSlot blocks until the call has a slot or no members, and then admits further members.
-func (b *Batch[In, Out]) takeSlot(g *group[In, Out]) {
+func (b *Batch[In, Out]) takeSlot(g *batchGroup[In, Out]) {
 	p := g.call.pool
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if !g.call.hasSlot && len(g.members) > 0 { // the first member started without a slot but missed its group
-		r := p.lineUpLocked(g.call)
+		r := p.awaitSlotLocked(g.call)
 		p.mu.Unlock()
 		<-r.ready
 		p.mu.Lock()
 	}
 	if b.open[g.like] == g {
-		p.inviteLocked(g.call.Task(), b.size-len(g.members))
+		p.openSeatsLocked(g.call.Task(), b.size-len(g.members))
 	}
 }
 
 // begin fixes the group's membership and returns the inputs.
-func (b *Batch[In, Out]) begin(g *group[In, Out]) (in []In) {
+func (b *Batch[In, Out]) begin(g *batchGroup[In, Out]) (in []In) {
 	p := g.call.pool
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	b.closeLocked(g)
 	if len(g.members) == 0 {
-		b.giveSlotBackLocked(g)
+		b.releaseSlotLocked(g)
 		return nil
 	}
 	g.begun = true
@@ -231,18 +231,18 @@ func (b *Batch[In, Out]) begin(g *group[In, Out]) (in []In) {
 	return in
 }
 
-func (b *Batch[In, Out]) giveSlotBackLocked(g *group[In, Out]) {
+func (b *Batch[In, Out]) releaseSlotLocked(g *batchGroup[In, Out]) {
 	if p := g.call.pool; g.call.hasSlot {
 		now := p.now().at
-		p.vacateLocked(g.call)
-		p.slots.away++ // balances the member whose slot the call took
+		p.slots.vacate(g.call)
+		p.slots.yielded++ // balances the member whose slot the call took
 		p.resumeLocked(now)
 		p.wakeGoroutineLocked(now)
 	}
 }
 
 // finish distributes the results.
-func (b *Batch[In, Out]) finish(g *group[In, Out], out []Out, errs []error) {
+func (b *Batch[In, Out]) finish(g *batchGroup[In, Out], out []Out, errs []error) {
 	for i, m := range g.members {
 		if m.err = errs[min(i, len(errs)-1)]; m.err == nil {
 			m.out = out[i]
@@ -256,7 +256,7 @@ func (b *Batch[In, Out]) finish(g *group[In, Out], out []Out, errs []error) {
 	for _, m := range g.members {
 		m.x.share = max((now-g.call.started.at)/int64(len(g.members)), 1)
 	}
-	b.giveSlotBackLocked(g)
+	b.releaseSlotLocked(g)
 	p.mu.Unlock()
 	close(g.done)
 }
@@ -265,7 +265,7 @@ func (b *Batch[In, Out]) finish(g *group[In, Out], out []Out, errs []error) {
 type batchKey struct{}
 
 // context returns the call's context, in which [Current] is nil.
-func (g *group[In, Out]) context(ctx context.Context) context.Context {
+func (g *batchGroup[In, Out]) context(ctx context.Context) context.Context {
 	xs := make([]*Execution, len(g.members))
 	for i, m := range g.members {
 		xs[i] = m.x

@@ -13,12 +13,12 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// BenchmarkPool measures the pool alone: assignments in batches of the size given, within its capacity, of a handler
-// that does nothing, until their reports are acked.
+// BenchmarkPool measures the pool's overhead from assignment to acknowledgment with
+// a no-op handler.
 func BenchmarkPool(b *testing.B) {
 	handlers := handlers{
 		"none":  ok,
-		"waits": func(ctx context.Context, _ *worker.Execution) ([]byte, error) { return nil, waitNot(ctx) },
+		"waits": func(ctx context.Context, _ *worker.Execution) ([]byte, error) { return nil, pollDone(ctx) },
 	}
 	for _, batch := range []int{1, 64, 1024} {
 		b.Run(fmt.Sprintf("noop/batch=%d", batch), func(b *testing.B) { benchmark(b, handlers, "none", batch, 0) })
@@ -27,8 +27,8 @@ func BenchmarkPool(b *testing.B) {
 	b.Run("timeout,done/batch=64", func(b *testing.B) { benchmark(b, handlers, "waits", 64, time.Minute) })
 }
 
-// waitNot looks at its context as a handler would that waits for something.
-func waitNot(ctx context.Context) error {
+// pollDone forces the creation of the context's Done channel.
+func pollDone(ctx context.Context) error {
 	select {
 	case <-ctx.Done():
 		return ctx.Err()
@@ -81,12 +81,11 @@ func benchmark(b *testing.B, hs handlers, task string, batch int, timeout time.D
 	b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "runs/s")
 }
 
-// BenchmarkPool_lateness measures how long after its due time a handler is called, on a pool that is otherwise idle: one
-// run at a time, and sixteen that are due at the same moment.
-func BenchmarkPool_lateness(b *testing.B) {
+// BenchmarkPool_Lateness measures start lateness on an idle pool.
+func BenchmarkPool_Lateness(b *testing.B) {
 	for _, n := range []int{1, 16} {
 		b.Run(fmt.Sprintf("at once=%d", n), func(b *testing.B) {
-			late := make(chan time.Duration, n) // all that are out
+			late := make(chan time.Duration, n) // one per run
 			p, err := worker.New(worker.Config{
 				Slots: 16, Handlers: handlers{"ok": ok},
 				Report:     func(context.Context, []store.Report) error { return nil },

@@ -55,7 +55,7 @@ func (x *Execution) writeContext() (context.Context, func()) {
 	handler := (*handlerContext)(x)
 
 	stop := context.AfterFunc(handler, func() { // its goroutine ends with ctx at the latest
-		cause := context.Cause(handler) //nolint:contextcheck // it is the one that has ended
+		cause := context.Cause(handler) //nolint:contextcheck // inspects the handler's context
 		if !gone(cause) {
 			timer := time.NewTimer(x.pool.cfg.Grace)
 			defer timer.Stop()

@@ -97,7 +97,7 @@ func (x *Execution) Seal(ctx context.Context, plain []byte) ([]byte, error) {
 // context by Config.Grace, unless the attempt has lost the run.
 func (x *Execution) Lasting(ctx context.Context) (context.Context, func()) {
 	write, cancel := x.writeContext()
-	return valued{write, ctx}, cancel
+	return valuesContext{write, ctx}, cancel
 }
 
 // Unquoted strips payload data from a decoding error if a codec is set, since run
@@ -116,9 +116,9 @@ func (x *Execution) Unquoted(err error) error {
 }
 
 // valuesContext combines one context's cancellation with another's values.
-type valued struct {
-	context.Context                 //nolint:containedctx // it is one
+type valuesContext struct {
+	context.Context                 //nolint:containedctx // implements a context
 	values          context.Context //nolint:containedctx // likewise
 }
 
-func (c valued) Value(key any) any { return c.values.Value(key) }
+func (c valuesContext) Value(key any) any { return c.values.Value(key) }

@@ -95,27 +95,27 @@ const (
 
 // complete returns c with defaults applied, and all validation errors.
 func (c Config) complete() (Config, error) {
-	var faults []error
-	fault := func(format string, args ...any) {
-		faults = append(faults, fmt.Errorf("config: "+format, args...))
+	var errs []error
+	invalid := func(format string, args ...any) {
+		errs = append(errs, fmt.Errorf("config: "+format, args...))
 	}
 
 	if c.Slots < 1 {
-		fault("Slots must be at least 1, got %d", c.Slots)
+		invalid("Slots must be at least 1, got %d", c.Slots)
 	}
 	if c.Report == nil {
-		fault("Report is required")
+		invalid("Report is required")
 	}
 	if c.Checkpoint == nil {
-		fault("Checkpoint is required")
+		invalid("Checkpoint is required")
 	}
 	for task, h := range c.Handlers {
 		if h == nil {
-			fault("handler of task %q is nil", task)
+			invalid("handler of task %q is nil", task)
 		}
 	}
 	if c.MaxResult < 0 || c.MaxCheckpoint < 0 || c.MaxError < 0 || c.StuckAfter < 0 || c.Grace < 0 {
-		fault("limits must not be negative")
+		invalid("limits must not be negative")
 	}
 
 	c.Handlers = maps.Clone(c.Handlers)
@@ -135,7 +135,7 @@ func (c Config) complete() (Config, error) {
 	c.MaxError = max(cmp.Or(c.MaxError, defaultMaxError), minMaxError)
 	c.StuckAfter = cmp.Or(c.StuckAfter, defaultStuckAfter)
 	c.Grace = cmp.Or(c.Grace, defaultGrace)
-	return c, errors.Join(faults...)
+	return c, errors.Join(errs...)
 }
 
 // Keys of log attributes.

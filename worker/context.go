@@ -12,8 +12,8 @@ import (
 // created lazily.
 type handlerContext Execution
 
-type inner struct {
-	ctx    context.Context //nolint:containedctx // it is the context
+type stdContext struct {
+	ctx    context.Context //nolint:containedctx // implements a context
 	cancel context.CancelCauseFunc
 	stop   context.CancelFunc // of the timeout; nil if there is none
 }
@@ -67,7 +67,7 @@ func (c *handlerContext) std() context.Context {
 		return in.ctx
 	}
 
-	in := new(inner)
+	in := new(stdContext)
 	in.ctx, in.cancel = context.WithCancelCause(c.pool.base)
 	if at, ok := c.Deadline(); ok && c.cause == nil {
 		in.ctx, in.stop = context.WithDeadlineCause(in.ctx, at, c.timedOut())
@@ -126,7 +126,7 @@ func (x *Execution) goneLocked() chan struct{} {
 }
 
 // endLocked records the first cause, and returns the context to cancel after unlocking.
-func (x *Execution) endLocked(cause error) *inner {
+func (x *Execution) endLocked(cause error) *stdContext {
 	if x.cause == nil {
 		x.cause = cause
 		x.over.Store(true)

@@ -14,8 +14,8 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// within executes one run of a pool of its own with the handler, and returns the report.
-func within(t *testing.T, h worker.Handler, change ...func(*store.Run)) (rep store.Report) {
+// runOnce executes one run in a new pool and returns its report.
+func runOnce(t *testing.T, h worker.Handler, change ...func(*store.Run)) (rep store.Report) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, 1, handlers{"job": h})
@@ -27,8 +27,8 @@ func within(t *testing.T, h worker.Handler, change ...func(*store.Run)) (rep sto
 }
 
 func TestHandlerContext(t *testing.T) {
-	t.Run("has not ended while the handler runs", func(t *testing.T) {
-		within(t, func(ctx context.Context, x *worker.Execution) ([]byte, error) {
+	t.Run("is active while the handler runs", func(t *testing.T) {
+		runOnce(t, func(ctx context.Context, x *worker.Execution) ([]byte, error) {
 			if err, cause := ctx.Err(), context.Cause(ctx); err != nil || cause != nil {
 				t.Errorf("got %v, %v", err, cause)
 			}
@@ -51,7 +51,7 @@ func TestHandlerContext(t *testing.T) {
 	})
 
 	t.Run("times out", func(t *testing.T) {
-		for name, look := range map[string]func(context.Context) (context.Context, context.CancelFunc){
+		for name, derive := range map[string]func(context.Context) (context.Context, context.CancelFunc){
 			"itself":  func(ctx context.Context) (context.Context, context.CancelFunc) { return ctx, func() {} },
 			"derived": context.WithCancel,
 			"valued": func(ctx context.Context) (context.Context, context.CancelFunc) {
@@ -59,13 +59,13 @@ func TestHandlerContext(t *testing.T) {
 			},
 		} {
 			t.Run(name, func(t *testing.T) {
-				rep := within(t, func(ctx context.Context, _ *worker.Execution) ([]byte, error) {
+				rep := runOnce(t, func(ctx context.Context, _ *worker.Execution) ([]byte, error) {
 					begin := time.Now()
 					at, ok := ctx.Deadline()
 					if got := at.Sub(begin); !ok || got != time.Minute {
 						t.Errorf("deadline in %v", got)
 					}
-					ctx, cancel := look(ctx)
+					ctx, cancel := derive(ctx)
 					defer cancel()
 					<-ctx.Done()
 					if got := time.Since(begin); got != time.Minute {
@@ -83,8 +83,8 @@ func TestHandlerContext(t *testing.T) {
 		}
 	})
 
-	t.Run("is asked for the first time after its end", func(t *testing.T) {
-		within(t, func(ctx context.Context, _ *worker.Execution) ([]byte, error) {
+	t.Run("is first used after cancellation", func(t *testing.T) {
+		runOnce(t, func(ctx context.Context, _ *worker.Execution) ([]byte, error) {
 			time.Sleep(time.Minute)
 			if got := context.Cause(ctx); !errors.Is(got, worker.ErrTimeout) {
 				t.Errorf("cause: got %v", got)
@@ -112,8 +112,8 @@ func TestHandlerContext(t *testing.T) {
 		})
 	})
 
-	t.Run("ends when the handler has returned, and knows it is over", func(t *testing.T) {
-		for _, early := range []bool{true, false} { // asked for its channel before, or not
+	t.Run("is canceled when the handler returns", func(t *testing.T) {
+		for _, early := range []bool{true, false} { // whether the handler called Done
 			synctest.Test(t, func(t *testing.T) {
 				var left context.Context
 				r := start(t, 1, handlers{"job": func(ctx context.Context, _ *worker.Execution) ([]byte, error) {
@@ -124,7 +124,7 @@ func TestHandlerContext(t *testing.T) {
 				}})
 				r.outcome(t, r.assign("job", timeout(time.Hour)))
 				if r.outcome(t, r.assign("job")); left.Err() == nil {
-					t.Error("it has not ended")
+					t.Error("context is not canceled")
 				}
 				if got := context.Cause(left); !errors.Is(got, context.Canceled) {
 					t.Errorf("cause: got %v", got)
@@ -134,7 +134,7 @@ func TestHandlerContext(t *testing.T) {
 		}
 	})
 
-	t.Run("has the values of Run's context, and not its end", func(t *testing.T) {
+	t.Run("inherits values but not cancellation from Run", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			l := new(leader)
 			var ctxErr error
@@ -182,7 +182,7 @@ func TestOutcomes(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		handler worker.Handler
-		want    store.Report // as far as it is about the outcome
+		want    store.Report // outcome fields only
 	}{
 		"nil":                      {now(nil), store.Report{Outcome: store.OutcomeSucceeded, Result: []byte("r")}},
 		"error":                    {now(boom), store.Report{Outcome: store.OutcomeFailed, Error: "boom"}},
@@ -205,7 +205,7 @@ func TestOutcomes(t *testing.T) {
 		"snooze after timeout":     {late(worker.Snooze(time.Minute)), store.Report{Outcome: store.OutcomeSnoozed, Delay: int64(time.Minute)}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			got := within(t, c.handler, timeout(time.Minute))
+			got := runOnce(t, c.handler, timeout(time.Minute))
 			if got.Outcome != c.want.Outcome || got.Error != c.want.Error || got.Delay != c.want.Delay || string(got.Result) != string(c.want.Result) {
 				t.Errorf("got  %+v\nwant %+v", got, c.want)
 			}
@@ -213,9 +213,8 @@ func TestOutcomes(t *testing.T) {
 	}
 }
 
-// The run of a schedule has a time that nobody has set. That it is over says nothing of the work.
-func TestOutcomes_permanent_for_nothing_but_the_default_timeout(t *testing.T) {
-	got := within(t, func(ctx context.Context, _ *worker.Execution) ([]byte, error) {
+func TestOutcomes_DefaultTimeoutIsNotPermanent(t *testing.T) {
+	got := runOnce(t, func(ctx context.Context, _ *worker.Execution) ([]byte, error) {
 		<-ctx.Done()
 		return nil, worker.Permanent(context.Cause(ctx))
 	}, func(r *store.Run) { r.More = &store.RunMore{Limit: int64(time.Minute)} })
@@ -228,7 +227,7 @@ type badError struct{ text string }
 
 func (e *badError) Error() string { return e.text }
 
-// A logSink keeps the lines of a logger.
+// A logSink collects log output.
 type logSink struct {
 	mu   sync.Mutex
 	text strings.Builder
@@ -250,10 +249,10 @@ func (s *logSink) into(c *worker.Config) {
 	c.Logger = slog.New(slog.NewTextHandler(s, &slog.HandlerOptions{Level: slog.LevelDebug}))
 }
 
-func TestPool_stuck_handler_is_told_with_its_stack(t *testing.T) {
-	for name, end := range map[string]func(*rig, worker.Assignment){
-		"after its timeout": func(*rig, worker.Assignment) { time.Sleep(time.Minute) },
-		"after Cancel": func(r *rig, a worker.Assignment) {
+func TestWatchdog_LogsStuckHandlerWithStack(t *testing.T) {
+	for name, end := range map[string]func(*fixture, worker.Assignment){
+		"after its timeout": func(*fixture, worker.Assignment) { time.Sleep(time.Minute) },
+		"after Cancel": func(r *fixture, a worker.Assignment) {
 			time.Sleep(time.Second)
 			r.Cancel(a.Run.ID, a.Fence, worker.ErrCanceled)
 		},
@@ -262,23 +261,23 @@ func TestPool_stuck_handler_is_told_with_its_stack(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				sink := new(logSink)
 				r := start(t, 2, handlers{"deaf": deaf, "ok": ok, "slow": sleep(5 * time.Second)}, sink.into)
-				r.assign("ok", timeout(time.Second)) // has the pool look for stuck handlers in vain
+				r.assign("ok", timeout(time.Second)) // causes an earlier check that finds nothing
 				a := r.assign("deaf", timeout(time.Minute))
 				synctest.Wait()
 				end(r, a)
 				synctest.Wait()
 				time.Sleep(10*time.Second - 1)
-				const said = "handler ignores the end of its context"
-				if strings.Contains(sink.String(), said) {
+				const message = "handler ignores cancellation"
+				if strings.Contains(sink.String(), message) {
 					t.Error("logged early")
 				}
 				time.Sleep(time.Minute)
-				r.Cancel(a.Run.ID, a.Fence, worker.ErrCanceled) // does not make it more stuck
-				r.assign("slow", timeout(time.Second))          // nor does a look for another's sake
+				r.Cancel(a.Run.ID, a.Fence, worker.ErrCanceled) // must not log it again
+				r.assign("slow", timeout(time.Second))          // nor must a check for another handler
 				time.Sleep(time.Hour)
 				synctest.Wait()
 				got := sink.String()
-				if n := strings.Count(got, said); n != 1 {
+				if n := strings.Count(got, message); n != 1 {
 					t.Errorf("logged %d times, want once", n)
 				}
 				for _, want := range []string{"level=WARN", a.Run.ID.String(), "ignored=10s", "worker_test.deaf"} {
@@ -291,17 +290,17 @@ func TestPool_stuck_handler_is_told_with_its_stack(t *testing.T) {
 	}
 }
 
-func TestPool_one_line_tells_of_all_stuck_handlers_of_a_task(t *testing.T) {
+func TestWatchdog_LogsOneLinePerTask(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		sink := new(logSink)
 		r := start(t, 9, handlers{"deaf": deaf, "endless": sleep(90 * time.Minute)}, sink.into)
 		for range 8 {
 			r.assign("deaf", timeout(time.Minute))
 		}
-		r.assign("endless", timeout(store.NoTimeout)) // its context never ends
+		r.assign("endless", timeout(store.NoTimeout)) // never canceled
 		time.Sleep(time.Hour)
 		synctest.Wait()
-		if got := sink.String(); strings.Count(got, "handler ignores the end of its context") != 1 || !strings.Contains(got, "left_out=7") {
+		if got := sink.String(); strings.Count(got, "handler ignores cancellation") != 1 || !strings.Contains(got, "left_out=7") {
 			t.Errorf("want one line with left_out=7, got %s", got)
 		}
 	})

@@ -3,7 +3,6 @@ package worker
 import (
 	"context"
 	"log/slog"
-	"slices"
 	"time"
 )
 
@@ -22,7 +21,7 @@ func (p *Pool) Drain(ctx context.Context) error {
 	}
 
 	settled := func() bool { // closes under the same lock, so nothing is assigned in between
-		done := p.running.n == 0 && p.deliveredLocked()
+		done := p.running.n == 0 && p.reporter.lenLocked() == 0
 		return p.state == closed || done && closeLocked()
 	}
 
@@ -30,7 +29,7 @@ func (p *Pool) Drain(ctx context.Context) error {
 		p.stop(ErrShutdown, func(*Execution) bool { return true })
 		grace := int64(p.cfg.Grace)
 		p.waitFor(func() bool { return p.running.n == 0 || p.state == closed }, nil, grace)
-		p.waitFor(func() bool { return p.deliveredLocked() || p.state == closed }, nil, grace)
+		p.waitFor(func() bool { return p.reporter.lenLocked() == 0 || p.state == closed }, nil, grace)
 		p.waitFor(closeLocked, nil, never)
 	}
 
@@ -64,8 +63,6 @@ func (p *Pool) beginDrain() {
 	}
 }
 
-func (p *Pool) deliveredLocked() bool { return len(p.out) == 0 && len(p.inFlight) == 0 }
-
 // CutOff cancels the handlers of exclusive runs. A session calls it after a long
 // disconnection, before the scheduler reassigns them.
 func (p *Pool) CutOff() {
@@ -80,7 +77,7 @@ func (p *Pool) stop(cause error, choose func(*Execution) bool) {
 	p.running.all(func(x *Execution) {
 		if choose(x) {
 			xs = append(xs, x)
-			p.expectReturnLocked(x, now)
+			p.watchdog.expectReturn(x, now)
 		}
 	})
 	p.mu.Unlock()
@@ -101,13 +98,13 @@ func (p *Pool) closeLocked() bool {
 	}
 
 	p.state = closed
-	p.cut(ErrShutdown)
+	p.cancelWrites(ErrShutdown)
 	close(p.closed)
 
-	for _, g := range p.slots.idle {
+	for _, g := range p.executors.idle {
 		g.wake <- struct{}{} // never blocks; see wakeGoroutineLocked
 	}
-	p.slots.idle = nil
+	p.executors.idle = nil
 	p.notifyLocked()
 	return true
 }
@@ -127,9 +124,9 @@ func (p *Pool) end() {
 	})
 	p.mu.Unlock()
 
-	p.logStuck(left, now.at)
+	p.watchdog.logStuck(p.base, left, now.at)
 
-	<-p.silent
+	<-p.reporter.done
 	p.mu.Lock()
 	p.drainErr = p.lossLocked()
 	p.mu.Unlock()
@@ -140,7 +137,7 @@ func (p *Pool) end() {
 func (p *Pool) lossLocked() error {
 	e := new(DrainError)
 	p.running.all(func(x *Execution) { e.Running = append(e.Running, x.snapshotLocked()) })
-	e.Unreported = slices.Concat(p.inFlight, p.out)
+	e.Unreported = p.reporter.pendingLocked()
 
 	if len(e.Running) == 0 && len(e.Unreported) == 0 {
 		return nil
@@ -150,7 +147,7 @@ func (p *Pool) lossLocked() error {
 
 // awaitSlots waits for all executors except those with abandoned handlers.
 func (p *Pool) awaitSlots() {
-	p.waitFor(func() bool { return p.slots.goroutines <= p.running.n }, nil, never)
+	p.waitFor(func() bool { return p.executors.goroutines <= p.running.n }, nil, never)
 }
 
 // waitFor blocks until ok, called with mu held, is true. It returns false if stop

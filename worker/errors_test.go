@@ -9,8 +9,7 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// Who tests a handler asks for what it has returned.
-func TestErrors_of_handlers_can_be_asked_for(t *testing.T) {
+func TestHandlerErrors_SupportErrorsIs(t *testing.T) {
 	gone := errors.New("gone")
 	for _, one := range []struct {
 		got, want error

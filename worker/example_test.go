@@ -58,14 +58,14 @@ func ExamplePool() {
 	// <nil> <nil>
 }
 
-// ExampleExecution_Checkpoint is a handler that goes on where an attempt before it, or its process, has ended.
+// A handler resumes from the checkpoint of an earlier attempt.
 func ExampleExecution_Checkpoint() {
 	handler := func(ctx context.Context, x *worker.Execution) ([]byte, error) {
 		var at struct{ Page int }
 		x.Resume(&at) // leaves it at the first page if there is no checkpoint
 		for ; at.Page < 1000; at.Page++ {
 			if err := context.Cause(ctx); err != nil {
-				return nil, err // worker.ErrShutdown, say
+				return nil, err // for example, worker.ErrShutdown
 			}
 			x.Progress(float64(at.Page)/1000, "copying")
 			if at.Page%100 == 99 {
@@ -99,7 +99,7 @@ func ExampleExecution_Yield() {
 	// succeeded
 }
 
-// ExampleSnooze is a handler that finds that it is not time for it yet.
+// A handler postpones its run without consuming an attempt.
 func ExampleSnooze() {
 	execute(func(context.Context, *worker.Execution) ([]byte, error) {
 		return nil, worker.Snooze(time.Minute)

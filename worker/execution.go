@@ -26,29 +26,29 @@ type Execution struct {
 	class   store.Priority
 
 	// Guarded by pool.mu, or written before the handler is called and not again.
-	state    executionState
-	hasSlot  bool
-	lost     bool     // its lease was revoked
-	yields   int32    // calls of Yield that have not resumed
-	resumer  *resumer // set while queued for a slot
-	leave    *leave   // the latest; nil if the handler never yielded
-	readyAt  int64    // ns on the pool's clock
-	started  moment
-	deadline int64 // ns on the pool's clock; 0 if it has no timeout
-	awayAt   int64 // when it yielded its slot
-	awayFor  int64 // total of earlier yields, ns
-	share    int64 // its share of a batch's duration, ns; 0 if not batched
-	stuckAt  int64 // when it counts as stuck, or 0
-	g        *goroutine
-	prev     *Execution // in pool.running
-	next     *Execution // in pool.running, or in a queue before it starts
+	state      executionState
+	hasSlot    bool
+	lost       bool         // its lease was revoked
+	yields     int32        // calls of Yield that have not resumed
+	waiter     *slotWaiter  // set while queued for a slot
+	permit     *permitYield // the latest; nil if the handler never yielded
+	readyAt    int64        // ns on the pool's clock
+	started    instant
+	deadline   int64 // ns on the pool's clock; 0 if it has no timeout
+	yieldedAt  int64 // when it yielded its slot
+	yieldedFor int64 // total of earlier yields, ns
+	share      int64 // its share of a batch's duration, ns; 0 if not batched
+	stuckAt    int64 // when it counts as stuck, or 0
+	g          *executor
+	prev       *Execution // in pool.running
+	next       *Execution // in pool.running, or in a queue before it starts
 
 	progress   atomic.Pointer[progress]
-	speech     atomic.Pointer[speech] // created lazily
-	checkpoint atomic.Pointer[[]byte] // latest, decoded; if nil, use the run's
+	log        atomic.Pointer[attemptLog] // created lazily
+	checkpoint atomic.Pointer[[]byte]     // latest, decoded; if nil, use the run's
 
-	inner atomic.Pointer[inner] // set once, under mu
-	over  atomic.Bool           // cause is set; written under mu
+	inner atomic.Pointer[stdContext] // set once, under mu
+	over  atomic.Bool                // cause is set; written under mu
 
 	logged bool // as stuck; guarded by pool.mu; placed here to fit in 256 bytes
 
@@ -85,7 +85,7 @@ func newExecution(p *Pool, a *Assignment, now int64) *Execution {
 }
 
 // begin is called with pool.mu held, by the goroutine that will call the handler.
-func (x *Execution) begin(g *goroutine, now moment) {
+func (x *Execution) begin(g *executor, now instant) {
 	x.state, x.started, x.g = stateRunning, now, g
 	if t, _ := x.run.Timeout(); t > 0 && t < never/2 { // avoid overflow
 		x.deadline = now.at + t
@@ -221,27 +221,27 @@ func (x *Execution) named(to *slog.Logger) *slog.Logger {
 }
 
 // executionList is a doubly linked list of running attempts in start order.
-type list struct {
+type executionList struct {
 	root Execution // sentinel
 	n    int
 }
 
-func (l *list) init() { l.root.next, l.root.prev = &l.root, &l.root }
+func (l *executionList) init() { l.root.next, l.root.prev = &l.root, &l.root }
 
-func (l *list) push(x *Execution) {
+func (l *executionList) push(x *Execution) {
 	x.prev, x.next = l.root.prev, &l.root
 	x.prev.next, x.next.prev = x, x
 	l.n++
 }
 
-func (l *list) remove(x *Execution) {
+func (l *executionList) remove(x *Execution) {
 	x.prev.next, x.next.prev = x.next, x.prev
 	x.prev, x.next = nil, nil
 	l.n--
 }
 
 // all calls f for each, the oldest first.
-func (l *list) all(f func(*Execution)) {
+func (l *executionList) all(f func(*Execution)) {
 	for x := l.root.next; x != &l.root; x = x.next {
 		f(x)
 	}

@@ -14,10 +14,10 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-type place struct{ Page int }
+type cursor struct{ Page int }
 
 func TestExecution(t *testing.T) {
-	t.Run("tells who it is", func(t *testing.T) {
+	t.Run("identifies the attempt", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			sink := new(logSink)
 			nominal := time.Date(2026, 1, 1, 9, 0, 0, 0, time.UTC)
@@ -63,11 +63,11 @@ func TestExecution_Checkpoint(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			var pages []int
 			r := start(t, 1, handlers{"job": func(_ context.Context, x *worker.Execution) ([]byte, error) {
-				at := place{-1}
+				at := cursor{-1}
 				if !x.Resume(&at) && at.Page != -1 {
 					t.Error("Resume without a checkpoint has changed its argument")
 				}
-				if err := x.Checkpoint(place{at.Page + 10}); err != nil {
+				if err := x.Checkpoint(cursor{at.Page + 10}); err != nil {
 					return nil, err
 				}
 				if !x.Resume(&at) {
@@ -88,13 +88,13 @@ func TestExecution_Checkpoint(t *testing.T) {
 		})
 	})
 
-	t.Run("one that does not fit is none", func(t *testing.T) {
+	t.Run("ignores an undecodable checkpoint", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			sink := new(logSink)
 			r := start(t, 1, handlers{"job": func(_ context.Context, x *worker.Execution) ([]byte, error) {
-				var at place
+				var at cursor
 				if x.Resume(&at) {
-					t.Error("it fits")
+					t.Error("Resume = true, want false")
 				}
 				return x.Saved(), nil
 			}}, sink.into)
@@ -109,7 +109,7 @@ func TestExecution_Checkpoint(t *testing.T) {
 	})
 
 	t.Run("cannot be encoded", func(t *testing.T) {
-		got := within(t, func(_ context.Context, x *worker.Execution) ([]byte, error) { return nil, x.Checkpoint(func() {}) })
+		got := runOnce(t, func(_ context.Context, x *worker.Execution) ([]byte, error) { return nil, x.Checkpoint(func() {}) })
 		if !strings.HasPrefix(got.Error, "checkpoint: json: unsupported type") {
 			t.Errorf("got %q", got.Error)
 		}
@@ -141,12 +141,12 @@ func TestExecution_Checkpoint(t *testing.T) {
 		})
 	})
 
-	// endings are the ends of a handler's context in the middle of a commit that hangs.
+	// Cancel the handler while the commit hangs.
 	for cause, want := range map[error]time.Duration{
 		worker.ErrLeaseLost: 0, worker.ErrCanceled: 0,
 		worker.ErrPreempted: 5 * time.Second, worker.ErrShutdown: 5 * time.Second,
 	} {
-		t.Run("while the context ends: "+cause.Error(), func(t *testing.T) {
+		t.Run("during cancellation: "+cause.Error(), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var took atomic.Int64
 				r := start(t, 1, handlers{"job": func(ctx context.Context, x *worker.Execution) ([]byte, error) {
@@ -174,7 +174,7 @@ func TestExecution_Checkpoint(t *testing.T) {
 		})
 	}
 
-	t.Run("after the end, as a last deed", func(t *testing.T) {
+	t.Run("after shutdown begins", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			r := start(t, 1, handlers{"job": func(ctx context.Context, x *worker.Execution) ([]byte, error) {
 				<-ctx.Done()
@@ -212,7 +212,7 @@ func TestExecution_Yield(t *testing.T) {
 				t.Errorf("capacity while away: got %d, want 2", got)
 			}
 			r.assign("other")
-			r.assign("other") // is ready when the slot is free, but later in line
+			r.assign("other") // queued behind the resuming handler
 			time.Sleep(2 * time.Second)
 			if s := r.Snapshot(); s.Used != 1 || len(s.Running) != 2 || !s.Running[0].Yielded || s.Running[1].Yielded {
 				t.Errorf("got %+v", s)
@@ -266,7 +266,7 @@ func TestExecution_Yield(t *testing.T) {
 		})
 	})
 
-	t.Run("again, while another goroutine is in line", func(t *testing.T) {
+	t.Run("again while another goroutine is resuming", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			var released time.Time
 			r := start(t, 1, handlers{"other": sleep(time.Hour), "job": func(ctx context.Context, x *worker.Execution) ([]byte, error) {
@@ -294,7 +294,7 @@ func TestExecution_Yield(t *testing.T) {
 		})
 	})
 
-	t.Run("with a goroutine left in line when the handler returns", func(t *testing.T) {
+	t.Run("handler returns while a goroutine is resuming", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			in := make(chan error, 1) // the one result
 			r := start(t, 1, handlers{"other": sleep(time.Hour), "job": func(ctx context.Context, x *worker.Execution) ([]byte, error) {
@@ -318,15 +318,15 @@ func TestExecution_Yield(t *testing.T) {
 		})
 	})
 
-	t.Run("again, after the pool has given its handler up", func(t *testing.T) {
+	t.Run("again after the pool abandoned the handler", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			returned := false
 			r := start(t, 1, handlers{"job": func(ctx context.Context, x *worker.Execution) ([]byte, error) {
 				if err := x.Yield()(ctx); err != nil {
 					t.Errorf("the first time: %v", err)
 				}
-				time.Sleep(time.Hour) // whatever happens
-				_ = x.Yield()(ctx)    // it may panic, of which nobody would be told
+				time.Sleep(time.Hour) // ignore cancellation
+				_ = x.Yield()(ctx)    // a panic here would go unreported
 				returned = true
 				return nil, nil
 			}}, func(c *worker.Config) {
@@ -344,7 +344,7 @@ func TestExecution_Yield(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()
 			if err := r.Drain(ctx); !errors.Is(err, worker.ErrNotDrained) {
-				t.Errorf("Drain: got %v, want that a handler is left", err)
+				t.Errorf("Drain = %v, want ErrNotDrained", err)
 			}
 			time.Sleep(time.Hour)
 			synctest.Wait()
@@ -354,7 +354,7 @@ func TestExecution_Yield(t *testing.T) {
 		})
 	})
 
-	t.Run("is told as capacity, however many slots there are", func(t *testing.T) {
+	t.Run("always reports the capacity change", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			r := start(t, 100, handlers{"job": func(ctx context.Context, x *worker.Execution) ([]byte, error) {
 				resume := x.Yield()
@@ -374,7 +374,7 @@ func TestExecution_Yield(t *testing.T) {
 		})
 	})
 
-	t.Run("without coming back", func(t *testing.T) {
+	t.Run("without resuming", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			r := start(t, 1, handlers{"ok": ok, "job": func(_ context.Context, x *worker.Execution) ([]byte, error) {
 				x.Yield()

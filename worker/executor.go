@@ -7,69 +7,26 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A slotManager accounts for a pool's slots. The pool's mu guards it.
-type slots struct {
-	used     int            // slots in use
-	ordinary int            // slots used by non-critical runs
-	away     int            // running handlers without a slot
-	lost     int            // running handlers without a lease
-	lostBy   map[string]int // lost, by schedule
-	resuming []*resumer     // FIFO; served before new attempts
-	started  uint64         // attempts ever started
-
-	places map[string]int // open batch seats, by task
-	sated  int64          // see batchFillPause
-
-	idle       []*goroutine // LIFO
-	goroutines int          // total
-	waking     bool         // one is waking up, and will wake the next
+// executorSet tracks a pool's executors.
+type executorSet struct {
+	idle       []*executor // LIFO
+	goroutines int         // total
+	waking     bool        // one is waking up, and will wake the next
 }
 
 // An executor is a reusable goroutine that runs handlers.
-type goroutine struct {
-	id   int64         // runtime goroutine ID, or 0
-	wake chan struct{} // capacity 1; signaled once per removal from the idle list
-	cur  *Execution    // accessed only by the executor
-	news bool          // wake the reporter after unlocking
+type executor struct {
+	id       int64         // runtime goroutine ID, or 0
+	wake     chan struct{} // capacity 1; signaled once per removal from the idle list
+	cur      *Execution    // accessed only by the executor
+	reported bool          // wake the reporter after unlocking
 }
 
 // wakeReporter is called after unlocking, so that the reporter does not wake only to block.
-func (g *goroutine) tell(p *Pool) {
-	if g.news {
-		g.news = false
-		wake(p.reported)
-	}
-}
-
-// reservedOf returns the number of critical slots added to n ordinary ones.
-func reservedOf(n int) int {
-	if n < 4 {
-		return 0
-	}
-	return max(1, n/8)
-}
-
-// admits reports whether a slot is free for the given priority.
-func (p *Pool) admitsLocked(class store.Priority) bool {
-	if p.slots.used >= p.cfg.Slots+p.reserved {
-		return false
-	}
-	return class == store.Critical || p.slots.ordinary < p.cfg.Slots
-}
-
-func (p *Pool) occupyLocked(x *Execution) {
-	x.hasSlot = true
-	p.slots.used++
-	if x.class != store.Critical {
-		p.slots.ordinary++
-	}
-}
-
-func (p *Pool) vacateLocked(x *Execution) {
-	x.hasSlot = false
-	p.slots.used--
-	if x.class != store.Critical {
-		p.slots.ordinary--
+func (g *executor) wakeReporter(p *Pool) {
+	if g.reported {
+		g.reported = false
+		wake(p.reporter.wake)
 	}
 }
 
@@ -81,14 +38,14 @@ func (p *Pool) startableLocked(now int64) bool {
 	if p.joining.first != nil {
 		return true
 	}
-	if !p.admitsLocked(store.Critical) {
+	if !p.slots.admits(store.Critical) {
 		return false
 	}
 
-	if due, ok := p.waiting.next(); ok && due <= now {
+	if due, ok := p.delayed.next(); ok && due <= now {
 		return true // its priority is checked when it is taken
 	}
-	return p.ready.n > 0 && p.admitsLocked(store.Low) || p.ready.lines[store.Critical].n > 0
+	return p.ready.n > 0 && p.slots.admits(store.Low) || p.ready.queues[store.Critical].n > 0
 }
 
 // wakeGoroutineLocked wakes or starts one executor if work can start. That executor
@@ -96,34 +53,34 @@ func (p *Pool) startableLocked(now int64) bool {
 func (p *Pool) wakeGoroutineLocked(now int64) {
 	if !p.startableLocked(now) {
 		if p.ready.n > 0 {
-			p.watchLineLocked(now)
+			p.watchOverdueLocked(now)
 		}
 		return
 	}
-	if p.slots.waking {
+	if p.executors.waking {
 		return
 	}
 
-	p.slots.waking = true
-	if n := len(p.slots.idle); n > 0 {
-		g := p.slots.idle[n-1]
-		p.slots.idle[n-1] = nil
-		p.slots.idle = p.slots.idle[:n-1]
+	p.executors.waking = true
+	if n := len(p.executors.idle); n > 0 {
+		g := p.executors.idle[n-1]
+		p.executors.idle[n-1] = nil
+		p.executors.idle = p.executors.idle[:n-1]
 		g.wake <- struct{}{} // never blocks: an idle executor has consumed its signal
 		return
 	}
 
-	p.slots.goroutines++
-	go p.work(&goroutine{wake: make(chan struct{}, 1)}) // exits when surplus or closed; Run waits for it
+	p.executors.goroutines++
+	go p.work(&executor{wake: make(chan struct{}, 1)}) // exits when surplus or closed; Run waits for it
 }
 
 // work is an executor's main loop.
-func (p *Pool) work(g *goroutine) {
-	defer p.leave(g)
+func (p *Pool) work(g *executor) {
+	defer p.exitExecutor(g)
 	g.id = goroutineID()
 
 	p.mu.Lock()
-	p.slots.waking = false
+	p.executors.waking = false
 	x := p.nextLocked(g, p.now())
 	p.mu.Unlock()
 
@@ -132,13 +89,13 @@ func (p *Pool) work(g *goroutine) {
 		result, err := p.execute(x)
 		g.cur = nil
 		x = p.finish(g, x, result, err)
-		g.tell(p)
+		g.wakeReporter(p)
 	}
 }
 
 // exitExecutor accounts for an exiting executor, and finishes its attempt if the
 // handler called runtime.Goexit.
-func (p *Pool) leave(g *goroutine) {
+func (p *Pool) exitExecutor(g *executor) {
 	if x := g.cur; x != nil {
 		g.cur = nil
 		p.finish(nil, x, nil, ErrGoexit)
@@ -146,52 +103,52 @@ func (p *Pool) leave(g *goroutine) {
 
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.slots.goroutines--
+	p.executors.goroutines--
 	p.notifyLocked()
 }
 
 // nextLocked waits for g's next attempt. It returns nil if g should exit.
-func (p *Pool) nextLocked(g *goroutine, now moment) *Execution {
+func (p *Pool) nextLocked(g *executor, now instant) *Execution {
 	for {
 		if x := p.takeLocked(g, now); x != nil {
 			p.wakeGoroutineLocked(now.at)
 			return x
 		}
 		p.wakeGoroutineLocked(now.at)
-		if p.state == closed || len(p.slots.idle) >= p.cfg.Slots+p.reserved {
+		if p.state == closed || len(p.executors.idle) >= p.cfg.Slots+p.slots.reserved {
 			return nil
 		}
 
-		p.slots.idle = append(p.slots.idle, g)
+		p.executors.idle = append(p.executors.idle, g)
 		p.mu.Unlock()
-		g.tell(p)
+		g.wakeReporter(p)
 		<-g.wake
 		p.mu.Lock()
-		p.slots.waking = false
+		p.executors.waking = false
 		now = p.now()
 	}
 }
 
 // takeLocked starts and returns the next attempt, or nil if none can start.
-func (p *Pool) takeLocked(g *goroutine, now moment) *Execution {
-	p.rouseLocked(now.at)
+func (p *Pool) takeLocked(g *executor, now instant) *Execution {
+	p.promoteDueLocked(now.at)
 	if p.state != open || p.ready.n == 0 && p.joining.first == nil {
 		return nil
 	}
 
-	if p.tooLateLocked(now) {
+	if p.deadline.passed(now) {
 		p.dropAllLocked(now)
 		return nil
 	}
 
 	for p.joining.first != nil {
 		if x := p.joining.pop(); x.state == stateWaiting {
-			if p.lacksUnitsLocked(x) {
+			if !p.resources.take(x) {
 				p.postponeLocked(x, now)
 				continue
 			}
-			p.slots.away++
-			x.awayAt = now.at
+			p.slots.yielded++
+			x.yieldedAt = now.at
 			if x.Task() == store.Locks {
 				p.offerLocked() // it counts against the capacity but uses no slot
 			}
@@ -200,8 +157,8 @@ func (p *Pool) takeLocked(g *goroutine, now moment) *Execution {
 		}
 	}
 
-	for p.admitsLocked(store.Critical) {
-		x := p.ready.pop(now.at, !p.admitsLocked(store.Low))
+	for p.slots.admits(store.Critical) {
+		x := p.ready.pop(now.at, !p.slots.admits(store.Low))
 		if x == nil {
 			return nil
 		}
@@ -209,24 +166,24 @@ func (p *Pool) takeLocked(g *goroutine, now moment) *Execution {
 		if x.state != stateWaiting {
 			continue // canceled meanwhile
 		}
-		if p.crowdedLocked(x) || p.lacksUnitsLocked(x) {
+		if p.slots.crowded(x) || !p.resources.take(x) {
 			p.postponeLocked(x, now)
 			continue
 		}
 
-		p.occupyLocked(x)
+		p.slots.occupy(x)
 		p.startLocked(x, g, now)
 		return x
 	}
 	return nil
 }
 
-func (p *Pool) startLocked(x *Execution, g *goroutine, now moment) {
+func (p *Pool) startLocked(x *Execution, g *executor, now instant) {
 	x.begin(g, now)
 	p.running.push(x)
 	p.slots.started++
 	if x.deadline != 0 {
-		p.lookForStuckLocked(x.stuckAt)
+		p.watchdog.checkBy(x.stuckAt)
 	}
 }
 
@@ -236,8 +193,8 @@ func (p *Pool) readyLocked(x *Execution) {
 		p.joining.push(x)
 		return
 	}
-	if len(p.slots.places) > 0 && p.slots.places[x.Task()] > 0 {
-		p.slots.places[x.Task()]--
+	if len(p.slots.seats) > 0 && p.slots.seats[x.Task()] > 0 {
+		p.slots.seats[x.Task()]--
 		p.joining.push(x)
 		return
 	}
@@ -247,17 +204,10 @@ func (p *Pool) readyLocked(x *Execution) {
 // crowdedPause delays a run that is blocked by canceled handlers that are still running.
 const crowdedPause = time.Second
 
-// crowded reports whether canceled handlers of x's schedule occupy an eighth of the
-// slots (at least two). Otherwise a schedule that replaces stuck runs would fill the pool.
-func (p *Pool) crowdedLocked(x *Execution) bool {
-	schedule := x.Schedule()
-	return schedule != "" && p.slots.lostBy[schedule] >= max(1, min(2, p.cfg.Slots-1), p.cfg.Slots/8)
-}
-
 // postponeLocked releases an attempt with a delay, without consuming it.
-func (p *Pool) postponeLocked(x *Execution, now moment) {
+func (p *Pool) postponeLocked(x *Execution, now instant) {
 	x.state = stateDone
-	p.sendLocked(store.Report{
+	p.reporter.sendLocked(store.Report{
 		Run: x.run.ID, Fence: x.fence, Outcome: store.OutcomeReleased, Finished: now.wall, Delay: int64(crowdedPause),
 	})
 	p.notifyLocked()
@@ -265,11 +215,11 @@ func (p *Pool) postponeLocked(x *Execution, now moment) {
 
 // promoteDueLocked moves up to lockChunk due attempts to the ready queue, highest
 // priority first. Each start and each timer loop iteration moves more.
-func (p *Pool) rouseLocked(now int64) {
-	left := atOnce
+func (p *Pool) promoteDueLocked(now int64) {
+	left := lockChunk
 
-	for c := len(p.waiting) - 1; c >= 0; c-- {
-		for line := &p.waiting[c]; left > 0; left-- {
+	for c := len(p.delayed) - 1; c >= 0; c-- {
+		for line := &p.delayed[c]; left > 0; left-- {
 			due, ok := line.next()
 			if !ok || due > now {
 				break
@@ -290,8 +240,8 @@ func (p *Pool) execute(x *Execution) (result []byte, err error) {
 
 // finish reports an attempt whose handler returned, and returns g's next attempt,
 // or nil if g is nil.
-func (p *Pool) finish(g *goroutine, x *Execution, result []byte, err error) *Execution {
-	x.hush()
+func (p *Pool) finish(g *executor, x *Execution, result []byte, err error) *Execution {
+	x.closeLog()
 	now := p.now()
 	rep := x.conclude(result, err, now)
 	p.logFinished(x, &rep, time.Duration(now.at-x.started.at))
@@ -300,36 +250,23 @@ func (p *Pool) finish(g *goroutine, x *Execution, result []byte, err error) *Exe
 	defer p.mu.Unlock()
 	x.state = stateDone
 	p.running.remove(x)
-	p.units.drop(x)
+	p.resources.drop(x)
 
-	if x.lost {
-		p.slots.lost--
-		if p.slots.lostBy[x.Schedule()]--; p.slots.lostBy[x.Schedule()] == 0 {
-			delete(p.slots.lostBy, x.Schedule())
-		}
-	}
-
-	if x.hasSlot {
-		p.vacateLocked(x)
-	} else {
-		p.slots.away--
-		x.awayFor += now.at - x.awayAt
-		p.leaveLineLocked(x) // a leaked goroutine of the handler must not get a slot
-	}
+	p.slots.release(x, now.at)
 
 	switch {
 	case rep.Outcome == 0:
 		p.forgetLocked(x.fence)
 	case g == nil:
-		p.sendLocked(rep)
+		p.reporter.sendLocked(rep)
 	default:
-		g.news = p.gatherLocked(rep)
+		g.reported = p.reporter.gatherLocked(rep)
 	}
 
 	if x.Task() == store.Locks {
 		p.offerLocked()
 	} else {
-		p.measureLocked(cmp.Or(x.share, now.at-x.started.at-x.awayFor))
+		p.measureLocked(cmp.Or(x.share, now.at-x.started.at-x.yieldedFor))
 	}
 	p.notifyLocked()
 	p.resumeLocked(now.at)

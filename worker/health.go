@@ -10,16 +10,16 @@ import (
 )
 
 // A healthSampler measures goroutine scheduling latency between samples.
-type vitals struct {
+type healthSampler struct {
 	mu     sync.Mutex // guards before
 	before []uint64   // histogram at the previous sample
 }
 
 // Thresholds for a score of 100 and of 10.
 const (
-	shortWait, longWait = 1e-3, 50e-3 // p99 scheduling latency, seconds
-	muchMemory, allOfIt = 0.70, 0.95  // of the limit
-	fewWaits            = 100         // fewer samples are ignored
+	shortWait, longWait        = 1e-3, 50e-3 // p99 scheduling latency, seconds
+	highMemory, criticalMemory = 0.70, 0.95  // of the limit
+	minSamples                 = 100         // fewer samples are ignored
 )
 
 // Health scores the process from 10 to 100 by the worse of its scheduling latency
@@ -28,7 +28,7 @@ func (p *Pool) Health() int {
 	if clock.Virtual() {
 		return 100 // machine load must not affect virtual-time tests
 	}
-	v := &p.vitals
+	v := &p.health
 	v.mu.Lock()
 	defer v.mu.Unlock()
 
@@ -36,7 +36,7 @@ func (p *Pool) Health() int {
 	metrics.Read(read)
 	wait := v.wait(read[0].Value.Float64Histogram())
 	full := float64(read[1].Value.Uint64()) / float64(read[2].Value.Uint64()) // about 0 without a limit
-	return min(score(math.Log(wait), math.Log(shortWait), math.Log(longWait)), score(full, muchMemory, allOfIt))
+	return min(score(math.Log(wait), math.Log(shortWait), math.Log(longWait)), score(full, highMemory, criticalMemory))
 }
 
 // score is 100 up to a good value, and falls to 10 at a bad one.
@@ -45,7 +45,7 @@ func score(x, good, bad float64) int {
 }
 
 // wait returns the p99 scheduling latency since the previous call, in seconds.
-func (v *vitals) wait(h *metrics.Float64Histogram) float64 {
+func (v *healthSampler) wait(h *metrics.Float64Histogram) float64 {
 	all, since := uint64(0), slices.Clone(h.Counts)
 	for i := range since {
 		if i < len(v.before) {
@@ -54,7 +54,7 @@ func (v *vitals) wait(h *metrics.Float64Histogram) float64 {
 		all += since[i]
 	}
 	v.before = append(v.before[:0], h.Counts...)
-	if all < fewWaits {
+	if all < minSamples {
 		return shortWait
 	}
 

@@ -11,8 +11,8 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// A process that stops right after its start has leases already, and the goroutine of its pool may not have run yet.
-func TestPool_hands_back_what_it_got_before_it_ran(t *testing.T) {
+// A process can be stopped after it has leases but before Run is scheduled.
+func TestPool_ReleasesAssignmentsWhenDrainedBeforeRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := new(leader)
 		p, err := worker.New(worker.Config{
@@ -37,7 +37,7 @@ func TestPool_hands_back_what_it_got_before_it_ran(t *testing.T) {
 			t.Errorf("Drain and Run: %v", err)
 		}
 		if got := l.of(early); len(got) != 1 || got[0].Outcome != store.OutcomeReleased {
-			t.Errorf("reports: got %+v, want that the run is handed back", got)
+			t.Errorf("reports = %+v, want one release", got)
 		}
 	})
 }

@@ -28,7 +28,7 @@ func unstarted(cause error) store.Outcome {
 
 // conclude cancels the handler's context and builds the report. Its outcome is 0 if
 // the lease was lost.
-func (x *Execution) conclude(result []byte, err error, now moment) store.Report {
+func (x *Execution) conclude(result []byte, err error, now instant) store.Report {
 	rep := store.Report{Run: x.run.ID, Fence: x.fence, Started: x.started.wall, Finished: now.wall}
 
 	verdict := x.close(now.at)
@@ -52,7 +52,7 @@ func (x *Execution) conclude(result []byte, err error, now moment) store.Report 
 	if err == nil && len(result) > x.pool.cfg.MaxResult {
 		err = Permanent(&SizeError{"result", len(result), x.pool.cfg.MaxResult})
 	}
-	if rep.Outcome, rep.Delay = judge(err, verdict); rep.Outcome == store.OutcomeSucceeded {
+	if rep.Outcome, rep.Delay = classify(err, verdict); rep.Outcome == store.OutcomeSucceeded {
 		rep.Result = result
 	}
 
@@ -64,7 +64,7 @@ func (x *Execution) conclude(result []byte, err error, now moment) store.Report 
 }
 
 // classify maps the handler's error and the cancellation cause, if any, to an outcome.
-func judge(err, verdict error) (outcome store.Outcome, delay int64) {
+func classify(err, verdict error) (outcome store.Outcome, delay int64) {
 	switch {
 	case rank(verdict) == rank(ErrLeaseLost):
 		return 0, 0
@@ -83,7 +83,7 @@ func judge(err, verdict error) (outcome store.Outcome, delay int64) {
 
 	// A permanent error overrides cancellation, unless it merely wraps the context's error.
 	_, permanent := errors.AsType[*permanentError](err)
-	ended := verdict != nil && (passesOn(err, verdict) || errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded))
+	ended := verdict != nil && (wrapsCause(err, verdict) || errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded))
 	switch {
 	case permanent && !ended && !isMisfit(err):
 		return store.OutcomePermanent, 0
@@ -106,7 +106,7 @@ func judge(err, verdict error) (outcome store.Outcome, delay int64) {
 
 // wrapsCause reports whether err wraps the cancellation cause. Default timeouts are
 // distinct error values, so they are matched through ErrTimeout.
-func passesOn(err, verdict error) bool {
+func wrapsCause(err, verdict error) bool {
 	return errors.Is(err, verdict) || errors.Is(verdict, ErrTimeout) && errors.Is(err, ErrTimeout)
 }
 
@@ -115,7 +115,7 @@ func (x *Execution) errorText(err, verdict error, outcome store.Outcome) string 
 	text := fmt.Sprint(err) // unlike err.Error, it survives a method that panics
 
 	reason := outcome == store.OutcomeInterrupted || outcome == store.OutcomeFailed && errors.Is(verdict, ErrTimeout)
-	if reason && !passesOn(err, verdict) {
+	if reason && !wrapsCause(err, verdict) {
 		text = verdict.Error() + ": " + text
 	}
 

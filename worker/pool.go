@@ -3,7 +3,6 @@ package worker
 import (
 	"context"
 	"errors"
-	"math"
 	"slices"
 	"sync"
 	"time"
@@ -31,46 +30,40 @@ type Assignment struct {
 //	fresh ── Open ──▶ open ── Drain ──▶ draining ──▶ closed
 //	  └─────────────────────── Drain ──────────────────┘
 type Pool struct {
-	cfg      Config
-	epoch    time.Time // of the pool's clock, which is monotonic
-	reserved int       // slots for critical runs alone, besides the slots of Config
+	cfg   Config
+	epoch time.Time // of the pool's clock, which is monotonic
 
-	keeper   chan struct{} // wakes the timer loop
-	reported chan struct{} // capacity 1, a token: out is no longer empty
-	closed   chan struct{} // closed when nothing will be delivered any more
-	silent   chan struct{} // closed when the reporter has ended
-	ended    chan struct{} // closed when drainErr is set
+	wakeTimers chan struct{} // wakes the timer loop
+	closed     chan struct{} // closed when nothing will be delivered any more
+	ended      chan struct{} // closed when drainErr is set
 
-	base   context.Context //nolint:containedctx // the values of Run's context, for handlers; set by Run, never ends
-	writes context.Context //nolint:containedctx // of Report and Checkpoint; ends when the pool gives up
-	cut    context.CancelCauseFunc
+	base         context.Context //nolint:containedctx // the values of Run's context, for handlers; never canceled
+	writes       context.Context //nolint:containedctx // for Report and Checkpoint; canceled on close
+	cancelWrites context.CancelCauseFunc
 
-	leaves sync.WaitGroup // calls of Config.Yield; none is added once the pool is closed
+	yields sync.WaitGroup // calls of Config.Yield; none is added once the pool is closed
 
 	mu      sync.Mutex // guards the fields below
 	state   poolState
 	run     bool          // Run was called
 	changed chan struct{} // see waitFor; nil without waiters
 
-	live     map[uint64]*Execution // assigned and not yet acknowledged, by fence
-	seen     seen
-	waiting  waiting
-	ready    ready
-	joining  queue // due, and to start without a slot
-	running  list  // includes handlers that have yielded
-	slots    slots
-	prefetch prefetch
-	units    units
-	vitals   vitals // has its own lock
-	chores   chores
-	bound    int64          // ns on the pool's clock: nothing starts later
-	slept    time.Duration  // what Config.Asleep said when bound was set
-	asleep   time.Duration  // what it has said last
-	askedAt  int64          // when that was
-	out      []store.Report // ended, for the reporter
-	spare    []store.Report // an empty slice to collect the next batch in
-	inFlight []store.Report // what the reporter is delivering
-	drainErr error
+	live      map[uint64]*Execution // assigned and not yet acknowledged, by fence
+	seen      recentFences
+	delayed   delayQueue
+	ready     readyQueue
+	joining   queue         // due, and to start without a slot
+	running   executionList // includes handlers that have yielded
+	slots     slotManager
+	prefetch  prefetchEstimator
+	resources resourceAllocator
+	health    healthSampler // has its own lock
+	timers    timerState
+	executors executorSet
+	deadline  startDeadline
+	watchdog  watchdog
+	reporter  reporter
+	drainErr  error
 }
 
 type poolState uint8
@@ -91,24 +84,26 @@ func New(cfg Config) (*Pool, error) {
 	}
 
 	p := &Pool{
-		cfg:      cfg,
-		epoch:    time.Now(),
-		reserved: reservedOf(cfg.Slots),
-		keeper:   make(chan struct{}, 1),
-		reported: make(chan struct{}, 1),
-		closed:   make(chan struct{}),
-		silent:   make(chan struct{}),
-		ended:    make(chan struct{}),
-		live:     make(map[uint64]*Execution),
-		bound:    math.MaxInt64,
+		cfg:        cfg,
+		epoch:      time.Now(),
+		wakeTimers: make(chan struct{}, 1),
+		closed:     make(chan struct{}),
+		ended:      make(chan struct{}),
+		live:       make(map[uint64]*Execution),
 	}
 
-	p.slots.lostBy, p.slots.places = make(map[string]int), make(map[string]int)
-	p.units = newUnits(cfg.Has)
+	p.slots = slotManager{limit: cfg.Slots, reserved: reservedOf(cfg.Slots), lostBy: make(map[string]int), seats: make(map[string]int)}
+	p.deadline = startDeadline{sample: cfg.Asleep, at: never}
+	p.watchdog = watchdog{cfg: &p.cfg, running: &p.running, wake: p.wakeTimers, checkAt: never}
+	p.reporter = reporter{
+		cfg: &p.cfg, now: p.now, forgetLocked: p.forgetLocked, committedLocked: p.committedLocked,
+		wake: make(chan struct{}, 1), done: make(chan struct{}), mu: &p.mu,
+	}
+	p.resources = newUnits(cfg.Has)
 	p.running.init()
 	p.prefetch.slots = cfg.Slots
 	p.prefetch.offered = cfg.Slots
-	p.chores = chores{alarmAt: never, lineAt: never, stuckAt: never}
+	p.timers = timerState{alarmAt: never, overdueAt: never}
 	return p, nil
 }
 
@@ -127,7 +122,7 @@ func (p *Pool) Open(ctx context.Context) error {
 
 func (p *Pool) openLocked(ctx context.Context) {
 	p.base = context.WithoutCancel(ctx)
-	p.writes, p.cut = context.WithCancelCause(p.base)
+	p.writes, p.cancelWrites = context.WithCancelCause(p.base)
 	p.state = open
 }
 
@@ -153,8 +148,8 @@ func (p *Pool) Run(ctx context.Context) error {
 	p.mu.Unlock()
 
 	var own sync.WaitGroup
-	own.Go(p.keep)   // ends with p.closed
-	own.Go(p.report) // ends with p.closed
+	own.Go(p.timerLoop)                         // ends with p.closed
+	own.Go(func() { p.reporter.run(p.writes) }) // ends with p.closed
 	select {
 	case <-ctx.Done():
 		_ = p.Drain(ctx) // the same error as below
@@ -164,19 +159,19 @@ func (p *Pool) Run(ctx context.Context) error {
 	<-p.ended
 	own.Wait()
 	p.awaitSlots()
-	p.leaves.Wait() // they end with their handlers' contexts
+	p.yields.Wait() // they end with their handlers' contexts
 	return p.drainErr
 }
 
 // An instant is a reading of both clocks, in ns.
-type moment struct {
+type instant struct {
 	at   int64 // monotonic, since the pool was created
 	wall int64
 }
 
-func (p *Pool) now() moment {
+func (p *Pool) now() instant {
 	t := time.Now()
-	m := moment{at: int64(t.Sub(p.epoch))}
+	m := instant{at: int64(t.Sub(p.epoch))}
 	if p.cfg.Now != nil {
 		t = p.cfg.Now()
 	}
@@ -189,15 +184,15 @@ func (p *Pool) now() moment {
 // leases expire with the session.
 func (p *Pool) Assign(as []Assignment) {
 	now := p.now()
-	for part := range slices.Chunk(as, atOnce) {
+	for part := range slices.Chunk(as, lockChunk) {
 		p.assign(part, now)
 	}
 }
 
 // lockChunk limits the attempts processed per critical section, which bounds start latency.
-const atOnce = 128
+const lockChunk = 128
 
-func (p *Pool) assign(as []Assignment, now moment) {
+func (p *Pool) assign(as []Assignment, now instant) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.state == closed {
@@ -216,16 +211,16 @@ func (p *Pool) assign(as []Assignment, now moment) {
 		case p.state == draining:
 			p.dropLocked(x, store.OutcomeReleased, now)
 		case a.In > 0:
-			p.waiting.push(x)
+			p.delayed.push(x)
 		default:
 			p.readyLocked(x)
 		}
 	}
 
 	p.wakeGoroutineLocked(now.at)
-	if due, ok := p.waiting.next(); ok && due < p.chores.alarmAt {
-		p.chores.alarmAt = due
-		wake(p.keeper)
+	if due, ok := p.delayed.next(); ok && due < p.timers.alarmAt {
+		p.timers.alarmAt = due
+		wake(p.wakeTimers)
 	}
 }
 
@@ -254,11 +249,9 @@ func (p *Pool) Cancel(run store.RunID, fence uint64, cause error) {
 
 	// The handler occupies a slot that the scheduler no longer counts, so reduce
 	// the capacity until it returns.
-	p.expectReturnLocked(x, now.at)
+	p.watchdog.expectReturn(x, now.at)
 	if !x.lost && !errors.Is(cause, ErrPreempted) && !errors.Is(cause, ErrShutdown) {
-		x.lost = true
-		p.slots.lostBy[x.Schedule()]++
-		p.slots.lost++
+		p.slots.markLost(x)
 		p.offerLocked()
 	}
 	p.mu.Unlock()
@@ -273,54 +266,43 @@ func (p *Pool) Cancel(run store.RunID, fence uint64, cause error) {
 func (p *Pool) StartUntil(t time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.bound = math.MaxInt64
+	p.deadline.at = never
 	if !t.IsZero() {
-		p.asleep, p.askedAt = p.cfg.Asleep(), p.now().at
-		p.bound, p.slept = int64(t.Sub(p.epoch)), p.asleep
+		p.deadline.set(int64(t.Sub(p.epoch)), p.now().at)
 	}
-}
-
-// passed reports whether the deadline has passed. The monotonic clock stops during
-// suspend, so suspend time is added.
-func (p *Pool) tooLateLocked(now moment) bool {
-	return p.bound != math.MaxInt64 && now.at+int64(p.asleepLocked(now)-p.slept) > p.bound
-}
-
-// suspended returns Config.Asleep, cached for a millisecond because the call costs
-// as much as a start. Entering suspend takes longer than that.
-func (p *Pool) asleepLocked(now moment) time.Duration {
-	if now.at-p.askedAt > int64(time.Millisecond) {
-		p.asleep, p.askedAt = p.cfg.Asleep(), now.at
-	}
-	return p.asleep
 }
 
 // dropLocked finishes an attempt that has not started. A zero outcome is not reported.
-func (p *Pool) dropLocked(x *Execution, outcome store.Outcome, now moment) {
+func (p *Pool) dropLocked(x *Execution, outcome store.Outcome, now instant) {
 	x.state = stateDone
 	if outcome == 0 {
 		p.forgetLocked(x.fence)
 		return
 	}
 
-	p.sendLocked(store.Report{Run: x.run.ID, Fence: x.fence, Outcome: outcome, Finished: now.wall})
+	p.reporter.sendLocked(store.Report{Run: x.run.ID, Fence: x.fence, Outcome: outcome, Finished: now.wall})
 	p.notifyLocked()
 }
 
 // dropAllLocked releases all attempts that have not started.
-func (p *Pool) dropAllLocked(now moment) {
+func (p *Pool) dropAllLocked(now instant) {
 	for _, x := range p.live {
 		if x.state == stateWaiting {
 			p.dropLocked(x, store.OutcomeReleased, now)
 		}
 	}
-	p.waiting, p.ready, p.joining = waiting{}, ready{}, queue{}
+	p.delayed, p.ready, p.joining = delayQueue{}, readyQueue{}, queue{}
 }
 
 // forgetLocked removes an attempt, remembering its fence to detect duplicates.
 func (p *Pool) forgetLocked(fence uint64) {
 	delete(p.live, fence)
 	p.seen.add(fence)
+}
+
+func (p *Pool) committedLocked(took int64) {
+	p.prefetch.measureCommit(took)
+	p.notifyLocked()
 }
 
 // Running returns the number of running handlers, including those that have yielded.

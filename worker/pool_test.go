@@ -18,12 +18,12 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-func TestNew_reports_all_faults_at_once(t *testing.T) {
+func TestNew_ReportsAllErrors(t *testing.T) {
 	_, err := worker.New(worker.Config{Handlers: handlers{"x": nil}, Grace: -1})
 	if err == nil {
 		t.Fatal("got no error")
 	}
-	for _, want := range []string{"slots", "Report", "Checkpoint", `"x"`, "negative"} {
+	for _, want := range []string{"Slots", "Report", "Checkpoint", `"x"`, "negative"} {
 		if !strings.Contains(err.Error(), want) {
 			t.Errorf("got %q, want it to mention %s", err, want)
 		}
@@ -31,7 +31,7 @@ func TestNew_reports_all_faults_at_once(t *testing.T) {
 }
 
 func TestPool_Assign(t *testing.T) {
-	t.Run("starts each run at its moment and no earlier", func(t *testing.T) {
+	t.Run("starts each run exactly when due", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			begin := time.Now()
 			var mu sync.Mutex
@@ -65,7 +65,7 @@ func TestPool_Assign(t *testing.T) {
 		})
 	})
 
-	t.Run("keeps what comes before Run", func(t *testing.T) {
+	t.Run("queues assignments before Run", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			l := new(leader)
 			p, err := worker.New(worker.Config{
@@ -94,7 +94,7 @@ func TestPool_Assign(t *testing.T) {
 		})
 	})
 
-	t.Run("executes a run and fence once, however often it comes", func(t *testing.T) {
+	t.Run("ignores duplicate assignments", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			var calls atomic.Int32
 			r := start(t, 2, handlers{"slow": func(context.Context, *worker.Execution) ([]byte, error) {
@@ -118,7 +118,7 @@ func TestPool_Assign(t *testing.T) {
 			r.outcome(t, a)
 
 			again := a
-			again.Fence += 100 // the next attempt is another matter
+			again.Fence += 100 // a new attempt is not a duplicate
 			r.Assign([]worker.Assignment{again})
 			time.Sleep(time.Minute)
 			r.outcome(t, again)
@@ -136,8 +136,8 @@ func TestPool_Assign(t *testing.T) {
 	})
 }
 
-// order runs a pool of one slot, has it busy for 30 ms while the given runs come in 1 ms apart, and returns the order in
-// which they were started.
+// order assigns runs 1 ms apart to a one-slot pool that is busy for slow, and
+// returns their start order.
 func order(t *testing.T, slow time.Duration, classes ...store.Priority) []string {
 	t.Helper()
 	var mu sync.Mutex
@@ -165,9 +165,9 @@ func order(t *testing.T, slow time.Duration, classes ...store.Priority) []string
 	return got
 }
 
-func TestPool_order(t *testing.T) {
+func TestPool_StartOrder(t *testing.T) {
 	const low, normal, high = store.Low, store.Normal, store.High
-	t.Run("higher classes go first and equals in turn", func(t *testing.T) {
+	t.Run("by priority, then FIFO", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			got := order(t, 30*time.Millisecond, low, normal, high, low, high)
 			if want := []string{"2:high", "4:high", "1:normal", "0:low", "3:low"}; !slices.Equal(got, want) {
@@ -209,8 +209,7 @@ func TestPool_StartUntil(t *testing.T) {
 	})
 }
 
-// Of a machine that was suspended: its clock stood still, and the scheduler has given the runs to others.
-func TestPool_StartUntil_asleep(t *testing.T) {
+func TestPool_StartUntilCountsSuspendTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var asleep atomic.Int64
 		r := start(t, 2, handlers{"ok": ok}, func(c *worker.Config) {
@@ -221,7 +220,7 @@ func TestPool_StartUntil_asleep(t *testing.T) {
 			t.Errorf("before it slept: got %v", got)
 		}
 		asleep.Add(int64(time.Hour))
-		time.Sleep(2 * time.Millisecond) // to fall asleep takes longer
+		time.Sleep(2 * time.Millisecond) // let the cached sample expire
 		if got := r.outcome(t, r.assign("ok")).Outcome; got != store.OutcomeReleased {
 			t.Errorf("after an hour's sleep: got %v, want it handed back", got)
 		}
@@ -232,7 +231,7 @@ func TestPool_StartUntil_asleep(t *testing.T) {
 	})
 }
 
-func TestPool_observer_and_stamps(t *testing.T) {
+func TestPool_ObserverAndTimestamps(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var got []string
 		skew := 50 * 365 * 24 * time.Hour
@@ -286,9 +285,9 @@ func TestPool_Snapshot(t *testing.T) {
 	})
 }
 
-// TestPool_in_a_storm assigns, duplicates and cancels from many goroutines, in real time for the race detector's sake,
-// and checks that each attempt is executed at most once and reported exactly once.
-func TestPool_in_a_storm(t *testing.T) {
+// Each attempt is executed at most once and reported exactly once. The test uses
+// real time for the race detector's benefit.
+func TestPool_ConcurrentAssignAndCancel(t *testing.T) {
 	const senders, each = 4, 2000
 	l := new(leader)
 	var calls [senders*each + 1]atomic.Int32
@@ -300,7 +299,7 @@ func TestPool_in_a_storm(t *testing.T) {
 			case 0:
 				ctx, cancel := context.WithCancel(ctx)
 				defer cancel()
-				return nil, waitNot(ctx)
+				return nil, pollDone(ctx)
 			case 1:
 				panic("storm")
 			case 2:
@@ -349,7 +348,6 @@ func TestPool_in_a_storm(t *testing.T) {
 	}
 }
 
-// A session says what the pool holds when it comes back: what runs, what waits, and what has ended but is not acked.
 func TestPool_Held(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, 1, handlers{"quick": ok, "slow": sleep(time.Minute)})

@@ -4,7 +4,7 @@ import "time"
 
 // A prefetchEstimator computes how many extra attempts keep the slots busy during a
 // commit round trip, from recent handler and commit durations.
-type prefetch struct {
+type prefetchEstimator struct {
 	slots   int
 	typical int64 // ns a handler holds its slot: a moving average; 0 before the first
 	commit  int64 // ns until a report is acked, likewise
@@ -19,7 +19,7 @@ const (
 	smoothing   = 16 // time constant of the moving averages, in samples
 )
 
-func (f *prefetch) measure(took int64) {
+func (f *prefetchEstimator) measure(took int64) {
 	took = max(took, 1)
 	if f.typical == 0 {
 		f.typical = took
@@ -28,13 +28,13 @@ func (f *prefetch) measure(took int64) {
 	f.typical = max(f.typical+(took-f.typical)/smoothing, 1)
 }
 
-func (f *prefetch) measureCommit(took int64) { f.commit += (took - f.commit) / smoothing }
+func (f *prefetchEstimator) measureCommit(took int64) { f.commit += (took - f.commit) / smoothing }
 
 // collapse disables prefetching until fast handlers are seen again. The average
 // cannot detect slow handlers that are still running.
-func (f *prefetch) collapse() { f.typical = max(f.typical, int64(f.slots)*maxAhead+1) }
+func (f *prefetchEstimator) collapse() { f.typical = max(f.typical, int64(f.slots)*maxAhead+1) }
 
-func (f *prefetch) want() int {
+func (f *prefetchEstimator) want() int {
 	if f.typical == 0 {
 		return 0
 	}
@@ -60,7 +60,7 @@ func (p *Pool) Reserved() int {
 	if p.state >= draining {
 		return 0
 	}
-	return p.reserved
+	return p.slots.reserved
 }
 
 // Slots returns Config.Slots, plus one per yielded handler and minus one per
@@ -71,42 +71,30 @@ func (p *Pool) Slots() int {
 	if p.state >= draining {
 		return 0
 	}
-	return max(1, p.cfg.Slots+p.slots.away-p.slots.lost)
+	return max(1, p.cfg.Slots+p.slots.yielded-p.slots.lost)
 }
 
 func (p *Pool) capacityLocked() int {
 	if p.state >= draining {
 		return 0
 	}
-	return max(0, p.cfg.Slots+p.slots.away-p.slots.lost+p.soughtLocked()+p.prefetch.want())
+	return max(0, p.cfg.Slots+p.slots.yielded-p.slots.lost+p.slots.batchDemand(p.epoch)+p.prefetch.want())
 }
 
 // batchFillPause is how long (ns) the pool stops requesting runs for batches after
 // it received runs of other tasks instead.
-const satedFor = int64(10 * time.Second)
+const batchFillPause = int64(10 * time.Second)
 
 // openSeatsLocked lets n attempts of a task start without slots to join a batch,
 // beginning with those already queued.
-func (p *Pool) inviteLocked(task string, n int) {
+func (p *Pool) openSeatsLocked(task string, n int) {
 	for _, x := range p.ready.pull(task, n) {
 		p.joining.push(x)
 		n--
 	}
-	p.slots.places[task] = n
+	p.slots.seats[task] = n
 	p.wakeGoroutineLocked(p.now().at)
 	p.offerLocked()
-}
-
-// batchDemand returns the number of open batch seats. Without this extra capacity,
-// a worker with few slots could never fill a batch.
-func (p *Pool) soughtLocked() (n int) {
-	if len(p.slots.places) == 0 || int64(time.Since(p.epoch)) < p.slots.sated {
-		return 0
-	}
-	for _, places := range p.slots.places {
-		n += places
-	}
-	return n
 }
 
 // measureLocked records how long (ns) a handler held its slot.
@@ -119,10 +107,10 @@ func (p *Pool) measureLocked(took int64) {
 // or by a yield: the yielding handler may be waiting for a run that needs that slot.
 func (p *Pool) offerLocked() {
 	c, f := p.capacityLocked(), &p.prefetch
-	away := p.slots.away - p.slots.lost
+	away := p.slots.yielded - p.slots.lost
 	if diff := c - f.offered; diff > f.offered/8 || -diff > f.offered/8 || f.away != away {
 		f.offered, f.away = c, away
-		p.chores.offer = true
-		wake(p.keeper)
+		p.timers.offer = true
+		wake(p.wakeTimers)
 	}
 }

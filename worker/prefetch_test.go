@@ -14,7 +14,7 @@ import (
 )
 
 func TestPool_Capacity(t *testing.T) {
-	t.Run("is all slots, and those for critical runs are beside them", func(t *testing.T) {
+	t.Run("excludes reserved slots", func(t *testing.T) {
 		for slots, want := range map[int]int{1: 0, 3: 0, 4: 1, 8: 1, 15: 1, 16: 2, 100: 12} {
 			l := new(leader)
 			p, err := worker.New(worker.Config{Slots: slots, Report: l.report, Checkpoint: l.checkpoint})
@@ -52,19 +52,19 @@ func TestPool_Capacity(t *testing.T) {
 					t.Errorf("handlers of %v: got %d, want %d to %d", c.took, got, c.from, c.to)
 				}
 				r.mu.Lock()
-				told := r.capacity[len(r.capacity)-1]
+				reported := r.capacity[len(r.capacity)-1]
 				r.mu.Unlock()
-				if got := r.Capacity(); max(told, got)-min(told, got) > told/8 {
-					t.Errorf("told %d, is %d", told, got)
+				if got := r.Capacity(); max(reported, got)-min(reported, got) > reported/8 {
+					t.Errorf("OnCapacity got %d, Capacity = %d", reported, got)
 				}
 			}
 		})
 	})
 }
 
-func TestPool_hands_back_what_waits_too_long(t *testing.T) {
+func TestPool_ReleasesOverdueRuns(t *testing.T) {
 	type counts map[store.Outcome]int
-	outcomes := func(r *rig) counts {
+	outcomes := func(r *fixture) counts {
 		got := counts{}
 		for _, rep := range r.all() {
 			got[rep.Outcome]++
@@ -78,7 +78,7 @@ func TestPool_hands_back_what_waits_too_long(t *testing.T) {
 			for range 100 { // grow the prefetch
 				r.assign("ok")
 			}
-			time.Sleep(time.Second) // what has just been started counts no longer
+			time.Sleep(time.Second) // let the recent starts age out
 			if got := r.Capacity(); got < 1000 {
 				t.Fatalf("capacity: got %d", got)
 			}
@@ -91,7 +91,7 @@ func TestPool_hands_back_what_waits_too_long(t *testing.T) {
 			}
 			r.Assign([]worker.Assignment{r.grant("ok", time.Second)}) // waits from its due time on
 			time.Sleep(50 * time.Millisecond)
-			late := r.assign("ok") // not with them, but when its own time is over
+			late := r.assign("ok") // released by a later check
 			time.Sleep(49 * time.Millisecond)
 			synctest.Wait()
 			if got := outcomes(r)[store.OutcomeReleased]; got != 0 {
@@ -121,21 +121,21 @@ func TestPool_hands_back_what_waits_too_long(t *testing.T) {
 		})
 	})
 
-	t.Run("but not those whose turn is near", func(t *testing.T) {
+	t.Run("keeps runs that will start soon", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			r := start(t, 2, handlers{"job": sleep(10 * time.Millisecond)}) // 20 in 100 ms
 			for range 100 {
 				r.assign("job")
 			}
 			time.Sleep(time.Hour)
-			// About 20 have run when the others are looked at, and as many are kept.
+			// About 20 have started by the first check, and as many are kept.
 			if got := outcomes(r)[store.OutcomeReleased]; got < 55 || got > 63 {
 				t.Errorf("handed back: got %d, want 55 to 63", got)
 			}
 		})
 	})
 
-	t.Run("nor any while all are quick", func(t *testing.T) {
+	t.Run("keeps all runs while handlers are fast", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			r := start(t, 1, handlers{"job": sleep(100 * time.Microsecond)})
 			for range 500 {
@@ -150,7 +150,7 @@ func TestPool_hands_back_what_waits_too_long(t *testing.T) {
 		})
 	})
 
-	t.Run("and an ordinary one that waits beside a critical one's slot", func(t *testing.T) {
+	t.Run("when only a reserved slot is free", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			r := start(t, 4, handlers{"slow": sleep(time.Hour)})
 			for range 5 {
@@ -164,7 +164,7 @@ func TestPool_hands_back_what_waits_too_long(t *testing.T) {
 	})
 }
 
-func TestPool_Capacity_makes_up_for_slow_commits(t *testing.T) {
+func TestPool_PrefetchCoversSlowCommits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		// Handlers of 5 ms and commits of 20: without anything prefetched a slot would be idle most of the time.
 		d := &slowDisk{take: 20 * time.Millisecond}

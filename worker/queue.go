@@ -3,12 +3,12 @@ package worker
 import "github.com/escapement-go/scheduler/store"
 
 // delayQueue holds the attempts that are not yet due, by priority.
-type waiting [store.NumPriorities]timeline
+type delayQueue [store.NumPriorities]dueHeap
 
-func (w *waiting) push(x *Execution) { w[x.class].push(x) }
+func (w *delayQueue) push(x *Execution) { w[x.class].push(x) }
 
 // next returns the earliest due time.
-func (w *waiting) next() (due int64, ok bool) {
+func (w *delayQueue) next() (due int64, ok bool) {
 	for c := range w {
 		if at, some := w[c].next(); some && (!ok || at < due) {
 			due, ok = at, true
@@ -17,7 +17,7 @@ func (w *waiting) next() (due int64, ok bool) {
 	return due, ok
 }
 
-func (w *waiting) size() (n int) {
+func (w *delayQueue) size() (n int) {
 	for c := range w {
 		n += len(w[c].heap)
 	}
@@ -26,22 +26,22 @@ func (w *waiting) size() (n int) {
 
 // dueHeap orders attempts by due time, then arrival. Canceled attempts remain until
 // due. It avoids container/heap, which would allocate for each element.
-type timeline struct {
-	heap []waiter
+type dueHeap struct {
+	heap []dueEntry
 	seq  uint64
 }
 
-type waiter struct {
+type dueEntry struct {
 	due int64 // ns on the pool's clock
 	seq uint64
 	x   *Execution
 }
 
-func (a *waiter) before(b *waiter) bool { return a.due < b.due || a.due == b.due && a.seq < b.seq }
+func (a *dueEntry) before(b *dueEntry) bool { return a.due < b.due || a.due == b.due && a.seq < b.seq }
 
-func (w *timeline) push(x *Execution) {
+func (w *dueHeap) push(x *Execution) {
 	w.seq++
-	w.heap = append(w.heap, waiter{x.due, w.seq, x})
+	w.heap = append(w.heap, dueEntry{x.due, w.seq, x})
 
 	h := w.heap
 	for i := len(h) - 1; i > 0; {
@@ -55,7 +55,7 @@ func (w *timeline) push(x *Execution) {
 }
 
 // next returns the earliest due time.
-func (w *timeline) next() (due int64, ok bool) {
+func (w *dueHeap) next() (due int64, ok bool) {
 	if len(w.heap) == 0 {
 		return 0, false
 	}
@@ -63,10 +63,10 @@ func (w *timeline) next() (due int64, ok bool) {
 }
 
 // pop removes the attempt that is due first. There must be one.
-func (w *timeline) pop() *Execution {
+func (w *dueHeap) pop() *Execution {
 	h := w.heap
 	x, last := h[0].x, len(h)-1
-	h[0], h[last] = h[last], waiter{}
+	h[0], h[last] = h[last], dueEntry{}
 	h = h[:last]
 	w.heap = h
 
@@ -85,31 +85,31 @@ func (w *timeline) pop() *Execution {
 
 // readyQueue holds the due attempts that need a slot, by priority. Canceled
 // attempts remain until popped.
-type ready struct {
-	lines [store.NumPriorities]line
-	n     int
+type readyQueue struct {
+	queues [store.NumPriorities]fairQueue
+	n      int
 }
 
 // aging is the wait (ns) after which age overrides priority.
 const aging = int64(50e6)
 
-func (r *ready) push(x *Execution) {
-	r.lines[x.class].push(x)
+func (r *readyQueue) push(x *Execution) {
+	r.queues[x.class].push(x)
 	r.n++
 }
 
 // pop removes the attempt to start next, or returns nil. If critical, only that class may start.
-func (r *ready) pop(now int64, critical bool) *Execution {
+func (r *readyQueue) pop(now int64, critical bool) *Execution {
 	best := -1
 	var oldest int64
 
-	for c := len(r.lines) - 1; c >= 0; c-- {
-		if r.lines[c].n == 0 || critical && c != int(store.Critical) {
+	for c := len(r.queues) - 1; c >= 0; c-- {
+		if r.queues[c].n == 0 || critical && c != int(store.Critical) {
 			continue
 		}
 
 		// The highest class goes first, unless an attempt of a lower one is older and has waited for longer than aging.
-		since := r.lines[c].first.first.readyAt
+		since := r.queues[c].first.first.readyAt
 		if best < 0 || now-since > aging && since < oldest {
 			best, oldest = c, since
 		}
@@ -120,14 +120,14 @@ func (r *ready) pop(now int64, critical bool) *Execution {
 	}
 
 	r.n--
-	return r.lines[best].pop()
+	return r.queues[best].pop()
 }
 
 // overdue removes and returns the attempts ready since limit or earlier, except the
 // first keep.
-func (r *ready) overdue(limit int64, keep int) (out []*Execution) {
-	for c := len(r.lines) - 1; c >= 0; c-- {
-		out = append(out, r.lines[c].sift(r.lines[c].n, func(x *Execution) bool {
+func (r *readyQueue) overdue(limit int64, keep int) (out []*Execution) {
+	for c := len(r.queues) - 1; c >= 0; c-- {
+		out = append(out, r.queues[c].sift(r.queues[c].n, func(x *Execution) bool {
 			keep--
 			return keep < 0 && x.readyAt <= limit
 		})...)
@@ -137,9 +137,9 @@ func (r *ready) overdue(limit int64, keep int) (out []*Execution) {
 }
 
 // pull removes and returns up to limit attempts of a task.
-func (r *ready) pull(task string, most int) (out []*Execution) {
-	for c := len(r.lines) - 1; c >= 0 && len(out) < most; c-- {
-		out = append(out, r.lines[c].sift(most-len(out), func(x *Execution) bool { return x.Task() == task })...)
+func (r *readyQueue) pull(task string, limit int) (out []*Execution) {
+	for c := len(r.queues) - 1; c >= 0 && len(out) < limit; c-- {
+		out = append(out, r.queues[c].sift(limit-len(out), func(x *Execution) bool { return x.Task() == task })...)
 	}
 	r.n -= len(out)
 	return out
@@ -148,27 +148,27 @@ func (r *ready) pull(task string, most int) (out []*Execution) {
 // A fairQueue is FIFO within a tenant and round-robin between tenants, so that one
 // tenant's prefetched runs do not delay another's. Long-term fairness is up to the
 // dispatcher.
-type line struct {
-	first, last *chain            // round-robin order; the last one stays when empty
-	of          map[string]*chain // by tenant; nil until there have been two
-	spare       *chain
+type fairQueue struct {
+	first, last *tenantQueue            // round-robin order; the last one stays when empty
+	of          map[string]*tenantQueue // by tenant; nil until there have been two
+	spare       *tenantQueue
 	n           int
 }
 
 // A tenantQueue holds one tenant's attempts.
-type chain struct {
+type tenantQueue struct {
 	tenant string
 	queue
-	next *chain
+	next *tenantQueue
 }
 
-func (l *line) push(x *Execution) {
-	l.chainOf(x.run.Spec.Tenant).push(x)
+func (l *fairQueue) push(x *Execution) {
+	l.queueOf(x.run.Spec.Tenant).push(x)
 	l.n++
 }
 
 // queueOf returns a tenant's queue, creating it if needed.
-func (l *line) chainOf(tenant string) *chain {
+func (l *fairQueue) queueOf(tenant string) *tenantQueue {
 	switch {
 	case l.last != nil && l.last.tenant == tenant:
 		return l.last
@@ -186,7 +186,7 @@ func (l *line) chainOf(tenant string) *chain {
 
 	c := l.spare
 	if l.spare = nil; c == nil {
-		c = new(chain)
+		c = new(tenantQueue)
 	}
 	c.tenant = tenant
 	if l.last == nil {
@@ -194,7 +194,7 @@ func (l *line) chainOf(tenant string) *chain {
 		return c
 	}
 	if l.of == nil {
-		l.of = map[string]*chain{l.last.tenant: l.last}
+		l.of = map[string]*tenantQueue{l.last.tenant: l.last}
 	}
 	l.of[tenant] = c
 	l.last.next, l.last = c, c
@@ -202,7 +202,7 @@ func (l *line) chainOf(tenant string) *chain {
 }
 
 // pop removes the attempt to start next. There must be one.
-func (l *line) pop() *Execution {
+func (l *fairQueue) pop() *Execution {
 	c := l.first
 	x := c.pop()
 	if l.n--; c == l.last {
@@ -220,9 +220,9 @@ func (l *line) pop() *Execution {
 }
 
 // sift removes and returns up to limit matching attempts, in start order.
-func (l *line) sift(most int, wanted func(x *Execution) bool) (out []*Execution) {
-	var passed line
-	for l.n > 0 && len(out) < most {
+func (l *fairQueue) sift(limit int, wanted func(x *Execution) bool) (out []*Execution) {
+	var passed fairQueue
+	for l.n > 0 && len(out) < limit {
 		if x := l.pop(); wanted(x) {
 			out = append(out, x)
 		} else {
@@ -237,7 +237,7 @@ func (l *line) sift(most int, wanted func(x *Execution) bool) (out []*Execution)
 
 	// Put the skipped attempts back at the front.
 	for c := passed.first; c != nil; c = c.next {
-		l.chainOf(c.tenant).putBefore(&c.queue)
+		l.queueOf(c.tenant).putBefore(&c.queue)
 	}
 	l.n += passed.n
 	return out

@@ -8,11 +8,11 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// The queues are tested from inside, beside models that do the same by sorting.
+// The queues are compared with simple slice-based models.
 
-func TestTimeline_pops_by_due_time_then_arrival(t *testing.T) {
+func TestDueHeap_OrdersByDueTimeThenArrival(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(1, 1))
-	var w timeline
+	var w dueHeap
 	var model []*Execution
 	for range 20_000 {
 		if rnd.IntN(3) > 0 || len(model) == 0 {
@@ -32,14 +32,14 @@ func TestTimeline_pops_by_due_time_then_arrival(t *testing.T) {
 	}
 }
 
-func TestReady_agrees_with_a_model(t *testing.T) {
+func TestReadyQueue_MatchesModel(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(2, 2))
 	var specs []*store.Run
 	for _, tenant := range []string{"", "acme", "umbrella"} {
 		specs = append(specs, &store.Run{Spec: &store.Spec{Tenant: tenant}})
 	}
-	var r ready
-	var model [store.NumPriorities]modelLine
+	var r readyQueue
+	var model [store.NumPriorities]modelQueue
 	for now := range int64(60_000) {
 		now *= 1e6
 		tenants := 1 + int(now/10e9)%3 // at times one is alone
@@ -70,10 +70,10 @@ func TestReady_agrees_with_a_model(t *testing.T) {
 	}
 }
 
-// modelLine is one class: a list for each tenant, in the order of their turns.
-type modelLine [][]*Execution
+// modelQueue models a fairQueue as one slice per tenant.
+type modelQueue [][]*Execution
 
-func (m *modelLine) push(x *Execution) {
+func (m *modelQueue) push(x *Execution) {
 	for i, all := range *m {
 		if all[0].run == x.run {
 			(*m)[i] = append(all, x)
@@ -83,7 +83,7 @@ func (m *modelLine) push(x *Execution) {
 	*m = append(*m, []*Execution{x})
 }
 
-func (m *modelLine) pop() *Execution {
+func (m *modelQueue) pop() *Execution {
 	all := (*m)[0]
 	*m = (*m)[1:]
 	if len(all) > 1 {
@@ -93,14 +93,14 @@ func (m *modelLine) pop() *Execution {
 }
 
 // order returns all in the order in which they would start.
-func (m *modelLine) order() (all []*Execution) {
+func (m *modelQueue) order() (all []*Execution) {
 	for rest := slices.Clone(*m); len(rest) > 0; {
 		all = append(all, rest.pop())
 	}
 	return all
 }
 
-func modelPop(model *[store.NumPriorities]modelLine, now int64, critical bool) *Execution {
+func modelPop(model *[store.NumPriorities]modelQueue, now int64, critical bool) *Execution {
 	best := -1
 	for c := store.NumPriorities - 1; c >= 0; c-- {
 		if len(model[c]) == 0 || critical && c != int(store.Critical) {
@@ -117,7 +117,7 @@ func modelPop(model *[store.NumPriorities]modelLine, now int64, critical bool) *
 	return model[best].pop()
 }
 
-func modelOverdue(model *[store.NumPriorities]modelLine, limit int64, keep int) (out []*Execution) {
+func modelOverdue(model *[store.NumPriorities]modelQueue, limit int64, keep int) (out []*Execution) {
 	for c := store.NumPriorities - 1; c >= 0; c-- {
 		all := model[c].order()
 		model[c] = nil
@@ -132,9 +132,8 @@ func modelOverdue(model *[store.NumPriorities]modelLine, limit int64, keep int) 
 	return out
 }
 
-// Whoever has one run waits for one of the others' at most, however many a worker holds of them.
 func TestReady_TenantsTakeTurns(t *testing.T) {
-	var r ready
+	var r readyQueue
 	big, small := &store.Run{Spec: &store.Spec{Tenant: "big", Task: "a"}}, &store.Run{Spec: &store.Spec{Tenant: "small", Task: "b"}}
 	for range 1000 {
 		r.push(&Execution{run: big})
@@ -145,7 +144,7 @@ func TestReady_TenantsTakeTurns(t *testing.T) {
 		t.Error("a single run waits for more than one of another tenant")
 	}
 
-	// What is taken out for a batch leaves the others where they were.
+	// pull must preserve the order of the remaining attempts.
 	var all []*Execution
 	for range 10 {
 		all = append(all, &Execution{run: small}, &Execution{run: big})
@@ -163,34 +162,32 @@ func TestReady_TenantsTakeTurns(t *testing.T) {
 		}
 	}
 	if x := r.pop(0, false); x != nil {
-		t.Errorf("got %v of an empty line", x)
+		t.Errorf("pop of an empty queue = %v", x)
 	}
 }
 
-// The first of thousands that are due at one instant starts before the others have been looked at, and no class has to
-// wait behind a lower one.
-func TestPool_rouses_a_part_at_a_time_and_critical_attempts_first(t *testing.T) {
+func TestPool_PromotesInChunksCriticalFirst(t *testing.T) {
 	p := &Pool{}
-	const each = 3 * atOnce
+	const each = 3 * lockChunk
 	run := &store.Run{Spec: &store.Spec{Task: "any"}}
 	for range each {
-		p.waiting.push(&Execution{run: run, due: 5, class: store.Normal})
+		p.delayed.push(&Execution{run: run, due: 5, class: store.Normal})
 	}
-	p.waiting.push(&Execution{run: run, due: 6, class: store.Critical})
-	p.waiting.push(&Execution{run: run, due: 8, class: store.Critical})
+	p.delayed.push(&Execution{run: run, due: 6, class: store.Critical})
+	p.delayed.push(&Execution{run: run, due: 8, class: store.Critical})
 
-	p.rouseLocked(7)
-	if p.ready.n != atOnce {
-		t.Errorf("ready after one look: got %d, want %d", p.ready.n, atOnce)
+	p.promoteDueLocked(7)
+	if p.ready.n != lockChunk {
+		t.Errorf("ready after one pass = %d, want %d", p.ready.n, lockChunk)
 	}
 	if got := p.ready.pop(7, false); got.class != store.Critical {
 		t.Errorf("first to start: got class %v, want the critical one", got.class)
 	}
 
-	for range each / atOnce {
-		p.rouseLocked(7)
+	for range each / lockChunk {
+		p.promoteDueLocked(7)
 	}
-	if due, ok := p.waiting.next(); !ok || due != 8 || p.waiting.size() != 1 {
-		t.Errorf("left: got %d, the first due at %d; want the one that is due at 8", p.waiting.size(), due)
+	if due, ok := p.delayed.next(); !ok || due != 8 || p.delayed.size() != 1 {
+		t.Errorf("left: got %d, the first due at %d; want the one that is due at 8", p.delayed.size(), due)
 	}
 }

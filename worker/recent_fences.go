@@ -2,9 +2,9 @@ package worker
 
 // recentFences remembers acknowledged attempts, to drop duplicate assignments that
 // were in flight. Fences are dense, so a direct-mapped table suffices.
-type seen struct {
+type recentFences struct {
 	fences [1 << 15]uint64 // 0 is never a valid fence
 }
 
-func (s *seen) add(fence uint64)      { s.fences[fence&(1<<15-1)] = fence }
-func (s *seen) has(fence uint64) bool { return s.fences[fence&(1<<15-1)] == fence }
+func (s *recentFences) add(fence uint64)      { s.fences[fence&(1<<15-1)] = fence }
+func (s *recentFences) has(fence uint64) bool { return s.fences[fence&(1<<15-1)] == fence }

@@ -1,9 +1,13 @@
 package worker
 
 import (
+	"context"
 	"log/slog"
 	"slices"
+	"sync"
 	"time"
+
+	"github.com/escapement-go/scheduler/internal/clock"
 
 	"github.com/escapement-go/scheduler/store"
 )
@@ -16,68 +20,88 @@ const (
 	maxSpare      = 4 * maxBatch // largest slice capacity retained for reuse
 )
 
+// A reporter batches the reports of finished attempts and delivers them in order.
+type reporter struct {
+	cfg             *Config
+	now             func() instant
+	forgetLocked    func(fence uint64) // called for each committed report
+	committedLocked func(took int64)   // called after each commit
+
+	wake chan struct{} // signaled when out becomes non-empty
+	done chan struct{} // closed when run returns
+
+	// mu is the pool's mutex, so that finishing an attempt takes a single lock.
+	mu       *sync.Mutex
+	out      []store.Report // the next batch
+	spare    []store.Report // reusable buffer
+	inFlight []store.Report
+}
+
+func (r *reporter) lenLocked() int                { return len(r.inFlight) + len(r.out) }
+func (r *reporter) pendingLocked() []store.Report { return slices.Concat(r.inFlight, r.out) }
+
 // sendLocked queues a report and wakes the reporter.
-func (p *Pool) sendLocked(rep store.Report) {
-	if p.gatherLocked(rep) {
-		wake(p.reported)
+func (r *reporter) sendLocked(rep store.Report) {
+	if r.gatherLocked(rep) {
+		wake(r.wake)
 	}
 }
 
 // gatherLocked queues a report, and returns true if the reporter must be woken. The
 // queue is bounded, because unacknowledged attempts count against the pool's capacity.
-func (p *Pool) gatherLocked(rep store.Report) (first bool) {
-	p.out = append(p.out, rep)
-	return len(p.out) == 1
+func (r *reporter) gatherLocked(rep store.Report) (first bool) {
+	r.out = append(r.out, rep)
+	return len(r.out) == 1
 }
 
 // run delivers reports until ctx is done. Undelivered ones remain queued.
-func (p *Pool) report() {
-	defer close(p.silent)
+func (r *reporter) run(ctx context.Context) {
+	defer close(r.done)
 	for {
-		batch := p.collect()
+		batch := r.collect(ctx)
 		if batch == nil {
 			return
 		}
 
 		for rest := batch; len(rest) > 0; {
 			n := batchLen(rest)
-			took, ok := p.deliver(rest[:n])
+			took, ok := r.deliver(ctx, rest[:n])
 			if !ok {
 				return
 			}
-			p.acked(rest[:n], rest[n:], took)
+			r.acked(rest[:n], rest[n:], took)
 			rest = rest[n:]
 		}
 
 		clear(batch)
 		if cap(batch) <= maxSpare {
-			p.mu.Lock()
-			p.spare = batch[:0]
-			p.mu.Unlock()
+			r.mu.Lock()
+			r.spare = batch[:0]
+			r.mu.Unlock()
 		}
 	}
 }
 
 // collect waits for a batch. It returns nil once ctx is done.
-func (p *Pool) collect() []store.Report {
+func (r *reporter) collect(ctx context.Context) []store.Report {
 	for {
-		p.mu.Lock()
-		if p.state == closed {
-			p.mu.Unlock()
+		r.mu.Lock()
+		if ctx.Err() != nil {
+			r.mu.Unlock()
 			return nil
 		}
 
-		if batch := p.out; len(batch) > 0 {
-			p.out, p.spare = p.spare, nil
-			p.inFlight = batch
-			p.mu.Unlock()
+		if batch := r.out; len(batch) > 0 {
+			r.out, r.spare = r.spare, nil
+			r.inFlight = batch
+			r.mu.Unlock()
 			return batch
 		}
-		p.mu.Unlock()
+		r.mu.Unlock()
 
 		select {
-		case <-p.reported:
-		case <-p.closed:
+		case <-r.wake:
+		case <-ctx.Done():
 		}
 	}
 }
@@ -96,62 +120,43 @@ func batchLen(reports []store.Report) int {
 
 // deliver retries Report until it succeeds, and returns the duration (ns) of the
 // last call. ok is false if ctx is done first.
-func (p *Pool) deliver(batch []store.Report) (took int64, ok bool) {
+func (r *reporter) deliver(ctx context.Context, batch []store.Report) (took int64, ok bool) {
 	for wait := firstBackoff; ; wait = min(2*wait, maxBackoff) {
 		begin := time.Now()
-		err := p.cfg.Report(p.writes, batch)
+		err := r.cfg.Report(ctx, batch)
 		if err == nil {
 			if wait > firstBackoff {
-				p.cfg.Logger.LogAttrs(p.base, slog.LevelInfo, "report delivery recovered", slog.Int(keyReports, len(batch)))
+				r.cfg.Logger.LogAttrs(ctx, slog.LevelInfo, "report delivery recovered", slog.Int(keyReports, len(batch)))
 			}
 			return int64(time.Since(begin)), true
 		}
 
-		if p.writes.Err() != nil {
+		if ctx.Err() != nil {
 			return 0, false
 		}
 
 		if wait == firstBackoff {
-			p.cfg.Logger.LogAttrs(p.base, slog.LevelWarn, "cannot deliver reports; retrying",
+			r.cfg.Logger.LogAttrs(ctx, slog.LevelWarn, "cannot deliver reports; retrying",
 				slog.Int(keyReports, len(batch)), slog.Any(keyError, err))
 		}
-		if !p.pause(wait) {
+		if !clock.Sleep(ctx, wait) {
 			return 0, false
 		}
 	}
 }
 
-// Unreported returns the uncommitted reports in delivery order.
-func (p *Pool) Unreported() []store.Report {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return slices.Concat(p.inFlight, p.out)
-}
-
-func (p *Pool) pause(d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-
-	select {
-	case <-timer.C:
-		return true
-	case <-p.closed:
-		return false
-	}
-}
-
 // acked handles reports that were committed in took ns.
-func (p *Pool) acked(done, rest []store.Report, took int64) {
-	for part := range slices.Chunk(done, atOnce) {
-		p.mu.Lock()
+func (r *reporter) acked(done, rest []store.Report, took int64) {
+	for part := range slices.Chunk(done, lockChunk) {
+		r.mu.Lock()
 		for i := range part {
-			p.forgetLocked(part[i].Fence)
+			r.forgetLocked(part[i].Fence)
 		}
-		p.mu.Unlock()
+		r.mu.Unlock()
 	}
 
-	if f := p.cfg.Observer.Reported; f != nil {
-		now := p.now().wall
+	if f := r.cfg.Observer.Reported; f != nil {
+		now := r.now().wall
 		for i := range done {
 			if done[i].Started != 0 {
 				f(time.Duration(now - done[i].Finished))
@@ -159,9 +164,8 @@ func (p *Pool) acked(done, rest []store.Report, took int64) {
 		}
 	}
 
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.inFlight = rest
-	p.prefetch.measureCommit(took)
-	p.notifyLocked()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.inFlight = rest
+	r.committedLocked(took)
 }

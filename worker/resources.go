@@ -12,7 +12,7 @@ import (
 //
 // The scheduler never overcommits, but only the pool can account for handlers that
 // keep running after their lease is revoked.
-type units struct {
+type resourceAllocator struct {
 	of   map[string]*resource
 	held map[uint64][]uint64 // by fence: a bitmap of units for each of the run's uses
 }
@@ -25,8 +25,8 @@ type resource struct {
 	free    uint64 // bitmap
 }
 
-func newUnits(all []store.Use) units {
-	u := units{of: make(map[string]*resource), held: make(map[uint64][]uint64)}
+func newUnits(all []store.Use) resourceAllocator {
+	u := resourceAllocator{of: make(map[string]*resource), held: make(map[uint64][]uint64)}
 	for _, r := range all {
 		u.of[r.Name] = &resource{n: int(r.N), free: 1<<min(r.N, numbered) - 1}
 	}
@@ -34,8 +34,11 @@ func newUnits(all []store.Use) units {
 }
 
 // take allocates x's resources, or returns false if they are in use.
-func (u *units) take(x *Execution) bool {
+func (u *resourceAllocator) take(x *Execution) bool {
 	uses := x.run.Spec.Uses
+	if len(uses) == 0 {
+		return true
+	}
 	for _, use := range uses {
 		if r := u.of[use.Name]; r == nil || r.used+int(use.N) > r.n {
 			return false
@@ -60,7 +63,7 @@ func (u *units) take(x *Execution) bool {
 }
 
 // drop frees x's resources.
-func (u *units) drop(x *Execution) {
+func (u *resourceAllocator) drop(x *Execution) {
 	has, ok := u.held[x.fence]
 	if !ok {
 		return
@@ -73,11 +76,6 @@ func (u *units) drop(x *Execution) {
 	}
 }
 
-// lacksUnitsLocked reports whether an attempt that is about to start uses what other handlers still have. If not, it has that from now on.
-func (p *Pool) lacksUnitsLocked(x *Execution) bool {
-	return len(x.run.Spec.Uses) > 0 && !p.units.take(x)
-}
-
 // Units returns the zero-based units of a resource allocated to the attempt. It
 // returns nil if there are none or the worker has more than 64.
 func (x *Execution) Units(resource string) (which []int) {
@@ -87,7 +85,7 @@ func (x *Execution) Units(resource string) (which []int) {
 	}
 	x.pool.mu.Lock()
 	defer x.pool.mu.Unlock()
-	has, ok := x.pool.units.held[x.fence]
+	has, ok := x.pool.resources.held[x.fence]
 	if !ok {
 		return nil
 	}

@@ -13,34 +13,34 @@ import (
 )
 
 // An attemptLog holds an attempt's run log writers.
-type speech struct {
-	voice  *runlog.Voice
+type attemptLog struct {
+	writer *runlog.Voice
 	output *runlog.Output
 }
 
 // openLog returns the attempt's log, or nil if run logs are disabled.
-func (x *Execution) speak() *speech {
-	s := x.speech.Load()
+func (x *Execution) openLog() *attemptLog {
+	s := x.log.Load()
 	if s != nil || x.pool.cfg.Log == nil {
 		return s
 	}
-	x.speech.CompareAndSwap(nil, &speech{
-		voice:  x.pool.cfg.Log.Voice(x.run.ID, x.fence, x.Attempt()),
+	x.log.CompareAndSwap(nil, &attemptLog{
+		writer: x.pool.cfg.Log.Voice(x.run.ID, x.fence, x.Attempt()),
 		output: runlog.NewOutput(func(line string) { x.Say(runlog.FromOutput, line) }),
 	})
-	return x.speech.Load()
+	return x.log.Load()
 }
 
 // closeLog flushes a partial output line after the handler returned.
-func (x *Execution) hush() {
-	if s := x.speech.Load(); s != nil {
+func (x *Execution) closeLog() {
+	if s := x.log.Load(); s != nil {
 		s.output.Close()
 	}
 }
 
 // Output returns a writer that appends lines to the run log. It never blocks or fails.
 func (x *Execution) Output() io.Writer {
-	if s := x.speak(); s != nil {
+	if s := x.openLog(); s != nil {
 		return s.output
 	}
 	return io.Discard
@@ -48,8 +48,8 @@ func (x *Execution) Output() io.Writer {
 
 // Say appends a line to the run log, and copies it to the handler logger at Debug level.
 func (x *Execution) Say(source, line string) {
-	if s := x.speak(); s != nil {
-		s.voice.Say(runlog.Line{Time: x.pool.now().wall, Source: source, Text: line})
+	if s := x.openLog(); s != nil {
+		s.writer.Say(runlog.Line{Time: x.pool.now().wall, Source: source, Text: line})
 	}
 	if to := x.pool.cfg.HandlerLogger; to.Enabled(x.pool.base, slog.LevelDebug) {
 		x.named(to).LogAttrs(x.pool.base, slog.LevelDebug, "output", slog.String(keySource, source), slog.String(keyText, line))
@@ -89,7 +89,7 @@ func (h *logHandler) Handle(ctx context.Context, r slog.Record) error {
 			writeAttr(text, h.group, a)
 			return true
 		})
-		h.x.speak().voice.Say(runlog.Line{Time: h.x.pool.now().wall, Source: runlog.FromLogger, Level: r.Level, Text: text.String()})
+		h.x.openLog().writer.Say(runlog.Line{Time: h.x.pool.now().wall, Source: runlog.FromLogger, Level: r.Level, Text: text.String()})
 	}
 	if !h.to.Enabled(ctx, r.Level) {
 		return nil

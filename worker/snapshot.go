@@ -38,9 +38,9 @@ func (p *Pool) Snapshot() Snapshot {
 	defer p.mu.Unlock()
 
 	s := Snapshot{
-		Slots: p.cfg.Slots, Reserved: p.reserved, Capacity: p.capacityLocked(),
-		Used: p.slots.used, Waiting: p.waiting.size(), Ready: p.ready.n,
-		Unreported: len(p.out) + len(p.inFlight), Started: p.slots.started,
+		Slots: p.cfg.Slots, Reserved: p.slots.reserved, Capacity: p.capacityLocked(),
+		Used: p.slots.used, Waiting: p.delayed.size(), Ready: p.ready.n,
+		Unreported: p.reporter.lenLocked(), Started: p.slots.started,
 	}
 
 	if p.running.n > 0 {
@@ -54,7 +54,7 @@ func (p *Pool) Snapshot() Snapshot {
 func (p *Pool) Gauge() telemetry.WorkerGauge {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return telemetry.WorkerGauge{Slots: p.cfg.Slots + p.reserved, Used: p.slots.used, Unreported: len(p.out) + len(p.inFlight)}
+	return telemetry.WorkerGauge{Slots: p.cfg.Slots + p.slots.reserved, Used: p.slots.used, Unreported: p.reporter.lenLocked()}
 }
 
 // Find returns a run's running attempt, if this pool has one. It is O(running).
@@ -108,4 +108,11 @@ func (x *Execution) snapshotLocked() Running {
 	}
 	r.Progress, r.Note = x.Said()
 	return r
+}
+
+// Unreported returns the uncommitted reports in delivery order.
+func (p *Pool) Unreported() []store.Report {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.reporter.pendingLocked()
 }

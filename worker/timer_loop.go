@@ -10,41 +10,40 @@ import (
 )
 
 // timerState holds the timer loop's deadlines, in ns on the pool's clock or never.
-type chores struct {
-	alarmAt int64  // an attempt becomes due
-	lineAt  int64  // check for attempts that waited too long for a slot
-	stuckAt int64  // look for handlers that ignore the end of their context
-	mark    uint64 // slots.started when overdueAt was set
-	offer   bool   // the capacity has changed
+type timerState struct {
+	alarmAt   int64  // an attempt becomes due
+	overdueAt int64  // check for attempts that waited too long for a slot
+	mark      uint64 // slots.started when overdueAt was set
+	offer     bool   // the capacity has changed
 }
 
 const (
-	never    = int64(math.MaxInt64)
-	patience = int64(100 * time.Millisecond) // before an attempt is released
+	never       = int64(math.MaxInt64)
+	maxSlotWait = int64(100 * time.Millisecond) // before an attempt is released
 )
 
 // timerLoop serves all of the pool's timers until it is closed.
-func (p *Pool) keep() {
+func (p *Pool) timerLoop() {
 	alarm := clock.NewTimer()
 	defer alarm.Close()
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
 
 	for {
-		if due := p.doChores(); due != never {
+		if due := p.fireTimers(); due != never {
 			alarm.Reset(p.until(due))
 		} else {
 			alarm.Stop()
 		}
 
-		if at := p.nextChore(); at != never {
+		if at := p.nextCheck(); at != never {
 			timer.Reset(p.until(at))
 		} else {
 			timer.Stop()
 		}
 
 		select {
-		case <-p.keeper:
+		case <-p.wakeTimers:
 		case <-alarm.C():
 		case <-timer.C:
 		case <-p.closed:
@@ -64,68 +63,68 @@ func wake(c chan<- struct{}) {
 }
 
 // fireTimers handles expired deadlines and returns the next attempt's due time.
-func (p *Pool) doChores() (due int64) {
+func (p *Pool) fireTimers() (due int64) {
 	now := p.now()
 	p.mu.Lock()
-	p.rouseLocked(now.at)
+	p.promoteDueLocked(now.at)
 	p.wakeGoroutineLocked(now.at)
 
 	released := p.releaseOverdueLocked(now)
-	stuck := p.takeStuckLocked(now.at)
-	tell, capacity := p.chores.offer, p.capacityLocked()
-	p.chores.offer = false
+	stuck := p.watchdog.takeStuck(now.at)
+	changed, capacity := p.timers.offer, p.capacityLocked()
+	p.timers.offer = false
 
-	due, ok := p.waiting.next()
+	due, ok := p.delayed.next()
 	if !ok {
 		due = never
 	}
-	p.chores.alarmAt = due
+	p.timers.alarmAt = due
 	p.mu.Unlock()
 
-	if tell && p.cfg.OnCapacity != nil {
+	if changed && p.cfg.OnCapacity != nil {
 		p.cfg.OnCapacity(capacity)
 	}
 	if released > 0 {
 		p.cfg.Logger.LogAttrs(p.base, slog.LevelDebug, "released runs that found no free slot", slog.Int(keyRuns, released))
 	}
-	p.logStuck(stuck, now.at)
+	p.watchdog.logStuck(p.base, stuck, now.at)
 	return due
 }
 
-func (p *Pool) nextChore() int64 {
+func (p *Pool) nextCheck() int64 {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return min(p.chores.lineAt, p.chores.stuckAt)
+	return min(p.timers.overdueAt, p.watchdog.checkAt)
 }
 
 // watchOverdueLocked schedules a check for attempts that wait too long for a slot.
-func (p *Pool) watchLineLocked(now int64) {
-	if p.chores.lineAt == never {
-		p.chores.lineAt, p.chores.mark = now+patience, p.slots.started
-		wake(p.keeper)
+func (p *Pool) watchOverdueLocked(now int64) {
+	if p.timers.overdueAt == never {
+		p.timers.overdueAt, p.timers.mark = now+maxSlotWait, p.slots.started
+		wake(p.wakeTimers)
 	}
 }
 
 // releaseOverdueLocked releases attempts that waited too long, so that other
 // workers can take them. It keeps as many as started since the last check, since
 // those will start soon.
-func (p *Pool) releaseOverdueLocked(now moment) (released int) {
-	if now.at < p.chores.lineAt {
+func (p *Pool) releaseOverdueLocked(now instant) (released int) {
+	if now.at < p.timers.overdueAt {
 		return 0
 	}
 
-	moving := int(p.slots.started - p.chores.mark)
-	p.chores.lineAt = never
+	moving := int(p.slots.started - p.timers.mark)
+	p.timers.overdueAt = never
 	if p.ready.n == 0 || p.startableLocked(now.at) {
 		return 0
 	}
 
-	for _, x := range p.ready.overdue(now.at-patience, moving) {
+	for _, x := range p.ready.overdue(now.at-maxSlotWait, moving) {
 		if x.state == stateWaiting {
 			p.dropLocked(x, store.OutcomeReleased, now)
 			released++
-			if _, batched := p.slots.places[x.Task()]; !batched {
-				p.slots.sated = now.at + satedFor
+			if _, batched := p.slots.seats[x.Task()]; !batched {
+				p.slots.fillPausedUntil = now.at + batchFillPause
 			}
 		}
 	}
@@ -137,7 +136,7 @@ func (p *Pool) releaseOverdueLocked(now moment) (released int) {
 	}
 
 	if p.ready.n > 0 {
-		p.watchLineLocked(now.at)
+		p.watchOverdueLocked(now.at)
 	}
 	return released
 }

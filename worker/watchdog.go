@@ -2,50 +2,59 @@ package worker
 
 import (
 	"bytes"
+	"context"
 	"log/slog"
 	"runtime"
 	"strconv"
 	"time"
 )
 
+// A watchdog detects handlers that ignore cancellation. The pool's mu guards it.
+type watchdog struct {
+	cfg     *Config
+	running *executionList
+	wake    chan<- struct{} // signaled when checkAt moves earlier
+	checkAt int64
+}
+
 // expectReturn starts the stuck timer of a handler that is being canceled.
-func (p *Pool) expectReturnLocked(x *Execution, now int64) {
-	if at := now + int64(p.cfg.StuckAfter); !x.logged && (x.stuckAt == 0 || at < x.stuckAt) {
+func (w *watchdog) expectReturn(x *Execution, now int64) {
+	if at := now + int64(w.cfg.StuckAfter); !x.logged && (x.stuckAt == 0 || at < x.stuckAt) {
 		x.stuckAt = at
-		p.lookForStuckLocked(at)
+		w.checkBy(at)
 	}
 }
 
 // checkBy schedules a check no later than at.
-func (p *Pool) lookForStuckLocked(at int64) {
-	if at < p.chores.stuckAt {
-		p.chores.stuckAt = at
-		wake(p.keeper)
+func (w *watchdog) checkBy(at int64) {
+	if at < w.checkAt {
+		w.checkAt = at
+		wake(w.wake)
 	}
 }
 
 // takeStuck returns the handlers that have newly become stuck.
-func (p *Pool) takeStuckLocked(now int64) (stuck []*Execution) {
-	if now < p.chores.stuckAt {
+func (w *watchdog) takeStuck(now int64) (stuck []*Execution) {
+	if now < w.checkAt {
 		return nil
 	}
 
-	p.chores.stuckAt = never
-	p.running.all(func(x *Execution) {
+	w.checkAt = never
+	w.running.all(func(x *Execution) {
 		switch {
 		case x.stuckAt == 0 || x.logged:
 		case x.stuckAt <= now:
 			x.logged = true
 			stuck = append(stuck, x)
 		default:
-			p.chores.stuckAt = min(p.chores.stuckAt, x.stuckAt)
+			w.checkAt = min(w.checkAt, x.stuckAt)
 		}
 	})
 	return stuck
 }
 
 // logStuck logs one stack trace and a count per task. It is called without the lock.
-func (p *Pool) logStuck(stuck []*Execution, now int64) {
+func (w *watchdog) logStuck(ctx context.Context, stuck []*Execution, now int64) {
 	if len(stuck) == 0 {
 		return
 	}
@@ -57,13 +66,13 @@ func (p *Pool) logStuck(stuck []*Execution, now int64) {
 	all := allStacks()
 	for _, alike := range of {
 		x := alike[0]
-		ignored := time.Duration(now-x.stuckAt) + p.cfg.StuckAfter
+		ignored := time.Duration(now-x.stuckAt) + w.cfg.StuckAfter
 		stack := stackOf(all, x.g.id)
-		attrs := []slog.Attr{slog.Duration(keyIgnored, ignored), slog.String(keyStack, cutText(string(stack), p.cfg.MaxError))}
+		attrs := []slog.Attr{slog.Duration(keyIgnored, ignored), slog.String(keyStack, cutText(string(stack), w.cfg.MaxError))}
 		if n := len(alike) - 1; n > 0 {
 			attrs = append(attrs, slog.Int(keyLeftOut, n))
 		}
-		x.logger().LogAttrs(p.base, slog.LevelWarn, "handler ignores cancellation", attrs...)
+		x.logger().LogAttrs(ctx, slog.LevelWarn, "handler ignores cancellation", attrs...)
 	}
 }
 

@@ -15,8 +15,7 @@ import (
 
 func TestMain(m *testing.M) { testmain.Run(m) }
 
-// A leader is the scheduler's side of a pool, as much of it as there must be: it makes runs, grants fences, and commits
-// what the pool reports, while it can be reached.
+// A leader is a fake scheduler that grants runs and records reports.
 type leader struct {
 	mu          sync.Mutex
 	fence       uint64
@@ -96,8 +95,8 @@ func timeout(d time.Duration) func(*store.Run) {
 	return func(r *store.Run) { r.Spec.Timeout = int64(d) }
 }
 
-// A rig is a running pool with its leader.
-type rig struct {
+// A fixture is a running pool with its fake leader.
+type fixture struct {
 	*leader
 	*worker.Pool
 	stopped chan struct{}
@@ -107,7 +106,7 @@ type rig struct {
 type handlers = map[string]worker.Handler
 
 // start runs a pool in the bubble of t; it is drained, with an hour for its handlers, when the test ends.
-func start(t *testing.T, slots int, hs handlers, change ...func(*worker.Config)) *rig {
+func start(t *testing.T, slots int, hs handlers, change ...func(*worker.Config)) *fixture {
 	t.Helper()
 	l := new(leader)
 	cfg := worker.Config{
@@ -125,7 +124,7 @@ func start(t *testing.T, slots int, hs handlers, change ...func(*worker.Config))
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := &rig{leader: l, Pool: p, stopped: make(chan struct{})}
+	r := &fixture{leader: l, Pool: p, stopped: make(chan struct{})}
 	go func() { // awaited below
 		defer close(r.stopped)
 		r.runErr = p.Run(context.WithoutCancel(t.Context())) // which ends before the cleanup
@@ -140,14 +139,14 @@ func start(t *testing.T, slots int, hs handlers, change ...func(*worker.Config))
 }
 
 // assign makes and assigns one run that is due now.
-func (r *rig) assign(task string, change ...func(*store.Run)) worker.Assignment {
+func (r *fixture) assign(task string, change ...func(*store.Run)) worker.Assignment {
 	a := r.grant(task, 0, change...)
 	r.Assign([]worker.Assignment{a})
 	return a
 }
 
 // outcome waits for the bubble to be idle and returns the single report about a.
-func (r *rig) outcome(t *testing.T, a worker.Assignment) store.Report {
+func (r *fixture) outcome(t *testing.T, a worker.Assignment) store.Report {
 	t.Helper()
 	synctest.Wait()
 	got := r.of(a)

@@ -2,21 +2,14 @@ package worker
 
 import (
 	"context"
-	"slices"
 	"sync"
 )
 
 // A permitYield is a period during which a waiting handler holds no concurrency permit.
-type leave struct {
+type permitYield struct {
 	back chan struct{} // closed to request the permit
 	over chan struct{} // closed when it is reacquired, or err is set
 	err  error
-}
-
-// A slotWaiter is a handler queued to reacquire a slot.
-type resumer struct {
-	x     *Execution
-	ready chan struct{} // closed when it may continue
 }
 
 // Yield releases the handler's slot and concurrency permit while it waits, for
@@ -49,10 +42,10 @@ func (x *Execution) yield() (resume func(ctx context.Context) error, over bool) 
 	}
 
 	if x.yields++; x.yields == 1 {
-		p.leaveLocked(x)
+		p.yieldPermitLocked(x)
 	}
 
-	p.standAsideLocked(x, now)
+	p.yieldSlotLocked(x, now)
 
 	var once sync.Once
 	return func(ctx context.Context) (err error) {
@@ -62,31 +55,31 @@ func (x *Execution) yield() (resume func(ctx context.Context) error, over bool) 
 }
 
 // yieldSlotLocked releases a running handler's slot.
-func (p *Pool) standAsideLocked(x *Execution, now int64) {
+func (p *Pool) yieldSlotLocked(x *Execution, now int64) {
 	if !x.hasSlot {
 		// Another goroutine of the handler may be queued for the slot; release it.
-		p.leaveLineLocked(x)
+		p.slots.cancelWait(x)
 		return
 	}
-	p.vacateLocked(x)
-	p.slots.away++
-	x.awayAt = now
+	p.slots.vacate(x)
+	p.slots.yielded++
+	x.yieldedAt = now
 	p.resumeLocked(now)
 	p.wakeGoroutineLocked(now)
 	p.offerLocked()
 }
 
 // yieldPermitLocked releases a waiting handler's concurrency permit.
-func (p *Pool) leaveLocked(x *Execution) {
+func (p *Pool) yieldPermitLocked(x *Execution) {
 	if p.cfg.Yield == nil || p.state == closed {
-		x.leave = nil // or resume would close the previous one twice
+		x.permit = nil // or resume would close the previous one twice
 		return
 	}
 
-	last, l := x.leave, &leave{back: make(chan struct{}), over: make(chan struct{})}
-	x.leave = l
+	last, l := x.permit, &permitYield{back: make(chan struct{}), over: make(chan struct{})}
+	x.permit = l
 
-	p.leaves.Go(func() { // ends with the handler's context at the latest; awaited by Run
+	p.yields.Go(func() { // ends with the handler's context at the latest; awaited by Run
 		defer close(l.over)
 		if last != nil {
 			<-last.over // another goroutine of the handler is still resuming
@@ -100,7 +93,7 @@ func (x *Execution) resume(ctx context.Context) error {
 
 	p.mu.Lock()
 	x.yields--
-	l := x.leave
+	l := x.permit
 	if x.yields > 0 || x.state != stateRunning {
 		p.mu.Unlock()
 		return nil
@@ -122,7 +115,7 @@ func (x *Execution) resume(ctx context.Context) error {
 		return nil
 	}
 
-	r := p.lineUpLocked(x)
+	r := p.awaitSlotLocked(x)
 	p.mu.Unlock()
 
 	select {
@@ -133,51 +126,25 @@ func (x *Execution) resume(ctx context.Context) error {
 
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if x.resumer != r { // granted concurrently
+	if x.waiter != r { // granted concurrently
 		return nil
 	}
-	p.leaveLineLocked(x)
+	p.slots.cancelWait(x)
 	return context.Cause(ctx)
 }
 
 // awaitSlotLocked queues a handler for a slot.
-func (p *Pool) lineUpLocked(x *Execution) *resumer {
-	r := &resumer{x, make(chan struct{})}
-	x.resumer = r
+func (p *Pool) awaitSlotLocked(x *Execution) *slotWaiter {
+	r := &slotWaiter{x, make(chan struct{})}
+	x.waiter = r
 	p.slots.resuming = append(p.slots.resuming, r)
 	p.resumeLocked(p.now().at)
 	return r
 }
 
-// resumeWaiters hands free slots to resuming handlers.
 func (p *Pool) resumeLocked(now int64) {
-	if len(p.slots.resuming) == 0 {
-		return
+	if len(p.slots.resuming) > 0 {
+		p.slots.resumeWaiters(now)
+		p.offerLocked()
 	}
-
-	p.slots.resuming = slices.DeleteFunc(p.slots.resuming, func(r *resumer) bool {
-		x := r.x
-		if !p.admitsLocked(x.class) {
-			return false
-		}
-		p.occupyLocked(x)
-		p.slots.away--
-		x.awayFor += now - x.awayAt
-		x.resumer = nil
-		close(r.ready)
-		return true
-	})
-
-	p.offerLocked()
-}
-
-// cancelWait unblocks x without a slot if it is queued for one.
-func (p *Pool) leaveLineLocked(x *Execution) {
-	if x.resumer == nil {
-		return
-	}
-
-	p.slots.resuming = slices.DeleteFunc(p.slots.resuming, func(r *resumer) bool { return r == x.resumer })
-	close(x.resumer.ready)
-	x.resumer = nil
 }

@@ -228,7 +228,7 @@ func TestMisuse_of_a_result_that_is_too_large(t *testing.T) {
 		if !ok || ended.Attempt != 1 {
 			t.Fatalf("got %v, want that the run failed at its first attempt", err)
 		}
-		if want := "result of 202 bytes, and 100 are the most: raise it with WithMaxPayload, or return where the data is"; ended.Err.Error() != want {
+		if want := "result of 202 bytes exceeds the limit of 100: raise WithMaxPayload, or store the data elsewhere"; ended.Err.Error() != want {
 			t.Errorf("got %q, want %q", ended.Err, want)
 		}
 	})

@@ -9,8 +9,7 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// Handlers that ignore that their runs were replaced filled the pool, one more with each tick, until nothing else started.
-func TestPool_one_schedule_does_not_fill_it_with_deaf_handlers(t *testing.T) {
+func TestPool_LimitsStuckHandlersPerSchedule(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, 16, handlers{"deaf": sleep(time.Minute), "ok": ok})
 		of := func(schedule string) func(*store.Run) {
@@ -23,7 +22,7 @@ func TestPool_one_schedule_does_not_fill_it_with_deaf_handlers(t *testing.T) {
 		}
 		held := r.outcome(t, r.assign("deaf", of("s")))
 		if held.Outcome != store.OutcomeReleased || held.Delay != int64(time.Second) {
-			t.Errorf("a third one: got %+v, want that it is handed back for a second", held)
+			t.Errorf("third run: got %+v, want released with a 1s delay", held)
 		}
 		for _, schedule := range []string{"", "another"} {
 			if got := r.outcome(t, r.assign("ok", of(schedule))).Outcome; got != store.OutcomeSucceeded {

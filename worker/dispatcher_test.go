@@ -9,10 +9,10 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// A desk is a dispatcher for one pool: it assigns what waits, the highest class first, as far as the pool wants more.
-type desk struct {
-	*rig
-	mu      sync.Mutex // guards what follows
+// A fakeDispatcher assigns runs to one pool by priority, up to its capacity.
+type fakeDispatcher struct {
+	*fixture
+	mu      sync.Mutex // guards the fields below
 	lines   [store.NumPriorities][]worker.Assignment
 	byFence map[uint64]*item
 	held    int // of any class
@@ -23,18 +23,18 @@ type item struct {
 	done chan struct{}
 }
 
-func open(t *testing.T, slots int, hs handlers) *desk {
+func open(t *testing.T, slots int, hs handlers) *fakeDispatcher {
 	t.Helper()
-	d := &desk{byFence: map[uint64]*item{}}
-	d.rig = start(t, slots, hs, func(c *worker.Config) {
+	d := &fakeDispatcher{byFence: map[uint64]*item{}}
+	d.fixture = start(t, slots, hs, func(c *worker.Config) {
 		c.Report = d.report
 		c.OnCapacity = func(int) { d.pump() }
 	})
 	return d
 }
 
-// enqueue makes a run; the channel is closed when it has succeeded.
-func (d *desk) enqueue(task string, p store.Priority) <-chan struct{} {
+// enqueue adds a run and returns a channel that is closed when it succeeds.
+func (d *fakeDispatcher) enqueue(task string, p store.Priority) <-chan struct{} {
 	it := &item{d.grant(task, 0, class(p)), make(chan struct{})}
 	d.mu.Lock()
 	d.byFence[it.Fence] = it
@@ -44,7 +44,7 @@ func (d *desk) enqueue(task string, p store.Priority) <-chan struct{} {
 	return it.done
 }
 
-func (d *desk) report(_ context.Context, reports []store.Report) error {
+func (d *fakeDispatcher) report(_ context.Context, reports []store.Report) error {
 	d.mu.Lock()
 	for _, rep := range reports {
 		it := d.byFence[rep.Fence]
@@ -64,17 +64,16 @@ func (d *desk) report(_ context.Context, reports []store.Report) error {
 	return nil
 }
 
-// pump assigns what it may.
-func (d *desk) pump() {
+func (d *fakeDispatcher) pump() {
 	capacity, reserved := d.Capacity(), d.Reserved()
 	d.mu.Lock()
 	var as []worker.Assignment
 	for c := store.Critical; ; c-- {
-		most := capacity
+		limit := capacity
 		if c == store.Critical {
-			most += reserved
+			limit += reserved
 		}
-		for len(d.lines[c]) > 0 && d.held < most {
+		for len(d.lines[c]) > 0 && d.held < limit {
 			as = append(as, d.lines[c][0])
 			d.lines[c] = d.lines[c][1:]
 			d.held++

@@ -17,12 +17,9 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// The tests of this file are named after faults that other job schedulers have had in the field, as far as a pool alone
-// can have them.
+// These tests cover failure modes that have been reported against other job queues.
 
-// A worker was lost with a run in hand, and the run was neither waiting nor finished: what a handler has done must
-// reach the leader however long that takes, and nothing may be said about a lease that is gone.
-func TestRow10_killed_worker(t *testing.T) {
+func TestPool_Disconnected(t *testing.T) {
 	t.Run("a result is kept until it is stored", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			r := start(t, 2, handlers{"work": func(context.Context, *worker.Execution) ([]byte, error) { return []byte("done"), nil }})
@@ -69,8 +66,8 @@ func TestRow10_killed_worker(t *testing.T) {
 	})
 }
 
-// On a polite stop the leases went first and the handlers last, and others ran them too.
-func TestRow12_drain(t *testing.T) {
+// Leases must outlive their handlers during shutdown, or runs would execute twice.
+func TestPool_GracefulShutdown(t *testing.T) {
 	job := handlers{"job": func(ctx context.Context, _ *worker.Execution) ([]byte, error) {
 		select {
 		case <-time.After(time.Minute):
@@ -99,7 +96,7 @@ func TestRow12_drain(t *testing.T) {
 			if got := r.outcome(t, late).Outcome; got != store.OutcomeReleased {
 				t.Errorf("assigned while draining: got %v, want %v", got, store.OutcomeReleased)
 			}
-			r.setCut(true) // not even a scheduler that cannot be reached makes it lose the result
+			r.setCut(true) // the result must survive a disconnection
 			time.Sleep(90 * time.Second)
 			r.setCut(false)
 			if err := <-done; err != nil {
@@ -113,7 +110,7 @@ func TestRow12_drain(t *testing.T) {
 			}
 		})
 	})
-	t.Run("when the time is over an attempt is handed back once", func(t *testing.T) {
+	t.Run("timeout interrupts an attempt once", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			r := start(t, 4, job)
 			a := r.assign("job")
@@ -130,8 +127,7 @@ func TestRow12_drain(t *testing.T) {
 	})
 }
 
-// A canceled run whose handler obeyed was put down for a retry.
-func TestRow13_cancel(t *testing.T) {
+func TestPool_CanceledRunIsNotRetried(t *testing.T) {
 	boom := errors.New("boom")
 	results := map[string]func(ctx context.Context) error{
 		"nil":             func(context.Context) error { return nil },
@@ -148,13 +144,13 @@ func TestRow13_cancel(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				r := start(t, 1, handlers{"job": func(ctx context.Context, _ *worker.Execution) ([]byte, error) {
 					<-ctx.Done()
-					time.Sleep(time.Second) // "a moment later"
+					time.Sleep(time.Second)
 					return nil, result(ctx)
 				}})
 				a := r.assign("job")
 				synctest.Wait()
 				r.Cancel(a.Run.ID, a.Fence, worker.ErrPreempted)
-				r.Cancel(a.Run.ID, a.Fence, worker.ErrCanceled) // has more to say, though it comes later
+				r.Cancel(a.Run.ID, a.Fence, worker.ErrCanceled) // outranks the earlier cause
 				r.Cancel(a.Run.ID, a.Fence, worker.ErrShutdown)
 				time.Sleep(time.Minute)
 				if got := r.outcome(t, a).Outcome; got != store.OutcomeCanceled {
@@ -189,9 +185,9 @@ func TestRow13_cancel(t *testing.T) {
 	})
 }
 
-// A run that takes its process down was tried for ever. The leader counts lost leases; the pool's part is to say nothing
-// about an attempt of which it does not know the end, and to name it, and to let the healthy runs go on.
-func TestRow16_poison(t *testing.T) {
+// The pool must not report an attempt that never returned, so that the leader
+// counts it as a crash.
+func TestPool_PoisonRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		free := make(chan struct{})
 		r := start(t, 4, handlers{"ok": ok, "poison": func(context.Context, *worker.Execution) ([]byte, error) {
@@ -230,22 +226,21 @@ func TestRow16_poison(t *testing.T) {
 	})
 }
 
-// Long runs of an ordinary class held all workers while they waited for runs of the critical one.
-func TestRow17_starvation(t *testing.T) {
+func TestPool_NoStarvation(t *testing.T) {
 	t.Run("parents that wait for their children", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			var d *desk
+			var d *fakeDispatcher
 			var mu sync.Mutex
 			var worst time.Duration
 			d = open(t, 10, handlers{
 				"parent": func(ctx context.Context, x *worker.Execution) ([]byte, error) {
 					for range 50 {
-						asked := time.Now()
+						enqueued := time.Now()
 						child := d.enqueue("child", store.Critical)
 						resume := x.Yield()
 						<-child
 						mu.Lock()
-						worst = max(worst, time.Since(asked))
+						worst = max(worst, time.Since(enqueued))
 						mu.Unlock()
 						if err := resume(ctx); err != nil {
 							return nil, err
@@ -301,7 +296,7 @@ func TestRow17_starvation(t *testing.T) {
 				}
 				time.Sleep(5 * time.Millisecond)
 			}
-			got := r.outcome(t, low) // it was started, or given to somebody else
+			got := r.outcome(t, low) // started or released
 			if waited := time.Duration(got.Finished - low.Run.Due); waited > 300*time.Millisecond {
 				t.Errorf("waited %v", waited)
 			}
@@ -309,8 +304,7 @@ func TestRow17_starvation(t *testing.T) {
 	})
 }
 
-// A handler panicked, and what it held was not given back.
-func TestRow18_panic(t *testing.T) {
+func TestPool_PanicReleasesSlot(t *testing.T) {
 	var nilMap map[string]int
 	bad := map[string]struct {
 		do   func()
@@ -318,7 +312,7 @@ func TestRow18_panic(t *testing.T) {
 	}{
 		"with an error":         {func() { panic(errors.New("bad error")) }, "bad error"},
 		"with a string":         {func() { panic("bad string") }, "bad string"},
-		"with nil":              {func() { panic(nil) }, "panic called with nil argument"}, //nolint:govet // what it is about
+		"with nil":              {func() { panic(nil) }, "panic called with nil argument"}, //nolint:govet // the case under test
 		"with a runtime error":  {func() { nilMap["x"] = 1 }, "assignment to entry in nil map"},
 		"with a bad Stringer":   {func() { panic((*badStringer)(nil)) }, "nil"},
 		"with 1 MiB of text":    {func() { panic(strings.Repeat("x", 1<<20)) }, "[cut: 1048576 bytes in all]"},
@@ -336,13 +330,13 @@ func TestRow18_panic(t *testing.T) {
 				for range 3 { // more often than there are slots
 					got := r.outcome(t, r.assign("bad"))
 					if got.Outcome != store.OutcomeFailed || !strings.Contains(got.Error, c.want) {
-						t.Errorf("got %v %.200q, want it to say %q", got.Outcome, got.Error, c.want)
+						t.Errorf("got %v %.200q, want it to contain %q", got.Outcome, got.Error, c.want)
 					}
 					left := name == "by leaving"
 					if got.Panicked == left {
 						t.Errorf("panicked: got %v", got.Panicked)
 					}
-					if !left && !strings.Contains(got.Error, "rows_test.go") {
+					if !left && !strings.Contains(got.Error, "failure_test.go") {
 						t.Errorf("no stack in %q", got.Error)
 					}
 				}
@@ -363,8 +357,7 @@ type badStringer struct{ text string }
 
 func (b *badStringer) String() string { return b.text }
 
-// A long text went out with the report, over a limit of the transport, and took both sides down.
-func TestRow20_huge_payload(t *testing.T) {
+func TestPool_LimitsPayloadSizes(t *testing.T) {
 	for _, size := range []int{2 << 10, 8 << 10, 8<<10 + 1, 1 << 20, 64 << 20} {
 		t.Run(fmt.Sprint("error of ", size), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -402,7 +395,7 @@ func TestRow20_huge_payload(t *testing.T) {
 					}
 					return
 				}
-				want := fmt.Sprintf("result of %d bytes, and %d are the most: raise it with WithMaxPayload, or return where the data is", size, limit)
+				want := fmt.Sprintf("result of %d bytes exceeds the limit of %d: raise WithMaxPayload, or store the data elsewhere", size, limit)
 				if got.Outcome != store.OutcomePermanent || got.Error != want || got.Result != nil {
 					t.Errorf("got %v %q with %d bytes", got.Outcome, got.Error, len(got.Result))
 				}

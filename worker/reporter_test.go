@@ -14,13 +14,13 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// A slowDisk commits reports, each batch in its time, and notes when it was asked and for how many.
+// A slowDisk commits reports with a delay and records each call.
 type slowDisk struct {
 	take time.Duration
 
 	mu      sync.Mutex
 	begin   time.Time
-	fail    int // calls that are to fail yet
+	fail    int // remaining calls that fail
 	at      []time.Duration
 	batches []int
 	order   []uint64
@@ -46,8 +46,8 @@ func (d *slowDisk) report(_ context.Context, reports []store.Report) error {
 	return nil
 }
 
-func TestPool_reports(t *testing.T) {
-	setup := func(t *testing.T, d *slowDisk, change ...func(*worker.Config)) *rig {
+func TestReporter_Delivery(t *testing.T) {
+	setup := func(t *testing.T, d *slowDisk, change ...func(*worker.Config)) *fixture {
 		t.Helper()
 		d.begin = time.Now()
 		return start(t, 8, handlers{
@@ -56,7 +56,7 @@ func TestPool_reports(t *testing.T) {
 		}, append(change, func(c *worker.Config) { c.Report = d.report })...)
 	}
 
-	t.Run("one at once, and meanwhile the next batch gathers", func(t *testing.T) {
+	t.Run("batches reports during a commit", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			d := &slowDisk{take: 10 * time.Millisecond}
 			r := setup(t, d)
@@ -78,7 +78,7 @@ func TestPool_reports(t *testing.T) {
 		})
 	})
 
-	t.Run("again after errors, ever later, in order", func(t *testing.T) {
+	t.Run("retries in order with backoff", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			sink := new(logSink)
 			d := &slowDisk{fail: 9}
@@ -146,7 +146,7 @@ func TestPool_Drain(t *testing.T) {
 		}
 	})
 
-	t.Run("says what it could not report", func(t *testing.T) {
+	t.Run("lists undelivered reports", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			r := start(t, 2, handlers{"ok": ok})
 			r.setCut(true)
@@ -171,15 +171,15 @@ func TestPool_Drain(t *testing.T) {
 			if r.Capacity() != 0 || r.Reserved() != 0 {
 				t.Errorf("capacity: got %d and %d, want 0", r.Capacity(), r.Reserved())
 			}
-			r.Assign([]worker.Assignment{r.grant("ok", 0)}) // nothing comes of it
+			r.Assign([]worker.Assignment{r.grant("ok", 0)}) // ignored
 		})
 	})
 
-	t.Run("of several calls the most urgent has its way", func(t *testing.T) {
+	t.Run("earliest deadline of concurrent calls applies", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			r := start(t, 2, handlers{"job": func(ctx context.Context, _ *worker.Execution) ([]byte, error) {
 				<-ctx.Done()
-				time.Sleep(time.Second) // puts its things away
+				time.Sleep(time.Second) // cleanup
 				return nil, ctx.Err()
 			}})
 			a := r.assign("job")

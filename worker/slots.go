@@ -1,0 +1,135 @@
+package worker
+
+import (
+	"slices"
+	"time"
+
+	"github.com/escapement-go/scheduler/store"
+)
+
+// A slotManager accounts for a pool's slots. The pool's mu guards it.
+type slotManager struct {
+	limit    int // Config.Slots
+	reserved int // additional slots for critical runs
+
+	used     int            // slots in use
+	ordinary int            // slots used by non-critical runs
+	yielded  int            // running handlers without a slot
+	lost     int            // running handlers without a lease
+	lostBy   map[string]int // lost, by schedule
+	resuming []*slotWaiter  // FIFO; served before new attempts
+	started  uint64         // attempts ever started
+
+	seats           map[string]int // open batch seats, by task
+	fillPausedUntil int64          // see batchFillPause
+}
+
+// A slotWaiter is a handler queued to reacquire a slot.
+type slotWaiter struct {
+	x     *Execution
+	ready chan struct{} // closed when it may continue
+}
+
+// reservedOf returns the number of critical slots added to n ordinary ones.
+func reservedOf(n int) int {
+	if n < 4 {
+		return 0
+	}
+	return max(1, n/8)
+}
+
+// admits reports whether a slot is free for the given priority.
+func (s *slotManager) admits(class store.Priority) bool {
+	if s.used >= s.limit+s.reserved {
+		return false
+	}
+	return class == store.Critical || s.ordinary < s.limit
+}
+
+func (s *slotManager) occupy(x *Execution) {
+	x.hasSlot = true
+	s.used++
+	if x.class != store.Critical {
+		s.ordinary++
+	}
+}
+
+func (s *slotManager) vacate(x *Execution) {
+	x.hasSlot = false
+	s.used--
+	if x.class != store.Critical {
+		s.ordinary--
+	}
+}
+
+// crowded reports whether canceled handlers of x's schedule occupy an eighth of the
+// slots (at least two). Otherwise a schedule that replaces stuck runs would fill the pool.
+func (s *slotManager) crowded(x *Execution) bool {
+	schedule := x.Schedule()
+	return schedule != "" && s.lostBy[schedule] >= max(1, min(2, s.limit-1), s.limit/8)
+}
+
+// markLost accounts for a handler that keeps running without a lease.
+func (s *slotManager) markLost(x *Execution) {
+	x.lost = true
+	s.lostBy[x.Schedule()]++
+	s.lost++
+}
+
+// release accounts for a handler that returned.
+func (s *slotManager) release(x *Execution, now int64) {
+	if x.lost {
+		s.lost--
+		if s.lostBy[x.Schedule()]--; s.lostBy[x.Schedule()] == 0 {
+			delete(s.lostBy, x.Schedule())
+		}
+	}
+
+	if x.hasSlot {
+		s.vacate(x)
+	} else {
+		s.yielded--
+		x.yieldedFor += now - x.yieldedAt
+		s.cancelWait(x) // a leaked goroutine of the handler must not get a slot
+	}
+}
+
+// resumeWaiters hands free slots to resuming handlers.
+func (s *slotManager) resumeWaiters(now int64) {
+	s.resuming = slices.DeleteFunc(s.resuming, func(r *slotWaiter) bool {
+		x := r.x
+		if !s.admits(x.class) {
+			return false
+		}
+		s.occupy(x)
+		s.yielded--
+		x.yieldedFor += now - x.yieldedAt
+		x.waiter = nil
+		close(r.ready)
+		return true
+	})
+
+}
+
+// cancelWait unblocks x without a slot if it is queued for one.
+func (s *slotManager) cancelWait(x *Execution) {
+	if x.waiter == nil {
+		return
+	}
+
+	s.resuming = slices.DeleteFunc(s.resuming, func(r *slotWaiter) bool { return r == x.waiter })
+	close(x.waiter.ready)
+	x.waiter = nil
+}
+
+// batchDemand returns the number of open batch seats. Without this extra capacity,
+// a worker with few slots could never fill a batch.
+func (s *slotManager) batchDemand(epoch time.Time) (n int) {
+	if len(s.seats) == 0 || int64(time.Since(epoch)) < s.fillPausedUntil {
+		return 0
+	}
+	for _, places := range s.seats {
+		n += places
+	}
+	return n
+}

@@ -1,0 +1,32 @@
+package worker
+
+import "time"
+
+// A startDeadline implements [Pool.StartUntil]. The pool's mu guards it.
+type startDeadline struct {
+	sample    func() time.Duration // Config.Asleep
+	at        int64                // ns on the pool's clock, or never
+	base      time.Duration        // suspend time when at was set
+	asleep    time.Duration        // latest sample
+	sampledAt int64
+}
+
+func (d *startDeadline) set(at, now int64) {
+	d.asleep, d.sampledAt = d.sample(), now
+	d.at, d.base = at, d.asleep
+}
+
+// passed reports whether the deadline has passed. The monotonic clock stops during
+// suspend, so suspend time is added.
+func (d *startDeadline) passed(now instant) bool {
+	return d.at != never && now.at+int64(d.suspended(now)-d.base) > d.at
+}
+
+// suspended returns Config.Asleep, cached for a millisecond because the call costs
+// as much as a start. Entering suspend takes longer than that.
+func (d *startDeadline) suspended(now instant) time.Duration {
+	if now.at-d.sampledAt > int64(time.Millisecond) {
+		d.asleep, d.sampledAt = d.sample(), now.at
+	}
+	return d.asleep
+}
