@@ -130,7 +130,7 @@ type Run struct {
 
 	Attempt    int    `json:"attempt,omitzero"`    // leases granted so far
 	Fence      uint64 `json:"fence,omitzero"`      // of the current or last lease
-	Failures   int    `json:"failures,omitzero"`   // handler errors
+	Failures   int    `json:"failures,omitzero"`   // handler errors since a step of the run last finished
 	Crashes    int    `json:"crashes,omitzero"`    // lost leases
 	Interrupts int    `json:"interrupts,omitzero"` // attempts stopped by deploys, or lost with their process while the handler waited; since the last checkpoint
 	Snoozes    int    `json:"snoozes,omitzero"`
@@ -157,6 +157,17 @@ type Run struct {
 	// Undo and Finally say that the run is a step which runs at the end of its parent, see the options of these names.
 	Undo    bool `json:"undo,omitzero"`
 	Finally bool `json:"finally,omitzero"`
+
+	// UndoWithParent reports whether the step has the option of that name.
+	UndoWithParent bool `json:"undo_with_parent,omitzero"`
+
+	// FailedCleanup lists up to 1,000 Undo and Finally steps, of the run or its
+	// descendants, that failed and have not succeeded since.
+	FailedCleanup []FailedCleanup `json:"failed_cleanup,omitempty"`
+
+	// Published is the value that the handler last passed to [Publish]. It is
+	// read-only.
+	Published json.RawMessage `json:"published,omitempty"`
 
 	UniqueKey string            `json:"unique_key,omitzero"`
 	Meta      map[string]string `json:"meta,omitempty"`
@@ -244,12 +255,17 @@ func view(r *store.Run, wall, elapsed int64) Run {
 	if r.Step != nil {
 		v.Parent, v.Step, v.StepNumber, v.Needs = RunID(r.Step.Parent), r.Step.Name, int(r.Step.Number), runIDs(r.Step.Needs)
 		v.Undo, v.Finally = r.Step.When == store.StepUndo, r.Step.When == store.StepFinally
+		v.UndoWithParent = r.Step.UndoWithParent
 		if r.Step.Kind == store.StepSignal {
 			v.Signal = r.Spec.Task
 		}
 	}
 	if steps := r.Steps(); steps != nil {
 		v.Steps = int(steps.Added)
+		v.FailedCleanup = failedCleanupOf(steps)
+		if steps.Published != nil {
+			v.Published = steps.Published.Value
+		}
 	}
 	if r.Due == store.Never && (r.Step != nil || r.Steps() != nil || r.More != nil && r.More.Schedule != "") {
 		v.Due = time.Time{}
@@ -332,7 +348,7 @@ type Codec interface {
 	Decode(ctx context.Context, r Run, data []byte) ([]byte, error)
 }
 
-// WithCodec has inputs, results, checkpoints and signals encoded before they leave the process, for example to encrypt them. Handlers and
+// WithCodec has inputs, results, checkpoints, published state and signals encoded before they leave the process, for example to encrypt them. Handlers and
 // [Future.Wait] get them decoded. The log, the history, backups, the console and all queries have the encoded form, a JSON string; [Run.Plain]
 // decodes a run. [WithMaxPayload] counts that form.
 //
@@ -379,7 +395,7 @@ func (s *Scheduler) Codec() Codec {
 	return in(s).cfg.codec
 }
 
-// Plain returns a run of [Scheduler.Get] or [Scheduler.Runs] with its input and its result decoded by the codec of a client. Without a codec
+// Plain returns a run of [Scheduler.Get] or [Scheduler.Runs] with its input, result and published state decoded by the codec of a client. Without a codec
 // nothing changes. Its errors are those of the codec.
 func (r Run) Plain(ctx context.Context, c Client) (Run, error) {
 	if c == nil {
@@ -389,7 +405,11 @@ func (r Run) Plain(ctx context.Context, c Client) (Run, error) {
 	if err != nil {
 		return r, fmt.Errorf("scheduler: decode input of run %v: %w", r.ID, err)
 	}
-	r.Input = input
+	published, err := worker.Open(ctx, c.Codec(), r, r.Published)
+	if err != nil {
+		return r, fmt.Errorf("scheduler: decode published state of run %v: %w", r.ID, err)
+	}
+	r.Input, r.Published = input, published
 	return r.readable(ctx, c)
 }
 

@@ -158,6 +158,12 @@ func (s *Scheduler) Cancel(ctx context.Context, id RunID) (err error) {
 // repeated, except for those with [Finally], which have tidied up. A run whose steps were undone cannot go on: [Scheduler.RunAgain] begins a
 // new one.
 //
+// A failed [Undo] or [Finally] step can be retried by its own ID, and keeps its
+// idempotency key. For a run with [Run].FailedCleanup, RetryNow retries those
+// steps instead of the run, unless they are all Finally steps and the run can
+// resume. The state of the run does not change, and the steps do not wait for
+// newer runs of its schedule or key.
+//
 // If the run is of a schedule whose runs must not overlap, it waits until the run before it has ended, also
 // under [OverlapReplace]; [Scheduler.Explain] names that run. It is canceled if the schedule is deleted
 // meanwhile.
@@ -219,7 +225,7 @@ func (s *Scheduler) RetryMany(ctx context.Context, f RunFilter) (int, error) {
 	}
 
 	n, err := changeMany(ctx, s, f, "retry", retry, func(r *Run) bool {
-		return r.State == Succeeded || r.State == Running || r.State.Final() && !r.Parent.IsZero() // a step is done again with its run
+		return r.State == Succeeded || r.State == Running || r.State.Final() && !r.Parent.IsZero() && !s.retriedAlone(r, &f) // a step is done again with its run
 	})
 	if err == nil && over > 0 {
 		err = fmt.Errorf("scheduler: retry runs: %d cannot go on, such as run %v: %w", over, last, why)
@@ -277,7 +283,7 @@ func changeMany(
 			if err == nil && skip(&run) {
 				continue
 			}
-			if !run.Undone { // else it is refused, and only told of
+			if !run.Undone || len(run.FailedCleanup) > 0 { // else it is refused, and only told of
 				given++
 			}
 			if !yield(run.ID, err) || most > 0 && given == most {
@@ -359,6 +365,7 @@ func (s *Scheduler) view(r *store.Run) Run {
 	wall, elapsed := in(s).node.Now()
 	run := view(r, wall, elapsed)
 	run.Worker = s.workers()(r.Session)
+	run.FailedCleanup = s.unresolved(run.FailedCleanup)
 	return run
 }
 
@@ -467,6 +474,7 @@ func (s *Scheduler) Runs(ctx context.Context, f RunFilter) iter.Seq2[Run, error]
 			}
 			run := view(r, wall, elapsed)
 			run.Worker = worker(r.Session)
+			run.FailedCleanup = s.unresolved(run.FailedCleanup)
 			if run.State == Running {
 				h, _ := handler(r)
 				run.hear(h)

@@ -57,7 +57,7 @@ type OverlapPolicy uint32
 const (
 	OverlapSkip    = OverlapPolicy(store.OverlapSkip)    // the tick is skipped, or merged into a run that waits; the call is refused; the default
 	OverlapAllow   = OverlapPolicy(store.OverlapAllow)   // it runs beside the other
-	OverlapReplace = OverlapPolicy(store.OverlapReplace) // the other is canceled; its handler may take a moment to end
+	OverlapReplace = OverlapPolicy(store.OverlapReplace) // the other is canceled; the new run waits for its Undo and Finally steps, if any, but otherwise not for its handler
 )
 
 // OverlapQueue lets a start wait until its turn comes, if fewer than n do already;

@@ -196,7 +196,7 @@ func (a *api) endingIn(q *request, end string) (found []Run, err error) {
 // row is a run as lists show it.
 func (a *api) row(q *request, r scheduler.Run) Run {
 	row := a.whole(q, r)
-	row.Input, row.Result, row.Attempts = nil, nil, nil
+	row.Input, row.Result, row.Published, row.Attempts = nil, nil, nil, nil
 	row.Error, _, _ = strings.Cut(row.Error, "\n")
 	return row
 }
@@ -212,6 +212,10 @@ func (a *api) whole(q *request, r scheduler.Run) Run {
 
 	v := Run{Run: r, Retrying: retrying(&r), Cause: cause}
 	v.Input, v.Result = q.inputs(&r)
+	if r.Published != nil { // authorized and redacted like a result
+		r.Input, r.Result = nil, r.Published
+		_, v.Published = q.inputs(&r)
+	}
 	v.Gist = gist(v.Input)
 	return v
 }

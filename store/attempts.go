@@ -92,6 +92,7 @@ func (s *attempts) complete(c *Complete) Result {
 func (s *attempts) report(session uint64, rep *Report) Code {
 	r := s.runs.live[rep.Run]
 	if r == nil || r.State != Running || r.Fence != rep.Fence || r.Session != session {
+		s.ends.handlerStopped(RevokedLease{rep.Run, rep.Fence, session})
 		return CodeStale
 	}
 	if rep.Outcome == OutcomeSucceeded && !rep.Follow.IsZero() && !s.steps.mayFollow(r, rep.Follow) {
@@ -230,6 +231,7 @@ const mostSpared = 100
 func (s *attempts) endLease(e *EndLease) Result {
 	r := s.runs.live[e.Run]
 	if r == nil || r.State != Running || r.Fence != e.Fence {
+		s.ends.handlerStopped(RevokedLease{e.Run, e.Fence, s.ends.families.revoked[e.Fence].Session})
 		return Result{Code: CodeStale, Run: e.Run}
 	}
 	n := *r
@@ -238,7 +240,8 @@ func (s *attempts) endLease(e *EndLease) Result {
 	// A process that is stopping may be killed before its handlers are done, and a handler that waits does nothing. The run has no part in
 	// the loss then. But one goroutine of a handler may wait while another one brings the process down, each time; and a run that may be
 	// attempted once begins again only if it has steps, which are not repeated.
-	waits := r.Place != PlaceHeld && r.Interrupts < mostSpared && (r.Spec.CrashBudget() > 1 || r.Steps() != nil)
+	hasSteps := r.Steps() != nil && (r.Steps().Added > 0 || !s.AtLevel(Level2))
+	waits := r.Place != PlaceHeld && r.Interrupts < mostSpared && (r.Spec.CrashBudget() > 1 || hasSteps)
 	if ses := s.sessions.byID[r.Session]; waits || ses != nil && ses.Stops {
 		rep.Outcome = OutcomeInterrupted
 		n.Interrupts++
@@ -279,6 +282,9 @@ func (s *attempts) yield(y *Yield) Result {
 	switch {
 	case !y.Back && r.Place != PlaceYielded:
 		s.place(r, PlaceYielded, EventYielded)
+		if s.ends.families.waitsForUnrelated(s.runs.live[r.ID]) {
+			s.ends.releaseKeys(r.ID)
+		}
 	case y.Back && r.Place == PlaceYielded && s.queues.fits(s.queues.of(r.Spec), r):
 		// Nobody is before it: whoever wants to go on has done so as soon as the limits let it.
 		s.place(r, PlaceHeld, EventResumed)

@@ -23,6 +23,7 @@ type ends struct {
 
 	ended      []*Run  // steps that have ended, and whose followers do not know it; empty between commands
 	concluding []RunID // runs that are over except for their steps, to be looked at; empty between commands
+	stopped    []RunID // runs whose [Steps].Revoked is out of date; empty between commands
 	cut        int     // steps that this entry has canceled with their runs, or hastened
 }
 
@@ -65,6 +66,10 @@ func (s *ends) expire(e *Expire) Result {
 	for _, id := range e.Runs {
 		r := s.runs.live[id]
 		if r == nil || r.More == nil {
+			continue
+		}
+		if at := r.stopDeadline(); at != 0 && s.over(at) {
+			s.stopWaiting(r)
 			continue
 		}
 		if r.More.EndBy != 0 && s.over(r.More.EndBy) {
@@ -126,6 +131,12 @@ func (s *ends) cancel(r *Run, why string) {
 // what was done is undone.
 func (s *ends) timeOut(r *Run) {
 	if st := r.Steps(); st != nil && st.Ending != 0 && s.families.byParent[r.ID].live == 0 {
+		if s.AtLevel(Level2) { // a deadline that has passed would mask [Steps].StopBy
+			n := *r
+			n.More = r.more()
+			n.More.EndBy = 0
+			s.runs.publish(r, &n, EventSteps)
+		}
 		return // it is over, and only cleans up
 	}
 	r = s.pause(r, false)
@@ -168,6 +179,7 @@ func (s *ends) finish(r, n *Run, outcome Outcome) {
 // end ends the live run r as n for good.
 func (s *ends) end(r, n *Run, outcome Outcome) {
 	n.Finished, n.Index, n.Place = s.meta.Wall, s.meta.Index, PlaceHeld
+	s.passOnRevoked(r, n, outcome)
 	if n.More != nil && n.More.Schedule != "" {
 		s.timetable.noteFailing(n)
 	}
@@ -212,6 +224,12 @@ func (s *ends) lingers(r, n *Run, outcome Outcome) bool {
 	if bad {
 		n.More.EndBy = 0 // what undoes it takes the time that it needs
 	}
+	if s.AtLevel(Level2) {
+		if leases := s.revokedBy(r, outcome); len(leases) > 0 || bad && f.live > 0 {
+			s.awaitStop(n.ID, st, leases)
+		}
+		st.HoldsKey = (bad || f.live == 0) && s.mayHoldKey(r)
+	}
 	s.runs.wait(r, n, outcome)
 
 	switch {
@@ -237,7 +255,7 @@ func (s *ends) forsake(steps []RunID) {
 	}
 }
 
-// cancelSteps ends the steps of a run that has ended badly. One that has begun, and whose result a step with StepUndo
+// cancelSteps ends the steps of a run that has ended badly. One that has begun, and whose result a cleanup step
 // needs, is brought to its end first, also if its handler has left for steps of its own, or is to be called again: else nobody would know what there is to undo.
 // Where such a step needs none, that holds for all that execute, also for the steps of steps. It ends as many as it may, and returns how many
 // more that would be.
@@ -248,7 +266,7 @@ func (s *ends) cancelSteps(f *family, most int) (left int) {
 		switch {
 		case r == nil, s.cleansUp(r):
 			continue
-		case r.begun() && s.families.neededToUndo(r):
+		case r.begun() && s.neededByCleanup(r):
 			s.hasten(r, false) // these are its last attempts, and nothing is undone before they are over
 			continue
 		case anything && r.State == Running:
@@ -302,10 +320,10 @@ func (s *ends) hasten(run *Run, all bool) (n int, more bool) {
 	return n, false
 }
 
-// abandon cancels a run that no worker has any more if it is a step whose run has ended badly, unless a step that undoes something needs its
+// abandon cancels a run that no worker has any more if it is a step whose run has ended badly, unless a cleanup step needs its
 // result. It was left alone only because it executed.
 func (s *ends) abandon(id RunID) {
-	if r := s.runs.live[id]; r != nil && r.State != Running && s.orphaned(r) && !s.families.neededToUndo(r) {
+	if r := s.runs.live[id]; r != nil && r.State != Running && s.orphaned(r) && !s.neededByCleanup(r) {
 		s.cancel(r, "canceled: its run has ended")
 	}
 }

@@ -15,6 +15,10 @@ type families struct {
 
 	byParent map[RunID]*family // of the live runs that have had steps
 	cuts     []RunID           // runs with [Steps.Cut], by ID
+
+	revoked          map[uint64]revocation    // index of [Steps].Revoked, by fence
+	revokedBySession map[uint64]int           // number of entries in revoked
+	bequeathed       map[RunID][]RevokedLease // left by finished steps for their owners; empty between commands
 }
 
 // A tie is what a live run has to do with the steps that it waits for, and with those who wait for it. Records are immutable, and this
@@ -34,13 +38,15 @@ type family struct {
 	late  []RunID // the others, by number; likewise
 	live  int     // of steps
 
-	lateLive int
-	signals  int // of the live steps, those that wait for a message
-	blocked  int // no more of them than that need others which have not ended; see [steps.mostWait]
+	lateLive  int
+	unsettled int // finished steps that [ends.followUp] has yet to process
+	signals   int // of the live steps, those that wait for a message
+	blocked   int // no more of them than that need others which have not ended; see [steps.mostWait]
 }
 
 // ended counts a step out.
 func (f *family) ended(step *Step) {
+	f.unsettled++
 	if step.When == StepNow {
 		f.live--
 	} else {
@@ -70,7 +76,10 @@ func (f *family) join(r *Run) {
 }
 
 func newFamilies(r *runs) *families {
-	return &families{runs: r, byParent: make(map[RunID]*family)}
+	return &families{
+		runs: r, byParent: make(map[RunID]*family),
+		revoked: make(map[uint64]revocation), revokedBySession: make(map[uint64]int), bequeathed: make(map[RunID][]RevokedLease),
+	}
 }
 
 // use returns the family of a run, and makes it if the run has had no steps yet.
@@ -115,17 +124,18 @@ func (s *families) load() {
 
 	// Runs come in no order. Replicas that have loaded them and others that have applied every entry must decide alike.
 	slices.SortFunc(steps, func(a, b *Run) int {
-		return cmp.Or(a.Step.Parent.Compare(b.Step.Parent), cmp.Compare(a.Step.Number, b.Step.Number))
+		return cmp.Or(a.Step.Owner().Compare(b.Step.Owner()), slices.Compare(a.Step.path(), b.Step.path()))
 	})
 	for _, r := range steps {
 		if !r.released() {
 			s.waitFor(r.Step.tie, r.Step.Needs)
 		}
-		s.use(r.Step.Parent).join(r)
+		s.use(r.Step.Owner()).join(r)
 	}
 
 	for _, r := range parents { // order is not seen: each waits for steps of its own
 		s.waitFor(s.use(r.ID).parent, r.Steps().Awaits)
+		s.indexRevoked(r.ID, r.Steps().Revoked...)
 		if r.Steps().Cut {
 			s.cuts = append(s.cuts, r.ID)
 		}
@@ -142,11 +152,11 @@ func (s *families) weed(list []RunID, live int) []RunID {
 	return slices.DeleteFunc(list, func(id RunID) bool { return s.runs.live[id] == nil })
 }
 
-// neededToUndo reports whether a step that undoes something waits for this one: it needs its result.
-func (s *families) neededToUndo(step *Run) bool {
+// neededBy reports whether a live cleanup step of the given kind needs this one.
+func (s *families) neededBy(step *Run, when StepWhen) bool {
 	return slices.ContainsFunc(step.Step.tie.needers, func(other *tie) bool {
 		r := s.runs.live[other.run]
-		return r != nil && r.Step != nil && r.Step.When == StepUndo
+		return r != nil && r.Step != nil && r.Step.When == when && (r.ID != step.Step.Parent || !s.runs.AtLevel(Level2))
 	})
 }
 
@@ -167,7 +177,7 @@ func (s *families) undoesAnything(f *family) bool {
 		}
 		if f.lateLive > 0 && slices.ContainsFunc(f.late, func(id RunID) bool {
 			r := s.runs.live[id]
-			return r != nil && r.Step.When == StepUndo && len(r.Step.Needs) == 0
+			return r != nil && r.Step.When == StepUndo && len(r.Step.Needs) == 0 && r.Step.Adoption == nil
 		}) {
 			return true
 		}
@@ -176,19 +186,35 @@ func (s *families) undoesAnything(f *family) bool {
 }
 
 // workflows returns the live runs of an hour that have steps in the history, and how many these are. Steps have the hour of
-// their run. Cost: O(live runs that have steps).
+// their run. Cost: O(live runs that have steps, and their cleanup steps).
 func (s *families) workflows(hour uint32) (parents map[RunID]struct{}, steps int64) {
+	retain := func(parent RunID, n int) {
+		if n <= 0 {
+			return
+		}
+		if parents == nil {
+			parents = make(map[RunID]struct{})
+		}
+		parents[parent] = struct{}{}
+		steps += int64(n)
+	}
+
 	for id, f := range s.byParent { // order is not seen: they are counted
-		r := s.runs.live[id]
-		if r == nil || r.Steps() == nil || id.hour() != hour {
+		if id.hour() != hour {
 			continue
 		}
-		if ended := int64(r.Steps().Added) - int64(f.live+f.lateLive); ended > 0 {
-			if parents == nil {
-				parents = make(map[RunID]struct{})
+
+		// Adopted and retried cleanup steps outlive their parents, and still
+		// read the results of their siblings.
+		r, own := s.runs.live[id], f.live+f.lateLive
+		for _, late := range f.late {
+			if step := s.runs.live[late]; step != nil && (r == nil || step.Step.Adoption != nil) {
+				retain(step.Step.Parent, len(step.Step.Needs))
+				own--
 			}
-			parents[id] = struct{}{}
-			steps += ended
+		}
+		if r != nil && r.Steps() != nil {
+			retain(id, int(r.Steps().Added)-own)
 		}
 	}
 	return parents, steps

@@ -46,7 +46,23 @@ type feature struct {
 // features lists what must stay out of the log until its level is active. An
 // older node would stop at an unknown kind, and would skip an unknown field and
 // diverge.
-var features = []feature{}
+var features = []feature{
+	{"At for a step", Level2, addsStep(func(s *Step) bool { return s.At != 0 })},
+	{"UndoWithParent", Level2, addsStep(func(s *Step) bool { return s.UndoWithParent || s.Adoption != nil })},
+	{"Publish", Level2, func(c *Command) bool { return c.Steps != nil && c.Steps.Publish != nil }},
+}
+
+// addsStep returns a predicate for commands that add a matching step.
+func addsStep(matches func(*Step) bool) func(*Command) bool {
+	return func(c *Command) bool {
+		for i := 0; c.Steps != nil && i < len(c.Steps.Steps); i++ {
+			if matches(&c.Steps.Steps[i].Step) {
+				return true
+			}
+		}
+		return false
+	}
+}
 
 // RequiredLevel returns the lowest format level that can represent c and, above
 // [Level1], the name of the feature that requires it.

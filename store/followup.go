@@ -5,6 +5,9 @@ import "slices"
 // followUp goes through the steps that this command has ended, in the order of their ends, and through the runs that are over except
 // for their steps. Either may add to the other.
 func (s *ends) followUp() {
+	if len(s.stopped) > 0 {
+		s.settleStopped()
+	}
 	for len(s.ended)+len(s.concluding) > 0 {
 		for i := 0; i < len(s.ended); i++ { // skipped steps are added to it
 			s.stepOver(s.ended[i])
@@ -44,6 +47,10 @@ func (s *ends) stepOver(n *Run) {
 		}
 	}
 
+	t.family.unsettled--
+	if s.AtLevel(Level2) {
+		s.inherit(n)
+	}
 	s.tellParent(n)
 	n.Step.tie = nil
 }
@@ -74,19 +81,27 @@ func (s *ends) release(r *Run) {
 
 // makeDue makes a step, not yet published, due as soon as its delay is over. A step that no worker executes only expires.
 func (s *ends) makeDue(r *Run) {
+	due := s.in(r.Step.Delay)
+	timed := r.Step.At != 0 && r.Step.At > s.meta.Wall
+	if timed {
+		due = s.in(r.Step.At - s.meta.Wall)
+	}
+
 	if r.Step.Kind == StepTask {
-		r.Due = s.in(r.Step.Delay)
+		if r.Due = due; timed {
+			r.Clock, r.Due = Wall, r.Step.At
+		}
 	}
 	if r.Spec.ExpireAfter > 0 {
 		r.More = r.more()
-		r.More.expireAfter(r.Spec, s.in(r.Step.Delay))
+		r.More.expireAfter(r.Spec, due)
 	}
-	r.endBy(s.in(r.Step.Delay))
+	r.endBy(due)
 }
 
 // tellParent takes a step that has ended out of its family, and notes what it means for its parent.
 func (s *ends) tellParent(n *Run) {
-	f, parent := n.Step.tie.family, s.runs.live[n.Step.Parent]
+	f, parent := n.Step.tie.family, s.runs.live[n.Step.Owner()]
 	if parent == nil {
 		return
 	}
@@ -139,6 +154,9 @@ func (s *ends) conclude(id RunID) {
 	if r == nil || r.Steps().Ending == 0 || f.live > 0 {
 		return
 	}
+	if f.unsettled > 0 && s.AtLevel(Level2) {
+		return // tellParent brings it back, after it has inherited from these steps
+	}
 
 	// A run that has left the rest to its steps succeeds only if they do.
 	if st := r.Steps(); st.Ending == Succeeded && !st.Follow.IsZero() && st.Failed != "" {
@@ -151,6 +169,9 @@ func (s *ends) conclude(id RunID) {
 	}
 
 	bad := r.Steps().Ending != Succeeded
+	if !bad && r.Step != nil && r.Step.UndoWithParent && r.Step.When == StepNow {
+		s.handOverUndo(r, f)
+	}
 	for _, last := range slices.Backward(f.late) {
 		step := s.runs.live[last]
 		switch {
@@ -159,6 +180,8 @@ func (s *ends) conclude(id RunID) {
 			return // it runs, or waits for its next attempt
 		case step.Step.When == StepUndo && !bad:
 			s.skip(step, "there is nothing to undo")
+		case len(r.Steps().Revoked) > 0:
+			return // a canceled handler is still executing
 		default:
 			if bad {
 				s.noteCleaning(r, step.Step)

@@ -120,6 +120,13 @@ func (s *history) dropRow(key SegmentKey, bytes int64) {
 	}
 }
 
+// dropStep follows dropRow if the row was that of a step.
+func (s *history) dropStep(key SegmentKey, bytes int64) {
+	if seg := s.segments[key]; seg != nil {
+		seg.Steps, seg.StepBytes = max(seg.Steps-1, 0), max(seg.StepBytes-bytes, 0)
+	}
+}
+
 // drop drops a segment with all its rows, except those of the steps of these runs. steps is how many they have in its hour.
 func (s *history) drop(seg *Segment, parents map[RunID]struct{}, steps int64) {
 	key := seg.Key()

@@ -163,8 +163,11 @@ func (s *intake) mayRevive(c *RunCommand) Result {
 	if c.Row.ID != c.ID || c.Row.Spec == nil || !c.Row.State.Final() || c.Row.State == Succeeded {
 		return Result{Code: CodeFinal, Run: c.ID, N: uint64(c.Row.State)}
 	}
-	if c.Row.Step != nil {
+	if c.Row.Step != nil && (!s.AtLevel(Level2) || !c.Row.retryableCleanup()) {
 		return Result{Code: CodeConflict, Run: c.ID, Text: "it is a step: retry its run, or ask for a new one if that has succeeded"}
+	}
+	if res := s.ends.mayRetryCleanup(c.Row); res.Code != OK {
+		return res
 	}
 	if st := c.Row.Steps(); st != nil && st.Undone {
 		return Result{Code: CodeOver, Run: c.ID, Text: "steps of it were undone, so it cannot go on: RunAgain begins a new run like it"}
@@ -211,6 +214,7 @@ func (s *intake) revive(c *RunCommand) {
 	n.More.Unread, n.More.Failing, n.More.TimedOut = 0, 0, false
 	if had := n.More.Steps; had != nil {
 		*n.steps() = Steps{Added: had.Added, Tidied: had.Tidied, Signals: had.Signals} // a message that nobody has read is still for this run
+		n.More.Steps.Published = had.Published
 		s.families.use(n.ID)
 	}
 	n.More.expireAfter(n.Spec, n.Due)
@@ -223,6 +227,11 @@ func (s *intake) revive(c *RunCommand) {
 	n.More.Home = c.Segment.Part + 1
 	s.history.dropRow(c.Segment, c.Row.weight())
 
+	if n.Step != nil {
+		s.history.dropStep(c.Segment, c.Row.weight())
+		s.ends.retryCleanup(&n)
+		return
+	}
 	s.timetable.rejoin(&n)
 	s.runs.publish(nil, &n, EventRescheduled)
 }

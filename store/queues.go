@@ -320,10 +320,14 @@ func (s *queues) count(r *Run, n int) {
 		}
 		s.countPlace(q, r, n)
 	}
-	if r.State != Running {
+	switch {
+	case r.State == Running:
+		s.uses.count(r, n)
+	case !r.HoldsKey():
 		return
+	default:
+		s.countPlace(s.of(r.Spec)[0], r, n)
 	}
-	s.uses.count(r, n)
 	switch {
 	case r.Key == "" || r.Place != PlaceHeld:
 	case n > 0:

@@ -247,6 +247,9 @@ func (r *Run) weight() int64 {
 			n += len(m.Meta[i].Key) + len(m.Meta[i].Value)
 		}
 	}
+	if p := r.Published(); p != nil {
+		n += len(p.Value)
+	}
 	if r.Step != nil {
 		n += 48 + len(r.Step.Name) + len(RunID{})*len(r.Step.Needs)
 	}
@@ -277,6 +280,9 @@ func (r *Run) Deadline() int64 {
 		return 0
 	}
 	start, end := r.More.ExpireAt, r.More.EndBy
+	if stop := r.stopDeadline(); stop != 0 && (end == 0 || stop < end) {
+		end = stop
+	}
 	if start == 0 || r.State != Scheduled {
 		return end
 	}

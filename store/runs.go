@@ -125,7 +125,7 @@ func (s *runs) PausedBy(r *Run) *Run {
 		if r.Step == nil {
 			return nil
 		}
-		r = s.live[r.Step.Parent]
+		r = s.live[r.Step.Owner()]
 	}
 	return nil
 }

@@ -41,17 +41,15 @@ func (s *starts) runNow(c *RunNow) Result {
 		return res
 	}
 
+	if verdict == startsInstead && !s.replaceLive(&n) {
+		verdict = startsLater
+	}
 	switch verdict {
 	case startsNever:
 		return Result{Code: CodeOverlap, Run: by, Text: n.skipReason()}
 	case startsLater:
-		r.Due = Never
-		s.runs.publish(nil, r, EventEnqueued)
-		n.wait(Wait{Kind: WaitManual, Run: c.Run})
+		s.queueRun(&n, r, 0)
 	case startsInstead, startsNow:
-		if verdict == startsInstead {
-			s.replaceLive(&n)
-		}
 		r.More.expireAfter(r.Spec, r.Due)
 		s.spawn(&n, r)
 	}
@@ -129,7 +127,7 @@ func (s *starts) startRun(n *Schedule, w *Wait, start RunNow) {
 	r := s.runs.live[w.Run]
 	next := *r
 	next.Due, next.More = s.meta.Elapsed, r.more()
-	if w.Kind == WaitManual {
+	if w.Kind == WaitManual && r.More.Nominal == 0 { // else a tick has replaced a run
 		now := s.newRun(n, start)
 		now.More.Steps = r.Steps() // it may be paused, and may have got signals
 		next.Spec, next.Input, next.Key, next.More = now.Spec, now.Input, now.Key, now.More
@@ -316,14 +314,35 @@ func (s *starts) spawn(n *Schedule, r *Run) {
 	s.emit(Event{Kind: EventEnqueued, Run: r})
 }
 
-// replaceLive cancels the live runs of n, which is not yet published.
-func (s *starts) replaceLive(n *Schedule) {
+// queueRun publishes a new run of n that waits for its turn, and at least until
+// the given elapsed time.
+func (s *starts) queueRun(n *Schedule, r *Run, notBefore int64) {
+	r.Due, r.More.ExpireAt = Never, 0
+	s.runs.publish(nil, r, EventEnqueued)
+	n.wait(Wait{Kind: WaitManual, Run: r.ID, At: notBefore})
+}
+
+// replaceLive cancels the live runs of n, which is not yet published, and
+// reports whether their replacement may start. It may not while they clean up.
+// An earlier replacement that is still waiting for that is canceled too.
+func (s *starts) replaceLive(n *Schedule) (free bool) {
+	const why = "canceled: a later run of its schedule took its place"
+	var cleaning []RunID
 	for _, id := range n.Live {
 		if r := s.runs.live[id]; r != nil {
-			s.ends.cancel(r, "canceled: a later run of its schedule took its place")
+			s.ends.cancel(r, why)
+		}
+		if s.AtLevel(Level2) && s.ends.families.hasCleanup(id) {
+			cleaning = append(cleaning, id)
 		}
 	}
-	n.Live = nil
+
+	for s.AtLevel(Level2) && len(n.Waiting) > 0 && n.Waiting[0].Kind == WaitManual {
+		s.ends.cancel(s.runs.live[n.Waiting[0].Run], why)
+		n.Waiting = append([]Wait(nil), n.Waiting[1:]...) // nil if it is empty
+	}
+	n.Live = cleaning
+	return len(cleaning) == 0
 }
 
 // ordered reports whether the command's ticks follow each other within its wait.

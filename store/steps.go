@@ -14,8 +14,11 @@ type steps struct {
 // add adds steps to a run, all or none.
 func (s *steps) add(a *AddSteps) Result {
 	r := s.runs.live[a.Run]
-	if r == nil || r.State != Running || r.Fence != a.Fence {
+	if r == nil || r.Fence != a.Fence || r.State != Running && !s.acceptsRevoked(r, a) {
 		return Result{Code: CodeStale, Run: a.Run}
+	}
+	if a.Publish != nil {
+		return s.publishState(r, *a.Publish)
 	}
 	had := uint32(0)
 	if st := r.Steps(); st != nil {
@@ -147,7 +150,7 @@ func (s *steps) mostWait(r *Run, a *AddSteps) bool {
 func (s *steps) addOne(n *NewStep, spec *Spec, f *family, t *tie, number uint32, more *RunMore) {
 	t.run = n.Run.ID
 	step := n.Step
-	step.Parent, step.Number, step.tie = f.parent.run, number, t
+	step.Parent, step.Number, step.Adoption, step.tie = f.parent.run, number, nil, t
 	r := &Run{ID: n.Run.ID, Spec: spec, Input: kept(n.Run.Input), Key: n.Run.Key, Clock: Elapsed, Due: Never, Created: s.meta.Wall, Step: &step, More: more}
 	if len(n.Run.Meta) > 0 || n.Run.Trace != "" {
 		r.More = &RunMore{Meta: n.Run.Meta, Trace: n.Run.Trace}
@@ -163,6 +166,9 @@ func (s *steps) addOne(n *NewStep, spec *Spec, f *family, t *tie, number uint32,
 	f.join(r)
 	s.emit(Event{Kind: EventEnqueued, Run: r})
 
+	if r.Key != "" {
+		s.ends.releaseKeys(step.Parent)
+	}
 	if n.Skipped != "" {
 		s.ends.skip(r, n.Skipped)
 		return

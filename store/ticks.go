@@ -112,7 +112,9 @@ func (s *starts) fire(n *Schedule, t *TickCommand) {
 		s.ledger.record(n, tick)
 		return
 	case verdict == startsInstead:
-		s.replaceLive(n)
+		if !s.replaceLive(n) {
+			verdict = startsLater
+		}
 		if tick.Reason == "" {
 			tick.Reason = "it took the place of an earlier run"
 		}
@@ -124,8 +126,13 @@ func (s *starts) fire(n *Schedule, t *TickCommand) {
 	if ahead := t.Nominal - s.now(clock); ahead > 0 && ahead <= maxAhead {
 		r.Due += ahead
 	}
-	n.Skips = 0 // an earlier run may go on beside this one
-	s.spawn(n, r)
+	if verdict == startsLater {
+		n.Skips++ // cleanup that hangs silences the schedule
+		s.queueRun(n, r, r.Due)
+	} else {
+		n.Skips = 0 // an earlier run may go on beside this one
+		s.spawn(n, r)
+	}
 	tick.Outcome, tick.Run, tick.Version = TickRan, t.Run, r.More.Version
 	tick.Late = max(s.now(clock)-t.Nominal, 0)
 	s.ledger.record(n, tick)

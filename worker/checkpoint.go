@@ -44,6 +44,7 @@ func (x *Execution) Checkpoint(v any) error {
 	}
 	if errors.Is(err, ErrLeaseLost) && !errors.Is(err, errCutOff) {
 		x.end(ErrLeaseLost)
+		x.reportAnyway()
 	}
 	return fmt.Errorf("checkpoint: %w", err)
 }

@@ -54,6 +54,17 @@ func (x *Execution) Follow(id store.RunID, followed bool) {
 	x.steps.follow, x.steps.followed = id, followed
 }
 
+// reportAnyway makes a workflow or step report its end although the scheduler
+// has rejected its lease. The run may have been canceled or timed out, in which
+// case its cleanup is waiting for that report.
+func (x *Execution) reportAnyway() {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if x.steps != nil || x.run.Step != nil || x.run.Steps() != nil {
+		x.verdict = ErrCanceled
+	}
+}
+
 // Ended reports whether the handler's context has ended.
 func (x *Execution) Ended() bool { return (*handlerContext)(x).Err() != nil }
 

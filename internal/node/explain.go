@@ -174,6 +174,8 @@ func (r *runs) needsReason(run *store.Run) string {
 
 	steps := run.Steps()
 	switch {
+	case steps != nil && steps.Ending != 0 && len(steps.Revoked) > 0 && first != nil && first.Step.When != store.StepNow:
+		return fmt.Sprintf(message.CleanupWaitsForHandler, steps.Revoked[0].Run)
 	case steps != nil && steps.Ending == store.Succeeded:
 		return fmt.Sprintf(message.HandlerReturned, which)
 	case steps != nil && steps.Ending != 0:

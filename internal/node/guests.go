@@ -96,7 +96,8 @@ func (g *guests) Holds(ctx context.Context, session uint64, run store.RunID, fen
 	holds := false
 	look := func(st *store.State) {
 		r := st.LiveRun(run)
-		holds = r != nil && r.State == store.Running && r.Fence == fence && r.Session == session
+		holds = r != nil && r.State == store.Running && r.Fence == fence && r.Session == session ||
+			st.Revoked(store.RevokedLease{Run: run, Fence: fence, Session: session}) // it may still record cleanup steps
 	}
 	if g.View(look); !holds {
 		if err := g.Read(Linearizable(ctx)); err != nil {

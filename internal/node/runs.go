@@ -179,6 +179,18 @@ func (r *runs) Cancel(ctx context.Context, id store.RunID) error {
 // Retry runs a waiting run at once, and takes up one that has not succeeded again. Errors: [store.ErrNotFound];
 // [store.ErrConflict] if it has started or succeeded.
 func (r *runs) Retry(ctx context.Context, id store.RunID) error {
+	run, err := r.Get(ctx, id)
+	if err != nil {
+		return err
+	}
+	if run.State.Final() && run.Step != nil && run.Step.When != store.StepNow {
+		if err := r.RequireLevel(ctx, store.Level2, "retrying a cleanup step"); err != nil {
+			return fmt.Errorf("%w: %w", err, store.ErrConflict)
+		}
+	}
+	if handled, err := r.retryCleanup(ctx, run); handled {
+		return err
+	}
 	return r.change(ctx, store.KindRetryNow, id)
 }
 

@@ -224,7 +224,8 @@ func over(st *store.State, session uint64, held []Lease) []Ended {
 		case mine && r.State == store.Running:
 		case mine && r.More != nil && r.More.TimedOut:
 			gone = append(gone, Ended{h.Run, h.Fence, CauseTimedOut})
-		case mine && r.Becomes() == store.Canceled:
+		case mine && r.Becomes() == store.Canceled,
+			st.Revoked(store.RevokedLease{Run: h.Run, Fence: h.Fence, Session: session}): // cleanup waits for its report
 			gone = append(gone, Ended{h.Run, h.Fence, CauseCanceled})
 		default: // or it was reported: the pool knows that better
 			gone = append(gone, Ended{h.Run, h.Fence, CauseLost})

@@ -1,0 +1,57 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/escapement-go/scheduler/store"
+)
+
+// retryCleanup retries the failed cleanup steps of a run, and reports whether
+// that takes the place of retrying the run itself. A run resumes only once its
+// failed compensations have succeeded. Failed Finally steps do not prevent it,
+// since a resumed run executes them again.
+func (r *runs) retryCleanup(ctx context.Context, run *store.Run) (handled bool, err error) {
+	st := run.Steps()
+	if st == nil || !run.Becomes().Final() {
+		return false, nil
+	}
+
+	// Retention may have dropped the record of a step, resolved or not.
+	var failed []store.FailedCleanup
+	for _, c := range st.FailedCleanup {
+		switch step, err := r.Find(c.Run); {
+		case errors.Is(err, store.ErrNotFound):
+		case err != nil:
+			return true, err
+		case step.State != store.Succeeded:
+			failed = append(failed, c)
+		}
+	}
+	resumable := run.State.Final() && run.State != store.Succeeded && !st.Undone
+	if len(failed) == 0 || resumable && !slices.ContainsFunc(failed, func(c store.FailedCleanup) bool { return c.Undo }) {
+		return false, nil
+	}
+
+	var errs []error
+	for _, c := range failed {
+		if err := r.change(ctx, store.KindRetryNow, c.Run); err != nil {
+			errs = append(errs, fmt.Errorf("step %q: %w", c.Name, err))
+		}
+	}
+	if len(errs) < len(failed) { // a step that is already running is no reason to fail the call
+		errs = slices.DeleteFunc(errs, func(err error) bool { return errors.Is(err, store.ErrConflict) && !errors.Is(err, ErrOver) })
+	}
+	return true, errors.Join(errs...)
+}
+
+// BlockingStep returns the step that the oldest live run of a schedule is
+// waiting for, or nil.
+func (r *runs) BlockingStep(sc *store.Schedule) (step *store.Run) {
+	if len(sc.Live) > 0 {
+		r.View(func(st *store.State) { step = st.BlockingStep(sc.Live[0]) })
+	}
+	return step
+}

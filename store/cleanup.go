@@ -1,0 +1,247 @@
+package store
+
+import "slices"
+
+// Cleanup steps are those with [StepUndo] or [StepFinally]. [ends.conclude]
+// releases them. This file covers their adoption by an ancestor, their failures
+// and retries, and the key that a run holds while they execute.
+
+// maxFailedCleanup limits [Steps].FailedCleanup.
+const maxFailedCleanup = 1000
+
+// Owner returns the run that cannot finish before the step: its parent, or the
+// ancestor that has adopted it.
+func (s *Step) Owner() RunID {
+	if s.Adoption != nil {
+		return s.Adoption.Owner
+	}
+	return s.Parent
+}
+
+// path orders the steps of one owner.
+func (s *Step) path() []uint32 {
+	if s.Adoption != nil {
+		return s.Adoption.Path
+	}
+	return []uint32{s.Number}
+}
+
+// cleanupFailed reports whether r is a cleanup step that failed or expired.
+func (r *Run) cleanupFailed() bool {
+	return r.Step.When != StepNow && (r.State == Failed || r.State == Expired)
+}
+
+// retryableCleanup reports whether a finished step may be retried on its own.
+// One that was skipped, or canceled before it started, may never have been due.
+func (r *Run) retryableCleanup() bool {
+	return r.cleanupFailed() || r.Step.When != StepNow && r.State == Canceled && r.begun()
+}
+
+// hasCleanup reports whether a run or a descendant has live cleanup steps.
+func (s *families) hasCleanup(id RunID) bool {
+	for r := range s.Tree(id) {
+		if s.LateSteps(r.ID) > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// insertCleanup adds a live cleanup step to the family of its owner, at the
+// position where [families.load] would put it.
+func (s *families) insertCleanup(r *Run) {
+	f := s.use(r.Step.Owner())
+	f.join(r)
+	for i := len(f.late) - 1; i > 0; i-- {
+		if prev := s.runs.live[f.late[i-1]]; prev != nil && slices.Compare(prev.Step.path(), r.Step.path()) < 0 {
+			break
+		}
+		f.late[i-1], f.late[i] = f.late[i], f.late[i-1]
+	}
+}
+
+// updateSteps publishes a change to the Steps of a live run.
+func (s *ends) updateSteps(r *Run, change func(*Steps)) {
+	n := *r
+	n.More = r.more()
+	change(n.steps())
+	s.runs.publish(r, &n, EventSteps)
+}
+
+// neededByCleanup reports whether a step that has started is allowed to finish
+// after its run has failed or was canceled, because cleanup needs its result.
+func (s *ends) neededByCleanup(step *Run) bool {
+	return s.families.neededBy(step, StepUndo) || s.AtLevel(Level2) && s.families.neededBy(step, StepFinally)
+}
+
+// handOverUndo moves the [StepUndo] steps of a child that has succeeded to its
+// parent, where they take the child's position.
+func (s *ends) handOverUndo(child *Run, f *family) {
+	f.late = slices.DeleteFunc(f.late, func(id RunID) bool {
+		r := s.runs.live[id]
+		if r == nil || r.Step.When != StepUndo {
+			return r == nil
+		}
+
+		n, step := *r, *r.Step
+		step.Adoption = &Adoption{Owner: child.Step.Parent, Path: slices.Concat(child.Step.path(), r.Step.path())}
+		n.Step = &step
+		s.runs.publish(r, &n, EventSteps)
+		f.lateLive--
+		s.families.insertCleanup(&n)
+		return true
+	})
+}
+
+// inherit passes what a finished step leaves behind to its owner: handlers that
+// have not returned, and failed cleanup. A finished step is also progress, so
+// it resets the retry budget of the owner's handler.
+func (s *ends) inherit(step *Run) {
+	leases := s.families.stillRevoked(s.families.bequeathed[step.ID])
+	delete(s.families.bequeathed, step.ID)
+	owner := s.runs.live[step.Step.Owner()]
+	if owner == nil {
+		s.families.forgetRevoked(leases...)
+		s.continueRetries(step.Step.Owner())
+		return
+	}
+
+	var failed []FailedCleanup
+	if st := step.Steps(); st != nil {
+		failed = slices.Clip(st.FailedCleanup)
+	}
+	if step.cleanupFailed() {
+		failed = append(failed, FailedCleanup{step.ID, step.Step.Name, step.Step.When == StepUndo})
+	}
+	progress := owner.Failures > 0 && owner.Steps().Ending == 0 && step.Step.When == StepNow && !step.Step.Marker
+	if len(leases)+len(failed) == 0 && !progress {
+		return
+	}
+
+	n := *owner
+	n.More = owner.more()
+	st := n.steps()
+	if progress {
+		n.Failures = 0
+	}
+	if len(leases) > 0 {
+		s.awaitStop(n.ID, st, leases)
+	}
+	for _, c := range failed {
+		if len(st.FailedCleanup) < maxFailedCleanup && !slices.Contains(st.FailedCleanup, c) {
+			st.FailedCleanup = append(slices.Clip(st.FailedCleanup), c)
+		}
+	}
+	s.runs.publish(owner, &n, EventSteps)
+}
+
+// mayRetryCleanup rejects a retry that would execute the work of a run and its
+// cleanup concurrently.
+func (s *ends) mayRetryCleanup(row *Run) Result {
+	if s.families.LateSteps(row.ID) > 0 {
+		return Result{Code: CodeConflict, Run: row.ID, Text: "its cleanup is being retried"}
+	}
+	if row.Step != nil {
+		if owner := s.runs.live[row.Step.Owner()]; owner != nil && !owner.Becomes().Final() {
+			return Result{Code: CodeConflict, Run: row.ID, Text: "its run was retried and will clean up again"}
+		}
+	}
+	return Result{}
+}
+
+// retryCleanup publishes a revived cleanup step, which then waits for its turn.
+//
+// An owner that has finished stays finished. Reviving it would report its
+// outcome twice, and would fail whenever a newer run has taken its unique key
+// or its schedule.
+func (s *ends) retryCleanup(n *Run) {
+	step := *n.Step
+	step.tie = &tie{run: n.ID}
+	if own := s.families.byParent[n.ID]; own != nil {
+		step.tie = own.parent
+	}
+	n.Step, n.Due, n.More.ExpireAt, n.More.EndBy = &step, Never, 0, 0
+	s.runs.publish(nil, n, EventRescheduled)
+
+	f := s.families.use(step.Owner())
+	f.late = slices.DeleteFunc(f.late, func(id RunID) bool { return id == n.ID })
+	s.families.insertCleanup(n)
+	if s.runs.live[step.Owner()] == nil {
+		s.continueRetries(step.Owner())
+	}
+}
+
+// continueRetries releases the next retried cleanup step of a finished run,
+// unless one is in progress.
+func (s *ends) continueRetries(owner RunID) {
+	f := s.families.byParent[owner]
+	if f == nil {
+		return
+	}
+
+	var next *Run
+	for _, id := range f.late {
+		if r := s.runs.live[id]; r != nil {
+			if r.released() {
+				return
+			}
+			next = r
+		}
+	}
+	if next == nil {
+		delete(s.families.byParent, owner)
+		return
+	}
+	s.release(next)
+}
+
+// HoldsKey reports whether a run without a lease counts against the KeyLimit of
+// its queue, so that the next run of its key waits for its cleanup.
+func (r *Run) HoldsKey() bool { return r.Key != "" && r.Steps() != nil && r.Steps().HoldsKey }
+
+// mayHoldKey reports whether a run keeps its key during its cleanup. It does
+// not if that could deadlock: a descendant has a key of its own, or waits for
+// an unrelated run, which may have one.
+func (s *ends) mayHoldKey(r *Run) bool {
+	if r.Key == "" || s.runs.queues.look(r.Spec.Queue).KeyLimit == 0 || !s.families.hasCleanup(r.ID) {
+		return false
+	}
+	for step := range s.families.Tree(r.ID) {
+		if step.ID != r.ID && (step.Key != "" || s.families.waitsForUnrelated(step)) {
+			return false
+		}
+	}
+	return true
+}
+
+// waitsForUnrelated reports whether a handler is waiting although its run has
+// no step in progress.
+func (s *families) waitsForUnrelated(r *Run) bool {
+	f := s.byParent[r.ID]
+	return r.Place == PlaceYielded && (f == nil || f.live == 0)
+}
+
+// releaseKeys makes a run and its ancestors give up their keys, when one of the
+// conditions of [ends.mayHoldKey] no longer holds.
+func (s *ends) releaseKeys(id RunID) {
+	for r := s.runs.live[id]; r != nil; r = s.runs.live[r.Step.Owner()] {
+		if r.HoldsKey() {
+			s.updateSteps(r, func(st *Steps) { st.HoldsKey = false })
+		}
+		if r.Step == nil {
+			return
+		}
+	}
+}
+
+// BlockingStep returns the innermost live step that a run is waiting for, or
+// nil if there is none.
+func (s *families) BlockingStep(id RunID) (step *Run) {
+	for r := s.runs.live[id]; r != nil; {
+		if r, _ = s.OpenSteps(r); r == nil || r.Step.When != StepNow && !r.released() {
+			break
+		}
+		step = r
+	}
+	return step
+}

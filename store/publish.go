@@ -1,0 +1,20 @@
+package store
+
+// Published returns the state that the run's handler last published, or nil.
+func (r *Run) Published() *Published {
+	if st := r.Steps(); st != nil {
+		return st.Published
+	}
+	return nil
+}
+
+// publishState replaces the published state of a leased run. A duplicate that
+// arrives after a newer value is ignored.
+func (s *steps) publishState(r *Run, p Published) Result {
+	p.Fence = r.Fence
+	if last := r.Published(); last == nil || last.Fence != p.Fence || last.Seq < p.Seq {
+		s.families.use(r.ID)
+		s.ends.updateSteps(r, func(st *Steps) { st.Published = &p })
+	}
+	return Result{}
+}

@@ -1,0 +1,189 @@
+package store
+
+import (
+	"iter"
+	"maps"
+	"slices"
+	"time"
+)
+
+// Canceling a run revokes its lease at once, but its handler keeps executing
+// until it notices. Cleanup must not overtake that handler, so the lease is
+// recorded in [Steps].Revoked of the nearest live run: the run itself while it
+// has live steps, then its parent, and so on. [ends.conclude] releases no
+// cleanup step while that list has entries. An entry is removed when the worker
+// reports the attempt, when the worker is lost, or after [StopTimeout].
+//
+// Keeping the canceled run alive instead would also delay everything that only
+// waits for its outcome.
+
+// StopTimeout is how long cleanup waits for a handler that ignores
+// cancellation. It is also how long a step may continue after its run has
+// failed or was canceled, unless a [StepUndo] step needs its result. It is part
+// of the format: replicas must agree on it.
+const StopTimeout = 10 * time.Minute
+
+// A revocation is an entry in the index of revoked leases.
+type revocation struct {
+	RevokedLease
+	holder RunID // the run that lists the lease
+}
+
+// Revoked reports whether cleanup may be waiting for the handler of a lease.
+func (s *families) Revoked(l RevokedLease) bool {
+	entry, ok := s.revoked[l.Fence]
+	return ok && entry.RevokedLease == l
+}
+
+// RevokedLeases yields, in no order, the leases for which Revoked is true.
+func (s *families) RevokedLeases() iter.Seq[RevokedLease] {
+	return func(yield func(RevokedLease) bool) {
+		for entry := range maps.Values(s.revoked) {
+			if !yield(entry.RevokedLease) {
+				return
+			}
+		}
+	}
+}
+
+// RevokedSessions yields, in no order, the sessions that have revoked leases.
+func (s *families) RevokedSessions() iter.Seq[uint64] { return maps.Keys(s.revokedBySession) }
+
+// HasRevoked reports whether a session has revoked leases.
+func (s *families) HasRevoked(session uint64) bool { return s.revokedBySession[session] > 0 }
+
+func (s *families) indexRevoked(holder RunID, leases ...RevokedLease) {
+	for _, l := range leases {
+		if !s.Revoked(l) {
+			s.revokedBySession[l.Session]++
+		}
+		s.revoked[l.Fence] = revocation{l, holder}
+	}
+}
+
+func (s *families) forgetRevoked(leases ...RevokedLease) {
+	for _, l := range leases {
+		if !s.Revoked(l) {
+			continue
+		}
+		delete(s.revoked, l.Fence)
+		if s.revokedBySession[l.Session]--; s.revokedBySession[l.Session] == 0 {
+			delete(s.revokedBySession, l.Session)
+		}
+	}
+}
+
+// stillRevoked returns those of the leases that are in the index.
+func (s *families) stillRevoked(leases []RevokedLease) (left []RevokedLease) {
+	for _, l := range leases {
+		if s.Revoked(l) {
+			left = append(left, l)
+		}
+	}
+	return left
+}
+
+// revokedBy returns the lease of r if the outcome takes it from a handler that
+// has not returned.
+func (s *ends) revokedBy(r *Run, outcome Outcome) []RevokedLease {
+	if r.State != Running || outcome != OutcomeCanceled && outcome != OutcomeTimedOut || !s.AtLevel(Level2) {
+		return nil
+	}
+	return []RevokedLease{{r.ID, r.Fence, r.Session}}
+}
+
+// awaitStop adds leases to the unpublished Steps of a run and restarts its stop
+// timer.
+func (s *ends) awaitStop(id RunID, st *Steps, leases []RevokedLease) {
+	if s.over(st.StopBy) {
+		s.families.forgetRevoked(st.Revoked...)
+		st.Revoked = nil
+	}
+
+	// Appending in place is safe, since older records only see a prefix. A copy
+	// per lease would make canceling a wide workflow quadratic.
+	st.Revoked = append(st.Revoked, leases...)
+	st.StopBy = s.in(int64(StopTimeout))
+	s.families.indexRevoked(id, leases...)
+}
+
+// passOnRevoked takes the revoked leases from r, which is finishing as n. A
+// step leaves them for [ends.inherit].
+func (s *ends) passOnRevoked(r, n *Run, outcome Outcome) {
+	var leases []RevokedLease
+	if st := n.Steps(); st != nil && (st.StopBy != 0 || st.HoldsKey) {
+		leases = s.families.stillRevoked(st.Revoked)
+		n.More = n.more()
+		st = n.steps()
+		st.Revoked, st.StopBy, st.HoldsKey = nil, 0, false
+	}
+	if r.Step == nil {
+		s.families.forgetRevoked(leases...)
+		return
+	}
+
+	if leases = append(leases, s.revokedBy(r, outcome)...); len(leases) > 0 {
+		s.families.indexRevoked(r.ID, leases...)
+		s.families.bequeathed[r.ID] = leases
+	}
+}
+
+// handlerStopped records that the handler of a revoked lease has returned or
+// was lost. Other leases are ignored.
+func (s *ends) handlerStopped(l RevokedLease) {
+	if !s.families.Revoked(l) {
+		return
+	}
+	s.stopped = append(s.stopped, s.families.revoked[l.Fence].holder)
+	s.families.forgetRevoked(l)
+}
+
+// settleStopped updates each run for which the command has stopped handlers,
+// once however many they were.
+func (s *ends) settleStopped() {
+	slices.SortFunc(s.stopped, RunID.Compare)
+	for _, id := range slices.Compact(s.stopped) {
+		if r := s.runs.live[id]; r != nil {
+			s.updateSteps(r, func(st *Steps) { st.Revoked = s.families.stillRevoked(st.Revoked) })
+			s.concluding = append(s.concluding, id)
+		}
+	}
+	s.stopped = s.stopped[:0]
+}
+
+// stopDeadline returns when the cleanup of a run stops waiting, ns elapsed, or
+// 0 if the run's own handler is not over.
+func (r *Run) stopDeadline() int64 {
+	if st := r.Steps(); st != nil && st.Ending != 0 {
+		return st.StopBy
+	}
+	return 0
+}
+
+// stopWaiting gives up on the revoked leases of a run, and cancels the steps
+// that were allowed [StopTimeout] to finish.
+func (s *ends) stopWaiting(r *Run) {
+	s.families.forgetRevoked(r.Steps().Revoked...)
+	s.updateSteps(r, func(st *Steps) { st.Revoked, st.StopBy = nil, 0 })
+	s.concluding = append(s.concluding, r.ID)
+	if r.Steps().Ending == Succeeded {
+		return
+	}
+
+	for step := range s.families.LiveSteps(r.ID) {
+		if step.begun() && !s.families.neededBy(step, StepUndo) {
+			s.cancel(step, "canceled: its run has ended")
+		}
+	}
+}
+
+// acceptsRevoked reports whether steps may be added under a revoked lease. A
+// handler that is stopping may still record its cleanup and the inline steps
+// that it has completed, but it starts nothing.
+func (s *steps) acceptsRevoked(r *Run, a *AddSteps) bool {
+	entry := s.families.revoked[a.Fence]
+	return entry.Run == r.ID && entry.holder == r.ID && len(a.Steps) > 0 && a.Publish == nil &&
+		!slices.ContainsFunc(a.Steps, func(n NewStep) bool {
+			return n.Step.When == StepNow && (n.Step.Kind != StepValue || n.Error != "")
+		})
+}
