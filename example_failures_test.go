@@ -187,5 +187,5 @@ func ExampleBreaker() {
 	}
 	before, _, _ := strings.Cut(why.Reason, ":")
 	fmt.Println(before)
-	// Output: queue "bank" is closed, since 3 of 3 attempts have failed
+	// Output: circuit breaker of queue "bank" tripped after 3 of 3 attempts failed
 }

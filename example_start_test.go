@@ -200,7 +200,7 @@ func ExampleScheduler_ExplainTick() {
 	defer s.Shutdown(ctx)
 	e, err := s.ExplainTick(ctx, "report", time.Date(2099, 12, 25, 2, 0, 0, 0, time.UTC))
 	fmt.Println(e.Reason, err)
-	// Output: a calendar of the trigger excludes it, up to 2099-12-26 00:00:00 UTC <nil>
+	// Output: excluded by a calendar until 2099-12-26 00:00:00 UTC <nil>
 }
 
 func ExampleExcept() {
@@ -410,8 +410,8 @@ func ExampleScheduler_Lint_file() {
 		fmt.Println(f)
 	}
 	// Output:
-	// testdata/schedules.yaml:7:9: report: fault: never: never fires: there is no such date
-	// testdata/schedules.yaml:2:9: digest: warning: either-day: fires on the 1st of the month and also on Mondays, since either day field is enough; for both at once write +MON
+	// testdata/schedules.yaml:7:9: report: fault: never: never fires: the date does not exist
+	// testdata/schedules.yaml:2:9: digest: warning: either-day: fires on the 1st of the month and also on Mondays because the day fields are ORed; use +MON to require both
 }
 
 func ExampleScheduler_Lint() {

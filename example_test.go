@@ -142,7 +142,7 @@ func ExampleScheduler_Health() {
 	h = s.Health(ctx)
 	fmt.Println(h.OK, h.Role, h.Leader, h.Volatile)
 	// Output:
-	// false stopped [it has not been started]
+	// false stopped [node has not been started]
 	// true leader node-1 true
 }
 

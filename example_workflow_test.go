@@ -100,7 +100,7 @@ func ExampleScheduler_PauseRun() {
 	}
 	fmt.Println(run.Wait(ctx))
 	// Output:
-	// it is paused, and goes on after ResumeRun
+	// run is paused until ResumeRun is called
 	// hello world <nil>
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/escapement-go/scheduler/internal/clock"
+	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -237,15 +238,15 @@ func (f *founding) lacking(heard *answers) string {
 
 	switch {
 	case len(heard.refused) > 0:
-		return "waits to be let in: " + strings.Join(append(heard.refused, heard.missing...), "; ")
+		return fmt.Sprintf(message.AwaitingAdmission, strings.Join(append(heard.refused, heard.missing...), "; "))
 	case len(cfg.Join) > 0 && len(heard.missing) > 0:
-		return "waits for a node of the cluster: " + strings.Join(heard.missing, "; ")
+		return fmt.Sprintf(message.AwaitingMember, strings.Join(heard.missing, "; "))
 	case len(cfg.Join) > 0:
-		return "waits for a cluster: nobody at the Join addresses is in one"
+		return message.AwaitingCluster
 	case len(heard.missing) > 0:
-		return "waits for all Peers, to found the cluster: " + count(len(heard.founders), len(cfg.Peers), heard.missing)
+		return fmt.Sprintf(message.AwaitingPeers, count(len(heard.founders), len(cfg.Peers), heard.missing))
 	case lowest != f.node.cfg.ID:
-		return fmt.Sprintf("waits for node %q to found the cluster", lowest)
+		return fmt.Sprintf(message.AwaitingBootstrap, lowest)
 	}
 	return ""
 }

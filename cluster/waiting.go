@@ -95,10 +95,6 @@ func away(id string, err error) string {
 
 // count says how many of those who are needed are here, and why the others are not.
 func count(here, needed int, missing []string) string {
-	are := "are"
-	if here == 1 {
-		are = "is"
-	}
 	slices.Sort(missing)
-	return strings.Join(append([]string{fmt.Sprintf(message.NodesReachable, here, needed, are)}, missing...), "; ")
+	return strings.Join(append([]string{fmt.Sprintf(message.NodesReachable, here, needed)}, missing...), "; ")
 }

@@ -256,7 +256,7 @@ func TestScope_hides_who_is_in_the_way(t *testing.T) {
 		}
 		time.Sleep(time.Second)
 		var e console.Explanation
-		if w.ask(&e, "GET runs/"+waits.ID().String()+"/explain", ""); e.Reason != "no worker has room" || strings.Contains(fmt.Sprint(e.Gates), "lotus") {
+		if w.ask(&e, "GET runs/"+waits.ID().String()+"/explain", ""); e.Reason != "all workers are busy" || strings.Contains(fmt.Sprint(e.Gates), "lotus") {
 			t.Errorf("another tenant has the only slot: got %q and %+v, want nothing of it", e.Reason, e.Gates)
 		}
 	}, scheduler.WithConcurrency(1), scheduler.WithFunc(long, func(context.Context, int) error {

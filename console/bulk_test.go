@@ -192,7 +192,7 @@ func TestOverview_says_what_needs_a_person(t *testing.T) {
 		for _, n := range o.Needs {
 			got = append(got, fmt.Sprintf("%s: %s %s", n.Level, n.Title, n.Text))
 		}
-		want := []string{"failed: partner is failing, always for the same reason 30 runs: 30 have failed for good, 0 try again."}
+		want := []string{"failed: partner keeps failing with the same error 30 runs: 30 failed permanently, 0 retrying."}
 		if diff := cmp.Diff(want, got); diff != "" {
 			t.Errorf("needs (-want +got):\n%s", diff)
 		}

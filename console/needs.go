@@ -82,7 +82,7 @@ func needHealth(s *scene) (found []Need) {
 		if reason == bridge.ClockDoubt { // nobody has to do anything
 			continue
 		}
-		found = append(found, Need{Kind: "health", Level: level, Title: "Node " + s.health.Node + " is not well", Text: reason, Values: NeedAbout{Node: s.health.Node}})
+		found = append(found, Need{Kind: "health", Level: level, Title: "Node " + s.health.Node + " reports a problem", Text: reason, Values: NeedAbout{Node: s.health.Node}})
 	}
 	return found
 }
@@ -101,8 +101,8 @@ func needCause(s *scene) (found []Need) {
 		}
 		found = append(found, Need{
 			Kind: "cause", Level: "failed", Since: c.First, Proof: c.Error,
-			Title:  c.Task + " is failing, always for the same reason",
-			Text:   fmt.Sprintf("%s: %d have failed for good, %d try again.", plural(c.N, "run"), c.Failed, c.Retrying),
+			Title:  c.Task + " keeps failing with the same error",
+			Text:   fmt.Sprintf("%s: %d failed permanently, %d retrying.", plural(c.N, "run"), c.Failed, c.Retrying),
 			Values: NeedAbout{Task: c.Task, Queue: c.Queue, Cause: c.Cause, Run: c.Run, Count: c.N, Failed: c.Failed, Retrying: c.Retrying},
 		})
 	}
@@ -149,7 +149,7 @@ func needTicks(s *scene) (found []Need) {
 			n.Values.Wait, n.Values.Usual = s.now.Sub(running).Round(time.Second).String(), sc.Took
 		}
 
-		n.Title, n.Text = ticksTitle(&n), "Since its last good tick "+plural(n.Values.Count, "tick")+" did no work."
+		n.Title, n.Text = ticksTitle(&n), plural(n.Values.Count, "tick")+" failed or did not run since the last success."
 		found = append(found, n)
 	}
 	return found
@@ -158,13 +158,13 @@ func needTicks(s *scene) (found []Need) {
 func ticksTitle(n *Need) string {
 	switch n.Values.Outcome {
 	case "failed":
-		return n.Values.Schedule + " has failed"
+		return n.Values.Schedule + " failed"
 	case "skipped":
-		return n.Values.Schedule + " skips ticks"
+		return n.Values.Schedule + " is skipping ticks"
 	case "blocked":
-		return n.Values.Schedule + " does not know when to run"
+		return n.Values.Schedule + " cannot evaluate its trigger"
 	default:
-		return n.Values.Schedule + " has missed its time"
+		return n.Values.Schedule + " missed ticks"
 	}
 }
 
@@ -172,8 +172,8 @@ func ticksTitle(n *Need) string {
 func needWorker(s *scene) (found []Need) {
 	for _, r := range s.stranded {
 		found = append(found, Need{
-			Kind: "no_worker", Level: "blocked", Since: r.Due, Title: "Nobody can run " + r.Task,
-			Text:   "No worker has a handler for it. Was it renamed, or left out of a release?",
+			Kind: "no_worker", Level: "blocked", Since: r.Due, Title: "No worker for " + r.Task,
+			Text:   "No worker has a handler for this task. Check whether it was renamed or removed in a release.",
 			Values: NeedAbout{Task: r.Task, Queue: r.Queue, Run: r.ID},
 		})
 	}
@@ -191,16 +191,16 @@ func needQueue(s *scene) (found []Need) {
 		}
 
 		n := Need{
-			Kind: "queue", Level: "warn", Since: q.Oldest.Due, Title: "Runs wait long in " + q.Name,
-			Text:   "No worker is free.",
+			Kind: "queue", Level: "warn", Since: q.Oldest.Due, Title: "Backlog in " + q.Name,
+			Text:   "All workers are busy.",
 			Values: NeedAbout{Queue: q.Name, Run: q.Oldest.ID, Count: q.Waiting, Limit: q.Limit, Wait: q.Longest},
 		}
 
 		switch {
 		case q.Paused:
-			n.Text = "It is paused."
+			n.Text = "The queue is paused."
 		case q.Limit > 0 && q.Leased >= q.Limit:
-			n.Text = fmt.Sprintf("Its limit of %d is reached.", q.Limit)
+			n.Text = fmt.Sprintf("The queue is at its concurrency limit of %d.", q.Limit)
 		}
 
 		n.Text += " Waiting runs: " + strconv.Itoa(q.Waiting) + "."
@@ -221,7 +221,7 @@ func needPerson(s *scene) (found []Need) {
 		if n.Values.Count++; n.Since.IsZero() || r.Created.Before(n.Since) {
 			n.Since, n.Values.Run = r.Created, r.Parent
 		}
-		n.Title = fmt.Sprintf("%s for an answer: %s", waits(n.Values.Count), r.Signal)
+		n.Title = fmt.Sprintf("%s for a signal: %s", waits(n.Values.Count), r.Signal)
 	}
 	return found
 }
@@ -231,7 +231,7 @@ func needDecision(s *scene) []Need {
 	if len(s.proposals) == 0 {
 		return nil
 	}
-	n := Need{Kind: "proposal", Level: "person", Title: plural(len(s.proposals), "proposal") + " to decide about", Values: NeedAbout{Count: len(s.proposals)}}
+	n := Need{Kind: "proposal", Level: "person", Title: plural(len(s.proposals), "proposal") + " awaiting review", Values: NeedAbout{Count: len(s.proposals)}}
 	for _, p := range s.proposals {
 		if n.Since.IsZero() || p.Created.Before(n.Since) {
 			n.Since = p.Created
@@ -242,9 +242,9 @@ func needDecision(s *scene) []Need {
 
 func waits(n int) string {
 	if n == 1 {
-		return "A workflow waits"
+		return "1 workflow is waiting"
 	}
-	return fmt.Sprintf("%d workflows wait", n)
+	return fmt.Sprintf("%d workflows are waiting", n)
 }
 
 // plural returns "1 run" or "5 runs".

@@ -30,8 +30,8 @@ func TestNeeds_are_those_of_the_examples(t *testing.T) {
 		scene scene
 	}{
 		{"all is well", scene{health: scheduler.Health{OK: true}, schedules: []Schedule{schedule("daily", false, skipped, ran)}}},
-		{"a node without a leader", scene{health: scheduler.Health{Node: "a", Reasons: []string{"no leader is known: calls wait and nothing new starts"}}}},
-		{"a node with a late backup", scene{health: scheduler.Health{Node: "a", OK: true, Reasons: []string{"the last backup has failed: disk full"}}}},
+		{"a node without a leader", scene{health: scheduler.Health{Node: "a", Reasons: []string{"no leader: calls block and no runs can start"}}}},
+		{"a node with a late backup", scene{health: scheduler.Health{Node: "a", OK: true, Reasons: []string{"the last backup failed: disk full"}}}},
 		{"19 failures, as usual", scene{causes: []Cause{{Cause: "c", Task: "mail", N: 19, Failed: 19}}, usual: map[string]int{"c": 19 * 96}}},
 		{"20 failures, though usual", scene{causes: []Cause{{Cause: "c", Task: "mail", N: 20, Failed: 20}}, usual: map[string]int{"c": 20 * 96}}},
 		{"five that try again, which is new", scene{causes: []Cause{{Cause: "c", Task: "mail", N: 5, Retrying: 5}}}},

@@ -96,7 +96,7 @@ func Example_limits() {
 	goOn <- struct{}{}
 	// Output:
 	// a/b <nil>
-	// key "a/b" of queue "sync" runs 1 at a time, and run 01890a5d-ac96-774b-bcce-b302099a8057 has it
+	// key "a/b" in queue "sync" is at its concurrency limit of 1 (held by run 01890a5d-ac96-774b-bcce-b302099a8057)
 	// mail 0
 	// sync 1
 	// a/b

@@ -191,7 +191,7 @@ func Example_runs() {
 	// <nil>
 	// <nil>
 	// true
-	// it has succeeded
+	// run succeeded
 }
 
 func Example_failures() {

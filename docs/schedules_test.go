@@ -72,7 +72,7 @@ func Example_schedules() {
 		fmt.Println(sc.ID, sc.Trigger.Describe(), err)
 	}
 	// Output:
-	// it is no tick of the schedule: the next one is at 2026-12-25 09:00:00 CET
+	// no tick at this time: the next one is at 2026-12-25 09:00:00 CET
 	// clean-up at 03:00 every day (Europe/Berlin) <nil>
 	// digest at 09:00 on weekdays (Europe/Berlin) <nil>
 }

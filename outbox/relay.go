@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/internal/telemetry"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -207,7 +208,7 @@ func (r *relay) chores(ctx context.Context) error {
 		if err := found.Scan(&id, &task, &tries, &reason); err != nil {
 			return err
 		}
-		refused = append(refused, fmt.Sprintf("the outbox has a call of task %q for which there is no run, after %d tries: %s (run %s)",
+		refused = append(refused, fmt.Sprintf(message.OutboxRejected,
 			task, tries, reason, id))
 	}
 	if err := found.Err(); err != nil {
@@ -257,7 +258,7 @@ const (
 func (r *relay) note(err error) {
 	trouble := ""
 	if err != nil {
-		trouble = "the outbox waits: " + err.Error()
+		trouble = fmt.Sprintf(message.OutboxStalled, err)
 	}
 	r.mu.Lock()
 	before := r.trouble

@@ -1,5 +1,7 @@
-// Command ui builds the console's browser side: it bundles src and css into ../dist, which the Go package console embeds.
-// go generate ./console runs it. It needs no Node, and the same sources give the same bytes.
+// Command ui builds the web console. It generates the message patterns and API
+// types, then bundles src and css into ../dist, which package console embeds.
+// Run it with "go generate ./console". The build is reproducible and does not
+// need Node.js.
 package main
 
 import (
@@ -20,9 +22,14 @@ import (
 
 const dist = "../dist"
 
-// maxBytes is what script and style may have together, compressed, with both languages. A console that is opened on a phone at night has
-// to be there within a second. The aim is 90 KiB.
+// maxBytes limits the compressed size of all scripts and styles, so that the
+// console loads within a second on a mobile connection.
 const maxBytes = 150 << 10
+
+// generators maps each generated source file to the function that produces it.
+var generators = map[string]func() ([]byte, error){
+	"src/messages_gen.ts": generateMessages,
+}
 
 func main() {
 	log.SetFlags(0)
@@ -32,13 +39,23 @@ func main() {
 }
 
 func build() error {
+	for path, generate := range generators {
+		source, err := generate()
+		if err != nil {
+			return fmt.Errorf("generate %s: %w", path, err)
+		}
+		if err := os.WriteFile(path, source, 0o644); err != nil {
+			return err
+		}
+	}
+
 	result := api.Build(api.BuildOptions{
 		EntryPoints: []string{"src/app.ts", "css/app.css"},
 		Outdir:      dist,
 		EntryNames:  "[name]",
 		ChunkNames:  "[name]",
 		Bundle:      true,
-		Splitting:   true, // what is imported while the console runs is a file of its own
+		Splitting:   true, // dynamic imports become separate files
 		Format:      api.FormatESModule,
 		Charset:     api.CharsetUTF8,
 		Target:      api.ES2023,
@@ -54,17 +71,17 @@ func build() error {
 			"@preact/signals":      "./third_party/signals/src/index.ts",
 			"@preact/signals-core": "./third_party/signals-core/src/index.ts",
 		},
-		// Signals reaches into Preact by the short names that Preact's own build gives to these properties.
+		// Signals accesses Preact internals by the mangled names of Preact's own build.
 		MangleProps: "^_[a-zA-Z]",
 		MangleCache: map[string]any{
 			"_vnode": "__v", "_component": "__c", "_parent": "__", "_dom": "__e", "_hook": "__h",
 			"_diff": "__b", "_render": "__r", "_catchError": "__e", "_hasScuFromHooks": "__f",
 		},
-		Plugins:  []api.Plugin{{Name: "short keys", Setup: shortKeys}},
+		Plugins:  []api.Plugin{{Name: "hash label keys", Setup: hashLabelKeys}},
 		LogLevel: api.LogLevelInfo,
 	})
 	if len(result.Errors) > 0 {
-		return errors.New("see above")
+		return errors.New("esbuild reported errors")
 	}
 
 	size := 0
@@ -72,7 +89,7 @@ func build() error {
 		if err := write(filepath.Base(f.Path), f.Contents); err != nil {
 			return err
 		}
-		n, err := compressed(f.Contents)
+		n, err := gzipSize(f.Contents)
 		if err != nil {
 			return err
 		}
@@ -89,36 +106,37 @@ func build() error {
 	}
 
 	if size > maxBytes {
-		return fmt.Errorf("script and style have %d bytes compressed, %d are allowed", size, maxBytes)
+		return fmt.Errorf("compressed bundle is %d bytes, the limit is %d", size, maxBytes)
 	}
-	log.Printf("script and style: %.1f KiB compressed", float64(size)/(1<<10))
+	log.Printf("bundle size: %.1f KiB compressed", float64(size)/(1<<10))
 	return nil
 }
 
-var entry = regexp.MustCompile(`(?m)^  (?:'((?:[^'\\]|\\.)*)'|(\w+)): '`)
+var labelKey = regexp.MustCompile(`(?m)^  (?:'((?:[^'\\]|\\.)*)'|(\w+)): '`)
 
-// shortKeys puts hashes in the place of the English texts in zh.ts: those are in the script already, and half of the Chinese file would be
-// English. Function chinese in said.ts makes the same hashes.
-func shortKeys(build api.PluginBuild) {
+// hashLabelKeys replaces the English keys of zh.ts with their FNV-1a hashes,
+// which keeps a second copy of every label out of the Chinese bundle. Function
+// chinese in translate.ts computes the same hash.
+func hashLabelKeys(build api.PluginBuild) {
 	build.OnLoad(api.OnLoadOptions{Filter: `/zh\.ts$`}, func(file api.OnLoadArgs) (api.OnLoadResult, error) {
 		b, err := os.ReadFile(file.Path)
 		if err != nil {
 			return api.OnLoadResult{}, err
 		}
 
-		of := make(map[string]string)
-		short := entry.ReplaceAllStringFunc(string(b), func(line string) string {
-			found := entry.FindStringSubmatch(line)
+		labels := make(map[string]string)
+		short := labelKey.ReplaceAllStringFunc(string(b), func(line string) string {
+			found := labelKey.FindStringSubmatch(line)
 			text := strings.ReplaceAll(found[1]+found[2], `\'`, `'`)
 			hash := uint32(0x811c9dc5)
 			for _, unit := range utf16.Encode([]rune(text)) {
 				hash = (hash ^ uint32(unit)) * 0x01000193
 			}
-			key := strconv.FormatUint(uint64(hash>>8%(36*36*36*36)), 36) // four characters
-			if other, twice := of[key]; twice {
-				err = fmt.Errorf("%q and %q have the same hash: word one of them otherwise", text, other)
+			key := strconv.FormatUint(uint64(hash), 36)
+			if other, collides := labels[key]; collides {
+				err = fmt.Errorf("%q and %q have the same hash: reword one of them", text, other)
 			}
-			of[key] = text
+			labels[key] = text
 			return "  '" + key + "': '"
 		})
 		return api.OnLoadResult{Contents: &short, Loader: api.LoaderTS}, err
@@ -132,7 +150,7 @@ func write(name string, b []byte) error {
 	return os.WriteFile(filepath.Join(dist, name), b, 0o644)
 }
 
-func compressed(b []byte) (int, error) {
+func gzipSize(b []byte) (int, error) {
 	var out bytes.Buffer
 	w, err := gzip.NewWriterLevel(&out, gzip.BestCompression)
 	if err != nil {

@@ -34,7 +34,7 @@ func ExampleParse_errors() {
 	_, err = cron.Parse("0 9 * * *", cron.WithZone("Asia/Peking"))
 	fmt.Println(err)
 	// Output:
-	// cron: parse "0 9 * * MNO": day-of-week at offset 8: "MNO" is no name for this field; did you mean MON?
+	// cron: parse "0 9 * * MNO": day-of-week at offset 8: "MNO" is not a valid name for this field; did you mean MON?
 	// day_of_week 8 bad_name
 	// cron: zone "Asia/Peking": unknown zone
 }
@@ -110,7 +110,7 @@ func ExampleExpr_Lint() {
 		fmt.Println(f)
 	}
 	// Output:
-	// warning: either-day: fires on days 1 to 7 and also on Mondays, since either day field is enough; for the first one of the month write MON#1 and * as day of month
+	// warning: either-day: fires on days 1 to 7 and also on Mondays because the day fields are ORed; for the first such weekday of the month, use MON#1 with * as the day of month
 }
 
 func ExampleExpr_AST() {

@@ -75,7 +75,7 @@ func TestExpr_Lint_Weekday(t *testing.T) {
 			}
 		}
 		got := strings.Join(texts, "")
-		if c.want == "" && got != "" || c.want != "" && !strings.HasSuffix(got, "; "+c.want+" says the same") {
+		if c.want == "" && got != "" || c.want != "" && !strings.HasSuffix(got, "; "+c.want+" is equivalent and unambiguous") {
 			t.Errorf("%q: got %q, want %q", c.expr, got, c.want)
 		}
 	}

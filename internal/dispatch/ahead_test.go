@@ -24,7 +24,7 @@ func TestLimit_of_all_slots_holds_nobody_up(t *testing.T) {
 	// A run of class Critical has a slot of its own, which would be the fifth. So it waits until no more than three are leased, and nobody
 	// else gets anything meanwhile.
 	urgent := w.enqueue(spec(func(s *store.Spec) { s.Priority = store.Critical }), 0)
-	if got, want := w.why(urgent), `queue_limit: queue "default" runs 4 at a time and 4 are running`; got != want {
+	if got, want := w.why(urgent), `queue_limit: queue "default" is at its concurrency limit of 4 (4 running)`; got != want {
 		t.Errorf("the urgent run: got %q, want %q", got, want)
 	}
 	for len(had) > 4 {

@@ -331,7 +331,7 @@ func TestTenants_that_have_all_slots_are_named(t *testing.T) {
 		of   store.RunID
 		want string
 	}{
-		{waits, `worker: tenant "flood" has all 2 slots for task "work"; a limit of its runs leaves room for others`},
+		{waits, `worker: tenant "flood" is using all 2 slots for task "work"; limit its concurrency to leave capacity for other tenants`},
 		{own, `worker: all 2 slots for task "work" are in use; raise WithConcurrency`},
 	} {
 		if got := w.why(c.of); got != c.want {

@@ -46,11 +46,11 @@ func TestWants_choose_the_worker(t *testing.T) {
 	w := newWorld(t, 10) // whose worker has neither labels nor resources
 	labeled, small, none := w.enqueue(spec(gpus(0, "")), 0), w.enqueue(spec(gpus(4, "a100", "h100")), 0), w.enqueue(spec(), 0)
 	w.wantGranted(none)
-	if got, want := w.why(small), "labels: no live worker with its handler has kind = a100 or h100"; got != want {
+	if got, want := w.why(small), "labels: no live worker for this task has kind = a100 or h100"; got != want {
 		t.Errorf("without a machine: got %q, want %q", got, want)
 	}
 	for of, n := range w.d.Unmanned() {
-		if of.Task != "work" || n != 1 || !strings.HasPrefix(of.Why, "no live worker with its handler has kind") {
+		if of.Task != "work" || n != 1 || !strings.HasPrefix(of.Why, "no live worker for this task has kind") {
 			t.Errorf("unmanned: %d of %+v", n, of)
 		}
 	}
@@ -60,7 +60,7 @@ func TestWants_choose_the_worker(t *testing.T) {
 	if g := w.wantGranted(labeled); g[0].Run.Session != weak {
 		t.Error("a run that wants a label has gone to a worker without it")
 	}
-	if got, want := w.why(small), "resources: it needs 4 gpu, and no live worker with its handler has more than 2"; got != want {
+	if got, want := w.why(small), "resources: run requires 4 gpu, but no live worker for this task has more than 2"; got != want {
 		t.Errorf("with a weak machine: got %q, want %q", got, want)
 	}
 	strong := w.machine("strong", []store.Pair{{Key: "kind", Value: "a100"}}, store.Use{Name: "gpu", N: 8})
@@ -84,7 +84,7 @@ func TestWants_resources_are_bounded(t *testing.T) {
 			w.batch()
 			w.take() // the worker is told again
 		}
-		if got, want := w.why(third), `worker: it needs 2 gpu, and no worker with a handler for task "work" has so much free`; got != want {
+		if got, want := w.why(third), `worker: run requires 2 gpu, but no worker for task "work" has that much available`; got != want {
 			t.Errorf("while others have them: got %q, want %q", got, want)
 		}
 

@@ -341,7 +341,7 @@ func (a *archiver) prove(ctx context.Context) {
 		a.doubt.Store(nil)
 		return
 	}
-	text := fmt.Sprintf("the archive has failed its daily test, and moments from %s to %s may be wrong: %v",
+	text := fmt.Sprintf(message.ArchiveUnverified,
 		p.From.Format(time.RFC3339), p.To.Format(time.RFC3339), err)
 	a.doubted = p.Path
 	a.doubt.Store(&text)

@@ -133,7 +133,7 @@ func lost(members []cluster.Member) (reasons []string) {
 	}
 	for i := range reasons {
 		if spare <= 0 {
-			reasons[i] += ": " + message.QuorumAtRisk
+			reasons[i] += "; " + message.QuorumAtRisk
 		}
 	}
 	return reasons

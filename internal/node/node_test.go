@@ -99,7 +99,7 @@ func TestHealth_names_the_step_of_a_start(t *testing.T) {
 			}
 		}()
 		time.Sleep(30 * time.Second)
-		if got := strings.Join(n.Health().Reasons, "; "); got != "it declares its queues and schedules" {
+		if got := strings.Join(n.Health().Reasons, "; "); got != "node is starting: declaring queues and schedules" {
 			t.Errorf("got %q", got)
 		}
 		<-n.Ready()

@@ -14,18 +14,19 @@ import (
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/dispatch"
+	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/store"
 )
 
 // opening is how a node starts. Each step needs the ones before it.
 func (n *Node) opening() []step {
 	return []step{
-		{"opens its data folder", n.openFolder},
-		{"opens its log", n.openLog},
-		{"is about to take part", n.join},
-		{"opens its worker session", n.openSession},
-		{"starts its workers", n.openLoops},
-		{"declares its queues and schedules", n.declare},
+		{message.OpeningDataDir, n.openFolder},
+		{message.OpeningLog, n.openLog},
+		{message.JoiningCluster, n.join},
+		{message.OpeningSession, n.openSession},
+		{message.StartingWorkers, n.openLoops},
+		{message.Declaring, n.declare},
 	}
 }
 
@@ -154,7 +155,7 @@ func (n *Node) openSession(ctx context.Context) error {
 // waitedFor adds to an error what the node was waiting for.
 func (n *Node) waitedFor(err error) error {
 	if why := n.raft.Status().Waits; why != "" && !strings.Contains(err.Error(), why) {
-		return fmt.Errorf("%w: it %s", err, why)
+		return fmt.Errorf("%w: node is %s", err, why)
 	}
 	return err
 }

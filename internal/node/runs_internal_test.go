@@ -44,7 +44,7 @@ func TestAgainReason_LeavesOutInterruptions(t *testing.T) {
 		{Number: 1, Outcome: store.OutcomeFailed, Error: "bank closed"},
 		{Number: 2, Outcome: store.OutcomeInterrupted, Error: "shutdown"},
 	}}}
-	if got, want := againReason(step), `; "salary" is tried again after attempt 1: bank closed`; got != want {
+	if got, want := againReason(step), `; retrying "salary" after attempt 1: bank closed`; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }

@@ -115,7 +115,11 @@ func (b *Book) turn() string {
 func (b *Book) waitsForOthers() string {
 	sc := b.Schedule
 	open := slices.DeleteFunc(slices.Clone(sc.Trigger.After), func(id string) bool { return slices.Contains(sc.Succeeded, id) })
-	return fmt.Sprintf(message.NoTickUntilUpstream, open[0], len(open)-1)
+	upstream := fmt.Sprintf("%q", open[0])
+	if len(open) > 1 {
+		upstream = fmt.Sprintf(message.AndMore, upstream, len(open)-1)
+	}
+	return fmt.Sprintf(message.NoTickUntilUpstream, upstream)
 }
 
 func (b *Book) toCome(at int64) string {

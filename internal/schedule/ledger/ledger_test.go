@@ -143,32 +143,32 @@ func TestBook_Explain(t *testing.T) {
 		then func(sc *store.Schedule)
 		want string
 	}{
-		{"a tick with an outcome", nine(3), nil, "it did not run, it was missed: nothing ran"},
-		{"a tick to come", nine(11), nil, "it is to come in 21h0m0s"},
-		{"a tick to come of a paused schedule", nine(11), func(sc *store.Schedule) { sc.Paused = true }, "it is to come in 21h0m0s, but the schedule is paused"},
-		{"a time that is no tick", nine(4) + hour, nil, "it is no tick of the schedule: the next one is at 2026-06-05 09:00:00 UTC"},
-		{"before the schedule", nine(1) - 24*hour, nil, "the schedule was made later, at 2026-06-01 08:00:00 UTC"},
+		{"a tick with an outcome", nine(3), nil, "tick did not run (missed): nothing ran"},
+		{"a tick to come", nine(11), nil, "tick is due in 21h0m0s"},
+		{"a tick to come of a paused schedule", nine(11), func(sc *store.Schedule) { sc.Paused = true }, "tick is due in 21h0m0s, but the schedule is paused"},
+		{"a time that is no tick", nine(4) + hour, nil, "no tick at this time: the next one is at 2026-06-05 09:00:00 UTC"},
+		{"before the schedule", nine(1) - 24*hour, nil, "the schedule was created later, at 2026-06-01 08:00:00 UTC"},
 		{"after its end", nine(9), func(sc *store.Schedule) { sc.Deleted = nine(8) }, "the schedule was deleted at 2026-06-08 09:00:00 UTC"},
-		{"a tick that history has dropped", nine(5), nil, "its outcome is not kept any more"},
+		{"a tick that history has dropped", nine(5), nil, "the tick's outcome is no longer retained"},
 		{"a tick whose turn has not come", nine(9), func(sc *store.Schedule) {
 			sc.Live, sc.Waiting = []store.RunID{run}, []store.Wait{{Kind: store.WaitQueued, From: nine(8), To: nine(9)}}
-		}, fmt.Sprintf("it waits for its turn: run %v has not ended", run)},
+		}, fmt.Sprintf("tick is queued: run %v has not finished", run)},
 		{"a tick that is made up beside others", nine(9), func(sc *store.Schedule) {
 			sc.Overlap, sc.Live = store.OverlapAllow, []store.RunID{run}
 			sc.Waiting = []store.Wait{{Kind: store.WaitMissed, From: nine(8), To: nine(9), At: nine(10) + 4*hour, Pace: 2 * hour}}
-		}, "it waits for its turn: one starts every 2h0m0s, and the next one in 1h0m0s"},
+		}, "tick is queued: starts are paced at one per 2h0m0s (next in 1h0m0s)"},
 		{"a tick to be made up that a quota holds back", nine(9), func(sc *store.Schedule) {
 			sc.Waiting = []store.Wait{{Kind: store.WaitMissed, From: nine(8), To: nine(9), At: nine(10) + 4*hour}}
-		}, "it waits for its turn: its queue or its tenant has as many runs waiting as it may, which is looked at again in 1h0m0s"},
+		}, "tick is queued: the queue or tenant is at its MaxWaiting limit (next check in 1h0m0s)"},
 		{"a moment before a quota is looked at again", nine(9), func(sc *store.Schedule) {
 			sc.Waiting = []store.Wait{{Kind: store.WaitMissed, From: nine(8), To: nine(9), At: nine(10) + 3*hour + 1}}
-		}, "it waits for its turn: its queue or its tenant has as many runs waiting as it may, which is looked at again in 1s"},
+		}, "tick is queued: the queue or tenant is at its MaxWaiting limit (next check in 1s)"},
 		{"a tick to be made up of a paused schedule", nine(9), func(sc *store.Schedule) {
 			sc.Paused, sc.Waiting = true, []store.Wait{{Kind: store.WaitMissed, From: nine(8), To: nine(9)}}
-		}, "it waits for its turn: the schedule is paused"},
+		}, "tick is queued: the schedule is paused"},
 		{"a tick to be made up of an earlier trigger", nine(8) + hour, func(sc *store.Schedule) {
 			sc.Since, sc.Waiting = 2, []store.Wait{{Kind: store.WaitMissed, From: nine(8) + hour, To: nine(9) + hour, Since: 1}}
-		}, "the schedule had another trigger then; a tick that this had here waits for its turn"},
+		}, "the schedule had a different trigger then, and any tick it had at that time is queued"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			b := open(t, span(2, 3, store.TickMissed, "nothing ran"))

@@ -254,7 +254,7 @@ func TestWithBackups_a_gap(t *testing.T) {
 		s = start(func(l cluster.LogStore) cluster.LogStore { return heavy{l} }) // it counts again what there is
 		run(s, 10)
 		time.Sleep(time.Minute)
-		if got := reasons(s); !strings.Contains(got, "the log is not archived") {
+		if got := reasons(s); !strings.Contains(got, "log archiving failed") {
 			t.Errorf("without the disk, health says %q", got)
 		}
 
@@ -263,7 +263,7 @@ func TestWithBackups_a_gap(t *testing.T) {
 		}
 		back := time.Now()
 		time.Sleep(5 * time.Minute)
-		if got := reasons(s); !strings.Contains(got, "the archive of the log has a gap from") || strings.Contains(got, "not archived") {
+		if got := reasons(s); !strings.Contains(got, "the log archive has a gap from") || strings.Contains(got, "not archived") {
 			t.Errorf("with the disk again, health says %q", got)
 		}
 		if b := s.Health(t.Context()).Backup; b.Time.Before(back) || b.Since.Before(back) {
@@ -426,7 +426,7 @@ func TestWithBackups_tests_the_archive_daily(t *testing.T) {
 			apitest.Enqueue(t, s, apitest.Echo, large)
 		}
 		time.Sleep(24 * time.Hour)
-		const failed = "the archive has failed its daily test"
+		const failed = "daily archive verification failed"
 		if got := strings.Join(s.Health(t.Context()).Reasons, "; "); strings.Contains(got, failed) {
 			t.Errorf("a sound archive: %s", got)
 		}

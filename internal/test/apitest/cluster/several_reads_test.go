@@ -136,7 +136,7 @@ func TestSeveral_progress_is_seen_from_every_node(t *testing.T) {
 				if r := apitest.Get(t, s, run); r.Progress != done || r.Note != "importing" {
 					t.Errorf("Get of node %s: %v done, %q; want %v", id, r.Progress, r.Note, done)
 				}
-				if e, err := s.Explain(t.Context(), run); err != nil || !strings.HasSuffix(e.Reason, "0 % done: importing") {
+				if e, err := s.Explain(t.Context(), run); err != nil || !strings.HasSuffix(e.Reason, "0% done: importing") {
 					t.Errorf("Explain of node %s: %q, %v", id, e.Reason, err)
 				}
 			}

@@ -52,7 +52,7 @@ func (n *notebook) option() scheduler.Option {
 
 // It waits for hours if it has to, so whoever looks must be able to see for whom.
 func TestSeveral_a_member_without_a_majority_says_whom_it_waits_for(t *testing.T) {
-	const want = "waits for a majority: 1 of 3 is here; b at b:1: "
+	const want = "waiting for quorum: 1 of 3 nodes reachable; b at b:1: "
 	var log notebook
 	apitest.InBubble(t, func(string) []scheduler.Option { return []scheduler.Option{log.option()} }, func(w *apitest.World) {
 		t := w.T
@@ -112,7 +112,7 @@ func TestHealth_names_a_node_that_is_lost(t *testing.T) {
 		w.Kill(lost)
 		time.Sleep(15 * time.Second)
 		h := leads.Health(t.Context())
-		if !h.OK || len(h.Reasons) != 1 || !strings.HasPrefix(h.Reasons[0], `node "`+lost+`" has been out of contact since`) || !strings.HasSuffix(h.Reasons[0], "nothing new starts") {
+		if !h.OK || len(h.Reasons) != 1 || !strings.HasPrefix(h.Reasons[0], `node "`+lost+`" has been unreachable since`) || !strings.HasSuffix(h.Reasons[0], "will lose quorum") {
 			t.Errorf("got %+v, want it to be well and to name node %s", h, lost)
 		}
 	})

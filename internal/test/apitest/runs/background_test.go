@@ -163,7 +163,7 @@ func TestWithBackground_an_error_is_in_Health(t *testing.T) {
 			t.Fatal(err)
 		}
 		synctest.Wait()
-		const want = "a function of WithBackground has failed: no database"
+		const want = "a WithBackground function failed: no database"
 		if h := s.Health(t.Context()); !h.OK || !slices.Contains(h.Reasons, want) {
 			t.Errorf("got OK %t and %q, want true and %q", h.OK, h.Reasons, want)
 		}

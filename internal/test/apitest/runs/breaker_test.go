@@ -33,11 +33,11 @@ func TestBreaker_spares_the_attempts_of_what_waits(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(5 * time.Second)
-		if got := strings.Join(s.Health(t.Context()).Reasons, "\n"); !strings.Contains(got, `queue "partner" is closed`) {
+		if got := strings.Join(s.Health(t.Context()).Reasons, "\n"); !strings.Contains(got, `circuit breaker of queue "partner" tripped`) {
 			t.Errorf("Health says %q", got)
 		}
 		why, err := s.Explain(t.Context(), runs[499].ID())
-		if err != nil || !strings.HasPrefix(why.Reason, `queue "partner" is closed, since 10 of 10 attempts have failed: one run starts in `) {
+		if err != nil || !strings.HasPrefix(why.Reason, `circuit breaker of queue "partner" tripped after 10 of 10 attempts failed: next probe run in `) {
 			t.Errorf("a run that waits: %q, %v", why.Reason, err)
 		}
 

@@ -234,7 +234,7 @@ func TestHandler_an_input_that_does_not_fit_costs_no_run(t *testing.T) {
 			if r := apitest.Get(t, s, id); r.State != scheduler.Scheduled || r.Failures != 0 || r.Error != wrong || r.Attempts[0].Outcome != "unreadable" {
 				t.Errorf("after ten minutes: %+v, want it to wait, with the error %q", r, wrong)
 			}
-			apitest.WantLines(t, "reasons", s.Health(t.Context()).Reasons, `1 runs of task "transfer" wait for code that can read their input: `+wrong)
+			apitest.WantLines(t, "reasons", s.Health(t.Context()).Reasons, `no worker can decode the input of task "transfer" (1 pending): `+wrong)
 			apitest.Shutdown(t, s)
 
 			s = apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithFunc(newTransfers, func(context.Context, newTransfer) error { return nil }))

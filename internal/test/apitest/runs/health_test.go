@@ -72,7 +72,7 @@ func TestHealth_names_a_handler_that_ignores_the_end_of_its_context(t *testing.T
 			t.Errorf("a second after its timeout: %q", got)
 		}
 		time.Sleep(time.Minute)
-		want := fmt.Sprintf(`handler of task "block" ignores the end of its context: run %v, since 2000-01-01 00:00 UTC; the log has its stack`, f.ID())
+		want := fmt.Sprintf(`handler of task "block" is ignoring context cancellation (run %v, since 2000-01-01 00:00 UTC); see the log for its stack trace`, f.ID())
 		apitest.WantLines(t, "reasons", s.Health(t.Context()).Reasons, want)
 		close(release)
 		synctest.Wait()

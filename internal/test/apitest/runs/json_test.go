@@ -84,8 +84,8 @@ func TestJSON(t *testing.T) {
 			Input: json.RawMessage(`{"amount":5}`), Changes: []scheduler.Change{{Field: "task", From: "billing.bill", To: "billing.charge"}},
 		},
 		scheduler.Explanation{
-			Run: run, Reason: "it is not due yet",
-			Gates: []scheduler.Gate{{Name: "paused", Open: true}, {Name: "due", Reason: "it is not due yet", Until: at(5)}},
+			Run: run, Reason: "run is not due yet",
+			Gates: []scheduler.Gate{{Name: "paused", Open: true}, {Name: "due", Reason: "run is not due yet", Until: at(5)}},
 		},
 	} {
 		data, err := json.MarshalIndent(v, "", "  ")

@@ -29,7 +29,7 @@ func TestKeyLimit_keeps_runs_about_the_same_thing_apart(t *testing.T) {
 			apitest.WantState(t, s, id, scheduler.Running)
 		}
 		e, err := s.Explain(t.Context(), second)
-		want := `key "a" of queue "sync" runs 1 at a time, and run ` + first.String() + ` has it`
+		want := `key "a" in queue "sync" is at its concurrency limit of 1 (held by run ` + first.String() + `)`
 		if err != nil || apitest.Closed(e).Name != "key_limit" || e.Reason != want {
 			t.Errorf("Explain: got %+v, %v, want %s", e, err, want)
 		}
@@ -117,7 +117,7 @@ func TestRate(t *testing.T) {
 		}
 		synctest.Wait()
 		e, err := s.Explain(t.Context(), waits)
-		if err != nil || apitest.Closed(e).Name != "queue_rate" || e.Reason != `queue "mail" starts 6 in 1m0s, and the next one in 10s` {
+		if err != nil || apitest.Closed(e).Name != "queue_rate" || e.Reason != `queue "mail" is rate limited to 6 per 1m0s (next start in 10s)` {
 			t.Errorf("Explain: got %+v, %v", e, err)
 		}
 		time.Sleep(15 * time.Second)

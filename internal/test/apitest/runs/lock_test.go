@@ -139,7 +139,7 @@ func TestLock_IsARun(t *testing.T) {
 			t.Fatalf("runs: %+v", all)
 		}
 		why, err := s.Explain(t.Context(), all[0].ID)
-		if want := `another one has lock "reindex": run ` + all[1].ID.String(); err != nil || why.Reason != want {
+		if want := `lock "reindex" is held by run ` + all[1].ID.String(); err != nil || why.Reason != want {
 			t.Errorf("why it waits: %q, %v; want %q", why.Reason, err, want)
 		}
 		if err := s.SetQueue(t.Context(), all[0].Queue, scheduler.Queue{KeyLimit: 5}); err != nil {

@@ -32,9 +32,9 @@ func TestSignal_of_a_misspelled_name_is_explained(t *testing.T) {
 		if err := aprove.Send(t.Context(), s, run.ID(), ann); err != nil {
 			t.Fatal(err)
 		}
-		const unasked = `; signal "aprove" has come, which it has not asked for`
+		const unasked = `; signal "aprove" was received, but no step is waiting for it`
 		explain(t, s, run.ID(), unasked)
-		explain(t, s, step, `it waits for signal "approve"`+unasked)
+		explain(t, s, step, `waiting for signal "approve"`+unasked)
 		time.Sleep(time.Hour) // its handler has left
 		explain(t, s, run.ID(), unasked)
 
@@ -146,7 +146,7 @@ func TestExplain_names_the_question(t *testing.T) {
 			t.Helper()
 			synctest.Wait()
 			e, err := s.Explain(t.Context(), run.ID())
-			if err != nil || !strings.Contains(e.Reason, `it waits for signal "approve"`) || e.Question.IsZero() {
+			if err != nil || !strings.Contains(e.Reason, `waiting for signal "approve"`) || e.Question.IsZero() {
 				t.Fatalf("got %q and question %v, %v", e.Reason, e.Question, err)
 			}
 			if of, err := s.Explain(t.Context(), e.Question); err != nil || of.Question != e.Question {

@@ -30,7 +30,7 @@ func TestUses_GivesEachRunUnitsOfItsOwn(t *testing.T) {
 			t.Fatal(err)
 		}
 		synctest.Wait()
-		if why, err := s.Explain(t.Context(), runs[3].ID()); err != nil || !strings.Contains(why.Reason, "has so much free") {
+		if why, err := s.Explain(t.Context(), runs[3].ID()); err != nil || !strings.Contains(why.Reason, "has that much available") {
 			t.Errorf("the last one: %q, %v", why.Reason, err)
 		}
 
@@ -100,17 +100,17 @@ func TestRequires_SaysWhatNoWorkerHas(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes), scheduler.WithLabel("zone", "eu"), scheduler.WithResource("gpu", 2))
 		for want, opts := range map[string][]scheduler.RunOption{
-			"no live worker with its handler has zone = asia or us":                        {scheduler.Requires("zone", "us", "asia")},
-			"no live worker with its handler has kind, and zone = eu":                      {scheduler.Requires("kind"), scheduler.Requires("zone", "eu")},
-			"it needs 4 gpu, and no live worker with its handler has more than 2":          {scheduler.Uses("gpu", 4)},
-			"it needs 4321 memory_mb, and no live worker with its handler has more than 0": {scheduler.Uses("memory_mb", 4321)},
+			"no live worker for this task has zone = asia or us":                            {scheduler.Requires("zone", "us", "asia")},
+			"no live worker for this task has kind, and zone = eu":                          {scheduler.Requires("kind"), scheduler.Requires("zone", "eu")},
+			"run requires 4 gpu, but no live worker for this task has more than 2":          {scheduler.Uses("gpu", 4)},
+			"run requires 4321 memory_mb, but no live worker for this task has more than 0": {scheduler.Uses("memory_mb", 4321)},
 		} {
 			f := apitest.Enqueue(t, s, apitest.Echo, "", opts...)
 			why, err := s.Explain(t.Context(), f.ID())
 			if err != nil || why.Reason != want {
 				t.Errorf("got %q, %v; want %q", why.Reason, err, want)
 			}
-			if all := strings.Join(s.Health(t.Context()).Reasons, "\n"); !strings.Contains(all, `1 runs of task "echo" wait: `+want) {
+			if all := strings.Join(s.Health(t.Context()).Reasons, "\n"); !strings.Contains(all, `task "echo" cannot run (1 pending): `+want) {
 				t.Errorf("health says %q, and not %q", all, want)
 			}
 		}

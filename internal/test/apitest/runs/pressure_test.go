@@ -30,7 +30,7 @@ func TestPressure(t *testing.T) {
 		takes := func(level string, want ...scheduler.PriorityClass) {
 			t.Helper()
 			h := s.Health(t.Context())
-			if h.Pressure != level || level != "" && !strings.Contains(strings.Join(h.Reasons, ""), "of the memory is in use") {
+			if h.Pressure != level || level != "" && !strings.Contains(strings.Join(h.Reasons, ""), "memory usage is at") {
 				t.Errorf("Health says %q: %q, want %q", h.Pressure, h.Reasons, level)
 			}
 			taken := map[scheduler.PriorityClass]bool{}

@@ -136,10 +136,10 @@ func TestExplain(t *testing.T) {
 		apitest.WantLines(t, "explanations", []string{
 			explain(retried.ID()), explain(running.ID()), explain(busy.ID()), explain(later.ID()), explain(nobody.ID()),
 		},
-			`scheduled [due] it waits for its next attempt after: first line until 1m0s`,
-			`running [] attempt 1 runs since 2000-01-01T00:00:00Z`,
-			`ready [worker] the one slot for task "block" is in use; raise WithConcurrency`,
-			`scheduled [due] it is not due yet until 1h0m1s`,
+			`scheduled [due] waiting to retry after error: first line until 1m0s`,
+			`running [] attempt 1 has been running since 2000-01-01T00:00:00Z`,
+			`ready [worker] the only slot for task "block" is in use; raise WithConcurrency`,
+			`scheduled [due] run is not due yet until 1h0m1s`,
 			`ready [handler] no live worker has a handler for task "nobody"`)
 		if e, err := s.Explain(t.Context(), running.ID()); err != nil || !e.Run.Started.Equal(apitest.Epoch) {
 			t.Errorf("a run that executes has begun at %v, %v", e.Run.Started, err)
@@ -160,7 +160,7 @@ func TestExplain(t *testing.T) {
 			t.Error(err)
 		}
 		apitest.WantLines(t, "explanations", []string{explain(retried.ID()), explain(busy.ID()), explain(later.ID())},
-			`failed [] it has failed: first line`, `succeeded [] it has succeeded`, `canceled [] it was canceled`)
+			`failed [] run failed: first line`, `succeeded [] run succeeded`, `canceled [] run was canceled`)
 		_, err := s.Explain(t.Context(), scheduler.RunID{})
 		apitest.WantErr(t, "Explain of no run", err, scheduler.ErrNotFound)
 	})

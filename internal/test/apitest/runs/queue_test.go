@@ -50,7 +50,7 @@ func TestQueueLimit(t *testing.T) {
 		}
 		apitest.WantState(t, s, other.ID(), scheduler.Running)
 		e, err := s.Explain(t.Context(), futures[4].ID())
-		if err != nil || apitest.Closed(e).Name != "queue_limit" || e.Reason != `queue "narrow" runs 2 at a time and 2 are running` || e.Ahead != 2 {
+		if err != nil || apitest.Closed(e).Name != "queue_limit" || e.Reason != `queue "narrow" is at its concurrency limit of 2 (2 running)` || e.Ahead != 2 {
 			t.Errorf("Explain: got %+v, %v", e, err)
 		}
 		for i := range 6 {

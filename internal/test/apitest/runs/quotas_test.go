@@ -105,7 +105,7 @@ func TestMaxWaiting_does_not_block_the_tick_that_was_missed(t *testing.T) {
 		time.Sleep(65 * time.Second)
 		two := apitest.Epoch.Add(2 * time.Hour)
 		tick, err := s.ExplainTick(t.Context(), "payroll", two)
-		if want := "it waits for its turn: its queue or its tenant has as many runs waiting as it may"; err != nil || !strings.HasPrefix(tick.Reason, want) {
+		if want := "tick is queued: the queue or tenant is at its MaxWaiting limit"; err != nil || !strings.HasPrefix(tick.Reason, want) {
 			t.Errorf("got %q, %v, want %q", tick.Reason, err, want)
 		}
 		if err := s.ResumeQueue(t.Context(), "bank"); err != nil {

@@ -26,9 +26,9 @@ func TestWorkflow_SaysWhyAStepIsTriedAgain(t *testing.T) {
 			scheduler.WithHandler(order, func(ctx context.Context, card string) (string, error) { return pay.Step(ctx, "salary", card).Wait(ctx) }))
 		run := apitest.Enqueue(t, s, order, "visa")
 		synctest.Wait()
-		explain(t, s, run.ID(), `0 of 1 steps have ended, and "salary" has not; "salary" is tried again after attempt 1: bank closed`)
+		explain(t, s, run.ID(), `0 of 1 steps finished, waiting for "salary"; retrying "salary" after attempt 1: bank closed`)
 		time.Sleep(90 * time.Second)
-		explain(t, s, run.ID(), `it waits for step "salary"; "salary" is tried again after attempt 5: bank closed`)
+		explain(t, s, run.ID(), `waiting for step "salary"; retrying "salary" after attempt 5: bank closed`)
 	})
 }
 
@@ -123,12 +123,12 @@ func TestWorkflow_SaysWhyAStepHasNotRun(t *testing.T) {
 		succeeded := apitest.Enqueue(t, s, scheduler.NewTask[string, string]("tidies"), "")
 		time.Sleep(time.Minute)
 
-		explain(t, s, succeeded.ID(), `it has succeeded; step "sweep" failed: no broom`)
+		explain(t, s, succeeded.ID(), `run succeeded; step "sweep" failed: no broom`)
 		for r, err := range s.Runs(t.Context(), scheduler.RunFilter{Parent: failed.ID(), States: []scheduler.RunState{scheduler.Skipped}}) {
 			if err != nil || r.Step != "refund" {
 				t.Errorf("step %q was skipped, %v", r.Step, err)
 			}
-			explain(t, s, r.ID, `it was skipped: step "charge" failed: no charge`)
+			explain(t, s, r.ID, `run was skipped: step "charge" failed: no charge`)
 		}
 	})
 }
@@ -154,6 +154,6 @@ func TestExplain_counts_no_steps_of_earlier_tries(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Second)
-		explain(t, s, run.ID(), `Z; it ends after step "salary"`)
+		explain(t, s, run.ID(), `Z; run will finish after step "salary"`)
 	})
 }

@@ -35,7 +35,7 @@ func TestPauseRun_HoldsTheRunAndItsSteps(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(3 * time.Hour)
-		explain(t, s, run.ID(), "it is paused, and goes on after ResumeRun")
+		explain(t, s, run.ID(), "run is paused until ResumeRun is called")
 		apitest.Shutdown(t, s)
 
 		s = apitest.Start(t, options...)
@@ -65,7 +65,7 @@ func TestPauseRun_IsNotInTheWayOfOthers(t *testing.T) {
 		if got, err := apitest.Enqueue(t, s, apitest.Echo, "b").Wait(t.Context()); got != "b" || err != nil {
 			t.Errorf("got %q, %v", got, err)
 		}
-		explain(t, s, late.ID(), "it is paused")
+		explain(t, s, late.ID(), "run is paused")
 		if err := s.ResumeRun(t.Context(), late.ID()); err != nil {
 			t.Fatal(err)
 		}

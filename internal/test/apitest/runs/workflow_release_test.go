@@ -100,7 +100,7 @@ func TestWorkflow_AStepWhoseInputDoesNotFit_GoesOnByRetryMany(t *testing.T) {
 		s := release(scheduler.WithHandler(number, func(context.Context, int) (string, error) { return "", nil }))
 		run := apitest.Enqueue(t, s, buy, "visa")
 		time.Sleep(10 * time.Minute)
-		if h := s.Health(t.Context()); !slices.ContainsFunc(h.Reasons, func(r string) bool { return strings.HasPrefix(r, `1 runs of task "pay" wait for code`) }) {
+		if h := s.Health(t.Context()); !slices.ContainsFunc(h.Reasons, func(r string) bool { return strings.HasPrefix(r, `no worker can decode the input of task "pay" (1 pending)`) }) {
 			t.Errorf("Health says %q, want the step", h.Reasons)
 		}
 		apitest.Shutdown(t, s)

@@ -42,12 +42,12 @@ func TestSignal_CountsOnceTheTestsHaveSucceeded(t *testing.T) {
 		for _, r := range apitest.Collect(t, s.Runs(ctx, scheduler.RunFilter{Parent: good.ID(), Tasks: []string{"go-live"}})) {
 			question = r.ID
 		}
-		explain(t, s, question, `it needs step "tests"`)
+		explain(t, s, question, `step depends on step "tests"`)
 		if err := errors.Join(goesLive.Send(ctx, s, question, yes), goesLive.Send(ctx, s, bad.ID(), yes)); err != nil {
 			t.Fatal(err)
 		}
-		explain(t, s, question, `ann has answered it, and it needs step "tests"`)
-		explain(t, s, bad.ID(), `it ends after step "tests"`)
+		explain(t, s, question, `signal received from ann, but the step still depends on step "tests"`)
+		explain(t, s, bad.ID(), `run will finish after step "tests"`)
 
 		_, failed := bad.Wait(ctx)
 		_, err := good.Wait(ctx)
@@ -57,7 +57,7 @@ func TestSignal_CountsOnceTheTestsHaveSucceeded(t *testing.T) {
 		for _, run := range []scheduler.RunID{question, good.ID()} {
 			want := "ann has answered it already, at 2000-01-01T00:01:00Z"
 			if run != question {
-				want = "it has ended as succeeded"
+				want = "run already finished (succeeded)"
 			}
 			err := goesLive.Send(ctx, s, run, yes)
 			if apitest.WantErr(t, "a second answer", err, scheduler.ErrConflict); !strings.Contains(fmt.Sprint(err), want) {

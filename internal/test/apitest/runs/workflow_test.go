@@ -135,7 +135,7 @@ func TestWorkflow_WaitsForHours(t *testing.T) {
 		s := apitest.Start(t, options...)
 		run, silent := apitest.Enqueue(t, s, publish, "v2"), apitest.Enqueue(t, s, publish, "v3")
 		time.Sleep(2 * time.Hour)
-		explain(t, s, run.ID(), `it waits for signal "go-live"`)
+		explain(t, s, run.ID(), `waiting for signal "go-live"`)
 		if r, err := s.Get(t.Context(), run.ID()); err != nil || r.State != scheduler.Running {
 			t.Errorf("it is %v, %v; want it running", r.State, err)
 		}
@@ -171,7 +171,7 @@ func TestWorkflow_WaitsForHours(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			explain(t, s, r.ID, `signal "go-live" did not come in time`)
+			explain(t, s, r.ID, `timed out waiting for signal "go-live"`)
 		}
 		if built != 2 || calls > 8 {
 			t.Errorf("built %d times in %d calls, want 2 times", built, calls)
@@ -191,7 +191,7 @@ func TestWorkflow_SaysHowFarItIs(t *testing.T) {
 			}))...)
 		run := apitest.Enqueue(t, s, waits, "visa")
 		time.Sleep(10 * time.Second)
-		explain(t, s, run.ID(), `1 of 2 steps have ended, and "slow" has not`)
+		explain(t, s, run.ID(), `1 of 2 steps finished, waiting for "slow"`)
 	})
 }
 
@@ -772,9 +772,9 @@ func TestExplain_says_that_a_run_is_being_undone_and_who_canceled_it(t *testing.
 			after time.Duration
 			want  string
 		}{
-			{time.Second, `it was canceled by desk: he has changed his mind; what it has done is being undone by step "undo b" and 1 more`},
-			{time.Minute, `it was canceled by desk: he has changed his mind; what it has done is being undone by step "undo a"`},
-			{time.Minute, `it was canceled by desk: he has changed his mind`},
+			{time.Second, `run was canceled by desk: he has changed his mind; compensation in progress: step "undo b" and 1 more`},
+			{time.Minute, `run was canceled by desk: he has changed his mind; compensation in progress: step "undo a"`},
+			{time.Minute, `run was canceled by desk: he has changed his mind`},
 		} {
 			time.Sleep(c.after)
 			if why, err := s.Explain(t.Context(), run.ID()); err != nil || why.Reason != c.want || !why.Run.Canceled {
@@ -785,7 +785,7 @@ func TestExplain_says_that_a_run_is_being_undone_and_who_canceled_it(t *testing.
 		plain, next := apitest.Enqueue(t, s, act, "", scheduler.In(time.Hour)), apitest.Enqueue(t, s, act, "", scheduler.In(time.Hour))
 		for _, run := range []scheduler.RunID{plain.ID(), next.ID()} { // they are one row of the audit log, which names the first
 			err := s.Cancel(scheduler.By(t.Context(), "desk", "he has changed his mind"), run)
-			if why, lost := s.Explain(t.Context(), run); err != nil || lost != nil || why.Reason != "it was canceled by desk: he has changed his mind" {
+			if why, lost := s.Explain(t.Context(), run); err != nil || lost != nil || why.Reason != "run was canceled by desk: he has changed his mind" {
 				t.Errorf("got %q, %v, %v", why.Reason, err, lost)
 			}
 		}

@@ -195,7 +195,7 @@ func TestYield_follows_the_limit(t *testing.T) {
 				}
 			}
 			time.Sleep(time.Minute)
-			explain(parent.ID(), "", `; it waits, and has given its place in queue "narrow" to others`)
+			explain(parent.ID(), "", `; handler is waiting and has released its concurrency permit in queue "narrow"`)
 			slow := scheduler.NewTask[string, string]("child", scheduler.InQueue("narrow"))
 			next := apitest.Enqueue(t, s, slow, "")
 			if err := s.PauseQueue(t.Context(), "narrow"); err != nil { // it keeps runs from starting, and the parent has
@@ -235,12 +235,12 @@ func TestYield_heeds_the_handlers_context(t *testing.T) {
 		parent := apitest.Enqueue(t, s, apitest.Echo, "", scheduler.InQueue("narrow"), scheduler.Timeout(time.Minute), scheduler.Retry(scheduler.Backoff{Attempts: 1}))
 		time.Sleep(30 * time.Second)
 		if e, err := s.Explain(t.Context(), parent.ID()); err != nil || apitest.Closed(e).Name != "queue_limit" ||
-			!strings.HasSuffix(e.Reason, `as soon as queue "narrow" has room: it runs 1 at a time and 1 are running`) {
+			!strings.HasSuffix(e.Reason, `waiting to resume: queue "narrow" is at its concurrency limit of 1 (1 running)`) {
 			t.Errorf("Explain: got %+v, %v", e, err)
 		}
 		next := apitest.Enqueue(t, s, apitest.Echo, "", scheduler.InQueue("narrow"))
 		if e, err := s.Explain(t.Context(), next.ID()); err != nil ||
-			!strings.HasSuffix(e.Reason, "1 are running; 1 that have waited for other runs go on before it") {
+			!strings.HasSuffix(e.Reason, "(1 running); resuming runs go first (1 waiting)") {
 			t.Errorf("Explain: got %+v, %v", e, err)
 		}
 		if err := s.Cancel(t.Context(), next.ID()); err != nil {

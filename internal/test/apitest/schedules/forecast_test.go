@@ -121,10 +121,10 @@ func TestLint(t *testing.T) {
 			got[f.Schedule] += f.String() + "; "
 		}
 		for id, want := range map[string]string{
-			"slow":  "predicted-overlap: a run took 1m30s lately, and ticks are only 1m0s apart: ticks will be skipped or merged",
-			"late":  "predicted-overlap: a run starts up to 2h0m0s after its tick, and ticks are only 1h0m0s apart: ticks will be skipped or merged",
-			"storm": "catch-up-storm: after an outage of a day, 1439 ticks", "trap": "either-day", "night": "gap", "over": "it has no tick any more",
-			"": "hot-minute: 22 schedules start in the minute of 2000-01-01 04:07 UTC",
+			"slow":  "predicted-overlap: a recent run took 1m30s, but ticks are only 1m0s apart: ticks will be skipped or merged",
+			"late":  "predicted-overlap: jitter delays runs by up to 2h0m0s, but ticks are only 1h0m0s apart: ticks will be skipped or merged",
+			"storm": "catch-up-storm: a one-day outage would start at least 1439", "trap": "either-day", "night": "gap", "over": "no future ticks",
+			"": "hot-minute: 22 schedules start in the same minute at 2000-01-01 04:07 UTC",
 		} {
 			if !strings.Contains(got[id], want) {
 				t.Errorf("%q: got %q, want %q", id, got[id], want)

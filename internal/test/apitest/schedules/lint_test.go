@@ -56,11 +56,11 @@ func TestLint_before_Start(t *testing.T) {
 		want := []string{
 			"schedules.yaml:7:10: task: fault: refused: it would be refused",
 			"schedules.yaml:2:10: never: fault: never: never fires",
-			"schedules.yaml:3:10: over: warning: over: it has no tick any more",
-			"schedules.yaml:4:10: trap: warning: either-day: fires on the 13th of the month and also on Fridays, since either day field is enough; for both at once write +FRI",
-			"schedules.yaml:4:10: trap: warning: over: it has no tick any more",
+			"schedules.yaml:3:10: over: warning: over: no future ticks",
+			"schedules.yaml:4:10: trap: warning: either-day: fires on the 13th of the month and also on Fridays because the day fields are ORed; use +FRI to require both",
+			"schedules.yaml:4:10: trap: warning: over: no future ticks",
 			"schedules.yaml:5:10: night: note: gap: 02",
-			"note: hot-minute: 20 schedules start in the minute of 2000-01-01 04",
+			"note: hot-minute: 20 schedules start in the same minute at 2000-01-01 04",
 		}
 		s, err := scheduler.New(scheduler.WithTasks("echo"))
 		if err != nil {
@@ -98,8 +98,8 @@ func TestLint_of_the_options(t *testing.T) {
 			t.Fatal(err)
 		}
 		code := []string{
-			"nil: fault: blocked: its trigger cannot be evaluated", "unknown: fault: blocked: its trigger cannot be evaluated",
-			"code: warning: either-day: fires on the 13th of the month and also on Fridays, since either day field is enough; for both at once write +FRI",
+			"nil: fault: blocked: cannot evaluate the trigger", "unknown: fault: blocked: cannot evaluate the trigger",
+			"code: warning: either-day: fires on the 13th of the month and also on Fridays because the day fields are ORed; use +FRI to require both",
 		}
 		apitest.WantLines(t, "the options", findings(t, s, dir), append([]string{"a.yaml:2:10: file: fault: never: never fires"}, code...)...)
 		other := filepath.Join(t.TempDir(), "b.yaml")
@@ -126,8 +126,8 @@ func TestLint_beside_what_exists(t *testing.T) {
 		for i := range 15 {
 			apitest.MustSchedule(t, s, fmt.Sprint("hot", i), scheduler.Cron("7 4 * * *"))
 		}
-		const trap = "trap: warning: either-day: fires on the 13th of the month and also on Fridays, since either day field is enough; for both at once write +FRI"
-		const hot = "note: hot-minute: %d schedules start in the minute of 2000-01-01 04"
+		const trap = "trap: warning: either-day: fires on the 13th of the month and also on Fridays because the day fields are ORed; use +FRI to require both"
+		const hot = "note: hot-minute: %d schedules start in the same minute at 2000-01-01 04"
 		exist := []string{trap, fmt.Sprintf(hot, 15)}
 		apitest.WantLines(t, "what exists", findings(t, s, dir), exist...)
 		for what, c := range map[string]struct {
@@ -136,16 +136,16 @@ func TestLint_beside_what_exists(t *testing.T) {
 		}{
 			"one changes, more come": {
 				"schedules:\n  - {id: trap, cron: '0 0 13 * +FRI', task: echo}\n" + atFour("more", 10), []string{
-					"schedules.yaml:2:10: trap: warning: missing-days: passes over some months, where there is no such day", fmt.Sprintf(hot, 25),
+					"schedules.yaml:2:10: trap: warning: missing-days: skips some months (no matching day)", fmt.Sprintf(hot, 25),
 				},
 			},
 			"of another owner, and in code too": {"owner: other\nschedules:\n  - {id: code, cron: '0 9 * * *', task: echo}\n", append([]string{
-				"schedules.yaml:3:10: code: fault: refused: it would be refused", "schedules.yaml:3:10: code: fault: refused: it would be refused",
+				"schedules.yaml:3:10: code: fault: refused: it would be refused", "schedules.yaml:3:10: code: fault: refused: declaration would be rejected",
 			}, exist...)},
 			"of no known task":         {"schedules:\n  - {id: x, cron: '0 9 * * *', task: x}\n", append([]string{"schedules.yaml:2:10: x: fault: refused: it would be refused"}, exist...)},
 			"some are taken out":       {"prune: true\ngeneration: 5\nschedules: []", exist},
 			"paused as it exists":      {"schedules:\n  - {id: hot1, cron: '7 4 * * *', task: echo, paused: true}\n", exist},
-			"a calendar that is not":   {"schedules:\n  - {id: x, cron: '0 9 * * *', task: echo, except: [{calendar: x}]}\n", append([]string{"schedules.yaml:2:10: x: fault: blocked: its trigger cannot be evaluated"}, exist...)},
+			"a calendar that is not":   {"schedules:\n  - {id: x, cron: '0 9 * * *', task: echo, except: [{calendar: x}]}\n", append([]string{"schedules.yaml:2:10: x: fault: blocked: cannot evaluate the trigger"}, exist...)},
 			"a new one that is paused": {"schedules:\n  - {id: x, cron: '7 4 * * *', task: echo, paused: true}\n", exist},
 		} {
 			write(t, path, c.file)
@@ -230,7 +230,7 @@ func TestLint_of_another_generation(t *testing.T) {
 		apitest.WantLines(t, "a newer one", findings(t, s, dir, better))
 		path := filepath.Join(dir, "schedules.yaml")
 		write(t, path, "schedules: []")
-		apitest.WantLines(t, "a file without it", findings(t, s, dir, scheduler.WithScheduleFile(path)), append(exists, "trap: warning: undeclared: it is no longer declared")...)
+		apitest.WantLines(t, "a file without it", findings(t, s, dir, scheduler.WithScheduleFile(path)), append(exists, "trap: warning: undeclared: schedule is no longer declared")...)
 		write(t, path, "prune: true\nschedules: []")
 		apitest.WantLines(t, "a file that deletes it", findings(t, s, dir, scheduler.WithScheduleFile(path)))
 	})

@@ -266,7 +266,7 @@ func (n *nights) wantOutcomes(id string) {
 			}
 			at = next[0]
 			why, err := n.s.ExplainTick(n.t.Context(), id, at)
-			if have := outcomes(ticks, at); have != 1 && (have != 0 || !strings.Contains(why.Reason, "waits for its turn: ")) {
+			if have := outcomes(ticks, at); have != 1 && (have != 0 || !strings.Contains(why.Reason, "is queued: ")) {
 				n.t.Errorf("%s at %v has %d outcomes: %q, %v", id, at, have, why.Reason, err)
 			}
 		}

@@ -29,7 +29,7 @@ func TestAfterAll_RunsOnceTheOthersHaveSucceeded(t *testing.T) {
 		s := apitest.Start(t, options...)
 		time.Sleep(3*time.Hour + time.Second) // at 3:00, or so
 		e, err := s.ExplainTick(t.Context(), "report", time.Now())
-		if want := `once "rates" has succeeded`; err != nil || !strings.Contains(e.Reason, want) {
+		if want := `waiting for schedule "rates" to succeed`; err != nil || !strings.Contains(e.Reason, want) {
 			t.Errorf("got %q, %v; want %q", e.Reason, err, want)
 		}
 		apitest.Shutdown(t, s)
@@ -60,8 +60,8 @@ func TestLint_TellsOfAnAfterAllThatWaitsForNothing(t *testing.T) {
 		apitest.MustSchedule(t, s, "report", scheduler.AfterAll("exports", "rates"))
 		apitest.MustSchedule(t, s, "rates", scheduler.Cron("@daily"))
 		apitest.WantLines(t, "one of two is there", findings(t, s, ""),
-			`report: warning: never: it waits for schedule "exports", which does not exist`)
-		apitest.WantLines(t, "Health", s.Health(t.Context()).Reasons, `schedule "report" does not tick: it waits for schedule "exports", which does not exist`)
+			`report: warning: never: depends on schedule "exports", which does not exist`)
+		apitest.WantLines(t, "Health", s.Health(t.Context()).Reasons, `schedule "report" cannot fire: it depends on schedule "exports", which does not exist`)
 		apitest.MustSchedule(t, s, "exports", scheduler.Cron("@daily"))
 		apitest.WantLines(t, "both are there", findings(t, s, ""))
 		apitest.WantLines(t, "Health with both", s.Health(t.Context()).Reasons)
@@ -69,6 +69,6 @@ func TestLint_TellsOfAnAfterAllThatWaitsForNothing(t *testing.T) {
 		if err := s.DeleteSchedule(t.Context(), "rates"); err != nil { // as who has renamed it
 			t.Fatal(err)
 		}
-		apitest.WantLines(t, "Health without one", s.Health(t.Context()).Reasons, `schedule "report" does not tick: it waits for schedule "rates", which does not exist`)
+		apitest.WantLines(t, "Health without one", s.Health(t.Context()).Reasons, `schedule "report" cannot fire: it depends on schedule "rates", which does not exist`)
 	})
 }

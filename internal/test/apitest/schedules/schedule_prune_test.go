@@ -140,7 +140,7 @@ func TestHealth_NamesTasksWithoutAHandler(t *testing.T) {
 			apitest.Enqueue(t, s, apitest.Echo, "")
 		}
 		synctest.Wait()
-		apitest.WantLines(t, "reasons", s.Health(t.Context()).Reasons, `3 runs of task "echo" wait: no live worker has a handler`)
+		apitest.WantLines(t, "reasons", s.Health(t.Context()).Reasons, `task "echo" cannot run (3 pending): no live worker has a handler`)
 	})
 }
 
@@ -162,7 +162,7 @@ func TestStart_LogsTasksWithoutAHandler(t *testing.T) {
 				}
 			}))))
 		time.Sleep(time.Minute)
-		apitest.WantLines(t, "log", log.Take(), `runs have no worker: 3 runs of task "echo" wait: no live worker has a handler`)
+		apitest.WantLines(t, "log", log.Take(), `runs have no worker: task "echo" cannot run (3 pending): no live worker has a handler`)
 		apitest.Shutdown(t, s)
 	})
 }

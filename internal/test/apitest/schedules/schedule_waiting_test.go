@@ -289,7 +289,7 @@ func TestRetryNow_OfASchedule(t *testing.T) {
 				}
 				for _, id := range failed {
 					e, err := s.Explain(t.Context(), id)
-					if want := fmt.Sprintf("it waits for its turn: run %v of its schedule has not ended", first); err != nil || apitest.Closed(e).Name != "overlap" || e.Reason != want {
+					if want := fmt.Sprintf("waiting for run %v of the same schedule to finish", first); err != nil || apitest.Closed(e).Name != "overlap" || e.Reason != want {
 						t.Errorf("Explain: got %q, %q, %v; want %q", apitest.Closed(e).Name, e.Reason, err, want)
 					}
 				}

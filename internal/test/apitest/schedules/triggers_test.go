@@ -124,13 +124,13 @@ func TestCustom_a_panic_holds_up_its_own_schedule_alone(t *testing.T) {
 		time.Sleep(90 * time.Second)
 		m.set(func() { panic("on fire") })
 		time.Sleep(40 * time.Second)
-		wantExplained(t, s, "s", 3*time.Minute, `it is to come in 50s, but its trigger "moody" gives no answer for `)
+		wantExplained(t, s, "s", 3*time.Minute, `tick is due in 50s, but trigger "moody" has not responded for `)
 		time.Sleep(2*time.Minute + 21*time.Second)
 		apitest.WantLines(t, "starts", notes.Take(), "1m0s", "2m0s", "4m0s") // what follows 2m was known
-		const told = `its trigger "moody" gives no answer for `
-		wantReason(t, s, `schedule "s" waits: `+told)
+		const told = `trigger "moody" has not responded for `
+		wantReason(t, s, `schedule "s" is blocked: `+told)
 		wantReason(t, s, "it panics: on fire")
-		wantExplained(t, s, "s", 3*time.Minute, "it was blocked: "+told)
+		wantExplained(t, s, "s", 3*time.Minute, "(blocked): "+told)
 		m.set(nil)
 		time.Sleep(31 * time.Second)
 		wantReason(t, s, "")
@@ -155,7 +155,7 @@ func TestCustom_one_that_hangs_holds_up_its_own_schedule_alone(t *testing.T) {
 		time.Sleep(10*time.Minute + time.Second)
 		apitest.WantLines(t, "starts", notes.Take(), "1m0s", "2m0s", "4m0s", "6m0s", "8m0s", "10m0s")
 		wantReason(t, s, "it has not answered in time")
-		wantExplained(t, s, "s", 2*time.Minute, "it was blocked: ")
+		wantExplained(t, s, "s", 2*time.Minute, "(blocked): ")
 		loads, err := s.Forecast(t.Context(), time.Now(), time.Now().Add(time.Hour))
 		apitest.WantErr(t, "Forecast", err, scheduler.ErrTriggerUnavailable)
 		if len(loads) != 30 {
@@ -359,7 +359,7 @@ func TestWithSchedule_Custom(t *testing.T) {
 			return ids
 		}
 		apitest.WantLines(t, "schedules", ids(), "well")
-		wantReason(t, s, `not in force yet: schedule "hangs": trigger "moody": no answer of the Go trigger: it has not answered in time`)
+		wantReason(t, s, `declaration not applied yet: schedule "hangs": trigger "moody": no answer of the Go trigger: it has not answered in time`)
 		wantReason(t, s, `schedule "missing": invalid: trigger "none": no node that can be asked has it`)
 		m.set(nil)
 		close(release)
@@ -430,6 +430,6 @@ func TestWithScheduleFile_a_trigger_holds_up_its_own_schedule_alone(t *testing.T
 		write(t, path, head+"  - {id: bad, custom: {name: each, params: 1}, task: echo}\n")
 		time.Sleep(3 * time.Second)
 		apitest.WantLines(t, "schedules", ids(), "b v1", "hangs v1", "new v1")
-		wantReason(t, s, "the schedule files are not in force: ")
+		wantReason(t, s, "schedule files were not applied: ")
 	})
 }

@@ -1,0 +1,127 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+const catalogDir = "../../internal/message"
+
+// A message is one constant of the server's message catalog.
+type message struct {
+	id     string
+	format string
+	stored bool // display text for a persisted string, which may appear inside a run's error
+}
+
+// formatVerb matches a printf verb and captures its argument index and letter.
+var formatVerb = regexp.MustCompile(`%(?:\[(\d)\])?(?:\.\d)?([a-z%])`)
+
+// verbPatterns holds the text that each verb can produce. Free text stops at
+// "; ", which separates messages.
+var verbPatterns = map[string]string{
+	"c": `.`,
+	"d": `-?\d+`,
+	"f": `[\d.]+`,
+	"q": `"(?:[^"\\]|\\.)*"|'.+?'`,
+	"s": `(?:[^;]|;\S)+?`,
+	"v": `\S+`,
+}
+
+// loadCatalog returns all messages in matching order: those with the most
+// literal text come first, so that a generic message cannot shadow them.
+func loadCatalog() ([]message, error) {
+	paths, err := filepath.Glob(filepath.Join(catalogDir, "*.go"))
+	if err != nil {
+		return nil, err
+	}
+	var all []message
+	for _, path := range paths {
+		if strings.HasSuffix(path, "_test.go") {
+			continue
+		}
+		messages, err := parseMessages(path)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, messages...)
+	}
+
+	literalLen := func(m message) int { return len(formatVerb.ReplaceAllString(m.format, "")) }
+	slices.SortFunc(all, func(a, b message) int {
+		return cmp.Or(literalLen(b)-literalLen(a), cmp.Compare(a.id, b.id))
+	})
+	return all, nil
+}
+
+// parseMessages returns the exported constants of a Go file.
+func parseMessages(path string) ([]message, error) {
+	file, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.SkipObjectResolution)
+	if err != nil {
+		return nil, err
+	}
+	var messages []message
+	for node := range ast.Preorder(file) {
+		spec, ok := node.(*ast.ValueSpec)
+		if !ok || !spec.Names[0].IsExported() {
+			continue
+		}
+		var literal *ast.BasicLit
+		if len(spec.Values) == 1 {
+			literal, _ = spec.Values[0].(*ast.BasicLit)
+		}
+		if literal == nil {
+			return nil, fmt.Errorf("%s: %s must be a single string literal", path, spec.Names[0])
+		}
+		format, err := strconv.Unquote(literal.Value)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %s: %w", path, spec.Names[0], err)
+		}
+		messages = append(messages, message{spec.Names[0].Name, format, filepath.Base(path) == "stored.go"})
+	}
+	return messages, nil
+}
+
+// pattern returns a regular expression, valid in Go and JavaScript, that matches
+// the formatted message. Group a captures the first argument, b the second, and
+// so on.
+func (m message) pattern() string {
+	literals := formatVerb.Split(m.format, -1)
+	var b strings.Builder
+	arg := 0
+	for i, verb := range formatVerb.FindAllStringSubmatch(m.format, -1) {
+		b.WriteString(regexp.QuoteMeta(literals[i]))
+		if verb[2] == "%" {
+			b.WriteByte('%')
+			continue
+		}
+		if index := verb[1]; index != "" {
+			arg = int(index[0] - '1')
+		}
+		fmt.Fprintf(&b, "(?<%c>%s)", 'a'+arg, verbPatterns[verb[2]])
+		arg++
+	}
+	b.WriteString(regexp.QuoteMeta(literals[len(literals)-1]))
+	return "^" + strings.ReplaceAll(b.String(), "/", `\/`) + "$"
+}
+
+// generateMessages returns the contents of src/messages_gen.ts.
+func generateMessages() ([]byte, error) {
+	all, err := loadCatalog()
+	if err != nil {
+		return nil, err
+	}
+	out := []byte("// Code generated from internal/message by go generate ./console. DO NOT EDIT.\n\nexport const patterns = [\n")
+	for _, m := range all {
+		out = fmt.Appendf(out, "  { id: '%s', stored: %t, pattern: /%s/ },\n", m.id, m.stored, m.pattern())
+	}
+	return append(out, "] as const;\n\nexport type MessageID = (typeof patterns)[number]['id'];\n"...), nil
+}
