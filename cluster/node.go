@@ -20,6 +20,7 @@ const (
 	keyOffset   = "offset"
 	keyBound    = "bound"
 	keyNodeID   = "node_id"
+	keyPath     = "path"
 	keyPeer     = "peer"
 	keyReason   = "reason"
 	keyTerm     = "term"
@@ -67,6 +68,7 @@ type Node struct {
 	term       atomic.Uint64 // in which this node leads, or led last
 	ledSince   atomic.Pointer[time.Time]
 	rehearses  atomic.Bool // see Rehearse
+	promoted   atomic.Bool // caches a negative result of awaitsPromotion
 	skewed     atomic.Bool // its clock is off, as it found while leading
 
 	links       *links // nil: a lone node without a port
@@ -120,6 +122,11 @@ func Open(ctx context.Context, cfg Setup) (*Node, error) {
 	}
 
 	n := newNode(ctx, cfg)
+	if cfg.Cluster != nil {
+		if err := cfg.Cluster.resolveSecret(n.log); err != nil {
+			return nil, err
+		}
+	}
 	if err := n.flusher.load(); err != nil {
 		return nil, err
 	}

@@ -49,11 +49,16 @@ type Config struct {
 	TLS *tls.Config
 
 	// Secret is something that the nodes of a cluster know and nobody else does, at least
-	// 16 bytes long and the same on every node. Without TLS it is required. Connections are then
+	// 16 bytes long and the same on every node. Connections are
 	// encrypted, and both ends prove that they know it before anything else is said; it is
 	// never sent. Beside TLS it is asked for too, if it is set. Let a machine choose it
 	// ("openssl rand -hex 32"), for what people choose can be guessed. To change it restart
 	// all nodes: those with the old one and those with the new one do not hear each other.
+	//
+	// Secret or TLS is required unless Bind is a loopback address or Network is
+	// set. Such a node logs a warning and uses a secret generated for the
+	// operating system user, stored with mode 0600 in escapement/cluster-secret
+	// under [os.UserConfigDir] or, failing that, under [os.TempDir].
 	Secret string
 
 	// Observer makes a node that has the state but never votes and never leads.
@@ -75,6 +80,13 @@ type Config struct {
 
 	// Network makes connections. Default: TCP.
 	Network Network
+
+	// Insecure disables authentication if neither Secret nor TLS is set, so that
+	// anyone who can reach the port controls the cluster. It must be the same on
+	// all nodes.
+	//
+	// Deprecated: Set Secret or TLS instead.
+	Insecure bool
 }
 
 // Peer is a node and where it is found.
@@ -114,7 +126,8 @@ func (c *Config) Validate(id string) error {
 
 	found.timers(cmp.Or(c.Heartbeat, DefaultHeartbeat), cmp.Or(c.Election, DefaultElection), cmp.Or(c.Lease, DefaultLease))
 	bad(id != "" && len(c.Peers) > 0 && !seen[id], "node %q is not among its Peers", id)
-	bad(c.TLS == nil && c.Secret == "", "neither Secret nor TLS: whoever reaches the port could do anything. Give all nodes the same Secret")
+	bad(c.lacksCredentials() && !c.Insecure && !c.allowsLocalSecret(),
+		"Secret or TLS is required unless Bind is a loopback address; give all nodes the same Secret")
 	bad(c.Secret != "" && len(c.Secret) < minSecret, "the Secret has %d bytes, it needs %d", len(c.Secret), minSecret)
 
 	if c.TLS != nil {

@@ -300,7 +300,7 @@ func TestSeveral_a_faulty_configuration_touches_nothing(t *testing.T) {
 	for name, c := range map[string]cluster.Config{
 		"no address":     {ID: "a", Secret: apitest.Secret},
 		"not a peer":     {ID: "zz", Bind: "127.0.0.1:0", Secret: apitest.Secret, Peers: peers},
-		"open to all":    {ID: "a", Bind: "127.0.0.1:0", Peers: peers},
+		"open to all":    {ID: "a", Bind: ":0", Advertise: "127.0.0.1:1", Peers: peers},
 		"a short secret": {ID: "a", Bind: "127.0.0.1:0", Peers: peers, Secret: "1234"},
 		"timers":         {ID: "a", Bind: "127.0.0.1:0", Secret: apitest.Secret, Heartbeat: 100 * time.Millisecond},
 		"peers and join": {ID: "a", Bind: "127.0.0.1:0", Secret: apitest.Secret, Peers: peers, Join: []string{"127.0.0.1:2"}},
