@@ -129,8 +129,8 @@ func (c *caretaker) logContact(members raft.Configuration) {
 	}
 }
 
-// caughtUp is how many entries a node may lack to become a voter.
-const caughtUp = 1024
+// maxPromotionLag is how many entries a node may lack to become a voter.
+const maxPromotionLag = 1024
 
 // promote makes voters of those that have caught up.
 func (c *caretaker) promote(ctx context.Context, meta *store.Meta, members raft.Configuration) error {
@@ -138,7 +138,7 @@ func (c *caretaker) promote(ctx context.Context, meta *store.Meta, members raft.
 		rec, known := meta.Node(string(s.ID))
 		heard, ok := c.contacts.recent(string(s.ID))
 		if s.Suffrage == raft.Voter || !known || rec.Observer || !ok || heard.Incarnation != rec.Incarnation ||
-			heard.Applied+caughtUp < c.Applied() || heard.Applied == 0 {
+			!c.contacts.caughtUp(rec.ID) {
 			continue
 		}
 

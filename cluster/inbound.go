@@ -38,6 +38,10 @@ func (t *transport) relay(in <-chan raft.RPC, out chan<- raft.RPC) {
 				}
 			case *raft.AppendEntriesRequest:
 				t.mend(req)
+			case *raft.RequestPreVoteRequest:
+				acceptPromotedCandidate(&req.RPCHeader, t.members())
+			case *raft.RequestVoteRequest:
+				acceptPromotedCandidate(&req.RPCHeader, t.members())
 			}
 
 			select {

@@ -30,6 +30,14 @@ func (inst *instance) members() raft.Configuration {
 	return inst.raft.GetConfiguration().Configuration()
 }
 
+// latestMembers returns the configuration of the running instance, if any.
+func (n *Node) latestMembers() raft.Configuration {
+	if inst := n.inst.Load(); inst != nil {
+		return inst.members()
+	}
+	return raft.Configuration{}
+}
+
 // await asks raft for something and waits for the answer until ctx ends, or the log
 // latches: a raft that waits for the disk answers nothing. Nor does it answer what it is
 // asked for while it shuts down; so that waits for this.
@@ -77,7 +85,7 @@ func (n *Node) startRaft(log LogStore) (inst *instance, err error) {
 		return nil, err
 	}
 
-	trans := &transport{guard: g, lease: n.cfg.Lease, applied: n.Applied, done: make(chan struct{})}
+	trans := &transport{guard: g, lease: n.cfg.Lease, applied: n.Applied, members: n.latestMembers, done: make(chan struct{})}
 	defer func() { // raft panics on what it cannot read or write
 		if r := recover(); r != nil {
 			inst, err = nil, fmt.Errorf("%w: start raft: %v", ErrDamaged, r)

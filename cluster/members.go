@@ -20,8 +20,9 @@ type contacts struct {
 }
 
 type contact struct {
-	status peerStatus
-	at     time.Time
+	status        peerStatus
+	at            time.Time
+	leaderApplied uint64 // the leader's applied index when status arrived
 }
 
 // fresh is how long after its last word a node counts as alive.
@@ -30,10 +31,10 @@ const fresh = 3 * time.Second
 func newContacts() *contacts { return &contacts{heard: make(map[string]contact)} }
 
 // hear takes in the status of a node.
-func (c *contacts) hear(id string, s *peerStatus) {
+func (c *contacts) hear(id string, s *peerStatus, leaderApplied uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.heard[id] = contact{*s, time.Now()}
+	c.heard[id] = contact{*s, time.Now(), leaderApplied}
 }
 
 func (c *contacts) forget() {
@@ -54,6 +55,14 @@ func (c *contacts) of(id string) (contact, bool) {
 func (c *contacts) recent(id string) (peerStatus, bool) {
 	last, ok := c.of(id)
 	return last.status, ok && time.Since(last.at) < fresh
+}
+
+// caughtUp reports whether a node was within maxPromotionLag entries of the
+// leader when it last reported. Comparing with the leader's current index would
+// never promote a node while the log grows quickly.
+func (c *contacts) caughtUp(id string) bool {
+	last, _ := c.of(id)
+	return last.status.Applied > 0 && last.status.Applied+maxPromotionLag >= last.leaderApplied
 }
 
 // Member is a node of the cluster as another node knows it.

@@ -50,7 +50,7 @@ func (s *callServer) take(kind frameKind, body []byte) error {
 		if err := parseFrame(body, &status); err != nil {
 			return err
 		}
-		s.node.contacts.hear(s.from, &status)
+		s.node.contacts.hear(s.from, &status, s.node.Applied())
 		s.node.links.hear(s.from, status.Address)
 		s.reply(frameStatusReply, &statusReply{
 			Sent: status.Sent, Now: s.node.cfg.Clock.Now().UnixNano(), Elapsed: s.node.clocks.tell(), Leads: s.node.Leading(),

@@ -56,6 +56,9 @@ func (n *Node) Status() Status {
 	s.LeaderID, _ = n.leader()
 	if !n.Leading() {
 		s.Waits = n.waits.now()
+		if s.Waits == "" && s.LeaderID != "" && s.LeaderID != s.ID && !n.ending() && n.awaitsPromotion() {
+			s.Waits = "is catching up and has not been promoted to voter yet"
+		}
 	}
 	if fault := n.health.fault(); fault != nil { // a nil pointer would be an error
 		s.Fault = fault
@@ -117,15 +120,16 @@ func (n *Node) hears() bool {
 	return inst != nil && !inst.guard.dead.Load()
 }
 
-// Ready waits until a leader is known and the state has all that was committed
-// when it was found. Errors: [ErrParked], [ErrClosed], and that of ctx.
+// Ready blocks until a leader is known, the node has applied the entries it
+// knows to be committed and, unless it is an observer, it is a voter. It
+// returns [ErrParked], [ErrClosed] or the error of ctx.
 func (n *Node) Ready(ctx context.Context) error {
 	for {
 		changed := n.changes.wait()
 		if err := n.down(); err != nil {
 			return err
 		}
-		if n.Leading() || n.follows() {
+		if n.Leading() || n.follows() && !n.awaitsPromotion() {
 			return nil
 		}
 		if err := pause(ctx, changed); err != nil {

@@ -28,8 +28,9 @@ type transport struct {
 	raft.Transport
 	guard   *guard
 	lease   time.Duration
-	applied func() uint64 // index of the state
-	done    chan struct{} // closed by Close
+	applied func() uint64             // index of the state
+	members func() raft.Configuration // latest configuration, committed or not
+	done    chan struct{}             // closed by Close
 
 	mu      sync.Mutex // guards all below
 	closed  bool

@@ -57,6 +57,10 @@ const (
 	Leave Fault = "leave"
 	Expel Fault = "expel"
 	Wipe  Fault = "wipe"
+
+	// RollingReplace replaces every node with an empty one, one at a time, gated
+	// on readiness alone. It is not in AllFaults.
+	RollingReplace Fault = "rolling replacement"
 )
 
 // AllFaults returns the faults that a cluster of so many nodes can have.
@@ -209,6 +213,9 @@ func (w *world) hit(ctx context.Context, n *node, b blow) (cure func(), ill bool
 		return w.away(ctx, n, b)
 	case Leave, Expel, Wipe:
 		return w.hitMember(ctx, n, b)
+	case RollingReplace:
+		w.replaceAll(ctx)
+		return func() {}, false
 	case WrongElection, WrongBoot:
 		return w.hitClock(ctx, n, b)
 	case ClockStep:

@@ -238,7 +238,7 @@ func (r *Report) nothing(o Options) (b Breaches) {
 		{"fault struck", struck, faulty},
 		{"copy of a state was installed", r.Installs, r.Faults[Absence] >= 2},
 		{"node was taken out", r.Removals, r.Faults[Leave]+r.Faults[Expel] >= 3},
-		{"node came back with an empty disk", r.Joins, r.Faults[Leave]+r.Faults[Expel]+r.Faults[Wipe] > 0},
+		{"node came back with an empty disk", r.Joins, r.Faults[Leave]+r.Faults[Expel]+r.Faults[Wipe]+r.Faults[RollingReplace] > 0},
 		{"moment of the past was opened", r.Moments, o.Backups != ""},
 		{"hour of the history was dropped", r.Dropped, o.Keep > 0},
 		{"connection died with an answer", r.Severed, r.Faults[LostAnswers]+r.Faults[Stragglers] >= 5},

@@ -1,10 +1,12 @@
 package cluster_test
 
 import (
+	"cmp"
 	"maps"
 	"os"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -60,19 +62,15 @@ func simulate(t *testing.T, o sim.Options) sim.Report {
 	return r
 }
 
-// seeds are those to simulate: ESCAPEMENT_SEED if it is set, or the first n.
-func seeds(t *testing.T, n uint64) []uint64 {
+// seeds returns the comma-separated seeds in ESCAPEMENT_SEED (default 1).
+func seeds(t *testing.T) (all []uint64) {
 	t.Helper()
-	if s := os.Getenv("ESCAPEMENT_SEED"); s != "" {
-		seed, err := strconv.ParseUint(s, 10, 64)
+	for field := range strings.SplitSeq(cmp.Or(os.Getenv("ESCAPEMENT_SEED"), "1"), ",") {
+		seed, err := strconv.ParseUint(field, 10, 64)
 		if err != nil {
 			t.Fatalf("ESCAPEMENT_SEED: %v", err)
 		}
-		return []uint64{seed}
-	}
-	all := make([]uint64, n)
-	for i := range all {
-		all[i] = uint64(i) + 1
+		all = append(all, seed)
 	}
 	return all
 }
@@ -111,13 +109,13 @@ func notInShortLoop(t *testing.T) {
 
 func TestSim_one_node(t *testing.T) {
 	inCI(t)
-	for _, seed := range seeds(t, 1) {
+	for _, seed := range seeds(t) {
 		simulate(t, briefer(t, sim.Options{Seed: seed}))
 	}
 }
 
 func TestSim_three_nodes(t *testing.T) {
-	for _, seed := range seeds(t, 1) {
+	for _, seed := range seeds(t) {
 		simulate(t, briefer(t, sim.Options{Seed: seed, Nodes: 3, Pace: time.Second}))
 	}
 }
@@ -125,7 +123,7 @@ func TestSim_three_nodes(t *testing.T) {
 // Whatever happens to the nodes, each moment since the archive began can be opened at the end, and is as it was.
 func TestSim_the_past_is_opened(t *testing.T) {
 	notInShortLoop(t)
-	for _, seed := range seeds(t, 1) {
+	for _, seed := range seeds(t) {
 		simulate(t, brief(sim.Options{Seed: seed, Nodes: 3, Pace: time.Second, Backups: t.TempDir()}))
 	}
 }
@@ -133,14 +131,14 @@ func TestSim_the_past_is_opened(t *testing.T) {
 // Retention drops an hour in which workflows began that still live. What their steps have returned is kept for them.
 func TestSim_the_history_is_dropped(t *testing.T) {
 	notInShortLoop(t)
-	for _, seed := range seeds(t, 1) {
+	for _, seed := range seeds(t) {
 		simulate(t, brief(sim.Options{Seed: seed, Nodes: 3, Pace: time.Second, Keep: 20, NoSchedules: true}))
 	}
 }
 
 func TestSim_five_nodes(t *testing.T) {
 	notInShortLoop(t)
-	for _, seed := range seeds(t, 1) {
+	for _, seed := range seeds(t) {
 		simulate(t, brief(sim.Options{Seed: seed, Nodes: 5, Pace: 4 * time.Second}))
 	}
 }
@@ -150,7 +148,7 @@ func TestSim_five_nodes(t *testing.T) {
 // theirs.
 func TestSim_workers_are_given_up(t *testing.T) {
 	notInShortLoop(t)
-	for _, seed := range seeds(t, 1) {
+	for _, seed := range seeds(t) {
 		simulate(t, brief(givenUp(seed)))
 	}
 }
@@ -168,17 +166,16 @@ func givenUp(seed uint64) sim.Options {
 // Clocks are hours or years ahead when a leader is lost, and when all nodes start.
 func TestSim_clocks_are_wrong_at_elections(t *testing.T) {
 	notInShortLoop(t)
-	for _, seed := range seeds(t, 1) {
+	for _, seed := range seeds(t) {
 		simulate(t, brief(wrongElections(seed)))
 	}
 }
 
 func TestSim_clocks_are_wrong_at_boots(t *testing.T) {
 	notInShortLoop(t)
-	for _, seed := range seeds(t, 1) {
+	for _, seed := range seeds(t) {
 		simulate(t, brief(wrongBoots(seed)))
 	}
-	simulate(t, wrongBoots(1799400006)) // it has unique keys whose time is in doubt before others that are free
 }
 
 func wrongElections(seed uint64) sim.Options {
@@ -196,7 +193,7 @@ func wrongBoots(seed uint64) sim.Options {
 // faults and load go on.
 func TestSim_members_come_and_go(t *testing.T) {
 	inCI(t)
-	for _, seed := range seeds(t, 1) {
+	for _, seed := range seeds(t) {
 		simulate(t, briefer(t, comeAndGo(seed)))
 	}
 }
@@ -214,7 +211,7 @@ func comeAndGo(seed uint64) sim.Options {
 // when the caller has asked again and another node leads.
 func TestSim_answers_are_lost(t *testing.T) {
 	notInShortLoop(t)
-	for _, seed := range seeds(t, 1) {
+	for _, seed := range seeds(t) {
 		simulate(t, brief(lostAnswers(seed)))
 	}
 }
@@ -233,7 +230,7 @@ func lostAnswers(seed uint64) sim.Options {
 // copies of the leader's state, while faults and load go on.
 func TestSim_copies_are_installed(t *testing.T) {
 	notInShortLoop(t)
-	for _, seed := range seeds(t, 1) {
+	for _, seed := range seeds(t) {
 		simulate(t, leftBehind(seed))
 	}
 }
@@ -250,7 +247,7 @@ func leftBehind(seed uint64) sim.Options {
 // Whatever strikes the leader, without a rest, no tick is lost and none is doubled.
 func TestSim_leaders_fall_one_after_the_other(t *testing.T) {
 	notInShortLoop(t)
-	for _, seed := range seeds(t, 1) {
+	for _, seed := range seeds(t) {
 		const want = 5
 		if r := simulate(t, brief(fallingLeaders(seed))); r.Leaders < want {
 			t.Errorf("changes of leader: got %d, want at least %d", r.Leaders, want)
@@ -271,7 +268,7 @@ func fallingLeaders(seed uint64) sim.Options {
 // Tenants that ask for more than all workers can do get their shares, whoever leads, and long runs make room for urgent ones.
 func TestSim_tenants_ask_for_too_much(t *testing.T) {
 	notInShortLoop(t)
-	for _, seed := range seeds(t, 1) {
+	for _, seed := range seeds(t) {
 		simulate(t, brief(crowded(seed)))
 	}
 }
@@ -280,6 +277,36 @@ func crowded(seed uint64) sim.Options {
 	return sim.Options{
 		Seed: seed, Nodes: 3, Pace: time.Second, Calm: time.Minute, Crowd: true, NoSchedules: true,
 		Faults: sim.Faults{Every: 10 * time.Second, Lasts: 2 * time.Second, Kinds: []sim.Fault{sim.Crash, sim.Restart, sim.CutOff}},
+	}
+}
+
+func TestSim_RollingReplacement(t *testing.T) {
+	notInShortLoop(t)
+	for _, seed := range seeds(t) {
+		simulate(t, rollingReplacement(seed))
+	}
+}
+
+func rollingReplacement(seed uint64) sim.Options {
+	return sim.Options{
+		Seed: seed, Nodes: 3, Pace: time.Second, Trailing: 1, Faulty: time.Minute,
+		Faults: sim.Faults{
+			Every: 6 * time.Second,
+			Kinds: []sim.Fault{sim.RollingReplace, sim.RollingReplace, sim.LostAnswers, sim.Stragglers, sim.Restart},
+		},
+	}
+}
+
+// Add every seed that finds a bug here, with its scenario. A seed fixes faults
+// and load but not goroutine scheduling, so the bug also needs its own test.
+func TestSim_RegressionSeeds(t *testing.T) {
+	notInShortLoop(t)
+	for name, o := range map[string]sim.Options{
+		"stale snapshot truncates the log":           comeAndGo(1795990880),
+		"unique key expiry diverges after a restart": wrongBoots(1799400006),
+		"historical view ends at a no-op entry":      brief(sim.Options{Seed: 4, Nodes: 3, Pace: time.Second, Backups: t.TempDir()}),
+	} {
+		t.Run(name, func(t *testing.T) { simulate(t, o) })
 	}
 }
 
@@ -308,7 +335,7 @@ func TestSim_for_long(t *testing.T) {
 	began := time.Now()
 	seed := uint64(began.Unix()) // another one each time: a failure tells it
 	if os.Getenv("ESCAPEMENT_SEED") != "" {
-		seed = seeds(t, 1)[0]
+		seed = seeds(t)[0]
 	}
 	for ; time.Since(began) < time.Duration(minutes)*time.Minute; seed++ {
 		all := []sim.Options{
@@ -323,6 +350,7 @@ func TestSim_for_long(t *testing.T) {
 			wrongElections(seed),
 			wrongBoots(seed),
 			crowded(seed),
+			rollingReplacement(seed),
 		}
 		for _, o := range all {
 			if simulate(t, o); t.Failed() {
