@@ -4,6 +4,8 @@ import (
 	"context"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/escapement-go/scheduler/internal/message"
 )
 
 // Role is what a node is in its cluster.
@@ -57,7 +59,7 @@ func (n *Node) Status() Status {
 	if !n.Leading() {
 		s.Waits = n.waits.now()
 		if s.Waits == "" && s.LeaderID != "" && s.LeaderID != s.ID && !n.ending() && n.awaitsPromotion() {
-			s.Waits = "is catching up and has not been promoted to voter yet"
+			s.Waits = message.AwaitingPromotion
 		}
 	}
 	if fault := n.health.fault(); fault != nil { // a nil pointer would be an error

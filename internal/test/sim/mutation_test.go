@@ -211,6 +211,12 @@ var mutants = []struct {
 	{"a node that was taken out keeps its session", members, []patch{
 		{"store/node.go", `		s.sessions.endOf(id, false)`, `		_ = id`},
 	}},
+	{"node is ready before its promotion", "TestSim_RollingReplacement", []patch{
+		{"cluster/promotion.go", `|| n.promoted.Load() {`, `|| true {`},
+	}},
+	{"follower that missed a promotion rejects the candidate", "TestReplace_LeaderBeforePromotionReachesFollower", []patch{
+		{"cluster/promotion.go", `if nonvoter && voter >= 0 {`, `if nonvoter && false {`},
+	}},
 	{"nobody notices that a disk hangs", lone, []patch{
 		{"cluster/guard.go", `g.writes.limit = hungAfter`, `g.writes.limit = time.Hour`},
 	}},

@@ -1,0 +1,20 @@
+package cluster
+
+import "testing"
+
+func TestPromotion_MeasuresLagWhenStatusArrives(t *testing.T) {
+	for _, test := range []struct {
+		applied, leaderApplied uint64
+		want                   bool
+	}{
+		{0, 1, false},
+		{5000, 5000 + maxPromotionLag, true},
+		{5000, 5001 + maxPromotionLag, false},
+	} {
+		c := newContacts()
+		c.hear("a", &peerStatus{Applied: test.applied}, test.leaderApplied)
+		if got := c.caughtUp("a"); got != test.want {
+			t.Errorf("caughtUp at index %d of %d = %t, want %t", test.applied, test.leaderApplied, got, test.want)
+		}
+	}
+}
