@@ -11,11 +11,14 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Checkpoint commits v, as JSON, as that from which a later attempt of the run can resume. When it returns nil, v is
-// committed. Errors: a [*SizeError]; one that is [ErrLeaseLost] or [ErrCanceled] when the run is no longer this
-// attempt's, upon which the handler should return; that of encoding v; or that of committing, of which it is not known
-// then whether it came to be. It blocks until one of these is certain, also after the handler's context has ended for
-// another reason, but then no longer than Config.Grace: a handler that is told to stop can still save where it was.
+// Checkpoint commits v as JSON so that a later attempt can resume from it, and
+// blocks until it is committed.
+//
+// It returns a [*SizeError], an encoding error, or [ErrLeaseLost] or [ErrCanceled]
+// if the attempt no longer owns the run, in which case the handler should return.
+// After any other error the checkpoint may or may not have been committed. If the
+// handler's context is canceled for another reason, Checkpoint keeps working for
+// Config.Grace.
 func (x *Execution) Checkpoint(v any) error {
 	plain, err := json.Marshal(v)
 	data := plain
@@ -49,13 +52,14 @@ func (x *Execution) Checkpoint(v any) error {
 	return fmt.Errorf("checkpoint: %w", err)
 }
 
-// writeContext returns the context of a write for the handler. It ends at once when the run is no longer this attempt's,
-// or the pool has given up; and after Config.Grace when the handler's context ends for another reason.
+// writeContext returns the context for a write on behalf of the handler. It is
+// canceled immediately if the attempt loses the run or the pool closes, and
+// otherwise Config.Grace after the handler's context.
 func (x *Execution) writeContext() (context.Context, func()) {
 	ctx, cancel := context.WithCancelCause(x.pool.writes)
 	handler := (*handlerContext)(x)
 
-	stop := context.AfterFunc(handler, func() { // its goroutine ends with ctx at the latest
+	stop := context.AfterFunc(handler, func() { // returns when ctx is done at the latest
 		cause := context.Cause(handler) //nolint:contextcheck // inspects the handler's context
 		if !gone(cause) {
 			timer := time.NewTimer(x.pool.cfg.Grace)
@@ -69,7 +73,7 @@ func (x *Execution) writeContext() (context.Context, func()) {
 	})
 
 	if cause := context.Cause(handler); gone(cause) {
-		cancel(cause) // not left to the goroutine, which may be late
+		cancel(cause) // synchronously, since AfterFunc may run late
 	}
 
 	return ctx, func() {
@@ -78,12 +82,12 @@ func (x *Execution) writeContext() (context.Context, func()) {
 	}
 }
 
-// gone reports whether a context has ended because the run is no longer the attempt's.
+// gone reports whether cause means that the attempt no longer owns the run.
 func gone(cause error) bool { return errors.Is(cause, ErrLeaseLost) || errors.Is(cause, ErrCanceled) }
 
-// Resume decodes the last checkpoint of the run, of this attempt or one before it, into v, which is a pointer. It
-// returns false and leaves v alone if there is none. One that does not fit v, because the type has changed since, is
-// logged and counts as none, though parts of v may be set; [Execution.Saved] has its bytes.
+// Resume decodes the run's latest checkpoint into the pointer v and reports whether
+// there was one. A checkpoint that cannot be decoded is logged and treated as
+// absent, although v may be partly set; [Execution.Saved] returns its bytes.
 func (x *Execution) Resume(v any) bool {
 	saved := x.Saved()
 	if saved == nil {
@@ -94,7 +98,7 @@ func (x *Execution) Resume(v any) bool {
 		err = x.Unquoted(json.Unmarshal(data, v))
 	}
 	if err != nil {
-		x.logger().LogAttrs(x.pool.base, slog.LevelWarn, "checkpoint does not fit", slog.Any(keyError, err))
+		x.logger().LogAttrs(x.pool.base, slog.LevelWarn, "cannot decode checkpoint", slog.Any(keyError, err))
 		return false
 	}
 	return true

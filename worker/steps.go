@@ -7,20 +7,20 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// steps is what an attempt has to do with steps. Few attempts have any.
+// workflowState is the workflow-related state of an attempt.
 type steps struct {
-	flow any // the host's
+	flow any // owned by the host
 
 	// Written on the handler's goroutine, before it ends.
-	left     bool          // by Leave
-	why      error         // for which it has left; nil: for the end of its context, or for awaits
-	awaits   []store.RunID // what it waits for
-	follow   store.RunID   // the step whose result is the run's
-	followed bool          // that is what the handler returned
+	left     bool  // by Leave
+	why      error // passed to Leave
+	awaits   []store.RunID
+	follow   store.RunID // the step whose result is the run's
+	followed bool        // the handler returned that result
 }
 
-// Flow returns what the host keeps with the attempt about the steps of its run. begin makes it the first time; without
-// begin, Flow returns nil until then.
+// Flow returns the host's workflow state for the attempt, calling begin to create
+// it on first use. It returns nil if there is none and begin is nil.
 func (x *Execution) Flow(begin func() any) any {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -38,18 +38,19 @@ func (x *Execution) OnOwnGoroutine() bool {
 	return x.g != nil && x.g.id != 0 && x.g.id == goroutineID()
 }
 
-// Leave ends the goroutine of the handler as testing.T.FailNow does: deferred calls run, the code behind the call does not.
-// With awaits the attempt ends without a result, and the handler is called again once all these runs have ended. Else
-// it ends as if the handler had returned why or, if that is nil, the reason for which its context has ended.
+// Leave exits the handler's goroutine with runtime.Goexit. With awaits, the run
+// suspends until all of those runs have finished. Otherwise the attempt ends as if
+// the handler had returned why, or its context's cause if why is nil.
 //
-// It must be called on that goroutine, and after Flow.
+// It must be called on the handler's goroutine, after Flow.
 func (x *Execution) Leave(why error, awaits ...store.RunID) {
 	x.steps.left, x.steps.why, x.steps.awaits = true, why, awaits
 	runtime.Goexit()
 }
 
-// Follow leaves the run's result to one of its steps. followed says that the step has succeeded, and that the handler returns
-// its result. It must be called on the handler's goroutine, and after Flow.
+// Follow makes a step's result the run's result. followed indicates that the step
+// already succeeded and the handler is returning its result. It must be called on
+// the handler's goroutine, after Flow.
 func (x *Execution) Follow(id store.RunID, followed bool) {
 	x.steps.follow, x.steps.followed = id, followed
 }
@@ -65,10 +66,10 @@ func (x *Execution) reportAnyway() {
 	}
 }
 
-// Ended reports whether the handler's context has ended.
+// Ended reports whether the handler's context is done.
 func (x *Execution) Ended() bool { return (*handlerContext)(x).Err() != nil }
 
-// Bounded reports whether ctx, which is the handler's or was derived from it, has a deadline before that of the attempt.
+// Bounded reports whether ctx has an earlier deadline than the attempt.
 func (x *Execution) Bounded(ctx context.Context) bool {
 	at, timed := ctx.Deadline()
 	end, ends := (*handlerContext)(x).Deadline()
@@ -78,11 +79,10 @@ func (x *Execution) Bounded(ctx context.Context) bool {
 // Host returns [Config.Host] of the attempt's pool.
 func (x *Execution) Host() any { return x.pool.cfg.Host }
 
-// Left reports whether the handler has ended by Leave.
+// Left reports whether the handler exited through Leave.
 func (x *Execution) Left() bool { return x.steps != nil && x.steps.left }
 
-// waits reports whether the attempt has ended because the handler waits, whatever else has ended its context, except
-// the loss of the run.
+// waits reports whether the handler suspended and the attempt still owns the run.
 func (s *steps) waits(verdict error) bool {
 	return s != nil && s.left && len(s.awaits) > 0 && rank(verdict) < rank(ErrCanceled)
 }

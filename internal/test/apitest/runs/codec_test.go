@@ -221,7 +221,7 @@ func TestWithCodec_the_log_quotes_no_checkpoint(t *testing.T) {
 			t.Error(err)
 		}
 		apitest.Shutdown(t, s)
-		if text := said.String(); !strings.Contains(text, "checkpoint does not fit") || strings.Contains(text, "5000") {
+		if text := said.String(); !strings.Contains(text, "cannot decode checkpoint") || strings.Contains(text, "5000") {
 			t.Errorf("the log says %s", text)
 		}
 	})

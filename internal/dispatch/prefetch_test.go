@@ -7,8 +7,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A limit that all slots together cannot pass keeps no worker from getting runs ahead of time.
-func TestLimit_of_all_slots_holds_nobody_up(t *testing.T) {
+func TestLimit_AllowsPrefetchWhenAboveSlotCount(t *testing.T) {
 	w := newWorld(t, 0)
 	w.staff(4, 20)
 	limit := func(n uint32) {
@@ -21,8 +20,8 @@ func TestLimit_of_all_slots_holds_nobody_up(t *testing.T) {
 	}
 	had := w.wantGranted(ids[:20]...)
 
-	// A run of class Critical has a slot of its own, which would be the fifth. So it waits until no more than three are leased, and nobody
-	// else gets anything meanwhile.
+	// A Critical run would use a fifth, reserved slot. It waits until at most three
+	// runs are leased, and blocks other grants meanwhile.
 	urgent := w.enqueue(spec(func(s *store.Spec) { s.Priority = store.Critical }), 0)
 	if got, want := w.why(urgent), `queue_limit: queue "default" is at its concurrency limit of 4 (4 running)`; got != want {
 		t.Errorf("the urgent run: got %q, want %q", got, want)
@@ -35,19 +34,18 @@ func TestLimit_of_all_slots_holds_nobody_up(t *testing.T) {
 	w.complete(had[0], store.OutcomeSucceeded)
 	g := w.wantGranted(urgent)
 	w.complete(had[1], store.OutcomeSucceeded)
-	w.wantGranted(ids[20]) // beside it three others, counted one by one
+	w.wantGranted(ids[20]) // three others may run alongside it
 	w.complete(g[0], store.OutcomeSucceeded)
 	w.wantGranted(ids[21:]...)
 
-	// Under a lower limit each place counts.
+	// A lower limit disables prefetching.
 	limit(3)
 	w.enqueue(spec(), 0)
 	w.complete(had[2], store.OutcomeSucceeded)
 	w.wantGranted()
 }
 
-// Another worker may make a limit one that counts.
-func TestLimit_counts_once_there_are_more_slots(t *testing.T) {
+func TestLimit_AppliesAfterWorkerJoins(t *testing.T) {
 	w := newWorld(t, 0)
 	w.staff(4, 8)
 	w.batch(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "default", Limit: 4}})
@@ -66,17 +64,17 @@ func TestLimit_counts_once_there_are_more_slots(t *testing.T) {
 	w.pass(0)
 	for i, g := range had {
 		if n := len(other.grants) + len(w.take()); n > max(0, i-4) {
-			t.Fatalf("%d runs are leased beside the %d of before, want 4 in all", n, len(had)-i)
+			t.Fatalf("%d new and %d earlier leases, want at most 4 in total", n, len(had)-i)
 		}
 		w.complete(g, store.OutcomeSucceeded)
 	}
 	if n := len(other.grants) + len(w.worker.grants); n == 0 {
-		t.Error("nothing goes on once there is room")
+		t.Error("no grants after capacity was freed")
 	}
 }
 
-// Runs of a key that has room for all of them wait among those without a key. If the limit of keys is lowered meanwhile, it holds for them.
-func TestKeyLimit_holds_for_runs_that_wait_already(t *testing.T) {
+// Lowering KeyLimit must affect runs that are already in the keyless lane.
+func TestKeyLimit_AppliesToQueuedRuns(t *testing.T) {
 	w := newWorld(t, 0)
 	keys := func(n uint32) {
 		w.batch(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "default", KeyLimit: n}})
@@ -101,8 +99,7 @@ func TestKeyLimit_holds_for_runs_that_wait_already(t *testing.T) {
 	}
 }
 
-// A run is not before itself, however the time of day has been corrected since it came.
-func TestDispatcher_Ahead_of_a_lone_run(t *testing.T) {
+func TestAhead_ExcludesRunItselfAfterClockStep(t *testing.T) {
 	w := newWorld(t, 0)
 	id := w.id()
 	w.batch(store.Command{Kind: store.KindEnqueue, Enqueue: &store.Enqueue{
@@ -111,7 +108,7 @@ func TestDispatcher_Ahead_of_a_lone_run(t *testing.T) {
 	for _, by := range []int64{-1000, 2000} {
 		w.wall += by
 		if n := w.d.Ahead(w.st.LiveRun(id)); n != 0 {
-			t.Errorf("the clock has moved by %d ns: %d runs are before the only one", by, n)
+			t.Errorf("after a step of %d ns: Ahead = %d, want 0", by, n)
 		}
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// machine attaches a worker with labels and resources, and room for ten runs.
+// machine attaches a ten-slot worker with labels and resources.
 func (w *world) machine(name string, labels []store.Pair, resources ...store.Use) uint64 {
 	w.t.Helper()
 	res := w.batch(store.Command{Kind: store.KindOpenSession, Open: &store.OpenSession{
@@ -41,8 +41,7 @@ func gpus(n uint32, kinds ...string) func(*store.Spec) {
 	}
 }
 
-// A run goes to a worker that has what it wants, and waits with a reason while there is none.
-func TestWants_choose_the_worker(t *testing.T) {
+func TestRequirements_SelectWorker(t *testing.T) {
 	w := newWorld(t, 10) // whose worker has neither labels nor resources
 	labeled, small, none := w.enqueue(spec(gpus(0, "")), 0), w.enqueue(spec(gpus(4, "a100", "h100")), 0), w.enqueue(spec(), 0)
 	w.wantGranted(none)
@@ -51,7 +50,7 @@ func TestWants_choose_the_worker(t *testing.T) {
 	}
 	for of, n := range w.d.Unmanned() {
 		if of.Task != "work" || n != 1 || !strings.HasPrefix(of.Why, "no live worker for this task has kind") {
-			t.Errorf("unmanned: %d of %+v", n, of)
+			t.Errorf("unschedulable: %d of %+v", n, of)
 		}
 	}
 
@@ -70,8 +69,7 @@ func TestWants_choose_the_worker(t *testing.T) {
 	}
 }
 
-// What runs use is bounded on each worker, also for a new leader, and is free again when they end.
-func TestWants_resources_are_bounded(t *testing.T) {
+func TestRequirements_LimitResourcesPerWorker(t *testing.T) {
 	for _, elected := range []bool{false, true} {
 		w := newWorld(t, 0)
 		w.machine("m", nil, store.Use{Name: "gpu", N: 8})
@@ -82,7 +80,7 @@ func TestWants_resources_are_bounded(t *testing.T) {
 		if elected {
 			w.d.Lead(w.st, true)
 			w.batch()
-			w.take() // the worker is told again
+			w.take() // redelivered grants
 		}
 		if got, want := w.why(third), `worker: run requires 2 gpu, but no worker for task "work" has that much available`; got != want {
 			t.Errorf("while others have them: got %q, want %q", got, want)
@@ -95,8 +93,7 @@ func TestWants_resources_are_bounded(t *testing.T) {
 	}
 }
 
-// A run that wants nearly all that a worker has goes there, though amounts are rounded up when they are counted.
-func TestWants_nearly_all(t *testing.T) {
+func TestRequirements_RoundingNeverExceedsWorker(t *testing.T) {
 	w := newWorld(t, 0)
 	w.machine("small", nil, store.Use{Name: "gpu", N: 4350})
 	first, small := w.enqueue(spec(gpus(4321)), 0), w.enqueue(spec(gpus(10)), 0)
@@ -109,16 +106,16 @@ func TestWants_nearly_all(t *testing.T) {
 	w.wantGranted(w.enqueue(spec(gpus(4350)), 0))
 }
 
-// 1 of "gpu1" is something else than 11 of "gpu".
-func TestWants_are_told_apart(t *testing.T) {
+// 1 of "gpu1" must not collide with 11 of "gpu".
+func TestRequirements_InterningIsUnambiguous(t *testing.T) {
 	w := newWorld(t, 0)
 	w.machine("m", nil, store.Use{Name: "gpu1", N: 1})
 	w.enqueue(spec(gpus(11)), 0)
 	w.wantGranted(w.enqueue(spec(func(s *store.Spec) { s.Uses = []store.Use{{Name: "gpu1", N: 1}} }), 0))
 }
 
-// A leader that begins again does not know of leases that are on their way, and hands out no more than there is all the same.
-func TestWants_resources_are_bounded_by_the_state(t *testing.T) {
+// A rebuilt dispatcher is unaware of leases in flight.
+func TestRequirements_EnforcedByState(t *testing.T) {
 	w := newWorld(t, 0)
 	w.machine("m", nil, store.Use{Name: "gpu", N: 2})
 	prepare := func(id store.RunID) *store.Batch {
@@ -140,8 +137,7 @@ func TestWants_resources_are_bounded_by_the_state(t *testing.T) {
 	w.wantGranted(second)
 }
 
-// A call that is repeated with other options changes nothing of the run: it still goes to nobody who lacks what it wants.
-func TestWants_of_a_repeated_call(t *testing.T) {
+func TestRequirements_UnchangedByRetriedEnqueue(t *testing.T) {
 	w := newWorld(t, 10)
 	call := func(id store.RunID, s *store.Spec) store.Command {
 		return store.Command{Kind: store.KindEnqueue, Enqueue: &store.Enqueue{Specs: [][]byte{s.Encode()}, Runs: []store.NewRun{{ID: id}}}}
@@ -156,20 +152,18 @@ func TestWants_of_a_repeated_call(t *testing.T) {
 	w.wantGranted(labeled, large)
 }
 
-// Locks whose processes are gone are dropped, and nothing else that somebody has put into their queue.
-func TestWants_in_the_queue_of_locks(t *testing.T) {
+func TestLocks_SweepSparesApplicationRuns(t *testing.T) {
 	w := newWorld(t, 10)
 	among := func(s *store.Spec) { s.Queue = store.Locks }
 	large, labeled := w.enqueue(spec(among, gpus(4)), 0), w.enqueue(spec(among, gpus(0, "h100")), 0)
-	w.machine("m", nil) // before it, somebody may have gone
+	w.machine("m", nil) // triggers the sweep
 	w.batch()
 	if w.st.LiveRun(large) == nil || w.st.LiveRun(labeled) == nil {
 		t.Error("a run that is no lock was canceled")
 	}
 }
 
-// Callers may want something else each time, and that is forgotten with their runs.
-func TestWants_are_forgotten(t *testing.T) {
+func TestRequirements_ArePruned(t *testing.T) {
 	w := newWorld(t, 0)
 	for i := range uint32(1000) {
 		id := w.enqueue(spec(gpus(i+1)), 0)
@@ -179,6 +173,6 @@ func TestWants_are_forgotten(t *testing.T) {
 		w.pass(time.Minute)
 	}
 	if got := w.d.Wanted(); got > 256 {
-		t.Errorf("%d different wants are remembered of runs that have ended", got)
+		t.Errorf("%d requirements remain interned", got)
 	}
 }

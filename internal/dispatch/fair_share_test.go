@@ -10,7 +10,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A market is a worker whose slots several tenants want, each of which always has runs that wait.
+// A tenantFixture simulates tenants competing for one worker.
 type market struct {
 	*world
 	took    map[string]time.Duration // by one run
@@ -36,7 +36,7 @@ func (m *market) ask(tenant string, n int) {
 	m.batch(store.Command{Kind: store.KindEnqueue, Enqueue: e})
 }
 
-// trade lets time pass while runs end and others start.
+// simulate executes runs until the given time.
 func (m *market) trade(until int64) {
 	for {
 		for _, g := range m.take() {
@@ -62,8 +62,7 @@ func (m *market) trade(until int64) {
 	}
 }
 
-// Who was held for a while does not have all slots afterwards, until it has had as much as the others meanwhile.
-func TestTenants_save_up_nothing_in_a_pause(t *testing.T) {
+func TestFairShare_PauseEarnsNoCredit(t *testing.T) {
 	for name, held := range map[string]store.Queue{
 		"of the tenant":  {Name: store.TenantQueue("b"), Paused: true},
 		"of its queue":   {Name: "apart", Paused: true},
@@ -79,7 +78,7 @@ func TestTenants_save_up_nothing_in_a_pause(t *testing.T) {
 			}
 			m.trade(noon + 10*minute)
 
-			// Nor does one that comes meanwhile: what b has had says nothing.
+			// A new tenant must not inherit b's frozen usage either.
 			for _, next := range []string{"c", "b"} {
 				if next == "b" {
 					m.batch(store.Command{Kind: store.KindPutQueue, QueuePart: store.QueuePause, Queue: &store.Queue{Name: held.Name}})
@@ -89,15 +88,14 @@ func TestTenants_save_up_nothing_in_a_pause(t *testing.T) {
 				before := m.had["a"]
 				m.trade(m.elapsed + 2*minute)
 				if got := m.had["a"] - before; got < 70*time.Second {
-					t.Errorf("beside %s, a has had %v of the 4m0s", next, got)
+					t.Errorf("competing with %s, a got %v of 4m", next, got)
 				}
 			}
 		})
 	}
 }
 
-// So it is if a long run of it went on meanwhile.
-func TestTenants_save_up_nothing_beside_a_long_run(t *testing.T) {
+func TestFairShare_PauseDuringLongRunEarnsNoCredit(t *testing.T) {
 	m := newMarket(t, 4, map[string]time.Duration{"a": time.Second, "b": time.Hour})
 	m.ask("b", 1)
 	m.trade(noon)
@@ -113,12 +111,11 @@ func TestTenants_save_up_nothing_beside_a_long_run(t *testing.T) {
 	before := m.had["a"]
 	m.trade(m.elapsed + 2*minute)
 	if got := m.had["a"] - before; got < 200*time.Second {
-		t.Errorf("once the other may go on, a has had %v of the 8m0s, want half of them", got)
+		t.Errorf("after the resume, a got %v of 8m, want half", got)
 	}
 }
 
-// What a paused tenant has had says nothing about others, also when one of its last runs ends just as they come.
-func TestTenants_begin_at_what_those_have_had_that_are_served(t *testing.T) {
+func TestFairShare_NewTenantIgnoresPausedTenants(t *testing.T) {
 	m := newMarket(t, 4, map[string]time.Duration{"a": time.Second, "c": time.Second})
 	last := m.wantGranted(m.enqueue(spec(of("b")), 0))[0]
 	m.batch(store.Command{Kind: store.KindPutQueue, QueuePart: store.QueuePause, Queue: &store.Queue{Name: store.TenantQueue("b"), Paused: true}})
@@ -138,12 +135,11 @@ func TestTenants_begin_at_what_those_have_had_that_are_served(t *testing.T) {
 	before := m.had["a"]
 	m.trade(m.elapsed + 2*minute)
 	if got := m.had["a"] - before; got < 200*time.Second {
-		t.Errorf("beside the newcomer, a has had %v of the 8m0s, want half of them", got)
+		t.Errorf("competing with the new tenant, a got %v of 8m, want half", got)
 	}
 }
 
-// Who could have little for hours, such as under a limit, is not so far behind that others stand still for hours. Nor is a newcomer.
-func TestTenants_forget_old_use(t *testing.T) {
+func TestFairShare_ForgetsOldUsage(t *testing.T) {
 	m := newMarket(t, 4, map[string]time.Duration{"a": time.Minute, "b": time.Minute, "c": time.Minute})
 	m.batch(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "narrow", Limit: 1}})
 	m.ask("a", 1500)
@@ -156,13 +152,12 @@ func TestTenants_forget_old_use(t *testing.T) {
 		before := m.had["a"]
 		m.trade(m.elapsed + 12*minute)
 		if got := m.had["a"] - before; got < 10*time.Minute {
-			t.Errorf("once %s has more to do, a has had %v of the 48m0s", next, got)
+			t.Errorf("competing with %s, a got %v of 48m", next, got)
 		}
 	}
 }
 
-// Two tenants that could always run something get slot time by their weights, whatever a run takes.
-func TestTenants_get_slot_time_by_weight(t *testing.T) {
+func TestFairShare_DividesSlotTimeByWeight(t *testing.T) {
 	for _, slots := range []int{1, 3, 16} {
 		for name, took := range map[string]map[string]time.Duration{
 			"runs alike":        {"a": time.Second, "b": time.Second},
@@ -184,8 +179,7 @@ func TestTenants_get_slot_time_by_weight(t *testing.T) {
 	}
 }
 
-// A flood of one tenant does not hold up what another one asks for now and then.
-func TestTenants_a_quiet_one_does_not_notice_a_flood(t *testing.T) {
+func TestFairShare_FloodDoesNotDelayQuietTenant(t *testing.T) {
 	m := newMarket(t, 4, map[string]time.Duration{"flood": time.Second, "quiet": 100 * time.Millisecond})
 	m.ask("flood", 2000)
 	for i := range 20 {
@@ -202,9 +196,7 @@ func TestTenants_a_quiet_one_does_not_notice_a_flood(t *testing.T) {
 	}
 }
 
-// A worker with short runs fetches thousands ahead, and suddenly fewer. Whoever has asked in between does not wait until the others have had
-// as many seconds as they held runs then.
-func TestTenants_a_quiet_one_does_not_pay_for_what_was_fetched_ahead(t *testing.T) {
+func TestFairShare_PrefetchDoesNotPenalizeJoiningTenant(t *testing.T) {
 	m := newMarket(t, 4, map[string]time.Duration{"flood": 100 * time.Millisecond, "quiet": time.Second})
 	m.d.SetCapacity(m.session, 1000, 0)
 	m.ask("flood", 10_000)
@@ -217,8 +209,7 @@ func TestTenants_a_quiet_one_does_not_pay_for_what_was_fetched_ahead(t *testing.
 	}
 }
 
-// So it is if nobody waited when it began, because the worker had fetched all that there was.
-func TestTenants_a_quiet_one_does_not_pay_for_what_was_fetched_at_once(t *testing.T) {
+func TestFairShare_PrefetchOfWholeBacklogDoesNotPenalizeJoiningTenant(t *testing.T) {
 	m := newMarket(t, 4, map[string]time.Duration{"flood": 100 * time.Millisecond, "quiet": 100 * time.Millisecond})
 	m.batch(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: store.TenantQueue("quiet"), Weight: 1}})
 	m.d.SetCapacity(m.session, 1000, 0)
@@ -230,12 +221,11 @@ func TestTenants_a_quiet_one_does_not_pay_for_what_was_fetched_at_once(t *testin
 	m.d.SetCapacity(m.session, 4, 0)
 	m.trade(noon + 10*second)
 	if m.had["quiet"] != 200*time.Millisecond {
-		t.Errorf("the quiet tenant had %v, want its two runs to have ended; the other had %v", m.had["quiet"], m.had["flood"])
+		t.Errorf("quiet tenant got %v, want 200ms; the other got %v", m.had["quiet"], m.had["flood"])
 	}
 }
 
-// Whoever comes back after a pause has saved up nothing: else it would have all slots for as long.
-func TestTenants_idling_earns_nothing(t *testing.T) {
+func TestFairShare_IdlingEarnsNoCredit(t *testing.T) {
 	m := newMarket(t, 4, map[string]time.Duration{"steady": time.Second, "back": time.Second})
 	m.ask("back", 4)
 	m.ask("steady", 4000)
@@ -244,12 +234,11 @@ func TestTenants_idling_earns_nothing(t *testing.T) {
 	m.had = make(map[string]time.Duration)
 	m.trade(noon + 11*minute)
 	if steady, back := m.had["steady"], m.had["back"]; (steady - back).Abs() > 16*time.Second {
-		t.Errorf("in the minute after it came back: %v, and %v for the one that was there", back, steady)
+		t.Errorf("returning tenant got %v, steady tenant %v; want about equal", back, steady)
 	}
 }
 
-// A tenant's limit holds in all queues together, and what it holds back starts when it has room.
-func TestTenants_limits(t *testing.T) {
+func TestTenant_LimitAndPauseSpanQueues(t *testing.T) {
 	w := newWorld(t, 10)
 	set := func(limit uint32, paused bool) {
 		w.batch(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: store.TenantQueue("acme"), Limit: limit, Paused: paused}})
@@ -278,9 +267,7 @@ func TestTenants_limits(t *testing.T) {
 	w.wantGranted(third)
 }
 
-// The queue has a rate, so nothing of it could start when the other tenant comes. It comes next all the same, and not after all that the first
-// one had at once in the beginning.
-func TestTenants_share_a_rate(t *testing.T) {
+func TestFairShare_SharesRateLimit(t *testing.T) {
 	m := newMarket(t, 32, map[string]time.Duration{"acme": 100 * time.Millisecond, "": 100 * time.Millisecond})
 	m.batch(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "default", Limit: 5, Rate: store.Rate{N: 10, Per: second, Burst: 5}}})
 	m.ask("acme", 100)
@@ -298,8 +285,7 @@ func TestTenants_share_a_rate(t *testing.T) {
 	}
 }
 
-// So it is while a third one uses so much that what the two have had is as good as nothing.
-func TestTenants_share_a_rate_beside_a_flood(t *testing.T) {
+func TestFairShare_SharesRateLimitDuringFlood(t *testing.T) {
 	m := newMarket(t, 4, map[string]time.Duration{"flood": time.Second, "acme": time.Second / 10, "b": time.Second / 10})
 	m.batch(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "mail", Rate: store.Rate{N: 1, Per: second}}})
 	m.ask("flood", 6000)
@@ -316,13 +302,12 @@ func TestTenants_share_a_rate_beside_a_flood(t *testing.T) {
 		before := m.had["b"]
 		m.trade(m.elapsed + minute)
 		if got := m.had["b"] - before; got != time.Second {
-			t.Errorf("of 10 runs %v have ended within a minute, since the other tenant had more that waited", got/(time.Second/10))
+			t.Errorf("%v of 10 runs finished within a minute", got/(time.Second/10))
 		}
 	}
 }
 
-// Who waits because one tenant has all slots is told which.
-func TestTenants_that_have_all_slots_are_named(t *testing.T) {
+func TestExplain_NamesTenantUsingAllSlots(t *testing.T) {
 	w := newWorld(t, 0)
 	w.staff(2, 2)
 	flood := w.wantGranted(w.enqueue(spec(of("flood")), 0), w.enqueue(spec(of("flood")), 0))
