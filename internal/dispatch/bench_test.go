@@ -107,7 +107,7 @@ func BenchmarkDispatcher_GrantIdleTenant(b *testing.B) {
 
 // benchFixture keeps a small worker saturated.
 type benchFixture struct {
-	*world
+	*fixture
 	made int
 }
 
@@ -115,7 +115,7 @@ const benchSlots = 16
 
 func newBenchFixture(b *testing.B) *benchFixture {
 	b.Helper()
-	m := &benchFixture{world: &world{st: store.NewState(), wall: noon, elapsed: noon}}
+	m := &benchFixture{fixture: &fixture{st: store.NewState(), wall: noon, elapsed: noon}}
 	m.d = dispatch.New(dispatch.Config{
 		Kick: func() {}, Now: func() (int64, int64) { return m.wall, m.elapsed },
 		Random: func() uint64 { return 1 }, Logger: slog.New(slog.DiscardHandler),

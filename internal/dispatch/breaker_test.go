@@ -8,7 +8,7 @@ import (
 )
 
 func TestBreaker(t *testing.T) {
-	w := newWorld(t, 100)
+	w := newFixture(t, 100)
 	w.batch(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{
 		Name: "partner", Breaker: store.Breaker{Share: 0.8, Min: 5, Within: minute},
 	}})
@@ -38,7 +38,7 @@ func TestBreaker(t *testing.T) {
 	// Only this queue is blocked.
 	first, second2 := w.enqueue(partner, 0), w.enqueue(partner, 0)
 	w.wantGranted()
-	if got := w.holds(first); got != "breaker" {
+	if got := w.blockingGate(first); got != "breaker" {
 		t.Errorf("blocking gate = %q, want breaker", got)
 	}
 	w.wantGranted(w.enqueue(spec(), 0))
@@ -48,7 +48,7 @@ func TestBreaker(t *testing.T) {
 	g := w.wantGranted(first)
 	w.pass(9 * time.Second)
 	w.wantGranted()
-	if got := w.holds(second2); got != "breaker" {
+	if got := w.blockingGate(second2); got != "breaker" {
 		t.Errorf("blocking gate during the probe = %q, want breaker", got)
 	}
 	w.complete(g[0], store.OutcomeFailed)
@@ -83,7 +83,7 @@ func TestBreaker(t *testing.T) {
 }
 
 func TestBreaker_IgnoresOldAndInconclusiveAttempts(t *testing.T) {
-	w := newWorld(t, 100)
+	w := newFixture(t, 100)
 	w.batch(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{
 		Name: "partner", Breaker: store.Breaker{Share: 0.5, Min: 3, Within: minute},
 	}})
@@ -118,7 +118,7 @@ func TestBreaker_IgnoresOldAndInconclusiveAttempts(t *testing.T) {
 }
 
 func TestBreaker_ProbesAgainAfterInconclusiveProbe(t *testing.T) {
-	w := newWorld(t, 100)
+	w := newFixture(t, 100)
 	w.batch(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{
 		Name: "partner", Breaker: store.Breaker{Share: 0.5, Min: 3, Within: minute},
 	}})
@@ -143,7 +143,7 @@ func TestBreaker_ProbesAgainAfterInconclusiveProbe(t *testing.T) {
 
 func TestBreaker_ResetsOnlyWhenItsOwnSettingsChange(t *testing.T) {
 	for _, part := range []store.QueuePart{store.QueueConfig, store.QueueDeclare} {
-		w := newWorld(t, 100)
+		w := newFixture(t, 100)
 		set := func(limit, after uint32) {
 			w.batch(store.Command{Kind: store.KindPutQueue, QueuePart: part, Queue: &store.Queue{
 				Name: "partner", Limit: limit, Breaker: store.Breaker{Share: 0.5, Min: after, Within: minute},

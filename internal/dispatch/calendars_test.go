@@ -160,7 +160,7 @@ func TestTick_SkipsAlreadyDecidedArmedTick(t *testing.T) {
 // calendarFixture has a schedule "s" that ticks every minute and excludes the
 // calendarFixture "holidays" and "other".
 type calendarFixture struct {
-	*world
+	*fixture
 	rule    func(except []store.Exclusion) excludingRule
 	queries []*dispatch.Query
 }
@@ -179,7 +179,7 @@ func withCalendars(t *testing.T, asks bool) *calendarFixture {
 		return r
 	}
 	kind := store.TriggerCron
-	w.world = newWorld(t, 100, func(cfg *dispatch.Config) {
+	w.fixture = newFixture(t, 100, func(cfg *dispatch.Config) {
 		cfg.Compile = func(_ *store.State, sc *store.Schedule) (dispatch.Rule, error) {
 			r := w.rule(sc.Trigger.Except)
 			if len(sc.Trigger.Except) > 0 && len(r.spans) == 0 {
@@ -206,12 +206,12 @@ func (w *calendarFixture) excepting(kind store.TriggerKind) store.Command {
 
 // batch also responds to all trigger queries.
 func (w *calendarFixture) batch(cmds ...store.Command) {
-	w.world.batch(cmds...)
+	w.fixture.batch(cmds...)
 	for len(w.queries) > 0 {
 		q := w.queries[0]
 		w.queries = w.queries[1:]
 		w.d.Deliver(q, q.Evaluate(w.rule(q.Schedule.Trigger.Except)), nil)
-		w.world.batch()
+		w.fixture.batch()
 	}
 }
 

@@ -9,14 +9,14 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-func (w *world) setCanary(c dispatch.Canary) {
+func (w *fixture) setCanary(c dispatch.Canary) {
 	w.t.Helper()
 	if res := w.batch(w.canaryCommand(c)); res[0].Code != store.OK {
 		w.t.Fatalf("put canary: got %+v, want OK", res[0])
 	}
 }
 
-func (w *world) canaryCommand(c dispatch.Canary) store.Command {
+func (w *fixture) canaryCommand(c dispatch.Canary) store.Command {
 	w.t.Helper()
 	data, err := json.Marshal(c)
 	if err != nil {
@@ -32,16 +32,16 @@ func (w *world) canaryCommand(c dispatch.Canary) store.Command {
 func of(tenant string) func(*store.Spec) { return func(s *store.Spec) { s.Tenant = tenant } }
 
 // end reports a grant to the session that has it.
-func (w *world) end(g dispatch.Grant, o store.Outcome) { w.batch(w.ended(g, o)) }
+func (w *fixture) end(g dispatch.Grant, o store.Outcome) { w.batch(w.ended(g, o)) }
 
-func (w *world) ended(g dispatch.Grant, o store.Outcome) store.Command {
+func (w *fixture) ended(g dispatch.Grant, o store.Outcome) store.Command {
 	return store.Command{Kind: store.KindComplete, Complete: &store.Complete{Session: g.Run.Session, Reports: []store.Report{{
 		Run: g.Run.ID, Fence: g.Run.Fence, Outcome: o, Error: "failed", Started: w.wall - second, Finished: w.wall,
 	}}}}
 }
 
 func TestCanary(t *testing.T) {
-	w := newWorld(t, 0)
+	w := newFixture(t, 0)
 	before := w.machine("a", []store.Pair{{Key: "version", Value: "1"}})
 	next := w.machine("b", []store.Pair{{Key: "version", Value: "2"}})
 	w.setCanary(dispatch.Canary{Version: "2", Tenants: []string{"beta"}, Failures: 1, MaxLatency: time.Minute})
@@ -81,7 +81,7 @@ func TestCanary(t *testing.T) {
 }
 
 func TestCanary_ReplacementWinsOverConcurrentFailure(t *testing.T) {
-	w := newWorld(t, 0)
+	w := newFixture(t, 0)
 	w.machine("a", []store.Pair{{Key: "version", Value: "2"}})
 	next := w.machine("b", []store.Pair{{Key: "version", Value: "3"}})
 	w.setCanary(dispatch.Canary{Version: "2", Tenants: []string{"beta"}, Failures: 5})
@@ -94,7 +94,7 @@ func TestCanary_ReplacementWinsOverConcurrentFailure(t *testing.T) {
 }
 
 func TestCanary_FallsBackWhileWorkerDrains(t *testing.T) {
-	w := newWorld(t, 0)
+	w := newFixture(t, 0)
 	before := w.machine("a", nil)
 	next := w.machine("b", []store.Pair{{Key: "version", Value: "2"}})
 	w.setCanary(dispatch.Canary{Version: "2", Tenants: []string{"beta"}})
@@ -125,7 +125,7 @@ func TestCanary_CountsLostWorkerOnlyWhileExecuting(t *testing.T) {
 		}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, 0)
+			w := newFixture(t, 0)
 			other := w.machine("a", nil)
 			version := []store.Pair{{Key: "version", Value: "2"}}
 			lost := w.machine("b", version)
@@ -149,7 +149,7 @@ func TestCanary_CountsLostWorkerOnlyWhileExecuting(t *testing.T) {
 
 // Sampling is per tenant, or per run if there is no tenant.
 func TestCanary_Share(t *testing.T) {
-	w := newWorld(t, 0)
+	w := newFixture(t, 0)
 	w.machine("a", nil)
 	next := w.machine("b", []store.Pair{{Key: "version", Value: "2"}})
 	w.setCanary(dispatch.Canary{Version: "2", Share: 0.3})

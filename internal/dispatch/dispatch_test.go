@@ -14,7 +14,7 @@ import (
 
 func TestDispatcher_Grant(t *testing.T) {
 	t.Run("a run is leased in the entry that adds it", func(t *testing.T) {
-		w := newWorld(t, 1)
+		w := newFixture(t, 1)
 		before := w.index
 		id := w.enqueue(spec(), 0)
 		w.wantGranted(id)
@@ -23,7 +23,7 @@ func TestDispatcher_Grant(t *testing.T) {
 		}
 	})
 	t.Run("report and next lease share an entry", func(t *testing.T) {
-		w := newWorld(t, 1)
+		w := newFixture(t, 1)
 		first, second := w.enqueue(spec(), 0), w.enqueue(spec(), 0)
 		g := w.wantGranted(first)
 		before := w.index
@@ -34,7 +34,7 @@ func TestDispatcher_Grant(t *testing.T) {
 		}
 	})
 	t.Run("priority comes first, then due time", func(t *testing.T) {
-		w := newWorld(t, 0)
+		w := newFixture(t, 0)
 		low := w.enqueue(spec(func(s *store.Spec) { s.Priority = store.Low }), 0)
 		normal1 := w.enqueue(spec(), 0)
 		normal2 := w.enqueue(spec(), 0)
@@ -44,7 +44,7 @@ func TestDispatcher_Grant(t *testing.T) {
 		w.wantGranted(high, normal1, normal2, low)
 	})
 	t.Run("waiting raises a low run above a stream of higher ones", func(t *testing.T) {
-		w := newWorld(t, 0)
+		w := newFixture(t, 0)
 		low := w.enqueue(spec(func(s *store.Spec) { s.Priority = store.Low }), 0)
 		w.pass(5 * time.Minute)
 		critical := w.enqueue(spec(func(s *store.Spec) { s.Priority = store.Critical }), 0)
@@ -53,7 +53,7 @@ func TestDispatcher_Grant(t *testing.T) {
 		w.wantGranted(low, critical)
 	})
 	t.Run("a delayed run is not granted before it is near", func(t *testing.T) {
-		w := newWorld(t, 1)
+		w := newFixture(t, 1)
 		id := w.enqueue(spec(), time.Minute)
 		w.pass(time.Minute - 150*time.Millisecond)
 		w.wantGranted()
@@ -64,7 +64,7 @@ func TestDispatcher_Grant(t *testing.T) {
 		}
 	})
 	t.Run("a busy worker is not granted ahead of time", func(t *testing.T) {
-		w := newWorld(t, 1)
+		w := newFixture(t, 1)
 		w.enqueue(spec(), 0)
 		w.take()
 		w.enqueue(spec(), time.Minute)
@@ -72,16 +72,16 @@ func TestDispatcher_Grant(t *testing.T) {
 		w.wantGranted()
 	})
 	t.Run("missing handler blocks the run", func(t *testing.T) {
-		w := newWorld(t, 4)
+		w := newFixture(t, 4)
 		w.batch(store.Command{Kind: store.KindOpenSession, Open: &store.OpenSession{Node: "m", Tasks: []string{"elsewhere"}}})
 		id := w.enqueue(spec(func(s *store.Spec) { s.Task = "elsewhere" }), 0)
 		w.wantGranted()
-		if got := w.holds(id); got != "handler" {
+		if got := w.blockingGate(id); got != "handler" {
 			t.Errorf("the gate that holds it: got %q, want handler", got)
 		}
 	})
 	t.Run("a run that was canceled while it waited is not granted", func(t *testing.T) {
-		w := newWorld(t, 0)
+		w := newFixture(t, 0)
 		gone, stays := w.enqueue(spec(), 0), w.enqueue(spec(), 0)
 		w.batch(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: gone}})
 		w.d.SetCapacity(w.session, 2, 0)
@@ -89,7 +89,7 @@ func TestDispatcher_Grant(t *testing.T) {
 		w.wantGranted(stays)
 	})
 	t.Run("aged runs do not block reserved critical slots", func(t *testing.T) {
-		w := newWorld(t, 1)
+		w := newFixture(t, 1)
 		w.d.SetCapacity(w.session, 1, 1)
 		busy := w.enqueue(spec(), 0)
 		w.wantGranted(busy)
@@ -100,7 +100,7 @@ func TestDispatcher_Grant(t *testing.T) {
 		w.wantGranted(critical)
 	})
 	t.Run("draining worker is not regranted a released run", func(t *testing.T) {
-		w := newWorld(t, 1)
+		w := newFixture(t, 1)
 		id := w.enqueue(spec(), time.Minute)
 		w.pass(time.Minute - 20*time.Millisecond)
 		g := w.wantGranted(id)
@@ -111,10 +111,10 @@ func TestDispatcher_Grant(t *testing.T) {
 	})
 	t.Run("last attempt is not prefetched", func(t *testing.T) {
 		once := func(s *store.Spec) { s.Retry.Attempts = 1 }
-		w := newWorld(t, 10) // capacity 10, one slot
+		w := newFixture(t, 10) // capacity 10, one slot
 		first, second := w.enqueue(spec(once), 0), w.enqueue(spec(once), 0)
 		g := w.wantGranted(first)
-		if got := w.holds(second); got != "worker" {
+		if got := w.blockingGate(second); got != "worker" {
 			t.Errorf("the gate that holds it: got %q, want worker", got)
 		}
 		w.complete(g[0], store.OutcomeSucceeded)
@@ -127,7 +127,7 @@ func TestDispatcher_Grant(t *testing.T) {
 		w.wantGranted(later)
 	})
 	t.Run("cached gate input does not outlive its entry", func(t *testing.T) {
-		w := newWorld(t, 1)
+		w := newFixture(t, 1)
 		g := w.wantGranted(w.enqueue(spec(), 0))
 		w.complete(g[0], store.OutcomeSucceeded)
 		w.pass(time.Hour) // its queue is forgotten
@@ -149,7 +149,7 @@ func TestDispatcher_Grant(t *testing.T) {
 		w.wantGranted()
 	})
 	t.Run("retried enqueue takes one permit", func(t *testing.T) {
-		w := newWorld(t, 0)
+		w := newFixture(t, 0)
 		w.batch(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "default", Limit: 2}})
 		call := store.Command{Kind: store.KindEnqueue, Enqueue: &store.Enqueue{Specs: [][]byte{spec().Encode()}, Runs: []store.NewRun{{ID: w.id()}}}}
 		w.batch(call)
@@ -160,7 +160,7 @@ func TestDispatcher_Grant(t *testing.T) {
 		w.wantGranted(w.enqueue(spec(), 0))
 	})
 	t.Run("rejected enqueue reserves nothing", func(t *testing.T) {
-		w := newWorld(t, 1)
+		w := newFixture(t, 1)
 		unknown := spec(func(s *store.Spec) { s.Task = "work"; s.Queue = "q" })
 		id := w.id()
 		res := w.batch(store.Command{Kind: store.KindEnqueue, Enqueue: &store.Enqueue{
@@ -176,26 +176,26 @@ func TestDispatcher_Grant(t *testing.T) {
 }
 
 func TestDispatcher_Queue(t *testing.T) {
-	limit := func(w *world, n uint32, paused bool) {
+	limit := func(w *fixture, n uint32, paused bool) {
 		w.batch(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "default", Limit: n, Paused: paused}})
 	}
 	t.Run("limit is enforced and explained", func(t *testing.T) {
-		w := newWorld(t, 10)
+		w := newFixture(t, 10)
 		limit(w, 2, false)
 		a, b, c := w.enqueue(spec(), 0), w.enqueue(spec(), 0), w.enqueue(spec(), 0)
 		g := w.wantGranted(a, b)
-		if got := w.holds(c); got != "queue_limit" {
+		if got := w.blockingGate(c); got != "queue_limit" {
 			t.Errorf("the gate that holds it: got %q, want queue_limit", got)
 		}
 		w.complete(g[0], store.OutcomeSucceeded)
 		w.wantGranted(c)
 	})
 	t.Run("a paused queue starts nothing until it is resumed", func(t *testing.T) {
-		w := newWorld(t, 10)
+		w := newFixture(t, 10)
 		limit(w, 0, true)
 		a := w.enqueue(spec(), 0)
 		w.wantGranted()
-		if got := w.holds(a); got != "paused" {
+		if got := w.blockingGate(a); got != "paused" {
 			t.Errorf("the gate that holds it: got %q, want paused", got)
 		}
 		limit(w, 0, false)
@@ -203,7 +203,7 @@ func TestDispatcher_Queue(t *testing.T) {
 		w.wantGranted(a)
 	})
 	t.Run("limit does not affect other queues", func(t *testing.T) {
-		w := newWorld(t, 10)
+		w := newFixture(t, 10)
 		limit(w, 1, false)
 		a := w.enqueue(spec(), 0)
 		w.enqueue(spec(), 0)
@@ -214,7 +214,7 @@ func TestDispatcher_Queue(t *testing.T) {
 
 func TestDispatcher_Retry(t *testing.T) {
 	t.Run("a failure is retried after its backoff, and at last fails", func(t *testing.T) {
-		w := newWorld(t, 1)
+		w := newFixture(t, 1)
 		id := w.enqueue(spec(), 0)
 		for want := uint32(1); want <= 3; want++ {
 			g := w.wantGranted(id)
@@ -230,7 +230,7 @@ func TestDispatcher_Retry(t *testing.T) {
 		}
 	})
 	t.Run("lost worker keeps its lease until the timeout", func(t *testing.T) {
-		w := newWorld(t, 1)
+		w := newFixture(t, 1)
 		id := w.enqueue(spec(), 0)
 		w.take()
 		w.d.Detach(w.session)
@@ -244,7 +244,7 @@ func TestDispatcher_Retry(t *testing.T) {
 		}
 	})
 	t.Run("in-flight lease of a lost worker is revoked", func(t *testing.T) {
-		w := newWorld(t, 1)
+		w := newFixture(t, 1)
 		id := w.id()
 		b := &store.Batch{Level: store.FormatLevel, Wall: w.wall, Elapsed: w.elapsed, Commands: []store.Command{{
 			Kind: store.KindEnqueue, Enqueue: &store.Enqueue{Specs: [][]byte{spec().Encode()}, Runs: []store.NewRun{{ID: id}}},
@@ -260,7 +260,7 @@ func TestDispatcher_Retry(t *testing.T) {
 		}
 	})
 	t.Run("a new session of the node ends the old one's leases at once", func(t *testing.T) {
-		w := newWorld(t, 1)
+		w := newFixture(t, 1)
 		id := w.enqueue(spec(), 0)
 		w.take()
 		w.d.Detach(w.session)
@@ -271,7 +271,7 @@ func TestDispatcher_Retry(t *testing.T) {
 		}
 	})
 	t.Run("new session evicts the old session's worker", func(t *testing.T) {
-		w := newWorld(t, 2)
+		w := newFixture(t, 2)
 		id := w.enqueue(spec(), 0)
 		w.take()
 		w.batch(store.Command{Kind: store.KindOpenSession, Open: &store.OpenSession{Node: "n", Tasks: []string{"work"}}})
@@ -283,7 +283,7 @@ func TestDispatcher_Retry(t *testing.T) {
 		w.wantGranted()
 	})
 	t.Run("late worker is notified of the revocation", func(t *testing.T) {
-		w := newWorld(t, 1)
+		w := newFixture(t, 1)
 		id := w.enqueue(spec(), 0)
 		w.take()
 		w.d.Detach(w.session)
@@ -299,7 +299,7 @@ func TestDispatcher_Retry(t *testing.T) {
 		}
 	})
 	t.Run("worker is notified of cancellation", func(t *testing.T) {
-		w := newWorld(t, 1)
+		w := newFixture(t, 1)
 		id := w.enqueue(spec(), 0)
 		w.take()
 		w.batch(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id}})
@@ -312,7 +312,7 @@ func TestDispatcher_Retry(t *testing.T) {
 func TestDispatcher_Expire(t *testing.T) {
 	expires := func(after int64) *store.Spec { return spec(func(s *store.Spec) { s.ExpireAfter = after }) }
 	t.Run("at its time and not before", func(t *testing.T) {
-		w := newWorld(t, 0)
+		w := newFixture(t, 0)
 		id := w.enqueue(expires(10*second), 0)
 		w.pass(10*time.Second - time.Millisecond)
 		if got, want := w.st.LiveRun(id) != nil, true; got != want {
@@ -324,7 +324,7 @@ func TestDispatcher_Expire(t *testing.T) {
 		}
 	})
 	t.Run("a run that started in time leaves no timer behind", func(t *testing.T) {
-		w := newWorld(t, 0)
+		w := newFixture(t, 0)
 		for range 3 {
 			w.enqueue(expires(int64(24*time.Hour)), 0)
 		}
@@ -335,7 +335,7 @@ func TestDispatcher_Expire(t *testing.T) {
 		}
 	})
 	t.Run("maximum duration never expires", func(t *testing.T) {
-		w := newWorld(t, 1)
+		w := newFixture(t, 1)
 		id := w.enqueue(expires(math.MaxInt64), time.Minute)
 		w.pass(time.Minute)
 		w.wantGranted(id)
@@ -344,7 +344,7 @@ func TestDispatcher_Expire(t *testing.T) {
 
 func TestDispatcher_LeadAnew(t *testing.T) {
 	t.Run("rearms pending runs and keeps leases", func(t *testing.T) {
-		w := newWorld(t, 1)
+		w := newFixture(t, 1)
 		running := w.enqueue(spec(), 0)
 		waiting := w.enqueue(spec(), 0)
 		later := w.enqueue(spec(), time.Minute)
@@ -363,7 +363,7 @@ func TestDispatcher_LeadAnew(t *testing.T) {
 }
 
 func TestDispatcher_DeliversLeaseAppliedBetweenTerms(t *testing.T) {
-	w := newWorld(t, 1)
+	w := newFixture(t, 1)
 	id := w.id()
 	b := &store.Batch{Level: store.FormatLevel, Wall: w.wall, Elapsed: w.elapsed, Commands: []store.Command{{
 		Kind: store.KindEnqueue, Enqueue: &store.Enqueue{Specs: [][]byte{spec().Encode()}, Runs: []store.NewRun{{ID: id}}},
@@ -379,7 +379,7 @@ func TestDispatcher_DeliversLeaseAppliedBetweenTerms(t *testing.T) {
 }
 
 func TestDispatcher_Dropped(t *testing.T) {
-	w := newWorld(t, 4)
+	w := newFixture(t, 4)
 	b := &store.Batch{Level: store.FormatLevel, Wall: w.wall, Elapsed: w.elapsed, Commands: []store.Command{{
 		Kind: store.KindEnqueue, Enqueue: &store.Enqueue{Specs: [][]byte{spec().Encode()}, Runs: []store.NewRun{{ID: w.id()}}},
 	}}}
@@ -398,7 +398,7 @@ func (a alarm) C() <-chan time.Time   { return a.Timer.C }
 
 func TestDispatcher_RejectedLeaseWakesLoop(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, 1, func(c *dispatch.Config) { c.Alarm = alarm{time.NewTimer(time.Hour)} })
+		w := newFixture(t, 1, func(c *dispatch.Config) { c.Alarm = alarm{time.NewTimer(time.Hour)} })
 		w.d.SetCapacity(w.session, 0, 0)
 		gone, next := w.enqueue(spec(), 0), w.enqueue(spec(), 0)
 		w.d.SetCapacity(w.session, 1, 0)
@@ -432,7 +432,7 @@ func TestDispatcher_RejectedLeaseWakesLoop(t *testing.T) {
 var _ dispatch.Worker = (*fakeWorker)(nil)
 
 func TestDispatcher_AvoidsWorkerThatCannotDecodeInput(t *testing.T) {
-	w := newWorld(t, 10)
+	w := newFixture(t, 10)
 	other := new(fakeWorker)
 	opened := w.batch(store.Command{Kind: store.KindOpenSession, Open: &store.OpenSession{Node: "other", Tasks: []string{"work"}}})
 	for range 10 {

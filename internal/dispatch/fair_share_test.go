@@ -11,23 +11,23 @@ import (
 )
 
 // A tenantFixture simulates tenants competing for one worker.
-type market struct {
-	*world
+type tenantFixture struct {
+	*fixture
 	took    map[string]time.Duration // by one run
-	had     map[string]time.Duration // slot time
+	used    map[string]time.Duration // slot time
 	running []dispatch.Grant
 	ends    []int64
 }
 
-func newMarket(t *testing.T, slots int, took map[string]time.Duration) *market {
+func newTenantFixture(t *testing.T, slots int, took map[string]time.Duration) *tenantFixture {
 	t.Helper()
-	m := &market{world: newWorld(t, slots), took: took, had: make(map[string]time.Duration)}
+	m := &tenantFixture{fixture: newFixture(t, slots), took: took, used: make(map[string]time.Duration)}
 	m.d.Attach(m.session, &m.worker, []string{"work", "other"}, slots)
 	m.d.SetCapacity(m.session, slots, 0)
 	return m
 }
 
-func (m *market) ask(tenant string, n int) {
+func (m *tenantFixture) enqueueFor(tenant string, n int) {
 	m.t.Helper()
 	e := &store.Enqueue{Specs: [][]byte{spec(func(s *store.Spec) { s.Tenant = tenant }).Encode()}}
 	for range n {
@@ -37,7 +37,7 @@ func (m *market) ask(tenant string, n int) {
 }
 
 // simulate executes runs until the given time.
-func (m *market) trade(until int64) {
+func (m *tenantFixture) simulate(until int64) {
 	for {
 		for _, g := range m.take() {
 			m.running = append(m.running, g)
@@ -54,7 +54,7 @@ func (m *market) trade(until int64) {
 		}
 		g := m.running[first]
 		m.wall, m.elapsed = m.ends[first], m.ends[first]
-		m.had[g.Run.Spec.Tenant] += m.took[g.Run.Spec.Tenant]
+		m.used[g.Run.Spec.Tenant] += m.took[g.Run.Spec.Tenant]
 		last := len(m.ends) - 1
 		m.running[first], m.ends[first] = m.running[last], m.ends[last]
 		m.running, m.ends = m.running[:last], m.ends[:last]
@@ -69,25 +69,25 @@ func TestFairShare_PauseEarnsNoCredit(t *testing.T) {
 		"of the breaker": {Name: "apart", Breaker: store.Breaker{Share: 1, Min: 1, Within: minute}, Shut: store.Shut{Until: noon + 60*minute, Pause: 60 * minute}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			m := newMarket(t, 2, map[string]time.Duration{"a": time.Second, "b": time.Second, "c": time.Second})
+			m := newTenantFixture(t, 2, map[string]time.Duration{"a": time.Second, "b": time.Second, "c": time.Second})
 			m.batch(store.Command{Kind: store.KindPutQueue, Queue: &held})
-			m.ask("a", 3000)
+			m.enqueueFor("a", 3000)
 			apart := spec(func(s *store.Spec) { s.Tenant, s.Queue = "b", "apart" })
 			for range 1000 {
 				m.enqueue(apart, 0)
 			}
-			m.trade(noon + 10*minute)
+			m.simulate(noon + 10*minute)
 
 			// A new tenant must not inherit b's frozen usage either.
 			for _, next := range []string{"c", "b"} {
 				if next == "b" {
 					m.batch(store.Command{Kind: store.KindPutQueue, QueuePart: store.QueuePause, Queue: &store.Queue{Name: held.Name}})
 				} else {
-					m.ask("c", 1000)
+					m.enqueueFor("c", 1000)
 				}
-				before := m.had["a"]
-				m.trade(m.elapsed + 2*minute)
-				if got := m.had["a"] - before; got < 70*time.Second {
+				before := m.used["a"]
+				m.simulate(m.elapsed + 2*minute)
+				if got := m.used["a"] - before; got < 70*time.Second {
 					t.Errorf("competing with %s, a got %v of 4m", next, got)
 				}
 			}
@@ -96,32 +96,32 @@ func TestFairShare_PauseEarnsNoCredit(t *testing.T) {
 }
 
 func TestFairShare_PauseDuringLongRunEarnsNoCredit(t *testing.T) {
-	m := newMarket(t, 4, map[string]time.Duration{"a": time.Second, "b": time.Hour})
-	m.ask("b", 1)
-	m.trade(noon)
+	m := newTenantFixture(t, 4, map[string]time.Duration{"a": time.Second, "b": time.Hour})
+	m.enqueueFor("b", 1)
+	m.simulate(noon)
 	m.took["b"] = time.Second // the others
 
 	name := store.TenantQueue("b")
 	m.batch(store.Command{Kind: store.KindPutQueue, QueuePart: store.QueuePause, Queue: &store.Queue{Name: name, Paused: true}})
-	m.ask("b", 1000)
-	m.ask("a", 3000)
-	m.trade(noon + 10*minute)
+	m.enqueueFor("b", 1000)
+	m.enqueueFor("a", 3000)
+	m.simulate(noon + 10*minute)
 	m.batch(store.Command{Kind: store.KindPutQueue, QueuePart: store.QueuePause, Queue: &store.Queue{Name: name}})
 
-	before := m.had["a"]
-	m.trade(m.elapsed + 2*minute)
-	if got := m.had["a"] - before; got < 200*time.Second {
+	before := m.used["a"]
+	m.simulate(m.elapsed + 2*minute)
+	if got := m.used["a"] - before; got < 200*time.Second {
 		t.Errorf("after the resume, a got %v of 8m, want half", got)
 	}
 }
 
 func TestFairShare_NewTenantIgnoresPausedTenants(t *testing.T) {
-	m := newMarket(t, 4, map[string]time.Duration{"a": time.Second, "c": time.Second})
+	m := newTenantFixture(t, 4, map[string]time.Duration{"a": time.Second, "c": time.Second})
 	last := m.wantGranted(m.enqueue(spec(of("b")), 0))[0]
 	m.batch(store.Command{Kind: store.KindPutQueue, QueuePart: store.QueuePause, Queue: &store.Queue{Name: store.TenantQueue("b"), Paused: true}})
 	m.enqueue(spec(of("b")), 0)
-	m.ask("a", 4000)
-	m.trade(noon + 10*minute)
+	m.enqueueFor("a", 4000)
+	m.simulate(noon + 10*minute)
 
 	ends := store.Command{Kind: store.KindComplete, Complete: &store.Complete{
 		Session: m.session, Reports: []store.Report{{Run: last.Run.ID, Fence: last.Run.Fence, Outcome: store.OutcomeSucceeded}},
@@ -132,26 +132,26 @@ func TestFairShare_NewTenantIgnoresPausedTenants(t *testing.T) {
 	}
 	m.batch(ends, comes)
 
-	before := m.had["a"]
-	m.trade(m.elapsed + 2*minute)
-	if got := m.had["a"] - before; got < 200*time.Second {
+	before := m.used["a"]
+	m.simulate(m.elapsed + 2*minute)
+	if got := m.used["a"] - before; got < 200*time.Second {
 		t.Errorf("competing with the new tenant, a got %v of 8m, want half", got)
 	}
 }
 
 func TestFairShare_ForgetsOldUsage(t *testing.T) {
-	m := newMarket(t, 4, map[string]time.Duration{"a": time.Minute, "b": time.Minute, "c": time.Minute})
+	m := newTenantFixture(t, 4, map[string]time.Duration{"a": time.Minute, "b": time.Minute, "c": time.Minute})
 	m.batch(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "narrow", Limit: 1}})
-	m.ask("a", 1500)
+	m.enqueueFor("a", 1500)
 	for range 500 {
 		m.enqueue(spec(func(s *store.Spec) { s.Tenant, s.Queue = "b", "narrow" }), 0)
 	}
 	for _, next := range []string{"c", "b"} {
-		m.trade(m.elapsed + 120*minute)
-		m.ask(next, 100)
-		before := m.had["a"]
-		m.trade(m.elapsed + 12*minute)
-		if got := m.had["a"] - before; got < 10*time.Minute {
+		m.simulate(m.elapsed + 120*minute)
+		m.enqueueFor(next, 100)
+		before := m.used["a"]
+		m.simulate(m.elapsed + 12*minute)
+		if got := m.used["a"] - before; got < 10*time.Minute {
 			t.Errorf("competing with %s, a got %v of 48m", next, got)
 		}
 	}
@@ -164,15 +164,15 @@ func TestFairShare_DividesSlotTimeByWeight(t *testing.T) {
 			"one has long runs": {"a": 5 * time.Second, "b": 500 * time.Millisecond},
 		} {
 			t.Run(fmt.Sprintf("%d slots, %s", slots, name), func(t *testing.T) {
-				m := newMarket(t, slots, took)
+				m := newTenantFixture(t, slots, took)
 				m.batch(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: store.TenantQueue("a"), Weight: 3}})
-				m.ask("b", 600*slots)
-				m.ask("a", 600*slots)
-				m.trade(noon + 4*minute)
+				m.enqueueFor("b", 600*slots)
+				m.enqueueFor("a", 600*slots)
+				m.simulate(noon + 4*minute)
 
-				a, b := m.had["a"].Seconds()/3, m.had["b"].Seconds()
-				if most := float64(2*slots) * (took["a"].Seconds() + 1); math.Abs(a-b) > most || a == 0 {
-					t.Errorf("by weight, a had %.0f s and b had %.0f s, want them %.0f s apart at most", a, b, most)
+				a, b := m.used["a"].Seconds()/3, m.used["b"].Seconds()
+				if limit := float64(2*slots) * (took["a"].Seconds() + 1); math.Abs(a-b) > limit || a == 0 {
+					t.Errorf("by weight, a had %.0f s and b had %.0f s, want them %.0f s apart at most", a, b, limit)
 				}
 			})
 		}
@@ -180,14 +180,14 @@ func TestFairShare_DividesSlotTimeByWeight(t *testing.T) {
 }
 
 func TestFairShare_FloodDoesNotDelayQuietTenant(t *testing.T) {
-	m := newMarket(t, 4, map[string]time.Duration{"flood": time.Second, "quiet": 100 * time.Millisecond})
-	m.ask("flood", 2000)
+	m := newTenantFixture(t, 4, map[string]time.Duration{"flood": time.Second, "quiet": 100 * time.Millisecond})
+	m.enqueueFor("flood", 2000)
 	for i := range 20 {
-		m.trade(noon + int64(i+1)*10*second)
-		m.ask("quiet", 1)
+		m.simulate(noon + int64(i+1)*10*second)
+		m.enqueueFor("quiet", 1)
 		asked := m.elapsed
-		for m.had["quiet"] <= time.Duration(i)*100*time.Millisecond {
-			m.trade(m.elapsed + second/10)
+		for m.used["quiet"] <= time.Duration(i)*100*time.Millisecond {
+			m.simulate(m.elapsed + second/10)
 			m.wall, m.elapsed = m.wall+second/10, m.elapsed+second/10
 		}
 		if waited := time.Duration(m.elapsed - asked); waited > 1300*time.Millisecond { // for one of four slots, each taken for a second
@@ -197,49 +197,49 @@ func TestFairShare_FloodDoesNotDelayQuietTenant(t *testing.T) {
 }
 
 func TestFairShare_PrefetchDoesNotPenalizeJoiningTenant(t *testing.T) {
-	m := newMarket(t, 4, map[string]time.Duration{"flood": 100 * time.Millisecond, "quiet": time.Second})
+	m := newTenantFixture(t, 4, map[string]time.Duration{"flood": 100 * time.Millisecond, "quiet": time.Second})
 	m.d.SetCapacity(m.session, 1000, 0)
-	m.ask("flood", 10_000)
-	m.trade(noon + second/2)
-	m.ask("quiet", 1)
+	m.enqueueFor("flood", 10_000)
+	m.simulate(noon + second/2)
+	m.enqueueFor("quiet", 1)
 	m.d.SetCapacity(m.session, 4, 0)
-	m.trade(noon + 10*second)
-	if m.had["quiet"] == 0 {
-		t.Errorf("the one run of the quiet tenant has not started, and the other has had %v", m.had["flood"])
+	m.simulate(noon + 10*second)
+	if m.used["quiet"] == 0 {
+		t.Errorf("the one run of the quiet tenant has not started, and the other has had %v", m.used["flood"])
 	}
 }
 
 func TestFairShare_PrefetchOfWholeBacklogDoesNotPenalizeJoiningTenant(t *testing.T) {
-	m := newMarket(t, 4, map[string]time.Duration{"flood": 100 * time.Millisecond, "quiet": 100 * time.Millisecond})
+	m := newTenantFixture(t, 4, map[string]time.Duration{"flood": 100 * time.Millisecond, "quiet": 100 * time.Millisecond})
 	m.batch(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: store.TenantQueue("quiet"), Weight: 1}})
 	m.d.SetCapacity(m.session, 1000, 0)
-	m.ask("flood", 900)
-	m.ask("quiet", 1)
-	m.ask("flood", 5000)
-	m.trade(noon + second/4)
-	m.ask("quiet", 1)
+	m.enqueueFor("flood", 900)
+	m.enqueueFor("quiet", 1)
+	m.enqueueFor("flood", 5000)
+	m.simulate(noon + second/4)
+	m.enqueueFor("quiet", 1)
 	m.d.SetCapacity(m.session, 4, 0)
-	m.trade(noon + 10*second)
-	if m.had["quiet"] != 200*time.Millisecond {
-		t.Errorf("quiet tenant got %v, want 200ms; the other got %v", m.had["quiet"], m.had["flood"])
+	m.simulate(noon + 10*second)
+	if m.used["quiet"] != 200*time.Millisecond {
+		t.Errorf("quiet tenant got %v, want 200ms; the other got %v", m.used["quiet"], m.used["flood"])
 	}
 }
 
 func TestFairShare_IdlingEarnsNoCredit(t *testing.T) {
-	m := newMarket(t, 4, map[string]time.Duration{"steady": time.Second, "back": time.Second})
-	m.ask("back", 4)
-	m.ask("steady", 4000)
-	m.trade(noon + 10*minute)
-	m.ask("back", 400)
-	m.had = make(map[string]time.Duration)
-	m.trade(noon + 11*minute)
-	if steady, back := m.had["steady"], m.had["back"]; (steady - back).Abs() > 16*time.Second {
+	m := newTenantFixture(t, 4, map[string]time.Duration{"steady": time.Second, "back": time.Second})
+	m.enqueueFor("back", 4)
+	m.enqueueFor("steady", 4000)
+	m.simulate(noon + 10*minute)
+	m.enqueueFor("back", 400)
+	m.used = make(map[string]time.Duration)
+	m.simulate(noon + 11*minute)
+	if steady, back := m.used["steady"], m.used["back"]; (steady - back).Abs() > 16*time.Second {
 		t.Errorf("returning tenant got %v, steady tenant %v; want about equal", back, steady)
 	}
 }
 
 func TestTenant_LimitAndPauseSpanQueues(t *testing.T) {
-	w := newWorld(t, 10)
+	w := newFixture(t, 10)
 	set := func(limit uint32, paused bool) {
 		w.batch(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: store.TenantQueue("acme"), Limit: limit, Paused: paused}})
 	}
@@ -250,7 +250,7 @@ func TestTenant_LimitAndPauseSpanQueues(t *testing.T) {
 	first := w.wantGranted(of("a", "acme"))
 	second, other := of("b", "acme"), of("b", "")
 	w.wantGranted(other)
-	if got := w.holds(second); got != "tenant_limit" {
+	if got := w.blockingGate(second); got != "tenant_limit" {
 		t.Errorf("the second run of the tenant is held by %q, want its limit", got)
 	}
 	w.complete(first[0], store.OutcomeSucceeded)
@@ -259,7 +259,7 @@ func TestTenant_LimitAndPauseSpanQueues(t *testing.T) {
 	set(0, true)
 	third := of("a", "acme")
 	w.wantGranted()
-	if got := w.holds(third); got != "tenant_paused" {
+	if got := w.blockingGate(third); got != "tenant_paused" {
 		t.Errorf("a run of a paused tenant is held by %q", got)
 	}
 	set(0, false)
@@ -268,48 +268,48 @@ func TestTenant_LimitAndPauseSpanQueues(t *testing.T) {
 }
 
 func TestFairShare_SharesRateLimit(t *testing.T) {
-	m := newMarket(t, 32, map[string]time.Duration{"acme": 100 * time.Millisecond, "": 100 * time.Millisecond})
+	m := newTenantFixture(t, 32, map[string]time.Duration{"acme": 100 * time.Millisecond, "": 100 * time.Millisecond})
 	m.batch(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "default", Limit: 5, Rate: store.Rate{N: 10, Per: second, Burst: 5}}})
-	m.ask("acme", 100)
+	m.enqueueFor("acme", 100)
 	tick := func(d time.Duration) {
 		for end := m.elapsed + int64(d); m.elapsed < end; {
-			m.trade(m.elapsed + 10*int64(time.Millisecond))
+			m.simulate(m.elapsed + 10*int64(time.Millisecond))
 			m.pass(10 * time.Millisecond)
 		}
 	}
 	tick(2 * time.Second)
-	m.ask("", 1)
+	m.enqueueFor("", 1)
 	tick(300 * time.Millisecond)
-	if m.had[""] == 0 {
-		t.Errorf("it waits while the other tenant had %v", m.had["acme"])
+	if m.used[""] == 0 {
+		t.Errorf("it waits while the other tenant had %v", m.used["acme"])
 	}
 }
 
 func TestFairShare_SharesRateLimitDuringFlood(t *testing.T) {
-	m := newMarket(t, 4, map[string]time.Duration{"flood": time.Second, "acme": time.Second / 10, "b": time.Second / 10})
+	m := newTenantFixture(t, 4, map[string]time.Duration{"flood": time.Second, "acme": time.Second / 10, "b": time.Second / 10})
 	m.batch(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "mail", Rate: store.Rate{N: 1, Per: second}}})
-	m.ask("flood", 6000)
+	m.enqueueFor("flood", 6000)
 	mail := func(tenant string, n int) {
 		for range n {
 			m.enqueue(spec(func(s *store.Spec) { s.Tenant, s.Queue = tenant, "mail" }), 0)
 		}
 	}
 	mail("acme", 1500)
-	m.trade(noon + 15*minute)
+	m.simulate(noon + 15*minute)
 
 	for range 5 {
 		mail("b", 10)
-		before := m.had["b"]
-		m.trade(m.elapsed + minute)
-		if got := m.had["b"] - before; got != time.Second {
+		before := m.used["b"]
+		m.simulate(m.elapsed + minute)
+		if got := m.used["b"] - before; got != time.Second {
 			t.Errorf("%v of 10 runs finished within a minute", got/(time.Second/10))
 		}
 	}
 }
 
 func TestExplain_NamesTenantUsingAllSlots(t *testing.T) {
-	w := newWorld(t, 0)
-	w.staff(2, 2)
+	w := newFixture(t, 0)
+	w.reopen(2, 2)
 	flood := w.wantGranted(w.enqueue(spec(of("flood")), 0), w.enqueue(spec(of("flood")), 0))
 	waits, own := w.enqueue(spec(of("quiet")), 0), w.enqueue(spec(of("flood")), 0)
 	for _, c := range []struct {
@@ -330,8 +330,8 @@ func TestExplain_NamesTenantUsingAllSlots(t *testing.T) {
 		t.Errorf("while two tenants have them: got %q, want %q", got, want)
 	}
 
-	w = newWorld(t, 0)
-	w.staff(2, 2)
+	w = newFixture(t, 0)
+	w.reopen(2, 2)
 	w.wantGranted(w.enqueue(spec(), 0), w.enqueue(spec(), 0))
 	if got, want := w.why(w.enqueue(spec(of("quiet")), 0)), `worker: all 2 slots for task "work" are in use; raise WithConcurrency`; got != want {
 		t.Errorf("while runs without a tenant have them: got %q, want %q", got, want)

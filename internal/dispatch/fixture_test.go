@@ -12,7 +12,7 @@ import (
 
 // A fixture is a leader without a log: batches are applied immediately, on clocks
 // that the test controls.
-type world struct {
+type fixture struct {
 	t        *testing.T
 	st       *store.State
 	d        *dispatch.Dispatcher
@@ -49,9 +49,9 @@ var noon = time.Date(2026, 3, 4, 12, 0, 0, 0, time.UTC).UnixNano()
 
 type option func(*dispatch.Config)
 
-func newWorld(t *testing.T, capacity int, opts ...option) *world {
+func newFixture(t *testing.T, capacity int, opts ...option) *fixture {
 	t.Helper()
-	w := &world{t: t, st: store.NewState(), wall: noon, elapsed: noon, rules: make(map[string]dispatch.Rule)}
+	w := &fixture{t: t, st: store.NewState(), wall: noon, elapsed: noon, rules: make(map[string]dispatch.Rule)}
 	cfg := dispatch.Config{
 		Kick:      func() { w.kicked++ },
 		Now:       func() (int64, int64) { return w.wall, w.elapsed },
@@ -73,7 +73,7 @@ func newWorld(t *testing.T, capacity int, opts ...option) *world {
 }
 
 // reopen replaces the worker's session with one that declares its slots.
-func (w *world) staff(slots, capacity int) {
+func (w *fixture) reopen(slots, capacity int) {
 	w.t.Helper()
 	tasks, before := []string{"work", "other"}, w.session
 	w.session = w.batch(store.Command{Kind: store.KindOpenSession, Open: &store.OpenSession{Node: "n", Tasks: tasks, Slots: uint32(slots)}})[0].N
@@ -89,14 +89,14 @@ func (e every) Next(after int64) int64     { return (after/int64(e) + 1) * int64
 func (e every) Last(armed, at int64) int64 { return max(armed, at/int64(e)*int64(e)) }
 
 // pass moves both clocks and lets the leader decide.
-func (w *world) pass(d time.Duration) {
+func (w *fixture) pass(d time.Duration) {
 	w.wall += int64(d)
 	w.elapsed += int64(d)
 	w.batch()
 }
 
 // batch prepares and applies one entry, through the codec.
-func (w *world) batch(cmds ...store.Command) []store.Result {
+func (w *fixture) batch(cmds ...store.Command) []store.Result {
 	w.t.Helper()
 	b := w.prepare(cmds...)
 	if len(b.Commands) == 0 {
@@ -105,13 +105,13 @@ func (w *world) batch(cmds ...store.Command) []store.Result {
 	return w.apply(b)
 }
 
-func (w *world) prepare(cmds ...store.Command) *store.Batch {
+func (w *fixture) prepare(cmds ...store.Command) *store.Batch {
 	b := &store.Batch{Level: store.FormatLevel, Wall: w.wall, Elapsed: w.elapsed, Commands: cmds}
 	w.d.Prepare(b, w.st)
 	return b
 }
 
-func (w *world) apply(b *store.Batch) []store.Result {
+func (w *fixture) apply(b *store.Batch) []store.Result {
 	w.t.Helper()
 	data, err := store.EncodeBatch(nil, b)
 	if err != nil {
@@ -130,7 +130,7 @@ func (w *world) apply(b *store.Batch) []store.Result {
 	return results
 }
 
-func (w *world) id() store.RunID {
+func (w *fixture) id() store.RunID {
 	w.minted++
 	var entropy [10]byte
 	binary.BigEndian.PutUint64(entropy[:], w.minted)
@@ -149,7 +149,7 @@ func spec(change ...func(*store.Spec)) *store.Spec {
 }
 
 // enqueue adds one run due after a delay and returns its ID.
-func (w *world) enqueue(s *store.Spec, delay time.Duration) store.RunID {
+func (w *fixture) enqueue(s *store.Spec, delay time.Duration) store.RunID {
 	w.t.Helper()
 	id := w.id()
 	res := w.batch(store.Command{Kind: store.KindEnqueue, Enqueue: &store.Enqueue{
@@ -162,7 +162,7 @@ func (w *world) enqueue(s *store.Spec, delay time.Duration) store.RunID {
 }
 
 // complete reports the outcome of a grant.
-func (w *world) complete(g dispatch.Grant, o store.Outcome) store.Result {
+func (w *fixture) complete(g dispatch.Grant, o store.Outcome) store.Result {
 	w.t.Helper()
 	return w.batch(store.Command{Kind: store.KindComplete, Complete: &store.Complete{
 		Session: w.session,
@@ -171,7 +171,7 @@ func (w *world) complete(g dispatch.Grant, o store.Outcome) store.Result {
 }
 
 // blockingGate returns the first closed gate for a run, or "".
-func (w *world) holds(id store.RunID) string {
+func (w *fixture) blockingGate(id store.RunID) string {
 	w.t.Helper()
 	all, ok := w.d.Explain(w.st.LiveRun(id))
 	if !ok {
@@ -186,13 +186,13 @@ func (w *world) holds(id store.RunID) string {
 }
 
 // take returns the grants made since the last call.
-func (w *world) take() []dispatch.Grant {
+func (w *fixture) take() []dispatch.Grant {
 	g := w.worker.grants
 	w.worker.grants = nil
 	return g
 }
 
-func (w *world) wantGranted(ids ...store.RunID) []dispatch.Grant {
+func (w *fixture) wantGranted(ids ...store.RunID) []dispatch.Grant {
 	w.t.Helper()
 	got := w.take()
 	if len(got) != len(ids) {
@@ -208,7 +208,7 @@ func (w *world) wantGranted(ids ...store.RunID) []dispatch.Grant {
 
 // put makes a schedule that ticks at each multiple of period on the elapsed
 // clock.
-func (w *world) put(id string, period time.Duration, change ...func(*store.Schedule)) {
+func (w *fixture) put(id string, period time.Duration, change ...func(*store.Schedule)) {
 	w.t.Helper()
 	sc := store.Schedule{
 		ID: id, Spec: spec(),
@@ -233,7 +233,7 @@ func (w *world) put(id string, period time.Duration, change ...func(*store.Sched
 func onWall(sc *store.Schedule) { sc.Trigger.Kind = store.TriggerCron }
 
 // ticks returns the whole ledger; the fixture never flushes.
-func (w *world) ticks() []store.Tick {
+func (w *fixture) ticks() []store.Tick {
 	var rows []store.Tick
 	for t := range w.st.UnflushedTicks() {
 		rows = append(rows, *t)

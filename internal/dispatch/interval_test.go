@@ -15,7 +15,7 @@ func (e interval) Next(after int64) int64     { return after + int64(e) }
 func (e interval) Last(armed, at int64) int64 { return armed + (at-armed)/int64(e)*int64(e) }
 
 func TestTick_IntervalKeepsPhaseAcrossPause(t *testing.T) {
-	w := newWorld(t, 1, func(c *dispatch.Config) {
+	w := newFixture(t, 1, func(c *dispatch.Config) {
 		c.Compile = func(_ *store.State, sc *store.Schedule) (dispatch.Rule, error) {
 			return interval(sc.Trigger.Every), nil
 		}

@@ -118,12 +118,12 @@ func (a *entry) before(b *entry) bool {
 
 // count returns the number of entries that satisfy first in the subtree at index
 // at, up to limit. first must be monotonic in heap order.
-func (w *runHeap) count(at, most int, first func(*entry) bool) int {
-	if most <= 0 || at >= len(w.entries) || !first(&w.entries[at]) {
+func (w *runHeap) count(at, limit int, first func(*entry) bool) int {
+	if limit <= 0 || at >= len(w.entries) || !first(&w.entries[at]) {
 		return 0
 	}
-	n := 1 + w.count(2*at+1, most-1, first)
-	return n + w.count(2*at+2, most-n, first)
+	n := 1 + w.count(2*at+1, limit-1, first)
+	return n + w.count(2*at+2, limit-n, first)
 }
 
 // countCritical adjusts the counts of pending Critical runs.

@@ -15,7 +15,7 @@ import (
 
 // A chaosFixture applies random operations and faults with entries in flight.
 type chaosFixture struct {
-	*world
+	*fixture
 	rnd         *rand.Rand
 	flight      []*store.Batch // prepared and not applied
 	granted     map[store.RunID]dispatch.Grant
@@ -30,7 +30,7 @@ func TestDispatcher_NothingGetsStuck(t *testing.T) {
 	for seed := range uint64(thorough.Rounds(t, 15, 100)) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			c := &chaosFixture{
-				world: newWorld(t, 4), rnd: rand.New(rand.NewPCG(seed, 1)), attached: true,
+				fixture: newFixture(t, 4), rnd: rand.New(rand.NewPCG(seed, 1)), attached: true,
 				granted: make(map[store.RunID]dispatch.Grant), periods: make(map[string]time.Duration),
 			}
 			for range 300 {

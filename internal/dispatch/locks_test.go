@@ -9,7 +9,7 @@ import (
 )
 
 // lockWorker attaches a worker that can hold locks, and returns its session.
-func (w *world) lockWorker(node string) uint64 {
+func (w *fixture) lockWorker(node string) uint64 {
 	w.t.Helper()
 	tasks := []string{"work", store.Locks}
 	session := w.batch(store.Command{Kind: store.KindOpenSession, Open: &store.OpenSession{Node: node, Tasks: tasks}})[0].N
@@ -19,7 +19,7 @@ func (w *world) lockWorker(node string) uint64 {
 }
 
 // lock requests a lock for a session.
-func (w *world) lock(session uint64, name string) store.RunID {
+func (w *fixture) lock(session uint64, name string) store.RunID {
 	w.t.Helper()
 	s := &store.Spec{
 		Task: store.Locks, Queue: store.Locks, Tenant: store.Locks, Priority: store.Normal, Exclusive: true,
@@ -32,7 +32,7 @@ func (w *world) lock(session uint64, name string) store.RunID {
 }
 
 func TestLocks_DoNotWaitForSlots(t *testing.T) {
-	w := newWorld(t, 0)
+	w := newFixture(t, 0)
 	w.d.Detach(w.session)
 	session := w.lockWorker("m")
 	first := w.wantGranted(w.lock(session, "a"))[0]
@@ -56,7 +56,7 @@ func TestLocks_DoNotWaitForSlots(t *testing.T) {
 }
 
 func TestLocks_CanceledAfterProcessDiesWhileDraining(t *testing.T) {
-	w := newWorld(t, 0)
+	w := newFixture(t, 0)
 	session := w.lockWorker("m")
 	id := w.lock(session, "a")
 	w.wantGranted(id)

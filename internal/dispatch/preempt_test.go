@@ -11,7 +11,7 @@ func preemptible(s *store.Spec) { s.Preemptible = true }
 func urgent(s *store.Spec)      { s.Priority = store.Critical }
 
 func TestPreempt_FreesSlotForCriticalRun(t *testing.T) {
-	w := newWorld(t, 2)
+	w := newFixture(t, 2)
 	w.d.Attach(w.session, &w.worker, []string{"work"}, 2)
 	w.d.SetCapacity(w.session, 2, 0)
 	older := w.wantGranted(w.enqueue(spec(preemptible), 0))
@@ -46,7 +46,7 @@ func TestPreempt_FreesSlotForCriticalRun(t *testing.T) {
 // A handler that ignores preemption keeps its lease, and no run is preempted more
 // than three times.
 func TestPreempt_IsCooperativeAndBounded(t *testing.T) {
-	w := newWorld(t, 2)
+	w := newFixture(t, 2)
 	w.d.Attach(w.session, &w.worker, []string{"work"}, 2)
 	w.d.SetCapacity(w.session, 2, 0)
 	w.wantGranted(w.enqueue(spec(preemptible), 0))
@@ -60,7 +60,7 @@ func TestPreempt_IsCooperativeAndBounded(t *testing.T) {
 		t.Errorf("preempted = %v, want each run once", got)
 	}
 
-	w = newWorld(t, 1)
+	w = newFixture(t, 1)
 	id := w.enqueue(spec(preemptible), 0)
 	for i := range 5 {
 		g := w.wantGranted(id)
@@ -78,7 +78,7 @@ func TestPreempt_IsCooperativeAndBounded(t *testing.T) {
 }
 
 func TestInterrupt_ResumesDespiteClockStep(t *testing.T) {
-	w := newWorld(t, 1)
+	w := newFixture(t, 1)
 	id := w.id()
 	w.batch(store.Command{Kind: store.KindEnqueue, Enqueue: &store.Enqueue{
 		Specs: [][]byte{spec().Encode()}, Runs: []store.NewRun{{ID: id, Clock: store.Wall, Due: w.wall}},
@@ -92,7 +92,7 @@ func TestInterrupt_ResumesDespiteClockStep(t *testing.T) {
 }
 
 func TestReservation_PreventsStarvation(t *testing.T) {
-	w := newWorld(t, 0)
+	w := newFixture(t, 0)
 	w.machine("m", nil, store.Use{Name: "gpu", N: 4})
 	type busy struct {
 		id    store.RunID
@@ -127,7 +127,7 @@ func TestReservation_PreventsStarvation(t *testing.T) {
 }
 
 func TestReservation_SurvivesWorkerChange(t *testing.T) {
-	w := newWorld(t, 0)
+	w := newFixture(t, 0)
 	w.machine("m", nil, store.Use{Name: "gpu", N: 4})
 	first, second := w.enqueue(spec(gpus(2)), 0), w.enqueue(spec(gpus(2)), 0)
 	busy := w.wantGranted(first, second)
@@ -142,7 +142,7 @@ func TestReservation_SurvivesWorkerChange(t *testing.T) {
 }
 
 func TestReservation_EndsWhenRunIsCanceled(t *testing.T) {
-	w := newWorld(t, 0)
+	w := newFixture(t, 0)
 	w.machine("m", nil, store.Use{Name: "gpu", N: 4})
 	w.wantGranted(w.enqueue(spec(gpus(2)), 0))
 	large := w.enqueue(spec(gpus(4)), 0)
@@ -171,7 +171,7 @@ func TestDrainingWorker_IsNeitherPreemptedNorReserved(t *testing.T) {
 		t.Errorf("preempted = %v, want the run on the active worker", got)
 	}
 
-	w := newWorld(t, 0)
+	w := newFixture(t, 0)
 	w.machine("a", nil, store.Use{Name: "gpu", N: 4})
 	stops := w.machine("b", nil, store.Use{Name: "gpu", N: 4})
 	w.wantGranted(w.enqueue(spec(gpus(3)), 0))

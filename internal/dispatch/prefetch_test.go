@@ -8,8 +8,8 @@ import (
 )
 
 func TestLimit_AllowsPrefetchWhenAboveSlotCount(t *testing.T) {
-	w := newWorld(t, 0)
-	w.staff(4, 20)
+	w := newFixture(t, 0)
+	w.reopen(4, 20)
 	limit := func(n uint32) {
 		w.batch(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "default", Limit: n}})
 	}
@@ -46,8 +46,8 @@ func TestLimit_AllowsPrefetchWhenAboveSlotCount(t *testing.T) {
 }
 
 func TestLimit_AppliesAfterWorkerJoins(t *testing.T) {
-	w := newWorld(t, 0)
-	w.staff(4, 8)
+	w := newFixture(t, 0)
+	w.reopen(4, 8)
 	w.batch(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "default", Limit: 4}})
 	for range 20 {
 		w.enqueue(spec(), 0)
@@ -75,7 +75,7 @@ func TestLimit_AppliesAfterWorkerJoins(t *testing.T) {
 
 // Lowering KeyLimit must affect runs that are already in the keyless lane.
 func TestKeyLimit_AppliesToQueuedRuns(t *testing.T) {
-	w := newWorld(t, 0)
+	w := newFixture(t, 0)
 	keys := func(n uint32) {
 		w.batch(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "default", KeyLimit: n}})
 	}
@@ -91,7 +91,7 @@ func TestKeyLimit_AppliesToQueuedRuns(t *testing.T) {
 	w.pass(0)
 	g := w.wantGranted(call.Runs[0].ID, call.Runs[3].ID)
 	for _, next := range call.Runs[1:3] {
-		if got := w.holds(next.ID); got != "key_limit" {
+		if got := w.blockingGate(next.ID); got != "key_limit" {
 			t.Errorf("run %v is held by %q, want key_limit", next.ID, got)
 		}
 		w.complete(g[0], store.OutcomeSucceeded)
@@ -100,7 +100,7 @@ func TestKeyLimit_AppliesToQueuedRuns(t *testing.T) {
 }
 
 func TestAhead_ExcludesRunItselfAfterClockStep(t *testing.T) {
-	w := newWorld(t, 0)
+	w := newFixture(t, 0)
 	id := w.id()
 	w.batch(store.Command{Kind: store.KindEnqueue, Enqueue: &store.Enqueue{
 		Specs: [][]byte{spec().Encode()}, Runs: []store.NewRun{{ID: id, Clock: store.Wall, Due: w.wall}},

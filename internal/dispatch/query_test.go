@@ -12,14 +12,14 @@ import (
 // queryFixture has a custom trigger that ticks every minute. Queries stay pending
 // until the test responds.
 type queryFixture struct {
-	*world
+	*fixture
 	queries []*dispatch.Query
 }
 
 func newQueryFixture(t *testing.T) *queryFixture {
 	t.Helper()
 	a := new(queryFixture)
-	a.world = newWorld(t, 100, func(c *dispatch.Config) {
+	a.fixture = newFixture(t, 100, func(c *dispatch.Config) {
 		c.Ask = func(q *dispatch.Query) { a.queries = append(a.queries, q) }
 	})
 	return a
@@ -232,8 +232,8 @@ func TestQuery_CatchUp(t *testing.T) {
 		if runs != test.runs || starts > test.asked {
 			t.Errorf("%s: %d runs, %d lists, want %d and at most %d", what, runs, starts, test.runs, test.asked)
 		}
-		if most := 500 + 5*test.runs; calls > most {
-			t.Errorf("%s: the trigger was called %d times, want at most %d", what, calls, most)
+		if limit := 500 + 5*test.runs; calls > limit {
+			t.Errorf("%s: the trigger was called %d times, want at most %d", what, calls, limit)
 		}
 		if got := a.st.Schedule("s").Next; got <= a.wall {
 			t.Errorf("%s: schedule is stalled", what)

@@ -113,11 +113,11 @@ func (q *queryTracker) failed(a *pendingQuery, err error, slow bool) {
 	}
 	a.err = err
 
-	most := maxQueryBackoff
+	limit := maxQueryBackoff
 	if slow {
-		most = maxSlowBackoff
+		limit = maxSlowBackoff
 	}
-	a.retryAt = elapsed + int64(min(minQueryBackoff<<min(a.failures, 10), most))
+	a.retryAt = elapsed + int64(min(minQueryBackoff<<min(a.failures, 10), limit))
 	a.failures++
 	q.retryAt = min(q.retryAt, a.retryAt)
 }

@@ -29,7 +29,7 @@ func TestDispatcher_PicksAsAScanDoes(t *testing.T) {
 
 // A randomFixture has several workers, queues and tasks with random settings.
 type randomFixture struct {
-	*world
+	*fixture
 	rnd      *rand.Rand
 	sessions []uint64
 	tasks    [][]string // by session
@@ -40,9 +40,9 @@ type randomFixture struct {
 
 func newRandomFixture(t *testing.T, seed uint64) *randomFixture {
 	t.Helper()
-	c := &randomFixture{world: newWorld(t, 0), rnd: rand.New(rand.NewPCG(seed, 2)), wide: 1 + int(seed%2)}
+	c := &randomFixture{fixture: newFixture(t, 0), rnd: rand.New(rand.NewPCG(seed, 2)), wide: 1 + int(seed%2)}
 	if c.wide == 2 {
-		c.staff(1, 0)
+		c.reopen(1, 0)
 	}
 	c.sessions, c.tasks = []uint64{c.session}, [][]string{{"work", "other"}}
 	for i, tasks := range [][]string{{"work", "other"}, {"third"}, {"third", "work", "fourth"}} {
@@ -174,7 +174,7 @@ func TestDispatcher_NewRunsTakeTheirTurn(t *testing.T) {
 		"of a higher class": {func(s *store.Spec) { elsewhere(s); low(s) }, func(*store.Spec) {}, "comes"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, 1)
+			w := newFixture(t, 1)
 			running := w.wantGranted(w.enqueue(spec(), 0))
 			waits := w.enqueue(spec(c.waits), 0)
 			w.pass(time.Second)
@@ -194,13 +194,13 @@ func TestDispatcher_NewRunsTakeTheirTurn(t *testing.T) {
 }
 
 func TestDispatcher_BlockedQueueResumesInOrder(t *testing.T) {
-	limit := func(w *world, n uint32) {
+	limit := func(w *fixture, n uint32) {
 		w.batch(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "narrow", Limit: n}})
 	}
 	task := func(name string) func(*store.Spec) {
 		return func(s *store.Spec) { s.Queue, s.Task = "narrow", name }
 	}
-	w := newWorld(t, 10)
+	w := newFixture(t, 10)
 	limit(w, 1)
 	first := w.enqueue(spec(task("work")), 0)
 	second := w.enqueue(spec(task("other")), 0)
@@ -222,7 +222,7 @@ func TestDispatcher_BlockedQueueResumesInOrder(t *testing.T) {
 }
 
 func TestReady_SkipsCanceledRuns(t *testing.T) {
-	w := newWorld(t, 0)
+	w := newFixture(t, 0)
 	w.d.Detach(w.session)
 	w.d.Attach(w.session, &w.worker, []string{"work"}, 1)
 	var runs []store.RunID
@@ -245,7 +245,7 @@ func TestReady_SkipsCanceledRuns(t *testing.T) {
 }
 
 func TestDispatcher_PrefetchesAfterRateIsRemoved(t *testing.T) {
-	w := newWorld(t, 10)
+	w := newFixture(t, 10)
 	rate := func(r store.Rate) {
 		w.batch(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "narrow", Rate: r}})
 	}
@@ -259,7 +259,7 @@ func TestDispatcher_PrefetchesAfterRateIsRemoved(t *testing.T) {
 }
 
 func TestReady_CountsTenantPermitsInEachQueue(t *testing.T) {
-	w := newWorld(t, 0)
+	w := newFixture(t, 0)
 	w.batch(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: store.TenantQueue("acme"), Limit: 2}})
 	for _, queue := range []string{"a", "b"} {
 		for range 3 {

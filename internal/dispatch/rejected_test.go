@@ -14,7 +14,7 @@ import (
 func TestLeases_AreNeverRejected(t *testing.T) {
 	for seed := range uint64(thorough.Rounds(t, 10, 30)) {
 		rng := rand.New(rand.NewPCG(seed, 0))
-		w := newWorld(t, 0)
+		w := newFixture(t, 0)
 		for range 3 {
 			w.machine("m", nil, store.Use{Name: "gpu", N: 2})
 		}
@@ -72,7 +72,7 @@ func TestLeases_AreNeverRejected(t *testing.T) {
 }
 
 func TestReport_FromEndedSessionIsIgnored(t *testing.T) {
-	w := newWorld(t, 1)
+	w := newFixture(t, 1)
 	id := w.enqueue(spec(), 0)
 	fence, gone := w.wantGranted(id)[0].Run.Fence, w.session
 	next := w.batch(store.Command{Kind: store.KindOpenSession, Open: &store.OpenSession{Node: "n", Tasks: []string{"work"}}})[0].N

@@ -8,7 +8,7 @@ import (
 )
 
 // open opens a remote worker's session.
-func (w *world) open(name string, patience time.Duration) uint64 {
+func (w *fixture) open(name string, patience time.Duration) uint64 {
 	w.t.Helper()
 	res := w.batch(store.Command{Kind: store.KindOpenSession, Open: &store.OpenSession{
 		Node: name, Tasks: []string{"work"}, Worker: true, Patience: int64(patience),
@@ -16,7 +16,7 @@ func (w *world) open(name string, patience time.Duration) uint64 {
 	return res[0].N
 }
 
-func (w *world) hasSession(session uint64) bool {
+func (w *fixture) hasSession(session uint64) bool {
 	ses, ok := w.st.Session(session)
 	return ok && !ses.Ended
 }
@@ -24,7 +24,7 @@ func (w *world) hasSession(session uint64) bool {
 func TestDispatcher_RemoteWorkers(t *testing.T) {
 	t.Run("lease lasts for the worker's own timeout", func(t *testing.T) {
 		for _, elected := range []bool{false, true} {
-			w := newWorld(t, 0)
+			w := newFixture(t, 0)
 			session := w.open("press", time.Hour)
 			w.d.Attach(session, &w.worker, []string{"work"}, 1)
 			w.d.SetCapacity(session, 1, 0)
@@ -46,7 +46,7 @@ func TestDispatcher_RemoteWorkers(t *testing.T) {
 		}
 	})
 	t.Run("worker may share a node's name", func(t *testing.T) {
-		w := newWorld(t, 1)
+		w := newFixture(t, 1)
 		id := w.enqueue(spec(), 0)
 		w.wantGranted(id)
 		w.open("n", 0)
@@ -56,7 +56,7 @@ func TestDispatcher_RemoteWorkers(t *testing.T) {
 		}
 	})
 	t.Run("disconnected worker is eventually removed", func(t *testing.T) {
-		w := newWorld(t, 1)
+		w := newFixture(t, 1)
 		never, left, stays := w.open("never attached", 0), w.open("left", 0), w.open("stays", 0)
 		w.d.Attach(left, &w.worker, nil, 1)
 		w.d.Attach(stays, &w.worker, nil, 1)
@@ -87,7 +87,7 @@ func TestDispatcher_ExclusiveRunsOutlastTheRemovalOfTheirNode(t *testing.T) {
 		"started again": {store.Command{Kind: store.KindOpenSession, Open: &store.OpenSession{Node: "n"}}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, 2)
+			w := newFixture(t, 2)
 			alone := w.enqueue(spec(func(s *store.Spec) { s.Exclusive = true }), 0)
 			other := w.enqueue(spec(), 0)
 			w.wantGranted(alone, other)

@@ -9,7 +9,7 @@ import (
 )
 
 // machine attaches a ten-slot worker with labels and resources.
-func (w *world) machine(name string, labels []store.Pair, resources ...store.Use) uint64 {
+func (w *fixture) machine(name string, labels []store.Pair, resources ...store.Use) uint64 {
 	w.t.Helper()
 	res := w.batch(store.Command{Kind: store.KindOpenSession, Open: &store.OpenSession{
 		Node: name, Tasks: []string{"work"}, Labels: labels, Resources: resources,
@@ -19,7 +19,7 @@ func (w *world) machine(name string, labels []store.Pair, resources ...store.Use
 	return res[0].N
 }
 
-func (w *world) why(id store.RunID) string {
+func (w *fixture) why(id store.RunID) string {
 	w.t.Helper()
 	all, _ := w.d.Explain(w.st.LiveRun(id))
 	for _, g := range all {
@@ -42,7 +42,7 @@ func gpus(n uint32, kinds ...string) func(*store.Spec) {
 }
 
 func TestRequirements_SelectWorker(t *testing.T) {
-	w := newWorld(t, 10) // whose worker has neither labels nor resources
+	w := newFixture(t, 10) // whose worker has neither labels nor resources
 	labeled, small, none := w.enqueue(spec(gpus(0, "")), 0), w.enqueue(spec(gpus(4, "a100", "h100")), 0), w.enqueue(spec(), 0)
 	w.wantGranted(none)
 	if got, want := w.why(small), "labels: no live worker for this task has kind = a100 or h100"; got != want {
@@ -71,7 +71,7 @@ func TestRequirements_SelectWorker(t *testing.T) {
 
 func TestRequirements_LimitResourcesPerWorker(t *testing.T) {
 	for _, elected := range []bool{false, true} {
-		w := newWorld(t, 0)
+		w := newFixture(t, 0)
 		w.machine("m", nil, store.Use{Name: "gpu", N: 8})
 		first, second, third := w.enqueue(spec(gpus(4)), 0), w.enqueue(spec(gpus(3)), 0), w.enqueue(spec(gpus(2)), 0)
 		grants := w.wantGranted(first, second)
@@ -94,7 +94,7 @@ func TestRequirements_LimitResourcesPerWorker(t *testing.T) {
 }
 
 func TestRequirements_RoundingNeverExceedsWorker(t *testing.T) {
-	w := newWorld(t, 0)
+	w := newFixture(t, 0)
 	w.machine("small", nil, store.Use{Name: "gpu", N: 4350})
 	first, small := w.enqueue(spec(gpus(4321)), 0), w.enqueue(spec(gpus(10)), 0)
 	g := w.wantGranted(first)
@@ -108,7 +108,7 @@ func TestRequirements_RoundingNeverExceedsWorker(t *testing.T) {
 
 // 1 of "gpu1" must not collide with 11 of "gpu".
 func TestRequirements_InterningIsUnambiguous(t *testing.T) {
-	w := newWorld(t, 0)
+	w := newFixture(t, 0)
 	w.machine("m", nil, store.Use{Name: "gpu1", N: 1})
 	w.enqueue(spec(gpus(11)), 0)
 	w.wantGranted(w.enqueue(spec(func(s *store.Spec) { s.Uses = []store.Use{{Name: "gpu1", N: 1}} }), 0))
@@ -116,7 +116,7 @@ func TestRequirements_InterningIsUnambiguous(t *testing.T) {
 
 // A rebuilt dispatcher is unaware of leases in flight.
 func TestRequirements_EnforcedByState(t *testing.T) {
-	w := newWorld(t, 0)
+	w := newFixture(t, 0)
 	w.machine("m", nil, store.Use{Name: "gpu", N: 2})
 	prepare := func(id store.RunID) *store.Batch {
 		return w.prepare(store.Command{Kind: store.KindEnqueue, Enqueue: &store.Enqueue{
@@ -138,7 +138,7 @@ func TestRequirements_EnforcedByState(t *testing.T) {
 }
 
 func TestRequirements_UnchangedByRetriedEnqueue(t *testing.T) {
-	w := newWorld(t, 10)
+	w := newFixture(t, 10)
 	call := func(id store.RunID, s *store.Spec) store.Command {
 		return store.Command{Kind: store.KindEnqueue, Enqueue: &store.Enqueue{Specs: [][]byte{s.Encode()}, Runs: []store.NewRun{{ID: id}}}}
 	}
@@ -153,7 +153,7 @@ func TestRequirements_UnchangedByRetriedEnqueue(t *testing.T) {
 }
 
 func TestLocks_SweepSparesApplicationRuns(t *testing.T) {
-	w := newWorld(t, 10)
+	w := newFixture(t, 10)
 	among := func(s *store.Spec) { s.Queue = store.Locks }
 	large, labeled := w.enqueue(spec(among, gpus(4)), 0), w.enqueue(spec(among, gpus(0, "h100")), 0)
 	w.machine("m", nil) // triggers the sweep
@@ -164,7 +164,7 @@ func TestLocks_SweepSparesApplicationRuns(t *testing.T) {
 }
 
 func TestRequirements_ArePruned(t *testing.T) {
-	w := newWorld(t, 0)
+	w := newFixture(t, 0)
 	for i := range uint32(1000) {
 		id := w.enqueue(spec(gpus(i+1)), 0)
 		w.batch(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id}})

@@ -8,7 +8,7 @@ import (
 )
 
 func TestDispatcher_RunBecomesDueWhileResumeIsInFlight(t *testing.T) {
-	w := newWorld(t, 1)
+	w := newFixture(t, 1)
 	id := w.enqueue(spec(), time.Minute)
 	change := func(kind store.Kind) store.Command { return store.Command{Kind: kind, Run: &store.RunCommand{ID: id}} }
 	w.batch(change(store.KindPauseRun))

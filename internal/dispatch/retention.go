@@ -61,10 +61,10 @@ func (h *pruner) segmentsOver(e *draftEntry, doubt bool) (over []store.SegmentKe
 	bytes := e.st.HistoryBytes()
 
 	// Each limit is zeroed once it is satisfied.
-	most, maxBytes := [...]int64{store.RunSegment: h.keep.MaxRuns, store.TickSegment: h.keep.MaxTicks}, h.keep.MaxBytes
+	limit, maxBytes := [...]int64{store.RunSegment: h.keep.MaxRuns, store.TickSegment: h.keep.MaxTicks}, h.keep.MaxBytes
 	for kind, n := range rows {
-		if n < most[kind] {
-			most[kind] = 0
+		if n < limit[kind] {
+			limit[kind] = 0
 		}
 	}
 	if bytes < maxBytes {
@@ -73,7 +73,7 @@ func (h *pruner) segmentsOver(e *draftEntry, doubt bool) (over []store.SegmentKe
 
 	for s := range e.st.Segments() {
 		old := h.keep.MaxAge > 0 && e.elapsed-s.Last > int64(h.keep.MaxAge) && !doubt
-		if !old && most == [2]int64{} && maxBytes == 0 {
+		if !old && limit == [2]int64{} && maxBytes == 0 {
 			break // all that follow are newer
 		}
 		if e.st.Pinned(s.Key()) { // retained, but not at the expense of newer segments
@@ -82,13 +82,13 @@ func (h *pruner) segmentsOver(e *draftEntry, doubt bool) (over []store.SegmentKe
 			continue
 		}
 
-		if rows[s.Kind]-s.Rows < most[s.Kind] {
-			most[s.Kind] = 0
+		if rows[s.Kind]-s.Rows < limit[s.Kind] {
+			limit[s.Kind] = 0
 		}
 		if bytes-s.Bytes < maxBytes {
 			maxBytes = 0
 		}
-		if !old && most[s.Kind] == 0 && maxBytes == 0 {
+		if !old && limit[s.Kind] == 0 && maxBytes == 0 {
 			continue
 		}
 		over = append(over, s.Key())

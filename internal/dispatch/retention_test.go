@@ -11,7 +11,7 @@ import (
 )
 
 // hour completes n runs and advances the clock by an hour.
-func (w *world) hour(n int) {
+func (w *fixture) hour(n int) {
 	w.t.Helper()
 	for range n {
 		w.enqueue(spec(), 0)
@@ -22,7 +22,7 @@ func (w *world) hour(n int) {
 
 // A small recent segment must not be dropped in place of a large older one.
 func TestRetention_KeepsNewestRuns(t *testing.T) {
-	w := newWorld(t, 1, func(c *dispatch.Config) { c.Retention.MaxRuns = 10 })
+	w := newFixture(t, 1, func(c *dispatch.Config) { c.Retention.MaxRuns = 10 })
 	for _, test := range []struct {
 		runs int
 		want []int64
@@ -47,7 +47,7 @@ func TestRetention_KeepsNewestRuns(t *testing.T) {
 }
 
 func TestRetention_PinnedStepsDoNotEvictNewRuns(t *testing.T) {
-	w := newWorld(t, 10, func(c *dispatch.Config) { c.Retention = dispatch.Retention{MaxRuns: 3, MaxBytes: 1000} })
+	w := newFixture(t, 10, func(c *dispatch.Config) { c.Retention = dispatch.Retention{MaxRuns: 3, MaxBytes: 1000} })
 	w.enqueue(spec(), 0)
 	workflow := w.take()[0]
 	for _, name := range []string{"a", "b", "c", "d", "e", "f", "g", "h"} {
@@ -67,7 +67,7 @@ func TestRetention_PinnedStepsDoNotEvictNewRuns(t *testing.T) {
 // Allocations serve as a deterministic proxy for cost.
 func TestRetention_CostIsIndependentOfHistoryLength(t *testing.T) {
 	allocs := func(hours int) float64 {
-		w := newWorld(t, 1, func(c *dispatch.Config) {
+		w := newFixture(t, 1, func(c *dispatch.Config) {
 			c.Retention = dispatch.Retention{MaxAge: 1 << 62, MaxRuns: 5000, MaxBytes: 1 << 40}
 		})
 		for range hours {
@@ -85,7 +85,7 @@ func TestRetention_CostIsIndependentOfHistoryLength(t *testing.T) {
 
 func TestRetention_SkipsWorkflowScanBelowLimits(t *testing.T) {
 	allocs := func(workflows int) float64 {
-		w := newWorld(t, 1000, func(c *dispatch.Config) {
+		w := newFixture(t, 1000, func(c *dispatch.Config) {
 			c.Retention = dispatch.Retention{MaxAge: 1 << 62, MaxRuns: 5000, MaxBytes: 1 << 40}
 		})
 		w.hour(0)

@@ -9,13 +9,13 @@ import (
 
 // A fleet is a set of workers serving one queue.
 type fleet struct {
-	*world
+	*fixture
 	sessions []uint64
 }
 
 func newFleet(t *testing.T, routing string, slots ...int) *fleet {
 	t.Helper()
-	f := &fleet{world: newWorld(t, 0)}
+	f := &fleet{fixture: newFixture(t, 0)}
 	for i, n := range slots {
 		session := f.machine(fmt.Sprint("m", i), nil)
 		f.d.Attach(session, &f.worker, []string{"work"}, n)

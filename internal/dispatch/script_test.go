@@ -30,7 +30,7 @@ import (
 //	> why NAME               print the blocking gate
 func TestScripts(t *testing.T) {
 	golden.Play(t, "testdata/*.txt", func(t *testing.T, out *strings.Builder) func([]string) error {
-		s := &script{world: newWorld(t, 2, steady), out: out, names: make(map[store.RunID]string)}
+		s := &script{fixture: newFixture(t, 2, steady), out: out, names: make(map[store.RunID]string)}
 		s.onEvents = s.printEvents
 		return func(words []string) error {
 			err := s.do(words)
@@ -44,7 +44,7 @@ func TestScripts(t *testing.T) {
 func steady(c *dispatch.Config) { c.Steady = true }
 
 type script struct {
-	*world
+	*fixture
 	out   *strings.Builder
 	names map[store.RunID]string
 }
@@ -93,7 +93,7 @@ func (s *script) do(args []string) error {
 		if err != nil {
 			return err
 		}
-		fmt.Fprintln(s.out, s.holds(id))
+		fmt.Fprintln(s.out, s.blockingGate(id))
 	default:
 		return fmt.Errorf("unknown command")
 	}

@@ -13,7 +13,7 @@ func allow(sc *store.Schedule) { sc.Overlap = store.OverlapAllow }
 // Each tick arms the next, so losing one would stall the schedule permanently.
 func TestSchedule_KeepsTicking(t *testing.T) {
 	t.Run("when a run of it expires in the entry of its tick", func(t *testing.T) {
-		w := newWorld(t, 0)
+		w := newFixture(t, 0)
 		w.put("s", time.Minute, allow, func(sc *store.Schedule) { sc.Spec.ExpireAfter = minute / 2 })
 		w.pass(time.Minute)
 		w.pass(time.Minute) // the leader was busy: the first run has expired and the second tick is due
@@ -26,7 +26,7 @@ func TestSchedule_KeepsTicking(t *testing.T) {
 		}
 	})
 	t.Run("when a run of it ends in the entry that changes it", func(t *testing.T) {
-		w := newWorld(t, 4)
+		w := newFixture(t, 4)
 		w.put("s", time.Hour, allow)
 		w.pass(time.Hour)
 		g := w.take()
@@ -44,7 +44,7 @@ func TestSchedule_KeepsTicking(t *testing.T) {
 		}
 	})
 	t.Run("when the wall clock is set back while a tick of an interval is held", func(t *testing.T) {
-		w := newWorld(t, 2)
+		w := newFixture(t, 2)
 		w.put("s", time.Minute)
 		w.pass(time.Minute)
 		w.pass(time.Minute - 5*time.Millisecond) // held: the previous run is still live
@@ -57,7 +57,7 @@ func TestSchedule_KeepsTicking(t *testing.T) {
 		}
 	})
 	t.Run("when its trigger is changed to a tick that was decided before the wall clock was set back", func(t *testing.T) {
-		w := newWorld(t, 10)
+		w := newFixture(t, 10)
 		w.put("s", time.Minute, onWall, allow)
 		for range 10 {
 			w.pass(time.Minute)
@@ -81,7 +81,7 @@ func TestSchedule_KeepsTicking(t *testing.T) {
 		}
 	})
 	t.Run("when more delayed runs are due than an entry takes", func(t *testing.T) {
-		w := newWorld(t, 0)
+		w := newFixture(t, 0)
 		w.put("s", time.Minute, onWall)
 		for range 10_000 {
 			w.enqueue(spec(), time.Minute)
@@ -92,7 +92,7 @@ func TestSchedule_KeepsTicking(t *testing.T) {
 		}
 	})
 	t.Run("when a clock step makes a due run pending again", func(t *testing.T) {
-		w := newWorld(t, 0)
+		w := newFixture(t, 0)
 		w.batch(store.Command{Kind: store.KindEnqueue, Enqueue: &store.Enqueue{
 			Specs: [][]byte{spec().Encode()}, Runs: []store.NewRun{{ID: w.id(), Clock: store.Wall, Due: w.wall}},
 		}})
@@ -104,7 +104,7 @@ func TestSchedule_KeepsTicking(t *testing.T) {
 		w.wantGranted(id)
 	})
 	t.Run("when the wall clock was set back between terms", func(t *testing.T) {
-		w := newWorld(t, 10)
+		w := newFixture(t, 10)
 		w.put("s", time.Minute, onWall, allow)
 		w.pass(time.Minute)
 		w.d.Lead(w.st, false)
@@ -118,7 +118,7 @@ func TestSchedule_KeepsTicking(t *testing.T) {
 		}
 	})
 	t.Run("when the wall clock is set back with a tick in flight", func(t *testing.T) {
-		w := newWorld(t, 10)
+		w := newFixture(t, 10)
 		w.put("s", time.Minute, onWall, allow)
 		w.wall, w.elapsed = w.wall+minute, w.elapsed+minute
 		tick := &store.Batch{Level: store.FormatLevel, Wall: w.wall, Elapsed: w.elapsed}

@@ -126,15 +126,15 @@ type headroom struct {
 
 func (q *queue) headroom(elapsed int64, slots uint64) *headroom {
 	end := elapsed + demandAhead
-	most := q.Rate.RoomUntil(q.next, elapsed, end)
+	limit := q.Rate.RoomUntil(q.next, elapsed, end)
 	switch {
 	case q.Paused, q.Shut.Until > end:
-		most = 0
+		limit = 0
 	case q.Shut.Pause > 0: // only a probe may start
-		most = min(most, 1)
+		limit = min(limit, 1)
 	}
 	places := freePermits(q.Limit, q.executing(slots)+int(q.permits[store.PlaceResuming]))
-	return &headroom{permits: min(places, most), starts: most, taken: make(map[*queue]int)}
+	return &headroom{permits: min(places, limit), starts: limit, taken: make(map[*queue]int)}
 }
 
 // fraction returns the fraction of the demand that may start.

@@ -10,7 +10,7 @@ import (
 )
 
 // newSteps makes the command that adds steps to the run of a grant.
-func (w *world) newSteps(g dispatch.Grant, steps ...store.NewStep) store.Command {
+func (w *fixture) newSteps(g dispatch.Grant, steps ...store.NewStep) store.Command {
 	add := &store.AddSteps{Run: g.Run.ID, Fence: g.Run.Fence, Specs: [][]byte{spec().Encode()}, Steps: steps}
 	if had := w.st.LiveRun(g.Run.ID).Steps(); had != nil {
 		add.Before = had.Added
@@ -18,7 +18,7 @@ func (w *world) newSteps(g dispatch.Grant, steps ...store.NewStep) store.Command
 	return store.Command{Kind: store.KindAddSteps, Steps: add}
 }
 
-func (w *world) newStep(name string, needs ...store.NewStep) store.NewStep {
+func (w *fixture) newStep(name string, needs ...store.NewStep) store.NewStep {
 	n := store.NewStep{Run: store.NewRun{ID: w.id()}, Step: store.Step{Name: name}}
 	for _, need := range needs {
 		n.Step.Needs = append(n.Step.Needs, need.Run.ID)
@@ -27,7 +27,7 @@ func (w *world) newStep(name string, needs ...store.NewStep) store.NewStep {
 }
 
 // succeeded makes the command that reports the success of grants.
-func (w *world) succeeded(follow store.RunID, grants ...dispatch.Grant) store.Command {
+func (w *fixture) succeeded(follow store.RunID, grants ...dispatch.Grant) store.Command {
 	c := &store.Complete{Session: w.session}
 	for _, g := range grants {
 		c.Reports = append(c.Reports, store.Report{Run: g.Run.ID, Fence: g.Run.Fence, Outcome: store.OutcomeSucceeded, Follow: follow})
@@ -39,7 +39,7 @@ var none store.RunID
 
 func TestSteps_ChainTakesOneEntryPerStep(t *testing.T) {
 	for _, n := range []int{1, 2, 10} {
-		w := newWorld(t, 10)
+		w := newFixture(t, 10)
 		before := w.index
 		id := w.enqueue(spec(), 0)
 		workflow := w.wantGranted(id)[0]
@@ -64,7 +64,7 @@ func TestSteps_ChainTakesOneEntryPerStep(t *testing.T) {
 }
 
 func TestSteps_JoinIsGrantedOnce(t *testing.T) {
-	w := newWorld(t, 10)
+	w := newFixture(t, 10)
 	id := w.enqueue(spec(), 0)
 	workflow := w.wantGranted(id)[0]
 	a, b := w.newStep("a"), w.newStep("b")
@@ -87,7 +87,7 @@ func TestSteps_JoinIsGrantedOnce(t *testing.T) {
 }
 
 func TestSteps_ChildWorkflowUnblocksDependentsInOneEntry(t *testing.T) {
-	w := newWorld(t, 10)
+	w := newFixture(t, 10)
 	id := w.enqueue(spec(), 0)
 	workflow := w.wantGranted(id)[0]
 	inner := w.newStep("inner")
@@ -106,7 +106,7 @@ func TestSteps_ChildWorkflowUnblocksDependentsInOneEntry(t *testing.T) {
 }
 
 func TestSteps_SuspendedHandlerResumesInSameEntry(t *testing.T) {
-	w := newWorld(t, 10)
+	w := newFixture(t, 10)
 	id := w.enqueue(spec(), 0)
 	workflow := w.wantGranted(id)[0]
 	a := w.newStep("a")
@@ -121,7 +121,7 @@ func TestSteps_SuspendedHandlerResumesInSameEntry(t *testing.T) {
 }
 
 func TestSteps_CancelInSameEntryPreventsGrant(t *testing.T) {
-	w := newWorld(t, 10)
+	w := newFixture(t, 10)
 	id := w.enqueue(spec(), 0)
 	workflow := w.wantGranted(id)[0]
 	a := w.newStep("a")
@@ -141,7 +141,7 @@ func TestSteps_CancelInSameEntryPreventsGrant(t *testing.T) {
 }
 
 func TestSteps_DuplicateReportCreatesOneLease(t *testing.T) {
-	w := newWorld(t, 10)
+	w := newFixture(t, 10)
 	workflow := w.wantGranted(w.enqueue(spec(), 0))[0]
 	a := w.newStep("a")
 	b := w.newStep("b", a)
@@ -167,7 +167,7 @@ func TestSteps_PrecedeNewerRunsWithinBound(t *testing.T) {
 		waits time.Duration // how long the other run has waited
 		step  bool          // goes first
 	}{{time.Second, true}, {14 * time.Second, true}, {16 * time.Second, false}} {
-		w := newWorld(t, 1)
+		w := newFixture(t, 1)
 		workflow := w.wantGranted(w.enqueue(spec(), 0))[0]
 		step := w.newStep("step")
 		w.pass(time.Second)
@@ -187,7 +187,7 @@ func TestSteps_PrecedeNewerRunsWithinBound(t *testing.T) {
 }
 
 func TestSteps_DelayedStepDoesNotBlockDueRuns(t *testing.T) {
-	w := newWorld(t, 4)
+	w := newFixture(t, 4)
 	w.d.SetSlots(w.session, 4)
 	once := spec(func(s *store.Spec) { s.Retry.Attempts = 1 }) // never prefetched
 	workflow := w.wantGranted(w.enqueue(spec(), 0))[0]

@@ -12,7 +12,7 @@ import (
 
 func TestDispatcher_Tick(t *testing.T) {
 	t.Run("tick, run, ledger row and lease are one entry, ahead of time", func(t *testing.T) {
-		w := newWorld(t, 1)
+		w := newFixture(t, 1)
 		w.put("s", time.Minute)
 		before := w.index
 		w.pass(time.Minute - 5*time.Millisecond)
@@ -29,7 +29,7 @@ func TestDispatcher_Tick(t *testing.T) {
 		}
 	})
 	t.Run("an overlap is decided when the tick is due, not before", func(t *testing.T) {
-		w := newWorld(t, 2)
+		w := newFixture(t, 2)
 		w.put("s", time.Minute)
 		w.pass(time.Minute)
 		g := w.take()
@@ -45,7 +45,7 @@ func TestDispatcher_Tick(t *testing.T) {
 		}
 	})
 	t.Run("skipped tick names the overlapping run", func(t *testing.T) {
-		w := newWorld(t, 2)
+		w := newFixture(t, 2)
 		w.put("s", time.Minute)
 		w.pass(time.Minute)
 		g := w.take()
@@ -57,7 +57,7 @@ func TestDispatcher_Tick(t *testing.T) {
 		w.wantGranted()
 	})
 	t.Run("allowed overlap runs concurrently", func(t *testing.T) {
-		w := newWorld(t, 2)
+		w := newFixture(t, 2)
 		w.put("s", time.Minute, func(sc *store.Schedule) { sc.Overlap = store.OverlapAllow })
 		w.pass(time.Minute)
 		w.pass(time.Minute)
@@ -66,7 +66,7 @@ func TestDispatcher_Tick(t *testing.T) {
 		}
 	})
 	t.Run("tick rejected by a concurrent edit is retried", func(t *testing.T) {
-		w := newWorld(t, 1)
+		w := newFixture(t, 1)
 		w.put("s", time.Minute)
 		w.wall, w.elapsed = w.wall+minute, w.elapsed+minute
 		b := &store.Batch{Level: store.FormatLevel, Wall: w.wall, Elapsed: w.elapsed}
@@ -88,16 +88,16 @@ func TestDispatcher_Tick(t *testing.T) {
 		}
 	})
 	t.Run("manual run gets a default timeout despite a concurrent edit", func(t *testing.T) {
-		for name, start := range map[string]func(w *world) store.Command{
-			"new": func(w *world) store.Command {
+		for name, start := range map[string]func(w *fixture) store.Command{
+			"new": func(w *fixture) store.Command {
 				return store.Command{Kind: store.KindRunNow, RunNow: &store.RunNow{Schedule: "s", Run: w.id()}}
 			},
-			"had a timeout": func(w *world) store.Command {
+			"had a timeout": func(w *fixture) store.Command {
 				w.put("s", time.Minute, func(sc *store.Schedule) { sc.Spec = spec(func(s *store.Spec) { s.Timeout = minute }) })
 				return store.Command{Kind: store.KindRunNow, RunNow: &store.RunNow{Schedule: "s", Run: w.id()}}
 			},
 		} {
-			w := newWorld(t, 1)
+			w := newFixture(t, 1)
 			start := start(w)
 			set := &store.PutSchedule{Next: w.elapsed + minute, Schedule: store.Schedule{
 				ID: "s", Spec: spec(), Trigger: store.Trigger{Kind: store.TriggerEvery, Every: minute},
@@ -109,7 +109,7 @@ func TestDispatcher_Tick(t *testing.T) {
 		}
 	})
 	t.Run("pending start gets a default timeout despite a concurrent edit", func(t *testing.T) {
-		w := newWorld(t, 1)
+		w := newFixture(t, 1)
 		change := func(timeout int64) func(*store.Schedule) {
 			return func(sc *store.Schedule) {
 				sc.Spec, sc.Overlap, sc.QueueMax = spec(func(s *store.Spec) { s.Timeout = timeout }), store.OverlapQueue, 3
@@ -128,7 +128,7 @@ func TestDispatcher_Tick(t *testing.T) {
 		}
 	})
 	t.Run("run moved by a redeclaration counts in its new queue", func(t *testing.T) {
-		w := newWorld(t, 0)
+		w := newFixture(t, 0)
 		w.batch(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "money", Limit: 1}})
 		w.put("s", time.Hour)
 		w.pass(time.Hour)
@@ -142,12 +142,12 @@ func TestDispatcher_Tick(t *testing.T) {
 			t.Fatalf("grants: %+v", first)
 		}
 		second := w.enqueue(spec(func(s *store.Spec) { s.Queue = "money" }), 0)
-		if gate := w.holds(second); gate != "queue_limit" {
+		if gate := w.blockingGate(second); gate != "queue_limit" {
 			t.Errorf("the next run of the queue is held by %q", gate)
 		}
 	})
 	t.Run("undecided ticks of a replaced trigger are caught up", func(t *testing.T) {
-		w := newWorld(t, 10)
+		w := newFixture(t, 10)
 		declare := func(sum uint64, period int64) {
 			w.batch(store.Command{Kind: store.KindPutSchedule, Schedule: &store.PutSchedule{Declared: sum, Schedule: store.Schedule{
 				ID: "s", Spec: spec(), Trigger: store.Trigger{Kind: store.TriggerEvery, Every: period}, Overlap: store.OverlapAllow, CatchUp: store.CatchUpAll,
@@ -168,7 +168,7 @@ func TestDispatcher_Tick(t *testing.T) {
 		}
 	})
 	t.Run("edits leave no timers behind", func(t *testing.T) {
-		w := newWorld(t, 1)
+		w := newFixture(t, 1)
 		for n := range 10_000 {
 			w.put("s", time.Duration(1+n%2)*1000*time.Hour)
 		}
@@ -177,7 +177,7 @@ func TestDispatcher_Tick(t *testing.T) {
 		}
 	})
 	t.Run("invalid trigger stalls only its own schedule", func(t *testing.T) {
-		w := newWorld(t, 4, func(c *dispatch.Config) {
+		w := newFixture(t, 4, func(c *dispatch.Config) {
 			inner := c.Compile
 			c.Compile = func(st *store.State, sc *store.Schedule) (dispatch.Rule, error) {
 				if sc.ID == "odd" {
@@ -241,7 +241,7 @@ func TestDispatcher_CatchUp(t *testing.T) {
 		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			w := newWorld(t, 1)
+			w := newFixture(t, 1)
 			changes := []func(*store.Schedule){onWall}
 			if test.change != nil {
 				changes = append(changes, test.change)
@@ -269,7 +269,7 @@ func TestDispatcher_CatchUp(t *testing.T) {
 func TestDispatcher_ClockSetBack(t *testing.T) {
 	for _, back := range []time.Duration{3 * time.Second, 2 * time.Hour, 400 * 24 * time.Hour} {
 		t.Run(back.String(), func(t *testing.T) {
-			w := newWorld(t, 10)
+			w := newFixture(t, 10)
 			w.put("interval", 10*time.Second)
 			w.put("minutely", time.Minute, onWall)
 			w.pass(2 * time.Minute)
@@ -304,7 +304,7 @@ func TestDispatcher_ClockSetBack(t *testing.T) {
 }
 
 func TestTick_StaysPausedAcrossRapidPauses(t *testing.T) {
-	w := newWorld(t, 1)
+	w := newFixture(t, 1)
 	w.put("s", time.Minute, func(sc *store.Schedule) { sc.CatchUp = store.CatchUpNone })
 	set := func(paused bool) {
 		w.batch(store.Command{Kind: store.KindPauseSchedule, Pause: &store.PauseSchedule{ID: "s", Paused: paused}})

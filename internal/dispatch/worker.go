@@ -59,17 +59,17 @@ func (w *worker) accepts(l *gateInput) bool {
 	if early && len(w.early) >= maxEarly {
 		return false
 	}
-	most, slots := w.capacity, w.effectiveSlots
+	limit, slots := w.capacity, w.effectiveSlots
 	if l.class == store.Critical {
-		most, slots = most+w.reserved, slots+w.reserved
+		limit, slots = limit+w.reserved, slots+w.reserved
 	}
 	switch l.prefetch {
 	case prefetchLimited:
-		most = min(most, slots+slots/lastAttemptDivisor)
+		limit = min(limit, slots+slots/lastAttemptDivisor)
 	case prefetchNone:
-		most = min(most, slots)
+		limit = min(limit, slots)
 	default:
 	}
-	most -= w.keeps(l)
-	return most > 0 && w.held-len(w.early) < most
+	limit -= w.keeps(l)
+	return limit > 0 && w.held-len(w.early) < limit
 }

@@ -240,12 +240,12 @@ func (l *gateInput) lacking() (gate, what string) {
 		return "labels", fmt.Sprintf(message.NoMatchingWorker, labelText(n.labels))
 	}
 	for _, u := range n.uses {
-		most := 0
+		limit := 0
 		for _, w := range labeled {
-			most = max(most, w.capabilities.Has(u.Name))
+			limit = max(limit, w.capabilities.Has(u.Name))
 		}
-		if most < int(u.N) {
-			return "resources", fmt.Sprintf(message.ResourceTooLarge, u.N, u.Name, most)
+		if limit < int(u.N) {
+			return "resources", fmt.Sprintf(message.ResourceTooLarge, u.N, u.Name, limit)
 		}
 	}
 	return "resources", fmt.Sprintf(message.NoMatchingWorker, useText(n.uses))
