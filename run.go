@@ -13,27 +13,27 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// RunState is where a run is in its life.
+// RunState is a stage in a run's lifecycle.
 type RunState uint8
 
-// The run states. From Succeeded to Skipped they are final.
+// Run states. Succeeded through Skipped are final.
 const (
 	Scheduled RunState = iota // due later
-	Ready                     // due, waits for a worker
-	Assigned                  // a worker has it and waits for its due time
-	Running                   // a worker has it and it is due
+	Ready                     // due and waiting for a worker
+	Assigned                  // leased ahead of its due time
+	Running                   // leased and due
 	Succeeded
 	Failed
 	Canceled
 	Expired
-	Skipped // a step that needs one which has not succeeded
-	Blocked // a step that waits for others, or for a signal
+	Skipped // a step whose dependency did not succeed
+	Blocked // a step waiting for dependencies or a signal
 )
 
-// Final reports whether a run in this state has ended.
+// Final reports whether a run in this state has finished.
 func (s RunState) Final() bool { return store.RunState(s).Final() }
 
-// String returns the state's word, such as "running".
+// String returns the state's name, such as "running".
 func (s RunState) String() string { return store.RunState(s).String() }
 
 // MarshalText implements [encoding.TextMarshaler].
@@ -42,7 +42,7 @@ func (s RunState) MarshalText() ([]byte, error) { return []byte(s.String()), nil
 // UnmarshalText implements [encoding.TextUnmarshaler].
 func (s *RunState) UnmarshalText(text []byte) error { return parseWord(s, Blocked, "run state", text) }
 
-// parseWord sets v to the value whose word the text is. The values go from 0 to last.
+// parseWord sets v to the enum value in [0, last] whose name is text.
 func parseWord[T interface {
 	~uint8
 	fmt.Stringer
@@ -61,17 +61,17 @@ func parseWord[T interface {
 	return fmt.Errorf("%s %.64q is none of %s: %w", what, text, strings.Join(words, ", "), ErrInvalid)
 }
 
-// A RunID identifies a run for ever. It is a UUID of version 7, so IDs sort by the time at which their runs were asked
-// for; for runs of a schedule, the nominal time.
+// A RunID is a UUIDv7 that identifies a run. IDs sort by enqueue time or, for
+// scheduled runs, by nominal time.
 type RunID [16]byte
 
-// NewRunID makes an ID for [WithID], of the present time. The IDs of one process
-// need not ascend within a millisecond.
+// NewRunID returns a new ID for [WithID]. IDs created in the same millisecond are
+// not ordered.
 func NewRunID() RunID {
 	return RunID(store.NewRunID(time.Now(), store.Entropy(uint16(rand.Uint32()), rand.Uint64())))
 }
 
-// ParseRunID reads the text form of a run's ID. Errors: [ErrInvalid].
+// ParseRunID parses the string form of a RunID. Errors wrap [ErrInvalid].
 func ParseRunID(s string) (RunID, error) {
 	id, err := store.ParseRunID(s)
 	if err != nil {
@@ -80,7 +80,6 @@ func ParseRunID(s string) (RunID, error) {
 	return RunID(id), nil
 }
 
-// runIDs converts a list.
 func runIDs(list []store.RunID) []RunID {
 	var ids []RunID
 	for _, id := range list {
@@ -95,10 +94,10 @@ func (id RunID) IsZero() bool { return id == RunID{} }
 // Time returns the time in the ID, to the millisecond.
 func (id RunID) Time() time.Time { return store.RunID(id).Time() }
 
-// Compare orders IDs by their bytes, which is by time first.
+// Compare orders IDs bytewise, and therefore by time.
 func (id RunID) Compare(other RunID) int { return store.RunID(id).Compare(store.RunID(other)) }
 
-// String returns the text form, of 36 characters.
+// String returns the 36-character UUID form.
 func (id RunID) String() string { return store.RunID(id).String() }
 
 // MarshalText implements [encoding.TextMarshaler].
@@ -110,51 +109,51 @@ func (id *RunID) UnmarshalText(text []byte) (err error) {
 	return err
 }
 
-// A Run is one execution of a task, as it was when it was read.
+// A Run is a snapshot of one execution of a task.
 type Run struct {
 	ID       RunID         `json:"id"`
 	Task     string        `json:"task"`
 	Queue    string        `json:"queue,omitzero"`
 	Tenant   string        `json:"tenant,omitzero"`
-	Key      string        `json:"key,omitzero"` // what it is about, see [Key]
+	Key      string        `json:"key,omitzero"` // see [Key]
 	Priority PriorityClass `json:"priority"`
 	State    RunState      `json:"state"`
 
-	Due      time.Time `json:"due,omitzero"` // by the present offset between the clocks, for delays and retries; zero while it waits for its turn in its schedule, or for steps
+	Due      time.Time `json:"due,omitzero"` // estimated for delays and retries; zero while waiting for steps or an earlier scheduled run
 	Created  time.Time `json:"created,omitzero"`
-	Started  time.Time `json:"started,omitzero"`  // of the present attempt, if it runs and its worker answers, else of the last one that reported; zero if none has
+	Started  time.Time `json:"started,omitzero"`  // of the current attempt if its worker responds, otherwise of the last reported one
 	Finished time.Time `json:"finished,omitzero"` // zero until the state is final
 
-	// Worker is who has the run, or has had it last: a node, or a worker elsewhere. It is "" once that process has gone.
+	// Worker is the current or last worker. It is empty once that process has exited.
 	Worker string `json:"worker,omitzero"`
 
 	Attempt    int    `json:"attempt,omitzero"`    // leases granted so far
 	Fence      uint64 `json:"fence,omitzero"`      // of the current or last lease
 	Failures   int    `json:"failures,omitzero"`   // handler errors since a step of the run last finished
 	Crashes    int    `json:"crashes,omitzero"`    // lost leases
-	Interrupts int    `json:"interrupts,omitzero"` // attempts stopped by deploys, or lost with their process while the handler waited; since the last checkpoint
+	Interrupts int    `json:"interrupts,omitzero"` // attempts stopped by shutdown, or lost while waiting, since the last checkpoint
 	Snoozes    int    `json:"snoozes,omitzero"`
 
-	// Progress, from 0 to 1, and Note are what the handler last said by [Execution.Progress], while it runs.
+	// Progress and Note are the running handler's last [Execution.Progress] report.
 	Progress float64 `json:"progress,omitzero"`
 	Note     string  `json:"note,omitzero"`
 
-	Schedule string    `json:"schedule,omitzero"` // the schedule that made it, if one did
-	Nominal  time.Time `json:"nominal,omitzero"`  // the tick's nominal time, in the trigger's zone; zero if the run was started by hand
+	Schedule string    `json:"schedule,omitzero"` // the schedule that created the run, if any
+	Nominal  time.Time `json:"nominal,omitzero"`  // tick time in the trigger's zone; zero for manual runs
 
-	// FailedInARow is of a run of a schedule that has failed or succeeded: how many runs of the schedule have failed for good, one after
-	// another. If the run has failed itself, it is one of them.
+	// FailedInARow is set when a scheduled run fails or succeeds. It counts the
+	// schedule's consecutive failures up to that point, including this run if it failed.
 	FailedInARow int `json:"failed_in_a_row,omitzero"`
 
-	// Parent, Step and Needs are of a run that is a step: whose, its name there, and what has to succeed before it.
+	// For a step, Parent is its workflow, Step its name and Needs its dependencies.
 	Parent     RunID   `json:"parent,omitzero"`
 	Step       string  `json:"step,omitzero"`
-	StepNumber int     `json:"step_number,omitzero"` // its run has asked for it as the nth, from 1
+	StepNumber int     `json:"step_number,omitzero"` // declaration order in the parent, starting at 1
 	Needs      []RunID `json:"needs,omitempty"`
-	Signal     string  `json:"signal,omitzero"` // the message that the step waits for, or has got
-	Steps      int     `json:"steps,omitzero"`  // how many steps the run has asked for itself
+	Signal     string  `json:"signal,omitzero"` // name of the signal that the step receives
+	Steps      int     `json:"steps,omitzero"`  // number of steps the run has declared
 
-	// Undo and Finally say that the run is a step which runs at the end of its parent, see the options of these names.
+	// Undo and Finally mark cleanup steps; see the options with the same names.
 	Undo    bool `json:"undo,omitzero"`
 	Finally bool `json:"finally,omitzero"`
 
@@ -173,19 +172,19 @@ type Run struct {
 	Meta      map[string]string `json:"meta,omitempty"`
 	Input     json.RawMessage   `json:"input,omitempty"`   // read-only
 	Result    json.RawMessage   `json:"result,omitempty"`  // read-only
-	Error     string            `json:"error,omitzero"`    // of the last failed attempt, or why the run ended
+	Error     string            `json:"error,omitzero"`    // last attempt's error, or why the run finished
 	Panicked  bool              `json:"panicked,omitzero"` // Error is a panic with its stack
 	Attempts  []Attempt         `json:"attempts,omitempty"`
 
 	Paused   bool `json:"paused,omitzero"`    // see [Scheduler.PauseRun]
-	Undone   bool `json:"undone,omitzero"`    // steps of it were undone, so that it cannot go on: see [Scheduler.RunAgain]
-	TimedOut bool `json:"timed_out,omitzero"` // its [TotalTimeout] has ended it
-	Canceled bool `json:"canceled,omitzero"`  // somebody has canceled it; also while its steps are undone
+	Undone   bool `json:"undone,omitzero"`    // steps were compensated, so it cannot resume; see [Scheduler.RunAgain]
+	TimedOut bool `json:"timed_out,omitzero"` // exceeded its [TotalTimeout]
+	Canceled bool `json:"canceled,omitzero"`  // cancellation was requested; cleanup may still be running
 }
 
-// Cause returns what the run has in common with others that fail alike: the same for the same failure of the same task, whatever
-// numbers, names and addresses its error has. It is "" for a run that has not failed, and is not tried again.
-// See [RunFilter] and [Scheduler.Count].
+// Cause returns a fingerprint for grouping similar failures of a task. It ignores
+// numbers, names and addresses in the error, and is empty unless the run failed or
+// is retrying. See [RunFilter] and [Scheduler.Count].
 func (r *Run) Cause() string {
 	if r.Canceled || r.State.Final() && r.State != Failed {
 		return ""
@@ -193,22 +192,20 @@ func (r *Run) Cause() string {
 	return store.CauseOf(r.Task, r.Error).String()
 }
 
-// WithOnFailed sets a function that is called with each run that has failed for good, for example to alert somebody. That
-// includes runs whose worker was lost, which no handler and no [WithMiddleware] sees. It does not include those that were
-// canceled or have expired. Default: none.
+// WithOnFailed sets a hook that is called when a run fails permanently. This
+// includes lost workers, which middleware cannot observe, but not canceled or
+// expired runs. To alert once per outage of a schedule, check r.FailedInARow and
+// use [WithOnRecovered].
 //
-// A schedule that fails each minute has sixty such runs an hour. r.FailedInARow tells the first one from those that follow it, and
-// [WithOnRecovered] says when it is over.
+// The hook runs on the leader, so set it on every node. Delivery is best effort: a
+// crash or leader change can repeat or drop a call. [Scheduler.Runs] is the
+// authoritative record.
 //
-// In a cluster the leader calls its own, so give it to all nodes. If the leader changes or a process dies at that moment, the
-// function may be called twice for a run, or not at all: [Scheduler.Runs] has all runs that have failed.
-//
-// The function is called for one run at a time and in order, on the goroutine that also calls the function of [WithOnMissed].
-// Nothing else waits while it blocks: up to a thousand runs and ticks are kept for it, further ones are left out, and the log
-// says how many. A panic is logged, and the next run follows. The function may call the scheduler, by the
-// variable that has the result of [New]: [Current] is nil here. It must not wait for
-// [Scheduler.Shutdown]. That waits for the function as it does for handlers: when the time for the shutdown is over, ctx ends
-// with [ErrShutdown], and a second later the rest is given up.
+// All hooks are called in order on one goroutine and never block the scheduler. Up
+// to 1,000 calls are buffered; the rest are dropped and counted in the log. Panics
+// are logged. A hook may call the scheduler, although [Current] is nil, but must
+// not wait for [Scheduler.Shutdown]. At the shutdown deadline, ctx is canceled with
+// [ErrShutdown], and remaining calls are abandoned one second later.
 func WithOnFailed(f func(ctx context.Context, r Run)) Option {
 	return option(func(c *config) {
 		if f == nil {
@@ -218,10 +215,9 @@ func WithOnFailed(f func(ctx context.Context, r Run)) Option {
 	})
 }
 
-// WithOnRecovered sets a function that is called when a schedule works again: with the first of its runs that succeeds after others have
-// failed for good. r.FailedInARow is how many have. Default: none.
-//
-// The function is called in the same way as the one of [WithOnFailed].
+// WithOnRecovered sets a hook that is called with a schedule's first successful run
+// after permanent failures; r.FailedInARow counts them. See [WithOnFailed] for
+// delivery guarantees.
 func WithOnRecovered(f func(ctx context.Context, r Run)) Option {
 	return option(func(c *config) {
 		if f == nil {
@@ -231,7 +227,7 @@ func WithOnRecovered(f func(ctx context.Context, r Run)) Option {
 	})
 }
 
-// An Attempt is a try that did not succeed. The last ten are kept.
+// An Attempt records an unsuccessful attempt. A run retains its last ten.
 type Attempt struct {
 	Number   int       `json:"number"`
 	Fence    uint64    `json:"fence,omitzero"`
@@ -241,8 +237,7 @@ type Attempt struct {
 	Error    string    `json:"error,omitzero"`
 }
 
-// view returns the public form of a record. wall and elapsed are the present
-// clocks.
+// view converts a stored run to a Run, given the current clock readings.
 func view(r *store.Run, wall, elapsed int64) Run {
 	v := Run{
 		ID: RunID(r.ID), Task: r.Spec.Task, Queue: r.Spec.Queue, Tenant: r.Spec.Tenant, Priority: PriorityClass(r.Spec.Priority),
@@ -271,7 +266,7 @@ func view(r *store.Run, wall, elapsed int64) Run {
 		v.Due = time.Time{}
 	}
 
-	// Most runs have none of what follows.
+	// Most runs have no optional fields.
 	m := r.More
 	if m == nil {
 		return v
@@ -297,7 +292,7 @@ func view(r *store.Run, wall, elapsed int64) Run {
 	return v
 }
 
-// hear adds what the worker says of the run's present attempt; nothing if it does not answer.
+// hear merges the worker's live report on the current attempt into r.
 func (r *Run) hear(h worker.Running) {
 	r.Progress, r.Note = h.Progress, h.Note
 	if !h.Since.IsZero() {
@@ -316,16 +311,16 @@ func metaOf(pairs []store.Pair) map[string]string {
 	return meta
 }
 
-// instantOn turns a time on one of the two clocks into one for people. A delay counts on a clock that nobody can read: its end is shown by
-// the present offset between the clocks.
+// instantOn converts a reading of either clock to a time.Time. Elapsed-clock
+// readings are shifted by the current offset between the clocks.
 func instantOn(c store.Clock, at, wall, elapsed int64) time.Time {
 	if c == store.Elapsed {
-		at += min(wall-elapsed, math.MaxInt64-at) // a delay may have no end
+		at += min(wall-elapsed, math.MaxInt64-at) // saturate for unbounded delays
 	}
 	return instant(at)
 }
 
-// instant turns stored nanoseconds into a time; 0 is the zero time.
+// instant converts Unix nanoseconds to UTC, and 0 to the zero time.
 func instant(ns int64) time.Time {
 	if ns == 0 {
 		return time.Time{}
@@ -333,16 +328,18 @@ func instant(ns int64) time.Time {
 	return time.Unix(0, ns).UTC()
 }
 
-// A Codec turns JSON into bytes that only its owner reads, and back; see [WithCodec]. It is called concurrently.
+// A Codec transforms payloads, typically to encrypt them; see [WithCodec]. It must
+// be safe for concurrent use and must not modify its input bytes.
 //
-// r is the run to which the data belongs. It has the task, the queue, the tenant, [Meta] and the unique key; for a step also its parent and its
-// name. It has the ID too, unless Encode gets the input of a run that has none yet.
+// r describes the owning run: its task, queue, tenant, [Meta], unique key and, for
+// a step, parent and name. r.ID is zero when encoding the input of a run that has
+// no ID yet. Payloads move between runs, as when one step's result becomes
+// another's input, so embed the key ID in the output rather than deriving it from r
+// in Decode.
 //
-// Data may move on: the result of a step can become the input of another one, or the result of its run. So let Encode write into the bytes which
-// key it has used, and let Decode read that there. Neither may change the bytes that it is given: several runs may share them.
-//
-// An error of Encode fails the call or, if it was for a result, the attempt. An error of Decode fails the attempt. A failed attempt is tried
-// again, which repeats its work. For what no retry can mend, such as a key that is gone, return a [Permanent] error: then the run fails for good.
+// An Encode error fails the call or, for a result, the attempt. A Decode error
+// fails the attempt. Failed attempts are retried, repeating their work, unless the
+// error is [Permanent].
 type Codec interface {
 	Encode(ctx context.Context, r Run, plain []byte) ([]byte, error)
 	Decode(ctx context.Context, r Run, data []byte) ([]byte, error)
@@ -367,7 +364,7 @@ func WithCodec(c Codec) Option {
 	})
 }
 
-// coder is a Codec for those who know runs by their records.
+// coder adapts a Codec to stored run records.
 type coder struct{ Codec }
 
 func (c coder) Encode(ctx context.Context, r *store.Run, plain []byte) ([]byte, error) {
@@ -378,7 +375,7 @@ func (c coder) Decode(ctx context.Context, r *store.Run, data []byte) ([]byte, e
 	return c.Codec.Decode(ctx, owner(r), data)
 }
 
-// owner returns what a codec is told of a run.
+// owner returns the fields of r that are exposed to a Codec.
 func owner(r *store.Run) Run {
 	v := view(r, 0, 0)
 	return Run{
@@ -387,7 +384,7 @@ func owner(r *store.Run) Run {
 	}
 }
 
-// Codec returns that of [WithCodec], nil without one.
+// Codec returns the codec set by [WithCodec], or nil.
 func (s *Scheduler) Codec() Codec {
 	if s == nil {
 		return nil

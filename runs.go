@@ -18,12 +18,11 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// Enqueue asks for one run of a call. When it returns without an error, the run is on disk.
+// Enqueue creates a run. If it returns nil, the run is durable.
 //
 // Errors: [ErrInvalid], [ErrPayloadTooLarge], [ErrUnknownTask], [*UniqueError],
-// [ErrConflict] (the ID is in use), [ErrOverloaded], [ErrStorage], [ErrParked],
-// [ErrNoLeader], [ErrClosed]; the error of ctx if it ended before anything happened;
-// [ErrOutcomeUnknown], together with the run's ID.
+// [ErrConflict] if the ID is in use, and the common write errors listed in the
+// package documentation. [ErrOutcomeUnknown] is returned with the run's ID.
 func (s *Scheduler) Enqueue(ctx context.Context, call Call) (RunID, error) {
 	ids, err := s.EnqueueMany(ctx, []Call{call})
 	if len(ids) == 0 {
@@ -32,11 +31,11 @@ func (s *Scheduler) Enqueue(ctx context.Context, call Call) (RunID, error) {
 	return ids[0], err
 }
 
-// EnqueueMany asks for a run of each call, all or none, in one entry of the log. So a thousand
-// calls cost little more than one. The IDs are in the order of the calls.
+// EnqueueMany atomically enqueues one run per call, using a single Raft log entry,
+// and returns the IDs in order.
 //
-// Together the calls may take 4 MiB of the log: their inputs, keys and Meta, and about 30 bytes for each call. It has
-// the errors of [Scheduler.Enqueue].
+// A batch is limited to 4 MiB, counting inputs, keys, metadata and about 30 bytes
+// per call. Errors are as for [Scheduler.Enqueue].
 func (s *Scheduler) EnqueueMany(ctx context.Context, calls []Call) ([]RunID, error) {
 	if err := s.check(); err != nil {
 		return nil, failure(err, "enqueue")
@@ -66,7 +65,7 @@ func (s *Scheduler) EnqueueMany(ctx context.Context, calls []Call) ([]RunID, err
 	return ids, err
 }
 
-// ofHandler returns the calls of a handler, which are for the tenant of its run unless they name another one.
+// ofHandler makes calls from a handler inherit its tenant unless they set one.
 func ofHandler(ctx context.Context, calls []Call) []Call {
 	x := worker.Current(ctx)
 	if x == nil || x.Run().Spec.Tenant == "" {
@@ -81,10 +80,9 @@ func ofHandler(ctx context.Context, calls []Call) []Call {
 	return calls
 }
 
-// newEnqueue returns the calls as data, or what is wrong with them. Calls with the same options share a spec.
-//
-// own is true if the calls are for the same scheduler as the run whose handler makes them. No other run there can have the ID of that run. In
-// another cluster one may.
+// newEnqueue validates calls and builds their command. Calls with equal options
+// share a spec. own indicates that a handler is calling its own scheduler, where
+// the current run's ID is already taken.
 func newEnqueue(ctx context.Context, calls []Call, maxPayload int, own bool) (*store.Enqueue, error) {
 	calls = ofHandler(ctx, calls)
 	asking := worker.Current(ctx)
@@ -98,7 +96,7 @@ func newEnqueue(ctx context.Context, calls []Call, maxPayload int, own bool) (*s
 		}
 
 		set := calls[i].settings
-		if own && asking != nil && !set.id.IsZero() && (set.id == asking.ID() || set.id == asking.First()) { // else it would seem to be there
+		if own && asking != nil && !set.id.IsZero() && (set.id == asking.ID() || set.id == asking.First()) { // ErrConflict would look like a successful earlier enqueue
 			return nil, failure(fmt.Errorf("WithID has the ID of the run that asks, NewRunID makes another: %w", ErrInvalid), "enqueue %q", calls[i].Task())
 		}
 		if set != last {
@@ -123,10 +121,10 @@ func newEnqueue(ctx context.Context, calls []Call, maxPayload int, own bool) (*s
 	return e, nil
 }
 
-// Await returns the run once it has ended; at once if it has already. ctx bounds
-// the waiting. Errors: [ErrNotFound], [ErrClosed], the cause of ctx; [ErrParked] if the
-// node stops for good before it has heard of the end, as one that is taken out of the
-// cluster does. Another node can be asked then.
+// Await blocks until the run finishes or ctx is done, and returns the run.
+//
+// Errors: [ErrNotFound], [ErrClosed], the context's cause, or [ErrParked] if this
+// node halts first, in which case another node can be queried.
 func (s *Scheduler) Await(ctx context.Context, id RunID) (Run, error) {
 	err := s.check()
 	var r *store.Run
@@ -139,11 +137,12 @@ func (s *Scheduler) Await(ctx context.Context, id RunID) (Run, error) {
 	return s.view(r), nil
 }
 
-// Cancel ends a run for good. A run that waits never starts. If the run executes, its handler's context
-// ends with [ErrCanceled], and what the handler still returns does not count. Side effects that it
-// already had stay, and steps with [Undo] run.
+// Cancel cancels a run. A pending run never starts. A running handler's context is
+// canceled with [ErrCanceled] and its result is discarded. Side effects are not
+// reverted, except by [Undo] steps.
 //
-// Errors: [ErrNotFound]; [ErrConflict] if the run has ended already, or only cleans up: steps with [Undo] or [Finally] are left.
+// Errors: [ErrNotFound]; [ErrConflict] if the run has finished or only its [Undo]
+// and [Finally] steps remain.
 func (s *Scheduler) Cancel(ctx context.Context, id RunID) (err error) {
 	defer during(&err, "cancel run %v", id)
 	if err := s.check(); err != nil {
@@ -178,11 +177,12 @@ func (s *Scheduler) RetryNow(ctx context.Context, id RunID) (err error) {
 	return in(s).node.Retry(ctx, store.RunID(id))
 }
 
-// PauseRun lets nothing new of a run start until [Scheduler.ResumeRun]: no attempt, and none of its steps. What runs
-// already goes on, and so does the time of [ExpireAfter], [TotalTimeout] and [Sleep]. A pause ends with its run, and with a cancel.
-// To pause a run twice changes nothing.
+// PauseRun prevents a run from starting new attempts or steps until
+// [Scheduler.ResumeRun] or until it finishes or is canceled. Running handlers
+// continue, as do the timers of [ExpireAfter], [TotalTimeout] and [Sleep]. It is
+// idempotent.
 //
-// Errors: [ErrNotFound]; [ErrConflict] if the run has ended.
+// Errors: [ErrNotFound]; [ErrConflict] if the run has finished.
 func (s *Scheduler) PauseRun(ctx context.Context, id RunID) (err error) {
 	defer during(&err, "pause run %v", id)
 	if err := s.check(); err != nil {
@@ -191,9 +191,9 @@ func (s *Scheduler) PauseRun(ctx context.Context, id RunID) (err error) {
 	return in(s).node.Pause(ctx, store.RunID(id), true)
 }
 
-// ResumeRun lets a paused run go on.
+// ResumeRun resumes a paused run.
 //
-// Errors: [ErrNotFound]; [ErrConflict] if the run has ended.
+// Errors: [ErrNotFound]; [ErrConflict] if the run has finished.
 func (s *Scheduler) ResumeRun(ctx context.Context, id RunID) (err error) {
 	defer during(&err, "resume run %v", id)
 	if err := s.check(); err != nil {
@@ -202,17 +202,18 @@ func (s *Scheduler) ResumeRun(ctx context.Context, id RunID) (err error) {
 	return in(s).node.Pause(ctx, store.RunID(id), false)
 }
 
-// RetryMany calls [Scheduler.RetryNow] for all runs that match, many at a time, and returns how many
-// runs it has retried. A run that has started or succeeded, or is gone, does not count. Set States or Retrying: without
-// them, runs that wait for a later time start now too. A limit is how many it retries at most, the newest first. After an error the call can be
-// made again.
+// RetryMany calls [Scheduler.RetryNow] for matching runs, newest first and up to
+// f.Limit, and returns the number retried. It skips running, successful and deleted
+// runs, and is safe to repeat after an error. Set f.States or f.Retrying, or
+// delayed runs will also start immediately.
 //
-// Errors: [ErrInvalid] for a filter without a condition, also if it has a limit; the errors of [Scheduler.Runs] and [Scheduler.RetryNow].
+// If some workflows cannot resume ([Run].Undone, or steps deleted by retention), it
+// retries the rest and returns [ErrConflict] with their count and one ID.
 //
-// Some workflows cannot go on, because steps of them were undone ([Run].Undone) or may have been dropped by [WithRetention]. Then all others are
-// retried, and the error is [ErrConflict]. It says how many there are, and names one: [Scheduler.RunAgain] begins a new run like it.
+// Other errors: [ErrInvalid] if f has no condition besides Limit, and those of
+// [Scheduler.Runs] and [Scheduler.RetryNow].
 func (s *Scheduler) RetryMany(ctx context.Context, f RunFilter) (int, error) {
-	var mu sync.Mutex // guards what follows: many are retried at a time
+	var mu sync.Mutex // guards the variables below; retries run concurrently
 	over, last, why := 0, RunID{}, error(nil)
 	retry := func(ctx context.Context, id RunID) error {
 		err := s.RetryNow(ctx, id)
@@ -225,7 +226,7 @@ func (s *Scheduler) RetryMany(ctx context.Context, f RunFilter) (int, error) {
 	}
 
 	n, err := changeMany(ctx, s, f, "retry", retry, func(r *Run) bool {
-		return r.State == Succeeded || r.State == Running || r.State.Final() && !r.Parent.IsZero() && !s.retriedAlone(r, &f) // a step is done again with its run
+		return r.State == Succeeded || r.State == Running || r.State.Final() && !r.Parent.IsZero() && !s.retriedAlone(r, &f) // steps are retried through their parent
 	})
 	if err == nil && over > 0 {
 		err = fmt.Errorf("scheduler: retry runs: %d cannot go on, such as run %v: %w", over, last, why)
@@ -233,14 +234,13 @@ func (s *Scheduler) RetryMany(ctx context.Context, f RunFilter) (int, error) {
 	return n, err
 }
 
-// CancelMany calls [Scheduler.Cancel] for all runs that match, many at a time, and returns how many runs
-// it has canceled. A run that has ended does not count. A limit is how many it cancels at most, the newest first. After an error the call can be
-// made again.
+// CancelMany calls [Scheduler.Cancel] for matching unfinished runs, newest first
+// and up to f.Limit, and returns the number canceled. It is safe to repeat after an error.
 //
-// Steps with [Undo] and [Finally] are not canceled, since nothing would be undone without them: [Scheduler.Cancel] cancels a single one. A step
-// whose run matches too ends with its run, and does not count.
+// It skips [Undo] and [Finally] steps, which must be canceled individually. A step
+// whose parent also matches is canceled with the parent and not counted.
 //
-// Errors: [ErrInvalid] for a filter without a condition, also if it has a limit; the errors of
+// Errors: [ErrInvalid] if f has no condition besides Limit, and those of
 // [Scheduler.Runs] and [Scheduler.Cancel].
 func (s *Scheduler) CancelMany(ctx context.Context, f RunFilter) (int, error) {
 	return changeMany(ctx, s, f, "cancel", s.Cancel, func(r *Run) bool {
@@ -249,8 +249,9 @@ func (s *Scheduler) CancelMany(ctx context.Context, f RunFilter) (int, error) {
 	})
 }
 
-// endsWithItsRun reports whether a step is left to its run, or to one above that, which was canceled, or is chosen to be. The cancel of a run brings to
-// its end what is to be undone. That of the step alone would not, and nobody would undo what it has done.
+// endsWithItsRun reports whether an ancestor of step is already failing or selected
+// for cancellation. Canceling the ancestor lets a compensable step finish and be
+// undone, whereas canceling the step itself would skip its compensation.
 func (s *Scheduler) endsWithItsRun(step *Run, f *RunFilter, keeps func(*store.Run) bool) bool {
 	for above := store.RunID(step.Parent); !above.IsZero(); {
 		run, err := in(s).node.Find(above)
@@ -267,8 +268,8 @@ func (s *Scheduler) endsWithItsRun(step *Run, f *RunFilter, keeps func(*store.Ru
 	return false
 }
 
-// changeMany does the same to the runs that match, except for those that it would be refused for. These do not count for the limit either: the newest
-// runs may all be steps of one workflow, or have ended.
+// changeMany applies change to matching runs. Skipped runs do not count toward the
+// limit, since otherwise they could use all of it.
 func changeMany(
 	ctx context.Context, s *Scheduler, f RunFilter, verb string, change func(context.Context, RunID) error, skip func(*Run) bool,
 ) (int, error) {
@@ -277,13 +278,13 @@ func changeMany(
 	}
 
 	most, given := f.Limit, 0
-	f.Limit = min(most, 0) // Runs refuses one below zero
+	f.Limit = min(most, 0) // keep a negative limit so that Runs rejects it
 	return node.ChangeMany(ctx, func(yield func(RunID, error) bool) {
 		for run, err := range s.Runs(ctx, f) {
 			if err == nil && skip(&run) {
 				continue
 			}
-			if !run.Undone || len(run.FailedCleanup) > 0 { // else it is refused, and only told of
+			if !run.Undone || len(run.FailedCleanup) > 0 { // compensated runs are only reported
 				given++
 			}
 			if !yield(run.ID, err) || most > 0 && given == most {
@@ -293,14 +294,13 @@ func changeMany(
 	}, change)
 }
 
-// RunAgain asks for a new run that does what another one was asked to do: of the same task, with the same input and options, now. The
-// options of the call win, such as [WithID] for a call that may be repeated. A unique key is not taken over, and the new run belongs to no schedule:
-// its [Execution.Since] is zero.
+// RunAgain enqueues a new run with the task, input and options of an existing run
+// in any state. opts override the copied options. The new run is due immediately
+// and has no unique key or schedule, so its [Execution.Since] is zero. To resume a
+// failed run instead, use [Scheduler.RetryNow].
 //
-// The run may have ended in any way, or not at all. To have a run that has failed go on where it was, see [Scheduler.RetryNow].
-//
-// Errors: [ErrNotFound], also when retention has dropped the run; [ErrInvalid] for a step that gets the results of other steps; those of
-// [Scheduler.Enqueue].
+// Errors: [ErrNotFound]; [ErrInvalid] for a step whose input depends on other
+// steps; those of [Scheduler.Enqueue].
 func (s *Scheduler) RunAgain(ctx context.Context, id RunID, opts ...RunOption) (RunID, error) {
 	if err := s.check(); err != nil {
 		return RunID{}, failure(err, "run %v again", id)
@@ -318,9 +318,9 @@ func (s *Scheduler) RunAgain(ctx context.Context, id RunID, opts ...RunOption) (
 	}
 
 	set := &settings{spec: *r.Spec}
-	set.spec.Key = r.Key // many runs share a spec, and the key is not in it
+	set.spec.Key = r.Key // the shared spec omits the key
 	if limit, _ := r.Timeout(); limit != 0 {
-		set.spec.Timeout = limit // also the default of a schedule, which the new run is not of
+		set.spec.Timeout = limit // preserve the schedule's default timeout
 	}
 	if r.More != nil {
 		set.meta = r.More.Meta
@@ -328,7 +328,7 @@ func (s *Scheduler) RunAgain(ctx context.Context, id RunID, opts ...RunOption) (
 	return s.Enqueue(ctx, Call{settings: set.with(opts), input: input})
 }
 
-// callOf makes a call again out of what newEnqueue has made of it.
+// callOf is the inverse of newEnqueue for one run.
 func callOf(spec *store.Spec, n *store.NewRun) Call {
 	set := &settings{spec: *spec, raw: spec.Encode(), unique: n.Unique, meta: n.Meta, id: n.ID, tried: n.Tried}
 	set.spec.Key = n.Key
@@ -340,8 +340,8 @@ func callOf(spec *store.Spec, n *store.NewRun) Call {
 	return Call{settings: set, input: n.Input}
 }
 
-// Get returns a run as it is now. Errors: [ErrNotFound], also when retention has
-// dropped it; [ErrCorrupt] if its row is damaged.
+// Get returns a run's current state. It returns [ErrNotFound] for an unknown or
+// deleted run and [ErrCorrupt] for an unreadable record.
 func (s *Scheduler) Get(ctx context.Context, id RunID) (Run, error) {
 	err := s.check()
 	var r *store.Run
@@ -360,7 +360,7 @@ func (s *Scheduler) Get(ctx context.Context, id RunID) (Run, error) {
 	return run, nil
 }
 
-// view returns the public form of a record, by the present clocks.
+// view converts a stored run to a Run using the current clocks.
 func (s *Scheduler) view(r *store.Run) Run {
 	wall, elapsed := in(s).node.Now()
 	run := view(r, wall, elapsed)
@@ -369,7 +369,7 @@ func (s *Scheduler) view(r *store.Run) Run {
 	return run
 }
 
-// workers returns a function that names who has a session. It looks at the state once for each.
+// workers returns a memoized lookup from session ID to worker name.
 func (s *Scheduler) workers() func(session uint64) string {
 	names := make(map[uint64]string)
 	return func(id uint64) string {
@@ -385,30 +385,29 @@ func (s *Scheduler) workers() func(session uint64) string {
 	}
 }
 
-// RunFilter chooses runs. An empty field does not choose.
+// RunFilter selects runs. Zero fields match everything.
 type RunFilter struct {
 	Tasks    []string
 	Queues   []string
 	Tenants  []string
 	States   []RunState
-	Retrying bool // runs that have failed before and are tried again; with States, these as well as the runs in one of the States
+	Retrying bool // runs being retried after a failure, in addition to those in States
 	Schedule string
-	Parent   RunID             `json:",omitzero"` // only its steps
-	Meta     map[string]string // a run has all of them, and may have more
-	Text     string            // in the input, the error or the result, with the same capitals
-	Cause    string            // why it has failed, or is tried again, as [Run.Cause] and [Scheduler.Count] have it
-	Took     time.Duration     // from the start of its last attempt to its end, at least
-	From, To time.Time         // of the time in the run's ID; to the millisecond, From included, To not
+	Parent   RunID             `json:",omitzero"` // steps of this run
+	Meta     map[string]string // all pairs must match
+	Text     string            // case-sensitive substring of the input, error or result
+	Cause    string            // failure fingerprint; see [Run.Cause]
+	Took     time.Duration     // minimum duration of the last attempt
+	From, To time.Time         // [From, To) range of [RunID.Time]
 
-	// FinishedSince chooses runs that have ended at that time or later, whenever they were enqueued. With Retrying, runs that are tried again
-	// are found too: they have not ended.
+	// FinishedSince selects runs that finished at or after this time. It does not
+	// exclude runs selected by Retrying.
 	FinishedSince time.Time
 
-	Before RunID `json:",omitzero"` // only runs with an older ID. For the next page, give the ID of the last run
-	Limit  int   // as many runs at most, the newest; 0 is no limit
+	Before RunID `json:",omitzero"` // pagination cursor: only runs with smaller IDs
+	Limit  int   // maximum number of runs, newest first; 0 means no limit
 }
 
-// check reports what no query could mean.
 func (f *RunFilter) check() error {
 	if f.Limit < 0 {
 		return fmt.Errorf("limit of %d runs: %w", f.Limit, ErrInvalid)
@@ -417,20 +416,20 @@ func (f *RunFilter) check() error {
 	return err
 }
 
-// chooses reports whether any run may not match. A limit does not choose, it only counts.
+// chooses reports whether f has any condition besides Limit.
 func (f *RunFilter) chooses() bool {
 	return len(f.Tasks)+len(f.Queues)+len(f.Tenants)+len(f.States)+len(f.Meta) > 0 ||
 		f.Schedule != "" || !f.Parent.IsZero() || f.Text != "" || f.Cause != "" || f.Took > 0 || f.Retrying || !f.FinishedSince.IsZero() || !f.From.IsZero() || !f.To.IsZero() || !f.Before.IsZero()
 }
 
-// query returns the filter as it is applied at a moment.
+// query converts f to a store query at the given clock readings.
 func (f *RunFilter) query(wall, elapsed int64) *store.Query {
 	q := &store.Query{
 		Wall: wall, Elapsed: elapsed,
 		Tasks: f.Tasks, Queues: f.Queues, Tenants: f.Tenants, Schedule: f.Schedule, Parent: store.RunID(f.Parent), Took: int64(f.Took), Retrying: f.Retrying,
 		Text: f.Text, From: millisUp(f.From), To: millisUp(f.To), Before: store.RunID(f.Before), FinishedSince: nanos(f.FinishedSince),
 	}
-	q.Cause, _ = store.ParseCause(f.Cause) // it was checked
+	q.Cause, _ = store.ParseCause(f.Cause) // validated by check
 	for _, state := range f.States {
 		q.States |= store.StatesOf(store.RunState(state))
 	}
@@ -443,7 +442,7 @@ func (f *RunFilter) query(wall, elapsed int64) *store.Query {
 	return q
 }
 
-// millisUp returns the first millisecond that is not before t, 0 for the zero time alone.
+// millisUp rounds t up to Unix milliseconds. Only the zero time maps to 0.
 func millisUp(t time.Time) int64 {
 	if t.IsZero() {
 		return 0
@@ -451,12 +450,11 @@ func millisUp(t time.Time) int64 {
 	return max(t.Add(time.Millisecond-1).UnixMilli(), 1)
 }
 
-// Runs yields the runs that match, the newest ID first. A run that matches during the whole loop is
-// yielded exactly once, as it was at some moment of the loop. A run that begins or ceases to match
-// meanwhile may be missed.
+// Runs yields matching runs in descending ID order. A run that matches throughout
+// the iteration is yielded exactly once; one that starts or stops matching may be missed.
 //
-// States, tasks, queues, tenants, schedules, causes and Meta have an index. A Text is looked for in every
-// run that matches otherwise. A loop that ends early costs only the runs up to there.
+// State, task, queue, tenant, schedule, cause and metadata filters are indexed.
+// Text scans every run that matches the other fields. Results are read lazily.
 func (s *Scheduler) Runs(ctx context.Context, f RunFilter) iter.Seq2[Run, error] {
 	return func(yield func(Run, error) bool) {
 		if err := cmp.Or(s.reading(ctx), f.check()); err != nil {
@@ -487,32 +485,33 @@ func (s *Scheduler) Runs(ctx context.Context, f RunFilter) iter.Seq2[Run, error]
 	}
 }
 
-// A LogLine is something that an attempt of a run has said.
+// A LogLine is one line of a run's log.
 type LogLine struct {
 	Attempt int        `json:"attempt"`
-	Number  int64      `json:"number"` // in the attempt, from 1
+	Number  int64      `json:"number"` // position within the attempt, starting at 1
 	Time    time.Time  `json:"time"`
-	Source  string     `json:"source"` // log: by Logger; output: by Output; stdout, stderr: of a program; gap: see Scheduler.Logs
-	Level   slog.Level `json:"level"`  // of a line of Logger; else INFO
+	Source  string     `json:"source"` // log (Logger), output (Output), stdout, stderr or gap
+	Level   slog.Level `json:"level"`  // Info unless written through Logger
 	Text    string     `json:"text"`
 }
 
-// LogFilter chooses lines of a run's log. An empty field does not choose.
+// LogFilter selects lines of a run's log. Zero fields match everything.
 type LogFilter struct {
-	Attempt int  // only what this one has said
-	Last    int  // only so many lines, the newest; of these at most 1 MiB
-	Follow  bool // waits for further lines until the run has ended
+	Attempt int  // only this attempt
+	Last    int  // only the last lines, up to 1 MiB
+	Follow  bool // stream new lines until the run finishes
 }
 
-// Logs yields what a run has said: the lines of [Execution.Logger] from Info on, and what was written to [Execution.Output]. With Follow
-// it goes on while the run works, and ends with the run.
+// Logs yields a run's log: [Execution.Logger] records at Info and above, and lines
+// written to [Execution.Output].
 //
-// A log lies on the node that has executed the attempt, and any node can be asked. Of an attempt the first 1 MiB and the last 3 MiB are
-// kept, of all that the attempts of a node say 1 GiB, and no log longer than the run is in the history. Whatever is missing, also because
-// a node does not answer, has a line in its place whose Source is "gap". The number of that line is the last one that is missing, and its
-// Text says why.
+// Logs are stored on the executing node and can be read from any node. A node
+// retains the first 1 MiB and last 3 MiB of each attempt, up to 1 GiB in total,
+// while the run is in the history. Dropped or unreachable lines are replaced by one
+// line with Source "gap", whose Number is the last missing line and whose Text
+// gives the reason.
 //
-// Errors: [ErrNotFound], [ErrInvalid] for a negative number, the error of ctx.
+// Errors: [ErrNotFound], [ErrInvalid] for negative filter values, or the context's error.
 func (s *Scheduler) Logs(ctx context.Context, id RunID, f LogFilter) iter.Seq2[LogLine, error] {
 	return func(yield func(LogLine, error) bool) {
 		err := s.check()

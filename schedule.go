@@ -18,9 +18,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A ScheduleOption changes a schedule: when it has ticks, and how they become runs. Every
-// [TriggerOption] is one, and every [RunOption] except [In], [At], [WithID] and [Unique].
-// It wins over the same option of the trigger or the call.
+// A ScheduleOption configures a schedule. Every [TriggerOption] can be used as one,
+// as can every [RunOption] except [In], [At], [WithID] and [Unique]. It overrides
+// the same option on the trigger or call.
 type ScheduleOption interface {
 	applySchedule(*scheduleDef)
 }
@@ -29,47 +29,49 @@ type scheduleOption func(*scheduleDef)
 
 func (f scheduleOption) applySchedule(d *scheduleDef) { f(d) }
 
-// scheduleDef is what the options of a schedule are applied to.
+// scheduleDef accumulates schedule options.
 type scheduleDef struct {
 	def  reconcile.Definition
-	when []TriggerOption // they win over the trigger's own
-	how  []RunOption     // they win over the call's own
+	when []TriggerOption // override the trigger's options
+	how  []RunOption     // override the call's options
 }
 
-// OverlapPolicy says what a start does while an earlier run of its schedule has not ended. It holds for ticks and for
-// starts by hand ([Scheduler.RunNow]). Ticks that are caught up or backfilled start one after another, except under
-// [OverlapAllow].
+// OverlapPolicy determines what a tick or [Scheduler.RunNow] does while an earlier
+// run of the schedule is unfinished. Catch-up and backfilled ticks run
+// sequentially, except under [OverlapAllow].
 //
-// A run that has failed and waits for its next attempt does not silence its schedule. Under [OverlapSkip] the next tick
-// makes that run try again now, and is merged into it: the tick has no run of its own. So once a database is back, its
-// schedules work again from their next tick on. Such a run may use up its attempts sooner; when it has failed for good,
-// the next tick makes a new run. Under [OverlapQueue] the tick waits for its turn, and the run before it tries again
-// now. Under [OverlapReplace] a new run takes the place of one that has failed; a run that has not started yet keeps
-// its place, and the tick is merged into it. Only a time that the handler has asked for, by [Snooze] or [RetryAfter],
-// is kept. A start by hand is refused while a run waits: [Scheduler.RetryNow] makes that run try again.
+// A run in retry backoff does not stall its schedule. At the next tick:
 //
-// A handler that ignores the end of its context keeps its worker's slot. Once all slots of one schedule hold an eighth
-// of a worker's slots (at least two, if there are more), its next runs wait there until some have returned; the log
-// names the handlers that are stuck.
+//   - [OverlapSkip] retries the run immediately and merges the tick into it, which
+//     can exhaust its attempts sooner. RunNow is rejected; use [Scheduler.RetryNow].
+//   - [OverlapQueue] retries the run immediately and queues the tick.
+//   - [OverlapReplace] replaces the run. If the run has never started, the tick is
+//     merged into it instead.
+//
+// Delays requested with [Snooze] or [RetryAfter] are not shortened.
+//
+// A handler that ignores cancellation keeps its slot. Once a schedule's stuck
+// handlers hold an eighth of a worker's slots (at least two), its further runs wait
+// on that worker and the handlers are logged.
 type OverlapPolicy uint32
 
-// The overlap policies; and see [OverlapQueue].
+// Overlap policies; see also [OverlapQueue].
 const (
-	OverlapSkip    = OverlapPolicy(store.OverlapSkip)    // the tick is skipped, or merged into a run that waits; the call is refused; the default
-	OverlapAllow   = OverlapPolicy(store.OverlapAllow)   // it runs beside the other
+	OverlapSkip    = OverlapPolicy(store.OverlapSkip)    // default: skip the tick or merge it into a pending run; reject RunNow
+	OverlapAllow   = OverlapPolicy(store.OverlapAllow)   // run concurrently
 	OverlapReplace = OverlapPolicy(store.OverlapReplace) // the other is canceled; the new run waits for its Undo and Finally steps, if any, but otherwise not for its handler
 )
 
-// OverlapQueue lets a start wait until its turn comes, if fewer than n do already;
-// else the tick is skipped, the call refused. n is from 1 to 1,000.
+// OverlapQueue queues up to n starts, from 1 to 1,000, behind the active run.
+// Further ticks are skipped and RunNow is rejected.
 func OverlapQueue(n int) OverlapPolicy {
 	return OverlapPolicy(store.OverlapQueue) | OverlapPolicy(min(max(n, 0), 1<<20))<<overlapBits
 }
 
-// An OverlapPolicy has the kind in its low bits and the length of the queue above.
+// The low overlapBits of a policy hold its kind, and the rest its queue length.
 const overlapBits = 8
 
-// String names the policy: "skip", "allow", "queue(3)", "replace".
+// String returns "skip", "allow", "queue(n)" or "replace".
 func (p OverlapPolicy) String() string {
 	return reconcile.OverlapText(store.Overlap(p), uint32(p>>overlapBits))
 }
@@ -81,64 +83,65 @@ func Overlap(p OverlapPolicy) ScheduleOption {
 	})
 }
 
-// CatchUpPolicy says what happens to ticks that were not decided in time, because
-// no scheduler was there, the clock was put forward, or the schedule was paused.
+// CatchUpPolicy determines what happens to ticks missed because of downtime, a
+// forward clock jump or a pause.
 type CatchUpPolicy uint8
 
 // The catch-up policies.
 const (
-	CatchUpLatest CatchUpPolicy = iota // the latest runs late, the others are merged into it; the default
-	CatchUpNone                        // missed ticks do not run; the latest one still does if it is at most 10 s late and no pause caused it
-	CatchUpAll                         // all run, the earliest first, one after another
+	CatchUpLatest CatchUpPolicy = iota // default: run the latest tick and merge the others into it
+	CatchUpNone                        // run none, except a latest tick at most 10 s late and not due to a pause
+	CatchUpAll                         // run all sequentially, oldest first
 )
 
-// String returns the policy's word, such as "latest".
+// String returns the policy's name, such as "latest".
 func (p CatchUpPolicy) String() string { return store.CatchUp(p).String() }
 
-// CatchUp is the [ScheduleOption] that says what happens to ticks that were not decided in
-// time. Default: [CatchUpLatest] of any age. However many ticks were missed, only those that
-// the policy asks for cost anything: the others are one row of the ledger.
+// CatchUp is a [ScheduleOption] that configures the handling of missed ticks. The
+// default is [CatchUpLatest] with no age limit. Any number of ticks that do not run
+// share one ledger row.
 type CatchUp struct {
 	Policy   CatchUpPolicy
-	MaxAge   time.Duration // ticks older than this do not run late: they are missed, or with CatchUpLatest merged into a younger one; 0 is no bound
-	MaxCount int           // CatchUpAll: as many of the last ticks run, up to 10,000; 0 is no bound
-	Pace     time.Duration // CatchUpAll: at least this long between two starts that are made up; 0 is no delay
+	MaxAge   time.Duration // older ticks are missed, or merged under CatchUpLatest; 0 means no limit
+	MaxCount int           // CatchUpAll only: run the last MaxCount ticks, up to 10,000; 0 means all
+	Pace     time.Duration // CatchUpAll only: minimum time between catch-up starts
 }
 
 func (c CatchUp) applySchedule(d *scheduleDef) {
 	sc := &d.def.Schedule
 	sc.CatchUp, sc.MaxAge, sc.Pace = store.CatchUp(c.Policy), int64(c.MaxAge), int64(c.Pace)
-	sc.MaxCount = uint32(max(min(c.MaxCount, math.MaxInt32), -1)) // what cannot be, stays so
+	sc.MaxCount = uint32(max(min(c.MaxCount, math.MaxInt32), -1)) // out-of-range values remain invalid
 }
 
-// MaxRuns ends a schedule once its ticks have made n runs; starts by hand and
-// backfills do not count. Default: 0, no bound. A higher number later lets it go on, a
-// lower one may end it at once.
+// MaxRuns stops a schedule after its ticks have created n runs, not counting manual
+// runs and backfills. Raising n later restarts it. The default, 0, means no limit.
 func MaxRuns(n int) ScheduleOption {
 	return scheduleOption(func(d *scheduleDef) { d.def.Schedule.MaxRuns = uint64(n) })
 }
 
-// Paused creates the schedule paused. It does not pause one that exists.
+// Paused creates the schedule paused. It has no effect on an existing schedule.
 func Paused() ScheduleOption {
 	return scheduleOption(func(d *scheduleDef) { d.def.Schedule.Paused = true })
 }
 
-// WithScheduleFile declares the schedules of a YAML or JSON file, or of all files of a folder that end in .yaml, .yml
-// or .json, and follows the files while the scheduler runs. It applies only what has changed in them, so changes by
-// hand stay ([WithSchedule]). Files with a fault change nothing: the log and [Scheduler.Health] say what is wrong, by
-// line and column. A schedule whose Go trigger cannot be asked ([Custom]), or whose tenant has as many as it may, is no such
-// fault: it waits, and the others do not. The form of the files is published as internal/schedule/schedfile/schedules.schema.json.
+// WithScheduleFile declares the schedules in a YAML or JSON file, or in a
+// directory's .yaml, .yml and .json files. The files and the iCalendar files they
+// reference are polled every second and reloaded once stable for a second. As with
+// [WithSchedule], only changed declarations are applied. The JSON Schema is
+// internal/schedule/schedfile/schedules.schema.json.
 //
-// An entry may have steps instead of a task with its input: a workflow that needs no handler of its own. A run keeps
-// the steps that it began with.
+// If any file is invalid, nothing is applied, and the log and [Scheduler.Health]
+// report the line and column. An empty directory is an error, since it may be an
+// unmounted volume. An unavailable [Custom] trigger or exhausted tenant quota
+// delays only the affected schedule.
 //
-// The files of one path have one owner, which is the application of [WithApp] unless they say otherwise, and a
-// generation. A schedule that another owner has declared, or that [WithSchedule] declares too, is a fault, and files of
-// an older generation change nothing. A schedule that is taken out of the files stays, unless they set prune, or are of
-// an application with [WithPrune]: then it is deleted. A folder without any file is a fault, since it may not be mounted.
+// An entry can list steps instead of a task, defining a workflow without a handler.
+// A run keeps the steps it started with.
 //
-// The files, and the iCalendar files that they name, are looked at each second, and read once they have not changed for
-// one.
+// The files share an owner and generation, by default those of [WithApp]. Files
+// from an older generation are ignored. Declaring a schedule that belongs to
+// another owner or to [WithSchedule] is an error. Removing an entry deletes the
+// schedule only if the files set prune or the application uses [WithPrune].
 func WithScheduleFile(path string) Option {
 	return option(func(c *config) {
 		switch {
@@ -151,12 +154,13 @@ func WithScheduleFile(path string) Option {
 	})
 }
 
-// WithScheduleSource declares the schedules that f returns, for example from a table of your database, in the form of a file of
-// [WithScheduleFile]. f is asked at the start and then each 10 s, on each node, and once more before a schedule is deleted by prune. It has 5 s to
-// answer, and must be safe for concurrent use. The name says in the log and in [Scheduler.Health] what is meant.
+// WithScheduleSource declares the schedules that f returns in [WithScheduleFile]
+// format, for example from a database table. Each node calls f at startup, every 10
+// seconds and before pruning. f must be safe for concurrent use and return within 5
+// seconds. name identifies it in logs and [Scheduler.Health].
 //
-// All that holds for files holds here: what f returns and the files, if there are any, are one set with one owner, and a fault in it changes
-// nothing. While f returns an error its last answer counts, so an outage of your database takes no schedule away.
+// Sources and files form one set with one owner and follow the same rules. While f
+// fails, its last result stays in effect.
 func WithScheduleSource(name string, f func(ctx context.Context) ([]byte, error)) Option {
 	return option(func(c *config) {
 		c.fault(reconcile.Name("name of a schedule source", name))
@@ -170,7 +174,7 @@ func WithScheduleSource(name string, f func(ctx context.Context) ([]byte, error)
 	})
 }
 
-// newDefinition makes a definition of what the Go API has.
+// newDefinition builds and validates a schedule definition.
 func newDefinition(id string, when Trigger, call Call, opts []ScheduleOption) (*reconcile.Definition, error) {
 	d := &scheduleDef{}
 	d.def.Schedule.ID = id
@@ -181,13 +185,12 @@ func newDefinition(id string, when Trigger, call Call, opts []ScheduleOption) (*
 		o.applySchedule(d)
 	}
 
-	// All options of one kind are applied at once: one of them may be valid only beside
-	// another.
+	// Apply options together, since one may be valid only with another.
 	if len(d.when) > 0 && when.data.Kind != 0 {
 		when = when.With(d.when...)
 	}
 	call = call.with(d.how)
-	if err := cmp.Or(when.err, call.check(math.MaxInt)); err != nil { // sizes are for settle
+	if err := cmp.Or(when.err, call.check(math.MaxInt)); err != nil { // Settle checks sizes
 		return &d.def, err
 	}
 
@@ -202,7 +205,7 @@ func newDefinition(id string, when Trigger, call Call, opts []ScheduleOption) (*
 	return &d.def, d.def.Check()
 }
 
-// declares returns what the options declare.
+// declares returns the declarations for the schedule reconciler.
 func (c *config) declares() *reconcile.Config {
 	return &reconcile.Config{
 		App: c.App, Generation: c.Generation, Prune: c.prune, Zone: c.zone, MaxPayload: c.MaxPayload,
@@ -219,7 +222,7 @@ func (c *config) declares() *reconcile.Config {
 	}
 }
 
-// addSchedule adds a definition of an option, which may break a rule.
+// addSchedule records a declared schedule and its validation error, if any.
 func (c *config) addSchedule(d *reconcile.Definition, err error) {
 	id := d.Schedule.ID
 	if slices.ContainsFunc(c.schedules, func(other *reconcile.Definition) bool { return other.Schedule.ID == id }) {
@@ -232,7 +235,7 @@ func (c *config) addSchedule(d *reconcile.Definition, err error) {
 	c.schedules = append(c.schedules, d)
 }
 
-// settleSchedules gives the schedules of the options what the other options say for all of them.
+// settleSchedules applies scheduler-wide defaults and limits to the schedules.
 func (c *config) settleSchedules() {
 	as := c.declares()
 	c.faults = append(c.faults, as.SettleDeclared(as.Schedules)...)
@@ -243,14 +246,15 @@ func (c *config) settleSchedules() {
 	}
 }
 
-// Schedule creates a schedule, or changes the one of this ID to this definition. A changed definition is a new version;
-// an unchanged one changes nothing.
+// Schedule creates or updates a schedule. A changed definition becomes a new
+// version; an identical one has no effect.
 //
-// When the trigger changes, the next tick is counted from the change: earlier times of the new trigger are not caught
-// up, and ticks of the old one that have not run yet are missed. Runs that the schedule made before are not touched.
-// Starts by hand and backfilled ticks that wait for their turn go on waiting, and run with the new input and options.
+// A new trigger takes effect from now: its earlier times are not caught up, and
+// outstanding ticks of the old trigger are recorded as missed. Existing runs are
+// unaffected, except that queued manual runs and backfills use the new input and options.
 //
-// Errors: [ErrInvalid], [*cron.SyntaxError], [ErrUnknownTask], [ErrTriggerUnavailable], and the errors of every call.
+// Errors: [ErrInvalid], [*cron.SyntaxError], [ErrUnknownTask],
+// [ErrTriggerUnavailable] and the common write errors.
 func (s *Scheduler) Schedule(ctx context.Context, id string, when Trigger, call Call, opts ...ScheduleOption) (err error) {
 	defer during(&err, "schedule %q", id)
 	if err := s.check(); err != nil {
@@ -273,17 +277,17 @@ func (s *Scheduler) Schedule(ctx context.Context, id string, when Trigger, call 
 	return in(s).keeper.Put(ctx, d)
 }
 
-// DefineSchedule changes some fields of a schedule, or makes one that is missing. The fields are a JSON object, with the names
-// that they have in schedule files ([WithScheduleFile]) and in [Schedule.Definition].
+// DefineSchedule patches or creates a schedule from a JSON object in the format of
+// [WithScheduleFile] entries and [Schedule.Definition].
 //
-// A field that is not there stays as it is, and null sets it back to its default. Another trigger keeps the options of the one
-// before that fit it, such as the zone. A schedule that is new needs a task and a trigger. Nothing is read from the disk: an
-// iCalendar file stands in the fields itself.
+// Omitted fields are unchanged, and null resets a field to its default. A new
+// trigger inherits compatible options, such as the zone. A new schedule requires a
+// task and a trigger. iCalendar data must be inline. A note set with [By] overrides
+// the note field.
 //
-// version is the [Schedule].Version that the fields were made for: if it is another one by now, the error is [ErrConflict]. 0 is
-// whatever is there. For all else it is as [Scheduler.Schedule]. By wins over the field note.
-//
-// Errors: [ErrNotFound] if a version is given of a schedule that does not exist; those of [Scheduler.Schedule].
+// A nonzero version makes the update conditional: it returns [ErrConflict] if the
+// schedule has another version and [ErrNotFound] if it does not exist. Otherwise it
+// behaves like [Scheduler.Schedule].
 func (s *Scheduler) DefineSchedule(ctx context.Context, id string, version int, fields json.RawMessage) (err error) {
 	defer during(&err, "define schedule %q", id)
 	if version < 0 {
@@ -293,13 +297,13 @@ func (s *Scheduler) DefineSchedule(ctx context.Context, id string, version int, 
 	if err != nil {
 		return err
 	}
-	if err := s.reading(Linearizable(ctx)); err != nil { // fields that are not named stay as in the newest version
+	if err := s.reading(Linearizable(ctx)); err != nil { // patch the latest version
 		return err
 	}
 	return in(s).keeper.Change(ctx, id, uint64(version), fields, by.author, by.note)
 }
 
-// A Schedule is a schedule as it was when it was read.
+// A Schedule is a snapshot of a schedule's definition and status.
 type Schedule struct {
 	ID      string    `json:"id"`
 	Version int       `json:"version,omitzero"`
@@ -309,23 +313,25 @@ type Schedule struct {
 	Trigger Trigger   `json:"trigger,omitzero"`
 	Paused  bool      `json:"paused,omitzero"`
 	Next    time.Time `json:"next,omitzero"`    // the next tick, in the trigger's zone; zero if there is none or it is paused
-	Live    []RunID   `json:"live,omitempty"`   // runs that have not ended
-	Waiting int       `json:"waiting,omitzero"` // starts, or spans of them, whose turn has not come
-	Trial   int       `json:"trial,omitzero"`   // the version that is on trial; 0 if none is
+	Live    []RunID   `json:"live,omitempty"`   // unfinished runs
+	Waiting int       `json:"waiting,omitzero"` // queued starts; a span of ticks counts as one
+	Trial   int       `json:"trial,omitzero"`   // canary version; 0 if none
 	Created time.Time `json:"created,omitzero"`
 	Changed time.Time `json:"changed,omitzero"`
 
-	// Declared is whether it was declared in code or in a file. Then another declaration takes the place of any other change.
+	// Declared reports whether the schedule comes from an option or file. A changed
+	// declaration overwrites runtime edits.
 	Declared bool `json:"declared,omitzero"`
 
 	record *store.Schedule // read-only
 }
 
-// Definition returns all that defines the schedule, as a JSON object with the fields of a schedule file: the trigger, what it runs
-// and with which options. A version on trial is not in it. It is nil for a Schedule that was not read from a [Scheduler].
+// Definition returns the active version as a JSON object in schedule file format,
+// or nil if s was not read from a [Scheduler].
 //
-// [Scheduler.DefineSchedule] makes the same schedule of it, in another cluster too. Fields that have their default are left out, so a
-// schedule that exists already keeps what it has there.
+// [Scheduler.DefineSchedule] can recreate the schedule from it in any cluster.
+// Default values are omitted, so applying it to an existing schedule does not reset
+// those fields.
 func (s Schedule) Definition() json.RawMessage {
 	if s.record == nil {
 		return nil
@@ -333,8 +339,9 @@ func (s Schedule) Definition() json.RawMessage {
 	return reconcile.Fields(s.record)
 }
 
-// Schedules yields the schedules of these IDs, or all if none is given, in the order of their IDs. An ID that no schedule has is
-// left out. One that is there all the while is yielded once; one that comes or goes meanwhile may be missed.
+// Schedules yields the schedules with the given IDs, or all if none is given,
+// sorted by ID. Unknown IDs are ignored. Schedules created or deleted during the
+// iteration may be missed.
 func (s *Scheduler) Schedules(ctx context.Context, ids ...string) iter.Seq2[Schedule, error] {
 	return func(yield func(Schedule, error) bool) {
 		if err := s.reading(ctx); err != nil {
@@ -354,13 +361,11 @@ func (s *Scheduler) Schedules(ctx context.Context, ids ...string) iter.Seq2[Sche
 	}
 }
 
-// triggerOf returns the trigger of a schedule.
 func triggerOf(sc *store.Schedule) Trigger { return Trigger{data: sc.Trigger, id: sc.ID} }
 
-// zoneOf returns the zone of a schedule's trigger.
 func zoneOf(sc *store.Schedule) *time.Location { return zoneNamed(sc.Spec.Zone) }
 
-// zoneNamed returns a zone, UTC if this build does not know it.
+// zoneNamed loads a time zone, falling back to UTC.
 func zoneNamed(name string) *time.Location {
 	if name == "" {
 		return time.UTC
@@ -392,16 +397,16 @@ func viewSchedule(sc *store.Schedule, wall, elapsed int64) Schedule {
 	return v
 }
 
-// PauseSchedule stops a schedule's ticks, and ticks that wait for their turn, until [Scheduler.ResumeSchedule]. Runs
-// that it has made go on, also one that its trigger's jitter delays, and so do runs that are started by hand. A tick
-// that is less than 100 ms away may still run. The call returns when that time has come, so no tick's run starts after
-// it. Errors: [ErrNotFound].
+// PauseSchedule suspends a schedule's future and queued ticks until
+// [Scheduler.ResumeSchedule]. Existing runs, including those delayed by jitter, and
+// manual runs continue. A tick due within 100 ms may still fire; the call then
+// waits for it, so none fires after it returns. Errors: [ErrNotFound].
 func (s *Scheduler) PauseSchedule(ctx context.Context, id string) error {
 	return setPaused(ctx, s, "pause", id, true)
 }
 
-// ResumeSchedule ends a pause. The catch-up policy ([CatchUp]) says which ticks of the pause run now; the others are
-// recorded as paused. Errors: [ErrNotFound].
+// ResumeSchedule resumes a paused schedule. [CatchUp] determines which ticks from
+// the pause run; the rest are recorded as paused. Errors: [ErrNotFound].
 func (s *Scheduler) ResumeSchedule(ctx context.Context, id string) error {
 	return setPaused(ctx, s, "resume", id, false)
 }
@@ -414,13 +419,15 @@ func setPaused(ctx context.Context, s *Scheduler, verb, id string, paused bool) 
 	return still(ctx, s, store.Command{Kind: store.KindPauseSchedule, Pause: &store.PauseSchedule{ID: id, Paused: paused}})
 }
 
-// RunNow starts a run of a schedule now, as its overlap policy lets, whether the schedule is paused or not. It is no
-// tick, so the ledger does not have it, and [Run].Nominal is zero. [Execution.ScheduledAt] is the time of the call. Under [OverlapQueue] the run may have
-// to wait for its turn. It starts with the input and options that the schedule has then, and is canceled if the
-// schedule is deleted before.
+// RunNow starts a manual run of a schedule, even a paused one, subject to its
+// overlap policy. The run has no ledger entry, [Run].Nominal is zero, and
+// [Execution.ScheduledAt] is the time of the call. A run queued by [OverlapQueue]
+// uses the definition current when it starts, and is canceled if the schedule is
+// deleted first.
 //
-// Errors: [ErrNotFound]; a [*UniqueError] that names the earlier run which has not ended; an [*OverloadedError] if as many runs wait as
-// may; the errors of every call. With [ErrOutcomeUnknown], look for the run by its ID later.
+// Errors: [ErrNotFound]; a [*UniqueError] identifying the overlapping run; an
+// [*OverloadedError] if too many runs are pending; the common write errors.
+// [ErrOutcomeUnknown] is returned with the run's ID.
 func (s *Scheduler) RunNow(ctx context.Context, id string) (run RunID, err error) {
 	if err := s.check(); err != nil {
 		return RunID{}, failure(err, "run schedule %q now", id)
@@ -432,7 +439,7 @@ func (s *Scheduler) RunNow(ctx context.Context, id string) (run RunID, err error
 	return run, err
 }
 
-// runNowAs is RunNow for who has named the run: a call that is repeated gets [ErrConflict].
+// runNowAs is RunNow with a caller-chosen ID. Repeating it returns [ErrConflict].
 func runNowAs(ctx context.Context, s *Scheduler, id string, run RunID) (err error) {
 	defer during(&err, "run schedule %q now", id)
 	if err := s.check(); err != nil {
@@ -441,12 +448,10 @@ func runNowAs(ctx context.Context, s *Scheduler, id string, run RunID) (err erro
 	return in(s).node.Call(ctx, store.Command{Kind: store.KindRunNow, RunNow: &store.RunNow{Schedule: id, Run: store.RunID(run)}})
 }
 
-// DeleteSchedule removes a schedule. Runs it has made go on, and its ledger can be
-// asked for as long as retention keeps it. Runs that wait for their turn, started by hand or
-// retried, are canceled, and ticks that wait to be backfilled do not run. A schedule that is
-// made under the same ID later goes on with the versions and the ledger: no tick that was
-// decided comes about again. As after [Scheduler.PauseSchedule], no tick's run starts once
-// the call has returned. Errors: [ErrNotFound].
+// DeleteSchedule deletes a schedule; no tick fires after it returns. Existing runs
+// continue, but queued manual runs, retries and backfills are canceled. The ledger
+// remains until retention removes it. A later schedule with the same ID continues
+// the version history and ledger, so no tick is repeated. Errors: [ErrNotFound].
 func (s *Scheduler) DeleteSchedule(ctx context.Context, id string) (err error) {
 	defer during(&err, "delete schedule %q", id)
 	if err := s.check(); err != nil {
@@ -455,8 +460,8 @@ func (s *Scheduler) DeleteSchedule(ctx context.Context, id string) (err error) {
 	return still(ctx, s, store.Command{Kind: store.KindDeleteSchedule, Delete: &store.DeleteSchedule{ID: id}})
 }
 
-// still proposes a command that ends the ticks of a schedule, and returns when the time of
-// the last one that was released ahead has come, or ctx ends.
+// still proposes a command that stops a schedule, then waits until any tick
+// released ahead of time is due.
 func still(ctx context.Context, s *Scheduler, c store.Command) error {
 	res, err := in(s).node.Propose(ctx, c)
 	if err != nil {
@@ -466,6 +471,6 @@ func still(ctx context.Context, s *Scheduler, c store.Command) error {
 		return err
 	}
 
-	clock.Sleep(ctx, time.Duration(res.N)) // if ctx ends, it has happened all the same
+	clock.Sleep(ctx, time.Duration(res.N)) // the command is committed even if ctx is done
 	return nil
 }
