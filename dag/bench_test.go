@@ -26,7 +26,7 @@ func random(nodes, edges int) []dag.Edge {
 	return list
 }
 
-// BenchmarkConnect adds 300,000 edges one by one to 100,000 nodes, and reports what an edge takes.
+// BenchmarkConnect measures per-edge latency for 300,000 edges among 100,000 nodes.
 func BenchmarkConnect(b *testing.B) {
 	const nodes, edges = 100_000, 300_000
 	list := random(nodes, edges)
@@ -56,7 +56,7 @@ func BenchmarkConnect(b *testing.B) {
 	b.ReportMetric(float64(took[edges-1]), "max-ns")
 }
 
-// BenchmarkBuild makes the same graph at once.
+// BenchmarkBuild builds the same graph in one call.
 func BenchmarkBuild(b *testing.B) {
 	for _, n := range []int{1_000, 100_000} {
 		b.Run(fmt.Sprint(n), func(b *testing.B) {

@@ -2,13 +2,12 @@ package dag
 
 import "slices"
 
-// An Edge says that To needs From.
+// An Edge means that To depends on From.
 type Edge struct{ From, To string }
 
-// Build adds many edges at once and orders the whole graph again, in O(V + E): for a whole graph it is much faster than
-// [Graph.Connect] for each edge. Edges that are there already change nothing.
-//
-// If the edges would close a cycle, they are refused with a [*CycleError], and the graph is as it was.
+// Build adds edges and reorders the graph in O(V + E), which is faster than many
+// calls to [Graph.Connect]. Duplicate edges are ignored. If they would form a
+// cycle, it returns a [*CycleError] and leaves the graph unchanged.
 func (g *Graph) Build(edges []Edge) error {
 	next := g.with(edges)
 	order := next.kahn()
@@ -16,7 +15,7 @@ func (g *Graph) Build(edges []Edge) error {
 		return &CycleError{Path: next.cycle(order)}
 	}
 
-	next.order = slices.Repeat([]place{{}}, len(next.names))
+	next.order = slices.Repeat([]position{{}}, len(next.names))
 	next.insert(root, order)
 	*g = *next
 	return nil
@@ -28,7 +27,7 @@ func (g *Graph) with(edges []Edge) *Graph {
 	grow := min(len(edges), 1<<20)
 	n.names, n.out, n.in = slices.Grow(n.names, g.Len()+grow), slices.Grow(n.out, g.Len()+grow), slices.Grow(n.in, g.Len()+grow)
 
-	// Nodes that were there keep their order among each other where the new edges allow it.
+	// Add existing nodes first to preserve their order where possible.
 	id := func(name string) int32 {
 		if have := n.ids[name]; have != root {
 			return have
@@ -55,7 +54,7 @@ func (g *Graph) with(edges []Edge) *Graph {
 
 // kahn returns the nodes in topological order. Nodes in a cycle, and nodes that need them, are left out.
 func (g *Graph) kahn() []int32 {
-	waits := make([]int32, len(g.names)) // for so many others
+	waits := make([]int32, len(g.names)) // remaining in-degree
 	order := make([]int32, 0, len(g.names))
 	for n := int32(1); n < int32(len(g.names)); n++ {
 		if waits[n] = int32(len(g.in[n])); waits[n] == 0 {
@@ -72,7 +71,7 @@ func (g *Graph) kahn() []int32 {
 	return order
 }
 
-// cycle returns a cycle among the nodes that are not in order: the shortest one through one of its nodes.
+// cycle returns the shortest cycle through one of the nodes missing from order.
 func (g *Graph) cycle(order []int32) []string {
 	out := make([]bool, len(g.names))
 	for _, n := range order {
@@ -80,7 +79,8 @@ func (g *Graph) cycle(order []int32) []string {
 	}
 	left := int32(slices.Index(out[1:], false) + 1)
 
-	// Each node that is left needs another one that is left. So whoever walks back, from need to need, ends up on a cycle.
+	// Every remaining node has a remaining predecessor, so walking backward reaches
+	// a cycle.
 	seen := make(map[int32]bool)
 	for n := left; ; {
 		if seen[n] {

@@ -14,11 +14,11 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
-// model is a graph that does everything the slow way.
-type model map[string][]string // who needs it
+// model is a naive reference implementation.
+type model map[string][]string // dependents by node
 
 func (m model) connect(from, to string) {
-	m[to] = append(m[to], nil...) // it is a node, whether anybody needs it or not
+	m[to] = append(m[to], nil...) // create the node
 	if !slices.Contains(m[from], to) {
 		m[from] = append(m[from], to)
 	}
@@ -49,7 +49,7 @@ func (m model) check(t *testing.T, g *dag.Graph) {
 		place[name] = len(place)
 	}
 	if len(place) != len(m) || g.Len() != len(m) {
-		t.Fatalf("the order has %d nodes, Len says %d; want %d", len(place), g.Len(), len(m))
+		t.Fatalf("Order has %d nodes, Len = %d; want %d", len(place), g.Len(), len(m))
 	}
 	edges := 0
 	for from, list := range m {
@@ -65,7 +65,7 @@ func (m model) check(t *testing.T, g *dag.Graph) {
 	}
 }
 
-// wantCycle checks that an error names a cycle of the model and an edge that was refused.
+// wantCycle checks that err names the shortest cycle through the rejected edge.
 func (m model) wantCycle(t *testing.T, err error, from, to string) {
 	t.Helper()
 	cycle, ok := errors.AsType[*dag.CycleError](err)
@@ -83,7 +83,7 @@ func (m model) wantCycle(t *testing.T, err error, from, to string) {
 	}
 }
 
-// play changes a graph and its model by chance.
+// play applies random operations to a graph and its model.
 func play(t *testing.T, rnd *rand.Rand, nodes, steps int) {
 	t.Helper()
 	g, m := dag.New(), make(model)
@@ -176,7 +176,7 @@ func TestConnect_ManyNodesIntoOneGap(t *testing.T) {
 	}
 }
 
-func TestConnect_WhatIsRefusedChangesNothing(t *testing.T) {
+func TestConnect_RejectedEdgeChangesNothing(t *testing.T) {
 	g := dag.New()
 	if err := g.Build([]dag.Edge{{"a", "b"}, {"b", "c"}, {"a", "c"}}); err != nil {
 		t.Fatal(err)
@@ -213,7 +213,7 @@ func TestShape(t *testing.T) {
 		t.Errorf("the critical path takes %d, want 11 (-want +got):\n%s", total, diff)
 	}
 	if diff := cmp.Diff([]string{"report", "mail"}, g.Downstream("count")); diff != "" {
-		t.Errorf("what needs count (-want +got):\n%s", diff)
+		t.Errorf("Downstream (-want +got):\n%s", diff)
 	}
 	if got := slices.Collect(g.Needs("report")); !slices.Equal(got, []string{"clean", "count"}) {
 		t.Errorf("report needs %v", got)
@@ -229,19 +229,19 @@ func TestGraph_Empty(t *testing.T) {
 	g.Disconnect("x", "y")
 	path, total := g.Critical(func(string) int64 { return 1 })
 	if g.Len() != 0 || g.Has("") || g.Levels() != nil || path != nil || total != 0 || g.Downstream("x") != nil || g.Before("x", "y") {
-		t.Errorf("it has something: %v, %v, %d", g.Levels(), path, total)
+		t.Errorf("empty graph returned %v, %v, %d", g.Levels(), path, total)
 	}
 	if err := g.Build(nil); err != nil {
 		t.Error(err)
 	}
 }
 
-func TestText_NamesThatWouldEndALabel(t *testing.T) {
+func TestText_EscapesNames(t *testing.T) {
 	g := dag.New()
 	g.Add("a \"b\"] --> \\ #1;\n<i>")
 	for name, text := range map[string]string{"Mermaid": g.Mermaid(), "DOT": g.DOT()} {
 		if strings.Contains(text, `"b"`) || strings.Contains(text, "\n<i>") {
-			t.Errorf("%s: a name gets out of its label:\n%s", name, text)
+			t.Errorf("%s: name is not escaped:\n%s", name, text)
 		}
 	}
 }

@@ -6,35 +6,35 @@ import (
 	"strings"
 )
 
-// A Graph is a directed graph without cycles. Nodes have names; an edge from a to b says that b needs a. Make one with
-// [New].
+// A Graph is a directed acyclic graph of named nodes, in which an edge from a to b
+// means that b depends on a. Create one with [New].
 type Graph struct {
 	ids   map[string]int32
 	names []string
-	out   [][]int32 // the nodes that need this one
-	in    [][]int32 // the nodes that it needs
-	order []place   // the topological order: a ring through the place of root
-	free  []int32   // places of removed nodes
+	out   [][]int32  // dependents
+	in    [][]int32  // dependencies
+	order []position // topological order, as a circular list through root
+	free  []int32    // indexes of removed nodes
 
-	round   uint32 // of the search that marks belong to
+	round   uint32 // current search number
 	forward []int32
 	back    []int32
 }
 
-// root is no node. It stands before the first node and after the last one.
+// root is the sentinel of the order list.
 const root = 0
 
 // New returns an empty graph.
 func New() *Graph {
 	return &Graph{
 		ids: make(map[string]int32), names: make([]string, 1), out: make([][]int32, 1), in: make([][]int32, 1),
-		order: make([]place, 1),
+		order: make([]position, 1),
 	}
 }
 
-// A CycleError says which edges would close a cycle.
+// A CycleError reports the cycle that new edges would form.
 type CycleError struct {
-	Path []string // the nodes of the cycle, each needed by the next; the first one is also the last
+	Path []string // in edge order; the first node is repeated at the end
 }
 
 // Error returns the path.
@@ -46,7 +46,7 @@ func (g *Graph) Len() int { return len(g.ids) }
 // Has reports whether there is a node of this name.
 func (g *Graph) Has(name string) bool { return g.ids[name] != root }
 
-// Add makes a node, unless there is one of this name. [Graph.Connect] does so by itself.
+// Add creates a node unless it exists. [Graph.Connect] does so automatically.
 func (g *Graph) Add(name string) { g.add(name) }
 
 func (g *Graph) add(name string) int32 {
@@ -60,16 +60,16 @@ func (g *Graph) add(name string) int32 {
 		g.names[n] = name
 	} else {
 		g.names, g.out, g.in = append(g.names, name), append(g.out, nil), append(g.in, nil)
-		g.order = append(g.order, place{})
+		g.order = append(g.order, position{})
 	}
 	g.ids[name] = n
 
-	// A node without edges fits anywhere. At the end it is in nobody's way.
 	g.insert(g.order[root].prev, []int32{n})
 	return n
 }
 
-// Remove takes out a node with its edges, if there is one of this name. It costs the edges of its neighbors.
+// Remove deletes a node and its edges, if it exists, in time linear in its
+// neighbors' degrees.
 func (g *Graph) Remove(name string) {
 	n := g.ids[name]
 	if n == root {
@@ -89,10 +89,9 @@ func (g *Graph) Remove(name string) {
 	g.free = append(g.free, n)
 }
 
-// Connect adds the edge from one node to another, and creates either node if it is missing. An edge that is
-// there already changes nothing.
-//
-// An edge that would close a cycle is refused with a [*CycleError], which has the shortest one; the graph is as it was.
+// Connect adds an edge, creating missing nodes and ignoring duplicates. If the edge
+// would form a cycle, it returns the shortest one as a [*CycleError] and leaves the
+// graph unchanged.
 func (g *Graph) Connect(from, to string) error {
 	if from == to {
 		return &CycleError{Path: []string{from, to}}
@@ -120,8 +119,7 @@ func (g *Graph) Disconnect(from, to string) {
 	}
 }
 
-// connected looks through the shorter of the two lists that have the edge: a fan-out from one node to many others stays
-// linear.
+// connected scans the shorter adjacency list, which keeps a large fan-out linear.
 func (g *Graph) connected(a, b int32) bool {
 	if len(g.in[b]) < len(g.out[a]) {
 		return slices.Contains(g.in[b], a)
@@ -129,7 +127,6 @@ func (g *Graph) connected(a, b int32) bool {
 	return slices.Contains(g.out[a], b)
 }
 
-// without removes a node from a list whose order matters to nobody but the readers of [Graph.Edges].
 func without(list []int32, n int32) []int32 {
 	at := slices.Index(list, n)
 	return slices.Delete(list, at, at+1)
@@ -148,7 +145,7 @@ func (g *Graph) Edges() iter.Seq[Edge] {
 	}
 }
 
-// Order yields the nodes such that each comes after all that it needs.
+// Order yields the nodes in topological order.
 func (g *Graph) Order() iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for n := g.order[root].next; n != root; n = g.order[n].next {
@@ -159,17 +156,17 @@ func (g *Graph) Order() iter.Seq[string] {
 	}
 }
 
-// Before reports whether one node comes before another in the order; false if one of them is missing. It is one
-// comparison. A node that another one needs, directly or not, always comes before it.
+// Before reports in O(1) whether a precedes b in the topological order. It is false
+// if either is missing.
 func (g *Graph) Before(a, b string) bool {
 	m, n := g.ids[a], g.ids[b]
 	return m != root && n != root && g.order[m].label < g.order[n].label
 }
 
-// Needs yields the nodes that a node needs directly, in the order in which they were connected.
+// Needs yields a node's direct dependencies in insertion order.
 func (g *Graph) Needs(name string) iter.Seq[string] { return g.neighbors(g.in[g.ids[name]]) }
 
-// NeededBy yields the nodes that need a node directly, in the order in which they were connected.
+// NeededBy yields a node's direct dependents in insertion order.
 func (g *Graph) NeededBy(name string) iter.Seq[string] { return g.neighbors(g.out[g.ids[name]]) }
 
 func (g *Graph) neighbors(list []int32) iter.Seq[string] {

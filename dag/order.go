@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// A place is where a node stands in the order.
-type place struct {
+// A position is a node's entry in the order list.
+type position struct {
 	label      uint64 // grows along the order
 	next, prev int32
 	seen       uint32 // the last search that has seen the node: 2 × round forward, 2 × round + 1 back
@@ -14,14 +14,14 @@ type place struct {
 
 const (
 	labelBits = 62
-	// apart is how far new nodes are put from each other at the end of the order.
-	apart = 1 << 32
+	// labelGap separates the labels of appended nodes.
+	labelGap = 1 << 32
 )
 
-// reorder makes room in the order for an edge from a to b, where b comes before a. It returns false if a can be reached
-// from b: then the edge would close a cycle.
+// reorder moves a before b to allow an edge between them. It returns false if a is
+// reachable from b.
 func (g *Graph) reorder(a, b int32) bool {
-	// Marks of a search 2³¹ rounds ago would be taken for ours.
+	// Clear the marks before the counter wraps.
 	if g.round++; g.round == 1<<31 {
 		for i := range g.order {
 			g.order[i].seen = 0
@@ -33,9 +33,9 @@ func (g *Graph) reorder(a, b int32) bool {
 
 	fs, bs := append(g.forward[:0], b), append(g.back[:0], a)
 	g.order[b].seen, g.order[a].seen = forward, back
-	defer func() { g.forward, g.back = fs, bs }() // their memory serves the next search
+	defer func() { g.forward, g.back = fs, bs }() // reuse the buffers
 
-	// The node of each side whose edges are being looked at, and the next one of them.
+	// Current node and edge index of the forward and backward searches.
 	var f, fe, k, ke int
 	for {
 		for fe == len(g.out[fs[f]]) {
@@ -104,7 +104,7 @@ func (g *Graph) named(nodes []int32) []string {
 	return names
 }
 
-// move puts nodes behind another one, which is none of them. Among each other they keep their order.
+// move places nodes after another node, preserving their relative order.
 func (g *Graph) move(nodes []int32, after int32) {
 	slices.SortFunc(nodes, func(a, b int32) int { return cmp.Compare(g.order[a].label, g.order[b].label) })
 	for _, n := range nodes {
@@ -133,8 +133,8 @@ func (g *Graph) insert(after int32, nodes []int32) {
 
 	from, to := g.order[after].label, g.labelBefore(before)
 	room := to - from
-	if before == root { // at the end they need not share all that is left
-		room = min(room, apart*uint64(len(nodes)+1))
+	if before == root { // leave space for later appends
+		room = min(room, labelGap*uint64(len(nodes)+1))
 	}
 	if step := room / uint64(len(nodes)+1); step > 0 {
 		g.spread(nodes[0], len(nodes), from+step, step)
@@ -151,16 +151,15 @@ func (g *Graph) labelBefore(n int32) uint64 {
 	return g.order[n].label
 }
 
-// relabel spreads out the labels around n nodes without labels, which stand between two others.
-//
-// The range that is spread out grows until it is thin enough for its size. The larger the range, the thinner it has to
-// be, so that a range which was just spread out is not crowded again soon: a node is relabeled O(log n) times on average.
+// relabel assigns labels to n new nodes by spreading out the smallest enclosing
+// range that is sparse enough. Larger ranges must be sparser, which gives O(log n)
+// amortized relabelings.
 func (g *Graph) relabel(after, before int32, n int) {
 	const thin = 1.3
 	near := g.order[after].label
-	most := 1.0
+	limit := 1.0
 	for bits := 1; ; bits++ {
-		most *= 2 / thin
+		limit *= 2 / thin
 		first := near &^ (1<<bits - 1)
 		for after != root && g.order[after].label >= first {
 			after = g.order[after].prev
@@ -171,14 +170,14 @@ func (g *Graph) relabel(after, before int32, n int) {
 			n++
 		}
 
-		if step := (uint64(1)<<bits - 1) / uint64(n+1); bits == labelBits || float64(n) <= most && step > 0 {
+		if step := (uint64(1)<<bits - 1) / uint64(n+1); bits == labelBits || float64(n) <= limit && step > 0 {
 			g.spread(g.order[after].next, n, first+step, step)
 			return
 		}
 	}
 }
 
-// spread labels n nodes from one on along the order.
+// spread labels n consecutive nodes.
 func (g *Graph) spread(from int32, n int, label, step uint64) {
 	for range n {
 		g.order[from].label = label

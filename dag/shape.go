@@ -2,9 +2,8 @@ package dag
 
 import "slices"
 
-// Levels returns the nodes by how many others must come before them one after another: the first level needs nobody, and
-// each other node is one level below the lowest one that it needs. Nodes of one level need nothing of each other. Within
-// a level they are in order.
+// Levels groups the nodes by the length of their longest dependency chain. Nodes
+// within a level are independent and in topological order.
 func (g *Graph) Levels() [][]string {
 	var levels [][]string
 	depth := make([]int, len(g.names))
@@ -20,9 +19,8 @@ func (g *Graph) Levels() [][]string {
 	return levels
 }
 
-// Critical returns the path of the greatest weight, and that weight: with the time that each node takes, it is what
-// decides how long the whole takes. Weights must not be negative. Of several such paths it is the one that ends first
-// in the order; an empty graph has none.
+// Critical returns the critical path and its total weight. Weights must not be
+// negative. Ties go to the path that ends first in topological order.
 func (g *Graph) Critical(weight func(name string) int64) (path []string, total int64) {
 	sum := make([]int64, len(g.names)) // of the heaviest path that ends at the node
 	came := make([]int32, len(g.names))
@@ -47,20 +45,19 @@ func (g *Graph) Critical(weight func(name string) int64) (path []string, total i
 	return path, total
 }
 
-// Downstream returns all that needs a node, directly or not, in order: what a change of the node concerns. The node
-// itself is not among them.
+// Downstream returns a node's transitive dependents in topological order.
 func (g *Graph) Downstream(name string) []string {
 	start := g.ids[name]
 	if start == root {
 		return nil
 	}
 
-	concerned := make([]bool, len(g.names))
-	concerned[start] = true
+	reached := make([]bool, len(g.names))
+	reached[start] = true
 	var list []string
 	for n := g.order[start].next; n != root; n = g.order[n].next {
-		if slices.ContainsFunc(g.in[n], func(from int32) bool { return concerned[from] }) {
-			concerned[n] = true
+		if slices.ContainsFunc(g.in[n], func(from int32) bool { return reached[from] }) {
+			reached[n] = true
 			list = append(list, g.names[n])
 		}
 	}

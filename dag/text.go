@@ -5,9 +5,9 @@ import (
 	"strings"
 )
 
-// Mermaid returns the graph as a flowchart of Mermaid, which GitHub and many editors draw.
+// Mermaid returns the graph as a Mermaid flowchart.
 func (g *Graph) Mermaid() string {
-	// Names may have characters that end a label: Mermaid reads them as entities.
+	// Escape special characters as Mermaid entities.
 	safe := strings.NewReplacer(`"`, "#quot;", "#", "#35;", "<", "#lt;", ">", "#gt;", "&", "#amp;", "\n", " ")
 	var b strings.Builder
 	b.WriteString("flowchart LR\n")
@@ -18,7 +18,7 @@ func (g *Graph) Mermaid() string {
 	return b.String()
 }
 
-// DOT returns the graph in the language of Graphviz.
+// DOT returns the graph in Graphviz format.
 func (g *Graph) DOT() string {
 	safe := strings.NewReplacer(`"`, `\"`, `\`, `\\`, "\n", `\n`)
 	var b strings.Builder
@@ -31,7 +31,7 @@ func (g *Graph) DOT() string {
 	return b.String()
 }
 
-// write writes a line for each node, and returns the numbers that the lines give to the nodes.
+// write writes one line per node and returns their numeric IDs.
 func (g *Graph) write(b *strings.Builder, line func(id int, name string) string) map[string]int {
 	ids := make(map[string]int, g.Len())
 	for name := range g.Order() {

@@ -11,8 +11,8 @@ import (
 	"github.com/escapement-go/scheduler/engine"
 )
 
-// The benchmarks measure the wheel beside what one would use instead: the runtime's own timers (time.AfterFunc) and a
-// container/heap with a back index. All of them hold the same number of timers, due at random within an hour.
+// The benchmarks compare the wheel with time.AfterFunc and container/heap, using
+// timers due at random within an hour.
 
 const spread = int64(time.Hour)
 
@@ -20,32 +20,32 @@ var sizes = []int{1_000, 1_000_000, 10_000_000}
 
 type payload16 [16]byte
 
-// yardstick is one way of keeping timers. Handles are numbered by the caller, 0 to size-1.
-type yardstick interface {
+// timerSet is an implementation under test. Slots range from 0 to size-1.
+type timerSet interface {
 	set(slot int, due int64)
 	cancel(slot int)
 }
 
-type wheelStick[P any] struct {
+type wheelTimers[P any] struct {
 	w       *engine.Wheel[P]
 	handles []engine.Handle
 	zero    P
 }
 
-func newWheelStick[P any](size int) *wheelStick[P] {
-	return &wheelStick[P]{w: engine.New[P](0), handles: make([]engine.Handle, size)}
+func newWheelTimers[P any](size int) *wheelTimers[P] {
+	return &wheelTimers[P]{w: engine.New[P](0), handles: make([]engine.Handle, size)}
 }
 
-func (s *wheelStick[P]) set(slot int, due int64) { s.handles[slot] = s.w.Set(due, s.zero) }
-func (s *wheelStick[P]) cancel(slot int)         { s.w.Cancel(s.handles[slot]) }
+func (s *wheelTimers[P]) set(slot int, due int64) { s.handles[slot] = s.w.Set(due, s.zero) }
+func (s *wheelTimers[P]) cancel(slot int)         { s.w.Cancel(s.handles[slot]) }
 
-type runtimeStick struct{ timers []*time.Timer }
+type runtimeTimers struct{ timers []*time.Timer }
 
-func (s *runtimeStick) set(slot int, due int64) {
+func (s *runtimeTimers) set(slot int, due int64) {
 	// An hour later, so that none fires while it is measured.
 	s.timers[slot] = time.AfterFunc(time.Hour+time.Duration(due), func() {})
 }
-func (s *runtimeStick) cancel(slot int) { s.timers[slot].Stop() }
+func (s *runtimeTimers) cancel(slot int) { s.timers[slot].Stop() }
 
 type heapNode struct {
 	due int64
@@ -66,30 +66,30 @@ func (h *nodeHeap) Pop() any {
 	return n
 }
 
-type heapStick struct {
+type heapTimers struct {
 	h     nodeHeap
 	nodes []*heapNode
 }
 
-func (s *heapStick) set(slot int, due int64) {
+func (s *heapTimers) set(slot int, due int64) {
 	n := &heapNode{due: due}
 	s.nodes[slot] = n
 	heap.Push(&s.h, n)
 }
-func (s *heapStick) cancel(slot int) { heap.Remove(&s.h, s.nodes[slot].at) }
+func (s *heapTimers) cancel(slot int) { heap.Remove(&s.h, s.nodes[slot].at) }
 
-var sticks = []struct {
+var implementations = []struct {
 	name    string
-	make    func(size int) yardstick
-	handles int64 // bytes a timer that the benchmark itself keeps for its handle
+	make    func(size int) timerSet
+	handles int64 // benchmark overhead per timer, bytes
 }{
-	{"wheel8", func(size int) yardstick { return newWheelStick[uint64](size) }, 8},
-	{"wheel16", func(size int) yardstick { return newWheelStick[payload16](size) }, 8},
-	{"AfterFunc", func(size int) yardstick { return &runtimeStick{make([]*time.Timer, size)} }, 8},
-	{"heap", func(size int) yardstick { return &heapStick{nodes: make([]*heapNode, size)} }, 8},
+	{"wheel8", func(size int) timerSet { return newWheelTimers[uint64](size) }, 8},
+	{"wheel16", func(size int) timerSet { return newWheelTimers[payload16](size) }, 8},
+	{"AfterFunc", func(size int) timerSet { return &runtimeTimers{make([]*time.Timer, size)} }, 8},
+	{"heap", func(size int) timerSet { return &heapTimers{nodes: make([]*heapNode, size)} }, 8},
 }
 
-// million is how many timers a benchmark has, and fewer where one short pass is to show that it works.
+// million returns the number of timers, reduced under -short.
 func million() int {
 	if testing.Short() {
 		return 10_000
@@ -97,9 +97,9 @@ func million() int {
 	return 1_000_000
 }
 
-func eachStick(b *testing.B, run func(b *testing.B, build func(int) yardstick, size int)) {
+func eachImplementation(b *testing.B, run func(b *testing.B, build func(int) timerSet, size int)) {
 	for _, size := range sizes {
-		for _, s := range sticks {
+		for _, s := range implementations {
 			if testing.Short() && size > 1_000 || s.name != "wheel8" && s.name != "wheel16" && size > 1_000_000 {
 				continue
 			}
@@ -108,9 +108,9 @@ func eachStick(b *testing.B, run func(b *testing.B, build func(int) yardstick, s
 	}
 }
 
-// BenchmarkSetCancel arms a timer and cancels it again, beside many others.
+// BenchmarkSetCancel sets and cancels one timer while many are pending.
 func BenchmarkSetCancel(b *testing.B) {
-	eachStick(b, func(b *testing.B, build func(int) yardstick, size int) {
+	eachImplementation(b, func(b *testing.B, build func(int) timerSet, size int) {
 		s := build(size + 1)
 		rng := rand.New(rand.NewPCG(1, 2))
 		fill(s, size, rng)
@@ -126,7 +126,7 @@ func BenchmarkSetCancel(b *testing.B) {
 // BenchmarkCancelRandom cancels pending timers in a random order, not the one they were armed in or
 // are due in. Only the canceling is timed.
 func BenchmarkCancelRandom(b *testing.B) {
-	eachStick(b, func(b *testing.B, mk func(int) yardstick, size int) {
+	eachImplementation(b, func(b *testing.B, mk func(int) timerSet, size int) {
 		s := mk(size)
 		rng := rand.New(rand.NewPCG(1, 2))
 		fill(s, size, rng)
@@ -150,23 +150,23 @@ func BenchmarkCancelRandom(b *testing.B) {
 	})
 }
 
-// fill arms all timers, in random order, so that a walk over the slots is a walk at random over the memory behind them.
-func fill(s yardstick, size int, rng *rand.Rand) {
+// fill sets all timers in random order, to defeat memory locality.
+func fill(s timerSet, size int, rng *rand.Rand) {
 	for _, slot := range rng.Perm(size) {
 		s.set(slot, rng.Int64N(spread))
 	}
 	runtime.GC()
 }
 
-func empty(s yardstick, size int) {
+func empty(s timerSet, size int) {
 	for i := range size {
 		s.cancel(i)
 	}
 }
 
-// BenchmarkMemory reports the bytes that a pending timer takes, all in, less the benchmark's own table of handles.
+// BenchmarkMemory reports the heap bytes per pending timer.
 func BenchmarkMemory(b *testing.B) {
-	for _, s := range sticks {
+	for _, s := range implementations {
 		b.Run(s.name, func(b *testing.B) {
 			size := million()
 			var before, after runtime.MemStats
@@ -186,15 +186,15 @@ func BenchmarkMemory(b *testing.B) {
 	}
 }
 
-// BenchmarkHandOut hands out a million timers that are due within one second, all filing ahead included. The clock is
-// the benchmark's own and goes on by a millisecond at a time.
+// BenchmarkHandOut pops a million timers due within one second, including
+// cascading, in 1 ms steps.
 func BenchmarkHandOut(b *testing.B) {
 	b.Run("wheel8", handOut[uint64])
 	b.Run("wheel16", handOut[payload16])
 	b.Run("heap", func(b *testing.B) {
 		size := million()
 		rng := rand.New(rand.NewPCG(1, 2))
-		s := &heapStick{nodes: make([]*heapNode, size)}
+		s := &heapTimers{nodes: make([]*heapNode, size)}
 		var total time.Duration
 		for b.Loop() {
 			b.StopTimer()
@@ -246,8 +246,7 @@ func handOut[P any](b *testing.B) {
 	b.ReportMetric(float64(best.Nanoseconds())/float64(size), "best-cpu-ns/timer")
 }
 
-// BenchmarkIdle keeps ten million timers that are due in one to ten years, lets a day pass, and reports how often the
-// loop woke up for it and what the whole day cost.
+// BenchmarkIdle counts one day's wake-ups with ten million timers due in one to ten years.
 func BenchmarkIdle(b *testing.B) {
 	const size = 10_000_000
 	if testing.Short() {

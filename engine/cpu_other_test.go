@@ -6,5 +6,5 @@ import "time"
 
 var started = time.Now()
 
-// cpuTime stands in for processor time where there is no portable way to ask for it.
+// cpuTime falls back to elapsed time.
 func cpuTime() time.Duration { return time.Since(started) }

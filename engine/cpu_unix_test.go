@@ -7,8 +7,7 @@ import (
 	"time"
 )
 
-// cpuTime returns the processor time that this process has used: unlike elapsed time, it does not count what others do
-// on the machine meanwhile.
+// cpuTime returns the process's CPU time.
 func cpuTime() time.Duration {
 	var used syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &used); err != nil {

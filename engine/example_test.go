@@ -48,7 +48,7 @@ func ExampleWheel_Next() {
 	fmt.Println(ok)
 
 	w.Set(int64(40*time.Second), "x")
-	at, _ := w.Next() // moved ahead at 20 s; no need to look before that
+	at, _ := w.Next() // it cascades at 20 s
 	fmt.Println(time.Duration(at))
 	// Output:
 	// false

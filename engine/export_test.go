@@ -2,16 +2,16 @@ package engine
 
 import "fmt"
 
-// SetSteps sets how many timers are filed ahead by a Pop that hands one out, and by one that does not.
+// SetSteps overrides stepsWhileBusy and stepsWhileIdle.
 func SetSteps[P any](w *Wheel[P], busy, idle int) { w.stepsBusy, w.stepsIdle = busy, idle }
 
-// Check returns an error if the inside of w is not as it must be between two calls.
+// Check verifies the wheel's invariants.
 func Check[P any](w *Wheel[P]) error {
 	listed := 0
 	safe := ^uint64(0)
 	for l := range levelCount {
 		width := slotTicks(l)
-		low := w.edge[l] // what may be in this level begins here
+		low := w.edge[l] // lower bound of this level
 		if w.draining[l] {
 			low -= width
 		}

@@ -5,47 +5,43 @@ const (
 	frontChunk = 1 << frontBits
 	frontMask  = frontChunk - 1
 
-	// The first item sits here, so that the four children of a node begin at a multiple of four: they share cache lines
-	// and a chunk. The places before it are not used.
+	// The root's index aligns each group of four children within a chunk and cache line.
 	frontTop = 3
 )
 
-// An item stands for a timer in the front heap. It carries all that sorting and handing out need: the timer itself is
-// cold by then, and a look at it would cost more than the sorting.
-type item[P any] struct {
+// A heapItem duplicates a timer's data in the front heap, to avoid cache misses.
+type heapItem[P any] struct {
 	due     int64
 	seq     uint64
 	payload P
 	index   uint32
 }
 
-func (a *item[P]) before(b *item[P]) bool {
+func (a *heapItem[P]) before(b *heapItem[P]) bool {
 	return a.due < b.due || a.due == b.due && a.seq < b.seq
 }
 
-// front is a heap with four children to a node: half as deep as a binary one. It is kept in chunks, because growing one
-// long array copies it, and that is a pause of many milliseconds at the worst moment.
-//
-// A timer that is canceled or moved leaves its item behind, stale: to find it would mean a write to each timer that an
-// item passes.
-type front[P any] struct {
-	chunks []*[frontChunk]item[P]
+// frontHeap is a 4-ary heap, stored in chunks so that growing it never copies.
+// Canceled timers leave stale items, because tracking positions would cost a cache
+// miss per swap.
+type frontHeap[P any] struct {
+	chunks []*[frontChunk]heapItem[P]
 	end    int // the items are at [frontTop, end)
 	stale  int // items whose timer is not pending any more, or was moved
 }
 
-func (f *front[P]) clear() { f.end, f.stale = frontTop, 0 }
+func (f *frontHeap[P]) clear() { f.end, f.stale = frontTop, 0 }
 
-func (f *front[P]) len() int { return f.end - frontTop }
+func (f *frontHeap[P]) len() int { return f.end - frontTop }
 
-func (f *front[P]) at(i int) *item[P] { return &f.chunks[i>>frontBits][i&frontMask] }
+func (f *frontHeap[P]) at(i int) *heapItem[P] { return &f.chunks[i>>frontBits][i&frontMask] }
 
-func (f *front[P]) first() *item[P] { return f.at(frontTop) }
+func (f *frontHeap[P]) first() *heapItem[P] { return f.at(frontTop) }
 
 // push adds an item. O(log n), and O(1) on average for one that is among the later ones.
-func (f *front[P]) push(it item[P]) {
+func (f *frontHeap[P]) push(it heapItem[P]) {
 	if f.end>>frontBits >= len(f.chunks) {
-		f.chunks = append(f.chunks, new([frontChunk]item[P]))
+		f.chunks = append(f.chunks, new([frontChunk]heapItem[P]))
 	}
 	i := f.end
 	f.end++
@@ -61,7 +57,7 @@ func (f *front[P]) push(it item[P]) {
 }
 
 // pop removes the first item; there must be one.
-func (f *front[P]) pop() item[P] {
+func (f *frontHeap[P]) pop() heapItem[P] {
 	top := *f.first()
 	f.end--
 	if f.end > frontTop {
@@ -70,15 +66,15 @@ func (f *front[P]) pop() item[P] {
 	return top
 }
 
-// down puts it at or below place i, which is free.
-func (f *front[P]) down(i int, it item[P]) {
+// down sifts it down from the vacant index i.
+func (f *frontHeap[P]) down(i int, it heapItem[P]) {
 	hole := f.at(i)
 	for {
 		i = 4 * (i - 2)
 		if i >= f.end {
 			break
 		}
-		four := (*[4]item[P])(f.chunks[i>>frontBits][i&frontMask:])
+		four := (*[4]heapItem[P])(f.chunks[i>>frontBits][i&frontMask:])
 		least := 0
 		for c := 1; c < min(4, f.end-i); c++ {
 			if four[c].before(&four[least]) {
@@ -95,8 +91,8 @@ func (f *front[P]) down(i int, it item[P]) {
 	*hole = it
 }
 
-// build makes a heap of items in any order.
-func (f *front[P]) build() {
+// build restores the heap order.
+func (f *frontHeap[P]) build() {
 	if f.len() < 2 {
 		return
 	}
@@ -105,12 +101,12 @@ func (f *front[P]) build() {
 	}
 }
 
-// isStale reports whether the timer of an item is gone, or its place serves another one.
-func (w *Wheel[P]) isStale(it *item[P]) bool {
+// isStale reports whether an item's timer was removed or replaced.
+func (w *Wheel[P]) isStale(it *heapItem[P]) bool {
 	return w.link(it.index).prev != inFront || w.entry(it.index).seq != it.seq
 }
 
-// dropStale makes sure that the first item, if any, stands for a timer.
+// dropStale pops stale items from the top.
 func (w *Wheel[P]) dropStale() {
 	for w.front.stale > 0 && w.front.len() > 0 && w.isStale(w.front.first()) {
 		w.front.pop()

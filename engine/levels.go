@@ -5,12 +5,11 @@ import (
 	"math/bits"
 )
 
-// The shape of the wheel. A tick is 100 ms. Level 0 has 600 slots of one tick; a slot of level 1 is 200 ticks (20 s),
-// and of each level above 64 times as much: 21 minutes, 23 hours, 61 days, 10.6 years. The highest one reaches past
-// both ends of an int64.
+// Level 0 has 600 slots of 100 ms. Slots are 20 s at level 1 and 64 times longer at
+// each higher level, up to 10.6 years, which covers the int64 range.
 //
-// A level has at least three times the slots that one slot of the level above is emptied into. That slack lets a slot
-// be emptied while the one before it is still running, a few timers at a time.
+// Each level spans at least three slots of the next, so a slot can cascade
+// incrementally while the previous one is still current.
 const (
 	tickNanos  = 100_000_000
 	levelCount = 6
@@ -30,15 +29,15 @@ const (
 
 var _ [chunkSize - headCount]struct{} // the heads fit in the first chunk
 
-// levels says which timers are where. Level l holds what is due in [edge[l], edge[l+1]), and the front heap what is due
-// before edge[0]. An edge only grows, always to the end of a slot, and that slot is then drained: its timers are filed
-// again, which takes them to a lower level or to the front.
+// levels partitions time: level l holds [edge[l], edge[l+1]), and the front heap
+// everything before edge[0]. When an edge advances past a slot, its timers cascade
+// to lower levels.
 type levels struct {
 	edge     [levelCount]uint64 // in ticks
 	draining [levelCount]bool   // the slot just below edge may still hold timers
 	safe     uint64             // everything due before this tick is in the front heap
 
-	occupied [headCount / 64]uint64 // one bit a head: its list is not empty
+	occupied [headCount / 64]uint64 // bitmap of non-empty lists
 }
 
 func (v *levels) init(tick uint64) {
@@ -150,11 +149,9 @@ func (v *levels) setSafe() {
 	}
 }
 
-// advance raises the edge of each level to the given number of slots after the beginning of the one that tick is in
-// (1: what is up now, 2: and the slot after it), and drains what that passes. It files at most steps timers, any number
-// if steps is negative, and reports whether it is done.
-//
-// Levels go from the lowest up, so that the room into which a slot is drained has been cleared.
+// advance moves each level's edge to ahead slots past the start of tick's slot,
+// cascading at most steps timers (unlimited if negative), and reports whether it
+// finished. Lower levels go first, to make room.
 func (w *Wheel[P]) advance(tick, ahead uint64, steps int) bool {
 	defer w.setSafe()
 	for l := range levelCount {
@@ -182,8 +179,8 @@ func (w *Wheel[P]) advance(tick, ahead uint64, steps int) bool {
 	return true
 }
 
-// drain files the timers of a list again, which must take each to another list, until steps are used up or the list
-// is empty. It returns the steps that are left; 0 means that it may have stopped early.
+// drain cascades up to steps timers from a list and returns the remaining steps; 0
+// means that it may be incomplete.
 func (w *Wheel[P]) drain(head uint32, steps int) int {
 	var batch [64]uint32
 	for steps != 0 {
@@ -204,14 +201,14 @@ func (w *Wheel[P]) drain(head uint32, steps int) int {
 	return steps
 }
 
-// file puts a timer that is in no list where its due time belongs.
+// file inserts an unlinked timer into the slot for its due time.
 func (w *Wheel[P]) file(i uint32) {
 	e := w.entry(i)
 	tick := tickOf(e.due)
 	node := w.link(i)
 	if tick < w.edge[0] {
 		node.prev = inFront
-		w.front.push(item[P]{due: e.due, seq: e.seq, payload: e.payload, index: i})
+		w.front.push(heapItem[P]{due: e.due, seq: e.seq, payload: e.payload, index: i})
 		return
 	}
 	l := 0

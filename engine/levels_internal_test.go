@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// TestWheel_Advance needs the inside: that the work of one Pop is bounded cannot be seen in what it returns.
+// The work per Pop must be bounded.
 func TestWheel_Advance(t *testing.T) {
 	t.Run("a full slot is emptied ahead of time in small steps", func(t *testing.T) {
 		const n, slot = 20_000, 500 * tickNanos // level 1, then level 0
@@ -31,7 +31,7 @@ func TestWheel_Advance(t *testing.T) {
 			t.Errorf("Next when all is prepared: got %d, want the first due time, %d", at, slot)
 		}
 	})
-	t.Run("a leap of the clock does not hurry what is not due yet", func(t *testing.T) {
+	t.Run("clock jump cascades only due slots", func(t *testing.T) {
 		w := fullSlot(t)
 		w.Pop(250 * tickNanos) // begins to empty it
 		before := w.filed()
@@ -43,7 +43,7 @@ func TestWheel_Advance(t *testing.T) {
 			t.Errorf("safe: got tick %d, want one after %d", w.safe, w.tick)
 		}
 	})
-	t.Run("goes on while others are handed out", func(t *testing.T) {
+	t.Run("continues while timers are popped", func(t *testing.T) {
 		const n = 5000
 		w := fullSlot(t)
 		for range n {
@@ -113,7 +113,7 @@ func TestWheel_Tidy(t *testing.T) {
 }
 
 func TestSlab(t *testing.T) {
-	t.Run("places are used again", func(t *testing.T) {
+	t.Run("indexes are reused", func(t *testing.T) {
 		w := New[uint64](0)
 		for range 10 {
 			handles := make([]Handle, 5000)
@@ -128,7 +128,7 @@ func TestSlab(t *testing.T) {
 			t.Errorf("places: got %d, want %d", got, want)
 		}
 	})
-	t.Run("a handle of another wheel does no damage", func(t *testing.T) {
+	t.Run("foreign handle is harmless", func(t *testing.T) {
 		a, b := New[uint64](0), New[uint64](0)
 		h := a.Set(1, 0)
 		if b.Cancel(h) {

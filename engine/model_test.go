@@ -12,7 +12,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
-// model is the wheel as one would write it without a thought for speed: a list that is searched for the least.
+// model compares a wheel with a linearly searched list.
 type model struct {
 	t       *testing.T
 	w       *engine.Wheel[uint64]
@@ -29,8 +29,7 @@ type modelTimer struct {
 	handle engine.Handle
 }
 
-// newModel returns a model whose wheel files timers ahead in steps of the given size: small ones, so that a slot is
-// often found half emptied.
+// newModel sets the cascade step size; small steps leave slots partly drained.
 func newModel(t *testing.T, now int64, steps int) *model {
 	t.Helper()
 	w := engine.New[uint64](now)
@@ -91,7 +90,7 @@ func compareTimers(a, b modelTimer) int {
 	return cmp.Or(cmp.Compare(a.due, b.due), cmp.Compare(a.order, b.order))
 }
 
-// check compares all that can be seen without changing anything.
+// check verifies the invariants and the read-only methods.
 func (m *model) check() {
 	m.t.Helper()
 	if err := engine.Check(m.w); err != nil {
@@ -116,7 +115,7 @@ func (m *model) check() {
 	}
 }
 
-// sleep does what a loop does that is woken by nothing but Next, and ends at now.
+// sleep advances to now, waking only at the times returned by Next.
 func (m *model) sleep(now int64) {
 	wakes, limit := 0, 20*len(m.pending)+8
 	for {
@@ -132,7 +131,7 @@ func (m *model) sleep(now int64) {
 	m.pop(max(m.now, now), math.MaxInt)
 }
 
-// distances are what due times and steps of the clock are chosen around: each unit of the wheel, and a bit beside it.
+// distances includes the slot length of each level.
 var distances = []int64{
 	0, 1, int64(time.Millisecond), int64(100 * time.Millisecond), int64(time.Second), int64(20 * time.Second),
 	int64(time.Minute), int64(1280 * time.Second), int64(81920 * time.Second), int64(60 * 24 * time.Hour),
@@ -152,7 +151,7 @@ func offset(rng *rand.Rand, limit int) int64 {
 	}
 }
 
-// around returns a+d, held at the ends of an int64.
+// around returns a+d with saturation.
 func around(a, d int64) int64 {
 	switch sum := a + d; {
 	case d > 0 && sum < a:

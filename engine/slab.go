@@ -1,7 +1,7 @@
 package engine
 
-// Handle names a timer of one Wheel. The zero Handle is valid and names none. Handles are values: they can be compared
-// and kept in maps. A Handle must only be given to the Wheel it came from.
+// A Handle identifies a timer within the Wheel that returned it. Handles are
+// comparable, and the zero Handle matches no timer.
 type Handle struct {
 	index uint32
 	gen   uint32
@@ -17,16 +17,14 @@ const (
 
 	// Values of link.prev that are not the index of a neighbor.
 	inFront  = 1<<32 - 1 // pending, in the front heap
-	isFree   = 1<<32 - 2 // not pending; next is the next free place, 0 at the end
+	isFree   = 1<<32 - 2 // on the free list, linked by next
 	maxIndex = isFree    // indices are below
 )
 
-// A link is the part of a timer that canceling needs: 12 bytes, kept apart from the rest, so that five of them share a
-// cache line and the lists of ten million timers stay within reach of the processor's address cache.
-//
-// Lists are circular through their head, so unlinking never asks which list it is.
+// A link holds the 12 bytes that Cancel touches, stored separately for cache and
+// TLB locality. Lists are circular, so unlinking needs no list head.
 type link struct {
-	gen  uint32 // counts the uses of this place; a handle is live while its gen is the same
+	gen  uint32 // incremented on reuse, to detect stale handles
 	next uint32
 	prev uint32
 }
@@ -37,15 +35,14 @@ type entry[P any] struct {
 	payload P
 }
 
-// slab is where timers live: chunks that never move and hold no pointers, found by index.
+// A slab stores timers in pointer-free chunks, addressed by index.
 type slab[P any] struct {
 	links   []*[chunkSize]link
 	entries []*[chunkSize]entry[P] // entries[0] is nil: heads carry nothing
-	free    uint32                 // the place to use next, 0 if none was given back
+	free    uint32                 // head of the free list, or 0
 	fresh   uint32                 // the first index that was never used
 
-	// Places to be given back before anybody looks. Memory is slow to answer for a place that was not touched for long,
-	// but answers for many of them at once.
+	// Popped timers are freed in batches, so that their cache misses overlap.
 	spent  [64]uint32
 	nSpent int
 }
@@ -60,7 +57,7 @@ func (s *slab[P]) init() {
 	}
 }
 
-// clearLists makes every list empty, without a look at what is in it.
+// clearLists resets all list heads.
 func (s *slab[P]) clearLists() {
 	heads := s.links[0]
 	for i := range heads {
@@ -72,8 +69,8 @@ func (s *slab[P]) link(i uint32) *link { return &s.links[i>>chunkBits][i&chunkMa
 
 func (s *slab[P]) entry(i uint32) *entry[P] { return &s.entries[i>>chunkBits][i&chunkMask] }
 
-// take unlinks up to len(into) timers of a list and returns how many. It walks from both ends at once: each step waits for
-// memory to name the next one, and two such waits take no longer than one.
+// take unlinks up to len(into) timers and returns the count. It walks from both
+// ends, so that cache misses overlap.
 func (s *slab[P]) take(head uint32, into []uint32) (n int) {
 	h := s.link(head)
 	a, b := h.next, h.prev
@@ -104,7 +101,7 @@ func (s *slab[P]) take(head uint32, into []uint32) (n int) {
 	return n
 }
 
-// live reports whether h names a pending timer. Of a handle from elsewhere it asks only that it does no damage.
+// live reports whether h refers to a pending timer. Foreign handles do not panic.
 func (s *slab[P]) live(h Handle) bool {
 	s.collect()
 	if h.index >= s.fresh {
@@ -114,7 +111,7 @@ func (s *slab[P]) live(h Handle) bool {
 	return l.gen == h.gen && l.prev != isFree
 }
 
-// alloc returns a place that is in no list. Its gen is one that no earlier handle has.
+// alloc returns an unlinked index with a new generation.
 func (s *slab[P]) alloc() uint32 {
 	s.collect()
 	if i := s.free; i != 0 {
@@ -138,7 +135,7 @@ func (s *slab[P]) grow() {
 	s.entries = append(s.entries, new([chunkSize]entry[P]))
 }
 
-// release gives a place back; it must be in no list.
+// release frees an unlinked index.
 func (s *slab[P]) release(i uint32) {
 	l := s.link(i)
 	l.gen++
@@ -146,7 +143,7 @@ func (s *slab[P]) release(i uint32) {
 	s.free = i
 }
 
-// spend is release, a little later.
+// spend queues i for release.
 func (s *slab[P]) spend(i uint32) {
 	if s.nSpent == len(s.spent) {
 		s.collect()
@@ -155,7 +152,7 @@ func (s *slab[P]) spend(i uint32) {
 	s.nSpent++
 }
 
-// collect releases what was spent.
+// collect releases the queued indexes.
 func (s *slab[P]) collect() {
 	if s.nSpent > 0 {
 		s.releaseSpent()

@@ -59,7 +59,7 @@ func TestWheel_Pop(t *testing.T) {
 			t.Errorf("handed out: got %d, want %d", got, want)
 		}
 	})
-	t.Run("one at a time with the clock going on beneath", func(t *testing.T) {
+	t.Run("one at a time as the clock advances", func(t *testing.T) {
 		w := engine.New[uint64](0)
 		rng := rand.New(rand.NewPCG(1, 2))
 		const n = 20_000
@@ -169,7 +169,7 @@ func TestWheel_Steady(t *testing.T) {
 	}
 }
 
-// TestWheel_Idle shows that ten thousand timers a year away do not wake anybody today.
+// Distant timers cause no wake-ups.
 func TestWheel_Idle(t *testing.T) {
 	w := engine.New[uint64](0)
 	for i := range int64(10_000) {

@@ -4,5 +4,5 @@ package clock
 
 import "time"
 
-// Asleep returns 0: this system does not tell for how long it was suspended.
+// Asleep returns 0, since suspend time is only available on Linux.
 func Asleep() time.Duration { return 0 }

@@ -1,7 +1,6 @@
-// Package clock is the seam at which the wall clock of a node can be set apart from the others'.
+// Package clock provides a replaceable wall clock and a precise timer.
 //
-// A Clock knows the wall clock only. Elapsed time must not come from it: measure it with time.Since of a time.Now that was
-// kept, which no step of the wall clock moves.
+// Do not measure elapsed time with a [Clock], which may step. Use [time.Since].
 package clock
 
 import (
@@ -10,31 +9,31 @@ import (
 	"time"
 )
 
-// A Clock tells the time of day. Now may step in either direction between two calls, as a real wall clock does when
-// it is set. Implementations are safe for concurrent use.
+// A Clock is a wall clock, which may step in either direction. Implementations are
+// safe for concurrent use.
 type Clock interface {
 	Now() time.Time
 }
 
-// A Synchronised clock knows whether something keeps it right. Of one without this method nobody knows.
+// Synchronised is implemented by clocks that can report their NTP status.
 type Synchronised interface {
 	Synchronised() bool
 }
 
 // System is the clock of this machine (of the bubble, inside testing/synctest).
-var System Clock = system{}
+var System Clock = systemClock{}
 
-// Virtual reports whether time runs in a testing/synctest bubble: it stands still while anything runs, a file
-// descriptor does not know of it, and nobody can set it. There alone what [time.Now] returns has no monotonic reading.
+// Virtual reports whether the caller is in a testing/synctest bubble, the only
+// place where [time.Now] has no monotonic reading.
 func Virtual() bool {
 	now := time.Now()
-	return now == now.Round(0) // which is now without that reading
+	return now == now.Round(0) // Round(0) strips that reading
 }
 
-// Steady reports whether a clock is never set: the system's, in a bubble.
+// Steady reports whether c never steps, which is true of the system clock in a bubble.
 func Steady(c Clock) bool { return c == System && Virtual() }
 
-// Sleep reports whether d has passed before ctx ended.
+// Sleep waits for d, and returns false if ctx is done first.
 func Sleep(ctx context.Context, d time.Duration) bool {
 	timer := time.NewTimer(d)
 	defer timer.Stop()
@@ -46,13 +45,12 @@ func Sleep(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-type system struct{}
+type systemClock struct{}
 
 // Now returns time.Now, which also carries a monotonic reading.
-func (system) Now() time.Time { return time.Now() }
+func (systemClock) Now() time.Time { return time.Now() }
 
-// Skewed is the clock of a node that is off by some offset: a twin of System for tests and simulations. It is safe for
-// concurrent use.
+// Skewed is a clock with an adjustable offset, for tests. It is safe for concurrent use.
 type Skewed struct {
 	base   Clock
 	offset atomic.Int64
@@ -66,8 +64,8 @@ func NewSkewed(base Clock, offset time.Duration) *Skewed {
 	return s
 }
 
-// Now returns the time of the base clock plus the offset. It carries no monotonic reading, so that two results differ
-// by what this clock shows, steps included.
+// Now returns the base time plus the offset, without a monotonic reading so that
+// differences include steps.
 func (s *Skewed) Now() time.Time { return s.base.Now().Round(0).Add(s.Offset()) }
 
 // Offset returns how far the clock is ahead of its base.
@@ -76,8 +74,8 @@ func (s *Skewed) Offset() time.Duration { return time.Duration(s.offset.Load()) 
 // Step sets the clock forward by d, or back if d is negative, at once.
 func (s *Skewed) Step(d time.Duration) { s.offset.Add(int64(d)) }
 
-// Synchronised reports true until SetSynchronised says otherwise, however far the clock is off.
+// Synchronised returns the value set by SetSynchronised, initially true.
 func (s *Skewed) Synchronised() bool { return !s.adrift.Load() }
 
-// SetSynchronised says whether something keeps the clock right.
+// SetSynchronised sets the reported NTP status.
 func (s *Skewed) SetSynchronised(is bool) { s.adrift.Store(!is) }

@@ -5,6 +5,6 @@ func Plain() *Timer { return &Timer{newPlain()} }
 
 // Exact reports whether the Timer is better than a time.Timer.
 func (t *Timer) Exact() bool {
-	_, isPlain := t.source.(*plain)
+	_, isPlain := t.source.(*runtimeTimer)
 	return !isPlain
 }

@@ -2,12 +2,11 @@ package clock
 
 import "syscall"
 
-// timeError is what adjtimex returns for a clock that nothing keeps right (TIME_ERROR).
+// timeError is adjtimex's TIME_ERROR: the clock is not synchronized.
 const timeError = 5
 
-// Synchronised reports whether the kernel calls the clock synchronised, as it does while an
-// NTP client keeps it right. A bubble's is always right.
-func (system) Synchronised() bool {
+// Synchronised reports the kernel's NTP status. It is always true in a bubble.
+func (systemClock) Synchronised() bool {
 	if Virtual() {
 		return true
 	}

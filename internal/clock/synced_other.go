@@ -2,6 +2,5 @@
 
 package clock
 
-// Synchronised reports false outside a bubble, whose clock is always right: only Linux says whether something keeps its
-// clock so.
+// Synchronised is true only in a bubble, since NTP status is only available on Linux.
 func (system) Synchronised() bool { return Virtual() }

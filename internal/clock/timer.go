@@ -4,27 +4,24 @@ import (
 	"time"
 )
 
-// A Timer fires once for each Reset, on its channel, unless it is reset or stopped before. It never fires early, and
-// nothing stale is ever received: once Reset or Stop has returned, what an earlier Reset has set off is gone, whether
-// or not it had fired.
+// A Timer fires at most once per Reset, and never early. After Reset or Stop
+// returns, no stale value is received. It is safe for concurrent use and must be closed.
 //
-// A Timer is safe for concurrent use. It must be closed.
-//
-// Runtime timers wake on whole milliseconds. On Linux a Timer is instead a
-// timerfd read through the network poller, so it holds no thread (see
-// BenchmarkLateness). Elsewhere it falls back to a time.Timer.
-type Timer struct{ source source }
+// Runtime timers wake on whole milliseconds. On Linux a Timer is instead a timerfd
+// read through the network poller, so it holds no thread (see BenchmarkLateness).
+// Elsewhere it falls back to a time.Timer.
+type Timer struct{ source timerBackend }
 
-// A source is one way of waiting: a timerfd or a time.Timer.
-type source interface {
+// A timerBackend is a timerfd or a time.Timer.
+type timerBackend interface {
 	c() <-chan time.Time
 	reset(d time.Duration)
 	stop()
 	close()
 }
 
-// NewTimer returns a stopped Timer, as exact as the platform has it. Inside a testing/synctest bubble that is a time.Timer: a
-// file descriptor knows nothing of the bubble's clock, and waiting for it does not count as idle.
+// NewTimer returns a stopped Timer. In a synctest bubble it uses a time.Timer,
+// since a timerfd ignores virtual time.
 func NewTimer() *Timer {
 	if !Virtual() {
 		if s := newExact(); s != nil {
@@ -44,5 +41,5 @@ func (t *Timer) Reset(d time.Duration) { t.source.reset(d) }
 // Stop keeps the Timer from firing until the next Reset.
 func (t *Timer) Stop() { t.source.stop() }
 
-// Close stops the Timer for good and returns when its goroutine, if it has one, has ended. Closing again does nothing.
+// Close stops the Timer permanently and waits for its goroutine. It is idempotent.
 func (t *Timer) Close() { t.source.close() }

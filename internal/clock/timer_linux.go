@@ -8,44 +8,40 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// exact is a timerfd. One goroutine reads it, which parks in the network poller until the kernel's timer expires, and
-// passes each expiry on to the channel.
-//
-//	reset ──▶ armed ──expiry──▶ fired (in fires) ──receive──▶ idle
-//	            └──────reset, stop──────┴──▶ armed again, idle
-type exact struct {
+// fdTimer is a timerfd with a goroutine that forwards its expirations to a channel.
+type fdTimer struct {
 	file  *os.File
 	fires chan time.Time // capacity 1: only an armed timer fires, and arming empties it
-	done  chan struct{}  // closed when the goroutine has ended
+	done  chan struct{}  // closed when run returns
 
-	mu     sync.Mutex // guards what follows, the use of fd, and what goes into fires
+	mu     sync.Mutex // guards the fields below and sends on fires
 	fd     int        // of file; not to be used once closed
 	armed  bool
-	at     time.Time // when it is armed: not before this
-	expiry time.Time // what the kernel was asked for
-	lead   lead
+	at     time.Time // requested time
+	expiry time.Time // time programmed into the kernel
+	lead   wakeLatency
 	closed bool
 }
 
-// newExact returns nil if there is no timerfd to be had: no descriptors left, a sandbox that forbids it.
-func newExact() source {
+// newExact returns nil if a timerfd cannot be created.
+func newExact() timerBackend {
 	fd, err := unix.TimerfdCreate(unix.CLOCK_MONOTONIC, unix.TFD_NONBLOCK|unix.TFD_CLOEXEC)
 	if err != nil {
 		return nil
 	}
 	file := os.NewFile(uintptr(fd), "timerfd")
-	if file.SetReadDeadline(time.Time{}) != nil { // the poller does not take it: a read would not wait
+	if file.SetReadDeadline(time.Time{}) != nil { // not pollable, so reads would not block
 		_ = file.Close() // nothing was written
 		return nil
 	}
-	e := &exact{file: file, fd: fd, fires: make(chan time.Time, 1), done: make(chan struct{})}
-	go e.run() // ended and awaited by close
+	e := &fdTimer{file: file, fd: fd, fires: make(chan time.Time, 1), done: make(chan struct{})}
+	go e.run() // stopped and awaited by close
 	return e
 }
 
-func (e *exact) c() <-chan time.Time { return e.fires }
+func (e *fdTimer) c() <-chan time.Time { return e.fires }
 
-func (e *exact) reset(d time.Duration) {
+func (e *fdTimer) reset(d time.Duration) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.closed {
@@ -57,7 +53,7 @@ func (e *exact) reset(d time.Duration) {
 	e.setLocked(now, d-e.lead.d)
 }
 
-func (e *exact) stop() {
+func (e *fdTimer) stop() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.closed {
@@ -67,7 +63,7 @@ func (e *exact) stop() {
 	e.programLocked(0)
 }
 
-func (e *exact) close() {
+func (e *fdTimer) close() {
 	e.mu.Lock()
 	if !e.closed {
 		e.closed = true
@@ -78,28 +74,27 @@ func (e *exact) close() {
 	<-e.done
 }
 
-func (e *exact) run() {
+func (e *fdTimer) run() {
 	defer close(e.done)
 	var count [8]byte
 	for {
 		if _, err := e.file.Read(count[:]); err != nil {
-			return // closed: a timerfd has no other error to give
+			return // closed
 		}
 		e.fire()
 	}
 }
 
-// fire passes an expiry on. It may be early by the lead: the rest is waited for, the last few microseconds of it here.
-// It may also be of an earlier arming: read just before a reset, it had to wait for the lock. Then the kernel is asked
-// once more for the present one, in case that was meant.
-func (e *exact) fire() {
+// fire forwards an expiration, first waiting out any remaining lead time. An
+// expiration that raced with reset reprograms the timer instead.
+func (e *fdTimer) fire() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if !e.armed {
 		return
 	}
 	now := time.Now()
-	if now.Before(e.expiry) { // of an earlier arming
+	if now.Before(e.expiry) { // stale
 		e.setLocked(now, e.expiry.Sub(now))
 		return
 	}
@@ -117,8 +112,8 @@ func (e *exact) fire() {
 	e.fires <- now // does not block: armed means empty
 }
 
-// disarmLocked makes sure that nothing is in fires and nothing comes.
-func (e *exact) disarmLocked() {
+// disarmLocked cancels any pending or undelivered firing.
+func (e *fdTimer) disarmLocked() {
 	e.armed = false
 	select {
 	case <-e.fires:
@@ -127,37 +122,36 @@ func (e *exact) disarmLocked() {
 }
 
 // setLocked makes the kernel's timer expire in d from now, or at once; zero would switch it off.
-func (e *exact) setLocked(now time.Time, d time.Duration) {
+func (e *fdTimer) setLocked(now time.Time, d time.Duration) {
 	d = max(d, 1)
 	e.expiry = now.Add(d)
 	e.programLocked(d)
 }
 
-func (e *exact) programLocked(d time.Duration) {
+func (e *fdTimer) programLocked(d time.Duration) {
 	spec := unix.ItimerSpec{Value: unix.NsecToTimespec(int64(d))}
 	if err := unix.TimerfdSettime(e.fd, 0, &spec, nil); err != nil {
-		panic("precise: timerfd_settime: " + err.Error()) // only for a bad descriptor or argument, and we own both
+		panic("clock: timerfd_settime: " + err.Error()) // only for a bad descriptor or argument, and we own both
 	}
 }
 
-// maxSpin is how long fire waits for the very end by looking at the clock: less than it takes to sleep and be woken.
+// maxSpin is the longest remaining wait for which spinning is cheaper than sleeping.
 const maxSpin = 15 * time.Microsecond
 
-// lead is how much earlier than its time the kernel is asked for a timer, since waking the reader takes some time every
-// time: what nine in ten wake-ups take at least. So one in ten comes early, by a little, and waits for the rest.
-type lead struct{ d time.Duration }
+// wakeLatency estimates the tenth percentile of wake-up latency. The timerfd is
+// armed that much early.
+type wakeLatency struct{ d time.Duration }
 
 const (
 	maxLead  = 200 * time.Microsecond
 	leadStep = 2 * time.Microsecond
 )
 
-// learn moves the lead towards the tenth percentile of what wake-ups take: up a little for one that took longer, down
-// nine times as much for one that did not.
-func (l *lead) learn(took time.Duration) {
+// learn updates the estimate, stepping down nine times as far as up.
+func (l *wakeLatency) learn(took time.Duration) {
 	if took > l.d {
 		l.d = min(l.d+leadStep/10, maxLead)
-		if took > 4*l.d { // far off, as it is at first
+		if took > 4*l.d { // converge faster at first
 			l.d = min(l.d+leadStep, maxLead)
 		}
 		return

@@ -3,4 +3,4 @@
 package clock
 
 // newExact returns nil: there is nothing better than a time.Timer here.
-func newExact() source { return nil }
+func newExact() timerBackend { return nil }

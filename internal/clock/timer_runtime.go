@@ -5,23 +5,23 @@ import (
 	"time"
 )
 
-// plain is a time.Timer, which by itself leaves nothing stale in its channel after Reset or Stop (since Go 1.23).
-type plain struct {
+// runtimeTimer wraps a time.Timer, which delivers no stale values since Go 1.23.
+type runtimeTimer struct {
 	timer *time.Timer
 
 	mu     sync.Mutex // guards closed, and keeps a reset from coming after it
 	closed bool
 }
 
-func newPlain() *plain {
+func newPlain() *runtimeTimer {
 	t := time.NewTimer(time.Hour)
 	t.Stop()
-	return &plain{timer: t}
+	return &runtimeTimer{timer: t}
 }
 
-func (p *plain) c() <-chan time.Time { return p.timer.C }
+func (p *runtimeTimer) c() <-chan time.Time { return p.timer.C }
 
-func (p *plain) reset(d time.Duration) {
+func (p *runtimeTimer) reset(d time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if !p.closed {
@@ -29,9 +29,9 @@ func (p *plain) reset(d time.Duration) {
 	}
 }
 
-func (p *plain) stop() { p.timer.Stop() }
+func (p *runtimeTimer) stop() { p.timer.Stop() }
 
-func (p *plain) close() {
+func (p *runtimeTimer) close() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.closed = true

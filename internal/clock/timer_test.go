@@ -55,7 +55,7 @@ func TestTimer_Reset(t *testing.T) {
 			}
 		})
 	})
-	t.Run("a later one takes the place of an earlier one", func(t *testing.T) {
+	t.Run("replaces the previous deadline", func(t *testing.T) {
 		each(t, func(t *testing.T, timer *clock.Timer) {
 			t.Helper()
 			timer.Reset(time.Hour)
@@ -71,7 +71,7 @@ func TestTimer_Reset(t *testing.T) {
 			}
 		})
 	})
-	t.Run("leaves nothing stale, whatever it runs into", func(t *testing.T) {
+	t.Run("delivers no stale value", func(t *testing.T) {
 		each(t, func(t *testing.T, timer *clock.Timer) {
 			t.Helper()
 			for range 5000 {
@@ -114,7 +114,7 @@ func TestTimer_Stop(t *testing.T) {
 }
 
 func TestTimer_Close(t *testing.T) {
-	t.Run("ends it for good", func(t *testing.T) {
+	t.Run("is permanent", func(t *testing.T) {
 		each(t, func(t *testing.T, timer *clock.Timer) {
 			t.Helper()
 			timer.Reset(0)
@@ -148,7 +148,7 @@ func TestTimer_Close(t *testing.T) {
 	})
 }
 
-func TestNew_follows_the_clock_of_a_bubble(t *testing.T) {
+func TestNewTimer_FollowsVirtualTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		timer := clock.NewTimer()
 		defer timer.Close()

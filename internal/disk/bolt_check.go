@@ -39,31 +39,28 @@ var order = binary.NativeEndian
 
 // A checker walks the page tree of a bbolt file.
 type checker struct {
-	pages *pages
+	pages *pageCache
 	end   uint64   // pages from here on are not in use
 	seen  []uint64 // bit set of the pages that are referred to
 	rows  map[string]uint64
 }
 
-// A CorruptError says what is wrong with a file.
+// A CorruptError describes a structural error in a bbolt file.
 type CorruptError struct{ Reason string }
 
-func (e *CorruptError) Error() string { return "bbolt file is damaged: " + e.Reason }
+func (e *CorruptError) Error() string { return "bbolt file is corrupt: " + e.Reason }
 
-// BoltContent is what an intact file has in it.
+// BoltContent summarizes a valid bbolt file.
 type BoltContent struct {
-	// Rows are the numbers of rows by bucket; a bucket in another has the
-	// names of both, with a slash between.
+	// Rows counts the rows by bucket path, such as "outer/inner".
 	Rows map[string]uint64
-	// Behind says that one of the two meta pages is unreadable. bbolt opens
-	// such a file at the transaction of the other one, which may be the one
-	// before the last.
+	// Behind reports that one meta page is unreadable, so bbolt may lose the last
+	// transaction.
 	Behind bool
 }
 
-// CheckBolt reports what is in a bbolt file, or what is wrong with it. The caller
-// holds the lock, see [Lock]. Errors: a [*CorruptError], or that of reading.
-// Cost: reads every page in use once.
+// CheckBolt validates every page in use, and returns a summary, a [*CorruptError]
+// or an I/O error. The caller must hold the [Lock].
 func CheckBolt(f *os.File) (BoltContent, error) {
 	info, err := f.Stat()
 	if err != nil {
@@ -89,7 +86,7 @@ func CheckBolt(f *os.File) (BoltContent, error) {
 	return BoltContent{c.rows, m.alone}, nil
 }
 
-func damaged(format string, args ...any) error {
+func corruptf(format string, args ...any) error {
 	return &CorruptError{fmt.Sprintf(format, args...)}
 }
 
@@ -120,11 +117,11 @@ func findMeta(f *os.File, size int64) (boltMeta, error) {
 
 	switch {
 	case !ok:
-		return boltMeta{}, damaged("it is not a bbolt file, or the start of it is lost")
+		return boltMeta{}, corruptf("no valid meta page")
 	case m.end > uint64(size)/uint64(m.pageSize):
-		return boltMeta{}, damaged("the file has %d bytes and should have %d pages of %d", size, m.end, m.pageSize)
+		return boltMeta{}, corruptf("the file has %d bytes and should have %d pages of %d", size, m.end, m.pageSize)
 	case m.end < 4:
-		return boltMeta{}, damaged("the meta page does not make sense")
+		return boltMeta{}, corruptf("invalid meta page")
 	}
 	return m, nil
 }
@@ -165,7 +162,7 @@ func (c *checker) tree(path string, id uint64, low, high []byte) error {
 // page returns the page, with those it overflows into, and marks them as in use.
 func (c *checker) page(id uint64) ([]byte, error) {
 	if id < 2 || id >= c.end {
-		return nil, damaged("page %d is referred to, there are %d", id, c.end)
+		return nil, corruptf("page %d is out of range (%d pages)", id, c.end)
 	}
 
 	head, err := c.pages.read(id, 1)
@@ -175,16 +172,16 @@ func (c *checker) page(id uint64) ([]byte, error) {
 	flags, overflow := order.Uint16(head[8:]), uint64(order.Uint32(head[12:]))
 	switch {
 	case order.Uint64(head) != id:
-		return nil, damaged("page %d is in the place of page %d", order.Uint64(head), id)
+		return nil, corruptf("found page %d at the position of page %d", order.Uint64(head), id)
 	case flags != branchFlag && flags != leafFlag && flags != freelistFlag:
-		return nil, damaged("page %d has flags %#x", id, flags)
+		return nil, corruptf("page %d has flags %#x", id, flags)
 	case overflow >= c.end-id:
-		return nil, damaged("page %d overflows the file", id)
+		return nil, corruptf("page %d overflows the file", id)
 	}
 
 	for i := id; i <= id+overflow; i++ {
 		if c.seen[i/64]&(1<<(i%64)) != 0 {
-			return nil, damaged("page %d is referred to twice", i)
+			return nil, corruptf("page %d is referred to twice", i)
 		}
 		c.seen[i/64] |= 1 << (i % 64)
 	}
@@ -195,12 +192,12 @@ func (c *checker) page(id uint64) ([]byte, error) {
 	return c.pages.read(id, overflow+1)
 }
 
-// branch checks a branch page. p must outlive what is read meanwhile.
+// branch checks a branch page. p must not alias the page cache.
 func (c *checker) branch(path string, id uint64, p, low, high []byte) error {
 	count := int(order.Uint16(p[10:]))
 	at := pageHeader + count*branchHeader // where the next element's key must be
 	if count == 0 || at > len(p) {
-		return damaged("branch page %d counts %d elements", id, count)
+		return corruptf("branch page %d counts %d elements", id, count)
 	}
 
 	keys := make([][]byte, count+1)
@@ -209,19 +206,19 @@ func (c *checker) branch(path string, id uint64, p, low, high []byte) error {
 		e := pageHeader + i*branchHeader
 		pos, size := int64(order.Uint32(p[e:])), int64(order.Uint32(p[e+4:]))
 		if int64(e)+pos != int64(at) || size == 0 || size > maxKeySize || int64(at)+size > int64(len(p)) {
-			return damaged("branch page %d: element %d is out of place", id, i)
+			return corruptf("branch page %d: element %d has an invalid offset", id, i)
 		}
 
 		keys[i] = p[at : at+int(size)]
 		if low != nil && bytes.Compare(keys[i], low) < 0 || i > 0 && bytes.Equal(keys[i], low) {
-			return damaged("branch page %d: element %d is out of order", id, i)
+			return corruptf("branch page %d: element %d is out of order", id, i)
 		}
 		low = keys[i]
 		at += int(size)
 	}
 
 	if high != nil && bytes.Compare(low, high) >= 0 {
-		return damaged("branch page %d: its last element is out of order", id)
+		return corruptf("branch page %d: its last element is out of order", id)
 	}
 
 	for i := range count {
@@ -236,16 +233,16 @@ func (c *checker) branch(path string, id uint64, p, low, high []byte) error {
 // leaf checks a leaf page, and the buckets whose roots are in it.
 func (c *checker) leaf(path string, id uint64, p, low, high []byte) error {
 	if order.Uint16(p[8:]) != leafFlag {
-		return damaged("page %d is neither branch nor leaf", id)
+		return corruptf("page %d is neither branch nor leaf", id)
 	}
 
 	count := int(order.Uint16(p[10:]))
 	at := pageHeader + count*leafHeader
 	if at > len(p) {
-		return damaged("leaf page %d counts %d elements", id, count)
+		return corruptf("leaf page %d counts %d elements", id, count)
 	}
 	if count > 0 && order.Uint32(p[pageHeader:]) == bucketFlag {
-		p = bytes.Clone(p) // to outlive the buckets in it
+		p = bytes.Clone(p) // nested buckets may evict it from the cache
 	}
 
 	for i := range count {
@@ -253,13 +250,13 @@ func (c *checker) leaf(path string, id uint64, p, low, high []byte) error {
 		flags, pos := order.Uint32(p[e:]), int64(order.Uint32(p[e+4:]))
 		keySize, size := int64(order.Uint32(p[e+8:])), int64(order.Uint32(p[e+12:]))
 		if int64(e)+pos != int64(at) || keySize == 0 || keySize > maxKeySize || int64(at)+keySize+size > int64(len(p)) {
-			return damaged("leaf page %d: element %d is out of place", id, i)
+			return corruptf("leaf page %d: element %d has an invalid offset", id, i)
 		}
 
 		key := p[at : at+int(keySize)]
 		if low != nil && (bytes.Compare(key, low) < 0 || i > 0 && bytes.Equal(key, low)) ||
 			high != nil && bytes.Compare(key, high) >= 0 {
-			return damaged("leaf page %d: element %d is out of order", id, i)
+			return corruptf("leaf page %d: element %d is out of order", id, i)
 		}
 
 		value := p[at+int(keySize) : at+int(keySize+size)]
@@ -280,7 +277,7 @@ func (c *checker) element(path string, flags uint32, key, value []byte) error {
 		c.rows[path]++
 		return nil
 	case flags != bucketFlag || len(value) < bucketHeader:
-		return damaged("bucket %q: an element has flags %#x and %d bytes", path, flags, len(value))
+		return corruptf("bucket %q: an element has flags %#x and %d bytes", path, flags, len(value))
 	}
 	child := string(key)
 	if path != "" {
@@ -293,7 +290,7 @@ func (c *checker) element(path string, flags uint32, key, value []byte) error {
 	}
 	inline := value[bucketHeader:]
 	if len(inline) < pageHeader || order.Uint16(inline[8:]) != leafFlag {
-		return damaged("bucket %q: its inline page is none", child)
+		return corruptf("bucket %q: invalid inline page", child)
 	}
 	return c.leaf(child, 0, inline, nil, nil)
 }
@@ -313,12 +310,12 @@ func (c *checker) freelist(id uint64) error {
 		count, at = order.Uint64(p[pageHeader:]), at+8
 	}
 	if order.Uint16(p[8:]) != freelistFlag || count > (uint64(len(p))-at)/8 {
-		return damaged("the freelist page %d is none", id)
+		return corruptf("invalid freelist page %d", id)
 	}
 	for i := range count {
 		free := order.Uint64(p[at+i*8:])
 		if free < 2 || free >= c.end || c.seen[free/64]&(1<<(free%64)) != 0 {
-			return damaged("page %d is free and in use", free)
+			return corruptf("page %d is free and in use", free)
 		}
 	}
 	return nil

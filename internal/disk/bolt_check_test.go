@@ -14,8 +14,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/disk"
 )
 
-// newFile makes a file with a bucket that has branches, a small one in another,
-// and a value over several pages.
+// newFile creates a database with branch pages, a nested bucket and an overflow page.
 func newFile(t *testing.T) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "test.db")
@@ -62,7 +61,7 @@ func check(t *testing.T, path string) (disk.BoltContent, error) {
 	return disk.CheckBolt(f)
 }
 
-// change changes a byte of the file.
+// change flips a bit in the file.
 func change(t *testing.T, path string, at int64) {
 	t.Helper()
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
@@ -80,7 +79,7 @@ func change(t *testing.T, path string, at int64) {
 	}
 }
 
-func TestCheck_counts_the_rows_of_an_intact_file(t *testing.T) {
+func TestCheckBolt_CountsRows(t *testing.T) {
 	got, err := check(t, newFile(t))
 	want := disk.BoltContent{Rows: map[string]uint64{"many": 800, "many/inner": 4, "large": 1}}
 	if diff := cmp.Diff(want, got); diff != "" || err != nil {
@@ -88,7 +87,7 @@ func TestCheck_counts_the_rows_of_an_intact_file(t *testing.T) {
 	}
 }
 
-func TestCheck_tells_which_file_is_behind(t *testing.T) {
+func TestCheckBolt_DetectsLostMetaPage(t *testing.T) {
 	size := int64(os.Getpagesize())
 	for _, meta := range []int64{0, 1} {
 		path := newFile(t)
@@ -104,8 +103,7 @@ func TestCheck_tells_which_file_is_behind(t *testing.T) {
 	}
 }
 
-// What passes is what bbolt can read, whatever it is.
-func TestCheck_lets_pass_what_bbolt_can_read_alone(t *testing.T) {
+func TestCheckBolt_AcceptsOnlyReadableFiles(t *testing.T) {
 	path := newFile(t)
 	content, err := os.ReadFile(path)
 	if err != nil {
@@ -126,9 +124,9 @@ func TestCheck_lets_pass_what_bbolt_can_read_alone(t *testing.T) {
 			found++
 			continue
 		}
-		db, err := bbolt.Open(bad, 0o600, &bbolt.Options{NoFreelistSync: true}) // panics on what it cannot read
+		db, err := bbolt.Open(bad, 0o600, &bbolt.Options{NoFreelistSync: true}) // panics on corruption
 		if err != nil {
-			t.Errorf("change at %d passes, and bbolt says %v", at, err)
+			t.Errorf("accepted a change at %d, but bbolt failed: %v", at, err)
 			continue
 		}
 		err = db.View(func(tx *bbolt.Tx) error {
@@ -137,15 +135,15 @@ func TestCheck_lets_pass_what_bbolt_can_read_alone(t *testing.T) {
 			})
 		})
 		if err := errors.Join(err, db.Close()); err != nil {
-			t.Errorf("change at %d passes, and bbolt says %v", at, err)
+			t.Errorf("accepted a change at %d, but bbolt failed: %v", at, err)
 		}
 	}
 	if found == 0 {
-		t.Error("no damage was found")
+		t.Error("no corruption was detected")
 	}
 }
 
-func TestCheck_refuses_what_is_no_bbolt_file(t *testing.T) {
+func TestCheckBolt_RejectsOtherFiles(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "text")
 	if err := os.WriteFile(path, []byte(strings.Repeat("text", 10_000)), 0o600); err != nil {
 		t.Fatal(err)
@@ -156,7 +154,7 @@ func TestCheck_refuses_what_is_no_bbolt_file(t *testing.T) {
 	}
 }
 
-func TestLock_is_taken_once(t *testing.T) {
+func TestLock_IsExclusive(t *testing.T) {
 	path := newFile(t)
 	one, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {

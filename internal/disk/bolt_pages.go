@@ -5,12 +5,11 @@ import (
 	"io"
 )
 
-// blockSize is how much of a file is read at once: neighbours on disk are mostly
-// neighbours in the tree.
+// blockSize is the read size; pages adjacent in the tree are usually adjacent on disk.
 const blockSize = 256 << 10
 
-// pages reads the pages of a file through a small cache.
-type pages struct {
+// pageCache reads a file's pages through a small direct-mapped cache.
+type pageCache struct {
 	f        io.ReaderAt
 	pageSize int
 	blocks   [16]block
@@ -22,10 +21,10 @@ type block struct {
 	at   int64
 }
 
-func newPages(f io.ReaderAt, pageSize int) *pages { return &pages{f: f, pageSize: pageSize} }
+func newPages(f io.ReaderAt, pageSize int) *pageCache { return &pageCache{f: f, pageSize: pageSize} }
 
 // read returns n pages. They are valid until the next call.
-func (p *pages) read(id, n uint64) ([]byte, error) {
+func (p *pageCache) read(id, n uint64) ([]byte, error) {
 	size := int64(n) * int64(p.pageSize)
 	at := int64(id) * int64(p.pageSize)
 	start := at - at%blockSize
@@ -50,9 +49,8 @@ func (p *pages) read(id, n uint64) ([]byte, error) {
 	return b.data[at-start : at-start+size], nil
 }
 
-// fill reads as much of b as the file has. What was asked for is below the end
-// of the file, so a short read is at most a block's tail.
-func (p *pages) fill(b []byte, at int64) error {
+// fill reads b, zeroing any part beyond the end of the file.
+func (p *pageCache) fill(b []byte, at int64) error {
 	n, err := p.f.ReadAt(b, at)
 	if errors.Is(err, io.EOF) {
 		clear(b[n:])

@@ -1,7 +1,5 @@
-// Package disk looks at a bbolt file before bbolt does.
+// Package disk syncs directories, and locks and validates bbolt files.
 //
-// bbolt trusts its file: a damaged page makes it panic, on a goroutine of its own
-// when it opens, or read outside its map, which no recover can catch. So whoever
-// opens a file first takes its lock ([Lock]) and walks its whole page tree
-// ([CheckBolt]); then bbolt is only ever given a file that it can read.
+// A corrupt page can crash bbolt in ways that recover cannot catch, so call [Lock]
+// and [CheckBolt] before opening a database.
 package disk

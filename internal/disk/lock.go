@@ -2,6 +2,5 @@ package disk
 
 import "errors"
 
-// ErrLocked means that another process, or another opening in this one, has the
-// file.
+// ErrLocked means that the file is already open, in this process or another.
 var ErrLocked = errors.New("bbolt file is locked")

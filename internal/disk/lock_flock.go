@@ -8,9 +8,8 @@ import (
 	"syscall"
 )
 
-// Lock takes the lock that bbolt will take, without waiting: whoever holds it may
-// look at the file before bbolt does, which is to be given the same *os.File.
-// Errors: [ErrLocked].
+// Lock acquires bbolt's file lock or returns [ErrLocked]. Pass the same *os.File to
+// bbolt afterward.
 func Lock(f *os.File) error {
 	for {
 		err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
@@ -24,5 +23,5 @@ func Lock(f *os.File) error {
 	}
 }
 
-// Unlock gives the lock back. Closing the file would not, while it is mapped.
+// Unlock releases the lock, which closing does not do while the file is mapped.
 func Unlock(f *os.File) error { return syscall.Flock(int(f.Fd()), syscall.LOCK_UN) }

@@ -4,8 +4,7 @@ package disk
 
 import "os"
 
-// Lock leaves the locking to bbolt, whose locks on these systems cannot be taken
-// twice. The file is looked at before it is locked.
+// Lock does nothing, because bbolt's lock is not reentrant on these systems.
 func Lock(*os.File) error { return nil }
 
 // Unlock does nothing.

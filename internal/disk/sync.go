@@ -8,11 +8,12 @@ import (
 	"syscall"
 )
 
-// LostAndFound is a folder that some file systems have at the top of each disk. It is none of the application's, and mostly root alone can read it.
+// LostAndFound is the directory that some file systems create at their root. It is
+// usually unreadable and must be ignored.
 const LostAndFound = "lost+found"
 
-// SyncDir returns once what has been made, renamed or removed in a folder is on disk. A file's own Sync does not do that. Where there is no
-// such thing, or the folder is not ours to open, it returns nil.
+// SyncDir makes the creation, renaming and removal of files in dir durable. It
+// returns nil if that is unsupported or dir is not readable.
 func SyncDir(dir string) error {
 	if runtime.GOOS == "windows" {
 		return nil
@@ -23,11 +24,11 @@ func SyncDir(dir string) error {
 		return nil
 	}
 	if err != nil {
-		return fmt.Errorf("open folder: %w", err)
+		return fmt.Errorf("open directory: %w", err)
 	}
 
 	err = f.Sync()
-	if errors.Is(err, syscall.EINVAL) { // by the file system
+	if errors.Is(err, syscall.EINVAL) { // unsupported by the file system
 		err = nil
 	}
 	return errors.Join(err, f.Close())

@@ -1,8 +1,6 @@
-// Package fastjson does what encoding/json does, and quickly what is common: it knows the form in which [json.Marshal]
-// writes texts, numbers, structs and lists of them, and reads that form alone, field after field as they were written.
-// Inputs of runs nearly always have it, since the same program wrote them. Whatever looks different, and every type with
-// rules of its own, is left to encoding/json; so the results never differ, only the time does: a struct with seven fields
-// takes a tenth of it.
+// Package fastjson is a fast path for encoding/json with identical results. It
+// handles only the exact layout that [json.Marshal] produces for simple types,
+// which covers nearly all run inputs, and falls back to encoding/json otherwise.
 package fastjson
 
 import (
@@ -13,7 +11,7 @@ import (
 	"unicode/utf8"
 )
 
-// Marshal returns what [json.Marshal] does.
+// Marshal is equivalent to [json.Marshal].
 func Marshal[T any](v T) ([]byte, error) {
 	switch v := any(v).(type) {
 	case string:
@@ -25,7 +23,7 @@ func Marshal[T any](v T) ([]byte, error) {
 	case int:
 		return strconv.AppendInt(nil, int64(v), 10), nil
 	}
-	if t := reflect.TypeFor[T](); t.Kind() == reflect.Slice && t.Name() == "" { // one with a name may write itself
+	if t := reflect.TypeFor[T](); t.Kind() == reflect.Slice && t.Name() == "" { // a named type may be a Marshaler
 		if data, ok := marshalList(reflect.ValueOf(v)); ok {
 			return data, nil
 		}
@@ -33,7 +31,8 @@ func Marshal[T any](v T) ([]byte, error) {
 	return json.Marshal(v)
 }
 
-// Unmarshal does what [json.Unmarshal] does for a zero T. It is for what is read once; see [Decoder].
+// Unmarshal is equivalent to [json.Unmarshal] into a zero T. For repeated use, see
+// [Decoder].
 func Unmarshal[T any](data []byte, v *T) error {
 	switch v := any(v).(type) {
 	case *string:
@@ -51,7 +50,8 @@ func Unmarshal[T any](data []byte, v *T) error {
 	return json.Unmarshal(data, v)
 }
 
-// marshalList writes a list whose elements write themselves, each as an object that has one text. A join of steps has thousands.
+// marshalList encodes a slice of Marshalers that each produce {"key":"value"}, such
+// as the futures of a large join.
 func marshalList(v reflect.Value) (data []byte, ok bool) {
 	if v.Len() == 0 || !v.Type().Elem().Implements(marshaler) {
 		return nil, false
@@ -82,9 +82,9 @@ func marshalList(v reflect.Value) (data []byte, ok bool) {
 
 var marshaler = reflect.TypeFor[json.Marshaler]()
 
-// Decoder returns a function that does what [json.Unmarshal] does for a zero T. It is safe for concurrent use, and worth
-// keeping: making it looks at all of the type. plain says that the data has the form that is known here, and so no field
-// that T has no place for; see [Unknown].
+// Decoder compiles a function equivalent to [json.Unmarshal] into a zero T, safe
+// for concurrent use. plain reports that the fast path was taken, which implies
+// that there are no [Unknown] fields.
 func Decoder[T any]() func(data []byte, v *T) (plain bool, err error) {
 	read := readerOf(reflect.TypeFor[T](), nil)
 	return func(data []byte, v *T) (plain bool, err error) {
@@ -92,7 +92,7 @@ func Decoder[T any]() func(data []byte, v *T) (plain bool, err error) {
 			if rest, ok := read(data, reflect.ValueOf(v).Elem()); ok && len(rest) == 0 {
 				return true, nil
 			}
-			*v = *new(T) // some of it may have been read
+			*v = *new(T) // discard the partial result
 		}
 		return false, json.Unmarshal(data, v)
 	}
@@ -100,8 +100,8 @@ func Decoder[T any]() func(data []byte, v *T) (plain bool, err error) {
 
 const each, high = 0x0101010101010101, 0x8080808080808080
 
-// unescaped reports whether [json.Marshal] writes a text as it is: ASCII without control characters, quotes, backslashes,
-// <, > and &. It looks at eight characters at a time.
+// unescaped reports whether [json.Marshal] would copy text unchanged, checking
+// eight bytes at a time.
 func unescaped(text []byte) bool {
 	for ; len(text) >= 8; text = text[8:] {
 		if escaped(binary.LittleEndian.Uint64(text)) {
@@ -111,8 +111,8 @@ func unescaped(text []byte) bool {
 	return !escaped(lastWord(text))
 }
 
-// escaped is the opposite of unescaped for eight characters, one in each byte of w. Two that differ in one bit are looked
-// for as one, with that bit set in both: " and &, then < and >.
+// escaped reports whether any byte of w needs escaping. The pairs " & and < >
+// differ in one bit, so each is tested once.
 func escaped(w uint64) bool {
 	return w&high|below(w, ' ')|below((w|4*each)^'&'*each, 1)|below((w|2*each)^'>'*each, 1)|below(w^'\\'*each, 1) != 0
 }
@@ -120,15 +120,15 @@ func escaped(w uint64) bool {
 // below returns a word that is not 0 if a byte of w is smaller than n, which is 128 at most.
 func below(w, n uint64) uint64 { return (w - n*each) &^ w & high }
 
-// lastWord returns a text of less than eight characters, filled up with spaces.
+// lastWord pads fewer than eight bytes with spaces.
 func lastWord(text []byte) uint64 {
 	word := [8]byte([]byte("        "))
 	copy(word[:], text)
 	return binary.LittleEndian.Uint64(word[:])
 }
 
-// verbatim reports whether what stands between quotes in JSON is the text itself: valid UTF-8 without control characters
-// and backslashes.
+// verbatim reports whether a JSON string body is valid UTF-8 without escapes or
+// control characters.
 func verbatim(text []byte) bool {
 	all, rest := uint64(0), text
 	for ; len(rest) >= 8; rest = rest[8:] {

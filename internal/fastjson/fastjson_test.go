@@ -46,7 +46,7 @@ type (
 		Customer *tag              `json:"customer,omitempty"`
 	}
 
-	// What follows has rules of its own, and is left to encoding/json.
+	// These types need special handling.
 	list struct {
 		Value int   `json:"v"`
 		Next  *list `json:"n,omitempty"`
@@ -56,8 +56,8 @@ type (
 		Value string
 		N     int `json:",string"`
 	}
-	mark  string // as a future stands in an input
-	marks []mark // writes itself in its own way
+	mark  string // encodes like a future
+	marks []mark // has its own MarshalJSON
 	mixed struct {
 		Any   any
 		Raw   json.RawMessage
@@ -160,14 +160,14 @@ func examples(tb testing.TB) (all [][]byte) {
 	return all
 }
 
-func TestDecoder_agrees_with_encoding_json(t *testing.T) {
-	parts := 4 // of the places
+func TestDecoder_MatchesEncodingJSON(t *testing.T) {
+	parts := 4 // test every fourth offset
 	if thorough.All() {
 		parts = 1
 	}
 	for i, data := range examples(t) {
 		agreeAll(t, data)
-		for cut := i % parts; cut < len(data); cut += parts { // damaged in each
+		for cut := i % parts; cut < len(data); cut += parts {
 			agreeAll(t, data[:cut])
 			agreeAll(t, append(append(bytes.Clone(data[:cut]), ','), data[cut:]...))
 		}
@@ -181,7 +181,7 @@ func FuzzDecoder(f *testing.F) {
 	f.Fuzz(agreeAll)
 }
 
-func TestMarshal_of_numbers_agrees_with_encoding_json(t *testing.T) {
+func TestMarshal_Numbers(t *testing.T) {
 	for _, n := range []int{0, 7, -7, math.MaxInt, math.MinInt} {
 		if got, err := fastjson.Marshal(n); err != nil || !bytes.Equal(got, marshal(t, n)) {
 			t.Errorf("%d: got %s, %v", n, got, err)
@@ -189,7 +189,7 @@ func TestMarshal_of_numbers_agrees_with_encoding_json(t *testing.T) {
 	}
 }
 
-func TestMarshal_agrees_with_encoding_json(t *testing.T) {
+func TestMarshal_Strings(t *testing.T) {
 	same := func(text string) {
 		t.Helper()
 		got, err := fastjson.Marshal(text)
@@ -209,8 +209,8 @@ func TestMarshal_agrees_with_encoding_json(t *testing.T) {
 	}
 }
 
-// What elements write of themselves is looked at by encoding/json, and not always taken as it is.
-func TestMarshal_of_lists_agrees_with_encoding_json(t *testing.T) {
+// encoding/json validates and escapes the output of a Marshaler.
+func TestMarshal_Lists(t *testing.T) {
 	for _, list := range [][]mark{
 		nil, {}, {"a"}, {"a", "b", "c"}, {"<"}, {"a", "&"}, {"ä"}, {"\u2028"}, {`\n`}, {`"`}, {"a\nb"}, {`","b":"`}, {`"} `}, {"\xff"},
 	} {
@@ -225,13 +225,13 @@ func TestMarshal_of_lists_agrees_with_encoding_json(t *testing.T) {
 	}
 }
 
-func TestUnknown_names_the_fields_without_a_place(t *testing.T) {
+func TestUnknown_ListsFields(t *testing.T) {
 	for _, c := range []struct {
 		data string
 		want []string
 	}{
 		{`{"number":1,"customer":"x"}`, nil},
-		{`{"NUMBER":1}`, nil}, // as encoding/json takes it
+		{`{"NUMBER":1}`, nil}, // matching is case-insensitive
 		{`{"number":1,"to":"x","cc":{"a":1}}`, []string{"cc", "to"}},
 	} {
 		if got := fastjson.Unknown[invoice]([]byte(c.data)); !slices.Equal(got, c.want) {
@@ -245,12 +245,11 @@ func TestUnknown_names_the_fields_without_a_place(t *testing.T) {
 		t.Errorf("within a list: got %q", got)
 	}
 	if got := fastjson.Unknown[map[string]int]([]byte(`{"a":1}`)); got != nil {
-		t.Errorf("a map has a place for each: got %q", got)
+		t.Errorf("map: got %q, want none", got)
 	}
 }
 
-// What was decoded must not change with the record that it came from, or keep its memory.
-func TestDecoder_copies(t *testing.T) {
+func TestDecoder_DoesNotAliasInput(t *testing.T) {
 	data := marshal(t, map[string]string{"a plain text": "another"})
 	var got map[string]string
 	if _, err := fastjson.Decoder[map[string]string]()(data, &got); err != nil {
@@ -265,11 +264,11 @@ func TestDecoder_copies(t *testing.T) {
 func BenchmarkDecoder(b *testing.B) {
 	note := strings.Repeat("x", 100)
 	data := marshal(b, invoice{
-		Number: 20260417, Customer: "Jane Appleseed", Email: "jane.appleseed@example.com", Amount: 1249.95, Currency: "EUR", Note: &note,
+		Number: 20260417, Customer: "Example Corp.", Email: "accounts.payable@example.com", Amount: 1249.95, Currency: "EUR", Note: &note,
 	})
 	decode := fastjson.Decoder[invoice]()
 	for name, f := range map[string]func([]byte, *invoice) error{
-		"plainjson": func(data []byte, v *invoice) error { _, err := decode(data, v); return err }, "encoding_json": func(data []byte, v *invoice) error { return json.Unmarshal(data, v) },
+		"fastjson": func(data []byte, v *invoice) error { _, err := decode(data, v); return err }, "encoding_json": func(data []byte, v *invoice) error { return json.Unmarshal(data, v) },
 	} {
 		b.Run(name, func(b *testing.B) {
 			b.ReportAllocs()

@@ -10,8 +10,9 @@ import (
 	"strings"
 )
 
-// A reader reads the value that data begins with into v, which is zero and can be set, and returns what follows. It
-// reports false for all that is not exactly in the form that [json.Marshal] writes: then v is of no use.
+// A reader decodes the first value in data into the zero value v and returns the
+// rest. It returns false, leaving v undefined, unless data is exactly as
+// [json.Marshal] writes it.
 type reader func(data []byte, v reflect.Value) (rest []byte, ok bool)
 
 var (
@@ -20,8 +21,8 @@ var (
 	number          = reflect.TypeFor[json.Number]()
 )
 
-// readerOf returns the reader of a type, nil if there is none. within are the types that it is a part of: one that is a part
-// of itself has none.
+// readerOf returns the reader for t, or nil if t is unsupported. within lists the
+// enclosing types, to detect recursion.
 func readerOf(t reflect.Type, within []reflect.Type) reader {
 	if slices.Contains(within, t) || t == number {
 		return nil
@@ -55,11 +56,11 @@ func readerOf(t reflect.Type, within []reflect.Type) reader {
 	}
 }
 
-// readerByMethod returns the reader of a type that decodes itself, such as a time. It is for what is written as a text, or as an object
-// that has one text.
+// readerByMethod returns a reader for an Unmarshaler encoded as a string or as
+// {"key":"value"}.
 func readerByMethod(t reflect.Type) reader {
 	if t.Name() == "" {
-		return nil // encoding/json does not look at the methods of such a type
+		return nil // encoding/json ignores the methods of unnamed types
 	}
 	return func(data []byte, v reflect.Value) ([]byte, bool) {
 		text, rest, ok := cutText(data)
@@ -81,7 +82,7 @@ func readerByMethod(t reflect.Type) reader {
 	}
 }
 
-// cutObject cuts an object off data that has one text, as {"name":"text"}.
+// cutObject consumes an object of the form {"name":"text"}.
 func cutObject(data []byte) (name, text, rest []byte, ok bool) {
 	if len(data) == 0 || data[0] != '{' {
 		return nil, nil, nil, false
@@ -96,7 +97,7 @@ func cutObject(data []byte) (name, text, rest []byte, ok bool) {
 	return name, text, rest, ok
 }
 
-// cutText cuts a text off data.
+// cutText consumes a string without escapes.
 func cutText(data []byte) (text, rest []byte, ok bool) {
 	if len(data) == 0 || data[0] != '"' {
 		return nil, nil, false
@@ -121,7 +122,7 @@ func readBool(data []byte, v reflect.Value) ([]byte, bool) {
 	return bytes.CutPrefix(data, []byte("false"))
 }
 
-// cutNumber cuts a number off data; num is empty if there is none.
+// cutNumber consumes a number; num is empty if there is none.
 func cutNumber(data []byte) (num, rest []byte) {
 	i := 0
 	next := func(one string) bool {
@@ -201,7 +202,7 @@ func pointerReader(t reflect.Type, within []reflect.Type) reader {
 	}
 }
 
-// readList reads what stands between two brackets, separated by commas.
+// readList consumes a bracketed, comma-separated list.
 func readList(data []byte, brackets string, one func(data []byte) ([]byte, bool)) (rest []byte, ok bool) {
 	if len(data) < 2 || data[0] != brackets[0] {
 		return nil, false
@@ -219,7 +220,7 @@ func readList(data []byte, brackets string, one func(data []byte) ([]byte, bool)
 
 func sliceReader(t reflect.Type, within []reflect.Type) reader {
 	read := readerOf(t.Elem(), within)
-	if read == nil || t.Elem().Kind() == reflect.Uint8 { // bytes are written as a text
+	if read == nil || t.Elem().Kind() == reflect.Uint8 { // []byte is base64
 		return nil
 	}
 	return func(data []byte, v reflect.Value) ([]byte, bool) {
@@ -260,9 +261,8 @@ func mapReader(t reflect.Type, within []reflect.Type) reader {
 	}
 }
 
-// A field of a struct.
 type field struct {
-	name  []byte // as it is written, with a comma before it and a colon after it
+	name  []byte // ,"name":
 	index int
 	read  reader
 }
@@ -278,8 +278,7 @@ func structReader(t reflect.Type, within []reflect.Type) reader {
 		}
 		data = data[1:]
 
-		// Fields that are empty may have been left out, and those that are new are not there yet. What is there
-		// stands in the order of the fields, or it was written by somebody else.
+		// Fields may be omitted, but must be in declaration order.
 		comma := 1 // none before the first one
 		for i := range fields {
 			f := &fields[i]
@@ -296,8 +295,7 @@ func structReader(t reflect.Type, within []reflect.Type) reader {
 	}
 }
 
-// fieldsOf returns the fields of a struct. It reports false if one of them has no reader, or a name or a tag that
-// encoding/json has rules for.
+// fieldsOf returns a struct's fields, or false if any needs encoding/json's special rules.
 func fieldsOf(t reflect.Type, within []reflect.Type) (fields []field, ok bool) {
 	known := make(map[string]bool)
 	for i := range t.NumField() {
@@ -320,7 +318,7 @@ func fieldsOf(t reflect.Type, within []reflect.Type) (fields []field, ok bool) {
 	return fields, true
 }
 
-// simple reports whether a name is surely taken as it stands.
+// simple reports whether name needs no escaping or validation.
 func simple(name string) bool {
 	return !strings.ContainsFunc(name, func(r rune) bool {
 		return (r < 'a' || r > 'z') && (r < 'A' || r > 'Z') && (r < '0' || r > '9') && r != '_' && r != '-'

@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// Unknown returns the names of the fields in data that a T has no place for: decoding ignores them. data must be JSON of a
-// T. It takes several times as long as decoding does.
+// Unknown returns the fields in data that decoding into T ignores. It is several
+// times slower than decoding.
 func Unknown[T any](data []byte) []string {
 	first := firstUnknown[T](data)
 	if first == "" {
@@ -18,10 +18,10 @@ func Unknown[T any](data []byte) []string {
 	}
 	var fields map[string]json.RawMessage
 	if json.Unmarshal(data, &fields) != nil {
-		return []string{first} // of something within a list
+		return []string{first} // nested in a list
 	}
 
-	// encoding/json names one field at a time, and its rules for names are not simple. So it is asked for each.
+	// encoding/json reports only the first unknown field, so test each separately.
 	var names []string
 	for _, key := range slices.Sorted(maps.Keys(fields)) {
 		alone, err := json.Marshal(map[string]json.RawMessage{key: fields[key]})
@@ -35,7 +35,6 @@ func Unknown[T any](data []byte) []string {
 	return names
 }
 
-// firstUnknown returns the name of the first field without a place, "" if there is none.
 func firstUnknown[T any](data []byte) string {
 	strict := json.NewDecoder(bytes.NewReader(data))
 	strict.DisallowUnknownFields()

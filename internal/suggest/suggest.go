@@ -1,10 +1,9 @@
-// Package suggest knows which word was probably meant.
+// Package suggest finds corrections for misspelled names.
 package suggest
 
 import "iter"
 
-// Nearest returns the known word that is like the given one, "" if there is none. Of several it is the first in
-// alphabetical order, so that the order of the words does not matter.
+// Nearest returns the alphabetically first known word that is [Near] word, or "".
 func Nearest(word string, known iter.Seq[string]) (meant string) {
 	for k := range known {
 		if k != word && Near(word, k) && (meant == "" || k < meant) {
@@ -14,8 +13,8 @@ func Nearest(word string, known iter.Seq[string]) (meant string) {
 	return meant
 }
 
-// Near reports whether one letter too many, too few or wrong, or two exchanged, lie
-// between a and b.
+// Near reports whether a and b differ by at most one insertion, deletion,
+// substitution or transposition.
 func Near(a, b string) bool {
 	if len(a) < len(b) {
 		a, b = b, a

@@ -1,5 +1,5 @@
-// Package golden compares what a test gets with what stands in a file under testdata. With -update the file is written instead:
-// read the difference before you commit it.
+// Package golden compares test output with files in testdata. The -update flag
+// rewrites them; review the diff before committing.
 package golden
 
 import (
@@ -15,7 +15,7 @@ import (
 // Update is set if the files are to be written.
 var Update = flag.Bool("update", false, "write the golden files")
 
-// Check compares a text with a file.
+// Check compares got with the contents of file.
 func Check(tb testing.TB, file, got string) {
 	tb.Helper()
 	if *Update {
@@ -33,9 +33,9 @@ func Check(tb testing.TB, file, got string) {
 	}
 }
 
-// Play plays each script in the files that match a pattern, and compares the answers with those written in it. A line that begins
-// with "> " is a command; the lines below it are its answer; "#" begins a comment. begin is called for each script. It returns what
-// carries out a command, given as words, and writes the answer into out.
+// Play runs each script matching pattern. A line starting with "> " is a command,
+// followed by its expected output; "#" starts a comment. begin is called per script
+// and returns the function that executes commands, writing to out.
 func Play(t *testing.T, pattern string, begin func(t *testing.T, out *strings.Builder) (do func(words []string) error)) {
 	t.Helper()
 	files, err := filepath.Glob(pattern)

@@ -1,8 +1,9 @@
-// Package thorough says how long tests look that could look for ever: those that play random calls, spoil bytes or cut
-// the power. Who runs go test ./... waits for them; CI has more time.
+// Package thorough scales randomized tests by the ESCAPEMENT_THOROUGH variable:
 //
-// The environment variable ESCAPEMENT_THOROUGH says where a test runs. In CI it is "1", and under the race detector, which takes
-// long, "once": all tests, with few rounds. "whole" is for who has hours: tests do not choose among their cases then.
+//	(unset)  skip slow tests, few rounds
+//	once     all tests, few rounds (used with the race detector)
+//	1        all tests, all rounds (used in CI)
+//	whole    exhaustive cases; takes hours
 package thorough
 
 import "os"
@@ -22,23 +23,23 @@ func Rounds(t Test, few, many int) int {
 	if All() {
 		return many
 	}
-	t.Logf("%d of %d rounds; ESCAPEMENT_THOROUGH=1 plays all", few, many)
+	t.Logf("%d of %d rounds; ESCAPEMENT_THOROUGH=1 runs all", few, many)
 	return few
 }
 
-// All reports whether tests play all their rounds.
+// All reports whether tests should run all rounds.
 func All() bool { return os.Getenv(where) == "1" || Whole() }
 
-// Whole reports whether tests play all their cases, though it takes hours.
+// Whole reports whether tests should be exhaustive.
 func Whole() bool { return os.Getenv(where) == "whole" }
 
-// Short reports whether somebody waits for go test: it is not CI.
+// Short reports whether slow tests should be skipped.
 func Short() bool { return os.Getenv(where) == "" }
 
-// Only leaves a test to CI: it takes long, and others find most of what it finds.
+// Only skips a slow test in the short loop.
 func Only(t Test) {
 	t.Helper()
 	if Short() {
-		t.Skipf("CI has it; ESCAPEMENT_THOROUGH=1 runs it here")
+		t.Skipf("slow test; set ESCAPEMENT_THOROUGH=1 to run it")
 	}
 }

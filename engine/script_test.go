@@ -12,32 +12,32 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/golden"
 )
 
-// TestStories plays the scripts in testdata, see [golden.Play].
+// TestScripts runs the golden scripts in testdata.
 //
-//	> new TIME                 a new wheel that stands at TIME
-//	> set NAME TIME            arm a timer; the payload is the name
-//	> cancel NAME              by the handle that the last set of that name returned
-//	> pop TIME                 all that is due
+//	> new TIME
+//	> set NAME TIME
+//	> cancel NAME
+//	> pop TIME     pop all due timers
 //	> next, len
-//	> run TIME                 what a loop does that sleeps until Next each time, up to TIME
+//	> run TIME     follow Next up to TIME
 //	> reset TIME
 //
-// A TIME is a duration since time 0 ("1m0.1s", "-5s"), or min, max, optionally followed by +d or -d.
-func TestStories(t *testing.T) {
+// A TIME is a duration from zero ("1m0.1s", "-5s"), or min or max with an optional offset.
+func TestScripts(t *testing.T) {
 	golden.Play(t, "testdata/*.txt", func(_ *testing.T, out *strings.Builder) func([]string) error {
-		s := new(story)
+		s := new(script)
 		return func(words []string) error { return s.do(out, words) }
 	})
 }
 
-type story struct {
+type script struct {
 	w       *engine.Wheel[uint64]
 	now     int64
 	names   []string // the payload is an index into it
 	handles map[string]engine.Handle
 }
 
-func (s *story) do(out *strings.Builder, args []string) error {
+func (s *script) do(out *strings.Builder, args []string) error {
 	args = append(args, "", "")
 	verb, name := args[0], args[1]
 	var at int64
@@ -52,7 +52,7 @@ func (s *story) do(out *strings.Builder, args []string) error {
 	}
 	switch verb {
 	case "new":
-		*s = story{w: engine.New[uint64](at), now: at, handles: map[string]engine.Handle{}}
+		*s = script{w: engine.New[uint64](at), now: at, handles: map[string]engine.Handle{}}
 	case "set":
 		s.names = append(s.names, name)
 		s.handles[name] = s.w.Set(at, uint64(len(s.names)-1))
@@ -78,7 +78,7 @@ func (s *story) do(out *strings.Builder, args []string) error {
 	return nil
 }
 
-func (s *story) pop(out *strings.Builder, now int64) {
+func (s *script) pop(out *strings.Builder, now int64) {
 	s.now = now
 	for {
 		p, due, ok := s.w.Pop(now)
@@ -89,7 +89,7 @@ func (s *story) pop(out *strings.Builder, now int64) {
 	}
 }
 
-func (s *story) run(out *strings.Builder, end int64) {
+func (s *script) run(out *strings.Builder, end int64) {
 	for {
 		at, ok := s.w.Next()
 		if !ok || at > end {

@@ -2,8 +2,8 @@ package testmain
 
 import "syscall"
 
-// roomy reports whether a folder has room for the files of tests, and lets them start the programs among these.
-func roomy(dir string) bool {
+// usableTempDir reports whether dir has enough free space and allows executables.
+func usableTempDir(dir string) bool {
 	const (
 		room   = 2 << 30
 		noExec = 0x8 // ST_NOEXEC

@@ -1,5 +1,0 @@
-//go:build !linux
-
-package testmain
-
-func roomy(string) bool { return false }

@@ -1,0 +1,5 @@
+//go:build !linux
+
+package testmain
+
+func usableTempDir(string) bool { return false }
