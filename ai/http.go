@@ -2,15 +2,18 @@ package ai
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/httpbind"
 )
 
 const maxBody = 256 << 10
@@ -27,71 +30,116 @@ const maxBody = 256 << 10
 // Only who has the right [Decide] decides about proposals. Requests that a page of another origin has a browser send are refused.
 func (a *Advisor) Handler(who func(r *http.Request) (Caller, error)) http.Handler {
 	mux := http.NewServeMux()
-	route := func(pattern string, right Right, answer func(r *http.Request, c Caller) (any, error)) {
+	route := func(pattern string, right Right, serve endpoint) {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 			c, err := caller(r, who, right)
 			var out any
 			if err == nil {
-				out, err = answer(r, c)
+				out, err = serve(r, c)
 			}
 			a.reply(w, out, err)
 		})
 	}
 
-	route("GET /findings", Read, func(r *http.Request, _ Caller) (any, error) {
-		found, fault, err := a.found(r.Context())
-		return page[Finding]{List: append([]Finding{}, found...), Fault: fault}, err
-	})
-	route("GET /forecast", Read, func(r *http.Request, _ Caller) (any, error) {
-		days, err := strconv.Atoi(cmp.Or(r.FormValue("days"), "1"))
-		if err != nil {
-			return nil, fmt.Errorf("days: %w: %w", scheduler.ErrInvalid, err)
-		}
-		now := time.Now()
-		loads, err := a.Forecast(r.Context(), now, now.Add(time.Duration(days)*24*time.Hour))
-		return page[Load]{List: loads}, err
-	})
-	route("GET /analyze", Read, func(r *http.Request, _ Caller) (any, error) {
-		about := Subject{Task: r.FormValue("task"), Schedule: r.FormValue("schedule"), Queue: r.FormValue("queue")}
-		if id := r.FormValue("run"); id != "" {
-			var err error
-			if about.Run, err = scheduler.ParseRunID(id); err != nil {
-				return nil, err
-			}
-		}
-		report, err := a.Analyze(r.Context(), about)
-		return struct {
-			Report
-			Model bool `json:"model"` // one can be asked too
-		}{report, a.cfg.Model != nil}, err
-	})
-
-	route("GET /proposals", Read, func(r *http.Request, _ Caller) (any, error) {
-		var states []State
-		if state := r.FormValue("state"); state != "" {
-			states = append(states, State(state))
-		}
-		var p struct {
-			page[Proposal]
-			Model bool `json:"model"` // one can be asked
-		}
-		p.List, p.Model = []Proposal{}, a.cfg.Model != nil
-		for one, err := range a.Proposals(r.Context(), states...) {
-			if err != nil {
-				return nil, err
-			}
-			if len(p.List) == 100 {
-				break
-			}
-			p.List = append(p.List, one)
-		}
-		return p, nil
-	})
-	route("GET /proposals/{id}", Read, func(r *http.Request, _ Caller) (any, error) { return a.Proposal(r.Context(), r.PathValue("id")) })
-	route("POST /proposals/{id}/{what}", Decide, a.decide)
+	route("GET /findings", Read, withInput(a.serveFindings))
+	route("GET /forecast", Read, withInput(a.serveForecast))
+	route("GET /analyze", Read, withInput(a.serveAnalysis))
+	route("GET /proposals", Read, withInput(a.serveProposals))
+	route("GET /proposals/{id}", Read, withInput(a.serveProposal))
+	route("POST /proposals/{id}/{what}", Decide, withInput(a.decide))
 	mux.HandleFunc("POST /ask", func(w http.ResponseWriter, r *http.Request) { a.stream(w, r, who) })
 
 	return http.NewCrossOriginProtection().Handler(mux)
+}
+
+// An endpoint returns the JSON response to an authorized request.
+type endpoint func(*http.Request, Caller) (any, error)
+
+// withInput returns an endpoint that decodes the whole request before calling serve.
+func withInput[In any](serve func(context.Context, Caller, In) (any, error)) endpoint {
+	return func(r *http.Request, c Caller) (any, error) {
+		var in In
+		if err := read(r, &in); err != nil {
+			return nil, err
+		}
+		return serve(r.Context(), c, in)
+	}
+}
+
+func (a *Advisor) serveFindings(ctx context.Context, _ Caller, _ struct{}) (any, error) {
+	found, fault, err := a.found(ctx)
+	return page[Finding]{List: append([]Finding{}, found...), Fault: fault}, err
+}
+
+type forecastQuery struct {
+	Days string `query:"days"`
+}
+
+func (a *Advisor) serveForecast(ctx context.Context, _ Caller, in forecastQuery) (any, error) {
+	days, err := strconv.ParseInt(cmp.Or(in.Days, "1"), 10, 16) // 16 bits cannot overflow a Duration
+	if err != nil {
+		return nil, fmt.Errorf("days: %w: %w", scheduler.ErrInvalid, err)
+	}
+	now := time.Now()
+	loads, err := a.Forecast(ctx, now, now.Add(time.Duration(days)*24*time.Hour))
+	return page[Load]{List: loads}, err
+}
+
+type analysisQuery struct {
+	Run      scheduler.RunID `query:"run"`
+	Task     string          `query:"task"`
+	Schedule string          `query:"schedule"`
+	Queue    string          `query:"queue"`
+}
+
+func (a *Advisor) serveAnalysis(ctx context.Context, _ Caller, in analysisQuery) (any, error) {
+	subject := Subject{Run: in.Run, Task: in.Task, Schedule: in.Schedule, Queue: in.Queue}
+	if !slices.Contains([]Subject{{Run: in.Run}, {Task: in.Task}, {Schedule: in.Schedule}, {Queue: in.Queue}}, subject) {
+		return nil, fmt.Errorf("set only one of run, task, schedule and queue: %w", scheduler.ErrInvalid)
+	}
+	report, err := a.Analyze(ctx, subject)
+	return struct {
+		Report
+		Model bool `json:"model"` // whether a model is configured
+	}{report, a.cfg.Model != nil}, err
+}
+
+type proposalsQuery struct {
+	States []string `query:"state"`
+}
+
+func (a *Advisor) serveProposals(ctx context.Context, _ Caller, in proposalsQuery) (any, error) {
+	var states []State
+	for _, name := range in.States {
+		if !slices.Contains([]State{Open, Watched, Kept, Reverted, Rejected, Expired, Stale}, State(name)) {
+			return nil, fmt.Errorf("unknown state %.40q: %w", name, scheduler.ErrInvalid)
+		}
+		states = append(states, State(name))
+	}
+
+	var out struct {
+		page[Proposal]
+		Model bool `json:"model"` // whether a model is configured
+	}
+	out.List, out.Model = []Proposal{}, a.cfg.Model != nil
+	for p, err := range a.Proposals(ctx, states...) {
+		if err != nil {
+			return nil, err
+		}
+		if len(out.List) == 100 {
+			break
+		}
+		out.List = append(out.List, p)
+	}
+	return out, nil
+}
+
+type proposalPath struct {
+	ID string `path:"id"`
+}
+
+func (a *Advisor) serveProposal(ctx context.Context, _ Caller, in proposalPath) (any, error) {
+	return a.Proposal(ctx, in.ID)
 }
 
 // caller returns who asks, if that is somebody with the right. Who is bound to a tenant has the tools alone.
@@ -109,31 +157,42 @@ func caller(r *http.Request, who func(r *http.Request) (Caller, error), right Ri
 // A refusal is answered with 403.
 type refusal struct{ error }
 
-// decide carries out what a person has decided.
-func (a *Advisor) decide(r *http.Request, c Caller) (any, error) {
-	var in struct{ Digest, Why string }
-	if err := read(r, &in); err != nil {
-		return nil, err
+type decisionInput struct {
+	proposalPath
+	Decision string                       `path:"what"`
+	Body     struct{ Digest, Why string } `body:""`
+}
+
+func (a *Advisor) decide(ctx context.Context, c Caller, in decisionInput) (any, error) {
+	if in.Body.Why != "" && in.Decision != "reject" {
+		return nil, fmt.Errorf("field why applies only to reject: %w", scheduler.ErrInvalid)
 	}
-	id := r.PathValue("id")
-	switch what := r.PathValue("what"); what {
+	if in.Body.Digest != "" && (in.Decision == "reject" || in.Decision == "revert") { // optional here, but honored
+		if p, err := a.Proposal(ctx, in.ID); err != nil || p.Digest != in.Body.Digest {
+			return nil, cmp.Or(err, ErrDigest)
+		}
+	}
+
+	switch in.Decision {
 	case "approve":
-		return a.Approve(r.Context(), id, in.Digest, c.Name)
+		return a.Approve(ctx, in.ID, in.Body.Digest, c.Name)
 	case "try":
-		return a.Try(r.Context(), id, in.Digest, c.Name)
+		return a.Try(ctx, in.ID, in.Body.Digest, c.Name)
 	case "reject":
-		return a.Reject(r.Context(), id, c.Name, in.Why)
+		return a.Reject(ctx, in.ID, c.Name, in.Body.Why)
 	case "revert":
-		return a.Revert(r.Context(), id, c.Name)
+		return a.Revert(ctx, in.ID, c.Name)
 	default:
-		return nil, fmt.Errorf("%.40q: want approve, try, reject or revert: %w", what, scheduler.ErrNotFound)
+		return nil, fmt.Errorf("%.40q: want approve, try, reject or revert: %w", in.Decision, scheduler.ErrNotFound)
 	}
 }
 
 func read(r *http.Request, into any) error {
-	err := json.NewDecoder(http.MaxBytesReader(nil, r.Body, maxBody)).Decode(into)
-	if err != nil {
-		return fmt.Errorf("read the request: %w: %w", scheduler.ErrInvalid, err)
+	if r.Body != nil {
+		r.Body = http.MaxBytesReader(nil, r.Body, maxBody)
+	}
+	if err := httpbind.Request(r, into); err != nil {
+		return fmt.Errorf("%w: %w", scheduler.ErrInvalid, err)
 	}
 	return nil
 }
@@ -180,24 +239,30 @@ func statusOf(err error) int {
 // stream answers a question step by step.
 func (a *Advisor) stream(w http.ResponseWriter, r *http.Request, who func(r *http.Request) (Caller, error)) {
 	var in struct {
-		Text   string
-		Run    scheduler.RunID
-		Before []Turn
+		Right string `query:"right"`
+		Body  struct {
+			Text   string
+			Run    scheduler.RunID
+			Before []Turn
+		} `body:""`
 	}
 	c, err := caller(r, who, Read)
 	if err == nil {
 		err = read(r, &in)
+	}
+	if err == nil && in.Right != "" && in.Right != "read" {
+		err = fmt.Errorf("parameter right must be read, got %.40q: %w", in.Right, scheduler.ErrInvalid)
 	}
 	if err != nil {
 		a.reply(w, nil, err)
 		return
 	}
 
-	if r.URL.Query().Get("right") == "read" {
+	if in.Right == "read" {
 		c.Right = Read
 	}
 	begun := false
-	for step, err := range a.Ask(r.Context(), Question{Text: in.Text, Run: in.Run, By: c.Name, Right: c.Right, Before: in.Before}) {
+	for step, err := range a.Ask(r.Context(), Question{Text: in.Body.Text, Run: in.Body.Run, By: c.Name, Right: c.Right, Before: in.Body.Before}) {
 		if err != nil {
 			a.reply(w, nil, err)
 			return

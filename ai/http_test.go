@@ -41,6 +41,18 @@ func TestHandler(t *testing.T) {
 
 		p := propose(t, a, "poll", `{"timeout": "45s"}`)
 		approval, _ := json.Marshal(map[string]string{"digest": p.Digest})
+		for _, call := range []string{
+			"GET /findings", "GET /forecast", "GET /analyze", "GET /proposals", "GET /proposals/" + p.ID, "POST /proposals/" + p.ID + "/reject", "POST /ask",
+		} {
+			method, path, _ := strings.Cut(call, " ")
+			for _, bad := range []struct{ query, body, want string }{
+				{"?x=5%", "", "malformed"}, {"?typo=1", "", "typo"}, {"", `{"typo": 1}`, "typo"}, {"", "{}}", "JSON"},
+			} {
+				if w := send("bob", method, path+bad.query, bad.body); w.Code != 400 || !strings.Contains(w.Body.String(), bad.want) {
+					t.Errorf("%s%s %s: got %d %s, want 400", call, bad.query, bad.body, w.Code, w.Body)
+				}
+			}
+		}
 		for _, x := range []struct {
 			user, method, path, body string
 			status                   int
@@ -53,6 +65,9 @@ func TestHandler(t *testing.T) {
 			{"guest", "GET", "/proposals?state=open", "", 200, p.ID},
 			{"guest", "GET", "/proposals/" + p.ID, "", 200, `"to":"45s"`},
 			{"guest", "GET", "/proposals/p-00000", "", 404, ""},
+			{"guest", "GET", "/analyze?schedule=poll&queue=default", "", 400, "only one"},
+			{"bob", "POST", "/ask?right=raed", `{"text": "Hello"}`, 400, "raed"},
+			{"bob", "POST", "/proposals/" + p.ID + "/reject", `{"digest": "x"}`, 409, ""},
 			{"eve", "GET", "/findings", "", 403, "who are you?"},
 			{"guest", "POST", "/proposals/" + p.ID + "/approve", string(approval), 403, "right"},
 			{"bob", "POST", "/proposals/" + p.ID + "/approve", `{"digest": "x"}`, 409, "not what was shown"},

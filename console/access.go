@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net"
 	"net/http"
 	"slices"
 
@@ -16,46 +15,18 @@ func (a *api) authorize(r *http.Request, action Action, on Target) error {
 	if a.config.ReadOnly && action.changes() {
 		return errReadOnly
 	}
-	if a.config.Authorize == nil {
-		if !local(r) {
-			return fmt.Errorf("%w: Config.Authorize is not set, so only this machine is answered", errForbidden)
+	if a.config.localOnly() {
+		if err := checkLocal(r); err != nil {
+			return fmt.Errorf("%w: %v; remote access requires Password, Token or Authorize in console.Config", errForbidden, err)
 		}
+	}
+	if a.config.Authorize == nil {
 		return nil
 	}
 	if err := a.config.Authorize(r, action, on); err != nil {
 		return fmt.Errorf("%w: %w", errForbidden, err)
 	}
 	return nil
-}
-
-// local reports whether a request comes from this machine, from a person who asked for this machine.
-//
-// A loopback address alone does not prove it. A proxy on this machine forwards requests of others, and says so in a header.
-// And a page from anywhere can have a browser here send requests to its own name, which it has made resolve to 127.0.0.1:
-// then Host has that name.
-func local(r *http.Request) bool {
-	for _, forwarded := range []string{"Forwarded", "X-Forwarded-For", "X-Forwarded-Host", "X-Real-Ip", "Via"} {
-		if r.Header.Get(forwarded) != "" {
-			return false
-		}
-	}
-	from, _, err := net.SplitHostPort(r.RemoteAddr)
-	if err != nil || !loopback(from) {
-		return false
-	}
-	host, _, err := net.SplitHostPort(r.Host)
-	if err != nil {
-		host = r.Host
-	}
-	return host == "localhost" || loopback(host)
-}
-
-func loopback(host string) bool {
-	if len(host) > 1 && host[0] == '[' {
-		host = host[1 : len(host)-1]
-	}
-	ip := net.ParseIP(host)
-	return ip != nil && ip.IsLoopback()
 }
 
 // sees reports whether something of this tenant and queue exists for the one who asks.

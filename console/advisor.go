@@ -2,6 +2,7 @@ package console
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -35,6 +36,9 @@ func (a *api) advisor() http.Handler {
 		defer end()
 		err := a.check(q)
 		if err == nil {
+			err = cmp.Or(rejectAsOf(q), a.checkPreconditions(q, nil))
+		}
+		if err == nil {
 			err = q.authorize(route.action, Target{})
 		}
 		if err == nil && !q.scope.all() {
@@ -50,7 +54,7 @@ func (a *api) advisor() http.Handler {
 		}
 
 		if route.action == ReadInput && q.authorize(ChangeSchedule, Target{}) != nil {
-			q.http.URL.RawQuery = "right=read" // nor may a model propose changes for the one who asks
+			q.http.URL.RawQuery = strings.TrimSuffix("right=read&"+q.http.URL.RawQuery, "&") // nor may a model propose changes for the one who asks
 		}
 		if route.action == ReadInput || q.authorize(ReadInput, Target{}) == nil {
 			next.ServeHTTP(w, q.http)
@@ -62,6 +66,15 @@ func (a *api) advisor() http.Handler {
 		w.WriteHeader(said.status)
 		_, _ = w.Write(withoutInputs(said.Bytes())) // the client may have gone
 	})
+}
+
+// rejectAsOf keeps a historical page from reading or deciding current proposals.
+func rejectAsOf(q *request) error {
+	asOf, err := q.takeParam("as_of")
+	if asOf != "" {
+		return invalid("parameter as_of is not supported: the advisor has no historical view")
+	}
+	return err
 }
 
 // A proposal of the advisor that nobody has decided about.
@@ -83,6 +96,7 @@ func (a *api) proposed(q *request) []proposal {
 		defer cancel()
 
 		r := q.http.Clone(ctx)
+		r.Body, r.ContentLength = http.NoBody, 0
 		r.URL = &url.URL{Path: "/proposals", RawQuery: "state=open"}
 		said := overhear(a.config.Advisor, r)
 		if err := ctx.Err(); err != nil {
@@ -106,7 +120,7 @@ func (a *api) proposed(q *request) []proposal {
 func (a *api) mayApprove(q *request, advisor http.Handler) error {
 	r := q.http.Clone(q.ctx())
 	r.Method, r.Body, r.ContentLength = http.MethodGet, http.NoBody, 0
-	r.URL.Path, r.URL.RawPath = path.Dir(r.URL.Path), ""
+	r.URL.Path, r.URL.RawPath, r.URL.RawQuery = path.Dir(r.URL.Path), "", ""
 	said := overhear(advisor, r)
 
 	if said.status == http.StatusNotFound {

@@ -32,7 +32,7 @@ func (in *journalQuery) waitTime() (time.Duration, error) {
 		return 0, nil
 	}
 	d, err := time.ParseDuration(in.Wait)
-	if err != nil {
+	if err != nil || d < 0 {
 		return 0, invalid("read parameter wait=%q: want a duration such as 20s", in.Wait)
 	}
 	return min(d, 25*time.Second), nil

@@ -70,6 +70,8 @@ func (a *api) settings(q *request, _ none) (Settings, error) {
 		name string
 		set  bool
 	}{
+		{"Password", a.config.Password != ""},
+		{"Token", a.config.Token != ""},
 		{"Authorize", a.config.Authorize != nil},
 		{"User", a.config.User != nil},
 		{"Scope", a.config.Scope != nil},

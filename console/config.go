@@ -6,7 +6,12 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// Config says who may do what, and how the console presents itself. The zero Config answers requests from this machine alone.
+// Config configures access to the console and its appearance.
+//
+// Set Password, Token or Authorize in any deployment. With none of them, the
+// console logs a warning and serves only requests that appear to be local. That
+// check is a convenience for development, not access control: it cannot exclude
+// other users of the machine or a proxy that leaves no trace in the request.
 type Config struct {
 	// Title is the application's name, beside the product's.
 	Title string
@@ -15,11 +20,14 @@ type Config struct {
 	// http.StripPrefix has taken away. It is needed behind a proxy that changes paths.
 	Path string
 
-	// Authorize decides about each request: a nil error allows it. Default: requests from this machine may do
-	// everything, others nothing.
+	// Authorize allows an action by returning nil. It runs after Password and
+	// Token are checked, and may be called several times per request and
+	// concurrently. By default every action is allowed.
 	Authorize func(r *http.Request, a Action, on Target) error
 
-	// User names who asks, for versions of schedules and the audit log. Default: nobody.
+	// User returns the name recorded in the audit log, schedule versions and
+	// approvals. With Password or Token, the default is the unverified Basic
+	// authentication user name, or "token". Otherwise users are unnamed.
 	User func(r *http.Request) string
 
 	// Scope limits a user to some tenants and queues: what is outside does not exist for them. Default: everything.
@@ -35,6 +43,15 @@ type Config struct {
 	// Advisor is what Handler of an ai.Advisor returns. Proposals are read with the action [Read], and decided with [ChangeSchedule].
 	// Questions need [ReadInput] for everything: a model looks at whatever it takes to answer. Default: there is no page for proposals.
 	Advisor http.Handler
+
+	// Password, if not empty, requires HTTP Basic authentication with this
+	// password and any user name. Browsers prompt for it. Failed attempts are
+	// logged but not throttled, so use a long random value, and serve over TLS.
+	Password string
+
+	// Token, if not empty, requires the header "Authorization: Bearer <token>".
+	// If Password is also set, a request may present either.
+	Token string
 }
 
 // An Action is what a request wants to do.

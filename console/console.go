@@ -16,6 +16,12 @@ import (
 // scheduler need not be started yet; until it is, calls are answered with 503. Streams of events end when the scheduler
 // or the server shuts down.
 func New(s *scheduler.Scheduler, c Config) http.Handler {
+	if c.User == nil && c.hasCredentials() {
+		c.User = credentialUser
+	}
+	if c.localOnly() {
+		behind.Node(s).Logger().Warn("console has no authentication and must not be put behind a proxy; set Password, Token or Authorize in console.Config")
+	}
 	a := newAPI(s, c)
 
 	for _, r := range routes() {
@@ -86,6 +92,14 @@ type api struct {
 func (a *api) serveHTTP(w http.ResponseWriter, r *http.Request) {
 	mount, rest := mountOf(r, a.config.Path)
 	secure(w.Header())
+	if !a.config.authenticate(r) {
+		if r.Header.Get("Authorization") != "" { // a browser's first request never has credentials
+			a.refused(anonymousRequest(r), errUnauthorized) //nolint:contextcheck // the request carries the context
+		}
+		a.config.challenge(w.Header())
+		problemOf(errUnauthorized).write(w)
+		return
+	}
 
 	// The mux below sees paths without the mount path, whatever is above this handler.
 	inner := r.Clone(withMount(r.Context(), mount))

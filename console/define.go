@@ -102,7 +102,11 @@ func (a *api) setFields(q *request, was *scheduler.Schedule, fields Fields) (Sch
 	if err := q.mayAsk(ChangeSchedule, on, steps); err != nil {
 		return Schedule{}, err
 	}
-	if err := a.matches(q, was); err != nil {
+	before := scheduleTarget(was)
+	if was.Version == 0 {
+		before = Target{}
+	}
+	if err := cmp.Or(checkNewNames(before, on), a.matches(q, was)); err != nil {
 		return Schedule{}, err
 	}
 	if !q.scope.all() { // the defaults of a task may be out of scope

@@ -85,9 +85,12 @@ func (a *api) events(q *request, in eventsQuery) (*stream, error) {
 		}
 	}
 
-	seen, err := strconv.ParseUint(q.http.Header.Get("Last-Event-ID"), 10, 64)
-	if err != nil {
-		seen = in.After
+	seen := in.After
+	if header := q.http.Header.Get("Last-Event-ID"); header != "" {
+		var err error
+		if seen, err = strconv.ParseUint(header, 10, 64); err != nil {
+			return nil, invalid("header Last-Event-ID must be a log index, got %.40q", header)
+		}
 	}
 	l, err := a.feed.open(q.ctx(), q.user, topics, seen)
 	if err != nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"net/http"
+	"reflect"
 	"time"
 
 	"github.com/escapement-go/scheduler"
@@ -16,12 +17,13 @@ type Route struct {
 	Method, Path string
 	Action       Action
 	Changes      bool
+	Input        reflect.Type
 }
 
 // Routes returns the table.
 func Routes() (all []Route) {
 	for _, r := range routes() {
-		all = append(all, Route{r.method, r.path, r.action, r.action.changes()})
+		all = append(all, Route{r.method, r.path, r.action, r.action.changes(), r.in})
 	}
 	return all
 }

@@ -56,8 +56,8 @@ var topicKinds = []string{"runs", "schedules", "queues", "health", "run", "sched
 
 func newTopic(name string) (*topic, error) {
 	t := &topic{name: name}
-	kind, id, _ := strings.Cut(name, ":")
-	if !slices.Contains(topicKinds, kind) {
+	kind, id, hasID := strings.Cut(name, ":")
+	if !slices.Contains(topicKinds, kind) || hasID != (kind == "run" || kind == "schedule") || hasID && id == "" {
 		return nil, invalid("there is no topic %q", name)
 	}
 	if t.id = id; kind != "run" {

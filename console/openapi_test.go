@@ -45,6 +45,24 @@ func TestOpenAPI_is_what_the_table_of_routes_says(t *testing.T) {
 	}
 }
 
+func TestOpenAPI_ReferencesResolve(t *testing.T) {
+	data, err := json.Marshal(newDocument(t).whole())
+	if err != nil {
+		t.Fatal(err)
+	}
+	root := described(t, data)
+	for _, ref := range regexp.MustCompile(`"\$ref":"#/(.*?)"`).FindAllStringSubmatch(string(data), -1) {
+		node := root
+		for name := range strings.SplitSeq(ref[1], "/") {
+			parent, _ := node.(object)
+			node = parent[name]
+		}
+		if node == nil {
+			t.Errorf("dangling reference %s", ref[1])
+		}
+	}
+}
+
 // described reads a description without its sentences: who words a comment better somewhere need not know of this file. They
 // are renewed with the next change that counts.
 func described(t *testing.T, data []byte) any {
@@ -157,8 +175,12 @@ func (d *document) whole() object {
 			"title": "Escapement", "version": "1",
 			"description": "The HTTP API of a scheduler. Paths are below api/v1 of where the console is mounted. Version 1 only grows.",
 		},
-		"paths":      paths,
-		"components": object{"schemas": d.schemas},
+		"paths": paths,
+		"components": object{"schemas": d.schemas, "securitySchemes": object{
+			"password": object{"type": "http", "scheme": "basic"},
+			"token":    object{"type": "http", "scheme": "bearer"},
+		}},
+		"security": []object{{"password": []any{}}, {"token": []any{}}, {}},
 	}
 }
 
@@ -238,6 +260,10 @@ func (d *document) schema(t reflect.Type) object {
 		return object{}
 	case t == reflect.TypeFor[Fields]():
 		return d.scheduleFields()
+	case t == reflect.TypeFor[scheduler.Rate]():
+		integer := object{"type": "integer"}
+		d.schemas["Rate"] = object{"type": "object", "properties": object{"n": integer, "per": object{"type": "string"}, "burst": integer}}
+		return object{"$ref": "#/components/schemas/Rate"}
 	case t.Implements(text) || reflect.PointerTo(t).Implements(text):
 		return object{"type": "string"}
 	case t.Implements(reflect.TypeFor[json.Marshaler]()):
@@ -273,6 +299,9 @@ func (d *document) scheduleFields() object {
 		if err != nil {
 			panic(err)
 		}
+		data = []byte(strings.NewReplacer(
+			"#/$defs/schedule", "#/components/schemas/"+name, "#/$defs/step", "#/components/schemas/StepFields",
+		).Replace(string(data)))
 		var file struct {
 			Defs map[string]object `json:"$defs"`
 		}
@@ -280,6 +309,7 @@ func (d *document) scheduleFields() object {
 			panic(err)
 		}
 		d.schemas[name] = object{"type": "object", "description": d.docs[name], "properties": file.Defs["schedule"]["properties"]}
+		d.schemas["StepFields"] = file.Defs["step"]
 	}
 	return object{"$ref": "#/components/schemas/" + name}
 }

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/httpbind"
 	"github.com/escapement-go/scheduler/records"
 )
 
@@ -43,17 +44,9 @@ const (
 // asOf returns the api that is to answer a call: this one or, if the parameter as_of names a time, that of the time. It takes the
 // parameter out of the call.
 func (a *api) asOf(q *request) (*api, error) {
-	query := q.http.URL.Query()
-	if !query.Has("as_of") {
-		return a, nil
-	}
-	text := query.Get("as_of")
-	query.Del("as_of")
-	address := *q.http.URL
-	address.RawQuery = query.Encode()
-	q.http.URL = &address
-	if text == "" { // a page of the past is about to change the present
-		return a, nil
+	text, err := q.takeParam("as_of")
+	if text == "" { // a historical page sends an empty as_of to address the present
+		return a, err
 	}
 
 	if q.route.method != http.MethodGet || q.route.streams() {
@@ -78,6 +71,25 @@ func (a *api) asOf(q *request) (*api, error) {
 		return authorize(action, on)
 	}
 	return a.pasts.open(q.ctx(), a, t)
+}
+
+// takeParam removes a query parameter from the request and returns its value.
+func (q *request) takeParam(name string) (string, error) {
+	query, err := httpbind.ParseQuery(q.http.URL.RawQuery)
+	if err != nil {
+		return "", &invalidError{err}
+	}
+	value, err := httpbind.Single(name, query[name])
+	if err != nil {
+		return "", invalid("parameter %w", err)
+	}
+	if query.Has(name) {
+		query.Del(name)
+		u := *q.http.URL
+		u.RawQuery = query.Encode()
+		q.http.URL = &u
+	}
+	return value, nil
 }
 
 // open returns the api of a moment. It is opened for all who ask for it meanwhile, and those who look at another one do not wait.
@@ -137,7 +149,8 @@ func (p *pasts) fill(ctx context.Context, now *api, x *past) {
 		return
 	}
 	x.api = newAPI(s, now.config)
-	x.api.then, x.api.present, x.api.features, x.api.config.ReadOnly = x.at, now, now.features, true
+	x.api.then, x.api.present, x.api.config.ReadOnly = x.at, now, true
+	x.api.features = slices.DeleteFunc(slices.Clone(now.features), func(f string) bool { return f == "advisor" })
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if slices.Contains(p.all, x) { // else it is for those alone who wait for it

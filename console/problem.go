@@ -14,6 +14,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/dag"
 	"github.com/escapement-go/scheduler/engine/cron"
+	"github.com/escapement-go/scheduler/internal/httpbind"
 	"github.com/escapement-go/scheduler/internal/message"
 )
 
@@ -47,16 +48,17 @@ const problemType = "urn:escapement:problem:"
 
 // Errors of the console itself.
 var (
-	errForbidden = errors.New("not allowed")
-	errReadOnly  = errors.New("the console is read only")
-	errOrigin    = errors.New(message.CrossOrigin)
-	errMedia     = errors.New("the body is not application/json")
-	errChanged   = errors.New(message.ModifiedSinceRead)
-	errBusy      = errors.New("too many requests")
-	errGone      = errors.New(message.BeyondHistory)
-	errNoRoute   = errors.New(message.NoSuchEndpoint)
-	errPanic     = errors.New(message.UnexpectedError)
-	errSlow      = fmt.Errorf(message.HistoryLoading+": %w", context.DeadlineExceeded)
+	errUnauthorized = errors.New("missing or incorrect password or token")
+	errForbidden    = errors.New("not allowed")
+	errReadOnly     = errors.New("the console is read only")
+	errOrigin       = errors.New(message.CrossOrigin)
+	errMedia        = errors.New("the body is not application/json")
+	errChanged      = errors.New(message.ModifiedSinceRead)
+	errBusy         = errors.New("too many requests")
+	errGone         = errors.New(message.BeyondHistory)
+	errNoRoute      = errors.New(message.NoSuchEndpoint)
+	errPanic        = errors.New(message.UnexpectedError)
+	errSlow         = fmt.Errorf(message.HistoryLoading+": %w", context.DeadlineExceeded)
 )
 
 // kinds maps errors to problems and back. The first one that fits counts.
@@ -66,6 +68,7 @@ var kinds = []struct {
 	title  string
 	err    error
 }{
+	{"unauthorized", http.StatusUnauthorized, "Authentication required", errUnauthorized},
 	{"forbidden", http.StatusForbidden, message.TitleForbidden, errForbidden},
 	{"read-only", http.StatusForbidden, message.TitleReadOnly, errReadOnly},
 	{"cross-origin", http.StatusForbidden, message.TitleCrossOrigin, errOrigin},
@@ -85,6 +88,7 @@ var kinds = []struct {
 	{"invalid", http.StatusBadRequest, message.TitleInvalid, scheduler.ErrInvalid},
 	{"not-found", http.StatusNotFound, message.TitleNotFound, scheduler.ErrNotFound},
 	{"conflict", http.StatusConflict, message.TitleConflict, scheduler.ErrConflict},
+	{"format-level", http.StatusConflict, "Cluster upgrade required", scheduler.ErrFormatLevel},
 	{"no-leader", http.StatusServiceUnavailable, message.TitleNoLeader, scheduler.ErrNoLeader},
 	{"trigger-unavailable", http.StatusServiceUnavailable, message.TitleTriggerUnavailable, scheduler.ErrTriggerUnavailable},
 	{"overloaded", http.StatusServiceUnavailable, message.TitleOverloaded, scheduler.ErrOverloaded},
@@ -108,6 +112,9 @@ func problemOf(err error) *Problem {
 		}
 	}
 
+	if e, ok := errors.AsType[*httpbind.FieldError](err); ok {
+		p.In = e.Field
+	}
 	if e := new(scheduler.UniqueError); errors.As(err, &e) {
 		p.Type, p.Title, p.Key, p.Holder = problemType+"unique", message.TitleUnique, e.Key, &e.Holder
 	}

@@ -226,17 +226,31 @@ func boundsVersion(q scheduler.Queue) string {
 	return hex.EncodeToString(sum[:6])
 }
 
-func (a *api) setQueue(q *request, in queueInput) (Queue, error) {
-	q.http = q.http.WithContext(scheduler.Linearizable(q.ctx())) // another node may have set something else just now
-	now, err := a.queue(q, in.queuePath)
+func (p *queuePath) checkVersion(a *api, q *request) error {
+	_, err := a.queueForUpdate(q, *p)
+	return err
+}
+
+// queueForUpdate returns a queue's latest settings, provided they match If-Match.
+func (a *api) queueForUpdate(q *request, in queuePath) (scheduler.Queue, error) {
+	q.http = q.http.WithContext(scheduler.Linearizable(q.ctx())) // another node may have just changed them
+	current, err := a.queue(q, in)
 	if err != nil && !errors.Is(err, scheduler.ErrNotFound) {
+		return scheduler.Queue{}, err
+	}
+	if !q.matches(boundsVersion(current.Queue())) {
+		return scheduler.Queue{}, fmt.Errorf("%w: the queue's limits differ", errChanged)
+	}
+	return current.Queue(), nil
+}
+
+func (a *api) setQueue(q *request, in queueInput) (Queue, error) {
+	next, err := a.queueForUpdate(q, in.queuePath)
+	if err != nil {
 		return Queue{}, err
 	}
-	if !q.matches(boundsVersion(now.Queue())) {
-		return Queue{}, fmt.Errorf("%w: the queue has other bounds now", errChanged)
-	}
 
-	next, to := now.Queue(), &in.Body
+	to := &in.Body
 	set(&next.Limit, to.Limit)
 	set(&next.KeyLimit, to.KeyLimit)
 	set(&next.Rate, to.Rate)

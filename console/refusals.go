@@ -29,7 +29,7 @@ const sameRow = 55 * time.Second
 
 // refused notes that a call was answered with an error, if that means that somebody may not do this.
 func (a *api) refused(q *request, err error) {
-	if !errors.Is(err, errForbidden) && !errors.Is(err, errReadOnly) && !errors.Is(err, errOrigin) {
+	if !errors.Is(err, errForbidden) && !errors.Is(err, errReadOnly) && !errors.Is(err, errOrigin) && !errors.Is(err, errUnauthorized) {
 		return
 	}
 	key := refusal{cmp.Or(q.user, q.from), q.route.action}
@@ -51,8 +51,8 @@ func (a *api) refused(q *request, err error) {
 	if lately || !room {
 		return
 	}
-	a.writeRefusals(q, 1)
-	if !behind.Node(a.s).While(func(ctx context.Context) { a.laterRefusals(ctx, q, key) }) {
+	a.writeRefusals(q, err, 1)
+	if !behind.Node(a.s).While(func(ctx context.Context) { a.laterRefusals(ctx, q, err, key) }) {
 		f.mu.Lock() // the scheduler does not run, and nobody would write it down later
 		delete(f.more, key)
 		f.mu.Unlock()
@@ -61,7 +61,7 @@ func (a *api) refused(q *request, err error) {
 
 // laterRefusals writes down after a while what has come meanwhile, until nothing comes any more. What has come when the scheduler
 // shuts down is written at once.
-func (a *api) laterRefusals(ctx context.Context, q *request, key refusal) {
+func (a *api) laterRefusals(ctx context.Context, q *request, reason error, key refusal) {
 	wait := time.NewTicker(sameRow)
 	defer wait.Stop()
 	for {
@@ -73,7 +73,7 @@ func (a *api) laterRefusals(ctx context.Context, q *request, key refusal) {
 		if n == 0 {
 			return
 		}
-		a.writeRefusals(q, n) //nolint:contextcheck // it is written down, though ctx may have ended
+		a.writeRefusals(q, reason, n) //nolint:contextcheck // it is written down, though ctx may have ended
 	}
 }
 
@@ -88,7 +88,7 @@ func (f *refusals) take(key refusal) int {
 	return n
 }
 
-func (a *api) writeRefusals(q *request, times int) {
+func (a *api) writeRefusals(q *request, reason error, times int) {
 	action := strings.ReplaceAll(string(q.route.action), "_", " ")
 	target := cmp.Or(q.on.Schedule, q.on.Queue, q.on.Node, q.on.Task)
 	if !q.on.Run.IsZero() {
@@ -102,7 +102,7 @@ func (a *api) writeRefusals(q *request, times int) {
 		}
 	}
 	behind.Node(a.s).Logger().Warn("console refused a request",
-		keyUser, q.user, keyFrom, q.from, keyAction, action, keyTarget, target, keyCount, times)
+		keyUser, q.user, keyFrom, q.from, keyAction, action, keyTarget, target, keyCount, times, keyReason, reason)
 }
 
 // The keys of the console's only line in a log.
@@ -111,5 +111,6 @@ const (
 	keyFrom   = "from"
 	keyAction = "action"
 	keyTarget = "target"
+	keyReason = "reason"
 	keyCount  = "count"
 )

@@ -57,10 +57,7 @@ func (a *api) begin(route route, w http.ResponseWriter, r *http.Request) (q *req
 		limit = math.MaxInt64
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), limit)
-	q = &request{w: w, route: route, thrift: &a.thrift, began: time.Now(), from: r.RemoteAddr}
-	if host, _, err := net.SplitHostPort(r.RemoteAddr); err == nil {
-		q.from = host
-	}
+	q = &request{w: w, route: route, thrift: &a.thrift, began: time.Now(), from: remoteHost(r)}
 
 	if a.config.User != nil {
 		q.user = a.config.User(r)
@@ -83,6 +80,18 @@ func (a *api) begin(route route, w http.ResponseWriter, r *http.Request) (q *req
 		}
 		cancel()
 	}
+}
+
+// anonymousRequest describes a request that was denied before reaching a route.
+func anonymousRequest(r *http.Request) *request {
+	return &request{http: r, route: route{action: Read}, from: remoteHost(r)}
+}
+
+func remoteHost(r *http.Request) string {
+	if host, _, err := net.SplitHostPort(r.RemoteAddr); err == nil {
+		return host
+	}
+	return r.RemoteAddr
 }
 
 // by says who changes something, and why.
@@ -163,6 +172,12 @@ func (a *api) admit(q *request, in any) error {
 		return err
 	}
 
+	if v, ok := in.(validator); ok {
+		if err := v.validate(); err != nil {
+			return err
+		}
+	}
+
 	var on Target
 	var missing error
 	if about, ok := in.(interface {
@@ -175,7 +190,10 @@ func (a *api) admit(q *request, in any) error {
 	if err := q.authorize(q.route.action, on); err != nil {
 		return err
 	}
-	return missing
+	if missing != nil {
+		return missing
+	}
+	return a.checkPreconditions(q, in)
 }
 
 // answer writes the output of a call. Its ETag is a hash of the answer, behind the version of the thing if it has one: what

@@ -29,7 +29,9 @@ const (
 // list answers with a page of runs.
 func (a *api) list(q *request, in runsQuery) (RunPage, error) {
 	if len(in.ID) > 0 {
-		return a.named(q, in.ID)
+		page, err := a.named(q, in.ID)
+		page.Runs = page.Runs[:min(len(page.Runs), between(in.Limit, mostRuns, mostRuns))]
+		return page, err
 	}
 	f, err := in.runsFilter.choice(q)
 	if err != nil {

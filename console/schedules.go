@@ -207,9 +207,6 @@ func (a *api) revert(q *request, in schedulePath) (Schedule, error) {
 }
 
 func (a *api) deleteSchedule(q *request, in schedulePath) (none, error) {
-	if err := a.matches(q, &in.found); err != nil {
-		return none{}, err
-	}
 	return none{}, a.s.DeleteSchedule(q.ctx(), in.ID)
 }
 
@@ -238,9 +235,6 @@ func (a *api) backfill(q *request, in backfillInput) (Backfilled, error) {
 }
 
 func (a *api) rollback(q *request, in rollbackInput) (Schedule, error) {
-	if err := a.matches(q, &in.found); err != nil {
-		return Schedule{}, err
-	}
 	if err := a.mayBecome(q, &in.found, in.Body.Version); err != nil {
 		return Schedule{}, err
 	}
@@ -298,3 +292,5 @@ func (a *api) versions(q *request, in schedulePath) (Versions, error) {
 	slices.Reverse(out.Versions)
 	return out, nil
 }
+
+func (p *schedulePath) checkVersion(a *api, q *request) error { return a.matches(q, &p.found) }

@@ -57,9 +57,16 @@ const mountMark = "/__mount__/" // stands in index.html where the mount path bel
 // page answers a request for a file, or for a page of the console: all of them are index.html, which looks at the address.
 func (a *api) page(w http.ResponseWriter, r *http.Request) {
 	if err := a.authorize(r, Read, Target{}); err != nil {
+		a.refused(anonymousRequest(r), err) //nolint:contextcheck // the request carries the context
 		refuse(w, err)
 		return
 	}
+	if r.Method != http.MethodGet && r.Method != http.MethodHead {
+		w.Header().Set("Allow", "GET, HEAD")
+		http.Error(w, "method not allowed; the API is under api/v1", http.StatusMethodNotAllowed)
+		return
+	}
+
 	name := strings.TrimPrefix(path.Clean(r.URL.Path), "/")
 	f := files()[name]
 	if f == nil || name == "index.html" {

@@ -2,6 +2,8 @@ package console
 
 import (
 	"bytes"
+	"crypto/sha256"
+	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -68,7 +70,7 @@ func (a *api) enqueued(q *request, key, id scheduler.RunID, same func(*scheduler
 		p := problemOf(err)
 		p.Run = &id
 		return Run{}, p
-	case errors.Is(err, scheduler.ErrConflict) && !errors.As(err, new(*scheduler.UniqueError)):
+	case isIDConflict(err):
 		return a.repeated(q, key, same)
 	case err != nil:
 		return Run{}, err
@@ -118,10 +120,19 @@ func sameJSON(a, b json.RawMessage) bool {
 
 // submitMany asks for many runs, all or none.
 func (a *api) submitMany(q *request, in submitMany) (Runs, error) {
+	keyed := q.http.Header.Get("Idempotency-Key") != ""
+	key, err := q.key()
+	if err != nil {
+		return Runs{}, err
+	}
+
 	calls := make([]scheduler.Call, len(in.Body.Runs))
 	for i := range in.Body.Runs {
 		s := &in.Body.Runs[i]
 		s.settle(a)
+		if keyed && s.ID.IsZero() {
+			s.ID = batchRunID(key, i)
+		}
 
 		if err := q.authorize(Enqueue, s.about()); err != nil {
 			return Runs{}, err
@@ -134,6 +145,9 @@ func (a *api) submitMany(q *request, in submitMany) (Runs, error) {
 	}
 
 	ids, err := a.s.EnqueueMany(q.ctx(), calls)
+	if keyed && isIDConflict(err) {
+		return a.repeatedBatch(q, in.Body.Runs)
+	}
 	if err != nil {
 		return Runs{}, err
 	}
@@ -148,6 +162,35 @@ func (a *api) submitMany(q *request, in submitMany) (Runs, error) {
 		out.Runs = append(out.Runs, r)
 	}
 	return out, nil
+}
+
+// batchRunID derives the ID of a batch's i-th run from its idempotency key. The
+// IDs keep the key's timestamp and sort in batch order.
+func batchRunID(key scheduler.RunID, i int) scheduler.RunID {
+	id, sum := key, sha256.Sum256(key[:])
+	binary.BigEndian.PutUint64(id[8:], binary.BigEndian.Uint64(sum[:])>>3+uint64(i))
+	id[8] |= 0x80 // UUID variant
+	return id
+}
+
+// repeatedBatch returns the runs that an earlier, identical request enqueued.
+func (a *api) repeatedBatch(q *request, batch []submission) (out Runs, err error) {
+	for i := range batch {
+		r, err := a.repeated(q, batch[i].ID, batch[i].asked)
+		if errors.Is(err, scheduler.ErrNotFound) {
+			err = errKeyUsed
+		}
+		if err != nil {
+			return Runs{}, err
+		}
+		out.Runs = append(out.Runs, r)
+	}
+	return out, nil
+}
+
+// isIDConflict reports whether an enqueue failed because its run ID is taken.
+func isIDConflict(err error) bool {
+	return errors.Is(err, scheduler.ErrConflict) && !errors.As(err, new(*scheduler.UniqueError))
 }
 
 // again asks for a new run that does what another one did, with its input and options.
@@ -165,9 +208,6 @@ func (s *submission) call(scope Scope) (scheduler.Call, error) {
 	on := s.about()
 	if !scope.sees(on.Tenant, on.Queue) {
 		return scheduler.Call{}, fmt.Errorf("%w: tenant %q and queue %q are not yours", errForbidden, on.Tenant, on.Queue)
-	}
-	if s.Task != "" && s.Name != "" || s.Input != nil && s.Payload != nil {
-		return scheduler.Call{}, invalid("name is another word for task, and payload for input: give one of both")
 	}
 	if on.Task == scheduler.StepsTask { // its steps may be out of scope
 		return scheduler.Call{}, invalid("runs of %s come from schedules that have steps", on.Task)

@@ -126,7 +126,7 @@ func keyOf(r *scheduler.Run, by []string) (key Count) {
 		case "minute":
 			key.Time = r.ID.Time().UTC().Truncate(time.Minute)
 		case "hour":
-			key.Time = r.ID.Time().UTC().Truncate(time.Hour)
+			key.Time = later(key.Time, r.ID.Time().UTC().Truncate(time.Hour)) // the minute takes precedence
 		case "state":
 			key.State = r.State.String()
 			if retrying(r) {
@@ -147,11 +147,6 @@ func keyOf(r *scheduler.Run, by []string) (key Count) {
 
 // tally answers with counts of the runs that match.
 func (a *api) tally(q *request, in tallyQuery) (Tally, error) {
-	for _, field := range in.By {
-		if !slices.Contains(fields, field) {
-			return Tally{}, invalid("runs cannot be counted by %q, but by %s", field, strings.Join(fields, ", "))
-		}
-	}
 	f, err := in.runsFilter.choice(q)
 	if err != nil {
 		return Tally{}, err
@@ -179,7 +174,8 @@ func (a *api) pulse(q *request, in pulseQuery) (Pulse, error) {
 	if in.runsFilter.empty() && minutes <= 60 {
 		counts, err = a.lastHour(q, f)
 	} else {
-		f.From, f.To = out.From, time.Time{}
+		f.From = later(f.From, out.From)
+		f.none = f.none || !f.To.IsZero() && !f.To.After(f.From)
 		counts, err = a.count(q.ctx(), f, "minute", "state")
 	}
 	if err := q.without(err); err != nil {

@@ -3,6 +3,7 @@ package console
 import (
 	"context"
 	"errors"
+	"strings"
 	"time"
 
 	"github.com/escapement-go/scheduler"
@@ -16,6 +17,9 @@ func (a *api) preview(_ *request, in triggerInput) (TriggerPreview, error) {
 		from = time.Now()
 	}
 
+	if in.Body.needsZone() {
+		in.Body.Zone = behind.Zone(a.s)
+	}
 	when, err := in.Body.when()
 	if err == nil {
 		var next []time.Time
@@ -39,6 +43,17 @@ func (a *api) preview(_ *request, in triggerInput) (TriggerPreview, error) {
 		fault.Text, fault.Hint, fault.Field = e.Msg, e.Hint, "zone"
 	}
 	return TriggerPreview{Fault: fault}, nil
+}
+
+// needsZone reports whether t is a cron expression that specifies no time zone,
+// so that a schedule would evaluate it in the scheduler's.
+func (t *trigger) needsZone() bool {
+	if t.Zone != "" || strings.HasPrefix(strings.TrimSpace(t.Cron), "@every") {
+		return false
+	}
+	dialect, _ := cron.ParseDialect(t.Dialect) // reported when the trigger is built
+	expr, err := cron.Parse(t.Cron, cron.WithDialect(dialect), cron.WithHashKey("preview"))
+	return err == nil && expr.AST().Zone == ""
 }
 
 // when makes the trigger that the fields describe.

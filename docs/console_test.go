@@ -2,7 +2,6 @@ package docs_test
 
 import (
 	"context"
-	"crypto/subtle"
 	"errors"
 	"log"
 	"net/http"
@@ -17,49 +16,11 @@ import (
 	"github.com/escapement-go/scheduler/console"
 )
 
-func userOf(r *http.Request) string { name, _, _ := r.BasicAuth(); return name }
-
-func onlyStaff(r *http.Request, action console.Action, on console.Target) error {
-	switch user := userOf(r); {
-	case user == "":
-		return errors.New("sign in first")
-	case action == console.Bulk && on.Count > 100:
-		return errors.New("more than 100 runs need an administrator")
-	case action == console.ChangeCluster:
-		return errors.New("nodes are taken out by the platform team")
+func limitBulkActions(_ *http.Request, action console.Action, on console.Target) error {
+	if action == console.Bulk && on.Count > 100 {
+		return errors.New("bulk actions are limited to 100 runs")
 	}
 	return nil
-}
-
-func withPassword(password string, next http.Handler) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		_, given, _ := r.BasicAuth()
-		if subtle.ConstantTimeCompare([]byte(given), []byte(password)) == 0 {
-			w.Header().Set("WWW-Authenticate", `Basic realm="jobs"`)
-			http.Error(w, "the password, please", http.StatusUnauthorized)
-			return
-		}
-		next.ServeHTTP(w, r)
-	})
-}
-
-func TestConsole_AsksForThePassword(t *testing.T) {
-	s, err := scheduler.New()
-	if err != nil {
-		t.Fatal(err)
-	}
-	jobs := withPassword("secret", console.New(s, console.Config{
-		Authorize: func(*http.Request, console.Action, console.Target) error { return nil },
-	}))
-	for password, want := range map[string]int{"": http.StatusUnauthorized, "wrong": http.StatusUnauthorized, "secret": http.StatusOK} {
-		r := httptest.NewRequest(http.MethodGet, "/", http.NoBody)
-		r.SetBasicAuth("ann", password)
-		w := httptest.NewRecorder()
-		jobs.ServeHTTP(w, r)
-		if w.Code != want {
-			t.Errorf("with the password %q: got %d, want %d", password, w.Code, want)
-		}
-	}
 }
 
 func Example_console() {
@@ -70,16 +31,16 @@ func Example_console() {
 
 	mux := http.NewServeMux()
 	mux.Handle("/admin/jobs/", console.New(s, console.Config{
-		Title:     "shop",
-		Authorize: onlyStaff,
-		User:      userOf,
+		Title:    "shop",
+		Password: os.Getenv("CONSOLE_PASSWORD"),
+		Token:    os.Getenv("CONSOLE_TOKEN"),
 	}))
 	// Output:
 }
 
 var shell = regexp.MustCompile("(?s)\n```sh\n(.*?)\n```")
 
-// The commands of the page are run as they stand there, against a scheduler that knows their task and schedule.
+// Runs the shell examples of console.md against a real server.
 func TestConsole_CommandsWork(t *testing.T) {
 	if _, err := exec.LookPath("curl"); err != nil {
 		t.Skip("no curl: ", err)
@@ -101,7 +62,7 @@ func TestConsole_CommandsWork(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer s.Shutdown(context.WithoutCancel(t.Context()))
-	server := httptest.NewServer(console.New(s, console.Config{User: func(*http.Request) string { return "ann" }}))
+	server := httptest.NewServer(console.New(s, console.Config{Token: "secret", Authorize: limitBulkActions}))
 	defer server.Close()
 	waiting, err := release.Enqueue(t.Context(), s, "v1")
 	if err != nil {
@@ -112,17 +73,18 @@ func TestConsole_CommandsWork(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, found := range shell.FindAllStringSubmatch(string(page), -1) {
-		script := strings.ReplaceAll(found[1], "http://localhost:8080", server.URL)
+	blocks := shell.FindAllStringSubmatch(string(page), -1) // the first defines a function for the rest
+	for _, found := range blocks[1:] {
+		script := strings.ReplaceAll(blocks[0][1]+"\n"+found[1], "http://localhost:8080/admin/jobs", server.URL)
 		script = strings.ReplaceAll(script, "curl -s", "curl -s --fail-with-body --noproxy '*'")
 		command := exec.CommandContext(t.Context(), "sh", "-e", "-c", script)
-		command.Env = append(os.Environ(), "ID="+waiting.ID().String())
+		command.Env = append(os.Environ(), "CONSOLE_TOKEN=secret", "ID="+waiting.ID().String())
 		out, err := command.CombinedOutput()
 		if err != nil {
 			t.Errorf("%s\n%v: %s", found[1], err, out)
 		}
 	}
-	if by, err := waiting.Wait(t.Context()); by != "ann" || err != nil {
+	if by, err := waiting.Wait(t.Context()); by != "token" || err != nil {
 		t.Errorf("answered by %q, %v", by, err)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log"
 	"net/http"
+	"os"
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/ai"
@@ -15,7 +16,7 @@ import (
 )
 
 // userOf is how the application knows its users.
-func userOf(r *http.Request) string { return r.Header.Get("User") }
+func userOf(r *http.Request) string { name, _, _ := r.BasicAuth(); return name }
 
 // An application with all of it: the rules at work, a page in the console, tools for agents, and a model on its own machine.
 func Example() {
@@ -40,7 +41,7 @@ func Example() {
 
 	mux := http.NewServeMux()
 	mux.Handle("/admin/jobs/", console.New(s, console.Config{
-		User: userOf,
+		Password: os.Getenv("CONSOLE_PASSWORD"),
 		Advisor: advisor.Handler(func(r *http.Request) (ai.Caller, error) {
 			return ai.Caller{Name: userOf(r), Right: ai.Decide}, nil // the console has asked Authorize
 		}),

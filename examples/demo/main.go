@@ -8,6 +8,7 @@ package main
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"flag"
 	"fmt"
@@ -23,6 +24,7 @@ import (
 func main() {
 	listen := flag.String("listen", "127.0.0.1:8080", "address of the console; port 0 takes any that is free")
 	once := flag.Bool("once", false, "ask the console whether the shop works, and end")
+	password := flag.String("password", rand.Text(), "console password, random by default; empty disables authentication")
 	flag.Parse()
 	if *once {
 		*listen = "127.0.0.1:0"
@@ -30,19 +32,19 @@ func main() {
 
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	context.AfterFunc(ctx, stop) // a second Ctrl-C ends the process at once, which is safe
-	if err := run(ctx, *listen, *once); err != nil && ctx.Err() == nil {
+	if err := run(ctx, *listen, *password, *once); err != nil && ctx.Err() == nil {
 		log.Fatal(err)
 	}
 }
 
-func run(ctx context.Context, listen string, once bool) (err error) {
+func run(ctx context.Context, listen, password string, once bool) (err error) {
 	dir, err := os.MkdirTemp("", "escapement-demo-")
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 
-	shop, err := open(ctx, dir)
+	shop, err := open(ctx, dir, password)
 	if err != nil {
 		return err
 	}
@@ -65,7 +67,7 @@ func run(ctx context.Context, listen string, once bool) (err error) {
 	if once {
 		return check(ctx, shop, address)
 	}
-	fmt.Print(welcome(address))
+	fmt.Print(welcome(address, password))
 	live, cancel := context.WithCancel(ctx)
 	defer cancel()
 	go shop.commands(live) // ends with the process: it reads from the terminal
@@ -80,7 +82,10 @@ func run(ctx context.Context, listen string, once bool) (err error) {
 	return nil
 }
 
-func welcome(address string) string {
+func welcome(address, password string) string {
+	if password != "" {
+		address += "\nSign in with any user name and the password " + password
+	}
 	return `
 The shop is open. Its console:  ` + address + `
 

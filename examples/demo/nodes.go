@@ -22,9 +22,10 @@ import (
 // A shop is an application with three nodes. They are in one process, so that one command starts and ends all of them;
 // yours are in three, on three machines.
 type shop struct {
-	dir   string
-	peers []cluster.Peer
-	world // what happens outside
+	dir      string
+	password string // for the console
+	peers    []cluster.Peer
+	world    // what happens outside
 
 	mu    sync.Mutex // guards nodes
 	nodes map[string]*node
@@ -36,8 +37,8 @@ type node struct {
 }
 
 // open starts the three nodes.
-func open(ctx context.Context, dir string) (*shop, error) {
-	h := &shop{dir: dir, nodes: make(map[string]*node)}
+func open(ctx context.Context, dir, password string) (*shop, error) {
+	h := &shop{dir: dir, password: password, nodes: make(map[string]*node)}
 	var held []net.Listener
 	for _, id := range []string{"a", "b", "c"} {
 		ln, err := hold()
@@ -111,7 +112,7 @@ func (h *shop) start(ctx context.Context, id string) error {
 	if err := n.s.Start(ctx); err != nil {
 		return err
 	}
-	n.console = console.New(n.s, console.Config{Title: "shop", User: func(*http.Request) string { return "you" }})
+	n.console = console.New(n.s, console.Config{Title: "shop", Password: h.password, User: func(*http.Request) string { return "you" }})
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.nodes[id] = n

@@ -26,7 +26,7 @@ func check(ctx context.Context, h *shop, address string) error {
 				Task, State string
 			}
 		}
-		if err := get(ctx, address+"api/v1/runs?meta.order=80000", &page); err != nil {
+		if err := get(ctx, address+"api/v1/runs?meta.order=80000", h.password, &page); err != nil {
 			return err
 		}
 
@@ -52,11 +52,12 @@ func check(ctx context.Context, h *shop, address string) error {
 	}
 }
 
-func get(ctx context.Context, address string, to any) error {
+func get(ctx context.Context, address, password string, to any) error {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
 	if err != nil {
 		return err
 	}
+	req.SetBasicAuth("demo", password)
 	res, err := http.DefaultClient.Do(req)
 	if err != nil {
 		return err

@@ -41,7 +41,7 @@ func main() {
 }
 
 func take(ctx context.Context, demo, to string, lives time.Duration) (err error) {
-	shop := exec.CommandContext(ctx, demo, "-listen", "127.0.0.1:0")
+	shop := exec.CommandContext(ctx, demo, "-listen", "127.0.0.1:0", "-password=")
 	shop.Cancel = func() error { return shop.Process.Signal(os.Interrupt) }
 	shop.WaitDelay = 10 * time.Second
 	shop.Stderr = io.Discard // payments fail on purpose

@@ -61,6 +61,7 @@ var Escapement = Table{
 		{Path: "internal/message", Pure: true},
 		{Path: "store", Pure: true, May: []string{"dag"}},
 		{Path: "internal/suggest", Pure: true},
+		{Path: "internal/httpbind"},
 
 		// Shells around the cores.
 		{Path: "store/boltstore", May: []string{"store"}},
@@ -119,13 +120,13 @@ var Escapement = Table{
 		{Path: "worker/remote/remotepb/..."},
 		{Path: "worker/exec", May: []string{".", "worker", "internal/bridge"}}, // which says when a lease is lost
 		// The advisor is a module of its own, and a test of it looks at these rows. Its arithmetic knows nothing of schedulers.
-		{Path: "ai", May: []string{".", "records", "ai/stat", "internal/throttle"}},
+		{Path: "ai", May: []string{".", "records", "ai/stat", "internal/httpbind", "internal/throttle"}},
 		{Path: "ai/stat", Pure: true},
 		{Path: "ai/openai", May: []string{"ai"}},
 		{Path: "ai/mcp", May: []string{".", "ai"}},
 		{Path: "ai/examples/...", May: []string{".", "ai", "ai/openai"}},
 		{Path: "ai/bench/...", May: []string{".", "ai"}},
-		{Path: "console", May: []string{".", "engine/cron", "dag", "records", "internal/bridge", "internal/schedule/schedfile"}}, // in which field of a schedule a fault is
+		{Path: "console", May: []string{".", "engine/cron", "dag", "records", "internal/bridge", "internal/httpbind", "internal/schedule/schedfile"}}, // in which field of a schedule a fault is
 		{Path: "schedulertest", May: []string{".", "store", "internal/bridge", "internal/node"}},
 		// Its calls travel as those of remote clients do.
 		{Path: "outbox", May: []string{".", "store", "internal/bridge", "internal/node", "internal/telemetry"}},

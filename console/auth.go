@@ -1,0 +1,111 @@
+package console
+
+import (
+	"crypto/sha256"
+	"crypto/subtle"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+)
+
+// hasCredentials reports whether built-in authentication is enabled.
+func (c *Config) hasCredentials() bool { return c.Password != "" || c.Token != "" }
+
+// localOnly reports whether the console has no access control of any kind.
+func (c *Config) localOnly() bool { return !c.hasCredentials() && c.Authorize == nil }
+
+// authenticate reports whether r carries the password or the token, if either
+// is required.
+func (c *Config) authenticate(r *http.Request) bool {
+	if !c.hasCredentials() {
+		return true
+	}
+	if _, password, ok := r.BasicAuth(); ok {
+		return secretMatches(c.Password, password)
+	}
+	scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " ")
+	return strings.EqualFold(scheme, "Bearer") && secretMatches(c.Token, strings.TrimLeft(token, " "))
+}
+
+// challenge adds a WWW-Authenticate header for each enabled scheme.
+func (c *Config) challenge(h http.Header) {
+	if c.Password != "" {
+		h.Add("WWW-Authenticate", `Basic realm="Escapement", charset="UTF-8"`)
+	}
+	if c.Token != "" {
+		h.Add("WWW-Authenticate", `Bearer realm="Escapement"`)
+	}
+}
+
+// secretMatches compares digests, so that timing reveals neither the secret nor
+// its length. An empty secret matches nothing.
+func secretMatches(secret, given string) bool {
+	want, got := sha256.Sum256([]byte(secret)), sha256.Sum256([]byte(given))
+	return secret != "" && subtle.ConstantTimeCompare(want[:], got[:]) == 1
+}
+
+// credentialUser is the default [Config.User] with built-in authentication.
+func credentialUser(r *http.Request) string {
+	name, _, basic := r.BasicAuth()
+	switch {
+	case !basic:
+		return "token"
+	case name == "" || len(name) > 255 || !utf8.ValidString(name) || strings.ContainsFunc(name, unicode.IsControl):
+		return "anonymous"
+	}
+	return name
+}
+
+// proxyHeaders are added by proxies, as are all X-Forwarded-* headers.
+var proxyHeaders = []string{"Forwarded", "Via", "X-Real-Ip", "True-Client-Ip", "Cf-Connecting-Ip"}
+
+// checkLocal returns an error if r shows any sign of originating on another
+// machine. A nil result proves nothing: a proxy on this machine can produce a
+// request that is identical to a local one.
+func checkLocal(r *http.Request) error {
+	switch {
+	case !isLoopback(r.RemoteAddr):
+		return errors.New("the client is on another machine")
+	case !isLoopback(r.Host): // also defeats DNS rebinding
+		return errors.New("the Host header is not a loopback address")
+	case r.ProtoMajor == 1 && r.ProtoMinor == 0: // the only trace of a bare nginx proxy_pass
+		return errors.New("HTTP/1.0 indicates a proxy")
+	}
+
+	for name := range r.Header {
+		if strings.HasPrefix(name, "X-Forwarded-") || slices.Contains(proxyHeaders, name) {
+			return fmt.Errorf("the %.40s header indicates a proxy", name)
+		}
+	}
+	if isInboundLink(r) {
+		return nil
+	}
+	for _, name := range []string{"Origin", "Referer"} {
+		for _, value := range r.Header.Values(name) {
+			if u, err := url.Parse(value); err != nil || value != "" && !isLoopback(u.Host) {
+				return fmt.Errorf("the %s header names another site", name)
+			}
+		}
+	}
+	return nil
+}
+
+// isInboundLink reports whether a browser is following a link from another site
+// to a console page. Pages contain no data, and the API requests they issue
+// carry the console's own address as the Referer.
+func isInboundLink(r *http.Request) bool {
+	return r.Header.Get("Sec-Fetch-Mode") == "navigate" && r.Header.Get("Sec-Fetch-Site") == "cross-site" &&
+		!strings.HasPrefix(r.URL.Path, "/api/")
+}
+
+// isLoopback reports whether a host, with or without a port, is this machine.
+func isLoopback(hostport string) bool {
+	host := (&url.URL{Host: hostport}).Hostname()
+	return host == "localhost" || net.ParseIP(host).IsLoopback()
+}

@@ -1,0 +1,141 @@
+package console
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"net/http"
+	"slices"
+	"strings"
+)
+
+// A validator is a route input with constraints that decoding cannot check. It
+// rejects the values and combinations that its handler would otherwise ignore.
+type validator interface{ validate() error }
+
+func (in *submitOne) validate() error { return in.Body.validate("") }
+
+func (in *submitMany) validate() error {
+	for i := range in.Body.Runs {
+		if err := in.Body.Runs[i].validate(fmt.Sprintf("runs[%d].", i)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// validate checks one submission. prefix is its path in the request body.
+func (s *submission) validate(prefix string) error {
+	switch {
+	case s.Task != "" && s.Name != "":
+		return invalidField(prefix+"name", "is an alias of task; set only one")
+	case s.Input != nil && s.Payload != nil:
+		return invalidField(prefix+"payload", "is an alias of input; set only one")
+	case !s.At.IsZero() && s.In != "":
+		return invalidField(prefix+"in", "cannot be combined with at")
+	case s.Attempts < 0 || int64(s.Attempts) > math.MaxUint32:
+		return invalidField(prefix+"attempts", "must be between 0 and %d, got %d", uint32(math.MaxUint32), s.Attempts)
+	}
+	return cmp.Or(checkTrimmed(prefix+"queue", s.Queue), checkTrimmed(prefix+"tenant", s.Tenant))
+}
+
+func (in *bulkInput) validate() error {
+	b := &in.Body
+	return cmp.Or(checkNonNegative("first", b.First), checkNonNegative("rate", b.Rate), checkNonNegative("count", b.Count))
+}
+
+func (in *runsQuery) validate() error {
+	if len(in.ID) > 0 && (!in.empty() || in.After != "") {
+		return invalid("parameter id cannot be combined with other filters or with after")
+	}
+	return nil
+}
+
+func (in *tallyQuery) validate() error {
+	for _, field := range in.By {
+		if !slices.Contains(fields, field) {
+			return invalid("parameter by must be one of %s, got %q", strings.Join(fields, ", "), field)
+		}
+	}
+	return nil
+}
+
+func (in *triggerInput) validate() error {
+	t := &in.Body
+	if countTrue(t.Cron != "", t.Every != "", t.After != "", len(t.Times) > 0) > 1 {
+		return invalid("set only one of cron, every, after and times")
+	}
+	return checkNonNegative("ticks", t.N)
+}
+
+func (in *calendarInput) validate() error {
+	for i, p := range in.Body.Except {
+		if countTrue(len(p.Days) > 0, p.ICS != "", p.Window != "" || p.Length != "", !p.From.IsZero() || !p.To.IsZero()) > 1 {
+			return invalidField(fmt.Sprintf("except[%d]", i), "set only one of days, ics, window with length, and from with to")
+		}
+	}
+	return nil
+}
+
+// checkNewNames applies checkTrimmed to the names that a schedule change
+// introduces. Existing names stay valid.
+func checkNewNames(before, after Target) error {
+	for _, name := range []struct{ field, before, after string }{
+		{"id", before.Schedule, after.Schedule}, {"queue", before.Queue, after.Queue}, {"tenant", before.Tenant, after.Tenant},
+	} {
+		if err := checkTrimmed(name.field, name.after); err != nil && name.after != name.before {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkTrimmed rejects a name such as "default ", which would create a second
+// queue that looks like the first and has none of its limits.
+func checkTrimmed(field, name string) error {
+	if name != strings.TrimSpace(name) {
+		return invalidField(field, "must not start or end with whitespace, got %.80q", name)
+	}
+	return nil
+}
+
+func checkNonNegative(field string, n int) error {
+	if n < 0 {
+		return invalidField(field, "must not be negative, got %d", n)
+	}
+	return nil
+}
+
+func countTrue(conditions ...bool) (n int) {
+	for _, c := range conditions {
+		if c {
+			n++
+		}
+	}
+	return n
+}
+
+// A versioned input addresses a resource that supports If-Match.
+type versioned interface {
+	checkVersion(*api, *request) error
+}
+
+// checkPreconditions evaluates the conditional headers of a write. A condition
+// that the route cannot evaluate is an error: the client relies on it to prevent
+// a lost update.
+func (a *api) checkPreconditions(q *request, in any) error {
+	if q.route.method == http.MethodGet {
+		return nil
+	}
+	_, upsert := in.(*defineInput) // its handler evaluates both headers
+	if v := q.http.Header.Get("If-None-Match"); v != "" && (!upsert || v != "*") {
+		return invalid("header If-None-Match is supported only on reads, and as * on POST schedules")
+	}
+	if v := q.http.Header.Get("If-Match"); v == "" || v == "*" || upsert {
+		return nil
+	}
+	if v, ok := in.(versioned); ok {
+		return v.checkVersion(a, q)
+	}
+	return invalid("header If-Match is not supported by %s %s", q.route.method, q.route.path)
+}

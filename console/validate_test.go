@@ -1,0 +1,170 @@
+package console_test
+
+import (
+	"net/http"
+	"reflect"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/console"
+)
+
+// wantInvalid checks that a request fails with 400 and mentions detail.
+func (w *world) wantInvalid(detail, call, body string, header ...string) {
+	w.Helper()
+	time.Sleep(time.Second / 10) // stay below the write rate limit
+	if p := w.problem(call, body, header...); p.Status != http.StatusBadRequest || !strings.Contains(p.Detail, detail) {
+		w.Errorf("%s %s %q: got %d %q, want 400 mentioning %q", call, body, header, p.Status, p.Detail, detail)
+	}
+}
+
+func TestRoutes_RejectMalformedRequests(t *testing.T) {
+	inBubble(t, console.Config{}, func(w *world) {
+		run := w.greet("Mei")
+		for _, r := range console.Routes() {
+			call, _ := example(r, run)
+			for query, detail := range map[string]string{
+				"text=50%": "malformed", "text=a;b": "malformed", "as_of=&text=50%": "malformed", "text=%FC": "UTF-8",
+				"typo=1": "typo", "typo": "typo", "=1": "unknown", "as_of=&as_of=x": "one value",
+			} {
+				w.wantInvalid(detail, call+"?"+query, "")
+			}
+			for body, detail := range map[string]string{
+				`{}}`: "JSON", `{}]`: "JSON", `{} {}`: "JSON", `{`: "JSON", "{\"a\": \"\xfc\"}": "UTF-8", `{"typo": 1, "typo": 2}`: "typo",
+			} {
+				w.wantInvalid(detail, call, body)
+			}
+			if !strings.Contains(r.Path, "signals") { // a signal may have any value
+				w.wantInvalid("object", call, `[1]`)
+				w.wantInvalid("typo", call, `{"typo": 1}`)
+			}
+
+			for _, f := range reflect.VisibleFields(r.Input) {
+				if _, ok := f.Tag.Lookup("body"); ok && f.Type.Kind() == reflect.Struct {
+					name, _, _ := strings.Cut(f.Type.Field(f.Type.NumField()/2).Tag.Get("json"), ",")
+					w.wantInvalid("duplicate", call, `{"`+name+`": null, "`+strings.ToUpper(name)+`": null}`)
+				}
+				name := strings.Replace(f.Tag.Get("query"), ".", ".key", 1)
+				if name != "" && f.Type.Kind() != reflect.Slice {
+					w.wantInvalid("one value", call+"?"+name+"=1&"+name+"=2", "")
+				}
+				if name != "" && r.Method != http.MethodGet {
+					w.wantInvalid("empty", call+"?"+name+"=", "")
+				}
+			}
+		}
+	}, daily)
+}
+
+func TestRoutes_NeverIgnorePreconditions(t *testing.T) {
+	inBubble(t, console.Config{}, func(w *world) {
+		run := w.greet("Mei")
+		for _, r := range console.Routes() {
+			if r.Method == http.MethodGet || r.Path == "schedules" || strings.HasSuffix(r.Path, "bring-back") {
+				continue // the last two need a body and have their own tests
+			}
+			call, body := example(r, run)
+			w.wantInvalid("If-None-Match", call, body, "If-None-Match: *")
+			if !strings.HasPrefix(r.Path, "schedules/") && !strings.HasPrefix(r.Path, "queues/") {
+				w.wantInvalid("If-Match", call, body, `If-Match: "7"`)
+			} else if p := w.problem(call, body, `If-Match: "7"`); p.Status != http.StatusPreconditionFailed {
+				t.Errorf("%s with a stale version: got %d, want 412", call, p.Status)
+			}
+		}
+		w.ask(nil, "POST schedules/daily/pause", "", `If-Match: "1"`)
+	}, daily)
+}
+
+func TestRoutes_RejectValuesTheyWouldIgnore(t *testing.T) {
+	inBubble(t, console.Config{}, func(w *world) {
+		var run console.Run
+		w.ask(&run, "POST runs", `{"task": "greet", "in": "1h"}`)
+
+		for _, tc := range []struct{ call, body, detail string }{
+			{"POST runs/cancel?state=scheduled&text=9%", "", "%25"},
+			{"POST runs/cancel?state=scheduled&tenant=acme,", "", "empty"},
+			{"POST runs/cancel?state=scheduled&to=0001-01-01T00:00:00Z", "", "zero"},
+			{"POST runs/cancel?state=scheduled", `{"count": -1}`, "count"},
+			{"POST runs", `{"task": "greet", "at": "2001-01-01T00:00:00Z", "in": "1s"}`, `"in"`},
+			{"POST runs", `{"task": "greet", "at": "2001-01-01 00:00"}`, `"at"`},
+			{"POST runs", `{"task": "greet", "attempts": 4294967297}`, "attempts"},
+			{"POST runs", `{"task": "greet", "unique_for": "1h"}`, "nique"},
+			{"POST runs/many", `{"runs": [{"task": "greet", "queue": "mail "}]}`, "runs[0].queue"},
+			{"POST schedules", `{"id": "daily ", "task": "greet", "every": "1h"}`, "whitespace"},
+			{"PUT schedules/daily", `{"id": "other"}`, "other"},
+			{"PUT schedules/daily", `{"cron": "0 8 * * *", "every": "1h"}`, "every"},
+			{"PUT calendars/x", `{"except": [{"days": ["2001-01-01"], "length": "1h"}]}`, "except[0]"},
+			{"PATCH queues/x", `{"rate": {"n": 1, "N": 2, "per": "1s"}}`, "rate.N"},
+			{"POST triggers/preview", `{"cron": "0 8 * * *", "every": "1h"}`, "only one"},
+			{"GET runs?id=abcdef&state=failed", "", "combined"},
+			{"GET events?topics=runs:x", "", "topic"},
+			{"GET journal?wait=-1s", "", "wait"},
+			{"GET queues/%FC", "", "UTF-8"},
+		} {
+			w.wantInvalid(tc.detail, tc.call, tc.body)
+		}
+		w.wantInvalid("Last-Event-ID", "GET events", "", "Last-Event-ID: x")
+		if got := w.do("POST /runs/cancel?state=scheduled", "").StatusCode; got != http.StatusMethodNotAllowed {
+			t.Errorf("POST outside api/v1: got %d, want 405", got)
+		}
+
+		var page console.RunPage
+		if w.ask(&page, "GET runs?after=&task=", ""); len(page.Runs) != 1 || page.Runs[0].State != scheduler.Scheduled {
+			t.Errorf("rejected requests had an effect: %+v", page.Runs)
+		}
+	}, daily)
+}
+
+func TestPulse_AppliesTimeFilter(t *testing.T) {
+	inBubble(t, console.Config{}, func(w *world) {
+		w.greet("Mei")
+		for query, want := range map[string]int{"from=1999-01-01T00:00:00Z": 1, "from=2001-01-01T00:00:00Z": 0, "to=1999-01-01T00:00:00Z": 0} {
+			var pulse console.Pulse
+			if w.ask(&pulse, "GET pulse?minutes=1&"+query, ""); pulse.Minutes[0].N != want {
+				t.Errorf("%s: got %d runs, want %d", query, pulse.Minutes[0].N, want)
+			}
+		}
+	})
+}
+
+func TestEnqueueMany_HonorsIdempotencyKey(t *testing.T) {
+	inBubble(t, console.Config{}, func(w *world) {
+		const body = `{"runs": [{"task": "greet", "input": "a"}, {"task": "greet", "input": "b"}]}`
+		key := "Idempotency-Key: " + scheduler.NewRunID().String()
+		for _, want := range []int{http.StatusCreated, http.StatusOK} {
+			var out console.Runs
+			if got := w.ask(&out, "POST runs/many", body, key).StatusCode; got != want || len(out.Runs) != 2 {
+				t.Errorf("got %d with %d runs, want %d with 2", got, len(out.Runs), want)
+			}
+		}
+		for _, other := range []string{strings.Replace(body, `"b"`, `"c"`, 1), strings.Replace(body, `]`, `, {"task": "greet"}]`, 1)} {
+			if p := w.problem("POST runs/many", other, key); p.Status != http.StatusUnprocessableEntity {
+				t.Errorf("key reused for %s: got %d, want 422", other, p.Status)
+			}
+		}
+		var page console.RunPage
+		if w.ask(&page, "GET runs", ""); len(page.Runs) != 2 {
+			t.Errorf("got %d runs, want 2", len(page.Runs))
+		}
+	})
+}
+
+func TestTriggerPreview_DefaultsToSchedulerZone(t *testing.T) {
+	inBubble(t, console.Config{}, func(w *world) {
+		for body, want := range map[string]string{
+			`{"cron": "0 8 * * *"}`:                    "Asia/Tokyo",
+			`{"cron": "0 8 * * *", "zone": "UTC"}`:     "UTC",
+			`{"cron": "TZ=UTC 0 8 * * *"}`:             "UTC",
+			`{"cron": "CRON_TZ=Asia/Dubai 0 8 * * *"}`: "Asia/Dubai",
+			`{"cron": "@every 1h"}`:                    "UTC",
+			`{"every": "1h"}`:                          "UTC",
+		} {
+			var got console.TriggerPreview
+			if w.ask(&got, "POST triggers/preview", body); got.Zone != want {
+				t.Errorf("%s: got zone %q (%+v), want %q", body, got.Zone, got.Fault, want)
+			}
+		}
+	}, scheduler.WithZone("Asia/Tokyo"))
+}

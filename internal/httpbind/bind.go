@@ -1,0 +1,225 @@
+// Package httpbind decodes an HTTP request into a struct and rejects whatever
+// the struct does not consume.
+//
+// The standard decoders are lenient: they drop malformed query parameters, keep
+// the last of two duplicate keys and replace invalid UTF-8. In an API that
+// cancels runs by filter, a dropped parameter selects the wrong runs.
+package httpbind
+
+import (
+	"encoding"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/url"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+	"unicode/utf8"
+)
+
+var (
+	errEmpty = errors.New("must not be empty")
+	errUTF8  = errors.New("must be valid UTF-8")
+	errTime  = errors.New("must be an RFC 3339 time with a zone, such as 2030-01-02T09:00:00Z")
+)
+
+// Request fills the struct that dst points to. Field tags name the source:
+//
+//	path:"id"      the path wildcard {id}
+//	query:"state"  a query parameter; a slice takes repeated or comma-separated values
+//	query:"meta."  a map of all parameters with that prefix
+//	body:""        the JSON body, which may be absent
+//
+// Without a body field, the body must be empty, null or {}. An empty parameter
+// means "not set" in GET and HEAD requests, as HTML forms and pagination loops
+// expect. Other methods reject it, so that an unset shell variable cannot widen
+// a filter.
+//
+// Every error is the client's. The caller must limit the size of r.Body.
+func Request(r *http.Request, dst any) error {
+	query, err := ParseQuery(r.URL.RawQuery)
+	if err != nil {
+		return err
+	}
+
+	b := binder{
+		request: r, query: query, body: new(struct{}),
+		allowEmpty: r.Method == http.MethodGet || r.Method == http.MethodHead,
+	}
+	if err := b.bindFields(reflect.ValueOf(dst).Elem()); err != nil {
+		return err
+	}
+	if len(query) > 0 {
+		return fmt.Errorf("unknown parameter %.80q", slices.Min(slices.Collect(maps.Keys(query))))
+	}
+	return decodeBody(r.Body, b.body)
+}
+
+// ParseQuery parses a query string. Unlike [url.URL.Query], it reports
+// malformed parameters and invalid UTF-8.
+func ParseQuery(raw string) (url.Values, error) {
+	query, err := url.ParseQuery(raw)
+	if err != nil {
+		return nil, fmt.Errorf("malformed query string (write %% as %%25 and ; as %%3B): %w", err)
+	}
+	for name, values := range query {
+		if !utf8.ValidString(name + "=" + strings.Join(values, ",")) {
+			return nil, fmt.Errorf("parameter %.80q %w", name, errUTF8)
+		}
+	}
+	return query, nil
+}
+
+// Single returns the value of a parameter or header that takes only one, or ""
+// if there is none. Repeating the same value is allowed.
+func Single(name string, values []string) (string, error) {
+	if len(values) == 0 {
+		return "", nil
+	}
+	for _, v := range values[1:] {
+		if v != values[0] {
+			return "", fmt.Errorf("%.80s takes one value, got %.80q and %.80q", name, values[0], v)
+		}
+	}
+	return values[0], nil
+}
+
+// A binder tracks which parts of a request have been consumed.
+type binder struct {
+	request    *http.Request
+	query      url.Values // parameters not yet consumed
+	body       any        // where to decode the body
+	allowEmpty bool
+}
+
+func (b *binder) bindFields(v reflect.Value) error {
+	for field, value := range v.Fields() {
+		var err error
+		if name, ok := field.Tag.Lookup("path"); ok {
+			text := b.request.PathValue(name)
+			err = paramError(name, text, parseScalar(value, text))
+		} else if name, ok := field.Tag.Lookup("query"); ok {
+			err = b.bindParam(name, value)
+		} else if _, ok := field.Tag.Lookup("body"); ok {
+			b.body = value.Addr().Interface()
+		} else if field.Anonymous {
+			err = b.bindFields(value)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// bindParam consumes the query parameter name and stores it in v.
+func (b *binder) bindParam(name string, v reflect.Value) error {
+	if v.Kind() == reflect.Map {
+		return b.bindPrefix(name, v)
+	}
+
+	values := b.query[name]
+	delete(b.query, name)
+	if v.Kind() != reflect.Slice {
+		if _, err := Single(name, values); err != nil {
+			return fmt.Errorf("parameter %w", err)
+		}
+	}
+	for _, text := range values {
+		if err := b.set(v, text); err != nil {
+			return paramError(name, text, err)
+		}
+	}
+	return nil
+}
+
+// bindPrefix consumes all parameters that start with prefix into the map v.
+func (b *binder) bindPrefix(prefix string, v reflect.Value) error {
+	for name := range b.query {
+		key, ok := strings.CutPrefix(name, prefix)
+		if !ok || key == "" {
+			continue
+		}
+		value := reflect.New(v.Type().Elem()).Elem()
+		if err := b.bindParam(name, value); err != nil {
+			return err
+		}
+		if v.IsNil() {
+			v.Set(reflect.MakeMap(v.Type()))
+		}
+		v.SetMapIndex(reflect.ValueOf(key), value)
+	}
+	return nil
+}
+
+// set parses one occurrence of a parameter. It appends if v is a slice.
+func (b *binder) set(v reflect.Value, text string) error {
+	switch {
+	case text == "" && b.allowEmpty:
+		return nil
+	case text == "":
+		return errEmpty
+	case v.Kind() == reflect.Slice:
+		for part := range strings.SplitSeq(text, ",") {
+			item := reflect.New(v.Type().Elem()).Elem()
+			if err := b.set(item, part); err != nil {
+				return fmt.Errorf("list item %w", err)
+			}
+			v.Set(reflect.Append(v, item))
+		}
+		return nil
+	}
+
+	if err := parseScalar(v, text); err != nil {
+		return err
+	}
+	// A handler cannot tell a zero time or ID from an absent one.
+	if z, ok := reflect.TypeAssert[interface{ IsZero() bool }](v); ok && z.IsZero() && !b.allowEmpty {
+		return errors.New("must not be the zero value")
+	}
+	return nil
+}
+
+func parseScalar(v reflect.Value, text string) error {
+	if !utf8.ValidString(text) {
+		return errUTF8
+	}
+
+	switch dst := v.Addr().Interface().(type) {
+	case *time.Time:
+		// An unescaped "+" in the zone offset arrives as a space.
+		if dst.UnmarshalText([]byte(strings.Replace(text, " ", "+", 1))) != nil {
+			return errTime
+		}
+	case encoding.TextUnmarshaler:
+		return dst.UnmarshalText([]byte(text))
+	case *string:
+		*dst = text
+	case *int:
+		n, err := strconv.Atoi(text)
+		if err != nil || n < 0 {
+			return errors.New("must be a non-negative integer")
+		}
+		*dst = n
+	case *uint64:
+		n, err := strconv.ParseUint(text, 10, 64)
+		if err != nil {
+			return errors.New("must be a non-negative integer")
+		}
+		*dst = n
+	default:
+		panic(fmt.Sprintf("httpbind: unsupported parameter type %v", v.Type()))
+	}
+	return nil
+}
+
+func paramError(name, text string, err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("parameter %.80s=%.80q: %w", name, text, err)
+}

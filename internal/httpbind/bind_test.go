@@ -1,0 +1,69 @@
+package httpbind_test
+
+import (
+	"encoding/json"
+	"errors"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/escapement-go/scheduler/internal/httpbind"
+)
+
+type input struct {
+	State []string          `query:"state"`
+	Limit int               `query:"limit"`
+	Meta  map[string]string `query:"meta."`
+	Body  item              `body:""`
+}
+
+type item struct {
+	Task   string
+	At     *time.Time        `json:"at"`
+	Input  json.RawMessage   `json:"input"`
+	Labels map[string]string `json:"labels"`
+	Items  []item            `json:"items"`
+}
+
+func TestRequest_AcceptsUnambiguousInput(t *testing.T) {
+	for _, tc := range []struct {
+		method, query, body string
+		want                input
+	}{
+		{"GET", "state=&limit=", "", input{}},
+		{"POST", "&state=a,b&state=c&limit=2&limit=2&", "null", input{State: []string{"a", "b", "c"}, Limit: 2}},
+		{"POST", "meta.rate=50%25", " \n", input{Meta: map[string]string{"rate": "50%"}}},
+		{"POST", "", "\uFEFF" + `{"TASK": "\ud83d\ude00 \\ud800", "at": null}`, input{Body: item{Task: `😀 \ud800`}}},
+		{"POST", "", `{"labels": {"a": "1", "A": "2"}}`, input{Body: item{Labels: map[string]string{"a": "1", "A": "2"}}}},
+		{"POST", "", `{"input": [{"a": 1e999, "A": 2}]}`, input{Body: item{Input: []byte(`[{"a": 1e999, "A": 2}]`)}}},
+	} {
+		var got input
+		err := httpbind.Request(httptest.NewRequest(tc.method, "/?"+tc.query, strings.NewReader(tc.body)), &got)
+		if diff := cmp.Diff(tc.want, got); err != nil || diff != "" {
+			t.Errorf("%s ?%s %s: error %v (-want +got):\n%s", tc.method, tc.query, tc.body, err, diff)
+		}
+	}
+}
+
+func TestRequest_LocatesInvalidField(t *testing.T) {
+	for body, want := range map[string]string{
+		`{"task": "a", "TASK": "b"}`:            "TASK",
+		`{"task": "a", "ta\u017fk": "b"}`:       "taſk",
+		`{"task": "\ud800"}`:                    "task",
+		`{"task": {}}`:                          "task",
+		`{"task": 5}`:                           "task",
+		`{"labels": []}`:                        "labels",
+		`{"labels": {"a": "1", "\u0061": "2"}}`: "labels.a",
+		`{"input": [{"a": 1, "a": 2}]}`:         "input[0].a",
+		`{"items": [{}, {"at": "2030-01-02"}]}`: "items[1].at",
+		`{"items": [{"typo": null}]}`:           "items[0].typo",
+	} {
+		err := httpbind.Request(httptest.NewRequest("POST", "/", strings.NewReader(body)), new(input))
+		if e, ok := errors.AsType[*httpbind.FieldError](err); !ok || e.Field != want {
+			t.Errorf("%s: got %v, want an error in %s", body, err, want)
+		}
+	}
+}
