@@ -1,0 +1,39 @@
+package main
+
+import (
+	"io/fs"
+	"regexp"
+	"strings"
+)
+
+var advisorElements = map[string]*regexp.Regexp{
+	"route":    regexp.MustCompile(`"((?:GET|POST|PUT|PATCH|DELETE) /[^" ]*)"`),
+	"JSON key": regexp.MustCompile("`json:\"(\\w+)"),
+}
+
+// advisorContract returns the routes and JSON keys in the sources of package
+// ai, whose HTTP API has no OpenAPI document. Keys are not attributed to their
+// types here; compareGoAPI does that for exported types.
+func advisorContract(tree fs.FS) (contract, error) {
+	files, err := fs.Glob(tree, "ai/*.go")
+	if err != nil {
+		return nil, err
+	}
+
+	c := contract{}
+	for _, file := range files {
+		if strings.HasSuffix(file, "_test.go") {
+			continue
+		}
+		source, err := fs.ReadFile(tree, file)
+		if err != nil {
+			return nil, err
+		}
+		for kind, pattern := range advisorElements {
+			for _, match := range pattern.FindAllStringSubmatch(string(source), -1) {
+				c[kind+" "+match[1]] = ""
+			}
+		}
+	}
+	return c, nil
+}

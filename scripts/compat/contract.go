@@ -1,0 +1,41 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+)
+
+// A contract maps each element of an interface, such as a field or a metric,
+// to the properties that clients depend on. A later version may add elements,
+// but may not remove or change one.
+type contract map[string]string
+
+// brokenBy lists the elements of c that current removes or changes.
+func (c contract) brokenBy(current contract) (breaks []string) {
+	for element, was := range c {
+		switch now, ok := current[element]; {
+		case !ok:
+			breaks = append(breaks, element+": removed")
+		case now != was:
+			breaks = append(breaks, fmt.Sprintf("%s: changed from %s to %s", element, was, now))
+		}
+	}
+	return breaks
+}
+
+// compareContracts extracts a contract from each tree and lists the breaks.
+func compareContracts(extract func(fs.FS) (contract, error), released, current fs.FS) ([]string, error) {
+	was, err := extract(released)
+	if err != nil {
+		return nil, fmt.Errorf("baseline: %w", err)
+	}
+	if len(was) == 0 {
+		return nil, errors.New("baseline defines nothing")
+	}
+	now, err := extract(current)
+	if err != nil {
+		return nil, err
+	}
+	return was.brokenBy(now), nil
+}

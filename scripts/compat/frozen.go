@@ -1,0 +1,65 @@
+package main
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+)
+
+// A frozenPath is a file or directory of test data in a released format. Every
+// file it contained at the given commit must remain identical, byte for byte.
+type frozenPath struct {
+	commit  string
+	path    string
+	movedTo string // current location, if different
+}
+
+// frozenPaths grows with each release; see docs/releasing.md.
+var frozenPaths = []frozenPath{
+	{commit: "d5bda56b", path: "cluster/seglog/testdata/v1"},
+	{commit: "d5bda56b", path: "internal/archive/testdata", movedTo: "internal/backup/archive/testdata"},
+	{commit: "d5bda56b", path: "schedulertest/testdata/night.log"},
+	{commit: "d5bda56b", path: "store/boltstore/testdata/format1"},
+	{commit: "d5bda56b", path: "store/testdata/causes.txt"},
+	{commit: "d5bda56b", path: "store/testdata/format1"},
+}
+
+// compareFrozen lists the frozen files that are missing or modified in the
+// working tree.
+func compareFrozen(ctx context.Context, repo string, paths []frozenPath) (breaks []string, err error) {
+	for _, frozen := range paths {
+		tree, err := commitFS(ctx, repo, frozen.commit, frozen.path)
+		if err != nil {
+			return nil, err
+		}
+		err = fs.WalkDir(tree, frozen.path, func(path string, entry fs.DirEntry, err error) error {
+			if err != nil || entry.IsDir() {
+				return err
+			}
+			want, err := fs.ReadFile(tree, path)
+			if err != nil {
+				return err
+			}
+
+			path = cmp.Or(frozen.movedTo, frozen.path) + strings.TrimPrefix(path, frozen.path)
+			switch got, err := os.ReadFile(filepath.Join(repo, path)); {
+			case errors.Is(err, fs.ErrNotExist):
+				breaks = append(breaks, path+": removed")
+			case err != nil:
+				return err
+			case !bytes.Equal(got, want):
+				breaks = append(breaks, path+": modified since "+frozen.commit)
+			}
+			return nil
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	return breaks, nil
+}

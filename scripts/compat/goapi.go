@@ -1,0 +1,136 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"go/types"
+	"reflect"
+	"regexp"
+	"strings"
+
+	"golang.org/x/exp/apidiff"
+	"golang.org/x/tools/go/packages"
+)
+
+const modulePath = "github.com/escapement-go/scheduler"
+
+// packageMoves renames the internal packages whose types appear in public
+// signatures. Users cannot import them, so a move is not a break.
+var packageMoves = strings.NewReplacer(modulePath+"/internal/door", modulePath+"/internal/bridge")
+
+// These patterns match apidiff's messages, which are its only output.
+var (
+	changeSubject = regexp.MustCompile(`\w+`)
+	typeChange    = regexp.MustCompile(`: changed from (.+) to (.+)$`)
+)
+
+// compareGoAPI lists the incompatible changes between two versions of a module:
+// in public packages, in the internal types they expose, and in JSON keys.
+func compareGoAPI(ctx context.Context, releasedDir, currentDir string) ([]string, error) {
+	was, err := loadLibrary(ctx, releasedDir)
+	if err != nil {
+		return nil, fmt.Errorf("baseline: %w", err)
+	}
+	now, err := loadLibrary(ctx, currentDir)
+	if err != nil {
+		return nil, err
+	}
+
+	breaks := jsonContract(was).brokenBy(jsonContract(now))
+	exposed := exposedTypes(was)
+	for path, old := range was {
+		if isInternal(path) && exposed[path] == nil {
+			continue
+		}
+		current := cmp.Or(now[path], now[packageMoves.Replace(path)])
+		if current == nil {
+			breaks = append(breaks, path+": package removed")
+			continue
+		}
+		for _, change := range apidiff.Changes(old, current).Changes {
+			hidden := isInternal(path) && !exposed[path][changeSubject.FindString(change.Message)]
+			if !change.Compatible && !hidden && !isPackageMove(change.Message) && !raisesFormatLevel(path, change.Message) {
+				breaks = append(breaks, path+": "+change.Message)
+			}
+		}
+	}
+	return breaks, nil
+}
+
+// loadLibrary returns, by import path, the public packages of the module in dir
+// and the internal packages they depend on. Commands and test support code are
+// not compiled.
+func loadLibrary(ctx context.Context, dir string) (map[string]*types.Package, error) {
+	cfg := &packages.Config{Context: ctx, Dir: dir}
+	cfg.Mode = packages.NeedName | packages.NeedFiles | packages.NeedImports | packages.NeedDeps | packages.NeedModule
+	listed, err := packages.Load(cfg, "./...")
+	if err != nil {
+		return nil, err
+	}
+
+	var public []*packages.Package
+	for _, p := range listed {
+		if p.Name != "main" && len(p.GoFiles) > 0 && !isInternal(p.PkgPath) {
+			public = append(public, p)
+		}
+	}
+	var paths []string
+	for p := range packages.Postorder(public) {
+		if p.Module != nil && p.Module.Main {
+			paths = append(paths, p.PkgPath)
+		}
+	}
+	if len(paths) == 0 {
+		return nil, fmt.Errorf("no library packages in %s", dir)
+	}
+
+	cfg.Mode = packages.NeedName | packages.NeedTypes
+	loaded, err := packages.Load(cfg, paths...)
+	if err != nil {
+		return nil, err
+	}
+	library := make(map[string]*types.Package)
+	for _, p := range loaded {
+		if len(p.Errors) > 0 {
+			return nil, p.Errors[0]
+		}
+		library[p.PkgPath] = p.Types
+	}
+	return library, nil
+}
+
+func isInternal(path string) bool { return strings.Contains(path+"/", "/internal/") }
+
+// isPackageMove reports whether a type differs only by an entry of packageMoves.
+func isPackageMove(message string) bool {
+	m := typeChange.FindStringSubmatch(message)
+	return m != nil && m[1] != m[2] && packageMoves.Replace(m[1]) == m[2]
+}
+
+// raisesFormatLevel reports whether a change increases store.FormatLevel, which
+// by definition is the newest level that a release supports.
+func raisesFormatLevel(path, message string) bool {
+	var from, to int
+	_, err := fmt.Sscanf(message, "FormatLevel: value changed from %d to %d", &from, &to)
+	return path == modulePath+"/store" && err == nil && to > from
+}
+
+// jsonContract returns the JSON keys of public struct fields. apidiff ignores
+// struct tags.
+func jsonContract(library map[string]*types.Package) contract {
+	c := contract{}
+	for obj := range publicObjects(library) {
+		fields, isStruct := obj.Type().Underlying().(*types.Struct)
+		if _, isType := obj.(*types.TypeName); !isType || !isStruct {
+			continue
+		}
+		for i := range fields.NumFields() {
+			key, _, _ := strings.Cut(reflect.StructTag(fields.Tag(i)).Get("json"), ",")
+			if f := fields.Field(i); f.Exported() && key != "-" {
+				c[fmt.Sprintf("%s: JSON key of %s.%s", obj.Pkg().Path(), obj.Name(), f.Name())] = cmp.Or(key, f.Name())
+			}
+		}
+	}
+	return c
+}

@@ -1,0 +1,110 @@
+// Command compat reports changes that break a released version of Escapement.
+//
+// It compares the working tree with a baseline commit: the Go API, the HTTP
+// API, the gRPC protocol, the metrics, and the files that pin released storage
+// formats. Additions are allowed. Run it with "make compat".
+package main
+
+import (
+	"archive/zip"
+	"bytes"
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"os/exec"
+	"slices"
+)
+
+// A check returns one line per breaking change. An error means that the
+// comparison could not be made, which also fails the run.
+type check struct {
+	name string
+	run  func() ([]string, error)
+}
+
+func main() {
+	repo := flag.String("repo", ".", "root of the repository")
+	baseline := flag.String("baseline", "", "released commit to compare with")
+	flag.Parse()
+	if *baseline == "" || flag.NArg() > 0 {
+		flag.Usage()
+		os.Exit(2)
+	}
+
+	if err := run(context.Background(), *repo, *baseline); err != nil {
+		fmt.Fprintln(os.Stderr, "compat:", err)
+		os.Exit(1)
+	}
+}
+
+func run(ctx context.Context, repo, baseline string) (err error) {
+	released, err := commitFS(ctx, repo, baseline, ".")
+	if err != nil {
+		return err
+	}
+	current := os.DirFS(repo)
+
+	// The go command needs the released sources on disk.
+	checkout, err := os.MkdirTemp("", "escapement-compat-")
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(checkout)) }()
+	if err := os.CopyFS(checkout, released); err != nil {
+		return err
+	}
+
+	protocol := func(tree fs.FS) (contract, error) { return protocolContract(ctx, tree) }
+	return report(os.Stdout, []check{
+		{"HTTP API", func() ([]string, error) { return compareOpenAPI(released, current) }},
+		{"advisor HTTP API", func() ([]string, error) { return compareContracts(advisorContract, released, current) }},
+		{"gRPC protocol", func() ([]string, error) { return compareContracts(protocol, released, current) }},
+		{"metrics", func() ([]string, error) { return compareContracts(metricsContract, released, current) }},
+		{"frozen files", func() ([]string, error) { return compareFrozen(ctx, repo, frozenPaths) }},
+		{"Go API", func() ([]string, error) { return compareGoAPI(ctx, checkout, repo) }},
+		{"Go API of ai", func() ([]string, error) { return compareGoAPI(ctx, checkout+"/ai", repo+"/ai") }},
+	})
+}
+
+// report runs every check, prints the results and returns an error if any
+// check failed.
+func report(w io.Writer, checks []check) error {
+	failed := 0
+	for _, c := range checks {
+		problems, err := c.run()
+		if err != nil {
+			problems = append(problems, "cannot compare: "+err.Error())
+		}
+		if len(problems) == 0 {
+			_, _ = fmt.Fprintln(w, "ok  ", c.name)
+			continue
+		}
+
+		failed++
+		_, _ = fmt.Fprintln(w, "FAIL", c.name)
+		slices.Sort(problems)
+		for _, p := range slices.Compact(problems) {
+			_, _ = fmt.Fprintln(w, "      ", p)
+		}
+	}
+	if failed > 0 {
+		return fmt.Errorf("%d of %d checks failed; see docs/compatibility.md", failed, len(checks))
+	}
+	return nil
+}
+
+// commitFS returns the tree of a commit, limited to one file or directory.
+func commitFS(ctx context.Context, repo, commit, path string) (fs.FS, error) {
+	var stderr bytes.Buffer
+	git := exec.CommandContext(ctx, "git", "-C", repo, "archive", "--format=zip", "-0", commit, "--", path)
+	git.Stderr = &stderr
+	archive, err := git.Output()
+	if err != nil {
+		return nil, fmt.Errorf("read commit %s (a full clone is required): %w: %s", commit, err, bytes.TrimSpace(stderr.Bytes()))
+	}
+	return zip.NewReader(bytes.NewReader(archive), int64(len(archive)))
+}

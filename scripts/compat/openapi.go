@@ -1,0 +1,247 @@
+package main
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"reflect"
+	"slices"
+	"strings"
+)
+
+// openAPIFile describes the HTTP API. A test in package console verifies it
+// against the route table and the Go types.
+const openAPIFile = "console/dist/openapi.json"
+
+type object = map[string]any
+
+// A direction determines which schema changes are safe: the server may accept
+// more in a request, and may guarantee more in a response.
+type direction int
+
+const (
+	request direction = iota
+	response
+)
+
+// An openAPIDiff compares two OpenAPI documents. It works on plain JSON because
+// the baseline has a dangling reference, which validating loaders reject.
+type openAPIDiff struct {
+	oldSchemas, newSchemas object
+	visited                map[schemaUse]bool
+	breaks                 []string
+}
+
+type schemaUse struct {
+	name string
+	dir  direction
+}
+
+// compareOpenAPI lists the changes that break an HTTP client, including one
+// generated from the document, which depends on operation IDs and schema names.
+func compareOpenAPI(released, current fs.FS) ([]string, error) {
+	was, errWas := readOpenAPI(released)
+	now, errNow := readOpenAPI(current)
+	if err := errors.Join(errWas, errNow); err != nil {
+		return nil, err
+	}
+
+	d := openAPIDiff{
+		oldSchemas: child(was, "components", "schemas"),
+		newSchemas: child(now, "components", "schemas"),
+		visited:    make(map[schemaUse]bool),
+	}
+	d.members("", child(was, "paths"), child(now, "paths"), func(path string, was, now object) {
+		d.members(path+" ", was, now, d.operation)
+	})
+	return d.breaks, nil
+}
+
+func readOpenAPI(tree fs.FS) (doc object, err error) {
+	data, err := fs.ReadFile(tree, openAPIFile)
+	if err != nil {
+		return nil, err
+	}
+	if err := json.Unmarshal(data, &doc); err != nil {
+		return nil, fmt.Errorf("%s: %w", openAPIFile, err)
+	}
+	if len(child(doc, "paths")) == 0 {
+		return nil, fmt.Errorf("%s has no paths", openAPIFile)
+	}
+	return doc, nil
+}
+
+func (d *openAPIDiff) operation(at string, was, now object) {
+	d.unchanged(at, was, now, "operationId", "x-action")
+
+	oldParams, newParams := parameters(was), parameters(now)
+	d.members(at+" ", oldParams, newParams, func(at string, was, now object) {
+		d.unchanged(at, was, now, "style", "explode")
+		d.schema(at, child(was, "schema"), child(now, "schema"), request)
+	})
+	for name := range newParams {
+		d.stillOptional(at+" "+name, child(oldParams, name), child(newParams, name))
+	}
+
+	d.stillOptional(at+" request", child(was, "requestBody"), child(now, "requestBody"))
+	d.body(at+" request", child(was, "requestBody"), child(now, "requestBody"), request)
+	d.members(at+" response ", child(was, "responses"), child(now, "responses"), func(at string, was, now object) {
+		d.body(at, was, now, response)
+	})
+}
+
+func (d *openAPIDiff) body(at string, was, now object, dir direction) {
+	d.members(at+" ", child(was, "content"), child(now, "content"), func(at string, was, now object) {
+		d.schema(at, child(was, "schema"), child(now, "schema"), dir)
+	})
+}
+
+func (d *openAPIDiff) schema(at string, was, now object, dir direction) {
+	if ref, ok := was["$ref"].(string); ok {
+		name := strings.TrimPrefix(ref, "#/components/schemas/")
+		target := child(d.oldSchemas, name)
+		if target == nil {
+			return // A dangling reference promised nothing.
+		}
+		d.unchanged(at, was, now, "$ref")
+		if use := (schemaUse{name, dir}); !d.visited[use] {
+			d.visited[use] = true
+			d.members("schema ", object{name: target}, d.newSchemas, func(at string, was, now object) {
+				d.schema(at, was, now, dir)
+			})
+		}
+		return
+	}
+
+	if dir == request {
+		d.acceptsNoLess(at, was, now)
+	} else {
+		d.guaranteesNoLess(at, was, now)
+	}
+	d.members(at+".", child(was, "properties"), child(now, "properties"), func(at string, was, now object) {
+		d.schema(at, was, now, dir)
+	})
+	for _, keyword := range []string{"items", "additionalProperties"} {
+		if element := child(was, keyword); element != nil {
+			d.schema(at+"[]", element, child(now, keyword), dir)
+		}
+	}
+	for _, keyword := range []string{"oneOf", "anyOf", "allOf"} {
+		d.members(at+" "+keyword+" ", byIndex(was[keyword]), byIndex(now[keyword]), func(at string, was, now object) {
+			d.schema(at, was, now, dir)
+		})
+	}
+}
+
+// acceptsNoLess reports constraints that reject a previously valid request.
+func (d *openAPIDiff) acceptsNoLess(at string, was, now object) {
+	for _, field := range difference(now["required"], was["required"]) {
+		d.report("%s.%v: now required", at, field)
+	}
+	for keyword, limit := range now {
+		oldBound, bounded := was[keyword].(float64)
+		newBound, _ := limit.(float64)
+
+		var tighter bool
+		switch keyword {
+		case "type", "enum":
+			tighter = was[keyword] == nil || len(difference(was[keyword], limit)) > 0
+		case "minimum", "minItems", "minLength":
+			tighter = !bounded || newBound > oldBound
+		case "maximum", "maxItems", "maxLength":
+			tighter = !bounded || newBound < oldBound
+		case "additionalProperties":
+			tighter = limit == false
+		case "$ref", "format", "pattern":
+			tighter = true
+		}
+		if tighter {
+			d.unchanged(at, was, now, keyword)
+		}
+	}
+}
+
+// guaranteesNoLess reports changes to what a client may assume of a response.
+// Clients must tolerate new fields and new enum values.
+func (d *openAPIDiff) guaranteesNoLess(at string, was, now object) {
+	for _, field := range difference(was["required"], now["required"]) {
+		d.report("%s.%v: no longer always present", at, field)
+	}
+	for _, value := range difference(was["enum"], now["enum"]) {
+		d.report("%s: enum value %v removed", at, value)
+	}
+	for _, keyword := range []string{"type", "format"} {
+		if was[keyword] != nil {
+			d.unchanged(at, was, now, keyword)
+		}
+	}
+}
+
+// members reports the members of was that now lacks, and compares the others.
+func (d *openAPIDiff) members(prefix string, was, now object, compare func(at string, was, now object)) {
+	for name := range was {
+		if _, ok := now[name]; ok {
+			compare(prefix+name, child(was, name), child(now, name))
+		} else {
+			d.report("%s%s: removed", prefix, name)
+		}
+	}
+}
+
+func (d *openAPIDiff) unchanged(at string, was, now object, keywords ...string) {
+	for _, keyword := range keywords {
+		if !reflect.DeepEqual(was[keyword], now[keyword]) {
+			d.report("%s: %s changed from %v to %v", at, keyword, was[keyword], now[keyword])
+		}
+	}
+}
+
+func (d *openAPIDiff) stillOptional(at string, was, now object) {
+	if was["required"] != true && now["required"] == true {
+		d.report("%s: now required", at)
+	}
+}
+
+func (d *openAPIDiff) report(format string, args ...any) {
+	d.breaks = append(d.breaks, fmt.Sprintf(format, args...))
+}
+
+// child returns the object at a path of keys, or nil if there is none.
+func child(o object, keys ...string) object {
+	for _, key := range keys {
+		o, _ = o[key].(object)
+	}
+	return o
+}
+
+// parameters returns the parameters of an operation by location and name.
+func parameters(operation object) object {
+	named := object{}
+	for _, p := range asList(operation["parameters"]) {
+		param, _ := p.(object)
+		named[fmt.Sprint(param["in"], " parameter ", param["name"])] = param
+	}
+	return named
+}
+
+func byIndex(list any) object {
+	indexed := object{}
+	for i, element := range asList(list) {
+		indexed[fmt.Sprint(i)] = element
+	}
+	return indexed
+}
+
+// difference returns the scalars of a that are not in b.
+func difference(a, b any) []any {
+	return slices.DeleteFunc(slices.Clone(asList(a)), func(v any) bool { return slices.Contains(asList(b), v) })
+}
+
+// asList treats a single value as a list of one, as the type keyword does.
+func asList(v any) []any {
+	if list, ok := v.([]any); ok || v == nil {
+		return list
+	}
+	return []any{v}
+}
