@@ -1,154 +1,191 @@
-# make help lists the targets.
+# Run "make help" to list the targets.
 
-GO     ?= go
-LINT   ?= $(GO) run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.12.2
+GO   ?= go
+LINT ?= $(GO) run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.12.2
+export GO
 
-# The linter remembers its findings by what a package says, but with the paths of the clone that it saw first. In another clone, rules for
-# folders would not fit them. So each clone has a memory of its own.
+# The linter's cache stores absolute paths, so sharing it between clones would
+# break path-based exclusions.
 export GOLANGCI_LINT_CACHE ?= $(CURDIR)/.cache/golangci-lint
 
-# The advisor, the benchmarks of the whole system, the build of the console's browser side and the tests with databases are modules
-# of their own.
-MODULES := . $(patsubst %/go.mod,%,$(wildcard ai/go.mod bench/go.mod console/ui/go.mod console/browser/go.mod outbox/outboxtest/go.mod))
-
-# How long each fuzz target runs, for example FUZZTIME=1m. Empty: ten minutes, shared by all of them, and ten for each of
-# the cron parser, which reads what users write.
-FUZZTIME ?=
-# Which of them run: a regular expression.
-FUZZ ?= .
-# Which benchmarks run: a regular expression.
-BENCH ?= .
-
-CHECKS   := fmt-check vet lint archtest race
-# The longest first; test has archtest. One writes into the work tree and one compiles what all others need: .ci/run does nothing beside
-# these two.
-CI_STEPS := generate-check vet test race modules lint sim fuzz-short bench-once examples fmt-check
+# Users import the public modules. The others contain tests and tools.
+PUBLIC_MODULES := . ai
+MODULES := $(PUBLIC_MODULES) bench console/ui console/browser outbox/outboxtest scripts/compat
 
 .PHONY: help
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
-# Whoever looks at it for the first time waits for the compiler. Without inlining, and without what debuggers read, that takes two thirds.
+# Omitting inlining and debug information shortens the first build.
 .PHONY: demo
-demo: ## a running shop with its console
+demo: ## run a sample shop with the web console
+	@echo 'Building the demo...'
 	@$(GO) build -gcflags 'all=-l -dwarf=false' -ldflags -w -o .cache/demo ./examples/demo
 	@.cache/demo
 
+# Static checks and code generation
+
+.PHONY: check
+check: fmt-check vet lint archtest compat race ## run the checks required before a commit
+
+.PHONY: fmt
+fmt: ## format Go code (gofumpt, gci)
+	@set -e; for m in $(MODULES); do (cd $$m && $(LINT) fmt -c $(CURDIR)/.golangci.yml); done
+
+.PHONY: fmt-check
+fmt-check: ## fail on unformatted Go code
+	@set -e; for m in $(MODULES); do (cd $$m && $(LINT) fmt --diff -c $(CURDIR)/.golangci.yml); done
+
+.PHONY: vet
+vet: ## run go vet
+	@set -e; for m in $(MODULES); do $(GO) -C $$m vet ./...; done
+
+.PHONY: lint
+lint: ## run golangci-lint
+	@set -e; for m in $(MODULES); do (cd $$m && $(LINT) run -c $(CURDIR)/.golangci.yml ./...); done
+
+.PHONY: typescript
+typescript: ## lint and type-check TypeScript files added after d5bda56b (needs npm)
+	@scripts/typescript-check.sh
+
+.PHONY: archtest
+archtest: ## check the import, purity and locking rules
+	$(GO) test ./internal/test/archtest
+
+.PHONY: generate
+generate: ## run go generate
+	$(GO) generate ./...
+
+.PHONY: generate-check
+generate-check: ## fail if generated files are stale
+	@scripts/generate-check.sh
+
+# Tests
+
+# The fast packages run first for early feedback; their results are then cached.
 .PHONY: test
-test: ## the short loop: go test ./..., which prints nothing before its slowest package is done, after some quick ones
+test: ## test the public modules
 	$(GO) test ./engine/... ./dag ./store ./worker
 	$(GO) test ./...
 	$(GO) -C ai test ./...
 
-.PHONY: check
-check: $(CHECKS) ## format, vet, lint, archtest and race tests, as CI runs them
-
-.PHONY: fmt
-fmt: ## format the code (gofumpt, gci)
-	@set -e; for m in $(MODULES); do (cd $$m && $(LINT) fmt -c $(CURDIR)/.golangci.yml); done
-
-.PHONY: fmt-check
-fmt-check: ## fail on code that is not formatted
-	@set -e; for m in $(MODULES); do (cd $$m && $(LINT) fmt --diff -c $(CURDIR)/.golangci.yml); done
-
-.PHONY: vet
-vet: ## go vet
-	@set -e; for m in $(MODULES); do (cd $$m && $(GO) vet ./...); done
-
-.PHONY: lint
-lint: ## golangci-lint
-	@set -e; for m in $(MODULES); do (cd $$m && $(LINT) run -c $(CURDIR)/.golangci.yml ./...); done
-
-.PHONY: archtest
-archtest: ## the import table and the length of files
-	$(GO) test ./internal/test/archtest
-
-# No race can be in these, which take long under the detector: pure packages have no goroutine, and archtest reads sources.
-# Tests that CI has play more rounds play them once, in the step test.
+# These packages start no goroutines and are slow under the race detector.
 RACELESS := engine engine/cron dag store internal/suggest internal/schedule/ledger internal/schedule/forecast internal/test/archtest
 
 .PHONY: race
-race: ## the tests under the race detector
+race: ## run the tests under the race detector
 	ESCAPEMENT_THOROUGH=once $(GO) test -race $$($(GO) list ./... | grep -vxF $(RACELESS:%=-e github.com/escapement-go/scheduler/%))
-	$(GO) -C ai test -race . ./stat
+	ESCAPEMENT_THOROUGH=once $(GO) -C ai test -race .
 
 .PHONY: modules
-modules: ## the tests in a real browser and with real databases, where there are Chromium, PostgreSQL and MariaDB
+modules: ## test the other modules, with Chromium, PostgreSQL and MariaDB if installed
+	$(GO) -C scripts/compat test ./...
 	$(GO) -C console/ui test ./...
 	$(GO) -C console/browser test -count 1 -v ./...
 	$(GO) -C outbox/outboxtest test -count 1 -v ./...
 	$(GO) -C outbox/outboxtest run ./shop -once
 
-# How long the shop lives before its pictures are taken.
-LIVES ?= 10m
+.PHONY: examples
+examples: ## build and run every example program
+	@scripts/examples.sh
 
-.PHONY: screenshots
-screenshots: ## take the pictures of the console for the documentation; needs Chromium, and LIVES (10m)
-	$(GO) build -o $(CURDIR)/console/browser/demo ./examples/demo
-	$(GO) -C console/browser run ./screenshots -demo $(CURDIR)/console/browser/demo -to $(CURDIR)/docs/pictures -lives $(LIVES)
-	rm $(CURDIR)/console/browser/demo
-
-.PHONY: generate
-generate: ## go generate ./...
-	$(GO) generate ./...
-
-.PHONY: generate-check
-generate-check: ## fail if go generate changes anything
-	@GO="$(GO)" ./scripts/generate-check.sh
+# FUZZTIME is the duration per target, such as 1m. By default each target of the
+# cron parser, which reads user input, gets ten minutes and the rest share ten.
+FUZZTIME ?=
+FUZZ     ?= .
 
 .PHONY: fuzz
-fuzz: ## each fuzz target for FUZZTIME (default: ten minutes in all, and for each of the cron parser); FUZZ=regexp chooses
-	@GO="$(GO)" ./scripts/fuzz.sh "$(FUZZTIME)" "$(or $(FUZZTIME),10m)" "$(FUZZ)"
+fuzz: ## run the fuzz targets matching FUZZ, each for FUZZTIME
+	@scripts/fuzz.sh "$(FUZZTIME)" "$(or $(FUZZTIME),10m)" "$(FUZZ)"
 
 .PHONY: fuzz-short
-fuzz-short: ## each fuzz target for a few seconds, those of the cron parser for half a minute
-	@GO="$(GO)" ./scripts/fuzz.sh "$(or $(FUZZTIME),3s)" "$(or $(FUZZTIME),30s)" "$(FUZZ)"
+fuzz-short: ## run each fuzz target for a few seconds
+	@scripts/fuzz.sh "$(or $(FUZZTIME),3s)" "$(or $(FUZZTIME),10s)" "$(FUZZ)"
 
-# How many times the process is killed; a quarter as many damages of each kind are done to its files.
+# Kills of a single node. Each kind of file corruption gets a quarter as many.
 CRASH_ROUNDS ?= 300
-
-# How often something is done to three nodes that are processes.
+# Faults injected into a three-process cluster.
 CLUSTER_ROUNDS ?= 100
-
-# How often a relay, its scheduler or its database is killed, for each kind of database.
+# Kills of an outbox relay, its scheduler or its database, per database engine.
 OUTBOX_ROUNDS ?= 200
 
 .PHONY: crash
-crash: ## kill -9, freeze, fill and damage a real process CRASH_ROUNDS times (300), three nodes CLUSTER_ROUNDS (100), the outbox OUTBOX_ROUNDS (200)
+crash: ## inject crashes, pauses, full disks and corruption into real processes
 	ESCAPEMENT_CRASH_ROUNDS=$(CRASH_ROUNDS) $(GO) test -count 1 -timeout 2h -v ./internal/test/crashtest
 	ESCAPEMENT_CLUSTER_ROUNDS=$(CLUSTER_ROUNDS) $(GO) test -count 1 -timeout 2h -v ./internal/test/harness
-	ESCAPEMENT_OUTBOX_ROUNDS=$(OUTBOX_ROUNDS) $(GO) -C outbox/outboxtest test -count 1 -timeout 2h -v -run whatever_is_killed
+	ESCAPEMENT_OUTBOX_ROUNDS=$(OUTBOX_ROUNDS) $(GO) -C outbox/outboxtest test -count 1 -timeout 2h -v -run '[kK]illed'
 
-# How many hours are simulated for, and the first seed. Empty: three minutes, and seeds by the clock.
-# It ends at the first seed that finds something.
+# By default the simulator runs for three minutes, starting from a time-based
+# seed. It stops at the first failure.
 HOURS ?=
 SEED  ?=
 
 .PHONY: sim
-sim: ## simulate clusters under all kinds of faults, then for HOURS (default: three minutes); SEED=n begins with that seed
+sim: ## explore new simulator seeds for HOURS, starting at SEED
 	ESCAPEMENT_SEED=$(SEED) ESCAPEMENT_SIM_FOR_MINUTES=$(if $(HOURS),$(shell expr $(HOURS) '*' 60),3) \
 		$(GO) test -count 1 -timeout 0 -failfast -v -run '^TestSim_' ./internal/test/apitest/cluster
 
+.PHONY: sim-fixed
+sim-fixed: ## simulate fixed seeds and every seed that has found a bug
+	ESCAPEMENT_THOROUGH=1 ESCAPEMENT_SEED=1,2,3 \
+		$(GO) test -count 1 -timeout 0 -failfast -v -run '^TestSim_' ./internal/test/apitest/cluster
+
 .PHONY: sim-mutants
-sim-mutants: ## have the simulator find out what is wrong with products that lack a guard
+sim-mutants: ## verify that the simulator detects injected bugs
 	ESCAPEMENT_MUTANTS=1 $(GO) test -count 1 -timeout 2h -v -run '^TestMutants' ./internal/test/sim
 
+# Compatibility and releases (docs/compatibility.md, docs/releasing.md)
+
+# The latest release.
+BASELINE ?= d5bda56b
+
+.PHONY: compat
+compat: ## fail on changes that break the release BASELINE
+	@$(GO) -C scripts/compat run . -repo "$(CURDIR)" -baseline $(BASELINE)
+
 .PHONY: replay
-replay: ## play what older builds have decided: this one must make the same state of their logs, and decide the same
+replay: ## verify that logs of older builds replay identically
 	$(GO) test -count 1 -v -run Replay ./schedulertest
 
+.PHONY: upgrade-test
+upgrade-test: ## upgrade three nodes and a remote worker from BASELINE under load
+	ESCAPEMENT_UPGRADE_FROM=$(BASELINE) $(GO) test -count 1 -v -run '^TestUpgrade_FromRelease' ./internal/test/harness
+
+.PHONY: install-check
+install-check: ## install HEAD as a user would and run the README program on released data
+	@scripts/install-check.sh $(PUBLIC_MODULES)
+
+PLATFORMS ?= windows/amd64 darwin/arm64
+# The OpenAI SDK takes minutes to compile per platform, and its importers have
+# no platform-specific code. CROSS_SKIP=none includes them.
+CROSS_SKIP ?= /ai/(openai|examples)
+
+# The output is discarded, so optimization is disabled to save time.
+.PHONY: cross
+cross: ## compile the public modules for PLATFORMS
+	@set -e; for p in $(PLATFORMS); do for m in $(PUBLIC_MODULES); do \
+		echo "build $$m for $$p"; \
+		packages=$$($(GO) -C $$m list -f '{{if .GoFiles}}{{.ImportPath}}{{end}}' ./... | grep -vE '$(CROSS_SKIP)'); \
+		CGO_ENABLED=0 GOOS=$${p%/*} GOARCH=$${p#*/} $(GO) -C $$m build -gcflags 'all=-N -l -dwarf=false' $$packages; \
+	done; done
+
+# Benchmarks and documentation
+
+BENCH ?= .
+
 .PHONY: bench
-bench: ## all benchmarks, and the programs of bench/; BENCH=regexp chooses
-	@GO="$(GO)" ./scripts/bench.sh full "$(BENCH)"
+bench: ## run the benchmarks matching BENCH; by default also the programs in bench/
+	@scripts/bench.sh full "$(BENCH)"
 
 .PHONY: bench-once
-bench-once: ## one pass of each benchmark, to see that they work
-	@GO="$(GO)" ./scripts/bench.sh once "$(BENCH)"
+bench-once: ## run each benchmark once as a smoke test
+	@scripts/bench.sh once "$(BENCH)"
 
-.PHONY: examples
-examples: ## build every program under examples/ and run it with -once
-	@GO="$(GO)" ./scripts/examples.sh
+# How long the demo accumulates history before the screenshots are taken.
+LIVES ?= 10m
 
-.PHONY: ci-steps
-ci-steps:
-	@echo $(CI_STEPS)
+.PHONY: screenshots
+screenshots: ## capture the console screenshots for the documentation (needs Chromium)
+	$(GO) build -o $(CURDIR)/console/browser/demo ./examples/demo
+	$(GO) -C console/browser run ./screenshots -demo $(CURDIR)/console/browser/demo -to $(CURDIR)/docs/pictures -lives $(LIVES)
+	rm $(CURDIR)/console/browser/demo

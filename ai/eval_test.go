@@ -1,3 +1,6 @@
+// The race build excludes this file to avoid compiling the OpenAI SDK twice.
+//go:build !race
+
 package ai_test
 
 import (

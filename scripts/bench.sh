@@ -1,6 +1,8 @@
 #!/usr/bin/env bash
-# bench.sh full|once [REGEXP] runs the benchmarks beside the code and those of the bench module, and then the
-# programs of bench and ai/bench. "once" is one short pass of each (-benchtime 1x -short; programs with -once), to see that they work.
+# Usage: bench.sh full|once [REGEXP]
+#
+# Runs the Go benchmarks of all modules, then the programs in bench/ and
+# ai/bench/. "once" is a smoke test with one short iteration of each.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -15,16 +17,16 @@ if [ "$mode" = once ]; then
   program_flags=-once
 fi
 
-# The benchmarks of one package at a time, so that they do not disturb each other. Packages without any are not linked.
+# Run one package at a time so that benchmarks do not compete for the CPU, and
+# skip packages without benchmarks to avoid linking their tests.
 packages=$(grep -rl --include='*_test.go' --exclude-dir=bench --exclude-dir=outboxtest '^func Benchmark' . | xargs -n 1 dirname | sort -u)
-# shellcheck disable=SC2086 # flags and packages are words
+# shellcheck disable=SC2086 # word splitting is intended
 $GO test -p 1 -run '^$' -bench "$only" $flags $packages
 
-# The outbox with real databases, where there are any.
+# These benchmarks skip databases that are not installed.
 # shellcheck disable=SC2086
 $GO -C outbox/outboxtest test -run '^$' -bench "$only" $flags .
 
-[ -f bench/go.mod ] || exit 0
 cd bench
 # shellcheck disable=SC2086
 $GO test -p 1 -run '^$' -bench "$only" $flags ./...
@@ -32,9 +34,9 @@ $GO test -p 1 -run '^$' -bench "$only" $flags ./...
 
 bin=$(mktemp -d)
 trap 'rm -rf "$bin"' EXIT
-for place in bench:./... ai:./bench/...; do # the advisor is a module of its own
-  module=../${place%%:*}
-  programs=$($GO -C "$module" list -f '{{if eq .Name "main"}}{{.ImportPath}}{{end}}' "${place#*:}")
+for target in bench:./... ai:./bench/...; do
+  module=../${target%%:*}
+  programs=$($GO -C "$module" list -f '{{if eq .Name "main"}}{{.ImportPath}}{{end}}' "${target#*:}")
   for pkg in $programs; do
     echo "run $pkg $program_flags"
     $GO -C "$module" build -o "$bin/program" "$pkg"

@@ -1,6 +1,8 @@
 #!/usr/bin/env bash
-# fuzz.sh TIME PARSER_TIME [REGEXP] runs each fuzz target of the module for TIME, empty: an equal share of ten minutes;
-# those of the cron parser for PARSER_TIME.
+# Usage: fuzz.sh TIME PARSER_TIME [REGEXP]
+#
+# Runs each fuzz target of the cron parser for PARSER_TIME and every other target
+# for TIME. If TIME is empty, the other targets share ten minutes.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -9,7 +11,7 @@ each=${1:-}
 parser=$2
 only=${3:-.}
 
-# The sources say which there are; `go test -list` would link all tests first.
+# Find targets in the sources; `go test -list` would link every test binary.
 files=$($GO list -f '{{range .TestGoFiles}}{{$.ImportPath}} {{$.Dir}}/{{.}}{{"\n"}}{{end}}{{range .XTestGoFiles}}{{$.ImportPath}} {{$.Dir}}/{{.}}{{"\n"}}{{end}}' ./...)
 targets=$(while read -r pkg file; do
   [ -z "$pkg" ] || sed -n "s|^func \(Fuzz[A-Za-z0-9_]*\)(.*|$pkg \1|p" "$file"
@@ -37,8 +39,8 @@ fuzz() { # PACKAGE TARGET
   $GO test -run '^$' -fuzz "^$2\$" -fuzztime "$span" "$1" 2>&1 | tee "$out"
 }
 
-# Up to Go 1.26 the fuzzer may take the end of its own time for a failure of the target (go.dev/issue/75804): it says
-# "context deadline exceeded" and names no input. A second run tells that apart from a fault.
+# Through Go 1.26, the fuzzer can report its own deadline as a failure, without a
+# failing input (go.dev/issue/75804). A retry distinguishes that from a bug.
 at_deadline() {
   grep -q '^ *context deadline exceeded$' "$out" && ! grep -qE 'Failing input|panic:|hung or terminated' "$out"
 }
@@ -46,7 +48,7 @@ at_deadline() {
 failed=
 while read -r pkg name; do
   if ! fuzz "$pkg" "$name"; then
-    if ! at_deadline || { echo 'the fuzzer stumbled over its own deadline: once more' && ! fuzz "$pkg" "$name"; }; then
+    if ! at_deadline || { echo 'spurious fuzzer timeout; retrying' && ! fuzz "$pkg" "$name"; }; then
       failed="$failed $name"
     fi
   fi

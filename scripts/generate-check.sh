@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Runs go generate and fails if it changes the work tree. What was changed before it is left out of the comparison.
+# Fails if go generate modifies the working tree. Existing uncommitted changes
+# are ignored.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -9,7 +10,7 @@ if ! git grep -q --untracked '^//go:generate ' -- '*.go'; then
   exit 0
 fi
 
-# The tracked changes, and the untracked files with their contents.
+# Prints the diff of tracked files and the checksums of untracked files.
 tree() {
   git diff HEAD
   git ls-files --others --exclude-standard -z | sort -z | xargs -0 cksum
@@ -19,8 +20,8 @@ before=$(tree)
 $GO generate ./...
 after=$(tree)
 if [ "$before" != "$after" ]; then
-  echo 'go generate changes the tree; run make generate and commit the result:' >&2
+  echo 'generated files are stale; run make generate and commit the result:' >&2
   diff <(echo "$before") <(echo "$after") >&2 || true
   exit 1
 fi
-echo 'go generate changes nothing'
+echo 'generated files are up to date'

@@ -1,0 +1,125 @@
+#!/usr/bin/env bash
+# Usage: install-check.sh MODULE_DIR...
+#
+# Installs each module of the HEAD commit on its own, outside the checkout and
+# without a replace directive: first from a local Git URL, then from module
+# zips. It then runs the README program, built both ways, on data directories
+# written by each release. Uncommitted changes are not installed.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+
+GO=${GO:-go}
+repo=$PWD
+root=github.com/escapement-go/scheduler
+: "${1:?usage: install-check.sh MODULE_DIR...}"
+modules=("$@")
+
+work=$(mktemp -d)
+trap 'chmod -R u+w "$work" && rm -rf "$work"' EXIT
+
+fail() {
+  echo "install-check: $*" >&2
+  exit 1
+}
+
+# Runs a command and prints its output only if it fails.
+quietly() {
+  "$@" >"$work/output" 2>&1 || fail "$* failed:"$'\n'"$(grep -v '^go: downloading' "$work/output")"
+}
+
+# Publishes HEAD in a repository whose only tags are those on which the version
+# required by ai is based. With a tag, @latest would not select HEAD.
+publish() {
+  git init -q --bare -b main "$work/origin.git"
+  git -C "$work/origin.git" fetch -q --no-tags "$repo" HEAD:main
+  query=latest
+  if [[ $(git show HEAD:ai/go.mod) != *"$root v0.0.0"* ]]; then
+    git -C "$work/origin.git" fetch -q "$repo" 'refs/tags/v*:refs/tags/v*'
+    query=main
+  fi
+}
+
+# Usage: install_module SOURCE MODULE_DIR
+#
+# Creates a project that requires one module and imports all of its libraries.
+install_module() {
+  local path=$root/$2 packages
+  path=${path%/.}
+  echo "install $path from $1"
+  mkdir -p "$work/$1/${path##*/}"
+  cd "$work/$1/${path##*/}"
+  quietly "$GO" mod init example.com/app
+  quietly "$GO" get "$path@$(version_query "$1" "$path")"
+
+  packages=$("$GO" -C "$repo/$2" list -find -f '{{if and .GoFiles (ne .Name "main")}}{{.ImportPath}}{{end}}' ./...)
+  { echo 'package app' && grep -v /internal/ <<<"$packages" | sed 's/.*/import _ "&"/'; } >imports.go
+  if [ "$2" = . ]; then
+    cp -R "$repo/docs/hello" "$repo/scripts/testdata/verify" .
+    build
+    quietly "$GO" build -o bin/ ./hello ./verify
+    return
+  fi
+
+  # A nested module must work with the oldest and the newest root it allows.
+  build
+  if "$GO" list -f '{{join .Imports "\n"}}' "$path/..." | grep "^$root/internal/"; then
+    fail "$path imports internal packages of the root module"
+  fi
+  quietly "$GO" get "$root@$(version_query "$1" "$root")"
+  build
+}
+
+# Usage: version_query SOURCE MODULE_PATH
+#
+# A static proxy cannot resolve branches, so zips use the version Git selected.
+version_query() {
+  if [ "$1" = git ]; then
+    echo "$query"
+  else
+    grep -o "$2 v[^ ]*" "$work/git/${2##*/}/go.mod" | cut -d ' ' -f 2
+  fi
+}
+
+# Tidies and builds the current project. If a package is missing, even one that
+# only a dependency's tests import, tidy silently upgrades the root module.
+build() {
+  local version
+  version=$("$GO" list -m "$root")
+  quietly "$GO" mod tidy
+  [ "$("$GO" list -m "$root")" = "$version" ] || fail "$version lacks a required package; run scripts/pin-root.sh"
+  quietly "$GO" build .
+  echo "  builds with $version"
+}
+
+publish
+
+# A private module cache keeps unpublished versions out of the user's cache,
+# which serves dependencies as the first proxy. With -trimpath, their compiled
+# packages are reused too.
+proxies=file://$("$GO" env GOMODCACHE)/cache/download,$("$GO" env GOPROXY)
+export GOMODCACHE=$work/modcache GOWORK=off GONOSUMDB=$root GOFLAGS="${GOFLAGS:-} -trimpath -modcacherw"
+
+export GOPROXY=$proxies GONOPROXY=$root GIT_ALLOW_PROTOCOL=file
+export GIT_CONFIG_COUNT=1 GIT_CONFIG_KEY_0=url.file://$work/origin.git.insteadOf GIT_CONFIG_VALUE_0=https://$root
+for module in "${modules[@]}"; do install_module git "$module"; done
+
+# The go command has created the zips that a proxy would serve. Remove every
+# other copy of the modules.
+mkdir -p "$work/proxy/${root%/*}"
+mv "$GOMODCACHE/cache/download/$root" "$work/proxy/$root"
+rm -rf "$work/origin.git" "$GOMODCACHE/cache/vcs" "${GOMODCACHE:?}/${root%/*}"
+export GOPROXY=file://$work/proxy,$proxies GONOPROXY=none
+for module in "${modules[@]}"; do install_module zip "$module"; done
+
+limit=
+if command -v timeout >/dev/null; then limit='timeout -k 10 120'; fi
+for source in git zip; do
+  bin=$work/$source/scheduler/bin
+  for fixture in "$repo"/internal/test/releasedata/testdata/*/{clean,killed}.tar.gz; do
+    echo "run the README program from $source on ${fixture##*/testdata/}"
+    cd "$(mktemp -d "$work/run.XXXXXX")"
+    tar -xzf "$fixture"
+    # shellcheck disable=SC2086 # word splitting is intended
+    for program in hello verify; do quietly $limit "$bin/$program"; done
+  done
+done
