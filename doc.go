@@ -80,4 +80,12 @@
 //
 // Package worker/exec runs programs, HTTP requests and containers as tasks.
 // Package schedulertest tests schedules and handlers in virtual time.
+//
+// # Compatibility
+//
+// Programs written against a release keep working: names are deprecated, never
+// removed or changed. Data stored by a release opens in every later one. The
+// formats are the first layout (commit a39920b), level 1 (commit d5bda56b) and
+// the current level 2. Where the APIs of those two commits conflict, d5bda56b
+// wins; docs/compatibility.md has the upgrade steps.
 package scheduler

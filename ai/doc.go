@@ -13,4 +13,9 @@
 // afterwards, and taken back if it has made things worse. A model has no other hand.
 //
 // Nothing of it is in the path of a run.
+//
+// # Compatibility
+//
+// Programs written against a release of this package keep working, and data
+// stored by a release opens in every later one. See docs/compatibility.md.
 package ai

@@ -10,8 +10,8 @@
 // [Node.Shutdown] refuses new calls, ends leading, waits for the entries in flight, shuts raft down, closes the log,
 // writes what Storage lacks, and closes Storage. It may be called again, and nil means that nothing was lost.
 //
-// # No promise of compatibility
+// # Compatibility
 //
-// The package is a part of the scheduler and not an API of its own: it may change in any release. [Config] and [Peer] alone are promised, since
-// scheduler.WithCluster takes them.
+// Programs written against a release of this package keep working, and data
+// stored by a release opens in every later one. See docs/compatibility.md.
 package cluster

@@ -31,7 +31,11 @@
 // MessagePack maps with short, stable field names. See [FormatLevel] for how the
 // form may grow.
 //
-// # No promise of compatibility
+// # Compatibility
 //
-// The package is a part of the scheduler and not an API of its own: it may change in any release.
+// Programs written against a release keep working: names are deprecated, never
+// removed or changed. Data stored by a release opens in every later one. The
+// formats are the first layout (commit a39920b), level 1 (commit d5bda56b) and
+// the current level 2. Where the APIs of those two commits conflict, d5bda56b
+// wins; docs/compatibility.md has the upgrade steps.
 package store

@@ -44,4 +44,9 @@
 // its context is done. It then cancels them with [ErrShutdown], and allows
 // Config.Grace for them to return and again for their reports. It is idempotent and
 // may be called before or after [Pool.Run].
+//
+// # Compatibility
+//
+// Programs written against a release of this package keep working, and data
+// stored by a release opens in every later one. See docs/compatibility.md.
 package worker
