@@ -40,7 +40,7 @@ trap 'rm -rf "$work"' EXIT
 check_types() {
   node -e '
     const [base, ...files] = process.argv.slice(1).map((file) => path.resolve(file));
-    console.log(JSON.stringify({ extends: base, files }));
+    console.log(JSON.stringify({ extends: base, files, include: [] }));
   ' console/ui/tsconfig.json "${sources[@]}" >"$work/tsconfig.json" || return
   tsc -p "$work/tsconfig.json" --pretty false >"$work/errors" && return
 

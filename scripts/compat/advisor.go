@@ -7,13 +7,14 @@ import (
 )
 
 var advisorElements = map[string]*regexp.Regexp{
-	"route":    regexp.MustCompile(`"((?:GET|POST|PUT|PATCH|DELETE) /[^" ]*)"`),
-	"JSON key": regexp.MustCompile("`json:\"(\\w+)"),
+	"route":           regexp.MustCompile(`"((?:GET|POST|PUT|PATCH|DELETE) /[^" ]*)"`),
+	"query parameter": regexp.MustCompile(`(?:FormValue\(|Query\(\)\.Get\(|query:)"(\w+)"`),
+	"JSON key":        regexp.MustCompile("`json:\"(\\w+)"),
 }
 
-// advisorContract returns the routes and JSON keys in the sources of package
-// ai, whose HTTP API has no OpenAPI document. Keys are not attributed to their
-// types here; compareGoAPI does that for exported types.
+// advisorContract returns the routes, query parameters and JSON keys in the
+// sources of package ai, whose HTTP API has no OpenAPI document. Keys are not
+// attributed to their types here; compareGoAPI does that for exported types.
 func advisorContract(tree fs.FS) (contract, error) {
 	files, err := fs.Glob(tree, "ai/*.go")
 	if err != nil {

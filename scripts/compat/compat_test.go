@@ -136,10 +136,11 @@ func TestOpenAPI_ReportsOnlyBreaks(t *testing.T) {
 }
 
 func TestAdvisorAPI_ReportsOnlyBreaks(t *testing.T) {
-	files := map[string]string{"ai/http.go": "handle(\"GET /findings\")\nWhy string `json:\"why\"`"}
+	files := map[string]string{"ai/http.go": "handle(\"GET /findings\")\nDays int `query:\"days\"`\nWhy string `json:\"why\"`"}
 	testMutations(t, files, byContract(advisorContract), []mutation{
 		{"renamed file", "http.go", "routes.go", ""},
 		{"route", "GET", "POST", "route GET /findings: removed"},
+		{"parameter", "days", "hours", "query parameter days: removed"},
 		{"JSON key", "why", "reason", "JSON key why: removed"},
 	})
 }
