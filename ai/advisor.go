@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/throttle"
+	"github.com/escapement-go/scheduler/ai/internal/cpubudget"
 	"github.com/escapement-go/scheduler/records"
 )
 
@@ -75,9 +75,9 @@ type Advisor struct {
 	proposals *records.Space[Proposal]
 	spent     *records.Space[int] // tokens, by day
 	answers   *records.Space[explained]
-	asking    chan struct{}    // has an element for each question that is being answered
-	last      chan look        // has what the rules have found last, unless they look just now
-	budget    *throttle.Budget // of time
+	asking    chan struct{}     // has an element for each question that is being answered
+	last      chan look         // has what the rules have found last, unless they look just now
+	budget    *cpubudget.Budget // of time
 
 	mu        sync.Mutex
 	resting   map[string]time.Time // guarded by mu: rules that have panicked, and until when they rest

@@ -6,19 +6,19 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/throttle"
+	"github.com/escapement-go/scheduler/ai/internal/cpubudget"
 )
 
 // newBudget returns what the advisor may take from the runs beside it: half a percent of a processor, for all that reads or reckons, however many
 // ask. If that were more than one percent, one run in a hundred would meet it. After four seconds in which nobody has asked, a question that takes
 // 20 ms of work is answered in a quarter of a second.
-func newBudget() *throttle.Budget {
-	return &throttle.Budget{Rests: 200, Unused: 4 * time.Second}
+func newBudget() *cpubudget.Budget {
+	return &cpubudget.Budget{PauseRatio: 200, MaxCredit: 4 * time.Second}
 }
 
 // calmly returns a context for all that takes long. What the advisor reads with it may be a second or two old.
 func (a *Advisor) calmly(ctx context.Context) context.Context {
-	if throttle.Is(ctx) {
+	if cpubudget.IsMetered(ctx) {
 		return ctx
 	}
 	return a.budget.Context(scheduler.Relaxed(ctx))

@@ -73,5 +73,5 @@ func Calmly(ctx context.Context, a *Advisor) context.Context { return a.calmly(c
 
 // RestWhereverItMay has an advisor call a function of the test wherever it might rest.
 func RestWhereverItMay(a *Advisor, rest func()) {
-	a.budget.Instead = rest
+	a.budget.TestHook = rest
 }

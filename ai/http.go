@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/httpbind"
+	"github.com/escapement-go/scheduler/ai/internal/httpbind"
 )
 
 const maxBody = 256 << 10

@@ -96,7 +96,7 @@ func newCalm() *throttle.Budget {
 	if runtime.GOMAXPROCS(0) > 4 {
 		return nil
 	}
-	return new(throttle.Budget)
+	return &throttle.Budget{Pause: time.Millisecond}
 }
 
 // frozen is a clock that shows one time.

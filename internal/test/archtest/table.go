@@ -74,7 +74,7 @@ var Escapement = Table{
 		{Path: "internal/dispatch", May: []string{"store", "engine", "internal/telemetry"}},
 		// The log between copies. Whoever reads it applies it, and needs no Raft.
 		{Path: "internal/backup/archive", May: []string{"store", "store/frames"}},
-		// Work that must not delay runs: that of the advisor, and on the past.
+		// Paces background work so that it does not delay runs.
 		{Path: "internal/throttle"},
 		// What was decided is decided once more, by the same dispatcher.
 		{Path: "internal/backup/replay", May: []string{"store", "internal/dispatch"}},
@@ -120,7 +120,8 @@ var Escapement = Table{
 		{Path: "worker/remote/remotepb/..."},
 		{Path: "worker/exec", May: []string{".", "worker", "internal/bridge"}}, // which says when a lease is lost
 		// The advisor is a module of its own, and a test of it looks at these rows. Its arithmetic knows nothing of schedulers.
-		{Path: "ai", May: []string{".", "records", "ai/stat", "internal/httpbind", "internal/throttle"}},
+		{Path: "ai", May: []string{".", "records", "ai/stat", "ai/internal/cpubudget", "ai/internal/httpbind"}}, // never the root's internal packages
+		{Path: "ai/internal/..."},
 		{Path: "ai/stat", Pure: true},
 		{Path: "ai/openai", May: []string{"ai"}},
 		{Path: "ai/mcp", May: []string{".", "ai"}},

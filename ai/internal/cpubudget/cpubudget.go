@@ -1,0 +1,100 @@
+// Package cpubudget limits the combined CPU share of the advisor's work.
+//
+// A due run can wait up to 4 ms for the kernel to preempt a busy thread, so the
+// work is cut into slices of less than a millisecond with a pause after each.
+// The pauses happen in the Err method of a context, which the scheduler's long
+// queries call regularly without holding a lock.
+//
+// The root module paces its own background work the same way, but is versioned
+// separately, so this module must not import its internal packages.
+package cpubudget
+
+import (
+	"context"
+	"sync"
+	"time"
+)
+
+const (
+	minSlice = 150 * time.Microsecond
+	maxSlice = 500 * time.Microsecond
+	minPause = time.Millisecond // timer resolution
+
+	// A slice that took longer than maxCharge was mostly waiting for I/O or a CPU.
+	maxCharge = time.Millisecond
+)
+
+// A Budget is a CPU allowance shared by any number of goroutines. Its fields
+// must not change while it is in use.
+type Budget struct {
+	PauseRatio int           // pause time per unit of work time
+	MaxCredit  time.Duration // idle time that may count toward later pauses
+	TestHook   func()        // if set, replaces every possible pause
+
+	mu     sync.Mutex
+	repaid time.Time // when all work so far is paid for; in the past if there is credit
+}
+
+// Context returns a context for one goroutine, whose Err method pauses as
+// needed to stay within the budget.
+func (b *Budget) Context(ctx context.Context) context.Context {
+	return &meteredContext{Context: ctx, budget: b, start: time.Now(), slice: minSlice}
+}
+
+// IsMetered reports whether ctx was returned by [Budget.Context].
+func IsMetered(ctx context.Context) bool {
+	_, ok := ctx.(*meteredContext)
+	return ok
+}
+
+type meteredContext struct {
+	context.Context //nolint:containedctx // this type is a context
+	budget          *Budget
+
+	// The current slice of work, guarded by budget.mu.
+	start time.Time
+	slice time.Duration
+}
+
+// Err pauses if the slice is used up, then returns the parent's error.
+func (c *meteredContext) Err() error {
+	if err := c.Context.Err(); err != nil {
+		return err
+	}
+	if c.budget.TestHook != nil {
+		c.budget.TestHook()
+	} else if d := c.charge(); d > 0 {
+		c.pause(d)
+	}
+	return c.Context.Err()
+}
+
+// charge accounts for a finished slice and returns the pause it requires, or
+// zero if the slice is not used up.
+func (c *meteredContext) charge() time.Duration {
+	b, now := c.budget, time.Now()
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	worked := now.Sub(c.start)
+	if worked < c.slice {
+		return 0
+	}
+
+	debt := max(b.repaid.Sub(now), -b.MaxCredit) + time.Duration(b.PauseRatio)*min(worked, maxCharge)
+	b.repaid = now.Add(debt)
+	return max(debt, minPause)
+}
+
+// pause sleeps and starts the next slice. On a busy machine pauses overrun, so
+// the slice grows to keep the work progressing.
+func (c *meteredContext) pause(d time.Duration) {
+	end := time.Now().Add(d)
+	sleep, cancel := context.WithDeadline(c.Context, end)
+	defer cancel()
+	<-sleep.Done()
+
+	c.budget.mu.Lock()
+	defer c.budget.mu.Unlock()
+	c.start = time.Now()
+	c.slice = min(minSlice+max(c.start.Sub(end), 0)/10, maxSlice)
+}
