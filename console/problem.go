@@ -68,7 +68,7 @@ var kinds = []struct {
 	title  string
 	err    error
 }{
-	{"unauthorized", http.StatusUnauthorized, "Authentication required", errUnauthorized},
+	{"unauthorized", http.StatusUnauthorized, message.TitleUnauthorized, errUnauthorized},
 	{"forbidden", http.StatusForbidden, message.TitleForbidden, errForbidden},
 	{"read-only", http.StatusForbidden, message.TitleReadOnly, errReadOnly},
 	{"cross-origin", http.StatusForbidden, message.TitleCrossOrigin, errOrigin},
@@ -88,7 +88,7 @@ var kinds = []struct {
 	{"invalid", http.StatusBadRequest, message.TitleInvalid, scheduler.ErrInvalid},
 	{"not-found", http.StatusNotFound, message.TitleNotFound, scheduler.ErrNotFound},
 	{"conflict", http.StatusConflict, message.TitleConflict, scheduler.ErrConflict},
-	{"format-level", http.StatusConflict, "Cluster upgrade required", scheduler.ErrFormatLevel},
+	{"format-level", http.StatusConflict, message.TitleFormatLevel, scheduler.ErrFormatLevel},
 	{"no-leader", http.StatusServiceUnavailable, message.TitleNoLeader, scheduler.ErrNoLeader},
 	{"trigger-unavailable", http.StatusServiceUnavailable, message.TitleTriggerUnavailable, scheduler.ErrTriggerUnavailable},
 	{"overloaded", http.StatusServiceUnavailable, message.TitleOverloaded, scheduler.ErrOverloaded},

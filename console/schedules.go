@@ -10,6 +10,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/engine/cron"
+	"github.com/escapement-go/scheduler/internal/message"
 )
 
 // target finds the schedule. One that is out of scope does not exist.
@@ -274,7 +275,7 @@ func (a *api) versions(q *request, in schedulePath) (Versions, error) {
 			continue
 		}
 		row := Version{
-			Version: v.Version, At: v.At, Author: v.Author, Note: v.Note, Trial: v.Trial, Task: v.Task, Trigger: v.Trigger, Says: says(v.Trigger),
+			Version: v.Version, At: v.At, Author: v.Author, Note: v.Note, Trial: message.Display(v.Trial), Task: v.Task, Trigger: v.Trigger, Says: says(v.Trigger),
 			Current: v.Version == in.found.Version, OnTrial: v.Version == in.found.Trial,
 		}
 

@@ -10,13 +10,13 @@ import (
 	"github.com/escapement-go/scheduler/console"
 )
 
-// An advisor is what the package ai would answer, with one proposal.
-type advisor struct {
+// fakeAdvisor serves canned responses of package ai, with one proposal.
+type fakeAdvisor struct {
 	mu     sync.Mutex // guards digest
-	digest string     // that was approved
+	digest string     // digest of the approved proposal
 }
 
-func (a *advisor) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (a *fakeAdvisor) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if r.URL.Path == "/ask" {
@@ -45,39 +45,39 @@ func (a *advisor) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		"created": "2026-01-02T03:04:05Z", "changes": [{"field": "timeout", "from": "default", "to": "45s"}], "why": %q,
 		"effect": {"next": ["2026-01-02T04:00:00Z"], "before": {"ran": 9, "skipped": 41, "ended": 0}, "after": {"ran": 50, "skipped": 0, "ended": 0}},
 		"evidence": [{"name": "the longest took", "value": "29.6s"}], "log": [{"time": "2026-01-02T03:04:05Z", "by": "bob", "what": "approved"}]}]}`,
-		state, "a run that hangs keeps the next ones from starting "+hostile)
+		state, "a hung run blocks later runs "+hostile)
 }
 
-func TestAProposalIsApprovedAsItIsShown(t *testing.T) {
-	a := new(advisor)
+func TestAdvisor_ApprovesDisplayedProposal(t *testing.T) {
+	a := new(fakeAdvisor)
 	_, address := serve(t, console.Config{Advisor: a})
 	p := open(t, address)
 	p.visit("advisor")
-	p.sees("45s")
-	p.sees("skipped ticks 41 → 0")
-	if ask[bool](p, "!!window.hit") {
-		t.Error("what a model has written is markup")
+	p.waitForText("45s")
+	p.waitForText("skipped ticks 41 → 0")
+	if eval[bool](p, "!!window.hit") {
+		t.Error("model output was rendered as markup")
 	}
 	p.press("Approve")
-	p.sees("applied, and watched")
+	p.waitForText("applied, monitoring")
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.digest != "4711" {
-		t.Errorf("the digest %q was approved, want that of what was shown", a.digest)
+		t.Errorf("approved digest = %q, want the displayed proposal's", a.digest)
 	}
 }
 
-func TestAQuestionIsAnsweredInText(t *testing.T) {
-	_, address := serve(t, console.Config{Advisor: new(advisor)})
+func TestAdvisor_RendersAnswerAsText(t *testing.T) {
+	_, address := serve(t, console.Config{Advisor: new(fakeAdvisor)})
 	p := open(t, address)
 	p.visit("advisor")
-	p.write("Your question", "Why does poll hang?")
+	p.fill("Your question", "Why does poll hang?")
 	p.press("Ask")
-	p.sees("Why does poll hang?")
-	p.sees("It has looked at get_schedule.")
-	p.sees("It hangs at night.")
-	p.sees("the disk is full")
-	if ask[bool](p, "!!window.hit") {
-		t.Error("what a model has said is markup")
+	p.waitForText("Why does poll hang?")
+	p.waitForText("Tools used: get_schedule.")
+	p.waitForText("It hangs at night.")
+	p.waitForText("the disk is full")
+	if eval[bool](p, "!!window.hit") {
+		t.Error("model output was rendered as markup")
 	}
 }

@@ -24,10 +24,10 @@ import (
 	"github.com/escapement-go/scheduler/console"
 )
 
-// patience is how long a page may take to show something on a busy machine. It is no measure of speed.
-const patience = 60 * time.Second
+// pageTimeout bounds each wait. It is generous so that tests pass on a busy machine.
+const pageTimeout = 60 * time.Second
 
-var browser context.Context // nil: there is none here
+var browser context.Context // nil if no browser is installed
 
 func TestMain(m *testing.M) {
 	os.Exit(func() int {
@@ -42,7 +42,7 @@ func TestMain(m *testing.M) {
 		}
 
 		options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(path), chromedp.DisableGPU)
-		if os.Geteuid() == 0 { // else it does not start
+		if os.Geteuid() == 0 { // the sandbox does not work as root
 			options = append(options, chromedp.NoSandbox)
 		}
 		allocator, stop := chromedp.NewExecAllocator(context.Background(), options...)
@@ -53,12 +53,13 @@ func TestMain(m *testing.M) {
 			fmt.Fprintln(os.Stderr, "start", path, err)
 			return 1
 		}
-		browser = ctx //nolint:fatcontext // of the allocator above, not of a loop
+		browser = ctx //nolint:fatcontext // assigned once, not in a loop
 		return m.Run()
 	}())
 }
 
-// serve starts a scheduler with its console, as an application would. The test goes on beside others: most of its time it waits.
+// serve marks the test as parallel, starts a scheduler with a console, and returns
+// the console's URL.
 func serve(t *testing.T, config console.Config, options ...scheduler.Option) (*scheduler.Scheduler, string) {
 	t.Helper()
 	t.Parallel()
@@ -83,19 +84,19 @@ func serve(t *testing.T, config console.Config, options ...scheduler.Option) (*s
 	return s, server.URL + "/admin/jobs/"
 }
 
-// A page is a tab. What its scripts complain about fails the test.
+// A page is a browser tab. Any script error in it fails the test.
 type page struct {
 	t    *testing.T
 	ctx  context.Context
 	base string
-	keys bool // everything is done by keyboard
+	keys bool // interact by keyboard only
 
-	mu     sync.Mutex // guards faults
-	faults []string
+	mu           sync.Mutex // guards scriptErrors
+	scriptErrors []string
 }
 
-// byAll runs a flow with a mouse, and again by keyboard alone.
-func byAll(t *testing.T, flow func(t *testing.T, keys bool)) {
+// withMouseAndKeyboard runs flow once with the mouse and once by keyboard only.
+func withMouseAndKeyboard(t *testing.T, flow func(t *testing.T, keys bool)) {
 	t.Helper()
 	t.Run("mouse", func(t *testing.T) { flow(t, false) })
 	t.Run("keyboard", func(t *testing.T) { flow(t, true) })
@@ -107,14 +108,14 @@ func open(t *testing.T, base string) *page {
 		t.Skip("no browser is installed: looked for chromium and chrome")
 	}
 	p := &page{t: t, base: base}
-	ctx, end := chromedp.NewContext(browser, chromedp.WithListener(p.hear))
+	ctx, end := chromedp.NewContext(browser, chromedp.WithListener(p.recordError))
 	t.Cleanup(end)
 	p.ctx = ctx
-	// The first call opens the tab, which ends with the context of that call: so this one has no timeout.
+	// The tab lives as long as the context of the first call, so that call has no timeout.
 	if _, err := chromedp.Run(ctx, chromedp.EmulateViewport(1440, 900)); err != nil {
 		t.Fatal(err)
 	}
-	inFront := chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error { // else it may take no keys, since there are other tabs
+	inFront := chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error { // background tabs ignore key events
 		_, err := cdp.Call(ctx, tab, emulation.SetFocusEmulationEnabled, emulation.SetFocusEmulationEnabledParams{Enabled: true})
 		return err
 	})
@@ -124,48 +125,49 @@ func open(t *testing.T, base string) *page {
 	t.Cleanup(func() {
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		if len(p.faults) > 0 {
-			t.Errorf("the page complains: %s", strings.Join(p.faults, "\n"))
+		if len(p.scriptErrors) > 0 {
+			t.Errorf("script errors: %s", strings.Join(p.scriptErrors, "\n"))
 		}
 	})
 	return p
 }
 
-// hear notes what the browser complains about: exceptions, and what the content security policy has refused.
-func (p *page) hear(ev any) {
-	fault := ""
+// recordError records uncaught exceptions and Content Security Policy violations.
+func (p *page) recordError(ev any) {
+	problem := ""
 	switch ev := ev.(type) {
 	case *runtime.EventExceptionThrown:
-		fault = ev.ExceptionDetails.Text
+		problem = ev.ExceptionDetails.Text
 		if e := ev.ExceptionDetails.Exception; e != nil {
-			fault += " " + e.Description
+			problem += " " + e.Description
 		}
 	case *log.EventEntryAdded:
 		if ev.Entry.Level == "error" && ev.Entry.Source != "network" {
-			fault = ev.Entry.Text
+			problem = ev.Entry.Text
 		}
 	}
-	if fault != "" {
+	if problem != "" {
 		p.mu.Lock()
-		p.faults = append(p.faults, fault)
+		p.scriptErrors = append(p.scriptErrors, problem)
 		p.mu.Unlock()
 	}
 }
 
 func (p *page) visit(path string) {
 	p.t.Helper()
-	ctx, stop := context.WithTimeout(p.ctx, patience)
+	ctx, stop := context.WithTimeout(p.ctx, pageTimeout)
 	defer stop()
 	if _, err := chromedp.Run(ctx, chromedp.Navigate(p.base+path)); err != nil {
 		p.t.Fatalf("visit %s: %v", path, err)
 	}
-	p.until("document.body.dataset.ready", "the page "+path)
+	p.waitFor("document.body.dataset.ready", "the page "+path)
 }
 
-// until waits for an expression to be true. The page says so itself, at each change of what it shows.
-func (p *page) until(expression, what string) {
+// waitFor waits until a JavaScript expression is true, evaluating it after every
+// DOM change.
+func (p *page) waitFor(expression, what string) {
 	p.t.Helper()
-	ctx, stop := context.WithTimeout(p.ctx, patience)
+	ctx, stop := context.WithTimeout(p.ctx, pageTimeout)
 	defer stop()
 	script := `new Promise(done => {
 		const look = () => { if (` + expression + `) { watch.disconnect(); done(true); } };
@@ -174,65 +176,65 @@ func (p *page) until(expression, what string) {
 		look();
 	})`
 	if _, err := chromedp.Run(ctx, chromedp.Evaluate[bool](script, chromedp.EvalAwaitPromise)); err != nil {
-		p.t.Fatalf("wait for %s: %v\nthe page says:\n%s", what, err, p.text())
+		p.t.Fatalf("wait for %s: %v\npage text:\n%s", what, err, p.text())
 	}
 }
 
-func (p *page) text() string { return ask[string](p, "document.body.innerText") }
+func (p *page) text() string { return eval[string](p, "document.body.innerText") }
 
-// sees waits until the page shows a text.
-func (p *page) sees(text string) {
+// waitForText waits until the page displays text.
+func (p *page) waitForText(text string) {
 	p.t.Helper()
-	p.until(fmt.Sprintf("document.body.innerText.includes(%q)", text), fmt.Sprintf("the text %q", text))
+	p.waitFor(fmt.Sprintf("document.body.innerText.includes(%q)", text), fmt.Sprintf("the text %q", text))
 }
 
-// press clicks what has this text, or is called so. By keyboard it goes there, and presses Enter.
+// press activates the button or link with the given text or accessible name.
 func (p *page) press(text string) {
 	p.t.Helper()
 	find := fmt.Sprintf(`[...document.querySelectorAll('dialog[open] button, dialog[open] a')].concat(document.querySelector('dialog[open]') ? [] : [...document.querySelectorAll('button, a')])
 		.find(x => x.checkVisibility() && !x.disabled && (x.innerText.trim() === %[1]q || x.getAttribute('aria-label') === %[1]q))`, text)
-	p.until(find, fmt.Sprintf("something to press that says %q", text))
+	p.waitFor(find, fmt.Sprintf("button or link %q", text))
 	if p.keys {
-		p.reach(find, text)
-		p.strike(kb.Enter)
+		p.tabTo(find, text)
+		p.typeKeys(kb.Enter)
 		return
 	}
-	ask[any](p, "("+find+").click()")
+	eval[any](p, "("+find+").click()")
 }
 
-// write puts a text into the field that has this label.
-func (p *page) write(label, text string) {
+// fill replaces the contents of the field with the given label.
+func (p *page) fill(label, text string) {
 	p.t.Helper()
 	find := fmt.Sprintf(`[...document.querySelectorAll('input, textarea')].find(x => x.getAttribute('aria-label') === %[1]q || x.closest('label')?.innerText.startsWith(%[1]q))`, label)
-	p.until(find, fmt.Sprintf("the field %q", label))
+	p.waitFor(find, fmt.Sprintf("the field %q", label))
 	if p.keys {
-		p.reach(find, label)
-		ask[any](p, "document.activeElement.select()") // as Ctrl A does, which is another key on some systems
-		p.strike(text)
+		p.tabTo(find, label)
+		eval[any](p, "document.activeElement.select()") // the select-all shortcut differs between platforms
+		p.typeKeys(text)
 		return
 	}
-	ask[any](p, fmt.Sprintf(`{ const x = %s; x.value = %q; x.dispatchEvent(new Event('input', { bubbles: true })); }`, find, text))
+	eval[any](p, fmt.Sprintf(`{ const x = %s; x.value = %q; x.dispatchEvent(new Event('input', { bubbles: true })); }`, find, text))
 }
 
-// choose takes an option of the list that has this label, by how it begins.
-func (p *page) choose(label, option string) {
+// selectOption picks the first option with the given prefix in a labeled select element.
+func (p *page) selectOption(label, option string) {
 	p.t.Helper()
 	find := fmt.Sprintf(`[...document.querySelectorAll('select')].find(x => x.closest('label').innerText.startsWith(%q))`, label)
-	p.until(find, fmt.Sprintf("the list %q", label))
+	p.waitFor(find, fmt.Sprintf("the list %q", label))
 	if p.keys {
-		p.reach(find, label)
-		p.strike(option)
+		p.tabTo(find, label)
+		p.typeKeys(option)
 		return
 	}
-	ask[any](p, fmt.Sprintf(`{ const x = %s; x.value = [...x.options].find(o => o.text.startsWith(%q)).value; x.dispatchEvent(new Event('change', { bubbles: true })); }`, find, option))
+	eval[any](p, fmt.Sprintf(`{ const x = %s; x.value = [...x.options].find(o => o.text.startsWith(%q)).value; x.dispatchEvent(new Event('change', { bubbles: true })); }`, find, option))
 }
 
-// reach goes on from field to field until it is at an element, as a person does who has no mouse. The page is asked how many fields that may be,
-// since each question takes its time; whether the keys have led there is seen afterwards.
-func (p *page) reach(find, what string) {
+// tabTo presses Tab until the element has focus. It estimates the number of presses
+// first, because checking after each one is slow.
+func (p *page) tabTo(find, what string) {
 	p.t.Helper()
 	for range 300 {
-		steps := ask[int](p, fmt.Sprintf(`{
+		steps := eval[int](p, fmt.Sprintf(`{
 			const to = %s;
 			const all = [...document.querySelectorAll('a[href], button, input, select, textarea, summary, [tabindex]')].filter(x => x.tabIndex >= 0 && !x.disabled && x.checkVisibility() && (x.type !== 'radio' || x.checked));
 			document.activeElement === to ? 0 : Math.max(1, all.indexOf(to) - all.indexOf(document.activeElement));
@@ -240,16 +242,16 @@ func (p *page) reach(find, what string) {
 		if steps == 0 {
 			return
 		}
-		p.strike(strings.Repeat(kb.Tab, steps))
+		p.typeKeys(strings.Repeat(kb.Tab, steps))
 	}
-	p.t.Fatalf("no key leads to %q", what)
+	p.t.Fatalf("%q is not reachable by keyboard", what)
 }
 
-// strike presses one key after the other. Each may take its time, since there may be hundreds.
-func (p *page) strike(keys string) {
+// typeKeys sends keys one at a time, each with its own timeout.
+func (p *page) typeKeys(keys string) {
 	p.t.Helper()
 	for _, key := range keys {
-		ctx, stop := context.WithTimeout(p.ctx, patience)
+		ctx, stop := context.WithTimeout(p.ctx, pageTimeout)
 		_, err := chromedp.Run(ctx, chromedp.KeyEvent(string(key)))
 		stop()
 		if err != nil {
@@ -258,13 +260,13 @@ func (p *page) strike(keys string) {
 	}
 }
 
-func ask[T any](p *page, expression string) T {
+func eval[T any](p *page, expression string) T {
 	p.t.Helper()
-	ctx, stop := context.WithTimeout(p.ctx, patience)
+	ctx, stop := context.WithTimeout(p.ctx, pageTimeout)
 	defer stop()
 	answer, err := chromedp.Run(ctx, chromedp.Evaluate[T](expression))
 	if err != nil {
-		p.t.Fatalf("ask the page for %s: %v", expression, err)
+		p.t.Fatalf("evaluate %s: %v", expression, err)
 	}
 	return answer
 }

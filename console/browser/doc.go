@@ -1,3 +1,3 @@
-// Package browser has the tests of the console in a real browser, against a real scheduler. They are a module of their own, so that
-// what drives the browser is in nobody's module graph.
+// Package browser contains end-to-end tests of the console in Chromium. It is a
+// separate module to keep chromedp out of users' module graphs.
 package browser

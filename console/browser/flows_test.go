@@ -18,17 +18,17 @@ import (
 	"github.com/escapement-go/scheduler/console"
 )
 
-// 300 runs fail for one reason. The overview names it; ten are tried first, and since they fail again the others are left alone; once
-// the cause is mended, all are retried.
-func TestManyFailuresAreRetriedOnceTheirCauseIsMended(t *testing.T) {
-	byAll(t, retryAll)
+// A bulk retry of 300 failed runs stops when the first ten fail again, and
+// completes once the cause is fixed.
+func TestBulkRetry_TriesTenRunsFirst(t *testing.T) {
+	withMouseAndKeyboard(t, retryAll)
 }
 
 func retryAll(t *testing.T, keys bool) {
-	var mended atomic.Bool
+	var fixed atomic.Bool
 	capture := scheduler.NewJob[int]("payment.capture", scheduler.Retry(scheduler.Backoff{Attempts: 1}))
 	s, address := serve(t, console.Config{}, scheduler.WithFunc(capture, func(_ context.Context, order int) error {
-		if mended.Load() {
+		if fixed.Load() {
 			return nil
 		}
 		return fmt.Errorf("capture order %d: certificate has expired", order)
@@ -41,7 +41,7 @@ func retryAll(t *testing.T, keys bool) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	allEnd := func() {
+	awaitAll := func() {
 		t.Helper()
 		for _, run := range runs {
 			if _, err := s.Await(t.Context(), run.ID()); err != nil {
@@ -49,35 +49,35 @@ func retryAll(t *testing.T, keys bool) {
 			}
 		}
 	}
-	allEnd()
+	awaitAll()
 
 	p := open(t, address)
 	p.keys = keys
 	p.visit("")
-	p.sees("payment.capture is failing, always for the same reason")
-	p.press("See the runs")
+	p.waitForText("payment.capture keeps failing with the same error")
+	p.press("View runs")
 	p.press("Retry all …")
 	p.press("Retry 300 runs")
-	p.sees("Stopped after 10 of 300 runs")
+	p.waitForText("Stopped after 10 of 300")
 
-	allEnd() // of the ten one has failed, and the others may still be at work when the cause is mended
-	mended.Store(true)
+	awaitAll() // the operation stops at the first failure, so other retries may still be running
+	fixed.Store(true)
 	p.press("Close")
 	p.press("Retry all …")
 	p.press("Retry 300 runs")
-	p.sees("300 runs were retried")
+	p.waitForText("300 runs retried")
 }
 
-// One run hangs, and its schedule skips the ticks that follow: the page says so, and after the run was canceled the next tick runs,
-// without the page being loaded again.
-func TestAHungRunIsFoundByItsSkippedTicks(t *testing.T) {
+// A hung run makes its schedule skip ticks. After it is canceled, the next tick
+// appears without a reload.
+func TestSchedule_ShowsRunThatBlocksTicks(t *testing.T) {
 	sync := scheduler.NewJob[string]("invoice.sync", scheduler.Retry(scheduler.Backoff{Attempts: 1}))
 	hang := make(chan struct{}, 1)
 	hang <- struct{}{}
 	s, address := serve(t, console.Config{},
 		scheduler.WithFunc(sync, func(ctx context.Context, _ string) error {
 			select {
-			case <-hang: // the first one
+			case <-hang: // first run only
 				<-ctx.Done()
 				return ctx.Err()
 			default:
@@ -87,17 +87,17 @@ func TestAHungRunIsFoundByItsSkippedTicks(t *testing.T) {
 		scheduler.WithSchedule("sync", scheduler.Every(time.Second), sync.With("fennel")))
 	p := open(t, address)
 	p.visit("schedules")
-	p.sees("skipped: an earlier run has not ended")
+	p.waitForText("skipped: an earlier run has not finished")
 	p.visit("schedules/sync")
-	p.sees("Held up by")
+	p.waitForText("Blocked by")
 
 	other := open(t, address)
 	other.visit("runs/" + hungRun(t, s))
 	other.press("Cancel …")
-	other.press("Cancel the run")
-	other.sees("Canceled")
+	other.press("Cancel run")
+	other.waitForText("Canceled")
 
-	p.until(`[...document.querySelectorAll('.legend span')].some(x => /\dran$/.test(x.textContent))`, "a tick that ran")
+	p.waitFor(`[...document.querySelectorAll('.legend span')].some(x => /\dran$/.test(x.textContent))`, "a tick that ran")
 }
 
 func hungRun(t *testing.T, s *scheduler.Scheduler) string {
@@ -114,8 +114,7 @@ func hungRun(t *testing.T, s *scheduler.Scheduler) string {
 	return ""
 }
 
-// People come to the page of the run, and what waits for them is a step of it.
-func TestARunThatWaitsForAPersonLeadsToTheQuestion(t *testing.T) {
+func TestRun_LinksToPendingApproval(t *testing.T) {
 	publish, goLive := scheduler.NewTask[string, string]("publish"), scheduler.NewSignal[scheduler.Approval]("go-live")
 	s, address := serve(t, console.Config{}, scheduler.WithHandler(publish, func(ctx context.Context, version string) (string, error) {
 		answer, err := goLive.Next(ctx).Wait(ctx)
@@ -128,7 +127,7 @@ func TestARunThatWaitsForAPersonLeadsToTheQuestion(t *testing.T) {
 
 	p := open(t, address)
 	p.visit("runs/" + run.ID().String())
-	p.sees("It waits for an answer: ")
+	p.waitForText("Waiting for approval: ")
 	why, err := s.Explain(t.Context(), run.ID())
 	if err != nil {
 		t.Fatal(err)
@@ -140,22 +139,21 @@ func TestARunThatWaitsForAPersonLeadsToTheQuestion(t *testing.T) {
 	}
 }
 
-// What is typed is read by the scheduler itself: a fault has its place and a hint, and what is right is said in words.
-func TestTheEditorReadsAlong(t *testing.T) {
+func TestEditor_ValidatesCronWhileTyping(t *testing.T) {
 	send := scheduler.NewJob[string]("email.send")
 	s, address := serve(t, console.Config{}, scheduler.WithFunc(send, func(context.Context, string) error { return nil }))
 	p := open(t, address)
 	p.visit("schedules/new/edit")
-	p.write("Cron expression", "0 9 * * MOM")
-	p.sees("Did you mean MON?")
-	p.write("Cron expression", "0 9 * * MON")
-	p.sees("at 09:00 on Mondays")
+	p.fill("Cron expression", "0 9 * * MOM")
+	p.waitForText("Did you mean MON?")
+	p.fill("Cron expression", "0 9 * * MON")
+	p.waitForText("at 09:00 on Mondays")
 
-	p.write("ID", "digest")
-	p.write("Task", "email.send")
-	p.write("Input", `"team@example.com"`)
-	p.press("Create the schedule")
-	p.sees("next tick")
+	p.fill("ID", "digest")
+	p.fill("Task", "email.send")
+	p.fill("Input", `"team@example.com"`)
+	p.press("Create schedule")
+	p.waitForText("next tick")
 	for one, err := range s.Schedules(t.Context()) {
 		if err != nil || one.ID != "digest" || one.Task != "email.send" {
 			t.Errorf("the schedule is %+v, %v", one, err)
@@ -163,28 +161,27 @@ func TestTheEditorReadsAlong(t *testing.T) {
 	}
 }
 
-// Steps are edited as text, in which a fault has its line.
-func TestStepsAreEditedAsText(t *testing.T) {
+func TestEditor_LocatesErrorsInSteps(t *testing.T) {
 	send := scheduler.NewJob[string]("email.send")
 	s, address := serve(t, console.Config{}, scheduler.WithFunc(send, func(context.Context, string) error { return nil }))
 	p := open(t, address)
 	p.visit("schedules/new/edit")
-	p.write("ID", "digest")
-	p.press("steps")
-	p.write("Steps", "[\n{\"name\": \"first\", \"task\": \"email.send\", \"input\": \"mei\"},\n{\"name\": \"second\" \"task\": \"email.sent\"}]")
-	p.sees("Line 3 is not JSON.")
-	p.write("Steps", "[\n{\"name\": \"first\", \"task\": \"email.send\", \"input\": \"mei\"},\n{\"name\": \"second\", \"task\": \"email.sent\"}]")
-	p.press("Create the schedule")
-	p.sees("Line 3: Step \"second\": unknown task")
-	if marked := ask[string](p, "document.activeElement.value.slice(document.activeElement.selectionStart, document.activeElement.selectionEnd)"); marked != `"task"` {
-		t.Errorf("marked is %q, want the field at fault", marked)
+	p.fill("ID", "digest")
+	p.press("Steps")
+	p.fill("Steps", "[\n{\"name\": \"first\", \"task\": \"email.send\", \"input\": \"mei\"},\n{\"name\": \"second\" \"task\": \"email.sent\"}]")
+	p.waitForText("Invalid JSON on line 3.")
+	p.fill("Steps", "[\n{\"name\": \"first\", \"task\": \"email.send\", \"input\": \"mei\"},\n{\"name\": \"second\", \"task\": \"email.sent\"}]")
+	p.press("Create schedule")
+	p.waitForText("Line 3: Step \"second\": unknown task")
+	if marked := eval[string](p, "document.activeElement.value.slice(document.activeElement.selectionStart, document.activeElement.selectionEnd)"); marked != `"task"` {
+		t.Errorf("selection = %q, want the invalid field", marked)
 	}
-	p.write("Steps", `[{"name": "first", "task": "email.send", "input": "mei"}, {"name": "second", "task": "email.send", "input": "ann", "needs": ["first"]}]`)
-	p.press("Create the schedule")
-	p.sees("next tick")
+	p.fill("Steps", `[{"name": "first", "task": "email.send", "input": "mei"}, {"name": "second", "task": "email.send", "input": "ann", "needs": ["first"]}]`)
+	p.press("Create schedule")
+	p.waitForText("next tick")
 
 	p.press("Edit")
-	p.until(`document.querySelector('textarea').value.includes('"needs": ["first"]')`, "the steps as they were written")
+	p.waitFor(`document.querySelector('textarea').value.includes('"needs": ["first"]')`, "the steps as they were written")
 	for one, err := range s.Schedules(t.Context(), "digest") {
 		if err != nil || one.Task != scheduler.StepsTask {
 			t.Errorf("the schedule is %+v, %v", one, err)
@@ -192,10 +189,8 @@ func TestStepsAreEditedAsText(t *testing.T) {
 	}
 }
 
-// A schedule is edited: a fault stands at its field; a change is saved, another one is tried and takes over, and in the end all is as it
-// was.
-func TestAScheduleIsEditedTriedAndRolledBack(t *testing.T) {
-	byAll(t, edit)
+func TestEditor_SavesPromotesAndRollsBack(t *testing.T) {
+	withMouseAndKeyboard(t, edit)
 }
 
 func edit(t *testing.T, keys bool) {
@@ -207,46 +202,46 @@ func edit(t *testing.T, keys bool) {
 	p.keys = keys
 	p.visit("schedules/digest")
 	p.press("Edit")
-	p.write("Cron expression", "0 9 * * MOM")
-	p.sees("Did you mean MON?")
-	p.write("Cron expression", "0 10 * * MON-FRI")
-	p.sees("at 10:00 on weekdays")
+	p.fill("Cron expression", "0 9 * * MOM")
+	p.waitForText("Did you mean MON?")
+	p.fill("Cron expression", "0 10 * * MON-FRI")
+	p.waitForText("at 10:00 on weekdays")
 
-	p.write("Timeout", "a while")
+	p.fill("Timeout", "a while")
 	p.press("Save as version 2")
-	p.until(`document.querySelector('[aria-invalid=true][aria-describedby=fault-timeout]')`, "the fault at its field")
-	p.write("Timeout", "90s")
-	p.write("Why", "they sleep late")
+	p.waitFor(`document.querySelector('[aria-invalid=true][aria-describedby=fault-timeout]')`, "the field's validation error")
+	p.fill("Timeout", "90s")
+	p.fill("Reason", "they sleep late")
 	p.press("Save as version 2")
-	p.sees("Upcoming")
+	p.waitForText("Upcoming")
 	p.press("Versions")
-	p.sees("they sleep late")
+	p.waitForText("they sleep late")
 
 	p.press("Edit")
-	p.write("Input", `"all@example.com"`)
-	p.choose("Roll out", "a trial: every fifth tick")
+	p.fill("Input", `"all@example.com"`)
+	p.selectOption("Rollout", "Canary: 20")
 	p.press("Save as version 3")
-	p.sees("Version 3 is on trial")
+	p.waitForText("Version 3 is running as a canary")
 	p.press("Promote")
-	p.until(`document.querySelector('.version .chip').innerText === 'in force'`, "version 3 in force")
+	p.waitFor(`document.querySelector('.version .chip').innerText === 'active'`, "version 3 to be active")
 
-	p.until(`document.querySelectorAll('.version').length === 3`, "three versions")
-	p.reach(`document.querySelector('.version:last-child button')`, "the way back to the first version")
-	p.strike(kb.Enter)
+	p.waitFor(`document.querySelectorAll('.version').length === 3`, "three versions")
+	p.tabTo(`document.querySelector('.version:last-child button')`, "the rollback button of version 1")
+	p.typeKeys(kb.Enter)
 	p.press("Roll back")
-	p.until(`document.querySelectorAll('.version').length === 4`, "a fourth version")
+	p.waitFor(`document.querySelectorAll('.version').length === 4`, "a fourth version")
 	for one, err := range s.Schedules(t.Context()) {
 		if definition := string(one.Definition()); err != nil || !strings.Contains(definition, `"0 9 * * MON"`) || !strings.Contains(definition, `"team@example.com"`) {
-			t.Errorf("in the end it is %s, %v", definition, err)
+			t.Errorf("definition = %s, %v; want that of version 1", definition, err)
 		}
 	}
 }
 
-// hostile is what an attacker could put into an input, or a partner into an error.
+// hostile is untrusted text with markup and a bidirectional override.
 const hostile = "<script>window.hit=1</script><img src=x onerror='window.hit=1'> javascript:alert(1) \u202egnp.exe"
 
-// Each page shows what somebody else has written: names, inputs, errors, logs, notes.
-func TestWhatOthersHaveWrittenIsText(t *testing.T) {
+// Names, inputs, errors, logs and notes are untrusted on every page.
+func TestPages_EscapeUntrustedText(t *testing.T) {
 	task := scheduler.NewTask[json.RawMessage, json.RawMessage](hostile, scheduler.InQueue(hostile), scheduler.ForTenant(hostile), scheduler.Retry(scheduler.Backoff{Attempts: 1}))
 	work := scheduler.NewTask[string, string]("work")
 	s, address := serve(t, console.Config{Title: hostile},
@@ -281,16 +276,16 @@ func TestWhatOthersHaveWrittenIsText(t *testing.T) {
 		"workflows", "workflows/" + name + "/" + id, "queues", "cluster", "audit", "runs/" + id,
 	} {
 		p.visit(path)
-		p.until("document.querySelector('main').innerText.includes('<script>window.hit=1</script>') || document.querySelector('main input')?.value.includes('<script>')", "what was written, at "+path)
+		p.waitFor("document.querySelector('main').innerText.includes('<script>window.hit=1</script>') || document.querySelector('main input')?.value.includes('<script>')", "the untrusted text on "+path)
 		if text := p.text(); strings.Contains(text, "\u202e") {
-			t.Errorf("%s: a character that turns the line is shown as it is", path)
+			t.Errorf("%s: bidirectional override was not escaped", path)
 		}
-		if ask[bool](p, "'hit' in window || !!document.querySelector('main img, main script, a[href^=javascript]')") {
-			t.Errorf("%s: a text has become markup", path)
+		if eval[bool](p, "'hit' in window || !!document.querySelector('main img, main script, a[href^=javascript]')") {
+			t.Errorf("%s: text was rendered as markup", path)
 		}
 	}
-	p.sees("9007199254740993123")
-	p.sees("👩‍👧")
-	p.sees(`pay\u200dpal`)
-	p.until("document.querySelector('.log')?.innerText.includes('<script>')", "the log")
+	p.waitForText("9007199254740993123")
+	p.waitForText("👩‍👧")
+	p.waitForText(`pay\u200dpal`)
+	p.waitFor("document.querySelector('.log')?.innerText.includes('<script>')", "the log")
 }

@@ -9,8 +9,9 @@ import (
 	"github.com/escapement-go/scheduler/console"
 )
 
-// What a run says is on its page at once. A search finds lines that the page does not show any more.
-func TestTheLogOfARunIsLive(t *testing.T) {
+// Log lines appear as they are written, and search finds lines that have scrolled
+// out of the page's buffer.
+func TestRunLog_StreamsAndSearches(t *testing.T) {
 	next := make(chan struct{})
 	work := scheduler.NewJob[int]("import.rows")
 	s, address := serve(t, console.Config{}, scheduler.WithFunc(work, func(ctx context.Context, _ int) error {
@@ -20,11 +21,11 @@ func TestTheLogOfARunIsLive(t *testing.T) {
 				return err
 			}
 		}
-		for _, says := range []string{"the partner asks to wait", "the end"} {
+		for _, line := range []string{"the partner asks to wait", "the end"} {
 			select {
 			case <-next:
-				run.Logger().Warn(says, "password", "hunter2")
-			case <-t.Context().Done(): // the test has failed
+				run.Logger().Warn(line, "password", "hunter2")
+			case <-t.Context().Done(): // the test failed early
 				return nil
 			}
 		}
@@ -37,17 +38,17 @@ func TestTheLogOfARunIsLive(t *testing.T) {
 
 	p := open(t, address)
 	p.visit("runs/" + run.ID().String())
-	p.sees("row 1499 is stored")
-	if ask[bool](p, "document.querySelector('.log').innerText.includes('row 149 ')") {
-		t.Error("the page has more lines than it should")
+	p.waitForText("row 1499 is stored")
+	if eval[bool](p, "document.querySelector('.log').innerText.includes('row 149 ')") {
+		t.Error("old lines were not dropped from the page")
 	}
 	next <- struct{}{}
-	p.sees("the partner asks to wait password=••••")
-	p.write("Search the log", "row 149 ")
-	p.until("document.querySelectorAll('.log li').length === 1 && document.querySelector('.log').innerText.includes('row 149 is stored')", "the line that was looked for")
-	p.write("Search the log", "")
-	p.sees("the partner asks to wait")
+	p.waitForText("the partner asks to wait password=••••")
+	p.fill("Search the log", "row 149 ")
+	p.waitFor("document.querySelectorAll('.log li').length === 1 && document.querySelector('.log').innerText.includes('row 149 is stored')", "the matching line")
+	p.fill("Search the log", "")
+	p.waitForText("the partner asks to wait")
 
 	next <- struct{}{}
-	p.until("!document.querySelector('.panel .live')", "the end of the log")
+	p.waitFor("!document.querySelector('.panel .live')", "the end of the log")
 }

@@ -21,15 +21,15 @@ import (
 //go:embed testdata/axe.min.js
 var axe string
 
-// Each page, on a large and on a small screen, at day and at night, in both languages: its scripts complain of nothing, nothing is wider
-// than the screen, and axe finds nothing that keeps somebody out.
-func TestAllPagesAreForAll(t *testing.T) {
+// Every page is checked for script errors, horizontal overflow and axe violations:
+// on a desktop in light English, and on a phone in dark Chinese.
+func TestPages_AreAccessibleAndResponsive(t *testing.T) {
 	send := scheduler.NewJob[string]("email.send", scheduler.InQueue("mail"), scheduler.ForTenant("a-tenant-with-a-rather-long-name"))
 	greet := scheduler.NewTask[string, string]("customer.greet")
-	s, address := serve(t, console.Config{Title: "shop", Advisor: new(advisor)},
+	s, address := serve(t, console.Config{Title: "shop", Advisor: new(fakeAdvisor)},
 		scheduler.WithFunc(send, func(context.Context, string) error { return nil }),
 		scheduler.WithHandler(greet, func(ctx context.Context, to string) (string, error) {
-			scheduler.Current(ctx).Logger().Warn("greets somebody whose name nobody could say in one breath, at an address as long", "to", to)
+			scheduler.Current(ctx).Logger().Warn("greeting a customer with a log message that is much too long to fit on a single line", "to", to)
 			_, err := send.Step(ctx, "mail", to).Wait(ctx)
 			return to, err
 		}),
@@ -43,10 +43,10 @@ func TestAllPagesAreForAll(t *testing.T) {
 	if _, err := run.Wait(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	for range 3 { // a few rows: axe takes its time for each
+	for range 3 { // few rows, because axe is slow
 		id, err := s.RunNow(t.Context(), "reports.of.all.branches.for.the.accounting.department")
 		if err == nil {
-			_, err = s.Await(t.Context(), id) // one at a time
+			_, err = s.Await(t.Context(), id) // avoid overlapping runs
 		}
 		if err != nil {
 			t.Fatal(err)
@@ -58,48 +58,48 @@ func TestAllPagesAreForAll(t *testing.T) {
 		"", "runs", "runs/" + run.ID().String(), "schedules", "schedules/digest", "schedules/digest/versions", "schedules/digest/edit",
 		"workflows", "workflows/customer.greet/" + run.ID().String(), "queues", "cluster", "advisor", "audit", "audit/settings",
 	} {
-		for _, look := range []struct {
+		for _, view := range []struct {
 			name, query string
 			width       int64
-		}{{"day", "?theme=light&lang=en", 1440}, {"night", "?theme=dark&lang=zh", 390}} {
-			if _, err := chromedp.Run(p.ctx, chromedp.EmulateViewport(look.width, 844)); err != nil {
+		}{{"desktop", "?theme=light&lang=en", 1440}, {"phone", "?theme=dark&lang=zh", 390}} {
+			if _, err := chromedp.Run(p.ctx, chromedp.EmulateViewport(view.width, 844)); err != nil {
 				t.Fatal(err)
 			}
-			p.visit(path + look.query)
-			p.until("!document.querySelector('[aria-busy=true]')", "the data of "+path)
-			if over := ask[int](p, "document.documentElement.scrollWidth - innerWidth"); over > 0 {
-				t.Errorf("%q by %s is %d points wider than the screen", path, look.name, over)
+			p.visit(path + view.query)
+			p.waitFor("!document.querySelector('[aria-busy=true]')", "the data of "+path)
+			if over := eval[int](p, "document.documentElement.scrollWidth - innerWidth"); over > 0 {
+				t.Errorf("%q (%s) overflows by %d px", path, view.name, over)
 			}
-			for _, fault := range p.barriers() {
-				t.Errorf("%q by %s: %s", path, look.name, fault)
+			for _, problem := range p.axeViolations() {
+				t.Errorf("%q (%s): %s", path, view.name, problem)
 			}
 
-			// Somebody turns the phone, or narrows the window.
+			// The layout must also adapt to a resize.
 			if _, err := chromedp.Run(p.ctx, chromedp.EmulateViewport(320, 844)); err != nil {
 				t.Fatal(err)
 			}
-			p.until("document.documentElement.scrollWidth <= innerWidth", path+" to fit a narrow window")
+			p.waitFor("document.documentElement.scrollWidth <= innerWidth", path+" to fit a narrow window")
 		}
 	}
 }
 
-// barriers asks axe what would keep somebody out.
-func (p *page) barriers() []string {
+// axeViolations returns the page's WCAG violations.
+func (p *page) axeViolations() []string {
 	p.t.Helper()
-	ctx, stop := context.WithTimeout(p.ctx, patience)
+	ctx, stop := context.WithTimeout(p.ctx, pageTimeout)
 	defer stop()
 	script := axe + `;
 		axe.run(document, { resultTypes: ['violations'], runOnly: ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa'] })
 			.then(r => r.violations.map(v => v.id + ': ' + v.nodes.slice(0, 3).map(n => n.html.slice(0, 160)).join(' | ')))`
 	found, err := chromedp.Run(ctx, chromedp.Evaluate[[]string](script, chromedp.EvalAwaitPromise))
 	if err != nil {
-		p.t.Fatalf("ask axe: %v", err)
+		p.t.Fatalf("run axe: %v", err)
 	}
 	return found
 }
 
-// While a queue is full its page says more of the tenants, and their names may be long.
-func TestAFullQueueFitsAPhone(t *testing.T) {
+// A full queue adds fair-share markers next to tenant names, which may be long.
+func TestQueues_FullQueueFitsPhone(t *testing.T) {
 	hangs := scheduler.NewJob[string]("email.send_all", scheduler.InQueue("mail"), scheduler.ForTenant("a-tenant-with-a-rather-long-name"))
 	over := make(chan struct{})
 	s, address := serve(t, console.Config{}, scheduler.WithQueue("mail", scheduler.Queue{Limit: 4}),
@@ -114,23 +114,22 @@ func TestAFullQueueFitsAPhone(t *testing.T) {
 		t.Fatal(err)
 	}
 	p.visit("queues?lang=zh")
-	p.until("document.querySelector('.tenants .meter b')", "what the tenant is due")
-	if wide := ask[int](p, "document.documentElement.scrollWidth - innerWidth"); wide > 0 {
-		t.Errorf("it is %d points wider than the screen", wide)
+	p.waitFor("document.querySelector('.tenants .meter b')", "the fair-share marker")
+	if wide := eval[int](p, "document.documentElement.scrollWidth - innerWidth"); wide > 0 {
+		t.Errorf("page overflows by %d px", wide)
 	}
 }
 
-// An API that bears less than it did gets another rate, without a deploy.
-func TestAQueueGetsAnotherRate(t *testing.T) {
+func TestQueues_SetsRateLimit(t *testing.T) {
 	s, address := serve(t, console.Config{}, scheduler.WithQueue("mail", scheduler.Queue{Limit: 4, KeyLimit: 2}))
 	p := open(t, address)
 	p.visit("queues")
-	p.reach("document.querySelector('.queues .edit')", "the limit of the queue")
-	p.strike("\r")
-	p.sees("Starts, and in what time")
-	p.write("Starts, and in what time", "90")
-	p.press("Set the limit")
-	p.sees("90 starts in")
+	p.tabTo("document.querySelector('.queues .edit')", "the limit of the queue")
+	p.typeKeys("\r")
+	p.waitForText("Rate limit (starts per period)")
+	p.fill("Rate limit (starts per period)", "90")
+	p.press("Save limits")
+	p.waitForText("rate limit 90 per")
 
 	stats, err := s.Stats(t.Context())
 	if err != nil {
@@ -143,8 +142,7 @@ func TestAQueueGetsAnotherRate(t *testing.T) {
 	}
 }
 
-// Whatever can be done on a large screen can be done on a phone.
-func TestATenantIsPausedOnAPhone(t *testing.T) {
+func TestQueues_PausesTenantOnPhone(t *testing.T) {
 	s, address := serve(t, console.Config{}, scheduler.WithTenant("acme", scheduler.Tenant{Limit: 4}), scheduler.WithQueue("mail", scheduler.Queue{Limit: 4}))
 	p := open(t, address)
 	if _, err := chromedp.Run(p.ctx, chromedp.EmulateViewport(390, 844)); err != nil {
@@ -152,12 +150,12 @@ func TestATenantIsPausedOnAPhone(t *testing.T) {
 	}
 	p.visit("queues")
 	for _, list := range []string{".queues", ".tenants"} {
-		p.until(fmt.Sprintf("document.querySelector('%s [aria-label=Pause]')?.checkVisibility()", list), "the way to pause in "+list)
-		ask[any](p, fmt.Sprintf("document.querySelector('%s [aria-label=Pause]').click()", list))
-		p.until(fmt.Sprintf("document.querySelector('%s [aria-label=Resume]')", list), "the way back in "+list)
+		p.waitFor(fmt.Sprintf("document.querySelector('%s [aria-label=Pause]')?.checkVisibility()", list), "the Pause button in "+list)
+		eval[any](p, fmt.Sprintf("document.querySelector('%s [aria-label=Pause]').click()", list))
+		p.waitFor(fmt.Sprintf("document.querySelector('%s [aria-label=Resume]')", list), "the Resume button in "+list)
 	}
-	if wide := ask[int](p, "document.documentElement.scrollWidth - innerWidth"); wide > 0 {
-		t.Errorf("it is %d points wider than the screen", wide)
+	if wide := eval[int](p, "document.documentElement.scrollWidth - innerWidth"); wide > 0 {
+		t.Errorf("page overflows by %d px", wide)
 	}
 	stats, err := s.Stats(t.Context())
 	if err != nil || !stats.Tenants[0].Paused {
@@ -165,8 +163,8 @@ func TestATenantIsPausedOnAPhone(t *testing.T) {
 	}
 }
 
-// The scheduler says in several parts how far a run is. Each of them has its Chinese.
-func TestWhatARunWaitsForIsSaidInChinese(t *testing.T) {
+// An explanation joins several catalog messages, and each must be translated.
+func TestRun_TranslatesExplanation(t *testing.T) {
 	hangs := scheduler.NewTask[string, string]("bank.pay")
 	salaries := scheduler.NewTask[string, string]("salaries")
 	over := make(chan struct{})
@@ -183,11 +181,12 @@ func TestWhatARunWaitsForIsSaidInChinese(t *testing.T) {
 
 	p := open(t, address)
 	p.visit("runs/" + run.ID().String() + "?lang=zh")
-	p.sees(`；1 步中已结束 0 步，"pay" 还没有`)
+	p.waitForText(`；1 步中已结束 0 步，"pay" 还没有`)
 }
 
-// A step is done again when its run is retried, and not by itself: so the page of the run has the button, and the step's own has none.
-func TestAStepIsRetriedWithItsRun(t *testing.T) {
+// An ordinary step is retried through its workflow, so only the workflow has a
+// Retry button.
+func TestWorkflow_OffersRetryOnParentOnly(t *testing.T) {
 	charge, order := scheduler.NewTask[string, string]("charge"), scheduler.NewTask[string, string]("order")
 	s, address := serve(t, console.Config{},
 		scheduler.WithHandler(charge, func(context.Context, string) (string, error) {
@@ -201,47 +200,46 @@ func TestAStepIsRetriedWithItsRun(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := run.Wait(t.Context()); err == nil {
-		t.Fatal("it has succeeded")
+		t.Fatal("workflow succeeded, want failure")
 	}
 
 	p := open(t, address)
 	retries := "[...document.querySelectorAll('button')].filter(x => x.innerText.trim() === 'Retry').length"
 	p.visit("workflows/order/" + run.ID().String())
-	p.sees("It has failed for good.")
-	if n := ask[int](p, retries); n != 1 {
-		t.Errorf("the workflow has %d buttons to retry, want that of the run", n)
+	p.waitForText("Failed permanently.")
+	if n := eval[int](p, retries); n != 1 {
+		t.Errorf("workflow has %d Retry buttons, want 1", n)
 	}
 	for step, err := range s.Runs(t.Context(), scheduler.RunFilter{Parent: run.ID()}) {
 		if err != nil {
 			t.Fatal(err)
 		}
 		p.visit("runs/" + step.ID.String())
-		p.sees("bank closed")
-		if n := ask[int](p, retries); n != 0 {
-			t.Errorf("the step has %d buttons to retry, want none", n)
+		p.waitForText("bank closed")
+		if n := eval[int](p, retries); n != 0 {
+			t.Errorf("step has %d Retry buttons, want 0", n)
 		}
 	}
 }
 
-// A browser opens six connections to a server at most. A page that is left takes its stream of events with it, or the seventh page would
-// wait for ever.
-func TestAPageMayBeLoadedAgainAndAgain(t *testing.T) {
+// Browsers allow six connections per server, so leaked event streams would block
+// the seventh page load.
+func TestLiveUpdates_CloseStreamOnNavigation(t *testing.T) {
 	_, address := serve(t, console.Config{})
 	p := open(t, address)
 	for range 7 {
 		p.visit("cluster")
-		clock := ask[string](p, "document.querySelector('.clock').innerText")
-		p.until(fmt.Sprintf("document.querySelector('.clock').innerText !== %q", clock), "the next second, when the stream is there")
+		clock := eval[string](p, "document.querySelector('.clock').innerText")
+		p.waitFor(fmt.Sprintf("document.querySelector('.clock').innerText !== %q", clock), "the clock to advance, so that the stream is open")
 	}
 }
 
-// Names come from other programs, which may have no word for "short".
-func TestLongNamesFitEachScreen(t *testing.T) {
+func TestPages_FitLongNames(t *testing.T) {
 	name := "com.example.accounting.reconciliation.monthly_closing_of_all_ledgers_of_all_branches.v2"
 	closing := scheduler.NewJob[string](name, scheduler.InQueue(name), scheduler.ForTenant(name), scheduler.Meta(name, name), scheduler.Retry(scheduler.Backoff{Attempts: 1}))
 	s, address := serve(t, console.Config{Title: name}, scheduler.WithQueue(name, scheduler.Queue{Limit: 4}),
 		scheduler.WithFunc(closing, func(context.Context, string) error { return errors.New(name) }))
-	runs, err := closing.EnqueueMany(t.Context(), s, make([]string, 20)) // so many that the overview speaks of them
+	runs, err := closing.EnqueueMany(t.Context(), s, make([]string, 20)) // enough failures to appear on the overview
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -254,20 +252,19 @@ func TestLongNamesFitEachScreen(t *testing.T) {
 	p := open(t, address)
 	for _, path := range []string{"", "queues", "runs/" + runs[0].ID().String()} {
 		p.visit(path)
-		p.sees(name)
+		p.waitForText(name)
 		for _, width := range []int64{1440, 1024, 390} {
 			if _, err := chromedp.Run(p.ctx, chromedp.EmulateViewport(width, 844)); err != nil {
 				t.Fatal(err)
 			}
-			if over := ask[int](p, "document.documentElement.scrollWidth - innerWidth"); over > 0 {
-				t.Errorf("%q is %d points wider than a screen of %d", path, over, width)
+			if over := eval[int](p, "document.documentElement.scrollWidth - innerWidth"); over > 0 {
+				t.Errorf("%q overflows by %d px at width %d", path, over, width)
 			}
 		}
 	}
 }
 
-// However many steps a workflow has, the one at which it failed is what one sees first.
-func TestTheStepThatFailedIsInView(t *testing.T) {
+func TestWorkflow_ScrollsToFailedStep(t *testing.T) {
 	once := scheduler.Retry(scheduler.Backoff{Attempts: 1})
 	send := scheduler.NewTask[int, int]("email.send", once)
 	all := scheduler.NewTask[int, int]("email.all", once)
@@ -295,12 +292,11 @@ func TestTheStepThatFailedIsInView(t *testing.T) {
 
 	p := open(t, address)
 	p.visit("workflows/email.all/" + run.ID().String())
-	p.until("document.querySelector('.graph .is')", "the step")
-	p.until("document.querySelector('.graph .is').getBoundingClientRect().bottom < innerHeight", "it in view")
+	p.waitFor("document.querySelector('.graph .is')", "the step")
+	p.waitFor("document.querySelector('.graph .is').getBoundingClientRect().bottom < innerHeight", "the step to scroll into view")
 }
 
-// Two nodes have one log, and one of them is gone. The first page must not speak of what else may be lost.
-func TestTheFirstPageSaysThatNobodyLeads(t *testing.T) {
+func TestOverview_ReportsQuorumLoss(t *testing.T) {
 	nodes := []cluster.Peer{{ID: "a", Address: harness.FreeAddress()}, {ID: "b", Address: harness.FreeAddress()}}
 	options := func(n cluster.Peer) []scheduler.Option {
 		return []scheduler.Option{
@@ -322,5 +318,6 @@ func TestTheFirstPageSaysThatNobodyLeads(t *testing.T) {
 
 	p := open(t, address)
 	p.visit("")
-	p.sees("No leader is known: calls wait, and nothing new starts.")
+	p.waitForText("The cluster is down. No runs can start.")
+	p.waitForText("No leader. Calls block until a quorum of nodes elects one.")
 }

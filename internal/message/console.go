@@ -2,6 +2,8 @@ package message
 
 // Titles of HTTP problem responses.
 const (
+	TitleUnauthorized       = "Authentication required"
+	TitleFormatLevel        = "Cluster upgrade required"
 	TitleForbidden          = "Permission denied"
 	TitleReadOnly           = "Console is read-only"
 	TitleCrossOrigin        = "Cross-origin request rejected"

@@ -1,5 +1,5 @@
-// Command screenshots takes the pictures of the console that the documentation shows, of the shop that examples/demo starts. So
-// they are never older than the command's last run: make screenshots.
+// Command screenshots captures the console images for the documentation from a
+// running examples/demo. Run it with "make screenshots".
 package main
 
 import (
@@ -14,83 +14,83 @@ import (
 	"os/exec"
 	"os/signal"
 	"path/filepath"
-	"strings"
+	"regexp"
 	"time"
 
 	"github.com/chromedp/chromedp"
 )
 
-// pictures are the pages, by the name of the file.
+// pictures maps each image name to a console path.
 var pictures = map[string]string{
 	"overview": "",
 	"schedule": "schedules/invoice.sync",
 	"runs":     "runs?state=failed,retrying",
 }
 
+var consoleURL = regexp.MustCompile(`http://\S+`)
+
 func main() {
-	demo := flag.String("demo", "", "the demo's program")
-	to := flag.String("to", ".", "the folder of the pictures")
-	lives := flag.Duration("lives", 10*time.Minute, "how long the shop lives before its payment partner breaks")
+	demo := flag.String("demo", "", "path of the demo binary")
+	to := flag.String("to", ".", "output directory")
+	warmup := flag.Duration("lives", 10*time.Minute, "how long the demo runs before payments start failing")
 	flag.Parse()
 
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
-	if err := take(ctx, *demo, *to, *lives); err != nil {
+	if err := run(ctx, *demo, *to, *warmup); err != nil {
 		log.Fatal(err)
 	}
 }
 
-func take(ctx context.Context, demo, to string, lives time.Duration) (err error) {
-	shop := exec.CommandContext(ctx, demo, "-listen", "127.0.0.1:0", "-password=")
-	shop.Cancel = func() error { return shop.Process.Signal(os.Interrupt) }
-	shop.WaitDelay = 10 * time.Second
-	shop.Stderr = io.Discard // payments fail on purpose
-	says, err := shop.StdoutPipe()
+func run(ctx context.Context, demo, to string, warmup time.Duration) (err error) {
+	cmd := exec.CommandContext(ctx, demo, "-listen", "127.0.0.1:0", "-password=")
+	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
+	cmd.WaitDelay = 10 * time.Second
+	cmd.Stderr = io.Discard // payments fail on purpose
+	stdout, err := cmd.StdoutPipe()
 	if err != nil {
 		return err
 	}
-	hears, err := shop.StdinPipe()
+	stdin, err := cmd.StdinPipe()
 	if err != nil {
 		return err
 	}
-	if err := shop.Start(); err != nil {
+	if err := cmd.Start(); err != nil {
 		return err
 	}
 	defer func() {
-		_ = shop.Process.Signal(os.Interrupt)
-		err = errors.Join(err, shop.Wait())
+		_ = cmd.Process.Signal(os.Interrupt)
+		err = errors.Join(err, cmd.Wait())
 	}()
 
 	address := ""
-	for line := bufio.NewScanner(says); address == "" && line.Scan(); {
-		if _, found, ok := strings.Cut(line.Text(), "Its console:"); ok {
-			address = strings.TrimSpace(found)
-		}
+	for line := bufio.NewScanner(stdout); address == "" && line.Scan(); {
+		address = consoleURL.FindString(line.Text())
 	}
 	if address == "" {
-		return errors.New("the demo names no address")
+		return errors.New("the demo did not print its console URL")
 	}
-	go func() { _, _ = io.Copy(io.Discard, says) }() // ends with the demo
+	go func() { _, _ = io.Copy(io.Discard, stdout) }() // ends with the demo
 
-	// A calm while, then a fault: the pictures show both.
+	// Run normally, then with a payment outage, so that the images show both.
 	for _, next := range []struct {
-		after time.Duration
-		say   string
-	}{{lives, "break"}, {max(lives/4, 30*time.Second), ""}} {
-		fmt.Printf("the shop lives for %v\n", next.after)
+		after   time.Duration
+		command string
+	}{{warmup, "break"}, {max(warmup/4, 30*time.Second), ""}} {
+		fmt.Printf("running the demo for %v\n", next.after)
 		select {
 		case <-time.After(next.after):
 		case <-ctx.Done():
 			return ctx.Err()
 		}
-		if _, err := fmt.Fprintln(hears, next.say); err != nil {
+		if _, err := fmt.Fprintln(stdin, next.command); err != nil {
 			return err
 		}
 	}
-	return photograph(ctx, address, to)
+	return capture(ctx, address, to)
 }
 
-func photograph(ctx context.Context, address, to string) error {
+func capture(ctx context.Context, address, to string) error {
 	path, err := exec.LookPath("chromium")
 	if err != nil {
 		return err
@@ -114,7 +114,7 @@ func photograph(ctx context.Context, address, to string) error {
 		if _, err := chromedp.Run(ctx, chromedp.WaitReady("body[data-ready]")); err != nil {
 			return fmt.Errorf("%s: %w", page, err)
 		}
-		// What comes after the first answer, such as pictures of what is usual, moves nothing but is part of the page.
+		// Secondary charts load after the page reports that it is ready.
 		time.Sleep(2 * time.Second)
 		png, err := chromedp.Run(ctx, chromedp.CaptureScreenshot())
 		if err != nil {

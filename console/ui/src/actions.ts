@@ -14,7 +14,7 @@ async function act<T>(what: () => Promise<T>, done: (answer: T) => void): Promis
     return true;
   } catch (err) {
     const holder = err instanceof Problem && err.body.holder;
-    if (holder) toast(t('An earlier run has not ended'), { text: t('See the run'), run: () => go(to('runs', holder)) });
+    if (holder) toast(t('An earlier run has not finished'), { text: t('View run'), run: () => go(to('runs', holder)) });
     else failed(err);
     return false;
   }
@@ -23,9 +23,9 @@ async function act<T>(what: () => Promise<T>, done: (answer: T) => void): Promis
 const once = () => ({ headers: { 'Idempotency-Key': newID() } });
 const path = (...parts: string[]) => parts.map(encodeURIComponent).join('/');
 
-export const retryRun = (id: string) => act(() => call<Run>('POST', path('runs', id, 'retry')), () => toast(t('It is tried again')));
+export const retryRun = (id: string) => act(() => call<Run>('POST', path('runs', id, 'retry')), () => toast(t('Retry requested')));
 
-export const cancelRun = (id: string) => act(() => call<Run>('POST', path('runs', id, 'cancel')), () => toast(t('The run is canceled')));
+export const cancelRun = (id: string) => act(() => call<Run>('POST', path('runs', id, 'cancel')), () => toast(t('Run canceled')));
 
 export const runAgain = (id: string) =>
   act(
@@ -35,24 +35,24 @@ export const runAgain = (id: string) =>
 
 // answers are the buttons for what waits for a person.
 export function answers(id: string, signal: string, then: () => unknown) {
-  const send = (approved: boolean) => act(() => call<Run>('POST', path('runs', id, 'signals', signal), { approved }), () => toast(t('Your answer has arrived'))).then(then);
+  const send = (approved: boolean) => act(() => call<Run>('POST', path('runs', id, 'signals', signal), { approved }), () => toast(t(approved ? 'Approved' : 'Rejected'))).then(then);
   return [
     button(t('Approve'), () => send(true), { kind: 'primary', icon: 'check' }),
-    button(t('Refuse …'), () => ask(t('Refuse it?'), t('The run that asks gets your answer, and goes on from there.'), t('Refuse'), () => send(false), true)),
+    button(t('Reject …'), () => ask(t('Reject this request?'), t('The workflow receives the rejection and continues.'), t('Reject'), () => send(false), true)),
   ];
 }
 
 export const runSchedule = (id: string) =>
   act(
     () => call<Run>('POST', path('schedules', id, 'run'), {}, once()),
-    run => toast(t('{id} runs', { id }), { text: t('See the run'), run: () => go(to('runs', run.id)) }),
+    run => toast(t('{id} triggered', { id }), { text: t('View run'), run: () => go(to('runs', run.id)) }),
   );
 
 export const pauseSchedule = (id: string, paused = true): Promise<boolean> =>
   act(
     () => call<Schedule>('POST', path('schedules', id, paused ? 'pause' : 'resume')),
     () =>
-      toast(t(paused ? '{id} is paused' : '{id} is resumed', { id }), {
+      toast(t(paused ? '{id} paused' : '{id} resumed', { id }), {
         text: t(paused ? 'Resume' : 'Pause'),
         run: () => void pauseSchedule(id, !paused),
       }),
@@ -64,7 +64,7 @@ export const bringBack = (id: string) =>
     () => call<Schedule>('POST', `${path('schedules', id, 'bring-back')}?as_of=`, { at: asOf() }),
     () => {
       go(seenAt(0));
-      toast(t('{id} is as it was then', { id }));
+      toast(t('{id} restored', { id }));
     },
   );
 
@@ -72,7 +72,7 @@ export const pauseQueue = (name: string, paused = true): Promise<boolean> =>
   act(
     () => call<Queue>('POST', path('queues', name, paused ? 'pause' : 'resume')),
     () =>
-      toast(t(paused ? 'Queue {q} is paused: what runs goes on' : 'Queue {q} is resumed', { q: name }), {
+      toast(t(paused ? 'Queue {q} paused. Runs in progress will continue.' : 'Queue {q} resumed', { q: name }), {
         text: t(paused ? 'Resume' : 'Pause'),
         run: () => void pauseQueue(name, !paused),
       }),
@@ -82,7 +82,7 @@ export const pauseTenant = (name: string, paused = true): Promise<boolean> =>
   act(
     () => call('POST', path('tenants', name, paused ? 'pause' : 'resume')),
     () =>
-      toast(t(paused ? '{id} is paused' : '{id} is resumed', { id: name }), {
+      toast(t(paused ? '{id} paused' : '{id} resumed', { id: name }), {
         text: t(paused ? 'Resume' : 'Pause'),
         run: () => void pauseTenant(name, !paused),
       }),

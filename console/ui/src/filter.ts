@@ -13,10 +13,10 @@ export const filterKeys: Record<string, Key> = {
   tenant: 'Tenant',
   schedule: 'Schedule',
   cause: 'Cause',
-  parent: 'Steps of',
-  from: 'Created from',
+  parent: 'Parent run',
+  from: 'Created since',
   to: 'Created before',
-  took: 'Took at least',
+  took: 'Minimum duration',
   text: 'Text',
 };
 
@@ -53,7 +53,7 @@ export function chips(query: URLSearchParams, causes: Cause[] = []): { keys: str
   const list = [];
   const from = query.get('from');
   const until = query.get('to');
-  if (from && until) list.push({ keys: ['from', 'to'], name: t('Created in'), text: `${time(from)} – ${time(until)}` });
+  if (from && until) list.push({ keys: ['from', 'to'], name: t('Created between'), text: `${time(from)} – ${time(until)}` });
   for (const k of new Set(query.keys())) {
     if (!isKey(k) || (from && until && (k === 'from' || k === 'to'))) continue;
     list.push({ keys: [k], name: keyWord(k), text: valueText(k, values(query, k), causes) });

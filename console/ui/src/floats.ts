@@ -159,7 +159,7 @@ export function ask(title: string, say: Kids, yes: string, act: () => unknown, d
   dialog(title, close => [
     dialogBody(h('p', say), more),
     dialogFoot(
-      h('button.btn.quiet', { type: 'button', onclick: close }, t('Not now')),
+      h('button.btn.quiet', { type: 'button', onclick: close }, t('Go back')),
       h(
         'button.btn.primary',
         {

@@ -10,21 +10,21 @@ import { zone } from './time';
 import { t, word } from './words';
 
 const help = () =>
-  dialog(t('Keys'), close => [
+  dialog(t('Keyboard shortcuts'), close => [
     dialogBody(
       h(
         'dl.facts.keys',
         [
           ...places().map(p => [`g ${p.key}`, p.name]),
           ['/', 'Search'],
-          ['j k', 'Next and previous row'],
-          ['Enter', 'Open the row'],
-          ['x', 'Select the row'],
+          ['j k', 'Next or previous row'],
+          ['Enter', 'Open row'],
+          ['x', 'Select row'],
           ['f', 'Filter'],
-          ['r', 'Retry what is open or selected'],
-          ['p', 'Hold the view still'],
-          ['z', 'Next time zone'],
-          ['d', 'Light or dark'],
+          ['r', 'Retry the open or selected runs'],
+          ['p', 'Pause live updates'],
+          ['z', 'Switch time zone'],
+          ['d', 'Toggle dark mode'],
           ['Esc', 'Close'],
         ].flatMap(([k, v]) => [
           h('dt', { key: k }, k!.split(' ').map(x => [h('kbd', x), ' '])),

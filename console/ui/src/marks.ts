@@ -83,16 +83,16 @@ export const state = (kind: string) => h('span.state', { class: kind === 'failed
 // What a tick may have become, in the order of legends.
 export const outcomes: Record<string, Key> = {
   ran: 'ran',
-  trial: 'ran the version on trial',
+  trial: 'ran as canary',
   late: 'ran late',
-  failed: 'ran, run failed',
-  live: 'still runs',
+  failed: 'ran and failed',
+  live: 'still running',
   skipped: 'skipped',
   merged: 'merged',
   missed: 'missed',
   paused: 'paused',
   blocked: 'blocked',
-  soon: 'to come',
+  soon: 'upcoming',
 };
 
 // tickPath draws a tick's mark as a path, in a box of w by H with its foot at y. A tick that simply ran is a hairline, as on a dial; what
@@ -174,7 +174,7 @@ export function strip(past: string[], soon: number, { w = 7, H = 20, label = '',
       height: H + 6,
       viewBox: `0 0 ${W} ${H + 6}`,
       role: 'img',
-      'aria-label': label || t('The last {n} ticks: {m} did not simply run', { n: past.length, m: bad }),
+      'aria-label': label || t('Recent ticks: {m} of {n} with problems', { n: past.length, m: bad }),
     },
     ticks(
       [

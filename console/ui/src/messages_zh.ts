@@ -281,6 +281,7 @@ export const messagesZh: Record<MessageID, string> = {
   AwaitingAdmission: '在等待获准加入集群：{a}',
   AwaitingMember: '在等待连上集群成员：{a}',
   AwaitingCluster: '在等待集群：Join 地址上的节点都不属于任何集群',
+  AwaitingPromotion: '正在追赶日志，还没有投票权',
   AwaitingPeers: '在等待全部 Peers 以初始化集群：{A}',
   AwaitingBootstrap: '在等待节点 {a} 初始化集群',
   NodesReachable: '{b} 个节点中有 {a} 个可达',
@@ -332,6 +333,8 @@ export const messagesZh: Record<MessageID, string> = {
   MoreStuckHandlers: '另有 {a} 个处理函数不理会上下文已结束',
 
   // console.go
+  TitleUnauthorized: '需要身份验证',
+  TitleFormatLevel: '需要升级集群',
   TitleForbidden: '你无权这样做',
   TitleReadOnly: '这里不能更改任何内容',
   TitleCrossOrigin: '请求来自其他网站',
@@ -453,4 +456,9 @@ export const messagesZh: Record<MessageID, string> = {
   SchedulerWasDown: '调度器当时没有运行',
   CanaryReverted: '已撤回：{b} 次运行中有 {a} 次失败或耗时过长',
   CanaryPromoted: '{a} 次运行后转正',
+
+  // cleanup.go
+  CleanupWaitsForHandler: '清理在等待运行 {a} 已取消的处理函数返回',
+  SkippedForStep: '已连续跳过 {a} 次触发：运行 {b} 在等待步骤 {c}（可为该步骤或计划的调用设置 scheduler.TotalTimeout）',
+  SkippedForCleanup: '已连续跳过 {a} 次触发：运行 {b} 在等待清理步骤 {c}（可为该步骤设置 scheduler.TotalTimeout）',
 };

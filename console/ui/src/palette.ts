@@ -38,24 +38,24 @@ function Palette({ close }: { close: () => void }) {
     ...schedules.map((s): Found => ({ group: 'Schedules', icon: 'ticks', text: s.id, hint: say(s.says), go: to('schedules', s.id) })),
     ...queues.map((x): Found => ({ group: 'Queues', icon: 'filter', text: x.name, go: to('runs', { queue: x.name }) })),
     ...tasks.map((x): Found => ({ group: 'Runs', icon: 'list', text: t('Runs of {task}', { task: x.task }), go: to('runs', { task: x.task }) })),
-    { group: 'Do', icon: 'retry', text: t('See what has failed'), go: to('runs', { state: 'failed' }) },
+    { group: 'Actions', icon: 'retry', text: t('View failed runs'), go: to('runs', { state: 'failed' }) },
     ...(can('bulk') && can('retry') ? tasks : [])
       .filter(x => x.failed)
-      .map((x): Found => ({ group: 'Do', icon: 'retry', text: t('Retry failed runs of {task} …', { task: x.task }), run: () => openBulk('retry', new URLSearchParams({ state: 'failed', task: x.task })) })),
-    ...(can('enqueue') ? schedules : []).map((s): Found => ({ group: 'Do', icon: 'play', text: t('Run {id} now', { id: s.id }), run: () => void runSchedule(s.id) })),
+      .map((x): Found => ({ group: 'Actions', icon: 'retry', text: t('Retry failed runs of {task} …', { task: x.task }), run: () => openBulk('retry', new URLSearchParams({ state: 'failed', task: x.task })) })),
+    ...(can('enqueue') ? schedules : []).map((s): Found => ({ group: 'Actions', icon: 'play', text: t('Run {id} now', { id: s.id }), run: () => void runSchedule(s.id) })),
     ...(can('change_queue') ? queues : []).map((x): Found => {
       const stands = !!(x.paused || x.closed);
-      return { group: 'Do', icon: stands ? 'play' : 'pause', text: t(stands ? 'Resume queue {q}' : 'Pause queue {q}', { q: x.name }), run: () => void pauseQueue(x.name, !stands) };
+      return { group: 'Actions', icon: stands ? 'play' : 'pause', text: t(stands ? 'Resume queue {q}' : 'Pause queue {q}', { q: x.name }), run: () => void pauseQueue(x.name, !stands) };
     }),
-    { group: 'Do', icon: 'gear', text: t('Switch between light and dark'), run: toggleTheme },
+    { group: 'Actions', icon: 'gear', text: t('Toggle dark mode'), run: toggleTheme },
   ];
   const words = q.split(/\s+/);
   const found = pool.filter(x => words.every(w => `${x.text} ${x.hint ?? ''} ${t(x.group)}`.toLowerCase().includes(w))).slice(0, q ? 14 : 11);
   for (const r of runs.value) found.unshift({ group: 'Runs', icon: 'list', text: short(r.id), hint: r.task, go: to('runs', r.id) });
   const time = momentOf(q);
-  if (time) found.unshift({ group: 'Time', icon: 'ticks', text: t('What happened at {at}', { at: `${date(time)} ${q}` }), go: to('runs', minuteOf(time)) });
+  if (time) found.unshift({ group: 'Time', icon: 'ticks', text: t('View runs at {at}', { at: `${date(time)} ${q}` }), go: to('runs', minuteOf(time)) });
 
-  if (time && has('past')) found.splice(1, 0, { group: 'Time', icon: 'ticks', text: t('Everything as it was at {at}', { at: `${date(time)} ${q}` }), go: seenAt(time) });
+  if (time && has('past')) found.splice(1, 0, { group: 'Time', icon: 'ticks', text: t('View state as of {at}', { at: `${date(time)} ${q}` }), go: seenAt(time) });
 
   const choose = (x: Found | undefined) => {
     if (!x) return;
@@ -101,14 +101,14 @@ function Palette({ close }: { close: () => void }) {
         'aria-expanded': 'true',
         'aria-controls': 'found',
         'aria-activedescendant': found.length ? `found-${at.value}` : undefined,
-        placeholder: t('A page, a schedule, a run ID, a time such as 02:15'),
+        placeholder: t('Page, schedule, run ID or time (02:15)'),
         value: query.value,
         oninput: (ev: Event) => type((ev.target as HTMLInputElement).value),
       }),
     ),
     h(
       'ul',
-      { id: 'found', role: 'listbox', 'aria-label': t('Found'), ref: list },
+      { id: 'found', role: 'listbox', 'aria-label': t('Results'), ref: list },
       found.flatMap((x, i) => [
         x.group !== found[i - 1]?.group && h('li.group', { key: `${x.group}${i}`, role: 'presentation' }, t(x.group)),
         h(
@@ -128,13 +128,13 @@ function Palette({ close }: { close: () => void }) {
           x.hint && h('span.hint.clip', x.hint),
         ),
       ]),
-      !found.length && h('li.group', { role: 'presentation' }, t('Nothing found. Of a run ID the last six digits are enough.')),
+      !found.length && h('li.group', { role: 'presentation' }, t('No results. You can search by the last six characters of a run ID.')),
     ),
     h(
       'footer',
-      h('span', h('kbd', '↑'), ' ', h('kbd', '↓'), ' ', t('choose')),
+      h('span', h('kbd', '↑'), ' ', h('kbd', '↓'), ' ', t('select')),
       h('span', h('kbd', '↵'), ' ', t('open')),
-      h('span', h('kbd', '?'), ' ', t('all keys')),
+      h('span', h('kbd', '?'), ' ', t('shortcuts')),
     ),
   );
 }

@@ -35,7 +35,7 @@ export const link = (href: string, text: Kids, cls = '') => h('a.link', { href, 
 function write(text: string) {
   navigator.clipboard?.writeText(text).then(
     () => toast(t('Copied')),
-    () => toast(t('The browser does not allow copying')),
+    () => toast(t('The browser blocked clipboard access')),
   );
 }
 
@@ -98,23 +98,23 @@ export function waiting(data: Data<unknown>): Kids {
 export const missing = () =>
   h(
     'div.empty',
-    h('h1', t('There is no such page')),
-    h('p', t('What it showed may be gone: ended runs are kept as long as the application has set, and no longer.')),
-    h('a.btn', { href: mount }, t('To the overview')),
+    h('h1', t('Page not found')),
+    h('p', t('Check the address. Finished runs are deleted after the retention period.')),
+    h('a.btn', { href: mount }, t('Go to overview')),
   );
 
 export function trouble(err: Error, again: () => unknown) {
   const refused = err instanceof Problem && err.status === 403;
   return h(
     'div.empty',
-    h('h1', refused ? t('This is not shown to you') : t('This page cannot be shown now')),
+    h('h1', refused ? t('Permission denied') : t('Could not load this page')),
     h('p', complaint(err)),
     !refused && button(t('Try again'), again),
   );
 }
 
 // failed says in a note that an action did not work, and why.
-export const failed = (err: unknown) => toast([h('b', t('That did not work')), ': ', complaint(err)]);
+export const failed = (err: unknown) => toast([h('b', t('Action failed')), ': ', complaint(err)]);
 
 // Snippet shows the same call in Go and over HTTP, to be copied.
 export function Snippet({ go, http }: { go: string; http: string }) {
@@ -146,7 +146,7 @@ export function Snippet({ go, http }: { go: string; http: string }) {
     h('pre.code.wrap', { tabindex: 0 }, text),
   );
 }
-export const snippet = (go: string, http: string) => h('details', h('summary.small', t('The same in Go and over HTTP')), h(Snippet, { go, http }));
+export const snippet = (go: string, http: string) => h('details', h('summary.small', t('Equivalent Go and HTTP calls')), h(Snippet, { go, http }));
 
 // runCall is the snippet of a change of one run.
 export const runCall = (id: string, go: string, path: string, body: unknown = {}) =>

@@ -7,23 +7,23 @@ import { type Key, t, tn, word } from './words';
 // The scheduler says its reasons in English.
 
 const gateWords: Record<string, Key> = {
-  needs: 'Steps before it have ended',
-  overlap: 'It is its turn in the schedule',
-  paused: 'The queue is open',
-  breaker: 'What the queue calls works',
-  tenant_paused: 'The tenant is open',
-  queue_limit: 'The queue has room',
-  tenant_limit: 'The tenant has room',
-  key_limit: 'Its key has room',
-  queue_rate: 'The rate allows it',
-  tenant_rate: 'The rate of the tenant allows it',
-  key_rate: 'The rate of its key allows it',
-  clock: 'The clock is known',
-  handler: 'A worker knows the task',
-  labels: 'A worker has its labels',
-  resources: 'A worker has the resources',
-  due: 'It is due',
-  worker: 'A worker is free',
+  needs: 'Step dependencies',
+  overlap: 'Overlap policy',
+  paused: 'Queue status',
+  breaker: 'Circuit breaker',
+  tenant_paused: 'Tenant status',
+  queue_limit: 'Queue concurrency limit',
+  tenant_limit: 'Tenant concurrency limit',
+  key_limit: 'Key concurrency limit',
+  queue_rate: 'Queue rate limit',
+  tenant_rate: 'Tenant rate limit',
+  key_rate: 'Key rate limit',
+  clock: 'Clock verification',
+  handler: 'Task handler',
+  labels: 'Worker labels',
+  resources: 'Worker resources',
+  due: 'Due time',
+  worker: 'Worker capacity',
 };
 
 // An open gate of a limit that hardly anybody sets says nothing.
@@ -50,16 +50,16 @@ export function reason(e: Explanation): string {
   const gate = e.gates?.find(g => !g.open);
   if (gate?.name === 'due' && gate.until) {
     const d = relative(ms(gate.until));
-    return e.run.failures ? tn('It has failed {n} time, and is tried again {d}.', 'It has failed {n} times, and is tried again {d}.', e.run.failures, { d }) : t('It is due {d}.', { d });
+    return e.run.failures ? tn('Failed {n} time. Next attempt {d}.', 'Failed {n} times. Next attempt {d}.', e.run.failures, { d }) : t('Due {d}.', { d });
   }
-  if (e.run.state === 'failed') return tn('It has failed for good, after {n} attempt.', 'It has failed for good, after {n} attempts.', e.run.attempt ?? 1);
+  if (e.run.state === 'failed') return tn('Failed permanently after {n} attempt.', 'Failed permanently after {n} attempts.', e.run.attempt ?? 1);
   return sentence(e.reason);
 }
 
 // complaint says why something did not work. The scheduler's errors begin with what was asked for, and end with a word for programs:
 // "scheduler: cancel run …: it has ended as succeeded: conflict".
 export function complaint(err: unknown): string {
-  if (lost.value) return t('The scheduler does not answer.');
+  if (lost.value) return t('Cannot reach the scheduler. Check your connection and try again.');
   const text = (err as Error).message.replace(/^scheduler: /, '').replace(/: (invalid|conflict|not found)$/, '');
   if (prefs.lang.value !== 'zh' || !(err instanceof Problem)) return sentence(text);
 

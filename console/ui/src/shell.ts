@@ -27,11 +27,11 @@ const choice = (on: boolean, act: () => void, text: Kids) =>
   h('button', { type: 'button', role: 'menuitemradio', 'aria-checked': String(on), onclick: act }, text);
 
 const zoneMenu = () => [
-  h('div.group', t('Show times in')),
+  h('div.group', t('Time zone')),
   usualZones().map(z => choice(zone() === z, () => keep('zone', z), h('span', z.replace('_', ' '), ' ', h('span.faint', `${hm(now.peek(), z)} ${zoneText(z)}`)))),
-  h('div.group', t('Write times')),
-  choice(!prefs.abs.value, () => keep('abs', false), t('as “3 m ago”')),
-  choice(prefs.abs.value, () => keep('abs', true), t('as “03:09:44”')),
+  h('div.group', t('Time format')),
+  choice(!prefs.abs.value, () => keep('abs', false), t('Relative (3 m ago)')),
+  choice(prefs.abs.value, () => keep('abs', true), t('Absolute (03:09:44)')),
 ];
 
 const settingsMenu = () => [
@@ -39,8 +39,8 @@ const settingsMenu = () => [
   choice(prefs.lang.value === 'en', () => keep('lang', 'en'), 'English'),
   choice(prefs.lang.value === 'zh', () => keep('lang', 'zh'), '中文'),
   h('div.group', t('Theme')),
-  ['auto', 'light', 'dark'].map((v, i) => choice(prefs.theme.value === v, () => keep('theme', v), t((['As the system', 'Light', 'Dark'] as const)[i]!))),
-  h('div.group', t('Rows')),
+  ['auto', 'light', 'dark'].map((v, i) => choice(prefs.theme.value === v, () => keep('theme', v), t((['System', 'Light', 'Dark'] as const)[i]!))),
+  h('div.group', t('Density')),
   ['normal', 'compact'].map((v, i) => choice(prefs.density.value === v, () => keep('density', v), t((['Comfortable', 'Compact'] as const)[i]!))),
 ];
 
@@ -48,7 +48,7 @@ const settingsMenu = () => [
 function Waiting() {
   const list = useData<{ list?: { state: string }[] }>('advisor/proposals?state=open', '', 60000).value?.list;
   const n = list?.filter(p => p.state === 'open').length ?? 0;
-  return n > 0 && h('span.count', { 'aria-label': tn('{n} proposal waits for you', '{n} proposals wait for you', n) }, num(n));
+  return n > 0 && h('span.count', { 'aria-label': tn('{n} proposal awaiting review', '{n} proposals awaiting review', n) }, num(n));
 }
 
 const here = () => route.value.path[0] ?? '';
@@ -60,12 +60,12 @@ function Clock() {
 function Connection() {
   const then = ms(asOf());
   if (then)
-    return h('div.offline', { role: 'status' }, t('As it was on {day} at {time}.', { day: `${weekday(then)} ${date(then)}`, time: hm(then) }), ' ', link(seenAt(0), t('Back to now')), ' ', link(`${mount}api/v1/export?from=${asOf()}`, t('Export')));
+    return h('div.offline', { role: 'status' }, t('Historical view as of {day} {time}.', { day: `${weekday(then)} ${date(then)}`, time: hm(then) }), ' ', link(seenAt(0), t('Return to live view')), ' ', link(`${mount}api/v1/export?from=${asOf()}`, t('Export')));
   if (held.value)
-    return h('div.offline', { role: 'status' }, t('The view is held still.'), ' ', h('button.link', { type: 'button', onclick: () => (held.value = false) }, t('Go on')));
+    return h('div.offline', { role: 'status' }, t('Live updates are paused.'), ' ', h('button.link', { type: 'button', onclick: () => (held.value = false) }, t('Resume')));
   // A single lost answer is no news: the next one may come.
   if (!lost.value || now.value - lost.value < 3000) return null;
-  return h('div.offline', { role: 'status' }, t('No live data since {at}. What you see is from then.', { at: hms(lost.value) }));
+  return h('div.offline', { role: 'status' }, t('Disconnected. Showing data from {at}.', { at: hms(lost.value) }));
 }
 
 const Header = () =>
@@ -91,7 +91,7 @@ const Header = () =>
         ),
         h(
           'button.clock',
-          { type: 'button', onclick: (ev: Event) => openMenu(ev.currentTarget, zoneMenu), 'data-tip': `${t('The time zone of all times')}\n${zone()}` },
+          { type: 'button', onclick: (ev: Event) => openMenu(ev.currentTarget, zoneMenu), 'data-tip': `${t('Display time zone')}\n${zone()}` },
           h(Clock),
           h('small', zoneText()),
         ),
@@ -123,7 +123,7 @@ export function Pulsing({ size, pulse }: { size: number; pulse: Pulse | undefine
     size,
     minutes: bars(pulse),
     soon: coming(pulse),
-    label: t('The last hour, minute by minute, and ticks to come'),
+    label: t('Runs per minute in the last hour, and upcoming ticks'),
     say: (n: number) => tn('{n} run was due', '{n} runs were due', n),
     open: (at: number) => to('runs', minuteOf(at)),
   });
@@ -184,7 +184,7 @@ export function Shell({ page }: { page: () => Kids }) {
           document.getElementById('main')!.focus();
         },
       },
-      t('To the content'),
+      t('Skip to content'),
     ),
     h(Header),
     h('main', { id: 'main', tabIndex: -1 }, meta.value ? h(Guarded, { key: address, page }) : refusal.value ? trouble(refusal.value, open) : h(Late)),

@@ -80,7 +80,7 @@ export function Track({ minutes, soon, size = 22, back = 60, ahead = 20, chosen,
       h('path.now-head', { d: `M${handX - 4.5} ${size + 13.5}h9l-4.5 -6z` }),
       list.map((m, i) => {
         const at = start + i * minute;
-        const bad = m.bad ? `\n${tn('{n} of them failed', '{n} of them failed', m.bad)}` : '';
+        const bad = m.bad ? `\n${tn('{n} failed', '{n} failed', m.bad)}` : '';
         return h('rect.hit', {
           key: i,
           x: i * w,
@@ -106,7 +106,7 @@ export function Track({ minutes, soon, size = 22, back = 60, ahead = 20, chosen,
         y: size + 2,
         width: 16,
         height: 19,
-        'data-tip': t('Everything as it was at {at}', { at: pulled.value === null ? '…' : hm(at(handX)) }),
+        'data-tip': t('View state as of {at}', { at: pulled.value === null ? '…' : hm(at(handX)) }),
         onpointerdown: (ev: PointerEvent) => {
           (ev.currentTarget as Element).setPointerCapture(ev.pointerId);
           pulled.value = where(ev);
@@ -159,5 +159,5 @@ export function Track({ minutes, soon, size = 22, back = 60, ahead = 20, chosen,
 function summary(list: Bar[]): string {
   const n = list.reduce((a, m) => a + m.n, 0);
   const bad = list.reduce((a, m) => a + m.bad, 0);
-  return t('{n} in all, {m} of them failed', { n, m: bad });
+  return t('{n} total, {m} failed', { n, m: bad });
 }

@@ -1,323 +1,888 @@
-// The answers of the HTTP API that the console reads, as console/api_*.go defines them. Times are RFC 3339, durations as Go writes
-// them, and what is empty is absent.
+// Code generated from openapi.json by go generate ./console. DO NOT EDIT.
 
-export type Time = string;
-export type Duration = string;
-export type Words = { en: string; zh: string };
-
-export type Meta = {
-  title?: string;
-  user?: string;
-  zone: string;
-  version: string;
-  node: string;
-  now: Time;
-  read_only: boolean;
-  allowed: string[];
-  features: string[];
-};
-
-export type Attempt = { number: number; fence?: number; started?: Time; finished?: Time; outcome?: string; error?: string };
-// Try is an attempt as a page draws it. Of the one that runs it is known who has it.
-export type Try = Attempt & { worker?: string };
-
-export type LogLine = { attempt: number; number: number; time: Time; source: string; level: string; text: string };
-
-export type Run = {
-  id: string;
-  task: string;
-  queue?: string;
-  tenant?: string;
-  priority: string;
-  state: string;
-  due?: Time;
-  created: Time;
-  started?: Time;
-  finished?: Time;
-  attempt?: number;
-  fence?: number;
-  failures?: number;
-  crashes?: number;
-  interrupts?: number;
-  snoozes?: number;
-  progress?: number;
-  note?: string;
-  schedule?: string;
-  nominal?: Time;
-  parent?: string;
-  step?: string;
-  needs?: string[];
-  unique_key?: string;
-  meta?: Record<string, string>;
-  input?: unknown;
-  result?: unknown;
+export type Attempt = {
   error?: string;
-  panicked?: boolean;
-  worker?: string;
-  attempts?: Attempt[];
-  retrying?: boolean;
-  gist?: string;
-  cause?: string;
-  steps?: number;
-  signal?: string; // that it waits for, or has got
+  fence?: number;
+  finished?: string;
+  number: number;
+  outcome?: string;
+  started?: string;
 };
 
-export type RunPage = { runs: Run[]; next?: string; total?: number; searched?: Time };
-export type Gate = { name: string; open: boolean; reason?: string; until?: Time };
-export type Explanation = { run: Run; reason: string; gates?: Gate[]; ahead?: number; question?: string };
-
-export type Count = {
-  time?: Time;
-  state?: string;
-  task?: string;
-  queue?: string;
-  tenant?: string;
-  cause?: string;
-  n: number;
-  took_p50?: Duration;
-  took_p99?: Duration;
+export type Audit = {
+  changes: Array<Changed>;
+  next?: number;
 };
-export type Tally = { total: number; counts: Count[] | null }; // null: nothing matches
+
+export type Backfill = {
+  from: string;
+  pace?: string;
+  to: string;
+};
+
+export type Backfilled = {
+  ticks: number;
+};
+
+export type BackupHealth = {
+  error?: string;
+  file?: string;
+  since?: string;
+  time?: string;
+};
+
+export type BringBack = {
+  at: string;
+};
+
+export type Bulk = {
+  count: number;
+  first?: number;
+  note?: string;
+  rate?: number;
+};
+
+export type Calendar = {
+  except: Array<CalendarPart>;
+};
+
+export type CalendarPart = {
+  days?: Array<string>;
+  from?: string;
+  ics?: string;
+  length?: string;
+  to?: string;
+  window?: string;
+};
+
+export type Calendars = {
+  calendars: Array<string>;
+};
 
 export type Cause = {
   cause: string;
-  task: string;
   error: string;
-  n: number;
   failed: number;
+  first?: string;
+  last?: string;
+  n: number;
+  queue: string;
   retrying: number;
-  first?: Time;
-  last?: Time;
   run: string;
+  task: string;
 };
-export type Causes = { causes: Cause[] };
 
-export type Task = { task: string; queues?: string[]; schedules?: string[]; n: number; failed?: number; took_p50?: Duration; took_p99?: Duration };
-export type Tasks = { tasks: Task[] };
+export type Causes = {
+  causes: Array<Cause>;
+};
 
-export type Coming = { at: Time; n: number };
-export type Pulse = { from: Time; minutes: { n: number; failed?: number }[]; soon: Coming[] };
+export type Change = {
+  field: string;
+  from: string;
+  to: string;
+};
+
+export type Changed = {
+  action: string;
+  author?: string;
+  count?: number;
+  detail?: string;
+  from?: string;
+  index: number;
+  note?: string;
+  refused?: boolean;
+  target?: string;
+  time: string;
+  until?: string;
+};
+
+export type Cluster = {
+  disk_free?: number;
+  disk_used?: number;
+  health: Health;
+  nodes: Array<Node>;
+  stats: Stats;
+  workers: Array<Worker>;
+};
+
+export type Coming = {
+  at: string;
+  n: number;
+};
+
+export type Count = {
+  cause?: string;
+  n: number;
+  queue?: string;
+  state?: string;
+  task?: string;
+  tenant?: string;
+  time?: string;
+  took_p50?: string;
+  took_p99?: string;
+};
+
+export type Day = {
+  day: string;
+  late?: number;
+  outcomes: Record<string, number>;
+  took_p50?: string;
+  took_p99?: string;
+};
+
+export type Days = {
+  days: Array<Day>;
+  zone: string;
+};
+
+export type Demand = {
+  held: number;
+  oldest: string;
+  queue: string;
+  ready: number;
+  running: number;
+  slots: number;
+  work: string;
+};
+
+export type Demands = {
+  queues: Array<Demand>;
+  slots: number;
+};
+
+export type Explanation = {
+  ahead?: number;
+  gates?: Array<Gate>;
+  question?: string;
+  reason: string;
+  run: Run;
+};
+
+export type FailedCleanup = {
+  retrying?: boolean;
+  run: string;
+  step: string;
+  undo?: boolean;
+};
+
+export type Fault = {
+  field?: string;
+  hint?: string;
+  pos?: number;
+  text: string;
+};
+
+export type Fields = {
+  after?: string;
+  after_all?: Array<string>;
+  attempts?: number | string;
+  backoff?: string;
+  backoff_factor?: number;
+  backoff_jitter?: number;
+  canary?: {
+    failures?: number;
+    max_latency?: string;
+    runs?: number;
+    share: number;
+  };
+  catch_up?: "latest" | "none" | "all";
+  catch_up_age?: string;
+  catch_up_count?: number;
+  catch_up_pace?: string;
+  cron?: string;
+  custom?: {
+    name: string;
+    params?: unknown;
+  };
+  dialect?: string;
+  dst?: "run-once" | "skip" | "shift" | "both";
+  end?: string;
+  every?: string;
+  except?: Array<{
+    days: Array<string>;
+  } | {
+    calendar: string;
+  } | {
+    length: string;
+    window: string;
+  } | {
+    ics: string;
+  } | {
+    from: string;
+    to: string;
+  }>;
+  expire_after?: string;
+  hash_key?: string;
+  id?: string;
+  input?: unknown;
+  jitter?: string;
+  max_backoff?: string;
+  max_runs?: number;
+  meta?: Record<string, string>;
+  note?: string;
+  overlap?: string;
+  paused?: boolean;
+  priority?: "low" | "normal" | "high" | "critical";
+  queue?: string;
+  start?: string;
+  steps?: Array<StepFields>;
+  task?: string;
+  tenant?: string;
+  timeout?: string;
+  times?: Array<string>;
+  total_timeout?: string;
+  zone?: string;
+};
+
+export type Figures = {
+  failed_share: number;
+  lateness_p50?: string;
+  lateness_p99?: string;
+  longest_wait?: string;
+  per_second: number;
+  usual?: UsualFigures;
+};
+
+export type Finding = {
+  rule: string;
+  schedule?: string;
+  severity: string;
+  text: string;
+};
+
+export type Findings = {
+  findings: Array<Finding>;
+};
+
+export type Forecast = {
+  counts: Array<Load>;
+  most?: Load;
+};
+
+export type Gate = {
+  by?: string;
+  have?: number;
+  most?: number;
+  name: string;
+  open: boolean;
+  reason?: string;
+  until?: string;
+};
+
+export type Health = {
+  applied?: number;
+  backup?: BackupHealth;
+  leader?: string;
+  leader_since?: string;
+  level?: number;
+  node?: string;
+  ok: boolean;
+  pressure?: string;
+  reasons?: Array<string>;
+  role?: string;
+  volatile?: boolean;
+};
+
+export type LeftAlone = {
+  n: number;
+  reason: string;
+};
+
+export type Load = {
+  n: number;
+  schedules: number;
+  time: string;
+};
+
+export type LogLine = {
+  attempt: number;
+  level: string;
+  number: number;
+  source: string;
+  text: string;
+  time: string;
+};
+
+export type Mark = {
+  at: string;
+  late?: string;
+  outcome: string;
+  run?: string;
+  state?: string;
+  trial?: boolean;
+};
+
+export type Message = {
+  index: number;
+  topic?: string;
+};
+
+export type Meta = {
+  allowed: Array<string>;
+  features: Array<string>;
+  node: string;
+  now: string;
+  read_only: boolean;
+  title?: string;
+  user?: string;
+  version: string;
+  zone: string;
+};
+
+export type Minute = {
+  failed?: number;
+  n: number;
+};
 
 export type Need = {
   kind: string;
   level: string;
-  since?: Time;
-  title: string;
-  text?: string;
   proof?: string;
-  values: {
-    task?: string;
-    queue?: string;
-    schedule?: string;
-    node?: string;
-    run?: string;
-    cause?: string;
-    signal?: string;
-    outcome?: string;
-    count?: number;
-    failed?: number;
-    retrying?: number;
-    limit?: number;
-    wait?: Duration;
-    usual?: Duration;
-  };
+  since?: string;
+  text?: string;
+  title: string;
+  values: NeedAbout;
 };
 
-export type Figures = {
-  per_second: number;
-  failed_share: number;
-  lateness_p50?: Duration;
-  lateness_p99?: Duration;
-  longest_wait?: Duration;
-  usual?: { per_second: number; failed_share: number };
-};
-
-export type Overview = {
-  needs: Need[];
-  figures: Figures;
-  next: { schedule: string; task: string; at: Time }[];
-  longest: Run[];
-  nodes?: Node[];
-  queues: Queue[];
-  states: Record<string, number>;
-  counting?: boolean;
-};
-
-export type Preview = { matching: number; will: number; left?: { n: number; reason: string }[]; refused?: string; go: string; examples: Run[] };
-
-export type Operation = {
-  id: string;
-  action: string;
-  filter: string;
-  state: string;
-  user?: string;
-  note?: string;
-  expected: number;
-  done: number;
-  reason?: string;
-  began: Time;
-  ended?: Time;
-};
-
-export type Trigger = {
-  cron?: string;
-  every?: Duration;
-  after?: Duration;
-  times?: Time[];
-  custom?: { name: string; params?: unknown };
-  zone?: string;
-  description?: string;
-};
-
-// Mark is a tick as a strip draws it.
-export type Mark = { at: Time; outcome: string; late?: Duration; run?: string; state?: string; trial?: boolean };
-export type Tick = Mark & { until?: Time; reason?: string; version?: number; decided?: Time; backfilled?: boolean; took?: Duration };
-export type Ticks = { zone: string; ticks: Tick[]; soon?: Time[]; more?: Time };
-export type Day = { day: Time; outcomes: Record<string, number>; late?: number; took_p50?: Duration; took_p99?: Duration };
-export type Days = { zone: string; days: Day[] };
-export type TickAnswer = { at: Time; tick: Tick; run?: Run };
-
-export type Finding = { schedule?: string; rule: string; severity: string; text: string };
-
-export type Schedule = {
-  id: string;
-  version: number;
-  task: string;
-  trigger: Trigger;
-  zone?: string; // of its ticks; absent if none is to come
-  created: Time;
-  paused?: boolean;
-  next?: Time;
-  live?: string[];
-  waiting?: number;
-  trial?: number;
-  says: Words;
-  last?: Mark[];
-  soon?: Time[];
-  took?: Duration;
-  findings?: Finding[];
-  since?: 'deleted' | 'changed'; // what has become of it, in a list of the past
-  definition?: Definition;
-};
-
-// Definition has the fields of a schedule file.
-export type Definition = Record<string, unknown>;
-
-export type Version = {
-  version: number;
-  at: Time;
-  author?: string;
-  note?: string;
-  current?: boolean;
-  on_trial?: boolean;
-  trial?: string;
-  task: string;
-  trigger: Trigger;
-  says: Words;
-  input?: unknown;
-  changes?: { field: string; from: string; to: string }[];
-};
-
-export type TriggerPreview = {
-  says?: Words;
-  zone?: string;
-  next?: Time[];
-  findings?: Finding[];
-  fault?: { text: string; hint?: string; field?: string; pos?: number };
-};
-
-export type Minute = { time: Time; n: number; schedules?: number };
-export type Forecast = { counts: Minute[]; most?: Minute };
-
-export type Step = Run & {
-  column: number;
-  lane: number;
-  after?: string[];
-  parts?: { run: string; name: string; state: string }[];
-};
-export type Workflow = { run: Run; reason: string; steps: Step[]; columns: number; lanes: number };
-export type WorkflowTask = { task: string; schedule?: string; live: number; runs: Run[]; took?: Duration; at?: Step };
-
-export type Rate = { n: number; per: Duration; burst?: number };
-
-export type Tenant = { name: string; like?: string; weight: number; limit?: number; rate?: Rate; paused?: boolean; waiting: number; leased: number };
-
-export type Queue = {
-  name: string;
+export type NeedAbout = {
+  cause?: string;
+  count?: number;
+  failed?: number;
   limit?: number;
-  key_limit?: number;
-  rate?: Rate;
-  key_rate?: Rate;
-  max_waiting?: number;
-  paused?: boolean;
-  closed?: boolean;
-  waiting: number;
-  leased: number;
-  ready?: number;
-  gates?: Record<string, number>;
+  node?: string;
+  outcome?: string;
+  queue?: string;
   retrying?: number;
-  later?: number;
-  longest?: Duration;
-  oldest?: Run;
-  ended?: number[];
+  run?: string;
+  schedule?: string;
+  signal?: string;
+  task?: string;
+  usual?: string;
+  wait?: string;
+};
+
+export type NextTick = {
+  at: string;
+  schedule: string;
+  task: string;
 };
 
 export type Node = {
-  id: string;
   address?: string;
-  voter: boolean;
+  behind?: number;
+  clock_drift?: number;
+  clock_error?: string;
+  clock_offset?: string;
+  contact?: string;
+  id: string;
   leader?: boolean;
   observer?: boolean;
   self?: boolean;
-  contact?: Duration;
-  behind?: number;
-  clock_offset?: Duration;
-  clock_error?: Duration;
-  clock_drift?: number;
+  voter: boolean;
 };
 
-export type Health = {
-  node?: string;
-  role?: string;
-  leader?: string;
-  leader_since?: string;
-  ok: boolean;
-  volatile?: boolean;
-  applied?: number;
-  level?: number;
-  reasons?: string[];
-  backup?: { time?: Time; file?: string; error?: string; since?: Time };
+export type Operation = {
+  action: string;
+  began: string;
+  done: number;
+  ended?: string;
+  expected: number;
+  filter: string;
+  id: string;
+  note?: string;
+  reason?: string;
+  state: string;
+  user?: string;
+};
+
+export type Overview = {
+  counting?: boolean;
+  figures: Figures;
+  longest: Array<Run>;
+  needs: Array<Need>;
+  next: Array<NextTick>;
+  nodes?: Array<Node>;
+  queues: Array<Queue>;
+  states: Record<string, number>;
+};
+
+export type Part = {
+  name: string;
+  run: string;
+  state: string;
+};
+
+export type Preview = {
+  examples: Array<Run>;
+  go: string;
+  left?: Array<LeftAlone>;
+  matching: number;
+  refused?: string;
+  will: number;
+};
+
+export type Problem = {
+  by?: string;
+  changes?: Array<Change>;
+  detail?: string;
+  expr?: string;
+  field?: string;
+  holder?: string;
+  in?: string;
+  key?: string;
+  path?: Array<string>;
+  pos?: number;
+  retry_after?: string;
+  run?: string;
+  status: number;
+  tenant?: string;
+  title: string;
+  type: string;
+  version?: number;
+  what?: string;
+};
+
+export type Pulse = {
+  from: string;
+  minutes: Array<Minute>;
+  soon: Array<Coming>;
+};
+
+export type Queue = {
+  breaker?: Record<string, unknown>;
+  closed?: boolean;
+  ended?: Array<number>;
+  gates?: Record<string, number>;
+  key_limit?: number;
+  key_rate?: Rate;
+  later?: number;
+  leased: number;
+  limit?: number;
+  longest?: string;
+  max_waiting?: number;
+  name: string;
+  oldest?: Run;
+  paused?: boolean;
+  rate?: Rate;
+  ready?: number;
+  retrying?: number;
+  routing?: string;
+  waiting: number;
+};
+
+export type QueueBounds = {
+  breaker?: Record<string, unknown>;
+  key_limit?: number;
+  key_rate?: Record<string, unknown>;
+  limit?: number;
+  max_waiting?: number;
+  rate?: Record<string, unknown>;
+  routing?: string;
+};
+
+export type QueueStats = {
+  breaker?: Record<string, unknown>;
+  closed?: boolean;
+  key_limit?: number;
+  key_rate?: Rate;
+  leased: number;
+  limit?: number;
+  max_waiting?: number;
+  name: string;
+  paused?: boolean;
+  rate?: Rate;
+  routing?: string;
+  waiting: number;
+};
+
+export type Queues = {
+  queues: Array<Queue>;
+  tenants?: Array<TenantStats>;
+};
+
+export type Rate = {
+  burst?: number;
+  n?: number;
+  per?: string;
+};
+
+export type Rollback = {
+  version: number;
+};
+
+export type Run = {
+  attempt?: number;
+  attempts?: Array<Attempt>;
+  canceled?: boolean;
+  cause?: string;
+  crashes?: number;
+  created?: string;
+  due?: string;
+  error?: string;
+  failed_cleanup?: Array<FailedCleanup>;
+  failed_in_a_row?: number;
+  failures?: number;
+  fence?: number;
+  finally?: boolean;
+  finished?: string;
+  gist?: string;
+  id: string;
+  input?: unknown;
+  interrupts?: number;
+  key?: string;
+  meta?: Record<string, string>;
+  needs?: Array<string>;
+  nominal?: string;
+  note?: string;
+  panicked?: boolean;
+  parent?: string;
+  paused?: boolean;
+  priority: string;
+  progress?: number;
+  published?: unknown;
+  queue?: string;
+  result?: unknown;
+  retrying?: boolean;
+  schedule?: string;
+  signal?: string;
+  snoozes?: number;
+  started?: string;
+  state: string;
+  step?: string;
+  step_number?: number;
+  steps?: number;
+  task: string;
+  tenant?: string;
+  timed_out?: boolean;
+  undo?: boolean;
+  undo_with_parent?: boolean;
+  undone?: boolean;
+  unique_key?: string;
+  worker?: string;
+};
+
+export type RunPage = {
+  next?: string;
+  runs: Array<Run>;
+  searched?: string;
+  total?: number;
+};
+
+export type Runs = {
+  runs: Array<Run>;
+};
+
+export type Schedule = {
+  changed?: string;
+  created?: string;
+  declared?: boolean;
+  definition?: Fields;
+  findings?: Array<Finding>;
+  id: string;
+  last?: Array<Mark>;
+  live?: Array<string>;
+  next?: string;
+  paused?: boolean;
+  queue?: string;
+  says: Words;
+  since?: string;
+  soon?: Array<string>;
+  task?: string;
+  tenant?: string;
+  took?: string;
+  trial?: number;
+  trigger?: Record<string, unknown>;
+  version?: number;
+  waiting?: number;
+  zone?: string;
+};
+
+export type Schedules = {
+  schedules: Array<Schedule>;
+};
+
+export type Setting = {
+  name: string;
+  usual?: boolean;
+  value?: string;
+};
+
+export type Settings = {
+  settings: Array<Setting>;
+};
+
+export type Stats = {
+  history: number;
+  live: number;
+  queues?: Array<QueueStats>;
+  schedules: number;
+  tenants?: Array<TenantStats>;
+  unflushed?: number;
+};
+
+export type Step = {
+  after?: Array<string>;
+  attempt?: number;
+  attempts?: Array<Attempt>;
+  canceled?: boolean;
+  cause?: string;
+  column: number;
+  crashes?: number;
+  created?: string;
+  due?: string;
+  error?: string;
+  failed_cleanup?: Array<FailedCleanup>;
+  failed_in_a_row?: number;
+  failures?: number;
+  fence?: number;
+  finally?: boolean;
+  finished?: string;
+  gist?: string;
+  id: string;
+  input?: unknown;
+  interrupts?: number;
+  key?: string;
+  lane: number;
+  meta?: Record<string, string>;
+  needs?: Array<string>;
+  nominal?: string;
+  note?: string;
+  panicked?: boolean;
+  parent?: string;
+  parts?: Array<Part>;
+  paused?: boolean;
+  priority: string;
+  progress?: number;
+  published?: unknown;
+  queue?: string;
+  result?: unknown;
+  retrying?: boolean;
+  schedule?: string;
+  signal?: string;
+  snoozes?: number;
+  started?: string;
+  state: string;
+  step?: string;
+  step_number?: number;
+  steps?: number;
+  task: string;
+  tenant?: string;
+  timed_out?: boolean;
+  undo?: boolean;
+  undo_with_parent?: boolean;
+  undone?: boolean;
+  unique_key?: string;
+  worker?: string;
+};
+
+export type StepFields = {
+  attempts?: Fields['attempts'];
+  backoff?: Fields['backoff'];
+  backoff_factor?: Fields['backoff_factor'];
+  backoff_jitter?: Fields['backoff_jitter'];
+  expire_after?: Fields['expire_after'];
+  finally?: boolean;
+  from?: string;
+  input?: Fields['input'];
+  max_backoff?: Fields['max_backoff'];
+  meta?: Fields['meta'];
+  name: string;
+  needs?: Array<string>;
+  optional?: boolean;
+  priority?: Fields['priority'];
+  queue?: Fields['queue'];
+  task: Fields['task'];
+  tenant?: Fields['tenant'];
+  timeout?: Fields['timeout'];
+  total_timeout?: Fields['total_timeout'];
+  undo?: boolean;
+};
+
+export type Submission = {
+  at?: string;
+  attempts?: number;
+  expire_after?: string;
+  id?: string;
+  in?: string;
+  input?: unknown;
+  meta?: Record<string, string>;
+  name?: string;
+  payload?: unknown;
+  priority?: string;
+  queue?: string;
+  task?: string;
+  tenant?: string;
+  timeout?: string;
+  unique?: string;
+  unique_for?: string;
+};
+
+export type Submissions = {
+  runs: Array<Submission>;
+};
+
+export type Tally = {
+  counts: Array<Count>;
+  total: number;
+};
+
+export type Task = {
+  attempts?: number;
+  failed?: number;
+  n: number;
+  queue?: string;
+  queues?: Array<string>;
+  schedules?: Array<string>;
+  task: string;
+  tenant?: string;
+  timeout?: string;
+  took_p50?: string;
+  took_p99?: string;
+  workers?: Array<string>;
+};
+
+export type Tasks = {
+  tasks: Array<Task>;
+};
+
+export type TenantBounds = {
+  calls?: Rate;
+  like?: string;
+  limit?: number;
+  max_schedules?: number;
+  max_waiting?: number;
+  rate?: Rate;
+  weight?: number;
+};
+
+export type TenantStats = {
+  calls?: Rate;
+  leased: number;
+  like?: string;
+  limit?: number;
+  max_schedules?: number;
+  max_waiting?: number;
+  name: string;
+  paused?: boolean;
+  rate?: Rate;
+  waiting: number;
+  weight: number;
+};
+
+export type Tick = {
+  at: string;
+  backfilled?: boolean;
+  decided?: string;
+  late?: string;
+  outcome: string;
+  reason?: string;
+  run?: string;
+  state?: string;
+  took?: string;
+  trial?: boolean;
+  until?: string;
+  version?: number;
+};
+
+export type TickAnswer = {
+  at: string;
+  run?: Run;
+  tick: Tick;
+};
+
+export type Ticks = {
+  more?: string;
+  soon?: Array<string>;
+  ticks: Array<Tick>;
+  zone: string;
+};
+
+export type TriggerPreview = {
+  fault?: Fault;
+  findings?: Array<Finding>;
+  next?: Array<string>;
+  says?: Words;
+  zone?: string;
+};
+
+export type TriggerQuestion = {
+  after?: string;
+  cron?: string;
+  dialect?: string;
+  dst?: string;
+  end?: string;
+  every?: string;
+  from?: string;
+  hash_key?: string;
+  jitter?: string;
+  start?: string;
+  ticks?: number;
+  times?: Array<string>;
+  zone?: string;
+};
+
+export type UsualFigures = {
+  failed_share: number;
+  per_second: number;
+};
+
+export type Version = {
+  at: string;
+  author?: string;
+  changes?: Array<Change>;
+  current?: boolean;
+  input?: unknown;
+  note?: string;
+  on_trial?: boolean;
+  says: Words;
+  task: string;
+  trial?: string;
+  trigger: Record<string, unknown>;
+  version: number;
+};
+
+export type Versions = {
+  versions: Array<Version>;
+};
+
+export type Words = {
+  en: string;
+  zh: string;
 };
 
 export type Worker = {
+  app?: string;
+  connected?: boolean;
+  generation?: number;
+  health?: number;
+  labels?: Record<string, string>;
   node: string;
   remote?: boolean;
-  connected?: boolean;
-  app?: string;
-  generation?: number;
-  runs?: number;
-  slots: number;
-  tasks?: string[];
-  stopping?: boolean;
-  since?: Time;
-  labels?: Record<string, string>;
   resources?: Record<string, number>;
-  health?: number;
+  runs?: number;
+  since?: string;
+  slots: number;
+  stopping?: boolean;
+  tasks?: Array<string>;
 };
-export type Setting = { name: string; value?: string; usual?: boolean };
-export type Cluster = { nodes: Node[]; workers: Worker[]; health: Health; stats: { live: number; schedules: number; queues?: Queue[]; history: number; unflushed?: number }; disk_used?: number; disk_free?: number };
 
-export type Changed = {
-  index: number;
-  time: Time;
-  until?: Time;
-  author?: string;
-  note?: string;
-  from?: string;
-  action: string;
-  target?: string;
-  detail?: string;
-  count?: number;
-  refused?: boolean;
+export type Workflow = {
+  columns: number;
+  lanes: number;
+  reason: string;
+  run: Run;
+  steps: Array<Step>;
 };
-export type Audit = { changes: Changed[]; next?: number };
+
+export type WorkflowTask = {
+  at?: Step;
+  live: number;
+  runs: Array<Run>;
+  schedule?: string;
+  task: string;
+  took?: string;
+};
+
+export type Workflows = {
+  workflows: Array<WorkflowTask>;
+};

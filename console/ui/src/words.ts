@@ -42,8 +42,8 @@ export function size(n: number) {
   return `${n < 10 && at > 0 ? n.toFixed(1) : Math.round(n)} ${units[at]}`;
 }
 
-// percent has no more digits than it means: 51.9 %, 0.3 %, 0 %.
-export const percent = (x: number) => `${x === 0 ? 0 : (100 * x).toFixed(x < 0.0005 ? 2 : 1)} %`;
+// percent has no more digits than it means: 51.9%, 0.3%, 0%.
+export const percent = (x: number) => `${x === 0 ? 0 : (100 * x).toFixed(x < 0.0005 ? 2 : 1)}%`;
 
 // say takes what the server says in both languages.
 export const say = (words: Words | undefined) => (words ? (prefs.lang.value === 'zh' && words.zh) || words.en : '');

@@ -31,13 +31,13 @@ type Proposal = {
 };
 
 const states: Record<Proposal['state'], Key> = {
-  open: 'waits for you',
-  watched: 'applied, and watched',
+  open: 'awaiting review',
+  watched: 'applied, monitoring',
   kept: 'applied',
-  reverted: 'taken back',
+  reverted: 'reverted',
   rejected: 'rejected',
-  expired: 'nobody has decided',
-  stale: 'the schedule has changed before',
+  expired: 'expired',
+  stale: 'outdated',
 };
 
 // Advisor answers what would be better. A person sees the whole change before it is made, and approves what is on the screen: the digest
@@ -50,15 +50,15 @@ export function Advisor() {
   const decided = list.filter(p => p.state !== 'open');
   return h(
     'div',
-    pageHead(t('What would be better'), h('p.lead', t('Proposed changes. Nothing changes before somebody approves it.'))),
+    pageHead(t('Proposals'), h('p.lead', t('Changes suggested by the advisor. Each needs approval before it is applied.'))),
     data.value?.model && can('read_input') && h('div.section', h(Ask)),
     open.length
       ? h('div.stack.loose', open.map(p => h(One, { key: p.id, proposal: p, reload: data.reload })))
-      : empty(t('Nothing is proposed'), t('A rule proposes a change when the last week shows that it would have helped.')),
+      : empty(t('No proposals'), t('The advisor proposes a change when the past week’s history shows that it would have helped.')),
     decided.length > 0 &&
       h(
         'section.section',
-        h('div.section-head', h('h2', t('Decided before'))),
+        h('div.section-head', h('h2', t('Past proposals'))),
         h('div.stack.loose', decided.map(p => h(One, { key: p.id, proposal: p, reload: data.reload }))),
       ),
   );
@@ -91,7 +91,7 @@ function One({ proposal: p, reload }: { proposal: Proposal; reload: () => Promis
       !!p.changes?.length && diff(p.changes),
       before &&
         after &&
-        h('p', tx('The last week, replayed: skipped ticks {a} → {b}.', { a: h('b.num', num(before.skipped)), b: h('b.num', num(after.skipped)) })),
+        h('p', tx('Simulated on the past week: skipped ticks {a} → {b}.', { a: h('b.num', num(before.skipped)), b: h('b.num', num(after.skipped)) })),
       (p.effect.new ?? []).map(text => note('amber', 'warn', sentence(text))),
       (p.effect.gone ?? []).map(text => h('s', sentence(text))), // what is struck out is found now, and not with the change
       !!p.evidence?.length &&
@@ -99,8 +99,8 @@ function One({ proposal: p, reload }: { proposal: Proposal; reload: () => Promis
           'dl.facts',
           p.evidence.flatMap(e => [h('dt', { key: e.name }, e.name), h('dd', { key: `${e.name}=` }, e.value)]),
         ),
-      p.state === 'open' && facts(!!next?.length && !!p.changes && ['Next ticks', next.slice(0, 3).map((at, i) => [i > 0 && ', ', when(ms(at), true)])]),
-      p.why && h('p.muted', tx('In the words of {author}: {why}', { author: p.author, why: p.why })),
+      p.state === 'open' && facts(!!next?.length && !!p.changes && ['Upcoming ticks', next.slice(0, 3).map((at, i) => [i > 0 && ', ', when(ms(at), true)])]),
+      p.why && h('p.muted', tx('Rationale from {author}: {why}', { author: p.author, why: p.why })),
       !!p.log?.length &&
         h(
           'div.stack.none',
@@ -110,16 +110,16 @@ function One({ proposal: p, reload }: { proposal: Proposal; reload: () => Promis
         can('change_schedule') &&
         h(
           'div.row',
-          button(t('Approve'), () => decide('approve', { digest: p.digest }, t('It is applied')), { kind: 'primary' }),
-          p.may_try && button(t('Try it first'), () => decide('try', { digest: p.digest }, t('Every second run tries it now')), { tip: t('Every second run has it, until twenty have ended. If they fail more often, it is gone by itself.') }),
-          button(t('Reject'), () => decide('reject', {}, t('It is rejected'))),
+          button(t('Approve'), () => decide('approve', { digest: p.digest }, t('Change applied')), { kind: 'primary' }),
+          p.may_try && button(t('Start canary'), () => decide('try', { digest: p.digest }, t('Canary started on 50% of runs')), { tip: t('Applies the change to 50% of runs until 20 have finished. It is reverted automatically if they fail more often.') }),
+          button(t('Reject'), () => decide('reject', {}, t('Proposal rejected'))),
         ),
       applied &&
         can('change_schedule') &&
         h(
           'div.row',
-          button(t('Take back …'), () =>
-            ask(t('Take this change back?'), t('What was changed is as before again.'), t('Take back'), () => decide('revert', {}, t('It is taken back'))),
+          button(t('Revert …'), () =>
+            ask(t('Revert this change?'), t('The previous values will be restored.'), t('Revert'), () => decide('revert', {}, t('Change reverted'))),
           ),
         ),
     ),

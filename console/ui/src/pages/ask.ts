@@ -64,7 +64,7 @@ export function Ask({ about = '', failedRun = '' }: { about?: string; failedRun?
     const question = text.value.trim();
     if (question && !busy.value) ask(question, { text: about ? `${question} (${about})` : question });
   };
-  const why = t('Why has it failed?');
+  const why = t('Why did it fail?');
   return h(
     'section.stack',
     all.value.map((a, i) => h('div.stack.tight', { key: i }, h('p', h('b', a.question)), answer(a.steps))),
@@ -87,11 +87,11 @@ function answer(steps: Step[]) {
   return h(
     'div.stack.tight',
     { 'aria-live': 'polite' },
-    looked.length > 0 && h('p.small.faint', tx('It has looked at {tools}.', { tools: looked.join(', ') })),
+    looked.length > 0 && h('p.small.faint', tx('Tools used: {tools}.', { tools: looked.join(', ') })),
     steps.filter(s => s.kind === 'note').map((s, i) => h('div', { key: i }, note('amber', 'warn', s.text))),
     done ? h('p.said', last.text) : h('p.said.muted', steps.filter(s => s.kind === 'text').map(s => s.text).join('') || (last?.kind !== 'note' && '…')),
-    !!last?.doubts?.length && note('amber', 'warn', tx('No tool has said this: {list}. The model may have made it up.', { list: last.doubts.join(', ') })),
-    made.length > 0 && h('p', link(to('advisor'), t('See what it proposes'))),
+    !!last?.doubts?.length && note('amber', 'warn', tx('Not confirmed by any tool result: {list}. The model may be wrong.', { list: last.doubts.join(', ') })),
+    made.length > 0 && h('p', link(to('advisor'), t('View proposal'))),
   );
 }
 
@@ -103,7 +103,7 @@ export function Advice({ kind, id, why }: { kind: 'run' | 'schedule'; id: string
   const data = useData<Report>(open.value ? `advisor/analyze?${kind}=${encodeURIComponent(id)}` : null);
   if (!has('advisor')) return null;
   const r = data.value;
-  const title: Key = 'What the advisor says';
+  const title: Key = 'Advisor analysis';
   return h(
     'section',
     h('h2.h3.gap-below', t(title)),

@@ -28,19 +28,19 @@ export function Audit() {
   const rows = [...page.changes, ...older.value.filter(c => !seen.has(c.index))];
   return h(
     'div',
-    pageHead(t('Audit log'), h('p.muted', t('Every change by a person or a program, and every refused one.'))),
+    pageHead(t('Audit log'), h('p.muted', t('Changes made by users and applications, including denied requests.'))),
     auditTabs(''),
     rows.length
       ? h('ol.audit', rows.map(row))
-      : empty(t('Nobody has changed anything yet'), t('Changes are kept with who made them and why.'), 'ctx = scheduler.By(ctx, "alice", "too early for the team")\nerr = s.PauseSchedule(ctx, "digest")'),
-    !!more && h('div.row.gap-above', button(t('Older'), load, { icon: 'down' })),
+      : empty(t('No changes yet'), t('Each change is recorded with its author and reason.'), 'ctx = scheduler.By(ctx, "alice", "too early for the team")\nerr = s.PauseSchedule(ctx, "digest")'),
+    !!more && h('div.row.gap-above', button(t('Load older'), load, { icon: 'down' })),
   );
 }
 
 const auditTabs = (tab: string) =>
   h(
     'nav.tabs',
-    { 'aria-label': t('Parts of this page') },
+    { 'aria-label': t('Page sections') },
     h('a', { href: to('audit'), 'aria-current': tab ? undefined : 'page' }, t('Changes')),
     h('a', { href: to('audit', 'settings'), 'aria-current': tab ? 'page' : undefined }, t('Settings')),
   );
@@ -54,10 +54,10 @@ export function Settings() {
     h('dl.facts.options', list.flatMap(s => [h('dt.id', { key: s.name }, s.name), h('dd.break', { key: `${s.name}=` }, s.value || h('span.faint', t('not set')))]));
   return h(
     'div',
-    pageHead(t('Settings'), h('p.muted', t('What the application has set in its code. It is changed there.'))),
+    pageHead(t('Settings'), h('p.muted', t('These options are set in the application’s code and are read-only here.'))),
     auditTabs('settings'),
     table(all.filter(s => !s.usual)),
-    h('section.section', h('div.section-head', h('h2', t('As usual'))), table(all.filter(s => s.usual))),
+    h('section.section', h('div.section-head', h('h2', t('Defaults'))), table(all.filter(s => s.usual))),
   );
 }
 
@@ -85,13 +85,13 @@ function row(c: Changed, i: number) {
       'div.stack.none.grow',
       h(
         'p',
-        h('b', c.author || t('a program')),
+        h('b', c.author || t('application')),
         ' · ',
         word(c.action),
         ' ',
         href ? h('a.link.id', { href }, name) : h('b.id', name),
         !!c.count && c.count > 1 && h('span.muted', ` × ${num(c.count)}`),
-        c.refused && h('span.c-ruby', ` · ${t('refused')}`),
+        c.refused && h('span.c-ruby', ` · ${t('denied')}`),
       ),
       c.detail && h('p.muted.break', said(c.detail)),
       c.note && h('p.muted', `“${c.note}”`),

@@ -32,7 +32,7 @@ export function Backfill({ schedule: s, close }: { schedule: Schedule; close: ()
     close();
     try {
       const answer = await call<{ ticks: number }>('POST', `schedules/${encodeURIComponent(s.id)}/backfill`, span);
-      toast(tn('{n} tick waits for its turn', '{n} ticks wait for their turn', answer.ticks));
+      toast(tn('{n} tick queued', '{n} ticks queued', answer.ticks));
     } catch (err) {
       failed(err);
     }
@@ -42,17 +42,17 @@ export function Backfill({ schedule: s, close }: { schedule: Schedule; close: ()
       h(
         'div.pair',
         h('label.block', t('From'), h('span.field', input(from, { 'aria-invalid': String(!a) }))),
-        h('label.block', t('Up to'), h('span.field', input(until, { 'aria-invalid': String(!right) }))),
+        h('label.block', t('To'), h('span.field', input(until, { 'aria-invalid': String(!right) }))),
       ),
-      h('p.small.faint', t('in the time of {zone}', { zone })),
-      h('p.muted', { 'aria-live': 'polite' }, ticks ? tn('{n} tick of this time has not run.', '{n} ticks of this time have not run.', n) : ' '),
+      h('p.small.faint', t('times in {zone}', { zone })),
+      h('p.muted', { 'aria-live': 'polite' }, ticks ? tn('{n} tick in this period has not run.', '{n} ticks in this period have not run.', n) : ' '),
       snippet(
         `n, err := s.Backfill(ctx, ${JSON.stringify(s.id)}, from, to, 0)`,
         `POST ${mount}api/v1/schedules/${encodeURIComponent(s.id)}/backfill\n\n${JSON.stringify(span ?? {}, null, 2)}`,
       ),
     ),
     dialogFoot(
-      button(t('Not now'), close, { kind: 'quiet' }),
+      button(t('Go back'), close, { kind: 'quiet' }),
       button(tn('Backfill {n} tick', 'Backfill {n} ticks', n), run, { kind: 'primary', disabled: !n }),
     ),
   ];

@@ -16,11 +16,11 @@ type Action = 'retry' | 'cancel';
 
 // openBulk shows what an action on all runs that match would do, before it does anything.
 export const openBulk = (action: Action, query: URLSearchParams, causes: Cause[] = []) =>
-  dialog(t(action === 'retry' ? 'Retry all that match?' : 'Cancel all that match?'), close => h(Bulk, { action, query: filterOf(query), causes, close }));
+  dialog(t(action === 'retry' ? 'Retry all matching runs?' : 'Cancel all matching runs?'), close => h(Bulk, { action, query: filterOf(query), causes, close }));
 
 const ways: [name: Key, body: Record<string, number>][] = [
-  ['Ten first; the others only if those succeed', { first: 10 }],
-  ['50 a second', { rate: 50 }],
+  ['Retry 10 first, then the rest if they succeed', { first: 10 }],
+  ['50 per second', { rate: 50 }],
   ['All at once', {}],
 ];
 
@@ -32,13 +32,13 @@ function Bulk({ action, query, causes, close }: { action: Action; query: URLSear
   const typed = useSignal('');
   const why = useSignal('');
   const p = data.value;
-  if (!p) return [dialogBody(waiting(data)), dialogFoot(button(t('Not now'), close, { kind: 'quiet' }))];
+  if (!p) return [dialogBody(waiting(data)), dialogFoot(button(t('Go back'), close, { kind: 'quiet' }))];
 
   const retry = action === 'retry';
   const sure = retry || p.will <= mustType || typed.value.replace(/\D/g, '') === String(p.will);
   const body = { ...(retry ? ways[way.value]![1] : {}), count: retry ? undefined : p.will, note: why.value || undefined };
   const { first } = ways[way.value]![1];
-  const inGo = retry && first ? p.go.replaceAll('{\n\t', `{\n\tLimit: ${first}, // once these have succeeded, again without it\n\t`) : p.go;
+  const inGo = retry && first ? p.go.replaceAll('{\n\t', `{\n\tLimit: ${first}, // if these succeed, repeat without the limit\n\t`) : p.go;
   const yes = async () => {
     close();
     await begin(action, query, body);
@@ -47,15 +47,15 @@ function Bulk({ action, query, causes, close }: { action: Action; query: URLSear
   return [
     dialogBody(
       facts(
-        ['Filter', h('span.row.wrap', chips(query, causes).map(c => h('span.chip', { key: c.name }, h('span.faint', c.name), h('b.clip', c.text))), ![...query].length && t('every run'))],
-        [retry ? 'Will be retried' : 'Will be canceled', h('b.num', tn('{n} run', '{n} runs', p.will))],
-        !!p.left?.length && ['Left alone', p.left.map(x => h('div', { key: x.reason }, `${num(x.n)} · ${leftWord(x.reason)}`))],
+        ['Filter', h('span.row.wrap', chips(query, causes).map(c => h('span.chip', { key: c.name }, h('span.faint', c.name), h('b.clip', c.text))), ![...query].length && t('all runs'))],
+        [retry ? 'To retry' : 'To cancel', h('b.num', tn('{n} run', '{n} runs', p.will))],
+        !!p.left?.length && ['Excluded', p.left.map(x => h('div', { key: x.reason }, `${num(x.n)} · ${leftWord(x.reason)}`))],
       ),
       p.refused && note('ruby', 'failed', p.refused),
       retry
         ? h(
             'fieldset.choices',
-            h('legend', t('How')),
+            h('legend', t('Pace')),
             ways.map(([name], i) =>
               h(
                 'label.row',
@@ -75,20 +75,20 @@ function Bulk({ action, query, causes, close }: { action: Action; query: URLSear
         : p.will > mustType &&
             h(
               'label.block',
-              t('Write {n} to confirm: this cannot be undone', { n: String(p.will) }),
+              t('Type {n} to confirm. This cannot be undone.', { n: String(p.will) }),
               h('span.field', input(typed, { inputmode: 'numeric' })),
             ),
       h(
         'label.block',
-        t('Why'),
-        h('small', t('kept with the change')),
+        t('Reason'),
+        h('small', t('saved in the audit log')),
         h('span.field', input(why)),
       ),
       snippet(inGo, `POST ${mount}api/v1/runs/${action}?${query}\n\n${JSON.stringify(body, null, 2)}`),
     ),
     dialogFoot(
-      button(t('Not now'), close, { kind: 'quiet' }),
-      button(t(retry ? 'Retry {n} runs' : 'Cancel {n} runs', { n: p.will }), yes, {
+      button(t('Go back'), close, { kind: 'quiet' }),
+      button(retry ? tn('Retry {n} run', 'Retry {n} runs', p.will) : tn('Cancel {n} run', 'Cancel {n} runs', p.will), yes, {
         kind: retry ? 'primary' : 'danger primary',
         disabled: !p.will || !!p.refused || !sure,
       }),
@@ -97,11 +97,11 @@ function Bulk({ action, query, causes, close }: { action: Action; query: URLSear
 }
 
 const leftWords: Record<string, Key> = {
-  running: 'still run',
-  retrying: 'still retry by themselves',
-  succeeded: 'have succeeded',
-  step: 'are steps, which go with their run',
-  undone: 'have been undone',
+  running: 'still running',
+  retrying: 'retrying automatically',
+  succeeded: 'already succeeded',
+  step: 'handled with the parent workflow',
+  undone: 'already compensated',
 };
 const leftWord = (reason: string) => word(leftWords[reason] ?? reason);
 
@@ -114,18 +114,18 @@ export function Operations() {
       const retry = o.action === 'retry';
       const say =
         o.state === 'first'
-          ? t('Ten runs are tried. The others follow if they succeed.')
+          ? t('Retrying 10 runs first. The rest follow if they succeed.')
           : o.state === 'done'
-            ? tn(retry ? '{n} run was retried' : '{n} run was canceled', retry ? '{n} runs were retried' : '{n} runs were canceled', o.done)
+            ? tn(retry ? '{n} run retried' : '{n} run canceled', retry ? '{n} runs retried' : '{n} runs canceled', o.done)
             : o.state === 'stopped' || o.state === 'failed'
-              ? t('Stopped after {n} of {m} runs', { n: o.done, m: o.expected })
-              : t(retry ? 'Retrying: {n} of {m} runs' : 'Canceling: {n} of {m} runs', { n: o.done, m: o.expected });
+              ? t('Stopped after {n} of {m}', { n: o.done, m: o.expected })
+              : t(retry ? 'Retrying runs: {n} of {m}' : 'Canceling runs: {n} of {m}', { n: o.done, m: o.expected });
       return h(
         'section.operation',
         { key: o.id, role: 'status' },
         over && mark(o.state === 'done' ? 'succeeded' : 'warn'),
         h('div.stack.tight.grow', h('span', say, o.reason && h('span.muted', ` · ${sentence(o.reason)}`)), !over && h('progress', { max: o.expected || 1, value: o.done })),
-        over && link(`${mount}runs?${o.filter}`, t('See the runs')),
+        over && link(`${mount}runs?${o.filter}`, t('View runs')),
         over
           ? h('button.btn.quiet.icon.tiny', { type: 'button', 'aria-label': t('Close'), onclick: () => dismiss(o.id) }, icon('x', 13))
           : button(t('Stop'), () => stop(o.id), { kind: 'tiny' }),

@@ -5,7 +5,7 @@ import { h } from '../h';
 import { icon } from '../icons';
 import { useData } from '../live';
 import { mark } from '../marks';
-import { button, facts, failed, input, link, note, pageHead, snippet, waiting, when } from '../parts';
+import { button, facts, failed, input, link, note, pageHead, Since, snippet, waiting, when } from '../parts';
 import { sentence } from '../reasons';
 import { asOf, mount, to } from '../router';
 import { can } from '../session';
@@ -22,38 +22,38 @@ export function Cluster() {
   const backup = health.backup;
   return h(
     'div',
-    pageHead(headline(c), h('p.lead', health.volatile ? t('All is in memory, and gone with the process.') : safety(c.nodes))),
+    pageHead(t('Cluster'), h('p.lead', health.volatile ? t('In-memory mode. All data is lost when the process exits.') : safety(c.nodes))),
     h('div.note-list', (health.reasons ?? []).map(r => h('div.gap-below', { key: r }, note(health.ok ? 'amber' : 'ruby', health.ok ? 'warn' : 'failed', sentence(r))))),
     c.nodes.length > 1 && h('div.nodes', c.nodes.map(n => h(NodeCard, { key: n.id, node: n, cluster: c }))), // a lone one has nobody to compare with
     h(
       'section.section',
-      h('div.section-head', h('h2', t('Who executes runs'))),
+      h('div.section-head', h('h2', t('Workers'))),
       c.workers.length
         ? h(
             'table.table.workers',
-            h('thead', h('tr', h('th', t('Worker')), h('th', t('Runs at a time')), h('th', t('Tasks')), h('th.hide-s', t('Since')))),
+            h('thead', h('tr', h('th', t('Worker')), h('th', t('Slots in use')), h('th', t('Tasks')), h('th.hide-s', t('Connected')))),
             h('tbody', c.workers.map((w, i) => worker(w, c.workers[i - 1]))),
           )
-        : h('p.muted', t('No node has a handler: runs wait.')),
+        : h('p.muted', t('No workers are registered, so runs cannot start.')),
     ),
     h(
       'section.section',
-      h('div.section-head', h('h2', t('What is kept')), h('span.faint.small', t('as node {id} has it', { id: health.node ?? '' }))),
+      h('div.section-head', h('h2', t('Storage')), h('span.faint.small', t('reported by node {id}', { id: health.node ?? '' }))),
       h(
         'dl.figures',
-        figure('Runs that have not ended', num(stats.live)),
-        figure('Ended runs', num(stats.history)),
+        figure('Unfinished runs', num(stats.live)),
+        figure('Finished runs', num(stats.history)),
         figure('Schedules', num(stats.schedules)),
-        !!c.disk_used && figure('On disk', size(c.disk_used), c.disk_free ? t('{size} are free', { size: size(c.disk_free) }) : ''),
-        figure('Last backup', backup?.time ? when(ms(backup.time), false) : '–', backup?.error ? sentence(backup.error) : backup?.time ? '' : t('WithBackups makes them')),
-        backup?.since && figure('Every moment since', when(ms(backup.since), false), t('can be opened: search for a time such as 02:15')),
+        !!c.disk_used && figure('Disk usage', size(c.disk_used), c.disk_free ? t('{size} free', { size: size(c.disk_free) }) : ''),
+        figure('Last backup', backup?.time ? when(ms(backup.time), false) : '–', backup?.error ? sentence(backup.error) : backup?.time ? '' : t('Enable with WithBackups')),
+        backup?.since && figure('Earliest recovery point', when(ms(backup.since), false), t('Search for a time such as 02:15 to view past state')),
       ),
     ),
     h(
       'section.section',
       facts(
       !!health.applied && ['Log entries applied', h('span.num', num(health.applied))],
-      !!health.level && ['Format level of the log', num(health.level)],
+      !!health.level && ['Storage format level', num(health.level)],
       ),
     ),
   );
@@ -73,7 +73,7 @@ function Tasks({ list }: { list: string[] }) {
   return h(
     'span',
     shown.map((x, i) => [i > 0 && ', ', link(to('runs', { task: x }), x, 'id')]),
-    shown.length < list.length && [' ', h('button.link.small.nowrap', { type: 'button', onclick: () => (all.value = true) }, t('{n} more', { n: list.length - shown.length }))],
+    shown.length < list.length && [' ', h('button.link.small.nowrap', { type: 'button', onclick: () => (all.value = true) }, t('Show {n} more', { n: list.length - shown.length }))],
   );
 }
 
@@ -81,39 +81,32 @@ const worker = (w: Worker, before: Worker | undefined) =>
   h(
     'tr',
     { key: w.node + w.since },
-    h('td', h('span.id', w.node), w.app && h('span.faint.small', ` ${w.app}/${w.generation ?? 0}`), w.stopping && [' ', h('span.chip', t('stops'))], !w.connected && h('span.c-ruby.small', ` ${t('not connected')}`), (w.health ?? 100) < 30 && h('span.c-ruby.small', ` ${t('short of processors or memory')}`), has(w) && h('div.faint.small', has(w))),
+    h('td', h('span.id', w.node), w.app && h('span.faint.small', ` ${w.app}/${w.generation ?? 0}`), w.stopping && [' ', h('span.chip', t('stopping'))], !w.connected && h('span.c-ruby.small', ` ${t('disconnected')}`), (w.health ?? 100) < 30 && h('span.c-ruby.small', ` ${t('low on CPU or memory')}`), has(w) && h('div.faint.small', has(w))),
     h('td.num.nowrap', t('{n} of {m}', { n: num(w.runs ?? 0), m: num(w.slots) })),
-    h('td', !names(w) ? h('span.faint', t('none')) : names(w) === names(before) ? h('span.faint', t('the same')) : h(Tasks, { list: w.tasks ?? [] })),
+    h('td', !names(w) ? h('span.faint', t('none')) : names(w) === names(before) ? h('span.faint', t('same as above')) : h(Tasks, { list: w.tasks ?? [] })),
     h('td.hide-s', when(ms(w.since))),
   );
 
 const figure = (name: Key, value: unknown, under = '') => h('div', h('dt', t(name)), h('dd', value), under && h('dd.sub', h('p', under)));
 
-const numbers: (Key | '')[] = ['', 'One node', 'Two nodes', 'Three nodes', 'Four nodes', 'Five nodes', 'Six nodes', 'Seven nodes'];
-
-function headline(c: Answer): string {
-  const n = c.nodes.length;
-  return numbers[n] ? t('{nodes}, one log', { nodes: t(numbers[n] as Key) }) : t('{n} nodes, one log', { n });
-}
-
 // silent are the nodes from which the leader has heard nothing for a while.
 export const silent = (n: Node) => !n.leader && goDuration(n.contact) > 3000;
 
-export const place = (n: Node) => t(n.leader ? 'leads' : silent(n) ? 'silent' : n.observer ? 'observes' : 'follows');
+export const place = (n: Node) => t(n.leader ? 'Leader' : silent(n) ? 'Unreachable' : n.observer ? 'Observer' : 'Follower');
 
 // safety says whether a node may be lost.
 export function safety(nodes: Node[]) {
-  if (!asOf() && !nodes.some(n => n.leader)) return t('No leader is known: calls wait, and nothing new starts.');
+  if (!asOf() && !nodes.some(n => n.leader)) return t('No leader. Calls block until a quorum of nodes elects one.');
   const voters = nodes.filter(n => n.voter);
   const away = voters.filter(silent);
   const spare = Math.floor((voters.length - 1) / 2) - away.length;
   if (away.length) {
     const id = h('b.id', away[0]!.id);
-    return spare > 0 ? tx('{id} is silent. Another node may be lost.', { id }) : tx('{id} is silent. If another node is lost, nothing new starts.', { id });
+    return spare > 0 ? tx('{id} is unreachable. The cluster can tolerate another node failure.', { id }) : tx('{id} is unreachable. One more node failure will lose quorum.', { id });
   }
-  if (voters.length === 1) return t('If it is lost, so is all that no backup has.');
-  if (voters.length === 2) return t('Neither may be lost. A third node would change that.');
-  return tn('Any one of them may be lost.', 'Any {n} of them may be lost.', spare);
+  if (voters.length === 1) return t('Single node. Data is not replicated, so keep backups.');
+  if (voters.length === 2) return t('Two nodes cannot tolerate a failure. Add a third for high availability.');
+  return tn('Healthy. Tolerates one node failure.', 'Healthy. Tolerates {n} node failures.', spare);
 }
 
 function NodeCard({ node: n, cluster: c }: { node: Node; cluster: Answer }) {
@@ -125,7 +118,7 @@ function NodeCard({ node: n, cluster: c }: { node: Node; cluster: Answer }) {
     h(
       'div.row',
       h('h2.id.clip', n.id),
-      n.leader ? h('span.chip.trial', t('leads')) : h('span.faint.small', place(n)),
+      n.leader ? h('span.chip.trial', t('Leader')) : h('span.faint.small', place(n)),
       h('span.grow'),
       can('change_cluster') &&
         c.nodes.length > 1 &&
@@ -135,7 +128,7 @@ function NodeCard({ node: n, cluster: c }: { node: Node; cluster: Answer }) {
             type: 'button',
             'aria-label': t('Actions for {id}', { id: n.id }),
             onclick: (ev: Event) =>
-              openMenu(ev.currentTarget, () => h('button.c-ruby', { type: 'button', onclick: () => dialog(t('Remove {id} from the cluster?', { id: n.id }), close => h(Remove, { node: n, close })) }, t('Remove from the cluster …'))),
+              openMenu(ev.currentTarget, () => h('button.c-ruby', { type: 'button', onclick: () => dialog(t('Remove {id} from the cluster?', { id: n.id }), close => h(Remove, { node: n, close })) }, t('Remove from cluster …'))),
           },
           icon('more'),
         ),
@@ -145,15 +138,15 @@ function NodeCard({ node: n, cluster: c }: { node: Node; cluster: Answer }) {
       'div.node-body',
       dial(off),
       facts(
-        n.leader && ['Leads since', c.health.leader_since ? when(ms(c.health.leader_since)) : '–'],
-        !n.leader && ['Last contact', n.contact ? h('span', { class: silent(n) ? 'c-ruby' : '' }, t('{d} ago', { d: span(goDuration(n.contact)) })) : t('the leader knows')],
-        !!n.contact && ['Log', (n.behind ?? 0) > 200 ? t('{n} entries behind', { n: n.behind! }) : t('all of it')],
-        !!works && ['Slots', t('{n} of {m}', { n: num(works.runs ?? 0), m: num(works.slots) })],
-        !!n.clock_error && ['Clock known to', `± ${span(goDuration(n.clock_error))}`],
+        n.leader && ['Leader for', c.health.leader_since ? h(Since, { from: ms(c.health.leader_since) }) : '–'],
+        !n.leader && ['Last contact', n.contact ? h('span', { class: silent(n) ? 'c-ruby' : '' }, t('{d} ago', { d: span(goDuration(n.contact)) })) : t('shown on the leader')],
+        !!n.contact && ['Log', (n.behind ?? 0) > 200 ? t('{n} entries behind', { n: n.behind! }) : t('Up to date')],
+        !!works && ['Slots in use', t('{n} of {m}', { n: num(works.runs ?? 0), m: num(works.slots) })],
+        !!n.clock_error && ['Clock accuracy', `± ${span(goDuration(n.clock_error))}`],
       ),
     ),
-    silent(n) && h('div.note.ruby', mark('failed'), h('span', t('The leader has not heard from it for {d}.', { d: span(goDuration(n.contact)) }))),
-    far && h('div.note.amber', mark('warn'), h('span', t('Its clock is off by {d}. Ask its time service.', { d: span(off) }))),
+    silent(n) && h('div.note.ruby', mark('failed'), h('span', t('No contact with the leader for {d}.', { d: span(goDuration(n.contact)) }))),
+    far && h('div.note.amber', mark('warn'), h('span', t('Clock is off by {d}. Check time synchronization (NTP) on this node.', { d: span(off) }))),
   );
 }
 
@@ -186,17 +179,17 @@ function Remove({ node: n, close }: { node: Node; close: () => void }) {
     close();
     try {
       await call('DELETE', `nodes/${encodeURIComponent(n.id)}`);
-      toast(t('{id} is no member any more', { id: n.id }));
+      toast(t('{id} removed from the cluster', { id: n.id }));
     } catch (err) {
       failed(err);
     }
   };
   return [
     dialogBody(
-      h('p', t('It is taken out for good: it cannot come back under this name. Stop its process first. A node that only restarts need not be removed.')),
-      h('label.block', t('Write {id} to confirm', { id: n.id }), h('span.field', input(typed, { autofocus: true, spellcheck: false, class: 'mono' }))),
+      h('p', t('Removal is permanent: the node cannot rejoin under this ID. Stop its process first. You do not need to remove a node to restart it.')),
+      h('label.block', t('Type {id} to confirm', { id: n.id }), h('span.field', input(typed, { autofocus: true, spellcheck: false, class: 'mono' }))),
       snippet(`err := s.RemoveNode(ctx, ${JSON.stringify(n.id)})`, `DELETE ${mount}api/v1/nodes/${encodeURIComponent(n.id)}`),
     ),
-    dialogFoot(button(t('Not now'), close, { kind: 'quiet' }), button(t('Remove the node'), remove, { kind: 'danger primary', disabled: typed.value !== n.id })),
+    dialogFoot(button(t('Go back'), close, { kind: 'quiet' }), button(t('Remove node'), remove, { kind: 'danger primary', disabled: typed.value !== n.id })),
   ];
 }

@@ -10,7 +10,8 @@ import { complaint, sentence } from '../reasons';
 import { go, mount, to } from '../router';
 import { usualZones } from '../shell';
 import { date, goDuration, hm, hms, ms, relative, span, weekday, zone as reader } from '../time';
-import type { Definition, Schedule, Tasks, TriggerPreview } from '../types';
+import type { Schedule, Tasks, TriggerPreview } from '../types';
+import type { Definition } from '../viewtypes';
 import { type Key, say, t, word } from '../words';
 import { lineOf, notJSON, placeOf, stepsText } from './steps';
 import { diff } from './versions';
@@ -21,7 +22,7 @@ import { diff } from './versions';
 type Form = Record<string, string>; // fields of a schedule file as they are written here; empty: absent
 
 const kinds = ['cron', 'every', 'after'] as const;
-const ways: Record<string, Key> = { cron: 'by the clock', every: 'at an interval', after: 'after the last run' };
+const ways: Record<string, Key> = { cron: 'Cron', every: 'Interval', after: 'Delay after last run' };
 const plain = ['id', 'cron', 'every', 'after', 'zone', 'jitter', 'overlap', 'catch_up', 'task', 'queue', 'timeout'];
 
 const formOf = (d: Definition): Form => ({
@@ -43,9 +44,9 @@ const meant = (f: Form, kind: string, steps: boolean): Form => ({
 });
 
 const trials: Record<string, { name: Key; canary?: object }> = {
-  '': { name: 'on every tick' },
-  fifth: { name: 'a trial: every fifth tick, 30 runs', canary: { share: 0.2, runs: 30, failures: 1 } },
-  second: { name: 'a trial: every second tick, 10 runs', canary: { share: 0.5, runs: 10, failures: 1 } },
+  '': { name: 'All ticks' },
+  fifth: { name: 'Canary: 20% of ticks, 30 runs', canary: { share: 0.2, runs: 30, failures: 1 } },
+  second: { name: 'Canary: 50% of ticks, 10 runs', canary: { share: 0.5, runs: 10, failures: 1 } },
 };
 
 export function Editor({ schedule: s, reload }: { schedule?: Schedule; reload?: () => Promise<void> }) {
@@ -89,14 +90,14 @@ export function Editor({ schedule: s, reload }: { schedule?: Schedule; reload?: 
       const made = read
         ? await call<Schedule>('PUT', `schedules/${encodeURIComponent(read.id)}`, body, { headers: { 'If-Match': `"${read.version}"` } })
         : await call<Schedule>('POST', 'schedules', body, { headers: { 'If-None-Match': '*' } });
-      toast(t(!read ? 'The schedule is made.' : made.trial ? 'Version {n} is on trial' : 'Saved. The next tick is counted from now.', { n: made.trial ?? 0 }));
+      toast(t(!read ? 'Schedule created.' : made.trial ? 'Version {n} is running as a canary' : 'Saved. The next tick is computed from the current time.', { n: made.trial ?? 0 }));
       await reload?.();
       go(made.trial ? to('schedules', made.id, 'versions') : to('schedules', made.id));
     } catch (err) {
       const p = err instanceof Problem ? err : undefined;
       refused.value =
         p?.status === 412
-          ? { text: t('{who} has changed the schedule meanwhile. Look at its versions, and load this page again.', { who: p.body.by || t('Somebody') }) }
+          ? { text: t('{who} changed this schedule while you were editing. Review its versions, then reload this page.', { who: p.body.by || t('Someone') }) }
           : refusal(String(p?.body.in ?? ''), complaint(err));
     }
   };
@@ -122,26 +123,26 @@ export function Editor({ schedule: s, reload }: { schedule?: Schedule; reload?: 
         },
       },
       !s && field('ID', 'id', f, set, faults, { class: 'mono', placeholder: 'digest', autofocus: true, spellcheck: false }),
-      kind.value ? whenField(kind, f, set, preview) : note('', 'note', t('When it ticks is set in code, and changed there.')),
-      h('div.pair', kind.value === 'cron' && choice('Time zone', 'zone', f, zones(f.zone!), set), field('Jitter, up to', 'jitter', f, set, faults, { placeholder: '0s' })),
+      kind.value ? whenField(kind, f, set, preview) : note('', 'note', t('This trigger is defined in code and cannot be edited here.')),
+      h('div.pair', kind.value === 'cron' && choice('Time zone', 'zone', f, zones(f.zone!), set), field('Maximum jitter', 'jitter', f, set, faults, { placeholder: '0s' })),
       h(
         'div.pair',
-        choice('If the run before has not ended', 'overlap', f, [['', 'skip the tick'], ['allow', 'run beside it'], ['replace', 'cancel it'], ['queue(1)', 'wait for it']], set),
-        choice('If ticks were missed', 'catch_up', f, [['', 'run the latest'], ['none', 'run none'], ['all', 'run all, one after another']], set),
+        choice('Overlap policy', 'overlap', f, [['', 'Skip the tick'], ['allow', 'Run concurrently'], ['replace', 'Cancel the previous run'], ['queue(1)', 'Wait for the previous run']], set),
+        choice('Missed ticks', 'catch_up', f, [['', 'Run the latest'], ['none', 'Skip all'], ['all', 'Run all in order']], set),
       ),
       h(
         'div.row',
-        h('span.small.strong', t('What runs')),
+        h('span.small.strong', t('Target')),
         h('span.grow'),
         h(
           'div.seg',
-          ([['a task', false], ['steps', true]] as const).map(([name, steps]) =>
+          ([['Single task', false], ['Steps', true]] as const).map(([name, steps]) =>
             h('button', { type: 'button', key: name, 'aria-pressed': String(steps === inSteps.value), onclick: () => (inSteps.value = steps) }, t(name)),
           ),
         ),
       ),
       inSteps.value
-        ? area('Steps', 'steps', f, set, faults, { rows: 14, ref: stepsField }, t('Each has a name and a task. “from” gives it the result of another step, and “needs” lets it wait for others.'))
+        ? area('Steps', 'steps', f, set, faults, { rows: 14, ref: stepsField }, t('Each step has a name and a task. Use “from” to pass it another step’s result and “needs” to add dependencies.'))
         : [
             field('Task', 'task', f, set, faults, { class: 'mono', list: 'tasks', spellcheck: false }),
             h('datalist', { id: 'tasks' }, tasks.map(x => h('option', { key: x.task, value: x.task }))),
@@ -150,15 +151,15 @@ export function Editor({ schedule: s, reload }: { schedule?: Schedule; reload?: 
       h(
         'div.pair',
         field('Queue', 'queue', f, set, faults, { class: 'mono', placeholder: 'default', spellcheck: false }),
-        field('Timeout', 'timeout', f, set, faults, { placeholder: t('until the third tick after its own') }),
+        field('Timeout', 'timeout', f, set, faults, { placeholder: t('default: three ticks') }),
       ),
-      s && choice('Roll out', 'trial', f, Object.entries(trials).map(([k, x]): [string, string] => [k, x.name]), set),
-      h('label.block', t('Why'), h('span.field', text(f.note!, set('note'), { placeholder: t('kept with the version') }))),
+      s && choice('Rollout', 'trial', f, Object.entries(trials).map(([k, x]): [string, string] => [k, x.name]), set),
+      h('label.block', t('Reason'), h('span.field', text(f.note!, set('note'), { placeholder: t('saved in the version history') }))),
       s && changes.length > 0 && diff(changes),
       unseen && h('div', { role: 'alert' }, note('ruby', 'failed', refused.value!.text)),
       h(
         'div.row',
-        h('button.btn.primary', { type: 'submit', disabled: !ready }, s ? t('Save as version {n}', { n: read!.version + 1 }) : t('Create the schedule')),
+        h('button.btn.primary', { type: 'submit', disabled: !ready }, s ? t('Save as version {n}', { n: (read!.version ?? 0) + 1 }) : t('Create schedule')),
         link(s ? to('schedules', s.id) : to('schedules'), t('Discard'), 'btn quiet'),
       ),
       snippet(
@@ -166,7 +167,7 @@ export function Editor({ schedule: s, reload }: { schedule?: Schedule; reload?: 
         `${s ? 'PUT' : 'POST'} ${mount}api/v1/schedules${read ? `/${read.id}\nIf-Match: "${read.version}"` : ''}\n\n${JSON.stringify(body, null, 2)}`,
       ),
     ),
-    h('aside.stack', { id: 'said', 'aria-live': 'polite' }, h('h2.h3', t('What it means')), preview && !preview.fault && meaning(preview, s)),
+    h('aside.stack', { id: 'said', 'aria-live': 'polite' }, h('h2.h3', t('Preview')), preview && !preview.fault && meaning(preview, s)),
   );
 }
 
@@ -214,7 +215,7 @@ const area = (name: Key, k: string, f: Form, set: Set, faults: Record<string, st
         oninput: (ev: Event) => set(k)((ev.target as HTMLTextAreaElement).value),
       }),
     ),
-    f[k]!.includes('••••') && h('small', t('•••• stays what it is.')),
+    f[k]!.includes('••••') && h('small', t('Values shown as •••• are left unchanged.')),
     fault(k, faults),
   );
 
@@ -243,7 +244,7 @@ function whenField(kind: Signal<string>, f: Form, set: (k: string) => (v: string
     'div.stack',
     h(
       'div.row',
-      h('span.small.strong', t('When')),
+      h('span.small.strong', t('Trigger')),
       h('span.grow'),
       h(
         'div.seg',
@@ -332,8 +333,8 @@ function meaning(p: TriggerPreview, s: Schedule | undefined) {
       'ol.list.two',
       next.map(at => h('li', { key: at }, h('span.num', `${weekday(at, z)} ${date(at, z)}, ${(least < 6e4 ? hms : hm)(at, z)}`), h('span.end.faint', relative(at)))),
     ),
-    !next.length && note('ruby', 'failed', t('It never ticks.')),
+    !next.length && note('ruby', 'failed', t('This trigger never fires.')),
     (p.findings ?? []).map(x => h('div', { key: x.text }, note(x.severity === 'note' ? '' : x.severity === 'fault' ? 'ruby' : 'amber', x.severity === 'note' ? 'note' : 'warn', sentence(x.text)))),
-    took > least && note('amber', 'warn', t('Half of its runs take {a} or more, and ticks would be {b} apart: some will be skipped.', { a: span(took), b: span(least) })),
+    took > least && note('amber', 'warn', t('The median run takes {a}, but ticks would be {b} apart, so some will be skipped.', { a: span(took), b: span(least) })),
   ];
 }

@@ -13,7 +13,7 @@ import type { Run, RunPage, Tasks } from '../types';
 import { t } from '../words';
 
 // openEnqueue asks for a new run. Its input begins as that of the task's last run, since nobody knows its fields by heart.
-export const openEnqueue = (task = '') => dialog(t('A new run'), close => h(Enqueue, { first: task, close }));
+export const openEnqueue = (task = '') => dialog(t('New run'), close => h(Enqueue, { first: task, close }));
 
 function Enqueue({ first, close }: { first: string; close: () => void }) {
   const tasks = useData<Tasks>('tasks', '').value?.tasks ?? [];
@@ -54,7 +54,7 @@ function Enqueue({ first, close }: { first: string; close: () => void }) {
     try {
       const made = await call<Run>('POST', 'runs', body, { headers: { 'Idempotency-Key': newID() } });
       close();
-      toast(t('{id} runs', { id: task.value }), { text: t('See the run'), run: () => go(to('runs', made.id)) });
+      toast(t('{id} triggered', { id: task.value }), { text: t('View run'), run: () => go(to('runs', made.id)) });
     } catch (err) {
       fault.value = complaint(err);
     }
@@ -71,7 +71,7 @@ function Enqueue({ first, close }: { first: string; close: () => void }) {
       h(
         'label.block',
         t('Input'),
-        h('small', t('JSON; begun with that of the last run')),
+        h('small', t('JSON, prefilled from the last run')),
         h(
           'span.field',
           h('textarea.mono', {
@@ -89,9 +89,9 @@ function Enqueue({ first, close }: { first: string; close: () => void }) {
       ),
       h(
         'div.row.loose.top',
-        h('label.block.grow', t('Begins in'), h('span.field', input(delay, { placeholder: t('now') }))),
+        h('label.block.grow', t('Delay'), h('span.field', input(delay, { placeholder: t('now') }))),
         h('label.block.grow', t('Timeout'), h('span.field', input(timeout, { placeholder: '30s' }))),
-        h('label.block.grow', t('Queue'), h('span.field', input(queue, { placeholder: t('of the task') }))),
+        h('label.block.grow', t('Queue'), h('span.field', input(queue, { placeholder: t('task default') }))),
       ),
       fault.value && note('ruby', 'failed', fault.value),
       snippet(
@@ -100,8 +100,8 @@ function Enqueue({ first, close }: { first: string; close: () => void }) {
       ),
     ),
     dialogFoot(
-      button(t('Not now'), close, { kind: 'quiet' }),
-      button(t('Run it'), run, { kind: 'primary', disabled: !task.value || !!wrong }),
+      button(t('Go back'), close, { kind: 'quiet' }),
+      button(t('Enqueue'), run, { kind: 'primary', disabled: !task.value || !!wrong }),
     ),
   ];
 }

@@ -28,7 +28,7 @@ export function FilterLine({ query, causes }: { query: URLSearchParams; causes: 
       return Object.entries(filterKeys)
         .filter(([k, name]) => !['text', 'from', 'to', 'parent'].includes(k) && (k.startsWith(typed) || t(name).toLowerCase().startsWith(typed)))
         .map(([k, name]) => ({ text: `${k}:`, more: t(name), done: false }))
-        .concat(typed ? [] : [{ text: 'meta.', more: t('of its own, such as meta.order:4711'), done: false }]);
+        .concat(typed ? [] : [{ text: 'meta.', more: t('metadata, such as meta.order:4711'), done: false }]);
     }
     if (key === 'cause') return causes.filter(c => c.error.includes(part)).map(c => ({ text: `cause:${c.cause}`, more: c.error, done: true }));
     if (!counted) return [];
@@ -88,7 +88,7 @@ export function FilterLine({ query, causes }: { query: URLSearchParams; causes: 
             'button',
             {
               type: 'button',
-              'aria-label': t('Drop the filter {k}', { k: c.name }),
+              'aria-label': t('Remove filter {k}', { k: c.name }),
               onclick: (ev: Event) => {
                 ev.preventDefault();
                 setFilter(without(query, ...c.keys));
@@ -127,7 +127,7 @@ export function FilterLine({ query, causes }: { query: URLSearchParams; causes: 
     ),
     h(
       'ul.menu.hints',
-      { id: 'hints', role: 'listbox', 'aria-label': t('Proposals'), hidden: !list.length },
+      { id: 'hints', role: 'listbox', 'aria-label': t('Suggestions'), hidden: !list.length },
       list.map((hint, i) =>
         h(
           'li',

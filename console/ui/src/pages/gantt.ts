@@ -32,7 +32,7 @@ export function Gantt({ workflow: w, chosen, pick }: Props) {
 
     return h(
       'svg.timeline.gantt',
-      { width, height, viewBox: `0 0 ${width} ${height}`, role: 'group', 'aria-label': t('The steps in time') },
+      { width, height, viewBox: `0 0 ${width} ${height}`, role: 'group', 'aria-label': t('Step timeline') },
       marks.map((at, i) =>
         h(
           'g',

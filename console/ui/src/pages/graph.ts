@@ -38,7 +38,7 @@ export function Graph({ workflow: w, chosen, pick }: Props) {
   function draw() {
     return h(
       'svg.graph',
-      { width: W, height: H, viewBox: `-2 -2 ${W} ${H}`, role: 'group', 'aria-label': t('Steps and what they wait for') },
+      { width: W, height: H, viewBox: `-2 -2 ${W} ${H}`, role: 'group', 'aria-label': t('Steps and dependencies') },
       w.steps.flatMap(s => (s.after ?? []).map(a => edge(byName.get(a), s))),
       w.steps.map(node),
     );
@@ -109,7 +109,7 @@ function shares(parts: { state: string }[]) {
 export const cut = (text: string, room: number) => (text.length > room ? `${[...text].slice(0, room - 1).join('')}…` : text);
 
 function under(s: Step): string {
-  if (s.signal && !isFinal(s)) return t('waits for an answer');
+  if (s.signal && !isFinal(s)) return t('waiting for approval');
   const begun = s.started ?? (s.signal && s.created);
   if (begun && s.finished) return span(ms(s.finished) - ms(begun));
   return s.signal ? '' : s.task;

@@ -127,7 +127,7 @@ export function Ledger({ ticks, soon, until, since, scale, zone, chosen, choose 
   const present = rows.at(-1)!.from + scale.span > now.value ? now.value : 0;
   return h(
     'div.ledger-box',
-    { ref, tabIndex: 0, role: 'group', 'aria-label': t('Ledger: arrow keys choose a tick'), onkeydown: keys, style: { minHeight: `${height}px` } },
+    { ref, tabIndex: 0, role: 'group', 'aria-label': t('Tick history: use the arrow keys to select a tick'), onkeydown: keys, style: { minHeight: `${height}px` } },
     width > 0 &&
       h(
         'svg.strip.ledger',
@@ -137,7 +137,7 @@ export function Ledger({ ticks, soon, until, since, scale, zone, chosen, choose 
           height,
           viewBox: `0 0 ${width} ${height}`,
           role: 'img',
-          'aria-label': t('The outcome of each tick, by its time'),
+          'aria-label': t('Tick outcomes by time'),
           onclick: (ev: MouseEvent) => {
             const k = under(ev);
             if (k) choose(k.at);

@@ -89,7 +89,7 @@ export function Log({ id, final }: { id: string; final: boolean }) {
       live.value && h('span.row.small.c-green', h('i.live'), t('live')),
       h('span.grow'),
       h('span.field', input(text, { type: 'search', 'aria-label': t('Search the log'), placeholder: t('Search the log') })),
-      h('a.btn.tiny.quiet', { href: `${api}runs/${id}/log?as=text`, download: '' }, t('Whole log')),
+      h('a.btn.tiny.quiet', { href: `${api}runs/${id}/log?as=text`, download: '' }, t('View full log')),
     ),
     h(
       'ol.log',
@@ -105,6 +105,6 @@ export function Log({ id, final }: { id: string; final: boolean }) {
         ),
       ]),
     ),
-    !lines.value.length && h('p.muted', t('No line has this text.')),
+    !lines.value.length && h('p.muted', t('No matching lines.')),
   );
 }

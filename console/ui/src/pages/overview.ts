@@ -4,9 +4,8 @@ import { type Kids, h } from '../h';
 import { useData } from '../live';
 import { mark, spark } from '../marks';
 import { button, copy, link, Since, waiting, when } from '../parts';
-import { prefs } from '../prefs';
 import { sentence } from '../reasons';
-import { to } from '../router';
+import { asOf, to } from '../router';
 import { can } from '../session';
 import { Pulsing, usePulse } from '../shell';
 import { goDuration, hm, ms, now, span } from '../time';
@@ -29,31 +28,29 @@ export function Overview() {
       h('div.stack.tight', h('h1', headline(o)), h('p.lead', o.needs[0] ? startWith(o.needs[0]) : calm(o))),
       h(
         'div.legend',
-        h('span', h('i.sw.bg-ok'), t('runs that went well')),
-        h('span', h('i.sw.bg-bad'), t('that failed')),
-        h('span', h('i.sw.bg-line'), t('ticks to come')),
+        h('span', h('i.sw.bg-ok'), t('successful runs')),
+        h('span', h('i.sw.bg-bad'), t('failed runs')),
+        h('span', h('i.sw.bg-line'), t('upcoming ticks')),
       ),
     ),
-    h('section.track.wide', { 'aria-label': t('The last hour') }, h(Pulsing, { size: 118, pulse })),
-    o.needs.length > 0 && h('ol.needs', { 'aria-label': t('What needs a person') }, o.needs.map(need)),
+    h('section.track.wide', { 'aria-label': t('Last hour') }, h(Pulsing, { size: 118, pulse })),
+    o.needs.length > 0 && h('ol.needs', { 'aria-label': t('Issues that need attention') }, o.needs.map(need)),
     figures(o, pulse),
     h('div.trio', next(o), longest(o), o.nodes && nodes(o.nodes)),
   );
 }
 
-const few = ['', '', 'Two', 'Three', 'Four', 'Five', 'Six', 'Seven', 'Eight', 'Nine'];
-
-function headline({ needs, counting }: Answer): string {
+function headline({ needs, counting, nodes }: Answer): string {
+  if (nodes && !asOf() && !nodes.some(x => x.leader)) return t('The cluster is down. No runs can start.');
   const n = needs.length;
-  if (counting) return n ? tn('{n} thing needs you so far.', '{n} things need you so far.', n) : t('One moment, please.');
-  if (!n) return t('All is on time.');
-  if (n === 1) return t('One thing needs you. The rest is on time.');
-  return t('{n} things need you. The rest is on time.', { n: prefs.lang.value === 'en' ? (few[n] ?? n) : n });
+  if (counting) return n ? tn('{n} issue found so far.', '{n} issues found so far.', n) : t('Loading …');
+  if (!n) return t('Everything is on schedule.');
+  return tn('{n} issue needs attention.', '{n} issues need attention.', n);
 }
 
 const about = (x: Need) => x.values.task ?? x.values.schedule ?? x.values.queue;
 const startWith = (x: Need): Kids => (about(x) ? tx('Start with {x}.', { x: h('span.id', about(x)) }) : sayNeed(x)[0]);
-const calm = (o: Answer) => (o.counting ? t('The history is being read. Figures come as they are known.') : o.states.failed ? t('What has failed in the last hour was nothing unusual.') : t('Nothing has failed in the last hour.'));
+const calm = (o: Answer) => (o.counting ? t('Reading run history. Metrics will appear shortly.') : o.states.failed ? t('No unusual failures in the last hour.') : t('No failures in the last hour.'));
 
 const id = (text: string | undefined) => h('span.id', text);
 
@@ -63,40 +60,40 @@ function sayNeed(x: Need): [title: Kids, say: Kids] {
   switch (`${x.kind} ${v.outcome ?? ''}`.trim()) {
     case 'cause':
       return [
-        tx('{task} is failing, always for the same reason', { task: id(v.task) }),
+        tx('{task} keeps failing with the same error', { task: id(v.task) }),
         v.retrying
-          ? t('{n} runs: {m} have failed for good, {k} still retry.', { n: v.count ?? 0, m: v.failed ?? 0, k: v.retrying })
-          : tn('{n} run has failed for good.', '{n} runs have failed for good.', v.failed ?? v.count ?? 0),
+          ? t('{m} of {n} failed permanently, {k} retrying.', { n: v.count ?? 0, m: v.failed ?? 0, k: v.retrying })
+          : tn('{n} run failed permanently.', '{n} runs failed permanently.', v.failed ?? v.count ?? 0),
       ];
     case 'ticks skipped':
       return [
-        tx('{id} skips ticks', { id: id(v.schedule) }),
-        v.wait && v.usual ? t('Its run has taken {d}; {x} is usual.', { d: span(goDuration(v.wait)), x: span(goDuration(v.usual)) }) : t('An earlier run has not ended.'),
+        tx('{id} is skipping ticks', { id: id(v.schedule) }),
+        v.wait && v.usual ? t('The current run has taken {d} (typically {x}).', { d: span(goDuration(v.wait)), x: span(goDuration(v.usual)) }) : t('An earlier run has not finished.'),
       ];
     case 'ticks failed':
-      return [tx('{id} has failed', { id: id(v.schedule) }), tn('{n} tick since its last good one did no work.', '{n} ticks since its last good one did no work.', v.count ?? 1)];
+      return [tx('{id} failed', { id: id(v.schedule) }), tn('{n} tick failed or did not run since the last success.', '{n} ticks failed or did not run since the last success.', v.count ?? 1)];
     case 'ticks missed':
-      return [tx('{id} has missed ticks', { id: id(v.schedule) }), tn('{n} tick has no run.', '{n} ticks have no run.', v.count ?? 1)];
+      return [tx('{id} missed ticks', { id: id(v.schedule) }), tn('{n} tick did not run.', '{n} ticks did not run.', v.count ?? 1)];
     case 'ticks blocked':
-      return [tx('{id} does not know when to run', { id: id(v.schedule) }), t('No node has its trigger.')];
+      return [tx('{id} cannot evaluate its trigger', { id: id(v.schedule) }), t('No node can evaluate the trigger.')];
     case 'queue':
       return [
-        tx('Runs wait in {queue}', { queue: id(v.queue) }),
+        tx('Backlog in {queue}', { queue: id(v.queue) }),
         v.limit
-          ? t('Its limit of {n} is reached. The longest wait is {d}.', { n: v.limit, d: span(goDuration(v.wait)) })
+          ? t('The concurrency limit is {n}. The longest wait is {d}.', { n: v.limit, d: span(goDuration(v.wait)) })
           : t('The longest wait is {d}.', { d: span(goDuration(v.wait)) }),
       ];
     case 'no_worker':
-      return [tx('No worker has the task {task}', { task: id(v.task) }), t('Was it renamed, or left out of a release?')];
+      return [tx('No worker has a handler for {task}', { task: id(v.task) }), t('Check whether the task was renamed or removed in a release.')];
     case 'health':
-      return [sentence(x.text ?? ''), tx('Node {id} says so.', { id: id(v.node) })];
+      return [sentence(x.text ?? ''), tx('Reported by node {id}.', { id: id(v.node) })];
     case 'person':
       return [
-        v.task ? tx('{task} waits for a person', { task: id(v.task) }) : tn('{n} workflow waits for a person', '{n} workflows wait for a person', v.count ?? 1),
-        tx('It asks for {signal}.', { signal: id(v.signal) }),
+        v.task ? tx('{task} is waiting for approval', { task: id(v.task) }) : tn('{n} workflow is waiting for approval', '{n} workflows are waiting for approval', v.count ?? 1),
+        tx('Signal: {signal}.', { signal: id(v.signal) }),
       ];
     case 'proposal':
-      return [tn('{n} proposal waits for you', '{n} proposals wait for you', v.count ?? 1), t('The advisor has found what would be better.')];
+      return [tn('{n} proposal awaiting review', '{n} proposals awaiting review', v.count ?? 1), t('The advisor suggests configuration changes.')];
     default:
       return [x.title, x.text];
   }
@@ -110,13 +107,13 @@ const runsOf = (x: Need) => {
 function steps(x: Need): [text: Key, href: string][] {
   const v = x.values;
   const list: [Key, string][] = [];
-  if (v.cause || x.kind === 'no_worker') list.push(['See the runs', runsOf(x)]);
+  if (v.cause || x.kind === 'no_worker') list.push(['View runs', runsOf(x)]);
   else if (v.run && x.kind === 'person') list.push(['Review', v.task ? to('workflows', v.task, v.run) : to('runs', v.run)]);
-  else if (v.run) list.push(['See the run', to('runs', v.run)]);
-  if (v.schedule) list.push(['See the ledger', to('schedules', v.schedule)]);
-  if (x.kind === 'queue') list.push(['See the queue', to('queues')]);
+  else if (v.run) list.push(['View run', to('runs', v.run)]);
+  if (v.schedule) list.push(['View history', to('schedules', v.schedule)]);
+  if (x.kind === 'queue') list.push(['View queue', to('queues')]);
   if (x.kind === 'proposal') list.push(['Review', to('advisor')]);
-  if (x.kind === 'health') list.push(['See the nodes', to('cluster')]);
+  if (x.kind === 'health') list.push(['View cluster', to('cluster')]);
   return list;
 }
 
@@ -136,7 +133,7 @@ function need(x: Need, i: number) {
     h(
       'div.row',
       steps(x).map(([text, href], k) => h('a.btn', { key: text, href, class: i + k === 0 ? 'primary' : '' }, t(text))),
-      queue && can('change_queue') && button(t('Pause the queue'), () => pauseQueue(queue)),
+      queue && can('change_queue') && button(t('Pause queue'), () => pauseQueue(queue)),
     ),
   );
 }
@@ -148,11 +145,11 @@ function figures(o: Answer, pulse: Pulse | undefined) {
   const wait = goDuration(f.longest_wait);
   const one = (name: Key, value: Kids, unit: string, curve: Kids, usual: Kids) =>
     h('div', h('dt', t(name)), h('dd', value, unit && h('small', unit)), h('dd.row.sub', curve, h('p', usual)));
-  const usual = (x: string | undefined) => (x ? t('{x} is usual at this hour', { x }) : t('in the last 15 minutes'));
+  const usual = (x: string | undefined) => (x ? t('typically {x} at this hour', { x }) : t('in the last 15 minutes'));
 
   return h(
     'dl.figures.top-gap',
-    one('Runs', f.per_second.toFixed(f.per_second < 10 ? 2 : 1), t('a second'), spark(minutes.map(m => m.n)), usual(f.usual?.per_second.toFixed(1))),
+    one('Runs', f.per_second.toFixed(f.per_second < 10 ? 2 : 1), t('per second'), spark(minutes.map(m => m.n)), usual(f.usual?.per_second.toFixed(1))),
     one(
       'Failed',
       percent(f.failed_share),
@@ -164,11 +161,11 @@ function figures(o: Answer, pulse: Pulse | undefined) {
       usual(f.usual && percent(f.usual.failed_share)),
     ),
     one(
-      'Start lateness, p99',
+      'Start delay (p99)',
       f.lateness_p99 ? span(goDuration(f.lateness_p99)) : '–',
       '',
       null,
-      f.lateness_p50 ? t('half start within {x}', { x: span(goDuration(f.lateness_p50)) }) : t('nothing has started lately'),
+      f.lateness_p50 ? t('median {x}', { x: span(goDuration(f.lateness_p50)) }) : t('no recent starts'),
     ),
     one(
       'Longest wait',
@@ -176,11 +173,11 @@ function figures(o: Answer, pulse: Pulse | undefined) {
       '',
       null,
       full
-        ? tx(full.limit && full.leased >= full.limit ? '{queue}: its limit of {n} is reached' : 'in {queue}', {
+        ? tx(full.limit && full.leased >= full.limit ? '{queue}: at its concurrency limit of {n}' : 'in {queue}', {
             queue: link(to('queues'), full.name),
             n: full.limit,
           })
-        : t('no run waits'),
+        : t('no backlog'),
     ),
   );
 }
@@ -190,7 +187,7 @@ const section = (title: Key, href: string, more: string, list: Kids, under?: Kid
 
 const next = (o: Answer) =>
   section(
-    'Next ticks',
+    'Upcoming ticks',
     to('schedules'),
     t('All schedules'),
     h(
@@ -204,7 +201,7 @@ const next = (o: Answer) =>
           h('span.end', when(Math.max(ms(x.at), now.peek()), false)), // it may have come since the answer
         ),
       ),
-      !o.next.length && h('li.faint', t('No schedule has a tick to come.')),
+      !o.next.length && h('li.faint', t('No upcoming ticks.')),
     ),
   );
 
@@ -212,7 +209,7 @@ const longest = (o: Answer) =>
   section(
     'Longest running',
     to('runs', { state: 'running' }),
-    t('All {n}', { n: o.states.running ?? o.longest.length }),
+    t('View all ({n})', { n: o.states.running ?? o.longest.length }),
     h(
       'ol.list',
       o.longest.slice(0, 8).map((r: Run) =>
@@ -224,7 +221,7 @@ const longest = (o: Answer) =>
           h('span.num.end', h(Since, { from: ms(r.started ?? r.due ?? r.created) })),
         ),
       ),
-      !o.longest.length && h('li.faint', t('Nothing runs now.')),
+      !o.longest.length && h('li.faint', t('No runs in progress.')),
     ),
   );
 
@@ -253,9 +250,9 @@ function node(n: Node) {
 // The first minute: there is nothing to show yet, so the page says how there will be.
 const beginning = [
   ['Declare a task and its handler', 'var SendEmail = scheduler.NewTask[Email, string]("email.send")\n\nscheduler.WithHandler(SendEmail, send)'],
-  ['Ask for a run', 'run, err := SendEmail.Enqueue(ctx, s, Email{To: "a@example.com"})'],
+  ['Enqueue a run', 'run, err := SendEmail.Enqueue(ctx, s, Email{To: "a@example.com"})'],
   [
-    'Let it run by the clock',
+    'Add a schedule',
     'scheduler.WithSchedule("digest", scheduler.Cron("0 9 * * MON-FRI"),\n\tSendEmail.With(Email{To: "team@example.com"}), scheduler.Zone("Asia/Shanghai"))',
   ],
 ] as const;
@@ -267,8 +264,8 @@ const first = () =>
       'div.page-head',
       h(
         'div.stack.tight',
-        h('h1', t('The clock runs. Nothing is due yet.')),
-        h('p.lead', t('Three steps, and this page has something to tell.')),
+        h('h1', t('The scheduler is running. No runs yet.')),
+        h('p.lead', t('Get started in three steps.')),
       ),
     ),
     h(

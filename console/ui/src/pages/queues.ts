@@ -12,7 +12,7 @@ import { mount, to } from '../router';
 import { gateWord } from '../reasons';
 import { can } from '../session';
 import { goDuration, inGo, span } from '../time';
-import type { Queue, Rate, Tally, Tenant } from '../types';
+import type { Queue, Rate, Tally, TenantStats as Tenant } from '../types';
 import { type Key, num, percent, t, tn, tx } from '../words';
 
 const ready = (q: Queue) => q.ready ?? 0;
@@ -22,12 +22,12 @@ const full = (q: Queue) => !!q.limit && q.leased >= q.limit;
 
 // bounds says what else than the limit bounds a queue or a tenant.
 function bounds(q: { key_limit?: number; rate?: Rate; key_rate?: Rate; max_waiting?: number }): string {
-  const rate = (r: Rate) => ({ n: num(r.n), d: span(goDuration(r.per)) });
+  const rate = (r: Rate) => ({ n: num(r.n ?? 0), d: span(goDuration(r.per)) });
   return [
-    q.rate && t('{n} starts in {d}', rate(q.rate)),
-    q.key_limit && t('{n} of each key', { n: num(q.key_limit) }),
-    q.key_rate && t('{n} starts of each key in {d}', rate(q.key_rate)),
-    q.max_waiting && t('{n} may wait', { n: num(q.max_waiting) }),
+    q.rate && t('rate limit {n} per {d}', rate(q.rate)),
+    q.key_limit && t('concurrency {n} per key', { n: num(q.key_limit) }),
+    q.key_rate && t('key rate limit {n} per {d}', rate(q.key_rate)),
+    q.max_waiting && t('max {n} waiting', { n: num(q.max_waiting) }),
   ]
     .filter(Boolean)
     .join(' · ');
@@ -45,8 +45,8 @@ export function Queues() {
     return [
       pageHead(t('Queues and limits'), null),
       empty(
-        t('No queue yet'),
-        t('Runs wait in queues. A queue is there once a run has been in it, and may limit how many run at a time.'),
+        t('No queues yet'),
+        t('Queues hold pending runs and can limit their concurrency. A queue is created on first use.'),
         'scheduler.WithQueue("payments", scheduler.Queue{Limit: 20})',
         'PATCH api/v1/queues/payments\n\n{"limit": 20}',
       ),
@@ -67,9 +67,9 @@ export function Queues() {
           'tr',
           h('th', t('Queue')),
           h('th', t('Running')),
-          h('th', t('Wait, and for what')),
-          h('th.end', t('Longest')),
-          ended && h('th.hide-s', t('In the last hour')),
+          h('th', t('Waiting')),
+          h('th.end', t('Longest wait')),
+          ended && h('th.hide-s', t('Last hour')),
           h('th', h('span.sr', t('Actions'))),
         ),
       ),
@@ -79,7 +79,7 @@ export function Queues() {
       'div.legend.gap-above',
       reasons.map(([, color, say]) => h('span', { key: say }, h('i.sw', { class: `bg-${color}` }), t(say))),
       h('span.grow'),
-      !all.value && sorted.length > many && button(t('{n} more', { n: sorted.length - many }), () => (all.value = true), { icon: 'down', kind: 'quiet' }),
+      !all.value && sorted.length > many && button(t('Show {n} more', { n: sorted.length - many }), () => (all.value = true), { icon: 'down', kind: 'quiet' }),
     ),
     h(Tenants, { set: data.value.tenants, reload: data.reload }),
   );
@@ -91,16 +91,16 @@ const queueName = (q: Queue) => h('b.id', q.name);
 function headline(list: Queue[]): Kids {
   const paused = list.filter(q => q.paused);
   const held = list.filter(q => full(q) && ready(q) > 0).sort((a, b) => ready(b) - ready(a))[0];
-  if (held) return tx('{queue} is full. Waiting for one of its {m} slots: {n}.', { queue: queueName(held), n: num(ready(held)), m: held.limit });
-  if (paused[0]) return tx('{queue} is paused: its runs wait until it is resumed.', { queue: queueName(paused[0]) });
+  if (held) return tx('{queue} is at its concurrency limit of {m}, with {n} waiting.', { queue: queueName(held), n: num(ready(held)), m: held.limit });
+  if (paused[0]) return tx('{queue} is paused. Its runs will not start until it is resumed.', { queue: queueName(paused[0]) });
   const waiting = list.reduce((n, q) => n + ready(q), 0);
-  return waiting ? tn('{n} run waits for a free worker.', '{n} runs wait for a free worker.', waiting) : t('Nothing waits that could run.');
+  return waiting ? tn('{n} run is waiting to start.', '{n} runs are waiting to start.', waiting) : t('No backlog.');
 }
 
 const reasons: [key: 'ready' | 'retrying' | 'later', color: string, say: Key][] = [
-  ['ready', 'amber', 'for a slot'],
-  ['retrying', 'ruby', 'for the next attempt'],
-  ['later', 'line', 'until they are due'],
+  ['ready', 'amber', 'ready to start'],
+  ['retrying', 'ruby', 'awaiting retry'],
+  ['later', 'line', 'not due yet'],
 ];
 
 function row(q: Queue, most: number, ended: boolean, reload: () => Promise<void>) {
@@ -109,7 +109,7 @@ function row(q: Queue, most: number, ended: boolean, reload: () => Promise<void>
   return h(
     'tr',
     { key: q.name },
-    h('td', h('a.go.row', { href: to('runs', { queue: q.name }) }, h('b.id.clip', q.name), q.paused && h('span.chip', t('Paused')), q.closed && h('span.chip', { 'data-tip': t('Most attempts have failed, so nothing else starts for a while') }, t('Closed'))), h('div.faint.small', bounds(q))),
+    h('td', h('a.go.row', { href: to('runs', { queue: q.name }) }, h('b.id.clip', q.name), q.paused && h('span.chip', t('Paused')), q.closed && h('span.chip', { 'data-tip': t('Too many attempts failed, so the circuit breaker is holding back new runs') }, t('Breaker tripped'))), h('div.faint.small', bounds(q))),
     h(
       'td',
       h(
@@ -118,7 +118,7 @@ function row(q: Queue, most: number, ended: boolean, reload: () => Promise<void>
         h(
           can('change_queue') ? 'button.num.over.edit' : 'span.num',
           can('change_queue')
-            ? { type: 'button', onclick: () => dialog(t('Limit of {q}', { q: q.name }), close => h(Limit, { queue: q, close, reload })), 'data-tip': t('Change the limit') }
+            ? { type: 'button', onclick: () => dialog(t('Limits for {q}', { q: q.name }), close => h(Limit, { queue: q, close, reload })), 'data-tip': t('Edit limits') }
             : {},
           num(q.leased),
           q.limit ? h('span.faint.nowrap', ` / ${num(q.limit)}`) : h('span.faint.nowrap.hide-s', ` ${t('no limit')}`),
@@ -142,7 +142,7 @@ function row(q: Queue, most: number, ended: boolean, reload: () => Promise<void>
                   .map(([k, color, say]) => h('i', { key: k, class: `bg-${color}`, style: { flexGrow: String(q[k]) }, 'data-tip': `${num(q[k]!)} · ${t(say)}` })),
               ),
             ),
-            Object.entries(q.gates ?? {}).map(([g, n]) => g !== 'worker' && h('div.faint.small', { key: g }, t('{n} until {g}', { n: num(n), g: lower(gateWord(g)) }))),
+            Object.entries(q.gates ?? {}).map(([g, n]) => g !== 'worker' && h('div.faint.small', { key: g }, t('{n} blocked by {g}', { n: num(n), g: lower(gateWord(g)) }))),
           )
         : h('span.faint', t('none')),
     ),
@@ -161,7 +161,7 @@ function pauser(stands: boolean, act: (paused: boolean) => unknown) {
 function Limit({ queue: q, close, reload }: { queue: Queue; close: () => void; reload: () => Promise<void> }) {
   const value = useSignal(q.limit ? String(q.limit) : '');
   const starts = useSignal(q.rate ? String(q.rate.n) : '');
-  const per = useSignal(q.rate?.per.replace(/(\D)0s$/, '$1').replace(/(\D)0m$/, '$1') || '1m'); // Go writes 1h0m0s
+  const per = useSignal(q.rate?.per?.replace(/(\D)0s$/, '$1').replace(/(\D)0m$/, '$1') || '1m'); // Go writes 1h0m0s
   const had = useRef(`${starts.value} ${per.value}`).current;
   const n = Number(value.value || 0);
   const r = Number(starts.value || 0);
@@ -175,7 +175,7 @@ function Limit({ queue: q, close, reload }: { queue: Queue; close: () => void; r
     close();
     try {
       await call('PATCH', `queues/${encodeURIComponent(q.name)}`, body);
-      toast(t('The limit is set'));
+      toast(t('Limits saved'));
       await reload();
     } catch (err) {
       failed(err);
@@ -183,23 +183,23 @@ function Limit({ queue: q, close, reload }: { queue: Queue; close: () => void; r
   };
   return [
     dialogBody(
-      h('label.block', t('Runs at a time, over all nodes'), h('span.field', input(value, { inputmode: 'numeric', placeholder: t('no limit'), autofocus: true, 'aria-invalid': String(!right) }))),
+      h('label.block', t('Concurrency limit (cluster-wide)'), h('span.field', input(value, { inputmode: 'numeric', placeholder: t('no limit'), autofocus: true, 'aria-invalid': String(!right) }))),
       h(
         'label.block',
-        t('Starts, and in what time'),
+        t('Rate limit (starts per period)'),
         h(
           'div.row',
           h('span.field', input(starts, { inputmode: 'numeric', placeholder: t('no limit'), 'aria-invalid': String(!whole(r)) })),
-          h('span.field', input(per, { 'aria-label': t('in what time, such as 1m'), 'aria-invalid': String(!inTime) })),
+          h('span.field', input(per, { 'aria-label': t('Period, such as 1m'), 'aria-invalid': String(!inTime) })),
         ),
       ),
       faster(q, n),
-      n > 0 && n < q.leased && note('', 'note', t('{n} are running now: these go on, and no other starts before fewer than {m} run.', { n: q.leased, m: n })),
-      snippet(`// all bounds: what is left out is lifted\nerr := s.SetQueue(ctx, ${JSON.stringify(q.name)}, scheduler.Queue{${go}})`, `PATCH ${mount}api/v1/queues/${encodeURIComponent(q.name)}\n\n${JSON.stringify(body)}`),
+      n > 0 && n < q.leased && note('', 'note', t('{n} runs are in progress and will continue. New runs start once the count drops below {m}.', { n: q.leased, m: n })),
+      snippet(`// SetQueue replaces all limits; omitted ones are removed\nerr := s.SetQueue(ctx, ${JSON.stringify(q.name)}, scheduler.Queue{${go}})`, `PATCH ${mount}api/v1/queues/${encodeURIComponent(q.name)}\n\n${JSON.stringify(body)}`),
     ),
     dialogFoot(
-      button(t('Not now'), close, { kind: 'quiet' }),
-      button(t('Set the limit'), save, { kind: 'primary', disabled: !right }),
+      button(t('Go back'), close, { kind: 'quiet' }),
+      button(t('Save limits'), save, { kind: 'primary', disabled: !right }),
     ),
   ];
 }
@@ -210,7 +210,7 @@ function faster(q: Queue, n: number): Kids {
   const pace = minutes.reduce((a, b) => a + b, 0) / minutes.length / 6e4;
   if (!full(q) || !ready(q) || !pace || !n || n === q.limit) return null;
   const takes = ready(q) / pace;
-  return h('p.muted', t('{r} runs wait for a place, for about {a} at the present pace. With {m} places it would be about {b}.', { r: num(ready(q)), a: span(takes), m: num(n), b: span((takes * q.limit!) / n) }));
+  return h('p.muted', t('The backlog of {r} will clear in about {a} at the current rate, or about {b} with a limit of {m}.', { r: num(ready(q)), a: span(takes), m: num(n), b: span((takes * q.limit!) / n) }));
 }
 
 // Tenants are there where runs have any: what each has of the busy slots, beside what it is due by its weight.
@@ -231,7 +231,7 @@ function Tenants({ set = [], reload }: { set?: Tenant[]; reload: () => Promise<v
 
   return h(
     'section.section',
-    h('div.section-head', h('h2', t('Tenants')), h('span.faint.small', t('their share of the busy slots; the line is what each is due by its weight'))),
+    h('div.section-head', h('h2', t('Tenants')), h('span.faint.small', t('Share of busy slots. The marker shows each tenant’s weighted fair share.'))),
     h(
       'table.table.tenants',
       h(
@@ -253,7 +253,7 @@ function Tenants({ set = [], reload }: { set?: Tenant[]; reload: () => Promise<v
               h('td', h('a.go.row', { href: to('runs', { tenant: name }) }, h('span.id.clip', name), is?.paused && h('span.chip', t('Paused'))), h('div.faint.small', bounds(is ?? {}))),
               h(
                 'td',
-                { 'data-tip': due ? t('{a} of the busy slots; {b} are due to it', { a: percent(share), b: percent(due) }) : undefined },
+                { 'data-tip': due ? t('{a} of busy slots (fair share: {b})', { a: percent(share), b: percent(due) }) : undefined },
                 h('span.meter.share', h('i', { class: 'bg-slate', style: { width: `${100 * share}%` } }), due > 0 && h('b', { style: { insetInlineStart: `${100 * due}%` } })),
               ),
               h('td.num.end', { class: is?.leased ? '' : 'faint' }, num(is?.leased ?? 0), !!is?.limit && h('span.faint', ` / ${num(is.limit)}`)),
@@ -264,6 +264,6 @@ function Tenants({ set = [], reload }: { set?: Tenant[]; reload: () => Promise<v
           }),
       ),
     ),
-    !all.value && names.length > many && button(t('{n} more', { n: names.length - many }), () => (all.value = true), { icon: 'down', kind: 'quiet' }),
+    !all.value && names.length > many && button(t('Show {n} more', { n: names.length - many }), () => (all.value = true), { icon: 'down', kind: 'quiet' }),
   );
 }

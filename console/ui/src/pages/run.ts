@@ -9,12 +9,15 @@ import { gateWord, reason, sentence, telling } from '../reasons';
 import { mount, to } from '../router';
 import { can } from '../session';
 import { clock, goDuration, hm, hms, ms, now, span } from '../time';
-import type { Explanation, Gate, Run as Answer, RunPage, Schedule, Tally, Try as Attempt } from '../types';
+import type { Explanation, Gate, Run as Answer, RunPage, Schedule, Tally } from '../types';
+import type { Try as Attempt } from '../viewtypes';
 import { type Key, num, t, tn, tx, word } from '../words';
 import { Advice } from './ask';
+import { FailedCleanups, isFailedCleanup } from './cleanup';
 import { Log } from './log';
 import { isFinal, kindOf } from './runrow';
 import { Timeline } from './timeline';
+import { publishedState } from './workflowstate';
 
 // One run: where it is and why, in a sentence; its attempts on one axis; what it got and gave; what it came from and what it holds up.
 export function Run({ id }: { id: string }) {
@@ -34,26 +37,27 @@ export function Run({ id }: { id: string }) {
   const end = expectedEnd(r, goDuration(usual?.took_p50));
   return h(
     'div',
-    h('nav.crumb', { 'aria-label': t('Where') }, link(to('runs'), t('Runs')), ' / ', link(to('runs', { task: r.task }), r.task)),
+    h('nav.crumb', { 'aria-label': t('Breadcrumb') }, link(to('runs'), t('Runs')), ' / ', link(to('runs', { task: r.task }), r.task)),
     h(
       'div.page-head',
       h(
         'div.stack.tight',
-        h('h1', r.task, ' ', h('span.faint', t('of {at}', { at: clock(ms(r.nominal ?? r.created)) }))),
+        h('h1', r.task, ' ', h('span.faint', t('· {at}', { at: clock(ms(r.nominal ?? r.created)) }))),
         h('div.row.wrap.loose', state(kind), h('span.row.always', h('span.id.faint.small.break', r.id), copy(r.id, t('Copy ID')))),
       ),
       h('div.row.wrap', acts(r, data)),
     ),
     h('p.say', why ? reason({ ...why, run: r }) : ' '),
-    why?.question && !r.signal && h('p', tx('It waits for an answer: {x}.', { x: runID(why.question) })), // there are the buttons
-    !!r.progress && !isFinal(r) && h('div.progress', h('progress', { max: 1, value: r.progress, 'aria-label': t('Progress') }), h('span.small.muted', `${Math.round(r.progress * 100)} %`, [r.note, end && t('ends at about {at} at this pace', { at: hm(end) })].filter(Boolean).map(x => ` · ${x}`))),
+    why?.question && !r.signal && h('p', tx('Waiting for approval: {x}.', { x: runID(why.question) })), // there are the buttons
+    !!r.progress && !isFinal(r) && h('div.progress', h('progress', { max: 1, value: r.progress, 'aria-label': t('Progress') }), h('span.small.muted', `${Math.round(r.progress * 100)}%`, [r.note, end && t('estimated finish {at}', { at: hm(end) })].filter(Boolean).map(x => ` · ${x}`))),
     r.state === 'running' && usual && !r.steps && h(Slow, { from: startOf(r), half: goDuration(usual.took_p50), most: goDuration(usual.took_p99) }),
     why?.gates && why.gates.length > 1 && why.gates.find(g => !g.open)?.name !== 'due' && gates(why.gates),
-    !!why?.ahead && h('p.muted', tn('{n} run is before it.', '{n} runs are before it.', why.ahead)),
+    !!why?.ahead && h('p.muted', tn('{n} run is ahead in the queue.', '{n} runs are ahead in the queue.', why.ahead)),
+    h(FailedCleanups, { run: r, reload: data.reload }),
     attempts.length > 0 &&
       h(
         'section.section',
-        h('div.section-head', h('h2', t('Attempts')), attempts.length > 1 && h('span.small.faint', t('Long stretches are shortened where a bar is cut.'))),
+        h('div.section-head', h('h2', t('Attempts')), attempts.length > 1 && h('span.small.faint', t('A break in a bar marks a compressed time span.'))),
         h(Timeline, { run: r, attempts: attempts.slice(-12), end }),
       ),
     can('read_input') && h(Log, { key: r.id, id: r.id, final: isFinal(r) }),
@@ -63,6 +67,7 @@ export function Run({ id }: { id: string }) {
         'div.stack.loose',
         failure(r, failures),
         failures.length > 0 && h(Advice, { key: r.id, kind: 'run', id: r.id, why: r.state === 'failed' }),
+        publishedState(r),
         payload('Input', r.input, can('read_input')),
         r.result !== undefined && payload('Result', r.result, true),
         snippet(`id, err := scheduler.ParseRunID("${r.id}")\nrun, err := s.Get(ctx, id)`, `GET ${mount}api/v1/runs/${r.id}`),
@@ -97,7 +102,7 @@ function expectedEnd(r: Answer, usual: number): number {
 function Slow({ from, half, most }: { from: number; half: number; most: number }) {
   const taken = now.value - from;
   if (!from || !half || taken < 10000 || taken < 2 * most) return null;
-  return h('div.gap-above', note('amber', 'warn', t('It has run for {d}. Half of the runs of this task take up to {a}, and nearly all up to {b}.', { d: span(taken), a: span(half), b: span(most) })));
+  return h('div.gap-above', note('amber', 'warn', t('Running for {d}, which is unusually long for this task (median {a}, p99 {b}).', { d: span(taken), a: span(half), b: span(most) })));
 }
 
 function acts(r: Answer, data: Data<Answer>): Kids[] {
@@ -107,9 +112,10 @@ function acts(r: Answer, data: Data<Answer>): Kids[] {
   return [
     signal && can('approve') && answers(r.id, signal, data.reload),
     ['failed', 'retrying', 'scheduled', 'expired', 'canceled'].includes(kind) &&
-      !(r.parent && isFinal(r)) && // it is retried with its run
+      !(r.undone && isFinal(r)) &&
+      !(r.parent && isFinal(r) && !isFailedCleanup(r)) && // it is retried with its run
       can('retry') &&
-      button(t(isFinal(r) ? 'Retry' : 'Try now'), () => then(retryRun(r.id)), { kind: 'primary', icon: 'retry', 'data-key': 'r' }),
+      button(t(isFinal(r) ? 'Retry' : 'Run now'), () => then(retryRun(r.id)), { kind: 'primary', icon: 'retry', 'data-key': 'r' }),
     !isFinal(r) &&
       can('cancel') &&
       button(
@@ -117,8 +123,8 @@ function acts(r: Answer, data: Data<Answer>): Kids[] {
         () =>
           ask(
             t('Cancel this run?'),
-            t(r.state === 'running' ? 'Its handler is told to stop. What it has done stays done.' : 'It has not started, and never will.'),
-            t('Cancel the run'),
+            t(r.state === 'running' ? 'The handler’s context will be canceled. Work already done is not rolled back.' : 'No further attempts will start.'),
+            t('Cancel run'),
             () => then(cancelRun(r.id)),
             true,
             runCall(r.id, 'err = s.Cancel(ctx, id)', 'cancel'),
@@ -128,7 +134,7 @@ function acts(r: Answer, data: Data<Answer>): Kids[] {
     isFinal(r) &&
       !r.parent &&
       can('enqueue') &&
-      button(t('Run again …'), () => ask(t('Run it again?'), t('A new run begins, with the same input and options.'), t('Run it'), () => runAgain(r.id), false, runCall(r.id, 'again, err := s.RunAgain(ctx, id)', 'again')), { icon: 'play' }),
+      button(t('Run again …'), () => ask(t('Run again?'), t('This enqueues a new run with the same input and options.'), t('Enqueue'), () => runAgain(r.id), false, runCall(r.id, 'again, err := s.RunAgain(ctx, id)', 'again')), { icon: 'play' }),
   ];
 }
 
@@ -155,12 +161,12 @@ function failure(r: Answer, failures: Attempt[]) {
   const last = failures.at(-1);
   const text = r.error || last?.error;
   if (!text || (isFinal(r) && r.state !== 'failed')) {
-    return failures.length > 0 && h('details', h('summary.small', t('Why earlier attempts failed')), failures.map(a => errorText(a.error!)));
+    return failures.length > 0 && h('details', h('summary.small', t('Earlier errors')), failures.map(a => errorText(a.error!)));
   }
   return h(
     'section',
     head(
-      t(isFinal(r) ? 'Why it failed' : 'Why the last attempt failed'),
+      t(isFinal(r) ? 'Error' : 'Last error'),
       h('span.always', copy(text)),
       last && h('span.faint.small', hms(ms(last.finished))),
     ),
@@ -168,7 +174,7 @@ function failure(r: Answer, failures: Attempt[]) {
     r.cause && h(Alike, { run: r }),
     failures.length > 1 &&
       failures.some(a => a.error !== text) &&
-      h('details.gap-above', h('summary.small', t('Errors of all attempts')), failures.map(a => h('div', { key: a.number }, h('p.small.faint', `${t('Attempt')} ${a.number}`), errorText(a.error!)))),
+      h('details.gap-above', h('summary.small', t('Errors by attempt')), failures.map(a => h('div', { key: a.number }, h('p.small.faint', `${t('Attempt')} ${a.number}`), errorText(a.error!)))),
   );
 }
 
@@ -193,7 +199,7 @@ function errorText(text: string) {
   return h(
     'div.stack.tight',
     h('pre.code.wrap', { tabindex: 0 }, h('span.e', text.slice(0, at)), '\n\n', own.map(([name, place]) => [`${name}\n`, h('span.k', place), '\n'])),
-    other.length > 0 && h('details', h('summary.small', tn('{n} frame of Go and the scheduler', '{n} frames of Go and the scheduler', other.length)), h('pre.code.wrap', other.flat().join('\n'))),
+    other.length > 0 && h('details', h('summary.small', tn('{n} runtime or scheduler frame', '{n} runtime and scheduler frames', other.length)), h('pre.code.wrap', other.flat().join('\n'))),
   );
 }
 
@@ -202,7 +208,7 @@ function payload(title: Key, value: unknown, shown: boolean) {
   return h(
     'section',
     head(t(title), value !== undefined && h('span.always', copy(JSON.stringify(value, null, 2)))),
-    shown ? json(value) : h('p.muted', t('The application does not show it to you.')),
+    shown ? json(value) : h('p.muted', t('You do not have permission to view this.')),
   );
 }
 
@@ -215,7 +221,7 @@ function Around({ run: r }: { run: Answer }) {
   if (!r.schedule && !r.parent && !n) return null;
   return h(
     'section',
-    h('h2.h3.gap-below', t('Before and after it')),
+    h('h2.h3.gap-below', t('Related')),
     h(
       'ol.chain',
       r.schedule &&
@@ -224,18 +230,18 @@ function Around({ run: r }: { run: Answer }) {
           mark('scheduled'),
           h(
             'span',
-            tx(r.nominal ? 'Tick {at} of {schedule}' : 'Started by hand: {schedule}', {
+            tx(r.nominal ? 'Tick {at} of {schedule}' : 'Started manually: {schedule}', {
               at: link(to('schedules', r.schedule, { at: r.nominal ?? '' }), clock(ms(r.nominal))),
               schedule: link(to('schedules', r.schedule), r.schedule, 'id'),
             }),
           ),
         ),
       r.parent && h('li', mark('running'), h('span', tx('Step {step} of {run}', { step: h('b', r.step), run: runID(r.parent) }))),
-      h('li.here', mark(kindOf(r)), h('b', t('this run'))),
+      h('li.here', mark(kindOf(r)), h('b', t('This run'))),
       skipped.length > 0 &&
-        h('li', mark('warn'), h('span', tn('{n} tick skipped because of it', '{n} ticks skipped because of it', skipped.length), `: ${skipped.slice(-3).map(k => clock(ms(k.at))).join(', ')}`)),
+        h('li', mark('warn'), h('span', tn('{n} tick skipped because of this run', '{n} ticks skipped because of this run', skipped.length), `: ${skipped.slice(-3).map(k => clock(ms(k.at))).join(', ')}`)),
       n > 0 &&
-        h('li', mark('note'), h('span', link(to('runs', { parent: r.id }), tn('{n} step', '{n} steps', n)), ' · ', link(to('workflows', r.task, r.id), t('drawn')))),
+        h('li', mark('note'), h('span', link(to('runs', { parent: r.id }), tn('{n} step', '{n} steps', n)), ' · ', link(to('workflows', r.task, r.id), t('View graph')))),
     ),
   );
 }
@@ -251,13 +257,13 @@ const details = (r: Answer) =>
       ['Created', when(ms(r.created), true)],
       !!r.due && r.due !== r.created && ['Due', when(ms(r.due), true)],
       !!r.started && ['Started', when(ms(r.started), true)],
-      !!r.finished && ['Ended', when(ms(r.finished), true)],
+      !!r.finished && ['Finished', when(ms(r.finished), true)],
       !!r.attempt && ['Attempts', num(r.attempt)],
       !!r.failures && ['Failures', num(r.failures)],
       !!r.crashes && ['Lost workers', num(r.crashes)],
-      !!r.snoozes && ['Put off', num(r.snoozes)],
+      !!r.snoozes && ['Snoozes', num(r.snoozes)],
       !!r.worker && !isFinal(r) && ['Worker', h('span.id', r.worker)],
-      !!r.fence && ['Fence', h('span.id', num(r.fence))],
+      !!r.fence && ['Fencing token', h('span.id', num(r.fence))],
       !!r.unique_key && ['Unique key', h('span.id', r.unique_key)],
     ),
     r.meta && h('dl.facts.gap-above', Object.entries(r.meta).flatMap(([k, v]) => [h('dt.id', { key: k }, k), h('dd', { key: `${k}=` }, link(to('runs', { [`meta.${k}`]: v }), v))])),

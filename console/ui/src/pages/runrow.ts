@@ -21,9 +21,9 @@ export function Lasting({ run: r }: { run: Run }) {
   const finished = ms(r.finished);
   if (finished) return h('span', started ? span(finished - started) : '–');
   if (kind === 'running') return h('span.c-blue', h(Since, { from: started || ms(r.due) || ms(r.created) }));
-  if (kind === 'ready') return h('span.c-brass', t('waits {d}', { d: '' }), h(Since, { from: ms(r.due) || ms(r.created) }));
+  if (kind === 'ready') return h('span.c-brass', t('waiting {d}', { d: '' }), h(Since, { from: ms(r.due) || ms(r.created) }));
   if (!r.due) return h('span.faint', '–');
-  return h('span.faint.nowrap', ms(r.due) > now.value ? relative(ms(r.due)) : t('is due'));
+  return h('span.faint.nowrap', ms(r.due) > now.value ? relative(ms(r.due)) : t('due now'));
 }
 
 type Props = { run: Run; chosen: Signal<Set<string>>; query: URLSearchParams; fresh?: boolean };

@@ -45,10 +45,10 @@ export function Runs() {
     head(query, { ...list, total }, causes),
     h('div.row.saved', saved(text)),
     h(FilterLine, { query, causes }),
-    h('section.track.wide.match', { 'aria-label': t('When they were created') }, h(Matching, { query })),
+    h('section.track.wide.match', { 'aria-label': t('Runs by creation time') }, h(Matching, { query })),
     h(
       'div.search',
-      h('aside', { 'aria-label': t('Narrow down') }, h(Facets, { query, causes })),
+      h('aside', { 'aria-label': t('Filters') }, h(Facets, { query, causes })),
       h(
         'div.stack',
         cause && causeNote(cause),
@@ -78,7 +78,7 @@ function useRuns(filter: string): List {
   const page = useSignal<Omit<RunPage, 'runs'> & { filter?: string; runs?: Run[]; newer: number }>({ newer: 0 });
   const slow = useSignal(false);
   const problem = useSignal<Error | undefined>(undefined);
-  const path = (more: Record<string, string>) => `runs?${new URLSearchParams([...new URLSearchParams(filter), ...Object.entries(more)])}`;
+  const path = (more: Record<string, string>) => `runs?${new URLSearchParams([...without(new URLSearchParams(filter), ...Object.keys(more)), ...Object.entries(more)])}`;
 
   const load = async (stop?: AbortSignal) => {
     const wait = setTimeout(() => {
@@ -136,7 +136,7 @@ function useRuns(filter: string): List {
 
 function head(query: URLSearchParams, list: List, causes: Cause[]) {
   const task = query.get('task');
-  const title = query.get('cause') ? t('Failures with one cause') : task ? tx('Runs of {task}', { task }) : t('Runs');
+  const title = query.get('cause') ? t('Failures with the same cause') : task ? tx('Runs of {task}', { task }) : t('Runs');
   const one = !!query.get('cause');
   const chosen = values(query, 'state');
   const bad = one || chosen.some(s => ['failed', 'retrying', 'expired'].includes(s));
@@ -148,7 +148,7 @@ function head(query: URLSearchParams, list: List, causes: Cause[]) {
       list.total === undefined ? ' ' : tn('{n} run', '{n} runs', list.total),
       list.newer > 0 && [
         ' · ',
-        h('button.link', { type: 'button', onclick: () => list.again() }, t('{n} newer', { n: list.newer < 50 ? list.newer : '50+' })),
+        h('button.link', { type: 'button', onclick: () => list.again() }, t('Show {n} newer', { n: list.newer < 50 ? list.newer : '50+' })),
       ],
     ),
     bad && can('bulk') && can('retry') && button(t('Retry all …'), () => openBulk('retry', query, causes), { kind: 'primary', icon: 'retry', 'data-key': 'r' }),
@@ -171,14 +171,14 @@ function saved(text: string) {
   return [
     usual.map(x => chip(x, t(x.name))),
     own.map(x => chip(x, x.name)),
-    text && !known && h('button.chip.line', { type: 'button', onclick: () => saveFilter(text) }, icon('plus', 11), t('Save this filter')),
+    text && !known && h('button.chip.line', { type: 'button', onclick: () => saveFilter(text) }, icon('plus', 11), t('Save filter')),
     own.some(x => x.query === text) &&
-      h('button.chip.line', { type: 'button', onclick: () => keep('filters', own.filter(x => x.query !== text)) }, icon('x', 11), t('Forget this filter')),
+      h('button.chip.line', { type: 'button', onclick: () => keep('filters', own.filter(x => x.query !== text)) }, icon('x', 11), t('Delete filter')),
   ];
 }
 
 const saveFilter = (query: string) =>
-  dialog(t('Save this filter'), close => h(SaveFilter, { query, close }));
+  dialog(t('Save filter'), close => h(SaveFilter, { query, close }));
 
 function SaveFilter({ query, close }: { query: string; close: () => void }) {
   const name = useSignal('');
@@ -190,8 +190,8 @@ function SaveFilter({ query, close }: { query: string; close: () => void }) {
   return h(
     'form',
     { onsubmit: save },
-    dialogBody(h('label.block', t('Name'), h('small', t('kept in this browser; the address is what others need')), h('span.field', input(name, { autofocus: true, required: true })))),
-    dialogFoot(button(t('Not now'), close, { kind: 'quiet' }), h('button.btn.primary', t('Save'))),
+    dialogBody(h('label.block', t('Name'), h('small', t('Saved in this browser. To share the filter, copy the URL.')), h('span.field', input(name, { autofocus: true, required: true })))),
+    dialogFoot(button(t('Go back'), close, { kind: 'quiet' }), h('button.btn.primary', t('Save'))),
   );
 }
 
@@ -204,7 +204,7 @@ function Matching({ query }: { query: URLSearchParams }) {
     size: 44,
     minutes: bars(pulse),
     chosen: Math.floor(from / 6e4) * 6e4,
-    label: t('Runs of the last hour, minute by minute'),
+    label: t('Runs per minute in the last hour'),
     say: (n: number) => tn('{n} run', '{n} runs', n),
     open: (at: number) => {
       const span = minuteOf(at);
@@ -249,7 +249,7 @@ function Facet({ by, title, query, list }: { by: Field; title: Key; query: URLSe
       shown.map(v => facetLink(query, by, v, n.get(v) ?? 0, by === 'state' ? [mark(v), h('span.clip', stateWord(v))] : h('span.clip.id', v), by === 'state' ? '' : v)),
     ),
     shown.length < names.length &&
-      h('button.link.small', { type: 'button', onclick: () => (all.value = true) }, t('{n} more', { n: names.length - shown.length })),
+      h('button.link.small', { type: 'button', onclick: () => (all.value = true) }, t('Show {n} more', { n: names.length - shown.length })),
   );
 }
 
@@ -276,7 +276,7 @@ const causeNote = (c: Cause) =>
     'ruby',
     'failed',
     h('p.id.break', c.error.split('\n')[0]),
-    h('p.muted', tx('First {a}, last {b}. Numbers, IDs and quoted text are left out when causes are compared.', { a: when(ms(c.first)), b: when(ms(c.last)) })),
+    h('p.muted', tx('First seen {a}, last seen {b}. Errors are grouped ignoring numbers, IDs and quoted text.', { a: when(ms(c.first)), b: when(ms(c.last)) })),
   );
 
 function table(query: URLSearchParams, list: List, chosen: Signal<Set<string>>) {
@@ -319,10 +319,10 @@ function table(query: URLSearchParams, list: List, chosen: Signal<Set<string>>) 
       'div.row',
       h(
         'span.small.faint',
-        list.searched ? t('Searched back to {at}.', { at: clock(list.searched) }) : list.more ? t('The list does not move when new runs come.') : t('These are all.'),
+        list.searched ? t('Searched back to {at}.', { at: clock(list.searched) }) : list.more ? t('New runs are not added to the list automatically.') : t('End of results.'),
       ),
       h('span.grow'),
-      list.more && button(t(list.searched ? 'Search on' : 'Older'), list.older, { icon: 'down' }),
+      list.more && button(t(list.searched ? 'Continue search' : 'Load older'), list.older, { icon: 'down' }),
     ),
   ];
 }
@@ -330,16 +330,16 @@ function table(query: URLSearchParams, list: List, chosen: Signal<Set<string>>) 
 const nothing = (query: URLSearchParams, list: List) =>
   h(
     'div.empty',
-    h('h2', t('Nothing matches')),
+    h('h2', t('No matches')),
     h(
       'p',
       list.searched
-        ? t('The search looked back to {at} so far.', { at: clock(list.searched) })
+        ? t('Searched back to {at} so far.', { at: clock(list.searched) })
         : query.has('text')
-          ? t('Text is looked for in inputs, errors and results. What should be found at once belongs into scheduler.Meta.')
-          : t('All runs that are kept were looked at. Drop a filter, or search another time.'),
+          ? t('Text search scans inputs, errors and results. Use scheduler.Meta for fast lookups.')
+          : t('All retained runs were searched. Remove a filter or change the time range.'),
     ),
-    h('div.row', list.more && button(t('Search on'), list.older, { kind: 'primary' }), h('a.btn', { href: to('runs') }, t('Drop all filters'))),
+    h('div.row', list.more && button(t('Continue search'), list.older, { kind: 'primary' }), h('a.btn', { href: to('runs') }, t('Clear filters'))),
   );
 
 // Selection is the bar for the chosen rows. What is done to a few rows is done to each; what is done to all that match has a preview.
@@ -358,10 +358,10 @@ function Selection({ query, list, chosen, causes }: { query: URLSearchParams; li
     h('span', tn('{n} run selected', '{n} runs selected', n)),
     can('retry') && button(t('Retry'), () => each(retryRun), { icon: 'retry', 'data-key': 'r' }),
     can('cancel') &&
-      button(t('Cancel …'), () => ask(tn('Cancel {n} run?', 'Cancel {n} runs?', n), t('This cannot be undone.'), t('Cancel {n} runs', { n }), () => each(cancelRun), true, runCall([...chosen.peek()][0]!, 'err = s.Cancel(ctx, id) // and so for each', 'cancel')), {
+      button(t('Cancel …'), () => ask(tn('Cancel {n} run?', 'Cancel {n} runs?', n), t('This cannot be undone.'), tn('Cancel {n} run', 'Cancel {n} runs', n), () => each(cancelRun), true, runCall([...chosen.peek()][0]!, 'err = s.Cancel(ctx, id) // repeat for each run', 'cancel')), {
         icon: 'x',
       }),
-    rest && can('retry') && h('button.link', { type: 'button', onclick: () => openBulk('retry', query, causes) }, t('Retry all {n} that match …', { n: list.total! })),
+    rest && can('retry') && h('button.link', { type: 'button', onclick: () => openBulk('retry', query, causes) }, t('Retry all {n} matching …', { n: list.total! })),
   );
 }
 
@@ -370,8 +370,8 @@ const none = () =>
     'div',
     pageHead(t('Runs'), null, can('enqueue') && button(t('New run'), () => openEnqueue(), { icon: 'plus', kind: 'primary' })),
     empty(
-      t('No run yet'),
-      t('A run is one execution of a task. Ask for one from your code, or over HTTP:'),
+      t('No runs yet'),
+      t('A run is one execution of a task. Enqueue one from Go or over HTTP:'),
       'run, err := SendEmail.Enqueue(ctx, s, Email{To: "a@example.com"})',
       'POST api/v1/runs\n\n{"name": "email.send", "payload": {"To": "a@example.com"}, "timeout": "30s"}',
     ),

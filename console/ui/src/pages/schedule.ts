@@ -27,7 +27,7 @@ export function Schedule({ id }: { id: string }) {
   const tab = route.value.path[2] ?? '';
   const next = ms(s.next);
   const tabs = [
-    ['', 'Ledger'],
+    ['', 'History'],
     ['versions', 'Versions'],
     ...(can('change_schedule') && s.definition ? [['edit', 'Edit']] : []),
   ] as [string, Key][];
@@ -35,7 +35,7 @@ export function Schedule({ id }: { id: string }) {
 
   return h(
     'div',
-    h('nav.crumb', { 'aria-label': t('Where') }, link(to('schedules'), t('Schedules'))),
+    h('nav.crumb', { 'aria-label': t('Breadcrumb') }, link(to('schedules'), t('Schedules'))),
     h(
       'div.page-head',
       h(
@@ -49,7 +49,7 @@ export function Schedule({ id }: { id: string }) {
       ),
       h(
         'div.row.wrap',
-        has('bring-back') && button(t('Bring back'), () => bringBack(s.id), { icon: 'retry', kind: 'primary', tip: t('Its runs stay as they are') }),
+        has('bring-back') && button(t('Restore'), () => bringBack(s.id), { icon: 'retry', kind: 'primary', tip: t('Existing runs are not affected') }),
         can('enqueue') && button(t('Run now'), () => then(runSchedule(s.id)), { icon: 'play' }),
         can('change_schedule') && [
           button(t(s.paused ? 'Resume' : 'Pause'), () => then(pauseSchedule(s.id, !s.paused)), { icon: s.paused ? undefined : 'pause', kind: s.paused ? 'primary' : '' }),
@@ -59,7 +59,7 @@ export function Schedule({ id }: { id: string }) {
     ),
     h(
       'nav.tabs',
-      { 'aria-label': t('Parts of this page') },
+      { 'aria-label': t('Page sections') },
       tabs.map(([p, name]) =>
         h('a', { key: p, href: p ? to('schedules', s.id, p) : to('schedules', s.id), 'aria-current': p === tab ? 'page' : undefined }, t(name), p === 'versions' && s.trial && h('span.count.gap', '1')),
       ),
@@ -69,10 +69,10 @@ export function Schedule({ id }: { id: string }) {
 }
 
 const titles: Record<string, Key> = {
-  month: 'a row is a month, in the time of {zone}',
-  day: 'a row is a day, in the time of {zone}',
-  hour: 'a row is an hour, in the time of {zone}',
-  minute: 'a row is a minute, in the time of {zone}',
+  month: 'one row per month, times in {zone}',
+  day: 'one row per day, times in {zone}',
+  hour: 'one row per hour, times in {zone}',
+  minute: 'one row per minute, times in {zone}',
 };
 
 function Past({ schedule: s }: { schedule: Answer }) {
@@ -114,16 +114,16 @@ function Past({ schedule: s }: { schedule: Answer }) {
       'div.stack',
       h(
         'div.row.wrap',
-        h('h2', t('Ledger')),
+        h('h2', t('History')),
         h('span.faint.small', t(titles[scale.unit]!, { zone })),
         h('span.grow'),
-        button(t('Earlier'), () => show(rowStart(last, scale, zone, scale.rows - 1)), { kind: 'tiny quiet' }),
-        until > 0 && button(t('Now'), () => show(Infinity), { kind: 'tiny quiet' }),
+        button(t('Show earlier'), () => show(rowStart(last, scale, zone, scale.rows - 1)), { kind: 'tiny quiet' }),
+        until > 0 && button(t('Show latest'), () => show(Infinity), { kind: 'tiny quiet' }),
       ),
       h(Ledger, { ticks, soon: [...new Set(coming)], until: last, since: ms(s.created), scale, zone, chosen: wanted || ms(chosen?.at), choose }),
       kinds.length > 0 && legend(kinds, Object.fromEntries([...counts].map(([k, n]) => [k, num(n)]))),
-      data.value && !ticks.length && h('p.muted', t('No tick has come in this time.')),
-      data.value?.more && note('', 'note', t('There are more ticks than can be drawn: the picture ends at {at}.', { at: clock(ms(data.value.more), zone) })),
+      data.value && !ticks.length && h('p.muted', t('No ticks in this period.')),
+      data.value?.more && note('', 'note', t('Too many ticks to display. The chart ends at {at}.', { at: clock(ms(data.value.more), zone) })),
       days && h(Took, { days: days.days, zone, live: live ? now.value - ms(live.at) : 0 }),
     ),
     h(
@@ -150,11 +150,11 @@ function upcoming(s: Answer, soon: number[], zone: string) {
           'li',
           { key: at },
           h('span.num', (far ? `${weekday(at, zone)} ${date(at, zone)}, ` : '') + (near ? hms : hm)(at, zone)),
-          h('span.end.faint', skips && i === 0 ? t('skipped, if the run before still runs') : relative(at)),
+          h('span.end.faint', skips && i === 0 ? t('skipped if the previous run is unfinished') : relative(at)),
         ),
       ),
     ),
-    s.waiting ? h('p.small.muted.gap-above', tn('{n} start waits for its turn.', '{n} starts wait for their turn.', s.waiting)) : null,
+    s.waiting ? h('p.small.muted.gap-above', tn('{n} start is queued.', '{n} starts are queued.', s.waiting)) : null,
   );
 }
 

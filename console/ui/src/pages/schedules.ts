@@ -36,7 +36,7 @@ export function Schedules() {
     'div',
     pageHead(
       t('Schedules'),
-      h('p.muted', tn('{n} schedule.', '{n} schedules.', list.length), ' ', look.length ? tn('{n} is worth a look.', '{n} are worth a look.', look.length) : t('All are fine.')),
+      h('p.muted', tn('{n} schedule.', '{n} schedules.', list.length), ' ', look.length ? tn('{n} needs attention.', '{n} need attention.', look.length) : t('No issues.')),
       h(
         'label.field',
         icon('search', 14),
@@ -44,8 +44,8 @@ export function Schedules() {
           id: 'filter',
           type: 'search',
           value: text,
-          placeholder: t('ID, task or words'),
-          'aria-label': t('Find a schedule'),
+          placeholder: t('ID, task or description'),
+          'aria-label': t('Search schedules'),
           oninput: (ev: Event) => {
             const typed = (ev.target as HTMLInputElement).value;
             go(to('schedules', typed ? { text: typed } : null), true);
@@ -62,21 +62,21 @@ export function Schedules() {
         h(
           'tr',
           h('th', t('Schedule')),
-          h('th.hide-s', t('Worth a look')),
-          h('th', t('Last ticks, and next')),
+          h('th.hide-s', t('Issues')),
+          h('th', t('Recent ticks')),
           h('th.end', t('Next tick')),
-          h('th.end.hide-s', t('Usually takes')),
+          h('th.end.hide-s', t('Typical duration')),
           h('th.hide-s', h('span.sr', t('Actions'))),
         ),
       ),
       h('tbody', shown.map(s => h(Row, { key: s.id, schedule: s, reload: data.reload }))),
     ),
-    !rows.length && h('p.muted.gap-above', t('No schedule has these words.')),
+    !rows.length && h('p.muted.gap-above', t('No matching schedules.')),
     h(
       'div.row.wrap.gap-above',
       legend([...['ran', 'late', 'failed', 'live', 'skipped', 'merged', 'missed', 'paused', 'blocked', 'trial'].filter(k => kinds.has(k)), 'soon']),
       h('span.grow'),
-      shown.length < rows.length && button(t('{n} more', { n: rows.length - shown.length }), () => (all.value = true), { icon: 'down', kind: 'quiet' }),
+      shown.length < rows.length && button(t('Show {n} more', { n: rows.length - shown.length }), () => (all.value = true), { icon: 'down', kind: 'quiet' }),
     ),
   );
 }
@@ -87,17 +87,17 @@ const worth = (s: Schedule) => !!s.since || !s.paused && (!!s.findings?.length |
 function concern(s: Schedule): Kids {
   const { kind, n } = latest(s);
   const say = (name: string, text: string, cls = '') => h('span.row.top', name && mark(name), h('span', { class: cls }, text));
-  if (s.since) return say('warn', t(s.since === 'deleted' ? 'Deleted since' : 'Changed since'));
-  if (s.paused) return say('', t('It is paused: no tick runs.'), 'faint');
+  if (s.since) return say('warn', t(s.since === 'deleted' ? 'Since deleted' : 'Since modified'));
+  if (s.paused) return say('', t('This schedule is paused. Its ticks do not run.'), 'faint');
   switch (kind) {
     case 'skipped':
-      return say('warn', tn('{n} tick skipped: an earlier run has not ended', '{n} ticks skipped: an earlier run has not ended', n));
+      return say('warn', tn('{n} tick skipped: an earlier run has not finished', '{n} ticks skipped: an earlier run has not finished', n));
     case 'missed':
       return say('warn', tn('{n} tick missed', '{n} ticks missed', n));
     case 'blocked':
-      return say('failed', t('No node has its trigger'));
+      return say('failed', t('Trigger unavailable'));
     case 'failed':
-      return say('failed', tn('Its last run has failed', 'Its last {n} runs have failed', n));
+      return say('failed', tn('Last run failed', 'Last {n} runs failed', n));
   }
   const finding = s.findings?.[0];
   return finding && say(finding.severity === 'fault' ? 'failed' : finding.severity === 'warning' ? 'warn' : 'note', sentence(finding.text));
@@ -116,7 +116,7 @@ function Row({ schedule: s, reload }: { schedule: Schedule; reload: () => void }
       h(
         'a.go.stack.none',
         { href: to('schedules', s.id) },
-        h('span.row', h('b.id.clip', s.id), s.trial && h('span.chip.trial', t('version {n} on trial', { n: s.trial })), s.paused && h('span.chip', t('Paused'))),
+        h('span.row', h('b.id.clip', s.id), s.trial && h('span.chip.trial', t('canary: version {n}', { n: s.trial })), s.paused && h('span.chip', t('Paused'))),
         narrow ? h('span.clip.small', concern(s) ?? h('span.faint', say(s.says))) : h('span.faint.clip', say(s.says)),
       ),
     ),
@@ -164,14 +164,14 @@ function Load() {
 
   return h(
     'section.coming',
-    h('div.section-head.row.gap-below', h('h2', t('The coming 24 hours'))),
+    h('div.section-head.row.gap-below', h('h2', t('Next 24 hours'))),
     h(
       'div',
       { ref, style: { height: `${H + 20}px` } },
       width > 0 &&
         h(
           'svg.strip',
-          { width, height: H + 20, viewBox: `0 0 ${width} ${H + 20}`, role: 'img', 'aria-label': t('Ticks in the coming 24 hours') },
+          { width, height: H + 20, viewBox: `0 0 ${width} ${H + 20}`, role: 'img', 'aria-label': t('Ticks in the next 24 hours') },
           n.map(
             (v, i) =>
               v > 0 &&
@@ -205,8 +205,8 @@ function Load() {
 
 const none = () =>
   empty(
-    t('No schedule yet'),
-    t('A schedule makes runs over time. Declare it in code or in a file, and each of its ticks has an outcome here, with a reason.'),
+    t('No schedules yet'),
+    t('A schedule creates recurring runs. Declare one in code or in a file to see the outcome of every tick here.'),
     'scheduler.WithSchedule("digest", scheduler.Cron("0 9 * * MON-FRI"),\n\tSendEmail.With(Email{To: "team@example.com"}), scheduler.Zone("Asia/Shanghai"))',
     'POST api/v1/schedules\n\n{"id": "digest", "cron": "0 9 * * MON-FRI", "zone": "Asia/Shanghai",\n "name": "email.send", "payload": {"To": "team@example.com"}}',
   );

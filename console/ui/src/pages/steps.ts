@@ -40,5 +40,5 @@ export function notJSON(text: string, err: unknown): string {
   const say = (err as Error).message;
   const line = /line (\d+)/.exec(say)?.[1];
   const at = /position (\d+)/.exec(say)?.[1];
-  return line || at ? t('Line {n} is not JSON.', { n: Number(line ?? lineOf(text, Number(at))) }) : t('This is not JSON.');
+  return line || at ? t('Invalid JSON on line {n}.', { n: Number(line ?? lineOf(text, Number(at))) }) : t('Invalid JSON.');
 }

@@ -15,16 +15,16 @@ import { type Key, t } from '../words';
 import { kindOf } from './runrow';
 
 const words: Record<string, Key> = {
-  ran: 'It ran.',
-  trial: 'It ran, with the version on trial.',
-  late: 'It ran, {d} late.',
-  failed: 'It ran, and the run has failed.',
-  live: 'It ran, and the run has not ended.',
-  skipped: 'It did not run, it was skipped: an earlier run had not ended.',
-  merged: 'It did not run, it was merged: a later tick ran for it.',
-  missed: 'It did not run, it was missed.',
-  paused: 'It did not run: the schedule was paused.',
-  blocked: 'It could not be decided: no node had its trigger.',
+  ran: 'Ran on time.',
+  trial: 'Ran with the canary version.',
+  late: 'Ran {d} late.',
+  failed: 'The run failed.',
+  live: 'The run is still in progress.',
+  skipped: 'Skipped: an earlier run had not finished.',
+  merged: 'Merged: another tick’s run covers this one.',
+  missed: 'Missed: this tick did not run.',
+  paused: 'Did not run: the schedule was paused.',
+  blocked: 'Blocked: no node could evaluate the trigger.',
 };
 
 const explain = (id: string, at: number) => `schedules/${encodeURIComponent(id)}/explain?at=${new Date(at).toISOString()}`;
@@ -39,7 +39,7 @@ function card(s: Schedule, zone: string, at: number, tick: Tick | undefined, ans
   const known = !!tick?.outcome;
   const kind = known ? tickKind(tick) : at > now.value ? 'soon' : '';
   // The scheduler's sentence says more than ours, and ours is there at once.
-  const short = kind === 'soon' ? t('It is to come {d}.', { d: relative(at) }) : known ? t(words[kind]!, { d: span(goDuration(tick.late)) }) : '';
+  const short = kind === 'soon' ? t('Due {d}.', { d: relative(at) }) : known ? t(words[kind]!, { d: span(goDuration(tick.late)) }) : '';
   const text = sentence(answer?.tick.reason ?? '') || short;
   const run = answer?.run;
   return h(
@@ -52,12 +52,12 @@ function card(s: Schedule, zone: string, at: number, tick: Tick | undefined, ans
       known &&
         facts(
           ['Outcome', t(outcomes[kind]!)],
-          !!tick.decided && ['Decided', h('span.num', clock(ms(tick.decided), zone))],
-          !!tick.version && ['Version', [link(to('schedules', s.id, 'versions'), tick.version), tick.trial && ` ${t('on trial')}`]],
-          !!tick.run && [tick.outcome === 'ran' ? 'Run' : 'Held up by', runID(tick.run)],
+          !!tick.decided && ['Recorded', h('span.num', clock(ms(tick.decided), zone))],
+          !!tick.version && ['Version', [link(to('schedules', s.id, 'versions'), tick.version), tick.trial && ` ${t('canary')}`]],
+          !!tick.run && [tick.outcome === 'ran' ? 'Run' : 'Blocked by', runID(tick.run)],
           !!run && ['State', state(kindOf(run))],
           !!tick.took && ['Duration', span(goDuration(tick.took))],
-          !!tick.until && ['Up to', clock(ms(tick.until), zone)],
+          !!tick.until && ['To', clock(ms(tick.until), zone)],
         ),
       known && !fine(kind) && kind !== 'failed' && can('change_schedule') && h('div.row', button(t('Run this tick now'), () => backfill(s.id, at), { icon: 'play' })),
     ),
@@ -69,15 +69,15 @@ function backfill(id: string, at: number) {
   const run = async () => {
     try {
       await call('POST', `schedules/${encodeURIComponent(id)}/backfill`, span);
-      toast(t('The tick runs'));
+      toast(t('Tick backfilled'));
     } catch (err) {
       failed(err);
     }
   };
   ask(
     t('Run this tick now?'),
-    t('Its run begins now and has the tick’s own time as its part. The ledger keeps both outcomes.'),
-    t('Run it'),
+    t('The run starts now with the tick’s original scheduled time. The history keeps both outcomes.'),
+    t('Enqueue'),
     run,
     false,
     snippet(
@@ -104,9 +104,9 @@ export function Asked({ schedule: s, zone, at }: { schedule: Schedule; zone: str
       { key: 'ask', onsubmit: submit },
       h(
         'label.block',
-        t('Why did it run, or not, at …?'),
-        h('span.field', input(text, { placeholder: '02:45', 'aria-invalid': String(wrong.value) }), h('button.btn.tiny.quiet', { type: 'submit' }, t('Ask'))),
-        wrong.value && h('small.c-ruby', t('Write a time such as 02:45, or 2026-10-19 02:45')),
+        t('Look up a tick by time'),
+        h('span.field', input(text, { placeholder: '02:45', 'aria-invalid': String(wrong.value) }), h('button.btn.tiny.quiet', { type: 'submit' }, t('Look up'))),
+        wrong.value && h('small.c-ruby', t('Enter a time such as 02:45 or 2026-10-19 02:45')),
       ),
     ),
     at.value > 0 && h('div', { key: 'answer' }, card(s, zone, at.value, answer?.tick, answer)),

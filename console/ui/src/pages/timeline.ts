@@ -1,7 +1,8 @@
 import { h } from '../h';
 import { hm, hms, ms, now, span } from '../time';
 import { useWidth } from '../track';
-import type { Run, Try as Attempt } from '../types';
+import type { Run } from '../types';
+import type { Try as Attempt } from '../viewtypes';
 import { t } from '../words';
 import { isFinal } from './runrow';
 
@@ -92,7 +93,7 @@ export function Timeline({ run, attempts, end: expected }: { run: Run; attempts:
       let edge = -9;
       return times.map(at => {
         const px = x(at);
-        const text = at === created ? hms(at) : at === expected ? (narrow ? '' : t('ends about {at}', { at: hm(at) })) : at === present ? (narrow ? '' : t('now')) : `+${span(at - created)}`;
+        const text = at === created ? hms(at) : at === expected ? (narrow ? '' : t('ETA {at}', { at: hm(at) })) : at === present ? (narrow ? '' : t('now')) : `+${span(at - created)}`;
         const wide = text.length * 6.6;
         const anchor = px > width - right - 40 ? 'end' : px < left + 20 ? 'start' : 'middle';
         const from = px - { start: 0, middle: wide / 2, end: wide }[anchor];
@@ -116,7 +117,7 @@ function fate(a: Attempt, end: number): string {
   const d = span(end - ms(a.started));
   switch (outcome(a)) {
     case '':
-      return t('runs for {d}', { d });
+      return t('running for {d}', { d });
     case 'succeeded':
       return t('succeeded in {d}', { d });
     case 'crashed':
@@ -124,7 +125,7 @@ function fate(a: Attempt, end: number): string {
     case 'interrupted':
       return t('interrupted after {d}', { d });
     case 'retry_after':
-      return t('asked to be tried later, after {d}', { d });
+      return t('snoozed after {d}', { d });
   }
   return t(a.error?.startsWith('panic') ? 'panicked after {d}' : 'failed after {d}', { d });
 }

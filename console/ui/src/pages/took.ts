@@ -24,21 +24,21 @@ export function Took({ days, zone, live }: { days: Day[]; zone: string; live: nu
 
   return h(
     'section',
-    h('h2.took-head', t('How long its runs take')),
+    h('h2.took-head', t('Run duration')),
     h(
       'div',
       { ref, style: { height: `${height}px` } },
       width > 0 &&
         h(
           'svg.strip.took',
-          { width, height, viewBox: `0 0 ${width} ${height}`, role: 'img', 'aria-label': t('How long its runs took, day by day') },
+          { width, height, viewBox: `0 0 ${width} ${height}`, role: 'img', 'aria-label': t('Run duration by day') },
           marks.map(x =>
             h('g', { key: x }, h('line.grid', { x1: left, x2: width, y1: y(x), y2: y(x) }), h('text', { x: left - 10, y: y(x) + 4, 'text-anchor': 'end' }, span(x).replace('.0', ''))),
           ),
           list.map(d =>
             h(
               'g',
-              { key: d.at, 'data-tip': `${date(d.at + 36e5, zone)}\n${t('half within {a}, all but one in a hundred within {b}', { a: span(d.half), b: span(d.most) })}` },
+              { key: d.at, 'data-tip': `${date(d.at + 36e5, zone)}\n${t('median {a}, p99 {b}', { a: span(d.half), b: span(d.most) })}` },
               h('rect.hit', { x: middle(d.at) - w / 2, y: 0, width: w, height }),
               h('rect.span', { x: middle(d.at) - 4, y: Math.min(y(d.most), y(d.half) - 3), width: 8, height: Math.max(y(d.half) - y(d.most), 3), rx: 1 }),
               h('rect.half', { x: middle(d.at) - 7, y: y(d.half) - 1, width: 14, height: 2 }),
@@ -46,7 +46,7 @@ export function Took({ days, zone, live }: { days: Day[]; zone: string; live: nu
           ),
           live > 0 && [
             h('circle.t-live', { cx: width - w / 2, cy: y(live), r: 3.5 }),
-            h('text.live-text', { x: width - w / 2 - 10, y: y(live) + 4, 'text-anchor': 'end' }, t('the run that goes on, {d} so far', { d: span(live) })),
+            h('text.live-text', { x: width - w / 2 - 10, y: y(live) + 4, 'text-anchor': 'end' }, t('current run, {d} so far', { d: span(live) })),
           ],
         ),
     ),

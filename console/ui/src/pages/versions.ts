@@ -40,18 +40,18 @@ const version = (s: Schedule, v: Version, again: () => Promise<unknown>) =>
   h(
     'li.version',
     { key: v.version },
-    h('div.vn', h('b', v.version), v.current ? h('span.chip', t('in force')) : v.on_trial && h('span.chip.trial', t('on trial'))),
+    h('div.vn', h('b', v.version), v.current ? h('span.chip', t('active')) : v.on_trial && h('span.chip.trial', t('canary'))),
     h(
       'div.stack.grow',
       h(
         'div.row.wrap.base',
         v.author ? h('span', h('b', v.author), ' ', h('span.faint', when(ms(v.at)))) : h('b', when(ms(v.at))),
-        v.trial && h('span.faint', v.trial),
+        v.trial && h('span.faint', said(v.trial)),
         h('span.grow'),
         !v.current &&
           !v.on_trial &&
           can('change_schedule') &&
-          button(t('Roll back to it …'), () => rollBack(s, v.version, again), { kind: 'tiny' }),
+          button(t('Roll back …'), () => rollBack(s, v.version, again), { kind: 'tiny' }),
       ),
       v.note && h('p.muted', v.author ? `“${v.note}”` : said(v.note)),
       v.changes?.length ? diff(v.changes) : h('p.faint.small', say(v.says)),
@@ -61,12 +61,12 @@ const version = (s: Schedule, v: Version, again: () => Promise<unknown>) =>
 const rollBack = (s: Schedule, n: number, again: () => Promise<unknown>) =>
   ask(
     t('Roll back to version {n}?', { n }),
-    t('Its definition becomes the newest version. The next tick is counted from now. It stays so until the schedule is declared otherwise in code.'),
+    t('This definition is saved as a new version, and the next tick is computed from the current time. It stays active until the declaration in code changes.'),
     t('Roll back'),
     async () => {
       try {
         const now = await call<Schedule>('POST', `schedules/${encodeURIComponent(s.id)}/rollback`, { version: n });
-        toast(t('Version {n} is in force', { n: now.version }));
+        toast(t('Version {n} is active', { n: now.version ?? 0 }));
         await again();
       } catch (err) {
         failed(err);
@@ -83,7 +83,7 @@ function Trial({ schedule: s, trial, again }: { schedule: Schedule; trial: Versi
   const end = async (how: 'promote' | 'revert') => {
     try {
       await call('POST', `schedules/${encodeURIComponent(s.id)}/${how}`);
-      toast(t(how === 'promote' ? 'Version {n} is in force' : 'Version {n} runs no more ticks', { n: trial.version }));
+      toast(t(how === 'promote' ? 'Version {n} is active' : 'Version {n} reverted', { n: trial.version }));
       await again();
     } catch (err) {
       failed(err);
@@ -91,11 +91,11 @@ function Trial({ schedule: s, trial, again }: { schedule: Schedule; trial: Versi
   };
   return h(
     'section.panel',
-    h('div.panel-head', h('h2', t('Version {n} is on trial', { n: trial.version }))),
+    h('div.panel-head', h('h2', t('Version {n} is running as a canary', { n: trial.version }))),
     h(
       'div.panel-body.stack',
       facts(
-        ['Ticks it has run lately', h('b.num', ran.length)],
+        ['Recent canary ticks', h('b.num', ran.length)],
         ['Failures', h('b.num', { class: bad ? 'c-ruby' : '' }, bad)],
       ),
       can('change_schedule') && h('div.row', button(t('Promote'), () => end('promote'), { kind: 'primary' }), button(t('Revert'), () => end('revert'))),

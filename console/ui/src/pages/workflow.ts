@@ -13,9 +13,11 @@ import { markOf, nameOf, titleOf } from '../steps';
 import { clock, ms, span } from '../time';
 import type { Step, Workflow as Answer } from '../types';
 import { t, tn } from '../words';
+import { FailedCleanups } from './cleanup';
 import { Gantt } from './gantt';
 import { Graph } from './graph';
 import { isFinal, kindOf } from './runrow';
+import { publishedState } from './workflowstate';
 
 // Workflow is a workflow's run: the graph of its steps, and the same steps in time. The server says where each is drawn.
 export function Workflow({ name, id }: { name: string; id: string }) {
@@ -33,37 +35,38 @@ export function Workflow({ name, id }: { name: string; id: string }) {
 
   return h(
     'div',
-    h('nav.crumb', { 'aria-label': t('Where') }, link(to('workflows'), t('Workflows')), ' / ', link(to('runs', { task: r.task }), r.task)),
+    h('nav.crumb', { 'aria-label': t('Breadcrumb') }, link(to('workflows'), t('Workflows')), ' / ', link(to('runs', { task: r.task }), r.task)),
     h(
       'div.page-head',
       h(
         'div.stack.tight',
-        h('h1', titleOf(r), ' ', h('span.faint', t('of {at}', { at: clock(ms(r.nominal ?? r.created)) }))),
+        h('h1', titleOf(r), ' ', h('span.faint', t('· {at}', { at: clock(ms(r.nominal ?? r.created)) }))),
         h(
           'div.row.loose.wrap',
           state(kindOf(r)),
-          h('span.muted', t('{n} of {m} steps have ended', { n: done, m: all.length }), ' · ', r.finished ? span(ms(r.finished) - ms(r.created)) : h(Since, { from: ms(r.created) })),
+          h('span.muted', t('Steps finished: {n} of {m}', { n: done, m: all.length }), ' · ', r.finished ? span(ms(r.finished) - ms(r.created)) : h(Since, { from: ms(r.created) })),
         ),
       ),
       h(
         'div.row.wrap',
-        r.state === 'failed' && can('retry') && button(t('Retry'), () => then(retryRun(r.id)), { kind: 'primary', icon: 'retry', 'data-key': 'r' }),
+        r.state === 'failed' && !r.undone && can('retry') && button(t('Retry'), () => then(retryRun(r.id)), { kind: 'primary', icon: 'retry', 'data-key': 'r' }),
         !isFinal(r) &&
           can('cancel') &&
           button(
             t('Cancel …'),
-            () => ask(t('Cancel this workflow?'), t('Its steps are told to stop. What is to be undone is undone.'), t('Cancel the run'), () => then(cancelRun(r.id)), true, runCall(r.id, 'err = s.Cancel(ctx, id)', 'cancel')),
+            () => ask(t('Cancel this workflow?'), t('Unfinished steps will be canceled, and registered compensations will run.'), t('Cancel run'), () => then(cancelRun(r.id)), true, runCall(r.id, 'err = s.Cancel(ctx, id)', 'cancel')),
             { icon: 'x' },
           ),
-        h('a.btn', { href: to('runs', r.id) }, t('Input and attempts')),
+        h('a.btn', { href: to('runs', r.id) }, t('View run details')),
       ),
     ),
-    h('p.say', asks ? t('It waits for an answer: {x}.', { x: asks.signal! }) : sentence(w.reason)),
-    h('div.graph-box', { tabIndex: 0, role: 'region', 'aria-label': t('Steps and what they wait for') }, h(Graph, { workflow: w, chosen, pick })),
+    h('p.say', asks ? t('Waiting for approval: {x}.', { x: asks.signal! }) : sentence(w.reason)),
+    h('div.graph-box', { tabIndex: 0, role: 'region', 'aria-label': t('Steps and dependencies') }, h(Graph, { workflow: w, chosen, pick })),
+    h(FailedCleanups, { run: r, reload: data.reload }),
     h(
       'div.cols.ledger-cols.section',
-      h('div.stack', h('h2', t('In time')), h(Gantt, { workflow: w, chosen, pick })),
-      h('aside', chosen && h(About, { key: nameOf(chosen), step: chosen, reload: data.reload })),
+      h('div.stack', h('h2', t('Timeline')), h(Gantt, { workflow: w, chosen, pick })),
+      h('aside.stack.loose', chosen && h(About, { key: nameOf(chosen), step: chosen, reload: data.reload }), publishedState(r)),
     ),
   );
 }
@@ -75,13 +78,12 @@ function About({ step: s, reload }: { step: Step; reload: () => Promise<void> })
   const more = useSignal(false);
   const kind = kindOf(s);
   const asks = !!s.signal && !isFinal(s);
-  const then = (what: Promise<unknown>) => what.then(reload);
   const parts = s.parts ?? [];
   const open = parts.filter(p => p.state !== 'succeeded').sort((a, b) => first.indexOf(markOf(a)) - first.indexOf(markOf(b)));
   const shown = more.value ? open : open.slice(0, 8);
   return h(
     'section.panel',
-    h('div.panel-head', mark(s.signal ? 'person' : kind), h('h2.break', nameOf(s)), h('span.faint.small', asks ? t('waits for an answer') : stateWord(kind))),
+    h('div.panel-head', mark(s.signal ? 'person' : kind), h('h2.break', nameOf(s)), h('span.faint.small', asks ? t('waiting for approval') : stateWord(kind))),
     h(
       'div.panel-body.stack',
       h('p.answer', about(s)),
@@ -93,13 +95,13 @@ function About({ step: s, reload }: { step: Step; reload: () => Promise<void> })
           'ul.list.two',
           shown.map(p => h('li', { key: p.run }, h('span.row', mark(p.state), h('a.id.clip', { href: to('runs', p.run) }, p.name)), h('span.end.faint', stateWord(p.state)))),
         ),
-      open.length > shown.length && button(t('{n} more', { n: open.length - shown.length }), () => (more.value = true), { kind: 'tiny quiet' }),
+      open.length > shown.length && button(t('Show {n} more', { n: open.length - shown.length }), () => (more.value = true), { kind: 'tiny quiet' }),
       s.error && kind !== 'succeeded' && h('pre.code.wrap', { tabindex: 0 }, h('span.e', causeText(s.error))),
       facts(
         ['Task', h('span.id', s.task)],
         !!s.id && !parts.length && ['Run', runID(s.id)],
         !!s.started && ['Started', when(ms(s.started), true)],
-        !!s.finished && ['Ended', when(ms(s.finished), true)],
+        !!s.finished && ['Finished', when(ms(s.finished), true)],
         !!s.attempt && s.attempt > 1 && ['Attempts', String(s.attempt)],
       ),
     ),
@@ -108,12 +110,12 @@ function About({ step: s, reload }: { step: Step; reload: () => Promise<void> })
 
 function about(s: Step): string {
   const parts = s.parts ?? [];
-  if (parts.length) return t('{n} of {m} are done.', { n: parts.filter(p => p.state === 'succeeded').length, m: parts.length });
-  if (s.signal && !isFinal(s)) return t('It waits for an answer: {x}.', { x: s.signal });
-  if (s.state === 'blocked') return s.after?.length ? t('It waits for {x}.', { x: s.after.join(', ') }) : t('It waits.');
-  if (s.state === 'succeeded') return s.started ? t('It has succeeded in {d}.', { d: span(ms(s.finished) - ms(s.started)) }) : t('It has succeeded.');
-  if (s.state === 'failed') return t('It has failed for good.');
-  if (s.retrying) return tn('It has failed {n} time, and is tried again.', 'It has failed {n} times, and is tried again.', s.failures ?? 1);
-  if (s.state === 'running') return t('A worker has it.');
+  if (parts.length) return t('{n} of {m} succeeded.', { n: parts.filter(p => p.state === 'succeeded').length, m: parts.length });
+  if (s.signal && !isFinal(s)) return t('Waiting for approval: {x}.', { x: s.signal });
+  if (s.state === 'blocked') return s.after?.length ? t('Waiting for {x}.', { x: s.after.join(', ') }) : t('Waiting.');
+  if (s.state === 'succeeded') return s.started ? t('Succeeded in {d}.', { d: span(ms(s.finished) - ms(s.started)) }) : t('Succeeded.');
+  if (s.state === 'failed') return t('Failed permanently.');
+  if (s.retrying) return tn('Retrying after {n} failure.', 'Retrying after {n} failures.', s.failures ?? 1);
+  if (s.state === 'running') return t('Running on a worker.');
   return stateWord(s.state);
 }

@@ -19,8 +19,8 @@ export function Workflows() {
     return [
       pageHead(t('Workflows'), null),
       empty(
-        t('No workflow yet'),
-        t('A workflow is a run that asks for other runs, its steps. Each has its name, and the graph of them is drawn here.'),
+        t('No workflows yet'),
+        t('A workflow is a run that starts other runs as named steps. Its step graph appears here.'),
         'func fulfil(ctx context.Context, o Order) (Receipt, error) {\n\tpayment, err := Charge.Step(ctx, "charge", o.Card).Wait(ctx)\n\tif err != nil {\n\t\treturn Receipt{}, err\n\t}\n\treturn Ship.Step(ctx, "ship", payment).Wait(ctx)\n}',
         'POST api/v1/runs\n\n{"name": "order.fulfil", "payload": {"Card": "…"}}',
       ),
@@ -28,7 +28,7 @@ export function Workflows() {
   const live = list.reduce((n, w) => n + w.live, 0);
   return h(
     'div',
-    pageHead(t('Workflows'), h('p.muted', live ? tn('{n} run is under way.', '{n} runs are under way.', live) : t('None is under way.'))),
+    pageHead(t('Workflows'), h('p.muted', live ? tn('{n} run in progress.', '{n} runs in progress.', live) : t('No runs in progress.'))),
     h(
       'table.table.plans.flows',
       h(
@@ -36,10 +36,10 @@ export function Workflows() {
         h(
           'tr',
           h('th', t('Workflow')),
-          h('th.hide-s', t('Where the newest is')),
-          h('th', t('Last runs')),
+          h('th.hide-s', t('Latest run')),
+          h('th', t('Recent runs')),
           h('th.end', t('Started')),
-          h('th.end.hide-s', t('Usually takes')),
+          h('th.end.hide-s', t('Typical duration')),
         ),
       ),
       h('tbody', list.map(row)),
@@ -59,20 +59,20 @@ function row(w: WorkflowTask) {
         'a.go.stack.none',
         { href: newest ? to('workflows', w.task, newest.id) : to('runs', w.schedule ? { schedule: w.schedule } : { task: w.task }) },
         h('b.id.clip', w.schedule ?? w.task),
-        h('span.faint', w.live ? tn('{n} under way', '{n} under way', w.live) : t('none under way')),
+        h('span.faint', w.live ? tn('{n} in progress', '{n} in progress', w.live) : t('none in progress')),
       ),
     ),
     h('td.hide-s', newest && place(newest, w)),
-    h('td', strip(w.runs.slice(0, room).map(markOf).reverse(), 0, { room, label: t('The last {n} runs', { n: w.runs.length }) })),
+    h('td', strip(w.runs.slice(0, room).map(markOf).reverse(), 0, { room, label: t('Recent runs ({n})', { n: w.runs.length }) })),
     h('td.end', newest && when(ms(newest.created))),
     h('td.end.num.hide-s', w.took ? span(goDuration(w.took)) : h('span.faint', '–')),
   );
 }
 
-const ends: Record<string, Key> = { succeeded: 'has succeeded', failed: 'has failed', canceled: 'was canceled' };
+const ends: Record<string, Key> = { succeeded: 'Succeeded', failed: 'Failed', canceled: 'Canceled' };
 
 function place(newest: Run, w: WorkflowTask) {
   const step = w.at;
-  if (isFinal(newest) || !step) return h('span.row', mark(kindOf(newest)), t(ends[newest.state] ?? 'is under way'));
-  return h('span.row', mark(step.signal ? 'person' : kindOf(step)), h('span.clip', step.signal ? t('waits for {x}', { x: step.signal }) : step.step));
+  if (isFinal(newest) || !step) return h('span.row', mark(kindOf(newest)), t(ends[newest.state] ?? 'In progress'));
+  return h('span.row', mark(step.signal ? 'person' : kindOf(step)), h('span.clip', step.signal ? t('waiting for {x}', { x: step.signal }) : step.step));
 }

@@ -140,7 +140,7 @@ func TestLint_beside_what_exists(t *testing.T) {
 				},
 			},
 			"of another owner, and in code too": {"owner: other\nschedules:\n  - {id: code, cron: '0 9 * * *', task: echo}\n", append([]string{
-				"schedules.yaml:3:10: code: fault: refused: it would be refused", "schedules.yaml:3:10: code: fault: refused: declaration would be rejected",
+				"schedules.yaml:3:10: code: fault: refused: it would be refused", "schedules.yaml:3:10: code: fault: refused: it would be refused",
 			}, exist...)},
 			"of no known task":         {"schedules:\n  - {id: x, cron: '0 9 * * *', task: x}\n", append([]string{"schedules.yaml:2:10: x: fault: refused: it would be refused"}, exist...)},
 			"some are taken out":       {"prune: true\ngeneration: 5\nschedules: []", exist},

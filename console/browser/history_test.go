@@ -14,8 +14,9 @@ import (
 	"github.com/escapement-go/scheduler/console"
 )
 
-// A deploy has deleted a schedule. Somebody pulls the hand of the minute track back to the time before, finds it there, and brings it back.
-func TestAScheduleComesBackFromThePast(t *testing.T) {
+// Dragging the timeline handle to before a schedule was deleted shows the schedule,
+// which can then be restored.
+func TestHistoricalView_RestoresDeletedSchedule(t *testing.T) {
 	send := scheduler.NewJob[string]("email.send")
 	s, address := serve(t, console.Config{}, scheduler.WithDataDir(t.TempDir()), scheduler.WithBackups(t.TempDir(), time.Hour, 2),
 		scheduler.WithFunc(send, func(context.Context, string) error { return nil }))
@@ -34,22 +35,22 @@ func TestAScheduleComesBackFromThePast(t *testing.T) {
 			t.Fatal(t.Context().Err())
 		}
 	}
-	wait(defined.Add(12 * time.Second)) // three points of the track
+	wait(defined.Add(12 * time.Second)) // about three pixels on the timeline
 	if err := s.DeleteSchedule(t.Context(), "digest"); err != nil {
 		t.Fatal(err)
 	}
 
 	p.visit("schedules")
-	p.until("document.querySelector('.grip')", "the hand")
+	p.waitFor("document.querySelector('.grip')", "the timeline handle")
 	before := defined.Add(6 * time.Second)
-	// The track moves with each minute, and a hand that is pulled by some points only springs back. The page looks at the clock once a second, so
-	// for a moment it still shows the minute before.
-	p.until(fmt.Sprintf(`document.querySelector('.clock span').innerText.slice(-2) * 1000 <= Date.now() %% 6e4 &&
-		Date.now() %% 6e4 < 30000 && Math.ceil(Date.now() / 6e4) * 6e4 > %d`, before.Add(30*time.Second).UnixMilli()), "a minute that lasts")
-	p.pull(before)
-	p.sees("As it was on")
-	p.sees("Deleted since")
-	export, err := http.NewRequestWithContext(t.Context(), http.MethodGet, ask[string](p, `document.querySelector('a[href*="export"]').href`), http.NoBody)
+	// The timeline shifts every minute, up to a second late, and ignores very short
+	// drags. Wait until it is stable and the target is far enough from the handle.
+	p.waitFor(fmt.Sprintf(`document.querySelector('.clock span').innerText.slice(-2) * 1000 <= Date.now() %% 6e4 &&
+		Date.now() %% 6e4 < 30000 && Math.ceil(Date.now() / 6e4) * 6e4 > %d`, before.Add(30*time.Second).UnixMilli()), "a stable timeline")
+	p.dragTimeline(before)
+	p.waitForText("Historical view as of")
+	p.waitForText("Since deleted")
+	export, err := http.NewRequestWithContext(t.Context(), http.MethodGet, eval[string](p, `document.querySelector('a[href*="export"]').href`), http.NoBody)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -57,38 +58,38 @@ func TestAScheduleComesBackFromThePast(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_ = recording.Body.Close() // its status says enough
+	_ = recording.Body.Close() // only the status matters
 	if recording.StatusCode != http.StatusOK {
-		t.Errorf("what was decided since: %s", recording.Status)
+		t.Errorf("export status = %s, want 200", recording.Status)
 	}
 
-	ask[any](p, `document.querySelector('a[href*="schedules/digest"]').click()`)
-	p.press("Bring back")
-	p.until("!document.querySelector('.offline')", "the present")
+	eval[any](p, `document.querySelector('a[href*="schedules/digest"]').click()`)
+	p.press("Restore")
+	p.waitFor("!document.querySelector('.offline')", "the live view")
 	for sc, err := range s.Schedules(t.Context(), "digest") {
 		if err == nil && sc.ID == "digest" {
 			return
 		}
 	}
-	t.Error("the schedule is not there again")
+	t.Error("schedule was not restored")
 }
 
-// pull drags the hand of the minute track to a time.
-func (p *page) pull(to time.Time) {
+// dragTimeline drags the timeline handle to the given time.
+func (p *page) dragTimeline(to time.Time) {
 	p.t.Helper()
-	at := ask[[]float64](p, fmt.Sprintf(`(() => {
+	at := eval[[]float64](p, fmt.Sprintf(`(() => {
 		const hand = document.querySelector('.grip'), box = hand.closest('svg').getBoundingClientRect(), on = hand.getBoundingClientRect();
 		const now = on.x + on.width / 2, minute = (now - box.x) / 60;
 		return [now, on.y + on.height / 2, now - ((Math.floor(Date.now() / 6e4) + 1) * 6e4 - %d) / 6e4 * minute];
 	})()`, to.UnixMilli()))
-	ctx, stop := context.WithTimeout(p.ctx, patience)
+	ctx, stop := context.WithTimeout(p.ctx, pageTimeout)
 	defer stop()
 	for _, do := range []struct {
 		kind input.DispatchMouseEventType
 		x    float64
 	}{{input.DispatchMouseEventTypeMousePressed, at[0]}, {input.DispatchMouseEventTypeMouseMoved, at[2]}, {input.DispatchMouseEventTypeMouseReleased, at[2]}} {
 		if _, err := chromedp.Run(ctx, chromedp.MouseEvent(do.kind, do.x, at[1], chromedp.ButtonLeft)); err != nil {
-			p.t.Fatalf("pull the hand: %v", err)
+			p.t.Fatalf("drag the timeline handle: %v", err)
 		}
 	}
 }

@@ -20,9 +20,9 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/harness"
 )
 
-// One run of 100,000 is found by the end of its ID, by what it is about and by a text in its input. The address of what was found shows the
-// same in another tab, and the way back leads back.
-func TestARunIsFoundAmongMany(t *testing.T) {
+// One run among 100,000 can be found by ID suffix, metadata or input text. The
+// result URL is shareable, and the back button restores the full list.
+func TestRuns_FindsOneAmongMany(t *testing.T) {
 	ship := scheduler.NewJob[string]("parcel.ship")
 	s, address := serve(t, console.Config{}, scheduler.WithFunc(ship, func(context.Context, string) error { return nil }))
 	parcels := make([]string, 10_000)
@@ -42,55 +42,53 @@ func TestARunIsFoundAmongMany(t *testing.T) {
 
 	p := open(t, address)
 	p.visit("runs/" + id[len(id)-8:])
-	p.sees("to the lighthouse")
+	p.waitForText("to the lighthouse")
 	for _, filter := range []string{"meta.order:4711", "the lighthouse"} {
 		p.visit("runs")
-		p.sees("100,001")
-		ask[any](p, "document.getElementById('filter').focus()")
-		p.strike(filter)
-		p.strike("\r")
-		p.until(fmt.Sprintf("document.querySelectorAll('main .table tbody a.go').length === 1 && document.body.innerText.includes(%q)", id[len(id)-8:]), "only the run of "+filter)
+		p.waitForText("100,001")
+		eval[any](p, "document.getElementById('filter').focus()")
+		p.typeKeys(filter)
+		p.typeKeys("\r")
+		p.waitFor(fmt.Sprintf("document.querySelectorAll('main .table tbody a.go').length === 1 && document.body.innerText.includes(%q)", id[len(id)-8:]), "only the run of "+filter)
 	}
 
-	other := open(t, strings.TrimSuffix(ask[string](p, "location.href"), "/"))
+	other := open(t, strings.TrimSuffix(eval[string](p, "location.href"), "/"))
 	other.visit("")
-	other.sees(id[len(id)-8:])
-	ask[any](p, "history.back()")
-	p.sees("100,001")
+	other.waitForText(id[len(id)-8:])
+	eval[any](p, "history.back()")
+	p.waitForText("100,001")
 }
 
-// Whoever waits for the first failure sees it come. A list that has rows does not move, but this one has none.
-func TestAnEmptyListFillsItself(t *testing.T) {
+// A list with rows never shifts under the user, but an empty one fills in automatically.
+func TestRuns_EmptyListUpdatesLive(t *testing.T) {
 	ship := scheduler.NewJob[string]("parcel.ship", scheduler.Retry(scheduler.Backoff{Attempts: 1}))
 	s, address := serve(t, console.Config{}, scheduler.WithFunc(ship, func(_ context.Context, to string) error { return errors.New("no way leads to " + to) }))
 	all, failed := open(t, address), open(t, address)
 	all.visit("runs")
-	all.sees("No run yet")
+	all.waitForText("No runs yet")
 	failed.visit("runs?state=failed")
-	failed.sees("Nothing matches")
+	failed.waitForText("No matches")
 	if _, err := ship.Enqueue(t.Context(), s, "the moon"); err != nil {
 		t.Fatal(err)
 	}
 	for _, p := range []*page{all, failed} {
-		p.sees("no way leads to the moon")
+		p.waitForText("no way leads to the moon")
 	}
 }
 
-// The search also does things: here a queue is paused.
-func TestTheSearchPausesAQueue(t *testing.T) {
+func TestPalette_PausesQueue(t *testing.T) {
 	_, address := serve(t, console.Config{}, scheduler.WithQueue("mail", scheduler.Queue{}))
 	p := open(t, address)
 	p.visit("queues")
-	ask[any](p, "document.querySelector('.find').click()")
-	p.until("document.querySelector('dialog[open] input')", "the search")
-	p.strike("pause mail")
-	p.until("document.querySelector('dialog [role=option]')?.innerText.includes('Pause queue mail')", "the action")
-	p.strike("\r")
-	p.sees("mail is paused: its runs wait until it is resumed.")
+	eval[any](p, "document.querySelector('.find').click()")
+	p.waitFor("document.querySelector('dialog[open] input')", "the search")
+	p.typeKeys("pause mail")
+	p.waitFor("document.querySelector('dialog [role=option]')?.innerText.includes('Pause queue mail')", "the action")
+	p.typeKeys("\r")
+	p.waitForText("mail is paused. Its runs will not start until it is resumed.")
 }
 
-// Without leave there is no button, and who asks without one is refused.
-func TestWhoMayNotChangeAnythingHasNoButtons(t *testing.T) {
+func TestAuthorization_HidesForbiddenActions(t *testing.T) {
 	wait := scheduler.NewJob[string]("parcel.ship")
 	onlyRead := func(_ *http.Request, a console.Action, _ console.Target) error {
 		if a != console.Read && a != console.ReadInput {
@@ -107,9 +105,9 @@ func TestWhoMayNotChangeAnythingHasNoButtons(t *testing.T) {
 			}
 			p := open(t, address)
 			p.visit("runs/" + run.ID().String())
-			p.sees("parcel.ship")
-			if ask[bool](p, "[...document.querySelectorAll('main button')].some(x => /Cancel|Try now|Run again/.test(x.innerText))") {
-				t.Error("the page has a button that would be refused")
+			p.waitForText("parcel.ship")
+			if eval[bool](p, "[...document.querySelectorAll('main button')].some(x => /Cancel|Run now|Run again/.test(x.innerText))") {
+				t.Error("page shows a button for a forbidden action")
 			}
 			call := fmt.Sprintf("%sapi/v1/runs/%v/cancel", address, run.ID())
 			res, err := http.Post(call, "application/json", strings.NewReader("{}"))
@@ -117,17 +115,18 @@ func TestWhoMayNotChangeAnythingHasNoButtons(t *testing.T) {
 				t.Fatal(err)
 			}
 			if res.Body.Close(); res.StatusCode != http.StatusForbidden {
-				t.Errorf("the endpoint answers %s, want 403", res.Status)
+				t.Errorf("status = %s, want 403", res.Status)
 			}
 		})
 	}
 }
 
-// The node that leads, and that the page hears, goes away. The page goes on with another one and misses nothing.
-func TestAPageOutlivesTheNodeThatItHears(t *testing.T) {
+// When the leader that serves the page stops, the page reconnects to another node
+// without reloading or missing updates.
+func TestLiveUpdates_SurviveFailover(t *testing.T) {
 	work := scheduler.NewJob[string]("parcel.ship")
-	nodes := three(t, scheduler.WithFunc(work, func(context.Context, string) error { return nil }))
-	var to atomic.Int32 // which node the load balancer has chosen
+	nodes := startCluster(t, scheduler.WithFunc(work, func(context.Context, string) error { return nil }))
+	var to atomic.Int32 // index of the load balancer's current backend
 	for i, s := range nodes {
 		if s.Health(t.Context()).Role == "leader" {
 			to.Store(int32(i))
@@ -151,26 +150,25 @@ func TestAPageOutlivesTheNodeThatItHears(t *testing.T) {
 	}
 	p := open(t, balancer.URL+"/")
 	p.visit("runs/" + run.ID().String())
-	p.sees("It is due in")
-	ask[any](p, "window.same = true")
+	p.waitForText("Due in")
+	eval[any](p, "window.same = true")
 
 	to.Store((leader + 1) % 3)
 	balancer.CloseClientConnections()
 	if err := nodes[leader].Shutdown(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if err := next.Cancel(t.Context(), run.ID()); err != nil { // as soon as there is a leader again
+	if err := next.Cancel(t.Context(), run.ID()); err != nil { // blocks until a new leader is elected
 		t.Fatal(err)
 	}
-	p.sees("Canceled")
-	p.until("!document.querySelector('.offline, .wheel.stopped')", "the wheel to go on")
-	if !ask[bool](p, "window.same") {
-		t.Error("the page was loaded again")
+	p.waitForText("Canceled")
+	p.waitFor("!document.querySelector('.offline, .wheel.stopped')", "live updates to resume")
+	if !eval[bool](p, "window.same") {
+		t.Error("page was reloaded")
 	}
 }
 
-// While nobody answers, the pages that were seen before are still there, and what is tried says what is wrong.
-func TestWhatWasSeenStaysWhileTheServerIsAway(t *testing.T) {
+func TestOffline_KeepsCachedPages(t *testing.T) {
 	s, err := scheduler.New(scheduler.WithLogger(slog.New(slog.DiscardHandler)), scheduler.WithQueue("parcels", scheduler.Queue{Limit: 4}))
 	if err != nil {
 		t.Fatal(err)
@@ -188,44 +186,44 @@ func TestWhatWasSeenStaysWhileTheServerIsAway(t *testing.T) {
 	p := open(t, server.URL+"/")
 	p.visit("queues")
 	p.press("Cluster")
-	p.sees("One node, one log")
+	p.waitForText("In-memory mode.")
 
 	server.Listener.Close()
 	server.CloseClientConnections()
 	p.press("Queues")
-	p.sees("No live data since")
-	p.sees("parcels")
-	// The page says it for five seconds. So it is pressed and looked at in one call.
-	p.until(`(window.pressed ||= !document.querySelector('.queues [aria-label=Pause]').click()) && document.body.innerText.includes('The scheduler does not answer.')`,
-		"why the queue is not paused")
+	p.waitForText("Disconnected.")
+	p.waitForText("parcels")
+	// The toast lasts only five seconds, so click and check in one evaluation.
+	p.waitFor(`(window.pressed ||= !document.querySelector('.queues [aria-label=Pause]').click()) && document.body.innerText.includes('Cannot reach the scheduler.')`,
+		"the connection error")
 }
 
-// three starts three nodes of one cluster.
-func three(t *testing.T, options ...scheduler.Option) []*scheduler.Scheduler {
+// startCluster starts a three-node cluster.
+func startCluster(t *testing.T, options ...scheduler.Option) []*scheduler.Scheduler {
 	t.Helper()
 	var peers []cluster.Peer
 	for _, id := range []string{"a", "b", "c"} {
 		peers = append(peers, cluster.Peer{ID: id, Address: harness.FreeAddress()})
 	}
 
-	dir, nodes, faults := t.TempDir(), make([]*scheduler.Scheduler, 3), make([]error, 3)
+	dir, nodes, errs := t.TempDir(), make([]*scheduler.Scheduler, 3), make([]error, 3)
 	var starting sync.WaitGroup
 	for i, peer := range peers {
 		starting.Go(func() {
 			config := cluster.Config{ID: peer.ID, Bind: peer.Address, Peers: peers, Secret: "a secret of this test alone"}
 			own := []scheduler.Option{scheduler.WithLogger(slog.New(slog.DiscardHandler)), scheduler.WithDataDir(filepath.Join(dir, peer.ID)), scheduler.WithCluster(config)}
-			if nodes[i], faults[i] = scheduler.New(append(own, options...)...); faults[i] == nil {
-				faults[i] = nodes[i].Start(t.Context())
+			if nodes[i], errs[i] = scheduler.New(append(own, options...)...); errs[i] == nil {
+				errs[i] = nodes[i].Start(t.Context())
 			}
 		})
 	}
 	starting.Wait()
 	t.Cleanup(func() {
 		for _, s := range nodes {
-			_ = s.Shutdown(context.WithoutCancel(t.Context())) // one of them is gone already
+			_ = s.Shutdown(context.WithoutCancel(t.Context())) // the test may have stopped this node
 		}
 	})
-	if err := errors.Join(faults...); err != nil {
+	if err := errors.Join(errs...); err != nil {
 		t.Fatal(err)
 	}
 	return nodes
