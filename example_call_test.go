@@ -17,7 +17,7 @@ func ExampleTask_Enqueue() {
 	defer s.Shutdown(ctx)
 	f, err := SendEmail.Enqueue(ctx, s, Email{To: "a@example.com"})
 	if err != nil {
-		log.Fatal(err) // nothing was asked for, unless it is ErrOutcomeUnknown
+		log.Fatal(err) // nothing was enqueued, unless err is ErrOutcomeUnknown
 	}
 	fmt.Println(f.Wait(ctx))
 	// Output: sent to a@example.com <nil>
@@ -27,7 +27,7 @@ func ExampleTask_EnqueueMany() {
 	ctx := context.Background()
 	s := begin(scheduler.WithHandler(SendEmail, send))
 	defer s.Shutdown(ctx)
-	// All or none, in one entry of the log.
+	// Either all runs are enqueued or none is.
 	futures, err := SendEmail.EnqueueMany(ctx, s, []Email{{To: "a@example.com"}, {To: "b@example.com"}}, scheduler.Priority(scheduler.Low))
 	if err != nil {
 		log.Fatal(err)
@@ -45,7 +45,7 @@ func ExampleScheduler_EnqueueMany() {
 	count := scheduler.NewJob[int]("count")
 	s := begin(scheduler.WithHandler(SendEmail, send), scheduler.WithTasks(count.Name()))
 	defer s.Shutdown(ctx)
-	ids, err := s.EnqueueMany(ctx, []scheduler.Call{ // of several tasks
+	ids, err := s.EnqueueMany(ctx, []scheduler.Call{ // a batch can mix tasks
 		SendEmail.With(Email{To: "a@example.com"}),
 		count.With(7, scheduler.In(time.Hour)),
 	})
@@ -69,7 +69,7 @@ func ExampleTask_Future() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	kept := f.ID().String() // in a database, say
+	kept := f.ID().String() // store this in your database
 
 	id, err := scheduler.ParseRunID(kept)
 	if err != nil {
@@ -90,7 +90,7 @@ func ExampleFuture_Cancel() {
 	fmt.Println(f.Cancel(ctx))
 	_, err = f.Wait(ctx)
 	fmt.Println(errors.Is(err, scheduler.ErrCanceled))
-	fmt.Println(errors.Is(f.Cancel(ctx), scheduler.ErrConflict)) // it has ended
+	fmt.Println(errors.Is(f.Cancel(ctx), scheduler.ErrConflict)) // already finished
 	// Output:
 	// <nil>
 	// true
@@ -162,11 +162,11 @@ func ExampleWithID() {
 	ctx := context.Background()
 	s := begin(scheduler.WithHandler(SendEmail, send))
 	defer s.Shutdown(ctx)
-	id, err := scheduler.ParseRunID("01890a5d-ac96-774b-bcce-b302099a8057") // of an order, say
+	id, err := scheduler.ParseRunID("01890a5d-ac96-774b-bcce-b302099a8057") // stored with an order, for example
 	if err != nil {
 		log.Fatal(err)
 	}
-	for range 2 { // the second time is a repetition
+	for range 2 { // the second call is a duplicate
 		_, err := SendEmail.Enqueue(ctx, s, Email{}, scheduler.WithID(id))
 		fmt.Println(errors.Is(err, scheduler.ErrConflict))
 	}
@@ -192,8 +192,8 @@ func ExampleMeta() {
 func ExampleKey() {
 	ctx := context.Background()
 	s := begin(scheduler.WithHandler(SendEmail, send), scheduler.WithQueue("mail", scheduler.Queue{
-		KeyLimit: 1,                                         // to each address one after the other,
-		KeyRate:  scheduler.Rate{N: 1, Per: 24 * time.Hour}, // and one a day
+		KeyLimit: 1,                                         // one concurrent run per address
+		KeyRate:  scheduler.Rate{N: 1, Per: 24 * time.Hour}, // one start per address per day
 	}))
 	defer s.Shutdown(ctx)
 	to := func(address string) (scheduler.Future[string], error) {
@@ -223,7 +223,7 @@ func ExampleStartWithin() {
 	ctx := context.Background()
 	s := begin(scheduler.WithHandler(SendEmail, send))
 	defer s.Shutdown(ctx)
-	// A password mail: behind a long line of others it is as urgent as anything after ten seconds.
+	// Behind a backlog, this run reaches Critical priority after ten seconds.
 	f, err := SendEmail.Enqueue(ctx, s, Email{To: "a@example.com"}, scheduler.StartWithin(10*time.Second))
 	if err != nil {
 		log.Fatal(err)
@@ -233,7 +233,7 @@ func ExampleStartWithin() {
 }
 
 func ExampleExclusive() {
-	// The printer cannot tell an old attempt from a new one, so there must never be two.
+	// A printer cannot check fencing tokens, so attempts must not overlap.
 	printing := scheduler.NewJob[string]("print", scheduler.Exclusive())
 	s := begin(scheduler.WithFunc(printing, func(_ context.Context, page string) error {
 		fmt.Println("prints", page)
@@ -252,7 +252,7 @@ func ExampleExclusive() {
 
 func ExampleExpireAfter() {
 	ctx := context.Background()
-	s := begin(scheduler.WithTasks(SendEmail.Name())) // nobody does it
+	s := begin(scheduler.WithTasks(SendEmail.Name())) // no handler, so the run never starts
 	defer s.Shutdown(ctx)
 	f, err := SendEmail.Enqueue(ctx, s, Email{}, scheduler.ExpireAfter(10*time.Millisecond))
 	if err != nil {
@@ -328,7 +328,7 @@ func ExampleRetryAfter() {
 	var calls atomic.Int64
 	s := begin(scheduler.WithHandler(SendEmail, func(ctx context.Context, e Email) (string, error) {
 		if calls.Add(1) == 1 {
-			return "", scheduler.RetryAfter(errors.New("too many mails"), 10*time.Millisecond) // as the server says
+			return "", scheduler.RetryAfter(errors.New("rate limited"), 10*time.Millisecond) // from a Retry-After header, for example
 		}
 		return "sent", nil
 	}))
@@ -345,13 +345,13 @@ func ExampleSnooze() {
 	ctx := context.Background()
 	var calls atomic.Int64
 	s := begin(scheduler.WithHandler(SendEmail, func(ctx context.Context, e Email) (string, error) {
-		if calls.Add(1) < 3 { // what it needs is not there yet
+		if calls.Add(1) < 3 { // a dependency is not ready
 			return "", scheduler.Snooze(time.Millisecond)
 		}
 		return "sent", nil
 	}))
 	defer s.Shutdown(ctx)
-	f, err := SendEmail.Enqueue(ctx, s, Email{}, scheduler.Retry(scheduler.Backoff{Attempts: 1})) // a snooze spends none
+	f, err := SendEmail.Enqueue(ctx, s, Email{}, scheduler.Retry(scheduler.Backoff{Attempts: 1})) // snoozes do not count as attempts
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -392,7 +392,7 @@ func ExampleExecution_Client() {
 	}
 	_, err = f.Wait(ctx)
 	stats, _ := s.Stats(ctx)
-	fmt.Println(err, stats.Live) // the e-mail waits
+	fmt.Println(err, stats.Live) // the email is pending
 	// Output: <nil> 1
 }
 
@@ -436,7 +436,7 @@ func ExampleFuture_Wait_inHandler() {
 			if err != nil {
 				return "", err
 			}
-			return f.Wait(ctx) // gives the only slot to the run it waits for
+			return f.Wait(ctx) // releases the only slot while waiting
 		}))
 	defer s.Shutdown(ctx)
 	f, err := report.Enqueue(ctx, s, "boss@example.com")

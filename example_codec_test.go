@@ -14,9 +14,9 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// Customers encrypts with a key for each customer, whom the run names by [scheduler.Meta]. Whoever deletes the key erases the data,
-// in old backups too.
-type Customers struct{ keys sync.Map } // by customer: cipher.AEAD
+// Customers is a codec with one encryption key per customer, selected by
+// [scheduler.Meta]. Deleting a key erases that customer's data, even in backups.
+type Customers struct{ keys sync.Map } // customer name to cipher.AEAD
 
 func (c *Customers) Add(customer string) {
 	key := make([]byte, 32)
@@ -31,7 +31,7 @@ func (c *Customers) Forget(customer string) { c.keys.Delete(customer) }
 func (c *Customers) Encode(_ context.Context, r scheduler.Run, plain []byte) ([]byte, error) {
 	customer := r.Meta["customer"]
 	key, ok := c.keys.Load(customer)
-	if !ok { // Permanent, since it may be a result: to try again would be to do the work again
+	if !ok { // retrying would repeat the work and fail to encode the result again
 		return nil, scheduler.Permanent(fmt.Errorf("customer %q has no key", customer))
 	}
 	return key.(cipher.AEAD).Seal([]byte(customer+"\n"), nil, plain, nil), nil
@@ -41,7 +41,7 @@ func (c *Customers) Decode(_ context.Context, _ scheduler.Run, data []byte) ([]b
 	customer, secret, _ := strings.Cut(string(data), "\n")
 	key, ok := c.keys.Load(customer)
 	if !ok {
-		return nil, scheduler.Permanent(fmt.Errorf("the key of customer %q is gone", customer))
+		return nil, scheduler.Permanent(fmt.Errorf("key for customer %q was deleted", customer))
 	}
 	return key.(cipher.AEAD).Open(nil, nil, []byte(secret), nil)
 }
@@ -91,5 +91,5 @@ func ExampleWithCodec() {
 	// Output:
 	// paid 5000 <nil>
 	// false <nil>
-	// decode input: codec: the key of customer "bob" is gone
+	// decode input: codec: key for customer "bob" was deleted
 }

@@ -20,9 +20,9 @@ func ExampleWithLogger() {
 		Level: slog.LevelWarn,
 		ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
 			switch a.Key {
-			case "error": // the texts of errors may have data of customers in them
+			case "error": // error messages may contain customer data
 				return slog.Attr{}
-			case "time", "run_id": // for this example alone: they always differ
+			case "time", "run_id": // keep the example's output stable
 				return slog.Attr{}
 			}
 			return a
@@ -53,9 +53,9 @@ func ExampleWithMiddleware() {
 	s := begin(
 		scheduler.WithMiddleware(func(ctx context.Context, next func(context.Context) error) error {
 			x := scheduler.Current(ctx)
-			fmt.Printf("%s begins, attempt %d\n", x.Task(), x.Attempt())
+			fmt.Printf("starting %s, attempt %d\n", x.Task(), x.Attempt())
 			err := next(ctx)
-			fmt.Println("it ends with", err)
+			fmt.Println("handler returned", err)
 			return err
 		}),
 		scheduler.WithHandler(SendEmail, send),
@@ -67,8 +67,8 @@ func ExampleWithMiddleware() {
 	}
 	fmt.Println(f.Wait(ctx))
 	// Output:
-	// email.send begins, attempt 1
-	// it ends with <nil>
+	// starting email.send, attempt 1
+	// handler returned <nil>
 	// sent to a@example.com <nil>
 }
 
@@ -77,7 +77,7 @@ func ExampleWithOnMissed() {
 	release, told := make(chan struct{}), make(chan string, 1)
 	s := begin(
 		scheduler.WithHandler(SendEmail, func(context.Context, Email) (string, error) {
-			<-release // it hangs
+			<-release // simulate a hung handler
 			return "", nil
 		}),
 		scheduler.WithSchedule("report", scheduler.Every(10*time.Millisecond), SendEmail.With(Email{})),
@@ -103,7 +103,7 @@ func ExampleWithOnFailed() {
 			return "", scheduler.Permanent(errors.New("no such mailbox"))
 		}),
 		scheduler.WithOnFailed(func(_ context.Context, r scheduler.Run) {
-			fmt.Printf("alert: %s has failed: %s\n", r.Task, r.Error)
+			fmt.Printf("alert: %s failed: %s\n", r.Task, r.Error)
 		}),
 	)
 	f, err := SendEmail.Enqueue(ctx, s, Email{To: "a@example.com"})
@@ -111,10 +111,10 @@ func ExampleWithOnFailed() {
 		log.Fatal(err)
 	}
 	_, _ = f.Wait(ctx)
-	if err := s.Shutdown(ctx); err != nil { // waits for the function
+	if err := s.Shutdown(ctx); err != nil { // waits for the hook
 		log.Fatal(err)
 	}
-	// Output: alert: email.send has failed: no such mailbox
+	// Output: alert: email.send failed: no such mailbox
 }
 
 func ExampleWithOnRecovered() {
@@ -129,12 +129,12 @@ func ExampleWithOnRecovered() {
 			return nil
 		}),
 		scheduler.WithOnFailed(func(_ context.Context, r scheduler.Run) {
-			if r.FailedInARow <= 1 { // the first one; it is 0 for a run of no schedule
-				fmt.Printf("alert: %s fails: %s\n", r.Task, r.Error)
+			if r.FailedInARow <= 1 { // first failure of a schedule, or 0 for an enqueued run
+				fmt.Printf("alert: %s failed: %s\n", r.Task, r.Error)
 			}
 		}),
 		scheduler.WithOnRecovered(func(_ context.Context, r scheduler.Run) {
-			fmt.Printf("%s works again, after %d runs that failed\n", r.Schedule, r.FailedInARow)
+			fmt.Printf("%s recovered after %d failed runs\n", r.Schedule, r.FailedInARow)
 			close(recovered)
 		}),
 	)
@@ -153,11 +153,11 @@ func ExampleWithOnRecovered() {
 		log.Fatal(err)
 	}
 	// Output:
-	// alert: sync fails: no connection
-	// sync works again, after 3 runs that failed
+	// alert: sync failed: no connection
+	// sync recovered after 3 failed runs
 }
 
-// While a service is down, the runs that wait for it spend no attempt.
+// A circuit breaker preserves the retries of pending runs during an outage.
 func ExampleBreaker() {
 	charge := scheduler.NewTask[int, string]("charge", scheduler.InQueue("bank"))
 	s, err := scheduler.New(

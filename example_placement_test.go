@@ -35,7 +35,7 @@ func ExampleWithResource() {
 	ctx := context.Background()
 	scan := scheduler.NewTask[string, string]("scan", scheduler.Uses("scanner", 1))
 	s := begin(scheduler.WithResource("scanner", 2), scheduler.WithHandler(scan, func(ctx context.Context, page string) (string, error) {
-		return fmt.Sprint(page, " by scanner ", scheduler.Current(ctx).Units("scanner")), nil // nobody else has it meanwhile
+		return fmt.Sprint(page, " by scanner ", scheduler.Current(ctx).Units("scanner")), nil // reserved for this run
 	}))
 	defer s.Shutdown(ctx)
 
@@ -52,7 +52,7 @@ func ExampleScheduler_Lock() {
 	s := begin()
 	defer s.Shutdown(ctx)
 
-	lock, err := s.Lock(ctx, "reindex") // nobody else has it, on whatever node
+	lock, err := s.Lock(ctx, "reindex") // exclusive across the cluster
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -65,7 +65,7 @@ func ExampleByKey() {
 	ctx := context.Background()
 	s := begin(scheduler.WithHandler(SendEmail, send), scheduler.WithQueue("mail", scheduler.Queue{Routing: scheduler.ByKey}))
 	defer s.Shutdown(ctx)
-	// On several nodes all mails to one address are sent by the same, as long as it is there.
+	// Runs with the same key go to the same worker while it is available.
 	f, err := SendEmail.Enqueue(ctx, s, Email{To: "a@example.com"}, scheduler.InQueue("mail"), scheduler.Key("a@example.com"))
 	if err != nil {
 		log.Fatal(err)
@@ -81,7 +81,7 @@ func ExamplePreemptible() {
 		done := 0
 		scheduler.Current(ctx).Resume(&done)
 		for ; done < frames; done++ {
-			if ctx.Err() != nil { // something urgent needs the slot: the next attempt goes on here
+			if ctx.Err() != nil { // preempted: save progress for the next attempt
 				return 0, errors.Join(context.Cause(ctx), scheduler.Current(ctx).Checkpoint(done))
 			}
 		}
@@ -101,7 +101,7 @@ func ExampleScheduler_SetCanary() {
 	s := begin(scheduler.WithHandler(SendEmail, send), scheduler.WithLabel("version", "2.4"))
 	defer s.Shutdown(ctx)
 
-	// One customer in twenty gets the new release, and a friend of the house in any case. After four failures nobody does.
+	// Route 5% of tenants, plus "friend", to version 2.4. Stop at the fourth failure.
 	trial := scheduler.Canary{Share: 0.05, Tenants: []string{"friend"}, Failures: 3}
 	if err := s.SetCanary(ctx, SendEmail.Name(), "2.4", trial); err != nil {
 		log.Fatal(err)
@@ -111,7 +111,7 @@ func ExampleScheduler_SetCanary() {
 		log.Fatal(err)
 	}
 	fmt.Println(sent.Wait(ctx))
-	fmt.Println(s.EndCanary(ctx, SendEmail.Name())) // all workers are of the new release now
+	fmt.Println(s.EndCanary(ctx, SendEmail.Name())) // the rollout is complete
 	// Output:
 	// sent to a@example.com <nil>
 	// <nil>

@@ -42,7 +42,7 @@ func ExampleScheduler_Logs() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	for line, err := range s.Logs(ctx, f.ID(), scheduler.LogFilter{Follow: true}) { // ends with the run
+	for line, err := range s.Logs(ctx, f.ID(), scheduler.LogFilter{Follow: true}) { // until the run finishes
 		fmt.Println(line.Number, line.Source, line.Text, err)
 	}
 	// Output:
@@ -73,7 +73,7 @@ func ExampleScheduler_Runs() {
 		}
 	}
 	waiting := scheduler.RunFilter{Tasks: []string{"email.send"}, States: []scheduler.RunState{scheduler.Scheduled, scheduler.Ready}}
-	for run, err := range s.Runs(ctx, waiting) { // the newest first
+	for run, err := range s.Runs(ctx, waiting) { // newest first
 		if err != nil {
 			log.Fatal(err)
 		}
@@ -150,7 +150,7 @@ func ExampleScheduler_RetryNow() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	if err := s.RetryNow(ctx, f.ID()); err != nil { // not in an hour
+	if err := s.RetryNow(ctx, f.ID()); err != nil { // skip the delay
 		log.Fatal(err)
 	}
 	fmt.Println(f.Wait(ctx))
@@ -165,7 +165,7 @@ func ExampleScheduler_RunAgain() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	id, err := s.RunAgain(ctx, first.ID()) // somebody has lost the mail
+	id, err := s.RunAgain(ctx, first.ID()) // resend the email
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -187,7 +187,7 @@ func ExampleScheduler_Explain() {
 	why, err := s.Explain(ctx, f.ID())
 	fmt.Println(why.Run.State, err)
 	fmt.Println(why.Reason)
-	for _, gate := range why.Gates { // what it has to pass before it starts
+	for _, gate := range why.Gates { // conditions for starting
 		fmt.Println(gate.Name, gate.Open)
 	}
 	if err := s.ResumeQueue(ctx, "mail"); err != nil {
@@ -287,7 +287,8 @@ func ExampleScheduler_Stats() {
 	// mail: limit 10, waiting 1, leased 0
 }
 
-// SetQueue sets all bounds of a queue. To change one of them, begin with what is set.
+// SetQueue replaces the whole configuration. To change one limit, start from the
+// current values.
 func ExampleScheduler_SetQueue() {
 	ctx := context.Background()
 	s := begin(scheduler.WithHandler(SendEmail, send), scheduler.WithQueue("mail", scheduler.Queue{Limit: 10, MaxWaiting: 1000}))
@@ -307,7 +308,7 @@ func ExampleScheduler_SetQueue() {
 	// Output: 20 1000 <nil>
 }
 
-// The audit log says who has changed what, and why.
+// The audit log records who changed what, and why.
 func ExampleBy() {
 	ctx := context.Background()
 	s := begin(scheduler.WithQueue("mail", scheduler.Queue{Limit: 10}))
@@ -331,7 +332,7 @@ func ExampleBy() {
 func ExampleWithTenant() {
 	ctx := context.Background()
 	s := begin(scheduler.WithHandler(SendEmail, send),
-		scheduler.WithTenant(scheduler.AnyTenant, scheduler.Tenant{Limit: 5}), // whoever is not named
+		scheduler.WithTenant(scheduler.AnyTenant, scheduler.Tenant{Limit: 5}), // defaults for all tenants
 		scheduler.WithTenant("acme", scheduler.Tenant{Weight: 4, Limit: 200}))
 	defer s.Shutdown(ctx)
 	if err := s.PauseTenant(ctx, "acme"); err != nil {
@@ -371,7 +372,7 @@ func ExampleScheduler_Backup() {
 	ctx := context.Background()
 	s := begin(scheduler.WithHandler(SendEmail, send))
 	defer s.Shutdown(ctx)
-	var file bytes.Buffer // an os.File, say
+	var file bytes.Buffer // typically an os.File
 	fmt.Println(s.Backup(ctx, &file), file.Len() > 0)
 	// Output: <nil> true
 }

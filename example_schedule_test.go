@@ -13,7 +13,7 @@ import (
 	"github.com/escapement-go/scheduler/engine/cron"
 )
 
-// show prints the next ticks of a trigger after the last evening of 2025.
+// show prints a trigger's next n ticks after 2025-12-31 18:00 UTC.
 func show(t scheduler.Trigger, n int) {
 	ticks, err := t.Next(time.Date(2025, 12, 31, 18, 0, 0, 0, time.UTC), n)
 	if err != nil {
@@ -42,7 +42,7 @@ func ExampleCron() {
 
 func ExampleDialect() {
 	show(scheduler.Cron("0 15 10 ? * 6L 2026-2027", scheduler.Dialect(cron.Quartz)), 2)                       // the last Friday of the month
-	show(scheduler.Cron("0 0 13 * FRI 2026", scheduler.Dialect(cron.Standard|cron.OptionalYear|cron.And)), 2) // Fridays that are a 13th
+	show(scheduler.Cron("0 0 13 * FRI 2026", scheduler.Dialect(cron.Standard|cron.OptionalYear|cron.And)), 2) // Friday the 13th
 	// Output:
 	// Fri Jan 30 10:15:00 UTC 2026
 	// Fri Feb 27 10:15:00 UTC 2026
@@ -50,7 +50,7 @@ func ExampleDialect() {
 	// Fri Mar 13 00:00:00 UTC 2026
 }
 
-// tides come each twelve hours and 25 minutes.
+// tides fires every 12 hours and 25 minutes.
 type tides struct{ first time.Time }
 
 func (t tides) Next(after time.Time) time.Time {
@@ -61,7 +61,7 @@ func (t tides) Next(after time.Time) time.Time {
 	return t.first.Add((after.Sub(t.first)/apart + 1) * apart)
 }
 
-// A trigger of one's own is a Go function. One node that has it is enough.
+// A custom trigger is Go code that at least one node registers.
 func ExampleCustom() {
 	ctx := context.Background()
 	s := begin(
@@ -109,7 +109,7 @@ func ExampleZone() {
 }
 
 func ExampleDST() {
-	night := time.Date(2026, 3, 28, 12, 0, 0, 0, time.UTC) // 02:30 is missing in Paris
+	night := time.Date(2026, 3, 28, 12, 0, 0, 0, time.UTC) // Paris skips 02:30 the next morning
 	for _, policy := range []cron.DSTPolicy{scheduler.DSTRunOnce, scheduler.DSTSkip, scheduler.DSTShift} {
 		ticks, err := scheduler.Cron("30 2 * * *", scheduler.Zone("Europe/Paris"), scheduler.DST(policy)).Next(night, 1)
 		if err != nil {
@@ -146,7 +146,7 @@ func ExampleBetween() {
 }
 
 func ExampleHashKey() {
-	// H is a minute of the schedule's own, so that not all start at once.
+	// H picks a stable minute for each key, which spreads out the load.
 	a, err := scheduler.Cron("H * * * *", scheduler.HashKey("report/a")).Next(time.Now(), 1)
 	if err != nil {
 		log.Fatal(err)
@@ -192,11 +192,11 @@ func ExampleWithSchedule() {
 			}
 			return "", nil
 		}),
-		scheduler.WithApp("mailer", 12), // its 12th release
+		scheduler.WithApp("mailer", 12), // release 12
 		scheduler.WithSchedule("digest", scheduler.Every(10*time.Millisecond), SendEmail.With(Email{To: "team@example.com"})),
 	)
 	defer s.Shutdown(ctx)
-	first, second := <-ran, <-ran // those that a busy machine comes too late for are merged into the next
+	first, second := <-ran, <-ran // on a busy machine, late ticks may be merged
 	fmt.Println(second.After(first), second.Sub(first)%(10*time.Millisecond))
 	// Output: true 0s
 }
@@ -206,7 +206,7 @@ func ExampleOverlap() {
 	s := begin(scheduler.WithHandler(SendEmail, send))
 	defer s.Shutdown(ctx)
 	err := s.Schedule(ctx, "digest", scheduler.Cron("@hourly"), SendEmail.With(Email{}),
-		scheduler.Overlap(scheduler.OverlapAllow), // start beside an earlier run that has not ended
+		scheduler.Overlap(scheduler.OverlapAllow), // start even if an earlier run is unfinished
 		scheduler.CatchUp{Policy: scheduler.CatchUpLatest, MaxAge: 15 * time.Minute},
 		scheduler.Paused(), // until ResumeSchedule
 	)
@@ -258,7 +258,7 @@ func ExampleScheduler_Ticks() {
 			log.Fatal(err)
 		}
 		if tick.Run == run {
-			fmt.Println(tick.Outcome) // of others also skipped, merged, missed, paused, with a Reason
+			fmt.Println(tick.Outcome) // other outcomes come with a Reason
 			break
 		}
 	}
@@ -269,7 +269,7 @@ func ExampleExecution_Since() {
 	ctx := context.Background()
 	s := begin(scheduler.WithCron("export", "0 3 * * *", func(ctx context.Context) error {
 		x := scheduler.Current(ctx)
-		fmt.Println("exports the orders since", x.Since().Format("15:04")) // and up to x.ScheduledAt()
+		fmt.Println("exporting orders since", x.Since().Format("15:04")) // and up to x.ScheduledAt()
 		return nil
 	}))
 	id, err := s.RunNow(ctx, "export")
@@ -282,7 +282,7 @@ func ExampleExecution_Since() {
 	if err := s.Shutdown(ctx); err != nil {
 		log.Fatal(err)
 	}
-	// Output: exports the orders since 03:00
+	// Output: exporting orders since 03:00
 }
 
 func ExampleWithPrune() {
@@ -293,7 +293,7 @@ func ExampleWithPrune() {
 	defer os.RemoveAll(dir)
 	ctx := context.Background()
 	bill := func(context.Context) error { return nil }
-	for release, name := range []string{"daily-invoices", "invoices-daily"} { // it is renamed
+	for release, name := range []string{"daily-invoices", "invoices-daily"} { // the second release renames the schedule
 		s := begin(
 			scheduler.WithDataDir(dir), scheduler.WithApp("shop", uint64(release)), scheduler.WithPrune(),
 			scheduler.WithCron(name, "0 3 * * *", bill),
@@ -310,7 +310,7 @@ func ExampleWithPrune() {
 	// release 1 has invoices-daily <nil>
 }
 
-// A tool reads the fields of a schedule, and changes some of them unless somebody else was faster.
+// Passing the version that was read protects against concurrent updates.
 func ExampleScheduler_DefineSchedule() {
 	ctx := context.Background()
 	s := begin(scheduler.WithHandler(SendEmail, send))
@@ -337,7 +337,7 @@ func ExampleScheduler_DefineSchedule() {
 	// {"id":"digest","cron":"0 10 * * MON-FRI","zone":"UTC","task":"email.send","input":{"To":"team@example.com"},"queue":"default","priority":"normal","timeout":"30s","attempts":5,"backoff":"1s","max_backoff":"1m0s"} <nil>
 }
 
-// A tool shows what a change would do before it makes it.
+// Preview a change before applying it.
 func ExampleScheduler_PreviewSchedule() {
 	ctx := context.Background()
 	s := begin(scheduler.WithHandler(SendEmail, send), scheduler.WithSchedule("digest", scheduler.Cron("0 9 * * MON-FRI"), SendEmail.With(Email{})))

@@ -24,7 +24,7 @@ func ExampleWithCron() {
 		}, scheduler.Timeout(time.Minute)),
 	)
 	defer s.Shutdown(ctx)
-	_, err := s.RunNow(ctx, "clean-up") // not to wait for three o'clock
+	_, err := s.RunNow(ctx, "clean-up") // instead of waiting until 03:00
 	<-cleaned
 	fmt.Println("cleaned,", err)
 	// Output: cleaned, <nil>
@@ -39,17 +39,17 @@ func ExampleWithBackups() {
 	ctx := context.Background()
 	s := begin(
 		scheduler.WithDataDir(filepath.Join(dir, "data")),
-		scheduler.WithBackups(filepath.Join(dir, "backups"), time.Hour, 48), // two days of them, better on another disk
+		scheduler.WithBackups(filepath.Join(dir, "backups"), time.Hour, 48), // retain two days; use a separate disk in production
 	)
 	backup := s.Health(ctx).Backup
-	for ; backup.File == ""; backup = s.Health(ctx).Backup { // the first one is written at once
+	for ; backup.File == ""; backup = s.Health(ctx).Backup { // the first backup starts immediately
 		time.Sleep(time.Millisecond)
 	}
 	if err := s.Shutdown(ctx); err != nil {
 		log.Fatal(err)
 	}
 
-	// The data folder is lost. The zero time is the newest moment.
+	// Restore into a new directory. The zero time selects the latest state.
 	err = scheduler.RestoreAt(filepath.Join(dir, "restored"), filepath.Join(dir, "backups"), time.Time{}, "")
 	fmt.Println("restored,", err)
 	// Output: restored, <nil>
@@ -67,7 +67,7 @@ func ExampleScheduler_Export() {
 		scheduler.WithHandler(SendEmail, send),
 	)
 	defer s.Shutdown(ctx)
-	for s.Health(ctx).Backup.Since.IsZero() { // the archive begins right after the start
+	for s.Health(ctx).Backup.Since.IsZero() { // wait for archiving to begin
 		time.Sleep(time.Millisecond)
 	}
 
@@ -79,7 +79,7 @@ func ExampleScheduler_Export() {
 	if _, err := run.Wait(ctx); err != nil {
 		log.Fatal(err)
 	}
-	var file bytes.Buffer // schedulertest.Replay makes a test of it
+	var file bytes.Buffer // input for schedulertest.Replay
 	err = s.Export(ctx, &file, incident, time.Time{})
 	fmt.Println(file.Len() > 0, err)
 	// Output: true <nil>
@@ -97,7 +97,7 @@ func ExampleScheduler_At() {
 		scheduler.WithHandler(SendEmail, send),
 	)
 	defer s.Shutdown(ctx)
-	for s.Health(ctx).Backup.Since.IsZero() { // the archive begins right after the start
+	for s.Health(ctx).Backup.Since.IsZero() { // wait for archiving to begin
 		time.Sleep(time.Millisecond)
 	}
 	if err := s.Schedule(ctx, "digest", scheduler.Cron("0 9 * * MON-FRI"), SendEmail.With(Email{To: "team@example.com"})); err != nil {
@@ -105,7 +105,7 @@ func ExampleScheduler_At() {
 	}
 
 	before := time.Now()
-	if err := s.DeleteSchedule(ctx, "digest"); err != nil { // somebody did not mean to
+	if err := s.DeleteSchedule(ctx, "digest"); err != nil { // an accidental deletion
 		log.Fatal(err)
 	}
 	then, err := s.At(ctx, before)
@@ -117,9 +117,9 @@ func ExampleScheduler_At() {
 			log.Fatal(err)
 		}
 		err = s.DefineSchedule(ctx, sc.ID, 0, sc.Definition())
-		fmt.Println(sc.ID, "is back,", err)
+		fmt.Println(sc.ID, "restored,", err)
 	}
-	// Output: digest is back, <nil>
+	// Output: digest restored, <nil>
 }
 
 func ExampleWithZone() {
@@ -142,8 +142,7 @@ func ExampleWithZone() {
 func ExampleOverlapQueue() {
 	_, err := scheduler.New(
 		scheduler.WithHandler(SendEmail, send),
-		// A tick waits while an earlier run goes on; a second one waits behind it, a third
-		// is skipped.
+		// Queue up to two ticks behind the active run, and skip any more.
 		scheduler.WithSchedule("digest", scheduler.Cron("*/5 * * * *"), SendEmail.With(Email{To: "team@example.com"}),
 			scheduler.Overlap(scheduler.OverlapQueue(2))),
 	)
@@ -154,7 +153,7 @@ func ExampleOverlapQueue() {
 func ExampleCatchUp() {
 	_, err := scheduler.New(
 		scheduler.WithHandler(SendEmail, send),
-		// After an outage the reports of at most the last 24 hours are sent, one each minute.
+		// After an outage, send up to 24 hours of missed reports, one per minute.
 		scheduler.WithSchedule("report", scheduler.Cron("@hourly"), SendEmail.With(Email{To: "team@example.com"}),
 			scheduler.CatchUp{Policy: scheduler.CatchUpAll, MaxAge: 24 * time.Hour, Pace: time.Minute}),
 	)
@@ -277,8 +276,8 @@ func ExampleWithBackground() {
 		scheduler.WithBackground(func(ctx context.Context, s *scheduler.Scheduler) error {
 			for {
 				select {
-				case to := <-found: // such as a message of a broker
-					// What was taken from there is not lost, also if the shutdown begins.
+				case to := <-found: // from a message broker, for example
+					// Finish enqueueing even if shutdown has begun.
 					if _, err := SendEmail.Enqueue(context.WithoutCancel(ctx), s, Email{To: to}); err != nil {
 						return err
 					}
@@ -304,17 +303,17 @@ func ExampleCanary() {
 		scheduler.WithSchedule("digest", daily, SendEmail.With(Email{To: "team@example.com"})),
 	)
 	defer s.Shutdown(ctx)
-	// Every tenth tick runs the new version, until 20 of its runs have ended; the second
-	// one that fails reverts it.
+	// Run the new version on 10% of ticks. Promote it after 20 runs, or revert it
+	// at the second failure.
 	err := s.Schedule(ctx, "digest", daily, SendEmail.With(Email{To: "all@example.com"}),
 		scheduler.Canary{Share: 0.1, Failures: 1, Runs: 20})
 	if err != nil {
 		log.Fatal(err)
 	}
 	for sc, err := range s.Schedules(ctx) {
-		fmt.Println("version", sc.Version, "is in force, on trial is", sc.Trial, err)
+		fmt.Println("version", sc.Version, "is active; the canary is version", sc.Trial, err)
 	}
-	// Output: version 1 is in force, on trial is 2 <nil>
+	// Output: version 1 is active; the canary is version 2 <nil>
 }
 
 func ExampleWithScheduleFile() {
@@ -326,7 +325,7 @@ func ExampleWithScheduleFile() {
 	file := filepath.Join(dir, "schedules.yaml")
 	const text = `
 owner: mailer
-prune: true # delete what is no longer here
+prune: true # delete schedules removed from this file
 schedules:
   - id: digest
     cron: "0 9 * * MON-FRI"
@@ -335,7 +334,7 @@ schedules:
     input: {To: team@example.com, Subject: digest}
     overlap: queue(1)
     except: [{from: 2026-12-24T00:00:00Z, to: 2027-01-02T00:00:00Z}] # or days, window, calendar, ics: holidays.ics
-    canary: {share: 0.1, runs: 20} # a change of what runs is tried first
+    canary: {share: 0.1, runs: 20} # roll out changes gradually
 `
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		log.Fatal(err)
@@ -356,7 +355,7 @@ func ExampleWithScheduleSource() {
 		Task  string `json:"task"`
 		Input Email  `json:"input"`
 	}
-	customers := []string{"ann", "bob"} // who want one, by your database
+	customers := []string{"ann", "bob"} // typically from your database
 
 	ctx := context.Background()
 	s := begin(scheduler.WithHandler(SendEmail, send),
@@ -397,14 +396,14 @@ func ExampleScheduler_Forecast() {
 }
 
 func ExampleScheduler_Lint_file() {
-	// A test of the application says so before the file is deployed: nothing is started.
+	// Lint works without starting the scheduler, so it can run in a unit test.
 	s, err := scheduler.New(scheduler.WithHandler(SendEmail, send))
 	if err != nil {
 		log.Fatal(err)
 	}
 	found, err := s.Lint(context.Background(), scheduler.WithScheduleFile("testdata/schedules.yaml"))
 	if err != nil {
-		log.Fatal(err) // by line and column
+		log.Fatal(err) // includes line and column
 	}
 	for _, f := range found {
 		fmt.Println(f)
@@ -436,7 +435,7 @@ func ExampleWithBatch() {
 	index := scheduler.NewJob[string]("search.index")
 	s := begin(scheduler.WithBatch(index, 3, time.Minute, func(_ context.Context, pages []string) ([]scheduler.None, error) {
 		fmt.Println(len(pages), "pages in one call")
-		failed := make(scheduler.BatchError, len(pages)) // one error would be that of all pages
+		failed := make(scheduler.BatchError, len(pages)) // a plain error would fail every run
 		for i, page := range pages {
 			if page == "" {
 				failed[i] = scheduler.Permanent(errors.New("a page needs a name"))

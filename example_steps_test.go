@@ -10,7 +10,7 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// outcome runs a task and prints what has become of it.
+// outcome runs a task and prints its result or error.
 func outcome[In, Out any](task scheduler.Task[In, Out], in In, opts ...scheduler.Option) {
 	ctx := context.Background()
 	s := begin(opts...)
@@ -27,7 +27,7 @@ func outcome[In, Out any](task scheduler.Task[In, Out], in In, opts ...scheduler
 	fmt.Println(out)
 }
 
-// The result of one step is the input of the next. The tasks know nothing of it.
+// From passes one step's result as the input of the next.
 func ExampleTask_From() {
 	export := scheduler.NewTask[string, []int]("sales.export")
 	sum := scheduler.NewTask[[]int, int]("sales.sum")
@@ -43,13 +43,13 @@ func ExampleTask_From() {
 	// Output: 7
 }
 
-// The handler fails once and is called again. What it has done in a step is not done again.
+// The handler fails once and is retried, but its completed step is not repeated.
 func ExampleStep() {
 	ask := scheduler.NewTask[string, string]("ask", scheduler.Retry(scheduler.Backoff{Initial: time.Millisecond}))
 
 	outcome(ask, "what time is it?", scheduler.WithHandler(ask, func(ctx context.Context, question string) (string, error) {
 		answer, err := scheduler.Step(ctx, "think", func(context.Context) (string, error) {
-			fmt.Println("the model is asked:", question)
+			fmt.Println("calling the model:", question)
 			return "noon", nil
 		})
 		if err == nil && scheduler.Current(ctx).Attempt() == 1 {
@@ -58,11 +58,11 @@ func ExampleStep() {
 		return answer, err
 	}))
 	// Output:
-	// the model is asked: what time is it?
+	// calling the model: what time is it?
 	// noon
 }
 
-// As many steps as there are files, all at once, and then their results in order.
+// Fan out one step per file, then collect the results in order.
 func ExampleWaitAll() {
 	load := scheduler.NewTask[string, int]("load")
 	loadAll := scheduler.NewTask[[]string, []int]("load all")
@@ -80,7 +80,8 @@ func ExampleWaitAll() {
 	// Output: [5 10]
 }
 
-// After a crash the handler sleeps for what is left. It may be weeks: the handler leaves meanwhile, and takes no memory.
+// Sleep is durable: after a crash, only the remaining time is left. A long sleep
+// suspends the handler.
 func ExampleSleep() {
 	remind := scheduler.NewTask[string, string]("remind")
 
@@ -88,12 +89,12 @@ func ExampleSleep() {
 		if err := scheduler.Sleep(ctx, "until the trial ends", 10*time.Millisecond); err != nil {
 			return "", err
 		}
-		return "told " + name, nil
+		return "reminded " + name, nil
 	}))
-	// Output: told Zoë
+	// Output: reminded Zoë
 }
 
-// A function that takes the result of a step can be called without one, as in a test.
+// Value creates a resolved future, which is useful in tests.
 func ExampleValue() {
 	double := func(ctx context.Context, n scheduler.Future[int]) (int, error) {
 		v, err := n.Wait(ctx)
@@ -103,7 +104,7 @@ func ExampleValue() {
 	// Output: 42 <nil>
 }
 
-// The run waits until somebody has decided, for two days at most. A web page would send the answer.
+// The run waits up to two days for an approval.
 func ExampleSignal() {
 	answer := scheduler.NewSignal[scheduler.Approval]("go live?")
 	publish := scheduler.NewTask[string, string]("publish")
@@ -112,11 +113,11 @@ func ExampleSignal() {
 		a, err := answer.Next(ctx, scheduler.ExpireAfter(48*time.Hour)).Wait(ctx)
 		switch {
 		case errors.Is(err, scheduler.ErrExpired):
-			return "nobody answered", nil
+			return "approval expired", nil
 		case err != nil || !a.Approved:
-			return "refused by " + a.By, err
+			return "rejected by " + a.By, err
 		}
-		return version + " is live, says " + a.By, nil
+		return version + " approved by " + a.By, nil
 	}))
 	defer s.Shutdown(ctx)
 
@@ -128,10 +129,10 @@ func ExampleSignal() {
 		log.Fatal(err)
 	}
 	fmt.Println(run.Wait(ctx))
-	// Output: v2 is live, says Jane <nil>
+	// Output: v2 approved by Jane <nil>
 }
 
-// The function only says which steps there are, and is not called again. The log starts each as soon as it can.
+// The function only declares the steps. Each starts once its dependencies succeed.
 func ExampleWithWorkflow() {
 	word := scheduler.NewTask[string, string]("word")
 	join := scheduler.NewTask[[]scheduler.Future[string], string]("join")
@@ -151,7 +152,7 @@ func ExampleWithWorkflow() {
 	// Output: [hello world]
 }
 
-// A step may need more than its input comes from, and a workflow may succeed without some of its steps.
+// A workflow succeeds even if its optional steps fail.
 func ExampleOptional() {
 	work := scheduler.NewTask[string, string]("work")
 	nightly := scheduler.NewTask[int, string]("nightly")
@@ -172,7 +173,8 @@ func ExampleOptional() {
 	// Output: report is done
 }
 
-// At the end of a run its steps with Undo and Finally run one by one, the last first; those with Undo only after a bad end.
+// Cleanup steps run sequentially in reverse order. Undo steps run only after
+// failure or cancellation.
 func ExampleFinally() {
 	say := scheduler.NewJob[string]("say")
 	deploy := scheduler.NewTask[string, string]("deploy")
@@ -184,12 +186,12 @@ func ExampleFinally() {
 		}),
 		scheduler.WithHandler(deploy, func(ctx context.Context, version string) (string, error) {
 			say.Step(ctx, "unlock", "the site is unlocked", scheduler.Finally())
-			say.Step(ctx, "restore", "v1 is back", scheduler.Undo())
-			return "", scheduler.Permanent(errors.New(version + " is ill"))
+			say.Step(ctx, "restore", "rolled back to v1", scheduler.Undo())
+			return "", scheduler.Permanent(errors.New(version + " is unhealthy"))
 		}),
 	)
 	// Output:
-	// v1 is back
+	// rolled back to v1
 	// the site is unlocked
-	// failed: v2 is ill
+	// failed: v2 is unhealthy
 }

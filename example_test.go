@@ -12,10 +12,10 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// Email is the input of the task of most examples.
+// Email is the input of SendEmail.
 type Email struct{ To, Subject string }
 
-// SendEmail is declared once, shared by those who ask for it and those who do it.
+// SendEmail is declared once and shared by producers and workers.
 var SendEmail = scheduler.NewTask[Email, string]("email.send",
 	scheduler.Timeout(30*time.Second),
 	scheduler.Retry(scheduler.Backoff{Initial: time.Second, Max: time.Minute, Attempts: 5}),
@@ -24,7 +24,7 @@ var SendEmail = scheduler.NewTask[Email, string]("email.send",
 // send is the handler of SendEmail.
 func send(_ context.Context, e Email) (string, error) { return "sent to " + e.To, nil }
 
-// begin makes and starts the scheduler of an example.
+// begin creates and starts a scheduler.
 func begin(opts ...scheduler.Option) *scheduler.Scheduler {
 	s, err := scheduler.New(opts...)
 	if err != nil {
@@ -39,7 +39,7 @@ func begin(opts ...scheduler.Option) *scheduler.Scheduler {
 func Example() {
 	ctx := context.Background()
 	s, err := scheduler.New(
-		// scheduler.WithDataDir("data") keeps everything in a folder; without it, it is in memory.
+		// Add scheduler.WithDataDir("data") to persist state.
 		scheduler.WithHandler(SendEmail, func(ctx context.Context, e Email) (string, error) {
 			return "sent to " + e.To, nil
 		}),
@@ -70,7 +70,7 @@ func Example() {
 	// <nil>
 }
 
-func ExampleNew_faults() {
+func ExampleNew_invalidOptions() {
 	_, err := scheduler.New(
 		scheduler.WithConcurrency(-1),
 		scheduler.WithHandler(SendEmail, send),
@@ -89,7 +89,7 @@ func ExampleScheduler_Run() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	// A program would take the context from signal.NotifyContext.
+	// A real program would use signal.NotifyContext.
 	ctx, stop := context.WithCancel(context.Background())
 	go func() {
 		<-s.Ready()
@@ -107,9 +107,9 @@ func ExampleScheduler_Shutdown() {
 	started := make(chan struct{})
 	s = begin(scheduler.WithHandler(SendEmail, func(ctx context.Context, e Email) (string, error) {
 		close(started)
-		<-ctx.Done() // ends when the time to drain is over
+		<-ctx.Done() // canceled at the drain deadline
 		fmt.Println(errors.Is(context.Cause(ctx), scheduler.ErrShutdown))
-		return "", ctx.Err() // the run is given back, without spending a retry
+		return "", ctx.Err() // the run is requeued without using a retry
 	}))
 	if _, err := SendEmail.Enqueue(context.Background(), s, Email{}); err != nil {
 		log.Fatal(err)
@@ -159,7 +159,7 @@ func ExampleWithDataDir() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	if err := s.Shutdown(ctx); err != nil { // kill -9 would do no harm either
+	if err := s.Shutdown(ctx); err != nil { // the run would also survive kill -9
 		log.Fatal(err)
 	}
 
@@ -173,7 +173,7 @@ func ExampleWithFunc() {
 	ctx := context.Background()
 	purge := scheduler.NewJob[int]("cache.purge") // no result
 	s := begin(scheduler.WithFunc(purge, func(_ context.Context, days int) error {
-		fmt.Println("purging what is older than", days, "days")
+		fmt.Println("purging entries older than", days, "days")
 		return nil
 	}))
 	defer s.Shutdown(ctx)
@@ -184,13 +184,13 @@ func ExampleWithFunc() {
 	_, err = f.Wait(ctx)
 	fmt.Println(err)
 	// Output:
-	// purging what is older than 30 days
+	// purging entries older than 30 days
 	// <nil>
 }
 
 func ExampleWithTasks() {
 	ctx := context.Background()
-	// This process asks for mails that another one sends.
+	// This process enqueues emails, and another sends them.
 	s := begin(scheduler.WithTasks(SendEmail.Name()), scheduler.WithConcurrency(scheduler.NoWorkers))
 	defer s.Shutdown(ctx)
 	f, err := SendEmail.Enqueue(ctx, s, Email{})

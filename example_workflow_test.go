@@ -11,7 +11,7 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// What a handler asks for as a step is done once, whatever crashes, and is undone if the run fails.
+// Completed steps survive crashes, and Undo steps compensate them if the run fails.
 func ExampleTask_Step() {
 	reserve := scheduler.NewTask[string, int]("stock.reserve")
 	release := scheduler.NewTask[int, scheduler.None]("stock.release")
@@ -21,7 +21,7 @@ func ExampleTask_Step() {
 	s := begin(
 		scheduler.WithHandler(reserve, func(context.Context, string) (int, error) { return 17, nil }),
 		scheduler.WithFunc(release, func(_ context.Context, place int) error {
-			fmt.Println("released place", place)
+			fmt.Println("released reservation", place)
 			return nil
 		}),
 		scheduler.WithHandler(charge, func(context.Context, string) (string, error) {
@@ -41,11 +41,11 @@ func ExampleTask_Step() {
 	_, err = run.Wait(ctx)
 	fmt.Println(errors.Unwrap(err))
 	// Output:
-	// released place 17
+	// released reservation 17
 	// step "charge": the card has expired
 }
 
-// Steps need no Go besides the handlers of their tasks: in a schedule file, or in the fields of a schedule.
+// A workflow can be defined as data, in a schedule file or through DefineSchedule.
 func ExampleScheduler_DefineSchedule_steps() {
 	export := scheduler.NewTask[string, []string]("sales.export")
 	count := scheduler.NewTask[[]string, int]("sales.count")
@@ -72,7 +72,7 @@ func ExampleScheduler_DefineSchedule_steps() {
 	// Output: succeeded 2 <nil>
 }
 
-// A paused run keeps still, with its steps, until somebody lets it go on.
+// A paused run starts no attempts or steps until it is resumed.
 func ExampleScheduler_PauseRun() {
 	greet := scheduler.NewTask[string, string]("greet")
 	ctx := context.Background()
@@ -95,7 +95,7 @@ func ExampleScheduler_PauseRun() {
 	if err := s.ResumeRun(ctx, run.ID()); err != nil {
 		log.Fatal(err)
 	}
-	if err := s.RetryNow(ctx, run.ID()); err != nil { // not to wait for an hour
+	if err := s.RetryNow(ctx, run.ID()); err != nil { // skip the delay
 		log.Fatal(err)
 	}
 	fmt.Println(run.Wait(ctx))
@@ -104,11 +104,11 @@ func ExampleScheduler_PauseRun() {
 	// hello world <nil>
 }
 
-// Retries take no longer than that in all, however many there are.
+// TotalTimeout limits all attempts and the delays between them.
 func ExampleTotalTimeout() {
 	call := scheduler.NewTask[string, string]("partner.call")
 	ctx := context.Background()
-	s := begin(scheduler.WithHandler(call, func(context.Context, string) (string, error) { return "", errors.New("no answer") }))
+	s := begin(scheduler.WithHandler(call, func(context.Context, string) (string, error) { return "", errors.New("no response") }))
 	defer s.Shutdown(ctx)
 
 	run, err := call.Enqueue(ctx, s, "order 17", scheduler.TotalTimeout(100*time.Millisecond))
@@ -120,7 +120,7 @@ func ExampleTotalTimeout() {
 	// Output: true
 }
 
-// The report runs once a day, as soon as both of the others have succeeded.
+// The report runs each time both of the other schedules have succeeded.
 func ExampleAfterAll() {
 	report := scheduler.NewJob[int]("report")
 	ctx := context.Background()

@@ -21,7 +21,7 @@ var customers = []string{"ann", "bob", "cem"}
 func billing(ctx context.Context) error {
 	run := scheduler.Current(ctx)
 	day := run.ScheduledAt().Format(time.DateOnly)
-	// The first call holds the day. If it is billed again, by a retry or by hand, none of the calls counts.
+	// The batch is atomic, so one unique key deduplicates the whole day.
 	once := []scheduler.RunOption{scheduler.Unique(day), scheduler.UniqueFor(7 * 24 * time.Hour)}
 	calls := []scheduler.Call{Invoice.With(Due{Customer: customers[0], Day: day}, once...)}
 	for _, customer := range customers[1:] {
@@ -29,7 +29,7 @@ func billing(ctx context.Context) error {
 	}
 	_, err := run.Client().EnqueueMany(ctx, calls)
 	if errors.Is(err, scheduler.ErrConflict) {
-		return nil // they are there already
+		return nil // already enqueued
 	}
 	return err
 }
@@ -42,7 +42,8 @@ func (p inProcess) RoundTrip(r *http.Request) (*http.Response, error) {
 	return w.Result(), nil
 }
 
-// One customer of three cannot pay at first, and the handler that asks for the bills is called twice each day, and once by hand.
+// One of three customers cannot pay at first. The billing handler runs twice a day
+// and once manually.
 func TestBilling(t *testing.T) {
 	rich := false
 	service := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -76,7 +77,7 @@ func TestBilling(t *testing.T) {
 
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
 		s.Advance(60 * time.Hour)
-		if _, err := s.RunNow(t.Context(), "billing"); err != nil { // the third day, again
+		if _, err := s.RunNow(t.Context(), "billing"); err != nil { // repeat the third day
 			t.Fatal(err)
 		}
 		s.Advance(12 * time.Hour)

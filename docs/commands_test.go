@@ -13,7 +13,7 @@ import (
 
 func fromVault(context.Context) (string, error) { return "secret", nil }
 
-var Backup = exec.Command("backup", scheduler.Timeout(time.Hour)) // shared by both sides
+var Backup = exec.Command("backup", scheduler.Timeout(time.Hour)) // shared by producers and workers
 
 var Collect = exec.HTTP("collect", scheduler.Retry(scheduler.Backoff{Attempts: 5}))
 
@@ -38,7 +38,7 @@ func Example_commands() {
 
 	_ = exec.WithContainer(Render, exec.Container{
 		Image:   "registry.internal/render:7",
-		Socket:  "/run/podman/podman.sock", // default: that of Docker
+		Socket:  "/run/podman/podman.sock", // default: the Docker socket
 		Volumes: []string{"/srv/pictures:/pictures"},
 	}, exec.Program{
 		Args:   []string{"--picture={picture}"},

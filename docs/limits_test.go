@@ -10,7 +10,7 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// Sync brings a copy of a repository up to date.
+// Sync updates a repository mirror.
 var Sync = scheduler.NewJob[string]("repo.sync")
 
 var began, goOn = make(chan string), make(chan struct{})
@@ -24,7 +24,7 @@ func syncRepo(_ context.Context, repo string) error {
 func Example_tenants() {
 	tenants, err := scheduler.New(
 		scheduler.WithFunc(Sync, syncRepo),
-		scheduler.WithTenant(scheduler.AnyTenant, scheduler.Tenant{Limit: 5}), // whoever is not named
+		scheduler.WithTenant(scheduler.AnyTenant, scheduler.Tenant{Limit: 5}), // defaults for all tenants
 		scheduler.WithTenant("pro", scheduler.Tenant{Weight: 4, Limit: 50}),
 		scheduler.WithTenant("acme", scheduler.Tenant{Like: "pro", Limit: 200}),
 	)
@@ -52,7 +52,7 @@ func Example_limits() {
 	ctx := context.Background()
 	s, err := scheduler.New(
 		scheduler.WithFunc(Sync, syncRepo),
-		// 20 at a time, and never two of the same repository.
+		// Up to 20 concurrent runs, one per repository.
 		scheduler.WithQueue("sync", scheduler.Queue{Limit: 20, KeyLimit: 1}),
 		scheduler.WithQueue("mail", scheduler.Queue{Rate: scheduler.Rate{N: 3000, Per: time.Minute, Burst: 50}}),
 	)
@@ -79,13 +79,13 @@ func Example_limits() {
 		log.Fatal(err)
 	}
 	why, err := s.Explain(ctx, run.ID())
-	fmt.Println(why.Reason) // key "a/b" of queue "sync" runs 1 at a time, and run 0198… has it
+	fmt.Println(why.Reason) // key "a/b" in queue "sync" is at its concurrency limit of 1 (held by run 0189…)
 	if err != nil {
 		log.Fatal(err)
 	}
 	demand, err := s.Demand(ctx)
 	for _, d := range demand {
-		fmt.Println(d.Queue, d.Slots(time.Minute)) // runs at a time, to have started all within a minute
+		fmt.Println(d.Queue, d.Slots(time.Minute)) // concurrency needed to start the backlog within a minute
 	}
 	if err != nil {
 		log.Fatal(err)

@@ -14,7 +14,7 @@ import (
 
 func morning(ctx context.Context) error {
 	run := scheduler.Current(ctx)
-	s := run.Client().(*scheduler.Scheduler) // in a remote worker it is another client
+	s := run.Client().(*scheduler.Scheduler) // nodes only; remote workers have a different client
 	for schedule, err := range s.Schedules(ctx) {
 		if err != nil {
 			return err
@@ -35,7 +35,7 @@ func morning(ctx context.Context) error {
 				if err != nil {
 					return err
 				}
-				if r.State != scheduler.Succeeded { // it may yet: Failed alone means for good
+				if r.State != scheduler.Succeeded { // failed, or still in progress
 					alert(fmt.Sprintf("%s, %s: %s %s", schedule.ID, at, r.State, r.Error))
 				}
 			}
@@ -44,13 +44,13 @@ func morning(ctx context.Context) error {
 	return nil
 }
 
-func TestMorning_tells_of_the_night(t *testing.T) {
+func TestMorning_ReportsFailedAndSkippedTicks(t *testing.T) {
 	var alerts []string
 	was := alert
 	t.Cleanup(func() { alert = was })
 	alert = func(text string) { alerts = append(alerts, text) }
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
-		s.Advance(32 * time.Hour) // of two mornings, the second one asks about a whole day
+		s.Advance(32 * time.Hour) // the second report covers a full day
 		want := []string{
 			"broken, 2000-01-02 03:00:00: failed no connection",
 			"slow, 2000-01-01 23:00:00: an earlier run has not ended",

@@ -52,17 +52,17 @@ func TestReady(t *testing.T) {
 func TestBackupsAndCluster(t *testing.T) {
 	_, err := scheduler.New(
 		scheduler.WithDataDir(t.TempDir()),
-		scheduler.WithBackups("/backup/scheduler", time.Hour, 48), // each hour, the last 48
+		scheduler.WithBackups("/backup/scheduler", time.Hour, 48), // hourly, retaining 48
 		scheduler.WithCluster(cluster.Config{
-			ID: "a", Bind: ":7400", Advertise: "a.internal:7400", // the same on b and c, with their own names
+			ID: "a", Bind: ":7400", Advertise: "a.internal:7400", // differs per node
 			Peers: []cluster.Peer{
 				{ID: "a", Address: "a.internal:7400"}, {ID: "b", Address: "b.internal:7400"}, {ID: "c", Address: "c.internal:7400"},
 			},
-			Secret: os.Getenv("CLUSTER_SECRET"), // the same on all nodes: openssl rand -hex 32
+			Secret: os.Getenv("CLUSTER_SECRET"), // shared by all nodes: openssl rand -hex 32
 		}),
 	)
 	if err == nil || !strings.Contains(err.Error(), "Secret") { // the variable is empty here
-		t.Errorf("got %v, want one that asks for the Secret", err)
+		t.Errorf("New() = %v, want an error about the missing Secret", err)
 	}
 }
 
@@ -107,12 +107,12 @@ func TestFollow(t *testing.T) {
 	var out strings.Builder
 	mail := scheduler.NewJob[string]("mail.send")
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
-		s.Advance(time.Second) // it follows by now
+		s.Advance(time.Second) // let the subscription start
 		sent, err := mail.Enqueue(t.Context(), s, "ann")
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := sent.Wait(t.Context()); err != nil { // else the shutdown may give the run back before it has begun
+		if _, err := sent.Wait(t.Context()); err != nil { // otherwise shutdown may release the run before it starts
 			t.Fatal(err)
 		}
 	}, scheduler.WithFunc(mail, func(context.Context, string) error { return nil }),
@@ -122,8 +122,7 @@ func TestFollow(t *testing.T) {
 	}
 }
 
-// Each metric that exists is in the documentation.
-func TestDocs_HaveEveryMetric(t *testing.T) {
+func TestDocs_ListEveryMetric(t *testing.T) {
 	source, err := os.ReadFile("../internal/telemetry/doc.go")
 	if err != nil {
 		t.Fatal(err)
@@ -135,7 +134,7 @@ func TestDocs_HaveEveryMetric(t *testing.T) {
 	for line := range strings.Lines(string(source)) {
 		name, ok := strings.CutPrefix(line, "//\tescapement.")
 		if name, _, _ = strings.Cut(name, " "); ok && !strings.Contains(string(page), "| `"+name+"` |") {
-			t.Errorf("operations.md does not have escapement.%s", name)
+			t.Errorf("operations.md does not list escapement.%s", name)
 		}
 	}
 }
@@ -145,14 +144,14 @@ var (
 	metricOf = regexp.MustCompile("(?m)^\\| `([\\w.]+)` \\| (\\w+) \\| ([^ ]+) \\|")
 )
 
-// An alert on a metric that does not exist never fires, and nobody notices.
-func TestAlerts_AreOfMetricsThatExist(t *testing.T) {
+// An alert on a misspelled metric silently never fires.
+func TestAlerts_UseExistingMetrics(t *testing.T) {
 	page, err := os.ReadFile("operations.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	// As an exporter of OpenTelemetry writes the names: https://opentelemetry.io/docs/specs/otel/compatibility/prometheus_and_openmetrics
+	// Translate names as the OpenTelemetry Prometheus exporter does.
 	known := make(map[string]bool)
 	for _, m := range metricOf.FindAllStringSubmatch(string(page), -1) {
 		name := "escapement_" + strings.ReplaceAll(m[1], ".", "_") + map[string]string{"s": "_seconds", "By": "_bytes"}[m[3]]
@@ -164,10 +163,10 @@ func TestAlerts_AreOfMetricsThatExist(t *testing.T) {
 	used := alerted.FindAllString(rules, -1)
 	for _, name := range used {
 		if !known[name] {
-			t.Errorf("no metric is called %s", name)
+			t.Errorf("unknown metric %s", name)
 		}
 	}
 	if len(used) < 7 {
-		t.Errorf("the rules name %v", used)
+		t.Errorf("rules use metrics %v, want at least 7", used)
 	}
 }

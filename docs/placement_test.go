@@ -40,7 +40,7 @@ func Example_placement() {
 func reindex(context.Context, uint64) error { return nil }
 
 func locked(ctx context.Context, s *scheduler.Scheduler) error {
-	lock, err := s.Lock(ctx, "reindex") // waits its turn; ctx bounds the waiting
+	lock, err := s.Lock(ctx, "reindex") // ctx limits only the wait
 	if err != nil {
 		return err
 	}

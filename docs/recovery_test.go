@@ -19,7 +19,7 @@ var (
 	mail    = scheduler.NewTask[string, string]("mail.send")
 )
 
-// A company writes invoices and sends mails. What has happened stays, whatever becomes of its scheduler.
+// A company records external side effects, which survive a restore.
 type company struct {
 	mu   sync.Mutex
 	done []string
@@ -48,7 +48,7 @@ func (c *company) options() []scheduler.Option {
 	}
 }
 
-// start starts a scheduler that lives until stop is called.
+// start starts a scheduler and returns a function that stops it.
 func start(t *testing.T, opts ...scheduler.Option) (s *scheduler.Scheduler, stop func()) {
 	t.Helper()
 	s, err := scheduler.New(opts...)
@@ -66,12 +66,12 @@ func start(t *testing.T, opts ...scheduler.Option) (s *scheduler.Scheduler, stop
 	}
 }
 
-// recovery runs a test in virtual time, and in a folder of its own.
+// recovery runs a test in virtual time and a temporary working directory.
 func recovery(t *testing.T, f func(t *testing.T, c *company)) {
 	t.Helper()
 	t.Chdir(t.TempDir())
 	synctest.Test(t, func(t *testing.T) {
-		t.Cleanup(func() { time.Sleep(time.Hour) }) // some timers end a while after the scheduler
+		t.Cleanup(func() { time.Sleep(time.Hour) }) // let timers that outlive the scheduler expire
 		f(t, new(company))
 	})
 }
@@ -113,7 +113,7 @@ func bringMoreBack(ctx context.Context, s, then *scheduler.Scheduler) error {
 	return nil
 }
 
-func TestRecovery_a_deploy_has_changed_calendars_and_queues(t *testing.T) {
+func TestRecovery_ChangedCalendarsAndQueues(t *testing.T) {
 	recovery(t, func(t *testing.T, c *company) {
 		s, stop := start(t, c.options()...)
 		defer stop()
@@ -143,7 +143,7 @@ func TestRecovery_a_deploy_has_changed_calendars_and_queues(t *testing.T) {
 		}
 		time.Sleep(48 * time.Hour)
 		if got := strings.Join(c.all(), " "); got != "all" {
-			t.Errorf("mails went to %q, want one: the second of January is a holiday again", got)
+			t.Errorf("recipients = %q, want one because January 2 is a holiday again", got)
 		}
 		stats, err := s.Stats(t.Context())
 		if err != nil {
@@ -153,12 +153,12 @@ func TestRecovery_a_deploy_has_changed_calendars_and_queues(t *testing.T) {
 			t.Errorf("queues: %+v, want mails with a limit of 3", stats.Queues)
 		}
 		if _, err := then.Calendar(t.Context(), "nobody's"); !errors.Is(err, scheduler.ErrNotFound) {
-			t.Errorf("a calendar that never was: %v", err)
+			t.Errorf("Calendar(unknown) = %v, want ErrNotFound", err)
 		}
 	})
 }
 
-func TestRecovery_a_deploy_has_deleted_schedules(t *testing.T) {
+func TestRecovery_DeletedSchedules(t *testing.T) {
 	recovery(t, func(t *testing.T, c *company) {
 		s, stop := start(t, c.options()...)
 		defer stop()
@@ -185,7 +185,7 @@ func TestRecovery_a_deploy_has_deleted_schedules(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		time.Sleep(4 * time.Hour) // until somebody misses the invoices of 02:00
+		time.Sleep(4 * time.Hour) // miss the 02:00 tick
 		if err := bringBack(t.Context(), s, before); err != nil {
 			t.Fatal(err)
 		}
@@ -202,7 +202,7 @@ func TestRecovery_a_deploy_has_deleted_schedules(t *testing.T) {
 	})
 }
 
-func TestRecovery_the_disks_are_lost(t *testing.T) {
+func TestRecovery_LostDisks(t *testing.T) {
 	recovery(t, func(t *testing.T, c *company) {
 		s, stop := start(t, c.options()...)
 		for _, to := range []string{"ann", "bob"} {
@@ -220,7 +220,7 @@ func TestRecovery_the_disks_are_lost(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		err := scheduler.RestoreAt("data", "backups", time.Time{}, "") // the zero time: the newest moment
+		err := scheduler.RestoreAt("data", "backups", time.Time{}, "") // the zero time selects the latest state
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -228,12 +228,12 @@ func TestRecovery_the_disks_are_lost(t *testing.T) {
 		defer stop()
 		time.Sleep(2 * time.Hour)
 		if got := strings.Join(c.all(), " "); got != "ann bob cem" {
-			t.Errorf("mails went to %s", got)
+			t.Errorf("recipients = %s, want each once", got)
 		}
 	})
 }
 
-func TestRecovery_your_own_database_went_back(t *testing.T) {
+func TestRecovery_EarlierTime(t *testing.T) {
 	recovery(t, func(t *testing.T, c *company) {
 		s, stop := start(t, c.options()...)
 		ask := func(task scheduler.Task[string, string], in string) {
@@ -266,13 +266,13 @@ func TestRecovery_your_own_database_went_back(t *testing.T) {
 
 		n := 0
 		if err := ranSince(t.Context(), s, back, back.Add(15*time.Minute), &n); n != 2 || err != nil {
-			t.Errorf("%d runs in the time that was given up, %v; want both", n, err)
+			t.Errorf("runs in the discarded period = %d, %v; want 2", n, err)
 		}
 	})
 }
 
 func ranSince(ctx context.Context, s *scheduler.Scheduler, back, lost time.Time, succeeded *int) error {
-	given, err := s.At(ctx, lost) // the last moment before you went back
+	given, err := s.At(ctx, lost) // just before the restore
 	if err != nil {
 		return err
 	}

@@ -20,7 +20,7 @@ type (
 	Receipt struct{ Payment string }
 )
 
-// Charge has defaults for its runs; each call may say otherwise.
+// Options on a task are defaults that each call can override.
 var Charge = scheduler.NewTask[Card, Receipt]("billing.charge",
 	scheduler.Timeout(30*time.Second),
 	scheduler.Retry(scheduler.Backoff{Initial: time.Second, Max: time.Minute, Attempts: 5}),
@@ -28,7 +28,7 @@ var Charge = scheduler.NewTask[Card, Receipt]("billing.charge",
 
 func charge(ctx context.Context, card Card) (Receipt, error) {
 	run := scheduler.Current(ctx)
-	// It is the same in each attempt. Most payment services take such a key.
+	// The key is stable across attempts, so the payment service can deduplicate.
 	return pay(ctx, card, run.IdempotencyKey().String())
 }
 
@@ -39,18 +39,18 @@ func pay(_ context.Context, card Card, _ string) (Receipt, error) {
 	return Receipt{"paid with " + card.Number}, nil
 }
 
-// transfer is for a service that takes no key: a call that may have been made is not repeated.
+// transfer calls a service without idempotency keys, so it must never repeat.
 func transfer(ctx context.Context, card Card) (Receipt, error) {
 	if scheduler.Current(ctx).Attempt() > 1 {
-		return Receipt{}, scheduler.Permanent(errors.New("nobody knows whether it was paid"))
+		return Receipt{}, scheduler.Permanent(errors.New("payment outcome unknown"))
 	}
 	return pay(ctx, card, "")
 }
 
-// Recipients are the addresses of a mail. It was a single one before.
+// Recipients is a list of addresses. Earlier releases used a single string.
 type Recipients []string
 
-// UnmarshalJSON reads both: runs that wait have the old form.
+// UnmarshalJSON accepts both forms, since pending runs still have the old one.
 func (r *Recipients) UnmarshalJSON(data []byte) error {
 	if err := json.Unmarshal(data, (*[]string)(r)); err == nil {
 		return nil
@@ -129,7 +129,7 @@ func Example_middleware() {
 
 type Vector []float32
 
-// Embed makes vectors of texts.
+// Embed computes a text embedding.
 var Embed = scheduler.NewTask[string, Vector]("embed")
 
 func embedding(model interface {
@@ -138,7 +138,7 @@ func embedding(model interface {
 ) (*scheduler.Scheduler, error) {
 	return scheduler.New(
 		scheduler.WithBatch(Embed, 32, 20*time.Millisecond, func(ctx context.Context, texts []string) ([]Vector, error) {
-			return model.Embed(ctx, texts) // one result for each text
+			return model.Embed(ctx, texts) // one result per input
 		}),
 	)
 }
@@ -149,7 +149,7 @@ func Example_runs() {
 	ctx := context.Background()
 	s, err := scheduler.New(
 		scheduler.WithHandler(Charge, charge),
-		scheduler.WithQueue("payments", scheduler.Queue{Limit: 20}), // 20 at a time
+		scheduler.WithQueue("payments", scheduler.Queue{Limit: 20}), // at most 20 concurrent runs
 	)
 	if err != nil {
 		log.Fatal(err)
@@ -167,12 +167,12 @@ func Example_runs() {
 	receipt, err := run.Wait(ctx)
 	fmt.Println(receipt.Payment, err)
 
-	// One live run for each invoice: a second call gets a *UniqueError, which names the first run.
+	// One unfinished run per invoice. A duplicate returns a *UniqueError.
 	_, err = Charge.Enqueue(ctx, s, card, scheduler.Unique("invoice 4711"))
 	fmt.Println(err)
 
 	id := scheduler.NewRunID()
-	// An ID of your own, kept beside your data: however often you ask, there is one run.
+	// One run per ID. Create it with NewRunID and store it with your data.
 	_, err = Charge.Enqueue(ctx, s, card, scheduler.WithID(id))
 	fmt.Println(err)
 	_, err = Charge.Enqueue(ctx, s, card, scheduler.WithID(id))
@@ -182,7 +182,7 @@ func Example_runs() {
 		log.Fatal(err)
 	}
 	why, err := s.Explain(ctx, id)
-	fmt.Println(why.Reason) // queue "payments" runs 20 at a time and 20 are running
+	fmt.Println(why.Reason) // queue "payments" is at its concurrency limit of 20 (20 running)
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -216,7 +216,7 @@ func Example_failures() {
 	// no card
 	// no card
 	// no card
-	// 3 are retried
+	// 3 runs retried
 	// <nil>
 }
 
@@ -225,12 +225,12 @@ var alert = func(text string) { fmt.Println(text) }
 func Example_alerts() {
 	s, err := scheduler.New(
 		scheduler.WithOnFailed(func(ctx context.Context, r scheduler.Run) {
-			if r.FailedInARow <= 1 { // the first one; it is 0 for a run of no schedule
-				alert(r.Task + " fails: " + r.Error)
+			if r.FailedInARow <= 1 { // first failure of a schedule, or 0 for an enqueued run
+				alert(r.Task + " failed: " + r.Error)
 			}
 		}),
 		scheduler.WithOnRecovered(func(ctx context.Context, r scheduler.Run) {
-			alert(r.Schedule + " works again")
+			alert(r.Schedule + " recovered")
 		}),
 		scheduler.WithHandler(Charge, charge), quiet)
 	if err != nil {
@@ -247,7 +247,7 @@ func Example_alerts() {
 	_, _ = run.Wait(ctx)
 	fmt.Println(s.Shutdown(ctx))
 	// Output:
-	// billing.charge fails: no card
+	// billing.charge failed: no card
 	// <nil>
 }
 
@@ -264,19 +264,19 @@ func retryTonight(ctx context.Context, s *scheduler.Scheduler) error {
 		fmt.Println(run.Error)
 	}
 	n, err := s.RetryMany(ctx, failed)
-	fmt.Println(n, "are retried")
+	fmt.Println(n, "runs retried")
 	return err
 }
 
 const rows = 2500
 
-// Import reads a file of which it need not read a row twice.
+// Import reads a file, resuming from checkpoints.
 var Import = scheduler.NewJob[string]("import")
 
 func importFile(ctx context.Context, name string) error {
 	run := scheduler.Current(ctx)
 	var done int
-	run.Resume(&done) // where the attempt before was, if there was one
+	run.Resume(&done) // load the last checkpoint, if any
 	for ; done < rows; done++ {
 		if err := importRow(ctx, name, done); err != nil {
 			return err

@@ -59,7 +59,7 @@ func Example_schedules() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	ann := scheduler.By(ctx, "ann", "too many mails")
+	ann := scheduler.By(ctx, "ann", "too many emails")
 	err = s.RollbackSchedule(ann, "digest", 1)
 	if err != nil {
 		log.Fatal(err)
@@ -117,8 +117,7 @@ func TestLint(t *testing.T) {
 	}
 }
 
-// The files of the documentation are those that the tests read.
-func TestDocs_ShowTheFiles(t *testing.T) {
+func TestDocs_ShowTestedYAML(t *testing.T) {
 	for name, of := range map[string]string{"schedules.md": "schedules.yaml", "workflows.md": "nightly.yaml"} {
 		page, err := os.ReadFile(name)
 		if err != nil {
@@ -149,7 +148,7 @@ func sendReport(_ context.Context, team string, from, to time.Time) error {
 }
 
 func TestSince(t *testing.T) {
-	reports = nil // of a run before, with -count
+	reports = nil // reset for -count
 	synctest.Test(t, func(t *testing.T) {
 		s, err := scheduler.New(scheduler.WithFunc(Report, report),
 			scheduler.WithSchedule("report", scheduler.Cron("0 6 * * *"), Report.With("sales")))
@@ -184,11 +183,11 @@ var Bill = scheduler.NewJob[Customer]("bill")
 func bill(ctx context.Context, customer Customer) error {
 	run := scheduler.Current(ctx)
 	if run.Since().IsZero() {
-		return scheduler.Permanent(errors.New("start it by its schedule"))
+		return scheduler.Permanent(errors.New("must be started by its schedule"))
 	}
 	today := run.ScheduledAt().Format(time.DateOnly)
 	for day := run.Since(); day.Format(time.DateOnly) < today; day = day.AddDate(0, 0, 1) {
-		key := customer.ID + " " + day.Format(time.DateOnly) // the payment service takes each key once
+		key := customer.ID + " " + day.Format(time.DateOnly) // idempotency key for the payment service
 		if err := payDay(ctx, customer, key); err != nil {
 			return err
 		}
@@ -196,8 +195,8 @@ func bill(ctx context.Context, customer Customer) error {
 	return nil
 }
 
-// On 8 March 2026 half past two does not exist in New York, and the run comes at three.
-func TestBill_takes_no_day_before_it_is_over(t *testing.T) {
+// On March 8, 2026, New York skips 02:30, so the run starts at 03:00.
+func TestBill_OnlyCompletedDays(t *testing.T) {
 	defer clear(paid)
 	schedulertest.RunAt(t, time.Date(2026, 3, 7, 12, 0, 0, 0, time.UTC), func(t *testing.T, s *schedulertest.Scheduler) {
 		s.Advance(24 * time.Hour)

@@ -26,7 +26,7 @@ func TestInvoices(t *testing.T) {
 	}, scheduler.WithCron("invoices", "0 6 * * *", sendInvoices))
 }
 
-// record returns a file with what the application has decided in two days.
+// record exports two days of scheduling decisions and returns the file's path.
 func record(t *testing.T) (night string) {
 	night = filepath.Join(t.TempDir(), "night.log")
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
@@ -64,7 +64,7 @@ func TestSend(t *testing.T) {
 	}
 }
 
-// paid has the keys that the payment service was asked for, each once.
+// paid is the set of idempotency keys that the fake payment service received.
 var paid = make(map[string]bool)
 
 func payDay(_ context.Context, _ Customer, key string) error {

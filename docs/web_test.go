@@ -23,12 +23,12 @@ func run(ctx context.Context, s *scheduler.Scheduler, server *http.Server, port 
 
 	var err error
 	select {
-	case <-ctx.Done(): // a signal
+	case <-ctx.Done(): // SIGINT or SIGTERM
 	case err = <-failed:
 	}
 
-	// Requests that are being answered have 2 s, and then handlers have 5 s. Docker kills a process after ten.
-	_ = within(2*time.Second, server.Shutdown) // a browser may keep a connection for longer
+	// 2 s for requests plus 5 s for handlers fits Docker's 10 s grace period.
+	_ = within(2*time.Second, server.Shutdown) // open browser connections may outlast the deadline
 	return errors.Join(err, within(5*time.Second, s.Shutdown))
 }
 
@@ -47,9 +47,9 @@ func serve(ctx context.Context, s *scheduler.Scheduler, server *http.Server, por
 
 	var err error
 	select {
-	case <-ctx.Done(): // a signal
+	case <-ctx.Done(): // SIGINT or SIGTERM
 	case err = <-served:
-	case err = <-ran: // the node has stopped for good
+	case err = <-ran: // the node halted
 		return errors.Join(err, server.Close())
 	}
 
@@ -58,7 +58,7 @@ func serve(ctx context.Context, s *scheduler.Scheduler, server *http.Server, por
 	return errors.Join(err, <-ran)
 }
 
-// A pipe is a port without a network, so that a bubble's time does not stand still. It has one connection.
+// A pipe is an in-memory listener. A real socket would stall virtual time.
 type pipe chan net.Conn
 
 func (p pipe) Accept() (net.Conn, error) {
@@ -71,14 +71,14 @@ func (p pipe) Accept() (net.Conn, error) {
 func (p pipe) Close() error   { close(p); return nil }
 func (p pipe) Addr() net.Addr { return &net.TCPAddr{} }
 
-// A request that is being answered when the signal comes still gets its answer, which a run gives.
-func TestRun_stops_the_server_before_the_scheduler(t *testing.T) {
+// A request in flight at shutdown can still enqueue a run and wait for it.
+func TestRun_StopsServerBeforeScheduler(t *testing.T) {
 	for name, run := range map[string]func(context.Context, *scheduler.Scheduler, *http.Server, net.Listener) error{"start first": run, "serve first": serve} {
 		t.Run(name, func(t *testing.T) { synctest.Test(t, func(t *testing.T) { answersTheLastRequest(t, run) }) })
 	}
 }
 
-// answersTheLastRequest sends a request, and the signal while it is being answered.
+// answersTheLastRequest triggers shutdown while a request is in flight.
 func answersTheLastRequest(t *testing.T, run func(context.Context, *scheduler.Scheduler, *http.Server, net.Listener) error) {
 	t.Helper()
 	s, err := scheduler.New(quiet, scheduler.WithHandler(Thumbnail, func(_ context.Context, image string) (string, error) {
@@ -89,7 +89,7 @@ func answersTheLastRequest(t *testing.T, run func(context.Context, *scheduler.Sc
 		t.Fatal(err)
 	}
 	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		time.Sleep(500 * time.Millisecond) // the signal comes meanwhile
+		time.Sleep(500 * time.Millisecond) // shutdown begins here
 		small, err := Thumbnail.Enqueue(r.Context(), s, "cat.png")
 		if err == nil {
 			_, err = small.Wait(r.Context())
@@ -113,7 +113,7 @@ func answersTheLastRequest(t *testing.T, run func(context.Context, *scheduler.Sc
 		t.Fatal(err)
 	}
 	if answer.StatusCode != http.StatusOK {
-		t.Errorf("the last request: got %s, want it answered", answer.Status)
+		t.Errorf("status = %s, want 200 OK", answer.Status)
 	}
 	if err := answer.Body.Close(); err != nil {
 		t.Error(err)
@@ -121,5 +121,5 @@ func answersTheLastRequest(t *testing.T, run func(context.Context, *scheduler.Sc
 	if err := <-ended; err != nil {
 		t.Error(err)
 	}
-	time.Sleep(time.Hour) // what was shut down needs time to go
+	time.Sleep(time.Hour) // let remaining timers expire
 }

@@ -61,8 +61,8 @@ func _(ctx context.Context, dial []grpc.DialOption) error {
 	w, err := remote.NewWorker(remote.Config{
 		Addresses: []string{"dns:///nodes.example.com:7443"},
 		Dial:      dial,
-		Patience:  time.Hour,         // for so long nobody else gets its runs
-		Dir:       "/var/lib/sensor", // keeps its name, and results that no node has taken yet
+		Patience:  time.Hour,         // keep leases this long while disconnected
+		Dir:       "/var/lib/sensor", // persists the worker's name and undelivered results
 	}, scheduler.WithHandler(Measure, measure))
 	if err != nil {
 		return err
@@ -73,9 +73,9 @@ func _(ctx context.Context, dial []grpc.DialOption) error {
 func _(ctx context.Context, global []string, dial []grpc.DialOption, region scheduler.Client) error {
 	w, err := remote.NewWorker(remote.Config{Addresses: global, Dial: dial, Name: "europe"},
 		scheduler.WithHandler(Ship, func(ctx context.Context, o Order) (string, error) {
-			id := scheduler.Current(ctx).ID() // the same in each attempt, so the region has one run
+			id := scheduler.Current(ctx).ID() // stable across attempts, so the region gets one run
 			run, err := Ship.Enqueue(ctx, region, o, scheduler.WithID(id))
-			if errors.Is(err, scheduler.ErrConflict) { // it was handed over before
+			if errors.Is(err, scheduler.ErrConflict) { // an earlier attempt already forwarded it
 				run, err = Ship.Future(region, id), nil
 			}
 			if err != nil {
@@ -83,7 +83,7 @@ func _(ctx context.Context, global []string, dial []grpc.DialOption, region sche
 			}
 			result, err := run.Wait(ctx)
 			if _, ended := errors.AsType[*scheduler.RunError](err); ended {
-				err = scheduler.Permanent(err) // after all the retries that the region has made
+				err = scheduler.Permanent(err) // the region has exhausted its retries
 			}
 			return result, err
 		}))

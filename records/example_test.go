@@ -10,7 +10,7 @@ import (
 	"github.com/escapement-go/scheduler/records"
 )
 
-// Export is how far an export is. Any node of the application can ask.
+// Export tracks the progress of an export.
 type Export struct {
 	Done, Of int
 }
@@ -27,7 +27,7 @@ func Example() {
 	defer s.Shutdown(ctx)
 	exports := records.Open[Export](s, "exports")
 
-	first, err := exports.Put(ctx, "acme", Export{Of: 100}, 0) // 0: it must be new
+	first, err := exports.Put(ctx, "acme", Export{Of: 100}, 0) // version 0 creates the record
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -35,7 +35,7 @@ func Example() {
 		log.Fatal(err)
 	}
 
-	// Somebody who has read the first version does not overwrite the second.
+	// A write based on a stale version is rejected.
 	_, err = exports.Put(ctx, "acme", Export{Done: 10, Of: 100}, first)
 	fmt.Println(errors.Is(err, scheduler.ErrConflict))
 	for r, err := range exports.All(ctx) {

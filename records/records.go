@@ -1,8 +1,10 @@
-// Package records keeps small documents in the cluster, for tools that are built on the scheduler: how far a long operation is,
-// a proposal that waits for somebody. Any node reads and changes them, and they survive what the scheduler survives.
+// Package records is a small replicated key-value store for tools built on the
+// scheduler, holding data such as operation progress or pending proposals. Any node
+// can read and write records, and they are as durable as runs.
 //
-// They are in the memory of every node, so they are for hundreds of documents and not for an application's data: one has at
-// most 64 KiB of JSON, and all together 32 MiB. [scheduler.WithCodec] does not encode them.
+// Records are held in memory on every node and are not meant for application data.
+// The limits are 64 KiB of JSON each and 32 MiB in total. [scheduler.WithCodec]
+// does not apply to them.
 package records
 
 import (
@@ -22,22 +24,22 @@ import (
 
 var root = bridge.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call]()
 
-// A Space is the documents of one tool. Safe for concurrent use.
+// A Space is a namespace of records. It is safe for concurrent use.
 type Space[T any] struct {
 	s    *scheduler.Scheduler
 	name string
 }
 
-// A Record is a document as it was when it was read.
+// A Record is a snapshot of a stored value.
 type Record[T any] struct {
 	Key     string
 	Value   T
-	Version uint64 // grows with each change, also when the record is deleted and made again
+	Version uint64 // increases with every write, even across deletion
 	Changed time.Time
 }
 
-// Open returns the documents of a space, which is there as soon as it has one. T is what they have, as JSON. The scheduler
-// may be started later.
+// Open returns a handle to a space whose values are JSON-encoded Ts. Spaces need
+// not be created, and s may be started later.
 func Open[T any](s *scheduler.Scheduler, space string) *Space[T] { return &Space[T]{s, space} }
 
 // Get returns a record. Errors: [scheduler.ErrNotFound].
@@ -54,11 +56,11 @@ func (sp *Space[T]) Get(ctx context.Context, key string) (Record[T], error) {
 	return sp.view(r)
 }
 
-// Put makes a record, if version is 0, or changes the one that is at this version. It returns the new version. If somebody was
-// faster it fails with [scheduler.ErrConflict]: read the record again, and decide again.
+// Put writes a record if its current version matches, and returns the new version.
+// Version 0 creates the record.
 //
-// Errors: [scheduler.ErrInvalid], [scheduler.ErrConflict], also when there is no more room, and those of [scheduler.Scheduler.Enqueue]
-// about the state of the cluster.
+// Errors: [scheduler.ErrConflict] on a version mismatch or if a size limit is
+// exceeded; [scheduler.ErrInvalid]; the scheduler's common write errors.
 func (sp *Space[T]) Put(ctx context.Context, key string, value T, version uint64) (uint64, error) {
 	data, err := json.Marshal(value)
 	if err != nil {
@@ -67,13 +69,13 @@ func (sp *Space[T]) Put(ctx context.Context, key string, value T, version uint64
 	return sp.change(ctx, "put", store.PutRecord{Record: store.Record{Key: key, Version: version, Data: data}})
 }
 
-// Delete removes the record if it is at this version. Errors: those of [Space.Put].
+// Delete removes a record if its version matches. Errors are as for [Space.Put].
 func (sp *Space[T]) Delete(ctx context.Context, key string, version uint64) error {
 	_, err := sp.change(ctx, "delete", store.PutRecord{Record: store.Record{Key: key, Version: version}, Delete: true})
 	return err
 }
 
-// All yields the records of the space by key, as they were at the beginning of the loop.
+// All yields the space's records, sorted by key, as of the start of the iteration.
 func (sp *Space[T]) All(ctx context.Context) iter.Seq2[Record[T], error] {
 	return func(yield func(Record[T], error) bool) {
 		n, err := sp.node(ctx)
@@ -113,7 +115,7 @@ func (sp *Space[T]) change(ctx context.Context, verb string, p store.PutRecord) 
 	return res.N, nil
 }
 
-// node returns what works behind the scheduler, once it shows everything that this process was told.
+// node returns the scheduler's node once it is ready for reads.
 func (sp *Space[T]) node(ctx context.Context) (*node.Node, error) {
 	n := root.Node(sp.s)
 	return n, n.Read(ctx)

@@ -11,7 +11,7 @@ import (
 	"github.com/escapement-go/scheduler/schedulertest"
 )
 
-func TestSpace_records_survive_a_restart(t *testing.T) {
+func TestSpace_SurvivesRestart(t *testing.T) {
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
 		version, err := records.Open[string](s.Scheduler, "notes").Put(t.Context(), "a", "text", 0)
 		if err != nil {
@@ -35,7 +35,7 @@ func TestSpace_records_survive_a_restart(t *testing.T) {
 	}, scheduler.WithDataDir(t.TempDir()))
 }
 
-func TestSpace_bad_input(t *testing.T) {
+func TestSpace_RejectsInvalidInput(t *testing.T) {
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
 		notes := records.Open[any](s.Scheduler, "notes")
 		for name, put := range map[string]struct {
@@ -43,9 +43,9 @@ func TestSpace_bad_input(t *testing.T) {
 			value any
 			want  error
 		}{
-			"no key":          {"", "text", scheduler.ErrInvalid},
-			"not JSON":        {"a", make(chan int), scheduler.ErrInvalid},
-			"too large a one": {"a", make([]byte, 100<<10), scheduler.ErrConflict},
+			"no key":    {"", "text", scheduler.ErrInvalid},
+			"not JSON":  {"a", make(chan int), scheduler.ErrInvalid},
+			"too large": {"a", make([]byte, 100<<10), scheduler.ErrConflict},
 		} {
 			if _, err := notes.Put(t.Context(), put.key, put.value, 0); !errors.Is(err, put.want) {
 				t.Errorf("%s: %v, want %v", name, err, put.want)
@@ -54,7 +54,7 @@ func TestSpace_bad_input(t *testing.T) {
 	})
 }
 
-func TestSpace_before_the_start(t *testing.T) {
+func TestSpace_ClosedBeforeStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, err := scheduler.New()
 		if err != nil {

@@ -10,14 +10,16 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// errOnce ends the run of a handler that has returned an error. The handler's own one may ask for another call, as [scheduler.Snooze] does.
-var errOnce = errors.New("the handler has returned an error")
+// errOnce replaces the handler's error, which could otherwise request another call,
+// as [scheduler.Snooze] does.
+var errOnce = errors.New("handler returned an error")
 
-// Call calls a handler once, as a scheduler would: its input and its result travel as JSON, [scheduler.Current] returns an attempt, and steps, progress and
-// checkpoints work. It returns what the handler has returned. It works in a test of its own, and within [Run].
+// Call runs one attempt of a handler and returns its result and error. The input
+// and result pass through JSON, and [scheduler.Current], inline steps, progress and
+// checkpoints all work. It can be used inside or outside [Run].
 func Call[In, Out any](tb testing.TB, f func(ctx context.Context, in In) (Out, error), in In, opts ...scheduler.RunOption) (Out, error) {
 	tb.Helper()
-	var own error // the run has only its text
+	var own error // the run stores only the message
 	task := scheduler.NewTask[In, Out]("call", scheduler.Retry(scheduler.Backoff{Attempts: 1}))
 	s, err := scheduler.New(scheduler.WithLogger(slog.New(slog.DiscardHandler)), scheduler.WithHandler(task, func(ctx context.Context, in In) (Out, error) {
 		out, err := f(ctx, in)
@@ -47,12 +49,12 @@ func Call[In, Out any](tb testing.TB, f func(ctx context.Context, in In) (Out, e
 		err = own
 	}
 	if errors.Is(err, scheduler.ErrUnknownTask) {
-		err = fmt.Errorf("%w; Call has no handlers of other tasks: use Run", err)
+		err = fmt.Errorf("%w; use Run to test a handler that needs other tasks", err)
 	}
 	return out, err
 }
 
-// CallFunc is [Call] for the handler of a task without a result, such as [scheduler.WithFunc] takes.
+// CallFunc is like [Call] for a handler without a result.
 func CallFunc[In any](tb testing.TB, f func(ctx context.Context, in In) error, in In, opts ...scheduler.RunOption) error {
 	tb.Helper()
 	_, err := Call(tb, func(ctx context.Context, in In) (scheduler.None, error) { return scheduler.None{}, f(ctx, in) }, in, opts...)

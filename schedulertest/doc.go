@@ -1,3 +1,4 @@
-// Package schedulertest tests what an application's schedules and handlers do. Time is virtual: it moves only while
-// everything waits, so days pass in milliseconds, and a test gives the same result on a slow machine.
+// Package schedulertest tests schedules, handlers and workflows in virtual time.
+// The clock advances only when all goroutines are blocked, so days pass in
+// milliseconds and results do not depend on machine speed.
 package schedulertest

@@ -9,13 +9,13 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// FailNext has the next attempt of a task fail with err after its handler has returned without an error. Its work is done then, and the
-// scheduler does not know: the run is tried again, as after any error. Called several times, it fails as many attempts. The test fails if no task
-// has this name, or if an attempt that was to fail has not come by its end: it would prove nothing.
+// FailNext makes the task's next successful attempt fail with err after its side
+// effects have happened, to test that the handler is idempotent. Each call fails
+// one more attempt. The test fails if the task is unknown or the failure is never injected.
 func (s *Scheduler) FailNext(task string, err error) {
 	s.t.Helper()
 	if err := behind.Node(s.Scheduler).Declared(task); err != nil {
-		s.t.Errorf("fail the next attempt: %v", err)
+		s.t.Errorf("FailNext: %v", err)
 		return
 	}
 
@@ -24,19 +24,19 @@ func (s *Scheduler) FailNext(task string, err error) {
 	s.failing[task] = append(s.failing[task], err)
 }
 
-// wantFailed fails the test if an attempt that was to fail has not come.
+// wantFailed fails the test if a failure requested by FailNext was not injected.
 func (s *Scheduler) wantFailed() {
 	s.t.Helper()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for task, wanted := range s.failing {
 		if len(wanted) > 0 {
-			s.t.Errorf("FailNext: an attempt of %q was to fail, and has not come; Advance lets time pass", task)
+			s.t.Errorf("FailNext: no attempt of %q received the failure; call Advance to let it run", task)
 		}
 	}
 }
 
-// spoil is around each attempt.
+// spoil is the middleware that implements FailNext.
 func (s *Scheduler) spoil(ctx context.Context, next func(ctx context.Context) error) error {
 	if err := next(ctx); err != nil {
 		return err
@@ -52,10 +52,10 @@ func (s *Scheduler) spoil(ctx context.Context, next func(ctx context.Context) er
 	return wanted[0]
 }
 
-// CrashWorker takes the runs of all handlers that are at work, as if their process had been killed: what they return does not count, and
-// the runs are executed again. Unlike in a process that is gone, the handlers go on until they see that their contexts have ended, with
-// [scheduler.ErrLeaseLost]. It returns how many there were. A workflow that has waited for a step for more than a minute has no handler at
-// work.
+// CrashWorker simulates a worker crash and returns the number of attempts lost.
+// Running handlers are canceled with [scheduler.ErrLeaseLost], their results are
+// discarded and their runs execute again. Unlike in a real crash, handlers continue
+// until they observe the cancellation. Suspended workflows are unaffected.
 func (s *Scheduler) CrashWorker() (lost int) {
 	s.t.Helper()
 	ctx := s.t.Context()
@@ -66,10 +66,10 @@ func (s *Scheduler) CrashWorker() (lost int) {
 			}})
 		}
 		if errors.Is(err, scheduler.ErrConflict) {
-			continue // it waits, and no worker has it
+			continue // suspended, so it has no lease
 		}
 		if err != nil {
-			s.t.Fatalf("crash the worker: %v", err)
+			s.t.Fatalf("CrashWorker: %v", err)
 		}
 		lost++
 	}

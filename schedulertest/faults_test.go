@@ -12,10 +12,10 @@ import (
 
 var pay = scheduler.NewTask[int, int]("pay")
 
-func TestFailNext_has_done_work_done_again(t *testing.T) {
+func TestFailNext_RepeatsSideEffects(t *testing.T) {
 	paid := 0
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
-		s.FailNext("pay", errors.New("the answer was lost"))
+		s.FailNext("pay", errors.New("response lost"))
 		f, err := pay.Enqueue(t.Context(), s, 7)
 		if err != nil {
 			t.Fatal(err)
@@ -26,7 +26,7 @@ func TestFailNext_has_done_work_done_again(t *testing.T) {
 	}, scheduler.WithHandler(pay, func(_ context.Context, n int) (int, error) { paid++; return n, nil }))
 }
 
-func TestCrashWorker_has_its_runs_executed_again(t *testing.T) {
+func TestCrashWorker_ReexecutesRuns(t *testing.T) {
 	var causes []error
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
 		f, err := pay.Enqueue(t.Context(), s, 7)
@@ -35,14 +35,14 @@ func TestCrashWorker_has_its_runs_executed_again(t *testing.T) {
 		}
 		s.Advance(time.Minute)
 		if lost := s.CrashWorker(); lost != 1 {
-			t.Errorf("%d runs were lost, want 1", lost)
+			t.Errorf("CrashWorker() = %d, want 1", lost)
 		}
 		if _, err := f.Wait(t.Context()); err != nil {
 			t.Error(err)
 		}
 		s.Advance(0)
 		if len(causes) != 2 || !errors.Is(causes[0], scheduler.ErrLeaseLost) || causes[1] != nil {
-			t.Errorf("the attempts have ended with %v", causes)
+			t.Errorf("causes = %v, want ErrLeaseLost and nil", causes)
 		}
 	}, scheduler.WithHandler(pay, func(ctx context.Context, n int) (int, error) {
 		select {
@@ -54,8 +54,7 @@ func TestCrashWorker_has_its_runs_executed_again(t *testing.T) {
 	}))
 }
 
-// A workflow that has waited for a while has no handler at work, and nothing to lose.
-func TestCrashWorker_while_a_workflow_waits(t *testing.T) {
+func TestCrashWorker_SparesSuspendedWorkflow(t *testing.T) {
 	order := scheduler.NewTask[int, int]("order")
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
 		f, err := order.Enqueue(t.Context(), s, 7)
@@ -64,7 +63,7 @@ func TestCrashWorker_while_a_workflow_waits(t *testing.T) {
 		}
 		s.Advance(5 * time.Minute)
 		if lost := s.CrashWorker(); lost != 1 {
-			t.Errorf("%d runs were lost, want the one of the step", lost)
+			t.Errorf("CrashWorker() = %d, want 1 (the step)", lost)
 		}
 		if n, err := f.Wait(t.Context()); n != 7 || err != nil {
 			t.Errorf("got %d, %v", n, err)
@@ -81,7 +80,7 @@ func TestWantTicks(t *testing.T) {
 	}, scheduler.WithCron("bill", "0 6 * * *", func(context.Context) error { return nil }))
 }
 
-func TestCall_gives_a_handler_its_attempt(t *testing.T) {
+func TestCall_RunsOneAttempt(t *testing.T) {
 	got, err := schedulertest.Call(t, func(ctx context.Context, n int) (string, error) {
 		return scheduler.Current(ctx).Run().Meta["who"], nil
 	}, 7, scheduler.Meta("who", "ann"))

@@ -10,17 +10,17 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// A Difference is something that was decided otherwise than in the recording.
+// A Difference is a scheduling decision that differs from the recording.
 type Difference struct {
-	Time      time.Time // when it was decided, there or here
-	Schedule  string    // "" for a run that no schedule has made
-	Tick      time.Time // its nominal time; zero if it is about no tick
+	Time      time.Time // time of the decision
+	Schedule  string    // empty for an enqueued run
+	Tick      time.Time // nominal time, if the decision concerns a tick
 	Run       scheduler.RunID
 	Task      string // of Run
-	Then, Now string // what became of it, such as "ran" and "missed", or "1 attempt" and "2 attempts"
+	Then, Now string // recorded and replayed outcomes, such as "ran" and "missed"
 }
 
-// String returns the difference as a line.
+// String returns a one-line description.
 func (d Difference) String() string {
 	what := fmt.Sprintf("run %v of %s", d.Run, d.Task)
 	if d.Schedule != "" {
@@ -32,17 +32,21 @@ func (d Difference) String() string {
 	return fmt.Sprintf("%s: %s, now %s", what, d.Then, d.Now)
 }
 
-// Replay plays a file of [scheduler.Scheduler.Export] with the application's options of today, and returns the scheduler as it is at the end,
-// like [scheduler.Scheduler.At], and what was decided otherwise. So an incident becomes a test, and a release is tried against the history of
-// production before it is rolled out.
+// Replay replays a recording from [scheduler.Scheduler.Export] with the given
+// options. It returns a read-only view of the final state and the decisions that
+// changed. Use it to turn an incident into a test, or to check a release against
+// production history.
 //
-// The calls of then are made again at their times. Ticks, retries, limits and expiry are decided again. Less than a second makes no difference.
-// Schedules and queues that the options declare are in force from the beginning. Options about folders, clusters and backups do not count.
+// Calls are reissued at their recorded times, and ticks, retries, limits and expiry
+// are recomputed. Timing differences under a second are ignored. Declared schedules
+// and queues apply from the start; storage, cluster and backup options are ignored.
 //
-// No handler is called. Its stand-in takes as long and ends as the attempts did. An attempt that there was not succeeds, after the time that the
-// task usually takes. So a replay tells neither whether handlers are right, nor what callers would have done with other answers.
+// Handlers are not called. Stubs reproduce each attempt's duration and outcome, and
+// unrecorded attempts succeed after the task's typical duration. Replay therefore
+// tests neither handlers nor how callers would react.
 //
-// The test fails if the file cannot be read, or if this build makes another state of the same log: then it must not be rolled out.
+// The test fails if the file is unreadable or if this build derives a different
+// state from the same log, in which case it must not be deployed.
 func Replay(tb testing.TB, file string, opts ...scheduler.Option) (then *scheduler.Scheduler, changed []Difference) {
 	tb.Helper()
 	f, err := os.Open(file)

@@ -21,8 +21,8 @@ import (
 )
 
 var (
-	update = flag.Bool("update", false, "write the golden recordings again")
-	day    = flag.Bool("day", false, "say how long the replay of a day takes")
+	update = flag.Bool("update", false, "rewrite the golden recording")
+	day    = flag.Bool("day", false, "measure the replay of a full day")
 )
 
 var (
@@ -30,7 +30,7 @@ var (
 	order  = scheduler.NewTask[string, string]("order", scheduler.Requires("region", "eu"), scheduler.Uses("printer", 1))
 )
 
-// work takes some time, unless its context ends.
+// work sleeps for d or until ctx is done.
 func work(ctx context.Context, d time.Duration) error {
 	select {
 	case <-time.After(d):
@@ -40,7 +40,7 @@ func work(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// shop is an application with a bad night: its payment service is down for a while, a job hangs, and the process is stopped.
+// shop returns an application with failing payments and an overrunning schedule.
 func shop() []scheduler.Option {
 	return []scheduler.Option{
 		scheduler.WithLogger(slog.New(slog.DiscardHandler)),
@@ -71,12 +71,12 @@ func shop() []scheduler.Option {
 	}
 }
 
-// night returns a file with what the shop did in three hours.
+// night records a few hours of shop, including an outage, and returns the file.
 func night(t *testing.T) string {
 	file := filepath.Join(t.TempDir(), "night.log")
 	backups := t.TempDir()
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
-		s.Advance(time.Minute + 3*time.Second) // nothing ends in the instant in which something else begins
+		s.Advance(time.Minute + 3*time.Second) // avoid simultaneous events
 		from := time.Now()
 		for i := range 12 {
 			for j, in := range []string{"fine", "declined", "fine"} {
@@ -121,14 +121,14 @@ func wantNoDifference(t *testing.T, file string) {
 		}
 	}
 	if ran < 10 {
-		t.Errorf("%d ticks of invoices have run, want those of two hours", ran)
+		t.Errorf("invoices ran %d ticks, want at least 10", ran)
 	}
 }
 
-// golden is such a night, as the oldest build recorded it whose log must still mean the same.
+// golden is a recording of night by the oldest build whose log must still replay.
 const golden = "testdata/night.log"
 
-func TestReplay_of_what_this_build_has_decided(t *testing.T) {
+func TestReplay_CurrentBuild(t *testing.T) {
 	file := night(t)
 	wantNoDifference(t, file)
 
@@ -151,20 +151,20 @@ func TestReplay_of_what_this_build_has_decided(t *testing.T) {
 	}
 	for _, secret := range []string{"ann", "example.com", "declined", "paid by"} {
 		if bytes.Contains(plain, []byte(secret)) {
-			t.Errorf("the recording has %q", secret)
+			t.Errorf("recording leaks %q", secret)
 		}
 	}
 	if !bytes.Contains(plain, []byte("invoices")) {
-		t.Error("the recording has no name of a schedule")
+		t.Error("recording lacks schedule names")
 	}
 }
 
-func TestReplay_of_what_an_older_build_has_decided(t *testing.T) { wantNoDifference(t, golden) }
+func TestReplay_OlderBuild(t *testing.T) { wantNoDifference(t, golden) }
 
-// A day of 20 schedules that run each minute. The log of the test says how long it takes.
-func TestReplay_of_a_day(t *testing.T) {
+// Measures the replay of 20 schedules that fire every minute for a day.
+func TestReplay_FullDay(t *testing.T) {
 	if !*day {
-		t.Skip("it is a benchmark: go test ./schedulertest -run of_a_day -day -v")
+		t.Skip("benchmark: go test ./schedulertest -run FullDay -day -v")
 	}
 	opts := []scheduler.Option{scheduler.WithLogger(slog.New(slog.DiscardHandler))}
 	for i := range 20 {
@@ -208,8 +208,7 @@ func BenchmarkReplay(b *testing.B) {
 	b.ReportMetric(float64(runs)/b.Elapsed().Seconds(), "runs/s")
 }
 
-// A release that lets less run at a time, and has another cron expression.
-func TestReplay_tells_what_a_release_would_change(t *testing.T) {
+func TestReplay_ReportsChangedDecisions(t *testing.T) {
 	changes := append(shop(), scheduler.WithSchedule("monthly", scheduler.Cron("@monthly"), charge.With("x")))
 	if _, changed := schedulertest.Replay(t, golden, changes...); len(changed) > 0 {
 		t.Errorf("a schedule without a tick changes %v", changed)

@@ -10,7 +10,7 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// clock is how times are written in a test: without the seconds if there are none.
+// clock formats a time, omitting zero seconds.
 func clock(at time.Time) string {
 	if at.Second() == 0 {
 		return at.Format("Mon 2006-01-02 15:04")
@@ -18,15 +18,14 @@ func clock(at time.Time) string {
 	return at.Format("Mon 2006-01-02 15:04:05")
 }
 
-// maxListed is how many runs of each state a failed test shows.
+// maxListed limits the runs per state in a failure message.
 const maxListed = 20
 
-// WantRuns fails the test unless n runs of the task have succeeded since the scheduler was made. It then lists the newest runs
-// of each state, with their inputs and errors. A task of [scheduler.WithCron] has the name that was given there. A name that no task has fails the
-// test too.
+// WantRuns fails the test unless the task exists and exactly n of its runs have
+// succeeded. On failure it lists the latest runs in each state, with inputs and errors.
 func (s *Scheduler) WantRuns(t *testing.T, task string, n int) {
 	t.Helper()
-	left := 0 // out of the list
+	left := 0 // runs omitted from the list
 	have := make(map[scheduler.RunState]int)
 	var list strings.Builder
 	for r, err := range s.Runs(t.Context(), scheduler.RunFilter{Tasks: []string{task}}) {
@@ -55,17 +54,17 @@ func (s *Scheduler) WantRuns(t *testing.T, task string, n int) {
 		return
 	}
 	if len(have) == 0 {
-		list.WriteString(" none is there; WithRetention may have dropped some")
+		list.WriteString(" none (WithRetention may have deleted some)")
 	}
 	if left > 0 {
 		fmt.Fprintf(&list, "\n\t… and %d more", left)
 	}
-	t.Errorf("%d runs of %q have succeeded, want %d. The newest first:%s", have[scheduler.Succeeded], task, n, list.String())
+	t.Errorf("%d runs of %q succeeded, want %d. Latest runs:%s", have[scheduler.Succeeded], task, n, list.String())
 }
 
-// WantTicks fails the test unless these are the ticks of a schedule since the test began, and what became of them. Each is a time in the zone of
-// the schedule and an outcome, such as "Sat 2000-01-01 06:00 ran" or "Sun 2000-01-02 06:00 missed"; seconds follow the minutes where there are any.
-// The test then shows which ticks are missing (-) and which were not wanted (+), with their reasons.
+// WantTicks fails the test, with a diff, unless the schedule's ticks since the test
+// began equal want. Each is a time in the schedule's zone and an outcome, such as
+// "Sat 2000-01-01 06:00 ran". Seconds appear only if nonzero.
 func (s *Scheduler) WantTicks(t *testing.T, schedule string, want ...string) {
 	t.Helper()
 	var got, reasons []string
@@ -80,7 +79,7 @@ func (s *Scheduler) WantTicks(t *testing.T, schedule string, want ...string) {
 		return
 	}
 
-	// Both lists are in the order of time, so one walk finds what only one of them has.
+	// Both lists are chronological, so one pass produces the diff.
 	var list strings.Builder
 	for i, line := range got {
 		switch at := slices.Index(want, line); {

@@ -1,4 +1,4 @@
-// Package from_test has the programs of the guides for those who come from other libraries.
+// Package from_test compiles and runs the snippets in the migration guides.
 package from_test
 
 import (
@@ -12,7 +12,7 @@ import (
 	"github.com/escapement-go/scheduler/worker/exec"
 )
 
-// done counts what the handlers have done.
+// done counts handler calls.
 var done = make(map[string]int)
 
 func sendDigest(context.Context) error { done["digest"]++; return nil }
@@ -52,7 +52,7 @@ func TestCrontab(t *testing.T) {
 		s.Advance(24 * time.Hour)
 		s.WantRuns(t, "backup", 1)
 		s.WantRuns(t, "reports", 144)
-	}, append(crontab()[1:], scheduler.WithHandler(Backup, // there is no such program where the test runs
+	}, append(crontab()[1:], scheduler.WithHandler(Backup, // replaces the script, which does not exist in tests
 		func(context.Context, exec.Args) (exec.Exit, error) { return exec.Exit{}, nil }))...)
 }
 
@@ -105,7 +105,7 @@ func TestWelcome(t *testing.T) {
 			t.Fatal(err)
 		}
 		if err := welcome(t.Context(), s.Scheduler); !errors.Is(err, scheduler.ErrConflict) {
-			t.Errorf("the second one: got %v, want ErrConflict", err)
+			t.Errorf("duplicate Enqueue() = %v, want ErrConflict", err)
 		}
 		s.Advance(time.Hour)
 		s.WantRuns(t, "email.send", 1)
@@ -129,12 +129,12 @@ func fulfil(ctx context.Context, o Order) (string, error) {
 	if _, err := payment.Wait(ctx); err != nil {
 		return "", err
 	}
-	answer, err := Approve.Next(ctx).Wait(ctx) // for days, if it takes so long
+	answer, err := Approve.Next(ctx).Wait(ctx) // may take days
 	if err != nil {
 		return "", err
 	}
 	if !answer.Approved {
-		return "", scheduler.Permanent(errors.New("not approved: " + answer.Note)) // without Permanent it is tried again
+		return "", scheduler.Permanent(errors.New("not approved: " + answer.Note)) // a plain error would be retried
 	}
 	return Ship.Step(ctx, "ship", o.Address).Wait(ctx)
 }

@@ -1,5 +1,5 @@
 owner: mailer
-prune: true # delete what is no longer here
+prune: true # delete schedules removed from this file
 schedules:
   - id: digest
     cron: "0 9 * * MON-FRI"

@@ -18,12 +18,12 @@ import (
 	"time"
 )
 
-// A fleet is the three processes, as their parent sees them.
+// A fleet manages the three node processes.
 type fleet struct {
 	dir   string
 	peers []string // "a=127.0.0.1:4711", …
 	nodes map[string]*process
-	lines chan line // what they print; those that nobody waits for are dropped
+	lines chan line // node output; dropped when the buffer is full
 }
 
 type process struct {
@@ -35,7 +35,7 @@ type process struct {
 type line struct{ node, text string }
 
 func newFleet(dir string) (*fleet, error) {
-	f := &fleet{dir: dir, nodes: make(map[string]*process), lines: make(chan line, 1024)} // 1024: more than is printed while nobody listens
+	f := &fleet{dir: dir, nodes: make(map[string]*process), lines: make(chan line, 1024)} // holds the output between calls to await
 	var held []net.Listener
 	for _, id := range ids {
 		ln, err := hold()
@@ -45,7 +45,7 @@ func newFleet(dir string) (*fleet, error) {
 		held = append(held, ln)
 		f.peers = append(f.peers, id+"="+ln.Addr().String())
 	}
-	for _, ln := range held { // all at once, so that each has a port of its own
+	for _, ln := range held { // release the ports together so that they are distinct
 		if err := ln.Close(); err != nil {
 			return nil, err
 		}
@@ -53,7 +53,7 @@ func newFleet(dir string) (*fleet, error) {
 	return f, nil
 }
 
-// hold takes a free port. None of those that the system gives away, from 32768 on: a node needs it again later.
+// hold reserves a port below the ephemeral range, so it stays free during restarts.
 func hold() (ln net.Listener, err error) {
 	for range 100 {
 		ln, err = net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", 30_000+rand.IntN(2768)))
@@ -77,15 +77,15 @@ func (f *fleet) running(id string) bool {
 	}
 }
 
-// start starts the program itself, as a node.
+// start re-executes this program as a node.
 func (f *fleet) start(id string) error {
 	if f.running(id) {
-		return fmt.Errorf("node %s runs", id)
+		return fmt.Errorf("node %s is already running", id)
 	}
 
 	cmd := exec.Command(os.Args[0], "-dir", f.dir, "-node", id, "-peers", strings.Join(f.peers, ","))
 	cmd.SysProcAttr = orphanless()
-	stdin, err := cmd.StdinPipe() // a node ends when it is closed
+	stdin, err := cmd.StdinPipe() // closing it stops the node
 	if err != nil {
 		return err
 	}
@@ -101,7 +101,7 @@ func (f *fleet) start(id string) error {
 	fmt.Printf("[%s] process %d\n", id, cmd.Process.Pid)
 
 	var printing sync.WaitGroup
-	printing.Go(func() { // ends with the process
+	printing.Go(func() { // exits with the process
 		for in := bufio.NewScanner(out); in.Scan(); {
 			fmt.Printf("[%s] %s\n", id, in.Text())
 			select {
@@ -111,27 +111,27 @@ func (f *fleet) start(id string) error {
 		}
 	})
 
-	go func() { // ends with the process
+	go func() { // exits with the process
 		err := cmd.Wait()
 		_ = w.Close()
 		printing.Wait()
 		if err == nil {
-			err = errors.New("in good order")
+			err = errors.New("exit status 0")
 		}
-		fmt.Printf("[%s] process has ended: %v\n", id, err)
+		fmt.Printf("[%s] exited: %v\n", id, err)
 		close(p.ended)
 	}()
 	return nil
 }
 
-// do carries out a command.
+// do executes a command.
 func (f *fleet) do(text string) error {
 	words := strings.Fields(text)
 	if len(words) == 0 {
 		return nil
 	}
 	if len(words) != 2 {
-		return fmt.Errorf("%q: a command and a node, like: kill a", text)
+		return fmt.Errorf("%q: want a command and a node, such as: kill a", text)
 	}
 
 	do, id := words[0], words[1]
@@ -139,13 +139,13 @@ func (f *fleet) do(text string) error {
 		return f.start(id)
 	}
 	if !f.running(id) {
-		return fmt.Errorf("node %q does not run", id)
+		return fmt.Errorf("node %q is not running", id)
 	}
 
 	p := f.nodes[id]
 	switch do {
 	case "kill":
-		_ = p.cmd.Process.Kill() // it may have ended
+		_ = p.cmd.Process.Kill() // it may already have exited
 		<-p.ended
 		return nil
 	case "pause":
@@ -156,11 +156,11 @@ func (f *fleet) do(text string) error {
 		_, err := fmt.Fprintln(p.stdin, do)
 		return err
 	}
-	return fmt.Errorf("%q is no command", do)
+	return fmt.Errorf("unknown command %q", do)
 }
 
-// await waits until a node, or any if by is empty, prints a line that begins with
-// the given word. It returns which one did.
+// await waits for node by, or any node if by is empty, to print a line that starts
+// with word. It returns that node's ID.
 func (f *fleet) await(ctx context.Context, word, by string) (id string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
@@ -171,12 +171,12 @@ func (f *fleet) await(ctx context.Context, word, by string) (id string, err erro
 				return l.node, nil
 			}
 		case <-ctx.Done():
-			return "", fmt.Errorf("no node says %q: %w", word, ctx.Err())
+			return "", fmt.Errorf("wait for output %q: %w", word, ctx.Err())
 		}
 	}
 }
 
-// close stops all nodes in good order, and kills those that take long.
+// close stops all nodes gracefully, killing them after ten seconds.
 func (f *fleet) close() {
 	for _, p := range f.nodes {
 		_ = p.cmd.Process.Signal(syscall.SIGCONT)

@@ -1,14 +1,13 @@
 //go:build unix
 
-// Command cluster runs three nodes as three processes, shows who leads and which
-// node executes what, and lets you kill, freeze and stop them.
+// Command cluster runs a three-node cluster as separate processes that you can
+// kill, freeze and restart.
 //
 //	go run ./examples/cluster
 //
-// Commands, one a line, N being a, b or c: kill N, stop N (in good order), start N,
-// pause N, resume N, enqueue N, nodes N, ticks N (as node N knows them), quit. With
-// -once it kills the leader by itself, shows how the others go on, starts it again
-// and ends with the ledger.
+// Enter one command per line, where N is a, b or c: kill N, stop N (graceful),
+// start N, pause N, resume N, enqueue N, nodes N, ticks N, quit. With -once, it
+// kills and restarts the leader, prints the tick ledger and exits.
 package main
 
 import (
@@ -27,17 +26,17 @@ import (
 var ids = []string{"a", "b", "c"}
 
 func main() {
-	dir := flag.String("dir", "cluster-data", "folder that keeps everything")
-	once := flag.Bool("once", false, "kill the leader, show what happens, and end")
-	id := flag.String("node", "", "the program starts itself with it: be this node")
-	peers := flag.String("peers", "", "with -node: where the nodes are")
+	dir := flag.String("dir", "cluster-data", "data directory")
+	once := flag.Bool("once", false, "demonstrate one failover and exit")
+	id := flag.String("node", "", "internal: run as this node")
+	peers := flag.String("peers", "", "internal: peer addresses")
 	flag.Parse()
 	var err error
 	if *id != "" {
 		err = runNode(*id, *dir, strings.Split(*peers, ","))
 	} else {
 		ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-		context.AfterFunc(ctx, stop) // a second Ctrl-C ends the process at once, which is safe
+		context.AfterFunc(ctx, stop) // a second Ctrl-C exits immediately
 		err = run(ctx, *dir, *once)
 	}
 	if err != nil && !errors.Is(err, context.Canceled) {
@@ -64,7 +63,7 @@ func run(ctx context.Context, dir string, once bool) error {
 
 	fmt.Println("kill N, stop N, start N, pause N, resume N, enqueue N, nodes N, ticks N, quit")
 	lines := make(chan string)
-	go func() { // ends with the input, or with the process
+	go func() { // exits at the end of input
 		defer close(lines)
 		for in := bufio.NewScanner(os.Stdin); in.Scan(); {
 			lines <- in.Text()
@@ -88,7 +87,7 @@ func run(ctx context.Context, dir string, once bool) error {
 
 // demo kills the leader once.
 func demo(ctx context.Context, f *fleet) error {
-	leader, err := f.await(ctx, "leads", "")
+	leader, err := f.await(ctx, "became leader", "")
 	if err != nil {
 		return err
 	}
@@ -100,10 +99,10 @@ func demo(ctx context.Context, f *fleet) error {
 	}
 
 	steps := []struct{ do, then, by string }{
-		{"kill " + leader, "leads", ""},
+		{"kill " + leader, "became leader", ""},
 		{"enqueue " + other(leader), "result", ""},
 		{"", "tick", ""},
-		{"start " + leader, "is there", leader},
+		{"start " + leader, "started", leader},
 		{"enqueue " + leader, "result", ""},
 		{"nodes " + leader, "end of nodes", leader},
 		{"ticks " + leader, "end of ledger", leader},
@@ -121,7 +120,7 @@ func demo(ctx context.Context, f *fleet) error {
 		}
 	}
 
-	fmt.Printf("node %s was killed while it led; the ticks went on with the others, and each has one outcome\n", leader)
+	fmt.Printf("leader %s was killed; the schedule continued, and every tick has one outcome\n", leader)
 	return nil
 }
 

@@ -17,7 +17,7 @@ import (
 	"github.com/escapement-go/scheduler/cluster"
 )
 
-// Greet is a task that is asked for by hand, Tick one that a schedule asks for.
+// Greet is enqueued on request, and Tick by a schedule.
 var (
 	Greet = scheduler.NewTask[string, string]("greet")
 	Tick  = scheduler.NewJob[int]("tick")
@@ -25,9 +25,9 @@ var (
 
 const everySecond = "every-second"
 
-// runNode is one of the three processes.
+// runNode is the entry point of a node process.
 func runNode(id, dir string, where []string) error {
-	signal.Ignore(os.Interrupt) // the parent gets it too, and stops the nodes
+	signal.Ignore(os.Interrupt) // the parent handles it and stops the nodes
 	conf := cluster.Config{ID: id, Secret: "only for this example; see openssl rand -hex 32"}
 	for _, w := range where {
 		peer, address, _ := strings.Cut(w, "=")
@@ -41,15 +41,15 @@ func runNode(id, dir string, where []string) error {
 		scheduler.WithDataDir(filepath.Join(dir, id)),
 		scheduler.WithCluster(conf),
 		scheduler.WithHandler(Greet, func(ctx context.Context, name string) (string, error) {
-			say("runs %v, attempt %d", scheduler.Current(ctx).ID(), scheduler.Current(ctx).Attempt())
-			return "hello " + name + ", says " + id, nil
+			say("running %v, attempt %d", scheduler.Current(ctx).ID(), scheduler.Current(ctx).Attempt())
+			return "hello " + name + " from " + id, nil
 		}),
 		scheduler.WithFunc(Tick, func(ctx context.Context, _ int) error {
 			say("tick %s", scheduler.Current(ctx).ScheduledAt().Local().Format("15:04:05.0"))
 			return nil
 		}),
-		// With the default, OverlapSkip, ticks would be skipped while the run of a node that was killed
-		// may still be executing, as far as the others know: for ten seconds.
+		// The default, OverlapSkip, would skip ticks for ten seconds, until a
+		// killed node's lease expires.
 		scheduler.WithSchedule(everySecond, scheduler.Every(time.Second), Tick.With(0), scheduler.Overlap(scheduler.OverlapAllow)),
 	)
 	if err != nil {
@@ -62,7 +62,7 @@ func runNode(id, dir string, where []string) error {
 		return err
 	}
 
-	say("is there")
+	say("started")
 	go watch(ctx, s)
 	for in := bufio.NewScanner(os.Stdin); in.Scan() && in.Text() != "stop"; {
 		if err := answer(ctx, s, in.Text()); err != nil {
@@ -77,7 +77,7 @@ func runNode(id, dir string, where []string) error {
 
 func say(format string, args ...any) { fmt.Printf(format+"\n", args...) }
 
-// watch tells when this node begins or ends to lead.
+// watch prints this node's leadership changes.
 func watch(ctx context.Context, s *scheduler.Scheduler) {
 	ticker := time.NewTicker(20 * time.Millisecond)
 	defer ticker.Stop()
@@ -85,9 +85,9 @@ func watch(ctx context.Context, s *scheduler.Scheduler) {
 	for ctx.Err() == nil {
 		switch is := s.Health(ctx).Role == "leader"; {
 		case is && !leads:
-			say("leads")
+			say("became leader")
 		case leads && !is:
-			say("no longer leads")
+			say("lost leadership")
 		}
 		leads = s.Health(ctx).Role == "leader"
 		select {
@@ -97,7 +97,7 @@ func watch(ctx context.Context, s *scheduler.Scheduler) {
 	}
 }
 
-// answer carries out what is asked of this node.
+// answer executes a command from the parent process.
 func answer(ctx context.Context, s *scheduler.Scheduler, what string) error {
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
@@ -117,7 +117,7 @@ func answer(ctx context.Context, s *scheduler.Scheduler, what string) error {
 	return errors.New("unknown")
 }
 
-// enqueue asks for three runs, which any node may execute, and tells their results.
+// enqueue enqueues three runs and prints their results.
 func enqueue(ctx context.Context, s *scheduler.Scheduler) error {
 	futures, err := Greet.EnqueueMany(ctx, s, []string{"Ada", "Bob", "Eve"})
 	if err != nil {
@@ -133,7 +133,7 @@ func enqueue(ctx context.Context, s *scheduler.Scheduler) error {
 	return nil
 }
 
-// ledger tells what became of the last minute's ticks.
+// ledger prints the outcomes of the last minute's ticks.
 func ledger(ctx context.Context, s *scheduler.Scheduler) error {
 	var last time.Time
 	for tick, err := range s.Ticks(scheduler.Linearizable(ctx), everySecond, time.Now().Add(-time.Minute), time.Now()) {

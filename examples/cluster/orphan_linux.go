@@ -2,5 +2,5 @@ package main
 
 import "syscall"
 
-// orphanless makes a node end with its parent, even one that is paused.
+// orphanless kills a node when its parent exits, even if the node is frozen.
 func orphanless() *syscall.SysProcAttr { return &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} }

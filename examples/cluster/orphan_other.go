@@ -4,5 +4,5 @@ package main
 
 import "syscall"
 
-// orphanless leaves it to the node to end when its standard input does.
+// orphanless relies on the node exiting when its standard input closes.
 func orphanless() *syscall.SysProcAttr { return nil }

@@ -1,9 +1,9 @@
-// Command commands executes programs as tasks: a backup of a folder that cron asks for each night, and that people ask for by hand.
-// The worker says which program that is, and callers choose the folder among those that it permits.
+// Command commands runs an external program as a task: a directory backup, both
+// nightly and on demand. The worker defines the program and the allowed parameters.
 //
 //	go run ./examples/commands
 //
-// Ctrl-C ends it, and the backup that runs. With -once it makes one backup at once and ends by itself.
+// Ctrl-C stops it and any running backup. With -once, it exits after one backup.
 package main
 
 import (
@@ -24,27 +24,28 @@ import (
 	"github.com/escapement-go/scheduler/worker/exec"
 )
 
-// Backup is shared by those who ask for backups and those who make them.
+// Backup is shared by producers and workers.
 var Backup = exec.Command("backup", scheduler.Timeout(time.Hour))
 
-// script reads its parameters from the environment. What it writes to $ESCAPEMENT_RESULT is the result of the run.
+// script reads parameters from the environment and writes the run's result to
+// $ESCAPEMENT_RESULT.
 const script = `
 	set -e
 	echo "backing up $ESCAPEMENT_PARAM_FOLDER for $ESCAPEMENT_SCHEDULED_AT"
 	file=$TARGET/$ESCAPEMENT_PARAM_FOLDER.tar
-	new=$file.$ESCAPEMENT_FENCE # each attempt has its own: somebody may ask for a backup while the nightly one is made
+	new=$file.$ESCAPEMENT_FENCE # unique per attempt, since backups may overlap
 	trap 'rm -f "$new"' EXIT
-	trap 'exit 143' TERM # without it, sh forgets the line above when it is told to stop
+	trap 'exit 143' TERM # otherwise sh skips the EXIT trap on SIGTERM
 	tar -cf "$new" "$ESCAPEMENT_PARAM_FOLDER"
-	mv "$new" "$file" # so that a backup which was interrupted does not take the place of a good one
+	mv "$new" "$file" # never replace a good backup with a partial one
 	printf '{"file": "%s", "bytes": %d}' "$file" "$(wc -c < "$file")" > "$ESCAPEMENT_RESULT"
 `
 
 func main() {
-	once := flag.Bool("once", false, "make one backup and end")
+	once := flag.Bool("once", false, "exit after one backup")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	context.AfterFunc(ctx, stop) // a second Ctrl-C ends the process at once, which is safe
+	context.AfterFunc(ctx, stop) // a second Ctrl-C exits immediately
 	if err := run(ctx, *once); err != nil {
 		log.Fatal(err)
 	}
@@ -62,7 +63,7 @@ func run(ctx context.Context, once bool) error {
 		return err
 	}
 
-	// Yours needs WithDataDir too: this one forgets what it has missed while it was down.
+	// In production, add WithDataDir so that missed ticks are caught up.
 	s, err := scheduler.New(
 		exec.WithCommand(Backup, exec.Program{
 			Path: "sh", Args: []string{"-c", script},
@@ -71,7 +72,7 @@ func run(ctx context.Context, once bool) error {
 			User:   me.Username,
 		}),
 		scheduler.WithSchedule("nightly-photos", scheduler.Cron("0 3 * * *"), Backup.With(folder("photos"))),
-		scheduler.WithLogger(slog.New(slog.DiscardHandler)), // a run is refused below, on purpose
+		scheduler.WithLogger(slog.New(slog.DiscardHandler)), // hide the deliberate failure below
 	)
 	if err != nil {
 		return err
@@ -80,18 +81,18 @@ func run(ctx context.Context, once bool) error {
 		return err
 	}
 	defer func() {
-		end, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second) // for handlers, to finish
+		end, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second) // drain timeout
 		defer cancel()
 		_ = s.Shutdown(end)
 	}()
 
-	// What the schedule does at night can be had now.
+	// Trigger the nightly schedule now.
 	id, err := s.RunNow(ctx, "nightly-photos")
 	if err != nil {
 		return err
 	}
 
-	// What the program writes is the log of its run, and can be read while it runs.
+	// Stream the program's output from the run's log.
 	for line, err := range s.Logs(ctx, id, scheduler.LogFilter{Follow: true}) {
 		if err != nil {
 			return err
@@ -111,7 +112,7 @@ func run(ctx context.Context, once bool) error {
 	}
 	fmt.Printf("%s has %d bytes\n", made.File, made.Bytes)
 
-	// Callers cannot have anything else.
+	// The worker rejects parameters that do not match its pattern.
 	refused, err := Backup.Enqueue(ctx, s, folder("../../etc"))
 	if err != nil {
 		return err
@@ -120,7 +121,7 @@ func run(ctx context.Context, once bool) error {
 	fmt.Println(err)
 
 	if !once {
-		fmt.Println("the next backup is at three; Ctrl-C ends this")
+		fmt.Println("the next backup is at 03:00; press Ctrl-C to exit")
 		<-ctx.Done()
 	}
 	return nil
@@ -130,7 +131,7 @@ func folder(name string) exec.Args {
 	return exec.Args{Params: map[string]string{"folder": name}}
 }
 
-// folders makes one with something to back up, and one for backups.
+// folders creates a source directory with sample data, and a target directory.
 func folders() (source, target string, err error) {
 	if source, err = os.MkdirTemp("", "commands-source-"); err != nil {
 		return "", "", err

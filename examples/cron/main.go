@@ -1,10 +1,7 @@
-// Command cron shows schedules: what a trigger will do before anything runs, a
-// schedule that is paused and resumed, one whose ticks overlap, one whose past is
-// backfilled, and the ledger that says what became of each tick.
+// Command cron demonstrates schedules: previewing a trigger, pausing, overlap,
+// backfill and the tick ledger. It exits after a few seconds.
 //
 //	go run ./examples/cron
-//
-// It ends by itself after a few seconds.
 package main
 
 import (
@@ -24,10 +21,10 @@ import (
 var Report = scheduler.NewJob[string]("report")
 
 func main() {
-	flag.Bool("once", false, "accepted for uniformity: this program always ends by itself")
+	flag.Bool("once", false, "ignored: this example always exits")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	context.AfterFunc(ctx, stop) // a second Ctrl-C ends the process at once, which is safe
+	context.AfterFunc(ctx, stop) // a second Ctrl-C exits immediately
 	if err := run(ctx); err != nil {
 		log.Fatal(err)
 	}
@@ -39,7 +36,7 @@ func run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	fmt.Println("payroll, at 2 on the last day of each month in New York:")
+	fmt.Println("payroll, at 02:00 New York time on the last day of each month:")
 	for _, t := range next {
 		fmt.Println("  ", t.Format("Mon 2 Jan 2006 15:04 MST"))
 	}
@@ -71,7 +68,7 @@ func run(ctx context.Context) error {
 		return err
 	}
 	defer func() {
-		end, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second) // for handlers, to finish
+		end, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second) // drain timeout
 		defer cancel()
 		_ = s.Shutdown(end)
 	}()
@@ -92,7 +89,7 @@ func run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	fmt.Printf("payroll is backfilled for %d months\n", n)
+	fmt.Printf("backfilling %d months of payroll\n", n)
 	pause(ctx, time.Second)
 
 	var skipped time.Time

@@ -11,12 +11,12 @@ import (
 
 var tenants = []string{"acme", "lotus", "northwind", "hill & co", "qingdao-tea"}
 
-// customers order until ctx ends, about three times a second.
+// customers places about three orders per second until ctx is done.
 func (h *shop) customers(ctx context.Context) {
 	if n := h.any(); n != nil {
-		_, _ = Publish.Enqueue(ctx, n.s, 24) // the night is far: one catalog now
+		_, _ = Publish.Enqueue(ctx, n.s, 24) // start one workflow now rather than at night
 	}
-	// The partner's certificate expires by itself once, so that there is something to see.
+	// Trigger one payment outage automatically.
 	broken := time.AfterFunc(4*time.Minute, func() { h.expired.Store(true) })
 	defer broken.Stop()
 
@@ -37,7 +37,7 @@ func (h *shop) customers(ctx context.Context) {
 	}
 }
 
-// place asks for what one order needs, all or none.
+// place atomically enqueues the runs for one order.
 func place(ctx context.Context, s *scheduler.Scheduler, order int) error {
 	tenant := scheduler.ForTenant(tenants[min(rand.IntN(5), rand.IntN(5))])
 	number := scheduler.Meta("order", fmt.Sprint(order))
@@ -54,11 +54,11 @@ func place(ctx context.Context, s *scheduler.Scheduler, order int) error {
 	return err
 }
 
-// flood is one customer who sends the whole catalog at once. The others do not notice: what becomes free goes to whoever has had least.
+// flood demonstrates fair sharing: one tenant's backlog does not delay another.
 func (h *shop) flood(ctx context.Context) error {
 	n := h.any()
 	if n == nil {
-		return fmt.Errorf("no node runs")
+		return fmt.Errorf("no node is running")
 	}
 	images := make([]Image, 2000)
 	for i := range images {
@@ -76,6 +76,6 @@ func (h *shop) flood(ctx context.Context) error {
 	if _, err := other.Wait(ctx); err != nil {
 		return err
 	}
-	fmt.Printf("northwind has %d pictures waiting, and one of lotus was done after %v\n", len(images), time.Since(began).Round(time.Millisecond))
+	fmt.Printf("northwind enqueued %d images; an image from lotus still finished in %v\n", len(images), time.Since(began).Round(time.Millisecond))
 	return nil
 }

@@ -11,12 +11,12 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// What the shop does. A real one would declare its tasks where it does their work.
+// Task inputs.
 type (
 	Payment struct {
 		Order  int     `json:"order"`
 		Amount float64 `json:"amount"`
-		Card   string  `json:"card"` // the console never shows it
+		Card   string  `json:"card"` // redacted in the console
 	}
 	Email struct {
 		To       string `json:"to"`
@@ -29,7 +29,7 @@ type (
 	}
 )
 
-// retries are short, so that one sees them.
+// retries uses short delays so that failures appear quickly.
 var retries = scheduler.Retry(scheduler.Backoff{Initial: 5 * time.Second, Max: time.Minute, Attempts: 4})
 
 var (
@@ -47,12 +47,12 @@ var (
 	Publish   = scheduler.NewTask[int, string]("catalog.publish")
 )
 
-// Editors decide whether a catalog goes live.
+// Editors is the approval required to publish a catalog.
 var Editors = scheduler.NewSignal[scheduler.Approval]("editors")
 
-// world is what the shop has no power over.
+// world holds the state of simulated external services.
 type world struct {
-	expired atomic.Bool // the payment partner's certificate
+	expired atomic.Bool // the payment provider's certificate has expired
 }
 
 func (h *shop) options() []scheduler.Option {
@@ -74,7 +74,7 @@ func (h *shop) options() []scheduler.Option {
 		}),
 		scheduler.WithHandler(Publish, publish),
 
-		scheduler.WithResource("encoder", 6), // on each machine
+		scheduler.WithResource("encoder", 6), // per node
 		scheduler.WithQueue("media", scheduler.Queue{Limit: 16}),
 		scheduler.WithQueue("payments", scheduler.Queue{Limit: 40}),
 
@@ -90,7 +90,7 @@ func (h *shop) options() []scheduler.Option {
 	}
 }
 
-// work takes about so long. It ends early if its run is canceled.
+// work sleeps for a random time with the given mean, or until ctx is done.
 func work(ctx context.Context, usual time.Duration) error {
 	t := time.NewTimer(time.Duration(float64(usual) * (0.5 + rand.ExpFloat64()/2)))
 	defer t.Stop()
@@ -112,7 +112,7 @@ func (h *shop) capture(ctx context.Context, p Payment) (string, error) {
 	return fmt.Sprintf("paylane-%d", p.Order), nil
 }
 
-// deliver tells a customer's system, which is not always there.
+// deliver simulates a webhook that occasionally fails.
 func deliver(ctx context.Context, e Email) error {
 	if err := work(ctx, 400*time.Millisecond); err != nil {
 		return err
@@ -123,16 +123,16 @@ func deliver(ctx context.Context, e Email) error {
 	return nil
 }
 
-// invoices asks a partner that hangs now and then, for longer than it is to the next tick.
+// invoices simulates a call that occasionally hangs past the next tick.
 func invoices(ctx context.Context, partner string) error {
-	scheduler.Current(ctx).Progress(0.3, "asks "+partner)
+	scheduler.Current(ctx).Progress(0.3, "calling "+partner)
 	if rand.IntN(8) == 0 {
 		return work(ctx, 2*time.Minute)
 	}
 	return work(ctx, 3*time.Second)
 }
 
-// publish is a workflow: each step is a run of its own, and one of them waits for a person.
+// publish is a workflow that builds a catalog and uploads it after approval.
 func publish(ctx context.Context, n int) (string, error) {
 	goods := Export.Step(ctx, "export", n)
 	var texts []interface{ ID() scheduler.RunID }
@@ -150,7 +150,7 @@ func publish(ctx context.Context, n int) (string, error) {
 	case err != nil:
 		return "", err
 	case !answer.Approved:
-		return "", scheduler.Permanent(errors.New("refused by " + answer.By))
+		return "", scheduler.Permanent(errors.New("rejected by " + answer.By))
 	}
 	return Upload.Step(ctx, "upload", file).Wait(ctx)
 }

@@ -1,9 +1,9 @@
-// Command quickstart runs tasks now, later and on a schedule, and keeps them in a
-// folder: kill it at any moment, with kill -9 if you like, and start it again.
+// Command quickstart demonstrates immediate, delayed and scheduled runs. Kill it at
+// any time, even with kill -9, and restart it to see them recover.
 //
 //	go run ./examples/quickstart
 //
-// With -once it ends by itself after all three kinds were seen.
+// With -once, it exits after one run of each kind.
 package main
 
 import (
@@ -24,18 +24,18 @@ import (
 // Email is the input of the task.
 type Email struct{ To, Subject string }
 
-// SendEmail is declared once, shared by those who ask for it and those who do it.
+// SendEmail is declared once and shared by producers and workers.
 var SendEmail = scheduler.NewTask[Email, string]("email.send",
 	scheduler.Timeout(30*time.Second),
 	scheduler.Retry(scheduler.Backoff{Initial: time.Second, Max: time.Minute, Attempts: 5}),
 )
 
 func main() {
-	dir := flag.String("dir", "quickstart-data", "folder that keeps everything")
-	once := flag.Bool("once", false, "end after each kind of run was seen")
+	dir := flag.String("dir", "quickstart-data", "data directory")
+	once := flag.Bool("once", false, "exit after one run of each kind")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	context.AfterFunc(ctx, stop) // a second Ctrl-C ends the process at once, which is safe
+	context.AfterFunc(ctx, stop) // a second Ctrl-C exits immediately
 	if err := run(ctx, *dir, *once); err != nil && !errors.Is(err, context.Canceled) {
 		log.Fatal(err)
 	}
@@ -73,7 +73,7 @@ func run(ctx context.Context, dir string, once bool) error {
 		return err
 	}
 	defer func() {
-		// ctx has ended by now. What runs may finish, but not for too long: Docker kills a container after 10 s.
+		// ctx is already done. Drain within Docker's 10-second grace period.
 		drain, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
 		defer cancel()
 		if err := s.Shutdown(drain); err != nil {
@@ -116,18 +116,18 @@ func run(ctx context.Context, dir string, once bool) error {
 		<-digests
 		return nil
 	}
-	fmt.Println("the digest goes on every two seconds; ctrl-C stops, kill -9 does no harm either")
+	fmt.Println("the digest runs every two seconds; stop with Ctrl-C or kill -9, then restart")
 	<-ctx.Done()
 	return nil
 }
 
-// leftovers tells what an earlier process left behind.
+// leftovers prints the state recovered from an earlier process.
 func leftovers(ctx context.Context, s *scheduler.Scheduler) error {
 	stats, err := s.Stats(ctx)
 	if err != nil {
 		return err
 	}
-	fmt.Printf("folder holds %d runs that have not ended and %d that have\n", stats.Live, stats.History)
+	fmt.Printf("recovered %d unfinished and %d finished runs\n", stats.Live, stats.History)
 	to := time.Now()
 	for tick, err := range s.Ticks(ctx, "digest", to.Add(-time.Hour), to) {
 		if err != nil {

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// A fleet is the processes of the workers, as their parent sees them.
+// A fleet manages the worker processes.
 type fleet struct {
 	address string // of the scheduler
 	workers map[string]*process
@@ -16,36 +16,36 @@ type fleet struct {
 
 type process struct {
 	cmd   *exec.Cmd
-	stdin io.WriteCloser // a worker stops when it is closed
+	stdin io.WriteCloser // closing it stops the worker
 }
 
-// do carries out a command: kill, stop or start, and the name of a worker.
+// do executes a command: kill, stop or start, followed by a worker's name.
 func (f *fleet) do(line string) error {
 	do, name, _ := strings.Cut(line, " ")
 	p := f.workers[name]
 	switch {
 	case name != "a" && name != "b":
-		return fmt.Errorf("%q: a command and a worker, like: kill a", line)
+		return fmt.Errorf("%q: want a command and a worker, such as: kill a", line)
 	case do == "start" && p == nil:
 		return f.start(name)
 	case do == "kill" && p != nil:
-		_ = p.cmd.Process.Kill() // it may have ended
+		_ = p.cmd.Process.Kill() // it may already have exited
 	case do == "stop" && p != nil:
 		_ = p.stdin.Close()
 	default:
-		return fmt.Errorf("%q: not now", line)
+		return fmt.Errorf("%q: want start for a stopped worker, or kill or stop for a running one", line)
 	}
 
 	delete(f.workers, name)
-	state := "in good order"
+	state := "exit status 0"
 	if err := p.cmd.Wait(); err != nil {
 		state = err.Error()
 	}
-	fmt.Printf("[%s] has ended: %s\n", name, state)
+	fmt.Printf("[%s] exited: %s\n", name, state)
 	return nil
 }
 
-// start starts the program itself, as a worker.
+// start re-executes this program as a worker.
 func (f *fleet) start(name string) error {
 	cmd := exec.Command(os.Args[0], "-worker", name, "-node", f.address)
 	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr

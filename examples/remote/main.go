@@ -1,11 +1,11 @@
-// Command remote runs a scheduler, and two workers of it that are processes of their own. You can kill, stop and start them.
+// Command remote runs a scheduler and two remote worker processes. See worker.py
+// for a third in Python.
 //
 //	go run ./examples/remote
 //
-// There is a third one in Python, see worker.py.
-//
-// Commands, one a line, N being a or b: kill N, stop N (in good order), start N, enqueue, quit. With -once it kills a worker in the
-// middle of a run, starts it again, and ends with the result.
+// Enter one command per line, where N is a or b: kill N, stop N (graceful), start
+// N, enqueue, quit. With -once, it kills a worker mid-run, restarts it, prints the
+// result and exits.
 package main
 
 import (
@@ -28,17 +28,17 @@ import (
 	"github.com/escapement-go/scheduler/worker/remote"
 )
 
-// Resize is declared once. The scheduler knows it by its workers, and needs no handler.
+// Resize is handled only by the remote workers.
 var Resize = scheduler.NewTask[string, string]("image.resize")
 
 func main() {
-	once := flag.Bool("once", false, "kill a worker, start it again, and end")
-	name := flag.String("worker", "", "the program starts itself with it: be this worker")
-	address := flag.String("node", "", "with -worker: where the scheduler is")
+	once := flag.Bool("once", false, "kill and restart a worker, then exit")
+	name := flag.String("worker", "", "internal: run as this worker")
+	address := flag.String("node", "", "internal: scheduler address")
 	flag.Parse()
 
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	context.AfterFunc(ctx, stop) // a second Ctrl-C ends the process at once, which is safe
+	context.AfterFunc(ctx, stop) // a second Ctrl-C exits immediately
 	var err error
 	if *name != "" {
 		err = work(ctx, *name, *address)
@@ -50,11 +50,11 @@ func main() {
 	}
 }
 
-// work is one of the workers.
+// work is the entry point of a worker process.
 func work(ctx context.Context, name, address string) error {
 	w, err := remote.NewWorker(remote.Config{Addresses: []string{address}, Name: name},
 		scheduler.WithHandler(Resize, func(ctx context.Context, image string) (string, error) {
-			fmt.Printf("[%s] resizes %s, attempt %d\n", name, image, scheduler.Current(ctx).Attempt())
+			fmt.Printf("[%s] resizing %s, attempt %d\n", name, image, scheduler.Current(ctx).Attempt())
 			select {
 			case <-time.After(time.Second):
 				return "small " + image + ", by " + name, nil
@@ -67,16 +67,16 @@ func work(ctx context.Context, name, address string) error {
 	}
 
 	ctx, stop := context.WithCancel(ctx)
-	go func() { // ends with the process
+	go func() { // exits with the process
 		_, _ = bufio.NewReader(os.Stdin).ReadString('\n')
-		stop() // told by the parent, or the parent is gone
+		stop() // the parent closed the pipe or exited
 	}()
 	return w.Run(ctx)
 }
 
-// serve is the scheduler, which lets workers come to a gRPC server.
+// serve runs the scheduler and its gRPC server.
 func serve(ctx context.Context, once bool) error {
-	// Yours needs WithDataDir too: this one forgets all runs when its process ends.
+	// In production, add WithDataDir so that runs survive a restart.
 	s, err := scheduler.New(scheduler.WithConcurrency(scheduler.NoWorkers), scheduler.WithTasks(Resize.Name()))
 	if err != nil {
 		return err
@@ -90,8 +90,8 @@ func serve(ctx context.Context, once bool) error {
 	}
 	server := grpc.NewServer()
 	remote.Register(server, s)
-	go func() { _ = server.Serve(listener) }() // ends with Stop
-	fmt.Println("workers come to", listener.Addr())
+	go func() { _ = server.Serve(listener) }() // exits on Stop
+	fmt.Println("listening for workers on", listener.Addr())
 
 	f := &fleet{address: listener.Addr().String(), workers: make(map[string]*process)}
 	for _, name := range []string{"a", "b"} {
@@ -108,16 +108,16 @@ func serve(ctx context.Context, once bool) error {
 	f.close()
 	end, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
 	defer cancel()
-	err = errors.Join(err, s.Shutdown(end)) // before the server, which waits for workers that are not told
+	err = errors.Join(err, s.Shutdown(end)) // first, so that workers disconnect from the server
 	server.Stop()
 	return err
 }
 
-// listen carries out what is typed.
+// listen executes commands from standard input.
 func listen(ctx context.Context, s *scheduler.Scheduler, f *fleet) error {
 	fmt.Println("kill N, stop N, start N, enqueue, quit")
 	lines := make(chan string)
-	go func() { // ends with the input, or with the process
+	go func() { // exits at the end of input
 		defer close(lines)
 		for in := bufio.NewScanner(os.Stdin); in.Scan(); {
 			lines <- strings.TrimSpace(in.Text())
@@ -131,7 +131,7 @@ func listen(ctx context.Context, s *scheduler.Scheduler, f *fleet) error {
 			case !more || line == "quit":
 				return nil
 			case line == "enqueue":
-				go func() { // ends with the run, or with the process
+				go func() { // exits when the run finishes
 					if err := resize(ctx, s); err != nil {
 						fmt.Println(err)
 					}
@@ -160,11 +160,12 @@ func resize(ctx context.Context, s *scheduler.Scheduler) error {
 	return nil
 }
 
-// demo kills the worker that has the run, and starts it again. Under its old name it gives back at once what it had.
+// demo kills a worker mid-run. Restarting it under the same name releases its
+// leases immediately.
 func demo(ctx context.Context, s *scheduler.Scheduler, f *fleet) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	if err := f.do("stop b"); err != nil { // so that it is clear who has the run
+	if err := f.do("stop b"); err != nil { // ensure that worker a gets the run
 		return err
 	}
 

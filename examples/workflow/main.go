@@ -1,9 +1,9 @@
-// Command workflow runs an order that is undone when it fails, a load with as many steps as there are files, and a release that
-// a person has to approve. Everything is in a folder: kill it at any moment, with kill -9 if you like, and start it again.
+// Command workflow demonstrates a saga, a fan-out and a human approval. Kill it at
+// any time, even with kill -9, and restart it to see them resume.
 //
 //	go run ./examples/workflow
 //
-// With -once it approves by itself and ends when all three are over.
+// With -once, it approves automatically.
 package main
 
 import (
@@ -22,7 +22,7 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// Order is what a customer wants.
+// Order is the input of the order workflow.
 type Order struct{ Card, Goods string }
 
 // The tasks. Each step is a run of one of them.
@@ -36,7 +36,7 @@ var (
 	Release = scheduler.NewTask[string, string]("release")
 )
 
-// GoLive is what a person sends to a release.
+// GoLive is the approval signal for a release.
 var GoLive = scheduler.NewSignal[scheduler.Approval]("go-live")
 
 func fulfil(ctx context.Context, o Order) (string, error) {
@@ -65,21 +65,21 @@ func release(ctx context.Context, version string) (string, error) {
 	answer, err := GoLive.Next(ctx, scheduler.ExpireAfter(48*time.Hour)).Wait(ctx)
 	switch {
 	case errors.Is(err, scheduler.ErrExpired):
-		return version + " stays where it is: nobody has answered", nil
+		return version + " was not approved in time", nil
 	case err != nil:
 		return "", err
 	case !answer.Approved:
-		return version + " was refused by " + answer.By, nil
+		return version + " was rejected by " + answer.By, nil
 	}
-	return version + " is live, says " + answer.By, nil
+	return version + " is live, approved by " + answer.By, nil
 }
 
 func main() {
-	dir := flag.String("dir", "workflow-data", "folder that keeps everything")
-	once := flag.Bool("once", false, "approve by itself, and end when all is over")
+	dir := flag.String("dir", "workflow-data", "data directory")
+	once := flag.Bool("once", false, "approve automatically")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	context.AfterFunc(ctx, stop) // a second Ctrl-C ends the process at once, which is safe
+	context.AfterFunc(ctx, stop) // a second Ctrl-C exits immediately
 	if err := run(ctx, *dir, *once); err != nil && ctx.Err() == nil {
 		log.Fatal(err)
 	}
@@ -115,12 +115,12 @@ func run(ctx context.Context, dir string, once bool) error {
 		return err
 	}
 	defer func() {
-		end, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second) // for handlers, to finish
+		end, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second) // drain timeout
 		defer cancel()
 		_ = s.Shutdown(end)
 	}()
 
-	// The key keeps a second release from beginning while one waits: after a kill, this finds the earlier one.
+	// After a restart, the unique key finds the release that is already waiting.
 	waiting, err := Release.Enqueue(ctx, s, "version 2", scheduler.Unique("release"))
 	if holder := new(scheduler.UniqueError); errors.As(err, &holder) {
 		waiting, err = Release.Future(s, holder.Holder), nil
@@ -130,14 +130,14 @@ func run(ctx context.Context, dir string, once bool) error {
 	}
 
 	for _, o := range []Order{{"visa", "red shoes"}, {"visa", "a unicorn"}} {
-		say("an order of " + o.Goods)
+		say("ordering " + o.Goods)
 		run, err := Fulfil.Enqueue(ctx, s, o)
 		if err != nil {
 			return err
 		}
 		text, err := run.Wait(ctx)
 		if failed := new(scheduler.RunError); errors.As(err, &failed) {
-			text, err = "the order has failed: "+failed.Err.Error(), nil
+			text, err = "order failed: "+failed.Err.Error(), nil
 		}
 		if err != nil {
 			return err
@@ -145,7 +145,7 @@ func run(ctx context.Context, dir string, once bool) error {
 		say(text)
 	}
 
-	say("a load of 20 files at once")
+	say("loading 20 files in parallel")
 	load, err := LoadAll.Enqueue(ctx, s, 20)
 	if err != nil {
 		return err
@@ -154,13 +154,13 @@ func run(ctx context.Context, dir string, once bool) error {
 	if err != nil {
 		return err
 	}
-	say(fmt.Sprint(rows, " rows are loaded"))
+	say(fmt.Sprint(rows, " rows loaded"))
 
 	why, err := s.Explain(ctx, waiting.ID())
 	if err != nil {
 		return err
 	}
-	say("the release waits: " + why.Reason)
+	say("release status: " + why.Reason)
 
 	answer := scheduler.Approval{Approved: true, By: "the example"}
 	if !once {
@@ -179,11 +179,11 @@ func run(ctx context.Context, dir string, once bool) error {
 	return err
 }
 
-// ask reads a person's decision.
+// ask prompts for an approval on the terminal.
 func ask(ctx context.Context) (scheduler.Approval, error) {
-	fmt.Print("May version 2 go live? [y/n] ")
+	fmt.Print("Release version 2? [y/n] ")
 	said := make(chan string, 1)
-	go func() { // ends with the line, or with the process
+	go func() { // exits after one line
 		line, _ := bufio.NewReader(os.Stdin).ReadString('\n')
 		said <- line
 	}()

@@ -10,7 +10,7 @@ import (
 	"github.com/escapement-go/scheduler/cluster"
 )
 
-// A node of three on three machines: each runs this program with its own ID.
+// Each of three machines runs this program with its own ID and address.
 func ExampleWithCluster() {
 	_, err := scheduler.New(
 		scheduler.WithDataDir("data"),
@@ -19,14 +19,14 @@ func ExampleWithCluster() {
 			Peers: []cluster.Peer{
 				{ID: "a", Address: "a.internal:7400"}, {ID: "b", Address: "b.internal:7400"}, {ID: "c", Address: "c.internal:7400"},
 			},
-			Secret: "the same on all nodes: openssl rand -hex 32", // or TLS, with certificates of your own
+			Secret: "the same on all nodes: openssl rand -hex 32", // or use TLS certificates
 		}),
 	)
 	fmt.Println(err) // then s.Run(ctx) on each machine
 	// Output: <nil>
 }
 
-// A cluster may begin with one node; others join it later.
+// A cluster can start with one node and grow later.
 func ExampleScheduler_Nodes() {
 	dir, err := os.MkdirTemp("", "example")
 	if err != nil {
@@ -58,7 +58,7 @@ func ExampleScheduler_Nodes() {
 	// scheduler: remove node "b": not found
 }
 
-// Linearizable queries show what any node has acknowledged, not only this one.
+// Linearizable queries observe writes acknowledged by any node.
 func ExampleLinearizable() {
 	s, err := scheduler.New()
 	if err != nil {
@@ -74,7 +74,7 @@ func ExampleLinearizable() {
 	// Output: 0 <nil>
 }
 
-// A report has time, and need not have the runs of this second. So no run waits for it.
+// A report can tolerate slightly stale data, which avoids delaying runs.
 func ExampleRelaxed() {
 	s, err := scheduler.New()
 	if err != nil {
