@@ -1,5 +1,5 @@
-// Package docs_test keeps the documentation true: each piece of Go in it also stands in a program or a test, which is
-// compiled and run.
+// Package docs_test verifies the documentation. Every Go snippet must also appear
+// in a compiled program or test.
 package docs_test
 
 import (
@@ -13,9 +13,9 @@ import (
 	"testing"
 )
 
-// pieces returns Go source as words with one space between them, without comments and line breaks. It is cut at comments
-// "// …", where something was left out.
-func pieces(source string) []string {
+// fragments normalizes Go source to space-separated tokens without comments, and
+// splits it at each "// …" comment, which marks omitted code.
+func fragments(source string) []string {
 	var s scanner.Scanner
 	s.Init(token.NewFileSet().AddFile("", -1, len(source)), []byte(source), nil, scanner.ScanComments)
 	all := []string{" "}
@@ -35,20 +35,20 @@ func pieces(source string) []string {
 	}
 }
 
-// pages returns the files of the documentation.
+// pages returns the paths of the guides.
 func pages(t *testing.T) []string {
 	t.Helper()
 	top, err := filepath.Glob("*.md")
-	guides, wrong := filepath.Glob("from/*.md")
-	if err != nil || wrong != nil || len(top) == 0 || len(guides) == 0 {
-		t.Fatalf("pages: %v, %v", err, wrong)
+	guides, fromErr := filepath.Glob("from/*.md")
+	if err != nil || fromErr != nil || len(top) == 0 || len(guides) == 0 {
+		t.Fatalf("pages: %v, %v", err, fromErr)
 	}
 	return append(top, guides...)
 }
 
 var block = regexp.MustCompile("(?s)\n```go\n(.*?)\n```")
 
-func TestDocs_ShowWhatCompiles(t *testing.T) {
+func TestDocs_SnippetsCompile(t *testing.T) {
 	var programs []string
 	for _, dir := range []string{".", "../examples", "../ai", "../outbox/outboxtest"} {
 		err := filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
@@ -56,7 +56,7 @@ func TestDocs_ShowWhatCompiles(t *testing.T) {
 				return err
 			}
 			source, err := os.ReadFile(path)
-			programs = append(programs, strings.Join(pieces(string(source)), ""))
+			programs = append(programs, strings.Join(fragments(string(source)), ""))
 			return err
 		})
 		if err != nil {
@@ -70,18 +70,18 @@ func TestDocs_ShowWhatCompiles(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, found := range block.FindAllStringSubmatch(string(text), -1) {
-			if !shown(found[1], programs) {
-				t.Errorf("%s: no program or test in docs, examples, ai and outbox/outboxtest has this:\n%s", page, found[1])
+			if !isCompiled(found[1], programs) {
+				t.Errorf("%s: snippet not found in docs, examples, ai or outbox/outboxtest:\n%s", page, found[1])
 			}
 		}
 	}
 }
 
-// shown reports whether one of the programs has all pieces of a block, in order.
-func shown(block string, programs []string) bool {
+// isCompiled reports whether one of the programs contains all fragments of a block, in order.
+func isCompiled(block string, programs []string) bool {
 next:
 	for _, program := range programs {
-		for _, p := range pieces(block) {
+		for _, p := range fragments(block) {
 			at := strings.Index(program, p)
 			if at < 0 {
 				continue next
@@ -98,7 +98,7 @@ var (
 	code = regexp.MustCompile("(?s)```.*?```")
 )
 
-func TestDocs_LinksLeadSomewhere(t *testing.T) {
+func TestDocs_LinksResolve(t *testing.T) {
 	for _, page := range append(pages(t), "../README.md", "../README.zh-CN.md", "../CONTRIBUTING.md", "../ARCHITECTURE.md") {
 		text, err := os.ReadFile(page)
 		if err != nil {

@@ -1,9 +1,10 @@
-// Command demo is a shop that lives: three nodes of one cluster, orders that come in, schedules, a nightly workflow, a person
-// who has to approve, and a payment partner that fails now and then. Its console is at the address that it prints.
+// Command demo simulates a shop on a three-node cluster, with orders, schedules, a
+// workflow that needs approval and an unreliable payment provider. It prints the
+// address of its web console.
 //
 //	go run ./examples/demo
 //
-// Ctrl-C ends all of it, and nothing stays behind. With -once it shows that everything works and ends by itself.
+// Ctrl-C stops it and deletes its data. With -once, it processes one order and exits.
 package main
 
 import (
@@ -22,8 +23,8 @@ import (
 )
 
 func main() {
-	listen := flag.String("listen", "127.0.0.1:8080", "address of the console; port 0 takes any that is free")
-	once := flag.Bool("once", false, "ask the console whether the shop works, and end")
+	listen := flag.String("listen", "127.0.0.1:8080", "console address; port 0 picks a free port")
+	once := flag.Bool("once", false, "process one order and exit")
 	password := flag.String("password", rand.Text(), "console password, random by default; empty disables authentication")
 	flag.Parse()
 	if *once {
@@ -31,7 +32,7 @@ func main() {
 	}
 
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	context.AfterFunc(ctx, stop) // a second Ctrl-C ends the process at once, which is safe
+	context.AfterFunc(ctx, stop) // a second Ctrl-C exits immediately
 	if err := run(ctx, *listen, *password, *once); err != nil && ctx.Err() == nil {
 		log.Fatal(err)
 	}
@@ -56,7 +57,7 @@ func run(ctx context.Context, listen, password string, once bool) (err error) {
 	}
 	server := &http.Server{Handler: shop.handler(), ReadHeaderTimeout: 10 * time.Second}
 	served := make(chan error, 1)
-	go func() { served <- server.Serve(ln) }() // ends with the server
+	go func() { served <- server.Serve(ln) }() // exits when the server shuts down
 	defer func() {
 		end, cancel := context.WithTimeout(context.WithoutCancel(ctx), 3*time.Second)
 		defer cancel()
@@ -70,7 +71,7 @@ func run(ctx context.Context, listen, password string, once bool) (err error) {
 	fmt.Print(welcome(address, password))
 	live, cancel := context.WithCancel(ctx)
 	defer cancel()
-	go shop.commands(live) // ends with the process: it reads from the terminal
+	go shop.commands(live) // blocks on standard input until the process exits
 	go func() {
 		if err := <-served; !errors.Is(err, http.ErrServerClosed) {
 			log.Print(err)
@@ -89,16 +90,16 @@ func welcome(address, password string) string {
 	return `
 The shop is open. Its console:  ` + address + `
 
-Try this:
-  stop a     stops node a, or the one that leads: "stop leader". The others go on
-  start a    starts it again
-  break      the payment partner's certificate expires: see what the console makes of it
-  fix        it is renewed: retry what has failed
-  flood      a customer sends 2,000 pictures at once
-  deploy     a careless release deletes two schedules. Pull the brass hand of the console back to before, open one, and bring it back
-In the console, open the schedule invoice.sync. Its partner hangs now and then, and ticks are skipped: ask why one did not run.
-Workers in processes of their own, to kill and start again:  go run ./examples/remote
-Ctrl-C closes the shop, and nothing stays behind.
+Commands:
+  stop a     stop node a; "stop leader" forces a failover
+  start a    restart node a
+  break      expire the payment provider's certificate, so that payments fail
+  fix        renew the certificate; then retry the failed runs in the console
+  flood      enqueue 2,000 images for one tenant, to see fair sharing
+  deploy     delete two schedules; move the console's timeline back to restore them
+
+Open the schedule invoice.sync to see why some of its ticks are skipped.
+For remote workers, see examples/remote. Ctrl-C stops the demo and deletes its data.
 
 `
 }

@@ -19,13 +19,13 @@ import (
 	"github.com/escapement-go/scheduler/console"
 )
 
-// A shop is an application with three nodes. They are in one process, so that one command starts and ends all of them;
-// yours are in three, on three machines.
+// A shop is a three-node cluster. The nodes share a process for convenience; in
+// production each would have its own machine.
 type shop struct {
 	dir      string
 	password string // for the console
 	peers    []cluster.Peer
-	world    // what happens outside
+	world
 
 	mu    sync.Mutex // guards nodes
 	nodes map[string]*node
@@ -48,13 +48,14 @@ func open(ctx context.Context, dir, password string) (*shop, error) {
 		held = append(held, ln)
 		h.peers = append(h.peers, cluster.Peer{ID: id, Address: ln.Addr().String()})
 	}
-	for _, ln := range held { // all at once, so that each has a port of its own
+	for _, ln := range held { // release the ports together so that they are distinct
 		if err := ln.Close(); err != nil {
 			return nil, err
 		}
 	}
 
-	// A cluster begins once its nodes are there, so none of them can wait for the one before. If one cannot start, the others do not wait for it.
+	// Start blocks until there is a quorum, so start the nodes concurrently. If one
+	// fails, cancel the others.
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var starting sync.WaitGroup
@@ -73,7 +74,7 @@ func open(ctx context.Context, dir, password string) (*shop, error) {
 	return h, nil
 }
 
-// hold takes a free port. None of those that the system gives away, from 32768 on: a node needs it again later.
+// hold reserves a port below the ephemeral range, so it stays free during restarts.
 func hold() (ln net.Listener, err error) {
 	for range 100 {
 		ln, err = net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", 30_000+rand.IntN(2768)))
@@ -84,13 +85,13 @@ func hold() (ln net.Listener, err error) {
 	return ln, err
 }
 
-// start starts a node, which finds in its folder what it knew before.
+// start starts or restarts a node from its data directory.
 func (h *shop) start(ctx context.Context, id string) error {
 	h.mu.Lock()
 	running := h.nodes[id] != nil
 	h.mu.Unlock()
 	if running {
-		return fmt.Errorf("node %s runs", id)
+		return fmt.Errorf("node %s is already running", id)
 	}
 	conf := cluster.Config{ID: id, Peers: h.peers, Secret: "only for this example; see openssl rand -hex 32"}
 	for _, p := range h.peers {
@@ -99,13 +100,13 @@ func (h *shop) start(ctx context.Context, id string) error {
 		}
 	}
 	if conf.Bind == "" {
-		return fmt.Errorf("there is no node %q", id)
+		return fmt.Errorf("unknown node %q", id)
 	}
 
 	n := new(node)
 	var err error
 	n.s, err = scheduler.New(append(h.options(), scheduler.WithDataDir(filepath.Join(h.dir, id)), scheduler.WithCluster(conf),
-		scheduler.WithBackups(filepath.Join(h.dir, "backups"), time.Hour, 24))...) // every moment can be opened again
+		scheduler.WithBackups(filepath.Join(h.dir, "backups"), time.Hour, 24))...) // enables historical views
 	if err != nil {
 		return err
 	}
@@ -119,7 +120,7 @@ func (h *shop) start(ctx context.Context, id string) error {
 	return nil
 }
 
-// stop stops a node as a deploy does; "leader" means the one that leads.
+// stop gracefully stops a node. The ID "leader" selects the current leader.
 func (h *shop) stop(id string) error {
 	h.mu.Lock()
 	if id == "leader" {
@@ -134,14 +135,14 @@ func (h *shop) stop(id string) error {
 	delete(h.nodes, id)
 	h.mu.Unlock()
 	if n == nil {
-		return fmt.Errorf("node %q does not run", id)
+		return fmt.Errorf("node %q is not running", id)
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second)
 	defer cancel()
 	return n.s.Shutdown(ctx)
 }
 
-// close stops all nodes at once: the last ones would look for the others.
+// close stops all nodes concurrently, since the last would otherwise wait for a quorum.
 func (h *shop) close() error {
 	h.mu.Lock()
 	var names []string
@@ -151,13 +152,13 @@ func (h *shop) close() error {
 	h.mu.Unlock()
 	var stopping sync.WaitGroup
 	for _, id := range names {
-		stopping.Go(func() { _ = h.stop(id) }) // what it could not finish without the others goes with its folder
+		stopping.Go(func() { _ = h.stop(id) }) // uncommitted results do not matter: the data is deleted
 	}
 	stopping.Wait()
 	return nil
 }
 
-// any returns a node that runs, nil if there is none.
+// any returns a running node, or nil.
 func (h *shop) any() *node {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -169,28 +170,28 @@ func (h *shop) any() *node {
 	return nil
 }
 
-// handler is a load balancer in miniature: the first node that runs answers.
+// handler routes each request to the first running node, like a load balancer.
 func (h *shop) handler() http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		n := h.any()
 		if n == nil {
-			http.Error(w, "no node runs: start one in the terminal", http.StatusServiceUnavailable)
+			http.Error(w, "no node is running; start one in the terminal", http.StatusServiceUnavailable)
 			return
 		}
 		n.console.ServeHTTP(w, r)
 	})
 }
 
-// careless is a release that deletes schedules which somebody needs.
+// careless simulates a release that deletes two schedules by mistake.
 func (h *shop) careless(ctx context.Context) error {
 	n := h.any()
 	if n == nil {
-		return errors.New("no node runs")
+		return errors.New("no node is running")
 	}
 	return errors.Join(n.s.DeleteSchedule(ctx, "digest"), n.s.DeleteSchedule(ctx, "ledger.close"))
 }
 
-// commands carries out what is typed in the terminal.
+// commands executes commands from standard input.
 func (h *shop) commands(ctx context.Context) {
 	for in := bufio.NewScanner(os.Stdin); in.Scan(); {
 		do, what, _ := strings.Cut(strings.TrimSpace(in.Text()), " ")
@@ -209,7 +210,7 @@ func (h *shop) commands(ctx context.Context) {
 		case "deploy":
 			err = h.careless(ctx)
 		default:
-			err = fmt.Errorf("%q is no command: stop, start, break, fix, flood or deploy", do)
+			err = fmt.Errorf("unknown command %q: want stop, start, break, fix, flood or deploy", do)
 		}
 		if err != nil {
 			fmt.Println(err)

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// check lets one order come in, and asks the console until all of it is done.
+// check places one order and polls the HTTP API until its runs succeed.
 func check(ctx context.Context, h *shop, address string) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
@@ -47,7 +47,7 @@ func check(ctx context.Context, h *shop, address string) error {
 		select {
 		case <-again.C:
 		case <-ctx.Done():
-			return fmt.Errorf("order 80000 is not done: %+v", page.Runs)
+			return fmt.Errorf("order 80000 did not finish: %+v", page.Runs)
 		}
 	}
 }
