@@ -27,8 +27,8 @@ quietly() {
   "$@" >"$work/output" 2>&1 || fail "$* failed:"$'\n'"$(grep -v '^go: downloading' "$work/output")"
 }
 
-# Publishes HEAD in a repository whose only tags are those on which the version
-# required by ai is based. With a tag, @latest would not select HEAD.
+# Publishes HEAD in an untagged repository. Tags are added only if the version
+# that ai requires is based on one; @latest then no longer selects HEAD.
 publish() {
   git init -q --bare -b main "$work/origin.git"
   git -C "$work/origin.git" fetch -q --no-tags "$repo" HEAD:main
@@ -50,9 +50,11 @@ install_module() {
   cd "$work/$1/${path##*/}"
   quietly "$GO" mod init example.com/app
   quietly "$GO" get "$path@$(version_query "$1" "$path")"
+  quietly "$GO" mod download "$path" # writes the .info file that a proxy serves
 
-  packages=$("$GO" -C "$repo/$2" list -find -f '{{if and .GoFiles (ne .Name "main")}}{{.ImportPath}}{{end}}' ./...)
-  { echo 'package app' && grep -v /internal/ <<<"$packages" | sed 's/.*/import _ "&"/'; } >imports.go
+  quietly "$GO" -C "$repo/$2" list -f '{{if and .GoFiles (ne .Name "main")}}{{.ImportPath}}{{end}}' ./...
+  packages=$(grep "^$path" "$work/output" | grep -v /internal/)
+  { echo 'package app' && echo "$packages" | sed 's/.*/import _ "&"/'; } >imports.go
   if [ "$2" = . ]; then
     cp -R "$repo/docs/hello" "$repo/scripts/testdata/verify" .
     build
@@ -62,7 +64,8 @@ install_module() {
 
   # A nested module must work with the oldest and the newest root it allows.
   build
-  if "$GO" list -f '{{join .Imports "\n"}}' "$path/..." | grep "^$root/internal/"; then
+  quietly "$GO" list -f '{{join .Imports "\n"}}' "$path/..."
+  if grep "^$root/internal/" "$work/output"; then
     fail "$path imports internal packages of the root module"
   fi
   quietly "$GO" get "$root@$(version_query "$1" "$root")"
