@@ -130,6 +130,9 @@ func Open(ctx context.Context, cfg Setup) (*Node, error) {
 	if err := n.flusher.load(); err != nil {
 		return nil, err
 	}
+	if err := n.trimLegacyLog(); err != nil {
+		return nil, err
+	}
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}

@@ -217,7 +217,11 @@ func (s *supervisor) takeLead(inst *instance) bool {
 
 	// Whatever an earlier leader has acknowledged must be in the state before the host decides
 	// anything by it.
-	if err := inst.await(n.life, func() raft.Future { return inst.raft.Barrier(0) }); err != nil {
+	err := inst.await(n.life, func() raft.Future { return inst.raft.Barrier(0) })
+	if err == nil {
+		err = n.finishMigration(inst)
+	}
+	if err != nil {
 		if !errors.Is(err, raft.ErrLeadershipLost) && !errors.Is(err, raft.ErrNotLeader) && !errors.Is(err, errPoisoned) && !n.ending() {
 			n.log.Warn("barrier failed", keyTerm, term, keyError, err)
 		}

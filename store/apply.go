@@ -21,6 +21,9 @@ func (s *State) Apply(index, term uint64, b *Batch) ([]Result, []Event) {
 	clear(s.events)
 	s.events = s.events[:0]
 	s.ends.cut = 0
+	if s.meta.Legacy != nil && b.Level >= Level2 {
+		legacyRules{s}.finishMigration()
+	}
 
 	results := make([]Result, len(b.Commands))
 	for i := range b.Commands {
@@ -65,6 +68,9 @@ func (s *State) once(c *Command) Result {
 
 // apply carries out a command, and writes what it has changed into the audit log if it has an author.
 func (s *State) apply(c *Command) Result {
+	if s.meta.Legacy != nil {
+		return legacyRules{s}.applyCommand(c)
+	}
 	if c.By == nil {
 		return s.carryOut(c)
 	}

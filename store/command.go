@@ -435,6 +435,10 @@ func EncodeBatch(dst []byte, b *Batch) ([]byte, error) {
 // DecodeBatch decodes an entry. Of the batch only the specs alias data, which are read when it is applied.
 // Errors: [ErrFormat], which is [ErrNewer] too if the entry is of a level to come.
 func DecodeBatch(data []byte) (*Batch, error) {
+	if err := checkLevel(peekLevel(data, "l")); err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrFormat, err)
+	}
+
 	b := new(Batch)
 	// A damaged length would be allocated before it is found that the data is too
 	// short for it. Skipping looks at all of them, and allocates nothing.
@@ -450,8 +454,6 @@ func DecodeBatch(data []byte) (*Batch, error) {
 		return nil, fmt.Errorf("%w: %d bytes follow the batch", ErrFormat, len(rest))
 	case b.Level == 0:
 		return nil, fmt.Errorf("%w: no format level", ErrFormat)
-	case b.Level > FormatLevel:
-		return nil, fmt.Errorf("%w: %w: format level %d, this build reads up to %d", ErrFormat, ErrNewer, b.Level, FormatLevel)
 	}
 
 	for i := range b.Commands {

@@ -103,6 +103,8 @@ type Meta struct {
 	Cluster string       `msg:"n,omitempty"` // ID of the cluster, be it of one node; "" until its first leader has named it
 	Nodes   []NodeRecord `msg:"m,omitempty"` // by ID; never changed in place
 	Origin  *Origin      `msg:"o,omitempty"` // nil: it did not begin with a copy; never changed in place
+
+	Legacy *Legacy `msg:"lg,omitempty"` // nil unless a migration is unfinished; never changed in place
 }
 
 // Origin says which cluster another one was before it was restored from a copy: all up to

@@ -216,8 +216,8 @@ func (z Arrived) Msgsize() (s int) {
 func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(19)
-	var zb0001Mask uint32 /* 19 bits */
+	zb0001Len := uint32(20)
+	var zb0001Mask uint32 /* 20 bits */
 	_ = zb0001Mask
 	if z.Record == 0 {
 		zb0001Len--
@@ -258,6 +258,10 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Origin == nil {
 		zb0001Len--
 		zb0001Mask |= 0x40000
+	}
+	if z.Legacy == nil {
+		zb0001Len--
+		zb0001Mask |= 0x80000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -372,6 +376,19 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 				// string "i"
 				o = append(o, 0xa1, 0x69)
 				o = msgp.AppendUint64(o, z.Origin.Index)
+			}
+		}
+		if (zb0001Mask & 0x80000) == 0 { // if not omitted
+			// string "lg"
+			o = append(o, 0xa2, 0x6c, 0x67)
+			if z.Legacy == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Legacy.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Legacy")
+					return
+				}
 			}
 		}
 	}
@@ -585,6 +602,23 @@ func (z *Meta) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					}
 				}
 			}
+		case "lg":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Legacy = nil
+			} else {
+				if z.Legacy == nil {
+					z.Legacy = new(Legacy)
+				}
+				bts, err = z.Legacy.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Legacy")
+					return
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -620,6 +654,12 @@ func (z *Meta) Msgsize() (s int) {
 		s += msgp.NilSize
 	} else {
 		s += 1 + 2 + msgp.StringPrefixSize + len(z.Origin.Cluster) + 2 + msgp.Uint64Size
+	}
+	s += 3
+	if z.Legacy == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Legacy.Msgsize()
 	}
 	return
 }

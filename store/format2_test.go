@@ -21,6 +21,7 @@ func format2Records() map[string]record {
 
 	meta := records["meta"].(*store.Meta)
 	meta.Format, meta.Level = store.Level2, store.Level2
+	meta.Legacy = &store.Legacy{Revivals: []store.LegacyRevival{{ID: id(1), Index: 2}}, RevivedBefore: 1}
 
 	batch := records["batch"].(*store.Batch)
 	batch.Level = store.Level2

@@ -13,3 +13,4 @@ package store
 //go:generate go run github.com/tinylib/msgp@v1.6.5 -file leap.go -io=false -tests=false -o leap_gen.go
 //go:generate go run github.com/tinylib/msgp@v1.6.5 -file limit.go -io=false -tests=false -o limit_gen.go
 //go:generate go run github.com/tinylib/msgp@v1.6.5 -file wait.go -io=false -tests=false -o wait_gen.go
+//go:generate go run github.com/tinylib/msgp@v1.6.5 -file legacy.go -io=false -tests=false -o legacy_gen.go

@@ -41,7 +41,7 @@ func (s *State) setCluster(c *SetCluster) Result {
 	s.meta.Level = max(s.meta.Level, c.Level)
 	// Format follows the cluster and not the build, so that members that have
 	// not been upgraded can still install this node's snapshots.
-	s.meta.Format = s.meta.Level
+	s.meta.Format = max(s.meta.Format, s.meta.Level)
 
 	nodes := slices.Clone(s.meta.Nodes) // copies of the meta are about
 	for _, n := range c.Put {

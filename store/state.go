@@ -74,7 +74,6 @@ func (s *State) Load(img *Image) error {
 	}
 
 	s.meta = img.Meta
-	s.meta.Format = max(s.meta.Level, Level1)
 	s.dirty.Meta.Index = img.Meta.Index
 	s.schedules.byID = make(map[string]*cell, img.NumSchedules)
 

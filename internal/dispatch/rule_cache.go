@@ -74,10 +74,10 @@ func (t *ruleCache) stamp(e *draftEntry, put *store.PutSchedule) {
 	}
 }
 
-// wasAhead reports whether the schedule's last success is in the future. The clock
-// was wrong then, so that time cannot mark the start of the next period.
-func (*ruleCache) wasAhead(e *draftEntry, sc *store.Schedule) bool {
-	return sc.Done > e.on(sc.Trigger.TickClock())+releaseAhead
+// lacksPeriodStart reports whether the schedule's last success cannot mark the start
+// of the next period: a migration left it unknown, or a wrong clock put it in the future.
+func (*ruleCache) lacksPeriodStart(e *draftEntry, sc *store.Schedule) bool {
+	return sc.Done == 0 || sc.Done > e.on(sc.Trigger.TickClock())+releaseAhead
 }
 
 // before returns the tick preceding tick, or 0 if there is none or the trigger is

@@ -135,7 +135,7 @@ func (a *timerQueue) startCommand(e *draftEntry, rule Rule, sc *store.Schedule) 
 	at, limit := w.From, a.triggers.limit(e, sc, 0)
 	for at != 0 && at <= w.To && len(c.Ticks) < n {
 		start := store.RunNow{Nominal: at, Run: a.mint(sc.ID, at), Limit: limit}
-		if w.Kind == store.WaitBackfill || a.triggers.wasAhead(e, sc) {
+		if w.Kind == store.WaitBackfill || a.triggers.lacksPeriodStart(e, sc) {
 			start.Before = a.triggers.before(e.st, &then, nil, at)
 		}
 		c.Ticks = append(c.Ticks, start)

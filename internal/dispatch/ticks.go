@@ -168,7 +168,7 @@ func (a *timerQueue) propose(e *draftEntry, sc *store.Schedule, t *store.TickCom
 	t.Calendars = e.st.CalendarsOf(sc)
 	if t.Nominal != 0 {
 		t.Run, t.Limit = a.mint(sc.ID, t.Nominal), a.triggers.limit(e, sc, t.Nominal)
-		if a.triggers.wasAhead(e, sc) {
+		if a.triggers.lacksPeriodStart(e, sc) {
 			t.Before = a.triggers.before(e.st, sc, nil, t.Nominal)
 		}
 	}

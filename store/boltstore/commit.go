@@ -47,7 +47,7 @@ func (s *Store) commit(f *store.Flush, configuration []byte) error {
 	}
 
 	// A flush that was stored after all may come again: only its configuration can be new.
-	known := s.head.meta.Format != 0
+	known := s.head.meta.Index != 0
 	switch {
 	case known && f.Meta.Index < s.head.meta.Index:
 		return ErrBehind

@@ -157,11 +157,11 @@ func (s *Store) replace(r io.Reader) error {
 	if err != nil {
 		return err
 	}
-	head, err := readHead(f)
-	if err == nil {
-		err = os.Rename(temp.Name(), s.path())
-	}
+	f, head, err := readOrMigrate(f, temp.Name())
 	if err != nil {
+		return err
+	}
+	if err := os.Rename(temp.Name(), s.path()); err != nil {
 		return errors.Join(err, f.close(false))
 	}
 
@@ -202,6 +202,9 @@ func readCopy(w io.Writer, r io.Reader) error {
 		return err
 	}
 	want := binary.LittleEndian.AppendUint64([]byte(trailerMagic), hash.Sum64())
+	if at := len(trailerMagic) - 1; len(held.tail) == trailerSize && bytes.Equal(held.tail[:at], want[:at]) && held.tail[at] > want[at] {
+		return fmt.Errorf("%w: backup has version %d, this build reads up to %d", ErrNewer, held.tail[at], want[at])
+	}
 	if !bytes.Equal(held.tail, want) {
 		return damaged("the copy is cut short or changed")
 	}

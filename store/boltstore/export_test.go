@@ -82,3 +82,13 @@ func Reseal(key, row []byte) []byte {
 
 // MaskSize is the size of an empty mask.
 const MaskSize = maskSize
+
+// Migrate migrates a legacy database in transactions of batchBytes, and calls
+// progress after each step that writes.
+func Migrate(path string, batchBytes int, progress func()) error {
+	f, err := openFile(path)
+	if err != nil {
+		return err
+	}
+	return (&migration{batchBytes: batchBytes, progress: progress}).replace(f, path)
+}

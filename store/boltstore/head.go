@@ -3,6 +3,7 @@ package boltstore
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"hash/crc32"
 	"maps"
@@ -75,16 +76,22 @@ func readHead(f *file) (head, error) {
 	var h head
 	err := guard(func() error {
 		return f.db.View(func(tx *bbolt.Tx) (err error) {
-			for _, name := range topBuckets() {
-				if tx.Bucket([]byte(name)) == nil {
-					return damaged("bucket %q is missing: it is not the file of a state", name)
-				}
-			}
+			// Versions come first: a newer layout may have other buckets.
 			if err := readFormat(tx); err != nil {
 				return err
 			}
-			if h.meta, err = readMetaRow(tx); err != nil {
+			h.meta, err = readMetaRow(tx)
+			if !errors.Is(err, ErrNewer) && isLegacy(tx) {
+				return errLegacy
+			}
+			if err != nil {
 				return err
+			}
+
+			for _, name := range topBuckets() {
+				if tx.Bucket([]byte(name)) == nil {
+					return damaged("bucket %q is missing: not a scheduler database", name)
+				}
 			}
 			return h.readSums(tx)
 		})
@@ -96,6 +103,9 @@ func readHead(f *file) (head, error) {
 }
 
 func readFormat(tx *bbolt.Tx) error {
+	if tx.Bucket([]byte(metaBucket)) == nil {
+		return damaged("bucket %q is missing: not a scheduler database", metaBucket)
+	}
 	body, err := lookup(tx.Bucket([]byte(metaBucket)), metaBucket, formatKey)
 	if err != nil {
 		return err
@@ -119,15 +129,10 @@ func readMetaRow(tx *bbolt.Tx) (m store.Meta, err error) {
 		return m, &CorruptError{Bucket: metaBucket, Reason: "the position is missing"}
 	}
 
-	if _, err := m.UnmarshalMsg(body); err != nil {
-		return m, &CorruptError{Bucket: metaBucket, Key: keyText(stateKey), Reason: err.Error()}
+	if m, err = store.DecodeMeta(body); err != nil && !errors.Is(err, ErrNewer) {
+		return m, corruptRow(metaBucket, stateKey, err)
 	}
-
-	if m.Format > store.FormatLevel || m.Level > store.FormatLevel {
-		return m, fmt.Errorf("%w: the state has format level %d, this build reads up to %d",
-			ErrNewer, max(m.Format, m.Level), store.FormatLevel)
-	}
-	return m, nil
+	return m, err
 }
 
 // readSums reads the sums, their own sum and the configuration.

@@ -36,6 +36,9 @@ type Store struct {
 // Open opens the state in dir; folder and file are made if there are none. Only
 // one Store at a time has a folder open.
 //
+// A database written by commit a39920b is first rewritten in the current layout,
+// which needs free space for a second copy. If that fails, the file is unchanged.
+//
 // Errors: [ErrInUse], [ErrCorrupt] (as a *[CorruptError] that says where),
 // [ErrNewer], and those of the operating system.
 // Cost: reads the whole file once, history included.
@@ -62,9 +65,9 @@ func (s *Store) open() error {
 		return err
 	}
 
-	head, err := readHead(f)
+	f, head, err := readOrMigrate(f, s.path())
 	if err != nil {
-		return errors.Join(err, f.close(false))
+		return err
 	}
 
 	sweep(s.dir)

@@ -101,11 +101,17 @@ type Reader struct {
 	body []byte
 }
 
-// NewReader begins to read what begins with a magic text, so many bytes at a time. Errors: [store.ErrCorrupt].
+// NewReader returns a reader with the given buffer size, after checking that r
+// starts with magic. A magic string ends with a version byte and a newline.
+// Errors: [store.ErrCorrupt], [store.ErrNewer].
 func NewReader(r io.Reader, magic string, bytes int) (*Reader, error) {
 	f := &Reader{r: bufio.NewReaderSize(r, bytes), End: int64(len(magic))}
 	begin := make([]byte, len(magic))
-	if _, err := io.ReadFull(f.r, begin); err != nil || string(begin) != magic {
+	_, err := io.ReadFull(f.r, begin)
+	if at := len(magic) - 2; err == nil && at > 0 && string(begin[:at]) == magic[:at] && begin[at] > magic[at] && begin[at+1] == '\n' {
+		return nil, fmt.Errorf("%w: file has version %d, this build reads up to %d", store.ErrNewer, begin[at], magic[at])
+	}
+	if err != nil || string(begin) != magic {
 		return nil, &store.CorruptError{Reason: fmt.Sprintf("it does not begin with %q", magic)}
 	}
 	return f, nil

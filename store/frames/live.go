@@ -121,11 +121,14 @@ func ReadMeta(f *Reader) (*store.Meta, error) {
 	if err != nil || !ok {
 		return nil, &store.CorruptError{Reason: fmt.Sprintf("it has no position: %v", err)}
 	}
-	meta := new(store.Meta)
-	if _, err := meta.UnmarshalMsg(body); err != nil {
+	meta, err := store.DecodeMeta(body)
+	switch {
+	case errors.Is(err, store.ErrNewer):
+		return nil, err
+	case err != nil:
 		return nil, &store.CorruptError{Reason: err.Error()}
 	}
-	return meta, nil
+	return &meta, nil
 }
 
 // bodies returns a function that yields the bodies of the frames of a kind, which are valid during the call.

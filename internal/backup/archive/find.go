@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -16,7 +17,7 @@ import (
 // Errors: [store.ErrNotFound]; [store.ErrInvalid] if several could be meant.
 func Find(dir string) (last *Archive, all []*Archive, err error) {
 	dir = filepath.Clean(dir)
-	if a, err := Open(dir); err != nil || len(a.Pieces) > 0 {
+	if a, err := openReadable(dir); err != nil || len(a.Pieces) > 0 {
 		return a, []*Archive{a}, err
 	}
 	folders, err := os.ReadDir(dir)
@@ -28,7 +29,7 @@ func Find(dir string) (last *Archive, all []*Archive, err error) {
 		if !f.IsDir() || f.Name() == disk.LostAndFound {
 			continue
 		}
-		a, err := Open(filepath.Join(dir, f.Name()))
+		a, err := openReadable(filepath.Join(dir, f.Name()))
 		if err != nil {
 			return nil, nil, err
 		}
@@ -53,4 +54,19 @@ func Find(dir string) (last *Archive, all []*Archive, err error) {
 		names = append(names, a.Dir)
 	}
 	return nil, nil, fmt.Errorf("%s has archives of several clusters, name one of them: %s: %w", dir, strings.Join(names, ", "), store.ErrInvalid)
+}
+
+// openReadable is [Open], but returns [store.ErrNewer] for an archive that would
+// look empty because a newer build wrote it.
+func openReadable(dir string) (*Archive, error) {
+	a, err := Open(dir)
+	if err != nil || len(a.Pieces) > 0 {
+		return a, err
+	}
+	for _, f := range a.Faults {
+		if errors.Is(f.Err, store.ErrNewer) {
+			return nil, f.Err
+		}
+	}
+	return a, nil
 }

@@ -161,7 +161,9 @@ func (k *Keeper) declareAll(ctx context.Context, defs []*Definition, held *atomi
 // declared.
 func (k *Keeper) declare(ctx context.Context, d *Definition) error {
 	once := *d
-	once.Declared = store.Sum(&d.Schedule, d.Canary)
+	var stored *store.Schedule
+	k.node.View(func(st *store.State) { stored = st.Schedule(d.Schedule.ID) })
+	once.Declared = declarationSum(stored, &d.Schedule, d.Canary)
 	err := k.Put(ctx, &once)
 	if once.Canary != nil && errors.Is(err, store.ErrNotFound) { // a new schedule has no trial
 		once.Canary = nil

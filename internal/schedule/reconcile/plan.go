@@ -163,7 +163,7 @@ type prospect struct {
 
 // again reports whether the schedule was declared so the last time: then it stays what it is.
 func (p *prospect) again() bool {
-	return p.old != nil && p.old.Declared == store.Sum(&p.sc, p.def.Canary)
+	return p.old != nil && p.old.Declared == declarationSum(p.old, &p.sc, p.def.Canary)
 }
 
 // where returns the place of a definition of a file.

@@ -1,0 +1,55 @@
+package archive_test
+
+import (
+	"bytes"
+	"errors"
+	"os"
+	"testing"
+	"time"
+
+	"github.com/escapement-go/scheduler/internal/backup/archive"
+	"github.com/escapement-go/scheduler/store"
+	"github.com/escapement-go/scheduler/store/frames"
+)
+
+// A restore must not mistake newer segments for the end of the archive.
+func TestArchive_RejectsNewerLevel(t *testing.T) {
+	for name, olderSegment := range map[string]bool{"only newer segments": false, "after an upgrade": true} {
+		t.Run(name, func(t *testing.T) {
+			dir, w := t.TempDir(), newWorld(t, 1)
+			to := archive.New(dir, "a")
+			w.run(10)
+			if olderSegment {
+				w.begin(to)
+			}
+			w.run(10)
+
+			meta := w.state.Meta()
+			meta.Level = store.FormatLevel + 1
+			live, err := frames.Append(nil, frames.Meta, meta.MarshalMsg)
+			if err := errors.Join(err, to.Begin(w.time(20).Add(time.Minute), meta, bytes.NewBuffer(live))); err != nil {
+				t.Fatal(err)
+			}
+
+			a, _, err := archive.Find(dir)
+			if err == nil {
+				_, _, err = a.Copy(archive.Newest)
+			}
+			if !errors.Is(err, store.ErrNewer) {
+				t.Errorf("got %v, want ErrNewer", err)
+			}
+		})
+	}
+}
+
+func TestArchive_RejectsNewerFileVersion(t *testing.T) {
+	dir, w := t.TempDir(), newWorld(t, 1)
+	w.run(10)
+	w.begin(archive.New(dir, "a"))
+	if err := os.WriteFile(one(t, dir), []byte("escapement log\x02\nanother layout"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if _, _, err := archive.Find(dir); !errors.Is(err, store.ErrNewer) {
+		t.Errorf("got %v, want ErrNewer", err)
+	}
+}

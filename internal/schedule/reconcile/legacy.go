@@ -1,0 +1,53 @@
+package reconcile
+
+import (
+	"math"
+	"slices"
+
+	"github.com/cespare/xxhash/v2"
+	"github.com/tinylib/msgp/msgp"
+
+	"github.com/escapement-go/scheduler/store"
+)
+
+// declarationSum returns the hash that identifies a declaration of the stored
+// schedule, which may be nil. An unchanged declaration keeps the hash that commit
+// a39920b gave it. Otherwise upgrading would count as a new declaration, which
+// overwrites manual edits and restarts a reverted canary.
+func declarationSum(stored, sc *store.Schedule, canary *store.Canary) uint64 {
+	sum := store.Sum(sc, canary)
+	if stored != nil && stored.Declared != sum && stored.Declared == legacySum(sc, canary) {
+		return stored.Declared
+	}
+	return sum
+}
+
+// legacySum is [store.Sum] as computed by a39920b.
+func legacySum(sc *store.Schedule, canary *store.Canary) uint64 {
+	spec := sc.Spec.Copy()
+	spec.Zone = ""
+	if spec.Retry.Attempts == store.Unlimited {
+		spec.Retry.Attempts = math.MaxUint32
+	}
+	def := store.Schedule{
+		ID: sc.ID, Trigger: sc.Trigger, Spec: spec, Input: sc.Input, Meta: sc.Meta, Overlap: sc.Overlap, QueueMax: sc.QueueMax,
+		CatchUp: sc.CatchUp, MaxAge: sc.MaxAge, MaxCount: sc.MaxCount, Pace: sc.Pace, MaxRuns: sc.MaxRuns,
+	}
+
+	// Encoding these types cannot fail, nor can reading the result.
+	b, _ := def.MarshalMsg(nil)
+	n, rest, _ := msgp.ReadMapHeaderBytes(b)
+	var fields [5][]byte
+	for i := range fields {
+		value, _ := msgp.Skip(rest)
+		next, _ := msgp.Skip(value)
+		fields[i], rest = rest[:len(rest)-len(next)], next
+	}
+
+	// The spec, now the second field, was the fifth.
+	b = slices.Concat(msgp.AppendMapHeader(nil, n), fields[0], fields[2], fields[3], fields[4], fields[1], rest)
+	if canary != nil {
+		b, _ = canary.MarshalMsg(b)
+	}
+	return max(xxhash.Sum64(b), 1)
+}

@@ -1,0 +1,308 @@
+package boltstore
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"sync"
+
+	"go.etcd.io/bbolt"
+
+	"github.com/escapement-go/scheduler/internal/disk"
+	"github.com/escapement-go/scheduler/store"
+)
+
+const (
+	// migrationBatchBytes bounds the rows converted in one transaction, and with
+	// them the memory that a migration needs.
+	migrationBatchBytes = 4 << 20
+
+	// prunedTask is the task of journal events whose run retention has dropped.
+	// The journal cannot encode an empty one.
+	prunedTask = "(unknown)"
+)
+
+// errLegacy reports that a file has the layout of commit a39920b.
+var errLegacy = errors.New("database has the legacy layout")
+
+// A migration rewrites a database of commit a39920b in the current layout. This
+// is the first phase described at [store.Legacy].
+//
+// The old file is only read. The result is written to a temporary file, synced
+// and renamed over it, so after a crash or a full disk the directory holds one
+// complete database, old or new.
+type migration struct {
+	batchBytes int
+	progress   func() // called between steps that write; may be nil
+
+	old, next head
+	db        *bbolt.DB // the new file
+	chunks    sync.Pool
+	runs      runReader
+}
+
+// readOrMigrate returns the head of f, which was opened from path, and the file
+// to use from now on. It closes f if it fails or replaces it.
+func readOrMigrate(f *file, path string) (*file, head, error) {
+	h, err := readHead(f)
+	if errors.Is(err, errLegacy) {
+		m := migration{batchBytes: migrationBatchBytes}
+		if err := m.replace(f, path); err != nil {
+			return nil, h, fmt.Errorf("migrate database from an earlier release: %w", err)
+		}
+		if f, err = openFile(path); err != nil {
+			return nil, h, err
+		}
+		h, err = readHead(f)
+	}
+	if err != nil {
+		return nil, h, errors.Join(err, f.close(false))
+	}
+	return f, h, nil
+}
+
+// replace migrates old, which was opened from path, and closes it.
+func (m *migration) replace(old *file, path string) error {
+	defer old.close(false) //nolint:errcheck // it was only read
+
+	// Another process may have replaced the file between our open and our lock.
+	locked, err := old.f.Stat()
+	if err != nil {
+		return err
+	}
+	if current, err := os.Stat(path); err != nil || !os.SameFile(locked, current) {
+		return cmp.Or(err, ErrInUse)
+	}
+
+	dir := filepath.Dir(path)
+	if filepath.Base(path) == fileName {
+		sweep(dir) // reclaim the space of an interrupted attempt
+	}
+	temp, err := tempFile(dir)
+	if err != nil {
+		return err
+	}
+	defer os.Remove(temp.Name()) //nolint:errcheck // gone after the rename
+	if err := m.write(temp, old); err != nil {
+		return err
+	}
+	m.report()
+
+	if runtime.GOOS == "windows" { // cannot replace an open file
+		_ = old.close(false)
+	}
+	if err := os.Rename(temp.Name(), path); err != nil {
+		return err
+	}
+	m.report()
+	return disk.SyncDir(dir)
+}
+
+func (m *migration) report() {
+	if m.progress != nil {
+		m.progress()
+	}
+}
+
+// write fills, syncs and closes the new file.
+func (m *migration) write(to *os.File, old *file) (err error) {
+	if m.db, err = openBolt(to, 0); err != nil {
+		_ = to.Close() // bbolt may have closed it
+		return err
+	}
+	m.db.NoSync = true // the file is discarded after a crash
+
+	err = guard(func() error {
+		return old.db.View(func(tx *bbolt.Tx) error { return m.copyAll(tx, old.rows) })
+	})
+	if err == nil {
+		err = m.db.Sync()
+	}
+	return errors.Join(err, m.db.Close())
+}
+
+func (m *migration) copyAll(tx *bbolt.Tx, rowCounts map[string]uint64) error {
+	body, err := lookup(tx.Bucket([]byte(metaBucket)), metaBucket, stateKey)
+	if err != nil {
+		return err
+	}
+	if m.old.meta, err = decodeLegacyMeta(body); err != nil {
+		return corruptRow(metaBucket, stateKey, err)
+	}
+	if err := cmp.Or(m.old.readSums(tx), m.old.compare(rowCounts)); err != nil {
+		return err
+	}
+
+	m.next = head{meta: m.old.meta, config: m.old.config, sums: make(map[string]sum)}
+	if err := m.db.Update(layOut); err != nil {
+		return err
+	}
+
+	// Live runs follow the history, because writing a retried run deletes the stale
+	// row that a39920b left there. The journal needs both to look up tasks.
+	rank := func(path string) int {
+		parent, _ := split(path)
+		return slices.Index([]string{historyBucket, runsBucket, journalBucket}, parent)
+	}
+	byRank := func(a, b string) int { return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(a, b)) }
+	for _, path := range slices.SortedFunc(maps.Keys(m.old.sums), byRank) {
+		if err := m.copyBucket(tx, path); err != nil {
+			return err
+		}
+	}
+	return m.commit(func(*writer) error { return nil }) // an empty database needs its head too
+}
+
+// copyBucket converts the rows of a bucket and verifies their checksums and sum.
+func (m *migration) copyBucket(tx *bbolt.Tx, path string) error {
+	want := m.old.sums[path]
+	if want.rows == 0 {
+		return nil
+	}
+	parent, child := split(path)
+	b := tx.Bucket([]byte(parent))
+	if child != "" {
+		b = b.Bucket([]byte(child))
+	}
+
+	got := sum{runs: want.runs}
+	c := b.Cursor()
+	for key, row := c.First(); key != nil; letGo(tx) {
+		err := m.commit(func(w *writer) error {
+			var runs store.Flush
+			for end := got.bytes + uint64(m.batchBytes); key != nil && got.bytes < end; key, row = c.Next() {
+				got.add(key, row)
+				if err := m.copyRow(w, &runs, path, key, row); err != nil {
+					return err
+				}
+			}
+			return w.runs(&runs)
+		})
+		if err != nil {
+			return err
+		}
+	}
+	if got != want {
+		return &CorruptError{Bucket: pathText(path), Reason: "rows do not match the bucket's checksum"}
+	}
+	return nil
+}
+
+// commit runs fill in one transaction on the new file and updates the sums.
+func (m *migration) commit(fill func(*writer) error) error {
+	w := &writer{
+		rows: &arena{pool: &m.chunks}, known: m.next.sums, next: &m.next,
+		tables: make(map[string]*table), added: make(map[string][]runChange),
+	}
+	defer w.rows.release()
+
+	err := m.db.Update(func(tx *bbolt.Tx) error {
+		w.tx = tx
+		if err := fill(w); err != nil {
+			return err
+		}
+		return w.flush(new(store.Flush))
+	})
+	if err != nil {
+		return err
+	}
+	for path, t := range w.tables {
+		m.next.sums[path] = t.sum
+	}
+	m.report()
+	return nil
+}
+
+// copyRow converts and writes one row. Runs are added to pending instead,
+// because they are packed into new blocks.
+func (m *migration) copyRow(w *writer, pending *store.Flush, path string, key, row []byte) error {
+	body, err := open(pathText(path), key, row)
+	if err != nil {
+		return err
+	}
+
+	legacy := m.old.meta.Legacy
+	switch parent, _ := split(path); parent {
+	case runsBucket, historyBucket:
+		return m.addRuns(pending, path, key, body)
+	case journalBucket:
+		body, err = convertLegacyEvents(body, func(id store.RunID) (string, error) { return m.taskOf(w.tx, id) })
+	case schedulesBucket: // encoding also puts the fields in their new order
+		body, err = reencode(body, func(sc *store.Schedule) { *sc = *legacy.ConvertSchedule(*sc) })
+	case versionsBucket:
+		body, err = reencode(body, func(v *store.ScheduleVersion) { v.Schedule = legacy.ConvertSchedule(*v.Schedule) })
+	case queuesBucket:
+		body, err = reencode(body, func(q *store.Queue) { q.Known = true })
+	}
+	if err != nil {
+		return corruptRow(path, key, err)
+	}
+
+	t, err := w.table(path, appendFill)
+	if err != nil {
+		return err
+	}
+	return t.put(key, w.rows.raw(key, body))
+}
+
+func (m *migration) addRuns(pending *store.Flush, path string, key, block []byte) error {
+	packed, err := unpackLegacyBlock(block)
+	if err != nil {
+		return corruptRow(path, key, err)
+	}
+
+	var c store.ChangedRun
+	if _, segment := split(path); segment != "" {
+		c.Final, c.Segment.Kind = true, store.RunSegment
+		c.Segment.Time, c.Segment.Part = parseSegmentName([]byte(segment))
+	}
+	for i := range packed {
+		if c.Run, err = m.runs.read(path, &packed[i]); err != nil {
+			return err
+		}
+		c.ID, c.Run.Spec = c.Run.ID, m.old.meta.Legacy.ConvertSpec(c.Run.Spec)
+		pending.Runs = append(pending.Runs, c)
+	}
+	return nil
+}
+
+// taskOf returns the task of a run that is already in the new file.
+func (m *migration) taskOf(tx *bbolt.Tx, id store.RunID) (string, error) {
+	parts := partsOf(tx.Bucket([]byte(historyBucket)), historyBucket, hourOf(keyTime(id[:])))
+	for _, p := range append(parts, &part{path: runsBucket, b: tx.Bucket([]byte(runsBucket))}) {
+		run, err := findRun(p.b, p.path, id[:])
+		if err != nil {
+			return "", err
+		}
+		if run == nil {
+			continue
+		}
+		spec, err := m.runs.decodeSpec(run.spec)
+		if err != nil {
+			return "", err
+		}
+		return spec.Task, nil
+	}
+	return prunedTask, nil
+}
+
+func reencode[T any, P interface {
+	record[T]
+	codec
+}](body []byte, convert func(P)) ([]byte, error) {
+	rec := P(new(T))
+	if _, err := rec.UnmarshalMsg(body); err != nil {
+		return nil, err
+	}
+	convert(rec)
+	return rec.MarshalMsg(nil)
+}
+
+func corruptRow(path string, key []byte, err error) error {
+	return &CorruptError{Bucket: pathText(path), Key: keyText(key), Reason: err.Error()}
+}

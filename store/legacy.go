@@ -1,0 +1,71 @@
+package store
+
+import (
+	"slices"
+)
+
+// Legacy marks a state written by commit a39920b whose migration is unfinished,
+// and holds the metadata that only that release uses.
+//
+// Migration has two phases, because the log may end in entries that are neither
+// flushed nor known to be committed, and each member has flushed a different
+// prefix of it:
+//
+//  1. The backend converts the encoding of every row and sets [Meta].Legacy.
+//     While it is set, [State.Apply] follows the rules of a39920b, so remaining
+//     entries have exactly the effect that was acknowledged.
+//  2. The first new leader appends [Legacy.FinalEntry]. Every member applies it at
+//     the same index, and establishes the invariants of [Level1] there.
+//
+// The field tags are those of the Meta row of a39920b.
+type Legacy struct {
+	Revivals      []LegacyRevival `msg:"r,omitempty"` // most recent retries of finished runs
+	RevivedBefore uint64          `msg:"b,omitempty"` // index up to which Revivals is incomplete
+}
+
+// A LegacyRevival records that a finished run was retried at a log index.
+type LegacyRevival struct {
+	ID    RunID  `msg:"i"`
+	Index uint64 `msg:"x"`
+}
+
+// FinalEntry returns the entry that finishes the migration of a state at m. Its
+// level distinguishes it from the entries of a39920b. Applying it twice is harmless.
+func (*Legacy) FinalEntry(m Meta) *Batch {
+	return &Batch{Level: Level2, Wall: m.Wall, Elapsed: m.Elapsed}
+}
+
+// ConvertSpec returns the current form of a spec written by a39920b, which is
+// spec itself if it is nil or needs no change.
+func (*Legacy) ConvertSpec(spec *Spec) *Spec {
+	if spec == nil || spec.Within == 0 && spec.Retry.Attempts <= Unlimited {
+		return spec
+	}
+	spec = spec.Copy()
+	spec.Within = 0 // the key belonged to Weight, which had no effect
+	spec.Retry.Attempts = min(spec.Retry.Attempts, Unlimited)
+	return spec
+}
+
+// ConvertSchedule returns the current form of a schedule written by a39920b.
+func (l *Legacy) ConvertSchedule(sc Schedule) *Schedule {
+	sc.Spec = l.ConvertSpec(sc.Spec)
+	if sc.Canary != nil {
+		canary := *sc.Canary
+		canary.Spec = l.ConvertSpec(canary.Spec)
+		sc.Canary = &canary
+	}
+	sc.Waiting = slices.Clone(sc.Waiting)
+	for i, w := range sc.Waiting {
+		sc.Waiting[i] = convertLegacyWait(w)
+	}
+	return &sc
+}
+
+// convertLegacyWait renumbers the kinds that follow WaitRetried, which a39920b lacks.
+func convertLegacyWait(w Wait) Wait {
+	if w.Kind >= WaitRetried {
+		w.Kind++
+	}
+	return w
+}

@@ -1,0 +1,111 @@
+package store
+
+import (
+	"maps"
+	"slices"
+	"strings"
+)
+
+// finishMigration turns a [Legacy] state into a level-1 state.
+//
+// Some fields exist only in the records that this member replayed and not in
+// those it loaded. They are all overwritten here, so that the result does not
+// depend on how much a39920b had flushed.
+func (s legacyRules) finishMigration() {
+	s.meta.Legacy = nil
+	s.meta.Dropped = 0
+	// a39920b did not record what retention dropped. Assume that any decided tick
+	// without a ledger row may have run, so that a backfill does not repeat it.
+	s.meta.Pruned = s.meta.Wall
+
+	for _, p := range s.runs.lately.pages {
+		s.dirty.Arrivals[p.Number] = nil
+	}
+	s.runs.lately.pages = nil
+	s.meta.Forgotten = s.meta.Index - 1
+
+	// a39920b kept the start deadline of a run that had started, and ignored it.
+	for _, r := range s.runs.live { // runs are independent, so order does not matter
+		if r.Attempt > 0 && r.More != nil && r.More.ExpireAt != 0 {
+			n := *r
+			n.More = r.more()
+			n.More.ExpireAt = 0
+			s.runs.replace(r, &n)
+		}
+	}
+
+	for _, id := range slices.Sorted(maps.Keys(s.schedules.deleted)) {
+		s.schedules.setDeleted(s.migrateLedger(*s.schedules.deleted[id]))
+	}
+	for _, id := range slices.Sorted(maps.Keys(s.schedules.byID)) {
+		n := s.migrateLedger(*s.Schedule(id))
+		n.Spec = s.withZone(n.Spec, &n.Trigger)
+		if n.Canary != nil {
+			canary := *n.Canary
+			canary.Spec = s.withZone(canary.Spec, &n.Trigger)
+			n.Canary = &canary
+		}
+		s.createManualRuns(n)
+		s.queues.know(n.Spec.Queue)
+		s.schedules.set(n)
+	}
+}
+
+// migrateLedger returns sc with the tick bookkeeping that a39920b lacks.
+func (s legacyRules) migrateLedger(sc Schedule) *Schedule {
+	sc.Loose = withoutIndexes(sc.Loose)
+	if sc.Other != nil {
+		other := *sc.Other
+		other.Loose = withoutIndexes(other.Loose)
+		sc.Other = &other
+	}
+
+	// The last success is unknown. The next period of an idle schedule starts at
+	// its last decided tick. For any other, the leader supplies the previous tick.
+	sc.Done = 0
+	if len(sc.Live) == 0 && len(sc.Waiting) == 0 && len(sc.Decided) > 0 {
+		sc.Done = sc.Decided[len(sc.Decided)-1].To
+	}
+	return &sc
+}
+
+func withoutIndexes(ticks []Tick) []Tick {
+	ticks = slices.Clone(ticks)
+	for i := range ticks {
+		ticks[i].Index = 0
+	}
+	return ticks
+}
+
+// withZone returns spec with the time zone of its schedule's trigger.
+func (s legacyRules) withZone(spec *Spec, t *Trigger) *Spec {
+	spec = spec.Copy()
+	spec.Zone = t.Zone
+	if fields := strings.Fields(t.Expr); len(fields) > 0 {
+		if zone, ok := strings.CutPrefix(strings.TrimPrefix(fields[0], "CRON_"), "TZ="); ok {
+			spec.Zone = zone
+		}
+	}
+	if spec.Zone == "UTC" {
+		spec.Zone = ""
+	}
+	return s.specs.share(spec)
+}
+
+// createManualRuns creates the runs of the waiting manual starts of n, for which
+// a39920b only reserved an ID.
+func (s legacyRules) createManualRuns(n *Schedule) {
+	var waiting []Wait
+	for _, w := range n.Waiting {
+		if w.Kind == WaitManual {
+			if s.runs.live[w.Run] != nil {
+				continue // a39920b also dropped a start whose ID was in use
+			}
+			r := s.starts.newRun(n, RunNow{Run: w.Run})
+			r.Due = Never
+			s.runs.publish(nil, r, EventEnqueued)
+		}
+		waiting = append(waiting, w)
+	}
+	n.Waiting = waiting
+}

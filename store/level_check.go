@@ -1,0 +1,42 @@
+package store
+
+import (
+	"fmt"
+
+	"github.com/tinylib/msgp/msgp"
+)
+
+// DecodeMeta decodes a stored [Meta]. It checks the format level first, because a
+// newer build may encode the other fields differently.
+// Errors: [ErrNewer]; any other means that data is corrupt.
+func DecodeMeta(data []byte) (m Meta, err error) {
+	if err := checkLevel(max(peekLevel(data, "f"), peekLevel(data, "l"))); err != nil {
+		return m, err
+	}
+	_, err = m.UnmarshalMsg(data)
+	return m, err
+}
+
+func checkLevel(level uint16) error {
+	if level > FormatLevel {
+		return fmt.Errorf("%w: format level %d, this build reads up to %d", ErrNewer, level, FormatLevel)
+	}
+	return nil
+}
+
+// peekLevel returns one field of an encoded record, or 0 if it is unreadable.
+func peekLevel(data []byte, field string) uint16 {
+	n, rest, err := msgp.ReadMapHeaderBytes(data)
+	for ; n > 0 && err == nil; n-- {
+		var key []byte
+		if key, rest, err = msgp.ReadMapKeyZC(rest); err != nil {
+			break
+		}
+		if string(key) == field {
+			level, _, _ := msgp.ReadUint16Bytes(rest)
+			return level
+		}
+		rest, err = msgp.Skip(rest)
+	}
+	return 0
+}
