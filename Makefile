@@ -165,8 +165,9 @@ CROSS_SKIP ?= /ai/(openai|examples)
 cross: ## compile the public modules for PLATFORMS
 	@set -e; for p in $(PLATFORMS); do for m in $(PUBLIC_MODULES); do \
 		echo "build $$m for $$p"; \
+		export CGO_ENABLED=0 GOOS=$${p%/*} GOARCH=$${p#*/}; \
 		packages=$$($(GO) -C $$m list -f '{{if .GoFiles}}{{.ImportPath}}{{end}}' ./... | grep -vE '$(CROSS_SKIP)'); \
-		CGO_ENABLED=0 GOOS=$${p%/*} GOARCH=$${p#*/} $(GO) -C $$m build -gcflags 'all=-N -l -dwarf=false' $$packages; \
+		$(GO) -C $$m build -gcflags 'all=-N -l -dwarf=false' $$packages; \
 	done; done
 
 # Benchmarks and documentation
