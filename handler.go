@@ -14,6 +14,7 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/fastjson"
 	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
+	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -52,9 +53,12 @@ func handler[In, Out any](f func(context.Context, In) (Out, error)) worker.Handl
 			_, _ = flowOf(ctx) // cancel steps that an earlier release declared and this one does not
 		}
 		if steps, ok := x.Flow(nil).(*flow); ok {
-			err = steps.over(ctx, err)
+			var continued bool
+			if continued, err = steps.finish(ctx, err); continued {
+				return nil, nil
+			}
 		}
-		if busy, is := errors.AsType[*OverloadedError](err); is && busy.RetryAfter > 0 {
+		if busy, is := errors.AsType[*OverloadedError](err); is && busy.RetryAfter > 0 && !workflow.IsFinal(err) {
 			return nil, worker.Snooze(busy.RetryAfter)
 		}
 		if err != nil {
@@ -85,7 +89,7 @@ func tidily[In, Out any](ctx context.Context, x *worker.Execution, f func(contex
 		if returned {
 			return
 		}
-		if steps, ok := x.Flow(nil).(*flow); ok && !x.Left() && steps.Unfit() == nil {
+		if steps, ok := x.Flow(nil).(*flow); ok && !x.Left() {
 			_ = steps.Fail(ctx) // the panic takes precedence
 		}
 	}()
@@ -189,7 +193,7 @@ func (x *Execution) ID() RunID { return RunID(x.attempt.ID()) }
 //
 // Retrying a workflow recreates its failed steps as new runs with their original
 // keys. A step gets a new key only if it was compensated or belongs to a child
-// workflow that restarts from the beginning.
+// workflow that restarts because it was.
 func (x *Execution) IdempotencyKey() RunID { return RunID(x.attempt.First()) }
 
 // Task returns the name of the run's task.
@@ -264,7 +268,10 @@ func (x *Execution) Progress(fraction float64, note string) { x.attempt.Progress
 // longer owns the run, in which case the handler should return. After any other
 // error, v may or may not have been stored.
 func (x *Execution) Checkpoint(v any) error {
-	err := x.attempt.Checkpoint(v)
+	err := workflow.Sync(x.attempt.Context())
+	if err == nil {
+		err = x.attempt.Checkpoint(v)
+	}
 	if size, ok := errors.AsType[*worker.SizeError](err); ok {
 		return fmt.Errorf("scheduler: checkpoint: %w", reconcile.TooLarge("state", size.Size, size.Limit))
 	}

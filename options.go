@@ -128,7 +128,7 @@ func (c *config) process(s *Scheduler) node.Config {
 	p.Host = s
 	if s != nil { // remote workers handle only the tasks they are authorized for
 		p.Handlers = maps.Clone(c.Handlers)
-		p.Handlers[reconcile.StepsTask] = handler(handsOver(writtenSteps))
+		p.Handlers[reconcile.StepsTask] = handler(graphHandler(declareFileSteps))
 	}
 	p.Declare = func(ctx context.Context) error { return in(s).keeper.Start(ctx) }
 	p.Undeclared = func() []string { return in(s).keeper.Reasons() }

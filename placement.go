@@ -171,7 +171,7 @@ func (x *Execution) Units(resource string) []int { return x.attempt.Units(resour
 // [ErrCanceled]; the context's cause; the common write errors.
 func (s *Scheduler) Lock(ctx context.Context, name string) (_ *Lock, err error) {
 	defer during(&err, "lock %q", name)
-	if err := cmp.Or(s.check(), reconcile.Name("lock", name)); err != nil {
+	if err := cmp.Or(s.checkAndSync(ctx), reconcile.Name("lock", name)); err != nil {
 		return nil, err
 	}
 	held, err := in(s).node.Lock(ctx, name)

@@ -168,6 +168,13 @@ type Run struct {
 	// read-only.
 	Published json.RawMessage `json:"published,omitempty"`
 
+	// StepKind is "inline", "signal" or "timer" for those steps, "marker" for one
+	// that records the outcome of a wait or a [Version], and empty otherwise.
+	StepKind string `json:"step_kind,omitzero"`
+
+	UnreadSignals []UnreadSignal `json:"unread_signals,omitempty"`
+	ContinuedAs   RunID          `json:"continued_as,omitzero"` // see [Task.ContinueAsNew]
+
 	UniqueKey string            `json:"unique_key,omitzero"`
 	Meta      map[string]string `json:"meta,omitempty"`
 	Input     json.RawMessage   `json:"input,omitempty"`   // read-only
@@ -251,6 +258,7 @@ func view(r *store.Run, wall, elapsed int64) Run {
 		v.Parent, v.Step, v.StepNumber, v.Needs = RunID(r.Step.Parent), r.Step.Name, int(r.Step.Number), runIDs(r.Step.Needs)
 		v.Undo, v.Finally = r.Step.When == store.StepUndo, r.Step.When == store.StepFinally
 		v.UndoWithParent = r.Step.UndoWithParent
+		v.StepKind = stepKind(r.Step)
 		if r.Step.Kind == store.StepSignal {
 			v.Signal = r.Spec.Task
 		}
@@ -283,6 +291,10 @@ func view(r *store.Run, wall, elapsed int64) Run {
 	}
 	v.UniqueKey, v.Result, v.Error, v.Panicked = m.Unique, m.Result, m.Error, m.Panicked
 	v.Meta = metaOf(m.Meta)
+	v.UnreadSignals, v.ContinuedAs = unreadSignals(r), RunID(r.Waits().ContinuedAs)
+	if r.State == store.Failed && r.Step != nil && r.Step.Kind == store.StepValue {
+		v.Result = nil // holds the error's record for replay
+	}
 	for _, a := range m.Attempts {
 		v.Attempts = append(v.Attempts, Attempt{
 			Number: int(a.Number), Fence: a.Fence, Started: instant(a.Started), Finished: instant(a.Finished),

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -37,7 +38,7 @@ func (s *Scheduler) Enqueue(ctx context.Context, call Call) (RunID, error) {
 // A batch is limited to 4 MiB, counting inputs, keys, metadata and about 30 bytes
 // per call. Errors are as for [Scheduler.Enqueue].
 func (s *Scheduler) EnqueueMany(ctx context.Context, calls []Call) ([]RunID, error) {
-	if err := s.check(); err != nil {
+	if err := s.checkAndSync(ctx); err != nil {
 		return nil, failure(err, "enqueue")
 	}
 	if len(calls) == 0 {
@@ -126,7 +127,7 @@ func newEnqueue(ctx context.Context, calls []Call, maxPayload int, own bool) (*s
 // Errors: [ErrNotFound], [ErrClosed], the context's cause, or [ErrParked] if this
 // node halts first, in which case another node can be queried.
 func (s *Scheduler) Await(ctx context.Context, id RunID) (Run, error) {
-	err := s.check()
+	err := s.checkAndSync(ctx)
 	var r *store.Run
 	if err == nil {
 		r, err = in(s).node.Await(ctx, store.RunID(id))
@@ -148,14 +149,19 @@ func (s *Scheduler) Cancel(ctx context.Context, id RunID) (err error) {
 	if err := s.check(); err != nil {
 		return err
 	}
-	return in(s).node.Cancel(ctx, store.RunID(id))
+	return workflow.Cancel(ctx, store.RunID(id), in(s).node.Cancel)
 }
 
-// RetryNow starts a waiting run at once, without its delay. So it does with the steps of a workflow that are to be tried again.
+// RetryNow starts a waiting run immediately, along with any of its steps that
+// are waiting for their next attempt.
 //
-// A failed, canceled or expired run goes on from its last checkpoint, and has all its attempts again. Steps that have succeeded are not
-// repeated, except for those with [Finally], which have tidied up. A run whose steps were undone cannot go on: [Scheduler.RunAgain] begins a
-// new one.
+// A failed, canceled or expired run resumes from its last checkpoint with a new
+// retry budget. A workflow repeats the failures that its handler's error wraps,
+// those that it never observed, and steps that were interrupted. If the error
+// wraps none, it repeats those observed since the handler last declared a step.
+// Other failures and all results stand, except for [Finally] steps and what they
+// cleaned up. A failed child workflow resumes in the same way. A run whose steps
+// were undone cannot resume: use [Scheduler.RunAgain].
 //
 // A failed [Undo] or [Finally] step can be retried by its own ID, and keeps its
 // idempotency key. For a run with [Run].FailedCleanup, RetryNow retries those
@@ -171,7 +177,7 @@ func (s *Scheduler) Cancel(ctx context.Context, id RunID) (err error) {
 // [WithRetention] may have dropped some of them, which would run again.
 func (s *Scheduler) RetryNow(ctx context.Context, id RunID) (err error) {
 	defer during(&err, "retry run %v", id)
-	if err := s.check(); err != nil {
+	if err := s.checkFor(ctx, id); err != nil {
 		return err
 	}
 	return in(s).node.Retry(ctx, store.RunID(id))
@@ -185,7 +191,7 @@ func (s *Scheduler) RetryNow(ctx context.Context, id RunID) (err error) {
 // Errors: [ErrNotFound]; [ErrConflict] if the run has finished.
 func (s *Scheduler) PauseRun(ctx context.Context, id RunID) (err error) {
 	defer during(&err, "pause run %v", id)
-	if err := s.check(); err != nil {
+	if err := s.checkFor(ctx, id); err != nil {
 		return err
 	}
 	return in(s).node.Pause(ctx, store.RunID(id), true)
@@ -196,7 +202,7 @@ func (s *Scheduler) PauseRun(ctx context.Context, id RunID) (err error) {
 // Errors: [ErrNotFound]; [ErrConflict] if the run has finished.
 func (s *Scheduler) ResumeRun(ctx context.Context, id RunID) (err error) {
 	defer during(&err, "resume run %v", id)
-	if err := s.check(); err != nil {
+	if err := s.checkFor(ctx, id); err != nil {
 		return err
 	}
 	return in(s).node.Pause(ctx, store.RunID(id), false)
@@ -302,7 +308,7 @@ func changeMany(
 // Errors: [ErrNotFound]; [ErrInvalid] for a step whose input depends on other
 // steps; those of [Scheduler.Enqueue].
 func (s *Scheduler) RunAgain(ctx context.Context, id RunID, opts ...RunOption) (RunID, error) {
-	if err := s.check(); err != nil {
+	if err := s.checkFor(ctx, id); err != nil {
 		return RunID{}, failure(err, "run %v again", id)
 	}
 	r, err := in(s).node.Get(ctx, store.RunID(id))
@@ -343,7 +349,7 @@ func callOf(spec *store.Spec, n *store.NewRun) Call {
 // Get returns a run's current state. It returns [ErrNotFound] for an unknown or
 // deleted run and [ErrCorrupt] for an unreadable record.
 func (s *Scheduler) Get(ctx context.Context, id RunID) (Run, error) {
-	err := s.check()
+	err := s.checkFor(ctx, id)
 	var r *store.Run
 	if err == nil {
 		r, err = in(s).node.Get(ctx, store.RunID(id))
@@ -457,7 +463,7 @@ func millisUp(t time.Time) int64 {
 // Text scans every run that matches the other fields. Results are read lazily.
 func (s *Scheduler) Runs(ctx context.Context, f RunFilter) iter.Seq2[Run, error] {
 	return func(yield func(Run, error) bool) {
-		if err := cmp.Or(s.reading(ctx), f.check()); err != nil {
+		if err := cmp.Or(s.checkAndSync(ctx), s.reading(ctx), f.check()); err != nil {
 			yield(Run{}, failure(err, "runs"))
 			return
 		}
@@ -514,7 +520,7 @@ type LogFilter struct {
 // Errors: [ErrNotFound], [ErrInvalid] for negative filter values, or the context's error.
 func (s *Scheduler) Logs(ctx context.Context, id RunID, f LogFilter) iter.Seq2[LogLine, error] {
 	return func(yield func(LogLine, error) bool) {
-		err := s.check()
+		err := s.checkAndSync(ctx)
 		if err == nil && (f.Attempt < 0 || f.Last < 0) {
 			err = fmt.Errorf("attempt %d, last %d: neither can be negative: %w", f.Attempt, f.Last, ErrInvalid)
 		}

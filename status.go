@@ -110,7 +110,7 @@ type Gate struct {
 // before ctx is done.
 func (s *Scheduler) Explain(ctx context.Context, id RunID) (e Explanation, err error) {
 	defer during(&err, "explain run %v", id)
-	if err := s.check(); err != nil {
+	if err := s.checkFor(ctx, id); err != nil {
 		return Explanation{}, err
 	}
 	why, err := in(s).node.Explain(ctx, store.RunID(id))
@@ -452,7 +452,7 @@ func (s *Scheduler) Count(ctx context.Context, f RunFilter, by ...string) (count
 		}
 		set |= field
 	}
-	if err := cmp.Or(s.reading(ctx), f.check()); err != nil {
+	if err := cmp.Or(s.checkAndSync(ctx), s.reading(ctx), f.check()); err != nil {
 		return nil, err
 	}
 

@@ -13,7 +13,6 @@ import (
 	"github.com/escapement-go/scheduler/internal/fastjson"
 	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 	"github.com/escapement-go/scheduler/store"
-	"github.com/escapement-go/scheduler/worker"
 )
 
 // A Task is a named kind of work with typed input and output, both encoded as JSON.
@@ -222,102 +221,8 @@ type Future[Out any] struct {
 // ID returns the run's ID.
 func (f Future[Out]) ID() RunID { return f.id }
 
-// there reports whether f came from [Value], and any error from creating its run.
-func (f Future[Out]) there() (bool, error) { return f.given != nil, f.err }
-
-// Wait blocks until the run finishes or ctx is done, and returns the result. If the
-// run did not succeed, the error is a [*RunError].
-//
-// A waiting handler releases its worker slot and its queue's concurrency permit, so
-// it can wait for a run in its own full queue. Wait reacquires both, ahead of runs
-// that have not started, before returning. This can outlast ctx; to bound it, give
-// the awaited run a [Timeout].
-func (f Future[Out]) Wait(ctx context.Context) (Out, error) {
-	if f.given != nil {
-		return *f.given, nil
-	}
-	run, err := f.await(ctx)
-	if err != nil {
-		var none Out
-		return none, err
-	}
-	return f.resultOf(ctx, run)
-}
-
-// resultOf decodes the result of the future's finished run.
-func (f Future[Out]) resultOf(ctx context.Context, run Run) (out Out, err error) {
-	if run, err = run.readable(ctx, f.asked(ctx)); err != nil {
-		return out, err
-	}
-	out, err = resultOfRun[Out](run)
-	if err != nil && run.State == Succeeded {
-		err = misfit(ctx, run, err)
-	}
-	return out, err
-}
-
-// misfit handles an undecodable result. If run is a step of the current workflow,
-// it reports a code mismatch, since another release may be able to decode it.
-func misfit(ctx context.Context, run Run, err error) error {
-	x := worker.Current(ctx)
-	if x == nil {
-		return err
-	}
-	if steps, ok := x.Flow(nil).(*flow); ok && steps.Has(store.RunID(run.ID)) {
-		return steps.Misfit(fmt.Errorf("step %q has a result that this release cannot read: %w", run.Step, x.Unquoted(errors.Unwrap(err))))
-	}
-	return x.Unquoted(err)
-}
-
-// resultOfRun returns a finished run's result or error.
-func resultOfRun[Out any](run Run) (Out, error) {
-	var out Out
-	if run.State != Succeeded {
-		return out, newRunError(run)
-	}
-	if len(run.Result) == 0 {
-		return out, nil
-	}
-	if err := fastjson.Unmarshal(run.Result, &out); err != nil {
-		return out, fmt.Errorf("scheduler: wait for run %v: decode result: %w", run.ID, err)
-	}
-	return out, nil
-}
-
-// asked returns the client through which to query the run, or nil.
-func (f Future[Out]) asked(ctx context.Context) Client {
-	if x := worker.Current(ctx); f.client == nil && x != nil { // f was decoded from the handler's input
-		client, _ := x.Host().(Client)
-		return client
-	}
-	return f.client
-}
-
-func (f Future[Out]) await(ctx context.Context) (Run, error) {
-	x, client := worker.Current(ctx), f.asked(ctx)
-	switch {
-	case f.err != nil:
-		return Run{}, f.err
-	case client == nil:
-		return Run{}, fmt.Errorf("scheduler: wait for run %v: %w", f.id, errNoClient)
-	case x == nil:
-		return client.Await(ctx, f.id)
-	}
-
-	if steps, ok := x.Flow(nil).(*flow); ok && steps.Has(store.RunID(f.id)) {
-		return steps.wait(ctx, store.RunID(f.id))
-	}
-
-	if run, known := endedRun(client, f.id); known {
-		return run, nil
-	}
-	resume := x.Yield() //nolint:contextcheck // the pool ends its handlers by contexts of its own
-	run, err := awaitKnown(ctx, client, f.id)
-	if back := resume(ctx); err == nil {
-		err = back
-	}
-	return run, err
-}
+// resolved reports whether f came from [Value], and any error from creating its run.
+func (f Future[Out]) resolved() (bool, error) { return f.given != nil, f.err }
 
 // awaitKnown waits for a run that is known to exist, even if this node lags.
 func awaitKnown(ctx context.Context, client Client, id RunID) (Run, error) {

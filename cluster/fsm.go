@@ -94,6 +94,9 @@ func (f *fsm) batch(l *raft.Log, own *batch) (b *store.Batch, err error) {
 // not after a call has failed either: its entry may still be on its way.
 func asDecoded(b *store.Batch) bool {
 	for i := range b.Commands {
+		if c := &b.Commands[i]; c.Steps != nil && c.Steps.Waits != nil && len(c.Steps.Waits.Resume) > 0 || c.Enqueue != nil && c.Enqueue.Signal != nil {
+			return false
+		}
 		switch b.Commands[i].Kind {
 		case store.KindEnqueue, store.KindLease, store.KindComplete, store.KindEndLease,
 			store.KindCheckpoint, store.KindExpire, store.KindTick, store.KindYield, store.KindAddSteps:

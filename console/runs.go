@@ -198,7 +198,7 @@ func (a *api) endingIn(q *request, end string) (found []Run, err error) {
 // row is a run as lists show it.
 func (a *api) row(q *request, r scheduler.Run) Run {
 	row := a.whole(q, r)
-	row.Input, row.Result, row.Published, row.Attempts = nil, nil, nil, nil
+	row.Input, row.Result, row.Published, row.UnreadSignals, row.Attempts = nil, nil, nil, nil, nil
 	row.Error, _, _ = strings.Cut(row.Error, "\n")
 	return row
 }
@@ -217,6 +217,11 @@ func (a *api) whole(q *request, r scheduler.Run) Run {
 	if r.Published != nil { // authorized and redacted like a result
 		r.Input, r.Result = nil, r.Published
 		_, v.Published = q.inputs(&r)
+	}
+	v.UnreadSignals = slices.Clone(r.UnreadSignals)
+	for i, signal := range r.UnreadSignals { // likewise
+		r.Input, r.Result = nil, signal.Value
+		_, v.UnreadSignals[i].Value = q.inputs(&r)
 	}
 	v.Gist = gist(v.Input)
 	return v

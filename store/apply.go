@@ -94,6 +94,9 @@ func (s *State) apply(c *Command) Result {
 func (s *State) carryOut(c *Command) Result {
 	switch c.Kind {
 	case KindEnqueue:
+		if c.Enqueue.Signal != nil {
+			return s.steps.enqueueWithSignal(c.Enqueue, c.By)
+		}
 		return s.intake.enqueue(c.Enqueue)
 	case KindLease:
 		return s.attempts.lease(c.Lease)

@@ -109,7 +109,7 @@ func (s *attempts) report(session uint64, rep *Report) Code {
 	switch rep.Outcome {
 	case OutcomeWaits:
 		n.Attempt--
-		s.steps.leaveFor(r, &n, rep.Awaits)
+		s.steps.leaveFor(r, &n, rep)
 	case OutcomeSucceeded:
 		if !rep.Follow.IsZero() && !s.steps.followStep(&n, rep) { // the handler is called again, and finds the result
 			n.Attempt--

@@ -113,7 +113,7 @@ func (s *ends) inherit(step *Run) {
 	if step.cleanupFailed() {
 		failed = append(failed, FailedCleanup{step.ID, step.Step.Name, step.Step.When == StepUndo})
 	}
-	progress := owner.Failures > 0 && owner.Steps().Ending == 0 && step.Step.When == StepNow && !step.Step.Marker
+	progress := owner.Failures > 0 && owner.Steps().Ending == 0 && step.Step.When == StepNow && !step.Step.Marker && !step.Step.Marker
 	if len(leases)+len(failed) == 0 && !progress {
 		return
 	}

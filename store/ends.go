@@ -183,6 +183,7 @@ func (s *ends) end(r, n *Run, outcome Outcome) {
 	if n.More != nil && n.More.Schedule != "" {
 		s.timetable.noteFailing(n)
 	}
+	next := s.successor(n)
 	seg := s.history.addRun(n)
 	s.runs.end(r, n, seg)
 	s.uniques.release(r)
@@ -203,6 +204,9 @@ func (s *ends) end(r, n *Run, outcome Outcome) {
 		ev.Session, ev.Fence = r.Session, r.Fence
 	}
 	s.emit(ev)
+	if next != nil {
+		s.startSuccessor(next)
+	}
 }
 
 // lingers keeps a run alive that is over except for its steps. n is what it would be without them.
@@ -276,7 +280,7 @@ func (s *ends) cancelSteps(f *family, most int) (left int) {
 			return 0
 		}
 		s.cut++
-		s.cancel(r, "canceled: its run has ended")
+		s.cancel(r, canceledWithParent)
 		most--
 	}
 	return most
@@ -324,7 +328,7 @@ func (s *ends) hasten(run *Run, all bool) (n int, more bool) {
 // result. It was left alone only because it executed.
 func (s *ends) abandon(id RunID) {
 	if r := s.runs.live[id]; r != nil && r.State != Running && s.orphaned(r) && !s.neededByCleanup(r) {
-		s.cancel(r, "canceled: its run has ended")
+		s.cancel(r, canceledWithParent)
 	}
 }
 

@@ -134,7 +134,7 @@ func (s *families) load() {
 	}
 
 	for _, r := range parents { // order is not seen: each waits for steps of its own
-		s.waitFor(s.use(r.ID).parent, r.Steps().Awaits)
+		s.awaitSteps(r)
 		s.indexRevoked(r.ID, r.Steps().Revoked...)
 		if r.Steps().Cut {
 			s.cuts = append(s.cuts, r.ID)

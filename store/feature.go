@@ -49,6 +49,10 @@ type feature struct {
 var features = []feature{
 	{"At for a step", Level2, addsStep(func(s *Step) bool { return s.At != 0 })},
 	{"UndoWithParent", Level2, addsStep(func(s *Step) bool { return s.UndoWithParent || s.Adoption != nil })},
+	{"recording the outcome of a wait", Level2, usesWaits},
+	{"WaitAny", Level2, usesWaitAny},
+	{"an idempotency key for a signal", Level2, func(c *Command) bool { return c.Signal != nil && c.Signal.Signal.Key != "" }},
+	{"SendOrStart", Level2, func(c *Command) bool { return c.Enqueue != nil && c.Enqueue.Signal != nil }},
 	{"Publish", Level2, func(c *Command) bool { return c.Steps != nil && c.Steps.Publish != nil }},
 }
 

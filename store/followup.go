@@ -69,6 +69,10 @@ func (s *ends) release(r *Run) {
 	if st := r.Steps(); st != nil && len(st.Awaits) > 0 {
 		n.More = r.more()
 		n.steps().Awaits = nil
+		if st.AwaitsAny {
+			n.More.Steps.AwaitsAny = false
+			s.families.stopAwaiting(r)
+		}
 		n.Due = s.meta.Elapsed
 	} else {
 		s.makeDue(&n)
@@ -95,6 +99,10 @@ func (s *ends) makeDue(r *Run) {
 	if r.Spec.ExpireAfter > 0 {
 		r.More = r.more()
 		r.More.expireAfter(r.Spec, due)
+	}
+	if m := r.Step.More; m != nil && m.ExpireAt != 0 {
+		r.More = r.more()
+		r.More.ExpireAt = m.ExpireAt
 	}
 	r.endBy(due)
 }

@@ -214,7 +214,7 @@ func (s *intake) revive(c *RunCommand) {
 	n.More.Unread, n.More.Failing, n.More.TimedOut = 0, 0, false
 	if had := n.More.Steps; had != nil {
 		*n.steps() = Steps{Added: had.Added, Tidied: had.Tidied, Signals: had.Signals} // a message that nobody has read is still for this run
-		n.More.Steps.Published = had.Published
+		n.More.Steps.Published, n.More.Steps.Waits = had.Published, had.Waits.retried()
 		s.families.use(n.ID)
 	}
 	n.More.expireAfter(n.Spec, n.Due)
@@ -229,7 +229,11 @@ func (s *intake) revive(c *RunCommand) {
 
 	if n.Step != nil {
 		s.history.dropStep(c.Segment, c.Row.weight())
-		s.ends.retryCleanup(&n)
+		if n.Step.When == StepNow {
+			s.ends.resumeChild(&n)
+		} else {
+			s.ends.retryCleanup(&n)
+		}
 		return
 	}
 	s.timetable.rejoin(&n)

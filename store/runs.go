@@ -17,11 +17,14 @@ type runs struct {
 	misfits map[RunID]struct{} // see [State.Misfits]
 	unread  map[string]Unread  // by task, see [State.Unread]
 	paused  int                // live runs that are paused themselves
+
+	successors map[RunID]RunID // by [Waits].Origin
 }
 
 func newRuns(b *base, q *queues) *runs {
 	return &runs{
 		base: b, queues: q, lately: &lately{base: b}, live: make(map[RunID]*Run), misfits: make(map[RunID]struct{}), unread: make(map[string]Unread),
+		successors: make(map[RunID]RunID),
 	}
 }
 
@@ -36,6 +39,9 @@ func (s *runs) count(r *Run, by int) {
 	s.queues.count(r, by)
 	if st := r.Steps(); st != nil && st.Paused {
 		s.paused += by
+	}
+	if st := r.Steps(); st != nil && st.Waits != nil {
+		s.countSuccessor(r, by)
 	}
 	if why := r.lacksCode(); why != 0 { // nearly never
 		s.countUnfit(r, why, by)

@@ -3,12 +3,20 @@ package store
 import (
 	"fmt"
 	"slices"
+
+	"github.com/cespare/xxhash/v2"
 )
 
-// Whoever gets a message keeps it until it is read: a run until one of its steps waits for one of that name, and such a step until it has all that
-// it needs. So an approval that comes while the tests run does not let anything start before they have succeeded.
+// A signal is buffered until it can be read: by its run until a step waits for
+// that name, and by such a step until its needs have succeeded. An approval
+// that arrives during the tests therefore starts nothing before they pass.
 
-// signal gives a message to the step that waits for it, or keeps it for later.
+const (
+	maxSignalKeys      = 1000 // idempotency keys that a run remembers
+	maxRejectedSignals = 8
+)
+
+// signal delivers a signal unless its idempotency key was seen before.
 func (s *steps) signal(c *SendSignal, by *Author) Result {
 	r := s.runs.live[c.Run]
 	if r == nil {
@@ -18,28 +26,75 @@ func (s *steps) signal(c *SendSignal, by *Author) Result {
 	if message.At = s.meta.Wall; by != nil {
 		message.By = by.Name
 	}
+	message.Key, message.Direct = "", r.IsSignalWait() && s.AtLevel(Level2)
+	if c.Signal.Key == "" {
+		return s.deliver(r, message)
+	}
 
-	if r.Step != nil && r.Step.Kind == StepSignal {
+	owner := r.ID
+	if r.IsSignalWait() {
+		owner = r.Step.Parent
+	}
+	if s.runs.live[owner].HasReceived(&c.Signal) {
+		return Result{}
+	}
+	res := s.deliver(r, message)
+	if res.Code == OK {
+		s.ends.updateSteps(s.runs.live[owner], func(st *Steps) {
+			w := st.waits()
+			w.SignalKeys = appendLatest(w.SignalKeys, c.Signal.keyHash(), maxSignalKeys)
+		})
+	}
+	return res
+}
+
+// enqueueWithSignal enqueues runs and signals the first in one command.
+func (s *steps) enqueueWithSignal(e *Enqueue, by *Author) Result {
+	res := s.intake.enqueue(e)
+	if res.Code != OK || len(e.Runs) == 0 {
+		return res
+	}
+	return s.signal(&SendSignal{Run: e.Runs[0].ID, Signal: *e.Signal}, by)
+}
+
+// deliver completes the step that waits for a signal, or buffers the signal.
+func (s *steps) deliver(r *Run, message Signal) Result {
+	if r.IsSignalWait() {
 		switch {
 		case r.Spec.Task != message.Name:
-			return Result{Code: CodeInvalid, Run: c.Run, Text: fmt.Sprintf("it waits for signal %q", r.Spec.Task)}
+			return Result{Code: CodeInvalid, Run: r.ID, Text: fmt.Sprintf("it waits for signal %q", r.Spec.Task)}
 		case r.Answer() != nil:
-			return Result{Code: CodeConflict, Run: c.Run, Text: "it was answered before"}
+			return Result{Code: CodeConflict, Run: r.ID, Text: "it was answered before"}
+		case !r.Step.accepts(message.Value):
+			return wrongShape(r)
 		case r.Step.tie.open == 0:
 			s.ends.answerWith(r, message)
 			return Result{}
 		}
-	} else {
-		step, st := s.question(r.ID, message.Name), r.Steps()
-		switch {
-		case step == nil && st != nil && st.Ending != 0: // nobody will ask
-			return Result{Code: CodeFinal, Run: c.Run, N: uint64(st.Ending)}
-		case step != nil && step.Step.tie.open == 0:
-			s.ends.answerWith(step, message)
-			return Result{}
-		}
+		return s.buffer(r, message)
 	}
 
+	step, st := s.findWait(r.ID, message.Name), r.Steps()
+	switch {
+	case step == nil && st != nil && st.Ending != 0 && !r.continues(): // nothing will read it
+		return Result{Code: CodeFinal, Run: r.ID, N: uint64(st.Ending)}
+	case step != nil && (st.Ending != 0 || s.families.needed(step)) && !step.Step.accepts(message.Value):
+		// In the other cases the handler sees the value first. It decides, because
+		// its type may have changed since it declared the wait.
+		return wrongShape(step)
+	case step != nil && step.Step.tie.open == 0:
+		s.ends.answerWith(step, message)
+		return Result{}
+	}
+	return s.buffer(r, message)
+}
+
+func wrongShape(wait *Run) Result {
+	return Result{Code: CodeInvalid, Run: wait.ID, Text: "the value does not match the signal's type, which has the form " + wait.Step.More.Shape}
+}
+
+// buffer appends a signal to the inbox of a run or step.
+func (s *steps) buffer(r *Run, message Signal) Result {
 	n := *r
 	n.More = r.more()
 	st := n.steps()
@@ -49,9 +104,9 @@ func (s *steps) signal(c *SendSignal, by *Author) Result {
 	}
 	switch {
 	case len(st.Signals) >= maxSignals:
-		return Result{Code: CodeFull, Run: c.Run, Text: "1,000 signals wait to be read"}
-	case len(st.Signals) > 0 && size > maxUnheard:
-		return Result{Code: CodeFull, Run: c.Run, Text: "the signals that wait to be read would take more than 8 MiB"}
+		return Result{Code: CodeFull, Run: r.ID, Text: "1,000 signals wait to be read"}
+	case len(st.Signals) > 0 && size > maxInboxBytes:
+		return Result{Code: CodeFull, Run: r.ID, Text: "the signals that wait to be read would take more than 8 MiB"}
 	}
 	st.Signals = append(slices.Clip(st.Signals), message)
 	s.families.use(r.ID)
@@ -59,9 +114,9 @@ func (s *steps) signal(c *SendSignal, by *Author) Result {
 	return Result{}
 }
 
-// question returns the first step of a run that waits for nothing but a message of that name. If there is none it returns one that needs other
-// steps before, or nil.
-func (s *steps) question(run RunID, name string) (later *Run) {
+// findWait returns the first step that is ready for a signal. If there is none,
+// it returns one that is still blocked by its needs, or nil.
+func (s *steps) findWait(run RunID, name string) (blocked *Run) {
 	f := s.families.byParent[run]
 	if f == nil || f.signals == 0 {
 		return nil
@@ -74,33 +129,39 @@ func (s *steps) question(run RunID, name string) (later *Run) {
 		if step.Step.tie.open == 0 {
 			return step
 		}
-		later = step
+		blocked = step
 	}
-	return later
+	return blocked
 }
 
-// answer ends a step that waits for nothing but a message, if one came before: to the step itself, or to its run.
+// answer completes a ready signal wait from its own inbox or its run's, if
+// possible. Buffered signals of the wrong shape are set aside.
 func (s *ends) answer(r *Run) {
 	if own := r.Answer(); own != nil {
 		s.answerWith(r, *own)
 		return
 	}
-
-	parent := s.runs.live[r.Step.Parent]
-	at := slices.IndexFunc(parent.Steps().Signals, func(o Signal) bool { return o.Name == r.Spec.Task })
-	if at < 0 {
-		return
+	for {
+		parent := s.runs.live[r.Step.Parent]
+		at := slices.IndexFunc(parent.Steps().Signals, func(o Signal) bool { return o.Name == r.Spec.Task })
+		if at < 0 {
+			return
+		}
+		message := parent.Steps().Signals[at]
+		accepted := r.Step.accepts(message.Value)
+		s.updateSteps(parent, func(st *Steps) {
+			if st.Signals = slices.Concat(st.Signals[:at], st.Signals[at+1:]); !accepted {
+				st.waits().reject(message)
+			}
+		})
+		if accepted {
+			s.answerWith(r, message)
+			return
+		}
 	}
-	n := *parent
-	n.More = parent.more()
-	st := n.steps()
-	message := st.Signals[at]
-	st.Signals = slices.Concat(st.Signals[:at], st.Signals[at+1:])
-	s.runs.publish(parent, &n, EventSteps)
-	s.answerWith(r, message)
 }
 
-// answerWith ends a step with a message. Its record says who has sent that.
+// answerWith completes a signal wait and records the sender.
 func (s *ends) answerWith(r *Run, message Signal) {
 	n := *r
 	n.State, n.More = Succeeded, r.more()
@@ -110,10 +171,31 @@ func (s *ends) answerWith(r *Run, message Signal) {
 	s.finish(r, &n, 0)
 }
 
-// Answer returns the message that a step has got which waits for one, nil if it has none. Once the step has ended, the value is its result.
+// IsSignalWait reports whether the run is a step that waits for a signal.
+func (r *Run) IsSignalWait() bool { return r.Step != nil && r.Step.Kind == StepSignal }
+
+// Answer returns the signal that a signal wait has received, or nil. Once the
+// step has succeeded, the value is in its result instead.
 func (r *Run) Answer() *Signal {
-	if st := r.Steps(); st != nil && r.Step != nil && r.Step.Kind == StepSignal && len(st.Signals) > 0 {
+	if st := r.Steps(); st != nil && r.IsSignalWait() && len(st.Signals) > 0 {
 		return &st.Signals[0]
 	}
 	return nil
+}
+
+// HasReceived reports whether the run remembers accepting a signal with the
+// same name and idempotency key.
+func (r *Run) HasReceived(message *Signal) bool {
+	return message.Key != "" && slices.Contains(r.Waits().SignalKeys, message.keyHash())
+}
+
+func (m *Signal) keyHash() uint64 { return xxhash.Sum64String(m.Name + "\x00" + m.Key) }
+
+func (w *Waits) reject(message Signal) {
+	w.Rejected = appendLatest(w.Rejected, message, maxRejectedSignals)
+}
+
+// appendLatest returns a new list of the last limit elements of list and v.
+func appendLatest[T any](list []T, v T, limit int) []T {
+	return append(slices.Clip(list[max(len(list)+1-limit, 0):]), v)
 }

@@ -38,9 +38,9 @@ type State struct {
 	ledger    *ledger    // each tick has one outcome
 	timetable *timetable // what schedules are, and when they tick next
 	ends      *ends      // how runs end, and their steps with them
+	intake    *intake    // which runs come in
 	steps     *steps     // what a handler asks of its steps
 	attempts  *attempts  // leases, reports, lost workers, places in queues
-	intake    *intake    // which runs come in
 	starts    *starts    // which runs schedules make
 }
 
@@ -56,9 +56,9 @@ func NewState() *State {
 	s.ledger = &ledger{b, s.history}
 	s.timetable = &timetable{b, s.queues, s.sessions, s.calendars, s.runs, s.schedules, s.ledger}
 	s.ends = &ends{base: b, history: s.history, runs: s.runs, uniques: s.uniques, families: s.families, timetable: s.timetable}
-	s.steps = &steps{b, s.sessions, s.runs, s.families, s.ends}
-	s.attempts = &attempts{b, s.queues, s.sessions, s.runs, s.schedules, s.ends, s.steps}
 	s.intake = &intake{b, s.history, s.sessions, s.runs, s.uniques, s.families, s.schedules, s.timetable, s.ends}
+	s.steps = &steps{b, s.sessions, s.runs, s.families, s.ends, s.intake}
+	s.attempts = &attempts{b, s.queues, s.sessions, s.runs, s.schedules, s.ends, s.steps}
 	s.starts = &starts{b, s.runs, s.calendars, s.schedules, s.ledger, s.timetable, s.ends}
 	return s
 }

@@ -6,27 +6,28 @@ import (
 	"strings"
 )
 
-// A Step is what makes a run a step of another one, its parent. It is immutable. The ID of a step has the same time as
-// the ID of its parent, so the rows of a workflow lie together in the history.
+// A Step makes a run a step of another run, its parent. It is immutable. A step's
+// ID has the same timestamp as its parent's, so the rows of a workflow are adjacent
+// in the history.
 //
-// A workflow is a run that has steps, and a step is a run. One thing is new about them: a run may need others, and the
-// entry that ends the last of them releases it. Three waits are this one:
+// A run may depend on other runs, and the entry that finishes the last of them
+// releases it. This one mechanism covers three waits:
 //
-//	a step that needs steps        is released once all of them have succeeded, skipped if one has not
-//	a handler that has left        is called again once all have ended that it waits for ([Steps.Awaits])
-//	a run whose handler is over    ends once none of its steps is live ([Steps.Ending])
+//   - A step is released once all its needs have succeeded, and skipped if one does not.
+//   - A suspended handler resumes once [Steps.Awaits] have finished.
+//   - A run whose handler has returned finishes once it has no live steps ([Steps.Ending]).
 //
-// A run that waits so is Scheduled and due [Never].
+// A run in any of these waits is Scheduled and due [Never].
 type Step struct {
 	Parent   RunID    `msg:"r"`
-	Name     string   `msg:"n"` // by which its parent knows it
-	Number   uint32   `msg:"#"` // its parent asked for it as the nth, from 1
+	Name     string   `msg:"n"` // unique within the parent
+	Number   uint32   `msg:"#"` // order of declaration, from 1
 	Kind     StepKind `msg:"k,omitempty"`
 	When     StepWhen `msg:"w,omitempty"`
 	Optional bool     `msg:"o,omitempty"` // its parent succeeds without it
 	Delay    int64    `msg:"d,omitempty"` // ns from its release until it is due
 	Needs    []RunID  `msg:"x,omitempty"` // steps of the same parent that must have succeeded before it starts
-	First    RunID    `msg:"f,omitzero"`  // the run that did the same before its parent was retried, if what that did may still be there
+	First    RunID    `msg:"f,omitzero"`  // the first execution before the parent was retried, if its effects may persist
 
 	// The following fields require format level 2.
 
@@ -48,39 +49,39 @@ type Adoption struct {
 	Path  []uint32 `msg:"p"` // step numbers from the ancestor down to the step
 }
 
-// StepKind says what a step does.
+// StepKind specifies what a step does.
 type StepKind uint8
 
 // The kinds of steps.
 const (
 	StepTask   StepKind = iota // a worker executes it
-	StepValue                  // its parent's handler has done it: it is born ended
-	StepSignal                 // it waits for a message of the name that its spec has as the task
+	StepValue                  // executed inline by the parent's handler, and created in a final state
+	StepSignal                 // waits for the signal named by its spec's task
 	StepSleep                  // it succeeds when it expires
 )
 
-// StepWhen says at which end of its parent a step runs.
+// StepWhen specifies when a step runs, relative to its parent.
 type StepWhen uint8
 
 // When a step runs.
 const (
-	StepNow     StepWhen = iota // as soon as it has what it needs
+	StepNow     StepWhen = iota // as soon as its needs have succeeded
 	StepUndo                    // only after its parent has failed or was canceled
-	StepFinally                 // after its parent is over, however that ended
+	StepFinally                 // at the end of its parent, whatever the outcome
 )
 
-// Steps is what a run knows of its steps. It is immutable like its Run.
+// Steps is the workflow state of a run. It is immutable like its Run.
 type Steps struct {
-	Added   uint32   `msg:"n"`           // how many it has asked for
-	Awaits  []RunID  `msg:"a,omitempty"` // its handler has left, and is called again once all of them have ended
-	Ending  RunState `msg:"e,omitempty"` // what it becomes once its steps are over; 0 while its own handler is not
+	Added   uint32   `msg:"n"`           // number of steps declared
+	Awaits  []RunID  `msg:"a,omitempty"` // steps that the suspended handler waits for
+	Ending  RunState `msg:"e,omitempty"` // final state once its steps have finished; 0 while the handler may still run
 	Follow  RunID    `msg:"f,omitzero"`  // the step whose result is the run's; then all others have to succeed too
-	Failed  string   `msg:"b,omitempty"` // which step has not, and why
+	Failed  string   `msg:"b,omitempty"` // the first required step that failed, and why
 	Undone  bool     `msg:"u,omitempty"` // a step with [StepUndo] was released
-	Tidied  []RunID  `msg:"t,omitempty"` // what steps with [StepFinally] needed that were released after a bad end
-	Paused  bool     `msg:"p,omitempty"` // nothing new of it starts, see [State.PausedBy]
-	Cut     bool     `msg:"c,omitempty"` // it has ended badly, and its steps are being canceled, some with each entry
-	Signals []Signal `msg:"s,omitempty"` // that nobody has read yet, in order; of a step that waits for one: see [Run.Answer]
+	Tidied  []RunID  `msg:"t,omitempty"` // needs of the [StepFinally] steps that ran after an unsuccessful end
+	Paused  bool     `msg:"p,omitempty"` // no attempt or step starts, see [State.PausedBy]
+	Cut     bool     `msg:"c,omitempty"` // its steps are being canceled over several entries
+	Signals []Signal `msg:"s,omitempty"` // unread signals, in order; for a signal wait, see [Run.Answer]
 
 	// The following fields require format level 2.
 
@@ -121,7 +122,7 @@ type Published struct {
 type Signal struct {
 	Name  string `msg:"n"`
 	Value []byte `msg:"v"`
-	By    string `msg:"b,omitempty"` // who has sent it; the state notes that, and the time
+	By    string `msg:"b,omitempty"` // sender; the state sets this and At
 	At    int64  `msg:"t,omitempty"` // ns wall
 
 	// The following fields require format level 2.
@@ -130,25 +131,26 @@ type Signal struct {
 	Direct bool   `msg:"wd,omitempty"` // addressed to a step rather than to its run; set by the state
 }
 
-// Bounds of a run's steps.
+// Limits of a run's steps.
 const (
 	MaxSteps = 1_000_000
 	MaxNeeds = 10_000 // of one step
 
-	maxBlocked = 40_000 // of a run's steps, those that need others: one entry may release or skip them all, and an entry can add about as many
-	maxSignals = 1_000
-	maxUnheard = 8 << 20  // bytes of several signals that a run has: no copy takes a record of more than 64 MiB
-	maxFault   = 1 << 10  // bytes of why a step is skipped
-	maxFaults  = 64 << 10 // bytes of a run's error from which on it names no more steps that have failed to clean up
-	maxCut     = 4096     // steps that one entry cancels because their run has ended badly
+	maxBlocked    = 40_000 // steps of a run that wait for needs; one entry may release or skip them all
+	maxSignals    = 1_000
+	maxInboxBytes = 8 << 20  // buffered signals of a run; a snapshot record is limited to 64 MiB
+	maxFault      = 1 << 10  // bytes of a skip reason
+	maxFaults     = 64 << 10 // size of a run's error at which it stops listing failed cleanup steps
+	maxCut        = 4096     // steps that one entry cancels after their run failed or was canceled
 )
 
-// AddSteps adds steps to a run, all or none. It is refused if the fence has moved, and with [CodeOutdated] if a step
-// has ended meanwhile that one of them needs: who asks looks how it ended, and asks again.
+// AddSteps atomically adds steps to a run. It is rejected if the fence has moved.
+// [CodeOutdated] means that a needed step has finished in the meantime: the caller
+// reads its outcome and retries.
 type AddSteps struct {
 	Run    RunID  `msg:"i"`
 	Fence  uint64 `msg:"g"`
-	Before uint32 `msg:"b,omitempty"` // how many steps the run has had: by that a call is known which comes a second time
+	Before uint32 `msg:"b,omitempty"` // the run's step count before this command, which identifies duplicates
 
 	Specs [][]byte  `msg:"s,zerocopy"`
 	Steps []NewStep `msg:"t"`
@@ -160,28 +162,29 @@ type AddSteps struct {
 	Waits *WaitUpdate `msg:"ww,omitempty"` // requires format level 2
 }
 
-// NewStep is a step to be. Its Number and Parent are given to it.
+// NewStep is a step to add. The state assigns its Number and Parent.
 type NewStep struct {
 	Run    NewRun `msg:"r"`
 	Step   Step   `msg:"s"`
-	Met    uint32 `msg:"m,omitempty"` // the first so many of Step.Needs had ended when it was asked for, and hold it no more
+	Met    uint32 `msg:"m,omitempty"` // length of the prefix of Step.Needs that had already finished
 	Result []byte `msg:"v,omitempty"` // of a StepValue
 	Error  string `msg:"e,omitempty"` // of a StepValue that has failed
 
-	Skipped string `msg:"k,omitempty"` // why it is born skipped: a step has failed that it needs
+	Skipped string `msg:"k,omitempty"` // set if a need has already failed, so the step is created as skipped
 }
 
 // Open returns the steps that have to succeed before this one starts.
 func (n *NewStep) Open() []RunID { return n.Step.Needs[min(int(n.Met), len(n.Step.Needs)):] }
 
-// SendSignal answers the step of a run that waits for a message of this name, or is kept until one does. Sent to the
-// step itself it answers that one.
+// SendSignal delivers a signal to the run's step that waits for it, or buffers it
+// until one does. Run may also be the ID of that step.
 type SendSignal struct {
 	Run    RunID  `msg:"i"`
 	Signal Signal `msg:"s"`
 }
 
-// InheritMeta returns what a step has of its run's Meta and its own, which wins. Both are sorted.
+// InheritMeta merges a run's Meta with a step's own, which takes precedence. Both
+// must be sorted.
 func InheritMeta(run, own []Pair) []Pair {
 	if len(own) == 0 {
 		return run
@@ -196,7 +199,7 @@ func InheritMeta(run, own []Pair) []Pair {
 	return all
 }
 
-// Steps returns what the run knows of its steps, nil if it never had any. It must not be changed.
+// Steps returns the run's workflow state, or nil. It must not be modified.
 func (r *Run) Steps() *Steps {
 	if r.More == nil {
 		return nil
@@ -204,7 +207,8 @@ func (r *Run) Steps() *Steps {
 	return r.More.Steps
 }
 
-// Becomes returns the final state of a run that has ended or is over except for its steps, and else the state that it has.
+// Becomes returns the pending final state of a run that only waits for its steps,
+// and otherwise the current state.
 func (r *Run) Becomes() RunState {
 	if st := r.Steps(); st != nil && st.Ending != 0 {
 		return st.Ending
@@ -212,23 +216,24 @@ func (r *Run) Becomes() RunState {
 	return r.State
 }
 
-// returned reports whether the handler of a run has returned a value, and is over. It has judged its steps then: how they end changes
-// nothing.
+// returned reports whether the handler returned a value, after which the outcomes
+// of its steps no longer affect the run.
 func (st *Steps) returned() bool { return st.Ending == Succeeded && st.Follow.IsZero() }
 
-// left reports whether the handler of a run has left, to be called again when its steps have ended, or is over.
+// left reports whether the run waits for steps while its handler is suspended or done.
 func (r *Run) left() bool {
 	st := r.Steps()
 	return r.State == Scheduled && r.Due == Never && st != nil && (len(st.Awaits) > 0 || st.Ending != 0)
 }
 
-// begun reports whether a handler has had the run. One that has left to wait for steps has no attempt to show for it, but these steps.
+// begun reports whether a handler has executed the run. A suspension does not count
+// as an attempt, so steps are evidence too.
 func (r *Run) begun() bool {
 	st := r.Steps()
 	return r.Attempt > 0 || st != nil && st.Added > 0
 }
 
-// released reports whether a step has had all that it needs. One whose handler has left, or is over, waits for steps of its own.
+// released reports whether a step's needs were met. It may be waiting for steps of its own.
 func (r *Run) released() bool { return r.State != Scheduled || r.Due != Never || r.left() }
 
 // steps returns a copy of the run's Steps that may be changed before the run is published. r.More must be r's own.
@@ -241,7 +246,8 @@ func (r *Run) steps() *Steps {
 	return st
 }
 
-// Fault says in a line why what needs a step cannot run that has ended without success. Thousands of steps may have it, also in one entry.
+// Fault returns the reason for skipping the dependents of an unsuccessful step. It
+// is one short line, because one entry may store it thousands of times.
 func (r *Run) Fault() string {
 	text, _, _ := strings.Cut(r.fault(), "\n")
 	return strings.ToValidUTF8(text[:min(len(text), maxFault)], "")

@@ -9,6 +9,7 @@ type steps struct {
 	runs     *runs
 	families *families
 	ends     *ends
+	intake   *intake
 }
 
 // add adds steps to a run, all or none.
@@ -41,12 +42,20 @@ func (s *steps) add(a *AddSteps) Result {
 	// The run gets on: what becomes of its workers is not its doing.
 	n := *r
 	n.More = r.more()
-	n.Crashes = 0
-	st := n.steps()
+	if !a.onlyRecordsWaits() {
+		n.Crashes = 0
+	}
+	st, updatesWaits := n.steps(), a.Waits != nil && r.State == Running
+	if updatesWaits {
+		st.updateWaits(a.Waits)
+	}
 	first := st.Added
 	st.Added += uint32(len(a.Steps))
 	f, ties := s.families.use(r.ID), make([]tie, len(a.Steps))
 	s.runs.publish(r, &n, EventSteps)
+	if updatesWaits {
+		s.updateWaitSteps(r.ID, a.Waits)
+	}
 
 	var more *RunMore // of steps that have nothing of their own in it: there may be a million of them
 	if len(n.More.Meta) > 0 {
@@ -68,6 +77,9 @@ func (s *steps) mayAdd(r *Run, a *AddSteps, specs []*Spec) Result {
 	}
 
 	seen, known := make(map[RunID]StepWhen, len(a.Steps)), (*Spec)(nil)
+	if res := s.mayUpdateWaits(r, a, seen); res.Code != OK {
+		return res
+	}
 	for i := range a.Steps {
 		n := &a.Steps[i]
 		_, twice := seen[n.Run.ID]
@@ -192,20 +204,21 @@ func (s *steps) addOne(n *NewStep, spec *Spec, f *family, t *tie, number uint32,
 
 // leaveFor gives back the run of a handler that waits for steps, and has left. It is called again when all have ended. Only steps of its
 // own that run before its end count, whatever the worker says: the others would never release it.
-func (s *steps) leaveFor(r, n *Run, awaits []RunID) {
+func (s *steps) leaveFor(r, n *Run, rep *Report) {
 	n.More = r.more()
 	st := n.steps()
-	st.Awaits = slices.DeleteFunc(slices.Clone(awaits), func(id RunID) bool {
+	st.Awaits = slices.DeleteFunc(slices.Clone(rep.Awaits), func(id RunID) bool {
 		step := s.runs.live[id]
 		return step == nil || step.Step == nil || step.Step.Parent != r.ID || step.Step.When != StepNow
 	})
 	n.More.ExpireAt = 0 // it has started in time
 	n.Clock, n.Due = Elapsed, Never
-	if len(st.Awaits) == 0 { // nil, as it will be read again
+	if len(st.Awaits) == 0 || rep.AwaitsAny && len(st.Awaits) < len(rep.Awaits) { // nil, as it will be read again
 		st.Awaits, n.Due = nil, s.meta.Elapsed
 	}
+	st.AwaitsAny = rep.AwaitsAny && st.Awaits != nil
 	s.runs.wait(r, n, OutcomeWaits)
-	s.families.waitFor(s.families.use(n.ID).parent, st.Awaits)
+	s.families.awaitSteps(n)
 	s.ends.abandon(n.ID)
 }
 

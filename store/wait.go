@@ -59,11 +59,13 @@ type Continuation struct {
 type StepMore struct {
 	// Shape describes the values that a [StepSignal] accepts, as a JSON
 	// prototype: null matches anything, 0 an integer, 0.5 any number, and the
-	// key "*" every member of an object. Empty accepts all values.
+	// key "*" every member of an object. Keys are lowercase.
 	Shape string `msg:"s,omitempty"`
 	// ExpireAt is the expiry, in ns elapsed, that a [StepSignal] inherits from
 	// the withdrawn wait that it replaces.
 	ExpireAt int64 `msg:"x,omitempty"`
+	// Replaces is the first step of the wait that a [StepSignal] continues.
+	Replaces RunID `msg:"o,omitzero"`
 	// Positions counts the unnamed waits made inside a [StepValue], which a
 	// replay skips.
 	Positions []Position `msg:"p,omitempty"`
@@ -96,6 +98,23 @@ func (s StepSet) With(numbers ...uint32) StepSet {
 		set[n/64] |= 1 << (n % 64)
 	}
 	return set
+}
+
+func (s StepSet) without(number uint32) StepSet {
+	if s.Has(number) {
+		s = slices.Clone(s)
+		s[number/64] &^= 1 << (number % 64)
+	}
+	return s
+}
+
+// OriginalWait returns the ID of the signal wait that a step replaces, or else
+// the step's own.
+func (r *Run) OriginalWait() RunID {
+	if m := r.Step.More; m != nil && !m.Replaces.IsZero() {
+		return m.Replaces
+	}
+	return r.ID
 }
 
 // noWaits is shared by the runs that have no Waits.

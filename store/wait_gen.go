@@ -160,8 +160,8 @@ func (z Position) Msgsize() (s int) {
 func (z *StepMore) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(4)
-	var zb0001Mask uint8 /* 4 bits */
+	zb0001Len := uint32(5)
+	var zb0001Mask uint8 /* 5 bits */
 	_ = zb0001Mask
 	if z.Shape == "" {
 		zb0001Len--
@@ -171,13 +171,17 @@ func (z *StepMore) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x2
 	}
-	if z.Positions == nil {
+	if z.Replaces.IsZero() {
 		zb0001Len--
 		zb0001Mask |= 0x4
 	}
-	if z.Resumed == 0 {
+	if z.Positions == nil {
 		zb0001Len--
 		zb0001Mask |= 0x8
+	}
+	if z.Resumed == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x10
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -195,6 +199,15 @@ func (z *StepMore) MarshalMsg(b []byte) (o []byte, err error) {
 			o = msgp.AppendInt64(o, z.ExpireAt)
 		}
 		if (zb0001Mask & 0x4) == 0 { // if not omitted
+			// string "o"
+			o = append(o, 0xa1, 0x6f)
+			o, err = z.Replaces.MarshalMsg(o)
+			if err != nil {
+				err = msgp.WrapError(err, "Replaces")
+				return
+			}
+		}
+		if (zb0001Mask & 0x8) == 0 { // if not omitted
 			// string "p"
 			o = append(o, 0xa1, 0x70)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Positions)))
@@ -208,7 +221,7 @@ func (z *StepMore) MarshalMsg(b []byte) (o []byte, err error) {
 				o = msgp.AppendUint32(o, z.Positions[za0001].Count)
 			}
 		}
-		if (zb0001Mask & 0x8) == 0 { // if not omitted
+		if (zb0001Mask & 0x10) == 0 { // if not omitted
 			// string "r"
 			o = append(o, 0xa1, 0x72)
 			o = msgp.AppendUint32(o, z.Resumed)
@@ -245,6 +258,12 @@ func (z *StepMore) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			z.ExpireAt, bts, err = msgp.ReadInt64Bytes(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "ExpireAt")
+				return
+			}
+		case "o":
+			bts, err = z.Replaces.UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Replaces")
 				return
 			}
 		case "p":
@@ -315,7 +334,7 @@ func (z *StepMore) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *StepMore) Msgsize() (s int) {
-	s = 1 + 2 + msgp.StringPrefixSize + len(z.Shape) + 2 + msgp.Int64Size + 2 + msgp.ArrayHeaderSize
+	s = 1 + 2 + msgp.StringPrefixSize + len(z.Shape) + 2 + msgp.Int64Size + 2 + z.Replaces.Msgsize() + 2 + msgp.ArrayHeaderSize
 	for za0001 := range z.Positions {
 		s += 1 + 2 + msgp.StringPrefixSize + len(z.Positions[za0001].Sequence) + 2 + msgp.Uint32Size
 	}

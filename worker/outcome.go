@@ -35,7 +35,7 @@ func (x *Execution) conclude(result []byte, err error, now instant) store.Report
 
 	if x.steps != nil {
 		if x.steps.waits(verdict) {
-			rep.Outcome, rep.Awaits = store.OutcomeWaits, x.steps.awaits
+			rep.Outcome, rep.Awaits, rep.AwaitsAny = store.OutcomeWaits, x.steps.awaits, x.steps.awaitsAny
 			return rep
 		}
 		if x.steps.left {

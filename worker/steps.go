@@ -12,11 +12,12 @@ type steps struct {
 	flow any // owned by the host
 
 	// Written on the handler's goroutine, before it ends.
-	left     bool  // by Leave
-	why      error // passed to Leave
-	awaits   []store.RunID
-	follow   store.RunID // the step whose result is the run's
-	followed bool        // the handler returned that result
+	left      bool  // by Leave
+	why       error // passed to Leave
+	awaits    []store.RunID
+	awaitsAny bool
+	follow    store.RunID // the step whose result is the run's
+	followed  bool        // the handler returned that result
 }
 
 // Flow returns the host's workflow state for the attempt, calling begin to create
@@ -47,6 +48,16 @@ func (x *Execution) Leave(why error, awaits ...store.RunID) {
 	x.steps.left, x.steps.why, x.steps.awaits = true, why, awaits
 	runtime.Goexit()
 }
+
+// LeaveForAny is like Leave, but suspends the run until one of awaits has
+// finished. Passing more than one requires format level 2.
+func (x *Execution) LeaveForAny(awaits ...store.RunID) {
+	x.steps.awaitsAny = len(awaits) > 1
+	x.Leave(nil, awaits...)
+}
+
+// Context returns the context that the pool passed to the handler.
+func (x *Execution) Context() context.Context { return (*handlerContext)(x) }
 
 // Follow makes a step's result the run's result. followed indicates that the step
 // already succeeded and the handler is returning its result. It must be called on

@@ -76,6 +76,7 @@ func (r *runs) Explain(ctx context.Context, id store.RunID) (*Explanation, error
 	default:
 		err = r.explainWaiting(ctx, e)
 	}
+	e.Reason += signalNotes(run)
 	return e, err
 }
 

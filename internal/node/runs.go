@@ -171,11 +171,6 @@ func handlerOf(run *store.Run, all []worker.Running) (worker.Running, bool) {
 	return worker.Running{}, false
 }
 
-// Cancel ends a run for good. Errors: [store.ErrNotFound]; [store.ErrConflict] if it has ended.
-func (r *runs) Cancel(ctx context.Context, id store.RunID) error {
-	return r.change(ctx, store.KindCancel, id)
-}
-
 // Retry runs a waiting run at once, and takes up one that has not succeeded again. Errors: [store.ErrNotFound];
 // [store.ErrConflict] if it has started or succeeded.
 func (r *runs) Retry(ctx context.Context, id store.RunID) error {
@@ -201,29 +196,6 @@ func (r *runs) Pause(ctx context.Context, id store.RunID, pause bool) error {
 		kind = store.KindPauseRun
 	}
 	return r.change(ctx, kind, id)
-}
-
-// Signal sends a message to a run, or to a step that waits for one. Errors: [store.ErrNotFound]; [store.ErrConflict] if the run has ended, or if
-// the step was answered: then it says by whom, and when.
-func (r *runs) Signal(ctx context.Context, id store.RunID, name string, value []byte) error {
-	err := r.Call(ctx, store.Command{
-		Kind: store.KindSignal, Signal: &store.SendSignal{Run: id, Signal: store.Signal{Name: name, Value: value}},
-	})
-	if !errors.Is(err, store.ErrNotFound) && !errors.Is(err, store.ErrConflict) {
-		return err
-	}
-
-	run, lost := r.Get(Linearizable(ctx), id)
-	switch {
-	case lost != nil:
-		return err
-	case run.Answer() != nil:
-		a := run.Answer()
-		return fmt.Errorf("%s has answered it already, at %s: %w", cmp.Or(a.By, "somebody"), time.Unix(0, a.At).UTC().Format(time.RFC3339), store.ErrConflict)
-	case run.State.Final():
-		return fmt.Errorf(message.AlreadyFinished+": %w", run.State, store.ErrConflict)
-	}
-	return err
 }
 
 func (r *runs) change(ctx context.Context, kind store.Kind, id store.RunID) error {

@@ -11,29 +11,51 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// StepLog returns this node's log of a run's steps.
-func (n *Node) StepLog(run store.RunID) workflow.StepLog { return stepLog{&n.runs, run} }
+// livePageSize is the number of steps that Live returns at a time.
+const livePageSize = 1 << 16
 
-// stepLog is the log of a run's steps on this node.
+// stepLog implements [workflow.StepLog] on this node.
 type stepLog struct {
 	*runs
 	run store.RunID
 }
 
+// StepLog returns access to the steps of a run.
+func (n *Node) StepLog(run store.RunID) workflow.StepLog { return stepLog{&n.runs, run} }
+
 func (l stepLog) CatchUp(ctx context.Context) error { return l.Read(Linearizable(ctx)) }
+
+func (l stepLog) Level(ctx context.Context) (uint16, error) {
+	if l.AtLevel(store.FormatLevel) {
+		return store.FormatLevel, nil
+	}
+	err := l.RequireLevel(ctx, store.FormatLevel, "")
+	if lower, ok := errors.AsType[*store.LevelError](err); ok {
+		return lower.Active, nil
+	}
+	if err != nil {
+		return 0, err
+	}
+	return store.FormatLevel, nil
+}
 
 func (l stepLog) Step(ctx context.Context, id store.RunID) (*store.Run, error) { return l.Get(ctx, id) }
 
-func (l stepLog) Await(ctx context.Context, id store.RunID, most time.Duration) (*store.Run, error) {
-	if most == 0 {
+func (l stepLog) Await(ctx context.Context, id store.RunID, timeout time.Duration) (*store.Run, error) {
+	if timeout == 0 {
 		return l.runs.Await(ctx, id)
 	}
-	timer := time.NewTimer(most)
+	timer := time.NewTimer(timeout)
 	defer timer.Stop()
 	return l.awaitUntil(ctx, id, timer.C)
 }
 
-func (l stepLog) Add(ctx context.Context, steps *store.AddSteps) (missed bool, err error) {
+func (l stepLog) Add(ctx context.Context, steps *store.AddSteps) (outdated bool, err error) {
+	if steps.Waits != nil && len(steps.Waits.Resume) > 0 {
+		if steps, err = l.withChildRows(ctx, *steps); err != nil {
+			return false, err
+		}
+	}
 	res, err := l.raft.Call(ctx, store.Command{Kind: store.KindAddSteps, Steps: steps})
 	if err != nil {
 		return false, callError(err)
@@ -50,15 +72,43 @@ func (l stepLog) Add(ctx context.Context, steps *store.AddSteps) (missed bool, e
 	}
 }
 
-// manyLive is how many steps Live returns at a time.
-const manyLive = 1 << 16
+// withChildRows attaches the stored rows of the children to resume, because
+// applying a command never reads the disk. It omits the children that an
+// earlier copy of the command has resumed.
+func (l stepLog) withChildRows(ctx context.Context, add store.AddSteps) (*store.AddSteps, error) {
+	parent, err := l.Get(Linearizable(ctx), l.run)
+	if err != nil {
+		return nil, err
+	}
+	asOf := l.raft.Applied()
+	if err := l.raft.Flush(ctx); err != nil {
+		return nil, callError(err)
+	}
+
+	update := *add.Waits
+	update.Resume = nil
+	for _, c := range add.Waits.Resume {
+		row, segment, err := l.storage.FinalRun(c.ID)
+		switch {
+		case err != nil:
+			return nil, StorageError(err)
+		case row == nil && l.inMemory(c.ID) == nil:
+			return nil, fmt.Errorf("resume step %v: %w", c.ID, store.ErrNotFound)
+		case row == nil, parent.More == nil, row.Step != nil && row.Step.More != nil && row.Step.More.Resumed == parent.More.Revived:
+			continue
+		}
+		update.Resume = append(update.Resume, store.RunCommand{ID: c.ID, Row: row, Segment: segment, AsOf: asOf})
+	}
+	add.Waits = &update
+	return &add, nil
+}
 
 func (l stepLog) Live(_ context.Context, after uint32) (ids []store.RunID, last uint32, err error) {
 	for r := range l.liveSteps(l.run) {
-		if r.Step.Number <= after {
+		if r.Step.Number <= after || r.Step.Nested {
 			continue
 		}
-		if ids = append(ids, r.ID); len(ids) == manyLive {
+		if ids = append(ids, r.ID); len(ids) == livePageSize {
 			return ids, r.Step.Number, nil
 		}
 	}

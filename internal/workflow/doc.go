@@ -1,3 +1,15 @@
 // Package workflow implements the handler side of durable workflows. It runs
 // on nodes and on remote workers, and reaches the cluster through a [StepLog].
+//
+// A handler is replayed from the start after a crash, a long wait or a retry.
+// Three rules keep that safe:
+//
+//   - What a handler observed and acted on never changes. Every outcome is a
+//     step record. outcomes.go tracks which failures the handler moved past,
+//     and history.go decides from that what a retry repeats. An error that is
+//     not an outcome ends the attempt instead, see [Flow.Check].
+//   - A signal reaches exactly one wait. The state machine delivers it to one
+//     step, and signals.go withdraws the steps that the handler does not read.
+//   - A declared step exists before any call that blocks or refers to it, see
+//     barrier.go.
 package workflow

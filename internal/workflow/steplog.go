@@ -7,21 +7,43 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A StepLog is where an attempt finds the steps of its run, and adds others: this node's log, or that of the node which a worker
-// asks that is a process of its own.
+// A StepLog reads and writes the steps of one run, on the local node or over
+// the network.
 type StepLog interface {
-	// CatchUp returns once the log has the attempt's own lease.
+	// CatchUp blocks until reads reflect the attempt's own lease, and therefore
+	// everything that earlier attempts wrote.
 	CatchUp(ctx context.Context) error
-	// Step returns the newest record of a step. Errors: [store.ErrNotFound].
+	// Level returns the cluster's active format level.
+	Level(ctx context.Context) (uint16, error)
+	// Step returns the latest record of a step, or [store.ErrNotFound].
 	Step(ctx context.Context, id store.RunID) (*store.Run, error)
-	// Add adds steps, all or none. With missed none was added: one of them needs a step that has ended meanwhile, and Step says how.
-	// Errors: [worker.ErrLeaseLost].
-	Add(ctx context.Context, steps *store.AddSteps) (missed bool, err error)
-	// Await returns a step once it has ended, or an error after a time. Zero: there is no such time.
-	Await(ctx context.Context, id store.RunID, most time.Duration) (*store.Run, error)
-	// Live returns steps that have not ended and whose numbers are higher than after. If there may be more of them, last is the number of
-	// the last one, and else 0.
+	// Add applies the command atomically. If outdated is true, it had no effect
+	// because a step that it refers to has changed. A lost lease is reported as
+	// worker.ErrLeaseLost.
+	Add(ctx context.Context, steps *store.AddSteps) (outdated bool, err error)
+	// Await returns a step once it has finished, or an error after the timeout.
+	// Zero means no timeout.
+	Await(ctx context.Context, id store.RunID, timeout time.Duration) (*store.Run, error)
+	// Live returns a page of the unfinished steps numbered above after, except
+	// for nested and cleanup steps. last is the next cursor, or 0 at the end.
 	Live(ctx context.Context, after uint32) (ids []store.RunID, last uint32, err error)
-	// Cancel ends a step that the handler does not ask for any more, unless it has ended. The run succeeds without it.
+	// Cancel cancels a step that the run no longer needs in order to succeed.
+	// It does nothing if the step has finished.
 	Cancel(ctx context.Context, id store.RunID) error
+}
+
+// A Host connects a [Flow] to the types and settings of the public API.
+type Host interface {
+	// Result returns the result of a finished step, decoded by the codec.
+	Result(ctx context.Context, step *store.Run) ([]byte, error)
+	// Failure returns a new error that describes an unsuccessful step and
+	// unwraps to the reason.
+	Failure(step *store.Run) error
+	// AttemptError returns the error with which err ends an attempt. Backpressure
+	// becomes a snooze.
+	AttemptError(err error) error
+	// ValueSpec returns the spec that inline steps and markers share.
+	ValueSpec() *store.Spec
+	// MaxPayload returns the size limit of a result, in bytes.
+	MaxPayload() int
 }

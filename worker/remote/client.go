@@ -14,6 +14,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
@@ -81,6 +82,9 @@ func (c *Client) EnqueueMany(ctx context.Context, calls []scheduler.Call) ([]sch
 	if len(calls) == 0 {
 		return nil, nil
 	}
+	if err := workflow.Sync(ctx); err != nil {
+		return nil, failed(err, "enqueue %q", calls[0].Task())
+	}
 	e, err := root.Calls(ctx, calls, maxPayload, c.serves(ctx))
 	if err != nil {
 		return nil, err
@@ -144,6 +148,9 @@ func (c *Client) serves(ctx context.Context) bool {
 
 // Get returns a run as it is now, see [scheduler.Scheduler.Get].
 func (c *Client) Get(ctx context.Context, id scheduler.RunID) (scheduler.Run, error) {
+	if err := workflow.SyncFor(ctx, store.RunID(id)); err != nil {
+		return scheduler.Run{}, failed(err, "get run %v", id)
+	}
 	res := new(pb.RunResponse)
 	_, err := c.nodes.insist(ctx, patience, pb.Runs_Get_FullMethodName, &pb.RunRequest{Run: id[:]}, res)
 	if err != nil {
@@ -154,6 +161,9 @@ func (c *Client) Get(ctx context.Context, id scheduler.RunID) (scheduler.Run, er
 
 // Await returns the run once it has ended, see [scheduler.Scheduler.Await].
 func (c *Client) Await(ctx context.Context, id scheduler.RunID) (scheduler.Run, error) {
+	if err := workflow.Sync(ctx); err != nil {
+		return scheduler.Run{}, failed(err, "wait for run %v", id)
+	}
 	for {
 		res := new(pb.RunResponse)
 		_, err := c.nodes.insist(ctx, longer, pb.Runs_Await_FullMethodName, &pb.RunRequest{Run: id[:]}, res)
@@ -177,6 +187,10 @@ func runOf(data []byte) (run scheduler.Run, err error) {
 // further one, the error is [scheduler.ErrInvalid]: in a long history a Text needs a filter that says more, such as Tasks or From.
 func (c *Client) Runs(ctx context.Context, f scheduler.RunFilter) iter.Seq2[scheduler.Run, error] {
 	return func(yield func(scheduler.Run, error) bool) {
+		if err := workflow.Sync(ctx); err != nil {
+			yield(scheduler.Run{}, failed(err, "runs"))
+			return
+		}
 		for more := true; more; {
 			filter, err := json.Marshal(f)
 			page := new(pb.ListResponse)
@@ -205,9 +219,13 @@ func (c *Client) Runs(ctx context.Context, f scheduler.RunFilter) iter.Seq2[sche
 
 // Cancel ends a run for good, see [scheduler.Scheduler.Cancel].
 func (c *Client) Cancel(ctx context.Context, id scheduler.RunID) error {
+	return workflow.Cancel(ctx, store.RunID(id), c.cancel)
+}
+
+func (c *Client) cancel(ctx context.Context, id store.RunID) error {
 	open, err := c.nodes.insist(ctx, patience, pb.Runs_Cancel_FullMethodName, &pb.RunRequest{Run: id[:]}, new(pb.CancelResponse))
 	if open && errors.Is(err, scheduler.ErrConflict) { // perhaps it has ended by an earlier try
-		if run, err := c.Get(ctx, id); err == nil && run.State == scheduler.Canceled {
+		if run, err := c.Get(ctx, scheduler.RunID(id)); err == nil && run.State == scheduler.Canceled {
 			return nil
 		}
 	}
@@ -217,9 +235,8 @@ func (c *Client) Cancel(ctx context.Context, id scheduler.RunID) error {
 // Signal sends a message to a run, see [scheduler.Signal.Send]. A second message would not be the same as one, so a call whose outcome
 // is unknown is not repeated: the error is [scheduler.ErrOutcomeUnknown].
 func (c *Client) Signal(ctx context.Context, run scheduler.RunID, name string, value json.RawMessage) error {
-	req := &pb.SignalRequest{Run: run[:], Name: name, Value: value}
-	open, err := c.once(ctx, pb.Runs_Signal_FullMethodName, req, new(pb.SignalResponse))
-	return changed(open, err, "signal %q to run %v", name, run)
+	_, err := c.SendSignal(ctx, scheduler.SignalRequest{Run: run, Name: name, Value: value})
+	return err
 }
 
 // once is insist for a call that must not be carried out twice.

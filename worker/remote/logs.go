@@ -16,6 +16,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/runlog"
+	"github.com/escapement-go/scheduler/internal/workflow"
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
 
@@ -28,8 +29,11 @@ const (
 // Logs yields what a run has said, see [scheduler.Scheduler.Logs]. If its node is gone it goes on with another one, where it was.
 func (c *Client) Logs(ctx context.Context, id scheduler.RunID, f scheduler.LogFilter) iter.Seq2[scheduler.LogLine, error] {
 	return func(yield func(scheduler.LogLine, error) bool) {
+		err := workflow.Sync(ctx)
 		if f.Attempt < 0 || f.Last < 0 {
-			err := fmt.Errorf("attempt %d, last %d: neither can be negative: %w", f.Attempt, f.Last, scheduler.ErrInvalid)
+			err = fmt.Errorf("attempt %d, last %d: neither can be negative: %w", f.Attempt, f.Last, scheduler.ErrInvalid)
+		}
+		if err != nil {
 			yield(scheduler.LogLine{}, failed(err, "log of run %v", id))
 			return
 		}

@@ -61,6 +61,9 @@ func readCalls(data []byte, maxPayload int) (*store.Enqueue, []string, error) {
 	}
 
 	e := entry.Commands[0].Enqueue
+	if e.Signal != nil {
+		return wrong(errors.New("a signal must be sent with the Signal method"))
+	}
 	tasks, err := readSpecs(e.Specs)
 	if err != nil {
 		return wrong(err)
@@ -208,16 +211,4 @@ func (r runs) Cancel(ctx context.Context, q *pb.RunRequest) (*pb.CancelResponse,
 		return nil, statusOf(err)
 	}
 	return new(pb.CancelResponse), nil
-}
-
-func (r runs) Signal(ctx context.Context, q *pb.SignalRequest) (*pb.SignalResponse, error) {
-	if err := r.admit(ctx, ""); err != nil {
-		return nil, statusOf(err)
-	}
-	ctx, cancel := context.WithTimeout(ctx, answerTime)
-	defer cancel()
-	if err := r.s.Signal(ctx, scheduler.RunID(runID(q.Run)), q.Name, q.Value); err != nil {
-		return nil, statusOf(err)
-	}
-	return new(pb.SignalResponse), nil
 }

@@ -15,7 +15,7 @@ import (
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
 
-// A host is what handlers reach the scheduler by: the worker's client, and the steps of their runs.
+// A host gives handlers access to the scheduler and to the steps of their runs.
 type host struct {
 	*Client
 	w          *Worker
@@ -26,15 +26,15 @@ func (h host) MaxPayload() int { return h.maxPayload }
 
 func (h host) StepLog(x *worker.Execution) workflow.StepLog { return stepLog{h.w, x.ID(), x.Fence()} }
 
-// A stepLog is the log of an attempt's steps, as a node has it that is asked for each of them.
+// A stepLog implements [workflow.StepLog] over RPC.
 type stepLog struct {
 	w     *Worker
 	run   store.RunID
 	fence uint64
 }
 
-// ask asks node after node. What is repeated counts once: the log knows steps that it has already.
-func (l stepLog) ask(ctx context.Context, limit time.Duration, req *pb.StepsRequest) (*pb.StepsResponse, error) {
+// call tries each node in turn. Repeating a request is safe.
+func (l stepLog) call(ctx context.Context, limit time.Duration, req *pb.StepsRequest) (*pb.StepsResponse, error) {
 	req.Session, req.Run, req.Fence = l.w.session.Load(), l.run[:], l.fence
 	res := new(pb.StepsResponse)
 	_, err := l.w.client.nodes.insist(ctx, limit, pb.Workers_Steps_FullMethodName, req, res)
@@ -44,46 +44,61 @@ func (l stepLog) ask(ctx context.Context, limit time.Duration, req *pb.StepsRequ
 	return res, err
 }
 
-// CatchUp has nothing to do: a node answers only once it has the lease.
+// CatchUp is a no-op, because nodes serve these requests with linearizable reads.
 func (l stepLog) CatchUp(context.Context) error { return nil }
 
+func (l stepLog) Level(ctx context.Context) (uint16, error) {
+	session := l.w.session.Load()
+	if l.w.upgradedIn.Load() == session {
+		return store.FormatLevel, nil
+	}
+	res, err := l.call(ctx, patience, &pb.StepsRequest{Ask: &pb.StepsRequest_Level{Level: true}})
+	if errors.Is(err, scheduler.ErrInvalid) { // the node predates this request
+		return store.Level1, nil
+	}
+	if res.Level >= store.FormatLevel {
+		l.w.upgradedIn.Store(session)
+	}
+	return uint16(res.Level), err
+}
+
 func (l stepLog) Step(ctx context.Context, id store.RunID) (*store.Run, error) {
-	res, err := l.ask(ctx, patience, &pb.StepsRequest{Ask: &pb.StepsRequest_Get{Get: id[:]}})
+	res, err := l.call(ctx, patience, &pb.StepsRequest{Ask: &pb.StepsRequest_Get{Get: id[:]}})
 	if err != nil {
 		return nil, err
 	}
 	return stepOf(res)
 }
 
-// stepOf returns the step that a node has answered with.
+// stepOf decodes the step in a response.
 func stepOf(res *pb.StepsResponse) (*store.Run, error) {
 	r := new(store.Run)
 	if _, err := r.UnmarshalMsg(res.Record); err != nil || r.Spec == nil || r.Step == nil {
-		return nil, errors.Join(errors.New("remote: a step cannot be read"), err)
+		return nil, errors.Join(errors.New("remote: cannot decode step"), err)
 	}
 	return r, nil
 }
 
-func (l stepLog) Add(ctx context.Context, steps *store.AddSteps) (missed bool, err error) {
+func (l stepLog) Add(ctx context.Context, steps *store.AddSteps) (outdated bool, err error) {
 	data, err := store.EncodeCommand(store.Command{Kind: store.KindAddSteps, Steps: steps})
 	if err != nil {
 		return false, fmt.Errorf("remote: steps: %w", err)
 	}
-	res, err := l.ask(ctx, patience, &pb.StepsRequest{Ask: &pb.StepsRequest_Add{Add: data}})
+	res, err := l.call(ctx, patience, &pb.StepsRequest{Ask: &pb.StepsRequest_Add{Add: data}})
 	return res.Missed, err
 }
 
-// errLong ends a wait that was to be short.
-var errLong = errors.New("remote: the step takes long")
+// errAwaitTimeout ends a wait that has a timeout.
+var errAwaitTimeout = errors.New("remote: timed out waiting for step")
 
-func (l stepLog) Await(ctx context.Context, id store.RunID, most time.Duration) (*store.Run, error) {
-	if most > 0 {
+func (l stepLog) Await(ctx context.Context, id store.RunID, limit time.Duration) (*store.Run, error) {
+	if limit > 0 {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeoutCause(ctx, most, errLong)
+		ctx, cancel = context.WithTimeoutCause(ctx, limit, errAwaitTimeout)
 		defer cancel()
 	}
 	for {
-		res, err := l.ask(ctx, longer, &pb.StepsRequest{Ask: &pb.StepsRequest_Await{Await: id[:]}})
+		res, err := l.call(ctx, longer, &pb.StepsRequest{Ask: &pb.StepsRequest_Await{Await: id[:]}})
 		if err != nil {
 			return nil, err
 		}
@@ -94,7 +109,7 @@ func (l stepLog) Await(ctx context.Context, id store.RunID, most time.Duration) 
 }
 
 func (l stepLog) Live(ctx context.Context, after uint32) (ids []store.RunID, last uint32, err error) {
-	res, err := l.ask(ctx, patience, &pb.StepsRequest{Ask: &pb.StepsRequest_Live{Live: after}})
+	res, err := l.call(ctx, patience, &pb.StepsRequest{Ask: &pb.StepsRequest_Live{Live: after}})
 	for _, id := range res.Live {
 		ids = append(ids, runID(id))
 	}
@@ -102,11 +117,11 @@ func (l stepLog) Live(ctx context.Context, after uint32) (ids []store.RunID, las
 }
 
 func (l stepLog) Cancel(ctx context.Context, id store.RunID) error {
-	_, err := l.ask(ctx, patience, &pb.StepsRequest{Ask: &pb.StepsRequest_Cancel{Cancel: id[:]}})
+	_, err := l.call(ctx, patience, &pb.StepsRequest{Ask: &pb.StepsRequest_Cancel{Cancel: id[:]}})
 	return err
 }
 
-// Steps is a node's side of a stepLog.
+// Steps serves a stepLog.
 func (w workers) Steps(ctx context.Context, q *pb.StepsRequest) (*pb.StepsResponse, error) {
 	if err := w.admitHolder(ctx, q.Session, runID(q.Run), q.Fence); err != nil {
 		return nil, statusOf(err)
@@ -115,12 +130,12 @@ func (w workers) Steps(ctx context.Context, q *pb.StepsRequest) (*pb.StepsRespon
 	if _, long := q.Ask.(*pb.StepsRequest_Await); long {
 		limit = longest
 	}
-	answering, cancel := context.WithTimeout(scheduler.Linearizable(ctx), limit)
+	bounded, cancel := context.WithTimeout(scheduler.Linearizable(ctx), limit)
 	defer cancel()
 
-	res, err := w.steps(answering, q)
-	if err != nil && limit == longest && answering.Err() != nil && ctx.Err() == nil {
-		return new(pb.StepsResponse), nil // it is asked again
+	res, err := w.steps(bounded, q)
+	if err != nil && limit == longest && bounded.Err() != nil && ctx.Err() == nil {
+		return new(pb.StepsResponse), nil // the worker polls again
 	}
 	if err != nil {
 		return nil, statusOf(err)
@@ -141,6 +156,10 @@ func (w workers) steps(ctx context.Context, q *pb.StepsRequest) (res *pb.StepsRe
 			res.Missed, err = log.Add(ctx, add)
 		}
 		return res, err
+	case *pb.StepsRequest_Level:
+		level, err := log.Level(ctx)
+		res.Level = uint32(level)
+		return res, err
 	case *pb.StepsRequest_Live:
 		ids, last, err := log.Live(ctx, ask.Live)
 		for i := range ids {
@@ -155,13 +174,13 @@ func (w workers) steps(ctx context.Context, q *pb.StepsRequest) (res *pb.StepsRe
 	case *pb.StepsRequest_Cancel:
 		step, err = log.Step(ctx, runID(ask.Cancel))
 	default:
-		return nil, fmt.Errorf("steps of run %v: nothing that this node knows was asked: %w", run, scheduler.ErrInvalid)
+		return nil, fmt.Errorf("steps of run %v: unsupported request: %w", run, scheduler.ErrInvalid)
 	}
 
 	switch {
 	case err != nil:
 		return nil, err
-	case step.Step == nil || step.Step.Parent != run: // whose handler has nothing to do with it
+	case step.Step == nil || step.Step.Parent != run: // not a step of this run
 		return nil, scheduler.ErrNotFound
 	}
 	if ask, ok := q.Ask.(*pb.StepsRequest_Cancel); ok {
@@ -171,26 +190,26 @@ func (w workers) steps(ctx context.Context, q *pb.StepsRequest) (res *pb.StepsRe
 	return res, err
 }
 
-// readSteps returns steps as the log takes them. What is wrong with them must be found here: the log carries out what it has.
+// readSteps decodes and validates a worker's command before it enters the log.
 func (w workers) readSteps(ctx context.Context, q *pb.StepsRequest, data []byte) (*store.AddSteps, error) {
-	wrong := func(err error) (*store.AddSteps, error) {
+	invalid := func(err error) (*store.AddSteps, error) {
 		return nil, fmt.Errorf("steps of run %v: %w: %w", runID(q.Run), scheduler.ErrInvalid, err)
 	}
 	entry, err := store.DecodeBatch(data)
 	if err != nil {
-		return wrong(err)
+		return invalid(err)
 	}
 	if len(entry.Commands) != 1 || entry.Commands[0].Steps == nil {
-		return wrong(errors.New("there are none"))
+		return invalid(errors.New("expected one command that adds steps"))
 	}
 	add := entry.Commands[0].Steps
 	if add.Run != runID(q.Run) || add.Fence != q.Fence {
-		return wrong(errors.New("they are another run's"))
+		return invalid(errors.New("the command is for another run or attempt"))
 	}
 
 	tasks, err := readSpecs(add.Specs)
 	if err != nil {
-		return wrong(err)
+		return invalid(err)
 	}
 	ses, err := w.node.WorkerSession(ctx, q.Session)
 	if err == nil {
@@ -206,14 +225,39 @@ func (w workers) readSteps(ctx context.Context, q *pb.StepsRequest, data []byte)
 		if err := errors.Join(reconcile.Name("step name", n.Step.Name), optional("key", n.Run.Key), reconcile.Payload(n.Run.Input, n.Run.Meta, w.node.MaxPayload())); err != nil {
 			return nil, err
 		}
-		if most := w.node.MaxPayload(); len(n.Result) > most {
-			return nil, reconcile.TooLarge("result", len(n.Result), most)
+		if limit := w.node.MaxPayload(); len(n.Result) > limit {
+			return nil, reconcile.TooLarge("result", len(n.Result), limit)
 		}
 		for _, value := range [][]byte{n.Run.Input, n.Result} {
 			if len(value) > 0 && !json.Valid(value) {
-				return wrong(fmt.Errorf("step %q has an input or a result that is not JSON", n.Step.Name))
+				return invalid(fmt.Errorf("step %q has an input or a result that is not JSON", n.Step.Name))
 			}
 		}
 	}
-	return add, nil
+	return add, w.checkWaits(add.Waits)
+}
+
+// checkWaits validates the payloads in a worker's update, which may be nil.
+func (w workers) checkWaits(u *store.WaitUpdate) error {
+	if u == nil {
+		return nil
+	}
+	var values [][]byte
+	if u.Next != nil {
+		if err := reconcile.Payload(u.Next.Input, nil, w.node.MaxPayload()); err != nil {
+			return err
+		}
+		values = append(values, u.Next.Input)
+	}
+	for _, withdrawal := range u.Withdraw {
+		if withdrawal.Signal != nil {
+			values = append(values, withdrawal.Signal.Value)
+		}
+	}
+	for _, value := range values {
+		if len(value) > 0 && !json.Valid(value) {
+			return fmt.Errorf("an input or a signal is not JSON: %w", scheduler.ErrInvalid)
+		}
+	}
+	return nil
 }

@@ -42,11 +42,12 @@ type Worker struct {
 	log      *slog.Logger
 	process  uint64 // a random number, by which nodes know a repeated call
 
-	run     atomic.Bool
-	session atomic.Uint64
-	ahead   atomic.Int64                   // ns by which the leader's time of day is ahead of this machine's
-	contact atomic.Pointer[session.Client] // nil before the first session is open
-	gone    chan uint64                    // 1: a session that the leader does not know any more
+	run        atomic.Bool
+	session    atomic.Uint64
+	upgradedIn atomic.Uint64                  // session in which the cluster was at this build's format level
+	ahead      atomic.Int64                   // ns by which the leader's time of day is ahead of this machine's
+	contact    atomic.Pointer[session.Client] // nil before the first session is open
+	gone       chan uint64                    // 1: a session that the leader does not know any more
 }
 
 // NewWorker returns a worker that does nothing before [Worker.Run]. The options are those of [scheduler.New] that say what is executed

@@ -2226,6 +2226,7 @@ type StepsRequest struct {
 	//	*StepsRequest_Await
 	//	*StepsRequest_Cancel
 	//	*StepsRequest_Live
+	//	*StepsRequest_Level
 	Ask           isStepsRequest_Ask `protobuf_oneof:"ask"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2334,6 +2335,15 @@ func (x *StepsRequest) GetLive() uint32 {
 	return 0
 }
 
+func (x *StepsRequest) GetLevel() bool {
+	if x != nil {
+		if x, ok := x.Ask.(*StepsRequest_Level); ok {
+			return x.Level
+		}
+	}
+	return false
+}
+
 type isStepsRequest_Ask interface {
 	isStepsRequest_Ask()
 }
@@ -2358,6 +2368,10 @@ type StepsRequest_Live struct {
 	Live uint32 `protobuf:"varint,8,opt,name=live,proto3,oneof"` // for those that have not ended, and whose number is higher than this one
 }
 
+type StepsRequest_Level struct {
+	Level bool `protobuf:"varint,20,opt,name=level,proto3,oneof"` // requests the cluster's active format level
+}
+
 func (*StepsRequest_Add) isStepsRequest_Ask() {}
 
 func (*StepsRequest_Get) isStepsRequest_Ask() {}
@@ -2368,12 +2382,15 @@ func (*StepsRequest_Cancel) isStepsRequest_Ask() {}
 
 func (*StepsRequest_Live) isStepsRequest_Ask() {}
 
+func (*StepsRequest_Level) isStepsRequest_Ask() {}
+
 type StepsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Record        []byte                 `protobuf:"bytes,1,opt,name=record,proto3" json:"record,omitempty"`  // of get and await: the step, as nodes have it
 	Missed        bool                   `protobuf:"varint,2,opt,name=missed,proto3" json:"missed,omitempty"` // of add: nothing was added, since a step has ended that another one needs
 	Live          [][]byte               `protobuf:"bytes,3,rep,name=live,proto3" json:"live,omitempty"`      // IDs, in the order of the numbers
 	Last          uint32                 `protobuf:"varint,4,opt,name=last,proto3" json:"last,omitempty"`     // the number of the last one, if there may be more; else 0
+	Level         uint32                 `protobuf:"varint,20,opt,name=level,proto3" json:"level,omitempty"`  // of level
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2432,6 +2449,13 @@ func (x *StepsResponse) GetLive() [][]byte {
 func (x *StepsResponse) GetLast() uint32 {
 	if x != nil {
 		return x.Last
+	}
+	return 0
+}
+
+func (x *StepsResponse) GetLevel() uint32 {
+	if x != nil {
+		return x.Level
 	}
 	return 0
 }
@@ -2830,6 +2854,7 @@ type SignalRequest struct {
 	Run           []byte                 `protobuf:"bytes,1,opt,name=run,proto3" json:"run,omitempty"`
 	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	Value         []byte                 `protobuf:"bytes,3,opt,name=value,proto3" json:"value,omitempty"`
+	Extended      *ExtendedSignal        `protobuf:"bytes,20,opt,name=extended,proto3" json:"extended,omitempty"` // if set, name is empty, so that older nodes reject the request
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2885,15 +2910,85 @@ func (x *SignalRequest) GetValue() []byte {
 	return nil
 }
 
+func (x *SignalRequest) GetExtended() *ExtendedSignal {
+	if x != nil {
+		return x.Extended
+	}
+	return nil
+}
+
+// ExtendedSignal holds the options that require format level 2.
+type ExtendedSignal struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Key           string                 `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`     // idempotency key; makes a request for a run safe to repeat
+	Start         []byte                 `protobuf:"bytes,3,opt,name=start,proto3" json:"start,omitempty"` // in place of run: one call, as in EnqueueRequest, to enqueue unless its run exists
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExtendedSignal) Reset() {
+	*x = ExtendedSignal{}
+	mi := &file_workers_proto_msgTypes[41]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExtendedSignal) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExtendedSignal) ProtoMessage() {}
+
+func (x *ExtendedSignal) ProtoReflect() protoreflect.Message {
+	mi := &file_workers_proto_msgTypes[41]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExtendedSignal.ProtoReflect.Descriptor instead.
+func (*ExtendedSignal) Descriptor() ([]byte, []int) {
+	return file_workers_proto_rawDescGZIP(), []int{41}
+}
+
+func (x *ExtendedSignal) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ExtendedSignal) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *ExtendedSignal) GetStart() []byte {
+	if x != nil {
+		return x.Start
+	}
+	return nil
+}
+
 type SignalResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
+	Run           []byte                 `protobuf:"bytes,20,opt,name=run,proto3" json:"run,omitempty"`      // the recipient
+	Again         bool                   `protobuf:"varint,21,opt,name=again,proto3" json:"again,omitempty"` // nothing was sent, because the previous run is still finishing: call again
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SignalResponse) Reset() {
 	*x = SignalResponse{}
-	mi := &file_workers_proto_msgTypes[41]
+	mi := &file_workers_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2905,7 +3000,7 @@ func (x *SignalResponse) String() string {
 func (*SignalResponse) ProtoMessage() {}
 
 func (x *SignalResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[41]
+	mi := &file_workers_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2918,7 +3013,21 @@ func (x *SignalResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignalResponse.ProtoReflect.Descriptor instead.
 func (*SignalResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{41}
+	return file_workers_proto_rawDescGZIP(), []int{42}
+}
+
+func (x *SignalResponse) GetRun() []byte {
+	if x != nil {
+		return x.Run
+	}
+	return nil
+}
+
+func (x *SignalResponse) GetAgain() bool {
+	if x != nil {
+		return x.Again
+	}
+	return false
 }
 
 type LogsRequest struct {
@@ -2933,7 +3042,7 @@ type LogsRequest struct {
 
 func (x *LogsRequest) Reset() {
 	*x = LogsRequest{}
-	mi := &file_workers_proto_msgTypes[42]
+	mi := &file_workers_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2945,7 +3054,7 @@ func (x *LogsRequest) String() string {
 func (*LogsRequest) ProtoMessage() {}
 
 func (x *LogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[42]
+	mi := &file_workers_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2958,7 +3067,7 @@ func (x *LogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsRequest.ProtoReflect.Descriptor instead.
 func (*LogsRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{42}
+	return file_workers_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *LogsRequest) GetRun() []byte {
@@ -2999,7 +3108,7 @@ type LogsResponse struct {
 
 func (x *LogsResponse) Reset() {
 	*x = LogsResponse{}
-	mi := &file_workers_proto_msgTypes[43]
+	mi := &file_workers_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3011,7 +3120,7 @@ func (x *LogsResponse) String() string {
 func (*LogsResponse) ProtoMessage() {}
 
 func (x *LogsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[43]
+	mi := &file_workers_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3024,7 +3133,7 @@ func (x *LogsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsResponse.ProtoReflect.Descriptor instead.
 func (*LogsResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{43}
+	return file_workers_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *LogsResponse) GetSpeeches() []*Speech {
@@ -3048,7 +3157,7 @@ type Fault struct {
 
 func (x *Fault) Reset() {
 	*x = Fault{}
-	mi := &file_workers_proto_msgTypes[44]
+	mi := &file_workers_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3060,7 +3169,7 @@ func (x *Fault) String() string {
 func (*Fault) ProtoMessage() {}
 
 func (x *Fault) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[44]
+	mi := &file_workers_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3073,7 +3182,7 @@ func (x *Fault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fault.ProtoReflect.Descriptor instead.
 func (*Fault) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{44}
+	return file_workers_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Fault) GetName() string {
@@ -3300,7 +3409,7 @@ const file_workers_proto_rawDesc = "" +
 	"\x05queue\x18\x04 \x01(\tR\x05queue\x12\x12\n" +
 	"\x04back\x18\x05 \x01(\bR\x04back\"$\n" +
 	"\fWaitResponse\x12\x14\n" +
-	"\x05again\x18\x01 \x01(\bR\x05again\"\xc7\x01\n" +
+	"\x05again\x18\x01 \x01(\bR\x05again\"\xdf\x01\n" +
 	"\fStepsRequest\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x10\n" +
 	"\x03run\x18\x02 \x01(\fR\x03run\x12\x14\n" +
@@ -3309,13 +3418,15 @@ const file_workers_proto_rawDesc = "" +
 	"\x03get\x18\x05 \x01(\fH\x00R\x03get\x12\x16\n" +
 	"\x05await\x18\x06 \x01(\fH\x00R\x05await\x12\x18\n" +
 	"\x06cancel\x18\a \x01(\fH\x00R\x06cancel\x12\x14\n" +
-	"\x04live\x18\b \x01(\rH\x00R\x04liveB\x05\n" +
-	"\x03ask\"g\n" +
+	"\x04live\x18\b \x01(\rH\x00R\x04live\x12\x16\n" +
+	"\x05level\x18\x14 \x01(\bH\x00R\x05levelB\x05\n" +
+	"\x03ask\"}\n" +
 	"\rStepsResponse\x12\x16\n" +
 	"\x06record\x18\x01 \x01(\fR\x06record\x12\x16\n" +
 	"\x06missed\x18\x02 \x01(\bR\x06missed\x12\x12\n" +
 	"\x04live\x18\x03 \x03(\fR\x04live\x12\x12\n" +
-	"\x04last\x18\x04 \x01(\rR\x04last\"(\n" +
+	"\x04last\x18\x04 \x01(\rR\x04last\x12\x14\n" +
+	"\x05level\x18\x14 \x01(\rR\x05level\"(\n" +
 	"\fCloseRequest\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\"\x0f\n" +
 	"\rCloseResponse\"H\n" +
@@ -3333,12 +3444,19 @@ const file_workers_proto_rawDesc = "" +
 	"\fListResponse\x12\x12\n" +
 	"\x04runs\x18\x01 \x03(\fR\x04runs\x12\x12\n" +
 	"\x04more\x18\x02 \x01(\bR\x04more\"\x10\n" +
-	"\x0eCancelResponse\"K\n" +
+	"\x0eCancelResponse\"\x86\x01\n" +
 	"\rSignalRequest\x12\x10\n" +
 	"\x03run\x18\x01 \x01(\fR\x03run\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
-	"\x05value\x18\x03 \x01(\fR\x05value\"\x10\n" +
-	"\x0eSignalResponse\"e\n" +
+	"\x05value\x18\x03 \x01(\fR\x05value\x129\n" +
+	"\bextended\x18\x14 \x01(\v2\x1d.escapement.v1.ExtendedSignalR\bextended\"L\n" +
+	"\x0eExtendedSignal\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
+	"\x03key\x18\x02 \x01(\tR\x03key\x12\x14\n" +
+	"\x05start\x18\x03 \x01(\fR\x05start\"8\n" +
+	"\x0eSignalResponse\x12\x10\n" +
+	"\x03run\x18\x14 \x01(\fR\x03run\x12\x14\n" +
+	"\x05again\x18\x15 \x01(\bR\x05again\"e\n" +
 	"\vLogsRequest\x12\x10\n" +
 	"\x03run\x18\x01 \x01(\fR\x03run\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x12\n" +
@@ -3385,7 +3503,7 @@ func file_workers_proto_rawDescGZIP() []byte {
 }
 
 var file_workers_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_workers_proto_msgTypes = make([]protoimpl.MessageInfo, 48)
+var file_workers_proto_msgTypes = make([]protoimpl.MessageInfo, 49)
 var file_workers_proto_goTypes = []any{
 	(Refused_Why)(0),           // 0: escapement.v1.Refused.Why
 	(Ended_Why)(0),             // 1: escapement.v1.Ended.Why
@@ -3431,17 +3549,18 @@ var file_workers_proto_goTypes = []any{
 	(*ListResponse)(nil),       // 41: escapement.v1.ListResponse
 	(*CancelResponse)(nil),     // 42: escapement.v1.CancelResponse
 	(*SignalRequest)(nil),      // 43: escapement.v1.SignalRequest
-	(*SignalResponse)(nil),     // 44: escapement.v1.SignalResponse
-	(*LogsRequest)(nil),        // 45: escapement.v1.LogsRequest
-	(*LogsResponse)(nil),       // 46: escapement.v1.LogsResponse
-	(*Fault)(nil),              // 47: escapement.v1.Fault
-	nil,                        // 48: escapement.v1.OpenRequest.LabelsEntry
-	nil,                        // 49: escapement.v1.OpenRequest.ResourcesEntry
-	nil,                        // 50: escapement.v1.Assignment.MetaEntry
+	(*ExtendedSignal)(nil),     // 44: escapement.v1.ExtendedSignal
+	(*SignalResponse)(nil),     // 45: escapement.v1.SignalResponse
+	(*LogsRequest)(nil),        // 46: escapement.v1.LogsRequest
+	(*LogsResponse)(nil),       // 47: escapement.v1.LogsResponse
+	(*Fault)(nil),              // 48: escapement.v1.Fault
+	nil,                        // 49: escapement.v1.OpenRequest.LabelsEntry
+	nil,                        // 50: escapement.v1.OpenRequest.ResourcesEntry
+	nil,                        // 51: escapement.v1.Assignment.MetaEntry
 }
 var file_workers_proto_depIdxs = []int32{
-	48, // 0: escapement.v1.OpenRequest.labels:type_name -> escapement.v1.OpenRequest.LabelsEntry
-	49, // 1: escapement.v1.OpenRequest.resources:type_name -> escapement.v1.OpenRequest.ResourcesEntry
+	49, // 0: escapement.v1.OpenRequest.labels:type_name -> escapement.v1.OpenRequest.LabelsEntry
+	50, // 1: escapement.v1.OpenRequest.resources:type_name -> escapement.v1.OpenRequest.ResourcesEntry
 	7,  // 2: escapement.v1.FromWorker.attach:type_name -> escapement.v1.Attach
 	8,  // 3: escapement.v1.FromWorker.credit:type_name -> escapement.v1.Credit
 	9,  // 4: escapement.v1.FromWorker.ping:type_name -> escapement.v1.Ping
@@ -3458,49 +3577,50 @@ var file_workers_proto_depIdxs = []int32{
 	20, // 15: escapement.v1.Attached.ended:type_name -> escapement.v1.Ended
 	0,  // 16: escapement.v1.Refused.why:type_name -> escapement.v1.Refused.Why
 	15, // 17: escapement.v1.Assign.runs:type_name -> escapement.v1.Assignment
-	50, // 18: escapement.v1.Assignment.meta:type_name -> escapement.v1.Assignment.MetaEntry
+	51, // 18: escapement.v1.Assignment.meta:type_name -> escapement.v1.Assignment.MetaEntry
 	20, // 19: escapement.v1.Cancel.ended:type_name -> escapement.v1.Ended
 	1,  // 20: escapement.v1.Ended.why:type_name -> escapement.v1.Ended.Why
 	2,  // 21: escapement.v1.Report.outcome:type_name -> escapement.v1.Report.Outcome
 	21, // 22: escapement.v1.ReportRequest.reports:type_name -> escapement.v1.Report
 	27, // 23: escapement.v1.SayRequest.speeches:type_name -> escapement.v1.Speech
 	28, // 24: escapement.v1.Speech.lines:type_name -> escapement.v1.Line
-	27, // 25: escapement.v1.LogsResponse.speeches:type_name -> escapement.v1.Speech
-	3,  // 26: escapement.v1.Workers.Open:input_type -> escapement.v1.OpenRequest
-	5,  // 27: escapement.v1.Workers.Work:input_type -> escapement.v1.FromWorker
-	22, // 28: escapement.v1.Workers.Report:input_type -> escapement.v1.ReportRequest
-	24, // 29: escapement.v1.Workers.Checkpoint:input_type -> escapement.v1.CheckpointRequest
-	26, // 30: escapement.v1.Workers.Say:input_type -> escapement.v1.SayRequest
-	30, // 31: escapement.v1.Workers.Wait:input_type -> escapement.v1.WaitRequest
-	32, // 32: escapement.v1.Workers.Steps:input_type -> escapement.v1.StepsRequest
-	34, // 33: escapement.v1.Workers.Close:input_type -> escapement.v1.CloseRequest
-	36, // 34: escapement.v1.Runs.Enqueue:input_type -> escapement.v1.EnqueueRequest
-	38, // 35: escapement.v1.Runs.Get:input_type -> escapement.v1.RunRequest
-	38, // 36: escapement.v1.Runs.Await:input_type -> escapement.v1.RunRequest
-	40, // 37: escapement.v1.Runs.List:input_type -> escapement.v1.ListRequest
-	38, // 38: escapement.v1.Runs.Cancel:input_type -> escapement.v1.RunRequest
-	43, // 39: escapement.v1.Runs.Signal:input_type -> escapement.v1.SignalRequest
-	45, // 40: escapement.v1.Runs.Logs:input_type -> escapement.v1.LogsRequest
-	4,  // 41: escapement.v1.Workers.Open:output_type -> escapement.v1.OpenResponse
-	6,  // 42: escapement.v1.Workers.Work:output_type -> escapement.v1.FromLeader
-	23, // 43: escapement.v1.Workers.Report:output_type -> escapement.v1.ReportResponse
-	25, // 44: escapement.v1.Workers.Checkpoint:output_type -> escapement.v1.CheckpointResponse
-	29, // 45: escapement.v1.Workers.Say:output_type -> escapement.v1.SayResponse
-	31, // 46: escapement.v1.Workers.Wait:output_type -> escapement.v1.WaitResponse
-	33, // 47: escapement.v1.Workers.Steps:output_type -> escapement.v1.StepsResponse
-	35, // 48: escapement.v1.Workers.Close:output_type -> escapement.v1.CloseResponse
-	37, // 49: escapement.v1.Runs.Enqueue:output_type -> escapement.v1.EnqueueResponse
-	39, // 50: escapement.v1.Runs.Get:output_type -> escapement.v1.RunResponse
-	39, // 51: escapement.v1.Runs.Await:output_type -> escapement.v1.RunResponse
-	41, // 52: escapement.v1.Runs.List:output_type -> escapement.v1.ListResponse
-	42, // 53: escapement.v1.Runs.Cancel:output_type -> escapement.v1.CancelResponse
-	44, // 54: escapement.v1.Runs.Signal:output_type -> escapement.v1.SignalResponse
-	46, // 55: escapement.v1.Runs.Logs:output_type -> escapement.v1.LogsResponse
-	41, // [41:56] is the sub-list for method output_type
-	26, // [26:41] is the sub-list for method input_type
-	26, // [26:26] is the sub-list for extension type_name
-	26, // [26:26] is the sub-list for extension extendee
-	0,  // [0:26] is the sub-list for field type_name
+	44, // 25: escapement.v1.SignalRequest.extended:type_name -> escapement.v1.ExtendedSignal
+	27, // 26: escapement.v1.LogsResponse.speeches:type_name -> escapement.v1.Speech
+	3,  // 27: escapement.v1.Workers.Open:input_type -> escapement.v1.OpenRequest
+	5,  // 28: escapement.v1.Workers.Work:input_type -> escapement.v1.FromWorker
+	22, // 29: escapement.v1.Workers.Report:input_type -> escapement.v1.ReportRequest
+	24, // 30: escapement.v1.Workers.Checkpoint:input_type -> escapement.v1.CheckpointRequest
+	26, // 31: escapement.v1.Workers.Say:input_type -> escapement.v1.SayRequest
+	30, // 32: escapement.v1.Workers.Wait:input_type -> escapement.v1.WaitRequest
+	32, // 33: escapement.v1.Workers.Steps:input_type -> escapement.v1.StepsRequest
+	34, // 34: escapement.v1.Workers.Close:input_type -> escapement.v1.CloseRequest
+	36, // 35: escapement.v1.Runs.Enqueue:input_type -> escapement.v1.EnqueueRequest
+	38, // 36: escapement.v1.Runs.Get:input_type -> escapement.v1.RunRequest
+	38, // 37: escapement.v1.Runs.Await:input_type -> escapement.v1.RunRequest
+	40, // 38: escapement.v1.Runs.List:input_type -> escapement.v1.ListRequest
+	38, // 39: escapement.v1.Runs.Cancel:input_type -> escapement.v1.RunRequest
+	43, // 40: escapement.v1.Runs.Signal:input_type -> escapement.v1.SignalRequest
+	46, // 41: escapement.v1.Runs.Logs:input_type -> escapement.v1.LogsRequest
+	4,  // 42: escapement.v1.Workers.Open:output_type -> escapement.v1.OpenResponse
+	6,  // 43: escapement.v1.Workers.Work:output_type -> escapement.v1.FromLeader
+	23, // 44: escapement.v1.Workers.Report:output_type -> escapement.v1.ReportResponse
+	25, // 45: escapement.v1.Workers.Checkpoint:output_type -> escapement.v1.CheckpointResponse
+	29, // 46: escapement.v1.Workers.Say:output_type -> escapement.v1.SayResponse
+	31, // 47: escapement.v1.Workers.Wait:output_type -> escapement.v1.WaitResponse
+	33, // 48: escapement.v1.Workers.Steps:output_type -> escapement.v1.StepsResponse
+	35, // 49: escapement.v1.Workers.Close:output_type -> escapement.v1.CloseResponse
+	37, // 50: escapement.v1.Runs.Enqueue:output_type -> escapement.v1.EnqueueResponse
+	39, // 51: escapement.v1.Runs.Get:output_type -> escapement.v1.RunResponse
+	39, // 52: escapement.v1.Runs.Await:output_type -> escapement.v1.RunResponse
+	41, // 53: escapement.v1.Runs.List:output_type -> escapement.v1.ListResponse
+	42, // 54: escapement.v1.Runs.Cancel:output_type -> escapement.v1.CancelResponse
+	45, // 55: escapement.v1.Runs.Signal:output_type -> escapement.v1.SignalResponse
+	47, // 56: escapement.v1.Runs.Logs:output_type -> escapement.v1.LogsResponse
+	42, // [42:57] is the sub-list for method output_type
+	27, // [27:42] is the sub-list for method input_type
+	27, // [27:27] is the sub-list for extension type_name
+	27, // [27:27] is the sub-list for extension extendee
+	0,  // [0:27] is the sub-list for field type_name
 }
 
 func init() { file_workers_proto_init() }
@@ -3528,6 +3648,7 @@ func file_workers_proto_init() {
 		(*StepsRequest_Await)(nil),
 		(*StepsRequest_Cancel)(nil),
 		(*StepsRequest_Live)(nil),
+		(*StepsRequest_Level)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -3535,7 +3656,7 @@ func file_workers_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_workers_proto_rawDesc), len(file_workers_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   48,
+			NumMessages:   49,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

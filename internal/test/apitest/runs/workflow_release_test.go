@@ -39,7 +39,7 @@ func TestWorkflow_ANameThatMeansAnotherTask_WaitsForCodeThatFits(t *testing.T) {
 
 		s = release(second, apitest.Echo)
 		time.Sleep(5 * time.Hour)
-		const want = `step "pay" was a run of task "charge", and this release asks for task "echo"`
+		const want = `step "pay" was a run of task "charge", but this release declares task "echo"`
 		explain(t, s, run.ID(), want)
 		if h := s.Health(t.Context()); !slices.ContainsFunc(h.Reasons, func(r string) bool { return strings.Contains(r, want) }) {
 			t.Errorf("Health says %q, want %q", h.Reasons, want)
@@ -100,7 +100,9 @@ func TestWorkflow_AStepWhoseInputDoesNotFit_GoesOnByRetryMany(t *testing.T) {
 		s := release(scheduler.WithHandler(number, func(context.Context, int) (string, error) { return "", nil }))
 		run := apitest.Enqueue(t, s, buy, "visa")
 		time.Sleep(10 * time.Minute)
-		if h := s.Health(t.Context()); !slices.ContainsFunc(h.Reasons, func(r string) bool { return strings.HasPrefix(r, `no worker can decode the input of task "pay" (1 pending)`) }) {
+		if h := s.Health(t.Context()); !slices.ContainsFunc(h.Reasons, func(r string) bool {
+			return strings.HasPrefix(r, `no worker can decode the input of task "pay" (1 pending)`)
+		}) {
 			t.Errorf("Health says %q, want the step", h.Reasons)
 		}
 		apitest.Shutdown(t, s)

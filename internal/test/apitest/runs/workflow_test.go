@@ -559,9 +559,9 @@ func TestWorkflow_Misuse(t *testing.T) {
 		}))...)
 		got, err := apitest.Enqueue(t, s, misuse, "").Wait(t.Context())
 		want := []string{
-			`scheduler: step "twice": asked for twice: declared twice`,
+			`scheduler: step "twice": name is already in use: declared twice`,
 			`scheduler: step "": step name is empty: invalid`,
-			`scheduler: step "unique": Unique and WithID are not for steps, which are known by their names: invalid`,
+			`scheduler: step "unique": Unique and WithID do not apply to steps, which are identified by name: invalid`,
 			`scheduler: step "plain": nil option: invalid`,
 		}
 		if err != nil || !slices.Equal(got, want) {
@@ -570,7 +570,7 @@ func TestWorkflow_Misuse(t *testing.T) {
 
 		other := apitest.Enqueue(t, s, reserve, 1, scheduler.In(time.Hour))
 		_, err = apitest.Enqueue(t, s, strange, other).Wait(t.Context())
-		if err == nil || !strings.Contains(err.Error(), fmt.Sprintf("step \"release\" needs run %v, which is no step of this run", other.ID())) {
+		if err == nil || !strings.Contains(err.Error(), fmt.Sprintf("step \"release\" needs run %v, which is not a step of this run", other.ID())) {
 			t.Errorf("a step that needs a run which is none: got %v", err)
 		}
 		if _, err := reserve.Step(t.Context(), "outside", 1).Wait(t.Context()); !errors.Is(err, scheduler.ErrInvalid) {

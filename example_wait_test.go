@@ -1,0 +1,158 @@
+package scheduler_test
+
+import (
+	"context"
+	"fmt"
+	"log"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+)
+
+// A named wait keeps its signal when a release adds or removes other waits.
+func ExampleSignal_Receive() {
+	deploy := scheduler.NewTask[string, string]("deploy")
+	approve := scheduler.NewSignal[scheduler.Approval]("approve")
+	ctx := context.Background()
+	s := begin(scheduler.WithHandler(deploy, func(ctx context.Context, version string) (string, error) {
+		answer, err := approve.Receive(ctx, "production", scheduler.ExpireAfter(48*time.Hour)).Wait(ctx)
+		return fmt.Sprint(version, " approved: ", answer.Approved), err
+	}))
+	defer s.Shutdown(ctx)
+
+	run, err := deploy.Enqueue(ctx, s, "v2")
+	if err != nil {
+		log.Fatal(err)
+	}
+	if err := approve.Send(ctx, s, run.ID(), scheduler.Approval{Approved: true}); err != nil {
+		log.Fatal(err)
+	}
+	fmt.Println(run.Wait(ctx))
+	// Output: v2 approved: true <nil>
+}
+
+// A payment races against a timer. A late payment cannot change the winner.
+func ExampleWaitAny() {
+	book := scheduler.NewTask[string, string]("book")
+	paid := scheduler.NewSignal[string]("paid")
+	ctx := context.Background()
+	s := begin(scheduler.WithHandler(book, func(ctx context.Context, seat string) (string, error) {
+		payment := paid.Receive(ctx, "payment")
+		winner, err := scheduler.WaitAny(ctx, "payment or timeout", payment, scheduler.Timer(ctx, "timeout", time.Millisecond))
+		if err != nil {
+			return "", err
+		}
+		if winner == 1 {
+			return "released " + seat, nil
+		}
+		return payment.Wait(ctx)
+	}))
+	defer s.Shutdown(ctx)
+
+	run, err := book.Enqueue(ctx, s, "12A")
+	if err != nil {
+		log.Fatal(err)
+	}
+	fmt.Println(run.Wait(ctx))
+	// Output: released 12A <nil>
+}
+
+// A webhook that is delivered twice counts once.
+func ExampleSignal_WithKey() {
+	invoice := scheduler.NewTask[int, []string]("invoice")
+	paid := scheduler.NewSignal[string]("paid")
+	ctx := context.Background()
+	s := begin(scheduler.WithHandler(invoice, func(ctx context.Context, _ int) ([]string, error) {
+		return scheduler.WaitAll(ctx, []scheduler.Future[string]{paid.Receive(ctx, "deposit"), paid.Receive(ctx, "balance")})
+	}))
+	defer s.Shutdown(ctx)
+
+	run, err := invoice.Enqueue(ctx, s, 1042)
+	if err != nil {
+		log.Fatal(err)
+	}
+	for _, event := range []string{"evt-1", "evt-1", "evt-2"} {
+		if err := paid.WithKey(event).Send(ctx, s, run.ID(), event); err != nil {
+			log.Fatal(err)
+		}
+	}
+	fmt.Println(run.Wait(ctx))
+	// Output: [evt-1 evt-2] <nil>
+}
+
+// The first item starts the cart's workflow, and the second joins it.
+func ExampleSignal_SendOrStart() {
+	cart := scheduler.NewTask[string, []string]("cart")
+	add := scheduler.NewSignal[string]("add")
+	ctx := context.Background()
+	s := begin(scheduler.WithHandler(cart, func(ctx context.Context, _ string) ([]string, error) {
+		return scheduler.WaitAll(ctx, []scheduler.Future[string]{add.Receive(ctx, "first"), add.Receive(ctx, "second")})
+	}))
+	defer s.Shutdown(ctx)
+
+	var id scheduler.RunID
+	for _, item := range []string{"shoes", "socks"} {
+		var err error
+		if id, err = add.SendOrStart(ctx, s, cart.With("customer-7", scheduler.Unique("customer-7")), item); err != nil {
+			log.Fatal(err)
+		}
+	}
+	fmt.Println(cart.Future(s, id).Wait(ctx))
+	// Output: [shoes socks] <nil>
+}
+
+// Each run handles one deposit. The first run's ID addresses the whole chain.
+func ExampleTask_ContinueAsNew() {
+	save := scheduler.NewTask[int, int]("save")
+	deposit := scheduler.NewSignal[int]("deposit")
+	ctx := context.Background()
+	s := begin(scheduler.WithHandler(save, func(ctx context.Context, balance int) (int, error) {
+		amount, err := deposit.Receive(ctx, "deposit").Wait(ctx)
+		if err != nil {
+			return 0, err
+		}
+		if balance += amount; balance < 100 {
+			return 0, save.ContinueAsNew(ctx, balance)
+		}
+		return balance, nil
+	}))
+	defer s.Shutdown(ctx)
+
+	run, err := save.Enqueue(ctx, s, 0)
+	if err != nil {
+		log.Fatal(err)
+	}
+	for range 3 {
+		if err := deposit.Send(ctx, s, run.ID(), 40); err != nil {
+			log.Fatal(err)
+		}
+	}
+	fmt.Println(run.Wait(ctx))
+	// Output: 120 <nil>
+}
+
+// A release switches carriers. Runs that are already past this point get
+// version 0, and do not ship a second parcel.
+func ExampleVersion() {
+	order := scheduler.NewTask[string, string]("order")
+	ctx := context.Background()
+	s := begin(scheduler.WithHandler(order, func(ctx context.Context, item string) (string, error) {
+		version, err := scheduler.Version(ctx, "carrier", 1)
+		if err != nil {
+			return "", err
+		}
+		carrier := "courier"
+		if version == 0 {
+			carrier = "post"
+		}
+		return scheduler.Step(ctx, "ship by "+carrier, func(context.Context) (string, error) { return item + " by " + carrier, nil })
+	}))
+	defer s.Shutdown(ctx)
+
+	run, err := order.Enqueue(ctx, s, "shoes")
+	if err != nil {
+		log.Fatal(err)
+	}
+	fmt.Println(run.Wait(ctx))
+	// Output: shoes by courier <nil>
+}

@@ -1,0 +1,180 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/escapement-go/scheduler/internal/message"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// Signal sends a signal to a run or to one of its waits, following any
+// successors, and returns the recipient.
+//
+// Errors: [store.ErrNotFound]; [store.ErrConflict] if the run has finished or
+// the wait was already answered.
+func (r *runs) Signal(ctx context.Context, id store.RunID, signal store.Signal) (store.RunID, error) {
+	for {
+		if next := r.liveSuccessor(id); next != nil {
+			id = next.ID
+		}
+		err := r.Call(ctx, store.Command{Kind: store.KindSignal, Signal: &store.SendSignal{Run: id, Signal: signal}})
+		if !errors.Is(err, store.ErrNotFound) && !errors.Is(err, store.ErrConflict) {
+			return id, err
+		}
+
+		run, lookupErr := r.Latest(Linearizable(ctx), id)
+		if lookupErr != nil {
+			return id, err
+		}
+		owner := run
+		if run.IsSignalWait() {
+			if parent, err := r.Latest(ctx, run.Step.Parent); err == nil {
+				owner, run = parent, r.replacement(parent, run)
+			}
+		}
+
+		switch answer := run.Answer(); {
+		case owner.HasReceived(&signal):
+			return run.ID, nil
+		case run.ID != id:
+			id = run.ID
+			continue
+		case answer != nil:
+			at := time.Unix(0, answer.At).UTC().Format(time.RFC3339)
+			return id, fmt.Errorf("%s has answered it already, at %s: %w", cmp.Or(answer.By, "somebody"), at, store.ErrConflict)
+		case run.State.Final():
+			return id, fmt.Errorf(message.AlreadyFinished+": %w", run.State, store.ErrConflict)
+		}
+		return id, err
+	}
+}
+
+// replacement returns the live step that replaces a withdrawn wait, or else
+// the wait itself.
+func (r *runs) replacement(parent, wait *store.Run) *store.Run {
+	if parent.Waits().Withdrawn.Has(wait.Step.Number) {
+		for step := range r.liveSteps(parent.ID) {
+			if step.OriginalWait() == wait.OriginalWait() {
+				return step
+			}
+		}
+	}
+	return wait
+}
+
+// Latest returns the last run of the continue-as-new chain that id belongs to.
+// The first ID of a live chain stays valid after retention has dropped its run.
+func (r *runs) Latest(ctx context.Context, id store.RunID) (*store.Run, error) {
+	if err := r.Read(ctx); err != nil {
+		return nil, err
+	}
+	for origin := id; ; {
+		if run := r.liveSuccessor(origin); run != nil {
+			return run, nil
+		}
+		run, err := r.Find(id)
+		if err != nil || run.Waits().ContinuedAs.IsZero() {
+			return run, err
+		}
+		id, origin = run.Waits().ContinuedAs, run.Waits().Origin
+	}
+}
+
+func (r *runs) liveSuccessor(origin store.RunID) (run *store.Run) {
+	r.View(func(st *store.State) { run = st.LiveSuccessor(origin) })
+	return run
+}
+
+// Cancel cancels a run, or its latest successor.
+//
+// Errors: [store.ErrNotFound]; [store.ErrConflict] if it has finished.
+func (r *runs) Cancel(ctx context.Context, id store.RunID) error {
+	for {
+		err := r.change(ctx, store.KindCancel, id)
+		if !errors.Is(err, store.ErrNotFound) && !errors.Is(err, store.ErrConflict) {
+			return err
+		}
+		run, lookupErr := r.Latest(ctx, id)
+		if lookupErr != nil || run.ID == id {
+			return err
+		}
+		id = run.ID
+	}
+}
+
+// ErrStillFinishing means that SignalOrStart gave up waiting and had no effect.
+var ErrStillFinishing = errors.New("the previous run is still finishing")
+
+// SignalOrStart sends e.Signal to the run that has the unique key or the ID of
+// e's only run. If there is none, it enqueues that run with the signal.
+func (r *runs) SignalOrStart(ctx context.Context, task string, e *store.Enqueue) (store.RunID, error) {
+	if err := r.RequireLevel(ctx, store.Level2, "SendOrStart"); err != nil {
+		return store.RunID{}, err
+	}
+	var finished store.RunID
+	for lookup := ctx; ; lookup = Linearizable(ctx) {
+		id, err := r.existing(lookup, task, &e.Runs[0])
+		if errors.Is(err, store.ErrNotFound) {
+			start := *e // the log may still read the previous command
+			start.Runs = slices.Clone(e.Runs)
+			if err = r.Enqueue(ctx, task, &start); errors.Is(err, store.ErrConflict) {
+				continue // another caller was faster
+			}
+			return start.Runs[0].ID, err
+		}
+		if err != nil {
+			return id, err
+		}
+
+		recipient, err := r.Signal(ctx, id, *e.Signal)
+		if !errors.Is(err, store.ErrConflict) || id == finished {
+			return recipient, err
+		}
+		// A run whose handler has returned reads no more signals, but holds its
+		// key until its remaining steps have finished.
+		if run, lookupErr := r.Find(recipient); lookupErr != nil || !run.Becomes().Final() {
+			return recipient, err
+		}
+		if _, err := r.Await(ctx, recipient); err != nil {
+			return recipient, fmt.Errorf("%w: %w", ErrStillFinishing, err)
+		}
+		finished = id
+	}
+}
+
+// existing returns the run that prevents n from being enqueued.
+func (r *runs) existing(ctx context.Context, task string, n *store.NewRun) (id store.RunID, err error) {
+	if err := r.Read(ctx); err != nil {
+		return id, err
+	}
+	held := false
+	_, now := r.Now()
+	if r.View(func(st *store.State) { id, held = st.UniqueHolder(task, n.Unique, now) }); held {
+		return id, nil
+	}
+	if n.ID.IsZero() {
+		return id, store.ErrNotFound
+	}
+	_, err = r.Latest(ctx, n.ID)
+	return n.ID, err
+}
+
+// signalNotes explains what became of the signals that a run did not read.
+func signalNotes(run *store.Run) (notes string) {
+	w := run.Waits()
+	if !w.ContinuedAs.IsZero() {
+		notes += fmt.Sprintf("; "+message.RunContinued, w.ContinuedAs)
+	}
+	if st := run.Steps(); st != nil && len(st.Signals) > 0 && run.State.Final() && !run.IsSignalWait() {
+		notes += fmt.Sprintf("; "+message.SignalNeverRead, st.Signals[0].Name)
+	}
+	if n := len(w.Rejected); n > 0 {
+		notes += fmt.Sprintf("; "+message.SignalSetAside, w.Rejected[n-1].Name)
+	}
+	return notes
+}

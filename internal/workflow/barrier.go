@@ -1,0 +1,91 @@
+package workflow
+
+import (
+	"context"
+	"slices"
+
+	"github.com/escapement-go/scheduler/store"
+	"github.com/escapement-go/scheduler/worker"
+)
+
+// Clients call the functions in this file so that a handler never notices that
+// its steps are buffered. Outside of a workflow handler they have no effect.
+
+// current returns the Flow of the handler that ctx belongs to, or nil.
+func current(ctx context.Context) *Flow {
+	if x := worker.Current(ctx); x != nil && !x.Ended() {
+		if holder, ok := x.Flow(nil).(interface{ self() *Flow }); ok {
+			return holder.self()
+		}
+	}
+	return nil
+}
+
+// self finds the Flow in the host's value, which embeds it.
+func (f *Flow) self() *Flow { return f }
+
+// Sync writes the handler's declared steps before a call that blocks, or that
+// may refer to any of them.
+func Sync(ctx context.Context) error {
+	if f := current(ctx); f != nil {
+		return f.beforeBlocking(ctx)
+	}
+	return nil
+}
+
+func (f *Flow) beforeBlocking(ctx context.Context) error {
+	return f.locked(ctx, func(op context.Context) error {
+		if !f.batch.hasDeclared() && !f.outcomes.dirty {
+			return nil
+		}
+		return f.flushLocked(op)
+	})
+}
+
+// SyncFor writes the handler's declared steps before a call that refers to one
+// of them or to the handler's own run.
+func SyncFor(ctx context.Context, ids ...store.RunID) error {
+	f := current(ctx)
+	if f == nil || !slices.ContainsFunc(ids, func(id store.RunID) bool { return id == f.run.ID || f.Has(id) }) {
+		return nil
+	}
+	return f.beforeBlocking(ctx)
+}
+
+// Cancel cancels a run by calling cancel. If the run is a step of the calling
+// handler, it stays canceled after a retry, and a replay gets the same result.
+func Cancel(ctx context.Context, id store.RunID, cancel func(context.Context, store.RunID) error) error {
+	f := current(ctx)
+	if f == nil || !f.Has(id) {
+		if err := SyncFor(ctx, id); err != nil {
+			return err
+		}
+		return cancel(ctx, id)
+	}
+	if err := f.beforeBlocking(ctx); err != nil {
+		return err
+	}
+
+	var replayed bool
+	err := f.locked(ctx, func(op context.Context) error {
+		id = f.signals.current(id)
+		r, err := f.log.Step(op, id)
+		if err != nil {
+			return err
+		}
+		replayed = r.Becomes() == store.Canceled && !f.canceled[id]
+		f.canceled.add(id)
+		if r.State == store.Succeeded {
+			return nil
+		}
+		f.outcomes.keep(stepRef{id, r.Step.Number})
+		return f.flushLocked(op)
+	})
+	if err != nil || replayed {
+		return err
+	}
+	if ctx.Err() != nil {
+		ctx = f.logContext(ctx)
+	}
+	return f.Check(ctx, cancel(ctx, id))
+}

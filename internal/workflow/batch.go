@@ -1,0 +1,138 @@
+package workflow
+
+import (
+	"slices"
+
+	"github.com/escapement-go/scheduler/store"
+)
+
+// A batch is written when it reaches one of these limits, so that it fits in a
+// log entry and the first steps run while the handler declares the rest.
+const (
+	maxBatchSteps = 1000
+	maxBatchBytes = 1 << 20
+)
+
+// A batch buffers the steps that are not yet known to be in the log.
+type batch struct {
+	written uint32 // steps that the run has in the log
+	steps   []store.NewStep
+	sent    int // length of the prefix of steps that was sent with unknown outcome
+	size    int // approximate bytes
+	resume  []store.RunID
+	next    *store.Continuation
+
+	failedOn        set[string] // goroutines whose failed inline steps are buffered
+	failedOnHandler bool        // one of them is the handler's own
+
+	specs [][]byte
+	index map[*store.Spec]uint32 // into specs
+
+	// The last encoding is cached across batches for consecutive inline steps.
+	lastSpec    *store.Spec
+	lastEncoded []byte
+}
+
+// add buffers a step of the run whose spec is parent.
+func (b *batch) add(n store.NewStep, spec, parent *store.Spec) {
+	at, ok := b.index[spec]
+	if !ok {
+		if b.index == nil {
+			b.index = make(map[*store.Spec]uint32)
+		}
+		at = uint32(len(b.specs))
+		b.index[spec] = at
+		if b.lastSpec != spec {
+			b.lastSpec, b.lastEncoded = spec, inherit(*spec, parent).Encode()
+		}
+		b.specs = append(b.specs, b.lastEncoded)
+	}
+	n.Run.Spec = at
+	b.steps = append(b.steps, n)
+	b.size += variableSize(&n)
+}
+
+// addResume buffers the resumption of a child, whose row travels in the entry.
+func (b *batch) addResume(child *store.Run) {
+	b.resume = append(b.resume, child.ID)
+	b.size += child.Msgsize()
+}
+
+func (b *batch) full() bool {
+	return len(b.steps)+len(b.resume) >= maxBatchSteps || b.size >= maxBatchBytes
+}
+
+// has reports whether a step is buffered.
+func (b *batch) has(id store.RunID) bool {
+	for i := len(b.steps) - 1; i >= 0; i-- { // usually the last one
+		if b.steps[i].Run.ID == id {
+			return true
+		}
+	}
+	return slices.Contains(b.resume, id)
+}
+
+// hasDeclared reports whether the batch holds more than recorded outcomes.
+func (b *batch) hasDeclared() bool {
+	return len(b.resume) > 0 || slices.ContainsFunc(b.steps, func(n store.NewStep) bool { return n.Step.Kind != store.StepValue })
+}
+
+func (b *batch) hasCleanup() bool {
+	return slices.ContainsFunc(b.steps, func(n store.NewStep) bool { return n.Step.When != store.StepNow })
+}
+
+// commit removes the first n steps, which are now in the log.
+func (b *batch) commit(n int) {
+	b.written += uint32(n)
+	b.steps, b.sent, b.size = b.steps[n:], 0, 0
+	if len(b.steps) == 0 {
+		b.steps, b.specs, b.failedOn, b.failedOnHandler = nil, nil, nil, false
+		clear(b.index)
+	}
+}
+
+// discard removes the steps that a failed attempt does not write, and returns
+// their IDs. It keeps inline results, whose work must not be repeated, and
+// cleanup steps unless they need a discarded step.
+func (b *batch) discard() (dropped set[store.RunID]) {
+	for _, id := range b.resume {
+		dropped.add(id)
+	}
+	kept := slices.DeleteFunc(b.steps[b.sent:], func(n store.NewStep) bool {
+		done := n.Step.Kind == store.StepValue && n.Error == "" && !n.Step.Marker
+		if n.Step.When == store.StepNow && !done || slices.ContainsFunc(n.Step.Needs, func(id store.RunID) bool { return dropped[id] }) {
+			dropped.add(n.Run.ID)
+		}
+		return dropped[n.Run.ID]
+	})
+	b.steps, b.next = b.steps[:b.sent+len(kept)], nil
+	if b.sent == 0 { // otherwise the sent steps may need them
+		b.resume = nil
+	}
+	return dropped
+}
+
+// variableSize estimates the bytes that a step takes beyond the fixed overhead.
+func variableSize(n *store.NewStep) int {
+	size := len(n.Run.Input) + len(n.Result) + len(n.Error) + len(n.Step.Needs)*(len(store.RunID{})+2)
+	for _, p := range n.Run.Meta {
+		size += len(p.Key) + len(p.Value)
+	}
+	if n.Step.More != nil {
+		size += n.Step.More.Msgsize()
+	}
+	return size
+}
+
+// inherit fills in the parent's tenant and priority. The key is stored with the
+// step rather than in the shared spec.
+func inherit(spec store.Spec, parent *store.Spec) *store.Spec {
+	spec.Key = ""
+	if spec.Tenant == "" {
+		spec.Tenant = parent.Tenant
+	}
+	if spec.Priority == store.Normal {
+		spec.Priority = parent.Priority
+	}
+	return &spec
+}

@@ -1,0 +1,246 @@
+package workflow
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"reflect"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/escapement-go/scheduler/worker"
+)
+
+// maxErrorNodes limits how much of an error tree is recorded.
+const maxErrorNodes = 64
+
+// A recordedError stands in for an error on replay, possibly in another
+// process. Its JSON form is a storage format.
+type recordedError struct {
+	errorKey
+	Value   json.RawMessage            `json:"value,omitempty"`  // if it is not a struct
+	Fields  map[string]json.RawMessage `json:"fields,omitempty"` // exported plain fields
+	Matches []errorKey                 `json:"is,omitempty"`     // targets that an Is method accepted
+	Wrapped []*recordedError           `json:"wraps,omitempty"`
+}
+
+// An errorKey identifies an error value across processes.
+type errorKey struct {
+	Type string `json:"type,omitempty"` // empty if only the message was recorded
+	Text string `json:"text"`
+}
+
+func keyOf(err error) errorKey {
+	return errorKey{reflect.TypeOf(err).String(), worker.CutError(fmt.Sprint(err))}
+}
+
+// standardTargets are what the Is methods of the standard library match.
+var standardTargets = [...]error{
+	context.Canceled, context.DeadlineExceeded, os.ErrDeadlineExceeded,
+	fs.ErrNotExist, fs.ErrExist, fs.ErrPermission, errors.ErrUnsupported,
+}
+
+// recordError converts an error tree.
+func recordError(err error) *recordedError {
+	budget := maxErrorNodes
+	return recordNode(err, &budget)
+}
+
+func recordNode(err error, budget *int) *recordedError {
+	*budget--
+	switch e := err.(type) { //nolint:errorlint // one node at a time
+	case *recordedError:
+		return new(*e)
+	case *watchedError:
+		r := recordNode(e.error, budget)
+		r.Matches = slices.Concat(r.Matches, e.matched())
+		return r
+	}
+
+	r := &recordedError{errorKey: keyOf(err)}
+	v := reflect.Indirect(reflect.ValueOf(err))
+	if !v.IsValid() { // a nil pointer, whose methods may panic
+		return r
+	}
+	r.recordValue(v)
+	if m, ok := err.(matcher); ok {
+		for _, target := range standardTargets {
+			if m.Is(target) {
+				r.Matches = append(r.Matches, keyOf(target))
+			}
+		}
+	}
+	for _, child := range unwrap(err) {
+		if child != nil && *budget > 0 {
+			r.Wrapped = append(r.Wrapped, recordNode(child, budget))
+		}
+	}
+	return r
+}
+
+// recordValue stores the plain data of an error. It follows no pointers, which
+// may lead to a whole request with its credentials.
+func (r *recordedError) recordValue(v reflect.Value) {
+	if v.Kind() != reflect.Struct {
+		r.Value = plainJSON(v)
+		return
+	}
+	r.Fields = make(map[string]json.RawMessage)
+	for field, value := range v.Fields() {
+		if field.IsExported() && field.Tag.Get("json") != "-" {
+			if data := plainJSON(value); data != nil {
+				r.Fields[field.Name] = data
+			}
+		}
+	}
+}
+
+// plainJSON encodes a boolean, number or string, or a list of them. It returns
+// nil for anything else.
+func plainJSON(v reflect.Value) json.RawMessage {
+	t := v.Type()
+	if t.Kind() == reflect.Array || t.Kind() == reflect.Slice {
+		t = t.Elem()
+	}
+	if v.IsZero() || t.Kind() > reflect.Float64 && t.Kind() != reflect.String {
+		return nil
+	}
+	data, _ := json.Marshal(v.Interface()) // an unencodable field replays as zero
+	return data
+}
+
+func (r *recordedError) Error() string { return r.Text }
+
+func (r *recordedError) Unwrap() []error {
+	errs := make([]error, len(r.Wrapped))
+	for i, child := range r.Wrapped {
+		errs[i] = child
+	}
+	return errs
+}
+
+// Is compares by type and message, since pointers do not survive a restart.
+func (r *recordedError) Is(target error) bool {
+	key := keyOf(target)
+	if r.Type == "" {
+		return r.Text == key.Text || strings.HasSuffix(r.Text, ": "+key.Text)
+	}
+	return key == r.errorKey || slices.Contains(r.Matches, key)
+}
+
+// retryRequests are the types that ask for another attempt, which could not
+// change a recorded error.
+var retryRequests = []reflect.Type{
+	reflect.TypeOf(worker.Snooze(0)), reflect.TypeOf(worker.Misfit(errors.ErrUnsupported)),
+}
+
+// As rebuilds the error with its recorded fields if target points to its type.
+func (r *recordedError) As(target any) bool {
+	v := reflect.ValueOf(target).Elem()
+	if v.Type().String() != r.Type || slices.Contains(retryRequests, v.Type()) {
+		return false
+	}
+	if v.SetZero(); v.Kind() == reflect.Pointer {
+		v.Set(reflect.New(v.Type().Elem()))
+		v = v.Elem()
+	}
+
+	// Whatever was not recorded, or has changed its type since, stays zero.
+	if v.Kind() != reflect.Struct {
+		_ = json.Unmarshal(r.Value, v.Addr().Interface())
+		return true
+	}
+	for field, value := range v.Fields() {
+		switch {
+		case !field.IsExported():
+		case field.Type == reflect.TypeFor[error]() && len(r.Wrapped) > 0:
+			value.Set(reflect.ValueOf(r.Wrapped[0]))
+		default:
+			_ = json.Unmarshal(r.Fields[field.Name], value.Addr().Interface())
+		}
+	}
+	return true
+}
+
+type matcher interface{ Is(target error) bool }
+
+// A watchedError notes the targets that the handler matches an error against.
+// A custom Is method cannot be stored, but its results can.
+type watchedError struct {
+	error
+	onMatch func() // called after a new target has matched
+
+	mu      sync.Mutex
+	targets []errorKey
+}
+
+// needsWatching reports whether err's tree has an Is method that
+// standardTargets does not cover. Other errors reach the handler unwrapped.
+func needsWatching(err error) (found bool) {
+	walk(err, func(e error) {
+		if _, ok := e.(matcher); !ok {
+			return
+		}
+		t := reflect.TypeOf(e)
+		if t.Kind() == reflect.Pointer {
+			t = t.Elem()
+		}
+		switch t.PkgPath() {
+		case "syscall", "net", "net/http", reflect.TypeFor[worker.Execution]().PkgPath():
+		default:
+			found = true
+		}
+	})
+	return found
+}
+
+func (w *watchedError) Unwrap() error { return w.error }
+
+func (w *watchedError) Is(target error) bool {
+	if !errors.Is(w.error, target) {
+		return false
+	}
+	key := keyOf(target)
+	w.mu.Lock()
+	isNew := !slices.Contains(w.targets, key)
+	if isNew {
+		w.targets = append(w.targets, key)
+	}
+	w.mu.Unlock()
+
+	if isNew {
+		w.onMatch()
+	}
+	return true
+}
+
+func (w *watchedError) matched() []errorKey {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return slices.Clone(w.targets)
+}
+
+// walk visits every error in a tree.
+func walk(err error, visit func(error)) {
+	if err == nil {
+		return
+	}
+	visit(err)
+	for _, child := range unwrap(err) {
+		walk(child, visit)
+	}
+}
+
+func unwrap(err error) []error {
+	switch e := err.(type) { //nolint:errorlint // one node at a time
+	case interface{ Unwrap() error }:
+		return []error{e.Unwrap()}
+	case interface{ Unwrap() []error }:
+		return e.Unwrap()
+	}
+	return nil
+}

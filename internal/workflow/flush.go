@@ -1,0 +1,165 @@
+package workflow
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// maxResends limits how often a command is resent after its response was lost.
+const maxResends = 3
+
+// Flush writes the buffered steps, and the outcomes that the handler has moved
+// past. Errors pass through [Flow.Check].
+func (f *Flow) Flush(ctx context.Context) error { return f.locked(ctx, f.flushLocked) }
+
+// flushLocked writes until nothing is buffered.
+//
+// The state machine recognizes a duplicate by the number of steps that preceded
+// it. After an unknown outcome, the same steps are therefore sent again, and
+// later ones follow in a separate command.
+func (f *Flow) flushLocked(ctx context.Context) error {
+	for f.bufferedLocked() || f.outcomes.dirty {
+		if err := ctx.Err(); err != nil {
+			return err // unsent steps can still be discarded
+		}
+		resend := f.batch.sent > 0
+		add, err := f.commandLocked(ctx)
+		if err != nil {
+			return err
+		}
+
+		outdated, err := f.sendLocked(ctx, add)
+		if err != nil {
+			if !isRejection(err) {
+				f.batch.sent = len(add.Steps)
+			}
+			return err
+		}
+		if outdated {
+			continue
+		}
+
+		f.batch.commit(len(add.Steps))
+		if !resend { // the update of a duplicate is ignored
+			f.batch.resume, f.batch.next = nil, nil
+			f.outcomes.commit(add.Waits)
+			f.signals.commit(add.Waits)
+		}
+	}
+	return nil
+}
+
+// bufferedLocked reports whether a buffered change affects any step.
+func (f *Flow) bufferedLocked() bool {
+	return len(f.batch.steps)+len(f.batch.resume)+len(f.signals.withdrawing) > 0 || f.batch.next != nil
+}
+
+// commandLocked builds the next command. The log may read a command for as long
+// as its entry is in flight, so nothing that it references is modified later.
+func (f *Flow) commandLocked(ctx context.Context) (*store.AddSteps, error) {
+	b := &f.batch
+	add := &store.AddSteps{Run: f.run.ID, Fence: f.x.Fence(), Before: b.written, Specs: b.specs, Steps: slices.Clip(b.steps)}
+	if b.sent > 0 {
+		add.Steps = slices.Clone(b.steps[:b.sent])
+	}
+	if err := f.resolveNeedsLocked(ctx, add.Steps); err != nil {
+		return nil, err
+	}
+
+	upgraded, err := f.upgradedLocked(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if !upgraded {
+		for i := range add.Steps {
+			step := &add.Steps[i].Step
+			step.More, step.Marker, step.Nested = nil, false, false
+		}
+		return add, nil
+	}
+
+	update := store.WaitUpdate{Handled: f.outcomes.newlyHandled(add), Causes: f.outcomes.causes, Next: b.next}
+	for _, id := range b.resume {
+		update.Resume = append(update.Resume, store.RunCommand{ID: id})
+	}
+	update.Withdraw, err = f.withdrawalsLocked(ctx)
+	if len(update.Handled)+len(update.Withdraw)+len(update.Resume) > 0 || update.Next != nil || !slices.Equal(update.Causes, f.outcomes.savedCauses) {
+		add.Waits = new(update)
+	}
+	return add, err
+}
+
+// sendLocked writes a command unless it is empty. Losing the connection to the leader
+// is not the handler's failure, so the command is resent.
+func (f *Flow) sendLocked(ctx context.Context, add *store.AddSteps) (outdated bool, err error) {
+	if len(add.Steps) == 0 && add.Waits == nil {
+		return false, nil
+	}
+	for resends := 0; ; resends++ {
+		outdated, err = f.log.Add(ctx, add)
+		if !errors.Is(err, cluster.ErrOutcomeUnknown) || resends == maxResends || ctx.Err() != nil {
+			if resends > 0 && (outdated || err != nil) { // an earlier entry may still be read
+				f.batch.steps = slices.Clone(f.batch.steps)
+			}
+			return outdated, err
+		}
+	}
+}
+
+// resolveNeedsLocked moves the finished needs of each step to the front, and
+// marks the step as skipped if one of them did not succeed.
+func (f *Flow) resolveNeedsLocked(ctx context.Context, steps []store.NewStep) error {
+	if !slices.ContainsFunc(steps, func(n store.NewStep) bool { return len(n.Step.Needs) > 0 }) {
+		return nil
+	}
+
+	adding := make(map[store.RunID]*store.NewStep, len(steps))
+	for _, id := range f.batch.resume {
+		adding[id] = new(store.NewStep)
+	}
+	for i := range steps {
+		n := &steps[i]
+		adding[n.Run.ID] = n
+		if len(n.Step.Needs) == 0 {
+			continue
+		}
+
+		n.Skipped = ""
+		met, open := make([]store.RunID, 0, len(n.Step.Needs)), []store.RunID(nil)
+		for _, id := range n.Step.Needs {
+			if other := adding[id]; other != nil {
+				if other.Skipped != "" {
+					n.Skipped = fmt.Sprintf("step %q skipped", other.Step.Name)
+				}
+				open = append(open, id)
+				continue
+			}
+
+			r, err := f.log.Step(ctx, id)
+			switch {
+			case err != nil:
+				return fmt.Errorf("step %q needs run %v: %w", n.Step.Name, id, err)
+			case (r.Step == nil || r.Step.Parent != f.run.ID) && r.State != store.Succeeded:
+				return fmt.Errorf("step %q needs run %v, which is not a step of this run and has not succeeded: wait for it first: %w",
+					n.Step.Name, id, store.ErrInvalid)
+			case !r.State.Final():
+				open = append(open, id)
+				continue
+			case r.State != store.Succeeded:
+				n.Skipped = r.Fault()
+			}
+			met = append(met, id)
+		}
+
+		n.Met = uint32(len(met))
+		if n.Step.Needs = append(met, open...); n.Skipped != "" {
+			n.Met = uint32(len(n.Step.Needs))
+		}
+	}
+	return nil
+}

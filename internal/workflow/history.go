@@ -1,0 +1,182 @@
+package workflow
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/binary"
+	"errors"
+	"slices"
+
+	"github.com/escapement-go/scheduler/store"
+)
+
+// A history looks up the steps of earlier attempts, and decides which of them
+// a retried run repeats. Each RetryNow of a finished run starts a generation.
+type history struct {
+	log        StepLog
+	run        *store.Run
+	generation uint32
+	total      uint32 // steps that the run had when it was leased
+	caughtUp   bool
+
+	causes set[store.RunID] // see [store.Waits].Repeat
+	stale  set[store.RunID] // steps whose dependents must be repeated
+
+	position uint32      // highest number of a replayed sequential step
+	beyond   set[uint32] // numbers of the other replayed steps
+}
+
+// An ordering specifies what a step's number implies about replay progress.
+type ordering bool
+
+const (
+	sequential ordering = true  // the handler has passed all lower numbers
+	inserted   ordering = false // may have been added behind later steps
+)
+
+// A lookup is the history of one step name.
+type lookup struct {
+	id       store.RunID
+	record   *store.Run  // nil if the step has to be executed
+	previous *store.Run  // the execution that is being repeated, if any
+	first    store.RunID // see [store.Step].First
+}
+
+func newHistory(run *store.Run, log StepLog) history {
+	h := history{log: log, run: run}
+	if run.More != nil {
+		h.generation = run.More.Revived
+	}
+	if st := run.Steps(); st != nil {
+		h.total = st.Added
+	}
+	for _, id := range run.Waits().Repeat {
+		h.causes.add(id)
+	}
+	return h
+}
+
+// id returns the ID that a new step of this name gets.
+func (h *history) id(name string) store.RunID { return stepID(h.run.ID, name, h.generation) }
+
+// find looks up a step, given its name and h.id(name).
+func (h *history) find(ctx context.Context, id store.RunID, name string, order ordering) (lookup, error) {
+	found := lookup{id: id}
+	if h.total == 0 {
+		return found, nil
+	}
+	latest, generation, err := h.latest(ctx, name, order)
+	if latest == nil {
+		return found, err
+	}
+
+	if more := latest.Step.More; more != nil {
+		generation = max(generation, more.Resumed)
+	}
+	if generation == h.generation || !h.repeats(latest) {
+		return lookup{id: latest.ID, record: latest}, nil
+	}
+
+	found.previous = latest
+	if st := latest.Steps(); !h.cleanedUp(latest) && (st == nil || !st.Undone) {
+		found.first = cmp.Or(latest.Step.First, latest.ID)
+	}
+	return found, nil
+}
+
+// latest returns the most recent record of a step, or nil, and advances the
+// replay position.
+func (h *history) latest(ctx context.Context, name string, order ordering) (latest *store.Run, generation uint32, err error) {
+	if err := h.catchUp(ctx); err != nil {
+		return nil, 0, err
+	}
+	for g := range h.generation + 1 {
+		r, err := h.log.Step(ctx, stepID(h.run.ID, name, g))
+		if errors.Is(err, store.ErrNotFound) {
+			continue
+		}
+		if err != nil {
+			return nil, 0, err
+		}
+
+		if latest != nil {
+			h.stale.add(latest.ID)
+		}
+		if latest == nil && order == sequential {
+			h.position = max(h.position, r.Step.Number)
+		} else {
+			h.beyond.add(r.Step.Number)
+		}
+		latest, generation = r, g
+	}
+	return latest, generation, nil
+}
+
+// repeats reports whether a step of an earlier generation is executed again.
+func (h *history) repeats(r *store.Run) bool {
+	waits := h.run.Waits()
+	switch {
+	case waits.Withdrawn.Has(r.Step.Number):
+		return false
+	case r.State == store.Succeeded:
+		// The marker of a failed wait is itself a successful step.
+		return h.cleanedUp(r) || r.Step.Kind == store.StepValue && h.causes[r.ID]
+	default:
+		return h.causes[r.ID] || r.CanceledWithParent() || !waits.Handled.Has(r.Step.Number)
+	}
+}
+
+// cleanedUp reports whether r is a Finally step, or a Finally step has cleaned
+// up after r or after a step that r needs.
+func (h *history) cleanedUp(r *store.Run) bool {
+	stale := r.Step.When == store.StepFinally || slices.Contains(h.run.Steps().Tidied, r.ID) ||
+		slices.ContainsFunc(r.Step.Needs, func(need store.RunID) bool { return h.stale[need] })
+	if stale {
+		h.stale.add(r.ID) // dependents are always declared later
+	}
+	return stale
+}
+
+// replaying reports whether an earlier attempt got further than this one has.
+func (h *history) replaying() bool {
+	for n := h.position + 1; n <= h.total; n++ {
+		if !h.beyond[n] {
+			return true
+		}
+	}
+	return false
+}
+
+func (h *history) catchUp(ctx context.Context) error {
+	if h.caughtUp {
+		return nil
+	}
+	err := h.log.CatchUp(ctx)
+	h.caughtUp = err == nil
+	return err
+}
+
+// resumable reports whether the step is a child workflow whose completed steps
+// are still in effect, so that starting over would execute them twice.
+func (l *lookup) resumable(spec *store.Spec) bool {
+	r := l.previous
+	return !l.first.IsZero() && r.Spec.Task == spec.Task && r.Step.When == store.StepNow && r.Steps() != nil && r.Steps().Added > 0
+}
+
+// stepID derives the ID of a step.
+//
+// It shares the prefix of the run's ID, including the bits that order runs
+// within a millisecond. The rows of a workflow are therefore adjacent in the
+// database, and a flush does not have to rewrite the pages of earlier ones.
+func stepID(run store.RunID, name string, generation uint32) store.RunID {
+	text := make([]byte, 0, 128)
+	text = append(binary.BigEndian.AppendUint32(append(text, run[:]...), generation), name...)
+	sum := sha256.Sum256(text)
+	entropy := [10]byte(sum[:10])
+	copy(entropy[:2], run[6:8])
+	return store.NewRunID(run.Time(), entropy)
+}
+
+// SameTree reports whether two IDs have the prefix that stepID preserves.
+func SameTree(a, b store.RunID) bool { return [8]byte(a[:]) == [8]byte(b[:]) }

@@ -1,0 +1,170 @@
+package workflow
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/escapement-go/scheduler/store"
+	"github.com/escapement-go/scheduler/worker"
+)
+
+// An InlineFunc does the work of an inline step and returns its result as JSON.
+// It may return a result along with an error.
+type InlineFunc func(ctx context.Context) ([]byte, error)
+
+// An InlineOutcome is what an inline step's function returned.
+type InlineOutcome struct {
+	Replayed bool   // the function was not called
+	Value    []byte // if Replayed
+	Err      error
+}
+
+// Inline calls fn unless the step has a recorded outcome. A result is written
+// before Inline returns. An error is only written if the handler continues.
+func (f *Flow) Inline(ctx context.Context, name string, fn InlineFunc) (out InlineOutcome, err error) {
+	var in *scope
+	n := store.NewStep{Step: store.Step{Name: name, Kind: store.StepValue}}
+	err = f.locked(ctx, func(op context.Context) error {
+		found, err := f.claimLocked(op, name, sequential)
+		if err != nil {
+			return err
+		}
+		f.outcomes.act()
+		if found.record != nil {
+			out, err = f.replayInlineLocked(op, f.scopes.of(ctx), found.record)
+			return err
+		}
+		if err := f.prepareInlineLocked(op); err != nil {
+			return err
+		}
+		n.Run.ID, in = found.id, f.scopes.enter(ctx)
+		return nil
+	})
+	if err != nil || out.Replayed {
+		return out, err
+	}
+
+	value, failed := callInScope(ctx, in, fn)
+	if failed == nil {
+		if n.Result, err = f.x.Seal(ctx, value); err != nil {
+			return out, f.abort(ctx, fmt.Errorf("scheduler: step %q: encode result: %w", name, err))
+		}
+		if size, limit := len(n.Result), f.host.MaxPayload(); size > limit {
+			value, failed = nil, worker.Permanent(fmt.Errorf("scheduler: step %q: %w", name, &worker.SizeError{What: "result", Size: size, Limit: limit}))
+		}
+	}
+	if failed != nil {
+		return f.failInline(ctx, in, n, value, failed)
+	}
+
+	// The work is done, so its result is buffered even if the attempt was aborted.
+	f.mu.Lock()
+	f.outcomes.act()
+	f.addInlineLocked(in, n)
+	f.mu.Unlock()
+	return out, f.Flush(ctx)
+}
+
+// prepareInlineLocked writes what must be durable before an inline function has
+// its effects: cleanup steps, and the outcomes that led the handler here.
+// Failures of concurrent inline steps did not, so they remain retryable.
+func (f *Flow) prepareInlineLocked(ctx context.Context) error {
+	b := &f.batch
+	required := f.outcomes.dirty || b.hasCleanup() ||
+		slices.ContainsFunc(b.steps, func(n store.NewStep) bool { return n.Step.Marker }) ||
+		len(b.failedOn) > 0 && (b.failedOn[goroutineName()] || b.failedOnHandler || f.x.OnOwnGoroutine())
+	if !required && !b.hasDeclared() {
+		return nil
+	}
+	if err := f.flushLocked(ctx); required || !isRejection(err) {
+		return err
+	}
+	return nil // the next flush reports the invalid step
+}
+
+func (f *Flow) addInlineLocked(in *scope, n store.NewStep) {
+	f.scopes.exit(in)
+	if len(in.positions) > 0 {
+		n.Step.More = &store.StepMore{Positions: slices.Clone(in.positions)}
+	}
+	f.signals.withdrawAbandoned(func(w *signalWait) bool { return w.scope == in }) // a replay would not find them
+	f.batch.add(n, f.host.ValueSpec(), f.run.Spec)
+}
+
+// failInline buffers the error of an inline function.
+func (f *Flow) failInline(ctx context.Context, in *scope, n store.NewStep, value []byte, failed error) (InlineOutcome, error) {
+	if f.x.Ended() || errors.Is(failed, worker.ErrLeaseLost) { // a shutdown is not the step's failure
+		return InlineOutcome{Err: f.abort(ctx, failed)}, nil
+	}
+
+	rec := failureRecord{Error: recordError(failed), Value: value}
+	n.Error = cmp.Or(rec.Error.Text, "error without a text")
+	if needsWatching(failed) {
+		watched := &watchedError{error: failed}
+		watched.onMatch = func() { f.amendFailure(ctx, n.Run.ID, failureRecord{recordError(watched), rec.Value, rec.Steps}) }
+		failed = watched
+	}
+
+	err := f.locked(ctx, func(op context.Context) (err error) {
+		steps := []stepRef{{id: n.Run.ID}}
+		for _, i := range f.outcomes.wrappedBy(failed) {
+			if inner := f.outcomes.failures[i]; !inner.original || inner.scope == in {
+				steps = append(steps, inner.steps...)
+			}
+		}
+		for _, s := range steps[1:] {
+			rec.Steps = append(rec.Steps, s.id)
+		}
+		if n.Result, err = f.sealFailure(op, rec); err != nil {
+			return err
+		}
+
+		f.addInlineLocked(in, n)
+		f.batch.failedOn.add(goroutineName())
+		f.batch.failedOnHandler = f.batch.failedOnHandler || f.x.OnOwnGoroutine()
+		f.outcomes.observe(failure{err: failed, steps: steps, original: true, scope: in.parent})
+		return nil
+	})
+	return InlineOutcome{Err: failed}, err
+}
+
+// amendFailure replaces the record of a failure that has not been sent yet.
+func (f *Flow) amendFailure(ctx context.Context, id store.RunID, rec failureRecord) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for i := f.batch.sent; i < len(f.batch.steps); i++ {
+		if n := &f.batch.steps[i]; n.Run.ID == id {
+			data, err := f.sealFailure(ctx, rec)
+			n.Result, f.aborted = data, cmp.Or(f.aborted, err)
+		}
+	}
+}
+
+func (f *Flow) replayInlineLocked(ctx context.Context, in *scope, r *store.Run) (InlineOutcome, error) {
+	if r.Step.Kind != store.StepValue {
+		return InlineOutcome{}, misfitf("step %q was a run of task %q, but this release executes it inline", r.Step.Name, r.Spec.Task)
+	}
+	if more := r.Step.More; more != nil {
+		for _, p := range more.Positions {
+			f.scopes.advance(in, p.Sequence, p.Count)
+		}
+	}
+	if r.State == store.Succeeded {
+		value, err := f.host.Result(ctx, r)
+		return InlineOutcome{Replayed: true, Value: value}, err
+	}
+
+	rec, err := f.openFailure(ctx, r)
+	if err != nil {
+		return InlineOutcome{}, err
+	}
+	steps := []stepRef{{r.ID, r.Step.Number}}
+	for _, id := range rec.Steps {
+		steps = append(steps, stepRef{id: id})
+	}
+	f.outcomes.observe(failure{err: rec.Error, text: fmt.Sprintf("step %q: %v", r.Step.Name, rec.Error), steps: steps})
+	return InlineOutcome{Replayed: true, Value: rec.Value, Err: rec.Error}, nil
+}

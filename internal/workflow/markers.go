@@ -1,0 +1,149 @@
+package workflow
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/escapement-go/scheduler/store"
+)
+
+// A marker is a finished step that records an outcome which no other step
+// holds, such as a missed deadline. Names of markers are a storage format.
+
+// internalName returns the name of a step that the handler did not name itself.
+// It stays within the length limit for names.
+func internalName(kind, subject string) string {
+	const maxSubject = 200
+	if len(subject) > maxSubject {
+		sum := sha256.Sum256([]byte(subject))
+		subject = fmt.Sprintf("%s~%x", strings.ToValidUTF8(subject[:maxSubject], ""), sum[:8])
+	}
+	return "$" + kind + " " + subject
+}
+
+// addMarkerLocked buffers a marker. Unless it is flushed, it is discarded when
+// the handler fails.
+func (f *Flow) addMarkerLocked(name string, result []byte) store.RunID {
+	n := store.NewStep{
+		Run:    store.NewRun{ID: f.history.id(name)},
+		Step:   store.Step{Name: name, Kind: store.StepValue, Marker: true},
+		Result: result,
+	}
+	f.batch.add(n, f.host.ValueSpec(), f.run.Spec)
+	return n.Run.ID
+}
+
+// findMarkerLocked returns the marker that an earlier attempt wrote, or nil.
+func (f *Flow) findMarkerLocked(ctx context.Context, name string) (*store.Run, error) {
+	found, err := f.history.find(ctx, f.history.id(name), name, inserted)
+	return found.record, err
+}
+
+// A failureRecord is the stored result of a failed inline step or wait.
+type failureRecord struct {
+	Error *recordedError  `json:"error"`
+	Value json.RawMessage `json:"value,omitempty"` // returned along with the error
+	Steps []store.RunID   `json:"steps,omitempty"` // whose failures the error wraps
+}
+
+// sealFailure encodes a record, with less detail if it is too large. It returns
+// nil if even the message does not fit.
+func (f *Flow) sealFailure(ctx context.Context, rec failureRecord) ([]byte, error) {
+	for _, r := range [...]failureRecord{rec, {Error: rec.Error}, {Error: &recordedError{errorKey: errorKey{Text: rec.Error.Text}}}} {
+		data, err := json.Marshal(r)
+		if err == nil {
+			data, err = f.x.Seal(ctx, data)
+		}
+		if err != nil || len(data) <= f.host.MaxPayload() {
+			return data, err
+		}
+	}
+	return nil, nil
+}
+
+// openFailure decodes the record of a step. Earlier releases stored only the
+// error's message.
+func (f *Flow) openFailure(ctx context.Context, r *store.Run) (rec failureRecord, err error) {
+	rec.Error = &recordedError{errorKey: errorKey{Text: r.More.Error}}
+	data, err := f.host.Result(ctx, r)
+	if err == nil && len(data) > 0 {
+		err = json.Unmarshal(data, &rec)
+	}
+	return rec, err
+}
+
+// A waitError gives the error of a wait an identity of its own.
+type waitError struct{ error }
+
+func (e *waitError) Unwrap() error { return e.error }
+
+// failedWaits names the sequence of the failed waits for a subject. No wait
+// fails after one has succeeded, so successful waits need no position.
+func failedWaits(subject string) string { return internalName("wait", subject) }
+
+func failedWaitName(subject string, position uint32) string {
+	return failedWaits(subject) + " #" + strconv.Itoa(int(position))
+}
+
+// replayFailedWaitLocked returns the recorded failure of the next wait for a
+// subject, or nil if there is none.
+func (f *Flow) replayFailedWaitLocked(ctx context.Context, in *scope, subject string) (*failure, error) {
+	sequence := failedWaits(subject)
+	r, err := f.findMarkerLocked(ctx, failedWaitName(subject, f.scopes.positions[sequence]+1))
+	if r == nil {
+		return nil, err
+	}
+	rec, err := f.openFailure(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	f.scopes.advance(in, sequence, 1)
+	return &failure{err: rec.Error, steps: []stepRef{{id: r.ID}}}, nil
+}
+
+// recordFailedWaitLocked buffers the failure of a wait for a subject.
+func (f *Flow) recordFailedWaitLocked(ctx context.Context, in *scope, subject string, cause error) (*failure, error) {
+	data, err := f.sealFailure(ctx, failureRecord{Error: recordError(cause)})
+	if err != nil {
+		return nil, err
+	}
+	id := f.addMarkerLocked(failedWaitName(subject, f.scopes.advance(in, failedWaits(subject), 1)), data)
+	return &failure{err: cause, steps: []stepRef{{id: id}}}, nil
+}
+
+// Version returns the recorded version of a code change. If there is none, it
+// records latest, or 0 if the run has already passed this point.
+func (f *Flow) Version(ctx context.Context, change string, latest int) (version int, err error) {
+	err = f.locked(ctx, func(op context.Context) error {
+		var ok bool
+		if version, ok = f.versions[change]; ok {
+			return nil
+		}
+		name := internalName("version", change)
+		found, err := f.claimLocked(op, name, inserted)
+		if err != nil {
+			return err
+		}
+
+		if r := found.record; r == nil {
+			if !f.history.replaying() {
+				version = latest
+			}
+			f.addMarkerLocked(name, strconv.AppendInt(nil, int64(version), 10))
+			err = f.flushLocked(op)
+		} else if r.More == nil || json.Unmarshal(r.More.Result, &version) != nil || version > latest {
+			return misfitf("the run recorded version %d of change %q, but this release supports at most %d", version, change, latest)
+		}
+
+		if f.versions == nil {
+			f.versions = make(map[string]int)
+		}
+		f.versions[change] = version
+		return err
+	})
+	return version, err
+}

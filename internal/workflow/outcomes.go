@@ -1,0 +1,153 @@
+package workflow
+
+import (
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/escapement-go/scheduler/store"
+)
+
+// maxCauses limits the causes of one attempt, so that they fit in a log entry.
+// Further ones are repeated by the next retry.
+const maxCauses = 50_000
+
+// outcomes tracks the failures that the handler has observed.
+//
+// A failure is stored as handled before the handler's next durable action, so
+// it survives a retry however the run ends. If the handler fails, blame exempts
+// the failures that caused that.
+type outcomes struct {
+	failures []failure // in order of observation
+	acted    int       // how many of them preceded the last declaration
+
+	handled     store.StepSet // as stored
+	savedCauses []store.RunID // as stored
+	unsaved     set[uint32]
+	causes      []store.RunID
+	dirty       bool // must be written before the handler blocks or acts
+}
+
+// A failure is an error that a wait or an inline step returned to the handler.
+type failure struct {
+	err   error
+	text  string    // replaces the message of err in the run's error, unless empty
+	steps []stepRef // what to repeat for a different outcome; first its own record
+
+	// original marks an error that came straight from an inline function. It
+	// may be a sentinel that the handler also returns for other reasons.
+	original bool
+	scope    *scope // that encloses the inline step
+}
+
+// A stepRef identifies a step. The number is 0 for inline steps and markers,
+// which count as handled once they are written.
+type stepRef struct {
+	id     store.RunID
+	number uint32
+}
+
+// observe records that a failure is about to be returned to the handler.
+func (o *outcomes) observe(f failure) {
+	o.failures = append(o.failures, f)
+	o.keep(f.steps...)
+}
+
+// keep marks steps as handled.
+func (o *outcomes) keep(steps ...stepRef) {
+	for _, s := range steps {
+		if s.number != 0 && !o.handled.Has(s.number) {
+			o.unsaved.add(s.number)
+			o.dirty = true
+		}
+	}
+}
+
+// act records that the handler has declared or completed a step.
+func (o *outcomes) act() { o.acted = len(o.failures) }
+
+// newlyHandled returns the step numbers to store along with a command.
+func (o *outcomes) newlyHandled(add *store.AddSteps) (numbers []uint32) {
+	if len(o.unsaved) > 0 {
+		numbers = slices.Sorted(maps.Keys(o.unsaved))
+	}
+	for i := range add.Steps {
+		if add.Steps[i].Error != "" {
+			numbers = append(numbers, add.Before+uint32(i)+1)
+		}
+	}
+	return numbers
+}
+
+// commit records that an update, which may be nil, was written.
+func (o *outcomes) commit(u *store.WaitUpdate) {
+	o.unsaved, o.dirty = nil, false
+	if u != nil {
+		o.handled, o.savedCauses = o.handled.With(u.Handled...), u.Causes
+	}
+}
+
+// wrappedBy returns the indexes of the failures in err's tree, ascending. If
+// several inline functions returned the same value, the latest one matches.
+func (o *outcomes) wrappedBy(err error) (indexes []int) {
+	if len(o.failures) == 0 {
+		return nil
+	}
+	counts := make(map[any]int)
+	walk(err, func(e error) { counts[identity(e)]++ })
+	for i, f := range slices.Backward(o.failures) {
+		key := identity(f.err)
+		if n, ok := counts[key]; n > 0 || ok && !f.original {
+			counts[key]--
+			indexes = append(indexes, i)
+		}
+	}
+	slices.Reverse(indexes)
+	return indexes
+}
+
+// quotedBy returns the indexes of the failed steps whose IDs appear in text, as
+// they do when a handler formats their errors with %v.
+func (o *outcomes) quotedBy(text string) (indexes []int) {
+	for i, f := range o.failures {
+		if strings.Contains(text, f.steps[0].id.String()) {
+			indexes = append(indexes, i)
+		}
+	}
+	return indexes
+}
+
+// blame decides which failures a retry repeats: those that the handler returned
+// and any later ones, or all if it returned none, that it did not act on. An
+// attempt that is still replaying cannot tell what was acted on.
+func (o *outcomes) blame(returned []int, dropped set[store.RunID], replaying bool) {
+	from := o.acted
+	if len(returned) > 0 {
+		from = max(from, returned[0])
+	}
+
+	o.causes = nil
+	for i, f := range o.failures {
+		_, isCause := slices.BinarySearch(returned, i)
+		if !isCause && i < from {
+			continue
+		}
+		for _, s := range f.steps {
+			delete(o.unsaved, s.number)
+			stored := o.handled.Has(s.number) || s.number == 0 && !dropped[s.id]
+			if stored && (isCause || !replaying) && len(o.causes) < maxCauses {
+				o.causes = append(o.causes, s.id)
+			}
+		}
+	}
+	o.dirty = len(o.unsaved) > 0 || !slices.Equal(o.causes, o.savedCauses)
+}
+
+// identity returns a map key for an error, which may not be comparable.
+func identity(err error) any {
+	if reflect.ValueOf(err).Comparable() {
+		return err
+	}
+	return keyOf(err)
+}

@@ -1,0 +1,410 @@
+package workflow_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+)
+
+// checkout pays by card, or else by wallet, and then ships.
+func checkout(card, others handlerFunc) handlerFunc {
+	return func(ctx context.Context, _ string) (string, error) {
+		if _, err := card(ctx, "card"); err != nil {
+			if _, err := others(ctx, "wallet"); err != nil {
+				return "", err
+			}
+		}
+		return others(ctx, "ship")
+	}
+}
+
+func TestRetry_KeepsHandledFailures(t *testing.T) {
+	byCard := func(card func(ctx context.Context) error) func(*fixture) handlerFunc {
+		return func(*fixture) handlerFunc {
+			return checkout(func(ctx context.Context, _ string) (string, error) { return "", card(ctx) }, step)
+		}
+	}
+	for name, handler := range map[string]func(*fixture) handlerFunc{
+		"task":   func(*fixture) handlerFunc { return checkout(step, step) },
+		"inline": func(f *fixture) handlerFunc { return checkout(f.inline, f.inline) },
+		"skipped": byCard(func(ctx context.Context) error {
+			_, err := effect.From(ctx, "capture", effect.Step(ctx, "card", "card")).Wait(ctx)
+			return err
+		}),
+		"expired signal": byCard(func(ctx context.Context) error {
+			_, err := effect.From(ctx, "card", reply.Next(ctx, scheduler.ExpireAfter(time.Second))).Wait(ctx)
+			return err
+		}),
+		"canceled after a deadline": byCard(func(ctx context.Context) error {
+			card := effect.Step(ctx, "card", "card", scheduler.In(time.Minute))
+			_, err := waitBriefly(ctx, card)
+			if card.Cancel(ctx) != nil {
+				return nil
+			}
+			return err
+		}),
+		"failed after a deadline": byCard(func(ctx context.Context) error {
+			_, err := waitBriefly(ctx, effect.Step(ctx, "card", "card", scheduler.In(6*time.Second)))
+			return errors.Join(err, scheduler.Sleep(ctx, "pause", 5*time.Second))
+		}),
+		"child": func(*fixture) handlerFunc {
+			return func(ctx context.Context, _ string) (string, error) {
+				order := child.Step(ctx, "order", "")
+				effect.From(ctx, "refund", order, scheduler.Undo())
+				return order.Wait(ctx)
+			}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			everywhere(t, func(t *testing.T, f *fixture) {
+				f.breaks("card", "ship")
+				f.run(handler(f), scheduler.WithHandler(child, checkout(step, step)))
+				f.retry(scheduler.Failed, "ship")
+				_ = reply.Send(t.Context(), f.s, f.id, "card") // too late either way
+				f.retry(scheduler.Failed)
+				f.returns("ship")
+				f.wantEffects("wallet", "ship")
+			})
+		})
+	}
+}
+
+func TestRetry_KeepsHandledFailureAfterCancel(t *testing.T) {
+	everywhere(t, func(t *testing.T, f *fixture) {
+		f.onDisk()
+		f.breaks("card")
+		f.run(func(ctx context.Context, _ string) (string, error) {
+			return child.Step(ctx, "order", "").Wait(ctx)
+		}, scheduler.WithHandler(child, func(ctx context.Context, _ string) (string, error) {
+			out, err := checkout(step, step)(ctx, "")
+			return out, errors.Join(err, scheduler.Sleep(ctx, "transit", long))
+		}))
+		f.must(f.client.Cancel(t.Context(), f.id))
+		f.retry(scheduler.Canceled)
+		time.Sleep(time.Second)
+		f.restart()
+		f.returns("ship")
+		f.wantEffects("wallet", "ship")
+	})
+}
+
+func TestRetry_RepeatsReturnedFailureAfterReportingIt(t *testing.T) {
+	for _, kind := range []string{"task", "inline", "task within inline", "quoted"} {
+		t.Run(kind, func(t *testing.T) {
+			everywhere(t, func(t *testing.T, f *fixture) {
+				f.breaks("ship")
+				f.run(func(ctx context.Context, _ string) (out string, err error) {
+					switch kind {
+					case "inline":
+						out, err = f.inline(ctx, "ship")
+					case "task within inline":
+						out, err = scheduler.Step(ctx, "outer", func(ctx context.Context) (string, error) { return step(ctx, "ship") })
+					default:
+						out, err = step(ctx, "ship")
+					}
+					if err != nil {
+						if _, _ = step(ctx, "alert"); kind == "quoted" {
+							err = scheduler.Permanent(fmt.Errorf("shipping: %v", err))
+						}
+					}
+					return out, err
+				})
+				f.retry(scheduler.Failed)
+				f.returns("ship")
+				f.wantEffects("alert", "ship")
+			})
+		})
+	}
+}
+
+func TestRetry_RepeatsAllFailuresOfAFanOut(t *testing.T) {
+	everywhere(t, func(t *testing.T, f *fixture) {
+		f.breaks("a", "b")
+		f.run(func(ctx context.Context, _ string) (string, error) {
+			a, b := effect.Step(ctx, "a", "a"), effect.Step(ctx, "b", "b", scheduler.In(time.Second))
+			_, errA := a.Wait(ctx)
+			if _, errB := b.Wait(ctx); errA != nil || errB != nil {
+				return "", scheduler.Permanent(errors.New("some failed"))
+			}
+			return "done", nil
+		})
+		f.retry(scheduler.Failed)
+		f.returns("done")
+		f.wantEffects("a", "b")
+	})
+}
+
+func TestRetry_DoesNotBlameStepForSharedSentinel(t *testing.T) {
+	everywhere(t, func(t *testing.T, f *fixture) {
+		f.breaks("card", "ship")
+		f.run(func(ctx context.Context, _ string) (string, error) {
+			_, err := scheduler.Step(ctx, "card", func(ctx context.Context) (string, error) {
+				out, err := f.do(ctx, "card")
+				return out, errors.Unwrap(err)
+			})
+			if err != nil {
+				_, _ = step(ctx, "wallet")
+			}
+			return f.do(ctx, "ship")
+		})
+		f.retry(scheduler.Failed)
+		f.returns("ship")
+		f.wantEffects("wallet", "ship")
+	})
+}
+
+func TestStep_RecordsFailureBeforeFallbackRuns(t *testing.T) {
+	everywhere(t, func(t *testing.T, f *fixture) {
+		f.breaks("card")
+		f.run(checkout(f.inline, func(ctx context.Context, name string) (string, error) {
+			return scheduler.Step(ctx, name, func(ctx context.Context) (string, error) {
+				if f.breaks(); scheduler.Current(ctx).Attempt() == 1 {
+					panic("the wallet may have been charged")
+				}
+				return f.do(ctx, name)
+			})
+		}))
+		f.returns("ship")
+		f.wantEffects("wallet", "ship")
+	})
+}
+
+func TestStep_RetriesConcurrentFailures(t *testing.T) {
+	everywhere(t, func(t *testing.T, f *fixture) {
+		f.run(func(ctx context.Context, _ string) (string, error) {
+			var wg sync.WaitGroup
+			errs := make([]error, 3)
+			for i := range errs {
+				wg.Go(func() {
+					time.Sleep(time.Duration(i) * time.Second)
+					_, errs[i] = scheduler.Step(ctx, fmt.Sprint(i), func(ctx context.Context) (int, error) {
+						if scheduler.Current(ctx).Attempt() == 1 {
+							return 0, errBroken
+						}
+						return i, nil
+					})
+				})
+			}
+			wg.Wait()
+			return "done", errors.Join(errs...)
+		})
+		f.returns("done")
+	})
+}
+
+type statusError struct{ Code int }
+
+func (e *statusError) Error() string        { return fmt.Sprint("status ", e.Code) }
+func (e *statusError) Is(target error) bool { return e.Code == 500 && target == errBroken } //nolint:errorlint // as errors.Is expects
+
+func TestStep_ReplaysErrors(t *testing.T) {
+	failures := []error{
+		io.EOF, fmt.Errorf("read: %w", io.EOF), fmt.Errorf("read: %v", io.EOF), errors.Join(errBroken, context.DeadlineExceeded),
+		&fs.PathError{Op: "open", Path: "a", Err: syscall.ENOENT}, &statusError{500}, &statusError{404}, scheduler.Permanent(io.EOF),
+	}
+	everywhere(t, func(t *testing.T, f *fixture) {
+		var seen apitest.Journal
+		f.codec = flakyCodec{}
+		f.run(func(ctx context.Context, _ string) (string, error) {
+			for i, failure := range failures {
+				n, err := scheduler.Step(ctx, fmt.Sprint(i), func(context.Context) (int, error) { return i, failure })
+				status, _ := errors.AsType[*statusError](err)
+				path, _ := errors.AsType[*fs.PathError](err)
+				seen.Add("%v", []any{
+					n, err, status, path, scheduler.IsPermanent(err),
+					errors.Is(err, io.EOF), errors.Is(err, errBroken), errors.Is(err, fs.ErrNotExist), errors.Is(err, context.DeadlineExceeded),
+				})
+			}
+			return reply.Next(ctx).Wait(ctx)
+		})
+		first := seen.Take()
+		f.send("go")
+		f.returns("go")
+		apitest.WantLines(t, "replay", seen.Take(), first...)
+	})
+}
+
+func TestWait_ReplaysMissedDeadlines(t *testing.T) {
+	everywhere(t, func(t *testing.T, f *fixture) {
+		f.run(func(ctx context.Context, _ string) (string, error) {
+			paid := reply.Next(ctx)
+			for missed := 0; ; missed++ {
+				if _, err := waitBriefly(ctx, paid); !errors.Is(err, context.DeadlineExceeded) {
+					return fmt.Sprint(missed, err), scheduler.Sleep(ctx, "pause", long)
+				}
+			}
+		})
+		time.Sleep(11 * time.Second)
+		f.send("paid")
+		f.returns("2 <nil>")
+	})
+}
+
+func TestWait_ReplaysResultAfterItsDeadline(t *testing.T) {
+	everywhere(t, func(t *testing.T, f *fixture) {
+		due := time.Now().Add(10 * time.Second)
+		f.run(func(ctx context.Context, _ string) (string, error) {
+			untilDue, cancel := context.WithDeadline(ctx, due)
+			defer cancel()
+			out, err := step(untilDue, "card")
+			return fmt.Sprint(out, " ", err), scheduler.Sleep(ctx, "pause", long)
+		})
+		f.returns("card <nil>")
+	})
+}
+
+func TestWait_ReplaysOutcomeOfAnotherRun(t *testing.T) {
+	everywhere(t, func(t *testing.T, f *fixture) {
+		other := scheduler.NewRunID()
+		f.breaks("card")
+		f.serve(func(ctx context.Context, _ string) (string, error) {
+			card := effect.Future(scheduler.Current(ctx).Client(), other)
+			_, before := card.Wait(ctx)
+			_, _ = reply.Next(ctx).Wait(ctx)
+			after, err := card.Wait(ctx)
+			_, _ = reply.Next(ctx).Wait(ctx)
+			failed, ok := errors.AsType[*scheduler.RunError](before)
+			return fmt.Sprint(ok && failed.Run == other, " ", after), err
+		})
+		apitest.Enqueue(t, f.s, effect, "card", scheduler.WithID(other))
+		f.enqueue()
+		f.breaks()
+		f.must(f.s.RetryNow(t.Context(), other))
+		f.send("1", "2")
+		f.returns("true card")
+	})
+}
+
+func TestWait_HidesCodecFailureFromHandler(t *testing.T) {
+	everywhere(t, func(t *testing.T, f *fixture) {
+		var decoded atomic.Int32 // first the step's input, then its result
+		f.codec = flakyCodec{func(data []byte) bool { return string(data) == `"card"` && decoded.Add(1) == 2 }}
+		f.run(checkout(step, step))
+		f.returns("ship")
+		f.wantEffects("card", "ship")
+	})
+}
+
+func TestDeclaredStep_ExistsForLaterCalls(t *testing.T) {
+	for name, call := range map[string]func(context.Context, scheduler.Client, scheduler.RunID) error{
+		"Get": func(ctx context.Context, c scheduler.Client, id scheduler.RunID) error {
+			_, err := c.Get(ctx, id)
+			return err
+		},
+		"Await": func(ctx context.Context, c scheduler.Client, id scheduler.RunID) error {
+			_, err := c.Await(ctx, id)
+			return err
+		},
+		"Cancel": func(ctx context.Context, c scheduler.Client, id scheduler.RunID) error { return c.Cancel(ctx, id) },
+		"Signal": func(ctx context.Context, c scheduler.Client, id scheduler.RunID) error {
+			return reply.Send(ctx, c, id, "")
+		},
+		"Enqueue": func(ctx context.Context, c scheduler.Client, _ scheduler.RunID) error {
+			_, err := effect.Enqueue(ctx, c, "")
+			return err
+		},
+		"Checkpoint": func(ctx context.Context, _ scheduler.Client, _ scheduler.RunID) error {
+			return scheduler.Current(ctx).Checkpoint(1)
+		},
+		"Wait for another run": func(ctx context.Context, c scheduler.Client, _ scheduler.RunID) error {
+			_, _ = effect.Future(c, scheduler.NewRunID()).Wait(ctx)
+			return nil
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			everywhere(t, func(t *testing.T, f *fixture) {
+				f.run(func(ctx context.Context, _ string) (string, error) {
+					id := effect.Step(ctx, "later", "later", scheduler.In(time.Second)).ID()
+					err := call(ctx, scheduler.Current(ctx).Client(), id)
+					_, outside := f.s.Get(t.Context(), id)
+					return fmt.Sprint(err, outside), nil
+				})
+				f.returns("<nil> <nil>")
+			})
+		})
+	}
+}
+
+func TestDeclaredStep_SurvivesReplayOfEnclosingInlineStep(t *testing.T) {
+	everywhere(t, func(t *testing.T, f *fixture) {
+		f.run(func(ctx context.Context, _ string) (string, error) {
+			_, _ = scheduler.Step(ctx, "outer", func(ctx context.Context) (int, error) {
+				effect.Step(ctx, "mail", "mail", scheduler.In(10*time.Second))
+				return 0, nil
+			})
+			return reply.Next(ctx).Wait(ctx)
+		})
+		f.send("go")
+		f.returns("go")
+		f.wantEffects("mail")
+	})
+}
+
+func TestVersion_DependsOnProgressOfRun(t *testing.T) {
+	everywhere(t, func(t *testing.T, f *fixture) {
+		var latest atomic.Int32
+		f.run(func(ctx context.Context, _ string) (string, error) {
+			var versions []int
+			for _, change := range []string{"a", "b", "c", "c"} {
+				if n := int(latest.Load()); n > 0 {
+					v, err := scheduler.Version(ctx, change, n)
+					if versions = append(versions, v); err != nil {
+						return "", err
+					}
+				}
+				_, _ = reply.Next(ctx).Wait(ctx)
+			}
+			return fmt.Sprint(versions), nil
+		})
+		for _, release := range []int32{0, 2, 3, 1} {
+			latest.Store(release)
+			f.send("next")
+		}
+		if run := f.explain().Run; run.State.Final() {
+			t.Errorf("state after a rollback = %v, want it to wait", run.State)
+		}
+		latest.Store(3)
+		f.returns("[0 0 2 2]")
+	})
+}
+
+func TestLevel1_RejectsNewFeaturesAndUpgradesInFlight(t *testing.T) {
+	everywhere(t, func(t *testing.T, f *fixture) {
+		f.onDisk(apitest.WithMaxLevel(1))
+		f.breaks("card", "ship")
+		f.run(checkout(step, func(ctx context.Context, name string) (string, error) {
+			if _, err := reply.Receive(ctx, "approve "+name).Wait(ctx); err != nil {
+				return "", err
+			}
+			return step(ctx, name)
+		}), scheduler.WithHandler(child, func(ctx context.Context, _ string) (string, error) {
+			_, err := scheduler.WaitAny(ctx, "race", scheduler.Timer(ctx, "timer", time.Hour))
+			apitest.WantErr(t, "WaitAny", err, scheduler.ErrFormatLevel)
+			apitest.WantErr(t, "ContinueAsNew", child.ContinueAsNew(ctx, ""), scheduler.ErrFormatLevel)
+			_, err = scheduler.Version(ctx, "change", 1)
+			return "", err
+		}))
+		_, err := apitest.Enqueue(t, f.s, child, "").Wait(t.Context())
+		f.must(err)
+		apitest.WantErr(t, "WithKey", reply.WithKey("k").Send(t.Context(), f.client, f.id, ""), scheduler.ErrFormatLevel)
+		_, err = reply.SendOrStart(t.Context(), f.client, parent.With("", scheduler.Unique("k")), "")
+		apitest.WantErr(t, "SendOrStart", err, scheduler.ErrFormatLevel)
+
+		f.send("yes")
+		f.restart()
+		f.send("yes")
+		f.retry(scheduler.Failed)
+		f.returns("ship")
+		f.wantEffects("wallet", "ship")
+	})
+}

@@ -1,0 +1,285 @@
+package workflow
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/escapement-go/scheduler/store"
+)
+
+// A signalWait is a handler's wait for one signal. It is backed by one step at
+// a time. The step is withdrawn if its signal is undecodable, or if the handler
+// has given up on it and a newer wait wants the signal. A replacement step is
+// declared if the handler still uses the wait after that.
+type signalWait struct {
+	id       store.RunID // of the current step
+	template store.NewStep
+	spec     *store.Spec
+	decodes  func(value []byte) bool
+	scope    *scope
+
+	replacements int
+	withdrawn    *store.Run // the current step, once it is being withdrawn
+	used         bool       // read by the handler or needed by a step
+	index        int        // in signalWaits.all
+	abandonedAt  int        // len(signalWaits.all) when the handler gave up on it
+}
+
+// signalWaits tracks the signal waits of an attempt.
+type signalWaits struct {
+	all         []*signalWait
+	byStep      map[store.RunID]*signalWait
+	abandoned   []*signalWait // lost a race or missed a deadline
+	withdrawing []*signalWait // with the next flush
+	rejecting   []store.Withdrawal
+	withdrawn   store.StepSet // as stored
+}
+
+// Kinds of replacement steps.
+const (
+	afterRejection   = "retry"
+	afterAbandonment = "reopen"
+)
+
+// abandon records that the handler has continued without a wait's signal.
+func (s *signalWaits) abandon(w *signalWait) {
+	if !w.used && !slices.Contains(s.abandoned, w) {
+		w.abandonedAt, s.abandoned = len(s.all), append(s.abandoned, w)
+	}
+}
+
+// withdrawAbandoned schedules the withdrawal of the matching abandoned waits.
+func (s *signalWaits) withdrawAbandoned(match func(*signalWait) bool) {
+	s.abandoned = slices.DeleteFunc(s.abandoned, func(w *signalWait) bool {
+		if !match(w) {
+			return false
+		}
+		s.withdrawing = append(s.withdrawing, w)
+		return true
+	})
+}
+
+// commit records that an update, which may be nil, was written.
+func (s *signalWaits) commit(u *store.WaitUpdate) {
+	s.withdrawing, s.rejecting = nil, nil
+	if u != nil {
+		for _, w := range u.Withdraw {
+			s.withdrawn = s.withdrawn.With(w.Number)
+		}
+	}
+}
+
+// current maps the ID of a future to the step that now backs it.
+func (s *signalWaits) current(id store.RunID) store.RunID {
+	if w := s.byStep[id]; w != nil {
+		return w.id
+	}
+	return id
+}
+
+// NextWaitName returns the step name of the next unnamed wait for a signal.
+func (f *Flow) NextWaitName(ctx context.Context, signal string) string {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if n := f.scopes.advance(f.scopes.of(ctx), signal, 1); n > 1 {
+		return fmt.Sprintf("%s %d", signal, n)
+	}
+	return signal
+}
+
+// DeclareSignal is [Flow.Declare] for a signal wait, whose Step.More must be
+// set. Signals for which decodes returns false are set aside.
+func (f *Flow) DeclareSignal(ctx context.Context, n store.NewStep, spec *store.Spec, decodes func([]byte) bool) (id store.RunID, err error) {
+	err = f.locked(ctx, func(op context.Context) error {
+		w := &signalWait{template: n, spec: spec, decodes: decodes, scope: f.scopes.of(ctx), index: len(f.signals.all)}
+		w.template.Step.Nested = w.scope != nil
+		if id, err = f.backWaitLocked(op, w, w.template, sequential); err == nil {
+			f.signals.all = append(f.signals.all, w)
+		}
+		return err
+	})
+	return id, err
+}
+
+// backWaitLocked declares the step behind a wait and returns its ID. A replay
+// skips ahead over steps whose signals were rejected.
+func (f *Flow) backWaitLocked(ctx context.Context, w *signalWait, n store.NewStep, order ordering) (store.RunID, error) {
+	found, err := f.declareLocked(ctx, n, w.spec, order)
+	if err != nil {
+		return found.id, err
+	}
+	if f.signals.byStep == nil {
+		f.signals.byStep = make(map[store.RunID]*signalWait)
+	}
+	w.id, w.withdrawn, f.signals.byStep[found.id] = found.id, nil, w
+
+	if r := found.record; r != nil && f.signals.withdrawn.Has(r.Step.Number) {
+		var next *store.Run
+		if next, _, err = f.history.latest(ctx, w.replacementName(afterRejection), inserted); next != nil {
+			err = f.replaceLocked(ctx, w, r, afterRejection)
+		}
+	}
+	return found.id, err
+}
+
+func (w *signalWait) replacementName(kind string) string {
+	return fmt.Sprintf("%s #%d", internalName(kind, w.template.Step.Name), w.replacements+1)
+}
+
+// replaceLocked declares the successor of a withdrawn step. It expires when the
+// old one would have, unless the run was retried since.
+func (f *Flow) replaceLocked(ctx context.Context, w *signalWait, old *store.Run, kind string) error {
+	n := w.template
+	n.Step.Name, n.Step.More = w.replacementName(kind), new(*n.Step.More)
+	n.Step.More.Replaces = old.OriginalWait()
+	if old.More != nil && old.ID == f.history.id(old.Step.Name) {
+		n.Step.More.ExpireAt = old.More.ExpireAt
+	}
+	w.replacements++
+	_, err := f.backWaitLocked(ctx, w, n, inserted)
+	return err
+}
+
+// activateLocked prepares the signal waits among ids for receiving. Waits that
+// were abandoned before these were declared no longer compete for the signal.
+func (f *Flow) activateLocked(ctx context.Context, ids []store.RunID) error {
+	s := &f.signals
+	if len(s.all) == 0 {
+		return nil
+	}
+	var active []*signalWait
+	for _, id := range ids {
+		if w := s.byStep[id]; w != nil {
+			active = append(active, w)
+		}
+	}
+	s.abandoned = slices.DeleteFunc(s.abandoned, func(w *signalWait) bool { return slices.Contains(active, w) })
+
+	for _, w := range active {
+		if slices.Contains(s.withdrawing, w) {
+			if err := f.flushLocked(ctx); err != nil {
+				return err
+			}
+		}
+		if w.withdrawn != nil {
+			w.index = len(s.all) // it is the newest wait now
+			if err := f.replaceLocked(ctx, w, w.withdrawn, afterAbandonment); err != nil {
+				return err
+			}
+		}
+		s.withdrawAbandoned(func(old *signalWait) bool { return old.spec.Task == w.spec.Task && old.abandonedAt <= w.index })
+	}
+	return nil
+}
+
+// bindNeedsLocked marks the timers and signal waits that a step needs as used,
+// and points the step at any replacements.
+func (f *Flow) bindNeedsLocked(ctx context.Context, n *store.NewStep) error {
+	if len(f.signals.all)+len(f.idleTimers) == 0 {
+		return nil
+	}
+	if err := f.activateLocked(ctx, n.Step.Needs); err != nil {
+		return err
+	}
+	n.Step.Needs = slices.Clone(n.Step.Needs)
+	for i, id := range n.Step.Needs {
+		delete(f.idleTimers, id)
+		if w := f.signals.byStep[id]; w != nil {
+			w.used, n.Step.Needs[i] = true, w.id
+		}
+	}
+	return nil
+}
+
+// BindInput points the futures in a step's input, which are among needs, at the
+// steps that now back them.
+func (f *Flow) BindInput(ctx context.Context, input []byte, needs []store.RunID) ([]byte, error) {
+	if len(needs) == 0 {
+		return input, nil
+	}
+	err := f.locked(ctx, func(op context.Context) error {
+		err := f.activateLocked(op, needs)
+		for _, id := range needs {
+			if current := f.signals.current(id); current != id {
+				input = bytes.ReplaceAll(input, []byte(id.String()), []byte(current.String()))
+			}
+		}
+		return err
+	})
+	return input, err
+}
+
+// screenLocked replaces a finished signal step whose signal the handler must
+// not get, and reports whether it did.
+func (f *Flow) screenLocked(ctx context.Context, r *store.Run) (replaced bool, err error) {
+	w := f.signals.byStep[r.ID]
+	switch {
+	case w == nil:
+		return false, nil
+	case w.id != r.ID: // by another goroutine
+		return true, nil
+	case f.signals.withdrawn.Has(r.Step.Number):
+		return true, f.replaceLocked(ctx, w, r, afterAbandonment)
+	case r.State != store.Succeeded:
+		return false, nil
+	case f.outcomes.handled.Has(r.Step.Number), r.Step.More == nil && f.history.replaying():
+		// An earlier attempt acted on it, so a decoding error is a misfit. Steps
+		// from level 1 have no record of that.
+		return false, nil
+	}
+
+	value, err := f.host.Result(ctx, r)
+	if err != nil || w.decodes(value) {
+		return false, err
+	}
+	if ok, err := f.upgradedLocked(ctx); !ok {
+		return false, err
+	}
+	rejection := withdrawal(r)
+	rejection.Rejected = true
+	f.signals.rejecting = append(f.signals.rejecting, rejection)
+	return true, f.replaceLocked(ctx, w, r, afterRejection)
+}
+
+// withdrawalsLocked returns the scheduled withdrawals that have an effect. A
+// signal that was addressed to the step itself is meant for no other wait.
+func (f *Flow) withdrawalsLocked(ctx context.Context) ([]store.Withdrawal, error) {
+	list := slices.Clone(f.signals.rejecting)
+	for _, w := range f.signals.withdrawing {
+		r, err := f.log.Step(ctx, w.id)
+		if err != nil {
+			return nil, err
+		}
+		w.withdrawn = nil
+		switch answer := r.Answer(); {
+		case f.signals.withdrawn.Has(r.Step.Number):
+			w.withdrawn = r
+		case f.outcomes.handled.Has(r.Step.Number), answer != nil && (answer.Direct || r.State != store.Succeeded):
+		case r.State == store.Succeeded, !r.State.Final():
+			w.withdrawn, list = r, append(list, withdrawal(r))
+		}
+	}
+	return list, nil
+}
+
+func withdrawal(r *store.Run) store.Withdrawal {
+	w := store.Withdrawal{Step: r.ID, Number: r.Step.Number}
+	if r.State == store.Succeeded {
+		w.Signal = new(*r.Answer())
+		w.Signal.Value = r.More.Result
+	}
+	return w
+}
+
+// releaseUnreadLocked returns the signals that the handler never read to the
+// run's inbox, where they stay visible or pass to its successor. It expects an
+// empty batch.
+func (f *Flow) releaseUnreadLocked(ctx context.Context) error {
+	f.signals.withdrawAbandoned(func(*signalWait) bool { return true })
+	if !f.follows { // otherwise the run waits for its remaining signals
+		f.signals.withdrawing = slices.DeleteFunc(slices.Clone(f.signals.all), func(w *signalWait) bool { return w.used })
+	}
+	return f.flushLocked(ctx)
+}

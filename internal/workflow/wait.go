@@ -1,0 +1,364 @@
+package workflow
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/escapement-go/scheduler/store"
+)
+
+// suspendAfter is how long a handler waits in memory before its attempt is
+// suspended. A short wait costs a goroutine, and a suspension costs a replay.
+const suspendAfter = time.Minute
+
+// maxRacersInMemory is the size above which a race suspends immediately, since
+// each step takes a goroutine and, on a remote worker, a call.
+const maxRacersInMemory = 32
+
+// Wait returns the record of a step that succeeded, or else an error. If the
+// wait is long or the attempt is interrupted, the handler is suspended until
+// the step has finished. If ctx has its own deadline, it stays in memory.
+func (f *Flow) Wait(ctx context.Context, id store.RunID) (*store.Run, error) {
+	runs, _, err := f.waitFirst(ctx, id, []store.RunID{id})
+	if err != nil {
+		return nil, err
+	}
+	return runs[0], f.deliver(ctx, runs[0])
+}
+
+// WaitAny returns the index of the step that finished first, and records it
+// under the given name.
+func (f *Flow) WaitAny(ctx context.Context, name string, ids []store.RunID) (winner int, err error) {
+	if err := f.RequireLevel2(ctx, "WaitAny"); err != nil {
+		return -1, err
+	}
+	var race lookup
+	err = f.locked(ctx, func(op context.Context) (err error) {
+		if race, err = f.claimLocked(op, name, sequential); race.record != nil {
+			winner, err = f.replayRaceLocked(op, race.record, ids)
+		}
+		return err
+	})
+	if err != nil || race.record != nil {
+		return winner, err
+	}
+
+	runs, winner, err := f.waitFirst(ctx, race.id, ids)
+	if err != nil {
+		return -1, err
+	}
+	return winner, f.locked(ctx, func(op context.Context) error {
+		if err := f.settleRaceLocked(op, runs, winner); err != nil {
+			return err
+		}
+		result, _ := json.Marshal(f.declared[ids[winner]]) // a string always encodes
+		f.addMarkerLocked(name, result)
+		return f.flushLocked(op)
+	})
+}
+
+func (f *Flow) replayRaceLocked(ctx context.Context, marker *store.Run, ids []store.RunID) (int, error) {
+	var name string
+	if !marker.Step.Marker || json.Unmarshal(marker.More.Result, &name) != nil {
+		return -1, misfitf("step %q was not recorded by WaitAny", marker.Step.Name)
+	}
+	winner := slices.IndexFunc(ids, func(id store.RunID) bool { return f.declared[id] == name })
+	if winner < 0 {
+		return -1, misfitf("step %q won race %q, but this release does not pass it to WaitAny", name, marker.Step.Name)
+	}
+
+	if err := f.activateLocked(ctx, ids); err != nil {
+		return -1, err
+	}
+	runs, err := f.recordsLocked(ctx, ids)
+	if err != nil {
+		return -1, err
+	}
+	return winner, f.settleRaceLocked(ctx, runs, winner)
+}
+
+func (f *Flow) settleRaceLocked(ctx context.Context, runs []*store.Run, winner int) (err error) {
+	if r := runs[winner]; r.State.Final() { // otherwise a retry is repeating it
+		_, err = f.observeLocked(ctx, r)
+	}
+	f.outcomes.keep(f.abandonLocked(slices.Delete(runs, winner, winner+1))...)
+	return err
+}
+
+// waitFirst blocks until one of the steps has finished, and returns the records
+// of all. If ctx is done first, that is recorded under the name of subject.
+func (f *Flow) waitFirst(ctx context.Context, subject store.RunID, ids []store.RunID) (runs []*store.Run, first int, err error) {
+	var missed *failure
+	err = f.locked(ctx, func(op context.Context) (err error) {
+		if err := f.activateLocked(op, ids); err != nil {
+			return err
+		}
+		if runs, err = f.recordsLocked(op, ids); err != nil {
+			return err
+		}
+		if f.history.total > 0 && ctx.Done() != f.x.Context().Done() {
+			if missed, err = f.replayFailedWaitLocked(op, f.scopes.of(ctx), f.declared[subject]); missed != nil || err != nil {
+				f.giveUpLocked(missed, runs)
+				return err
+			}
+		}
+		first, err = f.firstLocked(op, ids, runs)
+		return err
+	})
+
+	for err == nil && missed == nil && first < 0 {
+		var finished bool
+		if finished, err = f.block(ctx, runs); err != nil {
+			break
+		}
+		if !finished && f.canceledByPeer(ctx) {
+			return nil, -1, context.Cause(ctx)
+		}
+		err = f.locked(ctx, func(op context.Context) (err error) {
+			if finished {
+				first, err = f.firstLocked(op, ids, runs)
+				return err
+			}
+			missed, err = f.recordFailedWaitLocked(op, f.scopes.of(ctx), f.declared[subject], &waitError{context.Cause(ctx)})
+			f.giveUpLocked(missed, runs)
+			return err
+		})
+	}
+	if missed != nil {
+		err = missed.err
+	}
+	return runs, first, err
+}
+
+// recordsLocked writes any buffered steps and returns the records behind ids.
+func (f *Flow) recordsLocked(ctx context.Context, ids []store.RunID) ([]*store.Run, error) {
+	if f.bufferedLocked() {
+		if err := f.flushLocked(ctx); err != nil {
+			return nil, err
+		}
+	}
+	runs := make([]*store.Run, len(ids))
+	for i, id := range ids {
+		r, err := f.log.Step(ctx, f.signals.current(id))
+		if err != nil {
+			return nil, err
+		}
+		if r.Step.When != store.StepNow && !r.State.Final() {
+			return nil, fmt.Errorf("step %q runs at the end of its run, which cannot wait for it: %w", r.Step.Name, store.ErrInvalid)
+		}
+		runs[i] = r
+	}
+	return runs, nil
+}
+
+// firstLocked returns the index of the step that finished first, or -1 once the
+// handler is ready to block. It updates runs.
+func (f *Flow) firstLocked(ctx context.Context, ids []store.RunID, runs []*store.Run) (int, error) {
+	// The records are not a snapshot. Reading them again after one has finished
+	// reveals all that finished before it.
+	for confirmed := len(runs) == 1; ; {
+		first := earliest(runs)
+		if first < 0 {
+			return -1, f.flushLocked(ctx)
+		}
+		if confirmed {
+			if replaced, err := f.screenLocked(ctx, runs[first]); !replaced || err != nil {
+				return first, err
+			}
+		}
+
+		latest, err := f.recordsLocked(ctx, ids)
+		if err != nil {
+			return -1, err
+		}
+		copy(runs, latest)
+		confirmed = true
+	}
+}
+
+// earliest orders finished steps by log entry, then by the arrival of their
+// signals, then by position. It returns -1 if none has finished.
+func earliest(runs []*store.Run) int {
+	at := func(r *store.Run) int64 {
+		if answer := r.Answer(); answer != nil {
+			return answer.At
+		}
+		return r.Finished
+	}
+	first := -1
+	for i, r := range runs {
+		if r.State.Final() && (first < 0 || cmp.Or(cmp.Compare(r.Index, runs[first].Index), cmp.Compare(at(r), at(runs[first]))) < 0) {
+			first = i
+		}
+	}
+	return first
+}
+
+// block waits until a step finishes and updates its record, or until the
+// caller's own context is done. It does not return if the handler is suspended.
+func (f *Flow) block(ctx context.Context, runs []*store.Run) (finished bool, err error) {
+	// Only the handler's goroutine can suspend the attempt, and nothing would
+	// resume it at the deadline of ctx.
+	var timeout time.Duration
+	suspendable := ctx.Err() == nil && !f.x.Bounded(ctx) && f.x.OnOwnGoroutine()
+	if suspendable {
+		if len(runs) > maxRacersInMemory || !slices.ContainsFunc(runs, mayFinishSoon) {
+			f.suspend(runs)
+		}
+		timeout = suspendAfter
+	}
+
+	resume := f.x.Yield() //nolint:contextcheck // the pool cancels handlers with its own contexts
+	err = f.awaitAny(ctx, runs, timeout)
+	gaveUp := ctx.Err() != nil && !f.x.Ended()
+	if err != nil && !gaveUp && suspendable {
+		f.suspend(runs)
+	}
+	if err != nil && !gaveUp && f.x.OnOwnGoroutine() {
+		return false, f.abort(ctx, err) // without queuing for a slot
+	}
+
+	resumeErr := resume(ctx)
+	switch {
+	case f.x.Ended():
+		return false, f.abort(ctx, nil)
+	case ctx.Err() == nil && cmp.Or(err, resumeErr) != nil:
+		return false, f.abort(ctx, cmp.Or(err, resumeErr))
+	}
+	return err == nil, nil
+}
+
+func mayFinishSoon(r *store.Run) bool {
+	return r.Step.Kind == store.StepTask || r.Step.Kind == store.StepSleep && r.Spec.ExpireAfter <= int64(suspendAfter)
+}
+
+// suspend ends the attempt until one of the steps has finished.
+func (f *Flow) suspend(runs []*store.Run) {
+	ids := make([]store.RunID, len(runs))
+	for i, r := range runs {
+		ids[i] = r.ID
+	}
+	f.x.LeaveForAny(ids...)
+}
+
+// awaitAny waits for one of the steps to finish and updates its record.
+func (f *Flow) awaitAny(ctx context.Context, runs []*store.Run, timeout time.Duration) error {
+	await := func(ctx context.Context, i int) error {
+		r, err := f.log.Await(ctx, runs[i].ID, timeout)
+		if err == nil {
+			runs[i] = r
+		}
+		return err
+	}
+	if len(runs) == 1 {
+		return await(ctx, 0)
+	}
+
+	racing, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
+	var wg sync.WaitGroup
+	for i := range runs {
+		wg.Go(func() { stop(await(racing, i)) })
+	}
+	wg.Wait()
+	if earliest(runs) >= 0 {
+		return nil
+	}
+	return context.Cause(racing)
+}
+
+// giveUpLocked observes the failure of a wait for steps, if it is not nil.
+func (f *Flow) giveUpLocked(missed *failure, runs []*store.Run) {
+	if missed != nil {
+		missed.steps = append(missed.steps, f.abandonLocked(runs)...)
+		f.outcomes.observe(*missed)
+	}
+}
+
+// abandonLocked records that the handler continues without the outcomes of
+// steps. It returns the tasks among them: if one fails later, that failure does
+// not end the run, and a retry must not repeat it.
+func (f *Flow) abandonLocked(runs []*store.Run) (tasks []stepRef) {
+	for _, r := range runs {
+		if w := f.signals.byStep[r.ID]; w != nil {
+			f.signals.abandon(w)
+		} else if r.Step.Kind == store.StepTask {
+			tasks = append(tasks, stepRef{r.ID, r.Step.Number})
+		}
+	}
+	return tasks
+}
+
+// deliver observes a finished step and returns its error, if any.
+func (f *Flow) deliver(ctx context.Context, r *store.Run) (failed error) {
+	if r.State == store.Succeeded && r.Step.Kind == store.StepTask {
+		return nil
+	}
+	err := f.locked(ctx, func(op context.Context) (err error) {
+		failed, err = f.observeLocked(op, r)
+		return err
+	})
+	return cmp.Or(err, failed)
+}
+
+// observeLocked records that the handler sees the outcome of a finished step.
+func (f *Flow) observeLocked(ctx context.Context, r *store.Run) (failed, err error) {
+	delete(f.idleTimers, r.ID)
+	if w := f.signals.byStep[r.ID]; w != nil {
+		w.used = true
+		if !f.outcomes.handled.Has(r.Step.Number) {
+			f.outcomes.unsaved.add(r.Step.Number) // not worth an entry of its own
+		}
+	}
+	if r.State == store.Succeeded {
+		return nil, nil
+	}
+
+	steps, err := f.failedWithLocked(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	failed = f.host.Failure(r)
+	f.outcomes.observe(failure{err: failed, text: fmt.Sprintf("step %q: %v", r.Step.Name, errors.Unwrap(failed)), steps: steps})
+	return failed, nil
+}
+
+// failedWithLocked returns an unsuccessful step and, if it was skipped, the steps
+// that caused that. A retry keeps or repeats them together.
+func (f *Flow) failedWithLocked(ctx context.Context, r *store.Run) (steps []stepRef, err error) {
+	var seen set[store.RunID]
+	for queue := []*store.Run{r}; len(queue) > 0; queue = queue[1:] {
+		r := queue[0]
+		steps = append(steps, stepRef{r.ID, r.Step.Number})
+		if r.State != store.Skipped {
+			continue
+		}
+		for _, id := range r.Step.Needs {
+			if _, own := f.declared[id]; !own || seen[id] {
+				continue
+			}
+			seen.add(id)
+			need, err := f.log.Step(ctx, id)
+			if err != nil {
+				return nil, err
+			}
+			if need.State.Final() && need.State != store.Succeeded {
+				queue = append(queue, need)
+			}
+		}
+	}
+	return steps, nil
+}
+
+// canceledByPeer reports whether one goroutine of the handler has canceled the
+// wait of another, as in an errgroup. That follows from some other outcome and
+// happens again on replay, so it is not recorded.
+func (f *Flow) canceledByPeer(ctx context.Context) bool {
+	return errors.Is(ctx.Err(), context.Canceled) && !f.x.OnOwnGoroutine()
+}

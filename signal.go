@@ -1,0 +1,288 @@
+package scheduler
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"reflect"
+	"time"
+
+	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
+	"github.com/escapement-go/scheduler/internal/workflow"
+	"github.com/escapement-go/scheduler/store"
+	"github.com/escapement-go/scheduler/worker"
+)
+
+// A Signal is a type of message sent to a run from outside, such as an approval.
+//
+// Each signal reaches exactly one wait. Until then it is buffered and listed in
+// [Run].UnreadSignals. A value that does not decode as T is rejected with
+// [ErrInvalid] or set aside in that list, and the wait continues.
+type Signal[T any] struct {
+	name  string
+	shape string
+	key   string
+}
+
+// NewSignal declares a signal.
+func NewSignal[T any](name string) Signal[T] {
+	return Signal[T]{name: name, shape: workflow.ShapeOf(reflect.TypeFor[T]())}
+}
+
+// An Approval is a person's decision, for use as a Signal[Approval].
+type Approval struct {
+	Approved bool   `json:"approved"`
+	By       string `json:"by,omitempty"`
+	Note     string `json:"note,omitempty"`
+}
+
+// Name returns the signal's name, which is also the task of its waits.
+func (g Signal[T]) Name() string { return g.name }
+
+// Receive declares a step of the given name that waits for the oldest unread
+// signal of this type. With [ExpireAfter], its future fails with [ErrExpired] if
+// none arrives in time. It must be called in a handler.
+func (g Signal[T]) Receive(ctx context.Context, name string, opts ...StepOption) Future[T] {
+	f, err := flowOf(ctx)
+	if err != nil {
+		return Future[T]{err: failure(err, "signal %q", g.name)}
+	}
+	o := newStepSettings(opts)
+	o.step.Kind, o.step.More = store.StepSignal, &store.StepMore{Shape: g.shape}
+
+	var id store.RunID
+	n, spec, err := f.newStep(ctx, name, Call{settings: newSettings(g.name).with(o.run)}, o)
+	if err == nil {
+		id, err = f.DeclareSignal(ctx, n, spec, func(value []byte) bool {
+			_, err := decodeResult[T](value)
+			return err == nil
+		})
+	}
+	if err != nil {
+		return Future[T]{err: failure(err, "signal %q", g.name)}
+	}
+	return Future[T]{client: f.client, id: RunID(id)}
+}
+
+// Next is [Signal.Receive] with a name derived from the call's position: the
+// signal's name, then "name 2", "name 3" and so on. Prefer Receive unless the
+// calls form a simple loop: adding, removing or reordering them, also by taking
+// another branch after a retry, shifts the recorded signals to other waits.
+func (g Signal[T]) Next(ctx context.Context, opts ...StepOption) Future[T] {
+	f, err := flowOf(ctx)
+	if err != nil {
+		return Future[T]{err: failure(err, "signal %q", g.name)}
+	}
+	return g.Receive(ctx, f.NextWaitName(ctx, g.name), opts...)
+}
+
+// WithKey returns a copy of the signal that is sent with an idempotency key of
+// up to 255 bytes. If the run has already accepted a signal of the same name and
+// key, sending succeeds without effect, even after the run has finished. A run
+// remembers its last 1,000 keys. An empty key disables the check.
+func (g Signal[T]) WithKey(key string) Signal[T] {
+	g.key = key
+	return g
+}
+
+// Send sends a signal to a run, or to one particular wait if run is the ID of
+// that step. A signal that arrives before the wait's [Needs] have succeeded is
+// buffered until then. An [Approval] without By gets the author set by [By].
+//
+// Errors: [ErrNotFound]; [ErrConflict] if the run has finished, or if the wait
+// was already answered, in which case the error reports by whom and when;
+// [ErrFormatLevel] for a key; the errors common to all calls.
+func (g Signal[T]) Send(ctx context.Context, c Client, run RunID, v T) error {
+	value, err := g.encode(ctx, c, v)
+	if err != nil {
+		return failure(err, "signal %q", g.name)
+	}
+	if g.key != "" {
+		_, err := g.send(ctx, c, SignalRequest{Run: run, Value: value})
+		return err
+	}
+	if value, err = sealSignal(ctx, c, run, value); err != nil {
+		return failure(err, "signal %q", g.name)
+	}
+	return c.Signal(ctx, run, g.name, value)
+}
+
+// SendOrStart sends a signal to the run that has the call's [Unique] key or
+// [WithID] ID. If there is none, it atomically enqueues the call with the signal
+// buffered. It returns the ID of the run that got the signal.
+//
+// If the handler of the key's holder has already returned, SendOrStart waits for
+// that run to finish and then starts a new one. An idempotency key applies per
+// run, so it does not prevent that.
+//
+// Errors: [ErrInvalid] if the call has neither option; [ErrConflict] if a
+// finished run still holds the key or ID; [ErrFormatLevel]; those of
+// [Signal.Send] and [Scheduler.Enqueue].
+func (g Signal[T]) SendOrStart(ctx context.Context, c Client, call Call, v T) (RunID, error) {
+	value, err := g.encode(ctx, c, v)
+	if err != nil {
+		return RunID{}, failure(err, "signal %q", g.name)
+	}
+	return g.send(ctx, c, SignalRequest{Start: &call, Value: value})
+}
+
+func (g Signal[T]) encode(ctx context.Context, c Client, v T) ([]byte, error) {
+	if c == nil {
+		return nil, errNoClient
+	}
+	if a, ok := any(&v).(*Approval); ok && a.By == "" {
+		if by := cluster.AuthorOf(ctx); by != nil {
+			a.By, a.Note = by.Name, cmp.Or(a.Note, by.Note)
+		}
+	}
+	value, err := json.Marshal(v)
+	if err != nil {
+		return nil, fmt.Errorf("encode: %w: %w", ErrInvalid, err)
+	}
+	return value, nil
+}
+
+func (g Signal[T]) send(ctx context.Context, c Client, req SignalRequest) (_ RunID, err error) {
+	sender, ok := c.(SignalSender)
+	switch {
+	case !ok:
+		err = fmt.Errorf("client %T does not implement SignalSender: %w", c, ErrInvalid)
+	case req.Start == nil:
+		req.Value, err = sealSignal(ctx, c, req.Run, req.Value)
+	case req.Start.err == nil && req.Start.settings != nil: // otherwise SendSignal reports it
+		set := ofHandler(ctx, []Call{*req.Start})[0].settings
+		req.Value, err = worker.Seal(ctx, c.Codec(), Run{
+			ID: RunID(set.id), Task: set.spec.Task, Queue: set.spec.Queue, Tenant: set.spec.Tenant, Meta: metaOf(set.meta), UniqueKey: set.unique,
+		}, req.Value)
+	}
+	if err != nil {
+		return RunID{}, failure(err, "signal %q", g.name)
+	}
+	req.Name, req.Key = g.name, g.key
+	return sender.SendSignal(ctx, req)
+}
+
+// sealSignal applies the client's codec, which may choose its key by the run.
+func sealSignal(ctx context.Context, c Client, id RunID, value []byte) ([]byte, error) {
+	if c.Codec() == nil {
+		return value, nil
+	}
+	run, err := c.Get(Linearizable(ctx), id)
+	if err != nil {
+		return nil, err
+	}
+	return worker.Seal(ctx, c.Codec(), run, value)
+}
+
+// A SignalRequest is an untyped signal. Exactly one of Run and Start is set.
+type SignalRequest struct {
+	Run   RunID // see [Signal.Send]
+	Start *Call // see [Signal.SendOrStart]
+	Name  string
+	Value json.RawMessage // stored as is, without applying the codec
+	Key   string          // see [Signal.WithKey]
+}
+
+// A SignalSender is a [Client] that supports [Signal.WithKey] and
+// [Signal.SendOrStart], as [Scheduler] and the remote client do.
+type SignalSender interface {
+	SendSignal(ctx context.Context, req SignalRequest) (RunID, error)
+}
+
+// Signal sends an untyped signal to a run; see [Signal.Send].
+func (s *Scheduler) Signal(ctx context.Context, run RunID, name string, value json.RawMessage) error {
+	_, err := s.SendSignal(ctx, SignalRequest{Run: run, Name: name, Value: value})
+	return err
+}
+
+// SendSignal sends an untyped signal and returns the ID of the recipient. Its
+// errors are those of [Signal.Send] and [Signal.SendOrStart].
+func (s *Scheduler) SendSignal(ctx context.Context, req SignalRequest) (RunID, error) {
+	id, err := s.sendSignal(ctx, &req)
+	if err == nil {
+		return RunID(id), nil
+	}
+	if !errors.Is(err, ErrOutcomeUnknown) {
+		id = store.RunID{}
+	}
+	if req.Start != nil {
+		return RunID(id), failure(err, "signal %q to task %q", req.Name, req.Start.Task())
+	}
+	return RunID(id), failure(err, "signal %q to run %v", req.Name, req.Run)
+}
+
+func (s *Scheduler) sendSignal(ctx context.Context, req *SignalRequest) (id store.RunID, err error) {
+	if err := s.checkAndSync(ctx); err != nil {
+		return id, err
+	}
+	cfg := in(s).cfg
+	if err := req.validate(cfg.MaxPayload); err != nil {
+		return id, err
+	}
+	signal := store.Signal{Name: req.Name, Value: req.Value, Key: req.Key}
+	if req.Start == nil {
+		return in(s).node.Signal(ctx, store.RunID(req.Run), signal)
+	}
+
+	e, err := newEnqueue(ctx, []Call{*req.Start}, cfg.MaxPayload, false)
+	if err == nil {
+		err = node.Seal(ctx, cfg.Codec, e, cfg.MaxPayload)
+	}
+	if err != nil {
+		return id, err
+	}
+	e.Signal = &signal
+	return in(s).node.SignalOrStart(ctx, req.Start.Task(), e)
+}
+
+func (req *SignalRequest) validate(maxPayload int) error {
+	err := reconcile.Name("signal name", req.Name)
+	if req.Key != "" {
+		err = cmp.Or(err, reconcile.Name("idempotency key", req.Key))
+	}
+	if req.Start != nil {
+		err = cmp.Or(err, req.Start.check(maxPayload))
+	}
+	switch {
+	case err != nil:
+		return err
+	case len(req.Value) > maxPayload:
+		return fmt.Errorf("value has %d bytes, but WithMaxPayload allows %d: %w", len(req.Value), maxPayload, ErrPayloadTooLarge)
+	case len(req.Value) > 0 && !json.Valid(req.Value):
+		return fmt.Errorf("the value is not JSON: %w", ErrInvalid)
+	case req.Start != nil && !req.Run.IsZero():
+		return fmt.Errorf("only one of Run and Start may be set: %w", ErrInvalid)
+	case req.Start != nil && req.Start.settings.unique == "" && req.Start.settings.id.IsZero():
+		return fmt.Errorf("the call needs Unique or WithID to identify its run: %w", ErrInvalid)
+	}
+	return nil
+}
+
+// An UnreadSignal is a signal that a run accepted and its handler has not read.
+type UnreadSignal struct {
+	Name  string          `json:"name"`
+	Value json.RawMessage `json:"value,omitempty"` // read-only; encoded by the codec, if any
+	By    string          `json:"by,omitzero"`
+	At    time.Time       `json:"at,omitzero"`
+
+	// Undecodable marks a signal that was set aside and will never be read. A run
+	// retains the last eight.
+	Undecodable bool `json:"undecodable,omitzero"`
+}
+
+func unreadSignals(r *store.Run) (list []UnreadSignal) {
+	if r.Steps() == nil || r.IsSignalWait() && r.State == store.Succeeded {
+		return nil
+	}
+	for _, s := range r.Steps().Signals {
+		list = append(list, UnreadSignal{s.Name, s.Value, s.By, instant(s.At), false})
+	}
+	for _, s := range r.Waits().Rejected {
+		list = append(list, UnreadSignal{s.Name, s.Value, s.By, instant(s.At), true})
+	}
+	return list
+}

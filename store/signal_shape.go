@@ -1,0 +1,57 @@
+package store
+
+import (
+	"bytes"
+	"encoding/json"
+	"strings"
+)
+
+// encodedPrefix starts a value that a codec has encoded.
+const encodedPrefix = `"\u0024codec:`
+
+// accepts reports whether a value may decode as the type of a signal wait, see
+// [StepMore].Shape. It never rejects a value that would.
+func (s *Step) accepts(value []byte) bool {
+	if s.More == nil || s.More.Shape == "" || bytes.HasPrefix(value, []byte(encodedPrefix)) {
+		return true
+	}
+	return matchesShape(parseJSON(value), parseJSON([]byte(s.More.Shape)))
+}
+
+// parseJSON returns nil for empty or invalid input.
+func parseJSON(data []byte) (v any) {
+	d := json.NewDecoder(bytes.NewReader(data))
+	d.UseNumber()
+	if d.Decode(&v) != nil {
+		return nil
+	}
+	return v
+}
+
+func matchesShape(value, shape any) (ok bool) {
+	if value == nil || shape == nil {
+		return true
+	}
+	switch shape := shape.(type) {
+	case bool:
+		_, ok = value.(bool)
+	case string:
+		_, ok = value.(string)
+	case json.Number:
+		n, isNumber := value.(json.Number)
+		ok = isNumber && (shape != "0" || !strings.ContainsAny(string(n), ".eE"))
+	case []any:
+		var list []any
+		list, ok = value.([]any)
+		for _, element := range list {
+			ok = ok && (len(shape) == 0 || matchesShape(element, shape[0]))
+		}
+	case map[string]any:
+		var object map[string]any
+		object, ok = value.(map[string]any)
+		for key, member := range object { // order is not seen: all must match
+			ok = ok && matchesShape(member, shape[strings.ToLower(key)]) && matchesShape(member, shape["*"])
+		}
+	}
+	return ok
+}

@@ -1,0 +1,222 @@
+package store
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+)
+
+// canceledWithParent is the error of a step whose run failed or was canceled.
+const canceledWithParent = "canceled: its run has ended"
+
+// CanceledWithParent reports whether a step was interrupted by the end of its
+// run, and so has no outcome of its own.
+func (r *Run) CanceledWithParent() bool {
+	return r.State == Canceled && r.More != nil && strings.HasPrefix(r.More.Error, canceledWithParent)
+}
+
+// usesWaits reports whether a command has any of the fields for durable waits.
+func usesWaits(c *Command) bool {
+	return c.Steps != nil && (c.Steps.Waits != nil || slices.ContainsFunc(c.Steps.Steps, func(n NewStep) bool {
+		return n.Step.More != nil || n.Step.Marker || n.Step.Nested
+	}))
+}
+
+func usesWaitAny(c *Command) bool {
+	return c.Complete != nil && slices.ContainsFunc(c.Complete.Reports, func(r Report) bool { return r.AwaitsAny })
+}
+
+// onlyRecordsWaits reports whether a command is bookkeeping rather than progress.
+func (a *AddSteps) onlyRecordsWaits() bool {
+	return (a.Waits != nil || len(a.Steps) > 0) && !slices.ContainsFunc(a.Steps, func(n NewStep) bool { return !n.Step.Marker })
+}
+
+// mayUpdateWaits validates a.Waits, and adds the children that it resumes to
+// the steps that others may need. The update of a revoked lease is ignored.
+func (s *steps) mayUpdateWaits(r *Run, a *AddSteps, needable map[RunID]StepWhen) Result {
+	u := a.Waits
+	if u == nil || r.State != Running {
+		return Result{}
+	}
+	invalid := Result{Code: CodeInvalid, Run: r.ID, Text: "invalid wait update"}
+	if len(u.Handled) > 0 && int(slices.Max(u.Handled)) > int(a.Before)+len(a.Steps) {
+		return invalid
+	}
+	if next := u.Next; next != nil && (!next.Run.Valid() || s.runs.live[next.Run] != nil || !r.CanContinue()) {
+		return invalid
+	}
+
+	for _, w := range u.Withdraw {
+		switch step := s.runs.live[w.Step]; {
+		case r.Waits().Withdrawn.Has(w.Number):
+		case w.Number > a.Before, step != nil && (w.Signal != nil || !step.IsSignalWait() || step.Step.Parent != r.ID):
+			return invalid
+		case w.Signal == nil && (step == nil || step.Answer() != nil):
+			return Result{Code: CodeOutdated, Run: w.Step}
+		}
+	}
+
+	for _, c := range u.Resume {
+		if s.runs.live[c.ID] != nil {
+			continue
+		}
+		if c.Row == nil || c.Row.Step == nil || c.Row.Step.Parent != r.ID || c.Row.Step.When != StepNow || c.Row.Steps() == nil {
+			return invalid
+		}
+		c.Row = new(*c.Row)
+		c.Row.Step = nil // the conditions are those for a top-level run
+		if res := s.intake.mayRevive(&c); res.Code != OK {
+			return res
+		}
+		needable[c.ID] = StepNow
+	}
+	return Result{}
+}
+
+// updateWaits applies the part of a validated update that changes the run's own
+// unpublished record.
+func (st *Steps) updateWaits(u *WaitUpdate) {
+	w := st.waits()
+	w.Handled, w.Causes = w.Handled.With(u.Handled...), slices.Concat(u.Causes)
+	if u.Next != nil {
+		w.Next = &Continuation{u.Next.Run, u.Next.Fence, kept(u.Next.Input)}
+	}
+
+	for _, wd := range slices.Backward(u.Withdraw) {
+		if w.Withdrawn.Has(wd.Number) {
+			continue
+		}
+		if w.Withdrawn = w.Withdrawn.With(wd.Number); wd.Signal == nil {
+			continue
+		}
+		message := *wd.Signal
+		if message.Value = kept(message.Value); wd.Rejected {
+			w.reject(message)
+		} else { // it arrived before the buffered signals of its name
+			st.Signals = slices.Concat([]Signal{message}, st.Signals)
+		}
+	}
+}
+
+// updateWaitSteps applies the part of a validated update that changes steps.
+func (s *steps) updateWaitSteps(run RunID, u *WaitUpdate) {
+	for _, w := range u.Withdraw {
+		if r := s.runs.live[w.Step]; r != nil && r.IsSignalWait() && r.Step.Parent == run {
+			n := *r
+			n.Step = new(*r.Step)
+			n.Step.Optional = true
+			s.ends.cancel(&n, "canceled: the handler no longer waits for it")
+		}
+	}
+	for _, w := range u.Withdraw {
+		if w.Signal != nil {
+			if step := s.findWait(run, w.Signal.Name); step != nil && step.Step.tie.open == 0 {
+				s.ends.answer(step)
+			}
+		}
+	}
+	for i := range u.Resume {
+		if c := &u.Resume[i]; c.Row != nil && s.runs.live[c.ID] == nil {
+			s.intake.revive(c)
+		}
+	}
+}
+
+// resumeChild publishes a revived child workflow. Its parent has not observed
+// the outcome that it will have now.
+func (s *ends) resumeChild(n *Run) {
+	parent, step := s.runs.live[n.Step.Parent], *n.Step
+	step.More, step.tie = &StepMore{Resumed: parent.More.Revived}, s.families.use(n.ID).parent
+	n.Step = &step
+	s.runs.publish(nil, n, EventRescheduled)
+	s.updateSteps(parent, func(st *Steps) {
+		w := st.waits()
+		w.Handled = w.Handled.without(step.Number)
+		w.Repeat = slices.Concat(slices.DeleteFunc(slices.Clone(w.Repeat), func(id RunID) bool { return id == n.ID }))
+	})
+
+	// Live steps stay ordered by number, as in a state loaded from disk.
+	f := s.families.use(parent.ID)
+	f.join(n)
+	for i := len(f.steps) - 1; i > 0; i-- {
+		if prev := s.runs.live[f.steps[i-1]]; prev != nil && prev.Step.Number < step.Number {
+			break
+		}
+		f.steps[i-1], f.steps[i] = f.steps[i], f.steps[i-1]
+	}
+}
+
+// awaitSteps registers a suspended handler with the steps that it waits for.
+func (s *families) awaitSteps(r *Run) {
+	t := s.use(r.ID).parent
+	if s.waitFor(t, r.Steps().Awaits) > 0 && r.Steps().AwaitsAny {
+		t.open = 1
+	}
+}
+
+// stopAwaiting unregisters a handler from the steps that lost its race, so that
+// they do not end a later wait.
+func (s *families) stopAwaiting(r *Run) {
+	for _, id := range r.Steps().Awaits {
+		if step := s.runs.live[id]; step != nil {
+			t := step.Step.tie
+			t.needers = slices.DeleteFunc(t.needers, func(other *tie) bool { return other.run == r.ID })
+		}
+	}
+}
+
+// CanContinue reports whether a run may continue as a new one. A parent or a
+// schedule would take its end for the end of the work.
+func (r *Run) CanContinue() bool { return r.Step == nil && (r.More == nil || r.More.Schedule == "") }
+
+// continues reports whether a run gets a successor when it finishes.
+func (r *Run) continues() bool {
+	next := r.Waits().Next
+	return next != nil && next.Fence == r.Fence && r.Becomes() == Succeeded
+}
+
+// successor returns the unpublished run that continues n, or nil. It moves the
+// unread signals out of n, which is final and not yet published.
+func (s *ends) successor(n *Run) *Run {
+	if !n.continues() || s.runs.live[n.Waits().Next.Run] != nil {
+		return nil
+	}
+	n.More = n.more()
+	st := n.steps()
+	w := st.waits()
+	next := &Run{
+		ID: w.Next.Run, Spec: n.Spec, Input: w.Next.Input, Key: n.Key, Clock: Elapsed, Due: s.meta.Elapsed, Created: s.meta.Wall,
+		More: &RunMore{Unique: n.More.Unique, Meta: n.More.Meta, Steps: &Steps{
+			Signals: st.Signals, Paused: st.Paused,
+			Waits: &Waits{Origin: cmp.Or(w.Origin, n.ID), SignalKeys: w.SignalKeys},
+		}},
+	}
+	next.endBy(next.Due)
+	st.Signals, w.SignalKeys, w.Next, w.ContinuedAs = nil, nil, nil, next.ID
+	return next
+}
+
+// startSuccessor publishes a successor. It replaces a run that was already
+// admitted, so no quota applies.
+func (s *ends) startSuccessor(next *Run) {
+	if next.More.Unique != "" {
+		s.uniques.hold(next)
+	}
+	s.families.use(next.ID)
+	s.runs.publish(nil, next, EventEnqueued)
+}
+
+// countSuccessor adds a live run to the index of successors, or removes it.
+func (s *runs) countSuccessor(r *Run, by int) {
+	switch origin := r.Waits().Origin; {
+	case origin.IsZero():
+	case by > 0:
+		s.successors[origin] = r.ID
+	default:
+		delete(s.successors, origin)
+	}
+}
+
+// LiveSuccessor returns the live run that continues the chain which began with
+// origin, or nil.
+func (s *runs) LiveSuccessor(origin RunID) *Run { return s.live[s.successors[origin]] }

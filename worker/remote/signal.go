@@ -1,0 +1,119 @@
+package remote
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/workflow"
+	"github.com/escapement-go/scheduler/store"
+	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
+)
+
+var _ scheduler.SignalSender = (*Client)(nil)
+
+// SendSignal sends a signal, see [scheduler.Scheduler.SendSignal]. After an
+// unknown outcome it retries only if the request has a Key and a Run. Otherwise
+// the error is [scheduler.ErrOutcomeUnknown].
+func (c *Client) SendSignal(ctx context.Context, req scheduler.SignalRequest) (scheduler.RunID, error) {
+	q, err := c.signalRequest(ctx, &req)
+	if err != nil {
+		return scheduler.RunID{}, failed(err, "signal %q", req.Name)
+	}
+
+	var unknown bool
+	res := new(pb.SignalResponse)
+	for again := true; again; again = err == nil && res.Again {
+		if req.Key != "" && req.Start == nil {
+			unknown, err = c.nodes.insist(ctx, patience, pb.Runs_Signal_FullMethodName, q, res)
+		} else {
+			unknown, err = c.once(ctx, pb.Runs_Signal_FullMethodName, q, res)
+		}
+	}
+	switch {
+	case err != nil && req.Start != nil:
+		return scheduler.RunID{}, changed(unknown, err, "signal %q to task %q", req.Name, req.Start.Task())
+	case err != nil:
+		return scheduler.RunID{}, changed(unknown, err, "signal %q to run %v", req.Name, req.Run)
+	case len(res.Run) == 0: // an older node
+		return req.Run, nil
+	}
+	return scheduler.RunID(runID(res.Run)), nil
+}
+
+func (c *Client) signalRequest(ctx context.Context, req *scheduler.SignalRequest) (*pb.SignalRequest, error) {
+	q := &pb.SignalRequest{Run: req.Run[:], Value: req.Value}
+	if req.Key == "" && req.Start == nil {
+		q.Name = req.Name
+	} else {
+		q.Extended = &pb.ExtendedSignal{Name: req.Name, Key: req.Key}
+	}
+	if err := optional("idempotency key", req.Key); err != nil {
+		return nil, err
+	}
+	if req.Start == nil {
+		return q, workflow.Sync(ctx)
+	}
+
+	e, err := root.Calls(ctx, []scheduler.Call{*req.Start}, maxPayload, false)
+	if err == nil {
+		err = node.Seal(ctx, c.seal, e, maxPayload)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if run := &e.Runs[0]; run.ID.IsZero() {
+		if run.Unique == "" {
+			return nil, fmt.Errorf("the call needs Unique or WithID to identify its run: %w", scheduler.ErrInvalid)
+		}
+		run.ID = store.RunID(scheduler.NewRunID())
+	}
+	if q.Extended.Start, err = store.EncodeCommand(store.Command{Kind: store.KindEnqueue, Enqueue: e}); err != nil {
+		return nil, err
+	}
+	return q, workflow.Sync(ctx)
+}
+
+func (r runs) Signal(ctx context.Context, q *pb.SignalRequest) (*pb.SignalResponse, error) {
+	req, err := r.readSignal(ctx, q)
+	if err != nil {
+		return nil, statusOf(err)
+	}
+	ctx, cancel := context.WithTimeout(ctx, answerTime)
+	defer cancel()
+	id, err := r.s.SendSignal(ctx, req)
+	if errors.Is(err, node.ErrStillFinishing) && ctx.Err() != nil {
+		return &pb.SignalResponse{Again: true}, nil
+	}
+	if err != nil {
+		return nil, statusOf(err)
+	}
+	return &pb.SignalResponse{Run: id[:]}, nil
+}
+
+// readSignal decodes and authorizes a request.
+func (r runs) readSignal(ctx context.Context, q *pb.SignalRequest) (scheduler.SignalRequest, error) {
+	req := scheduler.SignalRequest{Run: scheduler.RunID(runID(q.Run)), Name: q.Name, Value: q.Value}
+	if q.Extended != nil {
+		req.Name, req.Key = q.Extended.Name, q.Extended.Key
+	}
+	if err := r.admit(ctx, ""); err != nil || len(q.Extended.GetStart()) == 0 {
+		return req, err
+	}
+
+	e, tasks, err := readCalls(q.Extended.Start, r.node.MaxPayload())
+	if err != nil {
+		return req, err
+	}
+	if len(e.Runs) != 1 {
+		return req, fmt.Errorf("a signal starts one run, got %d: %w", len(e.Runs), scheduler.ErrInvalid)
+	}
+	spec, err := new(store.Specs).Intern(e.Specs[e.Runs[0].Spec])
+	if err != nil {
+		return req, err
+	}
+	req.Start = new(root.Call(spec, &e.Runs[0]))
+	return req, r.admit(ctx, "", tasks...)
+}

@@ -1,0 +1,225 @@
+package scheduler
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
+	"github.com/escapement-go/scheduler/internal/workflow"
+	"github.com/escapement-go/scheduler/store"
+	"github.com/escapement-go/scheduler/worker"
+)
+
+// errNoHandler is returned by calls that are only valid in a handler.
+var errNoHandler = fmt.Errorf("not called by a handler of this scheduler: %w", ErrInvalid)
+
+// inlineSettings are shared by all inline steps.
+var inlineSettings = newSettings("step")
+
+// A remoteHost is a remote worker, whose handlers reach their steps over RPC.
+type remoteHost interface {
+	Client
+	StepLog(x *worker.Execution) workflow.StepLog
+	MaxPayload() int
+}
+
+// A flow connects the steps of an attempt to the public API. It implements
+// [workflow.Host].
+type flow struct {
+	*workflow.Flow
+	attempt    *worker.Execution
+	client     Client
+	log        workflow.StepLog
+	maxPayload int
+}
+
+// flowOf returns the flow of the calling handler, creating it on first use.
+func flowOf(ctx context.Context) (*flow, error) {
+	x := worker.Current(ctx)
+	if x == nil {
+		return nil, errNoHandler
+	}
+	if f, ok := x.Flow(nil).(*flow); ok {
+		return f, nil
+	}
+
+	f := &flow{attempt: x}
+	switch host := x.Host().(type) {
+	case *Scheduler:
+		f.client, f.log, f.maxPayload = host, in(host).node.StepLog(x.ID()), in(host).cfg.MaxPayload
+	case remoteHost:
+		f.client, f.log, f.maxPayload = host, host.StepLog(x), host.MaxPayload()
+	default:
+		return nil, errNoHandler
+	}
+	return x.Flow(func() any {
+		f.Flow = workflow.NewFlow(x, f.log, f)
+		return f
+	}).(*flow), nil
+}
+
+func (f *flow) Result(ctx context.Context, step *store.Run) ([]byte, error) {
+	switch {
+	case step.More == nil:
+		return nil, nil
+	case f.client.Codec() == nil:
+		return worker.Open[Run](ctx, nil, Run{}, step.More.Result)
+	}
+	ctx, cancel := f.attempt.Lasting(ctx) // the caller's deadline must not change an outcome
+	defer cancel()
+	run := ended(step)
+	run.Result = step.More.Result
+	run, err := run.readable(ctx, f.client)
+	return run.Result, err
+}
+
+func (*flow) Failure(step *store.Run) error { return newRunError(ended(step)) }
+func (*flow) ValueSpec() *store.Spec        { return &inlineSettings.spec }
+func (f *flow) MaxPayload() int             { return f.maxPayload }
+
+func (*flow) AttemptError(err error) error {
+	if busy, ok := errors.AsType[*OverloadedError](public(err)); ok && busy.RetryAfter > 0 {
+		return worker.Snooze(busy.RetryAfter)
+	}
+	return err
+}
+
+// ended returns the public form of a finished run, which needs no clock.
+func ended(r *store.Run) Run { return view(r, 0, 0) }
+
+// declareStep declares a task or a timer. noun describes it in errors.
+func declareStep[Out any](ctx context.Context, noun, name string, call Call, o *stepSettings) Future[Out] {
+	f, err := flowOf(ctx)
+	if err != nil {
+		return Future[Out]{err: failure(err, "%s %q", noun, name)}
+	}
+	var id store.RunID
+	n, spec, err := f.newStep(ctx, name, call, o)
+	if err == nil {
+		id, err = f.Declare(ctx, n, spec)
+	}
+	if err != nil {
+		return Future[Out]{err: failure(err, "%s %q", noun, name)}
+	}
+	return Future[Out]{client: f.client, id: RunID(id)}
+}
+
+// newStep validates a call and converts it to a step.
+func (f *flow) newStep(ctx context.Context, name string, call Call, o *stepSettings) (n store.NewStep, _ *store.Spec, err error) {
+	if err := cmp.Or(o.err, call.check(f.maxPayload), reconcile.Name("step name", name)); err != nil {
+		return n, nil, err
+	}
+	set := call.whole()
+	switch {
+	case set.unique != "" || !set.id.IsZero():
+		return n, nil, fmt.Errorf("Unique and WithID do not apply to steps, which are identified by name: %w", ErrInvalid)
+	case !set.at.IsZero():
+		return n, nil, fmt.Errorf("At is not for steps, say In(time.Until(t)): %w", ErrInvalid)
+	}
+
+	n = store.NewStep{Run: store.NewRun{Key: set.spec.Key, Meta: set.meta}, Step: o.step}
+	n.Step.Name, n.Step.Delay = name, int64(set.delay)
+	n.Step.Needs = append(n.Step.Needs, futuresIn(call.input)...)
+	if call.input, err = f.BindInput(ctx, call.input, n.Step.Needs); err != nil {
+		return n, nil, err
+	}
+	n.Run.Input, err = f.encodeInput(ctx, name, call)
+	return n, &set.spec, f.Check(ctx, err)
+}
+
+// encodeInput applies the codec to the input of a step. A reference to the
+// result of another step stays readable.
+func (f *flow) encodeInput(ctx context.Context, name string, call Call) ([]byte, error) {
+	if f.client.Codec() == nil || bytes.HasPrefix(call.input, []byte(resultOf)) {
+		return call.input, nil
+	}
+	parent, meta := f.attempt.Run(), call.settings.meta
+	if parent.More != nil {
+		meta = store.InheritMeta(parent.More.Meta, meta)
+	}
+	r := Run{
+		Task: call.Task(), Queue: call.settings.spec.Queue, Tenant: cmp.Or(call.settings.spec.Tenant, parent.Spec.Tenant),
+		Parent: RunID(parent.ID), Step: name, Meta: metaOf(meta),
+	}
+	ctx, cancel := f.attempt.Lasting(ctx) // a handler that has timed out may still declare cleanup
+	defer cancel()
+	return worker.Seal(ctx, f.client.Codec(), r, call.input)
+}
+
+// undecodable releases the attempt, since another release may be able to decode
+// the result of the step.
+func (f *flow) undecodable(step string, err error) error {
+	return f.Misfit(fmt.Errorf("step %q has a result that this release cannot read: %w", step, f.attempt.Unquoted(err)))
+}
+
+// A continuation is the error of [Task.ContinueAsNew].
+type continuation struct{ next store.Continuation }
+
+func (*continuation) Error() string { return "scheduler: continue as new" }
+
+func (f *flow) newContinuation(ctx context.Context, call Call) (*continuation, error) {
+	switch err := call.check(f.maxPayload); {
+	case err != nil:
+		return nil, Permanent(err)
+	case call.Task() != f.attempt.Task():
+		return nil, Permanent(fmt.Errorf("the run belongs to task %q: %w", f.attempt.Task(), ErrInvalid))
+	case !f.attempt.Run().CanContinue():
+		return nil, Permanent(fmt.Errorf("steps and runs of schedules cannot continue as new: %w", ErrInvalid))
+	}
+	if err := f.RequireLevel2(ctx, "ContinueAsNew"); err != nil {
+		return nil, err
+	}
+	input, err := f.attempt.Seal(ctx, call.input)
+	if err != nil {
+		return nil, err
+	}
+	if err := reconcile.Payload(input, nil, f.maxPayload); err != nil {
+		return nil, Permanent(err)
+	}
+	return &continuation{store.Continuation{Run: store.RunID(NewRunID()), Fence: f.attempt.Fence(), Input: input}}, nil
+}
+
+// finish completes the attempt after its handler has returned err.
+func (f *flow) finish(ctx context.Context, err error) (continued bool, _ error) {
+	if c, ok := errors.AsType[*continuation](err); ok && !c.next.Run.IsZero() { // zero if replayed from an inline step
+		err = f.Finish(ctx, nil, &c.next)
+		return err == nil, err
+	}
+	return false, f.Finish(ctx, err, nil)
+}
+
+// checkFor is check for a call that refers to a run, which may be a step that
+// the calling handler has only declared.
+func (s *Scheduler) checkFor(ctx context.Context, id RunID) error {
+	if err := s.check(); err != nil {
+		return err
+	}
+	return workflow.SyncFor(ctx, store.RunID(id))
+}
+
+// checkAndSync is check for a call that blocks, or that may refer to any step
+// of the calling handler.
+func (s *Scheduler) checkAndSync(ctx context.Context) error {
+	if err := s.check(); err != nil {
+		return err
+	}
+	return workflow.Sync(ctx)
+}
+
+// stepKind returns [Run].StepKind.
+func stepKind(s *store.Step) string {
+	switch {
+	case s.Marker:
+		return "marker"
+	case s.Kind == store.StepValue:
+		return "inline"
+	case s.Kind == store.StepSignal:
+		return "signal"
+	case s.Kind == store.StepSleep:
+		return "timer"
+	}
+	return ""
+}

@@ -1,0 +1,254 @@
+package scheduler
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/escapement-go/scheduler/internal/fastjson"
+	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
+	"github.com/escapement-go/scheduler/internal/workflow"
+	"github.com/escapement-go/scheduler/store"
+	"github.com/escapement-go/scheduler/worker"
+)
+
+// Wait blocks until the run has finished or ctx is done, and returns the run's
+// result. If the run did not succeed, the error is a [*RunError]. If it continued
+// as new, Wait waits for its successor.
+//
+// In a workflow, once the handler has moved on to another step or wait, Wait has
+// the same outcome on every replay. That includes a missed deadline of ctx, so
+// test the returned error rather than ctx.Err. If the scheduler itself fails
+// during a wait for a step, the attempt ends and Wait does not return.
+//
+// A waiting handler releases its slot and its concurrency permit, so it may wait
+// for runs in its own full queue. Wait returns once the handler has both back,
+// ahead of runs that have not started. That can take a while even after ctx is
+// done; a [Timeout] on the awaited run limits it.
+func (f Future[Out]) Wait(ctx context.Context) (out Out, err error) {
+	switch {
+	case f.given != nil:
+		return *f.given, nil
+	case f.err != nil:
+		return out, f.err
+	}
+
+	x, client := worker.Current(ctx), f.client
+	if x != nil {
+		if fl, ok := x.Flow(nil).(*flow); ok && fl.Has(store.RunID(f.id)) {
+			return waitForStep[Out](ctx, fl, f.id)
+		}
+		if client == nil { // the future was decoded from JSON
+			client, _ = x.Host().(Client)
+		}
+	}
+	if client == nil {
+		return out, failure(errNoClient, "wait for run %v", f.id)
+	}
+
+	value, err := waitForRun(ctx, client, f.id, f.client == nil)
+	if err != nil {
+		return out, err
+	}
+	return decodeRunResult[Out](ctx, f.id, value)
+}
+
+// waitForStep waits for a step of the calling handler.
+func waitForStep[Out any](ctx context.Context, f *flow, id RunID) (out Out, err error) {
+	r, err := f.Wait(ctx, store.RunID(id))
+	if r == nil {
+		return out, failure(err, "wait for run %v", id)
+	}
+	if err != nil {
+		return out, err
+	}
+	value, err := f.Result(ctx, r)
+	if err != nil {
+		return out, f.Check(ctx, err)
+	}
+	if out, err = decodeResult[Out](value); err != nil {
+		return out, f.undecodable(r.Step.Name, err)
+	}
+	return out, nil
+}
+
+// waitForRun returns the result of a run that is not a step of the caller.
+func waitForRun(ctx context.Context, client Client, id RunID, fromInput bool) ([]byte, error) {
+	await := func() ([]byte, error) {
+		run, err := awaitYielding(ctx, client, id)
+		for err == nil && !run.ContinuedAs.IsZero() {
+			run, err = awaitYielding(ctx, client, run.ContinuedAs)
+		}
+		if err != nil {
+			return nil, err
+		}
+		return run.outcome(ctx, client)
+	}
+
+	// The siblings that a step needs have succeeded and are retained with it.
+	if x := worker.Current(ctx); fromInput && x.Run().Step != nil && workflow.SameTree(x.ID(), store.RunID(id)) {
+		return await()
+	}
+	if f, err := flowOf(ctx); err == nil {
+		return f.WaitExternal(ctx, store.RunID(id), await)
+	}
+	return await()
+}
+
+// awaitYielding waits for a run, and releases a calling handler's slot meanwhile.
+func awaitYielding(ctx context.Context, client Client, id RunID) (Run, error) {
+	x := worker.Current(ctx)
+	if x == nil {
+		return client.Await(ctx, id)
+	}
+	if run, ok := endedRun(client, id); ok {
+		return run, nil
+	}
+	resume := x.Yield() //nolint:contextcheck // the pool cancels handlers with its own contexts
+	run, err := awaitKnown(ctx, client, id)
+	return run, cmp.Or(err, resume(ctx))
+}
+
+// outcome returns the decoded result of a finished run, or its error.
+func (r Run) outcome(ctx context.Context, c Client) ([]byte, error) {
+	if r.State != Succeeded {
+		return nil, newRunError(r)
+	}
+	r, err := r.readable(ctx, c)
+	return r.Result, err
+}
+
+func decodeResult[Out any](value []byte) (out Out, err error) {
+	if len(value) > 0 {
+		err = fastjson.Unmarshal(value, &out)
+	}
+	return out, err
+}
+
+func decodeRunResult[Out any](ctx context.Context, id RunID, value []byte) (Out, error) {
+	out, err := decodeResult[Out](value)
+	if err == nil {
+		return out, nil
+	}
+	if x := worker.Current(ctx); x != nil {
+		err = x.Unquoted(err)
+	}
+	return out, failure(err, "wait for run %v: decode result", id)
+}
+
+// WaitAll waits for the futures in order and returns their results, or the error
+// of the first one in that order that failed.
+func WaitAll[T any](ctx context.Context, futures []Future[T]) ([]T, error) {
+	out := make([]T, len(futures))
+	s, siblings := succeededSiblings(ctx, futures)
+	for i, f := range futures {
+		var value []byte
+		var err error
+		if siblings == nil || siblings[i] == nil {
+			out[i], err = f.Wait(ctx)
+		} else if value, err = ended(siblings[i]).outcome(ctx, s); err == nil {
+			out[i], err = decodeRunResult[T](ctx, f.id, value)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return out, nil
+}
+
+// succeededSiblings looks up the futures in a step's input in bulk, because a
+// join may have thousands and each lookup takes the state's lock. The result is
+// nil, or has nil elements, where the slow path is needed.
+func succeededSiblings[T any](ctx context.Context, futures []Future[T]) (*Scheduler, []*store.Run) {
+	x := worker.Current(ctx)
+	if x == nil || x.Run().Step == nil {
+		return nil, nil
+	}
+	s, local := x.Host().(*Scheduler)
+	if !local || slices.ContainsFunc(futures, func(f Future[T]) bool { return f.client != nil || f.given != nil || f.err != nil }) {
+		return nil, nil
+	}
+	ids := make([]store.RunID, len(futures))
+	for i, f := range futures {
+		ids[i] = store.RunID(f.id)
+	}
+	runs := in(s).node.Ended(ids)
+	for i, r := range runs {
+		if r != nil && (r.State != store.Succeeded || r.Step == nil || r.Step.Parent != x.Run().Step.Parent) {
+			runs[i] = nil
+		}
+	}
+	return s, runs
+}
+
+// AnyFuture is a [Future] of any result type.
+type AnyFuture interface {
+	ID() RunID
+	resolved() (bool, error)
+}
+
+// WaitAny waits until one of the calling handler's steps, signal waits or timers
+// has finished, successfully or not, and returns its index. Call Wait on that
+// future for its outcome. If several have finished, the earliest wins. A [Value]
+// wins immediately.
+//
+// The winner is recorded as a step of the given name, so a replay or retry gets
+// the same one. The losers continue and may be awaited again:
+//
+//   - A task runs to its end, and the run waits for it, unless it is canceled.
+//   - A timer is canceled when the handler returns.
+//   - A signal wait does not swallow a signal that was sent to the run. The
+//     signal goes to the next wait that the handler declares, or stays unread.
+//
+// Errors: [ErrInvalid] without futures, with more than 10,000, or for one that
+// is not a step of this run; [ErrDuplicate]; [ErrFormatLevel]; the cause of ctx.
+// The index is -1 with an error.
+func WaitAny(ctx context.Context, name string, futures ...AnyFuture) (winner int, err error) {
+	defer during(&err, "wait for any %q", name)
+	f, err := flowOf(ctx)
+	if err := cmp.Or(err, reconcile.Name("step name", name)); err != nil {
+		return -1, err
+	}
+	if len(futures) == 0 || len(futures) > store.MaxNeeds {
+		return -1, fmt.Errorf("need 1 to %d futures, got %d: %w", store.MaxNeeds, len(futures), ErrInvalid)
+	}
+
+	winner = -1
+	ids := make([]store.RunID, len(futures))
+	for i, future := range slices.Backward(futures) {
+		if future == nil {
+			return -1, fmt.Errorf("future %d is nil: %w", i, ErrInvalid)
+		}
+		ids[i] = store.RunID(future.ID())
+		switch resolved, err := future.resolved(); {
+		case err != nil:
+			return -1, err
+		case resolved:
+			winner = i
+		case !f.Has(ids[i]):
+			return -1, fmt.Errorf("future %d is not a step of this run: %w", i, ErrInvalid)
+		}
+	}
+	if winner < 0 {
+		if winner, err = f.WaitAny(ctx, name, ids); err != nil {
+			return -1, err
+		}
+	}
+	return winner, nil
+}
+
+// Timer declares a step that succeeds after d, for use with [WaitAny] or
+// [Needs]. A replay does not restart it. If no step needs it, it is canceled
+// when the handler returns.
+func Timer(ctx context.Context, name string, d time.Duration) Future[None] {
+	call := Call{settings: newSettings("sleep").with([]RunOption{ExpireAfter(max(d, 1))})}
+	return declareStep[None](ctx, "sleep", name, call, &stepSettings{step: store.Step{Kind: store.StepSleep}})
+}
+
+// Sleep declares a [Timer] and waits for it.
+func Sleep(ctx context.Context, name string, d time.Duration) error {
+	_, err := Timer(ctx, name, d).Wait(ctx)
+	return err
+}
