@@ -3,248 +3,182 @@ package cluster
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
 	"errors"
-	"io"
-	"log/slog"
+	"fmt"
 	"net"
-	"slices"
 	"time"
-
-	"github.com/escapement-go/scheduler/internal/clock"
-	"github.com/escapement-go/scheduler/store"
 )
 
-// Storage keeps the state on disk, written behind the log. The node owns it from
-// [Open] on and closes it in [Node.Shutdown].
+// Config says how a node takes part in a cluster of several. Every node of a
+// cluster runs the same binary and says the same Peers.
 //
-// The methods are not called concurrently, except that Backup may run beside
-// Commit.
-type Storage interface {
-	// Image returns what was last committed, to be loaded at start. Its Meta is
-	// zero if nothing ever was.
-	Image() (*store.Image, error)
-
-	// Commit writes f, f.Meta and the configuration as of f.Meta.Index in one
-	// durable transaction. After an error nothing of it is kept, and the same
-	// flush is committed again later.
-	Commit(f *store.Flush, configuration []byte) error
-
-	// Configuration returns what the last Commit or Restore brought, nil if
-	// there was none.
-	Configuration() []byte
-
-	// Backup writes a consistent copy of everything and returns the position
-	// and the configuration that the copy holds.
-	Backup(w io.Writer) (store.Meta, []byte, error)
-
-	// Restore replaces everything by a copy that Backup made, or, after an
-	// error, leaves everything as it was.
-	Restore(r io.Reader) error
-
-	Close() error
-}
-
-// A Clock tells the time of day; it may step either way. One with a method Synchronised() bool
-// says whether something keeps it right.
-type Clock = clock.Clock
-
-// Defaults and bounds of [Setup].
-const (
-	DefaultHeartbeat     = 500 * time.Millisecond
-	DefaultElection      = 500 * time.Millisecond
-	DefaultLease         = 400 * time.Millisecond
-	DefaultMaxBatchBytes = 256 << 10
-	DefaultDepth         = 2
-	DefaultTrailingBytes = 256 << 20
-	DefaultMaxWaiting    = 16 << 10
-	DefaultMaxUnflushed  = 1 << 18
-
-	// MaxEntryBytes bounds one log entry, and so one command.
-	MaxEntryBytes = 4 << 20
-)
-
-// Setup is what a node is made of. ID and Storage are required; every other
-// zero field means its default.
-type Setup struct {
-	// ID is the node's identity in the cluster, for ever.
+// A cluster begins in one of two ways. Nodes that name each other as Peers found
+// it together, once all of them are there for the first time. A node with Join
+// enters one that exists. Whoever has been in a cluster before goes on in it,
+// whatever Peers and Join say.
+type Config struct {
+	// ID is the node's identity in the cluster, for ever; no two nodes may have the
+	// same. Default: the folder's, a random name kept in it.
 	ID string
 
-	// Dir is the folder of the log. "" keeps the log in memory: the node forgets
-	// everything that Storage does not keep.
-	Dir string
+	// Bind is the address that the node listens on, "host:port". Everything
+	// between nodes goes through this one port. Port 0 takes any that is free.
+	Bind string
 
-	// OpenLog opens the log that is kept in a folder, Dir, or makes one. Default: segments,
-	// see package seglog. It is called again, after Close, when the log has failed; an error
-	// that is not [ErrDamaged] means that it still fails. The simulator has disks of its own,
-	// and no Dir.
-	OpenLog func(dir string) (LogStore, error)
+	// Advertise is the address at which others reach this node. Default: what Bind
+	// became. Needed if Bind names no host. A DNS name is looked up at each dial.
+	Advertise string
 
-	// Cluster makes the node one of several. nil: it is a cluster of its own, without
-	// a port. Heartbeat, Election and Lease of Cluster win over those here.
-	Cluster *Config
+	// Peers are the nodes, this one among them, that found the cluster; and where to
+	// find them. An address given here wins over one that a node was last seen at.
+	Peers []Peer
 
-	// OnSession is given the connections of other nodes' worker sessions, on a node
-	// that leads. The connection is closed when it returns; it must return when ctx
-	// ends.
-	OnSession func(ctx context.Context, conn net.Conn, from string)
+	// Join are addresses of nodes of an existing cluster, to be tried in turn.
+	Join []string
 
-	// OnAsk answers a question that a node has asked by [Node.Ask], on the node that
-	// leads, or of this very node by [Node.AskNode]. It is called without locks.
-	OnAsk func(question []byte) ([]byte, error)
+	// TLS has nodes prove who they are by certificates. It needs Certificates and RootCAs,
+	// which are used in both directions unless ClientCAs is set, so they must be valid for
+	// servers and for clients. Use an authority that signs for this cluster alone, not the
+	// one of the company's web servers.
+	//
+	// A node's certificate must be valid for ServerName, if that is set: one certificate
+	// may then serve all nodes. Otherwise it must be valid for the host at which the others
+	// know the node, also when it is the node that dials. One that joins, or comes back at
+	// another host, is known if it is among their Peers; with a Secret it need not be.
+	TLS *tls.Config
 
-	Storage Storage
-	Clock   Clock        // default: the system's clock
-	Logger  *slog.Logger // called under locks: it must not block; default: none
+	// Secret is something that the nodes of a cluster know and nobody else does, at least
+	// 16 bytes long and the same on every node. Connections are
+	// encrypted, and both ends prove that they know it before anything else is said; it is
+	// never sent. Beside TLS it is asked for too, if it is set. Let a machine choose it
+	// ("openssl rand -hex 32"), for what people choose can be guessed. To change it restart
+	// all nodes: those with the old one and those with the new one do not hear each other.
+	//
+	// Secret or TLS is required unless Bind is a loopback address or Network is
+	// set. Such a node logs a warning and uses a secret generated for the
+	// operating system user, stored with mode 0600 in escapement/cluster-secret
+	// under [os.UserConfigDir] or, failing that, under [os.TempDir].
+	Secret string
 
-	// Raft's timers. A lone node hears of nobody and is voted for by itself: its default is an hour.
-	Heartbeat time.Duration // default 500 ms; must not exceed Election
-	Election  time.Duration // default 500 ms
-	Lease     time.Duration // default 400 ms; must not exceed Heartbeat
+	// Observer makes a node that has the state but never votes and never leads.
+	Observer bool
 
-	// MaxBatchBytes bounds what is gathered for one entry (256 KiB). A single
-	// larger call makes an entry of its own, up to MaxEntryBytes.
-	MaxBatchBytes int
+	// RemoveDead is how long a node may be out of contact before the leader takes it
+	// out of the cluster, as long as a majority is left without it. 0: never.
+	RemoveDead time.Duration
 
-	// Depth is how many entries may be in flight: 1 to 4, default 2.
-	Depth int
+	// MaxClockSkew is how far the leader's wall clock may be off the median of the
+	// nodes' before it hands leadership over (500 ms).
+	MaxClockSkew time.Duration
 
-	// MaxWaiting bounds the calls that wait to be taken into an entry (16,384);
-	// further ones get ErrOverloaded.
-	MaxWaiting int
+	// Heartbeat, Election and Lease are raft's timeouts (500, 500 and 400 ms): a
+	// dead leader is replaced after about one and a half of the first. Disks whose writes may
+	// take longer than Lease need more. Election must be no less than Heartbeat, and that
+	// no less than Lease.
+	Heartbeat, Election, Lease time.Duration
 
-	// MaxUnflushed bounds the rows that are not yet in Storage (262,144), and with
-	// them the memory that finished runs take: while so many wait, calls that
-	// bring in work wait too, as long as their contexts last.
-	MaxUnflushed int
+	// Network makes connections. Default: TCP.
+	Network Network
 
-	// TrailingBytes is about how much of the log is kept behind what Storage has
-	// (256 MiB), for followers that fell behind.
-	TrailingBytes int64
-
-	// MaxLevel is the highest format level this node agrees to, and so holds the
-	// whole cluster at that level. It cannot lower a level that is already active.
-	// Default: [store.FormatLevel].
-	MaxLevel uint16
-
-	// Archived returns the index up to which an archive has the log. What it lacks stays in the log, up to [MaxHeldBack] bytes
-	// more than otherwise. nil: there is none. It is called on the flusher's goroutine and must not block.
-	Archived func() uint64
-
-	// Prepare is called on the leader, under the state's read lock, just before
-	// a batch is encoded: it may append commands to b and stamp what their bodies
-	// leave open. Wall and Elapsed of b are set. A batch that was asked for by
-	// Kick and stays empty becomes no entry. Prepare must not keep b.
-	Prepare func(b *store.Batch, st *store.State)
-
-	// Admit is asked on the leader whether it takes new runs, which other nodes may have forwarded. What it returns the caller gets. It
-	// is called without locks, and must be short.
-	Admit func(e *store.Enqueue) *OverloadedError
-
-	// OnApply is called for each entry on the apply goroutine, under the state's
-	// write lock: it must be short and may call no method of the node but Now and
-	// Kick. b and its commands must not be kept; events are valid during the call,
-	// their records for ever. It also runs for the entries that are replayed after a
-	// start, before OnLead.
-	OnApply func(st *store.State, index uint64, b *store.Batch, results []store.Result, events []store.Event)
-
-	// OnLead is called under the state's write lock when the node begins or ends
-	// to lead. It begins once all earlier entries are applied and the clocks are
-	// set up. st is the state from then on; Prepare is called only between a
-	// beginning and its end.
-	OnLead func(st *store.State, leading bool)
-
-	// OnDrop is called under the state's write lock, on a node that leads, after
-	// an entry that Prepare has seen was not applied, or not surely: what the host
-	// had reserved for it is to be decided again from st.
-	OnDrop func(st *store.State)
-
-	// OnReplace is called under the state's write lock after a copy of a leader's
-	// state has taken the place of this node's: there were no events for what it
-	// brought.
-	OnReplace func()
-
-	// Opened is called once, before any other function here, with the node that
-	// Open is about to return.
-	Opened func(n *Node)
-
-	Observe Observe
-
-	wrapLog func(LogStore) LogStore // tests put faults between raft and the log
+	// Insecure disables authentication if neither Secret nor TLS is set, so that
+	// anyone who can reach the port controls the cluster. It must be the same on
+	// all nodes.
+	//
+	// Deprecated: Set Secret or TLS instead.
+	Insecure bool
 }
 
-// Observe are hooks for telemetry. They are called on the node's own goroutines,
-// without locks held, and must be short.
-type Observe struct {
-	// Batch is called when an entry was applied, with its commands, its encoded size, and
-	// the time from its encoding until its callers were answered.
-	Batch func(commands, bytes int, took time.Duration)
-
-	// Flush is called after an attempt to write rows to Storage.
-	Flush func(rows int, took time.Duration, err error)
-
-	// Leader is called when the node sees another leader, "" being none.
-	Leader func(id string, term uint64)
+// Peer is a node and where it is found.
+type Peer struct {
+	ID      string
+	Address string // "host:port"
 }
 
-// withDefaults returns the configuration to run with, or all its faults.
-func (c Setup) withDefaults() (Setup, error) {
-	if c.Cluster == nil {
-		setDefault(&c.Heartbeat, alone)
-		setDefault(&c.Election, alone)
-		setDefault(&c.Lease, alone)
-	}
-	setDefault(&c.Heartbeat, DefaultHeartbeat)
-	setDefault(&c.Election, DefaultElection)
-	setDefault(&c.Lease, DefaultLease)
-	setDefault(&c.MaxBatchBytes, DefaultMaxBatchBytes)
-	setDefault(&c.MaxLevel, store.FormatLevel)
-	setDefault(&c.Depth, DefaultDepth)
-	setDefault(&c.MaxWaiting, DefaultMaxWaiting)
-	setDefault(&c.MaxUnflushed, DefaultMaxUnflushed)
-	setDefault(&c.TrailingBytes, DefaultTrailingBytes)
-	if c.Clock == nil {
-		c.Clock = clock.System
-	}
-	if c.Logger == nil {
-		c.Logger = slog.New(slog.DiscardHandler)
-	}
+// minSecret is how long a [Config.Secret] must be, bytes.
+const minSecret = 16
 
+// A Network makes the connections between nodes. TLS is put over what it gives.
+type Network interface {
+	Listen(address string) (net.Listener, error)
+	Dial(ctx context.Context, address string) (net.Conn, error)
+}
+
+// DefaultMaxClockSkew is the default of [Config.MaxClockSkew].
+const DefaultMaxClockSkew = 500 * time.Millisecond
+
+// Validate returns all that is wrong with c, joined, as the configuration of the node
+// with that ID; "" if it is not known yet.
+func (c *Config) Validate(id string) error {
 	var found faults
-	if c.Cluster != nil {
-		c.Cluster = c.Cluster.withTimers(c.Heartbeat, c.Election, c.Lease)
-		c.Heartbeat, c.Election, c.Lease = c.Cluster.Heartbeat, c.Cluster.Election, c.Cluster.Lease
-		if err := c.Cluster.Validate(c.ID); err != nil {
-			found = append(found, err)
-		}
-	} else {
-		found.timers(c.Heartbeat, c.Election, c.Lease)
-	}
-
 	bad := found.bad
-	bad(c.ID == "", "no ID")
-	bad(c.Storage == nil, "no Storage")
-	bad(c.MaxBatchBytes < 0 || c.MaxBatchBytes > MaxEntryBytes, "batch of %d bytes is not in 1…%d", c.MaxBatchBytes, MaxEntryBytes)
-	bad(c.MaxLevel > store.FormatLevel, "MaxLevel must be at most %d, got %d", store.FormatLevel, c.MaxLevel)
-	bad(c.Depth < 1 || c.Depth > 4, "depth %d is not in 1…4", c.Depth)
-	bad(c.MaxWaiting < 0 || c.MaxUnflushed < 0 || c.TrailingBytes < 0, "negative bound")
-	return c, errors.Join(found...)
-}
+	bad(c.Bind == "", "no Bind address")
+	bad(c.MaxClockSkew < 0 || c.RemoveDead < 0, "negative bound")
+	bad(len(c.Peers) > 0 && len(c.Join) > 0, "Peers found a cluster, Join enters one: give one of the two")
+	bad(c.Observer && len(c.Peers) > 0, "an observer joins: it cannot found a cluster")
 
-// withTimers returns a copy with defaults, which the host cannot change any more. Its own timers
-// win over the given ones.
-func (c *Config) withTimers(heartbeat, election, lease time.Duration) *Config {
-	own := *c
-	own.Peers, own.Join = slices.Clone(own.Peers), slices.Clone(own.Join)
-	setDefault(&own.MaxClockSkew, DefaultMaxClockSkew)
-	own.Heartbeat, own.Election, own.Lease = cmp.Or(own.Heartbeat, heartbeat), cmp.Or(own.Election, election), cmp.Or(own.Lease, lease)
-	return &own
-}
-
-// alone is the default of a lone node's raft timers, each of which wakes an idle process for nothing.
-const alone = time.Hour
-
-func setDefault[T comparable](field *T, value T) {
-	if *field == *new(T) {
-		*field = value
+	seen := make(map[string]bool, len(c.Peers))
+	for _, p := range c.Peers {
+		bad(p.ID == "" || p.Address == "", "peer %q at %q needs an ID and an address", p.ID, p.Address)
+		bad(seen[p.ID], "peer %q comes twice", p.ID)
+		seen[p.ID] = true
 	}
+
+	found.timers(cmp.Or(c.Heartbeat, DefaultHeartbeat), cmp.Or(c.Election, DefaultElection), cmp.Or(c.Lease, DefaultLease))
+	bad(id != "" && len(c.Peers) > 0 && !seen[id], "node %q is not among its Peers", id)
+	bad(c.lacksCredentials() && !c.Insecure && !c.allowsLocalSecret(),
+		"Secret or TLS is required unless Bind is a loopback address; give all nodes the same Secret")
+	bad(c.Secret != "" && len(c.Secret) < minSecret, "the Secret has %d bytes, it needs %d", len(c.Secret), minSecret)
+
+	if c.TLS != nil {
+		bad(c.TLS.InsecureSkipVerify && c.TLS.VerifyConnection == nil && c.TLS.VerifyPeerCertificate == nil,
+			"TLS with InsecureSkipVerify and no check of its own: any certificate would do")
+		bad(c.TLS.RootCAs == nil, "TLS without RootCAs: any certificate would do")
+		found.certificates(c)
+	}
+
+	if c.Bind != "" && c.Network == nil {
+		host, _, err := net.SplitHostPort(c.Bind)
+		bad(err != nil, "Bind %q is not host:port", c.Bind)
+		bad(err == nil && c.Advertise == "" && isUnspecified(host), "Bind %q names no host: give Advertise", c.Bind)
+	}
+
+	return errors.Join(found...)
+}
+
+// faults are what is wrong with a configuration.
+type faults []error
+
+func (f *faults) bad(is bool, format string, args ...any) {
+	if is {
+		*f = append(*f, fmt.Errorf("configuration: "+format, args...))
+	}
+}
+
+// timers looks for what raft would not bear.
+func (f *faults) timers(heartbeat, election, lease time.Duration) {
+	f.bad(lease < 5*time.Millisecond, "lease %v is below 5 ms", lease)
+	f.bad(lease > heartbeat, "lease %v exceeds heartbeat timeout %v", lease, heartbeat)
+	f.bad(heartbeat > election, "heartbeat timeout %v exceeds election timeout %v", heartbeat, election)
+}
+
+func isUnspecified(host string) bool {
+	ip := net.ParseIP(host)
+	return host == "" || ip != nil && ip.IsUnspecified()
+}
+
+// tcp is the default network.
+type tcp struct{}
+
+// keepAlive finds connections to machines that are gone, within about ten seconds.
+var keepAlive = net.KeepAliveConfig{Enable: true, Idle: 3 * time.Second, Interval: 2 * time.Second, Count: 3}
+
+func (tcp) Listen(address string) (net.Listener, error) {
+	l := net.ListenConfig{KeepAliveConfig: keepAlive}
+	return l.Listen(context.Background(), "tcp", address) //nolint:forbidigo // opening waits for nothing
+}
+
+func (tcp) Dial(ctx context.Context, address string) (net.Conn, error) {
+	d := net.Dialer{KeepAliveConfig: keepAlive}
+	return d.DialContext(ctx, "tcp", address)
 }
