@@ -13,14 +13,15 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// An archive keeps the log for longer than the log itself does. It reads what is applied here by [Node.Entries], and
-// [Setup].Archived says how far it is.
+// An archive retains entries after the log has dropped them. It reads them with
+// [Node.Entries] and reports its progress through [Setup].Archived.
 
-// ErrTruncated means that the log does not reach back to an entry.
-var ErrTruncated = errors.New("the log does not reach back so far")
+// ErrTruncated means that an entry has been compacted out of the log.
+var ErrTruncated = errors.New("log entry has been compacted")
 
-// Entries returns entries that are applied here, in order, from the one after an index on: about as many bytes as asked for, none if
-// there are no more. Errors: [ErrTruncated], [ErrDamaged], those of the log.
+// Entries returns the applied entries that follow index after, in order, up to
+// about the given number of bytes. It fails with [ErrTruncated], [ErrDamaged] or an
+// error from the log.
 func (n *Node) Entries(after uint64, bytes int) (list []store.Entry, err error) {
 	applied, inst := n.Applied(), n.inst.Load()
 	if inst == nil || applied <= after {
@@ -40,7 +41,7 @@ func (n *Node) Entries(after uint64, bytes int) (list []store.Entry, err error) 
 		e := store.Entry{Index: l.Index, Term: l.Term}
 		if l.Type == raft.LogCommand {
 			if len(l.Extensions) != 8 || binary.BigEndian.Uint64(l.Extensions) != xxhash.Sum64(l.Data) {
-				return list, damaged("entry %d: checksum differs", index)
+				return list, corruptf("entry %d: checksum mismatch", index)
 			}
 			e.Data = l.Data
 		}
@@ -50,9 +51,10 @@ func (n *Node) Entries(after uint64, bytes int) (list []store.Entry, err error) 
 	return list, nil
 }
 
-// Image calls look with what Storage has. Storage stands still meanwhile, and with it the end of the log that may go. So look must
-// wait for nothing but the data folder. Errors: that of ctx, of Storage and of look.
-func (n *Node) Image(ctx context.Context, look func(img *store.Image) error) error {
+// Image calls fn with the contents of Storage. Flushing and log truncation are
+// blocked meanwhile, so fn must not wait for anything but local I/O. It returns the
+// error of ctx, Storage or fn.
+func (n *Node) Image(ctx context.Context, fn func(img *store.Image) error) error {
 	if err := n.flusher.busy.lock(ctx); err != nil {
 		return err
 	}
@@ -61,17 +63,19 @@ func (n *Node) Image(ctx context.Context, look func(img *store.Image) error) err
 	if err != nil {
 		return err
 	}
-	return look(img)
+	return fn(img)
 }
 
-// TemporaryFiles is the pattern of names, for [os.CreateTemp], of files that are removed from the folder when a node opens it.
-const TemporaryFiles = spoolPattern
+// TemporaryFiles is the [os.CreateTemp] pattern of files that a node deletes from
+// its data directory at startup.
+const TemporaryFiles = tempFilePattern
 
-// MaxHeldBack is how much more the log takes, at most, for an archive that does not keep up.
+// MaxHeldBack is the most extra log, in bytes, retained for a lagging archive.
 const MaxHeldBack = 1 << 30
 
-// mayGo returns up to where the log may be truncated, if Storage is at index durable.
-func (n *Node) mayGo(g *guard, durable uint64) uint64 {
+// truncationLimit returns the index to pass to truncate when Storage is at durable,
+// lowered to preserve entries that are not archived yet.
+func (n *Node) truncationLimit(g *guard, durable uint64) uint64 {
 	if n.cfg.Archived == nil || g.inner.Bytes() > n.cfg.TrailingBytes+MaxHeldBack {
 		return durable
 	}
@@ -79,5 +83,5 @@ func (n *Node) mayGo(g *guard, durable uint64) uint64 {
 	if archived > math.MaxUint64-minTrailing {
 		return durable
 	}
-	return min(durable, archived+minTrailing) // so many entries stay behind durable
+	return min(durable, archived+minTrailing) // truncate subtracts minTrailing
 }

@@ -11,18 +11,18 @@ import (
 	"github.com/escapement-go/scheduler/store/memstore"
 )
 
-// sized is a log that says how large it is.
-type sized struct {
+// fixedSizeLog reports a size chosen by the test.
+type fixedSizeLog struct {
 	cluster.LogStore
 	bytes atomic.Int64
 }
 
-func (s *sized) Bytes() int64 { return s.bytes.Load() }
+func (s *fixedSizeLog) Bytes() int64 { return s.bytes.Load() }
 
-func TestEntries_stay_until_they_are_archived(t *testing.T) {
-	log := &sized{LogStore: cluster.NewMemLog()}
+func TestEntries_RetainedUntilArchived(t *testing.T) {
+	log := &fixedSizeLog{LogStore: cluster.NewMemLog()}
 	var archived atomic.Uint64
-	cfg := cluster.Setup{Storage: keep{memstore.New(memstore.Options{})}, TrailingBytes: 64 << 10, Archived: archived.Load}
+	cfg := cluster.Setup{Storage: reusableStorage{memstore.New(memstore.Options{})}, TrailingBytes: 64 << 10, Archived: archived.Load}
 	cluster.WrapLog(&cfg, func(cluster.LogStore) cluster.LogStore { return log })
 	n := open(t, cfg)
 	session(t, n)
@@ -31,11 +31,11 @@ func TestEntries_stay_until_they_are_archived(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	// begins returns where the log begins once storage has everything, and the log was cut.
+	// Flush and truncate, then return the log's first index.
 	begins := func() uint64 {
 		t.Helper()
-		for range 5 { // each flush cuts a step
-			if _, err := n.Propose(t.Context(), command(10)); err != nil {
+		for range 5 { // each flush truncates one step
+			if _, err := n.Propose(t.Context(), noopCommand(10)); err != nil {
 				t.Fatal(err)
 			}
 			if err := n.Flush(t.Context()); err != nil {
@@ -50,7 +50,7 @@ func TestEntries_stay_until_they_are_archived(t *testing.T) {
 	}
 
 	if first := begins(); first != 1 {
-		t.Errorf("nothing is archived, and the log begins at %d", first)
+		t.Errorf("first index with nothing archived = %d, want 1", first)
 	}
 	state, last := store.NewState(), uint64(0)
 	for last < n.Applied() {
@@ -74,18 +74,18 @@ func TestEntries_stay_until_they_are_archived(t *testing.T) {
 
 	archived.Store(500)
 	if first := begins(); first != 501 {
-		t.Errorf("500 entries are archived, and the log begins at %d", first)
+		t.Errorf("first index with 500 entries archived = %d, want 501", first)
 	}
 	if _, err := n.Entries(499, 1); !errors.Is(err, cluster.ErrTruncated) {
-		t.Errorf("an entry that is gone: got %v", err)
+		t.Errorf("compacted entry: got %v, want ErrTruncated", err)
 	}
 	log.bytes.Store(cluster.MaxHeldBack + 128<<10)
 	if first := begins(); first < 1000 {
-		t.Errorf("the archive is too far behind, and the log still begins at %d", first)
+		t.Errorf("first index beyond MaxHeldBack = %d, want at least 1000", first)
 	}
 	archived.Store(math.MaxUint64)
 	log.bytes.Store(0)
 	if first := begins(); first < 1000 {
-		t.Errorf("everything is archived, and the log begins at %d", first)
+		t.Errorf("first index with everything archived = %d, want at least 1000", first)
 	}
 }

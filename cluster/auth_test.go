@@ -17,31 +17,30 @@ import (
 	"github.com/escapement-go/scheduler/cluster"
 )
 
-// intruder is a process at the host "web" that has what cfg has, and says that it is
-// node id.
-func (c *world) intruder(id string, cfg cluster.Config) cluster.Intruder {
+// intruder returns a client on the simulated host "web" that claims to be node id.
+func (c *simCluster) intruder(id string, cfg cluster.Config) cluster.Intruder {
 	cfg.ID, cfg.Advertise, cfg.Peers, cfg.Network = id, "web:1", c.peers, c.net.Host("web")
-	return cluster.NewIntruder(c.t.Context(), &cfg, "", "memory of the web server")
+	return cluster.NewIntruder(c.t.Context(), &cfg, "", "foreign incarnation")
 }
 
-// attack does what ended a cluster, with each of its nodes, and fails if it learns
-// anything.
-func (c *world) attack(who cluster.Intruder, as string) {
+// assertLockedOut checks that every node rejects each stream and request without
+// revealing anything.
+func (c *simCluster) assertLockedOut(intruder cluster.Intruder, as string) {
 	c.t.Helper()
 	ctx := deadline(c.t)
-	trans := who.Transport()
+	trans := intruder.Transport()
 	for _, p := range c.peers {
 		for _, kind := range "RCSJPA" {
-			if said, err := who.Dial(ctx, p.Address, byte(kind)); err == nil || said != "" {
-				c.t.Errorf("connection of kind %c as %q: %v, it was told %q", kind, as, err, said)
+			if hint, err := intruder.Dial(ctx, p.Address, byte(kind)); err == nil || hint != "" {
+				c.t.Errorf("stream %c as %q: error %v, revealed %q", kind, as, err, hint)
 			}
 		}
-		if err := who.Expel(ctx, p.Address, "c"); err == nil {
-			c.t.Errorf("as %q it took a node out", as)
+		if err := intruder.Expel(ctx, p.Address, "c"); err == nil {
+			c.t.Errorf("removal as %q succeeded", as)
 		}
-		req := &raft.AppendEntriesRequest{RPCHeader: header(as), Term: impossible}
+		req := &raft.AppendEntriesRequest{RPCHeader: header(as), Term: maxTerm}
 		if err := trans.AppendEntries(raft.ServerID(p.ID), raft.ServerAddress(p.ID), req, new(raft.AppendEntriesResponse)); err == nil {
-			c.t.Errorf("as %q it spoke to raft", as)
+			c.t.Errorf("Raft access as %q succeeded", as)
 		}
 	}
 	if err := trans.(raft.WithClose).Close(); err != nil {
@@ -49,11 +48,11 @@ func (c *world) attack(who cluster.Intruder, as string) {
 	}
 }
 
-func TestTrust_the_certificate_of_a_web_server_opens_nothing(t *testing.T) {
-	for name, shared := range map[string]string{"by host": "", "by one name": "cluster"} {
+func TestAuth_RejectsOtherCertificateFromSameCA(t *testing.T) {
+	for name, shared := range map[string]string{"by host": "", "by ServerName": "cluster"} {
 		t.Run(name, func(t *testing.T) {
 			var ca *authority
-			inBubbleWith(t, func(c *world, id string) cluster.Config {
+			runSimulatedWith(t, func(c *simCluster, id string) cluster.Config {
 				if ca == nil {
 					ca = newAuthority(t)
 				}
@@ -63,52 +62,51 @@ func TestTrust_the_certificate_of_a_web_server_opens_nothing(t *testing.T) {
 				conf := ca.configOf(id)
 				conf.ServerName = shared
 				return cluster.Config{Peers: c.peers, TLS: conf}
-			}, func(t *testing.T, c *world) {
+			}, func(t *testing.T, c *simCluster) {
 				t.Helper()
 				for _, as := range []string{"a", "b", "web"} {
 					cert := ca.configOf("web")
 					cert.ServerName = shared
-					c.attack(c.intruder(as, cluster.Config{TLS: cert}), as)
+					c.assertLockedOut(c.intruder(as, cluster.Config{TLS: cert}), as)
 				}
-				c.unharmed(3)
+				c.assertHealthy(3)
 			}, "a", "b", "c")
 		})
 	}
 }
 
-func TestTrust_a_process_without_the_secret_gets_nothing(t *testing.T) {
-	inBubble(t, func(t *testing.T, c *world) {
+func TestAuth_RejectsWrongSecret(t *testing.T) {
+	runSimulated(t, func(t *testing.T, c *simCluster) {
 		t.Helper()
 		for _, has := range []string{"", "something else that is long enough"} {
-			c.attack(c.intruder("a", cluster.Config{Secret: has}), "a")
+			c.assertLockedOut(c.intruder("a", cluster.Config{Secret: has}), "a")
 		}
-		c.unharmed(3)
+		c.assertHealthy(3)
 	}, "a", "b", "c")
 }
 
-// A node that may join is not one yet.
-func TestTrust_raft_and_removal_are_for_members(t *testing.T) {
-	inBubble(t, func(t *testing.T, c *world) {
+// The secret allows joining, but not acting as a member.
+func TestAuth_RaftAndRemovalRequireMembership(t *testing.T) {
+	runSimulated(t, func(t *testing.T, c *simCluster) {
 		t.Helper()
 		lead, other := c.leader().Status().ID+":1", c.followers()[0]
 		for _, as := range []string{"new", "b"} {
-			who := c.intruder(as, cluster.Config{Secret: secret})
-			if err := who.Expel(deadline(t), lead, other); err == nil {
-				t.Errorf("as %q it took a node out", as)
+			intruder := c.intruder(as, cluster.Config{Secret: secret})
+			if err := intruder.Expel(deadline(t), lead, other); err == nil {
+				t.Errorf("removal as %q succeeded", as)
 			}
-			if _, err := who.Dial(deadline(t), "a:1", 'R'); err == nil {
-				t.Errorf("as %q it spoke to raft", as)
+			if _, err := intruder.Dial(deadline(t), "a:1", 'R'); err == nil {
+				t.Errorf("Raft access as %q succeeded", as)
 			}
 		}
-		c.unharmed(3)
+		c.assertHealthy(3)
 	}, "a", "b", "c")
 }
 
-// openingSize is the size of what each end of a connection says first.
-const openingSize = 4 + 32
+const preambleSize = 4 + 32
 
-// bare is one end of a connection of which TLS knows nothing but that it is encrypted.
-func bare(t *testing.T, conn net.Conn, dials bool) *tls.Conn {
+// unverifiedTLS encrypts conn without checking certificates.
+func unverifiedTLS(t *testing.T, conn net.Conn, dials bool) *tls.Conn {
 	t.Helper()
 	conf := newAuthority(t).config()
 	conf.InsecureSkipVerify = true
@@ -118,63 +116,60 @@ func bare(t *testing.T, conn net.Conn, dials bool) *tls.Conn {
 	return tls.Server(conn, conf)
 }
 
-// A hostile process listens where a node is expected. What it hears there is worth nothing,
-// neither on a connection of its own nor said back.
-func TestTrust_proofs_cannot_be_used_again(t *testing.T) {
-	inBubble(t, func(t *testing.T, c *world) {
+func TestAuth_ProofCannotBeReplayedOrReflected(t *testing.T) {
+	runSimulated(t, func(t *testing.T, c *simCluster) {
 		t.Helper()
 		ln, err := c.net.Host("web").Listen("web:1")
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer ln.Close()
-		joins := c.start("new", cluster.Config{Join: []string{"web:1"}})
+		joiner := c.start("new", cluster.Config{Join: []string{"web:1"}})
 
 		raw, err := ln.Accept()
 		if err != nil {
 			t.Fatal(err)
 		}
-		conn := bare(t, raw, false)
-		heard := make([]byte, openingSize)
-		if _, err := io.ReadFull(conn, heard); err != nil {
+		conn := unverifiedTLS(t, raw, false)
+		reported := make([]byte, preambleSize)
+		if _, err := io.ReadFull(conn, reported); err != nil {
 			t.Fatal(err)
 		}
 
-		// Replayed to a node.
+		// Replay the proof to another node.
 		other, err := c.net.Host("web").Dial(t.Context(), "a:1")
 		if err != nil {
 			t.Fatal(err)
 		}
-		replay := bare(t, other, true)
-		if _, err := replay.Write(heard); err != nil {
+		replay := unverifiedTLS(t, other, true)
+		if _, err := replay.Write(reported); err != nil {
 			t.Fatal(err)
 		}
-		said, err := io.ReadAll(replay)
-		if err != nil || string(said) != "ESC\x01"+strings.Repeat("\x00", 32) {
-			t.Errorf("replayed: the node says %q, %v, want a proof of nothing", said, err)
+		hint, err := io.ReadAll(replay)
+		if err != nil || string(hint) != "ESC\x01"+strings.Repeat("\x00", 32) {
+			t.Errorf("replay: got %q, %v, want the rejection preamble", hint, err)
 		}
 		_ = replay.Close()
 
-		// Reflected to the one that gave it.
-		if _, err := conn.Write(heard); err != nil {
+		// Reflect it to its sender.
+		if _, err := conn.Write(reported); err != nil {
 			t.Fatal(err)
 		}
 		if more, err := io.ReadAll(conn); len(more) > 0 {
-			t.Errorf("reflected: the node goes on with %q, %v", more, err)
+			t.Errorf("reflection: node continued with %q, %v", more, err)
 		}
 		_ = conn.Close()
 		time.Sleep(time.Second)
-		if why := joins.Status().Waits; !strings.Contains(why, "Secret") {
-			t.Errorf("the node waits as %q, want it to name the Secret", why)
+		if reason := joiner.Status().Waits; !strings.Contains(reason, "Secret") {
+			t.Errorf("Waits = %q, want it to mention Secret", reason)
 		}
 	}, "a")
 }
 
-// Who proves nothing has a connection for a few seconds, and keeps nobody else out.
-func TestTrust_silent_strangers_keep_nobody_out(t *testing.T) {
-	inBubble(t, func(t *testing.T, c *world) {
+func TestAuth_IdleConnectionsDoNotBlockPeers(t *testing.T) {
+	runSimulated(t, func(t *testing.T, c *simCluster) {
 		t.Helper()
-		began := time.Now()
+		started := time.Now()
 		var silent []net.Conn
 		for range 100 {
 			conn, err := c.net.Host("web").Dial(t.Context(), "a:1")
@@ -185,18 +180,18 @@ func TestTrust_silent_strangers_keep_nobody_out(t *testing.T) {
 		}
 		synctest.Wait()
 
-		if _, err := silent[0].Read(make([]byte, 1)); err == nil || time.Since(began) > 2*time.Second {
-			t.Errorf("the oldest of 100 ended after %v with %v, want it to make room at once", time.Since(began), err)
+		if _, err := silent[0].Read(make([]byte, 1)); err == nil || time.Since(started) > 2*time.Second {
+			t.Errorf("oldest connection ended after %v with %v, want immediate eviction", time.Since(started), err)
 		}
 		member := c.intruder("new", cluster.Config{Secret: secret})
-		if _, err := member.Dial(t.Context(), "a:1", 'P'); err != nil || time.Since(began) > 2*time.Second {
-			t.Errorf("a node is heard after %v: %v", time.Since(began), err)
+		if _, err := member.Dial(t.Context(), "a:1", 'P'); err != nil || time.Since(started) > 2*time.Second {
+			t.Errorf("legitimate dial took %v: %v", time.Since(started), err)
 		}
 		if err := silent[99].SetReadDeadline(time.Now().Add(time.Minute)); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := silent[99].Read(make([]byte, 1)); err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
-			t.Errorf("the newest lasts for a minute: %v", err)
+			t.Errorf("newest connection did not time out: %v", err)
 		}
 		for _, conn := range silent {
 			_ = conn.Close()
@@ -204,23 +199,21 @@ func TestTrust_silent_strangers_keep_nobody_out(t *testing.T) {
 	}, "a")
 }
 
-// What a node that joins must prove: the secret, the common name, or that it is at the
-// host of one of the Peers.
-func TestTrust_who_may_join(t *testing.T) {
+func TestAuth_JoinRequirements(t *testing.T) {
 	for _, test := range []struct {
 		name           string
 		shared, secret string
-		founders       []string // with d among them it has lost its folder
+		founders       []string // if d is included, it rejoins empty
 		want           bool
 	}{
-		{"by one name", "cluster", "", []string{"a"}, true},
+		{"by ServerName", "cluster", "", []string{"a"}, true},
 		{"by the secret", "", secret, []string{"a"}, true},
 		{"as one of the peers", "", "", []string{"a", "b", "d"}, true},
 		{"by a certificate alone", "", "", []string{"a"}, false},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			var ca *authority
-			conf := func(c *world, id string) cluster.Config {
+			conf := func(c *simCluster, id string) cluster.Config {
 				if ca == nil {
 					ca = newAuthority(t)
 				}
@@ -232,42 +225,41 @@ func TestTrust_who_may_join(t *testing.T) {
 				cfg.TLS.ServerName = test.shared
 				return cfg
 			}
-			inBubbleWith(t, conf, func(t *testing.T, c *world) {
+			runSimulatedWith(t, conf, func(t *testing.T, c *simCluster) {
 				t.Helper()
 				if c.nodes["d"] != nil {
 					c.stop("d")
 				}
 				cfg := conf(c, "d")
 				cfg.Peers, cfg.Join = nil, []string{"a:1"}
-				joins := c.start("d", cfg)
+				joiner := c.start("d", cfg)
 				ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 				defer cancel()
-				if err := joins.Ready(ctx); (err == nil) != test.want {
-					t.Errorf("ready: %v; it waits as %q", err, joins.Status().Waits)
+				if err := joiner.Ready(ctx); (err == nil) != test.want {
+					t.Errorf("Ready = %v; Waits = %q", err, joiner.Status().Waits)
 				}
-				if !test.want && !strings.Contains(joins.Status().Waits, "Peers") {
-					t.Errorf("it waits as %q, want it to say what to do", joins.Status().Waits)
+				if !test.want && !strings.Contains(joiner.Status().Waits, "Peers") {
+					t.Errorf("Waits = %q, want it to mention Peers", joiner.Status().Waits)
 				}
 			}, test.founders...)
 		})
 	}
 }
 
-// The node that was away has never heard of the one that leads now, and knows no reason
-// to believe it but the word of the others.
-func TestTrust_a_leader_that_joined_meanwhile_is_followed(t *testing.T) {
-	inBubble(t, func(t *testing.T, c *world) {
+// The partitioned node can learn of the new leader only from its peers.
+func TestAuth_FollowsLeaderThatJoinedDuringPartition(t *testing.T) {
+	runSimulated(t, func(t *testing.T, c *simCluster) {
 		t.Helper()
-		away := c.followers()[0]
-		c.cut(away, true)
+		absent := c.followers()[0]
+		c.partition(absent, true)
 		time.Sleep(time.Second)
 		lead := c.leader()
 		c.start("d", cluster.Config{Join: []string{lead.Status().ID + ":1"}})
-		c.net.SetCut("d", away, true)
-		c.net.SetCut(away, "d", true)
+		c.net.SetCut("d", absent, true)
+		c.net.SetCut(absent, "d", true)
 		c.ready("d")
 		for range 10 {
-			time.Sleep(time.Second) // it may not vote yet
+			time.Sleep(time.Second) // allow time for the election
 			if c.nodes["d"].Leading() {
 				break
 			}
@@ -276,15 +268,15 @@ func TestTrust_a_leader_that_joined_meanwhile_is_followed(t *testing.T) {
 			}
 		}
 		if !c.nodes["d"].Leading() {
-			t.Fatal("the new node does not come to lead")
+			t.Fatal("the new node was not elected")
 		}
-		sessionOf(c.several, "d")
+		openSessionOn(c.testCluster, "d")
 		c.call(c.nodes["d"], enqueue(1, 10))
 
 		c.net.Heal()
-		c.agree(1)
+		c.awaitConvergence(1)
 		if !c.nodes["d"].Leading() {
-			t.Error("another one leads now")
+			t.Error("the new node lost leadership")
 		}
 	}, "a", "b", "c")
 }

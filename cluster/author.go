@@ -8,12 +8,13 @@ import (
 
 type authorKey struct{}
 
-// By returns a context whose calls say who changes something, and why. It must not be changed any more.
+// By returns a context that attributes changes to a. The caller must not modify a
+// afterward.
 func By(ctx context.Context, a *store.Author) context.Context {
 	return context.WithValue(ctx, authorKey{}, a)
 }
 
-// AuthorOf returns who makes a call, nil if [By] has not said it.
+// AuthorOf returns the author set by [By], or nil.
 func AuthorOf(ctx context.Context) *store.Author {
 	a, _ := ctx.Value(authorKey{}).(*store.Author)
 	return a

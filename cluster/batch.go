@@ -13,79 +13,66 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// batcher gathers commands into log entries (group commit).
+// batcher implements group commit. An entry costs one fsync and one round trip
+// however many commands it holds, so the next batch accumulates while the previous
+// one is written. An idle node commits a single command immediately.
 //
-// The problem: an entry costs an fsync and, with several nodes, a round trip, whether it holds
-// one command or a thousand. Committed one by one, a node does a few thousand commands a
-// second; gathered, it does hundreds of thousands.
+//	callers ─▶ callQueue ─▶ sender: take, stamp, Prepare, encode ─▶ Raft
+//	   ▲                                                             │
+//	   └───────────────── apply goroutine: deliver ◀─────────────────┘
 //
-// The idea: while an entry is being written, the next one gathers. So the disk itself sets the
-// pace. An idle node commits a single command at once, and a busy one makes large entries.
+// Setup.Depth senders share one token. The holder builds an entry and submits it,
+// which blocks until Raft's main loop is free. Entries are therefore built as late
+// as possible and reach the log in timestamp order. The apply goroutine delivers
+// results; a sender reports only failures.
 //
-//	callers ─▶ backlog ─▶ sender with the turn: take, stamp, Prepare, encode ─▶ raft
-//	   ▲                  the next sender has the turn while this entry is written  │
-//	   └──────────────────────────── apply goroutine: answer ◀──────────────────────┘
-//
-// Depth senders pass one turn around. Who has it forms an entry and hands it to raft, which
-// takes it only when its main loop is free. So an entry is formed as late as it can be, and
-// entries are in the log in the order in which they were stamped.
-//
-// What was tried or considered, and rejected:
-//   - A timer that waits for more commands. The write under way is timer enough, and on an idle
-//     node the timer only makes the caller wait.
-//   - Callers that wait for raft's futures. That is one more hand-over for each entry, and raft
-//     forgets some futures. The apply goroutine answers the callers itself; a sender answers
-//     only the callers of an entry that failed.
-//   - Refusing calls while Storage lags. Each caller would have to come again after a time that
-//     nobody knows. Calls that bring in work wait instead, and entries are formed of the others.
+// DESIGN.md lists the rejected alternatives.
 type batcher struct {
 	node *Node
 
 	wakeup wakeup        // there may be something to send
-	quit   chan struct{} // closed: the senders end
+	quit   chan struct{} // closed to stop the senders
 
-	mu       sync.Mutex // guards all below
-	adding   backlog    // calls that bring in work
-	reports  backlog    // the others, which are never held back
-	asked    bool       // the host wants an entry though nobody waits for one
-	raft     *raft.Raft // nil while the node does not lead
-	remote   *remote    // to the leader, if that is another node; nil while there is none
-	refusal  error      // what callers get while raft and remote are nil
-	inflight []*batch
-	drained  chan struct{} // closed when inflight becomes empty, if not nil
-	shift    *shift        // of the senders; nil before the first
-	past     chan struct{} // of the entry that raft was given last; nil: none in this shift
-	stands   stands
+	mu           sync.Mutex
+	intake       callQueue  // calls that add work
+	reports      callQueue  // calls exempt from backpressure
+	kicked       bool       // Kick requested an entry
+	raft         *raft.Raft // nil unless this node is the leader
+	remote       *peerConn  // connection to the leader, or nil
+	rejectErr    error      // returned while raft and remote are nil
+	inflight     []*batch
+	drained      chan struct{} // closed when inflight becomes empty, if not nil
+	senders      *senderGroup  // nil before start
+	lastReleased chan struct{} // released channel of this group's last batch, or nil
+	progress     queueProgress
 
-	pace atomic.Int64 // ns an entry takes, smoothed
-	pool sync.Pool    // of *waiter
+	commitLatency atomic.Int64 // moving average, ns
+	pool          sync.Pool    // of *waiter
 }
 
-// shift is the senders that take turns. Raft may never answer some of them, because the disk
-// hangs. Then another shift begins, so that this node's calls can go to the node that leads.
-type shift struct {
-	turn chan struct{} // 1: the right to form and hand over an entry
-	over chan struct{} // closed: another shift has taken over
+// senderGroup is a set of senders that share a token. When a hung disk blocks them
+// inside Raft, a new group takes over so that calls can be forwarded.
+type senderGroup struct {
+	token   chan struct{} // held while building and submitting an entry
+	retired chan struct{} // closed when another group takes over
 }
 
-// backlog is calls that wait for an entry.
-type backlog struct {
+// callQueue holds calls waiting to be batched.
+type callQueue struct {
 	waiters []*waiter
 	bytes   int
-	taken   int // how often an entry has taken some
+	taken   int // number of batches that took from the queue
 }
 
-// maxWaitingBytes bounds a backlog by its size. Otherwise callers could fill the memory while
-// the disk hangs.
+// maxWaitingBytes limits the memory a callQueue can use while the disk hangs.
 const maxWaitingBytes = 64 << 20
 
-// waiter is one call that waits for its result. It is pooled with its channel, since there is
-// one for each command.
+// waiter is a call awaiting its result. Waiters are pooled.
 type waiter struct {
 	cmd    store.Command
 	size   int
-	adds   bool // it brings in work
-	queued bool // it is in a backlog; guarded by batcher.mu
+	adds   bool // see addsWork
+	queued bool // in a callQueue; guarded by batcher.mu
 	done   chan outcome
 }
 
@@ -94,52 +81,51 @@ type outcome struct {
 	err    error
 }
 
-// batch is one entry on its way. The first commands of its body come from its waiters, in
-// the same order; what the host has added comes after them.
+// batch is an in-flight log entry. Its body holds the waiters' commands in order,
+// followed by those that Prepare added.
 type batch struct {
-	body    store.Batch
-	waiters []*waiter
-	data    []byte // as raft has it
-	began   time.Time
-	claimed bool // the apply goroutine answers it; guarded by batcher.mu
-	left    bool // its callers were told that its outcome is unknown; guarded by batcher.mu
+	body      store.Batch
+	waiters   []*waiter
+	data      []byte // the encoding submitted to Raft
+	started   time.Time
+	claimed   bool // results will be delivered; guarded by batcher.mu
+	abandoned bool // callers got ErrOutcomeUnknown; guarded by batcher.mu
 
-	past chan struct{} // closed when it is about to be applied, or has failed: then the next one may be written
+	released chan struct{} // closed on claim or failure, so the next entry may be written
 }
 
 func newBatcher(n *Node) *batcher {
-	b := &batcher{node: n, refusal: ErrNotLeader, wakeup: newWakeup(), quit: make(chan struct{})}
-	b.pool.New = func() any { return &waiter{done: make(chan outcome, 1)} } // 1: answering never waits
+	b := &batcher{node: n, rejectErr: ErrNotLeader, wakeup: newWakeup(), quit: make(chan struct{})}
+	b.pool.New = func() any { return &waiter{done: make(chan outcome, 1)} } // buffered so delivery never blocks
 	return b
 }
 
-// start begins a shift of senders, in place of the one before. They end with quit.
+// start launches a sender group and retires the previous one.
 func (b *batcher) start() {
-	s := &shift{turn: make(chan struct{}, 1), over: make(chan struct{})}
-	s.turn <- struct{}{}
+	s := &senderGroup{token: make(chan struct{}, 1), retired: make(chan struct{})}
+	s.token <- struct{}{}
 
 	b.mu.Lock()
-	before := b.shift
-	b.shift, b.past = s, nil
+	before := b.senders
+	b.senders, b.lastReleased = s, nil
 	b.mu.Unlock()
 
 	if before != nil {
-		close(before.over)
+		close(before.retired)
 	}
 	for range b.node.cfg.Depth {
 		b.node.senders.Go(func() { b.run(s) })
 	}
 }
 
-// abandon is for a log that hangs. Raft answers for what is in flight only when the disk goes
-// on, if it ever does. So the callers get err, which leaves the outcome open, and other senders
-// begin.
+// abandon fails the in-flight batches with err and starts new senders. It is used
+// when the log hangs, since Raft may never resolve those batches.
 func (b *batcher) abandon(err error) {
 	b.mu.Lock()
 	var left []*batch
 	for _, bt := range b.inflight {
-		if bt.data != nil && !bt.claimed && !bt.left { // others go to the leader, who answers
-			bt.left = true
+		if bt.data != nil && !bt.claimed && !bt.abandoned { // forwarded batches have no data and are unaffected
+			bt.abandoned = true
 			left = append(left, bt)
 		}
 	}
@@ -151,8 +137,8 @@ func (b *batcher) abandon(err error) {
 	b.start()
 }
 
-// do runs one call to its end.
-func (b *batcher) do(ctx context.Context, cmd store.Command) (store.Result, error) {
+// propose queues a command and waits for its result.
+func (b *batcher) propose(ctx context.Context, cmd store.Command) (store.Result, error) {
 	if err := ctx.Err(); err != nil {
 		return store.Result{}, err
 	}
@@ -168,18 +154,18 @@ func (b *batcher) do(ctx context.Context, cmd store.Command) (store.Result, erro
 	case <-ctx.Done():
 	}
 
-	// Out of the backlog means that nothing happened. Otherwise the call is in an entry, and
-	// nobody can take it out of there.
+	// A call that is still queued can be withdrawn without effect. Once it is in a
+	// batch, its outcome is unknown.
 	if b.withdraw(w) {
 		b.release(w)
-		return store.Result{}, b.node.because(ctx.Err())
+		return store.Result{}, b.node.withDiskFault(ctx.Err())
 	}
-	select { // the answer may have come meanwhile
+	select { // prefer a result that has just arrived
 	case out := <-w.done:
 		b.release(w)
 		return out.result, out.err
 	default:
-		return store.Result{}, unknown(b.node.because(ctx.Err())) // w stays with its batch
+		return store.Result{}, unknown(b.node.withDiskFault(ctx.Err())) // the batch still owns w
 	}
 }
 
@@ -188,11 +174,10 @@ func (b *batcher) release(w *waiter) {
 	b.pool.Put(w)
 }
 
-// bringsWork reports whether a command may be held back while Storage lags. A worker's report
-// may not: it takes work off, and holding it up would keep rows waiting for longer. Nor may a
-// place in a queue that is given back or asked for: a handler stands still until then. Nor may
-// the word that a worker stops, which could be killed before that is in the log.
-func bringsWork(kind store.Kind) bool {
+// addsWork reports whether a command is subject to backpressure while Storage lags.
+// Completions are exempt because they drain work, yields because a handler blocks
+// on them, and session stops because the worker may be killed soon.
+func addsWork(kind store.Kind) bool {
 	switch kind {
 	case store.KindComplete, store.KindYield, store.KindStopSession:
 		return false
@@ -201,7 +186,7 @@ func bringsWork(kind store.Kind) bool {
 	}
 }
 
-// sizeOf returns the size of a command in an entry.
+// sizeOf estimates the encoded size of a command.
 func sizeOf(cmd *store.Command) (int, error) {
 	size := cmd.Msgsize()
 	if size <= MaxEntryBytes {
@@ -211,8 +196,7 @@ func sizeOf(cmd *store.Command) (int, error) {
 		return size, nil
 	}
 
-	// That was the upper bound, which counts the longest form of each number. Only encoding
-	// tells the true size.
+	// Msgsize is only an upper bound, so encode before rejecting.
 	data, err := store.EncodeBatch(nil, &store.Batch{Commands: []store.Command{*cmd}})
 	if err != nil {
 		return 0, err
@@ -223,10 +207,10 @@ func sizeOf(cmd *store.Command) (int, error) {
 	return size, nil
 }
 
-// sizeOfSteps returns about how many bytes steps take in an entry. The upper bound is several times as much, since most fields of a step are
-// left out: by that an entry had room for the steps of two workflows.
+// sizeOfSteps estimates the encoded size of steps. Most step fields are omitted, so
+// Msgsize would overestimate severalfold and keep batches small.
 func sizeOfSteps(a *store.AddSteps) int {
-	const each = 64 // the ID, the names of the fields, small numbers
+	const each = 64 // ID, field names and small integers
 	size := each * (1 + len(a.Steps))
 	for _, spec := range a.Specs {
 		size += len(spec)
@@ -241,18 +225,18 @@ func sizeOfSteps(a *store.AddSteps) int {
 	return size
 }
 
-// enqueue admits a call. One that another node has forwarded is not forwarded again.
-// Errors: [ErrTooLarge], [ErrOverloaded], [ErrStorage], [ErrNotLeader], [ErrParked], [ErrClosed].
+// enqueue queues a call. Forwarded calls are never forwarded again. It fails with
+// ErrTooLarge, ErrOverloaded, ErrStorage, ErrNotLeader, ErrParked or ErrClosed.
 func (b *batcher) enqueue(cmd store.Command, forwarded bool) (*waiter, error) {
 	size, err := sizeOf(&cmd)
 	if err != nil {
 		return nil, err
 	}
 	w := b.pool.Get().(*waiter)
-	w.cmd, w.size, w.adds = cmd, size, bringsWork(cmd.Kind)
+	w.cmd, w.size, w.adds = cmd, size, addsWork(cmd.Kind)
 
 	var busy *OverloadedError
-	if admit := b.node.cfg.Admit; admit != nil && cmd.Kind == store.KindEnqueue && !cmd.Again { // only the answer tells what has become of an earlier try
+	if admit := b.node.cfg.Admit; admit != nil && cmd.Kind == store.KindEnqueue && !cmd.Again { // a retry must get through to learn its outcome
 		busy = admit(cmd.Enqueue)
 	}
 	first, err := b.admit(w, forwarded, busy)
@@ -266,21 +250,22 @@ func (b *batcher) enqueue(cmd store.Command, forwarded bool) (*waiter, error) {
 	return w, nil
 }
 
-// admit puts a call into its backlog, and reports whether it is the first there. busy is why a node that leads does not take it, or nil.
+// admit appends a call to its queue and reports whether the queue was empty. A
+// non-nil busy rejects the call unless it will be forwarded.
 func (b *batcher) admit(w *waiter, forwarded bool, busy *OverloadedError) (first bool, err error) {
-	fault := b.node.flusher.refuse()
+	fault := b.node.flusher.failure()
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
-	// A call that another node's disk will keep does not mind that this one fails.
-	l := b.backlogOf(w)
-	away := b.raft == nil && b.remote != nil && !forwarded && errors.Is(b.refusal, ErrNotLeader)
+	// Local faults do not affect a call that will be forwarded.
+	l := b.queueOf(w)
+	forwarding := b.raft == nil && b.remote != nil && !forwarded && errors.Is(b.rejectErr, ErrNotLeader)
 	switch {
-	case b.raft == nil && !away:
-		return false, b.refusal
-	case fault != nil && !away:
-		return false, b.node.unfit(fault)
-	case busy != nil && !away:
+	case b.raft == nil && !forwarding:
+		return false, b.rejectErr
+	case fault != nil && !forwarding:
+		return false, b.node.storageRejection(fault)
+	case busy != nil && !forwarding:
 		return false, busy
 	case len(l.waiters) >= b.node.cfg.MaxWaiting || l.bytes > maxWaitingBytes:
 		return false, b.overloadedLocked(w)
@@ -292,44 +277,44 @@ func (b *batcher) admit(w *waiter, forwarded bool, busy *OverloadedError) (first
 	return len(l.waiters) == 1, nil
 }
 
-func (b *batcher) backlogOf(w *waiter) *backlog {
+func (b *batcher) queueOf(w *waiter) *callQueue {
 	if w.adds {
-		return &b.adding
+		return &b.intake
 	}
 	return &b.reports
 }
 
-// ask asks for an entry even if nobody waits for one.
-func (b *batcher) ask() {
+// kick requests an entry even if no call is queued.
+func (b *batcher) kick() {
 	b.mu.Lock()
-	news := b.raft != nil && !b.asked
-	b.asked = b.asked || news
+	updated := b.raft != nil && !b.kicked
+	b.kicked = b.kicked || updated
 	b.mu.Unlock()
 
-	if news {
+	if updated {
 		b.wakeup.wake()
 	}
 }
 
-// overloadedLocked says why there is no room for w, and about when there will be.
+// overloadedLocked returns the error for a full queue, with a retry estimate.
 func (b *batcher) overloadedLocked(w *waiter) error {
-	entries := int64(b.backlogOf(w).bytes/b.node.cfg.MaxBatchBytes + 1)
-	delay := min(max(time.Duration(entries*b.pace.Load()), 10*time.Millisecond), 5*time.Second)
+	entries := int64(b.queueOf(w).bytes/b.node.cfg.MaxBatchBytes + 1)
+	delay := min(max(time.Duration(entries*b.commitLatency.Load()), 10*time.Millisecond), 5*time.Second)
 
 	if w.adds && b.node.flusher.full() {
-		return &OverloadedError{"calls wait for storage", max(delay, flushInterval)}
+		return &OverloadedError{"too many calls waiting for storage", max(delay, flushInterval)}
 	}
-	return &OverloadedError{"calls wait for the log", delay}
+	return &OverloadedError{"too many calls waiting for the log", delay}
 }
 
-// load returns how many calls wait for an entry, and how many entries are on their way.
+// load returns the number of queued calls and in-flight entries.
 func (b *batcher) load() (waiting, inflight int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return len(b.adding.waiters) + len(b.reports.waiters), len(b.inflight)
+	return len(b.intake.waiters) + len(b.reports.waiters), len(b.inflight)
 }
 
-// withdraw takes back a call that is not in an entry yet.
+// withdraw removes w from its queue and reports whether it was still queued.
 func (b *batcher) withdraw(w *waiter) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -337,7 +322,7 @@ func (b *batcher) withdraw(w *waiter) bool {
 	if !w.queued {
 		return false
 	}
-	l := b.backlogOf(w)
+	l := b.queueOf(w)
 	at := slices.Index(l.waiters, w)
 	l.waiters = slices.Delete(l.waiters, at, at+1)
 	l.bytes -= w.size
@@ -345,10 +330,10 @@ func (b *batcher) withdraw(w *waiter) bool {
 	return true
 }
 
-// empty takes all calls out of the backlog.
-func (l *backlog) empty() []*waiter {
+// drain removes and returns all queued calls.
+func (l *callQueue) drain() []*waiter {
 	waiters := l.waiters
-	*l = backlog{}
+	*l = callQueue{}
 	for _, w := range waiters {
 		w.queued = false
 	}

@@ -10,11 +10,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// claim returns the entry of this node's that raft has as data, nil if it is another's. The
-// caller answers it.
-//
-// An entry is this node's if data is the very same memory. Then the batch that was encoded is
-// what decoding would give, and need not be decoded.
+// claim returns the in-flight batch whose encoding is data, or nil if another node
+// proposed the entry. The caller must deliver its results. Batches are matched by
+// the address of their data.
 func (b *batcher) claim(data []byte) *batch {
 	if len(data) == 0 {
 		return nil
@@ -23,10 +21,10 @@ func (b *batcher) claim(data []byte) *batch {
 	defer b.mu.Unlock()
 
 	for _, bt := range b.inflight {
-		if !bt.left && len(bt.data) == len(data) && &bt.data[0] == &data[0] {
+		if !bt.abandoned && len(bt.data) == len(data) && &bt.data[0] == &data[0] {
 			if !bt.claimed {
 				bt.claimed = true
-				close(bt.past)
+				close(bt.released)
 			}
 			return bt
 		}
@@ -34,27 +32,27 @@ func (b *batcher) claim(data []byte) *batch {
 	return nil
 }
 
-// answer gives the callers of a claimed entry their results.
+// deliver sends the results of a claimed batch to its callers.
 func (b *batcher) answer(bt *batch, results []store.Result) {
 	for i, w := range bt.waiters {
 		w.done <- outcome{result: results[i]}
 	}
 
-	took := time.Since(bt.began)
-	b.pace.Store((7*b.pace.Load() + int64(took)) / 8) // only the apply goroutine stores
+	took := time.Since(bt.started)
+	b.commitLatency.Store((7*b.commitLatency.Load() + int64(took)) / 8) // only the apply goroutine writes this
 	if seen := b.node.cfg.Observe.Batch; seen != nil {
 		seen(len(results), len(bt.data), took)
 	}
 }
 
-// settle ends the entry's time in flight; callers that the apply goroutine does
-// not answer get err. It reports whether the entry was dropped: not applied
-// through here, whatever else became of it.
-func (b *batcher) settle(bt *batch, err error) (dropped bool) {
+// finish removes a batch from the in-flight list and fails any callers still
+// waiting with err. It reports whether the batch was dropped, meaning never
+// claimed; a dropped entry may still commit.
+func (b *batcher) finish(bt *batch, err error) (dropped bool) {
 	b.mu.Lock()
-	claimed, left := bt.claimed, bt.left
+	claimed, left := bt.claimed, bt.abandoned
 	if !claimed {
-		close(bt.past)
+		close(bt.released)
 	}
 	if at := slices.Index(b.inflight, bt); at >= 0 {
 		b.inflight = slices.Delete(b.inflight, at, at+1)
@@ -71,17 +69,16 @@ func (b *batcher) settle(bt *batch, err error) (dropped bool) {
 	return !claimed
 }
 
-// fail gives the callers of an entry an error.
-func (bt *batch) fail(err error) { refuseAll(bt.waiters, err) }
+func (bt *batch) fail(err error) { failAll(bt.waiters, err) }
 
-func refuseAll(waiters []*waiter, err error) {
+func failAll(waiters []*waiter, err error) {
 	for _, w := range waiters {
 		w.done <- outcome{err: err}
 	}
 }
 
-// classify turns the fate of an entry into the error of its callers: either it
-// was certainly not appended, or nobody knows.
+// classify maps a Raft error to ErrNotLeader if the entry was certainly not
+// appended, and to ErrOutcomeUnknown otherwise.
 func classify(err error) error {
 	switch {
 	case errors.Is(err, raft.ErrNotLeader),
@@ -89,50 +86,48 @@ func classify(err error) error {
 		errors.Is(err, raft.ErrLeadershipTransferInProgress):
 		return ErrNotLeader
 	case err == nil:
-		return unknown(errors.New("applied by another way"))
+		return unknown(errors.New("entry applied without delivering its results"))
 	}
 	return unknown(err)
 }
 
-// lead begins to send to r, first what the host has to decide as a new leader.
+// lead starts sending batches to r and requests an initial call to Prepare.
 func (b *batcher) lead(r *raft.Raft) {
 	b.mu.Lock()
-	b.raft, b.refusal, b.asked = r, nil, true
+	b.raft, b.rejectErr, b.kicked = r, nil, true
 	b.mu.Unlock()
 
 	b.wakeup.wake()
 }
 
-// refuse ends sending: calls that wait for an entry, and later ones, get err.
-// What is in flight goes on to its fate.
-func (b *batcher) refuse(err error) {
+// reject fails queued and future calls with err. In-flight batches continue.
+func (b *batcher) reject(err error) {
 	b.mu.Lock()
 	var waiting []*waiter
-	if b.raft != nil || b.remote == nil || !errors.Is(err, ErrNotLeader) { // else they go to the leader
-		waiting = append(b.reports.empty(), b.adding.empty()...)
+	if b.raft != nil || b.remote == nil || !errors.Is(err, ErrNotLeader) { // otherwise they are forwarded
+		waiting = append(b.reports.drain(), b.intake.drain()...)
 	}
-	b.raft, b.refusal, b.asked = nil, err, false
+	b.raft, b.rejectErr, b.kicked = nil, err, false
 	b.mu.Unlock()
 
-	refuseAll(waiting, err)
+	failAll(waiting, err)
 }
 
-// refuseHeld gives err to the calls that are held back while Storage lags, unless they can go to
-// another node that leads.
-func (b *batcher) refuseHeld(err error) {
+// rejectThrottled fails the calls held back by Storage backpressure, unless they
+// can be forwarded to the leader.
+func (b *batcher) rejectThrottled(err error) {
 	b.mu.Lock()
 	var held []*waiter
 	if b.raft != nil || b.remote == nil {
-		held = b.adding.empty()
+		held = b.intake.drain()
 	}
 	b.mu.Unlock()
 
 	b.wakeup.wake()
-	refuseAll(held, err)
+	failAll(held, err)
 }
 
-// idle returns a channel that is closed once nothing is in flight. The batcher
-// must have been told to refuse.
+// idle returns a channel that is closed once nothing is in flight. Call reject first.
 func (b *batcher) idle() <-chan struct{} {
 	b.mu.Lock()
 	defer b.mu.Unlock()

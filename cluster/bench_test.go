@@ -17,9 +17,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// command is a repeatable command of about the given size that leaves the state
-// as it is, so that the node is measured and not the growth of its state.
-func command(bytes int) store.Command {
+// noopCommand returns a command of about the given size that does not grow the state.
+func noopCommand(bytes int) store.Command {
 	return store.Command{Kind: store.KindCheckpoint, Checkpoint: &store.Checkpoint{
 		Run: runID(1), Fence: 1, Data: make([]byte, bytes),
 	}}
@@ -37,33 +36,32 @@ func report(b *testing.B, took []time.Duration) {
 	b.ReportMetric(percentile(took, 0.99), "p99-µs")
 }
 
-// BenchmarkPropose_idle is one caller alone, beside raft itself with the same
-// log: what is above raft's own time is what this package adds.
-func BenchmarkPropose_idle(b *testing.B) {
+// BenchmarkPropose_Idle compares one caller's latency with bare Raft on the same log.
+func BenchmarkPropose_Idle(b *testing.B) {
 	for _, dir := range []string{"memory", "folder"} {
 		b.Run(dir+"/raft", func(b *testing.B) {
-			r, closeAll := rawRaft(b, folder(b, dir))
+			r, closeAll := rawRaft(b, benchDir(b, dir))
 			defer closeAll()
 			data := make([]byte, 300)
 			var took []time.Duration
 			for b.Loop() {
-				began := time.Now()
+				started := time.Now()
 				if err := r.Apply(data, 0).Error(); err != nil {
 					b.Fatal(err)
 				}
-				took = append(took, time.Since(began))
+				took = append(took, time.Since(started))
 			}
 			report(b, took)
 		})
 		b.Run(dir+"/node", func(b *testing.B) {
-			n := open(b, cluster.Setup{Dir: folder(b, dir)})
+			n := open(b, cluster.Setup{Dir: benchDir(b, dir)})
 			var took []time.Duration
 			for b.Loop() {
-				began := time.Now()
-				if _, err := n.Propose(b.Context(), command(256)); err != nil {
+				started := time.Now()
+				if _, err := n.Propose(b.Context(), noopCommand(256)); err != nil {
 					b.Fatal(err)
 				}
-				took = append(took, time.Since(began))
+				took = append(took, time.Since(started))
 			}
 			report(b, took)
 			shutdown(b, n)
@@ -71,8 +69,8 @@ func BenchmarkPropose_idle(b *testing.B) {
 	}
 }
 
-// BenchmarkPropose_callers is many callers at once; an op is a command.
-func BenchmarkPropose_callers(b *testing.B) {
+// BenchmarkPropose_Concurrent measures many callers. One op is one command.
+func BenchmarkPropose_Concurrent(b *testing.B) {
 	for _, log := range []string{"memory", "segments", "bolt"} {
 		for _, depth := range []int{1, 2, 4} {
 			b.Run(fmt.Sprintf("%s/depth=%d", log, depth), func(b *testing.B) { benchmarkCallers(b, log, depth, 256) })
@@ -82,7 +80,7 @@ func BenchmarkPropose_callers(b *testing.B) {
 
 func benchmarkCallers(b *testing.B, log string, depth, callers int) {
 	var entries atomic.Int64
-	n := open(b, cluster.Setup{Dir: folder(b, log), OpenLog: logOf(log), Depth: depth, Observe: cluster.Observe{
+	n := open(b, cluster.Setup{Dir: benchDir(b, log), OpenLog: logOf(log), Depth: depth, Observe: cluster.Observe{
 		Batch: func(int, int, time.Duration) { entries.Add(1) },
 	}})
 	took := make([][]time.Duration, callers)
@@ -93,14 +91,14 @@ func benchmarkCallers(b *testing.B, log string, depth, callers int) {
 	b.ResetTimer()
 	for c := range callers {
 		wg.Go(func() {
-			cmd := command(256)
+			cmd := noopCommand(256)
 			for left.Add(-1) >= 0 {
-				began := time.Now()
+				started := time.Now()
 				if _, err := n.Propose(b.Context(), cmd); err != nil {
 					b.Error(err)
 					return
 				}
-				took[c] = append(took[c], time.Since(began))
+				took[c] = append(took[c], time.Since(started))
 			}
 		})
 	}
@@ -112,8 +110,9 @@ func benchmarkCallers(b *testing.B, log string, depth, callers int) {
 	shutdown(b, n)
 }
 
-// BenchmarkPropose_full is large entries, four callers of 200 runs each; an op is a run.
-func BenchmarkPropose_full(b *testing.B) {
+// BenchmarkPropose_LargeEntries uses four callers with 200 runs per call. One op is
+// one run.
+func BenchmarkPropose_LargeEntries(b *testing.B) {
 	for _, log := range []string{"memory", "segments", "bolt"} {
 		b.Run(log, func(b *testing.B) { benchmarkFull(b, log) })
 	}
@@ -122,7 +121,7 @@ func BenchmarkPropose_full(b *testing.B) {
 func benchmarkFull(b *testing.B, log string) {
 	const callers, each = 4, 200
 	var entries, bytes atomic.Int64
-	n := open(b, cluster.Setup{Dir: folder(b, log), OpenLog: logOf(log), MaxUnflushed: 1 << 30, Observe: cluster.Observe{
+	n := open(b, cluster.Setup{Dir: benchDir(b, log), OpenLog: logOf(log), MaxUnflushed: 1 << 30, Observe: cluster.Observe{
 		Batch: func(_, size int, _ time.Duration) { entries.Add(1); bytes.Add(int64(size)) },
 	}})
 	session(b, n)
@@ -155,7 +154,7 @@ func benchmarkFull(b *testing.B, log string) {
 	runtime.GC()
 }
 
-// BenchmarkStart is from Open to a leader that takes calls.
+// BenchmarkStart measures the time from Open until the node accepts calls.
 func BenchmarkStart(b *testing.B) {
 	b.Run("empty", func(b *testing.B) {
 		for b.Loop() {
@@ -184,7 +183,7 @@ func BenchmarkStart(b *testing.B) {
 	})
 }
 
-func folder(b *testing.B, kind string) string {
+func benchDir(b *testing.B, kind string) string {
 	b.Helper()
 	if kind == "memory" {
 		return ""
@@ -199,12 +198,11 @@ func logOf(kind string) opener {
 	return nil
 }
 
-// nothing is a state machine that does nothing.
-type nothing struct{ raft.FSM }
+type noopFSM struct{ raft.FSM }
 
-func (nothing) Apply(*raft.Log) any { return nil }
+func (noopFSM) Apply(*raft.Log) any { return nil }
 
-// rawRaft is raft as a node uses it, without the node.
+// rawRaft starts bare Raft on the log that a node would use.
 func rawRaft(b *testing.B, dir string) (*raft.Raft, func()) {
 	b.Helper()
 	log := cluster.NewMemLog()
@@ -223,7 +221,7 @@ func rawRaft(b *testing.B, dir string) (*raft.Raft, func()) {
 	if err := raft.BootstrapCluster(conf, log, log, snaps, trans, servers); err != nil {
 		b.Fatal(err)
 	}
-	r, err := raft.NewRaft(conf, nothing{}, log, log, snaps, trans)
+	r, err := raft.NewRaft(conf, noopFSM{}, log, log, snaps, trans)
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -9,8 +9,8 @@ import (
 	"github.com/escapement-go/scheduler/store/memstore"
 )
 
-// What a node has promised is in its log. One that came up with an empty log of another kind would not know of it.
-func TestOpen_a_folder_stays_with_its_kind_of_log(t *testing.T) {
+// Switching to an empty log store would lose acknowledged entries.
+func TestOpen_RejectsDifferentLogStore(t *testing.T) {
 	kinds := map[string]func(dir string) (cluster.LogStore, error){"segments": nil, "bolt": boltlog.Open}
 	for first := range kinds {
 		t.Run(first, func(t *testing.T) {

@@ -10,50 +10,50 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// callServer answers one follower: its status, its calls, and the questions of its host.
+// callServer handles one follower's status frames, calls and queries on the leader.
 type callServer struct {
 	node *Node
 	from string // ID of the follower
 	conn net.Conn
-	out  *frames
+	out  *frameWriter
 
 	work sync.WaitGroup
-	slot chan struct{} // maxServing
+	slot chan struct{} // semaphore of maxConcurrentRequests
 }
 
-// maxServing bounds the requests of one follower that the leader works on at a time.
-const maxServing = 8
+// maxConcurrentRequests is the limit per follower.
+const maxConcurrentRequests = 8
 
-// serveCalls answers a follower until its connection ends.
+// serveCalls serves a follower until the connection closes.
 func (n *Node) serveCalls(conn net.Conn, from string) {
-	s := &callServer{node: n, from: from, conn: conn, out: newFrames(conn), slot: make(chan struct{}, maxServing)}
+	s := &callServer{node: n, from: from, conn: conn, out: newFrameWriter(conn), slot: make(chan struct{}, maxConcurrentRequests)}
 	for {
-		kind, body, err := hearFrame(conn)
+		kind, body, err := receiveFrame(conn)
 		if err != nil {
 			break
 		}
-		if err = s.take(kind, body); err != nil {
-			n.log.Warn("connection of a node ends", keyPeer, from, keyError, err)
+		if err = s.handleFrame(kind, body); err != nil {
+			n.log.Warn("closing peer connection", keyPeer, from, keyError, err)
 			break
 		}
 	}
-	_ = conn.Close() // ends what is still being written
+	_ = conn.Close() // unblocks pending writes
 	s.work.Wait()
 }
 
-// take works on a frame. Requests are worked on beside each other, so that the next entry of
-// the follower gathers while this one is committed.
-func (s *callServer) take(kind frameKind, body []byte) error {
-	switch kind { //nolint:exhaustive // the others go to whoever has dialed
+// handleFrame serves requests concurrently, so a follower's next batch can queue
+// while the previous one commits.
+func (s *callServer) handleFrame(kind frameKind, body []byte) error {
+	switch kind { //nolint:exhaustive // only the dialer receives the other kinds
 	case frameStatus:
 		var status peerStatus
 		if err := parseFrame(body, &status); err != nil {
 			return err
 		}
-		s.node.contacts.hear(s.from, &status, s.node.Applied())
-		s.node.links.hear(s.from, status.Address)
+		s.node.contacts.record(s.from, &status, s.node.Applied())
+		s.node.conns.recordAddress(s.from, status.Address)
 		s.reply(frameStatusReply, &statusReply{
-			Sent: status.Sent, Now: s.node.cfg.Clock.Now().UnixNano(), Elapsed: s.node.clocks.tell(), Leads: s.node.Leading(),
+			Sent: status.Sent, Now: s.node.cfg.Clock.Now().UnixNano(), Elapsed: s.node.clocks.shareable(), Leads: s.node.Leading(),
 		})
 		return nil
 
@@ -64,26 +64,26 @@ func (s *callServer) take(kind frameKind, body []byte) error {
 		}
 		s.slot <- struct{}{}
 		s.work.Go(func() {
-			s.reply(frameAnswers, s.answer(req))
+			s.reply(frameCallsReply, s.handleRequest(req))
 			<-s.slot
 		})
 		return nil
 	}
-	return fmt.Errorf("%w: of kind %d", errFrame, kind)
+	return fmt.Errorf("%w: unexpected kind %d", errFrame, kind)
 }
 
 func (s *callServer) reply(kind frameKind, body marshaler) {
-	_ = s.out.send(kind, body) // the reading ends
+	_ = s.out.send(kind, body) // a failure also ends the read loop
 }
 
-func (s *callServer) answer(req *callsRequest) *callsReply {
+func (s *callServer) handleRequest(req *callsRequest) *callsReply {
 	reply := &callsReply{ID: req.ID}
 	var err error
 	switch {
 	case req.Read:
-		reply.Index, err = s.node.confirm(s.node.links.ctx)
-	case len(req.Ask) > 0:
-		reply.Answer, err = s.node.answer(req.Ask)
+		reply.Index, err = s.node.readIndex(s.node.conns.ctx)
+	case len(req.Query) > 0:
+		reply.Response, err = s.node.handleQuery(req.Query)
 	default:
 		reply.Outcomes = s.commit(req.Calls)
 		reply.Index = s.node.Applied()
@@ -92,8 +92,7 @@ func (s *callServer) answer(req *callsRequest) *callsReply {
 	return reply
 }
 
-// commit commits a follower's calls, each as a call of its own. All of them are admitted before
-// the first is waited for, so they share entries.
+// commit queues all forwarded calls before waiting for any, so that they share log entries.
 func (s *callServer) commit(calls [][]byte) []callOutcome {
 	b := s.node.batcher
 	outcomes, results := make([]callOutcome, len(calls)), make([]store.Result, len(calls))
@@ -101,7 +100,7 @@ func (s *callServer) commit(calls [][]byte) []callOutcome {
 	for i, call := range calls {
 		body, err := store.DecodeBatch(call)
 		if err == nil && len(body.Commands) != 1 {
-			err = fmt.Errorf("%w: a call of %d commands", errFrame, len(body.Commands))
+			err = fmt.Errorf("%w: call has %d commands, expected 1", errFrame, len(body.Commands))
 		}
 		if err == nil {
 			waiters[i], err = b.enqueue(body.Commands[0], true)
@@ -113,7 +112,7 @@ func (s *callServer) commit(calls [][]byte) []callOutcome {
 		if w == nil {
 			continue
 		}
-		out := <-w.done // it comes: every entry has its fate, and those that wait are refused
+		out := <-w.done // every queued call eventually completes or is rejected
 		b.release(w)
 		if out.err == nil {
 			results[i] = out.result
@@ -124,7 +123,7 @@ func (s *callServer) commit(calls [][]byte) []callOutcome {
 	return outcomes
 }
 
-// The errors of calls as they are sent.
+// Wire codes for call errors.
 const (
 	failNone uint8 = iota
 	failUnknown
@@ -132,7 +131,7 @@ const (
 	failOverloaded
 	failTooLarge
 	failStorage
-	failOther // nothing happened, and trying again is of no use
+	failOther // no effect and not retryable
 )
 
 func failureOf(err error) uint8 {
@@ -171,7 +170,7 @@ func (o *callOutcome) fail(err error) {
 	}
 }
 
-// err makes the error again.
+// err reconstructs the error from its wire form.
 func (o *callOutcome) err() error {
 	switch o.Failure {
 	case failNone:
@@ -187,6 +186,6 @@ func (o *callOutcome) err() error {
 	case failStorage:
 		return &StorageError{errors.New(o.Text)}
 	default:
-		return fmt.Errorf("the other node refuses: %s", o.Text)
+		return fmt.Errorf("rejected by peer: %s", o.Text)
 	}
 }

@@ -11,13 +11,13 @@ import (
 	"time"
 )
 
-// certificates looks for what would make nodes refuse each other. The handshake itself would
-// say no more than "bad certificate", at both ends.
-func (f *faults) certificates(c *Config) {
+// checkCertificates detects certificates that peers would reject, which the
+// handshake would report only as "bad certificate".
+func (f *validationErrors) checkCertificates(c *Config) {
 	t := c.TLS
-	f.bad(len(t.Certificates) == 0 && t.GetCertificate == nil, "TLS without a certificate")
-	f.bad(len(t.Certificates) == 0 && t.GetCertificate != nil && t.GetClientCertificate == nil,
-		"TLS without a certificate for dialing: give GetClientCertificate too")
+	f.addIf(len(t.Certificates) == 0 && t.GetCertificate == nil, "TLS requires a certificate")
+	f.addIf(len(t.Certificates) == 0 && t.GetCertificate != nil && t.GetClientCertificate == nil,
+		"TLS with GetCertificate also requires GetClientCertificate")
 
 	now := time.Now()
 	if t.Time != nil {
@@ -27,26 +27,26 @@ func (f *faults) certificates(c *Config) {
 		cert := &t.Certificates[i]
 		leaf, err := leafOf(cert)
 		if err != nil {
-			f.bad(true, "certificate %d cannot be read: %v", i+1, err)
+			f.addIf(true, "parse certificate %d: %v", i+1, err)
 			continue
 		}
-		name := cmp.Or(leaf.Subject.CommonName, "number "+leaf.SerialNumber.String())
-		f.bad(!fitsKey(leaf, cert.PrivateKey), "certificate %q does not belong to its private key", name)
-		f.bad(now.After(leaf.NotAfter), "certificate %q has expired, at %v", name, leaf.NotAfter)
-		f.bad(now.Before(leaf.NotBefore), "certificate %q is not valid before %v", name, leaf.NotBefore)
+		name := cmp.Or(leaf.Subject.CommonName, "serial "+leaf.SerialNumber.String())
+		f.addIf(!matchesKey(leaf, cert.PrivateKey), "certificate %q does not match its private key", name)
+		f.addIf(now.After(leaf.NotAfter), "certificate %q expired at %v", name, leaf.NotAfter)
+		f.addIf(now.Before(leaf.NotBefore), "certificate %q is not valid before %v", name, leaf.NotBefore)
 
-		f.bad(t.GetClientCertificate == nil && !allows(leaf, x509.ExtKeyUsageClientAuth),
+		f.addIf(t.GetClientCertificate == nil && !allowsUsage(leaf, x509.ExtKeyUsageClientAuth),
 			"certificate %q lacks client authentication: nodes dial each other, so it needs both extended key usages, serverAuth and clientAuth", name)
 
 		if t.InsecureSkipVerify || t.GetCertificate != nil || t.GetConfigForClient != nil {
-			continue // who dials checks it otherwise, or gets another one
+			continue // peers use custom verification or get another certificate
 		}
-		f.bad(!allows(leaf, x509.ExtKeyUsageServerAuth), "certificate %q lacks server authentication", name)
+		f.addIf(!allowsUsage(leaf, x509.ExtKeyUsageServerAuth), "certificate %q lacks server authentication", name)
 
 		host, _, err := net.SplitHostPort(cmp.Or(c.Advertise, c.Bind))
 		host = cmp.Or(t.ServerName, host)
-		f.bad(err == nil && !isUnspecified(host) && leaf.VerifyHostname(host) != nil,
-			"certificate %q is not valid for %s, where the other nodes expect it: it is for %v", name, host, hostsOf(leaf))
+		f.addIf(err == nil && !isUnspecified(host) && leaf.VerifyHostname(host) != nil,
+			"certificate %q is not valid for %s, the name that peers verify; it covers %v", name, host, hostsOf(leaf))
 	}
 }
 
@@ -55,27 +55,26 @@ func leafOf(cert *tls.Certificate) (*x509.Certificate, error) {
 	case cert.Leaf != nil:
 		return cert.Leaf, nil
 	case len(cert.Certificate) == 0:
-		return nil, errors.New("it is empty")
+		return nil, errors.New("empty certificate chain")
 	}
 	return x509.ParseCertificate(cert.Certificate[0])
 }
 
-func fitsKey(leaf *x509.Certificate, private crypto.PrivateKey) bool {
+func matchesKey(leaf *x509.Certificate, private crypto.PrivateKey) bool {
 	signer, ok := private.(crypto.Signer)
 	if !ok {
-		return false // no handshake works with another kind
+		return false // TLS requires a signer
 	}
 	public, ok := signer.Public().(interface{ Equal(x crypto.PublicKey) bool })
 	return !ok || public.Equal(leaf.PublicKey)
 }
 
-// allows reports whether a certificate may be used so; without any restriction it may.
-func allows(leaf *x509.Certificate, usage x509.ExtKeyUsage) bool {
+// allowsUsage reports whether a certificate permits usage or is unrestricted.
+func allowsUsage(leaf *x509.Certificate, usage x509.ExtKeyUsage) bool {
 	return len(leaf.ExtKeyUsage)+len(leaf.UnknownExtKeyUsage) == 0 ||
 		slices.Contains(leaf.ExtKeyUsage, usage) || slices.Contains(leaf.ExtKeyUsage, x509.ExtKeyUsageAny)
 }
 
-// hostsOf returns the names and addresses that a certificate is for.
 func hostsOf(leaf *x509.Certificate) []string {
 	hosts := slices.Clone(leaf.DNSNames)
 	for _, ip := range leaf.IPAddresses {

@@ -10,76 +10,72 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// clockCheck finds out whether the wall clock of a node that leads, or is about to, is right.
+// clockCheck verifies a leader's wall clock against its peers.
 //
-// It matters twice. Cron ticks come by the leader's wall clock. And after a start of all nodes the
-// wall clock alone says how much time has passed; elapsed time never goes back, so a clock that is
-// years ahead for a moment would start all that is delayed and expire the rest, for good. One node
-// cannot know by itself, so it asks the others.
+// The leader's wall clock drives cron ticks and, after a full cluster restart,
+// measures the downtime. Elapsed time never moves backward, so a clock that is
+// briefly years ahead would irreversibly start or expire every delayed run.
 type clockCheck struct {
 	node *Node
-	inst *instance
+	inst *raftInstance
 }
 
-// beforeLeading asks for the time if this node, which is about to lead, may not know it. It
-// returns whether its wall clock is known to be right, and false for leads if this node
-// is not to lead now: a majority agrees on another time of day, and what depends on that
-// would start early.
-//
-// It asks only when there is reason to, for a dead node may cost probeTime.
-func (c *clockCheck) beforeLeading() (leads, right bool) {
+// beforeLeading reports whether a newly elected node should lead and whether its
+// wall clock is verified. It transfers leadership if a quorum agrees on a different
+// time. Peers are queried only when in doubt, because a dead one costs probeTimeout.
+func (c *clockCheck) beforeLeading() (leads, verified bool) {
 	n, members := c.node, c.inst.members()
-	if n.links == nil || soleVoter(members, n.cfg.ID) {
-		return true, synchronised(n.cfg.Clock)
+	if n.conns == nil || soleVoter(members, n.cfg.ID) {
+		return true, isSynchronized(n.cfg.Clock)
 	}
 	bound := int64(n.cfg.Cluster.MaxClockSkew)
-	if off, leader := n.clocks.ahead(); leader != "" && max(off, -off) <= bound {
-		return true, false // it has kept the elapsed clock, and needs no wall clock for that
+	if off, leader := n.clocks.leaderOffset(); leader != "" && max(off, -off) <= bound {
+		return true, false // elapsed time was inherited from the last leader
 	}
-	off, agreed := c.ask(members)
+	off, agreed := c.samplePeers(members)
 	if !agreed || max(off, -off) <= bound {
 		return true, agreed
 	}
 
 	n.skewed.Store(true)
-	n.log.Error("the wall clock differs from the other nodes': another node should lead", keyBound, time.Duration(bound), keyOffset, time.Duration(off))
-	ctx, cancel := context.WithTimeout(n.life, joinTime)
+	n.log.Error("clock skew exceeds the limit; declining leadership", keyBound, time.Duration(bound), keyOffset, time.Duration(off))
+	ctx, cancel := context.WithTimeout(n.ctx, membershipTimeout)
 	defer cancel()
 	if err := c.inst.await(ctx, c.inst.raft.LeadershipTransfer); err != nil {
-		n.log.Warn("no other node takes the leadership", keyError, err)
-		return true, false // without a leader nothing would run at all
+		n.log.Warn("leadership transfer failed", keyError, err)
+		return true, false // a skewed leader is better than none
 	}
 	return false, false
 }
 
 const (
-	proofEvery  = time.Second      // how often a clock in doubt is looked at
-	steadyProof = 10 * time.Minute // a wall clock that was not set for so long is taken to be right
+	clockCheckInterval = time.Second      // while a leap is unverified
+	clockStablePeriod  = 10 * time.Minute // a clock that has not stepped for this long is trusted
 )
 
-// settleLeap finds out, while this node leads in a term, how long a leap of the elapsed
-// clock was in truth that its state knows to be in doubt.
+// settleLeap determines the true length of an unverified leap in elapsed time. It
+// returns once the leap is settled or leadership of term ends.
 func (c *clockCheck) settleLeap(term uint64) {
 	n := c.node
-	ticker := time.NewTicker(proofEvery)
+	ticker := time.NewTicker(clockCheckInterval)
 	defer ticker.Stop()
 
 	steady, ahead := time.Now(), n.clocks.wallAhead()
 	for n.Leading() && n.Term() == term {
 		meta := n.replica.meta()
 		leap := meta.Leap
-		if leap == nil && n.clocks.leapt.Load() == 0 {
+		if leap == nil && n.clocks.leapEnd.Load() == 0 {
 			return
 		}
 
-		// A clock that steps was wrong before or is now, so the wait begins again.
-		if now := n.clocks.wallAhead(); max(now-ahead, ahead-now) > sureLeap {
+		// A clock step restarts the stability period.
+		if now := n.clocks.wallAhead(); max(now-ahead, ahead-now) > maxUnverifiedLeap {
 			steady, ahead = time.Now(), now
 		}
-		if leap != nil && n.clocks.recorded() && (time.Since(steady) >= steadyProof || c.right()) {
+		if leap != nil && n.clocks.leapRecorded() && (time.Since(steady) >= clockStablePeriod || c.verified()) {
 			n.clocks.settle(meta)
 		}
-		n.Kick() // the state is to know what is known here
+		n.Kick() // record the leap or its correction
 
 		select {
 		case <-ticker.C:
@@ -91,61 +87,60 @@ func (c *clockCheck) settleLeap(term uint64) {
 	}
 }
 
-// right reports whether this node's wall clock is known to be right: a majority's
-// clocks agree with it or, if there is no other node, something keeps it right.
-func (c *clockCheck) right() bool {
+// verified reports whether a quorum agrees with the local wall clock or, for a sole
+// voter, whether the clock is synchronized.
+func (c *clockCheck) verified() bool {
 	n, members := c.node, c.inst.members()
-	if n.links == nil || soleVoter(members, n.cfg.ID) {
-		return synchronised(n.cfg.Clock)
+	if n.conns == nil || soleVoter(members, n.cfg.ID) {
+		return isSynchronized(n.cfg.Clock)
 	}
-	off, agreed := c.ask(members)
+	off, agreed := c.samplePeers(members)
 	return agreed && max(off, -off) <= int64(n.cfg.Cluster.MaxClockSkew)
 }
 
-// A timeWord is what a node says of the time when it is asked.
-type timeWord struct {
+// A clockSample is one reading of a peer's clocks.
+type clockSample struct {
 	node          string
-	wall, elapsed int64 // of its clocks; elapsed is 0 if it has not kept that
-	offset        int64 // ns that this node's wall clock is ahead, as far as that is sure
-	ok            bool  // it has answered
+	wall, elapsed int64 // elapsed is 0 if the peer does not track it
+	offset        int64 // local minus peer wall time in ns, less the error margin
+	ok            bool  // the peer responded
 }
 
-// ask asks all others for the time, and takes the elapsed clock over from one that
-// has kept it. It returns how far this node's wall clock is ahead of the median, and
-// whether a majority of the voters agrees with that.
-func (c *clockCheck) ask(members raft.Configuration) (off int64, agreed bool) {
+// samplePeers reads the peers' clocks and adopts elapsed time from any that tracks
+// it. It returns how far the local wall clock is ahead of the median and whether a
+// quorum agrees on that median.
+func (c *clockCheck) samplePeers(members raft.Configuration) (off int64, agreed bool) {
 	n := c.node
-	ctx, cancel := context.WithTimeout(n.life, probeTime)
+	ctx, cancel := context.WithTimeout(n.ctx, probeTimeout)
 	defer cancel()
-	words := make(chan timeWord, len(members.Servers)) // room for all: not every one is waited for
-	voters, asked := make(map[string]bool), 0
+	samples := make(chan clockSample, len(members.Servers)) // late senders must not block
+	voters, queried := make(map[string]bool), 0
 	for _, s := range members.Servers {
 		voters[string(s.ID)] = s.Suffrage == raft.Voter
 		if id := string(s.ID); id != n.cfg.ID {
-			asked++
-			go func() { words <- c.askOne(ctx, id) }() // ends with ctx
+			queried++
+			go func() { samples <- c.samplePeer(ctx, id) }() // exits when ctx is done
 		}
 	}
 	maps.DeleteFunc(voters, func(_ string, votes bool) bool { return !votes })
 
-	// The last leader is mostly dead, but what its clock would show is known.
+	// The previous leader is probably dead, but its clock can be extrapolated.
 	offsets := map[string]int64{n.cfg.ID: 0}
-	if ahead, leader := n.clocks.ahead(); voters[leader] && leader != n.cfg.ID {
+	if ahead, leader := n.clocks.leaderOffset(); voters[leader] && leader != n.cfg.ID {
 		offsets[leader] = ahead
 	}
 
-	for range asked {
-		w := <-words
+	for range queried {
+		w := <-samples
 		if !w.ok {
 			continue
 		}
-		// One that does not lead may have stood still for long: the clock shows what it says
-		// at least.
-		n.clocks.hear(w.node, w.elapsed, w.wall, math.MaxInt64-w.elapsed)
+		// A follower may have been suspended, so its elapsed time is only a lower bound.
+		n.clocks.observe(w.node, w.elapsed, w.wall, math.MaxInt64-w.elapsed)
 		if voters[w.node] {
 			offsets[w.node] = w.offset
 		}
-		off, agreed = majority(slices.Collect(maps.Values(offsets)), len(voters), int64(n.cfg.Cluster.MaxClockSkew))
+		off, agreed = clockQuorum(slices.Collect(maps.Values(offsets)), len(voters), int64(n.cfg.Cluster.MaxClockSkew))
 		if agreed && n.clocks.elapsed() != 0 {
 			break
 		}
@@ -153,29 +148,29 @@ func (c *clockCheck) ask(members raft.Configuration) (off int64, agreed bool) {
 	return off, agreed
 }
 
-// askOne asks one node for the time: every answer to a hello has it.
-func (c *clockCheck) askOne(ctx context.Context, id string) timeWord {
+// samplePeer reads a peer's clocks from its handshake.
+func (c *clockCheck) samplePeer(ctx context.Context, id string) clockSample {
 	n := c.node
-	for _, address := range n.links.addresses(id) {
+	for _, address := range n.conns.addresses(id) {
 		sent := n.cfg.Clock.Now().UnixNano()
-		conn, w, err := n.links.dialAddress(ctx, address, id, streamProbe)
+		conn, w, err := n.conns.dialAddress(ctx, address, id, streamProbe)
 		if err != nil {
 			continue
 		}
-		_ = conn.Close() // it has said what there is to say
+		_ = conn.Close()
 
 		trip := n.cfg.Clock.Now().UnixNano() - sent
 		if trip < 0 {
-			continue // this node's clock was set meanwhile
+			continue // the local clock stepped back
 		}
-		return timeWord{id, w.Now, w.Elapsed, atLeast(sent+trip/2-w.Now, (trip+1)/2), true}
+		return clockSample{id, w.Now, w.Elapsed, minimumOffset(sent+trip/2-w.Now, (trip+1)/2), true}
 	}
-	return timeWord{}
+	return clockSample{}
 }
 
-// majority returns the median of what is known of the voters' clocks, and whether those
-// of more than half of all voters are within the bound of it.
-func majority(offsets []int64, voters int, bound int64) (off int64, agreed bool) {
+// clockQuorum returns the median offset and whether a majority of voters is within
+// bound of it.
+func clockQuorum(offsets []int64, voters int, bound int64) (off int64, agreed bool) {
 	off = median(offsets)
 	near := 0
 	for _, o := range offsets {

@@ -8,124 +8,113 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// clocks makes the two times that a leader stamps on its entries: the time of day,
-// and elapsed time.
+// clocks produces the wall and elapsed timestamps of log entries.
 //
-// Elapsed time is one clock that the cluster hands on from leader to leader. Each
-// follower hears several times a second what it shows, and keeps it by its own
-// monotonic clock in between. So a new leader knows it, whatever its wall clock
-// says. The wall clock counts only when no process has kept the elapsed clock: after
-// a start of all nodes.
+// Elapsed time is a cluster-wide monotonic clock that passes from leader to leader.
+// Followers receive it several times a second and extrapolate with their own
+// monotonic clocks. It depends on a wall clock only after a full cluster restart,
+// when it leaps forward over the downtime.
 type clocks struct {
-	id   string // of this node
-	wall Clock
-	kept atomic.Pointer[keptTime] // nil until this process knows more than the state
+	id     string // local node ID
+	wall   Clock
+	anchor atomic.Pointer[clockAnchor] // nil until this process leads or receives elapsed time
 
-	mu    sync.Mutex // held to change what is above and below; guards leads
-	leads bool       // kept is what this node stamps: the word of others does not count
+	mu      sync.Mutex // serializes updates and guards leading
+	leading bool       // while set, peers' readings are ignored
 
-	leapt   atomic.Int64          // where the elapsed clock was after a leap of this node's making; 0 if there was none
-	settled atomic.Pointer[int64] // how much of the state's leap has not been; nil until that is known
+	leapEnd atomic.Int64          // elapsed time after this node's unverified leap, or 0
+	settled atomic.Pointer[int64] // spurious part of the recorded leap; nil until known
 
-	lastWall, lastElapsed atomic.Int64 // of the newest entry applied
+	lastWall, lastElapsed atomic.Int64 // from the last applied entry
 
-	unsure atomic.Int64 // ns elapsed when nobody kept the wall clock right, as of the last look
+	unsyncedAt atomic.Int64 // elapsed ns when the wall clock was last found unsynchronized
 }
 
-// keptTime is what the elapsed clock, and the wall clock of a node, showed at the
-// monotonic instant at.
-type keptTime struct {
+// clockAnchor ties elapsed time and a node's wall time to a local monotonic instant.
+type clockAnchor struct {
 	elapsed, wall int64
-	node          string // whose wall clock it was
+	node          string // source of wall
 	at            time.Time
 }
 
-// elapsedAt returns what the elapsed clock shows at an instant.
-func (k *keptTime) elapsedAt(now time.Time) int64 { return k.elapsed + int64(now.Sub(k.at)) }
+func (k *clockAnchor) elapsedAt(now time.Time) int64 { return k.elapsed + int64(now.Sub(k.at)) }
 
-// hear takes in what the clocks of a node that leads showed at some moment within the
-// last trip ns.
-//
-// This node's own reckoning stands as long as it is within these bounds. So a word that
-// was long on its way changes little, and drift does not add up.
-func (c *clocks) hear(node string, elapsed, wall, trip int64) {
+// observe records a peer's clocks, read within the last trip ns. The local estimate
+// is only clamped to that interval, so a delayed reading has little effect and
+// drift cannot accumulate.
+func (c *clocks) observe(node string, elapsed, wall, trip int64) {
 	if elapsed == 0 || trip < 0 {
 		return
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.leads {
+	if c.leading {
 		return
 	}
 
 	now := time.Now()
-	if k := c.kept.Load(); k != nil {
+	if k := c.anchor.Load(); k != nil {
 		elapsed = min(max(k.elapsedAt(now), elapsed), elapsed+trip)
 	}
-	c.kept.Store(&keptTime{elapsed, wall, node, now})
+	c.anchor.Store(&clockAnchor{elapsed, wall, node, now})
 }
 
-// sureLeap is how far the elapsed clock may leap without a proof (ns).
-const sureLeap = int64(time.Second)
+// maxUnverifiedLeap is the largest leap in elapsed time, in ns, that needs no verification.
+const maxUnverifiedLeap = int64(time.Second)
 
-// start sets the elapsed clock up for a leader whose state has all entries applied. If
-// nobody has kept it, it leaps over the time since the newest entry, by the wall clock;
-// right says whether the wall clock is known to be right.
-//
-// That it is right now does not make it right when the newest entry was stamped. So if it is,
-// the leap goes by the last moment at which it was known to be, if there was one.
-func (c *clocks) start(m store.Meta, right bool) {
+// start initializes elapsed time for a new leader that has applied all entries.
+// Without an anchor, it leaps by the wall time since the last entry. If the wall
+// clock is verified, the leap is measured from the last verified moment instead,
+// because the last entry's timestamp may have been wrong.
+func (c *clocks) start(m store.Meta, verified bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.leads = true
+	c.leading = true
 	c.settled.Store(nil)
 
-	next := &keptTime{wall: c.wall.Now().UnixNano(), node: c.id, at: time.Now()}
+	next := &clockAnchor{wall: c.wall.Now().UnixNano(), node: c.id, at: time.Now()}
 
-	// Whoever has kept the clock knows what it shows. Otherwise the wall clock says how much time has
-	// passed since the newest entry. That may be false, so a long leap is marked until it is proved.
-	switch k := c.kept.Load(); {
+	switch k := c.anchor.Load(); {
 	case k != nil:
 		next.elapsed = k.elapsedAt(next.at)
 	case m.Elapsed != 0 || m.Wall != 0:
 		since := store.Moment{Wall: m.Wall, Elapsed: m.Elapsed}
-		if right && m.Known != nil {
+		if verified && m.Known != nil {
 			since = *m.Known
 		}
 		leap := max(0, next.wall-since.Ahead()-m.Elapsed)
 		next.elapsed = m.Elapsed + leap
-		if leap > sureLeap && !right {
-			c.leapt.Store(next.elapsed)
+		if leap > maxUnverifiedLeap && !verified {
+			c.leapEnd.Store(next.elapsed)
 		}
 	default:
 		next.elapsed = next.wall
 	}
 
 	next.elapsed = max(next.elapsed, m.Elapsed)
-	c.kept.Store(next)
+	c.anchor.Store(next)
 }
 
-// stop ends the stamping. The clock goes on, and the next leader's word counts.
+// stop resumes following the clock of whichever node leads next.
 func (c *clocks) stop() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	c.leads = false
-	if !c.recorded() { // then nobody will know that it was in doubt
-		c.kept.Store(nil)
+	c.leading = false
+	if !c.leapRecorded() { // never pass on an unrecorded leap
+		c.anchor.Store(nil)
 	}
-	c.leapt.Store(0)
+	c.leapEnd.Store(0)
 }
 
-// recorded reports whether the state knows of the leap that this node has made, if it
-// has.
-func (c *clocks) recorded() bool { return c.lastElapsed.Load() >= c.leapt.Load() }
+// leapRecorded reports whether this node's leap, if any, has been applied.
+func (c *clocks) leapRecorded() bool { return c.lastElapsed.Load() >= c.leapEnd.Load() }
 
-// news reports whether the state at m should learn that an entry's times are right, if they
-// are.
-func (c *clocks) news(b *store.Batch, m store.Meta) bool {
-	if m.Leap != nil || c.leapt.Load() != 0 {
-		return false // how false the leap is shows by the moment before it
+// needsSyncPoint reports whether m.Known should move to b's timestamps, provided
+// the wall clock is synchronized.
+func (c *clocks) needsSyncPoint(b *store.Batch, m store.Meta) bool {
+	if m.Leap != nil || c.leapEnd.Load() != 0 {
+		return false // the old point is needed to settle the leap
 	}
 
 	if m.Known == nil {
@@ -133,87 +122,87 @@ func (c *clocks) news(b *store.Batch, m store.Meta) bool {
 	}
 
 	moved := store.Moment{Wall: b.Wall, Elapsed: b.Elapsed}.Ahead() - m.Known.Ahead()
-	return max(moved, -moved) > sureLeap/10
+	return max(moved, -moved) > maxUnverifiedLeap/10
 }
 
-// sure reports whether something keeps the wall clock right at the time of an entry. Where nothing does, every entry would ask
-// the kernel again, which takes as long as stamping it: so it asks once a second.
-func (c *clocks) sure(b *store.Batch) bool {
-	if past := b.Elapsed - c.unsure.Load(); past >= 0 && past < int64(time.Second) {
+// synchronized reports whether the wall clock is synchronized. A negative result is
+// cached for a second to avoid a system call per entry.
+func (c *clocks) synchronized(b *store.Batch) bool {
+	if past := b.Elapsed - c.unsyncedAt.Load(); past >= 0 && past < int64(time.Second) {
 		return false
 	}
-	sure := synchronised(c.wall)
-	if !sure {
-		c.unsure.Store(b.Elapsed)
+	synced := isSynchronized(c.wall)
+	if !synced {
+		c.unsyncedAt.Store(b.Elapsed)
 	}
-	return sure
+	return synced
 }
 
-// stamp gives an entry its times, and says what the state at m has to know of a leap.
+// stamp sets b's timestamps and any leap information that m lacks.
 func (c *clocks) stamp(b *store.Batch, m store.Meta) {
 	b.Wall, b.Elapsed = c.now()
 
-	if leapt := c.leapt.Load(); leapt != 0 && (m.Leap == nil || m.Leap.To() < leapt) {
+	if leapt := c.leapEnd.Load(); leapt != 0 && (m.Leap == nil || m.Leap.To() < leapt) {
 		b.Leap = store.LeapInDoubt
-	} else if untrue := c.settled.Load(); untrue != nil && m.Leap != nil {
-		b.Leap, b.False = store.LeapSettled, *untrue
+	} else if excess := c.settled.Load(); excess != nil && m.Leap != nil {
+		b.Leap, b.False = store.LeapSettled, *excess
 	}
 }
 
-// settle notes that the times are known to be right now, and so how much of the state's leap
-// has been.
+// settle computes the spurious part of the recorded leap, now that the wall clock
+// is trusted.
 func (c *clocks) settle(m *store.Meta) {
 	wall, elapsed := c.now()
-	untrue := m.FalseLeap(store.Moment{Wall: wall, Elapsed: elapsed})
-	if untrue <= sureLeap {
-		untrue = 0
+	excess := m.FalseLeap(store.Moment{Wall: wall, Elapsed: elapsed})
+	if excess <= maxUnverifiedLeap {
+		excess = 0
 	}
 
-	c.leapt.Store(0)
-	c.settled.Store(&untrue)
+	c.leapEnd.Store(0)
+	c.settled.Store(&excess)
 }
 
-// elapsed returns what the elapsed clock shows, 0 if this process has not kept it.
+// elapsed returns the elapsed time, or 0 without an anchor.
 func (c *clocks) elapsed() int64 {
-	if k := c.kept.Load(); k != nil {
+	if k := c.anchor.Load(); k != nil {
 		return k.elapsedAt(time.Now())
 	}
 	return 0
 }
 
-// tell returns what others may know of the elapsed clock. A leap that is in no entry yet
-// would reach them without its doubt.
-func (c *clocks) tell() int64 {
-	if !c.recorded() {
+// shareable returns the elapsed time to send to peers. It is 0 while a leap is
+// unrecorded, since peers would take the leap as verified.
+func (c *clocks) shareable() int64 {
+	if !c.leapRecorded() {
 		return 0
 	}
 	return c.elapsed()
 }
 
-// ahead returns how far this node's wall clock is ahead of where the clock of the last leader
-// would be, and who that was; "" if nobody is known.
-func (c *clocks) ahead() (off int64, leader string) {
-	k := c.kept.Load()
+// leaderOffset returns how far the local wall clock is ahead of the last leader's
+// extrapolated clock, and that leader's ID ("" if unknown).
+func (c *clocks) leaderOffset() (off int64, leader string) {
+	k := c.anchor.Load()
 	if k == nil {
 		return 0, ""
 	}
 	return c.wall.Now().UnixNano() - k.wall - int64(time.Since(k.at)), k.node
 }
 
-// applied notes the times of an entry.
+// applied records the timestamps of an applied entry.
 func (c *clocks) applied(wall, elapsed int64) {
 	c.lastWall.Store(wall)
 	c.lastElapsed.Store(elapsed)
 }
 
-// now returns both times in ns. On a node that has not kept the elapsed clock that one
-// goes on from the newest entry by the wall clock.
+// now returns both times in ns. Without an anchor, elapsed time is extrapolated
+// from the last entry using the wall clock.
 func (c *clocks) now() (wall, elapsed int64) {
 	wall = c.wall.Now().UnixNano()
 
 	last := c.lastElapsed.Load()
-	if kept := c.elapsed(); kept != 0 {
-		return wall, max(kept, last)
+	if stored := c.elapsed(); stored != 0 {
+		return wall, max(stored, last)
 	}
 	if last == 0 {
 		return wall, wall
@@ -221,7 +210,7 @@ func (c *clocks) now() (wall, elapsed int64) {
 	return wall, last + max(0, wall-c.lastWall.Load())
 }
 
-// wallAhead returns by how much the wall clock is ahead of the elapsed one (ns).
+// wallAhead returns wall minus elapsed time, in ns.
 func (c *clocks) wallAhead() int64 {
 	wall, elapsed := c.now()
 	return wall - elapsed

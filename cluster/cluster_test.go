@@ -16,28 +16,29 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// several is a cluster of nodes with their folders: in virtual time over a network of the test's, outside of a bubble on loopback ports.
-type several struct {
+// testCluster is a cluster with data directories. It uses a simulated network under
+// synctest and loopback otherwise.
+type testCluster struct {
 	t     *testing.T
-	net   *sim.Network // nil outside of a bubble
-	ports int          // that the network has given
+	net   *sim.Network // nil outside synctest
+	ports int          // last simulated port
 	peers []cluster.Peer
 	dirs  map[string]string
 	nodes map[string]*cluster.Node
 }
 
-func newSeveral(t *testing.T) *several {
+func newTestCluster(t *testing.T) *testCluster {
 	t.Helper()
-	c := &several{t: t, dirs: make(map[string]string), nodes: make(map[string]*cluster.Node)}
+	c := &testCluster{t: t, dirs: make(map[string]string), nodes: make(map[string]*cluster.Node)}
 	if clock.Virtual() {
 		c.net = sim.NewNetwork(1, sim.Path{Latency: time.Millisecond})
-		t.Cleanup(func() { time.Sleep(time.Minute) }) // raft's goroutines that nobody waits for
+		t.Cleanup(func() { time.Sleep(time.Minute) }) // let Raft's goroutines exit
 	}
 	return c
 }
 
-// address returns one that is free.
-func (c *several) address(id string) string {
+// address returns an unused address.
+func (c *testCluster) address(id string) string {
 	if c.net == nil {
 		return harness.FreeAddress()
 	}
@@ -45,20 +46,19 @@ func (c *several) address(id string) string {
 	return fmt.Sprintf("%s:%d", id, c.ports)
 }
 
-// config returns cfg with the network, and with the timeouts of tests. On real ports it leaves the usual ones: under the race detector and on
-// one core, a handshake may take seconds.
-func (c *several) config(id string, cfg cluster.Config) *cluster.Config {
+// config adds the network and short timeouts. Real ports use the defaults, since
+// handshakes can take seconds under the race detector.
+func (c *testCluster) config(id string, cfg cluster.Config) *cluster.Config {
 	if c.net == nil {
-		return trusting(cfg)
+		return withSecret(cfg)
 	}
 	cfg.Network = c.net.Host(id)
-	return quick(cfg)
+	return withShortTimeouts(cfg)
 }
 
-// founded starts nodes that found a cluster together.
-func founded(t *testing.T, ids ...string) *several {
+func bootstrapCluster(t *testing.T, ids ...string) *testCluster {
 	t.Helper()
-	c := newSeveral(t)
+	c := newTestCluster(t)
 	for _, id := range ids {
 		c.peers = append(c.peers, cluster.Peer{ID: id, Address: c.address(id)})
 	}
@@ -69,8 +69,7 @@ func founded(t *testing.T, ids ...string) *several {
 	return c
 }
 
-// start starts a node on its folder.
-func (c *several) start(id string, cfg cluster.Config) *cluster.Node {
+func (c *testCluster) start(id string, cfg cluster.Config) *cluster.Node {
 	c.t.Helper()
 	if c.dirs[id] == "" {
 		c.dirs[id] = c.t.TempDir()
@@ -80,17 +79,17 @@ func (c *several) start(id string, cfg cluster.Config) *cluster.Node {
 	return n
 }
 
-func (c *several) ready(ids ...string) {
+func (c *testCluster) ready(ids ...string) {
 	c.t.Helper()
 	for _, id := range ids {
 		if err := c.nodes[id].Ready(deadline(c.t)); err != nil {
-			c.t.Fatalf("node %s does not get ready: %v; %+v", id, err, c.nodes[id].Status())
+			c.t.Fatalf("node %s is not ready: %v; %+v", id, err, c.nodes[id].Status())
 		}
 	}
 }
 
-// leader waits for the node that leads.
-func (c *several) leader() *cluster.Node {
+// leader waits for a leader and returns it.
+func (c *testCluster) leader() *cluster.Node {
 	c.t.Helper()
 	ctx := deadline(c.t)
 	for {
@@ -102,20 +101,19 @@ func (c *several) leader() *cluster.Node {
 		select {
 		case <-tick():
 		case <-ctx.Done():
-			c.t.Fatal("nobody leads")
+			c.t.Fatal("no leader elected")
 		}
 	}
 }
 
-// stop shuts a node down.
-func (c *several) stop(id string) {
+func (c *testCluster) stop(id string) {
 	c.t.Helper()
 	shutdown(c.t, c.nodes[id])
 	delete(c.nodes, id)
 }
 
-// call commits a command through a node until it works.
-func (c *several) call(n *cluster.Node, cmd store.Command) {
+// call commits a command or fails the test.
+func (c *testCluster) call(n *cluster.Node, cmd store.Command) {
 	c.t.Helper()
 	res, err := n.Call(deadline(c.t), cmd)
 	if err != nil || res.Code != store.OK {
@@ -123,8 +121,8 @@ func (c *several) call(n *cluster.Node, cmd store.Command) {
 	}
 }
 
-// agree waits until all nodes have the same state, with so many live runs.
-func (c *several) agree(runs int) {
+// awaitConvergence waits until all nodes have the same state and number of live runs.
+func (c *testCluster) awaitConvergence(runs int) {
 	c.t.Helper()
 	ctx := deadline(c.t)
 	for {
@@ -132,7 +130,7 @@ func (c *several) agree(runs int) {
 		all := true
 		for _, n := range c.nodes {
 			sums[digest(n)] = true
-			all = all && live(n) == runs
+			all = all && liveRuns(n) == runs
 		}
 		if all && len(sums) == 1 {
 			return
@@ -141,36 +139,36 @@ func (c *several) agree(runs int) {
 		case <-tick():
 		case <-ctx.Done():
 			for id, n := range c.nodes {
-				c.t.Errorf("node %s: %d runs, digest %x, %+v", id, live(n), digest(n), n.Status())
+				c.t.Errorf("node %s: %d runs, digest %x, %+v", id, liveRuns(n), digest(n), n.Status())
 			}
 			c.t.Fatalf("the nodes do not agree on %d runs", runs)
 		}
 	}
 }
 
-func sessionOf(c *several, id string) {
+func openSessionOn(c *testCluster, id string) {
 	c.t.Helper()
 	if _, err := c.nodes[id].OpenSession(deadline(c.t), store.OpenSession{Node: id, Tasks: []string{"test"}}); err != nil {
 		c.t.Fatalf("open session of %s: %v", id, err)
 	}
 }
 
-func TestSeveral_any_node_takes_calls_and_all_agree(t *testing.T) {
+func TestCluster_AcceptsCallsOnEveryNode(t *testing.T) {
 	t.Parallel()
-	c := founded(t, "a", "b", "c")
+	c := bootstrapCluster(t, "a", "b", "c")
 	for i, id := range []string{"a", "b", "c"} {
-		sessionOf(c, id)
+		openSessionOn(c, id)
 		for j := range 50 {
 			c.call(c.nodes[id], enqueue(100*i+j, 10))
 			if err := c.nodes[id].Promised(deadline(t)); err != nil {
 				t.Fatal(err)
 			}
-			if got := live(c.nodes[id]); got != 50*i+j+1 {
-				t.Fatalf("node %s shows %d runs after its call of run %d", id, got, 50*i+j+1)
+			if got := liveRuns(c.nodes[id]); got != 50*i+j+1 {
+				t.Fatalf("node %s has %d runs, want %d", id, got, 50*i+j+1)
 			}
 		}
 	}
-	c.agree(150)
+	c.awaitConvergence(150)
 	for id, n := range c.nodes {
 		if err := n.Confirmed(deadline(t)); err != nil {
 			t.Errorf("node %s: %v", id, err)
@@ -178,11 +176,11 @@ func TestSeveral_any_node_takes_calls_and_all_agree(t *testing.T) {
 	}
 }
 
-func TestSeveral_loses_no_call_when_the_leader_goes(t *testing.T) {
+func TestCluster_LosesNoCallsOnFailover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := founded(t, "a", "b", "c")
+		c := bootstrapCluster(t, "a", "b", "c")
 		for _, p := range c.peers {
-			sessionOf(c, p.ID)
+			openSessionOn(c, p.ID)
 		}
 		n := 0
 		for range 3 {
@@ -197,22 +195,22 @@ func TestSeveral_loses_no_call_when_the_leader_goes(t *testing.T) {
 				n++
 			}
 			for i, p := range c.peers {
-				if p.ID == lead { // it comes back under another address
+				if p.ID == lead { // restart at a new address
 					c.peers[i].Address = c.address(lead)
 					c.start(lead, cluster.Config{Bind: c.peers[i].Address, Peers: c.peers})
 				}
 			}
 			c.ready(lead)
-			sessionOf(c, lead)
+			openSessionOn(c, lead)
 		}
-		c.agree(n)
+		c.awaitConvergence(n)
 	})
 }
 
-func TestSeveral_all_come_back_under_new_addresses(t *testing.T) {
+func TestCluster_RestartsAtNewAddresses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := founded(t, "a", "b", "c")
-		sessionOf(c, "a")
+		c := bootstrapCluster(t, "a", "b", "c")
+		openSessionOn(c, "a")
 		c.call(c.nodes["a"], enqueue(1, 10))
 		for _, p := range c.peers {
 			c.stop(p.ID)
@@ -224,23 +222,23 @@ func TestSeveral_all_come_back_under_new_addresses(t *testing.T) {
 			c.start(p.ID, cluster.Config{Bind: p.Address, Peers: c.peers})
 		}
 		c.ready("a", "b", "c")
-		sessionOf(c, "b")
+		openSessionOn(c, "b")
 		c.call(c.nodes["b"], enqueue(2, 10))
-		c.agree(2)
+		c.awaitConvergence(2)
 	})
 }
 
-func TestSeveral_grows_from_a_lone_node_and_shrinks(t *testing.T) {
+func TestCluster_GrowsFromSingleNodeAndShrinks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newSeveral(t)
+		c := newTestCluster(t)
 		c.dirs["a"] = t.TempDir()
-		lone := open(t, cluster.Setup{ID: "a", Dir: c.dirs["a"]})
-		c.nodes["a"] = lone
-		sessionOf(c, "a")
+		single := open(t, cluster.Setup{ID: "a", Dir: c.dirs["a"]})
+		c.nodes["a"] = single
+		openSessionOn(c, "a")
 		for i := range 20 {
-			c.call(lone, enqueue(i, 10))
+			c.call(single, enqueue(i, 10))
 		}
-		shutdown(t, lone)
+		shutdown(t, single)
 
 		first := c.address("a")
 		c.start("a", cluster.Config{Bind: first})
@@ -249,10 +247,10 @@ func TestSeveral_grows_from_a_lone_node_and_shrinks(t *testing.T) {
 			c.start(id, cluster.Config{Bind: c.address(id), Join: []string{first}})
 			c.ready(id)
 		}
-		sessionOf(c, "e")
+		openSessionOn(c, "e")
 		c.call(c.nodes["e"], enqueue(100, 10))
-		c.agree(21)
-		c.voters(5)
+		c.awaitConvergence(21)
+		c.awaitVoters(5)
 
 		for _, id := range []string{"a", "b"} {
 			if err := c.nodes["e"].Remove(deadline(t), id); err != nil {
@@ -260,17 +258,17 @@ func TestSeveral_grows_from_a_lone_node_and_shrinks(t *testing.T) {
 			}
 			c.stop(id)
 		}
-		c.voters(3)
+		c.awaitVoters(3)
 		c.call(c.nodes["e"], enqueue(101, 10))
-		c.agree(22)
+		c.awaitConvergence(22)
 		if err := c.nodes["e"].Remove(deadline(t), "zz"); !errors.Is(err, cluster.ErrNotMember) {
-			t.Errorf("remove a stranger: %v", err)
+			t.Errorf("remove unknown node: %v", err)
 		}
 	})
 }
 
-// voters waits until the leader knows so many voters.
-func (c *several) voters(want int) {
+// awaitVoters waits until the cluster consists of exactly want voters.
+func (c *testCluster) awaitVoters(want int) {
 	c.t.Helper()
 	ctx := deadline(c.t)
 	for {
@@ -292,40 +290,40 @@ func (c *several) voters(want int) {
 	}
 }
 
-func TestSeveral_a_node_without_its_folder_is_taken_in_anew(t *testing.T) {
+func TestCluster_ReadmitsWipedNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := founded(t, "a", "b", "c")
-		sessionOf(c, "a")
+		c := bootstrapCluster(t, "a", "b", "c")
+		openSessionOn(c, "a")
 		c.call(c.nodes["a"], enqueue(1, 10))
-		for _, p := range c.peers { // each once, so that the one that founded is among them
+		for _, p := range c.peers { // includes the lowest ID
 			c.stop(p.ID)
 			c.dirs[p.ID] = t.TempDir()
 			c.start(p.ID, cluster.Config{Bind: p.Address, Peers: c.peers})
 			c.ready(p.ID)
-			c.voters(3)
-			c.agree(1)
+			c.awaitVoters(3)
+			c.awaitConvergence(1)
 		}
 	})
 }
 
-func TestSeveral_a_second_process_with_the_same_ID_is_refused(t *testing.T) {
+func TestCluster_RejectsDuplicateID(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := founded(t, "a", "b", "c")
+		c := bootstrapCluster(t, "a", "b", "c")
 		n := start(t, cluster.Setup{ID: "b", Dir: t.TempDir(), Cluster: c.config("b", cluster.Config{Bind: c.address("b"), Peers: c.peers})})
 		if err := n.Ready(deadline(t)); !errors.Is(err, cluster.ErrDuplicateID) {
-			t.Errorf("the second process gets %v, want %v", err, cluster.ErrDuplicateID)
+			t.Errorf("second process: got %v, want %v", err, cluster.ErrDuplicateID)
 		}
-		c.voters(3)
+		c.awaitVoters(3)
 	})
 }
 
-func TestSeveral_a_node_of_another_cluster_is_refused(t *testing.T) {
+func TestCluster_DoesNotMergeWithAnother(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := founded(t, "a")
-		other := founded(t, "b")
+		c := bootstrapCluster(t, "a")
+		other := bootstrapCluster(t, "b")
 		c.leader()
-		sessionOf(c, "a")
-		sessionOf(other, "b")
+		openSessionOn(c, "a")
+		openSessionOn(other, "b")
 		waitCluster(t, c.nodes["a"])
 		waitCluster(t, other.nodes["b"])
 		other.stop("b")
@@ -336,7 +334,7 @@ func TestSeveral_a_node_of_another_cluster_is_refused(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := len(n.Members()); got != 1 {
-			t.Errorf("it has %d members, want itself alone", got)
+			t.Errorf("got %d members, want 1", got)
 		}
 	})
 }
@@ -358,12 +356,12 @@ func waitCluster(t *testing.T, n *cluster.Node) {
 	}
 }
 
-// leftBehind is a cluster whose others have gone on without one node, away, for longer than they keep their logs. A node
-// without a folder gets one when it is started; replaced is called when a copy takes the place of a node's state.
-func leftBehind(t *testing.T, replaced func(id string)) (c *several, away cluster.Peer, begin func(p cluster.Peer)) {
+// clusterWithLaggingNode stops one node and compacts the other logs past it. begin
+// starts a node, and replaced is called when one installs a snapshot.
+func clusterWithLaggingNode(t *testing.T, replaced func(id string)) (c *testCluster, absent cluster.Peer, begin func(p cluster.Peer)) {
 	t.Helper()
-	c = newSeveral(t)
-	logs := make(map[string]cluster.LogStore) // in memory: a thousand entries take a thousand writes
+	c = newTestCluster(t)
+	logs := make(map[string]cluster.LogStore) // in memory for speed
 	begin = func(p cluster.Peer) {
 		if c.dirs[p.ID] == "" {
 			c.dirs[p.ID], logs[p.ID] = t.TempDir(), cluster.NewMemLog()
@@ -382,19 +380,19 @@ func leftBehind(t *testing.T, replaced func(id string)) (c *several, away cluste
 	}
 	c.ready("a", "b", "c")
 	lead := c.leader()
-	sessionOf(c, lead.Status().ID)
+	openSessionOn(c, lead.Status().ID)
 
-	away = c.peers[0]
-	if lead.Status().ID == away.ID {
-		away = c.peers[1]
+	absent = c.peers[0]
+	if lead.Status().ID == absent.ID {
+		absent = c.peers[1]
 	}
-	c.stop(away.ID)
-	for i := range leftBehindBy {
+	c.stop(absent.ID)
+	for i := range laggingEntries {
 		c.call(lead, enqueue(i, 100))
 	}
 
-	// Whoever leads from now on has to send a copy.
-	end, err := logs[away.ID].LastIndex()
+	// Compact every log so that any leader must send a snapshot.
+	end, err := logs[absent.ID].LastIndex()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -408,30 +406,30 @@ func leftBehind(t *testing.T, replaced func(id string)) (c *several, away cluste
 			}
 		}
 	}
-	return c, away, begin
+	return c, absent, begin
 }
 
-// leftBehindBy is more entries than a log keeps at least.
-const leftBehindBy = 1200
+// laggingEntries exceeds the minimum log retention.
+const laggingEntries = 1200
 
-func TestSeveral_a_node_far_behind_gets_a_copy(t *testing.T) {
+func TestCluster_NewNodeGetsSnapshot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, away, begin := leftBehind(t, func(string) {})
-		delete(c.dirs, away.ID)
-		begin(away)
-		c.ready(away.ID)
-		c.agree(leftBehindBy)
-		c.voters(3)
+		c, absent, begin := clusterWithLaggingNode(t, func(string) {})
+		delete(c.dirs, absent.ID)
+		begin(absent)
+		c.ready(absent.ID)
+		c.awaitConvergence(laggingEntries)
+		c.awaitVoters(3)
 	})
 }
 
-func TestSeveral_a_copy_is_installed_under_load(t *testing.T) {
+func TestCluster_InstallsSnapshotUnderLoad(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		replaced := make(chan string, 16) // more than there can be
-		c, away, begin := leftBehind(t, func(id string) { replaced <- id })
+		replaced := make(chan string, 16) // never fills
+		c, absent, begin := clusterWithLaggingNode(t, func(id string) { replaced <- id })
 		lead := c.leader()
 		stop := make(chan struct{})
-		runs := leftBehindBy
+		runs := laggingEntries
 		var load sync.WaitGroup
 		load.Go(func() {
 			for ; ; runs++ {
@@ -443,34 +441,34 @@ func TestSeveral_a_copy_is_installed_under_load(t *testing.T) {
 				}
 			}
 		})
-		begin(away) // with its folder, which is behind the others' logs
+		begin(absent) // with its outdated data
 		select {
 		case id := <-replaced:
-			if id != away.ID {
-				t.Errorf("the state of %s was replaced, the state of %s is behind", id, away.ID)
+			if id != absent.ID {
+				t.Errorf("snapshot installed on %s, want %s", id, absent.ID)
 			}
 		case <-deadline(t).Done():
-			t.Error("no copy was installed")
+			t.Error("no snapshot was installed")
 		}
-		c.ready(away.ID)
+		c.ready(absent.ID)
 		close(stop)
 		load.Wait()
-		c.agree(runs)
+		c.awaitConvergence(runs)
 	})
 }
 
-func TestConfig_refuses_what_cannot_work(t *testing.T) {
+func TestConfig_RejectsInvalid(t *testing.T) {
 	for name, cfg := range map[string]cluster.Config{
-		"no address":     {},
-		"no host":        {Bind: ":7000"},
-		"not its peer":   {Bind: "127.0.0.1:0", Peers: []cluster.Peer{{ID: "x", Address: "x:1"}}},
-		"twice":          {Bind: "127.0.0.1:0", Peers: []cluster.Peer{{ID: "one", Address: "x:1"}, {ID: "one", Address: "x:2"}}},
-		"slow election":  {Bind: "127.0.0.1:0", Heartbeat: time.Second},
-		"long lease":     {Bind: "127.0.0.1:0", Lease: 600 * time.Millisecond},
-		"negative":       {Bind: "127.0.0.1:0", Heartbeat: -time.Second, Election: -time.Second, Lease: -time.Second},
-		"found and join": {Bind: "127.0.0.1:0", Peers: []cluster.Peer{{ID: "one", Address: "x:1"}}, Join: []string{"x:2"}},
+		"no address":         {},
+		"no host":            {Bind: ":7000"},
+		"missing from Peers": {Bind: "127.0.0.1:0", Peers: []cluster.Peer{{ID: "x", Address: "x:1"}}},
+		"twice":              {Bind: "127.0.0.1:0", Peers: []cluster.Peer{{ID: "one", Address: "x:1"}, {ID: "one", Address: "x:2"}}},
+		"slow election":      {Bind: "127.0.0.1:0", Heartbeat: time.Second},
+		"long lease":         {Bind: "127.0.0.1:0", Lease: 600 * time.Millisecond},
+		"negative":           {Bind: "127.0.0.1:0", Heartbeat: -time.Second, Election: -time.Second, Lease: -time.Second},
+		"Peers and Join":     {Bind: "127.0.0.1:0", Peers: []cluster.Peer{{ID: "one", Address: "x:1"}}, Join: []string{"x:2"}},
 	} {
-		n, err := cluster.Open(t.Context(), cluster.Setup{ID: "one", Storage: storage(t, ""), Cluster: trusting(cfg)})
+		n, err := cluster.Open(t.Context(), cluster.Setup{ID: "one", Storage: storage(t, ""), Cluster: withSecret(cfg)})
 		if err == nil {
 			t.Errorf("%s: accepted", name)
 			shutdown(t, n)
@@ -478,22 +476,22 @@ func TestConfig_refuses_what_cannot_work(t *testing.T) {
 	}
 }
 
-func TestConfig_takes_what_works(t *testing.T) {
+func TestConfig_AcceptsValid(t *testing.T) {
 	for name, cfg := range map[string]cluster.Config{
 		"open port":  {Bind: "0.0.0.0:7000", Advertise: "host:7000"},
 		"all timers": {Bind: "127.0.0.1:0", Heartbeat: time.Second, Election: time.Second, Lease: time.Second},
 	} {
-		if err := trusting(cfg).Validate("one"); err != nil {
+		if err := withSecret(cfg).Validate("one"); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
 }
 
-func TestReady_of_a_follower_waits_for_its_state(t *testing.T) {
+func TestReady_FollowerWaitsForApply(t *testing.T) {
 	t.Parallel()
-	c := founded(t, "a", "b", "c")
+	c := bootstrapCluster(t, "a", "b", "c")
 	lead := c.leader()
-	sessionOf(c, lead.Status().ID)
+	openSessionOn(c, lead.Status().ID)
 	behind := "a"
 	if lead.Status().ID == behind {
 		behind = "b"
@@ -522,7 +520,7 @@ func TestReady_of_a_follower_waits_for_its_state(t *testing.T) {
 	select {
 	case <-reached:
 	case <-deadline(t).Done():
-		t.Fatal("the last entry does not come")
+		t.Fatal("last entry never arrived")
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 	defer cancel()

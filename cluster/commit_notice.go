@@ -9,35 +9,32 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// commitNotifier tells followers at once that an entry is committed. Raft tells them with
-// the next entry or, if there is none, up to 100 ms later; until then their reads,
-// and their callers that wait for a run's end, would see the past.
+// commitNotifier tells followers about a commit immediately. Raft waits for the
+// next entry or up to 100 ms, which would delay reads and waiters on followers.
 //
-// What it sends is an AppendEntries without entries, in the term of an entry of this
-// node's own that is committed: a message that raft itself might have sent, however
-// late it comes. (Raft's current term would not do: it may be another leader's, whom such a
-// message would depose.)
+// A notice is an empty AppendEntries in the term of the committed entry, so it is
+// valid however late it arrives. Raft's current term might belong to another
+// leader, which the notice would depose.
 type commitNotifier struct {
 	node      *Node
-	committed atomic.Pointer[logPosition] // of the newest entry of this node's that was applied
-	wakeup    wakeup                      // committed has moved
+	committed atomic.Pointer[logPosition] // last applied entry that this node proposed
+	wakeup    wakeup                      // committed changed
 }
 
-// logPosition is where the log is.
 type logPosition struct{ index, term uint64 }
 
-// notify has the followers told of an entry of this node's.
+// notify schedules a notice for an entry that this node proposed.
 func (c *commitNotifier) notify(at logPosition) {
-	if c.node.links == nil {
+	if c.node.conns == nil {
 		return
 	}
 	c.committed.Store(&at)
 	c.wakeup.wake()
 }
 
-// run sends notices while this node leads, until ctx ends.
-func (c *commitNotifier) run(ctx context.Context, inst *instance) {
-	round := &noticeRound{commitNotifier: c, inst: inst, busy: make(map[raft.ServerID]bool)}
+// run sends notices until ctx is done.
+func (c *commitNotifier) run(ctx context.Context, inst *raftInstance) {
+	round := &noticeSender{commitNotifier: c, inst: inst, busy: make(map[raft.ServerID]bool)}
 	for {
 		select {
 		case <-c.wakeup:
@@ -48,29 +45,29 @@ func (c *commitNotifier) run(ctx context.Context, inst *instance) {
 	}
 }
 
-// noticeRound is the notices of one leadership.
-type noticeRound struct {
+// noticeSender sends the commit notices of one leader term.
+type noticeSender struct {
 	*commitNotifier
-	inst *instance
+	inst *raftInstance
 
-	mu   sync.Mutex // guards busy
+	mu   sync.Mutex
 	busy map[raft.ServerID]bool
 }
 
-// send tells the followers that are not being told already. Those are told again when their
-// notice has ended, if the log has moved on since.
-func (r *noticeRound) send() {
+// send notifies each follower with no notice in flight. The others are notified
+// afterward if the commit index has advanced.
+func (r *noticeSender) send() {
 	at := r.committed.Load()
 	if at == nil || r.inst.raft.LastIndex() != at.index {
-		return // raft has an entry to send, which says the same
+		return // the next entry carries the commit index
 	}
 
 	for _, s := range r.inst.members().Servers {
 		if string(s.ID) == r.node.cfg.ID || !r.begin(s.ID) {
 			continue
 		}
-		r.inst.notices.Go(func() { // ends after noticeTries, or with the connection
-			r.tell(s, at)
+		r.inst.notices.Go(func() { // bounded by maxNoticeAttempts
+			r.sendTo(s, at)
 			r.end(s.ID)
 			if r.committed.Load() != at {
 				r.wakeup.wake()
@@ -79,8 +76,8 @@ func (r *noticeRound) send() {
 	}
 }
 
-// begin reports whether a follower is not being told of a commit already.
-func (r *noticeRound) begin(id raft.ServerID) bool {
+// begin marks a follower busy and reports whether it was idle.
+func (r *noticeSender) begin(id raft.ServerID) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
@@ -89,32 +86,30 @@ func (r *noticeRound) begin(id raft.ServerID) bool {
 	return free
 }
 
-func (r *noticeRound) end(id raft.ServerID) {
+func (r *noticeSender) end(id raft.ServerID) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.busy[id] = false
 }
 
-// A follower that has not stored the entry yet, because a majority did without it, is told
-// again a few times.
+// A follower outside the quorum may not have the entry yet, so notices are retried.
 const (
-	noticePause = 5 * time.Millisecond
-	noticeTries = 10
+	noticeRetryDelay  = 5 * time.Millisecond
+	maxNoticeAttempts = 10
 )
 
-// tell sends one follower where the log is committed. If that fails raft will tell
-// it in its own time.
-func (r *noticeRound) tell(s raft.Server, at *logPosition) {
+// sendTo notifies one follower, best effort.
+func (r *noticeSender) sendTo(s raft.Server, at *logPosition) {
 	self := []byte(r.node.cfg.ID)
-	for range noticeTries {
-		taken, err := r.inst.trans.tell(s.ID, s.Address, &raft.AppendEntriesRequest{
+	for range maxNoticeAttempts {
+		taken, err := r.inst.trans.sendNotice(s.ID, s.Address, &raft.AppendEntriesRequest{
 			RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: self, Addr: self},
 			Term:      at.term, PrevLogEntry: at.index, PrevLogTerm: at.term, LeaderCommitIndex: at.index,
 		})
 		if taken || err != nil || r.committed.Load() != at {
 			return
 		}
-		timer := time.NewTimer(noticePause)
+		timer := time.NewTimer(noticeRetryDelay)
 		<-timer.C
 	}
 }

@@ -7,44 +7,43 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// configurationFormat is the version of the stored form.
+// configurationFormat is the version of storedConfiguration.
 const configurationFormat = 1
 
-// configuration is who is in the cluster, as of a log index, in the form that
-// Storage keeps beside the state.
-type configuration struct {
-	Format  int      `json:"format"`
-	Index   uint64   `json:"index"` // of the entry that brought it
-	Servers []server `json:"servers"`
+// storedConfiguration is the Raft membership as persisted in Storage.
+type storedConfiguration struct {
+	Format  int            `json:"format"`
+	Index   uint64         `json:"index"` // index of the configuration entry
+	Servers []storedServer `json:"servers"`
 }
 
-type server struct {
+type storedServer struct {
 	ID      string `json:"id"`
 	Address string `json:"address"`
 	Voter   bool   `json:"voter"`
 }
 
 func encodeConfiguration(index uint64, c raft.Configuration) []byte {
-	stored := configuration{Format: configurationFormat, Index: index}
+	stored := storedConfiguration{Format: configurationFormat, Index: index}
 	for _, s := range c.Servers {
-		stored.Servers = append(stored.Servers, server{string(s.ID), string(s.Address), s.Suffrage == raft.Voter})
+		stored.Servers = append(stored.Servers, storedServer{string(s.ID), string(s.Address), s.Suffrage == raft.Voter})
 	}
 	b, err := json.Marshal(stored)
 	if err != nil {
-		panic("cluster: encode configuration: " + err.Error()) // strings and numbers cannot fail
+		panic("cluster: encode configuration: " + err.Error()) // unreachable for these field types
 	}
 	return b
 }
 
 func decodeConfiguration(b []byte) (uint64, raft.Configuration, error) {
-	var stored configuration
+	var stored storedConfiguration
 	var c raft.Configuration
 	if err := json.Unmarshal(b, &stored); err != nil {
-		return 0, c, damaged("stored configuration: %v", err)
+		return 0, c, corruptf("stored configuration: %v", err)
 	}
 
 	if stored.Format != configurationFormat {
-		return 0, c, fmt.Errorf("stored configuration has format %d, this build reads %d", stored.Format, configurationFormat)
+		return 0, c, fmt.Errorf("stored configuration has format %d, but this build supports %d", stored.Format, configurationFormat)
 	}
 
 	for _, s := range stored.Servers {

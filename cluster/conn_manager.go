@@ -16,54 +16,54 @@ import (
 	"github.com/escapement-go/scheduler/internal/clock"
 )
 
-// handshakeTime bounds the making of a connection, from dialing to the welcome.
-const handshakeTime = 5 * time.Second
+// handshakeTimeout covers dialing through receipt of the welcome.
+const handshakeTimeout = 5 * time.Second
 
-// links are a node's connections to others.
-type links struct {
+// connManager dials, accepts and authenticates a node's peer connections.
+type connManager struct {
 	node    *Node
 	cfg     *Config
 	network Network
 	ln      net.Listener
-	address string // at which others reach this node
-	process string // random: tells two processes with one node ID apart
+	address string // advertised address
+	process string // random ID of this process
 
-	anonymous *tls.Certificate // of a node that was given none, else nil
-	strangers strangers
+	selfSigned *tls.Certificate // nil if TLS is configured
+	handshakes pendingHandshakes
 
-	ctx  context.Context //nolint:containedctx // ends with the node
+	ctx  context.Context //nolint:containedctx // the node's lifetime
 	stop context.CancelFunc
-	work sync.WaitGroup // the acceptor and the handlers of accepted connections
+	work sync.WaitGroup // accept loop and connection handlers
 
-	open connections // TLS is above them: its farewell could take time
+	open connSet // raw connections, since closing TLS can block
 
-	mu        sync.Mutex                // guards all below
-	heard     map[string]string         // address by node ID, as nodes have said themselves
-	failed    map[string]string         // address by node ID at which it was last not found
-	leads     string                    // who leads, by the word of the node that was last dialed and knew
-	processes map[string]identity       // by node ID, the last that was let in
-	questions map[string]*peerQuestions // by node ID
-	layer     *layer                    // of the raft that runs; nil if none does
+	mu         sync.Mutex
+	advertised map[string]string       // self-reported address by node ID
+	failed     map[string]string       // last failed address by node ID
+	leaderHint string                  // leader most recently named by a peer
+	processes  map[string]peerIdentity // last accepted process by node ID
+	queries    map[string]*queryConn   // by node ID
+	layer      *streamLayer            // nil while Raft is not running
 }
 
-// listen begins to accept connections. They are refused, or wait, as long as the
-// node cannot use them.
+// listen starts accepting connections. They are rejected or delayed until the node
+// can serve them.
 func (n *Node) listen() error {
 	cfg := n.cfg.Cluster
-	l := &links{
+	l := &connManager{
 		node: n, cfg: cfg, network: cfg.Network, process: uuid.NewString(),
-		heard: make(map[string]string), failed: make(map[string]string), processes: make(map[string]identity), questions: make(map[string]*peerQuestions),
+		advertised: make(map[string]string), failed: make(map[string]string), processes: make(map[string]peerIdentity), queries: make(map[string]*queryConn),
 	}
 
 	if l.network == nil {
-		l.network = tcp{}
+		l.network = tcpNetwork{}
 	}
 	if cfg.TLS == nil {
-		own, err := anonymous()
+		own, err := selfSignedCert()
 		if err != nil {
 			return err
 		}
-		l.anonymous = own
+		l.selfSigned = own
 	}
 
 	ln, err := l.network.Listen(cfg.Bind)
@@ -75,14 +75,14 @@ func (n *Node) listen() error {
 		l.address = ln.Addr().String()
 	}
 
-	l.ctx, l.stop = context.WithCancel(context.Background()) //nolint:forbidigo // of the node's life
-	n.links = l                                              // before anybody can come in by it
+	l.ctx, l.stop = context.WithCancel(context.Background()) //nolint:forbidigo // root of the node's context
+	n.conns = l                                              // handlers read this
 	l.work.Go(l.accept)
 	return nil
 }
 
-// close ends all connections and waits for those who serve them.
-func (l *links) close() error {
+// close closes all connections and waits for their handlers.
+func (l *connManager) close() error {
 	l.mu.Lock()
 	l.stop()
 	l.mu.Unlock()
@@ -95,11 +95,9 @@ func (l *links) close() error {
 	return err
 }
 
-// addresses returns where a node may be reached, in the order to try: where this
-// node was configured to find it, where it said it was, where the state knows it.
-// One at which it was last not found comes last: a node may have moved though it is
-// configured elsewhere, and may be configured so because what it says is wrong.
-func (l *links) addresses(id string) []string {
+// addresses returns a node's addresses in dial order: configured, self-reported,
+// then stored. Any of them may be wrong, so the one that failed last moves to the end.
+func (l *connManager) addresses(id string) []string {
 	var list []string
 	add := func(address string) {
 		if address != "" && !slices.Contains(list, address) {
@@ -117,9 +115,9 @@ func (l *links) addresses(id string) []string {
 	}
 
 	l.mu.Lock()
-	heard, failed := l.heard[id], l.failed[id]
+	reported, failed := l.advertised[id], l.failed[id]
 	l.mu.Unlock()
-	add(heard)
+	add(reported)
 
 	rec, _ := l.node.replica.meta().Node(id)
 	add(rec.Address)
@@ -130,8 +128,8 @@ func (l *links) addresses(id string) []string {
 	return list
 }
 
-// lookUp returns the likeliest address of a node, "" if none is known.
-func (l *links) lookUp(id string) string {
+// lookUp returns a node's preferred address, or "".
+func (l *connManager) lookUp(id string) string {
 	if id == l.node.cfg.ID {
 		return l.address
 	}
@@ -141,25 +139,24 @@ func (l *links) lookUp(id string) string {
 	return ""
 }
 
-// hear notes where a node says it is.
-func (l *links) hear(id, address string) {
+func (l *connManager) recordAddress(id, address string) {
 	if id == "" || address == "" || id == l.node.cfg.ID {
 		return
 	}
 	l.mu.Lock()
-	l.heard[id] = address
+	l.advertised[id] = address
 	l.mu.Unlock()
 }
 
-// dial connects to a node by its ID, at the first of its addresses where it is.
-func (l *links) dial(ctx context.Context, id string, kind streamKind) (net.Conn, error) {
-	err := fmt.Errorf("no address of node %q is known", id)
+// dial tries a node's addresses until that node responds.
+func (l *connManager) dial(ctx context.Context, id string, kind streamKind) (net.Conn, error) {
+	err := fmt.Errorf("no known address for node %q", id)
 	for _, address := range l.addresses(id) {
 		var conn net.Conn
 		var w welcome
 		conn, w, err = l.dialAddress(ctx, address, id, kind)
 
-		if w.From == id { // it is there, whether or not it takes the connection
+		if w.From == id { // right node, even if it rejected the connection
 			return conn, err
 		}
 		l.mu.Lock()
@@ -172,11 +169,10 @@ func (l *links) dial(ctx context.Context, id string, kind streamKind) (net.Conn,
 	return nil, err
 }
 
-// dialAddress connects to an address and presents this node. id is the node that
-// is expected there, "" if any may be. Of a connection that was refused, the welcome
-// says more.
-func (l *links) dialAddress(ctx context.Context, address, id string, kind streamKind) (net.Conn, welcome, error) {
-	ctx, cancel := context.WithTimeout(ctx, handshakeTime)
+// dialAddress connects to address and performs the handshake. id is the expected
+// node, or "" for any. The welcome is returned even on rejection.
+func (l *connManager) dialAddress(ctx context.Context, address, id string, kind streamKind) (net.Conn, welcome, error) {
+	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
 	var w welcome
 	conn, err := l.connect(ctx, address)
@@ -184,11 +180,10 @@ func (l *links) dialAddress(ctx context.Context, address, id string, kind stream
 		return nil, w, &dialError{address, err}
 	}
 
-	// Everything up to the welcome has one bound: a peer that accepts and says nothing must not hold
-	// up whoever dials, nor the node's end.
-	release := boundBy(ctx, conn)
-	if err = l.meet(ctx, conn, true); err == nil {
-		h := l.present(kind)
+	// A peer that accepts and stays silent must not block the caller or shutdown.
+	release := interruptOnDone(ctx, conn)
+	if err = l.authenticate(ctx, conn, true); err == nil {
+		h := l.newHello(kind)
 		h.To = id
 		_, err = conn.Write(appendFrame(nil, frameHello, &h))
 	}
@@ -196,49 +191,48 @@ func (l *links) dialAddress(ctx context.Context, address, id string, kind stream
 		err = expectFrame(conn, maxHello, frameWelcome, &w)
 	}
 	if err == nil {
-		err = w.refusal(address)
+		err = w.err(address)
 	}
 
 	if !release() && err == nil {
 		err = ctx.Err()
 	}
 	if err != nil {
-		_ = conn.Close() // the first error says more
+		_ = conn.Close()
 		return nil, w, &dialError{address, err}
 	}
 
-	l.hear(w.Leader, w.LeaderAddress)
+	l.recordAddress(w.Leader, w.LeaderAddress)
 	if w.Leader != "" {
 		l.mu.Lock()
-		l.leads = w.Leader
+		l.leaderHint = w.Leader
 		l.mu.Unlock()
 	}
 	return conn, w, nil
 }
 
-// boundBy makes what is read from and written to conn fail when ctx ends, until the
-// returned function is called. That reports false if it came too late.
-func boundBy(ctx context.Context, conn net.Conn) (release func() bool) {
+// interruptOnDone makes I/O on conn fail once ctx is done. release undoes that and
+// returns false if it was too late.
+func interruptOnDone(ctx context.Context, conn net.Conn) (release func() bool) {
 	return context.AfterFunc(ctx, func() {
-		_ = conn.SetDeadline(time.Unix(1, 0)) // a closed connection fails anyway
+		_ = conn.SetDeadline(time.Unix(1, 0)) // fails only if conn is closed
 	})
 }
 
-// connect makes a connection that ends with the node. Nothing has been said on it yet.
-func (l *links) connect(ctx context.Context, address string) (*tls.Conn, error) {
+// connect opens a tracked connection without starting the handshake.
+func (l *connManager) connect(ctx context.Context, address string) (*tls.Conn, error) {
 	raw, err := l.network.Dial(ctx, address)
 	if err != nil {
 		return nil, err
 	}
-	conn := l.open.hold(raw)
+	conn := l.open.track(raw)
 	if conn == nil {
 		return nil, ErrClosed
 	}
 	return tls.Client(conn, l.clientTLS(address)), nil
 }
 
-// present is this node's hello.
-func (l *links) present(kind streamKind) hello {
+func (l *connManager) newHello(kind streamKind) hello {
 	n := l.node
 	return hello{
 		Stream: uint8(kind), Cluster: n.replica.meta().Cluster, From: n.cfg.ID, Incarnation: n.incarnation, Process: l.process, Address: l.address,
@@ -246,65 +240,63 @@ func (l *links) present(kind streamKind) hello {
 }
 
 // accept serves the listener until it is closed.
-func (l *links) accept() {
+func (l *connManager) accept() {
 	for wait := time.Duration(0); ; {
 		conn, err := l.ln.Accept()
 		if err == nil {
 			wait = 0
-			l.work.Go(func() { l.welcome(conn) })
+			l.work.Go(func() { l.handleConn(conn) })
 			continue
 		}
 		if l.ctx.Err() != nil || errors.Is(err, net.ErrClosed) {
 			return
 		}
 
-		// The process may be out of file descriptors, which passes.
+		// Back off: the process may be temporarily out of file descriptors.
 		wait = min(max(2*wait, 10*time.Millisecond), time.Second)
-		l.node.log.Warn("port does not accept", keyError, err)
+		l.node.log.Warn("failed to accept peer connection", keyError, err)
 		clock.Sleep(l.ctx, wait)
 	}
 }
 
-// welcome answers the hello of an accepted connection and hands it to whom it is
-// for.
-func (l *links) welcome(raw net.Conn) {
-	held := l.open.hold(raw)
+func (l *connManager) handleConn(raw net.Conn) {
+	held := l.open.track(raw)
 	if held == nil {
 		return
 	}
 	conn := tls.Server(held, l.serverTLS())
-	h, ok := l.greet(conn)
+	h, ok := l.handshake(conn)
 	if !ok {
-		_ = conn.Close() // the dialer has been told why
+		_ = conn.Close()
 		return
 	}
 	l.serve(conn, h)
 }
 
-// greet finds out who has dialed, and answers. It reports whether the connection is
-// taken.
-func (l *links) greet(conn *tls.Conn) (*hello, bool) {
-	ctx, cancel := context.WithTimeout(l.ctx, handshakeTime)
+// handshake authenticates and authorizes a dialer, and reports whether to serve the
+// connection.
+func (l *connManager) handshake(conn *tls.Conn) (*hello, bool) {
+	ctx, cancel := context.WithTimeout(l.ctx, handshakeTimeout)
 	defer cancel()
-	release := boundBy(ctx, conn)
+	release := interruptOnDone(ctx, conn)
 	h, err := l.identify(ctx, conn)
 	if err != nil {
-		l.node.log.Debug("connection refused", keyPeer, conn.RemoteAddr().String(), keyError, err)
+		l.node.log.Debug("peer connection rejected", keyPeer, conn.RemoteAddr().String(), keyError, err)
 		return nil, false
 	}
 
-	w := l.judge(h)
-	w.Now, w.Elapsed = l.node.cfg.Clock.Now().UnixNano(), l.node.clocks.tell()
+	w := l.authorize(h)
+	w.Now, w.Elapsed = l.node.cfg.Clock.Now().UnixNano(), l.node.clocks.shareable()
 	_, err = conn.Write(appendFrame(nil, frameWelcome, &w))
-	return h, release() && err == nil && w.Refusal == accepted && streamKind(h.Stream) != streamProbe
+	return h, release() && err == nil && w.Rejection == accepted && streamKind(h.Stream) != streamProbe
 }
 
-// identify reads the hello of one who belongs to the cluster. Nobody else learns anything
-// of it.
-func (l *links) identify(ctx context.Context, conn *tls.Conn) (*hello, error) {
-	l.strangers.add(conn.NetConn())
-	defer l.strangers.remove(conn.NetConn())
-	if err := l.meet(ctx, conn, false); err != nil {
+// identify authenticates a dialer and reads its hello. It reveals nothing about the
+// cluster.
+func (l *connManager) identify(ctx context.Context, conn *tls.Conn) (*hello, error) {
+	l.handshakes.add(conn.NetConn())
+	defer l.handshakes.remove(conn.NetConn())
+	if err := l.authenticate(ctx, conn, false); err != nil {
 		return nil, err
 	}
 
@@ -313,17 +305,17 @@ func (l *links) identify(ctx context.Context, conn *tls.Conn) (*hello, error) {
 		return nil, err
 	}
 
-	err := l.certified(conn, h)
+	err := l.verifyCertificate(conn, h)
 	if err != nil {
-		w := welcome{Refusal: refusedCertificate, Text: err.Error()}
-		_, _ = conn.Write(appendFrame(nil, frameWelcome, &w)) // the first error says more
+		w := welcome{Rejection: rejectedCertificate, Text: err.Error()}
+		_, _ = conn.Write(appendFrame(nil, frameWelcome, &w))
 	}
 	return h, err
 }
 
-// serve hands a connection over. It returns when the connection is done with, or
-// is another's.
-func (l *links) serve(conn net.Conn, h *hello) {
+// serve dispatches a connection by stream kind. It blocks until the stream ends or
+// Raft takes it over.
+func (l *connManager) serve(conn net.Conn, h *hello) {
 	switch streamKind(h.Stream) {
 	case streamRaft:
 		l.mu.Lock()
@@ -337,9 +329,9 @@ func (l *links) serve(conn net.Conn, h *hello) {
 		l.node.serveCalls(conn, h.From)
 	case streamJoin:
 		l.node.membership.serve(conn, h)
-	case streamProbe: // has been answered
-	case streamQuestions:
-		l.node.cfg.serveQuestions(conn)
+	case streamProbe: // the handshake was the whole exchange
+	case streamQueries:
+		l.node.cfg.serveQueries(conn)
 	case streamSession:
 		if serve := l.node.cfg.OnSession; serve != nil {
 			serve(l.ctx, conn, h.From)
@@ -349,18 +341,17 @@ func (l *links) serve(conn net.Conn, h *hello) {
 	_ = conn.Close()
 }
 
-// DialLeader makes a connection for a worker session with the node that leads, if
-// that is another one. Errors: [ErrNotLeader] if none is known.
+// DialLeader opens a worker session connection to the leader. It returns
+// [ErrNotLeader] if no other node is known to lead.
 func (n *Node) DialLeader(ctx context.Context) (net.Conn, error) {
 	id, _ := n.leader()
-	if id == "" || id == n.cfg.ID || n.links == nil {
+	if id == "" || id == n.cfg.ID || n.conns == nil {
 		return nil, ErrNotLeader
 	}
-	return n.links.dial(ctx, id, streamSession)
+	return n.conns.dial(ctx, id, streamSession)
 }
 
-// raftTransport is raft's own transport, over these links.
-func (l *links) raftTransport() raft.Transport {
+func (l *connManager) raftTransport() raft.Transport {
 	return raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		Stream: l.newLayer(), MaxPool: 3, MaxRPCsInFlight: 1, Timeout: 10 * l.node.cfg.Heartbeat,
 		Logger: newRaftLogger(l.node.log), MsgpackUseNewTimeFormat: true,

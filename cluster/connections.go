@@ -8,36 +8,36 @@ import (
 	"time"
 )
 
-// connections are those that end together: a node's with the node, raft's with raft. Closing
-// them ends every read and write on them, so nothing that is closed has to wait for a peer.
-type connections struct {
-	mu     sync.Mutex // guards both below
+// connSet tracks connections so that they can be closed together, which unblocks
+// pending reads and writes.
+type connSet struct {
+	mu     sync.Mutex
 	closed bool
-	open   map[*heldConn]bool
+	open   map[*trackedConn]bool
 }
 
-type heldConn struct {
+type trackedConn struct {
 	net.Conn
-	of *connections
+	set *connSet
 }
 
 // Close implements [net.Conn].
-func (c *heldConn) Close() error {
-	c.of.mu.Lock()
-	delete(c.of.open, c)
-	c.of.mu.Unlock()
+func (c *trackedConn) Close() error {
+	c.set.mu.Lock()
+	delete(c.set.open, c)
+	c.set.mu.Unlock()
 
 	return c.Conn.Close()
 }
 
-// hold makes conn one of them. If they have ended already it closes conn and returns nil.
-func (c *connections) hold(conn net.Conn) net.Conn {
-	held := &heldConn{conn, c}
+// track adds conn to the set. If the set is closed, it closes conn and returns nil.
+func (c *connSet) track(conn net.Conn) net.Conn {
+	held := &trackedConn{conn, c}
 
 	c.mu.Lock()
 	closed := c.closed
 	if c.open == nil {
-		c.open = make(map[*heldConn]bool)
+		c.open = make(map[*trackedConn]bool)
 	}
 	if !closed {
 		c.open[held] = true
@@ -45,56 +45,55 @@ func (c *connections) hold(conn net.Conn) net.Conn {
 	c.mu.Unlock()
 
 	if closed {
-		_ = conn.Close() // nobody needs it
+		_ = conn.Close()
 		return nil
 	}
 	return held
 }
 
-// close ends all of them, and those that come later.
-func (c *connections) close() {
+// close closes all current and future connections.
+func (c *connSet) close() {
 	c.mu.Lock()
 	c.closed = true
 	open := slices.Collect(maps.Keys(c.open))
 	c.mu.Unlock()
 
 	for _, conn := range open {
-		_ = conn.Close() // whoever uses it finds out
+		_ = conn.Close()
 	}
 }
 
-// frames writes the frames of one connection, which several goroutines may send.
-type frames struct {
+// frameWriter serializes frame writes to one connection.
+type frameWriter struct {
 	conn net.Conn
-	busy lock
+	busy chanLock
 	buf  []byte // guarded by busy
 }
 
-func newFrames(conn net.Conn) *frames { return &frames{conn: conn, busy: newLock()} }
+func newFrameWriter(conn net.Conn) *frameWriter { return &frameWriter{conn: conn, busy: newChanLock()} }
 
-// Bounds of frames that are sent.
 const (
-	// writeTime bounds the writing of a frame. A peer that takes nothing for so long is given up.
-	writeTime = 10 * time.Second
+	// writeTimeout is how long a frame write may block before the connection is dropped.
+	writeTimeout = 10 * time.Second
 
-	// maxKeptFrame is the largest buffer that is kept for the next frame.
-	maxKeptFrame = 256 << 10
+	// maxRetainedBuffer is the largest buffer reused for the next frame.
+	maxRetainedBuffer = 256 << 10
 )
 
-// send writes a frame. After an error the connection is closed.
-func (f *frames) send(kind frameKind, body marshaler) error {
+// send writes a frame and closes the connection on error.
+func (f *frameWriter) send(kind frameKind, body marshaler) error {
 	f.busy <- struct{}{}
 	defer f.busy.unlock()
 
 	f.buf = appendFrame(f.buf[:0], kind, body)
-	_ = f.conn.SetWriteDeadline(time.Now().Add(writeTime)) // a failing deadline shows as a failing write
+	_ = f.conn.SetWriteDeadline(time.Now().Add(writeTimeout)) // Write reports any failure
 	_, err := f.conn.Write(f.buf)
 
-	if cap(f.buf) > maxKeptFrame {
+	if cap(f.buf) > maxRetainedBuffer {
 		f.buf = nil
 	}
 	if err != nil {
-		_ = f.conn.Close() // the error says more
+		_ = f.conn.Close()
 	}
 	return err
 }

@@ -1,14 +1,19 @@
-// Package cluster knows who agrees: it turns commands into entries of a Raft log and entries into the state, on one
-// node or on several.
+// Package cluster replicates the scheduler's state with Raft, on one node or
+// many.
 //
-// A [Node] gathers commands into entries (group commit), applies what is committed to a [store.State], writes the state
-// to a [Storage] a little later, and follows leadership. No package that uses it knows that there is Raft. It trusts
-// Raft's library as little as the disk: see DESIGN.md beside this file.
+// A [Node] batches commands into log entries (group commit), applies committed
+// entries to a [store.State], flushes that state to [Storage] in the
+// background, and tracks leadership. It shields its callers from disk faults
+// and from known defects of the Raft library; see DESIGN.md.
 //
-// # Shutting down
+// Applications normally need only [Config] and [Peer], which they pass to
+// scheduler.WithCluster.
 //
-// [Node.Shutdown] refuses new calls, ends leading, waits for the entries in flight, shuts raft down, closes the log,
-// writes what Storage lacks, and closes Storage. It may be called again, and nil means that nothing was lost.
+// # Shutdown
+//
+// [Node.Shutdown] rejects new calls, gives up leadership, waits for in-flight
+// entries, stops Raft, closes the log, and flushes and closes Storage. It is
+// idempotent and returns nil if nothing was lost.
 //
 // # Compatibility
 //

@@ -9,16 +9,14 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// hastenElection makes raft look after its leader when the leader has been silent for too
-// long, until ctx ends. By itself raft looks every one to two heartbeat timeouts, at
-// random, and a pre-vote is refused by whoever has not looked yet: a dead leader is
-// replaced after two timeouts at the median, and three at times.
+// expediteElection shortens failover by triggering Raft's heartbeat check as soon
+// as the leader is overdue. It runs until ctx is done.
 //
-// Raft's randomness keeps voters from standing against each other. Here they look in
-// the order of their IDs, a quarter of a timeout apart, which is more than the
-// leader's last heartbeats to them are. The first that is not alone with what it has
-// seen wins.
-func hastenElection(ctx context.Context, r *raft.Raft, id string, timeout time.Duration) {
+// Raft checks at random, every one to two heartbeat timeouts, and a voter rejects
+// pre-votes until it has checked, so failover takes two or three timeouts. To avoid
+// split votes without that randomness, voters check in ID order, a quarter timeout
+// apart, which exceeds the spread of the last heartbeats.
+func expediteElection(ctx context.Context, r *raft.Raft, id string, timeout time.Duration) {
 	timer := time.NewTimer(timeout)
 	defer timer.Stop()
 	for due := time.Now().Add(timeout); ; {
@@ -28,8 +26,8 @@ func hastenElection(ctx context.Context, r *raft.Raft, id string, timeout time.D
 			return
 		}
 
-		// If the timer is late, this process had no time itself, and heartbeats may wait to be
-		// read. So the leader gets another moment.
+		// A late timer means this process was starved and heartbeats may be unread,
+		// so wait a little longer.
 		again := timeout / 10
 		if time.Since(due) < again {
 			again = checkLeader(r, id, timeout)
@@ -39,8 +37,8 @@ func hastenElection(ctx context.Context, r *raft.Raft, id string, timeout time.D
 	}
 }
 
-// checkLeader makes raft compare its leader's silence with the timeout if it is this node's turn
-// to, and returns when to check again.
+// checkLeader triggers Raft's heartbeat check if it is this node's turn, and
+// returns the delay until the next call.
 func checkLeader(r *raft.Raft, id string, timeout time.Duration) time.Duration {
 	_, leader := r.LeaderWithID()
 	rank := rankOf(r.GetConfiguration().Configuration(), id, string(leader))
@@ -56,8 +54,8 @@ func checkLeader(r *raft.Raft, id string, timeout time.Duration) time.Duration {
 	return timeout
 }
 
-// rankOf returns how many voters except the leader have lower IDs; -1 for a node that does
-// not vote.
+// rankOf counts the voters with lower IDs, excluding the leader. It returns -1 for
+// a non-voter.
 func rankOf(members raft.Configuration, id, leader string) (rank int) {
 	if !slices.ContainsFunc(members.Servers, func(s raft.Server) bool {
 		return string(s.ID) == id && s.Suffrage == raft.Voter
@@ -73,34 +71,34 @@ func rankOf(members raft.Configuration, id, leader string) (rank int) {
 	return rank
 }
 
-// restartTimer makes raft compare the last contact with its heartbeat timeout now. Raft has no
-// call for that, but it does so whenever the timeout becomes shorter.
+// restartTimer forces a heartbeat check. Raft has no API for that, but checks
+// whenever the timeout is lowered.
 func restartTimer(r *raft.Raft) {
 	timers := r.ReloadableConfig()
 	longer := timers
 	longer.HeartbeatTimeout++
-	longer.ElectionTimeout++ // never below the other
+	longer.ElectionTimeout++ // must be at least HeartbeatTimeout
 
 	for _, t := range []raft.ReloadableConfig{longer, timers} {
-		_ = r.ReloadConfig(t) // it is valid
+		_ = r.ReloadConfig(t) // always valid
 	}
 }
 
-// StepAside hands leadership over if this node leads and another voter can take it.
-// Calls are held up meanwhile, and go to the new leader then. It returns once this
-// node does not lead any more, or with why it still does.
+// StepAside transfers leadership to another voter and waits for the result. It does
+// nothing on a follower or a sole voter. Calls block during the transfer and then
+// go to the new leader.
 //
-// Raft's transfer may leave a gap without a leader; it is for a node that stops, and
-// for one whose clock is wrong.
+// A transfer can leave the cluster briefly leaderless, so it is meant for shutdown
+// and clock skew.
 func (n *Node) StepAside(ctx context.Context) error {
 	inst := n.inst.Load()
 	if inst == nil || !n.Leading() || soleVoter(inst.members(), n.cfg.ID) {
 		return nil
 	}
 
-	n.log.Info("handing leadership over")
+	n.log.Info("transferring leadership")
 	if err := inst.await(ctx, inst.raft.LeadershipTransfer); err != nil {
-		return fmt.Errorf("hand leadership over: %w", err)
+		return fmt.Errorf("transfer leadership: %w", err)
 	}
 	return nil
 }

@@ -8,37 +8,36 @@ import (
 	"github.com/escapement-go/scheduler/cluster"
 )
 
-// A leader that falls silent is replaced when its time is over, at whatever point of
-// raft's timers that happens. Now and then one of these has two nodes stand against
-// each other.
-func TestBubble_a_silent_leader_is_replaced_in_time(t *testing.T) {
-	inBubble(t, func(t *testing.T, c *world) {
+// Failover time must not depend on the phase of Raft's timers, apart from an
+// occasional split vote.
+func TestElection_ReplacesSilentLeaderPromptly(t *testing.T) {
+	runSimulated(t, func(t *testing.T, c *simCluster) {
 		t.Helper()
-		const rounds, most = 40, 7 * cluster.DefaultHeartbeat / 4
+		const rounds, limit = 40, 7 * cluster.DefaultHeartbeat / 4
 		inTime := 0
 		rnd := rand.New(rand.NewPCG(1, 1))
 		for range rounds {
 			time.Sleep(time.Duration(rnd.Int64N(int64(10 * time.Second))))
 			old := c.leader().Status().ID
 			others := c.followers()
-			began := time.Now()
-			c.cut(old, true)
+			started := time.Now()
+			c.partition(old, true)
 			for led := false; !led; {
 				time.Sleep(time.Millisecond)
 				for _, id := range others {
 					led = led || c.nodes[id].Leading()
 				}
 			}
-			if time.Since(began) <= most {
+			if time.Since(started) <= limit {
 				inTime++
 			}
-			c.cut(old, false)
+			c.partition(old, false)
 			for c.nodes[old].Leading() {
 				time.Sleep(time.Millisecond)
 			}
 		}
 		if inTime < rounds*9/10 {
-			t.Errorf("replaced within %v: %d of %d leaders", most, inTime, rounds)
+			t.Errorf("replaced within %v: %d of %d leaders", limit, inTime, rounds)
 		}
 	}, "a", "b", "c")
 }

@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// Errors of a call that certainly changed nothing.
+// These errors guarantee that a call had no effect.
 var (
-	// ErrNotLeader says that the node does not lead, or not yet, and that nobody else is known to.
+	// ErrNotLeader means that this node is not the leader and cannot reach one.
 	ErrNotLeader = errors.New("no leader")
 
 	// ErrOverloaded is wrapped by [*OverloadedError].
@@ -17,54 +17,52 @@ var (
 	// ErrTooLarge is wrapped by [*TooLargeError].
 	ErrTooLarge = errors.New("too large for one entry")
 
-	// ErrNoSession says that Call was used before OpenSession.
+	// ErrNoSession means that Call was used before OpenSession.
 	ErrNoSession = errors.New("no session is open")
 
 	// ErrStorage is wrapped by [*StorageError].
-	ErrStorage = errors.New("storage fails")
+	ErrStorage = errors.New("storage failure")
 
-	// ErrClosed says that the node was shut down.
+	// ErrClosed means that the node was shut down.
 	ErrClosed = errors.New("the scheduler is shut down")
 )
 
-// ErrOutcomeUnknown says that a call may have been committed, or may yet be.
+// ErrOutcomeUnknown means that a call may have been committed or may still be.
 var ErrOutcomeUnknown = errors.New("outcome unknown")
 
-// ErrParked says that the node has stopped applying for good, because going on
-// could make its state differ from the cluster's. The cause is wrapped.
+// ErrParked means that the node has permanently stopped applying entries because
+// its state could diverge from the cluster's. The returned error also wraps the cause.
 var ErrParked = errors.New("node is parked")
 
-// Errors of [Open].
+// Errors returned by [Open].
 var (
-	// ErrFolderInUse says that another process, or another node of this one, has
-	// the folder open.
-	ErrFolderInUse = errors.New("folder is in use")
+	// ErrFolderInUse means that another node or process has the data directory open.
+	ErrFolderInUse = errors.New("data directory is in use")
 
-	// ErrDamaged says that the log and Storage do not fit together, or that one
-	// of them cannot be read: an acknowledged entry may be lost.
-	ErrDamaged = errors.New("log or storage is damaged")
+	// ErrDamaged means that the log or Storage is unreadable or that they are
+	// inconsistent. Acknowledged entries may be lost.
+	ErrDamaged = errors.New("log or storage is corrupt")
 
-	// ErrConflict says that a folder cannot be filled from a backup, or that a lone
-	// node is to open one of several.
+	// ErrConflict means that a restore target already has a log, or that a cluster
+	// member's directory was opened as a single node.
 	ErrConflict = errors.New("conflict")
 
-	// ErrDuplicateID says that another process is alive under the node's ID. This
-	// one parks.
+	// ErrDuplicateID means that another live process has this node's ID. This node
+	// parks; see [ErrParked].
 	ErrDuplicateID = errors.New("node ID is in use")
 
-	// ErrOtherCluster says that a node that was dialed is in another cluster.
-	ErrOtherCluster = errors.New("node of another cluster")
+	// ErrOtherCluster means that a peer belongs to a different cluster.
+	ErrOtherCluster = errors.New("node belongs to another cluster")
 
-	// ErrNotMember says that a node ID is no member of the cluster, or of the one
-	// that the folder belongs to. A node that was removed parks with it.
-	ErrNotMember = errors.New("node is no member")
+	// ErrNotMember means that a node is not a member of the cluster. A removed node
+	// parks with this error.
+	ErrNotMember = errors.New("node is not a cluster member")
 )
 
-// OverloadedError refuses a call because too much waits already. Unwraps to
-// [ErrOverloaded].
+// OverloadedError reports a call rejected by backpressure. It wraps [ErrOverloaded].
 type OverloadedError struct {
-	What       string        // what there is too much of
-	RetryAfter time.Duration // when there may be room
+	What       string        // the exhausted resource
+	RetryAfter time.Duration // suggested delay before retrying
 }
 
 func (e *OverloadedError) Error() string {
@@ -74,8 +72,8 @@ func (e *OverloadedError) Error() string {
 // Unwrap returns [ErrOverloaded].
 func (e *OverloadedError) Unwrap() error { return ErrOverloaded }
 
-// TooLargeError refuses a call that does not fit into one entry: Bytes is its size
-// as it would be encoded, Limit is [MaxEntryBytes]. Unwraps to [ErrTooLarge].
+// TooLargeError reports a call that does not fit in one log entry. Bytes is its
+// encoded size and Limit is [MaxEntryBytes]. It wraps [ErrTooLarge].
 type TooLargeError struct{ Bytes, Limit int }
 
 func (e *TooLargeError) Error() string {
@@ -85,8 +83,8 @@ func (e *TooLargeError) Error() string {
 // Unwrap returns [ErrTooLarge].
 func (e *TooLargeError) Unwrap() error { return ErrTooLarge }
 
-// StorageError refuses a call while the log or Storage cannot be written.
-// Unwraps to [ErrStorage] and to the cause.
+// StorageError reports that the log or Storage is not writable. It wraps
+// [ErrStorage] and the cause.
 type StorageError struct{ Cause error }
 
 func (e *StorageError) Error() string { return fmt.Sprintf("%v: %v", ErrStorage, e.Cause) }
@@ -94,11 +92,11 @@ func (e *StorageError) Error() string { return fmt.Sprintf("%v: %v", ErrStorage,
 // Unwrap returns [ErrStorage] and the cause.
 func (e *StorageError) Unwrap() []error { return []error{ErrStorage, e.Cause} }
 
-// unknown wraps the cause too: a host tells a deadline from a parked node by it.
+// outcomeUnknown also wraps cause, so callers can tell a deadline from a parked node.
 func unknown(cause error) error { return fmt.Errorf("%w: %w", ErrOutcomeUnknown, cause) }
 
-func parked(cause error) error { return fmt.Errorf("%w: %w", ErrParked, cause) }
+func parkedError(cause error) error { return fmt.Errorf("%w: %w", ErrParked, cause) }
 
-func damaged(format string, args ...any) error {
+func corruptf(format string, args ...any) error {
 	return fmt.Errorf("%w: "+format, append([]any{ErrDamaged}, args...)...)
 }

@@ -15,23 +15,22 @@ import (
 	"github.com/escapement-go/scheduler/store/memstore"
 )
 
-// faultyLog puts faults in front of a log.
 type faultyLog struct {
 	cluster.LogStore
-	*faults
+	*logFaults
 }
 
-// faults may be replaced while the node runs; nil does what the log does.
-type faults struct {
+// logFaults holds hooks that intercept log operations. They may be changed while
+// the node runs.
+type logFaults struct {
 	store atomic.Pointer[func(logs []*raft.Log, store func() error) error]
 	set   atomic.Pointer[func(key string, set func() error) error]
 	get   atomic.Pointer[func(index uint64, log *raft.Log, get func() error) error]
 }
 
-// faulty makes every log that a node of cfg opens one with faults. The faults
-// stay over a reopening; the log does too, if it is in memory.
-func faulty(cfg *cluster.Setup) *faults {
-	f := new(faults)
+// injectLogFaults wraps the node's log. The hooks persist when the log is reopened.
+func injectLogFaults(cfg *cluster.Setup) *logFaults {
+	f := new(logFaults)
 	cluster.WrapLog(cfg, func(inner cluster.LogStore) cluster.LogStore { return &faultyLog{inner, f} })
 	return f
 }
@@ -62,19 +61,19 @@ func (f *faultyLog) GetLog(index uint64, log *raft.Log) error {
 	return do()
 }
 
-// onStore replaces what happens when entries are written.
-func (f *faults) onStore(hook func(logs []*raft.Log, store func() error) error) {
+// onStore intercepts StoreLogs.
+func (f *logFaults) onStore(hook func(logs []*raft.Log, store func() error) error) {
 	f.store.Store(&hook)
 }
 
-func (f *faults) heal() {
+func (f *logFaults) heal() {
 	f.store.Store(nil)
 	f.set.Store(nil)
 	f.get.Store(nil)
 }
 
-// hold makes the next write wait. entered is closed when it begins.
-func (f *faults) hold() (entered <-chan struct{}, release func()) {
+// hold blocks the next write. entered is closed when it starts.
+func (f *logFaults) hold() (entered <-chan struct{}, release func()) {
 	in, out := make(chan struct{}), make(chan struct{})
 	f.onStore(func(_ []*raft.Log, store func() error) error {
 		f.heal()
@@ -87,36 +86,36 @@ func (f *faults) hold() (entered <-chan struct{}, release func()) {
 
 var errFull = syscall.ENOSPC
 
-func TestNode_deadline_while_the_write_is_under_way_is_unknown(t *testing.T) {
+func TestPropose_CancelDuringWriteIsUnknown(t *testing.T) {
 	var cfg cluster.Setup
-	log := faulty(&cfg)
+	log := injectLogFaults(&cfg)
 	n := open(t, cfg)
 	session(t, n)
 	entered, release := log.hold()
 
 	ctx, cancel := context.WithCancel(t.Context())
-	answer := make(chan error, 1)
+	response := make(chan error, 1)
 	go func() {
 		_, err := n.Propose(ctx, enqueue(1, 10))
-		answer <- err
+		response <- err
 	}()
 	<-entered
 	cancel()
-	if err := <-answer; !errors.Is(err, cluster.ErrOutcomeUnknown) || !errors.Is(err, context.Canceled) {
+	if err := <-response; !errors.Is(err, cluster.ErrOutcomeUnknown) || !errors.Is(err, context.Canceled) {
 		t.Errorf("propose: got %v, want %v and %v", err, cluster.ErrOutcomeUnknown, context.Canceled)
 	}
 	release()
 	if _, err := n.Propose(t.Context(), enqueue(2, 10)); err != nil { // applied after the first
 		t.Fatal(err)
 	}
-	if got := live(n); got != 2 {
+	if got := liveRuns(n); got != 2 {
 		t.Errorf("live runs: got %d, want 2: the unknown one was committed", got)
 	}
 }
 
-func TestNode_deadline_before_the_entry_is_formed_changes_nothing(t *testing.T) {
+func TestPropose_CancelWhileQueuedHasNoEffect(t *testing.T) {
 	cfg := cluster.Setup{Depth: 1}
-	log := faulty(&cfg)
+	log := injectLogFaults(&cfg)
 	n := open(t, cfg)
 	session(t, n)
 	entered, release := log.hold()
@@ -146,17 +145,16 @@ func TestNode_deadline_before_the_entry_is_formed_changes_nothing(t *testing.T) 
 	if _, err := n.Propose(t.Context(), enqueue(3, 10)); err != nil {
 		t.Fatal(err)
 	}
-	if got := live(n); got != 2 {
+	if got := liveRuns(n); got != 2 {
 		t.Errorf("live runs: got %d, want 2: the withdrawn one must not appear", got)
 	}
 }
 
-// Raft's own leader goes on after a failed write, and is elected again without
-// ever having the entry (raft issue 614).
-func TestNode_failed_write_latches_the_log_until_it_is_reopened(t *testing.T) {
-	kinds(t, func(t *testing.T, cfg cluster.Setup) {
+// Plain Raft would be reelected without the failed entry (hashicorp/raft#614).
+func TestNode_FailedWriteDisablesLogUntilReopened(t *testing.T) {
+	forEachBackend(t, func(t *testing.T, cfg cluster.Setup) {
 		t.Helper()
-		log := faulty(&cfg)
+		log := injectLogFaults(&cfg)
 		n := open(t, cfg)
 		session(t, n)
 		before := n.Status().Term
@@ -179,7 +177,7 @@ func TestNode_failed_write_latches_the_log_until_it_is_reopened(t *testing.T) {
 		}
 		log.heal()
 		if err := n.Ready(deadline(t)); err != nil {
-			t.Fatalf("node does not recover: %v", err)
+			t.Fatalf("node did not recover: %v", err)
 		}
 		if _, err := n.Propose(t.Context(), enqueue(3, 10)); err != nil {
 			t.Errorf("propose after recovery: %v", err)
@@ -188,17 +186,17 @@ func TestNode_failed_write_latches_the_log_until_it_is_reopened(t *testing.T) {
 		if s.Term <= before {
 			t.Errorf("term after recovery: got %d, want one after %d", s.Term, before)
 		}
-		if got := live(n); got != 1 {
+		if got := liveRuns(n); got != 1 {
 			t.Errorf("live runs: got %d, want 1", got)
 		}
 	})
 }
 
-// An fsync that fails may have written: the entry is there after the reopening.
-func TestNode_Call_finds_its_answer_after_a_lost_one(t *testing.T) {
-	kinds(t, func(t *testing.T, cfg cluster.Setup) {
+// A failed fsync may still have stored the entry.
+func TestCall_RecoversLostResult(t *testing.T) {
+	forEachBackend(t, func(t *testing.T, cfg cluster.Setup) {
 		t.Helper()
-		log := faulty(&cfg)
+		log := injectLogFaults(&cfg)
 		n := open(t, cfg)
 		session(t, n)
 		log.onStore(func(_ []*raft.Log, store func() error) error {
@@ -208,22 +206,22 @@ func TestNode_Call_finds_its_answer_after_a_lost_one(t *testing.T) {
 		applied := n.Status().Applied
 		res, err := n.Call(deadline(t), enqueue(1, 10))
 		if err != nil || res.Code != store.OK {
-			t.Errorf("call: got %+v, %v, want the first try's answer", res, err)
+			t.Errorf("call: got %+v, %v, want the first attempt's result", res, err)
 		}
-		if got := live(n); got != 1 {
+		if got := liveRuns(n); got != 1 {
 			t.Errorf("live runs: got %d, want 1", got)
 		}
-		// The first try and its repetition are both in the log.
+		// Both attempts are in the log.
 		if got := n.Status().Applied; got < applied+2 {
 			t.Errorf("applied index: got %d, want at least %d", got, applied+2)
 		}
 	})
 }
 
-func TestNode_Call_repeats_what_was_not_written(t *testing.T) {
-	kinds(t, func(t *testing.T, cfg cluster.Setup) {
+func TestCall_RetriesUnwrittenEntry(t *testing.T) {
+	forEachBackend(t, func(t *testing.T, cfg cluster.Setup) {
 		t.Helper()
-		log := faulty(&cfg)
+		log := injectLogFaults(&cfg)
 		n := open(t, cfg)
 		session(t, n)
 		log.onStore(func([]*raft.Log, func() error) error {
@@ -234,20 +232,20 @@ func TestNode_Call_repeats_what_was_not_written(t *testing.T) {
 		if err != nil || res.Code != store.OK {
 			t.Errorf("call: got %+v, %v, want success", res, err)
 		}
-		if got := live(n); got != 1 {
+		if got := liveRuns(n); got != 1 {
 			t.Errorf("live runs: got %d, want 1", got)
 		}
 	})
 }
 
-// While no new runs are taken, a call of unknown outcome is still repeated: only its answer tells whether its runs are there.
-func TestNode_Call_repeats_though_nothing_new_is_taken(t *testing.T) {
+// Only a retry can resolve an unknown outcome, so it must pass under backpressure.
+func TestCall_RetryBypassesAdmit(t *testing.T) {
 	var cfg cluster.Setup
-	log := faulty(&cfg)
+	log := injectLogFaults(&cfg)
 	var full atomic.Bool
 	cfg.Admit = func(*store.Enqueue) *cluster.OverloadedError {
 		if full.Load() {
-			return &cluster.OverloadedError{What: "there is too much to do", RetryAfter: time.Second}
+			return &cluster.OverloadedError{What: "too many runs", RetryAfter: time.Second}
 		}
 		return nil
 	}
@@ -268,9 +266,9 @@ func TestNode_Call_repeats_though_nothing_new_is_taken(t *testing.T) {
 	}
 }
 
-func TestNode_Call_is_unknown_when_its_time_ends_before_its_outcome(t *testing.T) {
+func TestCall_UnknownIfCanceledBeforeRetry(t *testing.T) {
 	var cfg cluster.Setup
-	log := faulty(&cfg)
+	log := injectLogFaults(&cfg)
 	n := open(t, cfg)
 	session(t, n)
 	ctx, cancel := context.WithCancel(t.Context())
@@ -285,18 +283,18 @@ func TestNode_Call_is_unknown_when_its_time_ends_before_its_outcome(t *testing.T
 	log.heal()
 }
 
-// Raft panics when its term cannot be saved, on a goroutine of its own.
-func TestNode_term_that_cannot_be_saved_does_not_end_the_process(t *testing.T) {
-	kinds(t, func(t *testing.T, cfg cluster.Setup) {
+// Plain Raft panics if it cannot save its term.
+func TestNode_SurvivesFailureToSaveTerm(t *testing.T) {
+	forEachBackend(t, func(t *testing.T, cfg cluster.Setup) {
 		t.Helper()
-		log := faulty(&cfg)
+		log := injectLogFaults(&cfg)
 		saves := 0
 		failing := func(key string, set func() error) error {
 			if key != "CurrentTerm" {
 				return set()
 			}
 			saves++
-			if saves == 1 || saves == 3 { // while raft starts, and in the election after it has
+			if saves == 1 || saves == 3 { // during startup and in the following election
 				return errFull
 			}
 			return set()
@@ -304,7 +302,7 @@ func TestNode_term_that_cannot_be_saved_does_not_end_the_process(t *testing.T) {
 		n := open(t, cfg)
 		session(t, n)
 		log.set.Store(&failing)
-		log.onStore(func([]*raft.Log, func() error) error { // makes it start over
+		log.onStore(func([]*raft.Log, func() error) error { // forces a restart
 			log.store.Store(nil)
 			return errFull
 		})
@@ -318,8 +316,7 @@ func TestNode_term_that_cannot_be_saved_does_not_end_the_process(t *testing.T) {
 	})
 }
 
-// Nor may an entry that cannot be read take the process down.
-func TestNode_unreadable_entry_parks(t *testing.T) {
+func TestNode_ParksOnUnreadableEntry(t *testing.T) {
 	log := cluster.NewMemLog()
 	cfg := cluster.Setup{Storage: memstore.New(memstore.Options{})}
 	cluster.WrapLog(&cfg, func(cluster.LogStore) cluster.LogStore { return log })
@@ -330,15 +327,15 @@ func TestNode_unreadable_entry_parks(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	bad := n.Status().Applied - 3
+	rejectIf := n.Status().Applied - 3
 	shutdown(t, n)
 
-	cfg = cluster.Setup{Storage: memstore.New(memstore.Options{})} // everything is to be replayed
-	unreadable := &faultyLog{log, new(faults)}
+	cfg = cluster.Setup{Storage: memstore.New(memstore.Options{})} // replay the whole log
+	unreadable := &faultyLog{log, new(logFaults)}
 	reads := 0
 	get := func(index uint64, _ *raft.Log, get func() error) error {
-		if index == bad {
-			if reads++; reads > 1 { // the first is raft's look at the whole log when it starts
+		if index == rejectIf {
+			if reads++; reads > 1 { // the first read is Raft's startup scan
 				return syscall.EIO
 			}
 		}
@@ -351,7 +348,7 @@ func TestNode_unreadable_entry_parks(t *testing.T) {
 	if !errors.Is(err, cluster.ErrParked) || !errors.Is(err, cluster.ErrDamaged) {
 		t.Errorf("ready: got %v, want %v and %v", err, cluster.ErrParked, cluster.ErrDamaged)
 	}
-	if got := n.Status().Applied; got >= bad {
-		t.Errorf("applied: got %d, want less than %d, the unreadable one", got, bad)
+	if got := n.Status().Applied; got >= rejectIf {
+		t.Errorf("applied: got %d, want less than %d, the unreadable one", got, rejectIf)
 	}
 }

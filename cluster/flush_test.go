@@ -16,7 +16,7 @@ import (
 	"github.com/escapement-go/scheduler/store/memstore"
 )
 
-// faultyStorage puts a fault in front of commits.
+// faultyStorage intercepts Commit.
 type faultyStorage struct {
 	cluster.Storage
 	commit atomic.Pointer[func(f *store.Flush, commit func() error) error]
@@ -34,7 +34,7 @@ func (s *faultyStorage) onCommit(hook func(f *store.Flush, commit func() error) 
 	s.commit.Store(&hook)
 }
 
-// hang has commits wait until release is closed.
+// hang blocks commits until release is closed.
 func (s *faultyStorage) hang() (release chan struct{}) {
 	release = make(chan struct{})
 	s.onCommit(func(_ *store.Flush, commit func() error) error {
@@ -48,14 +48,14 @@ func newFaultyStorage() *faultyStorage {
 	return &faultyStorage{Storage: memstore.New(memstore.Options{})}
 }
 
-func TestNode_failing_storage_refuses_calls_until_it_works_again(t *testing.T) {
+func TestFlush_FailureRejectsCallsUntilRecovery(t *testing.T) {
 	s := newFaultyStorage()
 	n := open(t, cluster.Setup{Storage: s})
 	session(t, n)
 	var failed *store.Flush
 	s.onCommit(func(f *store.Flush, commit func() error) error {
 		if failed != nil && f != failed {
-			t.Errorf("another flush was committed than the one that failed")
+			t.Errorf("retry used a different flush")
 		}
 		failed = f
 		return errFull
@@ -77,13 +77,13 @@ func TestNode_failing_storage_refuses_calls_until_it_works_again(t *testing.T) {
 	}
 	s.onCommit(func(f *store.Flush, commit func() error) error {
 		if f != failed {
-			t.Errorf("another flush was committed than the one that failed")
+			t.Errorf("retry used a different flush")
 		}
 		s.commit.Store(nil)
 		return commit()
 	})
 	res, err := n.Call(t.Context(), enqueue(2, 10))
-	for errors.Is(err, cluster.ErrStorage) { // the flusher tries again by itself
+	for errors.Is(err, cluster.ErrStorage) { // the flusher retries automatically
 		<-tick()
 		res, err = n.Call(t.Context(), enqueue(2, 10))
 	}
@@ -92,11 +92,10 @@ func TestNode_failing_storage_refuses_calls_until_it_works_again(t *testing.T) {
 	}
 }
 
-// A disk that hangs must not hold those who wait for a flush beyond their contexts,
-// neither the one for whom it was begun nor those behind him.
-func TestNode_a_flush_heeds_its_context(t *testing.T) {
+// This covers both the caller that started the hung flush and those queued behind it.
+func TestFlush_HonorsContext(t *testing.T) {
 	s := newFaultyStorage()
-	bubble(t, cluster.Setup{Storage: s}, func(t *testing.T, n *cluster.Node) {
+	runVirtual(t, cluster.Setup{Storage: s}, func(t *testing.T, n *cluster.Node) {
 		t.Helper()
 		if err := n.Flush(t.Context()); err != nil {
 			t.Fatal(err)
@@ -105,20 +104,20 @@ func TestNode_a_flush_heeds_its_context(t *testing.T) {
 		if _, err := n.Propose(t.Context(), enqueue(1, 10)); err != nil {
 			t.Fatal(err)
 		}
-		began := time.Now()
-		ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond) // before the flusher begins by itself
+		started := time.Now()
+		ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond) // before the background flush
 		defer cancel()
-		answers := make(chan error, 3)
-		for range cap(answers) {
-			go func() { answers <- n.Flush(ctx) }()
+		responses := make(chan error, 3)
+		for range cap(responses) {
+			go func() { responses <- n.Flush(ctx) }()
 		}
-		for range cap(answers) {
-			if err := <-answers; !errors.Is(err, context.DeadlineExceeded) {
+		for range cap(responses) {
+			if err := <-responses; !errors.Is(err, context.DeadlineExceeded) {
 				t.Errorf("flush: got %v, want %v", err, context.DeadlineExceeded)
 			}
 		}
-		if took := time.Since(began); took != 500*time.Millisecond {
-			t.Errorf("they took %v, want 500ms", took)
+		if took := time.Since(started); took != 500*time.Millisecond {
+			t.Errorf("Flush returned after %v, want 500ms", took)
 		}
 		close(release)
 		if err := n.Flush(t.Context()); err != nil {
@@ -127,23 +126,23 @@ func TestNode_a_flush_heeds_its_context(t *testing.T) {
 	})
 }
 
-// Storage is not called concurrently: it is not closed while it commits for somebody
-// who has gone. A parked node flushes nothing at its end, which would wait for that.
-func TestNode_storage_is_closed_after_its_last_commit(t *testing.T) {
-	s := &closing{faultyStorage: newFaultyStorage()}
+// An abandoned Commit must finish before Close. The node is parked so that no final
+// flush provides that ordering.
+func TestShutdown_ClosesStorageAfterLastCommit(t *testing.T) {
+	s := &closeTrackingStorage{faultyStorage: newFaultyStorage()}
 	armed := new(atomic.Bool)
 	cfg := cluster.Setup{Storage: s, OnApply: func(*store.State, uint64, *store.Batch, []store.Result, []store.Event) {
 		if armed.Load() {
 			panic("a bug")
 		}
 	}}
-	bubble(t, cfg, func(t *testing.T, n *cluster.Node) {
+	runVirtual(t, cfg, func(t *testing.T, n *cluster.Node) {
 		t.Helper()
 		release := make(chan struct{})
 		s.onCommit(func(_ *store.Flush, commit func() error) error {
 			<-release
 			if s.closed.Load() {
-				t.Error("closed while it commits")
+				t.Error("Storage closed during Commit")
 			}
 			return commit()
 		})
@@ -169,19 +168,19 @@ func TestNode_storage_is_closed_after_its_last_commit(t *testing.T) {
 	})
 }
 
-type closing struct {
+type closeTrackingStorage struct {
 	*faultyStorage
 	closed atomic.Bool
 }
 
-func (c *closing) Close() error {
+func (c *closeTrackingStorage) Close() error {
 	c.closed.Store(true)
 	return c.faultyStorage.Close()
 }
 
-func TestNode_holds_back_calls_while_storage_lags(t *testing.T) {
+func TestFlush_LagAppliesBackpressure(t *testing.T) {
 	s := newFaultyStorage()
-	bubble(t, cluster.Setup{Storage: s, MaxUnflushed: 50, MaxWaiting: 3}, func(t *testing.T, n *cluster.Node) {
+	runVirtual(t, cluster.Setup{Storage: s, MaxUnflushed: 50, MaxWaiting: 3}, func(t *testing.T, n *cluster.Node) {
 		t.Helper()
 		if err := n.Flush(t.Context()); err != nil {
 			t.Fatal(err)
@@ -192,21 +191,21 @@ func TestNode_holds_back_calls_while_storage_lags(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		answers := make(chan error, 2)
+		responses := make(chan error, 2)
 		for i := range 2 {
 			go func() {
 				_, err := n.Propose(t.Context(), enqueue(100+i, 10))
-				answers <- err
+				responses <- err
 			}()
 		}
 		time.Sleep(20 * time.Second)
 		if got := n.Status().Waiting; got != 2 {
-			t.Fatalf("%d calls wait, want 2", got)
+			t.Fatalf("Waiting = %d, want 2", got)
 		}
 
 		report := store.Command{Kind: store.KindComplete, Complete: &store.Complete{Session: 1}}
 		if _, err := n.Propose(t.Context(), report); err != nil {
-			t.Errorf("a worker's report: got %v, want that it is taken", err)
+			t.Errorf("completion under backpressure: %v", err)
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
@@ -219,22 +218,22 @@ func TestNode_holds_back_calls_while_storage_lags(t *testing.T) {
 		var over *cluster.OverloadedError
 		_, err := n.Propose(t.Context(), enqueue(400, 10))
 		if !errors.As(err, &over) || !errors.Is(err, cluster.ErrOverloaded) || over.RetryAfter <= 0 {
-			t.Errorf("one more than may wait: got %v, want %v with a time to retry after", err, cluster.ErrOverloaded)
+			t.Errorf("call beyond MaxWaiting: got %v, want %v with RetryAfter", err, cluster.ErrOverloaded)
 		}
 		cancel()
 
 		close(release)
 		for range 2 {
-			if err := <-answers; err != nil {
-				t.Errorf("a call that was held back: %v", err)
+			if err := <-responses; err != nil {
+				t.Errorf("throttled call: %v", err)
 			}
 		}
 	})
 }
 
-func TestNode_refuses_calls_that_are_held_back_when_storage_fails(t *testing.T) {
+func TestFlush_FailureRejectsThrottledCalls(t *testing.T) {
 	s := newFaultyStorage()
-	bubble(t, cluster.Setup{Storage: s, MaxUnflushed: 10}, func(t *testing.T, n *cluster.Node) {
+	runVirtual(t, cluster.Setup{Storage: s, MaxUnflushed: 10}, func(t *testing.T, n *cluster.Node) {
 		t.Helper()
 		if err := n.Flush(t.Context()); err != nil {
 			t.Fatal(err)
@@ -249,39 +248,39 @@ func TestNode_refuses_calls_that_are_held_back_when_storage_fails(t *testing.T) 
 				t.Fatal(err)
 			}
 		}
-		answer := make(chan error)
+		response := make(chan error)
 		go func() {
 			_, err := n.Propose(t.Context(), enqueue(100, 10))
-			answer <- err
+			response <- err
 		}()
 		synctest.Wait()
 		close(fail)
-		if err := <-answer; !errors.Is(err, cluster.ErrStorage) {
-			t.Errorf("a call that was held back: got %v, want %v", err, cluster.ErrStorage)
+		if err := <-response; !errors.Is(err, cluster.ErrStorage) {
+			t.Errorf("throttled call: got %v, want %v", err, cluster.ErrStorage)
 		}
 		s.commit.Store(nil)
 		time.Sleep(10 * time.Second)
 		if _, err := n.Propose(t.Context(), enqueue(100, 10)); err != nil {
-			t.Errorf("once storage works: %v", err)
+			t.Errorf("after recovery: %v", err)
 		}
 	})
 }
 
-// bubble runs a test of a node in virtual time.
-func bubble(t *testing.T, cfg cluster.Setup, test func(t *testing.T, n *cluster.Node)) {
+// runVirtual runs a single-node test in virtual time.
+func runVirtual(t *testing.T, cfg cluster.Setup, test func(t *testing.T, n *cluster.Node)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		n := open(t, cfg)
 		session(t, n)
 		test(t, n)
 		shutdown(t, n)
-		time.Sleep(time.Minute) // raft leaves timers behind
+		time.Sleep(time.Minute) // let Raft's timers expire
 	})
 }
 
-func TestNode_writes_behind_at_its_pace(t *testing.T) {
+func TestFlush_Pacing(t *testing.T) {
 	s := newFaultyStorage()
-	bubble(t, cluster.Setup{Storage: s}, func(t *testing.T, n *cluster.Node) {
+	runVirtual(t, cluster.Setup{Storage: s}, func(t *testing.T, n *cluster.Node) {
 		t.Helper()
 		if err := n.Flush(t.Context()); err != nil {
 			t.Fatal(err)
@@ -289,10 +288,10 @@ func TestNode_writes_behind_at_its_pace(t *testing.T) {
 		time.Sleep(time.Second)
 		var mu sync.Mutex
 		var at []time.Duration
-		began := time.Now()
+		started := time.Now()
 		s.onCommit(func(_ *store.Flush, commit func() error) error {
 			mu.Lock()
-			at = append(at, time.Since(began))
+			at = append(at, time.Since(started))
 			mu.Unlock()
 			time.Sleep(600 * time.Millisecond)
 			return commit()
@@ -305,7 +304,7 @@ func TestNode_writes_behind_at_its_pace(t *testing.T) {
 		}
 		mu.Lock()
 		defer mu.Unlock()
-		// A second after the first change; then a third of the time at most.
+		// One second after the first change, then a duty cycle of one third.
 		want := []time.Duration{1000, 2800, 4600, 6400}
 		for i := range want {
 			want[i] *= time.Millisecond
@@ -322,9 +321,9 @@ func TestNode_writes_behind_at_its_pace(t *testing.T) {
 	})
 }
 
-func TestNode_idle_node_writes_nothing(t *testing.T) {
+func TestFlush_IdleNodeWritesNothing(t *testing.T) {
 	s := newFaultyStorage()
-	bubble(t, cluster.Setup{Storage: s}, func(t *testing.T, n *cluster.Node) {
+	runVirtual(t, cluster.Setup{Storage: s}, func(t *testing.T, n *cluster.Node) {
 		t.Helper()
 		time.Sleep(3 * time.Second)
 		var flushes atomic.Int64
@@ -339,10 +338,9 @@ func TestNode_idle_node_writes_nothing(t *testing.T) {
 	})
 }
 
-// What changes while a flush fails is not part of it, and follows by itself.
-func TestNode_flushes_what_changed_while_a_flush_failed(t *testing.T) {
+func TestFlush_FollowsUpOnChangesDuringFailure(t *testing.T) {
 	s := newFaultyStorage()
-	bubble(t, cluster.Setup{Storage: s}, func(t *testing.T, n *cluster.Node) {
+	runVirtual(t, cluster.Setup{Storage: s}, func(t *testing.T, n *cluster.Node) {
 		t.Helper()
 		if _, err := n.Propose(t.Context(), enqueue(1, 10)); err != nil {
 			t.Fatal(err)
@@ -361,9 +359,9 @@ func TestNode_flushes_what_changed_while_a_flush_failed(t *testing.T) {
 	})
 }
 
-func TestNode_tries_a_failing_flush_less_and_less_often(t *testing.T) {
+func TestFlush_RetriesWithBackoff(t *testing.T) {
 	s := newFaultyStorage()
-	bubble(t, cluster.Setup{Storage: s}, func(t *testing.T, n *cluster.Node) {
+	runVirtual(t, cluster.Setup{Storage: s}, func(t *testing.T, n *cluster.Node) {
 		t.Helper()
 		var tries atomic.Int64
 		s.onCommit(func(_ *store.Flush, commit func() error) error {
@@ -375,19 +373,19 @@ func TestNode_tries_a_failing_flush_less_and_less_often(t *testing.T) {
 		}
 		time.Sleep(time.Minute)
 		if got := tries.Load(); got < 10 || got > 25 {
-			t.Errorf("tries in a minute: got %d, want 10 to 25", got)
+			t.Errorf("attempts in a minute = %d, want 10 to 25", got)
 		}
 		s.commit.Store(nil)
 		time.Sleep(15 * time.Second)
 		if st := n.Status(); st.Fault != nil || st.Flushed != st.Applied {
-			t.Errorf("after the disk works: fault %v, flushed %d of %d", st.Fault, st.Flushed, st.Applied)
+			t.Errorf("after recovery: fault %v, flushed %d of %d", st.Fault, st.Flushed, st.Applied)
 		}
 	})
 }
 
-func TestNode_log_is_truncated_behind_storage(t *testing.T) {
+func TestFlush_TruncatesLog(t *testing.T) {
 	log := cluster.NewMemLog()
-	cfg := cluster.Setup{Storage: keep{memstore.New(memstore.Options{})}, TrailingBytes: 64 << 10}
+	cfg := cluster.Setup{Storage: reusableStorage{memstore.New(memstore.Options{})}, TrailingBytes: 64 << 10}
 	cluster.WrapLog(&cfg, func(cluster.LogStore) cluster.LogStore { return log })
 	n := open(t, cfg)
 	session(t, n)
@@ -399,7 +397,7 @@ func TestNode_log_is_truncated_behind_storage(t *testing.T) {
 	first := uint64(1)
 	for end := n.Status().Applied - 1500; first < end; {
 		<-tick()
-		if _, err := n.Propose(t.Context(), command(10)); err != nil {
+		if _, err := n.Propose(t.Context(), noopCommand(10)); err != nil {
 			t.Fatal(err)
 		}
 		var err error
@@ -408,17 +406,17 @@ func TestNode_log_is_truncated_behind_storage(t *testing.T) {
 		}
 	}
 	if flushed := n.Status().Flushed; flushed-first < 1000 {
-		t.Errorf("log begins at %d with storage at %d: too little is kept", first, flushed)
+		t.Errorf("log starts at %d with storage at %d, want 1000 trailing entries", first, flushed)
 	}
 	shutdown(t, n)
-	before := digest(n) // of all that it has applied
+	before := digest(n)
 	_, got := reopen(t, cfg)
 	if got != before {
 		t.Errorf("digest after a restart: got %x, want %x", got, before)
 	}
 }
 
-func TestNode_snapshot_is_the_storage_brought_up_to_date(t *testing.T) {
+func TestSnapshot_FlushesStorage(t *testing.T) {
 	n := open(t, cluster.Setup{})
 	session(t, n)
 	for i := range 20 {
@@ -426,7 +424,7 @@ func TestNode_snapshot_is_the_storage_brought_up_to_date(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := n.Raft().Barrier(0).Error(); err != nil { // its entry holds no batch
+	if err := n.Raft().Barrier(0).Error(); err != nil { // an entry without commands
 		t.Fatal(err)
 	}
 	if err := n.Raft().Snapshot().Error(); err != nil {
@@ -451,11 +449,11 @@ func TestNode_snapshot_is_the_storage_brought_up_to_date(t *testing.T) {
 	if err != nil || int64(len(data)) != meta.Size {
 		t.Fatalf("body: %d bytes, %v, want %d", len(data), err, meta.Size)
 	}
-	copied := memstore.New(memstore.Options{})
-	if err := copied.Restore(bytes.NewReader(data)); err != nil {
+	snapshot := memstore.New(memstore.Options{})
+	if err := snapshot.Restore(bytes.NewReader(data)); err != nil {
 		t.Fatal(err)
 	}
-	img, err := copied.Image()
+	img, err := snapshot.Image()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -464,6 +462,6 @@ func TestNode_snapshot_is_the_storage_brought_up_to_date(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got, want := state.Digest(), digest(n); got != want {
-		t.Errorf("digest of the copy: got %x, want %x", got, want)
+		t.Errorf("snapshot digest = %x, want %x", got, want)
 	}
 }

@@ -12,104 +12,93 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// The pace of the flusher.
+// Flush pacing.
 const (
-	flushInterval = time.Second           // after the first change, if nothing else hurries it
-	flushPause    = 50 * time.Millisecond // between two flushes, at least
-	flushRows     = 100_000               // so many rows hurry it, or half of MaxUnflushed
-	flushDuty     = 2                     // pauses this many times as long as a flush took,
-	flushLag      = 2 * flushRows         // unless so many rows wait, or ¾ of MaxUnflushed
-	flushBackoff  = 5 * time.Second       // between two tries of a failing flush, at most
+	flushInterval = time.Second           // default delay after the first change
+	flushPause    = 50 * time.Millisecond // minimum gap between flushes
+	flushRows     = 100_000               // flush early at this many rows, or MaxUnflushed/2
+	flushDuty     = 2                     // gap as a multiple of the last flush's duration
+	flushLag      = 2 * flushRows         // ignore flushDuty at this many rows, or ¾ of MaxUnflushed
+	flushBackoff  = 5 * time.Second       // maximum retry delay
 )
 
-// flusher writes what changed in the state to Storage, behind the log.
+// flusher writes state changes to Storage in the background.
 //
-// The problem: Storage is a B+tree on disk. To write each change at once would cost an fsync more
-// for each entry. The log already makes a change durable, so Storage may lag. It only has to be at
-// one index of the log, from which a restart goes on.
+// The log already makes changes durable, so Storage only has to be consistent at
+// some log index. About once a second, the flusher writes all dirty records and
+// their index in one transaction. It locks the state only to collect them, so a
+// slow flush does not block the log.
 //
-// The idea: changed records are marked, and about a second later all of them are written in one
-// transaction, together with the index that they are as of. A run that is enqueued and ends within
-// that second is written once. The state is locked only while the changes are handed over, so a
-// slow disk does not hold up the log.
-//
-// What follows from it:
-//   - The log may be cut only behind what Storage has, so the flusher truncates it.
-//   - What Storage lacks is memory. While MaxUnflushed rows wait, the batcher holds back the calls
-//     that bring in work, and intake settles at the pace of Storage. That also bounds a flush: one
-//     of a million rows takes so long that the next one is as large.
-//   - A flush that fails is tried again, the same one, until it succeeds. Calls are refused
-//     meanwhile and the log goes on. Of several nodes, one whose flushes fail does not lead for
-//     long, see caretaker, and its calls go to the one that does.
-//
-// Rejected: cutting a large flush in two. A flush is the state at one index, and to write an older
-// index one would have to keep what each record was beside what it became.
+//   - The flusher truncates the log, since only flushed entries may be dropped.
+//   - At MaxUnflushed dirty rows the batcher applies backpressure, which limits
+//     both memory and the size of the next flush.
+//   - A failed flush is retried unchanged until it succeeds. Meanwhile calls are
+//     rejected or, in a cluster, go to a new leader; see autopilot.
 type flusher struct {
 	node *Node
 
-	wakeup wakeup                   // changed has news for run
-	quit   chan struct{}            // closed: run ends
-	dirty  atomic.Bool              // something changed since the last flush began
-	rows   atomic.Int64             // not yet flushed
-	at     atomic.Pointer[position] // of Storage; not nil
-	fault  atomic.Pointer[StorageError]
-	watch  watch // of commits
+	wakeup   wakeup                          // makes run reschedule
+	quit     chan struct{}                   // closed to stop run
+	dirty    atomic.Bool                     // something changed since the last flush began
+	rows     atomic.Int64                    // not yet flushed
+	at       atomic.Pointer[storagePosition] // never nil
+	fault    atomic.Pointer[StorageError]
+	watchdog writeWatchdog // detects hung commits
 
-	busy     lock // on all below; held across a Commit
+	busy     chanLock // guards the fields below; held across Commit
 	pending  *store.Flush
-	config   []byte // as of pending
-	size     int    // rows of pending
+	config   []byte // Raft configuration for pending
+	size     int    // rows in pending
 	took     time.Duration
-	ended    time.Time // when the last commit did
+	ended    time.Time // end of the last commit
 	failures int
 
-	copying sync.RWMutex // held to read while Storage is copied out, to write while it is replaced
+	copying sync.RWMutex // read-locked for Backup, write-locked for Restore
 }
 
-// position is where Storage is in the log.
-type position struct {
+// storagePosition is the log position that Storage has reached.
+type storagePosition struct {
 	index, term uint64
 	config      []byte
 }
 
 func newFlusher(n *Node) *flusher {
-	f := &flusher{node: n, wakeup: newWakeup(), busy: newLock(), quit: make(chan struct{})}
-	f.at.Store(&position{})
-	f.watch.limit = flushAfter
-	f.watch.late = func() { f.fails(errHung) }
+	f := &flusher{node: n, wakeup: newWakeup(), busy: newChanLock(), quit: make(chan struct{})}
+	f.at.Store(&storagePosition{})
+	f.watchdog.limit = flushTimeout
+	f.watchdog.onTimeout = func() { f.recordFailure(errHung) }
 	return f
 }
 
 func (f *flusher) lock()   { f.busy <- struct{}{} }
 func (f *flusher) unlock() { f.busy.unlock() }
 
-// changed notes that the state changed, and how many rows are not flushed.
+// changed records a state change and the number of unflushed rows.
 func (f *flusher) changed(rows int) {
 	before := int(f.rows.Swap(int64(rows)))
 	first := !f.dirty.Swap(true)
-	hurry, lag := f.limits()
-	if first || before < hurry && rows >= hurry || before < lag && rows >= lag {
+	urgent, lag := f.limits()
+	if first || before < urgent && rows >= urgent || before < lag && rows >= lag {
 		f.wakeup.wake()
 	}
 }
 
-// limits returns how many rows hurry a flush, and how many do away with its pause.
-func (f *flusher) limits() (hurry, lag int) {
+// limits returns the effective values of flushRows and flushLag.
+func (f *flusher) limits() (urgent, lag int) {
 	bound := f.node.cfg.MaxUnflushed
 	return min(flushRows, bound/2), min(flushLag, bound/4*3)
 }
 
-// refuse returns why no call may be taken in, or nil.
-func (f *flusher) refuse() *StorageError { return f.fault.Load() }
+// failure returns the current flush error, or nil.
+func (f *flusher) failure() *StorageError { return f.fault.Load() }
 
-// full reports whether calls that bring in work are to wait. When that ends the
-// batcher is told. For a Storage that fails nobody waits.
+// full reports whether backpressure applies. It is false while Storage is failing,
+// because calls are rejected instead.
 func (f *flusher) full() bool {
 	return f.rows.Load() >= int64(f.node.cfg.MaxUnflushed) && f.fault.Load() == nil
 }
 
-// run flushes as changes come. It ends when quit is closed; without changes it
-// sleeps.
+// run schedules flushes until quit is closed.
 func (f *flusher) run() {
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
@@ -119,14 +108,14 @@ func (f *flusher) run() {
 		case <-f.wakeup:
 			timer.Reset(time.Until(f.due()))
 		case <-timer.C:
-			_ = f.flush() // shown by fault
+			_ = f.flush() // recorded in f.fault
 		case <-f.quit:
 			return
 		}
 	}
 }
 
-// due returns when the next flush is to begin.
+// due returns the start time of the next flush.
 func (f *flusher) due() time.Time {
 	f.lock()
 	defer f.unlock()
@@ -135,12 +124,12 @@ func (f *flusher) due() time.Time {
 		return f.ended.Add(min(flushPause<<min(f.failures, 10), flushBackoff))
 	}
 
-	// Storage shares the disk with the log, and callers wait for the log. So a flush is followed
-	// by a pause of twice its time, unless memory is at stake.
+	// Storage shares the disk with the latency-critical log, so limit its duty
+	// cycle unless memory is running short.
 	rows := int(f.rows.Load())
-	hurry, lag := f.limits()
+	urgent, lag := f.limits()
 	due, rest := time.Now(), flushPause
-	if rows < hurry {
+	if rows < urgent {
 		due = due.Add(flushInterval)
 	}
 	if rows < lag {
@@ -152,21 +141,20 @@ func (f *flusher) due() time.Time {
 	return due
 }
 
-// flush writes what is there and truncates a step of the log.
+// flush commits pending changes and performs one step of log truncation.
 func (f *flusher) flush() error {
 	f.lock()
 	defer f.unlock()
 	return f.flushLocked()
 }
 
-// flushFor is flush for a caller who may go before a disk that hangs has done what
-// was begun for him.
-func (f *flusher) flushFor(ctx context.Context) error {
+// flushContext is like flush, but stops waiting when ctx is done.
+func (f *flusher) flushContext(ctx context.Context) error {
 	if err := f.busy.lock(ctx); err != nil {
 		return err
 	}
-	done := make(chan error, 1) // 1: the result is taken even if nobody waits
-	go func() {                 // ends with the Commit; there is one at most, which has the lock
+	done := make(chan error, 1)
+	go func() { // holds the lock, so at most one runs
 		defer f.unlock()
 		done <- f.flushLocked()
 	}()
@@ -188,17 +176,17 @@ func (f *flusher) flushLocked() error {
 		}
 	}
 
-	if f.dirty.Load() { // what was pending was older than the last change
+	if f.dirty.Load() { // changed since pending was taken
 		f.wakeup.wake()
 	}
-	if inst := f.node.inst.Load(); inst != nil && inst.guard.truncate(f.node.mayGo(inst.guard, f.position().index)) {
+	if inst := f.node.inst.Load(); inst != nil && inst.guard.truncate(f.node.truncationLimit(inst.guard, f.position().index)) {
 		f.wakeup.wake()
 	}
 	return nil
 }
 
-// takeLocked makes the changes of the state pending, unless older ones are. A
-// parked node's state is not to be trusted and stays where it is.
+// takeLocked collects the state's changes unless a flush is already pending. A
+// parked node's state may be inconsistent and is never flushed.
 func (f *flusher) takeLocked() {
 	if f.pending != nil || f.node.parking.err() != nil {
 		return
@@ -214,34 +202,34 @@ func (f *flusher) takeLocked() {
 }
 
 func (f *flusher) commitLocked() error {
-	began := time.Now()
-	f.watch.begin()
+	started := time.Now()
+	f.watchdog.begin()
 	err := f.node.cfg.Storage.Commit(f.pending, f.config)
-	f.watch.end()
+	f.watchdog.end()
 	f.ended = time.Now()
-	f.took = f.ended.Sub(began)
+	f.took = f.ended.Sub(started)
 
 	if seen := f.node.cfg.Observe.Flush; seen != nil {
 		seen(f.size, f.took, err)
 	}
 	if err != nil {
 		f.failures++
-		f.fails(err)
+		f.recordFailure(err)
 		return f.fault.Load()
 	}
 	if f.fault.Swap(nil) != nil {
-		f.node.log.Info("storage works again", keyFailures, f.failures)
-		f.node.health.works()
+		f.node.log.Info("storage recovered", keyFailures, f.failures)
+		f.node.health.recovered()
 	}
 
 	f.failures = 0
-	f.at.Store(&position{f.pending.Meta.Index, f.pending.Meta.Term, f.config})
+	f.at.Store(&storagePosition{f.pending.Meta.Index, f.pending.Meta.Term, f.config})
 	f.flushedLocked()
-	f.node.batcher.wakeup.wake() // there is room for calls that were held back
+	f.node.batcher.wakeup.wake() // release throttled calls
 	return nil
 }
 
-// flushedLocked lets the state forget what Storage has now.
+// flushedLocked lets the state release the flushed records.
 func (f *flusher) flushedLocked() {
 	f.pending.Rest()
 
@@ -253,24 +241,23 @@ func (f *flusher) flushedLocked() {
 	f.pending = nil
 }
 
-// fails notes that Storage does not take what it is given. It may be called during a
-// Commit, when the disk hangs.
-func (f *flusher) fails(err error) {
+// recordFailure marks Storage as failing. The watchdog may call it during a Commit.
+func (f *flusher) recordFailure(err error) {
 	fault := &StorageError{fmt.Errorf("flush: %w", err)}
 	if f.fault.Swap(fault) == nil {
-		f.node.log.Error("storage fails, calls are refused until it works again", keyError, err)
+		f.node.log.Error("storage failed; rejecting calls until it recovers", keyError, err)
 		f.node.health.failed(fault)
 	}
-	f.node.batcher.refuseHeld(f.node.unfit(fault))
+	f.node.batcher.rejectThrottled(f.node.storageRejection(fault))
 }
 
-// position returns where Storage is. It does not wait for a Commit.
-func (f *flusher) position() position {
+// position returns the position of Storage without waiting for a Commit.
+func (f *flusher) position() storagePosition {
 	return *f.at.Load()
 }
 
-// upTo flushes until Storage is at least at index.
-func (f *flusher) upTo(ctx context.Context, index uint64) error {
+// flushThrough flushes until Storage has reached index.
+func (f *flusher) flushThrough(ctx context.Context, index uint64) error {
 	for {
 		if err := ctx.Err(); err != nil {
 			return err
@@ -281,27 +268,27 @@ func (f *flusher) upTo(ctx context.Context, index uint64) error {
 		if err := f.node.parking.err(); err != nil {
 			return err
 		}
-		if err := f.flushFor(ctx); err != nil {
+		if err := f.flushContext(ctx); err != nil {
 			return err
 		}
 	}
 }
 
-// load makes what Storage has the state.
+// load replaces the in-memory state with the contents of Storage.
 func (f *flusher) load() error {
-	state, config, err := load(f.node.cfg.Storage)
+	state, config, err := loadState(f.node.cfg.Storage)
 	if err != nil {
 		return err
 	}
 
 	f.pending, f.config = nil, nil
-	f.at.Store(&position{state.Meta().Index, state.Meta().Term, config})
+	f.at.Store(&storagePosition{state.Meta().Index, state.Meta().Term, config})
 	f.rows.Store(0)
 	f.node.replica.replace(state, config)
 	return nil
 }
 
-// replace puts a copy in place of Storage's content and of the state.
+// replace installs a snapshot in Storage and reloads the state.
 func (f *flusher) replace(r io.Reader) error {
 	f.copying.Lock()
 	defer f.copying.Unlock()
@@ -310,17 +297,17 @@ func (f *flusher) replace(r io.Reader) error {
 
 	n := f.node
 	if err := n.cfg.Storage.Restore(r); err != nil {
-		return fmt.Errorf("install copy: %w", err)
+		return fmt.Errorf("install snapshot: %w", err)
 	}
 	if err := f.load(); err != nil {
-		return n.parking.park(fmt.Errorf("load installed copy: %w", err))
+		return n.parking.park(fmt.Errorf("load installed snapshot: %w", err))
 	}
 	n.batcher.wakeup.wake()
 	return nil
 }
 
-// load reads the state that Storage has.
-func load(s Storage) (*store.State, []byte, error) {
+// loadState reads the state and the Raft configuration from s.
+func loadState(s Storage) (*store.State, []byte, error) {
 	img, err := s.Image()
 	if err != nil {
 		return nil, nil, fmt.Errorf("%w: read storage: %w", ErrDamaged, err)
@@ -336,7 +323,7 @@ func load(s Storage) (*store.State, []byte, error) {
 
 	config := bytes.Clone(s.Configuration())
 	if len(config) == 0 {
-		return nil, nil, damaged("storage is at index %d, but has no configuration", img.Meta.Index)
+		return nil, nil, corruptf("storage is at index %d, but has no configuration", img.Meta.Index)
 	}
 	return state, config, nil
 }

@@ -17,80 +17,79 @@ import (
 	"github.com/escapement-go/scheduler/internal/message"
 )
 
-// follower keeps a connection to the node that leads, as long as that is another node. This node's
-// calls go through it, and its status.
+// follower maintains the connection that carries this node's calls and status to
+// the leader.
 //
-// Raft's heartbeats are no substitute. They come by connections that the leader makes, so they
-// arrive even when this node cannot reach the leader, for example behind a firewall. And raft
-// says nothing of the leader while this node's disk fails or after it was removed. Then the
-// follower asks the other nodes.
+// Raft heartbeats do not prove that the leader is reachable, because the leader
+// dials those connections. Raft also reports no leader while the local disk is
+// failing or after this node's removal; the follower then queries its peers.
 type follower struct {
-	node *Node
-	said atomic.Pointer[string] // who leads, by the word of others: for when raft cannot say
+	node       *Node
+	leaderHint atomic.Pointer[string] // the leader according to peers
 }
 
-// lonely is after how long without a leader the others are asked whether this node is
-// still one of them: nobody calls on one that was removed.
-const lonely = 2 * time.Second
+// leaderlessTimeout is how long a node goes without a leader before it queries its
+// peers. This is how a removed node learns of its removal.
+const leaderlessTimeout = 2 * time.Second
 
-// run follows one leader after the other until the node ends.
+// run connects to each successive leader until the node stops.
 func (f *follower) run() {
 	n := f.node
 	for {
 		changed := n.changes.wait()
-		if n.ending() {
+		if n.stopping() {
 			return
 		}
 
 		leader, _ := n.leader()
 		if leader == n.cfg.ID {
-			n.waits.none()
+			n.waits.clear()
 		}
 		if leader == "" || leader == n.cfg.ID {
 			f.wait(changed, leader == "")
 			continue
 		}
 
-		conn, err := n.links.dial(n.life, leader, streamCalls)
+		conn, err := n.conns.dial(n.ctx, leader, streamCalls)
 		if err != nil {
-			f.said.Store(nil)
-			f.note(err, lack{"cannot reach the leader, " + away(leader, err), complainAfter})
-			_ = pause(n.life, changed) // its end is seen above
+			f.leaderHint.Store(nil)
+			f.recordResult(err, waitReason{"cannot reach the leader, " + describeUnreachable(leader, err), waitWarnDelay})
+			_ = awaitChange(n.ctx, changed) // the loop checks for shutdown
 			continue
 		}
-		f.said.Store(&leader) // it says so by taking the connection
-		n.waits.none()
-		f.use(newRemote(n, conn, leader))
+		f.leaderHint.Store(&leader) // only the leader accepts this stream
+		n.waits.clear()
+		f.forwardTo(newPeerConn(n, conn, leader))
 	}
 }
 
-// wait waits for a change while there is no leader to follow. If none is known for a while it
-// asks the others.
+// wait blocks until the node's status changes. If it times out without a leader, it
+// queries the peers.
 func (f *follower) wait(changed <-chan struct{}, leaderless bool) {
 	n := f.node
-	patience := lonely
-	if !n.hears() {
-		patience = foundPause
+	timeout := leaderlessTimeout
+	if !n.raftRunning() {
+		timeout = discoveryInterval
 	}
-	timer := time.NewTimer(patience)
+	timer := time.NewTimer(timeout)
 	defer timer.Stop()
 
 	select {
 	case <-changed:
 	case <-timer.C:
-		if leaderless && n.founding.begun.Load() {
-			said, waits, err := f.askAround()
-			f.said.Store(&said)
-			f.note(err, waits)
+		if leaderless && n.bootstrapper.joined.Load() {
+			hint, waits, err := f.discoverLeader()
+			f.leaderHint.Store(&hint)
+			f.recordResult(err, waits)
 		}
 	case <-n.stop:
 	case <-n.parking.parked:
 	}
 }
 
-// use sends this node's calls through r as long as its node leads. While nobody
-// is known to, none are sent, but those that were sent may still be answered.
-func (f *follower) use(r *remote) {
+// forwardTo forwards calls through r while its peer is the leader. When no leader
+// is known it stops sending but still accepts replies.
+func (f *follower) forwardTo(r *peerConn) {
 	n := f.node
 	var own sync.WaitGroup
 	own.Go(r.read)
@@ -99,21 +98,21 @@ func (f *follower) use(r *remote) {
 	for over := false; !over; {
 		changed := n.changes.wait()
 		switch leader, _ := n.leader(); {
-		case n.ending() || leader != "" && leader != r.peer:
+		case n.stopping() || leader != "" && leader != r.peer:
 			over = true
 			continue
 		case leader == "":
 			n.batcher.follow(nil)
 		case n.batcher.follow(r):
-			n.changes.send() // calls that wait for a leader may come
+			n.changes.send() // wake calls waiting for a leader
 		}
 
-		timer := time.NewTimer(lonely)
+		timer := time.NewTimer(leaderlessTimeout)
 		select {
 		case <-changed:
 		case <-r.closed:
 			over = true
-		case <-timer.C: // of one that was removed nothing changes
+		case <-timer.C: // a removed node sees no further changes
 			leader, _ := n.leader()
 			over = leader == ""
 		case <-n.stop:
@@ -123,74 +122,72 @@ func (f *follower) use(r *remote) {
 	}
 
 	n.batcher.follow(nil)
-	r.fail(errors.New("another node leads"))
+	r.fail(errors.New("leader changed"))
 	own.Wait()
 }
 
-// A lack is what a node waits for, "" for nothing, and for how long it is yet too early to complain.
-type lack struct {
-	why      string
-	patience time.Duration
+// A waitReason explains why a node is unavailable, with the delay before that is
+// logged. The zero value means it is available.
+type waitReason struct {
+	reason    string
+	warnAfter time.Duration
 }
 
-// note takes in what came of an attempt to talk to the others: what this node waits for, or
-// that it can never take part. Raft may hear from the leader
-// all the same, by a connection that the leader has made; calls and runs need one that this
-// node makes.
-func (f *follower) note(err error, waits lack) {
+// recordResult updates the wait reason after an attempt to reach peers, or parks
+// the node if it can never rejoin.
+func (f *follower) recordResult(err error, waits waitReason) {
 	n := f.node
 	switch {
 	case errors.Is(err, ErrDuplicateID), errors.Is(err, ErrNotMember):
-		n.standDown(n.parking.park(err))
-	case errors.Is(err, ErrNotLeader), n.ending(): // it leads no more, or not yet
-	case waits.why == "":
-		n.waits.none()
+		n.stepDown(n.parking.park(err))
+	case errors.Is(err, ErrNotLeader), n.stopping(): // transient
+	case waits.reason == "":
+		n.waits.clear()
 	default:
-		n.waits.set(waits.why, waits.patience)
+		n.waits.set(waits.reason, waits.warnAfter)
 	}
 }
 
-// askAround asks the others who leads, and returns what is lacking if nobody does: nothing if
-// somebody leads. err says that this node is not in the cluster.
-func (f *follower) askAround() (leader string, waits lack, err error) {
-	type answer struct {
+// discoverLeader queries all peers for the leader and explains why if there is
+// none. An error means that this node is a duplicate or was removed.
+func (f *follower) discoverLeader() (leader string, waits waitReason, err error) {
+	type response struct {
 		id, leader string
 		err        error
 	}
-	others := f.others()
-	ctx, cancel := context.WithTimeout(f.node.life, handshakeTime)
+	others := f.knownPeers()
+	ctx, cancel := context.WithTimeout(f.node.ctx, handshakeTimeout)
 	defer cancel()
 
-	var asked sync.WaitGroup
-	answers := make(chan answer, len(others)) // one of each
+	var queried sync.WaitGroup
+	responses := make(chan response, len(others)) // one per peer
 	for id, addresses := range others {
-		asked.Go(func() {
-			leader, err := f.ask(ctx, id, addresses)
-			answers <- answer{id, leader, err}
+		queried.Go(func() {
+			leader, err := f.queryPeer(ctx, id, addresses)
+			responses <- response{id, leader, err}
 		})
 	}
-	asked.Wait()
-	close(answers)
+	queried.Wait()
+	close(responses)
 
-	missing := make(map[string]string) // why a node does not answer, by ID
-	for a := range answers {
+	missing := make(map[string]string) // failure by node ID
+	for a := range responses {
 		if a.err == nil || errors.Is(a.err, ErrDuplicateID) || errors.Is(a.err, ErrNotMember) {
 			leader, err = cmp.Or(leader, a.leader), cmp.Or(err, a.err)
 		} else {
-			missing[a.id] = away(a.id, a.err)
+			missing[a.id] = describeUnreachable(a.id, a.err)
 		}
 	}
 	if leader != "" || err != nil {
-		return leader, lack{}, err
+		return leader, waitReason{}, err
 	}
-	return "", f.lacking(missing), nil
+	return "", f.electionBlocker(missing), nil
 }
 
-// others returns the addresses of all who may know of the cluster, by node ID: the addresses of the
-// members by the log or, while that is closed, by the state; and those whom the
-// configuration names, "" for those without a name. Perhaps none of
-// the members that this node knows is left, and only another node can say who leads now.
-func (f *follower) others() map[string][]string {
+// knownPeers returns addresses by node ID from the log, the state and Config, with
+// Join addresses under "". Config matters because every member this node remembers
+// may have been replaced.
+func (f *follower) knownPeers() map[string][]string {
 	n := f.node
 	others := make(map[string][]string)
 	if len(n.cfg.Cluster.Join) > 0 {
@@ -198,46 +195,45 @@ func (f *follower) others() map[string][]string {
 	}
 	if inst := n.inst.Load(); inst != nil {
 		for _, s := range inst.members().Servers {
-			others[string(s.ID)] = n.links.addresses(string(s.ID))
+			others[string(s.ID)] = n.conns.addresses(string(s.ID))
 		}
 	}
 
 	for id := range n.replica.voters() {
-		others[id] = n.links.addresses(id)
+		others[id] = n.conns.addresses(id)
 	}
 	for _, p := range n.cfg.Cluster.Peers {
-		others[p.ID] = n.links.addresses(p.ID)
+		others[p.ID] = n.conns.addresses(p.ID)
 	}
 	delete(others, n.cfg.ID)
 	return others
 }
 
-// ask asks a node, and the one that leads by its word, whether this one was removed, and
-// returns which of them says of itself that it leads.
+// queryPeer finds the leader through one peer and checks that this node is still a member.
 //
-// It asks as a node that joins does. So the others hear where this node is: one that has moved
-// and never votes would otherwise wait for a leader who looks for it elsewhere.
-func (f *follower) ask(ctx context.Context, id string, addresses []string) (leader string, err error) {
+// It uses a join stream so that peers learn this node's address. Otherwise the
+// leader would never find a non-voter that has moved.
+func (f *follower) queryPeer(ctx context.Context, id string, addresses []string) (leader string, err error) {
 	n := f.node
 	fault := errors.New("no address is known")
 	for _, address := range addresses {
-		conn, w, err := n.links.dialAddress(ctx, address, id, streamJoin)
+		conn, w, err := n.conns.dialAddress(ctx, address, id, streamJoin)
 		if errors.Is(err, ErrDuplicateID) {
 			return "", err
 		} else if err != nil {
 			fault = err
 			continue
 		}
-		_ = conn.Close() // it has said what there is to say
+		_ = conn.Close()
 
 		if w.Leader != w.From && w.Leader != "" {
-			if conn, w, err = n.links.dialAddress(ctx, w.LeaderAddress, w.Leader, streamJoin); err != nil {
+			if conn, w, err = n.conns.dialAddress(ctx, w.LeaderAddress, w.Leader, streamJoin); err != nil {
 				continue
 			}
-			_ = conn.Close() // as above
+			_ = conn.Close()
 		}
-		if cluster := n.replica.meta().Cluster; w.Stranger && w.Cluster == cluster {
-			return "", fmt.Errorf("%w: it was removed from cluster %s, and can come back with an empty folder", ErrNotMember, cluster)
+		if cluster := n.replica.meta().Cluster; w.NonMember && w.Cluster == cluster {
+			return "", fmt.Errorf("%w: removed from cluster %s; rejoin with an empty data directory", ErrNotMember, cluster)
 		}
 		if w.Leader == w.From {
 			leader = w.From
@@ -247,27 +243,27 @@ func (f *follower) ask(ctx context.Context, id string, addresses []string) (lead
 	return "", fault
 }
 
-// lacking says what is lacking for an election. missing are those who do not answer, by ID,
-// and why.
-func (f *follower) lacking(missing map[string]string) lack {
-	elect := f.electorate()
-	if len(elect) == 0 { // it has just been let in, or has no log now
-		why := strings.Join(append([]string{message.AwaitingLeaderContact}, slices.Sorted(maps.Values(missing))...), "; ")
-		return lack{why, electedWithin}
+// electionBlocker explains why there is no leader, given the failures of
+// unreachable nodes by ID.
+func (f *follower) electionBlocker(missing map[string]string) waitReason {
+	elect := f.latestVoters()
+	if len(elect) == 0 { // just joined, or the log is closed
+		reason := strings.Join(append([]string{message.AwaitingLeaderContact}, slices.Sorted(maps.Values(missing))...), "; ")
+		return waitReason{reason, electionWarnDelay}
 	}
 
 	maps.DeleteFunc(missing, func(id, _ string) bool { return !elect[id] })
 	here := len(elect) - len(missing)
-	format, patience := message.AwaitingQuorum, complainAfter
+	format, timeout := message.AwaitingQuorum, waitWarnDelay
 	if 2*here > len(elect) {
-		format, patience = message.AwaitingElection, electedWithin
+		format, timeout = message.AwaitingElection, electionWarnDelay
 	}
-	return lack{fmt.Sprintf(format, count(here, len(elect), slices.Collect(maps.Values(missing)))), patience}
+	return waitReason{fmt.Sprintf(format, describeReachable(here, len(elect), slices.Collect(maps.Values(missing)))), timeout}
 }
 
-// electorate returns who votes for the next leader: raft goes by what its log has, committed
-// or not.
-func (f *follower) electorate() map[string]bool {
+// latestVoters returns the voters of the latest configuration, committed or not,
+// which is the one Raft uses for elections.
+func (f *follower) latestVoters() map[string]bool {
 	voters := f.node.replica.voters()
 	if inst := f.node.inst.Load(); inst != nil {
 		clear(voters)

@@ -6,65 +6,64 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A follower gathers calls as a leader does. Its entries go to the leader as one frame, where
-// each call joins the leader's own batcher: a frame and a wake-up for each call would cost the
-// leader more than the call itself.
+// A follower batches calls too and forwards each batch as one frame. A frame and a
+// wakeup per call would cost the leader more than the call itself.
 
-// follow makes r the way of calls while this node does not lead; nil is none. It
-// reports whether that is news.
-func (b *batcher) follow(r *remote) (news bool) {
+// follow sets the connection used to forward calls, which may be nil, and reports
+// whether it changed.
+func (b *batcher) follow(r *peerConn) (updated bool) {
 	b.mu.Lock()
-	news = b.remote != r
+	updated = b.remote != r
 	b.remote = r
 	var waiting []*waiter
 	if r == nil && b.raft == nil {
-		waiting = append(b.reports.empty(), b.adding.empty()...)
+		waiting = append(b.reports.drain(), b.intake.drain()...)
 	}
 	b.mu.Unlock()
 
-	refuseAll(waiting, ErrNotLeader)
-	if news {
+	failAll(waiting, ErrNotLeader)
+	if updated {
 		b.wakeup.wake()
 	}
-	return news
+	return updated
 }
 
-// leader returns the connection to the node that leads, nil if there is none.
-func (b *batcher) leader() *remote {
+// leader returns the connection to the leader, or nil.
+func (b *batcher) leader() *peerConn {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.remote
 }
 
-// forward sends an entry's calls to the leader; the turn is held. The returned
-// function waits for the answer and hands it out.
-func (b *batcher) forward(bt *batch, r *remote) (settle func()) {
+// forward sends a batch to the leader. The caller holds the sender token. The
+// returned function waits for the reply and delivers it.
+func (b *batcher) forward(bt *batch, r *peerConn) (settle func()) {
 	req, err := b.request(bt)
-	var answer <-chan *callsReply
+	var response <-chan *callsReply
 	if err == nil {
-		answer, err = r.ask(req)
+		response, err = r.sendRequest(req)
 	}
 	if err != nil {
-		return func() { b.settle(bt, unknown(err)) }
+		return func() { b.finish(bt, unknown(err)) }
 	}
 
 	return func() {
 		select {
-		case reply := <-answer:
-			b.give(bt, reply)
+		case reply := <-response:
+			b.deliverReply(bt, reply)
 		case <-r.closed:
-			select { // the answer may have come just before
-			case reply := <-answer:
-				b.give(bt, reply)
+			select { // prefer a reply that has just arrived
+			case reply := <-response:
+				b.deliverReply(bt, reply)
 			default:
-				b.settle(bt, unknown(r.err))
+				b.finish(bt, unknown(r.err))
 			}
 		}
 	}
 }
 
-// request encodes an entry's calls, each as a batch of its own. It does so at the cluster's
-// format level: the leader's build may read no higher one.
+// request encodes each call as its own batch, at the cluster's format level because
+// the leader may run an older build.
 func (b *batcher) request(bt *batch) (*callsRequest, error) {
 	level := b.node.replica.meta().Level
 	req := &callsRequest{Calls: make([][]byte, len(bt.waiters))}
@@ -78,15 +77,15 @@ func (b *batcher) request(bt *batch) (*callsRequest, error) {
 	return req, nil
 }
 
-// give hands the leader's answers to the callers of a forwarded entry.
-func (b *batcher) give(bt *batch, reply *callsReply) {
+// deliverReply sends the leader's results to the callers of a forwarded batch.
+func (b *batcher) deliverReply(bt *batch, reply *callsReply) {
 	if len(reply.Outcomes) != len(bt.waiters) {
-		b.settle(bt, unknown(errFrame))
+		b.finish(bt, unknown(errFrame))
 		return
 	}
-	raise(&b.node.promised, reply.Index)
+	storeMax(&b.node.ackedIndex, reply.Index)
 	b.mu.Lock()
-	bt.claimed = true // settle answers nobody
+	bt.claimed = true // keeps finish from failing the callers
 	b.mu.Unlock()
 
 	for i, w := range bt.waiters {
@@ -101,11 +100,11 @@ func (b *batcher) give(bt *batch, reply *callsReply) {
 		}
 		w.done <- out
 	}
-	b.settle(bt, nil)
+	b.finish(bt, nil)
 }
 
-// raise makes v at least n.
-func raise(v *atomic.Uint64, n uint64) {
+// storeMax atomically raises v to at least n.
+func storeMax(v *atomic.Uint64, n uint64) {
 	for {
 		have := v.Load()
 		if have >= n || v.CompareAndSwap(have, n) {

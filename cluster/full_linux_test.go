@@ -11,12 +11,12 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A file system that is really full: the node refuses calls, goes on by itself
-// when there is room, and has everything it acknowledged.
-func TestNode_survives_a_full_disk(t *testing.T) {
+// On a real full file system the node rejects calls, recovers automatically and
+// loses no acknowledged run.
+func TestNode_SurvivesFullDisk(t *testing.T) {
 	dir := t.TempDir()
 	if err := syscall.Mount("tmpfs", dir, "tmpfs", 0, "size=64m"); err != nil {
-		t.Skipf("a small file system cannot be mounted: %v", err)
+		t.Skipf("cannot mount tmpfs: %v", err)
 	}
 	t.Cleanup(func() {
 		if err := syscall.Unmount(dir, 0); err != nil {
@@ -39,7 +39,7 @@ func TestNode_survives_a_full_disk(t *testing.T) {
 			acked[i] = true
 		}
 		if i > 5000 {
-			t.Fatalf("the disk does not get full: %v", err)
+			t.Fatalf("disk never filled up: %v", err)
 		}
 	}
 	if fault := n.Status().Fault; !errors.Is(fault, syscall.ENOSPC) {
@@ -61,14 +61,14 @@ func TestNode_survives_a_full_disk(t *testing.T) {
 		n.View(func(st *store.State) {
 			for i := range acked {
 				if st.LiveRun(runID(i)) == nil {
-					t.Fatalf("run %d was acknowledged and is lost", i)
+					t.Fatalf("acknowledged run %d was lost", i)
 				}
 			}
 		})
 	}
 	check(n)
 	shutdown(t, n)
-	before := digest(n) // of all that it has applied: a leader adds entries of its own
+	before := digest(n) // after shutdown, since a leader adds entries
 	n, got := reopen(t, cfg)
 	check(n)
 	if got != before {

@@ -11,100 +11,91 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// guard stands between raft and its log.
+// guardedLog wraps the log to contain disk faults. Unprotected, Raft would lead
+// again without an entry whose write failed, trust a retried fsync whose pages the
+// kernel has dropped, or panic on its own goroutine.
 //
-// The problem: raft trusts its log. After a failed write it leads again, without the entry. An
-// fsync that is retried reports success for pages that the kernel has dropped. And where raft
-// cannot go on it panics, on a goroutine of its own, which ends the host's process.
+// The first fault latches the guard permanently. Raft keeps running harmlessly
+// until the supervisor restarts it on a reopened log.
 //
-// The idea: a guard has one life. Its first fault latches it; from then on raft may run as it
-// likes, but has no power. The supervisor ends it and opens everything again. Rejected was to park
-// raft's goroutine inside the failed write: raft cannot be shut down then, and its futures never
-// answer.
-//
-//   - Latch: after the first failed write nothing is written any more, so no vote is given
-//     and no entry stored, whatever a retry might seem to achieve.
-//   - No panics: raft brings the process down when its term cannot be saved or an
-//     entry to apply cannot be read. A guard that has latched accepts the term
-//     without keeping it (no vote or entry of that term will be given, so nothing
-//     was promised) and gives no-ops for entries (the state machine applies
-//     nothing more, and the transport sends nothing).
-//   - No false end: raft goes on counting with the end that its log had before a
-//     copy of a leader's state took its place (issue 697). Where that was not
-//     before the copy's the guard latches too, so that raft begins again.
-//   - Stall watch: it knows since when a write has been under way, and latches once
-//     the disk counts as hung. Raft itself would wait for the write for ever, and go
-//     on calling itself the leader.
+//   - Once latched, all writes fail, so no vote is granted and no entry stored.
+//   - Raft panics if it cannot save a term or read a committed entry, so the guard
+//     pretends to save terms and substitutes no-ops for entries. This is safe
+//     because nothing is voted for, applied or sent afterward.
+//   - Raft keeps its old last index after installing a snapshot
+//     (hashicorp/raft#697). If the log reached the snapshot's index, the guard
+//     latches to force a restart.
+//   - A hung write also latches, since Raft would wait forever and remain leader.
 type guard struct {
 	inner LogStore
 	size  *logSize
 
-	faulted chan struct{} // closed by the first fault
-	once    sync.Once
-	fault   error         // set before faulted is closed
-	dead    atomic.Bool   // latched
-	blind   atomic.Bool   // latched by a read: what raft got is not the log
-	opened  atomic.Bool   // raft's goroutines run; before, errors are returned
-	term    atomic.Uint64 // raft's current term
-	writes  watch
-	cut     uint64 // up to where the log may go; the flusher's own
-	unread  error  // of reading an entry before opened; raft does not wrap it
+	faulted    chan struct{} // closed by the first fault
+	once       sync.Once
+	fault      error // set before faulted is closed
+	latched    atomic.Bool
+	blind      atomic.Bool   // GetLog now returns no-ops
+	opened     atomic.Bool   // Raft is running; until then errors are returned as is
+	term       atomic.Uint64 // Raft's current term
+	writes     writeWatchdog
+	cut        uint64 // truncation target; used only by the flusher
+	startupErr error  // read error before opened, which Raft does not wrap
 
-	alone   atomic.Pointer[chan struct{}]           // closed when a lone node leads no more, see quiet; nil if it does not
-	expects atomic.Pointer[func(index uint64) bool] // whether raft counts on an entry; set once it runs
-	tail    atomic.Uint64                           // the last entry, no less far than the copy that has taken its place; 0 if none has
+	quietUntil atomic.Pointer[chan struct{}]           // see quiet; nil when inactive
+	expects    atomic.Pointer[func(index uint64) bool] // see expected; set once Raft runs
+	tail       atomic.Uint64                           // last index of a log replaced by a snapshot no longer than it, or 0
 }
 
-var errPoisoned = errors.New("log is latched after a failed write")
+var errPoisoned = errors.New("log is disabled after a failed write")
 
-// errTail ends an instance whose raft counts entries that are gone.
-var errTail = errors.New("a copy has taken the place of a log as long or longer")
+// errStaleTail restarts a Raft instance that still counts deleted entries.
+var errStaleTail = errors.New("snapshot replaced a log of equal or greater length")
 
-func newGuard(inner LogStore, keep int64) (*guard, error) {
+func newGuardedLog(inner LogStore, keep int64) (*guard, error) {
 	first, err := inner.FirstIndex()
 	if err != nil {
-		return nil, damaged("read first index of the log: %v", err)
+		return nil, corruptf("read first index of the log: %v", err)
 	}
 	last, err := inner.LastIndex()
 	if err != nil {
-		return nil, damaged("read last index of the log: %v", err)
+		return nil, corruptf("read last index of the log: %v", err)
 	}
 
 	g := &guard{inner: inner, size: newLogSize(keep, first, last, inner.Bytes()), faulted: make(chan struct{})}
-	g.writes.limit = hungAfter
-	g.writes.late = func() { g.latch(fmt.Errorf("write log: %w", errHung)) }
+	g.writes.limit = logWriteTimeout
+	g.writes.onTimeout = func() { g.latch(fmt.Errorf("write log: %w", errHung)) }
 	return g, nil
 }
 
-// IsMonotonic implements [raft.MonotonicLogStore]: raft is to empty the log before it
-// goes on after an installed copy, whether the log would take a gap or not.
+// IsMonotonic implements [raft.MonotonicLogStore]. It makes Raft empty the log
+// after installing a snapshot, even if the store tolerates gaps.
 func (g *guard) IsMonotonic() bool { return true }
 
-// latch ends the life of this instance.
+// latch records the first fault and disables the log.
 func (g *guard) latch(err error) {
 	g.once.Do(func() {
 		g.fault = err
-		g.dead.Store(true)
+		g.latched.Store(true)
 		close(g.faulted)
 	})
 }
 
-// failed returns what latched the guard, or nil.
+// failed returns the latched fault, or nil.
 func (g *guard) failed() error {
-	if !g.dead.Load() {
+	if !g.latched.Load() {
 		return nil
 	}
 	<-g.faulted
 	return g.fault
 }
 
-// stalled reports whether a write has been under way for longer than limit.
-func (g *guard) stalled(limit time.Duration) bool { return g.writes.over(limit) }
+// stalled reports whether a write has been in progress for longer than limit.
+func (g *guard) stalled(limit time.Duration) bool { return g.writes.exceeds(limit) }
 
-// write runs one write of the log. One that ends after all, when the disk has counted as
-// hung, has its result: what was stored is stored.
+// write performs one log write and latches on error. A write that completes after
+// the watchdog fired still returns its real result.
 func (g *guard) write(what string, do func() error) error {
-	if g.dead.Load() {
+	if g.latched.Load() {
 		return errPoisoned
 	}
 	g.writes.begin()
@@ -135,45 +126,45 @@ func (g *guard) DeleteRange(lo, hi uint64) error {
 	err := g.write("truncate log", func() error { return g.inner.DeleteRange(lo, hi) })
 
 	if tail := g.tail.Load(); err == nil && tail != 0 && hi >= tail {
-		g.latch(errTail)
+		g.latch(errStaleTail)
 	}
 	return err
 }
 
-// replaces notes that a copy up to index is about to take the place of the log.
-func (g *guard) replaces(index uint64) error { return g.SetUint64(installedKey, index) }
+// beginInstall durably records that a snapshot at index is about to replace the log.
+func (g *guard) beginInstall(index uint64) error { return g.SetUint64(installedKey, index) }
 
-// replaced notes that it has. Raft empties the log next.
+// finishInstall is called after a snapshot is installed and before Raft empties the log.
 func (g *guard) replaced(index uint64) {
 	last, err := g.inner.LastIndex()
 	switch {
 	case err != nil:
 		g.latch(fmt.Errorf("read last index of the log: %w", err))
-	case last >= index: // one at index is of another term, in which raft would vote
+	case last >= index: // even if equal, Raft would vote using the stale term
 		g.tail.Store(last)
 	}
 }
 
-// reachesBack reports whether the log begins at index or before.
-func (g *guard) reachesBack(index uint64) bool {
+// startsBy reports whether the log starts at or before index.
+func (g *guard) startsBy(index uint64) bool {
 	first, err := g.inner.FirstIndex()
 	return err == nil && first != 0 && first <= index
 }
 
-// has reports whether the log has an entry, and with it all before it that any leader
-// of its term or a later one has.
+// has reports whether the log contains an entry, which by log matching implies all
+// earlier ones.
 func (g *guard) has(index, term uint64) bool {
 	var l raft.Log
-	return !g.dead.Load() && g.inner.GetLog(index, &l) == nil && l.Index == index && l.Term == term
+	return !g.latched.Load() && g.inner.GetLog(index, &l) == nil && l.Index == index && l.Term == term
 }
 
-// Set implements [raft.StableStore]. raft saves the candidate it votes for here,
-// and does not vote if it gets an error.
+// Set implements [raft.StableStore]. Raft stores its vote here and withholds it on error.
 func (g *guard) Set(key, value []byte) error {
 	return g.write("save vote", func() error { return g.inner.Set(key, value) })
 }
 
-// SetUint64 implements [raft.StableStore]. raft panics on an error for the term.
+// SetUint64 implements [raft.StableStore]. It hides errors for the term, on which
+// Raft panics.
 func (g *guard) SetUint64(key []byte, n uint64) error {
 	err := g.write("save term", func() error { return g.inner.SetUint64(key, n) })
 
@@ -202,15 +193,14 @@ func (g *guard) GetUint64(key []byte) (uint64, error) {
 // FirstIndex implements [raft.LogStore].
 func (g *guard) FirstIndex() (uint64, error) { return g.inner.FirstIndex() }
 
-// quiet keeps raft from waking an idle process, while a lone node leads, until the returned
-// function is called. Every ten seconds a leader's raft reads its first entry, on a goroutine
-// of its own, to measure the age of it, which nobody wants to know. Nothing else in a lone
-// leader's raft reads an entry that is applied, so that goroutine gets its answer at the end.
+// quiet stops Raft from waking an idle single node until end is called. A leader
+// reads its oldest entry every ten seconds for an unused metric. Nothing else reads
+// applied entries on a single node, so GetLog blocks that goroutine.
 func (g *guard) quiet() (end func()) {
 	alone := make(chan struct{})
-	g.alone.Store(&alone)
+	g.quietUntil.Store(&alone)
 	return func() {
-		g.alone.Store(nil)
+		g.quietUntil.Store(nil)
 		close(alone)
 	}
 }
@@ -218,15 +208,14 @@ func (g *guard) quiet() (end func()) {
 // LastIndex implements [raft.LogStore].
 func (g *guard) LastIndex() (uint64, error) { return g.inner.LastIndex() }
 
-// GetLog implements [raft.LogStore]. That an entry is before or after the log is
-// an answer; that one within it is missing or unreadable is a fault.
+// GetLog implements [raft.LogStore]. An entry that should exist but is missing or
+// unreadable latches the guard.
 func (g *guard) GetLog(index uint64, log *raft.Log) error {
-	if alone := g.alone.Load(); alone != nil && !g.expected(index) {
+	if alone := g.quietUntil.Load(); alone != nil && !g.expected(index) {
 		<-*alone
 	}
 
-	// What a guard has given raft after an entry that it could not read is not the log any more. So
-	// it goes on with no-ops, of which the state machine applies nothing.
+	// After one substituted entry, no later entry may be applied.
 	if g.blind.Load() {
 		*log = raft.Log{Index: index, Type: raft.LogNoop}
 		return nil
@@ -242,11 +231,11 @@ func (g *guard) GetLog(index uint64, log *raft.Log) error {
 		return nil
 	}
 
-	err = damaged("read log entry %d: %v", index, err)
+	err = corruptf("read log entry %d: %v", index, err)
 
-	// Before raft runs an error ends its start. Afterwards it would panic.
+	// Raft returns errors during startup but panics on them afterward.
 	if !g.opened.Load() {
-		g.unread = err
+		g.startupErr = err
 		return err
 	}
 
@@ -266,24 +255,23 @@ func (g *guard) outside(index uint64) bool {
 	return err == nil && (index < first || index > last)
 }
 
-// expected reports whether raft would not bear that the log is without an entry.
+// expected reports whether Raft would panic if the entry were missing.
 func (g *guard) expected(index uint64) bool {
 	expects := g.expects.Load()
 	return expects != nil && (*expects)(index)
 }
 
-// checkEntry refuses what raft would panic on, and a command that damage has
-// turned into something to pass over.
+// checkEntry rejects entries that Raft would panic on or wrongly skip.
 func checkEntry(index uint64, log *raft.Log) error {
 	switch {
 	case log.Index != index:
-		return fmt.Errorf("it is numbered %d", log.Index)
+		return fmt.Errorf("unexpected index %d", log.Index)
 	case log.Type > raft.LogConfiguration, log.Type == raft.LogAddPeerDeprecated, log.Type == raft.LogRemovePeerDeprecated:
-		return fmt.Errorf("its type %d is unknown", log.Type)
+		return fmt.Errorf("unknown entry type %d", log.Type)
 	case log.Type == raft.LogNoop || log.Type == raft.LogBarrier:
-		// Raft keeps no checksum over the type, and passes over these.
+		// The type has no checksum, so this may be a corrupted command.
 		if len(log.Data) > 0 || len(log.Extensions) > 0 {
-			return fmt.Errorf("its type %d has no content, and it has some", log.Type)
+			return fmt.Errorf("entry of type %d must not have data", log.Type)
 		}
 	case log.Type == raft.LogConfiguration:
 		return checkConfiguration(log.Data)
@@ -291,7 +279,7 @@ func checkEntry(index uint64, log *raft.Log) error {
 	return nil
 }
 
-// checkConfiguration returns an error for one that raft would panic on.
+// checkConfiguration turns a decoding panic into an error.
 func checkConfiguration(data []byte) (err error) {
 	defer func() {
 		if r := recover(); r != nil {
@@ -302,9 +290,8 @@ func checkConfiguration(data []byte) (err error) {
 	return nil
 }
 
-// truncate deletes one step of what the log holds too much of and Storage, which
-// is at index durable, has. It reports whether more is left to delete. Only the
-// flusher calls it.
+// truncate deletes up to truncateStep excess entries before durable and reports
+// whether more remain. Only the flusher calls it.
 func (g *guard) truncate(durable uint64) (more bool) {
 	g.cut = max(g.cut, g.size.cut())
 	upTo := min(g.cut, durable-min(durable, minTrailing))

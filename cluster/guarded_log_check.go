@@ -6,55 +6,52 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// installedKey is the stable key of the index at which a snapshot last replaced
-// the state: there alone Storage may be ahead of the log.
+// installedKey stores the index of the last installed snapshot, the only index at
+// which Storage may be ahead of the log.
 var installedKey = []byte("escapement.installed")
 
-// check reports whether raft may go on with the log: whether it fits Storage, has what the state
-// has applied, and says a term that can be true.
-// Errors: [ErrDamaged].
-func (g *guard) check(at position, applied uint64) error {
+// check returns ErrDamaged unless the log is consistent with Storage, covers all
+// applied entries and has a plausible term.
+func (g *guard) check(at storagePosition, applied uint64) error {
 	if err := g.checkStorage(at.index, at.term); err != nil {
 		return err
 	}
-	if err := g.checkOwn(at.term); err != nil {
+	if err := g.checkStoredTerm(at.term); err != nil {
 		return err
 	}
 
-	// A log that was reopened after a fault may have lost its end only if the disk lied.
+	// A reopened log lacks applied entries only if the disk lost synced writes.
 	last, err := g.inner.LastIndex()
 	if err != nil {
-		return damaged("read last index of the log: %v", err)
+		return corruptf("read last index of the log: %v", err)
 	}
 	if applied > max(last, at.index) {
-		return damaged("entries up to %d are applied, but the log ends at %d", applied, last)
+		return corruptf("entries up to %d are applied, but the log ends at %d", applied, last)
 	}
 	return nil
 }
 
-// checkStorage compares the log with the position of Storage. The log must reach it, begin not
-// later than right after it, and have the same term there.
-//
-// There is one exception. A crash may come after a leader's copy was installed and before raft has
-// emptied the log for it. Then the log is emptied here.
+// checkStorage verifies that the log continues from the position of Storage, with
+// no gap and the same term. If a crash interrupted a snapshot installation, it
+// empties the stale log instead.
 func (g *guard) checkStorage(index, term uint64) error {
 	first, err := g.inner.FirstIndex()
 	if err != nil {
-		return damaged("read first index of the log: %v", err)
+		return corruptf("read first index of the log: %v", err)
 	}
 	last, err := g.inner.LastIndex()
 	if err != nil {
-		return damaged("read last index of the log: %v", err)
+		return corruptf("read last index of the log: %v", err)
 	}
 
 	if index > last {
 		if g.installed(index) {
-			return g.empty(first, last)
+			return g.discard(first, last)
 		}
-		return damaged("storage is at index %d, but the log ends at %d", index, last)
+		return corruptf("storage is at index %d, but the log ends at %d", index, last)
 	}
 	if first > index+1 {
-		return damaged("storage is at index %d, but the log begins at %d", index, first)
+		return corruptf("storage is at index %d, but the log begins at %d", index, first)
 	}
 	if index < first || index == 0 {
 		return nil
@@ -65,28 +62,27 @@ func (g *guard) checkStorage(index, term uint64) error {
 		return err
 	}
 	if l.Term != term && g.installed(index) {
-		return g.empty(first, last)
+		return g.discard(first, last)
 	}
 	if l.Term != term {
-		return damaged("entry %d has term %d in the log and %d in storage", index, l.Term, term)
+		return corruptf("entry %d has term %d in the log and %d in storage", index, l.Term, term)
 	}
 	return nil
 }
 
-// installed reports whether the last copy that took the place of the state, or was
-// about to, was up to index.
+// installed reports whether the last snapshot installation, complete or not, was at index.
 func (g *guard) installed(index uint64) bool {
 	at, err := g.inner.GetUint64(installedKey)
 	return err == nil && at == index
 }
 
-// empty does what raft has not come to after it installed a copy.
-func (g *guard) empty(first, last uint64) error {
+// discard empties a log that a snapshot has superseded.
+func (g *guard) discard(first, last uint64) error {
 	if last == 0 {
 		return nil
 	}
 	if err := g.inner.DeleteRange(first, last); err != nil {
-		return fmt.Errorf("empty log: %w", err)
+		return fmt.Errorf("discard log: %w", err)
 	}
 	return nil
 }

@@ -11,7 +11,7 @@ import (
 
 var _ raft.WithPreVote = (*transport)(nil)
 
-// brokenLog fails as told.
+// brokenLog injects errors and latency.
 type brokenLog struct {
 	*memLog
 	fail error
@@ -36,7 +36,7 @@ func (b *brokenLog) SetUint64(key []byte, n uint64) error {
 func newBrokenLog(t *testing.T) (*brokenLog, *guard) {
 	t.Helper()
 	log := &brokenLog{memLog: newMemLog()}
-	g, err := newGuard(log, 1<<20)
+	g, err := newGuardedLog(log, 1<<20)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -50,19 +50,19 @@ func logs(indexes ...uint64) (l []*raft.Log) {
 	return l
 }
 
-func TestGuard_latches_at_the_first_failed_write(t *testing.T) {
+func TestGuardedLog_LatchesOnFirstFailedWrite(t *testing.T) {
 	log, g := newBrokenLog(t)
-	(&transport{guard: g}).SetHeartbeatHandler(nil) // raft is about to run
+	(&transport{guard: g}).SetHeartbeatHandler(nil) // ends startup
 	broken := errors.New("broken")
 	log.fail = broken
 	if err := g.StoreLogs(logs(1)); !errors.Is(err, broken) {
 		t.Errorf("failing write: got %v, want %v", err, broken)
 	}
-	log.fail = nil // a second try would succeed, and prove nothing about the first
+	log.fail = nil // a successful retry would prove nothing
 	select {
 	case <-g.faulted:
 	default:
-		t.Error("nobody is told")
+		t.Error("faulted was not closed")
 	}
 	for what, err := range map[string]error{
 		"store":     g.StoreLogs(logs(1)),
@@ -78,14 +78,14 @@ func TestGuard_latches_at_the_first_failed_write(t *testing.T) {
 		t.Errorf("term after the failure: got %v, which makes raft panic", err)
 	}
 	if term, _ := g.GetUint64([]byte("CurrentTerm")); term != 0 {
-		t.Errorf("term was kept as %d after the failure", term)
+		t.Errorf("term %d was stored after the failure", term)
 	}
 	if err := g.failed(); !errors.Is(err, broken) {
 		t.Errorf("cause: got %v, want %v", err, broken)
 	}
 }
 
-func TestGuard_tells_what_is_outside_the_log_from_what_is_damaged(t *testing.T) {
+func TestGuardedLog_DistinguishesMissingFromCorrupt(t *testing.T) {
 	log, g := newBrokenLog(t)
 	g.opened.Store(true)
 	if err := g.StoreLogs(logs(5, 6, 7)); err != nil {
@@ -97,9 +97,9 @@ func TestGuard_tells_what_is_outside_the_log_from_what_is_damaged(t *testing.T) 
 			t.Errorf("entry %d: got %v with fault %v, want %v", i, err, g.failed(), raft.ErrLogNotFound)
 		}
 	}
-	log.logs[1].Type = 77 // raft panics on it
+	log.logs[1].Type = 77 // Raft would panic on this
 	if err := g.GetLog(6, &l); err != nil || l.Type != raft.LogNoop || l.Index != 6 {
-		t.Errorf("damaged entry: got %+v, %v, want a no-op", l, err)
+		t.Errorf("corrupt entry: got %+v, %v, want a no-op", l, err)
 	}
 	if err := g.failed(); !errors.Is(err, ErrDamaged) {
 		t.Errorf("fault: got %v, want %v", err, ErrDamaged)
@@ -109,9 +109,8 @@ func TestGuard_tells_what_is_outside_the_log_from_what_is_damaged(t *testing.T) 
 	}
 }
 
-// countingTransport counts what it is given to send.
 type countingTransport struct {
-	*loopback
+	*loopbackTransport
 	sent, handlers int
 }
 
@@ -127,12 +126,11 @@ func (c *countingTransport) RequestPreVote(raft.ServerID, raft.ServerAddress, *r
 
 func (c *countingTransport) SetHeartbeatHandler(func(raft.RPC)) { c.handlers++ }
 
-// A leader whose disk hangs keeps its followers quiet with heartbeats (raft
-// issue 503); the others elect once it is silent.
-func TestTransport_is_silent_while_a_write_is_overdue(t *testing.T) {
+// Heartbeats from a leader with a hung disk would prevent an election (hashicorp/raft#503).
+func TestTransport_SilentWhileWriteIsOverdue(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		log, g := newBrokenLog(t)
-		inner := &countingTransport{loopback: newLoopback("a")}
+		inner := &countingTransport{loopbackTransport: newLoopback("a")}
 		trans := &transport{Transport: inner, guard: g, lease: time.Second}
 		log.slow = 4 * time.Second
 		done := make(chan error)
@@ -151,7 +149,7 @@ func TestTransport_is_silent_while_a_write_is_overdue(t *testing.T) {
 			}
 		}
 		if err := <-done; err != nil {
-			t.Errorf("the write itself: %v", err)
+			t.Errorf("StoreLogs: %v", err)
 		}
 		if inner.sent != 2 {
 			t.Errorf("sent: got %d, want 2", inner.sent)
@@ -159,9 +157,9 @@ func TestTransport_is_silent_while_a_write_is_overdue(t *testing.T) {
 	})
 }
 
-func TestTransport_hides_what_harms_and_shows_what_helps(t *testing.T) {
+func TestTransport_DisablesUnsafeFeatures(t *testing.T) {
 	log, g := newBrokenLog(t)
-	inner := &countingTransport{loopback: newLoopback("a")}
+	inner := &countingTransport{loopbackTransport: newLoopback("a")}
 	trans := &transport{Transport: inner, guard: g, lease: time.Second}
 	trans.SetHeartbeatHandler(func(raft.RPC) {})
 	if inner.handlers != 0 {
@@ -187,7 +185,7 @@ func TestTransport_hides_what_harms_and_shows_what_helps(t *testing.T) {
 	}
 }
 
-func TestLogSize_cuts_what_is_too_much(t *testing.T) {
+func TestLogSize_CutsExcess(t *testing.T) {
 	s := newLogSize(1<<20, 1, 1000, 2<<20)
 	if got := s.cut(); got < 450 || got > 500 {
 		t.Errorf("cut of a log of twice the size: got %d, want nearly 500", got)
@@ -206,9 +204,9 @@ func TestLogSize_cuts_what_is_too_much(t *testing.T) {
 	}
 }
 
-// Raft panics if it is told that an entry which it is to apply is not there.
-func TestGuard_latches_if_the_log_lacks_what_raft_counts_on(t *testing.T) {
-	g, err := newGuard(newMemLog(), 1)
+// Raft panics if a committed entry is missing.
+func TestGuardedLog_LatchesOnMissingCommittedEntry(t *testing.T) {
+	g, err := newGuardedLog(newMemLog(), 1)
 	if err != nil {
 		t.Fatal(err)
 	}

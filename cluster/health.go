@@ -5,35 +5,32 @@ import (
 	"time"
 )
 
-// healAfter is how long log and Storage must work before their last fault counts as over.
-// Each of them is tried again at least once in that time.
-const healAfter = 5 * time.Second
+// faultClearDelay is how long the log and Storage must work before a fault is
+// cleared. Both are retried at least once in that time.
+const faultClearDelay = 5 * time.Second
 
-// health is the fault of the disk that a node reports.
-//
-// A full disk takes some writes now and then. A node that reported only its last write
-// would look healthy in between. So the first fault stays until nothing has failed for
-// healAfter.
-type health struct {
-	mu      sync.Mutex    // guards all below
-	first   *StorageError // nil: there is no fault
-	failing int           // how many of log and Storage fail now
-	since   time.Time     // when the last of them worked again
+// diskHealth tracks the disk fault that a node reports. A full disk accepts
+// occasional writes, so the first fault stays for faultClearDelay to avoid flapping.
+type diskHealth struct {
+	mu      sync.Mutex
+	first   *StorageError // nil if healthy
+	failing int           // failing components: log, Storage or both
+	since   time.Time     // time of the last recovery
 }
 
-// failed notes that log or Storage, which worked, fails.
-func (h *health) failed(fault *StorageError) {
+// failed records that the log or Storage has started failing.
+func (h *diskHealth) failed(fault *StorageError) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 
-	if h.overLocked() {
+	if h.clearedLocked() {
 		h.first = fault
 	}
 	h.failing++
 }
 
-// works notes that what had failed works again.
-func (h *health) works() {
+// recovered undoes one call to failed.
+func (h *diskHealth) recovered() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 
@@ -41,17 +38,17 @@ func (h *health) works() {
 	h.since = time.Now()
 }
 
-// fault returns the fault to report, nil if there is none.
-func (h *health) fault() *StorageError {
+// fault returns the fault to report, or nil.
+func (h *diskHealth) fault() *StorageError {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 
-	if h.overLocked() {
+	if h.clearedLocked() {
 		h.first = nil
 	}
 	return h.first
 }
 
-func (h *health) overLocked() bool {
-	return h.first == nil || h.failing == 0 && time.Since(h.since) >= healAfter
+func (h *diskHealth) clearedLocked() bool {
+	return h.first == nil || h.failing == 0 && time.Since(h.since) >= faultClearDelay
 }

@@ -11,13 +11,12 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A disk that takes a write now and then does not make a node look well in between.
-func TestNode_Status_has_one_fault_until_writes_work(t *testing.T) {
+func TestStatus_FaultDoesNotFlap(t *testing.T) {
 	watch := func(t *testing.T, n *cluster.Node, heal func()) {
 		t.Helper()
 		var fault error
 		for i := range 300 {
-			_, _ = n.Propose(deadline(t), enqueue(i, 10)) // some go through
+			_, _ = n.Propose(deadline(t), enqueue(i, 10)) // some succeed
 			switch got := n.Status().Fault; {
 			case fault == nil:
 				fault = got
@@ -32,13 +31,13 @@ func TestNode_Status_has_one_fault_until_writes_work(t *testing.T) {
 		heal()
 		time.Sleep(15 * time.Second)
 		if got := n.Status().Fault; got != nil {
-			t.Errorf("fault after the disk has worked for long: %v", got)
+			t.Errorf("fault after recovery: %v", got)
 		}
 	}
-	t.Run("of the log, which is opened each time", func(t *testing.T) {
+	t.Run("log", func(t *testing.T) {
 		var cfg cluster.Setup
-		log := faulty(&cfg)
-		bubble(t, cfg, func(t *testing.T, n *cluster.Node) {
+		log := injectLogFaults(&cfg)
+		runVirtual(t, cfg, func(t *testing.T, n *cluster.Node) {
 			t.Helper()
 			commands := 0
 			log.onStore(func(logs []*raft.Log, store func() error) error {
@@ -52,9 +51,9 @@ func TestNode_Status_has_one_fault_until_writes_work(t *testing.T) {
 			watch(t, n, log.heal)
 		})
 	})
-	t.Run("of the storage", func(t *testing.T) {
+	t.Run("storage", func(t *testing.T) {
 		s := newFaultyStorage()
-		bubble(t, cluster.Setup{Storage: s}, func(t *testing.T, n *cluster.Node) {
+		runVirtual(t, cluster.Setup{Storage: s}, func(t *testing.T, n *cluster.Node) {
 			t.Helper()
 			flushes := 0
 			s.onCommit(func(_ *store.Flush, commit func() error) error {

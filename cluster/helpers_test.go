@@ -1,4 +1,4 @@
-// Handshakes take a fifth of these tests' time, and a third of that is a part of them that no test here is about.
+// The post-quantum key exchange slows handshakes and is not under test.
 //go:debug tlsmlkem=0
 
 package cluster_test
@@ -21,12 +21,12 @@ import (
 
 func TestMain(m *testing.M) { testmain.Run(m) }
 
-// hang is how long a test waits for what must happen before it calls it a hang.
-const hang = 5 * time.Minute
+// testTimeout bounds waits for events that must happen.
+const testTimeout = 5 * time.Minute
 
 func deadline(tb testing.TB) context.Context {
 	tb.Helper()
-	ctx, cancel := context.WithTimeout(tb.Context(), hang)
+	ctx, cancel := context.WithTimeout(tb.Context(), testTimeout)
 	tb.Cleanup(cancel)
 	return ctx
 }
@@ -38,13 +38,12 @@ func logger() *slog.Logger {
 	return slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelDebug}))
 }
 
-// open starts a node and waits until it leads and its cluster has a name; it is shut down
-// with the test.
+// open starts a node and waits until it is ready and has a cluster ID.
 func open(tb testing.TB, cfg cluster.Setup) *cluster.Node {
 	tb.Helper()
 	n := start(tb, cfg)
 	if err := n.Ready(deadline(tb)); err != nil {
-		tb.Fatalf("node does not get ready: %v", err)
+		tb.Fatalf("Ready: %v", err)
 	}
 	for named := false; !named; {
 		n.View(func(st *store.State) { named = st.Meta().Cluster != "" })
@@ -55,34 +54,33 @@ func open(tb testing.TB, cfg cluster.Setup) *cluster.Node {
 	return n
 }
 
-// reopen opens a node again, and returns the digest of what it had before it added anything: one that was down for more
-// than a second notes that its clock has leapt.
+// reopen opens a node and returns its digest before any new entry, such as one that
+// records the downtime.
 func reopen(tb testing.TB, cfg cluster.Setup) (n *cluster.Node, sum uint64) {
 	tb.Helper()
 	var once sync.Once
-	look := func(st *store.State) { once.Do(func() { sum = st.Digest() }) }
-	cfg.Prepare = func(_ *store.Batch, st *store.State) { look(st) }
+	fn := func(st *store.State) { once.Do(func() { sum = st.Digest() }) }
+	cfg.Prepare = func(_ *store.Batch, st *store.State) { fn(st) }
 	n = open(tb, cfg)
-	n.View(look)
+	n.View(fn)
 	return n, sum
 }
 
-// secret is what the nodes of the tests have in common.
-const secret = "known to the nodes of the tests"
+const secret = "shared secret of the test cluster"
 
-// trusting returns c with the secret, unless it has another or certificates.
-func trusting(c cluster.Config) *cluster.Config {
+// withSecret sets the test secret unless c has credentials.
+func withSecret(c cluster.Config) *cluster.Config {
 	if c.TLS == nil && c.Secret == "" {
 		c.Secret = secret
 	}
 	return &c
 }
 
-// start starts a node; it is shut down with the test.
+// start opens a node and shuts it down when the test ends.
 func start(tb testing.TB, cfg cluster.Setup) *cluster.Node {
 	tb.Helper()
 	if cfg.Cluster != nil {
-		cfg.Cluster = trusting(*cfg.Cluster)
+		cfg.Cluster = withSecret(*cfg.Cluster)
 	}
 	if cfg.ID == "" {
 		cfg.ID = "one"
@@ -102,14 +100,14 @@ func start(tb testing.TB, cfg cluster.Setup) *cluster.Node {
 // shutdown may be called more than once.
 func shutdown(tb testing.TB, n *cluster.Node) {
 	tb.Helper()
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(tb.Context()), hang)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(tb.Context()), testTimeout)
 	defer cancel()
 	if err := n.Shutdown(ctx); err != nil {
 		tb.Errorf("shutdown: %v", err)
 	}
 }
 
-// storage opens the storage of a folder, or one in memory.
+// storage opens a Storage in dir, or in memory if dir is empty.
 func storage(tb testing.TB, dir string) cluster.Storage {
 	tb.Helper()
 	if dir == "" {
@@ -122,7 +120,7 @@ func storage(tb testing.TB, dir string) cluster.Storage {
 	return s
 }
 
-// session opens a session that knows the task of enqueue.
+// session opens a session that handles the test task.
 func session(tb testing.TB, n *cluster.Node) uint64 {
 	tb.Helper()
 	id, err := n.OpenSession(deadline(tb), store.OpenSession{Node: "worker", Tasks: []string{"test"}})
@@ -137,21 +135,20 @@ var spec = (&store.Spec{
 	Retry: store.Retry{Initial: 1e9, Max: 60e9, Factor: 2, Attempts: 5},
 }).Encode()
 
-// runID is the n-th run ID.
 func runID(n int) store.RunID {
 	var entropy [10]byte
 	binary.BigEndian.PutUint64(entropy[2:], uint64(n))
 	return store.NewRunID(time.UnixMilli(1_700_000_000_000+int64(n)), entropy)
 }
 
-// enqueue is the command that adds the n-th run.
+// enqueue returns a command that enqueues run n.
 func enqueue(n, bytes int) store.Command {
 	return store.Command{Kind: store.KindEnqueue, Enqueue: &store.Enqueue{
 		Specs: [][]byte{spec}, Runs: []store.NewRun{{ID: runID(n), Input: make([]byte, bytes)}},
 	}}
 }
 
-// enqueueMany is one command that adds runs, the first of them the n-th.
+// enqueueMany returns a command that enqueues consecutive runs starting at n.
 func enqueueMany(n, runs, bytes int) store.Command {
 	cmd := enqueue(n, bytes)
 	for i := 1; i < runs; i++ {
@@ -165,11 +162,10 @@ func digest(n *cluster.Node) (sum uint64) {
 	return sum
 }
 
-func live(n *cluster.Node) (runs int) {
+func liveRuns(n *cluster.Node) (runs int) {
 	n.View(func(st *store.State) { runs = st.Live() })
 	return runs
 }
 
-// tick returns a channel that delivers soon: for waiting until another goroutine
-// got where it is going.
+// tick paces polling loops.
 func tick() <-chan time.Time { return time.After(time.Millisecond) }

@@ -10,34 +10,36 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Still returns a node that shows one state and never changes it: a moment of the past. It has no goroutine and no log, and needs no
-// Shutdown. Nobody knows more of that moment, so it counts as the leader. Its clocks go on from the state by the Clock of cfg.
+// Still returns a read-only node that serves a historical state. It has no log or
+// goroutines, needs no Shutdown, and reports itself as leader. Its clocks continue
+// from the state using cfg.Clock.
 //
-// All that changes something gets the error refusal, which must wrap [ErrClosed].
-func Still(ctx context.Context, cfg Setup, state *store.State, refusal error) (*Node, error) {
+// Writes fail with rejection, which must wrap [ErrClosed].
+func Still(ctx context.Context, cfg Setup, state *store.State, rejection error) (*Node, error) {
 	cfg, err := cfg.withDefaults()
 	if err != nil {
 		return nil, err
 	}
 	n := newNode(ctx, cfg)
-	n.end()
-	n.batcher.refusal = refusal
+	n.cancel()
+	n.batcher.rejectErr = rejection
 	n.session.Store(&session{low: 1})
-	n.flusher.at.Store(&position{index: math.MaxUint64}) // there is nothing to flush
+	n.flusher.at.Store(&storagePosition{index: math.MaxUint64}) // there is nothing to flush
 	n.replica.replace(state, nil)
 	n.replica.leading.Store(true)
 	return n, nil
 }
 
-// Rehearse has a node of [Still] change its state until end is called: what is proposed is applied at once, as if a log had it. Nothing
-// happens by itself: whoever rehearses moves the Clock, and calls [Node.Enter] when the host has something to decide.
+// Rehearse makes a [Still] node writable for replay until end is called: proposals
+// are applied immediately, in memory. The caller drives the replay by advancing the
+// Clock and calling [Node.Enter].
 func (n *Node) Rehearse() (end func()) {
-	n.rehearses.Store(true)
-	return func() { n.rehearses.Store(false) }
+	n.replaying.Store(true)
+	return func() { n.replaying.Store(false) }
 }
 
-// Enter applies commands of a rehearsal as one entry, with what Setup.Prepare adds to them, and returns their results. Not for
-// concurrent use.
+// Enter applies commands, plus any that Setup.Prepare adds, as one entry during a
+// replay. It is not safe for concurrent use.
 func (n *Node) Enter(commands ...store.Command) ([]store.Result, error) {
 	b := &store.Batch{Commands: commands}
 	if !n.replica.prepare(b) {
@@ -47,7 +49,7 @@ func (n *Node) Enter(commands ...store.Command) ([]store.Result, error) {
 		return nil, nil
 	}
 
-	// Only what was decoded is applied as everywhere.
+	// Round-trip the batch so that it applies as it would from the log.
 	data, err := store.EncodeBatch(nil, b)
 	if err == nil {
 		b, err = store.DecodeBatch(data)
@@ -62,7 +64,7 @@ func (n *Node) Enter(commands ...store.Command) ([]store.Result, error) {
 func (n *Node) enterOne(cmd store.Command) (store.Result, error) {
 	results, err := n.Enter(cmd)
 	if err != nil || len(results) == 0 {
-		return store.Result{}, fmt.Errorf("rehearse: %w", err)
+		return store.Result{}, fmt.Errorf("replay: %w", err)
 	}
 	return results[0], nil
 }

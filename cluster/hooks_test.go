@@ -16,7 +16,7 @@ import (
 	"github.com/escapement-go/scheduler/store/memstore"
 )
 
-func TestNode_Prepare_adds_to_the_entry_and_is_not_answered(t *testing.T) {
+func TestPrepare_AppendsCommands(t *testing.T) {
 	var entries [][]store.Kind
 	n := open(t, cluster.Setup{
 		Prepare: func(b *store.Batch, _ *store.State) {
@@ -44,7 +44,7 @@ func TestNode_Prepare_adds_to_the_entry_and_is_not_answered(t *testing.T) {
 	}
 }
 
-func TestNode_Kick_makes_an_entry_of_what_Prepare_adds(t *testing.T) {
+func TestKick_CommitsOnlyPreparedCommands(t *testing.T) {
 	var due atomic.Bool
 	prepared, applied := make(chan struct{}, 100), make(chan struct{}, 100)
 	n := open(t, cluster.Setup{
@@ -56,8 +56,8 @@ func TestNode_Kick_makes_an_entry_of_what_Prepare_adds(t *testing.T) {
 		},
 		OnApply: func(*store.State, uint64, *store.Batch, []store.Result, []store.Event) { applied <- struct{}{} },
 	})
-	<-prepared // a new leader is asked at once
-	<-applied  // its cluster has a name
+	<-prepared // a new leader calls Prepare immediately
+	<-applied  // sets the cluster ID
 	n.Kick()
 	<-prepared
 	due.Store(true)
@@ -66,32 +66,32 @@ func TestNode_Kick_makes_an_entry_of_what_Prepare_adds(t *testing.T) {
 	<-applied
 	shutdown(t, n)
 	if len(applied) != 0 {
-		t.Errorf("entries beyond the one that was not empty: %d", len(applied))
+		t.Errorf("got %d extra entries", len(applied))
 	}
 }
 
-func TestNode_OnLead_comes_in_pairs_around_Prepare(t *testing.T) {
+func TestOnLead_BracketsPrepare(t *testing.T) {
 	var mu sync.Mutex
-	var story []string
-	tell := func(s string) {
+	var calls []string
+	record := func(s string) {
 		mu.Lock()
 		defer mu.Unlock()
-		if len(story) == 0 || story[len(story)-1] != s {
-			story = append(story, s)
+		if len(calls) == 0 || calls[len(calls)-1] != s {
+			calls = append(calls, s)
 		}
 	}
 	cfg := cluster.Setup{
-		Prepare: func(*store.Batch, *store.State) { tell("prepare") },
+		Prepare: func(*store.Batch, *store.State) { record("prepare") },
 		OnLead: func(_ *store.State, leading bool) {
 			if leading {
-				tell("lead")
+				record("lead")
 			} else {
-				tell("rest")
+				record("rest")
 			}
 		},
-		OnDrop: func(*store.State) { tell("drop") },
+		OnDrop: func(*store.State) { record("drop") },
 	}
-	log := faulty(&cfg)
+	log := injectLogFaults(&cfg)
 	n := open(t, cfg)
 	session(t, n)
 	log.onStore(func([]*raft.Log, func() error) error {
@@ -103,8 +103,8 @@ func TestNode_OnLead_comes_in_pairs_around_Prepare(t *testing.T) {
 	}
 	shutdown(t, n)
 	var got []string
-	for _, s := range story {
-		if s != "drop" { // told if the node had not yet noticed that it leads no more
+	for _, s := range calls {
+		if s != "drop" { // occurs only if the node has not stepped down yet
 			got = append(got, s)
 		}
 	}
@@ -119,10 +119,10 @@ func TestNode_OnLead_comes_in_pairs_around_Prepare(t *testing.T) {
 	}
 }
 
-func TestNode_stamps_two_clocks(t *testing.T) {
+func TestNode_StampsWallAndElapsedTime(t *testing.T) {
 	skewed := clock.NewSkewed(clock.System, 0)
 	log := cluster.NewMemLog()
-	cfg := cluster.Setup{Clock: skewed, Storage: keep{memstore.New(memstore.Options{})}}
+	cfg := cluster.Setup{Clock: skewed, Storage: reusableStorage{memstore.New(memstore.Options{})}}
 	cluster.WrapLog(&cfg, func(cluster.LogStore) cluster.LogStore { return log })
 	var stamps []store.Meta
 	cfg.OnApply = func(st *store.State, _ uint64, b *store.Batch, _ []store.Result, _ []store.Event) {
@@ -131,7 +131,7 @@ func TestNode_stamps_two_clocks(t *testing.T) {
 	const year = 365 * 24 * time.Hour
 	propose := func(n *cluster.Node) store.Meta {
 		t.Helper()
-		if _, err := n.Propose(t.Context(), command(1)); err != nil {
+		if _, err := n.Propose(t.Context(), noopCommand(1)); err != nil {
 			t.Fatal(err)
 		}
 		var last store.Meta
@@ -168,20 +168,20 @@ func TestNode_stamps_two_clocks(t *testing.T) {
 	n = open(t, cfg)
 	later := propose(n)
 	if d := later.Elapsed - again.Elapsed; d < int64(time.Hour) || d > int64(time.Hour+time.Minute) {
-		t.Errorf("elapsed over an hour of rest: moved by %v", time.Duration(d))
+		t.Errorf("elapsed advanced by %v over an hour of downtime", time.Duration(d))
 	}
 }
 
-func TestNode_refuses_more_calls_than_may_wait(t *testing.T) {
+func TestPropose_EnforcesMaxWaiting(t *testing.T) {
 	cfg := cluster.Setup{Depth: 1, MaxWaiting: 2}
-	log := faulty(&cfg)
+	log := injectLogFaults(&cfg)
 	n := open(t, cfg)
 	session(t, n)
 	entered, release := log.hold()
-	answers := make(chan error, 3)
+	responses := make(chan error, 3)
 	propose := func(i int) {
 		_, err := n.Propose(t.Context(), enqueue(i, 10))
-		answers <- err
+		responses <- err
 	}
 	go propose(1)
 	<-entered
@@ -193,23 +193,23 @@ func TestNode_refuses_more_calls_than_may_wait(t *testing.T) {
 	_, err := n.Propose(t.Context(), enqueue(4, 10))
 	var over *cluster.OverloadedError
 	if !errors.As(err, &over) || over.RetryAfter <= 0 {
-		t.Errorf("propose: got %v, want %v with a time to retry after", err, cluster.ErrOverloaded)
+		t.Errorf("propose: got %v, want %v with RetryAfter", err, cluster.ErrOverloaded)
 	}
 	release()
 	for range 3 {
-		if err := <-answers; err != nil {
+		if err := <-responses; err != nil {
 			t.Errorf("propose: %v", err)
 		}
 	}
 }
 
-func TestNode_large_calls_make_entries_of_their_own(t *testing.T) {
+func TestPropose_LargeCallGetsOwnEntry(t *testing.T) {
 	type entry struct{ commands, bytes int }
 	var seen []entry
 	cfg := cluster.Setup{Depth: 1, Observe: cluster.Observe{
 		Batch: func(commands, bytes int, _ time.Duration) { seen = append(seen, entry{commands, bytes}) },
 	}}
-	log := faulty(&cfg)
+	log := injectLogFaults(&cfg)
 	n := open(t, cfg)
 	session(t, n)
 	entered, release := log.hold()
@@ -233,7 +233,7 @@ func TestNode_large_calls_make_entries_of_their_own(t *testing.T) {
 	wg.Wait()
 	shutdown(t, n)
 	var got []int
-	for _, e := range seen[2:] { // after the cluster's name and the session
+	for _, e := range seen[2:] { // skip the cluster ID and the session
 		got = append(got, e.commands)
 	}
 	want := []int{1, 2, 1, 1}
@@ -247,7 +247,7 @@ func TestNode_large_calls_make_entries_of_their_own(t *testing.T) {
 	}
 }
 
-func TestNode_too_large_a_call_is_refused(t *testing.T) {
+func TestPropose_RejectsOversizedCall(t *testing.T) {
 	n := open(t, cluster.Setup{})
 	_, err := n.Propose(t.Context(), enqueue(1, cluster.MaxEntryBytes))
 	var large *cluster.TooLargeError
@@ -256,9 +256,9 @@ func TestNode_too_large_a_call_is_refused(t *testing.T) {
 	}
 }
 
-func TestNode_Shutdown_ends_what_waits(t *testing.T) {
+func TestShutdown_RejectsQueuedCalls(t *testing.T) {
 	cfg := cluster.Setup{Depth: 1}
-	log := faulty(&cfg)
+	log := injectLogFaults(&cfg)
 	n := open(t, cfg)
 	session(t, n)
 	entered, release := log.hold()
@@ -281,11 +281,11 @@ func TestNode_Shutdown_ends_what_waits(t *testing.T) {
 		t.Errorf("shutdown while a write hangs: got %v, want %v", err, context.Canceled)
 	}
 	if err := <-second; !errors.Is(err, cluster.ErrClosed) {
-		t.Errorf("call that waited: got %v, want %v", err, cluster.ErrClosed)
+		t.Errorf("queued call: got %v, want %v", err, cluster.ErrClosed)
 	}
 	release()
 	if err := <-first; err != nil {
-		t.Errorf("propose whose write was under way: %v", err)
+		t.Errorf("in-flight call: %v", err)
 	}
 	shutdown(t, n)
 	shutdown(t, n)
@@ -300,18 +300,18 @@ func TestNode_Shutdown_ends_what_waits(t *testing.T) {
 	}
 }
 
-func TestNode_Call_needs_a_session(t *testing.T) {
+func TestCall_RequiresSession(t *testing.T) {
 	n := open(t, cluster.Setup{})
 	if _, err := n.Call(t.Context(), enqueue(1, 1)); !errors.Is(err, cluster.ErrNoSession) {
 		t.Errorf("call: got %v, want %v", err, cluster.ErrNoSession)
 	}
 }
 
-func TestOpen_names_all_faults_of_a_configuration(t *testing.T) {
+func TestOpen_ReportsAllValidationErrors(t *testing.T) {
 	_, err := cluster.Open(t.Context(), cluster.Setup{Depth: 9, Heartbeat: 2 * time.Hour})
 	type joined interface{ Unwrap() []error }
 	all, ok := err.(joined)
 	if !ok || len(all.Unwrap()) != 4 { // ID, Storage, Depth, Heartbeat over Election
-		t.Errorf("open: got %v, want four faults", err)
+		t.Errorf("open: got %v, want four errors", err)
 	}
 }

@@ -8,54 +8,53 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// identity tells two processes apart that have one node ID, and two folders.
-type identity struct{ process, incarnation string }
+// peerIdentity distinguishes processes and data directories that share a node ID.
+type peerIdentity struct{ process, incarnation string }
 
-// judge decides whether to take a connection.
-func (l *links) judge(h *hello) welcome {
+// authorize builds the handshake response that accepts or rejects a connection.
+func (l *connManager) authorize(h *hello) welcome {
 	n := l.node
 	meta := n.replica.meta()
 	cluster := meta.Cluster
 	w := welcome{
 		Cluster: cluster, From: n.cfg.ID, Incarnation: n.incarnation, Process: l.process, Level: n.cfg.MaxLevel,
-		Founded: n.founding.begun.Load(), Member: n.membership.knows(meta, h), Stranger: n.membership.removed(meta, h),
+		Bootstrapped: n.bootstrapper.joined.Load(), Member: n.membership.isCurrentMember(meta, h), NonMember: n.membership.removed(meta, h),
 	}
 	w.Leader, w.LeaderAddress = n.leader()
 
-	refuse := func(why uint8, format string, args ...any) {
-		w.Refusal, w.Text = why, fmt.Sprintf(format, args...)
+	reject := func(reason uint8, format string, args ...any) {
+		w.Rejection, w.Text = reason, fmt.Sprintf(format, args...)
 	}
 
-	// The first reason counts.
 	kind := streamKind(h.Stream)
 	ofLeader := kind == streamCalls || kind == streamSession
 	switch {
 	case h.To != "" && h.To != n.cfg.ID:
-		refuse(refusedNode, "this is node %q, not %q", n.cfg.ID, h.To)
+		reject(rejectedNode, "this is node %q, not %q", n.cfg.ID, h.To)
 	case kind == streamProbe:
 	case h.From == n.cfg.ID && h.Process != l.process:
-		refuse(refusedDuplicate, "node ID %q is in use by the process at %s", h.From, l.address)
+		reject(rejectedDuplicate, "node ID %q is in use by the process at %s", h.From, l.address)
 	case h.Cluster != "" && cluster != "" && h.Cluster != cluster:
-		refuse(refusedCluster, "node %q is in cluster %s, node %q in %s", n.cfg.ID, cluster, h.From, h.Cluster)
+		reject(rejectedCluster, "node %q is in cluster %s, but node %q is in cluster %s", n.cfg.ID, cluster, h.From, h.Cluster)
 	case kind == streamRaft && cluster != "" && h.Cluster == "" && !w.Member:
-		// Raft itself would follow whoever comes with a higher term.
-		refuse(refusedCluster, "node %q is in cluster %s, node %q in none that has a name yet", n.cfg.ID, cluster, h.From)
+		// Raft would follow any peer with a higher term.
+		reject(rejectedCluster, "node %q is in cluster %s, but node %q has no cluster ID yet", n.cfg.ID, cluster, h.From)
 	case kind == streamRaft && !l.mayLead(meta, h.From):
-		refuse(refusedStranger, "node %q is no member of the cluster, as far as node %q knows", h.From, n.cfg.ID)
+		reject(rejectedNonMember, "node %q is not a member according to node %q", h.From, n.cfg.ID)
 	case ofLeader && !n.Leading():
-		refuse(refusedNotLeader, "node %q does not lead", n.cfg.ID)
-	case !l.only(meta, h):
-		refuse(refusedDuplicate, "node ID %q is in use by another process", h.From)
-	case (ofLeader || kind == streamQuestions) && w.Stranger:
-		refuse(refusedStranger, "node %q is not in the cluster, or was before it lost its folder", h.From)
+		reject(rejectedNotLeader, "node %q is not the leader", n.cfg.ID)
+	case !l.claimID(meta, h):
+		reject(rejectedDuplicate, "node ID %q is in use by another process", h.From)
+	case (ofLeader || kind == streamQueries) && w.NonMember:
+		reject(rejectedNonMember, "node %q was removed or has lost its data directory", h.From)
 	}
 	return w
 }
 
-// only reports whether h comes from the process that has its node ID by right: the
-// one whose folder the state knows or, of two that have the same claim, the one that
-// was there first and still is. From then on it is the one that was there.
-func (l *links) only(meta *store.Meta, h *hello) bool {
+// claimID reports whether the sender of h may use its node ID, and if so records it
+// as the holder. The incarnation in the state takes precedence; between equals, the
+// earlier process wins while it is alive.
+func (l *connManager) claimID(meta *store.Meta, h *hello) bool {
 	if h.From == l.node.cfg.ID {
 		return true
 	}
@@ -65,28 +64,27 @@ func (l *links) only(meta *store.Meta, h *hello) bool {
 	l.mu.Unlock()
 
 	rec, known := meta.Node(h.From)
-	rightful := known && rec.Incarnation == h.Incarnation
+	recorded := known && rec.Incarnation == h.Incarnation
 	switch {
 	case last.process == h.Process:
 		return true
-	case rightful && last.incarnation != h.Incarnation, !known && last.process == "":
-	case l.taken(h, rec.Incarnation, rightful):
+	case recorded && last.incarnation != h.Incarnation, !known && last.process == "":
+	case l.idInUse(h, rec.Incarnation, recorded):
 		return false
 	}
 
 	l.mu.Lock()
-	l.processes[h.From] = identity{h.Process, h.Incarnation}
-	if rightful || !known {
-		l.heard[h.From] = h.Address
+	l.processes[h.From] = peerIdentity{h.Process, h.Incarnation}
+	if recorded || !known {
+		l.advertised[h.From] = h.Address
 	}
 	l.mu.Unlock()
 	return true
 }
 
-// taken looks for another process that has the node ID of h. That has it by right
-// unless h has and it has not.
-func (l *links) taken(h *hello, incarnation string, rightful bool) bool {
-	ctx, cancel := context.WithTimeout(l.ctx, probeTime)
+// idInUse probes for another live process with an equal or better claim to h's node ID.
+func (l *connManager) idInUse(h *hello, incarnation string, recorded bool) bool {
+	ctx, cancel := context.WithTimeout(l.ctx, probeTimeout)
 	defer cancel()
 
 	for _, address := range l.addresses(h.From) {
@@ -97,31 +95,30 @@ func (l *links) taken(h *hello, incarnation string, rightful bool) bool {
 		if err != nil {
 			continue
 		}
-		_ = conn.Close() // it has said what there is to say
+		_ = conn.Close()
 
-		if w.Process != h.Process && (!rightful || w.Incarnation == incarnation) {
+		if w.Process != h.Process && (!recorded || w.Incarnation == incarnation) {
 			return true
 		}
 	}
 	return false
 }
 
-// probeTime bounds the search for another process.
-const probeTime = time.Second
+const probeTimeout = time.Second
 
-// refusal returns the error of a welcome that refuses.
-func (w *welcome) refusal(address string) error {
-	switch w.Refusal {
+// err returns the error for a rejected handshake, or nil.
+func (w *welcome) err(address string) error {
+	switch w.Rejection {
 	case accepted:
 		return nil
-	case refusedDuplicate:
+	case rejectedDuplicate:
 		return fmt.Errorf("%w: %s", ErrDuplicateID, w.Text)
-	case refusedCluster:
+	case rejectedCluster:
 		return fmt.Errorf("%w: %s", ErrOtherCluster, w.Text)
-	case refusedNotLeader:
+	case rejectedNotLeader:
 		return ErrNotLeader
-	case refusedStranger:
+	case rejectedNonMember:
 		return fmt.Errorf("%w: %s", ErrNotMember, w.Text)
 	}
-	return fmt.Errorf("refused by %s: %s", address, w.Text)
+	return fmt.Errorf("rejected by %s: %s", address, w.Text)
 }

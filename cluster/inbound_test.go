@@ -18,34 +18,33 @@ import (
 	"github.com/escapement-go/scheduler/store/memstore"
 )
 
-// follower is a node that hears from a leader who is played by the test.
+// follower is a node for which the test acts as leader.
 type follower struct {
 	*cluster.Node
 	t    *testing.T
 	cfg  cluster.Setup
 	log  cluster.LogStore
 	term uint64
-	*faults
+	*logFaults
 }
 
-// An opener opens the log of a folder; nil: as usual.
+// An opener is a Setup.OpenLog function; nil selects the default.
 type opener = func(dir string) (cluster.LogStore, error)
 
-// played runs a test of a node that has n runs, and hears from a leader of the next
-// term from now on.
-func played(t *testing.T, open opener, n int, run func(t *testing.T, f *follower)) {
+// runFollower runs a test on a node that has n runs.
+func runFollower(t *testing.T, open opener, n int, run func(t *testing.T, f *follower)) {
 	t.Helper()
-	playedBy(t, cluster.Setup{ID: "one", Dir: t.TempDir(), OpenLog: open, Storage: keep{memstore.New(memstore.Options{})}}, n, run)
+	runFollowerWith(t, cluster.Setup{ID: "one", Dir: t.TempDir(), OpenLog: open, Storage: reusableStorage{memstore.New(memstore.Options{})}}, n, run)
 }
 
-func playedBy(t *testing.T, cfg cluster.Setup, n int, run func(t *testing.T, f *follower)) {
+func runFollowerWith(t *testing.T, cfg cluster.Setup, n int, run func(t *testing.T, f *follower)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		f := &follower{t: t, cfg: cfg, faults: new(faults)}
+		f := &follower{t: t, cfg: cfg, logFaults: new(logFaults)}
 		f.cfg.Heartbeat, f.cfg.Election, f.cfg.Lease = cluster.DefaultHeartbeat, cluster.DefaultElection, cluster.DefaultLease
 		cluster.WrapLog(&f.cfg, func(l cluster.LogStore) cluster.LogStore {
 			f.log = l
-			return &faultyLog{l, f.faults}
+			return &faultyLog{l, f.logFaults}
 		})
 		f.Node = start(t, f.cfg)
 		if err := f.Ready(t.Context()); err != nil {
@@ -63,7 +62,7 @@ func playedBy(t *testing.T, cfg cluster.Setup, n int, run func(t *testing.T, f *
 		f.term = f.Status().Term
 		run(t, f)
 		shutdown(t, f.Node)
-		time.Sleep(time.Minute) // raft's goroutines that nobody waits for
+		time.Sleep(time.Minute) // let Raft's goroutines exit
 	})
 }
 
@@ -71,7 +70,7 @@ func (f *follower) header() raft.RPCHeader {
 	return raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte("two"), Addr: []byte("two")}
 }
 
-// append sends entries that change nothing, after the entry prev of prevTerm.
+// append sends n no-op entries following prev.
 func (f *follower) append(prev, prevTerm uint64, n int, commit uint64) {
 	f.t.Helper()
 	req := &raft.AppendEntriesRequest{
@@ -86,16 +85,16 @@ func (f *follower) append(prev, prevTerm uint64, n int, commit uint64) {
 	}
 }
 
-// copied sends a copy, and checks that its body was read.
-func (f *follower) copied(meta *raft.SnapshotMeta, body []byte) {
+// mustSendSnapshot sends a snapshot and requires success.
+func (f *follower) mustSendSnapshot(meta *raft.SnapshotMeta, body []byte) {
 	f.t.Helper()
-	a, err := f.copy(meta, body)
+	a, err := f.sendSnapshot(meta, body)
 	if err != nil || !a.Success {
-		f.t.Fatalf("copy up to %d: got %+v, %v, want success", meta.Index, a, err)
+		f.t.Fatalf("snapshot at %d: got %+v, %v, want success", meta.Index, a, err)
 	}
 }
 
-func (f *follower) copy(meta *raft.SnapshotMeta, body []byte) (*raft.InstallSnapshotResponse, error) {
+func (f *follower) sendSnapshot(meta *raft.SnapshotMeta, body []byte) (*raft.InstallSnapshotResponse, error) {
 	f.t.Helper()
 	from := bytes.NewReader(body)
 	a, err := f.Deliver(&raft.InstallSnapshotRequest{
@@ -104,12 +103,12 @@ func (f *follower) copy(meta *raft.SnapshotMeta, body []byte) (*raft.InstallSnap
 		Configuration: raft.EncodeConfiguration(meta.Configuration),
 	}, from)
 	if from.Len() > 0 {
-		f.t.Errorf("copy up to %d: %d bytes were left on the connection", meta.Index, from.Len())
+		f.t.Errorf("snapshot at %d: %d bytes were not drained", meta.Index, from.Len())
 	}
 	return a.(*raft.InstallSnapshotResponse), err
 }
 
-func (f *follower) end() uint64 {
+func (f *follower) lastIndex() uint64 {
 	f.t.Helper()
 	last, err := f.log.LastIndex()
 	if err != nil {
@@ -118,10 +117,10 @@ func (f *follower) end() uint64 {
 	return last
 }
 
-// farther returns a copy, and the digest of its state, of a node that has 40 runs.
-func farther(t *testing.T) (meta *raft.SnapshotMeta, body []byte, sum uint64) {
+// newerSnapshot returns the snapshot and digest of a node with 40 runs.
+func newerSnapshot(t *testing.T) (meta *raft.SnapshotMeta, body []byte, sum uint64) {
 	t.Helper()
-	playedBy(t, cluster.Setup{ID: "one", Storage: keep{memstore.New(memstore.Options{})}}, 40, func(t *testing.T, f *follower) {
+	runFollowerWith(t, cluster.Setup{ID: "one", Storage: reusableStorage{memstore.New(memstore.Options{})}}, 40, func(t *testing.T, f *follower) {
 		t.Helper()
 		meta, body = snapshot(t, f.Node)
 		sum = digest(f.Node)
@@ -129,7 +128,7 @@ func farther(t *testing.T) (meta *raft.SnapshotMeta, body []byte, sum uint64) {
 	return meta, body, sum
 }
 
-// snapshot returns a copy of what n has flushed.
+// snapshot returns n's flushed state.
 func snapshot(t *testing.T, n *cluster.Node) (*raft.SnapshotMeta, []byte) {
 	t.Helper()
 	meta, r, err := n.Snapshots().Open("")
@@ -144,10 +143,9 @@ func snapshot(t *testing.T, n *cluster.Node) (*raft.SnapshotMeta, []byte) {
 	return meta, body
 }
 
-// Raft would go back to the copy, delete the entries that come after it, and panic
-// when it is to apply the next: "log not found".
-func TestNode_a_copy_that_comes_late_changes_nothing(t *testing.T) {
-	played(t, nil, 20, func(t *testing.T, f *follower) {
+// Plain Raft would install it, delete later entries and panic with "log not found".
+func TestSnapshot_StaleIsIgnored(t *testing.T) {
+	runFollower(t, nil, 20, func(t *testing.T, f *follower) {
 		t.Helper()
 		meta, body := snapshot(t, f.Node)
 		for i := range 10 {
@@ -155,107 +153,106 @@ func TestNode_a_copy_that_comes_late_changes_nothing(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		before, last := digest(f.Node), f.end()
+		before, last := digest(f.Node), f.lastIndex()
 		f.term++
-		f.copied(meta, body)
-		if got := f.end(); got != last {
+		f.mustSendSnapshot(meta, body)
+		if got := f.lastIndex(); got != last {
 			t.Errorf("the log ends at %d, want %d", got, last)
 		}
 		f.append(last, f.term-1, 3, last+3)
 		synctest.Wait()
 		if got := digest(f.Node); got != before {
-			t.Error("the state is another one")
+			t.Error("state changed")
 		}
 	})
 }
 
-// The leader may send a copy to who has more: it does not know, and has not kept
-// what is before. What was acknowledged must stay.
-func TestNode_a_copy_of_what_the_log_has_changes_nothing(t *testing.T) {
-	played(t, nil, 20, func(t *testing.T, f *follower) {
+// A leader with a compacted log may send a snapshot to a follower that is ahead of
+// it. Acknowledged entries must survive.
+func TestSnapshot_CoveredByLogIsIgnored(t *testing.T) {
+	runFollower(t, nil, 20, func(t *testing.T, f *follower) {
 		t.Helper()
-		last := f.end()
+		last := f.lastIndex()
 		f.term++
-		f.append(last, f.term-1, 6, last) // none of them is known to be committed
+		f.append(last, f.term-1, 6, last) // uncommitted
 		meta, body := snapshot(t, f.Node)
 		meta.Index, meta.Term = last+2, f.term
-		f.copied(meta, body)
-		if got := f.end(); got != last+6 {
+		f.mustSendSnapshot(meta, body)
+		if got := f.lastIndex(); got != last+6 {
 			t.Errorf("the log ends at %d, want %d", got, last+6)
 		}
 		f.append(last+6, f.term, 1, last+7)
 	})
 }
 
-// A success tells the sender that it still leads, and so that what it shows is what
-// there is.
-func TestNode_answers_an_old_copy_in_its_own_term(t *testing.T) {
-	played(t, nil, 20, func(t *testing.T, f *follower) {
+// A success would confirm the sender's leadership.
+func TestSnapshot_StaleStillChecksTerm(t *testing.T) {
+	runFollower(t, nil, 20, func(t *testing.T, f *follower) {
 		t.Helper()
 		meta, body := snapshot(t, f.Node)
 		f.term += 5
-		f.copied(meta, body)
+		f.mustSendSnapshot(meta, body)
 		if got := f.Raft().CurrentTerm(); got != f.term {
-			t.Errorf("after a copy in term %d the follower is in term %d", f.term, got)
+			t.Errorf("after a snapshot in term %d, term = %d", f.term, got)
 		}
 		now := f.term
 		f.term--
-		if a, err := f.copy(meta, body); err != nil || a.Success || a.Term != now {
-			t.Errorf("copy from the leader of an earlier term: got %+v, %v, want to hear of term %d", a, err, now)
+		if a, err := f.sendSnapshot(meta, body); err != nil || a.Success || a.Term != now {
+			t.Errorf("snapshot from a deposed leader: got %+v, %v, want rejection with term %d", a, err, now)
 		}
 	})
 }
 
-// Raft would take what it has of another leader's for committed.
-func TestNode_commits_no_more_than_a_message_vouches_for(t *testing.T) {
-	played(t, nil, 20, func(t *testing.T, f *follower) {
+// Plain Raft would commit a tail written by another leader.
+func TestAppend_CommitsOnlyVerifiedEntries(t *testing.T) {
+	runFollower(t, nil, 20, func(t *testing.T, f *follower) {
 		t.Helper()
-		last, term := f.end(), f.term
+		last, term := f.lastIndex(), f.term
 		f.term++
 		f.append(last, term, 6, last)
 		f.term++
 		f.append(last, term, 0, last+6)
 		if got := f.Raft().CommitIndex(); got != last {
-			t.Errorf("committed up to %d, the leader has compared what is up to %d", got, last)
+			t.Errorf("commit index = %d, want %d", got, last)
 		}
 	})
 }
 
-// Of the copy's own entry raft knows nothing once others come after it. It would
-// refuse for ever what a leader sends who has to go back that far.
-func TestNode_takes_entries_that_go_on_from_its_copy(t *testing.T) {
-	meta, body, _ := farther(t)
-	played(t, nil, 1, func(t *testing.T, f *follower) {
+// Once entries follow a snapshot, plain Raft rejects every request that continues
+// from the snapshot itself.
+func TestAppend_ContinuesFromSnapshot(t *testing.T) {
+	meta, body, _ := newerSnapshot(t)
+	runFollower(t, nil, 1, func(t *testing.T, f *follower) {
 		t.Helper()
 		f.term += 10
 		meta.Term = f.term
-		f.copied(meta, body)
+		f.mustSendSnapshot(meta, body)
 		f.append(meta.Index, meta.Term, 3, meta.Index)
-		f.append(meta.Index, meta.Term, 3, meta.Index) // the answer was lost
+		f.append(meta.Index, meta.Term, 3, meta.Index) // the response was lost
 		f.term++
-		f.append(meta.Index, meta.Term, 1, meta.Index) // another leader has others
-		if got := f.end(); got != meta.Index+1 {
+		f.append(meta.Index, meta.Term, 1, meta.Index) // conflicting entries from a new leader
+		if got := f.lastIndex(); got != meta.Index+1 {
 			t.Errorf("the log ends at %d, want %d", got, meta.Index+1)
 		}
 		f.append(meta.Index-2, meta.Term, 2, meta.Index) // late
 		f.append(meta.Index-2, meta.Term, 5, meta.Index+3)
-		if got := f.end(); got != meta.Index+3 || f.Raft().CommitIndex() != got {
-			t.Errorf("the log ends at %d, committed is %d, want %d", got, f.Raft().CommitIndex(), meta.Index+3)
+		if got := f.lastIndex(); got != meta.Index+3 || f.Raft().CommitIndex() != got {
+			t.Errorf("last index = %d, commit index = %d, want %d", got, f.Raft().CommitIndex(), meta.Index+3)
 		}
 	})
 }
 
-// While entries that were not committed make room for others, a replicator of the
-// leader that this node was may look for one.
-func TestNode_does_not_take_an_entry_that_made_room_for_a_lost_one(t *testing.T) {
-	played(t, nil, 20, func(t *testing.T, f *follower) {
+// A replicator from this node's last term may read a conflicting entry that was
+// just truncated.
+func TestAppend_TruncatedEntryIsNotAFault(t *testing.T) {
+	runFollower(t, nil, 20, func(t *testing.T, f *follower) {
 		t.Helper()
-		last, term := f.end(), f.term
+		last, term := f.lastIndex(), f.term
 		f.term++
 		f.append(last, term, 6, last)
 		f.onStore(func(_ []*raft.Log, store func() error) error {
 			if err := f.Entry(last + 6); !errors.Is(err, raft.ErrLogNotFound) {
-				t.Errorf("entry that is gone: got %v, want %v", err, raft.ErrLogNotFound)
+				t.Errorf("truncated entry: got %v, want %v", err, raft.ErrLogNotFound)
 			}
 			return store()
 		})
@@ -267,91 +264,87 @@ func TestNode_does_not_take_an_entry_that_made_room_for_a_lost_one(t *testing.T)
 	})
 }
 
-// brittle is a storage into which no copy can be brought.
-type brittle struct {
+// failingRestore fails Restore while err is set.
+type failingRestore struct {
 	cluster.Storage
 	err error
 }
 
-func (b *brittle) Close() error { return nil }
+func (b *failingRestore) Close() error { return nil }
 
-func (b *brittle) Restore(r io.Reader) error {
+func (b *failingRestore) Restore(r io.Reader) error {
 	if b.err != nil {
 		return b.err
 	}
 	return b.Storage.Restore(r)
 }
 
-// A copy that could not be brought in has taken no place: the log goes on, and may be
-// cut.
-func TestNode_a_copy_that_fails_leaves_the_log_as_it_was(t *testing.T) {
-	storage := &brittle{Storage: memstore.New(memstore.Options{})}
-	playedBy(t, cluster.Setup{ID: "one", Dir: t.TempDir(), Storage: storage}, 20, func(t *testing.T, f *follower) {
+func TestSnapshot_FailedInstallPreservesLog(t *testing.T) {
+	storage := &failingRestore{Storage: memstore.New(memstore.Options{})}
+	runFollowerWith(t, cluster.Setup{ID: "one", Dir: t.TempDir(), Storage: storage}, 20, func(t *testing.T, f *follower) {
 		t.Helper()
-		last, term, raftBefore := f.end(), f.term, f.Raft()
+		last, term, raftBefore := f.lastIndex(), f.term, f.Raft()
 		f.term++
 		f.append(last, term, 6, last)
 		meta, body := snapshot(t, f.Node)
 		storage.err = errFull
 		f.term++
 		meta.Index, meta.Term = last+3, f.term
-		if a, err := f.copy(meta, body); err == nil || a.Success {
-			t.Fatalf("copy: got %+v, %v, want an error", a, err)
+		if a, err := f.sendSnapshot(meta, body); err == nil || a.Success {
+			t.Fatalf("snapshot: got %+v, %v, want an error", a, err)
 		}
-		f.append(last, term, 1, last+1) // cuts the log
+		f.append(last, term, 1, last+1) // truncates the log
 		synctest.Wait()
 		if f.Raft() != raftBefore {
-			t.Error("raft began again")
+			t.Error("Raft was restarted")
 		}
 		shutdown(t, f.Node)
 		f.Node = start(t, f.cfg)
-		if got := f.end(); got < last+1 {
+		if got := f.lastIndex(); got < last+1 {
 			t.Errorf("after a restart the log ends at %d, want at least %d", got, last+1)
 		}
 	})
 }
 
-// A copy takes the place of entries that never came to be. Raft would go on as if
-// they were there, take no other's until the leader's log is longer, and vote for who
-// has less than the copy.
-func TestNode_a_copy_takes_the_place_of_a_longer_log(t *testing.T) {
-	for name, beyond := range map[string]int{"longer": 70, "as long": 0} {
+// Plain Raft keeps counting the replaced entries, so it rejects appends and votes
+// for candidates behind the snapshot.
+func TestSnapshot_ReplacesLongerLog(t *testing.T) {
+	for name, beyond := range map[string]int{"longer": 70, "equal": 0} {
 		t.Run(name, func(t *testing.T) {
-			replaced(t, beyond, func(t *testing.T, f *follower, meta *raft.SnapshotMeta, body []byte) {
+			testSnapshotOverConflict(t, beyond, func(t *testing.T, f *follower, meta *raft.SnapshotMeta, body []byte) {
 				t.Helper()
-				f.copied(meta, body)
-				synctest.Wait() // raft may begin again
+				f.mustSendSnapshot(meta, body)
+				synctest.Wait() // Raft may restart
 				a, err := f.Deliver(&raft.RequestVoteRequest{
 					RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, Addr: []byte("two")}, Term: f.term + 100,
 					LastLogIndex: meta.Index, LastLogTerm: meta.Term - 1, LeadershipTransfer: true,
 				}, nil)
 				if err != nil || a.(*raft.RequestVoteResponse).Granted {
-					t.Errorf("vote for who has less: got %+v, %v", a, err)
+					t.Errorf("vote for a stale candidate: got %+v, %v", a, err)
 				}
 			})
 		})
 	}
 }
 
-// The log may be out of reach when raft is to begin again.
-func TestNode_tells_if_raft_cannot_begin_anew(t *testing.T) {
-	meta, body, _ := farther(t)
+func TestSnapshot_ReportsFailedRaftRestart(t *testing.T) {
+	meta, body, _ := newerSnapshot(t)
 	log, broken := cluster.NewMemLog(), new(atomic.Bool)
-	cfg := cluster.Setup{ID: "one", Storage: keep{memstore.New(memstore.Options{})}, OpenLog: func(string) (cluster.LogStore, error) {
+	cfg := cluster.Setup{ID: "one", Storage: reusableStorage{memstore.New(memstore.Options{})}, OpenLog: func(string) (cluster.LogStore, error) {
 		if broken.Load() {
 			return nil, errFull
 		}
 		return log, nil
 	}}
-	playedBy(t, cfg, 1, func(t *testing.T, f *follower) {
+	runFollowerWith(t, cfg, 1, func(t *testing.T, f *follower) {
 		t.Helper()
-		last := f.end()
+		last := f.lastIndex()
 		f.term++
 		f.append(last, f.term-1, 100, last)
 		f.term++
 		meta.Term = f.term
 		broken.Store(true)
-		f.copied(meta, body)
+		f.mustSendSnapshot(meta, body)
 		time.Sleep(time.Second)
 		if fault := f.Status().Fault; !errors.Is(fault, errFull) {
 			t.Errorf("fault: got %v, want %v", fault, errFull)
@@ -371,12 +364,10 @@ func TestNode_tells_if_raft_cannot_begin_anew(t *testing.T) {
 	})
 }
 
-// A process may end after the copy has taken the place of the state, and before raft
-// has emptied the log.
-func TestNode_a_crash_leaves_a_log_beside_a_copy(t *testing.T) {
-	for name, beyond := range map[string]int{"shorter": -20, "as long": 0, "longer": 70} {
+func TestSnapshot_CrashBeforeLogIsEmptied(t *testing.T) {
+	for name, beyond := range map[string]int{"shorter": -20, "equal": 0, "longer": 70} {
 		t.Run(name, func(t *testing.T) {
-			replaced(t, beyond, func(t *testing.T, f *follower, meta *raft.SnapshotMeta, body []byte) {
+			testSnapshotOverConflict(t, beyond, func(t *testing.T, f *follower, meta *raft.SnapshotMeta, body []byte) {
 				t.Helper()
 				meta.Size = int64(len(body))
 				install(t, f.Node, meta, io.NopCloser(bytes.NewReader(body)))
@@ -387,26 +378,26 @@ func TestNode_a_crash_leaves_a_log_beside_a_copy(t *testing.T) {
 	}
 }
 
-// replaced has the state of a node, whose log goes on with entries of another term to
-// beyond where the copy ends, replaced by a copy of one that has gone farther.
-func replaced(t *testing.T, beyond int, replace func(t *testing.T, f *follower, meta *raft.SnapshotMeta, body []byte)) {
+// testSnapshotOverConflict installs a snapshot on a node whose conflicting log ends
+// beyond entries after it.
+func testSnapshotOverConflict(t *testing.T, beyond int, replace func(t *testing.T, f *follower, meta *raft.SnapshotMeta, body []byte)) {
 	t.Helper()
 	for name, open := range map[string]opener{"segments": nil, "bolt": boltlog.Open} {
 		t.Run(name, func(t *testing.T) {
-			meta, body, want := farther(t)
-			played(t, open, 10, func(t *testing.T, f *follower) {
+			meta, body, want := newerSnapshot(t)
+			runFollower(t, open, 10, func(t *testing.T, f *follower) {
 				t.Helper()
-				last := f.end()
+				last := f.lastIndex()
 				f.term += 5
 				f.append(last, f.term-5, int(meta.Index-last)+beyond, last)
 				f.term += 5
 				meta.Term = f.term
 				replace(t, f, meta, body)
 				if s := f.Status(); s.Applied != meta.Index || digest(f.Node) != want {
-					t.Fatalf("after the copy: applied %d, want %d and its state", s.Applied, meta.Index)
+					t.Fatalf("after install: applied %d, want %d and a matching digest", s.Applied, meta.Index)
 				}
 				session(t, f.Node)
-				if _, err := f.Call(deadline(t), enqueue(500, 10)); err != nil { // it goes on alone
+				if _, err := f.Call(deadline(t), enqueue(500, 10)); err != nil { // it elects itself
 					t.Fatal(err)
 				}
 				if first, err := f.log.FirstIndex(); err != nil || first != meta.Index+1 {
@@ -417,9 +408,9 @@ func replaced(t *testing.T, beyond int, replace func(t *testing.T, f *follower, 
 	}
 }
 
-// What the filter has let through may have become old before raft takes it up.
-func TestNode_refuses_a_copy_that_has_become_old(t *testing.T) {
-	played(t, nil, 20, func(t *testing.T, f *follower) {
+// A snapshot can become stale after passing the transport's filter.
+func TestSnapshot_SinkRejectsStale(t *testing.T) {
+	runFollower(t, nil, 20, func(t *testing.T, f *follower) {
 		t.Helper()
 		meta, body := snapshot(t, f.Node)
 		sink, err := f.Snapshots().Create(meta.Version, meta.Index, meta.Term, meta.Configuration, meta.ConfigurationIndex, nil)
@@ -430,11 +421,11 @@ func TestNode_refuses_a_copy_that_has_become_old(t *testing.T) {
 			t.Fatal(err)
 		}
 		if err := sink.Close(); err == nil {
-			t.Error("an old copy is taken in")
+			t.Error("stale snapshot was accepted")
 		}
 		left, err := filepath.Glob(filepath.Join(f.cfg.Dir, "*.tmp"))
 		if err != nil || len(left) > 0 {
-			t.Errorf("it leaves %v, %v", left, err)
+			t.Errorf("leftover files: %v, %v", left, err)
 		}
 	})
 }

@@ -12,9 +12,8 @@ import (
 	"github.com/escapement-go/scheduler/store/memstore"
 )
 
-// A snapshot goes through the hands of raft as the body of one node's snapshot
-// store, into a sink of another's, and from there into its state machine.
-func TestNode_installs_the_body_of_another_node(t *testing.T) {
+// This follows Raft's path: snapshot store, sink, FSM.
+func TestSnapshot_InstallsOnAnotherNode(t *testing.T) {
 	from := open(t, cluster.Setup{})
 	session(t, from)
 	for i := range 50 {
@@ -35,7 +34,7 @@ func TestNode_installs_the_body_of_another_node(t *testing.T) {
 	}
 
 	log := cluster.NewMemLog()
-	cfg := cluster.Setup{Storage: keep{memstore.New(memstore.Options{})}}
+	cfg := cluster.Setup{Storage: reusableStorage{memstore.New(memstore.Options{})}}
 	cluster.WrapLog(&cfg, func(cluster.LogStore) cluster.LogStore { return log })
 	to := open(t, cfg)
 	install(t, to, meta, body)
@@ -47,7 +46,7 @@ func TestNode_installs_the_body_of_another_node(t *testing.T) {
 	}
 	shutdown(t, to)
 
-	// Now storage is ahead of the log, and may be.
+	// Storage is now legitimately ahead of the log.
 	to = open(t, cfg)
 	to.View(func(st *store.State) {
 		if st.Live() != 50 {

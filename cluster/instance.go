@@ -13,20 +13,19 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// instance is one life of raft over one opening of the log. A log that has
-// latched ends it; the node goes on with another.
-type instance struct {
-	raft    *raft.Raft
-	guard   *guard
-	trans   *transport
-	leaders chan raft.Observation // 1: the leader changed, see raft.LeaderWithID
-	watch   *raft.Observer
-	asked   *usage         // what raft has been asked for and has not answered
-	notices sync.WaitGroup // of commits, that are being sent
+// raftInstance is a running Raft with its open log. It is replaced after a log fault.
+type raftInstance struct {
+	raft     *raft.Raft
+	guard    *guard
+	trans    *transport
+	leaders  chan raft.Observation // signals a leader change
+	observer *raft.Observer
+	pending  *refCount      // unresolved Raft futures
+	notices  sync.WaitGroup // commit notices in flight
 }
 
-// members returns who is in the cluster by raft's log, committed or not.
-func (inst *instance) members() raft.Configuration {
+// members returns the latest configuration, committed or not.
+func (inst *raftInstance) members() raft.Configuration {
 	return inst.raft.GetConfiguration().Configuration()
 }
 
@@ -38,21 +37,20 @@ func (n *Node) latestMembers() raft.Configuration {
 	return raft.Configuration{}
 }
 
-// await asks raft for something and waits for the answer until ctx ends, or the log
-// latches: a raft that waits for the disk answers nothing. Nor does it answer what it is
-// asked for while it shuts down; so that waits for this.
-func (inst *instance) await(ctx context.Context, ask func() raft.Future) error {
-	if !inst.asked.begin() {
+// await starts a Raft operation and waits until it completes, ctx is done or the
+// log latches. Raft abandons futures at shutdown, so stop waits for these first.
+func (inst *raftInstance) await(ctx context.Context, ask func() raft.Future) error {
+	if !inst.pending.begin() {
 		return raft.ErrRaftShutdown
 	}
-	answer := make(chan error, 1) // 1: raft's answer is taken even if nobody waits
-	go func() {                   // ends with raft's answer, which stop awaits
-		defer inst.asked.end()
-		answer <- ask().Error()
+	response := make(chan error, 1)
+	go func() { // awaited by stop
+		defer inst.pending.end()
+		response <- ask().Error()
 	}()
 
 	select {
-	case err := <-answer:
+	case err := <-response:
 		return err
 	case <-inst.guard.faulted:
 		return errPoisoned
@@ -61,22 +59,22 @@ func (inst *instance) await(ctx context.Context, ask func() raft.Future) error {
 	}
 }
 
-// stop ends raft, once nothing is in flight. Connections of a node of several are cut first: a
-// frozen peer would hold up all that follows.
-func (inst *instance) stop(several bool) {
-	if several {
-		_ = inst.trans.Close() // it cannot fail
+// stop shuts Raft down once nothing is in flight. It closes connections first so
+// that a frozen peer cannot block it.
+func (inst *raftInstance) stop(clustered bool) {
+	if clustered {
+		_ = inst.trans.Close() // never fails
 	}
-	<-inst.asked.close()
+	<-inst.pending.close()
 	inst.notices.Wait()
 
-	inst.raft.DeregisterObserver(inst.watch)
-	_ = inst.raft.Shutdown().Error() // it cannot fail
+	inst.raft.DeregisterObserver(inst.observer)
+	_ = inst.raft.Shutdown().Error() // never fails
 }
 
-// startRaft checks that the log fits the state, and starts raft on it.
-func (n *Node) startRaft(log LogStore) (inst *instance, err error) {
-	g, err := newGuard(log, n.cfg.TrailingBytes)
+// startRaft validates the log against the state and starts Raft on it.
+func (n *Node) startRaft(log LogStore) (inst *raftInstance, err error) {
+	g, err := newGuardedLog(log, n.cfg.TrailingBytes)
 	if err != nil {
 		return nil, err
 	}
@@ -86,21 +84,21 @@ func (n *Node) startRaft(log LogStore) (inst *instance, err error) {
 	}
 
 	trans := &transport{guard: g, lease: n.cfg.Lease, applied: n.Applied, members: n.latestMembers, done: make(chan struct{})}
-	defer func() { // raft panics on what it cannot read or write
+	defer func() { // Raft panics on I/O errors
 		if r := recover(); r != nil {
 			inst, err = nil, fmt.Errorf("%w: start raft: %v", ErrDamaged, r)
 		}
 		if err != nil {
-			_ = trans.Close() // it cannot fail; it has a goroutine
+			_ = trans.Close() // stops the relay goroutine
 		}
-		if cause := errors.Join(g.failed(), g.unread); err != nil && cause != nil {
+		if cause := errors.Join(g.failed(), g.startupErr); err != nil && cause != nil {
 			err = fmt.Errorf("start raft: %w", cause)
 		}
 	}()
-	if n.links == nil {
+	if n.conns == nil {
 		trans.Transport = newLoopback(raft.ServerAddress(n.cfg.ID))
 	} else {
-		trans.Transport = n.links.raftTransport()
+		trans.Transport = n.conns.raftTransport()
 	}
 
 	if at.index == 0 {
@@ -113,16 +111,16 @@ func (n *Node) startRaft(log LogStore) (inst *instance, err error) {
 		return nil, fmt.Errorf("start raft: %w", err)
 	}
 
-	// What is not committed may be gone before raft has told its replicators.
+	// Replicators may request uncommitted entries that were just truncated.
 	expects := func(index uint64) bool { return index > r.AppliedIndex() && index <= r.CommitIndex() }
 	g.expects.Store(&expects)
 
 	members := r.GetConfiguration().Configuration()
-	if err := fits(members, n.cfg.ID, n.links != nil); err != nil {
-		_ = r.Shutdown().Error() // it cannot fail
+	if err := checkMembership(members, n.cfg.ID, n.conns != nil); err != nil {
+		_ = r.Shutdown().Error() // never fails
 		return nil, err
 	}
-	inst = &instance{raft: r, guard: g, trans: trans, leaders: make(chan raft.Observation, 1), asked: newUsage()}
+	inst = &raftInstance{raft: r, guard: g, trans: trans, leaders: make(chan raft.Observation, 1), pending: newRefCount()}
 	inst.observe()
 	if soleVoter(members, n.cfg.ID) {
 		trans.elect(raft.ServerID(n.cfg.ID))
@@ -130,34 +128,33 @@ func (n *Node) startRaft(log LogStore) (inst *instance, err error) {
 	return inst, nil
 }
 
-// observe has raft say when the leader changes.
-func (inst *instance) observe() {
-	inst.watch = raft.NewObserver(inst.leaders, false, func(o *raft.Observation) bool {
+// observe subscribes to leader changes.
+func (inst *raftInstance) observe() {
+	inst.observer = raft.NewObserver(inst.leaders, false, func(o *raft.Observation) bool {
 		_, ok := o.Data.(raft.LeaderObservation)
 		return ok
 	})
-	inst.raft.RegisterObserver(inst.watch)
+	inst.raft.RegisterObserver(inst.observer)
 }
 
-// fits reports whether the node of an ID, one of several or a lone one, can be one of those that
-// the log knows.
-func fits(members raft.Configuration, id string, several bool) error {
+// checkMembership verifies that the stored configuration matches the node's ID and
+// its single-node or clustered mode.
+func checkMembership(members raft.Configuration, id string, clustered bool) error {
 	switch {
-	case several && len(members.Servers) == 0: // they will come from a leader
+	case clustered && len(members.Servers) == 0: // the leader will send the configuration
 		return nil
-	case !several && !isMember(members, id):
-		return damaged("the files are not of one node: this is %q, and the log belongs to %s", id, names(members))
+	case !clustered && !isMember(members, id):
+		return corruptf("files belong to different nodes: this is node %q, but the log belongs to %s", id, memberIDs(members))
 	case !isMember(members, id):
-		return fmt.Errorf("%w: %q was taken out of the cluster of %s, and can come back with an empty folder", ErrNotMember, id, names(members))
-	case !several && len(members.Servers) > 1:
-		return fmt.Errorf("%w: the folder belongs to a node of %s, and there is no configuration of a cluster: without the others only a restored backup works",
-			ErrConflict, names(members))
+		return fmt.Errorf("%w: node %q was removed from the cluster of %s; rejoin with an empty data directory", ErrNotMember, id, memberIDs(members))
+	case !clustered && len(members.Servers) > 1:
+		return fmt.Errorf("%w: data directory belongs to the cluster of %s, but no cluster is configured; to run without the other nodes, restore a backup",
+			ErrConflict, memberIDs(members))
 	}
 	return nil
 }
 
-// names lists the nodes of a configuration.
-func names(members raft.Configuration) string {
+func memberIDs(members raft.Configuration) string {
 	var ids []string
 	for _, s := range members.Servers {
 		ids = append(ids, string(s.ID))
@@ -165,38 +162,36 @@ func names(members raft.Configuration) string {
 	return strings.Join(ids, ", ")
 }
 
-// bootstrap gives an empty log its first configuration: a lone node itself, one
-// that founds a cluster all the founders. Others get theirs from a leader.
+// bootstrap writes the initial configuration to an empty log, unless the node is
+// joining and will receive it from the leader.
 func (n *Node) bootstrap(g *guard) error {
 	last, err := g.LastIndex()
 	if err != nil {
-		return damaged("look for a log: %v", err)
+		return corruptf("read last index of the log: %v", err)
 	}
-	if last > 0 || n.links != nil && len(n.founding.founders) == 0 {
+	if last > 0 || n.conns != nil && len(n.bootstrapper.initialMembers) == 0 {
 		return nil
 	}
 
 	members := []string{n.cfg.ID}
-	if n.links != nil {
+	if n.conns != nil {
 		members = members[:0]
-		for _, f := range n.founding.founders {
+		for _, f := range n.bootstrapper.initialMembers {
 			members = append(members, f.ID)
 		}
-		if err := n.founding.keep(g.inner); err != nil {
+		if err := n.bootstrapper.saveInitialMembers(g.inner); err != nil {
 			return err
 		}
 	}
 	return g.bootstrap(members)
 }
 
-// bootstrap writes the first entry of a log, with its members.
-//
-// It does what raft.BootstrapCluster does, which would refuse to go on where a crash
-// has ended it after the first of its two writes.
+// bootstrap writes the first log entry. Unlike raft.BootstrapCluster, it resumes
+// after a crash between its two writes.
 func (g *guard) bootstrap(members []string) error {
 	term, err := g.GetUint64(termKey)
 	if err != nil && !isNotFound(err) {
-		return damaged("read term of the log: %v", err)
+		return corruptf("read term of the log: %v", err)
 	}
 	if term == 0 {
 		term = 1
@@ -224,11 +219,10 @@ func raftConfig(cfg *Setup, log *slog.Logger) *raft.Config {
 	c.LeaderLeaseTimeout = cfg.Lease
 	c.Logger = newRaftLogger(log)
 	c.NoLegacyTelemetry = true
-	c.MaxAppendEntries = 16 // an entry of ours holds a batch
+	c.MaxAppendEntries = 16 // each entry is already a batch
 	c.ShutdownOnRemove = false
 
-	// Storage is the snapshot, and the flusher truncates the log: raft does
-	// neither by itself.
+	// Storage is the snapshot and the flusher truncates the log, so disable both in Raft.
 	c.NoSnapshotRestoreOnStart = true
 	c.SnapshotInterval = 365 * 24 * time.Hour
 	c.SnapshotThreshold = math.MaxUint64

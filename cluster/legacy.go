@@ -76,7 +76,7 @@ func (n *Node) storeBootstrapEntry(log LogStore, empty bool) error {
 
 // finishMigration commits the final entry of a [store.Legacy] state. A new leader
 // calls it after applying all earlier entries and before proposing anything.
-func (n *Node) finishMigration(inst *instance) error {
+func (n *Node) finishMigration(inst *raftInstance) error {
 	meta := n.replica.meta()
 	if meta.Legacy == nil {
 		return nil
@@ -87,7 +87,7 @@ func (n *Node) finishMigration(inst *instance) error {
 	}
 
 	entry := raft.Log{Data: data, Extensions: checksum(data)}
-	if err := inst.await(n.life, func() raft.Future { return inst.raft.ApplyLog(entry, 0) }); err != nil {
+	if err := inst.await(n.ctx, func() raft.Future { return inst.raft.ApplyLog(entry, 0) }); err != nil {
 		return err
 	}
 	n.log.Info("migrated data from an earlier release", keyIndex, n.Applied())

@@ -20,7 +20,7 @@ func (n *Node) RequireLevel(ctx context.Context, level uint16, feature string) e
 	if n.AtLevel(level) {
 		return nil
 	}
-	if n.links != nil {
+	if n.conns != nil {
 		if err := n.awaitBootstrap(ctx); err != nil {
 			return err
 		}
@@ -43,10 +43,10 @@ func (n *Node) activeLevel() (level uint16) {
 func (n *Node) awaitBootstrap(ctx context.Context) error {
 	for {
 		changed := n.changes.wait()
-		if err := n.down(); err != nil || n.replica.meta().Cluster != "" {
+		if err := n.stopErr(); err != nil || n.replica.meta().Cluster != "" {
 			return err
 		}
-		if err := pause(ctx, changed); err != nil {
+		if err := awaitChange(ctx, changed); err != nil {
 			return err
 		}
 	}

@@ -9,8 +9,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A state begins at level 1, and a lone node raises it to what its build can read.
-func TestLevel_of_a_lone_node_is_that_of_its_build(t *testing.T) {
+func TestLevel_SingleNodeFollowsBuild(t *testing.T) {
 	n := open(t, cluster.Setup{})
 	ctx := deadline(t)
 	for level := uint16(0); level != store.FormatLevel; {

@@ -6,17 +6,16 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// minTrailing is how many entries are kept behind the projection at least: far
-// more than can be uncommitted, because a log shorter than a follower's
-// conflicting tail makes raft install snapshots for ever (raft issue 697).
+// minTrailing is the minimum number of flushed entries to retain. If the log is
+// shorter than a follower's conflicting tail, Raft installs snapshots forever
+// (hashicorp/raft#697).
 const minTrailing = 1024
 
-// truncateStep is how many entries are deleted at a time: one delete of
-// everything would hold up the appends behind it.
+// truncateStep limits the entries deleted at once, so that appends are not blocked
+// for long.
 const truncateStep = 1024
 
-// logSize knows about how many bytes of the log lie before an index, to a grain
-// of 1/256 of what is kept.
+// logSize estimates the log's size by index, in chunks of 1/256 of the retained size.
 type logSize struct {
 	mu     sync.Mutex
 	keep   int64
@@ -29,7 +28,7 @@ type logChunk struct {
 	bytes int64
 }
 
-// newLogSize spreads the bytes of what is in the log evenly over its entries.
+// newLogSize assumes that existing entries are of equal size.
 func newLogSize(keep int64, first, last uint64, bytes int64) *logSize {
 	s := &logSize{keep: keep}
 	if first == 0 || last < first {
@@ -43,7 +42,7 @@ func newLogSize(keep int64, first, last uint64, bytes int64) *logSize {
 	return s
 }
 
-// entryBytes is about what an entry takes in a log.
+// entryBytes estimates the stored size of an entry.
 func entryBytes(l *raft.Log) int64 { return int64(len(l.Data)+len(l.Extensions)) + 64 }
 
 // append accounts for entries that were stored.
@@ -66,8 +65,8 @@ func (s *logSize) add(last uint64, bytes int64) {
 	s.chunks = append(s.chunks, logChunk{last, bytes})
 }
 
-// cut returns the index up to which the log may go, 0 for none, so that about
-// the bytes to keep remain. The caller must delete at least up to there.
+// cut returns the last index to delete so that about keep bytes remain, or 0. It
+// counts those entries as deleted.
 func (s *logSize) cut() uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -15,28 +15,28 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// LogStore is where raft keeps its log, term and vote. When a method that writes
-// returns without an error, its effect is durable.
+// LogStore persists the Raft log, term and vote. A write must be durable when it
+// returns nil.
 type LogStore interface {
 	raft.LogStore
 	raft.StableStore
-	Bytes() int64 // about what the log takes
+	Bytes() int64 // approximate size of the log
 	Close() error
 }
 
-// The names of the logs in a folder: this one, and the one of package boltlog.
+// File names of the seglog and boltlog stores.
 const (
 	segmentsName = "log"
 	boltName     = "raft.db"
 )
 
-// logSource opens a node's log, again after each fault.
+// logSource opens a node's log and reopens it after faults.
 type logSource struct {
 	dir  string
-	from func(dir string) (LogStore, error) // OpenLog of Setup; nil: segments
-	mem  *memLog                            // the log of a node without a folder, the same each time; else nil
-	wrap func(LogStore) LogStore            // of tests; nil: nothing
-	stop <-chan struct{}                    // closed: the node ends
+	from func(dir string) (LogStore, error) // Setup.OpenLog; nil selects seglog
+	mem  *memLog                            // used when there is no directory
+	wrap func(LogStore) LogStore            // optional test hook
+	stop <-chan struct{}                    // closed on shutdown
 }
 
 func newLogSource(cfg *Setup, stop <-chan struct{}) logSource {
@@ -50,7 +50,7 @@ func newLogSource(cfg *Setup, stop <-chan struct{}) logSource {
 func (s *logSource) open() (log LogStore, err error) {
 	if s.mem != nil {
 		log = s.mem
-	} else if log, err = s.openFree(); err != nil {
+	} else if log, err = s.openWhenUnlocked(); err != nil {
 		return nil, err
 	}
 	if s.wrap != nil {
@@ -59,17 +59,16 @@ func (s *logSource) open() (log LogStore, err error) {
 	return log, nil
 }
 
-// letGoWithin is how long opening the log waits for another process to let go of it: one that
-// was killed lets go of its files one after the other, and Storage may have been the first.
-const letGoWithin = time.Second
+// lockReleaseTimeout is how long to wait for the log's file lock. A killed process
+// may release it later than the lock on Storage.
+const lockReleaseTimeout = time.Second
 
-// openFree opens the log that is kept outside the process, once nobody else has it.
-func (s *logSource) openFree() (log LogStore, err error) {
-	again := time.NewTicker(letGoWithin / 20)
+func (s *logSource) openWhenUnlocked() (log LogStore, err error) {
+	again := time.NewTicker(lockReleaseTimeout / 20)
 	defer again.Stop()
-	for began := time.Now(); ; {
+	for started := time.Now(); ; {
 		log, err = openLog(s.dir, s.from)
-		if !errors.Is(err, ErrFolderInUse) || time.Since(began) >= letGoWithin {
+		if !errors.Is(err, ErrFolderInUse) || time.Since(started) >= lockReleaseTimeout {
 			return log, err
 		}
 
@@ -81,14 +80,14 @@ func (s *logSource) openFree() (log LogStore, err error) {
 	}
 }
 
-// openLog opens the log of a folder, or makes one. open is the OpenLog of [Setup]; nil: segments.
-// Errors: [ErrFolderInUse], [ErrDamaged].
+// openLog opens or creates the log in dir, using seglog if open is nil. Errors
+// include ErrFolderInUse and ErrDamaged.
 func openLog(dir string, open func(dir string) (LogStore, error)) (LogStore, error) {
 	if dir == "" {
 		return open(dir)
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return nil, fmt.Errorf("make folder: %w", err)
+		return nil, fmt.Errorf("create directory: %w", err)
 	}
 	if open == nil {
 		open = openSegments
@@ -98,7 +97,7 @@ func openLog(dir string, open func(dir string) (LogStore, error)) (LogStore, err
 	if err != nil {
 		return nil, err
 	}
-	if err := settleFolder(dir); err != nil {
+	if err := cleanAndSyncDir(dir); err != nil {
 		return nil, errors.Join(err, log.Close())
 	}
 	return log, nil
@@ -106,7 +105,7 @@ func openLog(dir string, open func(dir string) (LogStore, error)) (LogStore, err
 
 func openSegments(dir string) (LogStore, error) {
 	if other := filepath.Join(dir, boltName); exists(other) {
-		return nil, damaged("the folder has a log of another kind, %s", other)
+		return nil, corruptf("data directory uses a different log store: %s", other)
 	}
 
 	path := filepath.Join(dir, segmentsName)
@@ -117,7 +116,7 @@ func openSegments(dir string) (LogStore, error) {
 	case errors.Is(err, seglog.ErrVersion):
 		return nil, fmt.Errorf("open log: %w: %w", store.ErrNewer, err)
 	case errors.Is(err, seglog.ErrCorrupt):
-		return nil, damaged("open %s: %v", path, err)
+		return nil, corruptf("open %s: %v", path, err)
 	case err != nil:
 		return nil, fmt.Errorf("open log %s: %w", path, err)
 	}
@@ -129,53 +128,53 @@ func exists(path string) bool {
 	return err == nil
 }
 
-// settleFolder makes the name of a new log durable, and removes what a process
-// that died has left; the folder must be locked.
-func settleFolder(dir string) error {
-	left, err := filepath.Glob(filepath.Join(dir, spoolPattern))
+// cleanAndSyncDir removes leftover temporary files and makes a new log's directory
+// entry durable. The caller must hold the directory lock.
+func cleanAndSyncDir(dir string) error {
+	left, err := filepath.Glob(filepath.Join(dir, tempFilePattern))
 	if err != nil {
-		return fmt.Errorf("look for temporary files: %w", err)
+		return fmt.Errorf("list temporary files: %w", err)
 	}
 	for _, path := range append(left, filepath.Join(dir, probeName)) {
 		if err := os.Remove(path); err != nil && !errors.Is(err, os.ErrNotExist) {
 			return fmt.Errorf("remove temporary file: %w", err)
 		}
 	}
-	return errors.Join(syncFolder(dir), syncFolder(filepath.Dir(filepath.Clean(dir))))
+	return errors.Join(syncDir(dir), syncDir(filepath.Dir(filepath.Clean(dir))))
 }
 
-func syncFolder(dir string) error {
+func syncDir(dir string) error {
 	if runtime.GOOS == "windows" {
-		return nil // a folder cannot be opened for it, and need not be
+		return nil // unsupported and unnecessary
 	}
 	f, err := os.Open(dir)
 	if err != nil {
-		return fmt.Errorf("open folder: %w", err)
+		return fmt.Errorf("open directory: %w", err)
 	}
 	err = f.Sync()
 	if errors.Is(err, syscall.EINVAL) || errors.Is(err, os.ErrPermission) {
-		err = nil // a file system that has no such thing, or a parent that is not ours
+		err = nil // unsupported, or an inaccessible parent
 	}
 	return errors.Join(err, f.Close())
 }
 
 const (
-	probeName    = "probe.tmp"
-	spoolPattern = "copy-*.tmp"
+	probeName       = "probe.tmp"
+	tempFilePattern = "copy-*.tmp"
 )
 
-// probeBytes is what must be writable before a log is opened again.
+// probeBytes must be writable before a failed log is reopened.
 const probeBytes = 1 << 20
 
-// probe reports whether the folder takes a durable write.
-func probe(dir string) (err error) {
+// probeWritable checks that dir accepts a durable write.
+func probeWritable(dir string) (err error) {
 	if dir == "" {
 		return nil
 	}
 	path := filepath.Join(dir, probeName)
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
 	if err != nil {
-		return fmt.Errorf("probe folder: %w", err)
+		return fmt.Errorf("probe directory: %w", err)
 	}
 	_, err = f.Write(make([]byte, probeBytes))
 	if err == nil {

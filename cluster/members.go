@@ -11,12 +11,12 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// contacts are what this node has heard of the others lately. Only a leader hears from them.
-type contacts struct {
-	mu    sync.Mutex // guards heard
-	heard map[string]contact
+// contactTracker holds the latest status that the leader received from each peer.
+type contactTracker struct {
+	mu   sync.Mutex // guards byID
+	byID map[string]contact
 
-	silent map[string]bool // whom the log last said to be out of contact; the caretaker's
+	silent map[string]bool // nodes logged as unreachable; used only by autopilot
 }
 
 type contact struct {
@@ -25,64 +25,62 @@ type contact struct {
 	leaderApplied uint64 // the leader's applied index when status arrived
 }
 
-// fresh is how long after its last word a node counts as alive.
-const fresh = 3 * time.Second
+// contactTimeout is how long a node counts as alive after its last status.
+const contactTimeout = 3 * time.Second
 
-func newContacts() *contacts { return &contacts{heard: make(map[string]contact)} }
+func newContactTracker() *contactTracker { return &contactTracker{byID: make(map[string]contact)} }
 
-// hear takes in the status of a node.
-func (c *contacts) hear(id string, s *peerStatus, leaderApplied uint64) {
+func (c *contactTracker) record(id string, s *peerStatus, leaderApplied uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.heard[id] = contact{*s, time.Now(), leaderApplied}
+	c.byID[id] = contact{*s, time.Now(), leaderApplied}
 }
 
-func (c *contacts) forget() {
+func (c *contactTracker) reset() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	clear(c.heard)
+	clear(c.byID)
 }
 
-// of returns the last word of a node.
-func (c *contacts) of(id string) (contact, bool) {
+func (c *contactTracker) last(id string) (contact, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	last, ok := c.heard[id]
+	last, ok := c.byID[id]
 	return last, ok
 }
 
-// recent returns the last word of a node that is fresh.
-func (c *contacts) recent(id string) (peerStatus, bool) {
-	last, ok := c.of(id)
-	return last.status, ok && time.Since(last.at) < fresh
+// recent returns a node's last status and whether it arrived within contactTimeout.
+func (c *contactTracker) recent(id string) (peerStatus, bool) {
+	last, ok := c.last(id)
+	return last.status, ok && time.Since(last.at) < contactTimeout
 }
 
 // caughtUp reports whether a node was within maxPromotionLag entries of the
 // leader when it last reported. Comparing with the leader's current index would
 // never promote a node while the log grows quickly.
-func (c *contacts) caughtUp(id string) bool {
-	last, _ := c.of(id)
+func (c *contactTracker) caughtUp(id string) bool {
+	last, _ := c.last(id)
 	return last.status.Applied > 0 && last.status.Applied+maxPromotionLag >= last.leaderApplied
 }
 
-// Member is a node of the cluster as another node knows it.
+// Member is one node's view of a cluster member.
 type Member struct {
 	ID       string
 	Address  string // "" if unknown
-	Voter    bool   // for sure: false while it catches up, and for an observer
+	Voter    bool   // promotion is committed; always false for an observer
 	Observer bool
 	Leader   bool
 
-	// The following is known to the leader alone, of the others.
-	Contact time.Duration // since it was last heard of; negative if it never was
-	Applied uint64        // index of its state
-	Offset  time.Duration // its wall clock less the leader's
-	Error   time.Duration // by how much Offset may be off; 0 if it is unknown
-	Drift   float64       // how fast Offset grows, s/s; 0 in the first minute
-	Silent  time.Duration // for how long the leader has not heard of it; 0 while it does
+	// Only the leader fills in these fields for other nodes.
+	Contact time.Duration // time since last contact; negative if never
+	Applied uint64        // last applied index
+	Offset  time.Duration // member's wall clock minus the leader's
+	Error   time.Duration // error margin of Offset; 0 if Offset is unknown
+	Drift   float64       // rate of change of Offset, s/s; 0 in the first minute
+	Silent  time.Duration // time out of contact; 0 while reachable
 }
 
-// Members returns who is in the cluster, by ID.
+// Members returns the cluster's members, sorted by ID.
 func (n *Node) Members() []Member {
 	inst := n.inst.Load()
 	if inst == nil {
@@ -96,11 +94,11 @@ func (n *Node) Members() []Member {
 		m := Member{ID: string(s.ID), Voter: s.Suffrage == raft.Voter && voters[string(s.ID)], Leader: string(s.ID) == leader, Contact: -1}
 		rec, _ := meta.Node(m.ID)
 		m.Observer = rec.Observer
-		if n.links != nil {
-			m.Address = n.links.lookUp(m.ID)
+		if n.conns != nil {
+			m.Address = n.conns.lookUp(m.ID)
 		}
 
-		switch last, ok := n.contacts.of(m.ID); {
+		switch last, ok := n.contacts.last(m.ID); {
 		case m.ID == n.cfg.ID:
 			m.Contact, m.Applied = 0, n.Applied()
 		case ok && n.Leading():
@@ -108,7 +106,7 @@ func (n *Node) Members() []Member {
 			m.Offset, m.Error, m.Drift = time.Duration(last.status.Offset), time.Duration(last.status.Error), last.status.Drift
 		}
 		if n.Leading() {
-			m.Silent = n.silence(m.ID)
+			m.Silent = n.outOfContactFor(m.ID)
 		}
 		list = append(list, m)
 	}
@@ -116,21 +114,22 @@ func (n *Node) Members() []Member {
 	return list
 }
 
-// silence returns for how long this node, which leads, has not heard of another one; 0 while it does.
-func (n *Node) silence(id string) time.Duration {
-	since := *n.ledSince.Load()
-	if last, ok := n.contacts.of(id); ok {
+// outOfContactFor returns how long a peer has been unreachable, or 0. Call it only
+// on the leader.
+func (n *Node) outOfContactFor(id string) time.Duration {
+	since := *n.leaderSince.Load()
+	if last, ok := n.contacts.last(id); ok {
 		since = last.at
 	}
-	if d := time.Since(since); id != n.cfg.ID && d > fresh {
+	if d := time.Since(since); id != n.cfg.ID && d > contactTimeout {
 		return d
 	}
 	return 0
 }
 
-// record is what the cluster is to know of this node.
+// record returns this node's entry for the cluster metadata.
 func (n *Node) record() store.NodeRecord {
 	return store.NodeRecord{
-		ID: n.cfg.ID, Incarnation: n.incarnation, Address: n.links.address, Level: n.cfg.MaxLevel, Observer: n.cfg.Cluster.Observer,
+		ID: n.cfg.ID, Incarnation: n.incarnation, Address: n.conns.address, Level: n.cfg.MaxLevel, Observer: n.cfg.Cluster.Observer,
 	}
 }

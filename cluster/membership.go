@@ -12,24 +12,20 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// membership changes who is in the cluster, on the node that leads.
+// membership adds and removes nodes on the leader.
 //
-// Two places say who that is: raft says which nodes take part, the state says under which
-// incarnation and where they are. They change one after the other, and the leader may die in
-// between, so the order matters. A node enters raft first and the state last, since a node that
-// the state knows begins to work. It leaves raft first too: one that only the state had forgotten
-// would go on as a member, without a session to work in. What is cut short the next leader
-// completes, see caretaker.
+// Raft tracks who is a member, and the state tracks incarnations and addresses. The
+// leader can fail between the two updates, so Raft always goes first: a node starts
+// working once the state lists it, and one removed only from the state would stay a
+// member without a session. The next leader's autopilot completes an interrupted change.
 type membership struct {
 	node *Node
-	busy lock // held to change the members, or what the state says of them
+	busy chanLock // serializes membership changes
 }
 
-// joinTime bounds the leader's work for one that joins.
-const joinTime = 10 * time.Second
+const membershipTimeout = 10 * time.Second
 
-// admit makes a node a member that does not vote yet. One that is a member under
-// another incarnation has lost what it knew: it is taken out first.
+// admit adds a non-voter, first removing any earlier incarnation of the node.
 func (m *membership) admit(ctx context.Context, rec store.NodeRecord) error {
 	if err := m.busy.lock(ctx); err != nil {
 		return err
@@ -42,9 +38,9 @@ func (m *membership) admit(ctx context.Context, rec store.NodeRecord) error {
 	case inst == nil || !n.Leading():
 		return ErrNotLeader
 	case meta.Cluster == "":
-		return errors.New("it is being founded")
+		return errors.New("cluster is still bootstrapping")
 	case rec.Level < meta.Level:
-		return fmt.Errorf("node %q reads format level %d, the cluster is at %d", rec.ID, rec.Level, meta.Level)
+		return fmt.Errorf("node %q supports format level %d, but the cluster is at level %d", rec.ID, rec.Level, meta.Level)
 	}
 
 	known, ok := meta.Node(rec.ID)
@@ -53,7 +49,7 @@ func (m *membership) admit(ctx context.Context, rec store.NodeRecord) error {
 		return nil
 	}
 	if member {
-		n.log.Warn("node comes back without its memory, it is taken in as a new one", keyPeer, rec.ID)
+		n.log.Warn("node returned with an empty data directory; adding it as a new member", keyPeer, rec.ID)
 		if err := inst.remove(ctx, rec.ID); err != nil {
 			return err
 		}
@@ -63,7 +59,7 @@ func (m *membership) admit(ctx context.Context, rec store.NodeRecord) error {
 	}
 
 	err := inst.await(ctx, func() raft.Future {
-		return inst.raft.AddNonvoter(raft.ServerID(rec.ID), raft.ServerAddress(rec.ID), 0, joinTime)
+		return inst.raft.AddNonvoter(raft.ServerID(rec.ID), raft.ServerAddress(rec.ID), 0, membershipTimeout)
 	})
 	if err != nil {
 		return fmt.Errorf("add node %q: %w", rec.ID, err)
@@ -71,11 +67,10 @@ func (m *membership) admit(ctx context.Context, rec store.NodeRecord) error {
 	if err := m.set(ctx, &store.SetCluster{Put: []store.NodeRecord{rec}}); err != nil {
 		return err
 	}
-	n.log.Info("node joins", keyPeer, rec.ID)
+	n.log.Info("node joined", keyPeer, rec.ID)
 	return nil
 }
 
-// remove removes a node.
 func (m *membership) remove(ctx context.Context, id string) error {
 	if err := m.busy.lock(ctx); err != nil {
 		return err
@@ -97,7 +92,7 @@ func (m *membership) removeLocked(ctx context.Context, id string) error {
 		return fmt.Errorf("%w: %q", ErrNotMember, id)
 	}
 	if alive, left := m.alive(members, id); 2*alive <= left {
-		return fmt.Errorf("remove node %q: of the %d voters left, %d are in contact: no majority", id, left, alive)
+		return fmt.Errorf("remove node %q: quorum would be lost: %d voters would remain, %d of them reachable", id, left, alive)
 	}
 
 	if err := inst.remove(ctx, id); err != nil {
@@ -105,13 +100,12 @@ func (m *membership) removeLocked(ctx context.Context, id string) error {
 	}
 	n.log.Info("node removed", keyPeer, id)
 	if id == n.cfg.ID {
-		return nil // the next leader tells the state
+		return nil // the next leader updates the state
 	}
 	return m.set(ctx, &store.SetCluster{Remove: []string{id}})
 }
 
-// alive counts the voters except one node, and how many of them this node is in
-// contact with.
+// alive counts reachable and total voters, excluding one node.
 func (m *membership) alive(members raft.Configuration, without string) (alive, voters int) {
 	for _, s := range members.Servers {
 		if s.Suffrage != raft.Voter || string(s.ID) == without {
@@ -125,7 +119,7 @@ func (m *membership) alive(members raft.Configuration, without string) (alive, v
 	return alive, voters
 }
 
-// set changes what the state says of the cluster.
+// set commits a change to the cluster metadata.
 func (m *membership) set(ctx context.Context, set *store.SetCluster) error {
 	res, err := m.node.Propose(ctx, store.Command{Kind: store.KindSetCluster, Cluster: set, By: AuthorOf(ctx)})
 	if err == nil && res.Code != store.OK {
@@ -134,23 +128,20 @@ func (m *membership) set(ctx context.Context, set *store.SetCluster) error {
 	return err
 }
 
-// remove has raft take a server out of its configuration.
-func (inst *instance) remove(ctx context.Context, id string) error {
-	err := inst.await(ctx, func() raft.Future { return inst.raft.RemoveServer(raft.ServerID(id), 0, joinTime) })
+func (inst *raftInstance) remove(ctx context.Context, id string) error {
+	err := inst.await(ctx, func() raft.Future { return inst.raft.RemoveServer(raft.ServerID(id), 0, membershipTimeout) })
 	if err != nil {
 		return fmt.Errorf("remove node %q: %w", id, err)
 	}
 	return nil
 }
 
-// Remove takes a node out of the cluster for good, dead or alive. Its leases end.
-// To come back it has to join with an empty folder.
+// Remove permanently removes a node, running or not, and ends its leases. The node
+// can rejoin only with an empty data directory. Remove blocks until a majority of
+// the remaining voters is reachable.
 //
-// It waits until a majority of the remaining voters was heard of lately: without one
-// the cluster could not go on.
-//
-// Errors: [ErrNotMember]; and when ctx ends, why it was not done: [ErrNotLeader] if
-// no leader takes the request. After an error the node may still be out.
+// It returns [ErrNotMember] for an unknown node. When ctx is done it returns the
+// last obstacle, such as [ErrNotLeader]; the removal may still have taken effect.
 func (n *Node) Remove(ctx context.Context, id string) error {
 	_, known := n.replica.meta().Node(id)
 	for again := false; ; again = true {
@@ -158,36 +149,36 @@ func (n *Node) Remove(ctx context.Context, id string) error {
 		err := n.remove(ctx, id)
 		switch {
 		case again && known && errors.Is(err, ErrNotMember):
-			return nil // an earlier try has done it, and its answer was lost
-		case err == nil || errors.Is(err, ErrNotMember) || n.down() != nil:
+			return nil // an earlier attempt succeeded but its reply was lost
+		case err == nil || errors.Is(err, ErrNotMember) || n.stopErr() != nil:
 			return err
 		}
 
-		switch ended := pause(ctx, changed); {
+		switch ended := awaitChange(ctx, changed); {
 		case ended != nil && errors.Is(err, ErrNotLeader):
-			return n.leaderless(ended)
+			return n.noLeaderError(ended)
 		case ended != nil:
 			return fmt.Errorf("%w: %w", err, ended)
 		}
 	}
 }
 
-// remove removes a node if this one leads, or asks the leader to.
+// remove makes one removal attempt, forwarding it to the leader if necessary.
 func (n *Node) remove(ctx context.Context, id string) error {
 	if n.Leading() {
 		return n.membership.remove(ctx, id)
 	}
 	leader, _ := n.leader()
-	if leader == "" || n.links == nil {
+	if leader == "" || n.conns == nil {
 		return ErrNotLeader
 	}
-	conn, err := n.links.dial(ctx, leader, streamJoin)
+	conn, err := n.conns.dial(ctx, leader, streamJoin)
 	if err != nil {
 		return err
 	}
-	defer conn.Close() //nolint:errcheck // nothing is written any more
+	defer conn.Close() //nolint:errcheck // no writes are pending
 
-	reply, err := request(ctx, conn, &joinRequest{Remove: id})
+	reply, err := requestMembership(ctx, conn, &joinRequest{Remove: id})
 	switch {
 	case err != nil:
 		return err
@@ -199,35 +190,34 @@ func (n *Node) remove(ctx context.Context, id string) error {
 	return nil
 }
 
-// request asks the leader at the other end of conn to let this node in, or to take another out.
-func request(ctx context.Context, conn net.Conn, req *joinRequest) (joinReply, error) {
-	ctx, cancel := context.WithTimeout(ctx, joinTime)
+// requestMembership sends a join or removal request to the leader.
+func requestMembership(ctx context.Context, conn net.Conn, req *joinRequest) (joinReply, error) {
+	ctx, cancel := context.WithTimeout(ctx, membershipTimeout)
 	defer cancel()
-	release := boundBy(ctx, conn)
+	release := interruptOnDone(ctx, conn)
 	defer release()
 
 	var reply joinReply
 	if _, err := conn.Write(appendFrame(nil, frameJoin, req)); err != nil {
 		return reply, err
 	}
-	return reply, expectFrame(conn, maxHello, frameJoined, &reply)
+	return reply, expectFrame(conn, maxHello, frameJoinReply, &reply)
 }
 
-// serve answers such a request. A connection that asks for nothing only wanted to know who is
-// here.
+// serve handles a join or removal request. Discovery connections close without sending one.
 func (m *membership) serve(conn net.Conn, h *hello) {
-	_ = conn.SetDeadline(time.Now().Add(joinTime)) // a failing deadline shows as a failing read
+	_ = conn.SetDeadline(time.Now().Add(membershipTimeout)) // the read reports any failure
 	var req joinRequest
 	if err := expectFrame(conn, maxHello, frameJoin, &req); err != nil {
 		return
 	}
-	ctx, cancel := context.WithTimeout(m.node.links.ctx, joinTime)
+	ctx, cancel := context.WithTimeout(m.node.conns.ctx, membershipTimeout)
 	defer cancel()
 
 	var err error
 	switch meta := m.node.replica.meta(); {
-	case req.Remove != "" && (!m.knows(meta, h) || m.removed(meta, h)):
-		err = fmt.Errorf("node %q is no member, and may take no other out", h.From)
+	case req.Remove != "" && (!m.isCurrentMember(meta, h) || m.removed(meta, h)):
+		err = fmt.Errorf("node %q is not a member and cannot remove nodes", h.From)
 	case req.Remove != "":
 		err = m.remove(ctx, req.Remove)
 	default:
@@ -240,19 +230,19 @@ func (m *membership) serve(conn net.Conn, h *hello) {
 	if err != nil {
 		reply.Text = err.Error()
 	}
-	_, _ = conn.Write(appendFrame(nil, frameJoined, &reply)) // the asker asks again
+	_, _ = conn.Write(appendFrame(nil, frameJoinReply, &reply)) // the peer retries
 }
 
-// knows reports whether a node is a member under the incarnation it has now.
-func (m *membership) knows(meta *store.Meta, h *hello) bool {
+// isCurrentMember reports whether h matches a member's ID and incarnation.
+func (m *membership) isCurrentMember(meta *store.Meta, h *hello) bool {
 	if rec, ok := meta.Node(h.From); ok {
 		return rec.Incarnation == h.Incarnation
 	}
-	return meta.Cluster == "" && m.node.founding.includes(h)
+	return meta.Cluster == "" && m.node.bootstrapper.includes(h)
 }
 
-// removed reports whether this node leads, and the other is not in the cluster, or
-// not with the memory that it has.
+// removed reports whether the sender of h is not a member or has the wrong
+// incarnation. Only the leader can be sure, so other nodes return false.
 func (m *membership) removed(meta *store.Meta, h *hello) bool {
 	inst := m.node.inst.Load()
 	if inst == nil || !m.node.Leading() {

@@ -7,10 +7,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// memLog is a log and stable store that forgets. raft's own InmemStore breaks
-// when it is emptied; this one does not.
-//
-// Entries share their data with raft, which never changes them.
+// memLog is an in-memory LogStore. Unlike raft.InmemStore, it keeps working after
+// being emptied. It shares entry data with Raft, which never modifies it.
 type memLog struct {
 	mu      sync.RWMutex
 	first   uint64 // index of logs[0]
@@ -61,9 +59,8 @@ func (m *memLog) GetLog(index uint64, log *raft.Log) error {
 // StoreLog implements [raft.LogStore].
 func (m *memLog) StoreLog(log *raft.Log) error { return m.StoreLogs([]*raft.Log{log}) }
 
-// StoreLogs implements [raft.LogStore]. An entry replaces what is there from its
-// index on; one beyond the end begins a new log, because what is before a gap
-// is of no use to raft.
+// StoreLogs implements [raft.LogStore]. An entry overwrites the log from its index
+// on. After a gap, earlier entries are discarded.
 func (m *memLog) StoreLogs(logs []*raft.Log) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -97,7 +94,7 @@ func (m *memLog) DeleteRange(lo, hi uint64) error {
 
 	gone := hi - m.first + 1
 	clear(m.logs[:gone])
-	m.logs = m.logs[gone:] // append moves the rest once the array is used up
+	m.logs = m.logs[gone:] // a later append frees the prefix
 	m.first = hi + 1
 	return nil
 }
@@ -143,6 +140,5 @@ func (m *memLog) Bytes() int64 {
 	return n
 }
 
-// Close implements [LogStore]: the log of a process is not lost with one
-// instance of raft.
+// Close implements [LogStore]. The contents remain for the next Raft instance.
 func (m *memLog) Close() error { return nil }

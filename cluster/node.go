@@ -11,7 +11,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// The keys of log lines.
+// Log attribute keys.
 const (
 	keyError    = "error"
 	keyFailures = "failures"
@@ -26,10 +26,10 @@ const (
 	keyTerm     = "term"
 )
 
-// Node is a member of the cluster: the one place where commands become entries
-// of the log, and entries become state. Its methods are safe for concurrent use.
+// Node is a cluster member. It commits commands to the Raft log and applies them to
+// the state. Its methods are safe for concurrent use.
 //
-//	           ┌────────── log latched: probe, reopen ─────────┐
+//	           ┌─────────── log fault: probe, reopen ──────────┐
 //	           ▼                                               │
 //	Open ─▶ following ── elected, all applied ──▶ leading ─────┤
 //	           ▲                                     │         │
@@ -37,84 +37,80 @@ const (
 //	any ── an entry cannot be applied ──▶ parked               │
 //	any ── Shutdown ──▶ closed  ◀──────────────────────────────┘
 //
-// A node outlives raft. The Raft library cannot go on after a failed write, and takes a fault
-// of the disk for its own. So raft and the log are one [instance], which is closed after a fault
-// and replaced by another, while callers wait.
+// The Raft library cannot recover from a failed write, so after a disk fault the
+// node reopens the log and restarts Raft while callers wait.
 //
-// A command passes the parts in the order of the first fields: the batcher puts it into an entry,
-// the instance commits the entry, the replica applies it, and the flusher writes what changed.
-// The parts of a cluster of several come after them. On a lone node links is nil, and of those
-// parts nothing runs.
+// A command is batched by the batcher, committed by Raft, applied by the replica
+// and persisted by the flusher. A single node runs no networking components.
 type Node struct {
 	cfg Setup
 	log *slog.Logger
 
 	batcher *batcher
-	inst    atomic.Pointer[instance] // nil while the log is closed
+	inst    atomic.Pointer[raftInstance] // nil while the log is closed
 	replica *replica
 	flusher *flusher
-	snaps   *snapshots
+	snaps   *snapshotStore
 	clocks  *clocks
 
-	session  atomic.Pointer[session] // that numbers this node's calls
-	promised atomic.Uint64           // index that this node's callers were answered for
+	session    atomic.Pointer[session] // deduplicates this node's calls
+	ackedIndex atomic.Uint64           // highest index acknowledged for forwarded calls
 
-	health  health
-	parking *parking
-	waits   *waiting  // what it lacks to take part
-	changes broadcast // role, leader, fault or parking changed
+	health  diskHealth
+	parking *parkState
+	waits   *waitTracker // why the node is unavailable
+	changes broadcast    // role, leader, fault or parking changed
 
-	supervisor *supervisor
-	term       atomic.Uint64 // in which this node leads, or led last
-	ledSince   atomic.Pointer[time.Time]
-	rehearses  atomic.Bool // see Rehearse
-	promoted   atomic.Bool // caches a negative result of awaitsPromotion
-	skewed     atomic.Bool // its clock is off, as it found while leading
+	supervisor  *supervisor
+	term        atomic.Uint64 // current or last term as leader
+	leaderSince atomic.Pointer[time.Time]
+	replaying   atomic.Bool // see Rehearse
+	promoted    atomic.Bool // caches a negative result of awaitsPromotion
+	skewed      atomic.Bool // clock skew was detected while leading
 
-	links       *links // nil: a lone node without a port
-	incarnation string // of the folder: a random name that tells two folders of one node ID apart
-	founding    *founding
-	follower    *follower
-	commits     *commitNotifier
-	contacts    *contacts
-	membership  *membership
+	conns        *connManager // nil on a single node
+	incarnation  string       // random ID of the data directory
+	bootstrapper *bootstrapper
+	follower     *follower
+	commits      *commitNotifier
+	contacts     *contactTracker
+	membership   *membership
 
-	life    context.Context //nolint:containedctx // ends with stop
-	end     context.CancelFunc
-	stop    chan struct{} // closed by Shutdown
-	stopped chan struct{} // closed once all is closed
-	once    sync.Once
-	closed  error          // of closing; set before stopped is closed
-	workers sync.WaitGroup // supervisor and flusher
-	senders sync.WaitGroup
+	ctx      context.Context //nolint:containedctx // canceled by stop
+	cancel   context.CancelFunc
+	stop     chan struct{} // closed by Shutdown
+	stopped  chan struct{} // closed when shutdown is complete
+	once     sync.Once
+	closeErr error          // set before stopped is closed
+	workers  sync.WaitGroup // supervisor and flusher
+	senders  sync.WaitGroup
 }
 
-// newNode makes a node of which nothing runs yet.
+// newNode creates a node without starting it.
 func newNode(ctx context.Context, cfg Setup) *Node {
 	n := &Node{
 		cfg: cfg, log: cfg.Logger.With(slog.String(keyNodeID, cfg.ID)),
 		clocks: &clocks{id: cfg.ID, wall: cfg.Clock},
 		stop:   make(chan struct{}), stopped: make(chan struct{}),
 	}
-	n.life, n.end = context.WithCancel(context.WithoutCancel(ctx))
-	n.parking, n.waits = newParking(n.log), &waiting{log: n.log}
+	n.ctx, n.cancel = context.WithCancel(context.WithoutCancel(ctx))
+	n.parking, n.waits = newParkState(n.log), &waitTracker{log: n.log}
 
-	n.batcher, n.flusher, n.snaps = newBatcher(n), newFlusher(n), &snapshots{node: n}
-	n.replica = &replica{cfg: &n.cfg, clocks: n.clocks, parking: n.parking, grown: n.flusher.changed}
+	n.batcher, n.flusher, n.snaps = newBatcher(n), newFlusher(n), &snapshotStore{node: n}
+	n.replica = &replica{cfg: &n.cfg, clocks: n.clocks, parking: n.parking, onChange: n.flusher.changed}
 	n.supervisor = newSupervisor(n)
 
-	n.founding, n.follower = &founding{node: n}, &follower{node: n}
+	n.bootstrapper, n.follower = &bootstrapper{node: n}, &follower{node: n}
 	n.commits = &commitNotifier{node: n, wakeup: newWakeup()}
-	n.contacts, n.membership = newContacts(), &membership{node: n, busy: newLock()}
+	n.contacts, n.membership = newContactTracker(), &membership{node: n, busy: newChanLock()}
 	return n
 }
 
-// Open loads the state from cfg.Storage, opens the log and starts to take part
-// in the cluster; on an empty folder the node becomes a cluster of one. It does
-// not wait for a leader, see [Node.Ready]. ctx bounds the opening alone.
+// Open loads the state from cfg.Storage, opens the log and starts the node. It does
+// not wait for a leader; see [Node.Ready]. ctx applies only to the call.
 //
-// After an error the Storage is still the caller's.
-// Errors: [ErrFolderInUse], [ErrDamaged], and [ErrNotMember] of a node of several.
+// Errors include [ErrFolderInUse], [ErrDamaged] and [ErrNotMember]. On error the
+// caller still owns Storage.
 func Open(ctx context.Context, cfg Setup) (*Node, error) {
 	cfg, err := cfg.withDefaults()
 	if err != nil {
@@ -140,7 +136,7 @@ func Open(ctx context.Context, cfg Setup) (*Node, error) {
 		cfg.Opened(n)
 	}
 
-	if err := n.take(); err != nil { //nolint:contextcheck // what it begins has the node's life
+	if err := n.start(); err != nil { //nolint:contextcheck // background work uses the node's context
 		return nil, err
 	}
 	n.workers.Go(n.flusher.run)
@@ -148,14 +144,13 @@ func Open(ctx context.Context, cfg Setup) (*Node, error) {
 	return n, nil
 }
 
-// take begins to take part: at once, or in the background if the node first has to
-// find the others.
-func (n *Node) take() error {
+// start starts Raft, in the background if the node must first discover its peers.
+func (n *Node) start() error {
 	if n.cfg.Cluster == nil {
 		return n.supervisor.start()
 	}
 
-	empty, err := n.founding.read()
+	empty, err := n.bootstrapper.read()
 	if err != nil {
 		return err
 	}
@@ -164,46 +159,44 @@ func (n *Node) take() error {
 	}
 
 	if empty {
-		n.workers.Go(func() { n.supervisor.run(n.founding.begin()) })
+		n.workers.Go(func() { n.supervisor.run(n.bootstrapper.begin()) })
 	} else if err := n.supervisor.start(); err != nil {
-		return errors.Join(err, n.links.close())
+		return errors.Join(err, n.conns.close())
 	}
 
 	n.workers.Go(n.follower.run)
 	return nil
 }
 
-// Shutdown stops taking calls, lets what is in flight end, writes what Storage
-// lacks and closes raft, the log and Storage. It returns nil if nothing was lost
-// or left behind. If ctx ends first, as it may when a disk hangs, closing goes on
-// and a later Shutdown waits for it.
+// Shutdown rejects new calls, waits for those in flight, flushes the state, and
+// closes Raft, the log and Storage. It returns nil if nothing was lost. If ctx is
+// done first, shutdown continues in the background and a later call waits for it.
 func (n *Node) Shutdown(ctx context.Context) error {
 	n.once.Do(func() {
 		close(n.stop)
-		n.end()
-		n.batcher.refuse(ErrClosed)
-		go n.finish() // ends by closing stopped, which every Shutdown waits for
+		n.cancel()
+		n.batcher.reject(ErrClosed)
+		go n.finish() // closes stopped
 	})
 
 	select {
 	case <-n.stopped:
-		return n.closed
+		return n.closeErr
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
 }
 
-// finish closes the parts in the order in which they need each other: the supervisor closes raft
-// and the log and still needs senders that wait for their entries; the last flush needs all that
-// was applied.
+// finish stops the components in dependency order: the supervisor needs the senders
+// to drain Raft, and the final flush needs every applied entry.
 func (n *Node) finish() {
 	defer close(n.stopped)
 	close(n.flusher.quit)
 	n.workers.Wait()
 
 	var unlinked error
-	if n.links != nil {
-		unlinked = n.links.close()
+	if n.conns != nil {
+		unlinked = n.conns.close()
 	}
 	close(n.batcher.quit)
 	n.senders.Wait()
@@ -212,17 +205,17 @@ func (n *Node) finish() {
 	if n.parking.err() == nil {
 		flushed = n.flusher.flush()
 	}
-	n.flusher.lock() // a flush may be under way whose caller has gone
-	n.closed = errors.Join(flushed, unlinked, n.cfg.Storage.Close())
+	n.flusher.lock() // an abandoned flush may still be running
+	n.closeErr = errors.Join(flushed, unlinked, n.cfg.Storage.Close())
 	n.flusher.unlock()
 	n.changes.send()
 }
 
-// ending reports whether the node ends or is parked.
-func (n *Node) ending() bool { return n.down() != nil }
+// stopping reports whether the node is shut down or parked.
+func (n *Node) stopping() bool { return n.stopErr() != nil }
 
-// down returns why the node does nothing any more, or nil.
-func (n *Node) down() error {
+// stopErr returns why the node has stopped, or nil.
+func (n *Node) stopErr() error {
 	select {
 	case <-n.stop:
 		return ErrClosed
@@ -231,45 +224,43 @@ func (n *Node) down() error {
 	}
 }
 
-// standDown ends leading; calls get err from now on.
-func (n *Node) standDown(err error) {
-	n.batcher.refuse(err)
+// stepDown ends local leadership and rejects calls with err.
+func (n *Node) stepDown(err error) {
+	n.batcher.reject(err)
 	led := n.Leading()
 	n.replica.lead(false, n.clocks.stop)
 	if led {
-		n.log.Info("no longer leading")
+		n.log.Info("stepped down as leader")
 	}
 	n.changes.send()
 }
 
-// unfit returns what callers get while log or Storage cannot be written. Callers on one
-// node of several only wait until their calls can go to the node that leads then.
-func (n *Node) unfit(fault *StorageError) error {
-	if n.links != nil {
+// storageRejection returns the error for calls during a disk fault. In a cluster it
+// is ErrNotLeader, so callers retry on the next leader.
+func (n *Node) storageRejection(fault *StorageError) error {
+	if n.conns != nil {
 		return ErrNotLeader
 	}
 	return fault
 }
 
-// View calls look with the state under the read lock. The records it finds are
-// immutable and may be kept; st itself must not be.
-func (n *Node) View(look func(st *store.State)) {
+// View calls fn under the state's read lock. fn may retain records, which are
+// immutable, but not st.
+func (n *Node) View(fn func(st *store.State)) {
 	n.replica.mu.RLock()
 	defer n.replica.mu.RUnlock()
-	look(n.replica.state)
+	fn(n.replica.state)
 }
 
-// Applied returns the log index that the state is at. It takes no lock.
+// Applied returns the last applied log index. It takes no lock.
 func (n *Node) Applied() uint64 { return n.replica.applied.Load() }
 
-// Now returns the wall and elapsed time, in ns, that the node would stamp as the
-// leader now. On a node that does not lead elapsed is an estimate. It takes no
-// lock, so that every hook may call it.
+// Now returns the node's wall and elapsed time in ns. On a follower, elapsed is an
+// estimate. It takes no lock and is safe to call from hooks.
 func (n *Node) Now() (wall, elapsed int64) { return n.clocks.now() }
 
-// LeaderNow is [Node.Now] by the wall clock of the node that leads, as well as this one
-// knows it. What is decided by the time of day has to use it: a follower's clock may be
-// hours off, and nobody minds.
+// LeaderNow is like [Node.Now] but estimates the leader's wall clock. Use it for
+// time-of-day decisions, since a follower's clock may be arbitrarily wrong.
 func (n *Node) LeaderNow() (wall, elapsed int64) {
 	wall, elapsed = n.Now()
 	if n.Leading() {
@@ -282,15 +273,15 @@ func (n *Node) LeaderNow() (wall, elapsed int64) {
 	return wall, elapsed
 }
 
-// Kick asks for an entry soon, for what Prepare has to decide, even if no call
-// waits for one. It does not block, and does nothing on a node that does not
-// lead. Nothing is committed if Prepare adds nothing. Every hook may call it.
-func (n *Node) Kick() { n.batcher.ask() }
+// Kick schedules a call to Prepare even if no commands are queued. Nothing is
+// committed unless Prepare adds a command. It never blocks, does nothing on a
+// follower, and is safe to call from hooks.
+func (n *Node) Kick() { n.batcher.kick() }
 
-// Flush brings Storage up to what is applied now.
-// Errors: [ErrStorage], [ErrParked], and that of ctx.
-func (n *Node) Flush(ctx context.Context) error { return n.flusher.upTo(ctx, n.Applied()) }
+// Flush writes all applied changes to Storage. It returns [ErrStorage], [ErrParked]
+// or the error of ctx on failure.
+func (n *Node) Flush(ctx context.Context) error { return n.flusher.flushThrough(ctx, n.Applied()) }
 
-// Parked returns a channel that is closed once the node has stopped for good. [Node.Status]
-// says why.
+// Parked returns a channel that is closed when the node permanently stops applying
+// entries. [Node.Status] reports the cause.
 func (n *Node) Parked() <-chan struct{} { return n.parking.parked }

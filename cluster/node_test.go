@@ -12,15 +12,15 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// kinds runs a test on a node in memory and on one with a folder.
-func kinds(t *testing.T, test func(t *testing.T, cfg cluster.Setup)) {
+// forEachBackend runs a test in memory and on disk.
+func forEachBackend(t *testing.T, test func(t *testing.T, cfg cluster.Setup)) {
 	t.Helper()
 	t.Run("memory", func(t *testing.T) { test(t, cluster.Setup{}) })
 	t.Run("folder", func(t *testing.T) { test(t, cluster.Setup{Dir: t.TempDir()}) })
 }
 
-func TestNode_Propose_answers_each_caller_with_its_own_result(t *testing.T) {
-	kinds(t, func(t *testing.T, cfg cluster.Setup) {
+func TestPropose_ReturnsEachCallersResult(t *testing.T) {
+	forEachBackend(t, func(t *testing.T, cfg cluster.Setup) {
 		t.Helper()
 		n := open(t, cfg)
 		session(t, n)
@@ -31,7 +31,7 @@ func TestNode_Propose_answers_each_caller_with_its_own_result(t *testing.T) {
 				for i := range calls {
 					id := c*calls + i
 					cmd := enqueue(id, 100)
-					if i%4 == 3 { // refused, and the answer names the run
+					if i%4 == 3 { // a duplicate, whose result names the run
 						cmd = enqueue(id-1, 100)
 					}
 					res, err := n.Propose(t.Context(), cmd)
@@ -46,13 +46,13 @@ func TestNode_Propose_answers_each_caller_with_its_own_result(t *testing.T) {
 			})
 		}
 		wg.Wait()
-		if got, want := live(n), callers*calls*3/4; got != want {
+		if got, want := liveRuns(n), callers*calls*3/4; got != want {
 			t.Errorf("live runs: got %d, want %d", got, want)
 		}
 	})
 }
 
-func TestNode_restart_loads_storage_and_skips_what_it_has(t *testing.T) {
+func TestNode_RestartSkipsFlushedEntries(t *testing.T) {
 	cfg := cluster.Setup{Dir: t.TempDir()}
 	n := open(t, cfg)
 	session(t, n)
@@ -62,11 +62,11 @@ func TestNode_restart_loads_storage_and_skips_what_it_has(t *testing.T) {
 		}
 	}
 	shutdown(t, n)
-	before, last := digest(n), n.Status().Applied // of all that it has applied
+	before, last := digest(n), n.Status().Applied
 
 	replayed := 0
 	cfg.OnApply = func(_ *store.State, index uint64, _ *store.Batch, _ []store.Result, _ []store.Event) {
-		if index <= last { // after a second or more it adds an entry of its own
+		if index <= last { // a new entry may record the downtime
 			replayed++
 		}
 	}
@@ -82,8 +82,8 @@ func TestNode_restart_loads_storage_and_skips_what_it_has(t *testing.T) {
 	}
 }
 
-// A process that was killed lets go of its files one after the other.
-func TestNode_waits_until_the_log_is_let_go(t *testing.T) {
+// A killed process releases its locks one at a time.
+func TestOpen_WaitsForLogLock(t *testing.T) {
 	for name, open := range map[string]func(string) (cluster.LogStore, error){"segments": nil, "bolt": boltlog.Open} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -99,20 +99,20 @@ func TestNode_waits_until_the_log_is_let_go(t *testing.T) {
 				time.AfterFunc(500*time.Millisecond, func() { _ = held.Close() })
 				n, err := cluster.Open(t.Context(), cluster.Setup{ID: "one", Dir: dir, OpenLog: open, Storage: storage(t, "")})
 				if err != nil {
-					t.Fatalf("open while another lets go: %v", err)
+					t.Fatalf("open: %v", err)
 				}
 				shutdown(t, n)
-				time.Sleep(time.Minute) // raft leaves timers behind
+				time.Sleep(time.Minute) // let Raft's timers expire
 			})
 		})
 	}
 }
 
-func TestNode_folder_in_use_is_a_named_error(t *testing.T) {
+func TestOpen_DirectoryInUse(t *testing.T) {
 	cfg := cluster.Setup{Dir: t.TempDir()}
 	open(t, cfg)
 	_, err := cluster.Open(deadline(t), cluster.Setup{ID: "one", Dir: cfg.Dir, Storage: storage(t, "")})
 	if !errors.Is(err, cluster.ErrFolderInUse) {
-		t.Errorf("open of a folder in use: got %v, want %v", err, cluster.ErrFolderInUse)
+		t.Errorf("open: got %v, want %v", err, cluster.ErrFolderInUse)
 	}
 }

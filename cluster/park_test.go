@@ -13,12 +13,12 @@ import (
 	"github.com/escapement-go/scheduler/store/memstore"
 )
 
-// entry is data as an entry of a node's log.
+// entry wraps data in a checksummed log entry.
 func entry(data []byte) raft.Log {
 	return raft.Log{Data: data, Extensions: binary.BigEndian.AppendUint64(nil, xxhash.Sum64(data))}
 }
 
-func TestNode_parks_on_what_it_cannot_apply(t *testing.T) {
+func TestNode_ParksOnInvalidEntry(t *testing.T) {
 	encode := func(b *store.Batch) []byte {
 		data, err := store.EncodeBatch(nil, b)
 		if err != nil {
@@ -27,15 +27,15 @@ func TestNode_parks_on_what_it_cannot_apply(t *testing.T) {
 		return data
 	}
 	newer := entry(encode(&store.Batch{Level: store.FormatLevel + 1}))
-	strange := entry(encode(&store.Batch{Level: store.FormatLevel, Commands: []store.Command{{Kind: 200}}}))
+	unknownKind := entry(encode(&store.Batch{Level: store.FormatLevel, Commands: []store.Command{{Kind: 200}}}))
 	flipped := entry(encode(&store.Batch{Level: store.FormatLevel, Wall: 1}))
 	flipped.Data[len(flipped.Data)-1] ^= 1
 	for name, log := range map[string]raft.Log{
-		"junk":                      entry([]byte("junk")),
-		"a newer format level":      newer,
-		"an unknown command":        strange,
-		"a checksum that differs":   flipped,
-		"an entry without checksum": {Data: encode(&store.Batch{Level: store.FormatLevel})},
+		"junk":               entry([]byte("junk")),
+		"newer format level": newer,
+		"unknown command":    unknownKind,
+		"wrong checksum":     flipped,
+		"missing checksum":   {Data: encode(&store.Batch{Level: store.FormatLevel})},
 	} {
 		t.Run(name, func(t *testing.T) {
 			led := make(chan bool, 2)
@@ -75,7 +75,7 @@ func checkParked(t *testing.T, n *cluster.Node, cause error) {
 	}
 }
 
-func TestNode_panic_while_applying_parks(t *testing.T) {
+func TestNode_ParksOnPanicInApply(t *testing.T) {
 	storage := memstore.New(memstore.Options{})
 	armed := false
 	n := open(t, cluster.Setup{
@@ -99,7 +99,7 @@ func TestNode_panic_while_applying_parks(t *testing.T) {
 	checkParked(t, n, nil)
 	shutdown(t, n)
 	if got := n.Status().Flushed; got != flushed {
-		t.Errorf("flushed: got %d, want %d: what was applied halfway must not reach storage", got, flushed)
+		t.Errorf("flushed: got %d, want %d; partial changes must not be stored", got, flushed)
 	}
 }
 
@@ -120,12 +120,12 @@ func preloaded(t *testing.T, storage cluster.Storage, runs int) cluster.LogStore
 	return log
 }
 
-// keep is a storage that outlives the node that closes it.
-type keep struct{ cluster.Storage }
+// reusableStorage ignores Close so that it can outlive a node.
+type reusableStorage struct{ cluster.Storage }
 
-func (keep) Close() error { return nil }
+func (reusableStorage) Close() error { return nil }
 
-func TestOpen_refuses_a_log_that_does_not_fit_the_storage(t *testing.T) {
+func TestOpen_RejectsLogInconsistentWithStorage(t *testing.T) {
 	at := func(s cluster.Storage) uint64 {
 		img, err := s.Image()
 		if err != nil {
@@ -133,14 +133,14 @@ func TestOpen_refuses_a_log_that_does_not_fit_the_storage(t *testing.T) {
 		}
 		return img.Meta.Index
 	}
-	for name, harm := range map[string]func(log cluster.LogStore, index uint64) error{
-		"lost its end": func(log cluster.LogStore, index uint64) error {
+	for name, corrupt := range map[string]func(log cluster.LogStore, index uint64) error{
+		"truncated": func(log cluster.LogStore, index uint64) error {
 			return log.DeleteRange(index, index+10)
 		},
-		"is empty": func(log cluster.LogStore, index uint64) error {
+		"empty": func(log cluster.LogStore, index uint64) error {
 			return log.DeleteRange(1, index+10)
 		},
-		"begins too late": func(log cluster.LogStore, index uint64) error {
+		"gap": func(log cluster.LogStore, index uint64) error {
 			var last raft.Log
 			if err := log.GetLog(index, &last); err != nil {
 				return err
@@ -148,7 +148,7 @@ func TestOpen_refuses_a_log_that_does_not_fit_the_storage(t *testing.T) {
 			last.Index += 100
 			return log.StoreLog(&last)
 		},
-		"is another log": func(log cluster.LogStore, index uint64) error {
+		"wrong term": func(log cluster.LogStore, index uint64) error {
 			var last raft.Log
 			if err := log.GetLog(index, &last); err != nil {
 				return err
@@ -156,14 +156,14 @@ func TestOpen_refuses_a_log_that_does_not_fit_the_storage(t *testing.T) {
 			last.Term += 100
 			return log.StoreLog(&last)
 		},
-		"cannot be read": func(log cluster.LogStore, index uint64) error {
+		"unreadable": func(log cluster.LogStore, index uint64) error {
 			return log.StoreLog(&raft.Log{Index: index + 1, Term: 1000, Type: raft.LogConfiguration, Data: []byte{0xc1}})
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := keep{memstore.New(memstore.Options{})}
+			s := reusableStorage{memstore.New(memstore.Options{})}
 			log := preloaded(t, s, 3)
-			if err := harm(log, at(s)); err != nil {
+			if err := corrupt(log, at(s)); err != nil {
 				t.Fatal(err)
 			}
 			cfg := cluster.Setup{ID: "one", Storage: s}
@@ -178,8 +178,8 @@ func TestOpen_refuses_a_log_that_does_not_fit_the_storage(t *testing.T) {
 	}
 }
 
-func TestOpen_refuses_the_folder_of_another_node(t *testing.T) {
-	s := keep{memstore.New(memstore.Options{})}
+func TestOpen_RejectsAnotherNodesData(t *testing.T) {
+	s := reusableStorage{memstore.New(memstore.Options{})}
 	log := preloaded(t, s, 3)
 	cfg := cluster.Setup{ID: "two", Storage: s}
 	cluster.WrapLog(&cfg, func(cluster.LogStore) cluster.LogStore { return log })

@@ -5,39 +5,38 @@ import (
 	"sync"
 )
 
-// parking is whether a node has stopped for good, and why.
+// parkState records whether and why a node has stopped permanently.
 //
-// A node parks when going on could make its state differ from the others': an entry that it
-// cannot read, a panic while an entry is applied, a log that has lost entries. The state can
-// still be read then. It is never written to Storage again, for it may be half changed.
-type parking struct {
+// A node parks when its state could diverge: after an unreadable entry, a panic in
+// Apply or lost log entries. The state stays readable but is never flushed again,
+// because it may be partially updated.
+type parkState struct {
 	log    *slog.Logger
 	parked chan struct{} // closed once reason is set
 
-	mu     sync.Mutex // guards reason
+	mu     sync.Mutex
 	reason error
 }
 
-func newParking(log *slog.Logger) *parking {
-	return &parking{log: log, parked: make(chan struct{})}
+func newParkState(log *slog.Logger) *parkState {
+	return &parkState{log: log, parked: make(chan struct{})}
 }
 
-// park stops the node for good, and returns the error that callers get from now on. The first
-// cause counts.
-func (p *parking) park(cause error) error {
+// park stops the node and returns the error for all later calls. The first cause wins.
+func (p *parkState) park(cause error) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
 	if p.reason == nil {
-		p.reason = parked(cause)
+		p.reason = parkedError(cause)
 		close(p.parked)
-		p.log.Error("node is parked", keyError, cause)
+		p.log.Error("node parked; no further entries will be applied", keyError, cause)
 	}
 	return p.reason
 }
 
-// err returns why the node is parked, nil if it is not.
-func (p *parking) err() error {
+// err returns the reason for parking, or nil.
+func (p *parkState) err() error {
 	select {
 	case <-p.parked:
 		p.mu.Lock()

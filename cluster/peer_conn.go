@@ -8,33 +8,32 @@ import (
 	"time"
 )
 
-// remote is a connection to another node that answers requests: to the leader, through which a
-// follower's calls go, or to any node whose host is asked. When it is lost, nobody knows what
-// became of the requests that have no answer yet.
-type remote struct {
+// peerConn is the client side of a call or query stream. If it fails, the outcome
+// of pending requests is unknown.
+type peerConn struct {
 	node   *Node
 	conn   net.Conn
-	peer   string        // ID of the other node
+	peer   string        // node ID
 	closed chan struct{} // closed once err is set
 
-	out *frames
+	out *frameWriter
 
-	mu      sync.Mutex // guards all below
+	mu      sync.Mutex
 	err     error
 	next    uint64
-	pending map[uint64]chan *callsReply // by request
+	pending map[uint64]chan *callsReply // by request ID
 
-	clock offset // of this node's wall clock against the other's
+	clock offsetEstimator // local clock relative to the peer's
 }
 
-func newRemote(n *Node, conn net.Conn, peer string) *remote {
-	return &remote{
-		node: n, conn: conn, peer: peer, out: newFrames(conn), closed: make(chan struct{}), pending: make(map[uint64]chan *callsReply),
+func newPeerConn(n *Node, conn net.Conn, peer string) *peerConn {
+	return &peerConn{
+		node: n, conn: conn, peer: peer, out: newFrameWriter(conn), closed: make(chan struct{}), pending: make(map[uint64]chan *callsReply),
 	}
 }
 
-// fail ends the connection; all that is pending gets no answer.
-func (r *remote) fail(err error) {
+// fail closes the connection. Pending requests get no reply.
+func (r *peerConn) fail(err error) {
 	r.mu.Lock()
 	first := r.err == nil
 	if first {
@@ -44,12 +43,11 @@ func (r *remote) fail(err error) {
 	r.mu.Unlock()
 
 	if first {
-		_ = r.conn.Close() // both its users find out
+		_ = r.conn.Close()
 	}
 }
 
-// ended reports whether the connection has ended.
-func (r *remote) ended() bool {
+func (r *peerConn) isClosed() bool {
 	select {
 	case <-r.closed:
 		return true
@@ -58,8 +56,7 @@ func (r *remote) ended() bool {
 	}
 }
 
-// send writes a frame.
-func (r *remote) send(kind frameKind, body marshaler) error {
+func (r *peerConn) send(kind frameKind, body marshaler) error {
 	err := r.out.send(kind, body)
 	if err != nil {
 		r.fail(err)
@@ -67,9 +64,9 @@ func (r *remote) send(kind frameKind, body marshaler) error {
 	return err
 }
 
-// ask sends a request. Its answer comes by the channel, unless r is closed before.
-func (r *remote) ask(req *callsRequest) (<-chan *callsReply, error) {
-	answer := make(chan *callsReply, 1)
+// sendRequest returns a channel that receives the reply unless r closes first.
+func (r *peerConn) sendRequest(req *callsRequest) (<-chan *callsReply, error) {
+	response := make(chan *callsReply, 1)
 	r.mu.Lock()
 	if r.err != nil {
 		defer r.mu.Unlock()
@@ -77,23 +74,23 @@ func (r *remote) ask(req *callsRequest) (<-chan *callsReply, error) {
 	}
 	r.next++
 	req.ID = r.next
-	r.pending[req.ID] = answer
+	r.pending[req.ID] = response
 	r.mu.Unlock()
 
-	return answer, r.send(frameCalls, req)
+	return response, r.send(frameCalls, req)
 }
 
-// await sends a request that changes nothing, and waits for the answer.
-func (r *remote) await(ctx context.Context, req *callsRequest) (*callsReply, error) {
-	answer, err := r.ask(req)
+// roundTrip sends a read-only request and waits for the reply.
+func (r *peerConn) roundTrip(ctx context.Context, req *callsRequest) (*callsReply, error) {
+	response, err := r.sendRequest(req)
 	if err != nil {
 		return nil, err
 	}
 
 	select {
-	case reply := <-answer:
+	case reply := <-response:
 		if reply.Failure != failNone {
-			return nil, (&callOutcome{Failure: reply.Failure, Text: "it does not answer such questions now"}).err()
+			return nil, (&callOutcome{Failure: reply.Failure, Text: "query cannot be served right now"}).err()
 		}
 		return reply, nil
 	case <-r.closed:
@@ -103,22 +100,20 @@ func (r *remote) await(ctx context.Context, req *callsRequest) (*callsReply, err
 	}
 }
 
-// silence is how long nothing may come from a node that sends its status, or answers
-// to one, several times a second.
-const silence = 10 * time.Second
+// readTimeout closes idle connections. Status frames keep a call stream alive.
+const readTimeout = 10 * time.Second
 
-// hearFrame reads a frame from such a node.
-func hearFrame(conn net.Conn) (frameKind, []byte, error) {
-	_ = conn.SetReadDeadline(time.Now().Add(silence)) // a failing deadline shows as a failing read
+func receiveFrame(conn net.Conn) (frameKind, []byte, error) {
+	_ = conn.SetReadDeadline(time.Now().Add(readTimeout)) // the read reports any failure
 	return readFrame(conn, maxFrame)
 }
 
-// read takes what comes until the connection ends.
-func (r *remote) read() {
+// read handles incoming frames until the connection fails.
+func (r *peerConn) read() {
 	for {
-		kind, body, err := hearFrame(r.conn)
+		kind, body, err := receiveFrame(r.conn)
 		if err == nil {
-			err = r.take(kind, body)
+			err = r.handleFrame(kind, body)
 		}
 		if err != nil {
 			r.fail(err)
@@ -127,19 +122,19 @@ func (r *remote) read() {
 	}
 }
 
-func (r *remote) take(kind frameKind, body []byte) error {
-	switch kind { //nolint:exhaustive // the others come from whoever has dialed
-	case frameAnswers:
+func (r *peerConn) handleFrame(kind frameKind, body []byte) error {
+	switch kind { //nolint:exhaustive // only the dialer sends the other kinds
+	case frameCallsReply:
 		reply := new(callsReply)
 		if err := parseFrame(body, reply); err != nil {
 			return err
 		}
 		r.mu.Lock()
-		answer := r.pending[reply.ID]
+		response := r.pending[reply.ID]
 		delete(r.pending, reply.ID)
 		r.mu.Unlock()
-		if answer != nil {
-			answer <- reply
+		if response != nil {
+			response <- reply
 		}
 		return nil
 
@@ -150,23 +145,23 @@ func (r *remote) take(kind frameKind, body []byte) error {
 		}
 		now := r.node.cfg.Clock.Now().UnixNano()
 		r.clock.add(s.Sent, s.Now, now)
-		r.node.clocks.hear(r.peer, s.Elapsed, s.Now, now-s.Sent)
-		if !s.Leads && !r.node.hears() { // raft would say so, if the log could be written
+		r.node.clocks.observe(r.peer, s.Elapsed, s.Now, now-s.Sent)
+		if !s.Leads && !r.node.raftRunning() { // Raft is down and cannot report the change
 			return ErrNotLeader
 		}
 		return nil
 	}
-	return fmt.Errorf("%w: of kind %d", errFrame, kind)
+	return fmt.Errorf("%w: unexpected kind %d", errFrame, kind)
 }
 
-// statusEvery is how often a node sends its status to the leader, at least. However slow the
-// heartbeats are, that is well within fresh and silence.
-const statusEvery = time.Second
+// statusInterval is the longest gap between status frames, well below
+// contactTimeout and readTimeout.
+const statusInterval = time.Second
 
-// reportStatus sends this node's status until the connection ends.
-func (r *remote) reportStatus() {
+// reportStatus sends status frames until the connection closes.
+func (r *peerConn) reportStatus() {
 	n := r.node
-	ticker := time.NewTicker(min(n.cfg.Heartbeat, statusEvery))
+	ticker := time.NewTicker(min(n.cfg.Heartbeat, statusInterval))
 	defer ticker.Stop()
 
 	for {

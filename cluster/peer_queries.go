@@ -9,69 +9,66 @@ import (
 	"time"
 )
 
-// peerQuestions is the connection by which this node asks another one, whoever leads. It is
-// made when there is a question, and ends when there was none for a while.
-//
-// Questions have connections of their own because an answer may take its time: a Go trigger may
-// do what it likes. On the connection of the calls it would hold these up.
-type peerQuestions struct {
-	dialing lock
-	r       *remote // guarded by dialing; nil before the first question
+// queryConn is an on-demand connection for queries to one peer, closed when idle.
+// It is separate from the call stream because a query can run slow application
+// code, such as a custom trigger.
+type queryConn struct {
+	dialing chanLock
+	r       *peerConn // guarded by dialing; nil before the first query
 }
 
-// AskNode puts a question of the host's to the host of a node, where OnAsk answers it,
-// whether that node leads or not. Asking changes nothing, and may happen twice. A node
-// of a build that does not know such questions fails.
-// Errors: [ErrNotMember] if no such node is known; [ErrClosed]; that of ctx; of what OnAsk
-// returned there, those that a call has too ([ErrOverloaded], [ErrStorage] and so on); and
-// others that say why there is no answer.
-func (n *Node) AskNode(ctx context.Context, id string, question []byte) ([]byte, error) {
+// AskNode sends a query to the OnAsk hook of any node. The query must be read-only,
+// as it may be delivered twice.
+//
+// It fails with [ErrNotMember] for an unknown node, [ErrClosed], the error of ctx
+// or a connection error. Errors from OnAsk keep their identity if they are call
+// errors such as [ErrOverloaded] or [ErrStorage].
+func (n *Node) AskNode(ctx context.Context, id string, query []byte) ([]byte, error) {
 	if n.cfg.ID == id {
-		return n.cfg.answer(question)
+		return n.cfg.handleQuery(query)
 	}
 
-	answer, err := n.askNode(ctx, id, question)
+	response, err := n.queryNode(ctx, id, query)
 	switch {
 	case err == nil:
-		return answer, nil
+		return response, nil
 	case ctx.Err() != nil:
 		return nil, ctx.Err()
 	}
-	return nil, fmt.Errorf("ask node %q: %w", id, err)
+	return nil, fmt.Errorf("query node %q: %w", id, err)
 }
 
-func (n *Node) askNode(ctx context.Context, id string, question []byte) ([]byte, error) {
-	if n.links == nil || len(n.links.addresses(id)) == 0 {
+func (n *Node) queryNode(ctx context.Context, id string, query []byte) ([]byte, error) {
+	if n.conns == nil || len(n.conns.addresses(id)) == 0 {
 		return nil, ErrNotMember
 	}
 	for again := false; ; again = true {
-		if err := n.down(); err != nil {
+		if err := n.stopErr(); err != nil {
 			return nil, err
 		}
-		r, err := n.links.toAsk(ctx, id)
+		r, err := n.conns.dialQueries(ctx, id)
 		if err != nil {
 			return nil, err
 		}
 
-		// The other end may have closed a connection that nobody used for long, just now. That is
-		// no answer, so the question is asked once more on a new connection.
-		reply, err := r.await(ctx, &callsRequest{Ask: question})
+		// The peer may have just closed an idle connection, so retry once on a new one.
+		reply, err := r.roundTrip(ctx, &callsRequest{Query: query})
 		switch {
 		case err == nil:
-			return reply.Answer, nil
-		case again || !r.ended():
+			return reply.Response, nil
+		case again || !r.isClosed():
 			return nil, err
 		}
 	}
 }
 
-// toAsk returns a connection to a node for questions.
-func (l *links) toAsk(ctx context.Context, id string) (*remote, error) {
+// dialQueries returns the query connection to a node, dialing it if needed.
+func (l *connManager) dialQueries(ctx context.Context, id string) (*peerConn, error) {
 	l.mu.Lock()
-	q := l.questions[id]
+	q := l.queries[id]
 	if q == nil {
-		q = &peerQuestions{dialing: newLock()}
-		l.questions[id] = q
+		q = &queryConn{dialing: newChanLock()}
+		l.queries[id] = q
 	}
 	l.mu.Unlock()
 
@@ -79,17 +76,17 @@ func (l *links) toAsk(ctx context.Context, id string) (*remote, error) {
 		return nil, err
 	}
 	defer q.dialing.unlock()
-	if q.r != nil && !q.r.ended() {
-		_ = q.r.conn.SetReadDeadline(time.Now().Add(silence)) // an answer may take its time; a failing deadline shows as a failing read
+	if q.r != nil && !q.r.isClosed() {
+		_ = q.r.conn.SetReadDeadline(time.Now().Add(readTimeout)) // give the reply the full timeout
 		return q.r, nil
 	}
 
-	conn, err := l.dial(ctx, id, streamQuestions)
+	conn, err := l.dial(ctx, id, streamQueries)
 	if err != nil {
 		return nil, err
 	}
-	r := newRemote(l.node, conn, id)
-	if !l.goOn(r.read) {
+	r := newPeerConn(l.node, conn, id)
+	if !l.spawn(r.read) {
 		r.fail(ErrClosed)
 		return nil, ErrClosed
 	}
@@ -97,9 +94,8 @@ func (l *links) toAsk(ctx context.Context, id string) (*remote, error) {
 	return r, nil
 }
 
-// goOn begins work that ends with the node's connections, and which close awaits. It
-// reports false on a node that closes.
-func (l *links) goOn(work func()) bool {
+// spawn runs work on a goroutine that close waits for. It returns false after close.
+func (l *connManager) spawn(work func()) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
@@ -110,17 +106,16 @@ func (l *links) goOn(work func()) bool {
 	return true
 }
 
-// maxQuestions bounds the questions of one node that are being answered: one more is
-// refused.
-const maxQuestions = 1024
+// maxConcurrentQueries is the per-peer limit beyond which queries are rejected.
+const maxConcurrentQueries = 1024
 
-// serveQuestions answers a node's questions until its connection ends.
-func (c *Setup) serveQuestions(conn net.Conn) {
+// serveQueries handles a peer's queries until the connection closes.
+func (c *Setup) serveQueries(conn net.Conn) {
 	var work sync.WaitGroup
-	slot := make(chan struct{}, maxQuestions)
-	out := newFrames(conn)
+	slot := make(chan struct{}, maxConcurrentQueries)
+	out := newFrameWriter(conn)
 	for {
-		kind, body, err := hearFrame(conn)
+		kind, body, err := receiveFrame(conn)
 		if err != nil || kind != frameCalls {
 			break
 		}
@@ -132,23 +127,22 @@ func (c *Setup) serveQuestions(conn net.Conn) {
 		select {
 		case slot <- struct{}{}:
 		default:
-			_ = out.send(frameAnswers, &callsReply{ID: req.ID, Failure: failOverloaded}) // the reading above ends
+			_ = out.send(frameCallsReply, &callsReply{ID: req.ID, Failure: failOverloaded}) // a failure also ends the read loop
 			continue
 		}
-		work.Go(func() { // ends when OnAsk does; awaited below
+		work.Go(func() {
 			defer func() { <-slot }()
-			answer, err := c.answer(req.Ask)
-			_ = out.send(frameAnswers, &callsReply{ID: req.ID, Answer: answer, Failure: failureOf(err)}) // as above
+			response, err := c.handleQuery(req.Query)
+			_ = out.send(frameCallsReply, &callsReply{ID: req.ID, Response: response, Failure: failureOf(err)})
 		})
 	}
-	_ = conn.Close() // ends what is still being written
+	_ = conn.Close() // unblocks pending writes
 	work.Wait()
 }
 
-// answer has the host answer a question of another node's.
-func (c *Setup) answer(question []byte) ([]byte, error) {
+func (c *Setup) handleQuery(query []byte) ([]byte, error) {
 	if c.OnAsk == nil {
-		return nil, errors.New("the host answers no questions")
+		return nil, errors.New("node has no query handler")
 	}
-	return c.OnAsk(question)
+	return c.OnAsk(query)
 }

@@ -11,8 +11,8 @@ func TestPromotion_MeasuresLagWhenStatusArrives(t *testing.T) {
 		{5000, 5000 + maxPromotionLag, true},
 		{5000, 5001 + maxPromotionLag, false},
 	} {
-		c := newContacts()
-		c.hear("a", &peerStatus{Applied: test.applied}, test.leaderApplied)
+		c := newContactTracker()
+		c.record("a", &peerStatus{Applied: test.applied}, test.leaderApplied)
 		if got := c.caughtUp("a"); got != test.want {
 			t.Errorf("caughtUp at index %d of %d = %t, want %t", test.applied, test.leaderApplied, got, test.want)
 		}

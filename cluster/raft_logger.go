@@ -15,10 +15,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// raftLogger writes raft's own log to slog. What raft calls information is
-// debugging to a host: the node reports leadership itself. So is what raft says
-// many times a second while a peer is away or catches up, because the leader reports
-// that once, and what it says while a node founds or leaves a cluster.
+// raftLogger adapts hclog to slog. It demotes Raft's info messages and repetitive
+// peer warnings to debug, because the node logs those events once itself.
 type raftLogger struct {
 	to      slog.Handler
 	name    string
@@ -27,8 +25,8 @@ type raftLogger struct {
 
 func newRaftLogger(l *slog.Logger) hclog.Logger { return &raftLogger{to: l.Handler(), name: "raft"} }
 
-// chatter is how raft's lines about peers begin.
-var chatter = []string{
+// noisyPrefixes identifies the warnings to demote.
+var noisyPrefixes = []string{
 	"failed to heartbeat to", "failed to appendEntries to", "failed to contact", "failed to make requestVote RPC",
 	"failed to make requestPreVote RPC", "failed to decode incoming command", "failed to get previous log",
 	"appendEntries rejected", "failed to pipeline", "heartbeat timeout reached", "Election timeout reached",
@@ -51,7 +49,7 @@ func (l *raftLogger) level(level hclog.Level) slog.Level {
 func (l *raftLogger) Log(level hclog.Level, msg string, args ...any) {
 	ctx := context.Background() //nolint:forbidigo // hclog has no contexts
 	to := l.level(level)
-	if slices.ContainsFunc(chatter, func(prefix string) bool { return strings.HasPrefix(msg, prefix) }) || slices.ContainsFunc(args, compacted) {
+	if slices.ContainsFunc(noisyPrefixes, func(prefix string) bool { return strings.HasPrefix(msg, prefix) }) || slices.ContainsFunc(args, compacted) {
 		to = slog.LevelDebug
 	}
 
@@ -62,19 +60,18 @@ func (l *raftLogger) Log(level hclog.Level, msg string, args ...any) {
 	r := slog.NewRecord(time.Now(), to, l.name+": "+msg, 0)
 	r.AddAttrs(attrs(l.implied)...)
 	r.AddAttrs(attrs(args)...)
-	_ = l.to.Handle(ctx, r) // there is nowhere to tell that the log fails
+	_ = l.to.Handle(ctx, r) // nowhere to report a logging error
 }
 
-// compacted reports whether a value of a line says that the log does not reach back to an entry. That is no fault: a peer
-// that needs it gets a snapshot.
+// compacted reports whether value is the error for a compacted entry, which is
+// routine: the peer gets a snapshot.
 func compacted(value any) bool {
 	err, ok := value.(error)
 	return ok && errors.Is(err, raft.ErrLogNotFound)
 }
 
-// attrs turns hclog's pairs into attributes; its keys are in kebab case. Values may be
-// parts of raft that change, or raft itself, and a line may be written later: they
-// become texts at once.
+// attrs converts hclog pairs to snake_case attributes. Values are formatted
+// immediately because Raft may mutate them before the record is written.
 func attrs(args []any) []slog.Attr {
 	var out []slog.Attr
 	for i := 0; i+1 < len(args); i += 2 {
@@ -86,7 +83,7 @@ func attrs(args []any) []slog.Attr {
 		if _, failed := value.(error); v.Kind() == slog.KindAny && !failed {
 			v = slog.StringValue(fmt.Sprint(value))
 		}
-		out = append(out, slog.Any(strings.ReplaceAll(fmt.Sprint(args[i]), "-", "_"), v)) //nolint:sloglint // the keys are raft's
+		out = append(out, slog.Any(strings.ReplaceAll(fmt.Sprint(args[i]), "-", "_"), v)) //nolint:sloglint // Raft chooses the keys
 	}
 	return out
 }
@@ -139,7 +136,7 @@ func (l *raftLogger) StandardWriter(*hclog.StandardLoggerOptions) io.Writer {
 	return &lineWriter{l}
 }
 
-// lineWriter logs what is written to it, a line a call.
+// lineWriter logs each write as one debug message.
 type lineWriter struct{ to *raftLogger }
 
 func (w *lineWriter) Write(b []byte) (int, error) {

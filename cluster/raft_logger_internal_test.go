@@ -10,8 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// A peer that is behind the log gets a snapshot. That is no error of the leader's, as a disk that fails is.
-func TestRaftLogger_TellsACompactedLogFromAFault(t *testing.T) {
+func TestRaftLogger_DemotesCompactionButNotDiskErrors(t *testing.T) {
 	var out bytes.Buffer
 	l := newRaftLogger(slog.New(slog.NewTextHandler(&out, nil)))
 	l.Error("failed to get log", "index", 1, "error", raft.ErrLogNotFound)

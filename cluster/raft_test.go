@@ -13,35 +13,32 @@ import (
 	"github.com/escapement-go/scheduler/store/memstore"
 )
 
-// A sole voter need not wait to hear of a leader: whatever its timers, no time
-// passes until it leads, the first time or a later one.
-func TestNode_sole_voter_leads_without_waiting(t *testing.T) {
+func TestNode_SoleVoterLeadsImmediately(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		log := cluster.NewMemLog()
 		cfg := cluster.Setup{
-			Storage:   keep{memstore.New(memstore.Options{})},
+			Storage:   reusableStorage{memstore.New(memstore.Options{})},
 			Heartbeat: time.Hour, Election: time.Hour, Lease: time.Hour,
 		}
 		cluster.WrapLog(&cfg, func(cluster.LogStore) cluster.LogStore { return log })
 		for range 3 {
-			began := time.Now()
+			started := time.Now()
 			n := start(t, cfg)
 			for n.Status().Role != cluster.Leader {
 				synctest.Wait()
 			}
-			if took := time.Since(began); took != 0 {
-				t.Errorf("time until it leads: got %v, want 0", took)
+			if took := time.Since(started); took != 0 {
+				t.Errorf("election took %v, want 0", took)
 			}
 			session(t, n)
 			shutdown(t, n)
 		}
-		time.Sleep(3 * time.Hour) // raft leaves timers behind
+		time.Sleep(3 * time.Hour) // let Raft's timers expire
 	})
 }
 
-// RestoreCommittedLogs would hang on more than 8,192 entries; what storage lacks
-// is replayed another way.
-func TestNode_replays_more_entries_than_raft_buffers(t *testing.T) {
+// Raft's RestoreCommittedLogs hangs beyond 8,192 entries, so it must stay unused.
+func TestNode_ReplaysLongLog(t *testing.T) {
 	const runs = 8400
 	log := preloaded(t, memstore.New(memstore.Options{}), runs)
 	cfg := cluster.Setup{} // with an empty storage
@@ -62,8 +59,8 @@ func TestNode_replays_more_entries_than_raft_buffers(t *testing.T) {
 	})
 }
 
-// raft.InmemStore takes its last index below zero when it is emptied.
-func TestMemLog_can_be_emptied(t *testing.T) {
+// raft.InmemStore underflows its last index when emptied.
+func TestMemLog_CanBeEmptied(t *testing.T) {
 	log := cluster.NewMemLog()
 	fill := func(from, to uint64) {
 		for i := from; i <= to; i++ {
@@ -96,23 +93,22 @@ func TestMemLog_can_be_emptied(t *testing.T) {
 	fill(1, 10)
 	check("filled", 1, 10)
 	remove(1, 4)
-	check("without its beginning", 5, 10)
+	check("prefix deleted", 5, 10)
 	remove(8, 20)
-	check("without its end", 5, 7)
+	check("suffix deleted", 5, 7)
 	remove(1, 4)
-	check("deleting what is gone", 5, 7)
+	check("deleted twice", 5, 7)
 	remove(1, 7)
 	check("emptied", 0, 0)
 	fill(8, 9)
 	check("filled again", 8, 9)
 	fill(20, 22)
-	check("begun again after a gap", 20, 22)
+	check("after a gap", 20, 22)
 	fill(21, 21)
 	check("overwritten", 20, 21)
 }
 
-// A lone node opens no port: nothing of it is a listener.
-func TestNode_lone_node_has_no_address(t *testing.T) {
+func TestNode_SingleNodeHasNoAddress(t *testing.T) {
 	n := open(t, cluster.Setup{})
 	leader, id := n.Raft().LeaderWithID()
 	if id != "one" || leader != "one" {

@@ -16,15 +16,13 @@ import (
 	"github.com/escapement-go/scheduler/store/memstore"
 )
 
-// Calls go on while the log and storage fail at random: each call is applied
-// once, and what was acknowledged is there after a restart.
-func TestNode_storm_of_faults_loses_and_doubles_nothing(t *testing.T) {
+func TestCall_ExactlyOnceUnderRandomDiskFaults(t *testing.T) {
 	for seed := range uint64(thorough.Rounds(t, 5, 20)) {
-		synctest.Test(t, func(t *testing.T) { storm(t, seed) })
+		synctest.Test(t, func(t *testing.T) { runRandomFaults(t, seed) })
 	}
 }
 
-func storm(t *testing.T, seed uint64) {
+func runRandomFaults(t *testing.T, seed uint64) {
 	t.Helper()
 	var mu sync.Mutex
 	rng := rand.New(rand.NewPCG(seed, 1))
@@ -33,10 +31,10 @@ func storm(t *testing.T, seed uint64) {
 		defer mu.Unlock()
 		return rng.IntN(n) == 0
 	}
-	log := &faultyLog{cluster.NewMemLog(), new(faults)}
+	log := &faultyLog{cluster.NewMemLog(), new(logFaults)}
 	storage := newFaultyStorage()
 	var cfg cluster.Setup
-	cfg.Storage = keep{storage}
+	cfg.Storage = reusableStorage{storage}
 	cluster.WrapLog(&cfg, func(cluster.LogStore) cluster.LogStore { return log })
 	n := open(t, cfg)
 	session(t, n)
@@ -67,7 +65,7 @@ func storm(t *testing.T, seed uint64) {
 		})
 	}
 	wg.Wait()
-	if got := live(n); got != callers*calls {
+	if got := liveRuns(n); got != callers*calls {
 		t.Errorf("seed %d: live runs: got %d, want %d", seed, got, callers*calls)
 	}
 	log.heal()
@@ -76,23 +74,23 @@ func storm(t *testing.T, seed uint64) {
 		t.Fatal(err)
 	}
 	shutdown(t, n)
-	before := digest(n) // of all that it has applied
+	before := digest(n)
 	n, got := reopen(t, cfg)
 	if got != before {
 		t.Errorf("seed %d: digest after a restart: got %x, want %x", seed, got, before)
 	}
 	shutdown(t, n)
 
-	cfg.Storage = memstore.New(memstore.Options{}) // all of the log once more
+	cfg.Storage = memstore.New(memstore.Options{}) // replay the whole log
 	n, got = reopen(t, cfg)
 	if got != before {
 		t.Errorf("seed %d: digest of the replayed log: got %x, want %x", seed, got, before)
 	}
 	shutdown(t, n)
-	time.Sleep(time.Minute) // raft leaves timers behind
+	time.Sleep(time.Minute) // let Raft's timers expire
 }
 
-// call repeats a call that was refused.
+// call retries on ErrStorage.
 func call(t *testing.T, n *cluster.Node, cmd store.Command) {
 	t.Helper()
 	for {

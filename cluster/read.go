@@ -9,22 +9,21 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Promised waits until this node's state shows everything that its own calls have
-// been answered for. Errors: [ErrParked], [ErrClosed], that of ctx.
-func (n *Node) Promised(ctx context.Context) error { return n.reach(ctx, n.promised.Load()) }
+// Promised blocks until the local state reflects every call acknowledged by this
+// node (read-your-writes). It fails with [ErrParked], [ErrClosed] or the error of ctx.
+func (n *Node) Promised(ctx context.Context) error { return n.awaitApplied(ctx, n.ackedIndex.Load()) }
 
-// Confirmed waits until this node's state shows everything that was acknowledged
-// anywhere before the call: reading after it is linearizable.
-// Errors: [ErrNotLeader] if no leader confirms that it leads, [ErrParked],
-// [ErrClosed], that of ctx.
+// Confirmed blocks until the local state reflects every call previously
+// acknowledged by any node, making a following read linearizable. It fails with
+// [ErrNotLeader], [ErrParked], [ErrClosed] or the error of ctx.
 func (n *Node) Confirmed(ctx context.Context) error {
 	var index uint64
-	err := n.askLeader(ctx, func() (err error) {
+	err := n.retryOnLeader(ctx, func() (err error) {
 		if n.Leading() {
-			index, err = n.confirm(ctx)
+			index, err = n.readIndex(ctx)
 			return err
 		}
-		reply, err := n.question(ctx, &callsRequest{Read: true})
+		reply, err := n.queryLeader(ctx, &callsRequest{Read: true})
 		if err == nil {
 			index = reply.Index
 		}
@@ -33,70 +32,66 @@ func (n *Node) Confirmed(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return n.reach(ctx, index)
+	return n.awaitApplied(ctx, index)
 }
 
-// Ask puts a question of the host's to the node that leads, this one included,
-// where OnAsk answers it. It is asked again while leadership changes.
-// Errors: [ErrNotLeader], [ErrParked], [ErrClosed], that of ctx.
-func (n *Node) Ask(ctx context.Context, question []byte) (answer []byte, err error) {
-	err = n.askLeader(ctx, func() (err error) {
+// Ask sends a query to the leader's OnAsk hook, retrying across leader changes. It
+// fails with [ErrNotLeader], [ErrParked], [ErrClosed] or the error of ctx.
+func (n *Node) Ask(ctx context.Context, query []byte) (response []byte, err error) {
+	err = n.retryOnLeader(ctx, func() (err error) {
 		if n.Leading() {
-			answer, err = n.answer(question)
+			response, err = n.handleQuery(query)
 			return err
 		}
-		reply, err := n.question(ctx, &callsRequest{Ask: question})
+		reply, err := n.queryLeader(ctx, &callsRequest{Query: query})
 		if err == nil {
-			answer = reply.Answer
+			response = reply.Response
 		}
 		return err
 	})
-	return answer, err
+	return response, err
 }
 
-// askLeader repeats a question that changes nothing until a leader has answered, or ctx ends.
-func (n *Node) askLeader(ctx context.Context, ask func() error) error {
+// retryOnLeader retries a read-only request on ErrNotLeader until ctx is done.
+func (n *Node) retryOnLeader(ctx context.Context, ask func() error) error {
 	for {
 		changed := n.changes.wait()
-		if err := n.down(); err != nil {
+		if err := n.stopErr(); err != nil {
 			return err
 		}
 		if err := ask(); !errors.Is(err, ErrNotLeader) {
 			return err
 		}
-		if ended := pause(ctx, changed); ended != nil {
-			return n.leaderless(ended)
+		if ended := awaitChange(ctx, changed); ended != nil {
+			return n.noLeaderError(ended)
 		}
 	}
 }
 
-func (n *Node) answer(question []byte) ([]byte, error) {
+func (n *Node) handleQuery(query []byte) ([]byte, error) {
 	if n.cfg.OnAsk == nil || !n.Leading() {
 		return nil, ErrNotLeader
 	}
-	return n.cfg.OnAsk(question)
+	return n.cfg.OnAsk(query)
 }
 
-// question sends the leader a request that changes nothing. Errors: [ErrNotLeader], that of
-// ctx.
-func (n *Node) question(ctx context.Context, req *callsRequest) (*callsReply, error) {
+// queryLeader sends a read-only request to the leader. It fails with ErrNotLeader
+// or the error of ctx.
+func (n *Node) queryLeader(ctx context.Context, req *callsRequest) (*callsReply, error) {
 	r := n.batcher.leader()
 	if r == nil {
 		return nil, ErrNotLeader
 	}
-	reply, err := r.await(ctx, req)
+	reply, err := r.roundTrip(ctx, req)
 	if err != nil {
 		return nil, cmp.Or(ctx.Err(), ErrNotLeader)
 	}
 	return reply, nil
 }
 
-// confirm makes sure that this node leads, and returns the index of all that was
-// acknowledged before.
-//
-// The index is taken first. What another leader acknowledges later is none of this reader's
-// concern, and if another one leads already, the voters say so.
-func (n *Node) confirm(ctx context.Context) (uint64, error) {
+// readIndex returns the index that a linearizable read must wait for. It takes the
+// applied index first and then confirms leadership with a quorum.
+func (n *Node) readIndex(ctx context.Context) (uint64, error) {
 	inst, term := n.inst.Load(), n.Term()
 	if inst == nil || !n.Leading() {
 		return 0, ErrNotLeader
@@ -107,35 +102,34 @@ func (n *Node) confirm(ctx context.Context) (uint64, error) {
 		if err := inst.await(ctx, inst.raft.VerifyLeader); err != nil {
 			return 0, cmp.Or(ctx.Err(), ErrNotLeader)
 		}
-		if inst.raft.CurrentTerm() != term { // it led once more; what others led to meanwhile may not be applied
+		if inst.raft.CurrentTerm() != term { // reelected; index may miss another leader's entries
 			return 0, ErrNotLeader
 		}
-		if inst.heeded(n.cfg.ID, term, since) {
+		if inst.quorumAckedSince(n.cfg.ID, term, since) {
 			return index, nil
 		}
 	}
 }
 
-// heeded reports whether a majority of the voters has taken this node for the leader of a
-// term since. Raft also counts answers that were on their way before it was asked, which
-// may be old if this process stood still, and answers of nodes that have no vote.
-func (inst *instance) heeded(id string, term uint64, since time.Time) bool {
-	heed, voters := 0, 0
+// quorumAckedSince reports whether a majority of voters acknowledged a request sent
+// in term at or after since. Raft's VerifyLeader is not enough: it counts
+// non-voters and responses to earlier requests.
+func (inst *raftInstance) quorumAckedSince(id string, term uint64, since time.Time) bool {
+	acks, voters := 0, 0
 	for _, s := range inst.members().Servers {
 		if s.Suffrage != raft.Voter {
 			continue
 		}
 		voters++
-		if string(s.ID) == id || inst.trans.heeds(s.ID, term, since) {
-			heed++
+		if string(s.ID) == id || inst.trans.ackedSince(s.ID, term, since) {
+			acks++
 		}
 	}
-	return 2*heed > voters
+	return 2*acks > voters
 }
 
-// reach waits until the state is at index.
-// Errors: [ErrParked], [ErrClosed], that of ctx.
-func (n *Node) reach(ctx context.Context, index uint64) error {
+// awaitApplied blocks until index is applied, the node stops or ctx is done.
+func (n *Node) awaitApplied(ctx context.Context, index uint64) error {
 	if n.Applied() >= index {
 		return nil
 	}
@@ -143,11 +137,11 @@ func (n *Node) reach(ctx context.Context, index uint64) error {
 	n.replica.watchers.Add(1)
 	defer n.replica.watchers.Add(-1)
 	for {
-		moved := n.replica.moved.wait()
+		moved := n.replica.advanced.wait()
 		if n.Applied() >= index {
 			return nil
 		}
-		if err := n.down(); err != nil {
+		if err := n.stopErr(); err != nil {
 			return err
 		}
 
@@ -156,7 +150,7 @@ func (n *Node) reach(ctx context.Context, index uint64) error {
 		case <-n.stop:
 		case <-n.parking.parked:
 		case <-ctx.Done():
-			return n.because(ctx.Err())
+			return n.withDiskFault(ctx.Err())
 		}
 	}
 }

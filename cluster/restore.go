@@ -9,8 +9,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Alone returns the ID of the node whose configuration, as a copy has it, is of no other;
-// "" if there were several. Errors: [ErrDamaged].
+// Alone returns the ID of the only node in a backup's configuration, or "" if there
+// is more than one. It returns [ErrDamaged] if the configuration is corrupt.
 func Alone(configuration []byte) (nodeID string, err error) {
 	_, members, err := decodeConfiguration(configuration)
 	if err != nil || len(members.Servers) != 1 {
@@ -19,13 +19,11 @@ func Alone(configuration []byte) (nodeID string, err error) {
 	return string(members.Servers[0].ID), nil
 }
 
-// Restored makes the log, in segments, of a folder whose Storage was filled from a backup
-// and is about to be at the given position: the log goes on from there. The folder must have
-// no log.
+// Restored creates a segment log in dir that continues from position at, for a
+// Storage restored from a backup. It returns the configuration to store, with
+// nodeID as the only member.
 //
-// It returns the configuration to store: of the named node alone, since the other nodes of the backup
-// are not there any more.
-// Errors: [ErrDamaged]; [ErrConflict] if there is a log.
+// It fails with [ErrConflict] if dir already has a log, or with [ErrDamaged].
 func Restored(dir string, at store.Meta, nodeID string) (configuration []byte, err error) {
 	log, err := openLog(dir, nil)
 	if err != nil {
@@ -35,18 +33,18 @@ func Restored(dir string, at store.Meta, nodeID string) (configuration []byte, e
 	return RestoredLog(log, at, nodeID)
 }
 
-// RestoredLog is [Restored] for a log that is open.
+// RestoredLog is like [Restored] for an open log.
 func RestoredLog(log LogStore, at store.Meta, nodeID string) (configuration []byte, err error) {
 	last, err := log.LastIndex()
 	if err != nil {
-		return nil, damaged("read last index of the log: %v", err)
+		return nil, corruptf("read last index of the log: %v", err)
 	}
 	if last != 0 {
-		return nil, fmt.Errorf("%w: the folder has a log", ErrConflict)
+		return nil, fmt.Errorf("%w: data directory already has a log", ErrConflict)
 	}
 
-	// Raft begins in the term of the copy. The position tells the next start why the log is empty
-	// though Storage is not.
+	// Start in the backup's term, and mark the backup as an installed snapshot so
+	// that the empty log is accepted.
 	if err := log.SetUint64(termKey, at.Term); err != nil {
 		return nil, fmt.Errorf("write term: %w", err)
 	}
@@ -58,5 +56,5 @@ func RestoredLog(log LogStore, at store.Meta, nodeID string) (configuration []by
 	return encodeConfiguration(at.Index, raft.Configuration{Servers: []raft.Server{alone}}), nil
 }
 
-// termKey is the stable key under which raft keeps its current term.
+// termKey is Raft's stable store key for the current term.
 var termKey = []byte("CurrentTerm")

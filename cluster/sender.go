@@ -10,54 +10,52 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// run is one sender of a batcher. It ends when quit is closed, or its shift is over.
-func (b *batcher) run(s *shift) {
+// run is the sender loop. It exits on quit or when its group is retired.
+func (b *batcher) run(s *senderGroup) {
 	for {
 		select {
-		case <-s.turn:
-		case <-s.over:
+		case <-s.token:
+		case <-s.retired:
 			return
 		case <-b.quit:
 			return
 		}
 
-		bt, r, to := b.form(s)
+		bt, r, to := b.nextBatch(s)
 		if bt == nil {
-			s.turn <- struct{}{} // the others end too
+			s.token <- struct{}{} // let the other senders exit
 			return
 		}
 		if r == nil {
 			settle := b.forward(bt, to)
-			s.turn <- struct{}{}
+			s.token <- struct{}{}
 			settle()
 			continue
 		}
 
-		// The turn goes on as soon as raft has the entry. So the next entry is stamped and
-		// encoded while the disk writes this one.
-		fate, err := b.send(s, bt, r)
-		s.turn <- struct{}{}
-		if fate != nil {
-			err = classify(outcomeOf(fate))
+		// Release the token once Raft has the entry, so the next one is encoded
+		// during the write.
+		future, err := b.send(s, bt, r)
+		s.token <- struct{}{}
+		if future != nil {
+			err = classify(outcomeOf(future))
 		}
 
-		if dropped := b.settle(bt, err); dropped && len(bt.body.Commands) > 0 {
+		if dropped := b.finish(bt, err); dropped && len(bt.body.Commands) > 0 {
 			b.node.replica.drop()
-			if errors.Is(err, ErrNotLeader) && !b.rest() {
+			if errors.Is(err, ErrNotLeader) && !b.backOff() {
 				return
 			}
 		}
 	}
 }
 
-// refusedPause is how long a sender rests whose entry raft has refused.
-const refusedPause = 10 * time.Millisecond
+const rejectedBackoff = 10 * time.Millisecond
 
-// rest keeps a sender from spinning. While raft hands leadership over it refuses each entry at
-// once, and a host whose decisions were refused decides again at once, which makes another
-// entry. It reports false after quit.
-func (b *batcher) rest() bool {
-	timer := time.NewTimer(refusedPause)
+// backOff keeps a sender from spinning during a leadership transfer, when Raft
+// rejects each entry immediately and OnDrop triggers another. It returns false on quit.
+func (b *batcher) backOff() bool {
+	timer := time.NewTimer(rejectedBackoff)
 	defer timer.Stop()
 
 	select {
@@ -68,21 +66,19 @@ func (b *batcher) rest() bool {
 	}
 }
 
-// form waits for calls and takes as many as an entry holds. It also says where they go: into
-// the log of r or, if r is nil, to the leader. The batch is nil after quit, and once the shift
-// is over.
-func (b *batcher) form(s *shift) (bt *batch, r *raft.Raft, to *remote) {
+// nextBatch waits for calls and returns a batch with its destination: r or, if r is
+// nil, the leader's connection. The batch is nil when the sender must exit.
+func (b *batcher) nextBatch(s *senderGroup) (bt *batch, r *raft.Raft, to *peerConn) {
 	for {
 		select {
-		case <-s.over:
-			b.wakeup.wake() // it may have been meant for the next shift
+		case <-s.retired:
+			b.wakeup.wake() // pass the signal on to the next group
 			return nil, nil, nil
 		default:
 		}
 
-		if b.wanted() {
-			// Callers that were answered a moment ago are about to call again. They go first, and share this entry
-			// instead of each waiting for the next one. Where nobody else wants to run, this costs nothing.
+		if b.hasWork() {
+			// Yield so that callers who just got results can join this batch.
 			runtime.Gosched()
 			if bt, r, to = b.take(); bt != nil {
 				return bt, r, to
@@ -91,41 +87,41 @@ func (b *batcher) form(s *shift) (bt *batch, r *raft.Raft, to *remote) {
 
 		select {
 		case <-b.wakeup:
-		case <-s.over:
+		case <-s.retired:
 		case <-b.quit:
 			return nil, nil, nil
 		}
 	}
 }
 
-func (b *batcher) wanted() bool {
+func (b *batcher) hasWork() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.wantedLocked()
+	return b.hasWorkLocked()
 }
 
-// wantedLocked reports whether there is something for an entry, and somewhere to send it.
-func (b *batcher) wantedLocked() bool {
+// hasWorkLocked reports whether there is something to send and a destination.
+func (b *batcher) hasWorkLocked() bool {
 	if b.raft == nil && b.remote == nil {
 		return false
 	}
-	return b.asked || len(b.reports.waiters) > 0 || len(b.adding.waiters) > 0 && !b.node.flusher.full()
+	return b.kicked || len(b.reports.waiters) > 0 || len(b.intake.waiters) > 0 && !b.node.flusher.full()
 }
 
-// take makes a batch of what waits, as much as an entry holds. The batch is nil if there is nothing any more.
-func (b *batcher) take() (bt *batch, r *raft.Raft, to *remote) {
+// take builds a batch from the queued calls, or returns nil if there is no work.
+func (b *batcher) take() (bt *batch, r *raft.Raft, to *peerConn) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
-	if !b.wantedLocked() {
+	if !b.hasWorkLocked() {
 		return nil, nil, nil
 	}
-	b.asked = false
+	b.kicked = false
 
-	bt = &batch{began: time.Now(), past: make(chan struct{})}
+	bt = &batch{started: time.Now(), released: make(chan struct{})}
 	left := b.reports.move(bt, b.node.cfg.MaxBatchBytes)
 	if !b.node.flusher.full() {
-		b.adding.move(bt, left)
+		b.intake.move(bt, left)
 	}
 
 	bt.body.Commands = make([]store.Command, len(bt.waiters))
@@ -137,15 +133,15 @@ func (b *batcher) take() (bt *batch, r *raft.Raft, to *remote) {
 	return bt, b.raft, b.remote
 }
 
-// move moves calls of about room bytes to an entry, at least one to an empty one. It returns
-// how many bytes are left.
-func (l *backlog) move(bt *batch, room int) (left int) {
+// move adds up to capacity bytes of calls to bt, and at least one call if bt is
+// empty. It returns the remaining capacity.
+func (l *callQueue) move(bt *batch, capacity int) (left int) {
 	n := 0
 	for _, w := range l.waiters {
-		if w.size > room && (n > 0 || len(bt.waiters) > 0) {
+		if w.size > capacity && (n > 0 || len(bt.waiters) > 0) {
 			break
 		}
-		room -= w.size
+		capacity -= w.size
 		l.bytes -= w.size
 		n++
 	}
@@ -154,12 +150,12 @@ func (l *backlog) move(bt *batch, room int) (left int) {
 	clear(l.waiters[:n])
 	l.waiters = l.waiters[n:]
 	l.taken += min(n, 1)
-	return room
+	return capacity
 }
 
-// send stamps, completes and encodes an entry and hands it to raft; the turn is held. An entry
-// that stays empty has no fate and no error.
-func (b *batcher) send(s *shift, bt *batch, r *raft.Raft) (raft.ApplyFuture, error) {
+// send prepares, encodes and submits a batch. The caller holds the token. It
+// returns nil, nil for an empty batch.
+func (b *batcher) send(s *senderGroup, bt *batch, r *raft.Raft) (raft.ApplyFuture, error) {
 	if !b.node.replica.prepare(&bt.body) {
 		return nil, ErrNotLeader
 	}
@@ -171,52 +167,53 @@ func (b *batcher) send(s *shift, bt *batch, r *raft.Raft) (raft.ApplyFuture, err
 		return nil, err
 	}
 
-	b.awaitLast(s)
-	if !b.handOver(s, bt, data) {
+	b.awaitPrevious(s)
+	if !b.markSubmitted(s, bt, data) {
 		return nil, ErrNotLeader
 	}
 	return r.ApplyLog(raft.Log{Data: data, Extensions: checksum(data)}, 0), nil
 }
 
-// awaitLast returns once the entry that raft was given last is about to be applied, or the shift is over.
+// awaitPrevious blocks until the previous entry is about to be applied or the group
+// is retired.
 //
-// Raft does one thing at a time. If it can either apply an entry that is on disk or write the next one, it chooses by chance. Each time that it
-// writes first, workers wait for the disk before they get their next runs. So a lone node gives raft an entry only when the one before it is
-// about to be applied. Several nodes do not wait: it would cost each entry a round trip to the others.
-func (b *batcher) awaitLast(s *shift) {
+// Raft chooses at random between applying one entry and writing the next, and
+// writing first delays workers by an fsync. Only a single node waits; in a cluster
+// it would cost a round trip per entry.
+func (b *batcher) awaitPrevious(s *senderGroup) {
 	if b.node.cfg.Cluster != nil {
 		return
 	}
 	b.mu.Lock()
-	past := b.past
+	past := b.lastReleased
 	b.mu.Unlock()
 
 	if past != nil {
 		select {
 		case <-past:
-		case <-s.over:
+		case <-s.retired:
 		}
 	}
 }
 
-// handOver notes that raft is given an entry. It reports false if the shift is over: then the sender must not send it. A batch without data has
-// not reached raft yet, so abandon leaves it to its sender.
-func (b *batcher) handOver(s *shift, bt *batch, data []byte) bool {
+// markSubmitted records that bt is going to Raft, which exposes it to abandon. It
+// returns false if the group is retired and must not submit it.
+func (b *batcher) markSubmitted(s *senderGroup, bt *batch, data []byte) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.shift != s {
+	if b.senders != s {
 		return false
 	}
-	bt.data, b.past = data, bt.past
+	bt.data, b.lastReleased = data, bt.released
 	return true
 }
 
-// outcomeOf waits for the fate of an entry.
-func outcomeOf(fate raft.ApplyFuture) error {
-	if err := fate.Error(); err != nil {
+// outcomeOf waits for an entry and returns its commit or apply error.
+func outcomeOf(future raft.ApplyFuture) error {
+	if err := future.Error(); err != nil {
 		return err
 	}
-	if err, refused := fate.Response().(error); refused {
+	if err, refused := future.Response().(error); refused {
 		return err
 	}
 	return nil

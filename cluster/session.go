@@ -10,17 +10,16 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// session numbers the commands of a replicated session, so that the state can
-// tell a repetition from a new command.
+// session assigns the sequence numbers that let the state deduplicate retries.
 type session struct {
 	id uint64
 
 	mu   sync.Mutex
-	low  uint64 // the lowest number whose call has not ended
-	done []bool // of the calls low, low+1, …
+	low  uint64 // lowest unfinished sequence number
+	done []bool // indexed by sequence number minus low
 }
 
-// begin returns the number of a new call.
+// begin allocates a sequence number.
 func (s *session) begin() uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -29,7 +28,7 @@ func (s *session) begin() uint64 {
 	return s.low + uint64(len(s.done)) - 1
 }
 
-// end notes that the call will not be repeated.
+// end records that a call will not be retried.
 func (s *session) end(seq uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -41,44 +40,41 @@ func (s *session) end(seq uint64) {
 	}
 }
 
-// acked returns the number below which no result is needed any more.
+// acked returns the sequence number below which results may be discarded.
 func (s *session) acked() uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.low
 }
 
-// Propose commits a command and returns what applying it answered. It joins the
-// entry that is being gathered; on an idle node it is an entry at once. While
-// Storage lags by more than it may, it waits, unless it is a worker's report.
+// Propose commits a command, without retrying, and returns its result. Commands
+// that add work block while Storage lags by MaxUnflushed rows. The node takes
+// ownership of cmd, even on error.
 //
-// The node takes the command over: its body must not be changed any more, not
-// even after an error. If ctx ends before the command is in an entry, the error
-// is that of ctx and nothing happened; after that it is [ErrOutcomeUnknown].
-//
-// Errors: [ErrNotLeader], [ErrOverloaded], [ErrTooLarge], [ErrStorage],
-// [ErrParked], [ErrClosed], [store.LevelError]: nothing happened; [ErrOutcomeUnknown].
+// The command had no effect after [ErrNotLeader], [ErrOverloaded],
+// [ErrTooLarge], [ErrStorage], [ErrParked], [ErrClosed], [store.LevelError] or
+// the error of ctx, unless the error also wraps [ErrOutcomeUnknown]. That
+// happens, for example, if ctx is done after the command was batched.
 func (n *Node) Propose(ctx context.Context, cmd store.Command) (store.Result, error) {
 	level, feature := cmd.RequiredLevel()
 	if err := n.RequireLevel(ctx, level, feature); err != nil {
 		return store.Result{}, err
 	}
-	if n.rehearses.Load() {
+	if n.replaying.Load() {
 		return n.enterOne(cmd)
 	}
-	return n.batcher.do(ctx, cmd)
+	return n.batcher.propose(ctx, cmd)
 }
 
-// OpenSession opens the replicated session that [Node.Call] uses from then on,
-// and returns its number. It waits for a leader until ctx ends. A try whose
-// outcome is unknown may leave a session behind; opening ends it.
-// Errors: as of [Node.Call].
+// OpenSession opens the replicated session used by [Node.Call] and returns its ID,
+// ending any session left by an earlier attempt. It waits for a leader until ctx is
+// done and returns the same errors as Call.
 func (n *Node) OpenSession(ctx context.Context, open store.OpenSession) (uint64, error) {
 	for {
 		changed := n.changes.wait()
 
-		// A try that was given up may still be delivered, after the one that took its place. So
-		// each names the sessions that it knows of, and is refused if there is a newer one.
+		// An abandoned attempt can arrive after its retry, so each attempt is
+		// conditional on there being no newer session.
 		res, err := n.retry(ctx, func() (store.Result, error) {
 			try := open
 			try.Below = n.replica.meta().Session + 1
@@ -86,8 +82,8 @@ func (n *Node) OpenSession(ctx context.Context, open store.OpenSession) (uint64,
 		})
 
 		if err == nil && res.Code == store.CodeConflict {
-			// An earlier try has opened one after all.
-			if err = pause(ctx, changed); err == nil {
+			// An earlier attempt succeeded after all.
+			if err = awaitChange(ctx, changed); err == nil {
 				continue
 			}
 		}
@@ -100,16 +96,14 @@ func (n *Node) OpenSession(ctx context.Context, open store.OpenSession) (uint64,
 	}
 }
 
-// Call commits a command exactly once: it stamps it with the session and a new
-// number, and repeats it under that number until its outcome is known or ctx
-// ends. It waits for a leader. What the command refers to must not be changed any
-// more, whatever comes of the call: the state may keep it.
+// Call commits a command exactly once. It waits for a leader and retries under one
+// sequence number until the outcome is known or ctx is done. The node takes
+// ownership of cmd, even on error.
 //
-// A full node refuses the first try with [ErrOverloaded], one that cannot write
-// with [ErrStorage]: then nothing happened. Further errors: [ErrNoSession],
-// [ErrTooLarge], [ErrParked], [ErrClosed], that of ctx: nothing happened;
-// [ErrOutcomeUnknown] if it may have been committed. A result with
-// [store.CodeSessionGone] means that the session must be opened again.
+// [ErrOutcomeUnknown] means that the command may have been committed. Otherwise it
+// had no effect after [ErrOverloaded], [ErrStorage], [ErrNoSession], [ErrTooLarge],
+// [ErrParked], [ErrClosed] or the error of ctx. After a result of
+// [store.CodeSessionGone], reopen the session.
 func (n *Node) Call(ctx context.Context, cmd store.Command) (store.Result, error) {
 	s := n.session.Load()
 	if s == nil {
@@ -126,18 +120,16 @@ func (n *Node) Call(ctx context.Context, cmd store.Command) (store.Result, error
 	})
 }
 
-// Repeat commits a command that does no harm if it is committed twice, and repeats
-// it until its outcome is known or ctx ends. Errors: as of [Node.Call].
+// Repeat commits an idempotent command, retrying until the outcome is known or ctx
+// is done. It returns the same errors as [Node.Call].
 func (n *Node) Repeat(ctx context.Context, cmd store.Command) (store.Result, error) {
 	return n.retry(ctx, func() (store.Result, error) { return n.Propose(ctx, cmd) })
 }
 
-// retry repeats a try that may be repeated, by the class of its error: one that
-// changed nothing as long as it may yet succeed, one of unknown outcome until
-// the outcome is known.
+// retry repeats try while there is no leader or an earlier outcome is unknown.
 func (n *Node) retry(ctx context.Context, try func() (store.Result, error)) (store.Result, error) {
-	var unsure error // the last try of unknown outcome
-	alone := false   // the last try that came to its end found no leader
+	var unknownErr error // from the last attempt with an unknown outcome
+	alone := false       // the last completed attempt found no leader
 	for {
 		changed := n.changes.wait()
 		res, err := try()
@@ -145,80 +137,77 @@ func (n *Node) retry(ctx context.Context, try func() (store.Result, error)) (sto
 			return res, nil
 		}
 		if errors.Is(err, ErrOutcomeUnknown) {
-			unsure = err
+			unknownErr = err
 		}
 
-		// Once a try is unsure, every error is a reason to go on: only the answer to a
-		// repetition says what became of it.
+		// After an unknown outcome, retry on any error: only a result resolves it.
 		ended := ctx.Err()
 		alone = errors.Is(err, ErrNotLeader) || alone && ended != nil
 		switch {
 		case errors.Is(err, ErrClosed), errors.Is(err, ErrParked):
-			return res, worst(unsure, err)
+			return res, preferUnknown(unknownErr, err)
 		case ended != nil && !alone:
-			return res, worst(unsure, err)
-		case alone, unsure != nil:
-			// Repeated.
+			return res, preferUnknown(unknownErr, err)
+		case alone, unknownErr != nil:
+			// Retry.
 		default:
 			return res, err
 		}
 
 		if ended == nil {
-			ended = pause(ctx, changed)
+			ended = awaitChange(ctx, changed)
 		}
 		switch {
 		case ended == nil:
 		case alone:
-			return res, worst(unsure, n.leaderless(ended))
+			return res, preferUnknown(unknownErr, n.noLeaderError(ended))
 		default:
-			return res, worst(unsure, ended)
+			return res, preferUnknown(unknownErr, ended)
 		}
 	}
 }
 
-// leaderless is the error of a call that has found no leader when its context ended.
-func (n *Node) leaderless(ended error) error {
+// noLeaderError explains why no leader was found before a context was done.
+func (n *Node) noLeaderError(ended error) error {
 	known := "the log is not open"
 	if fault := n.health.fault(); fault != nil {
-		known = "this node cannot lead, and knows nobody who does"
-		ended = n.because(ended)
-	} else if waits := n.waits.now(); waits != "" {
+		known = "this node cannot lead and has not found another leader"
+		ended = n.withDiskFault(ended)
+	} else if waits := n.waits.current(); waits != "" {
 		known = waits
 	} else if inst := n.inst.Load(); inst != nil {
-		known = fmt.Sprintf("none is known in term %d", inst.raft.CurrentTerm())
+		known = fmt.Sprintf("none elected in term %d", inst.raft.CurrentTerm())
 		if _, id := inst.raft.LeaderWithID(); id != "" {
-			known = fmt.Sprintf("node %q won term %d and does not answer", id, inst.raft.CurrentTerm())
+			known = fmt.Sprintf("node %q won term %d but is not responding", id, inst.raft.CurrentTerm())
 		} else if last := inst.raft.LastContact(); !last.IsZero() {
-			known += fmt.Sprintf(", none was heard of for %v", time.Since(last).Round(time.Millisecond))
+			known += fmt.Sprintf(", last leader contact %v ago", time.Since(last).Round(time.Millisecond))
 		}
 	}
 	return fmt.Errorf("%w: %s: %w", ErrNotLeader, known, ended)
 }
 
-// because adds the disk's fault to the error of a context that has ended while the caller
-// waited, if there is one: it may be why.
-func (n *Node) because(ended error) error {
+// withDiskFault adds the current disk fault, if any, to a context error.
+func (n *Node) withDiskFault(ended error) error {
 	if fault := n.health.fault(); fault != nil {
 		return fmt.Errorf("%w: %w", fault, ended)
 	}
 	return ended
 }
 
-// worst is the error to report: once a try may have been committed, no later
-// error makes that undone.
-func worst(unsure, err error) error {
-	if unsure != nil {
-		return unsure
+// preferUnknown returns unknownErr if set, since a later failure does not rule out
+// an earlier commit.
+func preferUnknown(unknownErr, err error) error {
+	if unknownErr != nil {
+		return unknownErr
 	}
 	return err
 }
 
-// retryPause is between two tries of a call, if no change of the node ends it.
-const retryPause = 50 * time.Millisecond
+const retryInterval = 50 * time.Millisecond
 
-// pause waits for a change of the node, a while, or the end of ctx.
-func pause(ctx context.Context, changed <-chan struct{}) error {
-	timer := time.NewTimer(retryPause)
+// awaitChange waits for changed, retryInterval or ctx, whichever comes first.
+func awaitChange(ctx context.Context, changed <-chan struct{}) error {
+	timer := time.NewTimer(retryInterval)
 	defer timer.Stop()
 
 	select {

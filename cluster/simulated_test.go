@@ -19,26 +19,26 @@ import (
 	"github.com/escapement-go/scheduler/store/memstore"
 )
 
-// world is a cluster without folders in virtual time.
-type world struct {
-	*several
-	logs     map[string]*faults        // by node
+// simCluster is an in-memory cluster in virtual time.
+type simCluster struct {
+	*testCluster
+	logs     map[string]*logFaults     // by node
 	storages map[string]*faultyStorage // by node
 }
 
-// inBubble runs a test of a cluster of so many nodes that has been founded.
-func inBubble(t *testing.T, run func(t *testing.T, c *world), ids ...string) {
+// runSimulated bootstraps a cluster of the given nodes and runs a test on it.
+func runSimulated(t *testing.T, run func(t *testing.T, c *simCluster), ids ...string) {
 	t.Helper()
-	inBubbleWith(t, func(c *world, _ string) cluster.Config { return cluster.Config{Peers: c.peers} }, run, ids...)
+	runSimulatedWith(t, func(c *simCluster, _ string) cluster.Config { return cluster.Config{Peers: c.peers} }, run, ids...)
 }
 
-// inBubbleWith is inBubble of nodes that are configured by conf.
-func inBubbleWith(t *testing.T, conf func(c *world, id string) cluster.Config, run func(t *testing.T, c *world), ids ...string) {
+// runSimulatedWith is like runSimulated with a custom configuration.
+func runSimulatedWith(t *testing.T, conf func(c *simCluster, id string) cluster.Config, run func(t *testing.T, c *simCluster), ids ...string) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		c := &world{
-			several: newSeveral(t),
-			logs:    make(map[string]*faults), storages: make(map[string]*faultyStorage),
+		c := &simCluster{
+			testCluster: newTestCluster(t),
+			logs:        make(map[string]*logFaults), storages: make(map[string]*faultyStorage),
 		}
 		for _, id := range ids {
 			c.peers = append(c.peers, cluster.Peer{ID: id, Address: id + ":1"})
@@ -55,16 +55,16 @@ func inBubbleWith(t *testing.T, conf func(c *world, id string) cluster.Config, r
 	})
 }
 
-func (c *world) start(id string, cfg cluster.Config) *cluster.Node {
+func (c *simCluster) start(id string, cfg cluster.Config) *cluster.Node {
 	return c.startOn(id, cfg, nil)
 }
 
-func (c *world) startOn(id string, cfg cluster.Config, clock cluster.Clock) *cluster.Node {
+func (c *simCluster) startOn(id string, cfg cluster.Config, clock cluster.Clock) *cluster.Node {
 	c.t.Helper()
 	cfg.Bind, cfg.Network = id+":1", c.net.Host(id)
 	storage := newFaultyStorage()
 	setup := cluster.Setup{ID: id, Storage: storage, Clock: clock, Cluster: &cfg}
-	log := faulty(&setup)
+	log := injectLogFaults(&setup)
 	if c.logs != nil {
 		c.logs[id], c.storages[id] = log, storage
 	}
@@ -73,8 +73,8 @@ func (c *world) startOn(id string, cfg cluster.Config, clock cluster.Clock) *clu
 	return n
 }
 
-// cut cuts a node off from all others, or ends that.
-func (c *world) cut(id string, cut bool) {
+// partition isolates a node or reconnects it.
+func (c *simCluster) partition(id string, cut bool) {
 	for other := range c.nodes {
 		if other != id {
 			c.net.SetCut(id, other, cut)
@@ -83,8 +83,7 @@ func (c *world) cut(id string, cut bool) {
 	}
 }
 
-// followers returns who does not lead.
-func (c *world) followers() (ids []string) {
+func (c *simCluster) followers() (ids []string) {
 	lead := c.leader().Status().ID
 	for _, p := range c.peers {
 		if p.ID != lead {
@@ -94,19 +93,18 @@ func (c *world) followers() (ids []string) {
 	return ids
 }
 
-// stopsWithin shuts a node down and fails if that takes longer, in virtual time.
-func (c *world) stopsWithin(id string, most time.Duration) {
+// stopsWithin shuts a node down and fails if that exceeds limit in virtual time.
+func (c *simCluster) stopsWithin(id string, limit time.Duration) {
 	c.t.Helper()
-	began := time.Now()
+	started := time.Now()
 	c.stop(id)
-	if took := time.Since(began); took > most {
-		c.t.Errorf("shutdown of %s took %v, want at most %v", id, took, most)
+	if took := time.Since(started); took > limit {
+		c.t.Errorf("shutdown of %s took %v, want at most %v", id, took, limit)
 	}
 }
 
-// mute has a host accept connections and say nothing, until the returned function is
-// called.
-func (c *world) mute(host string) (end func()) {
+// listenSilently accepts connections without responding until end is called.
+func (c *simCluster) listenSilently(host string) (end func()) {
 	c.t.Helper()
 	ln, err := c.net.Host(host).Listen(host + ":1")
 	if err != nil {
@@ -124,17 +122,17 @@ func (c *world) mute(host string) (end func()) {
 	}
 }
 
-func TestBubble_shutdown_while_founding(t *testing.T) {
-	for name, answers := range map[string]bool{"others are away": false, "others are mute": true} {
+func TestShutdown_DuringBootstrap(t *testing.T) {
+	for name, responses := range map[string]bool{"peers are down": false, "peers are unresponsive": true} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				c := &world{several: newSeveral(t)}
+				c := &simCluster{testCluster: newTestCluster(t)}
 				for _, id := range []string{"a", "b", "c"} {
 					c.peers = append(c.peers, cluster.Peer{ID: id, Address: id + ":1"})
 				}
 				for _, p := range c.peers[1:] {
-					if answers {
-						defer c.mute(p.ID)()
+					if responses {
+						defer c.listenSilently(p.ID)()
 					}
 				}
 				c.start("a", cluster.Config{Peers: c.peers})
@@ -145,38 +143,37 @@ func TestBubble_shutdown_while_founding(t *testing.T) {
 	}
 }
 
-// Each of them is given time to answer.
-func TestBubble_mute_nodes_hold_up_nobody_who_joins(t *testing.T) {
-	inBubble(t, func(t *testing.T, c *world) {
+func TestJoin_NotDelayedByUnresponsivePeers(t *testing.T) {
+	runSimulated(t, func(t *testing.T, c *simCluster) {
 		t.Helper()
-		defer c.mute("x")()
-		defer c.mute("y")()
-		began := time.Now()
+		defer c.listenSilently("x")()
+		defer c.listenSilently("y")()
+		started := time.Now()
 		c.start("n", cluster.Config{Join: []string{"x:1", "y:1", "a:1"}})
 		c.ready("n")
-		if took := time.Since(began); took > 2*time.Second {
-			t.Errorf("it takes %v to join", took)
+		if took := time.Since(started); took > 2*time.Second {
+			t.Errorf("join took %v, want at most 2s", took)
 		}
 	}, "a")
 }
 
-func TestBubble_shutdown_while_joining_a_mute_cluster(t *testing.T) {
-	inBubble(t, func(t *testing.T, c *world) {
+func TestShutdown_WhileJoiningUnresponsiveCluster(t *testing.T) {
+	runSimulated(t, func(t *testing.T, c *simCluster) {
 		t.Helper()
 		c.start("n", cluster.Config{Join: []string{"a:1"}})
-		c.cut("a", true) // its request is on its way
+		c.partition("a", true) // the join request is in flight
 		time.Sleep(time.Second)
 		c.stopsWithin("n", 100*time.Millisecond)
 	}, "a")
 }
 
-func TestBubble_shutdown_of_a_leader_that_is_cut_off(t *testing.T) {
-	inBubble(t, func(t *testing.T, c *world) {
+func TestShutdown_PartitionedLeader(t *testing.T) {
+	runSimulated(t, func(t *testing.T, c *simCluster) {
 		t.Helper()
 		lead := c.leader()
 		id := lead.Status().ID
-		sessionOf(c.several, id)
-		c.cut(id, true)
+		openSessionOn(c.testCluster, id)
+		c.partition(id, true)
 		var calls sync.WaitGroup
 		for i := range 10 {
 			calls.Go(func() { _, _ = lead.Call(t.Context(), enqueue(i, 10)) })
@@ -189,18 +186,18 @@ func TestBubble_shutdown_of_a_leader_that_is_cut_off(t *testing.T) {
 	}, "a", "b", "c")
 }
 
-func TestBubble_shutdown_of_a_follower_that_is_cut_off(t *testing.T) {
-	inBubble(t, func(t *testing.T, c *world) {
+func TestShutdown_PartitionedFollower(t *testing.T) {
+	runSimulated(t, func(t *testing.T, c *simCluster) {
 		t.Helper()
 		id := c.followers()[0]
 		n := c.nodes[id]
-		sessionOf(c.several, id)
-		c.cut(id, true)
+		openSessionOn(c.testCluster, id)
+		c.partition(id, true)
 		var calls sync.WaitGroup
 		for i := range 10 {
 			calls.Go(func() {
 				if _, err := n.Call(t.Context(), enqueue(i, 10)); err == nil {
-					t.Error("a call was answered by nobody")
+					t.Error("call succeeded on a partitioned node")
 				}
 			})
 			calls.Go(func() { _ = n.Confirmed(t.Context()) })
@@ -211,43 +208,43 @@ func TestBubble_shutdown_of_a_follower_that_is_cut_off(t *testing.T) {
 	}, "a", "b", "c")
 }
 
-func TestBubble_a_frozen_follower_does_not_hold_up_the_next_reign(t *testing.T) {
-	inBubble(t, func(t *testing.T, c *world) {
+func TestStepAside_NotBlockedByFrozenFollower(t *testing.T) {
+	runSimulated(t, func(t *testing.T, c *simCluster) {
 		t.Helper()
 		lead := c.leader()
 		frozen := c.followers()[0]
 		for _, p := range c.peers {
-			sessionOf(c.several, p.ID)
+			openSessionOn(c.testCluster, p.ID)
 		}
-		c.cut(frozen, true)
-		c.call(lead, enqueue(1, 10)) // the frozen one is nudged about this
-		began := time.Now()
+		c.partition(frozen, true)
+		c.call(lead, enqueue(1, 10)) // sends the frozen node a commit notice
+		started := time.Now()
 		if err := lead.StepAside(deadline(t)); err != nil {
-			t.Logf("step aside: %v", err) // raft may have picked the frozen one
+			t.Logf("step aside: %v", err) // Raft may pick the frozen node
 		}
 		c.leader()
 		c.call(c.leader(), store.Command{Kind: store.KindExpire, Expire: new(store.Expire)})
-		if took := time.Since(began); took > 7*time.Second {
-			t.Errorf("the cluster took calls again after %v", took)
+		if took := time.Since(started); took > 7*time.Second {
+			t.Errorf("cluster was unavailable for %v", took)
 		}
 	}, "a", "b", "c")
 }
 
-func TestBubble_many_join_at_once(t *testing.T) {
-	inBubble(t, func(t *testing.T, c *world) {
+func TestJoin_Concurrent(t *testing.T) {
+	runSimulated(t, func(t *testing.T, c *simCluster) {
 		t.Helper()
 		for _, id := range []string{"b", "c", "d", "e"} {
 			c.start(id, cluster.Config{Join: []string{"a:1"}})
 		}
 		c.ready("b", "c", "d", "e")
-		c.voters(5)
+		c.awaitVoters(5)
 	}, "a")
 }
 
-// Who takes one node's folder away once another one votes must not do so before that
-// is committed: with the first one gone it never would be.
-func TestBubble_a_node_is_called_a_voter_once_that_is_committed(t *testing.T) {
-	inBubble(t, func(t *testing.T, c *world) {
+// An operator may wipe a node as soon as another is reported as a voter, so the
+// promotion must be committed by then.
+func TestMembers_ReportsVoterOnlyOnceCommitted(t *testing.T) {
+	runSimulated(t, func(t *testing.T, c *simCluster) {
 		t.Helper()
 		for _, p := range c.peers {
 			for _, q := range c.peers {
@@ -255,12 +252,12 @@ func TestBubble_a_node_is_called_a_voter_once_that_is_committed(t *testing.T) {
 			}
 		}
 		c.start("n", cluster.Config{Join: []string{"a:1", "b:1", "c:1"}})
-		for said := 0; said < len(c.nodes) && t.Context().Err() == nil; time.Sleep(time.Millisecond) {
+		for hint := 0; hint < len(c.nodes) && t.Context().Err() == nil; time.Sleep(time.Millisecond) {
 			wrote := 0
-			said = 0
+			hint = 0
 			for _, node := range c.nodes {
 				if node.Members() == nil {
-					continue // it has not joined yet
+					continue // not joined yet
 				}
 				for _, s := range node.Raft().GetConfiguration().Configuration().Servers {
 					if s.ID == "n" && s.Suffrage == raft.Voter {
@@ -269,23 +266,23 @@ func TestBubble_a_node_is_called_a_voter_once_that_is_committed(t *testing.T) {
 				}
 				for _, m := range node.Members() {
 					if m.ID == "n" && m.Voter {
-						said++
+						hint++
 					}
 				}
 			}
-			if said > 0 && wrote < 3 {
-				t.Fatalf("%d nodes call it a voter when it is one in the logs of %d of four", said, wrote)
+			if hint > 0 && wrote < 3 {
+				t.Fatalf("%d nodes report a voter whose promotion is in only %d of 4 logs", hint, wrote)
 			}
 		}
 	}, "a", "b", "c")
 }
 
-// It calls no election, so nobody hears of it before it asks.
-func TestBubble_an_observer_comes_back_at_another_address(t *testing.T) {
+// An observer starts no elections, so it must announce its new address.
+func TestObserver_ReturnsAtNewAddress(t *testing.T) {
 	dir := t.TempDir()
-	inBubble(t, func(t *testing.T, c *world) {
+	runSimulated(t, func(t *testing.T, c *simCluster) {
 		t.Helper()
-		storage := keep{memstore.New(memstore.Options{})}
+		storage := reusableStorage{memstore.New(memstore.Options{})}
 		at := func(address string) {
 			c.nodes["o"] = start(t, cluster.Setup{ID: "o", Dir: dir, Storage: storage, Cluster: &cluster.Config{
 				Bind: address, Network: c.net.Host("o"), Join: []string{"a:1"}, Observer: true,
@@ -295,24 +292,24 @@ func TestBubble_an_observer_comes_back_at_another_address(t *testing.T) {
 		at("o:1")
 		c.stop("o")
 		at("o:2")
-		sessionOf(c.several, "o")
+		openSessionOn(c.testCluster, "o")
 		time.Sleep(time.Second)
 		c.leader().View(func(st *store.State) {
 			meta := st.Meta()
 			if rec, _ := meta.Node("o"); rec.Address != "o:2" {
-				t.Errorf("the state has it at %q, want %q", rec.Address, "o:2")
+				t.Errorf("stored address = %q, want %q", rec.Address, "o:2")
 			}
 		})
 	}, "a", "b", "c")
 }
 
-func TestBubble_a_call_without_a_leader_says_so(t *testing.T) {
-	inBubble(t, func(t *testing.T, c *world) {
+func TestCall_ExplainsMissingLeader(t *testing.T) {
+	runSimulated(t, func(t *testing.T, c *simCluster) {
 		t.Helper()
 		id := c.followers()[0]
 		n := c.nodes[id]
-		sessionOf(c.several, id)
-		c.cut(id, true)
+		openSessionOn(c.testCluster, id)
+		c.partition(id, true)
 		time.Sleep(5 * time.Second)
 		for name, ask := range map[string]func(context.Context) error{
 			"call":  func(ctx context.Context) error { _, err := n.Call(ctx, enqueue(1, 10)); return err },
@@ -323,40 +320,40 @@ func TestBubble_a_call_without_a_leader_says_so(t *testing.T) {
 			err := ask(ctx)
 			cancel()
 			if !errors.Is(err, cluster.ErrNotLeader) || !errors.Is(err, context.DeadlineExceeded) {
-				t.Errorf("%s: %v, want that there is no leader and that time is up", name, err)
-			} else if !strings.Contains(err.Error(), "none is known in term") {
-				t.Errorf("%s: %q does not say what is known", name, err)
+				t.Errorf("%s: got %v, want ErrNotLeader and DeadlineExceeded", name, err)
+			} else if !strings.Contains(err.Error(), "none elected in term") {
+				t.Errorf("%s: error %q lacks the term", name, err)
 			}
 		}
 	}, "a", "b", "c")
 }
 
-func TestBubble_a_deposed_leader_confirms_no_read(t *testing.T) {
-	inBubble(t, func(t *testing.T, c *world) {
+func TestConfirmed_FailsOnDeposedLeader(t *testing.T) {
+	runSimulated(t, func(t *testing.T, c *simCluster) {
 		t.Helper()
 		old := c.leader()
 		id := old.Status().ID
 		for _, p := range c.peers {
-			sessionOf(c.several, p.ID)
+			openSessionOn(c.testCluster, p.ID)
 		}
-		c.cut(id, true)
+		c.partition(id, true)
 		other := c.nodes[c.followersOf(id)[0]]
 		c.call(other, enqueue(1, 10)) // waits for the new leader
 		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 		defer cancel()
 		if err := old.Confirmed(ctx); err == nil {
-			t.Errorf("the deposed leader confirms; it shows %d runs", live(old))
+			t.Errorf("deposed leader confirmed a read of %d runs", liveRuns(old))
 		}
-		c.cut(id, false)
-		if err := old.Confirmed(deadline(t)); err != nil || live(old) != 1 {
-			t.Errorf("after the cut: %v, %d runs", err, live(old))
+		c.partition(id, false)
+		if err := old.Confirmed(deadline(t)); err != nil || liveRuns(old) != 1 {
+			t.Errorf("after the partition: %v, %d runs", err, liveRuns(old))
 		}
 	}, "a", "b", "c")
 }
 
-// Raft counts the answers of those who have no vote too.
-func TestBubble_observers_confirm_no_read(t *testing.T) {
-	inBubble(t, func(t *testing.T, c *world) {
+// Raft's VerifyLeader also counts non-voters.
+func TestConfirmed_IgnoresObservers(t *testing.T) {
+	runSimulated(t, func(t *testing.T, c *simCluster) {
 		t.Helper()
 		for _, id := range []string{"o", "p"} {
 			c.start(id, cluster.Config{Join: []string{"a:1"}, Observer: true})
@@ -374,23 +371,23 @@ func TestBubble_observers_confirm_no_read(t *testing.T) {
 			}
 		}
 		cut(true)
-		time.Sleep(10 * time.Millisecond) // what is on its way
+		time.Sleep(10 * time.Millisecond) // drain messages in flight
 		ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 		defer cancel()
 		if err := lead.Confirmed(ctx); !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("without the other voters: got %v, want %v", err, context.DeadlineExceeded)
 		}
 		if !lead.Leading() {
-			t.Error("the lease has ended, and the test says nothing")
+			t.Error("leader lease expired, so the test is inconclusive")
 		}
 		cut(false)
 		if err := lead.Confirmed(deadline(t)); err != nil {
-			t.Errorf("with them: %v", err)
+			t.Errorf("after the partition: %v", err)
 		}
 	}, "a", "b", "c")
 }
 
-func (c *world) followersOf(id string) (ids []string) {
+func (c *simCluster) followersOf(id string) (ids []string) {
 	for _, p := range c.peers {
 		if p.ID != id {
 			ids = append(ids, p.ID)
@@ -399,27 +396,26 @@ func (c *world) followersOf(id string) (ids []string) {
 	return ids
 }
 
-// skewed is a clock that is wrong.
-type skewed struct{ by time.Duration }
+type skewedClock struct{ by time.Duration }
 
-func (s skewed) Now() time.Time { return time.Now().Add(s.by) }
+func (s skewedClock) Now() time.Time { return time.Now().Add(s.by) }
 
-func TestBubble_a_leader_whose_clock_is_off_hands_over(t *testing.T) {
+func TestClockSkew_TransfersLeadership(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := &world{several: newSeveral(t)}
+		c := &simCluster{testCluster: newTestCluster(t)}
 		for _, id := range []string{"a", "b", "c"} {
 			c.peers = append(c.peers, cluster.Peer{ID: id, Address: id + ":1"})
 		}
 		for i, p := range c.peers {
-			c.startOn(p.ID, cluster.Config{Peers: c.peers}, skewed{time.Duration(i/2) * 3 * time.Second}) // c is ahead
+			c.startOn(p.ID, cluster.Config{Peers: c.peers}, skewedClock{time.Duration(i/2) * 3 * time.Second}) // c is ahead
 		}
 		c.ready("a", "b", "c")
-		for range 3 { // whoever leads, in the end it is not c for long
+		for range 3 { // c must never stay leader
 			time.Sleep(30 * time.Second)
 			if lead := c.leader(); lead.Status().ID == "c" {
 				time.Sleep(10 * time.Second)
 				if c.nodes["c"].Leading() {
-					t.Error("the node whose clock is off leads")
+					t.Error("the skewed node is still the leader")
 				}
 				continue
 			} else if err := lead.StepAside(deadline(t)); err != nil {
@@ -429,7 +425,7 @@ func TestBubble_a_leader_whose_clock_is_off_hands_over(t *testing.T) {
 		lead := c.leader()
 		for _, m := range lead.Members() {
 			if m.ID == "c" && lead.Status().ID != "c" && m.Error > 0 && (m.Offset-3*time.Second).Abs() > m.Error {
-				t.Errorf("c is off by %v ± %v as the leader sees it, want 3s", m.Offset, m.Error)
+				t.Errorf("offset of c = %v ± %v, want 3s", m.Offset, m.Error)
 			}
 		}
 		for id := range c.nodes {
@@ -439,9 +435,9 @@ func TestBubble_a_leader_whose_clock_is_off_hands_over(t *testing.T) {
 	})
 }
 
-func TestBubble_a_dead_node_is_taken_out_and_learns_of_it(t *testing.T) {
+func TestRemoveDead_RemovesAndParksNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := &world{several: newSeveral(t)}
+		c := &simCluster{testCluster: newTestCluster(t)}
 		for _, id := range []string{"a", "b", "c"} {
 			c.peers = append(c.peers, cluster.Peer{ID: id, Address: id + ":1"})
 		}
@@ -449,21 +445,21 @@ func TestBubble_a_dead_node_is_taken_out_and_learns_of_it(t *testing.T) {
 			c.start(p.ID, cluster.Config{Peers: c.peers, RemoveDead: 20 * time.Second})
 		}
 		c.ready("a", "b", "c")
-		for range 3 { // a change of leaders alone kills nobody
+		for range 3 { // a leader change alone removes no node
 			time.Sleep(30 * time.Second)
 			_ = c.leader().StepAside(deadline(t))
-			c.voters(3)
+			c.awaitVoters(3)
 		}
 		dead := c.followers()[0]
-		c.cut(dead, true)
+		c.partition(dead, true)
 		n := c.nodes[dead]
 		delete(c.nodes, dead)
 		time.Sleep(10 * time.Second)
-		c.voters(3)
+		c.awaitVoters(3)
 		time.Sleep(20 * time.Second)
-		c.voters(2)
+		c.awaitVoters(2)
 		c.nodes[dead] = n
-		c.cut(dead, false)
+		c.partition(dead, false)
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
 		for n.Status().Parked == nil && ctx.Err() == nil {
@@ -479,31 +475,31 @@ func TestBubble_a_dead_node_is_taken_out_and_learns_of_it(t *testing.T) {
 	})
 }
 
-func TestBubble_a_removal_that_would_end_the_majority_is_not_done(t *testing.T) {
-	inBubble(t, func(t *testing.T, c *world) {
+func TestRemove_PreservesQuorum(t *testing.T) {
+	runSimulated(t, func(t *testing.T, c *simCluster) {
 		t.Helper()
 		lead := c.leader()
 		id := lead.Status().ID
 		others := c.followersOf(id)
-		c.cut(others[0], true)
+		c.partition(others[0], true)
 		time.Sleep(5 * time.Second)
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		if err := c.leader().Remove(ctx, others[1]); err == nil {
-			t.Fatal("the living node was removed while another is dead")
+			t.Fatal("removed a live node while another was down")
 		}
-		if err := c.leader().Remove(deadline(t), others[0]); err != nil { // the dead one may go
+		if err := c.leader().Remove(deadline(t), others[0]); err != nil { // removing the dead node is safe
 			t.Fatal(err)
 		}
-		c.voters(2)
+		c.awaitVoters(2)
 	}, "a", "b", "c")
 }
 
-func TestBubble_stepping_aside_under_load_loses_nothing(t *testing.T) {
-	inBubble(t, func(t *testing.T, c *world) {
+func TestStepAside_LosesNoCallsUnderLoad(t *testing.T) {
+	runSimulated(t, func(t *testing.T, c *simCluster) {
 		t.Helper()
 		for _, p := range c.peers {
-			sessionOf(c.several, p.ID)
+			openSessionOn(c.testCluster, p.ID)
 		}
 		const each = 60
 		var calls sync.WaitGroup
@@ -519,16 +515,16 @@ func TestBubble_stepping_aside_under_load_loses_nothing(t *testing.T) {
 			_ = c.leader().StepAside(deadline(t))
 		}
 		calls.Wait()
-		c.agree(3 * each)
+		c.awaitConvergence(3 * each)
 	}, "a", "b", "c")
 }
 
-func TestBubble_members_come_and_go_under_load(t *testing.T) {
+func TestMembership_ChangesUnderLoad(t *testing.T) {
 	thorough.Only(t)
-	inBubble(t, func(t *testing.T, c *world) {
+	runSimulated(t, func(t *testing.T, c *simCluster) {
 		t.Helper()
 		for _, id := range []string{"a", "b", "c"} {
-			sessionOf(c.several, id)
+			openSessionOn(c.testCluster, id)
 		}
 		stop := make(chan struct{})
 		counts := make([]int, len(c.peers))
@@ -552,12 +548,12 @@ func TestBubble_members_come_and_go_under_load(t *testing.T) {
 			c.start(id, cluster.Config{Join: []string{"b:1"}})
 			c.ready(id)
 		}
-		c.voters(5)
+		c.awaitVoters(5)
 		if err := c.nodes["d"].Remove(deadline(t), "e"); err != nil {
 			t.Fatal(err)
 		}
-		c.voters(4)
-		parkedWith(t, c.nodes["e"], cluster.ErrNotMember)
+		c.awaitVoters(4)
+		awaitParked(t, c.nodes["e"], cluster.ErrNotMember)
 		c.stop("e")
 		close(stop)
 		calls.Wait()
@@ -565,45 +561,45 @@ func TestBubble_members_come_and_go_under_load(t *testing.T) {
 		for _, n := range counts {
 			total += n
 		}
-		c.agree(total)
+		c.awaitConvergence(total)
 	}, "a", "b", "c")
 }
 
-func TestBubble_reads_on_a_follower_show_its_own_writes(t *testing.T) {
-	inBubble(t, func(t *testing.T, c *world) {
+func TestPromised_FollowerReadsOwnWrites(t *testing.T) {
+	runSimulated(t, func(t *testing.T, c *simCluster) {
 		t.Helper()
 		slow := 0
 		for i, id := range c.followers() {
-			sessionOf(c.several, id)
-			time.Sleep(time.Second) // the connections are there
+			openSessionOn(c.testCluster, id)
+			time.Sleep(time.Second) // let connections settle
 			for j := range 20 {
 				c.call(c.nodes[id], enqueue(100*i+j, 10))
-				began := time.Now()
+				started := time.Now()
 				if err := c.nodes[id].Promised(t.Context()); err != nil {
 					t.Fatal(err)
 				}
-				if got := live(c.nodes[id]); got != 20*i+j+1 {
-					t.Fatalf("node %s shows %d runs after its call of run %d", id, got, 20*i+j+1)
+				if got := liveRuns(c.nodes[id]); got != 20*i+j+1 {
+					t.Fatalf("node %s has %d runs, want %d", id, got, 20*i+j+1)
 				}
-				if time.Since(began) > 5*time.Millisecond { // a round trip takes 2 ms, raft alone up to 100
+				if time.Since(started) > 5*time.Millisecond { // a round trip is 2 ms; without notices it takes up to 100
 					slow++
 				}
 			}
 		}
-		if slow > 10 { // some meet another entry, or a connection that has to be made
+		if slow > 10 { // allow for concurrent entries and dials
 			t.Errorf("after %d of 40 calls the state lagged by more than a round trip", slow)
 		}
 	}, "a", "b", "c")
 }
 
-// A log that was closed because a write failed, and cannot be read when it is opened
-// again, parks the node. What raft had begun by then is gone: the bubble would tell.
-func TestNode_a_start_of_raft_that_fails_leaves_nothing_behind(t *testing.T) {
-	inBubble(t, func(t *testing.T, c *world) {
+// A log that is unreadable when reopened parks the node. synctest fails the test if
+// the aborted start leaks goroutines.
+func TestNode_FailedRaftStartLeaksNothing(t *testing.T) {
+	runSimulated(t, func(t *testing.T, c *simCluster) {
 		t.Helper()
 		cfg := cluster.Config{Join: []string{"a:1"}, Bind: "d:1", Network: c.net.Host("d")}
 		setup := cluster.Setup{ID: "d", Storage: memstore.New(memstore.Options{}), Cluster: &cfg}
-		f := faulty(&setup)
+		f := injectLogFaults(&setup)
 		n := start(t, setup)
 		c.nodes["d"] = n
 		c.ready("d")

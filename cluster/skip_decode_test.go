@@ -11,9 +11,8 @@ import (
 	"github.com/escapement-go/scheduler/store/storetest"
 )
 
-// A leader applies the entries it has just encoded without decoding them. What
-// that does to its state must be what decoded commands do to the others'.
-func TestAsDecoded_applies_like_the_decoded_form(t *testing.T) {
+// A leader that skips decoding must reach the same state as its followers.
+func TestCanSkipDecode_MatchesDecodedBatch(t *testing.T) {
 	direct := 0
 	for seed := range uint64(thorough.Rounds(t, 2, 5)) {
 		leader, follower := store.NewState(), store.NewState()
@@ -30,7 +29,7 @@ func TestAsDecoded_applies_like_the_decoded_form(t *testing.T) {
 				t.Fatal(err)
 			}
 			want, _ := follower.Apply(index, 1, decoded)
-			if cluster.AsDecoded(b) {
+			if cluster.CanSkipDecode(b) {
 				direct++
 			} else if b, err = store.DecodeBatch(data); err != nil {
 				t.Fatal(err)
@@ -49,16 +48,15 @@ func TestAsDecoded_applies_like_the_decoded_form(t *testing.T) {
 		}
 	}
 	if direct < 100 {
-		t.Errorf("entries applied without decoding: %d, too few to tell", direct)
+		t.Errorf("entries applied without decoding = %d, want at least 100", direct)
 	}
 }
 
-// encodeRun returns the run as it is written; "" if there is none.
 func encodeRun(r *store.Run) string {
 	if r == nil {
 		return ""
 	}
-	b, _ := r.MarshalMsg(nil) // no field of it can fail
+	b, _ := r.MarshalMsg(nil) // never fails
 	return string(b)
 }
 
@@ -67,14 +65,14 @@ func compareFlushes(t *testing.T, a, b *store.State) {
 	t.Helper()
 	fa, fb := a.TakeFlush(), b.TakeFlush()
 	if len(fa.Runs) != len(fb.Runs) {
-		t.Fatalf("%d and %d runs are written", len(fa.Runs), len(fb.Runs))
+		t.Fatalf("flushes differ: %d and %d runs", len(fa.Runs), len(fb.Runs))
 	}
 	for i, c := range fa.Runs {
 		d := fb.Runs[i]
 		x, y := encodeRun(c.Run), encodeRun(d.Run)
 		c.Run, d.Run = nil, nil
 		if c != d || x != y {
-			t.Fatalf("change %d is %+v of %x and %+v of %x", i, c, x, d, y)
+			t.Fatalf("change %d differs: %+v (%x) and %+v (%x)", i, c, x, d, y)
 		}
 	}
 	if diff := cmp.Diff(fa.Events, fb.Events); diff != "" {

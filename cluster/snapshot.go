@@ -11,21 +11,18 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// snapshots gives Storage to raft as its snapshot store. What Storage has at any
-// time is the one snapshot there is: raft starts from its position without
-// restoring it, and a body is copied out only for a follower that needs one.
-//
-// So a snapshot of ours costs a flush, and no reference can ever name an index
-// that Storage has not reached.
-type snapshots struct {
+// snapshotStore presents Storage as Raft's only snapshot. Raft starts from its
+// position without a restore, and data is copied only when a follower needs it.
+// Taking a snapshot is just a flush, so its metadata can never be ahead of its data.
+type snapshotStore struct {
 	node *Node
 
 	mu       sync.Mutex
 	incoming *raft.SnapshotMeta // received from a leader, not yet installed
-	file     string             // its body
+	file     string             // path of the incoming data
 }
 
-var errOld = errors.New("the copy has nothing that is not here")
+var errStaleSnapshot = errors.New("snapshot is stale")
 
 const (
 	storageID  = "storage"
@@ -33,7 +30,7 @@ const (
 )
 
 // List implements [raft.SnapshotStore].
-func (s *snapshots) List() ([]*raft.SnapshotMeta, error) {
+func (s *snapshotStore) List() ([]*raft.SnapshotMeta, error) {
 	at := s.node.flusher.position()
 	if at.index == 0 {
 		return nil, nil
@@ -56,14 +53,14 @@ func snapshotMeta(index, term uint64, config []byte) (*raft.SnapshotMeta, error)
 	}, nil
 }
 
-// Open implements [raft.SnapshotStore]. The meta that it returns is of what the
-// copy really holds, which may be newer than what was listed.
-func (s *snapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
+// Open implements [raft.SnapshotStore]. The snapshot may be newer than the one
+// listed; the returned metadata is accurate.
+func (s *snapshotStore) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	if id == incomingID {
 		return s.openIncoming()
 	}
 
-	f, err := newSpool(s.node.cfg.Dir)
+	f, err := newTempFile(s.node.cfg.Dir)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -74,8 +71,8 @@ func (s *snapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	return meta, f, nil
 }
 
-// openIncoming opens what a leader has sent. It is installed once, and its file goes with that.
-func (s *snapshots) openIncoming() (*raft.SnapshotMeta, io.ReadCloser, error) {
+// openIncoming opens a received snapshot once. Closing it deletes the file.
+func (s *snapshotStore) openIncoming() (*raft.SnapshotMeta, io.ReadCloser, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
@@ -88,17 +85,17 @@ func (s *snapshots) openIncoming() (*raft.SnapshotMeta, io.ReadCloser, error) {
 	if err != nil {
 		return nil, nil, fmt.Errorf("open received snapshot: %w", err)
 	}
-	return meta, spool{f}, nil
+	return meta, tempFile{f}, nil
 }
 
-// copyTo fills f with a copy of Storage and rewinds it.
-func (s *snapshots) copyTo(f spool) (*raft.SnapshotMeta, error) {
+// copyTo writes a snapshot of Storage to f and rewinds it.
+func (s *snapshotStore) copyTo(f tempFile) (*raft.SnapshotMeta, error) {
 	s.node.flusher.copying.RLock()
 	defer s.node.flusher.copying.RUnlock()
 
 	at, config, err := s.node.cfg.Storage.Backup(f)
 	if err != nil {
-		return nil, fmt.Errorf("copy storage: %w", err)
+		return nil, fmt.Errorf("snapshot storage: %w", err)
 	}
 	meta, err := snapshotMeta(at.Index, at.Term, config)
 	if err != nil {
@@ -112,26 +109,25 @@ func (s *snapshots) copyTo(f spool) (*raft.SnapshotMeta, error) {
 }
 
 // Create implements [raft.SnapshotStore].
-func (s *snapshots) Create(version raft.SnapshotVersion, index, term uint64, c raft.Configuration, at uint64, _ raft.Transport) (raft.SnapshotSink, error) {
-	return &sink{to: s, meta: raft.SnapshotMeta{
+func (s *snapshotStore) Create(version raft.SnapshotVersion, index, term uint64, c raft.Configuration, at uint64, _ raft.Transport) (raft.SnapshotSink, error) {
+	return &snapshotSink{to: s, meta: raft.SnapshotMeta{
 		Version: version, ID: incomingID, Index: index, Term: term, Configuration: c, ConfigurationIndex: at,
 	}}, nil
 }
 
-// sink takes in the body of a snapshot that a leader sends, or nothing, if it
-// stands for a snapshot of ours.
-type sink struct {
-	to   *snapshots
+// snapshotSink receives a leader's snapshot. Local snapshots write no data to it.
+type snapshotSink struct {
+	to   *snapshotStore
 	meta raft.SnapshotMeta
-	body *spool
+	body *tempFile
 }
 
-func (k *sink) ID() string { return k.meta.ID }
+func (k *snapshotSink) ID() string { return k.meta.ID }
 
 // Write implements [io.Writer].
-func (k *sink) Write(b []byte) (int, error) {
+func (k *snapshotSink) Write(b []byte) (int, error) {
 	if k.body == nil {
-		f, err := newSpool(k.to.node.cfg.Dir)
+		f, err := newTempFile(k.to.node.cfg.Dir)
 		if err != nil {
 			return 0, err
 		}
@@ -143,19 +139,18 @@ func (k *sink) Write(b []byte) (int, error) {
 	return n, err
 }
 
-// Close implements [raft.SnapshotSink]. Before a received snapshot can be
-// installed the log learns that Storage will be ahead of it. It runs on raft's main
-// goroutine: nothing of the log or of what is applied changes meanwhile.
-func (k *sink) Close() error {
+// Close implements [raft.SnapshotSink]. It records in the log that Storage is about
+// to move ahead. It runs on Raft's main goroutine, so the log cannot change meanwhile.
+func (k *snapshotSink) Close() error {
 	if k.body == nil {
 		return nil
 	}
 
 	if inst := k.to.node.inst.Load(); inst != nil {
-		if inst.trans.has(k.meta.Index, k.meta.Term) { // since it was let through
-			return errors.Join(errOld, k.Cancel())
+		if inst.trans.has(k.meta.Index, k.meta.Term) { // became stale during the transfer
+			return errors.Join(errStaleSnapshot, k.Cancel())
 		}
-		if err := inst.guard.replaces(k.meta.Index); err != nil {
+		if err := inst.guard.beginInstall(k.meta.Index); err != nil {
 			return errors.Join(err, k.Cancel())
 		}
 	}
@@ -167,37 +162,37 @@ func (k *sink) Close() error {
 }
 
 // Cancel implements [raft.SnapshotSink].
-func (k *sink) Cancel() error {
+func (k *snapshotSink) Cancel() error {
 	if k.body == nil {
 		return nil
 	}
 	return k.body.Close()
 }
 
-// spool is a temporary file that goes with its Close.
-type spool struct{ *os.File }
+// tempFile is deleted on Close.
+type tempFile struct{ *os.File }
 
-func newSpool(dir string) (spool, error) {
-	f, err := os.CreateTemp(dir, spoolPattern)
+func newTempFile(dir string) (tempFile, error) {
+	f, err := os.CreateTemp(dir, tempFilePattern)
 	if err != nil {
-		return spool{}, fmt.Errorf("make temporary file: %w", err)
+		return tempFile{}, fmt.Errorf("create temporary file: %w", err)
 	}
-	return spool{f}, nil
+	return tempFile{f}, nil
 }
 
-func (s spool) Close() error { return errors.Join(s.File.Close(), os.Remove(s.Name())) }
+func (s tempFile) Close() error { return errors.Join(s.File.Close(), os.Remove(s.Name())) }
 
-// reference is a snapshot of ours: Storage, brought up to its index.
+// storageSnapshot implements [raft.FSMSnapshot] by flushing Storage.
 type reference struct{ node *Node }
 
 // Persist implements [raft.FSMSnapshot].
 func (r reference) Persist(to raft.SnapshotSink) error {
-	k, ours := to.(*sink)
+	k, ours := to.(*snapshotSink)
 	if !ours {
-		return errors.New("not a sink of ours")
+		return errors.New("unexpected snapshot sink type")
 	}
-	r.node.replica.advance(k.meta.Index, k.meta.Term)              // all entries up to it are applied, the last may hold no batch
-	return r.node.flusher.upTo(context.Background(), k.meta.Index) //nolint:forbidigo // raft has no context for it
+	r.node.replica.advance(k.meta.Index, k.meta.Term)                      // the last entry may be a no-op
+	return r.node.flusher.flushThrough(context.Background(), k.meta.Index) //nolint:forbidigo // Raft passes no context
 }
 
 // Release implements [raft.FSMSnapshot].

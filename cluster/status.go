@@ -8,21 +8,21 @@ import (
 	"github.com/escapement-go/scheduler/internal/message"
 )
 
-// Role is what a node is in its cluster.
+// Role is a node's Raft role.
 type Role uint8
 
-// The roles.
+// Node roles.
 const (
-	Down      Role = iota // raft does not run: the log has failed, or the node is parked or closed
+	Down      Role = iota // the log failed, or the node is parked or closed
 	Follower              //
 	Candidate             //
-	Elected               // won an election, entries of earlier leaders are being applied
-	Leader                // proposes
+	Elected               // won an election and is applying earlier entries
+	Leader                // accepts proposals
 )
 
 var roleNames = [...]string{"down", "follower", "candidate", "elected", "leader"}
 
-// String returns the role's word.
+// String returns the role's lowercase name.
 func (r Role) String() string {
 	if int(r) < len(roleNames) {
 		return roleNames[r]
@@ -30,25 +30,25 @@ func (r Role) String() string {
 	return "unknown"
 }
 
-// Status is a picture of a node.
+// Status describes a node at one moment.
 type Status struct {
 	ID        string
 	Role      Role
 	LeaderID  string // "" if none is known
 	Term      uint64
-	Applied   uint64 // index of the state
-	Last      uint64 // index of the log's end
-	Flushed   uint64 // index of Storage
-	Unflushed int    // rows that Storage lacks
-	Waiting   int    // calls that wait for an entry
-	InFlight  int    // entries on their way
-	Fault     error  // why the log or Storage cannot be written, the first reason; nil once they could for 5 s
-	Waits     string // what the node waits for to take part: the others, to be let in, the leader; "" if it does
-	Skewed    bool   // as the leader it found its wall clock to be off the others'
-	Parked    error  // why the node has stopped for good; nil if it has not
+	Applied   uint64 // last applied index
+	Last      uint64 // last log index
+	Flushed   uint64 // last index written to Storage
+	Unflushed int    // rows not yet in Storage
+	Waiting   int    // calls queued for batching
+	InFlight  int    // entries being committed
+	Fault     error  // first log or Storage failure; cleared 5 s after recovery
+	Waits     string // why the node is unavailable, such as a missing quorum, or ""
+	Skewed    bool   // clock skew was detected while leading
+	Parked    error  // why the node stopped permanently, or nil
 }
 
-// Status returns a picture of the node. Its fields may be an instant apart.
+// Status returns the node's status. The fields are not read atomically.
 func (n *Node) Status() Status {
 	s := Status{
 		ID: n.cfg.ID, Applied: n.Applied(), Flushed: n.flusher.position().index,
@@ -57,12 +57,12 @@ func (n *Node) Status() Status {
 	s.Waiting, s.InFlight = n.batcher.load()
 	s.LeaderID, _ = n.leader()
 	if !n.Leading() {
-		s.Waits = n.waits.now()
-		if s.Waits == "" && s.LeaderID != "" && s.LeaderID != s.ID && !n.ending() && n.awaitsPromotion() {
+		s.Waits = n.waits.current()
+		if s.Waits == "" && s.LeaderID != "" && s.LeaderID != s.ID && !n.stopping() && n.awaitsPromotion() {
 			s.Waits = message.AwaitingPromotion
 		}
 	}
-	if fault := n.health.fault(); fault != nil { // a nil pointer would be an error
+	if fault := n.health.fault(); fault != nil { // avoid a typed nil
 		s.Fault = fault
 	}
 
@@ -73,9 +73,9 @@ func (n *Node) Status() Status {
 	return s
 }
 
-func (n *Node) role(inst *instance) Role {
-	if inst.guard.dead.Load() {
-		return Down // whatever raft says, which may wait for a disk that hangs
+func (n *Node) role(inst *raftInstance) Role {
+	if inst.guard.latched.Load() {
+		return Down // Raft's own state is stale if the disk hangs
 	}
 
 	switch inst.raft.State() {
@@ -93,33 +93,33 @@ func (n *Node) role(inst *instance) Role {
 	}
 }
 
-// Term returns the term in which the node leads, or led last; 0 if it never did.
+// Term returns the node's current or last term as leader, or 0 if it never led.
 func (n *Node) Term() uint64 { return n.term.Load() }
 
-// Leading reports whether the node leads: whether it takes proposals.
+// Leading reports whether the node is the leader and accepts proposals.
 func (n *Node) Leading() bool { return n.replica.leading.Load() }
 
-// leader returns who leads and where it is, as far as known.
+// leader returns the leader's ID and address, if known.
 func (n *Node) leader() (id, address string) {
-	if inst := n.inst.Load(); inst != nil && !inst.guard.dead.Load() {
+	if inst := n.inst.Load(); inst != nil && !inst.guard.latched.Load() {
 		_, leader := inst.raft.LeaderWithID()
 		id = string(leader)
 	}
-	if said := n.follower.said.Load(); id == "" && said != nil && n.health.fault() != nil {
-		id = *said // a raft that was just opened again has not heard yet
+	if hint := n.follower.leaderHint.Load(); id == "" && hint != nil && n.health.fault() != nil {
+		id = *hint // a restarted Raft has no leader yet
 	}
 
-	if id == "" || n.links == nil {
+	if id == "" || n.conns == nil {
 		return id, ""
 	}
-	return id, n.links.lookUp(id) // the asker may know more
+	return id, n.conns.lookUp(id)
 }
 
-// hears reports whether raft can learn who leads. It cannot while the log fails or hangs;
-// then the follower asks the others.
-func (n *Node) hears() bool {
+// raftRunning reports whether Raft can track the leader. It cannot while the log is
+// failing.
+func (n *Node) raftRunning() bool {
 	inst := n.inst.Load()
-	return inst != nil && !inst.guard.dead.Load()
+	return inst != nil && !inst.guard.latched.Load()
 }
 
 // Ready blocks until a leader is known, the node has applied the entries it
@@ -128,25 +128,25 @@ func (n *Node) hears() bool {
 func (n *Node) Ready(ctx context.Context) error {
 	for {
 		changed := n.changes.wait()
-		if err := n.down(); err != nil {
+		if err := n.stopErr(); err != nil {
 			return err
 		}
-		if n.Leading() || n.follows() && !n.awaitsPromotion() {
+		if n.Leading() || n.caughtUp() && !n.awaitsPromotion() {
 			return nil
 		}
-		if err := pause(ctx, changed); err != nil {
+		if err := awaitChange(ctx, changed); err != nil {
 			return err
 		}
 	}
 }
 
-// follows reports whether another node leads and the state has all that was
-// committed here.
-func (n *Node) follows() bool {
+// caughtUp reports whether the node follows a leader and has applied its local
+// commit index.
+func (n *Node) caughtUp() bool {
 	inst := n.inst.Load()
 	if inst == nil || inst.raft.State() != raft.Follower {
 		return false
 	}
 	_, leader := inst.raft.LeaderWithID()
-	return leader != "" && string(leader) != n.cfg.ID && n.replica.has(inst.guard.inner, inst.raft.CommitIndex())
+	return leader != "" && string(leader) != n.cfg.ID && n.replica.appliedThrough(inst.guard.inner, inst.raft.CommitIndex())
 }

@@ -8,19 +8,19 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// layer is what raft's own transport connects through: raft knows nodes by their
-// IDs alone, and each dial looks up where the node is.
-type layer struct {
-	links *links
+// streamLayer implements [raft.StreamLayer]. Raft addresses are node IDs, resolved
+// on every dial.
+type streamLayer struct {
+	links *connManager
 	conns chan net.Conn
-	ctx   context.Context //nolint:containedctx // ends with raft, and then so does dialing
+	ctx   context.Context //nolint:containedctx // canceled with Raft to abort dials
 	end   context.CancelFunc
 
-	open connections // of raft, dialed and accepted
+	open connSet // dialed and accepted
 }
 
-func (l *links) newLayer() *layer {
-	y := &layer{links: l, conns: make(chan net.Conn)}
+func (l *connManager) newLayer() *streamLayer {
+	y := &streamLayer{links: l, conns: make(chan net.Conn)}
 	y.ctx, y.end = context.WithCancel(l.ctx)
 	l.mu.Lock()
 	l.layer = y
@@ -28,9 +28,9 @@ func (l *links) newLayer() *layer {
 	return y
 }
 
-// offer gives raft a connection, or closes it.
-func (y *layer) offer(conn net.Conn) {
-	c := y.open.hold(conn)
+// offer passes a connection to Raft, or closes it if Raft has stopped.
+func (y *streamLayer) offer(conn net.Conn) {
+	c := y.open.track(conn)
 	if c == nil {
 		return
 	}
@@ -38,12 +38,12 @@ func (y *layer) offer(conn net.Conn) {
 	select {
 	case y.conns <- c:
 	case <-y.ctx.Done():
-		_ = c.Close() // as Close does
+		_ = c.Close()
 	}
 }
 
 // Accept implements [net.Listener].
-func (y *layer) Accept() (net.Conn, error) {
+func (y *streamLayer) Accept() (net.Conn, error) {
 	select {
 	case c := <-y.conns:
 		return c, nil
@@ -52,9 +52,9 @@ func (y *layer) Accept() (net.Conn, error) {
 	}
 }
 
-// Close implements [net.Listener]: raft's transport is at its end. Raft would keep
-// its connections, and wait for a peer that is frozen.
-func (y *layer) Close() error {
+// Close implements [net.Listener]. It also closes Raft's connections, on which Raft
+// would otherwise wait for a frozen peer.
+func (y *streamLayer) Close() error {
 	y.end()
 	y.open.close()
 
@@ -67,10 +67,10 @@ func (y *layer) Close() error {
 }
 
 // Addr implements [net.Listener].
-func (y *layer) Addr() net.Addr { return nodeAddr(y.links.node.cfg.ID) }
+func (y *streamLayer) Addr() net.Addr { return nodeAddr(y.links.node.cfg.ID) }
 
 // Dial implements [raft.StreamLayer].
-func (y *layer) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
+func (y *streamLayer) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(y.ctx, timeout)
 	defer cancel()
 	conn, err := y.links.dial(ctx, string(to), streamRaft)
@@ -78,7 +78,7 @@ func (y *layer) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, er
 		return nil, err
 	}
 
-	if c := y.open.hold(conn); c != nil {
+	if c := y.open.track(conn); c != nil {
 		return c, nil
 	}
 	return nil, net.ErrClosed

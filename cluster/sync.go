@@ -5,17 +5,14 @@ import (
 	"sync"
 )
 
-// A lock is held across waits: for the disk, for raft, for another node.
-//
-// It is no mutex, for two reasons. Whoever waits for it can give up when a context ends. And
-// in virtual time a goroutine that waits for a mutex does not count as idle, so the clock of
-// a simulated cluster would stand still.
-type lock chan struct{}
+// A chanLock is a mutex for holding across I/O. Acquiring it can be canceled and,
+// unlike sync.Mutex, waiting for it lets synctest's virtual time advance.
+type chanLock chan struct{}
 
-func newLock() lock { return make(lock, 1) }
+func newChanLock() chanLock { return make(chanLock, 1) }
 
 // lock waits for the lock, or returns the error of ctx.
-func (l lock) lock(ctx context.Context) error {
+func (l chanLock) lock(ctx context.Context) error {
 	select {
 	case l <- struct{}{}:
 		return nil
@@ -24,10 +21,9 @@ func (l lock) lock(ctx context.Context) error {
 	}
 }
 
-func (l lock) unlock() { <-l }
+func (l chanLock) unlock() { <-l }
 
-// A wakeup tells one goroutine that there is something to do. Several calls of wake before
-// that goroutine looks count as one, and none of them waits.
+// A wakeup signals one goroutine. Signals coalesce and never block.
 type wakeup chan struct{}
 
 func newWakeup() wakeup { return make(wakeup, 1) }
@@ -39,8 +35,8 @@ func (w wakeup) wake() {
 	}
 }
 
-// A broadcast wakes all who wait for a change. Take the channel first, then look at what may
-// have changed, then wait: so no change is missed.
+// A broadcast wakes all waiters. To avoid missing a change, call wait before
+// checking the condition.
 type broadcast struct {
 	mu sync.Mutex
 	ch chan struct{}
@@ -67,18 +63,18 @@ func (b *broadcast) send() {
 	}
 }
 
-// usage counts the users of something that is to be closed once nobody uses it.
-type usage struct {
-	mu     sync.Mutex // guards all below
+// refCount delays closing a resource until its last user is done.
+type refCount struct {
+	mu     sync.Mutex
 	n      int
 	closed bool
 	unused chan struct{} // closed when closed is set and n is 0
 }
 
-func newUsage() *usage { return &usage{unused: make(chan struct{})} }
+func newRefCount() *refCount { return &refCount{unused: make(chan struct{})} }
 
-// begin reports whether the thing may still be used. If so, end must follow.
-func (u *usage) begin() bool {
+// begin adds a user, or returns false after close. On success the caller must call end.
+func (u *refCount) begin() bool {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 
@@ -89,7 +85,7 @@ func (u *usage) begin() bool {
 	return true
 }
 
-func (u *usage) end() {
+func (u *refCount) end() {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 
@@ -99,8 +95,8 @@ func (u *usage) end() {
 	}
 }
 
-// close lets nobody begin from now on. The channel is closed once all users have ended.
-func (u *usage) close() <-chan struct{} {
+// close rejects new users and returns a channel that is closed when none remain.
+func (u *refCount) close() <-chan struct{} {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 

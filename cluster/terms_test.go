@@ -12,15 +12,15 @@ import (
 	"github.com/escapement-go/scheduler/cluster"
 )
 
-// impossible is the highest term there is. Who takes it on can begin no election any more.
-const impossible = math.MaxUint64
+// A node that adopts maxTerm can never start another election.
+const maxTerm = math.MaxUint64
 
 func header(id string) raft.RPCHeader {
 	return raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(id), Addr: []byte(id)}
 }
 
-// unharmed fails unless the cluster still has its members, can elect, and commits.
-func (c *world) unharmed(runs int) {
+// assertHealthy checks that the cluster has all its members and can elect and commit.
+func (c *simCluster) assertHealthy(runs int) {
 	c.t.Helper()
 	time.Sleep(5 * time.Second)
 	before := c.leader()
@@ -31,19 +31,18 @@ func (c *world) unharmed(runs int) {
 		c.t.Errorf("the cluster is in term %d", term)
 	}
 	if err := before.StepAside(deadline(c.t)); err != nil {
-		c.t.Errorf("an election: %v", err)
+		c.t.Errorf("StepAside: %v", err)
 	}
 	after := c.leader()
-	sessionOf(c.several, after.Status().ID)
+	openSessionOn(c.testCluster, after.Status().ID)
 	for i := range runs {
 		c.call(after, enqueue(i, 10))
 	}
-	c.agree(runs)
+	c.awaitConvergence(runs)
 }
 
-// Terms are kept on disk, and disks are damaged.
-func TestTrust_terms_that_cannot_be_true_are_refused(t *testing.T) {
-	inBubble(t, func(t *testing.T, c *world) {
+func TestTerms_RejectsImplausibleRPCs(t *testing.T) {
+	runSimulated(t, func(t *testing.T, c *simCluster) {
 		t.Helper()
 		from := c.followers()[0]
 		now := c.leader().Status().Term
@@ -64,31 +63,31 @@ func TestTrust_terms_that_cannot_be_true_are_refused(t *testing.T) {
 					RPCHeader: header(from), Term: term, LastLogIndex: 1 << 40, LastLogTerm: last, LeadershipTransfer: true,
 				}, new(raft.RequestVoteResponse))
 			}
-			copied := func(term, last uint64, members []byte) error {
-				body := "a copy"
+			snapshot := func(term, last uint64, members []byte) error {
+				body := "snapshot"
 				return wire.InstallSnapshot(id, at, &raft.InstallSnapshotRequest{
 					RPCHeader: header(from), SnapshotVersion: 1, Term: term, LastLogIndex: 1 << 40, LastLogTerm: last, Size: int64(len(body)),
 					Configuration: members,
 				}, new(raft.InstallSnapshotResponse), strings.NewReader(body))
 			}
 			for what, err := range map[string]error{
-				"heartbeat": wire.AppendEntries(id, at, &raft.AppendEntriesRequest{RPCHeader: header(from), Term: impossible}, new(raft.AppendEntriesResponse)),
-				"entries":   entries(1<<40, 1), "entry from the future": entries(now, impossible),
-				"vote": vote(impossible, 1), "vote for an entry from the future": vote(now+1, impossible),
-				"pre-vote": wire.(raft.WithPreVote).RequestPreVote(id, at, &raft.RequestPreVoteRequest{RPCHeader: header(from), Term: impossible}, new(raft.RequestPreVoteResponse)),
-				"copy":     copied(impossible, 1, members), "copy from the future": copied(now, impossible, members),
-				"copy without members": copied(now, 1, nil),
+				"heartbeat": wire.AppendEntries(id, at, &raft.AppendEntriesRequest{RPCHeader: header(from), Term: maxTerm}, new(raft.AppendEntriesResponse)),
+				"entries":   entries(1<<40, 1), "entry from the future": entries(now, maxTerm),
+				"vote": vote(maxTerm, 1), "vote for an entry from the future": vote(now+1, maxTerm),
+				"pre-vote": wire.(raft.WithPreVote).RequestPreVote(id, at, &raft.RequestPreVoteRequest{RPCHeader: header(from), Term: maxTerm}, new(raft.RequestPreVoteResponse)),
+				"copy":     snapshot(maxTerm, 1, members), "snapshot from the future": snapshot(now, maxTerm, members),
+				"snapshot without members": snapshot(now, 1, nil),
 			} {
-				if err == nil || !strings.Contains(err.Error(), "damaged") {
-					t.Errorf("%s to %s: got %v, want it refused", what, p.ID, err)
+				if err == nil || !strings.Contains(err.Error(), "corrupt") {
+					t.Errorf("%s to %s: got %v, want a rejection", what, p.ID, err)
 				}
 			}
 		}
-		c.unharmed(3)
+		c.assertHealthy(3)
 	}, "a", "b", "c")
 }
 
-func TestTrust_a_node_whose_own_term_cannot_be_true_does_not_start(t *testing.T) {
+func TestOpen_RejectsImplausibleStoredTerm(t *testing.T) {
 	log := cluster.NewMemLog()
 	cfg := cluster.Setup{ID: "one", Storage: storage(t, ""), OpenLog: func(string) (cluster.LogStore, error) { return log, nil }}
 	if err := log.SetUint64([]byte("CurrentTerm"), 1<<60); err != nil {

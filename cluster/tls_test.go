@@ -19,7 +19,7 @@ import (
 	"github.com/escapement-go/scheduler/cluster"
 )
 
-// authority signs certificates.
+// authority is a test CA.
 type authority struct {
 	t    *testing.T
 	cert *x509.Certificate
@@ -62,10 +62,10 @@ func (a *authority) sign(template, parent *x509.Certificate, key, by *ecdsa.Priv
 	return cert
 }
 
-// config is for a node at the address 127.0.0.1.
+// config returns a TLS configuration for 127.0.0.1.
 func (a *authority) config() *tls.Config { return a.configOf("127.0.0.1") }
 
-// configOf is for a node at the given host.
+// configOf returns a TLS configuration for host.
 func (a *authority) configOf(host string) *tls.Config {
 	a.t.Helper()
 	key := newKey(a.t)
@@ -85,10 +85,10 @@ func (a *authority) configOf(host string) *tls.Config {
 	}
 }
 
-func TestTLS_a_cluster_works(t *testing.T) {
+func TestTLS_ClusterReplicates(t *testing.T) {
 	t.Parallel()
 	ca := newAuthority(t)
-	c := newSeveral(t)
+	c := newTestCluster(t)
 	for _, id := range []string{"a", "b", "c"} {
 		c.peers = append(c.peers, cluster.Peer{ID: id, Address: c.address(id)})
 	}
@@ -97,14 +97,13 @@ func TestTLS_a_cluster_works(t *testing.T) {
 	}
 	c.ready("a", "b", "c")
 	for i, p := range c.peers {
-		sessionOf(c, p.ID)
+		openSessionOn(c, p.ID)
 		c.call(c.nodes[p.ID], enqueue(i, 10))
 	}
-	c.agree(3)
+	c.awaitConvergence(3)
 }
 
-// The handshake would say no more than that a certificate is bad, to both ends.
-func TestTLS_what_could_not_work_is_refused_at_once(t *testing.T) {
+func TestTLS_ValidatesCertificates(t *testing.T) {
 	ca := newAuthority(t)
 	hour := time.Hour
 	certified := func(change func(*x509.Certificate)) *tls.Config {
@@ -125,19 +124,19 @@ func TestTLS_what_could_not_work_is_refused_at_once(t *testing.T) {
 	}
 	for _, test := range []struct {
 		conf *tls.Config
-		want string // "" if it is fine
+		want string // "" if valid
 	}{
 		{as(func(*tls.Config) {}), ""},
 		{certified(func(c *x509.Certificate) { c.ExtKeyUsage = nil }), ""},
 		{certified(func(c *x509.Certificate) { c.ExtKeyUsage = c.ExtKeyUsage[:1] }), "lacks client authentication"},
 		{certified(func(c *x509.Certificate) { c.ExtKeyUsage = c.ExtKeyUsage[1:] }), "lacks server authentication"},
-		{certified(func(c *x509.Certificate) { c.NotAfter = time.Now().Add(-hour / 2) }), "has expired"},
+		{certified(func(c *x509.Certificate) { c.NotAfter = time.Now().Add(-hour / 2) }), "expired at"},
 		{certified(func(c *x509.Certificate) { c.NotBefore = time.Now().Add(hour / 2) }), "is not valid before"},
-		{certified(func(c *x509.Certificate) { c.IPAddresses, c.DNSNames = nil, []string{"web"} }), "is not valid for 127.0.0.1, where the other nodes expect it: it is for [web]"},
-		{as(func(c *tls.Config) { c.Certificates[0].PrivateKey = newKey(t) }), "does not belong to its private key"},
+		{certified(func(c *x509.Certificate) { c.IPAddresses, c.DNSNames = nil, []string{"web"} }), "is not valid for 127.0.0.1, the name that peers verify; it covers [web]"},
+		{as(func(c *tls.Config) { c.Certificates[0].PrivateKey = newKey(t) }), "does not match its private key"},
 		{as(func(c *tls.Config) { c.ServerName = "cluster" }), "is not valid for cluster"},
-		{as(func(c *tls.Config) { c.Certificates = nil }), "without a certificate"},
-		{as(func(c *tls.Config) { c.Certificates = []tls.Certificate{{}} }), "certificate 1 cannot be read: it is empty"},
+		{as(func(c *tls.Config) { c.Certificates = nil }), "requires a certificate"},
+		{as(func(c *tls.Config) { c.Certificates = []tls.Certificate{{}} }), "parse certificate 1: empty certificate chain"},
 	} {
 		c := cluster.Config{Bind: "127.0.0.1:0", TLS: test.conf}
 		err := c.Validate("a")
@@ -147,17 +146,17 @@ func TestTLS_what_could_not_work_is_refused_at_once(t *testing.T) {
 	}
 }
 
-// In virtual time a handshake cannot take longer than a node waits for one.
-func TestTLS_strangers_are_refused(t *testing.T) {
+// Virtual time keeps handshakes from timing out on a busy machine.
+func TestTLS_RejectsUntrustedPeers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		ca, c := newAuthority(t), newSeveral(t)
+		ca, c := newAuthority(t), newTestCluster(t)
 		address := c.address("a")
 		n := c.start("a", cluster.Config{Bind: address, TLS: ca.configOf("a")})
 		c.ready("a")
 
 		bare := &tls.Config{RootCAs: ca.pool}
 		other := newAuthority(t).configOf("web")
-		other.RootCAs = ca.pool // it trusts the node, which does not trust it
+		other.RootCAs = ca.pool // trust is one-way
 		for name, cfg := range map[string]*tls.Config{"no certificate": bare, "another authority": other} {
 			raw, err := c.net.Host("web").Dial(t.Context(), address)
 			if err != nil {
@@ -170,25 +169,25 @@ func TestTLS_strangers_are_refused(t *testing.T) {
 				_, err = conn.Read(make([]byte, 1))
 			}
 			if err == nil || errors.Is(err, io.EOF) {
-				t.Errorf("%s: it was not told that it is refused: %v", name, err)
+				t.Errorf("%s: got %v, want a TLS alert", name, err)
 			}
 			_ = conn.Close()
 		}
 
 		for name, cfg := range map[string]*tls.Config{"plain": nil, "another authority's node": newAuthority(t).configOf("b")} {
-			joins := c.start("b", cluster.Config{Bind: c.address("b"), Join: []string{address}, TLS: cfg})
+			joiner := c.start("b", cluster.Config{Bind: c.address("b"), Join: []string{address}, TLS: cfg})
 			ctx := deadline(t)
-			for joins.Status().Waits == "" {
+			for joiner.Status().Waits == "" {
 				select {
 				case <-tick():
 				case <-ctx.Done():
-					t.Fatalf("%s: nothing is said of why it waits", name)
+					t.Fatalf("%s: Waits is empty", name)
 				}
 			}
 			c.stop("b")
 		}
 		if got := len(n.Members()); got != 1 {
-			t.Errorf("it has %d members, want itself alone", got)
+			t.Errorf("got %d members, want 1", got)
 		}
 	})
 }

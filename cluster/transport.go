@@ -9,50 +9,46 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// transport stands between raft and the network, and withholds what would harm
-// the cluster:
+// transport wraps Raft's transport to avoid known defects. Numbers refer to
+// hashicorp/raft issues.
 //
-//   - no heartbeat fast path: it changes raft's state behind raft's back (raft
-//     issue 695);
-//   - no pipelining: one error parks a replicator for ever (611, 612);
-//   - nothing is sent while our own log write is overdue (503) or after the log
-//     has latched: the others then elect;
-//   - entries for a peer that cannot be reached wait until a heartbeat reaches it.
-//     Raft would try in ever longer intervals, in the end of 10 s, and for as long
-//     a peer that has come back would not count;
-//   - a copy of the state that holds nothing new is not shown to raft, see inbound;
-//   - nor is a term that cannot be true, in a message or in an answer, see terms.
+//   - It disables the heartbeat fast path, which races with the main loop (695).
+//   - It disables pipelining, where one error blocks a replicator forever (611, 612).
+//   - It sends nothing while the log is stalled (503) or latched, so that peers
+//     elect a new leader.
+//   - It holds entries for an unreachable peer until a heartbeat succeeds, avoiding
+//     Raft's backoff of up to 10 s.
+//   - It drops stale snapshots (inbound.go) and implausible terms (terms.go).
 //
-// RequestPreVote stays visible; a wrapper that hides it turns pre-votes off.
+// It must implement RequestPreVote, or Raft disables pre-votes.
 type transport struct {
 	raft.Transport
 	guard   *guard
 	lease   time.Duration
-	applied func() uint64             // index of the state
+	applied func() uint64
 	members func() raft.Configuration // latest configuration, committed or not
 	done    chan struct{}             // closed by Close
 
-	mu      sync.Mutex // guards all below
-	closed  bool
-	lost    map[raft.ServerID]chan struct{} // of peers that cannot be reached; closed when they are
-	answers map[raft.ServerID]answer
+	mu          sync.Mutex
+	closed      bool
+	unreachable map[raft.ServerID]chan struct{} // closed when the peer is reachable again
+	acks        map[raft.ServerID]peerAck
 }
 
-// answer is the newest of a peer that took this node for the leader of a term.
-type answer struct {
+// peerAck is a peer's latest acknowledgment of this node's leadership.
+type peerAck struct {
 	term uint64
-	sent time.Time // when what it answers to was
+	sent time.Time // when the request was sent
 }
 
-var errWithheld = errors.New("withheld, this node must not lead now")
+var errWithheld = errors.New("RPC withheld because the local log or the peer is unavailable")
 
 func (t *transport) withheld() bool {
-	return t.guard.dead.Load() || t.guard.stalled(t.lease)
+	return t.guard.latched.Load() || t.guard.stalled(t.lease)
 }
 
-// SetHeartbeatHandler implements [raft.Transport] by leaving heartbeats to raft's
-// main loop. It is the last that raft calls before its own goroutines start: from
-// here on an error of the log would be raised there.
+// SetHeartbeatHandler implements [raft.Transport] and ignores the handler. Raft
+// calls it just before starting its goroutines, so it also marks the end of startup.
 func (t *transport) SetHeartbeatHandler(func(raft.RPC)) { t.guard.opened.Store(true) }
 
 // AppendEntriesPipeline implements [raft.Transport].
@@ -62,8 +58,8 @@ func (t *transport) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (ra
 
 // AppendEntries implements [raft.Transport].
 func (t *transport) AppendEntries(id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
-	beats := len(args.Entries) == 0 && args.PrevLogEntry == 0 && args.LeaderCommitIndex == 0
-	if !beats {
+	heartbeat := len(args.Entries) == 0 && args.PrevLogEntry == 0 && args.LeaderCommitIndex == 0
+	if !heartbeat {
 		t.awaitPeer(id)
 	}
 	if t.withheld() {
@@ -75,44 +71,41 @@ func (t *transport) AppendEntries(id raft.ServerID, to raft.ServerAddress, args 
 	if err == nil {
 		err = t.guard.checkTerm(resp.Term)
 	}
-	t.note(id, err == nil)
+	t.setReachable(id, err == nil)
 
-	// A read is confirmed by what was sent after it began, see confirm. So the time of sending
-	// counts, not the size of the answer.
+	// readIndex may count only requests sent after the read began.
 	if err == nil && resp.Term == args.Term {
-		t.answered(id, answer{args.Term, sent})
+		t.recordAck(id, peerAck{args.Term, sent})
 	}
 	return err
 }
 
-func (t *transport) answered(id raft.ServerID, a answer) {
+func (t *transport) recordAck(id raft.ServerID, a peerAck) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.answers == nil {
-		t.answers = make(map[raft.ServerID]answer)
+	if t.acks == nil {
+		t.acks = make(map[raft.ServerID]peerAck)
 	}
-	if last := t.answers[id]; a.term > last.term || a.sent.After(last.sent) {
-		t.answers[id] = a
+	if last := t.acks[id]; a.term > last.term || a.sent.After(last.sent) {
+		t.acks[id] = a
 	}
 }
 
-// heeds reports whether a peer has answered to the leader of a term what was sent to it
-// since.
-func (t *transport) heeds(id raft.ServerID, term uint64, since time.Time) bool {
+// ackedSince reports whether a peer acknowledged a request sent in term at or after since.
+func (t *transport) ackedSince(id raft.ServerID, term uint64, since time.Time) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	a, ok := t.answers[id]
+	a, ok := t.acks[id]
 	return ok && a.term == term && !a.sent.Before(since)
 }
 
-// lostTime bounds how long entries for a peer are held back: it is not known here
-// whether raft still wants to send them.
-const lostTime = time.Minute
+// maxPeerWait limits awaitPeer, which cannot tell whether Raft still needs the RPC.
+const maxPeerWait = time.Minute
 
-// tell sends what needs no answer, to a peer that can be reached.
-func (t *transport) tell(id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest) (taken bool, err error) {
+// sendNotice sends a commit notice, failing immediately for an unreachable peer.
+func (t *transport) sendNotice(id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest) (taken bool, err error) {
 	t.mu.Lock()
-	lost := t.lost[id] != nil
+	lost := t.unreachable[id] != nil
 	t.mu.Unlock()
 	if lost || t.withheld() {
 		return false, errWithheld
@@ -122,15 +115,15 @@ func (t *transport) tell(id raft.ServerID, to raft.ServerAddress, args *raft.App
 	return resp.Success, err
 }
 
-// awaitPeer waits while a peer cannot be reached.
+// awaitPeer blocks while a peer is unreachable.
 func (t *transport) awaitPeer(id raft.ServerID) {
 	t.mu.Lock()
-	back := t.lost[id]
+	back := t.unreachable[id]
 	t.mu.Unlock()
 	if back == nil {
 		return
 	}
-	timer := time.NewTimer(lostTime)
+	timer := time.NewTimer(maxPeerWait)
 	defer timer.Stop()
 	select {
 	case <-back:
@@ -138,19 +131,18 @@ func (t *transport) awaitPeer(id raft.ServerID) {
 	}
 }
 
-// note notes whether a peer was reached.
-func (t *transport) note(id raft.ServerID, reached bool) {
+func (t *transport) setReachable(id raft.ServerID, reached bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	switch back := t.lost[id]; {
+	switch back := t.unreachable[id]; {
 	case reached && back != nil:
 		close(back)
-		delete(t.lost, id)
+		delete(t.unreachable, id)
 	case !reached && back == nil && !t.closed:
-		if t.lost == nil {
-			t.lost = make(map[raft.ServerID]chan struct{})
+		if t.unreachable == nil {
+			t.unreachable = make(map[raft.ServerID]chan struct{})
 		}
-		t.lost[id] = make(chan struct{})
+		t.unreachable[id] = make(chan struct{})
 	}
 }
 
@@ -195,9 +187,9 @@ func (t *transport) Close() error {
 		t.closed = true
 		close(t.done)
 	}
-	for id, back := range t.lost {
+	for id, back := range t.unreachable {
 		close(back)
-		delete(t.lost, id)
+		delete(t.unreachable, id)
 	}
 	t.mu.Unlock()
 	if inner, ok := t.Transport.(raft.WithClose); ok {
@@ -206,62 +198,63 @@ func (t *transport) Close() error {
 	return nil
 }
 
-// elect makes raft begin an election at once. It is for a sole voter, which need
-// not wait to see whether somebody else leads.
+// elect starts an election immediately, so a sole voter need not wait for a timeout.
 func (t *transport) elect(id raft.ServerID) {
 	req := &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{
 		ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(id), Addr: []byte(id),
 	}}
-	if l, lone := t.Transport.(*loopback); lone {
+	if l, single := t.Transport.(*loopbackTransport); single {
 		l.rpcs <- raft.RPC{Command: req, RespChan: make(chan raft.RPCResponse, 1)}
 		return
 	}
-	// Through its own port. If that fails, raft's timeout will do.
-	go func() { _ = t.TimeoutNow(id, raft.ServerAddress(id), req, new(raft.TimeoutNowResponse)) }() // ends by its timeout
+	// Dial the local port. On failure, Raft's own timeout is the fallback.
+	go func() { _ = t.TimeoutNow(id, raft.ServerAddress(id), req, new(raft.TimeoutNowResponse)) }() // bounded by the RPC timeout
 }
 
-// loopback is the transport of a node without peers: no port, no goroutine.
-type loopback struct {
+// loopbackTransport is a single node's transport. It has no port or goroutine.
+type loopbackTransport struct {
 	addr raft.ServerAddress
 	rpcs chan raft.RPC
 }
 
-var errNoPeers = errors.New("a lone node has no peers")
+var errNoPeers = errors.New("a single node has no peers")
 
-func newLoopback(addr raft.ServerAddress) *loopback {
-	return &loopback{addr: addr, rpcs: make(chan raft.RPC, 1)} // 1: elect must not wait for raft
+func newLoopback(addr raft.ServerAddress) *loopbackTransport {
+	return &loopbackTransport{addr: addr, rpcs: make(chan raft.RPC, 1)} // buffered so elect does not block
 }
 
-func (l *loopback) Consumer() <-chan raft.RPC          { return l.rpcs }
-func (l *loopback) LocalAddr() raft.ServerAddress      { return l.addr }
-func (l *loopback) SetHeartbeatHandler(func(raft.RPC)) {}
+func (l *loopbackTransport) Consumer() <-chan raft.RPC          { return l.rpcs }
+func (l *loopbackTransport) LocalAddr() raft.ServerAddress      { return l.addr }
+func (l *loopbackTransport) SetHeartbeatHandler(func(raft.RPC)) {}
 
 // EncodePeer implements [raft.Transport].
-func (l *loopback) EncodePeer(_ raft.ServerID, addr raft.ServerAddress) []byte { return []byte(addr) }
+func (l *loopbackTransport) EncodePeer(_ raft.ServerID, addr raft.ServerAddress) []byte {
+	return []byte(addr)
+}
 
 // DecodePeer implements [raft.Transport].
-func (l *loopback) DecodePeer(b []byte) raft.ServerAddress { return raft.ServerAddress(b) }
+func (l *loopbackTransport) DecodePeer(b []byte) raft.ServerAddress { return raft.ServerAddress(b) }
 
-func (l *loopback) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (raft.AppendPipeline, error) {
+func (l *loopbackTransport) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (raft.AppendPipeline, error) {
 	return nil, errNoPeers
 }
 
-func (l *loopback) AppendEntries(raft.ServerID, raft.ServerAddress, *raft.AppendEntriesRequest, *raft.AppendEntriesResponse) error {
+func (l *loopbackTransport) AppendEntries(raft.ServerID, raft.ServerAddress, *raft.AppendEntriesRequest, *raft.AppendEntriesResponse) error {
 	return errNoPeers
 }
 
-func (l *loopback) RequestVote(raft.ServerID, raft.ServerAddress, *raft.RequestVoteRequest, *raft.RequestVoteResponse) error {
+func (l *loopbackTransport) RequestVote(raft.ServerID, raft.ServerAddress, *raft.RequestVoteRequest, *raft.RequestVoteResponse) error {
 	return errNoPeers
 }
 
-func (l *loopback) RequestPreVote(raft.ServerID, raft.ServerAddress, *raft.RequestPreVoteRequest, *raft.RequestPreVoteResponse) error {
+func (l *loopbackTransport) RequestPreVote(raft.ServerID, raft.ServerAddress, *raft.RequestPreVoteRequest, *raft.RequestPreVoteResponse) error {
 	return errNoPeers
 }
 
-func (l *loopback) InstallSnapshot(raft.ServerID, raft.ServerAddress, *raft.InstallSnapshotRequest, *raft.InstallSnapshotResponse, io.Reader) error {
+func (l *loopbackTransport) InstallSnapshot(raft.ServerID, raft.ServerAddress, *raft.InstallSnapshotRequest, *raft.InstallSnapshotResponse, io.Reader) error {
 	return errNoPeers
 }
 
-func (l *loopback) TimeoutNow(raft.ServerID, raft.ServerAddress, *raft.TimeoutNowRequest, *raft.TimeoutNowResponse) error {
+func (l *loopbackTransport) TimeoutNow(raft.ServerID, raft.ServerAddress, *raft.TimeoutNowRequest, *raft.TimeoutNowResponse) error {
 	return errNoPeers
 }

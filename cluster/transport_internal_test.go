@@ -10,26 +10,26 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// fickle is a transport whose peer may be away.
-type fickle struct {
+// flakyTransport simulates a peer that may be down or slow.
+type flakyTransport struct {
 	raft.Transport
-	away  bool
-	takes time.Duration
-	calls int
+	down    bool
+	latency time.Duration
+	calls   int
 }
 
-func (f *fickle) AppendEntries(_ raft.ServerID, _ raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+func (f *flakyTransport) AppendEntries(_ raft.ServerID, _ raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	f.calls++
-	time.Sleep(f.takes)
+	time.Sleep(f.latency)
 	resp.Term = args.Term
-	if f.away {
-		return errors.New("nobody is there")
+	if f.down {
+		return errors.New("peer is down")
 	}
 	return nil
 }
 
-func newFickle() (*transport, *fickle) {
-	f := &fickle{Transport: newLoopback("a"), away: true}
+func newFlakyTransport() (*transport, *flakyTransport) {
+	f := &flakyTransport{Transport: newLoopback("a"), down: true}
 	return &transport{Transport: f, guard: new(guard), lease: time.Hour, done: make(chan struct{})}, f
 }
 
@@ -42,108 +42,104 @@ func (t *transport) send(args *raft.AppendEntriesRequest) error {
 	return t.AppendEntries("b", "b", args, new(raft.AppendEntriesResponse))
 }
 
-// Raft waits up to 10 s between two tries to replicate to a peer that is away, and
-// a peer that has come back must count before.
-func TestTransport_entries_go_to_a_peer_as_soon_as_a_heartbeat_has_reached_it(t *testing.T) {
+// Plain Raft backs off for up to 10 s.
+func TestTransport_ResumesReplicationAfterHeartbeat(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		trans, f := newFickle()
+		trans, f := newFlakyTransport()
 		if trans.send(entries) == nil {
-			t.Fatal("entries reached a peer that is away")
+			t.Fatal("append to a dead peer succeeded")
 		}
 		sent := make(chan error, 1)
 		go func() { sent <- trans.send(entries) }()
 		for range 3 {
 			time.Sleep(250 * time.Millisecond)
 			if trans.send(heartbeat) == nil {
-				t.Fatal("a heartbeat reached a peer that is away")
+				t.Fatal("heartbeat to a dead peer succeeded")
 			}
 		}
 		synctest.Wait()
 		if f.calls != 4 {
 			t.Errorf("calls: got %d, want the first and three heartbeats", f.calls)
 		}
-		f.away = false
-		began := time.Now()
+		f.down = false
+		started := time.Now()
 		if err := errors.Join(trans.send(heartbeat), <-sent); err != nil {
 			t.Error(err)
 		}
-		if took := time.Since(began); took != 0 {
-			t.Errorf("entries follow the heartbeat after %v, want at once", took)
+		if took := time.Since(started); took != 0 {
+			t.Errorf("replication resumed after %v, want 0", took)
 		}
 	})
 }
 
-func TestTransport_entries_that_wait_for_a_peer_end_with_raft(t *testing.T) {
+func TestTransport_CloseReleasesHeldEntries(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		trans, _ := newFickle()
+		trans, _ := newFlakyTransport()
 		_ = trans.send(entries)
 		sent := make(chan error, 1)
-		began := time.Now()
+		started := time.Now()
 		go func() { sent <- trans.send(entries) }()
 		synctest.Wait()
 		if err := trans.Close(); err != nil {
 			t.Error(err)
 		}
-		if err := <-sent; err == nil || time.Since(began) != 0 {
-			t.Errorf("got %v after %v, want an error at once", err, time.Since(began))
+		if err := <-sent; err == nil || time.Since(started) != 0 {
+			t.Errorf("got %v after %v, want an immediate error", err, time.Since(started))
 		}
 		_ = trans.send(entries)
-		if err := trans.send(entries); err == nil || time.Since(began) != 0 {
-			t.Errorf("after the end: got %v after %v, want an error at once", err, time.Since(began))
+		if err := trans.send(entries); err == nil || time.Since(started) != 0 {
+			t.Errorf("after Close: got %v after %v, want an immediate error", err, time.Since(started))
 		}
 	})
 }
 
-// What raft has given up is not kept for ever.
-func TestTransport_entries_wait_for_a_bounded_time(t *testing.T) {
+func TestTransport_HeldEntriesTimeOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		trans, _ := newFickle()
+		trans, _ := newFlakyTransport()
 		_ = trans.send(entries)
-		began := time.Now()
-		if err := trans.send(entries); err == nil || time.Since(began) != lostTime {
-			t.Errorf("got %v after %v, want an error after %v", err, time.Since(began), lostTime)
+		started := time.Now()
+		if err := trans.send(entries); err == nil || time.Since(started) != maxPeerWait {
+			t.Errorf("got %v after %v, want an error after %v", err, time.Since(started), maxPeerWait)
 		}
 	})
 }
 
-// What is on its way when a read begins may be an answer of the past.
-func TestTransport_counts_answers_from_when_they_were_asked_for(t *testing.T) {
+// A request sent before a read began cannot confirm leadership for it.
+func TestTransport_DatesAcksBySendTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		trans, f := newFickle()
-		f.away, f.takes = false, time.Second
+		trans, f := newFlakyTransport()
+		f.down, f.latency = false, time.Second
 		done := make(chan error)
 		go func() { done <- trans.send(&raft.AppendEntriesRequest{Term: 3}) }()
 		time.Sleep(time.Millisecond)
 		since := time.Now()
-		if err := <-done; err != nil || trans.heeds("b", 3, since) {
-			t.Errorf("answered after a read began, to what was sent before: %v, and it counts", err)
+		if err := <-done; err != nil || trans.ackedSince("b", 3, since) {
+			t.Errorf("earlier request must not count; error %v", err)
 		}
-		if err := trans.send(&raft.AppendEntriesRequest{Term: 3}); err != nil || !trans.heeds("b", 3, since) || trans.heeds("b", 2, since) {
-			t.Errorf("answered to what was sent since: %v, and it does not count, or for another term", err)
+		if err := trans.send(&raft.AppendEntriesRequest{Term: 3}); err != nil || !trans.ackedSince("b", 3, since) || trans.ackedSince("b", 2, since) {
+			t.Errorf("later request must count, for its term only; error %v", err)
 		}
 	})
 }
 
-// Raft may have ended, or hang, while it is given what has come in. The bubble would
-// tell of a goroutine that stays.
-func TestTransport_what_comes_in_ends_with_raft(t *testing.T) {
+// synctest fails the test if a relay goroutine leaks.
+func TestTransport_CloseStopsRelay(t *testing.T) {
 	synctest.Test(t, func(*testing.T) {
-		trans, f := newFickle()
+		trans, f := newFlakyTransport()
 		trans.applied = func() uint64 { return 10 }
-		trans.Consumer() // by nobody read
-		in := f.Transport.(*loopback).rpcs
-		copied := &raft.InstallSnapshotRequest{SnapshotVersion: 1, LastLogIndex: 10, Configuration: raft.EncodeConfiguration(raft.Configuration{})}
-		in <- raft.RPC{Command: copied, Reader: strings.NewReader("body")}
+		trans.Consumer() // never read
+		in := f.Transport.(*loopbackTransport).rpcs
+		snapshot := &raft.InstallSnapshotRequest{SnapshotVersion: 1, LastLogIndex: 10, Configuration: raft.EncodeConfiguration(raft.Configuration{})}
+		in <- raft.RPC{Command: snapshot, Reader: strings.NewReader("body")}
 		in <- raft.RPC{Command: &raft.AppendEntriesRequest{Term: 1}}
 		synctest.Wait()
 		_ = trans.Close()
 	})
 }
 
-// An answer can bring a term as a message can.
-func TestTransport_a_term_that_cannot_be_true_is_no_answer(t *testing.T) {
-	trans, f := newFickle()
-	f.away = false
+func TestTransport_RejectsImplausibleResponseTerm(t *testing.T) {
+	trans, f := newFlakyTransport()
+	f.down = false
 	if err := trans.send(&raft.AppendEntriesRequest{Term: 1 << 60}); !errors.Is(err, ErrDamaged) {
 		t.Errorf("got %v, want %v", err, ErrDamaged)
 	}

@@ -14,55 +14,54 @@ import (
 	"github.com/escapement-go/scheduler/internal/message"
 )
 
-// waiting is what a node lacks to take part in its cluster. [Status] has it at once, and the
-// log once it has lasted for a while: most of it is over within a second.
-type waiting struct {
+// waitTracker records why a node is unavailable. [Status] reports the reason
+// immediately; it is logged only if it persists.
+type waitTracker struct {
 	log *slog.Logger
 
-	mu   sync.Mutex // guards all below
-	why  string     // "": nothing
-	next time.Time  // when the log says so, unless it is over by then
+	mu     sync.Mutex
+	reason string    // "" if available
+	next   time.Time // earliest time of the next warning
 }
 
 const (
-	complainAfter = 2 * time.Second  // how long something is lacking before the log says so
-	electedWithin = 10 * time.Second // the same if those who are here can elect a leader: on a busy machine that takes a while
-	repeatAfter   = 30 * time.Second // after how long the log repeats it
+	waitWarnDelay     = 2 * time.Second  // before the first warning
+	electionWarnDelay = 10 * time.Second // the same when a quorum is reachable
+	waitWarnInterval  = 30 * time.Second // between repeated warnings
 )
 
-// set notes what the node waits for. The log says so if that still lasts after a while, which counts from when the node began to
-// lack something. It reports whether that is news.
-func (w *waiting) set(why string, patience time.Duration) (news bool) {
+// set records the reason and reports whether it changed. It logs a warning once the
+// node has been unavailable for timeout.
+func (w *waitTracker) set(reason string, timeout time.Duration) (updated bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 
 	now := time.Now()
-	if w.why == "" {
-		w.next = now.Add(patience)
+	if w.reason == "" {
+		w.next = now.Add(timeout)
 	}
-	news, w.why = w.why != why, why
+	updated, w.reason = w.reason != reason, reason
 
 	if !now.Before(w.next) {
-		w.next = now.Add(repeatAfter)
-		w.log.Warn("the node takes no part now", keyReason, why)
+		w.next = now.Add(waitWarnInterval)
+		w.log.Warn("node is unavailable", keyReason, reason)
 	}
-	return news
+	return updated
 }
 
-// none notes that the node takes part.
-func (w *waiting) none() {
+func (w *waitTracker) clear() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.why = ""
+	w.reason = ""
 }
 
-func (w *waiting) now() string {
+func (w *waitTracker) current() string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.why
+	return w.reason
 }
 
-// A dialError says why a node could not be reached, or has refused.
+// A dialError reports a failed or rejected connection.
 type dialError struct {
 	address string
 	err     error
@@ -72,9 +71,9 @@ func (e *dialError) Error() string { return fmt.Sprintf("dial %s: %v", e.address
 
 func (e *dialError) Unwrap() error { return e.err }
 
-// away says in a few words why a node does not answer: "b at 10.0.0.2:7400: connection
-// refused". The ID may be "".
-func away(id string, err error) string {
+// describeUnreachable formats a dial error, as in "b at 10.0.0.2:7400: connection
+// refused". id may be empty.
+func describeUnreachable(id string, err error) string {
 	var at string
 	if dial, is := errors.AsType[*dialError](err); is {
 		at, err = dial.address, dial.err
@@ -86,15 +85,15 @@ func away(id string, err error) string {
 		err = call.Err
 	}
 
-	who := id
+	name := id
 	if id != "" && at != "" {
-		who += " at "
+		name += " at "
 	}
-	return who + at + ": " + err.Error()
+	return name + at + ": " + err.Error()
 }
 
-// count says how many of those who are needed are here, and why the others are not.
-func count(here, needed int, missing []string) string {
+// describeReachable formats the number of reachable nodes, followed by the failures.
+func describeReachable(here, needed int, missing []string) string {
 	slices.Sort(missing)
 	return strings.Join(append([]string{fmt.Sprintf(message.NodesReachable, here, needed)}, missing...), "; ")
 }

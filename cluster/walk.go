@@ -6,24 +6,23 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// MaxHeld is how many records a [Walk] looks at before it lets go of the state.
+// MaxHeld is how many records [Walk] reads per acquisition of the state lock.
 const MaxHeld = 4096
 
-// Walk yields what list yields of the node's state, which may be any listing of a
-// [store.State]. It holds the state's lock for [MaxHeld] records at a time, and not while
-// the loop has one: so entries are applied in between, however much there is.
+// Walk iterates over a listing of the node's state without blocking the log for
+// long. It reads [MaxHeld] records at a time and yields them with the lock released.
 //
-// What is there from the beginning of the walk to its end is yielded exactly once, as it
-// was at some moment of it. What comes or goes meanwhile may be yielded or not, and what
-// goes and comes back may be yielded twice.
+// A record that exists throughout is yielded exactly once, as of some moment during
+// the walk. Records added or removed meanwhile may be missed, and one removed and
+// added again may appear twice.
 func Walk[T any](n *Node, list func(st *store.State) iter.Seq[T]) iter.Seq[T] {
 	return func(yield func(T) bool) {
 		r := n.replica
 		var page []T
 
-		// The state may change while the lock is free and list is in the middle of it. That is
-		// sound because records are immutable, and a Go map may change while it is ranged over.
-		give := func() bool {
+		// Unlocking mid-iteration is safe because records are immutable and Go maps
+		// may be modified during a range loop.
+		yieldPage := func() bool {
 			r.mu.RUnlock()
 			defer r.mu.RLock()
 			for _, rec := range page {
@@ -39,10 +38,10 @@ func Walk[T any](n *Node, list func(st *store.State) iter.Seq[T]) iter.Seq[T] {
 		r.mu.RLock()
 		defer r.mu.RUnlock()
 		for rec := range list(r.state) {
-			if page = append(page, rec); len(page) == MaxHeld && !give() {
+			if page = append(page, rec); len(page) == MaxHeld && !yieldPage() {
 				return
 			}
 		}
-		give()
+		yieldPage()
 	}
 }

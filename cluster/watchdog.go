@@ -6,30 +6,29 @@ import (
 	"time"
 )
 
-// After how long a write that has not ended counts as a fault of the disk.
+// A write that exceeds its timeout counts as a disk fault.
 const (
-	hungAfter  = 5 * time.Second
-	flushAfter = 30 * time.Second // a flush of all that may wait takes a slow disk half as long
+	logWriteTimeout = 5 * time.Second
+	flushTimeout    = 30 * time.Second // twice the largest flush on a slow disk
 )
 
-// errHung is the fault of a disk that neither does what it was asked for nor refuses it.
-var errHung = errors.New("the disk hangs: a write that began long ago has not ended")
+var errHung = errors.New("disk is unresponsive: write timed out")
 
-// watch knows since when writes have been under way, and calls late when that has been
-// for longer than limit. A disk that hangs gives no error, so nothing else would tell.
-type watch struct {
-	limit time.Duration
-	late  func() // called under mu: the write has not ended yet
+// writeWatchdog detects a hung disk. It calls onTimeout when writes have been in
+// progress for longer than limit.
+type writeWatchdog struct {
+	limit     time.Duration
+	onTimeout func() // called under mu, before the write returns
 
-	mu    sync.Mutex // guards all below
-	n     int        // writes under way
-	since time.Time  // when the first of them began
-	due   time.Time  // when timer rings
+	mu    sync.Mutex
+	n     int       // writes in progress
+	since time.Time // start of the first one
+	due   time.Time // when timer fires
 	timer *time.Timer
 }
 
-// begin notes that a write begins; end must follow.
-func (w *watch) begin() {
+// begin marks the start of a write. The caller must call end.
+func (w *writeWatchdog) begin() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 
@@ -39,7 +38,7 @@ func (w *watch) begin() {
 	}
 }
 
-func (w *watch) end() {
+func (w *writeWatchdog) end() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 
@@ -48,32 +47,32 @@ func (w *watch) end() {
 	}
 }
 
-func (w *watch) armLocked(now time.Time) {
+func (w *writeWatchdog) armLocked(now time.Time) {
 	w.due = now.Add(w.limit)
 	if w.timer == nil {
-		w.timer = time.AfterFunc(w.limit, w.ring)
+		w.timer = time.AfterFunc(w.limit, w.fire)
 	} else {
 		w.timer.Reset(w.limit)
 	}
 }
 
-func (w *watch) ring() {
+func (w *writeWatchdog) fire() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 
 	now := time.Now()
 	switch {
-	case w.n == 0 || now.Before(w.due): // the write ended as the timer rang
+	case w.n == 0 || now.Before(w.due): // the write finished as the timer fired
 	case now.Sub(w.due) > w.limit/4:
-		// This process was frozen itself, and the disk may have done its work long ago.
+		// The process was suspended, so the disk may not be at fault.
 		w.armLocked(now)
 	default:
-		w.late()
+		w.onTimeout()
 	}
 }
 
-// over reports whether a write has been under way for longer than limit.
-func (w *watch) over(limit time.Duration) bool {
+// exceeds reports whether a write has been in progress for longer than limit.
+func (w *writeWatchdog) exceeds(limit time.Duration) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.n > 0 && time.Since(w.since) > limit

@@ -12,8 +12,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// hangAll has every write of entries wait until release is closed.
-func (f *faults) hangAll() (release chan struct{}) {
+// hangAll blocks all appends until release is closed.
+func (f *logFaults) hangAll() (release chan struct{}) {
 	release = make(chan struct{})
 	f.onStore(func(_ []*raft.Log, store func() error) error {
 		<-release
@@ -22,8 +22,7 @@ func (f *faults) hangAll() (release chan struct{}) {
 	return release
 }
 
-// within makes a call that may take so long.
-func within(t *testing.T, n *cluster.Node, limit time.Duration, cmd store.Command) error {
+func callWithin(t *testing.T, n *cluster.Node, limit time.Duration, cmd store.Command) error {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	defer cancel()
@@ -34,96 +33,95 @@ func within(t *testing.T, n *cluster.Node, limit time.Duration, cmd store.Comman
 	return err
 }
 
-func TestNode_tells_of_a_log_that_hangs(t *testing.T) {
+func TestNode_ReportsHungLog(t *testing.T) {
 	var cfg cluster.Setup
-	log := faulty(&cfg)
-	bubble(t, cfg, func(t *testing.T, n *cluster.Node) {
+	log := injectLogFaults(&cfg)
+	runVirtual(t, cfg, func(t *testing.T, n *cluster.Node) {
 		t.Helper()
 		release := log.hangAll()
-		patient := make(chan error, 1)
-		go func() { patient <- within(t, n, time.Hour, enqueue(1, 10)) }()
+		slowCall := make(chan error, 1)
+		go func() { slowCall <- callWithin(t, n, time.Hour, enqueue(1, 10)) }()
 		time.Sleep(time.Second)
 		if fault := n.Status().Fault; fault != nil {
-			t.Errorf("after a second, which many disks take at times: %v", fault)
+			t.Errorf("fault after only 1s: %v", fault)
 		}
 		time.Sleep(9 * time.Second)
 		if s := n.Status(); !errors.Is(s.Fault, cluster.ErrStorage) || s.Role != cluster.Down || s.LeaderID != "" {
-			t.Errorf("after ten seconds: role %v, leader %q, fault %v; want one that is down with a fault", s.Role, s.LeaderID, s.Fault)
+			t.Errorf("after 10s: role %v, leader %q, fault %v; want Down with a fault", s.Role, s.LeaderID, s.Fault)
 		}
-		began := time.Now()
-		if err := within(t, n, time.Hour, enqueue(2, 10)); !errors.Is(err, cluster.ErrStorage) || time.Since(began) > time.Second {
-			t.Errorf("call: got %v after %v, want %v at once", err, time.Since(began), cluster.ErrStorage)
+		started := time.Now()
+		if err := callWithin(t, n, time.Hour, enqueue(2, 10)); !errors.Is(err, cluster.ErrStorage) || time.Since(started) > time.Second {
+			t.Errorf("call: got %v after %v, want %v immediately", err, time.Since(started), cluster.ErrStorage)
 		}
 
 		log.heal()
 		close(release)
-		if err := <-patient; err != nil {
-			t.Errorf("the call that has waited: %v", err)
+		if err := <-slowCall; err != nil {
+			t.Errorf("blocked call: %v", err)
 		}
 		time.Sleep(10 * time.Second)
 		if s := n.Status(); s.Fault != nil || s.Role != cluster.Leader {
-			t.Errorf("once the disk goes on: role %v, fault %v", s.Role, s.Fault)
+			t.Errorf("after recovery: role %v, fault %v", s.Role, s.Fault)
 		}
-		if got := live(n); got != 1 {
-			t.Errorf("live runs: got %d, want the one whose call was taken", got)
+		if got := liveRuns(n); got != 1 {
+			t.Errorf("live runs = %d, want 1", got)
 		}
 	})
 }
 
-func TestNode_tells_of_a_storage_that_hangs(t *testing.T) {
+func TestNode_ReportsHungStorage(t *testing.T) {
 	s := newFaultyStorage()
-	bubble(t, cluster.Setup{Storage: s}, func(t *testing.T, n *cluster.Node) {
+	runVirtual(t, cluster.Setup{Storage: s}, func(t *testing.T, n *cluster.Node) {
 		t.Helper()
 		release := s.hang()
-		if err := within(t, n, time.Second, enqueue(1, 10)); err != nil {
-			t.Errorf("the log takes calls, but: %v", err)
+		if err := callWithin(t, n, time.Second, enqueue(1, 10)); err != nil {
+			t.Errorf("call before the flush timeout: %v", err)
 		}
 		time.Sleep(35 * time.Second)
 		if fault := n.Status().Fault; !errors.Is(fault, cluster.ErrStorage) {
 			t.Errorf("fault: got %v, want %v", fault, cluster.ErrStorage)
 		}
-		if err := within(t, n, time.Second, enqueue(2, 10)); !errors.Is(err, cluster.ErrStorage) {
+		if err := callWithin(t, n, time.Second, enqueue(2, 10)); !errors.Is(err, cluster.ErrStorage) {
 			t.Errorf("call: got %v, want %v", err, cluster.ErrStorage)
 		}
 		s.commit.Store(nil)
 		close(release)
 		time.Sleep(10 * time.Second)
 		if fault := n.Status().Fault; fault != nil {
-			t.Errorf("fault once the disk goes on: %v", fault)
+			t.Errorf("fault after recovery: %v", fault)
 		}
-		if err := within(t, n, time.Second, enqueue(2, 10)); err != nil {
-			t.Errorf("call once the disk goes on: %v", err)
+		if err := callWithin(t, n, time.Second, enqueue(2, 10)); err != nil {
+			t.Errorf("call after recovery: %v", err)
 		}
 	})
 }
 
-// A leader whose disk does not work finds out that another node leads, though its raft
-// waits for the disk, and sends its calls there.
-func TestBubble_a_leader_whose_log_cannot_be_written_sends_its_calls_on(t *testing.T) {
-	for name, ail := range map[string]func(log *faults) (heal func()){
-		"it hangs": func(log *faults) func() {
+// The node must find the new leader even though its Raft is blocked on the disk.
+func TestLeader_ForwardsCallsWhenLogFails(t *testing.T) {
+	for name, inject := range map[string]func(log *logFaults) (heal func()){
+		"hung disk": func(log *logFaults) func() {
 			release := log.hangAll()
 			return func() { log.heal(); close(release) }
 		},
-		"it is full": func(log *faults) func() {
+		"full disk": func(log *logFaults) func() {
 			log.onStore(func([]*raft.Log, func() error) error { return errFull })
 			return log.heal
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inBubble(t, func(t *testing.T, c *world) {
+			runSimulated(t, func(t *testing.T, c *simCluster) {
 				t.Helper()
 				old := c.leader()
 				id := old.Status().ID
 				for _, p := range c.peers {
-					sessionOf(c.several, p.ID)
+					openSessionOn(c.testCluster, p.ID)
 				}
-				heal := ail(c.logs[id])
-				for i := range 3 { // more than its senders, one of which raft does not listen to
+				heal := inject(c.logs[id])
+				for i := range 3 { // more calls than senders, one of which is stuck
 					go func() {
 						_, _ = old.Repeat(t.Context(), store.Command{Kind: store.KindExpire, Expire: new(store.Expire)})
 					}()
-					if err := within(t, old, 10*time.Second, enqueue(i, 10)); err != nil {
+					if err := callWithin(t, old, 10*time.Second, enqueue(i, 10)); err != nil {
 						t.Errorf("call %d at the node: %v", i, err)
 					}
 				}
@@ -135,23 +133,23 @@ func TestBubble_a_leader_whose_log_cannot_be_written_sends_its_calls_on(t *testi
 				ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 				defer cancel()
 				if err := old.Promised(ctx); !errors.Is(err, cluster.ErrStorage) || !errors.Is(err, context.DeadlineExceeded) {
-					t.Errorf("a read of what was written: got %v, want the end of time and the disk's fault", err)
+					t.Errorf("Promised = %v, want DeadlineExceeded and ErrStorage", err)
 				}
 
-				// The next leader is found too.
+				// It also finds the leader after that.
 				if err := c.leader().StepAside(deadline(t)); err != nil {
-					t.Logf("step aside: %v", err) // raft may have picked the one that is ill
+					t.Logf("step aside: %v", err) // Raft may pick the faulty node
 				}
-				if err := within(t, old, 20*time.Second, enqueue(3, 10)); err != nil {
-					t.Errorf("call after another change of the leader: %v", err)
+				if err := callWithin(t, old, 20*time.Second, enqueue(3, 10)); err != nil {
+					t.Errorf("call after a second leader change: %v", err)
 				}
 
 				heal()
 				time.Sleep(15 * time.Second)
 				if s := old.Status(); s.Fault != nil || s.Role == cluster.Down {
-					t.Errorf("once the disk works: role %v, fault %v", s.Role, s.Fault)
+					t.Errorf("after recovery: role %v, fault %v", s.Role, s.Fault)
 				}
-				if got := live(old); got != 4 {
+				if got := liveRuns(old); got != 4 {
 					t.Errorf("live runs: got %d, want 4", got)
 				}
 			}, "a", "b", "c")
@@ -159,20 +157,19 @@ func TestBubble_a_leader_whose_log_cannot_be_written_sends_its_calls_on(t *testi
 	}
 }
 
-// A leader that refuses calls would refuse them from all nodes.
-func TestBubble_a_leader_whose_storage_fails_hands_over(t *testing.T) {
-	inBubble(t, func(t *testing.T, c *world) {
+func TestLeader_TransfersLeadershipWhenStorageFails(t *testing.T) {
+	runSimulated(t, func(t *testing.T, c *simCluster) {
 		t.Helper()
 		old := c.leader()
 		id := old.Status().ID
 		for _, p := range c.peers {
-			sessionOf(c.several, p.ID)
+			openSessionOn(c.testCluster, p.ID)
 		}
 		c.storages[id].onCommit(func(*store.Flush, func() error) error { return errFull })
 		c.call(old, enqueue(0, 10))
 		time.Sleep(5 * time.Second)
 		for i, p := range c.peers {
-			if err := within(t, c.nodes[p.ID], time.Second, enqueue(i+1, 10)); err != nil {
+			if err := callWithin(t, c.nodes[p.ID], time.Second, enqueue(i+1, 10)); err != nil {
 				t.Errorf("call at %s: %v", p.ID, err)
 			}
 		}

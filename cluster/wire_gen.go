@@ -148,7 +148,7 @@ func (z *callsReply) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x8
 	}
-	if z.Answer == nil {
+	if z.Response == nil {
 		zb0001Len--
 		zb0001Mask |= 0x10
 	}
@@ -181,7 +181,7 @@ func (z *callsReply) MarshalMsg(b []byte) (o []byte, err error) {
 		if (zb0001Mask & 0x10) == 0 { // if not omitted
 			// string "w"
 			o = append(o, 0xa1, 0x77)
-			o = msgp.AppendBytes(o, z.Answer)
+			o = msgp.AppendBytes(o, z.Response)
 		}
 	}
 	return
@@ -243,9 +243,9 @@ func (z *callsReply) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				return
 			}
 		case "w":
-			z.Answer, bts, err = msgp.ReadBytesBytes(bts, z.Answer)
+			z.Response, bts, err = msgp.ReadBytesBytes(bts, z.Response)
 			if err != nil {
-				err = msgp.WrapError(err, "Answer")
+				err = msgp.WrapError(err, "Response")
 				return
 			}
 		default:
@@ -266,7 +266,7 @@ func (z *callsReply) Msgsize() (s int) {
 	for za0001 := range z.Outcomes {
 		s += z.Outcomes[za0001].Msgsize()
 	}
-	s += 2 + msgp.Uint8Size + 2 + msgp.BytesPrefixSize + len(z.Answer)
+	s += 2 + msgp.Uint8Size + 2 + msgp.BytesPrefixSize + len(z.Response)
 	return
 }
 
@@ -281,7 +281,7 @@ func (z *callsRequest) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x2
 	}
-	if z.Ask == nil {
+	if z.Query == nil {
 		zb0001Len--
 		zb0001Mask |= 0x8
 	}
@@ -307,7 +307,7 @@ func (z *callsRequest) MarshalMsg(b []byte) (o []byte, err error) {
 		if (zb0001Mask & 0x8) == 0 { // if not omitted
 			// string "q"
 			o = append(o, 0xa1, 0x71)
-			o = msgp.AppendBytes(o, z.Ask)
+			o = msgp.AppendBytes(o, z.Query)
 		}
 	}
 	return
@@ -363,9 +363,9 @@ func (z *callsRequest) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				}
 			}
 		case "q":
-			z.Ask, bts, err = msgp.ReadBytesBytes(bts, z.Ask)
+			z.Query, bts, err = msgp.ReadBytesBytes(bts, z.Query)
 			if err != nil {
-				err = msgp.WrapError(err, "Ask")
+				err = msgp.WrapError(err, "Query")
 				return
 			}
 		default:
@@ -386,7 +386,7 @@ func (z *callsRequest) Msgsize() (s int) {
 	for za0001 := range z.Calls {
 		s += msgp.BytesPrefixSize + len(z.Calls[za0001])
 	}
-	s += 2 + msgp.BytesPrefixSize + len(z.Ask)
+	s += 2 + msgp.BytesPrefixSize + len(z.Query)
 	return
 }
 
@@ -983,7 +983,7 @@ func (z *welcome) MarshalMsg(b []byte) (o []byte, err error) {
 	zb0001Len := uint32(14)
 	var zb0001Mask uint16 /* 14 bits */
 	_ = zb0001Mask
-	if z.Stranger == false {
+	if z.NonMember == false {
 		zb0001Len--
 		zb0001Mask |= 0x200
 	}
@@ -998,7 +998,7 @@ func (z *welcome) MarshalMsg(b []byte) (o []byte, err error) {
 	if zb0001Len != 0 {
 		// string "r"
 		o = append(o, 0xa1, 0x72)
-		o = msgp.AppendUint8(o, z.Refusal)
+		o = msgp.AppendUint8(o, z.Rejection)
 		// string "x"
 		o = append(o, 0xa1, 0x78)
 		o = msgp.AppendString(o, z.Text)
@@ -1019,14 +1019,14 @@ func (z *welcome) MarshalMsg(b []byte) (o []byte, err error) {
 		o = msgp.AppendUint16(o, z.Level)
 		// string "o"
 		o = append(o, 0xa1, 0x6f)
-		o = msgp.AppendBool(o, z.Founded)
+		o = msgp.AppendBool(o, z.Bootstrapped)
 		// string "m"
 		o = append(o, 0xa1, 0x6d)
 		o = msgp.AppendBool(o, z.Member)
 		if (zb0001Mask & 0x200) == 0 { // if not omitted
 			// string "n"
 			o = append(o, 0xa1, 0x6e)
-			o = msgp.AppendBool(o, z.Stranger)
+			o = msgp.AppendBool(o, z.NonMember)
 		}
 		// string "l"
 		o = append(o, 0xa1, 0x6c)
@@ -1065,9 +1065,9 @@ func (z *welcome) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		}
 		switch msgp.UnsafeString(field) {
 		case "r":
-			z.Refusal, bts, err = msgp.ReadUint8Bytes(bts)
+			z.Rejection, bts, err = msgp.ReadUint8Bytes(bts)
 			if err != nil {
-				err = msgp.WrapError(err, "Refusal")
+				err = msgp.WrapError(err, "Rejection")
 				return
 			}
 		case "x":
@@ -1107,9 +1107,9 @@ func (z *welcome) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				return
 			}
 		case "o":
-			z.Founded, bts, err = msgp.ReadBoolBytes(bts)
+			z.Bootstrapped, bts, err = msgp.ReadBoolBytes(bts)
 			if err != nil {
-				err = msgp.WrapError(err, "Founded")
+				err = msgp.WrapError(err, "Bootstrapped")
 				return
 			}
 		case "m":
@@ -1119,9 +1119,9 @@ func (z *welcome) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				return
 			}
 		case "n":
-			z.Stranger, bts, err = msgp.ReadBoolBytes(bts)
+			z.NonMember, bts, err = msgp.ReadBoolBytes(bts)
 			if err != nil {
-				err = msgp.WrapError(err, "Stranger")
+				err = msgp.WrapError(err, "NonMember")
 				return
 			}
 		case "l":

@@ -18,7 +18,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// bodies has an example of each frame's body with all its fields, and an empty one to read it into.
+// bodies holds a populated example and a constructor for each frame kind.
 var bodies = map[frameKind]struct {
 	full  marshaler
 	empty func() unmarshaler
@@ -28,18 +28,18 @@ var bodies = map[frameKind]struct {
 		func() unmarshaler { return new(hello) },
 	},
 	frameWelcome: {
-		&welcome{refusedNode, "text", "cluster", "from", "incarnation", "process", 3, true, true, true, "leader", "l:1", 4, 5},
+		&welcome{rejectedNode, "text", "cluster", "from", "incarnation", "process", 3, true, true, true, "leader", "l:1", 4, 5},
 		func() unmarshaler { return new(welcome) },
 	},
 	frameCalls: {
-		&callsRequest{ID: 7, Read: true, Calls: [][]byte{{1, 2}, {3}}, Ask: []byte("q")},
+		&callsRequest{ID: 7, Read: true, Calls: [][]byte{{1, 2}, {3}}, Query: []byte("q")},
 		func() unmarshaler { return new(callsRequest) },
 	},
-	frameAnswers: {
+	frameCallsReply: {
 		&callsReply{ID: 7, Index: 9, Outcomes: []callOutcome{
 			{Results: []store.Result{{Code: store.CodeConflict, Text: "t", N: 4}}},
 			{Failure: failOverloaded, Text: "log", Retry: 5},
-		}, Failure: failNotLeader, Answer: []byte("w")},
+		}, Failure: failNotLeader, Response: []byte("w")},
 		func() unmarshaler { return new(callsReply) },
 	},
 	frameStatus: {
@@ -48,10 +48,10 @@ var bodies = map[frameKind]struct {
 	},
 	frameStatusReply: {&statusReply{-1, 2, 3, true}, func() unmarshaler { return new(statusReply) }},
 	frameJoin:        {&joinRequest{2, true, "gone"}, func() unmarshaler { return new(joinRequest) }},
-	frameJoined:      {&joinReply{true, true, "text"}, func() unmarshaler { return new(joinReply) }},
+	frameJoinReply:   {&joinReply{true, true, "text"}, func() unmarshaler { return new(joinReply) }},
 }
 
-func TestWire_frames_come_back_as_they_were(t *testing.T) {
+func TestWire_FramesRoundTrip(t *testing.T) {
 	for kind, b := range bodies {
 		frame := appendFrame([]byte("before"), kind, b.full)[len("before"):]
 		got := b.empty()
@@ -77,19 +77,19 @@ func TestWire_frames_come_back_as_they_were(t *testing.T) {
 	}
 }
 
-func TestWire_errors_of_calls_keep_their_class(t *testing.T) {
+func TestWire_PreservesErrorClass(t *testing.T) {
 	sentinels := []error{
 		ErrOutcomeUnknown, ErrNotLeader, ErrOverloaded, ErrTooLarge, ErrStorage, ErrClosed, ErrParked, ErrNoSession,
 	}
 	for _, c := range []struct {
 		err  error
-		want []error // of the sentinels
+		want []error // matching sentinels
 	}{
 		{unknown(errors.New("cut")), []error{ErrOutcomeUnknown}},
 		{unknown(ErrNotLeader), []error{ErrOutcomeUnknown}},
 		{ErrNotLeader, []error{ErrNotLeader}},
-		{ErrClosed, []error{ErrNotLeader}}, // of the leader, not of the node that asked
-		{parked(errors.New("why")), []error{ErrNotLeader}},
+		{ErrClosed, []error{ErrNotLeader}}, // the leader closed, not the caller's node
+		{parkedError(errors.New("why")), []error{ErrNotLeader}},
 		{&OverloadedError{"log", time.Second}, []error{ErrOverloaded}},
 		{&TooLargeError{Bytes: 5 << 20, Limit: MaxEntryBytes}, []error{ErrTooLarge}},
 		{&StorageError{errors.New("full")}, []error{ErrStorage}},
@@ -99,7 +99,7 @@ func TestWire_errors_of_calls_keep_their_class(t *testing.T) {
 		sent.fail(c.err)
 		reply := &callsReply{Outcomes: []callOutcome{sent}}
 		var read callsReply
-		if err := parseFrame(appendFrame(nil, frameAnswers, reply)[5:], &read); err != nil {
+		if err := parseFrame(appendFrame(nil, frameCallsReply, reply)[5:], &read); err != nil {
 			t.Fatal(err)
 		}
 		got = read.Outcomes[0]
@@ -127,15 +127,15 @@ func TestWire_errors_of_calls_keep_their_class(t *testing.T) {
 	}
 }
 
-// FuzzHello looks for what a stranger could do with the first bytes of a connection.
+// FuzzHello covers the bytes that an unauthenticated peer controls.
 func FuzzHello(f *testing.F) {
-	want := opening(slices.Concat(magic[:], []byte("the proof that only this one can give")[:sha256.Size]))
+	want := authPreamble(slices.Concat(magic[:], []byte("the proof that only this one can give")[:sha256.Size]))
 	f.Add(appendFrame(want[:], frameHello, bodies[frameHello].full))
-	f.Add(slices.Concat(refusal, []byte("\xff\xff\xff\xff\x01")))
+	f.Add(slices.Concat(rejectionPreamble, []byte("\xff\xff\xff\xff\x01")))
 	f.Add([]byte("GET / HTTP/1.1\r\n\r\n"))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		in := bytes.NewReader(data)
-		if err := expectOpening(in, &want); (err == nil) != bytes.HasPrefix(data, want[:]) {
+		if err := expectPreamble(in, &want); (err == nil) != bytes.HasPrefix(data, want[:]) {
 			t.Errorf("opening %q: %v", data[:min(len(data), len(want))], err)
 		} else if err != nil {
 			return
@@ -151,7 +151,7 @@ func FuzzHello(f *testing.F) {
 	})
 }
 
-// FuzzFrame reads what a node sends that is not what it says.
+// FuzzFrame decodes arbitrary frames.
 func FuzzFrame(f *testing.F) {
 	for kind, b := range bodies {
 		f.Add(appendFrame(nil, kind, b.full))
@@ -176,39 +176,38 @@ func FuzzFrame(f *testing.F) {
 			}
 			again := b.empty()
 			if err := parseFrame(appendFrame(nil, kind, v.(marshaler))[5:], again); err != nil {
-				t.Errorf("kind %d: written again it is not read: %v", kind, err)
+				t.Errorf("kind %d does not round-trip: %v", kind, err)
 			}
 		}
 	})
 }
 
-func linksOf(t *testing.T, peers ...Peer) *links {
+func newTestConnManager(t *testing.T, peers ...Peer) *connManager {
 	t.Helper()
 	n := newNode(t.Context(), Setup{ID: "me", Logger: slog.New(slog.DiscardHandler)})
 	n.replica.state = store.NewState()
 	n.replica.state.Apply(1, 1, &store.Batch{Level: 1, Commands: []store.Command{{Kind: store.KindSetCluster, Cluster: &store.SetCluster{
 		ID: "cluster", Put: []store.NodeRecord{{ID: "a", Address: "recorded:1", Incarnation: "right"}},
 	}}}})
-	l := &links{
-		node: n, cfg: &Config{Peers: peers}, network: nowhere{},
-		heard: make(map[string]string), failed: make(map[string]string), processes: make(map[string]identity),
+	l := &connManager{
+		node: n, cfg: &Config{Peers: peers}, network: unreachableNetwork{},
+		advertised: make(map[string]string), failed: make(map[string]string), processes: make(map[string]peerIdentity),
 	}
 	l.ctx, l.stop = context.WithCancel(t.Context())
 	t.Cleanup(l.stop)
-	n.links = l
+	n.conns = l
 	return l
 }
 
-// nowhere is a network on which nobody is.
-type nowhere struct{}
+type unreachableNetwork struct{}
 
-var errNowhere = errors.New("nobody is there")
+var errUnreachable = errors.New("network is unreachable")
 
-func (nowhere) Listen(string) (net.Listener, error)            { return nil, errNowhere }
-func (nowhere) Dial(context.Context, string) (net.Conn, error) { return nil, errNowhere }
+func (unreachableNetwork) Listen(string) (net.Listener, error)            { return nil, errUnreachable }
+func (unreachableNetwork) Dial(context.Context, string) (net.Conn, error) { return nil, errUnreachable }
 
-func TestLinks_addresses_in_the_order_to_try(t *testing.T) {
-	l := linksOf(t, Peer{"a", "given:1"}, Peer{"b", "given:2"})
+func TestConnManager_AddressOrder(t *testing.T) {
+	l := newTestConnManager(t, Peer{"a", "given:1"}, Peer{"b", "given:2"})
 	expect := func(id string, want ...string) {
 		t.Helper()
 		if got := l.addresses(id); !slices.Equal(got, want) {
@@ -217,53 +216,53 @@ func TestLinks_addresses_in_the_order_to_try(t *testing.T) {
 	}
 	expect("a", "given:1", "recorded:1")
 	expect("zz")
-	l.hear("a", "heard:1")
-	l.hear("b", "given:2")
-	l.hear("me", "elsewhere:1")
+	l.recordAddress("a", "heard:1")
+	l.recordAddress("b", "given:2")
+	l.recordAddress("me", "elsewhere:1")
 	expect("a", "given:1", "heard:1", "recorded:1")
 	expect("b", "given:2")
 	expect("me")
-	if _, err := l.dial(t.Context(), "a", streamRaft); !errors.Is(err, errNowhere) {
+	if _, err := l.dial(t.Context(), "a", streamRaft); !errors.Is(err, errUnreachable) {
 		t.Errorf("dial: %v", err)
 	}
 	expect("a", "given:1", "heard:1", "recorded:1") // the last one failed
 	l.failed["a"] = "given:1"
 	expect("a", "heard:1", "recorded:1", "given:1")
 	if _, err := l.dial(t.Context(), "zz", streamRaft); err == nil {
-		t.Error("a node of no known address was found")
+		t.Error("dial without an address succeeded")
 	}
 }
 
-func TestLinks_raft_is_spoken_within_the_cluster(t *testing.T) {
+func TestConnManager_AuthorizesRaftStreams(t *testing.T) {
 	for _, test := range []struct {
 		name    string
 		h       hello
 		refused bool
 	}{
-		{"a member", hello{From: "a", Incarnation: "right", Cluster: "cluster"}, false},
-		{"who leads by the word of others", hello{From: "leads", Cluster: "cluster"}, false},
-		{"of the same cluster, unknown", hello{From: "b", Cluster: "cluster"}, true},
-		{"of another", hello{From: "b", Cluster: "other"}, true},
-		{"a stranger whose cluster has no ID yet", hello{From: "b"}, true},
-		{"a member that has not applied it yet", hello{From: "a", Incarnation: "right"}, false},
-		{"a member without its memory", hello{From: "a", Incarnation: "wrong"}, true},
+		{"member", hello{From: "a", Incarnation: "right", Cluster: "cluster"}, false},
+		{"leader named by a peer", hello{From: "leads", Cluster: "cluster"}, false},
+		{"unknown node of this cluster", hello{From: "b", Cluster: "cluster"}, true},
+		{"other cluster", hello{From: "b", Cluster: "other"}, true},
+		{"unknown node without a cluster ID", hello{From: "b"}, true},
+		{"member without a cluster ID", hello{From: "a", Incarnation: "right"}, false},
+		{"wrong incarnation", hello{From: "a", Incarnation: "wrong"}, true},
 	} {
 		test.h.Stream, test.h.Process = uint8(streamRaft), "p"
-		l := linksOf(t, Peer{"b", "given:1"})
-		l.leads = "leads"
-		if w := l.judge(&test.h); (w.Refusal != accepted) != test.refused {
-			t.Errorf("%s: %d %s", test.name, w.Refusal, w.Text)
+		l := newTestConnManager(t, Peer{"b", "given:1"})
+		l.leaderHint = "leads"
+		if w := l.authorize(&test.h); (w.Rejection != accepted) != test.refused {
+			t.Errorf("%s: %d %s", test.name, w.Rejection, w.Text)
 		}
 	}
-	l := linksOf(t)
+	l := newTestConnManager(t)
 	l.node.replica.state = store.NewState()
-	if w := l.judge(&hello{From: "b", Cluster: "cluster", Stream: uint8(streamRaft), Process: "p"}); w.Refusal != accepted {
-		t.Errorf("to a node in no cluster, by one that it has not heard of: %d %s", w.Refusal, w.Text)
+	if w := l.authorize(&hello{From: "b", Cluster: "cluster", Stream: uint8(streamRaft), Process: "p"}); w.Rejection != accepted {
+		t.Errorf("node without a cluster rejected a peer: %d %s", w.Rejection, w.Text)
 	}
 }
 
-func TestLinks_the_process_with_the_known_folder_is_the_right_one(t *testing.T) {
-	l := linksOf(t)
+func TestConnManager_PrefersRecordedIncarnation(t *testing.T) {
+	l := newTestConnManager(t)
 	meta := l.node.replica.meta()
 	from := func(process, incarnation string) *hello {
 		return &hello{From: "a", Process: process, Incarnation: incarnation, Address: "at " + process}
@@ -272,26 +271,26 @@ func TestLinks_the_process_with_the_known_folder_is_the_right_one(t *testing.T) 
 		h     *hello
 		heard string
 	}{
-		{from("second", "wrong"), ""}, // whoever has the right folder is not to be found
+		{from("second", "wrong"), ""}, // the recorded incarnation is unreachable
 		{from("first", "right"), "at first"},
 		{from("second", "wrong"), "at first"},
-		{from("third", "right"), "at third"}, // it was started again
+		{from("third", "right"), "at third"}, // restarted
 	} {
-		if !l.only(meta, step.h) {
-			t.Errorf("step %d: refused", i)
+		if !l.claimID(meta, step.h) {
+			t.Errorf("step %d: rejected", i)
 		}
-		if got := l.heard["a"]; got != step.heard {
-			t.Errorf("step %d: it is said to be at %q, want %q", i, got, step.heard)
+		if got := l.advertised["a"]; got != step.heard {
+			t.Errorf("step %d: address = %q, want %q", i, got, step.heard)
 		}
 	}
 }
 
-func TestOffset_is_that_of_the_shortest_trip(t *testing.T) {
-	var o offset
+func TestOffset_UsesShortestRoundTrip(t *testing.T) {
+	var o offsetEstimator
 	if by, bound := o.best(); by != 0 || bound != 0 {
 		t.Errorf("without samples: %d ± %d", by, bound)
 	}
-	const ahead = 5_000_000 // ns that this node's clock is ahead
+	const ahead = 5_000_000 // ns
 	at := int64(1_000_000_000_000)
 	exchange := func(there, back int64) {
 		o.add(at, at+there-ahead, at+there+back)
@@ -311,12 +310,12 @@ func TestOffset_is_that_of_the_shortest_trip(t *testing.T) {
 		exchange(300, 300)
 	}
 	if by, bound := o.best(); by != ahead || bound != 300 {
-		t.Errorf("old samples count still: %d ± %d", by, bound)
+		t.Errorf("old samples were not evicted: %d ± %d", by, bound)
 	}
 }
 
-func TestOffset_drifts(t *testing.T) {
-	var o offset
+func TestOffset_MeasuresDrift(t *testing.T) {
+	var o offsetEstimator
 	const minute = int64(time.Minute)
 	begin := time.Now()
 	see := func(at, ahead int64, want float64) {
@@ -338,7 +337,7 @@ func TestOffset_drifts(t *testing.T) {
 	see(3*minute+1, 1000, -2e-6) // and back
 }
 
-func TestMedian_blames_nobody_in_doubt(t *testing.T) {
+func TestMedian_TiesFavorLocalClock(t *testing.T) {
 	for _, c := range []struct {
 		offsets []int64
 		want    int64
@@ -358,31 +357,31 @@ func TestMedian_blames_nobody_in_doubt(t *testing.T) {
 		}
 	}
 	for _, c := range [][3]int64{{900, 100, 800}, {-900, 100, -800}, {50, 100, 0}, {-50, 100, 0}, {0, 5, 0}} {
-		if got := atLeast(c[0], c[1]); got != c[2] {
-			t.Errorf("of %d ± %d, %d is said to be sure, want %d", c[0], c[1], got, c[2])
+		if got := minimumOffset(c[0], c[1]); got != c[2] {
+			t.Errorf("minimumOffset(%d, %d) = %d, want %d", c[0], c[1], got, c[2])
 		}
 	}
 }
 
-func TestUsage_is_closed_once_all_have_ended(t *testing.T) {
-	u := newUsage()
+func TestRefCount_ClosesAfterLastUser(t *testing.T) {
+	u := newRefCount()
 	for range 2 {
 		if !u.begin() {
-			t.Fatal("refused before it was closed")
+			t.Fatal("begin failed before close")
 		}
 	}
 	unused := u.close()
 	if u.begin() {
-		t.Error("begun after it was closed")
+		t.Error("begin succeeded after close")
 	}
 	u.end()
 	select {
 	case <-unused:
-		t.Error("unused while one uses it")
+		t.Error("reported unused with one user left")
 	default:
 	}
 	u.end()
 	<-unused
 	<-u.close()
-	<-newUsage().close()
+	<-newRefCount().close()
 }

@@ -86,7 +86,7 @@ func node(c *harness.Child) error {
 		scheduler.WithCluster(several),
 		scheduler.WithLogger(slog.New(slog.NewTextHandler(os.Stderr, nil))),
 		scheduler.WithFunc(beat, func(ctx context.Context, _ int) error {
-			c.Say(word{Ran: time.Now().UnixNano(), Tick: scheduler.Current(ctx).ScheduledAt().UnixNano()})
+			c.Report(word{Ran: time.Now().UnixNano(), Tick: scheduler.Current(ctx).ScheduledAt().UnixNano()})
 			return nil
 		}),
 		scheduler.WithSchedule(schedule, scheduler.Every(e.Interval), beat.With(0), scheduler.Overlap(policy)),
@@ -99,17 +99,17 @@ func node(c *harness.Child) error {
 	if err := s.Start(ctx); err != nil {
 		return err
 	}
-	c.Say(word{Started: true})
+	c.Report(word{Started: true})
 	go watch(ctx, s, c) // ends with the process
 
-	for order := ""; c.Hear(&order); {
+	for order := ""; c.Receive(&order); {
 		switch order {
 		case "ledger":
 			t, err := count(ctx, s)
 			if err != nil {
 				return err
 			}
-			c.Say(word{Ledger: &t})
+			c.Report(word{Ledger: &t})
 		case "stop":
 			return s.Shutdown(ctx)
 		}
@@ -127,7 +127,7 @@ func watch(ctx context.Context, s *scheduler.Scheduler, c *harness.Child) {
 		}
 		if leader != seen {
 			seen = leader
-			c.Say(word{Leader: leader})
+			c.Report(word{Leader: leader})
 		}
 	}
 }
@@ -296,7 +296,7 @@ func (t *trial) round(ctx context.Context, gracefully bool) (gap time.Duration, 
 	ended := time.Now()
 
 	if victim := t.Process(leader); gracefully {
-		err = victim.Tell("stop")
+		err = victim.Send("stop")
 	} else {
 		victim.Signal(syscall.SIGKILL)
 	}
@@ -313,7 +313,7 @@ func (t *trial) round(ctx context.Context, gracefully bool) (gap time.Duration, 
 		return 0, err
 	}
 
-	<-t.Process(leader).Over()
+	<-t.Process(leader).Done()
 	if gracefully {
 		if err := t.Process(leader).Err(); err != nil {
 			return 0, fmt.Errorf("shutdown: %w\n%s", err, t.Process(leader).Log())
@@ -358,7 +358,7 @@ func (t *trial) judge(ctx context.Context) error {
 		return err
 	}
 
-	if err := t.Process(t.ids[0]).Tell("ledger"); err != nil {
+	if err := t.Process(t.ids[0]).Send("ledger"); err != nil {
 		return err
 	}
 	if err := t.await(ctx, "the ledger", func() bool { return t.ledger != nil }); err != nil {

@@ -107,7 +107,7 @@ func throughput(ctx context.Context, p *program.Program) error {
 					return err
 				}
 				defer stop()
-				if err := w.Tell(order{Profile: *profiles + ".worker.pprof"}); err != nil {
+				if err := w.Send(order{Profile: *profiles + ".worker.pprof"}); err != nil {
 					return err
 				}
 			}
@@ -117,7 +117,7 @@ func throughput(ctx context.Context, p *program.Program) error {
 			})
 			away = append(away, rate)
 			if last {
-				err = errors.Join(err, w.Tell(order{End: true}))
+				err = errors.Join(err, w.Send(order{End: true}))
 				_, asked := w.usage(ctx) // is answered when the profile is written
 				err = errors.Join(err, asked)
 			}

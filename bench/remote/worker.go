@@ -72,7 +72,7 @@ func work(c *harness.Child) error {
 	var all []*remote.Worker
 	failed := make(chan error, len(p.Names))
 	for _, name := range p.Names {
-		opts := append(handlers(func() { c.Say(word{Held: time.Now()}) }),
+		opts := append(handlers(func() { c.Report(word{Held: time.Now()}) }),
 			scheduler.WithLogger(slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))))
 		if p.Slots > 0 {
 			opts = append(opts, scheduler.WithConcurrency(p.Slots))
@@ -93,10 +93,10 @@ func work(c *harness.Child) error {
 			}
 		}
 	}
-	c.Say(word{Attached: true})
+	c.Report(word{Attached: true})
 
 	stop := func() {}
-	for o := (order{}); c.Hear(&o); o = (order{}) {
+	for o := (order{}); c.Receive(&o); o = (order{}) {
 		switch {
 		case o.End:
 			stop()
@@ -106,7 +106,7 @@ func work(c *harness.Child) error {
 				return err
 			}
 		default:
-			c.Say(word{Usage: &usage{conditions.CPU(), conditions.ReadMemory()}})
+			c.Report(word{Usage: &usage{conditions.CPU(), conditions.ReadMemory()}})
 		}
 	}
 	return nil
@@ -143,7 +143,7 @@ func (c *child) next(ctx context.Context) (word, error) {
 	select {
 	case w := <-c.words:
 		return w, nil
-	case <-c.Over():
+	case <-c.Done():
 		return word{}, fmt.Errorf("worker: %w\n%s", c.Err(), c.Log())
 	case <-ctx.Done():
 		return word{}, context.Cause(ctx)
@@ -151,7 +151,7 @@ func (c *child) next(ctx context.Context) (word, error) {
 }
 
 func (c *child) usage(ctx context.Context) (usage, error) {
-	if err := c.Tell(order{}); err != nil {
+	if err := c.Send(order{}); err != nil {
 		return usage{}, err
 	}
 	w, err := c.next(ctx)

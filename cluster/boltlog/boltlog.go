@@ -1,5 +1,6 @@
-// Package boltlog keeps the Raft log of a node with hashicorp/raft-boltdb, in one bbolt file. It is for those who know
-// that log and its tools: the default is faster. Only programs that import this package link raft-boltdb.
+// Package boltlog stores the Raft log in a bbolt file using hashicorp/raft-boltdb.
+// Use it if you rely on that format's tooling; the default log is faster. Only
+// programs that import this package link raft-boltdb.
 //
 //	scheduler.New(scheduler.WithDataDir("data"), scheduler.WithLog(boltlog.Open))
 package boltlog
@@ -20,7 +21,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/disk"
 )
 
-// The names of the logs in a data folder: this one, and the default one.
+// File names of this store and of the default one.
 const (
 	name     = "raft.db"
 	segments = "log"
@@ -31,23 +32,23 @@ type log struct {
 	path string
 }
 
-// Open opens the log in a data folder, or makes one.
-//
-// Errors: [cluster.ErrFolderInUse]; [cluster.ErrDamaged], also of a folder whose log is of another kind.
+// Open opens or creates the log in a data directory. It returns
+// [cluster.ErrFolderInUse] if the log is locked, and [cluster.ErrDamaged] if it is
+// corrupt or the directory uses another log store.
 func Open(dir string) (cluster.LogStore, error) {
 	if other := filepath.Join(dir, segments); exists(other) {
-		return nil, fmt.Errorf("%w: the folder has a log of another kind, %s", cluster.ErrDamaged, other)
+		return nil, fmt.Errorf("%w: data directory uses a different log store: %s", cluster.ErrDamaged, other)
 	}
 
 	// The defaults are unsafe or slow.
 	options := &bbolt.Options{
-		Timeout:        time.Millisecond, // one try: the node tries again
+		Timeout:        time.Millisecond, // the node retries
 		NoFreelistSync: true,
 		FreelistType:   bbolt.FreelistMapType,
 		OpenFile:       openChecked,
 	}
 	if strconv.IntSize == 64 {
-		options.InitialMmapSize = 1 << 30 // address space alone; growing the map stalls the writer
+		options.InitialMmapSize = 1 << 30 // only reserves address space; remapping stalls the writer
 	}
 
 	path := filepath.Join(dir, name)
@@ -71,16 +72,15 @@ func exists(path string) bool {
 	return err == nil
 }
 
-// openChecked opens, locks and checks a bbolt file for bbolt. A log that is at the
-// transaction before its last is damaged too: what it lacks may have been
-// acknowledged, and nobody else has it.
+// openChecked opens, locks and validates a bbolt file. Falling back to the previous
+// transaction counts as corruption, since the last one may have been acknowledged.
 func openChecked(path string, flag int, perm os.FileMode) (*os.File, error) {
 	f, err := os.OpenFile(path, flag, perm)
 	if err != nil {
 		return nil, err
 	}
 	if err := lockAndCheck(f); err != nil {
-		_ = f.Close() // the error says more
+		_ = f.Close()
 		return nil, err
 	}
 	return f, nil
@@ -92,11 +92,11 @@ func lockAndCheck(f *os.File) error {
 	}
 	info, err := f.Stat()
 	if err != nil || info.Size() == 0 {
-		return err // bbolt turns it into a new file
+		return err // bbolt initializes an empty file
 	}
 	content, err := disk.CheckBolt(f)
 	if err == nil && content.Behind {
-		err = &disk.CorruptError{Reason: "one of its two meta pages is unreadable, and the last entries may be lost with it"}
+		err = &disk.CorruptError{Reason: "a meta page is unreadable, so the latest entries may be lost"}
 	}
 	return err
 }
@@ -105,7 +105,7 @@ func lockAndCheck(f *os.File) error {
 func (l *log) Bytes() int64 {
 	info, err := os.Stat(l.path)
 	if err != nil {
-		return 0 // only the pace of truncation depends on it
+		return 0 // affects only truncation timing
 	}
 	return info.Size()
 }

@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// meter measures what b.Loop does not: each call, and the CPU time of the process.
+// meter records per-call latency and process CPU time.
 type meter struct {
 	took []time.Duration
 	cpu  time.Duration
@@ -40,7 +40,7 @@ func (m *meter) report(b *testing.B, bytes int) {
 	}
 }
 
-// BenchmarkAppend compares StoreLogs with the one of raft-boltdb. As in use, the head is deleted from time to time.
+// BenchmarkAppend compares StoreLogs with raft-boltdb, with periodic compaction.
 func BenchmarkAppend(b *testing.B) {
 	for _, load := range []struct{ n, size int }{{1, 256}, {64, 1 << 10}, {1, 64 << 10}, {1, 300 << 10}} {
 		for _, kind := range []string{"seglog", "boltdb"} {
@@ -83,7 +83,7 @@ func benchAppend(b *testing.B, l raft.LogStore, n, size int) {
 	m.report(b, bytes)
 }
 
-// BenchmarkGet compares the reading of one entry of 1 KiB.
+// BenchmarkGet compares 1 KiB reads with raft-boltdb.
 func BenchmarkGet(b *testing.B) {
 	for _, kind := range []string{"seglog", "boltdb"} {
 		b.Run(kind, func(b *testing.B) {
@@ -105,7 +105,7 @@ func BenchmarkGet(b *testing.B) {
 	}
 }
 
-// BenchmarkOpen opens an empty folder, and one with 64 MiB of entries.
+// BenchmarkOpen opens an empty log and one with 64 MiB of entries.
 func BenchmarkOpen(b *testing.B) {
 	b.Run("empty", func(b *testing.B) {
 		for b.Loop() {
@@ -131,7 +131,7 @@ func BenchmarkOpen(b *testing.B) {
 	})
 }
 
-// BenchmarkDisk is the bare cost of one write of 4 KiB and fdatasync, on space of three kinds in turn.
+// BenchmarkDisk measures a 4 KiB write and fdatasync under three allocation strategies.
 func BenchmarkDisk(b *testing.B) {
 	const size = 16 << 20
 	dir, page := b.TempDir(), slices.Repeat([]byte{1}, 4096)
@@ -150,7 +150,7 @@ func BenchmarkDisk(b *testing.B) {
 			err = unix.Fallocate(int(f.Fd()), 0, 0, size)
 		}
 		if err := firstError(err, f.Sync()); err != nil {
-			b.Skip("the file system cannot:", err)
+			b.Skip("unsupported by the file system:", err)
 		}
 	}
 	for off := int64(0); b.Loop(); off = (off + 4096) % size {

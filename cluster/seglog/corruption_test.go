@@ -14,11 +14,11 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
-// filled makes a log of several segments, closed or not, and tells what it holds.
-func filled(tb testing.TB, clean bool) (*disk, *work) {
+// filled creates a multi-segment log, closed cleanly or killed, and its model.
+func filled(tb testing.TB, clean bool) (*disk, *workload) {
 	tb.Helper()
-	d, w := newDisk(), newWork(11)
-	l, err := seglog.OpenFolder(d, small...)
+	d, w := newDisk(), newWorkload(11)
+	l, err := seglog.OpenIn(d, small...)
 	if err != nil {
 		tb.Fatal(err)
 	}
@@ -39,7 +39,7 @@ func filled(tb testing.TB, clean bool) (*disk, *work) {
 		store(tb, l, logs...)
 	}
 	w.acked.logs = w.acked.logs[5:]
-	killed := d.clone() // a spare may be half made
+	killed := d.clone() // a spare segment may be incomplete
 	closeLog(tb, l)
 	if clean {
 		return d, w
@@ -47,8 +47,7 @@ func filled(tb testing.TB, clean bool) (*disk, *work) {
 	return killed, w
 }
 
-// damages are ways to spoil the bytes of a file that are in use.
-var damages = map[string]func(r *rand.Rand, b []byte) []byte{
+var corruptions = map[string]func(r *rand.Rand, b []byte) []byte{
 	"flip": func(r *rand.Rand, b []byte) []byte {
 		b[r.IntN(len(b))] ^= 1 << r.IntN(8)
 		return b
@@ -70,7 +69,7 @@ var damages = map[string]func(r *rand.Rand, b []byte) []byte{
 	"truncate": func(r *rand.Rand, b []byte) []byte { return b[:r.IntN(len(b))] },
 }
 
-// filledFile picks a file that has bytes to spoil. A kill may leave a spare segment that was created and not filled.
+// filledFile picks a nonempty file. A kill can leave an empty spare segment.
 func filledFile(d *disk, r *rand.Rand) string {
 	var names []string
 	for name, file := range d.names {
@@ -83,10 +82,9 @@ func filledFile(d *disk, r *rand.Rand) string {
 	return names[r.IntN(len(names))]
 }
 
-// TestOpen_DamageIsReportedOrHarmless spoils a byte, a sector or the length of each file. After a clean end nothing
-// but an error or all that was stored is right. After a kill the last call alone may be missing, and only if a whole
-// sector of it was lost.
-func TestOpen_DamageIsReportedOrHarmless(t *testing.T) {
+// Open must fail or return everything. The only exception is the last append before
+// a kill, if a whole sector of it is lost.
+func TestOpen_CorruptionIsReportedOrHarmless(t *testing.T) {
 	rounds := thorough.Rounds(t, 300, 1500)
 	for _, clean := range []bool{true, false} {
 		before, w := filled(t, clean)
@@ -95,10 +93,10 @@ func TestOpen_DamageIsReportedOrHarmless(t *testing.T) {
 			r := rand.New(rand.NewPCG(seed, 3))
 			d := before.clone()
 			name := filledFile(d, r)
-			how := slices.Sorted(maps.Keys(damages))[r.IntN(len(damages))]
-			d.put(name, damages[how](r, d.names[name].written))
+			how := slices.Sorted(maps.Keys(corruptions))[r.IntN(len(corruptions))]
+			d.put(name, corruptions[how](r, d.names[name].written))
 
-			l, err := seglog.OpenFolder(d, small...)
+			l, err := seglog.OpenIn(d, small...)
 			if err != nil {
 				reported++
 				if c := new(seglog.CorruptError); !errors.As(err, &c) && !errors.Is(err, seglog.ErrVersion) {
@@ -118,13 +116,13 @@ func TestOpen_DamageIsReportedOrHarmless(t *testing.T) {
 			closeLog(t, l)
 		}
 		if reported < rounds/15 {
-			t.Errorf("%d of %d damages were reported", reported, rounds)
+			t.Errorf("only %d of %d corruptions were reported", reported, rounds)
 		}
 	}
 }
 
-// TestOpen_TornOrDamaged spoils one of three frames of a log that was killed, each of one entry of nine sectors.
-func TestOpen_TornOrDamaged(t *testing.T) {
+// Each case alters one of three nine-sector frames in a killed log.
+func TestOpen_DistinguishesTornFromCorrupt(t *testing.T) {
 	const size = 9 * sector
 	zero := func(b []byte) { clear(b[:sector]) }
 	flip := func(b []byte) { b[7] ^= 4 }
@@ -133,7 +131,7 @@ func TestOpen_TornOrDamaged(t *testing.T) {
 		frame int // 0, 1, 2
 		part  int // sector of the frame
 		how   func([]byte)
-		want  int // entries left; -1 for damage
+		want  int // entries left; -1 for a CorruptError
 	}{
 		{"a sector of the last frame was not written", 2, 4, zero, 2},
 		{"the first sector of the last frame was not written", 2, 0, zero, 2},
@@ -145,20 +143,20 @@ func TestOpen_TornOrDamaged(t *testing.T) {
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			d := newDisk()
-			l, err := seglog.OpenFolder(d)
+			l, err := seglog.OpenIn(d)
 			if err != nil {
 				t.Fatal(err)
 			}
 			logs := make([]*raft.Log, 3)
 			for i := range logs {
-				logs[i] = &raft.Log{Index: uint64(i + 1), Term: 1, Data: slices.Repeat([]byte{1}, size-48)} // and 48 more in the file
+				logs[i] = &raft.Log{Index: uint64(i + 1), Term: 1, Data: slices.Repeat([]byte{1}, size-48)} // 48 bytes of overhead
 				store(t, l, logs[i])
 			}
 			killed := d.clone()
 			closeLog(t, l)
 			b := killed.names["0000000000000001.seg"].written
 			tc.how(b[4096+tc.frame*size+tc.part*sector:])
-			l, err = seglog.OpenFolder(killed)
+			l, err = seglog.OpenIn(killed)
 			if tc.want < 0 {
 				if c := new(seglog.CorruptError); !errors.As(err, &c) || c.Offset < 4096 {
 					t.Fatalf("got error %v, want a CorruptError within the frames", err)
@@ -175,22 +173,22 @@ func TestOpen_TornOrDamaged(t *testing.T) {
 	}
 }
 
-func TestOpen_MissingFileIsDamage(t *testing.T) {
+func TestOpen_MissingFileIsCorruption(t *testing.T) {
 	before, _ := filled(t, true)
 	for name := range before.names {
 		d := before.clone()
 		delete(d.names, name)
-		_, err := seglog.OpenFolder(d, small...)
+		_, err := seglog.OpenIn(d, small...)
 		var c *seglog.CorruptError
 		if !errors.As(err, &c) || c.File != name {
-			t.Errorf("without %s: got error %v, want a CorruptError of it", name, err)
+			t.Errorf("without %s: got %v, want a CorruptError naming it", name, err)
 		}
 	}
 }
 
-func TestLog_GetReportsDamageDoneWhileOpen(t *testing.T) {
+func TestLog_GetDetectsCorruptionAfterOpen(t *testing.T) {
 	d, w := filled(t, true)
-	l, err := seglog.OpenFolder(d, small...)
+	l, err := seglog.OpenIn(d, small...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -212,7 +210,7 @@ func TestLog_GetReportsDamageDoneWhileOpen(t *testing.T) {
 	}
 }
 
-// FuzzOpen opens what is neither a log nor without any sense.
+// FuzzOpen opens a valid log with some bytes overwritten.
 func FuzzOpen(f *testing.F) {
 	before, _ := filled(f, true)
 	names := slices.Sorted(maps.Keys(before.names))
@@ -222,7 +220,7 @@ func FuzzOpen(f *testing.F) {
 		d := before.clone()
 		name := names[int(file)%len(names)]
 		copy(d.names[name].written[int(at)%len(d.names[name].written):], b)
-		l, err := seglog.OpenFolder(d, small...)
+		l, err := seglog.OpenIn(d, small...)
 		if err != nil {
 			if !errors.Is(err, seglog.ErrCorrupt) && !errors.Is(err, seglog.ErrVersion) {
 				t.Fatalf("got error %v, want %v", err, seglog.ErrCorrupt)
@@ -234,7 +232,7 @@ func FuzzOpen(f *testing.F) {
 	})
 }
 
-// FuzzEntry decodes anything, and encodes again what it makes of it.
+// FuzzEntry checks that decodable entries round-trip.
 func FuzzEntry(f *testing.F) {
 	for i := range uint64(8) {
 		f.Add(seglog.AppendEntry(nil, entry(i, i*300, int(i))))
@@ -246,7 +244,7 @@ func FuzzEntry(f *testing.F) {
 			return
 		}
 		if len(l.Data)+len(l.Extensions) > len(b) || len(rest) > len(b) {
-			t.Fatal("got more than there was")
+			t.Fatal("decoded more bytes than the input has")
 		}
 		if _, err := seglog.DecodeEntry(seglog.AppendEntry(nil, &l), 5, &again); err != nil || !equal(&l, &again) {
 			t.Fatalf("got %+v, %v, want %+v", again, err, l)
@@ -254,7 +252,7 @@ func FuzzEntry(f *testing.F) {
 	})
 }
 
-// FuzzFrame parses anything as a header, and as the facts.
+// FuzzFrame parses arbitrary frame headers and manifests.
 func FuzzFrame(f *testing.F) {
 	d, _ := filled(f, true)
 	for _, node := range d.names {
@@ -264,9 +262,9 @@ func FuzzFrame(f *testing.F) {
 		if n, ok := seglog.ParseFrame(b); ok && n > len(b) {
 			t.Fatalf("got a frame of %d bytes in %d", n, len(b))
 		}
-		if again, ok := seglog.ReencodeFacts(b); ok {
-			if third, ok := seglog.ReencodeFacts(again); !ok || string(third) != string(again) {
-				t.Fatalf("facts %x become %x", again, third)
+		if again, ok := seglog.ReencodeManifest(b); ok {
+			if third, ok := seglog.ReencodeManifest(again); !ok || string(third) != string(again) {
+				t.Fatalf("manifest %x reencodes as %x", again, third)
 			}
 		}
 	})

@@ -14,7 +14,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
-// state is what a log holds.
+// state models the contents of a log.
 type state struct {
 	logs   []*raft.Log
 	values map[string]uint64
@@ -38,21 +38,20 @@ func (s state) check(t *testing.T, l *seglog.Log) error {
 	return nil
 }
 
-// work makes changes to a log and keeps account of them.
-type work struct {
+// workload applies random operations and tracks the expected state.
+type workload struct {
 	r     *rand.Rand
-	acked state // what the log holds
-	maybe state // what it holds if the last change, which failed, did happen
+	acked state
+	maybe state // the state if the last, failed operation took effect
 	term  uint64
 }
 
-func newWork(seed uint64) *work {
+func newWorkload(seed uint64) *workload {
 	s := state{values: make(map[string]uint64)}
-	return &work{r: rand.New(rand.NewPCG(seed, 2)), acked: s, maybe: s.clone(), term: 1}
+	return &workload{r: rand.New(rand.NewPCG(seed, 2)), acked: s, maybe: s.clone(), term: 1}
 }
 
-// step makes one change.
-func (w *work) step(l *seglog.Log) error {
+func (w *workload) step(l *seglog.Log) error {
 	next, n := w.acked.clone(), len(w.acked.logs)
 	var do func() error
 	switch k := w.r.IntN(12); {
@@ -87,17 +86,17 @@ func (w *work) step(l *seglog.Log) error {
 	return err
 }
 
-// run makes changes until one fails, and closes the log.
-func (w *work) run(d *disk, steps int) error {
-	l, err := seglog.OpenFolder(d, small...)
+// run performs operations until one fails, then closes the log.
+func (w *workload) run(d *disk, steps int) error {
+	l, err := seglog.OpenIn(d, small...)
 	if err != nil {
 		return err
 	}
-	err = l.Set([]byte("Before the others"), make([]byte, 1200)) // so that the facts take several sectors
+	err = l.Set([]byte("Before the others"), make([]byte, 1200)) // makes the manifest span several sectors
 	for i := 0; i < steps && err == nil; i++ {
-		if i == steps/2 { // with what an opening does
+		if i == steps/2 { // also exercise Open
 			if err = l.Close(); err == nil {
-				l, err = seglog.OpenFolder(d, small...)
+				l, err = seglog.OpenIn(d, small...)
 			}
 			if err != nil {
 				return err
@@ -108,10 +107,10 @@ func (w *work) run(d *disk, steps int) error {
 	return errors.Join(err, l.Close())
 }
 
-// see opens the log and takes what it holds for what was acknowledged, if it may hold that.
-func (w *work) see(t *testing.T, d *disk) *seglog.Log {
+// reopen checks that the log matches acked or maybe, and adopts that state.
+func (w *workload) reopen(t *testing.T, d *disk) *seglog.Log {
 	t.Helper()
-	l, err := seglog.OpenFolder(d, small...)
+	l, err := seglog.OpenIn(d, small...)
 	if err != nil {
 		t.Fatalf("open: %v", err)
 	}
@@ -127,7 +126,7 @@ func (w *work) see(t *testing.T, d *disk) *seglog.Log {
 	return l
 }
 
-// images are ways for unsynced sectors to be there after power was lost, or not.
+// images returns policies for which unsynced sectors survive a power loss.
 func images(r *rand.Rand) map[string]func(int) bool {
 	cut, pages := r.IntN(40), r.Uint64()
 	return map[string]func(int) bool{
@@ -146,7 +145,7 @@ func TestLog_PowerLostAtEachOperation(t *testing.T) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			for at, done := 0, false; !done; at++ {
-				d, w := newDisk(), newWork(seed)
+				d, w := newDisk(), newWorkload(seed)
 				d.dieAt = at
 				done = w.run(d, 28) == nil
 				r := rand.New(rand.NewPCG(seed, uint64(at)))
@@ -155,7 +154,7 @@ func TestLog_PowerLostAtEachOperation(t *testing.T) {
 				for _, i := range r.Perm(len(names))[:4] {
 					name, pick := names[i], all[names[i]]
 					crashed := *w
-					restart(t, &crashed, d.after(r, pick), r)
+					restart(t, &crashed, d.afterPowerLoss(r, pick), r)
 					if t.Failed() {
 						t.Fatalf("seed %d, operation %d, image %s", seed, at, name)
 					}
@@ -165,8 +164,9 @@ func TestLog_PowerLostAtEachOperation(t *testing.T) {
 	}
 }
 
-// restart opens what power loss has left, losing power again within that and after; what was seen must stay.
-func restart(t *testing.T, w *work, d *disk, r *rand.Rand) {
+// restart recovers the log, losing power again during and after recovery. Anything
+// once read must persist.
+func restart(t *testing.T, w *workload, d *disk, r *rand.Rand) {
 	t.Helper()
 	defer func() {
 		if p := recover(); p != nil {
@@ -175,37 +175,37 @@ func restart(t *testing.T, w *work, d *disk, r *rand.Rand) {
 		}
 	}()
 	d.dieAt = r.IntN(12)
-	if l, err := seglog.OpenFolder(d, small...); err == nil {
-		_ = l.Close() // power may be lost in it
+	if l, err := seglog.OpenIn(d, small...); err == nil {
+		_ = l.Close() // may lose power
 	} else if !errors.Is(err, errPower) {
 		t.Errorf("open: %v", err)
 		return
 	}
-	d = d.after(r, func(int) bool { return r.IntN(2) == 0 })
-	l := w.see(t, d)
+	d = d.afterPowerLoss(r, func(int) bool { return r.IntN(2) == 0 })
+	l := w.reopen(t, d)
 	w.r = r
 	for range 3 {
 		if err := w.step(l); err != nil {
 			t.Errorf("after restart: %v", err)
 		}
 	}
-	l2 := w.see(t, d.after(r, func(int) bool { return r.IntN(2) == 0 }))
+	l2 := w.reopen(t, d.afterPowerLoss(r, func(int) bool { return r.IntN(2) == 0 }))
 	if err := l2.Close(); err != nil {
 		t.Errorf("close: %v", err)
 	}
-	_ = l.Close() // its power is lost
+	_ = l.Close() // already lost power
 }
 
 func TestLog_DiskFailsAtEachOperation(t *testing.T) {
 	for at, done := 0, false; !done; at++ {
-		d, w := newDisk(), newWork(7)
+		d, w := newDisk(), newWorkload(7)
 		d.failAt = at
 		done = w.run(d, 40) == nil && d.ops <= at
 		d.failAt = -1
-		l := w.see(t, d) // as a process does that goes on
+		l := w.reopen(t, d) // page cache intact
 		closeLog(t, l)
 		r := rand.New(rand.NewPCG(7, uint64(at)))
-		l = w.see(t, d.after(r, func(int) bool { return false }))
+		l = w.reopen(t, d.afterPowerLoss(r, func(int) bool { return false }))
 		closeLog(t, l)
 	}
 }
@@ -219,17 +219,17 @@ func TestLog_IsPoisonedByAFailedWrite(t *testing.T) {
 	for name, first := range writes {
 		for after := range 2 { // the write, its sync
 			d := newDisk()
-			l, err := seglog.OpenFolder(d, seglog.WithFirstSegmentBytes(1<<20))
+			l, err := seglog.OpenIn(d, seglog.WithFirstSegmentBytes(1<<20))
 			if err != nil {
 				t.Fatal(err)
 			}
 			store(t, l, entry(1, 1, 10))
 			closeLog(t, l)
-			if l, err = seglog.OpenFolder(d); err != nil {
+			if l, err = seglog.OpenIn(d); err != nil {
 				t.Fatal(err)
 			}
 			d.mu.Lock()
-			d.failAt, d.broken = d.ops+after, true // a segment that is being made must not take the only fault
+			d.failAt, d.broken = d.ops+after, true // so the preallocator cannot consume the only fault
 			d.mu.Unlock()
 			if err := first(l); !errors.Is(err, errDisk) || errors.Is(err, seglog.ErrPoisoned) {
 				t.Fatalf("%s: got error %v, want %v", name, err, errDisk)
@@ -239,19 +239,17 @@ func TestLog_IsPoisonedByAFailedWrite(t *testing.T) {
 					t.Errorf("after %s: got error %v, want %v with its cause", name, err, seglog.ErrPoisoned)
 				}
 			}
-			wantLogs(t, l, entries(1, 1, 1, 10)) // what was acknowledged is still read
+			wantLogs(t, l, entries(1, 1, 1, 10)) // reads still work
 			closeLog(t, l)
 		}
 	}
 }
 
-// A disk that has no room for the next segment, which is large, may have room for a
-// small one.
 func TestLog_AlmostFullDiskGetsSmallerSegments(t *testing.T) {
-	const meta, room = 128 << 10, 232 << 10
+	const meta, capacity = 128 << 10, 232 << 10
 	d := newDisk()
-	d.room = meta + room
-	l, err := seglog.OpenFolder(d, seglog.WithFirstSegmentBytes(8<<10), seglog.WithSegmentBytes(256<<10))
+	d.capacity = meta + capacity
+	l, err := seglog.OpenIn(d, seglog.WithFirstSegmentBytes(8<<10), seglog.WithSegmentBytes(256<<10))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -264,16 +262,16 @@ func TestLog_AlmostFullDiskGetsSmallerSegments(t *testing.T) {
 	if !errors.Is(err, errFull) {
 		t.Fatalf("got error %v, want %v", err, errFull)
 	}
-	if got, want := stored*900, room*8/10; got < want {
-		t.Errorf("room that was used: got %d bytes, want %d", got, want)
+	if got, want := stored*900, capacity*8/10; got < want {
+		t.Errorf("stored %d bytes, want at least %d", got, want)
 	}
 	closeLog(t, l)
 }
 
 func TestLog_FullDiskStoresNothingAndRecovers(t *testing.T) {
 	d := newDisk()
-	d.room = 128<<10 + 40<<10
-	l, err := seglog.OpenFolder(d, small...)
+	d.capacity = 128<<10 + 40<<10
+	l, err := seglog.OpenIn(d, small...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -289,12 +287,12 @@ func TestLog_FullDiskStoresNothingAndRecovers(t *testing.T) {
 	}
 	wantLogs(t, l, want)
 	d.mu.Lock()
-	d.room = 0
+	d.capacity = 0
 	d.mu.Unlock()
 	want = append(want, entry(uint64(len(want)+1), 1, 900))
 	store(t, l, want[len(want)-1])
 	closeLog(t, l)
-	if l, err = seglog.OpenFolder(d, small...); err != nil {
+	if l, err = seglog.OpenIn(d, small...); err != nil {
 		t.Fatal(err)
 	}
 	wantLogs(t, l, want)

@@ -5,24 +5,22 @@ import (
 	"fmt"
 )
 
-// DeleteRange implements [github.com/hashicorp/raft.LogStore] for the head of the log, its tail, or all of it; bounds
-// are inclusive, and what lies outside the log is left out of account. It is durable, and files are unlinked, when it
-// returns.
+// DeleteRange implements [github.com/hashicorp/raft.LogStore]. It durably deletes a
+// prefix, a suffix or the whole log. Bounds are inclusive and may extend beyond the log.
 //
-// Deleting the head keeps the mark of the new first index, and unlinks the segments that have nothing else: it holds
-// up no append. Deleting the tail ends the segment there; the next append begins another. An empty log takes any
-// index next.
+// Deleting a prefix does not block appends. After deleting a suffix, the next
+// append starts a new segment. An empty log accepts any first index.
 //
-// Errors: ErrMiddle, ErrPoisoned, ErrClosed, and those of the disk. One of unlinking does not poison the log: the
-// entries are gone, and the next Open removes the file.
+// It fails with ErrMiddle, ErrPoisoned, ErrClosed or an I/O error. A failed unlink
+// does not poison the log: the entries are deleted, and the next Open removes the file.
 func (l *Log) DeleteRange(lo, hi uint64) error {
-	l.cut.Lock()
-	defer l.cut.Unlock()
+	l.deleteMu.Lock()
+	defer l.deleteMu.Unlock()
 	if err := l.usable(); err != nil {
 		return err
 	}
 
-	first, last, err := l.ends()
+	first, last, err := l.bounds()
 	switch {
 	case err != nil:
 		return err
@@ -32,16 +30,16 @@ func (l *Log) DeleteRange(lo, hi uint64) error {
 		return l.deleteHead(hi + 1)
 	}
 
-	// Only the head can go while entries are appended. Everything else changes where the next entry
-	// is written, so the range is judged again once no writer is under way.
-	l.write.Lock()
-	defer l.write.Unlock()
-	if _, last, err = l.ends(); err != nil {
+	// Other deletions move the append position, so exclude writers and check the
+	// range again.
+	l.writeMu.Lock()
+	defer l.writeMu.Unlock()
+	if _, last, err = l.bounds(); err != nil {
 		return err
 	}
 
 	switch {
-	case hi < last && lo <= first: // appended since
+	case hi < last && lo <= first: // entries were appended meanwhile
 		return l.deleteHead(hi + 1)
 	case hi < last:
 		return fmt.Errorf("%w: %d..%d of %d..%d", ErrMiddle, lo, hi, first, last)
@@ -51,7 +49,7 @@ func (l *Log) DeleteRange(lo, hi uint64) error {
 	return l.deleteTail(lo - 1)
 }
 
-// deleteHead lets the log begin at first, which it has. The caller holds cut.
+// deleteHead deletes the entries before first, which must exist. The caller holds deleteMu.
 func (l *Log) deleteHead(first uint64) error {
 	l.mu.RLock()
 	gone := 0
@@ -61,7 +59,7 @@ func (l *Log) deleteHead(first uint64) error {
 	dropped := l.segments[:gone:gone]
 	l.mu.RUnlock()
 
-	err := l.commit(func(f *facts) {
+	err := l.commit(func(f *manifest) {
 		f.first, f.floor = first, l.acked.Load()
 		f.drop(dropped)
 	})
@@ -76,7 +74,8 @@ func (l *Log) deleteHead(first uint64) error {
 	return l.unlink(dropped)
 }
 
-// deleteTail lets the log end at last, which it has. The caller holds cut and write.
+// deleteTail deletes the entries after last, which must exist. The caller holds
+// deleteMu and writeMu.
 func (l *Log) deleteTail(last uint64) error {
 	l.mu.RLock()
 	keep := len(l.segments)
@@ -86,8 +85,8 @@ func (l *Log) deleteTail(last uint64) error {
 	end, dropped := l.segments[keep-1], l.segments[keep:]
 	l.mu.RUnlock()
 
-	err := l.commit(func(f *facts) {
-		l.acked.Store(last) // within the commit, or another could store the old one after it
+	err := l.commit(func(f *manifest) {
+		l.acked.Store(last) // inside commit, so a concurrent one cannot persist the old value
 		f.floor = last
 		f.drop(dropped)
 		f.limit(end.id, last)
@@ -96,7 +95,7 @@ func (l *Log) deleteTail(last uint64) error {
 		return err
 	}
 
-	l.active = nil // what is behind the limit must never be taken for entries again
+	l.active = nil // never append over deleted frames
 
 	l.mu.Lock()
 	l.last = last
@@ -106,13 +105,13 @@ func (l *Log) deleteTail(last uint64) error {
 	return l.unlink(dropped)
 }
 
-// deleteAll empties the log. The caller holds cut and write.
+// deleteAll empties the log. The caller holds deleteMu and writeMu.
 func (l *Log) deleteAll() error {
 	l.mu.RLock()
 	dropped := l.segments
 	l.mu.RUnlock()
 
-	err := l.commit(func(f *facts) {
+	err := l.commit(func(f *manifest) {
 		l.acked.Store(0)
 		f.first, f.floor = 0, 0
 		f.drop(dropped)
@@ -128,7 +127,7 @@ func (l *Log) deleteAll() error {
 	return l.unlink(dropped)
 }
 
-// unlink removes the files of segments that the log no longer has; who reads one still can.
+// unlink removes the files of dropped segments. Reads in progress are unaffected.
 func (l *Log) unlink(segments []*segment) error {
 	if len(segments) == 0 {
 		return nil
@@ -136,7 +135,7 @@ func (l *Log) unlink(segments []*segment) error {
 
 	var errs []error
 	for _, s := range segments {
-		errs = append(errs, l.in.Remove(s.name), s.release())
+		errs = append(errs, l.dir.Remove(s.name), s.release())
 	}
-	return errors.Join(append(errs, l.in.Sync())...)
+	return errors.Join(append(errs, l.dir.Sync())...)
 }

@@ -15,8 +15,8 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
-// pair is a segment log and the peer that it must not be told from.
-type pair struct {
+// differential applies the same operations to seglog and raft-boltdb.
+type differential struct {
 	t    *testing.T
 	r    *rand.Rand
 	dir  string
@@ -29,7 +29,7 @@ func TestLog_BehavesAsRaftBoltDB(t *testing.T) {
 	for seed := range uint64(thorough.Rounds(t, 3, 12)) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
-			p := &pair{t: t, r: rand.New(rand.NewPCG(seed, 1)), dir: t.TempDir(), term: 1}
+			p := &differential{t: t, r: rand.New(rand.NewPCG(seed, 1)), dir: t.TempDir(), term: 1}
 			p.want = openBolt(t, true)
 			p.got = open(t, p.dir, small...)
 			for range 250 {
@@ -48,13 +48,13 @@ func openBolt(tb testing.TB, noSync bool) *raftboltdb.BoltStore {
 		BoltOptions: &bbolt.Options{NoFreelistSync: true, FreelistType: bbolt.FreelistMapType, InitialMmapSize: 1 << 30},
 	})
 	if err != nil {
-		tb.Fatalf("open peer: %v", err)
+		tb.Fatalf("open raft-boltdb: %v", err)
 	}
 	tb.Cleanup(func() { _ = s.Close() })
 	return s
 }
 
-func (p *pair) step() {
+func (p *differential) step() {
 	p.t.Helper()
 	first, last := bounds(p.t, p.want)
 	switch n := p.r.IntN(20); {
@@ -67,7 +67,7 @@ func (p *pair) step() {
 		p.term++
 	case n == 14 && p.r.IntN(3) == 0:
 		p.delete(first, last)
-	case n == 15: // nothing there
+	case n == 15: // empty ranges
 		p.delete(last+1, last+5)
 		p.delete(first+3, first+2)
 	case n == 16:
@@ -81,7 +81,7 @@ func (p *pair) step() {
 	p.compareEnds()
 }
 
-func (p *pair) store(last uint64) {
+func (p *differential) store(last uint64) {
 	p.t.Helper()
 	next := last + 1
 	if last == 0 {
@@ -96,17 +96,17 @@ func (p *pair) store(last uint64) {
 	store(p.t, p.got, logs...)
 }
 
-func (p *pair) delete(lo, hi uint64) {
+func (p *differential) delete(lo, hi uint64) {
 	p.t.Helper()
 	if err := p.want.DeleteRange(lo, hi); err != nil {
-		p.t.Fatalf("peer: delete %d..%d: %v", lo, hi, err)
+		p.t.Fatalf("raft-boltdb: delete %d..%d: %v", lo, hi, err)
 	}
 	if err := p.got.DeleteRange(lo, hi); err != nil {
 		p.t.Fatalf("delete %d..%d: %v", lo, hi, err)
 	}
 }
 
-func (p *pair) reopen() {
+func (p *differential) reopen() {
 	p.t.Helper()
 	closeLog(p.t, p.got)
 	p.got = open(p.t, p.dir, small...)
@@ -114,18 +114,18 @@ func (p *pair) reopen() {
 
 var stableKeys = []string{"CurrentTerm", "LastVoteTerm", "LastVoteCand", "other"}
 
-func (p *pair) set() {
+func (p *differential) set() {
 	p.t.Helper()
 	key, value := []byte(stableKeys[p.r.IntN(len(stableKeys))]), p.r.Uint64()
 	if err := p.want.SetUint64(key, value); err != nil {
-		p.t.Fatalf("peer: set: %v", err)
+		p.t.Fatalf("raft-boltdb: set: %v", err)
 	}
 	if err := p.got.SetUint64(key, value); err != nil {
 		p.t.Fatalf("set: %v", err)
 	}
 }
 
-func (p *pair) compareEnds() {
+func (p *differential) compareEnds() {
 	p.t.Helper()
 	first, last := bounds(p.t, p.got)
 	wantFirst, wantLast := bounds(p.t, p.want)
@@ -134,14 +134,14 @@ func (p *pair) compareEnds() {
 	}
 }
 
-func (p *pair) compare() {
+func (p *differential) compare() {
 	p.t.Helper()
 	var want []*raft.Log
 	first, last := bounds(p.t, p.want)
 	for i := first; i <= last && last != 0; i++ {
 		var e raft.Log
 		if err := p.want.GetLog(i, &e); err != nil {
-			p.t.Fatalf("peer: get %d: %v", i, err)
+			p.t.Fatalf("raft-boltdb: get %d: %v", i, err)
 		}
 		want = append(want, &e)
 	}

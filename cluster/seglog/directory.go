@@ -10,50 +10,49 @@ import (
 	"github.com/escapement-go/scheduler/internal/disk"
 )
 
-// folder is the directory of a log: the seam at which tests put a disk that loses power. Names are base names.
-type folder interface {
-	// Lock takes the folder until the closer is closed. Errors: ErrInUse.
+// directory abstracts the log's directory so that tests can simulate power loss.
+// Names are base names.
+type directory interface {
+	// Lock takes an exclusive lock or returns ErrInUse.
 	Lock() (io.Closer, error)
 	// List returns the names of all files.
 	List() ([]string, error)
-	// Create opens a new file, emptying an old one of that name.
+	// Create creates or truncates a file.
 	Create(name string) (file, error)
 	// Open opens a file for reading and writing.
 	Open(name string) (file, error)
-	// Rename replaces what has the new name.
+	// Rename replaces the target if it exists.
 	Rename(from, to string) error
 	Remove(name string) error
-	// Sync makes names durable.
+	// Sync makes directory entries durable.
 	Sync() error
 }
 
-// file is one open file. ReadAt and WriteAt may run at once.
+// file is an open file. ReadAt and WriteAt may run concurrently.
 type file interface {
 	io.ReaderAt
 	io.WriterAt
 	io.Closer
 	Size() (int64, error)
-	// Sync makes what was written durable.
 	Sync() error
 }
 
-// dirFolder is a directory of the operating system.
-type dirFolder struct{ dir string }
+type osDirectory struct{ dir string }
 
 const lockName = "lock"
 
-// openDir makes the directory if need be, durably.
-func openDir(dir string) (dirFolder, error) {
-	d := dirFolder{filepath.Clean(dir)}
+// openDir durably creates dir if it does not exist.
+func openDir(dir string) (osDirectory, error) {
+	d := osDirectory{filepath.Clean(dir)}
 	if err := os.MkdirAll(d.dir, 0o700); err != nil {
-		return d, fmt.Errorf("make folder: %w", err)
+		return d, fmt.Errorf("create directory: %w", err)
 	}
 	return d, disk.SyncDir(filepath.Dir(d.dir))
 }
 
-func (d dirFolder) path(name string) string { return filepath.Join(d.dir, name) }
+func (d osDirectory) path(name string) string { return filepath.Join(d.dir, name) }
 
-func (d dirFolder) Lock() (io.Closer, error) {
+func (d osDirectory) Lock() (io.Closer, error) {
 	f, err := os.OpenFile(d.path(lockName), os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
 		return nil, fmt.Errorf("open lock: %w", err)
@@ -64,10 +63,10 @@ func (d dirFolder) Lock() (io.Closer, error) {
 	return f, nil
 }
 
-func (d dirFolder) List() ([]string, error) {
+func (d osDirectory) List() ([]string, error) {
 	entries, err := os.ReadDir(d.dir)
 	if err != nil {
-		return nil, fmt.Errorf("list folder: %w", err)
+		return nil, fmt.Errorf("list directory: %w", err)
 	}
 	names := make([]string, len(entries))
 	for i, e := range entries {
@@ -76,7 +75,7 @@ func (d dirFolder) List() ([]string, error) {
 	return names, nil
 }
 
-func (d dirFolder) open(name string, flags int) (file, error) {
+func (d osDirectory) open(name string, flags int) (file, error) {
 	f, err := os.OpenFile(d.path(name), os.O_RDWR|flags, 0o600)
 	if err != nil {
 		return nil, fmt.Errorf("open file: %w", err)
@@ -84,13 +83,12 @@ func (d dirFolder) open(name string, flags int) (file, error) {
 	return osFile{f}, nil
 }
 
-func (d dirFolder) Create(name string) (file, error) { return d.open(name, os.O_CREATE|os.O_TRUNC) }
-func (d dirFolder) Open(name string) (file, error)   { return d.open(name, 0) }
-func (d dirFolder) Rename(from, to string) error     { return os.Rename(d.path(from), d.path(to)) }
-func (d dirFolder) Remove(name string) error         { return os.Remove(d.path(name)) }
-func (d dirFolder) Sync() error                      { return disk.SyncDir(d.dir) }
+func (d osDirectory) Create(name string) (file, error) { return d.open(name, os.O_CREATE|os.O_TRUNC) }
+func (d osDirectory) Open(name string) (file, error)   { return d.open(name, 0) }
+func (d osDirectory) Rename(from, to string) error     { return os.Rename(d.path(from), d.path(to)) }
+func (d osDirectory) Remove(name string) error         { return os.Remove(d.path(name)) }
+func (d osDirectory) Sync() error                      { return disk.SyncDir(d.dir) }
 
-// osFile is a file of the operating system.
 type osFile struct{ *os.File }
 
 func (f osFile) Sync() error { return syncData(f.File) }

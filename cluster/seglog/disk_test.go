@@ -14,21 +14,21 @@ import (
 	"github.com/escapement-go/scheduler/cluster/seglog"
 )
 
-// disk is a folder in memory that knows what of it is durable. It can lose power or fail at any operation that writes,
-// and run full.
+// disk is an in-memory directory that tracks durability. It can fill up, and can
+// fail or lose power at any write.
 type disk struct {
 	mu      sync.Mutex
 	names   map[string]*inode
 	durable map[string]*inode
-	renames []func(map[string]*inode) // changes of names since the last sync, in order
+	renames []func(map[string]*inode) // unsynced directory changes, in order
 	locked  bool
 
-	ops     int  // writes, syncs and changes of names so far
-	dieAt   int  // the operation within which power is lost, -1 for never
-	failAt  int  // the one that fails, -1 for none
-	broken  bool // all that come after failAt fail too
-	room    int  // bytes that all files may have, 0 for no bound
-	powered bool
+	ops      int  // mutating operations so far
+	dieAt    int  // operation that loses power, or -1
+	failAt   int  // operation that fails, or -1
+	broken   bool // operations after failAt also fail
+	capacity int  // bytes; 0 is unlimited
+	powered  bool
 }
 
 type inode struct {
@@ -52,7 +52,7 @@ func newDisk() *disk {
 	}
 }
 
-// op counts an operation. With errPower its effect may still be partly there, with errDead it is not.
+// op counts an operation. It may take partial effect with errPower, but not with errDead.
 func (d *disk) op() error {
 	if !d.powered {
 		return errDead
@@ -69,9 +69,9 @@ func (d *disk) op() error {
 	return nil
 }
 
-// after returns what a machine finds that starts after power was lost: of what was not synced pick decides, for each
-// sector, what is there, and of the changes of names the first few are.
-func (d *disk) after(r *rand.Rand, pick func(sector int) bool) *disk {
+// afterPowerLoss returns the disk after a reboot. pick selects the surviving
+// unsynced sectors, and a random prefix of directory changes survives.
+func (d *disk) afterPowerLoss(r *rand.Rand, pick func(sector int) bool) *disk {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.powered = false
@@ -97,13 +97,13 @@ func (d *disk) after(r *rand.Rand, pick func(sector int) bool) *disk {
 	return next
 }
 
-// put makes a file, durably.
+// put creates a durable file.
 func (d *disk) put(name string, b []byte) {
 	n := &inode{written: b, durable: slices.Clone(b), dirty: make(map[int]bool)}
 	d.names[name], d.durable[name] = n, n
 }
 
-// clone copies what is written, durably.
+// clone returns a copy in which all writes are durable.
 func (d *disk) clone() *disk {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -211,7 +211,7 @@ func (h *handle) ReadAt(b []byte, off int64) (int, error) {
 	return n, nil
 }
 
-// WriteAt writes all when power is lost, and the first half, in whole pages, when it fails.
+// WriteAt writes everything on power loss, and about half, in whole pages, on failure.
 func (h *handle) WriteAt(b []byte, off int64) (int, error) {
 	h.d.mu.Lock()
 	defer h.d.mu.Unlock()
@@ -221,7 +221,7 @@ func (h *handle) WriteAt(b []byte, off int64) (int, error) {
 		return 0, err
 	case errors.Is(err, errDisk):
 		b = b[:max(0, (int(off)+len(b)/2)&^4095-int(off))]
-	case err == nil && h.d.room > 0 && int(off)+len(b) > len(h.node.written) && h.d.sizeLocked()+len(b) > h.d.room:
+	case err == nil && h.d.capacity > 0 && int(off)+len(b) > len(h.node.written) && h.d.sizeLocked()+len(b) > h.d.capacity:
 		return 0, errFull
 	}
 	if grow := int(off) + len(b) - len(h.node.written); grow > 0 && len(b) > 0 {
@@ -241,8 +241,8 @@ func (d *disk) sizeLocked() (n int) {
 	return n
 }
 
-// Sync makes all durable. When it fails, what was written can be read and counts as clean, but is not durable and
-// never will be, unless it is written again: as Linux has it.
+// Sync mimics Linux: after a failure, dirty pages stay readable and are marked
+// clean, but never become durable.
 func (h *handle) Sync() error {
 	h.d.mu.Lock()
 	defer h.d.mu.Unlock()

@@ -1,14 +1,16 @@
-// Package seglog knows how a Raft log is kept in preallocated segment files, so that an append is one write and one
-// fdatasync.
+// Package seglog stores a Raft log in preallocated segment files, so that an append
+// costs one write and one fdatasync.
 //
-// [Log] implements raft.LogStore, raft.StableStore and raft.MonotonicLogStore. What it promises:
+// [Log] implements raft.LogStore, raft.StableStore and raft.MonotonicLogStore, with
+// these guarantees:
 //
-//   - When StoreLogs returns nil, all its entries survive loss of power. When it does not, or the process dies within
-//     it, the next Open shows the entries before it, and either all entries of this call or none.
-//   - When Set or DeleteRange returns nil it survives loss of power; interrupted, it has happened or it has not.
-//   - What is read is what was stored, or a [CorruptError]: all is checked at Open and again by each GetLog.
-//   - After a failed write or sync nothing more is written until the log is opened again ([ErrPoisoned]).
+//   - StoreLogs, Set and DeleteRange survive power loss once they return nil. If
+//     they fail or are interrupted, they take effect completely or not at all.
+//   - Reads return the stored data or a [CorruptError]. Open and GetLog both verify
+//     checksums.
+//   - After a failed write or sync, writes return [ErrPoisoned] until the log is reopened.
 //
-// It relies on two things: a sync that succeeds is durable, and a disk sector of 512 bytes is written whole or not at
-// all. DESIGN.md beside this file has the format, how a torn write is told from damage, and what was rejected.
+// It assumes that a successful sync is durable and that 512-byte sector writes are
+// atomic. DESIGN.md describes the format and how torn writes are distinguished from
+// corruption.
 package seglog

@@ -8,13 +8,12 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// An entry on disk; its index follows from its place in the frame:
+// Entry encoding. The index is implied by the position in the frame.
 //
 //	type 1 | flags 1 | term uvarint | [seconds varint | nanoseconds uvarint] |
 //	data length uvarint | extensions length uvarint | data | extensions
-const entryStamped = 1 // flag: the time of appending is there
+const entryStamped = 1 // flag: AppendedAt is present
 
-// appendEntry appends the encoded entry.
 func appendEntry(b []byte, l *raft.Log) []byte {
 	var flags byte
 	if !l.AppendedAt.IsZero() {
@@ -37,12 +36,12 @@ func appendEntry(b []byte, l *raft.Log) []byte {
 // maxEntryOverhead is the most that appendEntry adds to data and extensions.
 const maxEntryOverhead = 2 + 5*binary.MaxVarintLen64
 
-var errEntry = errors.New("entry does not parse")
+var errEntry = errors.New("malformed entry")
 
-// decodeEntry reads the first entry of b into l, and returns the rest. l shares its data with b; its time is in UTC,
-// and what is empty is nil.
+// decodeEntry decodes the first entry of b into l and returns the rest. l aliases
+// b, its time is in UTC, and empty slices are nil.
 func decodeEntry(b []byte, index uint64, l *raft.Log) ([]byte, error) {
-	r := reader{b: b}
+	r := byteReader{b: b}
 	*l = raft.Log{Index: index, Type: raft.LogType(r.byte())}
 
 	flags := r.byte()

@@ -5,47 +5,49 @@ import (
 	"fmt"
 )
 
-// Errors of opening.
+// Errors returned by [Open].
 var (
-	// ErrInUse is returned by [Open] when another Log has the folder open, in this process or another.
-	ErrInUse = errors.New("folder is in use")
+	// ErrInUse means that another Log, in any process, has the directory open.
+	ErrInUse = errors.New("directory is in use")
 
-	// ErrCorrupt is what every [CorruptError] unwraps to.
-	ErrCorrupt = errors.New("damaged")
+	// ErrCorrupt is wrapped by [CorruptError].
+	ErrCorrupt = errors.New("corrupt")
 
-	// ErrVersion is what every [VersionError] unwraps to.
+	// ErrVersion is wrapped by [VersionError].
 	ErrVersion = errors.New("unknown format version")
 )
 
-// Errors of writing. After an error of this group the log is as it was and stays usable.
+// Write errors that leave the log unchanged and usable.
 var (
-	// ErrNotNext is returned by StoreLogs for entries whose indexes do not continue the log, or each other, by one.
-	// An empty log takes any first index.
-	ErrNotNext = errors.New("entries do not continue the log")
+	// ErrNotNext means that the indexes passed to StoreLogs are not consecutive
+	// with each other or the log. An empty log accepts any first index.
+	ErrNotNext = errors.New("entries are not contiguous with the log")
 
 	// ErrMiddle is returned by DeleteRange for a range with entries of the log on both sides.
 	ErrMiddle = errors.New("range is neither the head nor the tail of the log")
 
-	// ErrTooLarge is returned for more than one StoreLogs, or the whole stable store, can hold.
+	// ErrTooLarge means that a StoreLogs call or the stable store exceeds its size limit.
 	ErrTooLarge = errors.New("too large")
 )
 
-// Errors that last.
+// Errors that retrying does not resolve.
 var (
-	// ErrPoisoned is returned by every write after one that failed; the text has the cause, and errors.Is finds it.
-	ErrPoisoned = errors.New("a write has failed, the log must be opened again")
+	// ErrPoisoned is returned by every write after a failed one. The error also
+	// wraps the original cause.
+	ErrPoisoned = errors.New("log must be reopened after a failed write")
 
 	// ErrClosed is returned by every method after Close.
 	ErrClosed = errors.New("closed")
 
-	// ErrKeyNotFound is returned by Get and GetUint64 for a key that was never set. raft knows it by its text.
+	// ErrKeyNotFound is returned by Get and GetUint64 for an unset key. Raft
+	// matches its text.
 	ErrKeyNotFound = errors.New("not found")
 )
 
-// A CorruptError says what is damaged. It unwraps to [ErrCorrupt].
+// A CorruptError locates corrupt data. It wraps [ErrCorrupt].
 type CorruptError struct {
 	File   string // base name
-	Offset int64  // where what is damaged begins, in bytes
+	Offset int64  // start of the corruption, in bytes
 	What   string
 }
 
@@ -55,19 +57,19 @@ func (e *CorruptError) Error() string {
 
 func (e *CorruptError) Unwrap() error { return ErrCorrupt }
 
-// A VersionError says which file is of a format that this code does not know. It unwraps to [ErrVersion].
+// A VersionError reports a file with an unsupported format version. It wraps [ErrVersion].
 type VersionError struct {
 	File    string // base name
 	Version uint32
 }
 
 func (e *VersionError) Error() string {
-	return fmt.Sprintf("%s has format version %d, known is %d", e.File, e.Version, formatVersion)
+	return fmt.Sprintf("%s has format version %d, but this build supports %d", e.File, e.Version, formatVersion)
 }
 
 func (e *VersionError) Unwrap() error { return ErrVersion }
 
-// poisonError is the first failed write.
+// poisonError wraps the first write failure.
 type poisonError struct{ cause error }
 
 func (e *poisonError) Error() string { return fmt.Sprintf("%v: %v", ErrPoisoned, e.cause) }

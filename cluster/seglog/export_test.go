@@ -5,14 +5,14 @@ import (
 	"hash/crc32"
 )
 
-// The seam for tests that bring their own disk.
+// Interfaces for simulated disks.
 type (
-	Folder = folder
-	File   = file
+	Directory = directory
+	File      = file
 )
 
 var (
-	OpenFolder  = openFolder
+	OpenIn      = openIn
 	AppendEntry = appendEntry
 	DecodeEntry = decodeEntry
 )
@@ -23,16 +23,16 @@ func ParseFrame(b []byte) (n int, ok bool) {
 	return frameHeader + int(f.n), ok
 }
 
-// ReencodeFacts decodes and encodes.
-func ReencodeFacts(b []byte) ([]byte, bool) {
-	f, err := decodeFacts(b)
+// ReencodeManifest decodes a manifest and encodes it again.
+func ReencodeManifest(b []byte) ([]byte, bool) {
+	f, err := decodeManifest(b)
 	if err != nil {
 		return nil, false
 	}
 	return f.encode(), true
 }
 
-// SetVersion makes a whole file one of another version.
+// SetVersion changes a file's format version and fixes its checksum.
 func SetVersion(b []byte, version uint32) {
 	binary.LittleEndian.PutUint32(b[8:], version)
 	if string(b[:8]) == segmentMagic {

@@ -6,20 +6,21 @@ import (
 	"hash/crc32"
 )
 
-// A frame is what one StoreLogs writes: a header of 32 bytes, the entries, and zeros up to a multiple of 32. So a
-// header never spans two sectors, and a write that was torn has left it whole or zero.
+// A frame holds one StoreLogs call: a 32-byte header, the entries, and zero padding
+// to a multiple of 32. A header thus never spans sectors, so a torn write leaves it
+// complete or zero.
 //
 //	CRC32C of the rest of the header, seeded with salt and offset 4 | CRC32C of the entries 4 | their length 4 |
 //	their count 4 | index of the first 8 | zero sectors 4 | high half of the salt 4
 //
-// The salt is random and of this segment: no bytes that a caller stores, and none from another place, pass for a
-// header.
+// The random per-segment salt keeps user data and misplaced writes from passing as
+// a header.
 type frame struct {
-	sum   uint32 // of the entries
-	n     uint32 // their length
+	sum   uint32 // checksum of the entries
+	n     uint32 // length of the entries
 	count uint32
 	first uint64
-	zeros uint32 // how many sectors of the frame are all zeros although written; see countZeros
+	zeros uint32 // sectors written as all zeros; see countZeros
 }
 
 const (
@@ -34,7 +35,7 @@ const (
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// size returns what the frame takes, with its padding.
+// size returns the frame's length, including padding.
 func (f *frame) size() int64 { return roundUp(frameHeader+int64(f.n), frameHeader) }
 
 func headerSum(b []byte, salt uint64, off int64) uint32 {
@@ -52,7 +53,8 @@ func (f *frame) put(b []byte, salt uint64, off int64) {
 	binary.LittleEndian.PutUint32(b, headerSum(b, salt, off))
 }
 
-// parseFrame reads the header at the start of b, which is a segment from off on. It reports false for what is none.
+// parseFrame parses and validates the header at the start of b, which holds the
+// segment from off on.
 func parseFrame(b []byte, salt uint64, off int64) (f frame, ok bool) {
 	if len(b) < frameHeader || binary.LittleEndian.Uint32(b[28:]) != uint32(salt>>32) ||
 		binary.LittleEndian.Uint32(b) != headerSum(b, salt, off) {
@@ -68,9 +70,9 @@ func parseFrame(b []byte, salt uint64, off int64) (f frame, ok bool) {
 	return f, f.n > 0 && f.count > 0 && f.first > 0 && frameHeader+int64(f.n) <= int64(len(b))
 }
 
-// countZeros returns how many of the sectors that b covers, being at off, hold nothing but zeros in b. A segment is
-// all zeros before it is written to, so a frame with more such sectors than were written was torn, and one with as
-// many was written whole: if its sum is wrong, it was damaged later.
+// countZeros counts the all-zero sectors of b, which starts at file offset off.
+// Segments start zeroed, so a bad frame with more zero sectors than its header
+// records was torn. Otherwise it was written completely and corrupted later.
 func countZeros(b []byte, off int64) (n uint32) {
 	for len(b) > 0 {
 		part := min(int64(len(b)), sectorSize-off%sectorSize)

@@ -30,7 +30,7 @@ func open(tb testing.TB, dir string, opts ...seglog.Option) *seglog.Log {
 	return l
 }
 
-// entry makes up an entry that its index, term and salt determine.
+// entry generates an entry deterministically from its arguments.
 func entry(index, term uint64, size int) *raft.Log {
 	r := rand.New(rand.NewPCG(index, term))
 	l := &raft.Log{Index: index, Term: term, Type: raft.LogType(r.IntN(6))}
@@ -53,7 +53,7 @@ func entry(index, term uint64, size int) *raft.Log {
 	return l
 }
 
-// entries makes up n entries of size bytes from index on.
+// entries generates n consecutive entries starting at index.
 func entries(index, term uint64, n, size int) []*raft.Log {
 	logs := make([]*raft.Log, n)
 	for i := range logs {
@@ -67,7 +67,7 @@ func equal(a, b *raft.Log) bool {
 		bytes.Equal(a.Extensions, b.Extensions) && a.AppendedAt.Equal(b.AppendedAt)
 }
 
-// contents returns all of a log, and checks that nothing is to be had outside its ends.
+// contents reads all entries and checks that none exist out of bounds.
 func contents(tb testing.TB, l raft.LogStore) []*raft.Log {
 	tb.Helper()
 	first, last := bounds(tb, l)

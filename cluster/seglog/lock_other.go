@@ -8,5 +8,5 @@ import (
 	"runtime"
 )
 
-// lockFile refuses: two writers of one log would ruin it.
-func lockFile(*os.File) error { return fmt.Errorf("no file locks on %s", runtime.GOOS) }
+// lockFile always fails, since an unlocked log could be corrupted by a second writer.
+func lockFile(*os.File) error { return fmt.Errorf("file locking is not supported on %s", runtime.GOOS) }

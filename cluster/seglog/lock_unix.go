@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// lockFile takes f for this open file alone, until it is closed. Errors: ErrInUse.
+// lockFile locks f exclusively until it is closed, or returns ErrInUse.
 func lockFile(f *os.File) error {
 	err := unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB)
 	switch {

@@ -12,36 +12,30 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Log is a Raft log with a stable store, in one folder. Its methods may be called at once from many goroutines; writes
-// of entries wait for each other, reads and truncations of the head do not hold them up.
+// Log is a Raft log and stable store in one directory. It is safe for concurrent
+// use. Appends are serialized, but reads and prefix deletions do not block them.
 //
-// The problem: every entry waits for the disk, and callers wait for the entry. A write to a file that grows makes the
-// file system commit its own journal too, and a B+tree such as bbolt's writes several pages for one entry.
-//
-// The idea: files are filled with zeros before their use, so an append is one write and one sync that change nothing
-// of the file system. What the log no longer needs goes with whole files. And as space is zero before its first use, a
-// write that was cut short by a loss of power can be told from damage.
-//
-// Rejected: using old files again. That saves the filling, but their old bytes make a torn write look like damage, and
-// the reverse. DESIGN.md has the format and more.
+// Segments are zero-filled in advance, so an append changes no file system metadata
+// and avoids a journal commit. The zeros also distinguish a torn write from
+// corruption, which is why segments are deleted rather than recycled.
 type Log struct {
-	in     folder
+	dir    directory
 	lock   io.Closer
-	meta   meta
-	acked  atomic.Uint64 // the newest index that is durable, 0 if there is none
+	meta   manifestStore
+	acked  atomic.Uint64 // last durable index, or 0
 	poison atomic.Pointer[poisonError]
 	closed atomic.Bool
 
-	cut sync.Mutex // held by DeleteRange; before write
+	deleteMu sync.Mutex // held by DeleteRange; acquired before writeMu
 
-	write  sync.Mutex // held while entries are written; guards the following; before mu
-	buf    []byte     // the frame
-	placed []span     // of its entries
-	active *segment   // where the next frame goes if there is room; nil if nowhere
-	spares spares
+	writeMu  sync.Mutex  // held during appends; acquired before mu
+	buf      []byte      // frame being written
+	spans    []entrySpan // entries in buf
+	active   *segment    // append target, or nil
+	prealloc preallocator
 
-	mu          sync.RWMutex // guards the following; no file is touched under it
-	segments    []*segment   // in the order of their entries; some may have none
+	mu          sync.RWMutex // never held during I/O
+	segments    []*segment   // in log order; some may be empty
 	first, last uint64       // 0 if there are no entries
 }
 
@@ -52,7 +46,7 @@ var (
 	_ io.Closer              = (*Log)(nil)
 )
 
-// usable returns why nothing may be written, or nil.
+// usable returns an error if the log is closed or poisoned.
 func (l *Log) usable() error {
 	if l.closed.Load() {
 		return ErrClosed
@@ -63,14 +57,14 @@ func (l *Log) usable() error {
 	return nil
 }
 
-// fail makes err the last word on writing. It returns it.
+// fail poisons the log and returns err.
 func (l *Log) fail(err error) error {
 	l.poison.CompareAndSwap(nil, &poisonError{err})
 	return err
 }
 
-// commit changes the facts durably.
-func (l *Log) commit(change func(*facts)) error {
+// commit durably updates the manifest.
+func (l *Log) commit(change func(*manifest)) error {
 	if err := l.usable(); err != nil {
 		return err
 	}
@@ -85,19 +79,21 @@ func (l *Log) commit(change func(*facts)) error {
 // IsMonotonic implements [raft.MonotonicLogStore]: there are no gaps between entries.
 func (l *Log) IsMonotonic() bool { return true }
 
-// FirstIndex implements [raft.LogStore]: 0 if there are no entries. Errors: ErrClosed.
+// FirstIndex implements [raft.LogStore]. It returns 0 for an empty log and
+// ErrClosed after Close.
 func (l *Log) FirstIndex() (uint64, error) {
-	first, _, err := l.ends()
+	first, _, err := l.bounds()
 	return first, err
 }
 
-// LastIndex implements [raft.LogStore]: 0 if there are no entries. Errors: ErrClosed.
+// LastIndex implements [raft.LogStore]. It returns 0 for an empty log and ErrClosed
+// after Close.
 func (l *Log) LastIndex() (uint64, error) {
-	_, last, err := l.ends()
+	_, last, err := l.bounds()
 	return last, err
 }
 
-func (l *Log) ends() (first, last uint64, err error) {
+func (l *Log) bounds() (first, last uint64, err error) {
 	if l.closed.Load() {
 		return 0, 0, ErrClosed
 	}
@@ -106,8 +102,9 @@ func (l *Log) ends() (first, last uint64, err error) {
 	return l.first, l.last, nil
 }
 
-// Bytes returns what the entries take in files, without what is preallocated and what is deleted but shares a segment
-// with them. The folder takes at most three segments more. It looks at every segment.
+// Bytes returns the size of the live entries. Preallocated and partly deleted
+// segments add at most three segments on disk. Its cost is linear in the number of
+// segments.
 func (l *Log) Bytes() int64 {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
@@ -119,8 +116,8 @@ func (l *Log) Bytes() int64 {
 	return n
 }
 
-// GetLog implements [raft.LogStore]: one read of the file, checked. The data is the caller's.
-// Errors: raft.ErrLogNotFound, CorruptError, ErrClosed.
+// GetLog implements [raft.LogStore] with one checksummed read. The caller owns the
+// data. Errors include raft.ErrLogNotFound, CorruptError and ErrClosed.
 func (l *Log) GetLog(index uint64, log *raft.Log) error {
 	if l.closed.Load() {
 		return ErrClosed
@@ -135,15 +132,15 @@ func (l *Log) GetLog(index uint64, log *raft.Log) error {
 	return errors.Join(err, s.release())
 }
 
-// find returns where an entry is; the caller must release the segment.
-func (l *Log) find(index uint64) (*segment, span, bool) {
+// find locates an entry. The caller must release the segment.
+func (l *Log) find(index uint64) (*segment, entrySpan, bool) {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
 	if l.last == 0 || index < l.first || index > l.last {
-		return nil, span{}, false
+		return nil, entrySpan{}, false
 	}
 
-	lo, hi := 0, len(l.segments)-1 // the first whose last is not before index
+	lo, hi := 0, len(l.segments)-1 // find the first segment with last() >= index
 	for lo < hi {
 		if mid := (lo + hi) / 2; l.segments[mid].last() < index {
 			lo = mid + 1
@@ -153,22 +150,23 @@ func (l *Log) find(index uint64) (*segment, span, bool) {
 	}
 
 	s := l.segments[lo]
-	s.hold()
+	s.acquire()
 	return s, s.spans[index-s.base], true
 }
 
 // StoreLog implements [raft.LogStore]; see StoreLogs.
 func (l *Log) StoreLog(log *raft.Log) error { return l.StoreLogs([]*raft.Log{log}) }
 
-// StoreLogs implements [raft.LogStore]: one write and one sync. It returns when the entries are durable, and waits if a
-// segment is full and the next one not ready yet. It keeps no part of its arguments.
+// StoreLogs implements [raft.LogStore]. It blocks until the entries are durable,
+// which may include waiting for a new segment. It does not retain its arguments.
 //
-// After an error no entry of the call can be read; unless the log is poisoned, none will be after the next opening
-// either. Errors: ErrNotNext, ErrTooLarge, ErrPoisoned, ErrClosed, and those of the disk: that there is no room for
-// another segment does not poison the log, and the call may be made again.
+// It fails with ErrNotNext, ErrTooLarge, ErrPoisoned, ErrClosed or an I/O error.
+// The entries are then unreadable, and can appear after reopening only if the log
+// was poisoned. Lack of space for a new segment does not poison the log, so the
+// call can be retried.
 func (l *Log) StoreLogs(logs []*raft.Log) error {
-	l.write.Lock()
-	defer l.write.Unlock()
+	l.writeMu.Lock()
+	defer l.writeMu.Unlock()
 
 	if err := l.usable(); err != nil || len(logs) == 0 {
 		return err
@@ -177,19 +175,19 @@ func (l *Log) StoreLogs(logs []*raft.Log) error {
 		return err
 	}
 
-	// Until the write below nothing has changed, and after an error the call may be made again.
+	// Errors before the write are safe to retry.
 	f, err := l.encode(logs)
 	if err != nil {
 		return err
 	}
 
-	s, skipped, err := l.place(f.size())
+	s, skipped, err := l.segmentFor(f.size())
 	if err != nil {
 		return err
 	}
 
-	// The header says how many sectors of the frame are zeros, and the one that it lies in is none. So it is put there
-	// before they are counted, and again with the count.
+	// Write the header first so that its sector is not counted as zero, then again
+	// with the count.
 	b := l.buf[:frameHeader+int(f.n)]
 	f.put(b, s.salt, s.end)
 	f.zeros = countZeros(b, s.end)
@@ -205,9 +203,9 @@ func (l *Log) StoreLogs(logs []*raft.Log) error {
 	return nil
 }
 
-// checkNext refuses entries that do not continue the log.
+// checkNext rejects entries that are not contiguous with the log.
 func (l *Log) checkNext(logs []*raft.Log) error {
-	_, last, err := l.ends()
+	_, last, err := l.bounds()
 	if err != nil {
 		return err
 	}
@@ -219,33 +217,34 @@ func (l *Log) checkNext(logs []*raft.Log) error {
 
 	for _, e := range logs {
 		if e.Index != want {
-			return fmt.Errorf("%w: index %d instead of %d", ErrNotNext, e.Index, want)
+			return fmt.Errorf("%w: got index %d, expected %d", ErrNotNext, e.Index, want)
 		}
 		want++
 	}
 	return nil
 }
 
-// encode fills buf with a frame, except its header, and placed with its entries, relative to its start.
+// encode builds a frame in buf, except for its header, and records the entries'
+// frame-relative positions in spans.
 func (l *Log) encode(logs []*raft.Log) (frame, error) {
 	need := int64(frameHeader)
 	for _, e := range logs {
 		need += int64(len(e.Data)) + int64(len(e.Extensions)) + maxEntryOverhead
 	}
 	if pageSize+need+frameHeader > maxSegment {
-		return frame{}, fmt.Errorf("%w: %d bytes in one call, %d are the most", ErrTooLarge, need, maxFrame)
+		return frame{}, fmt.Errorf("%w: %d bytes in one call, limit %d", ErrTooLarge, need, maxFrame)
 	}
 
-	l.placed = l.placed[:0]
+	l.spans = l.spans[:0]
 	b := slices.Grow(l.buf[:0], int(need)+frameHeader)[:frameHeader]
 	for _, e := range logs {
 		from := len(b)
 		b = appendEntry(b, e)
-		l.placed = append(l.placed, span{uint32(from), uint32(len(b) - from), crc32.Checksum(b[from:], castagnoli)})
+		l.spans = append(l.spans, entrySpan{uint32(from), uint32(len(b) - from), crc32.Checksum(b[from:], castagnoli)})
 	}
 
 	body := b[frameHeader:]
-	f := frame{sum: l.placed[0].sum, n: uint32(len(body)), count: uint32(len(logs)), first: logs[0].Index}
+	f := frame{sum: l.spans[0].sum, n: uint32(len(body)), count: uint32(len(logs)), first: logs[0].Index}
 	if f.count > 1 {
 		f.sum = crc32.Checksum(body, castagnoli)
 	}
@@ -253,18 +252,19 @@ func (l *Log) encode(logs []*raft.Log) (frame, error) {
 	return f, nil
 }
 
-// place returns the segment for a frame, and those that come before it in the log and stay empty.
-func (l *Log) place(size int64) (s *segment, skipped []*segment, err error) {
+// segmentFor returns a segment that fits size bytes, and any empty segments skipped
+// as too small.
+func (l *Log) segmentFor(size int64) (s *segment, skipped []*segment, err error) {
 	if l.active != nil && l.active.end+size <= l.active.size {
 		return l.active, nil, nil
 	}
-	return l.spares.take(size)
+	return l.prealloc.take(size)
 }
 
-// maxKept is the largest buffer that is kept from one StoreLogs to the next.
-const maxKept = 8 << 20
+// maxRetainedBuffer is the largest buffer reused between appends.
+const maxRetainedBuffer = 8 << 20
 
-// publish makes entries that are durable readable.
+// publish makes durable entries visible to readers.
 func (l *Log) publish(s *segment, skipped []*segment, f frame) {
 	last := f.first + uint64(f.count) - 1
 	l.acked.Store(last)
@@ -279,7 +279,7 @@ func (l *Log) publish(s *segment, skipped []*segment, f frame) {
 		l.active = s
 	}
 
-	for _, at := range l.placed {
+	for _, at := range l.spans {
 		at.off += uint32(s.end)
 		s.spans = append(s.spans, at)
 	}
@@ -292,26 +292,27 @@ func (l *Log) publish(s *segment, skipped []*segment, f frame) {
 	l.mu.Unlock()
 	s.end += f.size()
 
-	if cap(l.buf) > maxKept {
+	if cap(l.buf) > maxRetainedBuffer {
 		l.buf = nil
 	}
 }
 
-// Close gives the folder back. It waits for writes under way, and may be called again. What was acknowledged is
-// durable before; a clean end lets the next Open tell damage of the last entries from a torn write for certain.
+// Close waits for pending writes and unlocks the directory. It is idempotent. It
+// records the last index, so the next Open cannot mistake corruption of the last
+// entries for a torn write.
 func (l *Log) Close() error {
-	l.cut.Lock()
-	defer l.cut.Unlock()
-	l.write.Lock()
-	defer l.write.Unlock()
+	l.deleteMu.Lock()
+	defer l.deleteMu.Unlock()
+	l.writeMu.Lock()
+	defer l.writeMu.Unlock()
 
 	if l.closed.Load() {
 		return nil
 	}
 
-	errs := []error{l.spares.stop()}
-	if l.poison.Load() == nil && l.acked.Load() != l.meta.now.Load().floor {
-		errs = append(errs, l.commit(func(f *facts) { f.floor = l.acked.Load() }))
+	errs := []error{l.prealloc.stop()}
+	if l.poison.Load() == nil && l.acked.Load() != l.meta.current.Load().floor {
+		errs = append(errs, l.commit(func(f *manifest) { f.floor = l.acked.Load() }))
 	}
 
 	l.closed.Store(true)
@@ -324,5 +325,5 @@ func (l *Log) Close() error {
 
 	l.meta.mu.Lock()
 	defer l.meta.mu.Unlock()
-	return errors.Join(append(errs, l.meta.slots.f.Close(), l.lock.Close())...)
+	return errors.Join(append(errs, l.meta.file.f.Close(), l.lock.Close())...)
 }

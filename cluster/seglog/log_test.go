@@ -21,7 +21,7 @@ func wantError(t *testing.T, err, want error) {
 	}
 }
 
-func TestOpen_FolderInUse(t *testing.T) {
+func TestOpen_DirectoryInUse(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "a", "b")
 	l := open(t, dir)
 	_, err := seglog.Open(dir)
@@ -30,7 +30,7 @@ func TestOpen_FolderInUse(t *testing.T) {
 	closeLog(t, open(t, dir))
 }
 
-func TestLog_Refusals(t *testing.T) {
+func TestLog_RejectsInvalidCalls(t *testing.T) {
 	l := open(t, t.TempDir(), small...)
 	store(t, l, entries(10, 1, 5, 100)...)
 	wantError(t, l.StoreLog(entry(16, 1, 1)), seglog.ErrNotNext)
@@ -41,7 +41,7 @@ func TestLog_Refusals(t *testing.T) {
 	_, err := l.Get([]byte("k"))
 	wantError(t, err, seglog.ErrKeyNotFound)
 	if got, want := fmt.Sprint(err), "not found"; got != want {
-		t.Errorf("got error %q, want %q, by which raft knows it", got, want)
+		t.Errorf("got error %q, want %q, which Raft matches", got, want)
 	}
 	wantLogs(t, l, entries(10, 1, 5, 100))
 
@@ -81,47 +81,47 @@ func TestLog_LargeCalls(t *testing.T) {
 	wantLogs(t, open(t, dir), want)
 }
 
-// diary counts the writes to each file.
-type diary struct {
-	seglog.Folder
+// countingDir counts the writes to each file.
+type countingDir struct {
+	seglog.Directory
 	mu     sync.Mutex
 	writes map[string]int
 }
 
-func (d *diary) Create(name string) (seglog.File, error) {
-	f, err := d.Folder.Create(name)
-	return &counted{f, d, name}, err
+func (d *countingDir) Create(name string) (seglog.File, error) {
+	f, err := d.Directory.Create(name)
+	return &countingFile{f, d, name}, err
 }
 
-type counted struct {
+type countingFile struct {
 	seglog.File
-	in   *diary
+	in   *countingDir
 	name string
 }
 
-func (c *counted) WriteAt(b []byte, off int64) (int, error) {
+func (c *countingFile) WriteAt(b []byte, off int64) (int, error) {
 	c.in.mu.Lock()
 	c.in.writes[c.name]++
 	c.in.mu.Unlock()
 	return c.File.WriteAt(b, off)
 }
 
-// Each write has its sync. With many of them a slow disk would take so long that it counts as one that hangs.
-func TestLog_ASegmentThatItWaitsForTakesFewWrites(t *testing.T) {
-	d := &diary{Folder: newDisk(), writes: make(map[string]int)}
-	l, err := seglog.OpenFolder(d)
+// Each write is synced, so many would make a slow disk look hung.
+func TestLog_UrgentSegmentUsesFewWrites(t *testing.T) {
+	d := &countingDir{Directory: newDisk(), writes: make(map[string]int)}
+	l, err := seglog.OpenIn(d)
 	if err != nil {
 		t.Fatal(err)
 	}
-	store(t, l, entry(1, 1, 4<<20)) // has no room in the first segment
+	store(t, l, entry(1, 1, 4<<20)) // larger than the first segment
 	closeLog(t, l)
 	if got := d.writes[fmt.Sprintf("%016x.seg", 2)]; got == 0 || got > 6 {
 		t.Errorf("writes: got %d, want one for each MiB, and the entry's", got)
 	}
 }
 
-// TestLog_TailNeverComesBack writes what fits exactly into the place of deleted entries.
-func TestLog_TailNeverComesBack(t *testing.T) {
+// The new entry is exactly the size of the first deleted one.
+func TestLog_DeletedSuffixNeverReappears(t *testing.T) {
 	dir := t.TempDir()
 	l := open(t, dir)
 	for i := range uint64(9) {
@@ -135,14 +135,14 @@ func TestLog_TailNeverComesBack(t *testing.T) {
 	wantLogs(t, open(t, dir), append(entries(1, 1, 3, 200), entry(4, 2, 200)))
 }
 
-func TestLog_HeadGivesSpaceBack(t *testing.T) {
+func TestLog_PrefixDeletionReclaimsSpace(t *testing.T) {
 	dir := t.TempDir()
 	l := open(t, dir, small...)
 	for i := range uint64(100) {
 		store(t, l, entry(i+1, 1, 3000))
 	}
-	if got, least := l.Bytes(), int64(300_000); got < least || got > least*11/10 {
-		t.Errorf("got %d bytes, want a little more than %d", got, least)
+	if got, minSize := l.Bytes(), int64(300_000); got < minSize || got > minSize*11/10 {
+		t.Errorf("got %d bytes, want a little more than %d", got, minSize)
 	}
 	if err := l.DeleteRange(1, 98); err != nil {
 		t.Fatal(err)
@@ -164,7 +164,7 @@ func TestLog_ReadersWritersAndTruncation(t *testing.T) {
 	var wg sync.WaitGroup
 	done := make(chan struct{})
 	for range 2 {
-		wg.Go(func() { // until the log is written
+		wg.Go(func() {
 			for {
 				select {
 				case <-done:
@@ -184,7 +184,7 @@ func TestLog_ReadersWritersAndTruncation(t *testing.T) {
 			}
 		})
 	}
-	wg.Go(func() { // until the log is written
+	wg.Go(func() {
 		for {
 			select {
 			case <-done:
@@ -211,7 +211,7 @@ func TestLog_ReadersWritersAndTruncation(t *testing.T) {
 	}
 }
 
-// TestOpen_Format1 opens what version 1 of the format has written: testdata/v1, which is frozen.
+// testdata/v1 was written by format version 1 and must never change.
 func TestOpen_Format1(t *testing.T) {
 	want := state{values: map[string]uint64{"CurrentTerm": 7}}
 	want.logs = append(append(entries(4, 1, 3, 600), entries(7, 2, 2, 30)...), entry(9, 2, 0))
@@ -233,7 +233,7 @@ func TestOpen_UnknownVersion(t *testing.T) {
 				seglog.SetVersion(node.written, 2)
 			}
 		}
-		_, err := seglog.OpenFolder(d, small...)
+		_, err := seglog.OpenIn(d, small...)
 		var v *seglog.VersionError
 		if !errors.As(err, &v) || !strings.HasSuffix(v.File, part) || v.Version != 2 {
 			t.Errorf("got error %v, want a VersionError of %s", err, part)

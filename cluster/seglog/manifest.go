@@ -7,37 +7,36 @@ import (
 	"slices"
 )
 
-// facts is what the log must know that no segment says: which segments it consists of, where it begins, and the
-// stable values. It never changes; a commit makes another.
-type facts struct {
-	first  uint64 // entries before it are deleted; 0 if nothing hides any
-	floor  uint64 // an index that was acknowledged: a log that ends before it is damaged
-	next   uint64 // id of the next segment to make
-	live   []live // in the order of their entries
+// manifest lists the log's segments, bounds and stable store values. It is
+// immutable; each commit creates a new one.
+type manifest struct {
+	first  uint64        // earlier entries are deleted; 0 if none are
+	floor  uint64        // an acknowledged index; a log that ends earlier is corrupt
+	next   uint64        // next segment ID
+	live   []liveSegment // in log order
 	values map[string][]byte
 }
 
-// live is a segment that exists.
-type live struct {
+// liveSegment is a segment's entry in the manifest.
+type liveSegment struct {
 	id    uint64
 	limit uint64 // entries after it are deleted; 0 if none are
 }
 
-func (f *facts) clone() *facts {
+func (f *manifest) clone() *manifest {
 	c := *f
 	c.live = slices.Clone(f.live)
 	c.values = maps.Clone(f.values)
 	return &c
 }
 
-// drop takes segments out of the log.
-func (f *facts) drop(segments []*segment) {
-	f.live = slices.DeleteFunc(f.live, func(l live) bool {
+func (f *manifest) drop(segments []*segment) {
+	f.live = slices.DeleteFunc(f.live, func(l liveSegment) bool {
 		return slices.ContainsFunc(segments, func(s *segment) bool { return s.id == l.id })
 	})
 }
 
-func (f *facts) limit(id, last uint64) {
+func (f *manifest) limit(id, last uint64) {
 	for i := range f.live {
 		if f.live[i].id == id {
 			f.live[i].limit = last
@@ -45,10 +44,10 @@ func (f *facts) limit(id, last uint64) {
 	}
 }
 
-// encode writes the facts in a way that is the same for the same facts: all numbers are uvarints.
+// encode returns a deterministic encoding in which all numbers are uvarints.
 //
 //	first | floor | next | count (id | limit)… | count (length key | length value)…
-func (f *facts) encode() []byte {
+func (f *manifest) encode() []byte {
 	var b []byte
 	for _, n := range []uint64{f.first, f.floor, f.next, uint64(len(f.live))} {
 		b = binary.AppendUvarint(b, n)
@@ -69,16 +68,16 @@ func (f *facts) encode() []byte {
 	return b
 }
 
-var errFacts = errors.New("facts do not parse")
+var errManifest = errors.New("malformed manifest")
 
-// decodeFacts reads what encode has written. The result shares nothing with b.
-func decodeFacts(b []byte) (*facts, error) {
-	r := reader{b: b}
-	f := &facts{values: make(map[string][]byte)}
+// decodeManifest reverses encode. The result does not alias b.
+func decodeManifest(b []byte) (*manifest, error) {
+	r := byteReader{b: b}
+	f := &manifest{values: make(map[string][]byte)}
 	f.first, f.floor, f.next = r.uvarint(), r.uvarint(), r.uvarint()
 
 	for n := r.uvarint(); n > 0 && !r.bad; n-- {
-		f.live = append(f.live, live{r.uvarint(), r.uvarint()})
+		f.live = append(f.live, liveSegment{r.uvarint(), r.uvarint()})
 	}
 
 	for n := r.uvarint(); n > 0 && !r.bad; n-- {
@@ -87,22 +86,22 @@ func decodeFacts(b []byte) (*facts, error) {
 	}
 
 	if r.bad || len(r.b) > 0 {
-		return nil, errFacts
+		return nil, errManifest
 	}
 	return f, nil
 }
 
-// reader takes values off the front of b until one is not there: then it is bad, and all it returns is zero.
-type reader struct {
+// byteReader decodes values from b. After a failure it sets bad and returns zeros.
+type byteReader struct {
 	b   []byte
 	bad bool
 }
 
-func (r *reader) fail() {
+func (r *byteReader) fail() {
 	r.b, r.bad = nil, true
 }
 
-func (r *reader) uvarint() uint64 {
+func (r *byteReader) uvarint() uint64 {
 	v, n := binary.Uvarint(r.b)
 	if n <= 0 {
 		r.fail()
@@ -112,7 +111,7 @@ func (r *reader) uvarint() uint64 {
 	return v
 }
 
-func (r *reader) varint() int64 {
+func (r *byteReader) varint() int64 {
 	v, n := binary.Varint(r.b)
 	if n <= 0 {
 		r.fail()
@@ -122,15 +121,15 @@ func (r *reader) varint() int64 {
 	return v
 }
 
-func (r *reader) byte() byte {
+func (r *byteReader) byte() byte {
 	if b := r.bytes(1); len(b) == 1 {
 		return b[0]
 	}
 	return 0
 }
 
-// bytes returns a part of b, nil if it is empty.
-func (r *reader) bytes(n uint64) []byte {
+// bytes returns the next n bytes without copying, or nil if n is 0.
+func (r *byteReader) bytes(n uint64) []byte {
 	if n > uint64(len(r.b)) {
 		r.fail()
 		return nil

@@ -4,9 +4,9 @@ package seglog
 
 import "syscall"
 
-// allocate returns memory that the garbage collector does not know.
+// allocate returns memory outside the Go heap.
 func allocate(n int64) ([]byte, error) {
 	return syscall.Mmap(-1, 0, int(n), syscall.PROT_READ|syscall.PROT_WRITE, syscall.MAP_ANON|syscall.MAP_PRIVATE)
 }
 
-func free(b []byte) { _ = syscall.Munmap(b) } // it fails for nothing that allocate has returned
+func free(b []byte) { _ = syscall.Munmap(b) } // cannot fail for memory from allocate

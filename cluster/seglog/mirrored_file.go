@@ -7,15 +7,15 @@ import (
 	"hash/crc32"
 )
 
-// slots is a small file that holds one value twice. A write goes to the first copy and is synced before it goes to the
-// second, and is done when both are: so a torn write leaves the other copy whole, and of a value that was
-// acknowledged there are two copies, of which either may be damaged.
+// mirroredFile stores one value in two slots, written and synced in turn. A torn
+// write leaves the other slot intact, and an acknowledged value survives corruption
+// of either.
 //
 //	slot, twice:  magic 8 | version 4 | length 4 | sequence 8 | CRC32C of all the rest 4 | value
-type slots struct {
+type mirroredFile struct {
 	name string
 	f    file
-	seq  uint64 // of the newest value; 0 until there is one
+	seq  uint64 // sequence of the latest value, or 0
 	buf  []byte
 }
 
@@ -23,18 +23,18 @@ const (
 	slotMagic  = "ESCMETA\n"
 	slotHeader = 28
 	slotSize   = 64 << 10
-	slotValue  = slotSize - slotHeader // the most a value takes
+	slotValue  = slotSize - slotHeader // maximum value size
 )
 
-// createSlots makes the file with a first value. A crash leaves no file of that name, or a whole one.
-func createSlots(in folder, name string, value []byte) (*slots, error) {
+// createMirrored atomically creates the file with an initial value.
+func createMirrored(in directory, name string, value []byte) (*mirroredFile, error) {
 	tmp := name + ".tmp"
 	f, err := in.Create(tmp)
 	if err != nil {
 		return nil, err
 	}
 
-	s := &slots{name: name, f: f}
+	s := &mirroredFile{name: name, f: f}
 	if _, err = f.WriteAt(make([]byte, 2*slotSize), 0); err == nil {
 		err = s.write(value)
 	}
@@ -51,14 +51,14 @@ func createSlots(in folder, name string, value []byte) (*slots, error) {
 	return s, nil
 }
 
-// openSlots returns the newest value, and makes both copies good again.
-// Errors: CorruptError if both are, VersionError.
-func openSlots(in folder, name string) (*slots, []byte, error) {
+// openMirrored returns the latest value and repairs both slots. It returns a
+// CorruptError only if both are corrupt.
+func openMirrored(in directory, name string) (*mirroredFile, []byte, error) {
 	f, err := in.Open(name)
 	if err != nil {
 		return nil, nil, err
 	}
-	s := &slots{name: name, f: f}
+	s := &mirroredFile{name: name, f: f}
 	value, err := s.load()
 	if err != nil {
 		return nil, nil, errors.Join(err, f.Close())
@@ -66,11 +66,11 @@ func openSlots(in folder, name string) (*slots, []byte, error) {
 	return s, value, nil
 }
 
-func (s *slots) load() ([]byte, error) {
+func (s *mirroredFile) load() ([]byte, error) {
 	all := make([]byte, 2*slotSize)
 	if n, err := s.f.ReadAt(all, 0); n < slotSize {
 		if size, sizeErr := s.f.Size(); sizeErr == nil && size < slotSize {
-			return nil, &CorruptError{s.name, size, "the file is cut short"}
+			return nil, &CorruptError{s.name, size, "file is truncated"}
 		}
 		return nil, fmt.Errorf("read %s: %w", s.name, err)
 	}
@@ -90,24 +90,24 @@ func (s *slots) load() ([]byte, error) {
 		value, other, good, s.seq = b, 0, slotSize, bSeq
 	}
 
-	// Both are written again: one may be spoiled, and one may be of a write whose sync failed, and then it is in memory
-	// alone, however good it looks.
+	// Rewrite both: one may be corrupt, and a valid one may exist only in the page
+	// cache after a failed sync.
 	if err := s.put(value, other); err != nil {
 		return nil, err
 	}
 	return value, s.put(value, good)
 }
 
-// parseSlot returns a part of b.
+// parseSlot returns a slot's value, which aliases b, and its sequence number.
 func parseSlot(name string, b []byte) ([]byte, uint64, error) {
 	n := int64(binary.LittleEndian.Uint32(b[12:]))
 	if string(b[:8]) != slotMagic || n > slotValue {
-		return nil, 0, &CorruptError{name, 0, "both copies are damaged"}
+		return nil, 0, &CorruptError{name, 0, "both slots are corrupt"}
 	}
 
 	sum := crc32.Update(crc32.Checksum(b[:24], castagnoli), castagnoli, b[slotHeader:slotHeader+n])
 	if sum != binary.LittleEndian.Uint32(b[24:]) {
-		return nil, 0, &CorruptError{name, 0, "both copies are damaged"}
+		return nil, 0, &CorruptError{name, 0, "both slots are corrupt"}
 	}
 
 	if v := binary.LittleEndian.Uint32(b[8:]); v != formatVersion {
@@ -116,8 +116,9 @@ func parseSlot(name string, b []byte) ([]byte, uint64, error) {
 	return b[slotHeader : slotHeader+n], binary.LittleEndian.Uint64(b[16:]), nil
 }
 
-// write replaces the value, which must not be longer than slotValue. After an error it is the old one or the new.
-func (s *slots) write(value []byte) error {
+// write atomically replaces the value, which must fit in slotValue bytes. After an
+// error, either value may be stored.
+func (s *mirroredFile) write(value []byte) error {
 	s.seq++
 	if err := s.put(value, 0); err != nil {
 		return err
@@ -125,7 +126,7 @@ func (s *slots) write(value []byte) error {
 	return s.put(value, slotSize)
 }
 
-func (s *slots) put(value []byte, at int64) error {
+func (s *mirroredFile) put(value []byte, at int64) error {
 	b := append(s.buf[:0], slotMagic...)
 	b = binary.LittleEndian.AppendUint32(b, formatVersion)
 	b = binary.LittleEndian.AppendUint32(b, uint32(len(value)))

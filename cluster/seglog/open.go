@@ -9,34 +9,35 @@ import (
 	"strings"
 )
 
-// Open opens the log in dir, and makes it if there is none: then it is ready at once, and its first segment is made
-// while it is in use. Otherwise it reads all segments, each into memory as a whole for a moment, cuts off what a torn
-// write has left at the end, and removes files that an interrupted change has left.
+// Open opens or creates the log in dir. A new log allocates its first segment in
+// the background. For an existing log, Open reads and verifies every segment,
+// discards a torn final write and removes orphaned files.
 //
-// Errors: ErrInUse, CorruptError, VersionError. An Open that reports damage changes no segment.
+// Errors include ErrInUse, CorruptError and VersionError. No segment is modified if
+// corruption is found.
 func Open(dir string, opts ...Option) (*Log, error) {
 	in, err := openDir(dir)
 	if err != nil {
 		return nil, err
 	}
-	return openFolder(in, opts...)
+	return openIn(in, opts...)
 }
 
-func openFolder(in folder, opts ...Option) (*Log, error) {
+func openIn(in directory, opts ...Option) (*Log, error) {
 	lock, err := in.Lock()
 	if err != nil {
 		return nil, err
 	}
 
-	l := &Log{in: in, lock: lock}
-	l.spares = spares{in: in, sizes: newSizes(opts), name: l.nextID, keep: l.adopt}
+	l := &Log{dir: in, lock: lock}
+	l.prealloc = preallocator{dir: in, sizes: newSizes(opts), nextID: l.nextID, adopt: l.adopt}
 
 	if err := l.load(); err != nil {
 		closers := []io.Closer{lock}
-		if l.meta.slots != nil {
-			closers = append(closers, l.meta.slots.f)
+		if l.meta.file != nil {
+			closers = append(closers, l.meta.file.f)
 		}
-		for _, s := range slices.Concat(l.segments, l.spares.queue) {
+		for _, s := range slices.Concat(l.segments, l.prealloc.queue) {
 			closers = append(closers, s.f)
 		}
 		for _, c := range closers {
@@ -45,78 +46,78 @@ func openFolder(in folder, opts ...Option) (*Log, error) {
 		return nil, err
 	}
 
-	l.spares.start()
-	l.spares.ask()
+	l.prealloc.start()
+	l.prealloc.requestNext()
 	return l, nil
 }
 
-// nextID and adopt are what spares asks of the log.
-func (l *Log) nextID() uint64 { return l.meta.now.Load().next }
+// nextID and adopt are the preallocator's callbacks.
+func (l *Log) nextID() uint64 { return l.meta.current.Load().next }
 
 func (l *Log) adopt(id uint64) error {
-	return l.commit(func(f *facts) {
-		f.live = append(f.live, live{id: id})
+	return l.commit(func(f *manifest) {
+		f.live = append(f.live, liveSegment{id: id})
 		f.next = id + 1
 		f.floor = l.acked.Load()
 	})
 }
 
 func (l *Log) load() error {
-	names, err := l.in.List()
+	names, err := l.dir.List()
 	if err != nil {
 		return err
 	}
-	if err := l.loadFacts(names); err != nil {
+	if err := l.loadManifest(names); err != nil {
 		return err
 	}
 	if err := l.loadSegments(); err != nil {
 		return err
 	}
-	return l.sweep(names)
+	return l.removeOrphans(names)
 }
 
-func (l *Log) loadFacts(names []string) error {
-	// The file is made before the first segment. A folder with segments and without it has lost it.
+func (l *Log) loadManifest(names []string) error {
+	// The manifest is created before any segment.
 	if !slices.Contains(names, metaName) {
 		if i := slices.IndexFunc(names, isSegment); i >= 0 {
-			return &CorruptError{metaName, 0, "the file is missing, but there is " + names[i]}
+			return &CorruptError{metaName, 0, "file is missing, but the directory contains " + names[i]}
 		}
-		f := &facts{next: 1, values: make(map[string][]byte)}
-		s, err := createSlots(l.in, metaName, f.encode())
-		l.meta.slots = s
-		l.meta.now.Store(f)
+		f := &manifest{next: 1, values: make(map[string][]byte)}
+		s, err := createMirrored(l.dir, metaName, f.encode())
+		l.meta.file = s
+		l.meta.current.Store(f)
 		return err
 	}
 
-	s, value, err := openSlots(l.in, metaName)
+	s, value, err := openMirrored(l.dir, metaName)
 	if err != nil {
 		return err
 	}
-	l.meta.slots = s
+	l.meta.file = s
 
-	f, err := decodeFacts(value)
+	f, err := decodeManifest(value)
 	if err != nil {
 		return &CorruptError{metaName, slotHeader, err.Error()}
 	}
-	l.meta.now.Store(f)
+	l.meta.current.Store(f)
 	return nil
 }
 
-// loadSegments reads all segments, in the order of their entries. The last that has entries is where the next go; the
-// blank ones behind it are ready for use.
+// loadSegments scans all segments in order. The last one with entries becomes the
+// append target, and later blank ones become spares.
 func (l *Log) loadSegments() error {
-	var tail, torn *scan // of the last segment with entries; of one that has nothing but a torn write
+	var tail, torn *segmentScanner // last segment with entries; segment with only a torn write
 	var buf []byte
-	var mem memory
+	var mem scanBuffers
 	defer mem.free()
 
-	for _, at := range l.meta.now.Load().live {
+	for _, at := range l.meta.current.Load().live {
 		s, err := l.openLive(at.id)
 		if err != nil {
 			return err
 		}
 
-		c := &scan{s: s, mem: &mem, limit: at.limit}
+		c := &segmentScanner{s: s, mem: &mem, limit: at.limit}
 		if tail != nil {
 			c.next = tail.next
 		}
@@ -128,10 +129,10 @@ func (l *Log) loadSegments() error {
 			continue
 		}
 
-		// A frame is written only once the one before it is durable. So only the last write of the log can be torn.
-		for _, before := range []*scan{tail, torn} {
+		// Each frame is synced before the next is written, so only the last can be torn.
+		for _, before := range []*segmentScanner{tail, torn} {
 			if before != nil && before.torn {
-				return before.corrupt(before.s.end, "frame is damaged, but %s was begun after it", s.name)
+				return before.corrupt(before.s.end, "corrupt frame precedes segment %s", s.name)
 			}
 		}
 
@@ -147,31 +148,31 @@ func (l *Log) loadSegments() error {
 		tail = c
 	}
 
-	return l.settle(tail, torn)
+	return l.recoverTail(tail, torn)
 }
 
-// openLive opens a segment, and puts it in the queue of those that have no entries.
+// openLive opens a segment and provisionally queues it as a spare.
 func (l *Log) openLive(id uint64) (*segment, error) {
-	s, err := openSegment(l.in, id)
+	s, err := openSegment(l.dir, id)
 	if errors.Is(err, fs.ErrNotExist) {
-		err = &CorruptError{segmentName(id), 0, "the file is missing"}
+		err = &CorruptError{segmentName(id), 0, "file is missing"}
 	}
 	if err != nil {
 		return nil, err
 	}
 
-	l.spares.queue = append(l.spares.queue, s)
-	l.spares.largest = s.size
+	l.prealloc.queue = append(l.prealloc.queue, s)
+	l.prealloc.largest = s.size
 	return s, nil
 }
 
-// append moves all that is in the queue into the log: s, which has entries, and blank ones before it.
+// append moves s and the blank segments queued before it into the log.
 func (l *Log) append(s *segment) {
-	for _, blank := range l.spares.queue {
+	for _, blank := range l.prealloc.queue {
 		blank.base = s.base
 	}
-	l.segments = append(l.segments, l.spares.queue...)
-	l.spares.queue = nil
+	l.segments = append(l.segments, l.prealloc.queue...)
+	l.prealloc.queue = nil
 
 	if l.last == 0 {
 		l.first = s.base
@@ -179,9 +180,9 @@ func (l *Log) append(s *segment) {
 	l.last = s.last()
 }
 
-// settle checks the log as a whole, and mends its end.
-func (l *Log) settle(tail, torn *scan) error {
-	now := l.meta.now.Load()
+// recoverTail checks the log's bounds against the manifest and repairs its end.
+func (l *Log) recoverTail(tail, torn *segmentScanner) error {
+	now := l.meta.current.Load()
 	if now.first != 0 && l.first > now.first {
 		return &CorruptError{l.segments[0].name, pageSize, fmt.Sprintf("entries from %d on are missing", now.first)}
 	}
@@ -198,29 +199,29 @@ func (l *Log) settle(tail, torn *scan) error {
 	l.acked.Store(l.last)
 
 	if torn != nil {
-		if err := torn.mend(); err != nil {
+		if err := torn.repairTail(); err != nil {
 			return err
 		}
 	}
 
-	// Behind a limit lie entries that were deleted, so nothing is appended there.
+	// Never append to a segment with a deleted suffix.
 	if tail == nil || tail.limit != 0 {
 		return nil
 	}
 	l.active = tail.s
-	return tail.mend()
+	return tail.repairTail()
 }
 
-// sweep removes segments and temporary files that the log does not have.
-func (l *Log) sweep(names []string) error {
+// removeOrphans deletes temporary files and segments absent from the manifest.
+func (l *Log) removeOrphans(names []string) error {
 	gone := false
 	for _, name := range names {
-		has := slices.ContainsFunc(l.meta.now.Load().live, func(at live) bool { return segmentName(at.id) == name })
+		has := slices.ContainsFunc(l.meta.current.Load().live, func(at liveSegment) bool { return segmentName(at.id) == name })
 		if has || !isSegment(name) && !strings.HasSuffix(name, ".tmp") {
 			continue
 		}
 		gone = true
-		if err := l.in.Remove(name); err != nil {
+		if err := l.dir.Remove(name); err != nil {
 			return fmt.Errorf("remove %s: %w", name, err)
 		}
 	}
@@ -228,5 +229,5 @@ func (l *Log) sweep(names []string) error {
 	if !gone {
 		return nil
 	}
-	return l.in.Sync()
+	return l.dir.Sync()
 }

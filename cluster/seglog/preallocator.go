@@ -10,44 +10,45 @@ import (
 	"time"
 )
 
-// spares makes segments ahead of their use: written once with zeros, because to write to space that never was
-// written costs a commit of the file system's journal. Its one goroutine runs from start to stop.
-type spares struct {
-	in    folder
-	sizes sizes
-	name  func() uint64         // the id of the next segment
-	keep  func(id uint64) error // makes it part of the log, durably
+// preallocator creates zero-filled segments in the background, because writing to
+// unwritten space costs a file system journal commit.
+type preallocator struct {
+	dir    directory
+	sizes  segmentSizes
+	nextID func() uint64
+	adopt  func(id uint64) error // adds a segment to the manifest
 
-	// For the writer alone.
-	queue   []*segment // ready, in the order of the log
-	asked   bool       // a result is still to come
-	largest int64      // size of the newest segment asked for or in the log
+	// Used only by the writer.
+	queue   []*segment // ready segments in log order
+	pending bool       // a request is outstanding
+	largest int64      // size of the latest segment
 
-	asks    chan wish     // capacity 1: at most one is asked for
-	results chan prepared // capacity 1: one for each ask
-	hurry   chan struct{} // capacity 1, a token: the log waits for a segment
-	quit    chan struct{} // closed by stop
-	done    sync.WaitGroup
+	requests chan allocRequest // at most one outstanding
+	results  chan allocResult  // one per request
+	urgent   chan struct{}     // holds a token while an append is blocked
+	quit     chan struct{}     // closed by stop
+	done     sync.WaitGroup
 }
 
-// wish is the size of a segment to be made, and the least one that will do if the disk has no room for it.
-type wish struct{ size, least int64 }
+// allocRequest holds a preferred segment size and the minimum to accept on a full disk.
+type allocRequest struct{ size, minSize int64 }
 
-type prepared struct {
+type allocResult struct {
 	segment *segment
 	err     error
 }
 
 var errStopped = errors.New("closing")
 
-func (p *spares) start() {
-	p.asks, p.results, p.hurry = make(chan wish, 1), make(chan prepared, 1), make(chan struct{}, 1)
+func (p *preallocator) start() {
+	p.requests, p.results, p.urgent = make(chan allocRequest, 1), make(chan allocResult, 1), make(chan struct{}, 1)
 	p.quit = make(chan struct{})
-	p.done.Go(p.run) // until stop
+	p.done.Go(p.run)
 }
 
-// stop ends the goroutine, and forgets the segments that are ready: they are on disk for the next opening.
-func (p *spares) stop() error {
+// stop ends the goroutine and closes the spare segments, which stay on disk for the
+// next Open.
+func (p *preallocator) stop() error {
 	close(p.quit)
 	p.done.Wait()
 
@@ -67,66 +68,66 @@ func (p *spares) stop() error {
 	return errors.Join(errs...)
 }
 
-func (p *spares) run() {
+func (p *preallocator) run() {
 	for {
 		select {
 		case <-p.quit:
 			return
-		case w := <-p.asks:
+		case w := <-p.requests:
 			s, err := p.create(w.size)
-			for errors.Is(err, syscall.ENOSPC) && w.size > w.least {
-				w.size = max(roundUp(w.size/4, pageSize), w.least)
+			for errors.Is(err, syscall.ENOSPC) && w.size > w.minSize {
+				w.size = max(roundUp(w.size/4, pageSize), w.minSize)
 				s, err = p.create(w.size)
 			}
-			p.results <- prepared{s, err}
+			p.results <- allocResult{s, err}
 		}
 	}
 }
 
-// ask has a segment made, unless one is ready or under way.
-func (p *spares) ask() {
-	if !p.asked && len(p.queue) == 0 {
-		p.askFor(p.sizes.after(p.largest), p.sizes.after(0))
+// requestNext requests a segment unless one is ready or in progress.
+func (p *preallocator) requestNext() {
+	if !p.pending && len(p.queue) == 0 {
+		p.request(p.sizes.after(p.largest), p.sizes.after(0))
 	}
 }
 
-func (p *spares) askFor(size, least int64) {
-	p.asked = true
-	p.asks <- wish{size, min(size, least)}
+func (p *preallocator) request(size, minSize int64) {
+	p.pending = true
+	p.requests <- allocRequest{size, min(size, minSize)}
 }
 
-// take returns the next segment with room for need bytes, and those before it that are too small. It waits if the
-// segment is not ready; after an error nothing has changed and take may be called again.
-func (p *spares) take(need int64) (next *segment, skipped []*segment, err error) {
-	fresh := false // the result under way was asked for by this call
+// take waits for a segment that fits need bytes, and also returns those skipped as
+// too small. It can be retried after an error.
+func (p *preallocator) take(need int64) (next *segment, skipped []*segment, err error) {
+	fresh := false // this call made the outstanding request
 	for i := 0; ; {
 		for ; i < len(p.queue); i++ {
 			if next = p.queue[i]; pageSize+need <= next.size {
 				skipped = p.queue[:i:i]
 				p.queue = p.queue[i+1:]
-				p.ask()
+				p.requestNext()
 				return next, skipped, nil
 			}
 		}
 
-		p.wake() // before asking, so that the whole segment is made in a hurry
-		if !p.asked {
-			least := roundUp(pageSize+need, pageSize)
-			p.askFor(max(p.sizes.after(p.largest), least), least)
+		p.expedite() // before the request, so it applies from the start
+		if !p.pending {
+			minSize := roundUp(pageSize+need, pageSize)
+			p.request(max(p.sizes.after(p.largest), minSize), minSize)
 			fresh = true
 		}
 
-		// A segment that was asked for before this call may have failed for a reason that has passed. So only an error
-		// of its own segment is the answer.
+		// An earlier request may have failed for a transient reason, so report only
+		// this call's error.
 		r := <-p.results
-		p.asked = false
+		p.pending = false
 		select {
-		case <-p.hurry: // the next one has time
+		case <-p.urgent: // the next segment is not urgent
 		default:
 		}
 		switch {
 		case r.err == nil:
-			p.largest = min(r.segment.size, p.sizes.most)
+			p.largest = min(r.segment.size, p.sizes.max)
 			p.queue = append(p.queue, r.segment)
 		case fresh:
 			return nil, nil, r.err
@@ -134,51 +135,50 @@ func (p *spares) take(need int64) (next *segment, skipped []*segment, err error)
 	}
 }
 
-// wake has the segment under way made without rests.
-func (p *spares) wake() {
+// expedite disables throttling for the segment in progress.
+func (p *preallocator) expedite() {
 	select {
-	case p.hurry <- struct{}{}:
-	default: // it was told before
+	case p.urgent <- struct{}{}:
+	default:
 	}
 }
 
-// create makes one segment that is durable and part of the log.
-func (p *spares) create(size int64) (*segment, error) {
-	id := p.name()
-	f, err := p.in.Create(segmentName(id))
+// create durably allocates a segment and adds it to the manifest.
+func (p *preallocator) create(size int64) (*segment, error) {
+	id := p.nextID()
+	f, err := p.dir.Create(segmentName(id))
 	if err != nil {
 		return nil, fmt.Errorf("create segment: %w", err)
 	}
 
 	var salt [8]byte
-	_, _ = rand.Read(salt[:]) // it never fails
+	_, _ = rand.Read(salt[:]) // never fails
 	s := newSegment(id, binary.LittleEndian.Uint64(salt[:])|1<<63, size, f)
 
 	if err = p.fill(s); err == nil {
-		err = p.in.Sync()
+		err = p.dir.Sync()
 	}
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("make segment %s: %w", s.name, err), f.Close(), p.in.Remove(s.name))
+		return nil, errors.Join(fmt.Errorf("allocate segment %s: %w", s.name, err), f.Close(), p.dir.Remove(s.name))
 	}
 
-	if err := p.keep(id); err != nil {
-		return nil, errors.Join(err, f.Close()) // whether it was kept is unknown, so the file must stay
+	if err := p.adopt(id); err != nil {
+		return nil, errors.Join(err, f.Close()) // the manifest may list the file, so keep it
 	}
 	return s, nil
 }
 
-// A segment is filled bit by bit, since each sync holds up the appends. After each the disk is the log's alone for a while.
-//
-// While the log waits for the segment there are no appends to hold up, and a write that waits for long counts as a disk that hangs. So then
-// there are fewer syncs, and no rests.
+// Each sync delays appends, so segments are filled in small steps with pauses.
+// While an append is waiting for the segment, steps are larger and unthrottled so
+// that it does not look like a hung disk.
 const (
-	fillStep  = 256 << 10
-	fillHurry = 1 << 20
-	fillRest  = 3 // times as long as the last step took
+	fillStep        = 256 << 10
+	urgentFillStep  = 1 << 20
+	fillPauseFactor = 3 // pause as a multiple of the last step's duration
 )
 
-func (p *spares) fill(s *segment) error {
-	b := make([]byte, min(fillHurry, s.size))
+func (p *preallocator) fill(s *segment) error {
+	b := make([]byte, min(urgentFillStep, s.size))
 	copy(b, s.header())
 	rest := time.NewTimer(0)
 	defer rest.Stop()
@@ -187,14 +187,14 @@ func (p *spares) fill(s *segment) error {
 		select {
 		case <-p.quit:
 			return errStopped
-		case <-p.hurry:
-			p.wake() // for the next step too
+		case <-p.urgent:
+			p.expedite() // for the next step too
 		case <-rest.C:
 		}
 
 		step := int64(fillStep)
-		if len(p.hurry) > 0 {
-			step = fillHurry
+		if len(p.urgent) > 0 {
+			step = urgentFillStep
 		}
 
 		began := time.Now()
@@ -210,7 +210,7 @@ func (p *spares) fill(s *segment) error {
 			clear(b[:segmentHeader])
 		}
 		off += int64(len(part))
-		rest.Reset(fillRest * time.Since(began))
+		rest.Reset(fillPauseFactor * time.Since(began))
 	}
 	return nil
 }

@@ -9,25 +9,26 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// scan is one pass over a segment that finds its entries and checks all of it.
-type scan struct {
+// segmentScanner indexes and verifies one segment.
+type segmentScanner struct {
 	s     *segment
-	mem   *memory
+	mem   *scanBuffers
 	b     []byte // the whole file
-	next  uint64 // index that the next frame must begin with; 0 if any will do
-	limit uint64 // entries after it are deleted, and what is behind it is not looked at; 0 if none are
+	next  uint64 // expected first index of the next frame, or 0 for any
+	limit uint64 // last index to scan, or 0 for no limit
 
-	last int64 // where the last frame begins, 0 if there is none
-	torn bool  // behind the frames is what a torn write has left
+	last int64 // offset of the last frame, or 0
+	torn bool  // a torn write follows the last frame
 }
 
-func (c *scan) corrupt(off int64, format string, args ...any) error {
+func (c *segmentScanner) corrupt(off int64, format string, args ...any) error {
 	return &CorruptError{c.s.name, off, fmt.Sprintf(format, args...)}
 }
 
-// load reads the segment into buf, or a larger one, and scans it. It returns the buffer. A blank segment, such as the
-// one that is made ahead, is read through a small window: to fault in memory for it would take longer than to read it.
-func (c *scan) load(buf []byte) ([]byte, error) {
+// load reads and scans the segment, and returns buf or a larger replacement. A
+// blank segment is checked through a small window, which is faster than faulting in
+// a full buffer.
+func (c *segmentScanner) load(buf []byte) ([]byte, error) {
 	buf, err := c.mem.atLeast(buf, windowSize)
 	if err != nil {
 		return nil, err
@@ -50,34 +51,34 @@ func (c *scan) load(buf []byte) ([]byte, error) {
 
 const windowSize = 256 << 10
 
-// memory is what segments are read into while the log is opened. It is not the garbage collector's: two segments are 128 MiB,
-// by which, and more, the heap of a process would be larger for good.
-type memory [][]byte
+// scanBuffers tracks the off-heap buffers used by Open. Reading two segments on the
+// Go heap would permanently grow it by 128 MiB or more.
+type scanBuffers [][]byte
 
-// atLeast returns b, or other memory if it is smaller than n.
-func (m *memory) atLeast(b []byte, n int64) ([]byte, error) {
+// atLeast returns b, or a new buffer if its capacity is below n.
+func (m *scanBuffers) atLeast(b []byte, n int64) ([]byte, error) {
 	if int64(cap(b)) >= n {
 		return b, nil
 	}
 
 	b, err := allocate(n)
 	if err != nil {
-		return nil, fmt.Errorf("memory for a segment: %w", err)
+		return nil, fmt.Errorf("allocate segment buffer: %w", err)
 	}
 	*m = append(*m, b)
 	return b, nil
 }
 
-// free gives all of it back. Nothing that was read may be used any more.
-func (m *memory) free() {
+// free releases all buffers, invalidating their contents.
+func (m *scanBuffers) free() {
 	for _, b := range *m {
 		free(b)
 	}
 	*m = nil
 }
 
-// blank reports whether there is nothing but zeros behind the header.
-func (c *scan) blank(window []byte) (bool, error) {
+// blank reports whether the segment is all zeros after its header.
+func (c *segmentScanner) blank(window []byte) (bool, error) {
 	for off := int64(pageSize); off < c.s.size; off += int64(len(window)) {
 		part := window[:min(int64(len(window)), c.s.size-off)]
 		if err := c.read(part, off); err != nil || !allZero(part) {
@@ -87,15 +88,15 @@ func (c *scan) blank(window []byte) (bool, error) {
 	return true, nil
 }
 
-func (c *scan) read(b []byte, off int64) error {
+func (c *segmentScanner) read(b []byte, off int64) error {
 	if _, err := c.s.f.ReadAt(b, off); err != nil && !errors.Is(err, io.EOF) {
 		return fmt.Errorf("read %s: %w", c.s.name, err)
 	}
 	return nil
 }
 
-// run fills in base, spans and end of the segment. Errors: CorruptError.
-func (c *scan) run() error {
+// run sets the segment's base, spans and end, or returns a CorruptError.
+func (c *segmentScanner) run() error {
 	off := int64(pageSize)
 	for off+frameHeader <= c.s.size && (c.limit == 0 || c.next <= c.limit) {
 		f, ok := parseFrame(c.b[off:], c.s.salt, off)
@@ -129,12 +130,12 @@ func (c *scan) run() error {
 	return c.tail(off)
 }
 
-// frame takes in the entries of the frame at off. It reports false for a frame that was torn when it was written.
-func (c *scan) frame(f *frame, off int64) (whole bool, err error) {
+// frame indexes the entries of the frame at off. It returns false if the frame is torn.
+func (c *segmentScanner) frame(f *frame, off int64) (whole bool, err error) {
 	end := off + frameHeader + int64(f.n)
 	body := c.b[off+frameHeader : end]
 	if crc32.Checksum(body, castagnoli) != f.sum {
-		return false, c.damaged(f, off)
+		return false, c.checkTorn(f, off)
 	}
 
 	if len(c.s.spans) == 0 {
@@ -153,7 +154,7 @@ func (c *scan) frame(f *frame, off int64) (whole bool, err error) {
 			if f.count > 1 {
 				sum = crc32.Checksum(body[:n], castagnoli)
 			}
-			c.s.spans = append(c.s.spans, span{uint32(end) - uint32(len(body)), uint32(n), sum})
+			c.s.spans = append(c.s.spans, entrySpan{uint32(end) - uint32(len(body)), uint32(n), sum})
 			c.next = f.first + i + 1
 		}
 		body = rest
@@ -165,26 +166,26 @@ func (c *scan) frame(f *frame, off int64) (whole bool, err error) {
 	return true, nil
 }
 
-// damaged returns nil if the frame at off, whose sum is wrong, can be a write that was torn: nothing was written
-// after it, and some of its sectors are still zeros that should not be.
-func (c *scan) damaged(f *frame, off int64) error {
+// checkTorn returns nil if a torn write explains a bad checksum: no frame follows,
+// and the frame has unexpected zero sectors.
+func (c *segmentScanner) checkTorn(f *frame, off int64) error {
 	if later, ok := c.frameAfter(off + frameHeader); ok {
-		return c.corrupt(off, "frame is damaged, but one follows at byte %d", later)
+		return c.corrupt(off, "corrupt frame precedes a frame at byte %d", later)
 	}
 	if c.limit != 0 || countZeros(c.b[off:off+frameHeader+int64(f.n)], off) <= f.zeros {
-		return c.corrupt(off, "frame is damaged, although it was written whole")
+		return c.corrupt(off, "checksum mismatch in a completely written frame")
 	}
 	return nil
 }
 
-// tail checks what is behind the last frame, where no header is.
-func (c *scan) tail(off int64) error {
+// tail checks the bytes after the last valid frame.
+func (c *segmentScanner) tail(off int64) error {
 	rest := c.b[off:]
 	if allZero(rest) {
 		return nil
 	}
 	if len(rest) >= frameHeader && !allZero(rest[:frameHeader]) {
-		return c.corrupt(off, "header of frame is damaged")
+		return c.corrupt(off, "corrupt frame header")
 	}
 	if later, ok := c.frameAfter(off); ok {
 		return c.corrupt(off, "frame is missing, but one follows at byte %d", later)
@@ -193,8 +194,9 @@ func (c *scan) tail(off int64) error {
 	return nil
 }
 
-// frameAfter looks for the header of a frame from off on. A frame is written only after all before it are durable.
-func (c *scan) frameAfter(off int64) (int64, bool) {
+// frameAfter finds a frame header at or after off, which proves that all earlier
+// frames were durable.
+func (c *segmentScanner) frameAfter(off int64) (int64, bool) {
 	for ; off+frameHeader <= c.s.size; off += frameHeader {
 		if _, ok := parseFrame(c.b[off:], c.s.salt, off); ok {
 			return off, true
@@ -203,9 +205,9 @@ func (c *scan) frameAfter(off int64) (int64, bool) {
 	return 0, false
 }
 
-// mend makes the end of the last segment of the log fit to be appended to: what a torn write has left becomes zeros,
-// and the last frame is written again, because the sync of its write may have failed and then it is in memory alone.
-func (c *scan) mend() error {
+// repairTail zeroes a torn write. It also rewrites the last frame, which may exist
+// only in the page cache if its sync failed.
+func (c *segmentScanner) repairTail() error {
 	if c.torn {
 		end := c.s.size
 		for end > c.s.end && c.b[end-1] == 0 {
@@ -229,9 +231,9 @@ func (c *scan) mend() error {
 	return c.s.f.Sync()
 }
 
-func (c *scan) rewrite(from, to int64) error {
+func (c *segmentScanner) rewrite(from, to int64) error {
 	if _, err := c.s.f.WriteAt(c.b[from:to], from); err != nil {
-		return fmt.Errorf("mend %s: %w", c.s.name, err)
+		return fmt.Errorf("repair %s: %w", c.s.name, err)
 	}
 	return nil
 }

@@ -11,8 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// segment is one file of the log: a page of header and then frames, and zeros behind the last one. It is made in full,
-// and never changes its size.
+// segment is a fixed-size log file: a header page, frames, then zeros.
 //
 //	header:  magic 8 | version 4 | zero 4 | id 8 | salt 8 | size 8 | CRC32C of these 4
 type segment struct {
@@ -21,18 +20,18 @@ type segment struct {
 	size int64
 	name string
 	f    file
-	refs atomic.Int32 // users of f; the log is one
+	refs atomic.Int32 // references to f, including the log's
 
-	end int64 // where the next frame goes; for the writer
+	end int64 // append offset; used only by the writer
 
 	// Guarded by Log.mu once the segment is in Log.segments.
-	base  uint64 // index of spans[0], or of what would be it
-	spans []span
+	base  uint64 // index of spans[0], even if spans is empty
+	spans []entrySpan
 }
 
-// span is where an entry lies.
-type span struct {
-	off uint32 // in the segment
+// entrySpan locates an entry within a segment.
+type entrySpan struct {
+	off uint32
 	n   uint32
 	sum uint32 // CRC32C
 }
@@ -63,8 +62,8 @@ func (s *segment) header() []byte {
 	return binary.LittleEndian.AppendUint32(b, crc32.Checksum(b, castagnoli))
 }
 
-// openSegment opens the file of a segment that the log consists of. Errors: CorruptError, VersionError.
-func openSegment(in folder, id uint64) (*segment, error) {
+// openSegment opens a segment and validates its header.
+func openSegment(in directory, id uint64) (*segment, error) {
 	f, err := in.Open(segmentName(id))
 	if err != nil {
 		return nil, err
@@ -83,7 +82,7 @@ func readSegment(f file, id uint64) (*segment, error) {
 		return nil, fmt.Errorf("size of %s: %w", name, err)
 	}
 	if size < pageSize {
-		return nil, &CorruptError{name, size, "the file is cut short"}
+		return nil, &CorruptError{name, size, "file is truncated"}
 	}
 
 	b := make([]byte, segmentHeader)
@@ -91,17 +90,17 @@ func readSegment(f file, id uint64) (*segment, error) {
 		return nil, fmt.Errorf("read %s: %w", name, err)
 	}
 	if string(b[:8]) != segmentMagic || crc32.Checksum(b[:40], castagnoli) != binary.LittleEndian.Uint32(b[40:]) {
-		return nil, &CorruptError{name, 0, "the header is damaged"}
+		return nil, &CorruptError{name, 0, "corrupt segment header"}
 	}
 
 	if v := binary.LittleEndian.Uint32(b[8:]); v != formatVersion {
 		return nil, &VersionError{name, v}
 	}
 	if got := binary.LittleEndian.Uint64(b[16:]); got != id {
-		return nil, &CorruptError{name, 16, fmt.Sprintf("it is segment %d", got)}
+		return nil, &CorruptError{name, 16, fmt.Sprintf("header belongs to segment %d", got)}
 	}
 	if want := int64(binary.LittleEndian.Uint64(b[32:])); want != size {
-		return nil, &CorruptError{name, min(size, want), fmt.Sprintf("the file has %d bytes instead of %d", size, want)}
+		return nil, &CorruptError{name, min(size, want), fmt.Sprintf("file has %d bytes, expected %d", size, want)}
 	}
 	return newSegment(id, binary.LittleEndian.Uint64(b[24:]), size, f), nil
 }
@@ -109,7 +108,7 @@ func readSegment(f file, id uint64) (*segment, error) {
 // last returns the index of the last entry, base-1 if there is none. The caller holds Log.mu.
 func (s *segment) last() uint64 { return s.base + uint64(len(s.spans)) - 1 }
 
-// bytes returns what the entries from index on take. The caller holds Log.mu.
+// bytes returns the size of the entries from index on. The caller holds Log.mu.
 func (s *segment) bytes(index uint64) int64 {
 	if len(s.spans) == 0 || index > s.last() {
 		return 0
@@ -119,22 +118,22 @@ func (s *segment) bytes(index uint64) int64 {
 	return int64(to.off) + int64(to.n) - int64(from.off)
 }
 
-// read reads one entry. Errors: CorruptError.
-func (s *segment) read(at span, index uint64, l *raft.Log) error {
+// read reads one entry and verifies its checksum.
+func (s *segment) read(at entrySpan, index uint64, l *raft.Log) error {
 	b := make([]byte, at.n)
 	if _, err := s.f.ReadAt(b, int64(at.off)); err != nil {
 		return fmt.Errorf("read %s: %w", s.name, err)
 	}
 
 	if crc32.Checksum(b, castagnoli) != at.sum {
-		return &CorruptError{s.name, int64(at.off), fmt.Sprintf("entry %d is damaged", index)}
+		return &CorruptError{s.name, int64(at.off), fmt.Sprintf("entry %d is corrupt", index)}
 	}
 	_, err := decodeEntry(b, index, l)
 	return err
 }
 
-// hold keeps the file open until release.
-func (s *segment) hold() { s.refs.Add(1) }
+// acquire keeps the file open until release.
+func (s *segment) acquire() { s.refs.Add(1) }
 
 func (s *segment) release() error {
 	if s.refs.Add(-1) > 0 {

@@ -8,49 +8,51 @@ import (
 	"sync/atomic"
 )
 
-// meta keeps the facts on disk.
-type meta struct {
-	now atomic.Pointer[facts]
+// manifestStore persists the manifest.
+type manifestStore struct {
+	current atomic.Pointer[manifest]
 
-	mu    sync.Mutex // guards the following, and is held while they are written
-	slots *slots
+	mu   sync.Mutex // held while writing file
+	file *mirroredFile
 }
 
 const metaName = "meta"
 
-// commit makes a changed copy of the facts durable. With ErrTooLarge nothing was written; after another error the old
-// facts are on disk, or the new ones.
-func (m *meta) commit(change func(*facts)) error {
+// commit persists a modified copy of the manifest. After ErrTooLarge nothing was
+// written; after other errors either version may be on disk.
+func (m *manifestStore) commit(change func(*manifest)) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 
-	next := m.now.Load().clone()
+	next := m.current.Load().clone()
 	change(next)
 
 	b := next.encode()
 	if len(b) > slotValue {
-		return fmt.Errorf("%w: %d bytes of facts, %d are the most", ErrTooLarge, len(b), slotValue)
+		return fmt.Errorf("%w: manifest is %d bytes, limit %d", ErrTooLarge, len(b), slotValue)
 	}
 
-	if err := m.slots.write(b); err != nil {
+	if err := m.file.write(b); err != nil {
 		return err
 	}
-	m.now.Store(next)
+	m.current.Store(next)
 	return nil
 }
 
-// Set implements [github.com/hashicorp/raft.StableStore]. All keys and values together may take some 60 KiB. It keeps
-// no part of its arguments. Errors: ErrTooLarge, ErrPoisoned, ErrClosed.
+// Set implements [github.com/hashicorp/raft.StableStore]. It copies its arguments.
+// Keys and values may total about 60 KiB. Errors include ErrTooLarge, ErrPoisoned
+// and ErrClosed.
 func (l *Log) Set(key, value []byte) error {
-	return l.commit(func(f *facts) { f.values[string(key)] = slices.Clone(value) })
+	return l.commit(func(f *manifest) { f.values[string(key)] = slices.Clone(value) })
 }
 
-// Get implements [github.com/hashicorp/raft.StableStore]. The value is the caller's. Errors: ErrKeyNotFound, ErrClosed.
+// Get implements [github.com/hashicorp/raft.StableStore]. It returns a copy of the
+// value, ErrKeyNotFound or ErrClosed.
 func (l *Log) Get(key []byte) ([]byte, error) {
 	if l.closed.Load() {
 		return nil, ErrClosed
 	}
-	value, ok := l.meta.now.Load().values[string(key)]
+	value, ok := l.meta.current.Load().values[string(key)]
 	if !ok {
 		return nil, ErrKeyNotFound
 	}
@@ -62,15 +64,15 @@ func (l *Log) SetUint64(key []byte, n uint64) error {
 	return l.Set(key, binary.BigEndian.AppendUint64(nil, n))
 }
 
-// GetUint64 implements [github.com/hashicorp/raft.StableStore]. Errors: ErrKeyNotFound, ErrClosed, and one for a value
-// that was not set by SetUint64.
+// GetUint64 implements [github.com/hashicorp/raft.StableStore]. It fails like Get,
+// or if the value is not 8 bytes long.
 func (l *Log) GetUint64(key []byte) (uint64, error) {
 	value, err := l.Get(key)
 	if err != nil {
 		return 0, err
 	}
 	if len(value) != 8 {
-		return 0, fmt.Errorf("value of %q has %d bytes, and is no number", key, len(value))
+		return 0, fmt.Errorf("value of %q has %d bytes, expected 8", key, len(value))
 	}
 	return binary.BigEndian.Uint64(value), nil
 }

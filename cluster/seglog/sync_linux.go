@@ -7,7 +7,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// syncData makes data and size durable, but not times: on space that was written before it needs no journal.
+// syncData syncs data and size but not timestamps, so overwrites need no journal commit.
 func syncData(f *os.File) error {
 	for {
 		err := unix.Fdatasync(int(f.Fd()))

@@ -16,10 +16,10 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/sim"
 )
 
-// Hang is how long a test waits for what must happen.
+// Hang is how long a test waits before it reports a hang.
 const Hang = 5 * time.Minute
 
-// Secret is what the nodes of the tests have in common.
+// Secret is the cluster secret used in tests.
 const Secret = "known to the nodes of the tests"
 
 func Within(t *testing.T) context.Context {
@@ -29,23 +29,24 @@ func Within(t *testing.T) context.Context {
 	return ctx
 }
 
-// Several is a cluster of schedulers with folders: in virtual time over a simulated network, outside of a bubble on loopback ports.
+// Several is a cluster with real data directories. It uses a simulated network
+// inside a synctest bubble and loopback ports otherwise.
 type Several struct {
 	T     *testing.T
-	Net   *sim.Network // nil outside of a bubble
+	Net   *sim.Network // nil outside a bubble
 	Peers []cluster.Peer
 	Dirs  map[string]string
 	Nodes map[string]*scheduler.Scheduler
 	opts  func(id string) []scheduler.Option
 }
 
-// StartSeveral starts the nodes a, b and c, which live until the test ends.
+// StartSeveral starts nodes a, b and c, and stops them when the test ends.
 func StartSeveral(t *testing.T, opts func(id string) []scheduler.Option) *Several {
 	t.Helper()
 	c := &Several{T: t, Dirs: make(map[string]string), Nodes: make(map[string]*scheduler.Scheduler), opts: opts}
 	if clock.Virtual() {
 		c.Net = sim.NewNetwork(1, sim.Path{Latency: time.Millisecond})
-		t.Cleanup(func() { time.Sleep(time.Hour) }) // runs last, and gives what was shut down time to go
+		t.Cleanup(func() { time.Sleep(time.Hour) }) // runs last; lets background goroutines exit
 	}
 	for _, id := range []string{"a", "b", "c"} {
 		address := id + ":1"
@@ -77,7 +78,7 @@ func StartSeveral(t *testing.T, opts func(id string) []scheduler.Option) *Severa
 	return c
 }
 
-// Start makes and starts a node. The caller puts it among the others.
+// Start creates and starts a node. The caller adds it to Nodes.
 func (c *Several) Start(id string, more ...scheduler.Option) *scheduler.Scheduler {
 	s := c.Make(id, more...)
 	if s == nil {
@@ -89,7 +90,7 @@ func (c *Several) Start(id string, more ...scheduler.Option) *scheduler.Schedule
 	return s
 }
 
-// Make makes a node that is yet to start, with the folder that it had.
+// Make creates a node on its existing data directory without starting it.
 func (c *Several) Make(id string, more ...scheduler.Option) *scheduler.Scheduler {
 	cfg := cluster.Config{ID: id, Peers: c.Peers, Secret: Secret}
 	for _, p := range c.Peers {
@@ -130,7 +131,7 @@ func (c *Several) Leader() string {
 		select {
 		case <-time.After(time.Millisecond):
 		case <-ctx.Done():
-			c.T.Fatal("nobody leads")
+			c.T.Fatal("no leader")
 		}
 	}
 }
@@ -141,12 +142,12 @@ type World struct {
 	Net   *sim.Network
 	Ids   []string
 	disks map[string]*sim.Disk
-	hosts map[string]*sim.Host // of those that were not given another network
+	hosts map[string]*sim.Host // only nodes without a custom network
 	Nodes map[string]*scheduler.Scheduler
 	opts  func(id string) []scheduler.Option
 }
 
-// InBubble runs a test of three nodes, a, b and c, that have started. The test of the bubble is w.t.
+// InBubble runs a test against running nodes a, b and c. The test must use w.T.
 func InBubble(t *testing.T, opts func(id string) []scheduler.Option, run func(w *World)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -169,7 +170,7 @@ func InBubble(t *testing.T, opts func(id string) []scheduler.Option, run func(w 
 
 		run(w)
 		w.Net.Heal()
-		time.Sleep(10 * time.Second) // what has begun ends while there is a majority that takes its reports
+		time.Sleep(10 * time.Second) // let running handlers finish while there is still a quorum
 		for id := range w.Nodes {
 			w.Stop(id)
 		}
@@ -184,7 +185,7 @@ func (w *World) Peers() (peers []cluster.Peer) {
 	return peers
 }
 
-// Make makes a node that is yet to start.
+// Make creates a node without starting it.
 func (w *World) Make(id string, c cluster.Config) *scheduler.Scheduler {
 	w.T.Helper()
 	mount := w.disks[id].Mount()
@@ -212,7 +213,7 @@ func (w *World) Stop(id string) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(w.T.Context()), time.Minute)
 	defer cancel()
 	if err := w.Nodes[id].Shutdown(ctx); err != nil {
-		w.T.Errorf("shutdown of %s: %v", id, err)
+		w.T.Errorf("shutdown %s: %v", id, err)
 	}
 	delete(w.Nodes, id)
 }
@@ -220,7 +221,7 @@ func (w *World) Stop(id string) {
 // Disk returns the disk of a node.
 func (w *World) Disk(id string) *sim.Disk { return w.disks[id] }
 
-// Kill ends a process at once: nothing that it does counts any more.
+// Kill simulates kill -9: the node's later actions have no effect.
 func (w *World) Kill(id string) {
 	w.disks[id].Crash()
 	w.hosts[id].Kill(false)
@@ -230,7 +231,7 @@ func (w *World) Kill(id string) {
 	delete(w.Nodes, id)
 }
 
-// Leader returns who leads, once somebody does.
+// Leader waits for a leader and returns its ID.
 func (w *World) Leader() string {
 	for {
 		for id, s := range w.Nodes {
@@ -242,20 +243,20 @@ func (w *World) Leader() string {
 	}
 }
 
-// Followers returns who does not lead, by ID.
+// Followers returns the IDs of the other nodes.
 func (w *World) Followers() []string {
 	leader := w.Leader()
 	return slices.DeleteFunc(slices.Clone(w.Ids), func(id string) bool { return id == leader })
 }
 
-// Soon returns a context for calls that must come to an end.
+// Soon returns a context that times out after d.
 func (w *World) Soon(d time.Duration) context.Context {
 	ctx, cancel := context.WithTimeout(w.T.Context(), d)
 	w.T.Cleanup(cancel)
 	return ctx
 }
 
-// CutOff cuts a node of the world off from the others.
+// CutOff partitions a node from the others.
 func (w *World) CutOff(id string) {
 	for _, other := range w.Ids {
 		if other != id {

@@ -11,33 +11,32 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// Check returns each promise that the history breaks, as a sentence; none if it
-// is as it should be.
+// Check returns a description of every guarantee that the history violates.
 func (h *History) Check() []string {
 	c := checker{h: h}
-	c.acknowledged()
-	c.results()
-	c.endings()
-	c.fences()
-	c.ledgers()
-	c.uniqueKeys()
-	c.limits()
-	c.checkpoints()
-	c.dueTimes()
-	return c.broken
+	c.checkAcks()
+	c.checkResults()
+	c.checkFinalStates()
+	c.checkFences()
+	c.checkLedgers()
+	c.checkUniqueKeys()
+	c.checkLimits()
+	c.checkCheckpoints()
+	c.checkDueTimes()
+	return c.violations
 }
 
 type checker struct {
-	h      *History
-	broken []string
+	h          *History
+	violations []string
 }
 
-func (c *checker) breaks(format string, args ...any) {
-	c.broken = append(c.broken, fmt.Sprintf(format, args...))
+func (c *checker) failf(format string, args ...any) {
+	c.violations = append(c.violations, fmt.Sprintf(format, args...))
 }
 
-// acknowledged: what a call returned for is there, ended, and as was asked.
-func (c *checker) acknowledged() {
+// checkAcks verifies that every acknowledged call took effect and every run finished.
+func (c *checker) checkAcks() {
 	for _, a := range c.h.Acks {
 		if a.Op != OpEnqueue && a.Op != OpCancel {
 			continue
@@ -45,133 +44,133 @@ func (c *checker) acknowledged() {
 		r, ok := c.h.Runs[a.Run]
 		switch {
 		case !ok:
-			c.breaks("run %v is lost: %s was acknowledged in round %d", a.Run, a.Op, a.Round)
+			c.failf("run %v is lost: %s was acknowledged in round %d", a.Run, a.Op, a.Round)
 		case a.Op == OpCancel && r.State != scheduler.Canceled:
-			c.breaks("run %v is %v: its cancel was acknowledged in round %d", a.Run, r.State, a.Round)
+			c.failf("run %v is %v, but its cancellation was acknowledged in round %d", a.Run, r.State, a.Round)
 		case a.Op == OpEnqueue:
-			if w, err := work(&r); err != nil || w != a.Work {
-				c.breaks("run %v has input %s, and was asked for with %+v", a.Run, r.Input, a.Work)
+			if w, err := decodeWork(&r); err != nil || w != a.Work {
+				c.failf("run %v has input %s, want %+v", a.Run, r.Input, a.Work)
 			}
 		}
 	}
 	for id, r := range c.h.Runs {
 		if !r.State.Final() {
-			c.breaks("run %v has not ended: it is %v", id, r.State)
+			c.failf("run %v did not finish: state is %v", id, r.State)
 		}
 	}
 }
 
-// crashBudget is how many lost leases end a run that has many attempts.
+// crashBudget is the number of lost leases that fails a run with attempts to spare.
 const crashBudget = 3
 
-// results: a run ends as its kind says, with the result of the attempt that was
-// accepted.
-func (c *checker) results() {
+// checkResults verifies that each run has the outcome its kind calls for and the
+// result of the accepted attempt.
+func (c *checker) checkResults() {
 	ended := make(map[scheduler.RunID][]uint64)
-	for _, f := range c.h.Facts {
-		if f.What == Ended {
+	for _, f := range c.h.Events {
+		if f.Kind == Ended {
 			ended[f.Run] = append(ended[f.Run], f.Fence)
 		}
 	}
 
 	for id, r := range c.h.Runs {
-		w, err := work(&r)
+		w, err := decodeWork(&r)
 		if err != nil {
-			c.breaks("run %v has an input that cannot be read: %v", id, err)
+			c.failf("run %v: decode input: %v", id, err)
 			continue
 		}
 
 		lost := r.State == scheduler.Failed && r.Crashes >= crashBudget
 		switch {
 		case r.State == scheduler.Succeeded && w.Kind != Doomed:
-			var d Done
+			var d Result
 			if err := json.Unmarshal(r.Result, &d); err != nil {
-				c.breaks("run %v has a result that cannot be read: %v", id, err)
+				c.failf("run %v: decode result: %v", id, err)
 			} else if d.N != w.N || d.Fence != r.Fence {
-				c.breaks("run %v has result %+v, its input is %d and its accepted fence %d", id, d, w.N, r.Fence)
+				c.failf("run %v has result %+v, want input %d and accepted fence %d", id, d, w.N, r.Fence)
 			}
 			if !slices.Contains(ended[id], r.Fence) {
-				c.breaks("run %v has succeeded, and its handler never returned under fence %d", id, r.Fence)
+				c.failf("run %v succeeded, but its handler never returned with fence %d", id, r.Fence)
 			}
 		case r.State == scheduler.Failed && w.Kind == Doomed, lost, w.Kind == Victim && r.State == scheduler.Canceled:
 		case r.State.Final():
-			c.breaks("run %v of kind %s has %v: %s (%d failures, %d crashes)", id, w.Kind, r.State, r.Error, r.Failures, r.Crashes)
+			c.failf("run %v of kind %s %v: %s (%d failures, %d crashes)", id, w.Kind, r.State, r.Error, r.Failures, r.Crashes)
 		}
 	}
 }
 
-// endings: a final state never changes, nor what it came with.
-func (c *checker) endings() {
+// checkFinalStates verifies that a finished run never changes.
+func (c *checker) checkFinalStates() {
 	for i := range c.h.Seen {
 		was := &c.h.Seen[i]
 		is, ok := c.h.Runs[was.ID]
 		switch {
 		case !ok:
-			c.breaks("run %v is lost: it was seen to have %v", was.ID, was.State)
+			c.failf("run %v is lost: it was observed in state %v", was.ID, was.State)
 		case is.State != was.State || is.Fence != was.Fence || !bytes.Equal(is.Result, was.Result) ||
 			is.Error != was.Error || !is.Finished.Equal(was.Finished):
-			c.breaks("run %v had %v under fence %d with %s at %v, and now has %v under fence %d with %s at %v", was.ID,
+			c.failf("run %v changed from %v (fence %d, result %s, at %v) to %v (fence %d, result %s, at %v)", was.ID,
 				was.State, was.Fence, was.Result, was.Finished, is.State, is.Fence, is.Result, is.Finished)
 		}
 	}
 }
 
-// fences: they grow from attempt to attempt of a run, no two runs have the same,
-// and none is granted once the run has ended.
-func (c *checker) fences() {
-	last := make(map[scheduler.RunID]Fact)
+// checkFences verifies that fences increase with each attempt, are unique, and are
+// not issued after a run finishes.
+func (c *checker) checkFences() {
+	last := make(map[scheduler.RunID]Event)
 	owner := make(map[uint64]scheduler.RunID)
-	for _, f := range c.h.Facts {
-		if f.What != Began {
+	for _, f := range c.h.Events {
+		if f.Kind != Began {
 			continue
 		}
 		if o, taken := owner[f.Fence]; taken && o != f.Run {
-			c.breaks("runs %v and %v were both started under fence %d", o, f.Run, f.Fence)
+			c.failf("runs %v and %v both started with fence %d", o, f.Run, f.Fence)
 		}
 		owner[f.Fence] = f.Run
 		if l, again := last[f.Run]; again && (f.Fence <= l.Fence || f.Attempt <= l.Attempt) {
-			c.breaks("run %v: attempt %d with fence %d was started after attempt %d with fence %d",
+			c.failf("run %v: attempt %d with fence %d started after attempt %d with fence %d",
 				f.Run, f.Attempt, f.Fence, l.Attempt, l.Fence)
 		}
 		last[f.Run] = f
 		if r, ok := c.h.Runs[f.Run]; !ok {
-			c.breaks("run %v was started and is lost", f.Run)
+			c.failf("run %v started but is lost", f.Run)
 		} else if f.Fence > r.Fence {
-			c.breaks("run %v was started under fence %d, and ended under fence %d", f.Run, f.Fence, r.Fence)
+			c.failf("run %v started with fence %d but finished with fence %d", f.Run, f.Fence, r.Fence)
 		}
 	}
 }
 
-// ledgers: each tick has one outcome, and each run of a schedule its tick.
-func (c *checker) ledgers() {
+// checkLedgers verifies that every tick has one outcome and every scheduled run has a tick.
+func (c *checker) checkLedgers() {
 	for i := range c.h.Ledgers {
-		c.ledger(&c.h.Ledgers[i])
+		c.checkLedger(&c.h.Ledgers[i])
 	}
 }
 
-func (c *checker) ledger(l *Ledger) {
+func (c *checker) checkLedger(l *Ledger) {
 	if len(l.Ticks) == 0 {
-		c.breaks("schedule %q has no ticks", l.Schedule)
+		c.failf("schedule %q has no ticks", l.Schedule)
 		return
 	}
 
 	want := l.Ticks[0].Nominal
 	if first := want; !l.Created.IsZero() && first.After(l.Next(l.Created)) {
-		c.breaks("schedule %q: its first tick is %v, it was made at %v", l.Schedule, first, l.Created)
+		c.failf("schedule %q: first tick is %v, but it was created at %v", l.Schedule, first, l.Created)
 	}
 
 	made := make(map[scheduler.RunID]bool)
 	for _, t := range l.Ticks {
 		switch {
 		case t.Nominal.Before(want):
-			c.breaks("schedule %q: tick %v has two outcomes, or is none of the trigger's", l.Schedule, t.Nominal)
+			c.failf("schedule %q: tick %v has two outcomes or does not match the trigger", l.Schedule, t.Nominal)
 			continue
 		case t.Nominal.After(want):
-			c.breaks("schedule %q: tick %v has no outcome, the next is %v", l.Schedule, want, t.Nominal)
+			c.failf("schedule %q: tick %v has no outcome; the next recorded tick is %v", l.Schedule, want, t.Nominal)
 		}
 
 		if t.Outcome == scheduler.TickRan {
-			c.madeRun(l, &t, made)
+			c.checkTickRun(l, &t, made)
 		}
 
 		last := t.Nominal
@@ -179,7 +178,7 @@ func (c *checker) ledger(l *Ledger) {
 			last = l.Next(last)
 		}
 		if !t.Until.IsZero() && !last.Equal(t.Until) {
-			c.breaks("schedule %q: the span from %v to %v does not end with a tick", l.Schedule, t.Nominal, t.Until)
+			c.failf("schedule %q: the span from %v to %v does not end with a tick", l.Schedule, t.Nominal, t.Until)
 		}
 
 		want = l.Next(last)
@@ -187,26 +186,26 @@ func (c *checker) ledger(l *Ledger) {
 
 	for id, r := range c.h.Runs {
 		if r.Schedule == l.Schedule && !made[id] {
-			c.breaks("schedule %q: run %v of %v is of no tick", l.Schedule, id, r.Nominal)
+			c.failf("schedule %q: run %v for %v has no tick", l.Schedule, id, r.Nominal)
 		}
 	}
 }
 
-func (c *checker) madeRun(l *Ledger, t *scheduler.Tick, made map[scheduler.RunID]bool) {
+func (c *checker) checkTickRun(l *Ledger, t *scheduler.Tick, made map[scheduler.RunID]bool) {
 	r, ok := c.h.Runs[t.Run]
 	switch {
 	case !ok:
-		c.breaks("schedule %q: run %v of tick %v is lost", l.Schedule, t.Run, t.Nominal)
+		c.failf("schedule %q: run %v of tick %v is lost", l.Schedule, t.Run, t.Nominal)
 	case r.Schedule != l.Schedule || !r.Nominal.Equal(t.Nominal):
-		c.breaks("schedule %q: tick %v made run %v, which is of %q and %v", l.Schedule, t.Nominal, t.Run, r.Schedule, r.Nominal)
+		c.failf("schedule %q: tick %v created run %v, which belongs to %q at %v", l.Schedule, t.Nominal, t.Run, r.Schedule, r.Nominal)
 	case made[t.Run]:
-		c.breaks("schedule %q: run %v is of two ticks, the second being %v", l.Schedule, t.Run, t.Nominal)
+		c.failf("schedule %q: run %v belongs to two ticks; the second is %v", l.Schedule, t.Run, t.Nominal)
 	}
 	made[t.Run] = true
 }
 
-// uniqueKeys: no two runs that hold a key are live at a time.
-func (c *checker) uniqueKeys() {
+// checkUniqueKeys verifies that runs with the same unique key are never live together.
+func (c *checker) checkUniqueKeys() {
 	holders := make(map[string][]scheduler.Run)
 	for _, r := range c.h.Runs {
 		if r.UniqueKey != "" {
@@ -221,19 +220,19 @@ func (c *checker) uniqueKeys() {
 		for i := 1; i < len(runs); i++ {
 			a, b := &runs[i-1], &runs[i]
 			if a.Finished.IsZero() || b.Created.Before(a.Finished) {
-				c.breaks("unique key %q: run %v was made at %v, while %v held it until %v", key, b.ID, b.Created, a.ID, a.Finished)
+				c.failf("unique key %q: run %v was created at %v, but %v held the key until %v", key, b.ID, b.Created, a.ID, a.Finished)
 			}
 		}
 	}
 }
 
-// limits: of a queue's runs no more than its limit execute at a time.
-func (c *checker) limits() {
+// checkLimits verifies that no queue exceeds its concurrency limit.
+func (c *checker) checkLimits() {
 	busy := make(map[string]map[scheduler.RunID]bool)
-	life := 0
-	for _, f := range c.h.Facts {
-		if f.Life != life { // whatever an earlier process executed has ended with it
-			life = f.Life
+	generation := 0
+	for _, f := range c.h.Events {
+		if f.Generation != generation { // handlers die with their process
+			generation = f.Generation
 			clear(busy)
 		}
 
@@ -242,59 +241,58 @@ func (c *checker) limits() {
 			continue
 		}
 
-		switch f.What {
+		switch f.Kind {
 		case Began:
 			if busy[f.Queue] == nil {
 				busy[f.Queue] = make(map[scheduler.RunID]bool)
 			}
 			busy[f.Queue][f.Run] = true
 			if n := len(busy[f.Queue]); n > limit {
-				c.breaks("queue %q executed %d runs at a time, its limit is %d", f.Queue, n, limit)
+				c.failf("queue %q executed %d runs concurrently; its limit is %d", f.Queue, n, limit)
 			}
-		case Ended, Gave:
+		case Ended, Failed:
 			delete(busy[f.Queue], f.Run)
 		case Saved, Nothing:
 		}
 	}
 }
 
-// checkpoints: an attempt resumes from the last one that was acknowledged, or
-// from a later one.
-func (c *checker) checkpoints() {
+// checkCheckpoints verifies that an attempt resumes from the last acknowledged
+// checkpoint or a later one.
+func (c *checker) checkCheckpoints() {
 	saved := make(map[scheduler.RunID]int)
-	for _, f := range c.h.Facts {
-		switch f.What {
+	for _, f := range c.h.Events {
+		switch f.Kind {
 		case Began:
 			if f.Step < saved[f.Run] {
-				c.breaks("run %v: attempt %d resumed from step %d, and step %d was saved", f.Run, f.Attempt, f.Step, saved[f.Run])
+				c.failf("run %v: attempt %d resumed from step %d, but step %d was saved", f.Run, f.Attempt, f.Step, saved[f.Run])
 			}
 		case Saved:
 			saved[f.Run] = f.Step
-		case Ended, Gave, Nothing:
+		case Ended, Failed, Nothing:
 		}
 	}
 }
 
-// early is by how much a start may be before its time as the wall clock shows
-// it: delays are counted on another clock, which a correction of the time of day
-// does not move.
-const early = 100 * time.Millisecond
+// earlyTolerance is how early a start may appear on the wall clock. Delays use the
+// monotonic clock, which wall clock corrections do not affect.
+const earlyTolerance = 100 * time.Millisecond
 
-// dueTimes: nothing starts before its time.
-func (c *checker) dueTimes() {
+// checkDueTimes verifies that no run starts before it is due.
+func (c *checker) checkDueTimes() {
 	due := make(map[scheduler.RunID]int64)
 	for _, a := range c.h.Acks {
 		if a.Op == OpEnqueue && a.Delay > 0 {
 			due[a.Run] = a.Begun + int64(a.Delay)
 		}
 	}
-	for _, f := range c.h.Facts {
-		if f.What != Began {
+	for _, f := range c.h.Events {
+		if f.Kind != Began {
 			continue
 		}
 		for _, at := range [...]int64{due[f.Run], f.Due} {
-			if at != 0 && f.At < at-int64(early) {
-				c.breaks("run %v was started %v before its time", f.Run, time.Duration(at-f.At))
+			if at != 0 && f.At < at-int64(earlyTolerance) {
+				c.failf("run %v started %v before it was due", f.Run, time.Duration(at-f.At))
 			}
 		}
 	}

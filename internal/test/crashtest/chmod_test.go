@@ -8,19 +8,19 @@ import (
 	"testing"
 )
 
-// chmodReadOnly takes the permissions of a folder and of its files away, and
-// returns what gives them back.
+// chmodReadOnly makes a directory and its files read-only, and returns a function
+// that undoes it.
 func chmodReadOnly(t *testing.T, dir string) func() {
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join(dir, "*"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	set := func(file, folder os.FileMode) {
+	set := func(file, dirMode os.FileMode) {
 		for _, f := range files {
 			_ = os.Chmod(f, file)
 		}
-		if err := os.Chmod(dir, folder); err != nil {
+		if err := os.Chmod(dir, dirMode); err != nil {
 			t.Error(err)
 		}
 	}

@@ -26,20 +26,19 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
-// opened is what became of opening a folder.
-type opened struct {
-	Err    string
-	Named  bool     // Err is one of those that Start promises for damage
-	Wrong  []string // what was acknowledged and is not there, or is otherwise
-	Told   int      // runs of which it was said that they are damaged
-	Intact int
+// openResult is the outcome of opening a data directory.
+type openResult struct {
+	Err        string
+	Documented bool     // Err is one of the corruption errors that Start documents
+	Mismatches []string // acknowledged data that is missing or changed
+	Corrupt    int      // runs reported as corrupt
+	Intact     int
 }
 
-// openArgs are what a folder that is opened must have.
+// openArgs names the history that an opened directory must contain.
 type openArgs struct{ History string }
 
-// openRole opens one folder after the other, each with a scheduler, and tells what
-// it found in it.
+// openRole opens each directory it is sent with a new scheduler and reports what it finds.
 func openRole(c *harness.Child) error {
 	var a openArgs
 	if err := c.Parse(&a); err != nil {
@@ -53,34 +52,34 @@ func openRole(c *harness.Child) error {
 	if err := json.Unmarshal(raw, &h); err != nil {
 		return err
 	}
-	for dir := ""; c.Hear(&dir); {
+	for dir := ""; c.Receive(&dir); {
 		_, err := os.Stat(filepath.Join(dir, "log"))
-		l, err := newLoad(loadArgs{Dir: dir, Facts: dir + ".facts", Bolt: err != nil}, func(any) {})
+		l, err := newLoad(loadArgs{Dir: dir, EventLog: dir + ".events", Bolt: err != nil}, func(any) {})
 		if err != nil {
 			return err
 		}
-		c.Say(l.inspect(&h))
+		c.Report(l.inspect(&h))
 	}
 	return nil
 }
 
-func (l *load) inspect(h *crashtest.History) (o opened) {
-	ctx, cancel := context.WithTimeout(context.Background(), hang/2)
+func (l *load) inspect(h *crashtest.History) (o openResult) {
+	ctx, cancel := context.WithTimeout(context.Background(), testTimeout/2)
 	defer cancel()
 	if err := l.s.Start(ctx); err != nil {
 		o.Err = err.Error()
-		o.Named = errors.Is(err, scheduler.ErrCorrupt) || errors.Is(err, scheduler.ErrNewer)
+		o.Documented = errors.Is(err, scheduler.ErrCorrupt) || errors.Is(err, scheduler.ErrNewer)
 		return o
 	}
-	wrong := func(format string, args ...any) { o.Wrong = append(o.Wrong, fmt.Sprintf(format, args...)) }
+	wrong := func(format string, args ...any) { o.Mismatches = append(o.Mismatches, fmt.Sprintf(format, args...)) }
 	get := func(id scheduler.RunID, what string, good func(r *scheduler.Run) bool) {
 		switch r, err := l.s.Get(ctx, id); {
 		case errors.Is(err, scheduler.ErrCorrupt):
-			o.Told++
+			o.Corrupt++
 		case err != nil:
 			wrong("run %v, %s: %v", id, what, err)
 		case !good(&r):
-			wrong("run %v, %s: it is %v under fence %d with %s", id, what, r.State, r.Fence, r.Result)
+			wrong("run %v, %s: got state %v, fence %d, result %s", id, what, r.State, r.Fence, r.Result)
 		default:
 			o.Intact++
 		}
@@ -104,27 +103,27 @@ func (l *load) inspect(h *crashtest.History) (o opened) {
 	}
 	stop, now := context.WithCancel(ctx)
 	now()
-	_ = l.s.Shutdown(stop) // what a damaged file makes of it is not the question
+	_ = l.s.Shutdown(stop) // errors caused by the corrupt file are irrelevant here
 	return o
 }
 
-// A folder is the content of one that a killed process has left, and what was
-// acknowledged of it.
-type folder struct {
+// A dirImage holds the files of a stopped process and the history it acknowledged.
+type dirImage struct {
 	files   map[string][]byte
 	history string
 }
 
-// leftBehind makes a folder: of a process that was killed under load, or drained.
-func leftBehind(t *testing.T, bolt, drained bool) *folder {
+// captureImage runs a process under load, kills or drains it, and returns its data
+// directory.
+func captureImage(t *testing.T, bolt, drained bool) *dirImage {
 	t.Helper()
 	work := t.TempDir()
-	args := loadArgs{Dir: filepath.Join(work, "data"), Facts: filepath.Join(work, "facts"), Seed: 1, Life: 1, Bolt: bolt}
+	args := loadArgs{Dir: filepath.Join(work, "data"), EventLog: filepath.Join(work, "events"), Seed: 1, Generation: 1, Bolt: bolt}
 	p := spawn(t, "load", args)
-	p.heard(400)
+	p.awaitLines(400)
 	if drained {
 		p.Signal(syscall.SIGTERM)
-		if err := p.ends(); err != nil {
+		if err := p.wait(); err != nil {
 			t.Fatalf("drain: %v\n%s", err, p.Log())
 		}
 	}
@@ -145,7 +144,7 @@ func leftBehind(t *testing.T, bolt, drained bool) *folder {
 	if err != nil {
 		t.Fatal(err)
 	}
-	f := &folder{files: make(map[string][]byte), history: filepath.Join(work, "history")}
+	f := &dirImage{files: make(map[string][]byte), history: filepath.Join(work, "history")}
 	if err := os.WriteFile(f.history, raw, 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -163,9 +162,9 @@ func leftBehind(t *testing.T, bolt, drained bool) *folder {
 
 const page = 4096
 
-// lay puts the files into a folder, except one that is replaced; nil leaves it
-// out. Empty pages become holes.
-func (f *folder) lay(t *testing.T, dir, replaced string, by []byte) {
+// writeTo writes the image to dir, replacing one file. A nil replacement omits the
+// file. Zero pages become holes.
+func (f *dirImage) writeTo(t *testing.T, dir, replaced string, by []byte) {
 	t.Helper()
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		t.Fatal(err)
@@ -184,7 +183,7 @@ func (f *folder) lay(t *testing.T, dir, replaced string, by []byte) {
 			err = out.Truncate(int64(len(content)))
 		}
 		for at := 0; err == nil && at < len(content); at += page {
-			if part := content[at:min(at+page, len(content))]; !empty(part) {
+			if part := content[at:min(at+page, len(content))]; !allZero(part) {
 				_, err = out.WriteAt(part, int64(at))
 			}
 		}
@@ -194,141 +193,140 @@ func (f *folder) lay(t *testing.T, dir, replaced string, by []byte) {
 	}
 }
 
-func empty(b []byte) bool { return !slices.ContainsFunc(b, func(c byte) bool { return c != 0 }) }
+func allZero(b []byte) bool { return !slices.ContainsFunc(b, func(c byte) bool { return c != 0 }) }
 
-// An opener is a child that opens folders, another one once it has fallen.
+// An opener opens directories in a child process, which it restarts after a crash.
 type opener struct {
 	t *testing.T
-	f *folder
+	f *dirImage
 	p *process
 	n int
 
-	refused, intact int
+	rejected, intact int
 }
 
-// open opens the folder with one file replaced, and says what is wrong about what
-// comes of it.
+// open opens the image with one file replaced and checks the outcome.
 func (o *opener) open(what, name string, by []byte) {
 	o.t.Helper()
 	o.n++
 	dir := filepath.Join(o.t.TempDir(), fmt.Sprint(o.n))
-	o.f.lay(o.t, dir, name, by)
+	o.f.writeTo(o.t, dir, name, by)
 	defer os.RemoveAll(dir)
 	if o.p == nil {
 		o.p = spawn(o.t, "open", openArgs{o.f.history})
 	}
-	o.p.tell(dir)
-	var got opened
-	if !o.p.hear(&got) {
-		o.t.Errorf("%s: the process has ended: %v\n%.3000s", what, o.p.Err(), o.p.Log())
+	o.p.send(dir)
+	var got openResult
+	if !o.p.receive(&got) {
+		o.t.Errorf("%s: process exited: %v\n%.3000s", what, o.p.Err(), o.p.Log())
 		o.p = nil
 		return
 	}
 	switch {
-	case got.Err != "" && !got.Named:
+	case got.Err != "" && !got.Documented:
 		o.t.Errorf("%s: start: got %v, want %v", what, got.Err, scheduler.ErrCorrupt)
 	case got.Err != "":
-		o.refused++
-	case len(got.Wrong) > 0:
-		o.t.Errorf("%s: it opens, with %d wrong: %v", what, len(got.Wrong), got.Wrong[0])
+		o.rejected++
+	case len(got.Mismatches) > 0:
+		o.t.Errorf("%s: opened with %d mismatches: %v", what, len(got.Mismatches), got.Mismatches[0])
 	default:
 		o.intact++
 	}
 }
 
-// damages is how many damages of each kind each file gets.
-func damages(t *testing.T) int {
+// corruptionRounds returns how often each kind of corruption is applied to each file.
+func corruptionRounds(t *testing.T) int {
 	t.Helper()
 	return max(thorough.Rounds(t, 1, 3), *rounds/4)
 }
 
-// damaging runs a test that damages the folder of a process that was killed, and of
-// one that was drained.
-func damaging(t *testing.T, bolt bool, damage func(o *opener, rnd *rand.Rand, drained bool)) {
+// withImages runs a corruption test on the data directories of a killed and of a
+// drained process.
+func withImages(t *testing.T, bolt bool, corrupt func(o *opener, rnd *rand.Rand, drained bool)) {
 	t.Helper()
 	t.Parallel()
 	for _, drained := range []bool{false, true} {
 		t.Run(map[bool]string{false: "after_kill", true: "after_drain"}[drained], func(t *testing.T) {
 			t.Parallel()
-			o := &opener{t: t, f: leftBehind(t, bolt, drained)}
-			o.open("no damage", "", nil)
+			o := &opener{t: t, f: captureImage(t, bolt, drained)}
+			o.open("no corruption", "", nil)
 			if o.intact != 1 {
-				t.Fatal("the folder cannot be opened before it is damaged")
+				t.Fatal("cannot open the intact directory")
 			}
-			chance := uint64(*seed)
-			if chance == 0 {
-				chance = uint64(time.Now().UnixNano())
+			randSeed := uint64(*seed)
+			if randSeed == 0 {
+				randSeed = uint64(time.Now().UnixNano())
 			}
-			t.Logf("seed %d", chance)
-			damage(o, rand.New(rand.NewPCG(chance, 1)), drained)
-			t.Logf("%d damages: %d refused, %d without an effect on what was acknowledged", o.n-1, o.refused, o.intact-1)
+			t.Logf("seed %d", randSeed)
+			corrupt(o, rand.New(rand.NewPCG(randSeed, 1)), drained)
+			t.Logf("%d corruptions: %d rejected, %d did not affect acknowledged data", o.n-1, o.rejected, o.intact-1)
 		})
 	}
 }
 
-// A harm is what may happen to a file somewhere in the page at an offset. It returns
-// what it has done and the file as it is then.
-type harm func(rnd *rand.Rand, content []byte, at int) (what string, bad []byte)
+// A corruption modifies the page at an offset. It returns a description and the new
+// file content.
+type corruption func(rnd *rand.Rand, content []byte, at int) (what string, bad []byte)
 
-func bitChanged(rnd *rand.Rand, content []byte, at int) (what string, bad []byte) {
+func flipBit(rnd *rand.Rand, content []byte, at int) (what string, bad []byte) {
 	at += rnd.IntN(page)
 	bad = bytes.Clone(content)
 	bad[at] ^= 1 << rnd.IntN(8)
-	return fmt.Sprintf("a bit changed at %d", at), bad
+	return fmt.Sprintf("a bit flipped at %d", at), bad
 }
 
-func sectorLost(rnd *rand.Rand, content []byte, at int) (what string, bad []byte) {
+func zeroSector(rnd *rand.Rand, content []byte, at int) (what string, bad []byte) {
 	at += 512 * rnd.IntN(page/512)
 	bad = bytes.Clone(content)
 	clear(bad[at : at+512])
-	return fmt.Sprintf("a sector lost at %d", at), bad
+	return fmt.Sprintf("a sector zeroed at %d", at), bad
 }
 
-func cutOff(rnd *rand.Rand, content []byte, at int) (what string, bad []byte) {
+func truncate(rnd *rand.Rand, content []byte, at int) (what string, bad []byte) {
 	at += rnd.IntN(page)
-	return fmt.Sprintf("all lost from %d", at), content[:at:at]
+	return fmt.Sprintf("its tail truncated at %d", at), content[:at:at]
 }
 
-// harm opens the folder n times for each harm of a file of it.
-func (o *opener) harm(rnd *rand.Rand, name string, n int, harms ...harm) {
+// corrupt applies each corruption to a file n times and opens the directory each time.
+func (o *opener) corrupt(rnd *rand.Rand, name string, n int, corruptions ...corruption) {
 	o.t.Helper()
 	content := o.f.files[name]
 	used := usedPages(content)
 	for range n {
-		for _, h := range harms {
+		for _, h := range corruptions {
 			what, bad := h(rnd, content, used[rnd.IntN(len(used))]*page)
 			o.open(name+" with "+what, name, bad)
 		}
 	}
 }
 
-func TestDamage_is_refused_or_repaired(t *testing.T) {
-	damaging(t, true, func(o *opener, rnd *rand.Rand, _ bool) {
+func TestCorruption_RejectedOrRepaired(t *testing.T) {
+	withImages(t, true, func(o *opener, rnd *rand.Rand, _ bool) {
 		for _, name := range []string{"state.db", "raft.db"} {
-			o.harm(rnd, name, damages(o.t), bitChanged, sectorLost, cutOff)
-			o.open(name+" cut to nothing", name, []byte{})
+			o.corrupt(rnd, name, corruptionRounds(o.t), flipBit, zeroSector, truncate)
+			o.open(name+" truncated to zero", name, []byte{})
 			for meta := range 2 {
 				bad := bytes.Clone(o.f.files[name])
 				bad[meta*page+20] ^= 1
-				o.open(fmt.Sprintf("%s with meta page %d damaged", name, meta), name, bad)
+				o.open(fmt.Sprintf("%s with corrupt meta page %d", name, meta), name, bad)
 			}
 		}
 	})
 }
 
-// The segment log, in a folder of several files. A sector that is lost after a kill
-// may be one of a write that was under way, so that is tried after a drain alone.
-func TestDamage_of_segments_is_refused_or_repaired(t *testing.T) {
-	damaging(t, false, func(o *opener, rnd *rand.Rand, drained bool) {
-		harms := []harm{bitChanged}
+// After a kill, a lost sector is indistinguishable from a torn write, so that case
+// is only tested after a drain.
+func TestCorruption_SegmentsRejectedOrRepaired(t *testing.T) {
+	withImages(t, false, func(o *opener, rnd *rand.Rand, drained bool) {
+		corruptions := []corruption{flipBit}
 		if drained {
-			harms = append(harms, sectorLost, cutOff)
+			corruptions = append(corruptions, zeroSector, truncate)
 		}
 		for _, name := range slices.Sorted(maps.Keys(o.f.files)) {
-			if filepath.Dir(name) != "log" || empty(o.f.files[name]) {
+			if filepath.Dir(name) != "log" || allZero(o.f.files[name]) {
 				continue
 			}
-			o.harm(rnd, name, 2*damages(o.t), harms...)
+			o.corrupt(rnd, name, 2*corruptionRounds(o.t), corruptions...)
 			o.open(name+" is missing", name, nil)
 		}
 	})
@@ -336,17 +334,17 @@ func TestDamage_of_segments_is_refused_or_repaired(t *testing.T) {
 
 func usedPages(b []byte) (used []int) {
 	for at := 0; at+page <= len(b); at += page {
-		if !empty(b[at : at+page]) {
+		if !allZero(b[at : at+page]) {
 			used = append(used, at/page)
 		}
 	}
 	return used
 }
 
-func TestDamage_missing_file_is_refused_or_made_up_for(t *testing.T) {
+func TestCorruption_MissingFileRejectedOrRebuilt(t *testing.T) {
 	t.Parallel()
 	for _, drained := range []bool{false, true} {
-		f := leftBehind(t, true, drained)
+		f := captureImage(t, true, drained)
 		o := &opener{t: t, f: f}
 		o.open("raft.db is missing", "raft.db", nil)
 		o.open("state.db is missing", "state.db", nil)
@@ -354,11 +352,11 @@ func TestDamage_missing_file_is_refused_or_made_up_for(t *testing.T) {
 	}
 }
 
-// Raft keeps no checksum over an entry's kind, and passes over kinds it does not
-// know or that mean nothing: a command must not become one of them.
-func TestDamage_entry_of_another_kind_is_refused(t *testing.T) {
+// Raft does not checksum the entry type and skips unknown and no-op types, so a
+// corrupt type could silently drop a command.
+func TestCorruption_EntryTypeRejected(t *testing.T) {
 	t.Parallel()
-	f := leftBehind(t, true, false)
+	f := captureImage(t, true, false)
 	o := &opener{t: t, f: f}
 	for kind := byte(1); kind < 9; kind++ {
 		path := filepath.Join(t.TempDir(), "raft.db")
@@ -375,7 +373,7 @@ func TestDamage_entry_of_another_kind_is_refused(t *testing.T) {
 			v = bytes.Clone(v)
 			at := bytes.Index(v, []byte("Type")) + len("Type")
 			if v[at] != 0 {
-				return fmt.Errorf("the last entry is of kind %d, and should be a command", v[at])
+				return fmt.Errorf("last entry has type %d, want a command", v[at])
 			}
 			v[at] = kind
 			return logs.Put(bytes.Clone(k), v)
@@ -383,9 +381,9 @@ func TestDamage_entry_of_another_kind_is_refused(t *testing.T) {
 		if err := errors.Join(err, db.Close()); err != nil {
 			t.Fatal(err)
 		}
-		o.open(fmt.Sprintf("last entry of kind %d", kind), "raft.db", read(t, path))
+		o.open(fmt.Sprintf("last entry with type %d", kind), "raft.db", read(t, path))
 	}
-	if o.refused != 8 {
-		t.Errorf("refused: got %d of 8", o.refused)
+	if o.rejected != 8 {
+		t.Errorf("rejected = %d, want 8", o.rejected)
 	}
 }

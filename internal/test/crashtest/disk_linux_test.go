@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// disks are two that get full: a small file system of its own, and the limit that
-// a process has for the size of its files, which anybody may lower.
+// disks lists two ways to run out of space: a small file system, and the process's
+// file size limit, which needs no privileges.
 var disks = map[string]func(t *testing.T) *disk{"small_file_system": smallDisk, "limited_file_size": limitedFiles}
 
 // smallDisk skips the test where mounting is not permitted.
@@ -21,7 +21,7 @@ func smallDisk(t *testing.T) *disk {
 		t.Fatal(err)
 	}
 	if err := syscall.Mount("tmpfs", dir, "tmpfs", 0, "size=48m"); err != nil {
-		t.Skipf("a file system cannot be mounted: %v", err)
+		t.Skipf("cannot mount a file system: %v", err)
 	}
 	t.Cleanup(func() {
 		if err := syscall.Unmount(dir, 0); err != nil {
@@ -46,7 +46,7 @@ func smallDisk(t *testing.T) *disk {
 				t.Fatalf("fill the disk: %v", err)
 			}
 		},
-		room: func() {
+		free: func() {
 			if err := os.Remove(ballast); err != nil {
 				t.Fatal(err)
 			}
@@ -54,46 +54,45 @@ func smallDisk(t *testing.T) *disk {
 	}
 }
 
-// limitedFiles lets no file of this process grow beyond a size while the disk is
-// full.
+// limitedFiles simulates a full disk with RLIMIT_FSIZE.
 func limitedFiles(t *testing.T) *disk {
 	t.Helper()
 	var was syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_FSIZE, &was); err != nil {
-		t.Skipf("the limit of file sizes cannot be read: %v", err)
+		t.Skipf("cannot read the file size limit: %v", err)
 	}
 	signal.Ignore(syscall.SIGXFSZ)
-	room := func() {
+	free := func() {
 		if err := syscall.Setrlimit(syscall.RLIMIT_FSIZE, &was); err != nil {
-			t.Errorf("raise the limit of file sizes: %v", err)
+			t.Errorf("restore the file size limit: %v", err)
 		}
 	}
 	t.Cleanup(func() {
-		room()
+		free()
 		signal.Reset(syscall.SIGXFSZ)
 	})
 	return &disk{
 		dir:  t.TempDir(),
 		full: syscall.EFBIG,
-		room: room,
+		free: free,
 		fill: func() {
 			if err := syscall.Setrlimit(syscall.RLIMIT_FSIZE, &syscall.Rlimit{Cur: 256 << 10, Max: was.Max}); err != nil {
-				t.Skipf("the limit of file sizes cannot be lowered: %v", err)
+				t.Skipf("cannot lower the file size limit: %v", err)
 			}
 		},
 	}
 }
 
-// readOnly takes the permission to write to a folder away, and returns what gives
-// it back, and the error that writing gets meanwhile.
+// readOnly makes a directory read-only. It returns a function that undoes this, and
+// the error to expect from writes.
 func readOnly(t *testing.T, dir string) (writable func(), want error) {
 	t.Helper()
-	if os.Geteuid() != 0 { // whom permissions do not stop
+	if os.Geteuid() != 0 { // root ignores permissions
 		return chmodReadOnly(t, dir), os.ErrPermission
 	}
 	err := syscall.Mount(dir, dir, "", syscall.MS_BIND, "")
 	if err != nil {
-		t.Skipf("root writes everywhere, and a folder cannot be mounted: %v", err)
+		t.Skipf("running as root and cannot bind-mount: %v", err)
 	}
 	unmount := func() {
 		if err := syscall.Unmount(dir, syscall.MNT_DETACH); err != nil {
@@ -102,7 +101,7 @@ func readOnly(t *testing.T, dir string) (writable func(), want error) {
 	}
 	if err := syscall.Mount("", dir, "", syscall.MS_BIND|syscall.MS_REMOUNT|syscall.MS_RDONLY, ""); err != nil {
 		unmount()
-		t.Skipf("root writes everywhere, and a folder cannot be mounted read-only: %v", err)
+		t.Skipf("running as root and cannot remount read-only: %v", err)
 	}
 	done := false
 	once := func() {

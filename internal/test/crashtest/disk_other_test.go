@@ -7,11 +7,10 @@ import (
 	"testing"
 )
 
-// disks are made on Linux alone.
 var disks = map[string]func(t *testing.T) *disk{
 	"small_file_system": func(t *testing.T) *disk {
 		t.Helper()
-		t.Skip("only on Linux a small file system can be mounted")
+		t.Skip("mounting a small file system requires Linux")
 		return nil
 	},
 }
@@ -19,7 +18,7 @@ var disks = map[string]func(t *testing.T) *disk{
 func readOnly(t *testing.T, dir string) (writable func(), want error) {
 	t.Helper()
 	if os.Geteuid() == 0 {
-		t.Skip("root writes everywhere")
+		t.Skip("root ignores permissions")
 	}
 	return chmodReadOnly(t, dir), os.ErrPermission
 }

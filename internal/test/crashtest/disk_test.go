@@ -19,26 +19,27 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
-// A disk is a folder on one that can be filled.
+// A disk is a directory on a device that the test can fill.
 type disk struct {
 	dir  string
-	full syscall.Errno // what writing gets once it is
+	full syscall.Errno // the write error when full
 	fill func()
-	room func() // makes room again
+	free func()
 }
 
-func TestDisk_full_refuses_calls_and_recovers_by_itself(t *testing.T) {
+func TestFullDisk_RejectsCallsAndRecovers(t *testing.T) {
 	t.Parallel()
 	for name, newDisk := range disks {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			if os.Getenv(ownVar) != "" {
+			if os.Getenv(dedicatedEnv) != "" {
 				fullDisk(t, newDisk(t))
 				return
 			}
-			// A limit of file sizes is one of the process: it gets one of its own, which tells where it hangs before this one does.
+			// The file size limit is per process, so rerun the test in a child. The
+			// child times out first and prints its stacks.
 			c := exec.Command(os.Args[0], "-test.run=^"+strings.ReplaceAll(t.Name(), "/", "$/^")+"$", "-test.v", "-test.timeout=9m")
-			c.Env = append(os.Environ(), ownVar+"=1")
+			c.Env = append(os.Environ(), dedicatedEnv+"=1")
 			out, err := c.CombinedOutput()
 			switch {
 			case err != nil:
@@ -50,14 +51,14 @@ func TestDisk_full_refuses_calls_and_recovers_by_itself(t *testing.T) {
 	}
 }
 
-// ownVar tells a process that it is there for this one test.
-const ownVar = "ESCAPEMENT_CRASH_OWN"
+// dedicatedEnv marks a process that runs only this test.
+const dedicatedEnv = "ESCAPEMENT_CRASH_OWN"
 
 func fullDisk(t *testing.T, d *disk) {
 	t.Helper()
-	ctx := guarded(t)
-	args := loadArgs{Dir: filepath.Join(d.dir, "data"), Facts: filepath.Join(t.TempDir(), "facts"), Life: 1}
-	l := begin(ctx, t, args)
+	ctx := testContext(t)
+	args := loadArgs{Dir: filepath.Join(d.dir, "data"), EventLog: filepath.Join(t.TempDir(), "events"), Generation: 1}
+	l := startLoad(ctx, t, args)
 	h := &crashtest.History{Limits: map[string]int{narrowQueue: narrowLimit}}
 	enqueue := func(ctx context.Context, w crashtest.Work, meta string) (scheduler.RunID, error) {
 		f, err := job.Enqueue(ctx, l.s, w, scheduler.Meta("ballast", meta))
@@ -77,10 +78,11 @@ func fullDisk(t *testing.T, d *disk) {
 		}
 	}
 	if got := l.s.Health(ctx); !got.OK {
-		t.Fatalf("health before: %v", got.Reasons)
+		t.Fatalf("unhealthy before the disk is full: %v", got.Reasons)
 	}
 
-	// Of a call that is in flight when the disk gets full nobody knows the outcome, so none is waited for longer than a second.
+	// A call in flight when the disk fills has an unknown outcome, so wait at most
+	// a second.
 	attempt := func(w crashtest.Work, meta string) error {
 		ctx, cancel := context.WithTimeout(ctx, time.Second)
 		defer cancel()
@@ -96,12 +98,12 @@ func fullDisk(t *testing.T, d *disk) {
 	for n := 0; !errors.Is(err, scheduler.ErrStorage); n++ {
 		err = attempt(crashtest.Work{Kind: crashtest.Plain, N: n}, ballast)
 		if n > 10_000 {
-			t.Fatal("the disk does not get full")
+			t.Fatal("disk never filled up")
 		}
 	}
-	t.Logf("%d calls were acknowledged before: %v", len(h.Acks), err)
+	t.Logf("%d calls acknowledged before: %v", len(h.Acks), err)
 	calls := thorough.Rounds(t, 10, 50)
-	for n := range calls { // some of what is written may fit yet, and then it is well for a moment
+	for n := range calls { // small writes may still fit and briefly restore health
 		if got := l.s.Health(ctx); !got.OK && !strings.Contains(strings.Join(got.Reasons, "; "), d.full.Error()) {
 			t.Fatalf("health on a full disk: got %+v, want the reason %q", got, d.full)
 		}
@@ -114,28 +116,28 @@ func fullDisk(t *testing.T, d *disk) {
 		t.Errorf("get on a full disk: got %v, %v, want %v", r.State, err, scheduler.Running)
 	}
 	close(l.release)
-	for ended := false; !ended; { // its handler returns, whatever becomes of the report
-		for _, f := range readFacts(t, args.Facts) {
-			ended = ended || f.Run == held && f.What == crashtest.Ended
+	for ended := false; !ended; { // the handler returns even if its result cannot be stored
+		for _, f := range readEvents(t, args.EventLog) {
+			ended = ended || f.Run == held && f.Kind == crashtest.Ended
 		}
 		if err := pause(ctx, 5*time.Millisecond); err != nil {
-			t.Fatalf("the running handler does not finish: %v", err)
+			t.Fatalf("running handler did not finish: %v", err)
 		}
 	}
 
-	d.room()
+	d.free()
 	for attempt(crashtest.Work{Kind: crashtest.Plain, N: 1}, "") != nil {
 		if pause(ctx, 20*time.Millisecond) != nil {
-			t.Fatalf("it does not recover: %+v", l.s.Health(t.Context()))
+			t.Fatalf("node did not recover: %+v", l.s.Health(t.Context()))
 		}
 	}
 	for !l.s.Health(ctx).OK {
 		if pause(ctx, 20*time.Millisecond) != nil {
-			t.Fatalf("health does not recover: %v", l.s.Health(t.Context()).Reasons)
+			t.Fatalf("health did not recover: %v", l.s.Health(t.Context()).Reasons)
 		}
 	}
 	if r, err := l.s.Await(ctx, held); err != nil || r.State != scheduler.Succeeded || r.Attempt != 1 {
-		t.Errorf("the held run: got %v in attempt %d, %v, want %v in the first", r.State, r.Attempt, err, scheduler.Succeeded)
+		t.Errorf("held run: got %v on attempt %d, %v, want %v on attempt 1", r.State, r.Attempt, err, scheduler.Succeeded)
 	}
 	for _, a := range h.Acks {
 		if r, err := l.s.Await(ctx, a.Run); err != nil || r.State != scheduler.Succeeded {
@@ -144,10 +146,10 @@ func fullDisk(t *testing.T, d *disk) {
 	}
 	shutdown(ctx, t, l)
 
-	args.Life++
-	settle(t, args, h)
-	h.Facts = readFacts(t, args.Facts)
+	args.Generation++
+	recoverAndCollect(t, args, h)
+	h.Events = readEvents(t, args.EventLog)
 	report(t, h)
-	args.Life++
-	again(t, args, h)
+	args.Generation++
+	checkCleanRestart(t, args, h)
 }

@@ -1,10 +1,9 @@
-// Package crashtest treats a scheduler as the world does: its tests run it in
-// child processes, kill them, freeze them, fill their disk and damage their
-// files, and then compare what is left with what was promised.
+// Package crashtest runs a scheduler in child processes, kills and freezes them,
+// fills their disks and corrupts their files, and then checks that the documented
+// guarantees held.
 //
-// A child is the test binary itself, started again with a role. It tells its
-// parent through a pipe what was acknowledged, and its handlers write what they
-// did to a file: neither is lost when the child is killed. Out of both, and of
-// what the scheduler says in the end, comes a [History], and [History.Check]
-// finds what in it breaks a promise.
+// A child is the test binary, re-executed with a role. It reports acknowledged
+// calls to its parent through a pipe, and its handlers append events to a file;
+// both survive a kill. Together with the scheduler's final state they form a
+// [History], which [History.Check] verifies.
 package crashtest

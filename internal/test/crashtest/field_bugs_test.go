@@ -23,25 +23,25 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/harness"
 )
 
-// A rowArgs is a life of a process in a test after a bug from the field.
-type rowArgs struct {
+// scenarioArgs configures a process in a test derived from a bug in another scheduler.
+type scenarioArgs struct {
 	loadArgs
-	Row    string
-	Die    string    // when the process kills itself: "before", "after" the handler
-	At     time.Time // of Times
-	MaxAge time.Duration
+	Scenario string
+	Die      string    // the process kills itself "before" or "after" the handler
+	At       time.Time // argument to Times
+	MaxAge   time.Duration
 }
 
-const short = 10 * time.Millisecond // the period of row 22
+const shortPeriod = 10 * time.Millisecond // schedule period in scenario 22
 
-func newRow(a rowArgs, say func(any)) (l *load, err error) {
-	l = &load{loadArgs: a.loadArgs, say: say, held: make(chan struct{}), release: make(chan struct{})}
-	if l.facts, err = openFacts(a.Facts); err != nil {
+func newScenario(a scenarioArgs, report func(any)) (l *load, err error) {
+	l = &load{loadArgs: a.loadArgs, report: report, held: make(chan struct{}), release: make(chan struct{})}
+	if l.events, err = openEventLog(a.EventLog); err != nil {
 		return nil, err
 	}
 	opts := []scheduler.Option{scheduler.WithDataDir(a.Dir), scheduler.WithHandler(job, l.handle)}
 	add := func(o scheduler.Option) { opts = append(opts, o) }
-	switch a.Row {
+	switch a.Scenario {
 	case "5":
 		add(scheduler.WithSchedule("each", scheduler.Every(200*time.Millisecond), tickOf(crashtest.Held, 0)))
 	case "9":
@@ -50,58 +50,57 @@ func newRow(a rowArgs, say func(any)) (l *load, err error) {
 		add(scheduler.WithSchedule("each", scheduler.Times(a.At), tickOf(crashtest.Plain, 0),
 			scheduler.CatchUp{MaxAge: a.MaxAge}))
 	case "22":
-		add(scheduler.WithSchedule("each", scheduler.Every(short), tickOf(crashtest.Plain, 0), scheduler.Overlap(scheduler.OverlapAllow)))
+		add(scheduler.WithSchedule("each", scheduler.Every(shortPeriod), tickOf(crashtest.Plain, 0), scheduler.Overlap(scheduler.OverlapAllow)))
 	}
 	if a.Die != "" {
-		add(scheduler.WithTracerProvider(deadlyProvider{when: a.Die}))
+		add(scheduler.WithTracerProvider(killingProvider{when: a.Die}))
 	}
 	l.s, err = scheduler.New(opts...)
 	return l, err
 }
 
-// A deadlyProvider kills its process where an attempt's span begins, which is
-// before the first line of the handler, or where it ends, which is after the last
-// and before the result is stored.
-type deadlyProvider struct {
+// A killingProvider kills the process when an attempt's span starts (before the
+// handler's first line) or ends (after the handler returns, before the result is stored).
+type killingProvider struct {
 	noop.TracerProvider
 	when string
 }
 
-func (p deadlyProvider) Tracer(string, ...trace.TracerOption) trace.Tracer {
-	return deadlyTracer{when: p.when}
+func (p killingProvider) Tracer(string, ...trace.TracerOption) trace.Tracer {
+	return killingTracer{when: p.when}
 }
 
-type deadlyTracer struct {
+type killingTracer struct {
 	noop.Tracer
 	when string
 }
 
-func (t deadlyTracer) Start(ctx context.Context, name string, _ ...trace.SpanStartOption) (context.Context, trace.Span) {
+func (t killingTracer) Start(ctx context.Context, name string, _ ...trace.SpanStartOption) (context.Context, trace.Span) {
 	if !strings.HasPrefix(name, "run ") {
 		return ctx, noop.Span{}
 	}
 	if t.when == "before" {
 		die()
 	}
-	return ctx, deadlySpan{}
+	return ctx, killingSpan{}
 }
 
-type deadlySpan struct{ noop.Span }
+type killingSpan struct{ noop.Span }
 
-func (deadlySpan) End(...trace.SpanEndOption) { die() }
+func (killingSpan) End(...trace.SpanEndOption) { die() }
 
 func die() {
 	_ = syscall.Kill(os.Getpid(), syscall.SIGKILL)
 	select {}
 }
 
-// rowRole lives, and does what its parent tells it.
-func rowRole(c *harness.Child) error {
-	var a rowArgs
+// scenarioRole starts a scheduler and executes the parent's commands.
+func scenarioRole(c *harness.Child) error {
+	var a scenarioArgs
 	if err := c.Parse(&a); err != nil {
 		return err
 	}
-	l, err := newRow(a, c.Say)
+	l, err := newScenario(a, c.Report)
 	if err != nil {
 		return err
 	}
@@ -109,23 +108,23 @@ func rowRole(c *harness.Child) error {
 	if err := l.s.Start(ctx); err != nil {
 		return err
 	}
-	c.Say("started")
-	go func() { // ends with the process
+	c.Report("started")
+	go func() {
 		<-l.held
-		c.Say("held")
+		c.Report("held")
 	}()
-	for order := ""; c.Hear(&order); {
-		switch verb, arg, _ := strings.Cut(order, " "); verb {
+	for command := ""; c.Receive(&command); {
+		switch verb, arg, _ := strings.Cut(command, " "); verb {
 		case "enqueue":
 			id := scheduler.NewRunID()
-			c.Say(id) // before the call, since the process may die of the run before the call returns
+			c.Report(id) // report first: the run may kill the process before the call returns
 			if _, err := l.s.Enqueue(ctx, job.With(crashtest.Work{Kind: crashtest.Kind(arg)}, scheduler.WithID(id))); err != nil {
 				return err
 			}
 		case "pause":
-			c.Say(fmt.Sprint(l.s.PauseSchedule(ctx, arg)))
+			c.Report(fmt.Sprint(l.s.PauseSchedule(ctx, arg)))
 		case "resume":
-			c.Say(fmt.Sprint(l.s.ResumeSchedule(ctx, arg)))
+			c.Report(fmt.Sprint(l.s.ResumeSchedule(ctx, arg)))
 		case "stop":
 			return l.s.Shutdown(ctx)
 		}
@@ -133,24 +132,23 @@ func rowRole(c *harness.Child) error {
 	return nil
 }
 
-// lives makes the arguments of a row's first life, and next those of the one
-// after it.
-func lives(t *testing.T, row string) rowArgs {
+// newScenarioArgs returns the arguments for a scenario's first process.
+func newScenarioArgs(t *testing.T, row string) scenarioArgs {
 	t.Helper()
 	work := t.TempDir()
-	return rowArgs{Row: row, loadArgs: loadArgs{Dir: filepath.Join(work, "data"), Facts: filepath.Join(work, "facts"), Life: 1}}
+	return scenarioArgs{Scenario: row, loadArgs: loadArgs{Dir: filepath.Join(work, "data"), EventLog: filepath.Join(work, "events"), Generation: 1}}
 }
 
-func (a rowArgs) next() rowArgs {
-	a.Life++
+func (a scenarioArgs) next() scenarioArgs {
+	a.Generation++
 	a.Die = ""
 	return a
 }
 
-// spawnRow starts a life in a process of its own, and waits until it has started.
-func spawnRow(t *testing.T, a rowArgs) *process {
+// spawnScenario starts a child and waits until its scheduler is running.
+func spawnScenario(t *testing.T, a scenarioArgs) *process {
 	t.Helper()
-	p := spawn(t, "rows", a)
+	p := spawn(t, "scenario", a)
 	p.expect("started")
 	return p
 }
@@ -158,44 +156,44 @@ func spawnRow(t *testing.T, a rowArgs) *process {
 func (p *process) expect(want string) {
 	p.t.Helper()
 	var got string
-	if p.must(&got); got != want {
+	if p.mustReceive(&got); got != want {
 		p.t.Fatalf("child %s: got %q, want %q", p.name, got, want)
 	}
 }
 
-// lastLife is a life in this process; no handler is held in it.
-func lastLife(t *testing.T, a rowArgs) *load {
+// startInProcess runs the scenario in this process, without holding handlers.
+func startInProcess(t *testing.T, a scenarioArgs) *load {
 	t.Helper()
-	l, err := newRow(a, func(any) {})
+	l, err := newScenario(a, func(any) {})
 	if err != nil {
 		t.Fatal(err)
 	}
 	close(l.release)
-	if err := l.s.Start(guarded(t)); err != nil {
+	if err := l.s.Start(testContext(t)); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
 		l.s.Shutdown(context.WithoutCancel(t.Context()))
-		l.facts.f.Close()
+		l.events.f.Close()
 	})
 	return l
 }
 
-// soon waits until a condition holds.
-func soon(t *testing.T, what string, ok func(ctx context.Context) bool) {
+// eventually waits until a condition holds.
+func eventually(t *testing.T, what string, ok func(ctx context.Context) bool) {
 	t.Helper()
-	ctx := guarded(t)
+	ctx := testContext(t)
 	for !ok(ctx) {
 		if pause(ctx, 10*time.Millisecond) != nil {
-			t.Fatalf("it does not come to be that %s", what)
+			t.Fatalf("timed out waiting until %s", what)
 		}
 	}
 }
 
-func began(t *testing.T, a rowArgs, id scheduler.RunID) (n int) {
+func countStarts(t *testing.T, a scenarioArgs, id scheduler.RunID) (n int) {
 	t.Helper()
-	for _, f := range readFacts(t, a.Facts) {
-		if f.Run == id && f.What == crashtest.Began {
+	for _, f := range readEvents(t, a.EventLog) {
+		if f.Run == id && f.Kind == crashtest.Began {
 			n++
 		}
 	}
@@ -205,20 +203,20 @@ func began(t *testing.T, a rowArgs, id scheduler.RunID) (n int) {
 // Variant C: all nodes are killed.
 func TestFieldBug05_StuckRunning(t *testing.T) {
 	t.Parallel()
-	a := lives(t, "5")
-	p := spawnRow(t, a)
+	a := newScenarioArgs(t, "5")
+	p := spawnScenario(t, a)
 	p.expect("held")
 	p.kill()
-	l := lastLife(t, a.next())
-	ctx := guarded(t)
+	l := startInProcess(t, a.next())
+	ctx := testContext(t)
 	all := ticks(ctx, t, l.s, "each")
-	first := slices.IndexFunc(all, func(tick scheduler.Tick) bool { return tick.Outcome == scheduler.TickRan }) // others may be merged into it
+	first := slices.IndexFunc(all, func(tick scheduler.Tick) bool { return tick.Outcome == scheduler.TickRan }) // earlier ticks may be merged into it
 	r, err := l.s.Await(ctx, all[first].Run)
 	if err != nil || r.State != scheduler.Succeeded || r.Crashes != 1 || r.Attempt != 2 {
-		t.Errorf("the run whose node was killed: got %v in attempt %d after %d crashes, %v, want %v in the second after one",
+		t.Errorf("run on the killed node: got %v on attempt %d after %d crashes, %v, want %v on attempt 2 after 1 crash",
 			r.State, r.Attempt, r.Crashes, err, scheduler.Succeeded)
 	}
-	soon(t, "a later tick runs", func(ctx context.Context) bool {
+	eventually(t, "a later tick runs", func(ctx context.Context) bool {
 		n := 0
 		for _, tick := range ticks(ctx, t, l.s, "each") {
 			if tick.Outcome == scheduler.TickRan {
@@ -234,7 +232,7 @@ func TestFieldBug10_WorkerKilledWithATaskInHand(t *testing.T) {
 	for _, c := range []struct {
 		name, die string
 		kind      crashtest.Kind
-		begun     int // how many times the handler began in all
+		begun     int // total handler starts
 	}{
 		{"in_the_middle", "", crashtest.Held, 2},
 		{"before_the_first_line", "before", crashtest.Plain, 1},
@@ -242,28 +240,28 @@ func TestFieldBug10_WorkerKilledWithATaskInHand(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			a := lives(t, "10")
+			a := newScenarioArgs(t, "10")
 			a.Die = c.die
-			p := spawnRow(t, a)
-			p.tell("enqueue " + string(c.kind))
+			p := spawnScenario(t, a)
+			p.send("enqueue " + string(c.kind))
 			var id scheduler.RunID
-			p.must(&id)
+			p.mustReceive(&id)
 			if c.die == "" {
 				p.expect("held")
 				p.kill()
-			} else if err := p.ends(); err == nil {
+			} else if err := p.wait(); err == nil {
 				t.Fatal("the process did not kill itself")
 			}
-			l := lastLife(t, a.next())
-			r, err := l.s.Await(guarded(t), id)
+			l := startInProcess(t, a.next())
+			r, err := l.s.Await(testContext(t), id)
 			if err != nil || r.State != scheduler.Succeeded || r.Attempt != 2 || r.Crashes != 1 {
-				t.Errorf("run: got %v in attempt %d after %d crashes, %v, want %v in the second after one",
+				t.Errorf("run: got %v on attempt %d after %d crashes, %v, want %v on attempt 2 after 1 crash",
 					r.State, r.Attempt, r.Crashes, err, scheduler.Succeeded)
 			}
-			if got := began(t, a, id); got != c.begun {
-				t.Errorf("the handler began %d times, want %d", got, c.begun)
+			if got := countStarts(t, a, id); got != c.begun {
+				t.Errorf("handler starts = %d, want %d", got, c.begun)
 			}
-			want := string(mustJSON(crashtest.Done{Fence: r.Fence}))
+			want := string(mustJSON(crashtest.Result{Fence: r.Fence}))
 			if string(r.Result) != want {
 				t.Errorf("result: got %s, want %s", r.Result, want)
 			}
@@ -271,26 +269,26 @@ func TestFieldBug10_WorkerKilledWithATaskInHand(t *testing.T) {
 	}
 }
 
-// The week is shortened to a second and a half, and its days to a seventh.
+// A weekly schedule with daily restarts, scaled to a week of 1.5 seconds.
 func TestFieldBug09_LostOnRestart(t *testing.T) {
 	t.Parallel()
-	a := lives(t, "9")
+	a := newScenarioArgs(t, "9")
 	for n := 0; ; n++ {
-		p := spawnRow(t, a)
+		p := spawnScenario(t, a)
 		timer := time.NewTimer(200 * time.Millisecond)
 		<-timer.C
 		if n%2 == 0 {
 			p.kill()
 		} else {
-			p.tell("stop")
-			if err := p.ends(); err != nil {
+			p.send("stop")
+			if err := p.wait(); err != nil {
 				t.Errorf("drain: %v\n%s", err, p.Log())
 			}
 		}
 		a = a.next()
 		ran := make(map[scheduler.RunID]bool)
-		for _, f := range readFacts(t, a.Facts) {
-			if f.What == crashtest.Ended {
+		for _, f := range readEvents(t, a.EventLog) {
+			if f.Kind == crashtest.Ended {
 				ran[f.Run] = true
 			}
 		}
@@ -298,14 +296,14 @@ func TestFieldBug09_LostOnRestart(t *testing.T) {
 			break
 		}
 		if n > 300 {
-			t.Fatal("the schedule does not fire")
+			t.Fatal("schedule never fired")
 		}
 	}
-	l := lastLife(t, a)
-	ctx := guarded(t)
+	l := startInProcess(t, a)
+	ctx := testContext(t)
 	checkLedger(ctx, t, l)
 	all := ticks(ctx, t, l.s, "each")
-	checkMadeUp(t, all) // on a slow machine more than one is due by the time it is up again
+	checkCaughtUp(t, all) // on a slow machine, several ticks are due after a restart
 	for _, tick := range all {
 		if tick.Outcome != scheduler.TickRan {
 			continue
@@ -316,9 +314,9 @@ func TestFieldBug09_LostOnRestart(t *testing.T) {
 	}
 }
 
-// checkMadeUp wants each tick to have run, to be of a pause, or to be merged into a later
-// one that ran.
-func checkMadeUp(t *testing.T, all []scheduler.Tick) {
+// checkCaughtUp verifies that each tick ran, was paused, or was merged into a later
+// tick that ran.
+func checkCaughtUp(t *testing.T, all []scheduler.Tick) {
 	t.Helper()
 	owed := false
 	for _, tick := range all {
@@ -333,25 +331,24 @@ func checkMadeUp(t *testing.T, all []scheduler.Tick) {
 		}
 	}
 	if owed {
-		t.Error("ticks were merged, and none ran for them")
+		t.Error("ticks were merged, but no later tick ran")
 	}
 }
 
-// checkLedger wants each tick of the schedule to have one outcome.
+// checkLedger verifies that each tick has exactly one outcome.
 func checkLedger(ctx context.Context, t *testing.T, l *load) {
 	t.Helper()
 	h := new(crashtest.History)
 	collect(ctx, t, l.s, h)
-	broken := (&crashtest.History{Ledgers: h.Ledgers, Runs: ended(h.Runs)}).Check()
-	for _, b := range broken {
+	violations := (&crashtest.History{Ledgers: h.Ledgers, Runs: finishedRuns(h.Runs)}).Check()
+	for _, b := range violations {
 		if strings.Contains(b, "schedule") && !strings.Contains(b, "is lost") {
 			t.Error(b)
 		}
 	}
 }
 
-// ended are the runs that have ended.
-func ended(runs map[scheduler.RunID]scheduler.Run) map[scheduler.RunID]scheduler.Run {
+func finishedRuns(runs map[scheduler.RunID]scheduler.Run) map[scheduler.RunID]scheduler.Run {
 	some := make(map[scheduler.RunID]scheduler.Run)
 	for id, r := range runs {
 		if r.State.Final() {
@@ -361,24 +358,25 @@ func ended(runs map[scheduler.RunID]scheduler.Run) map[scheduler.RunID]scheduler
 	return some
 }
 
-// Everything is down at the one time at which a job is to run.
+// The cluster is down at the only time a job is scheduled for.
 func TestFieldBug09_DownAtNoon(t *testing.T) {
 	t.Parallel()
 	for name, maxAge := range map[string]time.Duration{"runs_late": 0, "is_recorded_as_missed": time.Millisecond} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			// A tick is decided a little ahead of its time, so the process has to be gone well before. On a slow machine noon is later.
-			var a rowArgs
+			// Ticks are decided slightly in advance, so the process must be gone
+			// well before. On a slow machine, retry with a later time.
+			var a scenarioArgs
 			for wait := 3 * time.Second; time.Until(a.At) < time.Second; wait *= 2 {
-				a = lives(t, "9 noon")
+				a = newScenarioArgs(t, "9 noon")
 				a.At, a.MaxAge = time.Now().Add(wait).Truncate(time.Millisecond), maxAge
-				spawnRow(t, a).kill()
+				spawnScenario(t, a).kill()
 			}
 			timer := time.NewTimer(time.Until(a.At) + 100*time.Millisecond)
 			<-timer.C
-			l := lastLife(t, a.next())
+			l := startInProcess(t, a.next())
 			var all []scheduler.Tick
-			soon(t, "the tick is decided", func(ctx context.Context) bool {
+			eventually(t, "the tick is decided", func(ctx context.Context) bool {
 				all = ticks(ctx, t, l.s, "each")
 				return len(all) > 0
 			})
@@ -391,47 +389,46 @@ func TestFieldBug09_DownAtNoon(t *testing.T) {
 				}
 				return
 			}
-			r, err := l.s.Await(guarded(t), all[0].Run)
+			r, err := l.s.Await(testContext(t), all[0].Run)
 			if err != nil || r.State != scheduler.Succeeded || !r.Nominal.Equal(a.At) {
 				t.Errorf("run: got %v of %v, %v, want %v of %v", r.State, r.Nominal, err, scheduler.Succeeded, a.At)
 			}
-			if got := began(t, a, r.ID); got != 1 {
-				t.Errorf("the handler began %d times, want once", got)
+			if got := countStarts(t, a, r.ID); got != 1 {
+				t.Errorf("handler starts = %d, want 1", got)
 			}
 		})
 	}
 }
 
-// More than a hundred ticks are missed, first by a pause and then because all
-// nodes are down.
+// Over a hundred ticks are missed during a pause, and again during an outage.
 func TestFieldBug22_PauseAndResume(t *testing.T) {
 	t.Parallel()
-	a := lives(t, "22")
-	p := spawnRow(t, a)
+	a := newScenarioArgs(t, "22")
+	p := spawnScenario(t, a)
 	wait := func() {
-		timer := time.NewTimer(150 * short)
+		timer := time.NewTimer(150 * shortPeriod)
 		<-timer.C
 	}
-	p.tell("pause each")
+	p.send("pause each")
 	p.expect("<nil>")
 	wait()
-	p.tell("resume each")
+	p.send("resume each")
 	p.expect("<nil>")
-	soon(t, "it runs after the resumption", func(context.Context) bool { return len(readFacts(t, a.Facts)) > 20 })
+	eventually(t, "the schedule runs after resuming", func(context.Context) bool { return len(readEvents(t, a.EventLog)) > 20 })
 	p.kill()
 	wait()
-	before := len(readFacts(t, a.Facts))
-	l := lastLife(t, a.next())
-	soon(t, "it runs after the outage", func(context.Context) bool { return len(readFacts(t, a.Facts)) > before+20 })
-	ctx := guarded(t)
+	before := len(readEvents(t, a.EventLog))
+	l := startInProcess(t, a.next())
+	eventually(t, "the schedule runs after the outage", func(context.Context) bool { return len(readEvents(t, a.EventLog)) > before+20 })
+	ctx := testContext(t)
 	if err := l.s.PauseSchedule(ctx, "each"); err != nil {
 		t.Fatal(err)
 	}
-	drained(ctx, t, l.s)
+	awaitIdle(ctx, t, l.s)
 	checkLedger(ctx, t, l)
 	count := make(map[scheduler.TickOutcome]int)
 	all := ticks(ctx, t, l.s, "each")
-	checkMadeUp(t, all)
+	checkCaughtUp(t, all)
 	for _, tick := range all {
 		count[tick.Outcome]++
 	}
@@ -440,7 +437,7 @@ func TestFieldBug22_PauseAndResume(t *testing.T) {
 	}
 }
 
-// poisonArgs are of a job that takes its process down.
+// poisonArgs configures a job that crashes its process.
 type poisonArgs struct {
 	loadArgs
 	Attempts uint32
@@ -451,24 +448,24 @@ const healthyRuns = 10
 
 var poison = scheduler.NewJob[string]("poison")
 
-// poisonRole starts, and on its first life asks for a poisoned run in the midst of
-// healthy ones. It ends by itself once all have ended.
+// poisonRole enqueues a poison run among healthy ones on its first start. It exits
+// when all runs have finished.
 func poisonRole(c *harness.Child) error {
 	var a poisonArgs
 	if err := c.Parse(&a); err != nil {
 		return err
 	}
-	w, err := openFacts(a.Facts)
+	w, err := openEventLog(a.EventLog)
 	if err != nil {
 		return err
 	}
 	s, err := scheduler.New(
 		scheduler.WithDataDir(a.Dir),
 		scheduler.WithConcurrency(a.Slots),
-		scheduler.WithHandler(echo, echoing),
+		scheduler.WithHandler(echo, echoHandler),
 		scheduler.WithFunc(poison, func(ctx context.Context, _ string) error {
 			x := scheduler.Current(ctx)
-			w.add(crashtest.Fact{What: crashtest.Began, Run: x.ID(), Attempt: x.Attempt(), Fence: x.Fence(), Life: a.Life})
+			w.add(crashtest.Event{Kind: crashtest.Began, Run: x.ID(), Attempt: x.Attempt(), Fence: x.Fence(), Generation: a.Generation})
 			os.Exit(3)
 			return nil
 		}),
@@ -480,18 +477,19 @@ func poisonRole(c *harness.Child) error {
 	if err := s.Start(ctx); err != nil {
 		return err
 	}
-	if a.Life == 1 {
-		retry := scheduler.Retry(scheduler.Backoff{Initial: short, Max: short, Attempts: a.Attempts})
+	if a.Generation == 1 {
+		retry := scheduler.Retry(scheduler.Backoff{Initial: shortPeriod, Max: shortPeriod, Attempts: a.Attempts})
 		var calls []scheduler.Call
 		for n := range healthyRuns + 1 {
 			if n == healthyRuns/2 {
 				calls = append(calls, poison.With("", retry))
 			} else {
-				// With one slot, none of them runs beside the poison: they must all survive,
-				// however few attempts they have and however early they were assigned.
+				// With one slot, no healthy run executes alongside the poison run,
+				// so all must survive regardless of their attempt limit or when
+				// they were assigned.
 				opts := []scheduler.RunOption{retry}
 				if a.Slots > 1 {
-					opts = []scheduler.RunOption{scheduler.In(short)}
+					opts = []scheduler.RunOption{scheduler.In(shortPeriod)}
 				}
 				calls = append(calls, echo.With("well", opts...))
 			}
@@ -522,41 +520,41 @@ func TestFieldBug16_PoisonJob(t *testing.T) {
 		t.Run(fmt.Sprintf("attempts_%d_slots_%d", attempts, c.slots), func(t *testing.T) {
 			t.Parallel()
 			work := t.TempDir()
-			a := poisonArgs{Attempts: attempts, Slots: c.slots, loadArgs: loadArgs{Dir: filepath.Join(work, "data"), Facts: filepath.Join(work, "facts"), Life: 1}}
-			for ; ; a.Life++ {
+			a := poisonArgs{Attempts: attempts, Slots: c.slots, loadArgs: loadArgs{Dir: filepath.Join(work, "data"), EventLog: filepath.Join(work, "events"), Generation: 1}}
+			for ; ; a.Generation++ {
 				p := spawn(t, "poison", a)
-				err := p.ends()
+				err := p.wait()
 				if err == nil {
 					break
 				}
 				if exit, ok := errors.AsType[*exec.ExitError](err); !ok || exit.ExitCode() != 3 {
-					t.Fatalf("life %d: got %v, want the exit code 3 of the poison\n%s", a.Life, err, p.Log())
+					t.Fatalf("process %d: got %v, want the poison run's exit code 3\n%s", a.Generation, err, p.Log())
 				}
-				if a.Life > 20 {
-					t.Fatal("the poison is taken again and again")
+				if a.Generation > 20 {
+					t.Fatal("poison run is retried indefinitely")
 				}
 			}
-			if got := len(readFacts(t, a.Facts)); got != int(attempts) {
-				t.Errorf("starts of the poison: got %d, want %d", got, attempts)
+			if got := len(readEvents(t, a.EventLog)); got != int(attempts) {
+				t.Errorf("poison run starts = %d, want %d", got, attempts)
 			}
-			s := started(t, a.Dir)
-			ctx := guarded(t)
-			well := 0
+			s := startEcho(t, a.Dir)
+			ctx := testContext(t)
+			healthy := 0
 			for r, err := range s.Runs(ctx, scheduler.RunFilter{}) {
 				switch {
 				case err != nil:
 					t.Fatal(err)
 				case r.Task == echo.Name() && r.State == scheduler.Succeeded:
-					well++
+					healthy++
 				case r.Task == poison.Name():
 					_, err := poison.Future(s, r.ID).Wait(ctx)
 					if r.State != scheduler.Failed || !errors.Is(err, scheduler.ErrWorkerLost) || r.Crashes != int(attempts) {
-						t.Errorf("the poison: got %v after %d crashes, %v, want %v and %v", r.State, r.Crashes, err, scheduler.Failed, scheduler.ErrWorkerLost)
+						t.Errorf("poison run: got %v after %d crashes, %v, want %v and %v", r.State, r.Crashes, err, scheduler.Failed, scheduler.ErrWorkerLost)
 					}
 				}
 			}
-			if well != healthyRuns {
-				t.Errorf("healthy runs that succeeded: got %d, want %d", well, healthyRuns)
+			if healthy != healthyRuns {
+				t.Errorf("healthy runs that succeeded: got %d, want %d", healthy, healthyRuns)
 			}
 		})
 	}

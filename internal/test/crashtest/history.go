@@ -7,14 +7,14 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// A History is what was seen of a scheduler over all its lives.
+// A History records what was observed of a scheduler across restarts.
 type History struct {
-	Acks    []Ack           // in the order in which they were received
-	Facts   []Fact          // in the order in which handlers wrote them
-	Seen    []scheduler.Run // runs that had ended, each time they were looked at
+	Acks    []Ack           // in order of receipt
+	Events  []Event         // in order of writing
+	Seen    []scheduler.Run // every observation of a finished run
 	Runs    map[scheduler.RunID]scheduler.Run
 	Ledgers []Ledger
-	Limits  map[string]int // of queues
+	Limits  map[string]int // by queue
 }
 
 // An Ack is a call that returned without an error.
@@ -23,87 +23,86 @@ type Ack struct {
 	Round int             `json:"round"`
 	Run   scheduler.RunID `json:"run,omitzero"`
 	Work  Work            `json:"work,omitzero"`
-	Begun int64           `json:"begun,omitempty"` // ns wall, before the call
+	Begun int64           `json:"begun,omitempty"` // Unix nanoseconds before the call
 	Delay time.Duration   `json:"delay,omitempty"`
-	Key   string          `json:"key,omitempty"` // the unique key
+	Key   string          `json:"key,omitempty"` // unique key
 	Queue string          `json:"queue,omitempty"`
 
-	Ended *scheduler.Run `json:"ended,omitempty"` // OpEnded
+	Ended *scheduler.Run `json:"ended,omitempty"` // set for OpEnded
 }
 
-// Op is what was acknowledged.
+// Op identifies an acknowledged operation.
 type Op string
 
-// The ops.
+// Operations.
 const (
-	OpStarted Op = "started" // the scheduler
+	OpStarted Op = "started" // the scheduler started
 	OpEnqueue Op = "enqueue"
 	OpCancel  Op = "cancel"
-	OpEnded   Op = "ended" // a run was seen to have ended
+	OpEnded   Op = "ended" // a run was observed to be finished
 	OpOther   Op = "other"
 )
 
-// Work is the input of a run: what its handler does.
+// Work is a run's input, which tells the handler what to do.
 type Work struct {
 	N    int  `json:"n"`
 	Kind Kind `json:"kind"`
 }
 
-// Kind says what becomes of a run.
+// Kind selects a handler's behavior.
 type Kind string
 
-// The kinds.
+// Handler behaviors.
 const (
 	Plain  Kind = "plain"  // succeeds
 	Flaky  Kind = "flaky"  // fails twice, then succeeds
-	Doomed Kind = "doomed" // fails for good
-	Slow   Kind = "slow"   // succeeds after a while
+	Doomed Kind = "doomed" // fails permanently
+	Slow   Kind = "slow"   // succeeds after a delay
 	Steps  Kind = "steps"  // saves checkpoints
 	Victim Kind = "victim" // may be canceled
-	Held   Kind = "held"   // succeeds when it is told to
+	Held   Kind = "held"   // succeeds when released
 )
 
-// Done is the result of a run.
-type Done struct {
+// Result is a run's result.
+type Result struct {
 	N     int    `json:"n"`
 	Fence uint64 `json:"fence"`
 }
 
-// A Fact is something a handler did.
-type Fact struct {
-	What    What            `json:"what"`
-	Run     scheduler.RunID `json:"run,omitzero"`
-	Attempt int             `json:"attempt"`
-	Fence   uint64          `json:"fence"`
-	Queue   string          `json:"queue,omitempty"`
-	Life    int             `json:"life"` // the process that wrote it
-	At      int64           `json:"at"`   // ns wall
-	Step    int             `json:"step,omitempty"`
-	Due     int64           `json:"due,omitempty"` // ns wall
+// An Event records a handler action.
+type Event struct {
+	Kind       EventKind       `json:"what"`
+	Run        scheduler.RunID `json:"run,omitzero"`
+	Attempt    int             `json:"attempt"`
+	Fence      uint64          `json:"fence"`
+	Queue      string          `json:"queue,omitempty"`
+	Generation int             `json:"life"` // identifies the process that wrote it
+	At         int64           `json:"at"`   // Unix nanoseconds
+	Step       int             `json:"step,omitempty"`
+	Due        int64           `json:"due,omitempty"` // Unix nanoseconds
 }
 
-// What says what a handler did.
-type What string
+// EventKind identifies a handler action.
+type EventKind string
 
-// What handlers do.
+// Handler actions.
 const (
-	Began   What = "began"   // with the checkpoint Step
-	Saved   What = "saved"   // the checkpoint Step
-	Ended   What = "ended"   // and will return a result
-	Gave    What = "gave up" // and will return an error
-	Nothing What = ""
+	Began   EventKind = "began"  // resumed from checkpoint Step
+	Saved   EventKind = "saved"  // saved checkpoint Step
+	Ended   EventKind = "ended"  // about to return a result
+	Failed  EventKind = "failed" // about to return an error
+	Nothing EventKind = ""
 )
 
-// A Ledger is what a schedule says of its ticks.
+// A Ledger holds a schedule's recorded ticks.
 type Ledger struct {
 	Schedule string
-	Created  time.Time // zero if the first tick is not to be judged
+	Created  time.Time // zero skips the check of the first tick
 	Ticks    []scheduler.Tick
 	Next     func(after time.Time) time.Time `json:"-"`
 }
 
-// work returns the input of a run.
-func work(r *scheduler.Run) (w Work, err error) {
+func decodeWork(r *scheduler.Run) (w Work, err error) {
 	err = json.Unmarshal(r.Input, &w)
 	return w, err
 }

@@ -20,14 +20,13 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
-// How many times the process is killed. make crash asks for hundreds.
+// make crash runs hundreds of rounds.
 var (
-	rounds = flag.Int("rounds", number("ESCAPEMENT_CRASH_ROUNDS", 0), "how many times the process is killed; 0: a few times")
-	seed   = flag.Int("seed", number("ESCAPEMENT_CRASH_SEED", 0), "of the load and of when it is killed; 0 takes one from the clock")
+	rounds = flag.Int("rounds", envInt("ESCAPEMENT_CRASH_ROUNDS", 0), "number of kills; 0 selects a small default")
+	seed   = flag.Int("seed", envInt("ESCAPEMENT_CRASH_SEED", 0), "seed for the load and kill times; 0 derives it from the clock")
 )
 
-// kills is how many times a test kills the process.
-func kills(t *testing.T) int {
+func killRounds(t *testing.T) int {
 	t.Helper()
 	if *rounds > 0 {
 		return *rounds
@@ -35,85 +34,84 @@ func kills(t *testing.T) int {
 	return thorough.Rounds(t, 4, 8)
 }
 
-func number(env string, otherwise int) int {
+func envInt(env string, fallback int) int {
 	if n, err := strconv.Atoi(os.Getenv(env)); err == nil {
 		return n
 	}
-	return otherwise
+	return fallback
 }
 
-// A process under load is killed at random points, frozen, and drained, again
-// and again; what it acknowledged holds.
-func TestKill_keeps_what_was_acknowledged(t *testing.T) {
+// A process under load is repeatedly killed at random points, frozen and drained.
+func TestKill_PreservesAcknowledgedCalls(t *testing.T) {
 	t.Parallel()
-	chance := *seed
-	if chance == 0 {
-		chance = int(time.Now().UnixNano() % math.MaxInt32)
+	randSeed := *seed
+	if randSeed == 0 {
+		randSeed = int(time.Now().UnixNano() % math.MaxInt32)
 	}
-	t.Logf("seed %d", chance)
-	rnd := rand.New(rand.NewPCG(uint64(chance), 0))
+	t.Logf("seed %d", randSeed)
+	rnd := rand.New(rand.NewPCG(uint64(randSeed), 0))
 	work := t.ArtifactDir()
-	args := loadArgs{Dir: filepath.Join(work, "data"), Facts: filepath.Join(work, "facts"), Seed: uint64(chance)}
+	args := loadArgs{Dir: filepath.Join(work, "data"), EventLog: filepath.Join(work, "events"), Seed: uint64(randSeed)}
 	h := &crashtest.History{Limits: map[string]int{narrowQueue: narrowLimit}}
-	n := kills(t)
+	n := killRounds(t)
 	for round := range n {
-		args.Life = round + 1
-		live(t, rnd, args, h)
+		args.Generation = round + 1
+		runRound(t, rnd, args, h)
 		if t.Failed() {
 			return
 		}
 	}
-	args.Life++
-	settle(t, args, h)
-	h.Facts = readFacts(t, args.Facts)
+	args.Generation++
+	recoverAndCollect(t, args, h)
+	h.Events = readEvents(t, args.EventLog)
 	report(t, h)
-	args.Life++
-	again(t, args, h)
-	t.Logf("%d rounds: %d calls acknowledged, %d runs, %d facts", n, len(h.Acks), len(h.Runs), len(h.Facts))
+	args.Generation++
+	checkCleanRestart(t, args, h)
+	t.Logf("%d rounds: %d calls acknowledged, %d runs, %d events", n, len(h.Acks), len(h.Runs), len(h.Events))
 }
 
 func report(t *testing.T, h *crashtest.History) {
 	t.Helper()
-	broken := h.Check()
-	for i, b := range broken {
+	violations := h.Check()
+	for i, b := range violations {
 		if i == 50 {
-			t.Errorf("… and %d more", len(broken)-i)
+			t.Errorf("… and %d more", len(violations)-i)
 			return
 		}
 		t.Error(b)
 	}
 }
 
-// live is a life of the process, with the end that chance has in store for it.
-func live(t *testing.T, rnd *rand.Rand, args loadArgs, h *crashtest.History) {
+// runRound runs one process and ends it in a randomly chosen way.
+func runRound(t *testing.T, rnd *rand.Rand, args loadArgs, h *crashtest.History) {
 	t.Helper()
 	p, drained := spawn(t, "load", args), false
 	switch rnd.IntN(8) {
-	case 0: // at any time, also while it starts
+	case 0: // killed at any time, including startup
 		timer := time.NewTimer(time.Duration(rnd.IntN(int(400 * time.Millisecond))))
 		<-timer.C
-	case 1: // frozen for longer than a leader's lease
-		p.heard(1 + rnd.IntN(200))
+	case 1: // frozen for longer than the leader lease
+		p.awaitLines(1 + rnd.IntN(200))
 		p.Signal(syscall.SIGSTOP)
 		timer := time.NewTimer(time.Second + time.Duration(rnd.IntN(int(2*time.Second))))
 		<-timer.C
 		p.Signal(syscall.SIGCONT)
-		n, _ := p.said()
-		p.heard(n + 1 + rnd.IntN(200))
+		n, _ := p.lineCount()
+		p.awaitLines(n + 1 + rnd.IntN(200))
 	case 2: // drained
-		p.heard(1 + rnd.IntN(300))
+		p.awaitLines(1 + rnd.IntN(300))
 		p.Signal(syscall.SIGTERM)
 		drained = true
-		if err := p.ends(); err != nil {
-			t.Errorf("round %d: drain: %v\n%s", args.Life, err, p.Log())
+		if err := p.wait(); err != nil {
+			t.Errorf("round %d: drain: %v\n%s", args.Generation, err, p.Log())
 		}
 	default:
-		p.heard(1 + rnd.IntN(1000))
+		p.awaitLines(1 + rnd.IntN(1000))
 	}
 	select {
-	case <-p.Over():
+	case <-p.Done():
 		if !drained {
-			t.Errorf("round %d: the process has ended by itself: %v\n%s", args.Life, p.Err(), p.Log())
+			t.Errorf("round %d: process exited unexpectedly: %v\n%s", args.Generation, p.Err(), p.Log())
 		}
 	default:
 	}
@@ -121,7 +119,7 @@ func live(t *testing.T, rnd *rand.Rand, args loadArgs, h *crashtest.History) {
 	for _, line := range p.lines {
 		var a crashtest.Ack
 		if err := json.Unmarshal(line, &a); err != nil {
-			t.Fatalf("round %d: line %q: %v", args.Life, line, err)
+			t.Fatalf("round %d: line %q: %v", args.Generation, line, err)
 		}
 		if a.Op == crashtest.OpEnded {
 			h.Seen = append(h.Seen, *a.Ended)
@@ -131,14 +129,14 @@ func live(t *testing.T, rnd *rand.Rand, args loadArgs, h *crashtest.History) {
 	}
 }
 
-// settle starts the scheduler a last time in this process, waits until every
-// schedule goes on and every run has ended, and takes down what there is.
-func settle(t *testing.T, args loadArgs, h *crashtest.History) {
+// recoverAndCollect starts the scheduler in this process, waits until every
+// schedule has ticked and every run has finished, and records the final state.
+func recoverAndCollect(t *testing.T, args loadArgs, h *crashtest.History) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), hang)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
-	l := begin(ctx, t, args)
-	before := make(map[string]int) // ticks, by schedule
+	l := startLoad(ctx, t, args)
+	before := make(map[string]int) // tick count by schedule
 	for sc, err := range l.s.Schedules(ctx) {
 		if err != nil {
 			t.Fatal(err)
@@ -154,7 +152,7 @@ func settle(t *testing.T, args loadArgs, h *crashtest.History) {
 	for id, n := range before {
 		for len(ticks(ctx, t, l.s, id)) == n {
 			if err := pause(ctx, 50*time.Millisecond); err != nil {
-				t.Fatalf("schedule %q stands still: %v", id, err)
+				t.Fatalf("schedule %q is stalled: %v", id, err)
 			}
 		}
 	}
@@ -163,31 +161,30 @@ func settle(t *testing.T, args loadArgs, h *crashtest.History) {
 			t.Fatal(err)
 		}
 	}
-	drained(ctx, t, l.s)
+	awaitIdle(ctx, t, l.s)
 	collect(ctx, t, l.s, h)
 	shutdown(ctx, t, l)
 }
 
-// again starts the scheduler once more, after a shutdown in good order, and looks
-// whether anything has changed by that.
-func again(t *testing.T, args loadArgs, h *crashtest.History) {
+// checkCleanRestart verifies that a restart after a graceful shutdown changes nothing.
+func checkCleanRestart(t *testing.T, args loadArgs, h *crashtest.History) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), hang)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
-	l := begin(ctx, t, args)
+	l := startLoad(ctx, t, args)
 	for _, r := range h.Runs {
 		h.Seen = append(h.Seen, r)
 	}
 	runs := len(h.Runs)
 	collect(ctx, t, l.s, h)
 	if len(h.Runs) != runs {
-		t.Errorf("runs after a restart in good order: got %d, want %d", len(h.Runs), runs)
+		t.Errorf("runs after a clean restart = %d, want %d", len(h.Runs), runs)
 	}
 	report(t, h)
 	shutdown(ctx, t, l)
 }
 
-func begin(ctx context.Context, t *testing.T, args loadArgs) *load {
+func startLoad(ctx context.Context, t *testing.T, args loadArgs) *load {
 	t.Helper()
 	l, err := newLoad(args, func(any) {})
 	if err != nil {
@@ -196,7 +193,7 @@ func begin(ctx context.Context, t *testing.T, args loadArgs) *load {
 	if err := l.s.Start(ctx); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { // of a test that has failed: nobody lets its handlers go
+	t.Cleanup(func() { // a failed test may leave handlers blocked
 		ctx, cancel := context.WithCancel(context.WithoutCancel(t.Context()))
 		cancel()
 		_ = l.s.Shutdown(ctx)
@@ -209,11 +206,11 @@ func shutdown(ctx context.Context, t *testing.T, l *load) {
 	if err := l.s.Shutdown(ctx); err != nil {
 		t.Error(err)
 	}
-	l.facts.f.Close()
+	l.events.f.Close()
 }
 
-// drained waits until no run is live.
-func drained(ctx context.Context, t *testing.T, s *scheduler.Scheduler) {
+// awaitIdle waits until no run is live.
+func awaitIdle(ctx context.Context, t *testing.T, s *scheduler.Scheduler) {
 	t.Helper()
 	for {
 		st, err := s.Stats(ctx)
@@ -233,12 +230,12 @@ func drained(ctx context.Context, t *testing.T, s *scheduler.Scheduler) {
 				e, err := s.Explain(t.Context(), r.ID)
 				t.Logf("run %v is %v: %q, %v", r.ID, r.State, e.Reason, err)
 			}
-			t.Fatalf("%d runs do not end", st.Live)
+			t.Fatalf("%d runs did not finish", st.Live)
 		}
 	}
 }
 
-// ticks returns the whole ledger of a schedule.
+// ticks returns a schedule's entire ledger.
 func ticks(ctx context.Context, t *testing.T, s *scheduler.Scheduler, id string) (all []scheduler.Tick) {
 	t.Helper()
 	for tick, err := range s.Ticks(ctx, id, time.Unix(0, 0), time.Unix(0, math.MaxInt64)) {
@@ -250,11 +247,10 @@ func ticks(ctx context.Context, t *testing.T, s *scheduler.Scheduler, id string)
 	return all
 }
 
-// onWallClock are the schedules whose nominal times are times of day.
+// onWallClock lists the schedules whose ticks follow the wall clock.
 var onWallClock = map[string]bool{"second": true, "none": true, "young": true, "paused": true}
 
-// collect takes down all runs, as listed and as found one by one, and all
-// ledgers.
+// collect records all runs and ledgers, and checks that Get agrees with Runs.
 func collect(ctx context.Context, t *testing.T, s *scheduler.Scheduler, h *crashtest.History) {
 	t.Helper()
 	h.Runs, h.Ledgers = make(map[scheduler.RunID]scheduler.Run), nil
@@ -273,7 +269,7 @@ func collect(ctx context.Context, t *testing.T, s *scheduler.Scheduler, h *crash
 		}
 		listed := h.Runs[a.Run]
 		if r, err := s.Get(ctx, a.Run); err != nil || r.State != listed.State || r.Fence != listed.Fence {
-			t.Errorf("get run %v: got %v under fence %d and %v; it is listed as %v under fence %d",
+			t.Errorf("Get(%v) = %v with fence %d, %v; Runs lists it as %v with fence %d",
 				a.Run, r.State, r.Fence, err, listed.State, listed.Fence)
 		}
 	}
@@ -284,7 +280,7 @@ func collect(ctx context.Context, t *testing.T, s *scheduler.Scheduler, h *crash
 		}
 		if e.Kind == "finished" {
 			if ended[e.Run]++; ended[e.Run] > 1 {
-				t.Errorf("run %v has ended %d times, by its events", e.Run, ended[e.Run])
+				t.Errorf("run %v has %d finished events", e.Run, ended[e.Run])
 			}
 		}
 	}

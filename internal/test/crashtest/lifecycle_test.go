@@ -15,15 +15,15 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// leaks wants the test to leave no goroutine behind.
-func leaks(t *testing.T) {
+// checkLeaks fails the test if it leaks goroutines.
+func checkLeaks(t *testing.T) {
 	t.Helper()
 	before := goleak.IgnoreCurrent()
 	t.Cleanup(func() { goleak.VerifyNone(t, before) })
 }
 
-func TestLife_start_whose_context_has_ended_leaves_the_folder_free(t *testing.T) {
-	leaks(t)
+func TestStart_CanceledContextReleasesDataDir(t *testing.T) {
+	checkLeaks(t)
 	dir := t.TempDir()
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
@@ -31,49 +31,49 @@ func TestLife_start_whose_context_has_ended_leaves_the_folder_free(t *testing.T)
 	if err := s.Start(ended); !errors.Is(err, context.Canceled) {
 		t.Errorf("start: got %v, want %v", err, context.Canceled)
 	}
-	if err := s.Start(guarded(t)); !errors.Is(err, scheduler.ErrClosed) {
+	if err := s.Start(testContext(t)); !errors.Is(err, scheduler.ErrClosed) {
 		t.Errorf("start again: got %v, want %v", err, scheduler.ErrClosed)
 	}
-	_ = s.Shutdown(guarded(t)) // it says what became of the start
+	_ = s.Shutdown(testContext(t)) // returns the start error
 	s = newEcho(t, dir)
-	if err := s.Start(guarded(t)); err != nil {
-		t.Fatalf("start of another: %v", err)
+	if err := s.Start(testContext(t)); err != nil {
+		t.Fatalf("start a second scheduler: %v", err)
 	}
 	mustEcho(t, s, "free")
-	if err := s.Shutdown(guarded(t)); err != nil {
+	if err := s.Shutdown(testContext(t)); err != nil {
 		t.Error(err)
 	}
 }
 
-// However the context ends, the folder is free afterwards.
-func TestLife_start_whose_context_ends_meanwhile_is_all_or_nothing(t *testing.T) {
-	leaks(t)
+// The directory is released no matter when the context is canceled.
+func TestStart_ConcurrentCancellationIsAtomic(t *testing.T) {
+	checkLeaks(t)
 	dir := t.TempDir()
 	for range 10 {
 		ctx, cancel := context.WithCancel(t.Context())
 		s := newEcho(t, dir)
-		go cancel() // ends at once
+		go cancel()
 		if err := s.Start(ctx); err == nil {
 			mustEcho(t, s, "in time")
 		} else if !errors.Is(err, context.Canceled) {
 			t.Errorf("start: got %v, want %v", err, context.Canceled)
 		}
 		cancel()
-		_ = s.Shutdown(guarded(t))
+		_ = s.Shutdown(testContext(t))
 	}
 	s := newEcho(t, dir)
-	if err := s.Start(guarded(t)); err != nil {
+	if err := s.Start(testContext(t)); err != nil {
 		t.Fatal(err)
 	}
-	if err := s.Shutdown(guarded(t)); err != nil {
+	if err := s.Shutdown(testContext(t)); err != nil {
 		t.Error(err)
 	}
 }
 
-func TestLife_of_many_starts_one_succeeds(t *testing.T) {
-	leaks(t)
+func TestStart_OnlyOneConcurrentCallSucceeds(t *testing.T) {
+	checkLeaks(t)
 	s := newEcho(t, t.TempDir())
-	ctx := guarded(t)
+	ctx := testContext(t)
 	errs := make([]error, 8)
 	var starts sync.WaitGroup
 	for i := range errs {
@@ -97,12 +97,12 @@ func TestLife_of_many_starts_one_succeeds(t *testing.T) {
 	}
 }
 
-func TestLife_shutdowns_at_the_same_time_as_the_start_and_each_other(t *testing.T) {
-	leaks(t)
+func TestShutdown_ConcurrentWithStartAndShutdown(t *testing.T) {
+	checkLeaks(t)
 	dir := t.TempDir()
 	for range 10 {
 		s := newEcho(t, dir)
-		ctx := guarded(t)
+		ctx := testContext(t)
 		after := time.Duration(rand.IntN(150)) * time.Millisecond
 		var calls sync.WaitGroup
 		calls.Go(func() {
@@ -125,21 +125,21 @@ func TestLife_shutdowns_at_the_same_time_as_the_start_and_each_other(t *testing.
 		}
 	}
 	s := newEcho(t, dir)
-	if err := s.Start(guarded(t)); err != nil {
-		t.Fatalf("the folder is not free: %v", err)
+	if err := s.Start(testContext(t)); err != nil {
+		t.Fatalf("directory is still locked: %v", err)
 	}
-	if err := s.Shutdown(guarded(t)); err != nil {
+	if err := s.Shutdown(testContext(t)); err != nil {
 		t.Error(err)
 	}
 }
 
-func TestLife_shutdown_twice_returns_the_same(t *testing.T) {
-	leaks(t)
-	s := started(t, t.TempDir())
-	if err := s.Shutdown(guarded(t)); err != nil {
+func TestShutdown_Idempotent(t *testing.T) {
+	checkLeaks(t)
+	s := startEcho(t, t.TempDir())
+	if err := s.Shutdown(testContext(t)); err != nil {
 		t.Errorf("first: %v", err)
 	}
-	if err := s.Shutdown(guarded(t)); err != nil {
+	if err := s.Shutdown(testContext(t)); err != nil {
 		t.Errorf("second: %v", err)
 	}
 	ended, cancel := context.WithCancel(t.Context())
@@ -149,20 +149,20 @@ func TestLife_shutdown_twice_returns_the_same(t *testing.T) {
 	}
 }
 
-// A handler that ignores its context is left behind, its run is not, and the
-// folder is free.
-func TestLife_shutdown_does_not_wait_for_ever_for_a_stubborn_handler(t *testing.T) {
+// A handler that ignores its context is abandoned, its run is retried, and the
+// directory is released.
+func TestShutdown_AbandonsStuckHandler(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	begun, release, gone := make(chan struct{}), make(chan struct{}), make(chan struct{})
 	stubborn := scheduler.NewTask[string, string]("stubborn")
-	s := started(t, dir, scheduler.WithHandler(stubborn, func(context.Context, string) (string, error) {
+	s := startEcho(t, dir, scheduler.WithHandler(stubborn, func(context.Context, string) (string, error) {
 		defer close(gone)
 		close(begun)
 		<-release
 		return "too late", nil
 	}))
-	ctx := guarded(t)
+	ctx := testContext(t)
 	f, err := stubborn.Enqueue(ctx, s, "x")
 	if err != nil {
 		t.Fatal(err)
@@ -171,12 +171,12 @@ func TestLife_shutdown_does_not_wait_for_ever_for_a_stubborn_handler(t *testing.
 	stop, cancel := context.WithCancel(ctx)
 	cancel()
 	if err := s.Shutdown(stop); err == nil {
-		t.Error("shutdown: got nil, want to be told of the handler that was left behind")
+		t.Error("Shutdown() = nil, want an error about the abandoned handler")
 	}
 	if ctx.Err() != nil {
 		t.Fatal("shutdown hangs")
 	}
-	s = started(t, dir, scheduler.WithHandler(stubborn, func(context.Context, string) (string, error) { return "second", nil }))
+	s = startEcho(t, dir, scheduler.WithHandler(stubborn, func(context.Context, string) (string, error) { return "second", nil }))
 	got, err := stubborn.Future(s, f.ID()).Wait(ctx)
 	if err != nil || got != "second" {
 		t.Errorf("run: got %q, %v, want %q", got, err, "second")
@@ -184,24 +184,23 @@ func TestLife_shutdown_does_not_wait_for_ever_for_a_stubborn_handler(t *testing.
 	close(release)
 	<-gone
 	if r, err := s.Get(ctx, f.ID()); err != nil || string(r.Result) != `"second"` {
-		t.Errorf("result once the first handler has returned: got %s, %v, want the second's", r.Result, err)
+		t.Errorf("result after the first handler returned = %s, %v, want the second handler's", r.Result, err)
 	}
 	if err := s.Shutdown(ctx); err != nil {
 		t.Error(err)
 	}
 }
 
-// Callers that wait when the scheduler stops are let go.
-func TestLife_shutdown_lets_waiting_callers_go(t *testing.T) {
-	leaks(t)
-	s := started(t, t.TempDir(), scheduler.WithConcurrency(1))
-	ctx := guarded(t)
-	f, err := echo.Enqueue(ctx, s, "later", scheduler.In(hang))
+func TestShutdown_ReleasesWaitingCallers(t *testing.T) {
+	checkLeaks(t)
+	s := startEcho(t, t.TempDir(), scheduler.WithConcurrency(1))
+	ctx := testContext(t)
+	f, err := echo.Enqueue(ctx, s, "later", scheduler.In(testTimeout))
 	if err != nil {
 		t.Fatal(err)
 	}
 	waited := make(chan error, 1)
-	go func() { // ends with the scheduler
+	go func() {
 		_, err := f.Wait(ctx)
 		waited <- err
 	}()

@@ -23,16 +23,16 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/harness"
 )
 
-// facts are what handlers write to a file: one write each, so that they are
-// whole, and there when the process is killed.
-type facts struct{ f *os.File }
+// eventLog appends each handler event with a single write, so a kill cannot tear or
+// lose it.
+type eventLog struct{ f *os.File }
 
-func openFacts(path string) (*facts, error) {
+func openEventLog(path string) (*eventLog, error) {
 	f, err := os.OpenFile(path, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
-	return &facts{f}, err
+	return &eventLog{f}, err
 }
 
-func (w *facts) add(f crashtest.Fact) {
+func (w *eventLog) add(f crashtest.Event) {
 	line, err := json.Marshal(f)
 	if err == nil {
 		_, err = w.f.Write(append(line, '\n'))
@@ -42,7 +42,7 @@ func (w *facts) add(f crashtest.Fact) {
 	}
 }
 
-func readFacts(t *testing.T, path string) (all []crashtest.Fact) {
+func readEvents(t *testing.T, path string) (all []crashtest.Event) {
 	t.Helper()
 	f, err := os.Open(path)
 	if errors.Is(err, os.ErrNotExist) {
@@ -56,34 +56,34 @@ func readFacts(t *testing.T, path string) (all []crashtest.Fact) {
 		if errors.Is(err, io.EOF) {
 			return all
 		}
-		var fact crashtest.Fact
+		var event crashtest.Event
 		if err == nil {
-			err = json.Unmarshal(line, &fact)
+			err = json.Unmarshal(line, &event)
 		}
 		if err != nil {
-			t.Fatalf("fact %q: %v", line, err)
+			t.Fatalf("event %q: %v", line, err)
 		}
-		all = append(all, fact)
+		all = append(all, event)
 	}
 }
 
-// loadArgs are what the children of one test have in common, and the life.
+// loadArgs configures a child process.
 type loadArgs struct {
-	Dir, Facts string
-	Life       int
-	Seed       uint64
-	Bolt       bool // the log is kept with raft-boltdb
+	Dir, EventLog string
+	Generation    int
+	Seed          uint64
+	Bolt          bool // use raft-boltdb for the log
 }
 
-// A load is one life of the scheduler under test.
+// A load is one process of the scheduler under test.
 type load struct {
 	loadArgs
-	facts *facts
-	s     *scheduler.Scheduler
-	say   func(any)
+	events *eventLog
+	s      *scheduler.Scheduler
+	report func(any)
 
-	held    chan struct{} // receives from each handler that is held
-	release chan struct{} // closed: they go on
+	held    chan struct{} // signaled by each held handler
+	release chan struct{} // closed to release held handlers
 }
 
 const (
@@ -91,12 +91,12 @@ const (
 	narrowLimit = 2
 )
 
-var job = scheduler.NewTask[crashtest.Work, crashtest.Done]("job",
+var job = scheduler.NewTask[crashtest.Work, crashtest.Result]("job",
 	scheduler.Retry(scheduler.Backoff{Initial: 5 * time.Millisecond, Max: 50 * time.Millisecond, Attempts: 10}))
 
-func newLoad(a loadArgs, say func(any)) (l *load, err error) {
-	l = &load{loadArgs: a, say: say, held: make(chan struct{}), release: make(chan struct{})}
-	if l.facts, err = openFacts(a.Facts); err != nil {
+func newLoad(a loadArgs, report func(any)) (l *load, err error) {
+	l = &load{loadArgs: a, report: report, held: make(chan struct{}), release: make(chan struct{})}
+	if l.events, err = openEventLog(a.EventLog); err != nil {
 		return nil, err
 	}
 	second := func() scheduler.Trigger { return scheduler.Cron("* * * * * *") }
@@ -123,27 +123,26 @@ func newLoad(a loadArgs, say func(any)) (l *load, err error) {
 
 func tickOf(k crashtest.Kind, n int) scheduler.Call { return job.With(crashtest.Work{N: n, Kind: k}) }
 
-// handle does the work of all runs.
-func (l *load) handle(ctx context.Context, w crashtest.Work) (crashtest.Done, error) {
+func (l *load) handle(ctx context.Context, w crashtest.Work) (crashtest.Result, error) {
 	x := scheduler.Current(ctx)
-	f := crashtest.Fact{
-		What: crashtest.Began, Run: x.ID(), Attempt: x.Attempt(), Fence: x.Fence(), Queue: x.Run().Queue,
-		Life: l.Life, At: time.Now().UnixNano(), Due: x.Run().Due.UnixNano(),
+	f := crashtest.Event{
+		Kind: crashtest.Began, Run: x.ID(), Attempt: x.Attempt(), Fence: x.Fence(), Queue: x.Run().Queue,
+		Generation: l.Generation, At: time.Now().UnixNano(), Due: x.Run().Due.UnixNano(),
 	}
 	if !x.Resume(&f.Step) {
 		f.Step = 0
 	}
-	l.facts.add(f)
+	l.events.add(f)
 	err := l.work(ctx, x, w, f)
 	f.Step, f.Due, f.At = 0, 0, time.Now().UnixNano()
-	if f.What = crashtest.Ended; err != nil {
-		f.What = crashtest.Gave
+	if f.Kind = crashtest.Ended; err != nil {
+		f.Kind = crashtest.Failed
 	}
-	l.facts.add(f)
-	return crashtest.Done{N: w.N, Fence: x.Fence()}, err
+	l.events.add(f)
+	return crashtest.Result{N: w.N, Fence: x.Fence()}, err
 }
 
-func (l *load) work(ctx context.Context, x *scheduler.Execution, w crashtest.Work, f crashtest.Fact) error {
+func (l *load) work(ctx context.Context, x *scheduler.Execution, w crashtest.Work, f crashtest.Event) error {
 	switch w.Kind {
 	case crashtest.Plain:
 	case crashtest.Flaky:
@@ -167,8 +166,8 @@ func (l *load) work(ctx context.Context, x *scheduler.Execution, w crashtest.Wor
 			if err := x.Checkpoint(f.Step); err != nil {
 				return err
 			}
-			f.What = crashtest.Saved
-			l.facts.add(f)
+			f.Kind = crashtest.Saved
+			l.events.add(f)
 			if err := pause(ctx, 5*time.Millisecond); err != nil {
 				return err
 			}
@@ -177,7 +176,7 @@ func (l *load) work(ctx context.Context, x *scheduler.Execution, w crashtest.Wor
 	return nil
 }
 
-// pause lets time pass; it is what work is made of here, and the pace of calls.
+// pause sleeps for d or until ctx is done.
 func pause(ctx context.Context, d time.Duration) error {
 	timer := time.NewTimer(d)
 	defer timer.Stop()
@@ -189,7 +188,7 @@ func pause(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// loadRole is a life: it makes calls until it is killed, or drained by SIGTERM.
+// loadRole makes calls until it is killed, or drained by SIGTERM.
 func loadRole(c *harness.Child) error {
 	var a loadArgs
 	if err := c.Parse(&a); err != nil {
@@ -197,15 +196,15 @@ func loadRole(c *harness.Child) error {
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer stop()
-	l, err := newLoad(a, c.Say)
+	l, err := newLoad(a, c.Report)
 	if err != nil {
 		return err
 	}
 	if err := l.s.Start(context.WithoutCancel(ctx)); err != nil {
 		return err
 	}
-	c.Say(crashtest.Ack{Op: crashtest.OpStarted, Round: a.Life})
-	if err := l.look(context.WithoutCancel(ctx), 300); err != nil {
+	c.Report(crashtest.Ack{Op: crashtest.OpStarted, Round: a.Generation})
+	if err := l.reportFinished(context.WithoutCancel(ctx), 300); err != nil {
 		return err
 	}
 	l.drive(ctx)
@@ -214,14 +213,14 @@ func loadRole(c *harness.Child) error {
 	return l.s.Shutdown(drain)
 }
 
-// look reports the newest n runs that have ended.
-func (l *load) look(ctx context.Context, n int) error {
+// reportFinished reports the n newest finished runs.
+func (l *load) reportFinished(ctx context.Context, n int) error {
 	ended := []scheduler.RunState{scheduler.Succeeded, scheduler.Failed, scheduler.Canceled, scheduler.Expired}
 	for r, err := range l.s.Runs(ctx, scheduler.RunFilter{States: ended}) {
 		if err != nil {
-			return fmt.Errorf("look: %w", err)
+			return fmt.Errorf("list runs: %w", err)
 		}
-		l.ended(&r)
+		l.reportRun(&r)
 		if n--; n == 0 {
 			break
 		}
@@ -229,30 +228,30 @@ func (l *load) look(ctx context.Context, n int) error {
 	return nil
 }
 
-func (l *load) ended(r *scheduler.Run) {
+func (l *load) reportRun(r *scheduler.Run) {
 	brief := scheduler.Run{
 		ID: r.ID, State: r.State, Fence: r.Fence, Result: r.Result, Error: r.Error, Finished: r.Finished,
 	}
-	l.say(crashtest.Ack{Op: crashtest.OpEnded, Round: l.Life, Run: r.ID, Ended: &brief})
+	l.report(crashtest.Ack{Op: crashtest.OpEnded, Round: l.Generation, Run: r.ID, Ended: &brief})
 }
 
-// drive makes calls of all kinds at the same time, until ctx ends.
+// drive makes all kinds of calls concurrently until ctx is done.
 func (l *load) drive(ctx context.Context) {
 	var callers sync.WaitGroup
 	for i, call := range []func(context.Context, *rand.Rand, int){
 		l.single, l.single, l.many, l.unique, l.canceled, l.narrow, l.pausing, l.editing,
 	} {
-		rnd := rand.New(rand.NewPCG(l.Seed, uint64(l.Life*100+i)))
-		callers.Go(func() { // ends with ctx
+		rnd := rand.New(rand.NewPCG(l.Seed, uint64(l.Generation*100+i)))
+		callers.Go(func() {
 			for n := 0; pause(ctx, time.Duration(rnd.IntN(8000))*time.Microsecond) == nil; n++ {
-				call(ctx, rnd, l.Life*1_000_000+n)
+				call(ctx, rnd, l.Generation*1_000_000+n)
 			}
 		})
 	}
 	callers.Wait()
 }
 
-// enqueue asks for a run, and reports it if the call returns without an error.
+// enqueue enqueues a run and reports it if the call succeeds.
 func (l *load) enqueue(ctx context.Context, w crashtest.Work, delay time.Duration, key, queue string) (id scheduler.RunID, ok bool) {
 	var opts []scheduler.RunOption
 	if delay > 0 {
@@ -270,13 +269,13 @@ func (l *load) enqueue(ctx context.Context, w crashtest.Work, delay time.Duratio
 		l.expect(ctx, err)
 		return f.ID(), false
 	}
-	l.say(crashtest.Ack{Op: crashtest.OpEnqueue, Round: l.Life, Run: f.ID(), Work: w, Begun: begun, Delay: delay, Key: key, Queue: queue})
+	l.report(crashtest.Ack{Op: crashtest.OpEnqueue, Round: l.Generation, Run: f.ID(), Work: w, Begun: begun, Delay: delay, Key: key, Queue: queue})
 	return f.ID(), true
 }
 
-// expect ends the process for an error that a call must not have.
+// expect panics on an unexpected error.
 func (l *load) expect(ctx context.Context, err error, also ...error) {
-	if ctx.Err() != nil || errors.Is(err, scheduler.ErrStorage) { // on a busy disk a write may take so long that it counts as one that hangs
+	if ctx.Err() != nil || errors.Is(err, scheduler.ErrStorage) { // on a busy disk, a slow write can trip the watchdog
 		return
 	}
 	if _, held := errors.AsType[*scheduler.UniqueError](err); held {
@@ -304,7 +303,7 @@ func (l *load) single(ctx context.Context, rnd *rand.Rand, n int) {
 	wait, cancel := context.WithTimeout(ctx, 300*time.Millisecond)
 	defer cancel()
 	if r, err := l.s.Await(wait, id); err == nil {
-		l.ended(&r)
+		l.reportRun(&r)
 	}
 }
 
@@ -319,7 +318,7 @@ func (l *load) many(ctx context.Context, rnd *rand.Rand, n int) {
 		return
 	}
 	for i, id := range ids {
-		l.say(crashtest.Ack{Op: crashtest.OpEnqueue, Round: l.Life, Run: id, Work: crashtest.Work{N: 100*n + i, Kind: crashtest.Plain}})
+		l.report(crashtest.Ack{Op: crashtest.OpEnqueue, Round: l.Generation, Run: id, Work: crashtest.Work{N: 100*n + i, Kind: crashtest.Plain}})
 	}
 	_ = pause(ctx, 20*time.Millisecond)
 }
@@ -347,7 +346,7 @@ func (l *load) canceled(ctx context.Context, rnd *rand.Rand, n int) {
 		l.expect(ctx, err, scheduler.ErrConflict)
 		return
 	}
-	l.say(crashtest.Ack{Op: crashtest.OpCancel, Round: l.Life, Run: id})
+	l.report(crashtest.Ack{Op: crashtest.OpCancel, Round: l.Generation, Run: id})
 }
 
 func (l *load) pausing(ctx context.Context, rnd *rand.Rand, _ int) {

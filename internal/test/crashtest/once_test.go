@@ -15,28 +15,28 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/harness"
 )
 
-// A payment may be attempted once.
+// payment allows a single attempt.
 var payment = scheduler.NewJob[int]("payment", scheduler.Retry(scheduler.Backoff{Attempts: 1}))
 
-func paying(w *facts, life int) scheduler.Option {
+func paymentHandler(w *eventLog, generation int) scheduler.Option {
 	return scheduler.WithFunc(payment, func(ctx context.Context, _ int) error {
 		x := scheduler.Current(ctx)
-		w.add(crashtest.Fact{What: crashtest.Began, Run: x.ID(), Attempt: x.Attempt(), Fence: x.Fence(), Life: life})
+		w.add(crashtest.Event{Kind: crashtest.Began, Run: x.ID(), Attempt: x.Attempt(), Fence: x.Fence(), Generation: generation})
 		return nil
 	})
 }
 
-// paymentsRole asks for payments until it is killed.
+// paymentsRole enqueues payments until it is killed.
 func paymentsRole(c *harness.Child) error {
 	var a loadArgs
 	if err := c.Parse(&a); err != nil {
 		return err
 	}
-	w, err := openFacts(a.Facts)
+	w, err := openEventLog(a.EventLog)
 	if err != nil {
 		return err
 	}
-	s, err := scheduler.New(scheduler.WithDataDir(a.Dir), paying(w, a.Life))
+	s, err := scheduler.New(scheduler.WithDataDir(a.Dir), paymentHandler(w, a.Generation))
 	if err != nil {
 		return err
 	}
@@ -44,7 +44,7 @@ func paymentsRole(c *harness.Child) error {
 	if err := s.Start(ctx); err != nil {
 		return err
 	}
-	c.Say("started")
+	c.Report("started")
 	for {
 		if _, err := payment.EnqueueMany(ctx, s, make([]int, 200)); err != nil {
 			return err
@@ -52,50 +52,50 @@ func paymentsRole(c *harness.Child) error {
 	}
 }
 
-// A process that is killed has runs that it was about to start. Those that may be attempted once have not been, and must
-// not fail; and none is attempted twice.
-func TestKill_fails_no_payment_that_had_not_begun(t *testing.T) {
+// A killed process holds runs that it was about to start. Single-attempt runs among
+// them must neither fail nor run twice.
+func TestKill_DoesNotFailUnstartedSingleAttemptRuns(t *testing.T) {
 	t.Parallel()
 	work := t.TempDir()
-	a := loadArgs{Dir: filepath.Join(work, "data"), Facts: filepath.Join(work, "facts"), Life: 1}
-	var pasts []*starts.Past
-	kills := kills(t)
+	a := loadArgs{Dir: filepath.Join(work, "data"), EventLog: filepath.Join(work, "events"), Generation: 1}
+	var journals []*starts.Past
+	kills := killRounds(t)
 	for range kills {
 		p := spawn(t, "payments", a)
 		p.expect("started")
 		timer := time.NewTimer(time.Duration(20+time.Now().UnixNano()%80) * time.Millisecond)
 		<-timer.C
 		p.kill()
-		a.Life++
+		a.Generation++
 
-		// The process may have been killed between the call of a handler and its first line, so the handler's word alone is
-		// not enough.
+		// The kill may land between the handler call and its first line, so handler
+		// events alone are insufficient.
 		log, past, err := starts.Open(filepath.Join(a.Dir, "starts"))
 		if err != nil {
 			t.Fatal(err)
 		}
 		if log == nil {
-			t.Skip("this system does not tell one boot from another")
+			t.Skip("this system has no boot ID")
 		}
 		_ = log.Close()
-		pasts = append(pasts, past)
+		journals = append(journals, past)
 	}
-	w, err := openFacts(a.Facts)
+	w, err := openEventLog(a.EventLog)
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := started(t, a.Dir, paying(w, a.Life))
-	soon(t, "all payments have ended", func(ctx context.Context) bool {
+	s := startEcho(t, a.Dir, paymentHandler(w, a.Generation))
+	eventually(t, "all payments have finished", func(ctx context.Context) bool {
 		st, err := s.Stats(ctx)
 		return err == nil && st.Live == 0
 	})
 
 	began := make(map[scheduler.RunID]int)
-	for _, f := range readFacts(t, a.Facts) {
+	for _, f := range readEvents(t, a.EventLog) {
 		began[f.Run]++
 	}
 	all, lost, never, twice := 0, 0, 0, 0
-	for r, err := range s.Runs(guarded(t), scheduler.RunFilter{}) {
+	for r, err := range s.Runs(testContext(t), scheduler.RunFilter{}) {
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -105,13 +105,13 @@ func TestKill_fails_no_payment_that_had_not_begun(t *testing.T) {
 		}
 		if r.State == scheduler.Failed {
 			lost++
-			if !slices.ContainsFunc(pasts, func(p *starts.Past) bool { return p.Begun(r.Fence) }) {
+			if !slices.ContainsFunc(journals, func(p *starts.Past) bool { return p.Begun(r.Fence) }) {
 				never++
 			}
 		}
 	}
 	t.Logf("%d kills, %d payments, %d failed", kills, all, lost)
 	if never+twice > 0 {
-		t.Errorf("%d payments have failed and were never begun, %d were begun twice", never, twice)
+		t.Errorf("%d payments failed without starting, %d started twice", never, twice)
 	}
 }

@@ -13,27 +13,26 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/testmain"
 )
 
-// hang is after how long something that should happen is taken not to happen.
-// Nothing is measured by it.
-const hang = 5 * time.Minute
+// testTimeout only detects hangs; no test measures against it.
+const testTimeout = 5 * time.Minute
 
 func TestMain(m *testing.M) {
 	harness.Main(map[string]harness.Role{
-		"load": loadRole, "hold": holdRole, "open": openRole, "rows": rowRole, "poison": poisonRole, "payments": paymentsRole,
+		"load": loadRole, "hold": holdRole, "open": openRole, "scenario": scenarioRole, "poison": poisonRole, "payments": paymentsRole,
 	})
 	testmain.Run(m)
 }
 
-// A process is a child whose lines are kept.
+// A process is a child whose reports are recorded.
 type process struct {
 	*harness.Process
 	t    *testing.T
 	name string
-	read int // lines taken by hear
+	read int // lines consumed by receive
 
-	mu    sync.Mutex // guards all below
+	mu    sync.Mutex // guards the fields below
 	lines [][]byte
-	more  chan struct{} // closed when there are more lines
+	more  chan struct{} // closed when a line arrives
 }
 
 // spawn starts a child. It is killed when the test ends.
@@ -55,45 +54,46 @@ func spawn(t *testing.T, name string, args any) *process {
 	return p
 }
 
-// said returns how many lines the child has said, and a channel that is closed when there are more.
-func (p *process) said() (n int, more <-chan struct{}) {
+// lineCount returns the number of lines received and a channel that is closed when
+// more arrive.
+func (p *process) lineCount() (n int, more <-chan struct{}) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return len(p.lines), p.more
 }
 
-// heard waits until the child has said at least n lines. It reports false if the child ends before.
-func (p *process) heard(n int) bool {
+// awaitLines waits for at least n lines. It returns false if the child exits first.
+func (p *process) awaitLines(n int) bool {
 	p.t.Helper()
-	timer := time.NewTimer(hang)
+	timer := time.NewTimer(testTimeout)
 	defer timer.Stop()
 	for {
-		got, more := p.said()
+		got, more := p.lineCount()
 		if got >= n {
 			return true
 		}
 		select {
 		case <-more:
-		case <-p.Over():
-			got, _ = p.said()
+		case <-p.Done():
+			got, _ = p.lineCount()
 			return got >= n
 		case <-timer.C:
-			p.dump(fmt.Sprintf("has said %d lines and not %d", got, n))
+			p.dump(fmt.Sprintf("sent %d lines, want %d", got, n))
 		}
 	}
 }
 
-// dump ends the test and the child, with the stacks of the latter.
+// dump fails the test with the child's stacks.
 func (p *process) dump(what string) {
 	p.t.Helper()
-	p.Stacks()
+	p.DumpStacks()
 	p.t.Fatalf("child %s hangs: it %s (%v)\n%s", p.name, what, p.Err(), p.Log())
 }
 
-// hear decodes the next line of the child. It reports false if there is none.
-func (p *process) hear(v any) bool {
+// receive decodes the child's next line. It returns false if there is none.
+func (p *process) receive(v any) bool {
 	p.t.Helper()
-	if !p.heard(p.read + 1) {
+	if !p.awaitLines(p.read + 1) {
 		return false
 	}
 	p.mu.Lock()
@@ -101,28 +101,26 @@ func (p *process) hear(v any) bool {
 	p.mu.Unlock()
 	p.read++
 	if err := json.Unmarshal(line, v); err != nil {
-		p.t.Fatalf("child %s says %q: %v", p.name, line, err)
+		p.t.Fatalf("child %s sent %q: %v", p.name, line, err)
 	}
 	return true
 }
 
-// must is hear for a line that has to come.
-func (p *process) must(v any) {
+func (p *process) mustReceive(v any) {
 	p.t.Helper()
-	if !p.hear(v) {
-		p.t.Fatalf("child %s has ended: %v\n%s", p.name, p.Err(), p.Log())
+	if !p.receive(v) {
+		p.t.Fatalf("child %s exited: %v\n%s", p.name, p.Err(), p.Log())
 	}
 }
 
-// tell writes a line to the child.
-func (p *process) tell(line string) {
+func (p *process) send(line string) {
 	p.t.Helper()
-	if err := p.Tell(line); err != nil {
-		p.t.Fatalf("child %s does not listen: %v", p.name, err)
+	if err := p.Send(line); err != nil {
+		p.t.Fatalf("send to child %s: %v", p.name, err)
 	}
 }
 
-// kill ends the child without warning and waits until it is gone.
+// kill kills the child and waits for it to exit.
 func (p *process) kill() {
 	p.t.Helper()
 	p.Kill()
@@ -131,15 +129,15 @@ func (p *process) kill() {
 	}
 }
 
-// ends waits until the child has ended by itself, and returns how.
-func (p *process) ends() error {
+// wait waits for the child to exit and returns its exit error.
+func (p *process) wait() error {
 	p.t.Helper()
-	timer := time.NewTimer(hang)
+	timer := time.NewTimer(testTimeout)
 	defer timer.Stop()
 	select {
-	case <-p.Over():
+	case <-p.Done():
 	case <-timer.C:
-		p.dump("does not end")
+		p.dump("did not exit")
 	}
 	return p.Err()
 }

@@ -1,10 +1,8 @@
-// Package harness runs a cluster as its users do: each node a process, killed,
-// frozen, cut off and started again at will, and asks afterwards what each of them
-// knows.
+// Package harness runs a cluster as real processes that tests can kill, freeze,
+// partition and restart.
 //
-// A node is the program itself, started again with a role ([Main]). It tells its
-// parent through a pipe what happens, and takes orders from its standard input; it
-// ends when that does, so no child outlives its parent. Between the nodes stand
-// proxies, one for each ordered pair ([Net]), so that bytes can be held up in one
-// direction alone, and a node can come back under another port.
+// A node is the test binary, executed again with a role; see [Main]. It reports to
+// its parent through a pipe, reads commands from standard input and exits when that
+// closes. A [Net] puts a proxy between each ordered pair of nodes, which allows
+// one-way partitions and address changes.
 package harness

@@ -21,80 +21,78 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/harness"
 )
 
-// extra is what a node is told beyond its place in the cluster.
-type extra struct {
+type nodeOptions struct {
 	Seed      uint64
 	Heartbeat time.Duration
 }
 
-// A word is what a node says: one of its fields.
-type word struct {
-	Ack    *crashtest.Ack `json:",omitempty"` // a call that returned, or a run that was seen to have ended
-	Did    string         `json:",omitempty"` // the order that has been carried out; "start" at first
-	Leader string         `json:",omitempty"` // whom it sees lead; "none"
-	Fault  string         `json:",omitempty"` // an error that no call may have
+// A nodeReport is a message to the parent, with exactly one field set.
+type nodeReport struct {
+	Ack    *crashtest.Ack `json:",omitempty"` // an acknowledged call or a finished run
+	Did    string         `json:",omitempty"` // a completed command, or "start"
+	Leader string         `json:",omitempty"` // the observed leader, or "none"
+	Fault  string         `json:",omitempty"` // an unexpected error
 }
 
-// An order is what a node is told to do.
-type order struct {
+// A command is a message from the parent.
+type command struct {
 	Do    string
-	Path  string               // dump: to this file
-	From  time.Time            // dump: runs whose IDs are not older
-	After uint64               // dump: events of later entries
-	Ticks map[string]time.Time // dump: of each schedule, ticks after this one
+	Path  string               // dump: output file
+	From  time.Time            // dump: earliest run ID time
+	After uint64               // dump: only events after this index
+	Ticks map[string]time.Time // dump: only ticks after these, by schedule
 }
 
-// A picture is what a node knows.
-type picture struct {
+// A nodeDump is one node's view of runs and ticks.
+type nodeDump struct {
 	Applied uint64
 	Level   int
 	Runs    []scheduler.Run
 	Ledgers map[string][]scheduler.Tick
-	Ended   map[scheduler.RunID]int // how often, by the events
+	Ended   map[scheduler.RunID]int // finish events per run
 }
 
-// beats are the schedules and the time from one tick to the next.
-var beats = map[string]time.Duration{"fast": 100 * time.Millisecond, "slow": 150 * time.Millisecond, "second": time.Second}
+var schedulePeriods = map[string]time.Duration{"fast": 100 * time.Millisecond, "slow": 150 * time.Millisecond, "second": time.Second}
 
-var job = scheduler.NewTask[crashtest.Work, crashtest.Done]("job",
+var job = scheduler.NewTask[crashtest.Work, crashtest.Result]("job",
 	scheduler.Retry(scheduler.Backoff{Initial: 5 * time.Millisecond, Max: 50 * time.Millisecond, Attempts: 10}))
 
-// A node is one life of a node under test.
+// A node is the child process under test.
 type node struct {
 	harness.NodeArgs
-	extra extra
-	child *harness.Child
-	s     *scheduler.Scheduler
-	ends  atomic.Bool // it was told to stop
+	extra    nodeOptions
+	child    *harness.Child
+	s        *scheduler.Scheduler
+	stopping atomic.Bool
 
-	mu    sync.Mutex // guards facts
-	facts *os.File
+	mu     sync.Mutex
+	events *os.File
 }
 
-// factsOf is the file to which the handlers of a node write what they do: one write
-// each, so that they are whole, and there when the process is killed.
-func factsOf(dir, id string) string { return filepath.Join(dir, id+".facts") }
+// eventLogPath names a node's handler event log. Each event is one write, so it
+// survives a kill intact.
+func eventLogPath(dir, id string) string { return filepath.Join(dir, id+".facts") }
 
 func nodeRole(c *harness.Child) (err error) {
 	n := &node{child: c}
 	if err := errors.Join(c.Parse(&n.NodeArgs), json.Unmarshal(n.Extra, &n.extra)); err != nil {
 		return err
 	}
-	n.facts, err = os.OpenFile(factsOf(filepath.Dir(n.Dir), n.ID), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
+	n.events, err = os.OpenFile(eventLogPath(filepath.Dir(n.Dir), n.ID), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
 	if err != nil {
 		return err
 	}
-	several := n.Config()
-	several.Heartbeat, several.Election, several.Lease = n.extra.Heartbeat, n.extra.Heartbeat, n.extra.Heartbeat*4/5
+	cfg := n.Config()
+	cfg.Heartbeat, cfg.Election, cfg.Lease = n.extra.Heartbeat, n.extra.Heartbeat, n.extra.Heartbeat*4/5
 	does := func(k crashtest.Kind, n int) scheduler.Call { return job.With(crashtest.Work{N: n, Kind: k}) }
 	n.s, err = scheduler.New(
 		scheduler.WithDataDir(n.Dir),
-		scheduler.WithCluster(several),
+		scheduler.WithCluster(cfg),
 		scheduler.WithLogger(slog.New(slog.NewTextHandler(os.Stderr, nil))),
 		scheduler.WithConcurrency(8),
 		scheduler.WithHandler(job, n.handle),
-		scheduler.WithSchedule("fast", scheduler.Every(beats["fast"]), does(crashtest.Plain, 1), scheduler.Overlap(scheduler.OverlapAllow)),
-		scheduler.WithSchedule("slow", scheduler.Every(beats["slow"]), does(crashtest.Slow, 2)),
+		scheduler.WithSchedule("fast", scheduler.Every(schedulePeriods["fast"]), does(crashtest.Plain, 1), scheduler.Overlap(scheduler.OverlapAllow)),
+		scheduler.WithSchedule("slow", scheduler.Every(schedulePeriods["slow"]), does(crashtest.Slow, 2)),
 		scheduler.WithSchedule("second", scheduler.Cron("* * * * * *"), does(crashtest.Flaky, 3), scheduler.Overlap(scheduler.OverlapAllow)),
 	)
 	if err != nil {
@@ -104,34 +102,34 @@ func nodeRole(c *harness.Child) (err error) {
 	if err := n.s.Start(ctx); err != nil {
 		return err
 	}
-	go n.watch(ctx) // ends with the process
-	c.Say(word{Did: "start"})
-	return n.obey(ctx)
+	go n.watch(ctx) // runs until exit
+	c.Report(nodeReport{Did: "start"})
+	return n.serveCommands(ctx)
 }
 
-// watch tells who leads, whenever that changes.
+// watch reports leader changes.
 func (n *node) watch(ctx context.Context) {
 	for seen := "?"; pause(ctx, 5*time.Millisecond) == nil; {
 		h := n.s.Health(ctx)
 		leader := h.Leader
 		if h.Role != "leader" && leader == h.Node || leader == "" {
-			leader = "none" // elected, and does not lead yet
+			leader = "none" // elected but not yet leading
 		}
 		if leader != seen {
 			seen = leader
-			n.child.Say(word{Leader: leader})
+			n.child.Report(nodeReport{Leader: leader})
 		}
 	}
 }
 
-// obey carries out orders until it is told to stop, or there is no parent any more.
-func (n *node) obey(ctx context.Context) error {
+// serveCommands runs until it receives "stop" or the parent exits.
+func (n *node) serveCommands(ctx context.Context) error {
 	var load sync.WaitGroup
 	rest := func() {}
 	defer func() { rest() }()
 	for {
-		var o order
-		if !n.child.Hear(&o) {
+		var o command
+		if !n.child.Receive(&o) {
 			return nil
 		}
 		var err error
@@ -146,26 +144,26 @@ func (n *node) obey(ctx context.Context) error {
 		case "settle":
 			err = n.settle(ctx)
 		case "resume":
-			for id := range beats {
+			for id := range schedulePeriods {
 				err = errors.Join(err, n.s.ResumeSchedule(ctx, id))
 			}
 		case "dump":
 			err = n.dump(scheduler.Linearizable(ctx), &o)
 		case "stop":
-			n.ends.Store(true)
+			n.stopping.Store(true)
 			rest()
 			return n.s.Shutdown(ctx)
 		}
 		if err != nil {
 			return fmt.Errorf("%s: %w", o.Do, err)
 		}
-		n.child.Say(word{Did: o.Do})
+		n.child.Report(nodeReport{Did: o.Do})
 	}
 }
 
 // settle pauses the schedules and waits until no run is live.
 func (n *node) settle(ctx context.Context) error {
-	for id := range beats {
+	for id := range schedulePeriods {
 		if err := n.s.PauseSchedule(ctx, id); err != nil {
 			return err
 		}
@@ -181,8 +179,8 @@ func (n *node) settle(ctx context.Context) error {
 	}
 }
 
-func (n *node) dump(ctx context.Context, o *order) error {
-	p := picture{Ledgers: make(map[string][]scheduler.Tick), Ended: make(map[scheduler.RunID]int)}
+func (n *node) dump(ctx context.Context, o *command) error {
+	p := nodeDump{Ledgers: make(map[string][]scheduler.Tick), Ended: make(map[scheduler.RunID]int)}
 	for r, err := range n.s.Runs(ctx, scheduler.RunFilter{From: o.From}) {
 		if err != nil {
 			return err
@@ -191,7 +189,7 @@ func (n *node) dump(ctx context.Context, o *order) error {
 	}
 	h := n.s.Health(ctx)
 	p.Applied, p.Level = h.Applied, h.Level
-	for id := range beats {
+	for id := range schedulePeriods {
 		from := o.Ticks[id]
 		if !from.IsZero() {
 			from = from.Add(1)
@@ -218,37 +216,36 @@ func (n *node) dump(ctx context.Context, o *order) error {
 	return os.WriteFile(o.Path, b, 0o600)
 }
 
-func (n *node) add(f crashtest.Fact) {
+func (n *node) record(f crashtest.Event) {
 	f.At = time.Now().UnixNano()
 	line, err := json.Marshal(f)
 	if err == nil {
 		n.mu.Lock()
 		defer n.mu.Unlock()
-		_, err = n.facts.Write(append(line, '\n'))
+		_, err = n.events.Write(append(line, '\n'))
 	}
 	if err != nil {
 		panic(err)
 	}
 }
 
-// handle does the work of all runs.
-func (n *node) handle(ctx context.Context, w crashtest.Work) (crashtest.Done, error) {
+func (n *node) handle(ctx context.Context, w crashtest.Work) (crashtest.Result, error) {
 	x := scheduler.Current(ctx)
-	f := crashtest.Fact{What: crashtest.Began, Run: x.ID(), Attempt: x.Attempt(), Fence: x.Fence(), Life: n.Life}
+	f := crashtest.Event{Kind: crashtest.Began, Run: x.ID(), Attempt: x.Attempt(), Fence: x.Fence(), Generation: n.Generation}
 	if !x.Resume(&f.Step) {
 		f.Step = 0
 	}
-	n.add(f)
+	n.record(f)
 	err := n.work(ctx, x, w, f)
 	f.Step = 0
-	if f.What = crashtest.Ended; err != nil {
-		f.What = crashtest.Gave
+	if f.Kind = crashtest.Ended; err != nil {
+		f.Kind = crashtest.Failed
 	}
-	n.add(f)
-	return crashtest.Done{N: w.N, Fence: x.Fence()}, err
+	n.record(f)
+	return crashtest.Result{N: w.N, Fence: x.Fence()}, err
 }
 
-func (n *node) work(ctx context.Context, x *scheduler.Execution, w crashtest.Work, f crashtest.Fact) error {
+func (n *node) work(ctx context.Context, x *scheduler.Execution, w crashtest.Work, f crashtest.Event) error {
 	switch w.Kind {
 	case crashtest.Flaky:
 		if x.Attempt() <= 2 {
@@ -263,18 +260,18 @@ func (n *node) work(ctx context.Context, x *scheduler.Execution, w crashtest.Wor
 			if err := x.Checkpoint(f.Step); err != nil {
 				return err
 			}
-			f.What = crashtest.Saved
-			n.add(f)
+			f.Kind = crashtest.Saved
+			n.record(f)
 			if err := pause(ctx, 5*time.Millisecond); err != nil {
 				return err
 			}
 		}
-	default: // succeeds at once
+	default: // succeeds immediately
 	}
 	return nil
 }
 
-// pause lets time pass; it is what work is made of here, and the pace of calls.
+// pause sleeps for d or until ctx is done.
 func pause(ctx context.Context, d time.Duration) error {
 	timer := time.NewTimer(d)
 	defer timer.Stop()
@@ -286,13 +283,13 @@ func pause(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// load makes calls until ctx ends, those that are under way included.
+// load makes calls until ctx is done. Calls in progress are not canceled.
 func (n *node) load(ctx context.Context, callers *sync.WaitGroup) {
 	for i := range 3 {
-		rnd := rand.New(rand.NewPCG(n.extra.Seed, uint64(n.Life*100+i)))
-		callers.Go(func() { // ends with ctx
+		rnd := rand.New(rand.NewPCG(n.extra.Seed, uint64(n.Generation*100+i)))
+		callers.Go(func() {
 			for c := 0; pause(ctx, time.Duration(rnd.IntN(120))*time.Millisecond) == nil; c++ {
-				number := (n.Life*10+i)*1_000_000 + 100*c
+				number := (n.Generation*10+i)*1_000_000 + 100*c
 				if i == 0 {
 					n.many(context.WithoutCancel(ctx), rnd, number)
 				} else {
@@ -303,17 +300,17 @@ func (n *node) load(ctx context.Context, callers *sync.WaitGroup) {
 	}
 }
 
-// fault reports an error that a call must not have: it has all the time there is. Only a node that stops may leave it without an
-// answer, also when it has lost the lead in the middle of the call.
-func (n *node) fault(call string, err error) {
-	if n.ends.Load() && (errors.Is(err, scheduler.ErrClosed) || errors.Is(err, scheduler.ErrOutcomeUnknown)) {
+// reportError reports a failed call. Calls have no deadline, so only shutdown may
+// fail them.
+func (n *node) reportError(call string, err error) {
+	if n.stopping.Load() && (errors.Is(err, scheduler.ErrClosed) || errors.Is(err, scheduler.ErrOutcomeUnknown)) {
 		return
 	}
-	n.child.Say(word{Fault: fmt.Sprintf("node %s, %s: %v", n.ID, call, err)})
+	n.child.Report(nodeReport{Fault: fmt.Sprintf("node %s, %s: %v", n.ID, call, err)})
 }
 
-func (n *node) asked(id scheduler.RunID, w crashtest.Work, begun int64, delay time.Duration) {
-	n.child.Say(word{Ack: &crashtest.Ack{Op: crashtest.OpEnqueue, Round: n.Life, Run: id, Work: w, Begun: begun, Delay: delay}})
+func (n *node) reportEnqueue(id scheduler.RunID, w crashtest.Work, begun int64, delay time.Duration) {
+	n.child.Report(nodeReport{Ack: &crashtest.Ack{Op: crashtest.OpEnqueue, Round: n.Generation, Run: id, Work: w, Begun: begun, Delay: delay}})
 }
 
 func (n *node) single(ctx context.Context, rnd *rand.Rand, number int) {
@@ -328,19 +325,19 @@ func (n *node) single(ctx context.Context, rnd *rand.Rand, number int) {
 	begun := time.Now().UnixNano()
 	f, err := job.Enqueue(ctx, n.s, w, opts...)
 	if err != nil {
-		n.fault("enqueue", err)
+		n.reportError("enqueue", err)
 		return
 	}
-	n.asked(f.ID(), w, begun, delay)
+	n.reportEnqueue(f.ID(), w, begun, delay)
 	if rnd.IntN(2) == 0 {
 		return
 	}
 	wait, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	if r, err := n.s.Await(wait, f.ID()); err == nil {
-		n.child.Say(word{Ack: &crashtest.Ack{Op: crashtest.OpEnded, Round: n.Life, Run: r.ID, Ended: &r}})
+		n.child.Report(nodeReport{Ack: &crashtest.Ack{Op: crashtest.OpEnded, Round: n.Generation, Run: r.ID, Ended: &r}})
 	} else if wait.Err() == nil {
-		n.fault("await", err)
+		n.reportError("await", err)
 	}
 }
 
@@ -351,10 +348,10 @@ func (n *node) many(ctx context.Context, rnd *rand.Rand, number int) {
 	}
 	ids, err := n.s.EnqueueMany(ctx, calls)
 	if err != nil {
-		n.fault("enqueue many", err)
+		n.reportError("enqueue many", err)
 		return
 	}
 	for i, id := range ids {
-		n.asked(id, crashtest.Work{N: number + i, Kind: crashtest.Plain}, 0, 0)
+		n.reportEnqueue(id, crashtest.Work{N: number + i, Kind: crashtest.Plain}, 0, 0)
 	}
 }

@@ -11,24 +11,23 @@ import (
 	"sync"
 )
 
-// A Net is what lies between nodes: a proxy for each ordered pair, through which
-// the first dials the second. Safe for concurrent use.
+// A Net has one TCP proxy for each ordered pair of nodes. It is safe for concurrent use.
 type Net struct {
 	ids   []string
-	links map[pair]*link // by who dials whom
-	gates map[pair]*gate // by the direction of the bytes
+	links map[pair]*proxy // by dialer and target
+	gates map[pair]*gate  // by direction of traffic
 }
 
 type pair struct{ from, to string }
 
-// NewNet makes the network of the named nodes. Close it.
+// NewNet starts the proxies. The caller must close it.
 func NewNet(ids ...string) (*Net, error) {
-	n := &Net{ids: ids, links: make(map[pair]*link), gates: make(map[pair]*gate)}
+	n := &Net{ids: ids, links: make(map[pair]*proxy), gates: make(map[pair]*gate)}
 	for p := range n.pairs() {
 		n.gates[p] = newGate()
 	}
 	for p := range n.pairs() {
-		l, err := newLink(n.gates[p], n.gates[pair{p.to, p.from}])
+		l, err := newProxy(n.gates[p], n.gates[pair{p.to, p.from}])
 		if err != nil {
 			return nil, errors.Join(err, n.Close())
 		}
@@ -49,23 +48,22 @@ func (n *Net) pairs() func(yield func(pair) bool) {
 	}
 }
 
-// Address returns where from finds to.
+// Address returns the proxy address that from dials to reach to.
 func (n *Net) Address(from, to string) string { return n.links[pair{from, to}].ln.Addr().String() }
 
-// Place says where a node listens from now on.
-func (n *Net) Place(id, address string) {
+// SetAddress points a node's proxies at a new listen address.
+func (n *Net) SetAddress(id, address string) {
 	for p, l := range n.links {
 		if p.to == id {
-			l.place(address)
+			l.setTarget(address)
 		}
 	}
 }
 
-// Cut holds up every byte that goes from one node to another, until [Net.Heal]:
-// they are late then, as after a retransmission, and none is lost.
+// Cut delays all traffic in one direction until [Net.Heal]. No bytes are lost.
 func (n *Net) Cut(from, to string) { n.gates[pair{from, to}].shut() }
 
-// Isolate cuts a node off from all others, both ways.
+// Isolate partitions a node in both directions.
 func (n *Net) Isolate(id string) {
 	for p, g := range n.gates {
 		if p.from == id || p.to == id {
@@ -74,7 +72,7 @@ func (n *Net) Isolate(id string) {
 	}
 }
 
-// Reset breaks all connections of a node with others. New ones can be made.
+// Reset closes a node's connections without blocking new ones.
 func (n *Net) Reset(id string) {
 	for p, l := range n.links {
 		if p.from == id || p.to == id {
@@ -83,14 +81,14 @@ func (n *Net) Reset(id string) {
 	}
 }
 
-// Heal ends all cuts.
+// Heal ends all partitions.
 func (n *Net) Heal() {
 	for _, g := range n.gates {
 		g.open()
 	}
 }
 
-// Close ends all connections and waits for those who serve them.
+// Close stops the proxies and waits for their goroutines.
 func (n *Net) Close() error {
 	var faults []error
 	for _, l := range n.links {
@@ -99,9 +97,9 @@ func (n *Net) Close() error {
 	return errors.Join(faults...)
 }
 
-// A gate lets bytes through or holds them up.
+// A gate blocks traffic during a partition.
 type gate struct {
-	mu   sync.Mutex // guards way
+	mu   sync.Mutex
 	way  chan struct{}
 	free bool // way is closed
 }
@@ -129,52 +127,52 @@ func (g *gate) open() {
 	}
 }
 
-// pass returns a channel that is closed while, or once, bytes get through.
+// pass returns a channel that is closed when the gate is open.
 func (g *gate) pass() <-chan struct{} {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.way
 }
 
-// A link is the proxy through which one node dials another.
-type link struct {
-	ln          net.Listener
-	there, back *gate // of the bytes to the dialed node, and from it
+// A proxy carries one node's connections to another.
+type proxy struct {
+	ln            net.Listener
+	forward, back *gate // to and from the target
 
 	work sync.WaitGroup
 
-	mu     sync.Mutex // guards all below
-	target string     // "" if the node is nowhere
+	mu     sync.Mutex
+	target string // "" until the node has an address
 	conns  map[*relay]bool
 	closed bool
 }
 
-func newLink(there, back *gate) (*link, error) {
-	ln, err := net.Listen("tcp", FreeAddress()) //nolint:noctx // it takes no time
+func newProxy(there, back *gate) (*proxy, error) {
+	ln, err := net.Listen("tcp", FreeAddress()) //nolint:noctx // does not block
 	if err != nil {
 		return nil, fmt.Errorf("harness: proxy: %w", err)
 	}
-	l := &link{ln: ln, there: there, back: back, conns: make(map[*relay]bool)}
-	l.work.Go(func() { // ends with the listener
+	l := &proxy{ln: ln, forward: there, back: back, conns: make(map[*relay]bool)}
+	l.work.Go(func() { // exits with the listener
 		for {
 			conn, err := ln.Accept()
 			if err != nil {
 				return
 			}
-			l.work.Go(func() { l.serve(conn) }) // ends with the connection
+			l.work.Go(func() { l.serve(conn) })
 		}
 	})
 	return l, nil
 }
 
-func (l *link) place(address string) {
+func (l *proxy) setTarget(address string) {
 	l.mu.Lock()
 	l.target = address
 	l.mu.Unlock()
 	l.reset()
 }
 
-func (l *link) reset() {
+func (l *proxy) reset() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for r := range l.conns {
@@ -182,7 +180,7 @@ func (l *link) reset() {
 	}
 }
 
-func (l *link) close() error {
+func (l *proxy) close() error {
 	l.mu.Lock()
 	l.closed = true
 	l.mu.Unlock()
@@ -192,21 +190,21 @@ func (l *link) close() error {
 	return err
 }
 
-// A relay is a connection through a link.
+// A relay is one proxied connection.
 type relay struct {
 	over chan struct{} // closed when either side has ended
 
-	mu    sync.Mutex // guards both below
+	mu    sync.Mutex
 	sides []net.Conn
 	ended bool
 }
 
-// add puts a side under the relay's end. It reports false if that has come.
+// add ties c to the relay's lifetime. It returns false if the relay has ended.
 func (r *relay) add(c net.Conn) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.ended {
-		_ = c.Close() // it was not used
+		_ = c.Close()
 		return false
 	}
 	r.sides = append(r.sides, c)
@@ -222,11 +220,11 @@ func (r *relay) end() {
 	r.ended = true
 	close(r.over)
 	for _, c := range r.sides {
-		_ = c.Close() // the copying finds out
+		_ = c.Close()
 	}
 }
 
-func (l *link) serve(conn net.Conn) {
+func (l *proxy) serve(conn net.Conn) {
 	r := &relay{over: make(chan struct{})}
 	r.add(conn)
 	defer r.end()
@@ -241,21 +239,21 @@ func (l *link) serve(conn net.Conn) {
 		l.mu.Unlock()
 	}()
 
-	if closed || target == "" || !r.wait(l.there) {
+	if closed || target == "" || !r.wait(l.forward) {
 		return
 	}
-	to, err := net.Dial("tcp", target) //nolint:noctx // on the loopback it takes no time
+	to, err := net.Dial("tcp", target) //nolint:noctx // loopback does not block
 	if err != nil || !r.add(to) {
 		return
 	}
 
 	var back sync.WaitGroup
-	back.Go(func() { r.copy(conn, to, l.back) }) // ends with the relay
-	r.copy(to, conn, l.there)
+	back.Go(func() { r.copy(conn, to, l.back) })
+	r.copy(to, conn, l.forward)
 	back.Wait()
 }
 
-// wait returns true once the gate is open, false if the relay ends before.
+// wait blocks until g opens, or returns false if the relay ends first.
 func (r *relay) wait(g *gate) bool {
 	select {
 	case <-g.pass():
@@ -265,7 +263,7 @@ func (r *relay) wait(g *gate) bool {
 	}
 }
 
-// copy carries bytes, and in the end the news that there are no more, through g.
+// copy forwards data and EOF through g.
 func (r *relay) copy(to io.Writer, from io.Reader, g *gate) {
 	buf := make([]byte, 64<<10)
 	for {
@@ -286,14 +284,14 @@ func (r *relay) copy(to io.Writer, from io.Reader, g *gate) {
 	}
 }
 
-// FreeAddress returns a loopback address that nobody listens on, and that no other process of the tests gets until this
-// one ends. Its port is none of those that the system gives to connections.
+// FreeAddress returns an unused loopback address outside the ephemeral range,
+// reserved against other test processes until this one exits.
 func FreeAddress() string {
 	for {
 		address := fmt.Sprintf("127.0.0.1:%d", 10_000+rand.IntN(20_000))
 
-		// The port stays free for TCP. Who has it for UDP has the address.
-		claim, err := net.ListenPacket("udp", address) //nolint:noctx // it takes no time
+		// Holding the UDP port is the reservation; the TCP port stays free.
+		claim, err := net.ListenPacket("udp", address) //nolint:noctx // does not block
 		if err != nil {
 			continue
 		}
@@ -302,12 +300,12 @@ func FreeAddress() string {
 			_ = claim.Close()
 			continue
 		}
-		claims.Store(address, claim)
+		reservations.Store(address, claim)
 		if ln.Close() == nil {
 			return address
 		}
 	}
 }
 
-// claims keeps the claims of [FreeAddress] from the garbage collector, which would close them.
-var claims sync.Map
+// reservations keeps the UDP sockets from being garbage collected and closed.
+var reservations sync.Map

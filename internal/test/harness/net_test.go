@@ -11,7 +11,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/harness"
 )
 
-// echo answers each line with itself, until the test ends, and returns where.
+// echo starts a line echo server and returns its address.
 func echo(t *testing.T) string {
 	t.Helper()
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
@@ -19,14 +19,14 @@ func echo(t *testing.T) string {
 		t.Fatal(err)
 	}
 	served := make(chan struct{})
-	go func() { // ends with the listener
+	go func() { // exits with the listener
 		defer close(served)
 		for {
 			conn, err := ln.Accept()
 			if err != nil {
 				return
 			}
-			go func() { // ends with the connection
+			go func() {
 				defer conn.Close()
 				for in := bufio.NewReader(conn); ; {
 					line, err := in.ReadBytes('\n')
@@ -47,35 +47,35 @@ func echo(t *testing.T) string {
 	return ln.Addr().String()
 }
 
-// A talk is a connection from a to b.
-type talk struct {
+// An echoClient is a connection from a to b.
+type echoClient struct {
 	t    *testing.T
 	conn net.Conn
 	in   *bufio.Reader
 }
 
-func dial(t *testing.T, n *harness.Net) *talk {
+func dial(t *testing.T, n *harness.Net) *echoClient {
 	t.Helper()
 	conn, err := net.Dial("tcp", n.Address("a", "b"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = conn.Close() })
-	return &talk{t, conn, bufio.NewReader(conn)}
+	return &echoClient{t, conn, bufio.NewReader(conn)}
 }
 
-func (k *talk) say() {
+func (k *echoClient) send() {
 	k.t.Helper()
 	if _, err := k.conn.Write([]byte("hello\n")); err != nil {
 		k.t.Fatal(err)
 	}
 }
 
-// hears reports whether an answer comes within d; 0: it must come.
-func (k *talk) hears(d time.Duration) bool {
+// receives reports whether a line arrives within d, or within testTimeout if d is 0.
+func (k *echoClient) receives(d time.Duration) bool {
 	k.t.Helper()
 	if d == 0 {
-		d = hang
+		d = testTimeout
 	}
 	if err := k.conn.SetReadDeadline(time.Now().Add(d)); err != nil {
 		k.t.Fatal(err)
@@ -95,13 +95,11 @@ func newNet(t *testing.T) *harness.Net {
 			t.Error(err)
 		}
 	})
-	n.Place("b", echo(t))
+	n.SetAddress("b", echo(t))
 	return n
 }
 
-// What is cut in one direction is late and not lost, on a connection that was there
-// and on a new one.
-func TestNet_a_cut_holds_up_and_loses_nothing(t *testing.T) {
+func TestNet_PartitionDelaysWithoutLoss(t *testing.T) {
 	for name, cut := range map[string]func(n *harness.Net){
 		"there":     func(n *harness.Net) { n.Cut("a", "b") },
 		"back":      func(n *harness.Net) { n.Cut("b", "a") },
@@ -110,46 +108,46 @@ func TestNet_a_cut_holds_up_and_loses_nothing(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			n := newNet(t)
 			old := dial(t, n)
-			old.say()
-			if !old.hears(0) {
-				t.Fatal("no answer before the cut")
+			old.send()
+			if !old.receives(0) {
+				t.Fatal("no response before the partition")
 			}
 			cut(n)
 			fresh := dial(t, n)
-			for _, k := range []*talk{old, fresh} {
-				k.say()
-				if k.hears(20 * time.Millisecond) {
-					t.Error("an answer came through the cut")
+			for _, k := range []*echoClient{old, fresh} {
+				k.send()
+				if k.receives(20 * time.Millisecond) {
+					t.Error("response crossed the partition")
 				}
 			}
 			n.Heal()
-			for _, k := range []*talk{old, fresh} {
-				if !k.hears(0) {
-					t.Error("no answer after the cut has healed")
+			for _, k := range []*echoClient{old, fresh} {
+				if !k.receives(0) {
+					t.Error("no response after healing")
 				}
 			}
 		})
 	}
 }
 
-func TestNet_a_node_that_moves_is_found_again(t *testing.T) {
+func TestNet_FollowsAddressChange(t *testing.T) {
 	n := newNet(t)
 	old := dial(t, n)
-	old.say()
-	if !old.hears(0) {
-		t.Fatal("no answer before the move")
+	old.send()
+	if !old.receives(0) {
+		t.Fatal("no response before the move")
 	}
-	n.Place("b", echo(t))
+	n.SetAddress("b", echo(t))
 	if _, err := old.in.ReadByte(); err == nil {
-		t.Error("a connection to the old place is still there")
+		t.Error("connection to the old address is still open")
 	}
 	k := dial(t, n)
-	k.say()
-	if !k.hears(0) {
-		t.Error("no answer at the new place")
+	k.send()
+	if !k.receives(0) {
+		t.Error("no response from the new address")
 	}
 	n.Reset("a")
 	if _, err := k.in.ReadByte(); err == nil {
-		t.Error("a connection that was reset is still there")
+		t.Error("connection survived Reset")
 	}
 }

@@ -11,46 +11,45 @@ import (
 	"github.com/escapement-go/scheduler/cluster"
 )
 
-// NodeArgs are what a role that is a node is started with.
+// NodeArgs holds the arguments of a node process.
 type NodeArgs struct {
-	ID    string
-	Dir   string
-	Life  int // counts the processes of all nodes
-	Bind  string
-	Peers []cluster.Peer
-	Extra json.RawMessage // what else the role wants to know
+	ID         string
+	Dir        string
+	Generation int // unique across all processes of the cluster
+	Bind       string
+	Peers      []cluster.Peer
+	Extra      json.RawMessage // role-specific options
 }
 
-// Config returns the node's part in the cluster, with raft's default timeouts.
+// Config returns the node's cluster configuration, with default timeouts.
 func (a *NodeArgs) Config() cluster.Config {
-	return cluster.Config{ID: a.ID, Bind: a.Bind, Peers: a.Peers, Secret: "known to the nodes of the harness"}
+	return cluster.Config{ID: a.ID, Bind: a.Bind, Peers: a.Peers, Secret: "shared secret of the harness cluster"}
 }
 
-// Nodes are the processes of one cluster, each with a folder of its own below one
-// that they share. Without a Net they reach each other directly, and each keeps its
-// port.
+// Nodes manages the processes of one cluster, each with its own data directory.
+// Without a Net they connect directly on fixed ports.
 type Nodes struct {
 	*Net
 	ids       []string
-	fixed     map[string]string // the addresses, without a Net
+	fixed     map[string]string // addresses used without a Net
 	dir, role string
 	extra     json.RawMessage
-	hear      func(id string, life int, line []byte)
+	onReport  func(id string, generation int, line []byte)
 
-	mu      sync.Mutex // guards all below
-	program string     // that nodes run; "": this one
-	lives   int
+	mu      sync.Mutex
+	program string // "" for the current binary
+	started int
 	alive   map[string]*Process
 }
 
-// NewNodes makes the nodes of a cluster and starts none. What they say goes to
-// hear, which is called by one goroutine for each node.
-func NewNodes(dir, role string, extra any, hear func(id string, life int, line []byte), ids ...string) (*Nodes, error) {
+// NewNodes creates a cluster without starting it. onReport is called on one
+// goroutine per node.
+func NewNodes(dir, role string, extra any, onReport func(id string, generation int, line []byte), ids ...string) (*Nodes, error) {
 	raw, err := json.Marshal(extra)
 	if err != nil {
 		return nil, err
 	}
-	n := &Nodes{ids: ids, dir: dir, role: role, extra: raw, hear: hear, alive: make(map[string]*Process)}
+	n := &Nodes{ids: ids, dir: dir, role: role, extra: raw, onReport: onReport, alive: make(map[string]*Process)}
 	n.fixed = make(map[string]string, len(ids))
 	for _, id := range ids {
 		n.fixed[id] = FreeAddress()
@@ -58,9 +57,9 @@ func NewNodes(dir, role string, extra any, hear func(id string, life int, line [
 	return n, nil
 }
 
-// Between puts a network of proxies between the nodes, none of which may run: all
-// addresses change. It closes the one that was there.
-func (n *Nodes) Between() error {
+// InsertProxies routes traffic through a new Net, replacing any previous one. All
+// addresses change, so no node may be running.
+func (n *Nodes) InsertProxies() error {
 	if n.Net != nil {
 		if err := n.Net.Close(); err != nil {
 			return err
@@ -71,25 +70,24 @@ func (n *Nodes) Between() error {
 	return err
 }
 
-// Use has nodes that are started from now on run another build of this program; ""
-// is this one.
+// Use sets the binary for nodes started later; "" selects the current one.
 func (n *Nodes) Use(program string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.program = program
 }
 
-// Start starts a node; with a Net, under a port that it has not had before.
+// Start starts a node, on a new port if there is a Net.
 func (n *Nodes) Start(id string) (*Process, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.lives++
-	life := n.lives
+	n.started++
+	generation := n.started
 
-	args := NodeArgs{ID: id, Dir: filepath.Join(n.dir, id), Life: life, Bind: n.fixed[id], Extra: n.extra}
+	args := NodeArgs{ID: id, Dir: filepath.Join(n.dir, id), Generation: generation, Bind: n.fixed[id], Extra: n.extra}
 	if n.Net != nil {
 		args.Bind = FreeAddress()
-		n.Place(id, args.Bind)
+		n.SetAddress(id, args.Bind)
 	}
 
 	for _, peer := range n.ids {
@@ -102,7 +100,7 @@ func (n *Nodes) Start(id string) (*Process, error) {
 		args.Peers = append(args.Peers, cluster.Peer{ID: peer, Address: address})
 	}
 
-	p, err := Spawn(n.program, n.role, args, func(line []byte) { n.hear(id, life, line) })
+	p, err := Spawn(n.program, n.role, args, func(line []byte) { n.onReport(id, generation, line) })
 	if err != nil {
 		return nil, fmt.Errorf("harness: node %s: %w", id, err)
 	}
@@ -117,7 +115,7 @@ func (n *Nodes) Process(id string) *Process {
 	return n.alive[id]
 }
 
-// Close kills all nodes and ends the network between them.
+// Close kills all nodes and closes the Net.
 func (n *Nodes) Close() error {
 	for _, id := range n.ids {
 		if p := n.Process(id); p != nil {

@@ -2,5 +2,5 @@ package harness
 
 import "syscall"
 
-// orphanless makes a child end with its parent, even one that is frozen.
-func orphanless() *syscall.SysProcAttr { return &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} }
+// dieWithParent kills the child when its parent exits, even if it is frozen.
+func dieWithParent() *syscall.SysProcAttr { return &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} }

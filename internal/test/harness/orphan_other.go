@@ -4,5 +4,5 @@ package harness
 
 import "syscall"
 
-// orphanless leaves it to the child to end when its standard input does.
-func orphanless() *syscall.SysProcAttr { return nil }
+// dieWithParent is unsupported here; the child exits when its standard input closes.
+func dieWithParent() *syscall.SysProcAttr { return nil }

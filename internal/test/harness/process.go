@@ -14,15 +14,14 @@ import (
 	"syscall"
 )
 
-// roleVar names the environment variable that makes a process a child.
+// roleVar holds a child process's role.
 const roleVar = "ESCAPEMENT_HARNESS_ROLE"
 
-// A Role is what a child does. Once it returns, the process ends.
+// A Role is the main function of a child process.
 type Role func(c *Child) error
 
-// Main plays the role that this process was started with, and does not return then.
-// In a process that [Spawn] has not started it does nothing. It is for the first
-// line of a main or a TestMain.
+// Main runs the process's role and exits if [Spawn] started it, and returns
+// otherwise. Call it first in main or TestMain.
 func Main(roles map[string]Role) {
 	name := os.Getenv(roleVar)
 	if name == "" {
@@ -36,22 +35,21 @@ func Main(roles map[string]Role) {
 	os.Exit(0)
 }
 
-// A Child is the process itself, as its role sees it.
+// A Child is a role's connection to its parent.
 type Child struct {
 	args []byte
 	in   *bufio.Scanner
 
-	mu  sync.Mutex // guards out
+	mu  sync.Mutex
 	out *os.File
 }
 
-// Parse decodes what the parent has given on the way.
+// Parse decodes the arguments passed to Spawn.
 func (c *Child) Parse(v any) error { return json.Unmarshal(c.args, v) }
 
-// Say tells the parent, in one write: it is received even if the process is killed
-// right after. It ends the process if there is no parent any more. Safe for
-// concurrent use.
-func (c *Child) Say(v any) {
+// Report sends v to the parent in one write, so it arrives even if the process is
+// then killed. It exits if the parent is gone, and is safe for concurrent use.
+func (c *Child) Report(v any) {
 	line, err := json.Marshal(v)
 	if err != nil {
 		panic(err)
@@ -59,25 +57,25 @@ func (c *Child) Say(v any) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if _, err := c.out.Write(append(line, '\n')); err != nil {
-		os.Exit(2) // nobody is there to be told
+		os.Exit(2)
 	}
 }
 
-// Hear waits for the parent's next order. It reports false if there will be none.
-func (c *Child) Hear(v any) bool { return c.in.Scan() && json.Unmarshal(c.in.Bytes(), v) == nil }
+// Receive waits for the next command. It returns false at the end of input.
+func (c *Child) Receive(v any) bool { return c.in.Scan() && json.Unmarshal(c.in.Bytes(), v) == nil }
 
-// A Process is a child, as its parent sees it.
+// A Process is the parent's handle on a child.
 type Process struct {
 	cmd   *exec.Cmd
 	stdin io.WriteCloser
-	log   *tail
-	over  chan struct{} // closed once the process has ended and all it said was heard
-	err   error         // how it ended; set before over is closed
+	log   *tailBuffer
+	done  chan struct{} // see Done
+	err   error         // set before done is closed
 }
 
-// Spawn starts a child of the named program, "" being this one. Each line that it
-// says goes to hear, one after the other.
-func Spawn(program, role string, args any, hear func(line []byte)) (*Process, error) {
+// Spawn starts program, or the current binary if it is "", and calls onReport
+// sequentially for each reported line.
+func Spawn(program, role string, args any, onReport func(line []byte)) (*Process, error) {
 	line, err := json.Marshal(args)
 	if err != nil {
 		return nil, err
@@ -88,15 +86,15 @@ func Spawn(program, role string, args any, hear func(line []byte)) (*Process, er
 		return nil, err
 	}
 
-	p := &Process{log: new(tail), over: make(chan struct{})}
+	p := &Process{log: new(tailBuffer), done: make(chan struct{})}
 	if program == "" {
 		program = os.Args[0]
 	}
-	p.cmd = exec.Command(program) //nolint:noctx // it is ended by Kill
+	p.cmd = exec.Command(program) //nolint:noctx // stopped by Kill
 	p.cmd.Env = append(os.Environ(), roleVar+"="+role, roleVar+"_ARGS="+string(line))
 	p.cmd.ExtraFiles = []*os.File{w}
 	p.cmd.Stdout, p.cmd.Stderr = p.log, p.log
-	p.cmd.SysProcAttr = orphanless()
+	p.cmd.SysProcAttr = dieWithParent()
 
 	p.stdin, err = p.cmd.StdinPipe()
 	if err == nil {
@@ -109,18 +107,18 @@ func Spawn(program, role string, args any, hear func(line []byte)) (*Process, er
 		return nil, fmt.Errorf("harness: start %s: %w", role, err)
 	}
 
-	go p.listen(r, hear) // ends with the child
+	go p.listen(r, onReport) // exits with the child
 	return p, nil
 }
 
-func (p *Process) listen(r *os.File, hear func([]byte)) {
-	defer close(p.over)
+func (p *Process) listen(r *os.File, onReport func([]byte)) {
+	defer close(p.done)
 	for in := bufio.NewReader(r); ; {
 		line, err := in.ReadBytes('\n')
-		if err != nil { // a last line without its end was never said
+		if err != nil { // discard a partial last line
 			break
 		}
-		hear(line)
+		onReport(line)
 	}
 	_ = r.Close()
 	p.err = p.cmd.Wait()
@@ -129,8 +127,8 @@ func (p *Process) listen(r *os.File, hear func([]byte)) {
 // Pid returns the child's process ID.
 func (p *Process) Pid() int { return p.cmd.Process.Pid }
 
-// Tell gives the child an order.
-func (p *Process) Tell(v any) error {
+// Send sends the child a command.
+func (p *Process) Send(v any) error {
 	line, err := json.Marshal(v)
 	if err == nil {
 		_, err = p.stdin.Write(append(line, '\n'))
@@ -138,60 +136,59 @@ func (p *Process) Tell(v any) error {
 	return err
 }
 
-// Signal sends a signal; to a process that has ended nothing happens.
+// Signal sends a signal, ignoring a process that has exited.
 func (p *Process) Signal(s syscall.Signal) { _ = p.cmd.Process.Signal(s) }
 
-// Kill ends the child without warning, frozen or not, and waits until it is gone.
+// Kill sends SIGKILL and waits for the child to exit.
 func (p *Process) Kill() {
-	_ = p.cmd.Process.Kill() // it may have ended
-	<-p.over
+	_ = p.cmd.Process.Kill() // may have exited already
+	<-p.done
 }
 
-// Over is closed once the child has ended and all that it said was heard.
-func (p *Process) Over() <-chan struct{} { return p.over }
+// Done is closed once the child has exited and all its reports are delivered.
+func (p *Process) Done() <-chan struct{} { return p.done }
 
-// Err returns how the child ended, once it has.
+// Err waits for the child and returns its exit error.
 func (p *Process) Err() error {
-	<-p.over
+	<-p.done
 	return p.err
 }
 
-// Stacks ends a child that hangs with what its goroutines do, see [Process.Log].
-func (p *Process) Stacks() {
+// DumpStacks terminates a hung child, leaving its goroutine stacks in [Process.Log].
+func (p *Process) DumpStacks() {
 	p.Signal(syscall.SIGCONT)
 	p.Signal(syscall.SIGQUIT)
-	<-p.over
+	<-p.done
 }
 
-// Log returns the last of what the child has printed.
+// Log returns the end of the child's output.
 func (p *Process) Log() string { return p.log.String() }
 
-// Panicked reports whether the child has ended by a panic.
+// Panicked reports whether the child's output shows a panic.
 func (p *Process) Panicked() bool {
 	log := []byte(p.Log())
 	return bytes.Contains(log, []byte("panic:")) || bytes.Contains(log, []byte("fatal error:"))
 }
 
-// tail keeps the end of what is written to it.
-type tail struct {
-	mu   sync.Mutex // guards kept
+// tailBuffer retains the most recent output.
+type tailBuffer struct {
+	mu   sync.Mutex
 	kept []byte
 }
 
-const keptLog = 256 << 10
+const maxLogBytes = 256 << 10
 
 // Write implements [io.Writer].
-func (t *tail) Write(b []byte) (int, error) {
+func (t *tailBuffer) Write(b []byte) (int, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.kept = append(t.kept, b...); len(t.kept) > 2*keptLog {
-		t.kept = append(t.kept[:0], t.kept[len(t.kept)-keptLog:]...)
+	if t.kept = append(t.kept, b...); len(t.kept) > 2*maxLogBytes {
+		t.kept = append(t.kept[:0], t.kept[len(t.kept)-maxLogBytes:]...)
 	}
 	return len(b), nil
 }
 
-// String returns what is kept.
-func (t *tail) String() string {
+func (t *tailBuffer) String() string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return string(t.kept)

@@ -125,9 +125,9 @@ func (d *deployment) stop(id string) {
 	p := d.processes[id]
 	p.Signal(syscall.SIGTERM)
 	select {
-	case <-p.Over():
+	case <-p.Done():
 	case <-time.After(stepTimeout):
-		p.Stacks()
+		p.DumpStacks()
 	}
 	if err := p.Err(); err != nil {
 		d.t.Fatalf("shut down %s: %v", id, err)

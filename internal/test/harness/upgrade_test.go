@@ -13,12 +13,11 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Three nodes are replaced, one after the other and under load, by a build that can
-// read one format level more. The cluster's level rises once all of them can, and
-// not before; then a node of the old build is not let in any more.
-func TestUpgrade_rolls_to_the_next_format_level(t *testing.T) {
+// The format level rises only after all nodes run a build that supports it. The old
+// build is then rejected.
+func TestUpgrade_ToNextFormatLevel(t *testing.T) {
 	if thorough.Rounds(t, 0, 1) == 0 {
-		t.Skip("it builds this program once more; ESCAPEMENT_THOROUGH=1 runs it")
+		t.Skip("needs a second build; set ESCAPEMENT_THOROUGH=1")
 	}
 	t.Parallel()
 	next := filepath.Join(t.TempDir(), "next.test")
@@ -26,8 +25,8 @@ func TestUpgrade_rolls_to_the_next_format_level(t *testing.T) {
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("build with the next format level: %v\n%s", err, out)
 	}
-	c := newTrial(t, 1)
-	c.order(order{Do: "load"}, c.ids...)
+	c := newTestCluster(t, 1)
+	c.send(command{Do: "load"}, c.ids...)
 	c.Use(next)
 	for i, id := range c.ids {
 		c.stop(id)
@@ -36,47 +35,46 @@ func TestUpgrade_rolls_to_the_next_format_level(t *testing.T) {
 			break
 		}
 		if level := c.level(id); level != store.FormatLevel {
-			t.Fatalf("the cluster is at level %d when only %d nodes of 3 can read it", level, i+1)
+			t.Fatalf("format level = %d with only %d of 3 nodes upgraded", level, i+1)
 		}
 	}
-	for end := time.Now().Add(hang); c.level("a") != store.FormatLevel+1; {
+	for end := time.Now().Add(testTimeout); c.level("a") != store.FormatLevel+1; {
 		if time.Now().After(end) {
-			t.Fatal("the level does not rise though all nodes can read it")
+			t.Fatal("format level did not rise after all nodes were upgraded")
 		}
 		if err := pause(t.Context(), 50*time.Millisecond); err != nil {
 			t.Fatal(err)
 		}
 	}
-	c.judge()
-	c.order(order{Do: "rest"}, c.ids...)
+	c.verify()
+	c.send(command{Do: "rest"}, c.ids...)
 
 	c.stop("b")
 	c.Use("")
 	c.launch("b")
 	old := c.Process("b")
-	<-old.Over()
+	<-old.Done()
 	if log := old.Log(); old.Err() == nil || !strings.Contains(log, "format level") || old.Panicked() {
-		t.Errorf("a node of the old build ends with %v:\n%s", old.Err(), log)
+		t.Errorf("old build exited with %v, want a format level error:\n%s", old.Err(), log)
 	}
 }
 
-// level returns the format level of the cluster, as a node knows it.
-func (c *trial) level(id string) int {
+// level returns the format level that a node reports.
+func (c *testCluster) level(id string) int {
 	c.t.Helper()
-	o := order{Do: "dump", Path: filepath.Join(c.dir, id+".level"), Ticks: c.last}
-	c.order(o, id)
-	return c.picture(o.Path).Level
+	o := command{Do: "dump", Path: filepath.Join(c.dir, id+".level"), Ticks: c.last}
+	c.send(o, id)
+	return c.readDump(o.Path).Level
 }
 
-// A lone node's level follows its build.
-func TestUpgrade_of_a_lone_node(t *testing.T) {
+func TestUpgrade_SingleNode(t *testing.T) {
 	if thorough.Rounds(t, 0, 1) == 0 {
-		t.Skip("it builds a package once more; ESCAPEMENT_THOROUGH=1 runs it")
+		t.Skip("needs a second build; set ESCAPEMENT_THOROUGH=1")
 	}
 	t.Parallel()
 	test := exec.CommandContext(t.Context(), "go", "test", "-tags", "nextformat", "-run", "TestLevel", "-v", "../../../cluster")
 	out, err := test.CombinedOutput()
-	if err != nil || !strings.Contains(string(out), "--- PASS: TestLevel_of_a_lone_node_is_that_of_its_build") {
+	if err != nil || !strings.Contains(string(out), "--- PASS: TestLevel_SingleNodeFollowsBuild") {
 		t.Errorf("%v\n%s", err, out)
 	}
 }

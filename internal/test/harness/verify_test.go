@@ -19,28 +19,28 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/crashtest"
 )
 
-// judge lets the cluster come to rest, compares what the nodes know with each
-// other and with what was promised, and lets it go on.
-func (c *trial) judge() {
+// verify drains the cluster, compares the nodes with each other and with the
+// acknowledged calls, and resumes the schedules.
+func (c *testCluster) verify() {
 	c.t.Helper()
 	began := time.Now()
 	c.note("rest")
-	c.order(order{Do: "rest"}, c.ids...)
+	c.send(command{Do: "rest"}, c.ids...)
 	c.note("settle")
-	c.order(order{Do: "settle"}, c.ids[0])
+	c.send(command{Do: "settle"}, c.ids[0])
 	c.note("dump")
-	pictures := make(map[string]*picture, len(c.ids))
+	dumps := make(map[string]*nodeDump, len(c.ids))
 	for _, id := range c.ids {
-		o := order{Do: "dump", Path: filepath.Join(c.dir, id+".picture"), After: c.applied, Ticks: c.last}
+		o := command{Do: "dump", Path: filepath.Join(c.dir, id+".picture"), After: c.applied, Ticks: c.last}
 		if !c.since.IsZero() {
-			o.From = c.since.Add(-slack)
+			o.From = c.since.Add(-clockSlack)
 		}
-		c.order(o, id)
-		pictures[id] = c.picture(o.Path)
+		c.send(o, id)
+		dumps[id] = c.readDump(o.Path)
 	}
-	first := pictures[c.ids[0]]
+	first := dumps[c.ids[0]]
 	for _, id := range c.ids[1:] {
-		agree(c.t, c.ids[0], first, id, pictures[id])
+		compareDumps(c.t, c.ids[0], first, id, dumps[id])
 	}
 	h := c.history(first)
 	for i, b := range h.Check() {
@@ -50,19 +50,19 @@ func (c *trial) judge() {
 		}
 		c.t.Error(b)
 	}
-	c.conclude(first, h, began)
-	c.order(order{Do: "resume"}, c.ids[0])
+	c.finishRound(first, h, began)
+	c.send(command{Do: "resume"}, c.ids[0])
 }
 
-// slack is by how much the clocks of ticks may lag behind the time of day.
-const slack = 30 * time.Second
+// clockSlack is how far tick times may lag the wall clock.
+const clockSlack = 30 * time.Second
 
-// picture reads what a node has said of what it knows, without what hangs on when
-// it was asked.
-func (c *trial) picture(path string) *picture {
+// readDump reads a node's dump, without earlier rounds or fields that depend on the
+// query time.
+func (c *testCluster) readDump(path string) *nodeDump {
 	c.t.Helper()
 	b, err := os.ReadFile(path)
-	p := new(picture)
+	p := new(nodeDump)
 	if err == nil {
 		err = json.Unmarshal(b, p)
 	}
@@ -72,13 +72,13 @@ func (c *trial) picture(path string) *picture {
 	p.Runs = slices.DeleteFunc(p.Runs, func(r scheduler.Run) bool {
 		was, old := c.known[r.ID]
 		if old && (was.State != r.State || was.Fence != r.Fence || !bytes.Equal(was.Result, r.Result)) {
-			c.t.Errorf("run %v had %v under fence %d, and now has %v under %d", r.ID, was.State, was.Fence, r.State, r.Fence)
+			c.t.Errorf("run %v changed from %v under fence %d to %v under %d", r.ID, was.State, was.Fence, r.State, r.Fence)
 		}
 		return old
 	})
 	for i := range p.Runs {
-		p.Runs[i].Due = time.Time{} // by the present offset between two clocks
-		p.Runs[i].Worker = ""       // is known until its process has gone
+		p.Runs[i].Due = time.Time{} // depends on the current clock offset
+		p.Runs[i].Worker = ""       // cleared when the process exits
 	}
 	for id, ticks := range p.Ledgers {
 		// A tick in a pause gets its outcome only when the pause ends.
@@ -90,8 +90,7 @@ func (c *trial) picture(path string) *picture {
 	return p
 }
 
-// agree compares what two nodes know.
-func agree(t *testing.T, a string, one *picture, b string, other *picture) {
+func compareDumps(t *testing.T, a string, one *nodeDump, b string, other *nodeDump) {
 	t.Helper()
 	runs := make(map[scheduler.RunID]scheduler.Run, len(one.Runs))
 	for _, r := range one.Runs {
@@ -99,33 +98,33 @@ func agree(t *testing.T, a string, one *picture, b string, other *picture) {
 	}
 	for _, r := range other.Runs {
 		if was, ok := runs[r.ID]; !ok {
-			t.Errorf("run %v is known to %s and not to %s", r.ID, b, a)
-		} else if !same(was, r) {
-			t.Errorf("run %v: %s knows %+v, %s knows %+v", r.ID, a, was, b, r)
+			t.Errorf("run %v exists on %s but not on %s", r.ID, b, a)
+		} else if !equalJSON(was, r) {
+			t.Errorf("run %v differs: %s has %+v, %s has %+v", r.ID, a, was, b, r)
 		}
 		delete(runs, r.ID)
 	}
 	for id := range runs {
-		t.Errorf("run %v is known to %s and not to %s", id, a, b)
+		t.Errorf("run %v exists on %s but not on %s", id, a, b)
 	}
-	for id := range beats {
-		if x, y := one.Ledgers[id], other.Ledgers[id]; !same(x, y) {
-			t.Errorf("schedule %q: %s knows %d ticks, %s knows %d, or they differ: %+v %+v", id, a, len(x), b, len(y), x, y)
+	for id := range schedulePeriods {
+		if x, y := one.Ledgers[id], other.Ledgers[id]; !equalJSON(x, y) {
+			t.Errorf("schedule %q differs: %s has %d ticks, %s has %d: %+v %+v", id, a, len(x), b, len(y), x, y)
 		}
 	}
-	if !same(one.Ended, other.Ended) {
-		t.Errorf("nodes %s and %s have other events of ends", a, b)
+	if !equalJSON(one.Ended, other.Ended) {
+		t.Errorf("finish events differ between %s and %s", a, b)
 	}
 }
 
-func same(a, b any) bool {
+func equalJSON(a, b any) bool {
 	x, err := json.Marshal(a)
 	y, err2 := json.Marshal(b)
 	return err == nil && err2 == nil && bytes.Equal(x, y)
 }
 
-// history takes down what happened in this round.
-func (c *trial) history(p *picture) *crashtest.History {
+// history collects this round's history.
+func (c *testCluster) history(p *nodeDump) *crashtest.History {
 	c.t.Helper()
 	h := &crashtest.History{Runs: make(map[scheduler.RunID]scheduler.Run, len(p.Runs))}
 	for _, r := range p.Runs {
@@ -139,29 +138,29 @@ func (c *trial) history(p *picture) *crashtest.History {
 	}
 	c.seen = nil
 	for _, id := range c.ids {
-		for _, f := range c.faulty[id] {
+		for _, f := range c.errs[id] {
 			c.t.Error(f)
 		}
 	}
 	c.mu.Unlock()
 	for id := range h.Runs {
 		if n := p.Ended[id]; n != 1 {
-			c.t.Errorf("run %v has ended %d times, by its events", id, n)
+			c.t.Errorf("run %v has %d finish events, want 1", id, n)
 		}
 	}
 	for _, id := range c.ids {
-		h.Facts = append(h.Facts, c.facts(id)...)
+		h.Events = append(h.Events, c.readEvents(id)...)
 	}
-	h.Facts = slices.DeleteFunc(h.Facts, func(f crashtest.Fact) bool {
-		// A node that was frozen may go on, for a moment, with what was taken from it.
+	h.Events = slices.DeleteFunc(h.Events, func(f crashtest.Event) bool {
+		// A thawed node may briefly continue an attempt whose lease it lost.
 		was, old := c.known[f.Run]
 		if old && f.Fence > was.Fence {
-			c.t.Errorf("run %v was started under fence %d, and ended under fence %d", f.Run, f.Fence, was.Fence)
+			c.t.Errorf("run %v started under fence %d after finishing under fence %d", f.Run, f.Fence, was.Fence)
 		}
 		return old
 	})
-	slices.SortStableFunc(h.Facts, func(a, b crashtest.Fact) int { return int(a.Fence) - int(b.Fence) })
-	for id, d := range beats {
+	slices.SortStableFunc(h.Events, func(a, b crashtest.Event) int { return int(a.Fence) - int(b.Fence) })
+	for id, d := range schedulePeriods {
 		l := crashtest.Ledger{Schedule: id, Ticks: p.Ledgers[id], Next: func(after time.Time) time.Time { return after.Add(d) }}
 		if last, ok := c.last[id]; ok && len(l.Ticks) > 0 && !l.Ticks[0].Nominal.Equal(last.Add(d)) {
 			c.t.Errorf("schedule %q: the tick after %v is %v", id, last, l.Ticks[0].Nominal)
@@ -171,10 +170,10 @@ func (c *trial) history(p *picture) *crashtest.History {
 	return h
 }
 
-// facts reads what the handlers of a node have written since they were last read.
-func (c *trial) facts(id string) (all []crashtest.Fact) {
+// readEvents returns a node's handler events since the last call.
+func (c *testCluster) readEvents(id string) (all []crashtest.Event) {
 	c.t.Helper()
-	f, err := os.Open(factsOf(c.dir, id))
+	f, err := os.Open(eventLogPath(c.dir, id))
 	if errors.Is(err, os.ErrNotExist) {
 		return nil
 	}
@@ -190,22 +189,22 @@ func (c *trial) facts(id string) (all []crashtest.Fact) {
 		if errors.Is(err, io.EOF) {
 			return all
 		}
-		var fact crashtest.Fact
+		var event crashtest.Event
 		if err == nil {
-			err = json.Unmarshal(line, &fact)
+			err = json.Unmarshal(line, &event)
 		}
 		if err != nil {
-			c.t.Fatalf("node %s: fact %q: %v", id, line, err)
+			c.t.Fatalf("node %s: event %q: %v", id, line, err)
 		}
 		c.read[id] += int64(len(line))
-		all = append(all, fact)
+		all = append(all, event)
 	}
 }
 
-// conclude makes what was judged the past.
-func (c *trial) conclude(p *picture, h *crashtest.History, began time.Time) {
+// finishRound records what has been verified.
+func (c *testCluster) finishRound(p *nodeDump, h *crashtest.History, began time.Time) {
 	maps.Copy(c.known, h.Runs)
-	for id := range beats {
+	for id := range schedulePeriods {
 		if ticks := p.Ledgers[id]; len(ticks) > 0 {
 			c.last[id] = ticks[len(ticks)-1].Nominal
 			if until := ticks[len(ticks)-1].Until; !until.IsZero() {
@@ -214,8 +213,8 @@ func (c *trial) conclude(p *picture, h *crashtest.History, began time.Time) {
 			c.ticked += len(ticks)
 		}
 	}
-	for _, f := range h.Facts {
-		if f.What == crashtest.Began {
+	for _, f := range h.Events {
+		if f.Kind == crashtest.Began {
 			c.attempts++
 		}
 	}

@@ -8,13 +8,13 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A Checker looks for one broken promise in a story. It is a pure function.
+// A Checker verifies one invariant. Check must be a pure function.
 type Checker struct {
 	Name  string
-	Check func(s *Story) Breaches
+	Check func(s *Trace) Violations
 }
 
-// Checkers are all that a history has to stand.
+// Checkers returns all invariant checkers.
 func Checkers() []Checker {
 	return []Checker{
 		{"acknowledged calls", checkAcknowledged},
@@ -24,8 +24,8 @@ func Checkers() []Checker {
 		{"sessions", checkSessions},
 		{"unique keys", checkUniques},
 		{"queues", checkQueues},
-		{"wide queues", checkWide},
-		{"places", checkPlaces},
+		{"prefetch limit", checkPrefetchLimit},
+		{"permits", checkPermits},
 		{"rates", checkRates},
 		{"resources", checkResources},
 		{"locks", checkLocks},
@@ -40,7 +40,7 @@ func Checkers() []Checker {
 		{"catch-up", checkCatchUp},
 		{"pauses", checkPauses},
 		{"calendars", checkCalendars},
-		{"starts by hand", checkStarts},
+		{"manual starts", checkStarts},
 		{"versions", checkVersions},
 		{"cancels", checkCancels},
 		{"timeouts", checkTimeouts},
@@ -50,11 +50,11 @@ func Checkers() []Checker {
 		{"true time", checkTrueTime},
 		{"handlers", checkHandlers},
 		{"digests", checkDigests},
-		{"the past", checkPast},
+		{"historical views", checkHistoricalViews},
 		{"steps", checkSteps},
-		{"families", checkFamilies},
-		{"verdicts", checkVerdicts},
-		{"undone", checkUndone},
+		{"step lifetimes", checkStepLifetimes},
+		{"workflow outcomes", checkWorkflowOutcomes},
+		{"compensation", checkCompensation},
 		{"signals", checkSignals},
 		{"storage", checkStorage},
 		{"health", checkHealth},
@@ -62,11 +62,10 @@ func Checkers() []Checker {
 	}
 }
 
-// maxBreaches is how many breaches of one kind are reported; further ones
-// say nothing new.
-const maxBreaches = 20
+// maxViolations limits the violations reported per checker.
+const maxViolations = 20
 
-// Check replays a history and returns each promise that it breaks.
+// Check replays a history and returns its invariant violations.
 func Check(h *History) []string {
 	s, err := Replay(h)
 	if err != nil {
@@ -74,10 +73,10 @@ func Check(h *History) []string {
 	}
 	var all []string
 	for _, c := range Checkers() {
-		broken := c.Check(s)
-		for i, text := range broken {
-			if i == maxBreaches {
-				all = append(all, fmt.Sprintf("%s: and %d more", c.Name, len(broken)-i))
+		failing := c.Check(s)
+		for i, text := range failing {
+			if i == maxViolations {
+				all = append(all, fmt.Sprintf("%s: and %d more", c.Name, len(failing)-i))
 				break
 			}
 			all = append(all, c.Name+": "+text)
@@ -86,14 +85,13 @@ func Check(h *History) []string {
 	return all
 }
 
-// Breaches are broken promises, each as a sentence.
-type Breaches []string
+// Violations lists descriptions of broken invariants.
+type Violations []string
 
-func (b *Breaches) add(format string, args ...any) { *b = append(*b, fmt.Sprintf(format, args...)) }
+func (b *Violations) add(format string, args ...any) { *b = append(*b, fmt.Sprintf(format, args...)) }
 
-// checkAcknowledged: what an acknowledged call did is in the log, once, and has not
-// been undone.
-func checkAcknowledged(s *Story) (b Breaches) {
+// checkAcknowledged verifies that each acknowledged call took effect exactly once.
+func checkAcknowledged(s *Trace) (b Violations) {
 	enqueued := make(map[store.RunID]int)
 	ended := make(map[store.RunID]store.RunState)
 	made := make(map[store.RunID]*store.Run)
@@ -107,14 +105,14 @@ func checkAcknowledged(s *Story) (b Breaches) {
 				ended[e.Run.ID] = e.Run.State
 			case store.EventRescheduled:
 				delete(ended, e.Run.ID)
-			default: // says nothing of it
+			default:
 			}
 		}
 	}
 
 	revived := make(map[store.RunID]bool)
 	for i := range s.Calls {
-		if c := &s.Calls[i]; c.Op == OpRetry && c.Answer != Conflict && c.Answer != Missing && c.Answer != Refused {
+		if c := &s.Calls[i]; c.Op == OpRetry && c.Outcome != Conflict && c.Outcome != Missing && c.Outcome != Rejected {
 			revived[c.Runs[0]] = true
 		}
 	}
@@ -122,30 +120,30 @@ func checkAcknowledged(s *Story) (b Breaches) {
 	for i := range s.Calls {
 		c := &s.Calls[i]
 		switch {
-		case (c.Op == OpEnqueue || c.Op == OpRepeat) && c.Answer == Done:
+		case (c.Op == OpEnqueue || c.Op == OpRepeat) && c.Outcome == Done:
 			for _, id := range c.Runs {
 				if enqueued[id] == 0 {
-					b.add("run %v is lost: %s was told %v that it is there", id, c.Node, c.End.Format(clockFormat))
+					b.add("run %v is lost: %s acknowledged it at %v", id, c.Node, c.End.Format(clockFormat))
 				} else if want := c.Work.encode(); string(made[id].Input) != want {
-					b.add("run %v has input %s, it was asked for with %s", id, made[id].Input, want)
+					b.add("run %v has input %s, want %s", id, made[id].Input, want)
 				}
 			}
-		case c.Op == OpEnqueue && c.Answer == Refused:
+		case c.Op == OpEnqueue && c.Outcome == Rejected:
 			for _, id := range c.Runs {
 				if enqueued[id] > 0 {
-					b.add("run %v is there, though %s was told that it is not", id, c.Node)
+					b.add("run %v exists although %s rejected it", id, c.Node)
 				}
 			}
-		case c.Op == OpEnqueue && c.Answer == Unknown:
+		case c.Op == OpEnqueue && c.Outcome == Unknown:
 			there := 0
 			for _, id := range c.Runs {
 				there += min(enqueued[id], 1)
 			}
 			if there != 0 && there != len(c.Runs) {
-				b.add("of %d runs that %s asked for together %d are there", len(c.Runs), c.Node, there)
+				b.add("batch of %d runs from %s was not atomic: %d exist", len(c.Runs), c.Node, there)
 			}
-		case c.Op == OpCancel && c.Answer == Done && !revived[c.Runs[0]] && ended[c.Runs[0]] != store.Canceled:
-			b.add("run %v is %v, its cancel was acknowledged at %v", c.Runs[0], ended[c.Runs[0]], c.End.Format(clockFormat))
+		case c.Op == OpCancel && c.Outcome == Done && !revived[c.Runs[0]] && ended[c.Runs[0]] != store.Canceled:
+			b.add("run %v is %v, but its cancel was acknowledged at %v", c.Runs[0], ended[c.Runs[0]], c.End.Format(clockFormat))
 		}
 	}
 
@@ -157,35 +155,32 @@ func checkAcknowledged(s *Story) (b Breaches) {
 	return b
 }
 
-// clockFormat shows an instant of the bubble.
 const clockFormat = "15:04:05.000000"
 
-// crashBudget is how many lost leases end a run that has many attempts.
+// crashBudget is the number of lost leases that fails a run.
 const crashBudget = 3
 
-// checkResults: a run ends as its kind says, or for a reason that is written on
-// it; in the calm nothing is left behind.
-//
-// Runs have an hour to start, which no simulation takes.
-func checkResults(s *Story) (b Breaches) {
+// checkResults verifies that every run finished as its WorkKind dictates or for a
+// recorded reason. No run may expire, since simulations last less than an hour.
+func checkResults(s *Trace) (b Violations) {
 	canceled := make(map[store.RunID]bool)
 	for i := range s.Calls {
 		if c := &s.Calls[i]; c.Op == OpCancel {
 			canceled[c.Runs[0]] = true
 		}
 	}
-	displaced := s.overlaps(new(Breaches)).displaced
+	displaced := s.overlaps(new(Violations)).displaced
 	for id, r := range s.last {
 		w, err := decodeWork(r.Input)
 		switch {
 		case !r.State.Final():
-			b.add("run %v of kind %s has not ended: it is %v, due %v", id, w.Kind, r.State, time.Unix(0, r.Due).UTC())
-		case r.Step != nil || w.flow(): // others judge workflows
-		case r.Spec != nil && r.Spec.Task == store.Locks: // and locks
+			b.add("run %v of kind %s is unfinished: %v, due %v", id, w.Kind, r.State, time.Unix(0, r.Due).UTC())
+		case r.Step != nil || w.isWorkflow(): // checked separately
+		case r.Spec != nil && r.Spec.Task == store.Locks: // checked separately
 		case err != nil:
-			b.add("run %v has an input that cannot be read: %v", id, err)
-		case r.State == store.Succeeded && w.Kind != Doomed,
-			r.State == store.Failed && (w.Kind == Doomed || r.Crashes >= crashBudget),
+			b.add("run %v has invalid input: %v", id, err)
+		case r.State == store.Succeeded && w.Kind != AlwaysFails,
+			r.State == store.Failed && (w.Kind == AlwaysFails || r.Crashes >= crashBudget),
 			r.State == store.Canceled && (canceled[id] || displaced[id]):
 		default:
 			b.add("run %v of kind %s has %v after %d failures and %d crashes", id, w.Kind, r.State, r.Failures, r.Crashes)
@@ -194,21 +189,21 @@ func checkResults(s *Story) (b Breaches) {
 	return b
 }
 
-// checkHandlers: a handler is started under the lease that the log says, an
-// attempt is started once, and what has succeeded is what a handler returned. Some steps need no handler, and
-// a workflow may end after its own.
-func checkHandlers(s *Story) (b Breaches) {
+// checkHandlers verifies that each attempt started once, under a committed lease,
+// and that each success came from a handler. Handlerless steps and workflows that
+// finish through their steps are exempt.
+func checkHandlers(s *Trace) (b Violations) {
 	type attempt struct {
 		run   store.RunID
 		fence uint64
 	}
 	began := make(map[attempt]string)
 	ended := make(map[attempt]bool)
-	for i := range s.Facts {
-		f := &s.Facts[i]
+	for i := range s.HandlerEvents {
+		f := &s.HandlerEvents[i]
 		at := attempt{f.Run, f.Fence}
-		if f.What != Began {
-			ended[at] = ended[at] || f.What == Ended && f.Error == ""
+		if f.Kind != Began {
+			ended[at] = ended[at] || f.Kind == Ended && f.Error == ""
 			continue
 		}
 		if by, twice := began[at]; twice {
@@ -218,7 +213,7 @@ func checkHandlers(s *Story) (b Breaches) {
 		a, r := s.leaseOf(f.Fence)
 		switch {
 		case r == nil || r.ID != f.Run:
-			b.add("run %v was started by %s under fence %d, which the log does not give it", f.Run, f.Node, f.Fence)
+			b.add("run %v was started by %s under fence %d without a matching lease", f.Run, f.Node, f.Fence)
 		case f.At.Before(a.At):
 			b.add("run %v was started at %v, before its lease was written", f.Run, f.At.Format(clockFormat))
 		}
@@ -229,12 +224,12 @@ func checkHandlers(s *Story) (b Breaches) {
 			if e.Kind != store.EventFinished || e.Run.State != store.Succeeded {
 				continue
 			}
-			if e.Run.Spec.Task == store.Locks { // its work is done by a client
+			if e.Run.Spec.Task == store.Locks { // a client holds the lock
 				continue
 			}
 			byLog := e.Fence == 0 && (e.Run.Steps() != nil || e.Run.Step != nil && e.Run.Step.Kind != store.StepTask)
 			if !byLog && !ended[attempt{e.Run.ID, e.Fence}] {
-				b.add("run %v has succeeded under fence %d, and no handler returned so", e.Run.ID, e.Fence)
+				b.add("run %v succeeded under fence %d, but no handler returned success", e.Run.ID, e.Fence)
 			}
 
 		}
@@ -242,16 +237,15 @@ func checkHandlers(s *Story) (b Breaches) {
 	return b
 }
 
-// checkEarly: nothing starts before its time by the clock of the leader that gave the
-// lease, or of one that has led since: it has taken the lease over, and uses
-// its own clock.
-func checkEarly(s *Story) (b Breaches) {
-	const rounding = time.Microsecond // of drifting clocks
-	leads := s.leads()
-	for i := range s.Facts {
-		f := &s.Facts[i]
+// checkEarly verifies that no run starts before it is due, by the clock of the
+// leader that granted the lease or of a successor.
+func checkEarly(s *Trace) (b Violations) {
+	const rounding = time.Microsecond // allows for clock drift
+	leads := s.leaderTerms()
+	for i := range s.HandlerEvents {
+		f := &s.HandlerEvents[i]
 		a, r := s.leaseOf(f.Fence)
-		if f.What != Began || r == nil || r.ID != f.Run {
+		if f.Kind != Began || r == nil || r.ID != f.Run {
 			continue
 		}
 		now := int64(math.MinInt64)
@@ -265,37 +259,36 @@ func checkEarly(s *Story) (b Breaches) {
 			}
 		}
 		if early := time.Duration(r.Due - now); early > rounding {
-			b.add("run %v was started by %s %v before its time by the clock of %s", f.Run, f.Node, early, a.Leader)
+			b.add("run %v was started by %s %v early by the clock of %s", f.Run, f.Node, early, a.Leader)
 		}
 	}
 	return b
 }
 
-// lead is since when the leader of a term wrote.
-type lead struct {
+// leaderTerm records when a term's leader first wrote.
+type leaderTerm struct {
 	term   uint64
 	leader string
 	since  time.Time
 }
 
-// leads returns the terms in which entries were stamped, in order.
-func (s *Story) leads() (all []lead) {
+// leaderTerms returns the terms that have timestamped entries, in order.
+func (s *Trace) leaderTerms() (all []leaderTerm) {
 	for i := range s.Log {
 		e := &s.Log[i]
 		if n := len(all); n > 0 && all[n-1].term == e.Term {
 			continue
 		}
 		if _, stamped := s.offsets[e.Term]; stamped {
-			all = append(all, lead{e.Term, e.Leader, e.At})
+			all = append(all, leaderTerm{e.Term, e.Leader, e.At})
 		}
 	}
 	return all
 }
 
-// checkDigests: whoever was at an index had the same state there, the disks
-// included: replicas are equal, the projection is the state at its index, and
-// what was loaded is what a replay of the log gives.
-func checkDigests(s *Story) (b Breaches) {
+// checkDigests verifies that every sampled state, in memory or on disk, equals a
+// replay of the log to its index.
+func checkDigests(s *Trace) (b Violations) {
 	for _, v := range s.Samples {
 		want, known := s.Digests[v.Index]
 		what := "state"
@@ -305,9 +298,9 @@ func checkDigests(s *Story) (b Breaches) {
 		switch {
 		case v.Index == 0:
 		case !known:
-			b.add("the %s of %s was at index %d, which the log does not have", what, v.Node, v.Index)
+			b.add("%s of %s was at index %d, which is not in the log", what, v.Node, v.Index)
 		case want != v.Digest:
-			b.add("the %s of %s at index %d is not what the log makes", what, v.Node, v.Index)
+			b.add("%s of %s at index %d differs from a replay of the log", what, v.Node, v.Index)
 		}
 	}
 	return b

@@ -2,18 +2,18 @@ package sim
 
 import "github.com/escapement-go/scheduler/store"
 
-// checkCrashes: a run has as many crashes as workers were lost with it since it last got on. What
-// a worker loses that was stopping is no crash, nor is a handler that was waiting,
-// unless its run may be attempted once and has no steps.
-func checkCrashes(s *Story) (b Breaches) {
-	stops := make(map[uint64]bool) // sessions
-	waits := make(map[uint64]bool) // fences of handlers that wait
+// checkCrashes verifies that a run's crash count equals the leases lost since it
+// last made progress. Leases of a stopping worker do not count, nor do those of a
+// waiting handler unless the run is single-attempt without steps.
+func checkCrashes(s *Trace) (b Violations) {
+	stops := make(map[uint64]bool) // by session
+	waits := make(map[uint64]bool) // fences of waiting handlers
 	crashes := make(map[store.RunID]uint32)
 	ended := make(map[store.RunID]bool)
 	steps := make(map[store.RunID]uint32)
 	for i := range s.Applied {
 		a := &s.Applied[i]
-		lost := make(map[uint64]bool) // fences of this entry's lost leases: whether the worker was stopping
+		lost := make(map[uint64]bool) // by lost fence: whether the worker was stopping
 		for j := range a.Batch.Commands {
 			switch c := &a.Batch.Commands[j]; c.Kind {
 			case store.KindStopSession:
@@ -22,7 +22,7 @@ func checkCrashes(s *Story) (b Breaches) {
 				if _, r := s.leaseOf(c.EndLease.Fence); r != nil {
 					lost[c.EndLease.Fence] = stops[r.Session]
 				}
-			default: // loses no worker
+			default:
 			}
 		}
 
@@ -37,7 +37,7 @@ func checkCrashes(s *Story) (b Breaches) {
 				waits[e.Fence] = true
 			case store.EventResumed:
 				delete(waits, e.Fence)
-			default: // begins and ends no wait
+			default:
 			}
 			stopping, isLost := lost[e.Fence]
 			spared := stopping || waits[e.Fence] && (e.Run.Spec.CrashBudget() > 1 || e.Run.Steps() != nil)
@@ -54,13 +54,13 @@ func checkCrashes(s *Story) (b Breaches) {
 					b.add("entry %d counts a crash of run %v, whose worker was stopping, or whose handler was waiting", a.Index, id)
 				}
 			case e.Outcome == store.OutcomeInterrupted && isLost && !spared:
-				b.add("entry %d counts no crash of run %v, whose worker was lost", a.Index, id)
+				b.add("entry %d does not count a crash of run %v, whose worker was lost", a.Index, id)
 			}
 			steps[id] = asked
 			ended[id] = e.Kind == store.EventFinished
 			if e.Run.Crashes != crashes[id] {
-				b.add("entry %d has %d crashes of run %v, it is %d", a.Index, e.Run.Crashes, id, crashes[id])
-				crashes[id] = e.Run.Crashes // tell it once
+				b.add("entry %d has %d crashes for run %v, want %d", a.Index, e.Run.Crashes, id, crashes[id])
+				crashes[id] = e.Run.Crashes // report once
 			}
 		}
 	}

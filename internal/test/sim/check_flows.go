@@ -9,23 +9,24 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// checkSteps: a step starts only after all that it needs has succeeded, and no question is answered before. A run has one step of a name, and what
-// has succeeded is never done again, not after the run was retried either: except for what was tidied away. So the history of a live workflow is there.
-func checkSteps(s *Story) (b Breaches) {
-	tidied := make(map[store.RunID]bool) // steps whose work is gone, and those that came last
-	s.families(func(m *families, a *Applied, e *store.Event) {
+// checkSteps verifies that a step starts, or receives a signal, only after its
+// dependencies succeed. Step names are unique, and a successful step runs again
+// after a retry only if it was cleaned up.
+func checkSteps(s *Trace) (b Violations) {
+	cleanedUp := make(map[store.RunID]bool) // Finally steps and their dependencies
+	s.walkSteps(func(m *stepModel, a *AppliedEntry, e *store.Event) {
 		step := e.Run.Step
-		answered := e.Kind == store.EventFinished && e.Run.State == store.Succeeded && step != nil && step.Kind == store.StepSignal
-		if step == nil || e.Kind != store.EventLeased && e.Kind != store.EventEnqueued && !answered {
+		res := e.Kind == store.EventFinished && e.Run.State == store.Succeeded && step != nil && step.Kind == store.StepSignal
+		if step == nil || e.Kind != store.EventLeased && e.Kind != store.EventEnqueued && !res {
 			return
 		}
 		other := m.named[step.Parent][step.Name]
 		switch {
 		case other == nil || other.ID == e.Run.ID && !(other.State.Final() && e.Kind == store.EventEnqueued):
-		case other.State == store.Succeeded && m.again(other, tidied):
-			tidied[other.ID] = true // and so is what needs it
+		case other.State == store.Succeeded && m.rerunOnRetry(other, cleanedUp):
+			cleanedUp[other.ID] = true // propagates to dependents
 		case !other.State.Final() || other.State == store.Succeeded:
-			b.add("entry %d: run %v has step %q again, which is %v", a.Index, step.Parent, step.Name, other.State)
+			b.add("entry %d: run %v repeats step %q, which is %v", a.Index, step.Parent, step.Name, other.State)
 		}
 		if e.Kind == store.EventEnqueued {
 			return
@@ -33,59 +34,59 @@ func checkSteps(s *Story) (b Breaches) {
 
 		for _, need := range m.needs(e.Run) {
 			if need == nil || need.State != store.Succeeded {
-				b.add("entry %d starts step %q of run %v, and what it needs has not succeeded: %s", a.Index, step.Name, step.Parent, tellStep(need))
-			} else if tidied[need.ID] && step.When == store.StepNow {
-				b.add("entry %d starts step %q of run %v, and what it needs was tidied away", a.Index, step.Name, step.Parent)
+				b.add("entry %d starts step %q of run %v, but a dependency %s", a.Index, step.Name, step.Parent, describeStep(need))
+			} else if cleanedUp[need.ID] && step.When == store.StepNow {
+				b.add("entry %d starts step %q of run %v after its dependency was cleaned up", a.Index, step.Name, step.Parent)
 			}
 		}
 		if step.When == store.StepFinally {
-			tidied[e.Run.ID] = true
+			cleanedUp[e.Run.ID] = true
 			for _, need := range e.Run.Step.Needs {
-				tidied[need] = true
+				cleanedUp[need] = true
 			}
 		}
 	})
 	return b
 }
 
-// again reports whether a step that has succeeded is done again when its run is retried.
-func (m *families) again(r *store.Run, tidied map[store.RunID]bool) bool {
-	return tidied[r.ID] || slices.ContainsFunc(r.Step.Needs, func(need store.RunID) bool { return tidied[need] })
+// rerunOnRetry reports whether a retry repeats a successful step.
+func (m *stepModel) rerunOnRetry(r *store.Run, cleanedUp map[store.RunID]bool) bool {
+	return cleanedUp[r.ID] || slices.ContainsFunc(r.Step.Needs, func(need store.RunID) bool { return cleanedUp[need] })
 }
 
-// checkFamilies: when a run is over none of its steps is live. A step is skipped if one that it needs has ended without success;
-// those that undo, also if there is nothing to undo.
-func checkFamilies(s *Story) (b Breaches) {
-	s.families(func(m *families, a *Applied, e *store.Event) {
+// checkStepLifetimes verifies that no step outlives its run and that, except for
+// Undo steps, only a failed dependency skips a step.
+func checkStepLifetimes(s *Trace) (b Violations) {
+	s.walkSteps(func(m *stepModel, a *AppliedEntry, e *store.Event) {
 		if e.Kind != store.EventFinished {
 			return
 		}
 
 		for name, step := range m.named[e.Run.ID] {
 			if !step.State.Final() {
-				b.add("entry %d ends run %v, and its step %q is %v", a.Index, e.Run.ID, name, step.State)
+				b.add("entry %d finishes run %v while its step %q is %v", a.Index, e.Run.ID, name, step.State)
 			}
 		}
 		if e.Run.State != store.Skipped || e.Run.Step.When == store.StepUndo {
 			return
 		}
 		if !slices.ContainsFunc(m.needs(e.Run), func(need *store.Run) bool { return need != nil && need.State.Final() && need.State != store.Succeeded }) {
-			b.add("entry %d skips step %q of run %v, and all that it needs may yet succeed", a.Index, e.Run.Step.Name, e.Run.Step.Parent)
+			b.add("entry %d skips step %q of run %v although no dependency failed", a.Index, e.Run.Step.Name, e.Run.Step.Parent)
 		}
 	})
 	return b
 }
 
-// checkVerdicts: a workflow ends as its steps say: it succeeds if all do, except for those that are optional and those that are skipped
-// for them.
-func checkVerdicts(s *Story) (b Breaches) {
-	s.families(func(m *families, a *Applied, e *store.Event) {
+// checkWorkflowOutcomes verifies that a workflow succeeds exactly when its steps
+// do, ignoring optional and skipped ones.
+func checkWorkflowOutcomes(s *Trace) (b Violations) {
+	s.walkSteps(func(m *stepModel, a *AppliedEntry, e *store.Event) {
 		w, is := flowOf(e.Run)
 		if !is || e.Kind != store.EventFinished {
 			return
 		}
 		fault := ""
-		stages := w.Stages()
+		stages := w.StepPlans()
 		last := ""
 		for _, stage := range stages {
 			if stage.When != store.StepNow {
@@ -93,7 +94,7 @@ func checkVerdicts(s *Story) (b Breaches) {
 			}
 			step := m.named[e.Run.ID][stage.Name]
 			if last = stage.Name; step == nil || step.State != store.Succeeded && step.State != store.Skipped && !stage.Optional {
-				fault = fmt.Sprintf("step %q %s", stage.Name, tellStep(step))
+				fault = fmt.Sprintf("step %q %s", stage.Name, describeStep(step))
 			}
 		}
 		if step := m.named[e.Run.ID][last]; w.Kind == Graph && fault == "" && step.State != store.Succeeded {
@@ -102,24 +103,24 @@ func checkVerdicts(s *Story) (b Breaches) {
 
 		switch r := e.Run; {
 		case r.State == store.Succeeded && fault != "":
-			b.add("entry %d: workflow %v has succeeded, and %s", a.Index, r.ID, fault)
+			b.add("entry %d: workflow %v succeeded, but %s", a.Index, r.ID, fault)
 		case r.State == store.Failed && fault == "" && !r.More.TimedOut && r.Crashes < crashBudget:
-			b.add("entry %d: workflow %v has failed, and its steps have not: %s", a.Index, r.ID, r.More.Error)
+			b.add("entry %d: workflow %v failed without a failed step: %s", a.Index, r.ID, r.More.Error)
 		}
 	})
 	return b
 }
 
-// checkUndone: after a bad end all has run that undoes what had succeeded, and after a good end nothing has. What runs at the end does
-// so in any case. It begins once the other steps are over, one by one and the last one first.
-func checkUndone(s *Story) (b Breaches) {
+// checkCompensation verifies that Undo steps run only after a failure and Finally
+// steps always. Both run after all other steps, one at a time in reverse order.
+func checkCompensation(s *Trace) (b Violations) {
 	ran := make(map[store.RunID]bool)
-	s.families(func(m *families, a *Applied, e *store.Event) {
+	s.walkSteps(func(m *stepModel, a *AppliedEntry, e *store.Event) {
 		if step := e.Run.Step; e.Kind == store.EventLeased && step != nil && step.When != store.StepNow {
 			ran[e.Run.ID] = true
 			for name, other := range m.named[step.Parent] {
 				if !other.State.Final() && (other.Step.When == store.StepNow || other.Step.Number > step.Number) {
-					b.add("entry %d starts %q at the end of run %v, while step %q is %v", a.Index, step.Name, step.Parent, name, other.State)
+					b.add("entry %d starts cleanup step %q of run %v while step %q is %v", a.Index, step.Name, step.Parent, name, other.State)
 				}
 			}
 		}
@@ -133,16 +134,16 @@ func checkUndone(s *Story) (b Breaches) {
 			case step.Step.When == store.StepNow || ran[step.ID] == wanted:
 			case wanted && step.State == store.Canceled && m.cancels[step.ID]:
 			default:
-				b.add("entry %d ends run %v as %v: %q has run is %v, want %v", a.Index, e.Run.ID, e.Run.State, name, ran[step.ID], wanted)
+				b.add("entry %d finishes run %v as %v: step %q ran = %v, want %v", a.Index, e.Run.ID, e.Run.State, name, ran[step.ID], wanted)
 			}
 		}
 	})
 	return b
 }
 
-// checkSignals: each message that was taken is the result of one step, or is unread: once, and in the order of the log. Nothing of a paused
-// run starts.
-func checkSignals(s *Story) (b Breaches) {
+// checkSignals verifies that each accepted signal is delivered once and in order or
+// stays unread, and that nothing starts under a paused run.
+func checkSignals(s *Trace) (b Violations) {
 	sent, read := make(map[store.RunID][]string), make(map[store.RunID][]string)
 	paused := make(map[store.RunID]bool)
 	type call struct{ session, number uint64 }
@@ -151,15 +152,15 @@ func checkSignals(s *Story) (b Breaches) {
 		a := &s.Applied[i]
 		for j := range a.Batch.Commands {
 			c := &a.Batch.Commands[j]
-			again := c.Session != 0 && known[call{c.Session, c.Seq}] // a call whose answer was lost is in the log twice, and counts once
+			again := c.Session != 0 && known[call{c.Session, c.Seq}] // a retried call appears twice
 			if known[call{c.Session, c.Seq}] = true; c.Kind == store.KindSignal && a.Results[j].Code == store.OK && !again {
 				sent[c.Signal.Run] = append(sent[c.Signal.Run], string(c.Signal.Signal.Value))
 			}
 		}
 	}
-	s.families(func(m *families, a *Applied, e *store.Event) {
+	s.walkSteps(func(m *stepModel, a *AppliedEntry, e *store.Event) {
 		if e.Kind == store.EventFinished {
-			delete(paused, e.Run.ID) // a run that is retried after its end begins without a pause
+			delete(paused, e.Run.ID) // finishing clears the pause
 		}
 		switch r := e.Run; {
 		case e.Kind == store.EventFinished && r.Step != nil && r.Step.Kind == store.StepSignal && r.State == store.Succeeded:
@@ -169,7 +170,7 @@ func checkSignals(s *Story) (b Breaches) {
 		case e.Kind == store.EventLeased:
 			for up := r; up != nil; up = m.parent(up) {
 				if paused[up.ID] {
-					b.add("entry %d starts run %v, and run %v is paused", a.Index, r.ID, up.ID)
+					b.add("entry %d starts run %v while run %v is paused", a.Index, r.ID, up.ID)
 				}
 			}
 		}
@@ -183,28 +184,28 @@ func checkSignals(s *Story) (b Breaches) {
 			}
 		}
 		if !slices.Equal(got, want) && s.last[id] != nil {
-			b.add("run %v was sent %v, and has got %v", id, want, got)
+			b.add("run %v was sent %v, but received %v", id, want, got)
 		}
 	}
 	for i := range s.Calls {
 		c := &s.Calls[i]
-		if c.Op == OpSignal && c.Answer == Done && !slices.Contains(sent[c.Runs[0]], strconv.Itoa(c.N)) {
-			b.add("run %v has not got message %d, and %s was told that it has", c.Runs[0], c.N, c.Node)
+		if c.Op == OpSignal && c.Outcome == Done && !slices.Contains(sent[c.Runs[0]], strconv.Itoa(c.N)) {
+			b.add("run %v lost signal %d, which %s acknowledged", c.Runs[0], c.N, c.Node)
 		}
 	}
 	return b
 }
 
-// families are the steps of all runs in the naive model: the newest record of each, by its run and its name.
-type families struct {
+// stepModel holds the latest record of each step, by parent and name.
+type stepModel struct {
 	named   map[store.RunID]map[string]*store.Run
 	last    map[store.RunID]*store.Run
 	cancels map[store.RunID]bool
 }
 
-// families shows each event of a run, with the steps as they were before it.
-func (s *Story) families(look func(m *families, a *Applied, e *store.Event)) {
-	m := &families{
+// walkSteps calls fn for each run event, with the model as it was before the event.
+func (s *Trace) walkSteps(fn func(m *stepModel, a *AppliedEntry, e *store.Event)) {
+	m := &stepModel{
 		named: make(map[store.RunID]map[string]*store.Run), last: make(map[store.RunID]*store.Run), cancels: make(map[store.RunID]bool),
 	}
 	for i := range s.Applied {
@@ -220,7 +221,7 @@ func (s *Story) families(look func(m *families, a *Applied, e *store.Event)) {
 			if e.Run == nil {
 				continue
 			}
-			look(m, a, e)
+			fn(m, a, e)
 			m.last[e.Run.ID] = e.Run
 			if step := e.Run.Step; step != nil {
 				if m.named[step.Parent] == nil {
@@ -232,23 +233,23 @@ func (s *Story) families(look func(m *families, a *Applied, e *store.Event)) {
 	}
 }
 
-func (m *families) parent(r *store.Run) *store.Run {
+func (m *stepModel) parent(r *store.Run) *store.Run {
 	if r.Step == nil {
 		return nil
 	}
 	return m.last[r.Step.Parent]
 }
 
-// needs returns what a step needs by the plan of its workflow, and not by the log, which leaves out what had succeeded before. One that is
-// not there is nil.
-func (m *families) needs(r *store.Run) (all []*store.Run) {
+// needs returns a step's dependencies, with nil for missing ones. It uses the
+// workflow's plan because the log omits dependencies that had already succeeded.
+func (m *stepModel) needs(r *store.Run) (all []*store.Run) {
 	w, is := flowOf(m.parent(r))
 	if !is {
 		return nil
 	}
 
-	stages := w.Stages()
-	if r.Step.Name == newsName && w.asksLate() {
+	stages := w.StepPlans()
+	if r.Step.Name == signalName && w.signalNeedsLastStep() {
 		last := ""
 		for _, stage := range stages {
 			if stage.When == store.StepNow {
@@ -269,20 +270,20 @@ func (m *families) needs(r *store.Run) (all []*store.Run) {
 	return all
 }
 
-// flowOf returns the work of a workflow.
+// flowOf returns a run's Work if the run is a workflow.
 func flowOf(r *store.Run) (w Work, is bool) {
 	if r == nil || bytes.HasPrefix(r.Input, []byte(`{"$`)) {
 		return w, false
 	}
 	w, err := decodeWork(r.Input)
-	return w, err == nil && w.flow()
+	return w, err == nil && w.isWorkflow()
 }
 
-func (w Work) flow() bool { return w.Kind == Flow || w.Kind == Graph }
+func (w Work) isWorkflow() bool { return w.Kind == Flow || w.Kind == Graph }
 
-func tellStep(r *store.Run) string {
+func describeStep(r *store.Run) string {
 	if r == nil {
-		return "is not there"
+		return "is missing"
 	}
 	return fmt.Sprintf("is %v", r.State)
 }

@@ -8,41 +8,42 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// woven writes a history of two workflows that hand their steps over: of the second one the last step fails. The first one gets a
-// message that it does not read.
-func woven(t *testing.T) *sim.History {
+// workflowHistory builds a valid history with two Graph workflows. The first has an
+// unread signal and the second fails in its last step.
+func workflowHistory(t *testing.T) *sim.History {
 	t.Helper()
-	a := newAuthor(t)
+	a := newHistoryBuilder(t)
 	a.h.Plans = nil
-	w := simple()
+	w := simpleWorkflow()
 	a.flow(1, w, "")
-	stages := w.Stages()
-	last := slices.IndexFunc(stages, func(s sim.Stage) bool { return s.When != store.StepNow }) - 1
+	stages := w.StepPlans()
+	last := slices.IndexFunc(stages, func(s sim.StepPlan) bool { return s.When != store.StepNow }) - 1
 	a.flow(101, w, stages[last].Name)
 	a.pausedEnd(201)
-	a.h.Calm, a.h.End = a.now, a.now
+	a.h.Stable, a.h.End = a.now, a.now
 	a.h.Stores["n1"] = a.stores()
 	return a.h
 }
 
-// pausedEnd has a run end in a pause, which ends with it: retried, the run starts again.
-func (a *author) pausedEnd(n byte) {
+// pausedEnd finishes a paused run and then retries it.
+func (a *historyBuilder) pausedEnd(n byte) {
 	id := a.id(n)
-	a.enqueue(n, "", sim.Work{Kind: sim.Doomed, N: int(n)})
+	a.enqueue(n, "", sim.Work{Kind: sim.AlwaysFails, N: int(n)})
 	fence := a.lease(id)
 	a.commit(store.Command{Kind: store.KindPauseRun, Run: &store.RunCommand{ID: id}})
 	a.report(id, fence, store.OutcomePermanent)
 	a.commit(store.Command{Kind: store.KindRetryNow, Run: &store.RunCommand{ID: id, Row: a.st.Run(id), AsOf: a.index}})
-	a.call(sim.Call{Op: sim.OpRetry, Runs: []store.RunID{id}, Answer: sim.Done})
+	a.call(sim.Call{Op: sim.OpRetry, Runs: []store.RunID{id}, Outcome: sim.Done})
 	a.report(id, a.lease(id), store.OutcomePermanent)
 }
 
-// simple returns a workflow whose steps all do something simple, with one that undoes the first of them and one that comes last.
-func simple() sim.Work {
+// simpleWorkflow finds a workflow of plain steps that has an Undo for its first
+// step and a Finally.
+func simpleWorkflow() sim.Work {
 	for n := 1; ; n++ {
 		w := sim.Work{Kind: sim.Graph, N: n}
 		undoes, tidies, needed := false, false, false
-		if !slices.ContainsFunc(w.Stages(), func(s sim.Stage) bool {
+		if !slices.ContainsFunc(w.StepPlans(), func(s sim.StepPlan) bool {
 			undoes = undoes || s.When == store.StepUndo && len(s.Needs) > 0 && s.Needs[0] == 0
 			tidies = tidies || s.When == store.StepFinally
 			needed = needed || s.When == store.StepNow && slices.Contains(s.Needs, 0)
@@ -53,15 +54,15 @@ func simple() sim.Work {
 	}
 }
 
-// flow has a workflow run, and all its steps one after the other. Its IDs begin with n.
-func (a *author) flow(n byte, w sim.Work, broken string) {
+// flow runs a workflow's steps in sequence, using run IDs from n on.
+func (a *historyBuilder) flow(n byte, w sim.Work, failing string) {
 	a.enqueue(n, "", w)
 	run := a.id(n)
 	fence := a.lease(run)
 
 	add := &store.AddSteps{Run: run, Fence: fence, Specs: [][]byte{a.spec.Encode()}}
 	follow, names := store.RunID{}, make(map[store.RunID]string)
-	for i, s := range w.Stages() {
+	for i, s := range w.StepPlans() {
 		step := store.NewStep{
 			Run: store.NewRun{ID: a.id(n + 1 + byte(i)), Input: input(s.Work)}, Step: store.Step{Name: s.Name, When: s.When},
 		}
@@ -74,15 +75,15 @@ func (a *author) flow(n byte, w sim.Work, broken string) {
 		}
 	}
 	a.commit(store.Command{Kind: store.KindAddSteps, Steps: add})
-	if broken == "" {
-		for range 2 { // the answer to the first call was lost, and it is repeated
+	if failing == "" {
+		for range 2 { // a retry after a lost response
 			a.commit(store.Command{
 				Kind: store.KindSignal, Session: 1, Seq: 1, Signal: &store.SendSignal{Run: run, Signal: store.Signal{Name: "news", Value: []byte("7")}},
 			})
 		}
-		a.call(sim.Call{Op: sim.OpSignal, Runs: []store.RunID{run}, N: 7, Answer: sim.Done})
+		a.call(sim.Call{Op: sim.OpSignal, Runs: []store.RunID{run}, N: 7, Outcome: sim.Done})
 	}
-	a.h.Facts = append(a.h.Facts, sim.Fact{What: sim.Ended, Node: "n1", Run: run, Attempt: 1, Fence: fence, At: a.now})
+	a.h.HandlerEvents = append(a.h.HandlerEvents, sim.HandlerEvent{Kind: sim.Ended, Node: "n1", Run: run, Attempt: 1, Fence: fence, At: a.now})
 	done := complete(run, fence, store.OutcomeSucceeded)
 	done.Complete.Reports[0].Follow = follow
 	a.commit(done)
@@ -93,7 +94,7 @@ func (a *author) flow(n byte, w sim.Work, broken string) {
 				continue
 			}
 			outcome := store.OutcomeSucceeded
-			if names[r.ID] == broken {
+			if names[r.ID] == failing {
 				outcome = store.OutcomePermanent
 			}
 			a.report(r.ID, a.lease(r.ID), outcome)
@@ -102,16 +103,16 @@ func (a *author) flow(n byte, w sim.Work, broken string) {
 	}
 }
 
-func TestCheck_finds_nothing_in_workflows_that_go_well(t *testing.T) {
-	for _, b := range sim.Check(woven(t)) {
+func TestCheck_AcceptsValidWorkflows(t *testing.T) {
+	for _, b := range sim.Check(workflowHistory(t)) {
 		t.Error(b)
 	}
 }
 
-// weaving are the mutations of the woven history.
-func weaving() []mutation {
-	without := func(kind store.EventKind, undo bool) func(s *sim.Story) { // events of steps that undo, or of the others
-		return func(s *sim.Story) {
+// workflowMutations apply to workflowHistory.
+func workflowMutations() []mutation {
+	without := func(kind store.EventKind, undo bool) func(s *sim.Trace) { // drops events of either Undo or other steps
+		return func(s *sim.Trace) {
 			for i := range s.Applied {
 				s.Applied[i].Events = slices.DeleteFunc(slices.Clone(s.Applied[i].Events), func(e store.Event) bool {
 					return e.Kind == kind && e.Run.Step != nil && (e.Run.Step.When == store.StepUndo) == undo
@@ -119,7 +120,7 @@ func weaving() []mutation {
 			}
 		}
 	}
-	again := func(s *sim.Story) { // as if the row of a step were lost, and its handler had asked for it once more
+	again := func(s *sim.Trace) { // declares a finished step again
 		for i := range s.Applied {
 			for _, e := range s.Applied[i].Events {
 				if e.Kind == store.EventFinished && e.Run.Step != nil {
@@ -131,14 +132,14 @@ func weaving() []mutation {
 		}
 	}
 	return []mutation{
-		{"steps", "again, which is succeeded", again},
-		{"steps", "what it needs has not succeeded", without(store.EventFinished, false)},
-		{"families", "and its step", func(s *sim.Story) { drop(s, store.EventFinished, 0) }},
-		{"verdicts", "has succeeded, and step", func(s *sim.Story) {
-			change(s, store.EventFinished, 0, func(r *store.Run) { r.State = store.Failed })
+		{"steps", "repeats step", again},
+		{"steps", "but a dependency", without(store.EventFinished, false)},
+		{"step lifetimes", "while its step", func(s *sim.Trace) { drop(s, store.EventFinished, 0) }},
+		{"workflow outcomes", "succeeded, but step", func(s *sim.Trace) {
+			changeRun(s, store.EventFinished, 0, func(r *store.Run) { r.State = store.Failed })
 		}},
-		{"undone", "has run is false, want true", without(store.EventLeased, true)},
-		{"signals", "has got", func(s *sim.Story) {
+		{"compensation", "ran = false, want true", without(store.EventLeased, true)},
+		{"signals", "but received", func(s *sim.Trace) {
 			for i := range s.Applied {
 				for j := range s.Applied[i].Batch.Commands {
 					if c := &s.Applied[i].Batch.Commands[j]; c.Kind == store.KindSignal {

@@ -6,24 +6,24 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A Claim is what the leader has said of a due run in the calm: which gate holds it.
-type Claim struct {
+// A GateReport records the gate that Explain named for a due run in the stable phase.
+type GateReport struct {
 	Run   store.RunID
 	Gate  string
-	Index uint64 // of the leader's state before it was asked
+	Index uint64 // leader's applied index before the query
 	At    time.Time
 }
 
-// checkGates: a gate that is said to hold a run does so, by a count of our own. The leader may be ahead of the log by what it is about to
-// write.
-func checkGates(s *Story) (b Breaches) {
-	w := &gateWorld{set: make(bounds), busy: make(map[string]int), has: make(map[store.RunID]bool), began: make(map[string]int64)}
-	claims := s.Claims
-	var open []Claim
+// checkGates verifies each GateReport against an independent model, allowing for
+// decisions that the leader had not committed yet.
+func checkGates(s *Trace) (b Violations) {
+	w := &gateModel{set: make(limitModel), busy: make(map[string]int), has: make(map[store.RunID]bool), began: make(map[string]int64)}
+	claims := s.GateReports
+	var open []GateReport
 	for i := range s.Applied {
 		a := &s.Applied[i]
-		for len(claims) > 0 && claims[0].Index < a.Index { // the state that it was about, or one before
-			if !w.holds(s, &claims[0]) {
+		for len(claims) > 0 && claims[0].Index < a.Index { // made at or before the current state
+			if !w.blocks(s, &claims[0]) {
 				open = append(open, claims[0])
 			}
 			claims = claims[1:]
@@ -37,9 +37,9 @@ func checkGates(s *Story) (b Breaches) {
 		still := open[:0]
 		for _, c := range open {
 			switch {
-			case w.holds(s, &c):
-			case a.At.Sub(c.At) > startsWithin:
-				b.add("run %v was said to wait for %q at %v, which does not hold it", c.Run, c.Gate, c.At.Format(clockFormat))
+			case w.blocks(s, &c):
+			case a.At.Sub(c.At) > maxStartDelay:
+				b.add("run %v was reported blocked by %q at %v, but the gate was open", c.Run, c.Gate, c.At.Format(clockFormat))
 			default:
 				still = append(still, c)
 			}
@@ -49,17 +49,17 @@ func checkGates(s *Story) (b Breaches) {
 	return b
 }
 
-// gateWorld is what there is of queues, tenants and keys.
-type gateWorld struct {
-	set   bounds
-	busy  map[string]int // runs that are at work, or want to go on
+// gateModel tracks the usage of queues, tenants and keys.
+type gateModel struct {
+	set   limitModel
+	busy  map[string]int // running or resuming runs
 	has   map[store.RunID]bool
-	began map[string]int64 // the last start, ns elapsed
-	work  int              // all leases
+	began map[string]int64 // last start, elapsed ns
+	work  int              // total permits in use
 	term  uint64
 }
 
-func places(r *store.Run) []string {
+func limitScopes(r *store.Run) []string {
 	in := []string{r.Spec.Queue, store.TenantQueue(r.Spec.Tenant)}
 	if key := r.KeyID().Name(); r.Key != "" {
 		in = append(in, key)
@@ -67,7 +67,7 @@ func places(r *store.Run) []string {
 	return in
 }
 
-func (w *gateWorld) follow(e *store.Event, now int64) {
+func (w *gateModel) follow(e *store.Event, now int64) {
 	w.set.follow(e)
 	if e.Run == nil {
 		return
@@ -80,7 +80,7 @@ func (w *gateWorld) follow(e *store.Event, now int64) {
 			by = +1
 		}
 		w.work += by
-		for _, name := range places(e.Run) {
+		for _, name := range limitScopes(e.Run) {
 			w.busy[name] += by
 		}
 	}
@@ -89,14 +89,14 @@ func (w *gateWorld) follow(e *store.Event, now int64) {
 	}
 
 	if e.Kind == store.EventLeased {
-		for _, name := range places(e.Run) {
+		for _, name := range limitScopes(e.Run) {
 			w.began[name] = now
 		}
 	}
 }
 
-// holds reports whether a gate may hold a run.
-func (w *gateWorld) holds(s *Story, c *Claim) bool {
+// blocks reports whether the reported gate could be closed.
+func (w *gateModel) blocks(s *Trace, c *GateReport) bool {
 	r := s.last[c.Run]
 	if r == nil || r.Spec.Task == store.Locks {
 		return true
@@ -105,7 +105,7 @@ func (w *gateWorld) holds(s *Story, c *Claim) bool {
 	full := func(name string, limit uint32) bool { return limit > 0 && w.busy[name] >= int(limit) }
 	soon := func(name string, rate store.Rate) bool {
 		last, known := w.began[name]
-		return known && rate.N > 0 && time.Duration(s.elapsedAt(w.term, c.At)-last) < time.Duration(rate.Per/int64(rate.N))+agreeing
+		return known && rate.N > 0 && time.Duration(s.elapsedAt(w.term, c.At)-last) < time.Duration(rate.Per/int64(rate.N))+clockTolerance
 	}
 
 	switch c.Gate {
@@ -130,7 +130,7 @@ func (w *gateWorld) holds(s *Story, c *Claim) bool {
 	case "worker":
 		return w.work > 0
 	case "handler", "labels", "resources":
-		return false // all nodes are up, and alike
+		return false // all nodes are up and identical
 	}
-	return true // of the run itself
+	return true // run-level gates are not modeled
 }

@@ -2,15 +2,14 @@ package sim
 
 import "time"
 
-// admit is how long a disk may hang before its node has to say so.
-const admit = 7 * time.Second
+// hangReportDelay is how soon a node must report a hung disk.
+const hangReportDelay = 7 * time.Second
 
-// checkHealth: a node whose disk has hung for some time does not say that it is well, or
-// that it leads.
-func checkHealth(s *Story) (b Breaches) {
-	for _, w := range s.Words {
-		if w.Stuck > admit && (w.OK || w.Role == "leader") {
-			b.add("%s says %v that it is %s, OK: %t, when its disk has hung for %v", w.Node, w.At.Format(clockFormat), w.Role, w.OK, w.Stuck)
+// checkHealth verifies that a node with a hung disk reports neither OK nor leadership.
+func checkHealth(s *Trace) (b Violations) {
+	for _, w := range s.Health {
+		if w.Stuck > hangReportDelay && (w.OK || w.Role == "leader") {
+			b.add("%s at %v reports role %s, OK %t, after its disk hung for %v", w.Node, w.At.Format(clockFormat), w.Role, w.OK, w.Stuck)
 		}
 	}
 	return b

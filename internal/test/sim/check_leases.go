@@ -4,16 +4,14 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// held is a lease in the naive model.
-type held struct {
+type heldLease struct {
 	session, fence uint64
 }
 
-// checkLeases: a run has one lease at a time and only while it is live; fences
-// only grow; a lease ends by a report of its holder under its fence, by the
-// leader's word, or by a cancel; what has ended has ended.
-func checkLeases(s *Story) (b Breaches) {
-	m := leaseModel{leases: make(map[store.RunID]held), states: make(map[store.RunID]store.RunState), out: &b}
+// checkLeases verifies that a live run has at most one lease, that fences increase,
+// that only a matching command ends a lease, and that a run finishes once.
+func checkLeases(s *Trace) (b Violations) {
+	m := leaseModel{leases: make(map[store.RunID]heldLease), states: make(map[store.RunID]store.RunState), out: &b}
 	for i := range s.Applied {
 		m.entry(&s.Applied[i])
 	}
@@ -21,13 +19,13 @@ func checkLeases(s *Story) (b Breaches) {
 }
 
 type leaseModel struct {
-	leases map[store.RunID]held
+	leases map[store.RunID]heldLease
 	states map[store.RunID]store.RunState // Scheduled, Running or final
 	fence  uint64
-	out    *Breaches
+	out    *Violations
 }
 
-func (m *leaseModel) entry(a *Applied) {
+func (m *leaseModel) entry(a *AppliedEntry) {
 	for i := range a.Events {
 		e := &a.Events[i]
 		if e.Run == nil {
@@ -47,58 +45,54 @@ func (m *leaseModel) entry(a *Applied) {
 			m.end(a, e, state)
 		case store.EventCheckpointed:
 			if state != store.Running {
-				m.out.add("entry %d keeps a checkpoint of run %v, which is %v", a.Index, id, state)
+				m.out.add("entry %d checkpoints run %v, which is %v", a.Index, id, state)
 			}
-		default: // is of no run
+		default:
 		}
 	}
 }
 
-func (m *leaseModel) lease(a *Applied, e *store.Event, state store.RunState) {
+func (m *leaseModel) lease(a *AppliedEntry, e *store.Event, state store.RunState) {
 	id := e.Run.ID
 	if state != store.Scheduled {
 		m.out.add("entry %d leases run %v, which is %v under fence %d", a.Index, id, state, m.leases[id].fence)
 	}
 	if e.Fence <= m.fence {
-		m.out.add("entry %d gives fence %d to run %v, fence %d was given before", a.Index, e.Fence, id, m.fence)
+		m.out.add("entry %d issues fence %d to run %v after fence %d", a.Index, e.Fence, id, m.fence)
 	}
 	m.fence = max(m.fence, e.Fence)
 	m.states[id] = store.Running
-	m.leases[id] = held{e.Session, e.Fence}
+	m.leases[id] = heldLease{e.Session, e.Fence}
 }
 
-// end follows a run that goes back to waiting, or ends for good.
-func (m *leaseModel) end(a *Applied, e *store.Event, state store.RunState) {
+// end checks an event that reschedules or finishes a run.
+func (m *leaseModel) end(a *AppliedEntry, e *store.Event, state store.RunState) {
 	id := e.Run.ID
 	has, leased := m.leases[id]
 	switch {
 	case e.Fence == 0 && leased:
-		m.out.add("entry %d makes run %v %v and does not end its lease %d", a.Index, id, e.Run.State, has.fence)
-	case e.Fence != 0 && (!leased || has != held{e.Session, e.Fence}):
+		m.out.add("entry %d moves run %v to %v without ending lease %d", a.Index, id, e.Run.State, has.fence)
+	case e.Fence != 0 && (!leased || has != heldLease{e.Session, e.Fence}):
 		m.out.add("entry %d ends lease %d of run %v, which has %+v", a.Index, e.Fence, id, has)
 	case !m.caused(a, e):
-		m.out.add("entry %d makes run %v %v (%v, fence %d), which nothing in it asks for", a.Index, id, e.Run.State, e.Outcome, e.Fence)
+		m.out.add("entry %d moves run %v to %v (%v, fence %d) without a matching command", a.Index, id, e.Run.State, e.Outcome, e.Fence)
 	}
 	if state.Final() {
 		if e.Kind == store.EventFinished {
-			m.out.add("entry %d ends run %v as %v, which had ended as %v", a.Index, id, e.Run.State, state)
+			m.out.add("entry %d finishes run %v as %v, but it already finished as %v", a.Index, id, e.Run.State, state)
 		} else if state == store.Succeeded {
-			m.out.add("entry %d takes up run %v, which had succeeded", a.Index, id)
+			m.out.add("entry %d retries run %v, which had succeeded", a.Index, id)
 		}
 	}
 	delete(m.leases, id)
 	m.states[id] = e.Run.State
 }
 
-// caused reports whether a command of the entry asks for the event: a report
-// under the very lease, the leader's end of the very lease, a cancel, an expiry,
-// a retry, its turn in its schedule, a tick that has met it, or the deletion of the schedule
-// before its turn, or another declaration of it.
-//
-// Steps and their runs also release and end each other, for which they have checkers of their own.
-func (m *leaseModel) caused(a *Applied, e *store.Event) bool {
+// caused reports whether a command in the entry explains the event. Transitions
+// between steps and their parents have their own checkers.
+func (m *leaseModel) caused(a *AppliedEntry, e *store.Event) bool {
 	id := e.Run.ID
-	canceled := e.Run.State == store.Canceled || e.Outcome == store.OutcomeCanceled // one that has steps ends after them
+	canceled := e.Run.State == store.Canceled || e.Outcome == store.OutcomeCanceled // a run with steps finishes later
 	if e.Run.Step != nil && (e.Fence == 0 || canceled) || e.Run.Steps() != nil && e.Fence == 0 {
 		return true
 	}
@@ -126,7 +120,7 @@ func (m *leaseModel) caused(a *Applied, e *store.Event) bool {
 				return true
 			}
 		case store.KindTick:
-			if replaces(e, c.Tick.Schedule) || hastens(e, c.Tick) {
+			if replaces(e, c.Tick.Schedule) || retriedByTick(e, c.Tick) {
 				return true
 			}
 		case store.KindRunNow:
@@ -151,26 +145,25 @@ func (m *leaseModel) caused(a *Applied, e *store.Event) bool {
 					return true
 				}
 			}
-		default: // ends no run
+		default:
 		}
 	}
 	return false
 }
 
-// replaces reports whether a run of the schedule is canceled: a later one may have
-// taken its place.
+// replaces reports whether e cancels a run of the schedule.
 func replaces(e *store.Event, schedule string) bool {
 	return e.Run.State == store.Canceled && e.Run.More != nil && e.Run.More.Schedule == schedule
 }
 
-// hastens reports whether a run that waits for its next attempt tries again with a tick of its schedule.
-func hastens(e *store.Event, t *store.TickCommand) bool {
+// retriedByTick reports whether a tick brought a run's next attempt forward.
+func retriedByTick(e *store.Event, t *store.TickCommand) bool {
 	return e.Kind == store.EventRescheduled && e.Fence == 0 && t.Nominal != 0 && e.Run.More != nil && e.Run.More.Schedule == t.Schedule
 }
 
-// checkUniques: no two live runs of a task have the same unique key, and a key
-// that is to be held longer is.
-func checkUniques(s *Story) (b Breaches) {
+// checkUniques verifies that a unique key has one holder while its run is live or
+// its UniqueFor period lasts.
+func checkUniques(s *Trace) (b Violations) {
 	type hold struct {
 		by    store.RunID
 		until int64
@@ -191,7 +184,7 @@ func checkUniques(s *Story) (b Breaches) {
 				key := e.Run.Spec.Task + " " + e.Run.More.Unique
 				h, held := holds[key]
 				if held && h.by != id && (live[h.by] || h.until > a.Elapsed) {
-					b.add("entry %d makes run %v with key %q, which run %v holds", a.Index, id, key, h.by)
+					b.add("entry %d enqueues run %v with key %q, which run %v holds", a.Index, id, key, h.by)
 				}
 				holds[key] = hold{id, e.Run.More.UniqueUntil}
 			}

@@ -11,11 +11,11 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// status is what a run is to those who ask about it.
-type status uint8
+// runStatus is a run's state in the linearizability model.
+type runStatus uint8
 
 const (
-	absent status = iota
+	absent runStatus = iota
 	alive
 	succeeded
 	failed
@@ -23,7 +23,7 @@ const (
 	expired
 )
 
-func statusOf(s store.RunState) status {
+func statusOf(s store.RunState) runStatus {
 	switch s {
 	case store.Succeeded:
 		return succeeded
@@ -38,39 +38,37 @@ func statusOf(s store.RunState) status {
 	}
 }
 
-// request is an operation on one run: a client's call, or the end that the log
-// has for it.
+// request is a client call on one run, or the run's completion.
 type request struct {
 	op  Op
-	end status // opEnd
+	end runStatus // opEnd
 }
 
-// opEnd is the run's end by a report, or by the leader.
+// opEnd is a completion by a worker or the leader.
 const opEnd Op = "end"
 
-// reply is what a client was told.
 type reply struct {
-	answer Answer
-	found  status // OpGet
+	outcome Outcome
+	found   runStatus // OpGet
 }
 
-// checkLinearizable: what clients were told of each run fits one order of the
-// calls, in which each happened between its begin and its answer. Workflows end in several steps, and are no part of it.
-func checkLinearizable(s *Story) (b Breaches) {
+// checkLinearizable verifies that the calls on each run are linearizable. Workflows
+// are excluded because they do not finish atomically.
+func checkLinearizable(s *Trace) (b Violations) {
 	histories := make(map[store.RunID][]porcupine.Operation)
 	for i := range s.Calls {
 		c := &s.Calls[i]
-		reads := c.Op == OpGet || c.Answer == Missing || c.Answer == Conflict
-		if c.Answer == Refused || reads && !c.Atomic || c.Op == OpGet && c.Answer == Unknown || c.Work.flow() {
+		reads := c.Op == OpGet || c.Outcome == Missing || c.Outcome == Conflict
+		if c.Outcome == Rejected || reads && !c.Linearizable || c.Op == OpGet && c.Outcome == Unknown || c.Work.isWorkflow() {
 			continue
 		}
 		end := int64(math.MaxInt64)
-		if c.Answer != Unknown {
+		if c.Outcome != Unknown {
 			end = c.End.UnixNano()
 		}
 		for _, id := range c.Runs {
-			op := porcupine.Operation{ClientId: i, Input: request{op: c.Op}, Call: c.Begin.UnixNano(), Output: reply{answer: c.Answer}, Return: end}
-			if c.Op == OpGet && c.Answer == Done {
+			op := porcupine.Operation{ClientId: i, Input: request{op: c.Op}, Call: c.Begin.UnixNano(), Output: reply{outcome: c.Outcome}, Return: end}
+			if c.Op == OpGet && c.Outcome == Done {
 				op.Output = reply{Done, statusOf(c.State)}
 			}
 			histories[id] = append(histories[id], op)
@@ -79,15 +77,14 @@ func checkLinearizable(s *Story) (b Breaches) {
 
 	s.addEnds(histories)
 	for id, ops := range histories {
-		if made(ops) && porcupine.CheckOperationsTimeout(runModel, ops, 10*time.Second) == porcupine.Illegal {
-			b.add("what clients were told of run %v fits no order: %s", id, tell(ops))
+		if enqueuedByClient(ops) && porcupine.CheckOperationsTimeout(runModel, ops, 10*time.Second) == porcupine.Illegal {
+			b.add("calls on run %v are not linearizable: %s", id, describeOps(ops))
 		}
 	}
 	return b
 }
 
-// made reports whether the run is one that a client asked for.
-func made(ops []porcupine.Operation) bool {
+func enqueuedByClient(ops []porcupine.Operation) bool {
 	for _, op := range ops {
 		if op.Input.(request).op == OpEnqueue {
 			return true
@@ -96,9 +93,9 @@ func made(ops []porcupine.Operation) bool {
 	return false
 }
 
-// addEnds adds the ends that no client asked for. They are sure to happen, and
-// not before they are written.
-func (s *Story) addEnds(histories map[store.RunID][]porcupine.Operation) {
+// addEnds adds completions from the log, each taking effect at some time after it
+// was written.
+func (s *Trace) addEnds(histories map[store.RunID][]porcupine.Operation) {
 	for i := range s.Applied {
 		a := &s.Applied[i]
 		for j := range a.Events {
@@ -107,27 +104,27 @@ func (s *Story) addEnds(histories map[store.RunID][]porcupine.Operation) {
 				continue
 			}
 			histories[e.Run.ID] = append(histories[e.Run.ID], porcupine.Operation{
-				ClientId: -1 - i, Input: request{opEnd, statusOf(e.Run.State)}, Output: reply{answer: Done},
+				ClientId: -1 - i, Input: request{opEnd, statusOf(e.Run.State)}, Output: reply{outcome: Done},
 				Call: a.At.UnixNano(), Return: math.MaxInt64,
 			})
 		}
 	}
 }
 
-// runModel is a run as its clients know it.
+// runModel is the sequential specification of a run.
 var runModel = (&porcupine.NondeterministicModel{
 	Init: func() []any { return []any{absent} },
 	Step: func(state, input, output any) []any {
-		return step(state.(status), input.(request), output.(reply))
+		return step(state.(runStatus), input.(request), output.(reply))
 	},
 	Equal: func(a, b any) bool { return a == b },
 }).ToModel()
 
-// step returns the states that an operation with that answer can lead to.
-func step(is status, in request, out reply) []any {
-	if out.answer == Unknown { // it may have happened, with any answer
+// step returns the possible states after an operation.
+func step(is runStatus, in request, out reply) []any {
+	if out.outcome == Unknown { // may or may not have taken effect
 		after := []any{is}
-		for _, to := range step(is, in, reply{answer: Done}) {
+		for _, to := range step(is, in, reply{outcome: Done}) {
 			if to != is {
 				after = append(after, to)
 			}
@@ -135,7 +132,7 @@ func step(is status, in request, out reply) []any {
 		return after
 	}
 
-	may := func(ok bool, to status) []any {
+	may := func(ok bool, to runStatus) []any {
 		if !ok {
 			return nil
 		}
@@ -144,18 +141,18 @@ func step(is status, in request, out reply) []any {
 
 	switch in.op {
 	case OpEnqueue:
-		return may(is == absent && out.answer == Done, alive)
+		return may(is == absent && out.outcome == Done, alive)
 	case OpRepeat:
-		if out.answer == Conflict {
+		if out.outcome == Conflict {
 			return may(is != absent, is)
 		}
-		return may(is == absent && out.answer == Done, alive)
+		return may(is == absent && out.outcome == Done, alive)
 	case opEnd:
 		return may(is == alive, in.end)
 	case OpGet:
-		return may(out.answer == Missing && is == absent || out.answer == Done && out.found == is, is)
+		return may(out.outcome == Missing && is == absent || out.outcome == Done && out.found == is, is)
 	case OpCancel:
-		switch out.answer {
+		switch out.outcome {
 		case Missing:
 			return may(is == absent, is)
 		case Conflict:
@@ -164,10 +161,10 @@ func step(is status, in request, out reply) []any {
 			return may(is == alive, canceled)
 		}
 	case OpRetry:
-		switch out.answer {
+		switch out.outcome {
 		case Missing:
 			return may(is == absent, is)
-		case Conflict: // it has succeeded, or is running, or has been taken up and has ended again
+		case Conflict: // succeeded, running, or retried and finished again
 			return may(is != absent, is)
 		default:
 			return may(is == alive || is == failed || is == canceled || is == expired, alive)
@@ -177,7 +174,7 @@ func step(is status, in request, out reply) []any {
 	}
 }
 
-func tell(ops []porcupine.Operation) string {
+func describeOps(ops []porcupine.Operation) string {
 	var text strings.Builder
 	for _, op := range ops {
 		in, out := op.Input.(request), op.Output.(reply)
@@ -185,13 +182,13 @@ func tell(ops []porcupine.Operation) string {
 		if op.Return != math.MaxInt64 {
 			until = time.Unix(0, op.Return).UTC().Format(clockFormat)
 		}
-		fmt.Fprintf(&text, "\n      %s … %s %s: %s", time.Unix(0, op.Call).UTC().Format(clockFormat), until, in.op, answerNames[out.answer])
+		fmt.Fprintf(&text, "\n      %s … %s %s: %s", time.Unix(0, op.Call).UTC().Format(clockFormat), until, in.op, answerNames[out.outcome])
 		switch in.op {
 		case opEnd:
 			text.WriteString(" " + statusNames[in.end])
 		case OpGet:
 			text.WriteString(" " + statusNames[out.found])
-		default: // says it all
+		default:
 		}
 	}
 	return text.String()

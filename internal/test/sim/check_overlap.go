@@ -7,18 +7,18 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// checkOverlap: under every policy but OverlapAllow a schedule has one live run, those
-// that were taken up again included; ticks are skipped for the sake of a run that executes, one
-// that waits starts with the tick; and no more starts wait than may.
-func checkOverlap(s *Story) (b Breaches) {
+// checkOverlap verifies the overlap policies: one live run except under
+// OverlapAllow, skips only for an executing run, merged runs that start with the
+// tick, and a bounded queue.
+func checkOverlap(s *Trace) (b Violations) {
 	s.overlaps(&b)
 	return b
 }
 
-// overlaps follows the schedules and their runs.
-func (s *Story) overlaps(b *Breaches) *overlapModel {
+// overlaps replays the trace through an overlapModel.
+func (s *Trace) overlaps(b *Violations) *overlapModel {
 	m := &overlapModel{
-		schedules: make(map[string]*overlap), idle: make(map[store.RunID]bool), last: make(map[store.RunID]*store.Run),
+		schedules: make(map[string]*scheduleModel), idle: make(map[store.RunID]bool), last: make(map[store.RunID]*store.Run),
 		gone:      make(map[string]uint64),
 		displaced: make(map[store.RunID]bool), out: b,
 	}
@@ -31,35 +31,35 @@ func (s *Story) overlaps(b *Breaches) *overlapModel {
 	return m
 }
 
-// overlap is a schedule in the naive model.
-type overlap struct {
-	gone     bool // it was deleted; its live runs go on, and belong to a new one with the same ID
+// scheduleModel tracks one schedule's overlap state.
+type scheduleModel struct {
+	gone     bool // deleted; its live runs carry over if it is recreated
 	policy   store.Overlap
 	queueMax int
-	queued   int // starts that wait behind a live run
+	queued   int // starts waiting behind a live run
 	live     map[store.RunID]bool
 	ended    []store.RunID // canceled in entry
 	entry    uint64
 }
 
 type overlapModel struct {
-	schedules map[string]*overlap
-	idle      map[store.RunID]bool // runs that have ended, or wait for their turn
+	schedules map[string]*scheduleModel
+	idle      map[store.RunID]bool // finished or queued runs
 	last      map[store.RunID]*store.Run
-	gone      map[string]uint64 // the entry in which a schedule was deleted last
-	out       *Breaches
+	gone      map[string]uint64 // index of each schedule's last deletion
+	out       *Violations
 
-	// displaced are the runs that were canceled because a later one has taken their place,
-	// or because their schedule was deleted before their turn.
+	// displaced holds runs canceled by a replacement, or by deleting their schedule
+	// while they were queued.
 	displaced map[store.RunID]bool
 }
 
-func (m *overlapModel) event(a *Applied, e *store.Event) {
+func (m *overlapModel) event(a *AppliedEntry, e *store.Event) {
 	switch e.Kind {
 	case store.EventScheduleSet:
 		o := m.schedules[e.Schedule.ID]
 		if o == nil {
-			o = &overlap{live: make(map[store.RunID]bool)}
+			o = &scheduleModel{live: make(map[store.RunID]bool)}
 			m.schedules[e.Schedule.ID] = o
 		}
 		o.set(a, e.Schedule, m.out)
@@ -78,8 +78,8 @@ func (m *overlapModel) event(a *Applied, e *store.Event) {
 	}
 }
 
-// tick follows a tick that was to run.
-func (m *overlapModel) tick(a *Applied, e *store.Event, o *overlap) {
+// tick checks the outcome of a due tick.
+func (m *overlapModel) tick(a *AppliedEntry, e *store.Event, o *scheduleModel) {
 	executes := false
 	for id := range o.live {
 		executes = executes || m.last[id].Phase(a.Batch.Wall, a.Elapsed) == store.Running
@@ -88,30 +88,29 @@ func (m *overlapModel) tick(a *Applied, e *store.Event, o *overlap) {
 	case t.Outcome == store.TickSkipped:
 		full := o.policy == store.OverlapQueue && o.queued >= o.queueMax
 		if len(o.live) == 0 && o.queued == 0 || o.policy == store.OverlapQueue && !full {
-			m.out.add("entry %d: schedule %q: tick %s is skipped, with %d live runs and %d that wait", a.Index, e.Schedule.ID, span(*t), len(o.live), o.queued)
+			m.out.add("entry %d: schedule %q: tick %s is skipped, with %d live runs and %d queued", a.Index, e.Schedule.ID, formatSpan(*t), len(o.live), o.queued)
 		}
 		if o.policy == store.OverlapSkip && len(o.live) > 0 && !executes {
-			m.out.add("entry %d: schedule %q: tick %s is skipped for a run that does not execute", a.Index, e.Schedule.ID, span(*t))
+			m.out.add("entry %d: schedule %q: tick %s is skipped for a run that does not execute", a.Index, e.Schedule.ID, formatSpan(*t))
 		}
 	case t.Outcome == store.TickMerged && !t.Run.IsZero():
 		r := m.last[t.Run]
-		if wait := time.Duration(r.Due - a.Elapsed - e.Schedule.Trigger.Jitter); wait > 0 && r.State == store.Scheduled && !r.Asked { // else a worker has it already
-			m.out.add("entry %d: schedule %q: tick %s is merged into run %v, which goes on waiting for %v", a.Index, e.Schedule.ID, span(*t), t.Run, wait)
+		if wait := time.Duration(r.Due - a.Elapsed - e.Schedule.Trigger.Jitter); wait > 0 && r.State == store.Scheduled && !r.Asked { // otherwise already leased
+			m.out.add("entry %d: schedule %q: tick %s is merged into run %v, which is still delayed by %v", a.Index, e.Schedule.ID, formatSpan(*t), t.Run, wait)
 		}
-	default: // met no run that was in its way
+	default:
 	}
 }
 
-// fires reports whether the tick was to run: what waits lapses when the schedule is
-// changed or deleted.
-func fires(a *Applied, e *store.Event) bool {
+// fires distinguishes a due tick from a queued one dropped by a schedule change.
+func fires(a *AppliedEntry, e *store.Event) bool {
 	return slices.ContainsFunc(a.Batch.Commands, func(c store.Command) bool {
 		return c.Kind == store.KindTick && c.Tick.Schedule == e.Schedule.ID && c.Tick.Nominal == e.Tick.From
 	})
 }
 
-// set follows the schedule's record.
-func (o *overlap) set(a *Applied, sc *store.Schedule, b *Breaches) {
+// set applies a schedule update.
+func (o *scheduleModel) set(a *AppliedEntry, sc *store.Schedule, b *Violations) {
 	if o.gone {
 		o.gone, o.queued = false, 0
 	}
@@ -123,13 +122,13 @@ func (o *overlap) set(a *Applied, sc *store.Schedule, b *Breaches) {
 		}
 	}
 	if queued > o.queued && (o.policy != store.OverlapQueue || queued > o.queueMax) {
-		b.add("entry %d: schedule %q: %d starts wait, %d may", a.Index, sc.ID, queued, o.queueMax)
+		b.add("entry %d: schedule %q: %d starts queued, limit %d", a.Index, sc.ID, queued, o.queueMax)
 	}
 	o.queued = queued
 }
 
-// run follows a run of a schedule.
-func (m *overlapModel) run(a *Applied, e *store.Event) {
+// run applies an event of a scheduled run.
+func (m *overlapModel) run(a *AppliedEntry, e *store.Event) {
 	id := e.Run.More.Schedule
 	o := m.schedules[id]
 	switch e.Kind {
@@ -155,12 +154,12 @@ func (m *overlapModel) run(a *Applied, e *store.Event) {
 		if o != nil && starts && !m.idle[e.Run.ID] {
 			m.start(a, e, o)
 		}
-	default: // begins and ends nothing
+	default:
 	}
 }
 
-// start follows a run that has its turn.
-func (m *overlapModel) start(a *Applied, e *store.Event, o *overlap) {
+// start checks a run that becomes live.
+func (m *overlapModel) start(a *AppliedEntry, e *store.Event, o *scheduleModel) {
 	for other := range o.live {
 		if o.policy != store.OverlapAllow && !o.gone {
 			m.out.add("entry %d starts run %v of schedule %q, while run %v is live", a.Index, e.Run.ID, e.Run.More.Schedule, other)
@@ -174,8 +173,8 @@ func (m *overlapModel) start(a *Applied, e *store.Event, o *overlap) {
 	}
 }
 
-// checkPauses: a schedule that is paused makes no run, except by hand.
-func checkPauses(s *Story) (b Breaches) {
+// checkPauses verifies that a paused schedule starts only manual runs.
+func checkPauses(s *Trace) (b Violations) {
 	paused := make(map[string]bool)
 	for i := range s.Applied {
 		a := &s.Applied[i]
@@ -187,18 +186,18 @@ func checkPauses(s *Story) (b Breaches) {
 				delete(paused, e.Schedule.ID)
 			case store.EventEnqueued:
 				if m := e.Run.More; m != nil && m.Nominal != 0 && paused[m.Schedule] {
-					b.add("entry %d makes run %v of schedule %q, which is paused", a.Index, e.Run.ID, m.Schedule)
+					b.add("entry %d enqueues run %v of schedule %q, which is paused", a.Index, e.Run.ID, m.Schedule)
 				}
-			default: // makes no run
+			default:
 			}
 		}
 	}
 	return b
 }
 
-// checkCalendars: a tick that comes after a calendar was set is not in it. One that is
-// decided already, be it ahead of its time, came before.
-func checkCalendars(s *Story) (b Breaches) {
+// checkCalendars verifies that excluded ticks do not run, unless they were decided
+// before the calendar was set.
+func checkCalendars(s *Trace) (b Violations) {
 	type stretch struct {
 		spans []store.Exclusion
 		since int64 // ns wall
@@ -219,7 +218,7 @@ func checkCalendars(s *Story) (b Breaches) {
 				c := calendars[x.Calendar]
 				after := e.Tick.From > c.since+int64(2*releaseAhead)
 				if after && slices.ContainsFunc(c.spans, func(x store.Exclusion) bool { return excludes(x, e.Tick.From) }) {
-					b.add("entry %d: schedule %q: tick %s has run, and calendar %q excludes it", a.Index, e.Schedule.ID, at(e.Tick.From), x.Calendar)
+					b.add("entry %d: schedule %q: tick %s ran although calendar %q excludes it", a.Index, e.Schedule.ID, formatTime(e.Tick.From), x.Calendar)
 				}
 			}
 		}
@@ -227,7 +226,6 @@ func checkCalendars(s *Story) (b Breaches) {
 	return b
 }
 
-// excludes reports whether one of the spans has the time.
 func excludes(x store.Exclusion, t int64) bool {
 	return slices.ContainsFunc(x.Spans, func(s store.Span) bool { return s.From <= t && t < s.To })
 }

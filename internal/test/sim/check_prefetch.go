@@ -8,9 +8,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// checkWide: workers may be given more runs of the wide queue than its limit, if all of them together cannot execute as many. But no more
-// handlers are at work at a time than that.
-func checkWide(s *Story) (b Breaches) {
+// checkPrefetchLimit verifies that running handlers stay within the wide queue's
+// limit, even though workers may hold more leases than that.
+func checkPrefetchLimit(s *Trace) (b Violations) {
 	type change struct {
 		at    time.Time
 		limit uint32
@@ -24,8 +24,8 @@ func checkWide(s *Story) (b Breaches) {
 		}
 	}
 
-	// What has started goes on when the limit is lowered, and workers start what they have.
-	most := func(at time.Time) (limit uint32) {
+	// A lowered limit takes up to a second to reach runs already leased.
+	maximum := func(at time.Time) (limit uint32) {
 		for _, c := range limits {
 			if !c.at.After(at.Add(-time.Second)) {
 				limit = c.limit
@@ -36,18 +36,18 @@ func checkWide(s *Story) (b Breaches) {
 		return limit
 	}
 
-	// Of a process that was killed nobody knows when its handlers have ended, and one that was suspended has lost its runs to others.
+	// Ignore attempts of killed or suspended processes, whose leases have ended.
 	type turn struct {
 		at time.Time
 		by int
 	}
 	var turns []turn
 	began := make(map[uint64]time.Time)
-	for _, f := range s.Facts {
+	for _, f := range s.HandlerEvents {
 		switch since, known := began[f.Fence]; {
-		case f.What == Began:
+		case f.Kind == Began:
 			began[f.Fence] = f.At
-		case f.What == Ended && known && f.At.Sub(since) < time.Second:
+		case f.Kind == Ended && known && f.At.Sub(since) < time.Second:
 			if _, r := s.leaseOf(f.Fence); r != nil && r.Spec.Queue == wide {
 				turns = append(turns, turn{since, +1}, turn{f.At, -1})
 			}
@@ -57,8 +57,8 @@ func checkWide(s *Story) (b Breaches) {
 
 	busy := 0
 	for _, t := range turns {
-		if busy += t.by; t.by > 0 && busy > int(most(t.at)) {
-			b.add("%d handlers of queue %q are at work at %v, its limit is %d", busy, wide, t.at.Format(clockFormat), most(t.at))
+		if busy += t.by; t.by > 0 && busy > int(maximum(t.at)) {
+			b.add("%d handlers of queue %q are running at %v, limit %d", busy, wide, t.at.Format(clockFormat), maximum(t.at))
 		}
 	}
 	return b

@@ -7,9 +7,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// checkQuotas: nothing new comes in beyond a quota. What is in already may come back to waiting, and workflows go on.
-func checkQuotas(s *Story) (b Breaches) {
-	set := make(bounds)
+// checkQuotas verifies MaxWaiting for new runs. Rescheduled runs and steps are exempt.
+func checkQuotas(s *Trace) (b Violations) {
+	set := make(limitModel)
 	waiting := make(map[string]int)
 	waits := make(map[store.RunID]bool)
 	count := func(r *store.Run, n int) {
@@ -28,8 +28,8 @@ func checkQuotas(s *Story) (b Breaches) {
 			case e.Run == nil:
 			case e.Kind == store.EventEnqueued && !waits[e.Run.ID]:
 				for _, name := range []string{e.Run.Spec.Queue, store.TenantQueue(e.Run.Spec.Tenant)} {
-					if most := int(set.of(name).MaxWaiting); most > 0 && waiting[name] >= most && e.Run.Step == nil {
-						b.add("entry %d takes in run %v of %q, where %d wait and %d may", a.Index, e.Run.ID, name, waiting[name], most)
+					if maximum := int(set.of(name).MaxWaiting); maximum > 0 && waiting[name] >= maximum && e.Run.Step == nil {
+						b.add("entry %d admits run %v to %q with %d pending, limit %d", a.Index, e.Run.ID, name, waiting[name], maximum)
 					}
 				}
 				count(e.Run, +1)
@@ -43,10 +43,11 @@ func checkQuotas(s *Story) (b Breaches) {
 	return b
 }
 
-// checkCalls: no tenant has more schedules than it may. Who asks for many runs at once waits the longer with the next call.
-func checkCalls(s *Story) (b Breaches) {
-	set, owner, owned := make(bounds), make(map[string]string), make(map[string]int)
-	next := make(map[string]int64) // from when on a tenant may call again, ns elapsed
+// checkCalls verifies each tenant's schedule quota and enqueue rate. Every run in a
+// batch counts.
+func checkCalls(s *Trace) (b Violations) {
+	set, owner, owned := make(limitModel), make(map[string]string), make(map[string]int)
+	next := make(map[string]int64) // earliest next call by tenant, elapsed ns
 	for i := range s.Applied {
 		a := &s.Applied[i]
 		asked := make(map[string]int)
@@ -54,7 +55,7 @@ func checkCalls(s *Story) (b Breaches) {
 			e := &a.Events[j]
 			switch set.follow(e); e.Kind {
 			case store.EventTenantSet:
-				clear(next) // another rate begins afresh
+				clear(next) // resets the rate limit
 			case store.EventEnqueued:
 				if r := e.Run; r.Step == nil && (r.More == nil || r.More.Schedule == "") {
 					asked[store.TenantQueue(r.Spec.Tenant)]++
@@ -67,18 +68,18 @@ func checkCalls(s *Story) (b Breaches) {
 				owned[owner[id]]--
 				owner[id] = tenant
 				if owned[tenant]++; set.of(tenant).MaxSchedules > 0 && owned[tenant] > int(set.of(tenant).MaxSchedules) {
-					b.add("entry %d makes schedule %q: %q has %d then, and may have %d", a.Index, id, tenant, owned[tenant], set.of(tenant).MaxSchedules)
+					b.add("entry %d creates schedule %q: tenant %q has %d, limit %d", a.Index, id, tenant, owned[tenant], set.of(tenant).MaxSchedules)
 				}
 			case store.EventScheduleGone:
 				owned[owner[e.Schedule.ID]]--
 				delete(owner, e.Schedule.ID)
-			default: // asks for nothing
+			default:
 			}
 		}
 
 		for tenant, n := range asked {
 			if next[tenant] > a.Elapsed {
-				b.add("entry %d takes in %d runs of %q, which may call again in %v", a.Index, n, tenant, time.Duration(next[tenant]-a.Elapsed))
+				b.add("entry %d admits %d runs of %q, which is rate limited for %v", a.Index, n, tenant, time.Duration(next[tenant]-a.Elapsed))
 			}
 			if calls := set.of(tenant).Calls; calls.N > 0 {
 				next[tenant] = a.Elapsed + int64(n+1-int(max(calls.Burst, 1)))*(calls.Per/int64(calls.N))
@@ -88,8 +89,8 @@ func checkCalls(s *Story) (b Breaches) {
 	return b
 }
 
-// checkBreakers: while a breaker has closed its queue nothing starts there, and then one run after each pause.
-func checkBreakers(s *Story) (b Breaches) {
+// checkBreakers verifies that a tripped circuit breaker allows one run per pause.
+func checkBreakers(s *Trace) (b Violations) {
 	shut := make(map[string]store.Shut)
 	for i := range s.Applied {
 		a := &s.Applied[i]
@@ -103,23 +104,24 @@ func checkBreakers(s *Story) (b Breaches) {
 					continue
 				}
 				if now.Until > a.Elapsed {
-					b.add("entry %d leases run %v of queue %q, which is closed for another %v",
+					b.add("entry %d leases run %v of queue %q, whose breaker is tripped for another %v",
 						a.Index, e.Run.ID, e.Run.Spec.Queue, time.Duration(now.Until-a.Elapsed))
 				}
 				now.Until = a.Elapsed + now.Pause
 				shut[e.Run.Spec.Queue] = now
-			default: // is of no breaker
+			default:
 			}
 		}
 	}
 	return b
 }
 
-// checkCounts: at each sample, what the state counts of its queues, tenants and keys is what a look at all live runs finds.
-func checkCounts(s *Story) Breaches { return s.miscounts }
+// checkCounts verifies that the state's counters match a scan of the live runs at
+// each sample.
+func checkCounts(s *Trace) Violations { return s.miscounts }
 
-// recount notes where the state has counted its live runs wrong.
-func (s *Story) recount(index uint64, live iter.Seq[*store.Run]) {
+// recount records the mismatches for checkCounts.
+func (s *Trace) recount(index uint64, live iter.Seq[*store.Run]) {
 	type sums struct{ waiting, leased, yielded int }
 	want := make(map[string]sums)
 	keys := make(map[store.KeyID]int)
@@ -148,12 +150,12 @@ func (s *Story) recount(index uint64, live iter.Seq[*store.Run]) {
 
 	for _, q := range append(s.State.Queues(), s.State.Tenants()...) {
 		if got := (sums{q.Waiting, q.Leased, q.Yielded}); got != want[q.Name] {
-			s.miscounts.add("after entry %d queue %q has %+v, and its runs are %+v", index, q.Name, got, want[q.Name])
+			s.miscounts.add("after entry %d queue %q counts %+v, but a scan finds %+v", index, q.Name, got, want[q.Name])
 		}
 	}
 	for key, n := range keys {
 		if got := s.State.KeyAtWork(key); got != n {
-			s.miscounts.add("after entry %d key %q has %d places, and its runs have %d", index, key.Name(), got, n)
+			s.miscounts.add("after entry %d key %q counts %d permits, want %d", index, key.Name(), got, n)
 		}
 	}
 }

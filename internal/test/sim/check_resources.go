@@ -2,9 +2,9 @@ package sim
 
 import "github.com/escapement-go/scheduler/store"
 
-// checkResources: no worker gets a run that uses more than the worker's other runs leave of a resource.
-func checkResources(s *Story) (b Breaches) {
-	has := make(map[store.RunID]*store.Run) // what is leased
+// checkResources verifies that no worker's resources are overcommitted.
+func checkResources(s *Trace) (b Violations) {
+	has := make(map[store.RunID]*store.Run) // leased runs
 	used := make(map[uint64]int)            // by session
 	for i := range s.Applied {
 		a := &s.Applied[i]
@@ -23,8 +23,8 @@ func checkResources(s *Story) (b Breaches) {
 				continue
 			}
 			has[id] = e.Run
-			if used[e.Session] += n; used[e.Session] > presses {
-				b.add("entry %d leases run %v to session %d, whose runs use %d of %s then: %d at most", a.Index, id, e.Session, used[e.Session], press, presses)
+			if used[e.Session] += n; used[e.Session] > gpusPerNode {
+				b.add("entry %d leases run %v to session %d, which then uses %d of %s, limit %d", a.Index, id, e.Session, used[e.Session], gpu, gpusPerNode)
 			}
 		}
 	}

@@ -9,14 +9,13 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// notMissed is how late a tick may be decided and still run under CatchUpNone.
-const notMissed = 10 * time.Second
+// maxTickLateness is how late a tick may still run under CatchUpNone.
+const maxTickLateness = 10 * time.Second
 
-// checkCatchUp: no more ticks are made up than the policy allows, and no sooner after
-// one another.
-func checkCatchUp(s *Story) (b Breaches) {
+// checkCatchUp verifies the count and pace of catch-up ticks.
+func checkCatchUp(s *Trace) (b Violations) {
 	schedules := make(map[string]*store.Schedule)
-	next := make(map[paced]int64)
+	next := make(map[paceKey]int64)
 	for i := range s.Applied {
 		a := &s.Applied[i]
 		for j := range a.Batch.Commands {
@@ -26,11 +25,11 @@ func checkCatchUp(s *Story) (b Breaches) {
 			switch c := &a.Batch.Commands[j]; c.Kind {
 			case store.KindTick:
 				if sc := schedules[c.Tick.Schedule]; sc != nil {
-					b.madeUp(a, sc, c.Tick, s.Plans[sc.ID])
+					b.checkCatchUpTick(a, sc, c.Tick, s.Plans[sc.ID])
 				}
 			case store.KindStart:
-				b.paced(a, c.Start, next)
-			default: // makes nothing up
+				b.checkPace(a, c.Start, next)
+			default:
 			}
 		}
 
@@ -43,16 +42,15 @@ func checkCatchUp(s *Story) (b Breaches) {
 	return b
 }
 
-// madeUp looks at a decision of ticks that were missed.
-func (b *Breaches) madeUp(a *Applied, sc *store.Schedule, t *store.TickCommand, p Plan) {
+func (b *Violations) checkCatchUpTick(a *AppliedEntry, sc *store.Schedule, t *store.TickCommand, p TickPlan) {
 	switch sc.CatchUp {
 	case store.CatchUpNone:
-		if late := time.Duration(a.Batch.Wall - t.Nominal); p.Wall && t.Nominal != 0 && late > notMissed {
-			b.add("entry %d: schedule %q: tick %s runs %v late", a.Index, sc.ID, at(t.Nominal), late)
+		if late := time.Duration(a.Batch.Wall - t.Nominal); p.Wall && t.Nominal != 0 && late > maxTickLateness {
+			b.add("entry %d: schedule %q: tick %s runs %v late", a.Index, sc.ID, formatTime(t.Nominal), late)
 		}
 	case store.CatchUpLatest:
 		if len(t.Waits) > 0 {
-			b.add("entry %d: schedule %q: more than the latest tick is made up", a.Index, sc.ID)
+			b.add("entry %d: schedule %q: catches up more than the latest tick", a.Index, sc.ID)
 		}
 	case store.CatchUpAll:
 		n := int64(0)
@@ -63,36 +61,34 @@ func (b *Breaches) madeUp(a *Applied, sc *store.Schedule, t *store.TickCommand, 
 			n++
 		}
 		if p.Every != 0 && sc.MaxCount != 0 && n > int64(sc.MaxCount) {
-			b.add("entry %d: schedule %q: %d ticks are made up, %d may", a.Index, sc.ID, n, sc.MaxCount)
+			b.add("entry %d: schedule %q: %d catch-up ticks, limit %d", a.Index, sc.ID, n, sc.MaxCount)
 		}
 	}
 }
 
-// paced are the starts of a schedule that keep a pace among themselves.
-type paced struct {
+// paceKey identifies a series of paced starts.
+type paceKey struct {
 	schedule string
 	kind     store.WaitKind
 }
 
-// paced looks at a start of what has waited: starts of one wait keep its pace.
-func (b *Breaches) paced(a *Applied, c *store.StartCommand, next map[paced]int64) {
-	key := paced{c.Schedule, c.Wait.Kind}
+func (b *Violations) checkPace(a *AppliedEntry, c *store.StartCommand, next map[paceKey]int64) {
+	key := paceKey{c.Schedule, c.Wait.Kind}
 	if early := time.Duration(next[key] - a.Elapsed); early > 0 {
-		b.add("entry %d: schedule %q: a start that has waited comes %v too soon after the one before", a.Index, c.Schedule, early)
+		b.add("entry %d: schedule %q: paced start is %v early", a.Index, c.Schedule, early)
 	}
 	next[key] = 0
 	if c.Wait.Pace > 0 && len(c.Ticks) > 1 {
-		b.add("entry %d: schedule %q: %d starts at once, which are to be %v apart", a.Index, c.Schedule, len(c.Ticks), time.Duration(c.Wait.Pace))
+		b.add("entry %d: schedule %q: %d simultaneous starts, want them %v apart", a.Index, c.Schedule, len(c.Ticks), time.Duration(c.Wait.Pace))
 	}
 	if c.Left != 0 {
 		next[key] = a.Elapsed + c.Wait.Pace
 	}
 }
 
-// checkStarts: a run that was asked for by hand is there from then on, whatever becomes
-// of its schedule (that it ends is for checkResults to see); and as many ticks run, or
-// wait, as were acknowledged to be backfilled, unless their schedule was deleted.
-func checkStarts(s *Story) (b Breaches) {
+// checkStarts verifies that acknowledged manual runs exist, and that acknowledged
+// backfills ran or are queued unless their schedule was deleted.
+func checkStarts(s *Trace) (b Violations) {
 	there := make(map[store.RunID]bool)
 	filled := make(map[string][]int64)
 	for i := range s.Applied {
@@ -104,7 +100,7 @@ func checkStarts(s *Story) (b Breaches) {
 				if e.Tick.Backfill && e.Tick.Outcome == store.TickRan {
 					filled[e.Schedule.ID] = append(filled[e.Schedule.ID], e.Tick.From)
 				}
-			default: // starts nothing
+			default:
 			}
 		}
 	}
@@ -112,19 +108,19 @@ func checkStarts(s *Story) (b Breaches) {
 	for i := range s.Calls {
 		c := &s.Calls[i]
 		switch {
-		case c.Op == OpTrigger && c.Answer == Done:
+		case c.Op == OpTrigger && c.Outcome == Done:
 			if id := c.Runs[0]; !there[id] {
-				b.add("run %v of schedule %q is lost: %s was told %v that it is there", id, c.Target, c.Node, c.End.Format(clockFormat))
+				b.add("run %v of schedule %q is lost: %s acknowledged it at %v", id, c.Target, c.Node, c.End.Format(clockFormat))
 			}
-		case c.Op == OpBackfill && c.Answer == Done:
+		case c.Op == OpBackfill && c.Outcome == Done:
 			got := 0
 			for _, t := range filled[c.Target] {
 				if t >= c.From.UnixNano() && t < c.To.UnixNano() {
 					got++
 				}
 			}
-			if got += s.waitingIn(c.Target, c.From.UnixNano(), c.To.UnixNano()); got < c.N && !s.goneAfter(c.Target, c.Begin) {
-				b.add("schedule %q: %d ticks of %v to %v were to be backfilled, %d have run or wait", c.Target, c.N,
+			if got += s.waitingIn(c.Target, c.From.UnixNano(), c.To.UnixNano()); got < c.N && !s.deletedAfter(c.Target, c.Begin) {
+				b.add("schedule %q: backfill of %d ticks from %v to %v ran or queued only %d", c.Target, c.N,
 					c.From.Format(clockFormat), c.To.Format(clockFormat), got)
 			}
 		}
@@ -132,8 +128,8 @@ func checkStarts(s *Story) (b Breaches) {
 	return b
 }
 
-// waitingIn counts the ticks of a range that wait to be backfilled at the end.
-func (s *Story) waitingIn(schedule string, from, to int64) (n int) {
+// waitingIn counts the backfill ticks in a range that are still queued.
+func (s *Trace) waitingIn(schedule string, from, to int64) (n int) {
 	sc := s.State.Schedule(schedule)
 	if sc == nil {
 		return 0
@@ -143,7 +139,7 @@ func (s *Story) waitingIn(schedule string, from, to int64) (n int) {
 		if w.Kind != store.WaitBackfill {
 			continue
 		}
-		every := int64(1) // seconds: all that the load backfills ticks at the multiples of some
+		every := int64(1) // seconds; backfilled schedules all use */n
 		_, _ = fmt.Sscanf(sc.TriggerOf(w).Expr, "*/%d ", &every)
 		for t := w.From; t <= w.To; t += every * int64(time.Second) {
 			if t >= from && t < to {
@@ -154,18 +150,17 @@ func (s *Story) waitingIn(schedule string, from, to int64) (n int) {
 	return n
 }
 
-// goneAfter reports whether a schedule was deleted after a time.
-func (s *Story) goneAfter(schedule string, after time.Time) bool {
-	return slices.ContainsFunc(s.Applied, func(a Applied) bool {
+func (s *Trace) deletedAfter(schedule string, after time.Time) bool {
+	return slices.ContainsFunc(s.Applied, func(a AppliedEntry) bool {
 		return a.At.After(after) && slices.ContainsFunc(a.Events, func(e store.Event) bool {
 			return e.Kind == store.EventScheduleGone && e.Schedule.ID == schedule
 		})
 	})
 }
 
-// checkVersions: a rollback that was acknowledged has made the schedule, at some moment
-// of the call, what it was in that version.
-func checkVersions(s *Story) (b Breaches) {
+// checkVersions verifies that an acknowledged rollback restored the requested
+// definition at some point during the call.
+func checkVersions(s *Trace) (b Violations) {
 	type was struct {
 		from, until time.Time
 		definition  []byte
@@ -185,7 +180,7 @@ func checkVersions(s *Story) (b Breaches) {
 				if e.Kind == store.EventScheduleSet && list[n-1].version == e.Schedule.Version {
 					continue
 				}
-				list[n-1].until = s.known(i)
+				list[n-1].until = s.committedBy(i)
 			}
 			if e.Kind == store.EventScheduleSet {
 				list = append(list, was{from: a.At, definition: definition(e.Schedule), version: e.Schedule.Version})
@@ -196,7 +191,7 @@ func checkVersions(s *Story) (b Breaches) {
 
 	for i := range s.Calls {
 		c := &s.Calls[i]
-		if c.Op != OpRollback || c.Answer != Done {
+		if c.Op != OpRollback || c.Outcome != Done {
 			continue
 		}
 		list := past[c.Target]
@@ -206,31 +201,30 @@ func checkVersions(s *Story) (b Breaches) {
 				bytes.Equal(w.definition, list[wanted].definition)
 		}
 		if !slices.ContainsFunc(list, is) {
-			b.add("schedule %q is not what it was in version %d, though %s was told %v that it is", c.Target, c.N, c.Node, c.End.Format(clockFormat))
+			b.add("schedule %q was not rolled back to version %d, although %s acknowledged it at %v", c.Target, c.N, c.Node, c.End.Format(clockFormat))
 		}
 	}
 	return b
 }
 
-// known returns by when an entry was surely there: when the next one was written.
-func (s *Story) known(i int) time.Time {
+// committedBy bounds an entry's commit time by the next entry's write.
+func (s *Trace) committedBy(i int) time.Time {
 	if i+1 < len(s.Applied) {
 		return s.Applied[i+1].At
 	}
 	return s.End
 }
 
-// definition is what of a schedule its caller decides, as far as the load does.
+// definition encodes the schedule fields that the workload sets.
 func definition(sc *store.Schedule) []byte {
 	d := store.Schedule{Trigger: sc.Trigger, Spec: sc.Spec, Input: sc.Input, Overlap: sc.Overlap, QueueMax: sc.QueueMax}
-	text, _ := d.MarshalMsg(nil) // it has no field that could fail
+	text, _ := d.MarshalMsg(nil) // never fails
 	return text
 }
 
-// checkTimeouts: an attempt at a run of a schedule has an hour, for nobody sets a timeout here and
-// the third tick is always nearer. It has a day if somebody started the run in the entry that made its
-// schedule. Another run has no limit.
-func checkTimeouts(s *Story) (b Breaches) {
+// checkTimeouts verifies default timeouts: an hour for these frequent schedules, a
+// day for a manual run in the entry that created its schedule, and none otherwise.
+func checkTimeouts(s *Trace) (b Violations) {
 	for i := range s.Applied {
 		a := &s.Applied[i]
 		for j := range a.Events {
@@ -247,28 +241,27 @@ func checkTimeouts(s *Story) (b Breaches) {
 				}
 			}
 			if got != want {
-				b.add("entry %d: an attempt at run %v may take %v, want %v", a.Index, e.Run.ID, got, want)
+				b.add("entry %d: run %v has timeout %v, want %v", a.Index, e.Run.ID, got, want)
 			}
 		}
 	}
 	return b
 }
 
-// heeds is by when a handler whose run was canceled has returned, in the calm.
-const heeds = time.Second
+// cancelTimeout is how soon a canceled handler must return in the stable phase.
+const cancelTimeout = time.Second
 
-// checkCancels: in the calm a handler whose run is canceled, by a call or by a later
-// run that takes its place, is told, and returns.
-func checkCancels(s *Story) (b Breaches) {
+// checkCancels verifies that cancellation and replacement reach the handler.
+func checkCancels(s *Trace) (b Violations) {
 	type attempt struct {
 		run   store.RunID
 		fence uint64
 	}
 
 	began, ended := make(map[attempt]time.Time), make(map[attempt]time.Time)
-	for i := range s.Facts {
-		f := &s.Facts[i]
-		if f.What == Began {
+	for i := range s.HandlerEvents {
+		f := &s.HandlerEvents[i]
+		if f.Kind == Began {
 			began[attempt{f.Run, f.Fence}] = f.At
 		} else {
 			ended[attempt{f.Run, f.Fence}] = f.At
@@ -277,7 +270,7 @@ func checkCancels(s *Story) (b Breaches) {
 
 	for i := range s.Applied {
 		a := &s.Applied[i]
-		if a.At.Before(s.Calm) || a.At.After(s.End) {
+		if a.At.Before(s.Stable) || a.At.After(s.End) {
 			continue
 		}
 		for j := range a.Events {
@@ -288,11 +281,11 @@ func checkCancels(s *Story) (b Breaches) {
 			w, err := decodeWork(e.Run.Input)
 			at := attempt{e.Run.ID, e.Fence}
 			start, has := began[at]
-			if err != nil || w.Kind == Stubborn || !has || start.After(a.At) {
+			if err != nil || w.Kind == IgnoresCancel || !has || start.After(a.At) {
 				continue
 			}
-			if end, over := ended[at]; !over || end.After(a.At.Add(heeds)) {
-				b.add("run %v was canceled at %v, and its handler goes on", e.Run.ID, a.At.Format(clockFormat))
+			if end, over := ended[at]; !over || end.After(a.At.Add(cancelTimeout)) {
+				b.add("run %v was canceled at %v, but its handler kept running", e.Run.ID, a.At.Format(clockFormat))
 			}
 		}
 	}

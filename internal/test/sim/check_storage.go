@@ -11,7 +11,7 @@ import (
 func (w Work) encode() string {
 	b, err := json.Marshal(w)
 	if err != nil {
-		panic(err) // it has no field that could fail
+		panic(err) // unreachable
 	}
 	return string(b)
 }
@@ -23,8 +23,8 @@ func decodeWork(input []byte) (w Work, err error) {
 	return w, nil
 }
 
-// checkStorage: the history on each disk is what the log makes, row by row.
-func checkStorage(s *Story) (b Breaches) {
+// checkStorage verifies each node's stored history against the log, row by row.
+func checkStorage(s *Trace) (b Violations) {
 	finals := make(map[store.RunID]*store.Run)
 	var ticks []store.Tick
 	upTo := make(map[uint64]bool)
@@ -46,12 +46,12 @@ func checkStorage(s *Story) (b Breaches) {
 			case store.EventFinished:
 				finals[e.Run.ID] = e.Run
 			case store.EventRescheduled:
-				if finals[e.Run.ID] != nil { // it was taken up again; its row may stay until it ends
+				if finals[e.Run.ID] != nil { // retried; the old row may remain until it finishes
 					finals[e.Run.ID] = nil
 				}
 			case store.EventTick:
 				ticks = append(ticks, *e.Tick)
-			default: // is in the digest
+			default: // covered by the digest
 			}
 		}
 
@@ -66,7 +66,7 @@ func checkStorage(s *Story) (b Breaches) {
 	return b
 }
 
-func (b *Breaches) compare(node string, st Stores, finals map[store.RunID]*store.Run, ticks []store.Tick, dropped map[int64]bool) {
+func (b *Violations) compare(node string, st StoredHistory, finals map[store.RunID]*store.Run, ticks []store.Tick, dropped map[int64]bool) {
 	for id, want := range finals {
 		got := st.Runs[id]
 		if want == nil || got == nil && dropped[id.Time().Unix()/3600] {
@@ -79,17 +79,17 @@ func (b *Breaches) compare(node string, st Stores, finals map[store.RunID]*store
 		x, _ := got.MarshalMsg(nil)
 		y, _ := want.MarshalMsg(nil)
 		if !bytes.Equal(x, y) {
-			b.add("the disk of %s has run %v as %+v, it is %+v", node, id, got, want)
+			b.add("the disk of %s has run %v as %+v, want %+v", node, id, got, want)
 		}
 	}
 
 	for id, r := range st.Runs {
 		if _, known := finals[id]; !known {
-			b.add("the disk of %s has run %v as %v, it has not ended", node, id, r.State)
+			b.add("the disk of %s has run %v as %v, but it is unfinished", node, id, r.State)
 		}
 	}
 
-	// A row that was let go may have been taken apart since; the others stay.
+	// Merged and missed spans can be split later, so compare only exact rows.
 	key := func(t store.Tick) string { return fmt.Sprintf("%+v", t) }
 	stored := make(map[string]bool, len(st.Ticks))
 	for _, t := range st.Ticks {
@@ -97,7 +97,7 @@ func (b *Breaches) compare(node string, st Stores, finals map[store.RunID]*store
 	}
 	for _, t := range ticks {
 		if exact := t.Outcome == store.TickRan || t.Outcome == store.TickSkipped; exact && !stored[key(t)] {
-			b.add("the disk of %s lacks tick %s of schedule %d, which is %v", node, at(t.From), t.Schedule, t.Outcome)
+			b.add("the disk of %s lacks tick %s of schedule %d, which is %v", node, formatTime(t.From), t.Schedule, t.Outcome)
 		}
 	}
 }

@@ -8,40 +8,40 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// ledgerKey names a ledger. A schedule whose trigger was changed may have one on
-// each clock, and what one clock shows is not comparable with the other.
+// ledgerKey identifies a ledger. A schedule whose trigger changed may have one per
+// clock, and their times are not comparable.
 type ledgerKey struct {
 	id    string
 	clock store.Clock
 }
 
-// row is a row of the ledger and when its entry was written.
-type row struct {
+// ledgerRow is a tick outcome and the time it was written.
+type ledgerRow struct {
 	store.Tick
 	at time.Time
 }
 
-// ledger is what the log says of one schedule's ticks.
+// ledger holds one schedule's tick outcomes, rebuilt from the log.
 type ledger struct {
 	ledgerKey
-	decided  []row         // not to be decided again, in log order
-	single   map[int64]int // index in decided of rows of one tick
-	spans    []int         // and of the others
-	let      []row         // merged or missed: may come about if the clock is set back
-	filled   map[int64]row // backfilled: beside the outcome that the tick had, if it had one
-	armed    int64         // the first tick that was armed
-	schedule *store.Schedule
+	decided     []ledgerRow         // final outcomes in log order
+	single      map[int64]int       // indexes into decided of single ticks, by time
+	spans       []int               // indexes into decided of spans
+	provisional []ledgerRow         // merged or missed; may still run if the clock steps back
+	filled      map[int64]ledgerRow // backfills, in addition to any original outcome
+	armed       int64               // the first tick that was armed
+	schedule    *store.Schedule
 }
 
-// ledgers collects the ticks of each schedule, deleted ones included, and tells
-// of ticks that were decided twice.
-func (s *Story) ledgers(b *Breaches) map[ledgerKey]*ledger {
+// ledgers builds the ledgers of all schedules, including deleted ones, and reports
+// ticks decided twice.
+func (s *Trace) ledgers(b *Violations) map[ledgerKey]*ledger {
 	all := make(map[ledgerKey]*ledger)
 	of := func(sc *store.Schedule) *ledger {
 		key := ledgerKey{sc.ID, sc.Trigger.TickClock()}
 		l := all[key]
 		if l == nil {
-			l = &ledger{ledgerKey: key, single: make(map[int64]int), filled: make(map[int64]row), armed: sc.Next}
+			l = &ledger{ledgerKey: key, single: make(map[int64]int), filled: make(map[int64]ledgerRow), armed: sc.Next}
 			all[key] = l
 		}
 		return l
@@ -63,40 +63,39 @@ func (s *Story) ledgers(b *Breaches) map[ledgerKey]*ledger {
 				of(e.Schedule).schedule = nil
 			case store.EventTick:
 				of(e.Schedule).add(a, *e.Tick, b)
-			default: // is about no schedule
+			default:
 			}
 		}
 	}
 	return all
 }
 
-// add takes in a row. A tick that has its outcome gets no other, but one that has not
-// run may be backfilled, once.
-func (l *ledger) add(a *Applied, t store.Tick, b *Breaches) {
+// add records a row. A tick has one outcome, plus one backfill if it did not run.
+func (l *ledger) add(a *AppliedEntry, t store.Tick, b *Violations) {
 	if t.Backfill {
 		if t.Outcome != store.TickRan {
-			return // the schedule was deleted before its turn: it may be asked for again
+			return // the schedule was deleted first
 		}
 		i, known := l.single[t.From]
 		if _, twice := l.filled[t.From]; twice || known && l.decided[i].Outcome == store.TickRan {
-			b.add("entry %d: schedule %q: tick %s is backfilled, and had run before", a.Index, l.id, span(t))
+			b.add("entry %d: schedule %q: backfilled tick %s already ran", a.Index, l.id, formatSpan(t))
 		}
-		l.filled[t.From] = row{t, a.At}
+		l.filled[t.From] = ledgerRow{t, a.At}
 		return
 	}
 
 	if d := l.decidedBefore(t); d != nil {
-		b.add("entry %d: schedule %q: tick %s is %v, and was %v before", a.Index, l.id, span(t), t.Outcome, d.Outcome)
+		b.add("entry %d: schedule %q: tick %s has outcome %v, but already had outcome %v", a.Index, l.id, formatSpan(t), t.Outcome, d.Outcome)
 	}
 	if t.LetGo() {
-		l.let = append(l.let, row{t, a.At})
+		l.provisional = append(l.provisional, ledgerRow{t, a.At})
 		return
 	}
 
 	if _, before := l.filled[t.From]; before && t.Outcome == store.TickRan {
-		b.add("entry %d: schedule %q: tick %s runs, and was backfilled before", a.Index, l.id, span(t))
+		b.add("entry %d: schedule %q: tick %s runs after being backfilled", a.Index, l.id, formatSpan(t))
 	}
-	l.decided = append(l.decided, row{t, a.At})
+	l.decided = append(l.decided, ledgerRow{t, a.At})
 	if t.From == t.To {
 		l.single[t.From] = len(l.decided) - 1
 	} else {
@@ -104,8 +103,8 @@ func (l *ledger) add(a *Applied, t store.Tick, b *Breaches) {
 	}
 }
 
-// decidedBefore returns a row that has a tick of t.
-func (l *ledger) decidedBefore(t store.Tick) *row {
+// decidedBefore returns a final row that overlaps t, or nil.
+func (l *ledger) decidedBefore(t store.Tick) *ledgerRow {
 	for _, i := range l.spans {
 		if d := &l.decided[i]; d.From <= t.To && t.From <= d.To {
 			return d
@@ -125,18 +124,18 @@ func (l *ledger) decidedBefore(t store.Tick) *row {
 	return nil
 }
 
-func at(ns int64) string { return time.Unix(0, ns).UTC().Format("2006-01-02 15:04:05.000") }
+func formatTime(ns int64) string { return time.Unix(0, ns).UTC().Format("2006-01-02 15:04:05.000") }
 
-func span(t store.Tick) string {
+func formatSpan(t store.Tick) string {
 	if t.From == t.To {
-		return at(t.From)
+		return formatTime(t.From)
 	}
-	return at(t.From) + " … " + at(t.To)
+	return formatTime(t.From) + " … " + formatTime(t.To)
 }
 
-// checkLedger: each tick has exactly one outcome, each run of a schedule one
-// tick, and no schedule stands still.
-func checkLedger(s *Story) (b Breaches) {
+// checkLedger verifies that each tick has one outcome, each scheduled run has one
+// tick, and no schedule stalls.
+func checkLedger(s *Trace) (b Violations) {
 	all := s.ledgers(&b)
 	s.checkRuns(all, &b)
 	for key, l := range all {
@@ -149,20 +148,19 @@ func checkLedger(s *Story) (b Breaches) {
 			if sc.Trigger.TickClock() == store.Wall {
 				now = s.State.Meta().Wall
 			}
-			if behind := time.Duration(now - sc.Next); sc.Next != 0 && behind > standstill {
-				b.add("schedule %q stands still: its tick %s was due %v ago", id, at(sc.Next), behind)
+			if behind := time.Duration(now - sc.Next); sc.Next != 0 && behind > maxScheduleLag {
+				b.add("schedule %q is stalled: tick %s was due %v ago", id, formatTime(sc.Next), behind)
 			}
 		}
 	}
 	return b
 }
 
-// standstill is how far behind its tick a schedule may be at the end.
-const standstill = 2 * time.Second
+const maxScheduleLag = 2 * time.Second
 
-// checkRuns: each tick that ran has its run, each run of a schedule its tick, and
-// none is due before its tick.
-func (s *Story) checkRuns(ledgers map[ledgerKey]*ledger, b *Breaches) {
+// checkRuns matches ticks to runs one to one and verifies that no run is due before
+// its tick.
+func (s *Trace) checkRuns(ledgers map[ledgerKey]*ledger, b *Violations) {
 	type tick struct {
 		schedule string
 		nominal  int64
@@ -187,7 +185,7 @@ func (s *Story) checkRuns(ledgers map[ledgerKey]*ledger, b *Breaches) {
 			}
 			of, ok := ticks[r.ID]
 			if !ok || of.schedule != r.More.Schedule || of.nominal != r.More.Nominal {
-				b.add("entry %d: schedule %q: run %v is of tick %s, for which the ledger has not got it", a.Index, r.More.Schedule, r.ID, at(r.More.Nominal))
+				b.add("entry %d: schedule %q: run %v of tick %s is not in the ledger", a.Index, r.More.Schedule, r.ID, formatTime(r.More.Nominal))
 				continue
 			}
 			delete(ticks, r.ID)
@@ -196,42 +194,41 @@ func (s *Story) checkRuns(ledgers map[ledgerKey]*ledger, b *Breaches) {
 				now = a.Batch.Wall
 			}
 			if early := of.nominal - now - (r.Due - a.Elapsed); early > 0 && !waited(a, r) {
-				b.add("entry %d: schedule %q: run %v is due %v before its tick %s", a.Index, of.schedule, r.ID, time.Duration(early), at(of.nominal))
+				b.add("entry %d: schedule %q: run %v is due %v before its tick %s", a.Index, of.schedule, r.ID, time.Duration(early), formatTime(of.nominal))
 			}
 		}
 	}
 
 	for id, t := range ticks {
-		b.add("schedule %q: run %v of tick %s is not there", t.schedule, id, at(t.nominal))
+		b.add("schedule %q: run %v of tick %s is missing", t.schedule, id, formatTime(t.nominal))
 	}
 }
 
-// waited reports whether an entry makes a run of a tick that was decided before: by now
-// the clock may have been set back to before it.
-func waited(a *Applied, r *store.Run) bool {
+// waited reports whether r comes from a queued tick, since which the clock may have
+// stepped back.
+func waited(a *AppliedEntry, r *store.Run) bool {
 	return slices.ContainsFunc(a.Batch.Commands, func(c store.Command) bool {
 		return c.Kind == store.KindStart && slices.ContainsFunc(c.Start.Ticks, func(t store.RunNow) bool { return t.Run == r.ID })
 	})
 }
 
-// gaps: from the first tick on to the last that was decided none is without an
-// outcome, and none is between the trigger's.
-func (l *ledger) gaps(p Plan, b *Breaches) {
+// gaps verifies that the ledger covers every tick of the plan and no other time.
+func (l *ledger) gaps(p TickPlan, b *Violations) {
 	rows := l.rows()
 	if sc := l.schedule; sc != nil {
-		for _, w := range sc.Waiting { // at the end
+		for _, w := range sc.Waiting { // still queued
 			if !w.Kind.OfRun() {
-				rows = append(rows, row{Tick: store.Tick{From: w.From, To: w.To, Backfill: w.Kind == store.WaitBackfill}})
+				rows = append(rows, ledgerRow{Tick: store.Tick{From: w.From, To: w.To, Backfill: w.Kind == store.WaitBackfill}})
 			}
 		}
 	}
 
-	// What was backfilled of before the schedule was made need not reach up to it.
-	rows = slices.DeleteFunc(rows, func(r row) bool { return (r.Backfill || l.id == filled) && r.To < l.armed })
+	// Backfills from before the schedule existed need not be contiguous.
+	rows = slices.DeleteFunc(rows, func(r ledgerRow) bool { return (r.Backfill || l.id == backfilled) && r.To < l.armed })
 	if len(rows) == 0 {
 		return
 	}
-	slices.SortFunc(rows, func(x, y row) int { return int(min(max(x.From-y.From, -1), 1)) })
+	slices.SortFunc(rows, func(x, y ledgerRow) int { return int(min(max(x.From-y.From, -1), 1)) })
 	every := int64(p.Every)
 	base := l.armed
 	if p.Wall {
@@ -240,12 +237,12 @@ func (l *ledger) gaps(p Plan, b *Breaches) {
 	next := min(rows[0].From, l.armed)
 	for _, t := range rows {
 		if (t.From-base)%every != 0 || (t.To-base)%every != 0 {
-			if t.Outcome != store.TickPaused { // a pause is cut at what was decided before, not at ticks
-				b.add("schedule %q: %s is no tick of every %v", l.id, span(t.Tick), p.Every)
+			if t.Outcome != store.TickPaused { // pause spans need not align with ticks
+				b.add("schedule %q: %s is not aligned to period %v", l.id, formatSpan(t.Tick), p.Every)
 			}
 		}
 		if t.From > next {
-			b.add("schedule %q: tick %s has no outcome, the next one that has is %s", l.id, at(next), span(t.Tick))
+			b.add("schedule %q: tick %s has no outcome; the next row is %s", l.id, formatTime(next), formatSpan(t.Tick))
 		}
 		if after := t.To - mod(t.To-base, every) + every; after > next {
 			next = after
@@ -253,36 +250,34 @@ func (l *ledger) gaps(p Plan, b *Breaches) {
 	}
 }
 
-// rows returns all rows.
-func (l *ledger) rows() []row {
-	return slices.Concat(l.decided, l.let, slices.Collect(maps.Values(l.filled)))
+func (l *ledger) rows() []ledgerRow {
+	return slices.Concat(l.decided, l.provisional, slices.Collect(maps.Values(l.filled)))
 }
 
 func mod(a, b int64) int64 { return ((a % b) + b) % b }
 
-// A Target is a tick that has to make a run start between two instants, as in the
-// tests of Chronos.
-type Target struct {
+// A TickWindow is the interval in which a tick's run must start, as in the tests of
+// Chronos.
+type TickWindow struct {
 	Nominal      int64
 	From, Before time.Time
 }
 
-// A Start is when a run was first started.
-type Start struct {
+// A RunStart is the first start of a run.
+type RunStart struct {
 	Run store.RunID
 	At  time.Time
 }
 
-// Match gives each target a start of its own within its window, the target that
-// ends first before the others, which finds a match for all if there is one. It
-// returns the targets that are left without, and the starts that nobody wanted.
-func Match(targets []Target, starts []Start) (missed []Target, extra []Start) {
+// Match assigns each window a distinct start, earliest deadline first, which finds
+// a complete matching if one exists. It returns the unmatched windows and starts.
+func Match(targets []TickWindow, starts []RunStart) (missed []TickWindow, extra []RunStart) {
 	targets = slices.Clone(targets)
-	slices.SortFunc(targets, func(a, b Target) int { return a.Before.Compare(b.Before) })
+	slices.SortFunc(targets, func(a, b TickWindow) int { return a.Before.Compare(b.Before) })
 	extra = slices.Clone(starts)
-	slices.SortFunc(extra, func(a, b Start) int { return a.At.Compare(b.At) })
+	slices.SortFunc(extra, func(a, b RunStart) int { return a.At.Compare(b.At) })
 	for _, t := range targets {
-		at := slices.IndexFunc(extra, func(s Start) bool { return !s.At.Before(t.From) && !s.At.After(t.Before) })
+		at := slices.IndexFunc(extra, func(s RunStart) bool { return !s.At.Before(t.From) && !s.At.After(t.Before) })
 		if at < 0 {
 			missed = append(missed, t)
 			continue
@@ -292,19 +287,18 @@ func Match(targets []Target, starts []Start) (missed []Target, extra []Start) {
 	return missed, extra
 }
 
-// checkWindows: each tick of a steady schedule has a run of its own that starts in
-// the tick's window; one that came while something failed, by the calm at the
-// latest, unless the ledger says why it did not.
-func checkWindows(s *Story) (b Breaches) {
+// checkWindows verifies that each tick of a steady schedule starts a run on time. A
+// tick during faults must start by the stable phase unless the ledger explains why not.
+func checkWindows(s *Trace) (b Violations) {
 	first := make(map[store.RunID]time.Time)
-	for i := range s.Facts {
-		f := &s.Facts[i]
-		if _, again := first[f.Run]; f.What == Began && !again {
+	for i := range s.HandlerEvents {
+		f := &s.HandlerEvents[i]
+		if _, again := first[f.Run]; f.Kind == Began && !again {
 			first[f.Run] = f.At
 		}
 	}
 
-	all := s.ledgers(new(Breaches))
+	all := s.ledgers(new(Violations))
 	runs := s.last
 	for id, p := range s.Plans {
 		clock := store.Elapsed
@@ -315,65 +309,66 @@ func checkWindows(s *Story) (b Breaches) {
 		if l == nil || !p.Steady {
 			continue
 		}
-		var starts []Start
+		var starts []RunStart
 		for run, began := range first {
 			if r := runs[run]; r != nil && r.More != nil && r.More.Schedule == id {
-				starts = append(starts, Start{run, began})
+				starts = append(starts, RunStart{run, began})
 			}
 		}
-		missed, extra := Match(s.targets(l, p, &b), starts)
+		missed, extra := Match(s.tickWindows(l, p, &b), starts)
 		for _, t := range missed {
-			b.add("schedule %q: no run of its own was started for tick %s from %v to %v", id, at(t.Nominal),
+			b.add("schedule %q: no run started for tick %s between %v and %v", id, formatTime(t.Nominal),
 				t.From.Format(clockFormat), t.Before.Format(clockFormat))
 		}
 		for _, x := range extra {
-			if x.At.After(s.Calm.Add(releaseAhead+p.Window)) && x.At.Before(s.End.Add(-2*p.Window)) && !s.owed(x.Run) {
-				b.add("schedule %q: run %v was started at %v for no tick", id, x.Run, x.At.Format(clockFormat))
+			if x.At.After(s.Stable.Add(releaseAhead+p.Window)) && x.At.Before(s.End.Add(-2*p.Window)) && !s.dueBeforeStable(x.Run) {
+				b.add("schedule %q: run %v started at %v without a tick", id, x.Run, x.At.Format(clockFormat))
 			}
 		}
 	}
 	return b
 }
 
-// owed reports whether a run is of a tick of before the calm.
-func (s *Story) owed(id store.RunID) bool { return s.last[id].More.Nominal < s.Calm.UnixNano() }
-
-// targets returns the windows of a schedule's ticks, as true times.
-func (s *Story) targets(l *ledger, p Plan, b *Breaches) (targets []Target) {
-	base, ahead := s.ticking(l, p)
-	early := make(map[int64]bool) // the ticks that had their turn before the calm, by a clock that was wrong
-	for _, t := range l.decided {
-		if !t.at.After(s.Calm) {
-			early[t.From] = true
-			if t.Outcome == store.TickRan {
-				due := time.Unix(0, t.From).Add(-ahead) // it was released ahead, perhaps right before the calm
-				targets = append(targets, Target{t.From, t.at, later(s.Calm, due).Add(p.Window)})
-			}
-		} else if t.Outcome != store.TickRan {
-			b.add("schedule %q: tick %s, decided in the calm, is %v: %s", l.id, span(t.Tick), t.Outcome, t.Reason)
-		}
-	}
-	for _, t := range l.let {
-		if t.at.After(s.Calm) {
-			b.add("schedule %q: tick %s, decided in the calm, is %v: %s", l.id, span(t.Tick), t.Outcome, t.Reason)
-		}
-	}
-	return append(targets, s.calmTargets(p, base, ahead, early)...)
+func (s *Trace) dueBeforeStable(id store.RunID) bool {
+	return s.last[id].More.Nominal < s.Stable.UnixNano()
 }
 
-// ticking returns a tick of the schedule, 0 if its ticks are multiples of its
-// period, and by how much its clock is ahead of true time in the calm.
-func (s *Story) ticking(l *ledger, p Plan) (base int64, ahead time.Duration) {
+// tickWindows returns a schedule's windows in true time.
+func (s *Trace) tickWindows(l *ledger, p TickPlan, b *Violations) (targets []TickWindow) {
+	base, ahead := s.tickPhase(l, p)
+	early := make(map[int64]bool) // ticks decided before the stable phase
+	for _, t := range l.decided {
+		if !t.at.After(s.Stable) {
+			early[t.From] = true
+			if t.Outcome == store.TickRan {
+				due := time.Unix(0, t.From).Add(-ahead) // may fall inside the stable phase
+				targets = append(targets, TickWindow{t.From, t.at, later(s.Stable, due).Add(p.Window)})
+			}
+		} else if t.Outcome != store.TickRan {
+			b.add("schedule %q: tick %s in the stable phase is %v: %s", l.id, formatSpan(t.Tick), t.Outcome, t.Reason)
+		}
+	}
+	for _, t := range l.provisional {
+		if t.at.After(s.Stable) {
+			b.add("schedule %q: tick %s in the stable phase is %v: %s", l.id, formatSpan(t.Tick), t.Outcome, t.Reason)
+		}
+	}
+	return append(targets, s.stableWindows(p, base, ahead, early)...)
+}
+
+// tickPhase returns a reference tick (0 for wall clock schedules) and the offset of
+// the schedule's clock from true time in the stable phase.
+func (s *Trace) tickPhase(l *ledger, p TickPlan) (base int64, ahead time.Duration) {
 	if p.Wall {
 		return 0, 0
 	}
-	// Nodes that shut down after the calm hand leadership on, and each hand-over may set the
-	// elapsed clock back by the time that a message takes.
-	calm := slices.IndexFunc(s.Applied, func(a Applied) bool { return a.At.After(s.End) })
-	if calm < 0 {
-		calm = len(s.Applied)
+	// Ignore leadership transfers during shutdown, each of which can shift elapsed
+	// time by a message delay.
+	stable := slices.IndexFunc(s.Applied, func(a AppliedEntry) bool { return a.At.After(s.End) })
+	if stable < 0 {
+		stable = len(s.Applied)
 	}
-	return l.armed, s.offsets[s.Applied[max(calm-1, 0)].Term]
+	return l.armed, s.offsets[s.Applied[max(stable-1, 0)].Term]
 }
 
 func later(a, b time.Time) time.Time {
@@ -386,17 +381,17 @@ func later(a, b time.Time) time.Time {
 // releaseAhead is how long before its time a tick may be decided.
 const releaseAhead = time.Second
 
-// calmTargets returns the windows of the ticks in the calm, by the plan alone.
-func (s *Story) calmTargets(p Plan, base int64, ahead time.Duration, early map[int64]bool) (targets []Target) {
+// stableWindows computes the stable phase's windows from the plan alone.
+func (s *Trace) stableWindows(p TickPlan, base int64, ahead time.Duration, early map[int64]bool) (targets []TickWindow) {
 	every := int64(p.Every)
-	calm := s.Calm.Add(ahead).UnixNano()
-	for nominal := calm - mod(calm-base, every) + every; ; nominal += every {
+	stable := s.Stable.Add(ahead).UnixNano()
+	for nominal := stable - mod(stable-base, every) + every; ; nominal += every {
 		due := time.Unix(0, nominal).Add(-ahead)
 		if due.Add(p.Window).After(s.End) {
 			return targets
 		}
-		if due.After(s.Calm.Add(releaseAhead)) && !early[nominal] {
-			targets = append(targets, Target{nominal, due, due.Add(p.Window)})
+		if due.After(s.Stable.Add(releaseAhead)) && !early[nominal] {
+			targets = append(targets, TickWindow{nominal, due, due.Add(p.Window)})
 		}
 	}
 }

@@ -5,25 +5,23 @@ import (
 	"time"
 )
 
-// A Clock is the time of day of one node: off by some offset, drifting, and set
-// every now and then. Safe for concurrent use.
+// A Clock is a node's wall clock, which can step and drift. It is safe for concurrent use.
 type Clock struct {
-	mu  sync.Mutex // guards set
-	set []Setting  // in order; the last one holds
+	mu  sync.Mutex
+	set []ClockSetting // chronological; the last is current
 }
 
-// Setting says what a clock shows from an instant on: Offset more than the true
-// time, and growing by Drift nanoseconds a second.
-type Setting struct {
+// A ClockSetting is a clock's offset from true time, and its drift, starting at From.
+type ClockSetting struct {
 	From   time.Time // true time
 	Offset time.Duration
 	Drift  time.Duration // per second
 }
 
-// NewClock returns a clock that shows the true time.
-func NewClock() *Clock { return &Clock{set: []Setting{{From: time.Now()}}} }
+// NewClock returns an accurate clock.
+func NewClock() *Clock { return &Clock{set: []ClockSetting{{From: time.Now()}}} }
 
-// Now returns what the clock shows, without a monotonic reading.
+// Now returns the clock's time, without a monotonic reading.
 func (c *Clock) Now() time.Time {
 	now := time.Now()
 	c.mu.Lock()
@@ -31,52 +29,51 @@ func (c *Clock) Now() time.Time {
 	return now.Round(0).Add(c.set[len(c.set)-1].at(now))
 }
 
-// Synchronised reports whether the clock is right, as a kernel does whose clock is kept so.
+// Synchronised reports whether the clock is accurate, like the kernel's NTP status.
 func (c *Clock) Synchronised() bool {
 	const off = 10 * time.Millisecond
 	return c.Now().Sub(time.Now().Round(0)).Abs() < off
 }
 
-func (s Setting) at(now time.Time) time.Duration {
+func (s ClockSetting) at(now time.Time) time.Duration {
 	return s.Offset + time.Duration(now.Sub(s.From).Seconds()*float64(s.Drift))
 }
 
-// Step sets the clock forward by d at once, or back if d is negative.
+// Step moves the clock by d, which may be negative.
 func (c *Clock) Step(d time.Duration) {
-	c.change(func(s *Setting) { s.Offset += d })
+	c.change(func(s *ClockSetting) { s.Offset += d })
 }
 
-// SetDrift changes by how much the clock gains in a second.
+// SetDrift sets how much the clock gains per second.
 func (c *Clock) SetDrift(perSecond time.Duration) {
-	c.change(func(s *Setting) { s.Drift = perSecond })
+	c.change(func(s *ClockSetting) { s.Drift = perSecond })
 }
 
-// Correct sets the clock right.
+// Correct removes the offset and drift.
 func (c *Clock) Correct() {
-	c.change(func(s *Setting) { s.Offset, s.Drift = 0, 0 })
+	c.change(func(s *ClockSetting) { s.Offset, s.Drift = 0, 0 })
 }
 
-func (c *Clock) change(change func(*Setting)) {
+func (c *Clock) change(change func(*ClockSetting)) {
 	now := time.Now()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	last := c.set[len(c.set)-1]
-	next := Setting{now, last.at(now), last.Drift}
+	next := ClockSetting{now, last.at(now), last.Drift}
 	change(&next)
 	c.set = append(c.set, next)
 }
 
-// Settings returns what the clock was set to, in order.
-func (c *Clock) Settings() []Setting {
+// Settings returns the clock's history.
+func (c *Clock) Settings() []ClockSetting {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return append([]Setting(nil), c.set...)
+	return append([]ClockSetting(nil), c.set...)
 }
 
-// Ahead returns the most that a clock with these settings was ahead of the true
-// time between two instants.
-func Ahead(set []Setting, from, to time.Time) time.Duration {
-	var most time.Duration
+// Ahead returns a clock's maximum offset between from and to.
+func Ahead(set []ClockSetting, from, to time.Time) time.Duration {
+	var maximum time.Duration
 	first := true
 	for i, s := range set {
 		end := to
@@ -90,9 +87,9 @@ func Ahead(set []Setting, from, to time.Time) time.Duration {
 		if end.Before(begin) {
 			continue
 		}
-		if d := max(s.at(begin), s.at(end)); first || d > most {
-			most, first = d, false
+		if d := max(s.at(begin), s.at(end)); first || d > maximum {
+			maximum, first = d, false
 		}
 	}
-	return most
+	return maximum
 }

@@ -9,49 +9,49 @@ import (
 	"time"
 )
 
-// flow is one direction of a connection. The network's lock guards it.
-type flow struct {
+// halfConn is one direction of a connection, guarded by the network's lock.
+type halfConn struct {
 	net     *Network
 	link    link
 	queue   []chunk
 	bytes   int           // in queue
 	last    time.Time     // when the newest chunk arrives
-	changed chan struct{} // closed by the next change; nil while nobody waits
+	changed chan struct{} // closed on the next change; nil without waiters
 }
 
-// chunk is what one Write has sent, or the end of the stream.
+// chunk is the data of one Write, or EOF.
 type chunk struct {
 	data []byte
-	at   time.Time // when it arrives; zero while it is held up
+	at   time.Time // arrival time; zero during a partition
 	end  bool
 }
 
-// window is how many bytes may be on their way before a writer waits.
+// window is the number of unread bytes at which writes block.
 const window = 1 << 20
 
-// retransmit is how long after a cut the held bytes are sent again, at most.
+// retransmit is the maximum extra delay after a partition heals.
 const retransmit = 200 * time.Millisecond
 
-func newFlow(n *Network, l link) *flow {
-	return &flow{net: n, link: l}
+func newFlow(n *Network, l link) *halfConn {
+	return &halfConn{net: n, link: l}
 }
 
-// waitLocked returns what the next change closes.
-func (f *flow) waitLocked() <-chan struct{} {
+// waitLocked returns a channel that is closed on the next change.
+func (f *halfConn) waitLocked() <-chan struct{} {
 	if f.changed == nil {
 		f.changed = make(chan struct{})
 	}
 	return f.changed
 }
 
-func (f *flow) fireLocked() {
+func (f *halfConn) fireLocked() {
 	if f.changed != nil {
 		close(f.changed)
 		f.changed = nil
 	}
 }
 
-func (f *flow) pushLocked(c chunk) {
+func (f *halfConn) pushLocked(c chunk) {
 	if !f.net.pathLocked(f.link).Cut {
 		f.timeLocked(&c, 0)
 	}
@@ -60,8 +60,8 @@ func (f *flow) pushLocked(c chunk) {
 	f.fireLocked()
 }
 
-// timeLocked says when a chunk arrives: not before those sent before it.
-func (f *flow) timeLocked(c *chunk, more time.Duration) {
+// timeLocked assigns a chunk's arrival time, preserving order.
+func (f *halfConn) timeLocked(c *chunk, more time.Duration) {
 	at := time.Now().Add(f.net.delayLocked(f.link) + more)
 	if at.Before(f.last) {
 		at = f.last
@@ -69,8 +69,8 @@ func (f *flow) timeLocked(c *chunk, more time.Duration) {
 	c.at, f.last = at, at
 }
 
-// rerouteLocked holds up what is on its way, or sends on what is held up.
-func (f *flow) rerouteLocked(cut bool) {
+// rerouteLocked holds in-flight chunks if cut is set, and releases them otherwise.
+func (f *halfConn) rerouteLocked(cut bool) {
 	now := time.Now()
 	more := time.Duration(f.net.rng.Int64N(int64(retransmit)))
 	for i := range f.queue {
@@ -92,18 +92,18 @@ func (f *flow) rerouteLocked(cut bool) {
 type conn struct {
 	host          *Host
 	local, remote net.Addr
-	in, out       *flow
+	in, out       *halfConn
 	peer          *conn
 
 	// Guarded by the network's lock.
-	err     error // of this end, once it is closed or broken
+	err     error // set once this end is closed or reset
 	dropped bool  // its process was killed
-	lost    bool  // what it writes goes nowhere
+	lost    bool  // writes are discarded
 	readBy  time.Time
 	writeBy time.Time
 }
 
-// breakLocked resets both ends at once.
+// breakLocked resets both ends.
 func (c *conn) breakLocked() {
 	for _, end := range []*conn{c, c.peer} {
 		if end.err == nil {
@@ -115,7 +115,6 @@ func (c *conn) breakLocked() {
 	}
 }
 
-// closeLocked ends this end.
 func (c *conn) closeLocked(err error) {
 	if c.err == nil {
 		c.err = err
@@ -140,8 +139,7 @@ func (c *conn) Read(b []byte) (int, error) {
 	}
 }
 
-// readLocked returns what Read does, if it is done, and otherwise until when there
-// is nothing to be done.
+// readLocked attempts a read. If it is not done, until is when to try again.
 func (c *conn) readLocked(b []byte) (got int, until time.Time, done bool, err error) {
 	if c.err != nil {
 		return 0, until, true, c.err
@@ -218,11 +216,11 @@ func (c *conn) writeLocked(b []byte) (done bool, err error) {
 	return true, nil
 }
 
-// noticed is by when an end learns that its connection is dead, at most.
-const noticed = 20 * time.Millisecond
+// maxResetDelay is how long a sender may take to notice a severed connection.
+const maxResetDelay = 20 * time.Millisecond
 
-// severLocked has the connection die for this end. The other one still gets what was
-// sent, and then the end of the stream; what it answers is lost.
+// severLocked resets the connection for this end only. The peer still receives the
+// data, then EOF, and its responses are lost.
 func (c *conn) severLocked(p Path) {
 	n := c.host.net
 	n.severed++
@@ -239,14 +237,14 @@ func (c *conn) severLocked(p Path) {
 	}
 	c.out.last = c.out.last.Add(late)
 	c.out.pushLocked(chunk{end: true})
-	time.AfterFunc(time.Duration(n.rng.Int64N(int64(noticed))), func() {
+	time.AfterFunc(time.Duration(n.rng.Int64N(int64(maxResetDelay))), func() {
 		n.mu.Lock()
 		defer n.mu.Unlock()
 		c.closeLocked(syscall.ECONNRESET)
 	})
 }
 
-// await waits for a change, until a time if it is not zero.
+// await waits for a change or a nonzero deadline.
 func await(changed <-chan struct{}, until time.Time) {
 	if until.IsZero() {
 		<-changed

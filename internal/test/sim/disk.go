@@ -16,60 +16,60 @@ import (
 	"github.com/escapement-go/scheduler/store/memstore"
 )
 
-// A Disk is the disk of one node, which outlives its processes. Of what was
-// written, only what a write returned for without an error is sure to be there
-// after a crash; of the rest, a beginning may be. Safe for concurrent use.
+// A Disk is a node's simulated disk, which outlives its processes. A crash
+// preserves all successful writes and a random prefix of the rest. It is safe for
+// concurrent use.
 type Disk struct {
-	mu      sync.Mutex // guards all below
-	rng     *rand.Rand
-	life    int       // of the process that has it open; handles of earlier ones are dead
-	durable image     // what was synced
-	pending []writeOp // what was written and not synced, in order
-	archive map[uint64]raft.Log
-	wrote   map[place]time.Time // when writing an entry began for the first time
-	sure    uint64              // up to which what is in archive was committed
-	state   *memstore.Store
-	tears   int // crashes that came in the middle of a write
+	mu         sync.Mutex
+	rng        *rand.Rand
+	generation int // incremented by Crash to invalidate mounts
+	durable    logImage
+	pending    []writeOp // unsynced writes, in order
+	archive    map[uint64]raft.Log
+	wrote      map[entryID]time.Time // start of each entry's first write
+	committed  uint64                // last index known to be committed
+	state      *memstore.Store
+	tornWrites int // crashes during a write
 
-	writes  int       // of the log that are under way
-	writing time.Time // since when there have been any
+	writes  int       // log writes in progress
+	writing time.Time // start of the first one
 
 	appended func() // see OnAppend; may be nil
 
-	sync   time.Duration // at least what a sync takes; more than 0
+	sync   time.Duration // minimum sync latency; positive
 	jitter time.Duration
-	fault  error         // of every write
-	hung   chan struct{} // not nil while writes hang; closed when they go on
+	fault  error         // returned by every write
+	hung   chan struct{} // non-nil while hung; closed on recovery
 	ended  chan struct{} // closed by the next crash
 }
 
-// image is what a log has on the disk.
-type image struct {
+// logImage is the durable content of a log.
+type logImage struct {
 	first   uint64 // index of logs[0]
 	logs    []raft.Log
 	values  map[string][]byte
 	numbers map[string]uint64
 }
 
-// writeOp is one write of a log.
+// writeOp is an append, a deletion or a stable store update.
 type writeOp struct {
-	logs   []raft.Log // to be appended
-	lo, hi uint64     // to be deleted, if hi is not 0
-	key    string     // to be set to value or number
+	logs   []raft.Log // entries to append
+	lo, hi uint64     // range to delete, if hi is not 0
+	key    string     // key to set to value or number
 	value  []byte
 	number uint64
-	at     time.Time // when it began
+	at     time.Time // start time
 }
 
-// place says which entry of the log is meant, whoever has it.
-type place struct{ index, term uint64 }
+// entryID identifies a log entry across nodes.
+type entryID struct{ index, term uint64 }
 
 // NewDisk returns an empty disk whose syncs take a time in [sync, sync+jitter).
 func NewDisk(seed uint64, sync, jitter time.Duration) *Disk {
 	return &Disk{
 		rng:     rand.New(rand.NewPCG(seed, 0x6469736b)),
-		durable: image{values: make(map[string][]byte), numbers: make(map[string]uint64)},
-		archive: make(map[uint64]raft.Log), wrote: make(map[place]time.Time), state: memstore.New(memstore.Options{}),
+		durable: logImage{values: make(map[string][]byte), numbers: make(map[string]uint64)},
+		archive: make(map[uint64]raft.Log), wrote: make(map[entryID]time.Time), state: memstore.New(memstore.Options{}),
 		sync: max(sync, time.Microsecond), jitter: jitter, ended: make(chan struct{}),
 	}
 }
@@ -88,13 +88,13 @@ func (d *Disk) Fail(err error) {
 	d.fault = err
 }
 
-// Errors of a disk, for [Disk.Fail].
+// Errors for [Disk.Fail].
 var (
 	ErrIO   error = syscall.EIO
 	ErrFull error = syscall.ENOSPC
 )
 
-// Hang makes writes that are under way, and later ones, wait; or lets them go on.
+// Hang blocks or releases current and future writes.
 func (d *Disk) Hang(hang bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -107,7 +107,7 @@ func (d *Disk) Hang(hang bool) {
 	}
 }
 
-// stuck returns for how long a write of the log has been under way.
+// stuck returns how long a log write has been in progress.
 func (d *Disk) stuck() time.Duration {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -117,52 +117,51 @@ func (d *Disk) stuck() time.Duration {
 	return time.Since(d.writing)
 }
 
-// OnAppend has f called each time that entries have come into the log, before the process hears of it. f may crash the disk: then
-// the entries are there, and nobody knows.
+// OnAppend calls f after each append is durable and before it returns. Crashing the
+// disk in f leaves an unacknowledged entry.
 func (d *Disk) OnAppend(f func()) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.appended = f
 }
 
-// Heal ends every fault.
+// Heal clears all faults.
 func (d *Disk) Heal() {
 	d.Fail(nil)
 	d.Hang(false)
 }
 
-// Crash ends the life of the process that has the disk open: whatever it still
-// does to the disk does nothing. Of what was not synced a beginning is kept.
+// Crash invalidates all mounts and keeps a random prefix of the unsynced writes.
 func (d *Disk) Crash() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.life++
+	d.generation++
 	close(d.ended)
 	d.ended = make(chan struct{})
 	if len(d.pending) > 0 {
-		d.tears++
+		d.tornWrites++
 	}
 	d.settleLocked()
 }
 
-// Wipe takes everything away, as another disk in the place of this one. No process may
-// have it open. What is archived of entries that were committed stays.
+// Wipe erases the disk, which must not be in use. Committed entries remain in
+// [Disk.Archive].
 func (d *Disk) Wipe() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	maps.DeleteFunc(d.archive, func(i uint64, _ raft.Log) bool { return i > d.sure })
-	d.durable = image{values: make(map[string][]byte), numbers: make(map[string]uint64)}
+	maps.DeleteFunc(d.archive, func(i uint64, _ raft.Log) bool { return i > d.committed })
+	d.durable = logImage{values: make(map[string][]byte), numbers: make(map[string]uint64)}
 	d.pending, d.state = nil, memstore.New(memstore.Options{})
 }
 
-// Tears returns how many crashes came in the middle of a write.
-func (d *Disk) Tears() int {
+// TornWrites returns the number of crashes during a write.
+func (d *Disk) TornWrites() int {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return d.tears
+	return d.tornWrites
 }
 
-// settleLocked keeps some beginning of what was not synced.
+// settleLocked persists a random prefix of the pending writes.
 func (d *Disk) settleLocked() {
 	for _, op := range d.pending {
 		if d.rng.IntN(2) == 0 {
@@ -170,7 +169,7 @@ func (d *Disk) settleLocked() {
 		}
 		whole := len(op.logs)
 		if whole > 0 && d.rng.IntN(2) == 0 {
-			op.logs = op.logs[:d.rng.IntN(whole)] // torn: the checksum of the rest does not fit
+			op.logs = op.logs[:d.rng.IntN(whole)] // torn write
 		}
 		d.applyLocked(op)
 		if len(op.logs) < whole {
@@ -185,8 +184,8 @@ func (d *Disk) applyLocked(op writeOp) {
 	m := &d.durable
 	switch {
 	case op.hi != 0:
-		for i := max(op.lo, d.sure+1); i <= op.hi && op.hi >= m.last(); i++ {
-			delete(d.archive, i) // the end of the log: it never came to be
+		for i := max(op.lo, d.committed+1); i <= op.hi && op.hi >= m.last(); i++ {
+			delete(d.archive, i) // an uncommitted suffix
 		}
 		m.remove(op.lo, op.hi)
 	case op.value != nil:
@@ -201,47 +200,47 @@ func (d *Disk) applyLocked(op writeOp) {
 				delete(d.archive, i)
 			}
 			d.archive[l.Index] = l
-			if at := (place{l.Index, l.Term}); d.wrote[at].IsZero() {
+			if at := (entryID{l.Index, l.Term}); d.wrote[at].IsZero() {
 				d.wrote[at] = op.at
 			}
 		}
 	}
 }
 
-// installLocked notes that a copy has taken the place of the state. What the log
-// has up to its index may be another leader's that was never committed.
+// installLocked records a snapshot. Unconfirmed entries up to its index may never
+// have been committed, so they leave the archive.
 func (d *Disk) installLocked(index uint64) {
-	maps.DeleteFunc(d.archive, func(i uint64, _ raft.Log) bool { return i > d.sure && i <= index })
-	d.sure = max(d.sure, index)
+	maps.DeleteFunc(d.archive, func(i uint64, _ raft.Log) bool { return i > d.committed && i <= index })
+	d.committed = max(d.committed, index)
 }
 
-// Archive returns every entry that the log had at some time and that was not
-// replaced, truncated ones included, by index.
+// Archive returns, by index, all entries ever stored and not overwritten, including
+// compacted ones.
 func (d *Disk) Archive() map[uint64]raft.Log {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return maps.Clone(d.archive)
 }
 
-// written returns when writing an entry began, here, for the first time.
-func (d *Disk) written(at place) (began time.Time, ok bool) {
+// written returns when this disk first started writing an entry.
+func (d *Disk) written(at entryID) (began time.Time, ok bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	began, ok = d.wrote[at]
 	return began, ok
 }
 
-// A Mount is a disk as one process has it: dead once the process is.
+// A Mount is one process's handle on a Disk, valid until the next crash.
 type Mount struct {
-	disk *Disk
-	life int
+	disk       *Disk
+	generation int
 }
 
-// Mount begins a process.
+// Mount returns a handle for a new process.
 func (d *Disk) Mount() Mount {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return Mount{d, d.life}
+	return Mount{d, d.generation}
 }
 
 // OpenLog opens the log.
@@ -249,28 +248,27 @@ func (m Mount) OpenLog() (cluster.LogStore, error) {
 	d := m.disk
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.life != m.life {
+	if d.generation != m.generation {
 		return nil, errDead
 	}
 	if d.fault != nil {
 		return nil, fmt.Errorf("sim: open log: %w", d.fault)
 	}
-	d.settleLocked() // of a write that failed: opening finds what is there, and keeps it
+	d.settleLocked() // resolves any failed write
 	return &diskLog{m}, nil
 }
 
 var errDead = errors.New("sim: this process was killed")
 
-// diskLog is the log as one process has it open.
 type diskLog struct{ Mount }
 
 var _ cluster.LogStore = (*diskLog)(nil)
 
-// write does op, durably.
+// write performs op and syncs.
 func (l *diskLog) write(op writeOp) error {
 	d := l.disk
 	d.mu.Lock()
-	if d.life != l.life {
+	if d.generation != l.generation {
 		d.mu.Unlock()
 		return errDead
 	}
@@ -281,17 +279,17 @@ func (l *diskLog) write(op writeOp) error {
 		d.writing = op.at
 	}
 	d.mu.Unlock()
-	err := d.wait(l.life)
+	err := d.wait(l.generation)
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.writes--
 	switch {
 	case err != nil:
 		return err
-	case d.life != l.life:
+	case d.generation != l.generation:
 		return errDead
 	case d.fault != nil:
-		return d.fault // whether it was written shows once the log is opened again
+		return d.fault // OpenLog decides whether it persisted
 	}
 
 	for _, op := range d.pending {
@@ -301,14 +299,14 @@ func (l *diskLog) write(op writeOp) error {
 	return nil
 }
 
-// wait takes the time of a sync.
-func (d *Disk) wait(life int) error {
+// wait simulates sync latency and hangs.
+func (d *Disk) wait(generation int) error {
 	d.mu.Lock()
 	took := d.sync
 	if d.jitter > 0 {
 		took += time.Duration(d.rng.Int64N(int64(d.jitter)))
 	}
-	dead := d.life != life
+	dead := d.generation != generation
 	ended := d.ended
 	d.mu.Unlock()
 	if dead {
@@ -361,7 +359,7 @@ func (l *diskLog) StoreLogs(logs []*raft.Log) error {
 		return nil
 	}
 	appended()
-	return l.read(func(*image) {}) // fails if the process is dead
+	return l.read(func(*logImage) {}) // fails if the process is dead
 }
 
 // StoreLog implements [raft.LogStore].
@@ -380,20 +378,20 @@ func (l *diskLog) SetUint64(key []byte, n uint64) error {
 	return l.write(writeOp{key: string(key), number: n})
 }
 
-// read looks at what the log has. What is being written is not in it yet.
-func (l *diskLog) read(look func(m *image)) error {
+// read calls fn with the durable contents.
+func (l *diskLog) read(fn func(m *logImage)) error {
 	l.disk.mu.Lock()
 	defer l.disk.mu.Unlock()
-	if l.disk.life != l.life {
+	if l.disk.generation != l.generation {
 		return errDead
 	}
-	look(&l.disk.durable)
+	fn(&l.disk.durable)
 	return nil
 }
 
 // FirstIndex implements [raft.LogStore].
 func (l *diskLog) FirstIndex() (first uint64, err error) {
-	err = l.read(func(m *image) {
+	err = l.read(func(m *logImage) {
 		if len(m.logs) > 0 {
 			first = m.first
 		}
@@ -403,14 +401,14 @@ func (l *diskLog) FirstIndex() (first uint64, err error) {
 
 // LastIndex implements [raft.LogStore].
 func (l *diskLog) LastIndex() (last uint64, err error) {
-	err = l.read(func(m *image) { last = m.last() })
+	err = l.read(func(m *logImage) { last = m.last() })
 	return last, err
 }
 
 // GetLog implements [raft.LogStore].
 func (l *diskLog) GetLog(index uint64, log *raft.Log) error {
 	found := false
-	err := l.read(func(m *image) {
+	err := l.read(func(m *logImage) {
 		if found = len(m.logs) > 0 && index >= m.first && index <= m.last(); found {
 			*log = m.logs[index-m.first]
 		}
@@ -423,13 +421,13 @@ func (l *diskLog) GetLog(index uint64, log *raft.Log) error {
 
 // Get implements [raft.StableStore].
 func (l *diskLog) Get(key []byte) (value []byte, err error) {
-	err = l.read(func(m *image) { value = m.values[string(key)] })
+	err = l.read(func(m *logImage) { value = m.values[string(key)] })
 	return value, err
 }
 
 // GetUint64 implements [raft.StableStore].
 func (l *diskLog) GetUint64(key []byte) (n uint64, err error) {
-	err = l.read(func(m *image) { n = m.numbers[string(key)] })
+	err = l.read(func(m *logImage) { n = m.numbers[string(key)] })
 	return n, err
 }
 
@@ -446,15 +444,15 @@ func (l *diskLog) Bytes() (size int64) {
 // Close implements [cluster.LogStore].
 func (l *diskLog) Close() error { return nil }
 
-func (m *image) last() uint64 {
+func (m *logImage) last() uint64 {
 	if len(m.logs) == 0 {
 		return 0
 	}
 	return m.first + uint64(len(m.logs)) - 1
 }
 
-// append puts entries in the place of what is there from their index on.
-func (m *image) append(logs []raft.Log) {
+// append overwrites the log from the first entry's index on.
+func (m *logImage) append(logs []raft.Log) {
 	for _, l := range logs {
 		switch last := m.last(); {
 		case len(m.logs) == 0 || l.Index < m.first:
@@ -466,8 +464,8 @@ func (m *image) append(logs []raft.Log) {
 	}
 }
 
-// remove takes away a beginning or an end of the log.
-func (m *image) remove(lo, hi uint64) {
+// remove deletes a prefix or suffix.
+func (m *logImage) remove(lo, hi uint64) {
 	last := m.last()
 	if lo = max(lo, m.first); len(m.logs) == 0 || lo > last || hi < lo {
 		return

@@ -10,50 +10,46 @@ import (
 	"github.com/escapement-go/scheduler/internal/clock"
 )
 
-// A Fault is a kind of fault.
+// A Fault is a kind of injected failure.
 type Fault string
 
-// The faults.
+// Fault kinds.
 const (
-	Crash     Fault = "crash"      // kill -9, started again after a while
-	PowerCut  Fault = "power cut"  // the machine goes: no resets, no answers
-	Restart   Fault = "restart"    // a shutdown in order, and a start
-	Impatient Fault = "impatient"  // a shutdown that is cut off by kill -9, and a start
-	DiskError Fault = "disk error" // writes fail
-	DiskFull  Fault = "disk full"
-	DiskHang  Fault = "disk hang" // writes wait
-	DiskSlow  Fault = "disk slow"
-	ClockStep Fault = "clock step" // the time of day is set, and set right again later
-	Drift     Fault = "drift"
-	LogHang   Fault = "log hang" // the application's logger does not return; the node works on
+	Crash          Fault = "crash"           // kill -9, then restart
+	PowerCut       Fault = "power cut"       // like Crash, but peers get no resets
+	Restart        Fault = "restart"         // graceful shutdown, then restart
+	KilledShutdown Fault = "killed shutdown" // kill -9 during shutdown, then restart
+	DiskError      Fault = "disk error"      // writes fail
+	DiskFull       Fault = "disk full"
+	DiskHang       Fault = "disk hang" // writes block
+	DiskSlow       Fault = "disk slow"
+	ClockStep      Fault = "clock step" // the wall clock steps and is corrected later
+	Drift          Fault = "drift"
+	LogHang        Fault = "log hang" // the application's logger blocks
 
-	CutOff  Fault = "cut off" // a node from all others
-	OneWay  Fault = "one way" // a node hears and is not heard, or the other way round
-	Resets  Fault = "resets"  // connections break
-	SlowNet Fault = "slow network"
-	Freeze  Fault = "freeze" // neither disk nor network go on
+	Partition Fault = "partition"         // isolates one node
+	OneWay    Fault = "one-way partition" // blocks either inbound or outbound traffic
+	Resets    Fault = "resets"            // connections break
+	SlowNet   Fault = "slow network"
+	Freeze    Fault = "freeze" // blocks both disk and network
 
-	// LostAnswers and Stragglers double what was asked for, as the caller asks again.
-	// Answers are lost of what was carried out just before; stragglers come seconds
-	// after what was sent later over another connection, when another node leads at
-	// times.
-	LostAnswers Fault = "lost answers"
-	Stragglers  Fault = "stragglers"
+	// LostResponses and DelayedRequests cause retries and thus duplicates. A
+	// delayed request arrives seconds after its retry, possibly under a new leader.
+	LostResponses   Fault = "lost responses"
+	DelayedRequests Fault = "delayed requests"
 
-	// WrongElection is a leader cut off while the clock of another node is days or years
-	// ahead, and WrongBoot a crash after which the node starts with such a clock. They are
-	// not in AllFaults.
-	WrongElection Fault = "clock wrong at an election"
-	WrongBoot     Fault = "clock wrong at a boot"
+	// SkewAtElection partitions the leader while another node's clock is hours to
+	// years ahead. SkewAtBoot restarts a node with such a clock. They are not in AllFaults.
+	SkewAtElection Fault = "clock skew at election"
+	SkewAtBoot     Fault = "clock skew at boot"
 
-	// Absence is a crash or a cut so long that the others have not kept what the node
-	// lacks: it comes back by a copy of the leader's state. Options.Trailing has to be
-	// small. It is not in AllFaults.
-	Absence Fault = "absence"
+	// LongOutage is a crash or partition long enough to require a snapshot. It
+	// needs a small Options.Trailing and is not in AllFaults.
+	LongOutage Fault = "long outage"
 
-	// Leave, Expel and Wipe: a node leaves the cluster, is taken out by the leader,
-	// alive or dead, or loses its disk; and comes back with an empty one, under another
-	// address. They are not in AllFaults.
+	// With Leave a node removes itself, with Expel the leader removes it, and with
+	// Wipe it loses its disk. It then rejoins empty at a new address. They are not
+	// in AllFaults.
 	Leave Fault = "leave"
 	Expel Fault = "expel"
 	Wipe  Fault = "wipe"
@@ -63,26 +59,26 @@ const (
 	RollingReplace Fault = "rolling replacement"
 )
 
-// AllFaults returns the faults that a cluster of so many nodes can have.
+// AllFaults returns the default faults for a cluster of the given size.
 func AllFaults(nodes int) []Fault {
-	all := []Fault{Crash, PowerCut, Restart, Impatient, DiskError, DiskFull, DiskHang, DiskSlow, ClockStep, Drift, LogHang}
+	all := []Fault{Crash, PowerCut, Restart, KilledShutdown, DiskError, DiskFull, DiskHang, DiskSlow, ClockStep, Drift, LogHang}
 	if nodes > 1 {
-		all = append(all, CutOff, OneWay, Resets, SlowNet, Freeze, LostAnswers, Stragglers)
+		all = append(all, Partition, OneWay, Resets, SlowNet, Freeze, LostResponses, DelayedRequests)
 	}
 	return all
 }
 
-// blow is one fault of the schedule that a seed makes.
-type blow struct {
-	at     time.Duration // since the begin
+// faultEvent is one scheduled fault.
+type faultEvent struct {
+	at     time.Duration // since the simulation started
 	fault  Fault
 	node   int
 	lasts  time.Duration
 	amount time.Duration
 }
 
-// blows draws the schedule of faults.
-func (o Options) blows() (all []blow) {
+// faultSchedule derives the faults from the seed.
+func (o Options) faultSchedule() (all []faultEvent) {
 	rng := rand.New(rand.NewPCG(o.Seed, 0x666c7473))
 	if o.Faults.Every < 0 || len(o.Faults.Kinds) == 0 {
 		return nil
@@ -92,132 +88,131 @@ func (o Options) blows() (all []blow) {
 		if at >= o.Faulty {
 			return all
 		}
-		b := blow{at: at, fault: o.Faults.Kinds[rng.IntN(len(o.Faults.Kinds))], node: rng.IntN(o.Nodes)}
+		b := faultEvent{at: at, fault: o.Faults.Kinds[rng.IntN(len(o.Faults.Kinds))], node: rng.IntN(o.Nodes)}
 		b.lasts = time.Duration(rng.ExpFloat64() * float64(o.Faults.Lasts))
 		if rng.IntN(6) == 0 {
-			b.lasts *= 5 // so that workers are given up, and come back with what they have done
+			b.lasts *= 5 // long enough for leases to expire
 		}
 		b.lasts = min(max(b.lasts, 10*time.Millisecond), 30*time.Second)
 		switch b.fault {
 		case ClockStep:
 			scale := []time.Duration{100 * time.Millisecond, 5 * time.Second, time.Minute, 3 * time.Hour}[rng.IntN(4)]
 			b.amount = time.Duration((2*rng.Float64() - 1) * float64(scale))
-		case WrongElection, WrongBoot:
+		case SkewAtElection, SkewAtBoot:
 			b.amount = []time.Duration{time.Hour, 8 * 24 * time.Hour, 50 * 365 * 24 * time.Hour}[rng.IntN(3)]
 		case Drift:
 			b.amount = time.Duration((2*rng.Float64() - 1) * float64(500*time.Microsecond))
-		case Impatient:
+		case KilledShutdown:
 			b.amount = time.Duration(rng.Int64N(int64(500 * time.Millisecond)))
-		case Absence:
-			b.lasts += time.Minute                // the others write some thousand entries
-			b.amount = time.Duration(rng.IntN(4)) // see away
-		case LostAnswers:
+		case LongOutage:
+			b.lasts += time.Minute                // thousands of entries
+			b.amount = time.Duration(rng.IntN(4)) // see injectOutage
+		case LostResponses:
 			b.amount = time.Duration(rng.Int64N(int64(20 * time.Millisecond)))
-		case Stragglers:
+		case DelayedRequests:
 			b.amount = time.Duration(rng.Int64N(int64(5 * time.Second)))
 		case DiskSlow, SlowNet:
 			b.amount = time.Duration(rng.Int64N(int64(300 * time.Millisecond)))
-		default: // has no amount
+		default:
 		}
 
 		all = append(all, b)
 	}
 }
 
-// strike lets the faults happen, one after the other or several at once, as long
-// as the nodes that are ill leave a majority (a lone node may be ill), until the
-// faulty time is over.
-func (w *world) strike(ctx context.Context) {
-	type cure struct {
+// injectFaults runs the fault phase. Faults may overlap, but those that would break
+// a multi-node quorum are skipped.
+func (w *simulation) injectFaults(ctx context.Context) {
+	type undo struct {
 		at time.Time
 		do func()
 	}
 
-	var cures []cure
+	var recoveries []undo
 	began := time.Now()
 	healUntil := func(end time.Time) {
-		for len(cures) > 0 && !cures[0].at.After(end) {
-			clock.Sleep(ctx, time.Until(cures[0].at))
-			cures[0].do()
-			cures = cures[1:]
+		for len(recoveries) > 0 && !recoveries[0].at.After(end) {
+			clock.Sleep(ctx, time.Until(recoveries[0].at))
+			recoveries[0].do()
+			recoveries = recoveries[1:]
 		}
 		clock.Sleep(ctx, time.Until(end))
 	}
 
-	for _, b := range w.o.blows() {
+	for _, b := range w.o.faultSchedule() {
 		healUntil(began.Add(b.at))
 		n := w.nodes[b.node]
-		if l := w.leader(); (w.o.Faults.Leader || b.fault == WrongElection) && l != nil {
+		if l := w.leader(); (w.o.Faults.Leader || b.fault == SkewAtElection) && l != nil {
 			n = l
 		}
-		if !w.mayFall(n) || n.live == nil {
+		if !w.canFail(n) || n.live == nil {
 			continue
 		}
-		w.struck[b.fault]++
-		w.rec.say(n.id, "--- %s for %v (%v)", b.fault, b.lasts.Round(time.Millisecond), b.amount)
-		do, ill := w.hit(ctx, n, b)
-		if ill {
-			n.ills++
+		w.injected[b.fault]++
+		w.rec.logf(n.id, "--- %s for %v (%v)", b.fault, b.lasts.Round(time.Millisecond), b.amount)
+		do, impaired := w.inject(ctx, n, b)
+		if impaired {
+			n.impairments++
 		}
-		cures = append(cures, cure{time.Now().Add(b.lasts), func() {
-			w.rec.say(n.id, "--- %s ends", b.fault)
+		recoveries = append(recoveries, undo{time.Now().Add(b.lasts), func() {
+			w.rec.logf(n.id, "--- %s ends", b.fault)
 			do()
-			if ill { // others of its faults may last
-				n.ills--
+			if impaired { // its other faults may continue
+				n.impairments--
 			}
 		}})
-		sort.SliceStable(cures, func(i, j int) bool { return cures[i].at.Before(cures[j].at) })
+		sort.SliceStable(recoveries, func(i, j int) bool { return recoveries[i].at.Before(recoveries[j].at) })
 	}
 
 	healUntil(began.Add(w.o.Faulty))
-	for _, c := range cures {
+	for _, c := range recoveries {
 		c.do()
 	}
 }
 
-// mayFall reports whether a majority is left without n.
-func (w *world) mayFall(n *node) bool {
-	ill := 0
+// canFail reports whether a quorum would remain without n.
+func (w *simulation) canFail(n *node) bool {
+	impaired := 0
 	for _, other := range w.nodes {
-		if other != n && w.sick(other) {
-			ill++
+		if other != n && w.impaired(other) {
+			impaired++
 		}
 	}
-	return !w.sick(n) && (len(w.nodes) == 1 || (ill+1)*2 < len(w.nodes))
+	return !w.impaired(n) && (len(w.nodes) == 1 || (impaired+1)*2 < len(w.nodes))
 }
 
-// hit begins a fault and returns what ends it, and whether the node can count for
-// a majority meanwhile.
-func (w *world) hit(ctx context.Context, n *node, b blow) (cure func(), ill bool) {
+// inject starts a fault. It returns a function that ends it, and whether the node
+// is lost to the quorum until then.
+func (w *simulation) inject(ctx context.Context, n *node, b faultEvent) (undo func(), impaired bool) {
 	revive := func() { w.start(ctx, n) }
 	switch b.fault {
 	case Crash, PowerCut:
-		w.crash(n, b.fault == PowerCut) //nolint:contextcheck // a process has a context of its own
+		w.crash(n, b.fault == PowerCut) //nolint:contextcheck // a process has its own context
 		return revive, true
 	case Restart:
-		_, _ = w.shutdown(n, 5*time.Second) //nolint:contextcheck // a process has a context of its own; what is under way may take longer
+		_, _ = w.shutdown(n, 5*time.Second) //nolint:contextcheck // a process has its own context
 		return revive, true
-	case Impatient:
+	case KilledShutdown:
 		w.terminate(ctx, n, b.amount)
 		return revive, true
 	case DiskError, DiskFull:
 		n.disk.Fail(map[Fault]error{DiskError: ErrIO, DiskFull: ErrFull}[b.fault])
-		return func() { n.disk.Fail(nil); w.again(ctx, n) }, true
+		return func() { n.disk.Fail(nil); w.retryStart(ctx, n) }, true
 	case DiskHang:
 		n.disk.Hang(true)
 		return func() { n.disk.Hang(false) }, true
 	case DiskSlow:
 		n.disk.SetLatency(b.amount/2, b.amount)
 		return func() { n.disk.SetLatency(200*time.Microsecond, time.Millisecond) }, b.amount > 50*time.Millisecond
-	case Absence:
-		return w.away(ctx, n, b)
+	case LongOutage:
+		return w.injectOutage(ctx, n, b)
 	case Leave, Expel, Wipe:
-		return w.hitMember(ctx, n, b)
+		return w.injectMembershipFault(ctx, n, b)
 	case RollingReplace:
 		w.replaceAll(ctx)
 		return func() {}, false
-	case WrongElection, WrongBoot:
-		return w.hitClock(ctx, n, b)
+	case SkewAtElection, SkewAtBoot:
+		return w.injectSkew(ctx, n, b)
 	case ClockStep:
 		n.clock.Step(b.amount)
 		return func() { n.clock.Step(-b.amount) }, false
@@ -228,23 +223,22 @@ func (w *world) hit(ctx context.Context, n *node, b blow) (cure func(), ill bool
 		n.log.hang(true)
 		return func() { n.log.hang(false) }, false
 	default:
-		return w.hitNetwork(n, b)
+		return w.injectNetworkFault(n, b)
 	}
 }
 
-// hitClock has a clock be wrong when it counts most: when it could be the next leader's, or
-// the only one. It is set right some time later.
-func (w *world) hitClock(ctx context.Context, n *node, b blow) (cure func(), ill bool) {
-	if b.fault == WrongElection {
-		next := w.nodes[len(w.nodes)-1] // of two followers the last one mostly wins
+// injectSkew temporarily skews the clock of the likely next leader.
+func (w *simulation) injectSkew(ctx context.Context, n *node, b faultEvent) (undo func(), impaired bool) {
+	if b.fault == SkewAtElection {
+		next := w.nodes[len(w.nodes)-1] // usually wins the election
 		if next == n {
 			next = w.nodes[len(w.nodes)-2]
 		}
 		next.clock.Step(b.amount)
-		heal, ill := w.hitNetwork(n, b)
-		return func() { next.clock.Step(-b.amount); heal() }, ill
+		heal, impaired := w.injectNetworkFault(n, b)
+		return func() { next.clock.Step(-b.amount); heal() }, impaired
 	}
-	w.crash(n, true) //nolint:contextcheck // a process has a context of its own
+	w.crash(n, true) //nolint:contextcheck // a process has its own context
 	return func() {
 		n.clock.Step(b.amount)
 		w.start(ctx, n)
@@ -253,22 +247,22 @@ func (w *world) hitClock(ctx context.Context, n *node, b blow) (cure func(), ill
 	}, true
 }
 
-// away takes a node away, one way or another. Half of them go down once more while
-// they come back, at some moment about the installation of the copy.
-func (w *world) away(ctx context.Context, n *node, b blow) (cure func(), ill bool) {
-	back, ill := func() { w.start(ctx, n) }, true
+// injectOutage crashes or partitions a node. Half the time, the node crashes again
+// around the snapshot installation.
+func (w *simulation) injectOutage(ctx context.Context, n *node, b faultEvent) (undo func(), impaired bool) {
+	back, impaired := func() { w.start(ctx, n) }, true
 	if b.amount%2 == 0 {
-		w.crash(n, true) //nolint:contextcheck // a process has a context of its own
+		w.crash(n, true) //nolint:contextcheck // a process has its own context
 	} else {
-		back, ill = w.hitNetwork(n, b)
+		back, impaired = w.injectNetworkFault(n, b)
 	}
 
 	if b.amount < 2 {
-		return back, ill
+		return back, impaired
 	}
 	return func() {
 		select {
-		case <-w.installed: // long ago
+		case <-w.installed: // discard a stale signal
 		default:
 		}
 		back()
@@ -279,15 +273,15 @@ func (w *world) away(ctx context.Context, n *node, b blow) (cure func(), ill boo
 			clock.Sleep(ctx, b.lasts%(3*time.Millisecond))
 		case <-within.Done():
 		}
-		w.rec.say(n.id, "--- crash while it comes back")
-		w.crash(n, true) //nolint:contextcheck // a process has a context of its own
+		w.rec.logf(n.id, "--- crash during catch-up")
+		w.crash(n, true) //nolint:contextcheck // a process has its own context
 		clock.Sleep(ctx, time.Second)
 		w.start(ctx, n)
-	}, ill
+	}, impaired
 }
 
-// again starts a node whose start has failed.
-func (w *world) again(ctx context.Context, n *node) {
+// retryStart restarts a node whose Start failed.
+func (w *simulation) retryStart(ctx context.Context, n *node) {
 	if l := n.live; l != nil {
 		select {
 		case <-l.ended:
@@ -295,17 +289,16 @@ func (w *world) again(ctx context.Context, n *node) {
 			return
 		}
 		if !l.up.Load() {
-			w.crash(n, false) //nolint:contextcheck // a process has a context of its own
+			w.crash(n, false) //nolint:contextcheck // a process has its own context
 			w.start(ctx, n)
 		}
 	}
 }
 
-// severs is how many writes in a hundred are a connection's last while answers are
-// lost.
-const severs = 5
+// severPercent is the chance that a write severs its connection.
+const severPercent = 5
 
-func (w *world) hitNetwork(n *node, b blow) (cure func(), ill bool) {
+func (w *simulation) injectNetworkFault(n *node, b faultEvent) (undo func(), impaired bool) {
 	others := slices.DeleteFunc(slices.Clone(w.nodes), func(o *node) bool { return o == n })
 	each := func(set func(from, to string)) {
 		for _, o := range others {
@@ -322,18 +315,18 @@ func (w *world) hitNetwork(n *node, b blow) (cure func(), ill bool) {
 	case Resets:
 		each(w.net.Reset)
 		return func() {}, false
-	case SlowNet, LostAnswers, Stragglers:
+	case SlowNet, LostResponses, DelayedRequests:
 		path := Path{Latency: b.amount / 2, Jitter: b.amount/2 + 1}
 		if b.fault != SlowNet {
-			path = Path{Latency: usualLatency, Jitter: usualLatency, Severs: severs, Late: b.amount}
+			path = Path{Latency: baseLatency, Jitter: baseLatency, Severs: severPercent, Late: b.amount}
 		}
 		each(func(from, to string) { w.net.SetPath(from, to, path) })
 		return func() {
-			each(func(from, to string) { w.net.SetPath(from, to, Path{Latency: usualLatency, Jitter: usualLatency}) })
+			each(func(from, to string) { w.net.SetPath(from, to, Path{Latency: baseLatency, Jitter: baseLatency}) })
 		}, b.fault == SlowNet
 	case Freeze:
 		n.disk.Hang(true)
-	default: // cuts alone
+	default: // partition only
 	}
 
 	each(func(from, to string) { w.net.SetCut(from, to, true) })
@@ -345,18 +338,18 @@ func (w *world) hitNetwork(n *node, b blow) (cure func(), ill bool) {
 	}, true
 }
 
-// heal ends all faults that are left, and brings every node back.
-func (w *world) heal(ctx context.Context) {
+// heal ends all remaining faults and restarts stopped nodes.
+func (w *simulation) heal(ctx context.Context) {
 	w.net.Heal()
 	for _, n := range w.nodes {
 		n.disk.Heal()
 		n.clock.Correct()
 		n.log.hang(false)
-		n.ills = 0
+		n.impairments = 0
 		if n.live == nil {
 			w.start(ctx, n)
 		} else {
-			w.again(ctx, n)
+			w.retryStart(ctx, n)
 		}
 	}
 }

@@ -12,11 +12,10 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// moments is how many moments of the past each node opens.
-const moments = 5
+const viewsPerNode = 5
 
-// goBack opens moments of the past on each node, whatever has happened to the nodes since.
-func (w *world) goBack(ctx context.Context) {
+// openHistoricalViews samples random past states on each node and restores some of them.
+func (w *simulation) openHistoricalViews(ctx context.Context) {
 	if w.o.Backups == "" {
 		return
 	}
@@ -30,43 +29,43 @@ func (w *world) goBack(ctx context.Context) {
 			continue
 		}
 
-		for range moments {
+		for range viewsPerNode {
 			at := since.Add(time.Duration(w.rng.Int64N(int64(now.Sub(since)))))
 			then, err := l.s.At(ctx, at)
 			if err != nil {
-				w.rec.wrong(n.id, "it says that each moment since %v can be opened, and of %v: %v", since, at, err)
+				w.rec.failf(n.id, "archive starts at %v, but At(%v) failed: %v", since, at, err)
 				continue
 			}
-			v := Sample{Node: "the past of " + n.id, Asked: at}
-			w.o.Inside(then).View(func(st *store.State) { v.Index, v.Digest = st.Meta().Index, st.Digest() })
+			v := Sample{Node: "historical view of " + n.id, AsOf: at}
+			w.o.ClusterNode(then).View(func(st *store.State) { v.Index, v.Digest = st.Meta().Index, st.Digest() })
 			w.rec.sample(v)
-			w.moments++
-			if w.moments%moments == 1 {
+			w.views++
+			if w.views%viewsPerNode == 1 {
 				w.restore(ctx, at, then, l.s)
 			}
 		}
 	}
 }
 
-// resumed is a task of clusters that are restored.
+// resumed is run on restored clusters.
 var resumed = scheduler.NewTask[none, none]("resumed")
 
-// restore has a new cluster go on from a moment of the past: it has the runs of then and no later ones, it works, and its fences are
-// higher than all that were given out.
-func (w *world) restore(ctx context.Context, at time.Time, then, now *scheduler.Scheduler) {
+// restore checks point-in-time recovery: the new cluster has the runs of that time
+// and no later ones, executes work, and issues higher fences than before.
+func (w *simulation) restore(ctx context.Context, at time.Time, then, now *scheduler.Scheduler) {
 	const name = "restored"
-	wrong := func(format string, args ...any) {
-		w.rec.wrong(name, "to %v: %s", at, fmt.Sprintf(format, args...))
+	failf := func(format string, args ...any) {
+		w.rec.failf(name, "to %v: %s", at, fmt.Sprintf(format, args...))
 	}
 	disk := NewDisk(w.o.Seed, 0, 0)
 	if err := w.o.Restore(disk.Mount(), w.o.Backups, at, name); err != nil {
-		wrong("%v", err)
+		failf("%v", err)
 		return
 	}
 
 	var fence atomic.Uint64
 	mount := disk.Mount()
-	s, err := w.o.New(Life{
+	s, err := w.o.New(ProcessConfig{
 		ID: name, Clock: NewClock(), Logger: slog.New(slog.DiscardHandler),
 		Options: []scheduler.Option{scheduler.WithHandler(resumed, func(ctx context.Context, _ none) (none, error) {
 			fence.Store(scheduler.Current(ctx).Fence())
@@ -78,12 +77,12 @@ func (w *world) restore(ctx context.Context, at time.Time, then, now *scheduler.
 		err = s.Start(ctx)
 	}
 	if err != nil {
-		wrong("start: %v", err)
+		failf("start: %v", err)
 		return
 	}
 	defer func() {
 		if err := s.Shutdown(context.WithoutCancel(ctx)); err != nil {
-			wrong("shutdown: %v", err)
+			failf("shutdown: %v", err)
 		}
 	}()
 
@@ -92,14 +91,14 @@ func (w *world) restore(ctx context.Context, at time.Time, then, now *scheduler.
 		_, err = run.Wait(ctx)
 	}
 	if err != nil {
-		wrong("a run: %v", err)
+		failf("run: %v", err)
 		return
 	}
 	for _, n := range w.nodes {
 		if l := n.current(); l != nil {
-			w.o.Inside(l.s).View(func(st *store.State) {
+			w.o.ClusterNode(l.s).View(func(st *store.State) {
 				if given := st.Meta().Fence; fence.Load() <= given {
-					wrong("a run has the fence %d, and %d was given out before", fence.Load(), given)
+					failf("fence = %d, want more than %d", fence.Load(), given)
 				}
 			})
 		}
@@ -108,13 +107,13 @@ func (w *world) restore(ctx context.Context, at time.Time, then, now *scheduler.
 	had, has, later := runsOf(ctx, then), runsOf(ctx, s), runsOf(ctx, now)
 	for id, was := range had {
 		if is, there := has[id]; !there || was.State.Final() && (is.State != was.State || is.Attempt != was.Attempt || !bytes.Equal(is.Result, was.Result)) {
-			wrong("run %v is %v, and was %v", id, is.State, was.State)
+			failf("run %v is %v, want %v", id, is.State, was.State)
 		}
 	}
 	for id := range has {
 		_, was := had[id]
 		if _, is := later[id]; is && !was {
-			wrong("it has run %v, which came later", id)
+			failf("includes later run %v", id)
 		}
 	}
 }
@@ -131,13 +130,14 @@ func runsOf(ctx context.Context, s *scheduler.Scheduler) map[scheduler.RunID]sch
 	return all
 }
 
-// checkPast: a moment of the past has all entries that were stamped up to then, and none that came later. checkDigests looks at what they made.
-func checkPast(s *Story) (b Breaches) {
+// checkHistoricalViews verifies that each view ends at the last entry before its
+// time. checkDigests verifies its contents.
+func checkHistoricalViews(s *Trace) (b Violations) {
 	for _, v := range s.Samples {
-		if v.Asked.IsZero() {
+		if v.AsOf.IsZero() {
 			continue
 		}
-		var last, next *Applied // batches around the index
+		var last, next *AppliedEntry // batches around the index
 		for i := range s.Applied {
 			a := &s.Applied[i]
 			if a.Index > v.Index {
@@ -146,12 +146,12 @@ func checkPast(s *Story) (b Breaches) {
 			}
 			last = a
 		}
-		asked := v.Asked.UnixNano()
+		asked := v.AsOf.UnixNano()
 		if last != nil && last.Batch.Wall > asked {
-			b.add("%s at %v has entry %d, which came later", v.Node, v.Asked, last.Index)
+			b.add("%s at %v includes later entry %d", v.Node, v.AsOf, last.Index)
 		}
 		if next != nil && next.Batch.Wall <= asked {
-			b.add("%s at %v ends with entry %d, and entry %d came before that time too", v.Node, v.Asked, v.Index, next.Index)
+			b.add("%s at %v ends at entry %d and omits earlier entry %d", v.Node, v.AsOf, v.Index, next.Index)
 		}
 	}
 	return b

@@ -6,60 +6,60 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A History is what happened in a simulation, by true time.
+// A History records a simulation. Timestamps are in true time.
 type History struct {
-	Nodes   []string
-	Log     []Entry // as it was committed, without gaps
-	Calls   []Call  // in the order in which they began
-	Facts   []Fact  // in the order in which they happened
-	Samples []Sample
-	Words   []Word
-	Claims  []Claim
-	Clocks  map[string][]Setting // by node
-	Keep    int64                // Options.Keep
-	Stores  map[string]Stores    // by node: what its disk had at the end
-	Plans   map[string]Plan      // schedules whose triggers never change, by ID
+	Nodes         []string
+	Log           []Entry        // committed entries, without gaps
+	Calls         []Call         // ordered by start
+	HandlerEvents []HandlerEvent // chronological
+	Samples       []Sample
+	Health        []HealthSample
+	GateReports   []GateReport
+	Clocks        map[string][]ClockSetting // by node
+	Keep          int64                     // Options.Keep
+	Stores        map[string]StoredHistory  // final disk contents by node
+	Plans         map[string]TickPlan       // schedules whose triggers never change, by ID
 
-	// Calm is since when nothing fails any more and what faults have left behind
-	// has had its time; End is when the load and the schedules were stopped.
-	Calm, End time.Time
+	// Stable is when recovery from the last fault ended, and End is when the
+	// workload stopped.
+	Stable, End time.Time
 }
 
 // An Entry is a committed entry of the log.
 type Entry struct {
 	Index, Term uint64
-	Data        []byte    // of a batch; nil if it is none
-	Config      bool      // it changes who is a member
-	Leader      string    // who wrote it first
-	At          time.Time // when that began
+	Data        []byte    // encoded batch, or nil
+	Config      bool      // a membership change
+	Leader      string    // first node to write it
+	At          time.Time // start of that write
 }
 
-// A Call is a call of a client, which lives in the process of a node.
+// A Call is an API call made by a client inside a node's process.
 type Call struct {
-	Node   string
-	Op     Op
-	Runs   []store.RunID // of OpEnqueue, OpTrigger: minted by the client or, if it was answered, known from the answer
-	Work   Work          // OpEnqueue
-	Delay  time.Duration // OpEnqueue
-	Target string        // the schedule, queue or calendar
-	N      int           // OpRollback: the version; OpBackfill: how many ticks it has asked for, by the answer; OpSignal: the message
-	From   time.Time     // OpBackfill: the first nominal time
-	To     time.Time     // OpBackfill: that after the last
-	Begin  time.Time
-	End    time.Time // zero: it got no answer
-	Answer Answer
-	Err    string
-	State  store.RunState // OpGet
-	Atomic bool           // what it reads on the way is what was acknowledged before it began, or newer
+	Node         string
+	Op           Op
+	Runs         []store.RunID // chosen by the client or taken from the response
+	Work         Work          // OpEnqueue
+	Delay        time.Duration // OpEnqueue
+	Target       string        // the schedule, queue or calendar
+	N            int           // version (OpRollback), tick count (OpBackfill) or value (OpSignal)
+	From         time.Time     // OpBackfill, inclusive
+	To           time.Time     // OpBackfill, exclusive
+	Begin        time.Time
+	End          time.Time // zero if the call never returned
+	Outcome      Outcome
+	Err          string
+	State        store.RunState // OpGet
+	Linearizable bool           // its reads must not be stale
 }
 
-// Op says what a call asks for.
+// Op is the operation of a Call.
 type Op string
 
-// The ops.
+// Operations.
 const (
 	OpEnqueue  Op = "enqueue"
-	OpRepeat   Op = "repeat" // an OpEnqueue again, by its runs' IDs
+	OpRepeat   Op = "repeat" // retries an OpEnqueue with the same run IDs
 	OpCancel   Op = "cancel"
 	OpRetry    Op = "retry"
 	OpGet      Op = "get"
@@ -73,56 +73,56 @@ const (
 	OpBackfill Op = "backfill"
 	OpCalendar Op = "calendar"
 
-	OpCancelFlow Op = "cancel workflow" // which does not end at once
+	OpCancelFlow Op = "cancel workflow" // takes effect asynchronously
 	OpRetryFlow  Op = "retry workflow"
 	OpPauseRun   Op = "pause run"
 	OpResumeRun  Op = "resume run"
 	OpSignal     Op = "signal"
 )
 
-// Answer classifies how a call ended.
-type Answer uint8
+// Outcome classifies the result of a Call.
+type Outcome uint8
 
-// The answers.
+// Call outcomes.
 const (
-	Unknown  Answer = iota // whether it happened or not
-	Done                   // it happened
-	Refused                // it did not happen, and for a reason that has to do with the state
-	Missing                // there is no such run or schedule
-	Conflict               // the run's state does not allow it
+	Unknown  Outcome = iota // may have taken effect
+	Done                    // took effect
+	Rejected                // had no effect
+	Missing                 // there is no such run or schedule
+	Conflict                // the run's state does not allow it
 )
 
-// Work is the input of a run: what its handler does.
+// Work is a run's input, which tells the handler how to behave.
 type Work struct {
-	Kind Kind          `json:"kind"`
+	Kind WorkKind      `json:"kind"`
 	N    int           `json:"n"`
 	For  time.Duration `json:"for,omitempty"`
 }
 
-// Kind says what becomes of a run.
-type Kind string
+// WorkKind selects a handler behavior.
+type WorkKind string
 
-// The kinds.
+// Handler behaviors.
 const (
-	Plain  Kind = "plain"  // succeeds at once
-	Slow   Kind = "slow"   // succeeds after Work.For
-	Flaky  Kind = "flaky"  // fails twice, then succeeds
-	Doomed Kind = "doomed" // fails for good
-	Snooze Kind = "snooze" // asks to be run again, once, then succeeds
-	Steps  Kind = "steps"  // saves a checkpoint, then goes on from it
+	Plain        WorkKind = "plain"  // succeeds immediately
+	Slow         WorkKind = "slow"   // succeeds after Work.For
+	Flaky        WorkKind = "flaky"  // fails twice, then succeeds
+	AlwaysFails  WorkKind = "doomed" // fails permanently
+	Snooze       WorkKind = "snooze" // snoozes once, then succeeds
+	Checkpointed WorkKind = "steps"  // saves a checkpoint and can resume from it
 
-	Long Kind = "long" // succeeds after Work.For, most of the time; it may be preempted meanwhile
+	Long WorkKind = "long" // like Slow, but preemptible
 
-	Parent   Kind = "parent"   // waits for a run that it asks for, in its own queue, and succeeds if that does
-	Stubborn Kind = "stubborn" // succeeds after Work.For, whatever its context says
+	Parent        WorkKind = "parent"   // enqueues a child in its own queue and waits for it
+	IgnoresCancel WorkKind = "stubborn" // like Slow, but ignores its context
 
-	Flow  Kind = "flow"  // waits for steps, see Work.Stages
-	Graph Kind = "graph" // hands the same steps over
+	Flow  WorkKind = "flow"  // waits for the steps of Work.StepPlans
+	Graph WorkKind = "graph" // declares the same steps and returns
 )
 
-// A Fact is something a handler did.
-type Fact struct {
-	What    What
+// A HandlerEvent records an action of a handler or lock holder.
+type HandlerEvent struct {
+	Kind    HandlerEventKind
 	Node    string
 	Run     store.RunID
 	Attempt int
@@ -131,53 +131,51 @@ type Fact struct {
 	Error   string // Ended
 }
 
-// What says what a handler did.
-type What string
+// HandlerEventKind is the type of a HandlerEvent.
+type HandlerEventKind string
 
-// What handlers do.
+// Handler event kinds.
 const (
-	Began What = "began"
-	Ended What = "ended"
-	Went  What = "went on" // has waited for another run
-	Left  What = "left"    // waits for steps, and is called again
+	Began     HandlerEventKind = "began"
+	Ended     HandlerEventKind = "ended"
+	Resumed   HandlerEventKind = "resumed" // after waiting for another run
+	Suspended HandlerEventKind = "left"    // exited to wait for steps
 
-	Locked   What = "locked" // a client has the lock
-	Unlocked What = "unlocked"
+	Locked   HandlerEventKind = "locked" // a client acquired the lock
+	Unlocked HandlerEventKind = "unlocked"
 )
 
-// A Sample is the digest of a node's state, or of what is on its disk, when it
-// was at an index.
+// A Sample is the digest of a node's state at an index.
 type Sample struct {
 	Node   string
 	Index  uint64
 	Digest uint64
 	Stored bool // on disk
 
-	Asked time.Time // as the wall clock shows it; not zero: the state is what [scheduler.Scheduler.At] says it was then
+	AsOf time.Time // wall time passed to [scheduler.Scheduler.At], or zero for live state
 }
 
-// A Word is what a node said of itself while its disk did not do what it was asked for.
-type Word struct {
+// A HealthSample is a node's health while a log write was stalled.
+type HealthSample struct {
 	Node  string
 	At    time.Time
-	Stuck time.Duration // for how long a write of the log had been under way
+	Stuck time.Duration // duration of the stall
 	OK    bool
 	Role  string
 }
 
-// Stores is what the disk of a node had at the end.
-type Stores struct {
-	Dropped bool // retention has dropped a part of it
+// StoredHistory is a node's final disk contents.
+type StoredHistory struct {
+	Dropped bool // retention pruned part of it
 	Index   uint64
-	Runs    map[store.RunID]*store.Run // that have ended
+	Runs    map[store.RunID]*store.Run // finished runs
 	Ticks   []store.Tick
 }
 
-// A Plan is a schedule whose trigger never changes. It is a second opinion on
-// when it fires, in the simplest arithmetic.
-type Plan struct {
-	Every  time.Duration // ticks are that far apart
-	Wall   bool          // and at the multiples of it on the time of day; else on the elapsed clock
-	Steady bool          // it is never paused, its runs are short, and no two are in each other's way
-	Window time.Duration // how late a run may start in the calm, once its tick has come
+// A TickPlan is an independent model of a schedule with a fixed trigger.
+type TickPlan struct {
+	Every  time.Duration // period
+	Wall   bool          // aligned to the wall clock rather than elapsed time
+	Steady bool          // never paused, with short runs that do not conflict
+	Window time.Duration // allowed lateness in the stable phase
 }

@@ -24,56 +24,56 @@ var job = scheduler.NewTask[Work, Output]("job", scheduler.Retry(scheduler.Backo
 	Initial: 100 * time.Millisecond, Max: 5 * time.Second,
 }))
 
-// handle does the work of all runs.
-func (l *life) handle(ctx context.Context, w Work) (Output, error) {
+func (l *process) handle(ctx context.Context, w Work) (Output, error) {
 	x := scheduler.Current(ctx)
 	return Output{w.N, x.Fence()}, l.attempt(ctx, func() error { return l.work(ctx, x, w) })
 }
 
-// attempt notes what a handler does. One that waits for steps may leave without an end.
-func (l *life) attempt(ctx context.Context, do func() error) (err error) {
+// attempt records a handler's start and exit. A workflow handler may exit without
+// returning.
+func (l *process) attempt(ctx context.Context, do func() error) (err error) {
 	x := scheduler.Current(ctx)
-	f := Fact{What: Began, Node: l.node.id, Run: store.RunID(x.ID()), Attempt: x.Attempt(), Fence: x.Fence()}
-	l.fact(f)
-	f.What = Left
-	defer func() { l.fact(f) }()
+	f := HandlerEvent{Kind: Began, Node: l.node.id, Run: store.RunID(x.ID()), Attempt: x.Attempt(), Fence: x.Fence()}
+	l.record(f)
+	f.Kind = Suspended
+	defer func() { l.record(f) }()
 
 	err = do()
-	if f.What = Ended; err != nil {
+	if f.Kind = Ended; err != nil {
 		f.Error = err.Error()
 	}
 	return err
 }
 
-// fact notes what a handler does, unless its process is dead.
-func (l *life) fact(f Fact) {
+// record stores an event unless the process is dead.
+func (l *process) record(f HandlerEvent) {
 	if f.At = time.Now(); !l.dead.Load() {
-		l.world.rec.fact(f)
+		l.sim.rec.handlerEvent(f)
 	}
 }
 
-func (l *life) work(ctx context.Context, x *scheduler.Execution, w Work) error {
+func (l *process) work(ctx context.Context, x *scheduler.Execution, w Work) error {
 	switch w.Kind {
 	case Parent:
 		return l.wait(ctx, x, Work{Kind: Slow, N: w.N, For: w.For})
 	case Slow:
 		return pause(ctx, w.For)
-	case Stubborn:
+	case IgnoresCancel:
 		return pause(context.WithoutCancel(ctx), w.For)
 	case Flaky:
 		if x.Attempt() <= 2 {
 			return errors.New("not yet")
 		}
-	case Doomed:
+	case AlwaysFails:
 		return scheduler.Permanent(errors.New("never"))
 	case Snooze:
 		if x.Run().Snoozes == 0 {
 			return scheduler.Snooze(w.For)
 		}
-	case Steps:
+	case Checkpointed:
 		var step int
-		if !x.Resume(&step) { //nolint:contextcheck // it reads what the attempt has
-			if err := x.Checkpoint(1); err != nil { //nolint:contextcheck // it is written though the handler is told to stop
+		if !x.Resume(&step) { //nolint:contextcheck // only reads the attempt's state
+			if err := x.Checkpoint(1); err != nil { //nolint:contextcheck // must be written even after cancellation
 				return err
 			}
 			return pause(ctx, w.For)
@@ -81,20 +81,20 @@ func (l *life) work(ctx context.Context, x *scheduler.Execution, w Work) error {
 	case Flow:
 		return l.flow(ctx, w)
 	case Long:
-		return long(ctx, x, w)
-	case Plain, Graph: // the handler of another task hands a graph over
+		return runLong(ctx, x, w)
+	case Plain, Graph: // Graph has its own handler
 	}
 	return nil
 }
 
-// wait asks for another run in the same queue and of the same key, and waits for it.
-func (l *life) wait(ctx context.Context, x *scheduler.Execution, w Work) error {
+// wait enqueues a child with the same queue and key and waits for it.
+func (l *process) wait(ctx context.Context, x *scheduler.Execution, w Work) error {
 	child, err := job.Enqueue(ctx, l.s, w, inNarrow(x.Run().Key)...)
 	if err != nil {
 		return err
 	}
 	if _, err = child.Wait(ctx); err == nil {
-		l.fact(Fact{What: Went, Node: l.node.id, Run: store.RunID(x.ID()), Attempt: x.Attempt(), Fence: x.Fence()})
+		l.record(HandlerEvent{Kind: Resumed, Node: l.node.id, Run: store.RunID(x.ID()), Attempt: x.Attempt(), Fence: x.Fence()})
 	}
 	return err
 }
@@ -106,43 +106,43 @@ func pause(ctx context.Context, d time.Duration) error {
 	return nil
 }
 
-// clients is how many clients live in each process, beside the one that has workflows.
+// clients is the number of general-purpose clients per process.
 const clients = 4
 
-// load begins the clients of the process; they end with ctx.
-func (l *life) load(ctx context.Context) {
-	if l.world.o.Idle {
+// load starts the process's clients, which run until ctx is done.
+func (l *process) load(ctx context.Context) {
+	if l.sim.o.Idle {
 		return
 	}
 
 	for i := range clients + 3 {
-		c := &client{life: l, rng: rand.New(rand.NewPCG(l.world.o.Seed, uint64(l.node.lives)<<20|uint64(i)<<16|uint64(l.node.id[1])))}
-		l.clients.Go(func() { // ends with ctx
-			if l.world.o.Crowd {
-				for clock.Sleep(ctx, time.Duration(c.rng.Int64N(int64(2*l.world.o.Pace)))) {
-					c.crowd(ctx)
+		c := &client{proc: l, rng: rand.New(rand.NewPCG(l.sim.o.Seed, uint64(l.node.starts)<<20|uint64(i)<<16|uint64(l.node.id[1])))}
+		l.clients.Go(func() {
+			if l.sim.o.Overload {
+				for clock.Sleep(ctx, time.Duration(c.rng.Int64N(int64(2*l.sim.o.Pace)))) {
+					c.overloadCall(ctx)
 				}
 				return
 			}
-			if i == clients || l.world.o.Keep > 0 { // one has workflows, of some ten runs each
-				for clock.Sleep(ctx, time.Duration(c.rng.Int64N(int64(8*l.world.o.Pace)))) {
-					c.weave(ctx)
+			if i == clients || l.sim.o.Keep > 0 { // workflows of about ten runs each
+				for clock.Sleep(ctx, time.Duration(c.rng.Int64N(int64(8*l.sim.o.Pace)))) {
+					c.workflowCall(ctx)
 				}
 				return
 			}
-			if i == clients+2 { // one asks for many short runs at once
-				for clock.Sleep(ctx, time.Duration(c.rng.Int64N(int64(64*l.world.o.Pace)))) {
+			if i == clients+2 { // bursts of short runs
+				for clock.Sleep(ctx, time.Duration(c.rng.Int64N(int64(64*l.sim.o.Pace)))) {
 					c.flood(ctx)
 				}
 				return
 			}
-			if i > clients { // one wants the lock that all nodes share
-				for clock.Sleep(ctx, time.Duration(c.rng.Int64N(int64(8*l.world.o.Pace)))) {
+			if i > clients { // contention for one lock
+				for clock.Sleep(ctx, time.Duration(c.rng.Int64N(int64(8*l.sim.o.Pace)))) {
 					c.lock(ctx)
 				}
 				return
 			}
-			for clock.Sleep(ctx, time.Duration(c.rng.Int64N(int64(2*l.world.o.Pace)))) {
+			for clock.Sleep(ctx, time.Duration(c.rng.Int64N(int64(2*l.sim.o.Pace)))) {
 				c.call(ctx)
 				c.repeat(ctx)
 			}
@@ -150,23 +150,23 @@ func (l *life) load(ctx context.Context) {
 	}
 }
 
-// lock has the lock for a while, unless it ends before.
+// lock acquires the shared lock and holds it briefly.
 func (c *client) lock(ctx context.Context) {
 	within, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
-	lock, err := c.life.s.Lock(within, "sim")
+	lock, err := c.proc.s.Lock(within, "sim")
 	if err != nil {
 		return
 	}
 	defer lock.Unlock()
-	f := Fact{What: Locked, Node: c.life.node.id, Fence: lock.Fence()}
-	c.life.fact(f)
-	clock.Sleep(lock.Context(), time.Duration(c.rng.Int64N(int64(time.Second)))) //nolint:contextcheck // it has what ctx has, and ends with the lock
-	f.What = Unlocked
-	c.life.fact(f)
+	f := HandlerEvent{Kind: Locked, Node: c.proc.node.id, Fence: lock.Fence()}
+	c.proc.record(f)
+	clock.Sleep(lock.Context(), time.Duration(c.rng.Int64N(int64(time.Second)))) //nolint:contextcheck // the lock's context derives from ctx
+	f.Kind = Unlocked
+	c.proc.record(f)
 }
 
-// flood asks for more short runs than a node has slots for. Some are urgent.
+// flood enqueues more short runs than a node has slots, some of them Critical.
 func (c *client) flood(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
@@ -174,7 +174,7 @@ func (c *client) flood(ctx context.Context) {
 	call := Call{Op: OpEnqueue, Work: Work{Kind: Slow, N: c.n, For: 2 * time.Millisecond}}
 	calls := make([]scheduler.Call, 2*slots)
 	for i := range calls {
-		id := c.mint()
+		id := c.newRunID()
 		call.Runs = append(call.Runs, store.RunID(id))
 		opts := []scheduler.RunOption{scheduler.WithID(id), scheduler.InQueue(wide)}
 		if i%16 == 0 {
@@ -182,34 +182,34 @@ func (c *client) flood(ctx context.Context) {
 		}
 		calls[i] = job.With(call.Work, opts...)
 	}
-	c.ask(ctx, call, calls)
+	c.submit(ctx, call, calls)
 }
 
-// client makes calls, one after the other.
+// client makes sequential random calls.
 type client struct {
-	life *life
+	proc *process
 	rng  *rand.Rand
 	n    int
-	last *Call // the last one asked for runs, and may have made them; nil: it did not
+	last *Call // the last enqueue, if it may have succeeded
 }
 
 // call makes one call of a random kind.
 func (c *client) call(ctx context.Context) {
-	patience := 20 * time.Second
+	timeout := 20 * time.Second
 	if c.rng.IntN(10) == 0 {
-		patience = time.Duration(c.rng.Int64N(int64(20 * time.Millisecond))) // its outcome will often not be known
+		timeout = time.Duration(c.rng.Int64N(int64(20 * time.Millisecond))) // often leaves the outcome unknown
 	}
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	defer c.heeded(time.Now().Add(patience))
+	defer c.checkDeadline(time.Now().Add(timeout))
 	switch k := c.rng.IntN(100); {
 	case k < 18:
 		c.enqueue(ctx, 1)
 	case k < 22:
-		c.enqueue(ctx, 1, scheduler.InQueue(fragile))
+		c.enqueue(ctx, 1, scheduler.InQueue(breakerQueue))
 	case k < 30:
 		c.enqueue(ctx, 1, scheduler.ForTenant(acme))
-	case k < 42: // none of them expires by true time
+	case k < 42: // expires only if a clock error leaks
 		c.enqueue(ctx, 1, scheduler.In(time.Duration(c.rng.Int64N(int64(10*time.Second)))), scheduler.ExpireAfter(time.Hour-time.Second))
 	case k < 47:
 		c.enqueue(ctx, 1, scheduler.At(time.Now().Add(time.Duration(c.rng.Int64N(int64(10*time.Second))))))
@@ -224,35 +224,34 @@ func (c *client) call(ctx context.Context) {
 	case k < 78:
 		c.get(ctx)
 	case k < 85:
-		c.onRun(ctx, OpCancel, c.life.s.Cancel)
+		c.onRun(ctx, OpCancel, c.proc.s.Cancel)
 	case k < 89:
-		c.onRun(ctx, OpRetry, c.life.s.RetryNow)
+		c.onRun(ctx, OpRetry, c.proc.s.RetryNow)
 	default:
 		c.control(ctx)
 	}
 }
 
-// heed is how long a call may go on after its context has ended.
-const heed = time.Second
+// contextGrace is how long a call may outlive its context.
+const contextGrace = time.Second
 
-// heeded notes a call that has just ended, if it was to end long before. Whatever fails,
-// a call heeds its context.
-func (c *client) heeded(deadline time.Time) {
-	if late := time.Since(deadline); late > heed && !c.life.dead.Load() {
-		c.life.world.rec.wrong(c.life.node.id, "a call went on for %v after its context had ended", late)
+// checkDeadline reports a call that ignored its deadline, which no fault excuses.
+func (c *client) checkDeadline(deadline time.Time) {
+	if late := time.Since(deadline); late > contextGrace && !c.proc.dead.Load() {
+		c.proc.sim.rec.failf(c.proc.node.id, "call returned %v after its deadline", late)
 	}
 }
 
-// work draws what a run's handler is to do.
+// work returns a random input.
 func (c *client) work() Work {
-	kinds := []Kind{Plain, Plain, Plain, Slow, Slow, Stubborn, Flaky, Doomed, Snooze, Steps}
+	kinds := []WorkKind{Plain, Plain, Plain, Slow, Slow, IgnoresCancel, Flaky, AlwaysFails, Snooze, Checkpointed}
 	c.n++
 	w := Work{Kind: kinds[c.rng.IntN(len(kinds))], N: c.n}
-	if w.Kind == Slow || w.Kind == Stubborn || w.Kind == Snooze || w.Kind == Steps {
+	if w.Kind == Slow || w.Kind == IgnoresCancel || w.Kind == Snooze || w.Kind == Checkpointed {
 		w.For = time.Duration(c.rng.Int64N(int64(2 * time.Second)))
 	}
-	if w.Kind == Slow && c.rng.IntN(2) == 0 { // the others heed no context, or are too many to be done in the end
-		w.For = time.Duration(c.rng.Int64N(int64(c.life.world.o.Longest)))
+	if w.Kind == Slow && c.rng.IntN(2) == 0 { // only some, so that the cluster can drain
+		w.For = time.Duration(c.rng.Int64N(int64(c.proc.sim.o.Longest)))
 	}
 	return w
 }
@@ -260,44 +259,44 @@ func (c *client) work() Work {
 func (c *client) enqueue(ctx context.Context, n int, opts ...scheduler.RunOption) {
 	call := Call{Op: OpEnqueue, Work: c.work()}
 	if call.Work.N%8 == 0 {
-		opts = append(slices.Clip(opts), scheduler.Uses(press, 1+call.Work.N/8%2))
+		opts = append(slices.Clip(opts), scheduler.Uses(gpu, 1+call.Work.N/8%2))
 	}
 	calls := make([]scheduler.Call, n)
 	minted := c.rng.IntN(3) > 0
 	for i := range calls {
 		with := opts
-		if minted { // by the client: so that it can be found whatever becomes of the call
-			id := c.mint()
+		if minted { // a known ID can be checked even if the call fails
+			id := c.newRunID()
 			call.Runs = append(call.Runs, store.RunID(id))
 			with = append([]scheduler.RunOption{scheduler.WithID(id)}, opts...)
 		}
 		calls[i] = job.With(call.Work, with...)
 	}
-	c.ask(ctx, call, calls)
+	c.submit(ctx, call, calls)
 }
 
-// parent asks for a run that waits for another one in the queue that it is in itself.
+// parent enqueues a Parent run in the narrow queue.
 func (c *client) parent(ctx context.Context) {
 	call := Call{Op: OpEnqueue, Work: c.work()}
 	call.Work.Kind, call.Work.For = Parent, time.Duration(c.rng.Int64N(int64(200*time.Millisecond)))
-	c.ask(ctx, call, []scheduler.Call{job.With(call.Work, inNarrow(c.key())...)})
+	c.submit(ctx, call, []scheduler.Call{job.With(call.Work, inNarrow(c.key())...)})
 }
 
-// key draws what a run in the narrow queue is about; one in four is about nothing.
-func (c *client) key() string { return c.one("", "a", "b", "c") }
+// key returns a random key, empty one time in four.
+func (c *client) key() string { return c.oneOf("", "a", "b", "c") }
 
 func inNarrow(key string) []scheduler.RunOption {
 	opts := []scheduler.RunOption{scheduler.InQueue(narrow)}
 	if key != "" {
 		opts = append(opts, scheduler.Key(key))
 	}
-	if key == "a" { // of its child too, which need not say so
+	if key == "a" { // also applies to the child
 		opts = append(opts, scheduler.ForTenant(acme))
 	}
 	return opts
 }
 
-// unique asks for a run with a unique key, or for several with one each, all or none.
+// unique atomically enqueues one or two runs with unique keys.
 func (c *client) unique(ctx context.Context) {
 	const keys = 4
 	call := Call{Op: OpEnqueue, Work: c.work()}
@@ -307,7 +306,7 @@ func (c *client) unique(ctx context.Context) {
 	}
 	var calls []scheduler.Call
 	for i := range n {
-		id := c.mint()
+		id := c.newRunID()
 		call.Runs = append(call.Runs, store.RunID(id))
 		opts := []scheduler.RunOption{scheduler.WithID(id), scheduler.Unique(fmt.Sprintf("key%d", (first+i)%keys))}
 		if c.rng.IntN(2) == 0 {
@@ -315,39 +314,39 @@ func (c *client) unique(ctx context.Context) {
 		}
 		calls = append(calls, job.With(call.Work, opts...))
 	}
-	c.ask(ctx, call, calls)
+	c.submit(ctx, call, calls)
 }
 
-// ask enqueues.
-func (c *client) ask(ctx context.Context, call Call, calls []scheduler.Call) {
+// submit enqueues calls and records the outcome.
+func (c *client) submit(ctx context.Context, call Call, calls []scheduler.Call) {
 	var ids []scheduler.RunID
-	answered := c.do(call, func() (err error) {
+	res := c.do(call, func() (err error) {
 		if len(calls) == 1 {
 			var id scheduler.RunID
-			id, err = c.life.s.Enqueue(ctx, calls[0])
+			id, err = c.proc.s.Enqueue(ctx, calls[0])
 			ids = []scheduler.RunID{id}
 			return err
 		}
-		ids, err = c.life.s.EnqueueMany(ctx, calls)
+		ids, err = c.proc.s.EnqueueMany(ctx, calls)
 		return err
 	})
-	if answered.number >= 0 && answered.err == nil {
-		c.life.world.rec.end(answered.number, func(k *Call) { k.Runs = stored(ids...) })
+	if res.number >= 0 && res.err == nil {
+		c.proc.sim.rec.end(res.number, func(k *Call) { k.Runs = stored(ids...) })
 	}
-	if answered.err == nil || errors.Is(answered.err, scheduler.ErrOutcomeUnknown) {
-		c.life.world.remember(&c.life.world.runs, ids...)
-		c.last = &Call{Op: OpRepeat, Runs: stored(ids...), Work: call.Work, Atomic: true}
+	if res.err == nil || errors.Is(res.err, scheduler.ErrOutcomeUnknown) {
+		c.proc.sim.remember(&c.proc.sim.runs, ids...)
+		c.last = &Call{Op: OpRepeat, Runs: stored(ids...), Work: call.Work, Linearizable: true}
 	}
 }
 
-// repeat makes the last call again now and then, by the IDs of its runs and of any node, as
-// who has lost the answer does: at once, or seconds later.
+// repeat sometimes retries the last enqueue on a random node, immediately or
+// seconds later, as a client would after a lost response.
 func (c *client) repeat(ctx context.Context) {
 	last := c.last
 	if c.last = nil; last == nil || c.rng.IntN(3) > 0 || !clock.Sleep(ctx, time.Duration(c.rng.Int64N(1<<c.rng.IntN(33)))) {
 		return
 	}
-	by := c.life.world.nodes[c.rng.IntN(len(c.life.world.nodes))].current()
+	by := c.proc.sim.nodes[c.rng.IntN(len(c.proc.sim.nodes))].current()
 	if by == nil {
 		return
 	}
@@ -357,22 +356,22 @@ func (c *client) repeat(ctx context.Context) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
-	other := &client{life: by}
+	other := &client{proc: by}
 	other.do(*last, func() error {
 		_, err := by.s.EnqueueMany(ctx, calls)
 		return err
 	})
 }
 
-// mint makes a run ID out of the client's own randomness.
-func (c *client) mint() scheduler.RunID {
+// newRunID generates an ID from the client's seeded source.
+func (c *client) newRunID() scheduler.RunID {
 	var entropy [10]byte
 	binary.BigEndian.PutUint64(entropy[:], c.rng.Uint64())
 	binary.BigEndian.PutUint16(entropy[8:], uint16(c.rng.Uint32()))
-	return scheduler.RunID(store.NewRunID(c.life.node.clock.Now(), entropy))
+	return scheduler.RunID(store.NewRunID(c.proc.node.clock.Now(), entropy))
 }
 
-// stored returns IDs as the state has them.
+// stored converts public run IDs to store IDs.
 func stored(ids ...scheduler.RunID) []store.RunID {
 	list := make([]store.RunID, len(ids))
 	for i, id := range ids {
@@ -382,31 +381,31 @@ func stored(ids ...scheduler.RunID) []store.RunID {
 }
 
 func (c *client) get(ctx context.Context) {
-	id, ok := c.life.world.pick(&c.life.world.runs, c.rng)
+	id, ok := c.proc.sim.pick(&c.proc.sim.runs, c.rng)
 	if !ok {
 		return
 	}
 	var r scheduler.Run
-	ctx, atomic := c.atomic(ctx)
-	answered := c.do(Call{Op: OpGet, Runs: stored(id), Atomic: atomic}, func() (err error) {
-		r, err = c.life.s.Get(ctx, id)
+	ctx, atomic := c.maybeLinearizable(ctx)
+	res := c.do(Call{Op: OpGet, Runs: stored(id), Linearizable: atomic}, func() (err error) {
+		r, err = c.proc.s.Get(ctx, id)
 		return err
 	})
-	if answered.number >= 0 && answered.err == nil {
-		c.life.world.rec.end(answered.number, func(k *Call) { k.State = store.RunState(r.State) })
+	if res.number >= 0 && res.err == nil {
+		c.proc.sim.rec.end(res.number, func(k *Call) { k.State = store.RunState(r.State) })
 	}
 }
 
 func (c *client) onRun(ctx context.Context, op Op, do func(context.Context, scheduler.RunID) error) {
-	if id, ok := c.life.world.pick(&c.life.world.runs, c.rng); ok {
-		ctx, atomic := c.atomic(ctx)
-		c.do(Call{Op: op, Runs: stored(id), Atomic: atomic}, func() error { return do(ctx, id) })
+	if id, ok := c.proc.sim.pick(&c.proc.sim.runs, c.rng); ok {
+		ctx, atomic := c.maybeLinearizable(ctx)
+		c.do(Call{Op: op, Runs: stored(id), Linearizable: atomic}, func() error { return do(ctx, id) })
 	}
 }
 
-// atomic draws whether what is read on the way must be up to date.
-func (c *client) atomic(ctx context.Context) (context.Context, bool) {
-	if len(c.life.world.nodes) == 1 {
+// maybeLinearizable randomly requests linearizable reads, which a single node always has.
+func (c *client) maybeLinearizable(ctx context.Context) (context.Context, bool) {
+	if len(c.proc.sim.nodes) == 1 {
 		return ctx, true
 	}
 	if c.rng.IntN(2) == 0 {
@@ -415,38 +414,38 @@ func (c *client) atomic(ctx context.Context) (context.Context, bool) {
 	return scheduler.Linearizable(ctx), true
 }
 
-// answered is how a call ended; its number is negative if nobody may know.
-type answered struct {
+// callResult is a call's index and error. The index is negative if the process died.
+type callResult struct {
 	number int
 	err    error
 }
 
-// do makes a call and notes how it ends, unless its process is killed meanwhile.
-func (c *client) do(call Call, do func() error) answered {
-	l := c.life
+// do makes a call and records its outcome, unless the process dies first.
+func (c *client) do(call Call, do func() error) callResult {
+	l := c.proc
 	call.Node = l.node.id
 	if l.dead.Load() {
-		return answered{number: -1}
+		return callResult{number: -1}
 	}
-	number := l.world.rec.begin(call)
+	number := l.sim.rec.begin(call)
 	err := do()
 	if l.dead.Load() {
-		return answered{-1, err}
+		return callResult{-1, err}
 	}
-	answer, expected := classify(call.Op, err)
+	outcome, expected := classify(call.Op, err)
 	if !expected && !(l.leaving.Load() && errors.Is(err, scheduler.ErrParked)) {
-		l.world.rec.wrong(l.node.id, "%s %s %v: %v", call.Op, call.Target, call.Runs, err)
+		l.sim.rec.failf(l.node.id, "%s %s %v: %v", call.Op, call.Target, call.Runs, err)
 	}
-	l.world.rec.end(number, func(k *Call) {
-		if k.Answer = answer; err != nil {
+	l.sim.rec.end(number, func(k *Call) {
+		if k.Outcome = outcome; err != nil {
 			k.Err = err.Error()
 		}
 	})
-	return answered{number, err}
+	return callResult{number, err}
 }
 
-// classify says what an error of a call means, and whether a call may have it.
-func classify(op Op, err error) (a Answer, expected bool) {
+// classify maps an error to an outcome and reports whether op may return it.
+func classify(op Op, err error) (a Outcome, expected bool) {
 	var unique *scheduler.UniqueError
 	switch {
 	case err == nil:
@@ -454,7 +453,7 @@ func classify(op Op, err error) (a Answer, expected bool) {
 	case errors.Is(err, scheduler.ErrOutcomeUnknown):
 		return Unknown, true
 	case errors.As(err, &unique):
-		return Refused, op == OpEnqueue || op == OpRetry || op == OpTrigger
+		return Rejected, op == OpEnqueue || op == OpRetry || op == OpTrigger
 	case errors.Is(err, scheduler.ErrNotFound):
 		return Missing, op != OpEnqueue && op != OpRepeat
 	case errors.Is(err, scheduler.ErrConflict):
@@ -463,38 +462,38 @@ func classify(op Op, err error) (a Answer, expected bool) {
 		}, op)
 	case errors.Is(err, scheduler.ErrOverloaded), errors.Is(err, scheduler.ErrStorage), errors.Is(err, scheduler.ErrNoLeader),
 		errors.Is(err, scheduler.ErrClosed), errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
-		return Refused, true
+		return Rejected, true
 	default:
 		return Unknown, false
 	}
 }
 
-// kept is how many of the newest runs clients ask about.
-const kept = 100
+// recentRuns is how many runs clients choose from.
+const recentRuns = 100
 
-// remember notes runs in one of the world's lists, of which pick returns one.
-func (w *world) remember(list *[]scheduler.RunID, ids ...scheduler.RunID) {
+// remember adds runs to a list for pick.
+func (w *simulation) remember(list *[]scheduler.RunID, ids ...scheduler.RunID) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	*list = append(*list, ids...)
-	if n := len(*list) - kept; n > 0 {
+	if n := len(*list) - recentRuns; n > 0 {
 		*list = (*list)[n:]
 	}
 }
 
-func (w *world) pick(list *[]scheduler.RunID, rng *rand.Rand) (id scheduler.RunID, ok bool) {
-	return w.pickOf(list, kept, rng)
+func (w *simulation) pick(list *[]scheduler.RunID, rng *rand.Rand) (id scheduler.RunID, ok bool) {
+	return w.pickOf(list, recentRuns, rng)
 }
 
-// pickNew is pick among the newest ones, half of the times.
-func (w *world) pickNew(list *[]scheduler.RunID, rng *rand.Rand) (id scheduler.RunID, ok bool) {
+// pickNew is like pick but favors the newest runs.
+func (w *simulation) pickNew(list *[]scheduler.RunID, rng *rand.Rand) (id scheduler.RunID, ok bool) {
 	if rng.IntN(2) == 0 {
 		return w.pickOf(list, 4, rng)
 	}
 	return w.pick(list, rng)
 }
 
-func (w *world) pickOf(list *[]scheduler.RunID, newest int, rng *rand.Rand) (id scheduler.RunID, ok bool) {
+func (w *simulation) pickOf(list *[]scheduler.RunID, newest int, rng *rand.Rand) (id scheduler.RunID, ok bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	n := min(newest, len(*list))

@@ -8,13 +8,13 @@ import (
 	"sync"
 )
 
-// A pipe is what a node's logger writes to: a log driver, say, that hangs at times. Its zero value does not.
-type pipe struct {
+// A logSink is a log destination that can block. The zero value does not.
+type logSink struct {
 	mu   sync.Mutex
-	full chan struct{} // closed once it does not hang any more; nil while it does not
+	full chan struct{} // non-nil while blocked; closed on release
 }
 
-func (p *pipe) hang(hangs bool) {
+func (p *logSink) hang(hangs bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	switch {
@@ -26,13 +26,13 @@ func (p *pipe) hang(hangs bool) {
 	}
 }
 
-// pass returns once the node's pipe takes a line, or the process is dead.
+// awaitLogSink blocks while the sink does, unless the process dies.
 //
-// Nothing of the product may wait for a logger that hangs. A goroutine that did so with a lock held would stop the time
-// of the bubble as soon as another one wants that lock. So the simulation does not try it: it looks at who calls.
-func (l *life) pass() {
-	if caller := serving(); caller != "" {
-		l.world.rec.wrong(l.node.id, "%s waits for the logger", caller)
+// Only the telemetry queue may block on the logger. Any other caller is reported
+// instead of blocked, since it might hold a mutex and freeze virtual time.
+func (l *process) awaitLogSink() {
+	if caller := blockingCaller(); caller != "" {
+		l.sim.rec.failf(l.node.id, "%s calls the logger synchronously", caller)
 		return
 	}
 	l.node.log.mu.Lock()
@@ -49,8 +49,9 @@ func (l *life) pass() {
 
 const module = "github.com/escapement-go/scheduler"
 
-// serving returns the function of the product that has called the logger, "" if it was nobody but the queue.
-func serving() string {
+// blockingCaller returns a scheduler or Raft function on the stack, outside the
+// telemetry queue, or "".
+func blockingCaller() string {
 	pcs := make([]uintptr, 64)
 	frames := runtime.CallersFrames(pcs[:runtime.Callers(1, pcs)])
 	for more := true; more; {
@@ -64,34 +65,32 @@ func serving() string {
 	return ""
 }
 
-// logger returns a logger of a life, which writes to the timeline while the life
-// lasts.
-func (l *life) logger() *slog.Logger { return slog.New(&lineHandler{life: l}) }
+func (l *process) logger() *slog.Logger { return slog.New(&lineHandler{proc: l}) }
 
 // lineHandler writes log lines to the timeline.
 type lineHandler struct {
-	life  *life
+	proc  *process
 	attrs string
 }
 
 // Enabled implements [slog.Handler].
 func (h *lineHandler) Enabled(_ context.Context, level slog.Level) bool {
-	h.life.pass()
-	return level >= slog.LevelInfo && !h.life.dead.Load() // a dead process says nothing
+	h.proc.awaitLogSink()
+	return level >= slog.LevelInfo && !h.proc.dead.Load()
 }
 
 // Handle implements [slog.Handler].
 func (h *lineHandler) Handle(_ context.Context, r slog.Record) error {
-	h.life.pass()
+	h.proc.awaitLogSink()
 	if strings.HasPrefix(r.Message, "run failed") {
-		return nil // many are made to
+		return nil // expected and frequent
 	}
 	text := r.Message + h.attrs
 	r.Attrs(func(a slog.Attr) bool {
 		text += " " + a.String()
 		return true
 	})
-	h.life.world.rec.say(h.life.node.id, "%s", text)
+	h.proc.sim.rec.logf(h.proc.node.id, "%s", text)
 	return nil
 }
 
@@ -99,7 +98,7 @@ func (h *lineHandler) Handle(_ context.Context, r slog.Record) error {
 func (h *lineHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
 	n := *h
 	for _, a := range attrs {
-		if a.Key != "node_id" { // each line has it already
+		if a.Key != "node_id" { // already in the line prefix
 			n.attrs += " " + a.String()
 		}
 	}

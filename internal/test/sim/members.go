@@ -10,41 +10,38 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// removeWithin is how long a node may take to be removed before it is let go.
-const removeWithin = 10 * time.Second
+const removeTimeout = 10 * time.Second
 
-// hitMember takes a node out of the cluster, in order or not, and its disk away. It
-// comes back as one that the cluster has to let in.
-func (w *world) hitMember(ctx context.Context, n *node, b blow) (cure func(), ill bool) {
+// injectMembershipFault wipes a node, after removing it if the fault calls for that.
+func (w *simulation) injectMembershipFault(ctx context.Context, n *node, b faultEvent) (undo func(), impaired bool) {
 	odd := b.lasts%2 == 1
 	switch l := n.live; {
 	case b.fault == Wipe:
 	case b.fault == Leave:
 		w.remove(ctx, n, n)
-		_, _ = w.shutdown(n, 5*time.Second) //nolint:contextcheck // a process has a context of its own; it is out, or may be
+		_, _ = w.shutdown(n, 5*time.Second) //nolint:contextcheck // a process has its own context
 	default: // Expel
 		l.leaving.Store(true)
 		if odd {
-			w.crash(n, false) //nolint:contextcheck // a process has a context of its own
+			w.crash(n, false) //nolint:contextcheck // a process has its own context
 			clock.Sleep(ctx, 4*time.Second)
 		}
 		w.remove(ctx, w.leader(), n)
 		if !odd {
-			clock.Sleep(ctx, b.lasts) // it learns that it is out
+			clock.Sleep(ctx, b.lasts) // let it detect its removal
 		}
 	}
-	w.crash(n, true) //nolint:contextcheck // a process has a context of its own
+	w.crash(n, true) //nolint:contextcheck // a process has its own context
 	n.disk.Wipe()
 	n.joins = odd
-	n.returns = true
-	w.rec.say(n.id, "--- its disk is gone")
+	n.rejoining = true
+	w.rec.logf(n.id, "--- disk wiped")
 	return func() { w.start(ctx, n) }, true
 }
 
-// remove has one node take another out, or itself. Whether it has worked is the
-// other's to find out.
-func (w *world) remove(ctx context.Context, by, n *node) {
-	var l *life
+// remove calls RemoveNode for n on node by. Failure is allowed.
+func (w *simulation) remove(ctx context.Context, by, n *node) {
+	var l *process
 	if by != nil {
 		l = by.current()
 	}
@@ -54,39 +51,38 @@ func (w *world) remove(ctx context.Context, by, n *node) {
 	if own := n.current(); own != nil {
 		own.leaving.Store(true)
 	}
-	ctx, cancel := context.WithTimeout(ctx, removeWithin)
+	ctx, cancel := context.WithTimeout(ctx, removeTimeout)
 	defer cancel()
 	err := l.s.RemoveNode(ctx, n.id)
-	w.rec.say(by.id, "--- removes %s: %v", n.id, err)
+	w.rec.logf(by.id, "--- removes %s: %v", n.id, err)
 	if err == nil {
 		w.removals++
 	}
 }
 
-// sick reports whether a node does not count for a majority: something about it
-// fails, or it has not been let in again as one that votes.
-func (w *world) sick(n *node) bool {
-	if n.returns && n.ills == 0 && w.votes(n) {
-		n.returns = false
+// impaired reports whether a node is lost to the quorum through a fault or a
+// pending promotion.
+func (w *simulation) impaired(n *node) bool {
+	if n.rejoining && n.impairments == 0 && w.votes(n) {
+		n.rejoining = false
 		w.joins++
 	}
-	return n.ills > 0 || n.returns
+	return n.impairments > 0 || n.rejoining
 }
 
-// votes reports whether a node has started, and votes, by the leader's word.
-func (w *world) votes(n *node) bool {
+// votes reports whether n is running and the leader sees it as a reachable voter.
+func (w *simulation) votes(n *node) bool {
 	leader := w.leader()
 	if leader == nil || n.current() == nil {
 		return false
 	}
-	return slices.ContainsFunc(w.o.Inside(leader.current().s).Members(), func(m cluster.Member) bool {
+	return slices.ContainsFunc(w.o.ClusterNode(leader.current().s).Members(), func(m cluster.Member) bool {
 		return m.ID == n.id && m.Voter && m.Contact >= 0 && m.Contact < time.Second
 	})
 }
 
-// checkSessions: no lease is given to a session that is over, because its node has
-// begun another life or was taken out of the cluster.
-func checkSessions(s *Story) (b Breaches) {
+// checkSessions verifies that no lease goes to a session ended by a restart or removal.
+func checkSessions(s *Trace) (b Violations) {
 	open := make(map[uint64]string) // node by session
 	end := func(node string) {
 		for id, of := range open {
@@ -115,10 +111,10 @@ func checkSessions(s *Story) (b Breaches) {
 				}
 				for _, run := range c.Lease.Runs {
 					if leases(a, run) {
-						b.add("entry %d leases run %v to session %d, which is over", a.Index, run, c.Lease.Session)
+						b.add("entry %d leases run %v to session %d, which has ended", a.Index, run, c.Lease.Session)
 					}
 				}
-			default: // has to do with no session
+			default:
 			}
 		}
 	}
@@ -126,6 +122,6 @@ func checkSessions(s *Story) (b Breaches) {
 }
 
 // leases reports whether an entry leases a run.
-func leases(a *Applied, run store.RunID) bool {
+func leases(a *AppliedEntry, run store.RunID) bool {
 	return slices.ContainsFunc(a.Events, func(e store.Event) bool { return e.Kind == store.EventLeased && e.Run.ID == run })
 }

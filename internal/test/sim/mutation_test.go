@@ -10,205 +10,205 @@ import (
 	"testing"
 )
 
-// A patch is a change of the product that takes one of its guards away.
+// A patch is a source edit that introduces a bug.
 type patch struct {
 	file, old, new string
 }
 
-// mutants are products that break a promise, and simulations that have to find out.
+// mutants lists deliberate bugs and the test that must catch each.
 var mutants = []struct {
 	name    string
 	test    string
 	patches []patch
 }{
-	{"a report is accepted whatever its fence", givenUp, []patch{
+	{"report with a stale fence is accepted", lostWorkers, []patch{
 		{"store/attempts.go", `r.State != Running || r.Fence != rep.Fence || r.Session != session {`, `r.State != Running {`},
 	}},
-	{"a worker that is lost while it stops has crashed", lone, []patch{
+	{"loss of a stopping worker counts as a crash", singleNode, []patch{
 		{"store/attempts.go", `ses != nil && ses.Stops {`, `ses != nil && ses.Slots > 1<<20 {`},
 	}},
-	{"a call that is repeated is carried out again", several, []patch{
+	{"retried call is applied twice", threeNodes, []patch{
 		{"store/sessions.go", `if kept, ok := ses.results[c.Seq]; ok {`, `if kept, ok := ses.results[c.Seq]; ok && c.Kind == KindOpenSession {`},
 	}},
-	{"ticks that were missed are forgotten", lone, []patch{
-		{"internal/dispatch/verdict.go", `t.Spans = letGo(rule, sc, rule.Last(sc.Next, first-1), let)`, `_ = let`},
+	{"missed ticks are not recorded", singleNode, []patch{
+		{"internal/dispatch/catch_up.go", `t.Spans = skippedSpans(rule, sc, rule.Last(sc.Next, first-1), skipped)`, `_ = skipped`},
 	}},
-	{"a new leader arms from now", lone, []patch{
+	{"new leader arms ticks from the current time", singleNode, []patch{
 		{"store/ticks.go", `t.Armed != old.Next || old.Next == 0 || `, ``},
-		{"internal/dispatch/verdict.go", `first, let := madeUp(rule, sc, last, now)`, `first, let := madeUp(rule, sc, last, now)
+		{"internal/dispatch/catch_up.go", `first, skipped := firstToRun(rule, sc, last, now)`, `first, skipped := firstToRun(rule, sc, last, now)
 	if now-sc.Next > int64(5*time.Second) {
 		t.Armed, t.Nominal = rule.Last(sc.Next, now), rule.Last(sc.Next, now)
 		return t
 	}`},
 	}},
-	{"the overlap policy is forgotten", lone, []patch{
+	{"overlap policy is ignored", singleNode, []patch{
 		{"store/overlap.go", `if !sc.Contended() {`, `if true {`},
 	}},
-	{"a run that has failed silences its schedule", lone, []patch{
+	{"retrying run blocks its schedule", singleNode, []patch{
 		{"store/ticks.go", `r.State == Scheduled && r.Due > s.in(delay):`, `r.Due < 0:`},
 	}},
-	{"a run that is made up has no timeout", lone, []patch{
+	{"catch-up run has no timeout", singleNode, []patch{
 		{"internal/dispatch/starts.go", `Run: a.mint(sc.ID, at), Limit: limit}`, `Run: a.mint(sc.ID, at), Limit: min(limit, 0)}`},
 	}},
-	{"unique keys are not looked at", lone, []patch{
+	{"unique keys are ignored", singleNode, []patch{
 		{"store/intake.go", `		if held {
 			return`, `		if held && seen.known != nil {
 			return`},
 	}},
-	{"a run that has ended is made again by a node that lags", several, []patch{
+	{"lagging node recreates a finished run", threeNodes, []patch{
 		{"store/intake.go", ` || named && s.runs.lately.after(n.ID, e.AsOf)`, ``},
 	}},
-	{"a queue's limit is off by one", lone, []patch{
+	{"queue limit is off by one", singleNode, []patch{
 		{"store/queues.go", `q.leased-q.yielded < int(limit)`, `q.leased-q.yielded <= int(limit)`},
-		{"internal/dispatch/bounds.go", `u.busy() >= int(limit)`, `u.busy() > int(limit)`},
+		{"internal/dispatch/usage.go", `u.busy() >= int(limit)`, `u.busy() > int(limit)`},
 	}},
-	{"a key's limit is off by one", lone, []patch{
+	{"key limit is off by one", singleNode, []patch{
 		{"store/queues.go", `s.meters.ofRun(r).busy < own.KeyLimit`, `s.meters.ofRun(r).busy <= own.KeyLimit`},
-		{"internal/dispatch/bounds.go", `u.busy() >= int(limit)`, `u.busy() > int(limit)`},
+		{"internal/dispatch/usage.go", `u.busy() >= int(limit)`, `u.busy() > int(limit)`},
 	}},
-	{"a tenant's limit is forgotten", lone, []patch{
+	{"tenant limit is ignored", singleNode, []patch{
 		{"store/queues.go", `s.room(own, class) && s.room(in[1], class)`, `s.room(own, class)`},
 		{"internal/dispatch/gates.go", `l.tenant.full(l.tenant.Limit)`, `l.tenant.full(0)`},
 	}},
-	{"a lock outlives the contact of its node", pasts + "TestLock_OfANodeThatIsLost", []patch{
+	{"lock survives a partition of its holder", clusterTests + "TestLock_HolderLost", []patch{
 		{"internal/node/locks.go", `Exclusive: true,`, ``},
 	}},
-	{"a worker's resources are not looked at", lone, []patch{
-		{"internal/dispatch/worker.go", `w.retired || !w.spares(l.crew.uses)`, `w.retired`},
+	{"worker resources are ignored", singleNode, []patch{
+		{"internal/dispatch/worker.go", `w.retired || !w.hasFree(l.group.uses)`, `w.retired`},
 		{"store/attempts.go", `len(r.Spec.Uses)+len(r.Spec.Labels) > 0 && `, `false && `},
 	}},
-	{"urgent runs are beside as many others as the limit lets", "./internal/test/apitest/runs TestLimit_of_all_slots_is_never_passed", []patch{
+	{"critical runs exceed the queue limit", "./internal/test/apitest/runs TestLimit_of_all_slots_is_never_passed", []patch{
 		{"store/queues.go", `class < Critical && s.slots+uint64(q.critical) <= uint64(limit)`, `s.slots <= uint64(limit)`},
-		{"internal/dispatch/bounds.go", `return l.class < store.Critical && q.urgent == 0 && q.places[store.PlaceResuming] == 0 && l.slots+uint64(q.critical) <=`, `return l.slots <=`},
+		{"internal/dispatch/usage.go", `return l.class < store.Critical && q.urgent == 0 && q.permits[store.PlaceResuming] == 0 && l.slots+uint64(q.critical) <=`, `return l.slots <=`},
 	}},
-	{"a release that has failed goes on", "./internal/dispatch TestCanary", []patch{
+	{"failed canary keeps receiving runs", "./internal/dispatch TestCanary", []patch{
 		{"internal/dispatch/canary.go", `return c.Failed > c.Failures`, `return c.Failed < 0`},
 	}},
-	{"what a full queue holds is not let go", lone, []patch{
-		{"internal/dispatch/bounds.go", `	l.queue.letGo()
+	{"runs blocked by a full queue are never released", singleNode, []patch{
+		{"internal/dispatch/limiter.go", `	l.queue.unblock()
 `, ``},
 	}},
-	{"a tick beyond the quota has no row", lone, []patch{
+	{"tick over quota is not recorded", singleNode, []patch{
 		{"store/ticks.go", `		tick.Outcome, tick.Reason = TickBlocked, s.crowded(r.Spec, n, verdict).Text
 		s.ledger.record(n, tick)`, `		_ = tick`},
 	}},
-	{"a tenant's quota is off by one", lone, []patch{
+	{"tenant quota is off by one", singleNode, []patch{
 		{"store/quotas.go", `q.waiting+more <= int(most)`, `q.waiting+more <= int(most)+1`},
 	}},
-	{"a closed queue lets all its runs try", lone, []patch{
+	{"tripped breaker admits every run", singleNode, []patch{
 		{"store/queues.go", `own.Shut = own.Shut.After(s.meta.Elapsed)`, `_ = own`},
-		{"internal/dispatch/bounds.go", `l.queue.Shut = l.queue.Shut.After(b.elapsed)`, `_ = b`},
+		{"internal/dispatch/limiter.go", `l.queue.Shut = l.queue.Shut.After(lim.elapsed)`, `_ = lim`},
 	}},
-	{"a tenant's tier does not count", crowds, []patch{
+	{"tenant weight is not inherited", tenantOverload, []patch{
 		{"store/limit.go", `			q.Weight = o.Weight`, `			q.Weight = 1`},
 	}},
-	{"a tenant's quota is that of nobody else", crowds, []patch{
+	{"tenant quota is not inherited", tenantOverload, []patch{
 		{"store/limit.go", `			q.MaxWaiting = o.MaxWaiting`, `			q.MaxWaiting = 0`},
 	}},
-	{"a tenant may have one schedule more", crowds, []patch{
+	{"schedule quota is off by one", tenantOverload, []patch{
 		{"store/timetable.go", `s.schedules.owned[tenant] >= int(most)`, `s.schedules.owned[tenant] > int(most)`},
 	}},
-	{"who asks for many runs may go on asking", crowds, []patch{
+	{"batch counts as one call", tenantOverload, []patch{
 		{"store/quotas.go", `for m := s.meters.use(callsOf(q)); n > 0; n-- {`, `for m := s.meters.use(callsOf(q)); n > 0; n = 0 {`},
 	}},
-	{"a run gives its slot away as soon as it has it", crowds, []patch{
-		{"internal/dispatch/preempt.go", `e.elapsed-g.since < leastWork, `, ``},
+	{"run is preempted immediately", tenantOverload, []patch{
+		{"internal/dispatch/preempt.go", `e.elapsed-g.since < minVictimRunTime, `, ``},
 	}},
-	{"a run gives its slot away for ever", crowds, []patch{
-		{"internal/dispatch/preempt.go", `run.Interrupts >= mostPreempts, `, ``},
+	{"run is preempted without limit", tenantOverload, []patch{
+		{"internal/dispatch/preempt.go", `run.Interrupts >= maxPreemptions, `, ``},
 	}},
-	{"the places of a key are not given back", lone, []patch{
+	{"key permits leak", singleNode, []patch{
 		{"store/meters.go", `m.busy--; s.idle(m)`, `m.busy -= r.Attempt & 1; s.idle(m)`},
 	}},
-	{"what a tenant has had is not counted", shares, []patch{
-		{"internal/dispatch/tenant.go", `t.had += float64(t.places[store.PlaceHeld]) *`, `t.had += 0 *`},
+	{"tenant usage is not counted", shares, []patch{
+		{"internal/dispatch/fair_share.go", `t.used += float64(t.permits[store.PlaceHeld]) *`, `t.used += 0 *`},
 	}},
-	{"rates begin afresh after a restart", lone, []patch{
+	{"restart resets rate limits", singleNode, []patch{
 		{"store/state.go", `s.queues.meters.load(r); return nil`, `return nil`},
 	}},
-	{"a handler that waits keeps its place in its queue", lone, []patch{
+	{"waiting handler keeps its permit", singleNode, []patch{
 		{"internal/node/host.go", `	cfg.Yield = func(ctx context.Context, r *store.Run, back <-chan struct{}) error {
 		return h.places.yield(ctx, h.replica, r, back)
 	}
 `, ``},
 	}},
-	{"a handler that has waited goes on without its place", lone, []patch{
+	{"handler resumes without its permit", singleNode, []patch{
 		{"worker/yield.go", `		<-l.over
 		if l.err != nil {`, `		if p.state == fresh {`},
 	}},
-	{"a place that is wanted back is given to a new run", lone, []patch{
+	{"new run takes the permit of a resuming run", singleNode, []patch{
 		{"store/apply.go", `		s.ends.followUp()
 		s.attempts.resume()
 	}`, `		s.ends.followUp()
 	}
 	s.attempts.resume()`},
-		{"internal/dispatch/bounds.go", `u.places[store.PlaceHeld] + u.places[store.PlaceResuming]`, `u.places[store.PlaceHeld]`},
+		{"internal/dispatch/usage.go", `u.permits[store.PlaceHeld] + u.permits[store.PlaceResuming]`, `u.permits[store.PlaceHeld]`},
 	}},
-	{"a tick's run is due when it is decided", lone, []patch{
+	{"tick runs as soon as it is decided", singleNode, []patch{
 		{"store/ticks.go", `r.Due += ahead`, `_ = ahead`},
 	}},
-	{"a worker starts what it is given at once", lone, []patch{
+	{"worker starts runs early", singleNode, []patch{
 		{"internal/node/host.go", `Fence: g.Run.Fence, In: g.In}`, `Fence: g.Run.Fence}`},
 	}},
-	{"a session's row is not flushed", lone, []patch{
+	{"session is not flushed", singleNode, []patch{
 		{"store/sessions.go", `f.Sessions[id] = s.byID[id].record()`, `_ = id`},
 	}},
-	{"a failed write is taken for a success", lone, []patch{
-		{"cluster/guard.go", `	if err != nil {
+	{"log write error is ignored", singleNode, []patch{
+		{"cluster/guarded_log.go", `	if err != nil {
 		err = fmt.Errorf("%s: %w", what, err)
 		g.latch(err)`, `	if err = nil; err != nil {
 		err = fmt.Errorf("%s: %w", what, err)
 		g.latch(err)`},
 	}},
-	{"a run that takes another's place lets it go on", lone, []patch{
+	{"replaced run is not canceled", singleNode, []patch{
 		{"store/starts.go", `r := s.runs.live[id]; r != nil {`, `r := s.runs.live[id]; r != nil && len(n.Live) == 0 {`},
 	}},
-	{"one start more than may waits for its turn", lone, []patch{
+	{"overlap queue is off by one", singleNode, []patch{
 		{"store/overlap.go", `sc.queued() < int(sc.QueueMax)`, `sc.queued() <= int(sc.QueueMax)`},
 	}},
-	{"all ticks that were missed are made up", lone, []patch{
-		{"internal/dispatch/verdict.go", `nthBefore(rule, sc, last, first, sc.MaxCount)`, `nthBefore(rule, sc, last, first, 0)`},
+	{"catch-up count is ignored", singleNode, []patch{
+		{"internal/dispatch/catch_up.go", `nthBefore(rule, sc, last, first, sc.MaxCount)`, `nthBefore(rule, sc, last, first, 0)`},
 	}},
-	{"ticks are made up without a pause", lone, []patch{
+	{"catch-up pace is ignored", singleNode, []patch{
 		{"store/starts.go", `n.Waiting[0].At = s.in(c.Wait.Pace)`, `n.Waiting[0].At = s.in(0)`},
 	}},
-	{"what waits starts though its schedule is paused", lone, []patch{
+	{"paused schedule starts queued ticks", singleNode, []patch{
 		{"store/schedule.go", `sc.Paused && !sc.Waiting[0].Kind.OfRun()`, `false`},
 	}},
-	{"what was asked for goes with the trigger", lone, []patch{
+	{"trigger change drops queued starts", singleNode, []patch{
 		{"store/timetable.go", `was.Loose, was.Waiting, was.Earlier`, `was.Loose, nil, nil`},
 	}},
-	{"ticks that were asked for are looked for by the new trigger", lone, []patch{
+	{"queued backfill uses the new trigger", singleNode, []patch{
 		{"internal/dispatch/starts.go", `then.Trigger = *sc.TriggerOf(w)`, `_ = w`},
 	}},
-	{"a run that is taken up again does not wait for its turn", lone, []patch{
+	{"retried run bypasses the overlap policy", singleNode, []patch{
 		{"store/timetable.go", `verdict := n.mayStart(WaitRetried); verdict == startsNow {`, `verdict := n.mayStart(WaitRetried); verdict <= startsInstead {`},
 	}},
-	{"what has run is backfilled", lone, []patch{
+	{"tick that ran is backfilled", singleNode, []patch{
 		{"internal/schedule/ledger/backfill.go", `if mayHaveRun(at) || Waits(of, at) {`, `if mayHaveRun(at) && false || Waits(of, at) {`},
 	}},
-	{"a calendar that is changed moves no tick", lone, []patch{
-		{"internal/dispatch/recount.go", `	a.roll.name(sc.Number, sc.ID)
-	a.recounts = append(a.recounts, sc.Number)`, ``},
-		{"internal/dispatch/verdict.go", `done || fell {`, `done {`},
+	{"calendar change does not rearm ticks", singleNode, []patch{
+		{"internal/dispatch/rearm.go", `	a.schedules.setID(sc.Number, sc.ID)
+	a.toRecompute = append(a.toRecompute, sc.Number)`, ``},
+		{"internal/dispatch/catch_up.go", `done || excluded {`, `done {`},
 	}},
-	{"a rollback takes the version after", lone, []patch{
+	{"rollback version is off by one", singleNode, []patch{
 		{"internal/schedule/reconcile/put.go", `if row.Version == version {`, `if row.Version == version+1 {`},
 	}},
-	{"lines are logged by whoever has them", lone, []patch{
+	{"logging is synchronous", singleNode, []patch{
 		{"internal/telemetry/lines.go", `h.lines.put(line{h, r.Clone()})`, `h.lines.write(line{h, r.Clone()})`},
 	}},
-	{"a cancel does not reach the handler", lone, []patch{
+	{"cancel does not reach the handler", singleNode, []patch{
 		{"internal/node/host.go", `w.pool.Cancel(run.ID, fence, cause)`, `_ = cause`},
 	}},
-	{"a copy leaves the queues out", copies, []patch{
+	{"snapshot omits queues", snapshots, []patch{
 		{"store/frames/live.go", `		func() error { return section(l, Queue, img.Queues) },
 `, ``},
 	}},
-	{"a copy leaves history out", copies, []patch{
+	{"snapshot omits history", snapshots, []patch{
 		{"store/memstore/copy.go", `		add(frames.Tick, &at, t)`, `		_, _ = at, t`},
 	}},
-	{"a node that was taken out keeps its session", members, []patch{
+	{"removed node keeps its session", members, []patch{
 		{"store/node.go", `		s.sessions.endOf(id, false)`, `		_ = id`},
 	}},
 	{"node is ready before its promotion", "TestSim_RollingReplacement", []patch{
@@ -217,59 +217,59 @@ var mutants = []struct {
 	{"follower that missed a promotion rejects the candidate", "TestReplace_LeaderBeforePromotionReachesFollower", []patch{
 		{"cluster/promotion.go", `if nonvoter && voter >= 0 {`, `if nonvoter && false {`},
 	}},
-	{"nobody notices that a disk hangs", lone, []patch{
-		{"cluster/guard.go", `g.writes.limit = hungAfter`, `g.writes.limit = time.Hour`},
+	{"hung disk is not detected", singleNode, []patch{
+		{"cluster/guarded_log.go", `g.writes.limit = logWriteTimeout`, `g.writes.limit = time.Hour`},
 	}},
-	{"a new leader reckons elapsed time by its wall clock", elections, []patch{
+	{"new leader derives elapsed time from its wall clock", elections, []patch{
 		{"cluster/clocks.go", `case k != nil:`, `case k != nil && m.Elapsed == 0:`},
-		{"cluster/supervise.go", `leads, right := check.beforeLeading()`, `leads, right := true, true`},
+		{"cluster/supervisor.go", `leads, verified := check.beforeLeading()`, `leads, verified := true, true`},
 	}},
-	{"the clock of a node that boots needs no proof", boots, []patch{
-		{"cluster/clocks.go", `if leap > sureLeap && !right {`, `if leap < 0 && !right {`},
+	{"clock is trusted at boot", boots, []patch{
+		{"cluster/clocks.go", `if leap > maxUnverifiedLeap && !verified {`, `if leap < 0 && !verified {`},
 	}},
-	{"an installed copy does not become the state", copies, []patch{
+	{"installed snapshot is not loaded", snapshots, []patch{
 		{"cluster/replica.go", `r.state, r.configuration = state, configuration`, `r.configuration = configuration`},
 	}},
-	{"a step starts before the last one that it needs has ended", lone, []patch{
+	{"step starts before its last dependency finishes", singleNode, []patch{
 		{"store/followup.go", `other.open--; other.open > 0 {`, `other.open--; other.open > 1 {`},
 	}},
-	{"a run ends before its last step", lone, []patch{
+	{"run finishes before its last step", singleNode, []patch{
 		{"store/followup.go", `r.Steps().Ending == 0 || f.live > 0 {`, `r.Steps().Ending == 0 || f.live > 1 {`},
 	}},
-	{"a step that has failed is forgotten", lone, []patch{
+	{"step failure is ignored", singleNode, []patch{
 		{"store/followup.go", `next.steps().Failed = n.fault()`, `next.steps().Paused = false`},
 	}},
-	{"what was done first is undone first", lone, []patch{
+	{"compensation runs in forward order", singleNode, []patch{
 		{"store/followup.go", `range slices.Backward(f.late) {`, `range slices.All(f.late) {`},
 	}},
-	{"only the last message is kept", lone, []patch{
+	{"only the last signal is buffered", singleNode, []patch{
 		{"store/signals.go", `append(slices.Clip(st.Signals), message)`, `[]Signal{message}`},
 	}},
-	{"an answer counts before what the question needs", "./store TestSignal_WaitsForWhatTheQuestionNeeds", []patch{
+	{"signal is delivered before its dependencies finish", "./store TestSignal_WaitsForWhatTheQuestionNeeds", []patch{
 		{"store/signals.go", `step != nil && step.Step.tie.open == 0`, `step != nil`},
 		{"store/steps.go", `		if open == 0 {
 			s.ends.answer(r)
 		}`, `		s.ends.answer(r)`},
 	}},
-	{"a retry repeats what has succeeded", lone, []patch{
+	{"retry repeats successful steps", singleNode, []patch{
 		{"internal/workflow/flow.go", `case try < int64(revived) && (r.State != store.Succeeded || f.tidied(r)):`, `case try < int64(revived):`},
 	}},
-	{"a step is skipped because another one has ended", lone, []patch{
+	{"successful dependency skips a step", singleNode, []patch{
 		{"store/followup.go", `other.run != n.Step.Parent && n.State != Succeeded`, `other.run != n.Step.Parent && (n.State != Succeeded || other.open > 1)`},
 	}},
-	{"what has gone well is undone", lone, []patch{
+	{"successful workflow is compensated", singleNode, []patch{
 		{"store/followup.go", `case step.Step.When == StepUndo && !bad:`, `case false:`},
 	}},
-	{"the steps of a live workflow go with their hour", drops, []patch{
+	{"retention prunes steps of a live workflow", retention, []patch{
 		{"store/history.go", `steps = min(steps, seg.Steps); steps > 0 {`, `steps = min(steps, seg.Steps, 0); steps > 0 {`},
 	}},
-	{"a worker starts runs however long it is cut off", contact, []patch{
+	{"partitioned worker keeps starting runs", contact, []patch{
 		{"internal/session/contact.go", `k.cfg.Pool.StartUntil(time.Now().Add(k.cfg.TTL - ago))`, `k.cfg.Pool.StartUntil(time.Time{})`},
 	}},
-	{"a worker's clock stands still while its machine sleeps", sleeps, []patch{
-		{"worker/pool.go", `now.at+int64(p.asleepLocked(now)-p.slept) > p.bound`, `now.at > p.bound`},
+	{"worker ignores system suspend", sleeps, []patch{
+		{"worker/start_deadline.go", `now.at+int64(d.suspended(now)-d.base) > d.at`, `now.at > d.at`},
 	}},
-	{"a worker begins before it has delivered what is left", spools, []patch{
+	{"worker opens a session before delivering spooled results", spools, []patch{
 		{"worker/remote/worker.go", `	if err := w.deliver(ctx); err != nil {
 		return nil, err
 	}
@@ -284,12 +284,12 @@ var mutants = []struct {
 		return nil, err
 	}`},
 	}},
-	{"a worker that drains lets go of the leader", drains, []patch{
+	{"draining worker disconnects", drains, []patch{
 		{"worker/remote/worker.go", `	err = w.drain(work, pool, why == nil)
 	stop()`, `	stop()
 	err = w.drain(context.WithoutCancel(work), pool, why == nil)`},
 	}},
-	{"a relay answers pings itself", relayed, []patch{
+	{"relay responds to pings itself", relayed, []patch{
 		{"internal/session/line.go", `		if err := to.Send(f); err != nil {`, `		if p, ok := f.(*Ping); ok {
 			if err := from.Send(&Pong{Sent: p.Sent, SentWall: p.Wall, Got: p.Sent, GotWall: p.Wall, At: p.Sent}); err != nil {
 				return err
@@ -298,13 +298,13 @@ var mutants = []struct {
 		}
 		if err := to.Send(f); err != nil {`},
 	}},
-	{"a step of a paused run starts", lone, []patch{
+	{"step of a paused run starts", singleNode, []patch{
 		{"store/runs.go", `r = s.live[r.Step.Parent]`, `r = nil`},
 	}},
-	{"the log does not wait for its archive", "./cluster TestEntries_stay_until_they_are_archived", []patch{
+	{"log is compacted before it is archived", "./cluster TestEntries_RetainedUntilArchived", []patch{
 		{"cluster/archive.go", `return min(durable, archived+minTrailing)`, `return durable`},
 	}},
-	{"the archive has what was never committed", theirPast, []patch{
+	{"archive includes uncommitted entries", historicalViews, []patch{
 		{"cluster/archive.go", `	applied, inst := n.Applied(), n.inst.Load()
 `, `	applied, inst := uint64(0), n.inst.Load()
 	if inst != nil {
@@ -312,62 +312,62 @@ var mutants = []struct {
 	}
 `},
 	}},
-	{"the past goes on too far", theirPast, []patch{
+	{"historical view includes a later entry", historicalViews, []patch{
 		{"internal/backup/archive/archive.go", `last > end || !yield(e, nil) {`, `!yield(e, nil) || last > end {`},
 	}},
-	{"a restored copy goes on with the wrong entry", pasts + "TestRestoreAt_goes_back_to_any_moment", []patch{
+	{"restore skips an entry", clusterTests + "TestRestoreAt_AnyTime", []patch{
 		{"internal/node/restore.go", `s.archive.Entries(img.Meta.Index)`, `s.archive.Entries(img.Meta.Index + 1)`},
 	}},
-	{"a copy from before a gap is restored", "./internal/backup/archive TestCopy_says_which_times_can_be_restored", []patch{
+	{"restore uses a backup from before a gap", "./internal/backup/archive TestCopy_says_which_times_can_be_restored", []patch{
 		{"internal/backup/archive/reach.go", `first <= c.Index && c.Index <= index`, `first >= 0 && c.Index <= index`},
 	}},
-	{"fences jump by as much after each restore", pasts + "TestRestore_fences_are_above_all_that_were_given_out", []patch{
+	{"restore advances fences by a fixed amount", clusterTests + "TestRestore_FencesKeepIncreasing", []patch{
 		{"internal/node/restore.go", `first := second<<20 |`, `first := m.Fence + 1<<20 + 0*second |`},
 	}},
-	{"the past has the history of today", pasts + "TestAt_answers_as_the_scheduler_did_then", []patch{
+	{"historical view includes later history", clusterTests + "TestAt_MatchesEarlierQueries", []patch{
 		{"internal/node/past.go", `r.State.Final() && r.Index <= s.upTo`, `r.State.Final()`},
 	}},
 }
 
-// Tests of other packages have theirs before the name.
+// Tests outside the simulations package are prefixed with their package.
 const (
-	lone    = "TestSim_one_node"
-	several = "TestSim_three_nodes"
-	givenUp = "TestSim_workers_are_given_up"
-	copies  = "TestSim_copies_are_installed"
-	members = "TestSim_members_come_and_go"
-	drops   = "TestSim_the_history_is_dropped"
+	singleNode  = "TestSim_SingleNode"
+	threeNodes  = "TestSim_ThreeNodes"
+	lostWorkers = "TestSim_LostWorkers"
+	snapshots   = "TestSim_Snapshots"
+	members     = "TestSim_MembershipChanges"
+	retention   = "TestSim_Retention"
 
-	theirPast = "TestSim_the_past_is_opened"
+	historicalViews = "TestSim_HistoricalViews"
 
 	contact = "./internal/session TestClient_StartsOnlyInContact"
 	relayed = "./internal/session TestRelay"
 	spools  = "./worker/remote TestWorker_Dir"
 	drains  = "./worker/remote TestWorker_Drains"
-	sleeps  = "./worker TestPool_StartUntil_asleep"
+	sleeps  = "./worker TestPool_StartUntilCountsSuspendTime"
 
-	crowds = "TestSim_tenants_ask_for_too_much"
+	tenantOverload = "TestSim_TenantOverload"
 
-	pasts  = "./internal/test/apitest/cluster "
-	shares = "./internal/dispatch TestTenants_get_slot_time_by_weight"
+	clusterTests = "./internal/test/apitest/cluster "
+	shares       = "./internal/dispatch TestTenants_get_slot_time_by_weight"
 
-	elections = "TestSim_clocks_are_wrong_at_elections"
-	boots     = "TestSim_clocks_are_wrong_at_boots"
+	elections = "TestSim_SkewAtElection"
+	boots     = "TestSim_SkewAtBoot"
 )
 
-// root is the module's folder, seen from this package's.
+// root is the relative path of the module root.
 const root = "../../.."
 
-// patched returns the file with the patch, which must fit in one place.
+// patched applies p, which must match exactly once.
 func patched(t *testing.T, text string, p patch) string {
 	t.Helper()
 	if n := strings.Count(text, p.old); n != 1 {
-		t.Fatalf("%s has %d places that the mutation fits, want one:\n%s", p.file, n, p.old)
+		t.Fatalf("%s: patch matches %d times, want 1:\n%s", p.file, n, p.old)
 	}
 	return strings.Replace(text, p.old, p.new, 1)
 }
 
-func TestMutants_fit_the_product(t *testing.T) {
+func TestMutants_PatchesApply(t *testing.T) {
 	for _, m := range mutants {
 		t.Run(m.name, func(t *testing.T) {
 			for _, p := range m.patches {
@@ -381,13 +381,12 @@ func TestMutants_fit_the_product(t *testing.T) {
 	}
 }
 
-// tries is how many seeds a mutant may survive.
-const tries = 8
+// maxSeeds is how many seeds are tried per mutant.
+const maxSeeds = 8
 
-// A simulator that finds nothing may be blind: each mutant has to be caught.
-func TestMutants_are_caught(t *testing.T) {
+func TestMutants_AreCaught(t *testing.T) {
 	if os.Getenv("ESCAPEMENT_MUTANTS") == "" {
-		t.Skip("ESCAPEMENT_MUTANTS is not set; it takes a build and some simulations for each mutant")
+		t.Skip("builds and simulates each mutant; run make sim-mutants")
 	}
 	for _, m := range mutants {
 		t.Run(m.name, func(t *testing.T) {
@@ -396,25 +395,25 @@ func TestMutants_are_caught(t *testing.T) {
 				pkg, test = simulations, m.test
 			}
 			bin := build(t, pkg, m.patches)
-			for seed := 1; seed <= tries; seed++ {
+			for seed := 1; seed <= maxSeeds; seed++ {
 				run := exec.CommandContext(t.Context(), bin, "-test.run", "^"+test+"$")
 				run.Dir = filepath.Join(root, pkg)
 				run.Env = append(os.Environ(), fmt.Sprint("ESCAPEMENT_SEED=", seed))
 				out, err := run.CombinedOutput()
 				if err != nil {
-					t.Logf("caught by seed %d: %s", seed, verdict(string(out)))
+					t.Logf("caught by seed %d: %s", seed, firstViolation(string(out)))
 					return
 				}
 			}
-			t.Errorf("%d seeds have found nothing", tries)
+			t.Errorf("mutant survived %d seeds", maxSeeds)
 		})
 	}
 }
 
-// simulations is the package that has them, below root.
+// simulations is the package of the TestSim tests.
 const simulations = "./internal/test/apitest/cluster"
 
-// build makes the tests of a package with the patches laid over the sources.
+// build compiles a package's tests with the patches as an overlay.
 func build(t *testing.T, pkg string, patches []patch) (bin string) {
 	t.Helper()
 	dir := t.TempDir()
@@ -459,11 +458,10 @@ func build(t *testing.T, pkg string, patches []patch) (bin string) {
 	return bin
 }
 
-// verdict returns the first breach that a simulation reports.
-func verdict(out string) string {
-	_, rest, found := strings.Cut(out, "breaks promises:\n")
+func firstViolation(out string) string {
+	_, rest, found := strings.Cut(out, "violates invariants:\n")
 	if !found {
-		return "it does not end well:\n" + out[:min(len(out), 500)]
+		return "test failed:\n" + out[:min(len(out), 500)]
 	}
 	first, _, _ := strings.Cut(rest, "\n")
 	return strings.TrimSpace(first)

@@ -13,49 +13,48 @@ import (
 	"github.com/escapement-go/scheduler/internal/clock"
 )
 
-// A Network carries streams between the nodes of one bubble. Bytes take time, may be held up in one direction only, and
-// connections break. Like TCP it neither loses, doubles nor reorders bytes within a connection. But a connection may
-// break before an answer, or for its sender only, see [Path]. What the sender then asks for again over the next
-// connection comes twice, or first. Safe for concurrent use.
+// A Network simulates TCP in virtual time. Within a connection it never loses,
+// duplicates or reorders bytes, but it delays them, partitions directions and
+// resets connections; see [Path]. It is safe for concurrent use.
 type Network struct {
-	mu        sync.Mutex // guards all below, and the flows
-	rng       *rand.Rand
-	usual     Path
-	links     map[link]Path
-	names     map[string]string
-	listeners map[string]*listener
-	conns     map[*conn]struct{}
-	silent    map[string]bool // machines that are gone: they do not even refuse
-	severed   int             // connections that died with what was under way
-	changed   chan struct{}   // closed by the next change of links, listeners or machines
+	mu          sync.Mutex // also guards all connections
+	rng         *rand.Rand
+	defaultPath Path
+	links       map[link]Path
+	names       map[string]string
+	listeners   map[string]*listener
+	conns       map[*conn]struct{}
+	silent      map[string]bool // powered-off hosts, which send no resets
+	severed     int             // see Path.Severs
+	changed     chan struct{}   // closed on the next topology change
 }
 
 // link is a direction between two nodes.
 type link struct{ from, to string }
 
-// A Path is how bytes fare in one direction.
+// A Path describes one direction of a link.
 type Path struct {
-	Latency time.Duration // at least; more than 0, or the bubble's clock would not move
-	Jitter  time.Duration // at most this is added, at random
-	Cut     bool          // nothing arrives; what was sent does once the cut is over
+	Latency time.Duration // minimum delay; must be positive for time to advance
+	Jitter  time.Duration // maximum random extra delay
+	Cut     bool          // data is held until the partition heals
 
-	// Severs is after how many writes in a hundred the connection dies for the one
-	// who writes. What was sent arrives nevertheless, up to Late after its time, and
-	// the answers are lost.
+	// Severs is the percentage of writes after which the connection is reset for
+	// the writer only. The data still arrives, delayed by up to Late, and responses
+	// are lost.
 	Severs int
 	Late   time.Duration
 }
 
-// NewNetwork returns a network whose links are all as usual.
-func NewNetwork(seed uint64, usual Path) *Network {
+// NewNetwork returns a network whose links all use the given path.
+func NewNetwork(seed uint64, fallback Path) *Network {
 	return &Network{
-		rng: rand.New(rand.NewPCG(seed, 0x6e6574)), usual: usual,
+		rng: rand.New(rand.NewPCG(seed, 0x6e6574)), defaultPath: fallback,
 		links: make(map[link]Path), names: make(map[string]string), listeners: make(map[string]*listener),
 		conns: make(map[*conn]struct{}), silent: make(map[string]bool), changed: make(chan struct{}),
 	}
 }
 
-// SetPath changes how bytes fare from one node to another.
+// SetPath configures the path from one node to another.
 func (n *Network) SetPath(from, to string, p Path) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -69,7 +68,7 @@ func (n *Network) SetPath(from, to string, p Path) {
 	n.fireLocked()
 }
 
-// Path returns how bytes fare from one node to another.
+// Path returns the path from one node to another.
 func (n *Network) Path(from, to string) Path {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -80,17 +79,17 @@ func (n *Network) pathLocked(l link) Path {
 	if p, ok := n.links[l]; ok {
 		return p
 	}
-	return n.usual
+	return n.defaultPath
 }
 
-// SetCut cuts one direction, or ends the cut.
+// SetCut partitions or reconnects one direction.
 func (n *Network) SetCut(from, to string, cut bool) {
 	p := n.Path(from, to)
 	p.Cut = cut
 	n.SetPath(from, to, p)
 }
 
-// Heal makes all links as usual.
+// Heal restores the default path on all links.
 func (n *Network) Heal() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -112,15 +111,14 @@ func (n *Network) Reset(a, b string) {
 	}
 }
 
-// SetName makes a name stand for an address, until it is made to stand for
-// another.
+// SetName points a name at an address, like a DNS record.
 func (n *Network) SetName(name, addr string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.names[name] = addr
 }
 
-// Severed returns how many connections have died with what was under way.
+// Severed returns the number of connections reset through Path.Severs.
 func (n *Network) Severed() int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -132,7 +130,7 @@ func (n *Network) fireLocked() {
 	n.changed = make(chan struct{})
 }
 
-// delayLocked draws how long something takes on a link.
+// delayLocked returns a random delay for a link.
 func (n *Network) delayLocked(l link) time.Duration {
 	p := n.pathLocked(l)
 	d := p.Latency
@@ -142,15 +140,14 @@ func (n *Network) delayLocked(l link) time.Duration {
 	return max(d, time.Microsecond)
 }
 
-// A Host is the network as one life of a node's process sees it. It implements
-// the cluster's Network.
+// A Host is one process's view of the network. It implements cluster.Network.
 type Host struct {
 	net  *Network
 	node string
 	dead bool // guarded by net.mu
 }
 
-// Host begins a life of a node. What an earlier life left unanswered breaks.
+// Host attaches a new process and resets connections to the node's previous one.
 func (n *Network) Host(node string) *Host {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -164,8 +161,8 @@ func (n *Network) Host(node string) *Host {
 	return &Host{net: n, node: node}
 }
 
-// Kill ends the life: its connections and listeners are gone. The peers get
-// resets, or, if the whole machine went, no answer at all.
+// Kill closes the process's connections and listeners. Peers get resets unless
+// machine is set, which simulates power loss.
 func (h *Host) Kill(machine bool) {
 	n := h.net
 	n.mu.Lock()
@@ -197,7 +194,7 @@ func (h *Host) Kill(machine bool) {
 	n.fireLocked()
 }
 
-// Listen opens an address of the node.
+// Listen listens on addr.
 func (h *Host) Listen(addr string) (net.Listener, error) {
 	n := h.net
 	n.mu.Lock()
@@ -208,14 +205,13 @@ func (h *Host) Listen(addr string) (net.Listener, error) {
 	if n.listeners[addr] != nil {
 		return nil, fmt.Errorf("sim: listen %s: %w", addr, syscall.EADDRINUSE)
 	}
-	const backlog = 128 // as many as wait to be accepted on a usual machine
+	const backlog = 128 // a typical somaxconn
 	l := &listener{host: h, at: addr, queue: make(chan net.Conn, backlog), closed: make(chan struct{})}
 	n.listeners[addr] = l
 	n.fireLocked()
 	return l, nil
 }
 
-// connectTimeout is when a connection that gets no answer is given up.
 const connectTimeout = 20 * time.Second
 
 // Dial connects to an address or a name.
@@ -243,8 +239,8 @@ func (h *Host) Dial(ctx context.Context, addr string) (net.Conn, error) {
 	}
 }
 
-// connect says how a try to connect begins: with a delay after which it is
-// decided, or, as nothing gets through, with a wait.
+// connect starts a connection attempt. It returns the handshake delay or, if the
+// target is unreachable, a channel to wait on.
 func (h *Host) connect(addr string) (wait <-chan struct{}, delay time.Duration, err error) {
 	n := h.net
 	n.mu.Lock()
@@ -255,11 +251,11 @@ func (h *Host) connect(addr string) (wait <-chan struct{}, delay time.Duration, 
 	l := n.findLocked(addr)
 	if l == nil {
 		for node := range n.silent {
-			if node != h.node { // nobody can tell whose address it was: no answer is what it gives
+			if node != h.node { // the address may belong to this powered-off host
 				return n.changed, 0, nil
 			}
 		}
-		return nil, n.usual.Latency, nil
+		return nil, n.defaultPath.Latency, nil
 	}
 	there, back := link{h.node, l.host.node}, link{l.host.node, h.node}
 	if n.pathLocked(there).Cut || n.pathLocked(back).Cut {
@@ -275,8 +271,7 @@ func (n *Network) findLocked(addr string) *listener {
 	return n.listeners[addr]
 }
 
-// establish ends a try to connect; neither a connection nor an error means that
-// the answer was lost.
+// establish completes an attempt. It returns nil, nil if a partition intervened.
 func (h *Host) establish(addr string) (net.Conn, error) {
 	n := h.net
 	n.mu.Lock()
@@ -339,7 +334,7 @@ func (l *listener) Close() error {
 	return nil
 }
 
-// closeLocked also breaks the connections that nobody has accepted.
+// closeLocked also resets connections that were not accepted yet.
 func (l *listener) closeLocked() {
 	if l.over {
 		return

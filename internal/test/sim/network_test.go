@@ -17,7 +17,7 @@ import (
 
 const latency = 5 * time.Millisecond
 
-// pair connects a with b, who listens.
+// pair returns both ends of a connection from a to b.
 func pair(t *testing.T) (n *sim.Network, hostB *sim.Host, a, b net.Conn) {
 	t.Helper()
 	n = sim.NewNetwork(1, sim.Path{Latency: latency})
@@ -57,7 +57,7 @@ func write(t *testing.T, c net.Conn, s string) {
 	}
 }
 
-func TestNetwork_bytes_take_their_time_and_keep_their_order(t *testing.T) {
+func TestNetwork_DeliversInOrderWithLatency(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, _, a, b := pair(t)
 		began := time.Now()
@@ -79,7 +79,7 @@ func TestNetwork_bytes_take_their_time_and_keep_their_order(t *testing.T) {
 	})
 }
 
-func TestNetwork_a_cut_holds_up_one_direction(t *testing.T) {
+func TestNetwork_PartitionIsOneWay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, _, a, b := pair(t)
 		n.SetCut("a", "b", true)
@@ -94,7 +94,7 @@ func TestNetwork_a_cut_holds_up_one_direction(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		if _, err := n.Host("c").Dial(ctx, "b:1"); err != nil {
-			t.Errorf("dial beside the cut: %v", err)
+			t.Errorf("dial from a third host: %v", err)
 		}
 		n.Heal()
 		if got := read(t, b, 4); string(got) != "late" {
@@ -103,7 +103,7 @@ func TestNetwork_a_cut_holds_up_one_direction(t *testing.T) {
 	})
 }
 
-func TestNetwork_what_is_on_its_way_is_held_by_a_cut(t *testing.T) {
+func TestNetwork_PartitionHoldsDataInFlight(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, _, a, b := pair(t)
 		write(t, a, "x")
@@ -115,7 +115,7 @@ func TestNetwork_what_is_on_its_way_is_held_by_a_cut(t *testing.T) {
 	})
 }
 
-func TestNetwork_a_killed_process_resets_and_a_lost_machine_is_silent(t *testing.T) {
+func TestNetwork_KillResetsButPowerLossIsSilent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, host, a, b := pair(t)
 		host.Kill(false)
@@ -145,12 +145,12 @@ func TestNetwork_a_killed_process_resets_and_a_lost_machine_is_silent(t *testing
 			t.Errorf("read once the machine is back: got %v, want %v", err, syscall.ECONNRESET)
 		}
 		if _, err := n.Host("a").Dial(t.Context(), "b:1"); !errors.Is(err, syscall.ECONNREFUSED) {
-			t.Errorf("dial while nobody listens: got %v, want %v", err, syscall.ECONNREFUSED)
+			t.Errorf("dial without a listener: got %v, want %v", err, syscall.ECONNREFUSED)
 		}
 	})
 }
 
-func TestNetwork_a_name_is_looked_up_at_each_dial(t *testing.T) {
+func TestNetwork_ResolvesNameOnEachDial(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := sim.NewNetwork(1, sim.Path{Latency: latency})
 		n.SetName("b.internal", "b:1")
@@ -168,7 +168,7 @@ func TestNetwork_a_name_is_looked_up_at_each_dial(t *testing.T) {
 	})
 }
 
-func TestNetwork_a_writer_waits_for_the_window(t *testing.T) {
+func TestNetwork_WriteBlocksOnFullWindow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, _, a, b := pair(t)
 		n.SetCut("a", "b", true)
@@ -191,7 +191,7 @@ func TestNetwork_a_writer_waits_for_the_window(t *testing.T) {
 	})
 }
 
-func TestNetwork_a_severed_connection_delivers_late_and_loses_the_answer(t *testing.T) {
+func TestNetwork_SeveredConnectionLosesResponse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, _, a, b := pair(t)
 		const late = 10 * time.Second
@@ -199,7 +199,7 @@ func TestNetwork_a_severed_connection_delivers_late_and_loses_the_answer(t *test
 		began := time.Now()
 		write(t, a, "ask")
 		if _, err := a.Read(make([]byte, 1)); !errors.Is(err, syscall.ECONNRESET) || time.Since(began) > time.Second {
-			t.Errorf("read of the answer: got %v after %v, want %v soon", err, time.Since(began), syscall.ECONNRESET)
+			t.Errorf("read response: got %v after %v, want %v promptly", err, time.Since(began), syscall.ECONNRESET)
 		}
 		if _, err := a.Write([]byte("again")); !errors.Is(err, syscall.ECONNRESET) {
 			t.Errorf("write: got %v, want %v", err, syscall.ECONNRESET)
@@ -212,7 +212,7 @@ func TestNetwork_a_severed_connection_delivers_late_and_loses_the_answer(t *test
 		}
 		write(t, b, "answer")
 		if _, err := b.Read(make([]byte, 1)); !errors.Is(err, io.EOF) {
-			t.Errorf("read after what was sent: got %v, want %v", err, io.EOF)
+			t.Errorf("read after the request: got %v, want %v", err, io.EOF)
 		}
 		if n.Severed() != 1 {
 			t.Errorf("severed: got %d, want 1", n.Severed())

@@ -14,8 +14,8 @@ const readyTimeout = time.Minute
 // replaceAll acts as an operator who replaces every node with an empty one, in
 // random order. Unlike the fault injector, the operator cannot see who votes
 // and moves on as soon as the new node reports Health.OK.
-func (w *world) replaceAll(ctx context.Context) {
-	if slices.ContainsFunc(w.nodes, func(n *node) bool { return n.ills > 0 || !w.awaitReady(ctx, n) }) {
+func (w *simulation) replaceAll(ctx context.Context) {
+	if slices.ContainsFunc(w.nodes, func(n *node) bool { return n.impairments > 0 || !w.awaitReady(ctx, n) }) {
 		return
 	}
 
@@ -27,7 +27,7 @@ func (w *world) replaceAll(ctx context.Context) {
 		w.crash(n, true) //nolint:contextcheck // a process has its own context
 		n.disk.Wipe()
 		n.joins = w.rng.IntN(2) == 0
-		w.rec.say(n.id, "--- replaced")
+		w.rec.logf(n.id, "--- replaced")
 		w.start(ctx, n)
 		if !w.awaitReady(ctx, n) {
 			return
@@ -38,12 +38,12 @@ func (w *world) replaceAll(ctx context.Context) {
 
 // awaitReady polls a node's health until it is OK. On timeout it records a
 // violation and returns false.
-func (w *world) awaitReady(ctx context.Context, n *node) bool {
+func (w *simulation) awaitReady(ctx context.Context, n *node) bool {
 	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
 	defer cancel()
 	for !n.live.s.Health(ctx).OK {
 		if !clock.Sleep(ctx, 5*time.Millisecond) {
-			w.rec.wrong(n.id, "not ready after %v: %q", readyTimeout, n.live.s.Health(ctx).Reasons)
+			w.rec.failf(n.id, "not ready after %v: %q", readyTimeout, n.live.s.Health(ctx).Reasons)
 			return false
 		}
 	}

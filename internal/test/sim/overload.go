@@ -8,27 +8,27 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// In a crowd, tenants ask for more than all workers can do ([Options].Crowd). Gold is due four times as much as silver: its weight is that
-// of its tier, and its other bounds are those of all tenants.
+// Tenants of the [Options].Overload workload. gold inherits a weight of 4 from tier
+// and its other limits from AnyTenant.
 const (
 	gold   = "gold"
 	silver = "silver"
 	tier   = "tier"
 )
 
-// crowdSlots is how many runs each node executes at a time then.
-const crowdSlots = 8
+// overloadSlots is each node's concurrency under this workload.
+const overloadSlots = 8
 
-// bronze has bounds that change, and iron has long runs that others may have the slots of.
+// bronze has changing limits, and iron has long preemptible runs.
 const (
 	bronze = "bronze"
 	iron   = "iron"
 )
 
-// crowdOptions are those that a crowd has instead of the usual queues, tenants and schedules.
-func crowdOptions() []scheduler.Option {
+// overloadOptions replaces the default queues, tenants and schedules.
+func overloadOptions() []scheduler.Option {
 	return []scheduler.Option{
-		scheduler.WithConcurrency(crowdSlots),
+		scheduler.WithConcurrency(overloadSlots),
 		scheduler.WithTenant(scheduler.AnyTenant, scheduler.Tenant{MaxWaiting: 120, MaxSchedules: 2, Calls: scheduler.Rate{N: 40, Per: time.Second}}),
 		scheduler.WithTenant(tier, scheduler.Tenant{Weight: 4}),
 		scheduler.WithTenant(gold, scheduler.Tenant{Like: tier}),
@@ -37,8 +37,8 @@ func crowdOptions() []scheduler.Option {
 	}
 }
 
-// crowd makes one call of a tenant.
-func (c *client) crowd(ctx context.Context) {
+// overloadCall makes one random call for a tenant.
+func (c *client) overloadCall(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
 	switch c.rng.IntN(16) {
@@ -53,26 +53,26 @@ func (c *client) crowd(ctx context.Context) {
 	case 12, 13:
 		c.burst(ctx, 4, Slow, 2*time.Second, scheduler.Priority(scheduler.Critical))
 	case 14:
-		c.rebound(ctx)
+		c.changeTenant(ctx)
 	default:
-		c.plan(ctx)
+		c.changeTenantSchedule(ctx)
 	}
 }
 
-// burst asks for runs that take up to a time.
-func (c *client) burst(ctx context.Context, n int, kind Kind, longest time.Duration, opts ...scheduler.RunOption) {
+// burst enqueues n runs that each take up to longest.
+func (c *client) burst(ctx context.Context, n int, kind WorkKind, longest time.Duration, opts ...scheduler.RunOption) {
 	c.n++
 	call := Call{Op: OpEnqueue, Work: Work{Kind: kind, N: c.n, For: longest/2 + time.Duration(c.rng.Int64N(int64(longest/2)))}}
 	calls := make([]scheduler.Call, n)
 	for i := range calls {
 		calls[i] = job.With(call.Work, opts...)
 	}
-	c.ask(ctx, call, calls)
+	c.submit(ctx, call, calls)
 }
 
-// rebound sets other bounds of one tenant, or pauses it.
-func (c *client) rebound(ctx context.Context) {
-	s := c.life.s
+// changeTenant pauses, resumes or reconfigures bronze.
+func (c *client) changeTenant(ctx context.Context) {
+	s := c.proc.s
 	c.do(Call{Op: OpQueue, Target: bronze}, func() error {
 		switch c.rng.IntN(4) {
 		case 0:
@@ -85,9 +85,9 @@ func (c *client) rebound(ctx context.Context) {
 	})
 }
 
-// plan makes a schedule of a tenant that may have two, or deletes one.
-func (c *client) plan(ctx context.Context) {
-	s, id := c.life.s, fmt.Sprint("plan", c.rng.IntN(4))
+// changeTenantSchedule creates or deletes one of four schedules under a quota of two.
+func (c *client) changeTenantSchedule(ctx context.Context) {
+	s, id := c.proc.s, fmt.Sprint("plan", c.rng.IntN(4))
 	if c.rng.IntN(3) == 0 {
 		c.do(Call{Op: OpDelete, Target: id}, func() error { return s.DeleteSchedule(ctx, id) })
 		return
@@ -97,14 +97,14 @@ func (c *client) plan(ctx context.Context) {
 	})
 }
 
-// long works in parts. With an odd number it keeps how far it has come.
-func long(ctx context.Context, x *scheduler.Execution, w Work) error {
+// runLong works in parts, with checkpoints if w.N is odd.
+func runLong(ctx context.Context, x *scheduler.Execution, w Work) error {
 	const part = 5 * time.Second
 	var done time.Duration
-	x.Resume(&done) //nolint:contextcheck // it reads what the attempt has
+	x.Resume(&done) //nolint:contextcheck // only reads the attempt's state
 	for ; done < w.For; done += part {
 		if w.N%2 == 1 {
-			if err := x.Checkpoint(done); err != nil { //nolint:contextcheck // it is written though the handler is told to stop
+			if err := x.Checkpoint(done); err != nil { //nolint:contextcheck // must be written even after cancellation
 				return err
 			}
 		}

@@ -14,25 +14,25 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// life is one process of a node.
-type life struct {
-	world *world
-	node  *node
-	host  *Host
-	s     *scheduler.Scheduler
+// process is a node between one start and its shutdown or crash.
+type process struct {
+	sim  *simulation
+	node *node
+	host *Host
+	s    *scheduler.Scheduler
 
-	dead    atomic.Bool     // killed, or about to end by itself: what it does does not count
-	up      atomic.Bool     // it has started
-	leaving atomic.Bool     // it is being taken out of the cluster: it may park
-	ctx     context.Context //nolint:containedctx // the process
+	dead    atomic.Bool     // stopped; its actions are ignored
+	up      atomic.Bool     // Start succeeded
+	leaving atomic.Bool     // being removed, so parking is expected
+	ctx     context.Context //nolint:containedctx // the process's lifetime
 	kill    context.CancelFunc
 	clients sync.WaitGroup
-	ended   chan struct{} // closed once Start has failed or returned
+	ended   chan struct{} // closed when Start returns
 	client  context.CancelFunc
 }
 
-// current returns the life that has started, or nil.
-func (n *node) current() *life {
+// current returns the node's running process, or nil.
+func (n *node) current() *process {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.live != nil && n.live.up.Load() && !n.live.dead.Load() {
@@ -41,21 +41,20 @@ func (n *node) current() *life {
 	return nil
 }
 
-func (n *node) setLive(l *life) {
+func (n *node) setLive(l *process) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.live = l
 }
 
-// start begins a life of a node. It does not wait until the life has started: a
-// node without a majority does not.
-func (w *world) start(ctx context.Context, n *node) {
-	l := &life{world: w, node: n, ended: make(chan struct{})}
+// start launches a process without waiting for Start, which blocks without a quorum.
+func (w *simulation) start(ctx context.Context, n *node) {
+	l := &process{sim: w, node: n, ended: make(chan struct{})}
 	l.ctx, l.kill = context.WithCancel(ctx)
-	number := n.lives
-	n.lives++
+	number := n.starts
+	n.starts++
 	l.host = w.net.Host(n.id)
-	addr := fmt.Sprintf("%s:%d", n.id, 7000+number) // another one after each restart
+	addr := fmt.Sprintf("%s:%d", n.id, 7000+number) // changes on every restart
 	w.net.SetName(n.id+".sim", addr)
 	peers := make(map[string]string)
 	for _, p := range w.nodes {
@@ -68,9 +67,9 @@ func (w *world) start(ctx context.Context, n *node) {
 		}
 	}
 
-	w.rec.say(n.id, "--- starts, life %d", number)
+	w.rec.logf(n.id, "--- starting process %d", number)
 	mount := n.disk.Mount()
-	s, err := w.o.New(Life{
+	s, err := w.o.New(ProcessConfig{
 		ID: n.id, Number: number, Addr: addr, Peers: peers, Join: join, Clock: n.clock, Host: l.host, Logger: l.logger(),
 		Options: l.options(), Trailing: w.o.Trailing, OpenLog: mount.OpenLog,
 		OpenStorage: func() *Storage {
@@ -87,29 +86,28 @@ func (w *world) start(ctx context.Context, n *node) {
 		},
 	})
 	if err != nil {
-		w.rec.wrong(n.id, "New: %v", err)
+		w.rec.failf(n.id, "New: %v", err)
 		close(l.ended)
 		return
 	}
 
 	l.s = s
 	n.setLive(l)
-	w.zombies.Go(l.begin) // ends when the scheduler has started, or cannot
+	w.zombies.Go(l.begin)
 }
 
-// begin starts the scheduler and its clients. A start that fails because of the
-// disk is repeated by a new life, as a supervisor of processes would.
-func (l *life) begin() {
+// begin starts the scheduler and its clients. Disk errors are expected; see retryStart.
+func (l *process) begin() {
 	defer close(l.ended)
 	err := l.s.Start(l.ctx)
 	switch {
 	case l.dead.Load():
 	case err != nil:
-		l.world.rec.say(l.node.id, "start: %v", err)
-		disk := errors.Is(err, ErrIO) || errors.Is(err, ErrFull) || errors.Is(err, cluster.ErrStorage) // the last is of the leader's too
+		l.sim.rec.logf(l.node.id, "start: %v", err)
+		disk := errors.Is(err, ErrIO) || errors.Is(err, ErrFull) || errors.Is(err, cluster.ErrStorage) // ErrStorage may come from the leader
 		out := l.leaving.Load() && errors.Is(err, scheduler.ErrParked)
 		if !disk && !out && l.ctx.Err() == nil {
-			l.world.rec.wrong(l.node.id, "start: %v", err)
+			l.sim.rec.failf(l.node.id, "start: %v", err)
 		}
 	default:
 		l.up.Store(true)
@@ -119,50 +117,50 @@ func (l *life) begin() {
 	}
 }
 
-// look notes the digest of the state, and who leads.
-func (l *life) look() {
-	node := l.world.o.Inside(l.s)
+// sample records the state digest and leadership.
+func (l *process) sample() {
+	node := l.sim.o.ClusterNode(l.s)
 	if node == nil || l.dead.Load() {
 		return
 	}
-	l.hear()
+	l.sampleHealth()
 	st := node.Status()
 	if st.Parked != nil {
 		if l.leaving.Load() {
 			return
 		}
-		l.world.rec.wrong(l.node.id, "is parked: %v", st.Parked)
+		l.sim.rec.failf(l.node.id, "is parked: %v", st.Parked)
 		return
 	}
 
 	if node.Leading() {
-		l.world.mu.Lock()
-		l.world.leaders[st.Term] = l.node.id
-		l.world.mu.Unlock()
+		l.sim.mu.Lock()
+		l.sim.leaders[st.Term] = l.node.id
+		l.sim.mu.Unlock()
 	}
 
 	var v Sample
 	node.View(func(s *store.State) { v = Sample{Node: l.node.id, Index: s.Meta().Index, Digest: s.Digest()} })
 	if !l.dead.Load() {
-		l.world.rec.sample(v)
+		l.sim.rec.sample(v)
 	}
 }
 
-// hear notes what the node says of itself while its disk is stuck.
-func (l *life) hear() {
+// sampleHealth records the node's health if its disk is stalled.
+func (l *process) sampleHealth() {
 	stuck := l.node.disk.stuck()
 	if stuck < time.Second {
 		return
 	}
 	h := l.s.Health(l.ctx)
 	if !l.dead.Load() {
-		l.world.rec.word(Word{Node: l.node.id, At: time.Now(), Stuck: stuck, OK: h.OK, Role: h.Role})
+		l.sim.rec.healthSample(HealthSample{Node: l.node.id, At: time.Now(), Stuck: stuck, OK: h.OK, Role: h.Role})
 	}
 }
 
-// crash ends the life at once. The goroutines of the process cannot be stopped,
-// but nothing they do counts any more: the disk and the network ignore them.
-func (w *world) crash(n *node, machine bool) {
+// crash kills a process. Its goroutines keep running for a while, but the disk and
+// network ignore them.
+func (w *simulation) crash(n *node, machine bool) {
 	l := n.live
 	if l == nil {
 		return
@@ -174,42 +172,42 @@ func (w *world) crash(n *node, machine bool) {
 	w.unwind(l)
 }
 
-// unwind lets the goroutines of a dead process end.
-func (w *world) unwind(l *life) {
+// unwind stops a dead process's goroutines.
+func (w *simulation) unwind(l *process) {
 	l.kill()
-	w.zombies.Go(func() { // ends when the process has unwound
+	w.zombies.Go(func() {
 		<-l.ended
 		l.clients.Wait()
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(l.ctx), time.Millisecond)
 		defer cancel()
-		_ = l.s.Shutdown(ctx) // whatever it says, nobody hears it
+		_ = l.s.Shutdown(ctx) // the process is dead
 	})
 }
 
-// dismiss ends the clients of a process, who are to heed their contexts at once.
-func (w *world) dismiss(l *life) {
+// stopClients cancels a process's clients and checks that they return promptly.
+func (w *simulation) stopClients(l *process) {
 	if l.client != nil {
 		l.client()
 	}
 	gone := make(chan struct{})
-	go func() { // ends when the clients have
+	go func() {
 		defer close(gone)
 		l.clients.Wait()
 	}()
 	select {
 	case <-gone:
 		return
-	case <-time.After(heed):
+	case <-time.After(contextGrace):
 	}
-	w.rec.wrong(l.node.id, "a call goes on %v after its context has ended", heed)
+	w.rec.failf(l.node.id, "call still running %v after its context was done", contextGrace)
 	l.node.disk.Heal()
 	w.net.Heal()
 	<-gone
 }
 
-// shutdown ends the life in order and returns how long that took, and its error. One
-// that does not come to start, because its disk hangs, is killed.
-func (w *world) shutdown(n *node, within time.Duration) (time.Duration, error) {
+// shutdown stops a process gracefully and returns the duration and error. A process
+// stuck in Start is killed.
+func (w *simulation) shutdown(n *node, within time.Duration) (time.Duration, error) {
 	l := n.live
 	if l == nil {
 		return 0, nil
@@ -217,7 +215,7 @@ func (w *world) shutdown(n *node, within time.Duration) (time.Duration, error) {
 	select {
 	case <-l.ended:
 	case <-time.After(within):
-		w.rec.say(n.id, "--- killed while it starts")
+		w.rec.logf(n.id, "--- killed during startup")
 		w.crash(n, false)
 		return 0, nil
 	}
@@ -227,39 +225,39 @@ func (w *world) shutdown(n *node, within time.Duration) (time.Duration, error) {
 	began := time.Now()
 	err := l.s.Shutdown(ctx)
 	took := time.Since(began)
-	w.dismiss(l)
+	w.stopClients(l)
 	if err != nil {
-		w.rec.say(n.id, "shutdown: %v", err)
+		w.rec.logf(n.id, "shutdown: %v", err)
 	}
-	w.rec.say(n.id, "--- shut down in %v", took)
+	w.rec.logf(n.id, "--- shut down in %v", took)
 	l.dead.Store(true)
 	l.kill()
 	l.host.Kill(false)
-	n.disk.Crash() // a shutdown that failed may have left something under way
+	n.disk.Crash() // a failed shutdown may leave writes pending
 	n.setLive(nil)
 	return took, err
 }
 
-// terminate begins a shutdown and kills the process in the middle of it.
-func (w *world) terminate(ctx context.Context, n *node, patience time.Duration) {
+// terminate kills a process partway through its shutdown.
+func (w *simulation) terminate(ctx context.Context, n *node, timeout time.Duration) {
 	if l := n.current(); l != nil {
-		w.zombies.Go(func() { //nolint:contextcheck // a process has a context of its own; ends soon after it is dead
+		w.zombies.Go(func() { //nolint:contextcheck // a process has its own context
 			within, cancel := context.WithTimeout(context.WithoutCancel(l.ctx), time.Minute)
 			defer cancel()
-			_ = l.s.Shutdown(within) // whatever it says, nobody hears it
+			_ = l.s.Shutdown(within) // the process is dead
 		})
-		clock.Sleep(ctx, patience)
+		clock.Sleep(ctx, timeout)
 	}
-	w.crash(n, false) //nolint:contextcheck // a process has a context of its own
+	w.crash(n, false) //nolint:contextcheck // a process has its own context
 }
 
-// leader returns the node that leads, or nil.
-func (w *world) leader() *node {
+// leader returns the leader with the highest term, or nil.
+func (w *simulation) leader() *node {
 	var found *node
 	var term uint64
 	for _, n := range w.nodes {
 		if l := n.current(); l != nil {
-			inside := w.o.Inside(l.s)
+			inside := w.o.ClusterNode(l.s)
 			if st := inside.Status(); st.Role == cluster.Leader && st.Term >= term {
 				found, term = n, st.Term
 			}

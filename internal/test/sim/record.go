@@ -7,41 +7,41 @@ import (
 	"time"
 )
 
-// recorder keeps what happens, while it happens.
+// recorder collects the events of a running simulation.
 type recorder struct {
-	mu      sync.Mutex // guards all below
-	began   time.Time
-	lines   []string
-	calls   []Call
-	facts   []Fact
-	samples []Sample
-	words   []Word
-	claims  []Claim
-	faults  []string // what must not happen at all
+	mu            sync.Mutex
+	began         time.Time
+	lines         []string
+	calls         []Call
+	handlerEvents []HandlerEvent
+	samples       []Sample
+	health        []HealthSample
+	gateReports   []GateReport
+	violations    []string
 
-	installs int // copies of a leader's state
+	installs int // snapshots installed
 }
 
-func (r *recorder) say(node, format string, args ...any) {
+func (r *recorder) logf(node, format string, args ...any) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.sayLocked(node, fmt.Sprintf(format, args...))
+	r.logLocked(node, fmt.Sprintf(format, args...))
 }
 
-func (r *recorder) sayLocked(node, text string) {
+func (r *recorder) logLocked(node, text string) {
 	r.lines = append(r.lines, fmt.Sprintf("%12.6f %-4s %s", time.Since(r.began).Seconds(), node, text))
 }
 
-// wrong notes what must not happen at all.
-func (r *recorder) wrong(node, format string, args ...any) {
+// failf records a violation.
+func (r *recorder) failf(node, format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.sayLocked(node, "!!! "+text)
-	r.faults = append(r.faults, node+": "+text)
+	r.logLocked(node, "!!! "+text)
+	r.violations = append(r.violations, node+": "+text)
 }
 
-// begin notes a call that begins, and returns its number.
+// begin records the start of a call and returns its index.
 func (r *recorder) begin(c Call) int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -50,31 +50,30 @@ func (r *recorder) begin(c Call) int {
 	return len(r.calls) - 1
 }
 
-// end notes the answer of a call.
+// end records the outcome of a call.
 func (r *recorder) end(number int, settle func(c *Call)) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	c := &r.calls[number]
 	c.End = time.Now()
 	settle(c)
-	if c.Answer == Done || c.Answer == Conflict || c.Answer == Missing {
+	if c.Outcome == Done || c.Outcome == Conflict || c.Outcome == Missing {
 		return
 	}
-	r.sayLocked(c.Node, fmt.Sprintf("%s %s %v: %s", c.Op, c.Target, c.Runs, c.Err))
+	r.logLocked(c.Node, fmt.Sprintf("%s %s %v: %s", c.Op, c.Target, c.Runs, c.Err))
 }
 
-func (r *recorder) fact(f Fact) {
+func (r *recorder) handlerEvent(f HandlerEvent) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.facts = append(r.facts, f)
+	r.handlerEvents = append(r.handlerEvents, f)
 }
 
-// installed notes that a copy of a leader's state has taken the place of a node's.
 func (r *recorder) installed(node string, index uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.installs++
-	r.sayLocked(node, fmt.Sprintf("--- a copy is installed, at index %d", index))
+	r.logLocked(node, fmt.Sprintf("--- snapshot installed at index %d", index))
 }
 
 func (r *recorder) sample(s Sample) {
@@ -83,30 +82,29 @@ func (r *recorder) sample(s Sample) {
 	r.samples = append(r.samples, s)
 }
 
-func (r *recorder) word(w Word) {
+func (r *recorder) healthSample(w HealthSample) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.words = append(r.words, w)
+	r.health = append(r.health, w)
 }
 
-func (r *recorder) claim(c Claim) {
+func (r *recorder) gateReport(c GateReport) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.claims = append(r.claims, c)
+	r.gateReports = append(r.gateReports, c)
 }
 
-// tail is how many lines of the timeline a failure shows.
-const tail = 400
+// timelineLines is how many lines a failure prints.
+const timelineLines = 400
 
-// timeline returns the last lines.
 func (r *recorder) timeline() string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	lines := r.lines
 	head := ""
-	if n := len(lines) - tail; n > 0 {
+	if n := len(lines) - timelineLines; n > 0 {
 		lines = lines[n:]
-		head = fmt.Sprintf("(%d lines before)\n", n)
+		head = fmt.Sprintf("(%d earlier lines omitted)\n", n)
 	}
 	return head + strings.Join(lines, "\n")
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// An Applied is an entry with what applying it did.
-type Applied struct {
+// An AppliedEntry is a log entry with its results and events.
+type AppliedEntry struct {
 	Entry
 	Batch   *store.Batch
 	Elapsed int64 // the state's elapsed clock, ns
@@ -17,24 +17,24 @@ type Applied struct {
 	Events  []store.Event
 }
 
-// A Story is a history with its log replayed: what the checkers read.
-type Story struct {
+// A Trace is a History with its log replayed, as input for the checkers.
+type Trace struct {
 	*History
-	Applied []Applied
-	Digests map[uint64]uint64 // of the state at each index that was sampled
-	State   *store.State      // at the end
+	Applied []AppliedEntry
+	Digests map[uint64]uint64 // by sampled index
+	State   *store.State      // final state
 
 	offsets map[uint64]time.Duration // by term
 	leases  map[uint64]int           // index in Applied, by fence
 	last    map[store.RunID]*store.Run
 
-	miscounts Breaches             // see checkCounts
-	keys      map[store.KeyID]bool // of which runs have been at work
+	miscounts Violations           // see checkCounts
+	keys      map[store.KeyID]bool // keys that have had running attempts
 }
 
 // Replay applies the log of a history to an empty state.
-func Replay(h *History) (*Story, error) {
-	s := &Story{
+func Replay(h *History) (*Trace, error) {
+	s := &Trace{
 		History: h, Digests: make(map[uint64]uint64), State: store.NewState(),
 		offsets: make(map[uint64]time.Duration), leases: make(map[uint64]int),
 		last: make(map[store.RunID]*store.Run), keys: make(map[store.KeyID]bool),
@@ -53,7 +53,7 @@ func Replay(h *History) (*Story, error) {
 			if err := s.apply(e); err != nil {
 				return nil, err
 			}
-		case sampled[e.Index]: // nodes pass over the first entry of a leader, but a moment of the past may end with it
+		case sampled[e.Index]: // a historical view may end at a no-op
 			s.State.Advance(e.Index, e.Term)
 		default:
 			continue
@@ -66,7 +66,7 @@ func Replay(h *History) (*Story, error) {
 	return s, nil
 }
 
-func (s *Story) apply(e *Entry) error {
+func (s *Trace) apply(e *Entry) error {
 	b, err := store.DecodeBatch(e.Data)
 	if err != nil {
 		return fmt.Errorf("sim: entry %d: %w", e.Index, err)
@@ -80,9 +80,9 @@ func (s *Story) apply(e *Entry) error {
 			s.last[r.ID] = r
 		}
 	}
-	s.Applied = append(s.Applied, Applied{*e, b, s.State.Meta().Elapsed, results, slices.Clone(events)})
-	// A stamp is not younger than the write that carries it, so the most that the
-	// elapsed clock was seen ahead by is what it is ahead by.
+	s.Applied = append(s.Applied, AppliedEntry{*e, b, s.State.Meta().Elapsed, results, slices.Clone(events)})
+	// An entry is stamped before it is written, so the largest observed offset is
+	// the most accurate.
 	ahead := time.Duration(b.Elapsed - e.At.UnixNano())
 	if known, ok := s.offsets[e.Term]; !ok || ahead > known {
 		s.offsets[e.Term] = ahead
@@ -90,14 +90,13 @@ func (s *Story) apply(e *Entry) error {
 	return nil
 }
 
-// elapsedAt returns what the elapsed clock of a term's leader shows at a true
-// time.
-func (s *Story) elapsedAt(term uint64, at time.Time) int64 {
+// elapsedAt converts a true time to the elapsed time of a term's leader.
+func (s *Trace) elapsedAt(term uint64, at time.Time) int64 {
 	return at.Add(s.offsets[term]).UnixNano()
 }
 
-// leaseOf returns the entry and the record of the lease with a fence, or nil.
-func (s *Story) leaseOf(fence uint64) (*Applied, *store.Run) {
+// leaseOf returns the entry and run for a fence, or nils.
+func (s *Trace) leaseOf(fence uint64) (*AppliedEntry, *store.Run) {
 	at, ok := s.leases[fence]
 	if !ok {
 		return nil, nil

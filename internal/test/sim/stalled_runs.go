@@ -10,36 +10,36 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// startsWithin is how long a due run may wait in the calm once every gate is open for it.
-const startsWithin = 50 * time.Millisecond
+// maxStartDelay is how long an unblocked run may wait in the stable phase.
+const maxStartDelay = 50 * time.Millisecond
 
-// patrol looks, for as long as the calm lasts, for runs that are left behind: they are due, every gate says that it is open, and still they
-// do not start. It notes which gates are said to hold the others: see checkGates.
-func (w *world) patrol(ctx context.Context, calm time.Duration) {
-	end := time.Now().Add(calm)
+// watchStalledRuns reports due runs that do not start although every gate is open.
+// It records the gates of blocked runs for checkGates.
+func (w *simulation) watchStalledRuns(ctx context.Context, stable time.Duration) {
+	end := time.Now().Add(stable)
 	for time.Now().Before(end) && clock.Sleep(ctx, min(time.Second, time.Until(end))) {
 		leader := w.leader()
 		if leader == nil || w.o.Idle {
 			continue
 		}
 		l := leader.current()
-		free := l.unheld(ctx, nil)
-		for _, pause := range [...]time.Duration{startsWithin, time.Millisecond} { // the last one since a rate may open for others just when we look
+		free := l.unblockedRuns(ctx, nil)
+		for _, pause := range [...]time.Duration{maxStartDelay, time.Millisecond} { // recheck, in case a rate limit opened at that instant
 			if len(free) > 0 && clock.Sleep(ctx, pause) && w.leader() == leader {
-				free = l.unheld(ctx, free)
+				free = l.unblockedRuns(ctx, free)
 			} else {
 				free = nil
 			}
 		}
 		for id := range free {
-			w.rec.wrong(leader.id, "run %v is left behind: it is due, and nothing holds it", id)
+			w.rec.failf(leader.id, "run %v is stalled: it is due and no gate blocks it", id)
 		}
 	}
 }
 
-// unheld returns the due runs that no gate holds, and how many attempts each has had; if some are named, only those of them that have had no more
-// since.
-func (l *life) unheld(ctx context.Context, of map[scheduler.RunID]int) map[scheduler.RunID]int {
+// unblockedRuns returns the attempt counts of due runs with no closed gate. Given
+// an earlier result, it returns only the runs that are unchanged.
+func (l *process) unblockedRuns(ctx context.Context, of map[scheduler.RunID]int) map[scheduler.RunID]int {
 	free := make(map[scheduler.RunID]int)
 	for r, err := range l.s.Runs(ctx, scheduler.RunFilter{States: []scheduler.RunState{scheduler.Ready}}) {
 		if err != nil {
@@ -48,9 +48,9 @@ func (l *life) unheld(ctx context.Context, of map[scheduler.RunID]int) map[sched
 		if had, named := of[r.ID]; of != nil && (!named || had != r.Attempt) {
 			continue
 		}
-		claim := Claim{Run: store.RunID(r.ID), Index: l.world.o.Inside(l.s).Status().Applied, At: time.Now()}
+		claim := GateReport{Run: store.RunID(r.ID), Index: l.sim.o.ClusterNode(l.s).Status().Applied, At: time.Now()}
 		e, err := l.s.Explain(ctx, r.ID)
-		if err != nil || len(e.Gates) < 2 { // it has started, or waits for something else of its own
+		if err != nil || len(e.Gates) < 2 { // started, or blocked at the run level
 			continue
 		}
 		closed := slices.IndexFunc(e.Gates, func(g scheduler.Gate) bool { return !g.Open })
@@ -59,7 +59,7 @@ func (l *life) unheld(ctx context.Context, of map[scheduler.RunID]int) map[sched
 			continue
 		}
 		claim.Gate = e.Gates[closed].Name
-		l.world.rec.claim(claim)
+		l.sim.rec.gateReport(claim)
 	}
 	return free
 }

@@ -9,29 +9,27 @@ import (
 	"github.com/escapement-go/scheduler/store/memstore"
 )
 
-// Storage is what a node keeps its state in, as one process has it open: on its
-// node's [Disk], with that disk's faults. Commits are whole or not there.
+// Storage is a state store that shares the faults of its [Disk]. Commits are atomic.
 type Storage struct {
 	*memstore.Store
 	Mount
-	seen func(index, digest uint64, installed bool) // told what each commit left
+	seen func(index, digest uint64, installed bool) // see OpenStorage
 }
 
-// OpenStorage opens the state. seen, if it is not nil, is told of each commit, and
-// of each copy that took the place of everything: the index, and the digest of what
-// was stored.
+// OpenStorage opens the state store. If seen is not nil, it receives the stored
+// index and digest after each commit or restore.
 func (m Mount) OpenStorage(seen func(index, digest uint64, installed bool)) *Storage {
 	return &Storage{Store: m.disk.state, Mount: m, seen: seen}
 }
 
-// guard does a write that takes the time of a sync.
+// guard performs a write with the disk's latency and faults.
 func (s *Storage) guard(what string, do func() error) error {
-	err := s.disk.wait(s.life)
+	err := s.disk.wait(s.generation)
 	s.disk.mu.Lock()
 	defer s.disk.mu.Unlock()
 	switch {
 	case err != nil:
-	case s.disk.life != s.life:
+	case s.disk.generation != s.generation:
 		err = errDead
 	case s.disk.fault != nil:
 		err = s.disk.fault
@@ -44,23 +42,22 @@ func (s *Storage) guard(what string, do func() error) error {
 	return nil
 }
 
-// Commit keeps a flush.
+// Commit stores a flush.
 func (s *Storage) Commit(f *store.Flush, configuration []byte) error {
 	err := s.guard("commit", func() error {
 		err := s.Store.Commit(f, configuration)
 		if err == nil {
-			s.disk.sure = max(s.disk.sure, f.Meta.Index)
+			s.disk.committed = max(s.disk.committed, f.Meta.Index)
 		}
 		return err
 	})
 	if err != nil {
 		return err
 	}
-	return s.tell(false)
+	return s.notify(false)
 }
 
-// tell tells what is stored now.
-func (s *Storage) tell(installed bool) error {
+func (s *Storage) notify(installed bool) error {
 	if s.seen == nil {
 		return nil
 	}
@@ -71,9 +68,9 @@ func (s *Storage) tell(installed bool) error {
 	return err
 }
 
-// Restore replaces everything by a copy.
+// Restore installs a snapshot.
 func (s *Storage) Restore(r io.Reader) error {
-	whole, err := io.ReadAll(r) // before the lock is held: it may come over the network
+	whole, err := io.ReadAll(r) // may block, so read before locking
 	if err != nil {
 		return fmt.Errorf("sim: restore: %w", err)
 	}
@@ -90,21 +87,21 @@ func (s *Storage) Restore(r io.Reader) error {
 	if err != nil {
 		return err
 	}
-	return s.tell(true)
+	return s.notify(true)
 }
 
-// Close leaves everything where it is.
+// Close does nothing; the data stays on the Disk.
 func (s *Storage) Close() error { return nil }
 
-// Digest returns the index and the digest of the state that is stored.
+// Digest returns the index and digest of a stored state.
 func Digest(s interface{ Image() (*store.Image, error) }) (index, digest uint64, err error) {
 	img, err := s.Image()
 	if err != nil {
-		return 0, 0, fmt.Errorf("sim: read what is stored: %w", err)
+		return 0, 0, fmt.Errorf("sim: read stored state: %w", err)
 	}
 	st := store.NewState()
 	if err := st.Load(img); err != nil {
-		return 0, 0, fmt.Errorf("sim: load what is stored: %w", err)
+		return 0, 0, fmt.Errorf("sim: load stored state: %w", err)
 	}
 	return st.Meta().Index, st.Digest(), nil
 }

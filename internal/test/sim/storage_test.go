@@ -37,7 +37,7 @@ func lastIndex(t *testing.T, l cluster.LogStore) uint64 {
 	return last
 }
 
-func TestDisk_a_crash_keeps_what_was_synced_and_a_beginning_of_the_rest(t *testing.T) {
+func TestDisk_CrashKeepsSyncedDataAndPrefix(t *testing.T) {
 	seen := make(map[uint64]bool)
 	for seed := range uint64(200) {
 		synctest.Test(t, func(t *testing.T) {
@@ -51,7 +51,7 @@ func TestDisk_a_crash_keeps_what_was_synced_and_a_beginning_of_the_rest(t *testi
 			synctest.Wait()
 			d.Crash()
 			if err := <-done; err == nil {
-				t.Error("a write that a crash has cut off was acknowledged")
+				t.Error("interrupted write was acknowledged")
 			}
 			if err := l.StoreLogs(entries(7, 7)); err == nil {
 				t.Error("a dead process can still write")
@@ -71,7 +71,7 @@ func TestDisk_a_crash_keeps_what_was_synced_and_a_beginning_of_the_rest(t *testi
 	}
 }
 
-func TestDisk_faults(t *testing.T) {
+func TestDisk_Faults(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := sim.NewDisk(1, time.Millisecond, time.Millisecond)
 		l := openLog(t, d)
@@ -100,12 +100,12 @@ func TestDisk_faults(t *testing.T) {
 			t.Errorf("log: got %d…%d, want 3…4", first, lastIndex(t, l))
 		}
 		if got := len(d.Archive()); got != 4 {
-			t.Errorf("archive: got %d entries, want those that were truncated and not the one that was taken back", got)
+			t.Errorf("archive has %d entries, want 4: compacted ones but not the deleted suffix", got)
 		}
 	})
 }
 
-func TestClock_shows_what_it_is_set_to(t *testing.T) {
+func TestClock_StepsAndDrifts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := sim.NewClock()
 		began := time.Now()
@@ -118,10 +118,10 @@ func TestClock_shows_what_it_is_set_to(t *testing.T) {
 		c.Step(-2 * time.Hour)
 		time.Sleep(time.Second)
 		if got, want := sim.Ahead(c.Settings(), began, time.Now()), time.Hour+10*time.Millisecond; got != want {
-			t.Errorf("most ahead in all: got %v, want %v", got, want)
+			t.Errorf("maximum offset = %v, want %v", got, want)
 		}
 		if got := sim.Ahead(c.Settings(), time.Now(), time.Now()); got > -time.Hour+time.Second {
-			t.Errorf("most ahead at the end: got %v, want about an hour behind", got)
+			t.Errorf("final offset = %v, want about -1h", got)
 		}
 	})
 }

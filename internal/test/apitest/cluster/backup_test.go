@@ -15,38 +15,38 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// ending is a writer whose first write ends a context.
-type ending struct {
-	end    context.CancelFunc
+// cancelingWriter cancels a context on its first write.
+type cancelingWriter struct {
+	cancel context.CancelFunc
 	writes int
 }
 
-func (e *ending) Write(b []byte) (int, error) {
-	e.end()
+func (e *cancelingWriter) Write(b []byte) (int, error) {
+	e.cancel()
 	e.writes++
 	return len(b), nil
 }
 
-func TestBackup_ends_with_its_context(t *testing.T) {
+func TestBackup_StopsWhenCanceled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()))
 		ctx, cancel := context.WithCancel(t.Context())
-		to := &ending{end: cancel}
+		to := &cancelingWriter{cancel: cancel}
 		if err := s.Backup(ctx, to); !errors.Is(err, context.Canceled) || to.writes != 1 {
-			t.Errorf("backup: got %v after %d writes, want %v after the first", err, to.writes, context.Canceled)
+			t.Errorf("Backup() = %v after %d writes, want %v after 1", err, to.writes, context.Canceled)
 		}
 	})
 }
 
-// stopping is a writer during whose first write the scheduler is shut down.
-type stopping struct {
+// shutdownWriter shuts the scheduler down during its first write.
+type shutdownWriter struct {
 	t       *testing.T
 	s       *scheduler.Scheduler
 	writes  int
 	stopped chan struct{}
 }
 
-func (w *stopping) Write(b []byte) (int, error) {
+func (w *shutdownWriter) Write(b []byte) (int, error) {
 	if w.writes++; w.writes == 1 {
 		go func() {
 			apitest.Shutdown(w.t, w.s)
@@ -55,40 +55,40 @@ func (w *stopping) Write(b []byte) (int, error) {
 		time.Sleep(100 * time.Millisecond)
 		select {
 		case <-w.stopped:
-			w.t.Error("the shutdown is over while something is written")
+			w.t.Error("Shutdown returned during a write")
 		default:
 		}
 	}
 	return len(b), nil
 }
 
-func TestBackup_writes_nothing_after_a_shutdown(t *testing.T) {
+func TestBackup_StopsAtShutdown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()))
-		to := &stopping{t: t, s: s, stopped: make(chan struct{})}
+		to := &shutdownWriter{t: t, s: s, stopped: make(chan struct{})}
 		err := s.Backup(t.Context(), to)
 		<-to.stopped
 		if !errors.Is(err, scheduler.ErrClosed) || to.writes != 1 {
-			t.Errorf("backup: got %v after %d writes, want %v after the first", err, to.writes, scheduler.ErrClosed)
+			t.Errorf("Backup() = %v after %d writes, want %v after 1", err, to.writes, scheduler.ErrClosed)
 		}
 		apitest.WantErr(t, "another backup", s.Backup(t.Context(), to), scheduler.ErrClosed)
 	})
 }
 
-// clusterFolder returns the only folder of a cluster among the backups.
-func clusterFolder(t *testing.T, dir string) string {
+// clusterDir returns the only cluster directory in the backup directory.
+func clusterDir(t *testing.T, dir string) string {
 	t.Helper()
 	all, err := os.ReadDir(dir)
 	if err != nil || len(all) != 1 {
-		t.Fatalf("folders of clusters: %v, %v", all, err)
+		t.Fatalf("cluster directories: %v, %v", all, err)
 	}
 	return filepath.Join(dir, all[0].Name())
 }
 
-// backupsIn returns the names of the complete backups of the only cluster in a folder, the oldest first.
+// backupsIn returns the names of node a's complete backups, oldest first.
 func backupsIn(t *testing.T, dir string) (names []string) {
 	t.Helper()
-	files, err := os.ReadDir(clusterFolder(t, dir))
+	files, err := os.ReadDir(clusterDir(t, dir))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -100,16 +100,16 @@ func backupsIn(t *testing.T, dir string) (names []string) {
 	return names
 }
 
-func TestWithBackups_keeps_the_newest(t *testing.T) {
+func TestWithBackups_KeepsNewest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := filepath.Join(t.TempDir(), "backups")
-		const gone = "20000101T000000Z-1-b.backup" // of a node that is no member any more
+		const gone = "20000101T000000Z-1-b.backup" // from a former member
 		foreign := []string{"notes-1-a.backup", "a.txt"}
 		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithNodeID("a"), scheduler.WithHandler(apitest.Echo, apitest.Echoes),
 			scheduler.WithBackups(dir, time.Hour, 3))
 		time.Sleep(time.Minute)
-		for _, name := range append(foreign, gone, "a.unfinished") { // the last is what a crash has left
-			if err := os.WriteFile(filepath.Join(clusterFolder(t, dir), name), []byte("old"), 0o600); err != nil {
+		for _, name := range append(foreign, gone, "a.unfinished") { // the last is left over from a crash
+			if err := os.WriteFile(filepath.Join(clusterDir(t, dir), name), []byte("old"), 0o600); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -122,15 +122,15 @@ func TestWithBackups_keeps_the_newest(t *testing.T) {
 			last = f.ID()
 			time.Sleep(time.Hour)
 		}
-		time.Sleep(time.Second) // the last one is written
+		time.Sleep(time.Second) // let the last backup finish
 		names := slices.DeleteFunc(backupsIn(t, dir), func(name string) bool { return slices.Contains(foreign, name) })
 		var times []string
 		for _, name := range names {
 			at, _, _ := strings.Cut(name, "-")
 			times = append(times, at)
 		}
-		apitest.WantLines(t, "times of the backups", times, "20000101T030000Z", "20000101T040000Z", "20000101T050000Z")
-		newest := filepath.Join(clusterFolder(t, dir), names[len(names)-1])
+		apitest.WantLines(t, "backup times", times, "20000101T030000Z", "20000101T040000Z", "20000101T050000Z")
+		newest := filepath.Join(clusterDir(t, dir), names[len(names)-1])
 		if got, want := s.Health(t.Context()).Backup, (scheduler.BackupHealth{Time: apitest.Epoch.Add(5 * time.Hour), File: newest, Since: apitest.Epoch.Add(3*time.Hour + time.Second)}); got != want {
 			t.Errorf("health: got %+v, want %+v", got, want)
 		}
@@ -145,45 +145,45 @@ func TestWithBackups_keeps_the_newest(t *testing.T) {
 			t.Fatal(err)
 		}
 		if r := apitest.Get(t, apitest.Start(t, scheduler.WithDataDir(again)), last); r.State != scheduler.Succeeded {
-			t.Errorf("the last run before the newest backup: got %v", r.State)
+			t.Errorf("last run before the newest backup is %v, want succeeded", r.State)
 		}
 		for _, name := range foreign {
-			if _, err := os.Stat(filepath.Join(clusterFolder(t, dir), name)); err != nil {
-				t.Errorf("what it has not written: %v", err)
+			if _, err := os.Stat(filepath.Join(clusterDir(t, dir), name)); err != nil {
+				t.Errorf("unrelated file: %v", err)
 			}
 		}
 		for _, name := range []string{"a.unfinished", gone} {
-			if _, err := os.Stat(filepath.Join(clusterFolder(t, dir), name)); err == nil {
-				t.Errorf("%s is left", name)
+			if _, err := os.Stat(filepath.Join(clusterDir(t, dir), name)); err == nil {
+				t.Errorf("%s was not removed", name)
 			}
 		}
 	})
 }
 
-// Else a deploy that gives each node a new name would cost all backups.
-func TestWithBackups_a_new_node_keeps_those_of_the_one_before(t *testing.T) {
+// Otherwise a deployment that renames every node would delete all backups.
+func TestWithBackups_NewNodeKeepsPredecessorsBackups(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := filepath.Join(t.TempDir(), "backups")
 		apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithNodeID("a"), scheduler.WithBackups(dir, time.Hour, 3))
 		time.Sleep(time.Minute)
-		before := filepath.Join(clusterFolder(t, dir), "19991231T230000Z-1-b.backup")
+		before := filepath.Join(clusterDir(t, dir), "19991231T230000Z-1-b.backup")
 		if err := os.WriteFile(before, nil, 0o600); err != nil {
 			t.Fatal(err)
 		}
 
 		time.Sleep(time.Hour) // another backup is written
 		if _, err := os.Stat(before); err != nil {
-			t.Errorf("while the new node has no backups as old as planned: %v", err)
+			t.Errorf("before the new node covers the retention period: %v", err)
 		}
 		time.Sleep(3 * time.Hour)
 		if _, err := os.Stat(before); !errors.Is(err, os.ErrNotExist) {
-			t.Errorf("when the new node has them: %v", err)
+			t.Errorf("after the new node covers the retention period: %v", err)
 		}
 	})
 }
 
-// Else a program that is deployed often would write one each time, and lose the older ones.
-func TestWithBackups_a_restart_goes_on_with_the_interval(t *testing.T) {
+// Otherwise frequent deployments would each write a backup and push out older ones.
+func TestWithBackups_IntervalSurvivesRestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		c := apitest.At(apitest.Epoch.Add(apitest.Year))
@@ -204,34 +204,34 @@ func TestWithBackups_a_restart_goes_on_with_the_interval(t *testing.T) {
 		count("three starts within the interval", 1)
 		s := apitest.Start(t, opts...)
 		time.Sleep(16 * time.Minute)
-		count("once the interval is over", 2)
+		count("after the interval", 2)
 		apitest.Shutdown(t, s)
 
-		// The clock was a year ahead: nobody knows how old the last one is.
+		// The clock was a year ahead, so the age of the last backup is unknown.
 		before := backupsIn(t, dir)
 		c.Step(-apitest.Year)
 		for range 3 {
 			s := apitest.Start(t, opts...)
 			time.Sleep(time.Second)
 			if got, want := s.Health(t.Context()).Backup.Time, c.Now(); got.Sub(want).Abs() > time.Minute {
-				t.Errorf("time of the newest: got %v, want %v", got, want)
+				t.Errorf("newest backup time = %v, want %v", got, want)
 			}
 			apitest.Shutdown(t, s)
 		}
-		count("three starts after the clock was set right", 3)
+		count("three starts after the clock was corrected", 3)
 		if names := backupsIn(t, dir); !slices.Equal(names[:2], before) {
-			t.Errorf("the newest is not the last by name: %q", names)
+			t.Errorf("newest backup does not sort last: %q", names)
 		}
 	})
 }
 
-func TestWithBackups_a_faulty_folder_costs_no_run(t *testing.T) {
+func TestWithBackups_BadDirectoryDoesNotAffectRuns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := filepath.Join(t.TempDir(), "backups")
 		if err := os.WriteFile(dir, nil, 0o600); err != nil { // a file is in the way
 			t.Fatal(err)
 		}
-		var log notebook
+		var log logBuffer
 		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithNodeID("a"), scheduler.WithHandler(apitest.Echo, apitest.Echoes),
 			scheduler.WithBackups(dir, time.Hour, 1), log.option())
 		time.Sleep(time.Second)
@@ -239,10 +239,10 @@ func TestWithBackups_a_faulty_folder_costs_no_run(t *testing.T) {
 			t.Error(err)
 		}
 		if h := s.Health(t.Context()); !h.OK || h.Backup.Error == "" || len(h.Reasons) != 2 || !strings.Contains(h.Reasons[0], dir) || !strings.Contains(h.Reasons[1], dir) {
-			t.Errorf("health: got %+v, want OK with the faults of the backup and of the log", h)
+			t.Errorf("Health() = %+v, want OK with backup and log archive errors", h)
 		}
 		if n := log.count("backup fails"); n != 1 {
-			t.Errorf("the log says so %d times, want once", n)
+			t.Errorf("logged %d times, want 1", n)
 		}
 
 		if err := os.Remove(dir); err != nil {
@@ -250,17 +250,17 @@ func TestWithBackups_a_faulty_folder_costs_no_run(t *testing.T) {
 		}
 		time.Sleep(6 * time.Minute)
 		if h := s.Health(t.Context()); h.Backup.Error != "" || h.Backup.File == "" || len(backupsIn(t, dir)) != 1 {
-			t.Errorf("health once the folder can be made: got %+v, want a backup", h)
+			t.Errorf("Health() after fixing the directory = %+v, want a backup", h)
 		}
 	})
 }
 
-func TestWithBackups_checks_its_arguments(t *testing.T) {
+func TestWithBackups_ValidatesArguments(t *testing.T) {
 	dir := t.TempDir()
 	for name, o := range map[string]scheduler.Option{
-		"no folder":    scheduler.WithBackups("", time.Hour, 1),
+		"no directory": scheduler.WithBackups("", time.Hour, 1),
 		"no interval":  scheduler.WithBackups(dir, 0, 1),
-		"none to keep": scheduler.WithBackups(dir, time.Hour, 0),
+		"keep zero":    scheduler.WithBackups(dir, time.Hour, 0),
 	} {
 		_, err := scheduler.New(scheduler.WithDataDir(dir), o)
 		apitest.WantErr(t, name, err, scheduler.ErrInvalid)

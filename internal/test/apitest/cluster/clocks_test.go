@@ -17,19 +17,19 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
-// timed is a cluster of schedulers in a bubble, each with a clock that can be set.
-type timed struct {
+// skewedCluster is a cluster in a synctest bubble whose clocks can be stepped.
+type skewedCluster struct {
 	net    *sim.Network
 	ids    []string
 	nodes  map[string]*scheduler.Scheduler
 	clocks map[string]*clock.Skewed
 }
 
-// startTimed starts the nodes a, b and c. Their clocks are at half a minute before a full
-// hour: history goes by the hour.
-func startTimed(t *testing.T, opts ...scheduler.Option) *timed {
+// startSkewedCluster starts nodes a, b and c. Their clocks start 30 seconds before
+// the hour, because history is retained in hourly buckets.
+func startSkewedCluster(t *testing.T, opts ...scheduler.Option) *skewedCluster {
 	t.Helper()
-	c := &timed{
+	c := &skewedCluster{
 		net: sim.NewNetwork(1, sim.Path{Latency: time.Millisecond}), ids: []string{"a", "b", "c"},
 		nodes: make(map[string]*scheduler.Scheduler), clocks: make(map[string]*clock.Skewed),
 	}
@@ -64,8 +64,8 @@ func startTimed(t *testing.T, opts ...scheduler.Option) *timed {
 	return c
 }
 
-// leader waits until a node other than the given one leads.
-func (c *timed) leader(t *testing.T, not string) string {
+// leader waits for a leader other than the given node.
+func (c *skewedCluster) leader(t *testing.T, not string) string {
 	t.Helper()
 	for range 1000 {
 		for _, id := range c.ids {
@@ -75,12 +75,12 @@ func (c *timed) leader(t *testing.T, not string) string {
 		}
 		time.Sleep(10 * time.Millisecond)
 	}
-	t.Fatal("nobody leads")
+	t.Fatal("no leader")
 	return ""
 }
 
-// cut cuts a node off from the others, or ends that.
-func (c *timed) cut(id string, cut bool) {
+// partition isolates a node or reconnects it.
+func (c *skewedCluster) partition(id string, cut bool) {
 	for _, other := range c.ids {
 		if other != id {
 			c.net.SetCut(id, other, cut)
@@ -89,14 +89,14 @@ func (c *timed) cut(id string, cut bool) {
 	}
 }
 
-// A follower's clock is wrong when the leader is lost, and right again a moment later:
-// nothing starts early, and no history goes.
-func TestClocks_AWrongOneAtAnElection(t *testing.T) {
+// A follower's clock is briefly wrong when the leader is lost. No run may start
+// early and no history may be dropped.
+func TestClockSkew_DuringElection(t *testing.T) {
 	thorough.Only(t)
 	for name, step := range map[string]time.Duration{"50 years ahead": 50 * apitest.Year, "a day behind": -24 * time.Hour} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				c := startTimed(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
+				c := startSkewedCluster(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
 				lead := c.leader(t, "")
 				s := c.nodes[lead]
 				ended := apitest.Enqueue(t, s, apitest.Echo, "ended")
@@ -105,16 +105,16 @@ func TestClocks_AWrongOneAtAnElection(t *testing.T) {
 				at := apitest.Enqueue(t, s, apitest.Echo, "at", scheduler.At(c.clocks[lead].Now().Add(time.Minute)))
 				time.Sleep(3 * time.Second)
 
-				next := c.ids[2] // of two followers the last by ID wins: when it looks the other has looked
+				next := c.ids[2] // the follower with the higher ID wins, because the other has already timed out
 				if next == lead {
 					next = c.ids[1]
 				}
 				c.clocks[next].Step(step)
-				c.cut(lead, true)
+				c.partition(lead, true)
 				c.leader(t, lead)
 				time.Sleep(200 * time.Millisecond)
 				c.clocks[next].Step(-step)
-				c.cut(lead, false)
+				c.partition(lead, false)
 
 				time.Sleep(30 * time.Second)
 				now := c.leader(t, "")
@@ -129,26 +129,26 @@ func TestClocks_AWrongOneAtAnElection(t *testing.T) {
 	}
 }
 
-// A lone node starts again, and its clock says that eight days have passed. That may be so
-// or not: until it is known nothing is lost by it.
-func TestClocks_AWrongOneAtABoot(t *testing.T) {
+// A single node restarts and its clock shows that eight days have passed. Nothing
+// may be dropped until the jump is confirmed.
+func TestClockSkew_AtBoot(t *testing.T) {
 	const away = 8 * 24 * time.Hour
 	for name, tt := range map[string]struct {
-		synchronised bool          // the kernel calls the clock so
-		right        time.Duration // after which the clock is set right; 0: it is right
-		again        bool          // the node starts once more while the clock is in doubt
+		synchronized bool          // as reported by the kernel
+		correctAfter time.Duration // 0 if the clock is correct
+		restart      bool          // restart again while the clock is unverified
 	}{
-		"it is wrong and set right":  {right: 3 * time.Minute},
-		"it is right":                {},
-		"it is known to be right":    {synchronised: true},
-		"it is set right at the end": {right: 9 * time.Minute},
-		"it is wrong for two starts": {right: 3 * time.Minute, again: true},
-		"it is right for two starts": {again: true},
+		"wrong, then corrected":        {correctAfter: 3 * time.Minute},
+		"correct":                      {},
+		"correct and synchronized":     {synchronized: true},
+		"corrected at the last moment": {correctAfter: 9 * time.Minute},
+		"wrong across two starts":      {correctAfter: 3 * time.Minute, restart: true},
+		"correct across two starts":    {restart: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				c := apitest.At(apitest.Epoch.Add(time.Hour - 30*time.Second)) // history goes by the hour
-				c.SetSynchronised(tt.synchronised)
+				c := apitest.At(apitest.Epoch.Add(time.Hour - 30*time.Second)) // history is retained in hourly buckets
+				c.SetSynchronised(tt.synchronized)
 				opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir()), apitest.WithClock(c), scheduler.WithHandler(apitest.Echo, apitest.Echoes)}
 				s := apitest.NewScheduler(t, opts...)
 				if err := s.Start(t.Context()); err != nil {
@@ -173,52 +173,52 @@ func TestClocks_AWrongOneAtABoot(t *testing.T) {
 				lost := func(when string, want bool) {
 					t.Helper()
 					if _, err := s.Get(t.Context(), ended.ID()); (err != nil) != want {
-						t.Errorf("%s: history: %v, want it to be gone: %v", when, err, want)
+						t.Errorf("%s: Get: %v, want dropped = %v", when, err, want)
 					}
 					if got := apitest.Get(t, s, waits.ID()).State == scheduler.Expired; got != want {
-						t.Errorf("%s: the waiting run is %v, want it expired: %v", when, apitest.Get(t, s, waits.ID()).State, want)
+						t.Errorf("%s: waiting run is %v, want expired = %v", when, apitest.Get(t, s, waits.ID()).State, want)
 					}
 				}
-				if tt.synchronised {
-					lost("at once", true)
+				if tt.synchronized {
+					lost("immediately", true)
 					return
 				}
-				lost("in doubt", false)
+				lost("unverified", false)
 				apitest.WantState(t, s, waits.ID(), scheduler.Ready)
 				if e, err := s.Explain(t.Context(), waits.ID()); err != nil || apitest.Closed(e).Name != "clock" {
 					t.Errorf("Explain: got gate %q, %s (%v), want clock", apitest.Closed(e).Name, e.Reason, err)
 				}
 				if h := s.Health(t.Context()); !h.OK || len(h.Reasons) != 1 {
-					t.Errorf("Health: got %+v, want OK and the doubt as its one reason", h)
+					t.Errorf("Health() = %+v, want OK with the unverified clock as the only reason", h)
 				}
 				_, err := apitest.Echo.Enqueue(t.Context(), s, "again", scheduler.Unique("key"))
-				apitest.WantErr(t, "the unique key in doubt", err, scheduler.ErrConflict)
+				apitest.WantErr(t, "unique key while unverified", err, scheduler.ErrConflict)
 				fresh := apitest.Enqueue(t, s, apitest.Echo, "fresh", scheduler.In(time.Second))
 
 				time.Sleep(10 * time.Second)
 				apitest.WantState(t, s, fresh.ID(), scheduler.Succeeded)
 
-				if tt.again {
+				if tt.restart {
 					apitest.Shutdown(t, s)
 					time.Sleep(5 * time.Second)
 					s = apitest.Start(t, opts...)
-					lost("in doubt, after another start", false)
+					lost("unverified, after another start", false)
 				}
-				if tt.right > 0 {
-					time.Sleep(tt.right - time.Minute)
+				if tt.correctAfter > 0 {
+					time.Sleep(tt.correctAfter - time.Minute)
 					c.Step(-away)
 				}
 				later := apitest.Enqueue(t, s, apitest.Echo, "later", scheduler.In(20*time.Minute))
 				time.Sleep(11 * time.Minute)
 				apitest.WantState(t, s, later.ID(), scheduler.Scheduled)
-				lost("settled", tt.right == 0)
+				lost("settled", tt.correctAfter == 0)
 				if off := apitest.Get(t, s, far.ID()).Due.Sub(due).Abs(); off > time.Second {
-					t.Errorf("a run of later is due %v off its time", off)
+					t.Errorf("due time of a future run is off by %v", off)
 				}
-				if tt.right > 0 {
+				if tt.correctAfter > 0 {
 					apitest.WantState(t, s, waits.ID(), scheduler.Succeeded)
 					_, err := apitest.Echo.Enqueue(t.Context(), s, "again", scheduler.Unique("key"))
-					apitest.WantErr(t, "the unique key, settled", err, scheduler.ErrConflict)
+					apitest.WantErr(t, "unique key after verification", err, scheduler.ErrConflict)
 				}
 				time.Sleep(10 * time.Minute)
 				apitest.WantState(t, s, later.ID(), scheduler.Succeeded)
@@ -227,11 +227,11 @@ func TestClocks_AWrongOneAtABoot(t *testing.T) {
 	}
 }
 
-// A machine without a battery for its clock starts with an old time, which is set right later. The
-// scheduler must not take the difference for time that has passed.
-func TestClocks_AWrongOneAtAStop(t *testing.T) {
+// A machine without a clock battery boots with an old time that is corrected later.
+// The correction must not count as elapsed time.
+func TestClockSkew_AtShutdown(t *testing.T) {
 	const behind = 8 * 24 * time.Hour
-	for name, synchronised := range map[string]bool{"it is known to be right at the start": true, "it proves right later": false} {
+	for name, synchronized := range map[string]bool{"synchronized at start": true, "verified later": false} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c := apitest.At(apitest.Epoch.Add(apitest.Year))
@@ -252,7 +252,7 @@ func TestClocks_AWrongOneAtAStop(t *testing.T) {
 				apitest.Shutdown(t, s)
 
 				c.Step(behind)
-				c.SetSynchronised(synchronised)
+				c.SetSynchronised(synchronized)
 				s = apitest.Start(t, opts...)
 				time.Sleep(time.Hour)
 				apitest.WantState(t, s, waits.ID(), scheduler.Ready)
@@ -264,8 +264,8 @@ func TestClocks_AWrongOneAtAStop(t *testing.T) {
 	}
 }
 
-// What a clock that was wrong has let go must not keep a schedule silent once the clock is right.
-func TestClocks_WrongAgainAndAgain(t *testing.T) {
+// Ticks decided under a wrong clock must not silence a schedule after the correction.
+func TestClockSkew_Repeated(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := apitest.At(apitest.Epoch)
 		var runs atomic.Int32

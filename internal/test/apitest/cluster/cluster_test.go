@@ -21,7 +21,7 @@ import (
 
 var square = scheduler.NewTask[int, int]("square")
 
-func TestSeveral_runs_are_done_by_every_node(t *testing.T) {
+func TestCluster_EveryNodeExecutesRuns(t *testing.T) {
 	t.Parallel()
 	var done [3]atomic.Int64
 	c := apitest.StartSeveral(t, func(id string) []scheduler.Option {
@@ -47,13 +47,13 @@ func TestSeveral_runs_are_done_by_every_node(t *testing.T) {
 		ask(id, s)
 	}
 	for i := range done {
-		for done[i].Load() == 0 { // its worker may get in contact after the others have done everything
+		for done[i].Load() == 0 { // its worker may connect after the others have finished everything
 			ask("a", c.Nodes["a"])
 		}
 	}
 }
 
-func TestSeveral_a_node_gets_only_what_it_has_a_handler_for(t *testing.T) {
+func TestCluster_RoutesRunsByHandler(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := apitest.StartSeveral(t, func(id string) []scheduler.Option {
 			if id != "b" {
@@ -74,22 +74,22 @@ func TestSeveral_a_node_gets_only_what_it_has_a_handler_for(t *testing.T) {
 	})
 }
 
-func TestSeveral_a_rolling_restart_under_load_loses_nothing(t *testing.T) {
+func TestCluster_RollingRestartUnderLoad(t *testing.T) {
 	t.Parallel()
 	var starts sync.Map // runs by input
 	c := apitest.StartSeveral(t, func(string) []scheduler.Option {
 		return []scheduler.Option{scheduler.WithConcurrency(8), scheduler.WithHandler(square, func(_ context.Context, n int) (int, error) {
 			if _, twice := starts.LoadOrStore(n, true); twice {
-				return 0, scheduler.Permanent(fmt.Errorf("run %d has been executed before", n))
+				return 0, scheduler.Permanent(fmt.Errorf("run %d executed twice", n))
 			}
 			return n * n, nil
 		})}
 	})
 	ctx := apitest.Within(t)
-	var asked []scheduler.Future[int] // for the square of their place, from 1
+	var enqueued []scheduler.Future[int] // element i squares i+1
 	stop := make(chan struct{})
 	var load sync.WaitGroup
-	var mu sync.Mutex // guards c.nodes and asked
+	var mu sync.Mutex // guards c.Nodes and enqueued
 	load.Go(func() {
 		for {
 			select {
@@ -99,13 +99,13 @@ func TestSeveral_a_rolling_restart_under_load_loses_nothing(t *testing.T) {
 			}
 			mu.Lock()
 			for _, s := range c.Nodes {
-				f, err := square.Enqueue(ctx, s, len(asked)+1)
+				f, err := square.Enqueue(ctx, s, len(enqueued)+1)
 				if err != nil {
 					t.Errorf("enqueue: %v", err)
 					mu.Unlock()
 					return
 				}
-				asked = append(asked, f)
+				enqueued = append(enqueued, f)
 			}
 			mu.Unlock()
 		}
@@ -127,10 +127,10 @@ func TestSeveral_a_rolling_restart_under_load_loses_nothing(t *testing.T) {
 	}
 	close(stop)
 	load.Wait()
-	if len(asked) < 2*len(c.Peers) {
-		t.Fatalf("only %d runs were asked for", len(asked))
+	if len(enqueued) < 2*len(c.Peers) {
+		t.Fatalf("only %d runs were enqueued", len(enqueued))
 	}
-	for i, f := range asked {
+	for i, f := range enqueued {
 		got, err := square.Future(c.Nodes["a"], f.ID()).Wait(scheduler.Linearizable(ctx))
 		if want := (i + 1) * (i + 1); err != nil || got != want {
 			t.Fatalf("run %v: %d, %v, want %d", f.ID(), got, err, want)
@@ -138,7 +138,7 @@ func TestSeveral_a_rolling_restart_under_load_loses_nothing(t *testing.T) {
 	}
 }
 
-func TestSeveral_a_tick_has_one_outcome_when_the_leader_goes(t *testing.T) {
+func TestCluster_OneOutcomePerTickAcrossFailover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var mu sync.Mutex
 		ran := make(map[time.Time]int)
@@ -184,7 +184,7 @@ func TestSeveral_a_tick_has_one_outcome_when_the_leader_goes(t *testing.T) {
 		for _, tick := range ticks {
 			at := tick.Nominal.UTC()
 			if !tick.Nominal.Equal(next) {
-				t.Errorf("after the tick before %v comes that of %v", next, at)
+				t.Errorf("want tick %v, got %v", next, at)
 			}
 			if want := map[bool]int{true: 1}[tick.Outcome == scheduler.TickRan]; ran[at] != want {
 				t.Errorf("tick %v is %v and was executed %d times", at, tick.Outcome, ran[at])
@@ -196,12 +196,12 @@ func TestSeveral_a_tick_has_one_outcome_when_the_leader_goes(t *testing.T) {
 			next = next.Add(100 * time.Millisecond)
 		}
 		for at := range ran {
-			t.Errorf("tick %v was executed and is not in the ledger", at)
+			t.Errorf("tick %v was executed but is not in the ledger", at)
 		}
 	})
 }
 
-func TestSeveral_any_node_explains_a_waiting_run(t *testing.T) {
+func TestCluster_AnyNodeExplainsWaitingRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := apitest.StartSeveral(t, func(string) []scheduler.Option {
 			return []scheduler.Option{
@@ -218,14 +218,14 @@ func TestSeveral_any_node_explains_a_waiting_run(t *testing.T) {
 			for other, s := range c.Nodes {
 				e, err := s.Explain(scheduler.Linearizable(ctx), f.ID())
 				if err != nil || apitest.Closed(e).Name != "handler" {
-					t.Errorf("node %s of a run of node %s: %+v, %v", other, id, e, err)
+					t.Errorf("node %s, run enqueued on %s: %+v, %v", other, id, e, err)
 				}
 			}
 		}
 	})
 }
 
-func TestSeveral_a_backup_begins_a_cluster_of_its_own(t *testing.T) {
+func TestCluster_GrowsFromRestoredBackup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := apitest.StartSeveral(t, func(string) []scheduler.Option {
 			return []scheduler.Option{scheduler.WithHandler(square, func(_ context.Context, n int) (int, error) { return n * n, nil })}
@@ -271,21 +271,21 @@ func TestSeveral_a_backup_begins_a_cluster_of_its_own(t *testing.T) {
 		}
 		second := start(t.TempDir(), "second", nodes[0].Address)
 		if run, err := second.Get(scheduler.Linearizable(ctx), done.ID()); err != nil || run.State != scheduler.Succeeded {
-			t.Errorf("the ended run: %+v, %v", run, err)
+			t.Errorf("finished run: %+v, %v", run, err)
 		}
 		if err := second.RetryNow(ctx, later.ID()); err != nil {
 			t.Fatal(err)
 		}
 		if got, err := square.Future(second, later.ID()).Wait(ctx); got != 64 || err != nil {
-			t.Errorf("the waiting run: %d, %v", got, err)
+			t.Errorf("waiting run: %d, %v", got, err)
 		}
 	})
 }
 
-func TestSeveral_options_are_checked(t *testing.T) {
+func TestWithCluster_ValidatesOptions(t *testing.T) {
 	_, err := scheduler.New(scheduler.WithCluster(cluster.Config{ID: "a", Bind: "127.0.0.1:0", Secret: apitest.Secret}))
 	if !errors.Is(err, scheduler.ErrInvalid) {
-		t.Errorf("without a folder: %v", err)
+		t.Errorf("without a data directory: %v", err)
 	}
 	_, err = scheduler.New(scheduler.WithNodeID("b"), scheduler.WithDataDir(t.TempDir()), scheduler.WithCluster(cluster.Config{ID: "a", Bind: "127.0.0.1:0", Secret: apitest.Secret}))
 	if !errors.Is(err, scheduler.ErrInvalid) {
@@ -293,28 +293,28 @@ func TestSeveral_options_are_checked(t *testing.T) {
 	}
 }
 
-// A node that was given the wrong ID has not taken the folder.
-func TestSeveral_a_faulty_configuration_touches_nothing(t *testing.T) {
+// A node started with the wrong ID must not claim the directory.
+func TestWithCluster_InvalidConfigWritesNothing(t *testing.T) {
 	dir := t.TempDir()
 	peers := []cluster.Peer{{ID: "a", Address: "127.0.0.1:1"}}
 	for name, c := range map[string]cluster.Config{
-		"no address":     {ID: "a", Secret: apitest.Secret},
-		"not a peer":     {ID: "zz", Bind: "127.0.0.1:0", Secret: apitest.Secret, Peers: peers},
-		"open to all":    {ID: "a", Bind: ":0", Advertise: "127.0.0.1:1", Peers: peers},
-		"a short secret": {ID: "a", Bind: "127.0.0.1:0", Peers: peers, Secret: "1234"},
-		"timers":         {ID: "a", Bind: "127.0.0.1:0", Secret: apitest.Secret, Heartbeat: 100 * time.Millisecond},
-		"peers and join": {ID: "a", Bind: "127.0.0.1:0", Secret: apitest.Secret, Peers: peers, Join: []string{"127.0.0.1:2"}},
+		"no address":                      {ID: "a", Secret: apitest.Secret},
+		"not a peer":                      {ID: "zz", Bind: "127.0.0.1:0", Secret: apitest.Secret, Peers: peers},
+		"public address without a secret": {ID: "a", Bind: ":0", Advertise: "127.0.0.1:1", Peers: peers},
+		"short secret":                    {ID: "a", Bind: "127.0.0.1:0", Peers: peers, Secret: "1234"},
+		"timers":                          {ID: "a", Bind: "127.0.0.1:0", Secret: apitest.Secret, Heartbeat: 100 * time.Millisecond},
+		"peers and join":                  {ID: "a", Bind: "127.0.0.1:0", Secret: apitest.Secret, Peers: peers, Join: []string{"127.0.0.1:2"}},
 	} {
 		if _, err := scheduler.New(scheduler.WithDataDir(dir), scheduler.WithCluster(c)); !errors.Is(err, scheduler.ErrInvalid) {
 			t.Errorf("%s: got %v, want %v", name, err, scheduler.ErrInvalid)
 		}
 	}
 	if files, err := os.ReadDir(dir); err != nil || len(files) > 0 {
-		t.Errorf("folder: got %v, %v, want nothing in it", files, err)
+		t.Errorf("directory contains %v, %v, want it empty", files, err)
 	}
 }
 
-func TestSeveral_a_start_that_finds_nobody_can_be_ended(t *testing.T) {
+func TestStart_ShutdownInterruptsBootstrap(t *testing.T) {
 	s, err := scheduler.New(scheduler.WithDataDir(t.TempDir()), scheduler.WithCluster(cluster.Config{
 		ID: "a", Bind: "127.0.0.1:0", Secret: apitest.Secret, Peers: []cluster.Peer{{ID: "a", Address: "127.0.0.1:1"}, {ID: "b", Address: "127.0.0.1:1"}},
 	}))
@@ -331,7 +331,7 @@ func TestSeveral_a_start_that_finds_nobody_can_be_ended(t *testing.T) {
 	}
 }
 
-func TestSeveral_a_start_that_finds_nobody_says_whom_it_waits_for(t *testing.T) {
+func TestStart_ReportsMissingPeers(t *testing.T) {
 	s, err := scheduler.New(scheduler.WithDataDir(t.TempDir()), scheduler.WithCluster(cluster.Config{
 		ID: "a", Bind: "127.0.0.1:0", Secret: apitest.Secret, Peers: []cluster.Peer{{ID: "a", Address: "127.0.0.1:1"}, {ID: "b", Address: "127.0.0.1:1"}},
 	}))
@@ -341,17 +341,17 @@ func TestSeveral_a_start_that_finds_nobody_says_whom_it_waits_for(t *testing.T) 
 	ctx, cancel := context.WithCancel(t.Context())
 	started := make(chan error, 1)
 	go func() { started <- s.Start(ctx) }()
-	const want = "1 of 2 is here; b at 127.0.0.1:1: connection refused"
-	for patience := apitest.Within(t); !strings.Contains(strings.Join(s.Health(ctx).Reasons, "; "), want) && patience.Err() == nil; {
+	const want = "1 of 2 nodes reachable; b at 127.0.0.1:1: connection refused"
+	for deadline := apitest.Within(t); !strings.Contains(strings.Join(s.Health(ctx).Reasons, "; "), want) && deadline.Err() == nil; {
 		<-time.After(time.Millisecond)
 	}
 	cancel()
 	if err := <-started; !errors.Is(err, context.Canceled) || !strings.Contains(err.Error(), want) {
-		t.Errorf("start: got %v, want %v and that %s", err, context.Canceled, want)
+		t.Errorf("Start() = %v, want %v and %q", err, context.Canceled, want)
 	}
 }
 
-func TestSeveral_a_removed_node_comes_back_with_an_empty_folder(t *testing.T) {
+func TestRemoveNode_RejoinsWithEmptyDataDir(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := apitest.StartSeveral(t, func(string) []scheduler.Option {
 			return []scheduler.Option{scheduler.WithHandler(square, func(_ context.Context, n int) (int, error) { return n * n, nil })}
@@ -364,16 +364,16 @@ func TestSeveral_a_removed_node_comes_back_with_an_empty_folder(t *testing.T) {
 		if err := c.Nodes[c.Leader()].RemoveNode(ctx, id); err != nil {
 			t.Fatal(err)
 		}
-		for { // until it has heard of it
+		for { // until the node learns of its removal
 			_, err := square.Enqueue(ctx, c.Nodes[id], 1)
 			if errors.Is(err, scheduler.ErrParked) {
 				break
 			}
 			if err != nil && !errors.Is(err, scheduler.ErrOutcomeUnknown) {
-				t.Fatalf("a call of the removed node: %v", err)
+				t.Fatalf("call on the removed node: %v", err)
 			}
 			if ctx.Err() != nil {
-				t.Fatal("the removed node goes on as if it were none")
+				t.Fatal("removed node still accepts calls")
 			}
 			time.Sleep(time.Millisecond)
 		}
@@ -382,8 +382,8 @@ func TestSeveral_a_removed_node_comes_back_with_an_empty_folder(t *testing.T) {
 		}
 		c.Stop(id)
 		again := c.Make(id)
-		if err := again.Start(ctx); !errors.Is(err, cluster.ErrNotMember) || errors.Is(err, scheduler.ErrCorrupt) || !strings.Contains(err.Error(), "with an empty folder") {
-			t.Errorf("start with the old folder: got %v, want %v and what to do", err, cluster.ErrNotMember)
+		if err := again.Start(ctx); !errors.Is(err, cluster.ErrNotMember) || errors.Is(err, scheduler.ErrCorrupt) || !strings.Contains(err.Error(), "with an empty data directory") {
+			t.Errorf("start with the old directory: got %v, want %v with instructions", err, cluster.ErrNotMember)
 		}
 		if err := again.Shutdown(ctx); err != nil {
 			t.Errorf("shutdown: %v", err)
@@ -400,7 +400,7 @@ func TestSeveral_a_removed_node_comes_back_with_an_empty_folder(t *testing.T) {
 	})
 }
 
-func TestSeveral_a_call_without_a_majority_says_that_there_is_no_leader(t *testing.T) {
+func TestCluster_NoLeaderWithoutQuorum(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := apitest.StartSeveral(t, func(string) []scheduler.Option { return nil })
 		for _, id := range []string{"b", "c"} {
@@ -411,15 +411,15 @@ func TestSeveral_a_call_without_a_majority_says_that_there_is_no_leader(t *testi
 			select {
 			case <-time.After(time.Millisecond):
 			case <-ctx.Done():
-				t.Fatal("it leads alone")
+				t.Fatal("node is still leader without quorum")
 			}
 		}
-		for patience := apitest.Within(t); ; {
+		for deadline := apitest.Within(t); ; {
 			ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 			_, err := s.Enqueue(ctx, scheduler.NewJob[int]("job").With(1))
 			cancel()
-			if errors.Is(err, scheduler.ErrOutcomeUnknown) && patience.Err() == nil {
-				continue // it was sent to a leader that was about to go
+			if errors.Is(err, scheduler.ErrOutcomeUnknown) && deadline.Err() == nil {
+				continue // sent to a leader that was stepping down
 			}
 			if !errors.Is(err, scheduler.ErrNoLeader) || !errors.Is(err, context.DeadlineExceeded) {
 				t.Errorf("enqueue: %v", err)
@@ -429,10 +429,10 @@ func TestSeveral_a_call_without_a_majority_says_that_there_is_no_leader(t *testi
 		ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 		defer cancel()
 		if _, err := s.Stats(scheduler.Linearizable(ctx)); !errors.Is(err, scheduler.ErrNoLeader) {
-			t.Errorf("a linearizable read: %v", err)
+			t.Errorf("linearizable read: %v", err)
 		}
 		if _, err := s.Stats(t.Context()); err != nil {
-			t.Errorf("a local read: %v", err)
+			t.Errorf("local read: %v", err)
 		}
 	})
 }

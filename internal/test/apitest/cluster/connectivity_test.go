@@ -13,15 +13,15 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// wall is a network that lets nobody through to one address.
-type wall struct {
+// firewall is a network that blocks one address.
+type firewall struct {
 	cluster.Network
-	mu    sync.Mutex // guards all below
+	mu    sync.Mutex // guards the fields below
 	to    string
-	conns []net.Conn // that were made
+	conns []net.Conn
 }
 
-func (w *wall) Dial(ctx context.Context, address string) (net.Conn, error) {
+func (w *firewall) Dial(ctx context.Context, address string) (net.Conn, error) {
 	w.mu.Lock()
 	closed := w.to == address
 	w.mu.Unlock()
@@ -37,8 +37,8 @@ func (w *wall) Dial(ctx context.Context, address string) (net.Conn, error) {
 	return conn, err
 }
 
-// close ends all connections that were made, and lets none be made to the address.
-func (w *wall) close(to string) {
+// block closes all connections and rejects new ones to the address.
+func (w *firewall) block(to string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.to = to
@@ -47,39 +47,39 @@ func (w *wall) close(to string) {
 	}
 }
 
-// The leader's heartbeats come by connections that the leader makes, calls and runs go by
-// those that the follower makes: behind a faulty rule of a firewall it has the one alone.
-func TestSeveral_a_follower_that_cannot_reach_the_leader_is_not_well(t *testing.T) {
+// Heartbeats arrive on connections that the leader dials, while calls and runs use
+// connections that the follower dials. A bad firewall rule can block only the latter.
+func TestHealth_FollowerCannotDialLeader(t *testing.T) {
 	apitest.InBubble(t, squares, func(w *apitest.World) {
 		t := w.T
 		leader, id := w.Leader(), w.Followers()[0]
 		w.Stop(id)
-		way := &wall{Network: w.Net.Host(id)}
-		s := w.Make(id, cluster.Config{Peers: w.Peers(), Network: way})
+		network := &firewall{Network: w.Net.Host(id)}
+		s := w.Make(id, cluster.Config{Peers: w.Peers(), Network: network})
 		if err := s.Start(w.Soon(time.Minute)); err != nil {
 			t.Fatal(err)
 		}
-		way.close(leader + ":1")
+		network.block(leader + ":1")
 		time.Sleep(10 * time.Second)
 		if h := s.Health(t.Context()); h.OK || h.Leader != leader || !strings.Contains(strings.Join(h.Reasons, "; "), "no route to host") {
-			t.Errorf("health: got %+v, want one that says that the leader cannot be reached", h)
+			t.Errorf("Health() = %+v, want an unreachable leader", h)
 		}
-		way.close("")
+		network.block("")
 		time.Sleep(10 * time.Second)
 		if h := s.Health(t.Context()); !h.OK {
-			t.Errorf("health once the way is free: got %+v", h)
+			t.Errorf("Health() after unblocking = %+v, want OK", h)
 		}
 	})
 }
 
-func TestSeveral_a_member_with_another_secret_says_so(t *testing.T) {
+func TestStart_ReportsSecretMismatch(t *testing.T) {
 	apitest.InBubble(t, squares, func(w *apitest.World) {
 		t := w.T
 		id := w.Followers()[0]
 		w.Stop(id)
-		s := w.Make(id, cluster.Config{Peers: w.Peers(), Secret: "another one than the others have"})
+		s := w.Make(id, cluster.Config{Peers: w.Peers(), Secret: "a secret the others do not have"})
 		if err := s.Start(w.Soon(10 * time.Second)); err == nil || !strings.Contains(err.Error(), "do not have the same Secret") {
-			t.Errorf("start: got %v, want one that tells why", err)
+			t.Errorf("Start() = %v, want a secret mismatch", err)
 		}
 	})
 }

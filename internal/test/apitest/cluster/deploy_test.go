@@ -10,9 +10,8 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// A node of the old release that restarts in the middle of a rollout must not take a queue
-// back to its old limit, as it does not take schedules back.
-func TestWithApp_an_older_generation_leaves_queues_alone(t *testing.T) {
+// A node that restarts on the old release during a rollout must not revert queue limits.
+func TestWithApp_OlderGenerationDoesNotRevertQueues(t *testing.T) {
 	release := make(map[string]int)
 	apitest.InBubble(t, func(id string) []scheduler.Option {
 		return []scheduler.Option{
@@ -28,16 +27,17 @@ func TestWithApp_an_older_generation_leaves_queues_alone(t *testing.T) {
 		}
 		release["a"] = 1
 		again("a")
-		again("b") // of the old release still
+		again("b") // still on the old release
 		st, err := w.Nodes["b"].Stats(scheduler.Linearizable(t.Context()))
 		if err != nil || len(st.Queues) != 1 || st.Queues[0].Limit != 1 {
-			t.Errorf("queues: got %+v, %v, want the limit of the new release, 1", st.Queues, err)
+			t.Errorf("queues = %+v, %v, want the new release's limit of 1", st.Queues, err)
 		}
 	})
 }
 
-// All nodes are down when a schedule has its tick, and start with another release: no handler has the tick's run before that has had its say.
-func TestWithSchedule_a_missed_tick_runs_as_the_new_release_declares_it(t *testing.T) {
+// All nodes miss a tick and restart on a new release. The tick must not run before
+// the new declaration is applied.
+func TestWithSchedule_MissedTickUsesNewDeclaration(t *testing.T) {
 	var notes apitest.Journal
 	release, inputs := uint64(1), []string{1: "wrong", 2: "right"}
 	apitest.InBubble(t, func(id string) []scheduler.Option {

@@ -13,10 +13,11 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// once is a task whose runs may be attempted once.
+// once allows a single attempt.
 var once = scheduler.NewJob[int]("once", scheduler.Retry(scheduler.Backoff{Attempts: 1}))
 
-// wantInterrupts fails the test unless the run has succeeded after so many interrupts and no crash.
+// wantInterrupts checks that the run succeeded with the given number of interrupts
+// and no crashes.
 func wantInterrupts(t *testing.T, s *scheduler.Scheduler, id scheduler.RunID, want int) {
 	t.Helper()
 	r, err := s.Await(t.Context(), id)
@@ -26,9 +27,9 @@ func wantInterrupts(t *testing.T, s *scheduler.Scheduler, id scheduler.RunID, wa
 	}
 }
 
-// Who stops a container sends TERM, and KILL ten seconds later. However often that comes in the middle of a run, the run
-// has no part in it.
-func TestShutdown_that_is_cut_off_costs_a_run_nothing(t *testing.T) {
+// A container runtime sends TERM, then KILL ten seconds later. This must never
+// count against an executing run.
+func TestShutdown_KillDuringDrainCostsNoAttempt(t *testing.T) {
 	const times = 3
 	handler := scheduler.WithFunc(once, func(ctx context.Context, _ int) error {
 		select {
@@ -37,7 +38,7 @@ func TestShutdown_that_is_cut_off_costs_a_run_nothing(t *testing.T) {
 		}
 		return ctx.Err()
 	})
-	t.Run("on a lone node", func(t *testing.T) {
+	t.Run("single node", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			dir := t.TempDir()
 			s := apitest.Start(t, scheduler.WithDataDir(dir), handler)
@@ -51,7 +52,7 @@ func TestShutdown_that_is_cut_off_costs_a_run_nothing(t *testing.T) {
 				stopped := make(chan struct{})
 				go func() {
 					defer close(stopped)
-					_ = s.Shutdown(ctx) // whatever it says, the process is of no interest any more
+					_ = s.Shutdown(ctx) // the process counts as killed
 				}()
 				left := apitest.Killed(t, dir)
 				cancel()
@@ -63,7 +64,7 @@ func TestShutdown_that_is_cut_off_costs_a_run_nothing(t *testing.T) {
 			wantInterrupts(t, s, id, times)
 		})
 	})
-	t.Run("on one of several", func(t *testing.T) {
+	t.Run("cluster", func(t *testing.T) {
 		apitest.InBubble(t, func(id string) []scheduler.Option {
 			if id != "b" {
 				return nil
@@ -78,7 +79,7 @@ func TestShutdown_that_is_cut_off_costs_a_run_nothing(t *testing.T) {
 			for range times {
 				time.Sleep(5 * time.Second)
 				s := w.Nodes["b"]
-				go func() { _ = s.Shutdown(context.WithoutCancel(t.Context())) }() // ends when it is killed
+				go func() { _ = s.Shutdown(context.WithoutCancel(t.Context())) }() // returns when the node is killed
 				time.Sleep(3 * time.Second)
 				w.Kill("b")
 				if err := w.Make("b", cluster.Config{Peers: w.Peers()}).Start(w.Soon(time.Minute)); err != nil {
@@ -90,8 +91,8 @@ func TestShutdown_that_is_cut_off_costs_a_run_nothing(t *testing.T) {
 	})
 }
 
-// Of nodes that all stop, the last one has no majority to report to.
-func TestShutdown_gives_up_what_nobody_takes(t *testing.T) {
+// When all nodes stop, the last one has no quorum to report results to.
+func TestShutdown_GivesUpWithoutQuorum(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		began, end := make(chan struct{}), make(chan struct{})
 		slow := scheduler.NewJob[int]("slow")

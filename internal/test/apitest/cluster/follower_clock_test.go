@@ -11,13 +11,13 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/sim"
 )
 
-// hourly is a Go trigger.
+// hourly is a custom trigger.
 type hourly struct{}
 
 func (hourly) Next(t time.Time) time.Time { return t.Truncate(time.Hour).Add(time.Hour) }
 
-// A follower's clock may be off: nothing that is asked of it may go by that.
-func TestSeveral_a_follower_counts_ticks_by_the_leaders_clock(t *testing.T) {
+// A follower's clock may be wrong, so calls must not depend on it.
+func TestFollower_ComputesTicksWithLeaderClock(t *testing.T) {
 	for _, off := range []time.Duration{3 * time.Hour, -3 * time.Hour} {
 		clocks := make(map[string]*sim.Clock)
 		apitest.InBubble(t, func(id string) []scheduler.Option {
@@ -28,18 +28,18 @@ func TestSeveral_a_follower_counts_ticks_by_the_leaders_clock(t *testing.T) {
 			t := w.T
 			id := w.Followers()[0]
 			clocks[id].Step(off)
-			time.Sleep(10 * time.Second) // the leader's answers mention it
+			time.Sleep(10 * time.Second) // let the follower measure its offset
 			if err := w.Nodes[id].Schedule(t.Context(), "hourly", scheduler.Custom("hourly", nil), square.With(2)); err != nil {
 				t.Fatal(err)
 			}
 			for sc, err := range w.Nodes[w.Leader()].Schedules(scheduler.Linearizable(t.Context())) {
 				if want := apitest.Epoch.Add(time.Hour); err != nil || !sc.Next.Equal(want) {
-					t.Errorf("clock off by %v: the first tick is %v, %v, want %v", off, sc.Next, err, want)
+					t.Errorf("clock off by %v: first tick = %v, %v, want %v", off, sc.Next, err, want)
 				}
 			}
 			n, err := w.Nodes[id].Backfill(t.Context(), "hourly", apitest.Epoch.Add(-2*time.Hour), apitest.Epoch.Add(5*time.Hour), 0)
 			if n != 3 || err != nil {
-				t.Errorf("clock off by %v: %d ticks backfilled, %v, want the 3 of the past", off, n, err)
+				t.Errorf("clock off by %v: backfilled %d ticks, %v, want 3", off, n, err)
 			}
 		})
 	}

@@ -16,20 +16,20 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// A notebook is a log whose lines can be read.
-type notebook struct {
+// A logBuffer captures log output.
+type logBuffer struct {
 	mu  sync.Mutex // guards all
 	all strings.Builder
 }
 
-func (n *notebook) Write(b []byte) (int, error) {
+func (n *logBuffer) Write(b []byte) (int, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.all.Write(b)
 }
 
-// count returns how many lines have the text.
-func (n *notebook) count(text string) (lines int) {
+// count returns the number of lines containing text.
+func (n *logBuffer) count(text string) (lines int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for line := range strings.Lines(n.all.String()) {
@@ -40,20 +40,20 @@ func (n *notebook) count(text string) (lines int) {
 	return lines
 }
 
-func (n *notebook) clear() {
+func (n *logBuffer) clear() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.all.Reset()
 }
 
-func (n *notebook) option() scheduler.Option {
+func (n *logBuffer) option() scheduler.Option {
 	return scheduler.WithLogger(slog.New(slog.NewTextHandler(n, &slog.HandlerOptions{Level: slog.LevelWarn})))
 }
 
-// It waits for hours if it has to, so whoever looks must be able to see for whom.
-func TestSeveral_a_member_without_a_majority_says_whom_it_waits_for(t *testing.T) {
+// A node may wait for hours, so operators must be able to see which peers it needs.
+func TestStart_ReportsMissingQuorum(t *testing.T) {
 	const want = "waiting for quorum: 1 of 3 nodes reachable; b at b:1: "
-	var log notebook
+	var log logBuffer
 	apitest.InBubble(t, func(string) []scheduler.Option { return []scheduler.Option{log.option()} }, func(w *apitest.World) {
 		t := w.T
 		for _, id := range w.Ids {
@@ -66,21 +66,21 @@ func TestSeveral_a_member_without_a_majority_says_whom_it_waits_for(t *testing.T
 
 		time.Sleep(5 * time.Second)
 		if h := s.Health(t.Context()); h.OK || h.Role != "starting" || h.Node != "a" || len(h.Reasons) != 1 || !strings.Contains(h.Reasons[0], want) {
-			t.Errorf("health while it starts: got %+v, want one that %s", h, want)
+			t.Errorf("Health() during start = %+v, want %q", h, want)
 		}
 		if n := log.count(want); n != 1 {
-			t.Errorf("the log says so %d times within 5 s, want once", n)
+			t.Errorf("logged %d times in 5 s, want 1", n)
 		}
 		if err := <-started; !errors.Is(err, context.DeadlineExceeded) || !strings.Contains(err.Error(), want) {
-			t.Errorf("start: got %v, want one that says %s", err, want)
+			t.Errorf("Start() = %v, want %q", err, want)
 		}
 		if n := log.count(want); n != 3 {
-			t.Errorf("the log says so %d times within 70 s, want every 30 s", n)
+			t.Errorf("logged %d times in 70 s, want every 30 s", n)
 		}
 	})
 }
 
-func TestRun_ends_when_the_node_was_removed(t *testing.T) {
+func TestRun_ReturnsWhenNodeIsRemoved(t *testing.T) {
 	apitest.InBubble(t, squares, func(w *apitest.World) {
 		t := w.T
 		id := w.Followers()[0]
@@ -89,7 +89,7 @@ func TestRun_ends_when_the_node_was_removed(t *testing.T) {
 		ended := make(chan error, 1)
 		go func() { ended <- s.Run(t.Context()) }()
 		<-s.Ready()
-		time.Sleep(3 * time.Second) // all are in contact
+		time.Sleep(3 * time.Second) // let all nodes connect
 		if err := w.Nodes[w.Leader()].RemoveNode(t.Context(), id); err != nil {
 			t.Fatal(err)
 		}
@@ -99,27 +99,28 @@ func TestRun_ends_when_the_node_was_removed(t *testing.T) {
 	})
 }
 
-// All works while one of three nodes is away, and somebody has to know that the next one is one too many.
-func TestHealth_names_a_node_that_is_lost(t *testing.T) {
+// The cluster works with one of three nodes down, but operators need to know that
+// another failure would stop it.
+func TestHealth_NamesUnreachableNode(t *testing.T) {
 	apitest.InBubble(t, squares, func(w *apitest.World) {
 		t, lost := w.T, w.Followers()[0]
 		leads := w.Nodes[w.Leader()]
 		time.Sleep(time.Minute)
 		if h := leads.Health(t.Context()); len(h.Reasons) != 0 {
-			t.Errorf("while all are there: %q", h.Reasons)
+			t.Errorf("reasons with all nodes up = %q, want none", h.Reasons)
 		}
 
 		w.Kill(lost)
 		time.Sleep(15 * time.Second)
 		h := leads.Health(t.Context())
 		if !h.OK || len(h.Reasons) != 1 || !strings.HasPrefix(h.Reasons[0], `node "`+lost+`" has been unreachable since`) || !strings.HasSuffix(h.Reasons[0], "will lose quorum") {
-			t.Errorf("got %+v, want it to be well and to name node %s", h, lost)
+			t.Errorf("Health() = %+v, want OK with a reason naming node %s", h, lost)
 		}
 	})
 }
 
-// The hour in which a backup is needed is no time to change the configuration of every node.
-func TestRestore_the_configuration_of_before_works(t *testing.T) {
+// Disaster recovery must not require reconfiguring every node.
+func TestRestore_WorksWithOriginalConfig(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := apitest.StartSeveral(t, squares)
 		ctx := apitest.Within(t)
@@ -135,7 +136,7 @@ func TestRestore_the_configuration_of_before_works(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		// All is lost but the backup.
+		// Only the backup survives.
 		for _, p := range c.Peers {
 			c.Stop(p.ID)
 			c.Dirs[p.ID] = t.TempDir()
@@ -145,13 +146,13 @@ func TestRestore_the_configuration_of_before_works(t *testing.T) {
 			c.Nodes[p.ID] = c.Start(p.ID)
 		}
 		if run, err := c.Nodes["c"].Get(scheduler.Linearizable(ctx), f.ID()); err != nil || run.State != scheduler.Succeeded {
-			t.Errorf("the run of before: %+v, %v", run, err)
+			t.Errorf("earlier run: %+v, %v", run, err)
 		}
 		if f, err = square.Enqueue(ctx, c.Nodes["b"], 4); err != nil {
 			t.Fatal(err)
 		}
 		if got, err := f.Wait(ctx); got != 16 || err != nil {
-			t.Errorf("a new run: %d, %v", got, err)
+			t.Errorf("new run: %d, %v", got, err)
 		}
 		if nodes, err := c.Nodes["b"].Nodes(ctx); err != nil || len(nodes) != 3 {
 			t.Errorf("nodes: %+v, %v; want all three", nodes, err)

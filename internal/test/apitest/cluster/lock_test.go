@@ -11,8 +11,9 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// The holder of a lock that is cut off, and one that is killed: the first knows that it has lost the lock before anybody else has it.
-func TestLock_OfANodeThatIsLost(t *testing.T) {
+// A partitioned holder learns that it lost the lock before anyone else acquires it.
+// A killed holder's lock is released.
+func TestLock_HolderLost(t *testing.T) {
 	apitest.InBubble(t, func(string) []scheduler.Option { return nil }, func(w *apitest.World) {
 		others := w.Followers()
 		lost, next := w.Nodes[others[0]], w.Nodes[others[1]]
@@ -22,7 +23,7 @@ func TestLock_OfANodeThatIsLost(t *testing.T) {
 		}
 		defer lock.Unlock()
 		var ended time.Time
-		go func() { // ends with the lock
+		go func() {
 			<-lock.Context().Done()
 			ended = time.Now()
 		}()
@@ -35,16 +36,16 @@ func TestLock_OfANodeThatIsLost(t *testing.T) {
 		defer second.Unlock()
 		synctest.Wait()
 		if ended.IsZero() || !ended.Before(time.Now()) {
-			t.Errorf("the first holder knows at %v that it has lost the lock, and the second one has it at %v", ended, time.Now())
+			t.Errorf("first holder noticed the loss at %v, second holder acquired the lock at %v", ended, time.Now())
 		}
 		w.T.Log("lost for", time.Since(ended))
-		apitest.WantErr(t, "why the lock has ended", context.Cause(lock.Context()), scheduler.ErrLeaseLost)
+		apitest.WantErr(t, "context cause", context.Cause(lock.Context()), scheduler.ErrLeaseLost)
 		if second.Fence() <= lock.Fence() {
 			t.Errorf("fence %d after %d", second.Fence(), lock.Fence())
 		}
 
 		w.Net.Heal()
-		w.Kill(others[1]) // with the lock
+		w.Kill(others[1]) // while it holds the lock
 		third, err := w.Nodes[w.Leader()].Lock(w.Soon(time.Minute), "reindex")
 		if err != nil {
 			t.Fatal(err)
@@ -53,8 +54,8 @@ func TestLock_OfANodeThatIsLost(t *testing.T) {
 	})
 }
 
-// Who has a lock on a node that stops needs a moment to end his work. Nobody else has the lock before he gives it back.
-func TestLock_OfANodeThatStops(t *testing.T) {
+// A holder on a stopping node needs time to finish. The lock stays held until it unlocks.
+func TestLock_HolderShutsDown(t *testing.T) {
 	apitest.InBubble(t, func(string) []scheduler.Option { return nil }, func(w *apitest.World) {
 		t, others := w.T, w.Followers()
 		stops, next := w.Nodes[others[0]], w.Nodes[others[1]]
@@ -63,7 +64,7 @@ func TestLock_OfANodeThatStops(t *testing.T) {
 			t.Fatal(err)
 		}
 		var done atomic.Bool
-		go func() { // ends a second after the lock's context
+		go func() {
 			<-lock.Context().Done()
 			time.Sleep(time.Second)
 			done.Store(true)
@@ -73,9 +74,9 @@ func TestLock_OfANodeThatStops(t *testing.T) {
 		now, cancel := context.WithCancel(t.Context())
 		cancel()
 		closed := make(chan struct{})
-		go func() { // ends when the node has stopped
+		go func() {
 			defer close(closed)
-			_ = stops.Shutdown(now) // it has no time left, and may say so
+			_ = stops.Shutdown(now) // may fail because the context is canceled
 		}()
 		second, err := next.Lock(w.Soon(time.Minute), "reindex")
 		if err != nil {
@@ -83,7 +84,7 @@ func TestLock_OfANodeThatStops(t *testing.T) {
 		}
 		defer second.Unlock()
 		if !done.Load() {
-			t.Error("two are at work under one lock")
+			t.Error("lock has two holders")
 		}
 		<-closed
 		delete(w.Nodes, others[0])

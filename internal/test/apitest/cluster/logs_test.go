@@ -14,8 +14,8 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
-// talker is a handler that says a number a second, and returns the name of its node.
-func talker(node string) scheduler.Option {
+// countingHandler prints one number per second and returns its node's ID.
+func countingHandler(node string) scheduler.Option {
 	return scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
 		for i := range 10 {
 			if _, err := fmt.Fprintln(scheduler.Current(ctx).Output(), node, i+1); err != nil {
@@ -31,15 +31,15 @@ func talker(node string) scheduler.Option {
 	})
 }
 
-func talkers(id string) []scheduler.Option { return []scheduler.Option{talker(id)} }
+func countingHandlers(id string) []scheduler.Option { return []scheduler.Option{countingHandler(id)} }
 
-func TestLogs_are_the_same_at_each_node(t *testing.T) {
-	apitest.InBubble(t, talkers, func(w *apitest.World) {
+func TestLogs_SameOnEveryNode(t *testing.T) {
+	apitest.InBubble(t, countingHandlers, func(w *apitest.World) {
 		f := apitest.Enqueue(w.T, w.Nodes["a"], apitest.Echo, "")
-		time.Sleep(50 * time.Millisecond) // all have heard of the run
+		time.Sleep(50 * time.Millisecond) // let the run replicate
 		var reading sync.WaitGroup
 		for id, s := range w.Nodes {
-			reading.Go(func() { // ends with the run, awaited below
+			reading.Go(func() {
 				n := 0
 				for l, err := range s.Logs(w.Soon(time.Minute), f.ID(), scheduler.LogFilter{Follow: true}) {
 					if n++; err != nil || !strings.HasSuffix(l.Text, fmt.Sprintf(" %d", n)) || time.Since(l.Time) > 400*time.Millisecond {
@@ -47,7 +47,7 @@ func TestLogs_are_the_same_at_each_node(t *testing.T) {
 					}
 				}
 				if n != 10 {
-					w.T.Errorf("node %s tells %d lines, want 10", id, n)
+					w.T.Errorf("node %s returned %d lines, want 10", id, n)
 				}
 			})
 		}
@@ -55,8 +55,8 @@ func TestLogs_are_the_same_at_each_node(t *testing.T) {
 	})
 }
 
-func TestLogs_name_the_node_that_does_not_answer(t *testing.T) {
-	apitest.InBubble(t, talkers, func(w *apitest.World) {
+func TestLogs_ReportUnreachableNode(t *testing.T) {
+	apitest.InBubble(t, countingHandlers, func(w *apitest.World) {
 		f := apitest.Enqueue(w.T, w.Nodes["a"], apitest.Echo, "")
 		at, err := f.Wait(w.Soon(time.Minute))
 		if err != nil {
@@ -75,11 +75,12 @@ func TestLogs_name_the_node_that_does_not_answer(t *testing.T) {
 	})
 }
 
-// Whatever happens to the nodes: the lines of an attempt ascend, and each number that is missing lies in a gap.
-func TestLogs_have_no_gap_that_is_not_named(t *testing.T) {
+// Under partitions, an attempt's line numbers increase and every missing line is
+// covered by a gap marker.
+func TestLogs_ReportEveryGap(t *testing.T) {
 	for seed := range uint64(thorough.Rounds(t, 1, 20)) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			apitest.InBubble(t, talkers, func(w *apitest.World) {
+			apitest.InBubble(t, countingHandlers, func(w *apitest.World) {
 				rnd := rand.New(rand.NewPCG(seed, 0))
 				var reading sync.WaitGroup
 				for range 5 {
@@ -89,8 +90,8 @@ func TestLogs_have_no_gap_that_is_not_named(t *testing.T) {
 						w.T.Fatal(err)
 					}
 					for id, s := range w.Nodes {
-						reading.Go(func() { // ends with the run, awaited below
-							if _, err := s.Get(scheduler.Linearizable(w.Soon(time.Hour)), f.ID()); err != nil { // it may not have heard of the run yet
+						reading.Go(func() {
+							if _, err := s.Get(scheduler.Linearizable(w.Soon(time.Hour)), f.ID()); err != nil { // the run may not have replicated yet
 								w.T.Errorf("node %s: %v", id, err)
 							}
 							checkLog(w, s, id, f.ID(), scheduler.LogFilter{Follow: true})
@@ -119,7 +120,7 @@ func checkLog(w *apitest.World, s *scheduler.Scheduler, node string, id schedule
 		case l.Source == "gap" && l.Number >= before:
 		case l.Source != "gap" && l.Number == before+1 && strings.HasSuffix(l.Text, fmt.Sprintf(" %d", l.Number)):
 		default:
-			w.T.Errorf("node %s, %+v: after line %d comes %+v", node, f, before, l)
+			w.T.Errorf("node %s, %+v: line %d is followed by %+v", node, f, before, l)
 		}
 		last[l.Attempt] = l.Number
 	}

@@ -1,4 +1,4 @@
-// Handshakes take a fifth of these tests' time, and a third of that is a part of them that no test here is about.
+// Post-quantum key exchange slows these tests down and is irrelevant to them.
 //go:debug tlsmlkem=0
 
 package cluster_test

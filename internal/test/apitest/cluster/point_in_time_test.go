@@ -19,8 +19,8 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/sim"
 )
 
-// answers are what a scheduler says of everything that there is, as lines. What is not in any log is left out.
-func answers(t *testing.T, s *scheduler.Scheduler) (lines []string) {
+// dumpState renders the replicated state visible through the query API as lines.
+func dumpState(t *testing.T, s *scheduler.Scheduler) (lines []string) {
 	t.Helper()
 	add := func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }
 	for _, r := range apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{})) {
@@ -57,15 +57,15 @@ func answers(t *testing.T, s *scheduler.Scheduler) (lines []string) {
 	return lines
 }
 
-// flaky fails the first attempt of each run.
+// flaky fails the first attempt if the input starts with "flaky".
 func flaky(ctx context.Context, in string) (string, error) {
 	if scheduler.Current(ctx).Attempt() == 1 && strings.HasPrefix(in, "flaky") {
-		return "", fmt.Errorf("%s fails at first", in)
+		return "", fmt.Errorf("%s failed on the first attempt", in)
 	}
 	return in, nil
 }
 
-func TestAt_answers_as_the_scheduler_did_then(t *testing.T) {
+func TestAt_MatchesEarlierQueries(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithNodeID("a"), scheduler.WithHandler(apitest.Echo, flaky),
 			scheduler.WithBackups(t.TempDir(), time.Hour, 5), scheduler.WithConcurrency(2))
@@ -89,7 +89,7 @@ func TestAt_answers_as_the_scheduler_did_then(t *testing.T) {
 			}
 			time.Sleep(17 * time.Minute)
 			synctest.Wait()
-			moments = append(moments, moment{time.Now(), answers(t, s)})
+			moments = append(moments, moment{time.Now(), dumpState(t, s)})
 			time.Sleep(time.Minute)
 		}
 
@@ -98,13 +98,13 @@ func TestAt_answers_as_the_scheduler_did_then(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			apitest.WantLines(t, "answers at "+m.at.Format(time.TimeOnly), answers(t, then), m.told...)
+			apitest.WantLines(t, "state at "+m.at.Format(time.TimeOnly), dumpState(t, then), m.told...)
 		}
 	})
 }
 
-// What has happened since the piece of the archive began is in memory alone, however much it is: no flush takes it.
-func TestAt_counts_what_was_in_no_database(t *testing.T) {
+// Everything replayed from an archive segment stays in memory and is never flushed.
+func TestAt_CountsUnflushedRuns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithHandler(apitest.Echo, apitest.Echoes), scheduler.WithBackups(t.TempDir(), time.Hour, 5))
 		time.Sleep(time.Minute)
@@ -120,12 +120,12 @@ func TestAt_counts_what_was_in_no_database(t *testing.T) {
 		}
 		counts, err := then.Count(t.Context(), scheduler.RunFilter{}, "state")
 		if err != nil || len(counts) != 1 || counts[0].N != runs {
-			t.Errorf("got %+v, %v; want %d runs that have succeeded", counts, err, runs)
+			t.Errorf("Count() = %+v, %v; want %d succeeded runs", counts, err, runs)
 		}
 	})
 }
 
-func TestAt_changes_nothing(t *testing.T) {
+func TestAt_IsReadOnly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithHandler(apitest.Echo, apitest.Echoes), scheduler.WithBackups(t.TempDir(), time.Hour, 5))
 		run := apitest.Enqueue(t, s, apitest.Echo, "x", scheduler.In(time.Hour))
@@ -134,7 +134,7 @@ func TestAt_changes_nothing(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		before := answers(t, s)
+		before := dumpState(t, s)
 
 		_, enqueued := apitest.Echo.Enqueue(t.Context(), then, "y")
 		_, awaited := then.Await(t.Context(), run.ID())
@@ -146,34 +146,34 @@ func TestAt_changes_nothing(t *testing.T) {
 			apitest.WantErr(t, what, err, scheduler.ErrClosed)
 		}
 		if _, err := then.Stats(scheduler.Linearizable(t.Context())); err != nil {
-			t.Errorf("a linearizable question: %v", err)
+			t.Errorf("linearizable read: %v", err)
 		}
 		if err := then.Shutdown(t.Context()); err != nil {
 			t.Errorf("shutdown: %v", err)
 		}
-		apitest.WantLines(t, "the present", answers(t, s), before...)
+		apitest.WantLines(t, "current state", dumpState(t, s), before...)
 	})
 }
 
-func TestAt_says_which_times_there_are(t *testing.T) {
+func TestAt_ReportsAvailableRange(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithBackups(t.TempDir(), time.Hour, 2))
 		time.Sleep(time.Minute)
 		_, err := s.At(t.Context(), apitest.Epoch.Add(-time.Second))
 		apitest.WantErr(t, "before the archive", err, scheduler.ErrNotFound)
 		if !strings.Contains(err.Error(), "since 2000-01-01T00:00:00Z") {
-			t.Errorf("the error does not say which times can be opened: %v", err)
+			t.Errorf("error does not name the available range: %v", err)
 		}
 		_, err = s.At(t.Context(), time.Now().Add(time.Second))
-		apitest.WantErr(t, "a time to come", err, scheduler.ErrInvalid)
+		apitest.WantErr(t, "future time", err, scheduler.ErrInvalid)
 
 		_, err = apitest.Start(t).At(t.Context(), time.Now())
 		apitest.WantErr(t, "without WithBackups", err, scheduler.ErrNotFound)
 	})
 }
 
-// A piece of the log reaches back for days where little happens, and the copies do not.
-func TestRestoreAt_accepts_the_times_that_it_offers(t *testing.T) {
+// On a quiet cluster, a log segment reaches back further than the oldest backup.
+func TestRestoreAt_AcceptsAdvertisedRange(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		backups := t.TempDir()
 		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithNodeID("a"), scheduler.WithBackups(backups, time.Hour, 2),
@@ -182,7 +182,7 @@ func TestRestoreAt_accepts_the_times_that_it_offers(t *testing.T) {
 		time.Sleep(25*time.Hour + time.Minute)
 		since := s.Health(t.Context()).Backup.Since
 		if since.Before(time.Now().Add(-2*time.Hour)) || since.After(time.Now().Add(-time.Hour)) {
-			t.Errorf("health says since %v, and it is %v", since, time.Now())
+			t.Errorf("Backup.Since = %v at %v, want one to two hours earlier", since, time.Now())
 		}
 		apitest.Shutdown(t, s)
 
@@ -192,21 +192,22 @@ func TestRestoreAt_accepts_the_times_that_it_offers(t *testing.T) {
 			t.Fatalf("yesterday: got %v, want %v", err, scheduler.ErrNotFound)
 		}
 		if offer := since.Format(time.RFC3339); !strings.Contains(err.Error(), "moments can be restored from "+offer) {
-			t.Errorf("it does not offer %s: %v", offer, err)
+			t.Errorf("error does not mention %s: %v", offer, err)
 		}
 		if err := scheduler.RestoreAt(dir, backups, since, ""); err != nil {
-			t.Errorf("the time that it offers: %v", err)
+			t.Errorf("restore to the advertised time: %v", err)
 		}
 	})
 }
 
-// A heavy log says that it takes 2 GiB.
-type heavy struct{ cluster.LogStore }
+// oversizedLog reports a size of 2 GiB.
+type oversizedLog struct{ cluster.LogStore }
 
-func (heavy) Bytes() int64 { return 2 << 30 }
+func (oversizedLog) Bytes() int64 { return 2 << 30 }
 
-// The archive's disk is lost for so long that the log goes on without it.
-func TestWithBackups_a_gap(t *testing.T) {
+// The archive disk is unavailable for so long that the log is truncated without
+// being archived.
+func TestWithBackups_ArchiveGap(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		data, backups, away := t.TempDir(), filepath.Join(t.TempDir(), "backups"), filepath.Join(t.TempDir(), "away")
 		disk := sim.NewDisk(1, 0, 0)
@@ -236,26 +237,26 @@ func TestWithBackups_a_gap(t *testing.T) {
 
 		own, _ := filepath.Glob(filepath.Join(backups, "*", "*-a.log"))
 		if len(own) != 1 {
-			t.Fatalf("pieces: %q, want one", own)
+			t.Fatalf("segments = %q, want one", own)
 		}
-		if err := os.Link(own[0], strings.TrimSuffix(own[0], "a.log")+"lost.log"); err != nil { // of a node that is gone: it must not hide the gap
+		if err := os.Link(own[0], strings.TrimSuffix(own[0], "a.log")+"lost.log"); err != nil { // a former member's segment must not hide the gap
 			t.Fatal(err)
 		}
 
 		if err := errors.Join(os.Rename(backups, away), os.WriteFile(backups, nil, 0o600)); err != nil {
 			t.Fatal(err)
 		}
-		s = start(func(l cluster.LogStore) cluster.LogStore { return heavy{l} })
+		s = start(func(l cluster.LogStore) cluster.LogStore { return oversizedLog{l} })
 		run(s, 1200)
 		time.Sleep(time.Second)
 		within := time.Now()
 		time.Sleep(time.Minute)
 		apitest.Shutdown(t, s)
-		s = start(func(l cluster.LogStore) cluster.LogStore { return heavy{l} }) // it counts again what there is
+		s = start(func(l cluster.LogStore) cluster.LogStore { return oversizedLog{l} }) // a restart measures the log again
 		run(s, 10)
 		time.Sleep(time.Minute)
 		if got := reasons(s); !strings.Contains(got, "log archiving failed") {
-			t.Errorf("without the disk, health says %q", got)
+			t.Errorf("health without the disk = %q", got)
 		}
 
 		if err := errors.Join(os.Remove(backups), os.Rename(away, backups)); err != nil {
@@ -264,13 +265,13 @@ func TestWithBackups_a_gap(t *testing.T) {
 		back := time.Now()
 		time.Sleep(5 * time.Minute)
 		if got := reasons(s); !strings.Contains(got, "the log archive has a gap from") || strings.Contains(got, "not archived") {
-			t.Errorf("with the disk again, health says %q", got)
+			t.Errorf("health after the disk returned = %q", got)
 		}
 		if b := s.Health(t.Context()).Backup; b.Time.Before(back) || b.Since.Before(back) {
-			t.Errorf("no new backup was written at once: %+v", b)
+			t.Errorf("no backup was written after the disk returned: %+v", b)
 		}
 		_, err := s.At(t.Context(), within)
-		apitest.WantErr(t, "a moment in the gap", err, scheduler.ErrNotFound)
+		apitest.WantErr(t, "time inside the gap", err, scheduler.ErrNotFound)
 		run(s, 1)
 		time.Sleep(time.Minute)
 		apitest.Shutdown(t, s)
@@ -280,16 +281,16 @@ func TestWithBackups_a_gap(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := len(apitest.Collect(t, apitest.Start(t, scheduler.WithDataDir(dir)).Runs(t.Context(), scheduler.RunFilter{}))); got != ran {
-			t.Errorf("%d runs are restored, want %d", got, ran)
+			t.Errorf("restored %d runs, want %d", got, ran)
 		}
 	})
 }
 
-func TestRestoreAt_goes_back_to_any_moment(t *testing.T) {
+func TestRestoreAt_AnyTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		backups := t.TempDir()
-		var given fences
-		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithNodeID("a"), given.handler(), scheduler.WithBackups(backups, time.Hour, 5))
+		var issued fenceRecorder
+		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithNodeID("a"), issued.handler(), scheduler.WithBackups(backups, time.Hour, 5))
 		var times []time.Time
 		var ids []scheduler.RunID
 		for range 10 {
@@ -301,14 +302,14 @@ func TestRestoreAt_goes_back_to_any_moment(t *testing.T) {
 			time.Sleep(25 * time.Minute)
 		}
 		apitest.Shutdown(t, s)
-		_, highest := given.ends()
+		_, highest := issued.takeRange()
 
 		for i, at := range append(slices.Clone(times), time.Time{}) {
 			dir := filepath.Join(t.TempDir(), "restored")
 			if err := scheduler.RestoreAt(dir, backups, at, ""); err != nil {
 				t.Fatalf("restore to %v: %v", at, err)
 			}
-			back := apitest.Start(t, scheduler.WithDataDir(dir), given.handler())
+			back := apitest.Start(t, scheduler.WithDataDir(dir), issued.handler())
 			var got []scheduler.RunID
 			for _, r := range apitest.Collect(t, back.Runs(t.Context(), scheduler.RunFilter{})) {
 				got = append(got, r.ID)
@@ -318,31 +319,32 @@ func TestRestoreAt_goes_back_to_any_moment(t *testing.T) {
 				t.Errorf("runs at %v: got %v, want %v", at, got, want)
 			}
 			runTen(t, back)
-			lowest, last := given.ends()
+			lowest, last := issued.takeRange()
 			if lowest <= highest {
-				t.Errorf("fences begin at %d, though %d was given out", lowest, highest)
+				t.Errorf("fences start at %d, but %d was already issued", lowest, highest)
 			}
 			highest = last
 			apitest.Shutdown(t, back)
-			time.Sleep(time.Second) // what is done takes no time in a bubble
+			time.Sleep(time.Second) // virtual time does not advance otherwise
 		}
 	})
 }
 
-// A piece begins with what the storage has, which may be more than the archive has read: then nothing between the two may be missing.
-func TestRestoreAt_where_a_piece_began_behind_the_log(t *testing.T) {
+// A segment starts from the storage's state, which may be ahead of what the
+// archiver has read. The entries in between must not be lost.
+func TestRestoreAt_SegmentStartsAheadOfArchiver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		backups := t.TempDir()
 		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithNodeID("a"), scheduler.WithHandler(apitest.Echo, apitest.Echoes),
 			scheduler.WithBackups(backups, 24*time.Hour, 5))
-		time.Sleep(time.Minute + time.Second/2) // another piece may begin, and the archive looks in half a second
+		time.Sleep(time.Minute + time.Second/2) // a new segment is allowed, and the archiver polls in 500 ms
 
 		const runs = 120
-		large := strings.Repeat("x", 200<<10) // three pieces' worth in all
+		large := strings.Repeat("x", 200<<10) // three segments in total
 		for range runs {
 			apitest.Enqueue(t, s, apitest.Echo, large, scheduler.In(time.Hour))
 		}
-		if err := s.Backup(t.Context(), io.Discard); err != nil { // the storage has everything now
+		if err := s.Backup(t.Context(), io.Discard); err != nil { // flushes everything to storage
 			t.Fatal(err)
 		}
 		time.Sleep(5 * time.Second)
@@ -354,113 +356,114 @@ func TestRestoreAt_where_a_piece_began_behind_the_log(t *testing.T) {
 		}
 		back := apitest.Start(t, scheduler.WithDataDir(dir))
 		if got := len(apitest.Collect(t, back.Runs(t.Context(), scheduler.RunFilter{}))); got != runs {
-			t.Errorf("%d runs are restored, want %d", got, runs)
+			t.Errorf("restored %d runs, want %d", got, runs)
 		}
 	})
 }
 
-// What is damaged costs what came after it, and no more: the error names the time up to which all is there.
-func TestRestoreAt_goes_back_to_where_the_archive_is_damaged(t *testing.T) {
+// Corruption loses only later entries, and the error names the last restorable time.
+func TestRestoreAt_UpToCorruption(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		backups := t.TempDir()
 		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithNodeID("a"), scheduler.WithHandler(apitest.Echo, apitest.Echoes),
 			scheduler.WithBackups(backups, 24*time.Hour, 5))
-		time.Sleep(time.Minute + time.Second/2) // the first copy is written, and the archive looks in half a second
+		time.Sleep(time.Minute + time.Second/2) // the first backup exists, and the archiver polls in 500 ms
 
 		const runs = 60
-		var late time.Time // after the damage
+		var late time.Time // after the corruption
 		large := strings.Repeat("x", 200<<10)
-		for n := range runs { // more than a piece's worth
+		for n := range runs { // more than one segment
 			apitest.Enqueue(t, s, apitest.Echo, large, scheduler.In(time.Hour))
 			if n == 50 {
 				late = time.Now()
 			}
-			time.Sleep(time.Microsecond) // each has a time of its own, and the archive does not look meanwhile
+			time.Sleep(time.Microsecond) // distinct timestamps, all before the next poll
 		}
-		if err := s.Backup(t.Context(), io.Discard); err != nil { // the storage has everything now, so the next piece begins behind it all
+		if err := s.Backup(t.Context(), io.Discard); err != nil { // flushes everything, so the next segment starts after these runs
 			t.Fatal(err)
 		}
 		time.Sleep(5 * time.Second)
 		apitest.Shutdown(t, s)
 
-		pieces, err := filepath.Glob(filepath.Join(backups, "*", "*.log"))
-		if err != nil || len(pieces) < 2 {
-			t.Fatalf("pieces: %v, %v", pieces, err)
+		segments, err := filepath.Glob(filepath.Join(backups, "*", "*.log"))
+		if err != nil || len(segments) < 2 {
+			t.Fatalf("segments: %v, %v", segments, err)
 		}
-		data, err := os.ReadFile(pieces[0])
+		data, err := os.ReadFile(segments[0])
 		if err == nil {
 			data[len(data)/2] ^= 1
-			err = os.WriteFile(pieces[0], data, 0o600)
+			err = os.WriteFile(segments[0], data, 0o600)
 		}
 		if err != nil {
 			t.Fatal(err)
 		}
 
 		dir := filepath.Join(t.TempDir(), "restored")
-		damage := scheduler.RestoreAt(dir, backups, late, "")
-		_, named, _ := strings.Cut(fmt.Sprint(damage), "what came after ")
+		corruptErr := scheduler.RestoreAt(dir, backups, late, "")
+		_, named, _ := strings.Cut(fmt.Sprint(corruptErr), "what came after ")
 		named, _, _ = strings.Cut(named, " ")
 		whole, err := time.Parse(time.RFC3339Nano, named)
 		if err != nil {
-			t.Fatalf("the error names no time to go back to: %v", damage)
+			t.Fatalf("error names no restorable time: %v", corruptErr)
 		}
 		if err := scheduler.RestoreAt(dir, backups, whole, ""); err != nil {
-			t.Fatalf("the time that the error names: %v", err)
+			t.Fatalf("restore to the time in the error: %v", err)
 		}
 		got := len(apitest.Collect(t, apitest.Start(t, scheduler.WithDataDir(dir)).Runs(t.Context(), scheduler.RunFilter{})))
 		if got == 0 || got >= 50 {
-			t.Errorf("%d runs are restored, want those from before the damage", got)
+			t.Errorf("restored %d runs, want those before the corruption", got)
 		}
 	})
 }
 
-// A disk loses what it had, and nobody reads old files but who needs them.
-func TestWithBackups_tests_the_archive_daily(t *testing.T) {
+// Without verification, corruption of old files would go unnoticed until a restore.
+func TestWithBackups_VerifiesArchiveDaily(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		backups := t.TempDir()
 		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithNodeID("a"), scheduler.WithHandler(apitest.Echo, apitest.Echoes),
 			scheduler.WithBackups(backups, 24*time.Hour, 4))
 		time.Sleep(time.Minute)
 		large := strings.Repeat("x", 200<<10)
-		for range 50 { // a piece's worth
+		for range 50 { // fills one segment
 			apitest.Enqueue(t, s, apitest.Echo, large)
 		}
 		time.Sleep(24 * time.Hour)
 		const failed = "daily archive verification failed"
 		if got := strings.Join(s.Health(t.Context()).Reasons, "; "); strings.Contains(got, failed) {
-			t.Errorf("a sound archive: %s", got)
+			t.Errorf("health with an intact archive = %s", got)
 		}
 
-		pieces, err := filepath.Glob(filepath.Join(backups, "*", "*.log"))
-		if err != nil || len(pieces) != 2 {
-			t.Fatalf("pieces: %v, %v", pieces, err)
+		segments, err := filepath.Glob(filepath.Join(backups, "*", "*.log"))
+		if err != nil || len(segments) != 2 {
+			t.Fatalf("segments: %v, %v", segments, err)
 		}
-		old, err := os.ReadFile(pieces[0])
+		old, err := os.ReadFile(segments[0])
 		if err == nil {
 			old[len(old)/2] ^= 1
-			err = os.WriteFile(pieces[0], old, 0o600)
+			err = os.WriteFile(segments[0], old, 0o600)
 		}
 		if err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(24*time.Hour + 2*time.Minute)
 		h := s.Health(t.Context())
-		if got := strings.Join(h.Reasons, "; "); !strings.Contains(got, failed) || !strings.Contains(got, pieces[0]) {
-			t.Errorf("a damaged archive: %q", got)
+		if got := strings.Join(h.Reasons, "; "); !strings.Contains(got, failed) || !strings.Contains(got, segments[0]) {
+			t.Errorf("health with a corrupt archive = %q", got)
 		}
 		if copies := backupsIn(t, backups); len(copies) != 4 {
-			t.Errorf("backups: %q, want one a day and another one at once", copies)
+			t.Errorf("backups = %q, want one per day plus one after the failure", copies)
 		}
 
-		time.Sleep(24 * time.Hour) // the oldest backup goes, and the log before the next one
+		time.Sleep(24 * time.Hour) // prunes the oldest backup and its log
 		if got := strings.Join(s.Health(t.Context()).Reasons, "; "); strings.Contains(got, failed) {
-			t.Errorf("the damaged file is gone, and health says %q", got)
+			t.Errorf("health after the corrupt file was pruned = %q", got)
 		}
 	})
 }
 
-// Its log has other entries under the numbers that are archived, and soon more of them. Together they would be a state that never was.
-func TestWithBackups_a_folder_that_was_set_back_is_not_archived(t *testing.T) {
+// A rolled-back log reuses archived indexes for different entries. Mixing the two
+// would produce a state that never existed.
+func TestWithBackups_SkipsRolledBackDataDir(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		backups, dir, copied := t.TempDir(), t.TempDir(), filepath.Join(t.TempDir(), "copied")
 		live := func(dir string, runs int) (reasons string) {
@@ -472,7 +475,7 @@ func TestWithBackups_a_folder_that_was_set_back_is_not_archived(t *testing.T) {
 				}
 				time.Sleep(time.Second)
 			}
-			time.Sleep(2 * time.Second) // the archive has looked again
+			time.Sleep(2 * time.Second) // let the archiver poll
 			reasons = strings.Join(s.Health(t.Context()).Reasons, "; ")
 			apitest.Shutdown(t, s)
 			return reasons
@@ -484,7 +487,7 @@ func TestWithBackups_a_folder_that_was_set_back_is_not_archived(t *testing.T) {
 		}
 		const fault = "was its data folder set back by hand?"
 		if got := live(dir, 3); strings.Contains(got, fault) {
-			t.Errorf("a restart: %s", got)
+			t.Errorf("health after a restart = %s", got)
 		}
 		files := func() []string {
 			all, err := filepath.Glob(filepath.Join(backups, "*", "*.backup"))
@@ -496,16 +499,16 @@ func TestWithBackups_a_folder_that_was_set_back_is_not_archived(t *testing.T) {
 		before := files()
 		time.Sleep(time.Hour) // a backup is due
 		if got := live(copied, 30); !strings.Contains(got, fault) {
-			t.Errorf("the log of the older folder is longer than the archive by now, and health says only: %q", got)
+			t.Errorf("health after the rolled-back log overtook the archive = %q", got)
 		}
 		if after := files(); !slices.Equal(after, before) {
-			t.Errorf("backups of both lives lie side by side: %q", after)
+			t.Errorf("backups of both timelines are mixed: %q", after)
 		}
 	})
 }
 
-// The restored cluster writes into the same folder. Both lives can be opened from there.
-func TestAt_opens_the_time_that_was_given_up(t *testing.T) {
+// A restored cluster archives to the same directory, and both timelines remain readable.
+func TestAt_OpensAbandonedTimeline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		backups := t.TempDir()
 		start := func(dir string) *scheduler.Scheduler {
@@ -554,48 +557,48 @@ func TestAt_opens_the_time_that_was_given_up(t *testing.T) {
 			}
 		}
 
-		// A recording is of one life.
-		apitest.WantErr(t, "a recording of both lives", s.Export(t.Context(), io.Discard, back, time.Time{}), scheduler.ErrInvalid)
+		// A recording covers one timeline.
+		apitest.WantErr(t, "export across timelines", s.Export(t.Context(), io.Discard, back, time.Time{}), scheduler.ErrInvalid)
 		if err := s.Export(t.Context(), io.Discard, back, lost); err != nil {
-			t.Errorf("a recording of the time that was given up: %v", err)
+			t.Errorf("export the abandoned timeline: %v", err)
 		}
 
-		// Another restore goes on from the newest life.
+		// A second restore continues from the newest timeline.
 		apitest.Shutdown(t, s)
 		again := filepath.Join(t.TempDir(), "again")
 		early := scheduler.RestoreAt(again, backups, apitest.Epoch.Add(-time.Hour), "")
-		apitest.WantErr(t, "a time before both lives", early, scheduler.ErrNotFound)
+		apitest.WantErr(t, "time before both timelines", early, scheduler.ErrNotFound)
 		if strings.Count(early.Error(), " to 2000-") != 2 {
-			t.Errorf("the error does not name the times of both lives: %v", early)
+			t.Errorf("error does not name the ranges of both timelines: %v", early)
 		}
 		if err := scheduler.RestoreAt(again, backups, time.Time{}, ""); err != nil {
 			t.Fatal(err)
 		}
 		if got, want := inputs(start(again)), `"kept" "after"`; got != want {
-			t.Errorf("the newest moment: got %s, want %s", got, want)
+			t.Errorf("latest state = %s, want %s", got, want)
 		}
 	})
 }
 
-func TestRestoreAt_with_a_clock_that_is_behind(t *testing.T) {
+func TestRestoreAt_ClockBehind(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		backups, ahead := t.TempDir(), apitest.At(apitest.Epoch.Add(30*apitest.Year))
-		var given fences
-		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithNodeID("a"), apitest.WithClock(ahead), given.handler(), scheduler.WithBackups(backups, time.Hour, 5))
+		var issued fenceRecorder
+		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithNodeID("a"), apitest.WithClock(ahead), issued.handler(), scheduler.WithBackups(backups, time.Hour, 5))
 		runTen(t, s)
-		time.Sleep(time.Minute) // the first copy is written: else there is nothing to go back to
+		time.Sleep(time.Minute) // wait for the first backup
 		apitest.Shutdown(t, s)
-		_, highest := given.ends()
-		for range 3 { // each counts from where the archive of the one before it ended
+		_, highest := issued.takeRange()
+		for range 3 { // each restore continues from the end of the previous archive
 			dir := filepath.Join(t.TempDir(), "restored")
 			if err := scheduler.RestoreAt(dir, backups, time.Time{}, ""); err != nil {
 				t.Fatal(err)
 			}
-			s := apitest.Start(t, scheduler.WithDataDir(dir), given.handler(), scheduler.WithBackups(backups, time.Hour, 5))
+			s := apitest.Start(t, scheduler.WithDataDir(dir), issued.handler(), scheduler.WithBackups(backups, time.Hour, 5))
 			runTen(t, s)
-			lowest, last := given.ends()
+			lowest, last := issued.takeRange()
 			if lowest <= highest {
-				t.Errorf("fences begin at %d, though %d was given out", lowest, highest)
+				t.Errorf("fences start at %d, but %d was already issued", lowest, highest)
 			}
 			highest = last
 			time.Sleep(time.Minute)
@@ -604,8 +607,8 @@ func TestRestoreAt_with_a_clock_that_is_behind(t *testing.T) {
 	})
 }
 
-// The folder is a new disk, and so was that of the backups once.
-func TestRestoreAt_with_folders_that_are_whole_disks(t *testing.T) {
+// Both directories are mount points and contain lost+found.
+func TestRestoreAt_IgnoresLostAndFound(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir, backups := t.TempDir(), t.TempDir()
 		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithBackups(backups, time.Hour, 5))
@@ -616,7 +619,8 @@ func TestRestoreAt_with_folders_that_are_whole_disks(t *testing.T) {
 			t.Fatalf("backups: %v, %v", all, err)
 		}
 
-		// What a repair of the disk has found is no archive. Mostly the folder cannot even be read, but root can.
+		// Files recovered by fsck are not an archive, even when running as root
+		// makes them readable.
 		found := os.DirFS(filepath.Join(backups, all[0].Name()))
 		if err := errors.Join(os.CopyFS(filepath.Join(backups, "lost+found"), found), os.Mkdir(filepath.Join(dir, "lost+found"), 0o700)); err != nil {
 			t.Fatal(err)
@@ -628,10 +632,10 @@ func TestRestoreAt_with_folders_that_are_whole_disks(t *testing.T) {
 	})
 }
 
-func TestRestoreAt_refuses_what_it_cannot_know(t *testing.T) {
+func TestRestoreAt_RejectsAmbiguousOrMissingArchive(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		backups := t.TempDir()
-		for range 2 { // clusters that have nothing in common
+		for range 2 { // unrelated clusters
 			s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithNodeID("a"), scheduler.WithBackups(backups, time.Hour, 5))
 			time.Sleep(time.Minute)
 			apitest.Shutdown(t, s)
@@ -645,36 +649,37 @@ func TestRestoreAt_refuses_what_it_cannot_know(t *testing.T) {
 		}
 		for _, f := range all {
 			if !strings.Contains(err.Error(), f.Name()) {
-				t.Errorf("the error does not name %s: %v", f.Name(), err)
+				t.Errorf("error does not name %s: %v", f.Name(), err)
 			}
 			if err := scheduler.RestoreAt(to(), filepath.Join(backups, f.Name()), time.Time{}, ""); err != nil {
-				t.Errorf("one of them by name: %v", err)
+				t.Errorf("restore from one cluster's directory: %v", err)
 			}
 		}
 		one := filepath.Join(backups, all[0].Name())
-		apitest.WantErr(t, "a time before the archive", scheduler.RestoreAt(to(), one, apitest.Epoch.Add(-time.Hour), ""), scheduler.ErrNotFound)
-		apitest.WantErr(t, "an empty folder", scheduler.RestoreAt(to(), t.TempDir(), time.Time{}, ""), scheduler.ErrNotFound)
+		apitest.WantErr(t, "time before the archive", scheduler.RestoreAt(to(), one, apitest.Epoch.Add(-time.Hour), ""), scheduler.ErrNotFound)
+		apitest.WantErr(t, "empty directory", scheduler.RestoreAt(to(), t.TempDir(), time.Time{}, ""), scheduler.ErrNotFound)
 	})
 }
 
-// Each node writes an archive of its own into the same folder. One that was killed has a gap there, which the others fill.
-func TestAt_in_a_cluster_that_loses_its_leader(t *testing.T) {
+// Each node writes its own archive to the shared directory. The others cover the
+// gap left by a killed node.
+func TestAt_AcrossLeaderFailure(t *testing.T) {
 	backups := t.TempDir()
 	options := func(string) []scheduler.Option {
 		return []scheduler.Option{scheduler.WithHandler(apitest.Echo, flaky), scheduler.WithBackups(backups, time.Hour, 5)}
 	}
 	apitest.InBubble(t, options, func(w *apitest.World) {
 		t := w.T
-		time.Sleep(5 * time.Second) // the cluster has a name, and each archive has begun
+		time.Sleep(5 * time.Second) // wait for the cluster ID and for archiving to start
 		var times []time.Time
-		var told [][]string
+		var states [][]string
 		for i := range 6 {
 			s := w.Nodes[w.Leader()]
 			apitest.Enqueue(t, s, apitest.Echo, fmt.Sprintf("flaky %d", i))
 			apitest.Enqueue(t, s, apitest.Echo, "later", scheduler.In(time.Hour))
 			time.Sleep(20 * time.Second)
 			synctest.Wait()
-			times, told = append(times, time.Now()), append(told, answers(t, s))
+			times, states = append(times, time.Now()), append(states, dumpState(t, s))
 			time.Sleep(time.Second)
 			if i == 2 {
 				w.Kill(w.Leader())
@@ -688,7 +693,7 @@ func TestAt_in_a_cluster_that_loses_its_leader(t *testing.T) {
 				if err != nil {
 					t.Fatalf("node %s: %v", id, err)
 				}
-				apitest.WantLines(t, fmt.Sprintf("node %s at moment %d", id, i), answers(t, then), told[i]...)
+				apitest.WantLines(t, fmt.Sprintf("node %s at sample %d", id, i), dumpState(t, then), states[i]...)
 			}
 		}
 	})

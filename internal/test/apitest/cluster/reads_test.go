@@ -12,9 +12,8 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// A node that is alone knows what it knew. Whoever wants to know what anybody was
-// told must not be given that.
-func TestSeveral_linearizable_reads_need_a_majority(t *testing.T) {
+// An isolated node serves stale local reads but no linearizable ones.
+func TestLinearizable_RequiresQuorum(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := apitest.StartSeveral(t, func(string) []scheduler.Option {
 			return []scheduler.Option{
@@ -57,21 +56,21 @@ func TestSeveral_linearizable_reads_need_a_majority(t *testing.T) {
 		}
 		for name, read := range reads {
 			if err := read(apitest.Within(t)); err != nil {
-				t.Errorf("%s of what the node knows: %v", name, err)
+				t.Errorf("local %s: %v", name, err)
 			}
 			short, cancel := context.WithTimeout(apitest.Within(t), 50*time.Millisecond)
 			err := read(scheduler.Linearizable(short))
 			cancel()
 			if !errors.Is(err, scheduler.ErrNoLeader) && !errors.Is(err, context.DeadlineExceeded) {
-				t.Errorf("linearizable %s without a majority: got %v, want no leader", name, err)
+				t.Errorf("linearizable %s without quorum: got %v, want no leader", name, err)
 			}
 		}
 	})
 }
 
-// Whoever follows a node gets what was acknowledged before he ends it, also what the node has not heard of yet. And he comes to an end where
-// nobody leads.
-func TestSeveral_Events_Follow_ends(t *testing.T) {
+// A canceled stream first delivers every acknowledged event, even those the node
+// has not applied yet. It also terminates without a leader.
+func TestEvents_FollowEndsOnCancel(t *testing.T) {
 	apitest.InBubble(t, func(string) []scheduler.Option { return []scheduler.Option{scheduler.WithTasks("echo")} }, func(w *apitest.World) {
 		t := w.T
 		follower := w.Followers()[0]
@@ -101,18 +100,18 @@ func TestSeveral_Events_Follow_ends(t *testing.T) {
 			select {
 			case err := <-ended:
 				if !errors.Is(err, context.Canceled) || n != 1 {
-					t.Errorf("cut off %t: got %d events and then %v, want 1 and the end of the context", alone, n, err)
+					t.Errorf("partitioned %t: got %d events and %v, want 1 and context.Canceled", alone, n, err)
 				}
 			case <-time.After(time.Minute):
-				t.Errorf("cut off %t: it does not end", alone)
+				t.Errorf("partitioned %t: stream did not end", alone)
 			}
 		}
 	})
 }
 
-// What a handler says of its run is in the memory of its node alone. Every node shows it, and none hangs when that node
-// cannot be reached.
-func TestSeveral_progress_is_seen_from_every_node(t *testing.T) {
+// Progress lives only in the executing node's memory. Every node reports it, and
+// none blocks when that node is unreachable.
+func TestProgress_VisibleOnEveryNode(t *testing.T) {
 	load := scheduler.NewJob[int]("import")
 	apitest.InBubble(t, func(id string) []scheduler.Option {
 		if id != "b" {
@@ -125,7 +124,7 @@ func TestSeveral_progress_is_seen_from_every_node(t *testing.T) {
 		})}
 	}, func(w *apitest.World) {
 		t := w.T
-		time.Sleep(3 * time.Second) // all are in contact
+		time.Sleep(3 * time.Second) // let all nodes connect
 		ids := make(map[scheduler.RunID]float64)
 		for n := 1; n <= 2; n++ {
 			ids[apitest.Enqueue(t, w.Nodes["a"], load, n).ID()] = float64(n) / 10
@@ -134,19 +133,19 @@ func TestSeveral_progress_is_seen_from_every_node(t *testing.T) {
 		for id, s := range w.Nodes {
 			for run, done := range ids {
 				if r := apitest.Get(t, s, run); r.Progress != done || r.Note != "importing" {
-					t.Errorf("Get of node %s: %v done, %q; want %v", id, r.Progress, r.Note, done)
+					t.Errorf("Get on node %s: progress %v, %q; want %v", id, r.Progress, r.Note, done)
 				}
 				if e, err := s.Explain(t.Context(), run); err != nil || !strings.HasSuffix(e.Reason, "0% done: importing") {
-					t.Errorf("Explain of node %s: %q, %v", id, e.Reason, err)
+					t.Errorf("Explain on node %s: %q, %v", id, e.Reason, err)
 				}
 			}
 			runs := apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{States: []scheduler.RunState{scheduler.Running}}))
 			if len(runs) != 2 {
-				t.Errorf("Runs of node %s: got %d, want 2", id, len(runs))
+				t.Errorf("Runs on node %s: got %d, want 2", id, len(runs))
 			}
 			for _, r := range runs {
 				if r.Progress != ids[r.ID] || r.Note != "importing" {
-					t.Errorf("Runs of node %s: %v done, %q; want %v", id, r.Progress, r.Note, ids[r.ID])
+					t.Errorf("Runs on node %s: progress %v, %q; want %v", id, r.Progress, r.Note, ids[r.ID])
 				}
 			}
 		}
@@ -156,11 +155,11 @@ func TestSeveral_progress_is_seen_from_every_node(t *testing.T) {
 		began := time.Now()
 		for run := range ids {
 			if r := apitest.Get(t, w.Nodes["a"], run); r.State != scheduler.Running || r.Note != "" {
-				t.Errorf("Get while its worker cannot be reached: %v, %q", r.State, r.Note)
+				t.Errorf("Get with an unreachable worker: %v, %q", r.State, r.Note)
 			}
 		}
 		if took := time.Since(began); took > 2*time.Second {
-			t.Errorf("that took %v", took)
+			t.Errorf("Get took %v, want at most 2s", took)
 		}
 		w.Net.Heal()
 		for run := range ids {
@@ -171,11 +170,11 @@ func TestSeveral_progress_is_seen_from_every_node(t *testing.T) {
 	})
 }
 
-// An autoscaler asks any node, and has to hear from all of them that nothing waits.
-func TestSeveral_demand_while_nothing_waits(t *testing.T) {
+// An autoscaler may query any node, even when the backlog is empty.
+func TestDemand_EmptyBacklogOnEveryNode(t *testing.T) {
 	apitest.InBubble(t, squares, func(w *apitest.World) {
 		t := w.T
-		time.Sleep(3 * time.Second) // all are in contact
+		time.Sleep(3 * time.Second) // let all nodes connect
 		for _, id := range w.Ids {
 			if _, err := w.Nodes[id].Demand(t.Context()); err != nil {
 				t.Errorf("node %s: %v", id, err)

@@ -16,8 +16,8 @@ func squares(string) []scheduler.Option {
 	return []scheduler.Option{scheduler.WithHandler(square, func(_ context.Context, n int) (int, error) { return n * n, nil })}
 }
 
-// moments are those at which something may meet a removal, which takes some ten milliseconds.
-func moments(t *testing.T) iter.Seq[time.Duration] {
+// removalOffsets yields times spread across a removal, which takes about 10 ms.
+func removalOffsets(t *testing.T) iter.Seq[time.Duration] {
 	t.Helper()
 	n := thorough.Rounds(t, 4, 12)
 	return func(yield func(time.Duration) bool) {
@@ -29,15 +29,14 @@ func moments(t *testing.T) iter.Seq[time.Duration] {
 	}
 }
 
-// A removal whose context ends in the middle must not leave a member that executes nothing
-// and whose calls all fail.
-func TestSeveral_a_removal_that_is_cut_short_is_done_or_not(t *testing.T) {
-	for after := range moments(t) {
+// A canceled removal must not leave a member that executes nothing and fails every call.
+func TestRemoveNode_AtomicWhenCanceled(t *testing.T) {
+	for after := range removalOffsets(t) {
 		apitest.InBubble(t, squares, func(w *apitest.World) {
 			t := w.T
-			time.Sleep(3 * time.Second) // all are in contact
+			time.Sleep(3 * time.Second) // let all nodes connect
 			id := w.Followers()[0]
-			_ = w.Nodes[w.Leader()].RemoveNode(w.Soon(after), id) // whatever it says
+			_ = w.Nodes[w.Leader()].RemoveNode(w.Soon(after), id) // either outcome is valid
 			time.Sleep(5 * time.Second)
 
 			s := w.Nodes[id]
@@ -50,17 +49,17 @@ func TestSeveral_a_removal_that_is_cut_short_is_done_or_not(t *testing.T) {
 				_, err = f.Wait(w.Soon(10 * time.Second))
 			}
 			if member := len(nodes) == 3; member != (err == nil) || member != s.Health(t.Context()).OK || !member && !errors.Is(err, scheduler.ErrParked) {
-				t.Errorf("cut short after %v: %d nodes, a call: %v, health %+v", after, len(nodes), err, s.Health(t.Context()))
+				t.Errorf("canceled after %v: %d nodes, call: %v, health %+v", after, len(nodes), err, s.Health(t.Context()))
 			}
 		})
 	}
 }
 
-func TestSeveral_a_removal_whose_answer_is_lost_has_been_done(t *testing.T) {
-	for after := range moments(t) {
+func TestRemoveNode_SucceedsDespiteLostResponse(t *testing.T) {
+	for after := range removalOffsets(t) {
 		apitest.InBubble(t, squares, func(w *apitest.World) {
 			t := w.T
-			time.Sleep(3 * time.Second) // all are in contact
+			time.Sleep(3 * time.Second) // let all nodes connect
 			leader, others := w.Leader(), w.Followers()
 			removed := make(chan error, 1)
 			go func() { removed <- w.Nodes[others[0]].RemoveNode(t.Context(), others[1]) }()
@@ -73,7 +72,7 @@ func TestSeveral_a_removal_whose_answer_is_lost_has_been_done(t *testing.T) {
 	}
 }
 
-func TestSeveral_who_waits_on_a_removed_node_is_told(t *testing.T) {
+func TestRemoveNode_FailsWaitingCallers(t *testing.T) {
 	apitest.InBubble(t, squares, func(w *apitest.World) {
 		t := w.T
 		id := w.Followers()[0]
@@ -95,15 +94,15 @@ func TestSeveral_who_waits_on_a_removed_node_is_told(t *testing.T) {
 	})
 }
 
-// The others execute again what a removed node has, so its handlers must not go on.
-func TestSeveral_a_removed_leader_lets_go_of_its_runs(t *testing.T) {
-	causes := make(map[string]chan error) // by node; of the end of its handler
+// Other nodes retry a removed node's runs, so its handlers must stop.
+func TestRemoveNode_LeaderCancelsItsHandlers(t *testing.T) {
+	causes := make(map[string]chan error) // handler cancellation causes, by node
 	var free chan struct{}
 	apitest.InBubble(t, func(id string) []scheduler.Option {
 		if free == nil {
 			free = make(chan struct{})
 		}
-		ended := make(chan error, 3) // more than there are runs
+		ended := make(chan error, 3) // room for every run
 		causes[id] = ended
 		return []scheduler.Option{scheduler.WithConcurrency(1), scheduler.WithHandler(square, func(ctx context.Context, n int) (int, error) {
 			select {
@@ -116,12 +115,12 @@ func TestSeveral_a_removed_leader_lets_go_of_its_runs(t *testing.T) {
 	}, func(w *apitest.World) {
 		t := w.T
 		leader := w.Leader()
-		time.Sleep(3 * time.Second) // all are in contact
+		time.Sleep(3 * time.Second) // let all nodes connect
 		futures, err := square.EnqueueMany(t.Context(), w.Nodes[leader], []int{1, 2, 3})
 		if err != nil {
 			t.Fatal(err)
 		}
-		time.Sleep(time.Second) // each node has one
+		time.Sleep(time.Second) // until each node executes one run
 		if err := w.Nodes[leader].RemoveNode(t.Context(), leader); err != nil {
 			t.Fatal(err)
 		}
@@ -129,10 +128,10 @@ func TestSeveral_a_removed_leader_lets_go_of_its_runs(t *testing.T) {
 		select {
 		case cause := <-causes[leader]:
 			if !errors.Is(cause, scheduler.ErrLeaseLost) {
-				t.Errorf("its handler ended by %v, want %v", cause, scheduler.ErrLeaseLost)
+				t.Errorf("handler canceled with %v, want %v", cause, scheduler.ErrLeaseLost)
 			}
 		default:
-			t.Error("its handler goes on")
+			t.Error("handler is still running")
 		}
 		close(free)
 		for _, f := range futures {

@@ -20,13 +20,13 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// fences notes which fences the attempts of a task get.
-type fences struct {
+// fenceRecorder records the fences of a task's attempts.
+type fenceRecorder struct {
 	mu  sync.Mutex
 	all []uint64
 }
 
-func (f *fences) handler() scheduler.Option {
+func (f *fenceRecorder) handler() scheduler.Option {
 	return scheduler.WithHandler(apitest.Echo, func(ctx context.Context, in string) (string, error) {
 		f.mu.Lock()
 		defer f.mu.Unlock()
@@ -35,8 +35,8 @@ func (f *fences) handler() scheduler.Option {
 	})
 }
 
-// ends returns the lowest and the highest, and forgets all.
-func (f *fences) ends() (lowest, highest uint64) {
+// takeRange returns the lowest and highest fence and resets the recorder.
+func (f *fenceRecorder) takeRange() (lowest, highest uint64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	lowest, highest = slices.Min(f.all), slices.Max(f.all)
@@ -62,36 +62,36 @@ func restored(t *testing.T, backup []byte, nodeID string) (dir string) {
 	return dir
 }
 
-// Who heeds fences refuses one that is lower than another that it has seen, whichever
-// life of the cluster has given it out.
-func TestRestore_fences_are_above_all_that_were_given_out(t *testing.T) {
+// A fenced resource rejects any fence below one it has seen, including those issued
+// before the restore.
+func TestRestore_FencesKeepIncreasing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var given fences
-		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), given.handler())
+		var issued fenceRecorder
+		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), issued.handler())
 		runTen(t, s)
 		var backup bytes.Buffer
 		if err := s.Backup(t.Context(), &backup); err != nil {
 			t.Fatal(err)
 		}
 		runTen(t, s)
-		_, highest := given.ends()
+		_, highest := issued.takeRange()
 
-		for _, life := range []string{"the first restore", "another one of the same backup"} {
-			time.Sleep(time.Second) // what is done takes no time in a bubble
-			s := apitest.Start(t, scheduler.WithDataDir(restored(t, backup.Bytes(), "")), given.handler())
+		for _, timeline := range []string{"first restore", "second restore of the same backup"} {
+			time.Sleep(time.Second) // virtual time does not advance otherwise
+			s := apitest.Start(t, scheduler.WithDataDir(restored(t, backup.Bytes(), "")), issued.handler())
 			runTen(t, s)
-			lowest, last := given.ends()
+			lowest, last := issued.takeRange()
 			if lowest <= highest {
-				t.Errorf("%s: fences begin at %d, though %d was given out", life, lowest, highest)
+				t.Errorf("%s: fences start at %d, but %d was already issued", timeline, lowest, highest)
 			}
 			highest = last
 		}
 	})
 }
 
-// What was at work when the backup was made has places of its queue, its tenant and its key. No worker of the new cluster has it, so they
-// are free again.
-func TestRestore_places_are_free_again(t *testing.T) {
+// Runs executing during the backup hold queue, tenant and key permits. No worker in
+// the restored cluster owns those runs, so the permits must be released.
+func TestRestore_ReleasesPermits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var backup bytes.Buffer
 		var s *scheduler.Scheduler
@@ -118,13 +118,13 @@ func TestRestore_places_are_free_again(t *testing.T) {
 			}
 		}
 		if r := apitest.Get(t, s, first.ID()); r.State != scheduler.Succeeded || r.Attempt != 2 {
-			t.Errorf("what was at work: %+v, want it to succeed with its second attempt", r)
+			t.Errorf("run executing during the backup = %+v, want success on attempt 2", r)
 		}
 	})
 }
 
-// A payment service that goes by the keys does not pay again what was paid after the backup.
-func TestRestore_steps_keep_their_idempotency_keys(t *testing.T) {
+// A service that deduplicates by key must not repeat a payment made after the backup.
+func TestRestore_PreservesStepIdempotencyKeys(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var backup bytes.Buffer
 		var keys []scheduler.RunID
@@ -146,16 +146,16 @@ func TestRestore_steps_keep_their_idempotency_keys(t *testing.T) {
 		}
 		s = apitest.Start(t, append(handlers, scheduler.WithDataDir(t.TempDir()))...)
 		run := apitest.Enqueue(t, s, apitest.Echo, "ann").ID()
-		for _, life := range []string{"the first", "the restored one"} {
+		for _, timeline := range []string{"original", "restored"} {
 			if _, err := apitest.Echo.Future(s, run).Wait(t.Context()); err != nil {
-				t.Fatalf("%s: %v", life, err)
+				t.Fatalf("%s: %v", timeline, err)
 			}
-			if life == "the first" {
+			if timeline == "original" {
 				s = apitest.Start(t, append(handlers, scheduler.WithDataDir(restored(t, backup.Bytes(), "")))...)
 			}
 		}
 		if len(keys) != 2 || keys[0] != keys[1] {
-			t.Errorf("got the keys %v, want the same twice", keys)
+			t.Errorf("keys = %v, want the same key twice", keys)
 		}
 	})
 }
@@ -165,7 +165,7 @@ func meta(s *scheduler.Scheduler) (m store.Meta) {
 	return m
 }
 
-func TestRestore_makes_another_cluster(t *testing.T) {
+func TestRestore_CreatesNewCluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithNodeID("old"), scheduler.WithHandler(apitest.Echo, apitest.Echoes))
 		f := apitest.Enqueue(t, s, apitest.Echo, "kept")
@@ -178,27 +178,27 @@ func TestRestore_makes_another_cluster(t *testing.T) {
 		}
 		was := meta(s)
 		if was.Cluster == "" || was.Origin != nil {
-			t.Errorf("the first cluster: ID %q, origin %v; want an ID and no origin", was.Cluster, was.Origin)
+			t.Errorf("original cluster: ID %q, origin %v; want an ID and no origin", was.Cluster, was.Origin)
 		}
 
 		seen := []string{was.Cluster}
 		for nodeID, want := range map[string]string{"": "old", "new": "new"} {
 			dir := restored(t, backup.Bytes(), nodeID)
-			for range 2 { // it stays so when it starts again
+			for range 2 { // also after a restart
 				s := apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithHandler(apitest.Echo, apitest.Echoes))
 				if got := s.Health(t.Context()).Node; got != want {
 					t.Errorf("restored as %q: node %q, want %q", nodeID, got, want)
 				}
 				if run, err := s.Get(t.Context(), f.ID()); err != nil || run.State != scheduler.Succeeded {
-					t.Errorf("restored as %q: the run of before: %+v, %v", nodeID, run, err)
+					t.Errorf("restored as %q: earlier run: %+v, %v", nodeID, run, err)
 				}
 				now := meta(s)
 				if now.Origin == nil || now.Origin.Cluster != was.Cluster || now.Origin.Index == 0 || now.Origin.Index > was.Index {
-					t.Errorf("restored as %q: origin %+v, want cluster %s up to %d at most", nodeID, now.Origin, was.Cluster, was.Index)
+					t.Errorf("restored as %q: origin %+v, want cluster %s and an index of at most %d", nodeID, now.Origin, was.Cluster, was.Index)
 				}
 				if last := seen[len(seen)-1]; now.Cluster != last {
 					if slices.Contains(seen, now.Cluster) {
-						t.Errorf("restored as %q: it has the ID of another cluster", nodeID)
+						t.Errorf("restored as %q: cluster ID was reused", nodeID)
 					}
 					seen = append(seen, now.Cluster)
 				}
@@ -206,20 +206,20 @@ func TestRestore_makes_another_cluster(t *testing.T) {
 			}
 		}
 		if len(seen) != 3 {
-			t.Errorf("clusters: got %d, want the first one and one for each restore", len(seen))
+			t.Errorf("got %d clusters, want the original plus one per restore", len(seen))
 		}
 	})
 }
 
-func TestRestore_refuses_what_no_node_can_be_called(t *testing.T) {
+func TestRestore_RejectsInvalidNodeID(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "restored")
 	if err := scheduler.Restore(dir, strings.NewReader(""), "a\nb"); !errors.Is(err, scheduler.ErrInvalid) {
 		t.Errorf("got %v, want %v", err, scheduler.ErrInvalid)
 	}
 }
 
-// A member of before that comes back would bring the future that was given up.
-func TestSeveral_a_restored_node_and_the_old_ones_are_strangers(t *testing.T) {
+// A returning former member would bring back the abandoned timeline.
+func TestRestore_IsolatedFromOldMembers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := apitest.StartSeveral(t, func(string) []scheduler.Option { return nil })
 		ctx := apitest.Within(t)
@@ -239,7 +239,7 @@ func TestSeveral_a_restored_node_and_the_old_ones_are_strangers(t *testing.T) {
 		}
 		config.Peers = append(config.Peers, cluster.Peer{ID: "a", Address: "nowhere:1"})
 
-		// It has the name of a member and is told where the others are.
+		// The restored node has a member's ID and the other members' addresses.
 		s, err := scheduler.New(apitest.Quiet, scheduler.WithDataDir(restored(t, backup.Bytes(), "a")), scheduler.WithCluster(config))
 		if err != nil {
 			t.Fatal(err)
@@ -249,44 +249,44 @@ func TestSeveral_a_restored_node_and_the_old_ones_are_strangers(t *testing.T) {
 		}
 		defer func() { _ = s.Shutdown(context.WithoutCancel(ctx)) }()
 		if got, err := s.Nodes(ctx); err != nil || len(got) != 1 || !got[0].Leader {
-			t.Errorf("nodes of the restored cluster: %+v, %v; want itself alone", got, err)
+			t.Errorf("nodes of the restored cluster: %+v, %v; want only itself", got, err)
 		}
 		if got, err := c.Nodes["b"].Nodes(ctx); err != nil || len(got) != len(nodes) {
 			t.Errorf("nodes of the old cluster: %+v, %v; want %d", got, err, len(nodes))
 		}
 		if mine, theirs := meta(s).Cluster, meta(c.Nodes["b"]).Cluster; mine == theirs || mine == "" {
-			t.Errorf("clusters %q and %q are one", mine, theirs)
+			t.Errorf("cluster IDs = %q and %q, want distinct IDs", mine, theirs)
 		}
 	})
 }
 
-// Else a scheduler would start there as if nothing had ever been.
-func TestRestore_a_folder_that_was_not_filled_cannot_be_opened(t *testing.T) {
+// Otherwise a scheduler would start there with empty state.
+func TestRestore_IncompleteDirectoryCannotBeOpened(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var backup bytes.Buffer
 		if err := apitest.Start(t, scheduler.WithDataDir(t.TempDir())).Backup(t.Context(), &backup); err != nil {
 			t.Fatal(err)
 		}
 		dir, whole := t.TempDir(), backup.Bytes()
-		apitest.WantErr(t, "restore of half a backup", scheduler.Restore(dir, bytes.NewReader(whole[:len(whole)/2]), ""), scheduler.ErrCorrupt)
+		apitest.WantErr(t, "restore from a truncated backup", scheduler.Restore(dir, bytes.NewReader(whole[:len(whole)/2]), ""), scheduler.ErrCorrupt)
 		apitest.WantErr(t, "start", apitest.NewScheduler(t, scheduler.WithDataDir(dir)).Start(t.Context()), scheduler.ErrCorrupt)
 
 		if err := scheduler.Restore(dir, bytes.NewReader(whole), ""); err != nil {
-			t.Fatalf("a second try: %v", err)
+			t.Fatalf("second restore: %v", err)
 		}
 		apitest.Start(t, scheduler.WithDataDir(dir))
 	})
 }
 
-// meanwhile is a reader that has nothing, and calls a function instead.
-type meanwhile func()
+// hookReader is an empty reader that calls a function when read.
+type hookReader func()
 
-func (f meanwhile) Read([]byte) (int, error) {
+func (f hookReader) Read([]byte) (int, error) {
 	f()
 	return 0, io.EOF
 }
 
-func TestRestore_again_removes_only_what_a_restore_has_left(t *testing.T) {
+func TestRestore_RetryRemovesOnlyItsOwnFiles(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var backup bytes.Buffer
 		if err := apitest.Start(t, scheduler.WithDataDir(t.TempDir())).Backup(t.Context(), &backup); err != nil {
@@ -296,20 +296,20 @@ func TestRestore_again_removes_only_what_a_restore_has_left(t *testing.T) {
 		again := func() error { return scheduler.Restore(dir, bytes.NewReader(whole), "") }
 
 		var second error
-		first := io.MultiReader(meanwhile(func() { second = again() }), bytes.NewReader(whole))
+		first := io.MultiReader(hookReader(func() { second = again() }), bytes.NewReader(whole))
 		if err := scheduler.Restore(dir, first, ""); err != nil {
 			t.Fatal(err)
 		}
-		apitest.WantErr(t, "a restore into a folder that another one fills", second, scheduler.ErrInUse)
+		apitest.WantErr(t, "concurrent restore", second, scheduler.ErrInUse)
 
-		// As if it had been cut short right before its end.
+		// Simulate a restore interrupted just before it finished.
 		copies := filepath.Join(dir, "copies")
 		if err := errors.Join(os.WriteFile(filepath.Join(dir, "restoring"), nil, 0o600), os.Mkdir(copies, 0o700)); err != nil {
 			t.Fatal(err)
 		}
-		apitest.WantErr(t, "a restore into a folder with other files", again(), scheduler.ErrConflict)
+		apitest.WantErr(t, "restore into a directory with other files", again(), scheduler.ErrConflict)
 		if err := os.Remove(copies); err != nil {
-			t.Fatalf("the other files: %v", err)
+			t.Fatalf("remove the other files: %v", err)
 		}
 		if err := again(); err != nil {
 			t.Fatal(err)

@@ -19,8 +19,8 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
-// newLife makes the scheduler of one life of a simulated node.
-func newLife(l sim.Life) (*scheduler.Scheduler, error) {
+// newSimScheduler creates the scheduler for one process of a simulated node.
+func newSimScheduler(l sim.ProcessConfig) (*scheduler.Scheduler, error) {
 	opts := append([]scheduler.Option{
 		scheduler.WithNodeID(l.ID),
 		scheduler.WithLogger(l.Logger),
@@ -43,7 +43,7 @@ func newLife(l sim.Life) (*scheduler.Scheduler, error) {
 
 func simulate(t *testing.T, o sim.Options) sim.Report {
 	t.Helper()
-	o.New, o.Inside = newLife, func(s *scheduler.Scheduler) *cluster.Node { return apitest.Root.Node(s).Raft() }
+	o.New, o.ClusterNode = newSimScheduler, func(s *scheduler.Scheduler) *cluster.Node { return apitest.Root.Node(s).Raft() }
 	o.Restore = func(to sim.Mount, backups string, t time.Time, id string) error {
 		log, err := to.OpenLog()
 		if err != nil {
@@ -56,9 +56,9 @@ func simulate(t *testing.T, o sim.Options) sim.Report {
 	for _, n := range r.Faults {
 		faults += n
 	}
-	t.Logf("seed %d: %v in %v (%.0f times as fast), %d calls, %d acknowledged, %d ticks, %d workflows, %d entries, %d faults, %d lives, %d changes of leader, %d torn writes, %d copies installed, %d connections severed, %d removals, %d joins, %d preempted",
+	t.Logf("seed %d: %v in %v (%.0fx), %d calls, %d acknowledged, %d ticks, %d workflows, %d entries, %d faults, %d processes, %d leader changes, %d torn writes, %d snapshots installed, %d connections severed, %d removals, %d joins, %d preempted",
 		o.Seed, r.Virtual.Round(time.Second), r.Real.Round(time.Millisecond), r.Virtual.Seconds()/r.Real.Seconds(),
-		r.Calls, r.Acks, r.Ticks, r.Flows, r.Entries, faults, r.Lives, r.Leaders, r.Tears, r.Installs, r.Severed, r.Removals, r.Joins, r.Preempted)
+		r.Calls, r.Acks, r.Ticks, r.Flows, r.Entries, faults, r.Processes, r.Leaders, r.TornWrites, r.Installs, r.Severed, r.Removals, r.Joins, r.Preempted)
 	return r
 }
 
@@ -75,23 +75,24 @@ func seeds(t *testing.T) (all []uint64) {
 	return all
 }
 
-// brief is a simulation that finds most of what can be found: make sim has longer ones too.
+// brief limits faults to one minute, which finds most bugs. make sim also runs
+// longer simulations.
 func brief(o sim.Options) sim.Options {
 	o.Faulty = time.Minute
 	return o
 }
 
-// briefer is brief in CI, and shorter for who waits for go test. In make sim the one for long begins with the same.
-func briefer(t *testing.T, o sim.Options) sim.Options {
+// quick is like brief in CI and shorter under plain go test.
+func quick(t *testing.T, o sim.Options) sim.Options {
 	t.Helper()
-	if envInt(t, forMinutes, 0) != 0 {
-		t.Skip("TestSim_for_long has it")
+	if envInt(t, minutesEnv, 0) != 0 {
+		t.Skip("covered by TestSim_Explore")
 	}
 	o.Faulty = time.Duration(thorough.Rounds(t, 10, 60)) * time.Second
 	return o
 }
 
-// inCI leaves a simulation to CI, or to who names a seed.
+// inCI skips the test outside CI unless a seed is set.
 func inCI(t *testing.T) {
 	t.Helper()
 	if os.Getenv("ESCAPEMENT_SEED") == "" {
@@ -99,184 +100,183 @@ func inCI(t *testing.T) {
 	}
 }
 
-// notInShortLoop leaves a simulation to make sim, or to who names a seed.
+// notInShortLoop skips the test outside make sim unless a seed is set.
 func notInShortLoop(t *testing.T) {
 	t.Helper()
-	if os.Getenv("ESCAPEMENT_SEED") == "" && envInt(t, forMinutes, 0) == 0 {
-		t.Skip("make sim has it; ESCAPEMENT_SEED=1 runs it here")
+	if os.Getenv("ESCAPEMENT_SEED") == "" && envInt(t, minutesEnv, 0) == 0 {
+		t.Skip("run make sim, or set ESCAPEMENT_SEED=1")
 	}
 }
 
-func TestSim_one_node(t *testing.T) {
+func TestSim_SingleNode(t *testing.T) {
 	inCI(t)
 	for _, seed := range seeds(t) {
-		simulate(t, briefer(t, sim.Options{Seed: seed}))
+		simulate(t, quick(t, sim.Options{Seed: seed}))
 	}
 }
 
-func TestSim_three_nodes(t *testing.T) {
+func TestSim_ThreeNodes(t *testing.T) {
 	for _, seed := range seeds(t) {
-		simulate(t, briefer(t, sim.Options{Seed: seed, Nodes: 3, Pace: time.Second}))
+		simulate(t, quick(t, sim.Options{Seed: seed, Nodes: 3, Pace: time.Second}))
 	}
 }
 
-// Whatever happens to the nodes, each moment since the archive began can be opened at the end, and is as it was.
-func TestSim_the_past_is_opened(t *testing.T) {
+// Despite faults, every point since archiving began can be opened and matches the
+// state at that time.
+func TestSim_HistoricalViews(t *testing.T) {
 	notInShortLoop(t)
 	for _, seed := range seeds(t) {
 		simulate(t, brief(sim.Options{Seed: seed, Nodes: 3, Pace: time.Second, Backups: t.TempDir()}))
 	}
 }
 
-// Retention drops an hour in which workflows began that still live. What their steps have returned is kept for them.
-func TestSim_the_history_is_dropped(t *testing.T) {
+// Retention drops an hour in which live workflows started. Their step results must be kept.
+func TestSim_Retention(t *testing.T) {
 	notInShortLoop(t)
 	for _, seed := range seeds(t) {
 		simulate(t, brief(sim.Options{Seed: seed, Nodes: 3, Pace: time.Second, Keep: 20, NoSchedules: true}))
 	}
 }
 
-func TestSim_five_nodes(t *testing.T) {
+func TestSim_FiveNodes(t *testing.T) {
 	notInShortLoop(t)
 	for _, seed := range seeds(t) {
 		simulate(t, brief(sim.Options{Seed: seed, Nodes: 5, Pace: 4 * time.Second}))
 	}
 }
 
-// Nodes that are cut off for longer than a worker may be out of contact come back
-// with what their handlers have done meanwhile, under leases that are no longer
-// theirs.
-func TestSim_workers_are_given_up(t *testing.T) {
+// Nodes partitioned for longer than the worker timeout return with results for
+// leases they no longer hold.
+func TestSim_LostWorkers(t *testing.T) {
 	notInShortLoop(t)
 	for _, seed := range seeds(t) {
-		simulate(t, brief(givenUp(seed)))
+		simulate(t, brief(lostWorkers(seed)))
 	}
 }
 
-func givenUp(seed uint64) sim.Options {
+func lostWorkers(seed uint64) sim.Options {
 	return sim.Options{
-		Seed: seed, Nodes: 3, Pace: time.Second, Calm: 10 * time.Second, Longest: 40 * time.Second,
+		Seed: seed, Nodes: 3, Pace: time.Second, Stable: 10 * time.Second, Longest: 40 * time.Second,
 		Faults: sim.Faults{
 			Every: 4 * time.Second, Lasts: 12 * time.Second,
-			Kinds: []sim.Fault{sim.CutOff, sim.OneWay, sim.Freeze, sim.DiskHang},
+			Kinds: []sim.Fault{sim.Partition, sim.OneWay, sim.Freeze, sim.DiskHang},
 		},
 	}
 }
 
-// Clocks are hours or years ahead when a leader is lost, and when all nodes start.
-func TestSim_clocks_are_wrong_at_elections(t *testing.T) {
+// Clocks are hours or years ahead when the leader is lost.
+func TestSim_SkewAtElection(t *testing.T) {
 	notInShortLoop(t)
 	for _, seed := range seeds(t) {
-		simulate(t, brief(wrongElections(seed)))
+		simulate(t, brief(skewAtElection(seed)))
 	}
 }
 
-func TestSim_clocks_are_wrong_at_boots(t *testing.T) {
+func TestSim_SkewAtBoot(t *testing.T) {
 	notInShortLoop(t)
 	for _, seed := range seeds(t) {
-		simulate(t, brief(wrongBoots(seed)))
+		simulate(t, brief(skewAtBoot(seed)))
 	}
 }
 
-func wrongElections(seed uint64) sim.Options {
+func skewAtElection(seed uint64) sim.Options {
 	return sim.Options{
 		Seed: seed, Nodes: 3, Pace: time.Second,
-		Faults: sim.Faults{Every: 5 * time.Second, Kinds: []sim.Fault{sim.WrongElection, sim.WrongElection, sim.Crash}},
+		Faults: sim.Faults{Every: 5 * time.Second, Kinds: []sim.Fault{sim.SkewAtElection, sim.SkewAtElection, sim.Crash}},
 	}
 }
 
-func wrongBoots(seed uint64) sim.Options {
-	return sim.Options{Seed: seed, Faults: sim.Faults{Every: 10 * time.Second, Kinds: []sim.Fault{sim.WrongBoot, sim.WrongBoot, sim.Restart}}}
+func skewAtBoot(seed uint64) sim.Options {
+	return sim.Options{Seed: seed, Faults: sim.Faults{Every: 10 * time.Second, Kinds: []sim.Fault{sim.SkewAtBoot, sim.SkewAtBoot, sim.Restart}}}
 }
 
-// Nodes leave, are taken out and lose their disks, and come back with empty ones, while
-// faults and load go on.
-func TestSim_members_come_and_go(t *testing.T) {
+// Under load and faults, nodes leave, are removed or lose their disks, and rejoin empty.
+func TestSim_MembershipChanges(t *testing.T) {
 	inCI(t)
 	for _, seed := range seeds(t) {
-		simulate(t, briefer(t, comeAndGo(seed)))
+		simulate(t, quick(t, membershipChanges(seed)))
 	}
 }
 
-func comeAndGo(seed uint64) sim.Options {
+func membershipChanges(seed uint64) sim.Options {
 	return sim.Options{
 		Seed: seed, Nodes: 3, Pace: time.Second, Trailing: 1,
 		Faults: sim.Faults{
-			Kinds: []sim.Fault{sim.Leave, sim.Expel, sim.Wipe, sim.CutOff, sim.Crash, sim.Restart, sim.Stragglers, sim.DiskSlow},
+			Kinds: []sim.Fault{sim.Leave, sim.Expel, sim.Wipe, sim.Partition, sim.Crash, sim.Restart, sim.DelayedRequests, sim.DiskSlow},
 		},
 	}
 }
 
-// Connections die with the answers to what was carried out, and what was sent arrives
-// when the caller has asked again and another node leads.
-func TestSim_answers_are_lost(t *testing.T) {
+// Responses to committed calls are lost, and delayed requests arrive after a retry
+// and a leader change.
+func TestSim_LostResponses(t *testing.T) {
 	notInShortLoop(t)
 	for _, seed := range seeds(t) {
-		simulate(t, brief(lostAnswers(seed)))
+		simulate(t, brief(lostResponses(seed)))
 	}
 }
 
-func lostAnswers(seed uint64) sim.Options {
+func lostResponses(seed uint64) sim.Options {
 	return sim.Options{
 		Seed: seed, Nodes: 3, Pace: time.Second,
 		Faults: sim.Faults{
 			Every: 2 * time.Second,
-			Kinds: []sim.Fault{sim.LostAnswers, sim.Stragglers, sim.Stragglers, sim.CutOff, sim.Restart, sim.Crash},
+			Kinds: []sim.Fault{sim.LostResponses, sim.DelayedRequests, sim.DelayedRequests, sim.Partition, sim.Restart, sim.Crash},
 		},
 	}
 }
 
-// Nodes that were away for so long that nobody has kept what they lack come back by
-// copies of the leader's state, while faults and load go on.
-func TestSim_copies_are_installed(t *testing.T) {
+// Under load and faults, nodes fall behind the retained log and catch up from snapshots.
+func TestSim_Snapshots(t *testing.T) {
 	notInShortLoop(t)
 	for _, seed := range seeds(t) {
-		simulate(t, leftBehind(seed))
+		simulate(t, longOutages(seed))
 	}
 }
 
-func leftBehind(seed uint64) sim.Options {
+func longOutages(seed uint64) sim.Options {
 	return sim.Options{
 		Seed: seed, Nodes: 3, Pace: 500 * time.Millisecond, Trailing: 1, Faulty: 3 * time.Minute,
 		Faults: sim.Faults{Kinds: []sim.Fault{
-			sim.Absence, sim.Absence, sim.Absence, sim.Crash, sim.Restart, sim.Resets, sim.CutOff, sim.DiskError, sim.SlowNet,
+			sim.LongOutage, sim.LongOutage, sim.LongOutage, sim.Crash, sim.Restart, sim.Resets, sim.Partition, sim.DiskError, sim.SlowNet,
 		}},
 	}
 }
 
-// Whatever strikes the leader, without a rest, no tick is lost and none is doubled.
-func TestSim_leaders_fall_one_after_the_other(t *testing.T) {
+// Back-to-back leader failures neither lose nor duplicate ticks.
+func TestSim_RepeatedFailover(t *testing.T) {
 	notInShortLoop(t)
 	for _, seed := range seeds(t) {
 		const want = 5
-		if r := simulate(t, brief(fallingLeaders(seed))); r.Leaders < want {
-			t.Errorf("changes of leader: got %d, want at least %d", r.Leaders, want)
+		if r := simulate(t, brief(repeatedFailover(seed))); r.Leaders < want {
+			t.Errorf("leader changes = %d, want at least %d", r.Leaders, want)
 		}
 	}
 }
 
-func fallingLeaders(seed uint64) sim.Options {
+func repeatedFailover(seed uint64) sim.Options {
 	return sim.Options{
 		Seed: seed, Nodes: 3, Pace: 2 * time.Second,
 		Faults: sim.Faults{
 			Every: time.Second, Lasts: time.Second, Leader: true,
-			Kinds: []sim.Fault{sim.Crash, sim.PowerCut, sim.Restart, sim.CutOff, sim.OneWay, sim.Freeze, sim.DiskHang},
+			Kinds: []sim.Fault{sim.Crash, sim.PowerCut, sim.Restart, sim.Partition, sim.OneWay, sim.Freeze, sim.DiskHang},
 		},
 	}
 }
 
-// Tenants that ask for more than all workers can do get their shares, whoever leads, and long runs make room for urgent ones.
-func TestSim_tenants_ask_for_too_much(t *testing.T) {
+// Under overload and leader changes, tenants get their shares and urgent runs
+// preempt long ones.
+func TestSim_TenantOverload(t *testing.T) {
 	notInShortLoop(t)
 	for _, seed := range seeds(t) {
-		simulate(t, brief(crowded(seed)))
+		simulate(t, brief(tenantOverload(seed)))
 	}
 }
 
-func crowded(seed uint64) sim.Options {
+func tenantOverload(seed uint64) sim.Options {
 	return sim.Options{
-		Seed: seed, Nodes: 3, Pace: time.Second, Calm: time.Minute, Crowd: true, NoSchedules: true,
-		Faults: sim.Faults{Every: 10 * time.Second, Lasts: 2 * time.Second, Kinds: []sim.Fault{sim.Crash, sim.Restart, sim.CutOff}},
+		Seed: seed, Nodes: 3, Pace: time.Second, Stable: time.Minute, Overload: true, NoSchedules: true,
+		Faults: sim.Faults{Every: 10 * time.Second, Lasts: 2 * time.Second, Kinds: []sim.Fault{sim.Crash, sim.Restart, sim.Partition}},
 	}
 }
 
@@ -292,7 +292,7 @@ func rollingReplacement(seed uint64) sim.Options {
 		Seed: seed, Nodes: 3, Pace: time.Second, Trailing: 1, Faulty: time.Minute,
 		Faults: sim.Faults{
 			Every: 6 * time.Second,
-			Kinds: []sim.Fault{sim.RollingReplace, sim.RollingReplace, sim.LostAnswers, sim.Stragglers, sim.Restart},
+			Kinds: []sim.Fault{sim.RollingReplace, sim.RollingReplace, sim.LostResponses, sim.DelayedRequests, sim.Restart},
 		},
 	}
 }
@@ -302,19 +302,19 @@ func rollingReplacement(seed uint64) sim.Options {
 func TestSim_RegressionSeeds(t *testing.T) {
 	notInShortLoop(t)
 	for name, o := range map[string]sim.Options{
-		"stale snapshot truncates the log":           comeAndGo(1795990880),
-		"unique key expiry diverges after a restart": wrongBoots(1799400006),
+		"stale snapshot truncates the log":           membershipChanges(1795990880),
+		"unique key expiry diverges after a restart": skewAtBoot(1799400006),
 		"historical view ends at a no-op entry":      brief(sim.Options{Seed: 4, Nodes: 3, Pace: time.Second, Backups: t.TempDir()}),
 	} {
 		t.Run(name, func(t *testing.T) { simulate(t, o) })
 	}
 }
 
-func envInt(t *testing.T, name string, usual int) int {
+func envInt(t *testing.T, name string, fallback int) int {
 	t.Helper()
 	s := os.Getenv(name)
 	if s == "" {
-		return usual
+		return fallback
 	}
 	n, err := strconv.Atoi(s)
 	if err != nil {
@@ -323,17 +323,17 @@ func envInt(t *testing.T, name string, usual int) int {
 	return n
 }
 
-// forMinutes names the environment variable by which make sim says for how long to simulate.
-const forMinutes = "ESCAPEMENT_SIM_FOR_MINUTES"
+// minutesEnv sets the time budget of make sim.
+const minutesEnv = "ESCAPEMENT_SIM_FOR_MINUTES"
 
-// As many simulations of all kinds as fit into a time; see make sim.
-func TestSim_for_long(t *testing.T) {
-	minutes := envInt(t, forMinutes, 0)
+// Runs every scenario with new seeds until the time budget is spent.
+func TestSim_Explore(t *testing.T) {
+	minutes := envInt(t, minutesEnv, 0)
 	if minutes == 0 {
-		t.Skip("make sim runs it")
+		t.Skip("run make sim")
 	}
 	began := time.Now()
-	seed := uint64(began.Unix()) // another one each time: a failure tells it
+	seed := uint64(began.Unix()) // printed on failure
 	if os.Getenv("ESCAPEMENT_SEED") != "" {
 		seed = seeds(t)[0]
 	}
@@ -341,35 +341,35 @@ func TestSim_for_long(t *testing.T) {
 		all := []sim.Options{
 			{Seed: seed},
 			{Seed: seed, Nodes: 3, Pace: time.Second},
-			givenUp(seed),
-			lostAnswers(seed),
-			leftBehind(seed),
-			fallingLeaders(seed),
+			lostWorkers(seed),
+			lostResponses(seed),
+			longOutages(seed),
+			repeatedFailover(seed),
 			{Seed: seed, Nodes: 5, Pace: 2 * time.Second},
-			comeAndGo(seed),
-			wrongElections(seed),
-			wrongBoots(seed),
-			crowded(seed),
+			membershipChanges(seed),
+			skewAtElection(seed),
+			skewAtBoot(seed),
+			tenantOverload(seed),
 			rollingReplacement(seed),
 		}
 		for _, o := range all {
 			if simulate(t, o); t.Failed() {
-				return // what was found is the end of the output
+				return // keep the failure at the end of the output
 			}
 		}
 	}
 }
 
-// How fast simulated time goes by, without faults.
-func TestSim_speed(t *testing.T) {
+// Measures simulation speed without faults.
+func TestSim_Speed(t *testing.T) {
 	if os.Getenv("ESCAPEMENT_SIM_SPEED") == "" {
 		t.Skip("ESCAPEMENT_SIM_SPEED is not set")
 	}
 	for _, nodes := range []int{1, 3} {
-		const clients = 4 // of each node
+		const clients = 4 // per node
 		for _, o := range []sim.Options{
-			{Idle: true, Calm: time.Hour},
-			{Pace: time.Duration(nodes) * clients * 100 * time.Millisecond, Calm: 10 * time.Minute}, // ten calls a second in all
+			{Idle: true, Stable: time.Hour},
+			{Pace: time.Duration(nodes) * clients * 100 * time.Millisecond, Stable: 10 * time.Minute}, // ten calls per second in total
 		} {
 			o.Nodes, o.NoSchedules, o.Faults.Every, o.Faulty, o.Recovery = nodes, true, -1, time.Second, time.Second
 			simulate(t, o)

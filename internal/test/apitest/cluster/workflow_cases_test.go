@@ -13,35 +13,35 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// A flowCase is a workflow that has to come to one end, whatever happens meanwhile.
-type flowCase struct {
-	name string
-	run  func(ctx context.Context, in string) (string, error) // nil: it hands nightly over
-	want string                                               // its result, or a part of its error
-	late []string                                             // the steps that run at its end, in order
+// A workflowCase is a workflow whose outcome must not depend on faults.
+type workflowCase struct {
+	name    string
+	run     func(ctx context.Context, in string) (string, error) // nil selects nightly
+	want    string                                               // the result, or part of the error
+	cleanup []string                                             // expected Undo and Finally steps, in order
 }
 
 var (
 	flow = scheduler.NewTask[string, string]("flow")
-	// act is the task of all steps. It gives on what it gets, with a mark.
-	act  = scheduler.NewTask[string, string]("act", apitest.Exact(time.Second, 25))
-	live = scheduler.NewSignal[scheduler.Approval]("go-live")
+	// act is the task behind every step. It returns its input with a "+" appended.
+	act    = scheduler.NewTask[string, string]("act", apitest.Exact(time.Second, 25))
+	goLive = scheduler.NewSignal[scheduler.Approval]("go-live")
 )
 
-// An effect is something that a step has done in the world outside.
+// An effect is a step's external side effect.
 type effect struct {
 	step string
 	id   scheduler.RunID
 }
 
-// effects are what all handlers of a test have done, whatever became of their processes.
+// effects records the side effects of all handlers across process restarts.
 type effects struct {
 	mu  sync.Mutex // guards all
 	all []effect
 }
 
 func (e *effects) act(ctx context.Context, in string) (string, error) {
-	timer := time.NewTimer(3 * time.Millisecond) // so that something can happen in the middle
+	timer := time.NewTimer(3 * time.Millisecond) // leave time for a fault to hit mid-step
 	defer timer.Stop()
 	select {
 	case <-timer.C:
@@ -54,25 +54,26 @@ func (e *effects) act(ctx context.Context, in string) (string, error) {
 	e.all = append(e.all, effect{r.Step, r.ID})
 	e.mu.Unlock()
 	if strings.HasPrefix(in, "bad") {
-		return "", scheduler.Permanent(errors.New("it is bad"))
+		return "", scheduler.Permanent(errors.New("bad input"))
 	}
 	return in + "+", nil
 }
 
-// late returns the steps that have run at the end, in order. One that was cut off runs again, which counts once.
-func (e *effects) late() (steps []string) {
+// cleanupSteps returns the executed Undo and Finally steps in order, counting a
+// retried step once.
+func (e *effects) cleanupSteps() (steps []string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for _, done := range e.all {
-		if strings.HasPrefix(done.step, "undo") || strings.HasPrefix(done.step, "at last") {
+		if strings.HasPrefix(done.step, "undo") || strings.HasPrefix(done.step, "finally") {
 			steps = append(steps, done.step)
 		}
 	}
 	return slices.Compact(steps)
 }
 
-// times returns how often a step was done.
-func (e *effects) times(id scheduler.RunID) (n int) {
+// count returns how often a step executed.
+func (e *effects) count(id scheduler.RunID) (n int) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for _, done := range e.all {
@@ -83,17 +84,17 @@ func (e *effects) times(id scheduler.RunID) (n int) {
 	return n
 }
 
-// flowCases are the kinds of workflows for which steps are made.
-var flowCases = []flowCase{
-	{name: "order", run: order, want: `step "ship"`, late: []string{"undo charge", "undo reserve"}},
+// workflowCases covers the typical workflow shapes.
+var workflowCases = []workflowCase{
+	{name: "order", run: order, want: `step "ship"`, cleanup: []string{"undo charge", "undo reserve"}},
 	{name: "load", run: load, want: "a+ b+ c+ d+ e++"},
 	{name: "publish", run: publish, want: "live, says ann"},
 	{name: "agent", run: agent, want: "think 2, use a+ and b+, think 1, use a+ and b+, think 0"},
 	{name: "nightly", want: "sales+++"},
-	{name: "rollout", run: rollOut, want: `step "deploy 2"`, late: []string{"undo 2", "undo 1", "at last unlock"}},
+	{name: "rollout", run: rollOut, want: `step "deploy 2"`, cleanup: []string{"undo 2", "undo 1", "finally unlock"}},
 }
 
-// order is undone, because the goods cannot be shipped.
+// order is compensated because shipping fails.
 func order(ctx context.Context, _ string) (string, error) {
 	stock := act.Step(ctx, "reserve", "shoes")
 	act.From(ctx, "undo reserve", stock, scheduler.Undo())
@@ -105,7 +106,7 @@ func order(ctx context.Context, _ string) (string, error) {
 	return act.Step(ctx, "ship", "bad address").Wait(ctx)
 }
 
-// load has as many steps as the first one has found files.
+// load fans out one step per file found by its first step.
 func load(ctx context.Context, _ string) (string, error) {
 	files, err := act.Step(ctx, "list", "a b c d e").Wait(ctx)
 	if err != nil {
@@ -122,16 +123,16 @@ func load(ctx context.Context, _ string) (string, error) {
 	return act.Step(ctx, "total", strings.Join(rows, " ")).Wait(ctx)
 }
 
-// publish waits for a person.
+// publish waits for an approval.
 func publish(ctx context.Context, _ string) (string, error) {
-	answer, err := live.Next(ctx, scheduler.ExpireAfter(48*time.Hour)).Wait(ctx)
+	answer, err := goLive.Next(ctx, scheduler.ExpireAfter(48*time.Hour)).Wait(ctx)
 	if err != nil {
 		return "", err
 	}
 	return "live, says " + answer.By, nil
 }
 
-// agent goes on with what it has heard.
+// agent loops on the results of earlier steps.
 func agent(ctx context.Context, _ string) (string, error) {
 	var talk []string
 	for turn := 2; ; turn-- {
@@ -149,7 +150,7 @@ func agent(ctx context.Context, _ string) (string, error) {
 	}
 }
 
-// nightly hands its steps over.
+// nightly declares its steps and returns without waiting.
 func nightly(ctx context.Context, _ string) (scheduler.Future[string], error) {
 	sales := act.From(ctx, "clean", act.Step(ctx, "export", "sales"))
 	stats := act.From(ctx, "measure", sales)
@@ -157,10 +158,10 @@ func nightly(ctx context.Context, _ string) (scheduler.Future[string], error) {
 	return act.From(ctx, "report", sales, scheduler.Needs(stats)), nil
 }
 
-// rollOut goes back, because its second wave is ill.
+// rollOut rolls back because its second wave fails.
 func rollOut(ctx context.Context, _ string) (string, error) {
 	lock := act.Step(ctx, "lock", "site")
-	act.From(ctx, "at last unlock", lock, scheduler.Finally())
+	act.From(ctx, "finally unlock", lock, scheduler.Finally())
 	if _, err := lock.Wait(ctx); err != nil {
 		return "", err
 	}
@@ -176,8 +177,8 @@ func rollOut(ctx context.Context, _ string) (string, error) {
 	return "done", nil
 }
 
-// options are those of a node that executes the case.
-func (c *flowCase) options(e *effects) []scheduler.Option {
+// options configures a node to execute the case.
+func (c *workflowCase) options(e *effects) []scheduler.Option {
 	run := scheduler.WithWorkflow(flow, nightly)
 	if c.run != nil {
 		run = scheduler.WithHandler(flow, c.run)

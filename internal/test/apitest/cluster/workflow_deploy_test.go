@@ -11,8 +11,9 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// sells has one handler for each release: the second has renamed a step, has left one out, and has a new one.
-func sells(newer bool) func(context.Context, string) (string, error) {
+// checkout returns the handler of the old or new release. The new one renames,
+// drops and adds a step.
+func checkout(newer bool) func(context.Context, string) (string, error) {
 	return func(ctx context.Context, card string) (string, error) {
 		paid := act.Step(ctx, "charge", card)
 		if newer {
@@ -22,7 +23,7 @@ func sells(newer bool) func(context.Context, string) (string, error) {
 			act.Step(ctx, "stock", "shoes")
 			act.Step(ctx, "survey", "was it good?", scheduler.In(100*time.Hour))
 		}
-		for i := range 3 { // it leaves each time, and whichever node has room goes on
+		for i := range 3 { // each sleep suspends the workflow, and any node may resume it
 			if err := scheduler.Sleep(ctx, fmt.Sprint("watch ", i), 70*time.Second); err != nil {
 				return "", err
 			}
@@ -31,13 +32,13 @@ func sells(newer bool) func(context.Context, string) (string, error) {
 	}
 }
 
-// While nodes get a new release one by one, both go on with the same workflows. What has the same name is done once, what is new is done, and
-// what the last release does not know any more is canceled.
-func TestFlow_StepsChangeInARollingDeploy(t *testing.T) {
+// During a rolling deployment both releases execute the same workflows. Steps with
+// the same name run once, new steps run, and dropped steps are canceled.
+func TestWorkflow_StepsChangeDuringRollingDeploy(t *testing.T) {
 	var done effects
 	deployed := make(map[string]bool)
 	apitest.InBubble(t, func(id string) []scheduler.Option {
-		return []scheduler.Option{scheduler.WithHandler(flow, sells(deployed[id])), scheduler.WithHandler(act, done.act)}
+		return []scheduler.Option{scheduler.WithHandler(flow, checkout(deployed[id])), scheduler.WithHandler(act, done.act)}
 	}, func(w *apitest.World) {
 		t := w.T
 		names := append(w.Followers(), w.Leader())
@@ -61,7 +62,7 @@ func TestFlow_StepsChangeInARollingDeploy(t *testing.T) {
 			}
 			got := make(map[string]string)
 			for _, r := range apitest.Collect(t, s.Runs(scheduler.Linearizable(t.Context()), scheduler.RunFilter{Parent: id, Tasks: []string{act.Name()}})) {
-				got[r.Step] = fmt.Sprint(r.State, " ", done.times(r.ID))
+				got[r.Step] = fmt.Sprint(r.State, " ", done.count(r.ID))
 			}
 			for step, want := range map[string]string{
 				"charge": "succeeded 1", "stock": "succeeded 1", "reserve": "succeeded 1", "notes": "succeeded 1", "survey": "canceled 0",

@@ -19,89 +19,89 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
-// A blow is what happens to the nodes at one entry of the log. It leaves one that works, which the client asks from then on.
-type blow struct {
-	name   string
-	lone   bool // there is one node, and not three
-	dies   bool // the process whose log is counted ends with the entry: it is on disk, and nobody has heard of it
-	strike func(p *play)
+// A fault is injected at one log entry. It leaves a working node for the client to use.
+type fault struct {
+	name    string
+	single  bool // one node instead of three
+	crashes bool // the observed node crashes after persisting the entry, before acknowledging it
+	inject  func(p *scenario)
 }
 
-var blows = []blow{
-	{"lone node is killed", true, true, func(p *play) {
+var faults = []fault{
+	{"single node is killed", true, true, func(p *scenario) {
 		ctx, cancel := context.WithCancel(p.t.Context())
 		cancel()
-		_ = p.s.Shutdown(ctx) // so that its goroutines end
-		p.begin()
+		_ = p.s.Shutdown(ctx) // stop its goroutines
+		p.startNode()
 	}},
-	{"lone node is deployed", true, false, func(p *play) {
+	{"single node is redeployed", true, false, func(p *scenario) {
 		apitest.Shutdown(p.t, p.s)
-		p.begin()
+		p.startNode()
 	}},
-	{"leader is killed", false, true, func(p *play) {
+	{"leader is killed", false, true, func(p *scenario) {
 		p.w.Kill(p.names[0])
 		time.Sleep(5 * time.Second)
-		p.again(p.names[0])
+		p.restart(p.names[0])
 	}},
-	{"leader is cut off", false, false, func(p *play) {
+	{"leader is partitioned", false, false, func(p *scenario) {
 		p.w.CutOff(p.names[0])
-		time.Sleep(20 * time.Second) // its worker is given up
+		time.Sleep(20 * time.Second) // until its worker is declared lost
 		p.w.Net.Heal()
 	}},
-	{"worker is killed", false, false, func(p *play) {
+	{"worker is killed", false, false, func(p *scenario) {
 		p.w.Kill(p.names[1])
-		time.Sleep(15 * time.Second) // it is given up
-		p.again(p.names[1])
+		time.Sleep(15 * time.Second) // until it is declared lost
+		p.restart(p.names[1])
 	}},
-	{"all nodes are deployed", false, false, func(p *play) {
+	{"all nodes are redeployed", false, false, func(p *scenario) {
 		for i, id := range p.names {
 			p.client.Store(p.w.Nodes[p.names[(i+1)%3]])
 			p.w.Stop(id)
-			p.again(id)
+			p.restart(id)
 		}
 	}},
 }
 
-// A play is a case that meets a blow.
-type play struct {
-	*flowCase
-	*blow
+// A scenario combines a workflow with a fault.
+type scenario struct {
+	*workflowCase
+	*fault
 	t      *testing.T
 	done   effects
 	client atomic.Pointer[scheduler.Scheduler]
 
-	disk    *sim.Disk // of the node whose log is counted
-	entries atomic.Int32
-	at      int32         // the entry at which it strikes; 0: it never does
-	struck  chan struct{} // closed then
+	disk      *sim.Disk // disk of the node whose entries are counted
+	entries   atomic.Int32
+	at        int32         // entry that triggers the fault; 0 for none
+	triggered chan struct{} // closed at that entry
 
-	s     *scheduler.Scheduler // the lone node
-	w     *apitest.World       // or three of them
-	names []string             // of these, the leader first
+	s     *scheduler.Scheduler // set for a single node
+	w     *apitest.World       // set for three nodes
+	names []string             // node IDs, leader first
 }
 
-// Whatever happens at whichever entry of the log: a workflow comes to the end that it must come to, no step is lost, and none is done
-// again that has succeeded.
-func TestFlow_IsCutAtEachEntry(t *testing.T) {
+// With any fault at any log entry, a workflow reaches its expected outcome, loses
+// no step, and repeats no successful step.
+func TestWorkflow_FaultAtEveryEntry(t *testing.T) {
 	all := thorough.Rounds(t, 1, 1000) > 1
-	for i := range flowCases {
-		for j := range blows {
-			c, b := &flowCases[i], &blows[j]
+	for i := range workflowCases {
+		for j := range faults {
+			c, b := &workflowCases[i], &faults[j]
 			if !all && j%3 != i%3 || thorough.Short() && j != i {
 				continue
 			}
 			t.Run(c.name+", "+b.name, func(t *testing.T) {
 				if !all {
-					perform(t, c, b, 1+(5*i+3*j)%8) // nearly every case takes as many
+					runScenario(t, c, b, 1+(5*i+3*j)%8) // almost every case has at least 8 entries
 					return
 				}
-				entries := perform(t, c, b, 0)
-				first, every := 1+(i+j)%3, 3 // with each case and each blow another third of them
+				entries := runScenario(t, c, b, 0)
+				first, every := 1+(i+j)%3, 3 // each combination covers a different third of the entries
 				if thorough.Whole() {
 					first, every = 1, 1
 				}
 				for at := first; at <= entries && !t.Failed(); at += every {
-					if perform(t, c, b, at); t.Failed() {
+					if runScenario(t, c, b, at); t.Failed() {
 						t.Logf("at entry %d of %d", at, entries)
 					}
 				}
@@ -110,32 +110,32 @@ func TestFlow_IsCutAtEachEntry(t *testing.T) {
 	}
 }
 
-// perform plays a case, and returns how many entries it took.
-func perform(t *testing.T, c *flowCase, b *blow, at int) (entries int) {
+// runScenario runs a case and returns the number of log entries it produced.
+func runScenario(t *testing.T, c *workflowCase, b *fault, at int) (entries int) {
 	t.Helper()
-	p := &play{flowCase: c, blow: b, at: int32(at)}
-	stage := p.among
-	if b.lone {
-		stage = p.alone
+	p := &scenario{workflowCase: c, fault: b, at: int32(at)}
+	stage := p.onCluster
+	if b.single {
+		stage = p.onSingleNode
 	}
 	stage(t, func() {
-		p.struck = make(chan struct{}) // in the bubble, or waiting for it would keep time from passing
+		p.triggered = make(chan struct{}) // create it in the bubble, or waiting on it would stop virtual time
 		p.disk.OnAppend(p.appended)
 		over := make(chan struct{})
 		var run scheduler.Run
 		var steps []scheduler.Run
-		go func() { // awaited below
+		go func() {
 			defer close(over)
-			run, steps = p.ask()
+			run, steps = p.execute()
 		}()
 		select {
-		case <-p.struck:
+		case <-p.triggered:
 		case <-over:
-			p.disk.OnAppend(nil) // what comes now is no entry of the workflow
+			p.disk.OnAppend(nil) // later entries are not part of the workflow
 		}
 		select {
-		case <-p.struck: // also if the workflow was over just then: its node is dead
-			b.strike(p)
+		case <-p.triggered: // even if the workflow just finished, the node has crashed
+			b.inject(p)
 		default:
 		}
 		<-over
@@ -145,30 +145,29 @@ func perform(t *testing.T, c *flowCase, b *blow, at int) (entries int) {
 	return entries
 }
 
-func (p *play) appended() {
+func (p *scenario) appended() {
 	if p.entries.Add(1) != p.at {
 		return
 	}
-	if p.dies {
+	if p.crashes {
 		p.disk.Crash()
 	}
-	close(p.struck)
+	close(p.triggered)
 }
 
-// alone plays on a node without others.
-func (p *play) alone(t *testing.T, perform func()) {
+func (p *scenario) onSingleNode(t *testing.T, body func()) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		p.t, p.disk = t, sim.NewDisk(1, time.Millisecond, 0)
-		p.begin()
-		perform()
+		p.startNode()
+		body()
 		apitest.Shutdown(t, p.s)
-		time.Sleep(time.Hour) // what was shut down has time to go
+		time.Sleep(time.Hour) // let background goroutines exit
 	})
 }
 
-// begin starts the lone node.
-func (p *play) begin() {
+// startNode starts the single node.
+func (p *scenario) startNode() {
 	mount := p.disk.Mount()
 	s, err := scheduler.New(append(p.options(&p.done), apitest.Quiet, scheduler.WithNodeID("a"),
 		apitest.WithDisk(mount.OpenLog, func() (node.Storage, error) { return mount.OpenStorage(nil), nil }))...)
@@ -182,8 +181,7 @@ func (p *play) begin() {
 	p.client.Store(s)
 }
 
-// among plays on three nodes.
-func (p *play) among(t *testing.T, perform func()) {
+func (p *scenario) onCluster(t *testing.T, body func()) {
 	t.Helper()
 	apitest.InBubble(t, func(string) []scheduler.Option { return p.options(&p.done) }, func(w *apitest.World) {
 		p.t, p.w = w.T, w
@@ -191,43 +189,43 @@ func (p *play) among(t *testing.T, perform func()) {
 		p.disk = w.Disk(p.names[0])
 		p.client.Store(w.Nodes[p.names[2]])
 		time.Sleep(time.Second)
-		perform()
+		body()
 	})
 }
 
-// again starts a node of several that was stopped or killed.
-func (p *play) again(id string) {
+// restart starts a cluster node that was stopped or killed.
+func (p *scenario) restart(id string) {
 	if err := p.w.Make(id, cluster.Config{Peers: p.w.Peers()}).Start(p.w.Soon(time.Minute)); err != nil {
-		p.t.Errorf("start of %s: %v", id, err)
+		p.t.Errorf("start %s: %v", id, err)
 	}
 }
 
-// ask has the workflow executed, and returns what became of it.
-func (p *play) ask() (run scheduler.Run, steps []scheduler.Run) {
+// execute runs the workflow and returns its final state.
+func (p *scenario) execute() (run scheduler.Run, steps []scheduler.Run) {
 	id := scheduler.NewRunID()
-	p.insist("enqueue", func(ctx context.Context, s *scheduler.Scheduler) error {
+	p.retry("enqueue", func(ctx context.Context, s *scheduler.Scheduler) error {
 		_, err := flow.Enqueue(ctx, s, "", scheduler.WithID(id))
 		if errors.Is(err, scheduler.ErrConflict) {
-			return nil // by a try before
+			return nil // an earlier try succeeded
 		}
 		return err
 	})
 	if p.want == "live, says ann" {
-		time.Sleep(5 * time.Second) // an hour would be a million heartbeats
-		p.insist("signal", func(ctx context.Context, s *scheduler.Scheduler) error {
-			err := live.Send(scheduler.Linearizable(ctx), s, id, scheduler.Approval{Approved: true, By: "ann"})
+		time.Sleep(5 * time.Second) // short, because idle heartbeats are expensive to simulate
+		p.retry("signal", func(ctx context.Context, s *scheduler.Scheduler) error {
+			err := goLive.Send(scheduler.Linearizable(ctx), s, id, scheduler.Approval{Approved: true, By: "ann"})
 			if errors.Is(err, scheduler.ErrNotFound) || errors.Is(err, scheduler.ErrConflict) {
-				return nil // a try before has ended the workflow
+				return nil // an earlier try completed the workflow
 			}
 			return err
 		})
 	}
 
-	p.insist("await", func(ctx context.Context, s *scheduler.Scheduler) (err error) {
+	p.retry("await", func(ctx context.Context, s *scheduler.Scheduler) (err error) {
 		run, err = s.Await(scheduler.Linearizable(ctx), id)
 		return err
 	})
-	p.insist("steps", func(ctx context.Context, s *scheduler.Scheduler) error {
+	p.retry("steps", func(ctx context.Context, s *scheduler.Scheduler) error {
 		steps = nil
 		for r, err := range s.Runs(scheduler.Linearizable(ctx), scheduler.RunFilter{Parent: id}) {
 			if err != nil {
@@ -240,8 +238,8 @@ func (p *play) ask() (run scheduler.Run, steps []scheduler.Run) {
 	return run, steps
 }
 
-// insist makes a call until it has worked.
-func (p *play) insist(what string, call func(ctx context.Context, s *scheduler.Scheduler) error) {
+// retry repeats a call until it succeeds.
+func (p *scenario) retry(what string, call func(ctx context.Context, s *scheduler.Scheduler) error) {
 	var err error
 	for range 1000 {
 		ctx, cancel := context.WithTimeout(p.t.Context(), 10*time.Hour)
@@ -255,28 +253,27 @@ func (p *play) insist(what string, call func(ctx context.Context, s *scheduler.S
 	p.t.Errorf("%s: %v", what, err)
 }
 
-// check compares what became of the workflow with what must become of it.
-func (p *play) check(run scheduler.Run, steps []scheduler.Run) {
+func (p *scenario) check(run scheduler.Run, steps []scheduler.Run) {
 	p.t.Helper()
 	if got := fmt.Sprintf("%s%s", run.Result, run.Error); !strings.Contains(got, p.want) {
-		p.t.Errorf("it has ended as %v: %s, want %s", run.State, got, p.want)
+		p.t.Errorf("workflow finished as %v: %s, want %s", run.State, got, p.want)
 	}
-	if got := p.done.late(); !slices.Equal(got, p.late) {
-		p.t.Errorf("at the end it did %q, want %q", got, p.late)
+	if got := p.done.cleanupSteps(); !slices.Equal(got, p.cleanup) {
+		p.t.Errorf("cleanup steps = %q, want %q", got, p.cleanup)
 	}
 
 	names := make(map[string]bool)
 	for _, r := range steps {
-		done := p.done.times(r.ID)
+		done := p.done.count(r.ID)
 		switch {
 		case names[r.Step]:
-			p.t.Errorf("there are two steps %q", r.Step)
+			p.t.Errorf("duplicate step %q", r.Step)
 		case !r.State.Final():
-			p.t.Errorf("step %q is %v, and the workflow is over", r.Step, r.State)
+			p.t.Errorf("step %q is %v after the workflow finished", r.Step, r.State)
 		case r.Task == act.Name() && r.State == scheduler.Succeeded && done == 0, done > r.Attempt:
-			p.t.Errorf("step %q is %v after %d attempts, and was done %d times", r.Step, r.State, r.Attempt, done)
+			p.t.Errorf("step %q is %v after %d attempts but executed %d times", r.Step, r.State, r.Attempt, done)
 		case r.Failures > 0 && r.State == scheduler.Succeeded:
-			p.t.Errorf("step %q has failed %d times, and nothing was wrong with it", r.Step, r.Failures)
+			p.t.Errorf("step %q has %d failures, want 0", r.Step, r.Failures)
 		}
 		names[r.Step] = true
 	}

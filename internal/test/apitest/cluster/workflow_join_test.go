@@ -14,25 +14,26 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
-// A part of a group takes a second. The first two fail once, and so end last and together.
+// A part of a group takes one second. The first two fail once, so they finish last
+// and together.
 type part struct{ Round, N int }
 
 var (
-	work   = scheduler.NewTask[part, int]("work", apitest.Exact(time.Second, 3))
-	join   = scheduler.NewTask[[]scheduler.Future[int], int]("join")
-	waits  = scheduler.NewTask[part, int]("group that waits")
-	hands  = scheduler.NewTask[part, int]("group that is handed over")
-	groups = []scheduler.Task[part, int]{waits, hands}
+	work          = scheduler.NewTask[part, int]("work", apitest.Exact(time.Second, 3))
+	join          = scheduler.NewTask[[]scheduler.Future[int], int]("join")
+	waitingGroup  = scheduler.NewTask[part, int]("waiting group")
+	declaredGroup = scheduler.NewTask[part, int]("declared group")
+	groups        = []scheduler.Task[part, int]{waitingGroup, declaredGroup}
 )
 
-// ends are what became of the groups.
-type ends struct {
-	mu    sync.Mutex       // guards all below
-	last  map[int][]string // by round: the nodes on which the first two parts have ended
+// joinRecorder records how the groups finished.
+type joinRecorder struct {
+	mu    sync.Mutex       // guards the fields below
+	last  map[int][]string // nodes that finished the first two parts, by round
 	joins map[scheduler.RunID]int
 }
 
-func (e *ends) options(id string) []scheduler.Option {
+func (e *joinRecorder) options(id string) []scheduler.Option {
 	parts := func(ctx context.Context, group part) []scheduler.Future[int] {
 		all := make([]scheduler.Future[int], group.N)
 		for i := range all {
@@ -63,32 +64,33 @@ func (e *ends) options(id string) []scheduler.Option {
 			slices.Sort(results)
 			return len(slices.Compact(results)), err
 		}),
-		scheduler.WithHandler(waits, func(ctx context.Context, group part) (int, error) {
+		scheduler.WithHandler(waitingGroup, func(ctx context.Context, group part) (int, error) {
 			all := parts(ctx, group)
 			if _, err := scheduler.WaitAll(ctx, all); err != nil {
 				return 0, err
 			}
 			return join.Step(ctx, "join", all).Wait(ctx)
 		}),
-		scheduler.WithWorkflow(hands, func(ctx context.Context, group part) (scheduler.Future[int], error) {
+		scheduler.WithWorkflow(declaredGroup, func(ctx context.Context, group part) (scheduler.Future[int], error) {
 			return join.Step(ctx, "join", parts(ctx, group)), nil
 		}),
 	}
 }
 
-// The step after a parallel group runs once, when all of the group have succeeded, whoever leads meanwhile.
+// The step after a parallel group runs exactly once, after the whole group has
+// succeeded, even across leader changes.
 func TestFieldBug24_JoinOfAGroup(t *testing.T) {
-	e := &ends{last: make(map[int][]string), joins: make(map[scheduler.RunID]int)}
+	e := &joinRecorder{last: make(map[int][]string), joins: make(map[scheduler.RunID]int)}
 	rounds := thorough.Rounds(t, 6, 200)
 	apart := 0
 	apitest.InBubble(t, e.options, func(w *apitest.World) {
 		t := w.T
-		time.Sleep(3 * time.Second) // all are in contact
+		time.Sleep(3 * time.Second) // let all nodes connect
 		for round := range rounds {
 			leader := w.Leader()
 			s := w.Nodes[w.Followers()[0]]
 			n, forms := []int{5, 1, 5, 0}[round%4], groups
-			if round%4 == 0 { // one alone, in turn
+			if round%4 == 0 { // run one form, alternating
 				forms = groups[round/4%2:][:1]
 			}
 			var runs []scheduler.Future[int]
@@ -96,7 +98,8 @@ func TestFieldBug24_JoinOfAGroup(t *testing.T) {
 				runs = append(runs, apitest.Enqueue(t, s, group, part{round, n}))
 			}
 
-			// The first two begin again a second after they have failed. As they end, the leader goes.
+			// The first two parts retry a second after failing. Stop the leader as
+			// they finish.
 			time.Sleep(3*time.Second - 5*time.Millisecond + time.Duration(round%20)*time.Millisecond)
 			w.Stop(leader)
 			if err := w.Make(leader, cluster.Config{Peers: w.Peers()}).Start(w.Soon(time.Minute)); err != nil {
@@ -120,7 +123,7 @@ func TestFieldBug24_JoinOfAGroup(t *testing.T) {
 			e.mu.Unlock()
 		}
 	})
-	if apart == 0 && rounds > 100 { // a few may all miss it
-		t.Error("in no round have the last two ended on two nodes")
+	if apart == 0 && rounds > 100 { // a few rounds may never hit this case
+		t.Error("the last two parts never finished on different nodes")
 	}
 }

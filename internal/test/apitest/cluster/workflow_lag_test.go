@@ -9,8 +9,9 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// A node with a slow disk may get a step before it has heard of what the step needs. That is no failure of the step, which may be tried only once.
-func TestFlow_AStepOnANodeThatIsBehind(t *testing.T) {
+// A node with a slow disk may receive a step before it has applied the step's
+// dependencies. That must not use up the step's only attempt.
+func TestWorkflow_StepOnLaggingNode(t *testing.T) {
 	last := scheduler.NewTask[string, string]("last", apitest.Exact(0, 1))
 	join := scheduler.NewTask[[]scheduler.Future[string], string]("join", apitest.Exact(0, 1))
 	both := scheduler.NewTask[string, string]("both", apitest.Exact(0, 1))
@@ -40,12 +41,12 @@ func TestFlow_AStepOnANodeThatIsBehind(t *testing.T) {
 		}
 	}, func(w *apitest.World) {
 		t := w.T
-		if w.Leader() == "a" { // then it is behind nobody
+		if w.Leader() == "a" { // a leader cannot lag
 			w.CutOff("a")
 			time.Sleep(20 * time.Second)
 			w.Net.Heal()
 		}
-		time.Sleep(3 * time.Second) // all are in contact
+		time.Sleep(3 * time.Second) // let all nodes connect
 		w.Disk("a").SetLatency(300*time.Millisecond, 0)
 		got, err := apitest.Enqueue(t, w.Nodes["b"], both, "x").Wait(w.Soon(time.Minute))
 		if got != "x" || err != nil {

@@ -11,10 +11,10 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
-// However an order ends before its time, what it has done is undone, the last first: each entry of the log is a moment to cancel it, and
-// each millisecond one at which its time is over.
-func TestFlow_UndoesWhatItHasDone(t *testing.T) {
-	const entries, millis = 12, 40 // more than it takes
+// An order that is canceled at any log entry, or times out at any millisecond,
+// undoes its completed steps in reverse order.
+func TestWorkflow_UndoesCompletedSteps(t *testing.T) {
+	const entries, millis = 12, 40 // more than the workflow needs
 	cuts := thorough.Rounds(t, 3, entries)
 	for i := range cuts {
 		at := 1 + i*entries/cuts
@@ -23,16 +23,17 @@ func TestFlow_UndoesWhatItHasDone(t *testing.T) {
 	moments := thorough.Rounds(t, 4, millis/2)
 	for i := range moments {
 		total := time.Duration(1+i*millis/moments) * time.Millisecond
-		endEarly(t, fmt.Sprint("over after ", total), 0, scheduler.TotalTimeout(total))
+		endEarly(t, fmt.Sprint("timed out after ", total), 0, scheduler.TotalTimeout(total))
 	}
 }
 
-// endEarly has an order canceled at an entry of the log, if that is not 0, and looks at what is left of it.
+// endEarly cancels an order at the given log entry, unless that is 0, and checks
+// its compensation.
 func endEarly(t *testing.T, how string, at int, opts ...scheduler.RunOption) {
 	t.Helper()
-	p := &play{flowCase: &flowCases[0], blow: new(blow), at: int32(at)}
-	p.alone(t, func() {
-		p.struck = make(chan struct{}) // in the bubble, or waiting for it would keep time from passing
+	p := &scenario{workflowCase: &workflowCases[0], fault: new(fault), at: int32(at)}
+	p.onSingleNode(t, func() {
+		p.triggered = make(chan struct{}) // create it in the bubble, or waiting on it would stop virtual time
 		p.disk.OnAppend(p.appended)
 		order, err := flow.Enqueue(p.t.Context(), p.s, "", opts...)
 		if err != nil {
@@ -40,12 +41,12 @@ func endEarly(t *testing.T, how string, at int, opts ...scheduler.RunOption) {
 		}
 		if at > 0 {
 			select {
-			case <-p.struck:
+			case <-p.triggered:
 				err := p.s.Cancel(p.t.Context(), order.ID())
-				if err != nil && !errors.Is(err, scheduler.ErrConflict) { // it has ended, or undoes already
+				if err != nil && !errors.Is(err, scheduler.ErrConflict) { // already finished or compensating
 					p.t.Error(err)
 				}
-			case <-time.After(time.Minute): // it took fewer entries
+			case <-time.After(time.Minute): // the workflow needed fewer entries
 			}
 		}
 
@@ -67,8 +68,8 @@ func endEarly(t *testing.T, how string, at int, opts ...scheduler.RunOption) {
 				want = append(want, "undo "+step)
 			}
 		}
-		if got := p.done.late(); !slices.Equal(got, want) {
-			p.t.Errorf("%s: it is %v (%s), and has undone %q, want %q", how, run.State, run.Error, got, want)
+		if got := p.done.cleanupSteps(); !slices.Equal(got, want) {
+			p.t.Errorf("%s: workflow is %v (%s) and undid %q, want %q", how, run.State, run.Error, got, want)
 		}
 	})
 }

@@ -40,7 +40,7 @@ func TestHealth_tells_that_the_disk_hangs(t *testing.T) {
 		}()
 		time.Sleep(10 * time.Second)
 		h := s.Health(t.Context())
-		if h.OK || h.Role != "stopped" || h.Leader != "" || len(h.Reasons) != 1 || !strings.Contains(h.Reasons[0], "the disk hangs") {
+		if h.OK || h.Role != "stopped" || h.Leader != "" || len(h.Reasons) != 1 || !strings.Contains(h.Reasons[0], "disk is unresponsive") {
 			t.Errorf("health: got %+v, want one that is stopped since its disk hangs", h)
 		}
 		if _, err := later.Enqueue(t.Context(), s, 2); !errors.Is(err, scheduler.ErrStorage) {

@@ -1,0 +1,263 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+// supervisor restarts Raft after log faults until the node stops or parks. A failed
+// write leaves the disk's contents unknown, so it waits until the directory is
+// writable and then reopens the log, as a process restart would.
+type supervisor struct {
+	node *Node
+	log  logSource
+}
+
+func newSupervisor(n *Node) *supervisor {
+	return &supervisor{node: n, log: newLogSource(&n.cfg, n.stop)}
+}
+
+// start opens the first instance and supervises it in the background.
+func (s *supervisor) start() error {
+	inst, err := s.open()
+	if err != nil {
+		return err
+	}
+	s.node.workers.Go(func() { s.run(inst) })
+	return nil
+}
+
+// open opens the log and starts Raft on it.
+func (s *supervisor) open() (*raftInstance, error) {
+	log, err := s.log.open()
+	if err != nil {
+		return nil, err
+	}
+	inst, err := s.node.startRaft(log)
+	if err != nil {
+		_ = log.Close()
+		return nil, err
+	}
+	s.node.inst.Store(inst)
+	return inst, nil
+}
+
+// run supervises inst, which may be nil, and its successors.
+func (s *supervisor) run(inst *raftInstance) {
+	n := s.node
+	for inst != nil {
+		s.serve(inst)
+
+		fault := inst.guard.failed()
+		renew := errors.Is(fault, errStaleTail)
+		if fault != nil && !renew {
+			n.log.Error("log failed; will reopen once the disk is writable", keyError, fault)
+			n.health.failed(&StorageError{fault})
+		}
+		n.stepDown(s.rejection(inst))
+
+		// close waits for in-flight entries, which a hung disk may never resolve,
+		// so release their callers first.
+		if errors.Is(fault, errHung) {
+			n.batcher.abandon(unknown(&StorageError{fault}))
+		}
+		if err := s.close(inst); err != nil { // blocks while the disk hangs
+			n.log.Error("failed to close log", keyError, err)
+		}
+
+		if fault == nil || n.stopping() {
+			return
+		}
+		inst = s.next(fault, renew)
+	}
+}
+
+// next starts a new instance after a fault, immediately if renew indicates a
+// healthy disk. It returns nil if the node stops or the log is corrupt.
+func (s *supervisor) next(fault error, renew bool) *raftInstance {
+	n := s.node
+	if renew {
+		n.log.Debug("restarting raft", keyError, fault)
+		inst, err := s.open()
+		if err == nil {
+			return inst
+		}
+		n.log.Error("failed to reopen log", keyError, err)
+		n.health.failed(&StorageError{err})
+		n.stepDown(n.storageRejection(&StorageError{err}))
+	}
+
+	inst := s.reopen()
+	if inst != nil {
+		n.log.Info("log recovered")
+		n.health.recovered()
+		n.batcher.reject(ErrNotLeader) // replaces the storage error
+	}
+	return inst
+}
+
+const (
+	minReopenDelay = 100 * time.Millisecond
+	maxReopenDelay = 5 * time.Second
+)
+
+// reopen retries with backoff until a new instance starts. It returns nil if the
+// node stops or the log is corrupt.
+func (s *supervisor) reopen() *raftInstance {
+	n := s.node
+	for wait := minReopenDelay; ; wait = min(2*wait, maxReopenDelay) {
+		timer := time.NewTimer(wait)
+		select {
+		case <-timer.C:
+		case <-n.stop:
+			timer.Stop()
+			return nil
+		}
+
+		err := probeWritable(n.cfg.Dir)
+		if err == nil {
+			var inst *raftInstance
+			if inst, err = s.open(); err == nil {
+				return inst
+			}
+		}
+		if errors.Is(err, ErrDamaged) {
+			n.stepDown(n.parking.park(err))
+			return nil
+		}
+		n.log.Debug("log is still failing", keyError, err)
+	}
+}
+
+// rejection returns the error for calls made after inst has ended.
+func (s *supervisor) rejection(inst *raftInstance) error {
+	if err := s.node.stopErr(); err != nil {
+		return err
+	}
+	fault := inst.guard.failed()
+	if errors.Is(fault, errStaleTail) {
+		return ErrNotLeader
+	}
+	return s.node.storageRejection(&StorageError{fault})
+}
+
+// close stops Raft and closes the log. The batcher must already reject calls.
+// In-flight entries are drained first, because Raft never resolves their futures
+// after shutdown.
+func (s *supervisor) close(inst *raftInstance) error {
+	<-s.node.batcher.idle()
+	inst.stop(s.node.conns != nil)
+	s.node.inst.Store(nil) // before Close, to stop new readers
+
+	if err := inst.guard.inner.Close(); err != nil {
+		return fmt.Errorf("close log: %w", err)
+	}
+	return nil
+}
+
+// serve handles leadership changes until inst fails or the node stops.
+func (s *supervisor) serve(inst *raftInstance) {
+	n := s.node
+	if n.conns != nil {
+		ctx, stop := context.WithCancel(n.conns.ctx)
+		var watching sync.WaitGroup
+		watching.Go(func() { expediteElection(ctx, inst.raft, n.cfg.ID, n.cfg.Heartbeat) })
+		defer watching.Wait()
+		defer stop()
+	}
+	ends := func() {} // stops the leader's background work
+	defer func() { ends() }()
+
+	for {
+		select {
+		case leads := <-inst.raft.LeaderCh():
+			// LeaderCh keeps only the latest value, so two trues in a row mean that
+			// leadership was lost and regained.
+			n.stepDown(ErrNotLeader)
+			ends()
+			ends = func() {}
+			if leads && s.establishLeadership(inst) {
+				ends = s.lead(inst)
+			}
+		case <-inst.leaders:
+			_, id := inst.raft.LeaderWithID()
+			if seen := n.cfg.Observe.Leader; seen != nil {
+				seen(string(id), inst.raft.CurrentTerm())
+			}
+			n.changes.send()
+		case <-inst.guard.faulted:
+			return
+		case <-n.parking.parked:
+			return
+		case <-n.stop:
+			return
+		}
+	}
+}
+
+// establishLeadership starts accepting proposals after an election and reports
+// whether it succeeded.
+func (s *supervisor) establishLeadership(inst *raftInstance) bool {
+	n := s.node
+	term := inst.raft.CurrentTerm()
+
+	// Apply everything that earlier leaders acknowledged before deciding anything.
+	err := inst.await(n.ctx, func() raft.Future { return inst.raft.Barrier(0) })
+	if err == nil {
+		err = n.finishMigration(inst)
+	}
+	if err != nil {
+		if !errors.Is(err, raft.ErrLeadershipLost) && !errors.Is(err, raft.ErrNotLeader) && !errors.Is(err, errPoisoned) && !n.stopping() {
+			n.log.Warn("barrier failed", keyTerm, term, keyError, err)
+		}
+		return false // LeaderCh will signal again
+	}
+	check := &clockCheck{n, inst}
+	leads, verified := check.beforeLeading()
+	if !leads {
+		return false
+	}
+
+	if n.stopping() || inst.raft.State() != raft.Leader || inst.raft.CurrentTerm() != term {
+		return false // LeaderCh also signals a reelection
+	}
+
+	begin := func() {
+		now := time.Now()
+		n.term.Store(term)
+		n.leaderSince.Store(&now)
+		n.clocks.start(n.replica.state.Meta(), verified)
+	}
+	if !n.replica.lead(true, begin) {
+		return false
+	}
+	n.batcher.lead(inst.raft)
+	n.log.Info("became leader", slog.Uint64(keyTerm, term), slog.Uint64(keyIndex, n.Applied()))
+	n.changes.send()
+	n.workers.Go(func() { check.settleLeap(term) }) // exits by the end of the term
+	return true
+}
+
+// lead starts the leader's background work and returns a function that stops it.
+func (s *supervisor) lead(inst *raftInstance) (end func()) {
+	n := s.node
+	if n.conns == nil {
+		return inst.guard.quiet()
+	}
+
+	ctx, cancel := context.WithCancel(n.conns.ctx)
+	n.contacts.reset() // contacts from an earlier term are stale
+	var work sync.WaitGroup
+	work.Go(func() { n.commits.run(ctx, inst) })
+	work.Go(func() { (&autopilot{n, inst}).run(ctx) })
+	return func() {
+		cancel()
+		work.Wait()
+	}
+}
