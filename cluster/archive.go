@@ -75,7 +75,7 @@ const MaxHeldBack = 1 << 30
 
 // truncationLimit returns the index to pass to truncate when Storage is at durable,
 // lowered to preserve entries that are not archived yet.
-func (n *Node) truncationLimit(g *guard, durable uint64) uint64 {
+func (n *Node) truncationLimit(g *guardedLog, durable uint64) uint64 {
 	if n.cfg.Archived == nil || g.inner.Bytes() > n.cfg.TrailingBytes+MaxHeldBack {
 		return durable
 	}

@@ -165,7 +165,7 @@ func (b *batcher) propose(ctx context.Context, cmd store.Command) (store.Result,
 		b.release(w)
 		return out.result, out.err
 	default:
-		return store.Result{}, unknown(b.node.withDiskFault(ctx.Err())) // the batch still owns w
+		return store.Result{}, outcomeUnknown(b.node.withDiskFault(ctx.Err())) // the batch still owns w
 	}
 }
 

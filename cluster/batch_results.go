@@ -33,7 +33,7 @@ func (b *batcher) claim(data []byte) *batch {
 }
 
 // deliver sends the results of a claimed batch to its callers.
-func (b *batcher) answer(bt *batch, results []store.Result) {
+func (b *batcher) deliver(bt *batch, results []store.Result) {
 	for i, w := range bt.waiters {
 		w.done <- outcome{result: results[i]}
 	}
@@ -86,9 +86,9 @@ func classify(err error) error {
 		errors.Is(err, raft.ErrLeadershipTransferInProgress):
 		return ErrNotLeader
 	case err == nil:
-		return unknown(errors.New("entry applied without delivering its results"))
+		return outcomeUnknown(errors.New("entry applied without delivering its results"))
 	}
-	return unknown(err)
+	return outcomeUnknown(err)
 }
 
 // lead starts sending batches to r and requests an initial call to Prepare.

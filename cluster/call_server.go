@@ -176,7 +176,7 @@ func (o *callOutcome) err() error {
 	case failNone:
 		return nil
 	case failUnknown:
-		return unknown(errors.New(o.Text))
+		return outcomeUnknown(errors.New(o.Text))
 	case failNotLeader:
 		return ErrNotLeader
 	case failOverloaded:

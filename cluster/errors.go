@@ -93,7 +93,7 @@ func (e *StorageError) Error() string { return fmt.Sprintf("%v: %v", ErrStorage,
 func (e *StorageError) Unwrap() []error { return []error{ErrStorage, e.Cause} }
 
 // outcomeUnknown also wraps cause, so callers can tell a deadline from a parked node.
-func unknown(cause error) error { return fmt.Errorf("%w: %w", ErrOutcomeUnknown, cause) }
+func outcomeUnknown(cause error) error { return fmt.Errorf("%w: %w", ErrOutcomeUnknown, cause) }
 
 func parkedError(cause error) error { return fmt.Errorf("%w: %w", ErrParked, cause) }
 

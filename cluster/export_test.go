@@ -27,7 +27,7 @@ func (n *Node) Raft() *raft.Raft { return n.inst.Load().raft }
 func (n *Node) Snapshots() raft.SnapshotStore { return n.snaps }
 
 // CanSkipDecode reports whether a leader would apply b without decoding it.
-func CanSkipDecode(b *store.Batch) bool { return asDecoded(b) }
+func CanSkipDecode(b *store.Batch) bool { return canSkipDecode(b) }
 
 // Install restores a snapshot through the FSM.
 func (n *Node) Install(body io.ReadCloser) error {

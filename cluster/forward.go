@@ -44,7 +44,7 @@ func (b *batcher) forward(bt *batch, r *peerConn) (settle func()) {
 		response, err = r.sendRequest(req)
 	}
 	if err != nil {
-		return func() { b.finish(bt, unknown(err)) }
+		return func() { b.finish(bt, outcomeUnknown(err)) }
 	}
 
 	return func() {
@@ -56,7 +56,7 @@ func (b *batcher) forward(bt *batch, r *peerConn) (settle func()) {
 			case reply := <-response:
 				b.deliverReply(bt, reply)
 			default:
-				b.finish(bt, unknown(r.err))
+				b.finish(bt, outcomeUnknown(r.err))
 			}
 		}
 	}
@@ -80,7 +80,7 @@ func (b *batcher) request(bt *batch) (*callsRequest, error) {
 // deliverReply sends the leader's results to the callers of a forwarded batch.
 func (b *batcher) deliverReply(bt *batch, reply *callsReply) {
 	if len(reply.Outcomes) != len(bt.waiters) {
-		b.finish(bt, unknown(errFrame))
+		b.finish(bt, outcomeUnknown(errFrame))
 		return
 	}
 	storeMax(&b.node.ackedIndex, reply.Index)
@@ -94,7 +94,7 @@ func (b *batcher) deliverReply(bt *batch, reply *callsReply) {
 		switch {
 		case out.err != nil:
 		case len(sent.Results) != 1:
-			out.err = unknown(errFrame)
+			out.err = outcomeUnknown(errFrame)
 		default:
 			out.result = sent.Results[0]
 		}

@@ -26,7 +26,7 @@ import (
 //     (hashicorp/raft#697). If the log reached the snapshot's index, the guard
 //     latches to force a restart.
 //   - A hung write also latches, since Raft would wait forever and remain leader.
-type guard struct {
+type guardedLog struct {
 	inner LogStore
 	size  *logSize
 
@@ -34,7 +34,7 @@ type guard struct {
 	once       sync.Once
 	fault      error // set before faulted is closed
 	latched    atomic.Bool
-	blind      atomic.Bool   // GetLog now returns no-ops
+	readFailed atomic.Bool   // GetLog now returns no-ops
 	opened     atomic.Bool   // Raft is running; until then errors are returned as is
 	term       atomic.Uint64 // Raft's current term
 	writes     writeWatchdog
@@ -51,7 +51,7 @@ var errPoisoned = errors.New("log is disabled after a failed write")
 // errStaleTail restarts a Raft instance that still counts deleted entries.
 var errStaleTail = errors.New("snapshot replaced a log of equal or greater length")
 
-func newGuardedLog(inner LogStore, keep int64) (*guard, error) {
+func newGuardedLog(inner LogStore, keep int64) (*guardedLog, error) {
 	first, err := inner.FirstIndex()
 	if err != nil {
 		return nil, corruptf("read first index of the log: %v", err)
@@ -61,7 +61,7 @@ func newGuardedLog(inner LogStore, keep int64) (*guard, error) {
 		return nil, corruptf("read last index of the log: %v", err)
 	}
 
-	g := &guard{inner: inner, size: newLogSize(keep, first, last, inner.Bytes()), faulted: make(chan struct{})}
+	g := &guardedLog{inner: inner, size: newLogSize(keep, first, last, inner.Bytes()), faulted: make(chan struct{})}
 	g.writes.limit = logWriteTimeout
 	g.writes.onTimeout = func() { g.latch(fmt.Errorf("write log: %w", errHung)) }
 	return g, nil
@@ -69,10 +69,10 @@ func newGuardedLog(inner LogStore, keep int64) (*guard, error) {
 
 // IsMonotonic implements [raft.MonotonicLogStore]. It makes Raft empty the log
 // after installing a snapshot, even if the store tolerates gaps.
-func (g *guard) IsMonotonic() bool { return true }
+func (g *guardedLog) IsMonotonic() bool { return true }
 
 // latch records the first fault and disables the log.
-func (g *guard) latch(err error) {
+func (g *guardedLog) latch(err error) {
 	g.once.Do(func() {
 		g.fault = err
 		g.latched.Store(true)
@@ -81,7 +81,7 @@ func (g *guard) latch(err error) {
 }
 
 // failed returns the latched fault, or nil.
-func (g *guard) failed() error {
+func (g *guardedLog) failed() error {
 	if !g.latched.Load() {
 		return nil
 	}
@@ -90,11 +90,11 @@ func (g *guard) failed() error {
 }
 
 // stalled reports whether a write has been in progress for longer than limit.
-func (g *guard) stalled(limit time.Duration) bool { return g.writes.exceeds(limit) }
+func (g *guardedLog) stalled(limit time.Duration) bool { return g.writes.exceeds(limit) }
 
 // write performs one log write and latches on error. A write that completes after
 // the watchdog fired still returns its real result.
-func (g *guard) write(what string, do func() error) error {
+func (g *guardedLog) write(what string, do func() error) error {
 	if g.latched.Load() {
 		return errPoisoned
 	}
@@ -109,7 +109,7 @@ func (g *guard) write(what string, do func() error) error {
 }
 
 // StoreLogs implements [raft.LogStore].
-func (g *guard) StoreLogs(logs []*raft.Log) error {
+func (g *guardedLog) StoreLogs(logs []*raft.Log) error {
 	err := g.write("write log", func() error { return g.inner.StoreLogs(logs) })
 
 	if err == nil {
@@ -119,10 +119,10 @@ func (g *guard) StoreLogs(logs []*raft.Log) error {
 }
 
 // StoreLog implements [raft.LogStore].
-func (g *guard) StoreLog(log *raft.Log) error { return g.StoreLogs([]*raft.Log{log}) }
+func (g *guardedLog) StoreLog(log *raft.Log) error { return g.StoreLogs([]*raft.Log{log}) }
 
 // DeleteRange implements [raft.LogStore].
-func (g *guard) DeleteRange(lo, hi uint64) error {
+func (g *guardedLog) DeleteRange(lo, hi uint64) error {
 	err := g.write("truncate log", func() error { return g.inner.DeleteRange(lo, hi) })
 
 	if tail := g.tail.Load(); err == nil && tail != 0 && hi >= tail {
@@ -132,10 +132,10 @@ func (g *guard) DeleteRange(lo, hi uint64) error {
 }
 
 // beginInstall durably records that a snapshot at index is about to replace the log.
-func (g *guard) beginInstall(index uint64) error { return g.SetUint64(installedKey, index) }
+func (g *guardedLog) beginInstall(index uint64) error { return g.SetUint64(installedKey, index) }
 
 // finishInstall is called after a snapshot is installed and before Raft empties the log.
-func (g *guard) replaced(index uint64) {
+func (g *guardedLog) finishInstall(index uint64) {
 	last, err := g.inner.LastIndex()
 	switch {
 	case err != nil:
@@ -146,26 +146,26 @@ func (g *guard) replaced(index uint64) {
 }
 
 // startsBy reports whether the log starts at or before index.
-func (g *guard) startsBy(index uint64) bool {
+func (g *guardedLog) startsBy(index uint64) bool {
 	first, err := g.inner.FirstIndex()
 	return err == nil && first != 0 && first <= index
 }
 
 // has reports whether the log contains an entry, which by log matching implies all
 // earlier ones.
-func (g *guard) has(index, term uint64) bool {
+func (g *guardedLog) has(index, term uint64) bool {
 	var l raft.Log
 	return !g.latched.Load() && g.inner.GetLog(index, &l) == nil && l.Index == index && l.Term == term
 }
 
 // Set implements [raft.StableStore]. Raft stores its vote here and withholds it on error.
-func (g *guard) Set(key, value []byte) error {
+func (g *guardedLog) Set(key, value []byte) error {
 	return g.write("save vote", func() error { return g.inner.Set(key, value) })
 }
 
 // SetUint64 implements [raft.StableStore]. It hides errors for the term, on which
 // Raft panics.
-func (g *guard) SetUint64(key []byte, n uint64) error {
+func (g *guardedLog) SetUint64(key []byte, n uint64) error {
 	err := g.write("save term", func() error { return g.inner.SetUint64(key, n) })
 
 	if !bytes.Equal(key, termKey) {
@@ -179,10 +179,10 @@ func (g *guard) SetUint64(key []byte, n uint64) error {
 }
 
 // Get implements [raft.StableStore].
-func (g *guard) Get(key []byte) ([]byte, error) { return g.inner.Get(key) }
+func (g *guardedLog) Get(key []byte) ([]byte, error) { return g.inner.Get(key) }
 
 // GetUint64 implements [raft.StableStore].
-func (g *guard) GetUint64(key []byte) (uint64, error) {
+func (g *guardedLog) GetUint64(key []byte) (uint64, error) {
 	n, err := g.inner.GetUint64(key)
 	if err == nil && bytes.Equal(key, termKey) {
 		g.term.Store(n)
@@ -191,12 +191,12 @@ func (g *guard) GetUint64(key []byte) (uint64, error) {
 }
 
 // FirstIndex implements [raft.LogStore].
-func (g *guard) FirstIndex() (uint64, error) { return g.inner.FirstIndex() }
+func (g *guardedLog) FirstIndex() (uint64, error) { return g.inner.FirstIndex() }
 
 // quiet stops Raft from waking an idle single node until end is called. A leader
 // reads its oldest entry every ten seconds for an unused metric. Nothing else reads
 // applied entries on a single node, so GetLog blocks that goroutine.
-func (g *guard) quiet() (end func()) {
+func (g *guardedLog) quiet() (end func()) {
 	alone := make(chan struct{})
 	g.quietUntil.Store(&alone)
 	return func() {
@@ -206,17 +206,17 @@ func (g *guard) quiet() (end func()) {
 }
 
 // LastIndex implements [raft.LogStore].
-func (g *guard) LastIndex() (uint64, error) { return g.inner.LastIndex() }
+func (g *guardedLog) LastIndex() (uint64, error) { return g.inner.LastIndex() }
 
 // GetLog implements [raft.LogStore]. An entry that should exist but is missing or
 // unreadable latches the guard.
-func (g *guard) GetLog(index uint64, log *raft.Log) error {
+func (g *guardedLog) GetLog(index uint64, log *raft.Log) error {
 	if alone := g.quietUntil.Load(); alone != nil && !g.expected(index) {
 		<-*alone
 	}
 
 	// After one substituted entry, no later entry may be applied.
-	if g.blind.Load() {
+	if g.readFailed.Load() {
 		*log = raft.Log{Index: index, Type: raft.LogNoop}
 		return nil
 	}
@@ -239,14 +239,14 @@ func (g *guard) GetLog(index uint64, log *raft.Log) error {
 		return err
 	}
 
-	g.blind.Store(true)
+	g.readFailed.Store(true)
 	g.latch(err)
 	*log = raft.Log{Index: index, Type: raft.LogNoop}
 	return nil
 }
 
 // outside reports whether the log is known not to span index.
-func (g *guard) outside(index uint64) bool {
+func (g *guardedLog) outside(index uint64) bool {
 	first, err := g.inner.FirstIndex()
 	if err != nil {
 		return false
@@ -256,7 +256,7 @@ func (g *guard) outside(index uint64) bool {
 }
 
 // expected reports whether Raft would panic if the entry were missing.
-func (g *guard) expected(index uint64) bool {
+func (g *guardedLog) expected(index uint64) bool {
 	expects := g.expects.Load()
 	return expects != nil && (*expects)(index)
 }
@@ -292,7 +292,7 @@ func checkConfiguration(data []byte) (err error) {
 
 // truncate deletes up to truncateStep excess entries before durable and reports
 // whether more remain. Only the flusher calls it.
-func (g *guard) truncate(durable uint64) (more bool) {
+func (g *guardedLog) truncate(durable uint64) (more bool) {
 	g.cut = max(g.cut, g.size.cut())
 	upTo := min(g.cut, durable-min(durable, minTrailing))
 

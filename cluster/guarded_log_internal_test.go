@@ -33,7 +33,7 @@ func (b *brokenLog) SetUint64(key []byte, n uint64) error {
 	return b.memLog.SetUint64(key, n)
 }
 
-func newBrokenLog(t *testing.T) (*brokenLog, *guard) {
+func newBrokenLog(t *testing.T) (*brokenLog, *guardedLog) {
 	t.Helper()
 	log := &brokenLog{memLog: newMemLog()}
 	g, err := newGuardedLog(log, 1<<20)

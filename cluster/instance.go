@@ -16,7 +16,7 @@ import (
 // raftInstance is a running Raft with its open log. It is replaced after a log fault.
 type raftInstance struct {
 	raft     *raft.Raft
-	guard    *guard
+	guard    *guardedLog
 	trans    *transport
 	leaders  chan raft.Observation // signals a leader change
 	observer *raft.Observer
@@ -164,7 +164,7 @@ func memberIDs(members raft.Configuration) string {
 
 // bootstrap writes the initial configuration to an empty log, unless the node is
 // joining and will receive it from the leader.
-func (n *Node) bootstrap(g *guard) error {
+func (n *Node) bootstrap(g *guardedLog) error {
 	last, err := g.LastIndex()
 	if err != nil {
 		return corruptf("read last index of the log: %v", err)
@@ -188,7 +188,7 @@ func (n *Node) bootstrap(g *guard) error {
 
 // bootstrap writes the first log entry. Unlike raft.BootstrapCluster, it resumes
 // after a crash between its two writes.
-func (g *guard) bootstrap(members []string) error {
+func (g *guardedLog) bootstrap(members []string) error {
 	term, err := g.GetUint64(termKey)
 	if err != nil && !isNotFound(err) {
 		return corruptf("read term of the log: %v", err)

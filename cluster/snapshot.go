@@ -183,10 +183,10 @@ func newTempFile(dir string) (tempFile, error) {
 func (s tempFile) Close() error { return errors.Join(s.File.Close(), os.Remove(s.Name())) }
 
 // storageSnapshot implements [raft.FSMSnapshot] by flushing Storage.
-type reference struct{ node *Node }
+type storageSnapshot struct{ node *Node }
 
 // Persist implements [raft.FSMSnapshot].
-func (r reference) Persist(to raft.SnapshotSink) error {
+func (r storageSnapshot) Persist(to raft.SnapshotSink) error {
 	k, ours := to.(*snapshotSink)
 	if !ours {
 		return errors.New("unexpected snapshot sink type")
@@ -196,4 +196,4 @@ func (r reference) Persist(to raft.SnapshotSink) error {
 }
 
 // Release implements [raft.FSMSnapshot].
-func (r reference) Release() {}
+func (r storageSnapshot) Release() {}

@@ -65,7 +65,7 @@ func (s *supervisor) run(inst *raftInstance) {
 		// close waits for in-flight entries, which a hung disk may never resolve,
 		// so release their callers first.
 		if errors.Is(fault, errHung) {
-			n.batcher.abandon(unknown(&StorageError{fault}))
+			n.batcher.abandon(outcomeUnknown(&StorageError{fault}))
 		}
 		if err := s.close(inst); err != nil { // blocks while the disk hangs
 			n.log.Error("failed to close log", keyError, err)

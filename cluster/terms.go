@@ -12,7 +12,7 @@ import (
 const maxTermJump = 1 << 32
 
 // checkTerm rejects an implausible term from a corrupt or malicious peer.
-func (g *guard) checkTerm(term uint64) error {
+func (g *guardedLog) checkTerm(term uint64) error {
 	if now := g.term.Load(); term > now && term-now > maxTermJump {
 		return corruptf("implausible term %d; current term is %d", term, now)
 	}
@@ -21,7 +21,7 @@ func (g *guard) checkTerm(term uint64) error {
 
 // checkStoredTerm returns ErrDamaged if the log's current term is implausible.
 // storage is the term of the last flushed entry.
-func (g *guard) checkStoredTerm(storage uint64) error {
+func (g *guardedLog) checkStoredTerm(storage uint64) error {
 	now, err := g.inner.GetUint64(termKey)
 	if err != nil && !isNotFound(err) {
 		return corruptf("read term of the log: %v", err)
@@ -47,7 +47,7 @@ func (g *guard) checkStoredTerm(storage uint64) error {
 
 // checkCommand rejects RPCs that no healthy node would send. That includes entries
 // from a future term, whose holder would win every election or never vote again.
-func (g *guard) checkCommand(command any) error {
+func (g *guardedLog) checkCommand(command any) error {
 	var term, last uint64
 	switch req := command.(type) {
 	case *raft.AppendEntriesRequest:

@@ -23,7 +23,7 @@ import (
 // It must implement RequestPreVote, or Raft disables pre-votes.
 type transport struct {
 	raft.Transport
-	guard   *guard
+	guard   *guardedLog
 	lease   time.Duration
 	applied func() uint64
 	members func() raft.Configuration // latest configuration, committed or not

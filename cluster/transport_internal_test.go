@@ -30,7 +30,7 @@ func (f *flakyTransport) AppendEntries(_ raft.ServerID, _ raft.ServerAddress, ar
 
 func newFlakyTransport() (*transport, *flakyTransport) {
 	f := &flakyTransport{Transport: newLoopback("a"), down: true}
-	return &transport{Transport: f, guard: new(guard), lease: time.Hour, done: make(chan struct{})}, f
+	return &transport{Transport: f, guard: new(guardedLog), lease: time.Hour, done: make(chan struct{})}, f
 }
 
 var (

@@ -85,8 +85,8 @@ func TestWire_PreservesErrorClass(t *testing.T) {
 		err  error
 		want []error // matching sentinels
 	}{
-		{unknown(errors.New("cut")), []error{ErrOutcomeUnknown}},
-		{unknown(ErrNotLeader), []error{ErrOutcomeUnknown}},
+		{outcomeUnknown(errors.New("cut")), []error{ErrOutcomeUnknown}},
+		{outcomeUnknown(ErrNotLeader), []error{ErrOutcomeUnknown}},
 		{ErrNotLeader, []error{ErrNotLeader}},
 		{ErrClosed, []error{ErrNotLeader}}, // the leader closed, not the caller's node
 		{parkedError(errors.New("why")), []error{ErrNotLeader}},

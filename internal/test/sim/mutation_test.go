@@ -299,7 +299,7 @@ var mutants = []struct {
 		if err := to.Send(f); err != nil {`},
 	}},
 	{"step of a paused run starts", singleNode, []patch{
-		{"store/runs.go", `r = s.live[r.Step.Parent]`, `r = nil`},
+		{"store/runs.go", `r = s.live[r.Step.Owner()]`, `r = nil`},
 	}},
 	{"log is compacted before it is archived", "./cluster TestEntries_RetainedUntilArchived", []patch{
 		{"cluster/archive.go", `return min(durable, archived+minTrailing)`, `return durable`},
@@ -349,7 +349,7 @@ const (
 	tenantOverload = "TestSim_TenantOverload"
 
 	clusterTests = "./internal/test/apitest/cluster "
-	shares       = "./internal/dispatch TestTenants_get_slot_time_by_weight"
+	shares       = "./internal/dispatch TestFairShare_DividesSlotTimeByWeight"
 
 	elections = "TestSim_SkewAtElection"
 	boots     = "TestSim_SkewAtBoot"
