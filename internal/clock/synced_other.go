@@ -3,4 +3,4 @@
 package clock
 
 // Synchronised is true only in a bubble, since NTP status is only available on Linux.
-func (system) Synchronised() bool { return Virtual() }
+func (systemClock) Synchronised() bool { return Virtual() }
