@@ -50,7 +50,7 @@ install_module() {
   cd "$work/$1/${path##*/}"
   quietly "$GO" mod init example.com/app
   quietly "$GO" get "$path@$(version_query "$1" "$path")"
-  quietly "$GO" mod download "$path" # writes the .info file that a proxy serves
+  quietly "$GO" mod download "$path" # caches all files that a proxy serves
 
   quietly "$GO" -C "$repo/$2" list -f '{{if and .GoFiles (ne .Name "main")}}{{.ImportPath}}{{end}}' ./...
   packages=$(grep "^$path" "$work/output" | grep -v /internal/)
@@ -107,12 +107,15 @@ export GIT_CONFIG_COUNT=1 GIT_CONFIG_KEY_0=url.file://$work/origin.git.insteadOf
 for module in "${modules[@]}"; do install_module git "$module"; done
 
 # The go command has created the zips that a proxy would serve. Remove every
-# other copy of the modules.
+# other copy: with GONOPROXY set, a cached root module would hide a nested one.
 mkdir -p "$work/proxy/${root%/*}"
 mv "$GOMODCACHE/cache/download/$root" "$work/proxy/$root"
-rm -rf "$work/origin.git" "$GOMODCACHE/cache/vcs" "${GOMODCACHE:?}/${root%/*}"
+rm -rf "$work/origin.git" "$GOMODCACHE/cache/vcs"
 export GOPROXY=file://$work/proxy,$proxies GONOPROXY=none
-for module in "${modules[@]}"; do install_module zip "$module"; done
+for module in "${modules[@]}"; do
+  rm -rf "${GOMODCACHE:?}/${root%/*}" "$GOMODCACHE/cache/download/$root"
+  install_module zip "$module"
+done
 
 limit=
 if command -v timeout >/dev/null; then limit='timeout -k 10 120'; fi
