@@ -45,7 +45,7 @@ func ExampleWithLogger() {
 	}
 	// Output:
 	// level=WARN msg="attempt failed" task=email.send attempt=1 of=2 next=10ms
-	// level=ERROR msg="run failed for good" task=email.send attempt=2
+	// level=ERROR msg="run failed permanently" task=email.send attempt=2
 }
 
 func ExampleWithMiddleware() {

@@ -52,11 +52,11 @@ type Execution struct {
 
 	logged bool // as stuck; guarded by pool.mu; placed here to fit in 256 bytes
 
-	mu      sync.Mutex    // guards the fields below
-	cause   error         // first cancellation cause
-	verdict error         // highest-ranking cancellation cause
-	gone    chan struct{} // see Lost; nil until it is needed
-	steps   *steps        // created lazily
+	mu      sync.Mutex     // guards the fields below
+	cause   error          // first cancellation cause
+	verdict error          // highest-ranking cancellation cause
+	gone    chan struct{}  // see Lost; nil until it is needed
+	steps   *workflowState // created lazily
 }
 
 type executionState uint8

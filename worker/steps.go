@@ -8,7 +8,7 @@ import (
 )
 
 // workflowState is the workflow-related state of an attempt.
-type steps struct {
+type workflowState struct {
 	flow any // owned by the host
 
 	// Written on the handler's goroutine, before it ends.
@@ -29,7 +29,7 @@ func (x *Execution) Flow(begin func() any) any {
 		if begin == nil {
 			return nil
 		}
-		x.steps = &steps{flow: begin()}
+		x.steps = &workflowState{flow: begin()}
 	}
 	return x.steps.flow
 }
@@ -94,6 +94,6 @@ func (x *Execution) Host() any { return x.pool.cfg.Host }
 func (x *Execution) Left() bool { return x.steps != nil && x.steps.left }
 
 // waits reports whether the handler suspended and the attempt still owns the run.
-func (s *steps) waits(verdict error) bool {
+func (s *workflowState) waits(verdict error) bool {
 	return s != nil && s.left && len(s.awaits) > 0 && rank(verdict) < rank(ErrCanceled)
 }

@@ -185,12 +185,12 @@ func TestFairShare_FloodDoesNotDelayQuietTenant(t *testing.T) {
 	for i := range 20 {
 		m.simulate(noon + int64(i+1)*10*second)
 		m.enqueueFor("quiet", 1)
-		asked := m.elapsed
+		queried := m.elapsed
 		for m.used["quiet"] <= time.Duration(i)*100*time.Millisecond {
 			m.simulate(m.elapsed + second/10)
 			m.wall, m.elapsed = m.wall+second/10, m.elapsed+second/10
 		}
-		if waited := time.Duration(m.elapsed - asked); waited > 1300*time.Millisecond { // for one of four slots, each taken for a second
+		if waited := time.Duration(m.elapsed - queried); waited > 1300*time.Millisecond { // for one of four slots, each taken for a second
 			t.Errorf("run %d of the quiet tenant took %v", i, waited)
 		}
 	}

@@ -71,7 +71,7 @@ func (d *Dispatcher) preempt(e *draftEntry) {
 // preemptFor preempts up to wanted runs, but at most an eighth of the group's slots
 // at once.
 func (r *leaseTracker) preemptFor(e *draftEntry, l *gateInput, wanted int) {
-	slots, asked := 0, 0
+	slots, queried := 0, 0
 	for _, w := range l.group.workers {
 		slots += w.slots
 	}
@@ -83,7 +83,7 @@ func (r *leaseTracker) preemptFor(e *draftEntry, l *gateInput, wanted int) {
 		switch {
 		case w == nil || w.draining() || run == nil || run.Fence != lease.fence || !slices.Contains(l.group.workers, w):
 		case g.requested != 0 && e.elapsed-g.requested < preemptTimeout:
-			asked++
+			queried++
 		case g.requested != 0, e.elapsed-g.since < minVictimRunTime, run.Interrupts >= maxPreemptions, run.Spec.Priority == store.Critical, run.Place != store.PlaceHeld:
 		case w.makesRoom(l, lease.uses):
 			eligible = append(eligible, run)
@@ -98,7 +98,7 @@ func (r *leaseTracker) preemptFor(e *draftEntry, l *gateInput, wanted int) {
 			cmp.Compare(a.Spec.Priority, b.Spec.Priority), cmp.Compare(r.victims[b.ID].since, r.victims[a.ID].since), a.ID.Compare(b.ID),
 		)
 	})
-	for _, run := range eligible[:min(len(eligible), max(min(wanted, max(slots/8, 1))-asked, 0))] {
+	for _, run := range eligible[:min(len(eligible), max(min(wanted, max(slots/8, 1))-queried, 0))] {
 		w := r.workers[run.Session]
 		if e.elapsed > w.keptUntil {
 			w.kept = 0 // the reservation expired

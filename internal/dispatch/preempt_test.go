@@ -67,9 +67,9 @@ func TestPreempt_IsCooperativeAndBounded(t *testing.T) {
 		w.pass(11 * time.Second)
 		above := w.enqueue(spec(urgent), 0)
 		w.pass(time.Second)
-		if asked := len(w.worker.preempted) > i; asked != (i < 3) {
-			t.Fatalf("round %d: preempted = %v", i+1, asked)
-		} else if !asked {
+		if queried := len(w.worker.preempted) > i; queried != (i < 3) {
+			t.Fatalf("round %d: preempted = %v", i+1, queried)
+		} else if !queried {
 			return
 		}
 		w.complete(g[0], store.OutcomeInterrupted)

@@ -40,9 +40,9 @@ func (a *queryFixture) respond() {
 }
 
 func (a *queryFixture) fail(text string) {
-	asked := a.queries
+	queried := a.queries
 	a.queries = nil
-	for _, q := range asked {
+	for _, q := range queried {
 		a.d.Deliver(q, dispatch.QueryResult{}, errors.New(text))
 	}
 }

@@ -96,7 +96,7 @@ func (q *queryTracker) deliver(query *Query, result *QueryResult, err error, slo
 	}
 
 	if a.failures > 0 {
-		q.cfg.Logger.Info("trigger answers again", keySchedule, sc.ID, keyTrigger, sc.Trigger.Name)
+		q.cfg.Logger.Info("trigger recovered", keySchedule, sc.ID, keyTrigger, sc.Trigger.Name)
 	}
 	a.result, a.recovered, a.failures, a.err = result, a.failures > 0, 0, nil
 	awaited, a.awaited = a.awaited, false
@@ -109,7 +109,7 @@ func (q *queryTracker) failed(a *pendingQuery, err error, slow bool) {
 	if a.failures == 0 {
 		a.failed = elapsed
 		sc := a.query.Schedule
-		q.cfg.Logger.Error("trigger does not answer, its schedule waits", keySchedule, sc.ID, keyTrigger, sc.Trigger.Name, keyError, err)
+		q.cfg.Logger.Error("trigger failed; schedule is stalled", keySchedule, sc.ID, keyTrigger, sc.Trigger.Name, keyError, err)
 	}
 	a.err = err
 
@@ -143,19 +143,19 @@ func (a *pendingQuery) matches(sc *store.Schedule) bool {
 // query returns the result of a query for sc, or nil if it has not arrived. It
 // sends the query if necessary.
 func (a *timerQueue) query(st *store.State, sc *store.Schedule, kind QueryKind) *QueryResult {
-	asked := a.queries.get(sc.Number, kind)
-	if asked == nil || !asked.matches(sc) {
+	queried := a.queries.get(sc.Number, kind)
+	if queried == nil || !queried.matches(sc) {
 		again := new(pendingQuery)
-		if asked != nil && asked.query.Schedule.Version == sc.Version { // carry over the failure state
-			again.failures, again.failed, again.err = asked.failures, asked.failed, asked.err
-			again.awaited = asked.awaited && asked.query.Schedule.Next == sc.Next
+		if queried != nil && queried.query.Schedule.Version == sc.Version { // carry over the failure state
+			again.failures, again.failed, again.err = queried.failures, queried.failed, queried.err
+			again.awaited = queried.awaited && queried.query.Schedule.Next == sc.Next
 		}
-		asked = again
-		a.queries.pending[queryKey{sc.Number, kind}] = asked
+		queried = again
+		a.queries.pending[queryKey{sc.Number, kind}] = queried
 		a.schedules.setID(sc.Number, sc.ID)
-		a.sendQuery(st, sc, kind, asked)
+		a.sendQuery(st, sc, kind, queried)
 	}
-	return asked.result
+	return queried.result
 }
 
 // await is like query, and also resumes the blocked decision when the result arrives.
@@ -165,11 +165,11 @@ func (a *timerQueue) await(st *store.State, sc *store.Schedule, kind QueryKind) 
 	return result
 }
 
-func (a *timerQueue) sendQuery(st *store.State, sc *store.Schedule, kind QueryKind, asked *pendingQuery) {
-	asked.query = NewQuery(st, sc, kind, a.cfg.now().wall)
-	asked.query.Excluded = kind == QueryTick && a.triggers.excluded(st, sc)
-	asked.result, asked.retryAt, asked.outdated = nil, 0, false
-	a.cfg.Ask(asked.query)
+func (a *timerQueue) sendQuery(st *store.State, sc *store.Schedule, kind QueryKind, queried *pendingQuery) {
+	queried.query = NewQuery(st, sc, kind, a.cfg.now().wall)
+	queried.query.Excluded = kind == QueryTick && a.triggers.excluded(st, sc)
+	queried.result, queried.retryAt, queried.outdated = nil, 0, false
+	a.cfg.Ask(queried.query)
 }
 
 // Deliver supplies the result or error of a query sent through [Config].Query. It
@@ -207,16 +207,16 @@ func (a *timerQueue) retryQueries(e *draftEntry) {
 	}
 
 	q.retryAt = math.MaxInt64
-	for key, asked := range q.pending {
+	for key, queried := range q.pending {
 		switch {
-		case asked.retryAt == 0:
+		case queried.retryAt == 0:
 			continue
-		case asked.retryAt > e.elapsed:
-			q.retryAt = min(q.retryAt, asked.retryAt)
+		case queried.retryAt > e.elapsed:
+			q.retryAt = min(q.retryAt, queried.retryAt)
 			continue
 		}
 		if sc := e.st.Schedule(a.schedules.id(key.number)); sc != nil && sc.Number == key.number && queryNeeded(sc, key.kind) {
-			a.sendQuery(e.st, sc, key.kind, asked)
+			a.sendQuery(e.st, sc, key.kind, queried)
 		} else {
 			delete(q.pending, key)
 		}

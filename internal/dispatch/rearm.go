@@ -56,8 +56,8 @@ func (a *timerQueue) turnBack(e *draftEntry) {
 		if sc.Trigger.TickClock() != store.Wall || sc.Paused || sc.Next == 0 {
 			continue
 		}
-		if asked := a.queries.get(sc.Number, QueryNext); asked != nil {
-			asked.outdated = true // it was evaluated for a later time
+		if queried := a.queries.get(sc.Number, QueryNext); queried != nil {
+			queried.outdated = true // it was evaluated for a later time
 		}
 		if a.schedules.armed(sc.Number) != deciding {
 			a.schedules.arm(sc.Number, 0)

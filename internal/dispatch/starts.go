@@ -69,9 +69,9 @@ func (a *timerQueue) start(e *draftEntry, number uint64, due int64) {
 		return
 	}
 
-	rule, asked := a.startRule(e, sc)
+	rule, queried := a.startRule(e, sc)
 	if rule == nil {
-		if asked {
+		if queried {
 			a.waits[number] = due // resume sets the timer
 		}
 		return
@@ -84,7 +84,7 @@ func (a *timerQueue) start(e *draftEntry, number uint64, due int64) {
 
 // startRule returns the rule for the first pending start, or nil. In that case
 // queried reports whether a custom trigger's result is outstanding.
-func (a *timerQueue) startRule(e *draftEntry, sc *store.Schedule) (rule Rule, asked bool) {
+func (a *timerQueue) startRule(e *draftEntry, sc *store.Schedule) (rule Rule, queried bool) {
 	w := &sc.Waiting[0]
 	if w.From == w.To { // a run, or a single tick
 		return tickList{w.From}, false

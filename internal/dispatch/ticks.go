@@ -108,14 +108,14 @@ func (a *timerQueue) decideTick(e *draftEntry, sc *store.Schedule) {
 // arrives.
 func (a *timerQueue) decideCustom(e *draftEntry, sc *store.Schedule) {
 	result := a.await(e.st, sc, QueryTick)
-	asked := a.queries.get(sc.Number, QueryTick)
+	queried := a.queries.get(sc.Number, QueryTick)
 	if result != nil {
 		// Since the query was sent, more ticks may have become due or the clock may
 		// have stepped back.
 		more := result.Tick == nil && result.Next != 0 && result.Next <= e.wall
-		back := result.Tick != nil && asked.query.Now > e.wall+stepBack
+		back := result.Tick != nil && queried.query.Now > e.wall+stepBack
 		if more || back {
-			asked.outdated = true
+			queried.outdated = true
 			result = a.await(e.st, sc, QueryTick)
 		}
 	}
@@ -124,7 +124,7 @@ func (a *timerQueue) decideCustom(e *draftEntry, sc *store.Schedule) {
 	case result == nil:
 	case result.Tick != nil:
 		t := *result.Tick
-		if asked.recovered {
+		if queried.recovered {
 			blameTrigger(&t)
 		}
 		a.propose(e, sc, &t)

@@ -31,8 +31,8 @@ func BenchmarkSDK(b *testing.B) {
 	run(b, tel, tracing)
 }
 
-// BenchmarkSDK_unsampled measures the spans that a sampler drops.
-func BenchmarkSDK_unsampled(b *testing.B) {
+// BenchmarkSDK_Unsampled measures spans that the sampler drops.
+func BenchmarkSDK_Unsampled(b *testing.B) {
 	tel, err := telemetry.New(nil, sdktrace.NewTracerProvider(sdktrace.WithSampler(sdktrace.NeverSample())), nil)
 	run(b, mustNew(b, tel, err), tracing)
 }
@@ -50,8 +50,8 @@ func run(b *testing.B, tel *telemetry.Telemetry, calls []call) {
 	}
 }
 
-// BenchmarkEnqueued_parallel measures one task's counter under contention.
-func BenchmarkEnqueued_parallel(b *testing.B) {
+// BenchmarkEnqueued_Parallel measures one counter under contention.
+func BenchmarkEnqueued_Parallel(b *testing.B) {
 	tel, _ := newMetrics(b)
 	b.RunParallel(func(pb *testing.PB) {
 		for pb.Next() {

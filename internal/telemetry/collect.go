@@ -10,7 +10,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A QueueGauge is what a queue holds at one moment.
+// A QueueGauge holds a queue's gauge values.
 type QueueGauge struct {
 	Queue string
 
@@ -20,14 +20,9 @@ type QueueGauge struct {
 	OldestAge time.Duration // since the oldest ready run was due; 0 if none is ready
 }
 
-// ObserveQueues has the queues reported as queues returns them, one element per
-// queue, in place of any function given before. A process that does not lead
-// returns none. The slice is not kept.
-//
-// The function is called when the provider collects, by goroutines of the
-// provider's, several of them at once if it has several readers; others that
-// collect wait for it. It may take locks under which others count, for no counting
-// method waits for a collection. After [Telemetry.Close] it is not called.
+// ObserveQueues sets the callback for the queue gauges. It runs during collection,
+// possibly concurrently, and never after [Telemetry.Close]. It may take the
+// scheduler's locks, since recording never waits for collection.
 func (t *Telemetry) ObserveQueues(queues func() []QueueGauge) {
 	if t == nil || t.meters == nil {
 		return
@@ -37,12 +32,12 @@ func (t *Telemetry) ObserveQueues(queues func() []QueueGauge) {
 
 func (m *meters) observeQueues(queues func() []QueueGauge) { m.observe.Store(&queues) }
 
-// NodeGauge is what the leader knows of another node.
+// NodeGauge holds the leader's measurements of another node.
 type NodeGauge struct {
 	Node    string
-	Contact time.Duration // since it was last heard of
+	Contact time.Duration // time since the last heartbeat
 	Offset  time.Duration // of its wall clock to the leader's
-	Drift   float64       // of Offset, s a s
+	Drift   float64       // of Offset, in s/s
 	Clock   bool          // Offset and Drift are known
 }
 
@@ -54,15 +49,15 @@ func (t *Telemetry) ObserveNodes(nodes func() []NodeGauge) {
 	t.meters.peers.Store(&nodes)
 }
 
-// WorkerGauge is what a process that executes runs has at one moment.
+// WorkerGauge holds a worker's gauge values.
 type WorkerGauge struct {
 	Slots, Used int
 	Unreported  int
-	Remote      bool          // it is no node
-	Lost        time.Duration // since when it has no contact, if it is remote
+	Remote      bool          // a remote worker rather than a node
+	Lost        time.Duration // time since a remote worker disconnected
 }
 
-// ObserveWorker is [Telemetry.ObserveQueues] for what this process executes.
+// ObserveWorker is like [Telemetry.ObserveQueues] for the local worker.
 func (t *Telemetry) ObserveWorker(worker func() WorkerGauge) {
 	if t == nil || t.meters == nil {
 		return
@@ -114,7 +109,7 @@ func (m *meters) reportCounters(_ context.Context, o metric.Observer) error {
 	return nil
 }
 
-// reportGauges is the callback of what has a present value.
+// reportGauges is the callback of the gauges.
 func (m *meters) reportGauges(_ context.Context, o metric.Observer) error {
 	var leading int64
 	if m.leading.Load() {

@@ -6,8 +6,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Each exported method is a check that the compiler can put into its caller, and
-// a call for those who have a provider.
+// The exported methods are split so that their nil checks can be inlined.
 
 // Enqueued counts n runs that were added.
 func (t *Telemetry) Enqueued(task string, n int) {
@@ -19,7 +18,7 @@ func (t *Telemetry) Enqueued(task string, n int) {
 
 func (m *meters) runsEnqueued(task string, n int) { m.tasks.get(task).enqueued.n.Add(int64(n)) }
 
-// Leased records a run that was given to a worker so long after it was due.
+// Leased records the time from a run's due time to its lease.
 func (t *Telemetry) Leased(task string, waited time.Duration) {
 	if t == nil || t.meters == nil {
 		return
@@ -31,7 +30,7 @@ func (m *meters) runLeased(task string, waited time.Duration) {
 	m.samples.put(sample{runWait, int64(max(waited, 0)), m.tasks.get(task).started})
 }
 
-// Reported records an attempt whose end was on disk so long after it.
+// Reported records the time from the end of an attempt to its commit.
 func (t *Telemetry) Reported(delay time.Duration) {
 	if t == nil || t.meters == nil {
 		return
@@ -54,10 +53,8 @@ func (m *meters) runStarted(task string, lateness time.Duration) {
 	m.samples.put(sample{startLateness, int64(max(lateness, 0)), s})
 }
 
-// Finished counts the end of an attempt, and of its run if state, the run's state
-// from then on, is final. An outcome of 0 says that the run ended without an
-// attempt: it was canceled, or it expired. A took of 0 or less is not known, for
-// example because the worker was lost, and goes into no histogram.
+// Finished counts a finished attempt, and its run if state is final. A zero outcome
+// means that no attempt was running. A non-positive took is unknown and not recorded.
 func (t *Telemetry) Finished(task string, outcome store.Outcome, state store.RunState, took time.Duration) {
 	if t == nil || t.meters == nil {
 		return
@@ -80,7 +77,7 @@ func (m *meters) attemptFinished(task string, outcome store.Outcome, state store
 	}
 }
 
-// LeaseEnded counts a lease that ended. An outcome of 0 is none and not counted.
+// LeaseEnded counts an ended lease. A zero outcome is ignored.
 func (t *Telemetry) LeaseEnded(outcome store.Outcome) {
 	if t == nil || t.meters == nil || outcome == 0 {
 		return
@@ -90,7 +87,7 @@ func (t *Telemetry) LeaseEnded(outcome store.Outcome) {
 
 func (m *meters) leaseEnded(outcome store.Outcome) { m.leases.at(outcome).n.Add(1) }
 
-// Tick counts a row of the tick ledger. An outcome of 0 is none and not counted.
+// Tick counts a ledger row. A zero outcome is ignored.
 func (t *Telemetry) Tick(outcome store.TickOutcome) {
 	if t == nil || t.meters == nil || outcome == 0 {
 		return
@@ -100,8 +97,7 @@ func (t *Telemetry) Tick(outcome store.TickOutcome) {
 
 func (m *meters) ticked(outcome store.TickOutcome) { m.ticks.at(outcome).n.Add(1) }
 
-// Committed records a batch of commands that took so long from being encoded
-// until its callers had their answers, and whose log entry has so many bytes.
+// Committed records the size and commit latency of a batch.
 func (t *Telemetry) Committed(commands, bytes int, took time.Duration) {
 	if t == nil || t.meters == nil {
 		return
@@ -134,7 +130,7 @@ func (m *meters) flushed(rows int, took time.Duration, err error) {
 	m.samples.put(sample{flushDuration, int64(max(took, 0)), nil}, sample{flushedRows, int64(rows), nil})
 }
 
-// Leader says whether this process leads. Saying the same again changes nothing.
+// Leader records whether this node is the leader. It is idempotent.
 func (t *Telemetry) Leader(leading bool) {
 	if t == nil || t.meters == nil {
 		return

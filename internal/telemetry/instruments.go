@@ -6,7 +6,7 @@ import (
 	"go.opentelemetry.io/otel/metric"
 )
 
-// instruments are what doc.go lists, and the table there is kept by a test.
+// instruments are listed in doc.go; a test keeps the two in sync.
 type instruments struct {
 	enqueued, started, finished, attempts metric.Int64ObservableCounter
 	leaseEnds, tickRows                   metric.Int64ObservableCounter
@@ -25,8 +25,7 @@ type instruments struct {
 	batchSize, entrySize, flushRows                                metric.Int64Histogram
 }
 
-// The bounds of the histograms. Those that OpenTelemetry falls back to are made
-// for milliseconds and would put every duration of ours into the first bucket.
+// Histogram buckets. OpenTelemetry's defaults assume milliseconds.
 var (
 	latenessBounds = []float64{
 		10e-6, 25e-6, 50e-6, 100e-6, 250e-6, 500e-6,
@@ -63,7 +62,7 @@ func (i *instruments) counters() []metric.Observable {
 
 // make fills in the instruments.
 func (i *instruments) make(m metric.Meter) error {
-	k := maker{m: m}
+	k := instrumentBuilder{m: m}
 	i.enqueued = k.counter("runs.enqueued", "{run}", "Runs added, by a call or by a schedule.")
 	i.started = k.counter("runs.started", "{run}", "Attempts whose handler was started.")
 	i.finished = k.counter("runs.finished", "{run}", "Runs that reached a final state.")
@@ -76,19 +75,19 @@ func (i *instruments) make(m metric.Meter) error {
 	i.leader = k.upDown("leader", "{leader}", "1 while this process leads, else 0.")
 	i.depth = k.upDown("queue.depth", "{run}", "Live runs of a queue, by state.")
 	i.oldest = k.gauge("queue.oldest_age", "s", "Wait of a queue's oldest ready run.")
-	i.contact = k.gauge("node.contact_age", "s", "Since another node was last heard of.")
-	i.clockOffset = k.gauge("node.clock_offset", "s", "Another node's wall clock less the leader's.")
-	i.clockDrift = k.gauge("node.clock_drift", "s/s", "How fast that difference grows.")
+	i.contact = k.gauge("node.contact_age", "s", "Time since another node's last heartbeat.")
+	i.clockOffset = k.gauge("node.clock_offset", "s", "Another node's wall clock minus the leader's.")
+	i.clockDrift = k.gauge("node.clock_drift", "s/s", "Rate of change of a node's clock offset.")
 
 	i.slots = k.upDown("worker.slots", "{slot}", "Slots of this process for handlers.")
-	i.unreported = k.upDown("worker.unreported", "{attempt}", "Attempts of this process that have ended, which no leader knows yet.")
-	i.lost = k.gauge("worker.contact_age", "s", "Since a remote worker has lost contact, 0 while it has some.")
+	i.unreported = k.upDown("worker.unreported", "{attempt}", "Finished attempts whose reports are not yet committed.")
+	i.lost = k.gauge("worker.contact_age", "s", "Time since a remote worker disconnected, or 0.")
 
 	i.wait = k.seconds("run.wait", "From a run's due time to its lease.", attemptBounds)
 	i.lateness = k.seconds("run.start_lateness", "From a run's due time to its start.", latenessBounds)
 	i.attemptTime = k.seconds("attempt.duration", "From start to end of an attempt.", attemptBounds)
-	i.reportTime = k.seconds("report.delay", "From the end of an attempt until that is on disk.", latenessBounds)
-	i.commitTime = k.seconds("commit.duration", "From a batch's encoding to its callers' answers.", commitBounds)
+	i.reportTime = k.seconds("report.delay", "Time from the end of an attempt to its commit.", latenessBounds)
+	i.commitTime = k.seconds("commit.duration", "Time from encoding a batch to responding to its callers.", commitBounds)
 	i.flushTime = k.seconds("flush.duration", "Writing a flush to disk.", flushBounds)
 	i.batchSize = k.sizes("commit.batch_size", "{command}", "Commands in a batch.", batchBounds)
 	i.entrySize = k.sizes("commit.entry_size", "By", "Encoded size of a batch.", sizeBounds)
@@ -96,40 +95,40 @@ func (i *instruments) make(m metric.Meter) error {
 	return k.err
 }
 
-// A maker makes instruments under the module's prefix, and joins the errors.
-type maker struct {
+// An instrumentBuilder creates prefixed instruments and collects errors.
+type instrumentBuilder struct {
 	m   metric.Meter
 	err error
 }
 
 const prefix = "escapement."
 
-func (k *maker) counter(name, unit, what string) metric.Int64ObservableCounter {
+func (k *instrumentBuilder) counter(name, unit, what string) metric.Int64ObservableCounter {
 	c, err := k.m.Int64ObservableCounter(prefix+name, metric.WithUnit(unit), metric.WithDescription(what))
 	k.err = errors.Join(k.err, err)
 	return c
 }
 
-func (k *maker) upDown(name, unit, what string) metric.Int64ObservableUpDownCounter {
+func (k *instrumentBuilder) upDown(name, unit, what string) metric.Int64ObservableUpDownCounter {
 	c, err := k.m.Int64ObservableUpDownCounter(prefix+name, metric.WithUnit(unit), metric.WithDescription(what))
 	k.err = errors.Join(k.err, err)
 	return c
 }
 
-func (k *maker) gauge(name, unit, what string) metric.Float64ObservableGauge {
+func (k *instrumentBuilder) gauge(name, unit, what string) metric.Float64ObservableGauge {
 	g, err := k.m.Float64ObservableGauge(prefix+name, metric.WithUnit(unit), metric.WithDescription(what))
 	k.err = errors.Join(k.err, err)
 	return g
 }
 
-func (k *maker) seconds(name, what string, bounds []float64) metric.Float64Histogram {
+func (k *instrumentBuilder) seconds(name, what string, bounds []float64) metric.Float64Histogram {
 	h, err := k.m.Float64Histogram(prefix+name, metric.WithUnit("s"), metric.WithDescription(what),
 		metric.WithExplicitBucketBoundaries(bounds...))
 	k.err = errors.Join(k.err, err)
 	return h
 }
 
-func (k *maker) sizes(name, unit, what string, bounds []float64) metric.Int64Histogram {
+func (k *instrumentBuilder) sizes(name, unit, what string, bounds []float64) metric.Int64Histogram {
 	h, err := k.m.Int64Histogram(prefix+name, metric.WithUnit(unit), metric.WithDescription(what),
 		metric.WithExplicitBucketBoundaries(bounds...))
 	k.err = errors.Join(k.err, err)

@@ -39,7 +39,7 @@ func newOn(tb testing.TB, mp metric.MeterProvider) *telemetry.Telemetry {
 	return tel
 }
 
-// collect returns what the reader has, by name without the prefix they all bear.
+// collect returns the reader's metrics by unprefixed name.
 func collect(tb testing.TB, reader sdkmetric.Reader) map[string]metricdata.Metrics {
 	tb.Helper()
 	var rm metricdata.ResourceMetrics
@@ -62,7 +62,7 @@ func collect(tb testing.TB, reader sdkmetric.Reader) map[string]metricdata.Metri
 	return got
 }
 
-// newStarted is newMetrics for a bubble of synctest. What was measured is in the histograms a second later.
+// newStarted is newMetrics plus Start, for use in a synctest bubble.
 func newStarted(tb testing.TB, opts ...sdkmetric.Option) (*telemetry.Telemetry, *sdkmetric.ManualReader) {
 	tb.Helper()
 	tel, reader := newMetrics(tb, opts...)
@@ -107,7 +107,7 @@ func text(set attribute.Set) string {
 	return strings.Join(words, " ")
 }
 
-// nonzero drops what is 0, which the metrics that exist from the start are mostly made of.
+// nonzero removes zero values.
 func nonzero(values map[string]float64) map[string]float64 {
 	for k, v := range values {
 		if v == 0 {

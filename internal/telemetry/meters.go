@@ -10,35 +10,34 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// meters is the half of a Telemetry that has a MeterProvider: its instruments,
-// and the counts behind those that are observed.
+// meters holds the instruments and the counters behind them.
 type meters struct {
 	instruments
-	samples *queue[sample] // for the histograms
+	samples *deliveryQueue[sample] // for the histograms
 
-	tasks  *table[*taskSeries]
-	leases *family[store.Outcome]
-	ticks  *family[store.TickOutcome]
+	tasks  *nameTable[*taskSeries]
+	leases *enumSeries[store.Outcome]
+	ticks  *enumSeries[store.TickOutcome]
 
 	flushErrors *series
 	leadChanges *series
 	leading     atomic.Bool
 
-	queues  *table[*queueSeries]
-	observe atomic.Pointer[func() []QueueGauge] // nil: no queues to look at
-	nodes   *table[*series]
-	peers   atomic.Pointer[func() []NodeGauge] // nil: no nodes to look at
-	worker  atomic.Pointer[func() WorkerGauge] // nil: nothing is executed here
+	queues  *nameTable[*queueSeries]
+	observe atomic.Pointer[func() []QueueGauge]
+	nodes   *nameTable[*series]
+	peers   atomic.Pointer[func() []NodeGauge]
+	worker  atomic.Pointer[func() WorkerGauge]
 	gauges  metric.Registration
 
 	used, free *series // slots
 }
 
-// taskSeries is what is counted for one task.
+// taskSeries holds one task's counters.
 type taskSeries struct {
 	enqueued, started *series
-	attempts          *family[store.Outcome]
-	finished          *family[store.RunState]
+	attempts          *enumSeries[store.Outcome]
+	finished          *enumSeries[store.RunState]
 }
 
 func newTaskSeries(name string) *taskSeries {
@@ -46,8 +45,8 @@ func newTaskSeries(name string) *taskSeries {
 	return &taskSeries{
 		enqueued: newSeries(task),
 		started:  newSeries(task),
-		attempts: newFamily[store.Outcome](outcomePlaces, "outcome", task),
-		finished: newFamily[store.RunState](statePlaces, "state", task),
+		attempts: newEnumSeries[store.Outcome](outcomePlaces, "outcome", task),
+		finished: newEnumSeries[store.RunState](statePlaces, "state", task),
 	}
 }
 
@@ -55,8 +54,8 @@ func newTaskSeries(name string) *taskSeries {
 func newMeters(meter metric.Meter) (*meters, error) {
 	m := &meters{
 		tasks:       newTable(maxNames, newTaskSeries),
-		leases:      newFamily[store.Outcome](outcomePlaces, "outcome"),
-		ticks:       newFamily[store.TickOutcome](tickPlaces, "outcome"),
+		leases:      newEnumSeries[store.Outcome](outcomePlaces, "outcome"),
+		ticks:       newEnumSeries[store.TickOutcome](tickPlaces, "outcome"),
 		flushErrors: newSeries(),
 		leadChanges: newSeries(),
 		used:        newSeries(attribute.String("state", "used")),

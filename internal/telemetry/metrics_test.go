@@ -66,7 +66,7 @@ func TestMetrics(t *testing.T) {
 			want{"attempts.finished": {"outcome=crashed task=mail": 1}},
 		},
 		{
-			"words of a newer version are kept apart from ours",
+			"unknown enum values share one series",
 			func(t *telemetry.Telemetry) {
 				t.Finished("mail", 200, 200, 0)
 				t.LeaseEnded(200)
@@ -107,7 +107,7 @@ func TestMetrics(t *testing.T) {
 			want{"flush.duration": {"": 1}, "flush.rows": {"": 1}, "flush.errors": {"": 1}},
 		},
 		{
-			"leadership changes only when it is said to be another",
+			"repeated leadership state is not a change",
 			func(t *telemetry.Telemetry) {
 				for _, leading := range []bool{false, true, true, false, true} {
 					t.Leader(leading)
@@ -149,10 +149,10 @@ func touchAll(tel *telemetry.Telemetry) {
 	})
 }
 
-// A documented metric is a row of the table in doc.go, meaning left out.
+// documented is a row of the table in doc.go.
 type documented struct{ Kind, Unit, Attributes string }
 
-func TestMetrics_are_what_the_package_comment_lists(t *testing.T) {
+func TestMetrics_MatchPackageComment(t *testing.T) {
 	want := make(map[string]documented)
 	source, err := os.ReadFile("doc.go")
 	if err != nil {
@@ -221,7 +221,7 @@ func attributes(t *testing.T, m metricdata.Metrics) string {
 	return strings.Join(in, ", ")
 }
 
-func TestMetrics_have_buckets_made_for_them(t *testing.T) {
+func TestMetrics_Buckets(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		tel, reader := newStarted(t)
 		touchAll(tel)
@@ -260,7 +260,7 @@ func TestMetrics_have_buckets_made_for_them(t *testing.T) {
 	})
 }
 
-func TestMetrics_know_every_word_of_the_store(t *testing.T) {
+func TestMetrics_CoverAllEnumValues(t *testing.T) {
 	tel, reader := newMetrics(t)
 	for i := uint8(1); store.Outcome(i).String() != "unknown"; i++ {
 		tel.LeaseEnded(store.Outcome(i))

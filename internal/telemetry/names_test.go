@@ -13,7 +13,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-func TestTelemetry_tells_1000_tasks_apart(t *testing.T) {
+func TestMetrics_LimitTaskCardinality(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		tel, reader := newStarted(t, sdkmetric.WithCardinalityLimit(0))
 		for round := range 2 {
@@ -55,7 +55,7 @@ func TestTelemetry_tells_1000_tasks_apart(t *testing.T) {
 	})
 }
 
-func TestTelemetry_counts_each_call_once_however_many_make_it(t *testing.T) {
+func TestMetrics_ConcurrentCounting(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		tel, reader := newStarted(t, sdkmetric.WithCardinalityLimit(0))
 		const callers, names, rounds = 4, 1100, 3
@@ -99,7 +99,7 @@ func total(values map[string]float64) float64 {
 	return sum
 }
 
-func TestTelemetry_makes_malformed_names_valid(t *testing.T) {
+func TestMetrics_SanitizeInvalidUTF8(t *testing.T) {
 	tel, reader := newMetrics(t)
 	tel.Enqueued("ma\xffil", 1)
 	got := values(t, collect(t, reader)["runs.enqueued"])

@@ -72,7 +72,7 @@ func mustNew(tb testing.TB, t *telemetry.Telemetry, err error) *telemetry.Teleme
 	return t
 }
 
-func TestTelemetry_without_providers_allocates_nothing(t *testing.T) {
+func TestTelemetry_DisabledDoesNotAllocate(t *testing.T) {
 	none, err := telemetry.New(nil, nil, nil)
 	none = mustNew(t, none, err)
 	noop, err := telemetry.New(metricnoop.NewMeterProvider(), tracenoop.NewTracerProvider(), nil)
@@ -89,7 +89,7 @@ func TestTelemetry_without_providers_allocates_nothing(t *testing.T) {
 	}
 }
 
-func TestTelemetry_counts_without_allocating(t *testing.T) {
+func TestTelemetry_CountingDoesNotAllocate(t *testing.T) {
 	tel, _ := newMetrics(t)
 	ctx := t.Context()
 	for _, c := range counting {
@@ -99,7 +99,7 @@ func TestTelemetry_counts_without_allocating(t *testing.T) {
 	}
 }
 
-func TestTelemetry_without_traces_hands_back_the_context(t *testing.T) {
+func TestTelemetry_WithoutTracerKeepsContext(t *testing.T) {
 	tel, _ := newMetrics(t)
 	ctx, span := tel.StartEnqueue(t.Context(), "mail", 1)
 	span.End(errDisk)
@@ -111,7 +111,7 @@ func TestTelemetry_without_traces_hands_back_the_context(t *testing.T) {
 	if ctx != t.Context() {
 		t.Error("StartAttempt changed the context")
 	}
-	// The application's own span is none of ours to keep while its provider was not given to us.
+	// Without a tracer, the application's span is not propagated.
 	tp := sdktrace.NewTracerProvider()
 	ctx, theirs := tp.Tracer("application").Start(t.Context(), "request")
 	defer theirs.End()
@@ -120,30 +120,30 @@ func TestTelemetry_without_traces_hands_back_the_context(t *testing.T) {
 	}
 }
 
-// A refusing provider's meters refuse some instruments.
-type refusing struct{ sdkmetric.MeterProvider }
+// A failingProvider cannot create some instruments.
+type failingProvider struct{ sdkmetric.MeterProvider }
 
-type refusingMeter struct{ metric.Meter }
+type failingMeter struct{ metric.Meter }
 
 var (
 	errCounter   = errors.New("no counters today")
 	errHistogram = errors.New("no histograms today")
 )
 
-func (r *refusing) Meter(name string, opts ...metric.MeterOption) metric.Meter {
-	return refusingMeter{r.MeterProvider.Meter(name, opts...)}
+func (r *failingProvider) Meter(name string, opts ...metric.MeterOption) metric.Meter {
+	return failingMeter{r.MeterProvider.Meter(name, opts...)}
 }
 
-func (refusingMeter) Int64ObservableCounter(string, ...metric.Int64ObservableCounterOption) (metric.Int64ObservableCounter, error) {
+func (failingMeter) Int64ObservableCounter(string, ...metric.Int64ObservableCounterOption) (metric.Int64ObservableCounter, error) {
 	return nil, errCounter
 }
 
-func (refusingMeter) Float64Histogram(string, ...metric.Float64HistogramOption) (metric.Float64Histogram, error) {
+func (failingMeter) Float64Histogram(string, ...metric.Float64HistogramOption) (metric.Float64Histogram, error) {
 	return nil, errHistogram
 }
 
-func TestNew_returns_all_that_the_provider_found_wrong(t *testing.T) {
-	tel, err := telemetry.New(&refusing{}, nil, nil)
+func TestNew_JoinsProviderErrors(t *testing.T) {
+	tel, err := telemetry.New(&failingProvider{}, nil, nil)
 	got := []bool{tel == nil, errors.Is(err, errCounter), errors.Is(err, errHistogram)}
 	if diff := cmp.Diff([]bool{true, true, true}, got); diff != "" {
 		t.Errorf("nothing made, both errors (-want +got):\n%s\n%v", diff, err)

@@ -6,61 +6,57 @@ import (
 	"time"
 )
 
-// A queue hands what is put into it to code of the application: log lines to its logger, measurements to its meters.
-// That code may block, panic or call the scheduler. So it runs on a goroutine for which nothing of the scheduler waits,
-// and who puts something into the queue waits neither for it nor for room.
-//
-//	put ──▶ waiting ── run ──▶ deliver
-//	  └─ no room: counted ───▶ missed
-type queue[T any] struct {
-	room    int           // how many may wait
-	gather  time.Duration // how long the first one waits for others, as each wake-up has its price
-	deliver func(T)       // calls the application
-	missed  func(n int)   // is told, in their place, how many found no room; may be nil
-	begin   func()        // is called after each wake-up, also one by wake; may be nil
+// A deliveryQueue passes values to application code, which may block, panic or call
+// the scheduler, on a dedicated goroutine. Producers never block: overflow is
+// dropped and counted.
+type deliveryQueue[T any] struct {
+	capacity int           // capacity
+	gather   time.Duration // batching delay after a wake-up
+	deliver  func(T)       // calls the application
+	missed   func(n int)   // if set, receives the number dropped
+	begin    func()        // if set, runs after each wake-up
 
-	woken chan struct{} // 1: there is something to do
-	ended chan struct{} // closed when run returns
-	left  atomic.Bool   // nobody waits for the rest any more
+	woken     chan struct{}
+	ended     chan struct{} // closed when run returns
+	abandoned atomic.Bool   // abandon the remaining values
 
 	mu      sync.Mutex // guards all below
 	waiting []T
-	lost    int  // that found no room behind those that wait
-	closing bool // run ends when nothing waits
+	lost    int  // dropped since the last take
+	closing bool // run returns once empty
 }
 
-// maxKept bounds the memory that a queue keeps after a rush.
+// maxKept limits the buffer retained after a burst.
 const maxKept = 1 << 14
 
-func newQueue[T any](room int, deliver func(T)) *queue[T] {
-	return &queue[T]{room: room, deliver: deliver, woken: make(chan struct{}, 1), ended: make(chan struct{})}
+func newQueue[T any](room int, deliver func(T)) *deliveryQueue[T] {
+	return &deliveryQueue[T]{capacity: room, deliver: deliver, woken: make(chan struct{}, 1), ended: make(chan struct{})}
 }
 
 // put adds to the queue. It may be called under any lock.
-func (q *queue[T]) put(all ...T) {
+func (q *deliveryQueue[T]) put(all ...T) {
 	q.mu.Lock()
 	before := len(q.waiting)
-	fit := min(len(all), q.room-before)
+	fit := min(len(all), q.capacity-before)
 	q.waiting = append(q.waiting, all[:fit]...)
 	q.lost += len(all) - fit
 	q.mu.Unlock()
 
-	half := q.room / 2 // enough have gathered
+	half := q.capacity / 2 // enough have gathered
 	if before == 0 || before < half && before+fit >= half {
 		q.wake()
 	}
 }
 
-// wake wakes run.
-func (q *queue[T]) wake() {
+func (q *deliveryQueue[T]) wake() {
 	select {
 	case q.woken <- struct{}{}:
-	default: // it is about to look anyway
+	default: // already signaled
 	}
 }
 
-// run delivers until the queue is closed and empty, or left.
-func (q *queue[T]) run() {
+// run delivers until the queue is closed and empty, or abandoned.
+func (q *deliveryQueue[T]) run() {
 	defer close(q.ended)
 	var batch []T
 	for {
@@ -68,39 +64,39 @@ func (q *queue[T]) run() {
 			q.guard(q.begin)
 		}
 
-		// The lost ones came when the batch was full already, and before anything that is put from now on.
+		// Report drops after the batch, which preserves their position.
 		var lost int
 		var closing bool
 		batch, lost, closing = q.take(batch)
-		for rest := batch; len(rest) > 0 && !q.left.Load(); {
+		for rest := batch; len(rest) > 0 && !q.abandoned.Load(); {
 			if !q.guard(func() { q.deliverAll(&rest) }) {
 				lost++
 			}
 		}
-		if lost > 0 && q.missed != nil && !q.left.Load() {
+		if lost > 0 && q.missed != nil && !q.abandoned.Load() {
 			q.guard(func() { q.missed(lost) })
 		}
 
 		switch {
-		case q.left.Load(), closing && len(batch) == 0:
+		case q.abandoned.Load(), closing && len(batch) == 0:
 			return
 		case len(batch) == 0:
-			q.rest()
+			q.wait()
 		}
 	}
 }
 
-// deliverAll takes each off the rest before it is delivered.
-func (q *queue[T]) deliverAll(rest *[]T) {
-	for len(*rest) > 0 && !q.left.Load() {
+// deliverAll advances rest before each call, so that a panic skips one value.
+func (q *deliveryQueue[T]) deliverAll(rest *[]T) {
+	for len(*rest) > 0 && !q.abandoned.Load() {
 		v := (*rest)[0]
 		*rest = (*rest)[1:]
 		q.deliver(v)
 	}
 }
 
-// rest returns when there is something to do.
-func (q *queue[T]) rest() {
+// wait blocks until woken, plus the batching delay.
+func (q *deliveryQueue[T]) wait() {
 	<-q.woken
 	if q.gather == 0 {
 		return
@@ -113,8 +109,8 @@ func (q *queue[T]) rest() {
 	}
 }
 
-// take returns what waits, and keeps the memory of the batch before for what comes.
-func (q *queue[T]) take(before []T) (batch []T, lost int, closing bool) {
+// take swaps the pending values with the previous batch's buffer.
+func (q *deliveryQueue[T]) take(before []T) (batch []T, lost int, closing bool) {
 	clear(before)
 	if cap(before) > maxKept {
 		before = nil
@@ -126,12 +122,11 @@ func (q *queue[T]) take(before []T) (batch []T, lost int, closing bool) {
 	return batch, lost, q.closing
 }
 
-// guard calls the application. It reports false after a panic, which must not end the process: the application could
-// not even recover from it, on a goroutine that is not its own.
-func (q *queue[T]) guard(call func()) (returned bool) {
+// guard runs application code and returns false if it panicked.
+func (q *deliveryQueue[T]) guard(call func()) (returned bool) {
 	defer func() {
 		if !returned {
-			_ = recover() // what it was about counts as lost
+			_ = recover() // counted as dropped
 		}
 	}()
 	call()
@@ -139,7 +134,7 @@ func (q *queue[T]) guard(call func()) (returned bool) {
 }
 
 // close lets run end once everything is delivered.
-func (q *queue[T]) close() {
+func (q *deliveryQueue[T]) close() {
 	q.mu.Lock()
 	q.closing = true
 	q.mu.Unlock()

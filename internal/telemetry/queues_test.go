@@ -58,19 +58,19 @@ func TestTelemetry_ObserveQueues(t *testing.T) {
 		}
 	})
 
-	t.Run("asks once per collection and never in between", func(t *testing.T) {
+	t.Run("is called once per collection", func(t *testing.T) {
 		tel, reader := newMetrics(t)
-		asked := 0
-		tel.ObserveQueues(func() []telemetry.QueueGauge { asked++; return nil })
+		called := 0
+		tel.ObserveQueues(func() []telemetry.QueueGauge { called++; return nil })
 		touchCounters(tel)
-		if asked != 0 {
-			t.Errorf("asked %d times before any collection", asked)
+		if called != 0 {
+			t.Errorf("called %d times before any collection", called)
 		}
 		for range 3 {
 			collect(t, reader)
 		}
-		if asked != 3 {
-			t.Errorf("asked %d times in 3 collections", asked)
+		if called != 3 {
+			t.Errorf("called %d times in 3 collections", called)
 		}
 	})
 
@@ -139,8 +139,8 @@ func touchCounters(tel *telemetry.Telemetry) {
 func TestTelemetry_Close(t *testing.T) {
 	t.Run("ends the gauges and keeps the counters", func(t *testing.T) {
 		tel, reader := newMetrics(t)
-		asked := false
-		tel.ObserveQueues(func() []telemetry.QueueGauge { asked = true; return nil })
+		called := false
+		tel.ObserveQueues(func() []telemetry.QueueGauge { called = true; return nil })
 		touchCounters(tel)
 		for range 2 {
 			if err := tel.Close(); err != nil {
@@ -148,8 +148,8 @@ func TestTelemetry_Close(t *testing.T) {
 			}
 		}
 		got := collect(t, reader)
-		if asked {
-			t.Error("the queues were asked for after Close")
+		if called {
+			t.Error("callback was called after Close")
 		}
 		if _, ok := got["leader"]; ok {
 			t.Error("leader is still reported after Close")
@@ -162,7 +162,7 @@ func TestTelemetry_Close(t *testing.T) {
 	t.Run("waits for a collection that is under way", func(t *testing.T) {
 		tel, reader := newMetrics(t)
 		asking, answer := make(chan struct{}), make(chan struct{})
-		var answered bool // written before Close may return, or the race detector says so
+		var answered bool // the race detector checks the ordering
 		tel.ObserveQueues(func() []telemetry.QueueGauge {
 			close(asking)
 			<-answer
@@ -177,7 +177,7 @@ func TestTelemetry_Close(t *testing.T) {
 			t.Error(err)
 		}
 		if !answered {
-			t.Error("Close returned while the queues were being looked at")
+			t.Error("Close returned during the callback")
 		}
 		wg.Wait()
 	})

@@ -2,16 +2,15 @@ package telemetry
 
 import "time"
 
-// A sample is a value on its way to a histogram. Those are the application's: counters are only read when it collects,
-// but a histogram has to be called for each value.
+// A sample is a queued histogram value. Unlike counters, histograms call
+// application code for every value.
 type sample struct {
 	of    histogram
 	value int64   // ns, or a number
 	with  *series // has the attributes
 }
 
-// maxSamples bounds the samples that wait. Those beyond it are missing from the histograms, and from nothing else.
-// Within gatherFor there are half as many only at some 200,000 runs a second.
+// Samples beyond maxSamples are dropped from the histograms; counters are unaffected.
 const (
 	maxSamples = 1 << 16
 	gatherFor  = 100 * time.Millisecond

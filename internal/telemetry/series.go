@@ -14,8 +14,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A series is one counter under one set of attributes, with that set in the
-// forms in which the instruments take it. The set is built once.
+// A series is a counter with its precomputed attribute set.
 type series struct {
 	n       atomic.Int64
 	observe []metric.ObserveOption
@@ -32,35 +31,33 @@ func (s *series) report(o metric.Observer, c metric.Int64Observable) {
 	o.ObserveInt64(c, s.n.Load(), s.observe...)
 }
 
-// The places in a family: one for every word, the first unused where the zero
-// value is no word, and a last one for the words of a newer version.
+// Sizes of an enumSeries: one element per value, plus one for unknown values.
 const (
 	outcomePlaces = int(store.Outcomes) + 1
 	tickPlaces    = int(store.TickBlocked) + 2
 	statePlaces   = int(store.Skipped) + 2
 )
 
-// A family is a set of series that differ in one word: an outcome or a state.
-// They are made when first used, since most tasks see two outcomes of ten.
-type family[W word] struct {
-	key  string               // the attribute whose value is the word
+// An enumSeries holds one lazily created series per outcome or state.
+type enumSeries[W enum] struct {
+	key  string               // attribute key of the enum
 	with []attribute.KeyValue // the other attributes
 	of   []atomic.Pointer[series]
 }
 
-type word interface {
+type enum interface {
 	~uint8
 	String() string
 }
 
-func newFamily[W word](places int, key string, with ...attribute.KeyValue) *family[W] {
-	return &family[W]{key: key, with: with, of: make([]atomic.Pointer[series], places)}
+func newEnumSeries[W enum](places int, key string, with ...attribute.KeyValue) *enumSeries[W] {
+	return &enumSeries[W]{key: key, with: with, of: make([]atomic.Pointer[series], places)}
 }
 
-// at returns the word's series. Only the first call allocates.
-func (f *family[W]) at(w W) *series {
+// at returns the series for w. Only the first call allocates.
+func (f *enumSeries[W]) at(w W) *series {
 	if int(w) >= len(f.of)-1 {
-		w = math.MaxUint8 // all unknown words are one
+		w = math.MaxUint8
 	}
 	place := &f.of[min(int(w), len(f.of)-1)]
 	if s := place.Load(); s != nil {
@@ -71,7 +68,7 @@ func (f *family[W]) at(w W) *series {
 }
 
 // report observes those series of the family that exist.
-func (f *family[W]) report(o metric.Observer, c metric.Int64Observable) {
+func (f *enumSeries[W]) report(o metric.Observer, c metric.Int64Observable) {
 	for i := range f.of {
 		if s := f.of[i].Load(); s != nil {
 			s.report(o, c)
@@ -79,10 +76,9 @@ func (f *family[W]) report(o metric.Observer, c metric.Int64Observable) {
 	}
 }
 
-// A table holds one V per name for the first names it is asked for, up to a
-// limit, and one V for all others. Reading is an atomic load and a map lookup;
-// nothing is ever taken out.
-type table[V any] struct {
+// A nameTable holds one V per name up to a limit, and a shared V for the rest.
+// Reads are lock-free, and entries are never removed.
+type nameTable[V any] struct {
 	limit int
 	other V
 	build func(name string) V
@@ -98,14 +94,14 @@ type snapshot[V any] struct {
 	full   bool // other is in use, and the last of all
 }
 
-func newTable[V any](limit int, build func(name string) V) *table[V] {
-	t := &table[V]{limit: limit, other: build(Other), build: build}
+func newTable[V any](limit int, build func(name string) V) *nameTable[V] {
+	t := &nameTable[V]{limit: limit, other: build(Other), build: build}
 	t.snap.Store(new(snapshot[V]))
 	return t
 }
 
 // get returns the name's V, or the common one of all other names.
-func (t *table[V]) get(name string) V {
+func (t *nameTable[V]) get(name string) V {
 	snap := t.snap.Load()
 	if v, ok := snap.byName[name]; ok {
 		return v
@@ -117,7 +113,7 @@ func (t *table[V]) get(name string) V {
 }
 
 // add costs a copy of the map; there are at most limit+1 of them.
-func (t *table[V]) add(name string) V {
+func (t *nameTable[V]) add(name string) V {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	old := t.snap.Load()
@@ -142,4 +138,4 @@ func (t *table[V]) add(name string) V {
 }
 
 // all returns every V there is, in order of arrival.
-func (t *table[V]) all() []V { return t.snap.Load().all }
+func (t *nameTable[V]) all() []V { return t.snap.Load().all }

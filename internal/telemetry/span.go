@@ -16,7 +16,7 @@ import (
 // or a response body.
 const maxStatus = 4 << 10
 
-// What is the same for every span of a kind.
+// Options shared by all spans of a kind.
 var (
 	producer = trace.WithSpanKind(trace.SpanKindProducer)
 	consumer = trace.WithSpanKind(trace.SpanKindConsumer)
@@ -41,9 +41,8 @@ func startEnqueue(ctx context.Context, tracer trace.Tracer, task string, n int) 
 	return ctx, Span{span}
 }
 
-// Traceparent returns the span of ctx as a W3C traceparent, to be kept with the
-// run. It returns "" if there is none, and if it is not sampled: a link to a span
-// that nobody has recorded is not worth its place in the log.
+// Traceparent returns the span in ctx as a W3C traceparent to store with a run, or
+// "" unless it is sampled.
 func (t *Telemetry) Traceparent(ctx context.Context) string {
 	if t == nil || t.tracer == nil {
 		return ""
@@ -55,7 +54,7 @@ func traceparent(ctx context.Context) string {
 	if !trace.SpanContextFromContext(ctx).IsSampled() {
 		return ""
 	}
-	var c carrier
+	var c traceCarrier
 	propagation.TraceContext{}.Inject(ctx, &c)
 	return string(c)
 }
@@ -101,14 +100,14 @@ func parse(ctx context.Context, traceparent string) trace.SpanContext {
 	}
 	// Extract leaves the context as it is if it finds nothing, so it starts from one without a span.
 	bare := trace.ContextWithSpanContext(ctx, trace.SpanContext{})
-	c := carrier(traceparent)
+	c := traceCarrier(traceparent)
 	return trace.SpanContextFromContext(propagation.TraceContext{}.Extract(bare, &c))
 }
 
 // A Span is one that this package started. The zero Span does nothing.
 type Span struct{ span trace.Span }
 
-// End ends the span; err is what the call returned.
+// End ends the span with the call's error.
 func (s Span) End(err error) {
 	if s.span == nil {
 		return
@@ -119,10 +118,8 @@ func (s Span) End(err error) {
 	s.span.End()
 }
 
-// EndAttempt ends the span of an attempt with its outcome. The span has the
-// status Error if the attempt failed or its worker was lost; one that was
-// snoozed, released, interrupted or canceled did not fail, whatever its err. err
-// is what the handler returned, and may be nil in any case.
+// EndAttempt ends an attempt's span with its outcome and the handler's error, if
+// any. Only failures and crashes set the Error status.
 func (s Span) EndAttempt(outcome store.Outcome, err error) {
 	if s.span == nil {
 		return
@@ -157,23 +154,23 @@ func (s Span) fail(text string, err error) {
 	}
 }
 
-// A carrier is a traceparent in the form the propagator reads and writes.
-type carrier string
+// A traceCarrier is a traceparent in the form the propagator reads and writes.
+type traceCarrier string
 
 // Get returns the value of a header.
-func (c *carrier) Get(key string) string {
+func (c *traceCarrier) Get(key string) string {
 	if key == "traceparent" {
 		return string(*c)
 	}
 	return ""
 }
 
-// Set keeps the traceparent; there is no place for a tracestate.
-func (c *carrier) Set(key, value string) {
+// Set stores the traceparent and ignores tracestate.
+func (c *traceCarrier) Set(key, value string) {
 	if key == "traceparent" {
-		*c = carrier(value)
+		*c = traceCarrier(value)
 	}
 }
 
 // Keys lists the headers.
-func (*carrier) Keys() []string { return []string{"traceparent"} }
+func (*traceCarrier) Keys() []string { return []string{"traceparent"} }

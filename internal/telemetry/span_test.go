@@ -21,7 +21,7 @@ import (
 
 var runID = store.NewRunID(time.UnixMilli(1_700_000_000_000), [10]byte{1, 2, 3})
 
-// newTraces returns a Telemetry with traces alone, and what records its spans.
+// newTraces returns a tracing-only Telemetry and its span recorder.
 func newTraces(t *testing.T, sampler sdktrace.Sampler) (*telemetry.Telemetry, *tracetest.SpanRecorder) {
 	t.Helper()
 	spans := tracetest.NewSpanRecorder()
@@ -103,7 +103,7 @@ func TestTelemetry_StartAttempt(t *testing.T) {
 
 	t.Run("a traceparent that names nothing gives no link", func(t *testing.T) {
 		tel, spans := newTraces(t, sdktrace.AlwaysSample())
-		ctx, outer := tel.StartEnqueue(t.Context(), "mail", 1) // must not be taken for what was named
+		ctx, outer := tel.StartEnqueue(t.Context(), "mail", 1) // must not become the link
 		for _, parent := range []string{
 			"", "nonsense", "00-00000000000000000000000000000000-0000000000000000-01",
 			"ff-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01",
@@ -121,7 +121,7 @@ func TestTelemetry_StartAttempt(t *testing.T) {
 
 	t.Run("a sampler sees the task and the link", func(t *testing.T) {
 		const parent = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"
-		seen := &seeing{}
+		seen := &recordingSampler{}
 		tel, spans := newTraces(t, seen)
 		ctx, attempt := tel.StartAttempt(t.Context(), "mail", parent, runID, 1)
 		attempt.EndAttempt(store.OutcomeFailed, errors.New("boom"))
@@ -137,15 +137,15 @@ func TestTelemetry_StartAttempt(t *testing.T) {
 	})
 }
 
-// seeing is a sampler that drops every span and notes what it was asked.
-type seeing struct{ got string }
+// recordingSampler records its input and drops every span.
+type recordingSampler struct{ got string }
 
-func (s *seeing) ShouldSample(p sdktrace.SamplingParameters) sdktrace.SamplingResult {
+func (s *recordingSampler) ShouldSample(p sdktrace.SamplingParameters) sdktrace.SamplingResult {
 	s.got = fmt.Sprintf("%s %s %s=%s links=%d", p.Name, p.Kind, p.Attributes[0].Key, p.Attributes[0].Value.String(), len(p.Links))
 	return sdktrace.SamplingResult{Decision: sdktrace.Drop}
 }
 
-func (*seeing) Description() string { return "drops all" }
+func (*recordingSampler) Description() string { return "drops all" }
 
 func TestTelemetry_Traceparent(t *testing.T) {
 	tel, spans := newTraces(t, sdktrace.AlwaysSample())

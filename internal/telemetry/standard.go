@@ -5,32 +5,34 @@ import (
 	"log/slog"
 )
 
-// standard is a [slog.Handler] that writes to [slog.Default].
-type standard struct {
+// defaultHandler writes to [slog.Default].
+type defaultHandler struct {
 	lowest slog.Level
-	target func() slog.Handler // the default one of now, with the attributes and groups of these lines
+	target func() slog.Handler // applies attributes and groups to the current default
 }
 
-// Standard returns a handler that writes lines of the lowest level and above to the default logger of package slog: to the
-// one that is the default when the line is written, since an application may set it after it has made its scheduler.
+// Standard returns a handler that writes records at or above lowest to
+// [slog.Default], resolved on each call since the application may set it later.
 func Standard(lowest slog.Level) slog.Handler {
-	return standard{lowest, func() slog.Handler { return slog.Default().Handler() }}
+	return defaultHandler{lowest, func() slog.Handler { return slog.Default().Handler() }}
 }
 
 // Enabled implements [slog.Handler].
-func (s standard) Enabled(ctx context.Context, level slog.Level) bool {
+func (s defaultHandler) Enabled(ctx context.Context, level slog.Level) bool {
 	return level >= s.lowest && slog.Default().Enabled(ctx, level)
 }
 
 // Handle implements [slog.Handler].
-func (s standard) Handle(ctx context.Context, r slog.Record) error { return s.target().Handle(ctx, r) }
+func (s defaultHandler) Handle(ctx context.Context, r slog.Record) error {
+	return s.target().Handle(ctx, r)
+}
 
 // WithAttrs implements [slog.Handler].
-func (s standard) WithAttrs(attrs []slog.Attr) slog.Handler {
-	return standard{s.lowest, func() slog.Handler { return s.target().WithAttrs(attrs) }}
+func (s defaultHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
+	return defaultHandler{s.lowest, func() slog.Handler { return s.target().WithAttrs(attrs) }}
 }
 
 // WithGroup implements [slog.Handler].
-func (s standard) WithGroup(name string) slog.Handler {
-	return standard{s.lowest, func() slog.Handler { return s.target().WithGroup(name) }}
+func (s defaultHandler) WithGroup(name string) slog.Handler {
+	return defaultHandler{s.lowest, func() slog.Handler { return s.target().WithGroup(name) }}
 }

@@ -18,42 +18,34 @@ import (
 // scheduler.
 const Scope = "github.com/escapement-go/scheduler"
 
-// Other is the task or queue under which everything is counted that comes after
-// the first 1,000 names.
+// Other replaces task and queue names beyond the first 1,000.
 const Other = "_OTHER"
 
-// maxNames bounds the tasks, and the queues, that are told apart in metrics.
+// maxNames limits the cardinality of task and queue attributes.
 const maxNames = 1000
 
-// noSpan is the context of measurements. They are made where a run is an entry
-// in the log and no span is at hand, so there is nothing in it.
+// noSpan is the context for measurements, which are taken outside of any span.
 var noSpan = context.Background() //nolint:forbidigo // see above; nothing waits on it
 
-// Telemetry reports what the scheduler does. All its methods are safe for
-// concurrent use. A nil Telemetry is valid and reports nothing.
+// Telemetry emits the scheduler's metrics, traces and logs. It is safe for
+// concurrent use, and a nil Telemetry does nothing.
 //
-// The methods that count, measure and log may be called under any lock: what they
-// have for the application's logger and meters goes through queues. Those that make
-// spans call the tracer, and belong to the goroutines of callers and handlers.
+// Metric and log methods never block, so they may be called under locks. Span
+// methods call the application's tracer directly.
 type Telemetry struct {
 	meters *meters      // nil: no metrics
 	tracer trace.Tracer // nil: no traces
-	lines  *lines       // nil: no log
+	lines  *asyncLog    // nil: no log
 
-	failures failures // goes to lines
+	failures failureLog // goes to lines
 
 	starting sync.Once
 	closing  sync.Once
 	closeErr error
 }
 
-// New returns a Telemetry that reports through the given providers and writes its
-// log to the given handler. A provider that is nil or the no-op one turns its part
-// off, at no cost per call; so does a handler that is nil or [slog.DiscardHandler]. New
-// starts no goroutine; the callbacks it registers run when the provider
-// collects.
-//
-// Errors: all that the provider found wrong with an instrument, joined.
+// New returns a Telemetry, or the provider's joined errors. A nil or no-op provider
+// or handler disables that signal at no cost. New starts no goroutines.
 func New(mp metric.MeterProvider, tp trace.TracerProvider, log slog.Handler) (*Telemetry, error) {
 	t := new(Telemetry)
 	switch mp.(type) {
@@ -71,15 +63,14 @@ func New(mp metric.MeterProvider, tp trace.TracerProvider, log slog.Handler) (*T
 		t.tracer = tp.Tracer(Scope)
 	}
 	if log != nil && log != slog.DiscardHandler {
-		t.lines = newLines(log)
-		t.failures.log, t.failures.recent = t.lines.logger(), make(map[alike]*heldBack)
+		t.lines = newAsyncLog(log)
+		t.failures.log, t.failures.recent = t.lines.logger(), make(map[failureKey]*suppressedFailures)
 	}
 	return t, nil
 }
 
-// Logger returns the logger of the scheduler's own lines. It never waits for the
-// handler given to New: what that does not take in time is dropped, and a line says
-// how much. What is logged must not change afterwards.
+// Logger returns a non-blocking logger that drops and counts records if the handler
+// falls behind. Logged values must not be modified afterward.
 func (t *Telemetry) Logger() *slog.Logger {
 	if t == nil || t.lines == nil {
 		return slog.New(slog.DiscardHandler)
@@ -87,8 +78,7 @@ func (t *Telemetry) Logger() *slog.Logger {
 	return t.lines.logger()
 }
 
-// Start begins to hand over what is logged and measured, also what was before.
-// [Telemetry.Close] ends it.
+// Start begins delivering logs and measurements, including those already queued.
 func (t *Telemetry) Start() {
 	if t == nil {
 		return
@@ -103,43 +93,33 @@ func (t *Telemetry) Start() {
 	})
 }
 
-// patience is how long [Telemetry.Close] waits for the application's code.
-const patience = time.Second
+// closeTimeout limits the wait for the application's logger and meters.
+const closeTimeout = time.Second
 
-// Close lets go of the scheduler: what was logged and measured is handed over, the
-// gauges end, and the function given to [Telemetry.ObserveQueues] is not called
-// again once Close has returned. It waits for a second at most: a logger or a meter
-// that hangs loses the rest. It must not be called from within a function given to
-// ObserveQueues.
-//
-// The counters stay with the provider, so that its last collection, which
-// usually comes after the scheduler's end, still has what happened since the one
-// before, and a sum over several schedulers never falls. They refer to nothing
-// of the scheduler's. Close may be called more than once and returns the same
-// each time.
-//
-// Errors: the provider's, from unregistering the gauges.
+// Close flushes logs and measurements for up to a second, and unregisters the
+// gauges. Counters stay registered, so that the provider's final collection is
+// complete and sums never decrease. Close is idempotent and must not be called from
+// a gauge callback.
 func (t *Telemetry) Close() error {
 	if t == nil {
 		return nil
 	}
 	t.closing.Do(func() {
-		t.Start()                        // what was never started ends in the same way
-		ended := make(chan error, 1)     // 1: nobody may wait any more
+		t.Start()                        // to flush even if never started
+		ended := make(chan error, 1)     // buffered, since Close may time out
 		go func() { ended <- t.end() }() // ends when the application's code has returned
-		timer := time.NewTimer(patience)
+		timer := time.NewTimer(closeTimeout)
 		defer timer.Stop()
 		select {
 		case t.closeErr = <-ended:
 		case <-timer.C:
-			t.leave()
+			t.abandon()
 		}
 	})
 	return t.closeErr
 }
 
-// end waits until everything is handed over. A logger that hangs keeps nothing from
-// the meters, and the other way round.
+// end flushes both queues concurrently.
 func (t *Telemetry) end() (err error) {
 	if t.lines != nil {
 		t.failures.close()
@@ -158,16 +138,15 @@ func (t *Telemetry) end() (err error) {
 	return err
 }
 
-// leave gives up what is still to be handed over.
-func (t *Telemetry) leave() {
+// abandon discards the undelivered values.
+func (t *Telemetry) abandon() {
 	if t.lines != nil {
-		t.lines.left.Store(true)
+		t.lines.abandoned.Store(true)
 	}
 	if t.meters != nil {
-		t.meters.samples.left.Store(true)
+		t.meters.samples.abandoned.Store(true)
 	}
 }
 
-// utf8 returns text as the wire format of OpenTelemetry demands it: one malformed
-// string would have a whole export refused.
+// utf8 sanitizes text, since one invalid string fails a whole OTLP export.
 func utf8(text string) string { return strings.ToValidUTF8(text, "\uFFFD") }

@@ -1,7 +1,5 @@
-// Package archtest knows which package may import which, and how long a file may grow: it holds the module's
-// architecture as a table, and its tests compare the tree with that table.
-//
-// The checks are plain functions from data to [Fault]s, so that tests can show them failing on made-up packages.
+// Package archtest checks the module's import graph, the purity of its
+// deterministic packages, and the use of the state lock.
 package archtest
 
 import (
@@ -12,17 +10,17 @@ import (
 	"strings"
 )
 
-// A Package is what the checks need of one package as `go list -json` prints it.
+// A Package is the relevant part of `go list -json` output.
 type Package struct {
 	ImportPath     string   // as the go command names it
 	Name           string   // the name in the package clause
 	IgnoredGoFiles []string // files of other platforms and build tags, tests included; base names
-	Imports        []string // what the non-test files of this platform import
+	Imports        []string // non-test imports on this platform
 	Deps           []string // everything linked with it, transitively
 	Error          *ListError
 }
 
-// A ListError is why the go command could not load a package.
+// A ListError is a package loading error.
 type ListError struct{ Err string }
 
 // ReadPackages decodes the output of `go list -json`.
@@ -40,14 +38,13 @@ func ReadPackages(r io.Reader) ([]Package, error) {
 	}
 }
 
-// A Fault is one breach of a rule. Where is an import path or a file name; What says what is wrong with it, and
-// what to do when that is not plain.
+// A Fault is a rule violation at an import path or file position.
 type Fault struct{ Where, What string }
 
 func (f Fault) String() string { return f.Where + ": " + f.What }
 
-// CheckArrows reports the packages without a row in t, and the imports among the module's own packages that the
-// row of the importer does not list. Test files are not looked at: a test may import what it likes.
+// CheckArrows reports packages missing from t and imports that their row does not
+// allow. Test files are exempt.
 func CheckArrows(t Table, pkgs []Package) []Fault {
 	var faults []Fault
 	for _, p := range pkgs {
@@ -77,7 +74,7 @@ func CheckArrows(t Table, pkgs []Package) []Fault {
 	return faults
 }
 
-// CheckHomes reports imports of a module that has a home from outside that home.
+// CheckHomes reports restricted dependencies imported by other packages.
 func CheckHomes(t Table, pkgs []Package) []Fault {
 	var faults []Fault
 	for _, p := range pkgs {
@@ -96,7 +93,7 @@ func CheckHomes(t Table, pkgs []Package) []Fault {
 	return faults
 }
 
-// CheckLinks reports what the root package links, directly or not, although it must not.
+// CheckLinks reports forbidden transitive dependencies of the root package.
 func CheckLinks(t Table, pkgs []Package) []Fault {
 	var faults []Fault
 	for _, p := range pkgs {
@@ -118,5 +115,5 @@ func CheckLinks(t Table, pkgs []Package) []Fault {
 	return faults
 }
 
-// within reports whether path is module or lies below it. The version suffix of a module counts as below it.
+// within reports whether path is module or one of its subpaths.
 func within(path, module string) bool { return path == module || strings.HasPrefix(path, module+"/") }

@@ -10,15 +10,15 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/archtest"
 )
 
-// made is the module of the made-up packages: the real table's, so that its rows are what is proven.
+// The synthetic packages use the real module path, so that the real table is tested.
 const made = "github.com/escapement-go/scheduler"
 
-// pkg makes up a package of ours; "" is the root.
+// pkg returns a synthetic package; "" is the root.
 func pkg(rel string, imports ...string) archtest.Package {
 	return archtest.Package{ImportPath: strings.TrimSuffix(made+"/"+rel, "/"), Imports: imports}
 }
 
-// wheres cuts faults down to what a table of cases can name.
+// wheres formats faults relative to the module.
 func wheres(faults []archtest.Fault) []string {
 	var got []string
 	for _, f := range faults {
@@ -40,27 +40,27 @@ func TestCheckArrows(t *testing.T) {
 		pkg  archtest.Package
 		want []string
 	}{
-		{"the root wires the rooms", pkg("", made+"/cluster", made+"/store", made+"/engine/cron", made+"/internal/clock"), nil},
-		{"a room may use the clock", pkg("worker", made+"/internal/clock", made+"/store"), nil},
+		{"root may import components", pkg("", made+"/cluster", made+"/store", made+"/engine/cron", made+"/internal/clock"), nil},
+		{"components may import clock", pkg("worker", made+"/internal/clock", made+"/store"), nil},
 		{"an example may be anywhere below examples", pkg("examples/cluster/node", made), nil},
-		{"others' packages are no arrow", pkg("dag", "fmt", "example.com/engine"), nil},
+		{"external imports are ignored", pkg("dag", "fmt", "example.com/engine"), nil},
 		{"the root uses nothing optional", pkg("", made+"/ai", made+"/worker/remote"), []string{
 			": may not import " + made + "/ai", ": may not import " + made + "/worker/remote",
 		}},
-		{"no arrow points back at the root", pkg("worker", made), []string{"worker: may not import " + made}},
-		{"store does not know how it is kept", pkg("store", made+"/store/boltstore"), []string{
+		{"components may not import the root", pkg("worker", made), []string{"worker: may not import " + made}},
+		{"store may not import a backend", pkg("store", made+"/store/boltstore"), []string{
 			"store: may not import " + made + "/store/boltstore",
 		}},
-		{"engine knows nothing of ours", pkg("engine", made+"/engine/cron"), []string{
+		{"engine may import nothing", pkg("engine", made+"/engine/cron"), []string{
 			"engine: may not import " + made + "/engine/cron",
 		}},
 		{"pure packages have no clock", pkg("store", made+"/internal/clock"), []string{
 			"store: may not import " + made + "/internal/clock",
 		}},
-		{"rooms do not know each other", pkg("internal/dispatch", made+"/cluster"), []string{
+		{"dispatch may not import cluster", pkg("internal/dispatch", made+"/cluster"), []string{
 			"internal/dispatch: may not import " + made + "/cluster",
 		}},
-		{"an unknown room", pkg("util", "fmt"), []string{"util: has no row in the import table of internal/test/archtest"}},
+		{"unknown package", pkg("util", "fmt"), []string{"util: has no row in the import table of internal/test/archtest"}},
 		{"a row is not a tree", pkg("dag/sub"), []string{"dag/sub: has no row in the import table of internal/test/archtest"}},
 		{"a package that does not load", archtest.Package{
 			ImportPath: made + "/dag", Error: &archtest.ListError{Err: "expected 'package'"},
@@ -157,7 +157,7 @@ func f() {
 		"store/a.go:6:2: a pure package takes the time as an argument: no time.AfterFunc")
 }
 
-func TestForeignImports_sees_the_files_of_other_platforms(t *testing.T) {
+func TestForeignImports_IncludesOtherPlatforms(t *testing.T) {
 	_, sources, err := archtest.ReadSources(fstest.MapFS{
 		"worker/timer_plan9.go": {Data: []byte("package worker\n\nimport (\n\t\"fmt\"\n\t\"go.etcd.io/bbolt\"\n)\n")},
 		"worker/gen.go":         {Data: []byte("//go:build ignore\n\npackage main\n\nimport \"google.golang.org/grpc\"\n")},

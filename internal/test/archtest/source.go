@@ -13,13 +13,13 @@ import (
 	"strings"
 )
 
-// impureImports lead out of a pure package: to the disk, the network, a log, a lock, a source of chance.
+// impureImports provide I/O, locks or randomness.
 var impureImports = []string{
 	"crypto/rand", "log", "math/rand", "net", "os", "sync", "syscall",
 }
 
-// impureTime are those functions of package time that read a clock or wait for one. (LoadLocation reads a disk
-// as well, but zone data is input that a schedule's author names; State is given times, never zones.)
+// impureTime lists the functions of package time that read or wait for a clock.
+// LoadLocation is allowed, because State never evaluates time zones.
 var impureTime = []string{
 	"After", "AfterFunc", "NewTicker", "NewTimer", "Now", "Since", "Sleep", "Tick", "Until",
 }
@@ -32,12 +32,12 @@ type Source struct {
 	AST  *ast.File
 }
 
-// ReadSources parses every Go file under root, including those that this platform's build leaves out, and leaves
-// out what the go command does not see: testdata, hidden folders, nested modules.
+// ReadSources parses the Go files under root for all platforms, skipping testdata,
+// hidden directories and nested modules.
 func ReadSources(root fs.FS) (*token.FileSet, []Source, error) {
 	fset := token.NewFileSet()
 	var sources []Source
-	err := walkGo(root, false, func(file string, text []byte) error {
+	err := walkGo(root, func(file string, text []byte) error {
 		tree, err := parser.ParseFile(fset, file, text, parser.SkipObjectResolution)
 		if err != nil {
 			return fmt.Errorf("archtest: %w", err)
@@ -48,8 +48,8 @@ func ReadSources(root fs.FS) (*token.FileSet, []Source, error) {
 	return fset, sources, err
 }
 
-// CheckPure reports what a pure package must not do: import a way out, ask the time, start a goroutine. Test files
-// may do all of it.
+// CheckPure reports impure imports, clock reads and goroutines in the non-test
+// files of pure packages.
 func CheckPure(t Table, fset *token.FileSet, sources []Source) []Fault {
 	var faults []Fault
 	for _, src := range sources {
@@ -79,8 +79,8 @@ func CheckPure(t Table, fset *token.FileSet, sources []Source) []Fault {
 	return faults
 }
 
-// checkPureImports reports the imports that lead out, and returns the name under which the file knows package
-// time, "" if it does not.
+// checkPureImports reports impure imports and returns the local name of package
+// time, if imported.
 func checkPureImports(src Source, but []string, say func(token.Pos, string)) (timeName string) {
 	for _, spec := range src.AST.Imports {
 		imp, err := strconv.Unquote(spec.Path.Value)
@@ -131,15 +131,14 @@ func ForeignImports(t Table, pkgs []Package, sources []Source) []Package {
 	return out
 }
 
-// walkGo calls visit with the Go files under root in lexical order. It skips testdata and hidden folders, and
-// nested modules unless it is told to enter them.
-func walkGo(root fs.FS, nested bool, visit func(file string, text []byte) error) error {
+// walkGo calls visit for each Go file under root in lexical order.
+func walkGo(root fs.FS, visit func(file string, text []byte) error) error {
 	return fs.WalkDir(root, ".", func(file string, d fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
 			return err
 		case d.IsDir():
-			return enter(root, file, nested)
+			return enter(root, file)
 		case path.Ext(file) != ".go" || strings.HasPrefix(path.Base(file), "."):
 			return nil
 		}
@@ -151,17 +150,14 @@ func walkGo(root fs.FS, nested bool, visit func(file string, text []byte) error)
 	})
 }
 
-// enter returns fs.SkipDir for a folder that walkGo leaves out.
-func enter(root fs.FS, dir string, nested bool) error {
+// enter returns fs.SkipDir for directories that the go command ignores.
+func enter(root fs.FS, dir string) error {
 	base := path.Base(dir)
 	if dir == "." {
 		return nil
 	}
 	if base == "testdata" || base == "vendor" || strings.HasPrefix(base, ".") || strings.HasPrefix(base, "_") {
 		return fs.SkipDir
-	}
-	if nested {
-		return nil
 	}
 	switch _, err := fs.Stat(root, path.Join(dir, "go.mod")); {
 	case err == nil:

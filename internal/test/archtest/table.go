@@ -9,7 +9,7 @@ type Table struct {
 	Module         string
 	Rows           []Row
 	Everyone       []string // may be imported by every package that is not pure
-	Homes          []Home
+	Homes          []Dependency
 	RootNeverLinks []string // neither directly nor through others; "./x" is a path of our own
 }
 
@@ -21,8 +21,8 @@ type Row struct {
 	But  []string // what a pure package imports all the same; its reason stands beside it
 }
 
-// A Home is where an outside module may be imported; In is empty for what only tests and benchmarks may use.
-type Home struct {
+// A Dependency is where an outside module may be imported; In is empty for what only tests and benchmarks may use.
+type Dependency struct {
 	Module string
 	In     []string
 	Why    string
@@ -162,7 +162,7 @@ var Escapement = Table{
 
 	Everyone: []string{"internal/clock", "internal/disk", "internal/message"},
 
-	Homes: []Home{
+	Homes: []Dependency{
 		{"github.com/hashicorp/raft", []string{"cluster", "cluster/seglog", "internal/test/sim"}, "Raft is known to cluster alone; a simulated disk keeps its log"},
 		{"github.com/hashicorp/raft-boltdb", []string{"cluster/boltlog"}, "raft-boltdb is known to cluster/boltlog alone"},
 		{"go.etcd.io/bbolt", []string{"store/boltstore", "cluster/boltlog", "internal/runlog"}, "bbolt is known to store/boltstore, cluster/boltlog and internal/runlog"},

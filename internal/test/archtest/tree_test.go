@@ -16,9 +16,8 @@ import (
 // moduleRoot is where this package's tests run, seen from the module's root.
 const moduleRoot = "../../.."
 
-// listPackages asks the go command for the module's packages. The tests that call it read the sources as well: the
-// go command looks at the files that a test opens, not at those its children open, when it decides whether an old
-// result still holds.
+// listPackages runs go list. Callers also read the sources, because the test cache
+// tracks only files that the test process opens.
 func listPackages(t *testing.T, sources []archtest.Source) []archtest.Package {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), "go", "list", "-e",
@@ -59,7 +58,7 @@ func report(t *testing.T, faults []archtest.Fault) {
 	}
 }
 
-func TestTree_imports_follow_the_table(t *testing.T) {
+func TestTree_FollowsImportTable(t *testing.T) {
 	fset, sources, err := archtest.ReadSources(tree(t))
 	if err != nil {
 		t.Fatal(err)
@@ -72,8 +71,7 @@ func TestTree_imports_follow_the_table(t *testing.T) {
 	report(t, archtest.CheckHeld(fset, sources))
 }
 
-// The race detector is kept away only from packages that can have no race.
-func TestTree_what_is_not_raced_is_pure(t *testing.T) {
+func TestTree_OnlyPurePackagesSkipRaceDetector(t *testing.T) {
 	makefile, err := fs.ReadFile(tree(t), "Makefile")
 	if err != nil {
 		t.Fatal(err)

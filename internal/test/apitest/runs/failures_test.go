@@ -64,7 +64,7 @@ func TestNew_without_a_logger_failures_are_seen(t *testing.T) {
 			"INFO charges run_id="+id+" task=charge attempt=1 fence=1",
 			"WARN attempt failed task=charge run_id="+id+` attempt=1 of=2 next=1s error="card declined"`,
 			"INFO charges run_id="+id+" task=charge attempt=2 fence=2")
-		want := "ERROR run failed for good task=charge run_id=" + id + ` attempt=2 error="handler panicked: assignment to entry in nil map" stack="goroutine `
+		want := "ERROR run failed permanently task=charge run_id=" + id + ` attempt=2 error="handler panicked: assignment to entry in nil map" stack="goroutine `
 		if !strings.HasPrefix(last, want) || !strings.Contains(last, "failures_test.go") {
 			t.Errorf("log: got  %s\nwant %s…", last, want)
 		}
@@ -120,7 +120,7 @@ func TestWithOnFailed_is_told_once_in_a_cluster_also_of_lost_workers(t *testing.
 		w.CutOff(lost)
 		time.Sleep(time.Minute)
 		apitest.WantLines(t, "told", told.Take(), "once failed: worker lost: nobody knows how far it came; RetryNow runs it again, if that is safe")
-		apitest.WantLines(t, "logged", logged.Take(), "run failed for good")
+		apitest.WantLines(t, "logged", logged.Take(), "run failed permanently")
 		w.Net.Heal()
 		time.Sleep(time.Minute) // the handler learns that the run is not its any more
 	})

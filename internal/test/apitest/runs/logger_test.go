@@ -180,7 +180,7 @@ func TestWithLogger_MayCallTheScheduler(t *testing.T) {
 		apitest.Enqueue(t, s, doomed, "")
 		time.Sleep(time.Minute)
 		synctest.Wait()
-		apitest.WantLines(t, "alerts", alerts.Take(), "run failed for good")
+		apitest.WantLines(t, "alerts", alerts.Take(), "run failed permanently")
 		apitest.Shutdown(t, s)
 	})
 }

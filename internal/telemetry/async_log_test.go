@@ -16,23 +16,23 @@ import (
 	"github.com/escapement-go/scheduler/internal/telemetry"
 )
 
-// A paper has the lines that an application's handler was given, without their times.
-type paper struct {
+// A logBuffer collects log output.
+type logBuffer struct {
 	mu   sync.Mutex // guards text
 	text bytes.Buffer
 }
 
-func (p *paper) Write(line []byte) (int, error) {
+func (p *logBuffer) Write(line []byte) (int, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.text.Write(line)
 }
 
-// newLog returns a Telemetry with a log alone, in a bubble of synctest, and its logger. Each line is written to the paper
-// after before was called, if it is not nil.
-func newLog(t *testing.T, level slog.Leveler, before func(slog.Record)) (*telemetry.Telemetry, *slog.Logger, *paper) {
+// newLog returns a Telemetry that logs to a buffer, calling before, if set, for
+// each record.
+func newLog(t *testing.T, level slog.Leveler, before func(slog.Record)) (*telemetry.Telemetry, *slog.Logger, *logBuffer) {
 	t.Helper()
-	p := new(paper)
+	p := new(logBuffer)
 	text := slog.NewTextHandler(p, &slog.HandlerOptions{Level: level, ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
 		if a.Key == slog.TimeKey {
 			return slog.Attr{}
@@ -66,8 +66,8 @@ func (d *delayed) WithGroup(name string) slog.Handler {
 	return &delayed{d.Handler.WithGroup(name), d.before}
 }
 
-// take returns what was written since the last call.
-func (p *paper) take() []string {
+// take returns and clears the buffered lines.
+func (p *logBuffer) take() []string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	text := strings.TrimSuffix(p.text.String(), "\n")
@@ -85,32 +85,32 @@ func wantLog(t *testing.T, got []string, want ...string) {
 	}
 }
 
-// late is a value that is found out when the line is written.
-type late func() string
+// lazyValue is resolved when the record is written.
+type lazyValue func() string
 
-func (l late) LogValue() slog.Value { return slog.StringValue(l()) }
+func (l lazyValue) LogValue() slog.Value { return slog.StringValue(l()) }
 
-func TestLogger_writes_as_the_handler_itself_would(t *testing.T) {
+func TestLogger_PreservesAttributesAndGroups(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		tel, log, paper := newLog(t, slog.LevelInfo, nil)
+		tel, log, buf := newLog(t, slog.LevelInfo, nil)
 		node := log.With("node_id", "a")
 		node.Info("one", "n", 1)
-		node.WithGroup("g").With("x", 1).Warn("two", "y", late(func() string { log.Info("three"); return "2" }))
+		node.WithGroup("g").With("x", 1).Warn("two", "y", lazyValue(func() string { log.Info("three"); return "2" }))
 		log.Debug("is not wanted")
 		synctest.Wait()
-		if got := paper.take(); got != nil {
+		if got := buf.take(); got != nil {
 			t.Errorf("written before Start: %q", got)
 		}
 		tel.Start()
 		synctest.Wait()
-		wantLog(t, paper.take(), `level=INFO msg=one node_id=a n=1`, `level=WARN msg=two node_id=a g.x=1 g.y=2`, `level=INFO msg=three`)
+		wantLog(t, buf.take(), `level=INFO msg=one node_id=a n=1`, `level=WARN msg=two node_id=a g.x=1 g.y=2`, `level=INFO msg=three`)
 	})
 }
 
-func TestLogger_counts_the_lines_that_find_no_room(t *testing.T) {
+func TestLogger_ReportsDroppedRecords(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		stuck := make(chan struct{})
-		tel, log, paper := newLog(t, nil, func(slog.Record) { <-stuck })
+		tel, log, buf := newLog(t, nil, func(slog.Record) { <-stuck })
 		tel.Start()
 		log.Info("first")
 		synctest.Wait()
@@ -121,25 +121,25 @@ func TestLogger_counts_the_lines_that_find_no_room(t *testing.T) {
 		synctest.Wait()
 		log.Info("last")
 		synctest.Wait()
-		got := paper.take()
+		got := buf.take()
 		if len(got) != 1+1024+2 {
 			t.Fatalf("%d lines are written: %q", len(got), got)
 		}
 		wantLog(t, append(got[:2:2], got[1024:]...), `level=INFO msg=first`, `level=INFO msg=line i=0`, `level=INFO msg=line i=1023`,
-			`level=WARN msg="log lines dropped: the logger did not take them" lines=5`, `level=INFO msg=last`)
+			`level=WARN msg="log records dropped" lines=5`, `level=INFO msg=last`)
 	})
 }
 
-func TestLogger_heeds_a_level_that_changes(t *testing.T) {
+func TestLogger_FollowsLevelChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		level := new(slog.LevelVar)
-		tel, log, paper := newLog(t, level, nil)
+		tel, log, buf := newLog(t, level, nil)
 		tel.Start()
 		synctest.Wait()
 		for i, set := range []slog.Level{slog.LevelDebug, slog.LevelError, slog.LevelInfo} {
 			level.Set(set)
 			time.Sleep(2 * time.Second)
-			log.Enabled(t.Context(), slog.LevelDebug) // the first who wants to know has the handler asked
+			log.Enabled(t.Context(), slog.LevelDebug) // triggers a refresh
 			synctest.Wait()
 			for _, l := range []slog.Level{slog.LevelDebug, slog.LevelInfo, slog.LevelError} {
 				if got, want := log.Enabled(t.Context(), l), l >= set; got != want {
@@ -149,13 +149,13 @@ func TestLogger_heeds_a_level_that_changes(t *testing.T) {
 			log.Info(fmt.Sprint(i))
 			synctest.Wait()
 		}
-		wantLog(t, paper.take(), `level=INFO msg=0`, `level=INFO msg=2`)
+		wantLog(t, buf.take(), `level=INFO msg=0`, `level=INFO msg=2`)
 	})
 }
 
-func TestLogger_outlives_a_handler_that_panics(t *testing.T) {
+func TestLogger_SurvivesHandlerPanic(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		tel, log, paper := newLog(t, nil, func(r slog.Record) {
+		tel, log, buf := newLog(t, nil, func(r slog.Record) {
 			if r.Message == "bad" {
 				panic("no paper")
 			}
@@ -164,13 +164,13 @@ func TestLogger_outlives_a_handler_that_panics(t *testing.T) {
 		log.Info("bad")
 		log.Info("good")
 		synctest.Wait()
-		wantLog(t, paper.take(), `level=INFO msg=good`, `level=WARN msg="log lines dropped: the logger did not take them" lines=1`)
+		wantLog(t, buf.take(), `level=INFO msg=good`, `level=WARN msg="log records dropped" lines=1`)
 	})
 }
 
-func TestTelemetry_Close_waits_a_second_for_the_logger(t *testing.T) {
+func TestClose_WaitsOneSecondForLogger(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		tel, log, paper := newLog(t, nil, func(slog.Record) { time.Sleep(400 * time.Millisecond) })
+		tel, log, buf := newLog(t, nil, func(slog.Record) { time.Sleep(400 * time.Millisecond) })
 		tel.Start()
 		for i := range 5 {
 			log.Info(fmt.Sprint(i))
@@ -184,6 +184,6 @@ func TestTelemetry_Close_waits_a_second_for_the_logger(t *testing.T) {
 		}
 		time.Sleep(time.Hour)
 		synctest.Wait()
-		wantLog(t, paper.take(), `level=INFO msg=0`, `level=INFO msg=1`, `level=INFO msg=2`) // the third was on its way
+		wantLog(t, buf.take(), `level=INFO msg=0`, `level=INFO msg=1`, `level=INFO msg=2`) // the third was in progress
 	})
 }

@@ -10,29 +10,27 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// failures are the log lines about attempts and runs that have failed.
-//
-// When a database is down, every handler that needs it fails, again and again, and all of them say the same. One line a
-// second is as good as thousands then. So a line is written at once if it is the first of its kind. Those that follow
-// within a second are held back; when the second is over the newest of them is written, and says how many were left out.
-type failures struct {
+// A failureLog logs failed attempts, rate limited to one record per second for each
+// distinct failure. The first is written immediately; each later second produces
+// the newest one and the number suppressed.
+type failureLog struct {
 	log *slog.Logger
 
-	mu     sync.Mutex          // guards recent
-	recent map[alike]*heldBack // of each kind that was written within the last second; nil once closed
+	mu     sync.Mutex                         // guards recent
+	recent map[failureKey]*suppressedFailures // failures logged within the last second; nil once closed
 }
 
-// Failures that have the same alike are of one kind.
-type alike struct{ message, task, text string }
+// A failureKey identifies duplicate failures.
+type failureKey struct{ message, task, text string }
 
-type heldBack struct {
+type suppressedFailures struct {
 	newest failure
 	n      int
 }
 
 type failure struct {
 	level slog.Level
-	alike
+	failureKey
 	stack string
 	run   *store.Run
 	next  time.Duration
@@ -40,11 +38,11 @@ type failure struct {
 
 const (
 	failuresEvery = time.Second
-	maxKinds      = 1000    // beyond these, only their message tells kinds apart
+	maxKinds      = 1000    // beyond this, failures are keyed by message only
 	maxText       = 1 << 10 // bytes of an error, and of a stack
 )
 
-// Keys of the lines.
+// Log attribute keys.
 const (
 	keyTask    = "task"
 	keyRun     = "run_id"
@@ -57,14 +55,14 @@ const (
 )
 
 const (
-	workerLost  = "worker of a run was lost"
-	interrupted = "attempt was interrupted, and its run begins again"
-	misfit      = "run waits for code that fits its steps"
-	unread      = "input cannot be read, no attempt is spent"
+	workerLost  = "worker lost during attempt"
+	interrupted = "attempt interrupted; run will restart"
+	misfit      = "workflow code does not match its recorded steps"
+	unread      = "cannot decode input; attempt not counted"
 )
 
-// Failed logs that an attempt at the run did not succeed. The run is as it was after that, and due again in next unless it
-// has failed for good. What somebody has canceled is not logged.
+// Failed logs an unsuccessful attempt, unless it was canceled. r is the run after
+// the attempt, and next is its retry delay.
 func (t *Telemetry) Failed(r *store.Run, outcome store.Outcome, next time.Duration) {
 	if t == nil || t.lines == nil {
 		return
@@ -78,10 +76,10 @@ func (t *Telemetry) Failed(r *store.Run, outcome store.Outcome, next time.Durati
 
 	switch {
 	case r.State == store.Failed:
-		f.level, f.message = slog.LevelError, "run failed for good"
+		f.level, f.message = slog.LevelError, "run failed permanently"
 	case outcome == store.OutcomeCrashed:
 		f.message = workerLost
-	case outcome == store.OutcomeInterrupted: // what went wrong before has no part in it
+	case outcome == store.OutcomeInterrupted: // omit the previous attempt's error
 		f.level, f.message, f.text = slog.LevelInfo, interrupted, ""
 	case outcome != store.OutcomeFailed && outcome != store.OutcomeRetryAfter && outcome != store.OutcomeUnreadable && outcome != store.OutcomeMisfit:
 		return
@@ -98,7 +96,7 @@ func (t *Telemetry) Failed(r *store.Run, outcome store.Outcome, next time.Durati
 		return
 	}
 
-	// Two stacks of one panic differ by the numbers in them, so they are no part of the kind.
+	// Stacks contain addresses, so exclude them from the key.
 	if panicked {
 		if text, stack, ok := strings.Cut(f.text, "\n\ngoroutine "); ok {
 			f.text, f.stack = text, cut("goroutine "+stack)
@@ -108,7 +106,7 @@ func (t *Telemetry) Failed(r *store.Run, outcome store.Outcome, next time.Durati
 	t.failures.add(f)
 }
 
-// cut returns at most maxText bytes of a text, and a mark if that is not all.
+// cut truncates text to maxText bytes.
 func cut(text string) string {
 	if len(text) <= maxText {
 		return text
@@ -117,28 +115,28 @@ func cut(text string) string {
 	return strings.ToValidUTF8(text[:maxText-len(mark)], "") + mark
 }
 
-func (l *failures) add(f failure) {
+func (l *failureLog) add(f failure) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.recent == nil {
 		return
 	}
-	kind := f.alike
+	kind := f.failureKey
 	if l.recent[kind] == nil && len(l.recent) >= maxKinds {
-		kind = alike{message: f.message}
+		kind = failureKey{message: f.message}
 	}
 	if h := l.recent[kind]; h != nil {
 		h.newest = f
 		h.n++
 		return
 	}
-	l.recent[kind] = new(heldBack)
+	l.recent[kind] = new(suppressedFailures)
 	l.write(f, 0)
 	time.AfterFunc(failuresEvery, func() { l.secondOver(kind) })
 }
 
-// secondOver writes what was held back of a kind, which begins another second.
-func (l *failures) secondOver(kind alike) {
+// secondOver flushes a key's suppressed failures and starts the next interval.
+func (l *failureLog) secondOver(kind failureKey) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	h := l.recent[kind]
@@ -152,8 +150,8 @@ func (l *failures) secondOver(kind alike) {
 	}
 }
 
-// close writes all that was held back.
-func (l *failures) close() {
+// close flushes all suppressed failures.
+func (l *failureLog) close() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, h := range l.recent {
@@ -164,16 +162,15 @@ func (l *failures) close() {
 	l.recent = nil
 }
 
-// release writes what was held back of a kind.
-func (l *failures) release(h *heldBack) {
+func (l *failureLog) release(h *suppressedFailures) {
 	held := *h
-	*h = heldBack{} // before it is written: that may release others
+	*h = suppressedFailures{} // first, since write may recurse
 	l.write(held.newest, held.n-1)
 }
 
-// write logs a failure, and how many of its kind were left out before it. What was held back of a run comes before its end: else the run would
-// seem to go on.
-func (l *failures) write(f failure, leftOut int) {
+// write logs a failure with the number suppressed. A run's suppressed attempts are
+// flushed before its final failure, to keep them in order.
+func (l *failureLog) write(f failure, leftOut int) {
 	r := f.run
 	if r.State == store.Failed {
 		for _, h := range l.recent {
@@ -184,17 +181,16 @@ func (l *failures) write(f failure, leftOut int) {
 	}
 
 	attrs := []slog.Attr{slog.String(keyTask, f.task), slog.String(keyRun, r.ID.String())}
-	if f.message != misfit { // such an attempt gives back its number
+	if f.message != misfit { // its attempt number is reused
 		attrs = append(attrs, slog.Uint64(keyAttempt, uint64(r.Attempt)))
 	}
 
 	if r.State != store.Failed {
-		// Attempts that were interrupted or snoozed have their numbers too, and use up no retry. Lost workers are counted
-		// apart from them, so such a line does not say how many attempts are left.
+		// Only handler failures count against the attempt limit.
 		if limit := r.Spec.Retry.Attempts; limit != store.Unlimited && !slices.Contains([]string{workerLost, interrupted, misfit, unread}, f.message) {
 			attrs = append(attrs, slog.Uint64(keyOf, uint64(r.Attempt)+uint64(limit-min(r.Failures, limit))))
 		}
-		if r.Due != store.Never { // else it is over but for its steps, which are undone
+		if r.Due != store.Never { // otherwise only its cleanup remains
 			attrs = append(attrs, slog.Duration(keyNext, f.next.Round(time.Millisecond)))
 		}
 	}
@@ -208,5 +204,5 @@ func (l *failures) write(f failure, leftOut int) {
 	if f.stack != "" {
 		attrs = append(attrs, slog.String(keyStack, f.stack))
 	}
-	l.log.LogAttrs(noSpan, f.level, f.message, attrs...) //nolint:sloglint // it is one of the few texts above
+	l.log.LogAttrs(noSpan, f.level, f.message, attrs...) //nolint:sloglint // it is one of the constants above
 }

@@ -5,9 +5,8 @@ import (
 	"go/token"
 )
 
-// CheckHeld reports functions that list a state while they hold its lock, that is, within
-// a call of View: with a million runs nothing else could happen meanwhile. cluster.Walk
-// lists it and lets go in between.
+// CheckHeld reports listings of the state inside View, which would hold the state
+// lock for too long. They must use cluster.Walk.
 func CheckHeld(fset *token.FileSet, sources []Source) []Fault {
 	var store []*ast.File
 	for _, src := range sources {

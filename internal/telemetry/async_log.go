@@ -1,0 +1,124 @@
+package telemetry
+
+import (
+	"context"
+	"log/slog"
+	"math"
+	"sync/atomic"
+	"time"
+)
+
+// An asyncLog delivers records to the application's handler on its own goroutine.
+// The handler's level is also queried there, and cached for a second.
+type asyncLog struct {
+	*deliveryQueue[logEntry]
+	to         slog.Handler
+	lowest     atomic.Int64 // cached minimum level
+	levelState atomic.Int32 // stale, refreshing or fresh
+}
+
+const (
+	stale int32 = iota // refreshed on next use
+	refreshing
+	fresh
+)
+
+// Queue capacity and level cache lifetime.
+const (
+	maxLines  = 1024
+	levelsFor = time.Second
+)
+
+// A logEntry is a queued record.
+type logEntry struct {
+	from   *logHandler
+	record slog.Record
+}
+
+func newAsyncLog(to slog.Handler) *asyncLog {
+	l := &asyncLog{to: to}
+	l.lowest.Store(math.MinInt64) // accept everything until the level is known
+	l.levelState.Store(refreshing)
+	l.deliveryQueue = newQueue(maxLines, l.write)
+	l.missed, l.begin = l.logDropped, l.refreshLevel
+	return l
+}
+
+// logger returns the logger that writes to the queue.
+func (l *asyncLog) logger() *slog.Logger { return slog.New(&logHandler{lines: l, made: l.to}) }
+
+func (l *asyncLog) enabled(level slog.Level) bool {
+	if l.levelState.Load() == stale && l.levelState.CompareAndSwap(stale, refreshing) {
+		l.wake()
+	}
+	return int64(level) >= l.lowest.Load()
+}
+
+// refreshLevel queries the handler's level if a refresh was requested.
+func (l *asyncLog) refreshLevel() {
+	if l.levelState.Load() != refreshing {
+		return
+	}
+	lowest := int64(math.MaxInt64)
+	for _, level := range [...]slog.Level{slog.LevelError, slog.LevelWarn, slog.LevelInfo, slog.LevelDebug} {
+		if l.to.Enabled(noSpan, level) {
+			lowest = int64(level)
+		}
+	}
+	l.lowest.Store(lowest)
+	l.levelState.Store(fresh)
+	time.AfterFunc(levelsFor, func() { l.levelState.Store(stale) })
+}
+
+func (l *asyncLog) write(v logEntry) { write(v.from.target(), v.record) }
+
+const keyLines = "lines" // a count
+
+// logDropped reports records lost to a full queue.
+func (l *asyncLog) logDropped(n int) {
+	r := slog.NewRecord(time.Now(), slog.LevelWarn, "log records dropped", 0)
+	r.AddAttrs(slog.Int(keyLines, n))
+	write(l.to, r)
+}
+
+func write(to slog.Handler, r slog.Record) {
+	if to.Enabled(noSpan, r.Level) {
+		_ = to.Handle(noSpan, r) // there is nowhere to report it
+	}
+}
+
+// A logHandler enqueues records. Values, attributes and groups are resolved on
+// delivery, since that runs application code.
+type logHandler struct {
+	lines *asyncLog
+	of    *logHandler                     // parent
+	with  func(slog.Handler) slog.Handler // derives this handler from the parent's
+	made  slog.Handler                    // accessed only by the queue's goroutine
+}
+
+// Enabled implements [slog.Handler].
+func (h *logHandler) Enabled(_ context.Context, level slog.Level) bool { return h.lines.enabled(level) }
+
+// Handle implements [slog.Handler].
+func (h *logHandler) Handle(_ context.Context, r slog.Record) error {
+	h.lines.put(logEntry{h, r.Clone()})
+	return nil
+}
+
+// WithAttrs implements [slog.Handler].
+func (h *logHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
+	return &logHandler{lines: h.lines, of: h, with: func(to slog.Handler) slog.Handler { return to.WithAttrs(attrs) }}
+}
+
+// WithGroup implements [slog.Handler].
+func (h *logHandler) WithGroup(name string) slog.Handler {
+	return &logHandler{lines: h.lines, of: h, with: func(to slog.Handler) slog.Handler { return to.WithGroup(name) }}
+}
+
+// target returns the application's handler for h.
+func (h *logHandler) target() slog.Handler {
+	if h.made == nil {
+		h.made = h.with(h.of.target())
+	}
+	return h.made
+}
