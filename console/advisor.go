@@ -3,69 +3,71 @@ package console
 import (
 	"bytes"
 	"cmp"
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
 	"net/http"
-	"net/url"
 	"path"
 	"reflect"
 	"strings"
-	"time"
 
 	"github.com/escapement-go/scheduler"
 )
 
-// advisor puts the application's advisor behind the gate of the console. What it answers is about all tenants and queues, so it is for those
-// who see all of them.
-func (a *api) advisor() http.Handler {
-	next := http.StripPrefix("/api/v1/advisor", a.config.Advisor)
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		route := route{method: r.Method, path: "advisor", action: Read, out: reflect.TypeFor[none]()}
-		switch {
-		case strings.HasSuffix(r.URL.Path, "/ask"):
-			route.action = ReadInput               // an answer may quote what runs have said
-			route.out = reflect.TypeFor[*stream]() // and take a while
-		case r.Method != http.MethodGet:
-			route.action = ChangeSchedule
-		}
+// advisorProxy applies the console's access control to [Config.Advisor]. The
+// advisor covers all tenants and queues, so it requires an unrestricted scope.
+type advisorProxy struct {
+	sched     *scheduler.Scheduler
+	admission *admission
+	denials   *denialLog
+	next      http.Handler
+}
 
-		q, end := a.begin(route, w, r)
-		defer end()
-		err := a.check(q)
-		if err == nil {
-			err = cmp.Or(rejectAsOf(q), a.checkPreconditions(q, nil))
-		}
-		if err == nil {
-			err = q.authorize(route.action, Target{})
-		}
-		if err == nil && !q.scope.all() {
-			err = errForbidden
-		}
-		if err == nil && route.action == ChangeSchedule && !strings.HasSuffix(r.URL.Path, "/reject") {
-			err = a.mayApprove(q, next) //nolint:contextcheck // q has it
-		}
-		if err != nil {
-			a.refused(q, err) //nolint:contextcheck // it is written down, though the caller may be gone
-			problemOf(err).write(w)
-			return
-		}
+// ServeHTTP authorizes a request and forwards it to the advisor.
+func (p *advisorProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	route := route{method: r.Method, path: "advisor", action: Read, out: reflect.TypeFor[none]()}
+	switch {
+	case strings.HasSuffix(r.URL.Path, "/ask"):
+		route.action = ReadInput               // the model may quote run logs
+		route.out = reflect.TypeFor[*stream]() // no request timeout
+	case r.Method != http.MethodGet:
+		route.action = ChangeSchedule
+	}
 
-		if route.action == ReadInput && q.authorize(ChangeSchedule, Target{}) != nil {
-			q.http.URL.RawQuery = strings.TrimSuffix("right=read&"+q.http.URL.RawQuery, "&") // nor may a model propose changes for the one who asks
-		}
-		if route.action == ReadInput || q.authorize(ReadInput, Target{}) == nil {
-			next.ServeHTTP(w, q.http)
-			return
-		}
-		said := overhear(next, q.http)
-		maps.Copy(w.Header(), said.header)
-		w.Header().Del("Content-Length")
-		w.WriteHeader(said.status)
-		_, _ = w.Write(withoutInputs(said.Bytes())) // the client may have gone
-	})
+	q, end := p.admission.begin(route, w, r)
+	defer end()
+	err := p.admission.check(q)
+	if err == nil {
+		err = cmp.Or(rejectAsOf(q), checkPreconditions(q, nil, nil))
+	}
+	if err == nil {
+		err = q.authorize(route.action, Target{})
+	}
+	if err == nil && !q.scope.unrestricted() {
+		err = errForbidden
+	}
+	if err == nil && route.action == ChangeSchedule && !strings.HasSuffix(r.URL.Path, "/reject") {
+		err = p.authorizeProposal(q) //nolint:contextcheck // q carries the context
+	}
+	if err != nil {
+		p.denials.record(q, err) //nolint:contextcheck // logged even after cancellation
+		problemOf(err).write(w)
+		return
+	}
+
+	if route.action == ReadInput && q.authorize(ChangeSchedule, Target{}) != nil {
+		q.http.URL.RawQuery = strings.TrimSuffix("right=read&"+q.http.URL.RawQuery, "&") // the model must not propose changes on this user's behalf
+	}
+	if route.action == ReadInput || q.authorize(ReadInput, Target{}) == nil {
+		p.next.ServeHTTP(w, q.http)
+		return
+	}
+	response := captureResponse(p.next, q.http)
+	maps.Copy(w.Header(), response.header)
+	w.Header().Del("Content-Length")
+	w.WriteHeader(response.status)
+	_, _ = w.Write(withoutInputs(response.Bytes())) // the client may have disconnected
 }
 
 // rejectAsOf keeps a historical page from reading or deciding current proposals.
@@ -77,54 +79,16 @@ func rejectAsOf(q *request) error {
 	return err
 }
 
-// A proposal of the advisor that nobody has decided about.
-type proposal struct {
-	Created time.Time
-}
-
-// proposed returns the open proposals. An advisor that hangs, or that tells the caller nothing, holds up nobody: its answer is for the next call.
-func (a *api) proposed(q *request) []proposal {
-	if a.config.Advisor == nil || !q.scope.all() {
-		return nil
-	}
-
-	const patience = 100 * time.Millisecond
-	hasty := *q
-	hasty.began = time.Now().Add(patience - moment)
-	list, err := a.proposals.get(&hasty, recent, func(ctx context.Context) ([]proposal, error) {
-		ctx, cancel := context.WithTimeout(ctx, longest) // else one that has hung once would never be asked again
-		defer cancel()
-
-		r := q.http.Clone(ctx)
-		r.Body, r.ContentLength = http.NoBody, 0
-		r.URL = &url.URL{Path: "/proposals", RawQuery: "state=open"}
-		said := overhear(a.config.Advisor, r)
-		if err := ctx.Err(); err != nil {
-			return nil, err
-		}
-
-		var answer struct{ List []proposal }
-		if said.status != http.StatusOK {
-			return nil, nil
-		}
-		err := json.Unmarshal(said.Bytes(), &answer)
-		return answer.List, err
-	})
-	if err != nil {
-		return nil
-	}
-	return list
-}
-
-// mayApprove asks whether the caller may do what a proposal would do to runs, queues and schedules, or take it back.
-func (a *api) mayApprove(q *request, advisor http.Handler) error {
+// authorizeProposal requires the permissions that applying or reverting a proposal
+// manually would need.
+func (p *advisorProxy) authorizeProposal(q *request) error {
 	r := q.http.Clone(q.ctx())
 	r.Method, r.Body, r.ContentLength = http.MethodGet, http.NoBody, 0
 	r.URL.Path, r.URL.RawPath, r.URL.RawQuery = path.Dir(r.URL.Path), "", ""
-	said := overhear(advisor, r)
+	response := captureResponse(p.next, r)
 
-	if said.status == http.StatusNotFound {
-		return fmt.Errorf("there is no such proposal: %w", scheduler.ErrNotFound)
+	if response.status == http.StatusNotFound {
+		return fmt.Errorf("unknown proposal: %w", scheduler.ErrNotFound)
 	}
 
 	var proposal struct {
@@ -135,11 +99,11 @@ func (a *api) mayApprove(q *request, advisor http.Handler) error {
 			Runs []scheduler.RunID
 		}
 	}
-	if said.status != http.StatusOK {
-		return fmt.Errorf("the advisor does not say what the proposal would do: status %d", said.status)
+	if response.status != http.StatusOK {
+		return fmt.Errorf("fetch proposal: advisor returned status %d", response.status)
 	}
-	if err := json.Unmarshal(said.Bytes(), &proposal); err != nil {
-		return fmt.Errorf("read what the proposal would do: %w", err)
+	if err := json.Unmarshal(response.Bytes(), &proposal); err != nil {
+		return fmt.Errorf("decode proposal: %w", err)
 	}
 
 	if proposal.Queue != "" {
@@ -147,7 +111,7 @@ func (a *api) mayApprove(q *request, advisor http.Handler) error {
 	}
 	act := proposal.Action
 	if proposal.Schedule != "" {
-		return a.mayChange(q, proposal.Schedule, proposal.Set, act.Do)
+		return p.authorizeSchedule(q, proposal.Schedule, proposal.Set, act.Do)
 	}
 	action, onRuns := map[string]Action{"retry": Retry, "cancel": Cancel}[act.Do]
 	if !onRuns {
@@ -159,12 +123,12 @@ func (a *api) mayApprove(q *request, advisor http.Handler) error {
 		}
 	}
 	for _, id := range act.Runs {
-		run, err := a.s.Get(q.ctx(), id)
+		run, err := p.sched.Get(q.ctx(), id)
 		if errors.Is(err, scheduler.ErrNotFound) {
-			continue // nothing happens to it
+			continue
 		}
 		if err == nil {
-			err = q.authorize(action, about(&run))
+			err = q.authorize(action, runTarget(&run))
 		}
 		if err != nil {
 			return err
@@ -173,11 +137,11 @@ func (a *api) mayApprove(q *request, advisor http.Handler) error {
 	return nil
 }
 
-// mayChange asks for a schedule what is asked of who changes it, or runs it, without an advisor.
-func (a *api) mayChange(q *request, id string, set Fields, do string) error {
-	was, err := a.lookUp(q.ctx(), id)
+// authorizeSchedule authorizes a proposal that changes or runs a schedule.
+func (p *advisorProxy) authorizeSchedule(q *request, id string, set Fields, do string) error {
+	prev, err := findSchedule(q.ctx(), p.sched, id)
 	if errors.Is(err, scheduler.ErrNotFound) {
-		was, err = scheduler.Schedule{ID: id}, nil // it would be new
+		prev, err = scheduler.Schedule{ID: id}, nil // the proposal creates it
 	}
 	if err != nil {
 		return err
@@ -186,39 +150,42 @@ func (a *api) mayChange(q *request, id string, set Fields, do string) error {
 	if do == "run" {
 		action = Enqueue
 	}
-	return q.mayAsk(action, set.about(&was), stepsOf(set["steps"]))
+	return q.authorizeWithSteps(action, set.targetAfter(&prev), parseSteps(set["steps"]))
 }
 
-// An overheard answer is not sent as it is.
-type overheard struct {
+// A bufferedResponse captures an HTTP response for inspection.
+type bufferedResponse struct {
 	bytes.Buffer
 	header http.Header
 	status int
 }
 
-func overhear(to http.Handler, r *http.Request) *overheard {
-	o := &overheard{header: make(http.Header), status: http.StatusOK}
+func captureResponse(to http.Handler, r *http.Request) *bufferedResponse {
+	o := &bufferedResponse{header: make(http.Header), status: http.StatusOK}
 	to.ServeHTTP(o, r)
 	return o
 }
 
-func (o *overheard) Header() http.Header    { return o.header }
-func (o *overheard) WriteHeader(status int) { o.status = status }
+func (o *bufferedResponse) Header() http.Header { return o.header }
 
-// withoutInputs hides the inputs of schedules in an answer of the advisor. What is not JSON is left out.
-func withoutInputs(answer []byte) []byte {
-	dec := json.NewDecoder(bytes.NewReader(answer))
+func (o *bufferedResponse) WriteHeader(status int) { o.status = status }
+
+// withoutInputs redacts schedule inputs in an advisor response. It returns nil for
+// invalid JSON.
+func withoutInputs(response []byte) []byte {
+	dec := json.NewDecoder(bytes.NewReader(response))
 	dec.UseNumber()
 	var v any
 	if dec.Decode(&v) != nil {
 		return nil
 	}
 	hideInputs(v)
-	data, _ := json.Marshal(v) //nolint:errchkjson // it was JSON
+	data, _ := json.Marshal(v) //nolint:errchkjson // decoded from JSON
 	return data
 }
 
-// hideInputs hides fields that are an input, and what a change of one was from and to. Steps have inputs, and a change has them as one text.
+// hideInputs redacts "input" fields, and both sides of a change to "input" or
+// "steps", which embeds inputs as a string.
 func hideInputs(v any) {
 	switch v := v.(type) {
 	case []any:

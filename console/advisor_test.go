@@ -15,8 +15,7 @@ import (
 	"github.com/escapement-go/scheduler/console"
 )
 
-// The advisor comes with the application. What it is asked goes through the same gate as all else.
-func TestAdvisor_is_behind_the_gate(t *testing.T) {
+func TestAdvisor_RequiresAuthorization(t *testing.T) {
 	advisor := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if call := r.Method + " " + r.URL.Path; call == "GET /proposals/p-23456" {
 			fmt.Fprint(w, `{"set": {"attempts": 3}}`)
@@ -31,7 +30,7 @@ func TestAdvisor_is_behind_the_gate(t *testing.T) {
 		}
 		return nil
 	}}
-	inBubble(t, conf, func(w *world) {
+	withConsole(t, conf, func(w *fixture) {
 		for _, x := range []struct {
 			allowed    console.Action
 			call, want string
@@ -42,32 +41,31 @@ func TestAdvisor_is_behind_the_gate(t *testing.T) {
 		} {
 			allowed = x.allowed
 			var got string
-			if w.ask(&got, x.call, "{}"); got != x.want {
+			if w.mustDo(&got, x.call, "{}"); got != x.want {
 				t.Errorf("%s reached the advisor as %q", x.call, got)
 			}
 			allowed = console.ReadAudit
 			if p := w.problem(x.call, "{}"); p.Status != http.StatusForbidden {
-				t.Errorf("%s, which is not allowed: %d %s", x.call, p.Status, p.Detail)
+				t.Errorf("%s: got %d %s, want 403", x.call, p.Status, p.Detail)
 			}
 		}
 		var meta struct{ Features []string }
 		allowed = console.Read
-		if w.ask(&meta, "GET meta", ""); meta.Features[0] != "advisor" {
+		if w.mustDo(&meta, "GET meta", ""); meta.Features[0] != "advisor" {
 			t.Errorf("features: %v", meta.Features)
 		}
 	})
 
 	conf.Authorize = nil
 	conf.Scope = func(*http.Request) console.Scope { return console.Scope{Tenants: []string{"acme"}} }
-	inBubble(t, conf, func(w *world) {
+	withConsole(t, conf, func(w *fixture) {
 		if p := w.problem("GET advisor/proposals", ""); p.Status != http.StatusForbidden {
-			t.Errorf("who sees one tenant: %d %s, want 403", p.Status, p.Detail)
+			t.Errorf("tenant scope: got %d %s, want 403", p.Status, p.Detail)
 		}
 	})
 }
 
-// A model that is asked may propose changes only for somebody who may change schedules.
-func TestAdvisor_proposes_nothing_for_who_may_only_read(t *testing.T) {
+func TestAdvisor_DisablesProposalsForReaders(t *testing.T) {
 	advisor := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { fmt.Fprintf(w, "%q", r.URL.Query().Get("right")) })
 	var allowed []console.Action
 	conf := console.Config{Advisor: advisor, Authorize: func(_ *http.Request, a console.Action, _ console.Target) error {
@@ -76,7 +74,7 @@ func TestAdvisor_proposes_nothing_for_who_may_only_read(t *testing.T) {
 		}
 		return nil
 	}}
-	inBubble(t, conf, func(w *world) {
+	withConsole(t, conf, func(w *fixture) {
 		for _, x := range []struct {
 			may        []console.Action
 			call, want string
@@ -87,14 +85,14 @@ func TestAdvisor_proposes_nothing_for_who_may_only_read(t *testing.T) {
 		} {
 			allowed = x.may
 			var got string
-			if w.ask(&got, x.call, "{}"); got != x.want {
-				t.Errorf("%s of who may %s reaches the advisor with the right %q, want %q", x.call, x.may, got, x.want)
+			if w.mustDo(&got, x.call, "{}"); got != x.want {
+				t.Errorf("%s with %s: right = %q, want %q", x.call, x.may, got, x.want)
 			}
 		}
 	})
 }
 
-func TestAdvisor_needs_the_rights_of_what_a_proposal_does(t *testing.T) {
+func TestAdvisor_ApprovalRequiresRunPermissions(t *testing.T) {
 	var proposal string
 	advisor := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, proposal) })
 	var allowed []console.Action
@@ -104,7 +102,7 @@ func TestAdvisor_needs_the_rights_of_what_a_proposal_does(t *testing.T) {
 		}
 		return nil
 	}}
-	inBubble(t, conf, func(w *world) {
+	withConsole(t, conf, func(w *fixture) {
 		one, two := w.greet("Mei"), w.greet("Ada")
 		for _, x := range []struct {
 			do    string
@@ -123,17 +121,17 @@ func TestAdvisor_needs_the_rights_of_what_a_proposal_does(t *testing.T) {
 			allowed = []console.Action{console.ChangeSchedule}
 			for _, more := range x.needs {
 				if p := w.problem("POST advisor/proposals/p-23456/approve", "{}"); p.Status != http.StatusForbidden {
-					t.Errorf("%s %d runs with %s alone: %d, want 403", x.do, len(x.runs), allowed, p.Status)
+					t.Errorf("%s %d runs with only %s: got %d, want 403", x.do, len(x.runs), allowed, p.Status)
 				}
 				allowed = append(allowed, more)
 			}
 			var got any
-			w.ask(&got, "POST advisor/proposals/p-23456/approve", "{}")
+			w.mustDo(&got, "POST advisor/proposals/p-23456/approve", "{}")
 		}
 	})
 }
 
-func TestAdvisor_needs_the_right_to_change_a_queue(t *testing.T) {
+func TestAdvisor_ApprovalRequiresQueuePermission(t *testing.T) {
 	advisor := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprint(w, `{"queue": "partner", "set": {"limit": 4}}`)
 	})
@@ -144,22 +142,21 @@ func TestAdvisor_needs_the_right_to_change_a_queue(t *testing.T) {
 		}
 		return nil
 	}}
-	inBubble(t, conf, func(w *world) {
+	withConsole(t, conf, func(w *fixture) {
 		for _, what := range []string{"approve", "revert"} {
 			call := "POST advisor/proposals/p-23456/" + what
 			may = false
 			if p := w.problem(call, "{}"); p.Status != http.StatusForbidden {
-				t.Errorf("%s without the right to change queues: %d, want 403", what, p.Status)
+				t.Errorf("%s without ChangeQueue: got %d, want 403", what, p.Status)
 			}
 			may = true
 			var got any
-			w.ask(&got, call, "{}")
+			w.mustDo(&got, call, "{}")
 		}
 	})
 }
 
-// Who may change some schedules approves nothing about the others.
-func TestAdvisor_needs_the_right_to_the_schedule(t *testing.T) {
+func TestAdvisor_ApprovalRequiresSchedulePermission(t *testing.T) {
 	var proposal string
 	advisor := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, proposal) })
 	var needs console.Action
@@ -170,7 +167,7 @@ func TestAdvisor_needs_the_right_to_the_schedule(t *testing.T) {
 		}
 		return nil
 	}}
-	inBubble(t, conf, func(w *world) {
+	withConsole(t, conf, func(w *fixture) {
 		for _, x := range []struct {
 			proposal string
 			needs    console.Action
@@ -187,12 +184,12 @@ func TestAdvisor_needs_the_right_to_the_schedule(t *testing.T) {
 			}
 			may = true
 			var got any
-			w.ask(&got, "POST advisor/proposals/p-23456/approve", "{}")
+			w.mustDo(&got, "POST advisor/proposals/p-23456/approve", "{}")
 		}
 	}, daily)
 }
 
-func TestAdvisor_hides_inputs(t *testing.T) {
+func TestAdvisor_HidesInputs(t *testing.T) {
 	advisor := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprint(w, `{"list": [{"set": {"input": {"pay": 4711}, "attempts": 3, "steps": [{"name": "a", "input": 4711}]},
 			"changes": [{"field": "input", "from": "default", "to": "{\"pay\": 4711}"}, {"field": "steps", "from": "default", "to": "4711"}]}]}`)
@@ -204,19 +201,18 @@ func TestAdvisor_hides_inputs(t *testing.T) {
 		}
 		return nil
 	}}
-	inBubble(t, conf, func(w *world) {
+	withConsole(t, conf, func(w *fixture) {
 		for _, may = range []bool{true, false} {
 			var got json.RawMessage
-			w.ask(&got, "GET advisor/proposals", "")
+			w.mustDo(&got, "GET advisor/proposals", "")
 			if shown := strings.Contains(string(got), "4711"); shown != may || !strings.Contains(string(got), `"attempts"`) {
-				t.Errorf("who may read inputs: %t; got %s", may, got)
+				t.Errorf("ReadInput allowed = %t: got %s", may, got)
 			}
 		}
 	})
 }
 
-// What the advisor proposes needs a person. One that hangs holds up nobody.
-func TestOverview_names_open_proposals(t *testing.T) {
+func TestOverview_ReportsProposalsWithoutBlocking(t *testing.T) {
 	var hangs, none atomic.Bool
 	advisor := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if hangs.Load() {
@@ -228,28 +224,28 @@ func TestOverview_names_open_proposals(t *testing.T) {
 			fmt.Fprint(w, `{"list": [{"created": "2000-01-01T00:00:00Z"}, {"created": "1999-12-31T00:00:00Z"}]}`)
 		}
 	})
-	inBubble(t, console.Config{Advisor: advisor}, func(w *world) {
-		var answer console.Overview
-		w.ask(&answer, "GET overview", "")
-		i := slices.IndexFunc(answer.Needs, func(n console.Need) bool { return n.Kind == "proposal" })
-		if i < 0 || answer.Needs[i].Values.Count != 2 || answer.Needs[i].Since.Year() != 1999 {
-			t.Errorf("needs are %+v, want two proposals", answer.Needs)
+	withConsole(t, console.Config{Advisor: advisor}, func(w *fixture) {
+		var response console.Overview
+		w.mustDo(&response, "GET overview", "")
+		i := slices.IndexFunc(response.Needs, func(n console.Need) bool { return n.Kind == "proposal" })
+		if i < 0 || response.Needs[i].Values.Count != 2 || response.Needs[i].Since.Year() != 1999 {
+			t.Errorf("alerts = %+v, want two proposals", response.Needs)
 		}
 
 		hangs.Store(true)
 		time.Sleep(time.Minute)
-		began := time.Now()
-		if w.ask(&answer, "GET overview", ""); time.Since(began) > time.Second {
-			t.Errorf("an advisor that hangs holds up the overview for %v", time.Since(began))
+		started := time.Now()
+		if w.mustDo(&response, "GET overview", ""); time.Since(started) > time.Second {
+			t.Errorf("hung advisor blocked the overview for %v", time.Since(started))
 		}
 
 		hangs.Store(false)
 		none.Store(true)
 		time.Sleep(time.Minute)
-		answer = console.Overview{}
-		w.ask(&answer, "GET overview", "")
-		if slices.ContainsFunc(answer.Needs, func(n console.Need) bool { return n.Kind == "proposal" }) {
-			t.Errorf("an advisor that has hung once is not asked again: %+v", answer.Needs)
+		response = console.Overview{}
+		w.mustDo(&response, "GET overview", "")
+		if slices.ContainsFunc(response.Needs, func(n console.Need) bool { return n.Kind == "proposal" }) {
+			t.Errorf("proposals not refreshed after a hang: %+v", response.Needs)
 		}
 	})
 }

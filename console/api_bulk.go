@@ -10,23 +10,23 @@ type bulkQuery struct {
 	runsFilter
 	Action string `query:"action"` // retry or cancel
 
-	may func(*scheduler.Run) bool // what was asked already; nil: nothing
+	allowed func(*scheduler.Run) bool // reuses earlier authorization decisions; may be nil
 }
 
-// A Preview says what an action on all runs that match would do.
+// A Preview is the result of a dry run of a bulk action.
 type Preview struct {
 	Matching int         `json:"matching"`
-	Will     int         `json:"will"`              // would be retried or canceled
-	Left     []LeftAlone `json:"left,omitempty"`    // are left alone, by reason
-	Refused  string      `json:"refused,omitempty"` // why the action is not allowed; "" if it is
-	Go       string      `json:"go"`                // the same call in Go, without a first part or a rate
-	Examples []Run       `json:"examples"`          // the first that it would be done to
+	Will     int         `json:"will"`              // runs that would be retried or canceled
+	Left     []LeftAlone `json:"left,omitempty"`    // runs that would be skipped, by reason
+	Refused  string      `json:"refused,omitempty"` // why permission would be denied; empty if allowed
+	Go       string      `json:"go"`                // equivalent Go code, ignoring first and rate
+	Examples []Run       `json:"examples"`          // up to five affected runs
 }
 
-// LeftAlone are runs to which nothing would be done.
+// LeftAlone counts the runs that a bulk action skips for one reason.
 type LeftAlone struct {
 	N      int    `json:"n"`
-	Reason string `json:"reason"` // step: it goes with its run; undone: steps of it were, so it cannot go on; not allowed; else its state
+	Reason string `json:"reason"` // "step" (follows its parent), "undone" (already compensated), "not allowed", or the run's state
 }
 
 type bulkInput struct {
@@ -34,11 +34,11 @@ type bulkInput struct {
 	Body bulk `body:""`
 }
 
-// bulk says how an action is done to many runs.
+// bulk holds the options of a bulk action.
 type bulk struct {
-	First int    `json:"first,omitempty"` // of a retry: so many first; the others only if these succeed. Default 0: all at once
-	Rate  int    `json:"rate,omitempty"`  // at most so many a second; default 0: no bound
-	Count int    `json:"count"`           // how many are expected, as the preview said; over 100 canceled runs it is needed
+	First int    `json:"first,omitempty"` // retry this many first, and the rest only if they succeed; 0 retries all
+	Rate  int    `json:"rate,omitempty"`  // maximum runs per second; 0 is unlimited
+	Count int    `json:"count"`           // expected number of runs, from the preview; required to cancel more than 100
 	Note  string `json:"note,omitempty"`
 }
 
@@ -46,12 +46,12 @@ type operationPath struct {
 	ID scheduler.RunID `path:"id"`
 }
 
-// An Operation is an action on many runs and how far it is.
+// An Operation reports the progress of a bulk action.
 type Operation struct {
 	ID       scheduler.RunID `json:"id"`
 	Action   string          `json:"action"` // retry or cancel
-	Filter   string          `json:"filter"` // as the address of a list has it
-	State    string          `json:"state"`  // first (waits for the first runs), running, stopping, done, stopped, failed
+	Filter   string          `json:"filter"` // the query string that selects the runs
+	State    string          `json:"state"`  // first (waiting for the initial batch), running, stopping, done, stopped or failed
 	User     string          `json:"user,omitempty"`
 	Note     string          `json:"note,omitempty"`
 	Expected int             `json:"expected"`

@@ -5,38 +5,39 @@ import (
 	"github.com/escapement-go/scheduler/internal/bridge"
 )
 
-// A Cluster is all nodes, and how the one is that answers.
+// A Cluster lists all nodes and workers, with the health of the serving node.
 type Cluster struct {
 	Nodes   []Node             `json:"nodes"`
-	Workers []scheduler.Worker `json:"workers"` // who executes runs
+	Workers []scheduler.Worker `json:"workers"`
 	Health  scheduler.Health   `json:"health"`
 	Stats   scheduler.Stats    `json:"stats"`
 
-	DiskUsed int64 `json:"disk_used,omitempty"` // bytes in the folder of the node that answers
-	DiskFree int64 `json:"disk_free,omitempty"` // bytes that can still be written there
+	DiskUsed int64 `json:"disk_used,omitempty"` // bytes in the serving node's data directory
+	DiskFree int64 `json:"disk_free,omitempty"` // bytes available on that volume
 }
 
-// A Node is a member of the cluster. Contact and clock are known to the leader alone, and absent where another node answers.
+// A Node is a cluster member. The contact, lag and clock fields are set only when
+// the leader serves the request.
 type Node struct {
 	ID       string `json:"id"`
 	Address  string `json:"address,omitempty"`
 	Voter    bool   `json:"voter"`
 	Leader   bool   `json:"leader,omitempty"`
 	Observer bool   `json:"observer,omitempty"`
-	Self     bool   `json:"self,omitempty"` // it has answered this call
+	Self     bool   `json:"self,omitempty"` // this node served the request
 
-	Contact     string  `json:"contact,omitempty"`      // how long ago the leader last heard from it
-	Behind      uint64  `json:"behind,omitempty"`       // how many entries of the log it has not applied yet
+	Contact     string  `json:"contact,omitempty"`      // time since its last contact with the leader
+	Behind      uint64  `json:"behind,omitempty"`       // log entries not yet applied
 	ClockOffset string  `json:"clock_offset,omitempty"` // how far its clock is ahead of the leader's
-	ClockError  string  `json:"clock_error,omitempty"`  // give or take this
-	ClockDrift  float64 `json:"clock_drift,omitempty"`  // seconds a second
+	ClockError  string  `json:"clock_error,omitempty"`  // uncertainty of the offset
+	ClockDrift  float64 `json:"clock_drift,omitempty"`  // in seconds per second
 }
 
 type nodePath struct {
 	ID string `path:"id"`
 }
 
-// Settings are the options that this node's application has given.
+// Settings lists the options configured on the serving node.
 type Settings struct {
 	Settings []bridge.Setting `json:"settings"`
 }

@@ -2,18 +2,18 @@ package console
 
 import "time"
 
-// none is the input or output of a call that has none.
+// none marks a route without input or output.
 type none struct{}
 
-// Meta is what a client has to know first.
+// Meta describes the server and the caller's permissions.
 type Meta struct {
 	Title    string    `json:"title,omitempty"`
 	User     string    `json:"user,omitempty"`
-	Zone     string    `json:"zone"`    // of schedules that name none
-	Version  string    `json:"version"` // of the application: its module's version or commit
-	Node     string    `json:"node"`    // that answers
+	Zone     string    `json:"zone"`    // default time zone of schedules
+	Version  string    `json:"version"` // the application's module version or commit
+	Node     string    `json:"node"`    // ID of the serving node
 	Now      time.Time `json:"now"`
 	ReadOnly bool      `json:"read_only"`
 	Allowed  []Action  `json:"allowed"`
-	Features []string  `json:"features"` // what has something behind it: the first words of the paths that are answered
+	Features []string  `json:"features"` // available features, mostly named by their first path segment
 }

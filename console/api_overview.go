@@ -6,67 +6,67 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// An Overview says whether everything is all right.
+// An Overview summarizes the scheduler's health and activity.
 type Overview struct {
-	Needs   []Need         `json:"needs"` // the worst first; none: all is on time
+	Needs   []Need         `json:"needs"` // alerts, most severe first
 	Figures Figures        `json:"figures"`
-	Next    []NextTick     `json:"next"`            // the next ticks of all schedules
-	Longest []Run          `json:"longest"`         // what has been running longest
-	Nodes   []Node         `json:"nodes,omitempty"` // absent for who sees a part of all runs
-	Queues  []Queue        `json:"queues"`          // those in which runs wait, the longest wait first
-	States  map[string]int `json:"states"`          // live runs by state, and those that ended in the last hour
+	Next    []NextTick     `json:"next"`            // upcoming ticks across all schedules
+	Longest []Run          `json:"longest"`         // longest-running runs
+	Nodes   []Node         `json:"nodes,omitempty"` // omitted for users with a restricted scope
+	Queues  []Queue        `json:"queues"`          // queues with a backlog, longest wait first
+	States  map[string]int `json:"states"`          // runs enqueued in the last hour, by state
 
-	Counting bool `json:"counting,omitempty"` // some of it is not known yet, since the history has to be read first: ask again in a moment
+	Counting bool `json:"counting,omitempty"` // the response is partial because history is still loading; retry shortly
 }
 
-// A Need is something that a person should look at. Kind and Values say what it is, for a client that has its own words;
-// Title and Text say it in English.
+// A Need is an alert that requires an operator's attention. Title and Text are in
+// English; clients can localize it from Kind and Values.
 type Need struct {
 	Kind   string    `json:"kind"`  // health, cause, ticks, queue, no_worker, person, proposal
 	Level  string    `json:"level"` // failed, warn, blocked, person
 	Since  time.Time `json:"since,omitzero"`
 	Title  string    `json:"title"`
 	Text   string    `json:"text,omitempty"`
-	Proof  string    `json:"proof,omitempty"` // an error's text, as it was written
+	Proof  string    `json:"proof,omitempty"` // the underlying error message
 	Values NeedAbout `json:"values"`
 }
 
-// NeedAbout is what a need is about.
+// NeedAbout holds the details of an alert.
 type NeedAbout struct {
 	Task     string          `json:"task,omitempty"`
 	Queue    string          `json:"queue,omitempty"`
 	Schedule string          `json:"schedule,omitempty"`
 	Node     string          `json:"node,omitempty"`
 	Run      scheduler.RunID `json:"run,omitzero"`
-	Cause    string          `json:"cause,omitempty"`   // a filter for runs
-	Signal   string          `json:"signal,omitempty"`  // that a run waits for
-	Outcome  string          `json:"outcome,omitempty"` // of ticks
-	Count    int             `json:"count,omitempty"`   // runs or ticks
-	Failed   int             `json:"failed,omitempty"`  // of these, for good
+	Cause    string          `json:"cause,omitempty"`   // value for the cause filter
+	Signal   string          `json:"signal,omitempty"`  // name of the awaited signal
+	Outcome  string          `json:"outcome,omitempty"` // outcome of the latest affected tick
+	Count    int             `json:"count,omitempty"`   // number of affected runs, ticks or proposals
+	Failed   int             `json:"failed,omitempty"`  // runs that failed permanently
 	Retrying int             `json:"retrying,omitempty"`
-	Limit    int             `json:"limit,omitempty"` // of the queue
-	Wait     string          `json:"wait,omitempty"`  // a duration; of ticks: how long the run has taken that holds them up
-	Usual    string          `json:"usual,omitempty"` // of ticks: how long half of the runs take
+	Limit    int             `json:"limit,omitempty"` // the queue's concurrency limit
+	Wait     string          `json:"wait,omitempty"`  // longest queue wait; for ticks, the age of the run that blocks them
+	Usual    string          `json:"usual,omitempty"` // for ticks, the median run duration
 }
 
-// Figures are of the last 15 minutes; Usual is what this hour was like on the days before.
+// Figures holds metrics for the last 15 minutes.
 type Figures struct {
-	PerSecond   float64 `json:"per_second"`   // runs that ended
-	FailedShare float64 `json:"failed_share"` // of them, from 0 to 1
+	PerSecond   float64 `json:"per_second"`   // runs finished per second
+	FailedShare float64 `json:"failed_share"` // fraction of them that failed, from 0 to 1
 	Lateness50  string  `json:"lateness_p50,omitempty"`
-	Lateness99  string  `json:"lateness_p99,omitempty"` // from due to started
-	LongestWait string  `json:"longest_wait,omitempty"` // of a run that is ready now
+	Lateness99  string  `json:"lateness_p99,omitempty"` // delay between due time and start
+	LongestWait string  `json:"longest_wait,omitempty"` // among runs that are ready now
 
-	Usual *UsualFigures `json:"usual,omitempty"` // absent until there is a day to compare with
+	Usual *UsualFigures `json:"usual,omitempty"` // omitted until there is a day of history
 }
 
-// UsualFigures are what to compare with.
+// UsualFigures is the baseline for [Figures]: the same hour on previous days.
 type UsualFigures struct {
 	PerSecond   float64 `json:"per_second"`
 	FailedShare float64 `json:"failed_share"`
 }
 
-// A NextTick is a tick to come.
+// A NextTick is an upcoming tick of a schedule.
 type NextTick struct {
 	Schedule string    `json:"schedule"`
 	Task     string    `json:"task"`
@@ -78,20 +78,20 @@ type pulseQuery struct {
 	runsFilter
 }
 
-// A Pulse has one entry for each minute, also for those in which nothing happened.
+// A Pulse is a per-minute time series of runs, including empty minutes.
 type Pulse struct {
-	From    time.Time `json:"from"`    // the beginning of the first minute
-	Minutes []Minute  `json:"minutes"` // the last one is not over yet
-	Soon    []Coming  `json:"soon"`    // ticks of the coming minutes
+	From    time.Time `json:"from"`    // start of the first minute
+	Minutes []Minute  `json:"minutes"` // the last minute is incomplete
+	Soon    []Coming  `json:"soon"`    // ticks in the next 15 minutes
 }
 
-// A Minute counts the runs that were due in it.
+// A Minute counts the runs enqueued in one minute.
 type Minute struct {
 	N      int `json:"n"`
-	Failed int `json:"failed,omitempty"` // that have failed at least once, and have not succeeded since
+	Failed int `json:"failed,omitempty"` // runs that have failed or are retrying
 }
 
-// Coming are ticks of one minute to come.
+// Coming counts the ticks in one upcoming minute.
 type Coming struct {
 	At time.Time `json:"at"`
 	N  int       `json:"n"`

@@ -6,49 +6,50 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// Queues are all queues, by name, and the tenants that are configured or have live runs.
+// Queues lists all queues by name, and the tenants that are configured or have
+// unfinished runs.
 type Queues struct {
 	Queues  []Queue                 `json:"queues"`
 	Tenants []scheduler.TenantStats `json:"tenants,omitempty"`
 }
 
-// A Queue is [scheduler.QueueStats] with how long its runs wait.
+// A Queue extends [scheduler.QueueStats] with details of its backlog.
 type Queue struct {
 	scheduler.QueueStats
 
-	Ready    int `json:"ready,omitempty"`    // of those that wait: could start now
-	Retrying int `json:"retrying,omitempty"` // of those that wait: try again later
-	Later    int `json:"later,omitempty"`    // of those that wait: are due later
+	Ready    int `json:"ready,omitempty"`    // waiting runs that are due
+	Retrying int `json:"retrying,omitempty"` // waiting runs in retry backoff
+	Later    int `json:"later,omitempty"`    // waiting runs that are not yet due
 
-	// Gates has the due runs by the gate that holds them: queue_limit, key_limit, queue_rate and the others of [scheduler.Gate], worker for those
-	// that only need a free slot.
+	// Gates counts due runs by the [scheduler.Gate] that blocks them, such as
+	// queue_limit or queue_rate. Runs under "worker" only need a free slot.
 	Gates map[string]int `json:"gates,omitempty"`
 
-	Longest string `json:"longest,omitempty"` // how long the run waits that has waited longest
-	Oldest  *Run   `json:"oldest,omitempty"`  // that run
-	Ended   []int  `json:"ended,omitempty"`   // runs of the last hour that have ended, by the minute in which they were asked for
+	Longest string `json:"longest,omitempty"` // wait time of the oldest ready run
+	Oldest  *Run   `json:"oldest,omitempty"`  // the oldest ready run
+	Ended   []int  `json:"ended,omitempty"`   // finished runs of the last hour, by minute enqueued
 }
 
 type demandQuery struct {
-	Queue  []string `query:"queue"`  // only these; default: all
-	Within string   `query:"within"` // the time in which all that is ready is to have started; default 1m
+	Queue  []string `query:"queue"`  // queues to include; default all
+	Within string   `query:"within"` // target time for starting all ready runs; default 1m
 }
 
-// Demands is how many runs at a time the workers should take, in the form that an autoscaler reads.
+// Demands reports the worker concurrency needed, for use by an autoscaler.
 type Demands struct {
-	Slots  int      `json:"slots"` // of all these queues
+	Slots  int      `json:"slots"` // total across the listed queues
 	Queues []Demand `json:"queues"`
 }
 
-// A Demand is [scheduler.Demand] of a queue.
+// A Demand is the JSON form of [scheduler.Demand].
 type Demand struct {
 	Queue   string `json:"queue"`
 	Slots   int    `json:"slots"`
-	Running int    `json:"running"` // runs that workers have
+	Running int    `json:"running"` // runs leased to workers
 	Ready   int    `json:"ready"`   // due runs that more workers would start
-	Held    int    `json:"held"`    // due runs that wait for a limit, a rate or a pause
-	Oldest  string `json:"oldest"`  // how long the first due run has waited
-	Work    string `json:"work"`    // how long the due runs will take, one after the other
+	Held    int    `json:"held"`    // due runs blocked by a concurrency limit, rate limit or pause
+	Oldest  string `json:"oldest"`  // wait time of the oldest due run
+	Work    string `json:"work"`    // estimated total duration of the due runs
 }
 
 type queuePath struct {
@@ -64,13 +65,14 @@ type queueInput struct {
 	Body queueBounds `body:""`
 }
 
-// queueBounds are what can be set of a queue, as in [scheduler.Queue]. What is not there stays as it is, and 0 or {} lifts a bound.
+// queueBounds is a partial update of a [scheduler.Queue]. Omitted fields are
+// unchanged; 0 or {} removes a limit.
 type queueBounds struct {
-	Limit      *int               `json:"limit,omitempty"`       // runs at a time, over all nodes
-	KeyLimit   *int               `json:"key_limit,omitempty"`   // the same for the runs of each key
-	Rate       *scheduler.Rate    `json:"rate,omitempty"`        // of starts: {"n": 10, "per": "1m", "burst": 2}
-	KeyRate    *scheduler.Rate    `json:"key_rate,omitempty"`    // the same for the runs of each key
-	MaxWaiting *int               `json:"max_waiting,omitempty"` // more calls are refused
+	Limit      *int               `json:"limit,omitempty"`       // cluster-wide concurrency limit
+	KeyLimit   *int               `json:"key_limit,omitempty"`   // the same limit, per key
+	Rate       *scheduler.Rate    `json:"rate,omitempty"`        // start rate limit: {"n": 10, "per": "1m", "burst": 2}
+	KeyRate    *scheduler.Rate    `json:"key_rate,omitempty"`    // the same limit, per key
+	MaxWaiting *int               `json:"max_waiting,omitempty"` // enqueues beyond this backlog are rejected
 	Breaker    *scheduler.Breaker `json:"breaker,omitempty"`     // {"share": 0.8, "min": 20, "within": "1m"}
 	Routing    *scheduler.Routing `json:"routing,omitempty"`     // least_loaded, round_robin, weighted, key
 }
@@ -80,18 +82,19 @@ type tenantInput struct {
 	Body tenantBounds `body:""`
 }
 
-// tenantBounds are all that holds for a tenant, as in [scheduler.Tenant]. What is not there is as the tenant that it is like has it.
+// tenantBounds replaces the settings of a [scheduler.Tenant]. Omitted fields are
+// inherited from the tenant named in like.
 type tenantBounds struct {
-	Like         string         `json:"like,omitempty"`          // another tenant, such as that of a tier
-	Weight       int            `json:"weight,omitempty"`        // of its share of the workers
-	Limit        int            `json:"limit,omitempty"`         // runs at a time; -1: no limit, whatever others have
-	Rate         scheduler.Rate `json:"rate,omitzero"`           // of starts: {"n": 10, "per": "1m"}
-	MaxWaiting   int            `json:"max_waiting,omitempty"`   // runs; -1 likewise
-	MaxSchedules int            `json:"max_schedules,omitempty"` // whose runs are the tenant's; -1 likewise
-	Calls        scheduler.Rate `json:"calls,omitzero"`          // runs asked for, and schedules set
+	Like         string         `json:"like,omitempty"`          // tenant to inherit from, such as a pricing tier
+	Weight       int            `json:"weight,omitempty"`        // fair-share weight
+	Limit        int            `json:"limit,omitempty"`         // concurrency limit; -1 is unlimited
+	Rate         scheduler.Rate `json:"rate,omitzero"`           // start rate limit: {"n": 10, "per": "1m"}
+	MaxWaiting   int            `json:"max_waiting,omitempty"`   // maximum waiting runs; -1 is unlimited
+	MaxSchedules int            `json:"max_schedules,omitempty"` // maximum schedules; -1 is unlimited
+	Calls        scheduler.Rate `json:"calls,omitzero"`          // rate limit on enqueues and schedule changes
 }
 
-// Calendars are the named calendars.
+// Calendars lists the names of the stored calendars.
 type Calendars struct {
 	Calendars []string `json:"calendars"`
 }
@@ -105,12 +108,13 @@ type calendarInput struct {
 	Body calendar `body:""`
 }
 
-// calendar is the times of all its parts together.
+// calendar excludes the union of its parts.
 type calendar struct {
 	Except []calendarPart `json:"except"`
 }
 
-// calendarPart has the form of "except" in a schedule file; one of its kinds is set.
+// calendarPart is one "except" entry, as in a schedule file. Set days, from and to,
+// window and length, or ics.
 type calendarPart struct {
 	Days   []string  `json:"days,omitempty"` // 2026-12-25
 	From   time.Time `json:"from,omitzero"`

@@ -7,17 +7,18 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// A Run is [scheduler.Run] with what lists need. Lists leave out input, result and attempts.
+// A Run extends [scheduler.Run] with display fields. Lists omit the input, result
+// and attempts.
 type Run struct {
 	scheduler.Run
 
-	Retrying bool   `json:"retrying,omitempty"` // scheduled, after a failure
-	Gist     string `json:"gist,omitempty"`     // the first plain fields of the input: "order=4711 amount=5"
-	Cause    string `json:"cause,omitempty"`    // of the failure: the same for all runs that fail alike
+	Retrying bool   `json:"retrying,omitempty"` // waiting for a retry after a failure
+	Gist     string `json:"gist,omitempty"`     // the input's first scalar fields: "order=4711 amount=5"
+	Cause    string `json:"cause,omitempty"`    // error fingerprint, shared by runs with similar errors
 }
 
-// runsFilter are the parameters that choose runs: the same for lists, counts and actions on many. Those that may have
-// several values take them after each other ("state=failed&state=retrying") or with commas.
+// runsFilter holds the query parameters that select runs for lists, counts and bulk
+// actions. List parameters may be repeated or comma-separated.
 type runsFilter struct {
 	State    []string          `query:"state"` // scheduled, retrying (scheduled after a failure), blocked, ready, assigned, running, succeeded, failed, canceled, expired, skipped
 	Task     []string          `query:"task"`
@@ -27,28 +28,28 @@ type runsFilter struct {
 	Parent   scheduler.RunID   `query:"parent"` // only steps of this run
 	Cause    string            `query:"cause"`
 	Meta     map[string]string `query:"meta."` // meta.order=4711
-	Text     string            `query:"text"`  // in the input, error or result
-	From     time.Time         `query:"from"`  // of the time in the run's ID
-	To       time.Time         `query:"to"`    // not included
-	Took     string            `query:"took"`  // at least so long: 10s
+	Text     string            `query:"text"`  // substring of the input, error or result
+	From     time.Time         `query:"from"`  // earliest enqueue time, taken from the run ID
+	To       time.Time         `query:"to"`    // exclusive
+	Took     string            `query:"took"`  // minimum duration, such as 10s
 }
 
 type runsQuery struct {
 	runsFilter
-	ID    []string `query:"id"`    // only these runs, up to 50; other filters are ignored then. The last six digits or more are enough
+	ID    []string `query:"id"`    // up to 50 IDs, or suffixes of at least six digits; excludes other filters
 	Limit int      `query:"limit"` // default 50, at most 500
-	After string   `query:"after"` // "next" of the page before
+	After string   `query:"after"` // "next" from the previous page
 }
 
 // A RunPage is a page of runs.
 type RunPage struct {
 	Runs     []Run     `json:"runs"`
-	Next     string    `json:"next,omitempty"`    // for the next page; absent on the last
-	Total    *int      `json:"total,omitempty"`   // of all that match; absent where counting would take too long
-	Searched time.Time `json:"searched,omitzero"` // how far back a search has looked that ran out of its time; go on with "next"
+	Next     string    `json:"next,omitempty"`    // cursor for the next page; omitted on the last
+	Total    *int      `json:"total,omitempty"`   // number of matches; omitted if too slow to count
+	Searched time.Time `json:"searched,omitzero"` // how far back a timed-out search got; continue with "next"
 }
 
-// Runs is a list of runs that belong together.
+// Runs is an unpaginated list of runs.
 type Runs struct {
 	Runs []Run `json:"runs"`
 }
@@ -56,55 +57,55 @@ type Runs struct {
 type runPath struct {
 	ID scheduler.RunID `path:"id"`
 
-	run scheduler.Run // found by target
+	run scheduler.Run // set by target
 }
 
-// An Explanation says why a run is where it is.
+// An Explanation describes why a run is in its current state.
 type Explanation struct {
-	Reason string           `json:"reason"`          // a sentence
-	Gates  []scheduler.Gate `json:"gates,omitempty"` // what a waiting run has to pass, in order; the first closed one holds it
-	Ahead  int              `json:"ahead,omitempty"` // how many runs of its queue come before it; from 1,000 on nobody counts
+	Reason string           `json:"reason"`          // human-readable summary
+	Gates  []scheduler.Gate `json:"gates,omitempty"` // conditions for starting, in order; the first closed one blocks the run
+	Ahead  int              `json:"ahead,omitempty"` // runs ahead of it in the queue, capped at 1,000
 	Run    Run              `json:"run"`
 
-	Question scheduler.RunID `json:"question,omitzero"` // the step that waits for a signal: an answer to it answers no later question of the run
+	Question scheduler.RunID `json:"question,omitzero"` // the step awaiting a signal; signal this ID to avoid answering a later wait
 }
 
-type submitOne struct {
+type enqueueInput struct {
 	Body submission `body:""`
 }
 
-type submitMany struct {
+type enqueueManyInput struct {
 	Body submissions `body:""`
 }
 
-// submission asks for a run. A field has the project's word and a common one; one of both is enough.
+// submission is a request to enqueue a run.
 type submission struct {
 	Task    string          `json:"task,omitempty"`
-	Name    string          `json:"name,omitempty"` // the same as task
+	Name    string          `json:"name,omitempty"` // alias of task
 	Input   json.RawMessage `json:"input,omitempty"`
-	Payload json.RawMessage `json:"payload,omitempty"` // the same as input
+	Payload json.RawMessage `json:"payload,omitempty"` // alias of input
 
 	At        time.Time         `json:"at,omitzero"`
-	In        string            `json:"in,omitempty"` // a duration, such as 90s
+	In        string            `json:"in,omitempty"` // delay, such as 90s; excludes at
 	Timeout   string            `json:"timeout,omitempty"`
 	ExpireIn  string            `json:"expire_after,omitempty"`
 	Queue     string            `json:"queue,omitempty"`
 	Tenant    string            `json:"tenant,omitempty"`
 	Priority  string            `json:"priority,omitempty"` // low, normal, high, critical
 	Attempts  int               `json:"attempts,omitempty"`
-	Unique    string            `json:"unique,omitempty"`     // only one run of the task with this key at a time
-	UniqueFor string            `json:"unique_for,omitempty"` // the key is held so long at least
+	Unique    string            `json:"unique,omitempty"`     // allows one unfinished run of the task per key
+	UniqueFor string            `json:"unique_for,omitempty"` // minimum time to hold the unique key
 	Meta      map[string]string `json:"meta,omitempty"`
-	ID        scheduler.RunID   `json:"id,omitzero"` // a UUID of version 7; the same as Idempotency-Key
+	ID        scheduler.RunID   `json:"id,omitzero"` // a UUIDv7; takes precedence over Idempotency-Key
 
-	of scheduler.Task[json.RawMessage, json.RawMessage] // see settle
+	task scheduler.Task[json.RawMessage, json.RawMessage] // set by applyDefaults
 }
 
 type submissions struct {
 	Runs []submission `json:"runs"`
 }
 
-type signalBody struct {
+type signalInput struct {
 	runPath
 	Name  string          `path:"name"`
 	Value json.RawMessage `body:""` // for an approval {"approved": true, "note": "…"}; "by" is the user
@@ -115,13 +116,13 @@ type tallyQuery struct {
 	By []string `query:"by"` // state, task, queue, tenant, cause, minute, hour
 }
 
-// A Tally counts runs.
+// A Tally holds grouped run counts.
 type Tally struct {
 	Total  int     `json:"total"`
-	Counts []Count `json:"counts"` // the largest first; by time: in order
+	Counts []Count `json:"counts"` // ordered by time, then largest first
 }
 
-// A Count is how many runs have the same values. Only the fields that were asked for are set.
+// A Count is the size of one group of runs. Only the grouping fields are set.
 type Count struct {
 	Time   time.Time `json:"time,omitzero"`
 	State  string    `json:"state,omitempty"`
@@ -130,7 +131,7 @@ type Count struct {
 	Tenant string    `json:"tenant,omitempty"`
 	Cause  string    `json:"cause,omitempty"`
 	N      int       `json:"n"`
-	Took50 string    `json:"took_p50,omitempty"` // half of them took no longer
+	Took50 string    `json:"took_p50,omitempty"` // median duration
 	Took99 string    `json:"took_p99,omitempty"`
 }
 
@@ -139,44 +140,44 @@ type causesQuery struct {
 	Limit int `query:"limit"` // default 20
 }
 
-// Causes are reasons for which runs fail, the most frequent first.
+// Causes lists failure causes, most frequent first.
 type Causes struct {
 	Causes []Cause `json:"causes"`
 }
 
-// A Cause is what the errors of failed attempts have in common.
+// A Cause is a group of runs that failed with similar errors.
 type Cause struct {
-	Cause    string          `json:"cause"` // for the filter of runs
+	Cause    string          `json:"cause"` // value for the cause filter
 	Task     string          `json:"task"`
-	Queue    string          `json:"queue"` // of the newest run
-	Error    string          `json:"error"` // of the newest run
+	Queue    string          `json:"queue"` // from the newest run
+	Error    string          `json:"error"` // from the newest run
 	N        int             `json:"n"`
-	Failed   int             `json:"failed"`   // for good
-	Retrying int             `json:"retrying"` // try again later
+	Failed   int             `json:"failed"`   // runs that failed permanently
+	Retrying int             `json:"retrying"` // runs waiting for a retry
 	First    time.Time       `json:"first,omitzero"`
 	Last     time.Time       `json:"last,omitzero"`
-	Run      scheduler.RunID `json:"run"` // the newest
+	Run      scheduler.RunID `json:"run"` // the newest run
 }
 
-// Tasks are the tasks that are known.
+// Tasks lists the tasks of recent runs, schedules and workers.
 type Tasks struct {
 	Tasks []Task `json:"tasks"`
 }
 
-// A Task is what is known of a task by its recent runs.
+// A Task summarizes a task's runs over the last day.
 type Task struct {
 	Task      string   `json:"task"`
 	Queues    []string `json:"queues,omitempty"`
 	Schedules []string `json:"schedules,omitempty"`
-	Workers   []string `json:"workers,omitempty"` // that have a handler for it; absent for who sees a part of all runs
+	Workers   []string `json:"workers,omitempty"` // workers with a handler; omitted for users with a restricted scope
 	N         int      `json:"n"`
 	Failed    int      `json:"failed,omitempty"`
 	Took50    string   `json:"took_p50,omitempty"`
 	Took99    string   `json:"took_p99,omitempty"`
 
-	// What the task says for all of its runs. Only a node that has a handler for it knows this.
+	// The task's defaults, set only if the serving node has its handler.
 	Queue    string `json:"queue,omitempty"`
 	Tenant   string `json:"tenant,omitempty"`
-	Timeout  string `json:"timeout,omitempty"`  // of an attempt
-	Attempts int    `json:"attempts,omitempty"` // before it has failed for good; 2147483647: no bound
+	Timeout  string `json:"timeout,omitempty"`  // per attempt
+	Attempts int    `json:"attempts,omitempty"` // maximum attempts; 2147483647 is unlimited
 }

@@ -7,48 +7,48 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// Schedules are all schedules.
+// Schedules lists the schedules in the caller's scope.
 type Schedules struct {
 	Schedules []Schedule `json:"schedules"`
 }
 
 type schedulesQuery struct {
-	Last int `query:"last"` // as many past ticks of each; default 40, at most 200
-	Soon int `query:"soon"` // as many coming ones; default 6, at most 50
+	Last int `query:"last"` // recent ticks per schedule; default 40, at most 200
+	Soon int `query:"soon"` // upcoming ticks per schedule; default 6, at most 50
 }
 
-// A Schedule is [scheduler.Schedule] with how it fared.
+// A Schedule extends [scheduler.Schedule] with its recent and upcoming ticks.
 type Schedule struct {
 	scheduler.Schedule
 
-	Says     Words       `json:"says"`               // its trigger, in plain words
-	Zone     string      `json:"zone,omitempty"`     // of its ticks; absent if none is to come
-	Last     []Mark      `json:"last,omitempty"`     // its last ticks, the oldest first
-	Soon     []time.Time `json:"soon,omitempty"`     // its next ticks
-	Took     string      `json:"took,omitempty"`     // half of its runs take no longer
-	Findings []Finding   `json:"findings,omitempty"` // what is probably not meant
-	Since    string      `json:"since,omitempty"`    // in a list of the past: "deleted" or "changed" if it is not there any more, or is another one now
+	Says     Words       `json:"says"`               // description of the trigger
+	Zone     string      `json:"zone,omitempty"`     // time zone; omitted if there is no next tick
+	Last     []Mark      `json:"last,omitempty"`     // recent ticks, oldest first
+	Soon     []time.Time `json:"soon,omitempty"`     // upcoming ticks
+	Took     string      `json:"took,omitempty"`     // median run duration
+	Findings []Finding   `json:"findings,omitempty"` // lint findings
+	Since    string      `json:"since,omitempty"`    // with as_of: whether it has since been "deleted" or "changed"
 
-	Definition Fields `json:"definition,omitempty"` // all that defines it. Only one schedule alone has it
+	Definition Fields `json:"definition,omitempty"` // full definition; omitted in lists
 }
 
-// Words say the same in each language of the console.
+// Words holds one description in each supported language.
 type Words struct {
 	English string `json:"en"`
 	Chinese string `json:"zh"`
 }
 
-// A Mark is a tick as a strip draws it.
+// A Mark is the summary of a tick shown in timelines.
 type Mark struct {
 	At      time.Time             `json:"at"`
 	Outcome scheduler.TickOutcome `json:"outcome"`
 	Late    string                `json:"late,omitempty"`
 	Run     scheduler.RunID       `json:"run,omitzero"`
-	State   string                `json:"state,omitempty"` // of the run that the tick has made
-	Trial   bool                  `json:"trial,omitempty"` // it ran the version on trial
+	State   string                `json:"state,omitempty"` // state of the tick's run
+	Trial   bool                  `json:"trial,omitempty"` // the tick ran the canary version
 }
 
-// A Finding is something that is probably not meant.
+// A Finding is a likely mistake reported by the schedule linter.
 type Finding struct {
 	Schedule string `json:"schedule,omitempty"`
 	Rule     string `json:"rule"`
@@ -56,7 +56,7 @@ type Finding struct {
 	Text     string `json:"text"`
 }
 
-// Findings are what is probably wrong with all schedules, the worst first.
+// Findings lists the lint findings of all schedules, most severe first.
 type Findings struct {
 	Findings []Finding `json:"findings"`
 }
@@ -64,18 +64,18 @@ type Findings struct {
 type schedulePath struct {
 	ID string `path:"id"`
 
-	found scheduler.Schedule // by target
+	schedule scheduler.Schedule // set by target
 }
 
-type defineInput struct {
+type upsertScheduleInput struct {
 	Body Fields `body:""`
 
-	id string // by target
+	id string // set by target
 }
 
-type scheduleBody struct {
+type updateScheduleInput struct {
 	schedulePath
-	Fields Fields `body:""` // those that are not there stay as they are, and null sets one back to its default
+	Fields Fields `body:""` // omitted fields are unchanged; null restores the default
 }
 
 type backfillInput struct {
@@ -83,14 +83,14 @@ type backfillInput struct {
 	Body backfill `body:""`
 }
 
-// backfill is a span of ticks to run.
+// backfill is a time range whose ticks should run.
 type backfill struct {
 	From time.Time `json:"from"`
-	To   time.Time `json:"to"`             // not included
-	Pace string    `json:"pace,omitempty"` // at least so long between two starts
+	To   time.Time `json:"to"`             // exclusive
+	Pace string    `json:"pace,omitempty"` // minimum interval between starts
 }
 
-// Backfilled says how many ticks will run.
+// Backfilled reports how many ticks a backfill will run.
 type Backfilled struct {
 	Ticks int `json:"ticks"`
 }
@@ -100,17 +100,17 @@ type rollbackInput struct {
 	Body rollback `body:""`
 }
 
-// rollback names the version to go back to.
+// rollback names the version to restore.
 type rollback struct {
 	Version int `json:"version"`
 }
 
-// Versions are the kept versions of a schedule.
+// Versions lists the retained versions of a schedule.
 type Versions struct {
 	Versions []Version `json:"versions"`
 }
 
-// A Version is what a schedule was, is, or tries to be.
+// A Version is a previous, current or canary definition of a schedule.
 type Version struct {
 	Version int               `json:"version"`
 	At      time.Time         `json:"at"`
@@ -118,15 +118,15 @@ type Version struct {
 	Note    string            `json:"note,omitempty"`
 	Current bool              `json:"current,omitempty"`
 	OnTrial bool              `json:"on_trial,omitempty"`
-	Trial   string            `json:"trial,omitempty"` // how its trial ended
+	Trial   string            `json:"trial,omitempty"` // outcome of its canary
 	Task    string            `json:"task"`
 	Trigger scheduler.Trigger `json:"trigger"`
 	Says    Words             `json:"says"`
 	Input   json.RawMessage   `json:"input,omitempty"`
-	Changes []Change          `json:"changes,omitempty"` // against the version before
+	Changes []Change          `json:"changes,omitempty"` // differences from the previous version
 }
 
-// A Change is a field that differs.
+// A Change is the old and new value of a field.
 type Change struct {
 	Field string `json:"field"`
 	From  string `json:"from"`

@@ -4,30 +4,30 @@ import "time"
 
 type ticksQuery struct {
 	schedulePath
-	From time.Time `query:"from"` // default: 14 days before to
-	To   time.Time `query:"to"`   // not included; default: now
+	From time.Time `query:"from"` // default: 14 days before to for ticks, 30 for days
+	To   time.Time `query:"to"`   // exclusive; default: now
 }
 
-// Ticks are a part of a schedule's ledger, the oldest first.
+// Ticks is a range of a schedule's ledger, oldest first.
 type Ticks struct {
-	Zone  string      `json:"zone"` // of the trigger
+	Zone  string      `json:"zone"` // the trigger's time zone
 	Ticks []Tick      `json:"ticks"`
-	Soon  []time.Time `json:"soon,omitempty"` // ticks to come until the end of today, in the trigger's zone
-	More  time.Time   `json:"more,omitzero"`  // the answer ends before this time, since there are too many ticks; go on from here
+	Soon  []time.Time `json:"soon,omitempty"` // today's remaining ticks, in that zone
+	More  time.Time   `json:"more,omitzero"`  // set if the response was truncated; pass it as from to continue
 }
 
-// A Tick is a nominal time of a schedule, and what became of it.
+// A Tick is one scheduled firing time and its outcome.
 type Tick struct {
 	Mark
-	Until      time.Time `json:"until,omitzero"` // the end of a span of ticks with the same outcome that cannot be split
+	Until      time.Time `json:"until,omitzero"` // set if the entry covers a range of ticks with the same outcome
 	Reason     string    `json:"reason,omitempty"`
 	Version    int       `json:"version,omitempty"`
 	Decided    time.Time `json:"decided,omitzero"`
 	Backfilled bool      `json:"backfilled,omitempty"`
-	Took       string    `json:"took,omitempty"` // by its run, if that has ended
+	Took       string    `json:"took,omitempty"` // duration of its run, once finished
 }
 
-// Days count ticks by the day, the oldest first.
+// Days holds daily tick counts, oldest first.
 type Days struct {
 	Zone string `json:"zone"`
 	Days []Day  `json:"days"`
@@ -35,8 +35,8 @@ type Days struct {
 
 // A Day counts the ticks of one day in the trigger's zone.
 type Day struct {
-	Day      time.Time      `json:"day"`      // its beginning
-	Outcomes map[string]int `json:"outcomes"` // by outcome; ticks whose run has failed count as "failed"
+	Day      time.Time      `json:"day"`      // start of the day
+	Outcomes map[string]int `json:"outcomes"` // tick counts; a tick whose run failed counts as "failed"
 	Late     int            `json:"late,omitempty"`
 	Took50   string         `json:"took_p50,omitempty"`
 	Took99   string         `json:"took_p99,omitempty"`
@@ -47,26 +47,26 @@ type explainTickQuery struct {
 	At time.Time `query:"at"`
 }
 
-// A TickAnswer says why a schedule did, or did not, run at a time. Reason is a whole sentence.
+// A TickAnswer explains why a schedule did or did not run at a given time.
 type TickAnswer struct {
 	At   time.Time `json:"at"`
 	Tick Tick      `json:"tick"`
-	Run  *Run      `json:"run,omitempty"` // that the tick has made, or that was in its way
+	Run  *Run      `json:"run,omitempty"` // the run that the tick created, or that blocked it
 }
 
 type triggerInput struct {
 	Body triggerQuestion `body:""`
 }
 
-// triggerQuestion asks what a trigger means.
+// triggerQuestion is a request to preview a trigger.
 type triggerQuestion struct {
-	trigger
-	From time.Time `json:"from,omitzero"`   // next ticks from here; default: now
-	N    int       `json:"ticks,omitempty"` // so many; default 5, at most 100
+	triggerFields
+	From time.Time `json:"from,omitzero"`   // start of the preview; default: now
+	N    int       `json:"ticks,omitempty"` // number of ticks; default 5, at most 100
 }
 
-// trigger has the fields of a schedule file that say when.
-type trigger struct {
+// triggerFields holds the timing fields of a schedule file.
+type triggerFields struct {
 	Cron    string      `json:"cron,omitempty"`
 	Every   string      `json:"every,omitempty"`
 	After   string      `json:"after,omitempty"`
@@ -80,7 +80,7 @@ type trigger struct {
 	End     time.Time   `json:"end,omitzero"`
 }
 
-// A TriggerPreview is what a trigger means, or what is wrong with it.
+// A TriggerPreview holds a trigger's description and next ticks, or its validation error.
 type TriggerPreview struct {
 	Says     Words       `json:"says,omitzero"`
 	Zone     string      `json:"zone,omitempty"`
@@ -89,12 +89,12 @@ type TriggerPreview struct {
 	Fault    *Fault      `json:"fault,omitempty"`
 }
 
-// A Fault is what is wrong with a trigger, and where.
+// A Fault is a validation error in a trigger.
 type Fault struct {
 	Text  string `json:"text"`
-	Hint  string `json:"hint,omitempty"`  // what was probably meant
-	Field string `json:"field,omitempty"` // of the expression: minute, hour, …; or zone
-	Pos   *int   `json:"pos,omitempty"`   // of the first wrong character in the expression, from 0
+	Hint  string `json:"hint,omitempty"`  // suggested correction
+	Field string `json:"field,omitempty"` // the cron field (minute, hour, …), or zone
+	Pos   *int   `json:"pos,omitempty"`   // zero-based offset of the error in the expression
 }
 
 type forecastQuery struct {
@@ -102,15 +102,15 @@ type forecastQuery struct {
 	To   time.Time `query:"to"`   // default: a day later
 }
 
-// A Forecast counts the ticks of all schedules to come. Minutes without a tick are left out.
+// A Forecast counts upcoming ticks across all schedules, omitting empty minutes.
 type Forecast struct {
 	Counts []Load `json:"counts"`
-	Most   Load   `json:"most,omitzero"` // the minute with most of them
+	Most   Load   `json:"most,omitzero"` // the busiest minute
 }
 
-// A Load is how many ticks come in a minute.
+// A Load counts the ticks due in one minute.
 type Load struct {
 	Time      time.Time `json:"time"`
 	N         int       `json:"n"`
-	Schedules int       `json:"schedules"` // that have any of them
+	Schedules int       `json:"schedules"` // number of distinct schedules
 }

@@ -1,50 +1,49 @@
 package console
 
-import (
-	"github.com/escapement-go/scheduler"
-)
+import "github.com/escapement-go/scheduler"
 
-// Workflows are tasks whose runs have steps.
+// Workflows lists the tasks whose runs have steps.
 type Workflows struct {
 	Workflows []WorkflowTask `json:"workflows"`
 }
 
-// A WorkflowTask is a task whose runs have steps, with its last runs.
+// A WorkflowTask is a workflow with its recent runs.
 type WorkflowTask struct {
 	Task     string `json:"task"`
-	Schedule string `json:"schedule,omitempty"` // if it has the steps, and not the handler of the task
-	Live     int    `json:"live"`               // runs that have not ended
-	Runs     []Run  `json:"runs"`               // the last ones, the newest first, up to 20
-	Took     string `json:"took,omitempty"`     // half of them take no longer
-	At       *Step  `json:"at,omitempty"`       // where the newest run is: what it waits for or does
+	Schedule string `json:"schedule,omitempty"` // set if a schedule, rather than a handler, defines the steps
+	Live     int    `json:"live"`               // unfinished runs among those listed
+	Runs     []Run  `json:"runs"`               // up to 20, newest first
+	Took     string `json:"took,omitempty"`     // median duration
+	At       *Step  `json:"at,omitempty"`       // current step of the newest run
 }
 
 type workflowPath struct {
 	Name string          `path:"name"`
 	ID   scheduler.RunID `path:"id"`
 
-	run scheduler.Run // found by target
+	run scheduler.Run // set by target
 }
 
-// A Workflow is a workflow's run, drawn: columns go with time from left to right, lanes from top to bottom.
+// A Workflow is a workflow run laid out on a grid. Columns follow dependency order
+// from left to right, and lanes are rows.
 type Workflow struct {
 	Run     Run    `json:"run"`
-	Reason  string `json:"reason"` // where it stands, a sentence
-	Steps   []Step `json:"steps"`  // in the order in which they were asked for
+	Reason  string `json:"reason"` // human-readable status
+	Steps   []Step `json:"steps"`  // in creation order
 	Columns int    `json:"columns"`
 	Lanes   int    `json:"lanes"`
 }
 
-// A Step is a step of a workflow, or several that are alike ("load 1" to "load 400"), folded into one.
+// A Step is a workflow step, or a collapsed group such as "load 1" to "load 400".
 type Step struct {
 	Run
 	Column int      `json:"column"`
 	Lane   int      `json:"lane"`
-	After  []string `json:"after,omitempty"` // steps before it, by name
-	Parts  []Part   `json:"parts,omitempty"` // of steps that are folded into one
+	After  []string `json:"after,omitempty"` // names of its dependencies
+	Parts  []Part   `json:"parts,omitempty"` // members of a collapsed group
 }
 
-// A Part is one of several steps that are drawn as one.
+// A Part is one member of a collapsed group of steps.
 type Part struct {
 	Run   scheduler.RunID `json:"run"`
 	Name  string          `json:"name"`

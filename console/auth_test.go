@@ -17,7 +17,7 @@ func basicAuth(user, password string) string {
 }
 
 func TestAuth_ProtectsEveryRoute(t *testing.T) {
-	inBubble(t, console.Config{Password: "pw", Token: "tok", Advisor: http.NotFoundHandler()}, func(w *world) {
+	withConsole(t, console.Config{Password: "pw", Token: "tok", Advisor: http.NotFoundHandler()}, func(w *fixture) {
 		calls := []string{"GET /", "GET /app.js", "GET advisor/proposals", "GET no-such-route"}
 		for _, r := range console.Routes() {
 			call, _ := example(r, scheduler.NewRunID())
@@ -52,7 +52,7 @@ func TestAuth_ChecksCredentials(t *testing.T) {
 		"nothing set":       {console.Config{}, basicAuth("ann", ""), 403, ""},
 		"Authorize applies": {console.Config{Token: "tok", Authorize: deny}, "Authorization: Bearer tok", 403, ""},
 	} {
-		inBubble(t, tc.config, func(w *world) {
+		withConsole(t, tc.config, func(w *fixture) {
 			res := w.do("GET meta", "", tc.header, "X-Forwarded-For: 192.0.2.1")
 			body := string(read(t, res))
 			if res.StatusCode != tc.status || tc.user != "" && !strings.Contains(body, `"user":"`+tc.user+`"`) {
@@ -63,7 +63,7 @@ func TestAuth_ChecksCredentials(t *testing.T) {
 }
 
 func TestLocalOnly_RejectsSignsOfProxy(t *testing.T) {
-	inBubble(t, console.Config{}, func(w *world) {
+	withConsole(t, console.Config{}, func(w *fixture) {
 		for header, want := range map[string]int{
 			"Origin: http://localhost:8080":       200,
 			"Referer: http://[::1]:8080/runs":     200,
@@ -88,7 +88,7 @@ func TestLocalOnly_RejectsSignsOfProxy(t *testing.T) {
 
 func TestLocalOnly_LogsWarnings(t *testing.T) {
 	var log strings.Builder
-	inBubble(t, console.Config{}, func(w *world) {
+	withConsole(t, console.Config{}, func(w *fixture) {
 		console.New(w.s, console.Config{Password: "pw"}) // must not warn
 		r := request(w.Context(), "GET /", "")
 		r.ProtoMinor = 0

@@ -47,3 +47,11 @@ func invalidField(field, format string, args ...any) error {
 type invalidError struct{ error }
 
 func (e *invalidError) Unwrap() []error { return []error{scheduler.ErrInvalid, e.error} }
+
+// clampOrDefault returns fallback if n is 0, and otherwise n capped at limit.
+func clampOrDefault(n, fallback, limit int) int {
+	if n == 0 {
+		return fallback
+	}
+	return min(n, limit)
+}

@@ -9,15 +9,20 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// An action on many runs concerns those that a filter chooses and that it can be done to. What is left alone has a reason,
-// which a person sees before anything happens.
+// bulkHandler previews and authorizes bulk actions, then passes them to the runner.
+type bulkHandler struct {
+	sched  *scheduler.Scheduler
+	config *Config
+	redact *redactor
+	runner *bulkRunner
+}
 
-// target says what the filter is about, as far as it names one thing.
-func (in *bulkInput) target(*api, *request) (Target, error) { return in.runsFilter.about(), nil }
+// target includes only the filter fields that have a single value.
+func (in *bulkInput) target(*view, *request) (Target, error) { return in.runsFilter.asTarget(), nil }
 
-func (in *bulkQuery) target(*api, *request) (Target, error) { return in.runsFilter.about(), nil }
+func (in *bulkQuery) target(*view, *request) (Target, error) { return in.runsFilter.asTarget(), nil }
 
-func (f *runsFilter) about() Target {
+func (f *runsFilter) asTarget() Target {
 	one := func(values []string) string {
 		if len(values) == 1 {
 			return values[0]
@@ -27,11 +32,11 @@ func (f *runsFilter) about() Target {
 	return Target{Task: one(f.Task), Queue: one(f.Queue), Tenant: one(f.Tenant), Schedule: f.Schedule}
 }
 
-// verbs are the actions on many runs, and what each does to one.
-var verbs = map[string]struct {
+// bulkActions defines the permission, effect and exclusions of each bulk action.
+var bulkActions = map[string]struct {
 	action Action
 	do     func(*scheduler.Scheduler, context.Context, scheduler.RunID) error
-	left   func(r *scheduler.Run, asked []string) string // why a run is left alone; "" if it is not
+	left   func(r *scheduler.Run, asked []string) string // "" if the action applies to the run
 }{
 	"retry": {
 		Retry,
@@ -39,13 +44,13 @@ var verbs = map[string]struct {
 		func(r *scheduler.Run, asked []string) string {
 			switch {
 			case r.State.Final() && r.State != scheduler.Succeeded && !r.Parent.IsZero():
-				return withItsRun
+				return skipFollowsParent
 			case r.Undone:
-				return "undone" // it is refused, and would be taken for one that has failed again
-			case r.State == scheduler.Failed || r.State == scheduler.Expired || retrying(r):
+				return "undone" // the scheduler would reject it, which would look like a new failure
+			case r.State == scheduler.Failed || r.State == scheduler.Expired || isRetrying(r):
 				return ""
 			case (r.State == scheduler.Canceled || r.State == scheduler.Scheduled) && slices.Contains(asked, r.State.String()):
-				return "" // somebody has decided that it does not run now, and somebody has named it
+				return "" // retried only when the filter names the state explicitly
 			}
 			return r.State.String()
 		},
@@ -54,7 +59,7 @@ var verbs = map[string]struct {
 		Cancel,
 		(*scheduler.Scheduler).Cancel,
 		func(r *scheduler.Run, _ []string) string {
-			if r.State.Final() || r.Undo || r.Finally { // else what a workflow has done would not be undone
+			if r.State.Final() || r.Undo || r.Finally { // cleanup steps must still run
 				return r.State.String()
 			}
 			return ""
@@ -62,55 +67,56 @@ var verbs = map[string]struct {
 	},
 }
 
-// withItsRun is why a step is left alone that is retried or canceled with its run.
-const withItsRun = "step"
+// skipFollowsParent is the skip reason of a step that is retried or canceled
+// through its parent run.
+const skipFollowsParent = "step"
 
-// left says why an action leaves a run alone that a filter chooses; "" if it does not. A step whose run is canceled too is left to that, as
-// [scheduler.Scheduler.CancelMany] does: else what it is at would not be undone.
-func (a *api) left(action string, r *scheduler.Run, f *choice, asked []string) string {
-	why := verbs[action].left(r, asked)
-	if why == "" && action == "cancel" && behind.WithItsRun(a.s, r, f.RunFilter, func(run any) bool { return f.keeps(run.(*scheduler.Run)) }) {
-		why = withItsRun
+// skipReason returns why a bulk action skips a matching run, or "". As in
+// [scheduler.Scheduler.CancelMany], a step whose parent also matches is canceled
+// through the parent, so that it is compensated.
+func skipReason(action string, sched *scheduler.Scheduler, r *scheduler.Run, f *runMatcher, asked []string) string {
+	why := bulkActions[action].left(r, asked)
+	if why == "" && action == "cancel" && internals.WithItsRun(sched, r, f.RunFilter, func(run any) bool { return f.matches(run.(*scheduler.Run)) }) {
+		why = skipFollowsParent
 	}
-	if why == "" && !f.may(r) { // a filter need not name what the caller may not change
+	if why == "" && !f.allowed(r) { // a broad filter may match runs the caller cannot change
 		why = errForbidden.Error()
 	}
 	return why
 }
 
-// previewBulk answers what an action would do.
-func (a *api) previewBulk(q *request, in bulkQuery) (Preview, error) {
+func (h *bulkHandler) preview(q *request, in bulkQuery) (Preview, error) {
 	out := Preview{Examples: []Run{}}
-	verb, ok := verbs[in.Action]
+	verb, ok := bulkActions[in.Action]
 	if !ok {
-		return out, invalid("the parameter action has to be retry or cancel")
+		return out, invalid("parameter action must be retry or cancel")
 	}
 
-	f, err := in.runsFilter.choice(q)
-	if err != nil || f.none { // its RunFilter names no queue or tenant then, so in Go it would choose those of others
+	f, err := in.runsFilter.matcher(q)
+	if err != nil || f.none { // no snippet: the filter has lost its scope and would match other users' runs
 		return out, err
 	}
-	out.Go = inGo(in.Action, in.State, &f)
-	if f.may = in.may; f.may == nil {
-		f.may = a.allowed(q.http, verb.action)
+	out.Go = goSnippet(in.Action, in.State, &f)
+	if f.allowed = in.allowed; f.allowed == nil {
+		f.allowed = h.config.runAuthorizer(q.http, verb.action)
 	}
 
 	left := make(map[string]int)
-	for r, err := range a.s.Runs(q.ctx(), f.RunFilter) {
+	for r, err := range h.sched.Runs(q.ctx(), f.RunFilter) {
 		if err != nil {
 			return out, err
 		}
-		if !f.keeps(&r) {
+		if !f.matches(&r) {
 			continue
 		}
 		out.Matching++
-		if reason := a.left(in.Action, &r, &f, in.State); reason != "" {
+		if reason := skipReason(in.Action, h.sched, &r, &f, in.State); reason != "" {
 			left[reason]++
 			continue
 		}
 
 		if out.Will++; len(out.Examples) < 5 {
-			out.Examples = append(out.Examples, a.row(q, r))
+			out.Examples = append(out.Examples, q.runSummary(r))
 		}
 	}
 
@@ -119,84 +125,89 @@ func (a *api) previewBulk(q *request, in bulkQuery) (Preview, error) {
 	}
 	slices.SortFunc(out.Left, func(a, b LeftAlone) int { return b.N - a.N })
 
-	on := in.runsFilter.about()
+	on := in.runsFilter.asTarget()
 	on.Count = out.Will
-	if err := q.bulk(verb.action, on); err != nil {
+	if err := q.authorizeBulk(verb.action, on); err != nil {
 		out.Refused = err.Error()
 	}
 	return out, nil
 }
 
-// bulk asks whether something may be done to so many runs.
-func (q *request) bulk(action Action, on Target) error {
+// authorizeBulk requires both [Bulk] and the underlying action.
+func (q *request) authorizeBulk(action Action, on Target) error {
 	if err := q.authorize(Bulk, on); err != nil {
 		return err
 	}
 	return q.authorize(action, on)
 }
 
-func (a *api) retryMany(q *request, in bulkInput) (Operation, error) { return a.many(q, "retry", in) }
+func (h *bulkHandler) retry(q *request, in bulkInput) (Operation, error) {
+	return h.start(q, "retry", in)
+}
 
-func (a *api) cancelMany(q *request, in bulkInput) (Operation, error) { return a.many(q, "cancel", in) }
+func (h *bulkHandler) cancel(q *request, in bulkInput) (Operation, error) {
+	return h.start(q, "cancel", in)
+}
 
-// typed is from how many runs on a person has to say how many they want to cancel.
-const typed = 100
+// confirmThreshold is the largest bulk cancel that needs no confirming count.
+const confirmThreshold = 100
 
-// many begins an action on many runs.
-func (a *api) many(q *request, action string, in bulkInput) (Operation, error) {
+// start validates a bulk action and starts it in the background.
+func (h *bulkHandler) start(q *request, action string, in bulkInput) (Operation, error) {
 	if in.runsFilter.empty() {
-		return Operation{}, invalid("the filter chooses nothing: all runs are not meant by accident")
+		return Operation{}, invalid("a bulk action requires at least one filter")
 	}
 	if action == "cancel" && in.Body.First > 0 {
-		return Operation{}, invalid("first is for a retry: what is canceled never succeeds, so the others would not follow")
+		return Operation{}, invalid("field first applies only to retry")
 	}
-	id, err := q.key()
+	id, err := q.idempotencyKey()
 	if err != nil {
 		return Operation{}, err
 	}
-	if o, err := a.begun(q, id, action); !errors.Is(err, scheduler.ErrNotFound) {
+	if o, err := h.existing(q, id, action); !errors.Is(err, scheduler.ErrNotFound) {
 		return o, err
 	}
 
-	later := q.http.WithContext(context.WithoutCancel(q.ctx())) // the call ends before the operation
-	may := a.allowed(later, verbs[action].action)
-	will, err := a.previewBulk(q, bulkQuery{runsFilter: in.runsFilter, Action: action, may: may})
+	later := q.http.WithContext(context.WithoutCancel(q.ctx())) // the operation outlives the request
+	may := h.config.runAuthorizer(later, bulkActions[action].action)
+	preview, err := h.preview(q, bulkQuery{runsFilter: in.runsFilter, Action: action, allowed: may})
 	if err != nil {
 		return Operation{}, err
 	}
-	on := in.runsFilter.about()
-	on.Count = will.Will
-	if err := q.bulk(verbs[action].action, on); err != nil {
+	on := in.runsFilter.asTarget()
+	on.Count = preview.Will
+	if err := q.authorizeBulk(bulkActions[action].action, on); err != nil {
 		return Operation{}, err
 	}
 	switch expected := in.Body.Count; {
-	case expected == 0 && action == "cancel" && will.Will > typed:
-		return Operation{}, invalid("confirm in the field count that %d runs will be canceled", will.Will)
-	case expected > 0 && will.Will > expected+expected/10+10:
-		return Operation{}, fmt.Errorf("%w: %d runs match by now, not %d", scheduler.ErrConflict, will.Will, expected)
+	case expected == 0 && action == "cancel" && preview.Will > confirmThreshold:
+		return Operation{}, invalid("set count to confirm canceling %d runs", preview.Will)
+	case expected > 0 && preview.Will > expected+expected/10+10:
+		return Operation{}, fmt.Errorf("%w: %d runs now match, expected %d", scheduler.ErrConflict, preview.Will, expected)
 	}
 
-	f, err := in.runsFilter.choice(q)
+	f, err := in.runsFilter.matcher(q)
 	if err != nil {
 		return Operation{}, err
 	}
 	o := newOperation(q, id, action, &in)
-	o.state.Expected = will.Will
-	a.forget(q.ctx())
-	if begins, err := a.begins(q.ctx(), o); err != nil {
+	o.state.Expected = preview.Will
+	h.runner.prune(q.ctx())
+	if begins, err := h.runner.register(q.ctx(), o); err != nil {
 		return Operation{}, err
 	} else if !begins {
-		return a.begun(q, id, action)
+		return h.existing(q, id, action)
 	}
-	f.inputs, f.may = a.inputsFor(later), may
-	go a.work(o, f) // ends with the operation, and at the latest when the scheduler shuts down: its calls fail then
+	f.payloads, f.allowed = h.redact.payloadReader(later), may
+	go h.runner.run(o, f) // exits at the latest on shutdown, when scheduler calls fail
 	q.status, q.location = 202, "operations/"+id.String()
-	return o.view(), nil
+	return o.snapshot(), nil
 }
 
-// begun answers a call that is repeated: the action has begun under its key.
-func (a *api) begun(q *request, id scheduler.RunID, action string) (Operation, error) {
-	o, err := a.operation(q, operationPath{ID: id})
+// existing returns the operation that an earlier request started with the same
+// idempotency key.
+func (h *bulkHandler) existing(q *request, id scheduler.RunID, action string) (Operation, error) {
+	o, err := h.runner.status(q, operationPath{ID: id})
 	if err == nil && (o.Action != action || o.Filter != q.http.URL.RawQuery) {
 		return Operation{}, errKeyUsed
 	}

@@ -11,31 +11,30 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// causes answers with the reasons for which runs fail.
-func (a *api) causes(q *request, in causesQuery) (Causes, error) {
-	f, err := in.runsFilter.choice(q)
+func (h *statsHandler) causes(q *request, in causesQuery) (Causes, error) {
+	f, err := in.runsFilter.matcher(q)
 	if err != nil || f.none {
 		return Causes{Causes: []Cause{}}, err
 	}
-	most := between(in.Limit, 20, 500)
-	if !f.plain() {
-		all, err := a.causesOf(q.ctx(), f, most)
+	limit := clampOrDefault(in.Limit, 20, 500)
+	if !f.native() {
+		all, err := groupByCause(q.ctx(), h.sched, f, limit)
 		return Causes{Causes: all}, err
 	}
-	all, err := forAll(q, a.reasons.of(fmt.Sprint(in.hash(), most)), 0, func(ctx context.Context) ([]Cause, error) { return a.causesOf(ctx, f, most) })
+	all, err := cachedIfUnrestricted(q, h.causeCache.entry(fmt.Sprint(in.hash(), limit)), 0, func(ctx context.Context) ([]Cause, error) { return groupByCause(ctx, h.sched, f, limit) })
 	return Causes{Causes: all}, err
 }
 
-// causesOf groups the runs that a filter chooses, and that have failed or try again after a failure, by what has made them
-// fail; the most frequent causes first, so many at most. When runs have ended does not choose among those that try again.
-func (a *api) causesOf(ctx context.Context, f choice, most int) ([]Cause, error) {
-	if !f.plain() {
-		return a.causesOfEach(ctx, f, most)
+// groupByCause returns the most frequent causes among matching failed and retrying
+// runs. FinishedSince does not apply to retrying runs.
+func groupByCause(ctx context.Context, sched *scheduler.Scheduler, f runMatcher, limit int) ([]Cause, error) {
+	if !f.native() {
+		return scanCauses(ctx, sched, f, limit)
 	}
-	filters := failing(f.RunFilter)
+	filters := failureFilters(f.RunFilter)
 	all := make(map[string]*Cause)
 	for _, filter := range filters {
-		counts, err := a.s.Count(ctx, filter, "hour", "cause", "state")
+		counts, err := sched.Count(ctx, filter, "hour", "cause", "state")
 		if err != nil {
 			return nil, err
 		}
@@ -48,33 +47,33 @@ func (a *api) causesOf(ctx context.Context, f choice, most int) ([]Cause, error)
 				c = &Cause{Cause: n.Cause, First: n.Time, Last: n.Time}
 				all[n.Cause] = c
 			}
-			c.count(n.State.String(), n.N)
-			if c.Last = later(c.Last, n.Time); n.Time.Before(c.First) {
+			c.addCount(n.State.String(), n.N)
+			if c.Last = maxTime(c.Last, n.Time); n.Time.Before(c.First) {
 				c.First = n.Time
 			}
 		}
 	}
 
-	list := mostFrequent(all, most)
+	list := mostFrequent(all, limit)
 	for i := range list {
-		if err := a.details(ctx, &list[i], filters...); err != nil {
+		if err := refineCause(ctx, sched, &list[i], filters...); err != nil {
 			return nil, err
 		}
 	}
 	return list, nil
 }
 
-// details fills in the newest run of a cause and when the first one was asked for, of which the counts know the hour. Of causes
-// that are older than a few hours that is enough.
-func (a *api) details(ctx context.Context, c *Cause, filters ...scheduler.RunFilter) error {
+// refineCause adds a cause's newest run. For a recent cause it also makes First
+// exact, which the aggregates give only to the hour.
+func refineCause(ctx context.Context, sched *scheduler.Scheduler, c *Cause, filters ...scheduler.RunFilter) error {
 	look := func(hour time.Time, limit int) error {
 		for _, f := range filters {
 			f.Cause, f.Limit = c.Cause, limit
-			f.From = later(f.From, hour)
+			f.From = maxTime(f.From, hour)
 			if end := hour.Add(time.Hour); f.To.IsZero() || f.To.After(end) {
 				f.To = end
 			}
-			if err := a.eachOf(ctx, f, c.add); err != nil {
+			if err := forEachRun(ctx, sched, f, c.observe); err != nil {
 				return err
 			}
 		}
@@ -91,30 +90,31 @@ func (a *api) details(ctx context.Context, c *Cause, filters ...scheduler.RunFil
 	return look(first, 0)
 }
 
-// causesOfEach is causesOf for a filter that needs a look at each run.
-func (a *api) causesOfEach(ctx context.Context, f choice, most int) ([]Cause, error) {
+// scanCauses implements groupByCause for filters that require a scan.
+func scanCauses(ctx context.Context, sched *scheduler.Scheduler, f runMatcher, limit int) ([]Cause, error) {
 	all := make(map[string]*Cause)
-	for _, filter := range failing(f.RunFilter) {
-		err := a.eachOf(ctx, filter, func(r *scheduler.Run) {
+	for _, filter := range failureFilters(f.RunFilter) {
+		err := forEachRun(ctx, sched, filter, func(r *scheduler.Run) {
 			id := r.Cause()
-			if id == "" || !f.keeps(r) {
+			if id == "" || !f.matches(r) {
 				return
 			}
 			if all[id] == nil {
 				all[id] = &Cause{Cause: id}
 			}
-			all[id].add(r)
-			all[id].count(r.State.String(), 1)
+			all[id].observe(r)
+			all[id].addCount(r.State.String(), 1)
 		})
 		if err != nil {
 			return nil, err
 		}
 	}
-	return mostFrequent(all, most), nil
+	return mostFrequent(all, limit), nil
 }
 
-// failing divides a filter into one for runs that have failed and one for those that may try again, as far as it asks for them.
-func failing(f scheduler.RunFilter) (filters []scheduler.RunFilter) {
+// failureFilters splits f into filters for failed and scheduled runs, omitting a
+// state that f excludes.
+func failureFilters(f scheduler.RunFilter) (filters []scheduler.RunFilter) {
 	for _, state := range []scheduler.RunState{scheduler.Failed, scheduler.Scheduled} {
 		if len(f.States) > 0 && !slices.Contains(f.States, state) {
 			continue
@@ -128,19 +128,8 @@ func failing(f scheduler.RunFilter) (filters []scheduler.RunFilter) {
 	return filters
 }
 
-// eachOf calls do with each run that a filter chooses.
-func (a *api) eachOf(ctx context.Context, f scheduler.RunFilter, do func(*scheduler.Run)) error {
-	for r, err := range a.s.Runs(ctx, f) {
-		if err != nil {
-			return err
-		}
-		do(&r)
-	}
-	return nil
-}
-
-// add counts one more run of the cause.
-func (c *Cause) add(r *scheduler.Run) {
+// observe updates the cause's time range and newest run.
+func (c *Cause) observe(r *scheduler.Run) {
 	at := r.ID.Time()
 	if c.Run.IsZero() || at.After(c.Last) {
 		text, _, _ := strings.Cut(maskText(r.Error), "\n")
@@ -151,8 +140,7 @@ func (c *Cause) add(r *scheduler.Run) {
 	}
 }
 
-// count counts runs of the cause that are in a state.
-func (c *Cause) count(state string, n int) {
+func (c *Cause) addCount(state string, n int) {
 	c.N += n
 	if state == scheduler.Failed.String() {
 		c.Failed += n
@@ -161,17 +149,16 @@ func (c *Cause) count(state string, n int) {
 	}
 }
 
-// mostFrequent returns the causes with the most runs, in this order.
-func mostFrequent(all map[string]*Cause, most int) []Cause {
+func mostFrequent(all map[string]*Cause, limit int) []Cause {
 	list := make([]Cause, 0, len(all))
 	for _, c := range all {
 		list = append(list, *c)
 	}
 	slices.SortFunc(list, func(a, b Cause) int { return cmp.Or(cmp.Compare(b.N, a.N), strings.Compare(a.Cause, b.Cause)) })
-	return list[:min(len(list), most)]
+	return list[:min(len(list), limit)]
 }
 
-func later(a, b time.Time) time.Time {
+func maxTime(a, b time.Time) time.Time {
 	if b.After(a) {
 		return b
 	}

@@ -13,11 +13,11 @@ import (
 // check is a convenience for development, not access control: it cannot exclude
 // other users of the machine or a proxy that leaves no trace in the request.
 type Config struct {
-	// Title is the application's name, beside the product's.
+	// Title is the application name shown in the UI.
 	Title string
 
-	// Path is where the handler is mounted, as a browser sees it. Default: found from the pattern of the mux and what
-	// http.StripPrefix has taken away. It is needed behind a proxy that changes paths.
+	// Path is the mount path as seen by browsers. By default it is derived from the
+	// mux pattern and [http.StripPrefix]. Set it behind a proxy that rewrites paths.
 	Path string
 
 	// Authorize allows an action by returning nil. It runs after Password and
@@ -30,18 +30,21 @@ type Config struct {
 	// authentication user name, or "token". Otherwise users are unnamed.
 	User func(r *http.Request) string
 
-	// Scope limits a user to some tenants and queues: what is outside does not exist for them. Default: everything.
+	// Scope restricts a user to certain tenants and queues, hiding all others. By
+	// default users are unrestricted.
 	Scope func(r *http.Request) Scope
 
-	// Mask names further fields of inputs and results that are never shown, and by which no run is found. Fields whose names say that they are secret,
-	// such as password and token, are never shown anyway.
+	// Mask reports whether to redact a field of an input or result, which also
+	// excludes it from search. Fields with names such as password and token are
+	// always redacted.
 	Mask func(task, field string) bool
 
-	// ReadOnly refuses every change, whatever Authorize says.
+	// ReadOnly rejects every write, regardless of Authorize.
 	ReadOnly bool
 
-	// Advisor is what Handler of an ai.Advisor returns. Proposals are read with the action [Read], and decided with [ChangeSchedule].
-	// Questions need [ReadInput] for everything: a model looks at whatever it takes to answer. Default: there is no page for proposals.
+	// Advisor is the result of ai.Advisor.Handler and enables the proposals page.
+	// Reading proposals requires [Read], and deciding them [ChangeSchedule].
+	// Questions require unrestricted [ReadInput], because the model may read any run.
 	Advisor http.Handler
 
 	// Password, if not empty, requires HTTP Basic authentication with this
@@ -54,31 +57,31 @@ type Config struct {
 	Token string
 }
 
-// An Action is what a request wants to do.
+// An Action is a permission checked by [Config.Authorize].
 type Action string
 
-// The actions. Each route has one, see [Config.Authorize].
+// Each route requires one of these actions.
 const (
-	Read           Action = "read"            // see what there is, without inputs, results and logs
-	ReadInput      Action = "read_input"      // see inputs, results and logs
-	ReadAudit      Action = "read_audit"      // see who did what
-	Enqueue        Action = "enqueue"         // ask for runs, also by a schedule's "run now"
-	Retry          Action = "retry"           // try a run again
-	Cancel         Action = "cancel"          // end a run for good, or pause it
-	Bulk           Action = "bulk"            // do so with many runs at once, of which those are left alone that may not be retried or canceled one by one
-	Approve        Action = "approve"         // answer a run that waits for a person, or send it another signal
-	ChangeSchedule Action = "change_schedule" // make, change, pause or delete schedules and calendars
-	ChangeQueue    Action = "change_queue"    // set limits; pause queues
-	ChangeCluster  Action = "change_cluster"  // take nodes out
+	Read           Action = "read"            // view everything except inputs, results and logs
+	ReadInput      Action = "read_input"      // view inputs, results and logs
+	ReadAudit      Action = "read_audit"      // view the audit log and settings, and export recordings
+	Enqueue        Action = "enqueue"         // enqueue runs, or run a schedule manually
+	Retry          Action = "retry"           // retry a run
+	Cancel         Action = "cancel"          // cancel, pause or resume a run
+	Bulk           Action = "bulk"            // retry or cancel by filter; skips runs for which Retry or Cancel is denied
+	Approve        Action = "approve"         // send an approval or other signal to a run
+	ChangeSchedule Action = "change_schedule" // create, edit, pause or delete schedules and calendars
+	ChangeQueue    Action = "change_queue"    // configure or pause queues and tenants
+	ChangeCluster  Action = "change_cluster"  // remove nodes
 )
 
-// actions are all of them, in the order of [Meta.Allowed].
+// actions lists every action, in the order of [Meta.Allowed].
 var actions = []Action{
 	Read, ReadInput, ReadAudit, Enqueue, Retry, Cancel, Bulk, Approve, ChangeSchedule, ChangeQueue, ChangeCluster,
 }
 
-// changes reports whether the action changes something: what [Config.ReadOnly] refuses.
-func (a Action) changes() bool {
+// isWrite reports whether [Config.ReadOnly] rejects the action.
+func (a Action) isWrite() bool {
 	switch a {
 	case Read, ReadInput, ReadAudit:
 		return false
@@ -87,7 +90,8 @@ func (a Action) changes() bool {
 	}
 }
 
-// A Target is what an action is about. A field that is empty is not known, or not meant.
+// A Target identifies the resource an action applies to. Fields that are unknown or
+// irrelevant are empty.
 type Target struct {
 	Run      scheduler.RunID
 	Task     string
@@ -95,10 +99,11 @@ type Target struct {
 	Tenant   string
 	Schedule string
 	Node     string
-	Count    int // how many runs, for [Bulk]
+	Count    int // number of runs, for [Bulk]
 }
 
-// A Scope is a part of all runs, schedules and queues. An empty field does not limit: a user without any tenant is for [Config.Authorize] to refuse.
+// A Scope lists the tenants and queues a user can access. An empty list is
+// unrestricted, so [Config.Authorize] must reject users who have no tenant.
 type Scope struct {
 	Tenants []string
 	Queues  []string

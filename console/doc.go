@@ -1,10 +1,11 @@
-// Package console is what people see of a scheduler, and what programs in other languages call: a web console and an
-// HTTP API with JSON, behind one http.Handler that the application mounts on a server of its own.
+// Package console serves a scheduler's web UI and JSON API from one [net/http.Handler].
 //
-//	mux.Handle("/admin/jobs/", console.New(s, console.Config{Title: "shop"}))
+//	mux.Handle("/admin/jobs/", console.New(s, console.Config{
+//		Password: os.Getenv("CONSOLE_PASSWORD"),
+//	}))
 //
-// The API is below api/v1 of the mount path. The console's pages use nothing else, so whatever they show and do, a
-// program can ask for and do too. The table in routes.go has all of it; api/v1/openapi.json is the same for machines.
+// The API is under api/v1 of the mount path and is described by
+// api/v1/openapi.json. The UI uses only this API.
 //
-// Without [Config.Authorize] only requests from this machine are answered.
+// See [Config] for authentication, which every deployment should enable.
 package console

@@ -6,67 +6,21 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"mime"
-	"net/http"
 	"slices"
 	"strconv"
-	"sync"
 	"time"
 
 	"github.com/escapement-go/scheduler"
 )
 
-const (
-	heartbeat = 15 * time.Second // so that no proxy takes a quiet stream for a dead one
-	writeTime = 10 * time.Second // for one message: who does not read that long is gone
-)
-
-// stream is the answer of a call that goes on until the client, the server or the scheduler ends it.
-type stream struct {
-	write func(w io.Writer, flush func() error) error
-	media string
-	file  string // as which a browser keeps it; "" if it is not to be kept
+// eventHandler serves change notifications and the event journal.
+type eventHandler struct {
+	sched    *scheduler.Scheduler
+	shutdown *shutdownWatcher
+	feed     changeFeed
 }
 
-// send writes a stream.
-func (s *stream) send(q *request) {
-	h := q.w.Header()
-	h.Set("Content-Type", s.media)
-	h.Set("Cache-Control", "no-store")
-	if s.file != "" {
-		h.Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": s.file}))
-	}
-	h.Set("X-Accel-Buffering", "no") // nginx would keep messages until there are many
-
-	to := patient{q.w, http.NewResponseController(q.w)}
-	_ = s.write(to, to.flush) // an error means that nobody reads any more
-}
-
-// A patient writer has a deadline for each message, and none between them: over HTTP/2 a deadline ends an answer that has nothing to write,
-// too. The host's server may have one for the whole answer, which the first message lifts.
-type patient struct {
-	to      http.ResponseWriter
-	control *http.ResponseController
-}
-
-// Write implements [io.Writer].
-func (p patient) Write(data []byte) (int, error) {
-	p.until(time.Now().Add(writeTime))
-	defer p.until(time.Time{})
-	return p.to.Write(data)
-}
-
-func (p patient) flush() error {
-	p.until(time.Now().Add(writeTime))
-	defer p.until(time.Time{})
-	return p.control.Flush()
-}
-
-// until sets the deadline; the zero time is none.
-func (p patient) until(end time.Time) { _ = p.control.SetWriteDeadline(end) } // not every server has deadlines
-
-// events streams what changes.
-func (a *api) events(q *request, in eventsQuery) (*stream, error) {
+func (h *eventHandler) subscribe(q *request, in eventsQuery) (*stream, error) {
 	if len(in.Topics) == 0 {
 		in.Topics = []string{"runs", "schedules", "queues", "health"}
 	}
@@ -78,10 +32,10 @@ func (a *api) events(q *request, in eventsQuery) (*stream, error) {
 		}
 	}
 
-	if !q.scope.all() {
-		// That something happens, and how often, is about others too. Of a run and of a schedule the caller may know.
-		if topics = slices.DeleteFunc(topics, func(t *topic) bool { return !a.follows(q, t) }); len(topics) == 0 {
-			return nil, fmt.Errorf("%w: you see a part of all runs, and can follow runs and schedules one by one", errForbidden)
+	if !q.scope.unrestricted() {
+		// Global topics would reveal other tenants' activity.
+		if topics = slices.DeleteFunc(topics, func(t *topic) bool { return !h.inScope(q, t) }); len(topics) == 0 {
+			return nil, fmt.Errorf("%w: a restricted scope can subscribe only to its own runs and schedules", errForbidden)
 		}
 	}
 
@@ -92,16 +46,16 @@ func (a *api) events(q *request, in eventsQuery) (*stream, error) {
 			return nil, invalid("header Last-Event-ID must be a log index, got %.40q", header)
 		}
 	}
-	l, err := a.feed.open(q.ctx(), q.user, topics, seen)
+	l, err := h.feed.subscribe(q.ctx(), q.user, topics, seen)
 	if err != nil {
 		return nil, err
 	}
 
-	ctx, cancel := a.shutdown.with(q.http)
+	ctx, cancel := h.shutdown.watch(q.http)
 	return &stream{media: "text/event-stream", write: func(w io.Writer, flush func() error) error {
 		defer cancel()
-		defer a.feed.close(l)
-		return a.listen(ctx, l, func(event string, m *Message) error {
+		defer h.feed.unsubscribe(l)
+		return h.listen(ctx, l, func(event string, m *Message) error {
 			if err := writeMessage(w, event, m); err != nil {
 				return err
 			}
@@ -110,14 +64,14 @@ func (a *api) events(q *request, in eventsQuery) (*stream, error) {
 	}}, nil
 }
 
-// follows reports whether somebody who sees a part of all runs may know when a topic changes.
-func (a *api) follows(q *request, t *topic) (may bool) {
+// inScope reports whether a topic is a single run or schedule in the caller's scope.
+func (h *eventHandler) inScope(q *request, t *topic) (may bool) {
 	var err error
 	switch {
 	case !t.run.IsZero():
-		_, err = (&runPath{ID: t.run}).target(a, q)
-	case t.id != "":
-		_, err = (&schedulePath{ID: t.id}).target(a, q)
+		_, err = (&runPath{ID: t.run}).load(q, h.sched)
+	case t.schedule != "":
+		_, err = (&schedulePath{ID: t.schedule}).load(q, h.sched)
 	default:
 		return false
 	}
@@ -138,14 +92,14 @@ func writeMessage(w io.Writer, event string, m *Message) error {
 	return err
 }
 
-// listen sends what changes until ctx ends, the scheduler is shut down, or sending fails.
-func (a *api) listen(ctx context.Context, l *listener, send func(event string, m *Message) error) error {
-	next := time.NewTicker(look)
+// listen sends change events until ctx is done, the scheduler shuts down or send fails.
+func (h *eventHandler) listen(ctx context.Context, l *subscriber, send func(event string, m *Message) error) error {
+	next := time.NewTicker(pollInterval)
 	defer next.Stop()
 	quiet := time.Now()
 
 	for event := "ready"; ; event = "" {
-		changed, index, err := a.feed.next(ctx, l)
+		changed, index, err := h.feed.next(ctx, l)
 		if err == nil && event != "" {
 			err = send(event, &Message{Index: index})
 		}
@@ -159,7 +113,7 @@ func (a *api) listen(ctx context.Context, l *listener, send func(event string, m
 			}
 			quiet = time.Now()
 		}
-		if time.Since(quiet) >= heartbeat {
+		if time.Since(quiet) >= heartbeatInterval {
 			if err := send("", nil); err != nil {
 				return err
 			}
@@ -174,9 +128,9 @@ func (a *api) listen(ctx context.Context, l *listener, send func(event string, m
 	}
 }
 
-// journal answers with events as lines of JSON, for other systems that follow all of them.
-func (a *api) journal(q *request, in journalQuery) (*stream, error) {
-	if !q.scope.all() {
+// journal long-polls for events and returns them as JSON Lines.
+func (h *eventHandler) journal(q *request, in journalQuery) (*stream, error) {
+	if !q.scope.unrestricted() {
 		return nil, errForbidden
 	}
 	wait, err := in.waitTime()
@@ -185,7 +139,7 @@ func (a *api) journal(q *request, in journalQuery) (*stream, error) {
 	}
 	audits := q.authorize(ReadAudit, Target{}) == nil
 
-	for _, err := range a.s.Events(q.ctx(), scheduler.EventFilter{After: in.After}) {
+	for _, err := range h.sched.Events(q.ctx(), scheduler.EventFilter{After: in.After}) {
 		if errors.Is(err, scheduler.ErrNotFound) {
 			err = fmt.Errorf("%w: %w", errGone, err)
 		}
@@ -197,16 +151,16 @@ func (a *api) journal(q *request, in journalQuery) (*stream, error) {
 
 	return &stream{media: "application/jsonl", write: func(w io.Writer, flush func() error) error {
 		enc := json.NewEncoder(w)
-		again := time.NewTicker(look)
+		again := time.NewTicker(pollInterval)
 		defer again.Stop()
 		for until := time.Now().Add(wait); ; {
 			some := false
-			for e, err := range a.s.Events(q.ctx(), scheduler.EventFilter{After: in.After, Run: in.Run, Schedule: in.Schedule}) {
+			for e, err := range h.sched.Events(q.ctx(), scheduler.EventFilter{After: in.After, Run: in.Run, Schedule: in.Schedule}) {
 				if err != nil {
 					return err
 				}
 				if !audits && (e.Kind == "changed" || e.Kind == "refused") {
-					continue // who did what is the audit log
+					continue // audit events require ReadAudit
 				}
 				some, e.Detail = true, maskText(e.Detail)
 				if err := enc.Encode(e); err != nil {
@@ -225,36 +179,4 @@ func (a *api) journal(q *request, in journalQuery) (*stream, error) {
 			}
 		}
 	}}, nil
-}
-
-// shutdown ends streams when their server shuts down, which would wait for them.
-type shutdown struct {
-	mu      sync.Mutex // guards servers
-	servers map[*http.Server]context.Context
-}
-
-var errServerEnds = errors.New("the server shuts down")
-
-// with returns the context of a request, which ends with the server's shutdown too.
-func (s *shutdown) with(r *http.Request) (context.Context, context.CancelFunc) {
-	ctx, cancel := context.WithCancelCause(r.Context())
-	server, _ := r.Context().Value(http.ServerContextKey).(*http.Server)
-	if server == nil {
-		return ctx, func() { cancel(nil) }
-	}
-
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	ends := s.servers[server]
-	if ends == nil {
-		next, end := context.WithCancel(context.Background()) //nolint:forbidigo // it ends with the server, not with this request
-		ends = next
-		server.RegisterOnShutdown(end)
-		if s.servers == nil {
-			s.servers = make(map[*http.Server]context.Context)
-		}
-		s.servers[server] = ends //nolint:fatcontext // it is one for each server
-	}
-	stop := context.AfterFunc(ends, func() { cancel(errServerEnds) })
-	return ctx, func() { stop(); cancel(nil) }
 }

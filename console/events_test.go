@@ -20,30 +20,30 @@ import (
 	"github.com/escapement-go/scheduler/console"
 )
 
-// A listening reads a stream of events until it is ended.
-type listening struct {
-	rec  *httptest.ResponseRecorder
-	end  context.CancelFunc
-	over sync.WaitGroup
+// An eventClient records an event stream until it is stopped.
+type eventClient struct {
+	rec    *httptest.ResponseRecorder
+	cancel context.CancelFunc
+	done   sync.WaitGroup
 }
 
-func (w *world) listen(ctx context.Context, topics, last string) *listening {
-	l := &listening{rec: httptest.NewRecorder()}
-	ctx, l.end = context.WithCancel(ctx)
+func (w *fixture) listen(ctx context.Context, topics, last string) *eventClient {
+	l := &eventClient{rec: httptest.NewRecorder()}
+	ctx, l.cancel = context.WithCancel(ctx)
 	r := request(ctx, "GET events?topics="+topics, "")
 	if last != "" {
 		r.Header.Set("Last-Event-ID", last)
 	}
-	l.over.Go(func() { w.h.ServeHTTP(l.rec, r) })
-	time.Sleep(1100 * time.Millisecond) // virtual: the stream has begun, and looks again a while later
+	l.done.Go(func() { w.h.ServeHTTP(l.rec, r) })
+	time.Sleep(1100 * time.Millisecond) // let the stream start and poll
 	return l
 }
 
-// stop ends the stream and returns its messages, "event topic", and the ID of the last one.
-func (l *listening) stop(t *testing.T) (messages []string, last string) {
+// stop ends the stream and returns its messages as "event topic", with the last event ID.
+func (l *eventClient) stop(t *testing.T) (messages []string, last string) {
 	t.Helper()
-	l.end()
-	l.over.Wait()
+	l.cancel()
+	l.done.Wait()
 	for block := range strings.SplitSeq(l.rec.Body.String(), "\n\n") {
 		var event string
 		var m console.Message
@@ -67,7 +67,7 @@ func (l *listening) stop(t *testing.T) (messages []string, last string) {
 	return messages, last
 }
 
-func (w *world) greet(name string) scheduler.RunID {
+func (w *fixture) greet(name string) scheduler.RunID {
 	w.Helper()
 	f, err := greet.Enqueue(w.Context(), w.s, name)
 	if err != nil {
@@ -79,8 +79,8 @@ func (w *world) greet(name string) scheduler.RunID {
 	return f.ID()
 }
 
-func TestEvents_tell_what_has_changed_once(t *testing.T) {
-	inBubble(t, console.Config{}, func(w *world) {
+func TestEvents_CoalesceChanges(t *testing.T) {
+	withConsole(t, console.Config{}, func(w *fixture) {
 		l := w.listen(w.Context(), "runs,schedules", "")
 		w.greet("Mei")
 		w.greet("Lars")
@@ -92,42 +92,42 @@ func TestEvents_tell_what_has_changed_once(t *testing.T) {
 	})
 }
 
-func TestEvents_go_on_at_another_node_where_they_were_cut(t *testing.T) {
-	inBubble(t, console.Config{}, func(w *world) {
+func TestEvents_ResumeOnAnotherNode(t *testing.T) {
+	withConsole(t, console.Config{}, func(w *fixture) {
 		l := w.listen(w.Context(), "runs", "")
 		w.greet("Mei")
 		time.Sleep(time.Second)
 		_, last := l.stop(t)
 
-		run := w.greet("while nobody listens")
-		w.h = console.New(w.s, console.Config{}) // as another node is: it has never heard of the stream
-		got, _ := w.resumed(last, "runs,schedules,run:"+run.String())
+		run := w.greet("while disconnected")
+		w.h = console.New(w.s, console.Config{}) // simulates another node
+		got, _ := w.resume(last, "runs,schedules,run:"+run.String())
 		if diff := cmp.Diff([]string{"ready", "change runs", "change schedules", "change run:" + run.String()}, got); diff != "" {
 			t.Errorf("messages (-want +got):\n%s", diff)
 		}
 	})
 }
 
-func (w *world) resumed(last, topics string) ([]string, string) {
+func (w *fixture) resume(last, topics string) ([]string, string) {
 	w.Helper()
 	l := w.listen(w.Context(), topics, last)
 	return l.stop(w.T)
 }
 
-func TestEvents_say_nothing_to_who_has_missed_nothing(t *testing.T) {
-	inBubble(t, console.Config{}, func(w *world) {
+func TestEvents_ResumeWithoutSpuriousChanges(t *testing.T) {
+	withConsole(t, console.Config{}, func(w *fixture) {
 		w.greet("Mei")
-		_, last := w.resumed("", "runs")
-		for after, want := range map[string][]string{last: {"ready"}, "999999": {"ready", "change runs"}} { // that is of a time before a restore
-			if got, _ := w.resumed(after, "runs"); !slices.Equal(got, want) {
+		_, last := w.resume("", "runs")
+		for after, want := range map[string][]string{last: {"ready"}, "999999": {"ready", "change runs"}} { // a higher index can predate a restore
+			if got, _ := w.resume(after, "runs"); !slices.Equal(got, want) {
 				t.Errorf("after entry %s: got %v, want %v", after, got, want)
 			}
 		}
 	})
 }
 
-func TestEvents_do_not_look_which_runs_have_changed_when_all_do(t *testing.T) {
-	inBubble(t, console.Config{}, func(w *world) {
+func TestEvents_InvalidateAllRunsDuringFlood(t *testing.T) {
+	withConsole(t, console.Config{}, func(w *fixture) {
 		quiet := w.greet("Lars")
 		l := w.listen(w.Context(), "runs,health,run:"+quiet.String(), "")
 		all, err := greet.EnqueueMany(w.Context(), w.s, make([]string, 1500))
@@ -147,8 +147,8 @@ func TestEvents_do_not_look_which_runs_have_changed_when_all_do(t *testing.T) {
 	})
 }
 
-func TestEvents_come_once_a_second_under_a_flood(t *testing.T) {
-	inBubble(t, console.Config{}, func(w *world) {
+func TestEvents_SlowDownDuringFlood(t *testing.T) {
+	withConsole(t, console.Config{}, func(w *fixture) {
 		calls := make([]scheduler.Call, 1200)
 		for i := range calls {
 			calls[i] = greet.With("many")
@@ -167,8 +167,8 @@ func TestEvents_come_once_a_second_under_a_flood(t *testing.T) {
 	})
 }
 
-func TestEvents_tell_after_a_flood_what_nobody_has_looked_at(t *testing.T) {
-	inBubble(t, console.Config{}, func(w *world) {
+func TestEvents_RefreshHealthAfterFlood(t *testing.T) {
+	withConsole(t, console.Config{}, func(w *fixture) {
 		l := w.listen(w.Context(), "health", "")
 		if _, err := greet.EnqueueMany(w.Context(), w.s, make([]string, 1500)); err != nil {
 			t.Fatal(err)
@@ -181,24 +181,24 @@ func TestEvents_tell_after_a_flood_what_nobody_has_looked_at(t *testing.T) {
 	})
 }
 
-func TestEvents_end_when_the_server_or_the_scheduler_shuts_down(t *testing.T) {
-	inBubble(t, console.Config{}, func(w *world) {
+func TestEvents_EndOnShutdown(t *testing.T) {
+	withConsole(t, console.Config{}, func(w *fixture) {
 		server := &http.Server{ReadHeaderTimeout: time.Second}
 		l := w.listen(context.WithValue(w.Context(), http.ServerContextKey, server), "runs", "")
 		if err := server.Shutdown(w.Context()); err != nil {
 			t.Fatal(err)
 		}
-		l.over.Wait()
+		l.done.Wait()
 
 		l = w.listen(w.Context(), "runs", "")
 		if err := w.s.Shutdown(w.Context()); err != nil {
 			t.Fatal(err)
 		}
-		l.over.Wait()
+		l.done.Wait()
 	})
 }
 
-// An http2Writer is an answer over HTTP/2, which ends as soon as its deadline has passed.
+// An http2Writer mimics HTTP/2, which resets a stream when its deadline expires.
 type http2Writer struct {
 	*httptest.ResponseRecorder
 	deadline *time.Timer
@@ -215,65 +215,64 @@ func (w *http2Writer) SetWriteDeadline(end time.Time) error {
 	return nil
 }
 
-func TestEvents_over_HTTP2_go_on_while_nothing_happens(t *testing.T) {
-	inBubble(t, console.Config{}, func(w *world) {
+func TestEvents_KeepIdleHTTP2StreamOpen(t *testing.T) {
+	withConsole(t, console.Config{}, func(w *fixture) {
 		ctx, end := context.WithCancel(w.Context())
-		answer := &http2Writer{ResponseRecorder: httptest.NewRecorder()}
+		response := &http2Writer{ResponseRecorder: httptest.NewRecorder()}
 		var over sync.WaitGroup
-		over.Go(func() { w.h.ServeHTTP(answer, request(ctx, "GET events?topics=schedules", "")) })
-		time.Sleep(time.Minute) // virtual
+		over.Go(func() { w.h.ServeHTTP(response, request(ctx, "GET events?topics=schedules", "")) })
+		time.Sleep(time.Minute)
 		end()
 		over.Wait()
-		if answer.cut.Load() || !strings.Contains(answer.Body.String(), "event: ready") {
-			t.Errorf("the stream was cut off after\n%s", answer.Body)
+		if response.cut.Load() || !strings.Contains(response.Body.String(), "event: ready") {
+			t.Errorf("the stream was cut off after\n%s", response.Body)
 		}
 	})
 }
 
-// A deadReader is somebody who has opened a page and left: what is written to him goes nowhere until its deadline has passed.
-type deadReader struct {
+// A stalledClient blocks every write until its deadline.
+type stalledClient struct {
 	*httptest.ResponseRecorder
 	deadline time.Time
 }
 
-func (w *deadReader) SetWriteDeadline(end time.Time) error { w.deadline = end; return nil }
+func (w *stalledClient) SetWriteDeadline(end time.Time) error { w.deadline = end; return nil }
 
-func (w *deadReader) Write([]byte) (int, error) {
+func (w *stalledClient) Write([]byte) (int, error) {
 	time.Sleep(time.Until(w.deadline))
 	return 0, os.ErrDeadlineExceeded
 }
 
-// Whoever looks on, runs come first.
-func TestEvents_of_a_hundred_dead_readers_delay_no_run(t *testing.T) {
-	inBubble(t, console.Config{}, func(w *world) {
+func TestEvents_StalledClientsDoNotDelayRuns(t *testing.T) {
+	withConsole(t, console.Config{}, func(w *fixture) {
 		var over sync.WaitGroup
 		for range 2 {
-			h := console.New(w.s, console.Config{}) // each has fifty: more than 64 would be refused
+			h := console.New(w.s, console.Config{}) // two consoles, to stay below the stream limit
 			for range 50 {
 				over.Go(func() {
-					h.ServeHTTP(&deadReader{ResponseRecorder: httptest.NewRecorder()}, request(w.Context(), "GET events", ""))
+					h.ServeHTTP(&stalledClient{ResponseRecorder: httptest.NewRecorder()}, request(w.Context(), "GET events", ""))
 				})
 			}
 		}
-		time.Sleep(time.Second) // all hang in their first message
-		began := time.Now()
+		time.Sleep(time.Second) // all block on their first write
+		started := time.Now()
 		for range 10 {
 			w.greet("Mei")
 		}
-		if took := time.Since(began); took > 100*time.Millisecond { // of virtual time, in which nothing but waiting counts
-			t.Errorf("ten runs have waited for %v", took)
+		if took := time.Since(started); took > 100*time.Millisecond { // virtual time measures only blocking
+			t.Errorf("ten runs blocked for %v", took)
 		}
-		over.Wait() // they are given up
+		over.Wait() // the writes time out
 		w.h = console.New(w.s, console.Config{})
-		if got, _ := w.resumed("", "runs"); len(got) != 1 {
-			t.Errorf("afterwards: got %v, want a stream that begins", got)
+		if got, _ := w.resume("", "runs"); len(got) != 1 {
+			t.Errorf("new stream: got %v, want a ready event", got)
 		}
 	})
 }
 
-func TestEvents_are_refused_when_too_many_listen(t *testing.T) {
-	inBubble(t, console.Config{}, func(w *world) {
-		var all []*listening
+func TestEvents_EnforceStreamLimits(t *testing.T) {
+	withConsole(t, console.Config{}, func(w *fixture) {
+		var all []*eventClient
 		for range 64 {
 			all = append(all, w.listen(w.Context(), "runs", ""))
 		}
@@ -283,7 +282,7 @@ func TestEvents_are_refused_when_too_many_listen(t *testing.T) {
 		for _, l := range all {
 			l.stop(t)
 		}
-		ann := make([]*listening, 17)
+		ann := make([]*eventClient, 17)
 		w.h = console.New(w.s, console.Config{User: func(*http.Request) string { return "ann" }})
 		for i := range ann {
 			ann[i] = w.listen(w.Context(), "runs", "")
@@ -296,8 +295,8 @@ func TestEvents_are_refused_when_too_many_listen(t *testing.T) {
 	})
 }
 
-func TestJournal_has_every_event_in_order(t *testing.T) {
-	inBubble(t, console.Config{}, func(w *world) {
+func TestJournal_ReturnsEventsInOrder(t *testing.T) {
+	withConsole(t, console.Config{}, func(w *fixture) {
 		id := w.greet("Mei")
 		var kinds []string
 		var index uint64
@@ -312,13 +311,13 @@ func TestJournal_has_every_event_in_order(t *testing.T) {
 			t.Errorf("events (-want +got):\n%s", diff)
 		}
 
-		// Who asks for what comes next waits for it.
+		// A long poll returns as soon as there is an event.
 		later := time.AfterFunc(5*time.Second, func() { _, _ = greet.Enqueue(w.Context(), w.s, "Lars") })
 		defer later.Stop()
-		began := time.Now()
+		started := time.Now()
 		next := string(read(t, w.do(fmt.Sprintf("GET journal?after=%d&wait=20s", index), "")))
-		if !strings.Contains(next, `"kind":"enqueued"`) || time.Since(began) > 6*time.Second {
-			t.Errorf("after %v: got %q, want the next run", time.Since(began), next)
+		if !strings.Contains(next, `"kind":"enqueued"`) || time.Since(started) > 6*time.Second {
+			t.Errorf("after %v: got %q, want the next run", time.Since(started), next)
 		}
 	})
 }

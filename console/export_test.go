@@ -10,9 +10,7 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// What tests outside the package look at.
-
-// Route is a row of the table.
+// Route is an entry of the route table.
 type Route struct {
 	Method, Path string
 	Action       Action
@@ -20,68 +18,68 @@ type Route struct {
 	Input        reflect.Type
 }
 
-// Routes returns the table.
+func routes() []route { return routeTable(new(view)) }
+
 func Routes() (all []Route) {
 	for _, r := range routes() {
-		all = append(all, Route{r.method, r.path, r.action, r.action.changes(), r.in})
+		all = append(all, Route{r.method, r.path, r.action, r.action.isWrite(), r.in})
 	}
 	return all
 }
 
-// Kinds returns the errors that have a problem of their own, by its word.
+// Kinds returns the sentinel error of each problem code.
 func Kinds() map[string]error {
 	all := make(map[string]error)
-	for _, k := range kinds {
+	for _, k := range problemKinds {
 		all[k.word] = k.err
 	}
 	return all
 }
 
-// ProblemOf is problemOf.
 func ProblemOf(err error) *Problem { return problemOf(err) }
 
-// MountOf is mountOf.
-func MountOf(r *http.Request, configured string) (mount, rest string) { return mountOf(r, configured) }
+func MountOf(r *http.Request, configured string) (mount, rest string) {
+	return splitMount(r, configured)
+}
 
-// MaskText is maskText.
 func MaskText(text string) string { return maskText(text) }
 
-// MaskJSON is maskJSON, with a field "salary" that the application hides.
+// MaskJSON redacts data, with "salary" as an application-defined secret.
 func MaskJSON(data string) string {
-	a := &api{config: Config{Mask: func(_, field string) bool { return field == "salary" }}}
+	a := &redactor{config: &Config{Mask: func(_, field string) bool { return field == "salary" }}}
 	return string(a.maskJSON("task", []byte(data)))
 }
 
-// Memos are memos that cost something together.
-type Memos struct {
-	all  thrift
-	each [10]memo[none]
+// Caches is a set of caches that share a refresh budget.
+type Caches struct {
+	all  refreshBudget
+	each [10]cache[none]
 }
 
-// Behind has searches go on behind those who ask.
-func (m *Memos) Behind() {
+// RefreshInBackground makes refreshes asynchronous.
+func (m *Caches) RefreshInBackground() {
 	m.all.log = slog.New(slog.DiscardHandler)
-	m.all.behind = func(search func(context.Context)) bool { go search(context.Background()); return true } // the test waits for it
+	m.all.spawn = func(search func(context.Context)) bool { go search(context.Background()); return true } // synctest waits for it
 }
 
-// Get calls find if the value of a memo is too old.
-func (m *Memos) Get(i int, age time.Duration, find func()) error {
-	q := &request{http: new(http.Request), thrift: &m.all, began: time.Now()}
-	_, err := m.each[i].get(q, age, func(context.Context) (none, error) { find(); return none{}, nil })
+// Get reads cache i and calls load if it is stale.
+func (m *Caches) Get(i int, age time.Duration, load func()) error {
+	q := &request{http: new(http.Request), budget: &m.all, started: time.Now()}
+	_, err := m.each[i].get(q, age, func(context.Context) (none, error) { load(); return none{}, nil })
 	return err
 }
 
-// Pull asks for moments of the past more quickly than they can be opened, and returns how many of them were.
-func Pull(ctx context.Context, s *scheduler.Scheduler, times ...time.Time) (opened int) {
-	now := newAPI(s, Config{})
-	var all []*past
+// OpenViews requests all times before loading any, and returns how many views were loaded.
+func OpenViews(ctx context.Context, s *scheduler.Scheduler, times ...time.Time) (opened int) {
+	views := newLiveView(s, new(Config)).history
+	var all []*viewEntry
 	for _, t := range times {
-		x, _ := now.pasts.at(t)
+		x, _ := views.entry(t)
 		all = append(all, x)
 	}
 	for _, x := range all {
-		now.pasts.fill(ctx, now, x)
-		if x.api != nil {
+		views.fill(ctx, x)
+		if x.view != nil {
 			opened++
 		}
 	}

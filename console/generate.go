@@ -1,4 +1,4 @@
 package console
 
-// The browser's side is built by a module of its own, so that esbuild is in nobody's module graph.
+// The UI is built by a separate module to keep esbuild out of users' module graphs.
 //go:generate go -C ui run .

@@ -15,9 +15,8 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/golden"
 )
 
-// The golden files have an example answer of each call, made by a real scheduler: what clients are written against.
-func TestAnswers_are_those_of_the_golden_files(t *testing.T) {
-	inBubble(t, console.Config{Title: "shop"}, func(w *world) {
+func TestResponses_MatchGoldenFiles(t *testing.T) {
+	withConsole(t, console.Config{Title: "shop"}, func(w *fixture) {
 		for order := range 5 {
 			if _, err := pay.Enqueue(w.Context(), w.s, charge{4711 + order, "12.50", "4242 4242"}, scheduler.Meta("order", fmt.Sprint(4711+order))); err != nil {
 				w.Fatal(err)
@@ -34,7 +33,7 @@ func TestAnswers_are_those_of_the_golden_files(t *testing.T) {
 		}
 		time.Sleep(90 * time.Second)
 
-		g := &answers{world: w, ids: make(map[string]string)}
+		g := &goldenResponses{fixture: w, ids: make(map[string]string)}
 		g.check("meta", "GET meta", "")
 		g.check("runs", "GET runs?task=billing.charge&limit=3", "")
 		g.check("run", "GET runs/"+waits.ID().String(), "")
@@ -61,19 +60,19 @@ func TestAnswers_are_those_of_the_golden_files(t *testing.T) {
 	)
 }
 
-// answers are compared with files. IDs of runs are random, so each gets a number in the order in which they appear.
-type answers struct {
-	*world
+// goldenResponses numbers the random run IDs in order of appearance.
+type goldenResponses struct {
+	*fixture
 	ids map[string]string
 }
 
 var (
 	anyID    = regexp.MustCompile(`[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[0-9a-f]{4}-[0-9a-f]{12}`)
 	anyBuild = regexp.MustCompile(`("version": )"[^"]*"`)
-	anyIndex = regexp.MustCompile(`("applied": )\d+`) // how calls share log entries is a matter of chance
+	anyIndex = regexp.MustCompile(`("applied": )\d+`) // log batching is nondeterministic
 )
 
-func (g *answers) check(name, call, body string) {
+func (g *goldenResponses) check(name, call, body string) {
 	g.Helper()
 	res := g.do(call, body)
 	var text bytes.Buffer

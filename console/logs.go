@@ -10,16 +10,23 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-type logQuery struct {
-	runPath
-	Attempt int    `query:"attempt"` // only what this one has said
-	Last    int    `query:"last"`    // only so many lines, the newest
-	Text    string `query:"text"`    // of these only those that have it; capitals do not matter
-	As      string `query:"as"`      // text: a file to read; events: server-sent events "line", until the run has ended, and then "end"; default: lines of JSON
+// logHandler serves run logs.
+type logHandler struct {
+	sched    *scheduler.Scheduler
+	shutdown *shutdownWatcher
+	limiter  streamLimiter
 }
 
-// The forms of a log, by media type.
-var logForms = map[string]struct {
+type logQuery struct {
+	runPath
+	Attempt int    `query:"attempt"` // only this attempt
+	Last    int    `query:"last"`    // only the last N lines
+	Text    string `query:"text"`    // case-insensitive substring filter, applied after last
+	As      string `query:"as"`      // "text" for a download, "events" for server-sent "line" events and a final "end"; default JSON Lines
+}
+
+// logFormats is keyed by the "as" parameter.
+var logFormats = map[string]struct {
 	media string
 	write func(w io.Writer, l *scheduler.LogLine) error
 }{
@@ -28,41 +35,40 @@ var logForms = map[string]struct {
 	"text":   {"text/plain; charset=utf-8", writeText},
 }
 
-// log answers with what a run has said.
-func (a *api) log(q *request, in logQuery) (*stream, error) {
-	form, known := logForms[in.As]
+func (h *logHandler) get(q *request, in logQuery) (*stream, error) {
+	form, known := logFormats[in.As]
 	if !known {
-		return nil, invalid("a log cannot be had as %q: want text or events", in.As)
+		return nil, invalid("parameter as must be text or events, got %q", in.As)
 	}
 	out, live := &stream{media: form.media}, in.As == "events"
 	if in.As == "text" {
 		out.file = fmt.Sprintf("%s-%v.log", in.run.Task, in.ID)
 	}
 
-	leave := func() {}
+	release := func() {}
 	if live {
 		var err error
-		if leave, err = a.tails.take(q.user); err != nil {
-			return nil, fmt.Errorf("%w: ask for this log without following it", err)
+		if release, err = h.limiter.acquire(q.user); err != nil {
+			return nil, fmt.Errorf("%w: request the log without as=events", err)
 		}
 	}
 
 	out.write = func(w io.Writer, flush func() error) error {
-		ctx, cancel := a.shutdown.with(q.http)
+		ctx, cancel := h.shutdown.watch(q.http)
 		defer cancel()
-		defer leave()
+		defer release()
 		if live {
-			if err := flush(); err != nil { // so that the reader knows that it has begun
+			if err := flush(); err != nil { // send the headers now
 				return err
 			}
 		}
 
 		var fault error
-		for l, err := range a.s.Logs(ctx, in.ID, scheduler.LogFilter{Attempt: in.Attempt, Last: in.Last, Follow: live}) {
+		for l, err := range h.sched.Logs(ctx, in.ID, scheduler.LogFilter{Attempt: in.Attempt, Last: in.Last, Follow: live}) {
 			if ctx.Err() != nil {
 				return ctx.Err()
 			}
-			if fault = err; err != nil { // else it would look complete
+			if fault = err; err != nil { // mark the log as incomplete
 				l = scheduler.LogLine{Time: time.Now().UTC(), Source: "gap", Text: err.Error()}
 			}
 			l.Text = maskText(l.Text)
@@ -78,7 +84,7 @@ func (a *api) log(q *request, in logQuery) (*stream, error) {
 				}
 			}
 		}
-		if live && fault == nil { // else the browser asks again: the run may go on
+		if live && fault == nil { // without "end", the browser reconnects
 			if _, err := io.WriteString(w, "event: end\ndata:\n\n"); err != nil {
 				return err
 			}
@@ -88,20 +94,19 @@ func (a *api) log(q *request, in logQuery) (*stream, error) {
 	return out, nil
 }
 
-// writeLine writes a line as JSON, after the head of a server-sent event if it is one.
+// writeLine writes l as JSON. A non-empty head makes it a server-sent event.
 func writeLine(w io.Writer, head string, l *scheduler.LogLine) error {
 	data, err := encode(l)
 	if err != nil {
 		return err
 	}
 	if head != "" {
-		data = append(data, '\n') // the end of an event is an empty line
+		data = append(data, '\n') // a blank line terminates the event
 	}
 	_, err = io.WriteString(w, head+string(data))
 	return err
 }
 
-// writeText writes a line as people read it.
 func writeText(w io.Writer, l *scheduler.LogLine) error {
 	from := l.Source
 	if l.Level != slog.LevelInfo {

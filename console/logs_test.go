@@ -18,7 +18,7 @@ import (
 
 var talk = scheduler.NewJob[int]("talk")
 
-func talks(ctx context.Context, n int) error {
+func handleTalk(ctx context.Context, n int) error {
 	run := scheduler.Current(ctx)
 	for i := range n {
 		run.Logger().Warn("counts", "i", i+1, "token", "hunter2")
@@ -28,15 +28,15 @@ func talks(ctx context.Context, n int) error {
 	return nil
 }
 
-func TestLog_has_a_form_for_programs_and_one_for_people(t *testing.T) {
-	inBubble(t, console.Config{}, func(w *world) {
+func TestLog_SupportsAllFormats(t *testing.T) {
+	withConsole(t, console.Config{}, func(w *fixture) {
 		f, err := talk.Enqueue(w.Context(), w.s, 2)
 		if err != nil {
 			t.Fatal(err)
 		}
 		log := "GET runs/" + f.ID().String() + "/log"
 		time.Sleep(time.Second)
-		live := w.listenTo(log + "?as=events")
+		live := w.doAsync(log + "?as=events")
 		time.Sleep(time.Hour)
 
 		for query, want := range map[string]string{
@@ -52,45 +52,45 @@ func TestLog_has_a_form_for_programs_and_one_for_people(t *testing.T) {
 			}
 		}
 		if head := w.do(log+"?as=text", "").Header.Get("Content-Disposition"); !strings.HasPrefix(head, `attachment; filename=talk-`) {
-			t.Errorf("a browser would not keep the file: %q", head)
+			t.Errorf("Content-Disposition = %q, want an attachment", head)
 		}
 		if got := <-live; strings.Count(got, "event: line\ndata: {") != 4 || !strings.HasSuffix(got, "}\n\nevent: end\ndata:\n\n") {
-			t.Errorf("live there was\n%s", got)
+			t.Errorf("unexpected live log:\n%s", got)
 		}
 		if p := w.problem(log+"?as=film", ""); p.Status != http.StatusBadRequest {
-			t.Errorf("an unknown form: got %d", p.Status)
+			t.Errorf("unknown format: got %d, want 400", p.Status)
 		}
-	}, scheduler.WithFunc(talk, talks))
+	}, scheduler.WithFunc(talk, handleTalk))
 }
 
-// listenTo makes a call whose answer is there once it has ended.
-func (w *world) listenTo(call string, headers ...string) <-chan string {
-	answer := make(chan string, 1)
-	go func() { answer <- string(read(w.T, w.do(call, "", headers...))) }() // ends with the run
-	return answer
+// doAsync sends a request and delivers the complete response body.
+func (w *fixture) doAsync(call string, headers ...string) <-chan string {
+	response := make(chan string, 1)
+	go func() { response <- string(read(w.T, w.do(call, "", headers...))) }() // ends with the run
+	return response
 }
 
-// A node that shuts down does not know how the run goes on. The browser asks again, and another node may answer.
-func TestLog_does_not_end_before_its_run(t *testing.T) {
-	inBubble(t, console.Config{}, func(w *world) {
+// Without an end event, the browser reconnects to another node.
+func TestLog_OmitsEndEventOnShutdown(t *testing.T) {
+	withConsole(t, console.Config{}, func(w *fixture) {
 		f, err := greet.Enqueue(w.Context(), w.s, "Mei", scheduler.In(time.Hour))
 		if err != nil {
 			t.Fatal(err)
 		}
-		live := w.listenTo("GET runs/" + f.ID().String() + "/log?as=events")
+		live := w.doAsync("GET runs/" + f.ID().String() + "/log?as=events")
 		time.Sleep(time.Second)
 		if err := w.s.Shutdown(w.Context()); err != nil {
 			t.Fatal(err)
 		}
 		if got := <-live; !strings.Contains(got, `"source":"gap"`) || strings.Contains(got, "event: end") {
-			t.Errorf("the run waits, and its log has\n%s", got)
+			t.Errorf("want a gap and no end event, got\n%s", got)
 		}
 	})
 }
 
-func TestLog_leaves_room_for_others(t *testing.T) {
+func TestLog_LimitsStreamsPerUser(t *testing.T) {
 	user := func(r *http.Request) string { return r.Header.Get("User") }
-	inBubble(t, console.Config{User: user}, func(w *world) {
+	withConsole(t, console.Config{User: user}, func(w *fixture) {
 		f, err := greet.Enqueue(w.Context(), w.s, "Mei", scheduler.In(time.Hour))
 		if err != nil {
 			t.Fatal(err)
@@ -98,29 +98,29 @@ func TestLog_leaves_room_for_others(t *testing.T) {
 		log := "GET runs/" + f.ID().String() + "/log?as=events"
 		var live []<-chan string
 		for range 16 {
-			live = append(live, w.listenTo(log, "User: ann"))
+			live = append(live, w.doAsync(log, "User: ann"))
 		}
 		synctest.Wait()
 		if p := w.problem(log, "", "User: ann"); p.Status != http.StatusTooManyRequests {
 			t.Errorf("log 17 of one user: got %d, want 429", p.Status)
 		}
-		live = append(live, w.listenTo(log, "User: bob"))
+		live = append(live, w.doAsync(log, "User: bob"))
 		for _, l := range live {
 			if got := <-l; !strings.Contains(got, "event: end") {
-				t.Errorf("a log that may be followed ends with %q", got)
+				t.Errorf("log = %q, want an end event", got)
 			}
 		}
 	})
 }
 
-func TestLog_is_for_those_who_may_see_inputs(t *testing.T) {
+func TestLog_RequiresReadInput(t *testing.T) {
 	refuse := func(_ *http.Request, a console.Action, _ console.Target) error {
 		if a == console.ReadInput {
 			return errors.New("on-call only")
 		}
 		return nil
 	}
-	inBubble(t, console.Config{Authorize: refuse}, func(w *world) {
+	withConsole(t, console.Config{Authorize: refuse}, func(w *fixture) {
 		if p := w.problem("GET runs/"+w.greet("Mei").String()+"/log", ""); p.Status != http.StatusForbidden {
 			t.Errorf("got %d, want 403", p.Status)
 		}

@@ -20,7 +20,7 @@ import (
 
 func TestMain(m *testing.M) { testmain.Run(m) }
 
-// A shop is what most tests look at.
+// charge is the input of pay, which fails for odd order numbers.
 type charge struct {
 	Order  int    `json:"order"`
 	Amount string `json:"amount"`
@@ -32,41 +32,41 @@ var (
 	greet = scheduler.NewTask[string, string]("greet")
 )
 
-func charged(_ context.Context, c charge) (string, error) {
+func handleCharge(_ context.Context, c charge) (string, error) {
 	if c.Order%2 == 1 {
 		return "", errors.New(`Post "https://api:hunter2@pay.example/v2": certificate has expired`)
 	}
 	return "paid", nil
 }
 
-func greeted(_ context.Context, name string) (string, error) { return "hello " + name, nil }
+func handleGreet(_ context.Context, name string) (string, error) { return "hello " + name, nil }
 
-// world is a scheduler with its console, in a bubble of virtual time.
-type world struct {
+// A fixture is a scheduler and its console, running in virtual time.
+type fixture struct {
 	*testing.T
 	s *scheduler.Scheduler
 	h http.Handler
 }
 
-// inBubble runs a test with a scheduler in memory, whose time begins at midnight of January 1, 2000 and moves only while
-// everything waits.
-func inBubble(t *testing.T, c console.Config, f func(w *world), opts ...scheduler.Option) {
+// withConsole runs f with an in-memory scheduler under synctest, starting at
+// 2000-01-01 00:00 UTC.
+func withConsole(t *testing.T, c console.Config, f func(w *fixture), opts ...scheduler.Option) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		w := &world{T: t}
+		w := &fixture{T: t}
 		w.s = start(t, opts...)
 		w.h = console.New(w.s, c)
 		f(w)
 	})
 }
 
-// start starts a scheduler that lives until the test ends.
+// start runs a scheduler until the test ends.
 func start(t *testing.T, opts ...scheduler.Option) *scheduler.Scheduler {
 	t.Helper()
-	t.Cleanup(func() { time.Sleep(time.Hour) }) // gives what was shut down time to go; virtual
+	t.Cleanup(func() { time.Sleep(time.Hour) }) // let background goroutines exit
 	s, err := scheduler.New(append([]scheduler.Option{
 		scheduler.WithLogger(slog.New(slog.DiscardHandler)), scheduler.WithNodeID("a"),
-		scheduler.WithHandler(pay, charged), scheduler.WithHandler(greet, greeted),
+		scheduler.WithHandler(pay, handleCharge), scheduler.WithHandler(greet, handleGreet),
 	}, opts...)...)
 	if err != nil {
 		t.Fatalf("New: %v", err)
@@ -82,7 +82,8 @@ func start(t *testing.T, opts ...scheduler.Option) *scheduler.Scheduler {
 	return s
 }
 
-// request makes a request from this machine: call is "GET runs?limit=2", header is "Name: value".
+// request builds a local request from a call such as "GET runs?limit=2" and headers
+// such as "Name: value".
 func request(ctx context.Context, call, body string, header ...string) *http.Request {
 	method, path, _ := strings.Cut(call, " ")
 	if !strings.HasPrefix(path, "/") {
@@ -100,20 +101,19 @@ func request(ctx context.Context, call, body string, header ...string) *http.Req
 	return r
 }
 
-// do makes a call and returns its answer.
-func (w *world) do(call, body string, header ...string) *http.Response {
+func (w *fixture) do(call, body string, header ...string) *http.Response {
 	w.Helper()
 	return w.send(request(w.Context(), call, body, header...))
 }
 
-func (w *world) send(r *http.Request) *http.Response {
+func (w *fixture) send(r *http.Request) *http.Response {
 	rec := httptest.NewRecorder()
 	w.h.ServeHTTP(rec, r)
 	return rec.Result()
 }
 
-// ask makes a call that has to succeed and reads its answer into v, if that is not nil.
-func (w *world) ask(v any, call, body string, header ...string) *http.Response {
+// mustDo requires a successful response and decodes it into v, if not nil.
+func (w *fixture) mustDo(v any, call, body string, header ...string) *http.Response {
 	w.Helper()
 	res := w.do(call, body, header...)
 	data := read(w.T, res)
@@ -128,8 +128,8 @@ func (w *world) ask(v any, call, body string, header ...string) *http.Response {
 	return res
 }
 
-// problem makes a call that has to fail and returns its problem.
-func (w *world) problem(call, body string, header ...string) *console.Problem {
+// problem requires an error response and decodes it.
+func (w *fixture) problem(call, body string, header ...string) *console.Problem {
 	w.Helper()
 	res := w.do(call, body, header...)
 	data := read(w.T, res)

@@ -4,39 +4,45 @@ import (
 	"encoding/json"
 	"runtime/debug"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/bridge"
 )
 
-// behind reaches what a scheduler does not show its users.
-var behind = bridge.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call]()
+// metaHandler describes the server, its configuration and its API.
+type metaHandler struct {
+	sched    *scheduler.Scheduler
+	now      func() time.Time
+	config   *Config
+	features []string
+}
 
-// whole are the features that are about all runs, and closed to who sees a part of them.
-var whole = []string{"advisor", "audit", "export", "journal", "nodes", "settings"}
+// globalFeatures require an unrestricted scope.
+var globalFeatures = []string{"advisor", "audit", "export", "journal", "nodes", "settings"}
 
-func (a *api) meta(q *request, _ none) (Meta, error) {
-	h := a.s.Health(q.ctx())
+func (h *metaHandler) get(q *request, _ none) (Meta, error) {
+	health := h.sched.Health(q.ctx())
 	m := Meta{
-		Title: a.config.Title, User: q.user, Version: buildVersion(), Node: h.Node,
-		Zone: behind.Zone(a.s), Now: a.now().UTC().Truncate(time.Millisecond), ReadOnly: a.config.ReadOnly, Allowed: []Action{}, Features: a.features,
+		Title: h.config.Title, User: q.user, Version: buildVersion(), Node: health.Node,
+		Zone: internals.Zone(h.sched), Now: h.now().UTC().Truncate(time.Millisecond), ReadOnly: h.config.ReadOnly, Allowed: []Action{}, Features: h.features,
 	}
-	if !q.scope.all() {
-		m.Features = slices.DeleteFunc(slices.Clone(a.features), func(f string) bool { return slices.Contains(whole, f) })
+	if !q.scope.unrestricted() {
+		m.Features = slices.DeleteFunc(slices.Clone(h.features), func(f string) bool { return slices.Contains(globalFeatures, f) })
 	}
 	for _, action := range actions {
 		if q.authorize(action, Target{}) == nil {
 			m.Allowed = append(m.Allowed, action)
 		}
 	}
-	if q.present != nil && q.present(ChangeSchedule, Target{}) == nil {
-		m.Features = append(slices.Clip(m.Features), "bring-back") // the past itself cannot be changed
+	if q.authorizeLive != nil && q.authorizeLive(ChangeSchedule, Target{}) == nil {
+		m.Features = append(slices.Clip(m.Features), "bring-back") // offered in historical views, but writes to the present
 	}
 	return m, nil
 }
 
-// buildVersion is the version of the application's module, or the commit that it was built from.
+// buildVersion returns the main module's version or VCS revision.
 func buildVersion() string {
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
@@ -53,7 +59,50 @@ func buildVersion() string {
 	return ""
 }
 
-// openapi answers with the description of the API, which a test makes from the table of routes.
-func (a *api) openapi(*request, none) (json.RawMessage, error) {
-	return files()["openapi.json"].plain, nil
+// openapi serves the document that openapi_test.go generates from the route table.
+func (h *metaHandler) openapi(*request, none) (json.RawMessage, error) {
+	return assets()["openapi.json"].plain, nil
+}
+
+// listFeatures returns the sorted value of [Meta.Features] for an unrestricted user.
+func listFeatures(s *scheduler.Scheduler, routes []route, advisor bool) (features []string) {
+	for _, r := range routes {
+		segment, _, _ := strings.Cut(r.path, "/")
+		features = append(features, segment)
+	}
+	if advisor {
+		features = append(features, "advisor")
+	}
+	if slices.ContainsFunc(internals.Settings(s), func(o bridge.Setting) bool { return o.Name == "WithBackups" && !o.Usual }) {
+		features = append(features, "past") // as_of is supported
+	}
+	slices.Sort(features)
+	return slices.Compact(features)
+}
+
+func (h *metaHandler) settings(q *request, _ none) (Settings, error) {
+	if !q.scope.unrestricted() {
+		return Settings{}, errForbidden
+	}
+	all := internals.Settings(h.sched)
+	for _, own := range []struct {
+		name string
+		set  bool
+	}{
+		{"Password", h.config.Password != ""},
+		{"Token", h.config.Token != ""},
+		{"Authorize", h.config.Authorize != nil},
+		{"User", h.config.User != nil},
+		{"Scope", h.config.Scope != nil},
+		{"Mask", h.config.Mask != nil},
+		{"ReadOnly", h.config.ReadOnly},
+		{"Path", h.config.Path != ""},
+	} {
+		s := bridge.Setting{Name: "console.Config." + own.name, Usual: !own.set}
+		if own.set {
+			s.Value = "on"
+		}
+		all = append(all, s)
+	}
+	return Settings{Settings: all}, nil
 }

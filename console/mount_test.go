@@ -8,10 +8,9 @@ import (
 	"github.com/escapement-go/scheduler/console"
 )
 
-// Names may have slashes, as in "reports/daily".
-func TestConsole_finds_names_that_have_a_slash(t *testing.T) {
-	inBubble(t, console.Config{}, func(w *world) {
-		res := w.ask(nil, "POST schedules", `{"id": "reports/daily", "every": "24h", "task": "greet"}`)
+func TestRouter_SupportsSlashesInNames(t *testing.T) {
+	withConsole(t, console.Config{}, func(w *fixture) {
+		res := w.mustDo(nil, "POST schedules", `{"id": "reports/daily", "every": "24h", "task": "greet"}`)
 		mux := http.NewServeMux()
 		mux.Handle("/admin/jobs/", w.h)
 		mux.Handle("/jobs/", http.StripPrefix("/jobs", w.h))
@@ -21,18 +20,18 @@ func TestConsole_finds_names_that_have_a_slash(t *testing.T) {
 				w.h = console.New(w.s, console.Config{})
 			}
 			var s console.Schedule
-			if w.ask(&s, "GET "+at+res.Header.Get("Location"), ""); s.ID != "reports/daily" {
+			if w.mustDo(&s, "GET "+at+res.Header.Get("Location"), ""); s.ID != "reports/daily" {
 				t.Errorf("mounted at %q: got %+v", at, s.Schedule)
 			}
 		}
 	})
 }
 
-func TestConsole_finds_out_where_it_is_mounted(t *testing.T) {
+func TestRouter_DetectsMountPath(t *testing.T) {
 	strip := http.StripPrefix
 	for name, test := range map[string]struct {
 		mount func(mux *http.ServeMux, h http.Handler)
-		path  string // as a browser asks for it
+		path  string // request path
 		conf  string
 		want  string
 	}{
@@ -48,8 +47,8 @@ func TestConsole_finds_out_where_it_is_mounted(t *testing.T) {
 			below.Handle("/jobs/", h)
 			m.Handle("/admin/", strip("/admin", below))
 		}, "/admin/jobs/runs", "", "/admin/jobs/ /runs"},
-		"behind a proxy that takes the path away": {func(m *http.ServeMux, h http.Handler) { m.Handle("/", h) }, "/runs", "/tools/jobs", "/tools/jobs/ /runs"},
-		"behind a proxy that leaves it":           {func(m *http.ServeMux, h http.Handler) { m.Handle("/", h) }, "/tools/jobs/runs", "tools/jobs/", "/tools/jobs/ /runs"},
+		"proxy strips the prefix":    {func(m *http.ServeMux, h http.Handler) { m.Handle("/", h) }, "/runs", "/tools/jobs", "/tools/jobs/ /runs"},
+		"proxy preserves the prefix": {func(m *http.ServeMux, h http.Handler) { m.Handle("/", h) }, "/tools/jobs/runs", "tools/jobs/", "/tools/jobs/ /runs"},
 	} {
 		var got string
 		mux := http.NewServeMux()

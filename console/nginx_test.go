@@ -96,7 +96,7 @@ func TestConsole_BehindNginx(t *testing.T) {
 	defer server.Close()
 	proxy := startNginx(t, server.URL)
 
-	s, err := scheduler.New(scheduler.WithLogger(slog.New(slog.DiscardHandler)), scheduler.WithHandler(greet, greeted))
+	s, err := scheduler.New(scheduler.WithLogger(slog.New(slog.DiscardHandler)), scheduler.WithHandler(greet, handleGreet))
 	if err != nil {
 		t.Fatal(err)
 	}

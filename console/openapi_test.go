@@ -21,10 +21,13 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// openapi.json is made from the table of routes and the types of Go, with their documentation. It is written by
+// openapi.json is generated from the route table and the Go types and comments:
 //
 //	go test ./console -run OpenAPI -update
-func TestOpenAPI_is_what_the_table_of_routes_says(t *testing.T) {
+//
+// Schema names derive from type names, even unexported ones, so renaming a request
+// or response type breaks clients.
+func TestOpenAPI_MatchesRouteTable(t *testing.T) {
 	got, err := json.MarshalIndent(newDocument(t).whole(), "", " ")
 	if err != nil {
 		t.Fatal(err)
@@ -40,7 +43,7 @@ func TestOpenAPI_is_what_the_table_of_routes_says(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if diff := cmp.Diff(described(t, want), described(t, got)); diff != "" {
+	if diff := cmp.Diff(withoutDescriptions(t, want), withoutDescriptions(t, got)); diff != "" {
 		t.Errorf("%s is not up to date: go test ./console -run OpenAPI -update (-want +got):\n%s", file, diff)
 	}
 }
@@ -50,7 +53,7 @@ func TestOpenAPI_ReferencesResolve(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	root := described(t, data)
+	root := withoutDescriptions(t, data)
 	for _, ref := range regexp.MustCompile(`"\$ref":"#/(.*?)"`).FindAllStringSubmatch(string(data), -1) {
 		node := root
 		for name := range strings.SplitSeq(ref[1], "/") {
@@ -63,9 +66,9 @@ func TestOpenAPI_ReferencesResolve(t *testing.T) {
 	}
 }
 
-// described reads a description without its sentences: who words a comment better somewhere need not know of this file. They
-// are renewed with the next change that counts.
-func described(t *testing.T, data []byte) any {
+// withoutDescriptions parses a document and drops its descriptions, so that
+// rewording a comment does not fail the test.
+func withoutDescriptions(t *testing.T, data []byte) any {
 	t.Helper()
 	var all any
 	if err := json.Unmarshal(data, &all); err != nil {
@@ -91,22 +94,22 @@ func described(t *testing.T, data []byte) any {
 	return all
 }
 
-// updating reports whether golden files are to be written: the tests outside the package have the flag.
+// updating reports the -update flag, which the external tests register.
 func updating() bool { return flag.Lookup("update").Value.String() == "true" }
 
 type object = map[string]any
 
-// A document is an OpenAPI 3.1 description that grows with the types that it comes across.
+// A document builds an OpenAPI 3.1 description, adding schemas as they are referenced.
 type document struct {
 	schemas object
 	names   map[reflect.Type]string
-	docs    map[string]string // of types and fields: "Run.Gist"
+	docs    map[string]string // keyed by "Type" or "Type.Field"
 }
 
 func newDocument(t *testing.T) *document {
 	t.Helper()
 	d := &document{schemas: object{}, names: make(map[reflect.Type]string), docs: make(map[string]string)}
-	for _, dir := range []string{"..", "."} { // our own types win over the root's of the same name
+	for _, dir := range []string{"..", "."} { // console types take precedence
 		files, err := fs.Glob(os.DirFS(dir), "*.go")
 		if err != nil {
 			t.Fatal(err)
@@ -125,7 +128,7 @@ func newDocument(t *testing.T) *document {
 	return d
 }
 
-// read takes the documentation of a type and its fields out of the source.
+// read collects the comments of types and fields.
 func (d *document) read(n ast.Node) bool {
 	decl, ok := n.(*ast.GenDecl)
 	if !ok || decl.Tok != token.TYPE {
@@ -155,7 +158,7 @@ var operationID = regexp.MustCompile(`[^a-z]+`)
 
 var link = regexp.MustCompile(`\[([A-Za-z.]+)\]`)
 
-// plain turns a comment into a sentence.
+// plain unwraps a comment and removes doc links.
 func plain(text string) string {
 	return link.ReplaceAllString(strings.Join(strings.Fields(text), " "), "$1")
 }
@@ -173,7 +176,7 @@ func (d *document) whole() object {
 		"openapi": "3.1.0",
 		"info": object{
 			"title": "Escapement", "version": "1",
-			"description": "The HTTP API of a scheduler. Paths are below api/v1 of where the console is mounted. Version 1 only grows.",
+			"description": "The scheduler's HTTP API. Paths are relative to api/v1 under the console's mount path. Changes to version 1 are additive.",
 		},
 		"paths": paths,
 		"components": object{"schemas": d.schemas, "securitySchemes": object{
@@ -185,43 +188,43 @@ func (d *document) whole() object {
 }
 
 func (d *document) operation(r *route) object {
-	op := object{"summary": r.about, "x-action": r.action, "operationId": operationID.ReplaceAllString(strings.ToLower(r.method)+"-"+r.path, "-")}
+	op := object{"summary": r.summary, "x-action": r.action, "operationId": operationID.ReplaceAllString(strings.ToLower(r.method)+"-"+r.path, "-")}
 	var params []any
 	d.input(r.in, &params, op)
 	if r.method == http.MethodGet && !r.streams() {
 		params = append(params, object{
 			"name": "as_of", "in": "query", "schema": d.schema(reflect.TypeFor[time.Time]()),
-			"description": "Answers as it would have been answered at this time, see Scheduler.At",
+			"description": "Return the state at this time; requires WithBackups",
 		})
 	}
 	if params != nil {
 		op["parameters"] = params
 	}
 
-	answer := object{"description": "The answer"}
+	response := object{"description": "Success"}
 	switch r.out {
 	case reflect.TypeFor[none]():
-		answer["description"] = "Done"
+		response["description"] = "Done"
 	case reflect.TypeFor[*stream]():
-		answer["content"] = object{"text/event-stream": object{"schema": d.schema(reflect.TypeFor[Message]())}}
+		response["content"] = object{"text/event-stream": object{"schema": d.schema(reflect.TypeFor[Message]())}}
 		switch r.path {
 		case "journal":
-			answer["content"] = object{"application/jsonl": object{}}
+			response["content"] = object{"application/jsonl": object{}}
 		case "runs/{id}/log":
 			line := object{"schema": d.schema(reflect.TypeFor[scheduler.LogLine]())}
-			answer["content"] = object{"application/jsonl": line, "text/event-stream": line, "text/plain": object{}}
+			response["content"] = object{"application/jsonl": line, "text/event-stream": line, "text/plain": object{}}
 		}
 	default:
-		answer["content"] = object{"application/json": object{"schema": d.schema(r.out)}}
+		response["content"] = object{"application/json": object{"schema": d.schema(r.out)}}
 	}
 	op["responses"] = object{
-		"2XX":     answer,
-		"default": object{"description": "A problem", "content": object{"application/problem+json": object{"schema": d.schema(reflect.TypeFor[Problem]())}}},
+		"2XX":     response,
+		"default": object{"description": "Error", "content": object{"application/problem+json": object{"schema": d.schema(reflect.TypeFor[Problem]())}}},
 	}
 	return op
 }
 
-// input describes what bind reads.
+// input describes the parameters and body of a route input.
 func (d *document) input(t reflect.Type, params *[]any, op object) {
 	for f := range t.Fields() {
 		about := d.docs[t.Name()+"."+f.Name]
@@ -287,11 +290,11 @@ func (d *document) schema(t reflect.Type) object {
 	case reflect.Struct:
 		return object{"$ref": "#/components/schemas/" + d.named(t)}
 	default:
-		panic("a type that the API cannot have: " + t.String())
+		panic("unsupported API type: " + t.String())
 	}
 }
 
-// scheduleFields describes the fields of a schedule as the schema of schedule files does. None of them is needed for a change.
+// scheduleFields reuses the schedule file schema, with every field optional.
 func (d *document) scheduleFields() object {
 	const name = "Fields"
 	if d.schemas[name] == nil {
@@ -314,18 +317,18 @@ func (d *document) scheduleFields() object {
 	return object{"$ref": "#/components/schemas/" + name}
 }
 
-// named describes a struct under its name.
+// named registers a struct as a component and returns its name.
 func (d *document) named(t reflect.Type) string {
 	if name := d.names[t]; name != "" {
 		return name
 	}
 	name := strings.ToUpper(t.Name()[:1]) + t.Name()[1:]
-	if d.schemas[name] != nil { // the root has a type of this name too
+	if d.schemas[name] != nil { // name collision with the root package
 		name = "Scheduler" + name
 	}
 	d.names[t] = name
 	schema := object{"type": "object"}
-	d.schemas[name] = schema // before its fields, which may have the type itself
+	d.schemas[name] = schema // register first, since the type may be recursive
 	if about := d.docs[t.Name()]; about != "" {
 		schema["description"] = about
 	}
@@ -338,7 +341,7 @@ func (d *document) named(t reflect.Type) string {
 	return name
 }
 
-// fields describes the fields of a struct; those of embedded ones first, which others hide.
+// fields adds embedded fields first, so that outer ones shadow them.
 func (d *document) fields(t reflect.Type, properties object, required *[]string) {
 	for f := range t.Fields() {
 		if f.Anonymous {

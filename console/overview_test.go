@@ -9,7 +9,7 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-func TestUsual_is_what_the_same_hour_was_like(t *testing.T) {
+func TestBaseline_AveragesSameHour(t *testing.T) {
 	now := time.Date(2000, 1, 5, 3, 0, 0, 0, time.UTC)
 	at := func(days, hours, n int, state string) Count {
 		return Count{Time: now.AddDate(0, 0, -days).Add(time.Duration(hours) * time.Hour), N: n, State: state}
@@ -18,24 +18,23 @@ func TestUsual_is_what_the_same_hour_was_like(t *testing.T) {
 		counts []Count
 		want   *UsualFigures
 	}{
-		"nothing is known":             {nil, nil},
-		"the first day is not over":    {[]Count{at(1, 0, 3600, "succeeded"), at(0, -1, 7, "failed")}, nil},
-		"only this hour counts":        {[]Count{at(1, -1, 9, "failed"), at(1, 0, 3600, "succeeded"), at(0, -1, 9, "failed")}, &UsualFigures{PerSecond: 1}},
-		"an hour without runs is one":  {[]Count{at(2, -1, 9, "failed"), at(1, 0, 2700, "succeeded"), at(1, 0, 900, "failed")}, &UsualFigures{PerSecond: 0.5, FailedShare: 0.25}},
-		"runs that wait have no share": {[]Count{at(1, -1, 1, "succeeded"), at(1, 0, 5, "ready")}, &UsualFigures{}},
+		"no history":                 {nil, nil},
+		"less than a day of history": {[]Count{at(1, 0, 3600, "succeeded"), at(0, -1, 7, "failed")}, nil},
+		"only this hour counts":      {[]Count{at(1, -1, 9, "failed"), at(1, 0, 3600, "succeeded"), at(0, -1, 9, "failed")}, &UsualFigures{PerSecond: 1}},
+		"empty hours count":          {[]Count{at(2, -1, 9, "failed"), at(1, 0, 2700, "succeeded"), at(1, 0, 900, "failed")}, &UsualFigures{PerSecond: 0.5, FailedShare: 0.25}},
+		"pending runs are excluded":  {[]Count{at(1, -1, 1, "succeeded"), at(1, 0, 5, "ready")}, &UsualFigures{}},
 	} {
-		if diff := cmp.Diff(x.want, usualOf(x.counts, now)); diff != "" {
+		if diff := cmp.Diff(x.want, computeBaseline(x.counts, now)); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)
 		}
 	}
 }
 
-// A search that finds little is sent in parts: together they are all that was asked for, each millisecond once.
-func TestStretches_leave_no_gap(t *testing.T) {
+func TestTimeSlices_CoverRangeExactly(t *testing.T) {
 	now := time.UnixMilli(1_800_000_000_123)
 	for _, f := range []scheduler.RunFilter{{}, {From: now.Add(-90 * time.Minute)}, {To: now.AddDate(0, 0, -3), From: now.AddDate(0, 0, -9)}, {Before: lowestID(now.Add(-time.Hour))}} {
 		to, n := f.To, 0
-		for part := range stretches(f, now) {
+		for part := range timeSlices(f, now) {
 			if !part.To.Equal(to) || part.Before != f.Before {
 				t.Errorf("part %d of %+v ends at %v, want %v", n, f, part.To, to)
 			}

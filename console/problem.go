@@ -18,41 +18,41 @@ import (
 	"github.com/escapement-go/scheduler/internal/message"
 )
 
-// A Problem is an error as the API answers it (RFC 9457, application/problem+json). A Go program that calls the API over
-// HTTP decodes the answer into a Problem and has the same errors as a caller of the library: errors.Is and errors.As find
-// what the scheduler has returned.
+// A Problem is an API error in RFC 9457 format (application/problem+json). A Go
+// client can decode a response into a Problem and use [errors.Is] and [errors.As]
+// with the scheduler's errors.
 type Problem struct {
-	Type   string `json:"type"` // ends in a word that says which problem it is, see docs/console.md
+	Type   string `json:"type"` // ends in a code listed in docs/console.md
 	Title  string `json:"title"`
 	Status int    `json:"status"`
 	Detail string `json:"detail,omitempty"`
 
-	Key        string           `json:"key,omitempty"`         // unique: that is held
-	Holder     *scheduler.RunID `json:"holder,omitempty"`      // unique: the run that is in the way
-	Run        *scheduler.RunID `json:"run,omitempty"`         // outcome-unknown: ask for this run later
-	Tenant     string           `json:"tenant,omitempty"`      // overloaded: whose quota is used up, if it is one
-	What       string           `json:"what,omitempty"`        // overloaded: what there is too much of
-	RetryAfter string           `json:"retry_after,omitempty"` // overloaded: when there may be room
+	Key        string           `json:"key,omitempty"`         // unique: the conflicting key
+	Holder     *scheduler.RunID `json:"holder,omitempty"`      // unique: the run that holds the key
+	Run        *scheduler.RunID `json:"run,omitempty"`         // outcome-unknown: the run to look up later
+	Tenant     string           `json:"tenant,omitempty"`      // overloaded: the tenant whose quota is exhausted, if any
+	What       string           `json:"what,omitempty"`        // overloaded: the exhausted resource
+	RetryAfter string           `json:"retry_after,omitempty"` // overloaded: suggested delay
 	Expr       string           `json:"expr,omitempty"`        // syntax: the expression
 	Field      string           `json:"field,omitempty"`       // syntax: minute, hour, day_of_month, month, day_of_week, year
-	Pos        *int             `json:"pos,omitempty"`         // syntax: of the first wrong character, from 0
-	Path       []string         `json:"path,omitempty"`        // cycle: each needs the next
-	Version    int              `json:"version,omitempty"`     // changed: the version that is there now
-	By         string           `json:"by,omitempty"`          // changed: who has made it
-	Changes    []Change         `json:"changes,omitempty"`     // changed: what is otherwise than in the version that was read
-	In         string           `json:"in,omitempty"`          // the field of the body that is at fault, such as "timeout" or "steps[1].task"
+	Pos        *int             `json:"pos,omitempty"`         // syntax: zero-based offset of the error
+	Path       []string         `json:"path,omitempty"`        // cycle: each element depends on the next
+	Version    int              `json:"version,omitempty"`     // changed: the current version
+	By         string           `json:"by,omitempty"`          // changed: its author
+	Changes    []Change         `json:"changes,omitempty"`     // changed: differences from the version in If-Match
+	In         string           `json:"in,omitempty"`          // the invalid body field, such as "timeout" or "steps[1].task"
 }
 
-// problemType is what comes before a problem's word.
+// problemType is the prefix of [Problem.Type].
 const problemType = "urn:escapement:problem:"
 
-// Errors of the console itself.
+// Errors that originate in the console.
 var (
 	errUnauthorized = errors.New("missing or incorrect password or token")
 	errForbidden    = errors.New("not allowed")
-	errReadOnly     = errors.New("the console is read only")
+	errReadOnly     = errors.New("the console is read-only")
 	errOrigin       = errors.New(message.CrossOrigin)
-	errMedia        = errors.New("the body is not application/json")
+	errMedia        = errors.New("content type must be application/json")
 	errChanged      = errors.New(message.ModifiedSinceRead)
 	errBusy         = errors.New("too many requests")
 	errGone         = errors.New(message.BeyondHistory)
@@ -61,8 +61,8 @@ var (
 	errSlow         = fmt.Errorf(message.HistoryLoading+": %w", context.DeadlineExceeded)
 )
 
-// kinds maps errors to problems and back. The first one that fits counts.
-var kinds = []struct {
+// problemKinds maps errors to problems and back. The first match wins.
+var problemKinds = []struct {
 	word   string
 	status int
 	title  string
@@ -78,7 +78,7 @@ var kinds = []struct {
 	{"gone", http.StatusGone, message.TitleGone, errGone},
 	{"no-route", http.StatusNotFound, message.TitleNoRoute, errNoRoute},
 
-	// An unknown outcome comes first: it may wrap why nobody knows.
+	// ErrOutcomeUnknown may wrap one of the errors below.
 	{"outcome-unknown", http.StatusGatewayTimeout, message.TitleOutcomeUnknown, scheduler.ErrOutcomeUnknown},
 	{"too-large", http.StatusRequestEntityTooLarge, message.TitleTooLarge, scheduler.ErrPayloadTooLarge},
 	{"unknown-task", http.StatusUnprocessableEntity, message.TitleUnknownTask, scheduler.ErrUnknownTask},
@@ -99,13 +99,12 @@ var kinds = []struct {
 	{"damaged", http.StatusInternalServerError, message.TitleCorrupt, scheduler.ErrCorrupt},
 }
 
-// problemOf returns what the API answers instead of an error.
 func problemOf(err error) *Problem {
 	if p := new(Problem); errors.As(err, &p) {
 		return p
 	}
 	p := &Problem{Type: "about:blank", Title: message.TitleInternal, Status: http.StatusInternalServerError, Detail: err.Error()}
-	for _, k := range kinds {
+	for _, k := range problemKinds {
 		if errors.Is(err, k.err) {
 			p.Type, p.Title, p.Status = problemType+k.word, k.title, k.status
 			break
@@ -141,7 +140,8 @@ func (p *Problem) Error() string {
 	return p.Detail
 }
 
-// Unwrap returns the error that the scheduler has returned, with its type and its sentinel, but not its text.
+// Unwrap reconstructs the scheduler's typed or sentinel error, without its original
+// message.
 func (p *Problem) Unwrap() error {
 	word := strings.TrimPrefix(p.Type, problemType)
 	switch {
@@ -151,11 +151,11 @@ func (p *Problem) Unwrap() error {
 		after, _ := time.ParseDuration(p.RetryAfter)
 		return &scheduler.OverloadedError{Tenant: p.Tenant, What: p.What, RetryAfter: after}
 	case word == "syntax" && p.Pos != nil:
-		return &cron.SyntaxError{Expr: p.Expr, Field: fieldOf(p.Field), Pos: *p.Pos, Msg: p.Detail}
+		return &cron.SyntaxError{Expr: p.Expr, Field: parseCronField(p.Field), Pos: *p.Pos, Msg: p.Detail}
 	case word == "cycle":
 		return &dag.CycleError{Path: p.Path}
 	}
-	for _, k := range kinds {
+	for _, k := range problemKinds {
 		if k.word == word {
 			return k.err
 		}
@@ -163,8 +163,7 @@ func (p *Problem) Unwrap() error {
 	return nil
 }
 
-// fieldOf finds the field of an expression by its name.
-func fieldOf(name string) cron.Field {
+func parseCronField(name string) cron.Field {
 	for f := cron.FieldExpression; f <= cron.FieldYear; f++ {
 		if f.String() == name {
 			return f
@@ -173,7 +172,6 @@ func fieldOf(name string) cron.Field {
 	return cron.FieldExpression
 }
 
-// write answers with the problem.
 func (p *Problem) write(w http.ResponseWriter) {
 	h := w.Header()
 	h.Set("Content-Type", "application/problem+json")
@@ -183,5 +181,5 @@ func (p *Problem) write(w http.ResponseWriter) {
 		h.Set("Retry-After", strconv.Itoa(max(1, int(math.Ceil(wait.Seconds())))))
 	}
 	w.WriteHeader(p.Status)
-	_ = json.NewEncoder(w).Encode(p) // who does not read the answer any more gets none
+	_ = json.NewEncoder(w).Encode(p) // the client may have disconnected
 }

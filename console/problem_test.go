@@ -16,8 +16,8 @@ import (
 	"github.com/escapement-go/scheduler/engine/cron"
 )
 
-// over sends an error over HTTP, so to speak.
-func over(t *testing.T, err error) error {
+// roundTrip encodes an error as a Problem and decodes it.
+func roundTrip(t *testing.T, err error) error {
 	t.Helper()
 	data, fault := json.Marshal(console.ProblemOf(err))
 	p := new(console.Problem)
@@ -27,34 +27,34 @@ func over(t *testing.T, err error) error {
 	return p
 }
 
-func TestProblem_is_the_same_error_on_the_other_side(t *testing.T) {
+func TestProblem_PreservesSentinels(t *testing.T) {
 	for word, err := range console.Kinds() {
-		if got := over(t, fmt.Errorf("enqueue: %w", err)); !errors.Is(got, err) {
+		if got := roundTrip(t, fmt.Errorf("enqueue: %w", err)); !errors.Is(got, err) {
 			t.Errorf("%s: %v is not %v", word, got, err)
 		}
 	}
 }
 
-func TestProblem_keeps_what_a_caller_acts_on(t *testing.T) {
+func TestProblem_PreservesTypedErrors(t *testing.T) {
 	id := scheduler.NewRunID()
 	unique := new(scheduler.UniqueError)
-	if got := over(t, &scheduler.UniqueError{Key: "k", Holder: id}); !errors.As(got, &unique) || unique.Holder != id || !errors.Is(got, scheduler.ErrConflict) {
+	if got := roundTrip(t, &scheduler.UniqueError{Key: "k", Holder: id}); !errors.As(got, &unique) || unique.Holder != id || !errors.Is(got, scheduler.ErrConflict) {
 		t.Errorf("unique: got %+v", unique)
 	}
 	overloaded := new(scheduler.OverloadedError)
 	want := &scheduler.OverloadedError{What: "calls", RetryAfter: 90 * time.Millisecond}
-	if got := over(t, want); !errors.As(got, &overloaded) || *overloaded != *want {
+	if got := roundTrip(t, want); !errors.As(got, &overloaded) || *overloaded != *want {
 		t.Errorf("overloaded: got %+v", overloaded)
 	}
 	cycle := new(dag.CycleError)
-	if got := over(t, &dag.CycleError{Path: []string{"a", "b", "a"}}); !errors.As(got, &cycle) || len(cycle.Path) != 3 {
+	if got := roundTrip(t, &dag.CycleError{Path: []string{"a", "b", "a"}}); !errors.As(got, &cycle) || len(cycle.Path) != 3 {
 		t.Errorf("cycle: got %+v", cycle)
 	}
 
 	_, err := cron.Parse("0 25 * * *")
 	var before, after *cron.SyntaxError
-	if !errors.As(err, &before) || !errors.As(over(t, err), &after) {
-		t.Fatalf("syntax: got %v", over(t, err))
+	if !errors.As(err, &before) || !errors.As(roundTrip(t, err), &after) {
+		t.Fatalf("syntax: got %v", roundTrip(t, err))
 	}
 	if diff := cmp.Diff(before, after, cmpopts.IgnoreFields(cron.SyntaxError{}, "Msg", "Hint", "Kind")); diff != "" {
 		t.Errorf("syntax (-want +got):\n%s", diff)

@@ -5,121 +5,113 @@ import (
 	"strings"
 )
 
-// A route is one call of the HTTP API. The table of routes is the only place that says what there is: the mux, the
-// authorization, openapi.json and the console's own types come from it.
+// A route is one endpoint of the HTTP API. The route table drives the mux,
+// authorization, openapi.json and the UI's generated types.
 type route struct {
-	method string
-	path   string // below api/v1
-	action Action
-	about  string // a sentence
+	method  string
+	path    string // relative to api/v1
+	action  Action
+	summary string
 
-	in    reflect.Type // its fields come from the path, the query and the body: see bind
-	out   reflect.Type
-	serve func(*api, *request) (any, error)
+	in, out reflect.Type
+	handle  func(q *request, in any) (any, error) // in points to an admitted input
 }
 
-// on returns the route of a handler. Input and output have the types of the handler, so the table cannot differ from the code.
-func on[In, Out any](call string, action Action, about string, f func(*api, *request, In) (Out, error)) route {
-	method, path, _ := strings.Cut(call, " ")
+// on declares a route, taking its input and output types from the handler.
+func on[In, Out any](pattern string, action Action, summary string, handler func(*request, In) (Out, error)) route {
+	method, path, _ := strings.Cut(pattern, " ")
 	return route{
-		method: method, path: path, action: action, about: about, in: reflect.TypeFor[In](), out: reflect.TypeFor[Out](),
-		serve: func(a *api, q *request) (any, error) {
-			var in In
-			if err := a.admit(q, &in); err != nil {
-				return nil, err
-			}
-			return f(a, q, in)
-		},
+		method: method, path: path, action: action, summary: summary, in: reflect.TypeFor[In](), out: reflect.TypeFor[Out](),
+		handle: func(q *request, in any) (any, error) { return handler(q, *in.(*In)) },
 	}
 }
 
-// streams reports whether an answer of the route goes on for as long as the client likes.
 func (r *route) streams() bool { return r.out == reflect.TypeFor[*stream]() }
 
-// routes returns the table. Its order is that of the documentation.
-func routes() []route {
+// routeTable returns every API route, bound to the handlers of v.
+func routeTable(v *view) []route {
 	return []route{
-		on("GET meta", Read, "Who asks, what they may do, and what there is to see.", (*api).meta),
-		on("GET openapi.json", Read, "All of this, for machines (OpenAPI 3.1).", (*api).openapi),
-		on("GET events", Read, "A stream of what changes, as server-sent events.", (*api).events),
-		on("GET journal", Read, "All that has happened after a log entry, as lines of JSON.", (*api).journal),
-		on("GET overview", Read, "Whether everything is all right, and what needs a person.", (*api).overview),
-		on("GET pulse", Read, "The last minutes, one by one: how many runs, and how many failed; and the ticks to come.", (*api).pulse),
+		on("GET meta", Read, "Get server information and the caller's permissions.", v.meta.get),
+		on("GET openapi.json", Read, "Get this OpenAPI 3.1 document.", v.meta.openapi),
+		on("GET events", Read, "Stream change notifications as server-sent events.", v.events.subscribe),
+		on("GET journal", Read, "List the events after a log index, as JSON Lines.", v.events.journal),
+		on("GET overview", Read, "Get alerts and summary metrics.", v.overview.get),
+		on("GET pulse", Read, "Get per-minute run and failure counts, and upcoming ticks.", v.reports.pulse),
 
-		on("GET runs", Read, "The runs that match, the newest first, a page at a time.", (*api).list),
-		on("POST runs", Enqueue, "Asks for a run. With an Idempotency-Key, repeating the call makes no second one.", (*api).submit),
-		on("POST runs/many", Enqueue, "Asks for many runs, all or none.", (*api).submitMany),
-		on("GET runs/tally", Read, "Counts the runs that match, by a field.", (*api).tally),
-		on("GET causes", Read, "Why runs fail: failures that have the same reason are one cause.", (*api).causes),
+		on("GET runs", Read, "List matching runs, newest first.", v.runs.list),
+		on("POST runs", Enqueue, "Enqueue a run. Supports Idempotency-Key.", v.enqueues.enqueue),
+		on("POST runs/many", Enqueue, "Enqueue several runs atomically. Supports Idempotency-Key.", v.enqueues.enqueueMany),
+		on("GET runs/tally", Read, "Count matching runs, grouped by field.", v.reports.tally),
+		on("GET causes", Read, "List failed runs grouped by cause.", v.reports.causes),
 
-		on("GET runs/{id}", Read, "One run, with its input, result and attempts.", (*api).run),
-		on("GET runs/{id}/explain", Read, "Why a run waits, or how it ended.", (*api).explain),
-		on("GET runs/{id}/log", ReadInput, "What a run has said: as lines of JSON, as a file of text, or live.", (*api).log),
-		on("POST runs/{id}/retry", Retry, "Tries a run again now, with fresh attempts.", (*api).retry),
-		on("POST runs/{id}/cancel", Cancel, "Ends a run for good.", (*api).cancel),
-		on("POST runs/{id}/pause", Cancel, "Lets nothing new of a run start: no attempt, and none of its steps.", (*api).pauseRun),
-		on("POST runs/{id}/resume", Cancel, "Lets a paused run go on.", (*api).resumeRun),
-		on("POST runs/{id}/again", Enqueue, "Asks for a new run with the input and options of this one.", (*api).again),
-		on("POST runs/{id}/signals/{name}", Approve, "Sends a message to a run, such as an approval.", (*api).signal),
+		on("GET runs/{id}", Read, "Get a run with its input, result and attempts.", v.runs.get),
+		on("GET runs/{id}/explain", Read, "Explain why a run is waiting or how it finished.", v.runs.explain),
+		on("GET runs/{id}/log", ReadInput, "Download or follow a run's log.", v.logs.get),
+		on("POST runs/{id}/retry", Retry, "Retry a run now, resetting its attempts.", v.runs.retry),
+		on("POST runs/{id}/cancel", Cancel, "Cancel a run.", v.runs.cancel),
+		on("POST runs/{id}/pause", Cancel, "Pause a run, so that no new attempt or step starts.", v.runs.pause),
+		on("POST runs/{id}/resume", Cancel, "Resume a paused run.", v.runs.resume),
+		on("POST runs/{id}/again", Enqueue, "Enqueue a new run with the same input and options.", v.enqueues.again),
+		on("POST runs/{id}/signals/{name}", Approve, "Send a signal, such as an approval, to a run.", v.runs.signal),
 
-		on("GET runs/preview", Read, "What an action on all runs that match would do.", (*api).previewBulk),
-		on("POST runs/retry", Bulk, "Retries all runs that match, ten first if asked.", (*api).retryMany),
-		on("POST runs/cancel", Bulk, "Cancels all runs that match.", (*api).cancelMany),
-		on("GET operations/{id}", Read, "How far an action on many runs is.", (*api).operation),
-		on("DELETE operations/{id}", Bulk, "Stops an action on many runs. What is done stays done.", (*api).stopOperation),
+		on("GET runs/preview", Read, "Preview a bulk retry or cancel.", v.bulk.preview),
+		on("POST runs/retry", Bulk, "Retry all matching runs.", v.bulk.retry),
+		on("POST runs/cancel", Bulk, "Cancel all matching runs.", v.bulk.cancel),
+		on("GET operations/{id}", Read, "Get the progress of a bulk operation.", v.runner.status),
+		on("DELETE operations/{id}", Bulk, "Stop a bulk operation without reverting its changes.", v.runner.stop),
 
-		on("GET tasks", Read, "The tasks that are known from schedules and recent runs, with their run times.", (*api).tasks),
+		on("GET tasks", Read, "List tasks with their recent run counts and durations.", v.reports.tasks),
 
-		on("GET schedules", Read, "All schedules, with what became of their last ticks.", (*api).schedules),
-		on("POST schedules", ChangeSchedule, "Makes a schedule, or changes the one of this ID.", (*api).define),
-		on("GET schedules/{id}", Read, "One schedule, with its definition.", (*api).schedule),
-		on("PUT schedules/{id}", ChangeSchedule, "Changes some fields of a schedule; If-Match has the version that was read.", (*api).redefine),
-		on("DELETE schedules/{id}", ChangeSchedule, "Deletes a schedule. Runs that it has made go on.", (*api).deleteSchedule),
-		on("POST schedules/{id}/run", Enqueue, "Starts a run of the schedule now.", (*api).runNow),
-		on("POST schedules/{id}/pause", ChangeSchedule, "Stops the ticks of a schedule.", (*api).pauseSchedule),
-		on("POST schedules/{id}/resume", ChangeSchedule, "Ends a pause.", (*api).resumeSchedule),
-		on("POST schedules/{id}/backfill", ChangeSchedule, "Runs the ticks of a span that have not run.", (*api).backfill),
-		on("POST schedules/{id}/rollback", ChangeSchedule, "Makes an earlier version the newest one.", (*api).rollback),
-		on("POST schedules/{id}/promote", ChangeSchedule, "Ends a trial: the new version takes over.", (*api).promote),
-		on("POST schedules/{id}/revert", ChangeSchedule, "Ends a trial: the new version runs no more.", (*api).revert),
-		on("POST schedules/{id}/bring-back", ChangeSchedule, "Makes a schedule as it was at a time, also one that was deleted since.", (*api).bringBack),
-		on("GET schedules/{id}/ticks", Read, "The ledger: what became of each tick.", (*api).ticks),
-		on("GET schedules/{id}/days", Read, "The ledger, counted by the day.", (*api).days),
-		on("GET schedules/{id}/explain", Read, "Why a schedule did, or did not, run at a time.", (*api).explainTick),
-		on("GET schedules/{id}/versions", Read, "The versions of a schedule, the newest first.", (*api).versions),
+		on("GET schedules", Read, "List schedules with their recent ticks.", v.schedules.list),
+		on("POST schedules", ChangeSchedule, "Create or update a schedule.", v.editor.upsert),
+		on("GET schedules/{id}", Read, "Get a schedule with its definition.", v.schedules.get),
+		on("PUT schedules/{id}", ChangeSchedule, "Update fields of a schedule. Supports If-Match.", v.editor.update),
+		on("DELETE schedules/{id}", ChangeSchedule, "Delete a schedule. Its existing runs continue.", v.editor.delete),
+		on("POST schedules/{id}/run", Enqueue, "Run a schedule now.", v.enqueues.runSchedule),
+		on("POST schedules/{id}/pause", ChangeSchedule, "Pause a schedule.", v.editor.pause),
+		on("POST schedules/{id}/resume", ChangeSchedule, "Resume a paused schedule.", v.editor.resume),
+		on("POST schedules/{id}/backfill", ChangeSchedule, "Run the ticks in a time range that have not run.", v.editor.backfill),
+		on("POST schedules/{id}/rollback", ChangeSchedule, "Roll a schedule back to an earlier version.", v.editor.rollback),
+		on("POST schedules/{id}/promote", ChangeSchedule, "Promote the canary version.", v.editor.promote),
+		on("POST schedules/{id}/revert", ChangeSchedule, "Discard the canary version.", v.editor.revert),
+		on("POST schedules/{id}/bring-back", ChangeSchedule, "Restore a changed or deleted schedule from a point in time.", v.editor.restore),
+		on("GET schedules/{id}/ticks", Read, "List a schedule's ticks and their outcomes.", v.ticks.list),
+		on("GET schedules/{id}/days", Read, "Count a schedule's tick outcomes by day.", v.ticks.days),
+		on("GET schedules/{id}/explain", Read, "Explain why a schedule did or did not run at a given time.", v.ticks.explain),
+		on("GET schedules/{id}/versions", Read, "List a schedule's versions, newest first.", v.schedules.versions),
 
-		on("POST triggers/preview", Read, "Reads a trigger: its description, next ticks and findings, or its fault.", (*api).preview),
-		on("GET forecast", Read, "The ticks to come, by the minute.", (*api).forecast),
-		on("GET lint", Read, "What is probably not meant, in all schedules.", (*api).lint),
+		on("POST triggers/preview", Read, "Validate a trigger and preview its next ticks.", v.ticks.preview),
+		on("GET forecast", Read, "Count upcoming ticks by minute.", v.ticks.forecast),
+		on("GET lint", Read, "List likely mistakes in all schedules.", v.schedules.lint),
 
-		on("GET workflows", Read, "The workflows that have run lately.", (*api).workflows),
-		on("GET workflows/{name}/runs/{id}", Read, "One workflow's run, with a place for each step.", (*api).workflow),
+		on("GET workflows", Read, "List workflows with their recent runs.", v.workflows.list),
+		on("GET workflows/{name}/runs/{id}", Read, "Get a workflow run with the layout of its steps.", v.workflows.get),
 
-		on("GET queues", Read, "All queues: their limits, and who waits.", (*api).queues),
-		on("GET queues/{name}", Read, "One queue.", (*api).queue),
-		on("PATCH queues/{name}", ChangeQueue, "Sets bounds of a queue; If-Match has the ETag of what was read.", (*api).setQueue),
-		on("POST queues/{name}/pause", ChangeQueue, "Keeps the runs of a queue from starting.", (*api).pauseQueue),
-		on("POST queues/{name}/resume", ChangeQueue, "Ends a pause.", (*api).resumeQueue),
+		on("GET queues", Read, "List queues and tenants with their limits and backlog.", v.queues.list),
+		on("GET queues/{name}", Read, "Get a queue.", v.queues.get),
+		on("PATCH queues/{name}", ChangeQueue, "Update a queue's limits. Supports If-Match.", v.queues.update),
+		on("POST queues/{name}/pause", ChangeQueue, "Pause a queue.", v.queues.pause),
+		on("POST queues/{name}/resume", ChangeQueue, "Resume a paused queue.", v.queues.resume),
 
-		on("GET demand", Read, "How many runs at a time the workers should take: for an autoscaler.", (*api).demand),
+		on("GET demand", Read, "Get the worker concurrency needed, for autoscaling.", v.queues.demand),
 
-		on("GET tenants/{name}", Read, "One tenant: what holds for it, and what there is of it.", (*api).tenant),
-		on("PUT tenants/{name}", ChangeQueue, "Sets all that holds for a tenant.", (*api).setTenant),
-		on("POST tenants/{name}/pause", ChangeQueue, "Keeps the runs of a tenant from starting.", (*api).pauseTenant),
-		on("POST tenants/{name}/resume", ChangeQueue, "Ends a pause.", (*api).resumeTenant),
+		on("GET tenants/{name}", Read, "Get a tenant's limits and usage.", v.tenants.get),
+		on("PUT tenants/{name}", ChangeQueue, "Replace a tenant's limits.", v.tenants.set),
+		on("POST tenants/{name}/pause", ChangeQueue, "Pause a tenant.", v.tenants.pause),
+		on("POST tenants/{name}/resume", ChangeQueue, "Resume a paused tenant.", v.tenants.resume),
 
-		on("GET calendars", Read, "The calendars that schedules may exclude.", (*api).calendars),
-		on("GET calendars/{name}", Read, "One calendar, in the form in which it is set.", (*api).calendar),
-		on("PUT calendars/{name}", ChangeSchedule, "Keeps a calendar under a name.", (*api).setCalendar),
-		on("DELETE calendars/{name}", ChangeSchedule, "Deletes a calendar that no schedule excludes.", (*api).deleteCalendar),
+		on("GET calendars", Read, "List exclusion calendars.", v.calendars.list),
+		on("GET calendars/{name}", Read, "Get a calendar.", v.calendars.get),
+		on("PUT calendars/{name}", ChangeSchedule, "Create or replace a calendar.", v.calendars.set),
+		on("DELETE calendars/{name}", ChangeSchedule, "Delete a calendar that no schedule uses.", v.calendars.delete),
 
-		on("GET audit", ReadAudit, "Who has done what, the newest first.", (*api).audit),
+		on("GET audit", ReadAudit, "List audit log entries, newest first.", v.audit.list),
 
-		on("GET export", ReadAudit, "What was decided in some time, without personal data: a file for schedulertest.Replay.", (*api).export),
+		on("GET export", ReadAudit, "Export a redacted recording for schedulertest.Replay.", v.audit.export),
 
-		on("GET settings", ReadAudit, "The options of the scheduler and of the console. Nobody can change them here.", (*api).settings),
+		on("GET settings", ReadAudit, "List the scheduler's and the console's options.", v.meta.settings),
 
-		on("GET nodes", Read, "The nodes of the cluster, and how this one is.", (*api).nodes),
-		on("DELETE nodes/{id}", ChangeCluster, "Takes a node out of the cluster for good.", (*api).removeNode),
+		on("GET nodes", Read, "List nodes and workers, with this node's health.", v.cluster.get),
+		on("DELETE nodes/{id}", ChangeCluster, "Remove a node from the cluster permanently.", v.cluster.removeNode),
 	}
 }

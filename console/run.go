@@ -1,54 +1,67 @@
 package console
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
+	"fmt"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/message"
 )
 
-// target finds the run, which may be gone, or out of what the caller may see.
-func (p *runPath) target(a *api, q *request) (Target, error) {
-	r, err := a.s.Get(q.ctx(), p.ID)
+// runHandler lists runs, and reads and controls individual ones.
+type runHandler struct {
+	sched *scheduler.Scheduler
+	now   func() time.Time
+	stats *statsCache
+}
+
+func (p *runPath) target(v *view, q *request) (Target, error) { return p.load(q, v.sched) }
+
+// load fetches the run, treating an out-of-scope run as not found.
+func (p *runPath) load(q *request, sched *scheduler.Scheduler) (Target, error) {
+	r, err := sched.Get(q.ctx(), p.ID)
 	if err != nil {
 		return Target{Run: p.ID}, err
 	}
-	if !q.scope.sees(r.Tenant, r.Queue) {
+	if !q.scope.contains(r.Tenant, r.Queue) {
 		return Target{Run: p.ID}, scheduler.ErrNotFound
 	}
 	p.run = r
-	return about(&r), nil
+	return runTarget(&r), nil
 }
 
-func (a *api) run(q *request, in runPath) (Run, error) {
-	return a.whole(q, in.run), nil
+func (h *runHandler) get(q *request, in runPath) (Run, error) {
+	return q.runDetail(in.run), nil
 }
 
-func (a *api) explain(q *request, in runPath) (Explanation, error) {
-	e, err := a.why(q, in.ID)
+func (h *runHandler) explain(q *request, in runPath) (Explanation, error) {
+	e, err := explainRun(q, h.sched, in.ID)
 	if err != nil {
 		return Explanation{}, err
 	}
-	return Explanation{Reason: e.Reason, Gates: e.Gates, Ahead: e.Ahead, Run: a.whole(q, e.Run), Question: e.Question}, nil
+	return Explanation{Reason: e.Reason, Gates: e.Gates, Ahead: e.Ahead, Run: q.runDetail(e.Run), Question: e.Question}, nil
 }
 
-// crowded says what holds a run behind others, without saying which they are and how many.
-var crowded = map[string]string{
+// scopedGateReasons replaces the gate reasons that would reveal other tenants' runs.
+var scopedGateReasons = map[string]string{
 	"breaker": message.RedactedBreaker, "queue_limit": message.RedactedQueueLimit, "tenant_limit": message.RedactedTenantLimit,
 	"worker": message.RedactedWorkersBusy,
 }
 
-// why explains a run without secrets. Who sees a part of all runs does not learn of the others that are before it.
-func (a *api) why(q *request, id scheduler.RunID) (scheduler.Explanation, error) {
-	e, err := a.s.Explain(q.ctx(), id)
-	if !q.scope.all() {
+// explainRun explains a run, omitting secrets and out-of-scope runs.
+func explainRun(q *request, sched *scheduler.Scheduler, id scheduler.RunID) (scheduler.Explanation, error) {
+	e, err := sched.Explain(q.ctx(), id)
+	if !q.scope.unrestricted() {
 		e.Ahead = 0
 	}
 	for i := range e.Gates {
 		g := &e.Gates[i]
-		if plain := crowded[g.Name]; plain != "" && !g.Open && !q.scope.all() {
+		if plain := scopedGateReasons[g.Name]; plain != "" && !g.Open && !q.scope.unrestricted() {
 			e.Reason = strings.Replace(e.Reason, g.Reason, plain, 1)
 			*g = scheduler.Gate{Name: g.Name, Reason: plain, Until: g.Until}
 		}
@@ -58,49 +71,50 @@ func (a *api) why(q *request, id scheduler.RunID) (scheduler.Explanation, error)
 	return e, err
 }
 
-// reread answers with a run as it is after a change.
-func (a *api) reread(q *request, id scheduler.RunID, err error) (Run, error) {
+// reloadRun returns a run after a change, or err if the change failed.
+func reloadRun(q *request, sched *scheduler.Scheduler, id scheduler.RunID, err error) (Run, error) {
 	if err != nil {
 		return Run{}, err
 	}
-	r, err := a.s.Get(q.ctx(), id)
+	r, err := sched.Get(q.ctx(), id)
 	if err != nil {
 		return Run{}, err
 	}
-	return a.whole(q, r), nil
+	return q.runDetail(r), nil
 }
 
-func (a *api) retry(q *request, in runPath) (Run, error) {
-	return a.reread(q, in.ID, a.s.RetryNow(q.ctx(), in.ID))
+func (h *runHandler) retry(q *request, in runPath) (Run, error) {
+	return reloadRun(q, h.sched, in.ID, h.sched.RetryNow(q.ctx(), in.ID))
 }
 
-func (a *api) cancel(q *request, in runPath) (Run, error) {
-	err := a.s.Cancel(q.ctx(), in.ID)
+func (h *runHandler) cancel(q *request, in runPath) (Run, error) {
+	err := h.sched.Cancel(q.ctx(), in.ID)
 	if errors.Is(err, scheduler.ErrConflict) {
-		// Cancelling twice is no mistake.
-		if r, again := a.s.Get(q.ctx(), in.ID); again == nil && r.State == scheduler.Canceled {
+		// Canceling is idempotent.
+		if r, again := h.sched.Get(q.ctx(), in.ID); again == nil && r.State == scheduler.Canceled {
 			err = nil
 		}
 	}
-	return a.reread(q, in.ID, err)
+	return reloadRun(q, h.sched, in.ID, err)
 }
 
-func (a *api) pauseRun(q *request, in runPath) (Run, error) {
-	return a.reread(q, in.ID, a.s.PauseRun(q.ctx(), in.ID))
+func (h *runHandler) pause(q *request, in runPath) (Run, error) {
+	return reloadRun(q, h.sched, in.ID, h.sched.PauseRun(q.ctx(), in.ID))
 }
 
-func (a *api) resumeRun(q *request, in runPath) (Run, error) {
-	return a.reread(q, in.ID, a.s.ResumeRun(q.ctx(), in.ID))
+func (h *runHandler) resume(q *request, in runPath) (Run, error) {
+	return reloadRun(q, h.sched, in.ID, h.sched.ResumeRun(q.ctx(), in.ID))
 }
 
-func (a *api) signal(q *request, in signalBody) (Run, error) {
-	return a.reread(q, in.ID, a.s.Signal(q.ctx(), in.ID, in.Name, signed(in.Value, q.user)))
+func (h *runHandler) signal(q *request, in signalInput) (Run, error) {
+	return reloadRun(q, h.sched, in.ID, h.sched.Signal(q.ctx(), in.ID, in.Name, withApprover(in.Value, q.user)))
 }
 
-// signed returns the value of a signal. If a handler can take it for a [scheduler.Approval], it has the name of the user, as far as there is one:
-// nobody decides for somebody else. Handlers take the names of fields with any capitals, and an approval that does not say "approved" is a refusal.
-func signed(value json.RawMessage, user string) json.RawMessage {
-	var fields map[string]json.RawMessage // as they were sent, since a number may have more digits than a float64
+// withApprover sets "by" in a signal that decodes as a [scheduler.Approval], so
+// that a named user cannot decide as someone else. Like handlers, it ignores the
+// case of field names. A value with only "by" counts too, as it decodes to a rejection.
+func withApprover(value json.RawMessage, user string) json.RawMessage {
+	var fields map[string]json.RawMessage // raw, to preserve large numbers
 	if user == "" || json.Unmarshal(value, &fields) != nil || json.Unmarshal(value, new(scheduler.Approval)) != nil {
 		return value
 	}
@@ -120,8 +134,103 @@ func signed(value json.RawMessage, user string) json.RawMessage {
 
 	fields["by"], _ = json.Marshal(user)
 	text, err := json.Marshal(fields)
-	if err != nil { // it was read from JSON
+	if err != nil { // unreachable: the fields came from JSON
 		return value
 	}
 	return text
+}
+
+// runSummary returns the list form of a run.
+func (q *request) runSummary(r scheduler.Run) Run {
+	row := q.runDetail(r)
+	row.Input, row.Result, row.Published, row.UnreadSignals, row.Attempts = nil, nil, nil, nil, nil
+	row.Error, _, _ = strings.Cut(row.Error, "\n")
+	return row
+}
+
+// runDetail returns a run, redacted for the caller.
+func (q *request) runDetail(r scheduler.Run) Run {
+	cause := r.Cause()
+	r.Error, r.Note = maskText(r.Error), maskText(r.Note)
+	r.Attempts = slices.Clone(r.Attempts)
+	for i := range r.Attempts {
+		r.Attempts[i].Error = maskText(r.Attempts[i].Error)
+	}
+
+	v := Run{Run: r, Retrying: isRetrying(&r), Cause: cause}
+	v.Input, v.Result = q.payloads(&r)
+	if r.Published != nil { // authorized and redacted like a result
+		r.Input, r.Result = nil, r.Published
+		_, v.Published = q.payloads(&r)
+	}
+	v.UnreadSignals = slices.Clone(r.UnreadSignals)
+	for i, signal := range r.UnreadSignals { // likewise
+		r.Input, r.Result = nil, signal.Value
+		_, v.UnreadSignals[i].Value = q.payloads(&r)
+	}
+	v.Gist = summarizeInput(v.Input)
+	return v
+}
+
+// summarizeInput returns up to three scalar fields: "order=4711 amount=5".
+func summarizeInput(input json.RawMessage) string {
+	dec := json.NewDecoder(bytes.NewReader(input))
+	dec.UseNumber()
+
+	token, err := dec.Token()
+	if err != nil {
+		return ""
+	}
+	if token != json.Delim('{') {
+		if _, list := token.(json.Delim); list {
+			return ""
+		}
+		return truncate(fmt.Sprint(token))
+	}
+
+	var parts []string
+	for dec.More() && len(parts) < 3 {
+		name, err := dec.Token()
+		if err != nil {
+			break
+		}
+		var value any
+		if err := dec.Decode(&value); err != nil {
+			break
+		}
+
+		switch value.(type) {
+		case string, json.Number, bool:
+			if value != "" && value != masked {
+				parts = append(parts, fmt.Sprintf("%v=%s", name, truncate(fmt.Sprint(value))))
+			}
+		}
+	}
+	return strings.Join(parts, " ")
+}
+
+func truncate(text string) string {
+	if runes := []rune(text); len(runes) > 40 {
+		return string(runes[:39]) + "…"
+	}
+	return text
+}
+
+func isRetrying(r *scheduler.Run) bool {
+	return r.State == scheduler.Scheduled && r.Failures+r.Crashes > 0
+}
+
+// attemptDuration returns the duration of a run's last attempt, so far if it is running.
+func attemptDuration(r *scheduler.Run) time.Duration {
+	switch {
+	case r.Started.IsZero():
+		return 0
+	case r.Finished.IsZero():
+		if r.State != scheduler.Running {
+			return 0
+		}
+		return time.Since(r.Started)
+	default:
+		return r.Finished.Sub(r.Started)
+	}
 }

@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-// inGo writes an action on all runs that match as a call of the library, for people to copy.
-func inGo(action string, states []string, f *choice) string {
-	if len(states) == 0 && action == "retry" { // as verbs has it: the library's call retries what was canceled, too
+// goSnippet renders a bulk action as Go code for users to copy.
+func goSnippet(action string, states []string, f *runMatcher) string {
+	if len(states) == 0 && action == "retry" { // match bulkActions; RetryMany would also retry canceled runs
 		states = []string{"failed", "expired", "retrying"}
 	}
 	var some []string
@@ -28,19 +28,19 @@ func inGo(action string, states []string, f *choice) string {
 	if len(some) > 0 {
 		fmt.Fprintf(&b, "\tStates: []scheduler.RunState{%s},", strings.Join(some, ", "))
 		if f.retrying != nil && !*f.retrying {
-			b.WriteString(" // also those that have failed before")
+			b.WriteString(" // includes retrying runs")
 		}
 		b.WriteString("\n")
 	}
 	if len(some) < len(states) {
 		b.WriteString("\tRetrying: true,\n")
 	}
-	b.WriteString(fieldsInGo(f) + "})\n")
+	b.WriteString(goFilterFields(f) + "})\n")
 	return b.String()
 }
 
-// fieldsInGo writes the fields of a filter, except for the states.
-func fieldsInGo(f *choice) string {
+// goFilterFields renders all filter fields except the states.
+func goFilterFields(f *runMatcher) string {
 	var b strings.Builder
 	for _, field := range []struct {
 		name  string
@@ -55,7 +55,7 @@ func fieldsInGo(f *choice) string {
 		{"Meta", len(f.Meta) > 0, fmt.Sprintf("%#v", f.Meta)},
 		{"Text", len(f.text) > 0, strconv.Quote(string(f.text))},
 		{"Cause", f.Cause != "", strconv.Quote(f.Cause)},
-		{"Took", f.took > 0, durationInGo(f.took)},
+		{"Took", f.took > 0, goDuration(f.took)},
 		{"From", !f.From.IsZero(), fmt.Sprintf("time.UnixMilli(%d)", f.From.UnixMilli())},
 		{"To", !f.To.IsZero(), fmt.Sprintf("time.UnixMilli(%d)", f.To.UnixMilli())},
 	} {
@@ -66,8 +66,8 @@ func fieldsInGo(f *choice) string {
 	return b.String()
 }
 
-// durationInGo writes a duration as a whole number of some unit, since 1.5 * time.Second does not compile.
-func durationInGo(d time.Duration) string {
+// goDuration uses an integer multiple of a unit, since 1.5 * time.Second does not compile.
+func goDuration(d time.Duration) string {
 	switch {
 	case d%time.Second == 0:
 		return fmt.Sprintf("%d * time.Second", d/time.Second)

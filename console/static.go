@@ -15,21 +15,22 @@ import (
 	"sync"
 )
 
-// dist has the console's page, script and style, made by go generate from what is in ui.
+// dist holds the UI, which go generate builds from the ui directory.
 //
 //go:embed dist
 var dist embed.FS
 
-// A file is one of dist. Its address has the hash of what is in it, so a browser may keep it for ever.
-type file struct {
+// An asset is an embedded file. Its URL includes its hash, so browsers can cache it
+// indefinitely.
+type asset struct {
 	plain, zipped []byte
 	hash          string
 }
 
-// files reads dist once for all consoles of a process. It compresses there and then: a tenth of a second for one process is
-// less than a second copy of each file in the repository.
-var files = sync.OnceValue(func() map[string]*file {
-	all := make(map[string]*file)
+// assets loads and compresses dist once per process, which avoids committing
+// compressed copies.
+var assets = sync.OnceValue(func() map[string]*asset {
+	all := make(map[string]*asset)
 	err := fs.WalkDir(dist, "dist", func(name string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
 			return err
@@ -39,26 +40,27 @@ var files = sync.OnceValue(func() map[string]*file {
 			return err
 		}
 		var zipped bytes.Buffer
-		zip, _ := gzip.NewWriterLevel(&zipped, gzip.BestCompression) // the level is one that there is
-		_, _ = zip.Write(data)                                       // a buffer takes everything
+		zip, _ := gzip.NewWriterLevel(&zipped, gzip.BestCompression) // the level is valid
+		_, _ = zip.Write(data)                                       // buffer writes cannot fail
 		_ = zip.Close()
 		sum := sha256.Sum256(data)
-		all[strings.TrimPrefix(name, "dist/")] = &file{plain: data, zipped: zipped.Bytes(), hash: hex.EncodeToString(sum[:6])}
+		all[strings.TrimPrefix(name, "dist/")] = &asset{plain: data, zipped: zipped.Bytes(), hash: hex.EncodeToString(sum[:6])}
 		return nil
 	})
 	if err != nil {
-		panic("console: " + err.Error()) // it is embedded: it can be read, or the program would not have been built
+		panic("console: " + err.Error()) // unreachable: the files are embedded
 	}
 	return all
 })
 
-const mountMark = "/__mount__/" // stands in index.html where the mount path belongs
+const mountPlaceholder = "/__mount__/" // replaced in index.html
 
-// page answers a request for a file, or for a page of the console: all of them are index.html, which looks at the address.
-func (a *api) page(w http.ResponseWriter, r *http.Request) {
-	if err := a.authorize(r, Read, Target{}); err != nil {
-		a.refused(anonymousRequest(r), err) //nolint:contextcheck // the request carries the context
-		refuse(w, err)
+// serveUI serves an asset, or index.html for any other path; pages are routed in
+// the browser.
+func (rt *router) serveUI(w http.ResponseWriter, r *http.Request) {
+	if err := rt.config.authorize(r, Read, Target{}); err != nil {
+		rt.denials.record(anonymousRequest(r), err) //nolint:contextcheck // the request carries the context
+		writeDeniedPage(w, err)
 		return
 	}
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
@@ -68,11 +70,11 @@ func (a *api) page(w http.ResponseWriter, r *http.Request) {
 	}
 
 	name := strings.TrimPrefix(path.Clean(r.URL.Path), "/")
-	f := files()[name]
+	f := assets()[name]
 	if f == nil || name == "index.html" {
 		w.Header().Set("Content-Type", "text/html; charset=utf-8")
 		w.Header().Set("Cache-Control", "private, no-cache")
-		_, _ = w.Write(index(mounted(r))) // who does not read the answer any more gets none
+		_, _ = w.Write(renderIndex(mountPath(r))) // the client may have disconnected
 		return
 	}
 
@@ -83,7 +85,7 @@ func (a *api) page(w http.ResponseWriter, r *http.Request) {
 	if r.URL.Query().Get("v") == f.hash {
 		h.Set("Cache-Control", "private, max-age=31536000, immutable")
 	}
-	tag := `"` + f.hash + `"` // a script that another one loads is asked for without its hash
+	tag := `"` + f.hash + `"` // imported scripts have no hash in their URL
 	h.Set("ETag", tag)
 	if strings.Contains(r.Header.Get("If-None-Match"), tag) {
 		w.WriteHeader(http.StatusNotModified)
@@ -97,20 +99,18 @@ func (a *api) page(w http.ResponseWriter, r *http.Request) {
 	_, _ = w.Write(data)
 }
 
-// index returns the page for a console that is mounted at a path.
-func index(mount string) []byte {
-	page := string(files()["index.html"].plain)
-	for name, f := range files() {
-		page = strings.ReplaceAll(page, mountMark+name+`"`, mountMark+name+"?v="+f.hash+`"`)
+func renderIndex(mount string) []byte {
+	page := string(assets()["index.html"].plain)
+	for name, f := range assets() {
+		page = strings.ReplaceAll(page, mountPlaceholder+name+`"`, mountPlaceholder+name+"?v="+f.hash+`"`)
 	}
-	return []byte(strings.ReplaceAll(page, mountMark, html.EscapeString(mount)))
+	return []byte(strings.ReplaceAll(page, mountPlaceholder, html.EscapeString(mount)))
 }
 
-// refuse answers a person who may not see the console.
-func refuse(w http.ResponseWriter, err error) {
+func writeDeniedPage(w http.ResponseWriter, err error) {
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 	w.WriteHeader(http.StatusForbidden)
-	_, _ = w.Write([]byte("This console is not open to you: " + err.Error() + ".\n\n" +
-		"Whoever runs this application decides who is: console.Config{Authorize: …}.\n" +
+	_, _ = w.Write([]byte("Access denied: " + err.Error() + ".\n\n" +
+		"Access is configured with Password, Token and Authorize in console.Config.\n" +
 		"See https://pkg.go.dev/github.com/escapement-go/scheduler/console#Config\n"))
 }

@@ -9,24 +9,29 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// mostTicks are in one answer. A schedule that fires each second has 86,400 a day: who draws it asks for days.
-const mostTicks = 2000
+// tickHandler serves recorded ticks and predicts future ones.
+type tickHandler struct {
+	sched *scheduler.Scheduler
+	now   func() time.Time
+}
 
-// lastTicks returns the last n ticks of a schedule that were decided, the oldest first.
-//
-// The ledger is read forwards, so it has to begin somewhere: first where so many ticks ago is by the distance of those to
-// come, then further back as long as there are too few.
-func (a *api) lastTicks(ctx context.Context, s *scheduler.Schedule, n int) ([]scheduler.Tick, error) {
+// maxTicks limits one response. Clients use daily counts for frequent schedules.
+const maxTicks = 2000
+
+// lastTicks returns a schedule's last n recorded ticks, oldest first. The ledger is
+// read forward only, so it estimates a start from the tick interval and widens the
+// range until it has enough.
+func (h *tickHandler) lastTicks(ctx context.Context, s *scheduler.Schedule, n int) ([]scheduler.Tick, error) {
 	if n == 0 {
 		return nil, nil
 	}
 
 	gap := 24 * time.Hour
-	if soon := soonOf(s, 3); len(soon) == 3 {
+	if soon := upcomingTicks(s, 3); len(soon) == 3 {
 		gap = soon[2].Sub(soon[0]) / 2
 	}
 
-	now := a.now()
+	now := h.now()
 	for back := time.Duration(n) * gap * 3 / 2; ; back *= 8 {
 		from := now.Add(-back)
 		whole := back > 10*365*24*time.Hour || back <= 0 || from.Before(s.Created.Add(-24*time.Hour))
@@ -35,7 +40,7 @@ func (a *api) lastTicks(ctx context.Context, s *scheduler.Schedule, n int) ([]sc
 		}
 
 		var last []scheduler.Tick
-		for t, err := range a.s.Ticks(ctx, s.ID, from, time.Time{}) {
+		for t, err := range h.sched.Ticks(ctx, s.ID, from, time.Time{}) {
 			if errors.Is(err, scheduler.ErrTriggerUnavailable) {
 				break
 			}
@@ -52,8 +57,8 @@ func (a *api) lastTicks(ctx context.Context, s *scheduler.Schedule, n int) ([]sc
 	}
 }
 
-// tick adds to a tick how its run fared, and returns how long that took.
-func (a *api) tick(ctx context.Context, s *scheduler.Schedule, t scheduler.Tick) (Tick, time.Duration, error) {
+// withRun adds the state of a tick's run and also returns the run's duration.
+func (h *tickHandler) withRun(ctx context.Context, s *scheduler.Schedule, t scheduler.Tick) (Tick, time.Duration, error) {
 	out := Tick{
 		Mark:  Mark{At: t.Nominal, Outcome: t.Outcome, Run: t.Run, Trial: t.Version != 0 && t.Version == s.Trial},
 		Until: t.Until, Reason: maskText(t.Reason), Version: t.Version, Decided: t.Decided, Backfilled: t.Backfilled,
@@ -65,9 +70,9 @@ func (a *api) tick(ctx context.Context, s *scheduler.Schedule, t scheduler.Tick)
 		return out, 0, nil
 	}
 
-	r, err := a.s.Get(ctx, t.Run)
+	r, err := h.sched.Get(ctx, t.Run)
 	if errors.Is(err, scheduler.ErrNotFound) {
-		return out, 0, nil // the history keeps ticks longer than runs
+		return out, 0, nil // ticks are retained longer than runs
 	}
 	if err != nil {
 		return out, 0, err
@@ -77,16 +82,15 @@ func (a *api) tick(ctx context.Context, s *scheduler.Schedule, t scheduler.Tick)
 		return out, 0, nil
 	}
 
-	d := took(&r)
+	d := attemptDuration(&r)
 	if d > 0 {
 		out.Took = d.String()
 	}
 	return out, d, nil
 }
 
-// ticks answers with a part of the ledger.
-func (a *api) ticks(q *request, in ticksQuery) (Ticks, error) {
-	now := a.now()
+func (h *tickHandler) list(q *request, in ticksQuery) (Ticks, error) {
+	now := h.now()
 	to := in.To
 	if to.IsZero() {
 		to = now
@@ -97,18 +101,18 @@ func (a *api) ticks(q *request, in ticksQuery) (Ticks, error) {
 	}
 	out := Ticks{Zone: "UTC", Ticks: []Tick{}}
 
-	for t, err := range a.s.Ticks(q.ctx(), in.ID, from, to) {
+	for t, err := range h.sched.Ticks(q.ctx(), in.ID, from, to) {
 		if errors.Is(err, scheduler.ErrTriggerUnavailable) {
 			break
 		}
 		if err != nil {
 			return out, err
 		}
-		if len(out.Ticks) == mostTicks {
+		if len(out.Ticks) == maxTicks {
 			out.More = t.Nominal
 			break
 		}
-		tick, _, err := a.tick(q.ctx(), &in.found, t)
+		tick, _, err := h.withRun(q.ctx(), &in.schedule, t)
 		if err != nil {
 			return out, err
 		}
@@ -116,8 +120,8 @@ func (a *api) ticks(q *request, in ticksQuery) (Ticks, error) {
 	}
 
 	zone := time.UTC
-	if !in.found.Next.IsZero() {
-		zone = in.found.Next.Location()
+	if !in.schedule.Next.IsZero() {
+		zone = in.schedule.Next.Location()
 	} else if len(out.Ticks) > 0 {
 		zone = out.Ticks[0].At.Location()
 	}
@@ -125,7 +129,7 @@ func (a *api) ticks(q *request, in ticksQuery) (Ticks, error) {
 	out.Zone = zone.String()
 	today := now.In(zone)
 	tomorrow := time.Date(today.Year(), today.Month(), today.Day()+1, 0, 0, 0, 0, zone)
-	for _, at := range soonOf(&in.found, 1500) {
+	for _, at := range upcomingTicks(&in.schedule, 1500) {
 		if at.Before(tomorrow) {
 			out.Soon = append(out.Soon, at)
 		}
@@ -133,12 +137,11 @@ func (a *api) ticks(q *request, in ticksQuery) (Ticks, error) {
 	return out, nil
 }
 
-// days counts the ledger by the day.
-func (a *api) days(q *request, in ticksQuery) (Days, error) {
+func (h *tickHandler) days(q *request, in ticksQuery) (Days, error) {
 	out := Days{Zone: "UTC", Days: []Day{}}
 	to := in.To
 	if to.IsZero() {
-		to = a.now()
+		to = h.now()
 	}
 	from := in.From
 	if from.IsZero() {
@@ -148,12 +151,12 @@ func (a *api) days(q *request, in ticksQuery) (Days, error) {
 	var times []time.Duration
 	end := func() {
 		if n := len(out.Days); n > 0 {
-			out.Days[n-1].Took50, out.Days[n-1].Took99 = median(times), highest(times)
+			out.Days[n-1].Took50, out.Days[n-1].Took99 = median(times), p99(times)
 		}
 		times = nil
 	}
 
-	for t, err := range a.s.Ticks(q.ctx(), in.ID, from, to) {
+	for t, err := range h.sched.Ticks(q.ctx(), in.ID, from, to) {
 		if errors.Is(err, scheduler.ErrTriggerUnavailable) {
 			break
 		}
@@ -169,7 +172,7 @@ func (a *api) days(q *request, in ticksQuery) (Days, error) {
 			out.Days = append(out.Days, Day{Day: day, Outcomes: make(map[string]int)})
 		}
 
-		tick, took, err := a.tick(q.ctx(), &in.found, t)
+		tick, took, err := h.withRun(q.ctx(), &in.schedule, t)
 		if err != nil {
 			return out, err
 		}
@@ -193,23 +196,14 @@ func (d *Day) add(t *Tick, late time.Duration) {
 	}
 }
 
-// highest returns the text of what one in a hundred is above.
-func highest(times []time.Duration) string {
-	if len(times) == 0 {
-		return ""
-	}
-	times = slices.Sorted(slices.Values(times))
-	return times[len(times)*99/100].String()
-}
-
-// tickNear returns the tick that a person means, who writes no fractions of a second: the first one within the second, or the
-// millisecond, that at names. Intervals tick at any nanosecond. If there is none it returns at.
-func (a *api) tickNear(q *request, id string, at time.Time) (time.Time, error) {
+// tickNear returns the first tick within the second or millisecond that at
+// specifies, or at itself. Interval ticks have nanosecond precision, which users omit.
+func (h *tickHandler) tickNear(q *request, id string, at time.Time) (time.Time, error) {
 	within := time.Millisecond
 	if at.Nanosecond() == 0 {
 		within = time.Second
 	}
-	for t, err := range a.s.Ticks(q.ctx(), id, at, at.Add(within)) {
+	for t, err := range h.sched.Ticks(q.ctx(), id, at, at.Add(within)) {
 		if errors.Is(err, scheduler.ErrTriggerUnavailable) {
 			break
 		}
@@ -218,32 +212,31 @@ func (a *api) tickNear(q *request, id string, at time.Time) (time.Time, error) {
 	return at, nil
 }
 
-// explainTick answers why a schedule did, or did not, run at a time.
-func (a *api) explainTick(q *request, in explainTickQuery) (TickAnswer, error) {
+func (h *tickHandler) explain(q *request, in explainTickQuery) (TickAnswer, error) {
 	if in.At.IsZero() {
-		return TickAnswer{}, invalid("the parameter at is missing: at which time?")
+		return TickAnswer{}, invalid("parameter at is required")
 	}
 
-	at, err := a.tickNear(q, in.ID, in.At)
+	at, err := h.tickNear(q, in.ID, in.At)
 	if err != nil {
 		return TickAnswer{}, err
 	}
-	t, err := a.s.ExplainTick(q.ctx(), in.ID, at)
+	t, err := h.sched.ExplainTick(q.ctx(), in.ID, at)
 	if err != nil {
 		return TickAnswer{}, err
 	}
 
-	tick, _, err := a.tick(q.ctx(), &in.found, t)
+	tick, _, err := h.withRun(q.ctx(), &in.schedule, t)
 	if err != nil {
 		return TickAnswer{}, err
 	}
 
 	out := TickAnswer{At: in.At, Tick: tick}
 	if !t.Run.IsZero() {
-		switch r, err := a.s.Get(q.ctx(), t.Run); {
+		switch r, err := h.sched.Get(q.ctx(), t.Run); {
 		case err == nil:
-			if q.scope.sees(r.Tenant, r.Queue) { // an earlier version of the schedule may have had other ones
-				row := a.row(q, r)
+			if q.scope.contains(r.Tenant, r.Queue) { // an earlier version may have had another tenant or queue
+				row := q.runSummary(r)
 				out.Run = &row
 			}
 		case !errors.Is(err, scheduler.ErrNotFound):
@@ -251,4 +244,30 @@ func (a *api) explainTick(q *request, in explainTickQuery) (TickAnswer, error) {
 		}
 	}
 	return out, nil
+}
+
+// scheduleStats holds a schedule's recent ticks and median run duration.
+type scheduleStats struct {
+	last []Mark
+	took string
+}
+
+func (h *tickHandler) recentStats(ctx context.Context, s *scheduler.Schedule, n int) (f scheduleStats, err error) {
+	ticks, err := h.lastTicks(ctx, s, n)
+	if err != nil {
+		return f, err
+	}
+	var times []time.Duration
+	for _, t := range ticks {
+		tick, d, err := h.withRun(ctx, s, t)
+		if err != nil {
+			return f, err
+		}
+		if d > 0 {
+			times = append(times, d)
+		}
+		f.last = append(f.last, tick.Mark)
+	}
+	f.took = median(times)
+	return f, nil
 }

@@ -1,7 +1,6 @@
 package console
 
 import (
-	"context"
 	"errors"
 	"strings"
 	"time"
@@ -10,26 +9,27 @@ import (
 	"github.com/escapement-go/scheduler/engine/cron"
 )
 
-// preview reads a trigger as a person writes it: a fault is an answer, not an error.
-func (a *api) preview(_ *request, in triggerInput) (TriggerPreview, error) {
+// preview reports an invalid trigger in a successful response, since editors call
+// it as the user types.
+func (h *tickHandler) preview(_ *request, in triggerInput) (TriggerPreview, error) {
 	from := in.Body.From
 	if from.IsZero() {
 		from = time.Now()
 	}
 
 	if in.Body.needsZone() {
-		in.Body.Zone = behind.Zone(a.s)
+		in.Body.Zone = internals.Zone(h.sched)
 	}
-	when, err := in.Body.when()
+	when, err := in.Body.build()
 	if err == nil {
 		var next []time.Time
-		if next, err = when.Next(from, between(in.Body.N, 5, 100)); err == nil {
-			out := TriggerPreview{Says: says(when), Next: next}
+		if next, err = when.Next(from, clampOrDefault(in.Body.N, 5, 100)); err == nil {
+			out := TriggerPreview{Says: describeTrigger(when), Next: next}
 			if len(next) > 0 {
 				out.Zone = next[0].Location().String()
 			}
 			for _, f := range when.Lint(from) {
-				out.Findings = append(out.Findings, finding(f))
+				out.Findings = append(out.Findings, newFinding(f))
 			}
 			return out, nil
 		}
@@ -47,7 +47,7 @@ func (a *api) preview(_ *request, in triggerInput) (TriggerPreview, error) {
 
 // needsZone reports whether t is a cron expression that specifies no time zone,
 // so that a schedule would evaluate it in the scheduler's.
-func (t *trigger) needsZone() bool {
+func (t *triggerFields) needsZone() bool {
 	if t.Zone != "" || strings.HasPrefix(strings.TrimSpace(t.Cron), "@every") {
 		return false
 	}
@@ -56,8 +56,7 @@ func (t *trigger) needsZone() bool {
 	return err == nil && expr.AST().Zone == ""
 }
 
-// when makes the trigger that the fields describe.
-func (t *trigger) when() (scheduler.Trigger, error) {
+func (t *triggerFields) build() (scheduler.Trigger, error) {
 	var when scheduler.Trigger
 	durations := make(map[string]time.Duration)
 	for field, text := range map[string]string{"every": t.Every, "after": t.After, "jitter": t.Jitter} {
@@ -66,7 +65,7 @@ func (t *trigger) when() (scheduler.Trigger, error) {
 		}
 		d, err := time.ParseDuration(text)
 		if err != nil {
-			return when, invalid("read %s: %q is not a duration such as 90s or 1h30m", field, text)
+			return when, invalid("%s must be a duration such as 90s or 1h30m, got %q", field, text)
 		}
 		durations[field] = d
 	}
@@ -81,33 +80,31 @@ func (t *trigger) when() (scheduler.Trigger, error) {
 	case len(t.Times) > 0:
 		when = scheduler.Times(t.Times...)
 	default:
-		return when, invalid("one of cron, every, after and times says when")
+		return when, invalid("one of cron, every, after or times is required")
 	}
-	return t.with(when, durations["jitter"])
+	return t.applyOptions(when, durations["jitter"])
 }
 
-// policies are the words for what happens when the clocks change.
-var policies = map[string]cron.DSTPolicy{
+var dstPolicies = map[string]cron.DSTPolicy{
 	"run-once": scheduler.DSTRunOnce, "skip": scheduler.DSTSkip, "shift": scheduler.DSTShift, "both": scheduler.DSTBoth,
 }
 
-// with adds the options that are set.
-func (t *trigger) with(when scheduler.Trigger, jitter time.Duration) (scheduler.Trigger, error) {
+func (t *triggerFields) applyOptions(when scheduler.Trigger, jitter time.Duration) (scheduler.Trigger, error) {
 	if t.Zone != "" {
 		when = when.With(scheduler.Zone(t.Zone))
 	}
 	if t.Dialect != "" {
 		d, err := cron.ParseDialect(t.Dialect)
 		if err != nil {
-			return when, invalid("read dialect: %w", err)
+			return when, invalid("dialect: %w", err)
 		}
 		when = when.With(scheduler.Dialect(d))
 	}
 
 	if t.DST != "" {
-		policy, ok := policies[t.DST]
+		policy, ok := dstPolicies[t.DST]
 		if !ok {
-			return when, invalid("read dst: want run-once, skip, shift or both, not %q", t.DST)
+			return when, invalid("dst must be run-once, skip, shift or both, got %q", t.DST)
 		}
 		when = when.With(scheduler.DST(policy))
 	}
@@ -124,53 +121,25 @@ func (t *trigger) with(when scheduler.Trigger, jitter time.Duration) (scheduler.
 	return when, nil
 }
 
-func finding(f scheduler.Finding) Finding {
+func newFinding(f scheduler.Finding) Finding {
 	return Finding{Schedule: f.Schedule, Rule: string(f.Rule), Severity: f.Severity.String(), Text: f.Text}
 }
 
-// findings returns what is probably not meant, at most a minute old: Lint reads ten thousand runs, and finds the same again.
-func (a *api) findings(q *request) ([]Finding, error) {
-	return a.linted.get(q, time.Minute, func(ctx context.Context) ([]Finding, error) {
-		all, err := a.s.Lint(ctx)
-		found := []Finding{}
-		for _, f := range all {
-			found = append(found, finding(f))
-		}
-		return found, err
-	})
-}
-
-func (a *api) lint(q *request, _ none) (Findings, error) {
-	all, err := a.findings(q)
-	if err != nil || q.scope.all() {
-		return Findings{Findings: all}, err
-	}
-	out := Findings{Findings: []Finding{}}
-	for s, err := range a.seen(q) {
-		if err != nil {
-			return out, err
-		}
-		out.Findings = append(out.Findings, findingsOf(all, s.ID)...)
-	}
-	return out, nil
-}
-
-// forecast counts the ticks to come.
-func (a *api) forecast(q *request, in forecastQuery) (Forecast, error) {
+func (h *tickHandler) forecast(q *request, in forecastQuery) (Forecast, error) {
 	if in.From.IsZero() {
-		in.From = a.now()
+		in.From = h.now()
 	}
 	if in.To.IsZero() {
 		in.To = in.From.Add(24 * time.Hour)
 	}
-	counts, err := a.s.Forecast(q.ctx(), in.From, in.To)
-	if err != nil && !errors.Is(err, scheduler.ErrTriggerUnavailable) { // the ticks of all other schedules are there
+	counts, err := h.sched.Forecast(q.ctx(), in.From, in.To)
+	if err != nil && !errors.Is(err, scheduler.ErrTriggerUnavailable) { // the other schedules were still counted
 		return Forecast{}, err
 	}
 
 	out := Forecast{Counts: []Load{}}
-	if !q.scope.all() {
-		return out, nil // how much is to come is about others too
+	if !q.scope.unrestricted() {
+		return out, nil // the counts include out-of-scope schedules
 	}
 	for _, c := range counts {
 		load := Load{Time: c.Time, N: c.N, Schedules: c.Schedules}

@@ -13,9 +13,9 @@ import (
 // rejects the values and combinations that its handler would otherwise ignore.
 type validator interface{ validate() error }
 
-func (in *submitOne) validate() error { return in.Body.validate("") }
+func (in *enqueueInput) validate() error { return in.Body.validate("") }
 
-func (in *submitMany) validate() error {
+func (in *enqueueManyInput) validate() error {
 	for i := range in.Body.Runs {
 		if err := in.Body.Runs[i].validate(fmt.Sprintf("runs[%d].", i)); err != nil {
 			return err
@@ -53,8 +53,8 @@ func (in *runsQuery) validate() error {
 
 func (in *tallyQuery) validate() error {
 	for _, field := range in.By {
-		if !slices.Contains(fields, field) {
-			return invalid("parameter by must be one of %s, got %q", strings.Join(fields, ", "), field)
+		if !slices.Contains(groupByFields, field) {
+			return invalid("parameter by must be one of %s, got %q", strings.Join(groupByFields, ", "), field)
 		}
 	}
 	return nil
@@ -117,25 +117,25 @@ func countTrue(conditions ...bool) (n int) {
 
 // A versioned input addresses a resource that supports If-Match.
 type versioned interface {
-	checkVersion(*api, *request) error
+	checkVersion(*view, *request) error
 }
 
 // checkPreconditions evaluates the conditional headers of a write. A condition
 // that the route cannot evaluate is an error: the client relies on it to prevent
 // a lost update.
-func (a *api) checkPreconditions(q *request, in any) error {
+func checkPreconditions(q *request, v *view, in any) error {
 	if q.route.method == http.MethodGet {
 		return nil
 	}
-	_, upsert := in.(*defineInput) // its handler evaluates both headers
-	if v := q.http.Header.Get("If-None-Match"); v != "" && (!upsert || v != "*") {
+	_, upsert := in.(*upsertScheduleInput) // its handler evaluates both headers
+	if tag := q.http.Header.Get("If-None-Match"); tag != "" && (!upsert || tag != "*") {
 		return invalid("header If-None-Match is supported only on reads, and as * on POST schedules")
 	}
-	if v := q.http.Header.Get("If-Match"); v == "" || v == "*" || upsert {
+	if tag := q.http.Header.Get("If-Match"); tag == "" || tag == "*" || upsert {
 		return nil
 	}
-	if v, ok := in.(versioned); ok {
-		return v.checkVersion(a, q)
+	if resource, ok := in.(versioned); ok {
+		return resource.checkVersion(v, q)
 	}
 	return invalid("header If-Match is not supported by %s %s", q.route.method, q.route.path)
 }

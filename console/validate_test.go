@@ -12,7 +12,7 @@ import (
 )
 
 // wantInvalid checks that a request fails with 400 and mentions detail.
-func (w *world) wantInvalid(detail, call, body string, header ...string) {
+func (w *fixture) wantInvalid(detail, call, body string, header ...string) {
 	w.Helper()
 	time.Sleep(time.Second / 10) // stay below the write rate limit
 	if p := w.problem(call, body, header...); p.Status != http.StatusBadRequest || !strings.Contains(p.Detail, detail) {
@@ -21,7 +21,7 @@ func (w *world) wantInvalid(detail, call, body string, header ...string) {
 }
 
 func TestRoutes_RejectMalformedRequests(t *testing.T) {
-	inBubble(t, console.Config{}, func(w *world) {
+	withConsole(t, console.Config{}, func(w *fixture) {
 		run := w.greet("Mei")
 		for _, r := range console.Routes() {
 			call, _ := example(r, run)
@@ -59,7 +59,7 @@ func TestRoutes_RejectMalformedRequests(t *testing.T) {
 }
 
 func TestRoutes_NeverIgnorePreconditions(t *testing.T) {
-	inBubble(t, console.Config{}, func(w *world) {
+	withConsole(t, console.Config{}, func(w *fixture) {
 		run := w.greet("Mei")
 		for _, r := range console.Routes() {
 			if r.Method == http.MethodGet || r.Path == "schedules" || strings.HasSuffix(r.Path, "bring-back") {
@@ -73,14 +73,14 @@ func TestRoutes_NeverIgnorePreconditions(t *testing.T) {
 				t.Errorf("%s with a stale version: got %d, want 412", call, p.Status)
 			}
 		}
-		w.ask(nil, "POST schedules/daily/pause", "", `If-Match: "1"`)
+		w.mustDo(nil, "POST schedules/daily/pause", "", `If-Match: "1"`)
 	}, daily)
 }
 
 func TestRoutes_RejectValuesTheyWouldIgnore(t *testing.T) {
-	inBubble(t, console.Config{}, func(w *world) {
+	withConsole(t, console.Config{}, func(w *fixture) {
 		var run console.Run
-		w.ask(&run, "POST runs", `{"task": "greet", "in": "1h"}`)
+		w.mustDo(&run, "POST runs", `{"task": "greet", "in": "1h"}`)
 
 		for _, tc := range []struct{ call, body, detail string }{
 			{"POST runs/cancel?state=scheduled&text=9%", "", "%25"},
@@ -111,18 +111,18 @@ func TestRoutes_RejectValuesTheyWouldIgnore(t *testing.T) {
 		}
 
 		var page console.RunPage
-		if w.ask(&page, "GET runs?after=&task=", ""); len(page.Runs) != 1 || page.Runs[0].State != scheduler.Scheduled {
+		if w.mustDo(&page, "GET runs?after=&task=", ""); len(page.Runs) != 1 || page.Runs[0].State != scheduler.Scheduled {
 			t.Errorf("rejected requests had an effect: %+v", page.Runs)
 		}
 	}, daily)
 }
 
 func TestPulse_AppliesTimeFilter(t *testing.T) {
-	inBubble(t, console.Config{}, func(w *world) {
+	withConsole(t, console.Config{}, func(w *fixture) {
 		w.greet("Mei")
 		for query, want := range map[string]int{"from=1999-01-01T00:00:00Z": 1, "from=2001-01-01T00:00:00Z": 0, "to=1999-01-01T00:00:00Z": 0} {
 			var pulse console.Pulse
-			if w.ask(&pulse, "GET pulse?minutes=1&"+query, ""); pulse.Minutes[0].N != want {
+			if w.mustDo(&pulse, "GET pulse?minutes=1&"+query, ""); pulse.Minutes[0].N != want {
 				t.Errorf("%s: got %d runs, want %d", query, pulse.Minutes[0].N, want)
 			}
 		}
@@ -130,12 +130,12 @@ func TestPulse_AppliesTimeFilter(t *testing.T) {
 }
 
 func TestEnqueueMany_HonorsIdempotencyKey(t *testing.T) {
-	inBubble(t, console.Config{}, func(w *world) {
+	withConsole(t, console.Config{}, func(w *fixture) {
 		const body = `{"runs": [{"task": "greet", "input": "a"}, {"task": "greet", "input": "b"}]}`
 		key := "Idempotency-Key: " + scheduler.NewRunID().String()
 		for _, want := range []int{http.StatusCreated, http.StatusOK} {
 			var out console.Runs
-			if got := w.ask(&out, "POST runs/many", body, key).StatusCode; got != want || len(out.Runs) != 2 {
+			if got := w.mustDo(&out, "POST runs/many", body, key).StatusCode; got != want || len(out.Runs) != 2 {
 				t.Errorf("got %d with %d runs, want %d with 2", got, len(out.Runs), want)
 			}
 		}
@@ -145,14 +145,14 @@ func TestEnqueueMany_HonorsIdempotencyKey(t *testing.T) {
 			}
 		}
 		var page console.RunPage
-		if w.ask(&page, "GET runs", ""); len(page.Runs) != 2 {
+		if w.mustDo(&page, "GET runs", ""); len(page.Runs) != 2 {
 			t.Errorf("got %d runs, want 2", len(page.Runs))
 		}
 	})
 }
 
 func TestTriggerPreview_DefaultsToSchedulerZone(t *testing.T) {
-	inBubble(t, console.Config{}, func(w *world) {
+	withConsole(t, console.Config{}, func(w *fixture) {
 		for body, want := range map[string]string{
 			`{"cron": "0 8 * * *"}`:                    "Asia/Tokyo",
 			`{"cron": "0 8 * * *", "zone": "UTC"}`:     "UTC",
@@ -162,7 +162,7 @@ func TestTriggerPreview_DefaultsToSchedulerZone(t *testing.T) {
 			`{"every": "1h"}`:                          "UTC",
 		} {
 			var got console.TriggerPreview
-			if w.ask(&got, "POST triggers/preview", body); got.Zone != want {
+			if w.mustDo(&got, "POST triggers/preview", body); got.Zone != want {
 				t.Errorf("%s: got zone %q (%+v), want %q", body, got.Zone, got.Fault, want)
 			}
 		}

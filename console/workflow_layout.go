@@ -12,26 +12,25 @@ import (
 	"github.com/escapement-go/scheduler/dag"
 )
 
-// A drawing gives each step of a workflow a place: a column for how many steps have to come before it, and a lane in which
-// lines to its neighbors are short.
-type drawing struct {
+// A graphLayout assigns each workflow step a column by dependency depth, and a lane
+// that keeps its edges short.
+type graphLayout struct {
 	steps map[string]*Step // by name
-	names []string         // in the order in which they were asked for
+	names []string         // in creation order
 	graph *dag.Graph
 }
 
-// fewest is from how many steps on those that are alike are drawn as one.
-const fewest = 4
+// minCollapsed is the smallest group of similar steps that is drawn as one.
+const minCollapsed = 4
 
-// draw gives the steps of a run their places.
-func draw(runs []scheduler.Run, row func(scheduler.Run) Run) Workflow {
+func layOutWorkflow(runs []scheduler.Run, row func(scheduler.Run) Run) Workflow {
 	runs = slices.Clone(runs)
 	slices.SortStableFunc(runs, func(a, b scheduler.Run) int {
 		return cmp.Or(a.Created.Compare(b.Created), cmp.Compare(len(a.Needs), len(b.Needs)), cmp.Compare(a.StepNumber, b.StepNumber), strings.Compare(a.Step, b.Step))
 	})
-	needs := inferred(runs)
-	d := &drawing{steps: make(map[string]*Step), graph: dag.New()}
-	of := d.fold(runs, needs, row)
+	needs := inferDependencies(runs)
+	d := &graphLayout{steps: make(map[string]*Step), graph: dag.New()}
+	of := d.collapse(runs, needs, row)
 
 	for _, r := range runs {
 		name := of[r.ID]
@@ -44,30 +43,31 @@ func draw(runs []scheduler.Run, row func(scheduler.Run) Run) Workflow {
 	}
 
 	levels := d.graph.Levels()
-	w := Workflow{Steps: []Step{}, Columns: len(levels), Lanes: d.lanes(levels)}
+	w := Workflow{Steps: []Step{}, Columns: len(levels), Lanes: d.assignLanes(levels)}
 	for _, name := range d.names {
 		w.Steps = append(w.Steps, *d.steps[name])
 	}
 	return w
 }
 
-// mostCompared is how many pairs of steps are looked at to find out what came after what. All steps of a run that has more are drawn by what they
-// were said to need: nobody can read thousands of columns, and a run may have a million steps.
-const mostCompared = 4_000_000
+// maxComparisons bounds dependency inference, which is quadratic. Larger workflows
+// use only declared dependencies.
+const maxComparisons = 4_000_000
 
-// inferred returns what each step came after. A step that has no needs of its own was asked for by a handler that had
-// waited: it came after the steps that had ended by then, except for those that others of them had needed.
-func inferred(runs []scheduler.Run) map[scheduler.RunID][]scheduler.RunID {
-	asked := make(map[time.Time]bool) // when steps without needs were
+// inferDependencies returns each step's predecessors. A step that declares none is
+// assumed to follow the steps that finished before it was created, excluding those
+// implied transitively.
+func inferDependencies(runs []scheduler.Run) map[scheduler.RunID][]scheduler.RunID {
+	asked := make(map[time.Time]bool) // creation times of steps without dependencies
 	for i := range runs {
 		if len(runs[i].Needs) == 0 {
 			asked[runs[i].Created] = true
 		}
 	}
-	few := len(asked)*len(runs) <= mostCompared
+	few := len(asked)*len(runs) <= maxComparisons
 
 	needs := make(map[scheduler.RunID][]scheduler.RunID)
-	ended := make(map[time.Time][]scheduler.RunID) // by when a step was asked for
+	ended := make(map[time.Time][]scheduler.RunID) // by creation time
 	for _, r := range runs {
 		if needs[r.ID] = r.Needs; len(r.Needs) > 0 || !few {
 			continue
@@ -93,32 +93,32 @@ func inferred(runs []scheduler.Run) map[scheduler.RunID][]scheduler.RunID {
 	return needs
 }
 
-// fold makes the steps that are drawn, and returns which one each run belongs to. Steps of one task that need the same, such
-// as "load 1" to "load 400", are one.
-func (d *drawing) fold(runs []scheduler.Run, needs map[scheduler.RunID][]scheduler.RunID, row func(scheduler.Run) Run) map[scheduler.RunID]string {
-	alike := make(map[string][]scheduler.Run)
+// collapse creates the graph's nodes and maps each run to its node. Steps with the
+// same task, name stem and dependencies share a node.
+func (d *graphLayout) collapse(runs []scheduler.Run, needs map[scheduler.RunID][]scheduler.RunID, row func(scheduler.Run) Run) map[scheduler.RunID]string {
+	similar := make(map[string][]scheduler.Run)
 	var order []string
 	for _, r := range runs {
 		key := fmt.Sprint(r.Task, " ", stem(r.Step), slices.SortedFunc(slices.Values(needs[r.ID]), scheduler.RunID.Compare))
-		if r.Signal != "" { // each is a question of its own
+		if r.Signal != "" { // signal waits are never collapsed
 			key += " " + r.Step
 		}
-		if alike[key] == nil {
+		if similar[key] == nil {
 			order = append(order, key)
 		}
-		alike[key] = append(alike[key], r)
+		similar[key] = append(similar[key], r)
 	}
 
 	of := make(map[scheduler.RunID]string)
 	for _, key := range order {
-		group := alike[key]
-		if len(group) < fewest {
+		group := similar[key]
+		if len(group) < minCollapsed {
 			for _, r := range group {
 				of[r.ID] = d.add(r.Step, Step{Run: row(r)})
 			}
 			continue
 		}
-		name := d.add(stem(group[0].Step), together(group, row))
+		name := d.add(stem(group[0].Step), mergeSteps(group, row))
 		for _, r := range group {
 			of[r.ID] = name
 		}
@@ -126,8 +126,8 @@ func (d *drawing) fold(runs []scheduler.Run, needs map[scheduler.RunID][]schedul
 	return of
 }
 
-// add keeps a step under a name that no other one has.
-func (d *drawing) add(name string, s Step) string {
+// add stores a step and returns its name, made unique.
+func (d *graphLayout) add(name string, s Step) string {
 	for d.steps[name] != nil {
 		name += "'"
 	}
@@ -136,7 +136,7 @@ func (d *drawing) add(name string, s Step) string {
 	return name
 }
 
-// stem returns what the names of steps that are alike have in common: "load" of "load 17" and of "load17".
+// stem strips the index from a step name: "load 17" and "load17" become "load".
 func stem(name string) string {
 	if end := strings.LastIndexAny(name, " -_/:#."); end > 0 {
 		return name[:end]
@@ -144,8 +144,8 @@ func stem(name string) string {
 	return strings.TrimRight(name, "0123456789")
 }
 
-// together makes one step of several. It is where the one is that needs most attention.
-func together(group []scheduler.Run, row func(scheduler.Run) Run) Step {
+// mergeSteps represents a group by the member whose state most needs attention.
+func mergeSteps(group []scheduler.Run, row func(scheduler.Run) Run) Step {
 	worst := []scheduler.RunState{
 		scheduler.Failed, scheduler.Running, scheduler.Assigned, scheduler.Ready, scheduler.Scheduled, scheduler.Blocked,
 		scheduler.Expired, scheduler.Canceled, scheduler.Skipped, scheduler.Succeeded,
@@ -171,9 +171,9 @@ func together(group []scheduler.Run, row func(scheduler.Run) Run) Step {
 	return all
 }
 
-// lanes puts the steps of each column into an order in which a step stands beside those that it needs and those that need
-// it, by the mean of their lanes, and returns how many lanes there are.
-func (d *drawing) lanes(levels [][]string) (lanes int) {
+// assignLanes orders each column with the barycenter heuristic and returns the
+// number of lanes.
+func (d *graphLayout) assignLanes(levels [][]string) (lanes int) {
 	for column, names := range levels {
 		lanes = max(lanes, len(names))
 		for lane, name := range names {
@@ -181,7 +181,7 @@ func (d *drawing) lanes(levels [][]string) (lanes int) {
 		}
 	}
 
-	// Forth and back a few times: more changes nothing that a person would see.
+	// Further sweeps make no visible difference.
 	for range 4 {
 		for _, names := range levels {
 			d.sort(names, d.graph.Needs)
@@ -190,7 +190,7 @@ func (d *drawing) lanes(levels [][]string) (lanes int) {
 			d.sort(levels[len(levels)-1-i], d.graph.NeededBy)
 		}
 	}
-	for _, names := range levels { // shorter columns stand in the middle
+	for _, names := range levels { // center shorter columns
 		for lane, name := range names {
 			d.steps[name].Lane = lane + (lanes-len(names))/2
 		}
@@ -198,8 +198,9 @@ func (d *drawing) lanes(levels [][]string) (lanes int) {
 	return lanes
 }
 
-// sort orders the steps of a column by the mean lane of their neighbors on one side. One without any stays where it is.
-func (d *drawing) sort(names []string, neighbors func(string) iter.Seq[string]) {
+// sort orders a column by the mean lane of each step's neighbors. Steps without
+// neighbors keep their lane.
+func (d *graphLayout) sort(names []string, neighbors func(string) iter.Seq[string]) {
 	mean := make(map[string]float64, len(names))
 	for _, name := range names {
 		sum, n := 0, 0

@@ -21,16 +21,16 @@ var (
 	goLive  = scheduler.NewSignal[scheduler.Approval]("go-live")
 )
 
-// Steps take a second each, of virtual time.
+// work takes one second of virtual time.
 var work = scheduler.NewTask[string, string]("work")
 
-func worked(_ context.Context, what string) (string, error) {
+func handleWork(_ context.Context, what string) (string, error) {
 	time.Sleep(time.Second)
 	return "did " + what, nil
 }
 
-// released builds, tests on six systems at once, asks a person, and goes live.
-func released(ctx context.Context, version int) (string, error) {
+// handleRelease builds, runs six tests in parallel, awaits approval and publishes.
+func handleRelease(ctx context.Context, version int) (string, error) {
 	build := work.Step(ctx, "build", fmt.Sprint(version))
 	var tests []interface{ ID() scheduler.RunID }
 	for _, system := range []string{"arm", "mips", "power", "risc", "sparc", "x86"} {
@@ -40,15 +40,15 @@ func released(ctx context.Context, version int) (string, error) {
 	if _, err := work.Step(ctx, "pack", "pack", scheduler.Needs(append(tests, notes)...)).Wait(ctx); err != nil {
 		return "", err
 	}
-	answer, err := goLive.Next(ctx).Wait(ctx)
-	if err != nil || !answer.Approved {
+	response, err := goLive.Next(ctx).Wait(ctx)
+	if err != nil || !response.Approved {
 		return "refused", err
 	}
-	return work.Step(ctx, "publish", answer.By).Wait(ctx)
+	return work.Step(ctx, "publish", response.By).Wait(ctx)
 }
 
-// picture draws a workflow with letters: a line a lane, a column a step.
-func picture(w *console.Workflow) string {
+// renderGrid draws a workflow as text, one line per lane.
+func renderGrid(w *console.Workflow) string {
 	cells := make([][]string, w.Lanes)
 	for i := range cells {
 		cells[i] = make([]string, w.Columns)
@@ -70,8 +70,8 @@ func picture(w *console.Workflow) string {
 	return strings.ReplaceAll(b.String(), " \n", "\n")
 }
 
-func TestWorkflow_is_drawn_where_it_stands(t *testing.T) {
-	inBubble(t, console.Config{User: func(r *http.Request) string { return r.Header.Get("User") }}, func(w *world) {
+func TestWorkflow_ShowsProgressAndAcceptsApproval(t *testing.T) {
+	withConsole(t, console.Config{User: func(r *http.Request) string { return r.Header.Get("User") }}, func(w *fixture) {
 		run, err := release.Enqueue(w.Context(), w.s, 7)
 		if err != nil {
 			t.Fatal(err)
@@ -79,45 +79,44 @@ func TestWorkflow_is_drawn_where_it_stands(t *testing.T) {
 		time.Sleep(time.Minute)
 
 		var got console.Workflow
-		w.ask(&got, "GET workflows/release/runs/"+run.ID().String(), "")
+		w.mustDo(&got, "GET workflows/release/runs/"+run.ID().String(), "")
 		want := strings.Join([]string{
 			"build succeeded     test(6) succeeded   pack succeeded      go-live blocked",
 			"                    notes succeeded",
 		}, "\n")
-		if diff := cmp.Diff(want, trimmed(picture(&got))); diff != "" {
-			t.Errorf("the picture (-want +got):\n%s", diff)
+		if diff := cmp.Diff(want, trimmed(renderGrid(&got))); diff != "" {
+			t.Errorf("layout (-want +got):\n%s", diff)
 		}
 
 		var list console.Workflows
-		w.ask(&list, "GET workflows", "")
+		w.mustDo(&list, "GET workflows", "")
 		if len(list.Workflows) != 1 || list.Workflows[0].At == nil || list.Workflows[0].At.Signal != "go-live" {
 			t.Errorf("the list: got %+v, want release, which waits for go-live", list.Workflows)
 		}
 
-		// The answer of a person is a signal like any other, and has the name of who is signed in. There is one answer to a question.
+		// The approval is attributed to the signed-in user, and only the first counts.
 		asked := got.Steps[slices.IndexFunc(got.Steps, func(s console.Step) bool { return s.Signal != "" })].ID
-		answer := "POST runs/" + asked.String() + "/signals/go-live"
-		w.ask(nil, answer, `{"approved": true, "by": "bob"}`, "User: ann")
+		response := "POST runs/" + asked.String() + "/signals/go-live"
+		w.mustDo(nil, response, `{"approved": true, "by": "bob"}`, "User: ann")
 		if out, err := run.Wait(w.Context()); out != "did ann" || err != nil {
 			t.Errorf("after the approval: got %q, %v", out, err)
 		}
-		if p := w.problem(answer, `{"approved": false}`, "User: bob"); p.Status != http.StatusConflict || !strings.Contains(p.Detail, "ann has answered it already") {
-			t.Errorf("a second answer: got %+v, want a conflict that names ann", p)
+		if p := w.problem(response, `{"approved": false}`, "User: bob"); p.Status != http.StatusConflict || !strings.Contains(p.Detail, "ann has answered it already") {
+			t.Errorf("second approval: got %+v, want a conflict that names ann", p)
 		}
-	}, scheduler.WithHandler(release, released), scheduler.WithHandler(work, worked))
+	}, scheduler.WithHandler(release, handleRelease), scheduler.WithHandler(work, handleWork))
 }
 
-// After a retry people want to see what is done, and not what had failed before.
-func TestWorkflow_has_each_step_once_after_a_retry(t *testing.T) {
+func TestWorkflow_ShowsLatestStepAfterRetry(t *testing.T) {
 	order, charge := scheduler.NewTask[string, string]("order"), scheduler.NewTask[string, string]("charge")
 	closed := scheduler.Permanent(errors.New("bank closed"))
-	inBubble(t, console.Config{}, func(w *world) {
+	withConsole(t, console.Config{}, func(w *fixture) {
 		run, err := order.Enqueue(w.Context(), w.s, "visa")
 		if err != nil {
 			t.Fatal(err)
 		}
 		if _, err := run.Wait(w.Context()); err == nil {
-			t.Error("it has succeeded without a bank")
+			t.Error("run succeeded, want failure")
 		}
 		closed = nil
 		if err := w.s.RetryNow(w.Context(), run.ID()); err != nil {
@@ -128,24 +127,23 @@ func TestWorkflow_has_each_step_once_after_a_retry(t *testing.T) {
 		}
 
 		var got console.Workflow
-		w.ask(&got, "GET workflows/order/runs/"+run.ID().String(), "")
-		if diff := cmp.Diff("reserve succeeded   charge succeeded    ship succeeded", trimmed(picture(&got))); diff != "" {
-			t.Errorf("the picture (-want +got):\n%s", diff)
+		w.mustDo(&got, "GET workflows/order/runs/"+run.ID().String(), "")
+		if diff := cmp.Diff("reserve succeeded   charge succeeded    ship succeeded", trimmed(renderGrid(&got))); diff != "" {
+			t.Errorf("layout (-want +got):\n%s", diff)
 		}
-	}, scheduler.WithHandler(work, worked), scheduler.WithHandler(charge, func(context.Context, string) (string, error) { return "", closed }),
+	}, scheduler.WithHandler(work, handleWork), scheduler.WithHandler(charge, func(context.Context, string) (string, error) { return "", closed }),
 		scheduler.WithHandler(order, func(ctx context.Context, card string) (string, error) {
 			paid := charge.From(ctx, "charge", work.Step(ctx, "reserve", card))
 			return work.From(ctx, "ship", paid).Wait(ctx)
 		}))
 }
 
-// A workflow may ask for work in a queue that the caller does not see.
-func TestWorkflow_has_no_steps_that_are_out_of_scope(t *testing.T) {
+func TestWorkflow_HidesOutOfScopeSteps(t *testing.T) {
 	asks := scheduler.NewTask[string, string]("ask", scheduler.InQueue("mail"))
 	write := scheduler.NewTask[string, string]("write", scheduler.InQueue("mail"))
 	secret := scheduler.NewTask[string, string]("charge", scheduler.InQueue("billing"))
 	mail := func(*http.Request) console.Scope { return console.Scope{Queues: []string{"mail"}} }
-	inBubble(t, console.Config{Scope: mail}, func(w *world) {
+	withConsole(t, console.Config{Scope: mail}, func(w *fixture) {
 		run, err := asks.Enqueue(w.Context(), w.s, "Mei")
 		if err != nil {
 			t.Fatal(err)
@@ -153,25 +151,25 @@ func TestWorkflow_has_no_steps_that_are_out_of_scope(t *testing.T) {
 		time.Sleep(time.Minute)
 
 		var one console.Workflow
-		if w.ask(&one, "GET workflows/ask/runs/"+run.ID().String(), ""); len(one.Steps) != 1 || one.Steps[0].Task != "write" {
-			t.Errorf("got %+v, want the step in mail alone", one.Steps)
+		if w.mustDo(&one, "GET workflows/ask/runs/"+run.ID().String(), ""); len(one.Steps) != 1 || one.Steps[0].Task != "write" {
+			t.Errorf("got %+v, want only the step in mail", one.Steps)
 		}
 		var all console.Workflows
-		if w.ask(&all, "GET workflows", ""); len(all.Workflows) != 1 || all.Workflows[0].At != nil {
-			t.Errorf("got %+v, want the workflow, and nothing of the step that it waits for", all.Workflows)
+		if w.mustDo(&all, "GET workflows", ""); len(all.Workflows) != 1 || all.Workflows[0].At != nil {
+			t.Errorf("got %+v, want the workflow without its current step", all.Workflows)
 		}
 	}, scheduler.WithHandler(asks, func(ctx context.Context, to string) (string, error) {
 		if _, err := write.Step(ctx, "write", to).Wait(ctx); err != nil {
 			return "", err
 		}
 		return secret.Step(ctx, "charge", to).Wait(ctx)
-	}), scheduler.WithHandler(write, greeted), scheduler.WithHandler(secret, func(_ context.Context, to string) (string, error) {
+	}), scheduler.WithHandler(write, handleGreet), scheduler.WithHandler(secret, func(_ context.Context, to string) (string, error) {
 		time.Sleep(90 * time.Second)
 		return to, nil
 	}))
 }
 
-// trimmed cuts blanks at the ends of lines.
+// trimmed removes trailing spaces from each line.
 func trimmed(text string) string {
 	var lines []string
 	for line := range strings.Lines(strings.TrimSpace(text)) {

@@ -10,10 +10,15 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// target finds the workflow's run.
-func (p *workflowPath) target(a *api, q *request) (Target, error) {
+// workflowHandler serves workflows and their step graphs.
+type workflowHandler struct {
+	sched *scheduler.Scheduler
+	index workflowIndex
+}
+
+func (p *workflowPath) target(v *view, q *request) (Target, error) {
 	run := runPath{ID: p.ID}
-	on, err := run.target(a, q)
+	on, err := run.load(q, v.sched)
 	if err == nil && run.run.Task != p.Name {
 		return on, scheduler.ErrNotFound
 	}
@@ -21,14 +26,13 @@ func (p *workflowPath) target(a *api, q *request) (Target, error) {
 	return on, err
 }
 
-// workflow answers with a run and a drawing of its steps.
-func (a *api) workflow(q *request, in workflowPath) (Workflow, error) {
-	f, err := runsFilter{Parent: in.ID}.choice(q) // a step may be in another queue, which the caller does not see
+func (h *workflowHandler) get(q *request, in workflowPath) (Workflow, error) {
+	f, err := runsFilter{Parent: in.ID}.matcher(q) // steps may be in out-of-scope queues
 	if err != nil {
 		return Workflow{}, err
 	}
-	steps := make(map[string]scheduler.Run) // of those that were done again after a retry, the last try
-	for r, err := range a.s.Runs(q.ctx(), f.RunFilter) {
+	steps := make(map[string]scheduler.Run) // the latest execution of each step
+	for r, err := range h.sched.Runs(q.ctx(), f.RunFilter) {
 		if err != nil {
 			return Workflow{}, err
 		}
@@ -36,31 +40,34 @@ func (a *api) workflow(q *request, in workflowPath) (Workflow, error) {
 			steps[r.Step] = r
 		}
 	}
-	w := draw(slices.Collect(maps.Values(steps)), func(r scheduler.Run) Run { return a.row(q, r) })
-	w.Run = a.whole(q, in.run)
+	w := layOutWorkflow(slices.Collect(maps.Values(steps)), func(r scheduler.Run) Run { return q.runSummary(r) })
+	w.Run = q.runDetail(in.run)
 
-	e, err := a.why(q, in.ID)
+	e, err := explainRun(q, h.sched, in.ID)
 	w.Reason = e.Reason
 	return w, err
 }
 
-// flows remembers which tasks have had runs with steps. Nothing in the history leads to them, but a task that is a workflow
-// stays one.
-type flows struct {
-	mu    sync.Mutex // guards what follows
-	known map[string]bool
-	at    time.Time
+// A workflowIndex tracks which tasks have had runs with steps, since the history
+// has no such index.
+type workflowIndex struct {
+	sched *scheduler.Scheduler
+	now   func() time.Time
+
+	mu         sync.Mutex // guards the fields below
+	isWorkflow map[string]bool
+	refreshed  time.Time
 }
 
-// list returns what the workflows are, by name: tasks, and schedules with steps in the place of a task.
-func (f *flows) list(ctx context.Context, a *api) (list []WorkflowTask, err error) {
-	names, err := f.names(ctx, a)
+// list returns the workflow tasks and the schedules that define steps.
+func (f *workflowIndex) list(ctx context.Context) (list []WorkflowTask, err error) {
+	names, err := f.names(ctx)
 	for _, name := range names {
 		if name != scheduler.StepsTask {
 			list = append(list, WorkflowTask{Task: name})
 			continue
 		}
-		for sc, err := range a.s.Schedules(ctx) {
+		for sc, err := range f.sched.Schedules(ctx) {
 			if err != nil {
 				return nil, err
 			}
@@ -72,31 +79,32 @@ func (f *flows) list(ctx context.Context, a *api) (list []WorkflowTask, err erro
 	return list, err
 }
 
-// names returns the tasks that are workflows: those whose last run had steps. It looks again after a while.
-func (f *flows) names(ctx context.Context, a *api) ([]string, error) {
+// names returns the sorted workflow tasks. It checks each task's latest run at most
+// every ten seconds.
+func (f *workflowIndex) names(ctx context.Context) ([]string, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.known == nil {
-		f.known = make(map[string]bool)
+	if f.isWorkflow == nil {
+		f.isWorkflow = make(map[string]bool)
 	}
-	if now := time.Now(); f.at.IsZero() || now.Sub(f.at) > 10*time.Second {
-		tasks, err := a.taskNames(ctx)
+	if now := time.Now(); f.refreshed.IsZero() || now.Sub(f.refreshed) > 10*time.Second {
+		tasks, err := f.taskNames(ctx)
 		if err != nil {
 			return nil, err
 		}
 		for _, task := range tasks {
-			for r, err := range a.s.Runs(ctx, scheduler.RunFilter{Tasks: []string{task}, Limit: 1}) {
+			for r, err := range f.sched.Runs(ctx, scheduler.RunFilter{Tasks: []string{task}, Limit: 1}) {
 				if err != nil {
 					return nil, err
 				}
-				f.known[task] = f.known[task] || r.Steps > 0
+				f.isWorkflow[task] = f.isWorkflow[task] || r.Steps > 0
 			}
 		}
-		f.at = now
+		f.refreshed = now
 	}
 
 	var names []string
-	for name, is := range f.known {
+	for name, is := range f.isWorkflow {
 		if is {
 			names = append(names, name)
 		}
@@ -105,15 +113,14 @@ func (f *flows) names(ctx context.Context, a *api) ([]string, error) {
 	return names, nil
 }
 
-// workflows answers with the tasks whose runs have steps, and their last runs.
-func (a *api) workflows(q *request, _ none) (Workflows, error) {
+func (h *workflowHandler) list(q *request, _ none) (Workflows, error) {
 	out := Workflows{Workflows: []WorkflowTask{}}
-	list, err := a.flows.list(q.ctx(), a)
+	list, err := h.index.list(q.ctx())
 	if err != nil {
 		return out, err
 	}
 	for _, w := range list {
-		w, err := a.workflowTask(q, w)
+		w, err := h.addRecentRuns(q, w)
 		if err != nil {
 			return out, err
 		}
@@ -124,21 +131,20 @@ func (a *api) workflows(q *request, _ none) (Workflows, error) {
 	return out, nil
 }
 
-// workflowTask adds the last runs.
-func (a *api) workflowTask(q *request, w WorkflowTask) (WorkflowTask, error) {
+func (h *workflowHandler) addRecentRuns(q *request, w WorkflowTask) (WorkflowTask, error) {
 	w.Runs = []Run{}
-	f, err := runsFilter{Task: []string{w.Task}, Schedule: w.Schedule}.choice(q)
+	f, err := runsFilter{Task: []string{w.Task}, Schedule: w.Schedule}.matcher(q)
 	if err != nil || f.none {
 		return w, err
 	}
 	f.Limit = 20
 
 	var times []time.Duration
-	for r, err := range a.s.Runs(q.ctx(), f.RunFilter) {
+	for r, err := range h.sched.Runs(q.ctx(), f.RunFilter) {
 		if err != nil {
 			return w, err
 		}
-		if w.Runs = append(w.Runs, a.row(q, r)); !r.State.Final() {
+		if w.Runs = append(w.Runs, q.runSummary(r)); !r.State.Final() {
 			w.Live++
 		} else if r.State == scheduler.Succeeded {
 			times = append(times, r.Finished.Sub(r.Created))
@@ -149,16 +155,32 @@ func (a *api) workflowTask(q *request, w WorkflowTask) (WorkflowTask, error) {
 		return w, nil
 	}
 
-	// The newest run is where its last step is that has not ended.
+	// Find the current step of the newest run.
 	f.Tasks, f.Schedule, f.Limit, f.Parent = nil, "", 0, w.Runs[0].ID
 	f.States = []scheduler.RunState{scheduler.Ready, scheduler.Assigned, scheduler.Running, scheduler.Scheduled, scheduler.Blocked}
-	for r, err := range a.s.Runs(q.ctx(), f.RunFilter) {
+	for r, err := range h.sched.Runs(q.ctx(), f.RunFilter) {
 		if err != nil {
 			return w, err
 		}
 		if w.At == nil || r.State != scheduler.Blocked || r.Signal != "" {
-			w.At = &Step{Run: a.row(q, r)}
+			w.At = &Step{Run: q.runSummary(r)}
 		}
 	}
 	return w, nil
+}
+
+// taskNames returns the tasks of schedules and of the last week's runs.
+func (f *workflowIndex) taskNames(ctx context.Context) ([]string, error) {
+	names := make(map[string]bool)
+	for s, err := range f.sched.Schedules(ctx) {
+		if err != nil {
+			return nil, err
+		}
+		names[s.Task] = true
+	}
+	counts, err := countRuns(ctx, f.sched, runMatcher{RunFilter: scheduler.RunFilter{From: f.now().AddDate(0, 0, -7)}}, "task")
+	for _, c := range counts {
+		names[c.Task] = true
+	}
+	return slices.Sorted(maps.Keys(names)), err
 }

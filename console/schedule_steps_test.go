@@ -10,8 +10,8 @@ import (
 	"github.com/escapement-go/scheduler/console"
 )
 
-// only allows what concerns one task, and the task of steps.
-func only(task string) console.Config {
+// allowOnly authorizes one task and [scheduler.StepsTask].
+func allowOnly(task string) console.Config {
 	return console.Config{Authorize: func(_ *http.Request, _ console.Action, on console.Target) error {
 		if on.Task != "" && on.Task != task && on.Task != scheduler.StepsTask {
 			return errors.New("not yours")
@@ -20,44 +20,44 @@ func only(task string) console.Config {
 	}}
 }
 
-func TestSchedules_do_not_become_others_by_their_ID(t *testing.T) {
-	inBubble(t, only("billing.charge"), func(w *world) {
+func TestCreateSchedule_AuthorizesOverwrite(t *testing.T) {
+	withConsole(t, allowOnly("billing.charge"), func(w *fixture) {
 		if p := w.problem("POST schedules", `{"id": "daily", "task": "billing.charge", "every": "1h"}`); p.Status != http.StatusForbidden {
-			t.Errorf("another's schedule under its ID: got %d, want 403", p.Status)
+			t.Errorf("overwrite: got %d, want 403", p.Status)
 		}
 	}, daily)
 }
 
-func TestSteps_are_asked_for_one_by_one(t *testing.T) {
+func TestSteps_AreAuthorizedIndividually(t *testing.T) {
 	steps := `"steps": [{"name": "a", "task": "greet", "input": "Mei"}, {"name": "b", "task": "billing.charge", "input": {"order": 2}}]`
-	inBubble(t, only("greet"), func(w *world) {
+	withConsole(t, allowOnly("greet"), func(w *fixture) {
 		for _, body := range []string{`{"id": "new", "every": "1h", ` + steps + `}`, `{"id": "new", "every": "1h", "task": "schedule.steps", "input": {` + steps + `}}`} {
 			if p := w.problem("POST schedules", body); p.Status/100 != 4 {
-				t.Errorf("%s: got %d, want it refused", body, p.Status)
+				t.Errorf("%s: got %d, want 4xx", body, p.Status)
 			}
 		}
 		if p := w.problem("POST runs", `{"task": "schedule.steps", "input": {`+steps+`}}`); p.Status != http.StatusBadRequest {
 			t.Errorf("steps as a run: got %d, want 400", p.Status)
 		}
-		w.ask(nil, "POST schedules", `{"id": "new", "every": "1h", "steps": [{"name": "a", "task": "greet", "input": "Mei"}]}`)
+		w.mustDo(nil, "POST schedules", `{"id": "new", "every": "1h", "steps": [{"name": "a", "task": "greet", "input": "Mei"}]}`)
 	})
 
 	acme := console.Config{Scope: func(*http.Request) console.Scope { return console.Scope{Tenants: []string{"42"}} }}
-	inBubble(t, acme, func(w *world) {
+	withConsole(t, acme, func(w *fixture) {
 		body := `{"id": "new", "every": "1h", "tenant": 42, "steps": [{"name": "a", "task": "greet", "input": "Mei", "tenant": TENANT}]}`
 		if p := w.problem("POST schedules", strings.Replace(body, "TENANT", "43", 1)); p.Status != http.StatusForbidden {
 			t.Errorf("a step of another tenant: got %d, want 403", p.Status)
 		}
-		w.ask(nil, "POST schedules", strings.Replace(body, "TENANT", "42", 1))
-		w.ask(nil, "PUT schedules/new", "")
+		w.mustDo(nil, "POST schedules", strings.Replace(body, "TENANT", "42", 1))
+		w.mustDo(nil, "PUT schedules/new", "")
 		if p := w.problem("PUT schedules/new", `{"steps": [null]}`); p.Status/100 != 4 {
-			t.Errorf("a step that is none: got %d, want it refused", p.Status)
+			t.Errorf("null step: got %d, want 4xx", p.Status)
 		}
 	})
 }
 
-func TestSteps_say_where_a_fault_is(t *testing.T) {
-	inBubble(t, console.Config{}, func(w *world) {
+func TestSteps_LocateInvalidField(t *testing.T) {
+	withConsole(t, console.Config{}, func(w *fixture) {
 		for steps, want := range map[string]string{
 			`[{"name": "a", "task": "greet", "input": "<Mei>"}, {"name": "b", "task": "greet", "timeout": "a while"}]`: "steps[1].timeout",
 			`[{"name": "a", "task": "greet"}, {"name": "b"}]`:                                                          "steps[1]",
@@ -68,13 +68,13 @@ func TestSteps_say_where_a_fault_is(t *testing.T) {
 		} {
 			body := `{"id": "new", "note": "first", "every": "1h", "steps": ` + steps + `}`
 			if p := w.problem("POST schedules", body); p.In != want {
-				t.Errorf("%s: got a fault in %q, want it in %q: %s", steps, p.In, want, p.Detail)
+				t.Errorf("%s: In = %q, want %q: %s", steps, p.In, want, p.Detail)
 			}
 		}
 	})
 }
 
-func TestSteps_hide_the_inputs_that_their_tasks_hide(t *testing.T) {
+func TestSteps_AreRedactedPerTask(t *testing.T) {
 	private := console.Config{
 		Authorize: func(_ *http.Request, a console.Action, on console.Target) error {
 			if a == console.ReadInput && on.Task == "greet" {
@@ -84,11 +84,11 @@ func TestSteps_hide_the_inputs_that_their_tasks_hide(t *testing.T) {
 		},
 		Mask: func(task, field string) bool { return task == "billing.charge" && field == "amount" },
 	}
-	inBubble(t, private, func(w *world) {
-		w.ask(nil, "POST schedules", `{"id": "daily", "every": "1h", "steps": [
+	withConsole(t, private, func(w *fixture) {
+		w.mustDo(nil, "POST schedules", `{"id": "daily", "every": "1h", "steps": [
 			{"name": "a", "task": "greet", "input": "Mei"}, {"name": "b", "task": "billing.charge", "input": {"order": 2, "amount": "5000"}}]}`)
 		var run console.Run
-		w.ask(&run, "POST schedules/daily/run", "{}")
+		w.mustDo(&run, "POST schedules/daily/run", "{}")
 		fields, _ := w.definition()
 		for _, shown := range []string{fields, string(run.Input)} {
 			if strings.Contains(shown, "Mei") || strings.Contains(shown, "5000") || !strings.Contains(shown, `"order":2`) {
@@ -96,8 +96,8 @@ func TestSteps_hide_the_inputs_that_their_tasks_hide(t *testing.T) {
 			}
 		}
 
-		// The steps come back in another order, from a client that writes ASCII alone.
-		w.ask(nil, "PUT schedules/daily", strings.ReplaceAll(`{"steps": [
+		// Send the steps back reordered, with the placeholder JSON-escaped.
+		w.mustDo(nil, "PUT schedules/daily", strings.ReplaceAll(`{"steps": [
 			{"name": "b", "task": "billing.charge", "input": {"order": 4, "amount": "••••"}}, {"name": "a", "task": "greet", "input": "••••"}]}`, "•", `\u2022`))
 		for s, err := range w.s.Schedules(w.Context()) {
 			if d := string(s.Definition()); err != nil || !strings.Contains(d, `"input":"Mei"`) || !strings.Contains(d, `{"order":4,"amount":"5000"}`) {
@@ -105,40 +105,40 @@ func TestSteps_hide_the_inputs_that_their_tasks_hide(t *testing.T) {
 			}
 		}
 		var versions console.Versions
-		if w.ask(&versions, "GET schedules/daily/versions", ""); strings.Contains(versions.Versions[0].Changes[0].From, "Mei") {
+		if w.mustDo(&versions, "GET schedules/daily/versions", ""); strings.Contains(versions.Versions[0].Changes[0].From, "Mei") {
 			t.Errorf("the changes show a hidden input: %+v", versions.Versions[0].Changes)
 		}
 	})
 }
 
-func TestRollback_asks_what_the_version_does(t *testing.T) {
+func TestRollback_AuthorizesTargetVersion(t *testing.T) {
 	var tenants []string
 	config := console.Config{Scope: func(*http.Request) console.Scope { return console.Scope{Tenants: tenants} }}
-	inBubble(t, config, func(w *world) {
-		w.ask(nil, "PUT schedules/daily", `{"tenant": "acme", "input": "Ann"}`)
+	withConsole(t, config, func(w *fixture) {
+		w.mustDo(nil, "PUT schedules/daily", `{"tenant": "acme", "input": "Ann"}`)
 		tenants = []string{"acme"}
 		var versions console.Versions
-		if w.ask(&versions, "GET schedules/daily/versions", ""); len(versions.Versions) != 1 || len(versions.Versions[0].Changes) != 0 {
-			t.Errorf("got %+v, want the version of the caller's tenant alone", versions.Versions)
+		if w.mustDo(&versions, "GET schedules/daily/versions", ""); len(versions.Versions) != 1 || len(versions.Versions[0].Changes) != 0 {
+			t.Errorf("got %+v, want only the in-scope version", versions.Versions)
 		}
 		if p := w.problem("POST schedules/daily/rollback", `{"version": 1}`); p.Status != http.StatusForbidden {
-			t.Errorf("back to the version of others: got %d, want 403", p.Status)
+			t.Errorf("rollback to an out-of-scope version: got %d, want 403", p.Status)
 		}
 	}, daily)
 }
 
-func TestJournal_has_the_audit_log_for_those_who_may_read_it(t *testing.T) {
+func TestJournal_AuditEventsRequireReadAudit(t *testing.T) {
 	config := console.Config{Authorize: func(r *http.Request, a console.Action, _ console.Target) error {
 		if a == console.ReadAudit && r.Header.Get("User") != "ann" {
 			return errors.New("private")
 		}
 		return nil
 	}, User: func(r *http.Request) string { return r.Header.Get("User") }}
-	inBubble(t, config, func(w *world) {
-		w.ask(nil, "POST queues/billing/pause", "", "User: ann")
+	withConsole(t, config, func(w *fixture) {
+		w.mustDo(nil, "POST queues/billing/pause", "", "User: ann")
 		for user, want := range map[string]bool{"ann": true, "bob": false} {
 			if got := strings.Contains(string(read(t, w.do("GET journal", "", "User: "+user))), `"author":"ann"`); got != want {
-				t.Errorf("%s reads who did what: %v, want %v", user, got, want)
+				t.Errorf("audit events visible to %s = %v, want %v", user, got, want)
 			}
 		}
 	})

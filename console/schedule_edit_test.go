@@ -10,11 +10,11 @@ import (
 	"github.com/escapement-go/scheduler/console"
 )
 
-// definition returns the fields of the schedule "daily" as JSON, and the ETag of the answer.
-func (w *world) definition() (fields, tag string) {
+// definition returns the JSON definition and ETag of the "daily" schedule.
+func (w *fixture) definition() (fields, tag string) {
 	w.Helper()
 	var s console.Schedule
-	res := w.ask(&s, "GET schedules/daily", "")
+	res := w.mustDo(&s, "GET schedules/daily", "")
 	data, err := json.Marshal(s.Definition)
 	if err != nil {
 		w.Fatal(err)
@@ -22,34 +22,34 @@ func (w *world) definition() (fields, tag string) {
 	return string(data), res.Header.Get("ETag")
 }
 
-func TestPut_changes_the_fields_that_are_named(t *testing.T) {
+func TestUpdateSchedule_ChangesOnlyGivenFields(t *testing.T) {
 	who := func(r *http.Request) string { return r.Header.Get("User") }
-	inBubble(t, console.Config{User: who}, func(w *world) {
+	withConsole(t, console.Config{User: who}, func(w *fixture) {
 		fields, tag := w.definition()
-		w.ask(nil, "PUT schedules/daily", fields, "If-Match: W/"+tag)
+		w.mustDo(nil, "PUT schedules/daily", fields, "If-Match: W/"+tag)
 		if _, same := w.definition(); same != tag {
-			t.Errorf("what the schedule is already has made version %s of %s", same, tag)
+			t.Errorf("ETag after a no-op update = %s, want %s", same, tag)
 		}
 
-		w.ask(nil, "PUT schedules/daily", `{"cron": "0 10 * * *", "note": "they sleep late"}`, "If-Match: "+tag, "User: ann")
+		w.mustDo(nil, "PUT schedules/daily", `{"cron": "0 10 * * *", "note": "they sleep late"}`, "If-Match: "+tag, "User: ann")
 		if fields, _ = w.definition(); !strings.Contains(fields, `"cron":"0 10 * * *"`) || !strings.Contains(fields, `"zone":"Asia/Shanghai"`) {
 			t.Errorf("after the change: %s", fields)
 		}
 		var versions console.Versions
-		w.ask(&versions, "GET schedules/daily/versions", "")
+		w.mustDo(&versions, "GET schedules/daily/versions", "")
 		if v := versions.Versions[0]; v.Author != "ann" || v.Note != "they sleep late" {
 			t.Errorf("the new version: %+v, want ann's with her note", v)
 		}
 
 		p := w.problem("PUT schedules/daily", `{"cron": "0 11 * * *"}`, "If-Match: "+tag, "User: bob")
 		if p.Status != http.StatusPreconditionFailed || p.Version != 2 || p.By != "ann" {
-			t.Errorf("bob has read version 1: got %d, version %d by %q, want 412, 2 and ann", p.Status, p.Version, p.By)
+			t.Errorf("stale update: got %d, version %d by %q, want 412, 2 and ann", p.Status, p.Version, p.By)
 		}
 	}, daily)
 }
 
-func TestPut_says_in_which_field_a_fault_is(t *testing.T) {
-	inBubble(t, console.Config{}, func(w *world) {
+func TestUpdateSchedule_LocatesInvalidField(t *testing.T) {
+	withConsole(t, console.Config{}, func(w *fixture) {
 		for field, body := range map[string]string{
 			"cron": `{"cron": "0 25 * * *"}`, "zone": `{"zone": "Asia/Shanghei", "cron": "0 9 * * *"}`, "timeout": `{"timeout": "a while"}`,
 			"input": `{"input": {"a": 1}}`, "overlap": `{"overlap": "perhaps"}`,
@@ -61,16 +61,16 @@ func TestPut_says_in_which_field_a_fault_is(t *testing.T) {
 	}, daily)
 }
 
-func TestPut_keeps_the_secrets_that_were_not_shown(t *testing.T) {
+func TestUpdateSchedule_PreservesRedactedSecrets(t *testing.T) {
 	secret := scheduler.WithSchedule("daily", scheduler.Cron("0 9 * * *"),
 		scheduler.NewTask[json.RawMessage, string]("call").With(json.RawMessage(`{"to":"mei","api":[{"token":"t1","n":12345678901234567890},{"token":"t2"}]}`)))
 	others := scheduler.WithTasks("call", "other")
-	inBubble(t, console.Config{}, func(w *world) {
+	withConsole(t, console.Config{}, func(w *fixture) {
 		fields, _ := w.definition()
 		if strings.Contains(fields, "t1") || !strings.Contains(fields, "••••") {
 			t.Fatalf("the definition shows its secrets: %s", fields)
 		}
-		w.ask(nil, "PUT schedules/daily", `{"input": {"to": "ann", "api": [{"n": 12345678901234567890, "token": "••••"}, {"token": "t3"}]}}`)
+		w.mustDo(nil, "PUT schedules/daily", `{"input": {"to": "ann", "api": [{"n": 12345678901234567890, "token": "••••"}, {"token": "t3"}]}}`)
 		for s, err := range w.s.Schedules(w.Context()) {
 			want := `"input":{"to":"ann","api":[{"n":12345678901234567890,"token":"t1"},{"token":"t3"}]}`
 			if err != nil || !strings.Contains(string(s.Definition()), want) {
@@ -79,33 +79,33 @@ func TestPut_keeps_the_secrets_that_were_not_shown(t *testing.T) {
 		}
 		for _, body := range []string{
 			`{"input": {"password": "••••"}}`, `{"input": {"api": [{"token": "••••"}]}}`, `{"input": {"api": [{}, {}, {"token": "••••"}]}}`,
-			`{"input": {"api": [{"token": "••••"}, {"token": "••••", "n": 12345678901234567890}]}}`, // swapped: each would get the secret of the other `{"task": "other", "input": {"api": [{"token": "••••"}]}}`,
+			`{"input": {"api": [{"token": "••••"}, {"token": "••••", "n": 12345678901234567890}]}}`, // reordered
+			`{"task": "other", "input": {"api": [{"token": "••••"}]}}`,
 		} {
-			if p := w.problem("PUT schedules/daily", body); p.In != "input" || !strings.Contains(p.Detail, "write it out") {
+			if p := w.problem("PUT schedules/daily", body); p.In != "input" || !strings.Contains(p.Detail, "send the actual value") {
 				t.Errorf("%s: got %d %s", body, p.Status, p.Detail)
 			}
 		}
 	}, secret, others)
 }
 
-// Who may change one schedule must not let it do what they may not do.
-func TestPut_asks_what_the_schedule_will_do(t *testing.T) {
+func TestUpdateSchedule_AuthorizesNewTarget(t *testing.T) {
 	acme := console.Config{Scope: func(*http.Request) console.Scope {
 		return console.Scope{Tenants: []string{"", "acme"}, Queues: []string{"default", "mail"}}
 	}}
-	inBubble(t, acme, func(w *world) {
-		w.ask(nil, "PUT schedules/daily", `{"queue": "mail", "tenant": "acme"}`)
+	withConsole(t, acme, func(w *fixture) {
+		w.mustDo(nil, "PUT schedules/daily", `{"queue": "mail", "tenant": "acme"}`)
 		for _, body := range []string{`{"queue": "billing"}`, `{"tenant": "lotus"}`} {
 			if p := w.problem("PUT schedules/daily", body); p.Status != http.StatusForbidden {
 				t.Errorf("%s: got %d, want 403", body, p.Status)
 			}
 		}
 		var all console.Schedules
-		if w.ask(&all, "GET schedules", ""); len(all.Schedules) != 1 {
+		if w.mustDo(&all, "GET schedules", ""); len(all.Schedules) != 1 {
 			t.Errorf("got %d schedules, want the one that is in scope", len(all.Schedules))
 		}
 		if p := w.problem("POST schedules", `{"id": "theirs", "task": "billing.charge", "every": "1h"}`); p.Status != http.StatusConflict {
-			t.Errorf("a schedule of another tenant under its ID: got %d, want 409", p.Status)
+			t.Errorf("ID of another tenant's schedule: got %d, want 409", p.Status)
 		}
 	}, daily, scheduler.WithSchedule("theirs", scheduler.Cron("0 9 * * *"), greet.With(""), scheduler.ForTenant("lotus")))
 }

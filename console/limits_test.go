@@ -12,21 +12,21 @@ import (
 	"github.com/escapement-go/scheduler/console"
 )
 
-func TestChanges_have_a_bound_for_each_user(t *testing.T) {
-	inBubble(t, console.Config{User: func(r *http.Request) string { return r.Header.Get("User") }}, func(w *world) {
+func TestWrites_AreRateLimitedPerUser(t *testing.T) {
+	withConsole(t, console.Config{User: func(r *http.Request) string { return r.Header.Get("User") }}, func(w *fixture) {
 		for range 20 {
-			w.ask(nil, "POST queues/billing/pause", "", "User: ann")
+			w.mustDo(nil, "POST queues/billing/pause", "", "User: ann")
 		}
 		if p := w.problem("POST queues/billing/pause", "", "User: ann"); p.Status != http.StatusTooManyRequests {
 			t.Errorf("the 21st change in a second: got %d, want 429", p.Status)
 		}
-		w.ask(nil, "POST queues/billing/pause", "", "User: bob")
+		w.mustDo(nil, "POST queues/billing/pause", "", "User: bob")
 		time.Sleep(time.Second)
-		w.ask(nil, "POST queues/billing/pause", "", "User: ann")
+		w.mustDo(nil, "POST queues/billing/pause", "", "User: ann")
 	})
 }
 
-func TestAudit_has_refusals_with_their_number(t *testing.T) {
+func TestAudit_CountsRepeatedDenials(t *testing.T) {
 	config := console.Config{
 		User: func(r *http.Request) string { return r.Header.Get("User") },
 		Authorize: func(_ *http.Request, a console.Action, _ console.Target) error {
@@ -36,10 +36,10 @@ func TestAudit_has_refusals_with_their_number(t *testing.T) {
 			return nil
 		},
 	}
-	inBubble(t, config, func(w *world) {
+	withConsole(t, config, func(w *fixture) {
 		refusals := func() (rows []console.Changed) {
 			var log console.Audit
-			w.ask(&log, "GET audit", "")
+			w.mustDo(&log, "GET audit", "")
 			return slices.DeleteFunc(log.Changes, func(c console.Changed) bool { return !c.Refused })
 		}
 		refuse := func(user string) {
@@ -50,26 +50,25 @@ func TestAudit_has_refusals_with_their_number(t *testing.T) {
 
 		refuse("ann")
 		if rows := refusals(); len(rows) != 1 || rows[0].Author != "ann" || rows[0].From != "127.0.0.1" || rows[0].Action != "change queue" || rows[0].Target != "billing" {
-			t.Errorf("at once: got %+v, want ann, from where, and what", rows)
+			t.Errorf("first denial: got %+v, want its user, address, action and target", rows)
 		}
 
-		refuse("") // nobody knows who: that is for the logger
+		refuse("") // unnamed users go to the logger
 		for range 50 {
 			refuse("ann")
 			time.Sleep(100 * time.Millisecond)
 		}
 		time.Sleep(time.Minute)
 		if rows := refusals(); len(rows) != 1 || rows[0].Count != 51 {
-			t.Errorf("a minute later: got %+v, want one row of 51 refusals", rows)
+			t.Errorf("after a minute: got %+v, want one entry with 51 denials", rows)
 		}
 	})
 }
 
-// Who is refused something again just before a deploy must not be forgotten by it.
-func TestRefusals_are_written_down_before_a_shutdown(t *testing.T) {
+func TestAudit_FlushesDenialsOnShutdown(t *testing.T) {
 	dir := scheduler.WithDataDir(t.TempDir())
 	config := console.Config{ReadOnly: true, User: func(*http.Request) string { return "ann" }}
-	inBubble(t, config, func(w *world) { // where no disk is too slow for a row
+	withConsole(t, config, func(w *fixture) { // in virtual time, a slow disk cannot time out the write
 		for range 5 {
 			if p := w.problem("POST queues/billing/pause", ""); p.Status != http.StatusForbidden {
 				w.Fatalf("read only: got %d, want 403", p.Status)
@@ -82,33 +81,33 @@ func TestRefusals_are_written_down_before_a_shutdown(t *testing.T) {
 		w.s = start(w.T, dir)
 		w.h = console.New(w.s, config)
 		var audit console.Audit
-		w.ask(&audit, "GET audit", "")
+		w.mustDo(&audit, "GET audit", "")
 		if rows := audit.Changes; len(rows) == 0 || !rows[0].Refused || rows[0].Count != 5 {
-			w.Errorf("after a restart: got %+v, want 5 refusals", rows)
+			w.Errorf("after restart: got %+v, want 5 denials", rows)
 		}
 	}, dir)
 }
 
-func TestAgain_keeps_the_options_of_the_run(t *testing.T) {
-	inBubble(t, console.Config{}, func(w *world) {
+func TestRunAgain_CopiesOptions(t *testing.T) {
+	withConsole(t, console.Config{}, func(w *fixture) {
 		first, err := greet.Enqueue(w.Context(), w.s, "Mei", scheduler.Timeout(time.Minute), scheduler.Retry(scheduler.Backoff{Attempts: 7}), scheduler.Meta("k", "v"))
 		if err != nil {
 			t.Fatal(err)
 		}
 		key := "Idempotency-Key: " + scheduler.NewRunID().String()
 		var again, same console.Run
-		w.ask(&again, "POST runs/"+first.ID().String()+"/again", "{}", key)
-		w.ask(&same, "POST runs/"+first.ID().String()+"/again", "{}", key)
+		w.mustDo(&again, "POST runs/"+first.ID().String()+"/again", "{}", key)
+		w.mustDo(&same, "POST runs/"+first.ID().String()+"/again", "{}", key)
 		if again.ID == first.ID() || same.ID != again.ID || again.Meta["k"] != "v" || string(again.Input) != `"Mei"` {
 			t.Errorf("got %+v, then %v: want one new run with the same input", again.Run, same.ID)
 		}
 	})
 }
 
-func TestSettings_name_the_options_without_their_secrets(t *testing.T) {
-	inBubble(t, console.Config{ReadOnly: true}, func(w *world) {
+func TestSettings_ListsNonDefaultOptions(t *testing.T) {
+	withConsole(t, console.Config{ReadOnly: true}, func(w *fixture) {
 		var all console.Settings
-		w.ask(&all, "GET settings", "")
+		w.mustDo(&all, "GET settings", "")
 		var chosen []string
 		for _, s := range all.Settings {
 			if !s.Usual {

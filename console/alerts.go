@@ -12,55 +12,54 @@ import (
 	"github.com/escapement-go/scheduler/internal/bridge"
 )
 
-// A scene is what the rules below look at: how things are now, and how they were lately.
-type scene struct {
-	now       time.Time
-	health    scheduler.Health
-	causes    []Cause        // failures of the last quarter of an hour
-	usual     map[string]int // how often each cause came in the 24 hours before
-	schedules []Schedule     // with their last ticks
-	queues    []Queue
-	stranded  []Run // one of each task that waits for a worker that has it
-	people    []Run // steps that wait for an answer, with the task of their workflow
-	proposals []proposal
+// alertInput is the state that alert rules evaluate.
+type alertInput struct {
+	now           time.Time
+	health        scheduler.Health
+	causes        []Cause        // failures in the last 15 minutes
+	baseline      map[string]int // failures by cause in the last 24 hours
+	schedules     []Schedule     // with their recent ticks
+	queues        []Queue
+	unschedulable []Run // one run for each task that no worker can run
+	signalWaits   []Run // steps awaiting a signal, with Task set to their workflow's
+	proposals     []openProposal
 }
 
-// needs are the rules for what a person should look at. Each looks for one thing. There are few on purpose: a list that has
-// what is usual is not read.
-var needs = []func(*scene) []Need{needHealth, needCause, needTicks, needWorker, needQueue, needPerson, needDecision}
+// alertRules is deliberately short, to avoid alert fatigue.
+var alertRules = []func(*alertInput) []Need{healthAlerts, causeAlerts, tickAlerts, workerAlerts, queueAlerts, signalAlerts, proposalAlerts}
 
-// levels are how bad a need is, the worst first.
-var levels = []string{"failed", "blocked", "warn", "person"}
+// alertLevels is ordered by decreasing severity.
+var alertLevels = []string{"failed", "blocked", "warn", "person"}
 
-// needsOf returns what needs a person, the worst first.
-func needsOf(s *scene) []Need {
+// evaluateAlerts returns deduplicated alerts, most severe first.
+func evaluateAlerts(s *alertInput) []Need {
 	all := []Need{}
-	for _, rule := range needs {
+	for _, rule := range alertRules {
 		all = append(all, rule(s)...)
 	}
 	all = slices.DeleteFunc(slices.Clone(all), func(n Need) bool {
 		return slices.ContainsFunc(all, func(o Need) bool { return o.covers(&n) })
 	})
 	slices.SortStableFunc(all, func(a, b Need) int {
-		return cmp.Compare(slices.Index(levels, a.Level), slices.Index(levels, b.Level))
+		return cmp.Compare(slices.Index(alertLevels, a.Level), slices.Index(alertLevels, b.Level))
 	})
 	return all
 }
 
-// covers reports whether another need is about the same: what a node says of a task or schedule, or a schedule whose task fails anyway. Once is
-// enough.
+// covers reports whether n makes o redundant: o is a health warning about the same
+// task or schedule, or reports failed ticks of a task that n reports as failing.
 func (n *Need) covers(o *Need) bool {
 	switch o.Kind {
 	case "health":
-		return o.Level == "warn" && n.says(o.Text)
+		return o.Level == "warn" && n.mentionedIn(o.Text)
 	case "ticks":
 		return n.Kind == "cause" && o.Values.Outcome == "failed" && n.Values.Task == o.Values.Task
 	}
 	return false
 }
 
-// says reports whether what a node says of itself is about the same task or schedule.
-func (n *Need) says(reason string) bool {
+// mentionedIn reports whether a health reason names n's task or schedule.
+func (n *Need) mentionedIn(reason string) bool {
 	for _, name := range []string{n.Values.Task, n.Values.Schedule} {
 		if name != "" && strings.Contains(reason, strconv.Quote(name)) {
 			return true
@@ -69,9 +68,8 @@ func (n *Need) says(reason string) bool {
 	return false
 }
 
-// needHealth finds whatever the node itself says is wrong.
-func needHealth(s *scene) (found []Need) {
-	if s.health.Role == "past" { // nothing can be done about it
+func healthAlerts(s *alertInput) (found []Need) {
+	if s.health.Role == "past" { // a historical view's health is not actionable
 		return nil
 	}
 	level := "warn"
@@ -79,7 +77,7 @@ func needHealth(s *scene) (found []Need) {
 		level = "failed"
 	}
 	for _, reason := range s.health.Reasons {
-		if reason == bridge.ClockDoubt { // nobody has to do anything
+		if reason == bridge.ClockDoubt { // not actionable
 			continue
 		}
 		found = append(found, Need{Kind: "health", Level: level, Title: "Node " + s.health.Node + " reports a problem", Text: reason, Values: NeedAbout{Node: s.health.Node}})
@@ -88,15 +86,15 @@ func needHealth(s *scene) (found []Need) {
 }
 
 const (
-	manyFailures = 20 // of one cause, for good, in a quarter of an hour
-	moreThanEver = 5  // times the usual, from five failures on
+	failureThreshold = 20 // permanent failures per cause in 15 minutes
+	spikeFactor      = 5  // multiple of the baseline, and also the minimum failure count
 )
 
-// needCause finds what fails again and again, for the same reason.
-func needCause(s *scene) (found []Need) {
+// causeAlerts reports failure causes that are frequent or far above their baseline.
+func causeAlerts(s *alertInput) (found []Need) {
 	for _, c := range s.causes {
-		usual := float64(s.usual[c.Cause]) / (24 * 4)
-		if c.Failed < manyFailures && (c.N < moreThanEver || float64(c.N) < moreThanEver*usual) {
+		usual := float64(s.baseline[c.Cause]) / (24 * 4)
+		if c.Failed < failureThreshold && (c.N < spikeFactor || float64(c.N) < spikeFactor*usual) {
 			continue
 		}
 		found = append(found, Need{
@@ -109,15 +107,16 @@ func needCause(s *scene) (found []Need) {
 	return found
 }
 
-// needTicks finds schedules that have not done their work since their last good tick.
-func needTicks(s *scene) (found []Need) {
+// tickAlerts reports schedules with failed, blocked, skipped or missed ticks since
+// their last success.
+func tickAlerts(s *alertInput) (found []Need) {
 	for _, sc := range s.schedules {
 		if sc.Paused {
-			continue // a person has decided so
+			continue
 		}
 
 		n := Need{Kind: "ticks", Level: "warn", Values: NeedAbout{Schedule: sc.ID, Task: sc.Task}}
-		var running time.Time // since when a run goes on
+		var running time.Time // tick time of the oldest run in progress
 		for _, m := range slices.Backward(sc.Last) {
 			if m.Outcome == scheduler.TickRan && m.State == scheduler.Succeeded.String() {
 				break
@@ -138,7 +137,7 @@ func needTicks(s *scene) (found []Need) {
 
 			n.Since, n.Values.Run = m.At, m.Run
 			if n.Values.Count++; n.Values.Outcome == "" {
-				n.Values.Outcome = outcome // of the newest
+				n.Values.Outcome = outcome // the newest tick's outcome
 			}
 		}
 
@@ -168,9 +167,8 @@ func ticksTitle(n *Need) string {
 	}
 }
 
-// needWorker finds tasks that wait and that no worker knows.
-func needWorker(s *scene) (found []Need) {
-	for _, r := range s.stranded {
+func workerAlerts(s *alertInput) (found []Need) {
+	for _, r := range s.unschedulable {
 		found = append(found, Need{
 			Kind: "no_worker", Level: "blocked", Since: r.Due, Title: "No worker for " + r.Task,
 			Text:   "No worker has a handler for this task. Check whether it was renamed or removed in a release.",
@@ -180,13 +178,12 @@ func needWorker(s *scene) (found []Need) {
 	return found
 }
 
-// longWait is how long a run may be ready before somebody should know.
+// longWait is how long a run may be ready before its queue raises an alert.
 const longWait = time.Minute
 
-// needQueue finds queues in which runs wait long.
-func needQueue(s *scene) (found []Need) {
+func queueAlerts(s *alertInput) (found []Need) {
 	for _, q := range s.queues {
-		if q.Oldest == nil || s.now.Sub(q.Oldest.Due) < longWait || slices.ContainsFunc(s.stranded, func(r Run) bool { return r.ID == q.Oldest.ID }) {
+		if q.Oldest == nil || s.now.Sub(q.Oldest.Due) < longWait || slices.ContainsFunc(s.unschedulable, func(r Run) bool { return r.ID == q.Oldest.ID }) {
 			continue
 		}
 
@@ -209,9 +206,9 @@ func needQueue(s *scene) (found []Need) {
 	return found
 }
 
-// needPerson finds steps that wait for an answer; those that wait for the same one are one need.
-func needPerson(s *scene) (found []Need) {
-	for _, r := range s.people {
+// signalAlerts raises one alert per awaited signal name.
+func signalAlerts(s *alertInput) (found []Need) {
+	for _, r := range s.signalWaits {
 		i := slices.IndexFunc(found, func(n Need) bool { return n.Values.Signal == r.Signal })
 		if i < 0 {
 			i = len(found)
@@ -221,13 +218,12 @@ func needPerson(s *scene) (found []Need) {
 		if n.Values.Count++; n.Since.IsZero() || r.Created.Before(n.Since) {
 			n.Since, n.Values.Run = r.Created, r.Parent
 		}
-		n.Title = fmt.Sprintf("%s for a signal: %s", waits(n.Values.Count), r.Signal)
+		n.Title = fmt.Sprintf("%s for a signal: %s", workflowsWaiting(n.Values.Count), r.Signal)
 	}
 	return found
 }
 
-// needDecision finds proposals that nobody has decided about.
-func needDecision(s *scene) []Need {
+func proposalAlerts(s *alertInput) []Need {
 	if len(s.proposals) == 0 {
 		return nil
 	}
@@ -240,7 +236,7 @@ func needDecision(s *scene) []Need {
 	return []Need{n}
 }
 
-func waits(n int) string {
+func workflowsWaiting(n int) string {
 	if n == 1 {
 		return "1 workflow is waiting"
 	}

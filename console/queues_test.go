@@ -11,9 +11,8 @@ import (
 	"github.com/escapement-go/scheduler/console"
 )
 
-// Who changes one bound of a queue must not lift the others.
-func TestLimit_of_a_queue_changes_alone(t *testing.T) {
-	inBubble(t, console.Config{}, func(w *world) {
+func TestUpdateQueue_ChangesOnlyGivenLimits(t *testing.T) {
+	withConsole(t, console.Config{}, func(w *fixture) {
 		had := scheduler.Queue{
 			Limit: 5, KeyLimit: 2, MaxWaiting: 7, Routing: scheduler.ByKey,
 			Rate: scheduler.Rate{N: 9, Per: time.Second, Burst: 2}, KeyRate: scheduler.Rate{N: 3, Per: time.Second, Burst: 2},
@@ -23,15 +22,15 @@ func TestLimit_of_a_queue_changes_alone(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		tag := w.ask(nil, "GET queues/bounded", "").Header.Get("ETag")
-		w.ask(nil, "PATCH queues/bounded", `{"limit": 20, "rate": {"n": 6, "per": "1m"}, "key_rate": {}}`, "If-Match: "+tag)
+		tag := w.mustDo(nil, "GET queues/bounded", "").Header.Get("ETag")
+		w.mustDo(nil, "PATCH queues/bounded", `{"limit": 20, "rate": {"n": 6, "per": "1m"}, "key_rate": {}}`, "If-Match: "+tag)
 		if p := w.problem("PATCH queues/bounded", `{"limit": 30}`, "If-Match: "+tag); p.Status != http.StatusPreconditionFailed {
-			t.Errorf("a change by who has read the old bounds: %d %s, want 412", p.Status, p.Detail)
+			t.Errorf("stale update: got %d %s, want 412", p.Status, p.Detail)
 		}
 		if p := w.problem("PATCH queues/bounded", `{"rate": {"n": 6, "per": "soon"}}`); p.Status != http.StatusBadRequest {
-			t.Errorf("a rate that is none: %d %s, want 400", p.Status, p.Detail)
+			t.Errorf("invalid rate: got %d %s, want 400", p.Status, p.Detail)
 		}
-		for _, misspelled := range []string{`{"rate": {"runs": 6}}`, `{"breaker": {"shares": 0.5}}`} { // taken for {}, it would lift the bound
+		for _, misspelled := range []string{`{"rate": {"runs": 6}}`, `{"breaker": {"shares": 0.5}}`} { // decoding these as {} would remove the limit
 			if p := w.problem("PATCH queues/bounded", misspelled); p.Status != http.StatusBadRequest {
 				t.Errorf("%s: %d %s, want 400", misspelled, p.Status, p.Detail)
 			}
@@ -44,16 +43,16 @@ func TestLimit_of_a_queue_changes_alone(t *testing.T) {
 		had.Limit, had.Rate, had.KeyRate = 20, scheduler.Rate{N: 6, Per: time.Minute}, scheduler.Rate{}
 		for _, q := range stats.Queues {
 			if now := q.Queue(); q.Name == "bounded" && now != had {
-				t.Errorf("after a change of some bounds: got %+v, want %+v", now, had)
+				t.Errorf("queue = %+v, want %+v", now, had)
 			}
 		}
 	})
 }
 
-func TestQueue_is_not_changed_by_who_sees_one_tenant(t *testing.T) {
+func TestUpdateQueue_RejectsTenantScope(t *testing.T) {
 	acme := func(*http.Request) console.Scope { return console.Scope{Tenants: []string{"acme"}} }
-	inBubble(t, console.Config{Scope: acme}, func(w *world) {
-		w.ask(nil, "GET queues/shared", "")
+	withConsole(t, console.Config{Scope: acme}, func(w *fixture) {
+		w.mustDo(nil, "GET queues/shared", "")
 		for _, call := range []string{"PATCH queues/shared", "POST queues/shared/pause", "POST queues/shared/resume"} {
 			if p := w.problem(call, "{}"); p.Status != http.StatusForbidden {
 				t.Errorf("%s: %d %s, want 403", call, p.Status, p.Detail)
@@ -62,48 +61,48 @@ func TestQueue_is_not_changed_by_who_sees_one_tenant(t *testing.T) {
 	}, scheduler.WithQueue("shared", scheduler.Queue{Limit: 5}))
 }
 
-func TestTenant_gets_bounds(t *testing.T) {
-	inBubble(t, console.Config{}, func(w *world) {
+func TestTenant_SetsLimits(t *testing.T) {
+	withConsole(t, console.Config{}, func(w *fixture) {
 		var tenant scheduler.TenantStats
-		w.ask(&tenant, "PUT tenants/acme", `{"like": "pro", "limit": 3, "calls": {"n": 10, "per": "1s"}}`)
+		w.mustDo(&tenant, "PUT tenants/acme", `{"like": "pro", "limit": 3, "calls": {"n": 10, "per": "1s"}}`)
 		if tenant.Weight != 4 || tenant.Limit != 3 {
 			t.Errorf("got %+v, want the weight of pro and a limit of 3", tenant)
 		}
 		tenant = scheduler.TenantStats{}
-		if w.ask(&tenant, "PUT tenants/acme", `{"like": "pro", "limit": -1, "max_waiting": -1, "max_schedules": -1}`); tenant.Limit != 0 || tenant.Weight != 4 {
+		if w.mustDo(&tenant, "PUT tenants/acme", `{"like": "pro", "limit": -1, "max_waiting": -1, "max_schedules": -1}`); tenant.Limit != 0 || tenant.Weight != 4 {
 			t.Errorf("got %+v, want the weight of pro and no limit", tenant)
 		}
 		if p := w.problem("PUT tenants/acme", `{"limit": -2}`); p.Status != http.StatusBadRequest {
 			t.Errorf("a limit of -2: %d %s, want 400", p.Status, p.Detail)
 		}
 		if p := w.problem("PUT tenants/acme", `{"like": "nobody"}`); p.Status != http.StatusBadRequest {
-			t.Errorf("like a tenant that is not there: %d %s, want 400", p.Status, p.Detail)
+			t.Errorf("unknown template tenant: got %d %s, want 400", p.Status, p.Detail)
 		}
 	}, scheduler.WithTenant("pro", scheduler.Tenant{Weight: 4, Limit: 50}))
 }
 
-func TestTenant_is_paused_and_resumed(t *testing.T) {
-	inBubble(t, console.Config{}, func(w *world) {
+func TestTenant_PausesAndResumes(t *testing.T) {
+	withConsole(t, console.Config{}, func(w *fixture) {
 		var tenant scheduler.TenantStats
-		if w.ask(&tenant, "POST tenants/acme/pause", ""); !tenant.Paused || tenant.Limit != 2 {
-			t.Errorf("got %+v, want it paused and its limit as it was", tenant)
+		if w.mustDo(&tenant, "POST tenants/acme/pause", ""); !tenant.Paused || tenant.Limit != 2 {
+			t.Errorf("got %+v, want paused with limit 2", tenant)
 		}
-		if w.ask(&tenant, "POST tenants/acme/resume", ""); tenant.Name != "acme" {
+		if w.mustDo(&tenant, "POST tenants/acme/resume", ""); tenant.Name != "acme" {
 			t.Errorf("got %+v", tenant)
 		}
 		tenant = scheduler.TenantStats{}
-		if w.ask(&tenant, "GET tenants/acme", ""); tenant.Paused {
-			t.Error("it is still paused")
+		if w.mustDo(&tenant, "GET tenants/acme", ""); tenant.Paused {
+			t.Error("tenant is still paused")
 		}
 		if p := w.problem("POST tenants/nobody/pause", ""); p.Status != http.StatusNotFound {
-			t.Errorf("a tenant that nobody knows: %d %s, want 404", p.Status, p.Detail)
+			t.Errorf("unknown tenant: got %d %s, want 404", p.Status, p.Detail)
 		}
 	}, scheduler.WithTenant("acme", scheduler.Tenant{Limit: 2}))
 }
 
-// KEDA reads "slots", and divides it by those that a worker has.
-func TestDemand_is_what_an_autoscaler_reads(t *testing.T) {
-	inBubble(t, console.Config{}, func(w *world) {
+// KEDA divides "slots" by the concurrency of one worker.
+func TestDemand_ReportsSlotsPerQueue(t *testing.T) {
+	withConsole(t, console.Config{}, func(w *fixture) {
 		for range 3 {
 			w.greet("Mei")
 		}
@@ -111,14 +110,14 @@ func TestDemand_is_what_an_autoscaler_reads(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, queue := range []string{"narrow", "narrow", "narrow", "default"} {
-			if _, err := scheduler.NewJob[int]("nobody has it").Enqueue(w.Context(), w.s, 0, scheduler.InQueue(queue)); err != nil {
+			if _, err := scheduler.NewJob[int]("unhandled").Enqueue(w.Context(), w.s, 0, scheduler.InQueue(queue)); err != nil {
 				t.Fatal(err)
 			}
 		}
 		time.Sleep(10 * time.Second)
 
 		var got console.Demands
-		w.ask(&got, "GET demand?within=30s&queue=narrow&queue=default&queue=other", "")
+		w.mustDo(&got, "GET demand?within=30s&queue=narrow&queue=default&queue=other", "")
 		want := console.Demands{Slots: 1, Queues: []console.Demand{
 			{Queue: "default", Held: 1, Oldest: "10s", Work: "0s"},
 			{Queue: "narrow", Slots: 1, Ready: 2, Held: 1, Oldest: "10s", Work: "0s"},
@@ -127,21 +126,21 @@ func TestDemand_is_what_an_autoscaler_reads(t *testing.T) {
 			t.Errorf("demand (-want +got):\n%s", diff)
 		}
 		var queue console.Queue
-		if w.ask(&queue, "GET queues/narrow", ""); queue.Gates["handler"] != 3 {
+		if w.mustDo(&queue, "GET queues/narrow", ""); queue.Gates["handler"] != 3 {
 			t.Errorf("gates: %v, want three runs that wait for a handler", queue.Gates)
 		}
-		if w.ask(&queue, "GET queues/default", ""); queue.Gates["paused"] != 1 {
-			t.Errorf("gates: %v, want one run that waits for the end of the pause", queue.Gates)
+		if w.mustDo(&queue, "GET queues/default", ""); queue.Gates["paused"] != 1 {
+			t.Errorf("gates = %v, want one paused run", queue.Gates)
 		}
 		if p := w.problem("GET demand?within=soon", ""); p.Status != http.StatusBadRequest {
-			t.Errorf("a time that is none: %d %s, want 400", p.Status, p.Detail)
+			t.Errorf("invalid duration: got %d %s, want 400", p.Status, p.Detail)
 		}
-	}, scheduler.WithTasks("nobody has it"), scheduler.WithQueue("narrow", scheduler.Queue{Limit: 2}))
+	}, scheduler.WithTasks("unhandled"), scheduler.WithQueue("narrow", scheduler.Queue{Limit: 2}))
 }
 
-func TestDemand_is_not_for_who_sees_one_tenant(t *testing.T) {
+func TestDemand_RejectsTenantScope(t *testing.T) {
 	acme := func(*http.Request) console.Scope { return console.Scope{Tenants: []string{"acme"}} }
-	inBubble(t, console.Config{Scope: acme}, func(w *world) {
+	withConsole(t, console.Config{Scope: acme}, func(w *fixture) {
 		if p := w.problem("GET demand", ""); p.Status != http.StatusForbidden {
 			t.Errorf("got %d %s, want 403", p.Status, p.Detail)
 		}

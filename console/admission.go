@@ -1,0 +1,122 @@
+package console
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"mime"
+	"net/http"
+	"strconv"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+)
+
+// admission identifies the caller and enforces the limits common to all routes.
+type admission struct {
+	sched   *scheduler.Scheduler
+	config  *Config
+	redact  *redactor
+	budget  *refreshBudget
+	limiter userLimiter
+	csrf    http.CrossOriginProtection
+}
+
+// requestTimeout applies to all routes except streams.
+const requestTimeout = 30 * time.Second
+
+// begin creates the state of a request. The caller must call end.
+func (a *admission) begin(route route, w http.ResponseWriter, r *http.Request) (q *request, end func()) {
+	limit := requestTimeout
+	if route.streams() {
+		limit = math.MaxInt64
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), limit)
+	q = &request{w: w, route: route, budget: a.budget, started: time.Now(), from: remoteHost(r)}
+
+	if a.config.User != nil {
+		q.user = a.config.User(r)
+		ctx = q.withAuthor(ctx, "")
+	}
+	if a.config.Scope != nil {
+		q.scope = a.config.Scope(r)
+	}
+
+	r = r.WithContext(ctx)
+	r.Body = http.MaxBytesReader(w, r.Body, maxBody)
+	q.http = r
+	q.authorize = func(action Action, on Target) error { return a.config.authorize(r, action, on) }
+	q.payloads = a.redact.payloadReader(r)
+	q.acquireSearch = func() error { return a.acquireSearch(q) } //nolint:contextcheck // q carries the context
+
+	return q, func() {
+		for _, end := range q.cleanups {
+			end()
+		}
+		cancel()
+	}
+}
+
+// check applies the checks that do not depend on the target: CSRF, content type,
+// read-only mode and the write rate limit.
+func (a *admission) check(q *request) error {
+	if q.route.method != http.MethodGet {
+		if err := a.csrf.Check(q.http); err != nil {
+			return fmt.Errorf("%w: %w", errOrigin, err)
+		}
+		media, _, _ := mime.ParseMediaType(q.http.Header.Get("Content-Type"))
+		if media != "application/json" && (q.http.ContentLength != 0 || media != "") {
+			return errMedia
+		}
+		if q.route.action.isWrite() {
+			if a.config.ReadOnly {
+				return errReadOnly
+			}
+			if q.route.action != Enqueue { // enqueues are subject to the scheduler's own backpressure
+				if err := a.limiter.allowWrite(q.limitKey()); err != nil {
+					return err
+				}
+			}
+		}
+	}
+	return a.catchUp(q.http)
+}
+
+// catchUp waits up to two seconds for this node to apply the log index that the
+// client has seen. This provides monotonic reads behind a load balancer.
+func (a *admission) catchUp(r *http.Request) error {
+	text := r.Header.Get("Escapement-Index")
+	if text == "" {
+		return nil
+	}
+	seen, err := strconv.ParseUint(text, 10, 64)
+	if err != nil {
+		return invalid("header Escapement-Index: %w", err)
+	}
+
+	tick := time.NewTicker(10 * time.Millisecond)
+	defer tick.Stop()
+	for range 200 {
+		if a.sched.Health(r.Context()).Applied >= seen {
+			break
+		}
+		select {
+		case <-tick.C:
+		case <-r.Context().Done():
+			return context.Cause(r.Context())
+		}
+	}
+	return nil
+}
+
+// acquireSearch takes the user's search permit until the request ends.
+func (a *admission) acquireSearch(q *request) error {
+	if len(q.cleanups) > 0 {
+		return nil // already held
+	}
+	end, err := a.limiter.acquireSearch(q.ctx(), q.limitKey())
+	if err == nil {
+		q.cleanups = append(q.cleanups, end)
+	}
+	return err
+}

@@ -1,0 +1,73 @@
+package console
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/escapement-go/scheduler"
+)
+
+func TestAlerts_MatchGoldenFile(t *testing.T) {
+	now := time.Date(2000, 1, 1, 3, 0, 0, 0, time.UTC)
+	ran, skipped := Mark{Outcome: scheduler.TickRan, State: "succeeded"}, Mark{At: now, Outcome: scheduler.TickSkipped}
+	schedule := func(id string, paused bool, last ...Mark) Schedule {
+		return Schedule{Schedule: scheduler.Schedule{ID: id, Task: id, Paused: paused}, Last: last}
+	}
+	queue := func(q scheduler.QueueStats, waits time.Duration) Queue {
+		return Queue{QueueStats: q, Longest: waits.String(), Oldest: &Run{Run: scheduler.Run{Due: now.Add(-waits)}}}
+	}
+	person := func(signal string) Run { return Run{Run: scheduler.Run{Signal: signal, Created: now}} }
+
+	examples := []struct {
+		name  string
+		input alertInput
+	}{
+		{"healthy", alertInput{health: scheduler.Health{OK: true}, schedules: []Schedule{schedule("daily", false, skipped, ran)}}},
+		{"a node without a leader", alertInput{health: scheduler.Health{Node: "a", Reasons: []string{"no leader: calls block and no runs can start"}}}},
+		{"a node with a late backup", alertInput{health: scheduler.Health{Node: "a", OK: true, Reasons: []string{"the last backup failed: disk full"}}}},
+		{"19 failures at the baseline rate", alertInput{causes: []Cause{{Cause: "c", Task: "mail", N: 19, Failed: 19}}, baseline: map[string]int{"c": 19 * 96}}},
+		{"20 failures at the baseline rate", alertInput{causes: []Cause{{Cause: "c", Task: "mail", N: 20, Failed: 20}}, baseline: map[string]int{"c": 20 * 96}}},
+		{"five retrying runs with a new cause", alertInput{causes: []Cause{{Cause: "c", Task: "mail", N: 5, Retrying: 5}}}},
+		{"a run that hangs", alertInput{schedules: []Schedule{schedule("sync", false, ran, Mark{Outcome: scheduler.TickRan, State: "running"}, skipped, skipped)}}},
+		{"a run that has failed", alertInput{schedules: []Schedule{schedule("payroll", false, ran, Mark{Outcome: scheduler.TickRan, State: "failed"})}}},
+		{"a schedule whose task already has an alert", alertInput{
+			causes:    []Cause{{Cause: "c", Task: "payroll", N: 20, Failed: 20}},
+			schedules: []Schedule{schedule("payroll", false, Mark{Outcome: scheduler.TickRan, State: "failed"})},
+		}},
+		{"an unregistered trigger", alertInput{schedules: []Schedule{schedule("tides", false, Mark{Outcome: scheduler.TickBlocked})}}},
+		{"ticks that were missed in a pause", alertInput{schedules: []Schedule{schedule("purge", true, ran, Mark{Outcome: scheduler.TickMissed})}}},
+		{"a queue at its limit", alertInput{now: now, queues: []Queue{queue(scheduler.QueueStats{Name: "media", Limit: 16, Leased: 16, Waiting: 900}, 9*time.Minute)}}},
+		{"a queue that is paused", alertInput{now: now, queues: []Queue{queue(scheduler.QueueStats{Name: "mail", Paused: true, Waiting: 1}, time.Hour)}}},
+		{"a short wait", alertInput{now: now, queues: []Queue{queue(scheduler.QueueStats{Name: "mail", Waiting: 5}, 59*time.Second)}}},
+		{"a task without a handler", alertInput{unschedulable: []Run{{Run: scheduler.Run{Task: "old.name"}}}}},
+		{"three waits on two signals", alertInput{signalWaits: []Run{person("editors"), person("editors"), person("legal")}}},
+		{"a proposal", alertInput{proposals: []openProposal{{Created: now}}}},
+	}
+	var got bytes.Buffer
+	for _, x := range examples {
+		fmt.Fprintf(&got, "%s\n", x.name)
+		for _, n := range evaluateAlerts(&x.input) {
+			fmt.Fprintf(&got, "\t%-8s %s. %s\n", n.Level, n.Title, n.Text)
+		}
+	}
+
+	const file = "testdata/alerts.txt"
+	if updating() {
+		if err := os.WriteFile(file, got.Bytes(), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	want, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if diff := cmp.Diff(strings.Split(string(want), "\n"), strings.Split(got.String(), "\n")); diff != "" {
+		t.Errorf("needs (-want +got):\n%s", diff)
+	}
+}

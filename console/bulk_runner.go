@@ -1,0 +1,327 @@
+package console
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/bridge"
+	"github.com/escapement-go/scheduler/internal/clock"
+	"github.com/escapement-go/scheduler/internal/message"
+	"github.com/escapement-go/scheduler/records"
+)
+
+// A bulkOperation is a bulk action in progress. Processed runs no longer match the
+// filter, so an operation interrupted by a crash can simply be started again.
+type bulkOperation struct {
+	ctx    context.Context //nolint:containedctx // the operation outlives its request
+	cancel context.CancelCauseFunc
+	states []string // states named in the filter
+	first  int      // runs that must succeed before the rest proceed
+	rate   int      // runs per second; 0 is unlimited
+
+	mu    sync.Mutex // guards state
+	state Operation
+
+	// Version and time of the last published record, owned by the operation's goroutine.
+	version   uint64
+	published time.Time
+}
+
+var errStopped = errors.New(message.BulkStopped)
+
+func newOperation(q *request, id scheduler.RunID, action string, in *bulkInput) *bulkOperation {
+	o := &bulkOperation{states: in.State, first: in.Body.First, rate: in.Body.Rate, state: Operation{
+		ID: id, Action: action, Filter: q.http.URL.RawQuery, State: "running", User: q.user, Note: in.Body.Note, Began: time.Now().UTC(),
+	}}
+	ctx := q.withAuthor(context.WithoutCancel(q.ctx()), in.Body.Note)
+	o.ctx, o.cancel = context.WithCancelCause(ctx)
+	if o.first > 0 {
+		o.state.State = "first"
+	}
+	return o
+}
+
+func (o *bulkOperation) snapshot() Operation {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.state
+}
+
+// run executes an operation, newest runs first, and publishes its outcome.
+func (b *bulkRunner) run(o *bulkOperation, f runMatcher) {
+	err := b.applyAll(o, f)
+	o.finish(err)
+	b.publish(context.WithoutCancel(o.ctx), o)
+	o.cancel(nil)
+}
+
+// publish stores an operation's progress so that any node can report it. A version
+// conflict usually means that another node has requested a stop.
+func (b *bulkRunner) publish(ctx context.Context, o *bulkOperation) {
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
+	o.published = time.Now()
+	for range 2 {
+		version, err := b.records.Put(ctx, o.state.ID.String(), o.snapshot(), o.version)
+		if err == nil {
+			o.version = version
+		}
+		if !errors.Is(err, scheduler.ErrConflict) {
+			return
+		}
+
+		// The conflict may also be our own write, if its response was lost in a failover.
+		r, err := b.records.Get(ctx, o.state.ID.String())
+		if err != nil || o.version == 0 || r.Value.State == "stopping" {
+			o.cancel(errStopped)
+		}
+		if err == nil {
+			o.version = r.Version
+		}
+		if o.ctx.Err() != nil && o.snapshot().Ended.IsZero() {
+			return // run publishes the final state
+		}
+	}
+}
+
+func (o *bulkOperation) finish(err error) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.state.Ended = time.Now().UTC()
+	switch {
+	case err == nil:
+		o.state.State = "done"
+	case errors.Is(err, errStopped) || errors.Is(err, errFirstBatch):
+		o.state.State, o.state.Reason = "stopped", err.Error()
+	default:
+		o.state.State, o.state.Reason = "failed", err.Error()
+	}
+}
+
+func (b *bulkRunner) applyAll(o *bulkOperation, f runMatcher) error {
+	if started := o.state.Began.Add(time.Millisecond); f.To.IsZero() || f.To.After(started) {
+		f.To = started // exclude runs enqueued after the start
+	}
+
+	var next []scheduler.RunID
+	for r, err := range b.sched.Runs(o.ctx, f.RunFilter) {
+		if err != nil {
+			return contextCause(o.ctx, err)
+		}
+		if !f.matches(&r) || skipReason(o.state.Action, b.sched, &r, &f, o.states) != "" {
+			continue
+		}
+		if next = append(next, r.ID); len(next) == o.batchSize() {
+			if err := b.applyBatch(o, next); err != nil {
+				return err
+			}
+			next = next[:0]
+		}
+	}
+	return b.applyBatch(o, next)
+}
+
+// batchSize returns how many runs to change next. A batch shares log entries.
+func (o *bulkOperation) batchSize() int {
+	switch {
+	case o.state.Done == 0 && o.first > 0:
+		return o.first
+	case o.rate > 0:
+		return max(1, o.rate/10)
+	default:
+		return 256
+	}
+}
+
+// applyBatch applies the action and waits until the next batch may start. Runs
+// whose state changed in the meantime are not counted.
+func (b *bulkRunner) applyBatch(o *bulkOperation, ids []scheduler.RunID) error {
+	first := o.state.Done == 0 && len(ids) == o.first
+	done, err := bridge.ChangeMany(o.ctx, func(yield func(scheduler.RunID, error) bool) {
+		for _, id := range ids {
+			if !yield(id, nil) {
+				return
+			}
+		}
+	}, func(ctx context.Context, id scheduler.RunID) error {
+		return bulkActions[o.state.Action].do(b.sched, ctx, id)
+	})
+
+	o.mu.Lock()
+	o.state.Done += done
+	o.mu.Unlock()
+	if err != nil || o.ctx.Err() != nil {
+		return contextCause(o.ctx, cmp.Or(err, o.ctx.Err()))
+	}
+	if time.Since(o.published) > time.Second {
+		b.publish(o.ctx, o)
+	}
+
+	if first {
+		return b.awaitSuccess(o, ids)
+	}
+	if o.rate > 0 && !clock.Sleep(o.ctx, time.Duration(len(ids))*time.Second/time.Duration(o.rate)) {
+		return context.Cause(o.ctx)
+	}
+	return nil
+}
+
+// contextCause replaces a non-nil err with the cause of ctx, if ctx is done.
+func contextCause(ctx context.Context, err error) error {
+	if err != nil && ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	return err
+}
+
+var errFirstBatch = errors.New(message.BulkSampleFailed)
+
+// awaitSuccess waits for the initial batch to succeed. It gives up at the first
+// failed attempt rather than waiting for retries.
+func (b *bulkRunner) awaitSuccess(o *bulkOperation, ids []scheduler.RunID) error {
+	for _, id := range ids {
+		for {
+			r, err := b.sched.Get(o.ctx, id)
+			if errors.Is(err, scheduler.ErrNotFound) || r.State == scheduler.Succeeded {
+				break
+			}
+			if err != nil {
+				return contextCause(o.ctx, err)
+			}
+			if r.State.Final() || isRetrying(&r) {
+				return fmt.Errorf("%w: %v: %s", errFirstBatch, id, maskText(r.Error))
+			}
+			if !clock.Sleep(o.ctx, 200*time.Millisecond) {
+				return context.Cause(o.ctx)
+			}
+		}
+	}
+
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.state.State = "running"
+	return nil
+}
+
+// A bulkRunner executes this node's bulk operations and shares their progress with
+// other nodes through records.
+type bulkRunner struct {
+	sched   *scheduler.Scheduler
+	records *records.Space[Operation]
+
+	mu  sync.Mutex // guards all
+	all map[scheduler.RunID]*bulkOperation
+}
+
+const (
+	maxOperations      = 16        // concurrently
+	operationRetention = time.Hour // in memory, after finishing
+)
+
+func (b *bulkRunner) find(id scheduler.RunID) *bulkOperation {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.all[id]
+}
+
+// register claims an operation's ID by creating its record. It returns false if a
+// duplicate request on any node did so first.
+func (b *bulkRunner) register(ctx context.Context, o *bulkOperation) (bool, error) {
+	added, err := b.add(o)
+	if !added {
+		return false, err
+	}
+	if b.publish(ctx, o); o.ctx.Err() == nil {
+		return true, nil
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	delete(b.all, o.state.ID)
+	return false, nil
+}
+
+// add tracks o unless it is a duplicate or the concurrency limit is reached.
+func (b *bulkRunner) add(o *bulkOperation) (added bool, err error) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.all == nil {
+		b.all = make(map[scheduler.RunID]*bulkOperation)
+	}
+
+	if b.all[o.state.ID] != nil {
+		return false, nil
+	}
+
+	running := 0
+	for id, other := range b.all {
+		switch ended := other.snapshot().Ended; {
+		case ended.IsZero():
+			running++
+		case time.Since(ended) > operationRetention:
+			delete(b.all, id)
+		}
+	}
+
+	if running >= maxOperations {
+		return false, fmt.Errorf("%w: %d bulk operations are in progress", errBusy, running)
+	}
+	b.all[o.state.ID] = o
+	return true, nil
+}
+
+// prune deletes records that have not changed for a day.
+func (b *bulkRunner) prune(ctx context.Context) {
+	for r, err := range b.records.All(ctx) {
+		if err == nil && time.Since(r.Changed) > 24*time.Hour {
+			_ = b.records.Delete(ctx, r.Key, r.Version) // retried by the next operation
+		}
+	}
+}
+
+// abandonedAfter is how long a record may go without updates before its node is
+// presumed dead.
+const abandonedAfter = time.Minute
+
+func (b *bulkRunner) status(q *request, in operationPath) (Operation, error) {
+	_, r, err := b.lookup(q, in.ID)
+	if err == nil && r.Version != 0 && r.Value.Ended.IsZero() && time.Since(r.Changed) > abandonedAfter {
+		r.Value.State, r.Value.Reason, r.Value.Ended = "stopped", message.BulkNodeLost, r.Changed
+	}
+	return r.Value, err
+}
+
+// lookup returns an operation's record, and the operation itself if it runs on this
+// node. Users with a restricted scope find only their own.
+func (b *bulkRunner) lookup(q *request, id scheduler.RunID) (*bulkOperation, records.Record[Operation], error) {
+	var r records.Record[Operation]
+	var err error
+	o := b.find(id)
+	if o != nil {
+		r.Value = o.snapshot()
+	} else {
+		r, err = b.records.Get(q.ctx(), id.String())
+	}
+	if err == nil && !q.scope.unrestricted() && r.Value.User != q.user {
+		return nil, records.Record[Operation]{}, scheduler.ErrNotFound
+	}
+	return o, r, err
+}
+
+func (b *bulkRunner) stop(q *request, in operationPath) (Operation, error) {
+	o, r, err := b.lookup(q, in.ID)
+	if o != nil {
+		o.cancel(errStopped)
+		return o.snapshot(), nil
+	}
+	if err != nil || !r.Value.Ended.IsZero() {
+		return r.Value, err
+	}
+	r.Value.State = "stopping" // the owning node notices when it next publishes
+	_, err = b.records.Put(q.ctx(), r.Key, r.Value, r.Version)
+	return r.Value, err
+}

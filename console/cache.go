@@ -1,0 +1,268 @@
+package console
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"runtime/debug"
+	"sync"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+)
+
+// A cache holds one expensive value that all requests share. Concurrent requests
+// wait for a single refresh.
+type cache[T any] struct{ untypedCache }
+
+// get is the typed form of [untypedCache.get].
+func (c *cache[T]) get(q *request, ttl time.Duration, load func(context.Context) (T, error)) (T, error) {
+	found, err := c.untypedCache.get(q, ttl, func(ctx context.Context) (any, error) { return load(ctx) })
+	value, _ := found.(T) // nil before the first refresh
+	return value, err
+}
+
+// An untypedCache implements [cache] without generics, so it is compiled once.
+type untypedCache struct {
+	mu         sync.Mutex // guards the fields below
+	loaded     time.Time  // when the refresh that produced value started
+	cost       time.Duration
+	value      any
+	err        error         // from the last refresh
+	refreshing chan struct{} // closed when the current refresh ends; nil if idle
+}
+
+// shortTTL is the cache lifetime of frequently displayed statistics.
+const shortTTL = 2 * time.Second
+
+// get returns the value, refreshing it if it is older than ttl. The refresh budget
+// may extend ttl, so 0 means "always refresh unless that is expensive".
+//
+// A refresh runs in the background and can take a minute on a cold start. If the
+// request's time runs out first, get returns the stale value, or errSlow if there
+// is none. A later call gets the refresh's result or error.
+func (c *untypedCache) get(q *request, ttl time.Duration, load func(context.Context) (any, error)) (value any, err error) {
+	requested := time.Now()
+	for {
+		c.mu.Lock()
+		value, busy := c.value, c.refreshing
+		if !c.loaded.IsZero() && requested.Sub(c.loaded) <= q.budget.extend(c.ttlLocked(ttl)) {
+			c.mu.Unlock()
+			return value, nil
+		}
+		owner := busy == nil
+		if owner {
+			busy = make(chan struct{})
+			c.refreshing = busy
+		}
+		c.mu.Unlock()
+
+		var err error
+		if owner {
+			refresh := func(ctx context.Context) {
+				defer func() { c.finish(busy, err) }()
+				err = c.refresh(ctx, q.budget, ttl, load)
+			}
+			if q.budget.spawn == nil || !q.budget.spawn(refresh) {
+				refresh(q.ctx())
+			}
+		}
+
+		switch waited := q.awaitRefresh(busy); {
+		case !waited:
+			return c.stale()
+		case err != nil:
+			return value, err
+		}
+	}
+}
+
+// stale returns the outcome of the previous refresh.
+func (c *untypedCache) stale() (any, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.err == nil && c.loaded.IsZero() {
+		return c.value, errSlow
+	}
+	return c.value, c.err
+}
+
+// ttlLocked extends ttl in proportion to the cost of a refresh.
+func (c *untypedCache) ttlLocked(ttl time.Duration) time.Duration {
+	return max(ttl, min(time.Duration(float64(c.cost)/cpuBudget), maxTTL))
+}
+
+// refresh loads the value. It converts a panic to an error, since a panic on a
+// background goroutine would crash the application.
+func (c *untypedCache) refresh(ctx context.Context, budget *refreshBudget, ttl time.Duration, load func(context.Context) (any, error)) (err error) {
+	defer func() {
+		if cause := recover(); cause != nil {
+			budget.log.ErrorContext(ctx, "console cache refresh panicked", slog.Any(keyPanic, cause), slog.String(keyStack, string(debug.Stack())))
+			err = errPanic
+		}
+	}()
+	if ttl > 0 { // tolerate stale reads rather than force a flush
+		ctx = scheduler.Relaxed(ctx)
+	}
+	started := time.Now()
+	value, err := load(ctx)
+	if err != nil {
+		return err
+	}
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if !c.loaded.IsZero() { // the first, cold refresh is not representative
+		c.cost = time.Since(started)
+		budget.record(c, c.cost, max(c.ttlLocked(ttl), time.Second))
+	}
+	c.loaded, c.value = started, value
+	return nil
+}
+
+// Log keys.
+const (
+	keyPanic = "panic"
+	keyStack = "stack"
+)
+
+// finish records the outcome of a refresh and wakes its waiters.
+func (c *untypedCache) finish(busy chan struct{}, err error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.refreshing, c.err = nil, err; errors.Is(err, context.Canceled) { // cancellation is not a failure
+		c.err = nil
+	}
+	close(busy)
+}
+
+// cachedIfUnrestricted uses the cache only for unrestricted users, whose results
+// are identical.
+func cachedIfUnrestricted[T any](q *request, c *cache[T], ttl time.Duration, load func(context.Context) (T, error)) (T, error) {
+	if q.scope.unrestricted() {
+		return c.get(q, ttl, load)
+	}
+	return load(q.ctx())
+}
+
+// maxCacheWait is the total time a request waits for cache refreshes.
+const maxCacheWait = 2 * time.Second
+
+// awaitRefresh reports whether a refresh finished within the request's wait limit.
+func (q *request) awaitRefresh(busy <-chan struct{}) bool {
+	select {
+	case <-busy:
+		return true
+	default:
+	}
+	left := time.NewTimer(maxCacheWait - time.Since(q.started))
+	defer left.Stop()
+	select {
+	case <-busy:
+		return true
+	case <-left.C:
+	case <-q.ctx().Done():
+	}
+	return false
+}
+
+// allowPartial suppresses errSlow and marks the response as partial.
+func (q *request) allowPartial(err error) error {
+	if errors.Is(err, errSlow) {
+		q.partial = true
+		return nil
+	}
+	return err
+}
+
+// A cacheMap holds one cache per key.
+type cacheMap[K comparable, T any] struct {
+	mu  sync.Mutex // guards all
+	all map[K]*cache[T]
+}
+
+func (c *cacheMap[K, T]) entry(key K) *cache[T] {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.all == nil || len(c.all) > 10_000 { // entries are not evicted individually
+		c.all = make(map[K]*cache[T])
+	}
+	if c.all[key] == nil {
+		c.all[key] = new(cache[T])
+	}
+	return c.all[key]
+}
+
+// A refreshBudget limits the CPU time of all cache refreshes together. As refreshes
+// get more expensive under load, it extends every TTL.
+type refreshBudget struct {
+	spawn func(func(context.Context)) bool // runs a function in the background and reports whether it could; may be nil
+	log   *slog.Logger
+
+	mu     sync.Mutex          // guards the fields below
+	loads  map[any]refreshLoad // by cache
+	cores  float64             // sum of loads
+	pruned time.Time           // when expired loads were last removed
+}
+
+// maxRefreshes limits concurrent refreshes, which may be disk-intensive.
+const maxRefreshes = 4
+
+// newSpawner returns a function that runs refreshes until the scheduler shuts down.
+// A refresh must not read another cache, or it could deadlock on the limit.
+func newSpawner(s *scheduler.Scheduler) func(func(context.Context)) bool {
+	permits := make(chan struct{}, maxRefreshes)
+	return func(refresh func(context.Context)) bool {
+		return internals.Node(s).While(func(ctx context.Context) {
+			select {
+			case permits <- struct{}{}:
+				defer func() { <-permits }()
+			case <-ctx.Done(): // the refresh will fail immediately
+			}
+			refresh(ctx)
+		})
+	}
+}
+
+// A refreshLoad is the CPU that one cache would use if refreshed at every expiry.
+type refreshLoad struct {
+	cores float64
+	until time.Time // when to consider the cache unused
+}
+
+const (
+	cpuBudget = 0.02             // fraction of a core for all refreshes
+	maxTTL    = 30 * time.Second // limit to which the budget extends a TTL
+)
+
+// extend lengthens ttl by the factor by which the budget is exceeded.
+func (t *refreshBudget) extend(ttl time.Duration) time.Duration {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return min(time.Duration(float64(ttl)*max(1, t.cores/cpuBudget)), max(ttl, maxTTL))
+}
+
+// record updates a cache's load after a refresh that took d.
+func (t *refreshBudget) record(key any, d, ttl time.Duration) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	now := time.Now()
+	if t.loads == nil {
+		t.loads = make(map[any]refreshLoad)
+	}
+	t.cores -= t.loads[key].cores
+	t.loads[key] = refreshLoad{d.Seconds() / ttl.Seconds(), now.Add(2 * max(ttl, maxTTL))}
+	t.cores += t.loads[key].cores
+
+	if now.Sub(t.pruned) < maxTTL {
+		return
+	}
+	t.pruned, t.cores = now, 0
+	for key, l := range t.loads {
+		if now.After(l.until) {
+			delete(t.loads, key)
+			continue
+		}
+		t.cores += l.cores
+	}
+}

@@ -1,0 +1,76 @@
+package console
+
+import (
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+)
+
+// calendarHandler manages named exclusion calendars.
+type calendarHandler struct {
+	sched *scheduler.Scheduler
+}
+
+func (h *calendarHandler) list(q *request, _ none) (Calendars, error) {
+	names, err := h.sched.Calendars(q.ctx())
+	if names == nil {
+		names = []string{}
+	}
+	return Calendars{Calendars: names}, err
+}
+
+func (h *calendarHandler) get(q *request, in calendarPath) (out calendar, err error) {
+	c, err := h.sched.Calendar(q.ctx(), in.Name)
+	if err != nil {
+		return out, err
+	}
+	data, err := json.Marshal(c)
+	if err == nil {
+		err = json.Unmarshal(data, &out.Except)
+	}
+	return out, err
+}
+
+var errCalendarScope = fmt.Errorf("%w: calendars are shared, so changing one requires an unrestricted scope", errForbidden)
+
+func (h *calendarHandler) set(q *request, in calendarInput) (none, error) {
+	if !q.scope.unrestricted() {
+		return none{}, errCalendarScope
+	}
+	parts := make([]scheduler.Calendar, len(in.Body.Except))
+	for i := range in.Body.Except {
+		var err error
+		if parts[i], err = in.Body.Except[i].calendar(); err != nil {
+			return none{}, err
+		}
+	}
+	return none{}, h.sched.SetCalendar(q.ctx(), in.Name, scheduler.Calendars(parts...))
+}
+
+func (h *calendarHandler) delete(q *request, in calendarPath) (none, error) {
+	if !q.scope.unrestricted() {
+		return none{}, errCalendarScope
+	}
+	return none{}, h.sched.DeleteCalendar(q.ctx(), in.Name)
+}
+
+func (p *calendarPart) calendar() (scheduler.Calendar, error) {
+	switch {
+	case len(p.Days) > 0:
+		return scheduler.Days(p.Days...), nil
+	case p.ICS != "":
+		return scheduler.ICS([]byte(p.ICS)), nil
+	case p.Window != "":
+		length, err := time.ParseDuration(p.Length)
+		if err != nil {
+			return scheduler.Calendar{}, invalid("length must be a duration such as 8h, got %q", p.Length)
+		}
+		return scheduler.BlackoutWindow(p.Window, length), nil
+	case !p.From.IsZero():
+		return scheduler.Blackout(p.From, p.To), nil
+	default:
+		return scheduler.Calendar{}, invalid("a calendar entry requires days, ics, window and length, or from and to")
+	}
+}

@@ -1,0 +1,265 @@
+package console
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+)
+
+// enqueueHandler serves the routes that create runs, all of them idempotently.
+type enqueueHandler struct {
+	sched *scheduler.Scheduler
+}
+
+func (in *enqueueInput) target(v *view, _ *request) (Target, error) {
+	in.Body.applyDefaults(v.sched)
+	return in.Body.asTarget(), nil
+}
+
+// applyDefaults resolves the task and fills in its default queue and tenant.
+func (s *submission) applyDefaults(sched *scheduler.Scheduler) {
+	task, defaults := internals.Task(sched, cmp.Or(s.Task, s.Name))
+	s.task = task.(scheduler.Task[json.RawMessage, json.RawMessage])
+	if defaults != nil {
+		s.Queue, s.Tenant = cmp.Or(s.Queue, defaults.Queue), cmp.Or(s.Tenant, defaults.Tenant)
+	}
+}
+
+func (s *submission) asTarget() Target {
+	return Target{Task: cmp.Or(s.Task, s.Name), Queue: cmp.Or(s.Queue, scheduler.DefaultQueue), Tenant: s.Tenant}
+}
+
+// enqueue uses the idempotency key as the run ID, so a retried request finds the
+// original run without any extra state.
+func (h *enqueueHandler) enqueue(q *request, in enqueueInput) (Run, error) {
+	if in.Body.ID.IsZero() {
+		id, err := q.idempotencyKey()
+		if err != nil {
+			return Run{}, err
+		}
+		in.Body.ID = id
+	}
+	call, err := in.Body.call(q.scope)
+	if err != nil {
+		return Run{}, err
+	}
+	id, err := h.sched.Enqueue(q.ctx(), call)
+	return h.result(q, in.Body.ID, id, in.Body.matches, err)
+}
+
+// matches reports whether r has the submission's task and input.
+func (s *submission) matches(r *scheduler.Run) bool {
+	return r.Task == s.asTarget().Task && sameJSON(r.Input, firstJSON(s.Input, s.Payload))
+}
+
+// result converts the outcome of an enqueue to a response. If the key is taken,
+// same reports whether the existing run matches this request.
+func (h *enqueueHandler) result(q *request, key, id scheduler.RunID, same func(*scheduler.Run) bool, err error) (Run, error) {
+	switch {
+	case errors.Is(err, scheduler.ErrOutcomeUnknown):
+		p := problemOf(err)
+		p.Run = &id
+		return Run{}, p
+	case isIDConflict(err):
+		return h.repeated(q, key, same)
+	case err != nil:
+		return Run{}, err
+	}
+	q.status, q.location = http.StatusCreated, "runs/"+id.String()
+	return reloadRun(q, h.sched, id, nil)
+}
+
+// repeated returns the run that an earlier request with the same key enqueued.
+func (h *enqueueHandler) repeated(q *request, key scheduler.RunID, same func(*scheduler.Run) bool) (Run, error) {
+	r, err := h.sched.Get(q.ctx(), key)
+	if err != nil {
+		return Run{}, err
+	}
+	if !same(&r) || !q.scope.contains(r.Tenant, r.Queue) {
+		return Run{}, errKeyUsed
+	}
+	return q.runDetail(r), nil
+}
+
+var errKeyUsed = &Problem{
+	Type: problemType + "conflict", Title: "Idempotency key already used", Status: http.StatusUnprocessableEntity,
+	Detail: "the Idempotency-Key was used for a different request; generate a new one",
+}
+
+func sameJSON(a, b json.RawMessage) bool {
+	var x, y bytes.Buffer
+	return json.Compact(&x, a) == nil && json.Compact(&y, b) == nil && bytes.Equal(x.Bytes(), y.Bytes())
+}
+
+func (h *enqueueHandler) enqueueMany(q *request, in enqueueManyInput) (Runs, error) {
+	keyed := q.http.Header.Get("Idempotency-Key") != ""
+	key, err := q.idempotencyKey()
+	if err != nil {
+		return Runs{}, err
+	}
+
+	calls := make([]scheduler.Call, len(in.Body.Runs))
+	for i := range in.Body.Runs {
+		s := &in.Body.Runs[i]
+		s.applyDefaults(h.sched)
+		if keyed && s.ID.IsZero() {
+			s.ID = batchRunID(key, i)
+		}
+
+		if err := q.authorize(Enqueue, s.asTarget()); err != nil {
+			return Runs{}, err
+		}
+		call, err := s.call(q.scope)
+		if err != nil {
+			return Runs{}, fmt.Errorf("run %d: %w", i, err)
+		}
+		calls[i] = call
+	}
+
+	ids, err := h.sched.EnqueueMany(q.ctx(), calls)
+	if keyed && isIDConflict(err) {
+		return h.repeatedBatch(q, in.Body.Runs)
+	}
+	if err != nil {
+		return Runs{}, err
+	}
+
+	q.status = http.StatusCreated
+	out := Runs{Runs: make([]Run, 0, len(ids))}
+	for _, id := range ids {
+		r, err := reloadRun(q, h.sched, id, nil)
+		if err != nil {
+			return Runs{}, err
+		}
+		out.Runs = append(out.Runs, r)
+	}
+	return out, nil
+}
+
+// batchRunID derives the ID of a batch's i-th run from its idempotency key. The
+// IDs keep the key's timestamp and sort in batch order.
+func batchRunID(key scheduler.RunID, i int) scheduler.RunID {
+	id, sum := key, sha256.Sum256(key[:])
+	binary.BigEndian.PutUint64(id[8:], binary.BigEndian.Uint64(sum[:])>>3+uint64(i))
+	id[8] |= 0x80 // UUID variant
+	return id
+}
+
+// repeatedBatch returns the runs that an earlier, identical request enqueued.
+func (h *enqueueHandler) repeatedBatch(q *request, batch []submission) (out Runs, err error) {
+	for i := range batch {
+		r, err := h.repeated(q, batch[i].ID, batch[i].matches)
+		if errors.Is(err, scheduler.ErrNotFound) {
+			err = errKeyUsed
+		}
+		if err != nil {
+			return Runs{}, err
+		}
+		out.Runs = append(out.Runs, r)
+	}
+	return out, nil
+}
+
+// isIDConflict reports whether an enqueue failed because its run ID is taken.
+func isIDConflict(err error) bool {
+	return errors.Is(err, scheduler.ErrConflict) && !errors.As(err, new(*scheduler.UniqueError))
+}
+
+// again enqueues a copy of a run.
+func (h *enqueueHandler) again(q *request, in runPath) (Run, error) {
+	id, err := q.idempotencyKey()
+	if err != nil {
+		return Run{}, err
+	}
+	made, err := h.sched.RunAgain(q.ctx(), in.ID, scheduler.WithID(id))
+	return h.result(q, id, made, (&submission{Task: in.run.Task, Input: in.run.Input}).matches, err)
+}
+
+func (s *submission) call(scope Scope) (scheduler.Call, error) {
+	on := s.asTarget()
+	if !scope.contains(on.Tenant, on.Queue) {
+		return scheduler.Call{}, fmt.Errorf("%w: tenant %q or queue %q is outside your scope", errForbidden, on.Tenant, on.Queue)
+	}
+	if on.Task == scheduler.StepsTask { // its steps may be out of scope
+		return scheduler.Call{}, invalid("task %s cannot be enqueued directly; define a schedule with steps", on.Task)
+	}
+	opts, err := s.options()
+	if err != nil {
+		return scheduler.Call{}, err
+	}
+	return s.task.With(firstJSON(s.Input, s.Payload), opts...), nil
+}
+
+func firstJSON(a, b json.RawMessage) json.RawMessage {
+	switch {
+	case a != nil:
+		return a
+	case b != nil:
+		return b
+	}
+	return json.RawMessage("null")
+}
+
+func (s *submission) options() (opts []scheduler.RunOption, err error) {
+	for _, d := range []struct {
+		field, text string
+		option      func(time.Duration) scheduler.RunOption
+	}{
+		{"in", s.In, scheduler.In},
+		{"timeout", s.Timeout, scheduler.Timeout},
+		{"expire_after", s.ExpireIn, scheduler.ExpireAfter},
+		{"unique_for", s.UniqueFor, scheduler.UniqueFor},
+	} {
+		if d.text == "" {
+			continue
+		}
+		v, err := time.ParseDuration(d.text)
+		if err != nil {
+			return nil, invalid("%s must be a duration such as 90s or 1h30m, got %q", d.field, d.text)
+		}
+		opts = append(opts, d.option(v))
+	}
+	if s.Priority != "" {
+		var class scheduler.PriorityClass
+		if err := class.UnmarshalText([]byte(s.Priority)); err != nil {
+			return nil, invalid("priority: %w", err)
+		}
+		opts = append(opts, scheduler.Priority(class))
+	}
+
+	add := func(given bool, o scheduler.RunOption) {
+		if given {
+			opts = append(opts, o)
+		}
+	}
+	add(!s.At.IsZero(), scheduler.At(s.At))
+	add(s.Queue != "", scheduler.InQueue(s.Queue))
+	add(s.Tenant != "", scheduler.ForTenant(s.Tenant))
+	add(s.Attempts > 0, scheduler.Retry(scheduler.Backoff{Attempts: uint32(s.Attempts)}))
+	add(s.Unique != "", scheduler.Unique(s.Unique))
+	add(!s.ID.IsZero(), scheduler.WithID(s.ID))
+	for key, value := range s.Meta {
+		opts = append(opts, scheduler.Meta(key, value))
+	}
+	return opts, nil
+}
+
+func (h *enqueueHandler) runSchedule(q *request, in schedulePath) (Run, error) {
+	id, err := q.idempotencyKey()
+	if err != nil {
+		return Run{}, err
+	}
+	same := func(r *scheduler.Run) bool { return r.Schedule == in.ID }
+	if _, err := h.sched.Get(q.ctx(), id); err == nil {
+		return h.repeated(q, id, same)
+	}
+	return h.result(q, id, id, same, internals.RunNow(q.ctx(), h.sched, in.ID, id))
+}

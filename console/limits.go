@@ -1,0 +1,108 @@
+package console
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"time"
+)
+
+const (
+	maxWritesPerSecond = 20   // per user
+	maxTrackedUsers    = 1000 // usage is reset beyond this
+)
+
+// A userLimiter limits each user's write rate and allows one text search per user
+// at a time.
+type userLimiter struct {
+	mu    sync.Mutex // guards users and its values
+	users map[string]*userUsage
+}
+
+type userUsage struct {
+	windowStart time.Time // start of the current one-second window
+	writes      int       // writes in that window
+	searching   chan struct{}
+}
+
+func (b *userLimiter) usageLocked(user string) *userUsage {
+	if b.users == nil || len(b.users) > maxTrackedUsers {
+		// A user with a search in progress may briefly get a second one.
+		b.users = make(map[string]*userUsage)
+	}
+	u := b.users[user]
+	if u == nil {
+		u = &userUsage{searching: make(chan struct{}, 1)}
+		b.users[user] = u
+	}
+	return u
+}
+
+// allowWrite counts a write and returns errBusy if it exceeds the rate limit.
+func (b *userLimiter) allowWrite(user string) error {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	u, now := b.usageLocked(user), time.Now()
+	if now.Sub(u.windowStart) >= time.Second {
+		u.windowStart, u.writes = now, 0
+	}
+	if u.writes++; u.writes > maxWritesPerSecond {
+		return fmt.Errorf("%w: the limit is %d writes per second; use a bulk action for many runs", errBusy, maxWritesPerSecond)
+	}
+	return nil
+}
+
+// acquireSearch blocks until the user has no other search in progress. The caller
+// must call done.
+func (b *userLimiter) acquireSearch(ctx context.Context, user string) (done func(), err error) {
+	b.mu.Lock()
+	turn := b.usageLocked(user).searching
+	b.mu.Unlock()
+	select {
+	case turn <- struct{}{}:
+		return func() { <-turn }, nil
+	case <-ctx.Done():
+		return nil, context.Cause(ctx)
+	}
+}
+
+const (
+	maxStreams     = 64 // per limiter
+	maxUserStreams = 16
+)
+
+// A streamLimiter limits concurrent streams, in total and per user.
+type streamLimiter struct {
+	mu      sync.Mutex // guards the fields below
+	total   int
+	perUser map[string]int // unnamed users are not counted
+}
+
+// acquire takes a permit or returns errBusy. Call release exactly once.
+func (s *streamLimiter) acquire(user string) (release func(), err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.total >= maxStreams || s.perUser[user] >= maxUserStreams {
+		return nil, fmt.Errorf("%w: %d streams are open, %d of them yours", errBusy, s.total, s.perUser[user])
+	}
+	s.addLocked(user, 1)
+
+	return func() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.addLocked(user, -1)
+	}, nil
+}
+
+func (s *streamLimiter) addLocked(user string, n int) {
+	s.total += n
+	if user == "" {
+		return
+	}
+	if s.perUser == nil {
+		s.perUser = make(map[string]int)
+	}
+	if s.perUser[user] += n; s.perUser[user] == 0 {
+		delete(s.perUser, user)
+	}
+}

@@ -1,0 +1,146 @@
+package console
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+)
+
+var groupByFields = []string{"minute", "hour", "state", "task", "queue", "tenant", "cause"}
+
+// countRuns groups matching runs by the given fields, ordered by time and then
+// largest first.
+func countRuns(ctx context.Context, sched *scheduler.Scheduler, f runMatcher, by ...string) ([]Count, error) {
+	if f.none {
+		return nil, nil
+	}
+	if !f.native() {
+		return scanCounts(ctx, sched, f, by...)
+	}
+	counts, err := sched.Count(ctx, f.RunFilter, by...)
+	if err != nil {
+		return nil, err
+	}
+
+	// Split "retrying" from "scheduled": retrying runs have a failure cause.
+	again := make(map[Count]int)
+	if slices.Contains(by, "state") && (len(f.States) == 0 || slices.Contains(f.States, scheduler.Scheduled)) {
+		f.States = []scheduler.RunState{scheduler.Scheduled}
+		failed, err := sched.Count(ctx, f.RunFilter, append(slices.Clone(by), "cause")...)
+		if err != nil {
+			return nil, err
+		}
+		for _, c := range failed {
+			if c.Cause == "" {
+				continue
+			}
+			if !slices.Contains(by, "cause") {
+				c.Cause = ""
+			}
+			again[groupOfCount(&c, by)] += c.N
+		}
+	}
+
+	var all []Count
+	for _, c := range counts {
+		row := groupOfCount(&c, by)
+		retry := again[row]
+		if retry > 0 {
+			other := row
+			other.State, other.N = "retrying", retry
+			all = append(all, other)
+		}
+		if row.N = c.N - retry; row.N > 0 {
+			if f.withDurations && !c.Took.IsZero() {
+				row.Took50, row.Took99 = c.Took.Quantile(0.5).String(), c.Took.Quantile(0.99).String()
+			}
+			all = append(all, row)
+		}
+	}
+	return all, nil
+}
+
+// groupOfCount returns the grouping fields of c.
+func groupOfCount(c *scheduler.Count, by []string) Count {
+	row := Count{Time: c.Time.UTC(), Task: c.Task, Queue: c.Queue, Tenant: c.Tenant, Cause: c.Cause}
+	if slices.Contains(by, "state") {
+		row.State = c.State.String()
+	}
+	return row
+}
+
+// scanCounts implements countRuns for filters that require a scan.
+func scanCounts(ctx context.Context, sched *scheduler.Scheduler, f runMatcher, by ...string) ([]Count, error) {
+	n, times := make(map[Count]int), make(map[Count][]time.Duration)
+	for r, err := range sched.Runs(ctx, f.RunFilter) {
+		if err != nil {
+			return nil, err
+		}
+		if !f.matches(&r) {
+			continue
+		}
+		key := groupOfRun(&r, by)
+		if n[key]++; r.State == scheduler.Succeeded || r.State == scheduler.Failed {
+			times[key] = append(times[key], attemptDuration(&r))
+		}
+	}
+
+	all := make([]Count, 0, len(n))
+	for key, n := range n {
+		c := key
+		c.N, c.Took50, c.Took99 = n, median(times[key]), p99(times[key])
+		all = append(all, c)
+	}
+	slices.SortFunc(all, func(a, b Count) int {
+		return cmp.Or(a.Time.Compare(b.Time), cmp.Compare(b.N, a.N), strings.Compare(a.State+a.Task+a.Queue+a.Tenant+a.Cause, b.State+b.Task+b.Queue+b.Tenant+b.Cause))
+	})
+	return all, nil
+}
+
+// groupOfRun returns the grouping fields of r.
+func groupOfRun(r *scheduler.Run, by []string) (key Count) {
+	for _, field := range by {
+		switch field {
+		case "minute":
+			key.Time = r.ID.Time().UTC().Truncate(time.Minute)
+		case "hour":
+			key.Time = maxTime(key.Time, r.ID.Time().UTC().Truncate(time.Hour)) // the minute takes precedence
+		case "state":
+			key.State = r.State.String()
+			if isRetrying(r) {
+				key.State = "retrying"
+			}
+		case "task":
+			key.Task = r.Task
+		case "queue":
+			key.Queue = r.Queue
+		case "tenant":
+			key.Tenant = r.Tenant
+		case "cause":
+			key.Cause = r.Cause()
+		}
+	}
+	return key
+}
+
+// median formats the median duration, or returns "" for an empty slice.
+func median(times []time.Duration) string {
+	if len(times) == 0 {
+		return ""
+	}
+	times = slices.Sorted(slices.Values(times))
+	return times[len(times)/2].String()
+}
+
+// p99 formats the 99th percentile, or returns "" for an empty slice.
+func p99(times []time.Duration) string {
+	if len(times) == 0 {
+		return ""
+	}
+	times = slices.Sorted(slices.Values(times))
+	return times[len(times)*99/100].String()
+}

@@ -1,0 +1,205 @@
+package console
+
+import (
+	"encoding/binary"
+	"errors"
+	"iter"
+	"strings"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+)
+
+const (
+	defaultPageSize = 50
+	maxPageSize     = 500
+
+	// searchTime limits an unindexed scan. The request then returns a partial page
+	// with a cursor.
+	searchTime = 250 * time.Millisecond
+)
+
+func (h *runHandler) list(q *request, in runsQuery) (RunPage, error) {
+	if len(in.ID) > 0 {
+		page, err := h.listByID(q, in.ID)
+		page.Runs = page.Runs[:min(len(page.Runs), clampOrDefault(in.Limit, maxPageSize, maxPageSize))]
+		return page, err
+	}
+	f, err := in.runsFilter.matcher(q)
+	if err != nil {
+		return RunPage{}, err
+	}
+	if f.RunFilter.Before, err = decodeCursor(in.After, in.runsFilter); err != nil {
+		return RunPage{}, err
+	}
+
+	limit := defaultPageSize
+	if in.Limit > 0 {
+		limit = min(in.Limit, maxPageSize)
+	}
+
+	page := RunPage{Runs: []Run{}}
+	if f.none {
+		return page, nil
+	}
+
+	if in.After == "" && f.aggregated() {
+		counts, err := h.stats.count(q, &in.runsFilter, f)
+		if err := q.allowPartial(err); err != nil {
+			return RunPage{}, err
+		}
+		if !q.partial {
+			page.Total = new(int)
+		}
+		for _, c := range counts {
+			*page.Total += c.N
+		}
+	}
+	return page, h.fill(q, &page, &f, in.runsFilter, limit)
+}
+
+// fill scans for matching runs until the page is full or searchTime has passed.
+func (h *runHandler) fill(q *request, page *RunPage, f *runMatcher, filter runsFilter, limit int) error {
+	started, scanned := time.Now(), 0
+	for part := range timeSlices(f.RunFilter, h.now()) {
+		for r, err := range h.sched.Runs(q.ctx(), part) {
+			if err != nil {
+				return err
+			}
+			if f.matches(&r) {
+				if len(page.Runs) == limit {
+					page.Next = encodeCursor(page.Runs[limit-1].ID, filter)
+					return nil
+				}
+				page.Runs = append(page.Runs, q.runSummary(r))
+			}
+
+			if scanned++; scanned%256 == 0 && time.Since(started) > searchTime {
+				page.Next, page.Searched = encodeCursor(r.ID, filter), r.ID.Time()
+				return nil
+			}
+		}
+
+		if time.Since(started) > searchTime && !part.From.Equal(f.From) {
+			page.Next, page.Searched = encodeCursor(lowestID(part.From), filter), part.From
+			return nil
+		}
+	}
+	return nil
+}
+
+// timeSlices splits a filter's time range, newest first. The scheduler yields
+// nothing while it skips non-matching runs, so slice boundaries are where a sparse
+// scan can stop. Slices grow while reads are fast.
+func timeSlices(f scheduler.RunFilter, end time.Time) iter.Seq[scheduler.RunFilter] {
+	for _, bound := range []time.Time{f.To, f.Before.Time()} {
+		if !bound.IsZero() && bound.After(time.UnixMilli(0)) && bound.Before(end) {
+			end = bound
+		}
+	}
+
+	return func(yield func(scheduler.RunFilter) bool) {
+		const year = 365 * 24 * time.Hour
+		part := f
+		for length := time.Hour; ; part.To = part.From {
+			started := time.Now()
+			if end = end.Add(-length).Truncate(time.Millisecond); length > year || !end.After(f.From) {
+				part.From = f.From
+				yield(part)
+				return
+			}
+			if part.From = end; !yield(part) {
+				return
+			}
+			if time.Since(started) < searchTime/10 {
+				length *= 4
+			}
+		}
+	}
+}
+
+// lowestID returns the smallest run ID with timestamp t.
+func lowestID(t time.Time) (id scheduler.RunID) {
+	binary.BigEndian.PutUint64(id[:], uint64(t.UnixMilli())<<16)
+	id[6], id[8] = 0x70, 0x80 // UUIDv7 version and variant
+	return id
+}
+
+// listByID returns the runs with the given IDs or ID suffixes, skipping unknown ones.
+func (h *runHandler) listByID(q *request, ids []string) (RunPage, error) {
+	if len(ids) > defaultPageSize {
+		return RunPage{}, invalid("got %d IDs; the maximum is %d", len(ids), defaultPageSize)
+	}
+	page := RunPage{Runs: []Run{}}
+	for _, text := range ids {
+		id, err := scheduler.ParseRunID(text)
+		if err != nil {
+			found, err := h.findBySuffix(q, text)
+			if err != nil {
+				return RunPage{}, err
+			}
+			page.Runs = append(page.Runs, found...)
+			continue
+		}
+
+		r, err := h.sched.Get(q.ctx(), id)
+		switch {
+		case errors.Is(err, scheduler.ErrNotFound):
+		case err != nil:
+			return RunPage{}, err
+		case q.scope.contains(r.Tenant, r.Queue):
+			page.Runs = append(page.Runs, q.runSummary(r))
+		}
+	}
+	return page, nil
+}
+
+// minIDSuffix is the shortest searchable ID suffix. Among a million runs, one in 16
+// shares its last six digits with another.
+const minIDSuffix = 6
+
+// findBySuffix scans for up to searchTime and returns the ten newest runs with an
+// ID suffix. Prefixes would be ambiguous, as they are timestamps.
+func (h *runHandler) findBySuffix(q *request, end string) (found []Run, err error) {
+	end = strings.ToLower(end)
+	if len(end) < minIDSuffix || strings.Trim(end, "0123456789abcdef-") != "" {
+		return nil, invalid("%q is not a run ID or a suffix of at least %d hex digits", end, minIDSuffix)
+	}
+	f, err := runsFilter{}.matcher(q)
+	if err == nil {
+		err = q.acquireSearch()
+	}
+	if err != nil || f.none {
+		return nil, err
+	}
+
+	started, scanned := time.Now(), 0
+	for r, err := range h.sched.Runs(q.ctx(), f.RunFilter) {
+		if err != nil {
+			return nil, err
+		}
+		if strings.HasSuffix(r.ID.String(), end) {
+			found = append(found, q.runSummary(r))
+		}
+		if scanned++; len(found) == 10 || scanned%256 == 0 && time.Since(started) > searchTime {
+			break
+		}
+	}
+	return found, nil
+}
+
+// encodeCursor returns a page cursor. It includes a hash of the filter to detect
+// use with a different one.
+func encodeCursor(last scheduler.RunID, f runsFilter) string { return last.String() + "." + f.hash() }
+
+// decodeCursor returns the run ID in a cursor, or the zero ID for the first page.
+func decodeCursor(text string, f runsFilter) (id scheduler.RunID, err error) {
+	if text == "" {
+		return id, nil
+	}
+	run, hash, _ := strings.Cut(text, ".")
+	if hash != f.hash() {
+		return id, invalid("parameter after is a cursor for a different filter; start from the first page")
+	}
+	return scheduler.ParseRunID(run)
+}

@@ -1,0 +1,204 @@
+package console
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strconv"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+)
+
+// scheduleEditor serves the routes that change schedules.
+type scheduleEditor struct {
+	sched     *scheduler.Scheduler
+	schedules *scheduleHandler // renders the result
+}
+
+func (in *upsertScheduleInput) target(*view, *request) (Target, error) {
+	if err := cmp.Or(in.Body.resolveAlias("name", "task"), in.Body.resolveAlias("payload", "input")); err != nil {
+		return Target{}, err
+	}
+	in.id = cmp.Or(in.Body.text("id"), in.Body.text("task"))
+	return in.Body.targetAfter(&scheduler.Schedule{ID: in.id}), nil
+}
+
+// upsert creates a schedule or updates the one with the same ID.
+func (h *scheduleEditor) upsert(q *request, in upsertScheduleInput) (Schedule, error) {
+	q.http = q.http.WithContext(scheduler.Linearizable(q.ctx())) // another node may have just created it
+	prev, err := findSchedule(q.ctx(), h.sched, in.id)
+	switch {
+	case errors.Is(err, scheduler.ErrNotFound) && q.http.Header.Get("If-Match") == "":
+		prev = scheduler.Schedule{ID: in.id}
+		q.status, q.location = http.StatusCreated, "schedules/"+url.PathEscape(in.id)
+	case err != nil:
+		return Schedule{}, err
+	case !q.scope.contains(prev.Tenant, prev.Queue) || q.http.Header.Get("If-None-Match") == "*":
+		return Schedule{}, fmt.Errorf("%w: schedule %q already exists", scheduler.ErrConflict, in.id)
+	default: // overwriting also requires permission on the existing schedule
+		if err := q.authorize(ChangeSchedule, scheduleTarget(&prev)); err != nil {
+			return Schedule{}, err
+		}
+	}
+
+	return h.setFields(q, &prev, in.Body)
+}
+
+func (h *scheduleEditor) update(q *request, in updateScheduleInput) (Schedule, error) {
+	return h.setFields(q, &in.schedule, in.Fields)
+}
+
+// setFields applies fields to a schedule, whose version is 0 if it is new.
+func (h *scheduleEditor) setFields(q *request, prev *scheduler.Schedule, fields Fields) (Schedule, error) {
+	if fields == nil {
+		fields = make(Fields) // the body was empty
+	}
+
+	// Authorize the resulting task, queue and tenant as well as the current ones.
+	on, steps := fields.targetAfter(prev), parseSteps(fields["steps"])
+	if on.Task == scheduler.StepsTask && fields["input"] != nil {
+		return Schedule{}, invalid("a schedule with steps cannot have an input; set it on each step")
+	}
+	if err := q.authorizeWithSteps(ChangeSchedule, on, steps); err != nil {
+		return Schedule{}, err
+	}
+	before := scheduleTarget(prev)
+	if prev.Version == 0 {
+		before = Target{}
+	}
+	if err := cmp.Or(checkNewNames(before, on), h.checkVersion(q, prev)); err != nil {
+		return Schedule{}, err
+	}
+	if !q.scope.unrestricted() { // the task's default queue or tenant may be out of scope
+		fields.pinScope(on)
+		for _, s := range steps {
+			if s != nil { // the scheduler rejects null steps
+				s.pinScope(s.stepTarget(on))
+			}
+		}
+		if len(steps) > 0 {
+			fields["steps"], _ = encode(steps)
+		}
+	}
+	if err := fields.unmask(prev); err != nil {
+		return Schedule{}, err
+	}
+
+	body, err := encode(fields)
+	if err != nil {
+		return Schedule{}, err
+	}
+	version := 0
+	if q.http.Header.Get("If-Match") != "" {
+		version = prev.Version
+	}
+	err = h.sched.DefineSchedule(q.ctx(), prev.ID, version, body)
+	if errors.Is(err, scheduler.ErrConflict) && version != 0 {
+		if is, gone := findSchedule(q.ctx(), h.sched, prev.ID); gone == nil {
+			err = cmp.Or(h.checkVersion(q, &is), err) // lost a race with another update
+		}
+	}
+	return h.reload(q, prev.ID, locateFieldError(err, body))
+}
+
+func (h *scheduleEditor) pause(q *request, in schedulePath) (Schedule, error) {
+	return h.reload(q, in.ID, h.sched.PauseSchedule(q.ctx(), in.ID))
+}
+
+func (h *scheduleEditor) resume(q *request, in schedulePath) (Schedule, error) {
+	return h.reload(q, in.ID, h.sched.ResumeSchedule(q.ctx(), in.ID))
+}
+
+func (h *scheduleEditor) promote(q *request, in schedulePath) (Schedule, error) {
+	if err := h.authorizeVersion(q, &in.schedule, in.schedule.Trial); err != nil {
+		return Schedule{}, err
+	}
+	return h.reload(q, in.ID, h.sched.PromoteSchedule(q.ctx(), in.ID))
+}
+
+func (h *scheduleEditor) revert(q *request, in schedulePath) (Schedule, error) {
+	return h.reload(q, in.ID, h.sched.RevertSchedule(q.ctx(), in.ID))
+}
+
+func (h *scheduleEditor) delete(q *request, in schedulePath) (none, error) {
+	return none{}, h.sched.DeleteSchedule(q.ctx(), in.ID)
+}
+
+func (h *scheduleEditor) backfill(q *request, in backfillInput) (Backfilled, error) {
+	var pace time.Duration
+	if in.Body.Pace != "" {
+		var err error
+		if pace, err = time.ParseDuration(in.Body.Pace); err != nil {
+			return Backfilled{}, invalid("pace must be a duration such as 10s, got %q", in.Body.Pace)
+		}
+	}
+	n, err := h.sched.Backfill(q.ctx(), in.ID, in.Body.From, in.Body.To, pace)
+	return Backfilled{Ticks: n}, err
+}
+
+func (h *scheduleEditor) rollback(q *request, in rollbackInput) (Schedule, error) {
+	if err := h.authorizeVersion(q, &in.schedule, in.Body.Version); err != nil {
+		return Schedule{}, err
+	}
+	return h.reload(q, in.ID, h.sched.RollbackSchedule(q.ctx(), in.ID, in.Body.Version))
+}
+
+// authorizeVersion checks that the caller may activate a version of a schedule.
+func (h *scheduleEditor) authorizeVersion(q *request, s *scheduler.Schedule, version int) error {
+	for v, err := range h.sched.ScheduleVersions(q.ctx(), s.ID) {
+		if err != nil {
+			return err
+		}
+		if v.Version != version {
+			continue
+		}
+		var input Fields
+		if v.Task == scheduler.StepsTask {
+			_ = json.Unmarshal(v.Input, &input) // validated when stored
+		}
+		return q.authorizeWithSteps(ChangeSchedule, Target{Schedule: s.ID, Task: v.Task, Queue: v.Queue, Tenant: v.Tenant}, parseSteps(input["steps"]))
+	}
+	return nil // the scheduler reports an unknown version
+}
+
+func (p *schedulePath) checkVersion(v *view, q *request) error {
+	return v.editor.checkVersion(q, &p.schedule)
+}
+
+// checkVersion evaluates If-Match for a schedule. On a mismatch, the problem lists
+// the intervening changes.
+func (h *scheduleEditor) checkVersion(q *request, s *scheduler.Schedule) error {
+	if q.matchesVersion(strconv.Itoa(s.Version)) {
+		return nil
+	}
+
+	p := problemOf(fmt.Errorf("%w: the current version is %d", errChanged, s.Version))
+	p.Version = s.Version
+	read, _ := strconv.Atoi(q.ifMatch())
+	all, _ := h.schedules.versions(q, schedulePath{ID: s.ID, schedule: *s}) // the details are optional
+	for _, v := range all.Versions {
+		if v.Version == s.Version {
+			p.By = v.Author
+		}
+		if read > 0 && v.Version > read && v.Version <= s.Version {
+			p.Changes = append(v.Changes, p.Changes...) // oldest first
+		}
+	}
+	return p
+}
+
+// reload returns a schedule after a change, or err if the change failed.
+func (h *scheduleEditor) reload(q *request, id string, err error) (Schedule, error) {
+	if err != nil {
+		return Schedule{}, err
+	}
+	p := schedulePath{ID: id}
+	if _, err := p.load(q, h.sched); err != nil {
+		return Schedule{}, err
+	}
+	return h.schedules.get(q, p)
+}

@@ -1,0 +1,84 @@
+package console
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/schedule/schedfile"
+)
+
+// Fields is a schedule definition, with the field names and values used in schedule files.
+type Fields map[string]json.RawMessage
+
+// text returns a field as a string, as the scheduler parses it: numbers are
+// converted and null is empty.
+func (f Fields) text(name string) (text string) {
+	if json.Unmarshal(f[name], &text) != nil {
+		return string(f[name])
+	}
+	return text
+}
+
+// resolveAlias moves the value of alias to its canonical name.
+func (f Fields) resolveAlias(alias, name string) error {
+	value, given := f[alias]
+	if !given {
+		return nil
+	}
+	if _, both := f[name]; both {
+		return invalid("%s is an alias of %s; set only one", alias, name)
+	}
+	delete(f, alias)
+	f[name] = value
+	return nil
+}
+
+// targetAfter returns the target that a schedule will have once f is applied.
+func (f Fields) targetAfter(prev *scheduler.Schedule) Target {
+	on := Target{Schedule: prev.ID, Task: prev.Task, Queue: prev.Queue, Tenant: prev.Tenant}
+	for name, to := range map[string]*string{"task": &on.Task, "queue": &on.Queue, "tenant": &on.Tenant} {
+		if _, given := f[name]; given {
+			*to = f.text(name)
+		}
+	}
+	on.Queue = cmp.Or(on.Queue, scheduler.DefaultQueue)
+	if len(parseSteps(f["steps"])) > 0 {
+		on.Task = scheduler.StepsTask
+	}
+	return on
+}
+
+// pinScope sets the queue and tenant explicitly.
+func (f Fields) pinScope(on Target) {
+	f["queue"], _ = json.Marshal(on.Queue)
+	f["tenant"], _ = json.Marshal(on.Tenant)
+}
+
+// resetOmitted turns f into a full replacement of a schedule by setting omitted
+// fields to null. The paused flag is left unchanged.
+func (f Fields) resetOmitted(is *scheduler.Schedule) {
+	var now Fields
+	_ = json.Unmarshal(is.Definition(), &now) // always valid
+	for name := range now {
+		if f[name] == nil {
+			f[name] = json.RawMessage("null")
+		}
+	}
+	delete(f, "paused")
+}
+
+// locateFieldError replaces the byte position of a validation error with its field path.
+func locateFieldError(err error, body []byte) error {
+	fault, ok := errors.AsType[*schedfile.Error](err)
+	if !ok || fault.Field == "" {
+		return err
+	}
+	p := problemOf(err)
+	p.In, p.Detail = fault.Field, fault.Err.Error()
+	if fault.Field == "steps" {
+		p.In += stepPath(body, fault.Pos.Column)
+	}
+	return p
+}

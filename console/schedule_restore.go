@@ -1,0 +1,73 @@
+package console
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+)
+
+type restoreInput struct {
+	ID   string    `path:"id"`
+	Body bringBack `body:""`
+
+	historical scheduler.Schedule // set by target
+}
+
+// bringBack specifies the time to restore a schedule from.
+type bringBack struct {
+	At time.Time `json:"at"`
+}
+
+// target resolves the historical schedule. The handler authorizes the current one.
+func (in *restoreInput) target(v *view, q *request) (Target, error) {
+	on := Target{Schedule: in.ID}
+	if in.Body.At.IsZero() {
+		return on, fmt.Errorf("%w: field at is required", scheduler.ErrNotFound)
+	}
+	if err := q.authorize(Read, Target{}); err != nil { // loading a view is expensive
+		return on, err
+	}
+	then, err := v.history.open(q.ctx(), in.Body.At)
+	if err == nil {
+		in.historical, err = findSchedule(q.ctx(), then.sched, in.ID)
+	}
+	if err == nil && !q.scope.contains(in.historical.Tenant, in.historical.Queue) {
+		err = scheduler.ErrNotFound
+	}
+	if err != nil {
+		return on, err
+	}
+	return scheduleTarget(&in.historical), nil
+}
+
+// restore recreates or reverts a schedule from a historical view.
+func (h *scheduleEditor) restore(q *request, in restoreInput) (Schedule, error) {
+	var fields Fields
+	_ = json.Unmarshal(in.historical.Definition(), &fields)      // always valid
+	q.http = q.http.WithContext(scheduler.Linearizable(q.ctx())) // another node may have just recreated it
+	prev, err := findSchedule(q.ctx(), h.sched, in.ID)
+	switch {
+	case errors.Is(err, scheduler.ErrNotFound):
+	case err != nil:
+		return Schedule{}, err
+	case !q.scope.contains(prev.Tenant, prev.Queue):
+		return Schedule{}, fmt.Errorf("%w: a different schedule now has the ID %q", scheduler.ErrConflict, in.ID)
+	default:
+		if err := q.authorize(ChangeSchedule, scheduleTarget(&prev)); err != nil {
+			return Schedule{}, err
+		}
+		fields.resetOmitted(&prev)
+	}
+	if err := q.authorizeWithSteps(ChangeSchedule, scheduleTarget(&in.historical), parseSteps(fields["steps"])); err != nil {
+		return Schedule{}, err
+	}
+
+	body, err := encode(fields)
+	if err != nil {
+		return Schedule{}, err
+	}
+	return h.reload(q, in.ID, h.sched.DefineSchedule(q.ctx(), in.ID, prev.Version, body))
+}

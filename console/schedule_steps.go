@@ -1,0 +1,70 @@
+package console
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+
+	"github.com/escapement-go/scheduler"
+)
+
+// A schedule may define steps instead of a task. Each step enqueues its own runs,
+// so each is authorized and redacted separately.
+
+// parseSteps ignores errors, which the scheduler reports more precisely.
+func parseSteps(list json.RawMessage) (steps []Fields) {
+	_ = json.Unmarshal(list, &steps)
+	return steps
+}
+
+func (f Fields) stepTarget(of Target) Target {
+	return f.targetAfter(&scheduler.Schedule{ID: of.Schedule})
+}
+
+// authorizeWithSteps checks scope and permission for a target and each of its steps.
+func (q *request) authorizeWithSteps(action Action, on Target, steps []Fields) error {
+	all := []Target{on}
+	for _, s := range steps {
+		all = append(all, s.stepTarget(on))
+	}
+	for _, on := range all {
+		if !q.scope.contains(on.Tenant, on.Queue) {
+			return fmt.Errorf("%w: tenant %q or queue %q is outside your scope", errForbidden, on.Tenant, on.Queue)
+		}
+		if err := q.authorize(action, on); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// stepPath converts a one-based column in a single-line definition to a path such
+// as "[1].timeout".
+func stepPath(definition []byte, column int) string {
+	var skipped json.RawMessage
+	dec := json.NewDecoder(bytes.NewReader(definition))
+	_, _ = dec.Token() // the JSON is well formed
+	for dec.More() {
+		if name, _ := dec.Token(); name != "steps" {
+			_ = dec.Decode(&skipped)
+			continue
+		}
+
+		_, _ = dec.Token()
+		for i := 0; dec.More(); i++ {
+			step := fmt.Sprintf("[%d]", i)
+			if open, _ := dec.Token(); open != json.Delim('{') || int(dec.InputOffset()) >= column {
+				return step
+			}
+			for dec.More() {
+				field, _ := dec.Token()
+				if _ = dec.Decode(&skipped); int(dec.InputOffset()) >= column {
+					return fmt.Sprintf("%s.%v", step, field)
+				}
+			}
+			_, _ = dec.Token()
+		}
+		break
+	}
+	return ""
+}

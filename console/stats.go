@@ -1,0 +1,154 @@
+package console
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+)
+
+// statsHandler serves run counts, failure causes and task statistics.
+type statsHandler struct {
+	sched *scheduler.Scheduler
+	now   func() time.Time
+	stats *statsCache
+
+	causeCache cacheMap[string, []Cause] // by filter
+	taskCounts cache[[]Count]
+	forecast   cache[[]scheduler.Count]
+}
+
+func (h *statsHandler) tally(q *request, in tallyQuery) (Tally, error) {
+	f, err := in.runsFilter.matcher(q)
+	if err != nil {
+		return Tally{}, err
+	}
+	f.withDurations = true
+	counts, err := h.stats.count(q, &in.runsFilter, f, in.By...)
+	out := Tally{Counts: counts}
+	for _, c := range counts {
+		out.Total += c.N
+	}
+	return out, err
+}
+
+func (h *statsHandler) pulse(q *request, in pulseQuery) (Pulse, error) {
+	minutes := clampOrDefault(in.Minutes, 60, 24*60)
+	now := h.now().UTC()
+	out := Pulse{From: now.Truncate(time.Minute).Add(time.Duration(1-minutes) * time.Minute), Minutes: make([]Minute, minutes), Soon: []Coming{}}
+	f, err := in.runsFilter.matcher(q)
+	if err != nil {
+		return out, err
+	}
+
+	var counts []Count
+	if in.runsFilter.empty() && minutes <= 60 {
+		counts, err = h.stats.lastHour(q, f)
+	} else {
+		f.From = maxTime(f.From, out.From)
+		f.none = f.none || !f.To.IsZero() && !f.To.After(f.From)
+		counts, err = countRuns(q.ctx(), h.sched, f, "minute", "state")
+	}
+	if err := q.allowPartial(err); err != nil {
+		return out, err
+	}
+
+	for _, c := range counts {
+		i := int(c.Time.Sub(out.From) / time.Minute)
+		if i < 0 || i >= minutes {
+			continue // outside the requested window
+		}
+		out.Minutes[i].N += c.N
+		if c.State == "failed" || c.State == "retrying" {
+			out.Minutes[i].Failed += c.N
+		}
+	}
+
+	if q.scope.unrestricted() {
+		ticks, err := h.forecast.get(q, shortTTL, func(ctx context.Context) ([]scheduler.Count, error) {
+			ticks, err := h.sched.Forecast(ctx, now, now.Add(15*time.Minute))
+			if len(ticks) > 0 {
+				err = nil // one unavailable trigger must not hide the rest
+			}
+			return ticks, err
+		})
+		if err != nil {
+			return out, nil //nolint:nilerr // the forecast is optional
+		}
+		for _, t := range ticks {
+			out.Soon = append(out.Soon, Coming{At: t.Time, N: t.N})
+		}
+	}
+	return out, nil
+}
+
+// tasks lists the tasks of the last day's runs, schedules and workers.
+func (h *statsHandler) tasks(q *request, _ none) (Tasks, error) {
+	out := Tasks{Tasks: []Task{}}
+	f, err := runsFilter{From: h.now().AddDate(0, 0, -1)}.matcher(q)
+	if err != nil {
+		return out, err
+	}
+	f.withDurations = true
+	counts, err := cachedIfUnrestricted(q, &h.taskCounts, shortTTL, func(ctx context.Context) ([]Count, error) {
+		return countRuns(ctx, h.sched, f, "task", "queue", "state")
+	})
+	if err != nil {
+		return out, err
+	}
+
+	all := make(map[string]*Task)
+	task := func(name string) *Task {
+		if all[name] == nil {
+			all[name] = &Task{Task: name}
+		}
+		return all[name]
+	}
+
+	for _, c := range counts {
+		t := task(c.Task)
+		if t.N += c.N; !slices.Contains(t.Queues, c.Queue) {
+			t.Queues = append(t.Queues, c.Queue)
+		}
+		switch c.State {
+		case "failed":
+			t.Failed += c.N
+		case "succeeded":
+			t.Took50, t.Took99 = c.Took50, c.Took99
+		}
+	}
+
+	for s, err := range schedulesInScope(q, h.sched) {
+		if err != nil {
+			return out, err
+		}
+		task(s.Task).Schedules = append(task(s.Task).Schedules, s.ID)
+	}
+
+	if q.scope.unrestricted() {
+		workers, err := h.sched.Workers(q.ctx())
+		if err != nil {
+			return out, err
+		}
+		for _, w := range workers {
+			for _, name := range w.Tasks {
+				task(name).Workers = append(task(name).Workers, w.Node)
+			}
+		}
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		t := all[name]
+		if _, runs := internals.Task(h.sched, name); runs != nil && q.scope.contains(runs.Tenant, cmp.Or(runs.Queue, scheduler.DefaultQueue)) {
+			t.Queue, t.Tenant, t.Attempts = runs.Queue, runs.Tenant, int(runs.Retry.Attempts)
+			if runs.Timeout > 0 {
+				t.Timeout = time.Duration(runs.Timeout).String()
+			}
+		}
+		out.Tasks = append(out.Tasks, *t)
+	}
+	return out, nil
+}

@@ -1,0 +1,138 @@
+package console
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+)
+
+// statsCache computes and caches the run statistics that several handlers use.
+type statsCache struct {
+	sched *scheduler.Scheduler
+	now   func() time.Time
+
+	counts           cacheMap[string, []Count] // by filter
+	completedMinutes cache[minuteCounts]
+	currentMinutes   cache[[]Count]
+	startDelays      cache[[]time.Duration]
+	baselineMetrics  cache[*UsualFigures]
+	baselineFailures cache[map[string]int] // by cause
+}
+
+// count is countRuns, cached by filter where possible.
+func (sc *statsCache) count(q *request, filter *runsFilter, f runMatcher, by ...string) ([]Count, error) {
+	if !f.native() {
+		return countRuns(q.ctx(), sc.sched, f, by...)
+	}
+	return cachedIfUnrestricted(q, sc.counts.entry(fmt.Sprint(filter.hash(), f.withDurations, by)), 0, func(ctx context.Context) ([]Count, error) { return countRuns(ctx, sc.sched, f, by...) })
+}
+
+// lastHour counts the last hour's runs by minute, state and queue. This needs a
+// scan, so completed minutes are cached for a minute and only the tail is refreshed often.
+func (sc *statsCache) lastHour(q *request, f runMatcher) ([]Count, error) {
+	count := func(ctx context.Context, from, to time.Time) ([]Count, error) {
+		part := f
+		part.From, part.To = from, to
+		return countRuns(ctx, sc.sched, part, "minute", "state", "queue")
+	}
+	minute := sc.now().UTC().Truncate(time.Minute)
+	started := minute.Add(-59 * time.Minute)
+	if !q.scope.unrestricted() {
+		return count(q.ctx(), started, time.Time{})
+	}
+
+	before, err := sc.completedMinutes.get(q, time.Minute, func(ctx context.Context) (minuteCounts, error) {
+		counts, err := count(ctx, started, minute)
+		return minuteCounts{counts, minute}, err
+	})
+	if err != nil {
+		return nil, err
+	}
+	now, err := sc.currentMinutes.get(q, shortTTL, func(ctx context.Context) ([]Count, error) { return count(ctx, before.until, time.Time{}) })
+	newer := func(c Count) bool { return !c.Time.Before(before.until) } // a cached tail may overlap the completed minutes
+	return slices.Concat(before.counts, slices.DeleteFunc(slices.Clone(now), func(c Count) bool { return !newer(c) })), err
+}
+
+// minuteCounts covers the runs enqueued before until.
+type minuteCounts struct {
+	counts []Count
+	until  time.Time
+}
+
+// lateness returns the start delays of recent runs that succeeded on their first
+// attempt, sampling up to 1,000.
+func (sc *statsCache) lateness(q *request, f runMatcher) ([]time.Duration, error) {
+	f.From, f.States, f.Limit = sc.now().Add(-overviewWindow), []scheduler.RunState{scheduler.Succeeded}, 1000
+	return cachedIfUnrestricted(q, &sc.startDelays, shortTTL, func(ctx context.Context) (late []time.Duration, err error) {
+		for r, err := range sc.sched.Runs(ctx, f.RunFilter) {
+			if err != nil {
+				return nil, err
+			}
+			if r.Attempt == 1 {
+				late = append(late, max(0, r.Started.Sub(r.Due)))
+			}
+		}
+		return late, nil
+	})
+}
+
+// baselineTTL is the cache lifetime of statistics that cover whole days.
+const baselineTTL = 10 * time.Minute
+
+const baselineDays = 7
+
+// baseline returns the metrics for this hour on previous days, or nil without a day
+// of history.
+func (sc *statsCache) baseline(q *request, f runMatcher) (*UsualFigures, error) {
+	hour := sc.now().UTC().Truncate(time.Hour)
+	f.From, f.To = hour.AddDate(0, 0, -baselineDays), hour
+	return cachedIfUnrestricted(q, &sc.baselineMetrics, baselineTTL, func(ctx context.Context) (*UsualFigures, error) {
+		counts, err := countRuns(ctx, sc.sched, f, "hour", "state")
+		return computeBaseline(counts, hour), err
+	})
+}
+
+// baselineCauses counts the last day's failures by cause.
+func (sc *statsCache) baselineCauses(q *request) (map[string]int, error) {
+	return sc.baselineFailures.get(q, baselineTTL, func(ctx context.Context) (map[string]int, error) {
+		f := scheduler.RunFilter{From: sc.now().AddDate(0, 0, -1), States: []scheduler.RunState{scheduler.Failed}}
+		counts, err := sc.sched.Count(ctx, f, "cause")
+		usual := make(map[string]int)
+		for _, c := range counts {
+			usual[c.Cause] = c.N
+		}
+		return usual, err
+	})
+}
+
+// computeBaseline averages the same hour over previous days. It skips the earliest
+// hour on record, which may be incomplete.
+func computeBaseline(counts []Count, hour time.Time) *UsualFigures {
+	if len(counts) == 0 {
+		return nil
+	}
+	days := int((hour.Sub(counts[0].Time) - 1) / (24 * time.Hour))
+	if days < 1 {
+		return nil
+	}
+
+	ended, failed := 0, 0
+	for _, c := range counts[1:] {
+		if c.Time.Equal(counts[0].Time) || hour.Sub(c.Time)%(24*time.Hour) != 0 {
+			continue
+		}
+		switch c.State {
+		case "failed":
+			failed += c.N
+			ended += c.N
+		case "succeeded":
+			ended += c.N
+		}
+	}
+	return &UsualFigures{
+		PerSecond: float64(ended) / (time.Duration(days) * time.Hour).Seconds(), FailedShare: float64(failed) / float64(max(ended, 1)),
+	}
+}

@@ -1,0 +1,92 @@
+package console
+
+import (
+	"context"
+	"errors"
+	"io"
+	"mime"
+	"net/http"
+	"sync"
+	"time"
+)
+
+const (
+	heartbeatInterval = 15 * time.Second // keeps proxies from closing an idle stream
+	writeTimeout      = 10 * time.Second // per message
+)
+
+// A stream is a response that is written incrementally, without the request timeout.
+type stream struct {
+	write func(w io.Writer, flush func() error) error
+	media string
+	file  string // download file name; "" to display inline
+}
+
+func (s *stream) send(q *request) {
+	h := q.w.Header()
+	h.Set("Content-Type", s.media)
+	h.Set("Cache-Control", "no-store")
+	if s.file != "" {
+		h.Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": s.file}))
+	}
+	h.Set("X-Accel-Buffering", "no") // disable nginx response buffering
+
+	to := deadlineWriter{q.w, http.NewResponseController(q.w)}
+	_ = s.write(to, to.flush) // the status is already sent, so errors cannot be reported
+}
+
+// A deadlineWriter sets a deadline for each write and clears it afterward, because
+// in HTTP/2 an expired deadline closes even an idle stream. The first write also
+// overrides the server's WriteTimeout.
+type deadlineWriter struct {
+	w       http.ResponseWriter
+	control *http.ResponseController
+}
+
+// Write implements [io.Writer].
+func (p deadlineWriter) Write(data []byte) (int, error) {
+	p.setDeadline(time.Now().Add(writeTimeout))
+	defer p.setDeadline(time.Time{})
+	return p.w.Write(data)
+}
+
+func (p deadlineWriter) flush() error {
+	p.setDeadline(time.Now().Add(writeTimeout))
+	defer p.setDeadline(time.Time{})
+	return p.control.Flush()
+}
+
+func (p deadlineWriter) setDeadline(end time.Time) { _ = p.control.SetWriteDeadline(end) } // not every server supports deadlines
+
+// A shutdownWatcher cancels streams when their [http.Server] shuts down. Otherwise
+// Shutdown would wait for them indefinitely.
+type shutdownWatcher struct {
+	mu      sync.Mutex // guards servers
+	servers map[*http.Server]context.Context
+}
+
+var errServerShutdown = errors.New("server is shutting down")
+
+// watch returns a request context that is also canceled on server shutdown.
+func (s *shutdownWatcher) watch(r *http.Request) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancelCause(r.Context())
+	server, _ := r.Context().Value(http.ServerContextKey).(*http.Server)
+	if server == nil {
+		return ctx, func() { cancel(nil) }
+	}
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	ends := s.servers[server]
+	if ends == nil {
+		next, end := context.WithCancel(context.Background()) //nolint:forbidigo // scoped to the server
+		ends = next
+		server.RegisterOnShutdown(end)
+		if s.servers == nil {
+			s.servers = make(map[*http.Server]context.Context)
+		}
+		s.servers[server] = ends //nolint:fatcontext // one per server
+	}
+	stop := context.AfterFunc(ends, func() { cancel(errServerShutdown) })
+	return ctx, func() { stop(); cancel(nil) }
+}

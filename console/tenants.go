@@ -1,0 +1,64 @@
+package console
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/escapement-go/scheduler"
+)
+
+// tenantHandler serves tenant usage and limits.
+type tenantHandler struct {
+	sched *scheduler.Scheduler
+}
+
+// target hides all tenants from users restricted to certain queues, because a
+// tenant spans queues.
+func (p *tenantPath) target(_ *view, q *request) (Target, error) {
+	if len(q.scope.Queues) > 0 || !matchesAny(q.scope.Tenants, p.Name) {
+		return Target{Tenant: p.Name}, scheduler.ErrNotFound
+	}
+	return Target{Tenant: p.Name}, nil
+}
+
+func (h *tenantHandler) get(q *request, in tenantPath) (scheduler.TenantStats, error) {
+	stats, err := h.sched.Stats(q.ctx())
+	for _, t := range stats.Tenants {
+		if t.Name == in.Name {
+			return t, nil
+		}
+	}
+	return scheduler.TenantStats{}, cmp.Or(err, scheduler.ErrNotFound)
+}
+
+// errTenantScope keeps tenants from raising their own quotas.
+var errTenantScope = fmt.Errorf("%w: changing tenant limits requires an unrestricted scope", errForbidden)
+
+func (h *tenantHandler) set(q *request, in tenantInput) (scheduler.TenantStats, error) {
+	if !q.scope.unrestricted() {
+		return scheduler.TenantStats{}, errTenantScope
+	}
+	for _, limit := range []*int{&in.Body.Limit, &in.Body.MaxWaiting, &in.Body.MaxSchedules} {
+		if *limit == -1 {
+			*limit = scheduler.Unlimited
+		}
+	}
+	if err := h.sched.SetTenant(q.ctx(), in.Name, scheduler.Tenant(in.Body)); err != nil {
+		return scheduler.TenantStats{}, err
+	}
+	return h.get(q, in.tenantPath)
+}
+
+func (h *tenantHandler) pause(q *request, in tenantPath) (scheduler.TenantStats, error) {
+	if err := h.sched.PauseTenant(q.ctx(), in.Name); err != nil {
+		return scheduler.TenantStats{}, err
+	}
+	return h.get(q, in)
+}
+
+func (h *tenantHandler) resume(q *request, in tenantPath) (scheduler.TenantStats, error) {
+	if err := h.sched.ResumeTenant(q.ctx(), in.Name); err != nil {
+		return scheduler.TenantStats{}, err
+	}
+	return h.get(q, in)
+}

@@ -1,0 +1,166 @@
+package console
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/message"
+)
+
+// unmask replaces each redaction placeholder in f with the schedule's stored value.
+func (f Fields) unmask(prev *scheduler.Schedule) error {
+	stored := make(Fields)
+	if prev.Version != 0 {
+		if err := json.Unmarshal(prev.Definition(), &stored); err != nil {
+			return fmt.Errorf("decode schedule definition: %w", err)
+		}
+	}
+	for name, value := range f {
+		old := stored[name]
+		if task := f.text("task"); task != "" && task != prev.Task {
+			old = nil // another task's masking rules could reveal the secret
+		}
+		put := unmask
+		if name == "steps" {
+			put = unmaskSteps
+		}
+		whole, err := put(value, old)
+		if err != nil {
+			return &Problem{Type: problemType + "invalid", Title: message.TitleInvalid, Status: http.StatusBadRequest, Detail: err.Error(), In: name}
+		}
+		f[name] = whole
+	}
+	return nil
+}
+
+// unmask returns sent with each placeholder replaced by its value in stored.
+func unmask(sent, stored json.RawMessage) (json.RawMessage, error) {
+	dec := json.NewDecoder(bytes.NewReader(sent))
+	dec.UseNumber()
+	var out bytes.Buffer
+	from := int64(0) // bytes before this offset are already in out
+	_, err := unmaskValue(dec, stored, func(start, end int64, value json.RawMessage) {
+		// InputOffset precedes the separators before the value.
+		start += int64(len(sent[start:]) - len(bytes.TrimLeft(sent[start:], ":, \t\r\n")))
+		out.Write(sent[from:start])
+		out.Write(value)
+		from = end
+	})
+	out.Write(sent[from:])
+	return out.Bytes(), err
+}
+
+// unmaskValue consumes one value and calls found with the byte range and stored
+// value of each placeholder. It reports whether everything else equals stored.
+func unmaskValue(dec *json.Decoder, stored json.RawMessage, found func(start, end int64, value json.RawMessage)) (same bool, err error) {
+	start := dec.InputOffset()
+	token, err := dec.Token()
+	if err != nil {
+		return false, err
+	}
+
+	switch token {
+	case masked:
+		if stored == nil {
+			return false, errors.New(masked + " is a placeholder, but no secret is stored here; send the actual value")
+		}
+		found(start, dec.InputOffset(), stored)
+		return true, nil
+	case json.Delim('{'):
+		same, err = unmaskFields(dec, stored, found)
+	case json.Delim('['):
+		same, err = unmaskList(dec, stored, found)
+	default:
+		return sameScalar(token, stored), nil
+	}
+	if err == nil {
+		_, err = dec.Token() // the closing bracket
+	}
+	return same, err
+}
+
+func unmaskFields(dec *json.Decoder, stored json.RawMessage, found func(start, end int64, value json.RawMessage)) (same bool, err error) {
+	var parts map[string]json.RawMessage
+	_ = json.Unmarshal(stored, &parts) // a non-object has no fields
+	n := 0
+	for same = true; dec.More(); n++ {
+		name, err := dec.Token()
+		if err != nil {
+			return false, err
+		}
+		similar, err := unmaskValue(dec, parts[fmt.Sprint(name)], found)
+		if err != nil {
+			return false, err
+		}
+		same = same && similar
+	}
+	return same && n == len(parts), nil
+}
+
+// unmaskList restores secrets only in elements that are otherwise unchanged and at
+// the same index. After a reordering, elements would get each other's secrets.
+func unmaskList(dec *json.Decoder, stored json.RawMessage, found func(start, end int64, value json.RawMessage)) (same bool, err error) {
+	var parts []json.RawMessage
+	_ = json.Unmarshal(stored, &parts)
+
+	n, secrets := 0, false
+	for same = true; dec.More(); n++ {
+		var part json.RawMessage
+		if n < len(parts) {
+			part = parts[n]
+		}
+
+		secret := false
+		similar, err := unmaskValue(dec, part, func(start, end int64, value json.RawMessage) {
+			secret = true
+			found(start, end, value)
+		})
+		if err != nil {
+			return false, err
+		}
+		if secret && !similar {
+			return false, fmt.Errorf("%s is a placeholder, but list item %d has changed; send the actual value", masked, n+1)
+		}
+		same, secrets = same && similar, secrets || secret
+	}
+	if secrets && n != len(parts) { // an element may have been removed from the middle
+		return false, fmt.Errorf("%s is a placeholder, but the list length changed from %d to %d; send the actual value", masked, len(parts), n)
+	}
+	return same && n == len(parts), nil
+}
+
+// unmaskSteps is like unmask, but matches steps by name and task so that they can
+// be reordered.
+func unmaskSteps(sent, stored json.RawMessage) (json.RawMessage, error) {
+	steps, prev := parseSteps(sent), parseSteps(stored)
+	if steps == nil {
+		return sent, nil // the scheduler reports the error
+	}
+	for i, s := range steps {
+		var same Fields
+		for _, w := range prev {
+			if w.text("name") == s.text("name") && w.text("task") == s.text("task") {
+				same = w
+			}
+		}
+		for name, value := range s {
+			whole, err := unmask(value, same[name])
+			if err != nil {
+				return nil, fmt.Errorf("step %d: %w", i+1, err)
+			}
+			s[name] = whole
+		}
+	}
+	return encode(steps)
+}
+
+func sameScalar(token json.Token, stored json.RawMessage) bool {
+	dec := json.NewDecoder(bytes.NewReader(stored))
+	dec.UseNumber()
+	prev, err := dec.Token()
+	return err == nil && prev == token
+}

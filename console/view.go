@@ -1,0 +1,153 @@
+package console
+
+import (
+	"context"
+	"net/http"
+	"strconv"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/records"
+)
+
+// A view is the set of handlers for one scheduler: the live one, or a read-only
+// reconstruction from [scheduler.Scheduler.At]. Each view has its own caches, so
+// handlers need no special support for historical requests.
+type view struct {
+	sched   *scheduler.Scheduler
+	routes  []route
+	history *viewCache // nil in a historical view
+
+	meta      *metaHandler
+	events    *eventHandler
+	logs      *logHandler
+	overview  *overviewHandler
+	reports   *statsHandler
+	runs      *runHandler
+	enqueues  *enqueueHandler
+	bulk      *bulkHandler
+	runner    *bulkRunner
+	schedules *scheduleHandler
+	editor    *scheduleEditor
+	ticks     *tickHandler
+	workflows *workflowHandler
+	queues    *queueHandler
+	tenants   *tenantHandler
+	calendars *calendarHandler
+	audit     *auditHandler
+	cluster   *clusterHandler
+}
+
+func newLiveView(s *scheduler.Scheduler, c *Config) *view {
+	v := newView(s, c, time.Now)
+	v.meta.features = listFeatures(s, v.routes, c.Advisor != nil)
+
+	readOnly := *c
+	readOnly.ReadOnly = true
+	v.history = &viewCache{load: func(ctx context.Context, t time.Time) (*view, error) {
+		snapshot, err := s.At(ctx, t)
+		if err != nil {
+			return nil, err
+		}
+		historical := newView(snapshot, &readOnly, func() time.Time { return t })
+		historical.meta.features = listFeatures(s, v.routes, false)
+		historical.schedules.live = s
+		return historical, nil
+	}}
+	return v
+}
+
+// newView wires the handlers to their dependencies.
+func newView(s *scheduler.Scheduler, c *Config, now func() time.Time) *view {
+	stats, redact, shutdown := &statsCache{sched: s, now: now}, &redactor{c}, new(shutdownWatcher)
+	v := &view{
+		sched:     s,
+		meta:      &metaHandler{sched: s, now: now, config: c},
+		events:    &eventHandler{sched: s, shutdown: shutdown, feed: changeFeed{sched: s}},
+		logs:      &logHandler{sched: s, shutdown: shutdown},
+		reports:   &statsHandler{sched: s, now: now, stats: stats},
+		runs:      &runHandler{sched: s, now: now, stats: stats},
+		enqueues:  &enqueueHandler{sched: s},
+		runner:    &bulkRunner{sched: s, records: records.Open[Operation](s, "console.operations")},
+		ticks:     &tickHandler{sched: s, now: now},
+		workflows: &workflowHandler{sched: s, index: workflowIndex{sched: s, now: now}},
+		queues:    &queueHandler{sched: s, now: now, stats: stats},
+		tenants:   &tenantHandler{sched: s},
+		calendars: &calendarHandler{sched: s},
+		audit:     &auditHandler{sched: s},
+		cluster:   &clusterHandler{sched: s},
+	}
+	v.bulk = &bulkHandler{sched: s, config: c, redact: redact, runner: v.runner}
+	v.schedules = &scheduleHandler{sched: s, redact: redact, ticks: v.ticks}
+	v.editor = &scheduleEditor{sched: s, schedules: v.schedules}
+	v.overview = &overviewHandler{sched: s, now: now, stats: stats, queues: v.queues, schedules: v.schedules, advisor: c.Advisor}
+	v.routes = routeTable(v)
+	return v
+}
+
+// A targeted input names the resource that [Config.Authorize] decides on. If the
+// resource cannot be loaded, target returns the known fields along with the error.
+type targeted interface {
+	target(*view, *request) (Target, error)
+}
+
+// admit decodes and validates a route's input, then authorizes its target.
+func (v *view) admit(q *request, in any) error {
+	q.w.Header().Set("Escapement-Index", strconv.FormatUint(v.sched.Health(q.ctx()).Applied, 10))
+	if err := bind(q.http, in); err != nil {
+		return err
+	}
+
+	if input, ok := in.(validator); ok {
+		if err := input.validate(); err != nil {
+			return err
+		}
+	}
+
+	var on Target
+	var missing error
+	if input, ok := in.(targeted); ok {
+		on, missing = input.target(v, q)
+	}
+	q.target = on
+	// Authorize first, so that a denied user cannot learn whether the resource exists.
+	if err := q.authorize(q.route.action, on); err != nil {
+		return err
+	}
+	if missing != nil {
+		return missing
+	}
+	return checkPreconditions(q, v, in)
+}
+
+// selectView consumes the as_of parameter and returns the view that serves the request.
+func (v *view) selectView(q *request) (*view, error) {
+	text, err := q.takeParam("as_of")
+	if text == "" { // a historical page sends an empty as_of to address the present
+		return v, err
+	}
+
+	if q.route.method != http.MethodGet || q.route.streams() {
+		return nil, invalid("parameter as_of is not supported on writes or streams")
+	}
+	t, err := time.Parse(time.RFC3339Nano, text)
+	if err != nil {
+		return nil, invalid("parameter as_of must be a time such as 2026-10-19T02:15:00Z, got %q", text)
+	}
+
+	// Loading a view is expensive, so require Read first. The route's own target is
+	// authorized later.
+	authorize := q.authorize
+	if err := authorize(Read, Target{}); err != nil {
+		return nil, err
+	}
+
+	q.authorizeLive = authorize
+	q.authorize = func(action Action, on Target) error {
+		if action.isWrite() {
+			return errReadOnly
+		}
+		return authorize(action, on)
+	}
+	return v.history.open(q.ctx(), t)
+}

@@ -1,0 +1,111 @@
+package console
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+)
+
+// A viewCache is an LRU cache of the historical views requested with as_of.
+type viewCache struct {
+	load    func(context.Context, time.Time) (*view, error)
+	loading sync.Mutex // serializes loads, which use a lot of memory
+
+	mu      sync.Mutex   // guards entries and their expiry timers
+	entries []*viewEntry // most recently used last
+}
+
+type viewEntry struct {
+	at     time.Time
+	ready  chan struct{} // closed once view and err are set
+	view   *view
+	err    error
+	expiry *time.Timer // nil while loading
+}
+
+const (
+	maxViews = 2
+	viewTTL  = 5 * time.Minute // since last use
+)
+
+// open returns the view at t. Concurrent requests share one load, which does not
+// block views that are already cached.
+func (p *viewCache) open(ctx context.Context, t time.Time) (*view, error) {
+	x, first := p.entry(t)
+	if first {
+		p.fill(ctx, x)
+	}
+	select {
+	case <-x.ready:
+		return x.view, x.err
+	case <-ctx.Done():
+		return nil, context.Cause(ctx)
+	}
+}
+
+// entry returns the entry for t and reports whether the caller must fill it.
+func (p *viewCache) entry(t time.Time) (x *viewEntry, first bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for i, x := range p.entries {
+		if x.at.Equal(t) {
+			if x.expiry != nil {
+				x.expiry.Reset(viewTTL)
+			}
+			p.entries = append(append(p.entries[:i:i], p.entries[i+1:]...), x)
+			return x, false
+		}
+	}
+
+	if len(p.entries) == maxViews {
+		if old := p.entries[0]; old.expiry != nil {
+			old.expiry.Stop()
+		}
+		p.entries = p.entries[1:]
+	}
+	x = &viewEntry{at: t, ready: make(chan struct{})}
+	p.entries = append(p.entries, x)
+	return x, true
+}
+
+// fill loads a view, even if the request that triggered it is canceled.
+func (p *viewCache) fill(ctx context.Context, x *viewEntry) {
+	defer close(x.ready)
+	p.loading.Lock()
+	defer p.loading.Unlock()
+	if !p.contains(x) { // evicted while queued, typically as a user drags the timeline
+		x.err = fmt.Errorf("superseded by requests for other times: %w", errBusy)
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), requestTimeout)
+	defer cancel()
+
+	if x.view, x.err = p.load(ctx, x.at); x.err != nil {
+		p.remove(x) // do not cache errors
+		return
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if slices.Contains(p.entries, x) { // if evicted, only current waiters use it
+		x.expiry = time.AfterFunc(viewTTL, func() { p.remove(x) })
+	}
+}
+
+func (p *viewCache) contains(x *viewEntry) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.Contains(p.entries, x)
+}
+
+func (p *viewCache) remove(x *viewEntry) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for i := range p.entries {
+		if p.entries[i] == x {
+			p.entries = append(p.entries[:i:i], p.entries[i+1:]...)
+			return
+		}
+	}
+}
