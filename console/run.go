@@ -107,7 +107,13 @@ func (h *runHandler) resume(q *request, in runPath) (Run, error) {
 }
 
 func (h *runHandler) signal(q *request, in signalInput) (Run, error) {
-	return reloadRun(q, h.sched, in.ID, h.sched.Signal(q.ctx(), in.ID, in.Name, withApprover(in.Value, q.user)))
+	req := scheduler.SignalRequest{Run: in.ID, Name: in.Name, Value: withApprover(in.Value, q.user), Key: q.http.Header.Get("Idempotency-Key")}
+	_, err := h.sched.SendSignal(q.ctx(), req)
+	if errors.Is(err, scheduler.ErrFormatLevel) {
+		// Clients that always send a key must keep working during a rolling upgrade.
+		err = h.sched.Signal(q.ctx(), req.Run, req.Name, req.Value)
+	}
+	return reloadRun(q, h.sched, in.ID, err)
 }
 
 // withApprover sets "by" in a signal that decodes as a [scheduler.Approval], so

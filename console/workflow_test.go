@@ -14,6 +14,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/console"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
 var (
@@ -176,4 +177,19 @@ func trimmed(text string) string {
 		lines = append(lines, strings.TrimRight(line, " \n"))
 	}
 	return strings.Join(lines, "\n")
+}
+
+func TestSignal_HonorsIdempotencyKey(t *testing.T) {
+	for level, want := range map[uint16]int{1: 3, 2: 2} { // level 1 cannot store keys
+		withConsole(t, console.Config{}, func(w *fixture) {
+			var run console.Run
+			w.mustDo(&run, "POST runs", `{"task": "greet", "in": "1h"}`)
+			for _, key := range []string{"a", "a", "b"} {
+				w.mustDo(&run, "POST runs/"+run.ID.String()+"/signals/ping", "1", "Idempotency-Key: "+key)
+			}
+			if got := len(run.UnreadSignals); got != want {
+				t.Errorf("level %d: got %d signals, want %d", level, got, want)
+			}
+		}, apitest.WithMaxLevel(level))
+	}
 }
