@@ -18,7 +18,9 @@ type Queue struct {
 	// Limit is the maximum number of concurrent runs. Handlers blocked in
 	// [Future.Wait] do not count.
 	Limit int
-	// KeyLimit is the maximum number of concurrent runs per [Key].
+	// KeyLimit is the maximum number of concurrent runs per [Key]. A workflow
+	// also counts for up to ten minutes of its [Undo] and [Finally] steps, unless
+	// its steps have keys of their own or wait for other runs.
 	KeyLimit int
 
 	// Rate limits starts, including retries, and KeyRate does so per key. A start

@@ -229,10 +229,10 @@ func (s *ends) lingers(r, n *Run, outcome Outcome) bool {
 		n.More.EndBy = 0 // what undoes it takes the time that it needs
 	}
 	if s.AtLevel(Level2) {
-		if leases := s.revokedBy(r, outcome); len(leases) > 0 || bad && f.live > 0 {
+		st.HoldsKey = (bad || f.live == 0) && s.mayHoldKey(r)
+		if leases := s.revokedBy(r, outcome); len(leases) > 0 || bad && f.live > 0 || st.HoldsKey {
 			s.awaitStop(n.ID, st, leases)
 		}
-		st.HoldsKey = (bad || f.live == 0) && s.mayHoldKey(r)
 	}
 	s.runs.wait(r, n, outcome)
 

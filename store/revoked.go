@@ -162,9 +162,17 @@ func (r *Run) stopDeadline() int64 {
 
 // stopWaiting gives up on the revoked leases of a run, and cancels the steps
 // that were allowed [StopTimeout] to finish.
+//
+// A run that had neither to wait for gives up its key: its cleanup may depend on
+// another run of that key in a way that [ends.mayHoldKey] cannot see.
 func (s *ends) stopWaiting(r *Run) {
 	s.families.forgetRevoked(r.Steps().Revoked...)
-	s.updateSteps(r, func(st *Steps) { st.Revoked, st.StopBy = nil, 0 })
+	s.updateSteps(r, func(st *Steps) {
+		st.HoldsKey = st.HoldsKey && (len(st.Revoked) > 0 || s.families.hasWork(r.ID))
+		if st.Revoked, st.StopBy = nil, 0; st.HoldsKey {
+			st.StopBy = s.in(int64(StopTimeout))
+		}
+	})
 	s.concluding = append(s.concluding, r.ID)
 	if r.Steps().Ending == Succeeded {
 		return
@@ -175,6 +183,17 @@ func (s *ends) stopWaiting(r *Run) {
 			s.cancel(step, "canceled: its run has ended")
 		}
 	}
+}
+
+// hasWork reports whether a run has a step whose own handler is not over,
+// other than cleanup steps.
+func (s *families) hasWork(id RunID) bool {
+	for step := range s.LiveSteps(id) {
+		if !step.Becomes().Final() {
+			return true
+		}
+	}
+	return false
 }
 
 // acceptsRevoked reports whether steps may be added under a revoked lease. A

@@ -20,6 +20,7 @@ func (d *Dispatcher) Applied(st *store.State, b *store.Batch, results []store.Re
 		d.handleEvent(st, &events[i], now)
 	}
 	d.tracker.assign()
+	d.tracker.followRevoked(st, now.elapsed)
 	d.limits.setSlots(st.Slots())
 
 	if d.needsRebuild {
@@ -64,6 +65,10 @@ func (d *Dispatcher) handleResult(st *store.State, c *store.Command, res *store.
 }
 
 func (d *Dispatcher) handleEvent(st *store.State, e *store.Event, now instant) {
+	if e.Run != nil && e.Run.Key != "" {
+		d.tracker.followHeldKey(e.Run)
+	}
+
 	switch e.Kind {
 	case store.EventEnqueued, store.EventRescheduled:
 		d.runPending(st, e, now)

@@ -115,9 +115,11 @@ func (d *Dispatcher) lead(st *store.State, leading bool) {
 			d.tracker.adopt(st, r, now.elapsed)
 			d.timers.watch(r)
 		} else {
+			d.tracker.followHeldKey(r)
 			d.timers.arm(r, now)
 		}
 	}
+	d.tracker.followRevoked(st, now.elapsed)
 
 	// Leases applied between terms were never delivered.
 	for session := range d.tracker.workers {

@@ -108,7 +108,7 @@ func (g *grantPass) grantSteps(c *store.AddSteps) {
 	specs := make([]*store.Spec, len(c.Specs))
 	for i := range c.Steps {
 		n := &c.Steps[i]
-		if n.Step.Kind == store.StepTask && n.Step.When == store.StepNow && len(n.Open()) == 0 && n.Step.Delay == 0 && n.Skipped == "" {
+		if n.Step.Kind == store.StepTask && n.Step.When == store.StepNow && len(n.Open()) == 0 && n.Step.Delay == 0 && n.Step.At == 0 && n.Skipped == "" {
 			g.grantNew(&n.Run, c.Specs, specs, true)
 		}
 	}

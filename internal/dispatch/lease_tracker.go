@@ -29,6 +29,9 @@ type leaseTracker struct {
 
 	silent map[uint64]int64 // when to drop disconnected remote workers (elapsed ns), by session
 
+	revoked  map[uint64]int64     // by session: ns elapsed at which its revoked leases end unless its worker is attached
+	heldKeys map[store.RunID]*key // see [store.Run.HoldsKey]
+
 	victims     map[store.RunID]*preemptionVictim
 	lastPreempt int64 // last preemption check, elapsed ns
 
@@ -51,6 +54,7 @@ func (r *leaseTracker) reset() {
 	r.orphans, r.grants = nil, nil
 	r.leases, r.victims = make(map[store.RunID]lease), make(map[store.RunID]*preemptionVictim)
 	r.took = make(map[string]time.Duration)
+	r.revoked, r.heldKeys = make(map[uint64]int64), make(map[store.RunID]*key)
 	r.redeliver = make(map[uint64]bool)
 	r.dead = make(map[uint64]bool)
 	r.silent = make(map[uint64]int64)
@@ -166,6 +170,9 @@ func (r *leaseTracker) detach(session uint64) {
 	ses := cmp.Or(r.sessions[session], new(store.Session))
 	due := r.cfg.now().elapsed + r.lostAfter(ses)
 	r.orphanAll(session, func(store.RunID) int64 { return due })
+	if _, tracked := r.revoked[session]; tracked {
+		r.revoked[session] = due
+	}
 	if ses.Worker {
 		r.silent[session] = due + forgetAfter
 	}
@@ -273,8 +280,10 @@ func (r *leaseTracker) leased(st *store.State, e *store.Event) {
 	r.leases[e.Run.ID] = l
 	r.trackPreemptible(e.Run, st.Meta().Elapsed)
 
-	if !st.Newest(e.Run) { // a later event in the entry ended the lease
-		return
+	if !st.Newest(e.Run) {
+		if run := st.LiveRun(e.Run.ID); run == nil || run.State != store.Running || run.Fence != e.Fence {
+			return // a later event in the entry ended the lease
+		}
 	}
 	w := r.workers[e.Session]
 	if w == nil { // detached while the lease was in flight
@@ -481,6 +490,11 @@ func (r *leaseTracker) forgetSessions(e *draftEntry) {
 func (r *leaseTracker) next(now instant, sleep int64) int64 {
 	for _, o := range r.orphans {
 		sleep = min(sleep, o.due-now.elapsed)
+	}
+	for session, due := range r.revoked {
+		if r.workers[session] == nil {
+			sleep = min(sleep, due-now.elapsed)
+		}
 	}
 	return sleep
 }

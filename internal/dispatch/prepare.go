@@ -34,6 +34,7 @@ func (d *Dispatcher) Prepare(b *store.Batch, st *store.State) {
 	d.timers.recomputeAll(e)
 	d.timers.retryQueries(e)
 	d.tracker.endOrphans(e)
+	d.tracker.endRevoked(e)
 	d.timers.decide(e)
 	d.ready.dropLocks(e)
 	if st.Cutting() { // each entry cancels a bounded number of steps, so force one
@@ -73,7 +74,7 @@ func (e *draftEntry) addUnblocked(calls []store.Command) {
 		case e.st.PausedBy(r) != nil:
 		case r.Crashes > 0 || r.UnreadableTo() != 0: // the gates need more than a freshRun carries
 		case r.Step != nil && r.Due == store.Never && r.Steps() == nil:
-			if r.Step.Kind == store.StepTask {
+			if r.Step.Kind == store.StepTask && r.Step.At == 0 {
 				e.fresh = append(e.fresh, freshRun{r.ID, r.Spec, r.KeyID(), store.Elapsed, e.elapsed + r.Step.Delay, true})
 			}
 		default: // its handler is called again

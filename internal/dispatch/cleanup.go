@@ -1,0 +1,69 @@
+package dispatch
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/escapement-go/scheduler/store"
+)
+
+// followRevoked tracks the sessions whose canceled handlers may be delaying the
+// cleanup of a workflow, so that the loss of a worker ends that wait.
+func (r *leaseTracker) followRevoked(st *store.State, elapsed int64) {
+	for session := range r.revoked {
+		if !st.HasRevoked(session) {
+			delete(r.revoked, session)
+		}
+	}
+	for session := range st.RevokedSessions() {
+		ses, exists := st.Session(session)
+		gone := ses.Ended && !ses.Worker && restarted(st, &ses)
+		switch _, tracked := r.revoked[session]; {
+		case !exists || gone:
+			r.revoked[session] = elapsed
+		case !tracked || r.workers[session] != nil:
+			r.revoked[session] = elapsed + r.lostAfter(&ses)
+		}
+	}
+}
+
+// endRevoked ends the revoked leases of lost workers.
+func (r *leaseTracker) endRevoked(e *draftEntry) {
+	var lost []store.RevokedLease
+	for session, due := range r.revoked {
+		if due > e.elapsed || r.workers[session] != nil {
+			continue
+		}
+		r.revoked[session] = e.elapsed + int64(time.Second) // the entry is in flight
+		for l := range e.st.RevokedLeases() {
+			if l.Session == session {
+				lost = append(lost, l)
+			}
+		}
+	}
+
+	// A fixed order keeps simulations reproducible.
+	slices.SortFunc(lost, func(a, b store.RevokedLease) int { return cmp.Compare(a.Fence, b.Fence) })
+	for _, l := range lost[:min(len(lost), maxOrphans)] {
+		e.add(store.Command{Kind: store.KindEndLease, EndLease: &store.EndLease{Run: l.Run, Fence: l.Fence, Reason: store.WorkerLost}})
+	}
+}
+
+// followHeldKey counts a run against its key for as long as it holds the key
+// for its cleanup.
+func (r *leaseTracker) followHeldKey(run *store.Run) {
+	switch k, counted := r.heldKeys[run.ID]; {
+	case counted == run.HoldsKey():
+	case counted:
+		delete(r.heldKeys, run.ID)
+		k.permits[store.PlaceHeld]--
+		k.unblock()
+	default:
+		if k = r.limits.keyOf(run); k != nil {
+			r.heldKeys[run.ID] = k
+			k.permits[store.PlaceHeld]++
+			k.last = run.ID
+		}
+	}
+}
