@@ -189,7 +189,7 @@ func (n *Node) waiting() []string {
 	}
 
 	for sc := range Walk(n, (*store.State).Silenced) {
-		silenced = append(silenced, fmt.Sprintf(message.ScheduleSkipping, sc.ID, forecast.Silenced(sc)))
+		silenced = append(silenced, fmt.Sprintf(message.ScheduleSkipping, sc.ID, forecast.Silenced(sc, n.BlockingStep(sc))))
 	}
 	for l := range Walk(n, (*store.State).Lacks) {
 		lacking = append(lacking, fmt.Sprintf(message.ScheduleMissingUpstream, l.Schedule, l.After))

@@ -17,6 +17,8 @@ type Schedule struct {
 	Fault error         // why Rule is nil
 	Where string        // file:line:column of its definition, if that is one of a file and not yet applied
 	Shift int64         // from the trigger's clock to the wall clock, ns
+
+	BlockingStep *store.Run // the step that makes it skip ticks, if any
 }
 
 // A Minute is how many ticks there are in a minute.

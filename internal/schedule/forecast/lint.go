@@ -109,7 +109,7 @@ func (sc *Schedule) lint(now time.Time, took time.Duration, about notes) {
 		return
 	}
 	if sc.Skips >= store.ManySkips {
-		about.say(cron.Warning, RuleSilenced, fmt.Sprintf(message.LintSkipping, Silenced(sc.Schedule)))
+		about.say(cron.Warning, RuleSilenced, fmt.Sprintf(message.LintSkipping, Silenced(sc.Schedule, sc.BlockingStep)))
 	}
 
 	over := false // the expression has said already that there are no ticks any more
@@ -126,9 +126,16 @@ func (sc *Schedule) lint(now time.Time, took time.Duration, about notes) {
 	sc.lintDay(now.UnixNano(), took, about)
 }
 
-// Silenced says since when a schedule skips its ticks, and for which run.
-func Silenced(sc *store.Schedule) string {
+// Silenced describes the run that makes a schedule skip its ticks, and the
+// option that would limit it. step is the step that blocks the run, if any.
+func Silenced(sc *store.Schedule, step *store.Run) string {
 	run := sc.Live[0]
+	if step != nil {
+		if step.Step.When != store.StepNow { // the run's own TotalTimeout excludes its cleanup
+			return fmt.Sprintf(message.SkippedForCleanup, sc.Skips, run, step.Step.Name)
+		}
+		return fmt.Sprintf(message.SkippedForStep, sc.Skips, run, step.Step.Name)
+	}
 	return fmt.Sprintf(message.SkippedInARow,
 		sc.Skips, run, run.Time().UTC().Format("2006-01-02 15:04 MST"))
 }

@@ -250,6 +250,9 @@ func (k *Keeper) meanings(ctx context.Context) ([]forecast.Schedule, error) {
 	wall, elapsed := k.node.Now()
 	for sc := range k.Schedules() {
 		next := forecast.Schedule{Schedule: sc, Shift: wall - clockTime(sc.Trigger.TickClock(), wall, elapsed)}
+		if sc.Skips >= store.ManySkips {
+			next.BlockingStep = k.node.BlockingStep(sc)
+		}
 		next.Rule, next.Fault = triggereval.Compile(&sc.Trigger, k.node.Env(named, sc, q))
 		if err := ctx.Err(); err != nil {
 			return nil, err
