@@ -48,10 +48,10 @@ func handler[In, Out any](f func(context.Context, In) (Out, error)) worker.Handl
 		}
 
 		// Commit the steps that the handler declared before reporting its result.
-		out, err := tidily(ctx, x, f, in)
 		if had := x.Run().Steps(); had != nil && had.Added > 0 {
 			_, _ = flowOf(ctx) // cancel steps that an earlier release declared and this one does not
 		}
+		out, err := tidily(ctx, x, f, in)
 		if steps, ok := x.Flow(nil).(*flow); ok {
 			var continued bool
 			if continued, err = steps.finish(ctx, err); continued {
@@ -86,10 +86,12 @@ func handler[In, Out any](f func(context.Context, In) (Out, error)) worker.Handl
 func tidily[In, Out any](ctx context.Context, x *worker.Execution, f func(context.Context, In) (Out, error), in In) (out Out, err error) {
 	returned := false
 	defer func() {
-		if returned {
+		steps, ok := x.Flow(nil).(*flow)
+		if !ok {
 			return
 		}
-		if steps, ok := x.Flow(nil).(*flow); ok && !x.Left() {
+		steps.Exit(returned && err == nil)
+		if !returned && !x.Left() {
 			_ = steps.Fail(ctx) // the panic takes precedence
 		}
 	}()

@@ -13,8 +13,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A StepOption configures a step. Every [RunOption] is one, except [At],
-// [Unique] and [WithID]. [In] counts from when the step's needs have succeeded.
+// A StepOption configures a step. Every [RunOption] is one, except [Unique] and
+// [WithID]. [In] counts from when the step's needs have succeeded. With [At],
+// which requires format level 2, the step waits for both its needs and the time.
 type StepOption interface{ applyStep(*stepSettings) }
 
 type stepOption func(*stepSettings)
@@ -63,13 +64,24 @@ func Optional() StepOption { return stepOption(func(s *stepSettings) { s.step.Op
 
 // Undo makes a step a compensation. It runs only after its run has failed or
 // was canceled, and only if all its needs have succeeded. Compensations run one
-// at a time, in reverse order of declaration. One without needs waits for all
-// executing steps to finish.
+// at a time, in reverse order of declaration.
+//
+// They start once the handlers of the run and of its steps have returned or
+// lost their worker, or ten minutes after a handler was told to stop. A step
+// that has started and that a compensation needs is not canceled with its run:
+// it finishes its attempt, so that the outcome is known. A compensation without
+// needs gives all executing steps ten minutes to finish before they are canceled.
+//
+// If a compensation fails, the others still run. See [FailedCleanup].
 func Undo() StepOption { return stepOption(func(s *stepSettings) { s.step.When = store.StepUndo }) }
 
 // Finally makes a step run at the end of its run, whatever the outcome, in
 // sequence with the [Undo] steps. The steps that it needs count as cleaned up
 // afterward, so [Scheduler.RetryNow] repeats them.
+//
+// It waits for handlers to stop as Undo does, and is skipped if a need has not
+// succeeded. When the run fails or is canceled, a need that has started gets ten
+// minutes to finish before it is canceled too.
 func Finally() StepOption {
 	return stepOption(func(s *stepSettings) { s.step.When = store.StepFinally })
 }

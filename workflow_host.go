@@ -55,10 +55,9 @@ func flowOf(ctx context.Context) (*flow, error) {
 	default:
 		return nil, errNoHandler
 	}
-	return x.Flow(func() any {
-		f.Flow = workflow.NewFlow(x, f.log, f)
-		return f
-	}).(*flow), nil
+	f.Flow = workflow.NewFlow(x, f.log, f)
+	f.UseReplayer(ctx)
+	return x.Flow(func() any { return f }).(*flow), nil
 }
 
 func (f *flow) Result(ctx context.Context, step *store.Run) ([]byte, error) {
@@ -116,8 +115,17 @@ func (f *flow) newStep(ctx context.Context, name string, call Call, o *stepSetti
 	switch {
 	case set.unique != "" || !set.id.IsZero():
 		return n, nil, fmt.Errorf("Unique and WithID do not apply to steps, which are identified by name: %w", ErrInvalid)
+	case o.step.Kind != store.StepTask && (o.step.UndoWithParent || !set.at.IsZero()):
+		return n, nil, fmt.Errorf("At and UndoWithParent apply only to steps that run a task: %w", ErrInvalid)
+	case o.step.UndoWithParent && o.step.When != store.StepNow:
+		return n, nil, fmt.Errorf("UndoWithParent cannot be combined with Undo or Finally: %w", ErrInvalid)
 	case !set.at.IsZero():
-		return n, nil, fmt.Errorf("At is not for steps, say In(time.Until(t)): %w", ErrInvalid)
+		o.step.At, err = set.at.UnixNano(), f.RequireLevel2(ctx, "At for a step")
+	case o.step.UndoWithParent:
+		err = f.RequireLevel2(ctx, "UndoWithParent")
+	}
+	if err != nil {
+		return n, nil, err
 	}
 
 	n = store.NewStep{Run: store.NewRun{Key: set.spec.Key, Meta: set.meta}, Step: o.step}

@@ -141,6 +141,7 @@ func (f *Flow) discardLocked() set[store.RunID] {
 	if f.batch.sent == 0 {
 		f.signals.withdrawing, f.signals.rejecting = nil, nil
 	}
+	f.publisher.pending = nil
 	return f.batch.discard()
 }
 
@@ -150,6 +151,10 @@ func (f *Flow) succeedLocked(ctx context.Context, next *store.Continuation) erro
 	}
 	f.batch.next = next
 	if err := f.flushLocked(ctx); err != nil {
+		if errors.Is(err, worker.ErrLeaseLost) { // a canceled run still accepts cleanup steps
+			f.discardLocked()
+			_ = f.flushLocked(ctx)
+		}
 		return err
 	}
 	if err := f.releaseUnreadLocked(ctx); err != nil {

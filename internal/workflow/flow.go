@@ -39,7 +39,13 @@ type Flow struct {
 	idleTimers set[store.RunID] // not seen finished, and not needed by a step
 	canceled   set[store.RunID] // by the handler
 	external   set[store.RunID] // other runs whose results this attempt recorded
+	publisher  publisher
 	versions   map[string]int
+
+	wroteCleanup   bool // see declareCleanupLocked
+	executing      int  // inline functions that have not returned
+	inlineReturned sync.Cond
+	replay         *forcedReplay // nil outside of tests
 }
 
 // NewFlow returns the Flow of an attempt.
@@ -49,6 +55,7 @@ func NewFlow(x *worker.Execution, log StepLog, host Host) *Flow {
 
 func newFlow(x *worker.Execution, run *store.Run, log StepLog, host Host) *Flow {
 	f := &Flow{log: log, host: host, x: x, run: run, declared: make(map[store.RunID]string), history: newHistory(run, log)}
+	f.inlineReturned.L = &f.mu
 	waits := run.Waits()
 	f.batch.written = f.history.total
 	f.outcomes.handled, f.outcomes.savedCauses = waits.Handled, waits.Causes
@@ -63,6 +70,10 @@ func newFlow(x *worker.Execution, run *store.Run, log StepLog, host Host) *Flow 
 func (f *Flow) Declare(ctx context.Context, n store.NewStep, spec *store.Spec) (id store.RunID, err error) {
 	err = f.locked(ctx, func(op context.Context) error {
 		n.Step.Nested = n.Step.Kind != store.StepSleep && f.scopes.of(ctx) != nil
+		if n.Step.When != store.StepNow {
+			id, err = f.declareCleanupLocked(op, n, spec)
+			return err
+		}
 		found, err := f.declareLocked(op, n, spec, sequential)
 		id = found.id
 		return err
@@ -125,6 +136,7 @@ func (f *Flow) claimLocked(ctx context.Context, name string, order ordering) (lo
 		return lookup{}, fmt.Errorf("a run has at most %d steps: use child workflows or ContinueAsNew: %w", store.MaxSteps, store.ErrInvalid)
 	}
 	f.declared[id] = name
+	f.noteDeclaredLocked(name)
 
 	found, err := f.history.find(ctx, id, name, order)
 	if found.id != id {

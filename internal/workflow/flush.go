@@ -8,6 +8,7 @@ import (
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/store"
+	"github.com/escapement-go/scheduler/worker"
 )
 
 // maxResends limits how often a command is resent after its response was lost.
@@ -23,6 +24,9 @@ func (f *Flow) Flush(ctx context.Context) error { return f.locked(ctx, f.flushLo
 // it. After an unknown outcome, the same steps are therefore sent again, and
 // later ones follow in a separate command.
 func (f *Flow) flushLocked(ctx context.Context) error {
+	if err := f.flushPublishedLocked(ctx); err != nil {
+		return err
+	}
 	for f.bufferedLocked() || f.outcomes.dirty {
 		if err := ctx.Err(); err != nil {
 			return err // unsent steps can still be discarded
@@ -35,7 +39,7 @@ func (f *Flow) flushLocked(ctx context.Context) error {
 
 		outdated, err := f.sendLocked(ctx, add)
 		if err != nil {
-			if !isRejection(err) {
+			if !isRejection(err) && !errors.Is(err, worker.ErrLeaseLost) {
 				f.batch.sent = len(add.Steps)
 			}
 			return err
@@ -97,7 +101,7 @@ func (f *Flow) commandLocked(ctx context.Context) (*store.AddSteps, error) {
 // sendLocked writes a command unless it is empty. Losing the connection to the leader
 // is not the handler's failure, so the command is resent.
 func (f *Flow) sendLocked(ctx context.Context, add *store.AddSteps) (outdated bool, err error) {
-	if len(add.Steps) == 0 && add.Waits == nil {
+	if len(add.Steps) == 0 && add.Waits == nil && add.Publish == nil {
 		return false, nil
 	}
 	for resends := 0; ; resends++ {

@@ -41,13 +41,14 @@ func (f *Flow) Inline(ctx context.Context, name string, fn InlineFunc) (out Inli
 			return err
 		}
 		n.Run.ID, in = found.id, f.scopes.enter(ctx)
+		f.executing++
 		return nil
 	})
 	if err != nil || out.Replayed {
 		return out, err
 	}
 
-	value, failed := callInScope(ctx, in, fn)
+	value, failed := f.executeInline(ctx, in, fn)
 	if failed == nil {
 		if n.Result, err = f.x.Seal(ctx, value); err != nil {
 			return out, f.abort(ctx, fmt.Errorf("scheduler: step %q: encode result: %w", name, err))
@@ -65,13 +66,20 @@ func (f *Flow) Inline(ctx context.Context, name string, fn InlineFunc) (out Inli
 	f.outcomes.act()
 	f.addInlineLocked(in, n)
 	f.mu.Unlock()
-	return out, f.Flush(ctx)
+	if err := f.Flush(ctx); err != nil {
+		return out, err
+	}
+	f.forceReplay(ctx, n.Run.ID)
+	return out, nil
 }
 
 // prepareInlineLocked writes what must be durable before an inline function has
 // its effects: cleanup steps, and the outcomes that led the handler here.
 // Failures of concurrent inline steps did not, so they remain retryable.
 func (f *Flow) prepareInlineLocked(ctx context.Context) error {
+	if err := f.flushPublishedLocked(ctx); err != nil {
+		return err
+	}
 	b := &f.batch
 	required := f.outcomes.dirty || b.hasCleanup() ||
 		slices.ContainsFunc(b.steps, func(n store.NewStep) bool { return n.Step.Marker }) ||

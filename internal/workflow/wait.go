@@ -29,6 +29,7 @@ func (f *Flow) Wait(ctx context.Context, id store.RunID) (*store.Run, error) {
 	if err != nil {
 		return nil, err
 	}
+	f.forceReplay(ctx, runs[0].ID)
 	return runs[0], f.deliver(ctx, runs[0])
 }
 
@@ -53,7 +54,7 @@ func (f *Flow) WaitAny(ctx context.Context, name string, ids []store.RunID) (win
 	if err != nil {
 		return -1, err
 	}
-	return winner, f.locked(ctx, func(op context.Context) error {
+	err = f.locked(ctx, func(op context.Context) error {
 		if err := f.settleRaceLocked(op, runs, winner); err != nil {
 			return err
 		}
@@ -61,6 +62,10 @@ func (f *Flow) WaitAny(ctx context.Context, name string, ids []store.RunID) (win
 		f.addMarkerLocked(name, result)
 		return f.flushLocked(op)
 	})
+	if err == nil {
+		f.forceReplay(ctx, race.id)
+	}
+	return winner, err
 }
 
 func (f *Flow) replayRaceLocked(ctx context.Context, marker *store.Run, ids []store.RunID) (int, error) {

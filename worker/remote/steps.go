@@ -207,6 +207,15 @@ func (w workers) readSteps(ctx context.Context, q *pb.StepsRequest, data []byte)
 		return invalid(errors.New("the command is for another run or attempt"))
 	}
 
+	if p := add.Publish; p != nil {
+		if limit := w.node.MaxPayload(); len(p.Value) > limit {
+			return nil, reconcile.TooLarge("state", len(p.Value), limit)
+		}
+		if !json.Valid(p.Value) || len(add.Steps) > 0 {
+			return invalid(errors.New("published state must be JSON and must be sent without steps"))
+		}
+	}
+
 	tasks, err := readSpecs(add.Specs)
 	if err != nil {
 		return invalid(err)

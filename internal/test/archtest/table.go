@@ -128,7 +128,7 @@ var Escapement = Table{
 		{Path: "ai/examples/...", May: []string{".", "ai", "ai/openai"}},
 		{Path: "ai/bench/...", May: []string{".", "ai"}},
 		{Path: "console", May: []string{".", "engine/cron", "dag", "records", "internal/bridge", "internal/httpbind", "internal/schedule/schedfile"}}, // in which field of a schedule a fault is
-		{Path: "schedulertest", May: []string{".", "store", "internal/bridge", "internal/node"}},
+		{Path: "schedulertest", May: []string{".", "store", "internal/bridge", "internal/node", "internal/workflow"}},
 		// Its calls travel as those of remote clients do.
 		{Path: "outbox", May: []string{".", "store", "internal/bridge", "internal/node", "internal/telemetry"}},
 		{Path: "records", May: []string{".", "store", "internal/bridge", "internal/node"}},
@@ -146,7 +146,7 @@ var Escapement = Table{
 		// The tests of the public API, and what they share.
 		{Path: "internal/test/apitest/...", May: []string{
 			".", "cluster", "cluster/boltlog", "worker", "dag", "engine/cron", "store", "internal/test/apitest", "internal/bridge", "internal/node",
-			"internal/test/harness", "internal/runlog", "internal/test/sim",
+			"internal/test/harness", "internal/runlog", "internal/test/sim", "internal/test/apitest/remotetest", "schedulertest", "worker/remote",
 		}},
 		{Path: "internal/test/crashtest", May: []string{"."}},
 		{Path: "internal/test/sim", May: []string{
@@ -169,7 +169,7 @@ var Escapement = Table{
 		{"go.yaml.in/yaml/v3", []string{"internal/schedule/schedfile"}, "files of schedules are read in one place"},
 		{"github.com/emersion/go-ical", []string{"internal/schedule/trigger"}, "calendars are known to internal/schedule/trigger alone"},
 		{"github.com/teambition/rrule-go", []string{"internal/schedule/trigger"}, "calendars are known to internal/schedule/trigger alone"},
-		{"google.golang.org/grpc", []string{"worker/remote/...", "examples/..."}, "gRPC is known to worker/remote alone"},
+		{"google.golang.org/grpc", []string{"worker/remote/...", "examples/...", "internal/test/apitest/remotetest"}, "gRPC is known to worker/remote alone"},
 		{"google.golang.org/protobuf", []string{"worker/remote/..."}, "gRPC is known to worker/remote alone"},
 		{"code.dny.dev/ssrf", []string{"worker/exec"}, "which addresses may be called is judged in one place"},
 		{"github.com/openai/openai-go", []string{"ai/openai"}, "OpenAI is known to ai/openai alone"},
@@ -195,7 +195,7 @@ var Escapement = Table{
 }
 
 // testKits are the packages that are made for tests to import.
-var testKits = []string{"internal/test/testmain", "internal/test/golden", "internal/test/apitest", "store/storetest", "schedulertest", "internal/test/sim", "internal/test/harness"}
+var testKits = []string{"internal/test/testmain", "internal/test/golden", "internal/test/apitest/...", "store/storetest", "schedulertest", "internal/test/sim", "internal/test/harness"}
 
 // rel cuts the module off path; the root is ".".
 func (t Table) rel(path string) (rel string, ours bool) {

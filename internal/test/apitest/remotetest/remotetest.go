@@ -1,0 +1,68 @@
+// Package remotetest connects remote workers to a scheduler in memory, so that
+// they work inside a synctest bubble.
+package remotetest
+
+import (
+	"context"
+	"net"
+	"sync"
+	"testing"
+	"time"
+
+	"google.golang.org/grpc"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+	"github.com/escapement-go/scheduler/internal/test/sim"
+	"github.com/escapement-go/scheduler/worker/remote"
+)
+
+// StartWorker runs a remote worker until the test ends. The returned function
+// partitions it from the scheduler, or heals the partition.
+func StartWorker(t *testing.T, s *scheduler.Scheduler, opts ...scheduler.Option) (partition func(bool)) {
+	t.Helper()
+	network := sim.NewNetwork(1, sim.Path{})
+	listener, err := network.Host("node").Listen("node:rpc")
+	if err != nil {
+		t.Fatal(err)
+	}
+	w, err := remote.NewWorker(remote.Config{
+		Name:      scheduler.NewRunID().String(),
+		Addresses: []string{"passthrough:///node:rpc"},
+		Dial:      []grpc.DialOption{grpc.WithContextDialer(network.Host("worker").Dial)},
+	}, append([]scheduler.Option{apitest.Quiet}, opts...)...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	serve(t, s, listener)
+
+	ctx, stop := context.WithCancel(context.WithoutCancel(t.Context()))
+	var running sync.WaitGroup
+	running.Go(func() {
+		if err := w.Run(ctx); err != nil && ctx.Err() == nil {
+			t.Errorf("remote worker: %v", err)
+		}
+	})
+	t.Cleanup(func() {
+		stop()
+		running.Wait()
+	})
+
+	time.Sleep(time.Second) // virtual; it registers its tasks
+	return func(cut bool) {
+		network.SetCut("worker", "node", cut)
+		network.SetCut("node", "worker", cut)
+	}
+}
+
+func serve(t *testing.T, s *scheduler.Scheduler, listener net.Listener) {
+	t.Helper()
+	server := grpc.NewServer()
+	remote.Register(server, s)
+	var serving sync.WaitGroup
+	serving.Go(func() { _ = server.Serve(listener) }) // returns on Stop
+	t.Cleanup(func() {
+		server.Stop()
+		serving.Wait()
+	})
+}

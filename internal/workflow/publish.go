@@ -1,0 +1,61 @@
+package workflow
+
+import (
+	"bytes"
+	"context"
+
+	"github.com/escapement-go/scheduler/store"
+)
+
+// A publisher tracks the state that a handler publishes during one attempt.
+type publisher struct {
+	calls   uint64
+	stored  []byte           // the last value that this attempt wrote
+	pending *store.Published // to be written with the next flush
+}
+
+// Publish makes an encoded value the run's published state.
+//
+// A replay repeats earlier calls, which must not turn the state back. A call is
+// skipped if the history proves that it was superseded. If it only may have
+// been, it is deferred until the handler blocks or does something new.
+func (f *Flow) Publish(ctx context.Context, value []byte) error {
+	if err := f.RequireLevel2(ctx, "Publish"); err != nil {
+		return err
+	}
+	return f.locked(ctx, func(op context.Context) error {
+		p, earlier := &f.publisher, f.run.Published()
+		p.calls++
+		repeated := earlier != nil && p.calls <= earlier.Seq && f.history.total > 0 && f.batch.written == f.history.total && f.executing == 0
+		if repeated && f.history.generation == 0 && f.history.replaying() {
+			return nil
+		}
+
+		p.pending = &store.Published{Value: value, Seq: p.calls}
+		if repeated && p.calls < earlier.Seq {
+			return nil
+		}
+		return f.flushPublishedLocked(op)
+	})
+}
+
+func (f *Flow) flushPublishedLocked(ctx context.Context) error {
+	p := &f.publisher
+	next := p.pending
+	if next == nil {
+		return nil
+	}
+	p.pending = nil
+	if earlier := f.run.Published(); p.stored == nil && earlier != nil {
+		p.stored = earlier.Value
+	}
+	if bytes.Equal(next.Value, p.stored) {
+		return nil
+	}
+
+	_, err := f.sendLocked(ctx, &store.AddSteps{Run: f.run.ID, Fence: f.x.Fence(), Publish: next})
+	if err == nil {
+		p.stored = next.Value
+	}
+	return err
+}

@@ -1,0 +1,121 @@
+package workflow
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/escapement-go/scheduler/store"
+)
+
+// A Replayer restarts handlers after each wait and inline step, and detects
+// replays that take a different path. It is for tests, and retains a record of
+// every run. It is safe for concurrent use.
+type Replayer struct {
+	// Report is called for each nondeterministic run.
+	Report func(error)
+
+	runs sync.Map // store.RunID to *replayedRun
+}
+
+type replayerKey struct{}
+
+// Attach returns a context that subjects a handler to the Replayer.
+func (r *Replayer) Attach(ctx context.Context) context.Context {
+	return context.WithValue(ctx, replayerKey{}, r)
+}
+
+// A replayedRun is what a Replayer retains between the attempts of a run.
+type replayedRun struct {
+	mu       sync.Mutex       // an attempt that lost its lease may overlap the next
+	forced   set[store.RunID] // steps after which the handler was restarted
+	expected set[string]      // names declared by suspended attempts
+}
+
+// A forcedReplay is one attempt under a Replayer.
+type forcedReplay struct {
+	past     *replayedRun
+	report   func(missing []string)
+	declared []string // names that a replay must declare again
+}
+
+// UseReplayer enables forced replay if ctx has a [Replayer]. It must be called
+// before any other method.
+func (f *Flow) UseReplayer(ctx context.Context) {
+	r, ok := ctx.Value(replayerKey{}).(*Replayer)
+	if !ok {
+		return
+	}
+	past, _ := r.runs.LoadOrStore(f.run.ID, new(replayedRun))
+	f.replay = &forcedReplay{past: past.(*replayedRun), report: func(missing []string) {
+		r.Report(fmt.Errorf("task %q is nondeterministic: a replay of run %v did not declare steps %q", f.run.Spec.Task, f.run.ID, missing))
+	}}
+}
+
+// noteDeclaredLocked records a name, unless a replay may legitimately skip it.
+func (f *Flow) noteDeclaredLocked(name string) {
+	if f.replay != nil && f.executing == 0 && !strings.HasPrefix(name, "$") {
+		f.replay.declared = append(f.replay.declared, name)
+	}
+}
+
+// forceReplay restarts the handler the first time that it gets past a finished
+// step. It does nothing where a restart would repeat an inline function or
+// reset a deadline.
+func (f *Flow) forceReplay(ctx context.Context, id store.RunID) {
+	if f.replay == nil || f.replay.past.wasForced(id) || f.x.Bounded(ctx) || !f.x.OnOwnGoroutine() || f.x.Left() {
+		return
+	}
+	f.mu.Lock()
+	restart := f.executing == 0 && f.replay.past.claim(id, f.declared)
+	f.mu.Unlock()
+	if restart {
+		f.x.Leave(nil, id)
+	}
+}
+
+func (r *replayedRun) wasForced(id store.RunID) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.forced[id]
+}
+
+// claim reports whether to restart after a step. A handler that has diverged is
+// left to finish, since it might invent new steps forever.
+func (r *replayedRun) claim(id store.RunID, declared map[store.RunID]string) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if len(r.missingLocked(declared)) > 0 {
+		return false
+	}
+	r.forced.add(id)
+	return true
+}
+
+func (r *replayedRun) missingLocked(declared map[store.RunID]string) []string {
+	missing := maps.Clone(r.expected)
+	for _, name := range declared {
+		delete(missing, name)
+	}
+	return slices.Sorted(maps.Keys(missing))
+}
+
+// exit compares a successful attempt with the suspended ones before it. After a
+// failure, the next attempt may take another path.
+func (a *forcedReplay) exit(declared map[store.RunID]string, succeeded, suspended bool) {
+	a.past.mu.Lock()
+	defer a.past.mu.Unlock()
+	if suspended {
+		for _, name := range a.declared {
+			a.past.expected.add(name)
+		}
+		return
+	}
+	if missing := a.past.missingLocked(declared); succeeded && len(missing) > 0 {
+		a.report(missing)
+	}
+	a.past.expected = nil
+}

@@ -1,0 +1,39 @@
+package scheduler
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+
+	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
+)
+
+// Publish stores v, as JSON, as the state of the calling handler's run. It
+// replaces the previous value and appears in [Run].Published, the HTTP API and
+// the console. Unlike [Execution.Progress], it stays visible while the handler
+// is suspended, and after the run has finished or is retried.
+//
+// A new value costs one log entry and is durable when Publish returns. A replay
+// does not turn the state back to the values that it publishes on the way. The
+// value is encoded by [WithCodec] and limited by [WithMaxPayload].
+//
+// Errors: [ErrInvalid] outside of a handler or if v has no JSON form,
+// [ErrPayloadTooLarge], [ErrFormatLevel].
+func Publish(ctx context.Context, v any) (err error) {
+	defer during(&err, "publish")
+	f, err := flowOf(ctx)
+	if err != nil {
+		return err
+	}
+	value, err := json.Marshal(v)
+	if err != nil {
+		return fmt.Errorf("encode: %w: %w", ErrInvalid, err)
+	}
+	if value, err = f.attempt.Seal(ctx, value); err != nil {
+		return f.Check(ctx, err)
+	}
+	if len(value) > f.maxPayload {
+		return reconcile.TooLarge("state", len(value), f.maxPayload)
+	}
+	return f.Publish(ctx, value)
+}
