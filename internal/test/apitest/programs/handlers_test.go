@@ -1,0 +1,210 @@
+package programs_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+)
+
+// attempts is the retry budget of every task. It is also the crash budget.
+const attempts = 3
+
+// A ref is the input of every task.
+type ref struct {
+	Seed   uint64
+	Op     int    // -1 for the root workflow
+	Effect string // of effectTask
+}
+
+var (
+	retry        = scheduler.Retry(scheduler.Backoff{Attempts: attempts, Initial: time.Second, Max: time.Second})
+	workflowTask = scheduler.NewTask[ref, int]("workflow", retry)
+	effectTask   = scheduler.NewTask[ref, int]("effect", retry)
+	message      = scheduler.NewSignal[int]("message")
+
+	errBroken    = errors.New("broken")
+	errTransient = errors.New("transient")
+)
+
+// handlers returns the options that execute the programs of a batch.
+func (b *batch) handlers() []scheduler.Option {
+	return []scheduler.Option{
+		scheduler.WithConcurrency(4 * batchSize),
+		scheduler.WithHandler(workflowTask, func(ctx context.Context, r ref) (int, error) {
+			x := b.executions[r.Seed]
+			if r.Op < 0 {
+				return 0, x.block(ctx, x.body)
+			}
+			return 0, x.block(ctx, x.ops[r.Op].body)
+		}),
+		scheduler.WithHandler(effectTask, func(ctx context.Context, r ref) (int, error) {
+			x, attempt := b.executions[r.Seed], scheduler.Current(ctx)
+			o := x.ops[r.Op]
+			switch {
+			case r.Effect == o.cleanupName():
+				o = &op{takes: time.Duration(o.variant) * time.Second, broken: o.cleanupBroken}
+			case o.kind == opDeadline:
+				_ = lateSignal(o).Send(ctx, attempt.Client(), attempt.Run().Parent, 1) // fails if the parent was interrupted
+			}
+			return 0, x.perform(ctx, o, r.Effect)
+		}),
+	}
+}
+
+func lateSignal(o *op) scheduler.Signal[int] { return scheduler.NewSignal[int]("late " + o.name()) }
+
+func (x *execution) block(ctx context.Context, ops []*op) error {
+	for _, o := range ops {
+		err := x.statement(ctx, o)
+		if err != nil && o.handled && (o.kind != opInline || errors.Is(err, errBroken)) {
+			err = x.block(ctx, o.fallback)
+		}
+		if err != nil {
+			return fmt.Errorf("%s: %w", o.name(), err)
+		}
+	}
+	return nil
+}
+
+func (x *execution) statement(ctx context.Context, o *op) (err error) {
+	switch o.kind {
+	case opTask:
+		return x.task(ctx, o)
+	case opInline:
+		x.declareCleanup(ctx, o)
+		_, err = scheduler.Step(ctx, o.name(), func(ctx context.Context) (int, error) { return 0, x.perform(ctx, o, o.name()) })
+	case opSleep:
+		return scheduler.Sleep(ctx, o.name(), 2*o.takes)
+	case opReceive:
+		return x.receive(ctx, o)
+	case opDeadline:
+		return x.deadline(ctx, o)
+	case opRace:
+		return x.race(ctx, o)
+	case opChild:
+		_, err = workflowTask.Step(ctx, o.name(), ref{Seed: x.seed, Op: o.id}, childOptions(o)...).Wait(ctx)
+	}
+	return err
+}
+
+// declare declares a step that has an effect. The effect is also its name, so a
+// replay that observes something else adds to the trace.
+func (x *execution) declare(ctx context.Context, o *op, effect string, opts ...scheduler.StepOption) scheduler.Future[int] {
+	return effectTask.Step(ctx, effect, ref{x.seed, o.id, effect}, opts...)
+}
+
+func (x *execution) declareCleanup(ctx context.Context, o *op, opts ...scheduler.StepOption) {
+	switch o.cleanup {
+	case undo:
+		x.declare(ctx, o, o.cleanupName(), append(opts, scheduler.Undo())...)
+	case finally:
+		x.declare(ctx, o, o.cleanupName(), append(opts, scheduler.Finally())...)
+	}
+}
+
+func (x *execution) task(ctx context.Context, o *op) error {
+	step := x.declare(ctx, o, o.name())
+	x.declareCleanup(ctx, o, scheduler.Needs(step))
+	if x.has(probes) && o.variant == 0 {
+		if _, err := scheduler.Current(ctx).Client().Get(ctx, step.ID()); errors.Is(err, scheduler.ErrNotFound) {
+			x.emit(o.name() + " does not exist")
+		}
+	}
+	_, err := step.Wait(ctx)
+	return err
+}
+
+func (x *execution) receive(ctx context.Context, o *op) (err error) {
+	next := func(ctx context.Context) (int, error) { return message.Next(ctx).Wait(ctx) }
+	var value int
+	switch {
+	case o.variant == 0:
+		value, err = scheduler.Step(ctx, o.name(), next)
+	case o.variant == 1 && x.has(level2):
+		value, err = receiveNamed(ctx, o)
+	default:
+		value, err = next(ctx)
+	}
+	if err == nil {
+		_, err = x.declare(ctx, o, fmt.Sprint(o.name(), "=", value)).Wait(ctx)
+	}
+	return err
+}
+
+func (x *execution) deadline(ctx context.Context, o *op) (err error) {
+	var missed bool
+	switch limit := o.takes + time.Second; {
+	case o.variant == 0:
+		_, err = lateSignal(o).Next(ctx, scheduler.ExpireAfter(limit)).Wait(ctx)
+		missed = errors.Is(err, scheduler.ErrExpired)
+	case o.variant == 1 && x.has(level2):
+		missed, err = raceTimer(ctx, o, limit)
+	default:
+		limited, cancel := context.WithTimeout(ctx, limit)
+		defer cancel()
+		_, err = lateSignal(o).Next(ctx).Wait(limited)
+		missed = errors.Is(err, context.DeadlineExceeded)
+	}
+
+	if !missed {
+		x.emit(fmt.Sprintf("%s was not missed: %v", o.name(), err))
+		return err
+	}
+	_, err = x.declare(ctx, o, o.name()).Wait(ctx)
+	return err
+}
+
+// perform has an external effect halfway through the duration of o. Like a
+// payment service, it deduplicates by idempotency key, but only after an attempt
+// that was cut short: any other repetition shows in the trace.
+func (x *execution) perform(ctx context.Context, o *op, effect string) error {
+	crashes := x.batch.crashes.Load()
+	crashed := func() bool {
+		return x.batch.crashes.Load() != crashes || errors.Is(context.Cause(ctx), scheduler.ErrLeaseLost)
+	}
+	pause := func() (stop bool) {
+		if o.stubborn {
+			time.Sleep(o.takes / 2)
+			return crashed()
+		}
+		return !sleep(ctx, o.takes/2) || crashed()
+	}
+
+	if pause() {
+		return errTransient
+	}
+	if o.broken && !x.repaired.Load() {
+		return scheduler.Permanent(errBroken)
+	}
+	if o.flaky {
+		if _, before := x.flaked.LoadOrStore(o, true); !before {
+			return errTransient
+		}
+	}
+
+	key := scheduler.Current(ctx).IdempotencyKey().String() + effect
+	if _, repeated := x.inDoubt.LoadOrStore(key, true); !repeated {
+		x.emit(effect)
+	}
+	if pause() {
+		return errTransient
+	}
+	if ctx.Err() == nil {
+		x.inDoubt.Delete(key)
+	}
+	return nil
+}
+
+// sleep reports whether d passed before ctx was done.
+func sleep(ctx context.Context, d time.Duration) bool {
+	timer := time.NewTimer(d)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+	case <-ctx.Done():
+	}
+	return ctx.Err() == nil
+}
