@@ -15,12 +15,12 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/golden"
 )
 
-// Applications are written against these names. A change that is meant is accepted by -update, and then shows in the review.
-func TestTheExportedNamesAreThoseOfTheGoldenFile(t *testing.T) {
+// Accept an intended API change with -update, which makes it visible in review.
+func TestAPI_MatchesGolden(t *testing.T) {
 	golden.Check(t, "testdata/api.golden", exported(t))
 }
 
-// exported returns what the package exports, sorted: names and types, without documentation, bodies and values.
+// exported returns the sorted signatures of the package's exported declarations.
 func exported(t *testing.T) string {
 	t.Helper()
 	pkg, err := build.ImportDir(".", 0)
@@ -50,7 +50,7 @@ func exported(t *testing.T) string {
 	return strings.Join(all, "\n") + "\n"
 }
 
-// declared takes a declaration apart into what a caller sees of each name.
+// declared splits a declaration into one signature per name.
 func declared(d ast.Decl) (list []any) {
 	if f, isFunc := d.(*ast.FuncDecl); isFunc {
 		f.Body = nil

@@ -9,8 +9,9 @@ import (
 	"github.com/escapement-go/scheduler/schedulertest"
 )
 
-// The runs of a schedule are nobody's in particular. Their inputs are plain, so the codec first meets their results.
-func TestCustomers_a_result_without_a_key_is_worked_for_once(t *testing.T) {
+// Scheduled runs have no customer and unencoded inputs, so the codec first fails on
+// the result.
+func TestCodec_MissingKeyDoesNotRepeatWork(t *testing.T) {
 	payroll, paid := scheduler.NewTask[scheduler.None, int]("payroll"), 0
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
 		s.Advance(24 * time.Hour)

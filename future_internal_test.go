@@ -8,7 +8,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// The input of a step says which steps it needs, whatever texts stand in it, and a future that was written down is the same when it is read.
+// Arbitrary strings in an input must not affect its dependencies, and futures must
+// round-trip through JSON.
 func FuzzFuture(f *testing.F) {
 	const run = `{"$run":"00dc6acf-ac00-7001-a3a5-180be734d864"}`
 	f.Add("plain", run)

@@ -16,16 +16,16 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// root reaches what a scheduler does not show its users.
+// root provides access to scheduler internals.
 var root = bridge.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call]()
 
-// A Box is a table of your database that has the calls which are to become runs. It is safe for concurrent use.
+// A Box is an outbox table in your database. It is safe for concurrent use.
 type Box struct {
 	database Database
 	table    string
 	notify   bool
-	seal     func(context.Context, *store.Enqueue) error // encodes the inputs; nil: they are as they are
-	err      error                                       // why the box cannot be used
+	seal     func(context.Context, *store.Enqueue) error // encodes inputs; nil without a codec
+	err      error                                       // configuration error, returned by every call
 
 	ids node.IDs
 
@@ -33,19 +33,22 @@ type Box struct {
 	relays map[*relay]struct{}
 }
 
-// An Option changes what [New] makes.
+// An Option configures a [Box].
 type Option func(*Box)
 
-// Table names the table, for example "app.outbox". Default: "escapement_outbox". [Once] uses a second one, whose name ends in "_done".
+// Table sets the table name, such as "app.outbox". The default is
+// "escapement_outbox". [Once] uses a second table with the suffix "_done".
 func Table(name string) Option { return func(b *Box) { b.table = name } }
 
-// Notify has Postgres tell the other processes at each commit that there is something to do. The channel has the name of the table, exactly as
-// [Table] has it. A process listens on a connection of its own, by LISTEN escapement_outbox or LISTEN "app.outbox", and calls [Box.Wake].
-// Default: off, since Postgres lets transactions that notify commit one by one.
+// Notify sends a PostgreSQL notification with each commit, on a channel named
+// exactly like the [Table]. Other processes can LISTEN on it and call [Box.Wake];
+// quote a qualified name, as in LISTEN "app.outbox". It is off by default because
+// PostgreSQL serializes the commits of notifying transactions.
 func Notify() Option { return func(b *Box) { b.notify = true } }
 
-// Codec has inputs encoded before they are written. Give the box the codec that the scheduler has by [scheduler.WithCodec]: without it your
-// database and its backups get the inputs in plain text, and only the relay encodes them. What [Once] stores stays as it is.
+// Codec encodes inputs before they are written to the table. Pass the same codec as
+// to [scheduler.WithCodec], or inputs remain plaintext until they are relayed. It
+// does not apply to [Once] results.
 func Codec(c scheduler.Codec) Option {
 	return func(b *Box) {
 		if c == nil {
@@ -57,11 +60,11 @@ func Codec(c scheduler.Codec) Option {
 	}
 }
 
-// plainName is a name that needs no quotes, perhaps with the one of its schema.
+// plainName matches an unquoted, optionally schema-qualified table name.
 var plainName = regexp.MustCompile(`^([A-Za-z_][A-Za-z0-9_]*\.)?[A-Za-z_][A-Za-z0-9_]{0,50}$`)
 
-// New makes a box for a kind of database. It asks the database for nothing. If an option is not valid, each call that uses the box returns
-// [scheduler.ErrInvalid].
+// New creates a Box without accessing the database. If an option is invalid, calls
+// that use the Box return [scheduler.ErrInvalid].
 func New(database Database, opts ...Option) *Box {
 	b := &Box{database: database, table: "escapement_outbox", relays: make(map[*relay]struct{})}
 	for _, o := range opts {
@@ -70,21 +73,21 @@ func New(database Database, opts ...Option) *Box {
 
 	switch {
 	case database < Postgres || database > SQLite:
-		b.err = fmt.Errorf("outbox: database %d is none of Postgres, MySQL and SQLite: %w", database, scheduler.ErrInvalid)
+		b.err = fmt.Errorf("outbox: database must be Postgres, MySQL or SQLite, got %d: %w", database, scheduler.ErrInvalid)
 	case !plainName.MatchString(b.table):
-		b.err = fmt.Errorf("outbox: table %q needs a name of letters, digits and _, of 51 at most: %w", b.table, scheduler.ErrInvalid)
+		b.err = fmt.Errorf("outbox: table name %q must be an identifier of at most 51 letters, digits and underscores: %w", b.table, scheduler.ErrInvalid)
 	case b.notify && database != Postgres:
-		b.err = fmt.Errorf("outbox: only Postgres can notify: %w", scheduler.ErrInvalid)
+		b.err = fmt.Errorf("outbox: Notify requires Postgres: %w", scheduler.ErrInvalid)
 	}
 	return b
 }
 
-// A Tx is a transaction: a [sql.Tx], or what [Exec] makes of another kind.
+// A Tx is a database transaction, such as a [*sql.Tx] or an [Exec].
 type Tx interface {
 	ExecContext(ctx context.Context, query string, args ...any) (sql.Result, error)
 }
 
-// Exec makes a [Tx] of a function, for transactions that are not of database/sql. With pgx it is
+// Exec adapts a function to [Tx], for drivers other than database/sql. With pgx:
 //
 //	outbox.Exec(func(ctx context.Context, query string, args ...any) error {
 //		_, err := tx.Exec(ctx, query, args...)
@@ -97,14 +100,15 @@ func (f Exec) ExecContext(ctx context.Context, query string, args ...any) (sql.R
 	return nil, f(ctx, query, args...)
 }
 
-// Enqueue writes a call into your transaction, and returns the ID of its run. If the transaction commits, there will be a run with this ID,
-// also if no scheduler can be reached now.
+// Enqueue inserts a call in tx and returns its run ID. A relay creates the run
+// after tx commits, so no scheduler needs to be reachable now.
 //
-// A call with [scheduler.In] is due so long after Enqueue, by the clock of this process. A call with [scheduler.Unique] makes no run if
-// another one has the key when a relay hands it over, also if that one has begun before your transaction.
+// [scheduler.In] counts from this call, using the local clock. A call with
+// [scheduler.Unique] is dropped if another run holds the key when it is relayed,
+// even one that started before tx.
 //
-// Errors: [scheduler.ErrInvalid], [scheduler.ErrPayloadTooLarge], those of the database. What only a scheduler can know is found later,
-// for example that no process has a handler for the task; see [Box.Relay].
+// Errors: [scheduler.ErrInvalid], [scheduler.ErrPayloadTooLarge] and database
+// errors. Others, such as an unknown task, surface in [Box.Relay].
 func (b *Box) Enqueue(ctx context.Context, tx Tx, call scheduler.Call) (scheduler.RunID, error) {
 	ids, err := b.EnqueueMany(ctx, tx, []scheduler.Call{call})
 	if err != nil {
@@ -114,12 +118,12 @@ func (b *Box) Enqueue(ctx context.Context, tx Tx, call scheduler.Call) (schedule
 }
 
 const (
-	maxPayload = 1 << 20 // more than a scheduler takes, which says what is too much
+	maxPayload = 1 << 20 // upper bound; the scheduler enforces its own limit
 	maxInsert  = 128     // rows in one statement
 )
 
-// EnqueueMany writes several calls, see [Box.Enqueue]. The IDs are in the order of the calls. It needs one statement for 128 calls, or
-// for 2 MiB of inputs: MySQL takes no statement of any length.
+// EnqueueMany is like [Box.Enqueue] for several calls, and returns their IDs in
+// order. To fit MySQL's packet limit, it uses one statement per 128 calls or 2 MiB.
 func (b *Box) EnqueueMany(ctx context.Context, tx Tx, calls []scheduler.Call) ([]scheduler.RunID, error) {
 	if b.err != nil || len(calls) == 0 {
 		return nil, b.err
@@ -141,7 +145,7 @@ func (b *Box) EnqueueMany(ctx context.Context, tx Tx, calls []scheduler.Call) ([
 		if run.ID.IsZero() {
 			run.ID = b.ids.Next(now)
 		}
-		// A delay begins now, and not when a relay comes. One without an end has no time of day.
+		// Anchor delays to the present rather than to delivery, unless that overflows.
 		if at := now.UnixNano(); run.Clock == store.Elapsed && run.Due > 0 && run.Due < math.MaxInt64-at {
 			run.Clock, run.Due = store.Wall, at+run.Due
 		}
@@ -173,7 +177,8 @@ func (b *Box) EnqueueMany(ctx context.Context, tx Tx, calls []scheduler.Call) ([
 	return ids, nil
 }
 
-// Wake has the relays of this process look at once. Call it after a commit if milliseconds count. It never waits.
+// Wake makes this process's relays poll immediately. Call it after a commit to
+// reduce latency. It does not block.
 func (b *Box) Wake() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -182,7 +187,7 @@ func (b *Box) Wake() {
 	}
 }
 
-// encode returns a call as a row has it: as it travels to other processes, too.
+// encode returns a row's body, in the format that remote clients also use.
 func encode(spec []byte, run store.NewRun) ([]byte, error) {
 	run.Spec = 0
 	return store.EncodeCommand(store.Command{
@@ -190,14 +195,15 @@ func encode(spec []byte, run store.NewRun) ([]byte, error) {
 	})
 }
 
-// decode returns the call of a row. It may have been tried since a time of day, ns; 0: it was not.
+// decode parses a row's body. tried is the earliest possible time of a previous
+// delivery in Unix nanoseconds, or 0.
 func decode(body []byte, specs *store.Specs, tried int64) (scheduler.Call, error) {
 	b, err := store.DecodeBatch(body)
 	if err != nil {
 		return scheduler.Call{}, err
 	}
 	if len(b.Commands) != 1 || b.Commands[0].Enqueue == nil || len(b.Commands[0].Enqueue.Specs) != 1 || len(b.Commands[0].Enqueue.Runs) != 1 {
-		return scheduler.Call{}, fmt.Errorf("%w: not one call", store.ErrFormat)
+		return scheduler.Call{}, fmt.Errorf("%w: row must contain exactly one call", store.ErrFormat)
 	}
 
 	e := b.Commands[0].Enqueue

@@ -13,21 +13,21 @@ import (
 	"github.com/escapement-go/scheduler/schedulertest"
 )
 
-// A ledger is a transaction that only notes what it is told.
-type ledger struct {
+// A recordingTx records the statements it receives.
+type recordingTx struct {
 	queries []string
 	args    [][]any
 }
 
-func (l *ledger) exec(_ context.Context, query string, args ...any) error {
+func (l *recordingTx) exec(_ context.Context, query string, args ...any) error {
 	l.queries, l.args = append(l.queries, query), append(l.args, args)
 	return nil
 }
 
 var greet = scheduler.NewJob[string]("greet")
 
-func TestEnqueueMany_writes_128_rows_with_a_statement(t *testing.T) {
-	var tx ledger
+func TestEnqueueMany_BatchesInserts(t *testing.T) {
+	var tx recordingTx
 	calls := make([]scheduler.Call, 200)
 	for i := range calls {
 		calls[i] = greet.With("you")
@@ -52,8 +52,8 @@ func TestEnqueueMany_writes_128_rows_with_a_statement(t *testing.T) {
 	}
 }
 
-func TestEnqueue_by_a_handler_is_for_the_tenant_of_its_run(t *testing.T) {
-	var tx ledger
+func TestEnqueue_InheritsTenant(t *testing.T) {
+	var tx recordingTx
 	box := outbox.New(outbox.Postgres)
 	_, err := schedulertest.Call(t, func(ctx context.Context, _ string) (scheduler.RunID, error) {
 		return box.Enqueue(ctx, outbox.Exec(tx.exec), greet.With("you"))
@@ -66,23 +66,23 @@ func TestEnqueue_by_a_handler_is_for_the_tenant_of_its_run(t *testing.T) {
 	}
 }
 
-func TestNew_refuses(t *testing.T) {
+func TestNew_RejectsInvalidOptions(t *testing.T) {
 	for name, box := range map[string]*outbox.Box{
-		"no database":                 outbox.New(0),
-		"a table that needs quotes":   outbox.New(outbox.MySQL, outbox.Table("drop table;")),
-		"notifications by a database": outbox.New(outbox.SQLite, outbox.Notify()),
-		"a codec that is nil":         outbox.New(outbox.SQLite, outbox.Codec(nil)),
+		"no database":               outbox.New(0),
+		"a table that needs quotes": outbox.New(outbox.MySQL, outbox.Table("drop table;")),
+		"Notify without Postgres":   outbox.New(outbox.SQLite, outbox.Notify()),
+		"nil codec":                 outbox.New(outbox.SQLite, outbox.Codec(nil)),
 	} {
-		_, err := box.Enqueue(t.Context(), outbox.Exec(new(ledger).exec), greet.With("you"))
+		_, err := box.Enqueue(t.Context(), outbox.Exec(new(recordingTx).exec), greet.With("you"))
 		if !errors.Is(err, scheduler.ErrInvalid) || !errors.Is(box.Migrate(t.Context(), nil), scheduler.ErrInvalid) || !errors.Is(box.Relay(t.Context(), nil, nil), scheduler.ErrInvalid) {
 			t.Errorf("%s: got %v, want ErrInvalid", name, err)
 		}
 	}
 }
 
-func TestEnqueue_refuses_what_no_scheduler_would_take(t *testing.T) {
+func TestEnqueue_RejectsInvalidCalls(t *testing.T) {
 	box := outbox.New(outbox.Postgres)
-	var tx ledger
+	var tx recordingTx
 	for _, call := range []scheduler.Call{{}, greet.With("you", scheduler.Timeout(-time.Second))} {
 		if _, err := box.Enqueue(t.Context(), outbox.Exec(tx.exec), call); !errors.Is(err, scheduler.ErrInvalid) {
 			t.Errorf("got %v, want ErrInvalid", err)
@@ -92,12 +92,12 @@ func TestEnqueue_refuses_what_no_scheduler_would_take(t *testing.T) {
 		t.Errorf("got %v, want ErrPayloadTooLarge", err)
 	}
 	if len(tx.queries) > 0 {
-		t.Errorf("it has written %q all the same", tx.queries)
+		t.Errorf("statements = %q, want none", tx.queries)
 	}
 }
 
-// It would do everything again with each attempt.
-func TestOnce_refuses_a_batch(t *testing.T) {
+// A batch has no stable key, so every attempt would repeat its writes.
+func TestOnce_RejectsBatch(t *testing.T) {
 	var got error
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
 		run, err := greet.Enqueue(t.Context(), s, "you")

@@ -9,10 +9,10 @@ import (
 	"time"
 )
 
-// A Database is a kind of database.
+// A Database selects the SQL dialect.
 type Database uint8
 
-// The databases. MySQL is MariaDB too.
+// Supported databases.
 const (
 	_        Database = iota
 	Postgres          // 9.5 or later
@@ -20,20 +20,21 @@ const (
 	SQLite            // 3.32 or later
 )
 
-// Each row of the first table is a call that no relay has handed over yet. Times are in milliseconds since 1970, by the clock of
-// the database.
+// schemas holds the DDL. The first table has one row per undelivered call, with
+// times in Unix milliseconds on the database's clock:
 //
-//	id     of the run
-//	body   the call, encoded
-//	due    when the next relay may take it; at the end of time if it was set aside
-//	tried  when it was handed over first, after which there may be a run; 0: never
-//	tries  how often a scheduler has refused it
-//	reason why
+//	id     run ID
+//	body   encoded call
+//	due    when a relay may next claim it; never if it was set aside
+//	tried  first delivery that may have created the run; 0 if none
+//	tries  number of rejections
+//	reason last rejection
 //
-// Each row of the second one is something that a handler has done in this database, see [Once].
+// The second table holds the results of [Once].
 //
-// In Postgres the indexes are those of constraints. CREATE INDEX IF NOT EXISTS locks the table before it sees that the index is there: a process
-// that starts would wait for the longest transaction, and all that the application writes into the table would wait behind it.
+// PostgreSQL indexes are declared as constraints. CREATE INDEX IF NOT EXISTS locks
+// the table even if the index exists, so a starting process would block all writers
+// behind the longest open transaction.
 var schemas = map[Database][]string{
 	Postgres: {
 		`CREATE TABLE IF NOT EXISTS {box} (
@@ -85,7 +86,7 @@ var schemas = map[Database][]string{
 	tries  integer NOT NULL DEFAULT 0,
 	reason text NOT NULL DEFAULT ''
 )`,
-		`CREATE INDEX IF NOT EXISTS {box}_due ON {name} (due, id)`, // the index has the schema here, and its table has none
+		`CREATE INDEX IF NOT EXISTS {box}_due ON {name} (due, id)`, // SQLite qualifies the index name, not the table
 		`CREATE TABLE IF NOT EXISTS {box}_done (
 	run    text NOT NULL,
 	name   text NOT NULL,
@@ -97,7 +98,8 @@ var schemas = map[Database][]string{
 	},
 }
 
-// Schema returns the statements that make the tables, for your own migrations. They change nothing where the tables exist.
+// Schema returns idempotent statements that create the tables, for use in your own
+// migrations.
 func (b *Box) Schema() string {
 	if b.err != nil {
 		return "-- " + b.err.Error()
@@ -109,14 +111,14 @@ func (b *Box) Schema() string {
 	return text.String()
 }
 
-// Migrate makes the tables that do not exist. Several processes may call it at the same time.
+// Migrate creates any missing tables. Several processes may call it concurrently.
 func (b *Box) Migrate(ctx context.Context, db *sql.DB) error {
 	if b.err != nil {
 		return b.err
 	}
 	for _, statement := range schemas[b.database] {
 		_, err := db.ExecContext(ctx, b.sql(statement))
-		if err != nil { // as Postgres does when another process has just made the same table
+		if err != nil { // PostgreSQL fails if another process is creating the same table
 			_, err = db.ExecContext(ctx, b.sql(statement))
 		}
 		if err != nil {
@@ -126,19 +128,19 @@ func (b *Box) Migrate(ctx context.Context, db *sql.DB) error {
 	return nil
 }
 
-// clock returns an expression for the time of day by the clock of the database, ms since 1970. SQLite has that of this process.
+// clock returns a SQL expression for the database's time in Unix milliseconds.
 func (b *Box) clock() string {
 	switch b.database {
 	case Postgres:
 		return "CAST(extract(epoch FROM now()) * 1000 AS bigint)"
 	case MySQL:
-		return "UNIX_TIMESTAMP() * 1000" // a time with parts of a second would be that of a time zone, in which an hour may come twice
+		return "UNIX_TIMESTAMP() * 1000" // fractional forms use local time, which is ambiguous under DST
 	default:
 		return strconv.FormatInt(time.Now().UnixMilli(), 10)
 	}
 }
 
-// sql returns a statement as the database wants it: with the names of the tables, the time, and its kind of placeholders.
+// sql expands table names and {now}, and converts placeholders to the dialect.
 func (b *Box) sql(statement string) string {
 	statement = strings.NewReplacer("{box}", b.table, "{name}", b.table[strings.LastIndexByte(b.table, '.')+1:], "{now}", b.clock()).Replace(statement)
 	if b.database != Postgres {
@@ -157,41 +159,41 @@ func (b *Box) sql(statement string) string {
 	}
 }
 
-// claim begins a transaction in which rows can be taken: no other relay gets a row that was read there.
+// claim begins a transaction for claiming rows exclusively.
 func (b *Box) claim(ctx context.Context, db *sql.DB) (*sql.Tx, error) {
-	opts := &sql.TxOptions{Isolation: sql.LevelReadCommitted} // above it MySQL locks the gaps between the rows too, which holds up new ones
+	opts := &sql.TxOptions{Isolation: sql.LevelReadCommitted} // stricter levels take MySQL gap locks, which block inserts
 	if b.database == SQLite {
 		opts = nil
 	}
 	return b.begin(ctx, db, opts)
 }
 
-// begin begins a transaction that will write.
+// begin begins a write transaction.
 func (b *Box) begin(ctx context.Context, db *sql.DB, opts *sql.TxOptions) (*sql.Tx, error) {
 	tx, err := db.BeginTx(ctx, opts)
 	if err != nil || b.database != SQLite {
 		return tx, err
 	}
 
-	// SQLite has one writer at a time, and refuses one that has read before another one wrote. So this one writes first.
+	// Take SQLite's write lock now: upgrading from a read fails after a concurrent write.
 	if _, err = tx.ExecContext(ctx, b.sql("UPDATE {box} SET due = due WHERE id = ''")); err != nil {
-		_ = tx.Rollback() // the error before it counts
+		_ = tx.Rollback() // report the original error
 		return nil, err
 	}
 	return tx, nil
 }
 
-// unlocked is added to a query for rows in a transaction of claim.
-func (b *Box) unlocked() string {
+// lockClause returns the locking suffix for a query in a claim transaction.
+func (b *Box) lockClause() string {
 	if b.database == SQLite {
 		return ""
 	}
 	return " FOR UPDATE SKIP LOCKED"
 }
 
-// among returns a condition for the rows with these IDs, and its arguments. An ID may come twice: so there are few different
-// statements, which drivers and databases keep prepared.
-func among(rows []row) (condition string, args []any) {
+// idCondition returns an IN condition that matches rows. It pads the list to a
+// power of two to limit the number of distinct prepared statements.
+func idCondition(rows []row) (condition string, args []any) {
 	size := 1
 	for size < len(rows) {
 		size *= 2

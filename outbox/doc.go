@@ -1,19 +1,21 @@
-// Package outbox asks for runs in the transactions of your own database. Once a transaction has committed, its runs are certain; if it
-// is rolled back, there never were any.
+// Package outbox implements the transactional outbox pattern: it enqueues runs in
+// your database transaction, so they exist if and only if it commits.
 //
 //	var Box = outbox.New(outbox.Postgres)
 //
-//	id, err := Box.Enqueue(ctx, tx, SendInvoice.With(invoice)) // a row, in your transaction
+//	id, err := Box.Enqueue(ctx, tx, SendInvoice.With(invoice))
 //	err = tx.Commit()
 //
-// In each process that has a scheduler, a relay hands the rows over. An option of [scheduler.New] starts and stops it:
+// A relay delivers committed rows to the scheduler:
 //
-//	scheduler.WithBackground(func(ctx context.Context, s *scheduler.Scheduler) error { return Box.Relay(ctx, db, s) })
+//	scheduler.WithBackground(func(ctx context.Context, s *scheduler.Scheduler) error {
+//		return Box.Relay(ctx, db, s)
+//	})
 //
-// A row has the ID of its run from the beginning, so a relay can hand it over as often as it likes, and any number of relays may work at
-// the same time. A crash of a relay, of the database or of the scheduler loses no run and makes none twice.
+// Each row contains its run's ID, so delivery is idempotent. Any number of relays
+// can run concurrently, and crashes neither lose nor duplicate runs.
 //
-// [Once] is for the way back: what a handler changes in the same database happens exactly once, however many attempts the run takes.
+// [Once] applies a handler's writes to the same database exactly once.
 //
-// The package uses database/sql alone, and links no driver.
+// The package depends on database/sql and links no driver.
 package outbox

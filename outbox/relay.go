@@ -15,60 +15,57 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// How a relay spends its time.
+// Relay timing.
 const (
-	soonest = 20 * time.Millisecond // between two looks into the table, while rows come
-	latest  = time.Second           // and when none has come for ten seconds, or after an error
+	minPollInterval = 20 * time.Millisecond // while rows are arriving
+	maxPollInterval = time.Second           // after ten idle seconds or an error
 
-	answerTime = 5 * time.Second  // for the database, and for the scheduler
-	takenFor   = 15 * time.Second // then the rows of a relay that is gone may be taken by another one; longer than all it does with them
+	callTimeout  = 5 * time.Second  // per database or scheduler call
+	claimTimeout = 15 * time.Second // before another relay may reclaim a row; longer than a round
 
-	chores  = time.Minute         // between two looks at what was refused
-	doneFor = 30 * 24 * time.Hour // what [Once] has stored is kept so long
-	doneMax = 10_000              // about so much of it is deleted by one statement
+	maintenanceInterval = time.Minute
+	resultRetention     = 30 * 24 * time.Hour // for [Once] results
+	pruneBatch          = 10_000              // approximate rows per DELETE
 )
 
-// A relay is a call of [Box.Relay].
+// A relay holds the state of one [Box.Relay] call.
 type relay struct {
 	box   *Box
 	db    *sql.DB
 	to    scheduler.Client
 	log   *slog.Logger
-	woken chan struct{} // a look is wanted
+	woken chan struct{} // requests an immediate poll
 
-	// Of the goroutine that runs it.
-	specs store.Specs
-	next  time.Time // for the chores
-	most  int       // rows to take at a time
-	begun bool      // what was set aside gets another try
+	// Owned by the relay's goroutine.
+	specs           store.Specs
+	nextMaintenance time.Time
+	batchSize       int  // rows per claim
+	requeued        bool // set-aside rows were retried at startup
 
-	here, there time.Time // the same moment, by the clock of this process and by that of the database
+	localTime, dbTime time.Time // simultaneous readings of the two clocks
 
-	mu      sync.Mutex // guards what follows
-	trouble string     // why nothing goes on; "" if all is well
-	refused []string   // the calls of which no run could be made
+	mu       sync.Mutex // guards the fields below
+	stalled  string     // why delivery is stalled, if it is
+	rejected []string   // health messages about rejected rows
 }
 
-// Relay hands the rows of the box over to a scheduler until ctx ends, and then returns nil. Call it by [scheduler.WithBackground] in each process that
-// has a scheduler and the database, or in one: more than one share the work, and if one dies, the others take over its rows after 15 s. to may be a client
-// of package worker/remote.
+// Relay delivers committed rows to a scheduler or remote client until ctx is done,
+// then returns nil. Run it with [scheduler.WithBackground] in one or more
+// processes. Relays share the work and take over a dead relay's rows after 15
+// seconds. Delivered rows are deleted, so the scheduler needs [scheduler.WithDataDir].
 //
-// A row that was written is found after 20 ms at most while rows come, and after a second if none has come for a while; after [Box.Wake]
-// at once. An error of the database or of the scheduler does not end the relay. It tries again each second, and the log and
-// [scheduler.Scheduler.Health] say why. Health knows of a relay only in the process of a [*scheduler.Scheduler] that was given to it: if to is a
-// client, only the log of its process says what is wrong.
+// Relay polls every 20 ms while busy, every second while idle, and on [Box.Wake].
+// Database and scheduler errors are logged and retried every second. If to is a
+// [*scheduler.Scheduler], its Health also reports them, along with rejected rows.
 //
-// A call that the scheduler refuses, because it knows no such task or the input is too large, holds up no other. It is tried ten times
-// within nine minutes, and then set aside: the row stays, with its reason, and is tried once more whenever a relay starts. One for which nobody can
-// say whether it has had its run is set aside for good: its relay died while it was handed over, and then no relay came until the history was gone.
-// Health names them. To have one tried again, set its due, tried and tries to 0; else delete it.
+// A rejected row never blocks others. Temporary rejections, such as a full queue,
+// are retried indefinitely with backoff up to a minute. A row with an unknown task
+// or invalid input is tried ten times over nine minutes, then set aside and retried
+// once whenever a relay starts. A row is set aside permanently if an interrupted
+// delivery predates the retained history, since it may already have run. To retry a
+// row manually, set its due, tried and tries columns to 0.
 //
-// A call that is refused for another reason, such as a queue that is full, holds up no other either. It is tried again until it is taken, once a
-// minute in the end.
-//
-// The scheduler needs [scheduler.WithDataDir]: a row is deleted once it has the call, and without a folder it forgets that with the process.
-//
-// Errors: [scheduler.ErrInvalid].
+// Relay returns [scheduler.ErrInvalid] for invalid arguments.
 func (b *Box) Relay(ctx context.Context, db *sql.DB, to scheduler.Client) error {
 	s, local := to.(*scheduler.Scheduler)
 	switch {
@@ -78,14 +75,14 @@ func (b *Box) Relay(ctx context.Context, db *sql.DB, to scheduler.Client) error 
 		return fmt.Errorf("outbox: relay: the database or the scheduler is nil: %w", scheduler.ErrInvalid)
 	}
 
-	r := &relay{box: b, db: db, to: to, woken: make(chan struct{}, 1), most: maxRows}
+	r := &relay{box: b, db: db, to: to, woken: make(chan struct{}, 1), batchSize: maxRows}
 	if local {
 		r.log = root.Node(s).Logger()
 		if root.Node(s).Dir() == "" {
-			r.log.Warn("outbox hands its calls to a scheduler that has everything in memory: they are lost with the process, unless it gets WithDataDir")
+			r.log.Warn("outbox is relaying to an in-memory scheduler; runs are lost on exit without WithDataDir")
 		}
-		forget := root.Node(s).Also(r.reasons)
-		defer forget()
+		unregister := root.Node(s).Also(r.reasons)
+		defer unregister()
 		select {
 		case <-s.Ready():
 		case <-ctx.Done():
@@ -112,41 +109,41 @@ func (r *relay) wake() {
 	}
 }
 
-// now returns the time of day by the clock of the database. What a relay writes down, others go by, and their machines may disagree about the time.
-func (r *relay) now() time.Time { return r.there.Add(time.Since(r.here)) }
+// now estimates the database's time, the only clock that all relays share.
+func (r *relay) now() time.Time { return r.dbTime.Add(time.Since(r.localTime)) }
 
-// compare compares the clocks.
-func (r *relay) compare(ctx context.Context) error {
+// syncClock samples the database's clock.
+func (r *relay) syncClock(ctx context.Context) error {
 	var now int64
 	err := r.db.QueryRowContext(ctx, r.box.sql("SELECT {now}")).Scan(&now)
 	if err == nil {
-		r.here, r.there = time.Now(), time.UnixMilli(now)
+		r.localTime, r.dbTime = time.Now(), time.UnixMilli(now)
 	}
 	return err
 }
 
-// run looks for rows and hands them over. The longer none has come, the longer it waits until the next look.
+// run polls for rows, backing off while the table is idle.
 func (r *relay) run(ctx context.Context) {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
-	last := time.Now() // when there was a row
+	last := time.Now() // when a row was last found
 	for {
 		n, err := r.round(ctx)
 		if ctx.Err() != nil {
 			return
 		}
-		r.note(err)
+		r.setStatus(err)
 
-		pause := latest
+		pause := maxPollInterval
 		switch {
 		case err != nil:
-			r.most = max(r.most/2, 1) // so many may take longer than there is time, and would do so for ever
+			r.batchSize = max(r.batchSize/2, 1) // an oversized batch could time out on every try
 		case n > 0:
-			r.most = min(r.most+r.most/8+1, maxRows)
+			r.batchSize = min(r.batchSize+r.batchSize/8+1, maxRows)
 			last = time.Now()
 			continue
 		default:
-			pause = min(max(time.Since(last)/10, soonest), latest)
+			pause = min(max(time.Since(last)/10, minPollInterval), maxPollInterval)
 		}
 
 		timer.Reset(pause)
@@ -159,37 +156,37 @@ func (r *relay) run(ctx context.Context) {
 	}
 }
 
-// round takes some rows and hands them over. It returns how many there were.
+// round claims and delivers one batch, and returns its size.
 func (r *relay) round(ctx context.Context) (int, error) {
-	looking, cancel := context.WithTimeout(ctx, answerTime)
+	queryCtx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	if !time.Now().Before(r.next) {
-		if err := r.chores(looking); err != nil {
+	if !time.Now().Before(r.nextMaintenance) {
+		if err := r.maintain(queryCtx); err != nil {
 			return 0, err
 		}
 	}
 
-	rows, err := r.take(looking)
+	rows, err := r.claimRows(queryCtx)
 	if err != nil || len(rows) == 0 {
 		return 0, err
 	}
 
-	// What was taken is handed over although ctx ends.
-	return len(rows), r.handOver(context.WithoutCancel(ctx), rows)
+	// Deliver claimed rows even if ctx is done.
+	return len(rows), r.deliver(context.WithoutCancel(ctx), rows)
 }
 
-// chores look at the clock of the database and at the calls that were refused, and delete what [Once] has kept for long enough. No call has to wait
-// because the last fails.
-func (r *relay) chores(ctx context.Context) error {
-	if err := r.compare(ctx); err != nil {
+// maintain syncs the clock, refreshes the list of rejected rows and prunes old
+// [Once] results. A pruning failure does not stop delivery.
+func (r *relay) maintain(ctx context.Context) error {
+	if err := r.syncClock(ctx); err != nil {
 		return err
 	}
 	now := r.now()
-	if !r.begun {
-		// This may be the release that can execute what was set aside, unless nobody knows whether it was executed. New calls come first, and
-		// none of them waits because there are too many of the others for one statement.
+	if !r.requeued {
+		// This release may handle set-aside rows, so requeue those that certainly
+		// never ran, behind new rows. Give up on a timeout rather than stall delivery.
 		_, err := r.db.ExecContext(ctx, r.box.sql("UPDATE {box} SET due = ? WHERE due = ? AND tried = 0"), now.UnixMilli(), int64(never))
-		if r.begun = err == nil || ctx.Err() != nil; err != nil {
+		if r.requeued = err == nil || ctx.Err() != nil; err != nil {
 			return err
 		}
 	}
@@ -199,42 +196,42 @@ func (r *relay) chores(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	defer found.Close() //nolint:errcheck // Err has what it would say
+	defer found.Close() //nolint:errcheck // Err reports the error
 
-	var refused []string
+	var rejected []string
 	for found.Next() {
 		var id, task, reason string
 		var tries int
 		if err := found.Scan(&id, &task, &tries, &reason); err != nil {
 			return err
 		}
-		refused = append(refused, fmt.Sprintf(message.OutboxRejected,
+		rejected = append(rejected, fmt.Sprintf(message.OutboxRejected,
 			task, tries, reason, id))
 	}
 	if err := found.Err(); err != nil {
 		return err
 	}
 
-	more, err := r.forget(ctx, now.Add(-doneFor).UnixMilli())
+	more, err := r.pruneResults(ctx, now.Add(-resultRetention).UnixMilli())
 	if err != nil {
-		refused = append(refused, "the outbox cannot delete old results of Once: "+err.Error())
+		rejected = append(rejected, "the outbox cannot delete old results of Once: "+err.Error())
 	}
-	if r.next = time.Now(); !more {
-		r.next = r.next.Add(chores)
+	if r.nextMaintenance = time.Now(); !more {
+		r.nextMaintenance = r.nextMaintenance.Add(maintenanceInterval)
 	}
 	r.mu.Lock()
-	r.refused = refused
+	r.rejected = rejected
 	r.mu.Unlock()
 	return nil
 }
 
-// forget deletes some of what [Once] stored before a time, ms since 1970, and reports whether there is more. If there was no relay for a while
-// there may be millions of rows, for which no statement has the time.
-func (r *relay) forget(ctx context.Context, before int64) (more bool, err error) {
-	ctx, cancel := context.WithTimeout(ctx, answerTime/2)
+// pruneResults deletes one batch of [Once] results older than before (Unix
+// milliseconds) and reports whether more remain. Deleting all at once could time out.
+func (r *relay) pruneResults(ctx context.Context, before int64) (more bool, err error) {
+	ctx, cancel := context.WithTimeout(ctx, callTimeout/2)
 	defer cancel()
 	var last int64
-	err = r.db.QueryRowContext(ctx, r.box.sql("SELECT done FROM {box}_done WHERE done < ? ORDER BY done LIMIT 1 OFFSET ?"), before, doneMax).Scan(&last)
+	err = r.db.QueryRowContext(ctx, r.box.sql("SELECT done FROM {box}_done WHERE done < ? ORDER BY done LIMIT 1 OFFSET ?"), before, pruneBatch).Scan(&last)
 	switch {
 	case err == nil:
 		more, before = true, last+1
@@ -246,7 +243,7 @@ func (r *relay) forget(ctx context.Context, before int64) (more bool, err error)
 	return more && err == nil, err
 }
 
-// Keys of a log line.
+// Log attribute keys.
 const (
 	keyCalls = "calls"
 	keyError = "error"
@@ -254,38 +251,38 @@ const (
 	keyTask  = "task"
 )
 
-// note keeps why the relay cannot go on, and logs it once.
-func (r *relay) note(err error) {
-	trouble := ""
+// setStatus records a delivery error, logging only transitions.
+func (r *relay) setStatus(err error) {
+	stalled := ""
 	if err != nil {
-		trouble = fmt.Sprintf(message.OutboxStalled, err)
+		stalled = fmt.Sprintf(message.OutboxStalled, err)
 	}
 	r.mu.Lock()
-	before := r.trouble
-	r.trouble = trouble
+	before := r.stalled
+	r.stalled = stalled
 	r.mu.Unlock()
 
 	switch {
-	case trouble != "" && before == "":
-		r.log.Warn("outbox cannot hand calls over, and tries again each second", keyError, err)
-	case trouble == "" && before != "":
-		r.log.Warn("outbox hands calls over again")
+	case stalled != "" && before == "":
+		r.log.Warn("outbox delivery failed; retrying every second", keyError, err)
+	case stalled == "" && before != "":
+		r.log.Warn("outbox delivery recovered")
 	}
 }
 
-// reasons are for the health of the scheduler.
+// reasons returns the relay's health messages.
 func (r *relay) reasons() []string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.trouble == "" {
-		return r.refused
+	if r.stalled == "" {
+		return r.rejected
 	}
-	return append([]string{r.trouble}, r.refused...)
+	return append([]string{r.stalled}, r.rejected...)
 }
 
-// passing reports whether an error says nothing about the calls: the same ones may be taken a moment later. [scheduler.ErrOverloaded] may be
-// that of one queue or one tenant, and calls of others must not wait for it.
-func passing(err error) bool {
+// isUnavailable reports whether err concerns the scheduler rather than specific
+// calls. It excludes [scheduler.ErrOverloaded], which may affect only one queue or tenant.
+func isUnavailable(err error) bool {
 	for _, e := range []error{
 		scheduler.ErrOutcomeUnknown, scheduler.ErrNoLeader, scheduler.ErrStorage, scheduler.ErrClosed, scheduler.ErrParked,
 		context.DeadlineExceeded, context.Canceled,

@@ -12,30 +12,30 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A row is a call that the relay has taken.
+// A row is a call claimed by the relay.
 type row struct {
 	id    string
 	task  string
 	call  scheduler.Call
-	taken int64 // ms since 1970
-	tried int64 // when it was first, before that; 0: never
+	taken int64 // claim time in Unix milliseconds
+	tried int64 // time of the first earlier claim; 0 if none
 	tries int
-	err   error // why there is no run
+	err   error // why delivery failed
 }
 
-// So much is taken at a time, and less after an error. One entry of the log has room for 4 MiB.
+// Batch limits, chosen to fit a 4 MiB log entry.
 const (
 	maxRows  = 1000
 	maxBytes = 2 << 20
 )
 
-// never is when a relay may take a call that was set aside.
+// never is the due time of a row that was set aside.
 const never = math.MaxInt64
 
-// take takes the rows that are due, the oldest first. It first marks them as tried, on disk: whoever finds such a row later knows that there may be a
-// run of it.
-func (r *relay) take(ctx context.Context) ([]row, error) {
-	// Mostly there is nothing, which one cheap query tells.
+// claimRows claims due rows, oldest first. It durably marks them as tried, so that
+// later relays can tell that their runs may exist.
+func (r *relay) claimRows(ctx context.Context) ([]row, error) {
+	// The table is usually empty, so check before starting a transaction.
 	now := r.now()
 	found := 0
 	err := r.db.QueryRowContext(ctx, r.box.sql("SELECT count(*) FROM (SELECT id FROM {box} WHERE due <= ? LIMIT 1) AS waiting"), now.UnixMilli()).Scan(&found)
@@ -47,24 +47,24 @@ func (r *relay) take(ctx context.Context) ([]row, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer tx.Rollback() //nolint:errcheck // after Commit it says that the transaction is closed
+	defer tx.Rollback() //nolint:errcheck // returns ErrTxDone after Commit
 
 	rows, err := r.read(ctx, tx, now)
-	if err != nil || len(rows) == 0 { // another relay has them
+	if err != nil || len(rows) == 0 { // another relay claimed them
 		return nil, err
 	}
-	some, ids := among(rows)
-	args := append([]any{now.Add(takenFor).UnixMilli(), now.UnixMilli()}, ids...)
+	some, ids := idCondition(rows)
+	args := append([]any{now.Add(claimTimeout).UnixMilli(), now.UnixMilli()}, ids...)
 	if _, err := tx.ExecContext(ctx, r.box.sql("UPDATE {box} SET due = ?, tried = CASE WHEN tried = 0 THEN ? ELSE tried END WHERE "+some), args...); err != nil {
 		return nil, err
 	}
 	return rows, tx.Commit()
 }
 
-// read reads the rows that are due and that no other relay is taking. The inputs come after the choice: what a database has begun to send, it
-// sends to its end, and a thousand long inputs take longer than there is time.
+// read selects a batch and then loads its bodies. A single query would transfer all
+// 1,000 bodies even if only a few fit, and could time out.
 func (r *relay) read(ctx context.Context, tx querier, now time.Time) ([]row, error) {
-	rows, err := r.choose(ctx, tx, now)
+	rows, err := r.selectDue(ctx, tx, now)
 	if err != nil || len(rows) == 0 {
 		return nil, err
 	}
@@ -73,12 +73,12 @@ func (r *relay) read(ctx context.Context, tx querier, now time.Time) ([]row, err
 		at[rows[i].id] = &rows[i]
 	}
 
-	some, ids := among(rows)
+	some, ids := idCondition(rows)
 	found, err := tx.QueryContext(ctx, r.box.sql("SELECT id, body FROM {box} WHERE "+some), ids...)
 	if err != nil {
 		return nil, err
 	}
-	defer found.Close() //nolint:errcheck // Err has what it would say
+	defer found.Close() //nolint:errcheck // Err reports the error
 
 	for found.Next() {
 		var id string
@@ -87,20 +87,20 @@ func (r *relay) read(ctx context.Context, tx querier, now time.Time) ([]row, err
 			return nil, err
 		}
 		if row := at[id]; row != nil {
-			row.call, row.err = decode(body, &r.specs, since(row.tried))
+			row.call, row.err = decode(body, &r.specs, earliestDelivery(row.tried))
 		}
 	}
 	return rows, found.Err()
 }
 
-// choose locks rows that are due, and returns as many of them as are taken at a time, without their calls.
-func (r *relay) choose(ctx context.Context, tx querier, now time.Time) ([]row, error) {
+// selectDue locks due rows and returns one batch of them, without bodies.
+func (r *relay) selectDue(ctx context.Context, tx querier, now time.Time) ([]row, error) {
 	found, err := tx.QueryContext(ctx,
-		r.box.sql("SELECT id, task, length(body), tried, tries FROM {box} WHERE due <= ? ORDER BY due, id LIMIT ?")+r.box.unlocked(), now.UnixMilli(), r.most)
+		r.box.sql("SELECT id, task, length(body), tried, tries FROM {box} WHERE due <= ? ORDER BY due, id LIMIT ?")+r.box.lockClause(), now.UnixMilli(), r.batchSize)
 	if err != nil {
 		return nil, err
 	}
-	defer found.Close() //nolint:errcheck // Err has what it would say
+	defer found.Close() //nolint:errcheck // Err reports the error
 
 	var rows []row
 	for size := 0; size < maxBytes && found.Next(); {
@@ -114,29 +114,29 @@ func (r *relay) choose(ctx context.Context, tx querier, now time.Time) ([]row, e
 	return rows, found.Err()
 }
 
-// since returns the time of day, ns, since when there may be a run of a row that was tried at a time, ms. The database's clock may be ahead of
-// the scheduler's.
-func since(tried int64) int64 {
+// earliestDelivery converts a tried time to nanoseconds, allowing a minute of clock
+// skew between database and scheduler.
+func earliestDelivery(tried int64) int64 {
 	if tried == 0 {
 		return 0
 	}
 	return time.UnixMilli(tried).Add(-time.Minute).UnixNano()
 }
 
-// handOver asks for the runs of some rows, and deletes those that have one. It returns why the others have to wait.
-func (r *relay) handOver(ctx context.Context, rows []row) error {
-	asking, cancel := context.WithTimeout(ctx, answerTime)
+// deliver enqueues rows and records their outcomes.
+func (r *relay) deliver(ctx context.Context, rows []row) error {
+	enqueueCtx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	err := r.ask(asking, rows)
+	err := r.enqueue(enqueueCtx, rows)
 
-	settling, cancel := context.WithTimeout(ctx, answerTime)
+	settleCtx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	return errors.Join(err, r.settle(settling, rows))
+	return errors.Join(err, r.settle(settleCtx, rows))
 }
 
-// ask asks for the runs of some rows, in one call. If the scheduler refuses that for one of them, it is asked for each half. It is so side by side:
-// there may be a thousand calls whose unique keys are held, and each answer waits for the disk.
-func (r *relay) ask(ctx context.Context, rows []row) error {
+// enqueue submits rows as one batch, bisecting on rejection. The halves run
+// concurrently, because many rows may conflict and each call waits for a commit.
+func (r *relay) enqueue(ctx context.Context, rows []row) error {
 	calls := make([]scheduler.Call, 0, len(rows))
 	for i := range rows {
 		if rows[i].err == nil {
@@ -146,7 +146,7 @@ func (r *relay) ask(ctx context.Context, rows []row) error {
 	_, err := r.to.EnqueueMany(ctx, calls)
 	switch {
 	case err == nil:
-	case passing(err):
+	case isUnavailable(err):
 		for i := range rows {
 			rows[i].err = err
 		}
@@ -154,22 +154,22 @@ func (r *relay) ask(ctx context.Context, rows []row) error {
 	case len(rows) > 1:
 		half := len(rows) / 2
 		var first error
-		var asking sync.WaitGroup
-		asking.Go(func() { first = r.ask(ctx, rows[:half]) })
-		second := r.ask(ctx, rows[half:])
-		asking.Wait()
+		var wg sync.WaitGroup
+		wg.Go(func() { first = r.enqueue(ctx, rows[:half]) })
+		second := r.enqueue(ctx, rows[half:])
+		wg.Wait()
 		return errors.Join(first, second)
-	case errors.Is(err, scheduler.ErrConflict): // it has its run, or the one that holds its unique key does its work
+	case errors.Is(err, scheduler.ErrConflict): // already delivered, or deduplicated by its unique key
 	default:
 		rows[0].err = err
 	}
 	return nil
 }
 
-// settle writes down what became of the rows.
+// settle deletes delivered rows and reschedules the rest.
 func (r *relay) settle(ctx context.Context, rows []row) error {
 	var done, later, unsure []row
-	refused := make(map[refusal][]row)
+	rejected := make(map[rejection][]row)
 	now := r.now()
 	for _, row := range rows {
 		switch {
@@ -177,90 +177,90 @@ func (r *relay) settle(ctx context.Context, rows []row) error {
 			done = append(done, row)
 		case errors.Is(row.err, scheduler.ErrOutcomeUnknown):
 			unsure = append(unsure, row)
-		case passing(row.err):
+		case isUnavailable(row.err):
 			later = append(later, row)
 		default:
-			why := refusalOf(row, now)
-			refused[why] = append(refused[why], row)
+			rej := rejectionOf(row, now)
+			rejected[rej] = append(rejected[rej], row)
 		}
 	}
 
 	err := errors.Join(
-		r.change(ctx, "DELETE FROM {box} WHERE ", done),
-		r.change(ctx, "UPDATE {box} SET due = 0 WHERE ", unsure),
-		r.change(ctx, "UPDATE {box} SET due = 0, "+untried+" WHERE ", later, rows[0].taken),
+		r.execRows(ctx, "DELETE FROM {box} WHERE ", done),
+		r.execRows(ctx, "UPDATE {box} SET due = 0 WHERE ", unsure),
+		r.execRows(ctx, "UPDATE {box} SET due = 0, "+untried+" WHERE ", later, rows[0].taken),
 	)
-	for why, rows := range refused {
-		err = errors.Join(err, r.refuse(ctx, why, rows))
+	for rej, rows := range rejected {
+		err = errors.Join(err, r.reject(ctx, rej, rows))
 	}
 	return err
 }
 
-// untried takes back that a row was tried, if it was not before it was taken at that time: its scheduler is sure that there is no run.
+// untried clears the tried mark if this claim set it, for deliveries that certainly failed.
 const untried = "tried = CASE WHEN tried = ? THEN 0 ELSE tried END"
 
-// change executes a statement that ends in a condition for rows.
-func (r *relay) change(ctx context.Context, statement string, rows []row, args ...any) error {
+// execRows executes a statement that ends in WHERE on the given rows.
+func (r *relay) execRows(ctx context.Context, statement string, rows []row, args ...any) error {
 	if len(rows) == 0 {
 		return nil
 	}
-	some, ids := among(rows)
+	some, ids := idCondition(rows)
 	_, err := r.db.ExecContext(ctx, r.box.sql(statement+some), append(args, ids...)...)
 	return err
 }
 
 const (
 	maxTries  = 10
-	maxWait   = time.Minute // between two tries of a call that will be taken some time
+	maxWait   = time.Minute // maximum backoff for temporary rejections
 	maxReason = 1000        // bytes
 )
 
-// A refusal is what is written down of rows for which there is no run.
-type refusal struct {
-	due    int64 // when to try again, ms since 1970
+// A rejection is the retry state stored for a rejected row.
+type rejection struct {
+	due    int64 // next try in Unix milliseconds
 	tries  int
 	reason string
 }
 
-// refusalOf returns what to write down of a row. It is tried again after a second, then after twice as long each time: a task that is new may
-// get its handler in a minute, with the rest of a deployment. Only what time does not mend is set aside in the end. Anything else, such as a
-// full queue or a permission that is missing, would lose calls that somebody will take.
-func refusalOf(row row, now time.Time) refusal {
+// rejectionOf computes a row's next try, with exponential backoff from one second.
+// Even an unknown task is retried for a while, since a deploy may be adding its
+// handler. Temporary errors never set a row aside.
+func rejectionOf(row row, now time.Time) rejection {
 	reason := strings.ReplaceAll(row.err.Error(), "\x00", "")
 	reason = strings.ToValidUTF8(reason[:min(len(reason), maxReason)], "")
-	why := refusal{tries: row.tries + 1, reason: reason}
+	rej := rejection{tries: row.tries + 1, reason: reason}
 
 	wait := time.Second << min(row.tries, maxTries)
-	switch lasting := lasts(row.err); {
-	case errors.Is(row.err, scheduler.ErrNotFound), lasting && why.tries >= maxTries:
-		why.due = never
-	case lasting:
-		why.due = now.Add(wait).UnixMilli()
+	switch permanent := isPermanent(row.err); {
+	case errors.Is(row.err, scheduler.ErrNotFound), permanent && rej.tries >= maxTries:
+		rej.due = never
+	case permanent:
+		rej.due = now.Add(wait).UnixMilli()
 	default:
-		why.due = now.Add(min(wait, maxWait)).UnixMilli()
+		rej.due = now.Add(min(wait, maxWait)).UnixMilli()
 	}
-	return why
+	return rej
 }
 
-// lasts reports whether a call will be refused until somebody changes something. A row that a newer release has written is not such a call: in a
-// rolling upgrade the relay of another process can read it.
-func lasts(err error) bool {
+// isPermanent reports whether a rejection will persist without intervention. A
+// newer format is temporary: during a rolling upgrade, another relay can read it.
+func isPermanent(err error) bool {
 	return errors.Is(err, scheduler.ErrUnknownTask) || errors.Is(err, scheduler.ErrInvalid) || errors.Is(err, scheduler.ErrPayloadTooLarge) ||
 		errors.Is(err, store.ErrFormat) && !errors.Is(err, store.ErrNewer)
 }
 
-// refuse writes down why there is no run of some rows, and when to try again.
-func (r *relay) refuse(ctx context.Context, why refusal, rows []row) error {
+// reject logs and stores a rejection.
+func (r *relay) reject(ctx context.Context, rej rejection, rows []row) error {
 	first := rows[0]
 	switch {
-	case why.due == never:
-		r.log.Error("outbox sets calls aside: there are no runs of them",
+	case rej.due == never:
+		r.log.Error("outbox rows could not be enqueued and were set aside",
 			keyCalls, len(rows), keyRun, first.id, keyTask, first.task, keyError, first.err)
-	case why.tries == 1:
-		r.log.Warn("outbox has calls that are refused, and tries again",
+	case rej.tries == 1:
+		r.log.Warn("outbox rows rejected; retrying",
 			keyCalls, len(rows), keyRun, first.id, keyTask, first.task, keyError, first.err)
 	}
 
-	r.next = time.Time{} // Health is to know
-	return r.change(ctx, "UPDATE {box} SET due = ?, tries = ?, reason = ?, "+untried+" WHERE ", rows, why.due, why.tries, why.reason, first.taken)
+	r.nextMaintenance = time.Time{} // refresh the health messages
+	return r.execRows(ctx, "UPDATE {box} SET due = ?, tries = ?, reason = ?, "+untried+" WHERE ", rows, rej.due, rej.tries, rej.reason, first.taken)
 }

@@ -1,8 +1,8 @@
-// Command console measures what the console asks a busy node. First its database: pages of runs, filters that match nothing,
-// counts. Then a scheduler that has this database: the pages of the console, and what ten of them cost that stay open. Beside
-// the time it prints the processor time of each, which counts on a machine that has other work.
+// Command console measures the latency and CPU time of queries over a large
+// history, first on the database and then through the HTTP API, and the overhead of
+// ten open consoles.
 //
-//	go run ./console [-live n] [-ended n] [-repeat n] [-passes n] [-runs n] [-keep folder]
+//	go run ./console [-live n] [-ended n] [-repeat n] [-passes n] [-runs n] [-keep directory]
 package main
 
 import (
@@ -26,13 +26,13 @@ import (
 )
 
 var (
-	live   = flag.Int("live", 0, "runs that have not ended (default 1,000,000)")
-	ended  = flag.Int("ended", 0, "runs that have ended within a week (default 10,000,000)")
-	repeat = flag.Int("repeat", 0, "how often each question is asked (default 100)")
-	passes = flag.Int("passes", 9, "how often the cost of open consoles is measured, by turns with nobody looking")
-	runs   = flag.Int("runs", 0, "runs of each of these passes (default 1,000,000)")
-	rest   = flag.Duration("rest", 5*time.Second, "how long a node without work is looked at in each of them, after as long a pause")
-	keep   = flag.String("keep", "", "a folder where the node stays; if it is there already, no other is made, and only the console is measured")
+	live   = flag.Int("live", 0, "unfinished runs (default 1,000,000)")
+	ended  = flag.Int("ended", 0, "finished runs, spread over a week (default 10,000,000)")
+	repeat = flag.Int("repeat", 0, "repetitions of each query (default 100)")
+	passes = flag.Int("passes", 9, "pairs of passes with and without open consoles")
+	runs   = flag.Int("runs", 0, "runs per pass (default 1,000,000)")
+	rest   = flag.Duration("rest", 5*time.Second, "duration of each pass's idle measurement, and of the pause before it")
+	keep   = flag.String("keep", "", "keep the data in this directory; if it exists, reuse it and skip the database queries")
 )
 
 func main() { program.Main(run) }
@@ -58,12 +58,12 @@ func run(ctx context.Context, p *program.Program) error {
 		if err := pages(ctx, h); err != nil {
 			return err
 		}
-		return opened(ctx, p, s, h)
+		return openConsoles(ctx, p, s, h)
 	}, scheduler.WithHandler(light, func(context.Context, int) (int, error) { return 0, nil }),
 		scheduler.WithRetention(scheduler.Retention{MaxAge: 30 * 24 * time.Hour, MaxRuns: 100_000_000, MaxBytes: 1 << 40}))
 }
 
-// database fills a database, measures what questions to it take, and makes a node of it.
+// database generates a database, measures queries and converts it to a data directory.
 func database(ctx context.Context, p *program.Program, node string) error {
 	s, err := boltstore.Open(p.Dir, boltstore.Options{})
 	if err != nil {
@@ -80,31 +80,31 @@ func database(ctx context.Context, p *program.Program, node string) error {
 	return errors.Join(err, s.Close())
 }
 
-// report prints what the questions to the database take.
-func (w *week) report(ctx context.Context, s *boltstore.Store, began time.Time) error {
-	fmt.Printf("%d live and %d ended runs, %d MiB, written in %.0f s\n\n", *live, *ended, s.Stats().Bytes>>20, time.Since(began).Seconds())
+// report measures and prints the database queries.
+func (w *dataset) report(ctx context.Context, s *boltstore.Store, began time.Time) error {
+	fmt.Printf("%d unfinished and %d finished runs, %d MiB, written in %.0f s\n\n", *live, *ended, s.Stats().Bytes>>20, time.Since(began).Seconds())
 
-	fmt.Printf("%-44s %8s %8s %8s %10s %8s\n", "question", "p50 ms", "p99 ms", "max ms", "CPU ms", "runs")
-	for _, q := range w.questions() {
-		if err := q.ask(ctx, s); err != nil {
+	fmt.Printf("%-44s %8s %8s %8s %10s %8s\n", "query", "p50 ms", "p99 ms", "max ms", "CPU ms", "runs")
+	for _, q := range w.queries() {
+		if err := q.measure(ctx, s); err != nil {
 			return fmt.Errorf("%s: %w", q.name, err)
 		}
 	}
 	return nil
 }
 
-// A question is asked with another moment or page each time.
-type question struct {
+// A queryCase generates a fresh query for each repetition.
+type queryCase struct {
 	name  string
 	query func() *store.Query
 	count bool
 	by    store.Field
-	want  int64 // of the last answer; -1: whatever comes
+	want  int64 // expected result count; -1 skips the check
 }
 
 const page = 50
 
-func (q *question) ask(ctx context.Context, s *boltstore.Store) error {
+func (q *queryCase) measure(ctx context.Context, s *boltstore.Store) error {
 	times := make([]time.Duration, *repeat)
 	var got int64
 	before := conditions.CPU()
@@ -144,7 +144,7 @@ func (q *question) ask(ctx context.Context, s *boltstore.Store) error {
 	return nil
 }
 
-func (w *week) questions() []question {
+func (w *dataset) queries() []queryCase {
 	at := func(change func(q *store.Query)) func() *store.Query {
 		return func() *store.Query {
 			q := &store.Query{Wall: w.end.UnixNano(), Elapsed: w.end.UnixNano()}
@@ -153,7 +153,7 @@ func (w *week) questions() []question {
 		}
 	}
 	failed := store.StatesOf(store.Failed)
-	return []question{
+	return []queryCase{
 		{name: "newest page", query: at(func(*store.Query) {}), want: page},
 		{name: "any page", query: at(func(q *store.Query) { q.Before = w.id(w.rng.Int64N(int64(7 * 24 * time.Hour))) }), want: -1},
 		{name: "page of failed runs of a task", query: at(func(q *store.Query) {
@@ -175,7 +175,7 @@ func (w *week) questions() []question {
 	}
 }
 
-// What the runs have in common.
+// Shape of the generated data.
 const (
 	tasks     = 10
 	tenants   = 20
@@ -183,22 +183,22 @@ const (
 	perFlush  = 50_000
 )
 
-// A week is what a node has done.
-type week struct {
+// A dataset is a week of synthetic history.
+type dataset struct {
 	rng        *rand.Rand
 	begin, end time.Time
 	specs      []*store.Spec
-	segments   map[store.SegmentKey]*store.Segment // of the ended runs
+	segments   map[store.SegmentKey]*store.Segment // of finished runs
 	meta       store.Meta                          // of the last flush
 }
 
-func (w *week) id(after int64) store.RunID {
+func (w *dataset) id(after int64) store.RunID {
 	return store.NewRunID(w.begin.Add(time.Duration(after)), store.Entropy(uint16(w.rng.Uint32()), w.rng.Uint64()))
 }
 
-func fill(ctx context.Context, s *boltstore.Store) (*week, error) {
+func fill(ctx context.Context, s *boltstore.Store) (*dataset, error) {
 	end := time.Now().Truncate(time.Minute)
-	w := &week{rng: rand.New(rand.NewPCG(1, 2)), begin: end.Add(-7 * 24 * time.Hour), end: end, segments: make(map[store.SegmentKey]*store.Segment)}
+	w := &dataset{rng: rand.New(rand.NewPCG(1, 2)), begin: end.Add(-7 * 24 * time.Hour), end: end, segments: make(map[store.SegmentKey]*store.Segment)}
 
 	for i := range tasks * tenants {
 		w.specs = append(w.specs, &store.Spec{
@@ -207,7 +207,7 @@ func fill(ctx context.Context, s *boltstore.Store) (*week, error) {
 		})
 	}
 
-	flushes := (*ended+*live)/perFlush + 7*24 // the last ones are of a node that goes on: it counts an hour by each
+	flushes := (*ended+*live)/perFlush + 7*24 // each extra flush precomputes one hour's counts
 	for index, from := uint64(1), 0; index <= uint64(flushes)+1; index, from = index+1, from+perFlush {
 		if err := ctx.Err(); err != nil {
 			return nil, err
@@ -230,14 +230,14 @@ func fill(ctx context.Context, s *boltstore.Store) (*week, error) {
 	return w, nil
 }
 
-func (w *week) run(i int, id store.RunID) *store.Run {
+func (w *dataset) run(i int, id store.RunID) *store.Run {
 	at := id.Time().UnixNano()
 	return &store.Run{
 		ID: id, Spec: w.specs[w.rng.IntN(len(w.specs))], Input: fmt.Appendf(nil, `{"order":%d,"amount":%d}`, i, w.rng.IntN(1000)), Created: at, Due: at,
 	}
 }
 
-func (w *week) endedRun(i int) store.ChangedRun {
+func (w *dataset) endedRun(i int) store.ChangedRun {
 	r := w.run(i, w.id(int64(float64(i)/float64(*ended)*float64(7*24*time.Hour))))
 	r.State, r.Started, r.Attempt, r.Fence = store.Succeeded, r.Created+1e6, 1, uint64(i)
 	r.Finished = r.Started + int64(1e6*(1+w.rng.ExpFloat64()*50))
@@ -255,12 +255,12 @@ func (w *week) endedRun(i int) store.ChangedRun {
 		w.segments[key] = &store.Segment{Kind: key.Kind, Time: key.Time, Last: (int64(key.Time) + 1) * int64(time.Hour)}
 	}
 	w.segments[key].Rows++
-	w.segments[key].Bytes += 200 // about
+	w.segments[key].Bytes += 200 // estimate
 	return store.ChangedRun{ID: r.ID, Run: r, Final: true, Segment: key}
 }
 
-// liveRun returns a run of the last day: most are due, the others wait for their time.
-func (w *week) liveRun(i int) store.ChangedRun {
+// liveRun returns a pending run from the last day. Two thirds are due.
+func (w *dataset) liveRun(i int) store.ChangedRun {
 	r := w.run(i, w.id(int64(6*24*time.Hour)+int64(float64(i)/float64(*live)*float64(24*time.Hour))))
 	if i%3 == 0 {
 		r.Due = w.end.Add(time.Hour).UnixNano()

@@ -24,8 +24,8 @@ import (
 	"github.com/escapement-go/scheduler/store/boltstore"
 )
 
-// node makes the folder of a node out of the database, as a restored backup.
-func (w *week) node(p *program.Program, s *boltstore.Store, dir string) (err error) {
+// node creates a data directory by restoring a backup of the database.
+func (w *dataset) node(p *program.Program, s *boltstore.Store, dir string) (err error) {
 	members, err := cluster.Restored(filepath.Join(p.Dir, "members"), w.meta, "bench")
 	if err != nil {
 		return err
@@ -48,10 +48,9 @@ func (w *week) node(p *program.Program, s *boltstore.Store, dir string) (err err
 	return scheduler.Restore(dir, copied, "bench")
 }
 
-// pages measures what the pages of the console ask, without a network. The first answer may say that something is still being counted: it is
-// asked again until all is known.
+// pages measures the console's API requests in process.
 func pages(ctx context.Context, h http.Handler) error {
-	fmt.Printf("\n%-32s %8s %8s %8s %8s %8s %10s %8s\n", "path of the HTTP API", "first ms", "known ms", "p50 ms", "p99 ms", "max ms", "CPU ms", "bytes")
+	fmt.Printf("\n%-32s %8s %8s %8s %8s %8s %10s %8s\n", "path of the HTTP API", "first ms", "full ms", "p50 ms", "p99 ms", "max ms", "CPU ms", "bytes")
 	for _, path := range []string{
 		"overview", "pulse?minutes=60", "runs", "runs?state=failed", "runs?task=none", "runs/tally?by=state", "runs/tally?by=task", "tasks",
 		"causes", "queues", "schedules", "nodes",
@@ -64,11 +63,11 @@ func pages(ctx context.Context, h http.Handler) error {
 		}
 		for i := range times {
 			began := time.Now()
-			answer, _, err := get(ctx, h, path)
+			resp, _, err := get(ctx, h, path)
 			if err != nil {
 				return err
 			}
-			times[i], bytes = time.Since(began), len(answer)
+			times[i], bytes = time.Since(began), len(resp)
 		}
 		spent := conditions.CPU() - before
 		all := spread.Of(times)
@@ -78,7 +77,7 @@ func pages(ctx context.Context, h http.Handler) error {
 	return nil
 }
 
-// firstOf returns how long the first answer takes, and how long it is until one has all.
+// firstOf returns the times to the first response and the first complete one.
 func firstOf(ctx context.Context, h http.Handler, path string) (first, known time.Duration, err error) {
 	for began := time.Now(); ; {
 		_, whole, err := get(ctx, h, path)
@@ -94,18 +93,18 @@ func firstOf(ctx context.Context, h http.Handler, path string) (first, known tim
 	}
 }
 
-// get returns an answer, and whether it is whole.
+// get returns a response body and whether its counts are complete.
 func get(ctx context.Context, h http.Handler, path string) (text string, whole bool, err error) {
 	r := httptest.NewRequestWithContext(ctx, http.MethodGet, "http://localhost/api/v1/"+path, nil)
 	r.RemoteAddr = "127.0.0.1:1"
-	answer := httptest.NewRecorder()
-	h.ServeHTTP(answer, r)
-	text = answer.Body.String()
+	resp := httptest.NewRecorder()
+	h.ServeHTTP(resp, r)
+	text = resp.Body.String()
 	switch {
-	case answer.Code == http.StatusServiceUnavailable && strings.Contains(text, "problem:slow"):
+	case resp.Code == http.StatusServiceUnavailable && strings.Contains(text, "problem:slow"):
 		return text, false, nil
-	case answer.Code != http.StatusOK:
-		return "", false, fmt.Errorf("GET %s: %d %s", path, answer.Code, text)
+	case resp.Code != http.StatusOK:
+		return "", false, fmt.Errorf("GET %s: %d %s", path, resp.Code, text)
 	}
 	return text, !strings.Contains(text, `"counting":true`), nil
 }
@@ -115,8 +114,8 @@ const consoles = 10
 // light is a task that costs nearly nothing.
 var light = scheduler.NewTask[int, int]("bench.light")
 
-// opened measures what runs cost while nobody looks and while ten consoles show the overview, by turns.
-func opened(ctx context.Context, p *program.Program, s *scheduler.Scheduler, h http.Handler) error {
+// openConsoles alternates passes with zero and ten open overview pages.
+func openConsoles(ctx context.Context, p *program.Program, s *scheduler.Scheduler, h http.Handler) error {
 	server := httptest.NewServer(h)
 	defer server.Close()
 	var alone, watched [3][]float64 // see load
@@ -126,10 +125,10 @@ func opened(ctx context.Context, p *program.Program, s *scheduler.Scheduler, h h
 			return err
 		}
 
-		looking, stop := context.WithCancel(ctx)
+		pollCtx, stop := context.WithCancel(ctx)
 		var all sync.WaitGroup
 		for range consoles {
-			all.Go(func() { look(looking, server.URL) })
+			all.Go(func() { pollOverview(pollCtx, server.URL) })
 		}
 		err := load(ctx, p, s, &watched)
 		stop()
@@ -139,17 +138,17 @@ func opened(ctx context.Context, p *program.Program, s *scheduler.Scheduler, h h
 		}
 	}
 
-	for i, what := range []string{"µs of CPU a run", "runs a second", "cores of a node without work"} {
+	for i, what := range []string{"µs CPU per run", "runs/s", "cores used when idle"} {
 		a, w := slices.Sorted(slices.Values(alone[i])), slices.Sorted(slices.Values(watched[i]))
-		fmt.Printf("\n%s: %.3f with nobody looking (%.3f to %.3f), %.3f with %d open consoles (%.3f to %.3f)", what,
+		fmt.Printf("\n%s: %.3f with no console (%.3f to %.3f), %.3f with %d open consoles (%.3f to %.3f)", what,
 			spread.Median(a), a[0], a[len(a)-1], spread.Median(w), consoles, w[0], w[len(w)-1])
 	}
 	fmt.Println()
 	return nil
 }
 
-// load measures what light runs cost, how fast they are, and then the node without them. There are as many as keep it busy for some ten seconds:
-// what is asked for once by a console that opens is to count for little.
+// load measures CPU per run, throughput and idle CPU. It runs long enough to
+// amortize a console's initial requests.
 func load(ctx context.Context, p *program.Program, s *scheduler.Scheduler, to *[3][]float64) error {
 	const perCall = 1000
 	before, began := conditions.CPU(), time.Now()
@@ -170,7 +169,7 @@ func load(ctx context.Context, p *program.Program, s *scheduler.Scheduler, to *[
 	to[1] = append(to[1], float64(*runs)/time.Since(began).Seconds())
 
 	pause := program.Pick(p, *rest, 100*time.Millisecond)
-	if err := program.Pause(ctx, pause); err != nil { // what is left to write
+	if err := program.Pause(ctx, pause); err != nil { // let flushes finish
 		return err
 	}
 	before, began = conditions.CPU(), time.Now()
@@ -181,18 +180,18 @@ func load(ctx context.Context, p *program.Program, s *scheduler.Scheduler, to *[
 	return nil
 }
 
-// look does what the overview of an open console does: it asks again when the stream of events says that something has
-// changed, once a second at most.
-func look(ctx context.Context, url string) {
+// pollOverview simulates the overview page, which refetches on change events at
+// most once per second.
+func pollOverview(ctx context.Context, url string) {
 	changed := make(chan struct{}, 1)
 	var stream sync.WaitGroup
 	stream.Go(func() {
-		answer, err := ask(ctx, url+"/api/v1/events?topics=health")
+		resp, err := fetch(ctx, url+"/api/v1/events?topics=health")
 		if err != nil {
 			return
 		}
-		defer answer.Close()
-		for lines := bufio.NewScanner(answer); lines.Scan(); {
+		defer resp.Close()
+		for lines := bufio.NewScanner(resp); lines.Scan(); {
 			if strings.HasPrefix(lines.Text(), "event: change") {
 				select {
 				case changed <- struct{}{}:
@@ -208,9 +207,9 @@ func look(ctx context.Context, url string) {
 	show := []string{"overview", "pulse?minutes=60"}
 	for ctx.Err() == nil {
 		for _, path := range show {
-			if answer, err := ask(ctx, url+"/api/v1/"+path); err == nil {
-				_, _ = io.Copy(io.Discard, answer)
-				answer.Close()
+			if resp, err := fetch(ctx, url+"/api/v1/"+path); err == nil {
+				_, _ = io.Copy(io.Discard, resp)
+				resp.Close()
 			}
 		}
 		if program.Pause(ctx, time.Second) != nil {
@@ -226,14 +225,14 @@ func look(ctx context.Context, url string) {
 	}
 }
 
-func ask(ctx context.Context, url string) (io.ReadCloser, error) {
+func fetch(ctx context.Context, url string) (io.ReadCloser, error) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
 		return nil, err
 	}
-	answer, err := http.DefaultClient.Do(r)
+	resp, err := http.DefaultClient.Do(r)
 	if err != nil {
 		return nil, err
 	}
-	return answer.Body, nil
+	return resp.Body, nil
 }

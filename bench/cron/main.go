@@ -1,5 +1,5 @@
-// Command cron measures reading cron expressions and finding their next firing, beside robfig/cron, gronx and cronexpr in
-// the same run.
+// Command cron compares cron parsing and next-tick computation with robfig/cron,
+// gronx and cronexpr.
 //
 //	go run ./cron
 package main
@@ -18,12 +18,13 @@ import (
 	"github.com/escapement-go/scheduler/engine/cron"
 )
 
-// exprs are common expressions, and two that are far to the next firing. All are in UTC: not every library knows zones.
+// exprs has common expressions and two sparse ones. All use UTC, since not every
+// library supports time zones.
 var exprs = []string{
 	"* * * * *", "*/15 9-17 * * 1-5", "0 9 * * 1-5", "30 2 * * *", "0 0 1 * *", "5,20,35,50 0,6,12,18 1,15 * *", "0 0 29 2 *", "0 0 13 * 5",
 }
 
-// A library reads an expression and gives what finds its next firing.
+// A library adapts one cron implementation.
 type library struct {
 	name  string
 	parse func(string) (next func(time.Time) time.Time, err error)
@@ -51,10 +52,10 @@ var libraries = []library{
 		}
 		return e.Next, nil
 	}},
-	// gronx has no parsed form: its next firing is found from the text, and its parsing is its check.
+	// gronx has no parsed form, so "parse" validates and "next" reparses.
 	{"gronx", func(s string) (func(time.Time) time.Time, error) {
 		if !gronx.IsValid(s) {
-			return nil, fmt.Errorf("gronx refuses %q", s)
+			return nil, fmt.Errorf("gronx rejects %q", s)
 		}
 		return func(after time.Time) time.Time {
 			t, err := gronx.NextTickAfter(s, after, false)
@@ -72,7 +73,7 @@ func run(ctx context.Context, p *program.Program) error {
 	rounds, share := program.Pick(p, 9, 3), program.Pick(p, 20*time.Millisecond, time.Millisecond)
 	from := time.Date(2024, 5, 1, 10, 7, 30, 0, time.UTC)
 
-	fmt.Printf("\nmedian of %d rounds, ns an operation\n\n%-34s", rounds, "")
+	fmt.Printf("\nmedian of %d rounds, ns/op\n\n%-34s", rounds, "")
 	for _, l := range libraries {
 		fmt.Printf("%22s", l.name)
 	}
@@ -108,7 +109,7 @@ func run(ctx context.Context, p *program.Program) error {
 	return nil
 }
 
-// measure returns the median of rounds, each about as long as share, in ns a call of f.
+// measure returns f's median ns/op over rounds that each last about share.
 func measure(rounds int, share time.Duration, f func()) int64 {
 	n, took := 1, time.Duration(0)
 	for ; took < share && n < 1<<24; n *= 2 {

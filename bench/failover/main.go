@@ -1,7 +1,7 @@
 //go:build unix
 
-// Command failover measures how long no tick starts after the leader of three nodes is killed, and after it is stopped in
-// good order: three processes on the loopback, each with a folder and fsync, with the default timers.
+// Command failover measures the gap in ticks after the leader is killed or stopped
+// gracefully. It runs three durable nodes as separate processes on loopback.
 //
 //	go run ./failover [-rounds n] [-stops n] [-interval d] [-overlap skip|allow] [-heartbeat d] [-v]
 package main
@@ -28,12 +28,12 @@ import (
 )
 
 var (
-	rounds    = flag.Int("rounds", 20, "how often the leader is killed")
-	stops     = flag.Int("stops", 5, "how often it is stopped in good order")
-	interval  = flag.Duration("interval", 20*time.Millisecond, "between ticks")
-	overlap   = flag.String("overlap", "allow", "of the schedule: allow; or skip, and ticks wait for a run that died with the leader")
-	heartbeat = flag.Duration("heartbeat", 0, "raft's heartbeat and election timeout, the lease being 4/5 of it; 0: the defaults")
-	verbose   = flag.Bool("v", false, "print each round, and the nodes' logs of the slowest")
+	rounds    = flag.Int("rounds", 20, "number of leader kills")
+	stops     = flag.Int("stops", 5, "number of graceful leader stops")
+	interval  = flag.Duration("interval", 20*time.Millisecond, "tick interval")
+	overlap   = flag.String("overlap", "allow", "overlap policy: allow, or skip to wait for the dead leader's run")
+	heartbeat = flag.Duration("heartbeat", 0, "Raft heartbeat and election timeout; the lease is 4/5 of it (0: defaults)")
+	verbose   = flag.Bool("v", false, "print each round")
 )
 
 func main() {
@@ -41,23 +41,23 @@ func main() {
 	program.Main(run)
 }
 
-// extra is what a node is told beyond its place in the cluster.
-type extra struct {
+// nodeConfig holds a child's benchmark settings.
+type nodeConfig struct {
 	Interval, Heartbeat time.Duration
 	Skip                bool
 }
 
-// A word is what a node says: one of its fields.
-type word struct {
-	Started bool   `json:",omitempty"` // the scheduler
-	Leader  string `json:",omitempty"` // whom it sees lead, itself included; "none"
-	Ran     int64  `json:",omitempty"` // ns wall, when a tick's handler began
-	Tick    int64  `json:",omitempty"` // its nominal time
-	Ledger  *tally `json:",omitempty"`
+// A nodeEvent is a message from a child process.
+type nodeEvent struct {
+	Started bool           `json:",omitempty"` // the scheduler is ready
+	Leader  string         `json:",omitempty"` // observed leader, or "none"
+	Ran     int64          `json:",omitempty"` // handler start in Unix nanoseconds
+	Tick    int64          `json:",omitempty"` // its nominal time
+	Ledger  *ledgerSummary `json:",omitempty"`
 }
 
-// A tally is what the ledger says.
-type tally struct {
+// A ledgerSummary counts tick outcomes.
+type ledgerSummary struct {
 	Ticks, Merged, Skipped, Other, Gaps int
 	Ran                                 []int64 // nominal times
 }
@@ -66,16 +66,16 @@ const schedule = "beat"
 
 var beat = scheduler.NewJob[int]("beat")
 
-// node is the role of the children.
+// node is the entry point of a child process.
 func node(c *harness.Child) error {
 	var a harness.NodeArgs
-	var e extra
+	var e nodeConfig
 	if err := errors.Join(c.Parse(&a), json.Unmarshal(a.Extra, &e)); err != nil {
 		return err
 	}
 
-	several := a.Config()
-	several.Heartbeat, several.Election, several.Lease = e.Heartbeat, e.Heartbeat, e.Heartbeat*4/5
+	cfg := a.Config()
+	cfg.Heartbeat, cfg.Election, cfg.Lease = e.Heartbeat, e.Heartbeat, e.Heartbeat*4/5
 	policy := scheduler.OverlapAllow
 	if e.Skip {
 		policy = scheduler.OverlapSkip
@@ -83,10 +83,10 @@ func node(c *harness.Child) error {
 
 	s, err := scheduler.New(
 		scheduler.WithDataDir(a.Dir),
-		scheduler.WithCluster(several),
+		scheduler.WithCluster(cfg),
 		scheduler.WithLogger(slog.New(slog.NewTextHandler(os.Stderr, nil))),
 		scheduler.WithFunc(beat, func(ctx context.Context, _ int) error {
-			c.Report(word{Ran: time.Now().UnixNano(), Tick: scheduler.Current(ctx).ScheduledAt().UnixNano()})
+			c.Report(nodeEvent{Ran: time.Now().UnixNano(), Tick: scheduler.Current(ctx).ScheduledAt().UnixNano()})
 			return nil
 		}),
 		scheduler.WithSchedule(schedule, scheduler.Every(e.Interval), beat.With(0), scheduler.Overlap(policy)),
@@ -99,8 +99,8 @@ func node(c *harness.Child) error {
 	if err := s.Start(ctx); err != nil {
 		return err
 	}
-	c.Report(word{Started: true})
-	go watch(ctx, s, c) // ends with the process
+	c.Report(nodeEvent{Started: true})
+	go watch(ctx, s, c) // exits with the process
 
 	for order := ""; c.Receive(&order); {
 		switch order {
@@ -109,31 +109,31 @@ func node(c *harness.Child) error {
 			if err != nil {
 				return err
 			}
-			c.Report(word{Ledger: &t})
+			c.Report(nodeEvent{Ledger: &t})
 		case "stop":
 			return s.Shutdown(ctx)
 		}
 	}
-	return nil // and is killed so
+	return nil // exit without a graceful shutdown
 }
 
-// watch tells who leads, whenever that changes.
+// watch reports leader changes.
 func watch(ctx context.Context, s *scheduler.Scheduler, c *harness.Child) {
 	for seen := "?"; ; time.Sleep(5 * time.Millisecond) {
 		h := s.Health(ctx)
 		leader := h.Leader
 		if h.Role != "leader" && leader == h.Node || leader == "" {
-			leader = "none" // elected, and does not lead yet
+			leader = "none" // not leading yet
 		}
 		if leader != seen {
 			seen = leader
-			c.Report(word{Leader: leader})
+			c.Report(nodeEvent{Leader: leader})
 		}
 	}
 }
 
 // count reads the ledger; a gap is a tick without an outcome, or one with two.
-func count(ctx context.Context, s *scheduler.Scheduler) (t tally, err error) {
+func count(ctx context.Context, s *scheduler.Scheduler) (t ledgerSummary, err error) {
 	var last time.Time
 	for tick, err := range s.Ticks(scheduler.Linearizable(ctx), schedule, time.Time{}, time.Unix(0, math.MaxInt64)) {
 		if err != nil {
@@ -158,28 +158,28 @@ func count(ctx context.Context, s *scheduler.Scheduler) (t tally, err error) {
 	return t, nil
 }
 
-// A start is a tick whose handler began.
-type start struct {
+// A tickStart records a handler invocation.
+type tickStart struct {
 	node string
 	at   time.Time
 	tick int64
 }
 
-// A trial is the cluster under test, and what was heard of it.
-type trial struct {
+// A testCluster is the cluster under test and the events received from it.
+type testCluster struct {
 	*harness.Nodes
 	ids []string
 
 	mu      sync.Mutex // guards all below
 	started map[string]bool
 	leader  map[string]string // as each node sees it
-	starts  []start
-	ran     map[int64]int // how often each tick's handler began
-	ledger  *tally
+	starts  []tickStart
+	ran     map[int64]int // handler invocations per tick
+	ledger  *ledgerSummary
 }
 
-func (t *trial) hear(id string, _ int, line []byte) {
-	var w word
+func (t *testCluster) handleEvent(id string, _ int, line []byte) {
+	var w nodeEvent
 	if json.Unmarshal(line, &w) != nil {
 		return
 	}
@@ -191,19 +191,19 @@ func (t *trial) hear(id string, _ int, line []byte) {
 	case w.Leader != "":
 		t.leader[id] = w.Leader
 	case w.Ran != 0:
-		t.starts = append(t.starts, start{id, time.Unix(0, w.Ran), w.Tick})
+		t.starts = append(t.starts, tickStart{id, time.Unix(0, w.Ran), w.Tick})
 		t.ran[w.Tick]++
 	case w.Ledger != nil:
 		t.ledger = w.Ledger
 	}
 }
 
-// patience is how long something that must happen may take.
-const patience = 60 * time.Second
+// awaitTimeout only detects hangs.
+const awaitTimeout = 60 * time.Second
 
-// await returns once is, called with what was heard, is true.
-func (t *trial) await(ctx context.Context, what string, is func() bool) error {
-	for end := time.Now().Add(patience); ; {
+// await polls a condition with t.mu held.
+func (t *testCluster) await(ctx context.Context, what string, is func() bool) error {
+	for end := time.Now().Add(awaitTimeout); ; {
 		t.mu.Lock()
 		ok := is()
 		t.mu.Unlock()
@@ -214,7 +214,7 @@ func (t *trial) await(ctx context.Context, what string, is func() bool) error {
 			for _, id := range t.ids {
 				fmt.Fprintf(os.Stderr, "node %s:\n%s\n", id, t.Process(id).Log())
 			}
-			return fmt.Errorf("%s: it takes longer than %v", what, patience)
+			return fmt.Errorf("waiting for %s: timed out after %v", what, awaitTimeout)
 		}
 		if err := program.Pause(ctx, 5*time.Millisecond); err != nil {
 			return err
@@ -223,7 +223,7 @@ func (t *trial) await(ctx context.Context, what string, is func() bool) error {
 }
 
 // steady waits until all nodes run and follow one leader, and returns it.
-func (t *trial) steady(ctx context.Context) (leader string, err error) {
+func (t *testCluster) steady(ctx context.Context) (leader string, err error) {
 	err = t.await(ctx, "a cluster of three", func() bool {
 		leader = t.leader[t.ids[0]]
 		for _, id := range t.ids {
@@ -236,7 +236,7 @@ func (t *trial) steady(ctx context.Context) (leader string, err error) {
 	return leader, err
 }
 
-func (t *trial) start(id string) error {
+func (t *testCluster) start(id string) error {
 	t.mu.Lock()
 	t.started[id] = false
 	t.mu.Unlock()
@@ -246,9 +246,9 @@ func (t *trial) start(id string) error {
 
 func run(ctx context.Context, p *program.Program) error {
 	n, m := program.Pick(p, *rounds, 2), program.Pick(p, *stops, 1)
-	t := &trial{ids: []string{"a", "b", "c"}, started: make(map[string]bool), leader: make(map[string]string), ran: make(map[int64]int)}
+	t := &testCluster{ids: []string{"a", "b", "c"}, started: make(map[string]bool), leader: make(map[string]string), ran: make(map[int64]int)}
 	var err error
-	t.Nodes, err = harness.NewNodes(p.Dir, "node", extra{*interval, *heartbeat, *overlap == "skip"}, t.hear, t.ids...)
+	t.Nodes, err = harness.NewNodes(p.Dir, "node", nodeConfig{*interval, *heartbeat, *overlap == "skip"}, t.handleEvent, t.ids...)
 	if err != nil {
 		return err
 	}
@@ -274,18 +274,18 @@ func run(ctx context.Context, p *program.Program) error {
 	}
 
 	fmt.Printf("kill -9 of the leader, until the next tick starts on a survivor: %v\n", spread.Of(kills))
-	fmt.Printf("the leader stops in good order, longest time between two starts: %v\n", spread.Of(stopped))
-	return t.judge(ctx)
+	fmt.Printf("graceful leader stop, longest gap between starts: %v\n", spread.Of(stopped))
+	return t.verify(ctx)
 }
 
-// round ends the leader, measures, and starts it again.
-func (t *trial) round(ctx context.Context, gracefully bool) (gap time.Duration, err error) {
+// round stops the leader, measures the gap and restarts it.
+func (t *testCluster) round(ctx context.Context, gracefully bool) (gap time.Duration, err error) {
 	leader, err := t.steady(ctx)
 	if err != nil {
 		return 0, err
 	}
 
-	// Long enough for every timer of raft to be at any point of its course.
+	// Randomize the phase of the Raft timers.
 	if err := program.Pause(ctx, time.Second+time.Duration(rand.Int64N(int64(time.Second)))); err != nil {
 		return 0, err
 	}
@@ -304,7 +304,7 @@ func (t *trial) round(ctx context.Context, gracefully bool) (gap time.Duration, 
 		return 0, err
 	}
 
-	// What was leased before still starts; the pause comes after that. It is over once ticks have started for a second.
+	// Prefetched ticks start before the gap, so wait for a second of ticks after it.
 	err = t.await(ctx, "the next tick", func() bool {
 		gap = t.pause(leader, ended, gracefully)
 		return gap != 0
@@ -326,9 +326,9 @@ func (t *trial) round(ctx context.Context, gracefully bool) (gap time.Duration, 
 	return gap, t.start(leader)
 }
 
-// pause returns the longest time without a start, and from when on it counts: from the kill; or, of a leader that stops in
-// good order, from the start before. 0: it is too early to know.
-func (t *trial) pause(leader string, ended time.Time, gracefully bool) (longest time.Duration) {
+// pause returns the longest gap between starts or, after a kill, the time from the
+// kill to the end of that gap. It returns 0 until enough ticks have started.
+func (t *testCluster) pause(leader string, ended time.Time, gracefully bool) (longest time.Duration) {
 	var at []time.Time
 	for _, s := range t.starts {
 		if s.at.After(ended) && (gracefully || s.node != leader) {
@@ -352,8 +352,8 @@ func (t *trial) pause(leader string, ended time.Time, gracefully bool) (longest 
 	return until.Sub(ended)
 }
 
-// judge compares what ran with the ledger.
-func (t *trial) judge(ctx context.Context) error {
+// verify compares handler invocations with the ledger.
+func (t *testCluster) verify(ctx context.Context) error {
 	if _, err := t.steady(ctx); err != nil {
 		return err
 	}
@@ -379,7 +379,7 @@ func (t *trial) judge(ctx context.Context) error {
 		}
 	}
 
-	fmt.Printf("%d ticks: %d ran, %d merged, %d skipped, %d otherwise; handlers began %d, %d of them twice (their worker was killed)\n",
+	fmt.Printf("%d ticks: %d ran, %d merged, %d skipped, %d other; %d handlers started, %d repeated after a kill\n",
 		l.Ticks, len(l.Ran), l.Merged, l.Skipped, l.Other, len(t.ran), twice)
 	if l.Gaps > 0 {
 		return fmt.Errorf("%d ticks have no outcome or two", l.Gaps)

@@ -1,5 +1,5 @@
-// Command graphs measures what it takes to keep a graph without cycles in order while edges come one by one. Beside it, in the
-// same run: to order the whole graph again, and what gonum takes to see whether an edge would close a cycle.
+// Command graphs measures incremental topological ordering, compared with a full
+// sort and with gonum's cycle check.
 //
 //	go run ./graphs
 package main
@@ -21,10 +21,10 @@ import (
 
 func main() { program.Main(run) }
 
-// An edge leads from one node to another, by their numbers.
+// An edge is a pair of node numbers.
 type edge [2]int64
 
-// random returns the edges of a graph without cycles, in a random order.
+// random returns the shuffled edges of a random DAG.
 func random(nodes, edges int) []edge {
 	rnd := rand.New(rand.NewPCG(1, 2))
 	numbers := rnd.Perm(nodes)
@@ -70,14 +70,14 @@ func run(ctx context.Context, p *program.Program) error {
 	if err != nil {
 		return err
 	}
-	fmt.Printf("%d edges between %d nodes, one after the other\n", edges, nodes)
+	fmt.Printf("%d edges inserted among %d nodes\n", edges, nodes)
 	fmt.Printf("  dag, Connect:         mean %6.2f µs, p99 %6.2f µs (targets 2 and 25)\n", mean(own), micros(spread.Of(own).At(99)))
 	fmt.Printf("  gonum, PathExistsIn:  mean %6.2f µs, p99 %6.2f µs, of the last %d\n", mean(other), micros(spread.Of(other).At(99)), len(other))
-	fmt.Printf("  the whole graph again: %.1f ms\n", float64(whole)/1e6)
+	fmt.Printf("  full sort: %.1f ms\n", float64(whole)/1e6)
 	return nil
 }
 
-// gonum adds the edges to a graph of gonum's, and asks before each of the last ones whether it would close a cycle.
+// gonum builds the graph with gonum, timing a cycle check for the last edges.
 func gonum(ctx context.Context, all []edge, last int) ([]time.Duration, error) {
 	g := simple.NewDirectedGraph()
 	took := make([]time.Duration, 0, last)

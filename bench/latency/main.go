@@ -1,5 +1,5 @@
-// Command latency measures how long a single call takes on an idle durable node, beside one append to the raw Raft log of
-// equal bytes, and how long it is from a call until its handler starts.
+// Command latency measures Enqueue latency on an idle node, compared with a raw
+// Raft log append, and the time from enqueue to handler start.
 //
 //	go run ./latency [-n calls] [-rate runs/s] [-d time]
 package main
@@ -24,9 +24,9 @@ import (
 
 var (
 	number = flag.Int("n", 0, "single calls on an idle node (default 500)")
-	gap    = flag.Duration("gap", 5*time.Millisecond, "pause before each of them, in which the last run ends")
-	rate   = flag.Int("rate", 100, "runs a second while starts are measured")
-	length = flag.Duration("d", 0, "for how long (default 10s)")
+	gap    = flag.Duration("gap", 5*time.Millisecond, "pause before each call, so that the previous run finishes")
+	rate   = flag.Int("rate", 100, "runs per second when measuring starts")
+	length = flag.Duration("d", 0, "duration of the start measurement (default 10s)")
 )
 
 // A ping is 256 bytes as JSON.
@@ -40,19 +40,19 @@ var (
 	pad  = strings.Repeat("x", 240)
 )
 
-// starts are when handlers started, by number.
-type starts struct {
+// startRecorder records handler start times by run number.
+type startRecorder struct {
 	mu sync.Mutex // guards at
 	at []time.Time
 }
 
-func (s *starts) reset(n int) {
+func (s *startRecorder) reset(n int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.at = make([]time.Time, n)
 }
 
-func (s *starts) started(_ context.Context, in ping) error {
+func (s *startRecorder) started(_ context.Context, in ping) error {
 	now := time.Now()
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -65,7 +65,7 @@ func (s *starts) started(_ context.Context, in ping) error {
 func main() { program.Main(run) }
 
 func run(ctx context.Context, p *program.Program) error {
-	dir, err := p.Folder("raw")
+	dir, err := p.TempDir("raw")
 	if err != nil {
 		return err
 	}
@@ -75,7 +75,7 @@ func run(ctx context.Context, p *program.Program) error {
 		return err
 	}
 	defer raw.Close()
-	m, began := meter.New(meter.EntryBytes), new(starts)
+	m, began := meter.New(meter.EntryBytes), new(startRecorder)
 	return p.Node(ctx, func(s *scheduler.Scheduler) error {
 		if err := idle(ctx, p, s, raw, m); err != nil {
 			return err
@@ -84,7 +84,7 @@ func run(ctx context.Context, p *program.Program) error {
 	}, scheduler.WithFunc(task, began.started), scheduler.WithMeterProvider(m))
 }
 
-// idle makes calls one at a time, each followed by an append to the raw log: both meet the same moods of the disk.
+// idle alternates calls with raw log appends, so both see the same disk conditions.
 func idle(ctx context.Context, p *program.Program, s *scheduler.Scheduler, raw *rawlog.Log, m *meter.Meter) error {
 	n := *number
 	if n == 0 {
@@ -107,7 +107,7 @@ func idle(ctx context.Context, p *program.Program, s *scheduler.Scheduler, raw *
 		}
 		call := time.Since(began)
 
-		if i == warm-1 { // the largest entry is the one with the input; the meter has it soon
+		if i == warm-1 { // the largest entry holds the input; metrics arrive asynchronously
 			if err := program.Pause(ctx, 200*time.Millisecond); err != nil {
 				return err
 			}
@@ -135,8 +135,9 @@ func idle(ctx context.Context, p *program.Program, s *scheduler.Scheduler, raw *
 	return nil
 }
 
-// paced makes calls at a steady rate, from goroutines of their own so that a slow one does not hold up the next.
-func paced(ctx context.Context, p *program.Program, s *scheduler.Scheduler, handlers *starts) error {
+// paced enqueues at a steady rate, with one goroutine per call to avoid coordinated
+// omission.
+func paced(ctx context.Context, p *program.Program, s *scheduler.Scheduler, handlers *startRecorder) error {
 	d := *length
 	if d == 0 {
 		d = program.Pick(p, 10*time.Second, time.Second)
@@ -145,7 +146,7 @@ func paced(ctx context.Context, p *program.Program, s *scheduler.Scheduler, hand
 	n := int(d.Seconds() * float64(*rate))
 	handlers.reset(n)
 	called, returned := make([]time.Time, n), make([]time.Time, n)
-	faults := make([]error, n)
+	errs := make([]error, n)
 	var wg sync.WaitGroup
 
 	watch := conditions.Begin()
@@ -156,7 +157,7 @@ func paced(ctx context.Context, p *program.Program, s *scheduler.Scheduler, hand
 		}
 		wg.Go(func() {
 			called[i] = time.Now()
-			_, faults[i] = task.Enqueue(ctx, s, ping{i, pad})
+			_, errs[i] = task.Enqueue(ctx, s, ping{i, pad})
 			returned[i] = time.Now()
 		})
 	}
@@ -170,11 +171,11 @@ func paced(ctx context.Context, p *program.Program, s *scheduler.Scheduler, hand
 	defer handlers.mu.Unlock()
 	var toStart, toReturn []time.Duration
 	for i, at := range handlers.at {
-		if faults[i] != nil {
-			return faults[i]
+		if errs[i] != nil {
+			return errs[i]
 		}
 		if at.IsZero() {
-			return fmt.Errorf("run %d of %d has ended without a start", i, n)
+			return fmt.Errorf("run %d of %d finished without starting", i, n)
 		}
 		toStart, toReturn = append(toStart, at.Sub(called[i])), append(toReturn, returned[i].Sub(called[i]))
 	}

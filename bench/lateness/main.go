@@ -1,5 +1,5 @@
-// Command lateness measures how late runs start that have a time: by their handler's own clock, on a durable node, beside
-// time.AfterFunc in the same process.
+// Command lateness measures how late timed runs start on a durable node, compared
+// with time.AfterFunc.
 //
 //	go run ./lateness [-modes afterfunc,at,stream,every,burst] [-d time] [-rate runs/s] [-burst runs]
 package main
@@ -24,9 +24,9 @@ import (
 var (
 	modes  = flag.String("modes", "afterfunc,at,stream,every,burst", "what to measure, and in which order")
 	length = flag.Duration("d", 0, "how long a steady mode lasts (default 30s)")
-	rate   = flag.Int("rate", 1000, "runs a second of the steady modes")
+	rate   = flag.Int("rate", 1000, "runs per second in the steady modes")
 	burst  = flag.Int("burst", 0, "runs that are due at one instant (default 10,000)")
-	slots  = flag.Int("slots", 0, "handlers at a time (default: the scheduler's)")
+	slots  = flag.Int("slots", 0, "concurrency (default: the scheduler's)")
 )
 
 var task = scheduler.NewJob[int]("timed")
@@ -45,7 +45,7 @@ func run(ctx context.Context, p *program.Program) error {
 			"afterfunc": afterFunc, "at": at, "stream": stream, "every": every, "burst": together,
 		}[mode]
 		if !known {
-			return fmt.Errorf("no mode %q", mode)
+			return fmt.Errorf("unknown mode %q", mode)
 		}
 		watch := conditions.Begin()
 		if err := do(ctx, p); err != nil {
@@ -56,36 +56,36 @@ func run(ctx context.Context, p *program.Program) error {
 	return nil
 }
 
-// record is the lateness of each start.
-type record struct {
+// startRecorder records the lateness of each start.
+type startRecorder struct {
 	total atomic.Int64
 
 	mu   sync.Mutex // guards all below
 	late []time.Duration
-	ran  []nominal
+	ran  []tickStart
 }
 
-// A nominal is a start that is judged later.
-type nominal struct {
+// A tickStart is evaluated once the clock offset is known.
+type tickStart struct {
 	id      scheduler.RunID
 	at, due time.Time
 }
 
-func (r *record) add(late time.Duration) {
+func (r *startRecorder) add(late time.Duration) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.late = append(r.late, late)
 	r.total.Add(1)
 }
 
-// handler notes the lateness by the wall clock: no monotonic reading, since due times have none.
-func (r *record) handler(ctx context.Context, _ int) error {
+// handler records lateness on the wall clock, since due times are not monotonic.
+func (r *startRecorder) handler(ctx context.Context, _ int) error {
 	now := time.Now().Round(0)
 	r.add(now.Sub(scheduler.Current(ctx).ScheduledAt()))
 	return nil
 }
 
-func (r *record) print(title string, want int) error {
+func (r *startRecorder) print(title string, want int) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	s := spread.Of(r.late)
@@ -97,7 +97,7 @@ func (r *record) print(title string, want int) error {
 	return nil
 }
 
-// dueTimes are a steady rate with a random place within each step, for timers differ in how they round.
+// dueTimes returns a steady rate with random offsets, to cancel out timer rounding.
 func dueTimes(first time.Time) []time.Time {
 	random := rand.New(rand.NewPCG(1, 2))
 	step := time.Second / time.Duration(*rate)
@@ -112,7 +112,7 @@ func dueTimes(first time.Time) []time.Time {
 func lead(n int) time.Duration { return 3*time.Second + time.Duration(n)*100*time.Microsecond }
 
 func afterFunc(ctx context.Context, _ *program.Program) error {
-	var r record
+	var r startRecorder
 	times := dueTimes(time.Now().Add(time.Second).Round(0))
 	for _, due := range times {
 		time.AfterFunc(time.Until(due), func() { r.add(time.Now().Round(0).Sub(due)) })
@@ -123,7 +123,7 @@ func afterFunc(ctx context.Context, _ *program.Program) error {
 	return r.print(fmt.Sprintf("time.AfterFunc: %d a second for %v", *rate, *length), len(times))
 }
 
-func node(ctx context.Context, p *program.Program, r *record, do func(*scheduler.Scheduler) error) error {
+func node(ctx context.Context, p *program.Program, r *startRecorder, do func(*scheduler.Scheduler) error) error {
 	opts := []scheduler.Option{scheduler.WithFunc(task, r.handler)}
 	if *slots > 0 {
 		opts = append(opts, scheduler.WithConcurrency(*slots))
@@ -131,7 +131,7 @@ func node(ctx context.Context, p *program.Program, r *record, do func(*scheduler
 	return p.Node(ctx, do, opts...)
 }
 
-// enqueue asks for a run at each of the times, in bulk.
+// enqueue enqueues one run per due time, in batches.
 func enqueue(ctx context.Context, s *scheduler.Scheduler, times []time.Time) error {
 	for len(times) > 0 {
 		batch := times[:min(1000, len(times))]
@@ -149,7 +149,7 @@ func enqueue(ctx context.Context, s *scheduler.Scheduler, times []time.Time) err
 
 // at enqueues all runs before the first is due.
 func at(ctx context.Context, p *program.Program) error {
-	var r record
+	var r startRecorder
 	return node(ctx, p, &r, func(s *scheduler.Scheduler) error {
 		times := dueTimes(time.Now().Add(lead(int(length.Seconds()) * *rate)).Round(0))
 		if err := enqueue(ctx, s, times); err != nil {
@@ -169,20 +169,20 @@ func at(ctx context.Context, p *program.Program) error {
 	})
 }
 
-// stream enqueues each run by a call of its own, a second before it is due.
+// stream enqueues each run individually, a second before it is due.
 func stream(ctx context.Context, p *program.Program) error {
-	var r record
+	var r startRecorder
 	return node(ctx, p, &r, func(s *scheduler.Scheduler) error {
 		times := dueTimes(time.Now().Add(1100 * time.Millisecond).Round(0))
 		var next atomic.Int64
 
-		faults := make(chan error, 16) // one of each goroutine
-		for range cap(faults) {
+		errs := make(chan error, 16) // one per goroutine
+		for range cap(errs) {
 			go func() { // ends when the times are used up or a call fails, awaited below
 				for {
 					i := int(next.Add(1)) - 1
 					if i >= len(times) {
-						faults <- nil
+						errs <- nil
 						return
 					}
 					err := program.Pause(ctx, time.Until(times[i].Add(-time.Second)))
@@ -190,15 +190,15 @@ func stream(ctx context.Context, p *program.Program) error {
 						_, err = task.Enqueue(ctx, s, i, scheduler.At(times[i]))
 					}
 					if err != nil {
-						faults <- err
+						errs <- err
 						return
 					}
 				}
 			}()
 		}
 
-		for range cap(faults) {
-			if err := <-faults; err != nil {
+		for range cap(errs) {
+			if err := <-errs; err != nil {
 				return err
 			}
 		}
@@ -213,14 +213,14 @@ func stream(ctx context.Context, p *program.Program) error {
 	})
 }
 
-// every has as many schedules as there are runs a second, each with a tick a second.
+// every creates -rate schedules that each fire once per second.
 func every(ctx context.Context, p *program.Program) error {
-	var r record
-	judge := func(ctx context.Context, _ int) error {
+	var r startRecorder
+	handler := func(ctx context.Context, _ int) error {
 		now, x := time.Now().Round(0), scheduler.Current(ctx)
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		r.ran = append(r.ran, nominal{x.ID(), now, x.ScheduledAt()})
+		r.ran = append(r.ran, tickStart{x.ID(), now, x.ScheduledAt()})
 		return nil
 	}
 
@@ -230,7 +230,7 @@ func every(ctx context.Context, p *program.Program) error {
 		}
 
 		r.mu.Lock()
-		r.ran = nil // those while schedules were being made
+		r.ran = nil // discard starts during setup
 		r.mu.Unlock()
 		if err := program.Pause(ctx, *length); err != nil {
 			return err
@@ -243,7 +243,7 @@ func every(ctx context.Context, p *program.Program) error {
 			return fmt.Errorf("no tick has run")
 		}
 
-		// Nominal times are on the elapsed clock; Due is told by the wall clock.
+		// Nominal times use the elapsed clock, and Due uses the wall clock.
 		run, err := s.Get(ctx, ran[len(ran)-1].id)
 		if err != nil {
 			return err
@@ -254,12 +254,12 @@ func every(ctx context.Context, p *program.Program) error {
 		}
 
 		return r.print(fmt.Sprintf("%d schedules with Every(1s) for %v (clocks %v apart)", *rate, *length, offset), len(ran))
-	}, scheduler.WithFunc(task, judge))
+	}, scheduler.WithFunc(task, handler))
 }
 
-// spreadOut makes the schedules spread over a second: an interval counts from when its schedule was made.
+// spreadOut staggers schedule creation over a second, which staggers the ticks.
 func spreadOut(ctx context.Context, s *scheduler.Scheduler) error {
-	faults := make([]error, *rate)
+	errs := make([]error, *rate)
 	var wg sync.WaitGroup
 	first := time.Now()
 	for i := range *rate {
@@ -267,16 +267,16 @@ func spreadOut(ctx context.Context, s *scheduler.Scheduler) error {
 			return err
 		}
 		wg.Go(func() {
-			faults[i] = s.Schedule(ctx, fmt.Sprintf("s%05d", i), scheduler.Every(time.Second), task.With(i))
+			errs[i] = s.Schedule(ctx, fmt.Sprintf("s%05d", i), scheduler.Every(time.Second), task.With(i))
 		})
 	}
 	wg.Wait()
-	return errors.Join(faults...)
+	return errors.Join(errs...)
 }
 
-// together has many runs due at one instant.
+// together measures a burst of runs due at one instant.
 func together(ctx context.Context, p *program.Program) error {
-	var r record
+	var r startRecorder
 	return node(ctx, p, &r, func(s *scheduler.Scheduler) error {
 		due := time.Now().Add(lead(*burst)).Round(0)
 		times := make([]time.Time, *burst)

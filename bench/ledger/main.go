@@ -1,5 +1,5 @@
-// Command ledger measures what the ledger costs of the ticks' throughput: the program ../schedules, built as it is and with
-// a ledger that keeps no rows, by turns.
+// Command ledger measures the ledger's overhead by running ../schedules with and
+// without ledger rows.
 //
 //	go run ./ledger [-n schedules] [-rounds n]
 package main
@@ -22,11 +22,10 @@ import (
 
 var (
 	number = flag.Int("n", 0, "schedules that are due at the same second (default 30,000)")
-	rounds = flag.Int("rounds", 0, "how often each build has its turn (default 5)")
+	rounds = flag.Int("rounds", 0, "passes per build (default 5)")
 )
 
-// What keeps rows, and what does not. The rest of the ledger, such as the outcome in the schedule's own record, which
-// keeps a tick from coming twice, is in both.
+// The source patch that disables ledger rows. Tick deduplication is unaffected.
 const (
 	file = "store/ledger.go"
 	rows = `	seg := s.history.addRow(TickSegment, uint32(max(t.To, 0)/tickDay), int64(64+len(t.Reason)))
@@ -35,8 +34,8 @@ const (
 	none = "\t_ = t\n"
 )
 
-// figures are of one run of the program.
-type figures struct{ rate, cost float64 }
+// A result holds ticks/s and CPU microseconds per tick.
+type result struct{ rate, cost float64 }
 
 func main() { program.Main(run) }
 
@@ -54,40 +53,40 @@ func run(ctx context.Context, p *program.Program) error {
 	}
 
 	fmt.Printf("\n%d ticks at one second\n", *number)
-	var kept, not []figures
+	var kept, not []result
 	for range *rounds {
 		for _, turn := range []struct {
 			bin   string
 			args  []string
 			label string
-			to    *[]figures
+			to    *[]result
 		}{{with, nil, "ledger", &kept}, {without, []string{"-no-rows"}, "no rows", &not}} {
 			f, err := measure(ctx, p.Dir, turn.bin, turn.args...)
 			if err != nil {
 				return fmt.Errorf("%s: %w", turn.label, err)
 			}
-			fmt.Printf("  %-8s %.0f ticks/s, %.2f µs of processors a tick\n", turn.label, f.rate, f.cost)
+			fmt.Printf("  %-8s %.0f ticks/s, %.2f µs CPU per tick\n", turn.label, f.rate, f.cost)
 			*turn.to = append(*turn.to, f)
 		}
 	}
 
-	rate := func(f figures) float64 { return f.rate }
-	cost := func(f figures) float64 { return f.cost }
-	fmt.Printf("  medians: %.1f %% fewer ticks/s, %.1f %% more processor time with the ledger\n",
+	rate := func(f result) float64 { return f.rate }
+	cost := func(f result) float64 { return f.cost }
+	fmt.Printf("  medians: %.1f %% fewer ticks/s, %.1f %% more CPU time with the ledger\n",
 		100*(1-median(kept, rate)/median(not, rate)), 100*(median(kept, cost)/median(not, cost)-1))
 	return nil
 }
 
-func median(of []figures, figure func(figures) float64) float64 {
+func median(of []result, value func(result) float64) float64 {
 	all := make([]float64, len(of))
 	for i, f := range of {
-		all[i] = figure(f)
+		all[i] = value(f)
 	}
 	slices.Sort(all)
 	return (all[(len(all)-1)/2] + all[len(all)/2]) / 2
 }
 
-// build makes the two programs.
+// build compiles both variants.
 func build(ctx context.Context, dir string) (with, without string, err error) {
 	root, err := exec.CommandContext(ctx, "go", "list", "-m", "-f", "{{.Dir}}", "github.com/escapement-go/scheduler").Output()
 	if err != nil {
@@ -100,10 +99,10 @@ func build(ctx context.Context, dir string) (with, without string, err error) {
 		return "", "", err
 	}
 	if n := strings.Count(string(text), rows); n != 1 {
-		return "", "", fmt.Errorf("what keeps rows is %d times in %s, want once", n, file)
+		return "", "", fmt.Errorf("patch target occurs %d times in %s, want once", n, file)
 	}
 
-	// The second program is compiled with an overlay, in which the file keeps no rows.
+	// Apply the patch through a build overlay.
 	other, overlay := filepath.Join(dir, "decided.go"), filepath.Join(dir, "overlay.json")
 	list, err := json.Marshal(map[string]map[string]string{"Replace": {path: other}})
 	if err != nil {
@@ -127,17 +126,17 @@ func compile(ctx context.Context, flags ...string) error {
 	return nil
 }
 
-func measure(ctx context.Context, dir, bin string, args ...string) (f figures, err error) {
+func measure(ctx context.Context, dir, bin string, args ...string) (f result, err error) {
 	lead := 5*time.Second + time.Duration(*number)*100*time.Microsecond
 	args = append(args, "-dir", dir, "-n", fmt.Sprint(*number), "-callers", "256", "-lead", fmt.Sprint(lead))
 	out, err := exec.CommandContext(ctx, bin, args...).CombinedOutput()
 	if err != nil {
 		return f, fmt.Errorf("%w\n%s", err, out)
 	}
-	_, figure, found := strings.Cut(string(out), "in the database: ")
+	_, value, found := strings.Cut(string(out), "until flushed: ")
 	if !found {
-		return f, fmt.Errorf("no figures in %s", out)
+		return f, fmt.Errorf("no result in %s", out)
 	}
-	_, err = fmt.Sscanf(figure, "%f ticks a second, %f", &f.rate, &f.cost)
+	_, err = fmt.Sscanf(value, "%f ticks/s, %f", &f.rate, &f.cost)
 	return f, err
 }

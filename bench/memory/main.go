@@ -1,6 +1,5 @@
-// Command memory measures what a durable node holds in memory: with very many runs that are due far in the future, with
-// very many schedules, after a restart with them, and while very many runs pass through it. Each part is a process of its
-// own.
+// Command memory measures memory use with many pending runs or schedules, after a
+// restart, and under sustained load.
 //
 //	go run ./memory [-scheduled runs] [-schedules n] [-finished runs] [-full]
 package main
@@ -27,15 +26,15 @@ import (
 )
 
 var (
-	scheduled = flag.Int("scheduled", 0, "runs that are due in a year, 0 to leave the part out (default 1,000,000)")
-	schedules = flag.Int("schedules", 0, "schedules that are due once a year, 0 to leave the part out (default 1,000,000)")
-	finished  = flag.Int("finished", 0, "runs that pass through, 0 to leave the part out (default 1,000,000; 10,000,000 with -full)")
+	scheduled = flag.Int("scheduled", 0, "pending runs; 0 skips this part (default 1,000,000)")
+	schedules = flag.Int("schedules", 0, "yearly schedules; 0 skips this part (default 1,000,000)")
+	finished  = flag.Int("finished", 0, "runs to execute; 0 skips this part (default 1,000,000; 10,000,000 with -full)")
 	full      = flag.Bool("full", false, "ten million finished runs")
-	backlog   = flag.Int64("backlog", 20_000, "live runs at a time while runs pass through, about")
-	settle    = flag.Duration("settle", 10*time.Second, "how long the process is left alone before it is read")
+	backlog   = flag.Int64("backlog", 20_000, "approximate unfinished runs under sustained load")
+	settle    = flag.Duration("settle", 10*time.Second, "idle time before each reading")
 	profile   = flag.String("memprofile", "", "write heap profiles of the settled parts to PREFIX.PART.pprof")
-	part      = flag.String("part", "", "fill, reopen, register, reload or pass: this process is a part of another's measurement, in -in")
-	in        = flag.String("in", "", "the folder of the part")
+	part      = flag.String("part", "", "internal: run one part (fill, reopen, register, reload or pass)")
+	in        = flag.String("in", "", "internal: data directory for -part")
 )
 
 const (
@@ -43,7 +42,7 @@ const (
 	perCall    = 1000
 	callers    = 4
 
-	registering = 256 // goroutines that make schedules
+	registering = 256 // goroutines that create schedules
 )
 
 var (
@@ -84,14 +83,14 @@ func run(ctx context.Context, p *program.Program) error {
 		*settle = 500 * time.Millisecond
 	}
 
-	// Each part is a process of its own, so that nothing of an earlier one is in its memory.
+	// Isolate each part's memory in its own process.
 	self, err := os.Executable()
 	if err != nil {
 		return err
 	}
 
-	do := func(part, folder string) error {
-		cmd := exec.CommandContext(ctx, self, "-part="+part, "-in="+filepath.Join(p.Dir, folder),
+	do := func(part, dir string) error {
+		cmd := exec.CommandContext(ctx, self, "-part="+part, "-in="+filepath.Join(p.Dir, dir),
 			fmt.Sprint("-scheduled=", *scheduled), fmt.Sprint("-schedules=", *schedules), fmt.Sprint("-finished=", *finished),
 			fmt.Sprint("-backlog=", *backlog), fmt.Sprint("-settle=", *settle), fmt.Sprint("-memprofile=", *profile))
 		cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
@@ -102,14 +101,14 @@ func run(ctx context.Context, p *program.Program) error {
 	}
 
 	twice := func(first, then string) error {
-		folder := first
-		if err := do(first, folder); err != nil {
+		dir := first
+		if err := do(first, dir); err != nil {
 			return err
 		}
-		if err := do(then, folder); err != nil {
+		if err := do(then, dir); err != nil {
 			return err
 		}
-		return os.RemoveAll(filepath.Join(p.Dir, folder))
+		return os.RemoveAll(filepath.Join(p.Dir, dir))
 	}
 
 	if *scheduled > 0 {
@@ -125,7 +124,7 @@ func run(ctx context.Context, p *program.Program) error {
 		}
 	}
 	if *finished > 0 {
-		fmt.Printf("\n%d runs of %d B pass through\n", *finished, inputBytes)
+		fmt.Printf("\nexecuting %d runs of %d B\n", *finished, inputBytes)
 		return do("pass", "finished")
 	}
 	return nil
@@ -153,48 +152,48 @@ func runPart(ctx context.Context, began time.Time, watch conditions.Watch) error
 
 	do := parts[*part]
 	if do == nil {
-		return fmt.Errorf("no part %q", *part)
+		return fmt.Errorf("unknown part %q", *part)
 	}
 	return program.NodeIn(ctx, *in, do, scheduler.WithMeterProvider(m), scheduler.WithFunc(task,
 		func(context.Context, string) error { executed.Add(1); return nil }))
 }
 
-// reopened prints how long a restart took, and fails unless everything is there.
+// reopened prints the restart time and verifies the recovered count.
 func reopened(ctx context.Context, s *scheduler.Scheduler, ready time.Duration, watch conditions.Watch, got, want int, err error) error {
 	if err == nil && got != want {
-		err = fmt.Errorf("%d are there, want %d", got, want)
+		err = fmt.Errorf("recovered %d, want %d", got, want)
 	}
 	fmt.Printf("  reopened: ready %.2fs after the process began, %v\n", ready.Seconds(), watch)
 	printMemory("as opened")
 	return settled(ctx, s, err)
 }
 
-// register makes schedules whose next ticks lie about half a year ahead, each at a time of its own.
+// register creates schedules with distinct ticks about six months ahead.
 func register(ctx context.Context, s *scheduler.Scheduler, m *meter.Meter) error {
 	printMemory("empty")
 	watch, began := conditions.Begin(), time.Now()
 	from := began.UTC().AddDate(0, 6, 0)
 
-	faults := make([]error, registering)
+	errs := make([]error, registering)
 	var wg sync.WaitGroup
 	for c := range registering {
 		wg.Go(func() {
-			for i := c; i < *schedules && faults[c] == nil; i += registering {
-				expr := from.Add(time.Duration(i) * time.Second).Format("5 4 15 2 1 *") // second to month, in layout's words
-				faults[c] = s.Schedule(ctx, fmt.Sprintf("schedule-%07d", i), scheduler.Cron(expr), task.With(input))
+			for i := c; i < *schedules && errs[c] == nil; i += registering {
+				expr := from.Add(time.Duration(i) * time.Second).Format("5 4 15 2 1 *") // second, minute, hour, day, month
+				errs[c] = s.Schedule(ctx, fmt.Sprintf("schedule-%07d", i), scheduler.Cron(expr), task.With(input))
 			}
 		})
 	}
 
 	wg.Wait()
-	if err := errors.Join(faults...); err != nil {
+	if err := errors.Join(errs...); err != nil {
 		return err
 	}
 
 	took := time.Since(began)
-	fmt.Printf("  made by %d goroutines in %.2fs (%.0f a second), %v\n", registering, took.Seconds(), float64(*schedules)/took.Seconds(), watch)
+	fmt.Printf("  created by %d goroutines in %.2fs (%.0f/s), %v\n", registering, took.Seconds(), float64(*schedules)/took.Seconds(), watch)
 
-	printMemory("at once")
+	printMemory("loaded")
 	if err := settled(ctx, s, nil); err != nil {
 		return err
 	}
@@ -205,13 +204,13 @@ func register(ctx context.Context, s *scheduler.Scheduler, m *meter.Meter) error
 func fill(ctx context.Context, s *scheduler.Scheduler, m *meter.Meter) error {
 	printMemory("empty")
 	watch, began := conditions.Begin(), time.Now()
-	refused, err := enqueue(ctx, s, *scheduled, scheduler.In(365*24*time.Hour))
+	rejected, err := enqueue(ctx, s, *scheduled, scheduler.In(365*24*time.Hour))
 	if err != nil {
 		return err
 	}
 	took := time.Since(began)
-	fmt.Printf("  enqueued in %.2fs (%.0f a second, %d refused calls), %v\n", took.Seconds(), float64(*scheduled)/took.Seconds(), refused, watch)
-	printMemory("at once")
+	fmt.Printf("  enqueued in %.2fs (%.0f/s, %d rejected calls), %v\n", took.Seconds(), float64(*scheduled)/took.Seconds(), rejected, watch)
+	printMemory("loaded")
 	if err := settled(ctx, s, nil); err != nil {
 		return err
 	}
@@ -219,10 +218,10 @@ func fill(ctx context.Context, s *scheduler.Scheduler, m *meter.Meter) error {
 	return nil
 }
 
-// enqueue asks for n runs in bulk. It returns how many calls were refused and made again.
+// enqueue enqueues n runs in batches and returns the number of retried calls.
 func enqueue(ctx context.Context, s *scheduler.Scheduler, n int, opts ...scheduler.RunOption) (int64, error) {
-	var next, refused atomic.Int64
-	faults := make(chan error, callers) // one of each goroutine
+	var next, rejected atomic.Int64
+	errs := make(chan error, callers) // one per goroutine
 	var wg sync.WaitGroup
 
 	call := task.With(input, opts...)
@@ -240,9 +239,9 @@ func enqueue(ctx context.Context, s *scheduler.Scheduler, n int, opts ...schedul
 				}
 
 				_, again, err := program.EnqueueMany(ctx, s, calls)
-				refused.Add(int64(again))
+				rejected.Add(int64(again))
 				if err != nil {
-					faults <- err
+					errs <- err
 					return
 				}
 			}
@@ -251,14 +250,14 @@ func enqueue(ctx context.Context, s *scheduler.Scheduler, n int, opts ...schedul
 
 	wg.Wait()
 	select {
-	case err := <-faults:
+	case err := <-errs:
 		return 0, err
 	default:
-		return refused.Load(), nil
+		return rejected.Load(), nil
 	}
 }
 
-// settled waits until everything is in the database and a while more.
+// settled waits for flushing and an idle period, then prints memory use.
 func settled(ctx context.Context, s *scheduler.Scheduler, err error) error {
 	for began := time.Now(); err == nil; {
 		var st scheduler.Stats
@@ -275,7 +274,7 @@ func settled(ctx context.Context, s *scheduler.Scheduler, err error) error {
 		return err
 	}
 	printMemory(fmt.Sprintf("%v later", *settle))
-	runtime.GC() // one comes by itself within two minutes
+	runtime.GC() // the runtime would collect within two minutes anyway
 	if err := program.Pause(ctx, *settle); err != nil {
 		return err
 	}
@@ -295,7 +294,7 @@ func heapProfile() (err error) {
 	return pprof.WriteHeapProfile(f)
 }
 
-// pass lets runs through in ten parts and tells after each what has become of memory, disk and flushes.
+// pass executes runs in ten stages, printing memory and disk statistics after each.
 func pass(ctx context.Context, s *scheduler.Scheduler, m *meter.Meter, executed *atomic.Int64) error {
 	const parts = 10
 	for i := range parts {

@@ -1,7 +1,7 @@
-// Command past measures what it costs to keep the past, and how fast one gets there: the CPU time of a run with and without WithBackups,
-// by turns; Scheduler.At with many live runs, and how late runs start with and without it, by turns; RestoreAt.
+// Command past measures the CPU overhead of WithBackups, the latency of
+// Scheduler.At and its effect on start lateness, and RestoreAt.
 //
-//	go run ./past [-n runs] [-live runs] [-repeat n] [-part cost|at] [-once] [-dir folder]
+//	go run ./past [-n runs] [-live runs] [-repeat n] [-part cost|at] [-once] [-dir directory]
 package main
 
 import (
@@ -22,9 +22,9 @@ import (
 
 var (
 	number = flag.Int("n", 300_000, "runs of each pass")
-	live   = flag.Int("live", 10_000, "runs that wait while the past is opened")
+	live   = flag.Int("live", 10_000, "pending runs during At")
 	repeat = flag.Int("repeat", 5, "pairs of passes; the median is reported")
-	part   = flag.String("part", "", "measure only this: cost, of a run; at, the way back")
+	part   = flag.String("part", "", "measure one part: cost (archiving) or at (recovery)")
 	file   = flag.String("cpuprofile", "", "write a CPU profile of the last pass of EnqueueMany with an archive")
 )
 
@@ -36,7 +36,7 @@ func main() { program.Main(run) }
 
 func run(ctx context.Context, p *program.Program) error {
 	if *part == "at" {
-		return there(ctx, p)
+		return measureRecovery(ctx, p)
 	}
 	for _, way := range []struct {
 		name string
@@ -53,16 +53,16 @@ func run(ctx context.Context, p *program.Program) error {
 	if *part == "cost" {
 		return nil
 	}
-	return there(ctx, p)
+	return measureRecovery(ctx, p)
 }
 
-// compare makes runs with and without an archive, by turns.
+// compare alternates passes with and without archiving.
 func compare(ctx context.Context, p *program.Program, name string, call func(context.Context, *scheduler.Scheduler, int) error, n int) error {
 	fmt.Printf("\n%s\n", name)
 	var costs [2][]float64 // µs of CPU a run: without, with
 	for i := range 2 * program.Pick(p, *repeat, 1) {
 		with := i % 2
-		dir, err := p.Folder("backups")
+		dir, err := p.TempDir("backups")
 		if err != nil {
 			return err
 		}
@@ -72,7 +72,7 @@ func compare(ctx context.Context, p *program.Program, name string, call func(con
 			opts = append(opts, scheduler.WithBackups(dir, 24*time.Hour, 1))
 		}
 		err = p.Node(ctx, func(s *scheduler.Scheduler) error {
-			if err := program.Pause(ctx, program.Pick(p, 2*time.Second, 200*time.Millisecond)); err != nil { // the first backup is written
+			if err := program.Pause(ctx, program.Pick(p, 2*time.Second, 200*time.Millisecond)); err != nil { // wait for the first backup
 				return err
 			}
 			stop, err := profile(with == 1 && i == 2**repeat-1 && n == *number)
@@ -88,7 +88,7 @@ func compare(ctx context.Context, p *program.Program, name string, call func(con
 			if _, err := program.Finished(ctx, s); err != nil {
 				return err
 			}
-			if err := program.Pause(ctx, program.Pick(p, 1200*time.Millisecond, 0)); err != nil { // the archive has all of it
+			if err := program.Pause(ctx, program.Pick(p, 1200*time.Millisecond, 0)); err != nil { // wait for archiving to catch up
 				return err
 			}
 			costs[with] = append(costs[with], float64(watch.CPU().Nanoseconds())/1e3/float64(n))
@@ -100,7 +100,7 @@ func compare(ctx context.Context, p *program.Program, name string, call func(con
 	}
 
 	without, with := spread.Median(costs[0]), spread.Median(costs[1]) // they are sorted now
-	fmt.Printf("  CPU a run: %.2f µs without WithBackups (%.2f to %.2f), %.2f µs with it (%.2f to %.2f): %+.1f %%\n",
+	fmt.Printf("  CPU per run: %.2f µs without WithBackups (%.2f to %.2f), %.2f µs with it (%.2f to %.2f): %+.1f %%\n",
 		without, costs[0][0], costs[0][len(costs[0])-1], with, costs[1][0], costs[1][len(costs[1])-1], 100*(with/without-1))
 	return nil
 }
@@ -129,17 +129,17 @@ func many(ctx context.Context, s *scheduler.Scheduler, n int) error {
 
 func single(ctx context.Context, s *scheduler.Scheduler, n int) error {
 	var wait sync.WaitGroup
-	faults := make([]error, 64)
-	for i := range faults {
+	errs := make([]error, 64)
+	for i := range errs {
 		wait.Go(func() {
-			for range n / len(faults) {
+			for range n / len(errs) {
 				if _, err := work.Enqueue(ctx, s, ""); err != nil {
-					faults[i] = err
+					errs[i] = err
 					return
 				}
 			}
 		})
 	}
 	wait.Wait()
-	return errors.Join(faults...)
+	return errors.Join(errs...)
 }

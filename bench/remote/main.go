@@ -1,7 +1,7 @@
 //go:build unix
 
-// Command remote measures workers that are processes of their own, over gRPC on the loopback, beside the pool of a node in the same run:
-// runs a second, how late runs start, how long a killed worker's run waits for another one, and what idle workers cost.
+// Command remote measures remote workers over loopback gRPC: throughput relative to
+// a local worker, start lateness, crash recovery time and idle cost.
 //
 //	go run ./remote [-only part] [-n runs] [-repeat n] [-idle workers] [-cpuprofile prefix]
 package main
@@ -31,7 +31,7 @@ import (
 var (
 	only     = flag.String("only", "", "one part: throughput, lateness, kills or idle; default: all")
 	number   = flag.Int("n", 200_000, "runs of each pass")
-	repeat   = flag.Int("repeat", 3, "passes with each, by turns; the median is reported")
+	repeat   = flag.Int("repeat", 3, "pairs of passes; the median is reported")
 	idle     = flag.Int("idle", 1000, "idle workers, all in one process")
 	profiles = flag.String("cpuprofile", "", "write CPU profiles to PREFIX.node.pprof and PREFIX.worker.pprof, of the last pass, and PREFIX.idle.pprof")
 )
@@ -56,36 +56,36 @@ func run(ctx context.Context, p *program.Program) error {
 		}
 	}
 	if !known {
-		return fmt.Errorf("there is no part %q", *only)
+		return fmt.Errorf("unknown part %q", *only)
 	}
 	return nil
 }
 
-// serve starts a node without workers, and calls do with where they may come.
+// serve starts a node without local workers and calls do with its gRPC address.
 func serve(ctx context.Context, p *program.Program, do func(s *scheduler.Scheduler, address string) error) error {
 	return p.Node(ctx, func(s *scheduler.Scheduler) error {
 		listener, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {
 			return err
 		}
-		server := grpc.NewServer(grpc.StaticStreamWindowSize(1<<20), grpc.StaticConnWindowSize(4<<20)) // as docs/workers.md says
+		server := grpc.NewServer(grpc.StaticStreamWindowSize(1<<20), grpc.StaticConnWindowSize(4<<20)) // as recommended in docs/workers.md
 		remote.Register(server, s)
 		ended := make(chan error, 1)
-		go func() { ended <- server.Serve(listener) }() // ends with Stop
+		go func() { ended <- server.Serve(listener) }() // exits on Stop
 		err = do(s, listener.Addr().String())
 		server.Stop()
 		return errors.Join(err, <-ended)
 	}, scheduler.WithConcurrency(scheduler.NoWorkers), scheduler.WithTasks(nothing.Name(), late.Name(), hold.Name()))
 }
 
-// throughput compares a worker with the pool of a node, by turns.
+// throughput alternates passes with a local and a remote worker.
 func throughput(ctx context.Context, p *program.Program) error {
 	n := program.Pick(p, *number, 5000)
-	fmt.Printf("\nEnqueueMany of 1,000 from one goroutine, texts of 256 B, until the last result is on disk\n")
+	fmt.Printf("\nEnqueueMany of 1,000 from one goroutine, 256 B inputs, until the last result is committed\n")
 	var own, away []float64
 	for i := range program.Pick(p, *repeat, 1) {
 		err := p.Node(ctx, func(s *scheduler.Scheduler) error {
-			rate, err := pass(ctx, s, n, "pool of the node", func() (time.Duration, error) { return 0, nil })
+			rate, err := pass(ctx, s, n, "local worker    ", func() (time.Duration, error) { return 0, nil })
 			own = append(own, rate)
 			return err
 		}, handlers(nil)...)
@@ -95,7 +95,7 @@ func throughput(ctx context.Context, p *program.Program) error {
 
 		last := *profiles != "" && i == *repeat-1
 		err = serve(ctx, p, func(s *scheduler.Scheduler, address string) error {
-			w, err := spawn(ctx, plan{Address: address, Names: []string{"a"}})
+			w, err := spawn(ctx, childConfig{Address: address, Names: []string{"a"}})
 			if err != nil {
 				return err
 			}
@@ -107,7 +107,7 @@ func throughput(ctx context.Context, p *program.Program) error {
 					return err
 				}
 				defer stop()
-				if err := w.Send(order{Profile: *profiles + ".worker.pprof"}); err != nil {
+				if err := w.Send(childRequest{Profile: *profiles + ".worker.pprof"}); err != nil {
 					return err
 				}
 			}
@@ -117,9 +117,9 @@ func throughput(ctx context.Context, p *program.Program) error {
 			})
 			away = append(away, rate)
 			if last {
-				err = errors.Join(err, w.Send(order{End: true}))
-				_, asked := w.usage(ctx) // is answered when the profile is written
-				err = errors.Join(err, asked)
+				err = errors.Join(err, w.Send(childRequest{End: true}))
+				_, usageErr := w.usage(ctx) // responds after the profile is written
+				err = errors.Join(err, usageErr)
 			}
 			return err
 		})
@@ -127,7 +127,7 @@ func throughput(ctx context.Context, p *program.Program) error {
 			return err
 		}
 	}
-	fmt.Printf("  median: %.0f runs/s by the pool, %.0f by the worker: %.2f of it (target 0.6)\n",
+	fmt.Printf("  median: %.0f runs/s local, %.0f remote; ratio %.2f (target 0.6)\n",
 		spread.Median(own), spread.Median(away), spread.Median(away)/spread.Median(own))
 	return nil
 }
@@ -143,13 +143,13 @@ func profile(file string) (stop func(), err error) {
 	return func() { pprof.StopCPUProfile(); f.Close() }, nil
 }
 
-// pass has n runs executed. there returns what the processor time of the other process is.
-func pass(ctx context.Context, s *scheduler.Scheduler, n int, by string, there func() (time.Duration, error)) (rate float64, err error) {
+// pass executes n runs. workerCPU returns the worker process's CPU time.
+func pass(ctx context.Context, s *scheduler.Scheduler, n int, by string, workerCPU func() (time.Duration, error)) (rate float64, err error) {
 	calls := make([]scheduler.Call, 1000)
 	for i := range calls {
 		calls[i] = nothing.With(strings.Repeat("x", 254))
 	}
-	before, err := there()
+	before, err := workerCPU()
 	if err != nil {
 		return 0, err
 	}
@@ -165,24 +165,24 @@ func pass(ctx context.Context, s *scheduler.Scheduler, n int, by string, there f
 		return 0, err
 	}
 	took, own := time.Since(began), watch.CPU()
-	after, err := there()
+	after, err := workerCPU()
 	if err != nil {
 		return 0, err
 	}
 	if st.History != int64(n) {
-		return 0, fmt.Errorf("%d runs have ended, want %d", st.History, n)
+		return 0, fmt.Errorf("%d runs finished, want %d", st.History, n)
 	}
 
 	rate = float64(n) / took.Seconds()
 	each := func(d time.Duration) float64 { return float64(d.Nanoseconds()) / 1e3 / float64(n) }
-	fmt.Printf("  %s: %7.0f runs/s; CPU a run: %.1f µs in the node, %.1f in the worker; %v\n", by, rate, each(own), each(after-before), watch)
+	fmt.Printf("  %s: %7.0f runs/s; CPU per run: %.1f µs in the node, %.1f in the worker; %v\n", by, rate, each(own), each(after-before), watch)
 	return rate, nil
 }
 
-// lateness is how late runs start that have a time, by the worker's clock, which is that of the same machine.
+// lateness measures the start lateness of timed runs on the worker.
 func lateness(ctx context.Context, p *program.Program) error {
 	return serve(ctx, p, func(s *scheduler.Scheduler, address string) error {
-		w, err := spawn(ctx, plan{Address: address, Names: []string{"a"}})
+		w, err := spawn(ctx, childConfig{Address: address, Names: []string{"a"}})
 		if err != nil {
 			return err
 		}
@@ -209,12 +209,13 @@ func lateness(ctx context.Context, p *program.Program) error {
 			}
 			all = append(all, d)
 		}
-		fmt.Printf("\nhow late 1,000 runs a second start that have a time: %v (target: p99 1 ms)\n", spread.Of(all))
+		fmt.Printf("\nstart lateness at 1,000 runs/s: %v (target: p99 1 ms)\n", spread.Of(all))
 		return nil
 	})
 }
 
-// kills is how long a run waits after its worker was killed, with another one there, and with one that takes its name.
+// kills measures how soon a killed worker's run restarts, on a replacement with the
+// same name and on another worker.
 func kills(ctx context.Context, p *program.Program) error {
 	fmt.Println()
 	for _, again := range []bool{true, false} {
@@ -228,7 +229,7 @@ func kills(ctx context.Context, p *program.Program) error {
 		}
 		what, target := "another worker starts its run", "10.5 s"
 		if again {
-			what, target = "one that begins then under its name does", "0.5 s"
+			what, target = "a replacement with the same name starts its run", "0.5 s"
 		}
 		fmt.Printf("kill -9 of a worker, until %s: %v (target: %s)\n", what, spread.Of(all), target)
 		if p.Once {
@@ -240,7 +241,7 @@ func kills(ctx context.Context, p *program.Program) error {
 
 func kill(ctx context.Context, p *program.Program, again bool) (took time.Duration, err error) {
 	return took, serve(ctx, p, func(s *scheduler.Scheduler, address string) error {
-		first, err := spawn(ctx, plan{Address: address, Names: []string{"a"}})
+		first, err := spawn(ctx, childConfig{Address: address, Names: []string{"a"}})
 		if err != nil {
 			return err
 		}
@@ -248,7 +249,7 @@ func kill(ctx context.Context, p *program.Program, again bool) (took time.Durati
 		if _, err := hold.Enqueue(ctx, s, 0); err != nil {
 			return err
 		}
-		if _, err := first.next(ctx); err != nil { // it has the run
+		if _, err := first.next(ctx); err != nil { // wait for the run to start
 			return err
 		}
 
@@ -258,7 +259,7 @@ func kill(ctx context.Context, p *program.Program, again bool) (took time.Durati
 		}
 		var second *child
 		if !again {
-			if second, err = spawn(ctx, plan{Address: address, Names: []string{name}}); err != nil {
+			if second, err = spawn(ctx, childConfig{Address: address, Names: []string{name}}); err != nil {
 				return err
 			}
 			defer second.Kill()
@@ -266,21 +267,21 @@ func kill(ctx context.Context, p *program.Program, again bool) (took time.Durati
 		began := time.Now()
 		first.Signal(syscall.SIGKILL)
 		if again {
-			if second, err = spawn(ctx, plan{Address: address, Names: []string{name}}); err != nil {
+			if second, err = spawn(ctx, childConfig{Address: address, Names: []string{name}}); err != nil {
 				return err
 			}
 			defer second.Kill()
 		}
-		said, err := second.next(ctx)
-		took = said.Held.Sub(began)
+		event, err := second.next(ctx)
+		took = event.Held.Sub(began)
 		return err
 	})
 }
 
-// idlers is what workers cost that have nothing to do.
+// idlers measures the cost of idle workers.
 func idlers(ctx context.Context, p *program.Program) error {
 	return serve(ctx, p, func(s *scheduler.Scheduler, address string) error {
-		one, err := spawn(ctx, plan{Address: address, Names: []string{"one"}})
+		one, err := spawn(ctx, childConfig{Address: address, Names: []string{"one"}})
 		if err != nil {
 			return err
 		}
@@ -299,7 +300,7 @@ func idlers(ctx context.Context, p *program.Program) error {
 			return err
 		}
 		const mb = 1e6
-		fmt.Printf("\nan idle worker: %.1f MB resident, %.1f of them its own (target 25); this program has %.1f MB (target 20, stripped)\n",
+		fmt.Printf("\nidle worker: %.1f MB resident, %.1f anonymous (target 25); binary %.1f MB (target 20, stripped)\n",
 			float64(u.Memory.RSS)/mb, float64(u.Memory.Anon)/mb, float64(info.Size())/mb)
 
 		n := program.Pick(p, *idle, 10)
@@ -315,7 +316,7 @@ func idlers(ctx context.Context, p *program.Program) error {
 			defer stop()
 		}
 		began := time.Now()
-		all, err := spawn(ctx, plan{Address: address, Names: names, Slots: 1})
+		all, err := spawn(ctx, childConfig{Address: address, Names: names, Slots: 1})
 		if err != nil {
 			return err
 		}

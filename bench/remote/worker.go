@@ -17,14 +17,14 @@ import (
 	"github.com/escapement-go/scheduler/worker/remote"
 )
 
-// The tasks: one that does nothing, one that returns how late it is, and one that stays until its process ends.
+// A no-op task, one that returns its lateness, and one that blocks until canceled.
 var (
 	nothing = scheduler.NewJob[string]("nothing")
 	late    = scheduler.NewTask[int64, time.Duration]("late")
 	hold    = scheduler.NewJob[int]("hold", scheduler.Retry(scheduler.Backoff{Initial: time.Millisecond, Attempts: 100}))
 )
 
-// handlers are those of a worker and of a node. held is called by each attempt of hold.
+// handlers returns the task handlers. Each attempt of hold calls held.
 func handlers(held func()) []scheduler.Option {
 	return []scheduler.Option{
 		scheduler.WithFunc(nothing, func(context.Context, string) error { return nil }),
@@ -37,23 +37,23 @@ func handlers(held func()) []scheduler.Option {
 	}
 }
 
-// A plan is what a process is to do: one worker for each name.
-type plan struct {
+// A childConfig configures a process with one worker per name.
+type childConfig struct {
 	Address string
 	Names   []string
 	Slots   int // 0: the default
 }
 
-// An order begins a profile, ends it, or asks for the usage.
-type order struct {
+// A childRequest starts or stops a profile or, if empty, requests resource usage.
+type childRequest struct {
 	Profile string // the file
 	End     bool
 }
 
-// A word is what a process says.
-type word struct {
-	Attached bool      // all of its workers are
-	Held     time.Time // when it has begun a run of hold
+// A childEvent is a message from a worker process.
+type childEvent struct {
+	Attached bool      // all workers are connected
+	Held     time.Time // when a hold run started
 	Usage    *usage
 }
 
@@ -62,17 +62,17 @@ type usage struct {
 	Memory conditions.Memory
 }
 
-// work is the role of a process with workers.
+// work is the entry point of a worker process.
 func work(c *harness.Child) error {
-	var p plan
+	var p childConfig
 	if err := c.Parse(&p); err != nil {
 		return err
 	}
-	ctx := context.Background() // each ends with the process
+	ctx := context.Background() // workers run until the process exits
 	var all []*remote.Worker
 	failed := make(chan error, len(p.Names))
 	for _, name := range p.Names {
-		opts := append(handlers(func() { c.Report(word{Held: time.Now()}) }),
+		opts := append(handlers(func() { c.Report(childEvent{Held: time.Now()}) }),
 			scheduler.WithLogger(slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))))
 		if p.Slots > 0 {
 			opts = append(opts, scheduler.WithConcurrency(p.Slots))
@@ -93,10 +93,10 @@ func work(c *harness.Child) error {
 			}
 		}
 	}
-	c.Report(word{Attached: true})
+	c.Report(childEvent{Attached: true})
 
 	stop := func() {}
-	for o := (order{}); c.Receive(&o); o = (order{}) {
+	for o := (childRequest{}); c.Receive(&o); o = (childRequest{}) {
 		switch {
 		case o.End:
 			stop()
@@ -106,26 +106,26 @@ func work(c *harness.Child) error {
 				return err
 			}
 		default:
-			c.Report(word{Usage: &usage{conditions.CPU(), conditions.ReadMemory()}})
+			c.Report(childEvent{Usage: &usage{conditions.CPU(), conditions.ReadMemory()}})
 		}
 	}
 	return nil
 }
 
-// A child is such a process, as its parent sees it.
+// A child is the parent's handle to a worker process.
 type child struct {
 	*harness.Process
-	words chan word
+	events chan childEvent
 }
 
 // spawn starts a process, and waits until its workers are attached.
-func spawn(ctx context.Context, p plan) (*child, error) {
-	c := &child{words: make(chan word, 16)} // more than it says at a time
+func spawn(ctx context.Context, p childConfig) (*child, error) {
+	c := &child{events: make(chan childEvent, 16)} // exceeds any burst of events
 	var err error
 	c.Process, err = harness.Spawn("", "worker", p, func(line []byte) {
-		var w word
+		var w childEvent
 		if json.Unmarshal(line, &w) == nil {
-			c.words <- w
+			c.events <- w
 		}
 	})
 	if err != nil {
@@ -138,25 +138,25 @@ func spawn(ctx context.Context, p plan) (*child, error) {
 	return c, nil
 }
 
-// next returns what the process says next.
-func (c *child) next(ctx context.Context) (word, error) {
+// next returns the process's next event.
+func (c *child) next(ctx context.Context) (childEvent, error) {
 	select {
-	case w := <-c.words:
+	case w := <-c.events:
 		return w, nil
 	case <-c.Done():
-		return word{}, fmt.Errorf("worker: %w\n%s", c.Err(), c.Log())
+		return childEvent{}, fmt.Errorf("worker: %w\n%s", c.Err(), c.Log())
 	case <-ctx.Done():
-		return word{}, context.Cause(ctx)
+		return childEvent{}, context.Cause(ctx)
 	}
 }
 
 func (c *child) usage(ctx context.Context) (usage, error) {
-	if err := c.Send(order{}); err != nil {
+	if err := c.Send(childRequest{}); err != nil {
 		return usage{}, err
 	}
 	w, err := c.next(ctx)
 	if err != nil || w.Usage == nil {
-		return usage{}, errors.Join(err, fmt.Errorf("the worker says %+v", w))
+		return usage{}, errors.Join(err, fmt.Errorf("unexpected worker event %+v", w))
 	}
 	return *w.Usage, nil
 }

@@ -1,5 +1,5 @@
-// Command schedules measures how long one durable node takes until every one of many schedules that are due at the same
-// second has the outcome of its tick, and until their handlers have started.
+// Command schedules measures how quickly a node records and starts the ticks of
+// many schedules that are due in the same second.
 //
 //	go run ./schedules [-n schedules] [-callers n]
 package main
@@ -20,20 +20,20 @@ import (
 
 var (
 	number  = flag.Int("n", 0, "schedules (default 10,000)")
-	callers = flag.Int("callers", 64, "goroutines that make them")
-	noRows  = flag.Bool("no-rows", false, "of a build whose ledger keeps no rows: they are not looked at, see ../ledger")
-	lead    = flag.Duration("lead", 0, "from the first call until the tick (default 5s and 2 ms a schedule)")
+	callers = flag.Int("callers", 64, "goroutines that create schedules")
+	noRows  = flag.Bool("no-rows", false, "skip ledger verification; used by ../ledger")
+	lead    = flag.Duration("lead", 0, "time from the first call to the tick (default 5s plus 2ms per schedule)")
 )
 
 var task = scheduler.NewJob[int]("tick")
 
-// starts are how late handlers have started.
-type starts struct {
+// startRecorder records handler start lateness.
+type startRecorder struct {
 	mu   sync.Mutex // guards late
 	late []time.Duration
 }
 
-func (s *starts) handler(ctx context.Context, _ int) error {
+func (s *startRecorder) handler(ctx context.Context, _ int) error {
 	now := time.Now().Round(0)
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -50,38 +50,38 @@ func run(ctx context.Context, p *program.Program) error {
 	if *lead == 0 {
 		*lead = program.Pick(p, 5*time.Second, 2*time.Second) + time.Duration(*number)*2*time.Millisecond
 	}
-	var handlers starts
+	var handlers startRecorder
 
 	return p.Node(ctx, func(s *scheduler.Scheduler) error {
 		due := time.Now().Add(*lead).Truncate(time.Second).UTC()
-		expr := due.Format("5 4 15 2 1 *") // second, minute, hour, day and month of due, in layout's words
+		expr := due.Format("5 4 15 2 1 *") // second, minute, hour, day, month
 		making, err := create(ctx, s, expr)
 		if err != nil {
 			return err
 		}
-		fmt.Printf("\n%d schedules with Cron(%q), made in %.2fs by %d goroutines (%.0f a second)\n",
+		fmt.Printf("\n%d schedules with Cron(%q), created in %.2fs by %d goroutines (%.0f/s)\n",
 			*number, expr, making.Seconds(), *callers, float64(*number)/making.Seconds())
 
 		if time.Until(due) < time.Second {
-			return fmt.Errorf("making them took too long, set -lead: the tick is due in %v", time.Until(due))
+			return fmt.Errorf("setup took too long and the tick is due in %v; increase -lead", time.Until(due))
 		}
 		if err := program.Pause(ctx, time.Until(due)); err != nil {
 			return err
 		}
 
 		watch := conditions.Begin()
-		if err := ended(ctx, s, int64(*number)); err != nil {
+		if err := waitFinished(ctx, s, int64(*number)); err != nil {
 			return err
 		}
 
 		all := time.Since(due)
 		fmt.Printf("  %v from the tick to the last result\n", watch)
-		if err := flushed(ctx, s); err != nil {
+		if err := waitFlushed(ctx, s); err != nil {
 			return err
 		}
 
 		took, n := time.Since(due), float64(*number)
-		fmt.Printf("  until all is in the database: %.0f ticks a second, %.2f µs of processors each\n",
+		fmt.Printf("  until flushed: %.0f ticks/s, %.2f µs CPU per tick\n",
 			n/took.Seconds(), float64(watch.CPU().Microseconds())/n)
 
 		handlers.mu.Lock()
@@ -98,30 +98,30 @@ func run(ctx context.Context, p *program.Program) error {
 
 func create(ctx context.Context, s *scheduler.Scheduler, expr string) (time.Duration, error) {
 	began := time.Now()
-	faults := make([]error, *callers)
+	errs := make([]error, *callers)
 	var wg sync.WaitGroup
 	for c := range *callers {
 		wg.Go(func() {
-			for i := c; i < *number && faults[c] == nil; i += *callers {
-				faults[c] = s.Schedule(ctx, id(i), scheduler.Cron(expr), task.With(i))
+			for i := c; i < *number && errs[c] == nil; i += *callers {
+				errs[c] = s.Schedule(ctx, id(i), scheduler.Cron(expr), task.With(i))
 			}
 		})
 	}
 	wg.Wait()
-	return time.Since(began), errors.Join(faults...)
+	return time.Since(began), errors.Join(errs...)
 }
 
 func id(i int) string { return fmt.Sprintf("schedule-%06d", i) }
 
-// ended waits until as many runs are in the history. It fails after a minute.
-func ended(ctx context.Context, s *scheduler.Scheduler, n int64) error {
+// waitFinished waits up to a minute for n runs to finish.
+func waitFinished(ctx context.Context, s *scheduler.Scheduler, n int64) error {
 	for began := time.Now(); ; {
 		st, err := s.Stats(ctx)
 		if err != nil || st.History == n && st.Live == 0 {
 			return err
 		}
 		if time.Since(began) > time.Minute {
-			return fmt.Errorf("a minute after the tick %d of %d runs have ended, and %d are live", st.History, n, st.Live)
+			return fmt.Errorf("timed out with %d of %d runs finished and %d unfinished", st.History, n, st.Live)
 		}
 		if err := program.Pause(ctx, time.Millisecond); err != nil {
 			return err
@@ -129,8 +129,8 @@ func ended(ctx context.Context, s *scheduler.Scheduler, n int64) error {
 	}
 }
 
-// flushed waits until all rows are in the database.
-func flushed(ctx context.Context, s *scheduler.Scheduler) error {
+// waitFlushed waits until all rows are in the database.
+func waitFlushed(ctx context.Context, s *scheduler.Scheduler) error {
 	for {
 		st, err := s.Stats(ctx)
 		if err != nil || st.Unflushed == 0 {
@@ -142,7 +142,7 @@ func flushed(ctx context.Context, s *scheduler.Scheduler) error {
 	}
 }
 
-// outcomes reads the ledgers, which must hold one outcome of the tick each.
+// outcomes verifies that each schedule recorded exactly one outcome.
 func outcomes(ctx context.Context, s *scheduler.Scheduler, due time.Time, all time.Duration) error {
 	decided := make([]time.Duration, 0, *number)
 	kinds := make(map[string]int)
@@ -161,7 +161,7 @@ func outcomes(ctx context.Context, s *scheduler.Scheduler, due time.Time, all ti
 		}
 	}
 	d := spread.Of(decided)
-	fmt.Printf("  outcomes after:        %v, %d ahead of the time\n  outcomes: %v; all runs committed %s ms after it\n",
+	fmt.Printf("  outcomes after:        %v, %d decided in advance\n  outcomes: %v; all runs committed after %s ms\n",
 		d, d.Below(0), kinds, spread.Ms(all))
 	return nil
 }

@@ -1,5 +1,5 @@
-// Command tenants measures what a quiet tenant notices of another one that has a million runs waiting: how long it is from its calls until
-// their handlers start, beside as busy workers without that backlog.
+// Command tenants measures a quiet tenant's start latency behind another tenant's
+// backlog, compared with equally busy workers without one.
 //
 //	go run ./tenants [-n runs] [-passes n] [-d time] [-takes time]
 package main
@@ -19,9 +19,9 @@ import (
 )
 
 var (
-	number = flag.Int("n", 0, "runs that the other tenant has waiting (default 1,000,000)")
+	number = flag.Int("n", 0, "size of the other tenant's backlog (default 1,000,000)")
 	length = flag.Duration("d", 0, "how long each half of a pass is measured (default 3s)")
-	passes = flag.Int("passes", 9, "how often both are measured, by turns")
+	passes = flag.Int("passes", 9, "pairs of passes")
 	takes  = flag.Duration("takes", 5*time.Millisecond, "how long the other tenant's handlers sleep")
 )
 
@@ -35,23 +35,23 @@ var (
 	ping = scheduler.NewJob[int64]("ping", scheduler.ForTenant("quiet"))
 )
 
-// waits are how long the quiet tenant's runs have waited.
-type waits struct {
+// waitRecorder records the quiet tenant's start latencies.
+type waitRecorder struct {
 	mu  sync.Mutex // guards all
 	all []time.Duration
 
-	others atomic.Int64 // runs of the other tenant that have ended
+	others atomic.Int64 // finished runs of the other tenant
 }
 
-func (w *waits) started(_ context.Context, asked int64) error {
-	took := time.Duration(time.Now().UnixNano() - asked)
+func (w *waitRecorder) started(_ context.Context, enqueued int64) error {
+	took := time.Duration(time.Now().UnixNano() - enqueued)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.all = append(w.all, took)
 	return nil
 }
 
-func (w *waits) take() spread.Sample {
+func (w *waitRecorder) take() spread.Sample {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	all := w.all
@@ -70,7 +70,7 @@ func run(ctx context.Context, p *program.Program) error {
 		n = program.Pick(p, 1_000_000, 2_000)
 	}
 
-	var w waits
+	var w waitRecorder
 	opts := []scheduler.Option{
 		scheduler.WithFunc(work, func(context.Context, int) error { time.Sleep(*takes); w.others.Add(1); return nil }), scheduler.WithFunc(ping, w.started),
 		scheduler.WithConcurrency(slots),
@@ -85,7 +85,7 @@ func run(ctx context.Context, p *program.Program) error {
 	}, opts...)
 }
 
-// fill gives the other tenant its backlog, which waits until it is resumed.
+// fill pauses the other tenant and enqueues its backlog.
 func fill(ctx context.Context, s *scheduler.Scheduler, n int) error {
 	calls := make([]scheduler.Call, 1000)
 	for i := range calls {
@@ -102,8 +102,8 @@ func fill(ctx context.Context, s *scheduler.Scheduler, n int) error {
 	return nil
 }
 
-// compare measures both by turns: what the machine does besides changes with time.
-func compare(ctx context.Context, w *waits, without, with *scheduler.Scheduler, d time.Duration) error {
+// compare alternates the two cases to even out machine load.
+func compare(ctx context.Context, w *waitRecorder, without, with *scheduler.Scheduler, d time.Duration) error {
 	var all [2]spread.Sample
 	var ended [2]int64
 	var ratios []float64
@@ -130,23 +130,22 @@ func compare(ctx context.Context, w *waits, without, with *scheduler.Scheduler, 
 	if err != nil {
 		return err
 	}
-	fmt.Printf("workers are busy:        %v; %d of the others have ended meanwhile\n", spread.Of(all[0]), ended[0])
-	fmt.Printf("and %7d runs wait:  %v; %d\n", stats.Live, spread.Of(all[1]), ended[1])
-	fmt.Printf("p99 beside a backlog, of that without: %.2f, median of %d passes; %.2f to %.2f\n",
+	fmt.Printf("without a backlog:   %v; %d other runs finished\n", spread.Of(all[0]), ended[0])
+	fmt.Printf("backlog of %7d:  %v; %d\n", stats.Live, spread.Of(all[1]), ended[1])
+	fmt.Printf("p99 ratio with and without a backlog: %.2f, median of %d passes; %.2f to %.2f\n",
 		spread.Median(ratios), len(ratios), ratios[0], ratios[len(ratios)-1]) // Median has sorted them
 	return nil
 }
 
-// busy measures while the other tenant has a few runs more than there are slots, so that none is free: the next is asked for when one has
-// ended.
-func busy(ctx context.Context, s *scheduler.Scheduler, w *waits, d time.Duration) (spread.Sample, error) {
-	asks, stop := context.WithCancel(ctx)
+// busy measures while closed-loop callers keep every slot occupied.
+func busy(ctx context.Context, s *scheduler.Scheduler, w *waitRecorder, d time.Duration) (spread.Sample, error) {
+	loadCtx, stop := context.WithCancel(ctx)
 	var callers sync.WaitGroup
 	for range 4 * slots {
-		callers.Go(func() { // ends with asks
-			for asks.Err() == nil {
-				if run, err := work.Enqueue(asks, s, 0); err == nil {
-					_, _ = run.Wait(asks)
+		callers.Go(func() { // exits on stop
+			for loadCtx.Err() == nil {
+				if run, err := work.Enqueue(loadCtx, s, 0); err == nil {
+					_, _ = run.Wait(loadCtx)
 				}
 			}
 		})
@@ -156,8 +155,8 @@ func busy(ctx context.Context, s *scheduler.Scheduler, w *waits, d time.Duration
 	return measure(ctx, s, w, d)
 }
 
-// measure calls for the quiet tenant for some time.
-func measure(ctx context.Context, s *scheduler.Scheduler, w *waits, d time.Duration) (spread.Sample, error) {
+// measure enqueues the quiet tenant's runs for d.
+func measure(ctx context.Context, s *scheduler.Scheduler, w *waitRecorder, d time.Duration) (spread.Sample, error) {
 	for end := time.Now().Add(d); time.Now().Before(end); {
 		run, err := ping.Enqueue(ctx, s, time.Now().UnixNano())
 		if err != nil {

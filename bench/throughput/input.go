@@ -13,7 +13,7 @@ import (
 	"github.com/escapement-go/scheduler/bench/internal/conditions"
 )
 
-// An invoice is an input as applications have them: several fields of several types. Its JSON has inputBytes.
+// An invoice is a typical input whose JSON encoding is inputBytes long.
 type invoice struct {
 	Number   int64   `json:"number"`
 	Customer string  `json:"customer"`
@@ -25,62 +25,62 @@ type invoice struct {
 }
 
 var inputs = map[string]input{
-	"text": kindOf[string]{scheduler.NewJob[string]("text"), strings.Repeat("x", inputBytes-2)},
-	"struct": kindOf[invoice]{scheduler.NewJob[invoice]("struct"), invoice{
+	"text": typedInput[string]{scheduler.NewJob[string]("text"), strings.Repeat("x", inputBytes-2)},
+	"struct": typedInput[invoice]{scheduler.NewJob[invoice]("struct"), invoice{
 		Number: 20260417, Customer: "Jane Appleseed", Email: "jane.appleseed@example.com", Amount: 1249.95, Currency: "EUR",
 		Note: "Deliver to the back door, please; ring twice. " + strings.Repeat("x", 69),
 	}},
 }
 
-// An input is what each run of a pass is given.
+// An input provides the calls and handler for one payload type.
 type input interface {
 	call(opts ...scheduler.RunOption) scheduler.Call
-	handler(done *work) scheduler.Option
+	handler(done *cpuSampler) scheduler.Option
 }
 
-type kindOf[In any] struct {
+type typedInput[In any] struct {
 	task scheduler.Task[In, scheduler.None]
 	in   In
 }
 
-func (k kindOf[In]) call(opts ...scheduler.RunOption) scheduler.Call {
+func (k typedInput[In]) call(opts ...scheduler.RunOption) scheduler.Call {
 	if *attempts > 0 {
 		opts = append(opts, scheduler.Retry(scheduler.Backoff{Attempts: uint32(*attempts)}))
 	}
 	return k.task.With(k.in, opts...)
 }
 
-func (k kindOf[In]) handler(done *work) scheduler.Option {
+func (k typedInput[In]) handler(done *cpuSampler) scheduler.Option {
 	return scheduler.WithFunc(k.task, func(context.Context, In) error {
 		if *takes > 0 {
 			time.Sleep(*takes)
 		}
-		done.one()
+		done.add()
 		return nil
 	})
 }
 
-// readEvery is after how many runs the processor time is read. Of all readings the 20th percentile is the steadiest figure
-// on a machine whose processors others use too: what they disturb costs more, and never less.
+// readEvery is the number of runs between CPU samples. Contention only adds cost,
+// so the 20th percentile is the most stable statistic.
 const readEvery = 40_000
 
-// work is what the handlers of a pass have done, and what it took.
-type work struct {
+// cpuSampler counts executed runs and samples their CPU cost.
+type cpuSampler struct {
 	executed atomic.Int64
 
 	mu   sync.Mutex // guards all below
 	last time.Duration
-	took []time.Duration // processor time a run, of readEvery runs each
+	took []time.Duration // CPU time per run, one sample per readEvery runs
 }
 
-func (w *work) begin() {
+func (w *cpuSampler) begin() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.last = conditions.CPU()
 }
 
-// one counts a run.
-func (w *work) one() {
+// add counts a run.
+func (w *cpuSampler) add() {
 	if w.executed.Add(1)%readEvery != 0 {
 		return
 	}
@@ -92,7 +92,7 @@ func (w *work) one() {
 }
 
 // String returns the 20th percentile of the readings, "" if there is none.
-func (w *work) String() string {
+func (w *cpuSampler) String() string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if len(w.took) == 0 {

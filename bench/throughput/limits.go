@@ -14,19 +14,19 @@ import (
 	"github.com/escapement-go/scheduler/bench/internal/spread"
 )
 
-var under = flag.String("limits", "", "compare passes by turns under these limits with the first of them: none, queue, tenants, keys, all")
+var under = flag.String("limits", "", "comma-separated configurations to compare with the first: none, queue, tenants, keys, all")
 
-// A limit is what holds for the runs of a pass.
-type limit struct {
+// A limitConfig selects the limits that apply to a pass.
+type limitConfig struct {
 	name          string
-	bounded       bool // the queue runs as many at a time as there are slots
-	tenants, keys int  // how many there are
-	rated         bool // there are rates, which hold nobody up
+	bounded       bool // queue limit equal to the slot count
+	tenants, keys int  // cardinalities
+	rated         bool // rate limits too high to throttle
 }
 
 const manyKeys = 100_000
 
-var limits = map[string]limit{
+var limits = map[string]limitConfig{
 	"none":    {},
 	"queue":   {bounded: true},
 	"tenants": {tenants: 10_000},
@@ -34,7 +34,7 @@ var limits = map[string]limit{
 	"all":     {bounded: true, tenants: 10_000, keys: manyKeys, rated: true},
 }
 
-func (l limit) options() []scheduler.Option {
+func (l limitConfig) options() []scheduler.Option {
 	var q scheduler.Queue
 	var t scheduler.Tenant
 	if l.bounded {
@@ -61,17 +61,17 @@ func (l limit) options() []scheduler.Option {
 	return opts
 }
 
-// tenant draws one; nil if there are none.
-func (l limit) tenant() scheduler.RunOption {
+// tenant returns a random tenant option, or nil.
+func (l limitConfig) tenant() scheduler.RunOption {
 	if l.tenants == 0 {
 		return nil
 	}
 	return scheduler.ForTenant(fmt.Sprint("tenant ", rand.IntN(l.tenants)))
 }
 
-// with adds the options of a run of a tenant. Whoever asks for a run knows what it is about, whether there are limits or not: so that text is made
-// in any case.
-func (l limit) with(opts []scheduler.RunOption, tenant scheduler.RunOption) []scheduler.RunOption {
+// with appends tenant and key options. It builds the key even if unused, so that
+// all configurations pay that cost.
+func (l limitConfig) with(opts []scheduler.RunOption, tenant scheduler.RunOption) []scheduler.RunOption {
 	if tenant != nil {
 		opts = append(opts, tenant)
 	}
@@ -82,10 +82,10 @@ func (l limit) with(opts []scheduler.RunOption, tenant scheduler.RunOption) []sc
 	return opts
 }
 
-// compare makes passes under each limit by turns, so that what else the machine does meets all of them alike. The ratios are those of
-// neighboring passes.
-func (k *kase) compare(ctx context.Context, p *program.Program, names []string) error {
-	fmt.Printf("\n%s, by turns\n", k.title)
+// compare alternates configurations to even out machine load, and reports ratios
+// between adjacent passes.
+func (k *scenario) compare(ctx context.Context, p *program.Program, names []string) error {
+	fmt.Printf("\n%s, alternating\n", k.title)
 	rates, cpus := make(map[string][]float64), make(map[string][]float64)
 	passes := program.Pick(p, *repeat, 1)
 	for i := range passes {
@@ -112,11 +112,11 @@ func (k *kase) compare(ctx context.Context, p *program.Program, names []string) 
 			cheaper = append(cheaper, cpus[first][i]/cpus[name][i])
 		}
 		rate, cpu := spread.Median(faster), spread.Median(cheaper) // which sorts them
-		fmt.Printf("  %-8s %.2f of the runs/s of %s (%.2f … %.2f); by processor time %.2f (%.2f … %.2f)\n", name,
+		fmt.Printf("  %-8s %.2f of the runs/s of %s (%.2f … %.2f); by CPU time %.2f (%.2f … %.2f)\n", name,
 			rate, first, faster[0], faster[len(faster)-1], cpu, cheaper[0], cheaper[len(cheaper)-1])
 	}
 	for _, name := range names {
-		fmt.Printf("  %-8s %.0f runs/s, %.2f µs of processor time a run\n", name, spread.Median(rates[name]), spread.Median(cpus[name]))
+		fmt.Printf("  %-8s %.0f runs/s, %.2f µs CPU per run\n", name, spread.Median(rates[name]), spread.Median(cpus[name]))
 	}
 	return nil
 }

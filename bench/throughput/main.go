@@ -1,6 +1,5 @@
-// Command throughput measures how many runs a second one durable node takes from the call to the committed result: inputs
-// of 256 bytes, a handler that does nothing, each run counted only when its result is in the log. Beside it, in the same
-// run, the raw Raft log at equal bytes.
+// Command throughput measures runs per second from enqueue to committed result,
+// with 256-byte inputs and a no-op handler. The baseline is the raw Raft log.
 //
 //	go run ./throughput [-n runs] [-d time] [-case many|single|both] [-input struct|text] [-attempts n] [-takes time] [-repeat n]
 //	    [-limits none,queue,tenants,keys,all] [-cpuprofile prefix]
@@ -31,10 +30,10 @@ var (
 	number   = flag.Int("n", 0, "runs of each pass (default 500,000 by EnqueueMany, 200,000 by Enqueue)")
 	length   = flag.Duration("d", 0, "enqueue for this long instead of -n runs")
 	which    = flag.String("case", "both", "many (EnqueueMany of 1,000), single (256 goroutines calling Enqueue), both")
-	kind     = flag.String("input", "struct", "what a run is given: a struct with seven fields, or a text")
+	kind     = flag.String("input", "struct", "input type: struct (seven fields) or text")
 	callers  = flag.Int("callers", 4, "goroutines that call EnqueueMany")
-	slots    = flag.Int("slots", 0, "handlers at a time (default: the scheduler's)")
-	attempts = flag.Int("attempts", 0, "that each run has (default: the scheduler's); those with one are not prefetched")
+	slots    = flag.Int("slots", 0, "concurrency (default: the scheduler's)")
+	attempts = flag.Int("attempts", 0, "maximum attempts per run (default: the scheduler's); 1 limits prefetching")
 	takes    = flag.Duration("takes", 0, "how long a handler sleeps")
 	repeat   = flag.Int("repeat", 3, "passes of each case; the median is reported")
 	profiles = flag.String("cpuprofile", "", "write CPU profiles of the last passes to PREFIX.many.pprof and PREFIX.single.pprof, or to PREFIX.many.keys.pprof and so on with -limits")
@@ -58,9 +57,9 @@ func run(ctx context.Context, p *program.Program) error {
 	if err != nil {
 		return err
 	}
-	fmt.Printf("a run with a %s of %d B is %.0f B in the log, from its call to its result\n", *kind, inputBytes, perRun)
+	fmt.Printf("%s input of %d B: %.0f B of log per run\n", *kind, inputBytes, perRun)
 
-	cases := []*kase{
+	cases := []*scenario{
 		{"many", fmt.Sprintf("EnqueueMany of %d from %d goroutines", perCall, *callers), many, program.Pick(p, 500_000, 20_000), limits["none"]},
 		{"single", fmt.Sprintf("%d goroutines calling Enqueue", singles), single, program.Pick(p, 200_000, 5_000), limits["none"]},
 	}
@@ -83,7 +82,7 @@ func run(ctx context.Context, p *program.Program) error {
 	return nil
 }
 
-// loggedBytes returns what a run takes in the log, measured apart so that the measuring costs the passes nothing.
+// loggedBytes measures log bytes per run in a separate, untimed pass.
 func loggedBytes(ctx context.Context, p *program.Program) (float64, error) {
 	m := meter.New(meter.EntryBytes)
 	var sum float64
@@ -95,22 +94,22 @@ func loggedBytes(ctx context.Context, p *program.Program) (float64, error) {
 		}
 		_, err := program.Finished(ctx, s)
 		return err
-	}, inputs[*kind].handler(new(work)), scheduler.WithMeterProvider(m))
-	for _, bytes := range m.Take(meter.EntryBytes) { // the last of them come with the node's end
+	}, inputs[*kind].handler(new(cpuSampler)), scheduler.WithMeterProvider(m))
+	for _, bytes := range m.Take(meter.EntryBytes) { // the last samples arrive at shutdown
 		sum += bytes
 	}
 	return sum / n, err
 }
 
-// kase is a way of enqueueing. Its runs are n, unless -d says how long.
-type kase struct {
+// A scenario is an enqueueing pattern. It creates n runs unless -d is set.
+type scenario struct {
 	name, title string
-	enqueue     func(context.Context, *scheduler.Scheduler, *allowance) (*calls, error)
+	enqueue     func(context.Context, *scheduler.Scheduler, *runBudget) (*callLog, error)
 	n           int
-	limit       limit
+	limit       limitConfig
 }
 
-func (k *kase) run(ctx context.Context, p *program.Program, perRun float64) error {
+func (k *scenario) run(ctx context.Context, p *program.Program, perRun float64) error {
 	fmt.Printf("\n%s\n", k.title)
 	var rates, raws, shares []float64
 	for i := range program.Pick(p, *repeat, 1) {
@@ -123,7 +122,7 @@ func (k *kase) run(ctx context.Context, p *program.Program, perRun float64) erro
 			return err
 		}
 		share := rate * perRun / raw.Bytes
-		fmt.Printf("     raw log beside it: %.0f entries/s of %d KiB = %.1f MB/s = %.0f runs/s of %.0f B; share %.0f %%\n",
+		fmt.Printf("     raw log baseline: %.0f entries/s of %d KiB = %.1f MB/s = %.0f runs/s of %.0f B; share %.0f %%\n",
 			raw.Entries, entryBytes>>10, raw.Bytes/1e6, raw.Bytes/perRun, perRun, 100*share)
 		rates, raws, shares = append(rates, rate), append(raws, raw.Bytes), append(shares, share)
 	}
@@ -132,8 +131,8 @@ func (k *kase) run(ctx context.Context, p *program.Program, perRun float64) erro
 	return nil
 }
 
-func (k *kase) rawLog(p *program.Program) (rate rawlog.Rate, err error) {
-	dir, err := p.Folder("raw")
+func (k *scenario) rawLog(p *program.Program) (rate rawlog.Rate, err error) {
+	dir, err := p.TempDir("raw")
 	if err != nil {
 		return rate, err
 	}
@@ -146,16 +145,16 @@ func (k *kase) rawLog(p *program.Program) (rate rawlog.Rate, err error) {
 	return log.Measure(program.Pick(p, 2*time.Second, 200*time.Millisecond), appliers, entryBytes)
 }
 
-// pass is one fresh node from the first call to the last result. It returns runs/s, and the µs of processor time that each took.
-func (k *kase) pass(ctx context.Context, p *program.Program, last bool) (rate, cpu float64, err error) {
-	dir, err := p.Folder("node")
+// pass measures a fresh node and returns runs/s and CPU microseconds per run.
+func (k *scenario) pass(ctx context.Context, p *program.Program, last bool) (rate, cpu float64, err error) {
+	dir, err := p.TempDir("node")
 	if err != nil {
 		return 0, 0, err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 
-	var done work
-	var made *calls
+	var done cpuSampler
+	var made *callLog
 	err = program.NodeIn(ctx, dir, func(s *scheduler.Scheduler) error {
 		stop, err := k.profile(last)
 		if err != nil {
@@ -177,9 +176,9 @@ func (k *kase) pass(ctx context.Context, p *program.Program, last bool) (rate, c
 
 		took := time.Since(began)
 		rate, cpu = float64(made.n())/took.Seconds(), float64(watch.CPU().Nanoseconds())/1e3/float64(made.n())
-		fmt.Printf("  %7.0f runs/s: %d in %.2fs (calls returned after %.2fs, %d not executed then), %v, %.2f µs of CPU a run%v, %.0f runs an entry, %d rows unflushed, %d refused calls\n",
+		fmt.Printf("  %7.0f runs/s: %d in %.2fs (calls returned after %.2fs, backlog %d), %v, %.2f µs CPU per run%v, %.0f runs per entry, %d rows unflushed, %d rejected calls\n",
 			rate, made.n(), took.Seconds(), called.Seconds(), backlog, watch, cpu, &done,
-			float64(made.n())/float64(s.Health(ctx).Applied-index), st.Unflushed, made.refused.Load())
+			float64(made.n())/float64(s.Health(ctx).Applied-index), st.Unflushed, made.rejected.Load())
 		fmt.Printf("     calls: %v\n", spread.Of(made.took))
 
 		return made.verify(ctx, s, done.executed.Load())
@@ -188,13 +187,13 @@ func (k *kase) pass(ctx context.Context, p *program.Program, last bool) (rate, c
 		return 0, 0, err
 	}
 
-	// What was counted is there after a restart.
+	// Verify that the runs survive a restart.
 	return rate, cpu, program.NodeIn(ctx, dir, func(s *scheduler.Scheduler) error {
 		return made.verify(ctx, s, done.executed.Load())
 	}, k.options(&done)...)
 }
 
-func (k *kase) profile(last bool) (stop func(), err error) {
+func (k *scenario) profile(last bool) (stop func(), err error) {
 	if *profiles == "" || !last {
 		return func() {}, nil
 	}
@@ -212,7 +211,7 @@ func (k *kase) profile(last bool) (stop func(), err error) {
 	return func() { pprof.StopCPUProfile(); f.Close() }, nil
 }
 
-func (k *kase) options(done *work) []scheduler.Option {
+func (k *scenario) options(done *cpuSampler) []scheduler.Option {
 	opts := append(k.limit.options(), inputs[*kind].handler(done))
 	if *slots > 0 {
 		opts = append(opts, scheduler.WithConcurrency(*slots))
@@ -220,20 +219,20 @@ func (k *kase) options(done *work) []scheduler.Option {
 	return opts
 }
 
-// allowance is how many runs may still be asked for.
-type allowance struct {
+// A runBudget limits a pass by run count or deadline.
+type runBudget struct {
 	left  atomic.Int64
 	end   time.Time // zero: none
-	limit limit
+	limit limitConfig
 }
 
-func (a *allowance) under(l limit) *allowance {
+func (a *runBudget) under(l limitConfig) *runBudget {
 	a.limit = l
 	return a
 }
 
-func quota(n int, d time.Duration) *allowance {
-	a := new(allowance)
+func quota(n int, d time.Duration) *runBudget {
+	a := new(runBudget)
 	a.left.Store(int64(n))
 	if d > 0 {
 		a.end = time.Now().Add(d)
@@ -241,8 +240,8 @@ func quota(n int, d time.Duration) *allowance {
 	return a
 }
 
-// take returns how many of n runs the caller may ask for.
-func (a *allowance) take(n int) int {
+// take reserves up to n runs and returns how many it got.
+func (a *runBudget) take(n int) int {
 	if !a.end.IsZero() {
 		if time.Now().After(a.end) {
 			return 0
@@ -252,19 +251,19 @@ func (a *allowance) take(n int) int {
 	return max(0, min(n, n+int(a.left.Add(-int64(n)))))
 }
 
-// calls are those that a pass has made.
-type calls struct {
-	refused atomic.Int64
+// callLog records the calls of a pass.
+type callLog struct {
+	rejected atomic.Int64
 
 	mu   sync.Mutex // guards all below
 	took []time.Duration
 	ids  []scheduler.RunID
 }
 
-func (c *calls) n() int { return len(c.ids) }
+func (c *callLog) n() int { return len(c.ids) }
 
-// verify checks that each run has ended well and was executed.
-func (c *calls) verify(ctx context.Context, s *scheduler.Scheduler, executed int64) error {
+// verify checks the run counts and a sample of the results.
+func (c *callLog) verify(ctx context.Context, s *scheduler.Scheduler, executed int64) error {
 	st, err := s.Stats(ctx)
 	if err != nil {
 		return err
@@ -284,14 +283,14 @@ func (c *calls) verify(ctx context.Context, s *scheduler.Scheduler, executed int
 	return nil
 }
 
-func (c *calls) callers(n int, call func(add func([]scheduler.RunID, time.Duration)) error) error {
-	faults := make([]error, n)
+func (c *callLog) callers(n int, call func(add func([]scheduler.RunID, time.Duration)) error) error {
+	errs := make([]error, n)
 	var wg sync.WaitGroup
 	for i := range n {
 		wg.Go(func() {
 			var took []time.Duration
 			var ids []scheduler.RunID
-			faults[i] = call(func(more []scheduler.RunID, d time.Duration) {
+			errs[i] = call(func(more []scheduler.RunID, d time.Duration) {
 				took, ids = append(took, d), append(ids, more...)
 			})
 			c.mu.Lock()
@@ -300,11 +299,11 @@ func (c *calls) callers(n int, call func(add func([]scheduler.RunID, time.Durati
 		})
 	}
 	wg.Wait()
-	return errors.Join(faults...)
+	return errors.Join(errs...)
 }
 
-func many(ctx context.Context, s *scheduler.Scheduler, a *allowance) (*calls, error) {
-	c, in := new(calls), inputs[*kind]
+func many(ctx context.Context, s *scheduler.Scheduler, a *runBudget) (*callLog, error) {
+	c, in := new(callLog), inputs[*kind]
 	return c, c.callers(*callers, func(add func([]scheduler.RunID, time.Duration)) error {
 		for {
 			batch := make([]scheduler.Call, a.take(perCall))
@@ -312,30 +311,30 @@ func many(ctx context.Context, s *scheduler.Scheduler, a *allowance) (*calls, er
 				return nil
 			}
 			began := time.Now()
-			of := a.limit.tenant() // a call is for one customer
+			of := a.limit.tenant() // one tenant per batch
 			var opts []scheduler.RunOption
 			for i := range batch {
 				opts = a.limit.with(opts[:0], of)
 				batch[i] = in.call(opts...)
 			}
-			ids, refused, err := program.EnqueueMany(ctx, s, batch)
+			ids, rejected, err := program.EnqueueMany(ctx, s, batch)
 			if err != nil {
 				return err
 			}
-			c.refused.Add(int64(refused))
+			c.rejected.Add(int64(rejected))
 			add(ids, time.Since(began))
 		}
 	})
 }
 
-func single(ctx context.Context, s *scheduler.Scheduler, a *allowance) (*calls, error) {
-	c, in := new(calls), inputs[*kind]
+func single(ctx context.Context, s *scheduler.Scheduler, a *runBudget) (*callLog, error) {
+	c, in := new(callLog), inputs[*kind]
 	return c, c.callers(singles, func(add func([]scheduler.RunID, time.Duration)) error {
 		for a.take(1) == 1 {
 			began := time.Now()
 			id, err := s.Enqueue(ctx, in.call(a.limit.with(nil, a.limit.tenant())...))
 			if busy, is := errors.AsType[*scheduler.OverloadedError](err); is {
-				c.refused.Add(1)
+				c.rejected.Add(1)
 				if err := program.Pause(ctx, busy.RetryAfter); err != nil {
 					return err
 				}

@@ -1,6 +1,5 @@
-// Command workflows measures steps: many workflows that fan out and join, a chain on an idle node, very many steps of one
-// handler, steps that handlers do themselves, and workflows that wait for a person. Each figure is printed beside what it
-// is compared with, from the same run.
+// Command workflows measures fan-out (fan), sequential steps (chain), one very wide
+// workflow (wide), inline steps (here) and signal waits (person).
 //
 //	go run ./workflows [-case fan|chain|wide|here|person|all] [-cpuprofile prefix]
 package main
@@ -24,12 +23,11 @@ var (
 	profiles = flag.String("cpuprofile", "", "write a CPU profile of each case to PREFIX.CASE.pprof")
 )
 
-// cases are the rows of the table, in order.
 var cases = []struct {
 	name string
 	run  func(context.Context, *program.Program) error
 }{
-	{"fan", fan}, {"chain", chain}, {"wide", wide}, {"here", here}, {"person", person},
+	{"fan", fan}, {"chain", chain}, {"wide", wide}, {"here", inlineSteps}, {"person", signalWaits},
 }
 
 func main() { program.Main(run) }
@@ -67,7 +65,7 @@ func profiled(name string, do func() error) (err error) {
 	return do()
 }
 
-// The tasks of all cases. A leaf does nothing, so what is measured is the scheduler.
+// The leaf task does no work, so only the scheduler is measured.
 var (
 	leaf  = scheduler.NewTask[int, int]("leaf")
 	total = scheduler.NewTask[[]scheduler.Future[int], int]("total")
@@ -83,7 +81,7 @@ func sum(ctx context.Context, in []scheduler.Future[int]) (n int, err error) {
 	return n, err
 }
 
-// enqueue asks for a run for each input, in bulk.
+// enqueue enqueues one run per input, in batches.
 func enqueue[In, Out any](ctx context.Context, s *scheduler.Scheduler, task scheduler.Task[In, Out], inputs []In) (ids []scheduler.RunID, err error) {
 	calls := make([]scheduler.Call, 0, len(inputs))
 	for _, in := range inputs {
@@ -99,9 +97,9 @@ func enqueue[In, Out any](ctx context.Context, s *scheduler.Scheduler, task sche
 	return ids, nil
 }
 
-// ended waits for the end of all runs, and fails unless they are as many, steps included. It gives up after a minute in which
-// none has ended.
-func ended(ctx context.Context, s *scheduler.Scheduler, want int) error {
+// waitFinished waits for all runs and steps to finish and checks their count. It
+// fails after a minute without progress.
+func waitFinished(ctx context.Context, s *scheduler.Scheduler, want int) error {
 	last, since := int64(-1), time.Now()
 	for {
 		st, err := s.Stats(ctx)
@@ -109,13 +107,13 @@ func ended(ctx context.Context, s *scheduler.Scheduler, want int) error {
 		case err != nil:
 			return err
 		case st.Live == 0 && st.History != int64(want):
-			return fmt.Errorf("%d runs have ended, want %d", st.History, want)
+			return fmt.Errorf("%d runs finished, want %d", st.History, want)
 		case st.Live == 0:
 			return nil
 		case st.History != last:
 			last, since = st.History, time.Now()
 		case time.Since(since) > time.Minute:
-			return fmt.Errorf("%d runs have not ended, and none has for a minute", st.Live)
+			return fmt.Errorf("no progress for a minute with %d runs unfinished", st.Live)
 		}
 		if err := program.Pause(ctx, 10*time.Millisecond); err != nil {
 			return err

@@ -15,7 +15,7 @@ import (
 	"github.com/escapement-go/scheduler/bench/internal/program"
 )
 
-// heap returns the bytes in use, after two collections: the first one leaves what a [sync.Pool] has.
+// heap returns the live heap size. It collects twice to empty each [sync.Pool].
 func heap() int64 {
 	runtime.GC()
 	runtime.GC()
@@ -24,17 +24,17 @@ func heap() int64 {
 	return int64(m.HeapAlloc)
 }
 
-// live returns the bytes that the last collection has left. It does not make one, which would cost the handler time.
+// live returns the live heap size as of the last collection, without forcing one.
 func live() int64 {
 	sample := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
 	metrics.Read(sample)
 	return int64(sample[0].Value.Uint64())
 }
 
-// wide has one handler ask for very many steps and wait for all of them. Beside it, as many plain runs on the same node.
+// wide measures one workflow with many steps, compared with as many plain runs.
 func wide(ctx context.Context, p *program.Program) error {
 	steps := program.Pick(p, 100_000, 2000)
-	var asked, waited time.Duration
+	var declared, waited time.Duration
 	spreads := scheduler.NewTask[int, int]("spread")
 	work := func(ctx context.Context, n int) (int, error) {
 		began := time.Now()
@@ -42,7 +42,7 @@ func wide(ctx context.Context, p *program.Program) error {
 		for i := range leaves {
 			leaves[i] = leaf.Step(ctx, fmt.Sprint("leaf ", i), 1)
 		}
-		asked = time.Since(began)
+		declared = time.Since(began)
 		got, err := scheduler.WaitAll(ctx, leaves)
 		waited = time.Since(began)
 		return len(got), err
@@ -53,19 +53,19 @@ func wide(ctx context.Context, p *program.Program) error {
 		if _, err := enqueue(ctx, s, leaf, make([]int, steps)); err != nil {
 			return err
 		}
-		if err := ended(ctx, s, steps); err != nil {
+		if err := waitFinished(ctx, s, steps); err != nil {
 			return err
 		}
 		plain := time.Since(began)
 
 		idle := heap()
-		var most atomic.Int64
+		var peak atomic.Int64
 		sampling, stop := context.WithCancel(ctx)
 		over := make(chan struct{})
 		go func() { // ended by stop, awaited below
 			defer close(over)
 			for program.Pause(sampling, 200*time.Millisecond) == nil {
-				most.Store(max(most.Load(), live()))
+				peak.Store(max(peak.Load(), live()))
 			}
 		}()
 		watch := conditions.Begin()
@@ -80,15 +80,15 @@ func wide(ctx context.Context, p *program.Program) error {
 			return err
 		}
 
-		fmt.Printf("  asked for in %.2fs, %v; as many plain runs %.2fs\n", asked.Seconds(), watch, plain.Seconds())
+		fmt.Printf("  declared in %.2fs, %v; as many plain runs %.2fs\n", declared.Seconds(), watch, plain.Seconds())
 		fmt.Printf("%d steps from one handler, then WaitAll: %.2fs (target 2.5 s for 100,000), %.0f MB of heap above idle (target 100)\n\n",
-			steps, waited.Seconds(), float64(max(most.Load()-idle, 0))/1e6)
+			steps, waited.Seconds(), float64(max(peak.Load()-idle, 0))/1e6)
 		return nil
 	}, scheduler.WithHandler(spreads, work), scheduler.WithHandler(leaf, same))
 }
 
-// person has many workflows that wait for a signal. Their handlers leave after a minute.
-func person(ctx context.Context, p *program.Program) error {
+// signalWaits measures the memory of suspended workflows.
+func signalWaits(ctx context.Context, p *program.Program) error {
 	flows := program.Pick(p, 10_000, 50)
 	answer := scheduler.NewSignal[scheduler.Approval]("answer")
 	publish := scheduler.NewTask[int, bool]("publish")
@@ -103,7 +103,7 @@ func person(ctx context.Context, p *program.Program) error {
 		if err != nil {
 			return err
 		}
-		if err := waiting(ctx, s, 2*flows); err != nil { // the runs and their questions
+		if err := waiting(ctx, s, 2*flows); err != nil { // the runs and their signal steps
 			return err
 		}
 		if err := program.Pause(ctx, program.Pick(p, 75*time.Second, 100*time.Millisecond)); err != nil {
@@ -111,32 +111,32 @@ func person(ctx context.Context, p *program.Program) error {
 		}
 		each, more := float64(heap()-before)/float64(flows), runtime.NumGoroutine()-goroutines
 
-		fmt.Printf("%d workflows that wait for a person: %.2f KB each (target 1.5), %d goroutines more than before\n", flows, each/1e3, more)
+		fmt.Printf("%d workflows waiting for signals: %.2f KB each (target 1.5), %d extra goroutines\n", flows, each/1e3, more)
 
 		watch, began := conditions.Begin(), time.Now()
 		const people = 50
-		faults := make([]error, people)
+		errs := make([]error, people)
 		var wg sync.WaitGroup
-		for i := range faults {
+		for i := range errs {
 			wg.Go(func() {
-				for at := i; at < len(ids) && faults[i] == nil; at += people {
-					faults[i] = answer.Send(ctx, s, ids[at], scheduler.Approval{Approved: true, By: "a person"})
+				for at := i; at < len(ids) && errs[i] == nil; at += people {
+					errs[i] = answer.Send(ctx, s, ids[at], scheduler.Approval{Approved: true, By: "a person"})
 				}
 			})
 		}
 		wg.Wait()
-		if err := errors.Join(faults...); err != nil {
+		if err := errors.Join(errs...); err != nil {
 			return err
 		}
-		if err := ended(ctx, s, 2*flows); err != nil {
+		if err := waitFinished(ctx, s, 2*flows); err != nil {
 			return err
 		}
-		fmt.Printf("  all answered by %d people in %.2fs, %v\n\n", people, time.Since(began).Seconds(), watch)
+		fmt.Printf("  signaled from %d goroutines in %.2fs, %v\n\n", people, time.Since(began).Seconds(), watch)
 		return nil
 	}, scheduler.WithHandler(publish, work))
 }
 
-// waiting returns once as many runs are live.
+// waiting blocks until at least n runs are unfinished.
 func waiting(ctx context.Context, s *scheduler.Scheduler, n int) error {
 	for {
 		st, err := s.Stats(ctx)

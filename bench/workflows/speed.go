@@ -17,8 +17,7 @@ import (
 	"github.com/escapement-go/scheduler/bench/internal/spread"
 )
 
-// fan runs many workflows at once, each with steps that need nothing and one that needs them all. Beside it, as many plain
-// runs on a node of their own.
+// fan measures concurrent fan-out and join workflows, compared with plain runs.
 func fan(ctx context.Context, p *program.Program) error {
 	flows, steps := program.Pick(p, 1000, 20), 100
 	gather := scheduler.NewTask[int, int]("gather")
@@ -32,7 +31,7 @@ func fan(ctx context.Context, p *program.Program) error {
 
 	var rates [2]float64 // of steps, and of plain runs
 	for i, what := range [...]string{"steps", "plain runs"} {
-		pprof.SetGoroutineLabels(pprof.WithLabels(ctx, pprof.Labels("of", what))) // a profile is read with -tagfocus
+		pprof.SetGoroutineLabels(pprof.WithLabels(ctx, pprof.Labels("of", what))) // filter profiles with -tagfocus
 		err := p.Node(ctx, func(s *scheduler.Scheduler) error {
 			watch, began := conditions.Begin(), time.Now()
 			var err error
@@ -49,7 +48,7 @@ func fan(ctx context.Context, p *program.Program) error {
 			if i == 0 {
 				want += flows
 			}
-			if err := ended(ctx, s, want); err != nil {
+			if err := waitFinished(ctx, s, want); err != nil {
 				return err
 			}
 
@@ -66,12 +65,12 @@ func fan(ctx context.Context, p *program.Program) error {
 	return nil
 }
 
-// chain measures from the start of one step to the start of the next on an idle node. After each chain come as many appends
-// of equal bytes to the raw log: both meet the same moods of the disk.
+// chain measures step-to-step latency on an idle node. It interleaves raw log
+// appends of equal size, so that both see the same disk conditions.
 func chain(ctx context.Context, p *program.Program) error {
 	const steps = 20
 	chains := program.Pick(p, 50, 5)
-	dir, err := p.Folder("raw")
+	dir, err := p.TempDir("raw")
 	if err != nil {
 		return err
 	}
@@ -119,7 +118,7 @@ func chain(ctx context.Context, p *program.Program) error {
 				between = append(between, starts[i].Sub(starts[i-1]))
 			}
 
-			if err := program.Pause(ctx, 250*time.Millisecond); err != nil { // the meter has the last entry soon
+			if err := program.Pause(ctx, 250*time.Millisecond); err != nil { // metrics arrive asynchronously
 				return err
 			}
 			sizes := m.Take(meter.EntryBytes)
@@ -146,9 +145,8 @@ func chain(ctx context.Context, p *program.Program) error {
 	return nil
 }
 
-// here measures steps that many handlers do themselves, one after the other. Beside it, the raw log: each such step waits for
-// an entry.
-func here(ctx context.Context, p *program.Program) error {
+// inlineSteps measures sequential inline steps in many concurrent handlers.
+func inlineSteps(ctx context.Context, p *program.Program) error {
 	const handlers = 256
 	each := program.Pick(p, 400, 10)
 	busy := scheduler.NewTask[int, int]("busy")
@@ -168,7 +166,7 @@ func here(ctx context.Context, p *program.Program) error {
 		if _, err := enqueue(ctx, s, busy, make([]int, handlers)); err != nil {
 			return err
 		}
-		if err := ended(ctx, s, handlers*(each+1)); err != nil {
+		if err := waitFinished(ctx, s, handlers*(each+1)); err != nil {
 			return err
 		}
 		rate := float64(handlers*each) / time.Since(began).Seconds()

@@ -14,16 +14,16 @@ import (
 )
 
 // everyBenchmark runs a benchmark against each database.
-func everyBenchmark(b *testing.B, f func(b *testing.B, p *place)) {
+func everyBenchmark(b *testing.B, f func(b *testing.B, p *fixture)) {
 	for _, kind := range kinds {
-		b.Run(kind.name, func(b *testing.B) { f(b, newPlace(b, shared(b, kind.name, kind.make))) })
+		b.Run(kind.name, func(b *testing.B) { f(b, newFixture(b, shared(b, kind.name, kind.make))) })
 	}
 }
 
-// BenchmarkLatency measures from the end of the commit to the beginning of the handler: with a wake-up, by looking alone while ten rows come in a
-// second, and by looking after a time without rows in which the relay has become slow.
+// BenchmarkLatency measures commit to handler start with Wake, when polling at ten
+// rows per second, and when polling after an idle period.
 func BenchmarkLatency(b *testing.B) {
-	everyBenchmark(b, func(b *testing.B, p *place) {
+	everyBenchmark(b, func(b *testing.B, p *fixture) {
 		for _, way := range []struct {
 			name string
 			wake bool
@@ -58,9 +58,9 @@ func BenchmarkLatency(b *testing.B) {
 	})
 }
 
-// BenchmarkThroughput measures one relay that hands over rows which have gathered, until all have their runs.
+// BenchmarkThroughput measures one relay draining a backlog.
 func BenchmarkThroughput(b *testing.B) {
-	everyBenchmark(b, func(b *testing.B, p *place) {
+	everyBenchmark(b, func(b *testing.B, p *fixture) {
 		const each = 20_000
 		s := start(b, scheduler.WithDataDir(b.TempDir()), scheduler.WithConcurrency(scheduler.NoWorkers), scheduler.WithTasks(ship.Name()))
 		var spent time.Duration
@@ -81,27 +81,27 @@ func BenchmarkThroughput(b *testing.B) {
 	})
 }
 
-// BenchmarkIdle measures what relays cost that have nothing to do, as a share of one core.
+// BenchmarkIdle measures an idle relay's share of one core.
 func BenchmarkIdle(b *testing.B) {
 	if testing.Short() {
 		b.Skip("waits for 10 s until the relays are idle")
 	}
-	everyBenchmark(b, func(b *testing.B, p *place) {
-		p.relay(b, nobody{})
-		time.Sleep(10 * time.Second) // until it looks once a second
-		from, used := time.Now(), processor(b)
+	everyBenchmark(b, func(b *testing.B, p *fixture) {
+		p.relay(b, unusedClient{})
+		time.Sleep(10 * time.Second) // until polling has backed off
+		from, used := time.Now(), cpuTime(b)
 		for b.Loop() {
 			time.Sleep(5 * time.Second)
 		}
-		b.ReportMetric(100*(processor(b)-used).Seconds()/time.Since(from).Seconds(), "%core")
+		b.ReportMetric(100*(cpuTime(b)-used).Seconds()/time.Since(from).Seconds(), "%core")
 	})
 }
 
-// nobody is a scheduler that gets no calls.
-type nobody struct{ scheduler.Client }
+// unusedClient is a Client that is never called.
+type unusedClient struct{ scheduler.Client }
 
-// processor returns the time that this process has spent on processors.
-func processor(b *testing.B) time.Duration {
+// cpuTime returns this process's CPU time.
+func cpuTime(b *testing.B) time.Duration {
 	b.Helper()
 	var u syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {

@@ -1,3 +1,3 @@
-// Package outboxtest has the tests of package outbox against real databases, and an example. It is a module of its own, so that the library
-// links no driver.
+// Package outboxtest tests package outbox against real databases. It is a separate
+// module so that the library depends on no driver.
 package outboxtest

@@ -29,11 +29,11 @@ import (
 	"github.com/escapement-go/scheduler/worker/remote"
 )
 
-// roleVar makes the test binary a process that is killed: "node" or "relay".
+// roleVar makes the test binary run as a child process: "node" or "relay".
 const roleVar = "ESCAPEMENT_OUTBOX_ROLE"
 
-// A part is what such a process is told.
-type part struct {
+// childConfig configures a child process.
+type childConfig struct {
 	Database           outbox.Database
 	Driver, DSN, Table string
 	Address, Dir       string // of the node
@@ -42,14 +42,14 @@ type part struct {
 var charge = scheduler.NewTask[order, int]("charge",
 	scheduler.Retry(scheduler.Backoff{Initial: 20 * time.Millisecond, Max: 200 * time.Millisecond, Attempts: scheduler.Unlimited}))
 
-func play(role string) int {
+func runChild(role string) int {
 	ctx, stop := context.WithCancel(context.Background())
-	go func() { // ends with the parent
+	go func() { // exits when the parent closes stdin
 		_, _ = io.Copy(io.Discard, os.Stdin)
 		stop()
 	}()
 
-	var p part
+	var p childConfig
 	err := json.Unmarshal([]byte(os.Getenv(roleVar+"_PART")), &p)
 	var db *sql.DB
 	if err == nil {
@@ -57,7 +57,7 @@ func play(role string) int {
 	}
 	if err == nil {
 		box := outbox.New(p.Database, outbox.Table(p.Table))
-		err = map[string]func(context.Context, part, *outbox.Box, *sql.DB) error{"node": playNode, "relay": playRelay}[role](ctx, p, box, db)
+		err = map[string]func(context.Context, childConfig, *outbox.Box, *sql.DB) error{"node": runNode, "relay": runRelay}[role](ctx, p, box, db)
 	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, role, err)
@@ -66,8 +66,8 @@ func play(role string) int {
 	return 0
 }
 
-// playNode is a node whose handler changes the database.
-func playNode(ctx context.Context, p part, box *outbox.Box, db *sql.DB) error {
+// runNode runs a node whose handler writes to the database.
+func runNode(ctx context.Context, p childConfig, box *outbox.Box, db *sql.DB) error {
 	s, err := scheduler.New(scheduler.WithDataDir(p.Dir), scheduler.WithHandler(charge, func(ctx context.Context, o order) (int, error) {
 		return outbox.Once(ctx, box, db, "charge", func(ctx context.Context, tx *sql.Tx) (int, error) {
 			_, err := tx.ExecContext(ctx, fmt.Sprintf("INSERT INTO %s_charges VALUES (%d)", p.Table, o.N))
@@ -86,21 +86,21 @@ func playNode(ctx context.Context, p part, box *outbox.Box, db *sql.DB) error {
 	}
 	server := grpc.NewServer()
 	remote.Register(server, s)
-	fmt.Println("is there")
+	fmt.Println("ready")
 	return server.Serve(listener)
 }
 
-func playRelay(ctx context.Context, p part, box *outbox.Box, db *sql.DB) error {
+func runRelay(ctx context.Context, p childConfig, box *outbox.Box, db *sql.DB) error {
 	client, err := remote.NewClient(remote.Config{Addresses: []string{p.Address}})
 	if err != nil {
 		return err
 	}
-	fmt.Println("is there")
+	fmt.Println("ready")
 	return box.Relay(ctx, db, client)
 }
 
-// spawn starts a process, waits until it is there, and returns what kills it.
-func spawn(t *testing.T, role string, p part) (kill func()) {
+// spawn starts a child, waits until it is ready and returns a function that kills it.
+func spawn(t *testing.T, role string, p childConfig) (kill func()) {
 	t.Helper()
 	args, err := json.Marshal(p)
 	if err != nil {
@@ -109,7 +109,7 @@ func spawn(t *testing.T, role string, p part) (kill func()) {
 	cmd := exec.Command(os.Args[0])
 	cmd.Env = append(os.Environ(), roleVar+"="+role, roleVar+"_PART="+string(args))
 	cmd.Stderr = t.Output()
-	if _, err := cmd.StdinPipe(); err != nil { // is closed when this process ends
+	if _, err := cmd.StdinPipe(); err != nil { // closed when this process exits
 		t.Fatal(err)
 	}
 	out, err := cmd.StdoutPipe()
@@ -120,7 +120,7 @@ func spawn(t *testing.T, role string, p part) (kill func()) {
 		t.Fatal(err)
 	}
 	if line, err := bufio.NewReader(out).ReadString('\n'); err != nil {
-		t.Fatalf("the %s has said %q: %v", role, line, err)
+		t.Fatalf("%s printed %q: %v", role, line, err)
 	}
 	return sync.OnceFunc(func() {
 		_ = cmd.Process.Kill()
@@ -128,7 +128,7 @@ func spawn(t *testing.T, role string, p part) (kill func()) {
 	})
 }
 
-// rounds is how often something is killed: ESCAPEMENT_OUTBOX_ROUNDS, or ten times.
+// rounds returns the number of kills: ESCAPEMENT_OUTBOX_ROUNDS, or 10.
 func rounds(t *testing.T) int {
 	text := os.Getenv("ESCAPEMENT_OUTBOX_ROUNDS")
 	if text == "" {
@@ -141,18 +141,18 @@ func rounds(t *testing.T) int {
 	return n
 }
 
-func TestRelay_loses_and_doubles_nothing_whatever_is_killed(t *testing.T) {
+func TestRelay_ExactlyOnceWhenKilled(t *testing.T) {
 	if testing.Short() {
 		t.Skip("kills processes for a minute")
 	}
 	for _, kind := range kinds {
 		t.Run(kind.name, func(t *testing.T) {
-			s, err := newServer(kind.make) // of its own: it is killed
+			s, err := newServer(kind.make) // not shared, because the test kills it
 			if err != nil {
 				t.Skip(err)
 			}
 			defer s.close()
-			p := newPlace(t, s)
+			p := newFixture(t, s)
 			for _, table := range []string{"_orders (n integer, run varchar(36))", "_charges (n integer)"} {
 				if _, err := p.db.ExecContext(t.Context(), "CREATE TABLE "+p.table+table); err != nil {
 					t.Fatal(err)
@@ -160,7 +160,7 @@ func TestRelay_loses_and_doubles_nothing_whatever_is_killed(t *testing.T) {
 			}
 
 			address := harness.FreeAddress()
-			part := part{s.database, s.driver, s.dsn, p.table, address, t.TempDir()}
+			part := childConfig{s.database, s.driver, s.dsn, p.table, address, t.TempDir()}
 			kill := map[string]func(){"node": spawn(t, "node", part), "relay": spawn(t, "relay", part)}
 			defer func() { kill["node"](); kill["relay"]() }()
 
@@ -170,7 +170,7 @@ func TestRelay_loses_and_doubles_nothing_whatever_is_killed(t *testing.T) {
 				victims = victims[:2]
 			}
 			for i := range rounds(t) {
-				// Not after a time, but after some work: so each kill has something to destroy.
+				// Wait for progress so that each kill interrupts real work.
 				seen := w.committed.Load()
 				eventually(t, "orders are written", func() bool { return w.committed.Load() >= seen+rand.Int64N(60) })
 				victim := victims[i%len(victims)]
@@ -190,20 +190,21 @@ func TestRelay_loses_and_doubles_nothing_whatever_is_killed(t *testing.T) {
 	}
 }
 
-// A writer writes orders, each in a transaction with the call that charges for it, and takes every third one back.
+// A writer inserts orders with their outbox rows, rolling back every third.
 type writer struct {
 	committed atomic.Int64
 	stop      func()
 }
 
-func (p *place) keepWriting(t *testing.T) *writer {
+func (p *fixture) keepWriting(t *testing.T) *writer {
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan struct{})
 	w := &writer{stop: func() { cancel(); <-ended }}
 	go func() {
 		defer close(ended)
 		for n := 0; ctx.Err() == nil; n++ {
-			// An error is that of a database that is down. Whether the order was committed then, its table tells later.
+			// Errors mean that the database is down. check later finds which orders
+			// committed.
 			if err := p.order(ctx, n); err == nil {
 				w.committed.Add(1)
 			} else {
@@ -214,7 +215,7 @@ func (p *place) keepWriting(t *testing.T) *writer {
 	return w
 }
 
-func (p *place) order(ctx context.Context, n int) error {
+func (p *fixture) order(ctx context.Context, n int) error {
 	tx, err := p.db.BeginTx(ctx, nil)
 	if err != nil {
 		return err
@@ -230,8 +231,8 @@ func (p *place) order(ctx context.Context, n int) error {
 	return tx.Commit()
 }
 
-// check compares the orders with the runs and with what the handler did.
-func (p *place) check(t *testing.T, address string) {
+// check compares committed orders with runs and charges.
+func (p *fixture) check(t *testing.T, address string) {
 	t.Helper()
 	eventually(t, "the box is empty", func() bool { return p.rows(t) == 0 })
 	client, err := remote.NewClient(remote.Config{Addresses: []string{address}})
@@ -246,7 +247,7 @@ func (p *place) check(t *testing.T, address string) {
 		if err != nil || len(ids) != 1 {
 			t.Fatalf("order %d has the runs %v", n, ids)
 		}
-		// A run whose process was killed three times has failed for good. It still must not have charged twice.
+		// A run fails after three crashes, but must still not charge twice.
 		if run, err := client.Await(t.Context(), id); err != nil || run.State != scheduler.Succeeded && run.Crashes < 3 {
 			t.Errorf("order %d was committed, and its run is %v: %v %s", n, run.State, err, run.Error)
 		}
@@ -273,7 +274,7 @@ func (p *place) check(t *testing.T, address string) {
 	t.Logf("%d orders", len(orders))
 }
 
-// pairs reads a query of two columns: the values by number.
+// pairs runs a two-column query and groups the second column by the first.
 func pairs[T any](t *testing.T, db *sql.DB, query string) map[int][]T {
 	t.Helper()
 	rows, err := db.QueryContext(t.Context(), query)

@@ -25,7 +25,7 @@ var ship = scheduler.NewTask[order, int]("ship")
 
 func doShip(_ context.Context, o order) (int, error) { return o.N, nil }
 
-// start starts a scheduler in memory that lives as long as the test.
+// start starts a scheduler that shuts down with the test.
 func start(tb testing.TB, opts ...scheduler.Option) *scheduler.Scheduler {
 	tb.Helper()
 	s, err := scheduler.New(append([]scheduler.Option{scheduler.WithLogger(slog.New(slog.NewTextHandler(tb.Output(), nil)))}, opts...)...)
@@ -40,7 +40,7 @@ func start(tb testing.TB, opts ...scheduler.Option) *scheduler.Scheduler {
 }
 
 // relay runs a relay until the test ends, or the returned function is called.
-func (p *place) relay(tb testing.TB, to scheduler.Client) (stop func()) {
+func (p *fixture) relay(tb testing.TB, to scheduler.Client) (stop func()) {
 	tb.Helper()
 	ctx, cancel := context.WithCancel(tb.Context())
 	ended := make(chan error, 1)
@@ -58,15 +58,15 @@ func (p *place) relay(tb testing.TB, to scheduler.Client) (stop func()) {
 // eventually waits until f reports true.
 func eventually(tb testing.TB, what string, f func() bool) {
 	tb.Helper()
-	for end := time.Now().Add(hang); !f(); time.Sleep(5 * time.Millisecond) {
+	for end := time.Now().Add(hangTimeout); !f(); time.Sleep(5 * time.Millisecond) {
 		if time.Now().After(end) {
-			tb.Fatalf("it never came to be that %s", what)
+			tb.Fatalf("timed out waiting until %s", what)
 		}
 	}
 }
 
-func TestEnqueue_makes_a_run_if_the_transaction_commits(t *testing.T) {
-	everywhere(t, func(t *testing.T, p *place) {
+func TestEnqueue_FollowsTransaction(t *testing.T) {
+	forEachDatabase(t, func(t *testing.T, p *fixture) {
 		s := start(t, scheduler.WithHandler(ship, doShip))
 		var kept, gone scheduler.RunID
 		p.write(t, func(ctx context.Context, tx *sql.Tx) (err error) {
@@ -88,16 +88,16 @@ func TestEnqueue_makes_a_run_if_the_transaction_commits(t *testing.T) {
 		p.relay(t, s)
 		eventually(t, "the box is empty", func() bool { return p.rows(t) == 0 })
 		if n, err := ship.Future(s, kept).Wait(t.Context()); n != 1 || err != nil {
-			t.Errorf("the run of the transaction that has committed: got %d, %v", n, err)
+			t.Errorf("committed run: Wait() = %d, %v; want 1", n, err)
 		}
 		if _, err := s.Get(t.Context(), gone); !errors.Is(err, scheduler.ErrNotFound) {
-			t.Errorf("the run of the transaction that was rolled back: got %v, want ErrNotFound", err)
+			t.Errorf("rolled-back run: Get() = %v, want ErrNotFound", err)
 		}
 	})
 }
 
-func TestEnqueueMany_keeps_order_and_options(t *testing.T) {
-	everywhere(t, func(t *testing.T, p *place) {
+func TestEnqueueMany_PreservesOrderAndOptions(t *testing.T) {
+	forEachDatabase(t, func(t *testing.T, p *fixture) {
 		s := start(t, scheduler.WithHandler(ship, doShip))
 		at := time.Now().Add(time.Hour).UTC()
 		calls := make([]scheduler.Call, 300)
@@ -125,13 +125,13 @@ func TestEnqueueMany_keeps_order_and_options(t *testing.T) {
 		}
 		want.ID, want.Created, want.UniqueKey = ids[7], got.Created, "order 7"
 		if diff := cmp.Diff(want, got); diff != "" {
-			t.Errorf("a run through the box differs from one that was asked for directly (-direct +box):\n%s", diff)
+			t.Errorf("run mismatch (-direct +outbox):\n%s", diff)
 		}
 	})
 }
 
-func TestEnqueue_counts_a_delay_from_the_call(t *testing.T) {
-	p := newPlace(t, shared(t, "SQLite", sqlite))
+func TestEnqueue_DelayCountsFromCall(t *testing.T) {
+	p := newFixture(t, shared(t, "SQLite", sqlite))
 	s := start(t, scheduler.WithHandler(ship, doShip))
 	before := time.Now()
 	var id scheduler.RunID
@@ -148,12 +148,12 @@ func TestEnqueue_counts_a_delay_from_the_call(t *testing.T) {
 	}
 }
 
-func TestRelay_that_repeats_itself_makes_no_second_run(t *testing.T) {
-	everywhere(t, func(t *testing.T, p *place) {
+func TestRelay_RedeliveryIsIdempotent(t *testing.T) {
+	forEachDatabase(t, func(t *testing.T, p *fixture) {
 		var executed atomic.Int64
 		s := start(t, scheduler.WithHandler(ship, func(_ context.Context, o order) (int, error) { return int(executed.Add(1)), nil }))
 
-		// As after a crash between the call and the end of the rows: some have their runs already.
+		// Simulate a crash between enqueueing and deleting: some runs already exist.
 		calls := make([]scheduler.Call, 100)
 		for i := range calls {
 			id := scheduler.NewRunID()
@@ -182,8 +182,8 @@ func TestRelay_that_repeats_itself_makes_no_second_run(t *testing.T) {
 	})
 }
 
-func TestRelay_shares_the_rows_with_others(t *testing.T) {
-	everywhere(t, func(t *testing.T, p *place) {
+func TestRelay_Concurrent(t *testing.T) {
+	forEachDatabase(t, func(t *testing.T, p *fixture) {
 		s := start(t, scheduler.WithHandler(ship, doShip))
 		for range 4 {
 			p.relay(t, s)
@@ -202,13 +202,13 @@ func TestRelay_shares_the_rows_with_others(t *testing.T) {
 		}
 		eventually(t, "the box is empty", func() bool { return p.rows(t) == 0 })
 		if counts, err := s.Count(t.Context(), scheduler.RunFilter{}); err != nil || counts[0].N != 100 {
-			t.Errorf("100 calls have made %v runs, %v", counts, err)
+			t.Errorf("Count() = %v, %v; want 100", counts, err)
 		}
 	})
 }
 
-func TestRelay_goes_on_beside_a_call_that_is_refused(t *testing.T) {
-	everywhere(t, func(t *testing.T, p *place) {
+func TestRelay_RejectedRowDoesNotBlock(t *testing.T) {
+	forEachDatabase(t, func(t *testing.T, p *fixture) {
 		s := start(t, scheduler.WithHandler(ship, doShip), scheduler.WithMaxPayload(1000))
 		lost := scheduler.NewJob[string]("lost")
 		calls := []scheduler.Call{lost.With("x"), ship.With(order{1}), scheduler.NewJob[string]("ship").With(string(make([]byte, 2000))), ship.With(order{2})}
@@ -218,7 +218,7 @@ func TestRelay_goes_on_beside_a_call_that_is_refused(t *testing.T) {
 			return err
 		})
 		p.relay(t, s)
-		eventually(t, "the good calls have gone", func() bool { return p.rows(t) == 2 })
+		eventually(t, "the valid rows are delivered", func() bool { return p.rows(t) == 2 })
 		for _, i := range []int{1, 3} {
 			if _, err := ship.Future(s, ids[i]).Wait(t.Context()); err != nil {
 				t.Errorf("call %d: %v", i, err)
@@ -228,8 +228,8 @@ func TestRelay_goes_on_beside_a_call_that_is_refused(t *testing.T) {
 	})
 }
 
-func TestMigrate_by_many_at_once(t *testing.T) {
-	everywhere(t, func(t *testing.T, p *place) {
+func TestMigrate_Concurrent(t *testing.T) {
+	forEachDatabase(t, func(t *testing.T, p *fixture) {
 		box := outbox.New(p.server.database, outbox.Table(p.table+"_new"))
 		errs := make(chan error, 8)
 		for range cap(errs) {
@@ -243,22 +243,22 @@ func TestMigrate_by_many_at_once(t *testing.T) {
 	})
 }
 
-// Each process migrates when it starts. Whatever waits for a lock of the table holds up all who write into it.
-func TestMigrate_waits_for_no_transaction(t *testing.T) {
-	everywhere(t, func(t *testing.T, p *place) {
+// Every process migrates at startup, and a pending table lock would block all writers.
+func TestMigrate_DoesNotWaitForTransactions(t *testing.T) {
+	forEachDatabase(t, func(t *testing.T, p *fixture) {
 		p.write(t, func(ctx context.Context, tx *sql.Tx) error {
 			if _, err := p.Enqueue(ctx, tx, ship.With(order{1})); err != nil {
 				return err
 			}
-			ctx, cancel := context.WithTimeout(ctx, hang)
+			ctx, cancel := context.WithTimeout(ctx, hangTimeout)
 			defer cancel()
 			return p.Migrate(ctx, p.db)
 		})
 	})
 }
 
-func TestMigrate_tables_of_a_schema(t *testing.T) {
-	everywhere(t, func(t *testing.T, p *place) {
+func TestMigrate_QualifiedTableName(t *testing.T) {
+	forEachDatabase(t, func(t *testing.T, p *fixture) {
 		schema := map[outbox.Database]string{outbox.Postgres: "public", outbox.MySQL: "mysql", outbox.SQLite: "main"}[p.server.database]
 		box := outbox.New(p.server.database, outbox.Table(schema+"."+p.table+"_of_a_schema"))
 		for range 2 {
@@ -270,8 +270,8 @@ func TestMigrate_tables_of_a_schema(t *testing.T) {
 	})
 }
 
-func TestOnce_happens_once(t *testing.T) {
-	everywhere(t, func(t *testing.T, p *place) {
+func TestOnce_AppliesOnceAcrossAttempts(t *testing.T) {
+	forEachDatabase(t, func(t *testing.T, p *fixture) {
 		if _, err := p.db.ExecContext(t.Context(), "CREATE TABLE "+p.table+"_stock (n integer)"); err != nil {
 			t.Fatal(err)
 		}
@@ -297,7 +297,7 @@ func TestOnce_happens_once(t *testing.T) {
 			t.Fatal(err)
 		}
 		if left, err := f.Wait(t.Context()); left != 200 || err != nil {
-			t.Errorf("got %d, %v; want what the second attempt has stored", left, err)
+			t.Errorf("Wait() = %d, %v; want 200 from the second attempt", left, err)
 		}
 		var n int
 		if err := p.db.QueryRowContext(t.Context(), "SELECT count(*) FROM "+p.table+"_stock").Scan(&n); err != nil || n != 1 {
@@ -306,8 +306,8 @@ func TestOnce_happens_once(t *testing.T) {
 	})
 }
 
-func TestOnce_outlives_a_retry_of_the_workflow(t *testing.T) {
-	everywhere(t, func(t *testing.T, p *place) {
+func TestOnce_SurvivesWorkflowRetry(t *testing.T) {
+	forEachDatabase(t, func(t *testing.T, p *fixture) {
 		book, shop := scheduler.NewTask[order, int]("book"), scheduler.NewTask[order, int]("shop")
 		tries, done := 0, 0
 		s := start(t, scheduler.WithHandler(book, func(ctx context.Context, _ order) (int, error) {
@@ -322,23 +322,23 @@ func TestOnce_outlives_a_retry_of_the_workflow(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, err := f.Wait(t.Context()); err == nil {
-			t.Fatal("it has succeeded")
+			t.Fatal("Wait() succeeded, want an error")
 		}
 		if err := s.RetryNow(t.Context(), f.ID()); err != nil {
 			t.Fatal(err)
 		}
 		if n, err := f.Wait(t.Context()); n != 1 || err != nil || tries != 2 || done != 1 {
-			t.Errorf("got %d, %v: tried %d times and done %d times; want the step tried again, and its work not", n, err, tries, done)
+			t.Errorf("Wait() = %d, %v after %d attempts and %d writes; want 2 attempts and 1 write", n, err, tries, done)
 		}
 	})
 }
 
-func TestOnce_by_two_attempts_at_the_same_time(t *testing.T) {
-	everywhere(t, func(t *testing.T, p *place) {
+func TestOnce_ConcurrentAttempts(t *testing.T) {
+	forEachDatabase(t, func(t *testing.T, p *fixture) {
 		if p.server.database == outbox.SQLite {
 			t.Skip("SQLite has one writer at a time")
 		}
-		// The first attempt is in the middle of its work when the second one, in the same handler, does it all.
+		// The nested call simulates a second attempt that commits first.
 		book := scheduler.NewTask[order, string]("book")
 		s := start(t, scheduler.WithHandler(book, func(ctx context.Context, _ order) (string, error) {
 			return outbox.Once(ctx, p.Box, p.db, "book", func(context.Context, *sql.Tx) (string, error) {
@@ -350,14 +350,14 @@ func TestOnce_by_two_attempts_at_the_same_time(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got, err := f.Wait(t.Context()); got != "fast" || err != nil {
-			t.Errorf("got %q, %v; want what was stored first", got, err)
+			t.Errorf("Wait() = %q, %v; want the first committed result", got, err)
 		}
 	})
 }
 
-// The second attempt waits for a row that the first one has locked, and then finds that nothing is left.
-func TestOnce_that_fails_for_what_another_attempt_did(t *testing.T) {
-	everywhere(t, func(t *testing.T, p *place) {
+// f fails because a concurrent attempt took the last item.
+func TestOnce_PrefersConcurrentResultToError(t *testing.T) {
+	forEachDatabase(t, func(t *testing.T, p *fixture) {
 		if p.server.database == outbox.SQLite {
 			t.Skip("SQLite has one writer at a time")
 		}
@@ -387,12 +387,12 @@ func TestOnce_that_fails_for_what_another_attempt_did(t *testing.T) {
 
 func second[T any](_ T, err error) error { return err }
 
-// People ask for a run in each transaction that changes something, and let the key see to it that there is one.
-func TestRelay_many_calls_with_one_key(t *testing.T) {
-	everywhere(t, func(t *testing.T, p *place) {
-		index, goOn := scheduler.NewTask[order, int]("index"), make(chan struct{})
+// Applications often enqueue in every transaction and rely on Unique to deduplicate.
+func TestRelay_ManyDuplicateKeys(t *testing.T) {
+	forEachDatabase(t, func(t *testing.T, p *fixture) {
+		index, release := scheduler.NewTask[order, int]("index"), make(chan struct{})
 		s := start(t, scheduler.WithHandler(index, func(_ context.Context, o order) (int, error) {
-			<-goOn
+			<-release
 			return o.N, nil
 		}), scheduler.WithBackground(func(ctx context.Context, s *scheduler.Scheduler) error { return p.Relay(ctx, p.db, s) }))
 		p.write(t, func(ctx context.Context, tx *sql.Tx) error {
@@ -407,6 +407,6 @@ func TestRelay_many_calls_with_one_key(t *testing.T) {
 		if st, err := s.Stats(t.Context()); err != nil || st.Live != 301 {
 			t.Errorf("there are %d runs, %v; want one for each of 301 keys", st.Live, err)
 		}
-		close(goOn)
+		close(release)
 	})
 }

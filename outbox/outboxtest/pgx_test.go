@@ -18,7 +18,7 @@ import (
 	"github.com/escapement-go/scheduler/outbox"
 )
 
-// Box and Ship are those of the documentation.
+// Box and Ship are the names used in docs/outbox.md.
 var (
 	Box  = outbox.New(outbox.Postgres, outbox.Notify())
 	Ship = ship
@@ -44,9 +44,9 @@ func buy(ctx context.Context, tx pgx.Tx, order order) (scheduler.RunID, error) {
 	return id, err
 }
 
-func TestNotify_wakes_relays_that_listen(t *testing.T) {
+func TestNotify_WakesListeners(t *testing.T) {
 	server := shared(t, "Postgres", postgres)
-	place := newPlace(t, server)
+	place := newFixture(t, server)
 	if err := Box.Migrate(t.Context(), place.db); err != nil {
 		t.Fatal(err)
 	}
@@ -85,21 +85,21 @@ func TestNotify_wakes_relays_that_listen(t *testing.T) {
 	}
 }
 
-// A meter counts what a connection has received.
-type meter struct {
+// A countingConn counts received bytes.
+type countingConn struct {
 	net.Conn
 	bytes *atomic.Int64
 }
 
-func (m meter) Read(b []byte) (int, error) {
+func (m countingConn) Read(b []byte) (int, error) {
 	n, err := m.Conn.Read(b)
 	m.bytes.Add(int64(n))
 	return n, err
 }
 
-func TestRelay_reads_long_inputs_once(t *testing.T) {
+func TestRelay_ReadsLargeInputsOnce(t *testing.T) {
 	server := shared(t, "Postgres", postgres)
-	p := newPlace(t, server)
+	p := newFixture(t, server)
 	const letters, length = 60, 200 << 10
 	write := scheduler.NewJob[string]("write")
 	calls := make([]scheduler.Call, letters)
@@ -115,7 +115,7 @@ func TestRelay_reads_long_inputs_once(t *testing.T) {
 	var received atomic.Int64
 	cfg.DialFunc = func(ctx context.Context, network, address string) (net.Conn, error) {
 		conn, err := new(net.Dialer).DialContext(ctx, network, address)
-		return meter{conn, &received}, err
+		return countingConn{conn, &received}, err
 	}
 	p.db = stdlib.OpenDB(*cfg)
 	t.Cleanup(func() { p.db.Close() })

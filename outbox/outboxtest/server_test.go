@@ -25,43 +25,43 @@ import (
 	"github.com/escapement-go/scheduler/outbox"
 )
 
-// A server is a database in a folder of its own. Only its socket there leads to it.
+// A server is a temporary database, reachable only through its directory.
 type server struct {
 	database outbox.Database
 	driver   string
 	dsn      string
 	dir      string
-	prepare  []string // the command that fills the folder; nil if there is no server
-	serve    []string // the command of the server
+	prepare  []string // initialization command; nil for SQLite
+	serve    []string // server command
 	quit     syscall.Signal
 	process  *os.Process
-	ended    chan struct{} // closed when the process has
+	ended    chan struct{} // closed when the process exits
 }
 
-// kinds are the databases that package outbox knows.
+// kinds lists the supported databases.
 var kinds = []struct {
 	name string
 	make func(dir string) (*server, error)
 }{{"Postgres", postgres}, {"MySQL", mariadb}, {"SQLite", sqlite}}
 
 func postgres(dir string) (*server, error) {
-	initdb, serve := program("initdb"), program("postgres")
+	initdb, serve := findProgram("initdb"), findProgram("postgres")
 	if initdb == "" || serve == "" {
-		return nil, errors.New("there is no PostgreSQL: install Debian's package postgresql")
+		return nil, errors.New("PostgreSQL not found; on Debian, install postgresql")
 	}
 	data := filepath.Join(dir, "data")
 	return &server{
 		database: outbox.Postgres, driver: "pgx", dsn: "host=" + dir + " user=escapement dbname=postgres",
 		prepare: []string{initdb, "-D", data, "-U", "escapement", "-A", "trust", "-E", "UTF8", "--no-locale", "--no-sync"},
 		serve:   []string{serve, "-D", data, "-k", dir, "-h", "", "-c", "max_connections=50"},
-		quit:    syscall.SIGQUIT, // after a SIGKILL it would leave shared memory behind
+		quit:    syscall.SIGQUIT, // SIGKILL would leak shared memory
 	}, nil
 }
 
 func mariadb(dir string) (*server, error) {
-	install, serve := program("mariadb-install-db"), program("mariadbd")
+	install, serve := findProgram("mariadb-install-db"), findProgram("mariadbd")
 	if install == "" || serve == "" {
-		return nil, errors.New("there is no MariaDB: install Debian's package mariadb-server")
+		return nil, errors.New("MariaDB not found; on Debian, install mariadb-server")
 	}
 	data, socket := filepath.Join(dir, "data"), filepath.Join(dir, "socket")
 	return &server{
@@ -81,8 +81,8 @@ func sqlite(dir string) (*server, error) {
 	}, nil
 }
 
-// program finds a program also where Debian and Homebrew keep those of PostgreSQL. It returns "" if there is none.
-func program(name string) string {
+// findProgram searches PATH and the Debian and Homebrew locations, returning "" on failure.
+func findProgram(name string) string {
 	if path, err := exec.LookPath(name); err == nil {
 		return path
 	}
@@ -94,9 +94,9 @@ func program(name string) string {
 	return ""
 }
 
-// newServer makes a database and starts its server.
+// newServer initializes and starts a database.
 func newServer(begin func(dir string) (*server, error)) (s *server, err error) {
-	// Not a folder of the test's: its name may be too long for a socket, and nobody else may look into it.
+	// t.TempDir may be too long for a socket path, and other users cannot enter it.
 	dir, err := os.MkdirTemp("", "outbox")
 	if err != nil {
 		return nil, err
@@ -130,7 +130,7 @@ func newServer(begin func(dir string) (*server, error)) (s *server, err error) {
 	return s, s.start()
 }
 
-// unprivileged returns another user if this one is root, as whom no database server works.
+// unprivileged returns non-root credentials if needed, since the servers reject root.
 func unprivileged() (*syscall.Credential, error) {
 	if os.Geteuid() != 0 {
 		return nil, nil //nolint:nilnil // the present user will do
@@ -155,7 +155,8 @@ func (s *server) command(args []string, as *syscall.Credential) *exec.Cmd {
 	return cmd
 }
 
-// start starts the server, and returns once it answers. After a kill the old one may take a moment to go, and the new one ends at once.
+// start starts the server and waits until it responds. It retries while a killed
+// predecessor is still exiting.
 func (s *server) start() error {
 	if s.serve == nil {
 		return nil
@@ -175,14 +176,14 @@ func (s *server) start() error {
 	}
 	defer db.Close()
 
-	for end := time.Now().Add(hang); time.Now().Before(end); {
+	for end := time.Now().Add(hangTimeout); time.Now().Before(end); {
 		cmd := s.command(s.serve, as)
 		cmd.Stdout, cmd.Stderr = log, log
 		if err := cmd.Start(); err != nil {
 			return err
 		}
 		ended := make(chan struct{})
-		go func() { // ends with the server
+		go func() { // exits with the server
 			defer close(ended)
 			_ = cmd.Wait()
 		}()
@@ -200,10 +201,10 @@ func (s *server) start() error {
 		}
 	}
 	text, _ := os.ReadFile(log.Name())
-	return fmt.Errorf("%s does not start: %w\n%s", s.driver, err, text)
+	return fmt.Errorf("%s failed to start: %w\n%s", s.driver, err, text)
 }
 
-// end sends the server a signal that ends it, and returns once it is gone.
+// end signals the server and waits for it to exit.
 func (s *server) end(by syscall.Signal) {
 	if s.process != nil {
 		_ = s.process.Signal(by)
@@ -211,16 +212,16 @@ func (s *server) end(by syscall.Signal) {
 	}
 }
 
-// close ends the server and removes the folder.
+// close stops the server and deletes its directory.
 func (s *server) close() {
 	s.end(s.quit)
 	os.RemoveAll(s.dir)
 }
 
-// hang is after how long something that should happen is taken not to happen. Nothing is measured by it.
-const hang = 5 * time.Minute
+// hangTimeout is a generous deadline that only detects hangs.
+const hangTimeout = 5 * time.Minute
 
-// servers are those that the tests share, by kind.
+// servers holds the shared server of each kind.
 var servers = struct {
 	sync.Mutex
 	started map[string]*server
@@ -240,18 +241,18 @@ func shared(tb testing.TB, name string, begin func(dir string) (*server, error))
 	return servers.started[name]
 }
 
-// A place is a box in a database of its own kind, with tables of its own.
-type place struct {
+// A fixture is a Box with its own tables.
+type fixture struct {
 	*outbox.Box
 	table  string
 	db     *sql.DB
 	server *server
 }
 
-// everywhere runs a test against each database that this machine has.
-func everywhere(t *testing.T, f func(t *testing.T, p *place)) {
+// forEachDatabase runs a test against each installed database.
+func forEachDatabase(t *testing.T, f func(t *testing.T, p *fixture)) {
 	for _, kind := range kinds {
-		t.Run(kind.name, func(t *testing.T) { f(t, newPlace(t, shared(t, kind.name, kind.make))) })
+		t.Run(kind.name, func(t *testing.T) { f(t, newFixture(t, shared(t, kind.name, kind.make))) })
 	}
 }
 
@@ -260,7 +261,7 @@ var tables struct {
 	n int
 }
 
-func newPlace(tb testing.TB, s *server, opts ...outbox.Option) *place {
+func newFixture(tb testing.TB, s *server, opts ...outbox.Option) *fixture {
 	tb.Helper()
 	tables.Lock()
 	tables.n++
@@ -272,7 +273,7 @@ func newPlace(tb testing.TB, s *server, opts ...outbox.Option) *place {
 		tb.Fatal(err)
 	}
 	tb.Cleanup(func() { db.Close() })
-	p := &place{outbox.New(s.database, append(opts, outbox.Table(table))...), table, db, s}
+	p := &fixture{outbox.New(s.database, append(opts, outbox.Table(table))...), table, db, s}
 	if err := p.Migrate(tb.Context(), db); err != nil {
 		tb.Fatal(err)
 	}
@@ -280,7 +281,7 @@ func newPlace(tb testing.TB, s *server, opts ...outbox.Option) *place {
 }
 
 // write calls f with a transaction, and commits it.
-func (p *place) write(tb testing.TB, f func(ctx context.Context, tx *sql.Tx) error) {
+func (p *fixture) write(tb testing.TB, f func(ctx context.Context, tx *sql.Tx) error) {
 	tb.Helper()
 	tx, err := p.db.BeginTx(tb.Context(), nil)
 	if err != nil {
@@ -292,8 +293,8 @@ func (p *place) write(tb testing.TB, f func(ctx context.Context, tx *sql.Tx) err
 	}
 }
 
-// rows returns how many calls wait in the box.
-func (p *place) rows(tb testing.TB) (n int) {
+// rows counts the undelivered rows.
+func (p *fixture) rows(tb testing.TB) (n int) {
 	tb.Helper()
 	if err := p.db.QueryRowContext(tb.Context(), "SELECT count(*) FROM "+p.table).Scan(&n); err != nil {
 		tb.Fatal(err)
@@ -303,7 +304,7 @@ func (p *place) rows(tb testing.TB) (n int) {
 
 func TestMain(m *testing.M) {
 	if role := os.Getenv(roleVar); role != "" {
-		os.Exit(play(role))
+		os.Exit(runChild(role))
 	}
 	code := m.Run()
 	for _, s := range servers.started {

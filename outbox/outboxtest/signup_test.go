@@ -14,8 +14,8 @@ import (
 
 var welcome = scheduler.NewTask[string, string]("welcome")
 
-// signUp is a function as applications have them: it writes something, and asks for a run.
-func (p *place) signUp(ctx context.Context, db *sql.DB, address string) (id scheduler.RunID, err error) {
+// signUp is typical application code that enqueues in a transaction.
+func (p *fixture) signUp(ctx context.Context, db *sql.DB, address string) (id scheduler.RunID, err error) {
 	tx, err := db.BeginTx(ctx, nil)
 	if err != nil {
 		return id, err
@@ -27,9 +27,9 @@ func (p *place) signUp(ctx context.Context, db *sql.DB, address string) (id sche
 	return id, tx.Commit()
 }
 
-// The documentation shows how to test such a function.
-func TestEnqueue_is_tested_in_real_time(t *testing.T) {
-	everywhere(t, func(t *testing.T, p *place) {
+// This test is shown in docs/testing.md.
+func TestEnqueue_InRealTime(t *testing.T) {
+	forEachDatabase(t, func(t *testing.T, p *fixture) {
 		db, signUp := p.db, p.signUp
 		options := []scheduler.Option{
 			scheduler.WithHandler(welcome, func(_ context.Context, address string) (string, error) { return "sent to " + address, nil }),
@@ -44,12 +44,12 @@ func TestEnqueue_is_tested_in_real_time(t *testing.T) {
 		}
 		defer s.Shutdown(context.WithoutCancel(t.Context()))
 
-		id, err := signUp(t.Context(), db, "ann@example.com") // returns what Box.Enqueue has returned
+		id, err := signUp(t.Context(), db, "ann@example.com") // calls Box.Enqueue
 		if err != nil {
 			t.Fatal(err)
 		}
 		run, err := s.Await(t.Context(), id)
-		for errors.Is(err, scheduler.ErrNotFound) { // the relay has not come yet
+		for errors.Is(err, scheduler.ErrNotFound) { // not relayed yet
 			time.Sleep(time.Millisecond)
 			run, err = s.Await(t.Context(), id)
 		}

@@ -23,8 +23,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// bubble makes a box in a database without a server, which works in virtual time.
-func bubble(t *testing.T) *place {
+// newSQLiteFixture returns a fixture that works in virtual time.
+func newSQLiteFixture(t *testing.T) *fixture {
 	t.Helper()
 	s, err := sqlite(t.TempDir())
 	if err != nil {
@@ -35,16 +35,16 @@ func bubble(t *testing.T) *place {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { db.Close() })
-	p := &place{outbox.New(outbox.SQLite), "escapement_outbox", db, s}
+	p := &fixture{outbox.New(outbox.SQLite), "escapement_outbox", db, s}
 	if err := p.Migrate(t.Context(), db); err != nil {
 		t.Fatal(err)
 	}
 	return p
 }
 
-func TestRelay_sets_a_call_aside_after_ten_tries(t *testing.T) {
+func TestRelay_SetsRowAsideAfterTenTries(t *testing.T) {
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
-		p := bubble(t)
+		p := newSQLiteFixture(t)
 		p.relay(t, s.Scheduler)
 		p.write(t, func(ctx context.Context, tx *sql.Tx) error {
 			_, err := p.Enqueue(ctx, tx, scheduler.NewJob[int]("lost").With(1))
@@ -53,8 +53,8 @@ func TestRelay_sets_a_call_aside_after_ten_tries(t *testing.T) {
 
 		s.Advance(9 * time.Minute)
 		reasons := s.Health(t.Context()).Reasons
-		if len(reasons) != 1 || !strings.Contains(reasons[0], `"lost" for which there is no run, after 10 tries: `) {
-			t.Errorf("health says %q", reasons)
+		if len(reasons) != 1 || !strings.Contains(reasons[0], `"lost" (attempts: 10)`) {
+			t.Errorf("Health().Reasons = %q", reasons)
 		}
 		s.Advance(20 * time.Minute)
 		var tries int
@@ -64,10 +64,10 @@ func TestRelay_sets_a_call_aside_after_ten_tries(t *testing.T) {
 	})
 }
 
-// A release that asks for a task is there for an hour before the one that executes it.
-func TestRelay_that_starts_tries_again_what_was_set_aside(t *testing.T) {
+// The producer is deployed an hour before the handler.
+func TestRelay_RetriesSetAsideRowsAtStartup(t *testing.T) {
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
-		p := bubble(t)
+		p := newSQLiteFixture(t)
 		p.write(t, func(ctx context.Context, tx *sql.Tx) error { return second(p.Enqueue(ctx, tx, ship.With(order{1}))) })
 		stop := p.relay(t, start(t))
 		s.Advance(time.Hour)
@@ -78,7 +78,7 @@ func TestRelay_that_starts_tries_again_what_was_set_aside(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		rename("escapement_outbox", "away") // the database comes a little later than the release
+		rename("escapement_outbox", "away") // the database is briefly unavailable at startup
 		p.relay(t, s.Scheduler)
 		s.Advance(time.Second)
 		rename("away", "escapement_outbox")
@@ -87,14 +87,14 @@ func TestRelay_that_starts_tries_again_what_was_set_aside(t *testing.T) {
 	}, scheduler.WithHandler(ship, doShip))
 }
 
-// More calls wait for a queue than it may ever have at a time, and one of another queue is behind them.
-func TestRelay_goes_on_beside_a_queue_that_is_full(t *testing.T) {
+// A row for another queue is behind more rows than the full queue accepts.
+func TestRelay_FullQueueDoesNotBlock(t *testing.T) {
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
 		s.Advance(time.Second) // until the queue is declared
 		if err := s.PauseQueue(t.Context(), "small"); err != nil {
 			t.Fatal(err)
 		}
-		p := bubble(t)
+		p := newSQLiteFixture(t)
 		calls := slices.Repeat([]scheduler.Call{ship.With(order{1}, scheduler.InQueue("small"))}, 20)
 		calls = append(calls, ship.With(order{2}))
 		p.write(t, func(ctx context.Context, tx *sql.Tx) error { return second(p.EnqueueMany(ctx, tx, calls)) })
@@ -103,7 +103,7 @@ func TestRelay_goes_on_beside_a_queue_that_is_full(t *testing.T) {
 		s.Advance(10 * time.Second)
 		s.WantRuns(t, "ship", 1)
 		if reasons := fmt.Sprint(s.Health(t.Context()).Reasons); p.rows(t) != 10 || !strings.Contains(reasons, "may have 10") {
-			t.Errorf("%d calls wait for room, want 10; health says %s", p.rows(t), reasons)
+			t.Errorf("rows = %d, want 10; health: %s", p.rows(t), reasons)
 		}
 
 		if err := s.ResumeQueue(t.Context(), "small"); err != nil {
@@ -114,22 +114,21 @@ func TestRelay_goes_on_beside_a_queue_that_is_full(t *testing.T) {
 	}, scheduler.WithHandler(ship, doShip), scheduler.WithQueue("small", scheduler.Queue{MaxWaiting: 10}))
 }
 
-// What the database has kept would be lost with the process.
-func TestRelay_warns_of_a_scheduler_in_memory(t *testing.T) {
-	var said strings.Builder
+func TestRelay_WarnsAboutInMemoryScheduler(t *testing.T) {
+	var logs strings.Builder
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
-		bubble(t).relay(t, s.Scheduler)
+		newSQLiteFixture(t).relay(t, s.Scheduler)
 		s.Advance(time.Second)
-		if !strings.Contains(said.String(), "unless it gets WithDataDir") {
-			t.Errorf("the log says %q", said.String())
+		if !strings.Contains(logs.String(), "without WithDataDir") {
+			t.Errorf("log = %q, want a warning", logs.String())
 		}
-	}, scheduler.WithLogger(slog.New(slog.NewTextHandler(&said, nil))))
+	}, scheduler.WithLogger(slog.New(slog.NewTextHandler(&logs, nil))))
 }
 
-// A payment may wait until somebody calls RetryNow.
-func TestEnqueue_a_delay_without_an_end(t *testing.T) {
+// An unbounded delay holds a run until RetryNow.
+func TestEnqueue_UnboundedDelay(t *testing.T) {
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
-		p := bubble(t)
+		p := newSQLiteFixture(t)
 		var id scheduler.RunID
 		p.write(t, func(ctx context.Context, tx *sql.Tx) (err error) {
 			id, err = p.Enqueue(ctx, tx, ship.With(order{1}, scheduler.In(math.MaxInt64)))
@@ -138,15 +137,15 @@ func TestEnqueue_a_delay_without_an_end(t *testing.T) {
 		p.relay(t, s.Scheduler)
 		s.Advance(time.Hour)
 		if r, err := s.Get(t.Context(), id); err != nil || r.State != scheduler.Scheduled {
-			t.Errorf("the run is %v, %v; want one that waits", r.State, err)
+			t.Errorf("state = %v, %v; want scheduled", r.State, err)
 		}
 	}, scheduler.WithHandler(ship, doShip))
 }
 
-// far is a scheduler that takes a hundred calls a second.
-type far struct{ scheduler.Client }
+// slowClient enqueues 100 calls per second.
+type slowClient struct{ scheduler.Client }
 
-func (f far) EnqueueMany(ctx context.Context, calls []scheduler.Call) ([]scheduler.RunID, error) {
+func (f slowClient) EnqueueMany(ctx context.Context, calls []scheduler.Call) ([]scheduler.RunID, error) {
 	select {
 	case <-time.After(time.Duration(len(calls)) * 10 * time.Millisecond):
 		return f.Client.EnqueueMany(ctx, calls)
@@ -155,21 +154,21 @@ func (f far) EnqueueMany(ctx context.Context, calls []scheduler.Call) ([]schedul
 	}
 }
 
-// After an outage more rows wait than a slow line carries in the time for one call.
-func TestRelay_hands_over_less_at_a_time_if_it_takes_too_long(t *testing.T) {
+// A full batch cannot be delivered within the call timeout.
+func TestRelay_ShrinksBatchOnTimeout(t *testing.T) {
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
-		p := bubble(t)
+		p := newSQLiteFixture(t)
 		calls := slices.Repeat([]scheduler.Call{ship.With(order{1})}, 2000)
 		p.write(t, func(ctx context.Context, tx *sql.Tx) error { return second(p.EnqueueMany(ctx, tx, calls)) })
-		p.relay(t, far{s.Scheduler})
+		p.relay(t, slowClient{s.Scheduler})
 		s.Advance(time.Minute)
 		s.WantRuns(t, "ship", len(calls))
 	}, scheduler.WithHandler(ship, doShip))
 }
 
-func TestRelay_deletes_old_results_in_parts(t *testing.T) {
+func TestRelay_PrunesResultsInBatches(t *testing.T) {
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
-		p := bubble(t)
+		p := newSQLiteFixture(t)
 		change := func(query string, args ...any) {
 			if _, err := p.db.ExecContext(t.Context(), query, args...); err != nil {
 				t.Fatal(err)
@@ -185,36 +184,36 @@ func TestRelay_deletes_old_results_in_parts(t *testing.T) {
 			t.Errorf("%d results are left, %v; want the new one", left, err)
 		}
 
-		// Whatever keeps it from that, calls are handed over.
+		// A pruning failure must not stop delivery.
 		change("DROP TABLE escapement_outbox_done")
 		s.Advance(2 * time.Minute)
 		p.write(t, func(ctx context.Context, tx *sql.Tx) error { return second(p.Enqueue(ctx, tx, ship.With(order{1}))) })
 		s.Advance(10 * time.Second)
 		s.WantRuns(t, "ship", 1)
 		if reasons := fmt.Sprint(s.Health(t.Context()).Reasons); !strings.Contains(reasons, "old results of Once") {
-			t.Errorf("health says %s", reasons)
+			t.Errorf("Health().Reasons = %s", reasons)
 		}
 	}, scheduler.WithHandler(ship, doShip))
 }
 
-// backwards is a codec that anybody could read, but not as it stands.
-type backwards struct{}
+// reverseCodec reverses bytes.
+type reverseCodec struct{}
 
-func (backwards) Encode(_ context.Context, _ scheduler.Run, plain []byte) ([]byte, error) {
+func (reverseCodec) Encode(_ context.Context, _ scheduler.Run, plain []byte) ([]byte, error) {
 	data := slices.Clone(plain)
 	slices.Reverse(data)
 	return data, nil
 }
 
-func (b backwards) Decode(ctx context.Context, r scheduler.Run, data []byte) ([]byte, error) {
+func (b reverseCodec) Decode(ctx context.Context, r scheduler.Run, data []byte) ([]byte, error) {
 	return b.Encode(ctx, r, data)
 }
 
-func TestCodec_encodes_before_the_row_is_written(t *testing.T) {
+func TestCodec_EncodesStoredRows(t *testing.T) {
 	letter, got := scheduler.NewJob[string]("letter"), ""
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
-		p := bubble(t)
-		p.Box = outbox.New(outbox.SQLite, outbox.Codec(backwards{}))
+		p := newSQLiteFixture(t)
+		p.Box = outbox.New(outbox.SQLite, outbox.Codec(reverseCodec{}))
 		p.write(t, func(ctx context.Context, tx *sql.Tx) error {
 			return second(p.Enqueue(ctx, tx, letter.With("a secret")))
 		})
@@ -228,13 +227,13 @@ func TestCodec_encodes_before_the_row_is_written(t *testing.T) {
 		if got != "a secret" {
 			t.Errorf("the handler got %q", got)
 		}
-	}, scheduler.WithCodec(backwards{}), scheduler.WithFunc(letter, func(_ context.Context, text string) error { got = text; return nil }))
+	}, scheduler.WithCodec(reverseCodec{}), scheduler.WithFunc(letter, func(_ context.Context, text string) error { got = text; return nil }))
 }
 
-// A relay dies after it has handed a call over, and the next one comes when the history of that time is gone.
-func TestRelay_asks_for_nothing_that_may_have_run_before_the_history_begins(t *testing.T) {
+// A relay dies after a delivery, and the next starts after retention deleted the run.
+func TestRelay_SetsAsideUnverifiableDelivery(t *testing.T) {
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
-		p := bubble(t)
+		p := newSQLiteFixture(t)
 		var ids []scheduler.RunID
 		p.write(t, func(ctx context.Context, tx *sql.Tx) (err error) {
 			ids, err = p.EnqueueMany(ctx, tx, []scheduler.Call{ship.With(order{1}), ship.With(order{2})})
@@ -255,14 +254,14 @@ func TestRelay_asks_for_nothing_that_may_have_run_before_the_history_begins(t *t
 		s.Advance(time.Minute)
 		reasons := fmt.Sprint(s.Health(t.Context()).Reasons)
 		if p.rows(t) != 1 || !strings.Contains(reasons, "the history does not reach back to ") || !strings.Contains(reasons, ids[0].String()) {
-			t.Errorf("health says %s, and %d calls are left", reasons, p.rows(t))
+			t.Errorf("Health().Reasons = %s with %d rows, want one set aside", reasons, p.rows(t))
 		}
 		if _, err := s.Get(t.Context(), ids[1]); err != nil {
-			t.Errorf("the call that nobody has tried before: %v", err)
+			t.Errorf("Get(untried row) = %v", err)
 		}
 
 		stop()
-		p.relay(t, start(t, scheduler.WithHandler(ship, doShip))) // which knows of nothing, and would do it again
+		p.relay(t, start(t, scheduler.WithHandler(ship, doShip))) // has no history, so it would repeat the run
 		s.Advance(time.Minute)
 		if p.rows(t) != 1 {
 			t.Error("another scheduler got the call")
@@ -270,10 +269,10 @@ func TestRelay_asks_for_nothing_that_may_have_run_before_the_history_begins(t *t
 	}, scheduler.WithHandler(ship, doShip), scheduler.WithRetention(scheduler.Retention{MaxAge: time.Hour}))
 }
 
-// In a rolling upgrade a relay of the old release may find what the new one has written.
-func TestRelay_leaves_newer_rows_to_those_who_can_read_them(t *testing.T) {
+// During a rolling upgrade, an old relay may find rows in a newer format.
+func TestRelay_KeepsRetryingNewerFormat(t *testing.T) {
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
-		p := bubble(t)
+		p := newSQLiteFixture(t)
 		p.write(t, func(ctx context.Context, tx *sql.Tx) error { return second(p.Enqueue(ctx, tx, ship.With(order{1}))) })
 		var body []byte
 		if err := p.db.QueryRowContext(t.Context(), "SELECT body FROM escapement_outbox").Scan(&body); err != nil {
@@ -297,8 +296,8 @@ func TestRelay_leaves_newer_rows_to_those_who_can_read_them(t *testing.T) {
 		set(newer)
 		p.relay(t, s.Scheduler)
 		s.Advance(time.Hour)
-		if reasons := fmt.Sprint(s.Health(t.Context()).Reasons); !strings.Contains(reasons, `of task "ship"`) || !strings.Contains(reasons, "written by a newer build") {
-			t.Errorf("health says %s", reasons)
+		if reasons := fmt.Sprint(s.Health(t.Context()).Reasons); !strings.Contains(reasons, `task "ship"`) || !strings.Contains(reasons, "written by a newer build") {
+			t.Errorf("Health().Reasons = %s", reasons)
 		}
 		set(body) // as if the next relay were a newer one
 		s.Advance(time.Minute)
@@ -306,10 +305,10 @@ func TestRelay_leaves_newer_rows_to_those_who_can_read_them(t *testing.T) {
 	}, scheduler.WithHandler(ship, doShip))
 }
 
-func TestRelay_beside_three_nodes_whose_leader_dies(t *testing.T) {
+func TestRelay_SurvivesLeaderFailure(t *testing.T) {
 	opts := func(string) []scheduler.Option { return []scheduler.Option{scheduler.WithHandler(ship, doShip)} }
 	apitest.InBubble(t, opts, func(w *apitest.World) {
-		t, p := w.T, bubble(w.T)
+		t, p := w.T, newSQLiteFixture(w.T)
 		stop := make(map[string]func())
 		for id, s := range w.Nodes {
 			stop[id] = p.relay(t, s)
@@ -344,18 +343,18 @@ func TestRelay_beside_three_nodes_whose_leader_dies(t *testing.T) {
 	})
 }
 
-// deaf is a scheduler that knows no task.
-type deaf struct{ scheduler.Client }
+// rejectingClient rejects every task as unknown.
+type rejectingClient struct{ scheduler.Client }
 
-func (deaf) EnqueueMany(context.Context, []scheduler.Call) ([]scheduler.RunID, error) {
+func (rejectingClient) EnqueueMany(context.Context, []scheduler.Call) ([]scheduler.RunID, error) {
 	return nil, scheduler.ErrUnknownTask
 }
 
-// A machine begins with the clock of its battery, which may show any year. What its relay writes down is read by those of other machines.
-func TestRelay_on_a_machine_whose_clock_is_wrong(t *testing.T) {
-	everywhere(t, func(t *testing.T, p *place) {
+// A relay's wrong clock must not affect the times that other relays read.
+func TestRelay_UsesDatabaseClock(t *testing.T) {
+	forEachDatabase(t, func(t *testing.T, p *fixture) {
 		if p.server.database == outbox.SQLite {
-			t.Skip("SQLite has the clock of its machine")
+			t.Skip("SQLite uses the local clock")
 		}
 		p.write(t, func(ctx context.Context, tx *sql.Tx) error { return second(p.Enqueue(ctx, tx, ship.With(order{1}))) })
 		done := fmt.Sprintf("INSERT INTO %s_done (run, name, done, result) VALUES ('%v', 'pay', %d, '1')", p.table, scheduler.NewRunID(), time.Now().UnixMilli())
@@ -372,7 +371,7 @@ func TestRelay_on_a_machine_whose_clock_is_wrong(t *testing.T) {
 			defer db.Close()
 			ctx, stop := context.WithTimeout(t.Context(), 5*time.Second)
 			defer stop()
-			if err := p.Relay(ctx, db, deaf{}); err != nil {
+			if err := p.Relay(ctx, db, rejectingClient{}); err != nil {
 				t.Error(err)
 			}
 		})

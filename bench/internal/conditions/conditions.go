@@ -1,4 +1,4 @@
-// Package conditions knows on what a benchmark has run: the machine, and what its disk takes for a durable write.
+// Package conditions reports a benchmark's hardware, load and fsync latency.
 package conditions
 
 import (
@@ -16,11 +16,11 @@ import (
 // fsyncs is how many durable writes are measured.
 const fsyncs = 200
 
-// Print writes the conditions to w, and measures durable appends of 4 KiB in the folder.
+// Print writes the conditions to w, measuring fsync latency in dir.
 func Print(w io.Writer, dir string) error {
 	fmt.Fprintf(w, "conditions: %s %s/%s, %d cores (GOMAXPROCS %d), %s, kernel %s\n",
 		runtime.Version(), runtime.GOOS, runtime.GOARCH, runtime.NumCPU(), runtime.GOMAXPROCS(0), model(), kernel())
-	fmt.Fprintf(w, "            load %s at start, folder on %s, GOGC %s\n", Load(), filesystem(dir), gogc())
+	fmt.Fprintf(w, "            load %s at start, file system %s, GOGC %s\n", Load(), filesystem(dir), gogc())
 	took, err := Fsync(dir, fsyncs)
 	if err != nil {
 		return err
@@ -29,7 +29,7 @@ func Print(w io.Writer, dir string) error {
 	return nil
 }
 
-// Fsync measures n durable appends of 4 KiB to a file of its own in the folder.
+// Fsync measures n durable 4 KiB appends to a temporary file in dir.
 func Fsync(dir string, n int) (spread.Sample, error) {
 	path := filepath.Join(dir, "fsync.tmp")
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
@@ -53,7 +53,7 @@ func Fsync(dir string, n int) (spread.Sample, error) {
 	return spread.Of(took), nil
 }
 
-// Load returns the load averages of the machine; above the number of cores it disturbs what is measured.
+// Load returns the machine's load averages.
 func Load() string {
 	text := read("/proc/loadavg")
 	if f := strings.Fields(text); len(f) >= 3 {
@@ -87,7 +87,7 @@ func model() string {
 	return "cpu unknown"
 }
 
-// filesystem returns the type of the file system that holds the folder, and warns where fsync means nothing.
+// filesystem returns dir's file system type, with a warning if it is in memory.
 func filesystem(dir string) string {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
@@ -98,7 +98,7 @@ func filesystem(dir string) string {
 		dir = target
 	}
 
-	// The longest mount point that the folder lies in is the one that holds it.
+	// Find the longest mount point that contains dir.
 	best, kind := "", unknown
 	for line := range strings.Lines(read("/proc/self/mountinfo")) {
 		// … 5: mount point, then optional fields up to "-", then the type and the device; see proc(5).

@@ -4,5 +4,5 @@ package conditions
 
 import "time"
 
-// CPU returns 0: this system does not tell.
+// CPU is unsupported on this platform and returns 0.
 func CPU() time.Duration { return 0 }

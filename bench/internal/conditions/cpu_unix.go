@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// CPU returns the processor time that this process has used.
+// CPU returns this process's CPU time.
 func CPU() time.Duration {
 	var use syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &use); err != nil {

@@ -6,15 +6,15 @@ import (
 	"strings"
 )
 
-// Memory is what this process takes, in bytes. The resident parts are 0 where the system does not tell them.
+// Memory is the process's memory use in bytes. Resident sizes are 0 if unavailable.
 type Memory struct {
 	Heap uint64 // live objects, as of the last collection
 	RSS  uint64 // resident: Anon + File, and a little shared
-	Anon uint64 // resident and the process's own
-	File uint64 // resident pages of mapped files, which the system can take back
+	Anon uint64 // resident anonymous pages
+	File uint64 // resident file-backed pages, which are reclaimable
 }
 
-// ReadMemory returns what the process takes now.
+// ReadMemory returns the current memory use.
 func ReadMemory() Memory {
 	heap := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
 	metrics.Read(heap)

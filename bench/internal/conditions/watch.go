@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// A Watch tells what processors did while something was measured.
+// A Watch measures CPU use over an interval.
 type Watch struct {
 	began     time.Time
 	own, busy time.Duration
@@ -16,11 +16,10 @@ type Watch struct {
 // Begin starts a watch.
 func Begin() Watch { return Watch{time.Now(), CPU(), busy()} }
 
-// CPU returns what this process has used since.
+// CPU returns this process's CPU time since Begin.
 func (w Watch) CPU() time.Duration { return CPU() - w.own }
 
-// String returns how many processors this process has used since, and how many the others on the machine: where those
-// are more than a few hundredths, what was measured is worse than it is.
+// String returns the average cores used since Begin by this and other processes.
 func (w Watch) String() string {
 	passed, own := float64(time.Since(w.began)), w.CPU()
 	text := fmt.Sprintf("%.2f cores", float64(own)/passed)
@@ -30,7 +29,7 @@ func (w Watch) String() string {
 	return text
 }
 
-// busy returns the time that processors of the machine were not idle, stolen time included; 0 if the system does not tell.
+// busy returns the machine's non-idle CPU time, including steal, or 0 if unavailable.
 func busy() time.Duration {
 	line, _, _ := strings.Cut(read("/proc/stat"), "\n")
 	fields := strings.Fields(line) // cpu user nice system idle iowait irq softirq steal …, in hundredths of a second

@@ -1,5 +1,5 @@
-// Package meter reads what a node measures of itself, at next to no cost: a metric provider that keeps the raw values of
-// a few histograms and drops everything else.
+// Package meter is a low-overhead metric provider that records the raw values of
+// selected histograms.
 package meter
 
 import (
@@ -14,7 +14,7 @@ import (
 	"github.com/escapement-go/scheduler/bench/internal/spread"
 )
 
-// The histograms that can be kept.
+// Histogram names.
 const (
 	EntryBytes   = "escapement.commit.entry_size"
 	Commands     = "escapement.commit.batch_size"
@@ -33,7 +33,7 @@ type Meter struct {
 	values map[string][]float64
 }
 
-// New returns a Meter that keeps the named histograms.
+// New returns a Meter that records the named histograms.
 func New(keep ...string) *Meter {
 	m := &Meter{keep: make(map[string]bool), values: make(map[string][]float64)}
 	for _, name := range keep {
@@ -45,7 +45,7 @@ func New(keep ...string) *Meter {
 // Meter implements [metric.MeterProvider].
 func (m *Meter) Meter(string, ...metric.MeterOption) metric.Meter { return instruments{of: m} }
 
-// Take returns the values since the last Take of a histogram.
+// Take returns and clears a histogram's values.
 func (m *Meter) Take(name string) []float64 {
 	m.mu.Lock()
 	defer m.mu.Unlock()

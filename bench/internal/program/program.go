@@ -1,5 +1,4 @@
-// Package program is what the benchmark programs have in common: their flags, a folder that goes when they end, and a
-// node in it.
+// Package program provides the benchmarks' shared flags, directories and nodes.
 package program
 
 import (
@@ -24,40 +23,40 @@ import (
 	"github.com/escapement-go/scheduler/cluster/boltlog"
 )
 
-// A Program is one benchmark while it runs.
+// A Program is a running benchmark.
 type Program struct {
-	Once bool   // a short pass, to see that it works
-	Dir  string // a folder of its own, empty at first
+	Once bool   // run a short smoke test
+	Dir  string // temporary working directory
 }
 
-// Set by Main before any node is made.
+// Set by Main from the flags.
 var (
-	usual []scheduler.Option // of every node, by the flags
-	nodes = 1                // of a cluster
+	baseOptions []scheduler.Option // applied to every node
+	nodes       = 1                // cluster size
 )
 
-// Nodes is how many nodes a cluster has, by the flag -nodes.
+// Nodes returns the cluster size set by -nodes.
 func Nodes() int { return nodes }
 
 // Main parses the flags, prints the conditions and calls run. It exits with 1 if run fails.
 func Main(run func(ctx context.Context, p *Program) error) {
-	once := flag.Bool("once", false, "one short pass, to see that it works: its figures mean nothing")
-	dir := flag.String("dir", os.TempDir(), "where to make the folder that is measured in; it is removed at the end")
-	bolt := flag.Bool("bolt", false, "keep the log with raft-boltdb instead of segments")
-	flag.IntVar(&nodes, "nodes", 1, "nodes of the cluster, all in this process, each with a folder and a port of its own")
+	once := flag.Bool("once", false, "run a short smoke test; results are not meaningful")
+	dir := flag.String("dir", os.TempDir(), "parent of the temporary data directory")
+	bolt := flag.Bool("bolt", false, "use raft-boltdb for the log")
+	flag.IntVar(&nodes, "nodes", 1, "number of in-process cluster nodes")
 	flag.Parse()
 
 	if *bolt {
-		usual = append(usual, scheduler.WithLog(boltlog.Open))
+		baseOptions = append(baseOptions, scheduler.WithLog(boltlog.Open))
 	}
 	if nodes > 1 && os.Getenv("GOMAXPROCS") == "" {
-		// What as many processes on this machine would have: Go has no processor to run a
-		// timer on while as many threads as it may use are in fsync.
+		// Match separate processes. Otherwise threads blocked in fsync can occupy
+		// every P and delay timers.
 		runtime.GOMAXPROCS(nodes * runtime.GOMAXPROCS(0))
 	}
 
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	err := inFolder(*dir, func(dir string) error {
+	err := withTempDir(*dir, func(dir string) error {
 		if err := conditions.Print(os.Stdout, dir); err != nil {
 			return err
 		}
@@ -71,10 +70,10 @@ func Main(run func(ctx context.Context, p *Program) error) {
 	}
 }
 
-func inFolder(parent string, do func(dir string) error) (err error) {
+func withTempDir(parent string, do func(dir string) error) (err error) {
 	dir, err := os.MkdirTemp(parent, "escapement-bench-")
 	if err != nil {
-		return fmt.Errorf("make a folder: %w", err)
+		return fmt.Errorf("create directory: %w", err)
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	return do(dir)
@@ -88,19 +87,18 @@ func Pick[T any](p *Program, full, short T) T {
 	return full
 }
 
-// Folder makes a folder within the program's.
-func (p *Program) Folder(name string) (string, error) {
+// TempDir creates a subdirectory of p.Dir.
+func (p *Program) TempDir(name string) (string, error) {
 	dir, err := os.MkdirTemp(p.Dir, name+"-")
 	if err != nil {
-		return "", fmt.Errorf("make a folder: %w", err)
+		return "", fmt.Errorf("create directory: %w", err)
 	}
 	return dir, nil
 }
 
-// Node starts a scheduler in a new folder, calls do with it, shuts it down and removes the folder. Warnings and errors of
-// the scheduler are printed.
+// Node calls do with a scheduler in a temporary directory, then cleans up.
 func (p *Program) Node(ctx context.Context, do func(s *scheduler.Scheduler) error, opts ...scheduler.Option) (err error) {
-	dir, err := p.Folder("node")
+	dir, err := p.TempDir("node")
 	if err != nil {
 		return err
 	}
@@ -108,32 +106,32 @@ func (p *Program) Node(ctx context.Context, do func(s *scheduler.Scheduler) erro
 	return NodeIn(ctx, dir, do, opts...)
 }
 
-// NodeIn is Node in a folder that stays. Of several nodes do gets the one that leads.
+// NodeIn is like Node but uses and keeps dir. In a cluster, do receives the leader.
 func NodeIn(ctx context.Context, dir string, do func(s *scheduler.Scheduler) error, opts ...scheduler.Option) error {
 	if nodes == 1 {
-		return one(ctx, dir, do, opts...)
+		return runSingle(ctx, dir, do, opts...)
 	}
 
-	peers, err := free(nodes)
+	peers, err := freePeers(nodes)
 	if err != nil {
 		return err
 	}
 	all := make([]*scheduler.Scheduler, nodes)
-	faults := make([]error, nodes)
+	errs := make([]error, nodes)
 
 	var starts sync.WaitGroup
 	for i := range all {
 		member := scheduler.WithCluster(cluster.Config{
 			ID: peers[i].ID, Bind: peers[i].Address, Peers: peers, Secret: "known to the nodes of a benchmark",
 		})
-		all[i], faults[i] = scheduler.New(with(filepath.Join(dir, peers[i].ID), opts, member)...)
-		if faults[i] == nil {
-			starts.Go(func() { faults[i] = all[i].Start(ctx) })
+		all[i], errs[i] = scheduler.New(nodeOptions(filepath.Join(dir, peers[i].ID), opts, member)...)
+		if errs[i] == nil {
+			starts.Go(func() { errs[i] = all[i].Start(ctx) })
 		}
 	}
 
 	starts.Wait()
-	err = errors.Join(faults...)
+	err = errors.Join(errs...)
 	if err == nil {
 		err = do(leader(ctx, all))
 	}
@@ -148,9 +146,9 @@ func NodeIn(ctx context.Context, dir string, do func(s *scheduler.Scheduler) err
 	return err
 }
 
-// free returns nodes on loopback ports that are free now.
-func free(n int) (peers []cluster.Peer, err error) {
-	held := make([]net.Listener, 0, n) // until the end, so that the next one does not get the same
+// freePeers returns n peers on free loopback ports.
+func freePeers(n int) (peers []cluster.Peer, err error) {
+	held := make([]net.Listener, 0, n) // held until return so that the ports differ
 	defer func() {
 		for _, ln := range held {
 			err = errors.Join(err, ln.Close())
@@ -184,14 +182,13 @@ func logger() scheduler.Option {
 	return scheduler.WithLogger(slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn})))
 }
 
-// with returns the options of a node in a folder.
-func with(dir string, opts []scheduler.Option, more ...scheduler.Option) []scheduler.Option {
-	return slices.Concat([]scheduler.Option{scheduler.WithDataDir(dir), logger()}, usual, more, opts)
+func nodeOptions(dir string, opts []scheduler.Option, more ...scheduler.Option) []scheduler.Option {
+	return slices.Concat([]scheduler.Option{scheduler.WithDataDir(dir), logger()}, baseOptions, more, opts)
 }
 
-// one is NodeIn of a lone node.
-func one(ctx context.Context, dir string, do func(s *scheduler.Scheduler) error, opts ...scheduler.Option) error {
-	s, err := scheduler.New(with(dir, opts)...)
+// runSingle implements NodeIn for one node.
+func runSingle(ctx context.Context, dir string, do func(s *scheduler.Scheduler) error, opts ...scheduler.Option) error {
+	s, err := scheduler.New(nodeOptions(dir, opts)...)
 	if err != nil {
 		return err
 	}
@@ -204,23 +201,22 @@ func one(ctx context.Context, dir string, do func(s *scheduler.Scheduler) error,
 	return errors.Join(err, s.Shutdown(end))
 }
 
-// EnqueueMany makes the calls, and makes them again when the node is overloaded, as a caller of it should. It returns
-// how often that was.
-func EnqueueMany(ctx context.Context, s *scheduler.Scheduler, calls []scheduler.Call) (ids []scheduler.RunID, refused int, err error) {
+// EnqueueMany enqueues calls, retrying on overload, and counts the rejections.
+func EnqueueMany(ctx context.Context, s *scheduler.Scheduler, calls []scheduler.Call) (ids []scheduler.RunID, rejected int, err error) {
 	for {
 		ids, err = s.EnqueueMany(ctx, calls)
 		busy, is := errors.AsType[*scheduler.OverloadedError](err)
 		if !is {
-			return ids, refused, err
+			return ids, rejected, err
 		}
-		refused++
+		rejected++
 		if err := Pause(ctx, busy.RetryAfter); err != nil {
-			return nil, refused, err
+			return nil, rejected, err
 		}
 	}
 }
 
-// Pause waits for d or the end of ctx.
+// Pause sleeps for d or until ctx is done.
 func Pause(ctx context.Context, d time.Duration) error {
 	t := time.NewTimer(d)
 	defer t.Stop()
@@ -232,7 +228,7 @@ func Pause(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// Finished waits until no run is live. It fails if the number of live runs has not changed for a minute.
+// Finished waits for all runs to finish. It fails after a minute without progress.
 func Finished(ctx context.Context, s *scheduler.Scheduler) (scheduler.Stats, error) {
 	last, since := -1, time.Now()
 	for {
@@ -244,7 +240,7 @@ func Finished(ctx context.Context, s *scheduler.Scheduler) (scheduler.Stats, err
 			last, since = st.Live, time.Now()
 		}
 		if time.Since(since) > time.Minute {
-			return st, fmt.Errorf("%d runs have not ended and nothing has moved for a minute", st.Live)
+			return st, fmt.Errorf("no progress for a minute with %d runs unfinished", st.Live)
 		}
 		if err := Pause(ctx, 2*time.Millisecond); err != nil {
 			return st, err

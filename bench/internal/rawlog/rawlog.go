@@ -1,4 +1,4 @@
-// Package rawlog is the Raft log alone, as a node of the scheduler uses it: what the scheduler cannot be faster than.
+// Package rawlog runs a bare Raft log as a baseline for the scheduler.
 package rawlog
 
 import (
@@ -24,12 +24,12 @@ type Log struct {
 	stores []*seglog.Log
 }
 
-type nothing struct{ raft.FSM }
+type noopFSM struct{ raft.FSM }
 
-func (nothing) Apply(*raft.Log) any { return nil }
+func (noopFSM) Apply(*raft.Log) any { return nil }
 
-// Open makes logs in an empty folder, one a node, and waits until one leads. They are the log that package cluster uses
-// by default; between nodes they go over TCP on loopback, without pipelining, as there.
+// Open starts a cluster in an empty directory and waits for a leader. Like package
+// cluster, it uses segment logs and TCP without pipelining.
 func Open(dir string, nodes int) (l *Log, err error) {
 	l = new(Log)
 	defer func() {
@@ -88,7 +88,7 @@ func (l *Log) add(dir string, i int, trans raft.Transport, members raft.Configur
 	if err := raft.BootstrapCluster(c, store, store, snaps, trans, members); err != nil {
 		return err
 	}
-	r, err := raft.NewRaft(c, nothing{}, store, store, snaps, trans)
+	r, err := raft.NewRaft(c, noopFSM{}, store, store, snaps, trans)
 	if err != nil {
 		return err
 	}
@@ -96,19 +96,19 @@ func (l *Log) add(dir string, i int, trans raft.Transport, members raft.Configur
 	return nil
 }
 
-// Close ends raft and closes the files.
+// Close shuts Raft down and closes the files.
 func (l *Log) Close() error {
-	var faults []error
+	var errs []error
 	for _, r := range l.nodes {
-		faults = append(faults, r.Shutdown().Error())
+		errs = append(errs, r.Shutdown().Error())
 	}
 	for _, s := range l.stores {
-		faults = append(faults, s.Close())
+		errs = append(errs, s.Close())
 	}
-	return errors.Join(faults...)
+	return errors.Join(errs...)
 }
 
-// Append appends an entry and returns once it is durable and applied. The log keeps data.
+// Append returns once data is durable and applied. It takes ownership of data.
 func (l *Log) Append(data []byte) error {
 	if err := l.leader.Apply(data, 0).Error(); err != nil {
 		return fmt.Errorf("raw log: %w", err)
@@ -116,24 +116,24 @@ func (l *Log) Append(data []byte) error {
 	return nil
 }
 
-// Rate is what a log takes.
+// Rate is a log's measured throughput.
 type Rate struct {
-	Entries float64 // a second
-	Bytes   float64 // a second
+	Entries float64 // per second
+	Bytes   float64 // per second
 	Took    spread.Sample
 }
 
-// Measure appends entries of the given size from some goroutines for a while.
+// Measure appends entries of the given size from appliers goroutines for d.
 func (l *Log) Measure(d time.Duration, appliers, size int) (Rate, error) {
 	took := make([][]time.Duration, appliers)
-	faults := make([]error, appliers)
+	errs := make([]error, appliers)
 	var wg sync.WaitGroup
 	began := time.Now()
 	for i := range appliers {
 		wg.Go(func() {
-			for faults[i] == nil && time.Since(began) < d {
+			for errs[i] == nil && time.Since(began) < d {
 				from := time.Now()
-				faults[i] = l.Append(noise(size, i))
+				errs[i] = l.Append(noise(size, i))
 				took[i] = append(took[i], time.Since(from))
 			}
 		})
@@ -145,7 +145,7 @@ func (l *Log) Measure(d time.Duration, appliers, size int) (Rate, error) {
 		all = append(all, t...)
 	}
 	n := float64(len(all)) / passed
-	return Rate{n, n * float64(size), spread.Of(all)}, errors.Join(faults...)
+	return Rate{n, n * float64(size), spread.Of(all)}, errors.Join(errs...)
 }
 
 func noise(size, seed int) []byte {

@@ -1,4 +1,4 @@
-// Package spread knows how to sum up a sample of durations: by its percentiles, never by its mean.
+// Package spread summarizes durations as percentiles.
 package spread
 
 import (
@@ -43,7 +43,7 @@ func (s Sample) String() string {
 // Ms returns a duration in ms with three decimals.
 func Ms(d time.Duration) string { return fmt.Sprintf("%.3f", float64(d)/1e6) }
 
-// Median returns the middle of some values, which it sorts; the lower of two.
+// Median sorts values in place and returns the lower median.
 func Median[T cmp.Ordered](values []T) T {
 	var none T
 	if len(values) == 0 {

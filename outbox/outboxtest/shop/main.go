@@ -1,5 +1,5 @@
-// Shop takes orders into a database, and ships them. The order and the run that ships it are written in one transaction, so there is never
-// one without the other.
+// Shop demonstrates the outbox: each order and the run that ships it are written in
+// one transaction.
 package main
 
 import (
@@ -30,7 +30,7 @@ var (
 	Ship = scheduler.NewTask[Order, string]("ship")
 )
 
-// buy writes an order, and asks for the run that ships it.
+// buy inserts an order and enqueues its shipment.
 func buy(ctx context.Context, db *sql.DB, item string, pays bool) (id scheduler.RunID, err error) {
 	tx, err := db.BeginTx(ctx, nil)
 	if err != nil {
@@ -51,16 +51,16 @@ func buy(ctx context.Context, db *sql.DB, item string, pays bool) (id scheduler.
 	}
 
 	if !pays {
-		return id, errors.New("the card was refused") // the order is rolled back, and so is the run
+		return id, errors.New("card declined") // the order is rolled back, and so is the run
 	}
 	if err := tx.Commit(); err != nil {
 		return id, err
 	}
-	Box.Wake() // not needed: it saves the milliseconds until the relay looks by itself
+	Box.Wake() // optional: skips the polling delay
 	return id, nil
 }
 
-// take takes the item of an order from the stock. However often it is called for an order, it takes one.
+// take decrements the stock exactly once per order.
 func take(ctx context.Context, db *sql.DB, o Order) (string, error) {
 	return outbox.Once(ctx, Box, db, "take", func(ctx context.Context, tx *sql.Tx) (string, error) {
 		_, err := tx.ExecContext(ctx, "UPDATE stock SET left = left - 1 WHERE item = ?", o.Item)
@@ -68,7 +68,7 @@ func take(ctx context.Context, db *sql.DB, o Order) (string, error) {
 	})
 }
 
-// ship returns the handler of Ship, which tells shipped what it has done.
+// ship returns the handler of Ship, which sends its result to shipped.
 func ship(db *sql.DB, shipped chan<- string) func(context.Context, Order) (string, error) {
 	return func(ctx context.Context, o Order) (string, error) {
 		text, err := take(ctx, db, o)
@@ -118,7 +118,7 @@ func run(ctx context.Context, dir string, once bool) error {
 	return s.Shutdown(ending)
 }
 
-// trade takes orders. Every other customer does not pay, and then there is neither an order nor a run.
+// trade places orders. Every second payment fails and is rolled back.
 func trade(ctx context.Context, db *sql.DB, shipped <-chan string, once bool) {
 	for pays := true; ctx.Err() == nil; pays = !pays {
 		if _, err := buy(ctx, db, "lamp", pays); err != nil {
@@ -142,7 +142,7 @@ func trade(ctx context.Context, db *sql.DB, shipped <-chan string, once bool) {
 
 func main() {
 	once := flag.Bool("once", false, "take two orders and exit")
-	dir := flag.String("dir", "", "where to keep everything; default: a folder that is removed at the end")
+	dir := flag.String("dir", "", "data directory (default: temporary)")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()

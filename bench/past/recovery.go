@@ -14,13 +14,13 @@ import (
 
 var timed = scheduler.NewTask[time.Time, string]("timed")
 
-// starts are runs that have a time, a thousand a second, and how late they were.
-type starts struct {
+// startRecorder records the lateness of 1,000 timed runs per second.
+type startRecorder struct {
 	mu   sync.Mutex
 	late []time.Duration // guarded by mu
 }
 
-func (s *starts) handle(_ context.Context, due time.Time) (string, error) {
+func (s *startRecorder) handle(_ context.Context, due time.Time) (string, error) {
 	by := time.Since(due)
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -28,8 +28,8 @@ func (s *starts) handle(_ context.Context, due time.Time) (string, error) {
 	return "", nil
 }
 
-// during lets runs start for some time, calls do meanwhile, and returns how late they were.
-func (s *starts) during(ctx context.Context, on *scheduler.Scheduler, d time.Duration, do func(until time.Time) error) (spread.Sample, error) {
+// during calls do while runs start for d, and returns their lateness.
+func (s *startRecorder) during(ctx context.Context, on *scheduler.Scheduler, d time.Duration, do func(until time.Time) error) (spread.Sample, error) {
 	s.mu.Lock()
 	s.late = nil
 	s.mu.Unlock()
@@ -61,14 +61,14 @@ func (s *starts) during(ctx context.Context, on *scheduler.Scheduler, d time.Dur
 	return spread.Of(s.late), nil
 }
 
-// there goes back: to look, while runs start, and for good.
-func there(ctx context.Context, p *program.Program) error {
-	backups, err := p.Folder("backups")
+// measureRecovery measures At and RestoreAt.
+func measureRecovery(ctx context.Context, p *program.Program) error {
+	backups, err := p.TempDir("backups")
 	if err != nil {
 		return err
 	}
-	var s starts
-	err = p.Node(ctx, func(on *scheduler.Scheduler) error { return s.look(ctx, p, on) },
+	var s startRecorder
+	err = p.Node(ctx, func(on *scheduler.Scheduler) error { return s.measureAt(ctx, p, on) },
 		scheduler.WithHandler(work, works), scheduler.WithHandler(timed, s.handle), scheduler.WithBackups(backups, 24*time.Hour, 1))
 	if err != nil {
 		return err
@@ -82,8 +82,8 @@ func there(ctx context.Context, p *program.Program) error {
 	return nil
 }
 
-// look opens the past again and again beside runs that start. Passes with and without it take turns.
-func (s *starts) look(ctx context.Context, p *program.Program, on *scheduler.Scheduler) error {
+// measureAt alternates passes with and without concurrent At calls.
+func (s *startRecorder) measureAt(ctx context.Context, p *program.Program, on *scheduler.Scheduler) error {
 	waiting, ended := program.Pick(p, *live, 1000), program.Pick(p, *number, 10_000)
 	for left := waiting; left > 0; left -= 1000 {
 		if _, err := work.EnqueueMany(ctx, on, make([]string, min(left, 1000)), scheduler.In(24*time.Hour)); err != nil {
@@ -93,7 +93,7 @@ func (s *starts) look(ctx context.Context, p *program.Program, on *scheduler.Sch
 	if err := many(ctx, on, ended); err != nil {
 		return err
 	}
-	if err := program.Pause(ctx, program.Pick(p, 15*time.Second, time.Second)); err != nil { // by then a piece of the archive begins after this flood
+	if err := program.Pause(ctx, program.Pick(p, 15*time.Second, time.Second)); err != nil { // wait for a new archive segment
 		return err
 	}
 
@@ -116,7 +116,7 @@ func (s *starts) look(ctx context.Context, p *program.Program, on *scheduler.Sch
 		p99[i%2] = append(p99[i%2], late.At(99))
 	}
 
-	fmt.Printf("\nAt with %d live runs, of %d that ended: %v\n", waiting, ended, spread.Of(took))
-	fmt.Printf("  starts late by, 99th percentile: %s ms without it, %s ms beside it\n", spread.Ms(spread.Median(p99[0])), spread.Ms(spread.Median(p99[1])))
+	fmt.Printf("\nAt with %d pending and %d finished runs: %v\n", waiting, ended, spread.Of(took))
+	fmt.Printf("  p99 start lateness: %s ms without At, %s ms with it\n", spread.Ms(spread.Median(p99[0])), spread.Ms(spread.Median(p99[1])))
 	return nil
 }
