@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
@@ -264,8 +265,10 @@ func (req *SignalRequest) validate(maxPayload int) error {
 
 // An UnreadSignal is a signal that a run accepted and its handler has not read.
 type UnreadSignal struct {
-	Name  string          `json:"name"`
-	Value json.RawMessage `json:"value,omitempty"` // read-only; encoded by the codec, if any
+	Name string `json:"name"`
+	// Value is read-only, and encoded by the codec if there is one. It is omitted
+	// where the values of a run would exceed 256 KiB.
+	Value json.RawMessage `json:"value,omitempty"`
 	By    string          `json:"by,omitzero"`
 	At    time.Time       `json:"at,omitzero"`
 
@@ -274,15 +277,20 @@ type UnreadSignal struct {
 	Undecodable bool `json:"undecodable,omitzero"`
 }
 
+// maxUnreadValues keeps a [Run] within the size limit of a gRPC message.
+const maxUnreadValues = 256 << 10
+
 func unreadSignals(r *store.Run) (list []UnreadSignal) {
 	if r.Steps() == nil || r.IsSignalWait() && r.State == store.Succeeded {
 		return nil
 	}
-	for _, s := range r.Steps().Signals {
-		list = append(list, UnreadSignal{s.Name, s.Value, s.By, instant(s.At), false})
-	}
-	for _, s := range r.Waits().Rejected {
-		list = append(list, UnreadSignal{s.Name, s.Value, s.By, instant(s.At), true})
+	budget := maxUnreadValues
+	for i, s := range slices.Concat(r.Steps().Signals, r.Waits().Rejected) {
+		if len(s.Value) > budget {
+			s.Value = nil
+		}
+		budget -= len(s.Value)
+		list = append(list, UnreadSignal{s.Name, s.Value, s.By, instant(s.At), i >= len(r.Steps().Signals)})
 	}
 	return list
 }

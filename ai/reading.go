@@ -276,7 +276,7 @@ func (a *Advisor) toolRun(ctx context.Context, c Caller, in struct {
 		return nil, fmt.Errorf("run %v: %w", in.ID, scheduler.ErrNotFound)
 	}
 	if !a.cfg.Payloads {
-		e.Run.Input, e.Run.Result, e.Run.Published = nil, nil, nil
+		e.Run.Input, e.Run.Result, e.Run.Published, e.Run.UnreadSignals = nil, nil, nil, nil
 	}
 
 	out := struct {

@@ -390,3 +390,12 @@ func TestWaitAny_RejectsMisuse(t *testing.T) {
 		f.returns("1")
 	})
 }
+
+func TestSignal_LargeInboxFitsInResponse(t *testing.T) {
+	everywhere(t, func(t *testing.T, f *fixture) {
+		f.run(func(ctx context.Context, _ string) (string, error) { return "", scheduler.Sleep(ctx, "pause", long) })
+		large := strings.Repeat("x", 60<<10)
+		f.send(large, large, large, large, large, "small")
+		f.wantUnread(large, large, large, large, "", "small")
+	})
+}
