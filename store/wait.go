@@ -6,6 +6,9 @@ import "slices"
 
 // Waits records what a run's handler did with the outcomes of its steps, and
 // what became of its signals. It is immutable and survives a retry of the run.
+//
+// A handler that tracks outcomes sends an update, if only an empty one, with its
+// first steps. A workflow without Waits therefore predates level 2.
 type Waits struct {
 	// Handled holds the steps whose outcome the handler has moved past:
 	// failures that a retry must not repeat, and signals that were decoded.
@@ -117,7 +120,7 @@ func (r *Run) OriginalWait() RunID {
 	return r.ID
 }
 
-// noWaits is shared by the runs that have no Waits.
+// noWaits is shared by the runs that have nothing to record.
 var noWaits Waits
 
 // Waits returns the run's wait state. It is never nil and must not be modified.

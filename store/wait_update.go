@@ -76,6 +76,10 @@ func (s *steps) mayUpdateWaits(r *Run, a *AddSteps, needable map[RunID]StepWhen)
 // updateWaits applies the part of a validated update that changes the run's own
 // unpublished record.
 func (st *Steps) updateWaits(u *WaitUpdate) {
+	if st.Waits == nil && len(u.Handled)+len(u.Causes)+len(u.Withdraw) == 0 && u.Next == nil { // most workflows
+		st.Waits = &noWaits
+		return
+	}
 	w := st.waits()
 	w.Handled, w.Causes = w.Handled.With(u.Handled...), slices.Concat(u.Causes)
 	if u.Next != nil {

@@ -234,7 +234,11 @@ func (r *runs) finalRow(ctx context.Context, id store.RunID) (store.RunCommand, 
 	if err == nil && c.Row == nil {
 		err = store.ErrNotFound
 	}
-	return c, StorageError(err)
+	if err != nil {
+		return c, StorageError(err)
+	}
+	c.Row, err = r.withHandledFailures(ctx, c.Row)
+	return c, err
 }
 
 // Events yields what has happened in the log entries after an index, oldest first, packed as it is stored.

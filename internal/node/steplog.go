@@ -97,6 +97,9 @@ func (l stepLog) withChildRows(ctx context.Context, add store.AddSteps) (*store.
 		case row == nil, parent.More == nil, row.Step != nil && row.Step.More != nil && row.Step.More.Resumed == parent.More.Revived:
 			continue
 		}
+		if row, err = l.withHandledFailures(ctx, row); err != nil {
+			return nil, err
+		}
 		update.Resume = append(update.Resume, store.RunCommand{ID: c.ID, Row: row, Segment: segment, AsOf: asOf})
 	}
 	add.Waits = &update

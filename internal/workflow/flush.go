@@ -92,7 +92,8 @@ func (f *Flow) commandLocked(ctx context.Context) (*store.AddSteps, error) {
 		update.Resume = append(update.Resume, store.RunCommand{ID: id})
 	}
 	update.Withdraw, err = f.withdrawalsLocked(ctx)
-	if len(update.Handled)+len(update.Withdraw)+len(update.Resume) > 0 || update.Next != nil || !slices.Equal(update.Causes, f.outcomes.savedCauses) {
+	first := b.written == 0 && len(add.Steps) > 0 // marks the run as tracked, see store.Waits
+	if first || len(update.Handled)+len(update.Withdraw)+len(update.Resume) > 0 || update.Next != nil || !slices.Equal(update.Causes, f.outcomes.savedCauses) {
 		add.Waits = new(update)
 	}
 	return add, err

@@ -408,3 +408,40 @@ func TestLevel1_RejectsNewFeaturesAndUpgradesInFlight(t *testing.T) {
 		f.wantEffects("wallet", "ship")
 	})
 }
+
+func TestRetry_InfersHandledFailuresOfLevel1Runs(t *testing.T) {
+	everywhere(t, func(t *testing.T, f *fixture) {
+		f.onDisk(apitest.WithMaxLevel(1))
+		f.breaks("card", "ship")
+		f.run(func(ctx context.Context, _ string) (string, error) {
+			if _, err := f.inline(ctx, "card"); err == nil {
+				return "", nil
+			}
+			out, err := child.Step(ctx, "order", "").Wait(ctx)
+			if err != nil {
+				_, _ = step(ctx, "alert")
+			}
+			return out, err
+		}, scheduler.WithHandler(child, checkout(step, step)))
+		f.restart()
+		f.retry(scheduler.Failed)
+		f.returns("ship")
+		f.wantEffects("wallet", "alert", "ship")
+	})
+}
+
+func TestRetry_RepeatsUnobservedFailures(t *testing.T) {
+	everywhere(t, func(t *testing.T, f *fixture) {
+		f.breaks("label", "pack")
+		f.run(func(ctx context.Context, _ string) (string, error) {
+			label := effect.Step(ctx, "label", "label")
+			_ = scheduler.Sleep(ctx, "pause", time.Second)
+			if _, err := step(ctx, "pack"); err != nil {
+				return "", err
+			}
+			return label.Wait(ctx)
+		})
+		f.retry(scheduler.Failed)
+		f.returns("label")
+	})
+}

@@ -13,6 +13,9 @@ func (g *Generator) addSteps(s *store.State) store.Command {
 	id, r := g.runIn(s, store.Running)
 	if g.one(8) {
 		value := store.Signal{Name: tasks[g.rng.IntN(len(tasks)-1)], Value: []byte(`"yes"`)}
+		if s.AtLevel(store.Level2) && g.one(2) {
+			value.Key = fmt.Sprint(g.rng.IntN(2))
+		}
 		return store.Command{Kind: store.KindSignal, Signal: &store.SendSignal{Run: id, Signal: value}}
 	}
 
@@ -22,6 +25,9 @@ func (g *Generator) addSteps(s *store.State) store.Command {
 		if had := r.Steps(); had != nil && !g.one(20) { // else as if the answer to the first call was lost
 			a.Before = had.Added
 		}
+	}
+	if s.AtLevel(store.Level2) && g.one(3) {
+		a.Waits = g.waitUpdate(s, a)
 	}
 	known := stepsOf(s, id)
 	for range 1 + g.rng.IntN(5) {
@@ -83,6 +89,7 @@ func (g *Generator) leaveToSteps(s *store.State, r *store.Run, rep *store.Report
 		return
 	}
 	rep.Outcome, rep.Awaits = store.OutcomeWaits, steps
+	rep.AwaitsAny = s.AtLevel(store.Level2) && g.one(2)
 }
 
 // stepsOf returns the live steps of a run that run before its end.

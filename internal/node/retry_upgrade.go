@@ -1,0 +1,61 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/escapement-go/scheduler/store"
+)
+
+// withHandledFailures prepares the row of a finished workflow for a retry.
+//
+// Handlers at format level 1 did not record which failures they handled, so
+// this infers it: a step was declared after the failure, and the run's stored
+// error does not name it. Other rows are returned unchanged.
+func (r *runs) withHandledFailures(ctx context.Context, row *store.Run) (*store.Run, error) {
+	if st := row.Steps(); st == nil || st.Added == 0 || st.Waits != nil || !r.AtLevel(store.Level2) {
+		return row, nil
+	}
+
+	var failed []*store.Run
+	var last *store.Run // the last ordinary step
+	at := row.ID.Time().UnixMilli()
+	for step, err := range r.List(ctx, &store.Query{Parent: row.ID, From: at, To: at + 1}) {
+		if err != nil {
+			return nil, err
+		}
+		if step.Step.When != store.StepNow {
+			continue
+		}
+		if step.State != store.Succeeded {
+			failed = append(failed, step)
+		}
+		if last == nil || step.Step.Number > last.Step.Number {
+			last = step
+		}
+	}
+
+	// Dependents come first, so that a skipped cause passes on to its needs.
+	slices.SortFunc(failed, func(a, b *store.Run) int { return cmp.Compare(b.Step.Number, a.Step.Number) })
+	var handled []uint32
+	causes := make(map[store.RunID]bool)
+	for _, step := range failed {
+		named := strings.Contains(row.More.Error, fmt.Sprintf("step %q", step.Step.Name)) || strings.Contains(row.More.Error, step.ID.String())
+		if named || causes[step.ID] {
+			for _, need := range step.Step.Needs {
+				causes[need] = true
+			}
+		} else if step != last && step.Finished <= last.Created {
+			handled = append(handled, step.Step.Number)
+		}
+	}
+
+	row = new(*row)
+	row.More = new(*row.More)
+	row.More.Steps = new(*row.More.Steps)
+	row.More.Steps.Waits = &store.Waits{Handled: store.StepSet(nil).With(handled...)}
+	return row, nil
+}
