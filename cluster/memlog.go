@@ -77,7 +77,7 @@ func (m *memLog) StoreLogs(logs []*raft.Log) error {
 }
 
 // DeleteRange implements [raft.LogStore] for a prefix or a suffix of the log,
-// which is all that raft deletes.
+// the only ranges Raft deletes.
 func (m *memLog) DeleteRange(lo, hi uint64) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
