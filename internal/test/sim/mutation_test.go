@@ -252,7 +252,7 @@ var mutants = []struct {
 		}`, `		s.ends.answer(r)`},
 	}},
 	{"retry repeats successful steps", singleNode, []patch{
-		{"internal/workflow/flow.go", `case try < int64(revived) && (r.State != store.Succeeded || f.tidied(r)):`, `case try < int64(revived):`},
+		{"internal/workflow/history.go", `generation == h.generation || !h.repeats(latest)`, `generation == h.generation`},
 	}},
 	{"successful dependency skips a step", singleNode, []patch{
 		{"store/followup.go", `other.run != n.Step.Parent && n.State != Succeeded`, `other.run != n.Step.Parent && (n.State != Succeeded || other.open > 1)`},
