@@ -95,7 +95,7 @@ func (g Signal[T]) WithKey(key string) Signal[T] {
 // buffered until then. An [Approval] without By gets the author set by [By].
 //
 // Errors: [ErrNotFound]; [ErrConflict] if the run has finished, or if the wait
-// was already answered, in which case the error reports by whom and when;
+// already has a signal, in which case the error reports its sender and time;
 // [ErrFormatLevel] for a key; the errors common to all calls.
 func (g Signal[T]) Send(ctx context.Context, c Client, run RunID, v T) error {
 	value, err := g.encode(ctx, c, v)
@@ -121,7 +121,7 @@ func (g Signal[T]) Send(ctx context.Context, c Client, run RunID, v T) error {
 // run, so it does not prevent that.
 //
 // Errors: [ErrInvalid] if the call has neither option; [ErrConflict] if a
-// finished run still holds the key or ID; [ErrFormatLevel]; those of
+// finished run still holds the key or ID; [ErrFormatLevel]; any error from
 // [Signal.Send] and [Scheduler.Enqueue].
 func (g Signal[T]) SendOrStart(ctx context.Context, c Client, call Call, v T) (RunID, error) {
 	value, err := g.encode(ctx, c, v)
@@ -200,8 +200,8 @@ func (s *Scheduler) Signal(ctx context.Context, run RunID, name string, value js
 	return err
 }
 
-// SendSignal sends an untyped signal and returns the ID of the recipient. Its
-// errors are those of [Signal.Send] and [Signal.SendOrStart].
+// SendSignal sends an untyped signal and returns the ID of the recipient. For
+// errors, see [Signal.Send] and [Signal.SendOrStart].
 func (s *Scheduler) SendSignal(ctx context.Context, req SignalRequest) (RunID, error) {
 	id, err := s.sendSignal(ctx, &req)
 	if err == nil {

@@ -113,7 +113,7 @@ func (t Task[In, Out]) From(ctx context.Context, name string, in Future[In], opt
 	return declareStep[Out](ctx, "step", name, call.from(in.id, o), o)
 }
 
-// resultOf prefixes an input that stands for the result of another run, whose
+// resultOf prefixes an input that refers to the result of another run, whose
 // ID follows.
 const resultOf = `{"$result":"`
 

@@ -4,9 +4,9 @@
 // A handler is replayed from the start after a crash, a long wait or a retry.
 // Three rules keep that safe:
 //
-//   - What a handler observed and acted on never changes. Every outcome is a
+//   - An outcome that a handler acted on never changes. Every outcome is a
 //     step record. outcomes.go tracks which failures the handler moved past,
-//     and history.go decides from that what a retry repeats. An error that is
+//     and history.go selects the steps that a retry repeats. An error that is
 //     not an outcome ends the attempt instead, see [Flow.Check].
 //   - A signal reaches exactly one wait. The state machine delivers it to one
 //     step, and signals.go withdraws the steps that the handler does not read.

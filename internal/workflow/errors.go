@@ -18,7 +18,7 @@ import (
 // maxErrorNodes limits how much of an error tree is recorded.
 const maxErrorNodes = 64
 
-// A recordedError stands in for an error on replay, possibly in another
+// A recordedError replaces an error on replay, possibly in another
 // process. Its JSON form is a storage format.
 type recordedError struct {
 	errorKey
@@ -38,7 +38,7 @@ func keyOf(err error) errorKey {
 	return errorKey{reflect.TypeOf(err).String(), worker.CutError(fmt.Sprint(err))}
 }
 
-// standardTargets are what the Is methods of the standard library match.
+// standardTargets are the targets of the standard library's Is methods.
 var standardTargets = [...]error{
 	context.Canceled, context.DeadlineExceeded, os.ErrDeadlineExceeded,
 	fs.ErrNotExist, fs.ErrExist, fs.ErrPermission, errors.ErrUnsupported,
@@ -132,7 +132,7 @@ func (r *recordedError) Is(target error) bool {
 	return key == r.errorKey || slices.Contains(r.Matches, key)
 }
 
-// retryRequests are the types that ask for another attempt, which could not
+// retryRequests are the types that request another attempt, which could not
 // change a recorded error.
 var retryRequests = []reflect.Type{
 	reflect.TypeOf(worker.Snooze(0)), reflect.TypeOf(worker.Misfit(errors.ErrUnsupported)),
@@ -149,7 +149,7 @@ func (r *recordedError) As(target any) bool {
 		v = v.Elem()
 	}
 
-	// Whatever was not recorded, or has changed its type since, stays zero.
+	// Unrecorded fields, and fields whose type has changed, stay zero.
 	if v.Kind() != reflect.Struct {
 		_ = json.Unmarshal(r.Value, v.Addr().Interface())
 		return true

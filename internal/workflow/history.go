@@ -27,7 +27,7 @@ type history struct {
 	beyond   set[uint32] // numbers of the other replayed steps
 }
 
-// An ordering specifies what a step's number implies about replay progress.
+// An ordering relates a step's number to replay progress.
 type ordering bool
 
 const (

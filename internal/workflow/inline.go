@@ -15,7 +15,7 @@ import (
 // It may return a result along with an error.
 type InlineFunc func(ctx context.Context) ([]byte, error)
 
-// An InlineOutcome is what an inline step's function returned.
+// An InlineOutcome holds the return values of an inline function.
 type InlineOutcome struct {
 	Replayed bool   // the function was not called
 	Value    []byte // if Replayed
@@ -73,7 +73,7 @@ func (f *Flow) Inline(ctx context.Context, name string, fn InlineFunc) (out Inli
 	return out, nil
 }
 
-// prepareInlineLocked writes what must be durable before an inline function has
+// prepareInlineLocked writes the records needed before an inline function has
 // its effects: cleanup steps, and the outcomes that led the handler here.
 // Failures of concurrent inline steps did not, so they remain retryable.
 func (f *Flow) prepareInlineLocked(ctx context.Context) error {
