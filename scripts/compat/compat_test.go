@@ -103,6 +103,7 @@ func TestOpenAPI_ReportsOnlyBreaks(t *testing.T) {
 			"responses": {"2XX": {"content": {"text/event-stream": {"schema": {"$ref": "#/components/schemas/Run"}}}}}
 		}}},
 		"components": {"schemas": {
+			"Tag": {"type":"string"},
 			"Call": {"required": ["task"], "properties": {
 				"task": {}, "priority": {"enum": ["low", "high"]}, "step": {"$ref": "#/$defs/step"}
 			}},
@@ -118,6 +119,8 @@ func TestOpenAPI_ReportsOnlyBreaks(t *testing.T) {
 		{"optional request field", `["task"]`, `[]`, ""},
 		{"higher limit", "10", "20", ""},
 		{"repaired reference", "$defs/step", "components/schemas/Call", ""},
+		{"named inline schema", `"type": "string"`, `"$ref": "#/components/schemas/Tag"`, ""},
+		{"replaced inline schema", `"type": "string"`, `"$ref": "#/components/schemas/Call"`, "Run.tags[]: type changed"},
 		{"route", "/runs", "/jobs", "/runs: removed"},
 		{"method", `"post"`, `"put"`, "/runs post: removed"},
 		{"operation ID", "post-runs", "createRun", "operationId changed"},

@@ -14,6 +14,8 @@ import (
 // against the route table and the Go types.
 const openAPIFile = "console/dist/openapi.json"
 
+const schemaPrefix = "#/components/schemas/"
+
 type object = map[string]any
 
 // A direction determines which schema changes are safe: the server may accept
@@ -99,7 +101,7 @@ func (d *openAPIDiff) body(at string, was, now object, dir direction) {
 
 func (d *openAPIDiff) schema(at string, was, now object, dir direction) {
 	if ref, ok := was["$ref"].(string); ok {
-		name := strings.TrimPrefix(ref, "#/components/schemas/")
+		name := strings.TrimPrefix(ref, schemaPrefix)
 		target := child(d.oldSchemas, name)
 		if target == nil {
 			return // A dangling reference promised nothing.
@@ -112,6 +114,13 @@ func (d *openAPIDiff) schema(at string, was, now object, dir direction) {
 			})
 		}
 		return
+	}
+
+	// Naming an inline schema is compatible if its content is.
+	if ref, ok := now["$ref"].(string); ok {
+		if target := child(d.newSchemas, strings.TrimPrefix(ref, schemaPrefix)); target != nil {
+			now = target
+		}
 	}
 
 	if dir == request {
