@@ -160,13 +160,14 @@ PLATFORMS ?= windows/amd64 darwin/arm64
 # no platform-specific code. CROSS_SKIP=none includes them.
 CROSS_SKIP ?= /ai/(openai|examples)
 
-# The output is discarded, so optimization is disabled to save time.
+# The output is discarded, so optimization is disabled to save time. The test
+# harness needs Unix and is excluded.
 .PHONY: cross
 cross: ## compile the public modules for PLATFORMS
 	@set -e; for p in $(PLATFORMS); do for m in $(PUBLIC_MODULES); do \
 		echo "build $$m for $$p"; \
 		export CGO_ENABLED=0 GOOS=$${p%/*} GOARCH=$${p#*/}; \
-		packages=$$($(GO) -C $$m list -f '{{if .GoFiles}}{{.ImportPath}}{{end}}' ./... | grep -vE '$(CROSS_SKIP)'); \
+		packages=$$($(GO) -C $$m list -f '{{if .GoFiles}}{{.ImportPath}}{{end}}' ./... | grep -vE '/internal/test/|$(CROSS_SKIP)'); \
 		$(GO) -C $$m build -gcflags 'all=-N -l -dwarf=false' $$packages; \
 	done; done
 
