@@ -44,7 +44,20 @@ func (r *runs) retryCleanup(ctx context.Context, run *store.Run) (handled bool, 
 	if len(errs) < len(failed) { // a step that is already running is no reason to fail the call
 		errs = slices.DeleteFunc(errs, func(err error) bool { return errors.Is(err, store.ErrConflict) && !errors.Is(err, ErrOver) })
 	}
+	if !run.State.Final() { // they queue behind the current cleanup step, which may be in backoff
+		errs = append(errs, r.hasten(ctx, run.ID))
+	}
 	return true, errors.Join(errs...)
+}
+
+// hasten skips the backoff of a live run's steps. Unlike a retry, it does
+// nothing if the run has finished in the meantime.
+func (r *runs) hasten(ctx context.Context, id store.RunID) error {
+	err := r.Call(ctx, store.Command{Kind: store.KindRetryNow, Run: &store.RunCommand{ID: id}})
+	if errors.Is(err, store.ErrNotFound) {
+		return nil
+	}
+	return err
 }
 
 // BlockingStep returns the step that the oldest live run of a schedule is

@@ -48,6 +48,26 @@ func TestRetryNow_RetriesFailedCleanup(t *testing.T) {
 	}
 }
 
+func TestRetryNow_DuringCleanupAlsoSkipsBackoff(t *testing.T) {
+	scenario{
+		payment: func(_ context.Context, f *fixture, in string) error {
+			if !f.repaired.Load() {
+				return errors.New("unavailable")
+			}
+			return f.after(0, in)
+		},
+		order: func(ctx context.Context, f *fixture, in string) error {
+			declare(ctx, payment, "void", scheduler.Undo(), apitest.Exact(time.Hour, 2))
+			return failsToCompensate(ctx, f, in)
+		},
+	}.runLocal(t, func(f *fixture) {
+		id := f.start("")
+		f.repaired.Store(true)
+		f.do(f.RetryNow, id)
+		f.want(time.Minute, "notify", "void", "refund", "restock")
+	})
+}
+
 func TestRetryNow_CleanupSurvivesRestart(t *testing.T) {
 	scenario{order: failsToCompensate, options: []scheduler.Option{scheduler.WithDataDir("data")}}.runLocal(t, func(f *fixture) {
 		id := f.start("")
