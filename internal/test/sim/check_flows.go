@@ -119,7 +119,8 @@ func checkCompensation(s *Trace) (b Violations) {
 		if step := e.Run.Step; e.Kind == store.EventLeased && step != nil && step.When != store.StepNow {
 			ran[e.Run.ID] = true
 			for name, other := range m.named[step.Parent] {
-				if !other.State.Final() && (other.Step.When == store.StepNow || other.Step.Number > step.Number) {
+				retried := other.More != nil && other.More.Revived > 0 // it waits behind the step in progress
+				if !other.State.Final() && (other.Step.When == store.StepNow || other.Step.Number > step.Number && !retried) {
 					b.add("entry %d starts cleanup step %q of run %v while step %q is %v", a.Index, step.Name, step.Parent, name, other.State)
 				}
 			}
@@ -138,7 +139,7 @@ func checkCompensation(s *Trace) (b Violations) {
 			}
 		}
 	})
-	return b
+	return append(b, checkHandlersStopped(s)...)
 }
 
 // checkSignals verifies that each accepted signal is delivered once and in order or

@@ -1,0 +1,57 @@
+package sim
+
+import "github.com/escapement-go/scheduler/store"
+
+// checkHandlersStopped verifies that, from format level 2 on, a cleanup step
+// starts only after the canceled handlers of its run and the run's descendants
+// have reported, were lost, or have had [store.StopTimeout].
+func checkHandlersStopped(s *Trace) (b Violations) {
+	type revocation struct {
+		run      store.RunID
+		fence    uint64
+		giveUpAt int64
+	}
+	upgradedAt, stoppedAt := handlerStops(s)
+	revoked := make(map[store.RunID][]revocation) // by the run and by each ancestor
+
+	s.walkSteps(func(m *stepModel, a *AppliedEntry, e *store.Event) {
+		if e.Fence != 0 && a.Index > upgradedAt && (e.Outcome == store.OutcomeCanceled || e.Outcome == store.OutcomeTimedOut) {
+			for r := e.Run; r != nil; r = m.parent(r) {
+				revoked[r.ID] = append(revoked[r.ID], revocation{e.Run.ID, e.Fence, a.Elapsed + int64(store.StopTimeout)})
+			}
+		}
+		switch step := e.Run.Step; {
+		case e.Kind == store.EventFinished:
+			delete(revoked, e.Run.ID)
+		case e.Kind == store.EventLeased && step != nil && step.When != store.StepNow:
+			for _, l := range revoked[step.Owner()] {
+				if at, stopped := stoppedAt[l.fence]; (!stopped || at > a.Index) && a.Elapsed < l.giveUpAt {
+					b.add("entry %d starts cleanup step %q before the canceled handler of run %v has stopped", a.Index, step.Name, l.run)
+				}
+			}
+		}
+	})
+	return b
+}
+
+// handlerStops returns the entry that activated level 2 and, by fence, the
+// first entry that reported an attempt or declared it lost.
+func handlerStops(s *Trace) (upgradedAt uint64, stoppedAt map[uint64]uint64) {
+	upgradedAt, stoppedAt = store.Never, make(map[uint64]uint64)
+	for i := len(s.Applied) - 1; i >= 0; i-- {
+		a := &s.Applied[i]
+		for j := range a.Batch.Commands {
+			switch c := &a.Batch.Commands[j]; {
+			case c.Cluster != nil && c.Cluster.Level >= store.Level2:
+				upgradedAt = a.Index
+			case c.EndLease != nil:
+				stoppedAt[c.EndLease.Fence] = a.Index
+			case c.Complete != nil:
+				for _, report := range c.Complete.Reports {
+					stoppedAt[report.Fence] = a.Index
+				}
+			}
+		}
+	}
+	return upgradedAt, stoppedAt
+}
