@@ -196,7 +196,7 @@ var mutants = []struct {
 		{"internal/schedule/reconcile/put.go", `if row.Version == version {`, `if row.Version == version+1 {`},
 	}},
 	{"logging is synchronous", singleNode, []patch{
-		{"internal/telemetry/lines.go", `h.lines.put(line{h, r.Clone()})`, `h.lines.write(line{h, r.Clone()})`},
+		{"internal/telemetry/async_log.go", `h.lines.put(logEntry{h, r.Clone()})`, `h.lines.write(logEntry{h, r.Clone()})`},
 	}},
 	{"cancel does not reach the handler", singleNode, []patch{
 		{"internal/node/host.go", `w.pool.Cancel(run.ID, fence, cause)`, `_ = cause`},
