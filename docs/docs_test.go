@@ -94,20 +94,46 @@ next:
 }
 
 var (
-	link = regexp.MustCompile(`\]\(([^)#:\s]+)(#[^)]*)?\)`)
-	code = regexp.MustCompile("(?s)```.*?```")
+	link        = regexp.MustCompile(`\]\(([^)#:\s]*)(?:#([^)]*))?\)`)
+	code        = regexp.MustCompile("(?s)```.*?```")
+	heading     = regexp.MustCompile(`(?m)^#+ (.*)$`)
+	punctuation = regexp.MustCompile(`[^\pL\pN _-]`)
 )
 
 func TestDocs_LinksResolve(t *testing.T) {
-	for _, page := range append(pages(t), "../README.md", "../README.zh-CN.md", "../CONTRIBUTING.md", "../ARCHITECTURE.md") {
-		text, err := os.ReadFile(page)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, found := range link.FindAllStringSubmatch(code.ReplaceAllString(string(text), ""), -1) {
-			if _, err := os.Stat(filepath.Join(filepath.Dir(page), found[1])); err != nil {
+	others := []string{"../README.md", "../README.zh-CN.md", "../CONTRIBUTING.md", "../ARCHITECTURE.md", "../bench/README.md"}
+	for _, page := range append(pages(t), others...) {
+		for _, found := range link.FindAllStringSubmatch(readProse(t, page), -1) {
+			target, anchor := page, found[2]
+			if found[1] != "" {
+				target = filepath.Join(filepath.Dir(page), found[1])
+			}
+			if _, err := os.Stat(target); err != nil {
 				t.Errorf("%s: %v", page, err)
+			} else if anchor != "" && filepath.Ext(target) == ".md" && !hasAnchor(readProse(t, target), anchor) {
+				t.Errorf("%s: %s has no heading #%s", page, target, anchor)
 			}
 		}
 	}
+}
+
+// readProse returns a page without its code blocks.
+func readProse(t *testing.T, page string) string {
+	t.Helper()
+	text, err := os.ReadFile(page)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return code.ReplaceAllString(string(text), "")
+}
+
+// hasAnchor reports whether a heading in text has the GitHub-style anchor.
+func hasAnchor(text, anchor string) bool {
+	for _, found := range heading.FindAllStringSubmatch(text, -1) {
+		title := punctuation.ReplaceAllString(strings.ToLower(found[1]), "")
+		if strings.ReplaceAll(title, " ", "-") == anchor {
+			return true
+		}
+	}
+	return false
 }

@@ -3,12 +3,10 @@ package docs_test
 import (
 	"context"
 	"errors"
-	"fmt"
-	"log"
+	"slices"
+	"strings"
 	"sync"
-	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/escapement-go/scheduler"
@@ -17,175 +15,211 @@ import (
 
 type Order struct{ Card, Goods string }
 
+// Tasks used as steps.
 var (
 	Pay     = scheduler.NewTask[string, string]("pay")
-	Refund  = scheduler.NewJob[string]("refund")
+	Refund  = scheduler.NewTask[string, string]("refund")
+	Wallet  = scheduler.NewTask[Order, string]("wallet")
 	Ship    = scheduler.NewTask[Order, string]("ship")
-	Fulfil  = scheduler.NewTask[Order, string]("order")
-	Publish = scheduler.NewTask[string, string]("publish")
-	Load    = scheduler.NewTask[string, int]("load")
-	LoadAll = scheduler.NewTask[[]string, int]("load all")
+	Courier = scheduler.NewTask[Order, string]("courier")
+	Remind  = scheduler.NewTask[string, string]("remind")
+	Deploy  = scheduler.NewTask[string, string]("deploy")
+	Load    = scheduler.NewTask[string, string]("load")
 	Export  = scheduler.NewTask[string, string]("export")
 	Clean   = scheduler.NewTask[string, string]("clean")
 	Archive = scheduler.NewTask[string, string]("archive")
 	Summary = scheduler.NewTask[string, string]("summary")
-	Nightly = scheduler.NewTask[string, string]("nightly")
 )
 
-func fulfil(ctx context.Context, o Order) (string, error) {
+// Workflows.
+var (
+	Fulfill  = scheduler.NewTask[Order, string]("fulfill")
+	LoadAll  = scheduler.NewTask[[]string, []string]("load all")
+	Checkout = scheduler.NewTask[Order, string]("checkout")
+	Release  = scheduler.NewTask[string, string]("release")
+	Payment  = scheduler.NewTask[string, string]("payment")
+	Purchase = scheduler.NewTask[Order, string]("purchase")
+	Account  = scheduler.NewJob[int]("account")
+	Dispatch = scheduler.NewTask[Order, string]("dispatch")
+	Nightly  = scheduler.NewTask[string, string]("nightly")
+)
+
+func fulfill(ctx context.Context, o Order) (string, error) {
 	paid := Pay.Step(ctx, "pay", o.Card)
-	Refund.From(ctx, "refund", paid, scheduler.Undo()) // only if the order fails or is canceled
+	Refund.From(ctx, "refund", paid, scheduler.Undo()) // only on failure or cancellation
 	if _, err := paid.Wait(ctx); err != nil {
 		return "", err
 	}
 	return Ship.Step(ctx, "ship", o).Wait(ctx)
 }
 
-func Example_workflow() {
-	ctx := context.Background()
-	s, err := scheduler.New(quiet,
-		scheduler.WithHandler(Pay, func(_ context.Context, card string) (string, error) { return "payment by " + card, nil }),
-		scheduler.WithFunc(Refund, func(_ context.Context, payment string) error { fmt.Println("refund", payment); return nil }),
-		scheduler.WithHandler(Ship, func(_ context.Context, o Order) (string, error) {
-			if o.Goods == "" {
-				return "", scheduler.Permanent(errors.New("nothing to ship"))
-			}
-			return "shipped " + o.Goods, nil
-		}),
-		scheduler.WithHandler(Fulfil, fulfil),
-	)
-	if err != nil {
-		log.Fatal(err)
-	}
-	if err := s.Start(ctx); err != nil {
-		log.Fatal(err)
-	}
-	defer s.Shutdown(ctx)
-	for _, o := range []Order{{"visa", "shoes"}, {"visa", ""}} {
-		run, err := Fulfil.Enqueue(ctx, s, o)
-		if err != nil {
-			log.Fatal(err)
+func TestFulfill_SurvivesReplay(t *testing.T) {
+	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
+		if _, err := Fulfill.Enqueue(t.Context(), s, Order{"visa", "shoes"}); err != nil {
+			t.Fatal(err)
 		}
-		text, err := run.Wait(ctx)
-		fmt.Println(text, err != nil)
-	}
-	// Output:
-	// shipped shoes false
-	// refund payment by visa
-	//  true
+		s.Advance(time.Minute)
+		s.WantRuns(t, "pay", 1)
+		s.WantRuns(t, "fulfill", 1)
+	}, append(new(fakeShop).options(), schedulertest.ForceReplay(t))...)
 }
 
-var (
-	Lock   = scheduler.NewTask[string, string]("lock")
-	Unlock = scheduler.NewJob[string]("unlock")
-	Deploy = scheduler.NewTask[string, string]("deploy")
-	Update = scheduler.NewTask[string, string]("update")
-)
-
-func update(ctx context.Context, site string) (string, error) {
-	lock := Lock.Step(ctx, "lock", site)
-	Unlock.From(ctx, "unlock", lock, scheduler.Finally()) // a retry locks the site again
-	return Deploy.Step(ctx, "deploy", site, scheduler.Needs(lock)).Wait(ctx)
+func TestFulfill_RefundsFailedShipment(t *testing.T) {
+	runShop(t, func(t *testing.T, shop *fakeShop) {
+		shop.fail("ship")
+		shop.enqueue(t, Fulfill.With(Order{}))
+		shop.wantCalls(t, "pay ship refund")
+	})
 }
 
-func Example_retry() {
-	ctx := context.Background()
-	broken := true
-	s, err := scheduler.New(quiet,
-		scheduler.WithHandler(Lock, func(_ context.Context, site string) (string, error) { fmt.Println("lock", site); return site, nil }),
-		scheduler.WithFunc(Unlock, func(_ context.Context, site string) error { fmt.Println("unlock", site); return nil }),
-		scheduler.WithHandler(Deploy, func(_ context.Context, site string) (string, error) {
-			if broken {
-				return "", scheduler.Permanent(errors.New("the disk is full"))
-			}
-			return site + " is new", nil
-		}),
-		scheduler.WithHandler(Update, update),
-	)
-	if err != nil {
-		log.Fatal(err)
+func loadAll(ctx context.Context, files []string) ([]string, error) {
+	loads := make([]scheduler.Future[string], len(files))
+	for i, file := range files {
+		loads[i] = Load.Step(ctx, "load "+file, file)
 	}
-	if err := s.Start(ctx); err != nil {
-		log.Fatal(err)
-	}
-	defer s.Shutdown(ctx)
-
-	run, err := Update.Enqueue(ctx, s, "shop")
-	if err != nil {
-		log.Fatal(err)
-	}
-	_, err = run.Wait(ctx)
-	fmt.Println(err != nil)
-
-	broken = false
-	if err := s.RetryNow(ctx, run.ID()); err != nil {
-		log.Fatal(err)
-	}
-	fmt.Println(run.Wait(ctx))
-	// Output:
-	// lock shop
-	// unlock shop
-	// true
-	// lock shop
-	// unlock shop
-	// shop is new <nil>
+	return scheduler.WaitAll(ctx, loads)
 }
 
-func Example_pause() {
-	ctx := context.Background()
-	s, err := scheduler.New(quiet, scheduler.WithTasks(Fulfil.Name()))
+func TestLoadAll_FansOut(t *testing.T) {
+	runShop(t, func(t *testing.T, shop *fakeShop) {
+		shop.enqueue(t, LoadAll.With([]string{"a", "b"}))
+		shop.wantCalls(t, "load load")
+	})
+}
+
+func checkout(ctx context.Context, o Order) (string, error) {
+	_, err := Pay.Step(ctx, "card", o.Card).Wait(ctx)
+	if _, failed := errors.AsType[*scheduler.RunError](err); failed {
+		_, err = Wallet.Step(ctx, "wallet", o).Wait(ctx)
+	}
 	if err != nil {
-		log.Fatal(err)
+		return "", err
 	}
-	if err := s.Start(ctx); err != nil {
-		log.Fatal(err)
-	}
-	defer s.Shutdown(ctx)
-	o := Order{"visa", "shoes"}
-	run, err := Fulfil.Enqueue(ctx, s, o, scheduler.TotalTimeout(24*time.Hour))
-	if err != nil {
-		log.Fatal(err)
-	}
-	err = s.PauseRun(ctx, run.ID())
-	r, _ := s.Get(ctx, run.ID())
-	fmt.Println(r.Paused, err)
-	id, err := s.RunAgain(ctx, run.ID())
-	fmt.Println(id != run.ID(), err)
-	// Output:
-	// true <nil>
-	// true <nil>
+	return Ship.Step(ctx, "ship", o).Wait(ctx)
+}
+
+func TestCheckout_RetryRepeatsOnlyShipping(t *testing.T) {
+	runShop(t, func(t *testing.T, shop *fakeShop) {
+		shop.fail("pay", "ship")
+		id := shop.enqueue(t, Checkout.With(Order{}))
+		shop.wantCalls(t, "pay wallet ship")
+
+		shop.fail()
+		if err := shop.s.RetryNow(t.Context(), id); err != nil {
+			t.Fatal(err)
+		}
+		shop.wantCalls(t, "pay wallet ship ship")
+	})
 }
 
 var GoLive = scheduler.NewSignal[scheduler.Approval]("go-live")
 
-func publish(ctx context.Context, version string) (string, error) {
-	answer, err := GoLive.Next(ctx, scheduler.ExpireAfter(48*time.Hour)).Wait(ctx)
-	if errors.Is(err, scheduler.ErrExpired) {
-		return "nobody has answered", nil
-	}
+func release(ctx context.Context, version string) (string, error) {
+	approval := GoLive.Receive(ctx, "approval", scheduler.ExpireAfter(48*time.Hour))
+	first, err := scheduler.WaitAny(ctx, "day one", approval, scheduler.Timer(ctx, "timer", 24*time.Hour))
 	if err != nil {
 		return "", err
 	}
-	if err := scheduler.Sleep(ctx, "quiet time", time.Hour); err != nil {
+	if first == 1 {
+		Remind.Step(ctx, "remind", version)
+	}
+	if decision, err := approval.Wait(ctx); err != nil || !decision.Approved {
+		return "not approved", err
+	}
+	return Deploy.Step(ctx, "deploy", version).Wait(ctx)
+}
+
+func TestRelease_RemindsThenDeploys(t *testing.T) {
+	runShop(t, func(t *testing.T, shop *fakeShop) {
+		ctx, s, requestID := t.Context(), shop.s, "request-1"
+		run, err := Release.Enqueue(ctx, s, "v2")
+		if err != nil {
+			t.Fatal(err)
+		}
+		s.Advance(25 * time.Hour)
+		for range 2 {
+			err = GoLive.WithKey(requestID).Send(ctx, s, run.ID(), scheduler.Approval{Approved: true})
+			if err != nil {
+				t.Fatal(err)
+			}
+			shop.wantCalls(t, "remind deploy")
+		}
+	})
+}
+
+func payment(ctx context.Context, card string) (string, error) {
+	paid := Pay.Step(ctx, "pay", card)
+	Refund.Step(ctx, "refund", paid.ID().String(), scheduler.Undo()) // by idempotency key
+	return paid.Wait(ctx)
+}
+
+func purchase(ctx context.Context, o Order) (string, error) {
+	paid := Payment.Step(ctx, "payment", o.Card, scheduler.UndoWithParent())
+	return Ship.Step(ctx, "ship", o, scheduler.Needs(paid)).Wait(ctx)
+}
+
+func TestPurchase_RefundsAfterAnyFailure(t *testing.T) {
+	for failing, want := range map[string]string{"none": "pay ship", "pay": "pay refund", "ship": "pay ship refund"} {
+		t.Run(failing, func(t *testing.T) {
+			runShop(t, func(t *testing.T, shop *fakeShop) {
+				shop.fail(failing)
+				shop.enqueue(t, Purchase.With(Order{}))
+				shop.wantCalls(t, want)
+			})
+		})
+	}
+}
+
+var Deposit = scheduler.NewSignal[int]("deposit")
+
+func account(ctx context.Context, balance int) error {
+	if err := scheduler.Publish(ctx, balance); err != nil {
+		return err
+	}
+	amount, err := Deposit.Receive(ctx, "deposit").Wait(ctx)
+	if err != nil {
+		return err
+	}
+	return Account.ContinueAsNew(ctx, balance+amount)
+}
+
+func TestAccount_PublishesBalance(t *testing.T) {
+	runShop(t, func(t *testing.T, shop *fakeShop) {
+		id := shop.enqueue(t, Account.With(0))
+		for range 3 {
+			if err := Deposit.Send(t.Context(), shop.s, id, 10); err != nil {
+				t.Fatal(err)
+			}
+		}
+		shop.s.Advance(time.Minute)
+
+		for _, want := range []string{"0", "10", "20", "30"} {
+			run, err := shop.s.Get(t.Context(), id)
+			if err != nil || string(run.Published) != want {
+				t.Fatalf("Published = %s, %v; want %s", run.Published, err, want)
+			}
+			id = run.ContinuedAs
+		}
+	})
+}
+
+func dispatch(ctx context.Context, o Order) (string, error) {
+	version, err := scheduler.Version(ctx, "carrier", 1)
+	if err != nil {
 		return "", err
 	}
-	return version + " is live, says " + answer.By, nil
+	if version == 0 {
+		return Ship.Step(ctx, "ship", o).Wait(ctx)
+	}
+	return Courier.Step(ctx, "courier", o).Wait(ctx)
 }
 
-func loadAll(ctx context.Context, files []string) (int, error) {
-	token, err := scheduler.Step(ctx, "token", func(ctx context.Context) (string, error) { return newToken(), nil })
-	if err != nil || token == "" {
-		return 0, err
-	}
-	loads := make([]scheduler.Future[int], len(files))
-	for i, file := range files {
-		loads[i] = Load.Step(ctx, "load "+file, file)
-	}
-	rows, err := scheduler.WaitAll(ctx, loads)
-	return len(rows), err
+func TestDispatch_NewRunsUseLatestVersion(t *testing.T) {
+	runShop(t, func(t *testing.T, shop *fakeShop) {
+		shop.enqueue(t, Dispatch.With(Order{}))
+		shop.wantCalls(t, "courier")
+	})
 }
-
-func newToken() string { return "secret" }
 
 func nightly(ctx context.Context, shop string) (scheduler.Future[string], error) {
 	sales := Export.Step(ctx, "export", shop)
@@ -194,162 +228,91 @@ func nightly(ctx context.Context, shop string) (scheduler.Future[string], error)
 	return Summary.From(ctx, "report", clean), nil
 }
 
-func TestWorkflows(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		ctx := t.Context()
-		add := func(what string) func(context.Context, string) (string, error) {
-			return func(_ context.Context, in string) (string, error) { return in + what, nil }
-		}
-		s, err := scheduler.New(
-			scheduler.WithHandler(Publish, publish),
-			scheduler.WithHandler(LoadAll, loadAll),
-			scheduler.WithHandler(Load, func(_ context.Context, file string) (int, error) { return len(file), nil }),
-			scheduler.WithHandler(Export, add(" exported")), scheduler.WithHandler(Clean, add(", cleaned")),
-			scheduler.WithHandler(Archive, add("")), scheduler.WithHandler(Summary, add(", reported")),
-			scheduler.WithWorkflow(Nightly, nightly),
-			scheduler.WithScheduleFile("testdata/nightly.yaml"),
-		)
+func TestNightly_ToleratesOptionalFailure(t *testing.T) {
+	runShop(t, func(t *testing.T, shop *fakeShop) {
+		shop.fail("archive")
+		fromFile, err := shop.s.RunNow(t.Context(), "nightly")
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := s.Start(ctx); err != nil {
-			t.Fatal(err)
+		for _, id := range []scheduler.RunID{fromFile, shop.enqueue(t, Nightly.With("Berlin"))} {
+			if got, err := Nightly.Future(shop.s, id).Wait(t.Context()); got != "summary" || err != nil {
+				t.Errorf("Wait() = %q, %v; want summary", got, err)
+			}
 		}
-		run, err := Publish.Enqueue(ctx, s, "v2")
-		if err != nil {
-			t.Fatal(err)
-		}
-		time.Sleep(24 * time.Hour)
-		err = GoLive.Send(ctx, s, run.ID(), scheduler.Approval{Approved: true, By: "ann"})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got, err := run.Wait(ctx); got != "v2 is live, says ann" || err != nil {
-			t.Errorf("got %q, %v", got, err)
-		}
-		all, err := LoadAll.Enqueue(ctx, s, []string{"a", "b"})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if n, err := all.Wait(ctx); n != 2 || err != nil {
-			t.Errorf("got %d, %v", n, err)
-		}
-		night, err := Nightly.Enqueue(ctx, s, "Berlin")
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got, err := night.Wait(ctx); got != "Berlin exported, cleaned, reported" || err != nil {
-			t.Errorf("got %q, %v", got, err)
-		}
-		id, err := s.RunNow(ctx, "nightly")
-		if err != nil {
-			t.Fatal(err)
-		}
-		if r, err := s.Await(ctx, id); string(r.Result) != `"Berlin exported, cleaned, reported"` || err != nil {
-			t.Errorf("of the file: %s, %v", r.Result, err)
-		}
-		if err := s.Shutdown(ctx); err != nil {
-			t.Error(err)
-		}
-	})
+	}, scheduler.WithScheduleFile("testdata/nightly.yaml"))
 }
 
-var (
-	Release = scheduler.NewTask[string, string]("release")
-	site    sync.Mutex
-)
+// A fakeShop implements the step tasks and records their calls.
+type fakeShop struct {
+	s *schedulertest.Scheduler
 
-func release(ctx context.Context, version string) (string, error) {
-	answer, err := GoLive.Next(ctx).Wait(ctx) // it leaves here, and is called again once somebody has answered
-	if err != nil {
-		return "", err
-	}
-	return scheduler.Step(ctx, "switch over", func(context.Context) (string, error) {
-		site.Lock()
-		defer site.Unlock() // here it runs when the work is done
-		return version + " is live, says " + answer.By, nil
-	})
+	mu      sync.Mutex
+	calls   []string
+	failing []string
 }
 
-// The handler runs its deferred calls each time that it leaves, and comes to its end once.
-func TestWorkflows_AHandlerLeavesAndComesAgain(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		var left atomic.Int32
-		s, err := scheduler.New(quiet, scheduler.WithHandler(Release, func(ctx context.Context, version string) (string, error) {
-			defer left.Add(1)
-			return release(ctx, version)
-		}))
-		if err == nil {
-			err = s.Start(t.Context())
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer s.Shutdown(t.Context())
-
-		run, err := Release.Enqueue(t.Context(), s, "v2")
-		if err != nil {
-			t.Fatal(err)
-		}
-		time.Sleep(time.Minute)
-		if got := left.Load(); got != 1 {
-			t.Errorf("while nobody has answered, the handler has left %d times, want once", got)
-		}
-		ctx := t.Context()
-		why, err := s.Explain(ctx, run.ID())
-		if err != nil {
-			t.Fatal(err)
-		}
-		err = GoLive.Send(ctx, s, why.Question, scheduler.Approval{Approved: true, By: "ann"})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got, err := run.Wait(ctx); got != "v2 is live, says ann" || err != nil {
-			t.Errorf("Wait = %q, %v", got, err)
-		}
-		if got := left.Load(); got != 2 {
-			t.Errorf("the handler has left %d times, want twice", got)
-		}
-	})
-}
-
-var (
-	Welcome  = scheduler.NewJob[string]("welcome")
-	Repaired = scheduler.NewSignal[scheduler.None]("repaired")
-)
-
-// greet goes on after somebody has repaired what was wrong.
-func greet(ctx context.Context, name string) error {
-	for try := 1; ; try++ {
-		_, err := Welcome.Step(ctx, fmt.Sprintf("welcome %d", try), name).Wait(ctx)
-		if err == nil {
-			return nil
-		}
-		if _, err := Repaired.Next(ctx).Wait(ctx); err != nil {
-			return err
-		}
-	}
-}
-
-func TestRepaired(t *testing.T) {
-	Greet, broken := scheduler.NewJob[string]("greet"), true
+// runShop runs a test with the guide's workflows, replaying them at every wait.
+func runShop(t *testing.T, test func(*testing.T, *fakeShop), opts ...scheduler.Option) {
+	t.Helper()
+	shop := new(fakeShop)
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
-		run, err := Greet.Enqueue(t.Context(), s, "ann")
-		if err != nil {
-			t.Fatal(err)
-		}
-		s.Advance(time.Hour)
-		broken = false
-		if err := Repaired.Send(t.Context(), s, run.ID(), scheduler.None{}); err != nil {
-			t.Fatal(err)
-		}
-		if _, err := run.Wait(t.Context()); err != nil {
-			t.Error(err)
-		}
-	}, scheduler.WithFunc(Greet, greet), scheduler.WithFunc(Welcome, func(context.Context, string) error {
-		if broken {
-			return scheduler.Permanent(errors.New("a bug"))
-		}
-		return nil
-	}))
+		shop.s = s
+		test(t, shop)
+	}, append(slices.Concat(shop.options(), opts), schedulertest.ForceReplay(t))...)
+}
+
+func (f *fakeShop) options() []scheduler.Option {
+	opts := []scheduler.Option{
+		scheduler.WithHandler(Fulfill, fulfill),
+		scheduler.WithHandler(LoadAll, loadAll),
+		scheduler.WithHandler(Checkout, checkout),
+		scheduler.WithHandler(Release, release),
+		scheduler.WithHandler(Payment, payment),
+		scheduler.WithHandler(Purchase, purchase),
+		scheduler.WithFunc(Account, account),
+		scheduler.WithHandler(Dispatch, dispatch),
+		scheduler.WithWorkflow(Nightly, nightly),
+	}
+	for _, task := range []interface{ Name() string }{Pay, Refund, Wallet, Ship, Courier, Remind, Deploy, Load, Export, Clean, Archive, Summary} {
+		opts = append(opts, scheduler.WithHandler(scheduler.NewTask[any, string](task.Name()), f.handle))
+	}
+	return opts
+}
+
+func (f *fakeShop) handle(ctx context.Context, _ any) (string, error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	task := scheduler.Current(ctx).Task()
+	f.calls = append(f.calls, task)
+	if slices.Contains(f.failing, task) {
+		return "", scheduler.Permanent(errors.New("injected failure"))
+	}
+	return task, nil
+}
+
+// fail replaces the set of tasks that fail permanently.
+func (f *fakeShop) fail(tasks ...string) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.failing = tasks
+}
+
+func (f *fakeShop) enqueue(t *testing.T, call scheduler.Call) scheduler.RunID {
+	t.Helper()
+	id, err := f.s.Enqueue(t.Context(), call)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return id
+}
+
+func (f *fakeShop) wantCalls(t *testing.T, want string) {
+	t.Helper()
+	f.s.Advance(time.Minute)
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if got := strings.Join(f.calls, " "); got != want {
+		t.Errorf("calls = %q, want %q", got, want)
+	}
 }

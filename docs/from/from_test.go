@@ -115,21 +115,21 @@ func TestWelcome(t *testing.T) {
 type Order struct{ Card, Address string }
 
 var (
-	Fulfil = scheduler.NewTask[Order, string]("order.fulfil")
-	Charge = scheduler.NewTask[string, string]("card.charge", scheduler.Retry(scheduler.Backoff{Attempts: 5}))
-	Refund = scheduler.NewJob[string]("card.refund")
-	Ship   = scheduler.NewTask[string, string]("parcel.ship")
+	Fulfill = scheduler.NewTask[Order, string]("order.fulfill")
+	Charge  = scheduler.NewTask[string, string]("card.charge", scheduler.Retry(scheduler.Backoff{Attempts: 5}))
+	Refund  = scheduler.NewJob[string]("card.refund")
+	Ship    = scheduler.NewTask[string, string]("parcel.ship")
 )
 
 var Approve = scheduler.NewSignal[scheduler.Approval]("approve")
 
-func fulfil(ctx context.Context, o Order) (string, error) {
+func fulfill(ctx context.Context, o Order) (string, error) {
 	payment := Charge.Step(ctx, "charge", o.Card)
 	Refund.From(ctx, "refund", payment, scheduler.Undo()) // only if the order fails
 	if _, err := payment.Wait(ctx); err != nil {
 		return "", err
 	}
-	answer, err := Approve.Next(ctx).Wait(ctx) // may take days
+	answer, err := Approve.Receive(ctx, "approval").Wait(ctx) // may take days
 	if err != nil {
 		return "", err
 	}
@@ -139,9 +139,9 @@ func fulfil(ctx context.Context, o Order) (string, error) {
 	return Ship.Step(ctx, "ship", o.Address).Wait(ctx)
 }
 
-func TestFulfil(t *testing.T) {
+func TestFulfill(t *testing.T) {
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
-		order, err := Fulfil.Enqueue(t.Context(), s, Order{Card: "4711", Address: "Main Street"})
+		order, err := Fulfill.Enqueue(t.Context(), s, Order{Card: "4711", Address: "Main Street"})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -153,7 +153,7 @@ func TestFulfil(t *testing.T) {
 			t.Errorf("got %q, %v", parcel, err)
 		}
 	},
-		scheduler.WithHandler(Fulfil, fulfil),
+		scheduler.WithHandler(Fulfill, fulfill),
 		scheduler.WithHandler(Charge, func(_ context.Context, card string) (string, error) { return "paid by " + card, nil }),
 		scheduler.WithFunc(Refund, func(context.Context, string) error { return nil }),
 		scheduler.WithHandler(Ship, func(_ context.Context, address string) (string, error) { return "to " + address, nil }),

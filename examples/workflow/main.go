@@ -30,7 +30,7 @@ var (
 	Pay     = scheduler.NewTask[string, string]("pay")
 	Refund  = scheduler.NewJob[string]("refund")
 	Ship    = scheduler.NewTask[string, string]("ship", scheduler.Retry(scheduler.Backoff{Initial: time.Second, Attempts: 2}))
-	Fulfil  = scheduler.NewTask[Order, string]("order")
+	Fulfill  = scheduler.NewTask[Order, string]("order")
 	Load    = scheduler.NewTask[string, int]("load file")
 	LoadAll = scheduler.NewTask[int, int]("load all")
 	Release = scheduler.NewTask[string, string]("release")
@@ -39,7 +39,7 @@ var (
 // GoLive is the approval signal for a release.
 var GoLive = scheduler.NewSignal[scheduler.Approval]("go-live")
 
-func fulfil(ctx context.Context, o Order) (string, error) {
+func fulfill(ctx context.Context, o Order) (string, error) {
 	paid := Pay.Step(ctx, "pay", o.Card)
 	Refund.From(ctx, "refund", paid, scheduler.Undo()) // only if the order fails or is canceled
 	if _, err := paid.Wait(ctx); err != nil {
@@ -62,7 +62,7 @@ func loadAll(ctx context.Context, files int) (int, error) {
 }
 
 func release(ctx context.Context, version string) (string, error) {
-	answer, err := GoLive.Next(ctx, scheduler.ExpireAfter(48*time.Hour)).Wait(ctx)
+	answer, err := GoLive.Receive(ctx, "approval", scheduler.ExpireAfter(48*time.Hour)).Wait(ctx)
 	switch {
 	case errors.Is(err, scheduler.ErrExpired):
 		return version + " was not approved in time", nil
@@ -103,7 +103,7 @@ func run(ctx context.Context, dir string, once bool) error {
 			return goods + " are on their way", nil
 		}),
 		scheduler.WithHandler(Load, func(_ context.Context, file string) (int, error) { return 100 + len(file), nil }),
-		scheduler.WithHandler(Fulfil, fulfil),
+		scheduler.WithHandler(Fulfill, fulfill),
 		scheduler.WithHandler(LoadAll, loadAll),
 		scheduler.WithHandler(Release, release),
 	)
@@ -131,7 +131,7 @@ func run(ctx context.Context, dir string, once bool) error {
 
 	for _, o := range []Order{{"visa", "red shoes"}, {"visa", "a unicorn"}} {
 		say("ordering " + o.Goods)
-		run, err := Fulfil.Enqueue(ctx, s, o)
+		run, err := Fulfill.Enqueue(ctx, s, o)
 		if err != nil {
 			return err
 		}
