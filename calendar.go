@@ -100,7 +100,7 @@ func WithCalendar(name string, c Calendar) Option {
 		c := Calendars(c)
 		o.fault(cmp.Or(reconcile.Name("calendar name", name), c.err))
 		if slices.ContainsFunc(c.except, func(x store.Exclusion) bool { return x.Calendar != "" }) {
-			o.fault(fmt.Errorf("calendar %q holds a named one: %w", name, ErrInvalid))
+			o.fault(fmt.Errorf("calendar %q must not contain a named calendar: %w", name, ErrInvalid))
 		}
 		if _, twice := o.calendars[name]; twice {
 			o.fault(fmt.Errorf("calendar %q: %w", name, ErrDuplicate))

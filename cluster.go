@@ -37,13 +37,13 @@ func (c *config) checkCluster() {
 	case c.ID == "":
 		c.ID = c.Cluster.ID
 	case c.Cluster.ID != "" && c.Cluster.ID != c.ID:
-		c.fault(fmt.Errorf("node ID is %q and, by WithCluster, %q: %w", c.ID, c.Cluster.ID, ErrInvalid))
+		c.fault(fmt.Errorf("WithNodeID %q differs from the WithCluster ID %q: %w", c.ID, c.Cluster.ID, ErrInvalid))
 	}
 	if err := c.Cluster.Validate(c.ID); err != nil {
 		c.fault(fmt.Errorf("%w: %w", ErrInvalid, err))
 	}
 	if c.Dir == "" && c.Storage == nil {
-		c.fault(fmt.Errorf("a node of several needs WithDataDir: one that forgets could undo what the others have promised: %w", ErrInvalid))
+		c.fault(fmt.Errorf("WithCluster requires WithDataDir, because Raft state must survive restarts: %w", ErrInvalid))
 	}
 }
 

@@ -69,7 +69,7 @@ var (
 // [ErrFormatLevel].
 type LevelError = store.LevelError
 
-var errNoClient = fmt.Errorf("there is no scheduler, the Client is nil: %w", ErrInvalid)
+var errNoClient = fmt.Errorf("the Client is nil: %w", ErrInvalid)
 
 // during, when deferred, prefixes a public method's error with the operation. Inner
 // layers return only the cause, so the context appears once.

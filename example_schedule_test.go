@@ -80,7 +80,7 @@ func ExampleCustom() {
 	for sc, err := range s.Schedules(ctx) {
 		fmt.Println(sc.ID, sc.Trigger.Describe(), "at", sc.Next.Format("15:04"), err)
 	}
-	// Output: tide as the trigger tides says at 10:35 <nil>
+	// Output: tide on custom trigger tides at 10:35 <nil>
 }
 
 func ExampleTrigger_DescribeIn() {

@@ -242,7 +242,7 @@ func ExampleScheduler_Calendar() {
 
 func ExampleAfter() {
 	fmt.Println(scheduler.After(10 * time.Minute).Describe())
-	// Output: 10m after the run before has ended
+	// Output: 10m after the previous run finishes
 }
 
 func ExampleScheduler_RollbackSchedule() {

@@ -79,7 +79,7 @@ func ExampleNew_invalidOptions() {
 	fmt.Println(err)
 	fmt.Println(errors.Is(err, scheduler.ErrDuplicate))
 	// Output:
-	// scheduler: concurrency -1: invalid
+	// scheduler: concurrency -1 must not be negative: invalid
 	// scheduler: task "email.send": declared twice
 	// true
 }

@@ -70,7 +70,7 @@ func handler[In, Out any](f func(context.Context, In) (Out, error)) worker.Handl
 			return nil, nil
 		case json.RawMessage:
 			if len(out) > 0 && !json.Valid(out) { // invalid JSON would break listings, and nodes reject it from remote workers
-				return nil, worker.Permanent(errors.New("encode result: it is not JSON"))
+				return nil, worker.Permanent(errors.New("encode result: RawMessage is not JSON"))
 			}
 			return x.Seal(ctx, out)
 		}
@@ -106,11 +106,11 @@ func unreadable[In any](err error) error {
 	wrong, ok := errors.AsType[*json.UnmarshalTypeError](err)
 	switch {
 	case !ok:
-		return fmt.Errorf("decode input: %w; %v is wanted: was the type changed?", err, in)
+		return fmt.Errorf("decode input: %w; expected %v (did the input type change?)", err, in)
 	case wrong.Field == "":
-		return fmt.Errorf("decode input: it is a JSON %s, and %v is wanted: was the type changed?", wrong.Value, in)
+		return fmt.Errorf("decode input: got a JSON %s, expected %v (did the input type change?)", wrong.Value, in)
 	}
-	return fmt.Errorf("decode input: %s is a JSON %s, and %v has %v: was the type changed?", wrong.Field, wrong.Value, in, wrong.Type)
+	return fmt.Errorf("decode input: field %s is a JSON %s, but %v expects %v (did the input type change?)", wrong.Field, wrong.Value, in, wrong.Type)
 }
 
 // lostFields warns, once per process, about input fields that the task's type does
@@ -135,7 +135,7 @@ const (
 
 func (l *lostFields) tell(x *worker.Execution, in reflect.Type, names []string) {
 	if len(names) > 0 && !l.told.Swap(true) {
-		x.Logger().Warn("input has fields that its type lacks, and the handler does not see: was one renamed?",
+		x.Logger().Warn("ignoring unknown input fields; was a field renamed?",
 			keyFields, names, keyType, in.String())
 	}
 }
@@ -195,7 +195,7 @@ func (x *Execution) ID() RunID { return RunID(x.attempt.ID()) }
 //
 // Retrying a workflow recreates its failed steps as new runs with their original
 // keys. A step gets a new key only if it was compensated or belongs to a child
-// workflow that restarts because it was.
+// workflow that restarts after compensation.
 func (x *Execution) IdempotencyKey() RunID { return RunID(x.attempt.First()) }
 
 // Task returns the name of the run's task.
@@ -320,9 +320,9 @@ func (x *Execution) String() string { return x.attempt.String() }
 func WithBatch[In, Out any](task Task[In, Out], n int, wait time.Duration, f func(ctx context.Context, in []In) ([]Out, error)) Option {
 	switch {
 	case n < 1 || n > maxBatch:
-		return refusal(fmt.Errorf("batch of task %q: %d runs are not within 1 … %d: %w", task.name, n, maxBatch, ErrInvalid))
+		return refusal(fmt.Errorf("WithBatch for task %q: size %d must be between 1 and %d: %w", task.name, n, maxBatch, ErrInvalid))
 	case wait < 0 || wait > time.Minute:
-		return refusal(fmt.Errorf("batch of task %q: a wait of %v is not within 0 and a minute: %w", task.name, wait, ErrInvalid))
+		return refusal(fmt.Errorf("WithBatch for task %q: wait must be between 0 and 1m, got %v: %w", task.name, wait, ErrInvalid))
 	case f == nil:
 		return WithHandler[In, Out](task, nil)
 	}
@@ -349,7 +349,7 @@ type BatchError []error
 func (e BatchError) Error() string {
 	err := errors.Join(e...)
 	if err == nil {
-		return "no run of the batch has failed"
+		return "no run in the batch failed"
 	}
 	return err.Error()
 }
@@ -364,7 +364,7 @@ func each[In, Out any](f func(context.Context, []In) ([]Out, error)) func(contex
 		errs := make([]error, len(in))
 		if each, ok := errors.AsType[BatchError](err); ok {
 			if len(each) != len(in) {
-				return nil, []error{fmt.Errorf("the batch has %d runs, and its function has returned %d errors", len(in), len(each))}
+				return nil, []error{fmt.Errorf("batch has %d runs, but the handler returned %d errors", len(in), len(each))}
 			}
 			copy(errs, each)
 		} else if err != nil {
@@ -379,7 +379,7 @@ func each[In, Out any](f func(context.Context, []In) ([]Out, error)) func(contex
 		}
 		for i := range errs {
 			if errs[i] == nil {
-				errs[i] = fmt.Errorf("the batch has %d runs, and its function has returned %d results", len(in), len(out))
+				errs[i] = fmt.Errorf("batch has %d runs, but the handler returned %d results", len(in), len(out))
 			}
 		}
 		return nil, errs

@@ -97,7 +97,7 @@ func (s *Scheduler) PreviewSchedule(ctx context.Context, id string, version int,
 		return Schedule{}, nil, err
 	}
 	if was != nil && d.Only != was.Version {
-		return Schedule{}, nil, fmt.Errorf("it is at version %d by now: %w", was.Version, ErrConflict)
+		return Schedule{}, nil, fmt.Errorf("the current version is %d: %w", was.Version, ErrConflict)
 	}
 	if err := d.Fires(); err != nil {
 		return Schedule{}, nil, err

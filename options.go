@@ -106,14 +106,14 @@ func newConfig(opts []Option) (*config, error) {
 
 	c.settleSchedules() // after all options, since their order is arbitrary
 	if c.prune && c.App == "" {
-		c.fault(fmt.Errorf("WithPrune needs WithApp, which says whose schedules it may delete: %w", ErrInvalid))
+		c.fault(fmt.Errorf("WithPrune requires WithApp to identify the schedules it may delete: %w", ErrInvalid))
 	}
 	c.checkCluster()
 	if c.OpenLog != nil && c.Dir == "" && c.Storage == nil {
-		c.fault(fmt.Errorf("WithLog needs WithDataDir: %w", ErrInvalid))
+		c.fault(fmt.Errorf("WithLog requires WithDataDir: %w", ErrInvalid))
 	}
 	if c.Backups.Dir != "" && c.Dir == "" && c.Storage == nil {
-		c.fault(fmt.Errorf("WithBackups needs WithDataDir: %w", ErrInvalid))
+		c.fault(fmt.Errorf("WithBackups requires WithDataDir: %w", ErrInvalid))
 	}
 
 	for i, fault := range c.faults {
@@ -176,12 +176,12 @@ func workerOf(opts []Option) (bridge.Worker, error) {
 		{"WithBackground", len(c.background) > 0},
 	} {
 		if o.given {
-			faults = append(faults, fmt.Errorf("scheduler: %s is for nodes, and not for a worker: %w", o.name, ErrInvalid))
+			faults = append(faults, fmt.Errorf("scheduler: %s is not supported on a remote worker: %w", o.name, ErrInvalid))
 		}
 	}
 
 	if err == nil && (len(c.Handlers) == 0 || c.Slots == 0) { // an invalid handler was already reported
-		faults = append(faults, fmt.Errorf("scheduler: a worker needs handlers, and a concurrency of 1 or more: %w", ErrInvalid))
+		faults = append(faults, fmt.Errorf("scheduler: a remote worker requires a handler and a concurrency of at least 1: %w", ErrInvalid))
 	}
 	return bridge.Worker{Config: c.process(nil), Drain: c.drainTimeout}, errors.Join(faults...)
 }
@@ -210,7 +210,7 @@ func (c *config) fault(err error) {
 func WithDataDir(dir string) Option {
 	return option(func(c *config) {
 		if dir == "" {
-			c.fault(fmt.Errorf("data folder: empty path: %w", ErrInvalid))
+			c.fault(fmt.Errorf("WithDataDir: empty path: %w", ErrInvalid))
 		}
 		c.Dir = dir
 	})
@@ -223,7 +223,7 @@ func WithDataDir(dir string) Option {
 func WithLog(open func(dir string) (cluster.LogStore, error)) Option {
 	return option(func(c *config) {
 		if open == nil {
-			c.fault(fmt.Errorf("log is nil: %w", ErrInvalid))
+			c.fault(fmt.Errorf("WithLog: nil function: %w", ErrInvalid))
 		}
 		c.OpenLog = open
 		if isDefaultLog(open) {
@@ -271,7 +271,7 @@ func handles(name string, base *settings, h worker.Handler, decodes func(input [
 func (c *config) addHandler(name string, base *settings, h worker.Handler, decodes func(input []byte) error) {
 	switch {
 	case base == nil:
-		c.fault(fmt.Errorf("handler of a zero Task: %w", ErrInvalid))
+		c.fault(fmt.Errorf("handler for a zero Task; use NewTask: %w", ErrInvalid))
 	case base.err != nil:
 		c.fault(fmt.Errorf("task %q: %w", name, base.err))
 	case c.Handlers[name] != nil || ours(name):
@@ -383,7 +383,7 @@ const maxSlots = 1 << 20
 func WithConcurrency(n int) Option {
 	return option(func(c *config) {
 		if n < 0 {
-			c.fault(fmt.Errorf("concurrency %d: %w", n, ErrInvalid))
+			c.fault(fmt.Errorf("concurrency %d must not be negative: %w", n, ErrInvalid))
 		}
 		c.Slots = min(n, maxSlots)
 	})
@@ -427,7 +427,7 @@ func WithMeterProvider(p metric.MeterProvider) Option {
 func WithDrainTimeout(d time.Duration) Option {
 	return option(func(c *config) {
 		if d < 0 {
-			c.fault(fmt.Errorf("drain timeout %v: %w", d, ErrInvalid))
+			c.fault(fmt.Errorf("drain timeout must not be negative, got %v: %w", d, ErrInvalid))
 		}
 		c.drainTimeout = d
 	})
@@ -438,7 +438,7 @@ func WithDrainTimeout(d time.Duration) Option {
 func WithRetention(r Retention) Option {
 	return option(func(c *config) {
 		if r.MaxAge < 0 || r.MaxRuns < 0 || r.MaxTicks < 0 || r.MaxBytes < 0 {
-			c.fault(fmt.Errorf("retention %+v: %w", r, ErrInvalid))
+			c.fault(fmt.Errorf("retention limits must not be negative, got %+v: %w", r, ErrInvalid))
 		}
 		c.Retention = dispatch.Retention(r)
 	})
@@ -451,7 +451,7 @@ func WithRetention(r Retention) Option {
 func WithMaxPayload(n int) Option {
 	return option(func(c *config) {
 		if n < 1 || n > 1<<20 {
-			c.fault(fmt.Errorf("payload limit %d is not within 1 … 1048576: %w", n, ErrInvalid))
+			c.fault(fmt.Errorf("payload limit must be between 1 and 1048576 bytes, got %d: %w", n, ErrInvalid))
 		}
 		c.MaxPayload = n
 	})
@@ -508,9 +508,9 @@ func WithBackups(dir string, every time.Duration, keep int) Option {
 		case dir == "":
 			c.fault(fmt.Errorf("backups: empty path: %w", ErrInvalid))
 		case every < time.Second:
-			c.fault(fmt.Errorf("backups every %v: at least a second: %w", every, ErrInvalid))
+			c.fault(fmt.Errorf("backups: interval must be at least 1s, got %v: %w", every, ErrInvalid))
 		case keep < 1:
-			c.fault(fmt.Errorf("backups: keep %d: at least 1 is needed: %w", keep, ErrInvalid))
+			c.fault(fmt.Errorf("backups: keep must be at least 1, got %d: %w", keep, ErrInvalid))
 		}
 		c.Backups = node.Backups{Dir: dir, Every: every, Keep: keep}
 	})
@@ -567,7 +567,7 @@ func (c *config) say() []bridge.Setting {
 		{Name: "WithZone", Value: cmp.Or(c.zone, "UTC")},
 		{Name: "WithMaxPayload", Value: fmt.Sprintf("%d KiB", c.MaxPayload>>10)},
 		{Name: "WithRetention", Value: fmt.Sprintf("%v h, %d runs, %d ticks, %d MiB", keep.MaxAge.Hours(), keep.MaxRuns, keep.MaxTicks, keep.MaxBytes>>20)},
-		{Name: "WithBackups", Value: given(c.Backups.Dir != "", "every %v into %s, %d are kept", c.Backups.Every, c.Backups.Dir, c.Backups.Keep)},
+		{Name: "WithBackups", Value: given(c.Backups.Dir != "", "every %v to %s, retaining %d", c.Backups.Every, c.Backups.Dir, c.Backups.Keep)},
 		{Name: "WithCodec", Value: given(c.codec != nil, "on")},
 		{Name: "WithDrainTimeout", Value: c.drainTimeout.String()},
 		{Name: "WithMiddleware", Value: given(len(c.Middleware) > 0, "%d functions", len(c.Middleware))},

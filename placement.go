@@ -46,7 +46,7 @@ func Uses(resource string, n int) RunOption {
 	return runOption(func(s *settings) {
 		s.check(reconcile.Name("resource", resource))
 		if n < 0 || n > math.MaxInt32 {
-			s.check(fmt.Errorf("use of %d %s: %w", n, resource, ErrInvalid))
+			s.check(fmt.Errorf("amount %d of resource %s must be between 0 and 2147483647: %w", n, resource, ErrInvalid))
 			return
 		}
 		used := slices.DeleteFunc(slices.Clone(s.spec.Uses), func(u store.Use) bool { return u.Name == resource })
@@ -90,13 +90,13 @@ func (s *Scheduler) SetCanary(ctx context.Context, task, version string, c Canar
 	}
 	faults := []error{reconcile.Name("version", version)}
 	if !(c.Share >= 0 && c.Share <= 1) || c.Share == 0 && len(c.Tenants) == 0 {
-		faults = append(faults, fmt.Errorf("share of %v is not within 0 and 1, or it is 0 and there are no tenants: %w", c.Share, ErrInvalid))
+		faults = append(faults, fmt.Errorf("Canary.Share must be between 0 and 1, and positive unless Tenants is set, got %v: %w", c.Share, ErrInvalid))
 	}
 	if c.Failures < 0 || c.MaxLatency < 0 {
-		faults = append(faults, fmt.Errorf("%d failures within %v: want none that is negative: %w", c.Failures, c.MaxLatency, ErrInvalid))
+		faults = append(faults, fmt.Errorf("Canary.Failures and MaxLatency must not be negative, got %d and %v: %w", c.Failures, c.MaxLatency, ErrInvalid))
 	}
 	if c.Runs != 0 {
-		faults = append(faults, fmt.Errorf("it is over after %d runs: that is for schedules, end it by EndCanary: %w", c.Runs, ErrInvalid))
+		faults = append(faults, fmt.Errorf("Canary.Runs applies only to schedules, got %d; use EndCanary instead: %w", c.Runs, ErrInvalid))
 	}
 	for _, tenant := range c.Tenants {
 		faults = append(faults, reconcile.Name("tenant", tenant))
@@ -136,7 +136,7 @@ func WithResource(resource string, n int) Option {
 	return option(func(c *config) {
 		c.fault(reconcile.Name("resource", resource))
 		if n < 1 || n > math.MaxInt32 {
-			c.fault(fmt.Errorf("%d of resource %q: %w", n, resource, ErrInvalid))
+			c.fault(fmt.Errorf("amount %d of resource %q must be between 1 and 2147483647: %w", n, resource, ErrInvalid))
 			return
 		}
 		at, twice := slices.BinarySearchFunc(c.Resources, resource, func(u store.Use, name string) int { return cmp.Compare(u.Name, name) })

@@ -126,11 +126,11 @@ func (b Breaker) record() (store.Breaker, error) {
 	case b == Breaker{}:
 		return store.Breaker{}, nil
 	case !(b.Share >= 0 && b.Share <= 1): // also rejects NaN
-		return store.Breaker{}, fmt.Errorf("breaker with a share of %v: it is from 0 to 1: %w", b.Share, ErrInvalid)
+		return store.Breaker{}, fmt.Errorf("Breaker.Share must be between 0 and 1, got %v: %w", b.Share, ErrInvalid)
 	case b.Min < 0 || b.Min > math.MaxInt32:
-		return store.Breaker{}, fmt.Errorf("breaker after %d attempts: %w", b.Min, ErrInvalid)
+		return store.Breaker{}, fmt.Errorf("Breaker.Min must be between 0 and 2147483647, got %d: %w", b.Min, ErrInvalid)
 	case b.Within < 0:
-		return store.Breaker{}, fmt.Errorf("breaker for the attempts within %v: %w", b.Within, ErrInvalid)
+		return store.Breaker{}, fmt.Errorf("Breaker.Within must not be negative, got %v: %w", b.Within, ErrInvalid)
 	}
 	return store.Breaker{Share: cmp.Or(b.Share, 0.8), Min: uint32(cmp.Or(b.Min, 20)), Within: int64(cmp.Or(b.Within, time.Minute))}, nil
 }
@@ -177,7 +177,7 @@ func (r Rate) record(what string) (store.Rate, error) {
 	case r.N <= 0 || r.N > math.MaxInt32 || r.Per <= 0:
 		return store.Rate{}, fmt.Errorf("%s of %d runs in %v: N and Per must be positive: %w", what, r.N, r.Per, ErrInvalid)
 	case r.Burst < 0 || r.Burst > math.MaxInt32:
-		return store.Rate{}, fmt.Errorf("%s with a burst of %d runs: %w", what, r.Burst, ErrInvalid)
+		return store.Rate{}, fmt.Errorf("%s: Burst must be between 0 and 2147483647, got %d: %w", what, r.Burst, ErrInvalid)
 	}
 	return store.Rate{N: uint32(r.N), Per: int64(r.Per), Burst: uint32(r.Burst)}, nil
 }
@@ -187,16 +187,16 @@ func (q Queue) record(name string) (store.Queue, error) {
 		return store.Queue{}, err
 	}
 	if q.Limit < 0 || q.Limit > math.MaxInt32 {
-		return store.Queue{}, fmt.Errorf("limit of %d runs at a time: %w", q.Limit, ErrInvalid)
+		return store.Queue{}, fmt.Errorf("limit must be between 0 and 2147483647, got %d: %w", q.Limit, ErrInvalid)
 	}
 	if q.KeyLimit < 0 || q.KeyLimit > math.MaxInt32 {
-		return store.Queue{}, fmt.Errorf("limit of %d runs of a key at a time: %w", q.KeyLimit, ErrInvalid)
+		return store.Queue{}, fmt.Errorf("KeyLimit must be between 0 and 2147483647, got %d: %w", q.KeyLimit, ErrInvalid)
 	}
 	if q.MaxWaiting < 0 || q.MaxWaiting > math.MaxInt32 {
-		return store.Queue{}, fmt.Errorf("%d waiting runs at most: %w", q.MaxWaiting, ErrInvalid)
+		return store.Queue{}, fmt.Errorf("MaxWaiting must be between 0 and 2147483647, got %d: %w", q.MaxWaiting, ErrInvalid)
 	}
 	rate, err := q.Rate.record("rate")
-	keyRate, keyErr := q.KeyRate.record("rate of a key")
+	keyRate, keyErr := q.KeyRate.record("key rate")
 	breaker, breakerErr := q.Breaker.record()
 	routing, routeErr := q.Routing.record()
 	return store.Queue{
@@ -292,23 +292,23 @@ func (t Tenant) record(name string) (store.Queue, error) {
 	for _, bound := range []struct {
 		n    int
 		what string
-	}{{t.Limit, "limit of %d runs at a time"}, {t.MaxWaiting, "%d waiting runs at most"}, {t.MaxSchedules, "%d schedules at most"}} {
+	}{{t.Limit, "limit must be between 0 and Unlimited, got %d"}, {t.MaxWaiting, "MaxWaiting must be between 0 and Unlimited, got %d"}, {t.MaxSchedules, "MaxSchedules must be between 0 and Unlimited, got %d"}} {
 		if bound.n < 0 || bound.n > Unlimited {
 			return store.Queue{}, fmt.Errorf(bound.what+": %w", bound.n, ErrInvalid)
 		}
 	}
 
 	if t.Weight < 0 || t.Weight > math.MaxInt32 {
-		return store.Queue{}, fmt.Errorf("weight of %d: %w", t.Weight, ErrInvalid)
+		return store.Queue{}, fmt.Errorf("weight must be between 0 and 2147483647, got %d: %w", t.Weight, ErrInvalid)
 	}
 	if t.Like == name && name != "" || t.Like == AnyTenant {
-		return store.Queue{}, fmt.Errorf("it is like %q: name another tenant, or none: %w", t.Like, ErrInvalid)
+		return store.Queue{}, fmt.Errorf("Tenant.Like must name a different, specific tenant, got %q: %w", t.Like, ErrInvalid)
 	}
 	if name == AnyTenant && t.Like != "" { // inheritance stops at AnyTenant
-		return store.Queue{}, fmt.Errorf("it is like %q, and holds for all others: give it bounds of its own: %w", t.Like, ErrInvalid)
+		return store.Queue{}, fmt.Errorf("AnyTenant cannot inherit from another tenant, got Like %q: %w", t.Like, ErrInvalid)
 	}
 	rate, err := t.Rate.record("rate")
-	calls, callsErr := t.Calls.record("rate of calls")
+	calls, callsErr := t.Calls.record("call rate")
 	return store.Queue{
 		Name: store.TenantQueue(name), Like: t.Like, Weight: uint32(t.Weight), Limit: uint32(t.Limit), Rate: rate,
 		MaxWaiting: uint32(t.MaxWaiting), MaxSchedules: uint32(t.MaxSchedules), Calls: calls,
@@ -349,7 +349,7 @@ func pauseTenant(ctx context.Context, s *Scheduler, name string, paused bool) er
 		return err
 	}
 	if name == AnyTenant { // must not look like a successful global pause
-		return fmt.Errorf("it stands for the bounds of others, and has no runs: %w", ErrInvalid)
+		return fmt.Errorf("AnyTenant only supplies defaults; name a specific tenant or queue: %w", ErrInvalid)
 	}
 	rec.Paused = paused
 	return in(s).node.PutQueue(ctx, rec, store.QueuePause)

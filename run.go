@@ -58,7 +58,7 @@ func parseWord[T interface {
 			words = append(words, word)
 		}
 	}
-	return fmt.Errorf("%s %.64q is none of %s: %w", what, text, strings.Join(words, ", "), ErrInvalid)
+	return fmt.Errorf("%s %.64q must be one of %s: %w", what, text, strings.Join(words, ", "), ErrInvalid)
 }
 
 // A RunID is a UUIDv7 that identifies a run. IDs sort by enqueue time or, for
@@ -75,7 +75,7 @@ func NewRunID() RunID {
 func ParseRunID(s string) (RunID, error) {
 	id, err := store.ParseRunID(s)
 	if err != nil {
-		return RunID{}, fmt.Errorf("scheduler: run ID %.64q is not a UUID of version 7: %w", s, ErrInvalid)
+		return RunID{}, fmt.Errorf("scheduler: run ID %.64q is not a version 7 UUID: %w", s, ErrInvalid)
 	}
 	return RunID(id), nil
 }
@@ -216,7 +216,7 @@ func (r *Run) Cause() string {
 func WithOnFailed(f func(ctx context.Context, r Run)) Option {
 	return option(func(c *config) {
 		if f == nil {
-			c.fault(fmt.Errorf("function for failed runs is nil: %w", ErrInvalid))
+			c.fault(fmt.Errorf("WithOnFailed: nil function: %w", ErrInvalid))
 		}
 		c.Failed = func(ctx context.Context, r *store.Run, wall, elapsed int64) { f(ctx, view(r, wall, elapsed)) }
 	})
@@ -228,7 +228,7 @@ func WithOnFailed(f func(ctx context.Context, r Run)) Option {
 func WithOnRecovered(f func(ctx context.Context, r Run)) Option {
 	return option(func(c *config) {
 		if f == nil {
-			c.fault(fmt.Errorf("function for schedules that work again is nil: %w", ErrInvalid))
+			c.fault(fmt.Errorf("WithOnRecovered: nil function: %w", ErrInvalid))
 		}
 		c.Recovered = func(ctx context.Context, r *store.Run, wall, elapsed int64) { f(ctx, view(r, wall, elapsed)) }
 	})
@@ -357,15 +357,16 @@ type Codec interface {
 	Decode(ctx context.Context, r Run, data []byte) ([]byte, error)
 }
 
-// WithCodec has inputs, results, checkpoints, published state and signals encoded before they leave the process, for example to encrypt them. Handlers and
-// [Future.Wait] get them decoded. The log, the history, backups, the console and all queries have the encoded form, a JSON string; [Run.Plain]
-// decodes a run. [WithMaxPayload] counts that form.
+// WithCodec encodes inputs, results, checkpoints, published state and signals
+// before they are stored or sent. Handlers and [Future.Wait] see decoded values.
+// Storage, backups, queries and the console see the encoded form, a JSON string,
+// which [Run.Plain] decodes and [WithMaxPayload] limits.
 //
-// All processes of an application need the same codec, remote workers and clients too, and so does package outbox. What was written before there
-// was one stays readable.
+// All nodes, remote workers, clients and outboxes of an application need the same
+// codec. Data written before the codec was added remains readable.
 //
-// These are not encoded: names, tenants, keys, [Meta], errors, notes of progress and logs; the inputs of schedules, which are a part of their
-// definitions; the documents of package records; and what people answer in the console.
+// The codec does not cover names, tenants, keys, [Meta], errors, progress notes,
+// logs, schedule inputs, documents in package records, or signals sent from the console.
 func WithCodec(c Codec) Option {
 	return option(func(cfg *config) {
 		if c == nil {
@@ -404,8 +405,7 @@ func (s *Scheduler) Codec() Codec {
 	return in(s).cfg.codec
 }
 
-// Plain returns a run of [Scheduler.Get] or [Scheduler.Runs] with its input, result and published state decoded by the codec of a client. Without a codec
-// nothing changes. Its errors are those of the codec.
+// Plain returns r with its payloads decoded by c's codec, if any.
 func (r Run) Plain(ctx context.Context, c Client) (Run, error) {
 	if c == nil {
 		return r, fmt.Errorf("scheduler: decode run %v: %w", r.ID, errNoClient)

@@ -88,7 +88,7 @@ func (k aboutKey) applyStep(s *stepSettings)    { s.run = append(s.run, k) }
 func (name ofTenant) applyRun(s *settings) {
 	s.check(reconcile.Own("tenant name", string(name)))
 	if name == AnyTenant {
-		s.check(fmt.Errorf("tenant %q stands for all others: %w", string(name), ErrInvalid))
+		s.check(fmt.Errorf("tenant name %q is reserved for AnyTenant: %w", string(name), ErrInvalid))
 	}
 	s.spec.Tenant = string(name)
 }
@@ -146,7 +146,7 @@ func (s *settings) with(opts []RunOption) *settings {
 	n.meta = slices.Clone(s.meta)
 	n.apply(opts)
 	if n.unique == "" && n.spec.UniqueFor != s.spec.UniqueFor { // a task default applies only to calls with a key
-		n.check(fmt.Errorf("UniqueFor holds the key of Unique, which is missing: %w", ErrInvalid))
+		n.check(fmt.Errorf("UniqueFor requires Unique: %w", ErrInvalid))
 	}
 	n.encode()
 	return &n
@@ -213,7 +213,7 @@ func (p *PriorityClass) UnmarshalText(text []byte) error {
 func Priority(class PriorityClass) RunOption {
 	return runOption(func(s *settings) {
 		if class > Critical {
-			s.check(fmt.Errorf("priority class %d: %w", class, ErrInvalid))
+			s.check(fmt.Errorf("unknown priority class %d: %w", class, ErrInvalid))
 		}
 		s.spec.Priority = store.Priority(class)
 	})
@@ -227,7 +227,7 @@ func Priority(class PriorityClass) RunOption {
 func StartWithin(d time.Duration) RunOption {
 	return runOption(func(s *settings) {
 		if d <= 0 {
-			s.check(fmt.Errorf("start within %v: it must be positive: %w", d, ErrInvalid))
+			s.check(fmt.Errorf("StartWithin must be positive, got %v: %w", d, ErrInvalid))
 		}
 		s.spec.Within = reconcile.Round(int64(d))
 	})
@@ -273,7 +273,7 @@ func Exclusive() RunOption {
 func TotalTimeout(d time.Duration) RunOption {
 	return runOption(func(s *settings) {
 		if d <= 0 {
-			s.check(fmt.Errorf("total timeout %v is not positive: %w", d, ErrInvalid))
+			s.check(fmt.Errorf("TotalTimeout must be positive, got %v: %w", d, ErrInvalid))
 		}
 		s.spec.EndAfter = int64(d)
 	})
@@ -340,7 +340,7 @@ func Unique(key string) RunOption {
 func UniqueFor(d time.Duration) RunOption {
 	return runOption(func(s *settings) {
 		if d <= 0 {
-			s.check(fmt.Errorf("unique window %v is not positive: %w", d, ErrInvalid))
+			s.check(fmt.Errorf("UniqueFor must be positive, got %v: %w", d, ErrInvalid))
 		}
 		s.spec.UniqueFor = int64(d)
 	})
@@ -367,7 +367,7 @@ func Meta(key, value string) RunOption {
 func WithID(id RunID) RunOption {
 	return runOption(func(s *settings) {
 		if s.id = store.RunID(id); !s.id.Valid() {
-			s.check(fmt.Errorf("run ID %v is not a UUID of version 7: %w", id, ErrInvalid))
+			s.check(fmt.Errorf("run ID %v is not a version 7 UUID: %w", id, ErrInvalid))
 		}
 	})
 }

@@ -59,7 +59,7 @@ type OverlapPolicy uint32
 const (
 	OverlapSkip    = OverlapPolicy(store.OverlapSkip)    // default: skip the tick or merge it into a pending run; reject RunNow
 	OverlapAllow   = OverlapPolicy(store.OverlapAllow)   // run concurrently
-	OverlapReplace = OverlapPolicy(store.OverlapReplace) // the other is canceled; the new run waits for its Undo and Finally steps, if any, but otherwise not for its handler
+	OverlapReplace = OverlapPolicy(store.OverlapReplace) // cancel the earlier run; wait for it only if it has Undo or Finally steps
 )
 
 // OverlapQueue queues up to n starts, from 1 to 1,000, behind the active run.
@@ -163,7 +163,7 @@ func WithScheduleFile(path string) Option {
 // fails, its last result stays in effect.
 func WithScheduleSource(name string, f func(ctx context.Context) ([]byte, error)) Option {
 	return option(func(c *config) {
-		c.fault(reconcile.Name("name of a schedule source", name))
+		c.fault(reconcile.Name("schedule source name", name))
 		switch {
 		case f == nil:
 			c.fault(fmt.Errorf("schedule source %q: nil function: %w", name, ErrInvalid))
@@ -196,7 +196,7 @@ func newDefinition(id string, when Trigger, call Call, opts []ScheduleOption) (*
 
 	set := call.whole()
 	if set.delay != 0 || !set.at.IsZero() || set.unique != "" || !set.id.IsZero() {
-		return &d.def, fmt.Errorf("its runs cannot have In, At, Unique or WithID: %w", ErrInvalid)
+		return &d.def, fmt.Errorf("scheduled runs cannot use In, At, Unique or WithID: %w", ErrInvalid)
 	}
 
 	sc, spec := &d.def.Schedule, set.spec

@@ -98,7 +98,7 @@ func (s *Scheduler) Start(ctx context.Context) (err error) {
 func WithBackground(f func(ctx context.Context, s *Scheduler) error) Option {
 	return option(func(c *config) {
 		if f == nil {
-			c.fault(fmt.Errorf("function for the background is nil: %w", ErrInvalid))
+			c.fault(fmt.Errorf("WithBackground: nil function: %w", ErrInvalid))
 			return
 		}
 		c.background = append(c.background, f)

@@ -49,7 +49,7 @@ func (t Task[In, Out]) Name() string { return t.name }
 // the input cannot be encoded as JSON, using the Call returns [ErrInvalid].
 func (t Task[In, Out]) With(in In, opts ...RunOption) Call {
 	if t.base == nil {
-		return Call{err: fmt.Errorf("zero Task, which NewTask has not made: %w", ErrInvalid)}
+		return Call{err: fmt.Errorf("zero Task; use NewTask: %w", ErrInvalid)}
 	}
 	c := Call{settings: t.base, err: t.base.err}.with(opts)
 	if c.err != nil {
@@ -160,7 +160,7 @@ func (c Call) check(maxPayload int) error {
 	case c.err != nil:
 		return c.err
 	case c.settings == nil:
-		return fmt.Errorf("zero Call, which Task.With has not made: %w", ErrInvalid)
+		return fmt.Errorf("zero Call; use Task.With: %w", ErrInvalid)
 	}
 	return reconcile.Payload(c.input, c.settings.meta, maxPayload)
 }
@@ -185,7 +185,7 @@ func checkJSON(what string, t reflect.Type) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("%s of type %v has no exported field, so JSON keeps nothing of it: %w", what, t, ErrInvalid)
+	return fmt.Errorf("%s of type %v has no exported fields to encode as JSON: %w", what, t, ErrInvalid)
 }
 
 // ownForm reports whether t or *t has a custom JSON or text marshaler.

@@ -37,7 +37,7 @@ func (o TickOutcome) MarshalText() ([]byte, error) { return []byte(o.String()), 
 
 // UnmarshalText implements [encoding.TextUnmarshaler].
 func (o *TickOutcome) UnmarshalText(text []byte) error {
-	return parseWord(o, TickBlocked, "outcome of a tick", text)
+	return parseWord(o, TickBlocked, "tick outcome", text)
 }
 
 // A Tick is one firing time of a schedule, with its outcome.
@@ -271,7 +271,7 @@ func (s *Scheduler) Forecast(ctx context.Context, from, to time.Time, declared .
 func WithOnMissed(f func(ctx context.Context, schedule string, t Tick)) Option {
 	return option(func(c *config) {
 		if f == nil {
-			c.fault(fmt.Errorf("function for missed ticks is nil: %w", ErrInvalid))
+			c.fault(fmt.Errorf("WithOnMissed: nil function: %w", ErrInvalid))
 		}
 		c.Missed = func(ctx context.Context, sc *store.Schedule, t *store.Tick) { f(ctx, sc.ID, viewTick(t, zoneOf(sc))) }
 	})

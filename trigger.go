@@ -124,7 +124,7 @@ func WithTrigger(name string, f func(params json.RawMessage) (cron.Schedule, err
 func (t Trigger) With(opts ...TriggerOption) Trigger {
 	for _, o := range opts {
 		if o == nil {
-			t.err = cmp.Or(t.err, fmt.Errorf("nil option of a trigger: %w", ErrInvalid))
+			t.err = cmp.Or(t.err, fmt.Errorf("nil trigger option: %w", ErrInvalid))
 			continue
 		}
 		o.applyTrigger(&t)
@@ -293,8 +293,8 @@ func wordsOf(lang cron.Lang) words {
 		}
 	}
 	return words{
-		every: "every %s", after: "%s after the run before has ended", afterAll: "once %s have succeeded", times: "at given times (%d)", custom: "as the trigger %s says",
-		zone: " (%s)", jitter: ", later by up to %s", except: ", exclusions: %d",
+		every: "every %s", after: "%s after the previous run finishes", afterAll: "once %s have succeeded", times: "at given times (%d)", custom: "on custom trigger %s",
+		zone: " (%s)", jitter: ", delayed by up to %s", except: ", exclusions: %d",
 	}
 }
 

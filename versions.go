@@ -56,7 +56,7 @@ func (c Canary) applySchedule(d *scheduleDef) {
 	d.def.Canary = reconcile.Trial(c.Share, c.Failures, c.MaxLatency, c.Runs)
 	if len(c.Tenants) > 0 {
 		d.how = append(d.how, runOption(func(s *settings) {
-			s.check(fmt.Errorf("canary of a schedule for some tenants: that is for SetCanary: %w", ErrInvalid))
+			s.check(fmt.Errorf("Canary.Tenants applies only to SetCanary, not to schedules: %w", ErrInvalid))
 		}))
 	}
 }
@@ -212,7 +212,7 @@ func (s *Scheduler) RevertSchedule(ctx context.Context, id string) error {
 }
 
 func endTrial(ctx context.Context, s *Scheduler, id string, promote bool) (err error) {
-	defer during(&err, "end the trial of schedule %q", id)
+	defer during(&err, "end canary of schedule %q", id)
 	if err := s.check(); err != nil {
 		return err
 	}

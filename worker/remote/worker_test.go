@@ -334,7 +334,7 @@ func TestNewWorker_Faults(t *testing.T) {
 			t.Errorf("the error does not say %q: %v", want, err)
 		}
 	}
-	const missing = "a worker needs handlers"
+	const missing = "a remote worker requires a handler"
 	if _, err := remote.NewWorker(remote.Config{Addresses: []string{"a:1"}}); !errors.Is(err, scheduler.ErrInvalid) || !strings.Contains(err.Error(), missing) {
 		t.Errorf("without handlers: got %v, want ErrInvalid: %s", err, missing)
 	}

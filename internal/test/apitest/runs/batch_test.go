@@ -177,10 +177,10 @@ func TestBatch_a_function_that_fails(t *testing.T) {
 	}{
 		"an error":          {func([]int) ([]int, error) { return nil, errors.New("no GPU") }, "no GPU"},
 		"a panic":           {func([]int) ([]int, error) { panic("no GPU") }, "handler panicked: no GPU"},
-		"too few results":   {func(in []int) ([]int, error) { return in[1:], nil }, "the batch has 3 runs, and its function has returned 2 results"},
-		"too many results":  {func(in []int) ([]int, error) { return append(in, 0), nil }, "the batch has 3 runs, and its function has returned 4 results"},
-		"too few errors":    {func(in []int) ([]int, error) { return in, scheduler.BatchError{nil} }, "the batch has 3 runs, and its function has returned 1 errors"},
-		"errors of nothing": {func([]int) ([]int, error) { return nil, make(scheduler.BatchError, 3) }, "the batch has 3 runs, and its function has returned 0 results"},
+		"too few results":   {func(in []int) ([]int, error) { return in[1:], nil }, "batch has 3 runs, but the handler returned 2 results"},
+		"too many results":  {func(in []int) ([]int, error) { return append(in, 0), nil }, "batch has 3 runs, but the handler returned 4 results"},
+		"too few errors":    {func(in []int) ([]int, error) { return in, scheduler.BatchError{nil} }, "batch has 3 runs, but the handler returned 1 errors"},
+		"errors of nothing": {func([]int) ([]int, error) { return nil, make(scheduler.BatchError, 3) }, "batch has 3 runs, but the handler returned 0 results"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

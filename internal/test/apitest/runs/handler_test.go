@@ -218,7 +218,7 @@ var (
 
 // Runs may wait while the type of their input is changed, even those that may be attempted once.
 func TestHandler_an_input_that_does_not_fit_costs_no_run(t *testing.T) {
-	const wrong = "decode input: Amount is a JSON string, and runs_test.oldTransfer has int: was the type changed?"
+	const wrong = "decode input: field Amount is a JSON string, but runs_test.oldTransfer expects int (did the input type change?)"
 	t.Run("before it is mended", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			dir := t.TempDir()
@@ -306,7 +306,7 @@ func TestHandler_warns_once_of_fields_that_get_lost(t *testing.T) {
 		}
 		synctest.Wait()
 		const want = `fields="[Currency Recipient]" type=runs_test.newTransfer`
-		if got := log.String(); strings.Count(got, "was one renamed?") != 1 || !strings.Contains(got, want) {
+		if got := log.String(); strings.Count(got, "was a field renamed?") != 1 || !strings.Contains(got, want) {
 			t.Errorf("got log\n%s\nwant one line with %s", got, want)
 		}
 	})

@@ -153,7 +153,7 @@ func TestWithScheduleFile_Folder(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(3 * time.Second)
-		want = []string{"a v1 at 00:00 every day", "c v1 1m after the run before has ended"}
+		want = []string{"a v1 at 00:00 every day", "c v1 1m after the previous run finishes"}
 		apitest.WantLines(t, "a file more and one less", listed(t, s), want...)
 		apitest.Shutdown(t, s)
 
