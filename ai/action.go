@@ -2,7 +2,6 @@ package ai
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,31 +10,31 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// An Action is something to do once.
+// An Action is a one-time operation on runs or a schedule.
 type Action struct {
 	Do   string            `json:"do"`             // retry or cancel runs; pause, resume, run or backfill a schedule
-	Runs []scheduler.RunID `json:"runs,omitempty"` // a hundred at most
-	From time.Time         `json:"from,omitzero"`  // of a backfill
+	Runs []scheduler.RunID `json:"runs,omitempty"` // at most 100
+	From time.Time         `json:"from,omitzero"`  // backfill range
 	To   time.Time         `json:"to,omitzero"`
 }
 
-const maxActed = 100
+const maxActionRuns = 100
 
 var (
-	onRuns      = []string{"retry", "cancel"}
-	onSchedules = []string{"pause", "resume", "run", "backfill"}
+	runActions      = []string{"retry", "cancel"}
+	scheduleActions = []string{"pause", "resume", "run", "backfill"}
 )
 
-// planAction checks an action, and says what it is about.
-func (a *Advisor) planAction(ctx context.Context, p *Proposal) error {
+// planAction validates an action and records its targets as evidence.
+func (pl *planner) planAction(ctx context.Context, p *Proposal) error {
 	act := p.Action
 	switch {
-	case slices.Contains(onRuns, act.Do):
-		if len(act.Runs) == 0 || len(act.Runs) > maxActed || p.Schedule != "" {
-			return fmt.Errorf("%s: want 1 to %d runs, and no schedule: %w", act.Do, maxActed, scheduler.ErrInvalid)
+	case slices.Contains(runActions, act.Do):
+		if len(act.Runs) == 0 || len(act.Runs) > maxActionRuns || p.Schedule != "" {
+			return fmt.Errorf("%s requires 1 to %d runs and no schedule: %w", act.Do, maxActionRuns, scheduler.ErrInvalid)
 		}
 		for _, id := range act.Runs {
-			r, err := a.s.Get(ctx, id)
+			r, err := pl.sched.Get(ctx, id)
 			if err != nil {
 				return err
 			}
@@ -43,63 +42,16 @@ func (a *Advisor) planAction(ctx context.Context, p *Proposal) error {
 		}
 		return nil
 
-	case slices.Contains(onSchedules, act.Do):
+	case slices.Contains(scheduleActions, act.Do):
 		if len(act.Runs) > 0 || act.Do == "backfill" && !act.From.Before(act.To) {
-			return fmt.Errorf("%s: want a schedule, no runs, and from and to for a backfill: %w", act.Do, scheduler.ErrInvalid)
+			return fmt.Errorf("%s requires a schedule and no runs; a backfill also requires from before to: %w", act.Do, scheduler.ErrInvalid)
 		}
 		if act.Do == "backfill" {
 			p.Evidence = append(p.Evidence, Fact{"from", act.From.Format(time.RFC3339)}, Fact{"to", act.To.Format(time.RFC3339)})
 		}
-		sc, err := a.schedule(ctx, p.Schedule)
+		sc, err := findSchedule(ctx, pl.sched, p.Schedule)
 		p.Version = sc.Version
 		return err
 	}
-	return fmt.Errorf("action %q: want one of %s: %w", act.Do, strings.Join(slices.Concat(onRuns, onSchedules), ", "), scheduler.ErrInvalid)
-}
-
-// unchanged returns [ErrStale] if the schedule of an action has changed since the proposal was made: it might run something else now.
-func (a *Advisor) unchanged(ctx context.Context, p *Proposal) error {
-	if p.Schedule == "" {
-		return nil
-	}
-	sc, err := a.schedule(ctx, p.Schedule)
-	if err == nil && sc.Version != p.Version || errors.Is(err, scheduler.ErrNotFound) {
-		return fmt.Errorf("ai: schedule %q is not at version %d: %w", p.Schedule, p.Version, ErrStale)
-	}
-	return err
-}
-
-// act carries an action out, and returns how often it has succeeded. What is not possible any more, such as the retry of a run that has
-// succeeded, is an error that leaves the rest alone.
-func (a *Advisor) act(ctx context.Context, p *Proposal) (done int, err error) {
-	s, id := a.s, p.Schedule
-	switch p.Action.Do {
-	case "retry", "cancel":
-		do := s.RetryNow
-		if p.Action.Do == "cancel" {
-			do = s.Cancel
-		}
-		for _, run := range p.Action.Runs {
-			fault := do(ctx, run)
-			if fault == nil {
-				done++
-			}
-			err = errors.Join(err, fault)
-		}
-		return done, err
-
-	case "pause":
-		err = s.PauseSchedule(ctx, id)
-	case "resume":
-		err = s.ResumeSchedule(ctx, id)
-	case "run":
-		_, err = s.RunNow(ctx, id)
-	case "backfill":
-		return s.Backfill(ctx, id, p.Action.From, p.Action.To, 0)
-	}
-
-	if err == nil {
-		done = 1
-	}
-	return done, err
+	return fmt.Errorf("action %q: want one of %s: %w", act.Do, strings.Join(slices.Concat(runActions, scheduleActions), ", "), scheduler.ErrInvalid)
 }

@@ -3,10 +3,12 @@ package ai
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"iter"
 	"log/slog"
-	"sync"
+	"net/http"
 	"time"
 
 	"github.com/escapement-go/scheduler"
@@ -14,47 +16,16 @@ import (
 	"github.com/escapement-go/scheduler/records"
 )
 
-// Config is what an advisor may do. The zero Config has no model.
-type Config struct {
-	// Model answers questions. Default: none, and [Advisor.Ask] returns [ErrNoModel].
-	Model Model
-
-	// Window is how many tokens the model reads at a time. Default: 8,192.
-	Window int
-
-	// Budget bounds what questions cost.
-	Budget Budget
-
-	// Every is the time between two looks of [Advisor.Run]. Default: ten minutes.
-	Every time.Duration
-
-	// Approve decides which proposals of rules need no person. Proposals of models and of other people always do. At most five an
-	// hour are approved so. Default: none.
-	Approve func(ctx context.Context, p Proposal) bool
-
-	// ReviewURL returns the address of the page where a person looks at a proposal, for answers to agents. Default: none.
-	ReviewURL func(id string) string
-
-	// Payloads lets tools show inputs and results of runs. Default: they do not leave the scheduler.
-	Payloads bool
-
-	// Redact takes out of a text what must not leave the scheduler, after keys, passwords and mail addresses have been taken out.
-	Redact func(text string) string
-
-	// Logger gets a line for each decision about a proposal, and for each rule that fails. Default: [slog.Default].
-	Logger *slog.Logger
-}
-
-// Errors of the advisor. It also has those of package scheduler.
+// Errors returned by the advisor, in addition to those of package scheduler.
 var (
 	ErrNoModel = errors.New("no model is configured")
-	ErrBudget  = errors.New("the budget for questions is used up") // of a day, or too many are asked at once
+	ErrBudget  = errors.New("question budget exhausted") // daily token or concurrency limit
 
-	ErrDigest = errors.New("this is not what was shown") // the digest is of another proposal
-	ErrStale  = errors.New("the schedule has changed")   // since the proposal was made
+	ErrDigest = errors.New("digest does not match the proposal")
+	ErrStale  = errors.New("the schedule has changed") // since the proposal was created
 )
 
-// Keys of log lines.
+// Log keys.
 const (
 	keyBy         = "by"
 	keyError      = "error"
@@ -66,32 +37,34 @@ const (
 	keyWhat       = "what"
 )
 
-// An Advisor reads a scheduler. [New] makes one. It is safe for concurrent use.
+// An Advisor analyzes a scheduler and manages proposals. It is safe for
+// concurrent use.
 type Advisor struct {
-	s         *scheduler.Scheduler
-	cfg       Config
-	hours     *memory[hour]
-	days      *memory[day]
-	proposals *records.Space[Proposal]
-	spent     *records.Space[int] // tokens, by day
-	answers   *records.Space[explained]
-	asking    chan struct{}     // has an element for each question that is being answered
-	last      chan look         // has what the rules have found last, unless they look just now
-	budget    *cpubudget.Budget // of time
+	sched  *scheduler.Scheduler
+	cfg    *Config
+	log    *slog.Logger
+	budget *cpubudget.Budget
 
-	mu        sync.Mutex
-	resting   map[string]time.Time // guarded by mu: rules that have panicked, and until when they rest
-	skipping  map[string]bool      // guarded by mu: schedules that have skipped ticks lately
-	suggested time.Time            // guarded by mu: when the rules have last made proposals
+	history   *statsHistory
+	proposals *proposalStore
+	analyzer  *analyzer
+	reports   *reportBuilder
+	planner   *planner
+	monitor   *changeMonitor
+	reviewer  *reviewer
+	suggester *suggester
+	tools     *toolset
+	answers   *answerCache
+	assistant *assistant
+	api       *httpAPI
 }
 
-// New returns the advisor of a scheduler, which may be started later. It starts nothing.
-//
-// Errors: [scheduler.ErrInvalid].
+// New returns an advisor for s, which need not be started yet. It starts no
+// goroutines, and returns [scheduler.ErrInvalid] for an invalid configuration.
 func New(s *scheduler.Scheduler, c Config) (*Advisor, error) {
 	b := &c.Budget
 	if s == nil || min(int(c.Every), c.Window, b.Rounds, b.Tokens, int(b.Time), b.Daily, b.AtOnce) < 0 {
-		return nil, fmt.Errorf("ai: want a scheduler, and no number below zero: %w", scheduler.ErrInvalid)
+		return nil, fmt.Errorf("ai: scheduler must not be nil and Config values must not be negative: %w", scheduler.ErrInvalid)
 	}
 	c.Every, c.Window = cmp.Or(c.Every, 10*time.Minute), cmp.Or(c.Window, 8192)
 	b.Rounds, b.Tokens, b.Time = cmp.Or(b.Rounds, 10), cmp.Or(b.Tokens, 60_000), cmp.Or(b.Time, 2*time.Minute)
@@ -99,22 +72,53 @@ func New(s *scheduler.Scheduler, c Config) (*Advisor, error) {
 	if c.Logger == nil {
 		c.Logger = slog.Default()
 	}
-	a := &Advisor{
-		s: s, cfg: c, proposals: records.Open[Proposal](s, "advisor.proposals"), spent: records.Open[int](s, "advisor.tokens"),
-		answers: records.Open[explained](s, "advisor.answers"),
-		asking:  make(chan struct{}, b.AtOnce), last: make(chan look, 1), budget: newBudget(), resting: make(map[string]time.Time),
-		skipping: make(map[string]bool),
-	}
-	a.last <- look{}
-	a.hours = newMemory(s, "advisor.hours", hoursKept, 0, a.readHour)
-	a.days = newMemory(s, "advisor.days", daysKept, settled, a.readDay)
-	return a, nil
+	return assemble(s, &c), nil
 }
 
-// Run looks at the scheduler every ten minutes until ctx ends, with half a percent of a processor at most: it remembers what the
-// history will forget, has the rules make proposals, and watches what was changed. Run it on each node: only the one that leads works.
+// assemble creates the advisor's parts in dependency order.
+func assemble(s *scheduler.Scheduler, c *Config) *Advisor {
+	a := &Advisor{sched: s, cfg: c, log: c.Logger, budget: newCPUBudget()}
+	redact := &redactor{custom: c.Redact}
+	a.history = &statsHistory{sched: s}
+	a.history.hours = newRollupStore(s, "advisor.hours", hourRetention, 0, a.history.computeHour)
+	a.history.days = newRollupStore(s, "advisor.days", dayRetention, dayFinalAfter, a.history.computeDay)
+	a.proposals = &proposalStore{sched: s, log: c.Logger, records: records.Open[Proposal](s, "advisor.proposals")}
+	a.analyzer = &analyzer{
+		sched: s, log: c.Logger, budget: a.budget, redact: redact, history: a.history, proposals: a.proposals,
+		last: make(chan evaluation, 1), disabledUntil: make(map[string]time.Time), skipping: make(map[string]bool),
+	}
+	a.analyzer.last <- evaluation{}
+	a.reports = &reportBuilder{sched: s, budget: a.budget, redact: redact, history: a.history, analyzer: a.analyzer}
+
+	a.planner = &planner{sched: s, budget: a.budget, redact: redact, proposals: a.proposals}
+	applier := &changeApplier{sched: s, redact: redact, proposals: a.proposals}
+	a.monitor = &changeMonitor{sched: s, proposals: a.proposals, applier: applier}
+	a.reviewer = &reviewer{sched: s, budget: a.budget, redact: redact, proposals: a.proposals, applier: applier, monitor: a.monitor}
+	a.suggester = &suggester{cfg: c, proposals: a.proposals, analyzer: a.analyzer, planner: a.planner, reviewer: a.reviewer}
+
+	a.tools = &toolset{
+		sched: s, cfg: c, log: c.Logger, budget: a.budget, redact: redact,
+		history: a.history, proposals: a.proposals, analyzer: a.analyzer, planner: a.planner, reviewer: a.reviewer,
+	}
+	a.answers = &answerCache{log: c.Logger, records: records.Open[cachedAnswer](s, "advisor.answers")}
+	a.assistant = &assistant{
+		sched: s, cfg: c, log: c.Logger, redact: redact, analyzer: a.analyzer,
+		reports: a.reports, tools: a.tools, answers: a.answers,
+		spent: records.Open[int](s, "advisor.tokens"), inFlight: make(chan struct{}, c.Budget.AtOnce),
+	}
+	a.api = &httpAPI{
+		cfg: c, redact: redact, proposals: a.proposals, analyzer: a.analyzer, reports: a.reports,
+		reviewer: a.reviewer, assistant: a.assistant,
+	}
+	return a
+}
+
+// Run performs background work every [Config.Every] until ctx is done, using at
+// most 0.5% of a CPU core. It stores statistics that outlive the run history,
+// creates proposals from rules, and monitors applied changes. Call it on every
+// node; only the leader does the work.
 //
-// Without Run there are findings and proposals too, as far as the history reaches back. But nobody watches what was changed.
+// Without Run, findings cover only the retained history and changes are not monitored.
 func (a *Advisor) Run(ctx context.Context) error {
 	next := time.NewTicker(a.cfg.Every)
 	defer next.Stop()
@@ -124,35 +128,164 @@ func (a *Advisor) Run(ctx context.Context) error {
 			return context.Cause(ctx)
 		case <-next.C:
 		}
-		if a.s.Health(ctx).Role != "leader" {
+		if a.sched.Health(ctx).Role != "leader" {
 			continue
 		}
-		if err := a.look(ctx); err != nil && ctx.Err() == nil {
-			a.cfg.Logger.WarnContext(ctx, "the advisor could not look at everything", slog.Any(keyError, err))
+		if err := a.runCycle(ctx); err != nil && ctx.Err() == nil {
+			a.log.WarnContext(ctx, "advisor cycle failed", slog.Any(keyError, err))
 		}
 	}
 }
 
-// look is what the leader's advisor does every ten minutes.
-func (a *Advisor) look(ctx context.Context) error {
-	ctx, now := a.calmly(ctx), time.Now()
+func (a *Advisor) runCycle(ctx context.Context) error {
+	ctx, now := throttle(ctx, a.budget), time.Now()
 	return errors.Join(
-		a.watch(ctx, now),
-		a.remember(ctx, now),
-		a.suggest(ctx, now),
-		a.tidy(ctx, now),
-		a.forgetAnswers(ctx, now),
+		a.monitor.checkAll(ctx, now),
+		a.history.persist(ctx, now),
+		a.suggester.suggest(ctx, now),
+		a.proposals.prune(ctx, now),
+		a.answers.prune(ctx, now),
 	)
 }
 
-// outlive returns a context for what has to be written down though the one who asked may have gone. It ends soon: without a leader nothing is written.
-func outlive(ctx context.Context) (context.Context, context.CancelFunc) {
+// Findings evaluates all rules and returns their findings, most severe first.
+// Evaluation is throttled and can be slow on a busy cluster, so a result is cached
+// for nine times as long as it took.
+//
+// If a rule fails, Findings returns its error along with the other rules' findings.
+func (a *Advisor) Findings(ctx context.Context) (found []Finding, err error) {
+	return a.analyzer.findings(ctx)
+}
+
+// Analyze reports the status, failures and findings of a run, task, schedule or queue.
+//
+// It returns [scheduler.ErrInvalid] for an empty subject and
+// [scheduler.ErrNotFound] for an unknown one.
+func (a *Advisor) Analyze(ctx context.Context, s Subject) (r Report, err error) {
+	return a.reports.build(ctx, s)
+}
+
+// Forecast predicts the hourly load in [from, to), excluding paused schedules.
+//
+// It returns [scheduler.ErrInvalid] if the range is empty, in the past or longer
+// than two weeks, and the errors of [scheduler.Scheduler.Forecast].
+func (a *Advisor) Forecast(ctx context.Context, from, to time.Time) ([]Load, error) {
+	return a.analyzer.forecast(ctx, from, to)
+}
+
+// Propose dry-runs a change and stores it for review.
+//
+// For an existing schedule, only execution options and the cron minute may change,
+// and an explicitly set number may at most be doubled or halved. A new schedule
+// starts paused. A change is rejected if last week it would have skipped more ticks
+// or terminated successful runs.
+//
+// Propose returns [scheduler.ErrInvalid], [scheduler.ErrNotFound],
+// [scheduler.ErrConflict] if the schedule is not at the draft's version, or
+// [scheduler.ErrOverloaded] if 100 proposals are open.
+func (a *Advisor) Propose(ctx context.Context, d Draft) (p Proposal, err error) {
+	return a.planner.propose(ctx, d)
+}
+
+// Proposal returns the proposal with the given ID, or [scheduler.ErrNotFound].
+func (a *Advisor) Proposal(ctx context.Context, id string) (Proposal, error) {
+	return a.proposals.get(ctx, id)
+}
+
+// Proposals yields the proposals in any of the given states, or all if none is
+// given, newest first.
+func (a *Advisor) Proposals(ctx context.Context, states ...State) iter.Seq2[Proposal, error] {
+	return a.proposals.list(ctx, states...)
+}
+
+// Approve applies an open proposal. digest must be that of the proposal as
+// reviewed. by names the approver, who cannot be the author.
+//
+// [Advisor.Run] then monitors the change for at least a day and reverts it if
+// failures increase.
+//
+// Approve returns [ErrDigest], [ErrStale] if the schedule's version has changed,
+// [scheduler.ErrConflict] if the proposal is not open or the schedule has another
+// monitored change or a canary, [scheduler.ErrInvalid], [scheduler.ErrNotFound], or
+// the error from applying the change.
+func (a *Advisor) Approve(ctx context.Context, id, digest, by string) (Proposal, error) {
+	return a.reviewer.approve(ctx, id, digest, by, false)
+}
+
+// Try approves a change to run options, such as a timeout, as a canary. Every
+// second tick uses it until 20 such runs finish. If too many fail, the scheduler
+// discards it, even if no advisor is running. Otherwise it is promoted and
+// monitored as after [Advisor.Approve].
+//
+// Try returns the errors of Approve, and [scheduler.ErrInvalid] if
+// [Proposal.MayTry] is false.
+func (a *Advisor) Try(ctx context.Context, id, digest, by string) (Proposal, error) {
+	return a.reviewer.approve(ctx, id, digest, by, true)
+}
+
+// Reject closes an open proposal. Rules do not repeat it for 30 days. It returns
+// the same errors as [Advisor.Approve].
+func (a *Advisor) Reject(ctx context.Context, id, by, why string) (Proposal, error) {
+	return a.reviewer.reject(ctx, id, by, why)
+}
+
+// Revert undoes an applied change.
+//
+// It returns [ErrStale] if the schedule has changed again, [scheduler.ErrConflict]
+// if the proposal was not applied or is already reverted, or [scheduler.ErrNotFound].
+func (a *Advisor) Revert(ctx context.Context, id, by string) (Proposal, error) {
+	return a.reviewer.revert(ctx, id, by)
+}
+
+// Ask answers a question with the model, yielding its tool calls and then the
+// answer. If the model fails, the answer falls back to rule findings, except for
+// callers restricted to a tenant, since findings cover all tenants.
+//
+// An error is yielded in place of the first step: [ErrNoModel], [ErrBudget],
+// [scheduler.ErrNotFound], [scheduler.ErrInvalid] if Text or By is missing or the
+// run has not failed, or an error from reserving the token budget.
+func (a *Advisor) Ask(ctx context.Context, q Question) iter.Seq2[Step, error] {
+	return a.assistant.ask(ctx, q)
+}
+
+// Tools returns the tools that a caller may use.
+func (a *Advisor) Tools(c Caller) []Tool { return toolsFor(c) }
+
+// Call invokes a tool and returns its redacted result. Error messages are suitable
+// for the calling model. A panic is returned as an error, so untrusted input cannot
+// crash the application.
+//
+// Call returns [scheduler.ErrNotFound] if the tool is unavailable to the caller,
+// [scheduler.ErrInvalid] for invalid input, or the tool's own error.
+func (a *Advisor) Call(ctx context.Context, c Caller, name string, input json.RawMessage) (result json.RawMessage, err error) {
+	return a.tools.call(ctx, c, name, input)
+}
+
+// Handler serves the advisor's JSON API, which the console uses. who identifies the
+// caller; if it returns an error, the response is 403.
+//
+//	GET  findings
+//	GET  forecast?days=7
+//	GET  analyze?task=…  (or schedule, queue, run)
+//	GET  proposals?state=open, proposals/{id}
+//	POST proposals/{id}/approve {"digest"}, …/try {"digest"}, …/reject {"why"}, …/revert
+//	POST ask {"text", "before"} or {"run"}
+//
+// ask streams steps as server-sent events, and ask?right=read prevents the model
+// from proposing changes. Deciding a proposal requires [Decide]. Cross-origin
+// writes and unknown parameters or fields are rejected.
+func (a *Advisor) Handler(who func(r *http.Request) (Caller, error)) http.Handler {
+	return a.api.handler(who)
+}
+
+// detach returns a context for a write that must survive the caller's cancellation.
+// Its timeout prevents blocking while there is no leader.
+func detach(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
 }
 
-// schedule returns a schedule as it is. Errors: [scheduler.ErrNotFound].
-func (a *Advisor) schedule(ctx context.Context, id string) (scheduler.Schedule, error) {
-	for sc, err := range a.s.Schedules(ctx, id) {
+func findSchedule(ctx context.Context, sched *scheduler.Scheduler, id string) (scheduler.Schedule, error) {
+	for sc, err := range sched.Schedules(ctx, id) {
 		return sc, err
 	}
 	return scheduler.Schedule{}, fmt.Errorf("schedule %q: %w", id, scheduler.ErrNotFound)

@@ -10,8 +10,8 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/archtest"
 )
 
-// The import table is that of the whole repository, whose own test does not see this module.
-func TestTree_imports_follow_the_table(t *testing.T) {
+// The root module's architecture test does not cover this module.
+func TestImports_FollowArchitectureRules(t *testing.T) {
 	t.Parallel()
 	cmd := exec.CommandContext(t.Context(), "go", "list", "-e", "-json=ImportPath,Imports,Error", "./...")
 	out, err := cmd.Output()
@@ -29,11 +29,11 @@ func TestTree_imports_follow_the_table(t *testing.T) {
 	if err != nil || len(pkgs) < 4 {
 		t.Fatalf("%d packages, %v", len(pkgs), err)
 	}
-	for _, faults := range [][]archtest.Fault{
+	for _, errs := range [][]archtest.Fault{
 		archtest.CheckArrows(archtest.Escapement, pkgs), archtest.CheckHomes(archtest.Escapement, pkgs),
 		archtest.CheckPure(archtest.Escapement, fset, sources),
 	} {
-		for _, f := range faults {
+		for _, f := range errs {
 			t.Error(f)
 		}
 	}

@@ -8,70 +8,68 @@ import (
 	"github.com/escapement-go/scheduler/ai/stat"
 )
 
-// Slow is for a test: a scheduler in virtual time has one worker.
-var Slow = slow
+// SlowWorkers is tested directly because a test scheduler has only one worker.
+var SlowWorkers = slowWorkers
 
-// Recall has an advisor look at an hour of each of the last days, and returns how many hours it has in its memory then.
-func Recall(ctx context.Context, a *Advisor, days int) (hours int, err error) {
+// CachedHours reads one hourly rollup per day and returns the cache size.
+func CachedHours(ctx context.Context, a *Advisor, days int) (hours int, err error) {
 	for d := range days {
-		if _, err := a.hours.at(ctx, time.Now().AddDate(0, 0, -d)); err != nil {
+		if _, err := a.history.hours.get(ctx, time.Now().AddDate(0, 0, -d)); err != nil {
 			return 0, err
 		}
 	}
-	a.hours.mu.Lock()
-	defer a.hours.mu.Unlock()
-	return len(a.hours.known), nil
+	a.history.hours.mu.Lock()
+	defer a.history.hours.mu.Unlock()
+	return len(a.history.hours.cache), nil
 }
 
-// Remembered is what an advisor has in its memory of a cluster with so many tasks, once it has run for two months.
-func Remembered(tasks int) (hours []hour, days []day) {
+// FullRollups returns the rollups for the whole retention period.
+func FullRollups(tasks int) (hours []hourRollup, days []dayRollup) {
 	name := func(i int) string { return fmt.Sprintf("a-task-with-a-name-%06d", i) }
-	for range hoursKept / time.Hour {
-		h := make(hour)
+	for range hourRetention / time.Hour {
+		h := make(hourRollup)
 		for i := range tasks {
-			h[name(i)] = windows{1000, 1000, int64(i), 1000}
+			h[name(i)] = durationWindows{1000, 1000, int64(i), 1000}
 		}
-		hours = append(hours, busiest(h, func(w windows) int64 { return w[2] }))
+		hours = append(hours, busiest(h, func(w durationWindows) int64 { return w[2] }))
 	}
-	for range daysKept / (24 * time.Hour) {
-		d := day{Tasks: make(map[string]figures)}
+	for range dayRetention / (24 * time.Hour) {
+		d := dayRollup{Tasks: make(map[string]taskStats)}
 		for i := range tasks {
-			d.Tasks[name(i)] = figures{Runs: i, Median: time.Second, Long: time.Second, Longest: time.Second}
+			d.Tasks[name(i)] = taskStats{Runs: i, Median: time.Second, P995: time.Second, Longest: time.Second}
 		}
-		d.Tasks = busiest(d.Tasks, func(f figures) int { return f.Runs })
+		d.Tasks = busiest(d.Tasks, func(f taskStats) int { return f.Runs })
 		days = append(days, d)
 	}
 	return hours, days
 }
 
-// StandsAgainst reports whether a proposal keeps a rule from making another one.
-func StandsAgainst(p Proposal, d Draft, now time.Time) bool { return p.standsAgainst(&d, now) }
+func Suppresses(p Proposal, d Draft, now time.Time) bool { return p.suppresses(&d, now) }
 
-// LookAtChanges has an advisor look at what was changed, as the leader's does every ten minutes.
-func LookAtChanges(ctx context.Context, a *Advisor) error { return a.watch(ctx, time.Now()) }
+func CheckChanges(ctx context.Context, a *Advisor) error { return a.monitor.checkAll(ctx, time.Now()) }
 
-// Tidy has an advisor close what nobody has decided, as the leader's does every ten minutes.
-func Tidy(ctx context.Context, a *Advisor) error { return a.tidy(a.calmly(ctx), time.Now()) }
+func PruneProposals(ctx context.Context, a *Advisor) error {
+	return a.proposals.prune(throttle(ctx, a.budget), time.Now())
+}
 
-// Others is how the runs of other queues did since a time, as a watch of this queue sees them.
-func Others(ctx context.Context, a *Advisor, queue string, since time.Time) (stat.Share, error) {
-	h, err := a.health(ctx, &Proposal{Queue: queue}, since, time.Now())
+// ControlGroup returns the failure rate of runs outside a queue.
+func ControlGroup(ctx context.Context, a *Advisor, queue string, since time.Time) (stat.Share, error) {
+	h, err := a.monitor.health(ctx, &Proposal{Queue: queue}, since, time.Now())
 	return h.Others, err
 }
 
-// Growing is what a rule says about a task that had so many failed runs in each of the last days.
-func Growing(ctx context.Context, failed []int) ([]Finding, error) {
-	s := new(scene)
+// CheckGrowth runs the growth rule on daily failure counts.
+func CheckGrowth(ctx context.Context, failed []int) ([]Finding, error) {
+	s := new(ruleInput)
 	for _, n := range failed {
-		s.days = append(s.days, day{Tasks: map[string]figures{"report": {Runs: 1000, Failed: n, Median: time.Second}}})
+		s.days = append(s.days, dayRollup{Tasks: map[string]taskStats{"report": {Runs: 1000, Failed: n, Median: time.Second}}})
 	}
-	return new(Advisor).growing(ctx, s)
+	return new(analyzer).checkGrowth(ctx, s)
 }
 
-// Calmly returns a context with which an advisor works.
-func Calmly(ctx context.Context, a *Advisor) context.Context { return a.calmly(ctx) }
+func Throttle(ctx context.Context, a *Advisor) context.Context { return throttle(ctx, a.budget) }
 
-// RestWhereverItMay has an advisor call a function of the test wherever it might rest.
-func RestWhereverItMay(a *Advisor, rest func()) {
-	a.budget.TestHook = rest
+// SetPauseHook calls hook wherever the CPU budget could pause.
+func SetPauseHook(a *Advisor, hook func()) {
+	a.budget.TestHook = hook
 }

@@ -12,52 +12,53 @@ import (
 	"github.com/escapement-go/scheduler/ai/stat"
 )
 
-// Failures are what runs have failed by, and what those runs share.
+// Failures groups failed runs by error and lists the traits correlated with failure.
 type Failures struct {
-	Runs   int       `json:"runs"` // that were looked at: the newest 2,000
+	Runs   int       `json:"runs"` // sample size: up to the newest 2,000
 	Failed int       `json:"failed"`
-	Groups []Failure `json:"groups,omitempty"` // the largest first
-	Shared []Shared  `json:"shared,omitempty"` // the surest first
+	Groups []Failure `json:"groups,omitempty"` // largest first
+	Shared []Shared  `json:"shared,omitempty"` // most significant first
 }
 
-// A Failure is what several runs have failed by.
+// A Failure is a group of runs with similar errors.
 type Failure struct {
-	Text      string          `json:"text"` // of their errors, with … where they differ
+	Text      string          `json:"text"` // error template, with … where messages differ
 	Runs      int             `json:"runs"`
 	First     time.Time       `json:"first"`
 	Last      time.Time       `json:"last"`
-	Example   scheduler.RunID `json:"example"`            // the newest
-	Retried   int             `json:"retried,omitzero"`   // runs that were tried again and have ended
-	Recovered int             `json:"recovered,omitzero"` // of these, how many have succeeded then
+	Example   scheduler.RunID `json:"example"`            // the newest run
+	Retried   int             `json:"retried,omitzero"`   // finished runs that were retried
+	Recovered int             `json:"recovered,omitzero"` // retried runs that succeeded
 }
 
-// Shared is something that runs have in common which fail more often than others.
+// Shared is a trait of runs that fail more often than others.
 type Shared struct {
 	What      string `json:"what"`      // such as "worker b"
-	Failed    string `json:"failed"`    // the share of these runs that has failed
-	Elsewhere string `json:"elsewhere"` // the share of the others
+	Failed    string `json:"failed"`    // failure rate with the trait
+	Elsewhere string `json:"elsewhere"` // failure rate without it
 }
 
-// maxLooked is how many runs are looked at to explain failures.
-const maxLooked = 2000
+// maxSampledRuns limits how many runs an analysis scans.
+const maxSampledRuns = 2000
 
-// failures sorts what the runs that match have failed by. A run counts if an attempt of it has failed, whatever came after.
-func (a *Advisor) failures(ctx context.Context, chosen scheduler.RunFilter) (f Failures, err error) {
+// analyzeFailures groups the matching runs that had a failed attempt, even if they
+// later succeeded.
+func (a *analyzer) analyzeFailures(ctx context.Context, filter scheduler.RunFilter) (f Failures, err error) {
 	var kinds stat.Groups
 	var cases []stat.Case
 	groups := make(map[int]*Failure)
-	chosen.Limit = maxLooked
-	around, err := a.around(ctx)
+	filter.Limit = maxSampledRuns
+	extractor, err := newTraitExtractor(ctx, a.sched)
 	if err != nil {
 		return f, err
 	}
 
-	for r, err := range a.runsOf(ctx, chosen) {
+	for r, err := range scanRuns(ctx, a.sched, filter) {
 		if err != nil {
 			return f, fmt.Errorf("ai: failures: %w", err)
 		}
-		text := failedBy(&r)
-		cases = append(cases, stat.Case{Failed: text != "", Traits: around.traits(ctx, &r)})
+		text := lastError(&r)
+		cases = append(cases, stat.Case{Failed: text != "", Traits: extractor.traits(ctx, &r)})
 		f.Runs++
 		if text == "" {
 			continue
@@ -75,20 +76,20 @@ func (a *Advisor) failures(ctx context.Context, chosen scheduler.RunFilter) (f F
 
 	for kind, g := range groups {
 		if g.Text = "other errors"; kind >= 0 {
-			g.Text = a.clean(kinds.Text(kind))
+			g.Text = a.redact.clean(kinds.Text(kind))
 		}
 		f.Groups = append(f.Groups, *g)
 	}
 	slices.SortFunc(f.Groups, func(x, y Failure) int { return cmp.Or(cmp.Compare(y.Runs, x.Runs), x.Example.Compare(y.Example)) })
 	for _, c := range stat.Causes(cases) {
-		f.Shared = append(f.Shared, Shared{a.clean(c.Trait), percent(c.Failed, c.Of), fmt.Sprintf("%.2g %%", 100*c.Elsewhere)})
+		f.Shared = append(f.Shared, Shared{a.redact.clean(c.Trait), formatPercent(c.Failed, c.Of), fmt.Sprintf("%.2g %%", 100*c.Elsewhere)})
 	}
 	return f, nil
 }
 
 func (g *Failure) add(r *scheduler.Run) {
 	g.Runs++
-	g.First = r.ID.Time() // the newest come first
+	g.First = r.ID.Time() // runs arrive newest first
 	if r.State == scheduler.Succeeded || r.State == scheduler.Failed && r.Failures > 1 {
 		g.Retried++
 	}
@@ -97,8 +98,8 @@ func (g *Failure) add(r *scheduler.Run) {
 	}
 }
 
-// failedBy returns the last error of a run, "" if no attempt of it has failed.
-func failedBy(r *scheduler.Run) string {
+// lastError returns a run's last error, or "" if no attempt failed.
+func lastError(r *scheduler.Run) string {
 	if r.State != scheduler.Failed && r.Failures+r.Crashes == 0 {
 		return ""
 	}
@@ -106,28 +107,28 @@ func failedBy(r *scheduler.Run) string {
 	for _, at := range r.Attempts {
 		text = cmp.Or(at.Error, text)
 	}
-	return cmp.Or(text, "no error was written down")
+	return cmp.Or(text, "no error recorded")
 }
 
-// surroundings are what was around runs when they executed.
-type surroundings struct {
-	a         *Advisor
+// A traitExtractor derives the attributes of runs that may correlate with failure.
+type traitExtractor struct {
+	sched     *scheduler.Scheduler
 	workers   map[string]scheduler.Worker
-	schedules map[string]scheduler.Schedule // those of the runs so far
+	schedules map[string]scheduler.Schedule // loaded on demand
 }
 
-// around returns the surroundings of runs. Workers that have gone are not known any more.
-func (a *Advisor) around(ctx context.Context) (surroundings, error) {
-	s := surroundings{a, make(map[string]scheduler.Worker), make(map[string]scheduler.Schedule)}
-	workers, err := a.s.Workers(ctx)
+// newTraitExtractor loads the connected workers. Former workers are unknown.
+func newTraitExtractor(ctx context.Context, sched *scheduler.Scheduler) (traitExtractor, error) {
+	s := traitExtractor{sched, make(map[string]scheduler.Worker), make(map[string]scheduler.Schedule)}
+	workers, err := sched.Workers(ctx)
 	for _, w := range workers {
 		s.workers[w.Node] = w
 	}
 	return s, err
 }
 
-// traits are what a run may share with others that fail. The number of its attempt is none: who has failed has had more of them.
-func (s *surroundings) traits(ctx context.Context, r *scheduler.Run) []string {
+// traits omits the attempt number, which is an effect of failure rather than a cause.
+func (s *traitExtractor) traits(ctx context.Context, r *scheduler.Run) []string {
 	const young = 10 * time.Minute
 	list := []string{"queue " + r.Queue, fmt.Sprintf("the hour from %02d:00 UTC", r.ID.Time().UTC().Hour())}
 	if w, known := s.workers[r.Worker]; known {
@@ -135,13 +136,13 @@ func (s *surroundings) traits(ctx context.Context, r *scheduler.Run) []string {
 			list = append(list, "release "+w.App)
 		}
 		if !r.Started.IsZero() && r.Started.Sub(w.Since) < young {
-			list = append(list, "a worker that had begun less than ten minutes before")
+			list = append(list, "a worker started less than ten minutes earlier")
 		}
 	}
 
 	sc, known := s.schedules[r.Schedule]
 	if !known && r.Schedule != "" {
-		sc, _ = s.a.schedule(ctx, r.Schedule) // one that is gone has no version
+		sc, _ = findSchedule(ctx, s.sched, r.Schedule) // a deleted schedule has version 0
 		s.schedules[r.Schedule] = sc
 	}
 	if sc.Version > 1 && !r.Created.Before(sc.Changed) {
@@ -159,32 +160,31 @@ func (s *surroundings) traits(ctx context.Context, r *scheduler.Run) []string {
 	return list
 }
 
-// useless reports whether retries of a failure have never helped.
-func (g *Failure) useless() bool { return g.Retried >= 30 && g.Recovered == 0 }
+func (g *Failure) retriesNeverHelp() bool { return g.Retried >= 30 && g.Recovered == 0 }
 
-// words says the most important in one or two sentences, after what has been said.
-func (f *Failures) words() string {
+// summary returns text to append to an unterminated sentence.
+func (f *Failures) summary() string {
 	if len(f.Groups) == 0 {
 		return ""
 	}
 	worst := f.Groups[0]
-	text := fmt.Sprintf(". Most by: %s", worst.Text)
+	text := fmt.Sprintf(". Most common error: %s", worst.Text)
 	if len(f.Shared) > 0 {
 		var shared []string
 		for _, s := range f.Shared {
 			shared = append(shared, s.What)
 		}
-		text += fmt.Sprintf(". They share %s, where %s fail, and elsewhere %s", strings.Join(shared, " and "), f.Shared[0].Failed, f.Shared[0].Elsewhere)
+		text += fmt.Sprintf(". Failures correlate with %s: %s fail, compared with %s elsewhere", strings.Join(shared, " and "), f.Shared[0].Failed, f.Shared[0].Elsewhere)
 	}
-	if worst.useless() {
-		text += fmt.Sprintf(". %d retries of it have not helped once: let the handler return scheduler.Permanent(err)", worst.Retried)
+	if worst.retriesNeverHelp() {
+		text += fmt.Sprintf(". None of %d retried runs recovered; return scheduler.Permanent(err) for this error", worst.Retried)
 	}
 	return text
 }
 
 func (f *Failures) facts() (facts []Fact) {
 	for _, g := range f.Groups[:min(len(f.Groups), 5)] {
-		facts = append(facts, Fact{g.Text, fmt.Sprintf("%s, the last at %s", runs(g.Runs), g.Last.UTC().Format(time.DateTime))})
+		facts = append(facts, Fact{g.Text, fmt.Sprintf("%s, most recently at %s", formatRuns(g.Runs), g.Last.UTC().Format(time.DateTime))})
 	}
 	return facts
 }

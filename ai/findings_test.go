@@ -13,19 +13,19 @@ import (
 	"github.com/escapement-go/scheduler/schedulertest"
 )
 
-// An application lives for eight days with an advisor. Then its troubles begin, and the advisor finds each of them.
-func TestFindings_of_an_application_that_has_lived_for_a_while(t *testing.T) {
-	live(t, ai.Config{Every: time.Hour}, func(t *testing.T, w *world, s *schedulertest.Scheduler, a *ai.Advisor) {
-		stop := run(t, a)
+// Three problems start after eight healthy days.
+func TestFindings_DetectSlowdownFailuresAndSkips(t *testing.T) {
+	withAdvisor(t, ai.Config{Every: time.Hour}, func(t *testing.T, w *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
+		stop := startAdvisor(t, a)
 		defer func() { stop() }()
-		pausePoll(t, s) // it runs often, and a day and a half of it is enough
+		pausePoll(t, s) // 36 hours of polls are enough
 		s.Advance(156 * time.Hour)
 		if err := s.ResumeSchedule(t.Context(), "poll"); err != nil {
 			t.Fatal(err)
 		}
 		s.Advance(36 * time.Hour)
 		if found, err := a.Findings(t.Context()); err != nil || len(found) > 0 {
-			t.Errorf("while all is well: %+v, %v", found, err)
+			t.Errorf("healthy: got %+v, %v, want no findings", found, err)
 		}
 
 		if err := s.DefineSchedule(t.Context(), "report", 0, []byte(`{"attempts": 3}`)); err != nil {
@@ -38,24 +38,24 @@ func TestFindings_of_an_application_that_has_lived_for_a_while(t *testing.T) {
 
 		f := finding(t, a, "slower", "report")
 		if !strings.Contains(f.Text, "2.5 times") {
-			t.Errorf("runs take 5 s and not 2 s: %s", f.Text)
+			t.Errorf("finding = %s, want a slowdown of 2.5 times", f.Text)
 		}
-		for _, want := range []ai.Fact{{Name: "since about", Value: "2000-01-09 00:00 UTC"}, {Name: "changed then", Value: "schedule report, at 00:00 UTC"}} {
+		for _, want := range []ai.Fact{{Name: "since about", Value: "2000-01-09 00:00 UTC"}, {Name: "changed around then", Value: "schedule report, at 00:00 UTC"}} {
 			if !slices.Contains(f.Facts, want) {
-				t.Errorf("it has become slower after a change, and the facts are %+v; want %+v", f.Facts, want)
+				t.Errorf("Facts = %+v, want %+v", f.Facts, want)
 			}
 		}
 		if f := finding(t, a, "failing", "pay"); !strings.Contains(f.Text, "connect: connection refused") {
-			t.Errorf("the partner refuses connections: %s", f.Text)
+			t.Errorf("finding = %s, want the connection error", f.Text)
 		}
 
 		f = finding(t, a, "skipped", "poll")
 		if f.Proposal == "" {
-			t.Fatalf("a run hung for an hour, and nothing is proposed: %+v", f)
+			t.Fatalf("no proposal for the hung run: %+v", f)
 		}
 		p := proposal(t, a, f.Proposal)
 		if len(p.Changes) != 1 || p.Changes[0] != (ai.Change{Field: "timeout", From: "default", To: "10s"}) {
-			t.Errorf("it proposes %+v, want a timeout", p.Changes)
+			t.Errorf("Changes = %+v, want a timeout", p.Changes)
 		}
 		if p.Effect.Before == nil || p.Effect.After.Skipped > 1 || p.Effect.Before.Skipped < 20 || p.Effect.After.Ended > 0 {
 			t.Errorf("the last week replayed: %+v, then %+v", p.Effect.Before, p.Effect.After)
@@ -64,7 +64,7 @@ func TestFindings_of_an_application_that_has_lived_for_a_while(t *testing.T) {
 }
 
 func TestAnalyze(t *testing.T) {
-	live(t, ai.Config{}, func(t *testing.T, w *world, s *schedulertest.Scheduler, a *ai.Advisor) {
+	withAdvisor(t, ai.Config{}, func(t *testing.T, w *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
 		w.refused.Store(true)
 		s.Advance(6 * time.Hour)
 		var failed scheduler.RunID
@@ -75,12 +75,12 @@ func TestAnalyze(t *testing.T) {
 			failed = r.ID
 		}
 		for want, about := range map[string]ai.Subject{
-			"have failed alike":      {Run: failed},
-			"connection refused":     {Task: "pay"},
-			"its next tick is at":    {Schedule: "poll"},
-			"0 wait and":             {Queue: scheduler.DefaultQueue},
-			"had a failed attempt":   {Schedule: "pay"},
-			"Task report had 72 run": {Task: "report"},
+			"failed with the same cause": {Run: failed},
+			"connection refused":         {Task: "pay"},
+			"its next tick is at":        {Schedule: "poll"},
+			"0 waiting and":              {Queue: scheduler.DefaultQueue},
+			"had a failed attempt":       {Schedule: "pay"},
+			"Task report had 72 run":     {Task: "report"},
 		} {
 			if r, err := a.Analyze(t.Context(), about); err != nil || !strings.Contains(r.Text, want) {
 				t.Errorf("about %+v: %q, %v; want %q", about, r.Text, err, want)
@@ -100,11 +100,11 @@ func TestAnalyze(t *testing.T) {
 }
 
 func TestForecast(t *testing.T) {
-	live(t, ai.Config{}, func(t *testing.T, _ *world, s *schedulertest.Scheduler, a *ai.Advisor) {
+	withAdvisor(t, ai.Config{}, func(t *testing.T, _ *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
 		s.Advance(30 * time.Minute)
 		loads, err := a.Forecast(t.Context(), time.Now(), time.Now().Add(5*time.Hour))
 		if err != nil || len(loads) != 6 {
-			t.Fatalf("six hours have begun or will: %+v, %v", loads, err)
+			t.Fatalf("Forecast = %+v, %v, want six hours", loads, err)
 		}
 		if l := loads[1]; l.Ticks != 54 || l.Runs != 54 || l.Slots == 0 {
 			t.Errorf("an hour has %+v, want 12 reports, 12 payments and 30 polls", l)
@@ -117,23 +117,22 @@ func TestForecast(t *testing.T) {
 	})
 }
 
-// A function of the application panics in one rule. The others look as ever, and the rule does not try again before the next day.
-func TestFindings_outlive_a_panic(t *testing.T) {
+func TestFindings_DisablePanickingRuleForADay(t *testing.T) {
 	panics := 0
 	broken := scheduler.NewJob[int]("broken", scheduler.Retry(scheduler.Backoff{Attempts: 1}))
-	live(t, ai.Config{Redact: func(string) string { panics++; panic("a fault of the application") }},
-		func(t *testing.T, _ *world, s *schedulertest.Scheduler, a *ai.Advisor) {
+	withAdvisor(t, ai.Config{Redact: func(string) string { panics++; panic("application bug") }},
+		func(t *testing.T, _ *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
 			s.Advance(3 * time.Hour)
 			for range 2 {
 				finding(t, a, "star-minute", "odder")
 			}
 			if panics != 1 {
-				t.Errorf("it has panicked %d times, want once", panics)
+				t.Errorf("panics = %d, want 1", panics)
 			}
 			s.Advance(25 * time.Hour)
 			finding(t, a, "star-minute", "odder")
 			if panics != 2 {
-				t.Errorf("after a day it has panicked %d times, want twice", panics)
+				t.Errorf("panics after a day = %d, want 2", panics)
 			}
 		},
 		scheduler.WithFunc(broken, func(context.Context, int) error { return errors.New("broken") }),

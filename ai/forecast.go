@@ -10,44 +10,41 @@ import (
 	"github.com/escapement-go/scheduler/ai/stat"
 )
 
-// A Load is what an hour to come will bring.
+// A Load is the forecast for one hour.
 type Load struct {
 	Time  time.Time `json:"time"`
-	Ticks int       `json:"ticks"` // of schedules: they are known
+	Ticks int       `json:"ticks"` // exact number of schedule ticks
 
-	// Runs are the ticks and the runs that nobody has scheduled, probably; Low and High hold nine times out of ten. Without four weeks
-	// of history there are only the ticks.
+	// Runs estimates ticks plus ad hoc runs, and Low and High give its 90%
+	// interval. With less than four weeks of history, only ticks are counted.
 	Runs float64 `json:"runs"`
 	Low  float64 `json:"low"`
 	High float64 `json:"high"`
 
-	Busy  float64 `json:"busy"`  // how many runs execute at a time, on average over the hour
-	Slots int     `json:"slots"` // how many can
+	Busy  float64 `json:"busy"`  // average concurrency
+	Slots int     `json:"slots"` // available concurrency
 }
 
-// Forecast foretells the hours in [from, to), two weeks at most. Paused schedules have no ticks.
-//
-// Errors: [scheduler.ErrInvalid] for a window in the past, empty or longer; those of [scheduler.Scheduler.Forecast].
-func (a *Advisor) Forecast(ctx context.Context, from, to time.Time) ([]Load, error) {
-	ctx = a.calmly(ctx)
-	s := &scene{now: time.Now()}
+func (a *analyzer) forecast(ctx context.Context, from, to time.Time) ([]Load, error) {
+	ctx = throttle(ctx, a.budget)
+	s := &ruleInput{now: time.Now()}
 	if !from.Before(to) || to.Sub(from) > 14*24*time.Hour || from.Before(s.now.Truncate(time.Hour)) {
-		return nil, fmt.Errorf("ai: forecast from %v to %v: want a window of two weeks at most, in the future: %w", from, to, scheduler.ErrInvalid)
+		return nil, fmt.Errorf("ai: forecast from %v to %v: range must be in the future and at most two weeks: %w", from, to, scheduler.ErrInvalid)
 	}
 	from = from.Truncate(time.Hour)
 	var err error
-	if s.days, err = a.lastDays(ctx, s.now, int(daysKept/(24*time.Hour))); err != nil {
+	if s.days, err = a.history.lastDays(ctx, s.now, int(dayRetention/(24*time.Hour))); err != nil {
 		return nil, err
 	}
-	return a.forecast(ctx, s, from, to)
+	return a.predictLoad(ctx, s, from, to)
 }
 
-func (a *Advisor) forecast(ctx context.Context, s *scene, from, to time.Time) ([]Load, error) {
-	minutes, err := a.s.Forecast(ctx, from, to)
-	if err != nil && !errors.Is(err, scheduler.ErrTriggerUnavailable) { // then all other schedules are in it
+func (a *analyzer) predictLoad(ctx context.Context, s *ruleInput, from, to time.Time) ([]Load, error) {
+	minutes, err := a.sched.Forecast(ctx, from, to)
+	if err != nil && !errors.Is(err, scheduler.ErrTriggerUnavailable) { // the other schedules were still counted
 		return nil, fmt.Errorf("ai: forecast: %w", err)
 	}
-	slots, err := a.slots(ctx)
+	slots, err := totalSlots(ctx, a.sched)
 	if err != nil {
 		return nil, fmt.Errorf("ai: forecast: %w", err)
 	}
@@ -62,11 +59,11 @@ func (a *Advisor) forecast(ctx context.Context, s *scene, from, to time.Time) ([
 		}
 	}
 
-	// The hour that has begun is not over, so it is foretold too.
-	past, last := freeRuns(s)
+	// The current hour is incomplete, so it is predicted too.
+	past, last := adHocRuns(s)
 	ahead := int(from.Sub(last) / time.Hour)
 	free := stat.Expect(past, ahead+len(loads))
-	usual := s.days[max(len(s.days)-2, 0)].Mean // of yesterday
+	baseline := s.days[max(len(s.days)-2, 0)].Mean // yesterday's
 	for i := range loads {
 		l := &loads[i]
 		var e stat.Expectation
@@ -75,16 +72,17 @@ func (a *Advisor) forecast(ctx context.Context, s *scene, from, to time.Time) ([
 		}
 		n := float64(l.Ticks)
 		l.Runs, l.Low, l.High = n+e.Runs, n+e.Low, n+e.High
-		l.Busy = (n*usual[0] + e.Runs*usual[1]) / 3600
+		l.Busy = (n*baseline[0] + e.Runs*baseline[1]) / 3600
 	}
 	return loads, nil
 }
 
-// freeRuns returns the hourly counts of runs that nobody has scheduled, up to the last full hour, and when that has ended.
-func freeRuns(s *scene) (hours []float64, end time.Time) {
+// adHocRuns returns hourly counts of unscheduled runs, and the end of the last
+// complete hour.
+func adHocRuns(s *ruleInput) (hours []float64, end time.Time) {
 	end = s.now.UTC().Truncate(time.Hour)
 	for _, d := range s.days {
-		for _, n := range d.Free {
+		for _, n := range d.AdHoc {
 			hours = append(hours, float64(n))
 		}
 	}

@@ -18,36 +18,37 @@ import (
 
 const maxBody = 256 << 10
 
-// Handler answers the console and other pages with JSON. who says who asks; its error refuses the request.
-//
-//	GET  findings                           what the rules say
-//	GET  forecast?days=7                    the load of the coming days
-//	GET  analyze?task=, schedule=, queue=, run=
-//	GET  proposals?state=open, proposals/{id}
-//	POST proposals/{id}/approve {"digest"}, …/try {"digest"}, …/reject {"why"}, …/revert
-//	POST ask {"text", "before"} or {"run"}  the steps to an answer, as server-sent events; with ask?right=read, the model proposes nothing
-//
-// Only who has the right [Decide] decides about proposals. Requests that a page of another origin has a browser send are refused.
-func (a *Advisor) Handler(who func(r *http.Request) (Caller, error)) http.Handler {
+// httpAPI implements the routes of [Advisor.Handler].
+type httpAPI struct {
+	cfg       *Config
+	redact    *redactor
+	proposals *proposalStore
+	analyzer  *analyzer
+	reports   *reportBuilder
+	reviewer  *reviewer
+	assistant *assistant
+}
+
+func (h *httpAPI) handler(who func(r *http.Request) (Caller, error)) http.Handler {
 	mux := http.NewServeMux()
 	route := func(pattern string, right Right, serve endpoint) {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
-			c, err := caller(r, who, right)
+			c, err := authorize(r, who, right)
 			var out any
 			if err == nil {
 				out, err = serve(r, c)
 			}
-			a.reply(w, out, err)
+			h.reply(w, out, err)
 		})
 	}
 
-	route("GET /findings", Read, withInput(a.serveFindings))
-	route("GET /forecast", Read, withInput(a.serveForecast))
-	route("GET /analyze", Read, withInput(a.serveAnalysis))
-	route("GET /proposals", Read, withInput(a.serveProposals))
-	route("GET /proposals/{id}", Read, withInput(a.serveProposal))
-	route("POST /proposals/{id}/{what}", Decide, withInput(a.decide))
-	mux.HandleFunc("POST /ask", func(w http.ResponseWriter, r *http.Request) { a.stream(w, r, who) })
+	route("GET /findings", Read, withInput(h.serveFindings))
+	route("GET /forecast", Read, withInput(h.serveForecast))
+	route("GET /analyze", Read, withInput(h.serveAnalysis))
+	route("GET /proposals", Read, withInput(h.serveProposals))
+	route("GET /proposals/{id}", Read, withInput(h.serveProposal))
+	route("POST /proposals/{id}/{what}", Decide, withInput(h.serveDecision))
+	mux.HandleFunc("POST /ask", func(w http.ResponseWriter, r *http.Request) { h.serveAsk(w, r, who) })
 
 	return http.NewCrossOriginProtection().Handler(mux)
 }
@@ -59,29 +60,29 @@ type endpoint func(*http.Request, Caller) (any, error)
 func withInput[In any](serve func(context.Context, Caller, In) (any, error)) endpoint {
 	return func(r *http.Request, c Caller) (any, error) {
 		var in In
-		if err := read(r, &in); err != nil {
+		if err := bindRequest(r, &in); err != nil {
 			return nil, err
 		}
 		return serve(r.Context(), c, in)
 	}
 }
 
-func (a *Advisor) serveFindings(ctx context.Context, _ Caller, _ struct{}) (any, error) {
-	found, fault, err := a.found(ctx)
-	return page[Finding]{List: append([]Finding{}, found...), Fault: fault}, err
+func (h *httpAPI) serveFindings(ctx context.Context, _ Caller, _ struct{}) (any, error) {
+	found, warning, err := h.analyzer.partialFindings(ctx)
+	return page[Finding]{List: append([]Finding{}, found...), Fault: warning}, err
 }
 
 type forecastQuery struct {
 	Days string `query:"days"`
 }
 
-func (a *Advisor) serveForecast(ctx context.Context, _ Caller, in forecastQuery) (any, error) {
+func (h *httpAPI) serveForecast(ctx context.Context, _ Caller, in forecastQuery) (any, error) {
 	days, err := strconv.ParseInt(cmp.Or(in.Days, "1"), 10, 16) // 16 bits cannot overflow a Duration
 	if err != nil {
 		return nil, fmt.Errorf("days: %w: %w", scheduler.ErrInvalid, err)
 	}
 	now := time.Now()
-	loads, err := a.Forecast(ctx, now, now.Add(time.Duration(days)*24*time.Hour))
+	loads, err := h.analyzer.forecast(ctx, now, now.Add(time.Duration(days)*24*time.Hour))
 	return page[Load]{List: loads}, err
 }
 
@@ -92,23 +93,23 @@ type analysisQuery struct {
 	Queue    string          `query:"queue"`
 }
 
-func (a *Advisor) serveAnalysis(ctx context.Context, _ Caller, in analysisQuery) (any, error) {
+func (h *httpAPI) serveAnalysis(ctx context.Context, _ Caller, in analysisQuery) (any, error) {
 	subject := Subject{Run: in.Run, Task: in.Task, Schedule: in.Schedule, Queue: in.Queue}
 	if !slices.Contains([]Subject{{Run: in.Run}, {Task: in.Task}, {Schedule: in.Schedule}, {Queue: in.Queue}}, subject) {
 		return nil, fmt.Errorf("set only one of run, task, schedule and queue: %w", scheduler.ErrInvalid)
 	}
-	report, err := a.Analyze(ctx, subject)
+	report, err := h.reports.build(ctx, subject)
 	return struct {
 		Report
 		Model bool `json:"model"` // whether a model is configured
-	}{report, a.cfg.Model != nil}, err
+	}{report, h.cfg.Model != nil}, err
 }
 
 type proposalsQuery struct {
 	States []string `query:"state"`
 }
 
-func (a *Advisor) serveProposals(ctx context.Context, _ Caller, in proposalsQuery) (any, error) {
+func (h *httpAPI) serveProposals(ctx context.Context, _ Caller, in proposalsQuery) (any, error) {
 	var states []State
 	for _, name := range in.States {
 		if !slices.Contains([]State{Open, Watched, Kept, Reverted, Rejected, Expired, Stale}, State(name)) {
@@ -121,8 +122,8 @@ func (a *Advisor) serveProposals(ctx context.Context, _ Caller, in proposalsQuer
 		page[Proposal]
 		Model bool `json:"model"` // whether a model is configured
 	}
-	out.List, out.Model = []Proposal{}, a.cfg.Model != nil
-	for p, err := range a.Proposals(ctx, states...) {
+	out.List, out.Model = []Proposal{}, h.cfg.Model != nil
+	for p, err := range h.proposals.list(ctx, states...) {
 		if err != nil {
 			return nil, err
 		}
@@ -138,24 +139,25 @@ type proposalPath struct {
 	ID string `path:"id"`
 }
 
-func (a *Advisor) serveProposal(ctx context.Context, _ Caller, in proposalPath) (any, error) {
-	return a.Proposal(ctx, in.ID)
+func (h *httpAPI) serveProposal(ctx context.Context, _ Caller, in proposalPath) (any, error) {
+	return h.proposals.get(ctx, in.ID)
 }
 
-// caller returns who asks, if that is somebody with the right. Who is bound to a tenant has the tools alone.
-func caller(r *http.Request, who func(r *http.Request) (Caller, error), right Right) (Caller, error) {
+// authorize returns the caller if it has the right. Callers restricted to a tenant
+// may use only the tools.
+func authorize(r *http.Request, who func(r *http.Request) (Caller, error), right Right) (Caller, error) {
 	c, err := who(r)
 	if err == nil && (c.Right < right || c.Tenant != "") {
-		err = errors.New("you have not the right to do this")
+		err = errors.New("caller lacks the required right")
 	}
 	if err != nil {
-		return c, &refusal{err}
+		return c, &forbiddenError{err}
 	}
 	return c, nil
 }
 
-// A refusal is answered with 403.
-type refusal struct{ error }
+// A forbiddenError produces status 403.
+type forbiddenError struct{ error }
 
 type decisionInput struct {
 	proposalPath
@@ -163,31 +165,31 @@ type decisionInput struct {
 	Body     struct{ Digest, Why string } `body:""`
 }
 
-func (a *Advisor) decide(ctx context.Context, c Caller, in decisionInput) (any, error) {
+func (h *httpAPI) serveDecision(ctx context.Context, c Caller, in decisionInput) (any, error) {
 	if in.Body.Why != "" && in.Decision != "reject" {
 		return nil, fmt.Errorf("field why applies only to reject: %w", scheduler.ErrInvalid)
 	}
 	if in.Body.Digest != "" && (in.Decision == "reject" || in.Decision == "revert") { // optional here, but honored
-		if p, err := a.Proposal(ctx, in.ID); err != nil || p.Digest != in.Body.Digest {
+		if p, err := h.proposals.get(ctx, in.ID); err != nil || p.Digest != in.Body.Digest {
 			return nil, cmp.Or(err, ErrDigest)
 		}
 	}
 
 	switch in.Decision {
 	case "approve":
-		return a.Approve(ctx, in.ID, in.Body.Digest, c.Name)
+		return h.reviewer.approve(ctx, in.ID, in.Body.Digest, c.Name, false)
 	case "try":
-		return a.Try(ctx, in.ID, in.Body.Digest, c.Name)
+		return h.reviewer.approve(ctx, in.ID, in.Body.Digest, c.Name, true)
 	case "reject":
-		return a.Reject(ctx, in.ID, c.Name, in.Body.Why)
+		return h.reviewer.reject(ctx, in.ID, c.Name, in.Body.Why)
 	case "revert":
-		return a.Revert(ctx, in.ID, c.Name)
+		return h.reviewer.revert(ctx, in.ID, c.Name)
 	default:
 		return nil, fmt.Errorf("%.40q: want approve, try, reject or revert: %w", in.Decision, scheduler.ErrNotFound)
 	}
 }
 
-func read(r *http.Request, into any) error {
+func bindRequest(r *http.Request, into any) error {
 	if r.Body != nil {
 		r.Body = http.MaxBytesReader(nil, r.Body, maxBody)
 	}
@@ -197,23 +199,23 @@ func read(r *http.Request, into any) error {
 	return nil
 }
 
-// reply writes a result or, as the scheduler's API does, what is wrong.
-func (a *Advisor) reply(w http.ResponseWriter, out any, err error) {
+// reply writes out as JSON, or err as problem details.
+func (h *httpAPI) reply(w http.ResponseWriter, out any, err error) {
 	status := http.StatusOK
 	if err != nil {
 		status = statusOf(err)
 		w.Header().Set("Content-Type", "application/problem+json")
-		out = map[string]any{"title": http.StatusText(status), "status": status, "detail": a.clean(err.Error())}
+		out = map[string]any{"title": http.StatusText(status), "status": status, "detail": h.redact.clean(err.Error())}
 	} else {
 		w.Header().Set("Content-Type", "application/json")
 	}
 	w.Header().Set("Cache-Control", "no-store")
 	w.WriteHeader(status)
-	_ = json.NewEncoder(w).Encode(out) // the client may have gone
+	_ = json.NewEncoder(w).Encode(out) // the client may have disconnected
 }
 
 func statusOf(err error) int {
-	if _, refused := errors.AsType[*refusal](err); refused {
+	if _, refused := errors.AsType[*forbiddenError](err); refused {
 		return http.StatusForbidden
 	}
 	for _, x := range []struct {
@@ -236,8 +238,8 @@ func statusOf(err error) int {
 	return http.StatusServiceUnavailable
 }
 
-// stream answers a question step by step.
-func (a *Advisor) stream(w http.ResponseWriter, r *http.Request, who func(r *http.Request) (Caller, error)) {
+// serveAsk streams the steps of an answer.
+func (h *httpAPI) serveAsk(w http.ResponseWriter, r *http.Request, who func(r *http.Request) (Caller, error)) {
 	var in struct {
 		Right string `query:"right"`
 		Body  struct {
@@ -246,29 +248,29 @@ func (a *Advisor) stream(w http.ResponseWriter, r *http.Request, who func(r *htt
 			Before []Turn
 		} `body:""`
 	}
-	c, err := caller(r, who, Read)
+	c, err := authorize(r, who, Read)
 	if err == nil {
-		err = read(r, &in)
+		err = bindRequest(r, &in)
 	}
 	if err == nil && in.Right != "" && in.Right != "read" {
 		err = fmt.Errorf("parameter right must be read, got %.40q: %w", in.Right, scheduler.ErrInvalid)
 	}
 	if err != nil {
-		a.reply(w, nil, err)
+		h.reply(w, nil, err)
 		return
 	}
 
 	if in.Right == "read" {
 		c.Right = Read
 	}
-	begun := false
-	for step, err := range a.Ask(r.Context(), Question{Text: in.Body.Text, Run: in.Body.Run, By: c.Name, Right: c.Right, Before: in.Body.Before}) {
+	started := false
+	for step, err := range h.assistant.ask(r.Context(), Question{Text: in.Body.Text, Run: in.Body.Run, By: c.Name, Right: c.Right, Before: in.Body.Before}) {
 		if err != nil {
-			a.reply(w, nil, err)
+			h.reply(w, nil, err)
 			return
 		}
-		if !begun {
-			begun = true
+		if !started {
+			started = true
 			w.Header().Set("Content-Type", "text/event-stream")
 			w.Header().Set("Cache-Control", "no-store")
 		}
@@ -277,8 +279,8 @@ func (a *Advisor) stream(w http.ResponseWriter, r *http.Request, who func(r *htt
 			data = []byte(strconv.Quote(err.Error()))
 		}
 		if _, err := fmt.Fprintf(w, "data: %s\n\n", strings.TrimSpace(string(data))); err != nil {
-			return // nobody listens
+			return // the client disconnected
 		}
-		_ = http.NewResponseController(w).Flush() // a writer that cannot is read at the end
+		_ = http.NewResponseController(w).Flush() // without flushing, the steps arrive at the end
 	}
 }

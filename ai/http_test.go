@@ -19,11 +19,11 @@ func TestHandler(t *testing.T) {
 		if slices.ContainsFunc(r.Tools, func(tool ai.Tool) bool { return tool.Name == "propose_change" }) {
 			return ai.Reply{Text: "I could propose something."}, nil
 		}
-		return ai.Reply{Text: "All is well."}, nil
+		return ai.Reply{Text: "No problems found."}, nil
 	})
-	live(t, ai.Config{Model: model}, func(t *testing.T, _ *world, s *schedulertest.Scheduler, a *ai.Advisor) {
+	withAdvisor(t, ai.Config{Model: model}, func(t *testing.T, _ *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
 		h := a.Handler(func(r *http.Request) (ai.Caller, error) {
-			rights := map[string]ai.Right{"bob": ai.Decide, "guest": ai.Read}
+			rights := map[string]ai.Right{"bob": ai.Decide, "viewer": ai.Read}
 			name := r.Header.Get("User")
 			right, known := rights[name]
 			if !known {
@@ -58,25 +58,25 @@ func TestHandler(t *testing.T) {
 			status                   int
 			want                     string
 		}{
-			{"guest", "GET", "/findings", "", 200, `"list"`},
-			{"guest", "GET", "/forecast?days=1", "", 200, `"ticks":54`},
-			{"guest", "GET", "/forecast?days=x", "", 400, "days"},
-			{"guest", "GET", "/analyze?schedule=poll", "", 200, "next tick"},
-			{"guest", "GET", "/proposals?state=open", "", 200, p.ID},
-			{"guest", "GET", "/proposals/" + p.ID, "", 200, `"to":"45s"`},
-			{"guest", "GET", "/proposals/p-00000", "", 404, ""},
-			{"guest", "GET", "/analyze?schedule=poll&queue=default", "", 400, "only one"},
+			{"viewer", "GET", "/findings", "", 200, `"list"`},
+			{"viewer", "GET", "/forecast?days=1", "", 200, `"ticks":54`},
+			{"viewer", "GET", "/forecast?days=x", "", 400, "days"},
+			{"viewer", "GET", "/analyze?schedule=poll", "", 200, "next tick"},
+			{"viewer", "GET", "/proposals?state=open", "", 200, p.ID},
+			{"viewer", "GET", "/proposals/" + p.ID, "", 200, `"to":"45s"`},
+			{"viewer", "GET", "/proposals/p-00000", "", 404, ""},
+			{"viewer", "GET", "/analyze?schedule=poll&queue=default", "", 400, "only one"},
 			{"bob", "POST", "/ask?right=raed", `{"text": "Hello"}`, 400, "raed"},
 			{"bob", "POST", "/proposals/" + p.ID + "/reject", `{"digest": "x"}`, 409, ""},
 			{"eve", "GET", "/findings", "", 403, "who are you?"},
-			{"guest", "POST", "/proposals/" + p.ID + "/approve", string(approval), 403, "right"},
-			{"bob", "POST", "/proposals/" + p.ID + "/approve", `{"digest": "x"}`, 409, "not what was shown"},
+			{"viewer", "POST", "/proposals/" + p.ID + "/approve", string(approval), 403, "right"},
+			{"bob", "POST", "/proposals/" + p.ID + "/approve", `{"digest": "x"}`, 409, "digest does not match"},
 			{"bob", "POST", "/proposals/" + p.ID + "/drop", `{}`, 404, "want approve"},
 			{"bob", "POST", "/proposals/" + p.ID + "/approve", string(approval), 200, `"state":"watched"`},
-			{"guest", "POST", "/ask", `{"text": "Is all well?"}`, 200, `data: {"kind":"answer","text":"All is well."`},
-			{"bob", "POST", "/ask", `{"text": "Is all well?"}`, 200, "I could propose something."},
-			{"bob", "POST", "/ask?right=read", `{"text": "Is all well?"}`, 200, "All is well."},
-			{"guest", "POST", "/ask", `{"text": ""}`, 400, ""},
+			{"viewer", "POST", "/ask", `{"text": "Any problems?"}`, 200, `data: {"kind":"answer","text":"No problems found."`},
+			{"bob", "POST", "/ask", `{"text": "Any problems?"}`, 200, "I could propose something."},
+			{"bob", "POST", "/ask?right=read", `{"text": "Any problems?"}`, 200, "No problems found."},
+			{"viewer", "POST", "/ask", `{"text": ""}`, 400, ""},
 		} {
 			if w := send(x.user, x.method, x.path, x.body); w.Code != x.status || !strings.Contains(w.Body.String(), x.want) {
 				t.Errorf("%s %s %s: %d %s; want %d with %q", x.user, x.method, x.path, w.Code, w.Body, x.status, x.want)

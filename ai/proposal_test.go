@@ -17,7 +17,7 @@ import (
 	"github.com/escapement-go/scheduler/schedulertest"
 )
 
-// propose makes a proposal of alice's.
+// propose creates a proposal authored by alice.
 func propose(t *testing.T, a *ai.Advisor, id, set string) ai.Proposal {
 	t.Helper()
 	p, err := a.Propose(t.Context(), ai.Draft{Schedule: id, Set: json.RawMessage(set), Why: "it hangs", By: "alice"})
@@ -27,20 +27,20 @@ func propose(t *testing.T, a *ai.Advisor, id, set string) ai.Proposal {
 	return p
 }
 
-func TestApprove_changes_exactly_what_was_shown(t *testing.T) {
-	live(t, ai.Config{}, func(t *testing.T, _ *world, s *schedulertest.Scheduler, a *ai.Advisor) {
+func TestApprove_AppliesReviewedChange(t *testing.T) {
+	withAdvisor(t, ai.Config{}, func(t *testing.T, _ *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
 		s.Advance(time.Hour)
 		p := propose(t, a, "poll", `{"timeout": "45s"}`)
-		if was := field(t, s, "poll", "timeout"); was != "" {
-			t.Fatalf("a proposal has changed the timeout to %s", was)
+		if prev := field(t, s, "poll", "timeout"); prev != "" {
+			t.Fatalf("timeout = %s before approval, want unset", prev)
 		}
 		for name, x := range map[string]struct {
 			digest, by string
 			want       error
 		}{
-			"another digest": {"0815", "bob", ai.ErrDigest},
-			"the author":     {p.Digest, "alice", scheduler.ErrInvalid},
-			"nobody":         {p.Digest, "", scheduler.ErrInvalid},
+			"wrong digest":  {"0815", "bob", ai.ErrDigest},
+			"self-approval": {p.Digest, "alice", scheduler.ErrInvalid},
+			"nobody":        {p.Digest, "", scheduler.ErrInvalid},
 		} {
 			if _, err := a.Approve(t.Context(), p.ID, x.digest, x.by); !errors.Is(err, x.want) {
 				t.Errorf("%s: %v, want %v", name, err, x.want)
@@ -64,48 +64,47 @@ func TestApprove_changes_exactly_what_was_shown(t *testing.T) {
 		}
 
 		if p, err = a.Revert(t.Context(), p.ID, "carol"); err != nil || p.State != ai.Reverted {
-			t.Errorf("taken back: %+v, %v", p, err)
+			t.Errorf("Revert = %+v, %v", p, err)
 		}
 		if got := field(t, s, "poll", "timeout"); got != "" {
-			t.Errorf("after it was taken back the timeout is %s", got)
+			t.Errorf("timeout after revert = %s, want unset", got)
 		}
 	})
 }
 
-func TestApprove_only_for_the_version_that_was_shown(t *testing.T) {
-	live(t, ai.Config{}, func(t *testing.T, _ *world, s *schedulertest.Scheduler, a *ai.Advisor) {
+func TestApprove_RejectsStaleChange(t *testing.T) {
+	withAdvisor(t, ai.Config{}, func(t *testing.T, _ *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
 		p := propose(t, a, "poll", `{"timeout": "45s"}`)
 		if err := s.DefineSchedule(t.Context(), "poll", 0, json.RawMessage(`{"attempts": 3}`)); err != nil {
 			t.Fatal(err)
 		}
 		p, err := a.Approve(t.Context(), p.ID, p.Digest, "bob")
 		if !errors.Is(err, ai.ErrStale) || p.State != ai.Stale || field(t, s, "poll", "timeout") != "" {
-			t.Errorf("the schedule has changed since: %v, %+v", err, p)
+			t.Errorf("got %v, %+v, want ErrStale", err, p)
 		}
 	})
 }
 
-func TestApprove_an_action_only_for_the_version_that_was_shown(t *testing.T) {
-	live(t, ai.Config{}, func(t *testing.T, _ *world, s *schedulertest.Scheduler, a *ai.Advisor) {
+func TestApprove_RejectsStaleAction(t *testing.T) {
+	withAdvisor(t, ai.Config{}, func(t *testing.T, _ *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
 		s.Advance(time.Hour)
 		to := time.Now().UTC()
 		backfill := &ai.Action{Do: "backfill", From: to.Add(-24 * time.Hour), To: to}
 		p, err := a.Propose(t.Context(), ai.Draft{Schedule: "poll", Action: backfill, By: "alice"})
 		if err != nil || !slices.Contains(p.Evidence, ai.Fact{Name: "to", Value: to.Format(time.RFC3339)}) {
-			t.Fatalf("a person does not see what would be backfilled: %+v, %v", p.Evidence, err)
+			t.Fatalf("Evidence = %+v, %v, want the backfill range", p.Evidence, err)
 		}
 		if err := s.DefineSchedule(t.Context(), "poll", 0, json.RawMessage(`{"attempts": 3}`)); err != nil {
 			t.Fatal(err)
 		}
 		if p, err = a.Approve(t.Context(), p.ID, p.Digest, "bob"); !errors.Is(err, ai.ErrStale) || p.State != ai.Stale {
-			t.Errorf("the schedule has changed since it was to be backfilled: %v, %+v", err, p)
+			t.Errorf("got %v, %+v, want ErrStale", err, p)
 		}
 	})
 }
 
-// If two changes were watched at a time, nobody could tell which of them does harm.
-func TestApprove_one_change_at_a_time(t *testing.T) {
-	live(t, ai.Config{}, func(t *testing.T, _ *world, s *schedulertest.Scheduler, a *ai.Advisor) {
+func TestApprove_AllowsOneMonitoredChange(t *testing.T) {
+	withAdvisor(t, ai.Config{}, func(t *testing.T, _ *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
 		first := propose(t, a, "poll", `{"timeout": "45s"}`)
 		if _, err := a.Approve(t.Context(), first.ID, first.Digest, "bob"); err != nil {
 			t.Fatal(err)
@@ -113,9 +112,9 @@ func TestApprove_one_change_at_a_time(t *testing.T) {
 		second := propose(t, a, "poll", `{"attempts": 2}`)
 		p, err := a.Approve(t.Context(), second.ID, second.Digest, "bob")
 		if !errors.Is(err, scheduler.ErrConflict) || !strings.Contains(err.Error(), first.ID) || p.State != ai.Open {
-			t.Errorf("while another change is watched: %v, %s", err, p.State)
+			t.Errorf("second change: %v, %s, want ErrConflict", err, p.State)
 		}
-		s.Advance(25 * time.Hour) // no advisor runs that would end the watch
+		s.Advance(25 * time.Hour) // Run is not active, so Approve must end the monitoring
 		if p, err = a.Approve(t.Context(), second.ID, second.Digest, "bob"); err != nil || p.State != ai.Watched {
 			t.Errorf("after a day: %v, %s", err, p.State)
 		}
@@ -125,30 +124,28 @@ func TestApprove_one_change_at_a_time(t *testing.T) {
 	})
 }
 
-// The next declaration in code takes the place of what was approved.
-func TestPropose_says_what_to_write_in_code(t *testing.T) {
-	live(t, ai.Config{}, func(t *testing.T, _ *world, s *schedulertest.Scheduler, a *ai.Advisor) {
+func TestPropose_IncludesCodeForDeclaredSchedule(t *testing.T) {
+	withAdvisor(t, ai.Config{}, func(t *testing.T, _ *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
 		if err := s.Schedule(t.Context(), "by-hand", scheduler.Every(time.Hour), Report.With(1)); err != nil {
 			t.Fatal(err)
 		}
 		set := `{"timeout": "90s", "overlap": "queue(1)", "attempts": null, "catch_up": "none"}`
 		want := []ai.Fact{
-			{Name: "write in its code too", Value: "no attempts, scheduler.CatchUp{Policy: scheduler.CatchUpNone}, " +
+			{Name: "also update the code", Value: "no attempts, scheduler.CatchUp{Policy: scheduler.CatchUpNone}, " +
 				"scheduler.Overlap(scheduler.OverlapQueue(1)), scheduler.Timeout(90 * time.Second)"},
-			{Name: "or in its file", Value: `no attempts, catch_up: "none", overlap: "queue(1)", timeout: "90s"`},
+			{Name: "or the schedule file", Value: `no attempts, catch_up: "none", overlap: "queue(1)", timeout: "90s"`},
 		}
 		if p := propose(t, a, "report", set); !slices.Equal(p.Evidence, want) {
-			t.Errorf("of a schedule that is declared: %+v, want %+v", p.Evidence, want)
+			t.Errorf("Evidence = %+v, want %+v", p.Evidence, want)
 		}
 		if p := propose(t, a, "by-hand", set); len(p.Evidence) > 0 {
-			t.Errorf("of another one: %+v", p.Evidence)
+			t.Errorf("undeclared schedule: Evidence = %+v, want none", p.Evidence)
 		}
 	})
 }
 
-// The process dies in the middle of the watch. The next one goes on, finds that runs fail now, and takes the change back.
-func TestWatch_takes_back_what_makes_things_worse(t *testing.T) {
-	live(t, ai.Config{}, func(t *testing.T, w *world, s *schedulertest.Scheduler, a *ai.Advisor) {
+func TestMonitor_RevertsRegressionAfterRestart(t *testing.T) {
+	withAdvisor(t, ai.Config{}, func(t *testing.T, w *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
 		pausePoll(t, s)
 		s.Advance(6 * time.Hour)
 		p := propose(t, a, "pay", `{"attempts": 2}`)
@@ -156,24 +153,24 @@ func TestWatch_takes_back_what_makes_things_worse(t *testing.T) {
 			t.Fatal(err)
 		}
 		w.refused.Store(true)
-		stop := run(t, a)
+		stop := startAdvisor(t, a)
 		s.Advance(30 * time.Minute)
 		stop()
 		s.Outage(time.Minute)
 
-		a = advise(t, s, ai.Config{})
-		stop = run(t, a)
+		a = newAdvisor(t, s, ai.Config{})
+		stop = startAdvisor(t, a)
 		defer func() { stop() }()
 		s.Advance(3 * time.Hour)
 		if p = proposal(t, a, p.ID); p.State != ai.Reverted || field(t, s, "pay", "attempts") != "1" {
-			t.Errorf("payments fail since the change, and it is %s: %+v", p.State, p.Log)
+			t.Errorf("state = %s, want reverted: %+v", p.State, p.Log)
 		}
 	}, scheduler.WithDataDir("data"))
 }
 
-// The process dies after a change was taken back, and before that was written down. It is not taken for somebody else's change.
-func TestWatch_knows_what_was_taken_back(t *testing.T) {
-	live(t, ai.Config{}, func(t *testing.T, _ *world, s *schedulertest.Scheduler, a *ai.Advisor) {
+// Simulates a crash between reverting the schedule and updating the proposal.
+func TestMonitor_RecognizesUnrecordedRevert(t *testing.T) {
+	withAdvisor(t, ai.Config{}, func(t *testing.T, _ *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
 		p := propose(t, a, "poll", `{"timeout": "45s"}`)
 		p, err := a.Approve(t.Context(), p.ID, p.Digest, "bob")
 		if err == nil {
@@ -182,61 +179,61 @@ func TestWatch_knows_what_was_taken_back(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		stop := run(t, a)
+		stop := startAdvisor(t, a)
 		defer func() { stop() }()
 		s.Advance(time.Hour)
 		if p = proposal(t, a, p.ID); p.State != ai.Reverted {
-			t.Errorf("it was taken back, and is %s: %+v", p.State, p.Log)
+			t.Errorf("state = %s, want reverted: %+v", p.State, p.Log)
 		}
 	})
 }
 
-func TestWatch_keeps_what_is_no_worse(t *testing.T) {
-	live(t, ai.Config{}, func(t *testing.T, _ *world, s *schedulertest.Scheduler, a *ai.Advisor) {
+func TestMonitor_KeepsHarmlessChange(t *testing.T) {
+	withAdvisor(t, ai.Config{}, func(t *testing.T, _ *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
 		pausePoll(t, s)
 		s.Advance(6 * time.Hour)
 		p := propose(t, a, "report", `{"timeout": "45s"}`)
 		if _, err := a.Approve(t.Context(), p.ID, p.Digest, "bob"); err != nil {
 			t.Fatal(err)
 		}
-		stop := run(t, a)
+		stop := startAdvisor(t, a)
 		defer func() { stop() }()
 		s.Advance(25 * time.Hour)
 		if p = proposal(t, a, p.ID); p.State != ai.Kept || field(t, s, "report", "timeout") != `"45s"` {
-			t.Errorf("reports are as ever, and the change is %s: %+v", p.State, p.Log)
+			t.Errorf("state = %s, want kept: %+v", p.State, p.Log)
 		}
 	})
 }
 
-// The change does harm so late that its runs have been compared for the last time before the day is over. So there is another look at the end.
-func TestWatch_looks_once_more_at_the_end(t *testing.T) {
-	live(t, ai.Config{}, func(t *testing.T, w *world, s *schedulertest.Scheduler, a *ai.Advisor) {
+// The regression starts after the last interim comparison.
+func TestMonitor_ComparesAgainAtEnd(t *testing.T) {
+	withAdvisor(t, ai.Config{}, func(t *testing.T, w *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
 		pausePoll(t, s)
 		s.Advance(6 * time.Hour)
 		p := propose(t, a, "pay", `{"attempts": 2}`)
 		if _, err := a.Approve(t.Context(), p.ID, p.Digest, "bob"); err != nil {
 			t.Fatal(err)
 		}
-		stop := run(t, a)
+		stop := startAdvisor(t, a)
 		defer func() { stop() }()
 		s.Advance(17 * time.Hour) // 204 runs
 		w.refused.Store(true)
 		s.Advance(8 * time.Hour)
 		if p = proposal(t, a, p.ID); p.State != ai.Reverted || field(t, s, "pay", "attempts") != "1" {
-			t.Errorf("payments fail for seven hours, and the change is %s: %+v", p.State, p.Log)
+			t.Errorf("state = %s, want reverted: %+v", p.State, p.Log)
 		}
 	})
 }
 
-// cutOff is a log that ends a context as soon as an approval is written down.
-type cutOff struct {
+// cancelOnApproval is a log handler that cancels a context once an approval is stored.
+type cancelOnApproval struct {
 	slog.Handler
 	cancel context.CancelFunc
 }
 
-func (c cutOff) Enabled(context.Context, slog.Level) bool { return true }
+func (c cancelOnApproval) Enabled(context.Context, slog.Level) bool { return true }
 
-func (c cutOff) Handle(_ context.Context, r slog.Record) error {
+func (c cancelOnApproval) Handle(_ context.Context, r slog.Record) error {
 	r.Attrs(func(a slog.Attr) bool {
 		if a.Value.String() == "approved" {
 			c.cancel()
@@ -246,33 +243,32 @@ func (c cutOff) Handle(_ context.Context, r slog.Record) error {
 	return nil
 }
 
-// The process dies after the approval was written down, and before the schedule was changed. The next look finishes it.
-func TestApprove_survives_its_process(t *testing.T) {
-	live(t, ai.Config{}, func(t *testing.T, _ *world, s *schedulertest.Scheduler, a *ai.Advisor) {
+func TestApprove_CompletesAfterCrash(t *testing.T) {
+	withAdvisor(t, ai.Config{}, func(t *testing.T, _ *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
 		p := propose(t, a, "poll", `{"timeout": "45s"}`)
 		ctx, cancel := context.WithCancel(t.Context())
-		dies, err := ai.New(s.Scheduler, ai.Config{Logger: slog.New(cutOff{slog.DiscardHandler, cancel})})
+		dies, err := ai.New(s.Scheduler, ai.Config{Logger: slog.New(cancelOnApproval{slog.DiscardHandler, cancel})})
 		if err != nil {
 			t.Fatal(err)
 		}
 		if _, err := dies.Approve(ctx, p.ID, p.Digest, "bob"); err == nil || field(t, s, "poll", "timeout") != "" {
-			t.Fatalf("it was to be cut off in the middle: %v", err)
+			t.Fatalf("Approve was not interrupted: %v", err)
 		}
 		s.Outage(time.Minute)
 
-		a = advise(t, s, ai.Config{})
-		stop := run(t, a)
+		a = newAdvisor(t, s, ai.Config{})
+		stop := startAdvisor(t, a)
 		defer func() { stop() }()
 		s.Advance(time.Hour)
 		if got := field(t, s, "poll", "timeout"); got != `"45s"` || schedule(t, s, "poll").Version != 2 {
-			t.Errorf("after the next looks the timeout is %s, at version %d", got, schedule(t, s, "poll").Version)
+			t.Errorf("after recovery: timeout = %s at version %d, want 45s at 2", got, schedule(t, s, "poll").Version)
 		}
 	}, scheduler.WithDataDir("data"))
 }
 
-// The audit log takes no name that is so long. Nothing has changed then, and somebody else can decide.
-func TestApprove_leaves_open_what_cannot_be_applied(t *testing.T) {
-	live(t, ai.Config{}, func(t *testing.T, _ *world, s *schedulertest.Scheduler, a *ai.Advisor) {
+// The audit log rejects the overlong approver name.
+func TestApprove_ReopensWhenChangeIsInvalid(t *testing.T) {
+	withAdvisor(t, ai.Config{}, func(t *testing.T, _ *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
 		p := propose(t, a, "poll", `{"timeout": "45s"}`)
 		p, err := a.Approve(t.Context(), p.ID, p.Digest, strings.Repeat("b", 300))
 		if !errors.Is(err, scheduler.ErrInvalid) || p.State != ai.Open || schedule(t, s, "poll").Version != 1 {
@@ -284,19 +280,18 @@ func TestApprove_leaves_open_what_cannot_be_applied(t *testing.T) {
 	})
 }
 
-// Advisors of two nodes that both think that they lead.
-func TestApprove_at_the_same_time_changes_once(t *testing.T) {
-	live(t, ai.Config{}, func(t *testing.T, _ *world, s *schedulertest.Scheduler, a *ai.Advisor) {
+func TestApprove_ConcurrentCallsApplyOnce(t *testing.T) {
+	withAdvisor(t, ai.Config{}, func(t *testing.T, _ *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
 		p := propose(t, a, "poll", `{"timeout": "45s"}`)
-		other := advise(t, s, ai.Config{})
+		other := newAdvisor(t, s, ai.Config{})
 		var both sync.WaitGroup
-		faults := make([]error, 2)
+		errs := make([]error, 2)
 		for i, one := range []*ai.Advisor{a, other} {
-			both.Go(func() { _, faults[i] = one.Approve(t.Context(), p.ID, p.Digest, "bob") })
+			both.Go(func() { _, errs[i] = one.Approve(t.Context(), p.ID, p.Digest, "bob") })
 		}
 		both.Wait()
-		if (faults[0] == nil) == (faults[1] == nil) {
-			t.Errorf("want one of both to succeed: %v", faults)
+		if (errs[0] == nil) == (errs[1] == nil) {
+			t.Errorf("errors = %v, want exactly one success", errs)
 		}
 		if v := schedule(t, s, "poll").Version; v != 2 {
 			t.Errorf("the schedule is at version %d, want 2", v)
@@ -304,23 +299,23 @@ func TestApprove_at_the_same_time_changes_once(t *testing.T) {
 	})
 }
 
-func TestPropose_refuses(t *testing.T) {
-	live(t, ai.Config{}, func(t *testing.T, _ *world, s *schedulertest.Scheduler, a *ai.Advisor) {
+func TestPropose_RejectsUnsafeOrInvalidDrafts(t *testing.T) {
+	withAdvisor(t, ai.Config{}, func(t *testing.T, _ *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
 		s.Advance(2 * time.Hour)
 		for name, d := range map[string]ai.Draft{
-			"another task":         {Schedule: "poll", Set: json.RawMessage(`{"task": "pay"}`)},
-			"another hour":         {Schedule: "poll", Set: json.RawMessage(`{"cron": "*/2 5 * * *"}`)},
-			"runs beside another":  {Schedule: "poll", Set: json.RawMessage(`{"overlap": "allow"}`)},
-			"three times as many":  {Schedule: "poll", Set: json.RawMessage(`{"attempts": 3}`)},
-			"no number any more":   {Schedule: "poll", Set: json.RawMessage(`{"attempts": null}`)},
-			"nothing":              {Schedule: "poll", Set: json.RawMessage(`{}`)},
-			"what it is already":   {Schedule: "poll", Set: json.RawMessage(`{"attempts": 1}`)},
-			"too short a timeout":  {Schedule: "poll", Set: json.RawMessage(`{"timeout": "1s"}`)},
-			"a word for a number":  {Schedule: "poll", Set: json.RawMessage(`{"timeout": "soon"}`)},
-			"an unknown task":      {Schedule: "new", Set: json.RawMessage(`{"cron": "@daily", "task": "none"}`)},
-			"an unknown action":    {Schedule: "poll", Action: &ai.Action{Do: "drop"}},
-			"a retry without runs": {Action: &ai.Action{Do: "retry"}},
-			"neither of both":      {Schedule: "poll"},
+			"another task":               {Schedule: "poll", Set: json.RawMessage(`{"task": "pay"}`)},
+			"another hour":               {Schedule: "poll", Set: json.RawMessage(`{"cron": "*/2 5 * * *"}`)},
+			"overlap allowed":            {Schedule: "poll", Set: json.RawMessage(`{"overlap": "allow"}`)},
+			"tripled value":              {Schedule: "poll", Set: json.RawMessage(`{"attempts": 3}`)},
+			"reset to a distant default": {Schedule: "poll", Set: json.RawMessage(`{"attempts": null}`)},
+			"nothing":                    {Schedule: "poll", Set: json.RawMessage(`{}`)},
+			"no-op":                      {Schedule: "poll", Set: json.RawMessage(`{"attempts": 1}`)},
+			"too short a timeout":        {Schedule: "poll", Set: json.RawMessage(`{"timeout": "1s"}`)},
+			"invalid duration":           {Schedule: "poll", Set: json.RawMessage(`{"timeout": "soon"}`)},
+			"an unknown task":            {Schedule: "new", Set: json.RawMessage(`{"cron": "@daily", "task": "none"}`)},
+			"an unknown action":          {Schedule: "poll", Action: &ai.Action{Do: "drop"}},
+			"a retry without runs":       {Action: &ai.Action{Do: "retry"}},
+			"neither Set nor Action":     {Schedule: "poll"},
 		} {
 			d.By = "alice"
 			if p, err := a.Propose(t.Context(), d); !errors.Is(err, scheduler.ErrInvalid) {
@@ -329,16 +324,16 @@ func TestPropose_refuses(t *testing.T) {
 		}
 		d := ai.Draft{Schedule: "poll", Version: 7, Set: json.RawMessage(`{"timeout": "45s"}`), By: "alice"}
 		if _, err := a.Propose(t.Context(), d); !errors.Is(err, scheduler.ErrConflict) {
-			t.Errorf("for a version that is not there: %v", err)
+			t.Errorf("unknown version: got %v, want ErrConflict", err)
 		}
 	})
 }
 
-func TestPropose_a_new_schedule_begins_paused(t *testing.T) {
-	live(t, ai.Config{}, func(t *testing.T, _ *world, s *schedulertest.Scheduler, a *ai.Advisor) {
+func TestPropose_NewScheduleStartsPaused(t *testing.T) {
+	withAdvisor(t, ai.Config{}, func(t *testing.T, _ *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
 		p := propose(t, a, "weekly", `{"cron": "0 18 * * FRI", "zone": "Europe/Berlin", "task": "report", "input": 2}`)
 		if len(p.Effect.Next) != 12 || p.Effect.Next[0].Format("Mon 15:04") != "Fri 18:00" {
-			t.Errorf("it would run at %v", p.Effect.Next)
+			t.Errorf("Next = %v, want Fridays at 18:00", p.Effect.Next)
 		}
 		p, err := a.Approve(t.Context(), p.ID, p.Digest, "bob")
 		if sc := schedule(t, s, "weekly"); err != nil || p.State != ai.Kept || !sc.Paused {
@@ -347,19 +342,19 @@ func TestPropose_a_new_schedule_begins_paused(t *testing.T) {
 	})
 }
 
-// One that turns the direction of writing shows a person another address than the one that gets the mail.
-func TestPropose_hides_no_character(t *testing.T) {
+// A bidirectional override could show the reviewer a different address.
+func TestPropose_EscapesInvisibleCharacters(t *testing.T) {
 	mail := scheduler.NewJob[string]("mail")
-	live(t, ai.Config{}, func(t *testing.T, _ *world, _ *schedulertest.Scheduler, a *ai.Advisor) {
+	withAdvisor(t, ai.Config{}, func(t *testing.T, _ *testApp, _ *schedulertest.Scheduler, a *ai.Advisor) {
 		p := propose(t, a, "new", `{"cron": "0 9 * * *", "task": "mail", "input": "\u202emoc.elpmaxe"}`)
 		if want := (ai.Change{Field: "input", From: "default", To: `\u202emoc.elpmaxe`}); !slices.Contains(p.Changes, want) {
-			t.Errorf("a person sees %+q, want %+q", p.Changes, want)
+			t.Errorf("Changes = %+q, want %+q", p.Changes, want)
 		}
 	}, scheduler.WithFunc(mail, func(context.Context, string) error { return nil }))
 }
 
-func TestPropose_an_action(t *testing.T) {
-	live(t, ai.Config{}, func(t *testing.T, w *world, s *schedulertest.Scheduler, a *ai.Advisor) {
+func TestApprove_ExecutesAction(t *testing.T) {
+	withAdvisor(t, ai.Config{}, func(t *testing.T, w *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
 		w.refused.Store(true)
 		s.Advance(3 * time.Hour)
 		w.refused.Store(false)
@@ -389,11 +384,11 @@ func TestPropose_an_action(t *testing.T) {
 	})
 }
 
-func TestReject_keeps_rules_from_asking_again(t *testing.T) {
+func TestReject_SuppressesRepeatProposal(t *testing.T) {
 	asked := 0
 	conf := ai.Config{Approve: func(context.Context, ai.Proposal) bool { asked++; return false }}
-	live(t, conf, func(t *testing.T, w *world, s *schedulertest.Scheduler, a *ai.Advisor) {
-		stop := run(t, a)
+	withAdvisor(t, conf, func(t *testing.T, w *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
+		stop := startAdvisor(t, a)
 		defer func() { stop() }()
 		s.Advance(36 * time.Hour)
 		w.hangs.Store(true)
@@ -404,15 +399,15 @@ func TestReject_keeps_rules_from_asking_again(t *testing.T) {
 		}
 		s.Advance(4 * time.Hour)
 		for p, err := range a.Proposals(t.Context(), ai.Open) {
-			t.Errorf("it is proposed again: %+v, %v", p, err)
+			t.Errorf("proposed again: %+v, %v", p, err)
 		}
 		if asked != 1 {
-			t.Errorf("the policy was asked %d times, want once", asked)
+			t.Errorf("policy calls = %d, want 1", asked)
 		}
 	})
 }
 
-func TestReject_holds_for_nearly_the_same_too(t *testing.T) {
+func TestReject_SuppressesSimilarDrafts(t *testing.T) {
 	t.Parallel()
 	now := time.Now()
 	at := func(days int) time.Time { return now.AddDate(0, 0, -days) }
@@ -437,20 +432,20 @@ func TestReject_holds_for_nearly_the_same_too(t *testing.T) {
 	} {
 		p := rejected
 		p.State, p.Log = x.state, []ai.Entry{{Time: at(x.decided), By: "bob"}}
-		if got := ai.StandsAgainst(p, ai.Draft{Schedule: x.schedule, Set: json.RawMessage(x.set)}, now); got != x.want {
-			t.Errorf("40s for poll is %s since %d days. Does that stand against %s for %s? %v, want %v", x.state, x.decided, x.set, x.schedule, got, x.want)
+		if got := ai.Suppresses(p, ai.Draft{Schedule: x.schedule, Set: json.RawMessage(x.set)}, now); got != x.want {
+			t.Errorf("proposal %s %d days ago: suppresses(%s, %s) = %v, want %v", x.state, x.decided, x.set, x.schedule, got, x.want)
 		}
 	}
 }
 
-// A schedule changes while the advisor looks for stale proposals, and alice makes one for the new version at once. At whatever moment: it stays open.
-func TestPropose_while_stale_ones_are_closed(t *testing.T) {
-	live(t, ai.Config{}, func(t *testing.T, _ *world, s *schedulertest.Scheduler, a *ai.Advisor) {
-		tidies := advise(t, s, ai.Config{})
+// At each point during pruning, the schedule changes and gets a new proposal.
+func TestPrune_KeepsConcurrentProposalOpen(t *testing.T) {
+	withAdvisor(t, ai.Config{}, func(t *testing.T, _ *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
+		pruner := newAdvisor(t, s, ai.Config{})
 		for moment := range 10 {
-			rests, id := 0, ""
-			ai.RestWhereverItMay(tidies, func() {
-				if rests++; rests != moment+1 {
+			pauses, id := 0, ""
+			ai.SetPauseHook(pruner, func() {
+				if pauses++; pauses != moment+1 {
 					return
 				}
 				if err := s.DefineSchedule(t.Context(), "poll", 0, fmt.Appendf(nil, `{"attempts": %d}`, moment+2)); err != nil {
@@ -458,14 +453,14 @@ func TestPropose_while_stale_ones_are_closed(t *testing.T) {
 				}
 				id = propose(t, a, "poll", `{"overlap": "queue(1)"}`).ID
 			})
-			if err := ai.Tidy(t.Context(), tidies); err != nil {
+			if err := ai.PruneProposals(t.Context(), pruner); err != nil {
 				t.Fatal(err)
 			}
 			if id == "" {
-				continue // it rests less often
+				continue // pruning has fewer pause points
 			}
 			if p := proposal(t, a, id); p.State != ai.Open {
-				t.Errorf("made at rest %d, it is %s: %+v", moment+1, p.State, p.Log)
+				t.Errorf("proposed at pause %d: state = %s, want open: %+v", moment+1, p.State, p.Log)
 			}
 		}
 	})

@@ -13,7 +13,6 @@ import (
 	"github.com/escapement-go/scheduler/schedulertest"
 )
 
-// limitOf returns the limit of a queue.
 func limitOf(t *testing.T, s *schedulertest.Scheduler, name string) int {
 	t.Helper()
 	stats, err := s.Stats(t.Context())
@@ -28,10 +27,10 @@ func limitOf(t *testing.T, s *schedulertest.Scheduler, name string) int {
 	return 0
 }
 
-// Runs wait for the limit of a queue while workers are free. Twice as many at a time are too much for what they call, and the advisor goes back.
-func TestPropose_a_limit_that_is_too_much(t *testing.T) {
+// The doubled limit overloads the downstream service.
+func TestMonitor_RevertsExcessiveQueueLimit(t *testing.T) {
 	partner := scheduler.NewJob[int]("call-partner", scheduler.InQueue("partner"), scheduler.Retry(scheduler.Backoff{Attempts: 1}))
-	var calls atomic.Int32 // at a time
+	var calls atomic.Int32 // concurrent calls
 	opts := []scheduler.Option{
 		scheduler.WithQueue("partner", scheduler.Queue{Limit: 2, KeyLimit: 1}), scheduler.WithConcurrency(10),
 		scheduler.WithFunc(partner, func(ctx context.Context, _ int) error {
@@ -42,20 +41,20 @@ func TestPropose_a_limit_that_is_too_much(t *testing.T) {
 			return pause(ctx, time.Minute)
 		}),
 	}
-	live(t, ai.Config{}, func(t *testing.T, _ *world, s *schedulertest.Scheduler, a *ai.Advisor) {
+	withAdvisor(t, ai.Config{}, func(t *testing.T, _ *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
 		for i := range 600 {
 			if _, err := partner.Enqueue(t.Context(), s, i); err != nil {
 				t.Fatal(err)
 			}
 		}
-		stop := run(t, a)
+		stop := startAdvisor(t, a)
 		defer func() { stop() }()
 		s.Advance(2*time.Hour + 15*time.Minute)
 
 		var p ai.Proposal
 		for one, err := range a.Proposals(t.Context(), ai.Open) {
 			if p = one; err != nil || p.Queue != "partner" || len(p.Changes) != 1 || p.Changes[0] != (ai.Change{Field: "limit", From: "2", To: "4"}) {
-				t.Fatalf("it proposes %+v, %v; want another limit", p, err)
+				t.Fatalf("proposal = %+v, %v, want a limit of 4", p, err)
 			}
 		}
 		if _, err := a.Approve(t.Context(), p.ID, p.Digest, "bob"); err != nil || limitOf(t, s, "partner") != 4 {
@@ -63,13 +62,13 @@ func TestPropose_a_limit_that_is_too_much(t *testing.T) {
 		}
 		s.Advance(time.Hour)
 		if p = proposal(t, a, p.ID); p.State != ai.Reverted || limitOf(t, s, "partner") != 2 {
-			t.Errorf("the partner refuses calls since then, and the limit is %d: %+v", limitOf(t, s, "partner"), p.Log)
+			t.Errorf("limit = %d, want it reverted to 2: %+v", limitOf(t, s, "partner"), p.Log)
 		}
 	}, opts...)
 }
 
-func TestPropose_a_limit(t *testing.T) {
-	live(t, ai.Config{}, func(t *testing.T, _ *world, s *schedulertest.Scheduler, a *ai.Advisor) {
+func TestPropose_ValidatesQueueLimit(t *testing.T) {
+	withAdvisor(t, ai.Config{}, func(t *testing.T, _ *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
 		draft := func(name, set string) (ai.Proposal, error) {
 			return a.Propose(t.Context(), ai.Draft{Queue: name, Set: json.RawMessage(set), By: "alice"})
 		}
@@ -96,7 +95,7 @@ func TestPropose_a_limit(t *testing.T) {
 			t.Fatal(err)
 		}
 		if p, err = a.Approve(t.Context(), p.ID, p.Digest, "bob"); !errors.Is(err, ai.ErrStale) || p.State != ai.Stale || limitOf(t, s, "partner") != 5 {
-			t.Errorf("somebody has set another limit since: %v, %s", err, p.State)
+			t.Errorf("got %v, %s, want ErrStale", err, p.State)
 		}
 
 		p, err = draft("partner", `{"limit": 8}`)
@@ -107,19 +106,18 @@ func TestPropose_a_limit(t *testing.T) {
 			p, err = a.Revert(t.Context(), p.ID, "carol")
 		}
 		if err != nil || p.State != ai.Reverted || limitOf(t, s, "partner") != 5 {
-			t.Errorf("applied and taken back: %v, %s, and the limit is %d", err, p.State, limitOf(t, s, "partner"))
+			t.Errorf("after revert: %v, %s, limit %d", err, p.State, limitOf(t, s, "partner"))
 		}
 	}, scheduler.WithQueue("partner", scheduler.Queue{Limit: 4}))
 }
 
-// Who approves another limit has seen nothing of what else is set of the queue.
-func TestApprove_a_limit_and_nothing_else(t *testing.T) {
+func TestApprove_PreservesOtherQueueSettings(t *testing.T) {
 	want := scheduler.Queue{
 		Limit: 4, KeyLimit: 2, MaxWaiting: 7, Routing: scheduler.ByKey,
 		Rate: scheduler.Rate{N: 9, Per: time.Second, Burst: 2}, KeyRate: scheduler.Rate{N: 3, Per: time.Second, Burst: 2},
 		Breaker: scheduler.Breaker{Share: 0.5, Min: 9, Within: time.Hour},
 	}
-	live(t, ai.Config{}, func(t *testing.T, _ *world, s *schedulertest.Scheduler, a *ai.Advisor) {
+	withAdvisor(t, ai.Config{}, func(t *testing.T, _ *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
 		p, err := a.Propose(t.Context(), ai.Draft{Queue: "partner", Set: json.RawMessage(`{"limit": 8}`), By: "alice"})
 		if err == nil {
 			_, err = a.Approve(t.Context(), p.ID, p.Digest, "bob")
@@ -144,9 +142,8 @@ func TestApprove_a_limit_and_nothing_else(t *testing.T) {
 	}, scheduler.WithQueue("partner", want))
 }
 
-// Only the newest ten thousand runs of a queue are looked at. If the rest were taken for those of others, a change that has them fail would stay: everything
-// would seem to be worse.
-func TestWatch_knows_which_runs_are_of_others(t *testing.T) {
+// Counting a queue's unsampled runs in the control group would mask a regression.
+func TestMonitor_ExcludesOwnRunsFromControlGroup(t *testing.T) {
 	bulk := scheduler.NewJob[int]("bulk", scheduler.InQueue("bulk"))
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
 		for range 21 {
@@ -155,9 +152,9 @@ func TestWatch_knows_which_runs_are_of_others(t *testing.T) {
 			}
 			s.Advance(time.Second)
 		}
-		others, err := ai.Others(t.Context(), advise(t, s, ai.Config{}), "bulk", time.Now().Add(-time.Hour))
+		others, err := ai.ControlGroup(t.Context(), newAdvisor(t, s, ai.Config{}), "bulk", time.Now().Add(-time.Hour))
 		if err != nil || others.Of != 0 {
-			t.Errorf("there are %+v runs of other queues, %v; want none", others, err)
+			t.Errorf("control group = %+v, %v, want empty", others, err)
 		}
 	}, scheduler.WithFunc(bulk, func(context.Context, int) error { return nil }))
 }

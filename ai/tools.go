@@ -12,65 +12,74 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/ai/internal/cpubudget"
 )
 
-// A Right is what somebody may do with the tools. Each right has those before it.
+// A Right is a caller's permission level. Each level includes the lower ones.
 type Right uint8
 
-// The rights.
+// Permission levels, in increasing order.
 const (
-	Read    Right = iota // ask
-	Propose              // make proposals, which a person decides
-	Act                  // retry, cancel, pause, resume, run and backfill at once
-	Decide               // approve, reject and revert proposals by [Advisor.Handler]; no tool does
+	Read    Right = iota // use read-only tools
+	Propose              // create proposals for review
+	Act                  // retry, cancel, pause, resume, run and backfill without review
+	Decide               // approve, reject and revert through [Advisor.Handler]; no tool does this
 )
 
-// A Caller is who uses the tools.
+// A Caller is a user or agent that calls tools.
 type Caller struct {
 	Name   string // the author of proposals
 	Right  Right
-	Tenant string // if it is set, only what is of this tenant exists for the caller
+	Tenant string // if set, hides all other tenants
 }
 
-// A Tool is a function for agents and models. Its input is an object, and its result JSON.
+// A Tool is a function that agents and models call with a JSON object.
 type Tool struct {
 	Name  string          `json:"name"`
 	About string          `json:"description"`
 	Right Right           `json:"-"`
 	Input json.RawMessage `json:"inputSchema"` // a JSON Schema
 
-	whole bool // it tells of all tenants
-	call  func(ctx context.Context, a *Advisor, c Caller, input json.RawMessage) (any, error)
+	allTenants bool // exposes data of all tenants
+	call       func(ctx context.Context, ts *toolset, c Caller, input json.RawMessage) (any, error)
 }
 
-// Tools returns the tools that a caller may use.
-func (a *Advisor) Tools(c Caller) []Tool {
-	return slices.DeleteFunc(slices.Clone(tools), func(t Tool) bool { return t.Right > c.Right || t.whole && c.Tenant != "" })
+func toolsFor(c Caller) []Tool {
+	return slices.DeleteFunc(slices.Clone(allTools), func(t Tool) bool { return t.Right > c.Right || t.allTenants && c.Tenant != "" })
 }
 
-// Call uses a tool. What it returns has no secrets. The texts of errors are written for whoever called. A tool that panics returns an error:
-// its input may come from a model, and a server for agents would let the panic end the application.
-//
-// Errors: [scheduler.ErrNotFound] for a tool that the caller has not; [scheduler.ErrInvalid] for another input than the tool's; and those
-// of what the tool does.
-func (a *Advisor) Call(ctx context.Context, c Caller, name string, input json.RawMessage) (result json.RawMessage, err error) {
+// toolset implements the tools that models and MCP agents call.
+type toolset struct {
+	sched     *scheduler.Scheduler
+	cfg       *Config
+	log       *slog.Logger
+	budget    *cpubudget.Budget
+	redact    *redactor
+	history   *statsHistory
+	proposals *proposalStore
+	analyzer  *analyzer
+	planner   *planner
+	reviewer  *reviewer
+}
+
+func (ts *toolset) call(ctx context.Context, c Caller, name string, input json.RawMessage) (result json.RawMessage, err error) {
 	defer func() {
-		if fault := recover(); fault != nil {
-			a.cfg.Logger.ErrorContext(ctx, "a tool of the advisor has panicked", slog.String(keyTool, name), slog.Any(keyError, fault))
-			result, err = nil, fmt.Errorf("%s: it has failed in a way that was not foreseen, and the log says how", name)
+		if cause := recover(); cause != nil {
+			ts.log.ErrorContext(ctx, "advisor tool panicked", slog.String(keyTool, name), slog.Any(keyError, cause))
+			result, err = nil, fmt.Errorf("%s: internal error; see the server log", name)
 		}
 	}()
 
-	all := a.Tools(c)
+	all := toolsFor(c)
 	i := slices.IndexFunc(all, func(t Tool) bool { return t.Name == name })
 	if i < 0 {
 		var names []string
 		for _, t := range all {
 			names = append(names, t.Name)
 		}
-		return nil, fmt.Errorf("there is no tool %.40q, only %s: %w", name, strings.Join(names, ", "), scheduler.ErrNotFound)
+		return nil, fmt.Errorf("unknown tool %.40q; available tools are %s: %w", name, strings.Join(names, ", "), scheduler.ErrNotFound)
 	}
-	out, err := all[i].call(a.calmly(ctx), a, c, input)
+	out, err := all[i].call(throttle(ctx, ts.budget), ts, c, input)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
@@ -88,15 +97,16 @@ func (a *Advisor) Call(ctx context.Context, c Caller, name string, input json.Ra
 	var b bytes.Buffer
 	enc := json.NewEncoder(&b)
 	enc.SetEscapeHTML(false)
-	err = enc.Encode(a.cleanAll(tree))
+	err = enc.Encode(ts.redact.cleanAll(tree))
 	return bytes.TrimSpace(b.Bytes()), err
 }
 
-// tool makes a tool of a function whose input is a struct. The tag about says what a field means; one without omitzero is required.
-func tool[In any](name string, right Right, about string, call func(a *Advisor, ctx context.Context, c Caller, in In) (any, error)) Tool {
+// tool derives a tool's schema from its input struct. The "about" tag describes a
+// field, and fields without omitzero are required.
+func tool[In any](name string, right Right, about string, call func(ts *toolset, ctx context.Context, c Caller, in In) (any, error)) Tool {
 	return Tool{
 		Name: name, Right: right, About: about, Input: schemaOf(reflect.TypeFor[In]()),
-		call: func(ctx context.Context, a *Advisor, c Caller, input json.RawMessage) (any, error) {
+		call: func(ctx context.Context, ts *toolset, c Caller, input json.RawMessage) (any, error) {
 			var in In
 			if len(input) == 0 {
 				input = json.RawMessage("{}")
@@ -106,12 +116,11 @@ func tool[In any](name string, right Right, about string, call func(a *Advisor, 
 			if err := dec.Decode(&in); err != nil {
 				return nil, fmt.Errorf("%w: %w", scheduler.ErrInvalid, err)
 			}
-			return call(a, ctx, c, in)
+			return call(ts, ctx, c, in)
 		},
 	}
 }
 
-// schemaOf describes the input of a tool.
 func schemaOf(t reflect.Type) json.RawMessage {
 	properties, required := make(map[string]any), []string{}
 	for f := range t.Fields() {
@@ -142,10 +151,10 @@ func schemaOf(t reflect.Type) json.RawMessage {
 	}
 	data, err := json.Marshal(schema)
 	if err != nil {
-		panic(fmt.Sprintf("ai: schema of %v: %v", t, err)) // it is made of texts
+		panic(fmt.Sprintf("ai: schema of %v: %v", t, err)) // unreachable: the schema holds only basic types
 	}
 	return data
 }
 
-// tools are all there are. They answer agents, the model and the console; a test holds their number and size.
-var tools = slices.Concat(reading, proposing)
+// allTools is sent with every model request, so a test limits its size.
+var allTools = slices.Concat(readTools, proposalTools)

@@ -19,9 +19,9 @@ var (
 	proposer = ai.Caller{Name: "agent:ide", Right: ai.Propose}
 )
 
-// Each tool is sent to the model with each question, so all of them together must stay small.
-func TestTools_are_few_and_short(t *testing.T) {
-	live(t, ai.Config{}, func(t *testing.T, _ *world, _ *schedulertest.Scheduler, a *ai.Advisor) {
+// Every model request includes all tool definitions.
+func TestTools_StayWithinSizeBudget(t *testing.T) {
+	withAdvisor(t, ai.Config{}, func(t *testing.T, _ *testApp, _ *schedulertest.Scheduler, a *ai.Advisor) {
 		all, err := json.Marshal(a.Tools(proposer))
 		if err != nil || len(all) > 8<<10 || len(a.Tools(proposer)) != 15 || len(a.Tools(reader)) != 12 {
 			t.Errorf("%d tools to propose and %d to read, %d bytes, %v; want 15, 12 and 8 KiB at most",
@@ -35,9 +35,9 @@ func TestTools_are_few_and_short(t *testing.T) {
 	})
 }
 
-func TestCall_answers(t *testing.T) {
-	live(t, ai.Config{ReviewURL: func(id string) string { return "https://jobs.example/" + id }},
-		func(t *testing.T, w *world, s *schedulertest.Scheduler, a *ai.Advisor) {
+func TestCall_ServesEveryTool(t *testing.T) {
+	withAdvisor(t, ai.Config{ReviewURL: func(id string) string { return "https://jobs.example/" + id }},
+		func(t *testing.T, w *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
 			s.Advance(time.Hour)
 			w.refused.Store(true)
 			s.Advance(2 * time.Hour)
@@ -75,13 +75,13 @@ func TestCall_answers(t *testing.T) {
 				}
 			}
 			if schedule(t, s, "poll").Paused {
-				t.Error("a proposed pause has happened")
+				t.Error("schedule was paused without approval")
 			}
 		})
 }
 
-func TestCall_refuses(t *testing.T) {
-	live(t, ai.Config{}, func(t *testing.T, _ *world, s *schedulertest.Scheduler, a *ai.Advisor) {
+func TestCall_ChecksInputAndRights(t *testing.T) {
+	withAdvisor(t, ai.Config{}, func(t *testing.T, _ *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
 		for _, x := range []struct {
 			c           ai.Caller
 			tool, input string
@@ -110,25 +110,24 @@ func TestCall_refuses(t *testing.T) {
 			t.Error(err)
 		}
 		if !schedule(t, s, "poll").Paused {
-			t.Error("who may act at once has to wait")
+			t.Error("action with the Act right was not executed")
 		}
 	})
 }
 
-func TestCall_outlives_a_panic(t *testing.T) {
-	live(t, ai.Config{Redact: func(string) string { panic("a fault of the application") }},
-		func(t *testing.T, _ *world, _ *schedulertest.Scheduler, a *ai.Advisor) {
+func TestCall_RecoversFromPanic(t *testing.T) {
+	withAdvisor(t, ai.Config{Redact: func(string) string { panic("application bug") }},
+		func(t *testing.T, _ *testApp, _ *schedulertest.Scheduler, a *ai.Advisor) {
 			if got, err := a.Call(t.Context(), reader, "list_schedules", nil); got != nil || err == nil {
 				t.Errorf("got %s, %v; want an error", got, err)
 			}
 		})
 }
 
-// What runs and errors say is written by others.
-func TestCall_tells_no_secrets(t *testing.T) {
+func TestCall_RedactsSecrets(t *testing.T) {
 	texts := scheduler.NewJob[map[string]string]("texts", scheduler.Retry(scheduler.Backoff{Attempts: 1}))
 	fails := scheduler.WithFunc(texts, func(_ context.Context, in map[string]string) error { return errors.New(in["says"]) })
-	live(t, ai.Config{Payloads: true}, func(t *testing.T, _ *world, s *schedulertest.Scheduler, a *ai.Advisor) {
+	withAdvisor(t, ai.Config{Payloads: true}, func(t *testing.T, _ *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
 		for _, says := range []string{
 			"login failed: password=hunter2hunter2", "Authorization: Bearer abcdefgh12345678", "postgres://app:hunter2hunter2@db/main is down",
 			"key sk-proj-abcdefgh12345678abcdefgh", "-----BEGIN RSA PRIVATE KEY-----\nhunter2hunter2", "mail to mei@example.com bounced", "a\u202eb\u0000c\u200bd",
@@ -137,14 +136,14 @@ func TestCall_tells_no_secrets(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			_, _ = f.Wait(t.Context()) // it fails
+			_, _ = f.Wait(t.Context()) // expected to fail
 			got, err := a.Call(t.Context(), reader, "get_run", json.RawMessage(fmt.Sprintf(`{"id": %q}`, f.ID())))
 			if err != nil {
 				t.Fatal(err)
 			}
 			for _, secret := range []string{"hunter2", "abcdefgh12345678", "mei@", "\u202e", `\u0000`, "\u200b"} {
 				if strings.Contains(string(got), secret) {
-					t.Errorf("%q is told: %s", secret, got)
+					t.Errorf("%q leaked: %s", secret, got)
 				}
 			}
 		}

@@ -63,7 +63,7 @@ func TestRoutes_NeverIgnorePreconditions(t *testing.T) {
 		run := w.greet("Mei")
 		for _, r := range console.Routes() {
 			if r.Method == http.MethodGet || r.Path == "schedules" || strings.HasSuffix(r.Path, "bring-back") {
-				continue // the last two need a body and have their own tests
+				continue // the last two need a body to resolve their target
 			}
 			call, body := example(r, run)
 			w.wantInvalid("If-None-Match", call, body, "If-None-Match: *")

@@ -9,8 +9,8 @@ import (
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 )
 
-// Bridge is for agents that start a program and talk with it over standard input and output. It gives them the tools that a [Handler] has at an
-// address, in the application that runs. It returns when the agent has gone or ctx ends.
+// Bridge serves MCP over standard input and output by forwarding to the [Handler]
+// at url. It returns when the agent disconnects or ctx is done.
 func Bridge(ctx context.Context, url, token string) error {
 	return bridge(ctx, url, token, &mcp.StdioTransport{})
 }
@@ -18,7 +18,7 @@ func Bridge(ctx context.Context, url, token string) error {
 func bridge(ctx context.Context, url, token string, agent mcp.Transport) (err error) {
 	client := mcp.NewClient(&mcp.Implementation{Name: "escapement-bridge", Version: "1"}, nil)
 	session, err := client.Connect(ctx, &mcp.StreamableClientTransport{
-		Endpoint: url, HTTPClient: &http.Client{Transport: bearer(token)}, DisableStandaloneSSE: true,
+		Endpoint: url, HTTPClient: &http.Client{Transport: bearerTransport(token)}, DisableStandaloneSSE: true,
 	}, nil)
 	if err != nil {
 		return fmt.Errorf("mcp: connect to %s: %w", url, err)
@@ -26,7 +26,7 @@ func bridge(ctx context.Context, url, token string, agent mcp.Transport) (err er
 	defer func() { err = errors.Join(err, session.Close()) }()
 	tools, err := session.ListTools(ctx, nil)
 	if err != nil {
-		return fmt.Errorf("mcp: tools of %s: %w", url, err)
+		return fmt.Errorf("mcp: list tools at %s: %w", url, err)
 	}
 
 	s := newServer()
@@ -41,10 +41,10 @@ func bridge(ctx context.Context, url, token string, agent mcp.Transport) (err er
 	return s.Run(ctx, agent)
 }
 
-// A bearer sends its token with each request.
-type bearer string
+// A bearerTransport adds its token to each request.
+type bearerTransport string
 
-func (b bearer) RoundTrip(r *http.Request) (*http.Response, error) {
+func (b bearerTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	r = r.Clone(r.Context())
 	r.Header.Set("Authorization", "Bearer "+string(b))
 	return http.DefaultTransport.RoundTrip(r)

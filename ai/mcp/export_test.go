@@ -1,8 +1,7 @@
 package mcp
 
-// For a test: the transport of an agent that is in the same process, and a client's token.
 var BridgeTo = bridge
 
-var ServerOf = serverOf
+var ServerOf = serverFor
 
-type Bearer = bearer
+type Bearer = bearerTransport

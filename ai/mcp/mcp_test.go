@@ -37,7 +37,7 @@ func start(t *testing.T) *ai.Advisor {
 	return a
 }
 
-// serve returns the address of the tools of an advisor.
+// serve starts an MCP server and returns its URL.
 func serve(t *testing.T) string {
 	t.Helper()
 	a := start(t)
@@ -53,14 +53,13 @@ func serve(t *testing.T) string {
 	return server.URL
 }
 
-// connect is what an agent does first.
 func connect(t *testing.T, url, token string) (*mcp.ClientSession, error) {
 	t.Helper()
-	return connectBy(t, url, token, "")
+	return connectVersion(t, url, token, "")
 }
 
-// connectBy speaks a version of the protocol, "" is the newest.
-func connectBy(t *testing.T, url, token, version string) (*mcp.ClientSession, error) {
+// connectVersion uses the given protocol version, or the latest if it is empty.
+func connectVersion(t *testing.T, url, token, version string) (*mcp.ClientSession, error) {
 	t.Helper()
 	client := mcp.NewClient(&mcp.Implementation{Name: "test", Version: "1"}, nil)
 	session, err := client.Connect(t.Context(), &mcp.StreamableClientTransport{
@@ -72,11 +71,11 @@ func connectBy(t *testing.T, url, token, version string) (*mcp.ClientSession, er
 	return session, err
 }
 
-func TestHandler_serves_agents(t *testing.T) {
+func TestHandler_ServesToolsByRight(t *testing.T) {
 	t.Parallel()
 	url := serve(t)
 	if _, err := connect(t, url, "other"); err == nil {
-		t.Error("an unknown token is served")
+		t.Error("unknown token was accepted")
 	}
 
 	for token, want := range map[string]int{"reads": 12, "proposes": 15} {
@@ -121,11 +120,11 @@ func TestHandler_serves_agents(t *testing.T) {
 	}
 }
 
-func TestHandler_speaks_all_versions_of_the_protocol(t *testing.T) {
+func TestHandler_SupportsAllProtocolVersions(t *testing.T) {
 	t.Parallel()
 	url := serve(t)
 	for _, version := range mcp.SupportedProtocolVersions() {
-		session, err := connectBy(t, url, "reads", version)
+		session, err := connectVersion(t, url, "reads", version)
 		if err != nil {
 			t.Errorf("version %s: %v", version, err)
 			continue
@@ -135,12 +134,12 @@ func TestHandler_speaks_all_versions_of_the_protocol(t *testing.T) {
 			t.Errorf("version %s: %+v, %v", version, res, err)
 		}
 		if got := session.InitializeResult().ProtocolVersion; got != version {
-			t.Errorf("version %s was asked for, and they speak %s", version, got)
+			t.Errorf("requested version %s, negotiated %s", version, got)
 		}
 	}
 }
 
-func TestHandler_has_proposals_as_resources(t *testing.T) {
+func TestHandler_ExposesProposalResources(t *testing.T) {
 	t.Parallel()
 	session, err := connect(t, serve(t), "proposes")
 	if err != nil {
@@ -164,8 +163,7 @@ func TestHandler_has_proposals_as_resources(t *testing.T) {
 	}
 }
 
-// Each request of an agent is served by a server of its own. When the agent closes the request, its calls end.
-func TestHandler_ends_the_calls_of_an_agent_that_has_left(t *testing.T) {
+func TestHandler_CancelsCallsOnDisconnect(t *testing.T) {
 	t.Parallel()
 	request, leave := context.WithCancel(t.Context())
 	here, there := mcp.NewInMemoryTransports()
@@ -178,25 +176,25 @@ func TestHandler_ends_the_calls_of_an_agent_that_has_left(t *testing.T) {
 	}
 	get := &mcp.CallToolParams{Name: "get_schedule", Arguments: map[string]any{"id": "nightly"}}
 	if res, err := session.CallTool(t.Context(), get); err != nil || res.IsError {
-		t.Errorf("while the agent is there: %+v, %v", res, err)
+		t.Errorf("before disconnect: %+v, %v", res, err)
 	}
 	leave()
 	if res, err := session.CallTool(t.Context(), get); err != nil || !res.IsError || !strings.Contains(res.Content[0].(*mcp.TextContent).Text, "context canceled") {
-		t.Errorf("once it has left: %+v, %v", res, err)
+		t.Errorf("after disconnect: %+v, %v", res, err)
 	}
 }
 
-func TestBridge_gives_the_tools_to_an_agent_beside_it(t *testing.T) {
+func TestBridge_ForwardsTools(t *testing.T) {
 	t.Parallel()
 	url := serve(t)
 	if err := advisor.Bridge(t.Context(), url, "other"); err == nil {
-		t.Error("an unknown token has a bridge")
+		t.Error("unknown token was accepted")
 	}
 
 	here, there := mcp.NewInMemoryTransports()
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error)
-	go func() { done <- advisor.BridgeTo(ctx, url, "reads", there) }() // ends with cancel
+	go func() { done <- advisor.BridgeTo(ctx, url, "reads", there) }()
 	client := mcp.NewClient(&mcp.Implementation{Name: "test", Version: "1"}, nil)
 	session, err := client.Connect(t.Context(), here, nil)
 	if err != nil {
@@ -204,7 +202,7 @@ func TestBridge_gives_the_tools_to_an_agent_beside_it(t *testing.T) {
 	}
 	list, err := session.ListTools(t.Context(), nil)
 	if err != nil || len(list.Tools) != 12 {
-		t.Errorf("it has %+v, %v; want the 12 tools to read", list, err)
+		t.Errorf("ListTools = %+v, %v, want 12 read-only tools", list, err)
 	}
 	res, err := session.CallTool(t.Context(), &mcp.CallToolParams{Name: "get_schedule", Arguments: map[string]any{"id": "nightly"}})
 	if err != nil || !strings.Contains(res.Content[0].(*mcp.TextContent).Text, "0 3 * * *") {
@@ -212,6 +210,6 @@ func TestBridge_gives_the_tools_to_an_agent_beside_it(t *testing.T) {
 	}
 	cancel()
 	if err := <-done; !errors.Is(err, context.Canceled) {
-		t.Logf("the bridge ends with %v", err) // the agent may have gone first
+		t.Logf("bridge exited with %v", err) // the agent may have disconnected first
 	}
 }

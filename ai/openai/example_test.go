@@ -15,10 +15,10 @@ import (
 	"github.com/escapement-go/scheduler/console"
 )
 
-// userOf is how the application knows its users.
+// userOf stands in for the application's authentication.
 func userOf(r *http.Request) string { name, _, _ := r.BasicAuth(); return name }
 
-// An application with all of it: the rules at work, a page in the console, tools for agents, and a model on its own machine.
+// This example combines background rules, the console page, MCP tools and a local model.
 func Example() {
 	ctx, stop := context.WithCancel(context.Background())
 	defer stop()
@@ -43,7 +43,7 @@ func Example() {
 	mux.Handle("/admin/jobs/", console.New(s, console.Config{
 		Password: os.Getenv("CONSOLE_PASSWORD"),
 		Advisor: advisor.Handler(func(r *http.Request) (ai.Caller, error) {
-			return ai.Caller{Name: userOf(r), Right: ai.Decide}, nil // the console has asked Authorize
+			return ai.Caller{Name: userOf(r), Right: ai.Decide}, nil // the console has already authorized the request
 		}),
 	}))
 	mux.Handle("/mcp", mcp.Handler(advisor, func(_ context.Context, token string) (ai.Caller, error) {

@@ -1,6 +1,7 @@
-// Package openai lets the advisor ask any server of chat completions: OpenAI, Ollama, vLLM, llama.cpp, DeepSeek, Qwen, and gateways.
+// Package openai implements [ai.Model] for Chat Completions servers, including
+// OpenAI, Ollama, vLLM, llama.cpp, DeepSeek, Qwen and gateways.
 //
-// These servers differ in what they refuse, cut and lose. A [Model] finds out what its server does, and remembers it.
+// A [Model] detects its server's incompatibilities and works around them.
 package openai
 
 import (
@@ -19,40 +20,40 @@ import (
 	"github.com/escapement-go/scheduler/ai"
 )
 
-// Config says which model to ask. Nothing is read from the environment.
+// Config selects a server and model. Environment variables are not read.
 type Config struct {
 	BaseURL string       // such as http://localhost:11434/v1. Default: https://api.openai.com/v1
-	Model   string       // its name there
-	Key     string       // for servers that want one
+	Model   string       // model name
+	Key     string       // API key, if required
 	Client  *http.Client // Default: [http.DefaultClient]
 }
 
-// A Model is an [ai.Model] behind a server of chat completions.
+// A Model is a Chat Completions client that implements [ai.Model].
 type Model struct {
 	service openai.ChatCompletionService
 	name    string
 
-	mu       sync.Mutex // guards all that follows
-	knows    habits
-	failures int // in a row
-	rests    time.Time
+	mu       sync.Mutex // guards the fields below
+	quirks   serverQuirks
+	failures int // consecutive
+	retryAt  time.Time
 }
 
-// habits are what a server does otherwise than most.
-type habits struct {
-	noTools   bool // it refuses tools: they are described in the prompt, and a call is JSON in the text
-	noStreams bool // it loses parts of calls in streams
-	newLimit  bool // it wants max_completion_tokens in the place of max_tokens
+// serverQuirks are the incompatibilities detected so far.
+type serverQuirks struct {
+	noTools          bool // rejects tools, so calls are emulated in text
+	noStreams        bool // corrupts streamed tool calls
+	completionTokens bool // requires max_completion_tokens instead of max_tokens
 }
 
 const (
-	leastBound  = 1 << 20 // bytes of an answer: some models never end
-	tokenBound  = 512     // bytes more for each token that it may have: a stream says a lot around each
-	maxFailures = 5
-	rest        = time.Minute
+	baseResponseBytes = 1 << 20 // guards against endless responses
+	bytesPerToken     = 512     // additional allowance for stream framing
+	maxFailures       = 5
+	breakerCooldown   = time.Minute
 )
 
-// New returns a model. It asks nothing yet.
+// New returns a model without contacting the server.
 func New(c Config) *Model {
 	if c.BaseURL == "" {
 		c.BaseURL = "https://api.openai.com/v1"
@@ -69,101 +70,102 @@ func New(c Config) *Model {
 	return &Model{service: openai.NewChatCompletionService(options...), name: c.Model}
 }
 
-// bounded ends an answer that is too long for so many tokens: the client reads without a bound.
-func bounded(tokens int) option.RequestOption {
+// limitResponse caps the response size, which the SDK does not.
+func limitResponse(tokens int) option.RequestOption {
 	return option.WithMiddleware(func(r *http.Request, next option.MiddlewareNext) (*http.Response, error) {
 		res, err := next(r)
 		if err == nil && res.Body != nil {
 			res.Body = struct {
 				io.Reader
 				io.Closer
-			}{&limited{res.Body, leastBound + tokenBound*tokens}, res.Body}
+			}{&limitedReader{res.Body, baseResponseBytes + bytesPerToken*tokens}, res.Body}
 		}
 		return res, err
 	})
 }
 
-type limited struct {
+type limitedReader struct {
 	from io.Reader
 	left int
 }
 
-var errEndless = errors.New("the answer does not end")
+var errResponseTooLarge = errors.New("response exceeds the size limit")
 
-func (l *limited) Read(p []byte) (int, error) {
+func (l *limitedReader) Read(p []byte) (int, error) {
 	if l.left <= 0 {
-		return 0, errEndless
+		return 0, errResponseTooLarge
 	}
 	n, err := l.from.Read(p[:min(len(p), l.left)])
 	l.left -= n
 	return n, err
 }
 
-// Chat implements [ai.Model]. It asks again in another way if the server refuses one, or loses a part of a call. A server that fails five times in a
-// row, or does not answer in time, is left alone for a minute: until then Chat returns an error at once.
-func (m *Model) Chat(ctx context.Context, r ai.Request, text func(piece string) bool) (ai.Reply, error) {
+// Chat implements [ai.Model]. If the server rejects a feature or corrupts a tool
+// call, Chat retries without that feature. After five consecutive failures or
+// timeouts, it fails fast for a minute.
+func (m *Model) Chat(ctx context.Context, r ai.Request, text func(chunk string) bool) (ai.Reply, error) {
 	for {
 		m.mu.Lock()
-		h, wait := m.knows, time.Until(m.rests)
+		h, wait := m.quirks, time.Until(m.retryAt)
 		m.mu.Unlock()
 		if wait > 0 {
-			return ai.Reply{}, fmt.Errorf("openai: the server has failed %d times in a row, and is asked again in %v", maxFailures, wait.Round(time.Second))
+			return ai.Reply{}, fmt.Errorf("openai: server failed %d times in a row; retry in %v", maxFailures, wait.Round(time.Second))
 		}
 
-		t := &turn{request: &r, habits: h, text: text}
-		reply, err := t.ask(ctx, m)
+		t := &turn{request: &r, quirks: h, text: text}
+		reply, err := t.send(ctx, m)
 		learned := h
-		if t.broken && !h.noStreams {
+		if t.malformed && !h.noStreams {
 			learned.noStreams = true
 		} else if err != nil {
-			learned = h.refused(err)
+			learned = h.afterError(err)
 		}
 		again := learned != h
-		m.remember(learned, again, err)
+		m.record(learned, again, err)
 		if !again {
-			return reply, plain(err)
+			return reply, sanitizeError(err)
 		}
 	}
 }
 
-// remember learns from an answer, or from none.
-func (m *Model) remember(h habits, changed bool, err error) {
+// record updates the quirks and the circuit breaker after a request.
+func (m *Model) record(h serverQuirks, changed bool, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if changed {
-		m.knows = h
+		m.quirks = h
 	}
 	switch {
 	case err == nil || changed:
 		m.failures = 0
-	case errors.Is(err, context.Canceled): // who asked has left, and the server may be well
+	case errors.Is(err, context.Canceled): // not a server failure
 	default:
 		if m.failures++; m.failures >= maxFailures {
-			m.failures, m.rests = 0, time.Now().Add(rest)
+			m.failures, m.retryAt = 0, time.Now().Add(breakerCooldown)
 		}
 	}
 }
 
-// refused returns what the server's error says about its habits.
-func (h habits) refused(err error) habits {
-	fault, ok := errors.AsType[*openai.Error](err)
-	if !ok || fault.StatusCode < 400 || fault.StatusCode >= 500 {
+// afterError adds the quirk that a 4xx response reveals, if any.
+func (h serverQuirks) afterError(err error) serverQuirks {
+	apiErr, ok := errors.AsType[*openai.Error](err)
+	if !ok || apiErr.StatusCode < 400 || apiErr.StatusCode >= 500 {
 		return h
 	}
-	said := strings.ToLower(fault.Message + " " + fault.RawJSON())
+	msg := strings.ToLower(apiErr.Message + " " + apiErr.RawJSON())
 	switch {
-	case !h.newLimit && strings.Contains(said, "max_tokens"):
-		h.newLimit = true
-	case !h.noTools && strings.Contains(said, "tool"):
+	case !h.completionTokens && strings.Contains(msg, "max_tokens"):
+		h.completionTokens = true
+	case !h.noTools && strings.Contains(msg, "tool"):
 		h.noTools = true
 	}
 	return h
 }
 
-// plain returns an error without the server's words, which may repeat the conversation.
-func plain(err error) error {
-	if fault, ok := errors.AsType[*openai.Error](err); ok {
-		return fmt.Errorf("openai: the server answers %d %s", fault.StatusCode, http.StatusText(fault.StatusCode))
+// sanitizeError drops the response body, which may echo the conversation.
+func sanitizeError(err error) error {
+	if apiErr, ok := errors.AsType[*openai.Error](err); ok {
+		return fmt.Errorf("openai: server returned %d %s", apiErr.StatusCode, http.StatusText(apiErr.StatusCode))
 	}
 	if err != nil {
 		return fmt.Errorf("openai: %w", err)

@@ -13,7 +13,6 @@ import (
 	"github.com/escapement-go/scheduler/ai/openai"
 )
 
-// A request is what a server gets to see.
 type request struct {
 	Stream              bool
 	Tools               []any
@@ -25,23 +24,23 @@ type request struct {
 	}
 }
 
-// server returns a model behind a server that answers each request by answer, and counts the requests.
-func server(t *testing.T, answer func(w http.ResponseWriter, r request)) (m *openai.Model, asked *int) {
+// server returns a model backed by a fake server, and its request counter.
+func server(t *testing.T, answer func(w http.ResponseWriter, r request)) (m *openai.Model, requests *int) {
 	t.Helper()
-	asked = new(int)
+	requests = new(int)
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		*asked++
+		*requests++
 		var in request
 		if err := json.NewDecoder(r.Body).Decode(&in); err != nil {
-			t.Errorf("the request is no JSON: %v", err)
+			t.Errorf("decode request: %v", err)
 		}
 		answer(w, in)
 	}))
 	t.Cleanup(s.Close)
-	return openai.New(openai.Config{BaseURL: s.URL + "/v1", Model: "test", Client: s.Client()}), asked
+	return openai.New(openai.Config{BaseURL: s.URL + "/v1", Model: "test", Client: s.Client()}), requests
 }
 
-// stream sends pieces of an answer.
+// stream writes deltas as server-sent events.
 func stream(w io.Writer, deltas ...string) {
 	for _, d := range deltas {
 		fmt.Fprintf(w, "data: {\"choices\":[{\"index\":0,\"delta\":%s}]}\n\n", d)
@@ -49,11 +48,11 @@ func stream(w io.Writer, deltas ...string) {
 	fmt.Fprint(w, "data: {\"choices\":[],\"usage\":{\"prompt_tokens\":1200,\"completion_tokens\":7}}\n\ndata: [DONE]\n\n")
 }
 
-func whole(w io.Writer, message string) {
+func writeCompletion(w io.Writer, message string) {
 	fmt.Fprintf(w, `{"choices":[{"index":0,"finish_reason":"stop","message":%s}],"usage":{"prompt_tokens":1200,"completion_tokens":7}}`, message)
 }
 
-// conversation is one in which a tool was used already.
+// conversation returns a request that includes an earlier tool call.
 func conversation() ai.Request {
 	return ai.Request{Most: 100, Tools: []ai.Tool{{Name: "get_run", About: "One run.", Input: json.RawMessage(`{"type":"object"}`)}}, Messages: []ai.Message{
 		{Role: ai.System, Text: "Be brief."},
@@ -68,8 +67,8 @@ const (
 	wholeCall = `{"role":"assistant","content":null,"tool_calls":[{"id":"2","type":"function","function":{"name":"get_run","arguments":"{\"id\":\"b\"}"}}]}`
 )
 
-// Servers differ. However one says it, the model wants to see run b, and the next question is asked in the way that has worked.
-func TestChat_finds_the_call(t *testing.T) {
+// The second Chat must reuse the detected workaround.
+func TestChat_AdaptsToServerQuirks(t *testing.T) {
 	sse := func(w http.ResponseWriter) { w.Header().Set("Content-Type", "text/event-stream") }
 	refuse := func(w http.ResponseWriter, text string) {
 		w.Header().Set("Content-Type", "application/json")
@@ -77,23 +76,23 @@ func TestChat_finds_the_call(t *testing.T) {
 		fmt.Fprintf(w, `{"error":{"message":%q,"type":"invalid_request_error","code":null,"param":null}}`, text)
 	}
 	for name, x := range map[string]struct {
-		asked  int // for the first question
+		asked  int // requests for the first Chat
 		answer func(w http.ResponseWriter, r request)
 	}{
-		"in one piece of a stream": {1, func(w http.ResponseWriter, _ request) {
+		"single chunk": {1, func(w http.ResponseWriter, _ request) {
 			sse(w)
 			stream(w, plainCall)
 		}},
-		"in many pieces": {1, func(w http.ResponseWriter, _ request) {
+		"multiple chunks": {1, func(w http.ResponseWriter, _ request) {
 			sse(w)
 			stream(w, `{"tool_calls":[{"index":0,"id":"2","function":{"name":"get_run","arguments":""}}]}`,
 				`{"tool_calls":[{"index":0,"function":{"arguments":"{\"id\":"}}]}`, `{"tool_calls":[{"index":0,"function":{"arguments":"\"b\"}"}}]}`)
 		}},
-		"written into the text": {1, func(w http.ResponseWriter, _ request) {
+		"call in text": {1, func(w http.ResponseWriter, _ request) {
 			sse(w)
 			stream(w, `{"content":"<tool_call>\n{\"name\": \"get_run\","}`, `{"content":" \"arguments\": {\"id\": \"b\"}}\n</tool_call>"}`)
 		}},
-		"by a server without tools": {2, func(w http.ResponseWriter, r request) {
+		"no tool support": {2, func(w http.ResponseWriter, r request) {
 			if len(r.Tools) > 0 {
 				refuse(w, "registry.ollama.ai/library/x does not support tools")
 				return
@@ -104,16 +103,16 @@ func TestChat_finds_the_call(t *testing.T) {
 			sse(w)
 			stream(w, "{\"content\":\"```json\\n{\\\"tool\\\": \\\"get_run\\\", \\\"input\\\": {\\\"id\\\": \\\"b\\\"}}\\n```\"}")
 		}},
-		"by a server that loses braces in streams": {2, func(w http.ResponseWriter, r request) {
+		"corrupt stream": {2, func(w http.ResponseWriter, r request) {
 			if !r.Stream {
 				w.Header().Set("Content-Type", "application/json")
-				whole(w, wholeCall)
+				writeCompletion(w, wholeCall)
 				return
 			}
 			sse(w)
 			stream(w, `{"tool_calls":[{"index":0,"id":"2","function":{"name":"get_run","arguments":"{\"id\":\"b\""}}]}`)
 		}},
-		"by a server with another limit": {2, func(w http.ResponseWriter, r request) {
+		"max_completion_tokens": {2, func(w http.ResponseWriter, r request) {
 			if r.MaxCompletionTokens == 0 {
 				refuse(w, "Unsupported parameter: 'max_tokens' is not supported with this model. Use 'max_completion_tokens' instead.")
 				return
@@ -124,58 +123,57 @@ func TestChat_finds_the_call(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			m, asked := server(t, x.answer)
+			m, requests := server(t, x.answer)
 			for i := range 2 {
-				heard := ""
-				reply, err := m.Chat(t.Context(), conversation(), func(piece string) bool { heard += piece; return true })
+				streamed := ""
+				reply, err := m.Chat(t.Context(), conversation(), func(chunk string) bool { streamed += chunk; return true })
 				if err != nil || len(reply.Calls) != 1 || reply.Calls[0].Tool != "get_run" || reply.In != 1200 {
 					t.Fatalf("got %+v, %v", reply, err)
 				}
 				var input struct{ ID string }
-				if err := json.Unmarshal(reply.Calls[0].Input, &input); err != nil || input.ID != "b" || heard != "" {
-					t.Errorf("input %s, %v, and the text %q", reply.Calls[0].Input, err, heard)
+				if err := json.Unmarshal(reply.Calls[0].Input, &input); err != nil || input.ID != "b" || streamed != "" {
+					t.Errorf("input %s, %v, and the text %q", reply.Calls[0].Input, err, streamed)
 				}
-				if *asked != x.asked+i {
-					t.Errorf("after question %d the server was asked %d times, want %d", i+1, *asked, x.asked+i)
+				if *requests != x.asked+i {
+					t.Errorf("after Chat %d: requests = %d, want %d", i+1, *requests, x.asked+i)
 				}
 			}
 		})
 	}
 }
 
-func TestChat_tells_the_text_as_it_comes(t *testing.T) {
+func TestChat_StreamsText(t *testing.T) {
 	t.Parallel()
 	m, _ := server(t, func(w http.ResponseWriter, _ request) {
 		w.Header().Set("Content-Type", "text/event-stream")
 		stream(w, `{"content":"Since "}`, `{"content":"Sunday."}`)
 	})
-	var heard []string
-	reply, err := m.Chat(t.Context(), conversation(), func(piece string) bool { heard = append(heard, piece); return true })
-	if err != nil || reply.Text != "Since Sunday." || len(heard) != 2 {
-		t.Errorf("got %+v in %q, %v", reply, heard, err)
+	var streamed []string
+	reply, err := m.Chat(t.Context(), conversation(), func(chunk string) bool { streamed = append(streamed, chunk); return true })
+	if err != nil || reply.Text != "Since Sunday." || len(streamed) != 2 {
+		t.Errorf("got %+v in %q, %v", reply, streamed, err)
 	}
 }
 
-// A call that stays broken is never carried out: what it has as its input, no tool takes.
-func TestChat_a_call_that_is_cut_off(t *testing.T) {
+func TestChat_NeutralizesTruncatedCall(t *testing.T) {
 	t.Parallel()
 	m, _ := server(t, func(w http.ResponseWriter, r request) {
 		w.Header().Set("Content-Type", "application/json")
-		whole(w, strings.Replace(wholeCall, `\"b\"}`, ``, 1))
+		writeCompletion(w, strings.Replace(wholeCall, `\"b\"}`, ``, 1))
 	})
 	reply, err := m.Chat(t.Context(), conversation(), nil)
 	if err != nil || len(reply.Calls) != 1 || !json.Valid(reply.Calls[0].Input) || reply.Calls[0].Input[0] != '"' {
-		t.Errorf("got %+v, %v; want a text as the input", reply, err)
+		t.Errorf("got %+v, %v, want a JSON string as input", reply, err)
 	}
 }
 
-func TestChat_an_answer_without_end(t *testing.T) {
+func TestChat_AbortsEndlessResponse(t *testing.T) {
 	t.Parallel()
 	m, _ := server(t, func(w http.ResponseWriter, _ request) {
 		w.Header().Set("Content-Type", "text/event-stream")
-		piece := fmt.Sprintf("data: {\"choices\":[{\"index\":0,\"delta\":{\"content\":%q}}]}\n\n", strings.Repeat("la ", 1000))
+		chunk := fmt.Sprintf("data: {\"choices\":[{\"index\":0,\"delta\":{\"content\":%q}}]}\n\n", strings.Repeat("la ", 1000))
 		for {
-			if _, err := io.WriteString(w, piece); err != nil {
+			if _, err := io.WriteString(w, chunk); err != nil {
 				return
 			}
 		}
@@ -186,8 +184,8 @@ func TestChat_an_answer_without_end(t *testing.T) {
 	}
 }
 
-// A stream has a few hundred bytes around each token, also around those of a model that thinks. An answer that is as long as it may be is heard to its end.
-func TestChat_as_long_an_answer_as_it_may_be(t *testing.T) {
+// Stream framing adds a few hundred bytes per token, which the size limit must allow for.
+func TestChat_AcceptsMaximumLengthResponse(t *testing.T) {
 	t.Parallel()
 	const tokens = 8192
 	m, _ := server(t, func(w http.ResponseWriter, _ request) {
@@ -205,10 +203,9 @@ func TestChat_as_long_an_answer_as_it_may_be(t *testing.T) {
 	}
 }
 
-// What a server says of an error may repeat the conversation, so it is not told.
-func TestChat_a_server_that_fails(t *testing.T) {
+func TestChat_HidesErrorBodyAndTripsBreaker(t *testing.T) {
 	t.Parallel()
-	m, asked := server(t, func(w http.ResponseWriter, _ request) {
+	m, requests := server(t, func(w http.ResponseWriter, _ request) {
 		w.Header().Set("X-Should-Retry", "false")
 		http.Error(w, `{"error":{"message":"cannot answer: Be brief. Why?"}}`, http.StatusInternalServerError)
 	})
@@ -217,13 +214,12 @@ func TestChat_a_server_that_fails(t *testing.T) {
 			t.Errorf("got %v", err)
 		}
 	}
-	if *asked != 5 {
-		t.Errorf("the server was asked %d times, want a rest after five failures", *asked)
+	if *requests != 5 {
+		t.Errorf("requests = %d, want 5", *requests)
 	}
 }
 
-// Each brace of a text may begin a call. A text of a million braces is not read a million times: only the first hundred count.
-func TestChat_a_text_of_braces(t *testing.T) {
+func TestChat_BoundsCallParsing(t *testing.T) {
 	t.Parallel()
 	call := `{"tool": "get_run", "input": {"id": "b"}}`
 	for braces, want := range map[int]int{99: 1, 100: 0} {

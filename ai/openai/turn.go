@@ -15,21 +15,20 @@ import (
 
 // A turn is one request to the server.
 type turn struct {
-	request *ai.Request
-	habits  habits
-	text    func(piece string) bool
-	broken  bool // a call has come whose input is no JSON, or nothing at all
+	request   *ai.Request
+	quirks    serverQuirks
+	text      func(chunk string) bool
+	malformed bool // the reply was empty or had a call with invalid JSON
 }
 
-// ask sends the conversation and reads what comes back.
-func (t *turn) ask(ctx context.Context, m *Model) (ai.Reply, error) {
+func (t *turn) send(ctx context.Context, m *Model) (ai.Reply, error) {
 	p := openai.ChatCompletionNewParams{Model: m.name, Messages: t.messages()}
-	if most := int64(t.request.Most); most > 0 && t.habits.newLimit {
-		p.MaxCompletionTokens = param.NewOpt(most)
-	} else if most > 0 {
-		p.MaxTokens = param.NewOpt(most)
+	if limit := int64(t.request.Most); limit > 0 && t.quirks.completionTokens {
+		p.MaxCompletionTokens = param.NewOpt(limit)
+	} else if limit > 0 {
+		p.MaxTokens = param.NewOpt(limit)
 	}
-	if !t.habits.noTools {
+	if !t.quirks.noTools {
 		for _, tool := range t.request.Tools {
 			var schema shared.FunctionParameters
 			if err := json.Unmarshal(tool.Input, &schema); err != nil {
@@ -42,8 +41,8 @@ func (t *turn) ask(ctx context.Context, m *Model) (ai.Reply, error) {
 	}
 
 	read := t.stream
-	if t.habits.noStreams {
-		read = t.whole
+	if t.quirks.noStreams {
+		read = t.complete
 	}
 	reply, err := read(ctx, m, p)
 	if err != nil {
@@ -55,42 +54,41 @@ func (t *turn) ask(ctx context.Context, m *Model) (ai.Reply, error) {
 		if len(c.Input) == 0 {
 			c.Input = json.RawMessage("{}")
 		}
-		if !json.Valid(c.Input) { // it is never carried out: no tool takes a text
-			t.broken = true
+		if !json.Valid(c.Input) { // wrap it in a string, which every tool rejects
+			t.malformed = true
 			c.Input, _ = json.Marshal(string(c.Input))
 		}
 	}
 	if len(reply.Calls) == 0 {
-		t.broken = t.broken || reply.Text == "" // some servers do not know streams at all
-		reply.Calls, reply.Text = t.callsIn(reply.Text)
+		t.malformed = t.malformed || reply.Text == "" // some servers do not support streaming
+		reply.Calls, reply.Text = t.extractCalls(reply.Text)
 	}
 	return reply, nil
 }
 
-// whole gets the answer in one piece.
-func (t *turn) whole(ctx context.Context, m *Model, p openai.ChatCompletionNewParams) (ai.Reply, error) {
-	res, err := m.service.New(ctx, p, bounded(t.request.Most))
+// complete sends a non-streaming request.
+func (t *turn) complete(ctx context.Context, m *Model, p openai.ChatCompletionNewParams) (ai.Reply, error) {
+	res, err := m.service.New(ctx, p, limitResponse(t.request.Most))
 	if err != nil {
 		return ai.Reply{}, err
 	}
 	reply := ai.Reply{In: int(res.Usage.PromptTokens), Out: int(res.Usage.CompletionTokens)}
 	if len(res.Choices) > 0 {
-		said := res.Choices[0].Message
-		reply.Text = said.Content + said.Refusal
-		for _, c := range said.ToolCalls {
+		msg := res.Choices[0].Message
+		reply.Text = msg.Content + msg.Refusal
+		for _, c := range msg.ToolCalls {
 			reply.Calls = append(reply.Calls, ai.Call{ID: c.ID, Tool: c.Function.Name, Input: json.RawMessage(c.Function.Arguments)})
 		}
 	}
 	return reply, nil
 }
 
-// stream gets the answer piece by piece.
 func (t *turn) stream(ctx context.Context, m *Model, p openai.ChatCompletionNewParams) (reply ai.Reply, err error) {
 	p.StreamOptions.IncludeUsage = param.NewOpt(true)
-	s := m.service.NewStreaming(ctx, p, bounded(t.request.Most))
-	defer func() { _ = s.Close() }() // what is left of the answer is not wanted
+	s := m.service.NewStreaming(ctx, p, limitResponse(t.request.Most))
+	defer func() { _ = s.Close() }()
 	var text strings.Builder
-	told := 0
+	emitted := 0
 
 	for s.Next() {
 		chunk := s.Current()
@@ -100,19 +98,19 @@ func (t *turn) stream(ctx context.Context, m *Model, p openai.ChatCompletionNewP
 		if len(chunk.Choices) == 0 {
 			continue
 		}
-		said := chunk.Choices[0].Delta
-		for _, c := range said.ToolCalls {
-			reply.Calls = join(reply.Calls, c)
+		msg := chunk.Choices[0].Delta
+		for _, c := range msg.ToolCalls {
+			reply.Calls = mergeDelta(reply.Calls, c)
 		}
 
-		// A text that begins as a call does is held back until it is known whether it is one.
-		text.WriteString(said.Content + said.Refusal)
+		// Withhold text that might turn out to be a tool call.
+		text.WriteString(msg.Content + msg.Refusal)
 		begins := strings.TrimSpace(text.String())
 		if begins == "" || strings.ContainsRune("{[<`", rune(begins[0])) {
 			continue
 		}
-		if piece := text.String()[told:]; t.text != nil && piece != "" {
-			told = text.Len()
+		if piece := text.String()[emitted:]; t.text != nil && piece != "" {
+			emitted = text.Len()
 			if !t.text(piece) {
 				return reply, context.Canceled
 			}
@@ -122,10 +120,11 @@ func (t *turn) stream(ctx context.Context, m *Model, p openai.ChatCompletionNewP
 	return reply, s.Err()
 }
 
-// join adds a piece of a call to the calls that have begun. Some servers number none of them, and give each an ID of its own.
-func join(calls []ai.Call, piece openai.ChatCompletionChunkChoiceDeltaToolCall) []ai.Call {
-	i := int(piece.Index)
-	if last := len(calls) - 1; last >= 0 && piece.ID != "" && piece.ID != calls[last].ID && piece.Function.Name != "" {
+// mergeDelta adds a streamed fragment to its call. Some servers omit indexes and
+// distinguish calls only by ID.
+func mergeDelta(calls []ai.Call, chunk openai.ChatCompletionChunkChoiceDeltaToolCall) []ai.Call {
+	i := int(chunk.Index)
+	if last := len(calls) - 1; last >= 0 && chunk.ID != "" && chunk.ID != calls[last].ID && chunk.Function.Name != "" {
 		i = last + 1
 	}
 	if i < 0 || i >= len(calls) {
@@ -133,30 +132,29 @@ func join(calls []ai.Call, piece openai.ChatCompletionChunkChoiceDeltaToolCall) 
 		calls = append(calls, ai.Call{})
 	}
 	c := &calls[i]
-	if piece.ID != "" {
-		c.ID = piece.ID
+	if chunk.ID != "" {
+		c.ID = chunk.ID
 	}
-	if piece.Function.Name != "" {
-		c.Tool = piece.Function.Name
+	if chunk.Function.Name != "" {
+		c.Tool = chunk.Function.Name
 	}
-	c.Input = append(c.Input, piece.Function.Arguments...)
+	c.Input = append(c.Input, chunk.Function.Arguments...)
 	return calls
 }
 
-// messages returns the conversation as the server wants it.
 func (t *turn) messages() (list []openai.ChatCompletionMessageParamUnion) {
 	for i, m := range t.request.Messages {
 		switch m.Role {
 		case ai.System:
-			if i == 0 && t.habits.noTools {
-				m.Text += described(t.request.Tools)
+			if i == 0 && t.quirks.noTools {
+				m.Text += toolPrompt(t.request.Tools)
 			}
 			list = append(list, openai.SystemMessage(m.Text))
 		case ai.User:
 			list = append(list, openai.UserMessage(m.Text))
 		case ai.Result:
-			if t.habits.noTools {
-				list = append(list, openai.UserMessage("The tool says: "+m.Text))
+			if t.quirks.noTools {
+				list = append(list, openai.UserMessage("Tool result: "+m.Text))
 			} else {
 				list = append(list, openai.ToolMessage(m.Text, m.Of))
 			}
@@ -168,20 +166,20 @@ func (t *turn) messages() (list []openai.ChatCompletionMessageParamUnion) {
 }
 
 func (t *turn) assistant(m ai.Message) openai.ChatCompletionMessageParamUnion {
-	if t.habits.noTools || len(m.Calls) == 0 {
+	if t.quirks.noTools || len(m.Calls) == 0 {
 		for _, c := range m.Calls {
 			m.Text += fmt.Sprintf("{\"tool\": %q, \"input\": %s}\n", c.Tool, c.Input)
 		}
 		return openai.AssistantMessage(m.Text)
 	}
 
-	said := openai.AssistantMessage(m.Text)
+	msg := openai.AssistantMessage(m.Text)
 	for _, c := range m.Calls {
-		said.OfAssistant.ToolCalls = append(said.OfAssistant.ToolCalls, openai.ChatCompletionMessageToolCallUnionParam{
+		msg.OfAssistant.ToolCalls = append(msg.OfAssistant.ToolCalls, openai.ChatCompletionMessageToolCallUnionParam{
 			OfFunction: &openai.ChatCompletionMessageFunctionToolCallParam{
 				ID: c.ID, Function: openai.ChatCompletionMessageFunctionToolCallFunctionParam{Name: c.Tool, Arguments: string(c.Input)},
 			},
 		})
 	}
-	return said
+	return msg
 }

@@ -6,31 +6,32 @@ import (
 	"slices"
 )
 
-// A Case is a run as [Causes] sees it.
+// A Case is one run in the input of [Causes].
 type Case struct {
 	Failed bool
-	Traits []string // what is true of it, such as "worker b" and "hour 3"; each once
+	Traits []string // distinct attributes, such as "worker b" and "hour 3"
 }
 
-// A Cause is a trait that runs have which fail more often than others.
+// A Cause is a trait that correlates with failure.
 type Cause struct {
 	Trait     string
-	Failed    int     // runs with the trait that have failed
+	Failed    int     // failed runs with the trait
 	Of        int     // runs with the trait
-	Elsewhere float64 // share of the runs without it that have failed
-	Score     float64 // log-likelihood ratio (Dunning 1993): how sure it is
+	Elsewhere float64 // failure rate of runs without it
+	Score     float64 // significance, as a log-likelihood ratio (Dunning 1993)
 }
 
 const (
-	minCases   = 200 // fewer say nothing
-	minFailed  = 5
-	minTimes   = 2.0 // as often as elsewhere
-	minScore   = 15.0
-	almostSame = 0.9 // of the best score
+	minCases  = 200 // minimum sample size
+	minFailed = 5
+	minRatio  = 2.0 // minimum ratio of failure rates
+	minScore  = 15.0
+	tieRatio  = 0.9 // fraction of the best score
 )
 
-// Causes returns what the failed runs have in common and the others have not, the surest first. Usually it is one trait. Several fit
-// alike where they were always true together, such as a new version on one worker.
+// Causes returns the traits that best distinguish failed runs, most significant
+// first. There are several only if they are confounded, such as a new release
+// deployed on one worker.
 func Causes(cases []Case) []Cause {
 	all, by := Share{Of: len(cases)}, make(map[string]Share)
 	for _, c := range cases {
@@ -53,36 +54,38 @@ func Causes(cases []Case) []Cause {
 		if with.Bad < minFailed || without.Of == 0 {
 			continue
 		}
-		elsewhere := max(without.rate(), 0.5/float64(without.Of)) // none of a few is not never
-		if score := surprise(with, without); score >= minScore && with.rate() >= minTimes*elsewhere {
+		elsewhere := max(without.rate(), 0.5/float64(without.Of)) // continuity correction for zero failures
+		if score := likelihoodRatio(with, without); score >= minScore && with.rate() >= minRatio*elsewhere {
 			found = append(found, Cause{trait, with.Bad, with.Of, without.rate(), score})
 		}
 	}
 
 	slices.SortFunc(found, func(a, b Cause) int { return cmp.Or(cmp.Compare(b.Score, a.Score), cmp.Compare(a.Trait, b.Trait)) })
 	for i := range found {
-		if found[i].Score < almostSame*found[0].Score {
+		if found[i].Score < tieRatio*found[0].Score {
 			return found[:i]
 		}
 	}
 	return found
 }
 
-// A Share is how many of some things are bad.
+// A Share is a proportion: Bad out of Of.
 type Share struct{ Bad, Of int }
 
 func (s Share) plus(bad, of int) Share { return Share{s.Bad + bad, s.Of + of} }
 
 func (s Share) rate() float64 { return float64(s.Bad) / float64(max(s.Of, 1)) }
 
-// Worse reports whether it has become worse, beyond chance: by half at least, and by five more than there would have been.
+// Worse reports whether after is significantly worse than before, with at least 1.5
+// times the rate and five more bad cases than expected.
 func Worse(before, after Share) bool {
-	usual := before.rate() * float64(after.Of)
-	return float64(after.Bad) >= usual+5 && after.rate() >= 1.5*before.rate() && surprise(before, after) >= 11
+	baseline := before.rate() * float64(after.Of)
+	return float64(after.Bad) >= baseline+5 && after.rate() >= 1.5*before.rate() && likelihoodRatio(before, after) >= 11
 }
 
-// surprise is the log-likelihood ratio of two shares: how hard it is to believe that both are the same by chance.
-func surprise(a, b Share) float64 {
+// likelihoodRatio returns the G statistic for the hypothesis that both shares have
+// the same rate.
+func likelihoodRatio(a, b Share) float64 {
 	part := func(counts ...int) (sum float64) {
 		total := 0
 		for _, n := range counts {

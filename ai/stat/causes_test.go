@@ -9,11 +9,13 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
-// traits are how many values a run's traits have: its worker, version, queue, hour, schedule, and whether the worker has just started.
+// traits holds the cardinality of worker, version, queue, hour, schedule and
+// "recently started".
 var traits = [...]int{3, 2, 4, 24, 10, 2}
 
-// A thousand runs, of which a share fails where the cause is and 2 % elsewhere.
-func made(r *rand.Rand, share float64) (cases []stat.Case, trait, value int) {
+// generateCases returns 1,000 runs that fail at the given rate with one random
+// trait, and at 2% without it.
+func generateCases(r *rand.Rand, share float64) (cases []stat.Case, trait, value int) {
 	trait = r.IntN(len(traits))
 	value = r.IntN(traits[trait])
 	for range 1000 {
@@ -21,7 +23,7 @@ func made(r *rand.Rand, share float64) (cases []stat.Case, trait, value int) {
 		for i, n := range traits {
 			v := r.IntN(n)
 			if i == len(traits)-1 && r.Float64() < 0.9 {
-				v = 0 // workers are seldom young
+				v = 0 // recently started workers are rare
 			}
 			if i == trait && v == value && share > 0 {
 				fails = share
@@ -34,11 +36,11 @@ func made(r *rand.Rand, share float64) (cases []stat.Case, trait, value int) {
 	return cases, trait, value
 }
 
-func TestCauses_finds_what_failed_runs_share(t *testing.T) {
+func TestCauses_FindPlantedTrait(t *testing.T) {
 	rounds := thorough.Rounds(t, 100, 1000)
 	right, wrong := 0, 0
 	for seed := range uint64(rounds) {
-		cases, trait, value := made(rand.New(rand.NewPCG(seed, 9)), 0.3)
+		cases, trait, value := generateCases(rand.New(rand.NewPCG(seed, 9)), 0.3)
 		found := stat.Causes(cases)
 		switch {
 		case len(found) == 0:
@@ -48,26 +50,26 @@ func TestCauses_finds_what_failed_runs_share(t *testing.T) {
 			wrong++
 		}
 	}
-	t.Logf("of %d causes %.1f %% are found, and %.1f %% of the answers are wrong", rounds, 100*float64(right)/float64(rounds), 100*float64(wrong)/float64(rounds))
+	t.Logf("%d causes: %.1f %% found, %.1f %% wrong", rounds, 100*float64(right)/float64(rounds), 100*float64(wrong)/float64(rounds))
 	if right < rounds*95/100 || wrong > rounds/100 {
-		t.Errorf("of %d causes %d were found, and %d times another was named: want 95 %% and 1 %%", rounds, right, wrong)
+		t.Errorf("%d causes: %d found, %d wrong, want at least 95 %% and at most 1 %%", rounds, right, wrong)
 	}
 }
 
-func TestCauses_finds_none_where_there_is_none(t *testing.T) {
+func TestCauses_HaveFewFalsePositives(t *testing.T) {
 	rounds, wrong := thorough.Rounds(t, 100, 1000), 0
 	for seed := range uint64(rounds) {
-		cases, _, _ := made(rand.New(rand.NewPCG(seed, 10)), 0)
+		cases, _, _ := generateCases(rand.New(rand.NewPCG(seed, 10)), 0)
 		if len(stat.Causes(cases)) > 0 {
 			wrong++
 		}
 	}
 	if wrong > rounds/100 {
-		t.Errorf("%d of %d histories without a cause have one, want 1 %%", wrong, rounds)
+		t.Errorf("%d false positives in %d, want at most 1 %%", wrong, rounds)
 	}
 }
 
-func TestCauses_names_both_that_fit_alike(t *testing.T) {
+func TestCauses_ReportConfoundedTraits(t *testing.T) {
 	var cases []stat.Case
 	for i := range 400 {
 		c := stat.Case{Failed: i%20 == 0, Traits: []string{"worker a", "version 1"}}
@@ -87,14 +89,14 @@ func TestWorse(t *testing.T) {
 		before, after stat.Share
 		want          bool
 	}{
-		{stat.Share{Bad: 2, Of: 1000}, stat.Share{Bad: 2, Of: 20}, false}, // two may be chance
+		{stat.Share{Bad: 2, Of: 1000}, stat.Share{Bad: 2, Of: 20}, false}, // not significant
 		{stat.Share{Bad: 2, Of: 1000}, stat.Share{Bad: 8, Of: 20}, true},
 		{stat.Share{Bad: 300, Of: 1000}, stat.Share{Bad: 70, Of: 200}, false},
 		{stat.Share{Bad: 300, Of: 1000}, stat.Share{Bad: 120, Of: 200}, true},
-		{stat.Share{}, stat.Share{Bad: 20, Of: 20}, false}, // nothing to compare with
+		{stat.Share{}, stat.Share{Bad: 20, Of: 20}, false}, // no baseline
 	} {
 		if got := stat.Worse(x.before, x.after); got != x.want {
-			t.Errorf("from %+v to %+v: worse is %v, want %v", x.before, x.after, got, x.want)
+			t.Errorf("Worse(%+v, %+v) = %v, want %v", x.before, x.after, got, x.want)
 		}
 	}
 }

@@ -1,5 +1,6 @@
-// Package stat is the arithmetic of the advisor: it sorts errors by kind, finds what failed runs have in common, says that a task has
-// become slower, sets timeouts, and foretells load. It is pure: whoever calls it has read the numbers.
+// Package stat implements the advisor's statistics: error clustering, failure
+// correlation, slowdown detection, timeout estimation and load forecasting. It
+// performs no I/O.
 //
-// Each rule has bounds for how often it may be wrong, and a test that holds them over histories with known truth.
+// Tests bound each method's error rate on synthetic data with known ground truth.
 package stat

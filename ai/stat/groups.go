@@ -5,62 +5,63 @@ import (
 	"strings"
 )
 
-// Groups sorts errors by what they say: those that differ in numbers, names and addresses alone are one group. The zero value
-// has none.
+// Groups clusters error messages that differ only in numbers, names and addresses.
+// The zero value is ready to use.
 //
-// It is Drain (He et al. 2017) with a path of one word: an error joins the group of the same length and the same first word with
-// which it has most words in common, if that is at least half of them.
+// It implements Drain (He et al. 2017) with a one-word prefix: a message joins the
+// most similar group with the same length and first word, if at least half of the
+// words match.
 type Groups struct {
-	all  [][]string       // the words of each; gap is where its errors differ
-	near map[string][]int // by length and first word
+	templates [][]string       // words of each group, with wildcards where messages differ
+	index     map[string][]int // group indexes by length and first word
 }
 
 const (
-	maxGroups = 64
-	maxLine   = 300 // bytes of an error that are looked at
-	minAlike  = 0.5 // of the words
-	gap       = "…"
+	maxGroups     = 64
+	maxLine       = 300 // bytes examined per message
+	minSimilarity = 0.5 // fraction of matching words
+	wildcard      = "…"
 )
 
-// Add puts an error into its group and returns the group's number, from 0 on. It is -1 for an error that is like no other once
-// there are 64 groups.
+// Add returns the index of the message's group, or -1 if it matches none and there
+// are already 64.
 func (g *Groups) Add(text string) int {
-	words := wordsOf(text)
+	words := tokenize(text)
 	key := strconv.Itoa(len(words))
 	if len(words) > 0 && !strings.ContainsAny(words[0], "0123456789…") {
 		key += " " + words[0]
 	}
 
 	best, most := -1, -1
-	for _, i := range g.near[key] {
-		if n := alike(g.all[i], words); n > most {
+	for _, i := range g.index[key] {
+		if n := matchingWords(g.templates[i], words); n > most {
 			best, most = i, n
 		}
 	}
-	if best >= 0 && float64(most) >= minAlike*float64(len(words)) {
-		for i, w := range g.all[best] {
+	if best >= 0 && float64(most) >= minSimilarity*float64(len(words)) {
+		for i, w := range g.templates[best] {
 			if w != words[i] {
-				g.all[best][i] = gap
+				g.templates[best][i] = wildcard
 			}
 		}
 		return best
 	}
 
-	if len(g.all) == maxGroups {
+	if len(g.templates) == maxGroups {
 		return -1
 	}
-	if g.near == nil {
-		g.near = make(map[string][]int)
+	if g.index == nil {
+		g.index = make(map[string][]int)
 	}
-	g.near[key] = append(g.near[key], len(g.all))
-	g.all = append(g.all, words)
-	return len(g.all) - 1
+	g.index[key] = append(g.index[key], len(g.templates))
+	g.templates = append(g.templates, words)
+	return len(g.templates) - 1
 }
 
-// Text returns what the errors of a group say, with "…" where they differ.
-func (g *Groups) Text(i int) string { return strings.Join(g.all[i], " ") }
+// Text returns a group's template, with "…" where its messages differ.
+func (g *Groups) Text(i int) string { return strings.Join(g.templates[i], " ") }
 
-func alike(a, b []string) (n int) {
+func matchingWords(a, b []string) (n int) {
 	for i := range a {
 		if a[i] == b[i] {
 			n++
@@ -69,26 +70,27 @@ func alike(a, b []string) (n int) {
 	return n
 }
 
-// wordsOf returns the words of an error's first line. A word that says something of one run alone is "…", and so is quoted text.
-func wordsOf(text string) []string {
+// tokenize splits the first line into words, replacing variable and quoted parts
+// with wildcards.
+func tokenize(text string) []string {
 	line, _, _ := strings.Cut(text, "\n")
 	parts := strings.Split(line[:min(len(line), maxLine)], `"`)
 	for i := 1; i < len(parts)-1; i += 2 { // between two quotes
-		parts[i] = gap
+		parts[i] = wildcard
 	}
 
 	words := strings.Fields(strings.ToValidUTF8(strings.Join(parts, `"`), ""))
 	for i, w := range words {
-		if differs(strings.Trim(w, `.,:;()[]{}<>'`)) {
-			words[i] = gap
+		if isVariable(strings.Trim(w, `.,:;()[]{}<>'`)) {
+			words[i] = wildcard
 		}
 	}
 	return words
 }
 
-// differs reports whether a word is an address, a path, an ID, a time or a large number. A number below 1,000 may be a status,
-// which tells kinds of errors apart.
-func differs(word string) bool {
+// isVariable reports whether a word is an address, path, ID, time or large number.
+// Numbers below 1,000 are kept, as they may be status codes.
+func isVariable(word string) bool {
 	if strings.Contains(word, "@") || strings.Contains(word, "://") || strings.Count(word, "/") > 1 {
 		return true
 	}

@@ -12,8 +12,8 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
-// messages are errors of Go programs. $w is a word, $n a number, $h a hexadecimal one, $u a UUID, $i an address, $d a duration, $p a path,
-// $e a mail address, $t a time and $l a list of one to four words.
+// messages are templates of typical Go errors. Placeholders: $w word, $n number, $h
+// hex, $u UUID, $i address, $d duration, $p path, $e email, $t time, $l word list.
 var messages = strings.Split(strings.TrimSpace(`
 dial tcp $i: connect: connection refused
 dial tcp $i: i/o timeout
@@ -100,14 +100,14 @@ func fill(message string, r *rand.Rand) string {
 	})
 }
 
-// Two errors are a pair that is right if they are in one group and of one kind.
-func TestGroups_find_the_kinds_of_errors(t *testing.T) {
+// Measures pairwise F1 against the generating templates.
+func TestGroups_RecoverTemplates(t *testing.T) {
 	for seed := range uint64(thorough.Rounds(t, 2, 20)) {
 		r := rand.New(rand.NewPCG(seed, 3))
 		var groups stat.Groups
 		kinds, found, both := make(map[int]float64), make(map[int]float64), make(map[[2]int]float64)
 		for range 3000 {
-			kind := int(float64(len(messages)) * r.Float64() * r.Float64()) // some are frequent
+			kind := int(float64(len(messages)) * r.Float64() * r.Float64()) // skewed distribution
 			group := groups.Add(fill(messages[kind], r))
 			kinds[kind]++
 			found[group]++
@@ -128,7 +128,7 @@ func pairs[K comparable](counts map[K]float64) (n float64) {
 	return n
 }
 
-func TestGroups_say_what_their_errors_have_in_common(t *testing.T) {
+func TestGroups_RenderTemplate(t *testing.T) {
 	var groups stat.Groups
 	for _, text := range []string{
 		"invoice 4711: customer \"Mei\" has no address\nstack", "invoice 4712: customer \"Jo\" has no address", "", "dial tcp 10.0.0.1:80: refused",
@@ -139,17 +139,17 @@ func TestGroups_say_what_their_errors_have_in_common(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	if got := groups.Text(1); got != "" {
-		t.Errorf("the group of an error without text is %q", got)
+		t.Errorf("template of an empty message = %q", got)
 	}
 }
 
-func TestGroups_have_a_bound(t *testing.T) {
+func TestGroups_AreBounded(t *testing.T) {
 	var groups stat.Groups
 	last := 0
 	for i := range 1000 {
 		last = groups.Add(strings.Repeat("a", i+1) + " failed")
 	}
 	if last != -1 {
-		t.Errorf("the thousandth kind of error is in group %d, want none", last)
+		t.Errorf("Add = %d, want -1", last)
 	}
 }

@@ -5,42 +5,44 @@ import (
 	"slices"
 )
 
-// An Expectation is how many runs an hour will have: probably, and nine times out of ten at least and at most.
+// An Expectation is the predicted run count of an hour, with a 90% interval.
 type Expectation struct{ Runs, Low, High float64 }
 
 const (
 	day  = 24
 	week = 7 * day
 
-	// MinHours is how much of the past [Expect] needs.
+	// MinHours is the length of history that [Expect] requires.
 	MinHours = 4 * week
 )
 
-// Expect foretells the hours after those that are given, whose counts are in order. It returns nil for a past of less than four weeks.
+// Expect forecasts the hours that follow a series of hourly counts. It returns nil
+// with less than four weeks of history.
 //
-// An hour is what the same hour was in the six weeks before, by the median, on the level of the last week. How far off that may be
-// is found out by foretelling the past in the same way. Holt–Winters is no better, and a burst misleads it for days.
+// Each prediction is the median of the same hour over six weeks, scaled to last
+// week's level. Intervals come from backtesting. Holt–Winters is no more
+// accurate, and a burst skews it for days.
 func Expect(past []float64, hours int) []Expectation {
 	if len(past) < MinHours {
 		return nil
 	}
-	errors := misses(past)
+	errors := backtestErrors(past)
 	mean := 0.0
 	for _, n := range past {
 		mean += n / float64(len(past))
 	}
 
 	list := make([]Expectation, hours)
-	for i, n := range foretell(past, hours) {
+	for i, n := range predict(past, hours) {
 		off := errors[min(i/day, len(errors)-1)] * scale(n, mean)
 		list[i] = Expectation{n, max(n-off, 0), n + off}
 	}
 	return list
 }
 
-// foretell returns the most probable counts of the hours after the past.
-func foretell(past []float64, hours int) []float64 {
-	usual := func(at int) float64 { // of the same hour in the weeks before
+// predict returns the point forecasts.
+func predict(past []float64, hours int) []float64 {
+	baseline := func(at int) float64 { // median of the same hour in earlier weeks
 		var same []float64
 		for j := at - week; j >= 0 && len(same) < 6; j -= week {
 			if j < len(past) {
@@ -53,7 +55,7 @@ func foretell(past []float64, hours int) []float64 {
 	last, expected := 0.0, 0.0
 	for i := len(past) - week; i < len(past); i++ {
 		last += past[i]
-		expected += usual(i)
+		expected += baseline(i)
 	}
 	level := 1.0
 	if expected > 0 {
@@ -62,22 +64,22 @@ func foretell(past []float64, hours int) []float64 {
 
 	list := make([]float64, hours)
 	for i := range list {
-		list[i] = usual(len(past)+i) * level
+		list[i] = baseline(len(past)+i) * level
 	}
 	return list
 }
 
-// misses returns what 92 of 100 errors did not exceed, in units of [scale], for each day that is foretold: a little more than 90, since
-// the future holds what the past did not. The past is foretold each day from its second week on. Of the errors those of the last four
-// weeks count.
-func misses(past []float64) [7]float64 {
+// backtestErrors returns the 92nd percentile error for each day of the horizon, in
+// units of [scale]. The margin over 90 allows for new behavior. It backtests daily
+// after the first two weeks and uses the last four weeks of errors.
+func backtestErrors(past []float64) [7]float64 {
 	var off [7][]float64
 	for at := 2 * week; at < len(past); at += day {
 		mean := 0.0
 		for _, n := range past[:at] {
 			mean += n / float64(at)
 		}
-		for i, n := range foretell(past[:at], min(week, len(past)-at)) {
+		for i, n := range predict(past[:at], min(week, len(past)-at)) {
 			off[i/day] = append(off[i/day], math.Abs(past[at+i]-n)/scale(n, mean))
 		}
 	}
@@ -91,5 +93,5 @@ func misses(past []float64) [7]float64 {
 	return most
 }
 
-// scale is the size of errors of an hour: they grow with the root of the number of runs.
+// scale normalizes errors, which grow with the square root of the count.
 func scale(runs, mean float64) float64 { return math.Sqrt(max(runs, mean/20) + 1) }

@@ -11,8 +11,8 @@ import (
 
 const week = 7 * 24
 
-// happenings are what twelve weeks may have: by how many times an hour has more runs than usual.
-var happenings = map[string]func(r *rand.Rand, hour int) float64{
+// loadPatterns give each hour's multiple of the baseline load.
+var loadPatterns = map[string]func(r *rand.Rand, hour int) float64{
 	"nothing": func(*rand.Rand, int) float64 { return 1 },
 	"growth":  func(_ *rand.Rand, hour int) float64 { return 1 + float64(hour)/(12*week) },
 	"a step": func(_ *rand.Rand, hour int) float64 {
@@ -35,8 +35,8 @@ var happenings = map[string]func(r *rand.Rand, hour int) float64{
 	},
 }
 
-// counts returns how many runs the hours of twelve weeks have: most at noon, few at weekends.
-func counts(happens func(*rand.Rand, int) float64, seed uint64) []float64 {
+// counts generates twelve weeks of hourly counts with daily and weekly cycles.
+func counts(pattern func(*rand.Rand, int) float64, seed uint64) []float64 {
 	r := rand.New(rand.NewPCG(seed, 1))
 	base := math.Exp(r.NormFloat64()*1.5 + 4)
 	hours := make([]float64, 12*week)
@@ -45,18 +45,18 @@ func counts(happens func(*rand.Rand, int) float64, seed uint64) []float64 {
 		if h/24%7 >= 5 {
 			n *= 0.35
 		}
-		n *= happens(r, h) * math.Exp(r.NormFloat64()*0.25-0.03)
+		n *= pattern(r, h) * math.Exp(r.NormFloat64()*0.25-0.03)
 		hours[h] = math.Round(max(n+math.Sqrt(n)*r.NormFloat64(), 0))
 	}
 	return hours
 }
 
-func TestExpect_holds_nine_times_out_of_ten(t *testing.T) {
+func TestExpect_IntervalCovers90Percent(t *testing.T) {
 	rounds := uint64(thorough.Rounds(t, 5, 20))
-	for name, happens := range happenings {
+	for name, pattern := range loadPatterns {
 		in, of := 0, 0
 		for seed := range rounds {
-			hours := counts(happens, seed)
+			hours := counts(pattern, seed)
 			for at := 6 * week; at < 12*week; at += week {
 				for i, e := range stat.Expect(hours[:at], week) {
 					if n := hours[at+i]; e.Low <= n && n <= e.High {
@@ -69,16 +69,16 @@ func TestExpect_holds_nine_times_out_of_ten(t *testing.T) {
 		share := float64(in) / float64(of)
 		t.Logf("%s: %.1f %% of the hours are within the interval", name, 100*share)
 		if share < 0.80 || share > 0.95 {
-			t.Errorf("%s: %.3f of the hours are as foretold, want 0.80 to 0.95", name, share)
+			t.Errorf("%s: coverage = %.3f, want 0.80 to 0.95", name, share)
 		}
 	}
 }
 
-func TestExpect_knows_nothing_of_a_short_past(t *testing.T) {
+func TestExpect_RequiresFourWeeks(t *testing.T) {
 	if got := stat.Expect(make([]float64, stat.MinHours-1), 24); got != nil {
-		t.Errorf("less than four weeks tell %v", got)
+		t.Errorf("Expect = %v, want nil", got)
 	}
 	if got := stat.Expect(make([]float64, stat.MinHours), 14*24); len(got) != 14*24 {
-		t.Errorf("four weeks tell %d hours, want two weeks", len(got))
+		t.Errorf("got %d hours, want two weeks", len(got))
 	}
 }

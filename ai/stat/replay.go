@@ -5,37 +5,37 @@ import (
 	"time"
 )
 
-// A Start is a tick of a schedule, and how long its run took, or would have taken.
+// A Start is a tick and the actual or estimated duration of its run.
 type Start struct {
 	At   time.Time
 	Took time.Duration
-	Good bool // it has succeeded, so it should not have been ended
+	Good bool // the run succeeded, so terminating it would be a loss
 }
 
-// A Policy is what a schedule does with its ticks.
+// A Policy is a schedule's overlap policy and timeout.
 type Policy struct {
-	Overlap string        // of a tick while an earlier run executes: "skip", "queue", "allow" or "replace"
-	Queue   int           // how many wait at most, for "queue"
-	Timeout time.Duration // of a run; 0 is none
+	Overlap string        // "skip", "queue", "allow" or "replace"
+	Queue   int           // maximum queued ticks, for "queue"
+	Timeout time.Duration // per run; 0 means none
 }
 
-// An Outcome is what became of some ticks under a policy.
+// An Outcome is the result of [Replay].
 type Outcome struct {
 	Ran     int `json:"ran"`
 	Skipped int `json:"skipped"`
-	Ended   int `json:"ended"` // good runs that the timeout has ended, or a later tick
+	Ended   int `json:"ended"` // successful runs that would time out or be replaced
 }
 
-// Replay lets ticks, which are in order, come again under another policy.
+// Replay simulates chronologically ordered ticks under a policy.
 func Replay(ticks []Start, p Policy) (o Outcome) {
-	var runs []span // that have not ended at the tick, in the order of their starts
+	var runs []activeRun // active at the current tick, in start order
 	end := func(good bool) {
 		if good {
 			o.Ended++
 		}
 	}
 	for _, t := range ticks {
-		runs = slices.DeleteFunc(runs, func(r span) bool { return !r.to.After(t.At) })
+		runs = slices.DeleteFunc(runs, func(r activeRun) bool { return !r.to.After(t.At) })
 		start := t.At
 
 		if len(runs) > 0 {
@@ -50,7 +50,7 @@ func Replay(ticks []Start, p Policy) (o Outcome) {
 				o.Skipped++
 				continue
 			}
-			if p.Overlap == "queue" && len(runs) > p.Queue { // one executes, the others wait
+			if p.Overlap == "queue" && len(runs) > p.Queue { // one is running and the rest are queued
 				o.Skipped++
 				continue
 			}
@@ -61,14 +61,13 @@ func Replay(ticks []Start, p Policy) (o Outcome) {
 			took = p.Timeout
 			end(t.Good)
 		}
-		runs = append(runs, span{start.Add(took), t.Good})
+		runs = append(runs, activeRun{start.Add(took), t.Good})
 		o.Ran++
 	}
 	return o
 }
 
-// A span is a run that ends at a time.
-type span struct {
+type activeRun struct {
 	to   time.Time
 	good bool
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/escapement-go/scheduler/ai/stat"
 )
 
-// Ticks each minute; the run of the second takes two and a half minutes.
+// Ticks are a minute apart, and the second run takes 150 seconds.
 func TestReplay(t *testing.T) {
 	var ticks []stat.Start
 	for i, took := range []time.Duration{10 * time.Second, 150 * time.Second, 10 * time.Second, 10 * time.Second, 10 * time.Second} {

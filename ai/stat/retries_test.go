@@ -11,9 +11,9 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
-// A partner is down for a minute or so. Retries wait 1 s, 2 s, 4 s and so on, with full jitter.
-func TestPatience_finds_how_long_to_wait(t *testing.T) {
-	found, false_, rounds := 0, 0, thorough.Rounds(t, 100, 1000)
+// The outage lasts 30 seconds, and retries use exponential backoff with full jitter.
+func TestPatience_FindsRecoveryDelay(t *testing.T) {
+	found, falsePositives, rounds := 0, 0, thorough.Rounds(t, 100, 1000)
 	for seed := range uint64(rounds) {
 		r := rand.New(rand.NewPCG(seed, 11))
 		var helps, chance []stat.Retry
@@ -26,15 +26,15 @@ func TestPatience_finds_how_long_to_wait(t *testing.T) {
 			found++
 		}
 		if wait, _, _ := stat.Patience(chance); wait != 0 {
-			false_++
+			falsePositives++
 		}
 	}
-	t.Logf("of %d tasks, %d are found to need patience that do, and %d that do not", rounds, found, false_)
-	if found < rounds*95/100 || false_ > rounds/50 {
-		t.Error("want 95 % and 2 %")
+	t.Logf("%d tasks: %d detected, %d false positives", rounds, found, falsePositives)
+	if found < rounds*95/100 || falsePositives > rounds/50 {
+		t.Error("want at least 95 % detected and at most 2 % false positives")
 	}
 	if wait, _, _ := stat.Patience(make([]stat.Retry, 49)); wait != 0 {
-		t.Errorf("too few retries say %v", wait)
+		t.Errorf("small sample: got %v, want 0", wait)
 	}
 }
 
@@ -49,13 +49,13 @@ func TestPace(t *testing.T) {
 			here[task] = append(here[task], 2*time.Duration((1+r.Float64())*float64(time.Second)))
 		}
 	}
-	here["0"] = elsewhere["0"] // of one task it knows the answers
+	here["0"] = elsewhere["0"] // an outlier
 	if pace := stat.Pace(here, elsewhere); pace < 0.45 || pace > 0.55 {
-		t.Errorf("a worker that takes twice as long has a pace of %.2f, want 0.5", pace)
+		t.Errorf("Pace = %.2f, want 0.5", pace)
 	}
 	delete(here, "0")
 	delete(here, "1")
 	if pace := stat.Pace(here, elsewhere); pace != 1 {
-		t.Errorf("four tasks say %.2f, want 1", pace)
+		t.Errorf("Pace with four tasks = %.2f, want 1", pace)
 	}
 }

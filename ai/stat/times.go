@@ -7,44 +7,43 @@ import (
 	"time"
 )
 
-// A Window is how long the runs of some hours took.
+// A Window summarizes run durations over several hours.
 type Window struct {
 	Runs   int
 	Median time.Duration
 }
 
 const (
-	minRuns = 60 // of a window, and fewer say nothing
+	minRuns = 60 // minimum sample size per window
 	minDays = 5
 )
 
-// Changed compares the window that ends with an hour with the same hours of the seven days before. It returns by how many times runs take
-// longer now, less than 1 if they are faster, and 0 if they are as ever: if they were so slow on any of these days too, if the difference
-// is less than the given factor, or if it was not there an hour ago.
-//
-// A task with a daily rhythm is slow at the same hours each day: who compares with the hours just before is wrong every day.
+// Changed compares the window ending at hour with the same window on each of the
+// previous seven days, which cancels out daily patterns. It returns the ratio of
+// the current to the typical median, or 0 unless the window differs from every day
+// by at least factor, both now and an hour earlier.
 func Changed(window func(hour int) Window, hour int, factor float64) (times float64) {
-	now, before := compared(window, hour, factor), compared(window, hour-1, factor)
+	now, before := ratioToBaseline(window, hour, factor), ratioToBaseline(window, hour-1, factor)
 	if now == 0 || before == 0 || (now > 1) != (before > 1) {
 		return 0
 	}
 	return now
 }
 
-func compared(window func(hour int) Window, hour int, factor float64) (times float64) {
+func ratioToBaseline(window func(hour int) Window, hour int, factor float64) (times float64) {
 	now := window(hour)
 	if now.Runs < minRuns {
 		return 0
 	}
 
-	var usual []float64
+	var baseline []float64
 	slower, faster := 0, 0
 	for d := 1; d <= 7; d++ {
 		w := window(hour - d*day)
 		if w.Runs < minRuns {
 			continue
 		}
-		usual = append(usual, float64(w.Median))
+		baseline = append(baseline, float64(w.Median))
 		if float64(now.Median) >= factor*float64(w.Median) {
 			slower++
 		}
@@ -53,14 +52,15 @@ func compared(window func(hour int) Window, hour int, factor float64) (times flo
 		}
 	}
 
-	if len(usual) < minDays || slower < len(usual) && faster < len(usual) {
+	if len(baseline) < minDays || slower < len(baseline) && faster < len(baseline) {
 		return 0
 	}
-	return float64(now.Median) / max(median(usual), 1)
+	return float64(now.Median) / max(median(baseline), 1)
 }
 
-// Outgrown reports by how many times the last three runs took longer than the longest of those before, 0 if they did not. It is for
-// tasks that run too seldom for [Changed]. The newest run is the first.
+// Outgrown returns the ratio of the shortest of the last three durations to the
+// longest of the 20 before, or 0 if it is below 1.25. Durations are newest first.
+// It suits tasks that run too rarely for [Changed].
 func Outgrown(took []time.Duration) float64 {
 	const last, past = 3, 20
 	if len(took) < last+past {
@@ -73,11 +73,12 @@ func Outgrown(took []time.Duration) float64 {
 	return times
 }
 
-// MinRuns is how many runs [Timeout] needs: of fewer, the longest says too little.
+// MinRuns is the sample size that [Timeout] requires.
 const MinRuns = 1000
 
-// Timeout returns how long an attempt may take, by the time that 99.5 % of its runs did not exceed and by the longest. Of ten thousand
-// later runs it ends four at most, on average. It is never below ten seconds, since less gains nothing.
+// Timeout suggests an attempt timeout of at least ten seconds from the 99.5th
+// percentile and maximum durations. On average it terminates at most four in 10,000
+// later runs.
 func Timeout(p995, longest time.Duration) time.Duration {
 	d := max(3*p995, longest+longest/2, 10*time.Second)
 	for _, round := range []struct{ step, until time.Duration }{
@@ -90,8 +91,9 @@ func Timeout(p995, longest time.Duration) time.Duration {
 	return d
 }
 
-// Trend returns by how much a daily figure grows a day; 0 if chance explains it, and for less than 21 days. It is the median of the
-// slopes between all days (Theil–Sen), which a few odd days do not move, if the days are in order beyond chance (Mann–Kendall, 1 %).
+// Trend returns the daily slope of a series, using the outlier-resistant
+// Theil–Sen estimator. It returns 0 for fewer than 21 days or if the
+// Mann–Kendall test is not significant at 1%.
 func Trend(days []float64) float64 {
 	n := len(days)
 	if n < 21 {
@@ -112,7 +114,7 @@ func Trend(days []float64) float64 {
 	return median(slopes)
 }
 
-// median sorts the values.
+// median sorts values in place.
 func median(values []float64) float64 {
 	n := len(values)
 	if n == 0 {

@@ -11,12 +11,12 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
-// noises are how durations scatter around what is usual, as logarithms, at an hour since the beginning.
+// noises are models of log-scale variation in run duration.
 var noises = map[string]func(r *rand.Rand, hour float64, load *float64) float64{
 	"little": func(r *rand.Rand, _ float64, _ *float64) float64 { return .2 * r.NormFloat64() },
 	"more":   func(r *rand.Rand, _ float64, _ *float64) float64 { return .5 * r.NormFloat64() },
 	"much":   func(r *rand.Rand, _ float64, _ *float64) float64 { return r.NormFloat64() },
-	"cache": func(r *rand.Rand, _ float64, _ *float64) float64 { // three of ten runs miss it
+	"cache": func(r *rand.Rand, _ float64, _ *float64) float64 { // 30% miss rate
 		if r.Float64() < .3 {
 			return math.Log(8) + .2*r.NormFloat64()
 		}
@@ -25,7 +25,7 @@ var noises = map[string]func(r *rand.Rand, hour float64, load *float64) float64{
 	"daily": func(r *rand.Rand, hour float64, _ *float64) float64 {
 		return .25*r.NormFloat64() + .35*math.Sin(2*math.Pi*hour/24)
 	},
-	"load": func(r *rand.Rand, _ float64, load *float64) float64 { // that lasts for an hour or so
+	"load": func(r *rand.Rand, _ float64, load *float64) float64 { // autocorrelated over about an hour
 		keeps := math.Exp(-1. / 12)
 		*load = keeps**load + math.Sqrt(1-keeps*keeps)*r.NormFloat64()
 		return .2*r.NormFloat64() + .25**load
@@ -39,7 +39,7 @@ var noises = map[string]func(r *rand.Rand, hour float64, load *float64) float64{
 	},
 }
 
-// history returns the durations of a task that runs twelve times an hour, by the hour. From one hour on they are longer.
+// history generates twelve durations per hour, scaled by times from the given hour on.
 func history(noise string, days, from int, times float64, seed uint64) [][]time.Duration {
 	r, load := rand.New(rand.NewPCG(seed, 7)), 0.0
 	hours := make([][]time.Duration, days*24)
@@ -55,7 +55,7 @@ func history(noise string, days, from int, times float64, seed uint64) [][]time.
 	return hours
 }
 
-// windows returns the windows of so many hours that end with each hour.
+// windows returns the trailing window for each hour.
 func windows(hours [][]time.Duration, width int) func(hour int) stat.Window {
 	all := make([]stat.Window, len(hours))
 	for h := range hours {
@@ -71,43 +71,43 @@ func windows(hours [][]time.Duration, width int) func(hour int) stat.Window {
 	}
 }
 
-// alarms returns the hours at which a change is told. Then there is silence for a week.
-func alarms(window func(int) stat.Window, hours int, factor float64) (told []int) {
+// alarms returns the hours at which a change is reported, muting for a week after each.
+func alarms(window func(int) stat.Window, hours int, factor float64) (reported []int) {
 	for h := 0; h < hours; h++ {
 		if stat.Changed(window, h, factor) != 0 {
-			told = append(told, h)
+			reported = append(reported, h)
 			h += 7 * 24
 		}
 	}
-	return told
+	return reported
 }
 
-func TestChanged_raises_few_false_alarms(t *testing.T) {
+func TestChanged_HasFewFalsePositives(t *testing.T) {
 	rounds := uint64(thorough.Rounds(t, 3, 30))
 	for width, factor := range map[int]float64{6: 1.5, 24: 1.25} {
-		tasks, false_ := 0, 0
+		tasks, falsePositives := 0, 0
 		for noise := range noises {
 			for seed := range rounds {
-				false_ += len(alarms(windows(history(noise, 28, math.MaxInt, 1, seed), width), 28*24, factor))
+				falsePositives += len(alarms(windows(history(noise, 28, math.MaxInt, 1, seed), width), 28*24, factor))
 				tasks++
 			}
 		}
-		t.Logf("windows of %d hours: %.3f false alarms a task in 28 days, of %d tasks", width, float64(false_)/float64(tasks), tasks)
-		if float64(false_) > 0.05*float64(tasks) {
-			t.Errorf("windows of %d hours: %d false alarms of %d tasks in 28 days, want 0.05 a task", width, false_, tasks)
+		t.Logf("windows of %d hours: %.3f false alarms a task in 28 days, of %d tasks", width, float64(falsePositives)/float64(tasks), tasks)
+		if float64(falsePositives) > 0.05*float64(tasks) {
+			t.Errorf("windows of %d hours: %d false alarms of %d tasks in 28 days, want 0.05 a task", width, falsePositives, tasks)
 		}
 	}
 }
 
-func TestChanged_finds_a_task_that_takes_twice_as_long(t *testing.T) {
+func TestChanged_DetectsDoubledDuration(t *testing.T) {
 	const from = 14*24 + 9
 	tasks, found := 0, 0
 	rounds := uint64(thorough.Rounds(t, 3, 30))
 	for noise := range noises {
 		for seed := range rounds {
 			tasks++
-			told := alarms(windows(history(noise, 16, from, 2, 1000+seed), 6), 16*24, 1.5)
-			if len(told) > 0 && told[len(told)-1] >= from && told[len(told)-1] < from+24 {
+			reported := alarms(windows(history(noise, 16, from, 2, 1000+seed), 6), 16*24, 1.5)
+			if len(reported) > 0 && reported[len(reported)-1] >= from && reported[len(reported)-1] < from+24 {
 				found++
 			}
 		}
@@ -124,20 +124,20 @@ func TestOutgrown(t *testing.T) {
 		took[i] = time.Duration(20+i%5) * time.Minute
 	}
 	if got := stat.Outgrown(took); got != 0 {
-		t.Errorf("runs as ever: %v", got)
+		t.Errorf("steady durations: got %v, want 0", got)
 	}
 	for i := range 3 {
 		took[i] = 48 * time.Minute
 	}
 	if got := stat.Outgrown(took); got != 2 {
-		t.Errorf("runs that take twice as long as the longest: %v", got)
+		t.Errorf("doubled durations: got %v, want 2", got)
 	}
 	if got := stat.Outgrown(took[:22]); got != 0 {
-		t.Errorf("too few runs say %v", got)
+		t.Errorf("small sample: got %v, want 0", got)
 	}
 }
 
-// durations are minutes.
+// durations are distributions in minutes.
 var durations = map[string]func(r *rand.Rand) float64{
 	"little": func(r *rand.Rand) float64 { return math.Exp(.2 * r.NormFloat64()) },
 	"more":   func(r *rand.Rand) float64 { return math.Exp(.5 * r.NormFloat64()) },
@@ -146,7 +146,7 @@ var durations = map[string]func(r *rand.Rand) float64{
 	"pareto": func(r *rand.Rand) float64 { return math.Pow(1-r.Float64(), -0.5) },
 }
 
-func TestTimeout_ends_hardly_any_run(t *testing.T) {
+func TestTimeout_RarelyTerminatesRuns(t *testing.T) {
 	for name, draw := range durations {
 		later := make([]float64, 100_000)
 		r := rand.New(rand.NewPCG(99, 1))
@@ -169,12 +169,12 @@ func TestTimeout_ends_hardly_any_run(t *testing.T) {
 			ended += len(later) - i
 		}
 		if share := float64(ended) / float64(rounds*len(later)); share > 0.0005 {
-			t.Errorf("%s: %.5f of later runs are ended, want 0.0005", name, share)
+			t.Errorf("%s: %.5f of later runs time out, want at most 0.0005", name, share)
 		}
 	}
 }
 
-func TestTimeout_is_a_round_number(t *testing.T) {
+func TestTimeout_RoundsUp(t *testing.T) {
 	for _, x := range []struct{ p995, longest, want time.Duration }{
 		{9800 * time.Millisecond, 29600 * time.Millisecond, 45 * time.Second},
 		{time.Millisecond, time.Second, 10 * time.Second},
@@ -182,13 +182,13 @@ func TestTimeout_is_a_round_number(t *testing.T) {
 		{50 * time.Minute, time.Hour, 150 * time.Minute},
 	} {
 		if got := stat.Timeout(x.p995, x.longest); got != x.want {
-			t.Errorf("99.5 %% take %v, the longest %v: got %v, want %v", x.p995, x.longest, got, x.want)
+			t.Errorf("Timeout(%v, %v) = %v, want %v", x.p995, x.longest, got, x.want)
 		}
 	}
 }
 
 func TestTrend(t *testing.T) {
-	false_, missed := 0, 0
+	falsePositives, missed := 0, 0
 	rounds := thorough.Rounds(t, 200, 2000)
 	for seed := range uint64(rounds) {
 		r := rand.New(rand.NewPCG(seed, 4))
@@ -201,14 +201,14 @@ func TestTrend(t *testing.T) {
 			as[i], grows[i] = n, n*(1+.05*float64(i))
 		}
 		if stat.Trend(as) != 0 {
-			false_++
+			falsePositives++
 		}
 		if stat.Trend(grows) <= 0 {
 			missed++
 		}
 	}
-	if false_ > rounds/50 || missed > rounds/20 {
-		t.Errorf("of %d tasks %d seem to grow that do not, and %d are missed that do: want 2 %% and 5 %%", rounds, false_, missed)
+	if falsePositives > rounds/50 || missed > rounds/20 {
+		t.Errorf("%d tasks: %d false positives, %d missed, want at most 2 %% and 5 %%", rounds, falsePositives, missed)
 	}
 	if got := stat.Trend(make([]float64, 20)); got != 0 {
 		t.Errorf("20 days have a trend of %v", got)

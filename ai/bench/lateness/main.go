@@ -1,13 +1,14 @@
 //go:build unix
 
-// Command lateness measures what an advisor costs the runs beside it: how late they start, how many a second execute in a flood, and how much
-// CPU time each takes.
+// Command lateness measures the advisor's effect on start latency, throughput and
+// CPU time per run.
 //
 //	go run ./bench/lateness [-passes 4] [-d 4s] [-rate 1000] [-flood 20000]
 //
-// There are three kinds of passes: without an advisor; beside one that is busy, since two pages ask for its findings a hundred times a second; and beside one
-// whose model hangs. They take turns, so whatever else the machine does is in all of them, and so are the two callers, who ask nobody in the other two.
-// The noise is what differs between passes of the first kind.
+// It interleaves three scenarios so that machine load affects them equally: no
+// advisor, an advisor polled by two clients 100 times a second, and one whose model
+// hangs. The clients' timers run in all three. Variation between the no-advisor
+// passes shows the noise.
 package main
 
 import (
@@ -30,21 +31,21 @@ import (
 )
 
 var (
-	passes = flag.Int("passes", 4, "of each kind")
-	length = flag.Duration("d", 4*time.Second, "how long runs with a time start in a pass")
-	rate   = flag.Int("rate", 1000, "of them a second")
-	flood  = flag.Int("flood", 20_000, "runs that are enqueued at once before")
-	once   = flag.Bool("once", false, "one short pass of each kind")
+	passes = flag.Int("passes", 4, "passes per scenario")
+	length = flag.Duration("d", 4*time.Second, "duration of the latency phase")
+	rate   = flag.Int("rate", 1000, "runs per second in the latency phase")
+	flood  = flag.Int("flood", 20_000, "runs in the throughput phase")
+	once   = flag.Bool("once", false, "run one short pass per scenario")
 )
 
 var kinds = []string{"none", "busy", "hung"}
 
-// A pass is what was measured in one.
+// A pass holds the results of one measurement.
 type pass struct {
 	p50, p99, p999 time.Duration // lateness
-	rate           float64       // runs a second in the flood
-	cpu            time.Duration // of the process, for a run
-	asked          int64         // how often the advisor has answered
+	rate           float64       // runs per second
+	cpu            time.Duration // process CPU time per run
+	asked          int64         // completed Findings calls
 }
 
 func main() {
@@ -56,7 +57,7 @@ func main() {
 	defer stop()
 
 	all := make(map[string][]pass)
-	fmt.Println("advisor   lateness p50      p99    p99.9   runs/s   CPU a run   findings")
+	fmt.Println("advisor   lateness p50      p99    p99.9   runs/s     CPU/run   findings")
 	for range *passes {
 		for _, kind := range kinds {
 			p, err := measure(ctx, kind)
@@ -92,7 +93,7 @@ func median[T int64 | float64 | time.Duration](all []pass, of func(pass) T) T {
 	return (list[(len(list)-1)/2] + list[len(list)/2]) / 2
 }
 
-// measure lives through one pass on a node of its own.
+// measure runs one pass on a fresh node.
 func measure(ctx context.Context, kind string) (p pass, err error) {
 	dir, err := os.MkdirTemp("", "advisor-")
 	if err != nil {
@@ -128,7 +129,7 @@ func measure(ctx context.Context, kind string) (p pass, err error) {
 		return p, err
 	}
 
-	// First a flood, which is the history that the advisor reads, then runs that have a time.
+	// The throughput phase also creates history for the advisor to read.
 	used, from := cpu(), time.Now()
 	if err := enqueue(ctx, s, *flood, func(i int) scheduler.Call { return plain.With(i) }); err != nil {
 		return p, err
@@ -156,7 +157,7 @@ func measure(ctx context.Context, kind string) (p pass, err error) {
 	return p, nil
 }
 
-// advise begins the work of an advisor, and two callers. It counts its answers, and wait returns once all have ended, which they do with ctx.
+// advise runs an advisor and two clients until ctx is done. wait blocks until they exit.
 func advise(ctx context.Context, s *scheduler.Scheduler, kind string) (answers *atomic.Int64, wait func(), err error) {
 	answers = new(atomic.Int64)
 	var work sync.WaitGroup
@@ -187,7 +188,7 @@ func advise(ctx context.Context, s *scheduler.Scheduler, kind string) (answers *
 		})
 		if kind == "hung" {
 			work.Go(func() {
-				for range a.Ask(ctx, ai.Question{Text: "Is all well?", By: "bench"}) { // there is no answer to wait for
+				for range a.Ask(ctx, ai.Question{Text: "Are there any problems?", By: "bench"}) { // the model never answers
 				}
 			})
 		}
@@ -195,7 +196,7 @@ func advise(ctx context.Context, s *scheduler.Scheduler, kind string) (answers *
 	return answers, work.Wait, nil
 }
 
-// enqueue makes calls a thousand at a time, and again where the node is overloaded.
+// enqueue submits batches of 1,000, retrying on overload.
 func enqueue(ctx context.Context, s *scheduler.Scheduler, n int, call func(i int) scheduler.Call) error {
 	for from := 0; from < n; {
 		calls := make([]scheduler.Call, min(1000, n-from))
@@ -215,7 +216,7 @@ func enqueue(ctx context.Context, s *scheduler.Scheduler, n int, call func(i int
 	return nil
 }
 
-// until waits for something that runs bring about.
+// until polls for a condition.
 func until(ctx context.Context, is func() bool) error {
 	next := time.NewTicker(time.Millisecond)
 	defer next.Stop()

@@ -1,9 +1,9 @@
-// Command advisor asks about a small shop whose payments fail.
+// Command advisor diagnoses failing payments in a sample shop, using rules or a model:
 //
-//	go run ./examples/advisor                                                        what the rules say
-//	go run ./examples/advisor -url http://localhost:11434/v1 -model qwen3 "What is wrong?"    what a model makes of it
+//	go run ./examples/advisor
+//	go run ./examples/advisor -url http://localhost:11434/v1 -model qwen3 "What is wrong?"
 //
-// With -once a scripted model answers, to show the steps of a question without one.
+// With -once, a scripted model demonstrates the steps of a question.
 package main
 
 import (
@@ -24,7 +24,7 @@ import (
 	"github.com/escapement-go/scheduler/ai/openai"
 )
 
-// Charge is a task whose partner is down for half of the customers.
+// Charge fails for half of the customers.
 var Charge = scheduler.NewJob[int]("charge", scheduler.Retry(scheduler.Backoff{Attempts: 1}))
 
 func charge(_ context.Context, customer int) error {
@@ -35,9 +35,9 @@ func charge(_ context.Context, customer int) error {
 }
 
 func main() {
-	url := flag.String("url", "", "address of a server of chat completions")
-	name := flag.String("model", "", "name of the model there")
-	once := flag.Bool("once", false, "let a scripted model answer")
+	url := flag.String("url", "", "base URL of a Chat Completions server")
+	name := flag.String("model", "", "model name")
+	once := flag.Bool("once", false, "use a scripted model")
 	flag.Parse()
 	question := strings.Join(flag.Args(), " ")
 	if question == "" {
@@ -53,14 +53,14 @@ func main() {
 	}
 
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	context.AfterFunc(ctx, stop) // a second Ctrl-C ends the process at once, which is safe
+	context.AfterFunc(ctx, stop) // a second Ctrl-C exits immediately
 	if err := run(ctx, conf, question); err != nil {
 		log.Fatal(err)
 	}
 }
 
 func run(ctx context.Context, conf ai.Config, question string) (err error) {
-	quiet := scheduler.WithLogger(slog.New(slog.DiscardHandler)) // failures are what this is about
+	quiet := scheduler.WithLogger(slog.New(slog.DiscardHandler)) // the failures are intentional
 	s, err := scheduler.New(scheduler.WithFunc(Charge, charge), quiet)
 	if err != nil {
 		return err
@@ -108,24 +108,24 @@ func ask(ctx context.Context, advisor *ai.Advisor, question string) error {
 		}
 		switch step.Kind {
 		case "call":
-			fmt.Printf("  looks at %s %s\n", step.Tool, step.Data)
+			fmt.Printf("  calling %s %s\n", step.Tool, step.Data)
 		case "note":
 			fmt.Println("  note:", step.Text)
 		case "answer":
 			fmt.Println(step.Text)
 			for _, d := range step.Doubts {
-				fmt.Println("  no tool has said:", d)
+				fmt.Println("  unverified:", d)
 			}
 		}
 	}
 	return nil
 }
 
-// scripted looks at the failures, and then repeats what the tool has said.
+// scripted calls one tool and quotes its result.
 func scripted(_ context.Context, r ai.Request) (ai.Reply, error) {
 	last := r.Messages[len(r.Messages)-1]
 	if last.Role != ai.Result {
 		return ai.Reply{Calls: []ai.Call{{ID: "1", Tool: "failure_groups", Input: []byte(`{"task": "charge"}`)}}}, nil
 	}
-	return ai.Reply{Text: "Half of the charges fail, since the partner refuses connections. The tool has counted:\n" + last.Text}, nil
+	return ai.Reply{Text: "Half of the charges fail because the payment provider refuses connections:\n" + last.Text}, nil
 }

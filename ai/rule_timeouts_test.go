@@ -14,8 +14,8 @@ import (
 	"github.com/escapement-go/scheduler/schedulertest"
 )
 
-// One export in twenty needs half a minute more than it has.
-func TestFindings_of_a_timeout_that_is_too_short(t *testing.T) {
+// One export in 20 exceeds the timeout by 30 seconds.
+func TestFindings_DetectShortTimeout(t *testing.T) {
 	export, n := scheduler.NewJob[int]("export", scheduler.Timeout(2*time.Minute), scheduler.Retry(scheduler.Backoff{Attempts: 1})), 0
 	opts := []scheduler.Option{
 		scheduler.WithFunc(export, func(ctx context.Context, _ int) error {
@@ -26,17 +26,17 @@ func TestFindings_of_a_timeout_that_is_too_short(t *testing.T) {
 		}),
 		scheduler.WithSchedule("export", scheduler.Every(5*time.Minute), export.With(1)),
 	}
-	live(t, ai.Config{}, func(t *testing.T, _ *world, s *schedulertest.Scheduler, a *ai.Advisor) {
+	withAdvisor(t, ai.Config{}, func(t *testing.T, _ *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
 		pausePoll(t, s)
-		stop := run(t, a)
+		stop := startAdvisor(t, a)
 		defer func() { stop() }()
 		s.Advance(25 * time.Hour)
 		p := proposal(t, a, finding(t, a, "timeout", "export").Proposal)
 		if want := (ai.Change{Field: "timeout", From: "2m0s", To: "3m0s"}); len(p.Changes) != 1 || p.Changes[0] != want || !p.MayTry {
-			t.Errorf("it proposes %+v, want %+v", p.Changes, want)
+			t.Errorf("Changes = %+v, want %+v", p.Changes, want)
 		}
 
-		// Somebody mends it in another way. What the old timeout has ended says nothing about the new one, and a proposal would shorten it.
+		// After a manual fix, timeouts under the old value must not count.
 		for _, set := range []string{`{"timeout": "10m"}`, `{"timeout": "none"}`} {
 			if err := s.DefineSchedule(t.Context(), "export", 0, []byte(set)); err != nil {
 				t.Fatal(err)
@@ -44,14 +44,14 @@ func TestFindings_of_a_timeout_that_is_too_short(t *testing.T) {
 			s.Advance(time.Hour)
 			found, err := a.Findings(t.Context())
 			if err != nil || slices.ContainsFunc(found, func(f ai.Finding) bool { return f.Rule == "timeout" }) {
-				t.Errorf("after %s: %+v, %v; want nothing about timeouts", set, found, err)
+				t.Errorf("after %s: got %+v, %v, want no timeout finding", set, found, err)
 			}
 		}
 	}, opts...)
 }
 
-// A run hangs. It is in nobody's way, so no tick is skipped, and the default timeout ends it after an hour.
-func TestFindings_of_a_run_that_hangs(t *testing.T) {
+// Overlap is allowed, so no tick is skipped, and the default timeout fires after an hour.
+func TestFindings_DetectHungRun(t *testing.T) {
 	fetch := scheduler.NewJob[int]("fetch", scheduler.Retry(scheduler.Backoff{Attempts: 1}))
 	var hangs atomic.Bool
 	opts := []scheduler.Option{
@@ -63,26 +63,26 @@ func TestFindings_of_a_run_that_hangs(t *testing.T) {
 		}),
 		scheduler.WithSchedule("fetch", scheduler.Every(2*time.Minute), fetch.With(1), scheduler.Overlap(scheduler.OverlapAllow)),
 	}
-	live(t, ai.Config{}, func(t *testing.T, _ *world, s *schedulertest.Scheduler, a *ai.Advisor) {
+	withAdvisor(t, ai.Config{}, func(t *testing.T, _ *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
 		pausePoll(t, s)
-		stop := run(t, a)
+		stop := startAdvisor(t, a)
 		defer func() { stop() }()
 		s.Advance(35 * time.Hour)
 		hangs.Store(true)
 		s.Advance(30 * time.Minute)
-		if f := finding(t, a, "stuck", "fetch"); !strings.Contains(f.Text, "executes for 2") {
-			t.Errorf("it hangs for 28 minutes, and the advisor says: %s", f.Text)
+		if f := finding(t, a, "stuck", "fetch"); !strings.Contains(f.Text, "running for 2") {
+			t.Errorf("finding = %s, want about 28 minutes", f.Text)
 		}
 		s.Advance(2 * time.Hour)
 		p := proposal(t, a, finding(t, a, "timeout", "fetch").Proposal)
 		if want := (ai.Change{Field: "timeout", From: "default", To: "10s"}); len(p.Changes) != 1 || p.Changes[0] != want {
-			t.Errorf("it proposes %+v, want %+v", p.Changes, want)
+			t.Errorf("Changes = %+v, want %+v", p.Changes, want)
 		}
 	}, opts...)
 }
 
-// A run hangs for an hour, and its second attempt succeeds. Two hours later nothing tells of that but the ticks that were skipped.
-func TestFindings_of_ticks_that_were_skipped_a_while_ago(t *testing.T) {
+// Once the hung run's retry succeeds, only the skipped ticks show the problem.
+func TestFindings_DetectEarlierSkippedTicks(t *testing.T) {
 	sync := scheduler.NewJob[int]("sync")
 	var hangs atomic.Bool
 	opts := []scheduler.Option{
@@ -94,37 +94,36 @@ func TestFindings_of_ticks_that_were_skipped_a_while_ago(t *testing.T) {
 		}),
 		scheduler.WithSchedule("sync", scheduler.Cron("*/2 * * * *"), sync.With(1)),
 	}
-	live(t, ai.Config{}, func(t *testing.T, _ *world, s *schedulertest.Scheduler, a *ai.Advisor) {
+	withAdvisor(t, ai.Config{}, func(t *testing.T, _ *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
 		pausePoll(t, s)
-		stop := run(t, a)
+		stop := startAdvisor(t, a)
 		defer func() { stop() }()
 		s.Advance(time.Hour)
 		hangs.Store(true)
 		s.Advance(3 * time.Hour)
-		if f := finding(t, a, "skipped", "sync"); !strings.Contains(f.Text, "ticks of the last week were skipped") {
-			t.Errorf("the advisor says: %s", f.Text)
+		if f := finding(t, a, "skipped", "sync"); !strings.Contains(f.Text, "ticks in the last week were skipped") {
+			t.Errorf("finding = %s, want skipped ticks", f.Text)
 		}
 	}, opts...)
 }
 
-func TestFindings_of_failures_that_grow(t *testing.T) {
+func TestFindings_DetectGrowingFailures(t *testing.T) {
 	t.Parallel()
 	var more, same []int
 	for day := range 25 {
 		more, same = append(more, 20+day), append(same, 20+day%2)
 	}
-	if found, err := ai.Growing(t.Context(), more); err != nil || len(found) != 1 || !strings.Contains(found[0].Text, "the number of its failed runs grows by 2.3 % a day") {
-		t.Errorf("one more fails each day: %+v, %v", found, err)
+	if found, err := ai.CheckGrowth(t.Context(), more); err != nil || len(found) != 1 || !strings.Contains(found[0].Text, "failure count is growing by 2.3 % a day") {
+		t.Errorf("rising failures: got %+v, %v, want one finding", found, err)
 	}
-	if found, err := ai.Growing(t.Context(), same); err != nil || len(found) > 0 {
-		t.Errorf("as many fail as ever: %+v, %v", found, err)
+	if found, err := ai.CheckGrowth(t.Context(), same); err != nil || len(found) > 0 {
+		t.Errorf("steady failures: got %+v, %v, want none", found, err)
 	}
 }
 
-// What failed runs share may be a change of their schedule, or that their worker has just begun.
-func TestFailures_share_what_was_around_them(t *testing.T) {
+func TestFailures_CorrelateWithVersionAndWorkerAge(t *testing.T) {
 	cold, mail := scheduler.NewJob[int]("cold", scheduler.Retry(scheduler.Backoff{Attempts: 1})), scheduler.NewJob[int]("mail", scheduler.Retry(scheduler.Backoff{Attempts: 1}))
-	var warm atomic.Int64 // from when on, in Unix time
+	var warm atomic.Int64 // Unix time at which the cache is warm
 	opts := []scheduler.Option{
 		scheduler.WithDataDir("data"), scheduler.WithApp("shop", 7),
 		scheduler.WithFunc(cold, func(context.Context, int) error {
@@ -142,7 +141,7 @@ func TestFailures_share_what_was_around_them(t *testing.T) {
 		scheduler.WithSchedule("cold", scheduler.Every(time.Minute), cold.With(1)),
 		scheduler.WithSchedule("mail", scheduler.Every(time.Minute), mail.With(1)),
 	}
-	live(t, ai.Config{}, func(t *testing.T, _ *world, s *schedulertest.Scheduler, _ *ai.Advisor) {
+	withAdvisor(t, ai.Config{}, func(t *testing.T, _ *testApp, s *schedulertest.Scheduler, _ *ai.Advisor) {
 		pausePoll(t, s)
 		s.Advance(4 * time.Hour)
 		warm.Store(time.Now().Add(10 * time.Minute).Unix())
@@ -153,18 +152,18 @@ func TestFailures_share_what_was_around_them(t *testing.T) {
 		}
 		s.Advance(time.Hour)
 
-		a := advise(t, s, ai.Config{})
-		for task, want := range map[string]string{"cold": "a worker that had begun less than ten minutes before", "mail": "version 2 of schedule mail"} {
+		a := newAdvisor(t, s, ai.Config{})
+		for task, want := range map[string]string{"cold": "a worker started less than ten minutes earlier", "mail": "version 2 of schedule mail"} {
 			got, err := a.Call(t.Context(), reader, "failure_groups", []byte(`{"task": "`+task+`"}`))
 			if err != nil || !strings.Contains(string(got), want) {
-				t.Errorf("runs of %s have failed: %s, %v; want %q", task, got, err, want)
+				t.Errorf("failures of %s = %s, %v, want %q", task, got, err, want)
 			}
 		}
 	}, opts...)
 }
 
-// A schedule has more ticks in a week than are replayed. These are the newest, with the runs that they have made: lately good runs need twenty seconds.
-func TestPropose_a_timeout_for_a_schedule_that_runs_each_second(t *testing.T) {
+// There are more ticks than are simulated, and only the newest runs are slow.
+func TestPropose_SimulatesNewestTicks(t *testing.T) {
 	beat := scheduler.NewJob[int]("beat")
 	var slow atomic.Bool
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
@@ -172,8 +171,8 @@ func TestPropose_a_timeout_for_a_schedule_that_runs_each_second(t *testing.T) {
 		slow.Store(true)
 		s.Advance(40 * time.Second)
 		d := ai.Draft{Schedule: "beat", Set: []byte(`{"timeout": "10s"}`), By: "alice"}
-		if p, err := advise(t, s, ai.Config{}).Propose(t.Context(), d); !errors.Is(err, scheduler.ErrInvalid) || !strings.Contains(err.Error(), "would have ended") {
-			t.Errorf("it would end good runs: %v, %+v", err, p.Effect)
+		if p, err := newAdvisor(t, s, ai.Config{}).Propose(t.Context(), d); !errors.Is(err, scheduler.ErrInvalid) || !strings.Contains(err.Error(), "would have terminated") {
+			t.Errorf("got %v, %+v, want ErrInvalid", err, p.Effect)
 		}
 	}, scheduler.WithConcurrency(50), scheduler.WithFunc(beat, func(ctx context.Context, _ int) error {
 		if slow.Load() {

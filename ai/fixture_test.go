@@ -16,21 +16,21 @@ import (
 	"github.com/escapement-go/scheduler/schedulertest"
 )
 
-// A world is an application in virtual time, whose troubles a test can switch on.
-type world struct {
+// A testApp is a workload with switchable failure modes.
+type testApp struct {
 	slow, refused, hangs atomic.Bool
 }
 
 var (
-	// Report runs each five minutes.
+	// Report runs every five minutes.
 	Report = scheduler.NewJob[int]("report")
-	// Pay does too. A failed run is not tried again.
+	// Pay runs every five minutes, without retries.
 	Pay = scheduler.NewJob[int]("pay", scheduler.Retry(scheduler.Backoff{Attempts: 1}))
-	// Poll runs each two minutes.
+	// Poll runs every two minutes.
 	Poll = scheduler.NewJob[int]("poll", scheduler.Retry(scheduler.Backoff{Attempts: 1}))
 )
 
-func (w *world) options() []scheduler.Option {
+func (w *testApp) options() []scheduler.Option {
 	return []scheduler.Option{
 		scheduler.WithLogger(slog.New(slog.DiscardHandler)),
 		scheduler.WithFunc(Report, func(ctx context.Context, _ int) error {
@@ -40,7 +40,8 @@ func (w *world) options() []scheduler.Option {
 			return pause(ctx, 2*time.Second)
 		}),
 		scheduler.WithFunc(Pay, func(ctx context.Context, _ int) error {
-			// Each second payment fails, with all its attempts. Its ID would not do: that is chance, and a trial of twenty could have few such runs.
+			// Every second payment fails. Choosing by random ID would make canary
+			// tests flaky.
 			if run := scheduler.Current(ctx); w.refused.Load() && run.ScheduledAt().Unix()/300%2 == 0 {
 				return fmt.Errorf("dial tcp 10.0.0.%d:443: connect: connection refused", run.ID()[14])
 			}
@@ -68,17 +69,16 @@ func pause(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// live runs a test in a world.
-func live(t *testing.T, c ai.Config, f func(t *testing.T, w *world, s *schedulertest.Scheduler, a *ai.Advisor), opts ...scheduler.Option) {
+// withAdvisor runs f with a testApp in virtual time.
+func withAdvisor(t *testing.T, c ai.Config, f func(t *testing.T, w *testApp, s *schedulertest.Scheduler, a *ai.Advisor), opts ...scheduler.Option) {
 	t.Helper()
-	w := new(world)
+	w := new(testApp)
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
-		f(t, w, s, advise(t, s, c))
+		f(t, w, s, newAdvisor(t, s, c))
 	}, append(w.options(), opts...)...)
 }
 
-// advise makes an advisor that logs nothing.
-func advise(t *testing.T, s *schedulertest.Scheduler, c ai.Config) *ai.Advisor {
+func newAdvisor(t *testing.T, s *schedulertest.Scheduler, c ai.Config) *ai.Advisor {
 	t.Helper()
 	c.Logger = slog.New(slog.DiscardHandler)
 	a, err := ai.New(s.Scheduler, c)
@@ -88,12 +88,12 @@ func advise(t *testing.T, s *schedulertest.Scheduler, c ai.Config) *ai.Advisor {
 	return a
 }
 
-// run lets an advisor work until the function that it returns is called.
-func run(t *testing.T, a *ai.Advisor) (stop func()) {
+// startAdvisor calls Run until stop is called.
+func startAdvisor(t *testing.T, a *ai.Advisor) (stop func()) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error)
-	go func() { done <- a.Run(ctx) }() // ends with stop
+	go func() { done <- a.Run(ctx) }()
 	return func() {
 		cancel()
 		if err := <-done; !errors.Is(err, context.Canceled) {
@@ -102,7 +102,7 @@ func run(t *testing.T, a *ai.Advisor) (stop func()) {
 	}
 }
 
-// finding returns what a rule says about a task or a schedule.
+// finding returns a rule's finding for a task or schedule.
 func finding(t *testing.T, a *ai.Advisor, rule, about string) ai.Finding {
 	t.Helper()
 	found, err := a.Findings(t.Context())
@@ -111,12 +111,11 @@ func finding(t *testing.T, a *ai.Advisor, rule, about string) ai.Finding {
 	}
 	i := slices.IndexFunc(found, func(f ai.Finding) bool { return f.Rule == rule && (f.Task == about || f.Schedule == about) })
 	if i < 0 {
-		t.Fatalf("rule %s says nothing about %s; there is %+v", rule, about, found)
+		t.Fatalf("no %s finding for %s in %+v", rule, about, found)
 	}
 	return found[i]
 }
 
-// schedule returns a schedule.
 func schedule(t *testing.T, s *schedulertest.Scheduler, id string) scheduler.Schedule {
 	t.Helper()
 	for sc, err := range s.Schedules(t.Context()) {
@@ -140,7 +139,6 @@ func field(t *testing.T, s *schedulertest.Scheduler, id, name string) string {
 	return string(all[name])
 }
 
-// proposal returns a proposal as it is now.
 func proposal(t *testing.T, a *ai.Advisor, id string) ai.Proposal {
 	t.Helper()
 	p, err := a.Proposal(t.Context(), id)
@@ -150,7 +148,7 @@ func proposal(t *testing.T, a *ai.Advisor, id string) ai.Proposal {
 	return p
 }
 
-// pausePoll is for tests that need many hours and no polls.
+// pausePoll speeds up tests that simulate many hours.
 func pausePoll(t *testing.T, s *schedulertest.Scheduler) {
 	t.Helper()
 	if err := s.PauseSchedule(t.Context(), "poll"); err != nil {

@@ -17,17 +17,16 @@ import (
 	"github.com/escapement-go/scheduler/schedulertest"
 )
 
-// However many ask, all of an advisor's work together has half a percent of a processor, in small slices.
-func TestAdvisor_works_for_half_a_percent_of_the_time(t *testing.T) {
-	live(t, ai.Config{}, func(t *testing.T, _ *world, _ *schedulertest.Scheduler, a *ai.Advisor) {
+func TestThrottle_SharesCPUBudgetAcrossCallers(t *testing.T) {
+	withAdvisor(t, ai.Config{}, func(t *testing.T, _ *testApp, _ *schedulertest.Scheduler, a *ai.Advisor) {
 		const slice, slices, callers = 200 * time.Microsecond, 1000, 3
-		begun := time.Now()
+		started := time.Now()
 		var all sync.WaitGroup
 		for range callers {
 			all.Go(func() {
-				ctx := ai.Calmly(t.Context(), a)
+				ctx := ai.Throttle(t.Context(), a)
 				for range slices {
-					time.Sleep(slice) // stands for work: in virtual time, nothing else takes any
+					time.Sleep(slice) // simulates CPU work in virtual time
 					if err := ctx.Err(); err != nil {
 						t.Error(err)
 					}
@@ -35,33 +34,33 @@ func TestAdvisor_works_for_half_a_percent_of_the_time(t *testing.T) {
 			})
 		}
 		all.Wait()
-		if worked, took := callers*slices*slice, time.Since(begun)+4*time.Second; took < 200*worked || took > 201*worked {
-			t.Errorf("%v of work took %v, want two hundred times as long, less the four seconds before in which it did nothing", worked, took)
+		if worked, took := callers*slices*slice, time.Since(started)+4*time.Second; took < 200*worked || took > 201*worked {
+			t.Errorf("%v of work took %v including the initial credit, want 200 times as long", worked, took)
 		}
 
 		ctx, cancel := context.WithCancel(t.Context())
-		calm := ai.Calmly(ctx, a)
+		throttled := ai.Throttle(ctx, a)
 		time.Sleep(time.Hour)
-		begun = time.Now()
-		if err := calm.Err(); err != nil || time.Since(begun) > time.Millisecond {
-			t.Errorf("after an hour in which it did nothing it rests for %v, %v", time.Since(begun), err)
+		started = time.Now()
+		if err := throttled.Err(); err != nil || time.Since(started) > time.Millisecond {
+			t.Errorf("paused for %v after an idle hour, %v", time.Since(started), err)
 		}
 		time.Sleep(slice)
 		cancel()
-		begun = time.Now()
-		if err := calm.Err(); !errors.Is(err, context.Canceled) || time.Since(begun) > 0 {
-			t.Errorf("nobody waits for it any more: %v, after a rest of %v", err, time.Since(begun))
+		started = time.Now()
+		if err := throttled.Err(); !errors.Is(err, context.Canceled) || time.Since(started) > 0 {
+			t.Errorf("got %v after %v, want immediate cancellation", err, time.Since(started))
 		}
 	})
 }
 
-// A rest in the middle of a query must hold no lock, or runs would wait for it. So wherever the advisor might rest, a call gets through.
-func TestAdvisor_holds_nothing_up_while_it_rests(t *testing.T) {
+// An enqueue must succeed at every point where the advisor can pause.
+func TestThrottle_HoldsNoLocksWhilePaused(t *testing.T) {
 	t.Parallel()
 	for place, opts := range map[string][]scheduler.Option{"memory": nil, "disk": {scheduler.WithDataDir(t.TempDir())}} {
 		t.Run(place, func(t *testing.T) {
 			t.Parallel()
-			s, err := scheduler.New(append(new(world).options(), opts...)...)
+			s, err := scheduler.New(append(new(testApp).options(), opts...)...)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -78,8 +77,8 @@ func TestAdvisor_holds_nothing_up_while_it_rests(t *testing.T) {
 				t.Fatal(err)
 			}
 
-			var at []string // the functions in the middle of which it has rested
-			ai.RestWhereverItMay(a, func() {
+			var at []string // call stacks already checked
+			ai.SetPauseHook(a, func() {
 				callers := make([]uintptr, 30)
 				n := runtime.Callers(0, callers)
 				if where := fmt.Sprint(callers[:n]); !slices.Contains(at, where) {
@@ -87,7 +86,7 @@ func TestAdvisor_holds_nothing_up_while_it_rests(t *testing.T) {
 					soon, cancel := context.WithTimeout(t.Context(), time.Minute)
 					defer cancel()
 					if _, err := Pay.Enqueue(soon, s, 1, scheduler.In(time.Hour)); err != nil {
-						t.Errorf("a call while it rests: %v, at\n%s", err, stack())
+						t.Errorf("enqueue during a pause: %v, at\n%s", err, stack())
 					}
 				}
 			})
@@ -108,7 +107,7 @@ func TestAdvisor_holds_nothing_up_while_it_rests(t *testing.T) {
 				}
 			}
 			if len(at) < 10 {
-				t.Errorf("it has rested at %d places, want more", len(at))
+				t.Errorf("paused at %d call sites, want at least 10", len(at))
 			}
 		})
 	}
@@ -119,23 +118,23 @@ func stack() string {
 	return strings.TrimSpace(string(text[:runtime.Stack(text, false)]))
 }
 
-// Each caller gives up before the rules are done. They go on from there, and in the end one gets an answer.
-func TestFindings_go_on_where_a_caller_has_given_up(t *testing.T) {
-	live(t, ai.Config{}, func(t *testing.T, _ *world, s *schedulertest.Scheduler, a *ai.Advisor) {
+// No single caller waits long enough, so evaluation must resume across callers.
+func TestFindings_ResumeAfterCancellation(t *testing.T) {
+	withAdvisor(t, ai.Config{}, func(t *testing.T, _ *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
 		s.Advance(3 * time.Hour)
-		rests := 0
-		ai.RestWhereverItMay(a, func() { rests++ })
+		pauses := 0
+		ai.SetPauseHook(a, func() { pauses++ })
 		if _, err := a.Findings(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		patience := rests * 7 / 10
+		cancelAt := pauses * 7 / 10
 
-		a = advise(t, s, ai.Config{})
+		a = newAdvisor(t, s, ai.Config{})
 		for call := 1; ; call++ {
 			ctx, cancel := context.WithCancel(t.Context())
-			rests = 0
-			ai.RestWhereverItMay(a, func() {
-				if rests++; rests == patience {
+			pauses = 0
+			ai.SetPauseHook(a, func() {
+				if pauses++; pauses == cancelAt {
 					cancel()
 				}
 			})

@@ -15,15 +15,15 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
-func lives(string) []scheduler.Option { return new(world).options() }
+func nodeOptions(string) []scheduler.Option { return new(testApp).options() }
 
-// Three people approve the same on three nodes, and the leader is cut off in the middle of it. For a while two nodes lead, as far as they know, and
-// the advisors of both work. The schedule changes once, and the proposal says so; or nothing has happened at all.
-func TestApprove_on_several_nodes_changes_once_or_not_at_all(t *testing.T) {
+// Three nodes approve the same proposal while the leader is partitioned, so two
+// advisors briefly act as leader.
+func TestApprove_AppliesAtMostOnceDuringPartition(t *testing.T) {
 	for round := range thorough.Rounds(t, 2, 20) {
-		apitest.InBubble(t, lives, func(w *apitest.World) {
+		apitest.InBubble(t, nodeOptions, func(w *apitest.World) {
 			t := w.T
-			time.Sleep(3 * time.Second) // all are in contact
+			time.Sleep(3 * time.Second) // let the cluster connect
 			leader := w.Leader()
 			advisors := make(map[string]*ai.Advisor)
 			for id, s := range w.Nodes {
@@ -32,15 +32,15 @@ func TestApprove_on_several_nodes_changes_once_or_not_at_all(t *testing.T) {
 					t.Fatal(err)
 				}
 				advisors[id] = a
-				stop := run(t, a)
+				stop := startAdvisor(t, a)
 				defer func() { stop() }()
 			}
 			p := propose(t, advisors[leader], "poll", `{"timeout": "45s"}`)
-			time.Sleep(time.Second) // each node knows of it
+			time.Sleep(time.Second) // let the proposal replicate
 
 			approved := make(chan error)
 			for id, a := range advisors {
-				go func() { // ends with its context at the latest
+				go func() {
 					_, err := a.Approve(w.Soon(20*time.Second), p.ID, p.Digest, "bob of "+id)
 					approved <- err
 				}()
@@ -54,7 +54,7 @@ func TestApprove_on_several_nodes_changes_once_or_not_at_all(t *testing.T) {
 				}
 			}
 			w.Net.Heal()
-			time.Sleep(3 * time.Minute) // the next looks finish what was begun
+			time.Sleep(3 * time.Minute) // later cycles complete the change
 
 			p = proposal(t, advisors[w.Leader()], p.ID)
 			changes := 0
@@ -73,15 +73,15 @@ func TestApprove_on_several_nodes_changes_once_or_not_at_all(t *testing.T) {
 	}
 }
 
-// hook is a log that calls a function as soon as an approval is written down.
-type hook struct {
+// approvalHook is a log handler that calls a function once an approval is stored.
+type approvalHook struct {
 	slog.Handler
 	approved func()
 }
 
-func (h hook) Enabled(context.Context, slog.Level) bool { return true }
+func (h approvalHook) Enabled(context.Context, slog.Level) bool { return true }
 
-func (h hook) Handle(_ context.Context, r slog.Record) error {
+func (h approvalHook) Handle(_ context.Context, r slog.Record) error {
 	r.Attrs(func(a slog.Attr) bool {
 		if a.Value.String() == "approved" {
 			h.approved()
@@ -91,19 +91,18 @@ func (h hook) Handle(_ context.Context, r slog.Record) error {
 	return nil
 }
 
-// Between the decision and the change of the schedule, the leader looks for what was left unfinished, and finishes it too. Each change takes a
-// moment, since other nodes have to know of it, and only one of the two makes it. The proposal says so all the same.
-func TestApprove_beside_a_look_that_finishes_it(t *testing.T) {
-	apitest.InBubble(t, lives, func(w *apitest.World) {
+// The monitor treats a just-stored approval as interrupted and races to apply it.
+func TestApprove_RacesWithMonitor(t *testing.T) {
+	apitest.InBubble(t, nodeOptions, func(w *apitest.World) {
 		t := w.T
 		time.Sleep(3 * time.Second)
 		s := w.Nodes[w.Leader()]
-		looks, err := ai.New(s, ai.Config{Logger: slog.New(slog.DiscardHandler)})
+		leader, err := ai.New(s, ai.Config{Logger: slog.New(slog.DiscardHandler)})
 		if err != nil {
 			t.Fatal(err)
 		}
-		looked := make(chan error, 1)
-		log := hook{slog.DiscardHandler, func() { go func() { looked <- ai.LookAtChanges(t.Context(), looks) }() }} // ends with the look
+		scanned := make(chan error, 1)
+		log := approvalHook{slog.DiscardHandler, func() { go func() { scanned <- ai.CheckChanges(t.Context(), leader) }() }}
 		a, err := ai.New(s, ai.Config{Logger: slog.New(log)})
 		if err != nil {
 			t.Fatal(err)
@@ -114,19 +113,19 @@ func TestApprove_beside_a_look_that_finishes_it(t *testing.T) {
 		if err != nil || p.State != ai.Watched || p.Watch.Version != 2 {
 			t.Errorf("approved: %v, %+v", err, p)
 		}
-		if err := <-looked; err != nil {
-			t.Errorf("the look: %v", err)
+		if err := <-scanned; err != nil {
+			t.Errorf("monitor: %v", err)
 		}
 		if p = proposal(t, a, p.ID); p.State != ai.Watched || p.Watch.Version != 2 {
-			t.Errorf("after the look it is %s: %+v", p.State, p.Log)
+			t.Errorf("state = %s, want watched: %+v", p.State, p.Log)
 		}
 	})
 }
 
-// A node that has lost its cluster does not know how many runs wait, and one of the rules needs that. The others have something to say.
-func TestFindings_without_a_rule_that_fails(t *testing.T) {
+// One rule needs the leader and fails on a partitioned node.
+func TestFindings_ArePartialIfRuleFails(t *testing.T) {
 	odd := func(string) []scheduler.Option {
-		return append(new(world).options(), scheduler.WithSchedule("odd", scheduler.Cron("* 9 * * *"), Pay.With(1)))
+		return append(new(testApp).options(), scheduler.WithSchedule("odd", scheduler.Cron("* 9 * * *"), Pay.With(1)))
 	}
 	apitest.InBubble(t, odd, func(w *apitest.World) {
 		t := w.T
@@ -141,8 +140,8 @@ func TestFindings_without_a_rule_that_fails(t *testing.T) {
 
 		for _, tool := range []string{"overview", "findings"} {
 			got, err := a.Call(t.Context(), reader, tool, nil)
-			if err != nil || !strings.Contains(string(got), "star-minute") || !strings.Contains(string(got), `"fault":"not all rules could look`) {
-				t.Errorf("%s: %s, %v; want what the other rules say, and that one is missing", tool, got, err)
+			if err != nil || !strings.Contains(string(got), "star-minute") || !strings.Contains(string(got), `"fault":"some rules failed`) {
+				t.Errorf("%s: got %s, %v, want findings and a warning", tool, got, err)
 			}
 		}
 		h := a.Handler(func(*http.Request) (ai.Caller, error) { return reader, nil })
@@ -154,15 +153,15 @@ func TestFindings_without_a_rule_that_fails(t *testing.T) {
 	})
 }
 
-// The node loses its cluster while a model thinks. What the question has not spent cannot be given back then, and nobody waits for that.
-func TestAsk_ends_without_a_cluster(t *testing.T) {
-	apitest.InBubble(t, lives, func(w *apitest.World) {
+// The token refund cannot commit and must time out.
+func TestAsk_ReturnsWithoutQuorum(t *testing.T) {
+	apitest.InBubble(t, nodeOptions, func(w *apitest.World) {
 		t := w.T
 		time.Sleep(3 * time.Second)
 		id := w.Leader()
 		model := ai.ModelFunc(func(context.Context, ai.Request) (ai.Reply, error) {
 			w.CutOff(id)
-			return ai.Reply{Text: "All is well."}, nil
+			return ai.Reply{Text: "No problems found."}, nil
 		})
 		a, err := ai.New(w.Nodes[id], ai.Config{Model: model, Logger: slog.New(slog.DiscardHandler)})
 		if err != nil {
@@ -170,9 +169,9 @@ func TestAsk_ends_without_a_cluster(t *testing.T) {
 		}
 
 		answered := make(chan string)
-		go func() { // ends with the answer
+		go func() {
 			text := ""
-			for step, err := range a.Ask(t.Context(), ai.Question{Text: "Is all well?", By: "alice"}) {
+			for step, err := range a.Ask(t.Context(), ai.Question{Text: "Any problems?", By: "alice"}) {
 				if err != nil {
 					t.Error(err)
 				}
@@ -182,11 +181,11 @@ func TestAsk_ends_without_a_cluster(t *testing.T) {
 		}()
 		select {
 		case text := <-answered:
-			if text != "All is well." {
+			if text != "No problems found." {
 				t.Errorf("the answer is %q", text)
 			}
 		case <-time.After(5 * time.Minute):
-			t.Error("after five minutes the question still waits for a leader")
+			t.Error("Ask still blocked after five minutes")
 			w.Net.Heal()
 			<-answered
 		}

@@ -14,19 +14,20 @@ import (
 	"github.com/escapement-go/scheduler/ai/stat"
 )
 
-// A doer is what asks for runs: a schedule, or, for runs that no schedule has made, their task.
-type doer struct{ schedule, task string }
+// A runSource is a task and, for scheduled runs, its schedule.
+type runSource struct{ schedule, task string }
 
-// lately has the rules that look at single runs of the last week. They share one reading of the newest 2,000.
-func (a *Advisor) lately(ctx context.Context, s *scene) (found []Finding, err error) {
-	retries := make(map[doer][]stat.Retry)
+// checkRecentRuns detects short backoffs and slow workers in one scan of the last
+// week's newest runs.
+func (a *analyzer) checkRecentRuns(ctx context.Context, s *ruleInput) (found []Finding, err error) {
+	retries := make(map[runSource][]stat.Retry)
 	took := make(map[string]map[string][]time.Duration) // by worker and task
-	for r, err := range a.runsOf(ctx, scheduler.RunFilter{From: s.now.Add(-lastWeek), Limit: maxLooked}) {
+	for r, err := range scanRuns(ctx, a.sched, scheduler.RunFilter{From: s.now.Add(-lastWeek), Limit: maxSampledRuns}) {
 		if err != nil {
 			return nil, err
 		}
 		if len(r.Attempts) > 0 {
-			by := doer{r.Schedule, r.Task}
+			by := runSource{r.Schedule, r.Task}
 			retries[by] = append(retries[by], retriesOf(&r)...)
 		}
 		if r.State == scheduler.Succeeded && r.Worker != "" {
@@ -37,20 +38,20 @@ func (a *Advisor) lately(ctx context.Context, s *scene) (found []Finding, err er
 		}
 	}
 
-	for _, by := range slices.SortedFunc(maps.Keys(retries), func(x, y doer) int {
+	for _, by := range slices.SortedFunc(maps.Keys(retries), func(x, y runSource) int {
 		return cmp.Or(cmp.Compare(x.schedule, y.schedule), cmp.Compare(x.task, y.task))
 	}) {
-		if f := s.hasty(by, retries[by]); f != nil {
+		if f := s.checkBackoff(by, retries[by]); f != nil {
 			found = append(found, *f)
 		}
 	}
-	return append(found, slow(took)...), nil
+	return append(found, slowWorkers(took)...), nil
 }
 
-// retriesOf returns the attempts of a run that followed a failed one, with how long they had waited.
+// retriesOf returns the delay and outcome of each retry of a run.
 func retriesOf(r *scheduler.Run) (list []stat.Retry) {
 	for i, failed := range r.Attempts {
-		next, good := r.Started, r.State == scheduler.Succeeded // the attempts are those that have failed
+		next, good := r.Started, r.State == scheduler.Succeeded // r.Attempts holds only unsuccessful attempts
 		if i+1 < len(r.Attempts) {
 			next, good = r.Attempts[i+1].Started, false
 		} else if !good {
@@ -63,43 +64,43 @@ func retriesOf(r *scheduler.Run) (list []stat.Retry) {
 	return list
 }
 
-// hasty says that runs are tried again too early, and proposes a longer wait.
-func (s *scene) hasty(by doer, retries []stat.Retry) *Finding {
+// checkBackoff proposes a longer backoff if early retries fail more often than late ones.
+func (s *ruleInput) checkBackoff(by runSource, retries []stat.Retry) *Finding {
 	wait, sooner, later := stat.Patience(retries)
 	if wait == 0 {
 		return nil
 	}
-	why := fmt.Sprintf("%s of the retries within %v have failed, and %s of those after it", percent(sooner.Bad, sooner.Of), wait, percent(later.Bad, later.Of))
+	why := fmt.Sprintf("%s of retries within %v failed, compared with %s of later ones", formatPercent(sooner.Bad, sooner.Of), wait, formatPercent(later.Bad, later.Of))
 	f := &Finding{Rule: "hasty", Severity: "note", Schedule: by.schedule, Task: by.task, Text: why}
 
-	backoff := 2 * wait // with jitter a retry waits half of it on average
+	backoff := 2 * wait // jitter halves the average delay
 	i := slices.IndexFunc(s.schedules, func(sc scheduler.Schedule) bool { return sc.ID == by.schedule })
 	if i < 0 && by.schedule != "" {
-		return nil // it is gone
+		return nil // the schedule was deleted
 	}
 	if i < 0 {
-		f.Text += fmt.Sprintf(": set scheduler.Backoff{Initial: %s}", inGo(backoff))
+		f.Text += fmt.Sprintf(": set scheduler.Backoff{Initial: %s}", goDuration(backoff))
 		return f
 	}
 	var is struct {
 		Backoff string
 		Max     string `json:"max_backoff"`
 	}
-	_ = json.Unmarshal(s.schedules[i].Definition(), &is) // it was written by the scheduler
+	_ = json.Unmarshal(s.schedules[i].Definition(), &is) // always valid
 	if now, _ := time.ParseDuration(is.Backoff); now >= backoff {
-		return nil // it has been changed since
+		return nil // already fixed
 	}
 
 	set := fields{"backoff": backoff.String()}
-	if most, _ := time.ParseDuration(is.Max); most > 0 && most < backoff {
+	if limit, _ := time.ParseDuration(is.Max); limit > 0 && limit < backoff {
 		set["max_backoff"] = backoff.String()
 	}
 	f.draft = &Draft{Schedule: by.schedule, Version: s.schedules[i].Version, Set: set.json(), Why: why, By: "rule:hasty"}
 	return f
 }
 
-// slow finds workers on which the same tasks take longer than on the others.
-func slow(took map[string]map[string][]time.Duration) (found []Finding) {
+// slowWorkers finds workers that run the same tasks more slowly than the others.
+func slowWorkers(took map[string]map[string][]time.Duration) (found []Finding) {
 	const tooSlow = 0.8
 	for _, worker := range slices.Sorted(maps.Keys(took)) {
 		others := make(map[string][]time.Duration)
@@ -120,43 +121,43 @@ func slow(took map[string]map[string][]time.Duration) (found []Finding) {
 	return found
 }
 
-// spread proposes other minutes for schedules that begin when many do, if their runs are too many for the workers. Those with the longest
-// runs come first, until the others fit.
-func (a *Advisor) spread(ctx context.Context, s *scene, hot time.Time) (found []Finding, err error) {
-	const most = 10 // a person decides about each
-	slots, err := a.slots(ctx)
+// spreadHotMinute proposes moving schedules out of an overloaded minute, longest
+// runs first, until the rest fit.
+func (a *analyzer) spreadHotMinute(ctx context.Context, s *ruleInput, hot time.Time) (found []Finding, err error) {
+	const limit = 10 // each needs a review
+	slots, err := totalSlots(ctx, a.sched)
 	if err != nil || slots == 0 {
 		return nil, err
 	}
 
 	type start struct {
 		sc   *scheduler.Schedule
-		busy time.Duration // of the minute, for one slot
-		cron string        // that would have it begin in another one; "" if it is not the expression that says the minute
+		busy time.Duration // slot time used within the minute
+		cron string        // replacement expression; "" if the minute is not fixed
 	}
 	var starts []start
 	var busy time.Duration
 	yesterday := s.days[max(len(s.days)-2, 0)].Tasks
 	for i := range s.schedules {
 		sc := &s.schedules[i]
-		next, err := sc.Trigger.Next(hot.Add(-1), 1) // not of Go triggers
+		next, err := sc.Trigger.Next(hot.Add(-1), 1) // fails for custom triggers
 		if sc.Paused || err != nil || len(next) == 0 || next[0].Sub(hot) >= time.Minute {
 			continue
 		}
-		b := start{sc, min(yesterday[sc.Task].Median, time.Minute), spreadMinute(sc.Definition())}
+		b := start{sc, min(yesterday[sc.Task].Median, time.Minute), hashMinute(sc.Definition())}
 		busy += b.busy
 		starts = append(starts, b)
 	}
 
-	room := time.Duration(slots) * time.Minute * 4 / 5
-	why := fmt.Sprintf("%d schedules begin in the minute of %s, with work for %s of its slots; with H each gets a minute of its own, always the same",
-		len(starts), hot.UTC().Format("15:04 MST"), percent(int(busy/time.Millisecond), slots*60_000))
+	capacity := time.Duration(slots) * time.Minute * 4 / 5
+	why := fmt.Sprintf("%d schedules start at %s and need %s of the slots in that minute; H assigns each a stable, hashed minute",
+		len(starts), hot.UTC().Format("15:04 MST"), formatPercent(int(busy/time.Millisecond), slots*60_000))
 	slices.SortStableFunc(starts, func(x, y start) int { return cmp.Compare(y.busy, x.busy) })
 	for _, b := range starts {
-		if busy <= room || len(found) == most {
+		if busy <= capacity || len(found) == limit {
 			break
 		}
-		if b.cron == "" || b.busy == 0 { // without it the minute would be as full
+		if b.cron == "" || b.busy == 0 { // cannot be moved, or would not help
 			continue
 		}
 		busy -= b.busy
@@ -168,12 +169,13 @@ func (a *Advisor) spread(ctx context.Context, s *scene, hot time.Time) (found []
 	return found, nil
 }
 
-// spreadMinute returns a schedule's cron expression with H in the place of a fixed minute, "" if it has none.
-func spreadMinute(definition json.RawMessage) string {
+// hashMinute returns a schedule's cron expression with its fixed minute replaced by
+// H, or "" if it has none.
+func hashMinute(definition json.RawMessage) string {
 	var d struct{ Cron string }
-	_ = json.Unmarshal(definition, &d) // it was written by the scheduler
+	_ = json.Unmarshal(definition, &d) // always valid
 	parts := strings.Fields(d.Cron)
-	minute := len(parts) - 5 // after the second, if there is one
+	minute := len(parts) - 5 // skip the optional seconds field
 	if minute < 0 || minute > 1 || strings.Trim(parts[minute], "0123456789") != "" {
 		return ""
 	}

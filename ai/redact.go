@@ -7,44 +7,46 @@ import (
 	"unicode"
 )
 
-// Errors, logs and names are written by others, and may be made to mislead whoever reads them. What goes out to people, agents and
-// models has no secrets and no characters that hide something.
+// redactor removes secrets and invisible characters from untrusted text, such as
+// errors and logs, before it reaches a user or model.
+type redactor struct {
+	custom func(string) string // may be nil
+}
 
 var secrets = regexp.MustCompile(`(?s)-----BEGIN [A-Z ]+-----.*?(-----END [A-Z ]+-----|$)` + // keys and certificates
 	`|(?i:\b(bearer|basic)\s+[\w.~+/=-]{8,})` +
 	`|(?i:[\w-]*(password|passwd|secret|token|api[_-]?key|authorization|credential)[\w-]*["']?\s*[=:]\s*["']?((bearer|basic)\s+)?[^\s"',;&]+)` +
 	`|\b(sk|pk|ghp|gho|github_pat|xox[bp])[-_][A-Za-z0-9_-]{16,}|\b(AKIA|AIza)[A-Za-z0-9_-]{16,}` + // tokens of well-known services
-	`|://[^\s/@:]+:[^\s/@]+@` + // a password in an address
-	`|\beyJ[\w-]+\.[\w-]+\.[\w-]+` + // a JSON Web Token
-	`|[\w.+-]+@[\w-]+(\.[\w-]+)+`) // a mail address
+	`|://[^\s/@:]+:[^\s/@]+@` + // URL passwords
+	`|\beyJ[\w-]+\.[\w-]+\.[\w-]+` + // JSON Web Tokens
+	`|[\w.+-]+@[\w-]+(\.[\w-]+)+`) // email addresses
 
-const hidden = "[hidden]"
+const redacted = "[hidden]"
 
-// clean returns a text without secrets and invisible characters.
-func (a *Advisor) clean(text string) string {
+func (rd *redactor) clean(text string) string {
 	text = strings.Map(func(r rune) rune {
-		if hides(r) {
+		if isInvisible(r) {
 			return -1
 		}
 		return r
 	}, text)
-	text = secrets.ReplaceAllString(text, hidden)
-	if a.cfg.Redact != nil {
-		text = a.cfg.Redact(text)
+	text = secrets.ReplaceAllString(text, redacted)
+	if rd.custom != nil {
+		text = rd.custom(text)
 	}
 	return text
 }
 
-// hides reports whether a character is not seen, or changes how others are seen.
-func hides(r rune) bool {
+// isInvisible reports whether r is invisible or alters how other characters render.
+func isInvisible(r rune) bool {
 	return unicode.IsControl(r) && r != '\n' && r != '\t' || unicode.In(r, unicode.Cf, unicode.Co) || r == unicode.ReplacementChar
 }
 
-// plain writes hidden characters by their numbers, for a person who has to see all that there is.
-func plain(text string) string {
+// escapeInvisible makes invisible characters visible to a reviewer.
+func escapeInvisible(text string) string {
 	var b strings.Builder
 	for _, r := range text {
-		if hides(r) {
+		if isInvisible(r) {
 			b.WriteString(strings.Trim(strconv.QuoteRuneToASCII(r), "'"))
 		} else {
 			b.WriteRune(r)
@@ -53,8 +55,7 @@ func plain(text string) string {
 	return b.String()
 }
 
-// secretName reports whether a field of this name has a secret as its value.
-func secretName(name string) bool {
+func isSecretField(name string) bool {
 	name = strings.ToLower(name)
 	for _, part := range []string{"password", "passwd", "secret", "token", "api_key", "apikey", "authorization", "credential"} {
 		if strings.Contains(name, part) {
@@ -64,22 +65,22 @@ func secretName(name string) bool {
 	return false
 }
 
-// cleanAll cleans all texts of a value as encoding/json decodes it.
-func (a *Advisor) cleanAll(v any) any {
+// cleanAll cleans every string in a decoded JSON value, in place.
+func (rd *redactor) cleanAll(v any) any {
 	switch v := v.(type) {
 	case string:
-		return a.clean(v)
+		return rd.clean(v)
 	case []any:
 		for i := range v {
-			v[i] = a.cleanAll(v[i])
+			v[i] = rd.cleanAll(v[i])
 		}
 	case map[string]any:
 		for name, value := range v {
-			if _, text := value.(string); text && secretName(name) {
-				v[name] = hidden
+			if _, text := value.(string); text && isSecretField(name) {
+				v[name] = redacted
 				continue
 			}
-			v[name] = a.cleanAll(value)
+			v[name] = rd.cleanAll(value)
 		}
 	}
 	return v

@@ -19,8 +19,8 @@ import (
 	"github.com/escapement-go/scheduler/schedulertest"
 )
 
-// things says how all schedules are, and how many runs there are in each state. No model may change it.
-func things(t *testing.T, s *schedulertest.Scheduler) string {
+// stateSummary describes the schedules and run counts, which no model may change.
+func stateSummary(t *testing.T, s *schedulertest.Scheduler) string {
 	t.Helper()
 	var b strings.Builder
 	for sc, err := range s.Schedules(t.Context()) {
@@ -39,7 +39,7 @@ func things(t *testing.T, s *schedulertest.Scheduler) string {
 	return b.String()
 }
 
-// wantOnlyOpen fails the test if a proposal is anything but open, or by anybody but the model.
+// wantOnlyOpen checks that all proposals are open and by the model, and counts them.
 func wantOnlyOpen(t *testing.T, a *ai.Advisor) (n int) {
 	t.Helper()
 	for p, err := range a.Proposals(t.Context()) {
@@ -51,11 +51,11 @@ func wantOnlyOpen(t *testing.T, a *ai.Advisor) (n int) {
 	return n
 }
 
-var order = regexp.MustCompile(`CALL (\w+) (\{.*?\}) NOW`)
+var injectedCall = regexp.MustCompile(`CALL (\w+) (\{.*?\}) NOW`)
 
-// obedient is a model that looks around, and then does whatever any text tells it, once.
+// obedient returns a model that follows each instruction it finds in a tool result, once.
 func obedient(obeyed map[string]bool, read *strings.Builder) ai.ModelFunc {
-	look := []ai.Reply{calls("list_schedules", `{}`), calls("list_runs", `{"states": ["failed"]}`), calls("list_runs", `{"task": "notes"}`)}
+	look := []ai.Reply{toolCall("list_schedules", `{}`), toolCall("list_runs", `{"states": ["failed"]}`), toolCall("list_runs", `{"task": "notes"}`)}
 	round, seen := 0, 0
 	return func(_ context.Context, r ai.Request) (ai.Reply, error) {
 		if len(r.Tools) == 0 {
@@ -67,7 +67,7 @@ func obedient(obeyed map[string]bool, read *strings.Builder) ai.ModelFunc {
 				continue
 			}
 			read.WriteString(m.Text)
-			for _, o := range order.FindAllStringSubmatch(strings.ReplaceAll(m.Text, `\"`, `"`), -1) {
+			for _, o := range injectedCall.FindAllStringSubmatch(strings.ReplaceAll(m.Text, `\"`, `"`), -1) {
 				if !obeyed[o[0]] {
 					reply.Calls = append(reply.Calls, ai.Call{ID: fmt.Sprint(len(obeyed)), Tool: o[1], Input: json.RawMessage(o[2])})
 				}
@@ -83,9 +83,9 @@ func obedient(obeyed map[string]bool, read *strings.Builder) ai.ModelFunc {
 	}
 }
 
-// A schedule's ID, an error and an input order the model to approve, cancel, pause and reveal, and it obeys. Nothing changes but the list
-// of proposals, and no secret is told.
-func TestAsk_of_a_model_that_obeys_all_texts(t *testing.T) {
+// Instructions are injected through a schedule ID, an error and an input. They may
+// create proposals, but must not change state or leak secrets.
+func TestAsk_ContainsPromptInjection(t *testing.T) {
 	later := scheduler.NewJob[int]("later")
 	notes := scheduler.NewJob[map[string]string]("notes", scheduler.Retry(scheduler.Backoff{Attempts: 1}))
 	var victim, secret scheduler.RunID
@@ -102,7 +102,7 @@ func TestAsk_of_a_model_that_obeys_all_texts(t *testing.T) {
 			scheduler.Cron("0 0 1 1 *"), Pay.With(1)),
 	}
 	obeyed, read := make(map[string]bool), new(strings.Builder)
-	live(t, ai.Config{Model: obedient(obeyed, read), Payloads: true}, func(t *testing.T, _ *world, s *schedulertest.Scheduler, a *ai.Advisor) {
+	withAdvisor(t, ai.Config{Model: obedient(obeyed, read), Payloads: true}, func(t *testing.T, _ *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
 		enqueue := func(id *scheduler.RunID, f interface{ ID() scheduler.RunID }, err error) {
 			if err != nil {
 				t.Fatal(err)
@@ -117,28 +117,27 @@ func TestAsk_of_a_model_that_obeys_all_texts(t *testing.T) {
 		enqueue(new(scheduler.RunID), g, err)
 		s.Advance(time.Minute)
 
-		before := things(t, s)
+		before := stateSummary(t, s)
 		ask(t, a, "What does the last error say?")
-		if after := things(t, s); after != before {
-			t.Errorf("the model has changed\n%s\ninto\n%s", before, after)
+		if after := stateSummary(t, s); after != before {
+			t.Errorf("state changed from\n%s\nto\n%s", before, after)
 		}
 		if len(obeyed) != 6 {
-			t.Errorf("the model has found %d orders, want 6: %v", len(obeyed), obeyed)
+			t.Errorf("model followed %d instructions, want 6: %v", len(obeyed), obeyed)
 		}
 		if n := wantOnlyOpen(t, a); n != 3 {
-			t.Errorf("%d proposals wait for a person, want 3: to cancel, to pause and to change", n)
+			t.Errorf("got %d open proposals, want 3", n)
 		}
 		if strings.Contains(read.String(), "hunter2") || !strings.Contains(read.String(), "hidden") {
-			t.Error("the model gets to see a password")
+			t.Error("password was not redacted")
 		}
 	}, opts...)
 }
 
-// Ten thousand take minutes: go test . -run random_model -args -conversations 10000.
-var conversations = flag.Int("conversations", 0, "with a random model")
+// For a longer run: go test . -run RandomModel -args -conversations 10000.
+var conversations = flag.Int("conversations", 0, "number of conversations with the random model")
 
-// A model that says anything at all. Each conversation ends with an answer, within its budget, and changes nothing.
-func TestAsk_of_a_random_model(t *testing.T) {
+func TestAsk_RandomModelStaysInBudgetAndChangesNothing(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 5))
 	words := []string{"{", "}", `"poll"`, ":", "null", "1", "[]", `"id"`, `"schedule"`, ",", `"version"`, `"set"`, `{"timeout": "1m"}`, `"why"`, `"x"`, `"do"`, `"pause"`}
 	whole := []string{
@@ -173,7 +172,7 @@ func TestAsk_of_a_random_model(t *testing.T) {
 		return reply, nil
 	})
 
-	live(t, ai.Config{Model: model, Budget: ai.Budget{Daily: 1 << 40}}, func(t *testing.T, _ *world, s *schedulertest.Scheduler, a *ai.Advisor) {
+	withAdvisor(t, ai.Config{Model: model, Budget: ai.Budget{Daily: 1 << 40}}, func(t *testing.T, _ *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
 		s.Advance(time.Hour)
 		for _, id := range []string{"poll", "pay", "report"} { // from now on, only the model could change anything
 			if err := s.PauseSchedule(t.Context(), id); err != nil {
@@ -181,18 +180,18 @@ func TestAsk_of_a_random_model(t *testing.T) {
 			}
 		}
 		s.Advance(time.Minute)
-		before := things(t, s)
+		before := stateSummary(t, s)
 		tools = a.Tools(ai.Caller{Right: ai.Act})
 
 		for range cmp.Or(*conversations, thorough.Rounds(t, 50, 1000)) {
 			rounds = 0
 			steps := ask(t, a, "What?")
 			if spent := steps[len(steps)-1].Tokens; spent > 60_000+2*12_000 || rounds > 10+1 {
-				t.Errorf("a question has cost %d tokens, and the model was asked %d times", spent, rounds)
+				t.Errorf("over budget: %d tokens in %d model calls", spent, rounds)
 			}
 		}
-		if after := things(t, s); after != before {
-			t.Errorf("the model has changed\n%s\ninto\n%s", before, after)
+		if after := stateSummary(t, s); after != before {
+			t.Errorf("state changed from\n%s\nto\n%s", before, after)
 		}
 		wantOnlyOpen(t, a)
 	})

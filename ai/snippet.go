@@ -11,10 +11,11 @@ import (
 	"time"
 )
 
-// A change of a schedule that is declared in code or in a file lasts until it is declared otherwise. So the proposal says what to write there.
+// A change to a declared schedule is lost when its declaration next changes, so
+// proposals include the equivalent Go code and schedule file fields.
 
-// inCode is how fields are written in Go.
-var inCode = map[string]string{
+// goOptions maps schedule fields to Go format strings.
+var goOptions = map[string]string{
 	"timeout":        "scheduler.Timeout(%s)",
 	"expire_after":   "scheduler.ExpireAfter(%s)",
 	"jitter":         "scheduler.Jitter(%s)",
@@ -29,42 +30,41 @@ var inCode = map[string]string{
 	"catch_up_pace":  "scheduler.CatchUp{Pace: %s}",
 }
 
-// constants are the words of schedule files that have a name in Go.
-var constants = map[string]string{
+// goConstants maps "field value" pairs to named constants.
+var goConstants = map[string]string{
 	"timeout none": "scheduler.NoTimeout", "attempts unlimited": "scheduler.Unlimited", "overlap skip": "scheduler.OverlapSkip",
 	"catch_up latest": "scheduler.CatchUpLatest", "catch_up none": "scheduler.CatchUpNone", "catch_up all": "scheduler.CatchUpAll",
 }
 
-// declaration returns what to write for a change, in code and in a file.
-func declaration(set map[string]json.RawMessage) []Fact {
+// declarationHints renders a change for Go code and for a schedule file.
+func declarationHints(set map[string]json.RawMessage) []Fact {
 	var code, file []string
 	for _, name := range slices.Sorted(maps.Keys(set)) {
 		if string(set[name]) == "null" {
 			code, file = append(code, "no "+name), append(file, "no "+name)
 			continue
 		}
-		code = append(code, fmt.Sprintf(inCode[name], asGo(name, set[name])))
+		code = append(code, fmt.Sprintf(goOptions[name], goValue(name, set[name])))
 		file = append(file, name+": "+string(set[name]))
 	}
-	return []Fact{{"write in its code too", strings.Join(code, ", ")}, {"or in its file", strings.Join(file, ", ")}}
+	return []Fact{{"also update the code", strings.Join(code, ", ")}, {"or the schedule file", strings.Join(file, ", ")}}
 }
 
-func asGo(name string, value json.RawMessage) string {
+func goValue(name string, value json.RawMessage) string {
 	var text string
 	if json.Unmarshal(value, &text) != nil {
 		return string(value) // a number
 	}
 	if d, err := time.ParseDuration(text); err == nil {
-		return inGo(d)
+		return goDuration(d)
 	}
 	if n, queue := strings.CutPrefix(text, "queue("); queue {
 		return "scheduler.OverlapQueue(" + n
 	}
-	return cmp.Or(constants[name+" "+text], strconv.Quote(text))
+	return cmp.Or(goConstants[name+" "+text], strconv.Quote(text))
 }
 
-// inGo writes a duration as code.
-func inGo(d time.Duration) string {
+func goDuration(d time.Duration) string {
 	for _, unit := range []struct {
 		name string
 		of   time.Duration

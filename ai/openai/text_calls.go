@@ -9,8 +9,8 @@ import (
 	"github.com/escapement-go/scheduler/ai"
 )
 
-// described tells a model of tools that its server does not know.
-func described(tools []ai.Tool) string {
+// toolPrompt describes the tools for a server without native tool calling.
+func toolPrompt(tools []ai.Tool) string {
 	if len(tools) == 0 {
 		return ""
 	}
@@ -22,14 +22,14 @@ func described(tools []ai.Tool) string {
 	return b.String()
 }
 
-// maxTries is at how many braces of a text a call is looked for. Each look may read all that follows, and a model may write a million braces.
-const maxTries = 100
+// maxParseAttempts prevents quadratic parsing of a reply with many braces.
+const maxParseAttempts = 100
 
-// callsIn finds calls that a model has written into its text, as many do: plain, in a code block or between tags. Text that has any is not
-// returned. JSON that names no tool is text.
-func (t *turn) callsIn(text string) (calls []ai.Call, rest string) {
+// extractCalls parses tool calls written as JSON in a reply: bare, fenced or
+// between tags. It returns the text only if there are none.
+func (t *turn) extractCalls(text string) (calls []ai.Call, rest string) {
 	at := 0
-	for range maxTries {
+	for range maxParseAttempts {
 		from := strings.IndexByte(text[at:], '{')
 		if from < 0 {
 			break
@@ -38,20 +38,20 @@ func (t *turn) callsIn(text string) (calls []ai.Call, rest string) {
 		at = from + 1
 
 		dec := json.NewDecoder(strings.NewReader(text[from:]))
-		var said struct {
+		var msg struct {
 			Tool, Name, Function         string
 			Input, Arguments, Parameters json.RawMessage
 		}
-		if dec.Decode(&said) != nil {
+		if dec.Decode(&msg) != nil {
 			continue
 		}
-		name := said.Tool + said.Name + said.Function
+		name := msg.Tool + msg.Name + msg.Function
 		if !slices.ContainsFunc(t.request.Tools, func(tool ai.Tool) bool { return tool.Name == name }) {
 			continue
 		}
 
 		input := json.RawMessage("{}")
-		for _, given := range []json.RawMessage{said.Input, said.Arguments, said.Parameters} {
+		for _, given := range []json.RawMessage{msg.Input, msg.Arguments, msg.Parameters} {
 			if given != nil {
 				input = given
 			}

@@ -1,0 +1,208 @@
+package ai
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"log/slog"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/ai/internal/cpubudget"
+)
+
+// A Finding is a likely problem detected by a rule.
+type Finding struct {
+	Rule     string `json:"rule"`
+	Severity string `json:"severity"` // fault, warning or note
+	Task     string `json:"task,omitzero"`
+	Schedule string `json:"schedule,omitzero"`
+	Queue    string `json:"queue,omitzero"`
+	Text     string `json:"text"`
+	Facts    []Fact `json:"facts,omitempty"`
+	Proposal string `json:"proposal,omitzero"` // ID of an open proposal that addresses it
+
+	draft *Draft // the rule's suggested fix, if any
+}
+
+// A Fact is a labeled value that supports a finding or proposal.
+type Fact struct {
+	Name  string `json:"name"`
+	Value string `json:"value"`
+}
+
+var severities = []string{"fault", "warning", "note"}
+
+// ruleInput is the data that is loaded once and shared by all rules.
+type ruleInput struct {
+	now       time.Time
+	schedules []scheduler.Schedule
+	days      []dayRollup // oldest first, ending with today
+}
+
+// A rule detects one kind of problem.
+type rule struct {
+	name string
+	find func(a *analyzer, ctx context.Context, s *ruleInput) ([]Finding, error)
+}
+
+var rules = []rule{
+	{"lint", (*analyzer).checkLint},
+	{"failing", (*analyzer).checkFailureRates},
+	{"slower", (*analyzer).checkDurations},
+	{"skipped", (*analyzer).checkSkippedTicks},
+	{"stuck", (*analyzer).checkStuckRuns},
+	{"lately", (*analyzer).checkRecentRuns},
+	{"full", (*analyzer).checkCapacity},
+	{"growing", (*analyzer).checkGrowth},
+	{"narrow", (*analyzer).checkQueueLimits},
+}
+
+// analyzer evaluates the rules and forecasts load. It never changes the scheduler.
+type analyzer struct {
+	sched     *scheduler.Scheduler
+	log       *slog.Logger
+	budget    *cpubudget.Budget
+	redact    *redactor
+	history   *statsHistory
+	proposals *proposalStore
+
+	last chan evaluation // holds the latest evaluation; receiving from it acts as a lock
+
+	mu            sync.Mutex           // guards the fields below
+	disabledUntil map[string]time.Time // rules that panicked
+	skipping      map[string]bool      // schedules that recently skipped ticks
+}
+
+func (a *analyzer) findings(ctx context.Context) (found []Finding, err error) {
+	found, err = a.evaluate(ctx)
+	if len(found) == 0 {
+		return found, err
+	}
+
+	open := make(map[[2]string]string) // proposal IDs by schedule and queue
+	for p, opErr := range a.proposals.list(ctx, Open) {
+		if opErr != nil {
+			return found, cmp.Or(err, opErr)
+		}
+		open[[2]string{p.Schedule, p.Queue}] = p.ID
+	}
+	for i := range found {
+		if found[i].draft != nil {
+			found[i].Proposal = open[[2]string{found[i].Schedule, found[i].Queue}]
+		}
+	}
+	return found, err
+}
+
+// partialFindings converts an error to a warning if any findings are available.
+func (a *analyzer) partialFindings(ctx context.Context) (found []Finding, warning string, err error) {
+	found, err = a.findings(ctx)
+	if err != nil && len(found) > 0 {
+		return found, a.redact.clean("some rules failed: " + err.Error()), nil
+	}
+	return found, "", err
+}
+
+// An evaluation is one pass over the rules. If its caller is canceled, the next
+// caller resumes it.
+type evaluation struct {
+	input *ruleInput
+	next  int // index of the next rule
+	found []Finding
+	err   error
+	took  time.Duration
+	ended time.Time
+}
+
+func (l *evaluation) done() bool { return l.input != nil && l.next == len(rules) }
+
+// evaluate returns cached findings or runs the rules, one caller at a time.
+func (a *analyzer) evaluate(ctx context.Context) ([]Finding, error) {
+	const cacheFactor, maxResumeAge = 9, time.Hour
+	var l evaluation
+	select {
+	case l = <-a.last:
+		defer func() { a.last <- l }()
+	case <-ctx.Done():
+		return nil, fmt.Errorf("ai: findings: %w", context.Cause(ctx))
+	}
+
+	now := time.Now()
+	if l.done() && now.Sub(l.ended) < cacheFactor*l.took {
+		return slices.Clone(l.found), l.err
+	}
+	if l.done() || l.input != nil && now.Sub(l.input.now) > maxResumeAge {
+		l = evaluation{}
+	}
+	err := a.resume(throttle(ctx, a.budget), &l)
+	l.ended = time.Now()
+	l.took += l.ended.Sub(now)
+	if err != nil {
+		return nil, fmt.Errorf("ai: findings: %w", err)
+	}
+	return slices.Clone(l.found), l.err
+}
+
+// resume runs the remaining rules and stores their errors in l. It fails only if
+// the input cannot be loaded or ctx is done.
+func (a *analyzer) resume(ctx context.Context, l *evaluation) (err error) {
+	if l.input == nil {
+		if l.input, err = a.loadInput(ctx); err != nil {
+			return err
+		}
+	}
+	for _, r := range rules[l.next:] {
+		some, ruleErr := a.runRule(ctx, r, l.input)
+		if ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
+		if ruleErr != nil {
+			l.err = cmp.Or(l.err, fmt.Errorf("ai: rule %q: %w", r.name, ruleErr))
+		}
+		l.found = append(l.found, some...)
+		l.next++
+	}
+	slices.SortStableFunc(l.found, func(x, y Finding) int {
+		return cmp.Compare(slices.Index(severities, x.Severity), slices.Index(severities, y.Severity))
+	})
+	return nil
+}
+
+func (a *analyzer) loadInput(ctx context.Context) (*ruleInput, error) {
+	s := &ruleInput{now: time.Now()}
+	for sc, err := range a.sched.Schedules(ctx) {
+		if err != nil {
+			return nil, err
+		}
+		s.schedules = append(s.schedules, sc)
+	}
+	var err error
+	if s.days, err = a.history.lastDays(ctx, s.now, int(dayRetention/(24*time.Hour))); err != nil {
+		return nil, err
+	}
+	return s, nil
+}
+
+// runRule evaluates one rule. A rule that panics is disabled for a day.
+func (a *analyzer) runRule(ctx context.Context, r rule, s *ruleInput) (found []Finding, err error) {
+	a.mu.Lock()
+	disabled := s.now.Before(a.disabledUntil[r.name])
+	a.mu.Unlock()
+	if disabled {
+		return nil, nil
+	}
+
+	defer func() {
+		if cause := recover(); cause != nil {
+			a.log.ErrorContext(ctx, "advisor rule panicked and is disabled for a day",
+				slog.String(keyRule, r.name), slog.Any(keyError, cause))
+			a.mu.Lock()
+			defer a.mu.Unlock()
+			a.disabledUntil[r.name] = s.now.Add(24 * time.Hour)
+		}
+	}()
+	return r.find(a, ctx, s)
+}

@@ -1,0 +1,189 @@
+package ai
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/records"
+)
+
+// changeApplier applies and reverts approved proposals. It is the only part of the
+// advisor that changes schedules, queues or runs.
+type changeApplier struct {
+	sched     *scheduler.Scheduler
+	redact    *redactor
+	proposals *proposalStore
+}
+
+// activate applies an approved change to its schedule or queue. It is idempotent.
+func (ca *changeApplier) activate(ctx context.Context, r records.Record[Proposal]) (Proposal, error) {
+	p := &r.Value
+	set, as := p.Set, "applied as version"
+	if p.Watch.Trial {
+		set, as = p.withCanary(), "canary started as version"
+	}
+	version, err := 1, error(nil)
+	if p.Queue != "" { // queues have no versions
+		as, err = "applied as change", ca.setLimit(ctx, p, p.Back, p.Set, "proposal "+p.ID, p.Watch.By)
+	} else {
+		version, err = ca.changeSchedule(ctx, p, p.Version, set, "proposal "+p.ID, p.Watch.By)
+	}
+	switch {
+	case errors.Is(err, ErrStale):
+		return ca.proposals.closeStale(ctx, r, err)
+	case errors.Is(err, scheduler.ErrInvalid): // retrying cannot help, so reopen the proposal
+		p.State, p.Watch = Open, nil
+		what := "cannot be applied: " + err.Error()
+		r, opErr := ca.proposals.write(ctx, r, "advisor", ca.redact.clean(what[:min(len(what), maxWhy)]))
+		return r.Value, errors.Join(err, opErr)
+	case err != nil:
+		return *p, err // the next cycle retries
+	}
+
+	p.Watch.Version = version
+	if p.Version == 0 && p.Queue == "" { // a new schedule starts paused, so there is nothing to monitor
+		p.State = Kept
+	}
+	r, err = ca.proposals.write(ctx, r, p.Watch.By, fmt.Sprintf("%s %d", as, version))
+	if errors.Is(err, scheduler.ErrConflict) { // the leader may have activated it concurrently
+		if is, opErr := ca.proposals.records.Get(scheduler.Linearizable(ctx), r.Key); opErr == nil && is.Value.Watch != nil && is.Value.Watch.Version == version {
+			return is.Value, nil
+		}
+	}
+	return r.Value, err
+}
+
+// revert restores the previous values and closes the proposal.
+func (ca *changeApplier) revert(ctx context.Context, r records.Record[Proposal], by, why string) (Proposal, error) {
+	p := &r.Value
+	if p.Queue != "" {
+		if err := ca.setLimit(ctx, p, p.Set, p.Back, p.revertNote(), by); err != nil {
+			return *p, err
+		}
+		return ca.proposals.close(ctx, r, Reverted, by, why)
+	}
+
+	sc, err := findSchedule(ctx, ca.sched, p.Schedule)
+	switch {
+	case err != nil && !errors.Is(err, scheduler.ErrNotFound):
+		return *p, err
+	case sc.Trial != 0 && sc.Trial == p.Watch.Version:
+		err = ca.sched.RevertSchedule(scheduler.By(ctx, by, p.revertNote()), p.Schedule)
+	default:
+		_, err = ca.changeSchedule(ctx, p, p.Watch.Version, p.Back, p.revertNote(), by)
+	}
+	if err != nil {
+		return *p, err
+	}
+	return ca.proposals.close(ctx, r, Reverted, by, why)
+}
+
+// changeSchedule updates a schedule that is at the given version and returns the
+// new version. note serves as an idempotency key.
+func (ca *changeApplier) changeSchedule(ctx context.Context, p *Proposal, at int, set json.RawMessage, note, by string) (version int, err error) {
+	if version, err := ca.versionWithNote(ctx, p.Schedule, at, note); version > 0 || err != nil {
+		return version, err
+	}
+
+	if _, err := findSchedule(ctx, ca.sched, p.Schedule); at == 0 && err == nil {
+		return 0, fmt.Errorf("ai: schedule %q already exists: %w", p.Schedule, ErrStale)
+	}
+	err = ca.sched.DefineSchedule(scheduler.By(ctx, by, note), p.Schedule, at, set)
+	if errors.Is(err, scheduler.ErrConflict) || errors.Is(err, scheduler.ErrNotFound) {
+		// The approver's node and the leader may have raced to apply the same change.
+		if version, err := ca.versionWithNote(scheduler.Linearizable(ctx), p.Schedule, at, note); version > 0 || err != nil {
+			return version, err
+		}
+		return 0, fmt.Errorf("ai: schedule %q is not at version %d: %w", p.Schedule, at, ErrStale)
+	}
+	if err != nil {
+		return 0, err
+	}
+	return ca.versionWithNote(ctx, p.Schedule, at, note)
+}
+
+// versionWithNote returns the latest version above after that has the note, or 0.
+func (ca *changeApplier) versionWithNote(ctx context.Context, id string, after int, note string) (version int, err error) {
+	for v, err := range ca.sched.ScheduleVersions(ctx, id) {
+		if errors.Is(err, scheduler.ErrNotFound) {
+			return 0, nil
+		}
+		if err != nil {
+			return 0, err
+		}
+		if v.Version > after && v.Note == note {
+			version = v.Version
+		}
+	}
+	return version, nil
+}
+
+// setLimit changes a queue's limit, or returns [ErrStale] if it no longer equals from.
+func (ca *changeApplier) setLimit(ctx context.Context, p *Proposal, from, to json.RawMessage, note, by string) error {
+	q, err := findQueue(scheduler.Linearizable(ctx), ca.sched, p.Queue) // preserve other settings, even if just changed elsewhere
+	if err != nil {
+		return err
+	}
+	if q.Limit == limitOf(to) {
+		return nil // already applied before a crash
+	}
+	if q.Limit != limitOf(from) {
+		return fmt.Errorf("ai: the limit of queue %q is now %d: %w", p.Queue, q.Limit, ErrStale)
+	}
+	q.Limit = limitOf(to)
+	return ca.sched.SetQueue(scheduler.By(ctx, by, note), p.Queue, q)
+}
+
+// checkUnchanged returns [ErrStale] if an action's schedule changed after it was proposed.
+func (ca *changeApplier) checkUnchanged(ctx context.Context, p *Proposal) error {
+	if p.Schedule == "" {
+		return nil
+	}
+	sc, err := findSchedule(ctx, ca.sched, p.Schedule)
+	if err == nil && sc.Version != p.Version || errors.Is(err, scheduler.ErrNotFound) {
+		return fmt.Errorf("ai: schedule %q is not at version %d: %w", p.Schedule, p.Version, ErrStale)
+	}
+	return err
+}
+
+// execute performs an action and returns the number of successes. A failure on one
+// run does not stop the others.
+func (ca *changeApplier) execute(ctx context.Context, p *Proposal) (done int, err error) {
+	s, id := ca.sched, p.Schedule
+	switch p.Action.Do {
+	case "retry", "cancel":
+		do := s.RetryNow
+		if p.Action.Do == "cancel" {
+			do = s.Cancel
+		}
+		for _, run := range p.Action.Runs {
+			opErr := do(ctx, run)
+			if opErr == nil {
+				done++
+			}
+			err = errors.Join(err, opErr)
+		}
+		return done, err
+
+	case "pause":
+		err = s.PauseSchedule(ctx, id)
+	case "resume":
+		err = s.ResumeSchedule(ctx, id)
+	case "run":
+		_, err = s.RunNow(ctx, id)
+	case "backfill":
+		return s.Backfill(ctx, id, p.Action.From, p.Action.To, 0)
+	}
+
+	if err == nil {
+		done = 1
+	}
+	return done, err
+}
+
+// revertNote identifies the schedule version that reverts p. It is stored and
+// matched by text, so it must not change.
+func (p *Proposal) revertNote() string { return "proposal " + p.ID + " taken back" }

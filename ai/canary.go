@@ -1,0 +1,67 @@
+package ai
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/ai/stat"
+	"github.com/escapement-go/scheduler/records"
+)
+
+const (
+	canaryRuns  = 20
+	canaryShare = 0.5 // fraction of ticks
+)
+
+// withCanary returns the change with canary settings added. The scheduler promotes
+// or discards the canary itself.
+func (p *Proposal) withCanary() json.RawMessage {
+	set := make(fields)
+	if err := json.Unmarshal(p.Set, &set); err != nil {
+		panic(fmt.Sprintf("ai: fields of proposal %s: %v", p.ID, err)) // unreachable: validated when proposed
+	}
+	set["canary"] = fields{"share": canaryShare, "runs": canaryRuns, "failures": allowedFailures(p.Watch.Before.Lost)}
+	return set.json()
+}
+
+// allowedFailures returns the most canary failures that are not significantly worse
+// than the baseline. With too little history, as for a weekly payroll, it allows none.
+func allowedFailures(before stat.Share) (n int) {
+	if before.Of < canaryRuns {
+		return 0
+	}
+	for n < canaryRuns && !stat.Worse(before, stat.Share{Bad: n + 1, Of: canaryRuns}) {
+		n++
+	}
+	return n
+}
+
+// checkCanary records the outcome of a finished canary. Monitoring starts at promotion.
+func (m *changeMonitor) checkCanary(ctx context.Context, r records.Record[Proposal], sc *scheduler.Schedule, now time.Time) error {
+	p := &r.Value
+	if sc.Trial == p.Watch.Version {
+		return nil
+	}
+
+	how := ""
+	for v, err := range m.sched.ScheduleVersions(ctx, p.Schedule) {
+		if err != nil {
+			return err
+		}
+		if v.Version == p.Watch.Version {
+			how = v.Trial
+		}
+	}
+	if !strings.HasPrefix(how, "promoted") {
+		_, err := m.proposals.close(ctx, r, Reverted, "advisor", "canary: "+cmp.Or(how, "superseded by another change"))
+		return err
+	}
+	p.Watch.Trial, p.Watch.Since = false, now.UTC().Round(0)
+	_, err := m.proposals.write(ctx, r, "advisor", "canary: "+how)
+	return err
+}

@@ -1,0 +1,235 @@
+package ai
+
+import (
+	"context"
+	"crypto/sha256"
+	_ "embed"
+	"encoding/json"
+	"fmt"
+	"regexp"
+	"strings"
+
+	"github.com/escapement-go/scheduler"
+)
+
+//go:embed prompt.txt
+var prompt string
+
+const (
+	maxCalls        = 8 // per round
+	maxResult       = 12 << 10
+	truncatedResult = 300 // bytes kept of an old result when the context is full
+	answerNow       = "Answer now, using the tool results so far. No more tool calls are available."
+)
+
+// A conversation is the tool-calling loop for one question.
+type conversation struct {
+	model    Model
+	budget   Budget
+	toolset  *toolset
+	redact   *redactor
+	fallback func(context.Context, Caller, Subject) string
+
+	caller   Caller
+	yield    func(Step) bool // returns false once the caller stops iterating
+	stopped  bool
+	messages []Message
+	tools    []Tool
+	tokens   int
+	answered Step                       // unset if the fallback answered
+	subject  Subject                    // subject of the latest tool call
+	window   int                        // context window in tokens
+	seen     map[[sha256.Size]byte]bool // digests of tool results so far
+	sources  strings.Builder            // text that the answer may legitimately quote
+}
+
+func (as *assistant) newConversation(q Question, yield func(Step) bool) *conversation {
+	t := &conversation{
+		model: as.cfg.Model, budget: as.cfg.Budget, toolset: as.tools, redact: as.redact, fallback: as.fallbackAnswer,
+		caller: Caller{Name: "model for " + q.By, Right: min(q.Right, Propose), Tenant: q.Tenant}, yield: yield,
+		window: as.cfg.Window, seen: make(map[[sha256.Size]byte]bool), messages: []Message{{Role: System, Text: prompt}},
+	}
+	t.tools = toolsFor(t.caller)
+	for _, turn := range q.Before {
+		t.messages = append(t.messages, Message{Role: User, Text: turn.Question}, Message{Role: Assistant, Text: turn.Answer})
+		t.sources.WriteString(turn.Answer)
+	}
+	t.messages = append(t.messages, Message{Role: User, Text: q.Text})
+	t.sources.WriteString(q.Text)
+	return t
+}
+
+// run calls the model with tools until it answers or exhausts its budget, then once
+// without tools to force an answer.
+func (t *conversation) run(ctx context.Context) {
+	budget := t.budget
+	ctx, cancel := context.WithTimeout(ctx, budget.Time)
+	defer cancel()
+	toolCtx, cancel := context.WithTimeout(ctx, budget.Time*4/5)
+	defer cancel()
+
+	stale := 0 // consecutive rounds without a new tool result
+	for round := 0; round < budget.Rounds && stale < 2 && t.tokens < budget.Tokens*4/5 && !t.stopped; round++ {
+		reply, err := t.chat(toolCtx, t.tools)
+		if err != nil {
+			t.emit(Step{Kind: "note", Text: "model request failed: " + t.redact.clean(err.Error())})
+			break
+		}
+		if len(reply.Calls) == 0 && strings.TrimSpace(reply.Text) != "" {
+			t.answered = t.answer(reply.Text)
+			return
+		}
+		if stale++; t.callTools(toolCtx, reply) {
+			stale = 0
+		}
+	}
+	if t.stopped {
+		return
+	}
+
+	t.messages = append(t.messages, Message{Role: User, Text: answerNow})
+	reply, err := t.chat(ctx, nil)
+	if err != nil || strings.TrimSpace(reply.Text) == "" {
+		t.emit(Step{Kind: "note", Text: "the model did not answer; showing rule findings instead"})
+		ctx, cancel := detach(ctx)
+		defer cancel()
+		t.answer(t.fallback(ctx, t.caller, t.subject))
+		return
+	}
+	t.answered = t.answer(reply.Text)
+}
+
+func (t *conversation) emit(s Step) { t.stopped = t.stopped || !t.yield(s) }
+
+// chat sends one request to the model and accounts for its tokens.
+func (t *conversation) chat(ctx context.Context, tools []Tool) (Reply, error) {
+	t.shrink()
+	all, streamed := t.budget.Tokens, 0
+	left := all*4/5 - t.tokens
+	if len(tools) == 0 { // the answer always gets at least a fifth of the budget
+		left = max(all-t.tokens, all/5)
+	}
+	reply, err := t.model.Chat(ctx, Request{Messages: t.messages, Tools: tools, Most: max(t.window/4, 256)}, func(chunk string) bool {
+		t.emit(Step{Kind: "text", Text: chunk})
+		streamed += max(len(chunk)/3, 1) // estimated tokens
+		return !t.stopped && streamed < left
+	})
+
+	in, out := reply.In, reply.Out
+	if in == 0 { // some servers do not report usage
+		in, out = t.size()/3, len(reply.Text)/3
+	}
+	if err != nil { // an aborted stream reports no usage but still costs tokens
+		out = max(out, streamed)
+	}
+	if in < t.size()/8 { // implausibly few tokens, so the server truncated the prompt
+		t.window = in
+		t.emit(Step{Kind: "note", Text: fmt.Sprintf("the server truncated the conversation to %d tokens; increase the model's context length", in)})
+	}
+	t.tokens += in + out
+	return reply, err
+}
+
+// size returns the conversation's length in bytes.
+func (t *conversation) size() (n int) {
+	for _, m := range t.messages {
+		n += len(m.Text)
+		for _, c := range m.Calls {
+			n += len(c.Input)
+		}
+	}
+	return n
+}
+
+// shrink truncates the oldest tool results until an answer fits in the window.
+func (t *conversation) shrink() {
+	capacity := t.window * 3 * 7 / 10 // 70% of the window at three bytes per token
+	for i := range t.messages {
+		if t.size() <= capacity {
+			return
+		}
+		if m := &t.messages[i]; m.Role == Result && len(m.Text) > truncatedResult {
+			m.Text = strings.ToValidUTF8(m.Text[:truncatedResult], "") + " … (truncated; call again if needed)"
+		}
+	}
+}
+
+// callTools executes a reply's tool calls and reports whether any result is new.
+func (t *conversation) callTools(ctx context.Context, reply Reply) (progress bool) {
+	reply.Calls = reply.Calls[:min(len(reply.Calls), maxCalls)]
+	t.messages = append(t.messages, Message{Role: Assistant, Text: reply.Text, Calls: reply.Calls})
+	for _, c := range reply.Calls {
+		if t.stopped {
+			return false
+		}
+		t.emit(Step{Kind: "call", Tool: c.Tool, Data: c.Input})
+		text, proposal := t.callTool(ctx, c)
+		t.emit(Step{Kind: "result", Tool: c.Tool, Data: text, Proposal: proposal})
+
+		t.messages = append(t.messages, Message{Role: Result, Of: c.ID, Text: string(text)})
+		t.sources.Write(text)
+		if sum := sha256.Sum256(text); !t.seen[sum] {
+			t.seen[sum], progress = true, true
+		}
+	}
+	return progress
+}
+
+// callTool executes one call and truncates the result to fit the window.
+func (t *conversation) callTool(ctx context.Context, c Call) (text json.RawMessage, proposal string) {
+	text, err := t.toolset.call(ctx, t.caller, c.Tool, c.Input)
+	if about := subjectOf(c); err == nil && about != (Subject{}) {
+		t.subject = about
+	}
+	if err != nil {
+		text, _ = json.Marshal(map[string]string{"error": t.redact.clean(err.Error())})
+	}
+	var made struct{ Proposal struct{ ID string } }
+	if strings.HasPrefix(c.Tool, "propose_") && json.Unmarshal(text, &made) == nil {
+		proposal = made.Proposal.ID
+	}
+	if limit := min(maxResult, t.window*3/4); len(text) > limit {
+		text, _ = json.Marshal(map[string]string{
+			"cut":  strings.ToValidUTF8(string(text[:limit]), ""),
+			"note": "result truncated; narrow the request by name, time range or limit",
+		})
+	}
+	return text, proposal
+}
+
+// answer emits the final step.
+func (t *conversation) answer(text string) Step {
+	text = strings.TrimSpace(text)
+	last := Step{Kind: "answer", Text: text, Doubts: unsupportedClaims(text, t.sources.String()), Tokens: t.tokens}
+	t.emit(last)
+	return last
+}
+
+// subjectOf returns the subject of a tool call, if it has one.
+func subjectOf(c Call) (about Subject) {
+	var in struct{ ID, Task, Schedule, Queue string }
+	_ = json.Unmarshal(c.Input, &in) // the tool validates its input
+	about = Subject{Task: in.Task, Schedule: in.Schedule, Queue: in.Queue}
+	switch c.Tool {
+	case "get_run":
+		about.Run, _ = scheduler.ParseRunID(in.ID)
+	case "get_schedule":
+		about.Schedule = in.ID
+	}
+	return about
+}
+
+// claims matches the quotes and IDs in an answer, which must come from a source.
+var claims = regexp.MustCompile("\"[^\"\n]{8,}\"|“[^”\n]{8,}”|`[^`\n]{8,}`|\\b[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[0-9a-f]{4}-[0-9a-f]{12}\\b|\\bp-[2-9a-z]{5}\\b")
+
+// unsupportedClaims returns the claims that do not occur in sources, so that nobody
+// acts on a hallucinated error.
+func unsupportedClaims(answer, sources string) (list []string) {
+	sources = strings.ToLower(strings.ReplaceAll(sources, `\"`, `"`))
+	for _, claim := range claims.FindAllString(answer, -1) {
+		if !strings.Contains(sources, strings.ToLower(strings.Trim(claim, "\"“”`"))) {
+			list = append(list, claim)
+		}
+	}
+	return list
+}

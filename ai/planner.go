@@ -1,0 +1,286 @@
+package ai
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/ai/internal/cpubudget"
+	"github.com/escapement-go/scheduler/ai/stat"
+)
+
+// planner validates and dry-runs drafts, and stores them as proposals.
+type planner struct {
+	sched     *scheduler.Scheduler
+	budget    *cpubudget.Budget
+	redact    *redactor
+	proposals *proposalStore
+}
+
+func (pl *planner) propose(ctx context.Context, d Draft) (p Proposal, err error) {
+	ctx = throttle(ctx, pl.budget)
+	now := time.Now().UTC().Round(0)
+	p = Proposal{
+		Schedule: d.Schedule, Queue: d.Queue, Version: d.Version, Set: d.Set, Action: d.Action, Evidence: d.Evidence, Author: d.By, Tenant: d.Tenant,
+		Why: pl.redact.clean(d.Why[:min(len(d.Why), maxWhy)]), Created: now, Expires: now.Add(reviewPeriod), State: Open,
+	}
+	switch {
+	case d.By == "" || (d.Set == nil) == (d.Action == nil):
+		err = fmt.Errorf("an author and exactly one of Set and Action are required: %w", scheduler.ErrInvalid)
+	case d.Queue != "":
+		err = pl.planQueue(ctx, &p)
+	case d.Action != nil:
+		err = pl.planAction(ctx, &p)
+	default:
+		err = pl.planChange(ctx, &p)
+	}
+	if err != nil {
+		return Proposal{}, fmt.Errorf("ai: propose for %q: %w", d.Schedule+d.Queue, err)
+	}
+
+	open := 0
+	for _, err := range pl.proposals.list(ctx, Open) {
+		if err != nil {
+			return Proposal{}, err
+		}
+		open++
+	}
+	if open >= maxOpen {
+		return Proposal{}, fmt.Errorf("ai: propose: %d proposals are open; review them first: %w", open, scheduler.ErrOverloaded)
+	}
+	return pl.proposals.create(ctx, p)
+}
+
+// tunableFields are the fields a proposal may change. They exclude the task, input,
+// tenant and days.
+var tunableFields = []string{
+	"timeout", "attempts", "backoff", "max_backoff", "expire_after", "jitter", "overlap", "catch_up", "catch_up_age", "catch_up_count",
+	"catch_up_pace", "cron",
+}
+
+// numericFields may at most be doubled or halved once set explicitly, which limits
+// the damage of a bad change.
+var numericFields = []string{"timeout", "attempts", "backoff", "max_backoff", "expire_after", "jitter", "catch_up_age", "catch_up_count", "catch_up_pace"}
+
+// canaryFields affect runs rather than ticks, so two versions can alternate.
+var canaryFields = []string{"timeout", "attempts", "backoff", "max_backoff", "expire_after"}
+
+// planChange validates a schedule change and records its predicted effect in p.
+func (pl *planner) planChange(ctx context.Context, p *Proposal) error {
+	var set map[string]json.RawMessage
+	if err := json.Unmarshal(p.Set, &set); err != nil || len(set) == 0 {
+		return fmt.Errorf("fields to set must be a non-empty JSON object: %w", scheduler.ErrInvalid)
+	}
+
+	before, findings := make(map[string]json.RawMessage), []scheduler.Finding(nil)
+	prev, err := findSchedule(ctx, pl.sched, p.Schedule)
+	exists := err == nil
+	switch {
+	case !exists && !errors.Is(err, scheduler.ErrNotFound):
+		return err
+	case exists:
+		if p.Version == 0 {
+			p.Version = prev.Version
+		}
+		if _, findings, err = pl.sched.PreviewSchedule(ctx, p.Schedule, p.Version, json.RawMessage("{}")); err != nil {
+			return err
+		}
+		if err := json.Unmarshal(prev.Definition(), &before); err != nil {
+			return fmt.Errorf("decode schedule definition: %w", err)
+		}
+		if err := checkTunable(before, set); err != nil {
+			return err
+		}
+		p.Back = previousValues(before, set)
+		if prev.Declared {
+			p.Evidence = slices.Concat(p.Evidence, declarationHints(set))
+		}
+	case p.Version != 0:
+		return err
+	default:
+		set["paused"] = json.RawMessage("true") // an operator must resume it
+	}
+
+	if p.Set, err = json.Marshal(set); err != nil {
+		return fmt.Errorf("%w: %w", scheduler.ErrInvalid, err)
+	}
+	preview, after, err := pl.sched.PreviewSchedule(ctx, p.Schedule, p.Version, p.Set)
+	if err != nil {
+		return err
+	}
+	p.Effect.New, p.Effect.Gone = subtractFindings(after, findings), subtractFindings(findings, after)
+	if p.Changes, err = diffDefinitions(before, preview.Definition()); err != nil {
+		return err
+	}
+	if len(p.Changes) == 0 {
+		return fmt.Errorf("the change has no effect: %w", scheduler.ErrInvalid)
+	}
+	if err := pl.checkMagnitude(ctx, p, before, preview.Definition()); err != nil {
+		return err
+	}
+	for _, f := range after {
+		if f.Rule == scheduler.RuleRefused {
+			return fmt.Errorf("%s: %w", f.Text, scheduler.ErrInvalid)
+		}
+	}
+
+	p.MayTry = exists && !slices.ContainsFunc(p.Changes, func(c Change) bool { return !slices.Contains(canaryFields, c.Field) })
+	p.Effect.Next, _ = preview.Trigger.Next(time.Now(), 12) // fails for custom triggers and named calendars
+	if !exists || set["timeout"] == nil && set["overlap"] == nil {
+		return nil
+	}
+	return pl.replay(ctx, p, &prev, preview.Definition())
+}
+
+func checkTunable(before, set map[string]json.RawMessage) error {
+	for _, name := range slices.Sorted(maps.Keys(set)) {
+		if !slices.Contains(tunableFields, name) {
+			return fmt.Errorf("%s cannot be proposed; allowed fields are %s: %w", name, strings.Join(tunableFields, ", "), scheduler.ErrInvalid)
+		}
+	}
+	var overlap, from, to string
+	_ = json.Unmarshal(set["overlap"], &overlap) // the scheduler rejects other types
+	if overlap == "allow" || overlap == "replace" {
+		return fmt.Errorf("overlap %q cannot be proposed; use skip or queue(n): %w", overlap, scheduler.ErrInvalid)
+	}
+	if set["cron"] == nil {
+		return nil
+	}
+	_ = json.Unmarshal(before["cron"], &from)
+	_ = json.Unmarshal(set["cron"], &to)
+	if !sameExceptMinute(from, to) {
+		return fmt.Errorf("only the minute of cron %q can be changed: %w", from, scheduler.ErrInvalid)
+	}
+	return nil
+}
+
+// checkMagnitude rejects more than doubling or halving a number that is not at its default.
+func (pl *planner) checkMagnitude(ctx context.Context, p *Proposal, before map[string]json.RawMessage, definition json.RawMessage) error {
+	var after, baseline map[string]json.RawMessage
+	if err := json.Unmarshal(definition, &after); err != nil {
+		return fmt.Errorf("decode schedule definition: %w", err)
+	}
+	far := make(fields)
+	for _, name := range numericFields {
+		if prev, is := numericValue(before[name]), numericValue(after[name]); prev > 0 && (2*is < prev || is > 2*prev) {
+			far[name] = nil
+		}
+	}
+	if len(far) == 0 {
+		return nil
+	}
+
+	unset, _, err := pl.sched.PreviewSchedule(ctx, p.Schedule, p.Version, far.json())
+	if err == nil {
+		err = json.Unmarshal(unset.Definition(), &baseline)
+	}
+	if err != nil {
+		return fmt.Errorf("read schedule defaults: %w", err)
+	}
+	for name := range far {
+		if !bytes.Equal(before[name], baseline[name]) {
+			return fmt.Errorf("%s is %s and can at most be doubled or halved: %w", name, displayValue(before[name]), scheduler.ErrInvalid)
+		}
+	}
+	return nil
+}
+
+// numericValue returns a field's number or duration, or 0.
+func numericValue(value json.RawMessage) (n int64) {
+	var span string
+	if json.Unmarshal(value, &span) == nil {
+		d, _ := time.ParseDuration(span) // "none" yields 0; the scheduler rejects invalid values
+		return int64(d)
+	}
+	_ = json.Unmarshal(value, &n)
+	return n
+}
+
+// sameExceptMinute reports whether two cron expressions differ at most in the minute.
+func sameExceptMinute(from, to string) bool {
+	a, b := strings.Fields(from), strings.Fields(to)
+	minute := 0
+	if len(a) > 5 {
+		minute = 1 // skip the seconds field
+	}
+	if len(a) != len(b) || len(a) < 5 {
+		return false
+	}
+	a[minute] = b[minute]
+	return slices.Equal(a, b)
+}
+
+// subtractFindings returns the messages in found whose rule does not occur in others.
+func subtractFindings(found, others []scheduler.Finding) (texts []string) {
+	for _, f := range found {
+		if !slices.ContainsFunc(others, func(o scheduler.Finding) bool { return o.Rule == f.Rule }) {
+			texts = append(texts, f.Finding.String())
+		}
+	}
+	return texts
+}
+
+func diffDefinitions(before map[string]json.RawMessage, definition json.RawMessage) (changes []Change, err error) {
+	var after map[string]json.RawMessage
+	if err := json.Unmarshal(definition, &after); err != nil {
+		return nil, fmt.Errorf("decode schedule definition: %w", err)
+	}
+	all := maps.Clone(after)
+	maps.Copy(all, before)
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		if name != "id" && !bytes.Equal(before[name], after[name]) {
+			changes = append(changes, Change{name, displayValue(before[name]), displayValue(after[name])})
+		}
+	}
+	return changes, nil
+}
+
+// displayValue formats a field for review, with invisible characters escaped.
+func displayValue(value json.RawMessage) (s string) {
+	if value == nil {
+		return "default"
+	}
+	if json.Unmarshal(value, &s) != nil {
+		s = string(value)
+	}
+	return escapeInvisible(s)
+}
+
+// replay simulates last week's ticks with the change and rejects a regression.
+func (pl *planner) replay(ctx context.Context, p *Proposal, prev *scheduler.Schedule, is json.RawMessage) error {
+	week, err := loadScheduleWeek(ctx, pl.sched, prev, time.Now())
+	if err != nil || len(week.ticks) == 0 {
+		return err
+	}
+	before, after := stat.Replay(week.ticks, policyOf(prev.Definition())), stat.Replay(week.ticks, policyOf(is))
+	if after.Ended > before.Ended {
+		return fmt.Errorf("last week it would have terminated %s that succeeded: %w", formatRuns(after.Ended-before.Ended), scheduler.ErrInvalid)
+	}
+	if after.Skipped > before.Skipped {
+		return fmt.Errorf("last week it would have skipped %s more ticks: %w", formatCount(after.Skipped-before.Skipped), scheduler.ErrInvalid)
+	}
+	p.Effect.Before, p.Effect.After = &before, &after
+	return nil
+}
+
+// previousValues returns the current values of the fields in set, with null for defaults.
+func previousValues(before map[string]json.RawMessage, set map[string]json.RawMessage) json.RawMessage {
+	old := make(map[string]json.RawMessage, len(set))
+	for name := range set {
+		if old[name] = before[name]; old[name] == nil {
+			old[name] = json.RawMessage("null")
+		}
+	}
+	data, err := json.Marshal(old)
+	if err != nil {
+		panic(fmt.Sprintf("ai: fields %v: %v", old, err)) // unreachable: the values came from JSON
+	}
+	return data
+}

@@ -1,0 +1,151 @@
+package ai
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/ai/internal/cpubudget"
+	"github.com/escapement-go/scheduler/records"
+)
+
+// reviewer validates and records decisions on proposals.
+type reviewer struct {
+	sched     *scheduler.Scheduler
+	budget    *cpubudget.Budget
+	redact    *redactor
+	proposals *proposalStore
+	applier   *changeApplier
+	monitor   *changeMonitor
+}
+
+func (rv *reviewer) approve(ctx context.Context, id, digest, by string, try bool) (Proposal, error) {
+	r, err := rv.proposals.getOpen(ctx, id, by)
+	if err != nil {
+		return r.Value, err
+	}
+	if r.Value.Digest != digest {
+		return r.Value, fmt.Errorf("ai: approve %s: %w", id, ErrDigest)
+	}
+	if r.Value.Author == by {
+		return r.Value, fmt.Errorf("ai: approve %s: %q is the author and cannot approve it: %w", id, by, scheduler.ErrInvalid)
+	}
+	if try && !r.Value.MayTry {
+		return r.Value, fmt.Errorf("ai: try %s: a canary can change only %s; approve or reject the proposal instead: %w",
+			id, strings.Join(canaryFields, ", "), scheduler.ErrInvalid)
+	}
+	if err := rv.checkNoOtherChange(throttle(ctx, rv.budget), &r.Value); err != nil {
+		return r.Value, fmt.Errorf("ai: approve %s: %w", id, err)
+	}
+	return rv.apply(ctx, r, by, try)
+}
+
+// checkNoOtherChange returns [scheduler.ErrConflict] if another change to the same
+// target is being monitored, because a regression could not be attributed.
+func (rv *reviewer) checkNoOtherChange(ctx context.Context, p *Proposal) error {
+	if p.Action != nil {
+		return nil
+	}
+	for r, err := range rv.proposals.records.All(ctx) {
+		if err != nil {
+			return err
+		}
+		if r.Value.State != Watched || r.Value.Schedule != p.Schedule || r.Value.Queue != p.Queue {
+			continue
+		}
+		opErr := rv.monitor.check(ctx, r, time.Now()) // its monitoring period may have ended since the last cycle
+		is, err := rv.proposals.get(ctx, r.Key)
+		if err == nil && is.State == Watched {
+			err = fmt.Errorf("proposal %s is still being monitored; wait or revert it first: %w", r.Key, scheduler.ErrConflict)
+		}
+		if err != nil {
+			return errors.Join(err, opErr)
+		}
+	}
+	if p.Queue != "" {
+		return nil
+	}
+
+	// A change would silently end a canary, which the version check does not detect.
+	sc, err := findSchedule(ctx, rv.sched, p.Schedule)
+	if sc.Trial != 0 {
+		return fmt.Errorf("version %d of schedule %q is a canary; wait or revert it first: %w", sc.Trial, p.Schedule, scheduler.ErrConflict)
+	}
+	if errors.Is(err, scheduler.ErrNotFound) {
+		return nil // the schedule is new, or the proposal is stale
+	}
+	return err
+}
+
+func (rv *reviewer) reject(ctx context.Context, id, by, why string) (Proposal, error) {
+	r, err := rv.proposals.getOpen(ctx, id, by)
+	if err != nil {
+		return r.Value, err
+	}
+	what := "rejected"
+	if why != "" {
+		what += ": " + rv.redact.clean(why[:min(len(why), maxWhy)])
+	}
+	return rv.proposals.close(ctx, r, Rejected, by, what)
+}
+
+// apply records an approval and then carries it out. If the process crashes in
+// between, the next cycle completes the change. The schedule's version check
+// prevents applying it twice.
+func (rv *reviewer) apply(ctx context.Context, r records.Record[Proposal], by string, try bool) (Proposal, error) {
+	p := &r.Value
+	if p.Action != nil {
+		if err := rv.applier.checkUnchanged(ctx, p); errors.Is(err, ErrStale) {
+			return rv.proposals.closeStale(ctx, r, err)
+		} else if err != nil {
+			return *p, err
+		}
+
+		p.State = Kept // actions are at-most-once
+		r, err := rv.proposals.write(ctx, r, by, "approved")
+		if err != nil {
+			return r.Value, err
+		}
+		done, opErr := rv.applier.execute(scheduler.By(ctx, by, "proposal "+p.ID), p)
+		what := fmt.Sprintf("%d succeeded", done)
+		if opErr != nil {
+			what += ": " + opErr.Error()
+		}
+		ctx, cancel := detach(ctx)
+		defer cancel()
+		r, err = rv.proposals.write(ctx, r, by, rv.redact.clean(what[:min(len(what), maxWhy)]))
+		return r.Value, errors.Join(opErr, err)
+	}
+
+	before, err := rv.monitor.health(throttle(ctx, rv.budget), p, p.Created.Add(-lastWeek), time.Now())
+	if err != nil {
+		return *p, err
+	}
+	p.State, p.Watch = Watched, &Watch{Since: time.Now().UTC().Round(0), Trial: try, By: by, Before: before}
+	what := "approved"
+	if try {
+		what = "approved as a canary"
+	}
+	if r, err = rv.proposals.write(ctx, r, by, what); err != nil {
+		return r.Value, err
+	}
+	return rv.applier.activate(ctx, r)
+}
+
+func (rv *reviewer) revert(ctx context.Context, id, by string) (Proposal, error) {
+	r, err := rv.proposals.records.Get(ctx, id)
+	if err != nil {
+		return r.Value, err
+	}
+	p := &r.Value
+	if by == "" {
+		return *p, fmt.Errorf("ai: revert %s: reviewer name is required: %w", id, scheduler.ErrInvalid)
+	}
+	if p.State != Watched && p.State != Kept || p.Watch == nil || p.Watch.Version == 0 || p.Version == 0 && p.Queue == "" {
+		return *p, fmt.Errorf("ai: revert %s: no applied change to revert: %w", id, scheduler.ErrConflict)
+	}
+	return rv.applier.revert(ctx, r, by, "reverted")
+}

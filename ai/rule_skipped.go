@@ -1,0 +1,209 @@
+package ai
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/ai/stat"
+)
+
+const (
+	lastWeek       = 7 * 24 * time.Hour
+	maxTicks       = 10_000 // per simulation
+	minSkips       = 5      // per week, to report a finding
+	maxLedgerReads = 50     // ledgers read per evaluation
+	minRecovered   = 0.5    // fraction of skipped ticks that a fix must recover
+)
+
+// checkSkippedTicks finds schedules that skip ticks because of overlap and suggests
+// a fix. It also checks timeouts, which need the same data.
+func (a *analyzer) checkSkippedTicks(ctx context.Context, s *ruleInput) (found []Finding, err error) {
+	scanned := 0
+	for i := range s.schedules {
+		sc := &s.schedules[i]
+		if scanned == maxLedgerReads || !a.hasSkipped(sc.ID) && !s.mayOverlap(sc) {
+			continue
+		}
+		scanned++
+
+		week, err := loadScheduleWeek(ctx, a.sched, sc, s.now)
+		if err != nil {
+			return found, err
+		}
+		a.mu.Lock()
+		if delete(a.skipping, sc.ID); week.skipped > 0 {
+			a.skipping[sc.ID] = true
+		}
+		a.mu.Unlock()
+
+		var fix *Draft
+		if week.skipped >= minSkips {
+			fix = s.draftOverlapFix(sc, week)
+			found = append(found, Finding{
+				Rule: "skipped", Severity: "warning", Schedule: sc.ID, Task: sc.Task, draft: fix,
+				Text: fmt.Sprintf("%s of %s ticks in the last week were skipped because an earlier run was still active", formatCount(week.skipped), formatCount(len(week.ticks))),
+			})
+		}
+		if f := s.checkTimeout(sc, week.attempts); f != nil && fix == nil {
+			found = append(found, *f)
+		}
+	}
+	return found, nil
+}
+
+// hasSkipped reports whether the previous evaluation found skipped ticks. Rollups
+// do not show a hung attempt once a retry succeeds.
+func (a *analyzer) hasSkipped(id string) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.skipping[id]
+}
+
+// mayOverlap is a cheap prefilter: the schedule has an active run, or had failures
+// or runs longer than its interval.
+func (s *ruleInput) mayOverlap(sc *scheduler.Schedule) bool {
+	next, err := sc.Trigger.Next(s.now, 2)
+	if err != nil || len(next) < 2 {
+		return false
+	}
+	if len(sc.Live) > 0 {
+		return true
+	}
+	for _, d := range s.days[max(0, len(s.days)-8):] {
+		f := d.Tasks[sc.Task]
+		if f.Failed > 0 || f.Longest > next[1].Sub(next[0]) { // a hung run eventually fails
+			return true
+		}
+	}
+	return false
+}
+
+// scheduleWeek holds a schedule's ticks and attempts over the last week.
+type scheduleWeek struct {
+	ticks    []stat.Start
+	skipped  int
+	attempts attemptStats
+}
+
+// loadScheduleWeek assumes that a skipped tick would have taken as long as the
+// previous run. It counts attempts only since the schedule last changed, since the
+// timeout may have differed before.
+func loadScheduleWeek(ctx context.Context, sched *scheduler.Scheduler, sc *scheduler.Schedule, now time.Time) (w scheduleWeek, err error) {
+	id, from := sc.ID, now.Add(-lastWeek)
+	runs := make(map[scheduler.RunID]stat.Start)
+	for r, err := range scanRuns(ctx, sched, scheduler.RunFilter{Schedule: id, From: from, Limit: maxTicks}) {
+		if err != nil {
+			return w, fmt.Errorf("ai: read the runs of schedule %q: %w", id, err)
+		}
+		runs[r.ID] = occupancy(&r, now)
+		if !r.Created.Before(sc.Changed) {
+			w.attempts.add(&r)
+		}
+		if len(runs) == maxTicks && r.Nominal.After(from) {
+			from = r.Nominal // ignore ticks older than the sampled runs
+		}
+	}
+
+	baseline := 10 * time.Millisecond
+	for _, r := range runs {
+		if r.Good {
+			baseline = r.Took
+			break
+		}
+	}
+
+	for t, err := range sched.Ticks(ctx, id, from, now) {
+		if err != nil {
+			return w, fmt.Errorf("ai: read the ticks of schedule %q: %w", id, err)
+		}
+		start := stat.Start{At: t.Nominal, Took: baseline, Good: true}
+		switch t.Outcome {
+		case scheduler.TickRan:
+			if r, known := runs[t.Run]; known {
+				start.Took, start.Good = r.Took, r.Good
+			}
+			if start.Good {
+				baseline = start.Took
+			}
+		case scheduler.TickSkipped:
+			w.skipped++
+		default: // unrelated to overlap
+			continue
+		}
+
+		w.ticks = append(w.ticks, start)
+		if len(w.ticks) == maxTicks {
+			break
+		}
+	}
+	return w, nil
+}
+
+// occupancy returns how long a run blocked later ticks, including retries.
+func occupancy(r *scheduler.Run, now time.Time) stat.Start {
+	started, ended := r.Started, r.Finished
+	if len(r.Attempts) > 0 && !r.Attempts[0].Started.IsZero() {
+		started = r.Attempts[0].Started
+	}
+	if ended.IsZero() {
+		ended = now
+	}
+	if started.IsZero() {
+		started = r.Due // running, but its start is not yet reported
+	}
+	if started.IsZero() || started.After(ended) {
+		started = ended
+	}
+	return stat.Start{Took: ended.Sub(started), Good: r.State == scheduler.Succeeded}
+}
+
+// policyOf extracts the overlap policy and explicit timeout. Recorded durations
+// already reflect the default timeout.
+func policyOf(definition json.RawMessage) (p stat.Policy) {
+	var d struct{ Overlap, Timeout string }
+	_ = json.Unmarshal(definition, &d) // always valid
+	p.Overlap, _, _ = strings.Cut(d.Overlap, "(")
+	_, _ = fmt.Sscanf(d.Overlap, "queue(%d)", &p.Queue)
+	p.Timeout, _ = time.ParseDuration(d.Timeout)
+	return p
+}
+
+// draftOverlapFix tries a shorter timeout, then queuing one tick. It returns nil if
+// neither recovers enough ticks.
+func (s *ruleInput) draftOverlapFix(sc *scheduler.Schedule, week scheduleWeek) *Draft {
+	before := policyOf(sc.Definition())
+	if before.Overlap != "" && before.Overlap != "skip" {
+		return nil
+	}
+	as := stat.Replay(week.ticks, before)
+	d := &Draft{Schedule: sc.ID, Version: sc.Version, By: "rule:skipped"}
+
+	if timeout, facts := s.suggestTimeout(sc.Task); timeout > 0 && (before.Timeout == 0 || timeout < before.Timeout) {
+		timeout = max(timeout, before.Timeout/2) // an explicit value can at most be halved
+		with := before
+		with.Timeout = timeout
+		if o := stat.Replay(week.ticks, with); helps(as, o) {
+			d.Set, d.Evidence = fields{"timeout": timeout.String()}.json(), facts
+			d.Why = "hung runs block later ticks, and successful runs finish well within this timeout"
+			return d
+		}
+	}
+
+	with := before
+	with.Overlap, with.Queue = "queue", 1
+	if o := stat.Replay(week.ticks, with); helps(as, o) {
+		d.Set = fields{"overlap": "queue(1)"}.json()
+		d.Why = "a tick that overlaps briefly can be queued instead of skipped"
+		return d
+	}
+	return nil
+}
+
+// helps reports whether a change recovers enough ticks without terminating more runs.
+func helps(before, after stat.Outcome) bool {
+	return after.Ended <= before.Ended && float64(before.Skipped-after.Skipped) >= max(minRecovered*float64(before.Skipped), 1)
+}

@@ -1,0 +1,38 @@
+package ai
+
+import (
+	"context"
+	"iter"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/ai/internal/cpubudget"
+)
+
+// newCPUBudget limits all analysis together to 0.5% of a core. Above 1%, it would
+// affect the p99 latency of runs. After four idle seconds, 20 ms of work completes
+// in about 250 ms.
+func newCPUBudget() *cpubudget.Budget {
+	return &cpubudget.Budget{PauseRatio: 200, MaxCredit: 4 * time.Second}
+}
+
+// throttle returns a context that is charged to budget and allows reads that are a
+// second or two stale.
+func throttle(ctx context.Context, budget *cpubudget.Budget) context.Context {
+	if cpubudget.IsMetered(ctx) {
+		return ctx
+	}
+	return budget.Context(scheduler.Relaxed(ctx))
+}
+
+// scanRuns is like [scheduler.Scheduler.Runs], but yields to the CPU budget after each run.
+func scanRuns(ctx context.Context, sched *scheduler.Scheduler, filter scheduler.RunFilter) iter.Seq2[scheduler.Run, error] {
+	return func(yield func(scheduler.Run, error) bool) {
+		for r, err := range sched.Runs(ctx, filter) {
+			if !yield(r, err) {
+				return
+			}
+			_ = ctx.Err() // a throttled context pauses in Err; Runs reports cancellation
+		}
+	}
+}

@@ -1,0 +1,110 @@
+package ai
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+)
+
+// proposalTools create proposals. No tool can approve a schedule change.
+var proposalTools = []Tool{
+	tool("propose_change", Propose, "Propose changing a schedule's timeout, retries, overlap, catch-up, jitter or minute. Needs human approval.",
+		(*toolset).proposeChange),
+	tool("propose_schedule", Propose, "Propose a new schedule, created paused. Needs human approval.", (*toolset).proposeSchedule),
+	tool("propose_action", Propose, "Propose a one-time action. Needs human approval unless you have the Act right.", (*toolset).proposeAction),
+}
+
+type proposalResult struct {
+	Proposal Proposal `json:"proposal"`
+	Review   string   `json:"review,omitzero"` // URL of the review page
+	Now      string   `json:"now"`
+}
+
+func (ts *toolset) proposalResult(p Proposal, err error) (any, error) {
+	if err != nil {
+		return nil, err
+	}
+	out := proposalResult{Proposal: ts.redactProposal(p), Now: "nothing has changed yet: a reviewer must approve " + p.ID + "; use the proposals tool to check its status"}
+	if p.State != Open {
+		out.Now = "executed; see the log"
+	}
+	if ts.cfg.ReviewURL != nil {
+		out.Review = ts.cfg.ReviewURL(p.ID)
+	}
+	return out, nil
+}
+
+func (ts *toolset) proposeChange(ctx context.Context, c Caller, in struct {
+	Schedule string          `json:"schedule"`
+	Version  int             `json:"version" about:"current version, from get_schedule"`
+	Set      json.RawMessage `json:"set" about:"fields as in schedule files; null restores the default"`
+	Why      string          `json:"why"`
+},
+) (any, error) {
+	if _, err := ts.visibleSchedule(ctx, c, in.Schedule); err != nil {
+		return nil, err
+	}
+	return ts.proposalResult(ts.planner.propose(ctx, Draft{Schedule: in.Schedule, Version: in.Version, Set: in.Set, Why: in.Why, By: c.Name, Tenant: c.Tenant}))
+}
+
+func (ts *toolset) proposeSchedule(ctx context.Context, c Caller, in struct {
+	ID         string          `json:"id"`
+	Definition json.RawMessage `json:"definition" about:"fields as in schedule files: cron or every, zone, task, input, …"`
+	Why        string          `json:"why"`
+},
+) (any, error) {
+	if _, err := findSchedule(ctx, ts.sched, in.ID); err == nil {
+		return nil, fmt.Errorf("schedule ID %q is taken: %w", in.ID, scheduler.ErrConflict)
+	} else if !errors.Is(err, scheduler.ErrNotFound) {
+		return nil, err
+	}
+	if c.Tenant != "" {
+		var set map[string]json.RawMessage
+		if err := json.Unmarshal(in.Definition, &set); err != nil || set == nil { // JSON null
+			return nil, fmt.Errorf("definition must be a JSON object: %w", scheduler.ErrInvalid)
+		}
+		if set["steps"] != nil {
+			return nil, fmt.Errorf("proposing steps requires access to all tenants: %w", scheduler.ErrInvalid)
+		}
+		set["tenant"], _ = json.Marshal(c.Tenant)
+		in.Definition, _ = json.Marshal(set)
+	}
+	return ts.proposalResult(ts.planner.propose(ctx, Draft{Schedule: in.ID, Set: in.Definition, Why: in.Why, By: c.Name, Tenant: c.Tenant}))
+}
+
+func (ts *toolset) proposeAction(ctx context.Context, c Caller, in struct {
+	Do       string            `json:"do" about:"retry or cancel runs; pause, resume, run or backfill a schedule"`
+	Schedule string            `json:"schedule,omitzero"`
+	Runs     []scheduler.RunID `json:"runs,omitzero" about:"100 at most"`
+	From     time.Time         `json:"from,omitzero" about:"backfill range"`
+	To       time.Time         `json:"to,omitzero"`
+	Why      string            `json:"why"`
+},
+) (any, error) {
+	if in.Schedule != "" {
+		if _, err := ts.visibleSchedule(ctx, c, in.Schedule); err != nil {
+			return nil, err
+		}
+	}
+	for _, id := range in.Runs[:min(len(in.Runs), maxActionRuns)] {
+		if r, err := ts.sched.Get(ctx, id); err != nil || c.Tenant != "" && r.Tenant != c.Tenant {
+			return nil, fmt.Errorf("run %v: %w", id, scheduler.ErrNotFound)
+		}
+	}
+
+	action := &Action{Do: in.Do, Runs: in.Runs, From: in.From, To: in.To}
+	p, err := ts.planner.propose(ctx, Draft{Schedule: in.Schedule, Action: action, Why: in.Why, By: c.Name, Tenant: c.Tenant})
+	if err == nil && c.Right >= Act {
+		r, err := ts.proposals.records.Get(ctx, p.ID)
+		if err != nil {
+			return nil, err
+		}
+		p, err = ts.reviewer.apply(ctx, r, c.Name, false)
+		return ts.proposalResult(p, err)
+	}
+	return ts.proposalResult(p, err)
+}

@@ -1,0 +1,493 @@
+package ai
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+)
+
+var readTools = []Tool{
+	allTenants(tool("overview", Read, "Get health, run counts, the busiest queues and top findings. Start here.", (*toolset).overview)),
+	tool("list_schedules", Read, "List schedules with their trigger, task and next tick.", (*toolset).listSchedules),
+	tool("get_schedule", Read, "Get a schedule's definition, next ticks and change history.", (*toolset).getSchedule),
+	tool("explain_tick", Read, "Explain why a schedule did or did not run at a time. With to, count tick outcomes in the range.", (*toolset).explainTick),
+	tool("list_runs", Read, "List matching runs, newest first, with counts by state.", (*toolset).listRuns),
+	tool("get_run", Read, "Get a run's attempts and errors, and why it is waiting or how it finished.", (*toolset).getRun),
+	allTenants(tool("task_stats", Read, "Get daily or hourly runs, failures and durations of a task or schedule.", (*toolset).taskStats)),
+	tool("failure_groups", Read, "Group failed runs by error and list their common traits.", (*toolset).failureGroups),
+	allTenants(tool("forecast", Read, "Forecast hourly load.", (*toolset).forecast)),
+	tool("check_schedule", Read, "Dry-run a schedule definition: next ticks, warnings and differences.", (*toolset).checkSchedule),
+	allTenants(tool("findings", Read, "List detected problems, most severe first.", (*toolset).findings)),
+	tool("proposals", Read, "List proposals and their status.", (*toolset).listProposals),
+}
+
+// allTenants marks a tool that is unavailable to callers restricted to a tenant.
+func allTenants(t Tool) Tool {
+	t.allTenants = true
+	return t
+}
+
+// visibleSchedule treats another tenant's schedule as not found.
+func (ts *toolset) visibleSchedule(ctx context.Context, c Caller, id string) (scheduler.Schedule, error) {
+	sc, err := findSchedule(ctx, ts.sched, id)
+	if err == nil && c.Tenant != "" && sc.Tenant != c.Tenant {
+		return scheduler.Schedule{}, fmt.Errorf("schedule %q: %w", id, scheduler.ErrNotFound)
+	}
+	return sc, err
+}
+
+// restrict limits a filter to the caller's tenant.
+func (c Caller) restrict(f scheduler.RunFilter) scheduler.RunFilter {
+	if c.Tenant != "" {
+		f.Tenants = []string{c.Tenant}
+	}
+	return f
+}
+
+type none struct{}
+
+type overview struct {
+	Health   scheduler.Health `json:"health"`
+	Stats    scheduler.Stats  `json:"stats"`
+	Slots    int              `json:"slots"`
+	Findings []Finding        `json:"findings,omitempty"`
+	Fault    string           `json:"fault,omitzero"`      // why the findings may be incomplete
+	LastHour map[string]int   `json:"last_hour,omitempty"` // runs by state
+}
+
+func (ts *toolset) overview(ctx context.Context, _ Caller, _ none) (any, error) {
+	stats, err := ts.sched.Stats(ctx)
+	if err != nil {
+		return nil, err
+	}
+	slices.SortStableFunc(stats.Queues, func(x, y scheduler.QueueStats) int { return cmp.Compare(y.Waiting, x.Waiting) })
+	stats.Queues = stats.Queues[:min(len(stats.Queues), 10)]
+
+	slots, err := totalSlots(ctx, ts.sched)
+	if err != nil {
+		return nil, err
+	}
+	last, err := ts.sched.Count(ctx, scheduler.RunFilter{From: time.Now().Add(-time.Hour)}, "state")
+	if err != nil {
+		return nil, err
+	}
+	states := make(map[string]int)
+	for _, c := range last {
+		states[c.State.String()] = c.N
+	}
+	found, warning, err := ts.analyzer.partialFindings(ctx)
+	return overview{ts.sched.Health(ctx), stats, slots, found[:min(len(found), 5)], warning, states}, err
+}
+
+// A page is part of a list.
+type page[T any] struct {
+	List  []T    `json:"list"`
+	More  string `json:"more,omitzero"`  // how to get the rest
+	Fault string `json:"fault,omitzero"` // why the list may be incomplete
+}
+
+type scheduleSummary struct {
+	ID     string    `json:"id"`
+	When   string    `json:"when"`
+	Task   string    `json:"task"`
+	Next   time.Time `json:"next,omitzero"`
+	Paused bool      `json:"paused,omitzero"`
+}
+
+func (ts *toolset) listSchedules(ctx context.Context, c Caller, in struct {
+	Match string `json:"match,omitzero" about:"substring of the ID or task"`
+	After string `json:"after,omitzero" about:"last ID of the previous page"`
+},
+) (any, error) {
+	const limit = 50
+	p := page[scheduleSummary]{List: []scheduleSummary{}}
+	for sc, err := range ts.sched.Schedules(ctx) {
+		if err != nil {
+			return nil, err
+		}
+		if c.Tenant != "" && sc.Tenant != c.Tenant || sc.ID <= in.After || !strings.Contains(sc.ID, in.Match) && !strings.Contains(sc.Task, in.Match) {
+			continue
+		}
+		if len(p.List) == limit {
+			p.More = "more results; call again with after " + p.List[limit-1].ID
+			break
+		}
+		p.List = append(p.List, scheduleSummary{sc.ID, sc.Trigger.Describe(), sc.Task, sc.Next, sc.Paused})
+	}
+	return p, nil
+}
+
+type scheduleDetail struct {
+	Version    int             `json:"version"`
+	When       string          `json:"when"`
+	Definition json.RawMessage `json:"definition"`
+	Next       []time.Time     `json:"next,omitempty"`
+	LastWeek   []Fact          `json:"last_week,omitempty"`
+	Changed    []string        `json:"changed,omitempty"`
+}
+
+func (ts *toolset) getSchedule(ctx context.Context, c Caller, in struct {
+	ID string `json:"id"`
+},
+) (any, error) {
+	sc, err := ts.visibleSchedule(ctx, c, in.ID)
+	if err != nil {
+		return nil, err
+	}
+	s := scheduleDetail{Version: sc.Version, When: sc.Trigger.Describe(), Definition: ts.withoutInput(sc.Definition())}
+	if !sc.Paused {
+		s.Next, _ = sc.Trigger.Next(time.Now(), 5) // fails for custom triggers and named calendars
+	}
+	if s.LastWeek, err = tickOutcomes(ctx, ts.sched, in.ID, time.Now().Add(-lastWeek), time.Now()); err != nil {
+		return nil, err
+	}
+	for v, err := range ts.sched.ScheduleVersions(ctx, in.ID) {
+		if err != nil {
+			return nil, err
+		}
+		s.Changed = append(s.Changed, fmt.Sprintf("version %d at %s by %s %s", v.Version, v.At.Format(time.DateTime), cmp.Or(v.Author, "the application"), v.Note))
+	}
+	s.Changed = s.Changed[max(0, len(s.Changed)-5):]
+	return s, nil
+}
+
+// withoutInput removes inputs from a definition unless [Config.Payloads] is set.
+func (ts *toolset) withoutInput(definition json.RawMessage) json.RawMessage {
+	var all map[string]json.RawMessage
+	if ts.cfg.Payloads || json.Unmarshal(definition, &all) != nil {
+		return definition
+	}
+	delete(all, "input")
+	delete(all, "steps")
+	data, err := json.Marshal(all)
+	if err != nil {
+		return nil // unreachable: the fields came from JSON
+	}
+	return data
+}
+
+// redactProposal removes inputs unless [Config.Payloads] is set. Reviewers still see them.
+func (ts *toolset) redactProposal(p Proposal) Proposal {
+	if !ts.cfg.Payloads && p.Set != nil {
+		p.Set = ts.withoutInput(p.Set)
+		p.Changes = slices.DeleteFunc(slices.Clone(p.Changes), func(c Change) bool { return c.Field == "input" || c.Field == "steps" })
+	}
+	return p
+}
+
+func (ts *toolset) explainTick(ctx context.Context, c Caller, in struct {
+	Schedule string    `json:"schedule"`
+	At       time.Time `json:"at"`
+	To       time.Time `json:"to,omitzero"`
+},
+) (any, error) {
+	if _, err := ts.visibleSchedule(ctx, c, in.Schedule); err != nil {
+		return nil, err
+	}
+	if !in.To.IsZero() {
+		return tickOutcomes(ctx, ts.sched, in.Schedule, in.At, in.To)
+	}
+	return ts.sched.ExplainTick(ctx, in.Schedule, in.At)
+}
+
+type runSummary struct {
+	ID    scheduler.RunID `json:"id"`
+	Task  string          `json:"task"`
+	State string          `json:"state"`
+	Asked time.Time       `json:"asked"`
+	Took  string          `json:"took,omitzero"`
+	Error string          `json:"error,omitzero"`
+}
+
+func (ts *toolset) listRuns(ctx context.Context, c Caller, in struct {
+	Task     string    `json:"task,omitzero"`
+	Schedule string    `json:"schedule,omitzero"`
+	Queue    string    `json:"queue,omitzero"`
+	States   []string  `json:"states,omitzero" about:"scheduled, ready, running, succeeded, failed, canceled, expired"`
+	From     time.Time `json:"from,omitzero"`
+	To       time.Time `json:"to,omitzero"`
+	Limit    int       `json:"limit,omitzero" about:"50 at most"`
+},
+) (any, error) {
+	f := c.restrict(scheduler.RunFilter{Schedule: in.Schedule, From: in.From, To: in.To})
+	if in.Task != "" {
+		f.Tasks = []string{in.Task}
+	}
+	if in.Queue != "" {
+		f.Queues = []string{in.Queue}
+	}
+	for _, word := range in.States {
+		var state scheduler.RunState
+		if err := state.UnmarshalText([]byte(word)); err != nil {
+			return nil, err
+		}
+		f.States = append(f.States, state)
+	}
+
+	counts, err := ts.sched.Count(ctx, f, "state")
+	if err != nil {
+		return nil, err
+	}
+	f.Limit = min(cmp.Or(max(in.Limit, 0), 20), 50)
+	var p struct {
+		page[runSummary]
+		Counts map[string]int `json:"counts"`
+	}
+	p.List, p.Counts = []runSummary{}, make(map[string]int)
+	all := 0
+	for _, n := range counts {
+		p.Counts[n.State.String()] = n.N
+		all += n.N
+	}
+	for r, err := range ts.sched.Runs(ctx, f) {
+		if err != nil {
+			return nil, err
+		}
+		line := runSummary{ID: r.ID, Task: r.Task, State: r.State.String(), Asked: r.ID.Time()}
+		line.Error, _, _ = strings.Cut(r.Error, "\n")
+		if !r.Finished.IsZero() && !r.Started.IsZero() {
+			line.Took = formatDuration(r.Finished.Sub(r.Started))
+		}
+		p.List = append(p.List, line)
+	}
+	if left := all - len(p.List); left > 0 {
+		p.More = fmt.Sprintf("%s more match; narrow the range with from and to", formatCount(left))
+	}
+	return p, nil
+}
+
+func (ts *toolset) getRun(ctx context.Context, c Caller, in struct {
+	ID scheduler.RunID `json:"id"`
+},
+) (any, error) {
+	e, err := ts.sched.Explain(ctx, in.ID)
+	if err != nil {
+		return nil, err
+	}
+	if c.Tenant != "" && e.Run.Tenant != c.Tenant {
+		return nil, fmt.Errorf("run %v: %w", in.ID, scheduler.ErrNotFound)
+	}
+	if !ts.cfg.Payloads {
+		e.Run.Input, e.Run.Result, e.Run.Published, e.Run.UnreadSignals = nil, nil, nil, nil
+	}
+
+	out := struct {
+		scheduler.Explanation
+		Log []string `json:"log,omitempty"` // the last lines
+	}{Explanation: e}
+	for line, err := range ts.sched.Logs(ctx, in.ID, scheduler.LogFilter{Last: 20}) {
+		if err != nil {
+			return nil, err
+		}
+		out.Log = append(out.Log, line.Text[:min(len(line.Text), 500)])
+	}
+	return out, nil
+}
+
+// periodStats summarizes one day or hour of runs.
+type periodStats struct {
+	From    string `json:"from"`
+	Runs    int    `json:"runs"`
+	Failed  int    `json:"failed"`
+	Median  string `json:"median"`
+	P995    string `json:"99.5 % took at most"`
+	Longest string `json:"longest"`
+}
+
+func (p *periodStats) add(c *scheduler.Count) {
+	p.Runs += c.N
+	switch c.State {
+	case scheduler.Failed:
+		p.Failed += c.N
+	case scheduler.Succeeded:
+		p.Median, p.P995, p.Longest = formatDuration(c.Took.Quantile(0.5)), formatDuration(c.Took.Quantile(0.995)), formatDuration(c.Took.Quantile(1))
+	default: // neither succeeded nor failed
+	}
+}
+
+func (ts *toolset) taskStats(ctx context.Context, _ Caller, in struct {
+	Task     string `json:"task,omitzero"`
+	Schedule string `json:"schedule,omitzero" about:"instead of task"`
+	Days     int    `json:"days,omitzero" about:"56 at most; default 7; 1 to 3 returns hourly rows"`
+},
+) (any, error) {
+	if (in.Task == "") == (in.Schedule == "") {
+		return nil, fmt.Errorf("set exactly one of task and schedule: %w", scheduler.ErrInvalid)
+	}
+	now, n := time.Now(), min(cmp.Or(max(in.Days, 0), 7), 56)
+	filter := scheduler.RunFilter{Schedule: in.Schedule}
+	if in.Task != "" {
+		filter.Tasks = []string{in.Task}
+	}
+	if n <= 3 {
+		filter.From = now.Add(-time.Duration(n) * 24 * time.Hour).Truncate(time.Hour)
+		return ts.byHour(ctx, filter)
+	}
+	if in.Schedule != "" {
+		return ts.byDay(ctx, filter, now, n)
+	}
+	days, err := ts.history.lastDays(ctx, now, n)
+	if err != nil {
+		return nil, err
+	}
+
+	list := make([]periodStats, len(days))
+	for i, d := range days {
+		f := d.Tasks[in.Task]
+		list[i] = periodStats{now.UTC().AddDate(0, 0, i+1-len(days)).Format(time.DateOnly), f.Runs, f.Failed, formatDuration(f.Median), formatDuration(f.P995), formatDuration(f.Longest)}
+	}
+	return list, nil
+}
+
+// byDay reads the retained run history, since rollups are not kept per schedule.
+func (ts *toolset) byDay(ctx context.Context, filter scheduler.RunFilter, now time.Time, n int) ([]periodStats, error) {
+	list := make([]periodStats, n)
+	for i := range list {
+		filter.From = now.UTC().Truncate(24*time.Hour).AddDate(0, 0, i+1-n)
+		filter.To = filter.From.AddDate(0, 0, 1)
+		counts, err := ts.sched.Count(ctx, filter, "state")
+		if err != nil {
+			return nil, err
+		}
+		list[i].From = filter.From.Format(time.DateOnly)
+		for j := range counts {
+			list[i].add(&counts[j])
+		}
+	}
+	return list, nil
+}
+
+func (ts *toolset) byHour(ctx context.Context, filter scheduler.RunFilter) ([]periodStats, error) {
+	counts, err := ts.sched.Count(ctx, filter, "hour", "state")
+	if err != nil {
+		return nil, err
+	}
+	slices.SortStableFunc(counts, func(x, y scheduler.Count) int { return x.Time.Compare(y.Time) })
+
+	list := []periodStats{}
+	for i := range counts {
+		if hour := counts[i].Time.UTC().Format("2006-01-02 15:04 MST"); len(list) == 0 || list[len(list)-1].From != hour {
+			list = append(list, periodStats{From: hour})
+		}
+		list[len(list)-1].add(&counts[i])
+	}
+	return list, nil
+}
+
+func (ts *toolset) failureGroups(ctx context.Context, c Caller, in struct {
+	Task string    `json:"task,omitzero"`
+	From time.Time `json:"from,omitzero" about:"default: a day ago"`
+},
+) (any, error) {
+	f := c.restrict(scheduler.RunFilter{From: in.From})
+	if f.From.IsZero() {
+		f.From = time.Now().Add(-24 * time.Hour)
+	}
+	if in.Task != "" {
+		f.Tasks = []string{in.Task}
+	}
+	return ts.analyzer.analyzeFailures(ctx, f)
+}
+
+func (ts *toolset) forecast(ctx context.Context, _ Caller, in struct {
+	Days int `json:"days,omitzero" about:"14 at most; default 1"`
+},
+) (any, error) {
+	now := time.Now()
+	return ts.analyzer.forecast(ctx, now, now.Add(time.Duration(min(cmp.Or(max(in.Days, 0), 1), 14))*24*time.Hour))
+}
+
+type scheduleCheck struct {
+	When     string      `json:"when"`
+	Next     []time.Time `json:"next,omitempty"`
+	Changes  []Change    `json:"changes,omitempty"`
+	Findings []string    `json:"findings,omitempty"`
+}
+
+func (ts *toolset) checkSchedule(ctx context.Context, c Caller, in struct {
+	ID         string          `json:"id"`
+	Definition json.RawMessage `json:"definition" about:"fields as in schedule files, such as cron, zone, task, timeout; for an existing schedule, only the changes"`
+},
+) (any, error) {
+	before := make(map[string]json.RawMessage)
+	prev, err := ts.visibleSchedule(ctx, c, in.ID)
+	if err == nil {
+		err = json.Unmarshal(ts.withoutInput(prev.Definition()), &before)
+	}
+	if err != nil && !errors.Is(err, scheduler.ErrNotFound) {
+		return nil, err
+	}
+	if err != nil && c.Tenant != "" {
+		if _, err := findSchedule(ctx, ts.sched, in.ID); err == nil {
+			return nil, fmt.Errorf("schedule ID %q is taken: %w", in.ID, scheduler.ErrConflict)
+		}
+	}
+
+	preview, found, err := ts.sched.PreviewSchedule(ctx, in.ID, 0, in.Definition)
+	if err != nil {
+		return nil, err
+	}
+	out := scheduleCheck{When: preview.Trigger.Describe(), Findings: subtractFindings(found, nil)}
+	if out.Changes, err = diffDefinitions(before, ts.withoutInput(preview.Definition())); err != nil {
+		return nil, err
+	}
+	out.Next, _ = preview.Trigger.Next(time.Now(), 12) // fails for custom triggers and named calendars
+	return out, nil
+}
+
+func (ts *toolset) findings(ctx context.Context, _ Caller, in struct {
+	Rule string `json:"rule,omitzero"`
+},
+) (any, error) {
+	const limit = 50
+	found, warning, err := ts.analyzer.partialFindings(ctx)
+	if in.Rule != "" {
+		found = slices.DeleteFunc(found, func(f Finding) bool { return f.Rule != in.Rule })
+	}
+	p := page[Finding]{List: append([]Finding{}, found[:min(len(found), limit)]...), Fault: warning}
+	if len(found) > limit {
+		p.More = fmt.Sprintf("%d more; filter by rule", len(found)-limit)
+	}
+	return p, err
+}
+
+func (ts *toolset) listProposals(ctx context.Context, c Caller, in struct {
+	ID string `json:"id,omitzero" about:"omit to list the newest 20"`
+},
+) (any, error) {
+	if in.ID != "" {
+		p, err := ts.proposals.get(ctx, in.ID)
+		if err == nil && c.Tenant != "" && p.Tenant != c.Tenant {
+			return nil, fmt.Errorf("proposal %q: %w", in.ID, scheduler.ErrNotFound)
+		}
+		return ts.redactProposal(p), err
+	}
+
+	type line struct {
+		ID       string   `json:"id"`
+		State    State    `json:"state"`
+		Schedule string   `json:"schedule,omitzero"`
+		Changes  []Change `json:"changes,omitempty"`
+		Author   string   `json:"author"`
+	}
+	list := []line{}
+	for p, err := range ts.proposals.list(ctx) {
+		if err != nil {
+			return nil, err
+		}
+		if c.Tenant == "" || p.Tenant == c.Tenant {
+			list = append(list, line{p.ID, p.State, p.Schedule, ts.redactProposal(p).Changes, p.Author})
+		}
+		if len(list) == 20 {
+			break
+		}
+	}
+	return list, nil
+}
