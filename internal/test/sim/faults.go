@@ -150,6 +150,10 @@ func (w *simulation) injectFaults(ctx context.Context) {
 		}
 		w.injected[b.fault]++
 		w.rec.logf(n.id, "--- %s for %v (%v)", b.fault, b.lasts.Round(time.Millisecond), b.amount)
+		if b.fault == RollingReplace {
+			w.replaceAll(ctx, healUntil)
+			continue
+		}
 		do, impaired := w.inject(ctx, n, b)
 		if impaired {
 			n.impairments++
@@ -208,9 +212,6 @@ func (w *simulation) inject(ctx context.Context, n *node, b faultEvent) (undo fu
 		return w.injectOutage(ctx, n, b)
 	case Leave, Expel, Wipe:
 		return w.injectMembershipFault(ctx, n, b)
-	case RollingReplace:
-		w.replaceAll(ctx)
-		return func() {}, false
 	case SkewAtElection, SkewAtBoot:
 		return w.injectSkew(ctx, n, b)
 	case ClockStep:

@@ -4,8 +4,6 @@ import (
 	"context"
 	"slices"
 	"time"
-
-	"github.com/escapement-go/scheduler/internal/clock"
 )
 
 // readyTimeout is how long the operator waits for a node to report ready.
@@ -13,9 +11,10 @@ const readyTimeout = time.Minute
 
 // replaceAll acts as an operator who replaces every node with an empty one, in
 // random order. Unlike the fault injector, the operator cannot see who votes
-// and moves on as soon as the new node reports Health.OK.
-func (w *simulation) replaceAll(ctx context.Context) {
-	if slices.ContainsFunc(w.nodes, func(n *node) bool { return n.impairments > 0 || !w.awaitReady(ctx, n) }) {
+// and moves on as soon as the new node reports Health.OK. It waits with
+// sleepUntil, which ends earlier faults on schedule.
+func (w *simulation) replaceAll(ctx context.Context, sleepUntil func(time.Time)) {
+	if slices.ContainsFunc(w.nodes, func(n *node) bool { return n.impairments > 0 || !w.awaitReady(ctx, n, sleepUntil) }) {
 		return
 	}
 
@@ -29,7 +28,7 @@ func (w *simulation) replaceAll(ctx context.Context) {
 		n.joins = w.rng.IntN(2) == 0
 		w.rec.logf(n.id, "--- replaced")
 		w.start(ctx, n)
-		if !w.awaitReady(ctx, n) {
+		if !w.awaitReady(ctx, n, sleepUntil) {
 			return
 		}
 		w.joins++
@@ -38,11 +37,12 @@ func (w *simulation) replaceAll(ctx context.Context) {
 
 // awaitReady polls a node's health until it is OK. On timeout it records a
 // violation and returns false.
-func (w *simulation) awaitReady(ctx context.Context, n *node) bool {
+func (w *simulation) awaitReady(ctx context.Context, n *node, sleepUntil func(time.Time)) bool {
 	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
 	defer cancel()
 	for !n.live.s.Health(ctx).OK {
-		if !clock.Sleep(ctx, 5*time.Millisecond) {
+		sleepUntil(time.Now().Add(5 * time.Millisecond))
+		if ctx.Err() != nil {
 			w.rec.failf(n.id, "not ready after %v: %q", readyTimeout, n.live.s.Health(ctx).Reasons)
 			return false
 		}
