@@ -1,0 +1,88 @@
+package releasedata_test
+
+import (
+	"archive/tar"
+	"compress/gzip"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/testmain"
+)
+
+func TestMain(m *testing.M) { testmain.Run(m) }
+
+// frozen maps the files written by released builds to their checksum. If one no
+// longer matches, restore the files: users still have data in that format.
+var frozen = map[string]string{
+	"internal/test/releasedata/testdata/a39920b/*":  "fcd1805d36ff71ee",
+	"internal/test/releasedata/testdata/d5bda56b/*": "b083fb41e10b93f0",
+	"store/boltstore/testdata/a39920b/*.zip":        "002eb279a38c5e1a",
+	"store/boltstore/testdata/format1/*":            "0f72e3257bd73fd0",
+	"store/testdata/format1/*":                      "a2f915af4d1a7b54",
+	"cluster/seglog/testdata/v1/*":                  "c7da27687f40b076",
+	"internal/backup/archive/testdata/*":            "74bd4c2f0b10e217",
+}
+
+func TestFixtures_AreUnchanged(t *testing.T) {
+	for pattern, want := range frozen {
+		files, err := filepath.Glob(filepath.Join("../../..", pattern))
+		noError(t, err)
+		hash := sha256.New()
+		for _, file := range files {
+			data, err := os.ReadFile(file)
+			noError(t, err)
+			hash.Write(data)
+		}
+		if got := fmt.Sprintf("%.8x", hash.Sum(nil)); got != want {
+			t.Errorf("%s: got checksum %s, want %s", pattern, got, want)
+		}
+	}
+}
+
+func noError(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// extract unpacks a fixture. The returned directory contains the data directory
+// "data" or, for a cluster, "a", "b" and "c".
+func extract(t *testing.T, release, kind string) (dir string, written snapshot) {
+	t.Helper()
+	f, err := os.Open(filepath.Join("testdata", release, kind+".tar.gz"))
+	noError(t, err)
+	defer f.Close()
+	unzipped, err := gzip.NewReader(f)
+	noError(t, err)
+
+	dir = t.TempDir()
+	for r := tar.NewReader(unzipped); ; {
+		h, err := r.Next()
+		if errors.Is(err, io.EOF) {
+			return dir, written
+		}
+		noError(t, err)
+
+		switch path := filepath.Join(dir, h.Name); {
+		case h.Typeflag == tar.TypeDir:
+			noError(t, os.MkdirAll(path, 0o700))
+		case h.Name == "./snapshot.json":
+			noError(t, json.NewDecoder(r).Decode(&written))
+		case h.Name == "./backup":
+			noError(t, scheduler.Restore(filepath.Join(dir, "data"), r, ""))
+		default:
+			out, err := os.Create(path)
+			noError(t, err)
+			_, err = io.Copy(out, r)
+			noError(t, errors.Join(err, out.Close()))
+		}
+	}
+}

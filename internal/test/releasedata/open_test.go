@@ -1,0 +1,221 @@
+package releasedata_test
+
+import (
+	"context"
+	"maps"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/cluster/boltlog"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+	"github.com/escapement-go/scheduler/internal/test/sim"
+	"github.com/escapement-go/scheduler/store"
+)
+
+var phases = []string{"first", "second"} // before and after the generator's last flush
+
+// forEachRelease runs test on a fixture of each release, in virtual time.
+func forEachRelease(t *testing.T, name, kind string, test func(t *testing.T, dir string, a *app)) {
+	for _, release := range []string{"a39920b", "d5bda56b"} {
+		t.Run(release+"/"+name, func(t *testing.T) {
+			t.Parallel()
+			dir, written := extract(t, release, kind)
+			synctest.Test(t, func(t *testing.T) {
+				test(t, dir, &app{written: written, hasWorkflows: release != "a39920b", resume: make(chan struct{})})
+			})
+		})
+	}
+}
+
+func TestSingleNode_OpensWholeAndFinishesWork(t *testing.T) {
+	for _, kind := range []string{"clean", "killed", "killed-bolt", "killed-early", "backup"} {
+		forEachRelease(t, kind, kind, func(t *testing.T, dir string, a *app) {
+			opts := append(a.options(time.Second), scheduler.WithDataDir(filepath.Join(dir, "data")))
+			if kind == "killed-bolt" {
+				opts = append(opts, scheduler.WithLog(boltlog.Open))
+			}
+
+			s := apitest.Start(t, opts...)
+			a.checkContent(t, s)
+			_, err := echo.Enqueue(t.Context(), s, "duplicate", scheduler.Unique("second"))
+			apitest.WantErr(t, "held unique key", err, scheduler.ErrConflict)
+			a.finishWork(t, s)
+
+			before := len(apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{})))
+			apitest.Shutdown(t, s)
+			s = apitest.Start(t, opts...)
+			if got := len(apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{}))); got != before {
+				t.Errorf("got %d runs after a restart, want %d", got, before)
+			}
+		})
+	}
+}
+
+func TestSingleNode_FinishesWorkOnAnyDate(t *testing.T) {
+	const year = 365 * 24 * time.Hour
+	for name, age := range map[string]time.Duration{"earlier": -year, "later": 10 * year} {
+		forEachRelease(t, name, "killed", func(t *testing.T, dir string, a *app) {
+			a.finishWork(t, apitest.Start(t, append(a.options(age), scheduler.WithDataDir(filepath.Join(dir, "data")))...))
+		})
+	}
+}
+
+// Members a and b were killed with different log tails, and c had stopped earlier.
+// Node d joins with an empty directory.
+func TestCluster_ConvergesAndFinishesWork(t *testing.T) {
+	forEachRelease(t, "cluster", "cluster", func(t *testing.T, dir string, a *app) {
+		network, opts := sim.NewNetwork(1, sim.Path{Latency: time.Millisecond}), a.options(time.Second)
+		peers := []cluster.Peer{{ID: "a", Address: "a:1"}, {ID: "b", Address: "b:1"}, {ID: "c", Address: "c:1"}}
+
+		var nodes []*scheduler.Scheduler
+		for _, id := range []string{"a", "b", "c", "d"} {
+			cfg := cluster.Config{ID: id, Bind: id + ":1", Peers: peers, Secret: apitest.Secret, Network: network.Host(id)}
+			if id == "d" {
+				cfg.Peers, cfg.Join = nil, []string{"a:1"}
+			}
+			nodes = append(nodes, apitest.NewScheduler(t, append(slices.Clip(opts), scheduler.WithCluster(cfg), scheduler.WithDataDir(filepath.Join(dir, id)))...))
+		}
+		var wg sync.WaitGroup
+		for _, s := range nodes {
+			t.Cleanup(func() { apitest.Shutdown(t, s) })
+			wg.Go(func() {
+				if err := s.Start(apitest.Within(t)); err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		wg.Wait()
+
+		for _, s := range nodes {
+			a.checkContent(t, s)
+		}
+		a.finishWork(t, nodes[0])
+
+		time.Sleep(time.Second)
+		var digests []uint64
+		for _, s := range nodes {
+			apitest.Root.Node(s).View(func(st *store.State) { digests = append(digests, st.Digest()) })
+		}
+		if slices.Min(digests) != slices.Max(digests) {
+			t.Errorf("members diverged: digests %x", digests)
+		}
+	})
+}
+
+// An app is the upgraded application. Its task handlers block until finishWork.
+type app struct {
+	written      snapshot
+	hasWorkflows bool
+	resume       chan struct{}
+	effects      apitest.Journal
+}
+
+// options configures a node whose clock is age ahead of the fixture's creation.
+func (a *app) options(age time.Duration) []scheduler.Option {
+	handle := func(ctx context.Context, in string) (string, error) {
+		select {
+		case <-a.resume:
+		case <-ctx.Done():
+			return "", ctx.Err()
+		}
+		x := scheduler.Current(ctx)
+		var checkpoint string
+		if x.Resume(&checkpoint) {
+			in += " from " + checkpoint
+		}
+		if !x.Run().Nominal.After(a.written.Taken) { // later ticks are new work
+			a.effects.Add("%s", in)
+		}
+		return in, nil
+	}
+	return slices.Concat(declarations(), workflows(func(effect string) { a.effects.Add("%s", effect) }), []scheduler.Option{
+		apitest.Quiet, apitest.WithClock(apitest.At(a.written.Taken.Add(age))),
+		scheduler.WithHandler(echo, handle), scheduler.WithHandler(flaky, handle), scheduler.WithHandler(hold, handle),
+		scheduler.WithHandler(email, func(ctx context.Context, in map[string]string) (string, error) { return handle(ctx, in["To"]) }),
+	})
+}
+
+var (
+	// derived matches fields that are computed from the current clocks or sessions.
+	derived = regexp.MustCompile(`^run/.*/(Due|Worker)$`)
+	// volatile matches the fields of a pending run that a restart may change.
+	volatile = regexp.MustCompile(`^(run/[^/]+)/(State|Started|Attempt|Fence|Crashes|Interrupts|Error)$`)
+)
+
+// checkContent compares what s returns with what the release returned.
+func (a *app) checkContent(t *testing.T, s *scheduler.Scheduler) {
+	t.Helper()
+	got, err := takeSnapshot(t.Context(), s)
+	noError(t, err)
+
+	want := a.written.Fields
+	for _, path := range slices.Sorted(maps.Keys(want)) {
+		m := volatile.FindStringSubmatch(path)
+		if derived.MatchString(path) || m != nil && strings.HasPrefix(want[m[1]+"/Finished"], "0001") {
+			continue
+		}
+		if value, ok := got.Fields[path]; !ok || value != want[path] {
+			t.Errorf("%s: got %q, want %q", path, value, want[path])
+		}
+	}
+
+	for _, e := range apitest.Collect(t, s.Events(t.Context(), scheduler.EventFilter{Kinds: []string{"enqueued"}})) {
+		if r := apitest.Get(t, s, e.Run); e.Task != r.Task {
+			t.Errorf("event %d: got task %q, want %q", e.Index, e.Task, r.Task)
+		}
+	}
+}
+
+// finishWork checks that exactly the pending work is executed, once.
+func (a *app) finishWork(t *testing.T, s *scheduler.Scheduler) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
+	defer cancel()
+
+	runs := apitest.Collect(t, s.Runs(ctx, scheduler.RunFilter{}))
+	close(a.resume)
+	noError(t, s.ResumeQueue(ctx, "limited"))
+	for _, r := range runs {
+		if r.Task == shipment.Name() {
+			_, status, _ := strings.Cut(strings.Trim(string(r.Input), `"`), "-")
+			noError(t, delivery.Send(ctx, s, r.ID, status))
+		}
+	}
+	for _, r := range runs {
+		if r.Task != order.Name() {
+			continue
+		}
+		got, err := order.Future(s, r.ID).Wait(ctx)
+		if lost := strings.Contains(string(r.Input), "lost"); lost != (err != nil) || !lost && got != "[quote consumed delivered unread invoice]" {
+			t.Errorf("order %s: got %q, %v", r.Input, got, err)
+		}
+	}
+	for apitest.Live(t, s) > 0 && ctx.Err() == nil {
+		time.Sleep(time.Second)
+	}
+
+	var want []string
+	for _, phase := range phases {
+		want = append(want, phase+"@example.com", "delayed", "retrying", "revived", "running from halfway",
+			"backfill from halfway", "backfill", "backfill", "backfill")
+		if a.hasWorkflows {
+			want = append(want, phase+"-delivered invoice", phase+"-delivered unlock", phase+"-lost refund", phase+"-lost unlock")
+		}
+
+		// Retention may have dropped the oldest of the three ticks.
+		ticks := apitest.Collect(t, s.Ticks(ctx, phase+"-backfill", a.written.Taken.AddDate(0, -2, 0), a.written.Taken))
+		if len(ticks) != 2 || !ticks[0].Backfilled || !ticks[1].Backfilled {
+			t.Errorf("%s-backfill: got ticks %+v, want two backfilled ones", phase, ticks)
+		}
+	}
+	slices.Sort(want)
+	apitest.WantLines(t, "executed work", slices.Sorted(slices.Values(a.effects.Take())), want...)
+}
