@@ -283,6 +283,10 @@ func changeMany(
 		return 0, fmt.Errorf("scheduler: %s runs: the filter chooses nothing, so it would be all runs: %w", verb, ErrInvalid)
 	}
 
+	if s.check() == nil { // otherwise Runs reports the error
+		ctx = in(s).node.BulkOperation(ctx, f.auditParams())
+	}
+
 	most, given := f.Limit, 0
 	f.Limit = min(most, 0) // keep a negative limit so that Runs rejects it
 	return node.ChangeMany(ctx, func(yield func(RunID, error) bool) {

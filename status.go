@@ -150,15 +150,22 @@ type Event struct {
 	Tenant   string    `json:"tenant,omitzero"` // the tenant that was configured or paused
 
 	// The remaining fields are set on audit events ("changed" and "refused"); see
-	// [By]. A bulk operation produces one event.
+	// [By]. A bulk operation is one row in the audit log, and one event per run in
+	// the journal.
 	Author string    `json:"author,omitzero"`
 	Note   string    `json:"note,omitzero"`
 	From   string    `json:"from,omitzero"`   // client address, for console requests
 	Action string    `json:"action,omitzero"` // such as "cancel", "pause queue" or "set schedule"
 	Target string    `json:"target,omitzero"` // ID or name of the first affected object
 	Detail string    `json:"detail,omitzero"`
-	Count  int       `json:"count,omitzero"` // number of affected objects
-	Until  time.Time `json:"until,omitzero"` // time of the last change in a bulk operation
+	Count  int       `json:"count,omitzero"`  // number of affected objects
+	Until  time.Time `json:"until,omitzero"`  // time of the last change in a bulk operation
+	Filter string    `json:"filter,omitzero"` // of a bulk operation, such as "state=failed task=mail"
+
+	// Value is the JSON value of a signal, encoded like [Run].Result. Task, Queue,
+	// Tenant and Schedule then describe the recipient. Values over 2 KiB are omitted.
+	Value        string `json:"value,omitzero"`
+	ValueOmitted bool   `json:"value_omitted,omitzero"`
 }
 
 // EventFilter selects events. Zero fields match everything.
@@ -167,6 +174,7 @@ type EventFilter struct {
 	Kinds    []string // see [Event]
 	Run      RunID    // includes the run's audit events, but not its steps
 	Schedule string
+	Target   string // only audit events for this name or run ID
 
 	// Follow streams events, starting from After or else from the call to Events.
 	// When ctx is done, it yields the events that preceded it and then ctx's error.
@@ -175,7 +183,8 @@ type EventFilter struct {
 
 // Events yields matching events, oldest first. The journal retains the latest 64
 // MiB, or 16 MiB without a data directory. A filter for only the kinds "changed"
-// and "refused" reads the audit log, which retains 20,000 rows.
+// and "refused" reads the audit log, which retains 20,000 rows, plus 20,000 for
+// calls on single runs that have no note and do not come from the console.
 //
 // Older events remain in the [WithBackups] archive, which is too costly to search
 // automatically. Query [Scheduler.At] at the times in the [Run] record.
@@ -250,8 +259,8 @@ func eventKind(e *store.EventRecord) string {
 }
 
 func (f *EventFilter) matches(e *store.EventRecord) bool {
-	return (len(f.Kinds) == 0 || slices.Contains(f.Kinds, eventKind(e))) &&
-		(f.Run.IsZero() || e.Run == store.RunID(f.Run) || e.Change.Target == f.Run.String()) && (f.Schedule == "" || e.Schedule == f.Schedule)
+	return (len(f.Kinds) == 0 || slices.Contains(f.Kinds, eventKind(e))) && (f.Target == "" || e.Change.Target == f.Target) &&
+		(f.Run.IsZero() || e.Run == store.RunID(f.Run) || e.Change.Target == f.Run.String()) && (f.Schedule == "" || cmp.Or(e.Schedule, e.Change.Schedule) == f.Schedule)
 }
 
 func viewEvent(e *store.EventRecord) Event {
@@ -270,6 +279,8 @@ func viewEvent(e *store.EventRecord) Event {
 	if c := &e.Change; e.Kind == store.EventChanged {
 		v.Author, v.Note, v.From, v.Action, v.Target, v.Detail = c.Author.Name, c.Author.Note, c.Author.From, c.Action, c.Target, c.Detail
 		v.Count, v.Until = int(c.Count), instant(c.Until)
+		v.Filter, v.Value, v.ValueOmitted = c.Author.Filter, c.Value, c.ValueOmitted
+		v.Task, v.Queue, v.Tenant, v.Schedule = c.Task, c.Queue, c.Tenant, c.Schedule
 	}
 	return v
 }

@@ -74,20 +74,7 @@ func (s *State) apply(c *Command) Result {
 	if c.By == nil {
 		return s.carryOut(c)
 	}
-
-	var was Queue
-	if c.Queue != nil {
-		was = s.queues.look(c.Queue.Name).Queue
-	}
-	events := len(s.events)
-	res := s.carryOut(c)
-
-	detail := ""
-	if c.Queue != nil {
-		detail = was.difference(&s.queues.look(c.Queue.Name).Queue)
-	}
-	s.records.note(c, &res, events, detail)
-	return res
+	return s.applyAudited(c)
 }
 
 // carryOut does what a command asks for. The parts' methods have the contracts of the commands that they carry out.

@@ -2,7 +2,6 @@ package store
 
 import (
 	"cmp"
-	"encoding/binary"
 	"fmt"
 	"strconv"
 	"strings"
@@ -11,12 +10,17 @@ import (
 	"unicode/utf8"
 )
 
-// An Author says who has asked for a command, and why. A command with an author that changes something leaves a [Change]
-// in the audit log, in the same log entry: neither is there without the other.
+// An Author identifies who issued a command, and why. A command with an author that
+// changes something adds a [Change] to the audit log, atomically.
 type Author struct {
 	Name string `msg:"n"`
 	Note string `msg:"t,omitempty"`
-	From string `msg:"f,omitempty"` // network address of who asked
+	From string `msg:"f,omitempty"` // client address
+
+	// The following fields require format level 2.
+
+	Operation uint64 `msg:"op,omitempty"` // random ID shared by the commands of a bulk operation
+	Filter    string `msg:"fi,omitempty"` // how that operation selected its runs
 }
 
 // Check refuses an author that nobody could read. A nil one is nobody.
@@ -37,8 +41,7 @@ func (a *Author) Check() error {
 // maxNote bounds the note of a change, in bytes: it is kept with each version of a schedule.
 const maxNote = 1 << 10
 
-// A Change is a row of the audit log: who did what, or was refused to. The same author doing the same again, as when a
-// thousand runs are retried, adds to the row.
+// A Change is a row of the audit log: an action that was performed or denied.
 type Change struct {
 	Author  Author `msg:"a"`
 	Action  string `msg:"o"` // such as "cancel" or "pause schedule"; see [Command.action]
@@ -50,30 +53,36 @@ type Change struct {
 	At    int64  `msg:"w"`           // ns wall, of the first
 	Until int64  `msg:"u,omitempty"` // ns wall, of the last; 0 if there is one
 	Index uint64 `msg:"i"`           // log index of the last
+
+	// From format level 2, a signal has its value and the attributes of its
+	// recipient, which decide who may read the value after the run is gone.
+
+	Value        string `msg:"v,omitempty"`
+	ValueOmitted bool   `msg:"vo,omitempty"` // the value exceeded 2 KiB
+	Task         string `msg:"k,omitempty"`
+	Queue        string `msg:"q,omitempty"`
+	Tenant       string `msg:"n,omitempty"`
+	Schedule     string `msg:"s,omitempty"`
 }
 
-// auditSpace is the space of the records that are rows of the audit log.
-const auditSpace = "\x01audit"
-
 const (
-	// MaxChanges is how many rows the audit log keeps. There is no bound by time: a clock that is wrong for a moment
-	// would delete what people rely on.
+	// MaxChanges is how many rows the audit log retains. It retains as many again for
+	// the application's own calls on single runs. There is no age limit, because a
+	// briefly wrong clock would delete rows.
 	MaxChanges = 20_000
 
 	// together is for how long what an author does again, or is refused again, adds to a row.
 	together = int64(time.Minute)
 )
 
-// continues reports whether n adds to the row before it. What was done to something that has versions stands alone.
+// continues reports whether n repeats the action of the previous row, on any target.
 func (n *Change) continues(before *Change) bool {
 	since := n.At - max(before.At, before.Until)
 	return n.Author == before.Author && n.Action == before.Action && n.Refused == before.Refused &&
 		(n.Refused || n.Detail == "") && 0 <= since && since < together
 }
 
-func auditKey(r *Record) uint64 { return binary.BigEndian.Uint64([]byte(r.Key)) }
-
-// change decodes a row of the audit log. The rows were encoded by [records.note], and a damaged one does not pass the backend.
+// change decodes a row of the audit log. The rows were encoded by [auditLog.append], and a damaged one does not pass the backend.
 func (r *Record) change() (c Change) {
 	if _, err := c.UnmarshalMsg(r.Data); err != nil {
 		return Change{Action: "unreadable"}

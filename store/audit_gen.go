@@ -7,11 +7,11 @@ import (
 )
 
 // MarshalMsg implements msgp.Marshaler
-func (z Author) MarshalMsg(b []byte) (o []byte, err error) {
+func (z *Author) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(3)
-	var zb0001Mask uint8 /* 3 bits */
+	zb0001Len := uint32(5)
+	var zb0001Mask uint8 /* 5 bits */
 	_ = zb0001Mask
 	if z.Note == "" {
 		zb0001Len--
@@ -20,6 +20,14 @@ func (z Author) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.From == "" {
 		zb0001Len--
 		zb0001Mask |= 0x4
+	}
+	if z.Operation == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x8
+	}
+	if z.Filter == "" {
+		zb0001Len--
+		zb0001Mask |= 0x10
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -38,6 +46,16 @@ func (z Author) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "f"
 			o = append(o, 0xa1, 0x66)
 			o = msgp.AppendString(o, z.From)
+		}
+		if (zb0001Mask & 0x8) == 0 { // if not omitted
+			// string "op"
+			o = append(o, 0xa2, 0x6f, 0x70)
+			o = msgp.AppendUint64(o, z.Operation)
+		}
+		if (zb0001Mask & 0x10) == 0 { // if not omitted
+			// string "fi"
+			o = append(o, 0xa2, 0x66, 0x69)
+			o = msgp.AppendString(o, z.Filter)
 		}
 	}
 	return
@@ -79,6 +97,18 @@ func (z *Author) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "From")
 				return
 			}
+		case "op":
+			z.Operation, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Operation")
+				return
+			}
+		case "fi":
+			z.Filter, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Filter")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -92,8 +122,8 @@ func (z *Author) UnmarshalMsg(bts []byte) (o []byte, err error) {
 }
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
-func (z Author) Msgsize() (s int) {
-	s = 1 + 2 + msgp.StringPrefixSize + len(z.Name) + 2 + msgp.StringPrefixSize + len(z.Note) + 2 + msgp.StringPrefixSize + len(z.From)
+func (z *Author) Msgsize() (s int) {
+	s = 1 + 2 + msgp.StringPrefixSize + len(z.Name) + 2 + msgp.StringPrefixSize + len(z.Note) + 2 + msgp.StringPrefixSize + len(z.From) + 3 + msgp.Uint64Size + 3 + msgp.StringPrefixSize + len(z.Filter)
 	return
 }
 
@@ -101,8 +131,8 @@ func (z Author) Msgsize() (s int) {
 func (z *Change) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(9)
-	var zb0001Mask uint16 /* 9 bits */
+	zb0001Len := uint32(15)
+	var zb0001Mask uint16 /* 15 bits */
 	_ = zb0001Mask
 	if z.Detail == "" {
 		zb0001Len--
@@ -116,6 +146,30 @@ func (z *Change) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x80
 	}
+	if z.Value == "" {
+		zb0001Len--
+		zb0001Mask |= 0x200
+	}
+	if z.ValueOmitted == false {
+		zb0001Len--
+		zb0001Mask |= 0x400
+	}
+	if z.Task == "" {
+		zb0001Len--
+		zb0001Mask |= 0x800
+	}
+	if z.Queue == "" {
+		zb0001Len--
+		zb0001Mask |= 0x1000
+	}
+	if z.Tenant == "" {
+		zb0001Len--
+		zb0001Mask |= 0x2000
+	}
+	if z.Schedule == "" {
+		zb0001Len--
+		zb0001Mask |= 0x4000
+	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
 
@@ -123,36 +177,10 @@ func (z *Change) MarshalMsg(b []byte) (o []byte, err error) {
 	if zb0001Len != 0 {
 		// string "a"
 		o = append(o, 0xa1, 0x61)
-		// check for omitted fields
-		zb0002Len := uint32(3)
-		var zb0002Mask uint8 /* 3 bits */
-		_ = zb0002Mask
-		if z.Author.Note == "" {
-			zb0002Len--
-			zb0002Mask |= 0x2
-		}
-		if z.Author.From == "" {
-			zb0002Len--
-			zb0002Mask |= 0x4
-		}
-		// variable map header, size zb0002Len
-		o = append(o, 0x80|uint8(zb0002Len))
-
-		// skip if no fields are to be emitted
-		if zb0002Len != 0 {
-			// string "n"
-			o = append(o, 0xa1, 0x6e)
-			o = msgp.AppendString(o, z.Author.Name)
-			if (zb0002Mask & 0x2) == 0 { // if not omitted
-				// string "t"
-				o = append(o, 0xa1, 0x74)
-				o = msgp.AppendString(o, z.Author.Note)
-			}
-			if (zb0002Mask & 0x4) == 0 { // if not omitted
-				// string "f"
-				o = append(o, 0xa1, 0x66)
-				o = msgp.AppendString(o, z.Author.From)
-			}
+		o, err = z.Author.MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Author")
+			return
 		}
 		// string "o"
 		o = append(o, 0xa1, 0x6f)
@@ -184,6 +212,36 @@ func (z *Change) MarshalMsg(b []byte) (o []byte, err error) {
 		// string "i"
 		o = append(o, 0xa1, 0x69)
 		o = msgp.AppendUint64(o, z.Index)
+		if (zb0001Mask & 0x200) == 0 { // if not omitted
+			// string "v"
+			o = append(o, 0xa1, 0x76)
+			o = msgp.AppendString(o, z.Value)
+		}
+		if (zb0001Mask & 0x400) == 0 { // if not omitted
+			// string "vo"
+			o = append(o, 0xa2, 0x76, 0x6f)
+			o = msgp.AppendBool(o, z.ValueOmitted)
+		}
+		if (zb0001Mask & 0x800) == 0 { // if not omitted
+			// string "k"
+			o = append(o, 0xa1, 0x6b)
+			o = msgp.AppendString(o, z.Task)
+		}
+		if (zb0001Mask & 0x1000) == 0 { // if not omitted
+			// string "q"
+			o = append(o, 0xa1, 0x71)
+			o = msgp.AppendString(o, z.Queue)
+		}
+		if (zb0001Mask & 0x2000) == 0 { // if not omitted
+			// string "n"
+			o = append(o, 0xa1, 0x6e)
+			o = msgp.AppendString(o, z.Tenant)
+		}
+		if (zb0001Mask & 0x4000) == 0 { // if not omitted
+			// string "s"
+			o = append(o, 0xa1, 0x73)
+			o = msgp.AppendString(o, z.Schedule)
+		}
 	}
 	return
 }
@@ -207,45 +265,10 @@ func (z *Change) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		}
 		switch msgp.UnsafeString(field) {
 		case "a":
-			var zb0002 uint32
-			zb0002, bts, err = msgp.ReadMapHeaderBytes(bts)
+			bts, err = z.Author.UnmarshalMsg(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "Author")
 				return
-			}
-			for zb0002 > 0 {
-				zb0002--
-				field, bts, err = msgp.ReadMapKeyZC(bts)
-				if err != nil {
-					err = msgp.WrapError(err, "Author")
-					return
-				}
-				switch msgp.UnsafeString(field) {
-				case "n":
-					z.Author.Name, bts, err = msgp.ReadStringBytes(bts)
-					if err != nil {
-						err = msgp.WrapError(err, "Author", "Name")
-						return
-					}
-				case "t":
-					z.Author.Note, bts, err = msgp.ReadStringBytes(bts)
-					if err != nil {
-						err = msgp.WrapError(err, "Author", "Note")
-						return
-					}
-				case "f":
-					z.Author.From, bts, err = msgp.ReadStringBytes(bts)
-					if err != nil {
-						err = msgp.WrapError(err, "Author", "From")
-						return
-					}
-				default:
-					bts, err = msgp.Skip(bts)
-					if err != nil {
-						err = msgp.WrapError(err, "Author")
-						return
-					}
-				}
 			}
 		case "o":
 			z.Action, bts, err = msgp.ReadStringBytes(bts)
@@ -295,6 +318,42 @@ func (z *Change) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Index")
 				return
 			}
+		case "v":
+			z.Value, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Value")
+				return
+			}
+		case "vo":
+			z.ValueOmitted, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "ValueOmitted")
+				return
+			}
+		case "k":
+			z.Task, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Task")
+				return
+			}
+		case "q":
+			z.Queue, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Queue")
+				return
+			}
+		case "n":
+			z.Tenant, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Tenant")
+				return
+			}
+		case "s":
+			z.Schedule, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Schedule")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -309,6 +368,6 @@ func (z *Change) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Change) Msgsize() (s int) {
-	s = 1 + 2 + 1 + 2 + msgp.StringPrefixSize + len(z.Author.Name) + 2 + msgp.StringPrefixSize + len(z.Author.Note) + 2 + msgp.StringPrefixSize + len(z.Author.From) + 2 + msgp.StringPrefixSize + len(z.Action) + 2 + msgp.StringPrefixSize + len(z.Target) + 2 + msgp.StringPrefixSize + len(z.Detail) + 2 + msgp.BoolSize + 2 + msgp.Uint32Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Uint64Size
+	s = 1 + 2 + z.Author.Msgsize() + 2 + msgp.StringPrefixSize + len(z.Action) + 2 + msgp.StringPrefixSize + len(z.Target) + 2 + msgp.StringPrefixSize + len(z.Detail) + 2 + msgp.BoolSize + 2 + msgp.Uint32Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Uint64Size + 2 + msgp.StringPrefixSize + len(z.Value) + 3 + msgp.BoolSize + 2 + msgp.StringPrefixSize + len(z.Task) + 2 + msgp.StringPrefixSize + len(z.Queue) + 2 + msgp.StringPrefixSize + len(z.Tenant) + 2 + msgp.StringPrefixSize + len(z.Schedule)
 	return
 }

@@ -33,7 +33,7 @@ func (s *State) Digest() uint64 {
 	for _, c := range s.calendars.Calendars() {
 		d.add(c)
 	}
-	for _, r := range s.records.sorted() {
+	for _, r := range s.sortedRecords() {
 		d.add(r)
 	}
 

@@ -47,6 +47,7 @@ type feature struct {
 // older node would stop at an unknown kind, and would skip an unknown field and
 // diverge.
 var features = []feature{
+	{"auditing a bulk operation", Level2, func(c *Command) bool { return c.By != nil && (c.By.Operation != 0 || c.By.Filter != "") }},
 	{"At for a step", Level2, addsStep(func(s *Step) bool { return s.At != 0 })},
 	{"UndoWithParent", Level2, addsStep(func(s *Step) bool { return s.UndoWithParent || s.Adoption != nil })},
 	{"recording the outcome of a wait", Level2, usesWaits},

@@ -2,22 +2,18 @@ package store
 
 import (
 	"cmp"
-	"encoding/binary"
 	"iter"
 	"maps"
 	"slices"
-	"sort"
 	"strings"
 	"unicode"
 )
 
-// records knows the small documents that the cluster keeps: those of tools, and the rows of the audit log, which are records
-// of a space that no tool can name.
+// records holds the small documents that tools store in the cluster.
 type records struct {
 	*base
 	byID  map[string]*Record // of tools
 	bytes int                // of these
-	audit []*Record          // the oldest first
 }
 
 func newRecords(b *base) *records { return &records{base: b, byID: make(map[string]*Record)} }
@@ -66,17 +62,13 @@ func (s *records) set(id string, r *Record) {
 }
 
 func (s *records) load(r *Record) {
-	if r.Space == auditSpace {
-		s.audit = append(s.audit, r)
-		return
-	}
 	s.byID[r.ID()] = r
 	s.bytes += r.size()
 }
 
-// sorted returns all records, with the rows of the audit log, in the order of their IDs.
-func (s *records) sorted() []*Record {
-	all := slices.AppendSeq(slices.Clone(s.audit), s.Records())
+// sortedRecords returns all records, including audit rows, ordered by ID.
+func (s *State) sortedRecords() []*Record {
+	all := slices.AppendSeq(slices.Concat(s.audit.rows, s.audit.routine), s.Records())
 	slices.SortFunc(all, func(a, b *Record) int { return cmp.Compare(a.ID(), b.ID()) })
 	return all
 }
@@ -88,49 +80,3 @@ func (s *records) Record(space, key string) *Record {
 
 // Records yields all records of tools, in no order.
 func (s *records) Records() iter.Seq[*Record] { return maps.Values(s.byID) }
-
-// note writes a command that has changed something into the audit log. One that has changed nothing leaves no event. The detail says
-// what has changed, if the command alone does not.
-func (s *records) note(c *Command, res *Result, events int, detail string) {
-	if res.Code != OK || len(s.events) == events && c.Kind != KindRefused {
-		return
-	}
-
-	n := c.change()
-	n.Author, n.At, n.Index, n.Detail = *c.By, s.meta.Wall, s.meta.Index, cmp.Or(n.Detail, detail)
-	key := uint64(0)
-	if len(s.audit) > 0 {
-		last := s.audit[len(s.audit)-1]
-		key = auditKey(last) + 1
-		if before := last.change(); n.continues(&before) {
-			n.Target, n.Detail, n.At, n.Until, n.Count = before.Target, before.Detail, before.At, n.At, before.Count+n.Count
-			s.audit, key = s.audit[:len(s.audit)-1], key-1
-		}
-	}
-
-	data, err := n.MarshalMsg(nil)
-	if err != nil {
-		panic("store: encode change: " + err.Error()) // no field of ours can fail
-	}
-	row := &Record{Space: auditSpace, Key: string(binary.BigEndian.AppendUint64(nil, key)), Version: s.meta.Index, Changed: s.meta.Wall, Data: data}
-	s.audit = append(s.audit, row)
-	s.dirty.Records[row.ID()] = row
-	if len(s.audit) > MaxChanges {
-		s.dirty.Records[s.audit[0].ID()] = nil
-		s.audit = s.audit[1:]
-	}
-	s.emit(Event{Kind: EventChanged, Change: &n})
-}
-
-// Changes yields the audit log from a log index on, the oldest first.
-func (s *records) Changes(after uint64) iter.Seq[Change] {
-	from := sort.Search(len(s.audit), func(i int) bool { return s.audit[i].Version > after })
-	rows := slices.Clone(s.audit[from:]) // its last row may give way to another one
-	return func(yield func(Change) bool) {
-		for _, r := range rows {
-			if !yield(r.change()) {
-				return
-			}
-		}
-	}
-}

@@ -3,7 +3,6 @@ package store
 import (
 	"cmp"
 	"fmt"
-	"slices"
 )
 
 // A State is everything the scheduler has decided and not yet forgotten: live runs, schedules, queues, sessions, unique keys, and
@@ -26,7 +25,7 @@ type State struct {
 	*history   // how much there is of what is over, by the hour and the day
 	*queues    // limits, pauses, and what the live runs of a queue add up to
 	*sessions  // who proposes commands and executes runs, and what was answered
-	*records   // documents of tools, and the audit log
+	*records   // documents of tools
 	*runs      // live runs
 	*uniques   // which run holds which unique key
 	*families  // which live runs are steps of which, and who waits for whom
@@ -35,6 +34,7 @@ type State struct {
 
 	// Rules say what a command does to the tables.
 
+	audit     *auditLog  // who changed what
 	ledger    *ledger    // each tick has one outcome
 	timetable *timetable // what schedules are, and when they tick next
 	ends      *ends      // how runs end, and their steps with them
@@ -53,6 +53,7 @@ func NewState() *State {
 	s.uniques = newUniques(b, s.runs)
 	s.families = newFamilies(s.runs)
 
+	s.audit = &auditLog{base: b}
 	s.ledger = &ledger{b, s.history}
 	s.timetable = &timetable{b, s.queues, s.sessions, s.calendars, s.runs, s.schedules, s.ledger}
 	s.ends = &ends{base: b, history: s.history, runs: s.runs, uniques: s.uniques, families: s.families, timetable: s.timetable}
@@ -92,13 +93,18 @@ func (s *State) Load(img *Image) error {
 		img.Sessions(func(rec *Session) error { s.sessions.load(rec); return nil }),
 		img.Uniques(func(u *Unique) error { s.uniques.load(u); return nil }),
 		img.Calendars(func(c *Calendar) error { s.calendars.byName[c.Name] = c; return nil }),
-		img.Records(func(r *Record) error { s.records.load(r); return nil }),
+		img.Records(func(r *Record) error {
+			if !s.audit.load(r) {
+				s.records.load(r)
+			}
+			return nil
+		}),
 		img.Tasks(func(name string) error { s.sessions.tasks[name] = struct{}{}; return nil }),
 		img.Segments(func(seg *Segment) error { s.history.load(seg); return nil }),
 	)
 
 	s.history.arrange()
 	s.families.load()
-	slices.SortFunc(s.records.audit, func(a, b *Record) int { return cmp.Compare(a.Key, b.Key) })
+	s.audit.sort()
 	return err
 }

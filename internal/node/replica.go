@@ -99,7 +99,7 @@ func (r *replica) Confirmed(ctx context.Context) error {
 // Propose brings a command into the log, and returns what the state answered to it. The command is the application's, or of
 // whom ctx names ([cluster.By]); what it changes stands in the audit log then.
 func (r *replica) Propose(ctx context.Context, c store.Command) (store.Result, error) {
-	if c.By = cluster.AuthorOf(ctx); c.By == nil && c.Kind != store.KindEnqueue && c.Kind != store.KindPutRecord {
+	if c.By = r.author(ctx); c.By == nil && c.Kind != store.KindEnqueue && c.Kind != store.KindPutRecord {
 		c.By = &store.Author{Name: r.app}
 	}
 	if err := c.By.Check(); err != nil {

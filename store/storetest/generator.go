@@ -189,6 +189,9 @@ func (g *Generator) sequence(s *store.State) store.Command {
 	c.seq++
 	if g.one(4) {
 		cmd.By = &store.Author{Name: []string{"ann", "bob"}[g.rng.IntN(2)], Note: "why"}
+		if s.AtLevel(store.Level2) { // mix in routine calls and bulk operations
+			cmd.By.Note, cmd.By.Operation = []string{"", "why"}[c.seq%2], c.seq%3
+		}
 	}
 	if g.one(3) {
 		c.acked = c.seq - min(c.seq, uint64(g.rng.IntN(4)))

@@ -1,0 +1,39 @@
+package console
+
+import (
+	"encoding/json"
+	"regexp"
+	"strings"
+
+	"github.com/escapement-go/scheduler"
+)
+
+// filterTerm matches one name=value pair of an audit filter. Either side may be
+// quoted, and the last value may be truncated.
+var filterTerm = regexp.MustCompile(`("(?:\\.|[^"\\])*"|[^\s="]+)=("(?:\\.|[^"\\])*"?|\S*)`)
+
+// redactEvent returns e without the parts that the caller may not see.
+func (a *api) redactEvent(q *request, e scheduler.Event) scheduler.Event {
+	// A search text is a fragment of an input, from any task.
+	e.Filter = filterTerm.ReplaceAllStringFunc(e.Filter, func(term string) string {
+		name := filterTerm.FindStringSubmatch(term)[1]
+		if secret(strings.TrimPrefix(strings.Trim(name, `"`), "meta.")) || name == "text" && q.authorize(ReadInput, Target{}) != nil {
+			return name + "=" + masked
+		}
+		return maskText(term)
+	})
+
+	// A signal value belongs to its recipient, and then becomes the result of a step
+	// whose task is the signal's name. The rules for both apply.
+	value := json.RawMessage(e.Value)
+	for _, task := range []string{e.Task, e.Detail} {
+		if len(value) > 0 {
+			_, value = q.inputs(&scheduler.Run{Task: task, Queue: e.Queue, Tenant: e.Tenant, Schedule: e.Schedule, Result: value})
+		}
+	}
+	if e.Value = ""; json.Valid(value) {
+		e.Value = string(value)
+	}
+	e.Detail = maskText(e.Detail)
+	return e
+}

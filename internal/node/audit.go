@@ -1,0 +1,62 @@
+package node
+
+import (
+	"context"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// maxAuditFilter bounds the description of a filter in bytes. Every command of a
+// bulk operation carries it.
+const maxAuditFilter = 512
+
+// BulkOperation returns a context whose changes share one audit row. filter holds
+// the parameters that selected the runs; empty values are skipped.
+func (r *replica) BulkOperation(ctx context.Context, filter map[string][]string) context.Context {
+	author := store.Author{Name: r.app}
+	if by := cluster.AuthorOf(ctx); by != nil {
+		author = *by
+	}
+	author.Operation, author.Filter = rand.Uint64()|1, describeFilter(filter)
+	return cluster.By(ctx, &author)
+}
+
+// describeFilter returns a string such as `state=failed text="no funds"`.
+func describeFilter(filter map[string][]string) string {
+	quote := func(s string) string {
+		if quoted := strconv.Quote(s); len(quoted) > len(s)+2 || strings.ContainsAny(s, " =") {
+			return quoted
+		}
+		return s
+	}
+
+	var terms []string
+	for _, name := range slices.Sorted(maps.Keys(filter)) {
+		for _, value := range filter[name] {
+			if value != "" {
+				terms = append(terms, quote(name)+"="+quote(value))
+			}
+		}
+	}
+	text := strings.Join(terms, " ")
+	if len(text) > maxAuditFilter {
+		text = strings.ToValidUTF8(text[:maxAuditFilter], "") + "…"
+	}
+	return text
+}
+
+// author returns the author of ctx, or nil. Below level 2 it omits the bulk
+// operation, so that bulk calls keep working during a rolling upgrade.
+func (r *replica) author(ctx context.Context) *store.Author {
+	by := cluster.AuthorOf(ctx)
+	if by == nil || by.Operation == 0 || r.AtLevel(store.Level2) {
+		return by
+	}
+	return &store.Author{Name: by.Name, Note: by.Note, From: by.From}
+}
