@@ -314,7 +314,7 @@ func loadState(s Storage) (*store.State, []byte, error) {
 	}
 
 	state := store.NewState()
-	if img.Meta.Index == 0 {
+	if img.Meta.Index == 0 && img.Meta.Legacy == nil {
 		return state, nil, nil
 	}
 	if err := state.Load(img); err != nil {
@@ -322,7 +322,7 @@ func loadState(s Storage) (*store.State, []byte, error) {
 	}
 
 	config := bytes.Clone(s.Configuration())
-	if len(config) == 0 {
+	if len(config) == 0 && img.Meta.Index > 0 {
 		return nil, nil, corruptf("storage is at index %d, but has no configuration", img.Meta.Index)
 	}
 	return state, config, nil

@@ -22,6 +22,8 @@ const (
 	// them the memory that a migration needs.
 	migrationBatchBytes = 4 << 20
 
+	maxCachedTasks = 1 << 16
+
 	// prunedTask is the task of journal events whose run retention has dropped.
 	// The journal cannot encode an empty one.
 	prunedTask = "(unknown)"
@@ -44,6 +46,8 @@ type migration struct {
 	db        *bbolt.DB // the new file
 	chunks    sync.Pool
 	runs      runReader
+	block     []packedRun
+	tasks     map[store.RunID]string // cache of taskOf
 }
 
 // readOrMigrate returns the head of f, which was opened from path, and the file
@@ -273,22 +277,34 @@ func (m *migration) addRuns(pending *store.Flush, path string, key, block []byte
 
 // taskOf returns the task of a run that is already in the new file.
 func (m *migration) taskOf(tx *bbolt.Tx, id store.RunID) (string, error) {
+	if task, ok := m.tasks[id]; ok {
+		return task, nil
+	}
+	if m.tasks == nil || len(m.tasks) > maxCachedTasks {
+		m.tasks = make(map[store.RunID]string)
+	}
+
+	// Neighboring events mostly concern neighboring runs, so cache whole blocks.
+	m.tasks[id] = prunedTask
 	parts := partsOf(tx.Bucket([]byte(historyBucket)), historyBucket, hourOf(keyTime(id[:])))
-	for _, p := range append(parts, &part{path: runsBucket, b: tx.Bucket([]byte(runsBucket))}) {
-		run, err := findRun(p.b, p.path, id[:])
-		if err != nil {
-			return "", err
-		}
-		if run == nil {
+	for _, p := range append(parts, &part{path: runsBucket, c: tx.Bucket([]byte(runsBucket)).Cursor()}) {
+		key, row := floor(p.c, id[:])
+		if key == nil {
 			continue
 		}
-		spec, err := m.runs.decodeSpec(run.spec)
-		if err != nil {
+		var err error
+		if m.block, err = openBlock(m.block[:0], p.path, key, row); err != nil {
 			return "", err
 		}
-		return spec.Task, nil
+		if _, found := searchRun(m.block, id[:]); found {
+			m.runs.shareSpecs(m.block)
+			for _, r := range m.block {
+				m.tasks[store.RunID(r.id)] = r.shared.Task
+			}
+			break
+		}
 	}
-	return prunedTask, nil
+	return m.tasks[id], nil
 }
 
 func reencode[T any, P interface {
