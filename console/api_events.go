@@ -23,7 +23,8 @@ type journalQuery struct {
 	After    uint64          `query:"after"` // return events after this log index
 	Run      scheduler.RunID `query:"run"`
 	Schedule string          `query:"schedule"`
-	Wait     string          `query:"wait"` // long-poll timeout, capped at 25s
+	Target   string          `query:"target"` // only audit events for this name or run ID
+	Wait     string          `query:"wait"`   // long-poll timeout, capped at 25s
 }
 
 func (in *journalQuery) waitTime() (time.Duration, error) {

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -18,6 +19,7 @@ type auditHandler struct {
 
 type auditQuery struct {
 	Author string `query:"author"`
+	Target string `query:"target"` // exact name or run ID
 	Before uint64 `query:"before"` // "next" from the previous page
 	Limit  int    `query:"limit"`  // default 50, at most 500
 }
@@ -28,8 +30,7 @@ type Audit struct {
 	Next    uint64    `json:"next,omitempty"` // cursor for the next page; omitted on the last
 }
 
-// Changed is an audit log entry for a change or a denied request. Repetitions share
-// one entry.
+// Changed is an audit row: a change, a bulk operation or a denied request.
 type Changed struct {
 	Index   uint64    `json:"index"`
 	Time    time.Time `json:"time"`
@@ -42,6 +43,10 @@ type Changed struct {
 	Detail  string    `json:"detail,omitempty"`
 	Count   int       `json:"count,omitempty"`
 	Refused bool      `json:"refused,omitempty"`
+
+	Filter       string           `json:"filter,omitempty"`        // of a bulk operation
+	Value        *json.RawMessage `json:"value,omitempty"`         // of a signal, masked; requires read_input
+	ValueOmitted bool             `json:"value_omitted,omitempty"` // the value exceeded 2 KiB and was not stored
 }
 
 func (h *auditHandler) list(q *request, in auditQuery) (Audit, error) {
@@ -50,31 +55,37 @@ func (h *auditHandler) list(q *request, in auditQuery) (Audit, error) {
 		return out, errForbidden // entries may name out-of-scope resources
 	}
 
-	for e, err := range h.sched.Events(q.ctx(), scheduler.EventFilter{Kinds: []string{"changed", "refused"}}) {
+	var rows []scheduler.Event
+	for e, err := range h.sched.Events(q.ctx(), scheduler.EventFilter{Kinds: []string{"changed", "refused"}, Target: in.Target}) {
 		if err != nil {
 			return out, err
 		}
-
-		if in.Before != 0 && e.Index >= in.Before || in.Author != "" && e.Author != in.Author {
-			continue
+		if (in.Before == 0 || e.Index < in.Before) && (in.Author == "" || e.Author == in.Author) {
+			rows = append(rows, e)
 		}
-		out.Changes = append(out.Changes, Changed{
-			Index: e.Index, Time: e.Time, Until: e.Until, Author: e.Author, Note: e.Note, From: e.From, Action: e.Action,
-			Target: e.Target, Detail: maskText(e.Detail), Count: e.Count, Refused: e.Kind == "refused",
-		})
 	}
 
-	slices.Reverse(out.Changes)
-	if limit := clampOrDefault(in.Limit, defaultPageSize, maxPageSize); len(out.Changes) > limit {
-		// The cursor is a log index, so rows that share one must share a page.
-		for limit < len(out.Changes) && out.Changes[limit].Index == out.Changes[limit-1].Index {
-			limit++
+	limit := clampOrDefault(in.Limit, defaultPageSize, maxPageSize)
+	for i, e := range slices.Backward(rows) {
+		// Rows of one log entry stay on one page, because the cursor is an entry.
+		if len(out.Changes) >= limit && e.Index != rows[i+1].Index {
+			out.Next = rows[i+1].Index
+			break
 		}
-		if limit < len(out.Changes) {
-			out.Changes, out.Next = out.Changes[:limit], out.Changes[limit-1].Index
-		}
+		out.Changes = append(out.Changes, auditRow(redactEvent(q, e)))
 	}
 	return out, nil
+}
+
+func auditRow(e scheduler.Event) Changed {
+	row := Changed{
+		Index: e.Index, Time: e.Time, Until: e.Until, Author: e.Author, Note: e.Note, From: e.From, Action: e.Action,
+		Target: e.Target, Detail: e.Detail, Count: e.Count, Refused: e.Kind == "refused", Filter: e.Filter, ValueOmitted: e.ValueOmitted,
+	}
+	if e.Value != "" {
+		row.Value = new(json.RawMessage(e.Value))
+	}
+	return row
 }
 
 type exportQuery struct {

@@ -13,11 +13,11 @@ import (
 var filterTerm = regexp.MustCompile(`("(?:\\.|[^"\\])*"|[^\s="]+)=("(?:\\.|[^"\\])*"?|\S*)`)
 
 // redactEvent returns e without the parts that the caller may not see.
-func (a *api) redactEvent(q *request, e scheduler.Event) scheduler.Event {
+func redactEvent(q *request, e scheduler.Event) scheduler.Event {
 	// A search text is a fragment of an input, from any task.
 	e.Filter = filterTerm.ReplaceAllStringFunc(e.Filter, func(term string) string {
 		name := filterTerm.FindStringSubmatch(term)[1]
-		if secret(strings.TrimPrefix(strings.Trim(name, `"`), "meta.")) || name == "text" && q.authorize(ReadInput, Target{}) != nil {
+		if isSecretField(strings.TrimPrefix(strings.Trim(name, `"`), "meta.")) || name == "text" && q.authorize(ReadInput, Target{}) != nil {
 			return name + "=" + masked
 		}
 		return maskText(term)
@@ -28,7 +28,7 @@ func (a *api) redactEvent(q *request, e scheduler.Event) scheduler.Event {
 	value := json.RawMessage(e.Value)
 	for _, task := range []string{e.Task, e.Detail} {
 		if len(value) > 0 {
-			_, value = q.inputs(&scheduler.Run{Task: task, Queue: e.Queue, Tenant: e.Tenant, Schedule: e.Schedule, Result: value})
+			_, value = q.payloads(&scheduler.Run{Task: task, Queue: e.Queue, Tenant: e.Tenant, Schedule: e.Schedule, Result: value})
 		}
 	}
 	if e.Value = ""; json.Valid(value) {

@@ -14,18 +14,18 @@ import (
 )
 
 func TestAudit_FiltersByTargetAndShowsReason(t *testing.T) {
-	inBubble(t, console.Config{}, func(w *world) {
+	withConsole(t, console.Config{}, func(w *fixture) {
 		ids := []string{"one", "two", "three"}
 		for _, id := range ids {
-			w.ask(nil, "POST schedules", `{"id": "`+id+`", "task": "greet", "input": "x", "every": "1h", "note": "reason for `+id+`"}`)
+			w.mustDo(nil, "POST schedules", `{"id": "`+id+`", "task": "greet", "input": "x", "every": "1h", "note": "reason for `+id+`"}`)
 		}
 		for _, id := range ids {
-			w.ask(nil, "DELETE schedules/"+id, "")
+			w.mustDo(nil, "DELETE schedules/"+id, "")
 		}
 
 		for _, id := range ids {
 			var got console.Audit
-			w.ask(&got, "GET audit?target="+id, "")
+			w.mustDo(&got, "GET audit?target="+id, "")
 			if rows := got.Changes; len(rows) != 2 || rows[0].Action != "delete schedule" || rows[0].Count != 1 || rows[1].Note != "reason for "+id {
 				t.Errorf("%s: got %+v, want its deletion and its creation", id, rows)
 			}
@@ -45,19 +45,19 @@ func TestAudit_RedactsSignalValuesAndFilters(t *testing.T) {
 			return task == "greet" && field == "iban" || task == "review" && field == "salary"
 		},
 	}
-	inBubble(t, config, func(w *world) {
+	withConsole(t, config, func(w *fixture) {
 		call := scheduler.NewTask[string, string]("greet").With("needle", scheduler.In(time.Hour), scheduler.Meta("token", "two hidden words"))
 		id, err := w.s.Enqueue(w.Context(), call)
 		if err != nil {
 			w.Fatal(err)
 		}
-		w.ask(nil, "POST runs/"+id.String()+"/signals/review", `{"answer": "go ahead", "password": "hidden", "iban": "hidden", "salary": "hidden"}`)
-		w.ask(nil, "POST runs/cancel?state=scheduled&text=needle&meta.token=two+hidden+words", "")
+		w.mustDo(nil, "POST runs/"+id.String()+"/signals/review", `{"answer": "go ahead", "password": "hidden", "iban": "hidden", "salary": "hidden"}`)
+		w.mustDo(nil, "POST runs/cancel?state=scheduled&text=needle&meta.token=two+hidden+words", "")
 		synctest.Wait()
 
 		for _, route := range []string{"audit", "journal"} {
 			for user, readsInput := range map[string]bool{"admin": true, "auditor": false} {
-				body, _ := io.ReadAll(w.do("GET "+route+"?target="+id.String(), "", "User", user).Body)
+				body, _ := io.ReadAll(w.do("GET "+route+"?target="+id.String(), "", "User: "+user).Body)
 				for text, want := range map[string]bool{"state=scheduled": true, "go ahead": readsInput, "needle": readsInput, "hidden": false} {
 					if got := strings.Contains(string(body), text); got != want {
 						t.Errorf("%s as %s: contains %q is %v, want %v:\n%s", route, user, text, got, want, body)

@@ -191,6 +191,7 @@ func (h *bulkHandler) start(q *request, action string, in bulkInput) (Operation,
 		return Operation{}, err
 	}
 	o := newOperation(q, id, action, &in)
+	o.ctx = internals.Node(h.sched).BulkOperation(o.ctx, q.http.URL.Query())
 	o.state.Expected = preview.Will
 	h.runner.prune(q.ctx())
 	if begins, err := h.runner.register(q.ctx(), o); err != nil {

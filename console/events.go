@@ -155,15 +155,15 @@ func (h *eventHandler) journal(q *request, in journalQuery) (*stream, error) {
 		defer again.Stop()
 		for until := time.Now().Add(wait); ; {
 			some := false
-			for e, err := range h.sched.Events(q.ctx(), scheduler.EventFilter{After: in.After, Run: in.Run, Schedule: in.Schedule}) {
+			for e, err := range h.sched.Events(q.ctx(), scheduler.EventFilter{After: in.After, Run: in.Run, Schedule: in.Schedule, Target: in.Target}) {
 				if err != nil {
 					return err
 				}
 				if !audits && (e.Kind == "changed" || e.Kind == "refused") {
 					continue // audit events require ReadAudit
 				}
-				some, e.Detail = true, maskText(e.Detail)
-				if err := enc.Encode(e); err != nil {
+				some = true
+				if err := enc.Encode(redactEvent(q, e)); err != nil {
 					return err
 				}
 			}

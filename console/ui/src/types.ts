@@ -87,6 +87,7 @@ export type Changed = {
   author?: string;
   count?: number;
   detail?: string;
+  filter?: string;
   from?: string;
   index: number;
   note?: string;
@@ -94,6 +95,8 @@ export type Changed = {
   target?: string;
   time: string;
   until?: string;
+  value?: Record<string, unknown>;
+  value_omitted?: boolean;
 };
 
 export type Cluster = {
@@ -515,6 +518,7 @@ export type Run = {
   attempts?: Array<Attempt>;
   canceled?: boolean;
   cause?: string;
+  continued_as?: string;
   crashes?: number;
   created?: string;
   due?: string;
@@ -549,6 +553,7 @@ export type Run = {
   started?: string;
   state: string;
   step?: string;
+  step_kind?: string;
   step_number?: number;
   steps?: number;
   task: string;
@@ -558,6 +563,7 @@ export type Run = {
   undo_with_parent?: boolean;
   undone?: boolean;
   unique_key?: string;
+  unread_signals?: Array<UnreadSignal>;
   worker?: string;
 };
 
@@ -627,6 +633,7 @@ export type Step = {
   canceled?: boolean;
   cause?: string;
   column: number;
+  continued_as?: string;
   crashes?: number;
   created?: string;
   due?: string;
@@ -663,6 +670,7 @@ export type Step = {
   started?: string;
   state: string;
   step?: string;
+  step_kind?: string;
   step_number?: number;
   steps?: number;
   task: string;
@@ -672,6 +680,7 @@ export type Step = {
   undo_with_parent?: boolean;
   undone?: boolean;
   unique_key?: string;
+  unread_signals?: Array<UnreadSignal>;
   worker?: string;
 };
 
@@ -819,6 +828,14 @@ export type TriggerQuestion = {
   ticks?: number;
   times?: Array<string>;
   zone?: string;
+};
+
+export type UnreadSignal = {
+  at?: string;
+  by?: string;
+  name: string;
+  undecodable?: boolean;
+  value?: unknown;
 };
 
 export type UsualFigures = {

@@ -142,6 +142,7 @@ var Escapement = Table{
 		{Path: "internal/test/archtest"},
 		{Path: "internal/test/thorough"},
 		{Path: "internal/test/golden"},
+		{Path: "internal/test/releasedata"},
 		{Path: "internal/test/testmain", May: []string{"internal/test/thorough"}},
 		// The tests of the public API, and what they share.
 		{Path: "internal/test/apitest/...", May: []string{

@@ -783,7 +783,7 @@ func TestExplain_says_that_a_run_is_being_undone_and_who_canceled_it(t *testing.
 		}
 
 		plain, next := apitest.Enqueue(t, s, act, "", scheduler.In(time.Hour)), apitest.Enqueue(t, s, act, "", scheduler.In(time.Hour))
-		for _, run := range []scheduler.RunID{plain.ID(), next.ID()} { // they are one row of the audit log, which names the first
+		for _, run := range []scheduler.RunID{plain.ID(), next.ID()} {
 			err := s.Cancel(scheduler.By(t.Context(), "desk", "he has changed his mind"), run)
 			if why, lost := s.Explain(t.Context(), run); err != nil || lost != nil || why.Reason != "run was canceled by desk: he has changed his mind" {
 				t.Errorf("got %q, %v, %v", why.Reason, err, lost)
