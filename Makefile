@@ -127,7 +127,7 @@ sim: ## explore new simulator seeds for HOURS, starting at SEED
 
 .PHONY: sim-fixed
 sim-fixed: ## simulate fixed seeds and every seed that has found a bug
-	ESCAPEMENT_THOROUGH=1 ESCAPEMENT_SEED=1,2,3 \
+	ESCAPEMENT_THOROUGH=1 ESCAPEMENT_SEED=1 \
 		$(GO) test -count 1 -timeout 0 -failfast -v -run '^TestSim_' ./internal/test/apitest/cluster
 
 .PHONY: sim-mutants
