@@ -2,9 +2,8 @@ package archtest
 
 import "strings"
 
-// A Table is the architecture: the rows say who may import whom inside the module, the homes say where a module
-// from outside may be imported. Paths of our own are relative to the module, "." being the root; "x/..." is x
-// and everything below it.
+// A Table defines the allowed imports. Paths are relative to the module: "." is the
+// root, and "x/..." matches x and its subpackages.
 type Table struct {
 	Module         string
 	Rows           []Row
@@ -18,7 +17,7 @@ type Row struct {
 	Path string
 	May  []string // our packages that it may import
 	Pure bool     // takes time and input as arguments and returns effects: see [CheckPure]
-	But  []string // what a pure package imports all the same; its reason stands beside it
+	But  []string // exceptions to purity
 }
 
 // A Dependency is where an outside module may be imported; In is empty for what only tests and benchmarks may use.
@@ -28,26 +27,25 @@ type Dependency struct {
 	Why    string
 }
 
-// Escapement is the table of this module. An arrow that is missing here is missing on purpose: whoever needs one
-// adds it, together with the reason, in the change that uses it.
+// Escapement is this module's table. Explain any new edge in its commit message.
 var Escapement = Table{
 	Module: "github.com/escapement-go/scheduler",
 
 	Rows: []Row{
-		// The root turns options into data and records into public values. What works is the node.
+		// The public API.
 		{Path: ".", May: []string{
 			"internal/node", "internal/workflow", "internal/bridge", "internal/schedule/reconcile", "internal/schedule/forecast", "internal/schedule/ledger", "cluster", "worker", "internal/dispatch", "engine/cron", "store", "internal/telemetry",
 			"internal/schedule/trigger", "internal/schedule/schedfile", "internal/schedule/triggereval", "internal/fastjson",
 		}},
 
-		// The node is one process: it opens and closes the rooms below, which do not know of each other.
+		// The node wires the components together.
 		{Path: "internal/node", May: []string{
 			"internal/workflow", "cluster", "worker", "internal/dispatch", "engine/cron", "store", "store/boltstore", "store/frames", "store/memstore",
 			"internal/session", "internal/telemetry", "internal/schedule/trigger", "internal/schedule/triggereval", "internal/suggest", "internal/starts",
 			"internal/lists", "internal/schedule/forecast", "internal/runlog", "internal/backup/archive", "internal/throttle", "internal/backup/replay", "dag",
 		}},
 
-		// The way into the root for those beside it, which may see the node.
+		// Gives other public packages access to the root's internals.
 		{Path: "internal/bridge", May: []string{"internal/node", "cluster", "store", "worker"}},
 
 		// The handler side of workflows, shared by nodes and remote workers.
@@ -55,7 +53,7 @@ var Escapement = Table{
 
 		// Pure cores.
 		{Path: "engine", Pure: true},
-		// The zones that cron has loaded are the same for every reader, and never change: a sync.Map of them is no state.
+		// cron caches immutable time zones in a sync.Map.
 		{Path: "engine/cron", Pure: true, But: []string{"sync"}, May: []string{"internal/message", "internal/suggest"}},
 		{Path: "dag", Pure: true},
 		{Path: "internal/message", Pure: true},
@@ -63,7 +61,7 @@ var Escapement = Table{
 		{Path: "internal/suggest", Pure: true},
 		{Path: "internal/httpbind"},
 
-		// Shells around the cores.
+		// Components.
 		{Path: "store/boltstore", May: []string{"store"}},
 		{Path: "store/memstore", May: []string{"store", "store/frames"}},
 		{Path: "store/frames", May: []string{"store"}},
@@ -72,54 +70,44 @@ var Escapement = Table{
 		{Path: "cluster/seglog"},
 		{Path: "worker", May: []string{"store", "internal/runlog", "internal/telemetry"}},
 		{Path: "internal/dispatch", May: []string{"store", "engine", "internal/telemetry"}},
-		// The log between copies. Whoever reads it applies it, and needs no Raft.
 		{Path: "internal/backup/archive", May: []string{"store", "store/frames"}},
-		// Paces background work so that it does not delay runs.
 		{Path: "internal/throttle"},
-		// What was decided is decided once more, by the same dispatcher.
 		{Path: "internal/backup/replay", May: []string{"store", "internal/dispatch"}},
-		// What attempts say has its own file, which may be lost without harm.
 		{Path: "internal/runlog", May: []string{"store"}},
 		{Path: "internal/session", May: []string{"store", "worker", "internal/dispatch"}},
 
-		// What a trigger's data means, cron expressions included.
+		// Schedules.
 		{Path: "internal/schedule/trigger", May: []string{"store", "engine/cron"}},
 
-		// The ledger is read by the rule that made it.
 		{Path: "internal/schedule/ledger", Pure: true, May: []string{"internal/message", "store", "internal/schedule/trigger"}},
 
 		{Path: "internal/schedule/forecast", Pure: true, May: []string{"internal/message", "store", "engine/cron", "internal/schedule/trigger"}},
 
-		// Go triggers fail as handlers do.
 		{Path: "internal/schedule/triggereval", May: []string{"store", "engine/cron", "worker", "internal/dispatch", "internal/schedule/trigger"}},
 
-		// The runs of the state and of the database, as one list.
 		{Path: "internal/lists", May: []string{"store", "cluster"}},
 
 		{Path: "internal/schedule/schedfile"},
-		// It makes definitions of files, puts them in force on a node, and says what all schedules would be with them.
 		{Path: "internal/schedule/reconcile", May: []string{
 			"store", "engine/cron", "cluster", "internal/node", "internal/schedule/triggereval", "internal/dispatch", "internal/schedule/forecast", "internal/schedule/ledger",
 			"internal/schedule/schedfile", "internal/schedule/trigger", "dag",
 		}},
 
-		// Small tools that the rooms share.
+		// Shared utilities.
 		{Path: "internal/disk"},
 		{Path: "internal/fastjson"},
 		{Path: "internal/starts"},
 		{Path: "internal/clock"},
 		{Path: "internal/telemetry", May: []string{"store"}},
 
-		// What only some applications use. Nothing that the root links imports these. Those that answer a person
-		// also read the two pure packages whose errors are part of the public API.
+		// Optional packages, never linked by the root.
 		{Path: "cluster/boltlog", May: []string{"cluster"}},
-		// A worker elsewhere has the pool and the session of a node; its telemetry and the rules for names are those of nodes too.
 		{Path: "worker/remote", May: []string{
 			".", "worker", "store", "internal/bridge", "internal/node", "internal/workflow", "internal/runlog", "internal/session", "internal/schedule/reconcile", "internal/telemetry", "worker/remote/remotepb",
 		}},
 		{Path: "worker/remote/remotepb/..."},
-		{Path: "worker/exec", May: []string{".", "worker", "internal/bridge"}}, // which says when a lease is lost
-		// The advisor is a module of its own, and a test of it looks at these rows. Its arithmetic knows nothing of schedulers.
+		{Path: "worker/exec", May: []string{".", "worker", "internal/bridge"}},
+		// A test in the ai module checks these rows.
 		{Path: "ai", May: []string{".", "records", "ai/stat", "ai/internal/cpubudget", "ai/internal/httpbind"}}, // never the root's internal packages
 		{Path: "ai/internal/..."},
 		{Path: "ai/stat", Pure: true},
@@ -127,9 +115,8 @@ var Escapement = Table{
 		{Path: "ai/mcp", May: []string{".", "ai"}},
 		{Path: "ai/examples/...", May: []string{".", "ai", "ai/openai"}},
 		{Path: "ai/bench/...", May: []string{".", "ai"}},
-		{Path: "console", May: []string{".", "engine/cron", "dag", "records", "internal/bridge", "internal/httpbind", "internal/schedule/schedfile"}}, // in which field of a schedule a fault is
+		{Path: "console", May: []string{".", "engine/cron", "dag", "records", "internal/bridge", "internal/httpbind", "internal/schedule/schedfile"}},
 		{Path: "schedulertest", May: []string{".", "store", "internal/bridge", "internal/node", "internal/workflow"}},
-		// Its calls travel as those of remote clients do.
 		{Path: "outbox", May: []string{".", "store", "internal/bridge", "internal/node", "internal/telemetry"}},
 		{Path: "records", May: []string{".", "store", "internal/bridge", "internal/node"}},
 		{Path: "docs/...", May: []string{".", "cluster", "console", "schedulertest", "worker/exec"}},
@@ -138,13 +125,12 @@ var Escapement = Table{
 			"engine/cron", "dag",
 		}},
 
-		// Proof: these look at everything.
+		// Test support.
 		{Path: "internal/test/archtest"},
 		{Path: "internal/test/thorough"},
 		{Path: "internal/test/golden"},
 		{Path: "internal/test/releasedata"},
 		{Path: "internal/test/testmain", May: []string{"internal/test/thorough"}},
-		// The tests of the public API, and what they share.
 		{Path: "internal/test/apitest/...", May: []string{
 			".", "cluster", "cluster/boltlog", "worker", "dag", "engine/cron", "store", "internal/test/apitest", "internal/bridge", "internal/node",
 			"internal/test/harness", "internal/runlog", "internal/test/sim", "internal/test/apitest/remotetest", "schedulertest", "worker/remote",
@@ -164,27 +150,27 @@ var Escapement = Table{
 	Everyone: []string{"internal/clock", "internal/disk", "internal/message"},
 
 	Homes: []Dependency{
-		{"github.com/hashicorp/raft", []string{"cluster", "cluster/seglog", "internal/test/sim"}, "Raft is known to cluster alone; a simulated disk keeps its log"},
-		{"github.com/hashicorp/raft-boltdb", []string{"cluster/boltlog"}, "raft-boltdb is known to cluster/boltlog alone"},
-		{"go.etcd.io/bbolt", []string{"store/boltstore", "cluster/boltlog", "internal/runlog"}, "bbolt is known to store/boltstore, cluster/boltlog and internal/runlog"},
-		{"go.yaml.in/yaml/v3", []string{"internal/schedule/schedfile"}, "files of schedules are read in one place"},
-		{"github.com/emersion/go-ical", []string{"internal/schedule/trigger"}, "calendars are known to internal/schedule/trigger alone"},
-		{"github.com/teambition/rrule-go", []string{"internal/schedule/trigger"}, "calendars are known to internal/schedule/trigger alone"},
-		{"google.golang.org/grpc", []string{"worker/remote/...", "examples/...", "internal/test/apitest/remotetest"}, "gRPC is known to worker/remote alone"},
-		{"google.golang.org/protobuf", []string{"worker/remote/..."}, "gRPC is known to worker/remote alone"},
-		{"code.dny.dev/ssrf", []string{"worker/exec"}, "which addresses may be called is judged in one place"},
-		{"github.com/openai/openai-go", []string{"ai/openai"}, "OpenAI is known to ai/openai alone"},
-		{"github.com/modelcontextprotocol/go-sdk", []string{"ai/mcp"}, "MCP is known to ai/mcp alone"},
+		{"github.com/hashicorp/raft", []string{"cluster", "cluster/seglog", "internal/test/sim"}, "Raft is confined to cluster and the simulator"},
+		{"github.com/hashicorp/raft-boltdb", []string{"cluster/boltlog"}, "confined to cluster/boltlog"},
+		{"go.etcd.io/bbolt", []string{"store/boltstore", "cluster/boltlog", "internal/runlog"}, "confined to the storage packages"},
+		{"go.yaml.in/yaml/v3", []string{"internal/schedule/schedfile"}, "confined to the schedule file parser"},
+		{"github.com/emersion/go-ical", []string{"internal/schedule/trigger"}, "confined to internal/schedule/trigger"},
+		{"github.com/teambition/rrule-go", []string{"internal/schedule/trigger"}, "confined to internal/schedule/trigger"},
+		{"google.golang.org/grpc", []string{"worker/remote/...", "examples/...", "internal/test/apitest/remotetest"}, "confined to worker/remote"},
+		{"google.golang.org/protobuf", []string{"worker/remote/..."}, "confined to worker/remote"},
+		{"code.dny.dev/ssrf", []string{"worker/exec"}, "confined to worker/exec"},
+		{"github.com/openai/openai-go", []string{"ai/openai"}, "confined to ai/openai"},
+		{"github.com/modelcontextprotocol/go-sdk", []string{"ai/mcp"}, "confined to ai/mcp"},
 		// Raft itself links both template packages, through its codec and net/rpc, so the root's dependencies cannot
 		// be free of them; our own code can.
-		{"html/template", []string{"console"}, "templates are known to console alone"},
-		{"text/template", []string{"console"}, "templates are known to console alone"},
+		{"html/template", []string{"console"}, "confined to console"},
+		{"text/template", []string{"console"}, "confined to console"},
 		{"go.opentelemetry.io/otel/sdk", []string{"examples/..."}, "libraries use OpenTelemetry's API and are given its SDK"},
 		{"testing", testKits, "a library that links testing gives its users testing's flags"},
 		{"github.com/anishathalye/porcupine", []string{"internal/test/sim"}, "a checker, for tests"},
 		{"github.com/google/go-cmp", testKits, "for tests"},
 		{"go.uber.org/goleak", testKits, "for tests"},
-		{"github.com/robfig/cron", nil, "a yardstick, for tests and benchmarks"},
+		{"github.com/robfig/cron", nil, "only for tests and benchmarks"},
 	},
 
 	RootNeverLinks: []string{
@@ -206,7 +192,7 @@ func (t Table) rel(path string) (rel string, ours bool) {
 	return strings.CutPrefix(path, t.Module+"/")
 }
 
-// row finds the row of a package of ours: the one with its exact path before the one of a tree it lies in.
+// row returns a package's row, preferring an exact match to a wildcard.
 func (t Table) row(rel string) (Row, bool) {
 	var tree Row
 	var ok bool
@@ -221,7 +207,6 @@ func (t Table) row(rel string) (Row, bool) {
 	return tree, ok
 }
 
-// match reports whether rel is what pattern names.
 func match(pattern, rel string) bool {
 	tree, ok := strings.CutSuffix(pattern, "/...")
 	return pattern == rel || ok && (rel == tree || strings.HasPrefix(rel, tree+"/"))

@@ -1,7 +1,6 @@
 package sim_test
 
 import (
-	"encoding/json"
 	"fmt"
 	"os"
 	"os/exec"
@@ -26,6 +25,9 @@ var mutants = []struct {
 	}},
 	{"loss of a stopping worker counts as a crash", singleNode, []patch{
 		{"store/attempts.go", `ses != nil && ses.Stops {`, `ses != nil && ses.Slots > 1<<20 {`},
+	}},
+	{"cleanup does not wait for canceled handlers", "./internal/test/apitest/cleanup TestCleanup_WaitsForInterruptedWork", []patch{
+		{"store/followup.go", `case len(r.Steps().Revoked) > 0:`, `case false:`},
 	}},
 	{"retried call is applied twice", threeNodes, []patch{
 		{"store/sessions.go", `if kept, ok := ses.results[c.Seq]; ok {`, `if kept, ok := ses.results[c.Seq]; ok && c.Kind == KindOpenSession {`},
@@ -358,28 +360,7 @@ const (
 // root is the relative path of the module root.
 const root = "../../.."
 
-// patched applies p, which must match exactly once.
-func patched(t *testing.T, text string, p patch) string {
-	t.Helper()
-	if n := strings.Count(text, p.old); n != 1 {
-		t.Fatalf("%s: patch matches %d times, want 1:\n%s", p.file, n, p.old)
-	}
-	return strings.Replace(text, p.old, p.new, 1)
-}
-
-func TestMutants_PatchesApply(t *testing.T) {
-	for _, m := range mutants {
-		t.Run(m.name, func(t *testing.T) {
-			for _, p := range m.patches {
-				text, err := os.ReadFile(filepath.Join(root, p.file))
-				if err != nil {
-					t.Fatal(err)
-				}
-				patched(t, string(text), p)
-			}
-		})
-	}
-}
+func TestMutants_PatchesApply(t *testing.T) { mutatedSources(t) }
 
 // maxSeeds is how many seeds are tried per mutant.
 const maxSeeds = 8
@@ -388,17 +369,23 @@ func TestMutants_AreCaught(t *testing.T) {
 	if os.Getenv("ESCAPEMENT_MUTANTS") == "" {
 		t.Skip("builds and simulates each mutant; run make sim-mutants")
 	}
+	sources, binaries := mutatedSources(t), make(map[string]string)
+	if t.Failed() {
+		return
+	}
 	for _, m := range mutants {
+		pkg, test, other := strings.Cut(m.test, " ")
+		if !other {
+			pkg, test = simulations, m.test
+		}
+		if binaries[pkg] == "" {
+			binaries[pkg] = build(t, pkg, sources)
+		}
 		t.Run(m.name, func(t *testing.T) {
-			pkg, test, other := strings.Cut(m.test, " ")
-			if !other {
-				pkg, test = simulations, m.test
-			}
-			bin := build(t, pkg, m.patches)
 			for seed := 1; seed <= maxSeeds; seed++ {
-				run := exec.CommandContext(t.Context(), bin, "-test.run", "^"+test+"$")
+				run := exec.CommandContext(t.Context(), binaries[pkg], "-test.run", "^"+test+"$")
 				run.Dir = filepath.Join(root, pkg)
-				run.Env = append(os.Environ(), fmt.Sprint("ESCAPEMENT_SEED=", seed))
+				run.Env = append(os.Environ(), mutantVariable+"="+m.name, fmt.Sprint("ESCAPEMENT_SEED=", seed))
 				out, err := run.CombinedOutput()
 				if err != nil {
 					t.Logf("caught by seed %d: %s", seed, firstViolation(string(out)))
@@ -412,51 +399,6 @@ func TestMutants_AreCaught(t *testing.T) {
 
 // simulations is the package of the TestSim tests.
 const simulations = "./internal/test/apitest/cluster"
-
-// build compiles a package's tests with the patches as an overlay.
-func build(t *testing.T, pkg string, patches []patch) (bin string) {
-	t.Helper()
-	dir := t.TempDir()
-	texts := make(map[string]string)
-	for _, p := range patches {
-		file, err := filepath.Abs(filepath.Join(root, p.file))
-		if err != nil {
-			t.Fatal(err)
-		}
-		text, seen := texts[file]
-		if !seen {
-			read, err := os.ReadFile(file)
-			if err != nil {
-				t.Fatal(err)
-			}
-			text = string(read)
-		}
-		texts[file] = patched(t, text, p)
-	}
-	overlay := struct{ Replace map[string]string }{make(map[string]string)}
-	for file, text := range texts {
-		to := filepath.Join(dir, fmt.Sprint(len(overlay.Replace))+".go")
-		if err := os.WriteFile(to, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		overlay.Replace[file] = to
-	}
-	list, err := json.Marshal(overlay)
-	if err != nil {
-		t.Fatal(err)
-	}
-	listing := filepath.Join(dir, "overlay.json")
-	if err := os.WriteFile(listing, list, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	bin = filepath.Join(dir, "mutant.test")
-	cmd := exec.CommandContext(t.Context(), "go", "test", "-c", "-overlay", listing, "-o", bin, pkg)
-	cmd.Dir = root
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("build: %v\n%s", err, out)
-	}
-	return bin
-}
 
 func firstViolation(out string) string {
 	_, rest, found := strings.Cut(out, "violates invariants:\n")
