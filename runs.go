@@ -98,7 +98,7 @@ func newEnqueue(ctx context.Context, calls []Call, maxPayload int, own bool) (*s
 
 		set := calls[i].settings
 		if own && asking != nil && !set.id.IsZero() && (set.id == asking.ID() || set.id == asking.First()) { // ErrConflict would look like a successful earlier enqueue
-			return nil, failure(fmt.Errorf("WithID has the ID of the run that asks, NewRunID makes another: %w", ErrInvalid), "enqueue %q", calls[i].Task())
+			return nil, failure(fmt.Errorf("WithID must not reuse the calling run's ID; use NewRunID: %w", ErrInvalid), "enqueue %q", calls[i].Task())
 		}
 		if set != last {
 			var seen bool
@@ -152,29 +152,28 @@ func (s *Scheduler) Cancel(ctx context.Context, id RunID) (err error) {
 	return workflow.Cancel(ctx, store.RunID(id), in(s).node.Cancel)
 }
 
-// RetryNow starts a waiting run immediately, along with any of its steps that
-// are waiting for their next attempt.
+// RetryNow starts a waiting run immediately, along with any of its steps that are
+// waiting for their next attempt.
 //
 // A failed, canceled or expired run resumes from its last checkpoint with a new
 // retry budget. A workflow repeats the failures that its handler's error wraps,
-// those that it never observed, and steps that were interrupted. If the error
-// wraps none, it repeats those observed since the handler last declared a step.
-// Other failures and all results stand, except for [Finally] steps and what they
-// cleaned up. A failed child workflow resumes in the same way. A run whose steps
-// were undone cannot resume: use [Scheduler.RunAgain].
+// those that it never observed, and steps that were interrupted. If the error wraps
+// none, it repeats those observed since the handler last declared a step. Other
+// failures and all results stand, except for [Finally] steps and what they cleaned
+// up. A failed child workflow resumes in the same way. A run whose steps were
+// undone cannot resume: use [Scheduler.RunAgain].
 //
 // A failed [Undo] or [Finally] step can be retried by its own ID, and keeps its
-// idempotency key. For a run with [Run].FailedCleanup, RetryNow retries those
-// steps instead of the run, unless they are all Finally steps and the run can
-// resume. The state of the run does not change, and the steps do not wait for
-// newer runs of its schedule or key.
+// idempotency key. For a run with [Run].FailedCleanup, RetryNow retries those steps
+// instead of the run, unless they are all Finally steps and the run can resume. The
+// state of the run does not change, and the steps do not wait for newer runs of its
+// schedule or key.
 //
-// If the run is of a schedule whose runs must not overlap, it waits until the run before it has ended, also
-// under [OverlapReplace]; [Scheduler.Explain] names that run. It is canceled if the schedule is deleted
-// meanwhile.
+// Unless its schedule allows overlap, a scheduled run waits for the active run to
+// finish, even under [OverlapReplace], and is canceled if the schedule is deleted first.
 //
-// Errors: [ErrNotFound]; [ErrConflict] if the run has started or has succeeded, if steps of it were undone, or if
-// [WithRetention] may have dropped some of them, which would run again.
+// Errors: [ErrNotFound]; [ErrConflict] if the run is running, succeeded or was
+// compensated, or if retention may have deleted some of its steps.
 func (s *Scheduler) RetryNow(ctx context.Context, id RunID) (err error) {
 	defer during(&err, "retry run %v", id)
 	if err := s.checkFor(ctx, id); err != nil {
@@ -235,7 +234,7 @@ func (s *Scheduler) RetryMany(ctx context.Context, f RunFilter) (int, error) {
 		return r.State == Succeeded || r.State == Running || r.State.Final() && !r.Parent.IsZero() && !s.retriedAlone(r, &f) // steps are retried through their parent
 	})
 	if err == nil && over > 0 {
-		err = fmt.Errorf("scheduler: retry runs: %d cannot go on, such as run %v: %w", over, last, why)
+		err = fmt.Errorf("scheduler: retry runs: %d cannot be resumed, including run %v: %w", over, last, why)
 	}
 	return n, err
 }
@@ -280,7 +279,7 @@ func changeMany(
 	ctx context.Context, s *Scheduler, f RunFilter, verb string, change func(context.Context, RunID) error, skip func(*Run) bool,
 ) (int, error) {
 	if !f.chooses() {
-		return 0, fmt.Errorf("scheduler: %s runs: the filter chooses nothing, so it would be all runs: %w", verb, ErrInvalid)
+		return 0, fmt.Errorf("scheduler: %s runs: filter must have at least one condition: %w", verb, ErrInvalid)
 	}
 
 	if s.check() == nil { // otherwise Runs reports the error
@@ -321,7 +320,7 @@ func (s *Scheduler) RunAgain(ctx context.Context, id RunID, opts ...RunOption) (
 		input, err = worker.Open(ctx, in(s).cfg.Codec, r, r.Input)
 	}
 	if err == nil && r.Step != nil && (bytes.HasPrefix(input, []byte(resultOf)) || len(futuresIn(input)) > 0) {
-		err = fmt.Errorf("it is a step that gets the results of others: run %v again, to which it belongs: %w", RunID(r.Step.Parent), ErrInvalid)
+		err = fmt.Errorf("step depends on the results of other steps; rerun its workflow %v instead: %w", RunID(r.Step.Parent), ErrInvalid)
 	}
 	if err != nil {
 		return RunID{}, failure(err, "run %v again", id)
@@ -420,7 +419,7 @@ type RunFilter struct {
 
 func (f *RunFilter) check() error {
 	if f.Limit < 0 {
-		return fmt.Errorf("limit of %d runs: %w", f.Limit, ErrInvalid)
+		return fmt.Errorf("limit must not be negative, got %d: %w", f.Limit, ErrInvalid)
 	}
 	_, err := store.ParseCause(f.Cause)
 	return err
@@ -526,7 +525,7 @@ func (s *Scheduler) Logs(ctx context.Context, id RunID, f LogFilter) iter.Seq2[L
 	return func(yield func(LogLine, error) bool) {
 		err := s.checkAndSync(ctx)
 		if err == nil && (f.Attempt < 0 || f.Last < 0) {
-			err = fmt.Errorf("attempt %d, last %d: neither can be negative: %w", f.Attempt, f.Last, ErrInvalid)
+			err = fmt.Errorf("LogFilter.Attempt and Last must not be negative, got %d and %d: %w", f.Attempt, f.Last, ErrInvalid)
 		}
 		if err != nil {
 			yield(LogLine{}, failure(err, "log of run %v", id))

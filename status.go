@@ -236,7 +236,7 @@ func (s *Scheduler) Events(ctx context.Context, f EventFilter) iter.Seq2[Event, 
 func (f *EventFilter) check() error {
 	for _, kind := range f.Kinds {
 		if kind != refused && !slices.Contains(store.EventKinds(), kind) {
-			return fmt.Errorf("events of the unknown kind %q: %w", kind, ErrInvalid)
+			return fmt.Errorf("unknown event kind %q: %w", kind, ErrInvalid)
 		}
 	}
 	return nil
@@ -459,7 +459,7 @@ func (s *Scheduler) Count(ctx context.Context, f RunFilter, by ...string) (count
 	for _, name := range by {
 		field, known := countedBy[name]
 		if !known {
-			return nil, fmt.Errorf("by %.40q: want minute, hour, task, state, queue, tenant or cause: %w", name, ErrInvalid)
+			return nil, fmt.Errorf("cannot group by %.40q: want minute, hour, task, state, queue, tenant or cause: %w", name, ErrInvalid)
 		}
 		set |= field
 	}
