@@ -27,6 +27,8 @@ var frozenPaths = []frozenPath{
 	{commit: "d5bda56b", path: "store/boltstore/testdata/format1"},
 	{commit: "d5bda56b", path: "store/testdata/causes.txt"},
 	{commit: "d5bda56b", path: "store/testdata/format1"},
+	{commit: "58c8a142", path: "internal/test/releasedata/testdata/a39920b"},
+	{commit: "58c8a142", path: "internal/test/releasedata/testdata/d5bda56b"},
 }
 
 // compareFrozen lists the frozen files that are missing or modified in the

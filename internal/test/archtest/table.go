@@ -20,7 +20,7 @@ type Row struct {
 	But  []string // exceptions to purity
 }
 
-// A Dependency is where an outside module may be imported; In is empty for what only tests and benchmarks may use.
+// A Dependency restricts an external module to the packages listed in In.
 type Dependency struct {
 	Module string
 	In     []string
