@@ -83,6 +83,19 @@ func TestPages_AreAccessibleAndResponsive(t *testing.T) {
 	}
 }
 
+// checkAccessibleOnPhone narrows the viewport and checks the current page for
+// horizontal overflow and WCAG violations.
+func (p *page) checkAccessibleOnPhone() {
+	p.t.Helper()
+	if _, err := chromedp.Run(p.ctx, chromedp.EmulateViewport(320, 844)); err != nil {
+		p.t.Fatal(err)
+	}
+	p.waitFor("document.documentElement.scrollWidth <= innerWidth", "the page to fit a phone")
+	for _, violation := range p.axeViolations() {
+		p.t.Error(violation)
+	}
+}
+
 // axeViolations returns the page's WCAG violations.
 func (p *page) axeViolations() []string {
 	p.t.Helper()

@@ -46,7 +46,7 @@ func TestSyntaxError_Place(t *testing.T) {
 		{"@every 1ns", cron.Standard, cron.FieldExpression, "1ns", "at least", ""},
 		{"\"0 9 * * *\"", cron.Standard, cron.FieldMinute, "\"", "character", "quotes"},
 		{"0 9 * * ∗", cron.Standard, cron.FieldDayOfWeek, "∗", "character", "ASCII *"},
-		{"０ 9 * * *", cron.Standard, cron.FieldMinute, "０", "character", "use 0"},
+		{"０ 9 * * *", cron.Standard, cron.FieldMinute, "０", "character", "writing 0"},
 		{"0 9 l * *", cron.Standard, cron.FieldDayOfMonth, "l", "not a valid name", "uppercase"},
 		{"0 9 * * L", cron.Standard, cron.FieldDayOfWeek, "L", "bare L", "FRIL"},
 		{"0 9 LW * *", cron.Plain, cron.FieldDayOfMonth, "LW", "requires the Ext", ""},

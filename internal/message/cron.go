@@ -97,7 +97,7 @@ const (
 const (
 	HintZoneOffset         = "offsets are not supported: use an IANA name such as Asia/Shanghai, or Etc/GMT-8 for UTC+8"
 	HintZoneName           = "use an IANA name such as Europe/Berlin"
-	HintRemove             = "remove %v"
+	HintRemove             = "remove the prefix %v"
 	HintReversedRange      = "did you mean %s-%s, or the Wrap dialect?"
 	HintDidYouMean         = "did you mean %s?"
 	HintLastFriday         = "use FRIL for the last Friday of the month"
@@ -106,7 +106,7 @@ const (
 	HintLastOccurrence     = "use L for the last occurrence"
 	HintLastOffset         = "use L-3 for three days before the last day"
 	HintNthWeekday         = "use MON#2 for the second Monday"
-	HintUse                = "use %s"
+	HintUse                = "try writing %s"
 	HintASCII              = "use an ASCII %s"
 	HintHashSyntax         = "use H or H(from-to)"
 	HintDuration           = "use a duration such as 90s, 5m or 1h30m"

@@ -43,6 +43,8 @@ const (
 	LintMissingUpstream  = "depends on schedule %q, which does not exist"
 	LintBadTrigger       = "cannot evaluate the trigger: %s"
 	LintRejected         = "declaration would be rejected: %s"
+	LintOldGeneration    = "declaration would be ignored: it belongs to generation %d of %q, but generation %d is active"
+	LintUnchanged        = "declaration would be ignored: it was already applied, so version %d stays active until the declaration changes"
 	LintNoTicks          = "no future ticks: check the trigger, calendars and run limit"
 	LintSkipping         = "this schedule %s"
 	SkippedInARow        = "has skipped %d ticks in a row: run %v from %s is still unfinished (set scheduler.Timeout to limit its duration)"

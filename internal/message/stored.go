@@ -41,6 +41,7 @@ const (
 const (
 	ScheduleWasPaused  = "the schedule was paused"
 	ScheduleWasDeleted = "the schedule was deleted"
+	WaitAbandoned      = "the handler no longer waits for it"
 	TriggerChanged     = "the trigger was changed"
 	SchedulerWasDown   = "the scheduler was not running"
 	CanaryReverted     = "reverted: %d of %d runs failed or took too long"

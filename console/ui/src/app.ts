@@ -36,7 +36,7 @@ function page(): Kids {
     case 'advisor':
       return h(Advisor);
     case 'audit':
-      return id === 'settings' ? h(Settings) : h(Audit);
+      return id === 'settings' ? h(Settings) : h(Audit, { key: route.value.query.get('target') });
     case 'cluster':
       return h(Cluster);
     default:

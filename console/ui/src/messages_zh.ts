@@ -117,6 +117,8 @@ export const messagesZh: Record<MessageID, string> = {
   LintMissingUpstream: '它在等待计划 {a}，而该计划不存在',
   LintBadTrigger: '无法计算它的触发器：{a}',
   LintRejected: '此声明会被拒绝：{a}',
+  LintOldGeneration: '此声明会被忽略：它属于 {b} 的第 {a} 代，而生效的是第 {c} 代',
+  LintUnchanged: '此声明会被忽略：它已应用过，声明改变之前版本 {a} 保持生效',
   LintNoTicks: '它不再有触发：触发器、日历或运行次数都没有留下',
   LintSkipping: '此计划{A}',
   SkippedInARow: '已连续跳过 {a} 次触发：运行 {b} 自 {c} 起未结束（可用 scheduler.Timeout 限制时长）',
@@ -452,6 +454,7 @@ export const messagesZh: Record<MessageID, string> = {
   CanaryRedeclared: '已撤回：生效的是声明中的定义',
   ScheduleWasPaused: '计划当时已暂停',
   ScheduleWasDeleted: '计划已删除',
+  WaitAbandoned: '处理函数不再等待它',
   TriggerChanged: '触发器已更改',
   SchedulerWasDown: '调度器当时没有运行',
   CanaryReverted: '已撤回：{b} 次运行中有 {a} 次失败或耗时过长',
@@ -461,4 +464,9 @@ export const messagesZh: Record<MessageID, string> = {
   CleanupWaitsForHandler: '清理在等待运行 {a} 已取消的处理函数返回',
   SkippedForStep: '已连续跳过 {a} 次触发：运行 {b} 在等待步骤 {c}（可为该步骤或计划的调用设置 scheduler.TotalTimeout）',
   SkippedForCleanup: '已连续跳过 {a} 次触发：运行 {b} 在等待清理步骤 {c}（可为该步骤设置 scheduler.TotalTimeout）',
+
+  // signal.go
+  SignalNeverRead: '信号 {a} 从未被读取',
+  SignalSetAside: '信号 {a} 无法解码，已搁置',
+  RunContinued: '已由运行 {a} 接续',
 };

@@ -4,15 +4,15 @@ import { h } from '../h';
 import { useData } from '../live';
 import { mark } from '../marks';
 import { button, empty, pageHead, short, waiting, when } from '../parts';
-import { said } from '../reasons';
 import { to } from '../router';
 import { ms } from '../time';
 import type { Audit as Answer, Changed, Setting } from '../types';
 import { num, t, word } from '../words';
+import { auditPath, auditTarget, changeDetails, TargetFilter, targetFilterLink } from './auditdetails';
 
 // Audit answers who did that: every change by a person or a program, and what was refused.
 export function Audit() {
-  const data = useData<Answer>('audit', 'health', 5000);
+  const data = useData<Answer>(auditPath(), 'health', 5000);
   const older = useSignal<Changed[]>([]);
   const next = useSignal<number | undefined>(undefined);
   const page = data.value;
@@ -20,7 +20,7 @@ export function Audit() {
 
   const more = next.value ?? page.next;
   const load = async () => {
-    const answer = await get<Answer>(`audit?before=${more}`);
+    const answer = await get<Answer>(auditPath(more));
     older.value = [...older.peek(), ...answer.changes];
     next.value = answer.next ?? 0;
   };
@@ -30,9 +30,12 @@ export function Audit() {
     'div',
     pageHead(t('Audit log'), h('p.muted', t('Changes made by users and applications, including denied requests.'))),
     auditTabs(''),
+    h(TargetFilter),
     rows.length
       ? h('ol.audit', rows.map(row))
-      : empty(t('No changes yet'), t('Each change is recorded with its author and reason.'), 'ctx = scheduler.By(ctx, "alice", "too early for the team")\nerr = s.PauseSchedule(ctx, "digest")'),
+      : auditTarget()
+        ? empty(t('No matches'), t('Enter the exact name of a schedule, queue, tenant, calendar or node, or a full run ID.'))
+        : empty(t('No changes yet'), t('Each change is recorded with its author and reason.'), 'ctx = scheduler.By(ctx, "alice", "too early for the team")\nerr = s.PauseSchedule(ctx, "digest")'),
     !!more && h('div.row.gap-above', button(t('Load older'), load, { icon: 'down' })),
   );
 }
@@ -89,13 +92,14 @@ function row(c: Changed, i: number) {
         ' · ',
         word(c.action),
         ' ',
-        href ? h('a.link.id', { href }, name) : h('b.id', name),
+        c.filter ? h('span.id.break', c.filter) : href ? h('a.link.id', { href }, name) : h('b.id', name),
         !!c.count && c.count > 1 && h('span.muted', ` × ${num(c.count)}`),
         c.refused && h('span.c-ruby', ` · ${t('denied')}`),
       ),
-      c.detail && h('p.muted.break', said(c.detail)),
+      changeDetails(c),
       c.note && h('p.muted', `“${c.note}”`),
     ),
+    targetFilterLink(c),
     h('span.faint.id.hide-s', c.from ?? `#${num(c.index)}`),
   );
 }

@@ -22,7 +22,7 @@ export function Cluster() {
   const backup = health.backup;
   return h(
     'div',
-    pageHead(t('Cluster'), h('p.lead', health.volatile ? t('In-memory mode. All data is lost when the process exits.') : safety(c.nodes))),
+    pageHead(t('Cluster'), h('p.lead', health.volatile ? t('In-memory mode. All data is lost when the process exits.') : !health.ok && health.leader ? t('This node is unhealthy.') : safety(c.nodes))),
     h('div.note-list', (health.reasons ?? []).map(r => h('div.gap-below', { key: r }, note(health.ok ? 'amber' : 'ruby', health.ok ? 'warn' : 'failed', sentence(r))))),
     c.nodes.length > 1 && h('div.nodes', c.nodes.map(n => h(NodeCard, { key: n.id, node: n, cluster: c }))), // a lone one has nobody to compare with
     h(
@@ -106,6 +106,7 @@ export function safety(nodes: Node[]) {
   }
   if (voters.length === 1) return t('Single node. Data is not replicated, so keep backups.');
   if (voters.length === 2) return t('Two nodes cannot tolerate a failure. Add a third for high availability.');
+  if (voters.some(n => !n.leader && !n.contact)) return t('Cannot confirm that all nodes are reachable.');
   return tn('Healthy. Tolerates one node failure.', 'Healthy. Tolerates {n} node failures.', spare);
 }
 

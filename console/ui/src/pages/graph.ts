@@ -7,6 +7,7 @@ import { useWidth } from '../track';
 import type { Step, Workflow } from '../types';
 import { t } from '../words';
 import { isFinal, kindOf } from './runrow';
+import { stepKind } from './stepkind';
 
 const boxWidth = 178;
 const boxHeight = 54;
@@ -111,6 +112,6 @@ export const cut = (text: string, room: number) => (text.length > room ? `${[...
 function under(s: Step): string {
   if (s.signal && !isFinal(s)) return t('waiting for approval');
   const begun = s.started ?? (s.signal && s.created);
-  if (begun && s.finished) return span(ms(s.finished) - ms(begun));
-  return s.signal ? '' : s.task;
+  const took = begun && s.finished && s.step_kind !== 'marker' && span(ms(s.finished) - ms(begun));
+  return [stepKind(s), took].filter(Boolean).join(' · ') || s.task;
 }

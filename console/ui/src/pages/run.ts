@@ -16,8 +16,9 @@ import { Advice } from './ask';
 import { FailedCleanups, isFailedCleanup } from './cleanup';
 import { Log } from './log';
 import { isFinal, kindOf } from './runrow';
+import { stepKind } from './stepkind';
 import { Timeline } from './timeline';
-import { publishedState } from './workflowstate';
+import { continuation, publishedState, UnreadSignals } from './workflowstate';
 
 // One run: where it is and why, in a sentence; its attempts on one axis; what it got and gave; what it came from and what it holds up.
 export function Run({ id }: { id: string }) {
@@ -48,12 +49,14 @@ export function Run({ id }: { id: string }) {
       h('div.row.wrap', acts(r, data)),
     ),
     h('p.say', why ? reason({ ...why, run: r }) : ' '),
+    continuation(r),
     why?.question && !r.signal && h('p', tx('Waiting for approval: {x}.', { x: runID(why.question) })), // there are the buttons
     !!r.progress && !isFinal(r) && h('div.progress', h('progress', { max: 1, value: r.progress, 'aria-label': t('Progress') }), h('span.small.muted', `${Math.round(r.progress * 100)}%`, [r.note, end && t('estimated finish {at}', { at: hm(end) })].filter(Boolean).map(x => ` · ${x}`))),
     r.state === 'running' && usual && !r.steps && h(Slow, { from: startOf(r), half: goDuration(usual.took_p50), most: goDuration(usual.took_p99) }),
     why?.gates && why.gates.length > 1 && why.gates.find(g => !g.open)?.name !== 'due' && gates(why.gates),
     !!why?.ahead && h('p.muted', tn('{n} run is ahead in the queue.', '{n} runs are ahead in the queue.', why.ahead)),
     h(FailedCleanups, { run: r, reload: data.reload }),
+    h(UnreadSignals, { run: r }),
     attempts.length > 0 &&
       h(
         'section.section',
@@ -251,6 +254,7 @@ const details = (r: Answer) =>
     'section',
     h('h2.h3.gap-below', t('Details')),
     facts(
+      !!stepKind(r) && ['Kind', stepKind(r)],
       ['Queue', link(to('runs', { queue: r.queue ?? 'default' }), r.queue ?? 'default')],
       !!r.tenant && ['Tenant', link(to('runs', { tenant: r.tenant }), r.tenant)],
       ['Priority', word(r.priority)],

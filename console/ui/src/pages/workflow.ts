@@ -17,7 +17,8 @@ import { FailedCleanups } from './cleanup';
 import { Gantt } from './gantt';
 import { Graph } from './graph';
 import { isFinal, kindOf } from './runrow';
-import { publishedState } from './workflowstate';
+import { stepKind } from './stepkind';
+import { continuation, publishedState, UnreadSignals } from './workflowstate';
 
 // Workflow is a workflow's run: the graph of its steps, and the same steps in time. The server says where each is drawn.
 export function Workflow({ name, id }: { name: string; id: string }) {
@@ -61,8 +62,10 @@ export function Workflow({ name, id }: { name: string; id: string }) {
       ),
     ),
     h('p.say', asks ? t('Waiting for approval: {x}.', { x: asks.signal! }) : sentence(w.reason)),
+    continuation(r),
     h('div.graph-box', { tabIndex: 0, role: 'region', 'aria-label': t('Steps and dependencies') }, h(Graph, { workflow: w, chosen, pick })),
     h(FailedCleanups, { run: r, reload: data.reload }),
+    h(UnreadSignals, { run: r }),
     h(
       'div.cols.ledger-cols.section',
       h('div.stack', h('h2', t('Timeline')), h(Gantt, { workflow: w, chosen, pick })),
@@ -98,7 +101,8 @@ function About({ step: s, reload }: { step: Step; reload: () => Promise<void> })
       open.length > shown.length && button(t('Show {n} more', { n: open.length - shown.length }), () => (more.value = true), { kind: 'tiny quiet' }),
       s.error && kind !== 'succeeded' && h('pre.code.wrap', { tabindex: 0 }, h('span.e', causeText(s.error))),
       facts(
-        ['Task', h('span.id', s.task)],
+        !!stepKind(s) && ['Kind', stepKind(s)],
+        !s.step_kind && ['Task', h('span.id', s.task)],
         !!s.id && !parts.length && ['Run', runID(s.id)],
         !!s.started && ['Started', when(ms(s.started), true)],
         !!s.finished && ['Finished', when(ms(s.finished), true)],
