@@ -11,6 +11,7 @@ import (
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/engine/cron"
+	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/schedule/forecast"
 	"github.com/escapement-go/scheduler/internal/schedule/trigger"
@@ -107,18 +108,18 @@ func (p *Plan) takes(next *prospect) bool {
 		p.Refused = append(p.Refused, f)
 	}
 	for _, err := range next.refusals {
-		say(cron.Fault, "it would be refused: "+err.Error())
+		say(cron.Fault, fmt.Sprintf(message.LintRejected, err))
 	}
 	if next.def.Only != 0 {
 		return true // a change by hand, and no declaration
 	}
 
 	if old := next.old; old != nil && old.App == next.sc.App && old.Gen > next.sc.Gen {
-		say(cron.Warning, fmt.Sprintf("it would change nothing: it is of generation %d of %q, and generation %d is in force", next.sc.Gen, old.App, old.Gen))
+		say(cron.Warning, fmt.Sprintf(message.LintOldGeneration, next.sc.Gen, old.App, old.Gen))
 		return false
 	}
 	if next.again() && !next.old.Stands(&next.sc) {
-		say(cron.Warning, fmt.Sprintf("it would change nothing: this declaration is not new, and version %d stays in force until the declaration changes", next.old.Version))
+		say(cron.Warning, fmt.Sprintf(message.LintUnchanged, next.old.Version))
 		return false
 	}
 	return true

@@ -150,7 +150,7 @@ func TestWithScheduleFile_ADeclarationCountsOnce(t *testing.T) {
 		}
 		findings, err := s.Lint(t.Context(), scheduler.WithScheduleFile(path))
 		if err != nil || !slices.ContainsFunc(findings, func(f scheduler.Finding) bool {
-			return f.Schedule == "a" && f.Rule == scheduler.RuleRefused && strings.Contains(f.Text, "version 2 stays in force")
+			return f.Schedule == "a" && f.Rule == scheduler.RuleRefused && strings.Contains(f.Text, "version 2 stays active")
 		}) {
 			t.Errorf("lint: %v, %v", findings, err)
 		}

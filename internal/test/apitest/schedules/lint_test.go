@@ -54,7 +54,7 @@ func TestLint_before_Start(t *testing.T) {
   - {id: task, cron: '@daily', task: other}
 `+atFour("hot", 20))
 		want := []string{
-			"schedules.yaml:7:10: task: fault: refused: it would be refused",
+			"schedules.yaml:7:10: task: fault: refused: declaration would be rejected",
 			"schedules.yaml:2:10: never: fault: never: never fires",
 			"schedules.yaml:3:10: over: warning: over: no future ticks",
 			"schedules.yaml:4:10: trap: warning: either-day: fires on the 13th of the month and also on Fridays because the day fields are ORed; use +FRI to require both",
@@ -140,9 +140,9 @@ func TestLint_beside_what_exists(t *testing.T) {
 				},
 			},
 			"of another owner, and in code too": {"owner: other\nschedules:\n  - {id: code, cron: '0 9 * * *', task: echo}\n", append([]string{
-				"schedules.yaml:3:10: code: fault: refused: it would be refused", "schedules.yaml:3:10: code: fault: refused: it would be refused",
+				"schedules.yaml:3:10: code: fault: refused: declaration would be rejected", "schedules.yaml:3:10: code: fault: refused: declaration would be rejected",
 			}, exist...)},
-			"of no known task":         {"schedules:\n  - {id: x, cron: '0 9 * * *', task: x}\n", append([]string{"schedules.yaml:2:10: x: fault: refused: it would be refused"}, exist...)},
+			"of no known task":         {"schedules:\n  - {id: x, cron: '0 9 * * *', task: x}\n", append([]string{"schedules.yaml:2:10: x: fault: refused: declaration would be rejected"}, exist...)},
 			"some are taken out":       {"prune: true\ngeneration: 5\nschedules: []", exist},
 			"paused as it exists":      {"schedules:\n  - {id: hot1, cron: '7 4 * * *', task: echo, paused: true}\n", exist},
 			"a calendar that is not":   {"schedules:\n  - {id: x, cron: '0 9 * * *', task: echo, except: [{calendar: x}]}\n", append([]string{"schedules.yaml:2:10: x: fault: blocked: cannot evaluate the trigger"}, exist...)},
@@ -224,7 +224,7 @@ func TestLint_of_another_generation(t *testing.T) {
 		s = begin(4)
 		exists := findings(t, s, dir)
 		better := scheduler.WithSchedule("trap", scheduler.Cron("0 9 * * *"), apitest.Echo.With(""))
-		apitest.WantLines(t, "an older one", findings(t, s, dir, better), "trap: warning: refused: it would change nothing", exists[0])
+		apitest.WantLines(t, "an older one", findings(t, s, dir, better), "trap: warning: refused: declaration would be ignored", exists[0])
 		apitest.Shutdown(t, s)
 		s = begin(6)
 		apitest.WantLines(t, "a newer one", findings(t, s, dir, better))
