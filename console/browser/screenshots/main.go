@@ -20,11 +20,12 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// pictures maps each image name to a console path.
-var pictures = map[string]string{
-	"overview": "",
-	"schedule": "schedules/invoice.sync",
-	"runs":     "runs?state=failed,retrying",
+// pictures maps each image name to a console path and a selector that matches
+// once the page has loaded its data.
+var pictures = map[string]struct{ path, loaded string }{
+	"overview": {"", ".needs"},
+	"schedule": {"schedules/invoice.sync", "aside .panel .facts"},
+	"runs":     {"runs?state=failed,retrying", "main tbody a.go"},
 }
 
 var consoleURL = regexp.MustCompile(`http://\S+`)
@@ -108,17 +109,17 @@ func capture(ctx context.Context, address, to string) error {
 		return err
 	}
 	for name, page := range pictures {
-		if _, err := chromedp.Run(ctx, chromedp.Navigate(address+page)); err != nil {
-			return fmt.Errorf("%s: %w", page, err)
+		if _, err := chromedp.Run(ctx, chromedp.Navigate(address+page.path)); err != nil {
+			return fmt.Errorf("%s: %w", name, err)
 		}
-		if _, err := chromedp.Run(ctx, chromedp.WaitReady("body[data-ready]")); err != nil {
-			return fmt.Errorf("%s: %w", page, err)
+		if _, err := chromedp.Run(ctx, chromedp.WaitReady(page.loaded)); err != nil {
+			return fmt.Errorf("%s: %w", name, err)
 		}
-		// Secondary charts load after the page reports that it is ready.
-		time.Sleep(2 * time.Second)
+		// Secondary charts load after the main content.
+		time.Sleep(5 * time.Second)
 		png, err := chromedp.Run(ctx, chromedp.CaptureScreenshot())
 		if err != nil {
-			return fmt.Errorf("%s: %w", page, err)
+			return fmt.Errorf("%s: %w", name, err)
 		}
 		if err := os.WriteFile(filepath.Join(to, name+".png"), png, 0o644); err != nil {
 			return err
