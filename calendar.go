@@ -126,7 +126,7 @@ func (s *Scheduler) SetCalendar(ctx context.Context, name string, c Calendar) (e
 	if err := cmp.Or(s.check(), reconcile.Name("calendar name", name), c.err); err != nil {
 		return err
 	}
-	return in(s).node.Call(ctx, store.Command{Kind: store.KindPutCalendar, Calendar: &store.PutCalendar{
+	return in(s).node.Replica.Call(ctx, store.Command{Kind: store.KindPutCalendar, Calendar: &store.PutCalendar{
 		Calendar: store.Calendar{Name: name, Except: c.except},
 	}})
 }
@@ -138,7 +138,7 @@ func (s *Scheduler) DeleteCalendar(ctx context.Context, name string) (err error)
 	if err := s.check(); err != nil {
 		return err
 	}
-	return in(s).node.Call(ctx, store.Command{Kind: store.KindPutCalendar, Calendar: &store.PutCalendar{
+	return in(s).node.Replica.Call(ctx, store.Command{Kind: store.KindPutCalendar, Calendar: &store.PutCalendar{
 		Calendar: store.Calendar{Name: name}, Delete: true,
 	}})
 }
@@ -166,7 +166,7 @@ func (s *Scheduler) Calendar(ctx context.Context, name string) (c Calendar, err 
 		return Calendar{}, err
 	}
 	err = ErrNotFound
-	in(s).node.View(func(st *store.State) {
+	in(s).node.Replica.View(func(st *store.State) {
 		if kept := st.Calendar(name); kept != nil {
 			c, err = Calendar{except: kept.Except}, nil
 		}

@@ -83,7 +83,7 @@ func (s *Scheduler) Nodes(ctx context.Context) (list []Node, err error) {
 	if err := s.reading(ctx); err != nil {
 		return nil, err
 	}
-	for _, m := range in(s).node.Members() {
+	for _, m := range in(s).node.Replica.Members() {
 		list = append(list, Node{
 			ID: m.ID, Address: m.Address, Voter: m.Voter, Leader: m.Leader, Observer: m.Observer,
 			Contact: m.Contact, ClockOffset: m.Offset, ClockError: m.Error, ClockDrift: m.Drift,
@@ -122,8 +122,8 @@ func (s *Scheduler) Workers(ctx context.Context) (list []Worker, err error) {
 	if err := s.reading(ctx); err != nil {
 		return nil, err
 	}
-	wall, elapsed := in(s).node.Now()
-	for _, w := range in(s).node.Workers(ctx) {
+	wall, elapsed := in(s).node.Replica.Now()
+	for _, w := range in(s).node.Peers.Workers(ctx) {
 		own := slices.DeleteFunc(slices.Sorted(slices.Values(w.Tasks)), ours)
 		one := Worker{
 			Node: w.Node, Remote: w.Worker, Connected: w.Attached, Runs: w.Runs, App: w.App, Generation: w.Gen, Slots: int(w.Slots),
@@ -150,7 +150,7 @@ func (s *Scheduler) RemoveNode(ctx context.Context, id string) (err error) {
 	if err := s.check(); err != nil {
 		return err
 	}
-	return in(s).node.Remove(ctx, id)
+	return in(s).node.Replica.Remove(ctx, id)
 }
 
 // Linearizable returns a context whose queries observe every write acknowledged by

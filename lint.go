@@ -114,7 +114,7 @@ func (s *Scheduler) PreviewSchedule(ctx context.Context, id string, version int,
 		return Schedule{}, nil, err
 	}
 
-	wall, elapsed := in(s).node.Now()
+	wall, elapsed := in(s).node.Replica.Now()
 	for i := range p.Schedules {
 		if p.Schedules[i].ID == id {
 			sc = viewSchedule(p.Schedules[i].Schedule, wall, elapsed)

@@ -18,6 +18,7 @@ import (
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/engine/cron"
+	"github.com/escapement-go/scheduler/internal/backup"
 	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/dispatch"
@@ -125,7 +126,7 @@ func newConfig(opts []Option) (*config, error) {
 // process returns the node configuration for s, which is nil for a remote worker.
 func (c *config) process(s *Scheduler) node.Config {
 	p := c.Config
-	p.Host = s
+	p.Host, p.Zone, p.Drain = s, cmp.Or(c.zone, "UTC"), c.drainTimeout
 	if s != nil { // remote workers handle only the tasks they are authorized for
 		p.Handlers = maps.Clone(c.Handlers)
 		p.Handlers[reconcile.StepsTask] = handler(graphHandler(declareFileSteps))
@@ -146,7 +147,7 @@ func (c *config) process(s *Scheduler) node.Config {
 }
 
 // workerOf builds a remote worker's configuration, rejecting node-only options.
-func workerOf(opts []Option) (bridge.Worker, error) {
+func workerOf(opts []Option) (node.Config, error) {
 	c, err := newConfig(opts)
 	faults := []error{err}
 	for _, o := range []struct {
@@ -183,7 +184,7 @@ func workerOf(opts []Option) (bridge.Worker, error) {
 	if err == nil && (len(c.Handlers) == 0 || c.Slots == 0) { // an invalid handler was already reported
 		faults = append(faults, fmt.Errorf("scheduler: a remote worker requires a handler and a concurrency of at least 1: %w", ErrInvalid))
 	}
-	return bridge.Worker{Config: c.process(nil), Drain: c.drainTimeout}, errors.Join(faults...)
+	return c.process(nil), errors.Join(faults...)
 }
 
 // clone returns a copy to which further options can be applied.
@@ -512,7 +513,7 @@ func WithBackups(dir string, every time.Duration, keep int) Option {
 		case keep < 1:
 			c.fault(fmt.Errorf("backups: keep must be at least 1, got %d: %w", keep, ErrInvalid))
 		}
-		c.Backups = node.Backups{Dir: dir, Every: every, Keep: keep}
+		c.Backups = backup.Policy{Dir: dir, Every: every, Keep: keep}
 	})
 }
 
@@ -581,7 +582,7 @@ func (c *config) say() []bridge.Setting {
 }
 
 // withParts replaces node components in tests.
-func withParts(p bridge.Parts) Option {
+func withParts(p bridge.Overrides) Option {
 	return option(func(c *config) {
 		if p.Clock != nil {
 			c.Clock = p.Clock

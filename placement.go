@@ -104,7 +104,7 @@ func (s *Scheduler) SetCanary(ctx context.Context, task, version string, c Canar
 	if err := errors.Join(faults...); err != nil {
 		return err
 	}
-	return in(s).node.PutCanary(ctx, task, &dispatch.Canary{
+	return in(s).node.Replica.PutCanary(ctx, task, &dispatch.Canary{
 		Version: version, Share: c.Share, Tenants: slices.Clone(c.Tenants), Failures: c.Failures, MaxLatency: c.MaxLatency,
 	})
 }
@@ -115,7 +115,7 @@ func (s *Scheduler) EndCanary(ctx context.Context, task string) (err error) {
 	if err := s.check(); err != nil {
 		return err
 	}
-	return in(s).node.PutCanary(ctx, task, nil)
+	return in(s).node.Replica.PutCanary(ctx, task, nil)
 }
 
 // WithLabel sets a worker label, such as a zone or GPU model; see [Requires].
@@ -174,7 +174,7 @@ func (s *Scheduler) Lock(ctx context.Context, name string) (_ *Lock, err error) 
 	if err := cmp.Or(s.checkAndSync(ctx), reconcile.Name("lock", name)); err != nil {
 		return nil, err
 	}
-	held, err := in(s).node.Lock(ctx, name)
+	held, err := in(s).node.Locks.Lock(ctx, name)
 	if err != nil {
 		return nil, err
 	}

@@ -214,7 +214,7 @@ func (s *Scheduler) SetQueue(ctx context.Context, name string, q Queue) (err err
 	if err := cmp.Or(s.check(), err); err != nil {
 		return err
 	}
-	return in(s).node.PutQueue(ctx, rec, store.QueueConfig)
+	return in(s).node.Replica.PutQueue(ctx, rec, store.QueueConfig)
 }
 
 // PauseQueue stops a queue's runs from starting. Running handlers continue, and
@@ -237,7 +237,7 @@ func pauseQueue(ctx context.Context, s *Scheduler, name string, paused bool) err
 	if err := cmp.Or(s.check(), reconcile.Name("queue name", name)); err != nil {
 		return err
 	}
-	return in(s).node.PutQueue(ctx, store.Queue{Name: name, Paused: paused, Known: name == DefaultQueue}, store.QueuePause)
+	return in(s).node.Replica.PutQueue(ctx, store.Queue{Name: name, Paused: paused, Known: name == DefaultQueue}, store.QueuePause)
 }
 
 // WithQueue declares a queue's configuration at startup. It is applied only when
@@ -324,7 +324,7 @@ func (s *Scheduler) SetTenant(ctx context.Context, name string, t Tenant) (err e
 	if err := cmp.Or(s.check(), err); err != nil {
 		return err
 	}
-	return in(s).node.PutQueue(ctx, rec, store.QueueConfig)
+	return in(s).node.Replica.PutQueue(ctx, rec, store.QueueConfig)
 }
 
 // PauseTenant stops a tenant's runs from starting. Running handlers continue, and
@@ -352,7 +352,7 @@ func pauseTenant(ctx context.Context, s *Scheduler, name string, paused bool) er
 		return fmt.Errorf("AnyTenant only supplies defaults; name a specific tenant or queue: %w", ErrInvalid)
 	}
 	rec.Paused = paused
-	return in(s).node.PutQueue(ctx, rec, store.QueuePause)
+	return in(s).node.Replica.PutQueue(ctx, rec, store.QueuePause)
 }
 
 // WithTenant declares a tenant's configuration at startup, like [WithQueue].

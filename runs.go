@@ -52,7 +52,7 @@ func (s *Scheduler) EnqueueMany(ctx context.Context, calls []Call) ([]RunID, err
 	if err := node.Seal(ctx, in(s).cfg.Codec, e, in(s).cfg.MaxPayload); err != nil {
 		return nil, failure(err, "enqueue %q", calls[0].Task())
 	}
-	if err = in(s).node.Enqueue(ctx, calls[0].Task(), e); err != nil {
+	if err = in(s).node.Runs.Enqueue(ctx, calls[0].Task(), e); err != nil {
 		err = failure(err, "enqueue %q", calls[0].Task())
 		if !errors.Is(err, ErrOutcomeUnknown) {
 			return nil, err
@@ -130,7 +130,7 @@ func (s *Scheduler) Await(ctx context.Context, id RunID) (Run, error) {
 	err := s.checkAndSync(ctx)
 	var r *store.Run
 	if err == nil {
-		r, err = in(s).node.Await(ctx, store.RunID(id))
+		r, err = in(s).node.Runs.Await(ctx, store.RunID(id))
 	}
 	if err != nil {
 		return Run{}, failure(err, "wait for run %v", id)
@@ -149,7 +149,7 @@ func (s *Scheduler) Cancel(ctx context.Context, id RunID) (err error) {
 	if err := s.check(); err != nil {
 		return err
 	}
-	return workflow.Cancel(ctx, store.RunID(id), in(s).node.Cancel)
+	return workflow.Cancel(ctx, store.RunID(id), in(s).node.Runs.Cancel)
 }
 
 // RetryNow starts a waiting run immediately, along with any of its steps that are
@@ -179,7 +179,7 @@ func (s *Scheduler) RetryNow(ctx context.Context, id RunID) (err error) {
 	if err := s.checkFor(ctx, id); err != nil {
 		return err
 	}
-	return in(s).node.Retry(ctx, store.RunID(id))
+	return in(s).node.Runs.Retry(ctx, store.RunID(id))
 }
 
 // PauseRun prevents a run from starting new attempts or steps until
@@ -193,7 +193,7 @@ func (s *Scheduler) PauseRun(ctx context.Context, id RunID) (err error) {
 	if err := s.checkFor(ctx, id); err != nil {
 		return err
 	}
-	return in(s).node.Pause(ctx, store.RunID(id), true)
+	return in(s).node.Runs.Pause(ctx, store.RunID(id), true)
 }
 
 // ResumeRun resumes a paused run.
@@ -204,7 +204,7 @@ func (s *Scheduler) ResumeRun(ctx context.Context, id RunID) (err error) {
 	if err := s.checkFor(ctx, id); err != nil {
 		return err
 	}
-	return in(s).node.Pause(ctx, store.RunID(id), false)
+	return in(s).node.Runs.Pause(ctx, store.RunID(id), false)
 }
 
 // RetryMany calls [Scheduler.RetryNow] for matching runs, newest first and up to
@@ -250,27 +250,10 @@ func (s *Scheduler) RetryMany(ctx context.Context, f RunFilter) (int, error) {
 func (s *Scheduler) CancelMany(ctx context.Context, f RunFilter) (int, error) {
 	return changeMany(ctx, s, f, "cancel", s.Cancel, func(r *Run) bool {
 		return r.State.Final() || r.Undo || r.Finally ||
-			s.endsWithItsRun(r, &f, func(*store.Run) bool { return true })
+			in(s).node.Runs.EndsWithAncestor(store.RunID(r.Parent), func(run *store.Run) bool {
+				return f.query(in(s).node.Replica.Now()).Matches(run)
+			})
 	})
-}
-
-// endsWithItsRun reports whether an ancestor of step is already failing or selected
-// for cancellation. Canceling the ancestor lets a compensable step finish and be
-// undone, whereas canceling the step itself would skip its compensation.
-func (s *Scheduler) endsWithItsRun(step *Run, f *RunFilter, keeps func(*store.Run) bool) bool {
-	for above := store.RunID(step.Parent); !above.IsZero(); {
-		run, err := in(s).node.Find(above)
-		if err != nil {
-			return false
-		}
-		if end := run.Becomes(); end.Final() && end != store.Succeeded || f.query(in(s).node.Now()).Matches(run) && keeps(run) {
-			return true
-		}
-		if above = (store.RunID{}); run.Step != nil {
-			above = run.Step.Parent
-		}
-	}
-	return false
 }
 
 // changeMany applies change to matching runs. Skipped runs do not count toward the
@@ -283,7 +266,7 @@ func changeMany(
 	}
 
 	if s.check() == nil { // otherwise Runs reports the error
-		ctx = in(s).node.BulkOperation(ctx, f.auditParams())
+		ctx = in(s).node.Replica.BulkOperation(ctx, f.auditParams())
 	}
 
 	most, given := f.Limit, 0
@@ -314,7 +297,7 @@ func (s *Scheduler) RunAgain(ctx context.Context, id RunID, opts ...RunOption) (
 	if err := s.checkFor(ctx, id); err != nil {
 		return RunID{}, failure(err, "run %v again", id)
 	}
-	r, err := in(s).node.Get(ctx, store.RunID(id))
+	r, err := in(s).node.Runs.Get(ctx, store.RunID(id))
 	var input []byte
 	if err == nil {
 		input, err = worker.Open(ctx, in(s).cfg.Codec, r, r.Input)
@@ -355,7 +338,7 @@ func (s *Scheduler) Get(ctx context.Context, id RunID) (Run, error) {
 	err := s.checkFor(ctx, id)
 	var r *store.Run
 	if err == nil {
-		r, err = in(s).node.Get(ctx, store.RunID(id))
+		r, err = in(s).node.Runs.Get(ctx, store.RunID(id))
 	}
 	if err != nil {
 		return Run{}, failure(err, "get run %v", id)
@@ -363,7 +346,7 @@ func (s *Scheduler) Get(ctx context.Context, id RunID) (Run, error) {
 
 	run := s.view(r)
 	if run.State == Running {
-		handler, _ := in(s).node.Handler(ctx, r)
+		handler, _ := in(s).node.Runs.Handler(ctx, r)
 		run.hear(handler)
 	}
 	return run, nil
@@ -371,7 +354,7 @@ func (s *Scheduler) Get(ctx context.Context, id RunID) (Run, error) {
 
 // view converts a stored run to a Run using the current clocks.
 func (s *Scheduler) view(r *store.Run) Run {
-	wall, elapsed := in(s).node.Now()
+	wall, elapsed := in(s).node.Replica.Now()
 	run := view(r, wall, elapsed)
 	run.Worker = s.workers()(r.Session)
 	run.FailedCleanup = s.unresolved(run.FailedCleanup)
@@ -384,7 +367,7 @@ func (s *Scheduler) workers() func(session uint64) string {
 	return func(id uint64) string {
 		name, known := names[id]
 		if !known {
-			in(s).node.View(func(st *store.State) {
+			in(s).node.Replica.View(func(st *store.State) {
 				session, _ := st.Session(id)
 				name = session.Node
 			})
@@ -471,10 +454,10 @@ func (s *Scheduler) Runs(ctx context.Context, f RunFilter) iter.Seq2[Run, error]
 			return
 		}
 
-		wall, elapsed := in(s).node.Now()
-		handler, worker := in(s).node.Handlers(ctx), s.workers()
+		wall, elapsed := in(s).node.Replica.Now()
+		handler, worker := in(s).node.Runs.Handlers(ctx), s.workers()
 		given := 0
-		for r, err := range in(s).node.List(ctx, f.query(wall, elapsed)) {
+		for r, err := range in(s).node.Runs.List(ctx, f.query(wall, elapsed)) {
 			if err != nil {
 				yield(Run{}, failure(err, "runs"))
 				return

@@ -348,7 +348,7 @@ func (s *Scheduler) Schedules(ctx context.Context, ids ...string) iter.Seq2[Sche
 			yield(Schedule{}, failure(err, "schedules"))
 			return
 		}
-		wall, elapsed := in(s).node.Now()
+		wall, elapsed := in(s).node.Replica.Now()
 		for _, sc := range slices.SortedFunc(in(s).keeper.Schedules(ids...), func(a, b *store.Schedule) int { return cmp.Compare(a.ID, b.ID) }) {
 			if err := ctx.Err(); err != nil {
 				yield(Schedule{}, failure(err, "schedules"))
@@ -429,23 +429,15 @@ func setPaused(ctx context.Context, s *Scheduler, verb, id string, paused bool) 
 // [*OverloadedError] if too many runs are pending; the common write errors.
 // [ErrOutcomeUnknown] is returned with the run's ID.
 func (s *Scheduler) RunNow(ctx context.Context, id string) (run RunID, err error) {
+	defer during(&err, "run schedule %q now", id)
 	if err := s.check(); err != nil {
-		return RunID{}, failure(err, "run schedule %q now", id)
+		return RunID{}, err
 	}
-	run = RunID(in(s).node.NewRunID())
-	if err = runNowAs(ctx, s, id, run); err != nil && !errors.Is(err, ErrOutcomeUnknown) {
+	run = RunID(in(s).node.Runs.NewRunID())
+	if err = in(s).node.Runs.RunNow(ctx, id, store.RunID(run)); err != nil && !errors.Is(err, ErrOutcomeUnknown) {
 		return RunID{}, err
 	}
 	return run, err
-}
-
-// runNowAs is RunNow with a caller-chosen ID. Repeating it returns [ErrConflict].
-func runNowAs(ctx context.Context, s *Scheduler, id string, run RunID) (err error) {
-	defer during(&err, "run schedule %q now", id)
-	if err := s.check(); err != nil {
-		return err
-	}
-	return in(s).node.Call(ctx, store.Command{Kind: store.KindRunNow, RunNow: &store.RunNow{Schedule: id, Run: store.RunID(run)}})
 }
 
 // DeleteSchedule deletes a schedule; no tick fires after it returns. Existing runs
@@ -463,7 +455,7 @@ func (s *Scheduler) DeleteSchedule(ctx context.Context, id string) (err error) {
 // still proposes a command that stops a schedule, then waits until any tick
 // released ahead of time is due.
 func still(ctx context.Context, s *Scheduler, c store.Command) error {
-	res, err := in(s).node.Propose(ctx, c)
+	res, err := in(s).node.Replica.Propose(ctx, c)
 	if err != nil {
 		return err
 	}

@@ -1,7 +1,6 @@
 package scheduler
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -9,7 +8,6 @@ import (
 	"io"
 	"time"
 
-	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
@@ -248,7 +246,7 @@ func replay(ctx context.Context, recording io.Reader, opts []Option) (then *Sche
 }
 
 // Expose internals to sibling packages without adding them to the public API.
-var _ = bridge.Open(bridge.Root[*Scheduler, Option, Call]{
+var _ = bridge.Register(bridge.Converters[*Scheduler, Option, Call, RunFilter, Run]{
 	Node:  func(s *Scheduler) *node.Node { return in(s).node },
 	Calls: newEnqueue,
 	Call:  callOf,
@@ -258,29 +256,16 @@ var _ = bridge.Open(bridge.Root[*Scheduler, Option, Call]{
 		}
 		return NewTask[json.RawMessage, json.RawMessage](name), nil
 	},
-	Codec:  func(o Option) worker.Codec { cfg, _ := newConfig([]Option{o}); return cfg.Codec }, // New reports the error
-	Worker: workerOf,
-	Test:   withParts,
-	Zone:   func(s *Scheduler) string { return cmp.Or(in(s).cfg.zone, "UTC") },
-	Drain:  func(s *Scheduler) time.Duration { return in(s).cfg.drainTimeout },
-	Fault:  refusal,
+	Codec:         func(o Option) worker.Codec { cfg, _ := newConfig([]Option{o}); return cfg.Codec }, // New reports the error
+	Worker:        workerOf,
+	Override:      withParts,
+	InvalidOption: refusal,
 
-	By: func(ctx context.Context, author, note, from string) context.Context {
-		return cluster.By(ctx, &store.Author{Name: author, Note: note, From: from})
-	},
-	Say: func(ctx context.Context, source, line string) { worker.Current(ctx).Say(source, line) },
-	Refuse: func(ctx context.Context, s *Scheduler, action, target string, times int) error {
-		return in(s).node.Call(ctx, store.Command{Kind: store.KindRefused, Refused: &store.Change{Action: action, Target: target, Count: uint32(times)}})
-	},
-	RunNow: func(ctx context.Context, s *Scheduler, schedule string, run [16]byte) error {
-		return runNowAs(ctx, s, schedule, run)
-	},
-	WithItsRun: func(s *Scheduler, step, filter any, keeps func(run any) bool) bool {
-		f := filter.(RunFilter)
-		return s.endsWithItsRun(step.(*Run), &f, func(r *store.Run) bool {
-			run := s.view(r)
-			return keeps(&run)
-		})
+	Query: func(s *Scheduler, f *RunFilter) *store.Query { return f.query(in(s).node.Replica.Now()) },
+	Run:   (*Scheduler).view,
+	Error: func(err error, format string, args ...any) error {
+		during(&err, format, args...)
+		return err
 	},
 	Replay:   replay,
 	Settings: func(s *Scheduler) []bridge.Setting { return in(s).cfg.settings() },
@@ -299,5 +284,5 @@ func (s *Scheduler) reading(ctx context.Context) error {
 	if s == nil {
 		return errNoClient
 	}
-	return in(s).node.Read(ctx)
+	return in(s).node.Replica.Read(ctx)
 }

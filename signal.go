@@ -226,7 +226,7 @@ func (s *Scheduler) sendSignal(ctx context.Context, req *SignalRequest) (id stor
 	}
 	signal := store.Signal{Name: req.Name, Value: req.Value, Key: req.Key}
 	if req.Start == nil {
-		return in(s).node.Signal(ctx, store.RunID(req.Run), signal)
+		return in(s).node.Runs.Signal(ctx, store.RunID(req.Run), signal)
 	}
 
 	e, err := newEnqueue(ctx, []Call{*req.Start}, cfg.MaxPayload, false)
@@ -237,7 +237,7 @@ func (s *Scheduler) sendSignal(ctx context.Context, req *SignalRequest) (id stor
 		return id, err
 	}
 	e.Signal = &signal
-	return in(s).node.SignalOrStart(ctx, req.Start.Task(), e)
+	return in(s).node.Runs.SignalOrStart(ctx, req.Start.Task(), e)
 }
 
 func (req *SignalRequest) validate(maxPayload int) error {

@@ -113,7 +113,7 @@ func (s *Scheduler) Explain(ctx context.Context, id RunID) (e Explanation, err e
 	if err := s.checkFor(ctx, id); err != nil {
 		return Explanation{}, err
 	}
-	why, err := in(s).node.Explain(ctx, store.RunID(id))
+	why, err := in(s).node.Runs.Explain(ctx, store.RunID(id))
 	if err != nil {
 		return Explanation{}, err
 	}
@@ -121,7 +121,7 @@ func (s *Scheduler) Explain(ctx context.Context, id RunID) (e Explanation, err e
 	e = Explanation{Run: s.view(why.Run), Reason: why.Reason, Ahead: why.Ahead, Question: RunID(why.Question)}
 	e.Run.hear(why.Handler)
 
-	wall, elapsed := in(s).node.Now()
+	wall, elapsed := in(s).node.Replica.Now()
 	for _, g := range why.Gates {
 		gate := Gate{Name: g.Name, Open: g.Open, Reason: g.Reason, Have: g.Have, Most: g.Most, By: RunID(g.By)}
 		if g.Until != 0 {
@@ -194,7 +194,7 @@ type EventFilter struct {
 func (s *Scheduler) Events(ctx context.Context, f EventFilter) iter.Seq2[Event, error] {
 	wrong := cmp.Or(s.check(), f.check())
 	if wrong == nil && f.Follow && f.After == 0 {
-		f.After = in(s).node.Raft().Applied()
+		f.After = in(s).node.Replica.Raft().Applied()
 	}
 	return func(yield func(Event, error) bool) {
 		if wrong != nil {
@@ -202,7 +202,7 @@ func (s *Scheduler) Events(ctx context.Context, f EventFilter) iter.Seq2[Event, 
 			return
 		}
 		if f.audits() && !f.Follow {
-			for _, c := range in(s).node.Changes(f.After) {
+			for _, c := range in(s).node.Replica.Changes(f.After) {
 				e := &store.EventRecord{Index: c.Index, Wall: c.At, Kind: store.EventChanged, Change: c}
 				if f.matches(e) && !yield(viewEvent(e), ctx.Err()) {
 					return
@@ -211,9 +211,9 @@ func (s *Scheduler) Events(ctx context.Context, f EventFilter) iter.Seq2[Event, 
 			return
 		}
 
-		events := in(s).node.Events
+		events := in(s).node.Runs.Events
 		if f.Follow {
-			events = in(s).node.Follow
+			events = in(s).node.Runs.Follow
 		}
 		for packed, err := range events(ctx, f.After) {
 			if err != nil {
@@ -347,7 +347,7 @@ func (s *Scheduler) tenantStats() (list []TenantStats) {
 			continue
 		}
 		var holds store.Queue
-		in(s).node.View(func(st *store.State) { holds = st.Bounds(t.Name) })
+		in(s).node.Replica.View(func(st *store.State) { holds = st.Bounds(t.Name) })
 		list = append(list, TenantStats{
 			Name: name, Like: t.Like, Weight: int(max(holds.Weight, 1)), Limit: int(holds.Limit), Rate: rateOf(holds.Rate), Paused: t.Paused,
 			Waiting: t.Waiting, Leased: t.Leased,
@@ -365,7 +365,7 @@ func (s *Scheduler) Stats(ctx context.Context) (Stats, error) {
 	}
 
 	var stats Stats
-	in(s).node.View(func(st *store.State) {
+	in(s).node.Replica.View(func(st *store.State) {
 		stats.Live, stats.Unflushed = st.Live(), st.Unflushed()
 		stats.History = st.HistoryRows(store.RunSegment)
 		stats.Schedules = st.NumSchedules()
@@ -425,7 +425,7 @@ func (s *Scheduler) Demand(ctx context.Context) (list []Demand, err error) {
 		return nil, err
 	}
 
-	ready := in(s).node.Backlog(ctx)
+	ready := in(s).node.Peers.Backlog(ctx)
 	if ready == nil {
 		return nil, ErrNoLeader
 	}
@@ -467,7 +467,7 @@ func (s *Scheduler) Count(ctx context.Context, f RunFilter, by ...string) (count
 		return nil, err
 	}
 
-	tally, err := in(s).node.Count(ctx, f.query(in(s).node.Now()), set)
+	tally, err := in(s).node.Runs.Count(ctx, f.query(in(s).node.Replica.Now()), set)
 	if err != nil {
 		return nil, err
 	}

@@ -240,7 +240,7 @@ func endedRun(client Client, id RunID) (run Run, known bool) {
 	if !here {
 		return run, false
 	}
-	r, err := in(s).node.Find(store.RunID(id))
+	r, err := in(s).node.Runs.Find(store.RunID(id))
 	if err != nil || !r.State.Final() {
 		return run, false
 	}

@@ -188,7 +188,7 @@ func (s *Scheduler) Backfill(ctx context.Context, id string, from, to time.Time,
 			return 0, err
 		}
 		b.Pace = int64(pace)
-		res, err := in(s).node.Propose(ctx, store.Command{Kind: store.KindBackfill, Backfill: b})
+		res, err := in(s).node.Replica.Propose(ctx, store.Command{Kind: store.KindBackfill, Backfill: b})
 		if err != nil {
 			return 0, err
 		}

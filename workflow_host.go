@@ -49,7 +49,7 @@ func flowOf(ctx context.Context) (*flow, error) {
 	f := &flow{attempt: x}
 	switch host := x.Host().(type) {
 	case *Scheduler:
-		f.client, f.log, f.maxPayload = host, in(host).node.StepLog(x.ID()), in(host).cfg.MaxPayload
+		f.client, f.log, f.maxPayload = host, in(host).node.Runs.StepLog(x.ID()), in(host).cfg.MaxPayload
 	case remoteHost:
 		f.client, f.log, f.maxPayload = host, host.StepLog(x), host.MaxPayload()
 	default:

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/bridge"
+	"github.com/escapement-go/scheduler/internal/message"
 )
 
 // alertInput is the state that alert rules evaluate.
@@ -77,7 +77,7 @@ func healthAlerts(s *alertInput) (found []Need) {
 		level = "failed"
 	}
 	for _, reason := range s.health.Reasons {
-		if reason == bridge.ClockDoubt { // not actionable
+		if reason == message.ClockUnverified { // not actionable
 			continue
 		}
 		found = append(found, Need{Kind: "health", Level: level, Title: "Node " + s.health.Node + " reports a problem", Text: reason, Values: NeedAbout{Node: s.health.Node}})

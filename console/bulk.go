@@ -7,6 +7,8 @@ import (
 	"slices"
 
 	"github.com/escapement-go/scheduler"
+
+	"github.com/escapement-go/scheduler/store"
 )
 
 // bulkHandler previews and authorizes bulk actions, then passes them to the runner.
@@ -76,7 +78,10 @@ const skipFollowsParent = "step"
 // through the parent, so that it is compensated.
 func skipReason(action string, sched *scheduler.Scheduler, r *scheduler.Run, f *runMatcher, asked []string) string {
 	why := bulkActions[action].left(r, asked)
-	if why == "" && action == "cancel" && internals.WithItsRun(sched, r, f.RunFilter, func(run any) bool { return f.matches(run.(*scheduler.Run)) }) {
+	selected := func(run *store.Run) bool {
+		return internals.Query(sched, &f.RunFilter).Matches(run) && f.matches(new(internals.Run(sched, run)))
+	}
+	if why == "" && action == "cancel" && internals.Node(sched).Runs.EndsWithAncestor(store.RunID(r.Parent), selected) {
 		why = skipFollowsParent
 	}
 	if why == "" && !f.allowed(r) { // a broad filter may match runs the caller cannot change
@@ -191,7 +196,7 @@ func (h *bulkHandler) start(q *request, action string, in bulkInput) (Operation,
 		return Operation{}, err
 	}
 	o := newOperation(q, id, action, &in)
-	o.ctx = internals.Node(h.sched).BulkOperation(o.ctx, q.http.URL.Query())
+	o.ctx = internals.Node(h.sched).Replica.BulkOperation(o.ctx, q.http.URL.Query())
 	o.state.Expected = preview.Will
 	h.runner.prune(q.ctx())
 	if begins, err := h.runner.register(q.ctx(), o); err != nil {

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/message"
+	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/records"
 )
 
@@ -142,7 +142,7 @@ func (o *bulkOperation) batchSize() int {
 // whose state changed in the meantime are not counted.
 func (b *bulkRunner) applyBatch(o *bulkOperation, ids []scheduler.RunID) error {
 	first := o.state.Done == 0 && len(ids) == o.first
-	done, err := bridge.ChangeMany(o.ctx, func(yield func(scheduler.RunID, error) bool) {
+	done, err := node.ChangeMany(o.ctx, func(yield func(scheduler.RunID, error) bool) {
 		for _, id := range ids {
 			if !yield(id, nil) {
 				return

@@ -36,7 +36,7 @@ func clusterMembers(q *request, sched *scheduler.Scheduler, health *scheduler.He
 	rows := []Node{}
 	nodes, err := sched.Nodes(q.ctx())
 	applied, silent := make(map[string]uint64), make(map[string]time.Duration)
-	for _, m := range internals.Node(sched).Members() {
+	for _, m := range internals.Node(sched).Replica.Members() {
 		applied[m.ID], silent[m.ID] = m.Applied, m.Silent
 	}
 	for _, n := range nodes {

@@ -112,4 +112,4 @@ func setSecurityHeaders(h http.Header) {
 }
 
 // internals gives access to unexported parts of the scheduler.
-var internals = bridge.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call]()
+var internals = bridge.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call, scheduler.RunFilter, scheduler.Run]()

@@ -102,7 +102,7 @@ func (d *denialLog) write(q *request, reason error, times int) {
 	if q.user != "" {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(q.ctx()), time.Second) // this delays the response
 		defer cancel()
-		if internals.Refuse(ctx, d.sched, action, target, times) == nil {
+		if internals.Node(d.sched).Replica.RecordDenial(ctx, action, target, times) == nil {
 			return
 		}
 	}

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+
+	"github.com/escapement-go/scheduler/store"
 )
 
 // enqueueHandler serves the routes that create runs, all of them idempotently.
@@ -261,5 +263,6 @@ func (h *enqueueHandler) runSchedule(q *request, in schedulePath) (Run, error) {
 	if _, err := h.sched.Get(q.ctx(), id); err == nil {
 		return h.repeated(q, id, same)
 	}
-	return h.result(q, id, id, same, internals.RunNow(q.ctx(), h.sched, in.ID, id))
+	runErr := internals.Node(h.sched).Runs.RunNow(q.ctx(), in.ID, store.RunID(id))
+	return h.result(q, id, id, same, internals.Error(runErr, "run schedule %q now", in.ID))
 }

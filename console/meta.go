@@ -26,7 +26,7 @@ func (h *metaHandler) get(q *request, _ none) (Meta, error) {
 	health := h.sched.Health(q.ctx())
 	m := Meta{
 		Title: h.config.Title, User: q.user, Version: buildVersion(), Node: health.Node,
-		Zone: internals.Zone(h.sched), Now: h.now().UTC().Truncate(time.Millisecond), ReadOnly: h.config.ReadOnly, Allowed: []Action{}, Features: h.features,
+		Zone: internals.Node(h.sched).Zone(), Now: h.now().UTC().Truncate(time.Millisecond), ReadOnly: h.config.ReadOnly, Allowed: []Action{}, Features: h.features,
 	}
 	if !q.scope.unrestricted() {
 		m.Features = slices.DeleteFunc(slices.Clone(h.features), func(f string) bool { return slices.Contains(globalFeatures, f) })

@@ -138,12 +138,12 @@ func (h *queueHandler) loadHeads(ctx context.Context) (queueHeads, error) {
 		return r, err == nil && r.State == scheduler.Ready // it may have started since the query
 	}
 
-	for queue, ready := range internals.Node(h.sched).Backlog(ctx) {
+	for queue, ready := range internals.Node(h.sched).Peers.Backlog(ctx) {
 		f.gates[queue] = ready.Gates
 		if r, ok := waits(scheduler.RunID(ready.First)); ok {
 			f.oldest[queue] = r
 		}
-		for _, id := range ready.Unmanned {
+		for _, id := range ready.Unschedulable {
 			if r, ok := waits(scheduler.RunID(id)); ok {
 				f.unschedulable = append(f.unschedulable, r)
 			}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/httpbind"
+	"github.com/escapement-go/scheduler/internal/node"
 )
 
 // A request holds the identity, permissions and response metadata of one API call.
@@ -58,7 +59,7 @@ func remoteHost(r *http.Request) string {
 
 // withAuthor attributes the changes made with ctx to the request's user.
 func (q *request) withAuthor(ctx context.Context, note string) context.Context {
-	return internals.By(ctx, q.user, note, q.from)
+	return node.WithAuthor(ctx, q.user, note, q.from)
 }
 
 // limitKey identifies the caller for rate limiting.

@@ -18,7 +18,7 @@ func (h *tickHandler) preview(_ *request, in triggerInput) (TriggerPreview, erro
 	}
 
 	if in.Body.needsZone() {
-		in.Body.Zone = internals.Zone(h.sched)
+		in.Body.Zone = internals.Node(h.sched).Zone()
 	}
 	when, err := in.Body.build()
 	if err == nil {

@@ -17,7 +17,7 @@ import (
 )
 
 // root provides access to scheduler internals.
-var root = bridge.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call]()
+var root = bridge.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call, scheduler.RunFilter, scheduler.Run]()
 
 // A Box is an outbox table in your database. It is safe for concurrent use.
 type Box struct {

@@ -22,7 +22,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-var root = bridge.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call]()
+var root = bridge.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call, scheduler.RunFilter, scheduler.Run]()
 
 // A Space is a namespace of records. It is safe for concurrent use.
 type Space[T any] struct {
@@ -49,7 +49,7 @@ func (sp *Space[T]) Get(ctx context.Context, key string) (Record[T], error) {
 		return Record[T]{}, sp.failed("get", key, err)
 	}
 	var r *store.Record
-	n.View(func(st *store.State) { r = st.Record(sp.name, key) })
+	n.Replica.View(func(st *store.State) { r = st.Record(sp.name, key) })
 	if r == nil {
 		return Record[T]{}, sp.failed("get", key, scheduler.ErrNotFound)
 	}
@@ -105,7 +105,7 @@ func (sp *Space[T]) change(ctx context.Context, verb string, p store.PutRecord) 
 	if err != nil {
 		return 0, sp.failed(verb, p.Record.Key, err)
 	}
-	res, err := n.Propose(ctx, store.Command{Kind: store.KindPutRecord, Record: &p})
+	res, err := n.Replica.Propose(ctx, store.Command{Kind: store.KindPutRecord, Record: &p})
 	if err == nil {
 		err = node.ResultError(res)
 	}
@@ -118,7 +118,7 @@ func (sp *Space[T]) change(ctx context.Context, verb string, p store.PutRecord) 
 // node returns the scheduler's node once it is ready for reads.
 func (sp *Space[T]) node(ctx context.Context) (*node.Node, error) {
 	n := root.Node(sp.s)
-	return n, n.Read(ctx)
+	return n, n.Replica.Read(ctx)
 }
 
 func (sp *Space[T]) view(r *store.Record) (Record[T], error) {

@@ -13,7 +13,7 @@ import (
 )
 
 // behind provides access to scheduler internals.
-var behind = bridge.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call]()
+var behind = bridge.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call, scheduler.RunFilter, scheduler.Run]()
 
 // A Scheduler extends [scheduler.Scheduler] with test controls and assertions.
 type Scheduler struct {
@@ -57,7 +57,7 @@ func RunAt(t *testing.T, begin time.Time, f func(t *testing.T, s *Scheduler), op
 			scheduler.WithLogger(slog.New(slog.NewTextHandler(t.Output(), nil))), scheduler.WithMiddleware(s.spoil),
 			scheduler.WithRetention(scheduler.Retention{}), // retain the whole test's history
 		}, opts...)
-		s.opts = append(s.opts, behind.Test(bridge.Parts{Alone: true})) // networking does not work in virtual time
+		s.opts = append(s.opts, behind.Override(bridge.Overrides{Alone: true})) // networking does not work in virtual time
 		s.start()
 		t.Cleanup(s.stop)
 		f(t, s)
@@ -81,7 +81,7 @@ func (s *Scheduler) Outage(d time.Duration) {
 		s.t.Fatal("Outage requires scheduler.WithDataDir (any path), because in-memory state is lost on restart")
 	}
 
-	s.shutDown(behind.Drain(s.Scheduler))
+	s.shutDown(behind.Node(s.Scheduler).DrainTimeout())
 	time.Sleep(d)
 	s.start()
 }

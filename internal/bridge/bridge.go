@@ -1,12 +1,11 @@
-// Package bridge is the one way into a scheduler for packages beside the root: tests, the console, remote workers. The root's
-// users do not see it, neither on the package page nor in the types of their values.
+// Package bridge converts between the root package's opaque public types and
+// their internal forms, for sibling packages such as console and outbox. It keeps
+// those conversions out of the public API. Operations belong on [node.Node].
 package bridge
 
 import (
 	"context"
 	"io"
-	"iter"
-	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/clock"
@@ -15,85 +14,63 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// A Root is what the root package lets others do. S, O and C are its types *Scheduler, Option and Call, which this package cannot
-// name: the root imports it.
-type Root[S, O, C any] struct {
-	Node  func(S) *node.Node                 // what works behind a scheduler
-	Call  func(*store.Spec, *store.NewRun) C // the reverse of Calls, for one of them
-	Codec func(O) worker.Codec               // that an option sets
+// Converters holds the conversions that the root package registers. The type
+// parameters stand for its types, which cannot be imported here without a cycle.
+type Converters[Scheduler, Option, Call, Filter, Run any] struct {
+	Node     func(Scheduler) *node.Node
+	Settings func(Scheduler) []Setting
 
-	// Task returns a task by its name, as the root's Task[json.RawMessage, json.RawMessage], and what it says for all of its runs; nil if it
-	// has no handler here, where nobody knows that.
-	Task func(s S, name string) (task any, defaults *store.Spec)
+	// Task returns the named Task[json.RawMessage, json.RawMessage] and its run
+	// defaults, which are nil unless this node has the handler.
+	Task func(s Scheduler, name string) (task any, defaults *store.Spec)
 
-	Worker func([]O) (Worker, error) // what options say of a process that only executes runs
-	Test   func(Parts) O             // has a node made of other parts
-	Zone   func(S) string            // of cron expressions that name none
-	Drain  func(S) time.Duration     // how long Run lets handlers finish
-	Fault  func(error) O             // has New refuse an option, for this reason
+	// Replay turns an exported recording into a read-only scheduler, and returns
+	// the decisions that opts changed.
+	Replay func(ctx context.Context, recording io.Reader, opts []Option) (Scheduler, []node.Difference, error)
 
-	// Calls returns calls as they travel, at least one. Those of a handler, which ctx tells, are for the tenant of its run. If they are for its own
-	// scheduler, none can have the ID of that run.
-	Calls func(ctx context.Context, calls []C, maxPayload int, own bool) (*store.Enqueue, error)
+	Codec         func(Option) worker.Codec
+	Worker        func([]Option) (node.Config, error) // rejects options that remote workers do not support
+	Override      func(Overrides) Option
+	InvalidOption func(error) Option // makes New fail with the error
 
-	// By is the root's By, with a network address.
-	By func(ctx context.Context, author, note, from string) context.Context
-	// Say adds a line to the log of the run whose handler has ctx.
-	Say func(ctx context.Context, source, line string)
-	// Refuse writes into the audit log what the author of ctx was refused.
-	Refuse func(ctx context.Context, s S, action, target string, times int) error
-	// RunNow is the root's RunNow for who has named the run, so that the call may be repeated.
-	RunNow func(ctx context.Context, s S, schedule string, run [16]byte) error
-	// WithItsRun reports whether CancelMany would leave a step, a *Run of the root, to a run above it that its RunFilter and keeps choose.
-	WithItsRun func(s S, step, filter any, keeps func(run any) bool) bool
-	// Replay plays what the root's Export has written, with these options, and returns how it is at the end and what was decided otherwise.
-	Replay func(ctx context.Context, recording io.Reader, opts []O) (S, []node.Difference, error)
-	// Settings says what the options are.
-	Settings func(S) []Setting
+	// Calls encodes one or more calls. In a handler they inherit the run's tenant
+	// and, if own (sent to the handler's scheduler), cannot reuse the run's ID.
+	Calls func(ctx context.Context, calls []Call, maxPayload int, own bool) (*store.Enqueue, error)
+	Call  func(*store.Spec, *store.NewRun) Call
+
+	Query func(Scheduler, *Filter) *store.Query
+	Run   func(Scheduler, *store.Run) Run
+
+	// Error returns the public form of a node error, prefixed with the formatted
+	// operation, or nil if err is nil.
+	Error func(err error, format string, args ...any) error
 }
 
-// A Setting is what an option says.
+// A Setting is the effective value of an option.
 type Setting struct {
-	Name  string `json:"name"`            // of the option: "WithZone"
-	Value string `json:"value,omitempty"` // "" if nothing is set
-	Usual bool   `json:"usual,omitempty"` // it is the default
+	Name  string `json:"name"`            // for example "WithZone"
+	Value string `json:"value,omitempty"` // empty if unset
+	Usual bool   `json:"usual,omitempty"` // Value is the default
 }
 
-// ClockDoubt is [node.ClockDoubt].
-const ClockDoubt = node.ClockDoubt
-
-// ChangeMany is [node.ChangeMany].
-func ChangeMany[ID any](ctx context.Context, list iter.Seq2[ID, error], change func(context.Context, ID) error) (done int, err error) {
-	return node.ChangeMany(ctx, list, change)
-}
-
-// A Worker is what a process is made of that only executes runs. Of the node's fields it has those that matter to it.
-type Worker struct {
-	node.Config
-	Drain time.Duration // how long handlers may take to finish
-}
-
-// Parts take the place of a node's own. A zero field changes nothing.
-type Parts struct {
-	Clock   clock.Clock                      // the time of day
-	OpenLog func() (cluster.LogStore, error) // together with Storage: a disk without a folder; called for each opening
-	Storage func() (node.Storage, error)
-	Behind  int64 // bytes of the log that one of several nodes keeps for the others
-	Alone   bool  // whatever the options say of a cluster
-
+// Overrides replaces node components in tests. Zero fields have no effect.
+type Overrides struct {
+	Clock    clock.Clock
+	OpenLog  func() (cluster.LogStore, error) // with Storage, replaces the data directory; called on every open
+	Storage  func() (node.Storage, error)
+	Behind   int64  // log bytes retained for lagging followers
+	Alone    bool   // ignore WithCluster
 	MaxLevel uint16 // highest format level the node agrees to
 }
 
-// root is written once, while the root package is initialised.
-var root any
+var registered any
 
-// Open is called by the root package, as a value of a variable without a name.
-func Open[S, O, C any](r Root[S, O, C]) struct{} {
-	root = r
+// Register is called once, while the root package is initialized. The result
+// allows calling it from a variable declaration.
+func Register[S, O, C, F, R any](c Converters[S, O, C, F, R]) struct{} {
+	registered = c
 	return struct{}{}
 }
 
-// Of returns what the root package has opened:
-//
-//	var root = door.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call]()
-func Of[S, O, C any]() Root[S, O, C] { return root.(Root[S, O, C]) }
+// Of returns the registered converters. It panics on the wrong type arguments.
+func Of[S, O, C, F, R any]() Converters[S, O, C, F, R] { return registered.(Converters[S, O, C, F, R]) }

@@ -20,7 +20,7 @@ func newQueryFixture(t *testing.T) *queryFixture {
 	t.Helper()
 	a := new(queryFixture)
 	a.fixture = newFixture(t, 100, func(c *dispatch.Config) {
-		c.Ask = func(q *dispatch.Query) { a.queries = append(a.queries, q) }
+		c.Query = func(q *dispatch.Query) { a.queries = append(a.queries, q) }
 	})
 	return a
 }

@@ -169,7 +169,7 @@ func (a *timerQueue) sendQuery(st *store.State, sc *store.Schedule, kind QueryKi
 	queried.query = NewQuery(st, sc, kind, a.cfg.now().wall)
 	queried.query.Excluded = kind == QueryTick && a.triggers.excluded(st, sc)
 	queried.result, queried.retryAt, queried.outdated = nil, 0, false
-	a.cfg.Ask(queried.query)
+	a.cfg.Query(queried.query)
 }
 
 // Deliver supplies the result or error of a query sent through [Config].Query. It

@@ -239,8 +239,8 @@ func TestReady_SkipsCanceledRuns(t *testing.T) {
 	if ready.First != runs[2] || ready.Oldest != time.Second {
 		t.Errorf("first: %v for %v, want %v for 1s", ready.First, ready.Oldest, runs[2])
 	}
-	if !slices.Equal(ready.Unmanned, []store.RunID{nobody}) {
-		t.Errorf("Unschedulable = %v, want %v", ready.Unmanned, nobody)
+	if !slices.Equal(ready.Unschedulable, []store.RunID{nobody}) {
+		t.Errorf("Unschedulable = %v, want %v", ready.Unschedulable, nobody)
 	}
 }
 

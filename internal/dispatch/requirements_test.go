@@ -48,7 +48,7 @@ func TestRequirements_SelectWorker(t *testing.T) {
 	if got, want := w.why(small), "labels: no live worker for this task has kind = a100 or h100"; got != want {
 		t.Errorf("without a machine: got %q, want %q", got, want)
 	}
-	for of, n := range w.d.Unmanned() {
+	for of, n := range w.d.Unschedulable() {
 		if of.Task != "work" || n != 1 || !strings.HasPrefix(of.Why, "no live worker for this task has kind") {
 			t.Errorf("unschedulable: %d of %+v", n, of)
 		}

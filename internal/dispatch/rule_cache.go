@@ -26,7 +26,7 @@ const maxRules = 1 << 16
 
 // isCustom reports whether sc's trigger must be evaluated through a query.
 func (t *ruleCache) isCustom(sc *store.Schedule) bool {
-	return t.cfg.Ask != nil && sc.Trigger.Kind == store.TriggerCustom
+	return t.cfg.Query != nil && sc.Trigger.Kind == store.TriggerCustom
 }
 
 // rule returns the compiled trigger of a schedule.

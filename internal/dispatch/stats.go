@@ -14,7 +14,7 @@ type Unschedulable struct {
 
 // Unschedulable counts the due runs that no live worker can execute. It scans every
 // lane, and is empty on a follower.
-func (d *Dispatcher) Unmanned() map[Unschedulable]int {
+func (d *Dispatcher) Unschedulable() map[Unschedulable]int {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	runs := make(map[Unschedulable]int)
@@ -45,7 +45,7 @@ type ReadyRuns struct {
 	Gates map[string]int `json:"gates,omitempty"`
 
 	// Unschedulable lists the first run of each lane without an eligible worker.
-	Unmanned []store.RunID `json:"unmanned,omitempty"`
+	Unschedulable []store.RunID `json:"unmanned,omitempty"`
 }
 
 // Ready summarizes the due runs by queue, or returns nil on a follower. It scans
@@ -91,7 +91,7 @@ func (d *Dispatcher) Ready() map[string]ReadyRuns {
 			r.First, r.Oldest = first.id, waits
 		}
 		if len(l.group.workers) == 0 {
-			r.Unmanned = append(r.Unmanned, first.id)
+			r.Unschedulable = append(r.Unschedulable, first.id)
 		}
 		ready[key.queue] = r
 	}

@@ -1,8 +1,10 @@
 package node
 
 import (
+	"log/slog"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/telemetry"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -11,7 +13,7 @@ func (n *Node) lead(st *store.State, leading bool) {
 	n.dispatch.Lead(st, leading)
 	term := uint64(0)
 	if leading {
-		term = n.raft.Term()
+		term = n.Replica.raft.Term()
 	}
 	n.contact.lead(term)
 }
@@ -23,49 +25,60 @@ func (n *Node) applied(st *store.State, _ uint64, b *store.Batch, results []stor
 	n.places.tell(events)
 
 	// The leader alone counts an event, and tells the application of it: so both happen once in the cluster.
-	if !n.raft.Leading() {
+	if !n.Replica.raft.Leading() {
 		return
 	}
+	n.events.record(st, events)
+}
+
+// An eventRecorder turns state machine events into metrics, alerts and warnings.
+type eventRecorder struct {
+	tel    *telemetry.Telemetry
+	alerts *alerts
+	log    *slog.Logger
+}
+
+func (rec *eventRecorder) record(st *store.State, events []store.Event) {
 	for i := range events {
 		switch e := &events[i]; e.Kind {
 		case store.EventEnqueued:
-			n.tel.Enqueued(e.Run.Spec.Task, 1)
+			rec.tel.Enqueued(e.Run.Spec.Task, 1)
 		case store.EventLeased:
-			n.leased(st, e.Run)
+			rec.leased(st, e.Run)
 		case store.EventTick:
-			n.ticked(e)
+			rec.ticked(e)
 		case store.EventRescheduled, store.EventFinished:
-			n.ended(st, e)
+			rec.ended(st, e)
 		default: // is not counted
 		}
 	}
 }
 
-func (n *Node) leased(st *store.State, r *store.Run) {
+func (rec *eventRecorder) leased(st *store.State, r *store.Run) {
 	now := st.Meta()
 	at := now.Elapsed
 	if r.Clock == store.Wall {
 		at = now.Wall
 	}
-	n.tel.Leased(r.Spec.Task, time.Duration(at-r.Due))
+	rec.tel.Leased(r.Spec.Task, time.Duration(at-r.Due))
 }
 
-func (n *Node) ticked(e *store.Event) {
-	n.tel.Tick(e.Tick.Outcome)
-	n.alerts.tickMissed(e.Schedule, e.Tick)
+func (rec *eventRecorder) ticked(e *store.Event) {
+	rec.tel.Tick(e.Tick.Outcome)
+	rec.alerts.tickMissed(e.Schedule, e.Tick)
 	if e.Tick.Outcome == store.TickSkipped && e.Schedule.Skips == store.ManySkips {
-		n.log.Warn("schedule has skipped 3 ticks in a row, for a run that has not ended: set scheduler.Timeout if it should have",
+		rec.log.Warn("schedule has skipped 3 ticks in a row, for a run that has not ended: set scheduler.Timeout if it should have",
 			keySchedule, e.Schedule.ID, keyRun, e.Tick.Run, keySince, e.Tick.Run.Time())
 	}
 }
 
 // ended follows the end of an attempt, or of a run that has no lease.
-func (n *Node) ended(st *store.State, e *store.Event) {
+func (rec *eventRecorder) ended(st *store.State, e *store.Event) {
 	now := st.Meta()
 	if e.Outcome != store.OutcomeSucceeded {
-		n.tel.Failed(e.Run, e.Outcome, time.Duration(max(e.Run.Due-now.Elapsed, 0)))
+		rec.tel.Failed(e.Run, e.Outcome, time.Duration(max(e.Run.Due-now.Elapsed, 0)))
 	}
-	n.alerts.runEnded(e.Run, now.Wall, now.Elapsed)
+	rec.alerts.runEnded(e.Run, now.Wall, now.Elapsed)
 
 	switch {
 	case e.Fence != 0:
@@ -73,9 +86,9 @@ func (n *Node) ended(st *store.State, e *store.Event) {
 		if e.Run.Started != 0 { // by the attempt's own report
 			took = time.Duration(max(now.Wall-e.Run.Started, 0))
 		}
-		n.tel.LeaseEnded(e.Outcome)
-		n.tel.Finished(e.Run.Spec.Task, e.Outcome, e.Run.State, took)
+		rec.tel.LeaseEnded(e.Outcome)
+		rec.tel.Finished(e.Run.Spec.Task, e.Outcome, e.Run.State, took)
 	case e.Kind == store.EventFinished:
-		n.tel.Finished(e.Run.Spec.Task, 0, e.Run.State, 0)
+		rec.tel.Finished(e.Run.Spec.Task, 0, e.Run.State, 0)
 	}
 }

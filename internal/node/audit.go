@@ -18,7 +18,7 @@ const maxAuditFilter = 512
 
 // BulkOperation returns a context whose changes share one audit row. filter holds
 // the parameters that selected the runs; empty values are skipped.
-func (r *replica) BulkOperation(ctx context.Context, filter map[string][]string) context.Context {
+func (r *Replica) BulkOperation(ctx context.Context, filter map[string][]string) context.Context {
 	author := store.Author{Name: r.app}
 	if by := cluster.AuthorOf(ctx); by != nil {
 		author = *by
@@ -53,10 +53,20 @@ func describeFilter(filter map[string][]string) string {
 
 // author returns the author of ctx, or nil. Below level 2 it omits the bulk
 // operation, so that bulk calls keep working during a rolling upgrade.
-func (r *replica) author(ctx context.Context) *store.Author {
+func (r *Replica) author(ctx context.Context) *store.Author {
 	by := cluster.AuthorOf(ctx)
 	if by == nil || by.Operation == 0 || r.AtLevel(store.Level2) {
 		return by
 	}
 	return &store.Author{Name: by.Name, Note: by.Note, From: by.From}
+}
+
+// WithAuthor attributes the changes made with ctx to a user at a network address.
+func WithAuthor(ctx context.Context, name, note, address string) context.Context {
+	return cluster.By(ctx, &store.Author{Name: name, Note: note, From: address})
+}
+
+// RecordDenial records in the audit log that ctx's author was denied an action.
+func (r *Replica) RecordDenial(ctx context.Context, action, target string, times int) error {
+	return r.Call(ctx, store.Command{Kind: store.KindRefused, Refused: &store.Change{Action: action, Target: target, Count: uint32(times)}})
 }

@@ -6,12 +6,11 @@ import (
 	"fmt"
 
 	"github.com/escapement-go/scheduler/internal/dispatch"
-	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/store"
 )
 
 // PutCanary puts a release of a task's handler on trial, or ends that, if c is nil. Errors: [store.ErrUnknownTask].
-func (r *replica) PutCanary(ctx context.Context, task string, c *dispatch.Canary) error {
+func (r *Replica) PutCanary(ctx context.Context, task string, c *dispatch.Canary) error {
 	if err := r.Declared(task); err != nil {
 		return err
 	}
@@ -41,16 +40,4 @@ func (r *replica) PutCanary(ctx context.Context, task string, c *dispatch.Canary
 		}
 		p.Record.Version = res.N
 	}
-}
-
-// canariesOver says which releases on trial have failed.
-func (n *Node) canariesOver() (over []string) {
-	for r := range Walk(n, (*store.State).Records) {
-		var c dispatch.Canary
-		if r.Space == dispatch.Canaries && json.Unmarshal(r.Data, &c) == nil && c.Over() {
-			over = append(over, fmt.Sprintf(message.CanaryStopped,
-				c.Version, r.Key, c.Failed, FirstLine(c.Error)))
-		}
-	}
-	return over
 }

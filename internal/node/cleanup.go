@@ -13,7 +13,7 @@ import (
 // that takes the place of retrying the run itself. A run resumes only once its
 // failed compensations have succeeded. Failed Finally steps do not prevent it,
 // since a resumed run executes them again.
-func (r *runs) retryCleanup(ctx context.Context, run *store.Run) (handled bool, err error) {
+func (r *Runs) retryCleanup(ctx context.Context, run *store.Run) (handled bool, err error) {
 	st := run.Steps()
 	if st == nil || !run.Becomes().Final() {
 		return false, nil
@@ -52,8 +52,8 @@ func (r *runs) retryCleanup(ctx context.Context, run *store.Run) (handled bool, 
 
 // hasten skips the backoff of a live run's steps. Unlike a retry, it does
 // nothing if the run has finished in the meantime.
-func (r *runs) hasten(ctx context.Context, id store.RunID) error {
-	err := r.Call(ctx, store.Command{Kind: store.KindRetryNow, Run: &store.RunCommand{ID: id}})
+func (r *Runs) hasten(ctx context.Context, id store.RunID) error {
+	err := r.replica.Call(ctx, store.Command{Kind: store.KindRetryNow, Run: &store.RunCommand{ID: id}})
 	if errors.Is(err, store.ErrNotFound) {
 		return nil
 	}
@@ -62,9 +62,9 @@ func (r *runs) hasten(ctx context.Context, id store.RunID) error {
 
 // BlockingStep returns the step that the oldest live run of a schedule is
 // waiting for, or nil.
-func (r *runs) BlockingStep(sc *store.Schedule) (step *store.Run) {
+func (r *Runs) BlockingStep(sc *store.Schedule) (step *store.Run) {
 	if len(sc.Live) > 0 {
-		r.View(func(st *store.State) { step = st.BlockingStep(sc.Live[0]) })
+		r.replica.View(func(st *store.State) { step = st.BlockingStep(sc.Live[0]) })
 	}
 	return step
 }

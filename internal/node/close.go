@@ -25,22 +25,22 @@ const stepTimeout = 2 * time.Second
 // stepAside retires the worker's session and hands leadership over before the node drains, so that the others go on without
 // a pause.
 func (n *Node) stepAside(ctx context.Context) error {
-	if n.raft == nil {
+	if n.Replica.raft == nil {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stepTimeout)
 	defer cancel()
 	n.contact.part()
-	if n.alone {
+	if n.Replica.alone {
 		if n.host.pool != nil {
-			_ = n.retire(ctx, n.host.session) // after an error the log takes nothing, the last results neither
+			_ = n.Replica.retire(ctx, n.host.session) // after an error the log takes nothing, the last results neither
 		}
 		return nil
 	}
 
 	settle := n.contact.retire(ctx, cancel)
 	defer settle()
-	if err := n.raft.StepAside(ctx); err != nil {
+	if err := n.Replica.raft.StepAside(ctx); err != nil {
 		n.log.Warn("leadership is not handed over", keyError, err)
 	}
 	return nil
@@ -61,9 +61,9 @@ func (n *Node) closeLoops(context.Context) error {
 	if n.stop != nil {
 		n.stop()
 	}
-	n.copies.await()
+	n.snapshots.await()
 	n.loops.Wait()
-	n.triggers.asker.Close()
+	n.Triggers.asker.Close()
 	return nil
 }
 
@@ -71,12 +71,12 @@ func (n *Node) closeLoops(context.Context) error {
 const closeTimeout = 10 * time.Second
 
 func (n *Node) closeLog(ctx context.Context) (err error) {
-	if n.raft != nil {
+	if n.Replica.raft != nil {
 		last, cancel := outlast(ctx, closeTimeout)
 		defer cancel()
-		err = n.raft.Shutdown(last) // closes the storage too
-	} else if n.storage != nil {
-		err = n.storage.Close()
+		err = n.Replica.raft.Shutdown(last) // closes the storage too
+	} else if n.Replica.storage != nil {
+		err = n.Replica.storage.Close()
 	}
 	if n.alarm != nil {
 		n.alarm.Close()

@@ -5,11 +5,13 @@ import (
 	"fmt"
 	"iter"
 	"log/slog"
+	"time"
 
 	"go.opentelemetry.io/otel/metric"
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/backup"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/dispatch"
 	"github.com/escapement-go/scheduler/internal/schedule/triggereval"
@@ -48,8 +50,10 @@ type Config struct {
 	Host       any                         // what handlers get as the host of their attempt
 	MaxPayload int                         // bytes of a result and of a checkpoint
 	Triggers   map[string]triggereval.Func // written in Go, by name
+	Zone       string                      // default time zone of cron expressions
+	Drain      time.Duration               // how long a graceful shutdown waits for handlers
 	Retention  dispatch.Retention
-	Backups    Backups
+	Backups    backup.Policy
 
 	// Declare puts in force what the application declares. It is called at the end of the start, when this node takes part
 	// and calls from outside are not taken yet.
@@ -105,9 +109,6 @@ const (
 	keyQueue    = "queue"
 	keyLimit    = "limit"
 	keySlots    = "slots"
-	keyFile     = "file"
-	keyNext     = "next"
-	keyTook     = "took"
 	keySince    = "since"
 	keyStack    = "stack"
 	keyOption   = "option"

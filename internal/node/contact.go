@@ -18,12 +18,12 @@ import (
 // through a session over the network. It is the other end of such sessions too, also on a node that is alone: workers may be
 // processes of their own.
 type contact struct {
-	*replica
-	host   *host
-	log    *slog.Logger
-	server *session.Server
-	client *session.Client // nil on a node that executes nothing, or is alone
-	woken  chan struct{}   // 1: the leader may have changed
+	replica *Replica
+	host    *host
+	log     *slog.Logger
+	server  *session.Server
+	client  *session.Client // nil on a node that executes nothing, or is alone
+	woken   chan struct{}   // 1: the leader may have changed
 
 	stays context.Context    //nolint:containedctx // ends when this node is about to stop
 	part  context.CancelFunc // ends stays
@@ -35,7 +35,7 @@ type contact struct {
 	end   context.CancelFunc // of reign; nil while this node does not lead
 }
 
-func newContact(r *replica, h *host, log *slog.Logger) *contact {
+func newContact(r *Replica, h *host, log *slog.Logger) *contact {
 	k := &contact{replica: r, host: h, log: log, woken: make(chan struct{}, 1)}
 	k.stays, k.part = context.WithCancel(context.Background()) //nolint:forbidigo // a node that closes ends it at first
 	k.server = session.NewServer(session.ServerConfig{
@@ -46,21 +46,22 @@ func newContact(r *replica, h *host, log *slog.Logger) *contact {
 }
 
 // open makes the worker's end, once the pool and its session are there.
-func (k *contact) open() {
+func (k *contact) open() *session.Client {
 	k.client = session.NewClient(session.ClientConfig{
 		Dial:    k.dialLeader,
 		Session: func() uint64 { return k.host.session },
 		Pool:    k.host.pool,
 		Tasks:   slices.Sorted(maps.Keys(k.host.cfg.Handlers)),
 		Slots:   k.host.cfg.Slots,
-		Now:     k.clock.Now,
+		Now:     k.replica.clock.Now,
 		Logger:  k.log,
 	})
+	return k.client
 }
 
 // dialLeader makes a line to another node, which leads.
 func (k *contact) dialLeader(ctx context.Context) (session.Line, error) {
-	conn, err := k.raft.DialLeader(ctx)
+	conn, err := k.replica.raft.DialLeader(ctx)
 	if err != nil {
 		return nil, err
 	}

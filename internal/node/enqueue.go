@@ -34,15 +34,15 @@ func (m *IDs) Next(at time.Time) store.RunID {
 }
 
 // NewRunID makes an ID for a run that is about to be asked for.
-func (r *runs) NewRunID() store.RunID { return r.minted.Next(r.clock.Now()) }
+func (r *Runs) NewRunID() store.RunID { return r.minted.Next(r.replica.clock.Now()) }
 
 // Enqueue asks for runs, all or none. Those without an ID get one, which counts also if the outcome of the call is unknown. task is
 // the task of the first run. A call that was on its way for a while may say in AsOf since which log index.
-func (r *runs) Enqueue(ctx context.Context, task string, e *store.Enqueue) error {
+func (r *Runs) Enqueue(ctx context.Context, task string, e *store.Enqueue) error {
 	ctx, span := r.tel.StartEnqueue(ctx, task, len(e.Runs))
 	trace := r.tel.Traceparent(ctx)
 	if e.AsOf == 0 {
-		e.AsOf = r.raft.Applied()
+		e.AsOf = r.replica.raft.Applied()
 	}
 	for i := range e.Runs {
 		run := &e.Runs[i]
@@ -63,7 +63,7 @@ func (r *runs) Enqueue(ctx context.Context, task string, e *store.Enqueue) error
 // The state knows the live runs, and those that have become live lately; the others are in the history, which applying does not
 // read. So we look there first, and the command says as of which log index there was none. If that is too long ago when it
 // comes to be applied, nothing has happened and we look again.
-func (r *runs) enqueueOnce(ctx context.Context, e *store.Enqueue) error {
+func (r *Runs) enqueueOnce(ctx context.Context, e *store.Enqueue) error {
 	for look := e.Named; ; look = true {
 		if look {
 			asOf, err := r.unused(e.Runs)
@@ -75,8 +75,8 @@ func (r *runs) enqueueOnce(ctx context.Context, e *store.Enqueue) error {
 		}
 
 		var res store.Result
-		_, now := r.Now()
-		r.View(func(st *store.State) {
+		_, now := r.replica.Now()
+		r.replica.View(func(st *store.State) {
 			if res = st.Admits(e, now); res.Code != store.CodeQuota {
 				return
 			}
@@ -89,11 +89,11 @@ func (r *runs) enqueueOnce(ctx context.Context, e *store.Enqueue) error {
 			return ResultError(res)
 		}
 
-		err := r.Call(ctx, store.Command{Kind: store.KindEnqueue, Enqueue: e})
+		err := r.replica.Call(ctx, store.Command{Kind: store.KindEnqueue, Enqueue: e})
 		if !errors.Is(err, errOutdated) {
 			return err
 		}
-		if err := r.Promised(ctx); err != nil {
+		if err := r.replica.Promised(ctx); err != nil {
 			return err
 		}
 	}
@@ -101,8 +101,8 @@ func (r *runs) enqueueOnce(ctx context.Context, e *store.Enqueue) error {
 
 // unused returns a log index as of which there is no run with the ID of any of these. Errors: [store.ErrConflict] if there is
 // one; [store.ErrNotFound] if there may have been one that the history has dropped.
-func (r *runs) unused(news []store.NewRun) (asOf uint64, err error) {
-	asOf = r.raft.Applied()
+func (r *Runs) unused(news []store.NewRun) (asOf uint64, err error) {
+	asOf = r.replica.raft.Applied()
 	for i := range news {
 		if _, err := r.Find(news[i].ID); err == nil {
 			return 0, fmt.Errorf("run %v exists: %w", news[i].ID, store.ErrConflict)
@@ -118,7 +118,15 @@ func (r *runs) unused(news []store.NewRun) (asOf uint64, err error) {
 }
 
 // remembers reports whether the history has all runs that were asked for at a time of day, ns, or later.
-func (r *runs) remembers(wall int64) (all bool) {
-	r.View(func(st *store.State) { all = st.Remembers(wall) })
+func (r *Runs) remembers(wall int64) (all bool) {
+	r.replica.View(func(st *store.State) { all = st.Remembers(wall) })
 	return all
+}
+
+// RunNow enqueues a run of a schedule. Reusing id returns [store.ErrConflict].
+func (r *Runs) RunNow(ctx context.Context, schedule string, id store.RunID) error {
+	if err := r.replica.life.Check(); err != nil {
+		return err
+	}
+	return r.replica.Call(ctx, store.Command{Kind: store.KindRunNow, RunNow: &store.RunNow{Schedule: schedule, Run: id}})
 }

@@ -26,8 +26,6 @@ var (
 
 	// errOutdated means that a command relies on what was so too long ago. It is made again, and no caller sees the error.
 	errOutdated = errors.New("it has taken too long")
-	// errNameless puts off what needs the name of a new cluster of several, until its first leader has given it one.
-	errNameless = errors.New("the cluster has no name yet")
 )
 
 // closedError is a [cluster.ErrClosed] that says where the node is in its life.

@@ -34,14 +34,14 @@ func (e *Explanation) hold(name, reason string) {
 
 // Explain says why a run has not started, how far it is, or how it ended. For a waiting run the leader is asked, whose gates
 // decide when it starts. Errors: [store.ErrNotFound]; [cluster.ErrNotLeader] if no leader answers before ctx ends.
-func (r *runs) Explain(ctx context.Context, id store.RunID) (*Explanation, error) {
+func (r *Runs) Explain(ctx context.Context, id store.RunID) (*Explanation, error) {
 	run, err := r.Get(ctx, id)
 	if err != nil {
 		return nil, err
 	}
 
 	e := &Explanation{Run: run, Question: r.question(run)}
-	switch phase := run.Phase(r.Now()); {
+	switch phase := run.Phase(r.replica.Now()); {
 	case phase.Final():
 		e.Reason = finalWords[phase]
 		switch text := displayError(run); {
@@ -81,7 +81,7 @@ func (r *runs) Explain(ctx context.Context, id store.RunID) (*Explanation, error
 }
 
 // explainWaiting says what a run waits for that no worker has.
-func (r *runs) explainWaiting(ctx context.Context, e *Explanation) error {
+func (r *Runs) explainWaiting(ctx context.Context, e *Explanation) error {
 	run := e.Run
 	if why := r.turnReason(run); why != "" {
 		e.hold("overlap", why)
@@ -115,8 +115,8 @@ func (r *runs) explainWaiting(ctx context.Context, e *Explanation) error {
 }
 
 // pauseReason says which run was paused that keeps another one from starting; "" if none does.
-func (r *runs) pauseReason(run *store.Run) (why string) {
-	r.View(func(st *store.State) {
+func (r *Runs) pauseReason(run *store.Run) (why string) {
+	r.replica.View(func(st *store.State) {
 		switch by := st.PausedBy(run); {
 		case by == nil:
 		case by.ID == run.ID:
@@ -129,13 +129,13 @@ func (r *runs) pauseReason(run *store.Run) (why string) {
 }
 
 // stepsReason says how many steps have ended of a run whose handler runs, "" if none is open.
-func (r *runs) stepsReason(run *store.Run) string {
+func (r *Runs) stepsReason(run *store.Run) string {
 	if run.Steps() == nil {
 		return ""
 	}
 	var first *store.Run
 	var more, late int
-	r.View(func(st *store.State) { first, more = st.OpenSteps(run); late = st.LateSteps(run.ID) })
+	r.replica.View(func(st *store.State) { first, more = st.OpenSteps(run); late = st.LateSteps(run.ID) })
 	if first == nil || first.Step.When != store.StepNow {
 		return ""
 	}
@@ -167,10 +167,10 @@ func waitsForSteps(run *store.Run) bool {
 }
 
 // needsReason says for which steps, or for what else, a run waits of which waitsForSteps is true.
-func (r *runs) needsReason(run *store.Run) string {
+func (r *Runs) needsReason(run *store.Run) string {
 	var first *store.Run
 	var more int
-	r.View(func(st *store.State) { first, more = st.OpenSteps(run) })
+	r.replica.View(func(st *store.State) { first, more = st.OpenSteps(run) })
 	which := stepsFrom(first, more)
 
 	steps := run.Steps()
@@ -220,7 +220,7 @@ func stepsFrom(first *store.Run, more int) string {
 }
 
 // waitsUntil returns when the signal or the sleep ends for which a run waits, or that it is, ns elapsed; 0 if there is no such time.
-func (r *runs) waitsUntil(run *store.Run) int64 {
+func (r *Runs) waitsUntil(run *store.Run) int64 {
 	if steps := run.Steps(); steps != nil && len(steps.Awaits) == 1 {
 		run = r.inMemory(steps.Awaits[0])
 	}
@@ -232,7 +232,7 @@ func (r *runs) waitsUntil(run *store.Run) int64 {
 
 // unaskedReason names a message that has come to a run, or to the run of a step that waits for one, and that nobody has asked for: its
 // name may be misspelled. It is "" if there is none.
-func (r *runs) unaskedReason(run *store.Run) string {
+func (r *Runs) unaskedReason(run *store.Run) string {
 	if run.Step != nil && run.Step.Kind == store.StepSignal {
 		run = r.inMemory(run.Step.Parent)
 	}
@@ -253,7 +253,7 @@ func (r *runs) unaskedReason(run *store.Run) string {
 }
 
 // question returns the first step of a run that waits for a signal which nobody has sent, or the run itself if it is such a step.
-func (r *runs) question(run *store.Run) store.RunID {
+func (r *Runs) question(run *store.Run) store.RunID {
 	open := func(step *store.Run) bool {
 		return step.Step.Kind == store.StepSignal && !step.State.Final() && step.Answer() == nil
 	}
@@ -262,7 +262,7 @@ func (r *runs) question(run *store.Run) store.RunID {
 	}
 
 	asks := false
-	r.View(func(st *store.State) { asks = st.Asks(run.ID) })
+	r.replica.View(func(st *store.State) { asks = st.Asks(run.ID) })
 	if !asks { // it may have a million steps
 		return store.RunID{}
 	}
@@ -275,11 +275,11 @@ func (r *runs) question(run *store.Run) store.RunID {
 }
 
 // turnReason says for which run of its schedule a run waits; "" if it does not wait for its turn.
-func (r *runs) turnReason(run *store.Run) (why string) {
+func (r *Runs) turnReason(run *store.Run) (why string) {
 	if run.More == nil || run.Due != store.Never {
 		return ""
 	}
-	r.View(func(st *store.State) {
+	r.replica.View(func(st *store.State) {
 		sc := st.Schedule(run.More.Schedule)
 		if sc == nil {
 			return
@@ -295,8 +295,8 @@ func (r *runs) turnReason(run *store.Run) (why string) {
 }
 
 // waitingReason says what a leased run waits for, "" if it works.
-func (r *runs) waitingReason(id store.RunID) (gate, reason string) {
-	r.View(func(st *store.State) {
+func (r *Runs) waitingReason(id store.RunID) (gate, reason string) {
+	r.replica.View(func(st *store.State) {
 		run := st.LiveRun(id)
 		if run == nil {
 			return

@@ -12,7 +12,6 @@ import (
 
 	"github.com/google/uuid"
 
-	"github.com/escapement-go/scheduler/internal/starts"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/boltstore"
 	"github.com/escapement-go/scheduler/store/memstore"
@@ -33,8 +32,8 @@ const (
 type folder struct {
 	id      string // of the node
 	storage Storage
-	starts  *starts.Log // nil without a folder, and where it could tell nothing
-	past    *starts.Past
+	starts  *attemptJournal // nil without a folder, and where it could tell nothing
+	past    *priorAttempts
 }
 
 // Disk returns how many bytes the data folder takes, and how many can still be written there. It returns 0 for what is not known, and waits
@@ -85,7 +84,7 @@ func openFolder(ctx context.Context, cfg *Config) (*folder, error) {
 	}
 	f := &folder{storage: db}
 	if f.id, err = settleID(cfg, db.Configuration() != nil); err == nil {
-		f.starts, f.past, err = starts.Open(filepath.Join(cfg.Dir, startsFile))
+		f.starts, f.past, err = openAttemptJournal(filepath.Join(cfg.Dir, startsFile))
 	}
 	if err != nil {
 		return nil, errors.Join(err, db.Close())

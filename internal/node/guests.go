@@ -13,8 +13,8 @@ import (
 
 // guests are the workers that are processes of their own. They may come to any node: what they say goes into the log like what this
 // node's own worker says, and their sessions are passed on to the leader.
-type guests struct {
-	*replica
+type RemoteWorkers struct {
+	replica    *Replica
 	contact    *contact
 	vacant     *places
 	maxPayload int
@@ -24,7 +24,7 @@ type guests struct {
 var ErrReplaced = errors.New("another process has taken the worker's name")
 
 // MaxPayload returns how many bytes an input, a result and a checkpoint may have.
-func (g *guests) MaxPayload() int { return g.maxPayload }
+func (g *RemoteWorkers) MaxPayload() int { return g.maxPayload }
 
 // OpenWorker opens a session for a worker, and returns its number. last is the one that the same process had before, 0 if none.
 //
@@ -32,10 +32,10 @@ func (g *guests) MaxPayload() int { return g.maxPayload }
 // of the later again: so it is refused if somebody else has come since.
 //
 // Errors: [ErrReplaced]; those of every call.
-func (g *guests) OpenWorker(ctx context.Context, open store.OpenSession, last uint64) (uint64, error) {
+func (g *RemoteWorkers) OpenWorker(ctx context.Context, open store.OpenSession, last uint64) (uint64, error) {
 	open.Worker = true
 	for {
-		if err := g.Read(Linearizable(ctx)); err != nil {
+		if err := g.replica.Read(Linearizable(ctx)); err != nil {
 			return 0, err
 		}
 
@@ -52,7 +52,7 @@ func (g *guests) OpenWorker(ctx context.Context, open store.OpenSession, last ui
 		// A try that was given up may still arrive. It must not end a session that was opened since.
 		open.Below = below
 		try := open
-		res, err := g.raft.Repeat(ctx, store.Command{Kind: store.KindOpenSession, Open: &try})
+		res, err := g.replica.raft.Repeat(ctx, store.Command{Kind: store.KindOpenSession, Open: &try})
 		if err != nil {
 			return 0, callError(err)
 		}
@@ -63,9 +63,9 @@ func (g *guests) OpenWorker(ctx context.Context, open store.OpenSession, last ui
 }
 
 // newestOf returns the last session of a worker's name, and the number of the next session of anybody.
-func (g *guests) newestOf(name string) (newest store.Session, next uint64) {
-	g.View(func(st *store.State) { next = st.Meta().Session + 1 })
-	for ses := range cluster.Walk(g.raft, (*store.State).Sessions) {
+func (g *RemoteWorkers) newestOf(name string) (newest store.Session, next uint64) {
+	g.replica.View(func(st *store.State) { next = st.Meta().Session + 1 })
+	for ses := range cluster.Walk(g.replica.raft, (*store.State).Sessions) {
 		if ses.Worker && ses.Node == name && ses.ID > newest.ID {
 			newest = ses
 		}
@@ -75,14 +75,14 @@ func (g *guests) newestOf(name string) (newest store.Session, next uint64) {
 
 // WorkerSession returns the session of a worker, also if another node has just opened it. Errors: [store.ErrNotFound]; those of
 // every call.
-func (g *guests) WorkerSession(ctx context.Context, id uint64) (ses store.Session, err error) {
+func (g *RemoteWorkers) WorkerSession(ctx context.Context, id uint64) (ses store.Session, err error) {
 	known := false
 	look := func(st *store.State) { ses, known = st.Session(id) }
-	if g.View(look); !known {
-		if err := g.Read(Linearizable(ctx)); err != nil {
+	if g.replica.View(look); !known {
+		if err := g.replica.Read(Linearizable(ctx)); err != nil {
 			return ses, err
 		}
-		g.View(look)
+		g.replica.View(look)
 	}
 	if !known || !ses.Worker {
 		return ses, store.ErrNotFound
@@ -92,18 +92,18 @@ func (g *guests) WorkerSession(ctx context.Context, id uint64) (ses store.Sessio
 
 // Holds returns nil if a session has the lease of a run, also if another node has just granted it. Errors: [worker.ErrLeaseLost]; those
 // of every call.
-func (g *guests) Holds(ctx context.Context, session uint64, run store.RunID, fence uint64) error {
+func (g *RemoteWorkers) Holds(ctx context.Context, session uint64, run store.RunID, fence uint64) error {
 	holds := false
 	look := func(st *store.State) {
 		r := st.LiveRun(run)
 		holds = r != nil && r.State == store.Running && r.Fence == fence && r.Session == session ||
 			st.Revoked(store.RevokedLease{Run: run, Fence: fence, Session: session}) // it may still record cleanup steps
 	}
-	if g.View(look); !holds {
-		if err := g.Read(Linearizable(ctx)); err != nil {
+	if g.replica.View(look); !holds {
+		if err := g.replica.Read(Linearizable(ctx)); err != nil {
 			return err
 		}
-		g.View(look)
+		g.replica.View(look)
 	}
 	if !holds {
 		return worker.ErrLeaseLost
@@ -112,14 +112,14 @@ func (g *guests) Holds(ctx context.Context, session uint64, run store.RunID, fen
 }
 
 // CloseWorker forgets the session of a worker that holds nothing any more.
-func (g *guests) CloseWorker(ctx context.Context, session uint64) error {
-	_, err := g.raft.Repeat(ctx, store.Command{Kind: store.KindEndSession, End: &store.EndSession{ID: session}})
+func (g *RemoteWorkers) CloseWorker(ctx context.Context, session uint64) error {
+	_, err := g.replica.raft.Repeat(ctx, store.Command{Kind: store.KindEndSession, End: &store.EndSession{ID: session}})
 	return callError(err)
 }
 
 // Vacate has a run not count under the limit of its queue while its handler waits, until ctx ends. With back it returns once the run
 // counts again. Errors: [worker.ErrLeaseLost]; the cause of ctx.
-func (g *guests) Vacate(ctx context.Context, r *store.Run, back bool) error {
+func (g *RemoteWorkers) Vacate(ctx context.Context, r *store.Run, back bool) error {
 	wanted := make(chan struct{})
 	if back {
 		close(wanted)
@@ -132,7 +132,7 @@ const leaderTime = time.Second
 
 // ServeWorker is the leader's end of the session of a worker, wherever the leader is. It returns when ctx or the line ends, when the
 // leader changes, and when this node is about to stop: then the worker connects again, or to another node.
-func (g *guests) ServeWorker(ctx context.Context, line session.Line) error {
+func (g *RemoteWorkers) ServeWorker(ctx context.Context, line session.Line) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	stop := context.AfterFunc(g.contact.stays, cancel) //nolint:contextcheck // it ends with either
@@ -151,7 +151,7 @@ func (g *guests) ServeWorker(ctx context.Context, line session.Line) error {
 }
 
 // leader returns a line to the node that leads, or reports that this one does. It waits while there is none, but not for long.
-func (g *guests) leader(ctx context.Context) (far session.Line, here bool, err error) {
+func (g *RemoteWorkers) leader(ctx context.Context) (far session.Line, here bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, leaderTime)
 	defer cancel()
 	again := time.NewTicker(leaderTime / 50)
@@ -174,7 +174,7 @@ func (g *guests) leader(ctx context.Context) (far session.Line, here bool, err e
 
 // Report commits how attempts of a session have ended. late has, for each report, whether it does not count because the run was no
 // longer the session's; it is nil if all count.
-func (r *replica) Report(ctx context.Context, session uint64, reports []store.Report) (late []bool, err error) {
+func (r *Replica) Report(ctx context.Context, session uint64, reports []store.Report) (late []bool, err error) {
 	res, err := r.raft.Repeat(ctx, store.Command{
 		Kind:     store.KindComplete,
 		Complete: &store.Complete{Session: session, Reports: reports},
@@ -190,7 +190,7 @@ func (r *replica) Report(ctx context.Context, session uint64, reports []store.Re
 }
 
 // Checkpoint commits what a later attempt of a run can go on from. Errors: [worker.ErrLeaseLost]; those of every call.
-func (r *replica) Checkpoint(ctx context.Context, c store.Checkpoint) error {
+func (r *Replica) Checkpoint(ctx context.Context, c store.Checkpoint) error {
 	res, err := r.raft.Call(ctx, store.Command{Kind: store.KindCheckpoint, Checkpoint: &c})
 	if err != nil {
 		return callError(err)

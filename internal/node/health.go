@@ -2,15 +2,13 @@ package node
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"slices"
 	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/backup"
 	"github.com/escapement-go/scheduler/internal/message"
-	"github.com/escapement-go/scheduler/internal/schedule/forecast"
-	"github.com/escapement-go/scheduler/internal/telemetry"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -23,12 +21,9 @@ type Health struct {
 	Applied            uint64
 	Level              int
 	Reasons            []string // what is wrong or unusual, a sentence each
-	Backup             Backup
+	Backup             backup.Status
 	Pressure           string // yellow, red; "" if every call is taken
 }
-
-// ClockDoubt is a reason in [Health] that ends by itself, within minutes of the start.
-const ClockDoubt = message.ClockUnverified
 
 // roles are the values of Health's role. A node that has won its election counts as a candidate until it has applied all earlier entries.
 var roles = map[cluster.Role]string{
@@ -47,11 +42,11 @@ func (n *Node) Health() Health {
 	if !works {
 		return h
 	}
-	st := n.raft.Status()
+	st := n.Replica.raft.Status()
 
-	if n.past {
+	if n.Replica.past {
 		h.Role, h.Applied = "past", st.Applied
-		h.Reasons = []string{fmt.Sprintf(message.HistoricalView, n.clock.Now().UTC().Format(time.RFC3339))}
+		h.Reasons = []string{fmt.Sprintf(message.HistoricalView, n.Replica.clock.Now().UTC().Format(time.RFC3339))}
 		return h
 	}
 
@@ -60,7 +55,7 @@ func (n *Node) Health() Health {
 		h.LeaderSince = r.since
 	}
 	var doubt bool
-	n.View(func(st *store.State) {
+	n.Replica.View(func(st *store.State) {
 		m := st.Meta()
 		h.Level, doubt = int(m.Level), m.Leap != nil
 	})
@@ -69,7 +64,7 @@ func (n *Node) Health() Health {
 	h.OK = len(h.Reasons) == 0
 
 	if doubt {
-		h.Reasons = append(h.Reasons, ClockDoubt)
+		h.Reasons = append(h.Reasons, message.ClockUnverified)
 	}
 	if r := n.pressure.look(); r != nil {
 		h.Pressure = r.level.String()
@@ -79,20 +74,13 @@ func (n *Node) Health() Health {
 		}
 		h.Reasons = append(h.Reasons, fmt.Sprintf(message.Backpressure, r.why, takes))
 	}
-	h.Reasons = append(h.Reasons, lost(n.raft.Members())...)
+	h.Reasons = append(h.Reasons, lost(n.Replica.raft.Members())...)
 	if n.cfg.Undeclared != nil {
 		h.Reasons = append(h.Reasons, n.cfg.Undeclared()...)
 	}
-	if b := n.copies.last.Load(); b != nil {
-		h.Backup = *b
-		if b.Error != "" {
-			h.Reasons = append(h.Reasons, fmt.Sprintf(message.BackupFailed, b.Error))
-		}
-		var reasons []string
-		h.Backup.Since, reasons = n.copies.archive.reasons()
-		h.Reasons = append(h.Reasons, reasons...)
-	}
-	h.Reasons = slices.Concat(h.Reasons, n.beside.reasons(), n.host.stuck(), n.waiting())
+	var backupReasons []string
+	h.Backup, backupReasons = n.backups.Status()
+	h.Reasons = slices.Concat(h.Reasons, backupReasons, n.beside.reasons(), n.host.stuck(), n.diagnostics.waiting())
 	n.others.Range(func(_, say any) bool {
 		h.Reasons = append(h.Reasons, say.(func() []string)()...)
 		return true
@@ -149,11 +137,10 @@ func (n *Node) Also(f func() []string) (end func()) {
 // outline returns what Health can say by the phase that a node is in. It reports whether the node works: then there is more to
 // say.
 func (n *Node) outline() (h Health, works bool) {
-	n.mu.Lock()
-	phase, step, raft, id := n.phase, n.step, n.raft, n.id
-	n.mu.Unlock()
+	phase, step := n.life.status()
+	id, raft := n.Replica.identity()
 	select {
-	case <-n.ready:
+	case <-n.life.ready:
 		works = phase != stopped
 	default:
 	}
@@ -180,64 +167,6 @@ func (n *Node) outline() (h Health, works bool) {
 	return h, works
 }
 
-// waiting says what stands still: schedules for their Go triggers and runs for a handler, which the leader knows, and schedules
-// for a run that does not end.
-func (n *Node) waiting() []string {
-	var unasked, silenced, lacking, unfit, unread, shut []string
-	for _, u := range n.dispatch.StalledSchedules() {
-		unasked = append(unasked, fmt.Sprintf(message.ScheduleBlocked, u.Schedule, unanswered(u)))
-	}
-
-	for sc := range Walk(n, (*store.State).Silenced) {
-		silenced = append(silenced, fmt.Sprintf(message.ScheduleSkipping, sc.ID, forecast.Silenced(sc, n.BlockingStep(sc))))
-	}
-	for l := range Walk(n, (*store.State).Lacks) {
-		lacking = append(lacking, fmt.Sprintf(message.ScheduleMissingUpstream, l.Schedule, l.After))
-	}
-	for run := range Walk(n, (*store.State).Misfits) {
-		unfit = append(unfit, fmt.Sprintf(message.StepsIncompatible, run.ID, FirstLine(errorOf(run))))
-	}
-	for u := range Walk(n, (*store.State).Unread) {
-		unread = append(unread, fmt.Sprintf(message.InputUndecodable, u.Runs, u.Task, FirstLine(u.Error)))
-	}
-	for q := range Walk(n, (*store.State).AllQueues) {
-		if q.Shut.Pause > 0 {
-			shut = append(shut, fmt.Sprintf(message.BreakerProbing,
-				q.Name, q.Shut.Failed, q.Shut.Of, time.Duration(q.Shut.Pause)))
-		}
-	}
-
-	return slices.Concat(few(shut, message.MoreBreakers), few(n.canariesOver(), message.MoreCanaries), few(unasked, message.MoreBlockedSchedules),
-		n.unmanned(), few(silenced, message.MoreSkippingSchedules), few(lacking, message.MoreMissingUpstream),
-		few(unfit, message.MoreIncompatibleRuns), few(unread, message.MoreUndecodableTasks))
-}
-
-// unmanned says for which tasks runs wait that no live worker could have, on the leader.
-func (n *Node) unmanned() (reasons []string) {
-	for of, runs := range n.dispatch.Unmanned() {
-		reasons = append(reasons, fmt.Sprintf(message.TaskUnschedulable, runs, of.Task, cmp.Or(of.Why, message.TaskNoHandler)))
-	}
-	return few(reasons, message.MoreUnschedulableTasks)
-}
-
-// warnOfUnmanned logs what unmanned says: once the workers have had time to come after a start, and then each hour. A task that was renamed with runs
-// in its queue fails nothing, so nobody would look for it.
-func (n *Node) warnOfUnmanned(ctx context.Context) {
-	look := time.NewTimer(lostAfter)
-	defer look.Stop()
-	for {
-		select {
-		case <-look.C:
-		case <-ctx.Done():
-			return
-		}
-		for _, reason := range n.unmanned() {
-			n.log.Warn("runs have no worker", keyReason, reason)
-		}
-		look.Reset(time.Hour)
-	}
-}
-
 // stuck lists this node's handlers that go on though their contexts have ended: they keep their slots.
 func (h *host) stuck() (reasons []string) {
 	if h.pool == nil {
@@ -258,34 +187,4 @@ func few(reasons []string, moreFormat string) []string {
 		reasons = append(reasons[:most], fmt.Sprintf(moreFormat, n))
 	}
 	return reasons
-}
-
-// queueGauges measures the queues, on the leader.
-func (n *Node) queueGauges() []telemetry.QueueGauge {
-	if !n.raft.Leading() {
-		return nil
-	}
-	ready := n.dispatch.Ready()
-	var gauges []telemetry.QueueGauge
-	for q := range Walk(n, (*store.State).AllQueues) {
-		r := ready[q.Name]
-		gauges = append(gauges, telemetry.QueueGauge{
-			Queue: q.Name, Scheduled: max(q.Waiting-r.Runs, 0), Ready: r.Runs, Running: q.Leased, OldestAge: r.Oldest,
-		})
-	}
-	return gauges
-}
-
-// nodeGauges measures the leader's contact to the others.
-func (n *Node) nodeGauges() []telemetry.NodeGauge {
-	if !n.raft.Leading() {
-		return nil
-	}
-	var gauges []telemetry.NodeGauge
-	for _, m := range n.raft.Members() {
-		if m.ID != n.id && m.Contact >= 0 {
-			gauges = append(gauges, telemetry.NodeGauge{Node: m.ID, Contact: m.Contact, Offset: m.Offset, Drift: m.Drift, Clock: m.Error > 0})
-		}
-	}
-	return gauges
 }

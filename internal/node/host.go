@@ -12,7 +12,7 @@ import (
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/dispatch"
 	"github.com/escapement-go/scheduler/internal/runlog"
-	"github.com/escapement-go/scheduler/internal/starts"
+	"github.com/escapement-go/scheduler/internal/session"
 	"github.com/escapement-go/scheduler/internal/telemetry"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -25,19 +25,19 @@ const drainGrace = 2 * time.Second
 // A host has the worker pool of this node, and the session under which the state knows it. A node that executes nothing has a
 // session too, which says for which tasks it asks.
 type host struct {
-	*replica
+	replica  *Replica
 	cfg      *Config
 	tel      *telemetry.Telemetry
 	log      *slog.Logger
 	places   *places
 	said     *runlog.Sender // takes what the handlers say
 	dispatch *dispatch.Dispatcher
-	contact  *contact
+	client   *session.Client // to a remote leader; nil on a single node
 
 	session uint64
-	pool    *worker.Pool // nil on a node that executes nothing
-	starts  *starts.Log  // nil without a folder, and where it could tell nothing
-	past    *starts.Past // which attempts the process before this one had begun
+	pool    *worker.Pool    // nil on a node that executes nothing
+	starts  *attemptJournal // nil without a folder, and where it could tell nothing
+	past    *priorAttempts  // which attempts the process before this one had begun
 }
 
 // openSession opens this node's session, after the last one has given back what it had not begun.
@@ -46,7 +46,7 @@ func (h *host) openSession(ctx context.Context) error {
 		return err
 	}
 	var err error
-	if h.session, err = h.raft.OpenSession(ctx, h.introduction()); err != nil || h.starts == nil {
+	if h.session, err = h.replica.raft.OpenSession(ctx, h.introduction()); err != nil || h.starts == nil {
 		return err
 	}
 	return h.starts.Follow(h.session)
@@ -59,7 +59,7 @@ func (h *host) handBack(ctx context.Context) error {
 		return nil
 	}
 	back := &store.Complete{Session: h.past.Session}
-	for r := range cluster.Walk(h.raft, (*store.State).LiveRuns) {
+	for r := range cluster.Walk(h.replica.raft, (*store.State).LiveRuns) {
 		if r.State == store.Running && r.Session == h.past.Session && r.Spec.LastChance(r.Crashes) && !h.past.Begun(r.Fence) {
 			back.Reports = append(back.Reports, store.Report{Run: r.ID, Fence: r.Fence, Outcome: store.OutcomeReleased})
 		}
@@ -67,13 +67,13 @@ func (h *host) handBack(ctx context.Context) error {
 	if len(back.Reports) == 0 {
 		return nil
 	}
-	_, err := h.raft.Repeat(ctx, store.Command{Kind: store.KindComplete, Complete: back})
+	_, err := h.replica.raft.Repeat(ctx, store.Command{Kind: store.KindComplete, Complete: back})
 	return err
 }
 
 // introduction says who this node is, and what it can do.
 func (h *host) introduction() store.OpenSession {
-	open := store.OpenSession{Node: h.id, App: h.cfg.App, Gen: h.cfg.Generation}
+	open := store.OpenSession{Node: h.replica.id, App: h.cfg.App, Gen: h.cfg.Generation}
 	handled := slices.Sorted(maps.Keys(h.cfg.Handlers))
 	asked := slices.Clone(h.cfg.Tasks)
 	if h.cfg.executes() {
@@ -101,9 +101,9 @@ func (h *host) open(ctx context.Context) error {
 			cfg.Handlers[task] = h.noted(f)
 		}
 	}
-	cfg.Checkpoint = h.Checkpoint
+	cfg.Checkpoint = h.replica.Checkpoint
 	cfg.Report = func(ctx context.Context, reports []store.Report) error {
-		_, err := h.Report(ctx, h.session, reports)
+		_, err := h.replica.Report(ctx, h.session, reports)
 		return err
 	}
 	cfg.Yield = func(ctx context.Context, r *store.Run, back <-chan struct{}) error {
@@ -120,9 +120,6 @@ func (h *host) open(ctx context.Context) error {
 		return err
 	}
 	h.pool = pool
-	if !h.alone {
-		h.contact.open()
-	}
 	return nil
 }
 
@@ -134,8 +131,8 @@ func (h *host) attach() {
 
 // offer tells the dispatcher, this node's or the leader's, how much the pool wants.
 func (h *host) offer() {
-	if !h.alone {
-		h.contact.client.Offer()
+	if !h.replica.alone {
+		h.client.Offer()
 	}
 	h.dispatch.SetSlots(h.session, h.pool.Slots())
 	h.dispatch.SetCapacity(h.session, h.pool.Capacity(), h.pool.Reserved())
@@ -145,7 +142,7 @@ func (h *host) offer() {
 // it again, and nobody takes its results.
 func (h *host) letGo(ctx context.Context) {
 	select {
-	case <-h.raft.Parked():
+	case <-h.replica.raft.Parked():
 	case <-ctx.Done():
 		return
 	}
@@ -162,7 +159,7 @@ const undeliverable = 10 * time.Second
 // Of nodes that all stop, the last ones find no majority. So results that nobody has taken, because there is no leader, are
 // given up once no handler runs any more. Their runs are executed again.
 func (h *host) drain(ctx context.Context) error {
-	if h.alone {
+	if h.replica.alone {
 		return h.pool.Drain(ctx)
 	}
 
@@ -177,7 +174,7 @@ func (h *host) drain(ctx context.Context) error {
 			case <-ctx.Done():
 				return
 			}
-			if h.raft.Status().LeaderID != "" || h.pool.Running() > 0 {
+			if h.replica.raft.Status().LeaderID != "" || h.pool.Running() > 0 {
 				since = time.Now()
 			}
 			if time.Since(since) >= undeliverable {
@@ -209,7 +206,7 @@ func (h *host) running(id store.RunID) []worker.Running {
 // warnOfLimits logs the queues that can never run as many at a time as they are declared to, because this node, which has no
 // others beside it, does not.
 func (h *host) warnOfLimits() {
-	if h.pool == nil || !h.alone {
+	if h.pool == nil || !h.replica.alone {
 		return
 	}
 	for _, name := range slices.Sorted(maps.Keys(h.cfg.Queues)) {

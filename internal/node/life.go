@@ -3,6 +3,8 @@ package node
 import (
 	"context"
 	"sync"
+
+	"github.com/escapement-go/scheduler/worker"
 )
 
 // A life is where a node is between its start and its end. It decides who may call, and lets all who shut the node down
@@ -32,17 +34,7 @@ const (
 	stopped
 )
 
-func newLife() life { return life{ready: make(chan struct{}), done: make(chan struct{})} }
-
-// Ready returns a channel that is closed once the start has succeeded.
-func (l *life) Ready() <-chan struct{} { return l.ready }
-
-// Begun reports whether Start was called.
-func (l *life) Begun() bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.phase != idle
-}
+func newLife() *life { return &life{ready: make(chan struct{}), done: make(chan struct{})} }
 
 // Check returns an error unless calls are taken. They are while the node drains: handlers may need them to finish.
 func (l *life) Check() error {
@@ -112,4 +104,60 @@ func (l *life) end(err error) {
 	l.phase, l.err = stopped, err
 	l.mu.Unlock()
 	close(l.done)
+}
+
+// status returns the current phase and startup or shutdown step.
+func (l *life) status() (phase, string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.phase, l.step
+}
+
+// shutdown begins or joins the shutdown and waits for it. The first caller runs
+// closeIdle if the node never started, or stop, under the lock, if it is running.
+// The drain context is canceled as soon as any caller's ctx is done.
+func (l *life) shutdown(ctx context.Context, closeIdle func() error, stop func(drain context.Context)) error {
+	inHandler := worker.InHandler()
+	if _, bounded := ctx.Deadline(); inHandler && !bounded {
+		return ErrInHandler
+	}
+
+	l.mu.Lock()
+	if l.phase == idle {
+		l.phase = stopping
+		l.mu.Unlock()
+		l.end(closeIdle())
+		return l.err
+	}
+
+	// A start that is aborted closes everything itself, and does not know ctx. And a handler cannot wait for its own end.
+	leave := inHandler || l.phase == starting
+	switch l.phase {
+	case starting:
+		l.phase = stopping // Start sees it and closes
+		l.abort()
+	case running:
+		l.phase = stopping
+		var drain context.Context
+		drain, l.hurry = context.WithCancelCause(context.WithoutCancel(ctx))
+		stop(drain)
+	default:
+	}
+	hurry := l.hurry
+	l.mu.Unlock()
+
+	if hurry != nil {
+		unhook := context.AfterFunc(ctx, func() { hurry(context.Cause(ctx)) })
+		defer unhook()
+	}
+	if !leave {
+		<-l.done
+		return l.err
+	}
+	select {
+	case <-l.done:
+		return l.err
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
 }

@@ -18,8 +18,8 @@ import (
 // lost nodes and explanations are those of all runs, and nothing else had to be made.
 //
 // The handler takes no slot. Else handlers that wait for a lock could take all slots, and the one that has it would wait for them.
-type locks struct {
-	*runs
+type Locks struct {
+	runs    *Runs
 	host    *host
 	while   func(f func(ctx context.Context)) bool // [Node.While]
 	waiting sync.Map                               // of [awaited] by [store.RunID]
@@ -41,11 +41,11 @@ var errTurn = errors.New("its turn has come")
 
 // Lock waits until the caller has the lock of a name. Errors: those of every call; the cause of ctx; [store.ErrInvalid] if this node
 // executes nothing.
-func (l *locks) Lock(ctx context.Context, name string) (*Lock, error) {
+func (l *Locks) Lock(ctx context.Context, name string) (*Lock, error) {
 	if l.host.pool == nil {
 		return nil, fmt.Errorf("a node without a worker cannot have a lock, WithConcurrency gives it one: %w", store.ErrInvalid)
 	}
-	id := l.NewRunID()
+	id := l.runs.NewRunID()
 	waiting, turn := context.WithCancelCause(ctx)
 	defer turn(nil)
 	lock := &Lock{begun: make(chan struct{}), released: make(chan struct{})}
@@ -57,14 +57,14 @@ func (l *locks) Lock(ctx context.Context, name string) (*Lock, error) {
 	if x := worker.Current(ctx); x != nil {
 		goOn = x.Yield() //nolint:contextcheck // the pool ends its handlers by contexts of its own
 	}
-	err := l.Enqueue(waiting, store.Locks, l.turn(id, name))
+	err := l.runs.Enqueue(waiting, store.Locks, l.turn(id, name))
 	if err == nil {
-		_, err = l.Await(waiting, id)
+		_, err = l.runs.Await(waiting, id)
 	}
 	if _, still := l.waiting.LoadAndDelete(id); still {
 		lock.Unlock()
 		_ = goOn(ctx)
-		l.while(func(ctx context.Context) { _ = l.Cancel(ctx, id) }) // if that fails, the lock is passed on when its turn comes
+		l.while(func(ctx context.Context) { _ = l.runs.Cancel(ctx, id) }) // if that fails, the lock is passed on when its turn comes
 		if err == nil {
 			err = fmt.Errorf("somebody has ended its run %v: %w", id, worker.ErrCanceled)
 		}
@@ -80,7 +80,7 @@ func (l *locks) Lock(ctx context.Context, name string) (*Lock, error) {
 }
 
 // turn returns the run of a lock. If this process dies, it goes to nobody else.
-func (l *locks) turn(id store.RunID, name string) *store.Enqueue {
+func (l *Locks) turn(id store.RunID, name string) *store.Enqueue {
 	spec := &store.Spec{
 		Task: store.Locks, Queue: store.Locks, Tenant: store.Locks, Priority: store.Normal, Exclusive: true,
 		Retry:  store.Retry{Factor: 1, Attempts: 1},
@@ -96,7 +96,7 @@ type awaited struct {
 }
 
 // hold is the handler of the runs of locks.
-func (l *locks) hold(ctx context.Context, x *worker.Execution) ([]byte, error) {
+func (l *Locks) hold(ctx context.Context, x *worker.Execution) ([]byte, error) {
 	found, waits := l.waiting.LoadAndDelete(x.ID())
 	if !waits {
 		return nil, nil // who has given up meanwhile

@@ -15,14 +15,12 @@ import (
 // logs are what runs have said. Each node keeps what its own worker says, and what the workers say that come to it. So a log is asked of
 // all nodes, and made one by who reads it.
 type logs struct {
-	*runs
-	kept   *runlog.Store
-	sender *runlog.Sender // of this node's worker
-}
-
-func newLogs(r *runs, kept *runlog.Store) *logs {
-	keep := func(_ context.Context, chunks []runlog.Chunk) error { return kept.Put(chunks) }
-	return &logs{runs: r, kept: kept, sender: runlog.NewSender(keep)}
+	replica *Replica
+	runs    *Runs
+	peers   *Peers
+	waiters *waiters
+	kept    *runlog.Store
+	sender  *runlog.Sender // of this node's worker
 }
 
 // close keeps what was said last.
@@ -35,9 +33,9 @@ func (l *logs) close(ctx context.Context) error {
 func (l *logs) hear(ctx context.Context, from store.Session, chunks []runlog.Chunk) error {
 	var its []runlog.Chunk
 	for _, c := range chunks {
-		run, err := l.Find(c.Run)
+		run, err := l.runs.Find(c.Run)
 		if errors.Is(err, store.ErrNotFound) || err == nil && run.Fence < c.Fence { // another node may have granted it just now
-			run, err = l.Get(Linearizable(ctx), c.Run)
+			run, err = l.runs.Get(Linearizable(ctx), c.Run)
 		}
 		switch {
 		case err != nil && !errors.Is(err, store.ErrNotFound):
@@ -54,7 +52,7 @@ func (l *logs) hear(ctx context.Context, from store.Session, chunks []runlog.Chu
 func (l *logs) executes(worker store.Session, run *store.Run, fence uint64) bool {
 	var holder store.Session
 	if fence == run.Fence {
-		l.View(func(st *store.State) { holder, _ = st.Session(run.Session) })
+		l.replica.View(func(st *store.State) { holder, _ = st.Session(run.Session) })
 	}
 	return fence <= run.Fence && slices.Contains(worker.Tasks, run.Spec.Task) && (holder.ID == 0 || holder.Worker && holder.Node == worker.Node)
 }
@@ -78,18 +76,18 @@ func (l *logs) tidy(ctx context.Context) {
 // last hour stays: this node may lag, and not know of the run yet.
 func (l *logs) forget() error {
 	var m store.Meta
-	l.View(func(st *store.State) { m = st.Meta() })
+	l.replica.View(func(st *store.State) { m = st.Meta() })
 	if m.Dropped == 0 {
 		return nil
 	}
 
 	const skew = int64(time.Minute) // an ID has the time of the node that made it
 	before := time.Unix(0, m.Wall-(m.Elapsed-m.Dropped)+skew)
-	if recent := l.clock.Now().Add(-time.Hour); recent.Before(before) {
+	if recent := l.replica.clock.Now().Add(-time.Hour); recent.Before(before) {
 		before = recent
 	}
 	return l.kept.Forget(before, func(id store.RunID) bool {
-		_, err := l.Find(id)
+		_, err := l.runs.Find(id)
 		return errors.Is(err, store.ErrNotFound)
 	})
 }
@@ -104,13 +102,13 @@ type LogFilter struct {
 // read is [Node.Logs].
 func (l *logs) read(ctx context.Context, id store.RunID, f LogFilter) iter.Seq2[runlog.Told, error] {
 	return func(yield func(runlog.Told, error) bool) {
-		if _, err := l.Get(ctx, id); err != nil {
+		if _, err := l.runs.Get(ctx, id); err != nil {
 			yield(runlog.Told{}, err)
 			return
 		}
 
 		r := &reader{
-			logs: l, merger: runlog.NewMerger(f.Last), places: make(map[string]runlog.Place),
+			replica: l.replica, logs: l, merger: runlog.NewMerger(f.Last), places: make(map[string]runlog.Place),
 			query: logQuestion{Query: runlog.Query{Run: id, Attempt: f.Attempt, Last: f.Last}},
 		}
 		for again, sure := true, false; ; {
@@ -141,7 +139,7 @@ func (l *logs) read(ctx context.Context, id store.RunID, f LogFilter) iter.Seq2[
 
 // ended reports whether a run says nothing more.
 func (l *logs) ended(id store.RunID) bool {
-	run, err := l.Find(id)
+	run, err := l.runs.Find(id)
 	return err != nil || run.State.Final()
 }
 
@@ -153,10 +151,11 @@ type logQuestion struct {
 
 // A reader reads the log of a run from all nodes.
 type reader struct {
-	*logs
-	query  logQuestion
-	merger *runlog.Merger
-	places map[string]runlog.Place // by node: what has been read
+	replica *Replica
+	logs    *logs
+	query   logQuestion
+	merger  *runlog.Merger
+	places  map[string]runlog.Place // by node: what has been read
 }
 
 const (
@@ -177,7 +176,7 @@ func (r *reader) next(ctx context.Context) (more bool, err error) {
 		page runlog.Page
 		err  error
 	}
-	nodes := append([]string{r.id}, r.otherNodes()...)
+	nodes := append([]string{r.replica.id}, r.replica.otherNodes()...)
 	answers := make(chan answer, len(nodes)) // each sends once
 	for _, node := range nodes {
 		q := r.query
@@ -190,8 +189,8 @@ func (r *reader) next(ctx context.Context) (more bool, err error) {
 
 	var ended chan *store.Run
 	if r.query.Wait {
-		ended = r.waiters.add(r.query.Run)
-		defer r.waiters.remove(r.query.Run, ended)
+		ended = r.logs.waiters.add(r.query.Run)
+		defer r.logs.waiters.remove(r.query.Run, ended)
 	}
 	r.merger.Silent = nil
 	for left := len(nodes); left > 0; {
@@ -215,10 +214,10 @@ func (r *reader) next(ctx context.Context) (more bool, err error) {
 			if r.query.Wait && len(a.page.Chunks) > 0 {
 				enough()
 			}
-		case a.node == r.id && errors.Is(a.err, errShutDown): // there is no next time
+		case a.node == r.replica.id && errors.Is(a.err, errShutDown): // there is no next time
 			return false, a.err
 		case asking.Err() != nil: // what it would have said is read the next time
-		case a.node == r.id:
+		case a.node == r.replica.id:
 			return false, a.err
 		default:
 			r.merger.Silent = append(r.merger.Silent, a.node)
@@ -230,12 +229,12 @@ func (r *reader) next(ctx context.Context) (more bool, err error) {
 
 // ask returns what a node has.
 func (r *reader) ask(ctx context.Context, node string, q logQuestion) (runlog.Page, error) {
-	if node == r.id {
-		return r.page(ctx, q)
+	if node == r.replica.id {
+		return r.logs.page(ctx, q)
 	}
 	ctx, cancel := context.WithTimeout(ctx, logTime)
 	defer cancel()
-	a, err := r.peers.ask(ctx, node, question{Log: &q})
+	a, err := r.logs.peers.ask(ctx, node, question{Log: &q})
 	return a.Log, err
 }
 

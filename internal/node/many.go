@@ -52,3 +52,23 @@ func changeBatch[ID any](ctx context.Context, batch []ID, change func(context.Co
 	}
 	return done, err
 }
+
+// EndsWithAncestor reports whether a step's parent, or a run above it, is already
+// failing or selected for cancellation. Canceling the ancestor lets a compensable
+// step finish and be undone; canceling the step itself skips its compensation.
+func (r *Runs) EndsWithAncestor(parent store.RunID, selected func(*store.Run) bool) bool {
+	for !parent.IsZero() {
+		run, err := r.Find(parent)
+		if err != nil {
+			return false
+		}
+		if end := run.Becomes(); end.Final() && end != store.Succeeded || selected(run) {
+			return true
+		}
+		if run.Step == nil {
+			break
+		}
+		parent = run.Step.Parent
+	}
+	return false
+}

@@ -11,47 +11,54 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/backup"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/dispatch"
 	"github.com/escapement-go/scheduler/internal/runlog"
 	"github.com/escapement-go/scheduler/internal/telemetry"
 	"github.com/escapement-go/scheduler/internal/throttle"
 	"github.com/escapement-go/scheduler/store"
-	"github.com/escapement-go/scheduler/worker"
 )
 
-// A Node is one process of the cluster. Its parts are types of their own, each of which can be read alone; their exported
-// methods are the node's. Everything up to the life is set by [New] or by the start, and left alone once the node is ready.
-// Safe for concurrent use.
+// A Node assembles, starts and stops the components of one scheduler process.
+// It is safe for concurrent use. Its components are wired by [New] and
+// [Node.Start] and never replaced once the node is ready.
 type Node struct {
-	life
-	*replica
-	runs
-	triggers
-	peers
-	guests
-	locks
+	Replica       *Replica
+	Runs          *Runs
+	Locks         *Locks
+	Peers         *Peers
+	Triggers      *Triggers
+	RemoteWorkers *RemoteWorkers
 
-	present  *Node // of which this is the past; nil: it is none, see At
-	cfg      Config
-	tel      *telemetry.Telemetry
-	log      *slog.Logger
-	alarm    *clock.Timer
-	dispatch *dispatch.Dispatcher
-	host     *host
-	contact  *contact
-	copies   copies
-	pressure pressure
-	logs     *logs
-	alerts   *alerts // nil if the application has no function for them
-	beside   background
-	reign    atomic.Pointer[reign]
-	others   sync.Map         // of Also: func() []string
-	calm     *throttle.Budget // of work on the past
+	cfg  Config
+	tel  *telemetry.Telemetry
+	log  *slog.Logger
+	life *life
+
+	alarm       *clock.Timer
+	dispatch    *dispatch.Dispatcher
+	host        *host
+	contact     *contact
+	waiters     *waiters
+	places      *places
+	pressure    *pressure
+	logs        *logs
+	snapshots   *backupSource
+	backups     *backup.Service
+	alerts      *alerts // nil if no callbacks are configured
+	events      *eventRecorder
+	diagnostics *diagnostics
+	beside      background
+
+	reign   atomic.Pointer[reign]
+	others  sync.Map         // of func() []string; see AddHealthCheck
+	present *Node            // the live node, if this is a historical view
+	calm    *throttle.Budget // shared by all work on the archive
 
 	loops sync.WaitGroup
-	works context.Context    //nolint:containedctx // of the loops
-	stop  context.CancelFunc // ends works
+	works context.Context    //nolint:containedctx // lifetime of the loops
+	stop  context.CancelFunc // stops the loops
 }
 
 // New makes a node and starts nothing.
@@ -60,33 +67,63 @@ func New(cfg Config) (*Node, error) {
 	if err != nil {
 		return nil, fmt.Errorf("telemetry: %w", err)
 	}
-	n := &Node{life: newLife(), cfg: cfg, tel: tel, log: tel.Logger(), calm: newCalm()}
-	n.replica = &replica{id: cfg.ID, alone: cfg.Cluster == nil, app: cfg.author(), clock: cfg.Clock, life: &n.life}
-	n.runs = runs{replica: n.replica, peers: &n.peers, waiters: waiters{missed: make(chan struct{}, 1)}, tel: tel}
-	n.triggers = triggers{replica: n.replica, functions: cfg.Triggers}
-	n.triggers.asker = n.newAsker()
-	n.logs = newLogs(&n.runs, runlog.NewStore(cfg.logsPath(), n.log))
-	n.host = &host{replica: n.replica, cfg: &n.cfg, tel: tel, log: n.log, places: &n.places, said: n.logs.sender}
-	n.locks = locks{runs: &n.runs, host: n.host, while: n.While}
+	n := &Node{
+		cfg: cfg, tel: tel, log: tel.Logger(), life: newLife(), calm: newCalm(),
+		waiters: &waiters{missed: make(chan struct{}, 1)}, places: new(places),
+	}
+	replica := &Replica{id: cfg.ID, alone: cfg.Cluster == nil, app: cfg.author(), clock: cfg.Clock, life: n.life}
+	n.Replica = replica
+	n.pressure = &pressure{replica: replica}
+
+	logStore := runlog.NewStore(cfg.logsPath(), n.log)
+	sender := runlog.NewSender(func(_ context.Context, chunks []runlog.Chunk) error { return logStore.Put(chunks) })
+	n.host = &host{replica: replica, cfg: &n.cfg, tel: tel, log: n.log, places: n.places, said: sender}
+	n.Peers = &Peers{replica: replica, host: n.host}
+	n.Runs = &Runs{replica: replica, peers: n.Peers, waiters: n.waiters, tel: tel}
+	n.logs = &logs{replica: replica, runs: n.Runs, peers: n.Peers, waiters: n.waiters, kept: logStore, sender: sender}
+	n.RemoteWorkers = &RemoteWorkers{replica: replica, vacant: n.places, maxPayload: cfg.MaxPayload}
+	n.Triggers = newTriggers(replica, n.Peers, cfg.Triggers, func(q *dispatch.Query, res dispatch.QueryResult, err error) {
+		n.dispatch.Deliver(q, res, err)
+	})
+
+	n.Locks = &Locks{runs: n.Runs, host: n.host, while: n.While}
 	if cfg.executes() {
 		n.cfg.Handlers = maps.Clone(cfg.Handlers)
-		n.cfg.Handlers[store.Locks] = n.hold
+		n.cfg.Handlers[store.Locks] = n.Locks.hold
 	}
-	n.copies = copies{
-		replica: n.replica, plan: cfg.Backups, log: n.log, calm: n.calm, inFolder: cfg.Dir != "", archive: newArchiver(n.replica, &cfg, n.log),
-	}
-	n.pressure.replica = n.replica
+
+	n.snapshots = &backupSource{replica: replica, life: n.life, log: n.log, onDisk: cfg.Dir != ""}
+	n.backups = backup.New(n.snapshots, backup.Config{Policy: cfg.Backups, DataDir: cfg.Dir, Clock: cfg.Clock, Logger: n.log, Throttle: n.calm})
 	n.alerts = newAlerts(&n.cfg, n.log)
+	n.events = &eventRecorder{tel: tel, alerts: n.alerts, log: n.log}
 	n.beside = newBackground(cfg.Background, n.log)
 	return n, nil
 }
+
+// Ready returns a channel that is closed once Start has succeeded.
+func (n *Node) Ready() <-chan struct{} { return n.life.ready }
+
+// Begun reports whether Start or Shutdown has been called.
+func (n *Node) Begun() bool {
+	phase, _ := n.life.status()
+	return phase != idle
+}
+
+// Check returns an error unless the node accepts calls.
+func (n *Node) Check() error { return n.life.Check() }
+
+// Zone returns the default time zone of cron expressions.
+func (n *Node) Zone() string { return n.cfg.Zone }
+
+// DrainTimeout returns how long a graceful shutdown waits for handlers.
+func (n *Node) DrainTimeout() time.Duration { return n.cfg.Drain }
 
 // Logger returns the logger for the scheduler's own lines. It never blocks.
 func (n *Node) Logger() *slog.Logger { return n.log }
 
 // Logs yields what the attempts of a run have said. Errors: [store.ErrNotFound]; those of every query.
 func (n *Node) Logs(ctx context.Context, id store.RunID, f LogFilter) iter.Seq2[runlog.Told, error] {
-	if n.past {
+	if n.Replica.past {
 		return n.toldUntil(ctx, id, f)
 	}
 	return n.logs.read(ctx, id, f)
@@ -110,35 +147,34 @@ type step struct {
 func (n *Node) Start(ctx context.Context) error {
 	opening, abort := context.WithCancel(ctx)
 	defer abort()
-	if err := n.begin(abort); err != nil {
+	if err := n.life.begin(abort); err != nil {
 		return err
 	}
 
 	n.tel.Start()
 	err := n.take(opening, n.opening())
-	err = n.open(err, func() {
+	err = n.life.open(err, func() {
 		if n.alerts != nil {
 			n.alerts.start(ctx) // not before: what it calls may call the scheduler
 		}
 		if n.cfg.Backups.Dir != "" {
-			n.copies.writing.Go(func() { n.copies.archive.keep(n.works) }) // ended by stop, awaited by closeLoops unless its disk hangs
-			n.copies.writing.Go(func() { n.copies.keep(n.works) })         // as above
+			n.snapshots.writing.Go(func() { n.backups.Run(n.works) })
 		}
 		n.attend()
 		n.beside.start(ctx)
 	})
 	if err != nil {
-		n.end(errors.Join(n.close(context.WithoutCancel(ctx)), n.tel.Close()))
+		n.life.end(errors.Join(n.close(context.WithoutCancel(ctx)), n.tel.Close()))
 		return err
 	}
-	n.log.Info("scheduler started", keyNode, n.id)
+	n.log.Info("scheduler started", keyNode, n.Replica.id)
 	return nil
 }
 
 // take does the steps up to the first error.
 func (n *Node) take(ctx context.Context, steps []step) error {
 	for _, s := range steps {
-		n.does(s.name)
+		n.life.does(s.name)
 		if err := s.do(ctx); err != nil {
 			return err
 		}
@@ -150,7 +186,7 @@ func (n *Node) take(ctx context.Context, steps []step) error {
 func (n *Node) close(ctx context.Context) error {
 	var faults []error
 	for _, s := range n.closing() {
-		n.does(s.name)
+		n.life.does(s.name)
 		faults = append(faults, s.do(ctx))
 	}
 	return errors.Join(faults...)
@@ -161,75 +197,35 @@ func (n *Node) close(ctx context.Context) error {
 func (n *Node) Wait(ctx context.Context) error {
 	select {
 	case <-ctx.Done():
-	case <-n.done:
+	case <-n.life.done:
 	case <-n.beside.failed: // the shutdown returns its error
-	case <-n.raft.Parked():
-		return n.raft.Status().Parked
+	case <-n.Replica.raft.Parked():
+		return n.Replica.raft.Status().Parked
 	}
 	return nil
 }
 
 // Shutdown stops the node. When ctx ends, handlers that still run are told to stop. All calls share one shutdown.
 func (n *Node) Shutdown(ctx context.Context) error {
-	if n.past {
+	if n.Replica.past {
 		return nil
 	}
-	inHandler := worker.InHandler()
-	if _, bounded := ctx.Deadline(); inHandler && !bounded {
-		return ErrInHandler
-	}
-
-	n.mu.Lock()
-	if n.phase == idle {
-		n.phase = stopping
-		n.mu.Unlock()
-		n.end(n.tel.Close())
-		return n.err
-	}
-
-	// A start that is aborted closes everything itself, and does not know ctx. And a handler cannot wait for its own end.
-	leave := inHandler || n.phase == starting
-	switch n.phase {
-	case starting:
-		n.phase = stopping // Start sees it and closes
-		n.abort()
-	case running:
-		n.phase = stopping
+	return n.life.shutdown(ctx, n.tel.Close, func(drain context.Context) {
 		n.tellStopping(ctx)
-		var drain context.Context
-		drain, n.hurry = context.WithCancelCause(context.WithoutCancel(ctx))
-		go n.finish(drain) // ends by closing done, for which every Shutdown waits
-	default:
-	}
-	hurry := n.hurry
-	n.mu.Unlock()
-
-	if hurry != nil {
-		unhook := context.AfterFunc(ctx, func() { hurry(context.Cause(ctx)) })
-		defer unhook()
-	}
-	if !leave {
-		<-n.done
-		return n.err
-	}
-	select {
-	case <-n.done:
-		return n.err
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
+		go n.finish(drain) // Shutdown waits for it
+	})
 }
 
 // finish brings a running node to its end. When ctx ends it does not wait for handlers any more.
 func (n *Node) finish(ctx context.Context) {
 	err := n.close(ctx)
-	n.log.Info("scheduler stopped", keyNode, n.id)
-	n.end(errors.Join(err, n.tel.Close()))
+	n.log.Info("scheduler stopped", keyNode, n.Replica.id)
+	n.life.end(errors.Join(err, n.tel.Close()))
 }
 
 // tellStopping logs what the shutdown is about to wait for, and for how long.
 func (n *Node) tellStopping(ctx context.Context) {
-	attrs := []any{keyNode, n.id}
+	attrs := []any{keyNode, n.Replica.id}
 	if pool := n.host.pool; pool != nil {
 		attrs = append(attrs, keyHandlers, pool.Running())
 	}
@@ -248,7 +244,7 @@ func (n *Node) Go(f func(ctx context.Context)) {
 // While runs f on a goroutine of its own for as long as the node works, for those who come from outside. When the context of f has
 // ended, f may still make its last calls: the shutdown waits for it. Unless the node runs, While reports false and calls nothing.
 func (n *Node) While(f func(ctx context.Context)) bool {
-	if !n.joins(&n.loops) {
+	if !n.life.joins(&n.loops) {
 		return false
 	}
 	go func() { // ended by stop, awaited by closeLoops

@@ -161,10 +161,10 @@ func TestEnqueue_and_Await(t *testing.T) {
 		defer shutdown(t, n)
 		spec := store.Spec{Task: "echo", Queue: "default"}
 		e := &store.Enqueue{Specs: [][]byte{spec.Encode()}, Runs: []store.NewRun{{Input: []byte(`"x"`)}}}
-		if err := n.Enqueue(t.Context(), "echo", e); err != nil {
+		if err := n.Runs.Enqueue(t.Context(), "echo", e); err != nil {
 			t.Fatal(err)
 		}
-		r, err := n.Await(t.Context(), e.Runs[0].ID)
+		r, err := n.Runs.Await(t.Context(), e.Runs[0].ID)
 		if err != nil || r.State != store.Succeeded || string(r.More.Result) != `"x"` {
 			t.Errorf("got %+v, %v", r, err)
 		}

@@ -42,10 +42,8 @@ func (n *Node) openFolder(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	n.mu.Lock()
-	n.id = f.id // Health may look at it
-	n.mu.Unlock()
-	n.storage = f.storage
+	n.Replica.setID(f.id)
+	n.Replica.storage = f.storage
 	n.host.starts, n.host.past = f.starts, f.past
 	return nil
 }
@@ -53,12 +51,12 @@ func (n *Node) openFolder(ctx context.Context) error {
 // openLog makes the dispatcher, which gets to work once this node leads, and opens the log below it.
 func (n *Node) openLog(ctx context.Context) error {
 	n.alarm = clock.NewTimer()
-	n.triggers.asker.Start(ctx)
+	n.Triggers.asker.Start(ctx)
 	n.connect(dispatch.New(dispatch.Config{
-		Kick:      func() { n.raft.Kick() },
-		Now:       func() (wall, elapsed int64) { return n.raft.Now() },
-		Compile:   func(st *store.State, sc *store.Schedule) (dispatch.Rule, error) { return n.compile(st, sc) },
-		Ask:       n.triggers.asker.Begin,
+		Kick:      func() { n.Replica.raft.Kick() },
+		Now:       func() (wall, elapsed int64) { return n.Replica.raft.Now() },
+		Compile:   func(st *store.State, sc *store.Schedule) (dispatch.Rule, error) { return n.Triggers.compile(st, sc) },
+		Query:     n.Triggers.asker.Begin,
 		Random:    rand.Uint64,
 		Steady:    clock.Steady(n.cfg.Clock),
 		Alarm:     n.alarm,
@@ -66,11 +64,10 @@ func (n *Node) openLog(ctx context.Context) error {
 		Retention: n.cfg.Retention,
 		LostAfter: lostAfter,
 	}))
-	n.guests = guests{replica: n.replica, contact: n.contact, vacant: &n.places, maxPayload: n.cfg.MaxPayload}
 
 	// The log calls back while it opens. So it gives the replica its node by Opened, before its goroutines run.
 	if _, err := cluster.Open(ctx, n.setup()); err != nil {
-		n.setRaft(nil)
+		n.Replica.setRaft(nil)
 		return StorageError(err)
 	}
 	return nil
@@ -79,50 +76,47 @@ func (n *Node) openLog(ctx context.Context) error {
 // connect gives the node its dispatcher, and makes the parts that need one.
 func (n *Node) connect(d *dispatch.Dispatcher) {
 	n.dispatch, n.host.dispatch = d, d
-	n.peers = peers{replica: n.replica, dispatch: d, asker: n.triggers.asker, host: n.host, logs: n.logs}
-	n.contact = newContact(n.replica, n.host, n.log)
-	n.host.contact = n.contact
-}
-
-// setRaft sets the node of the log, while [Node.Health] may look at it.
-func (n *Node) setRaft(raft *cluster.Node) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	n.raft = raft
+	n.contact = newContact(n.Replica, n.host, n.log)
+	n.RemoteWorkers.contact = n.contact
+	n.Peers.dispatch, n.Peers.sessions = d, n.contact.server
+	n.diagnostics = &diagnostics{replica: n.Replica, runs: n.Runs, dispatch: d, log: n.log}
 }
 
 func (n *Node) setup() cluster.Setup {
+	server := &peerServer{
+		replica: n.Replica, dispatch: n.dispatch, asker: n.Triggers.asker, host: n.host, sessions: n.contact.server, logs: n.logs,
+	}
 	setup := cluster.Setup{
-		ID:  n.id,
+		ID:  n.Replica.id,
 		Dir: n.cfg.Dir,
 
 		OpenLog:   n.cfg.OpenLog,
-		Storage:   n.storage,
+		Storage:   n.Replica.storage,
 		MaxLevel:  n.cfg.MaxLevel,
 		Clock:     n.cfg.Clock,
 		Logger:    n.log,
-		Opened:    n.setRaft,
+		Opened:    n.Replica.setRaft,
 		Prepare:   n.dispatch.Prepare,
 		Admit:     n.pressure.admit,
 		OnApply:   n.applied,
 		OnLead:    n.lead,
 		OnDrop:    n.dispatch.Dropped,
-		OnAsk:     n.answer,
+		OnAsk:     server.answer,
 		OnReplace: func() { n.waiters.wake(); n.places.wakeAll() },
 		Observe: cluster.Observe{
 			Batch: n.tel.Committed,
 			Flush: n.tel.Flushed,
 			Leader: func(id string, _ uint64) {
-				n.reign.Store(&reign{leader: id, since: n.clock.Now()})
-				n.tel.Leader(id == n.id)
+				n.reign.Store(&reign{leader: id, since: n.Replica.clock.Now()})
+				n.tel.Leader(id == n.Replica.id)
 				n.contact.wake()
 			},
 		},
 	}
 	if n.cfg.Backups.Dir != "" {
-		setup.Archived = n.copies.archive.archived
+		setup.Archived = n.backups.Archived
 	}
-	if n.alone {
+	if n.Replica.alone {
 		setup.TrailingBytes = trailingBytes // no follower will ask for what the storage has
 		return setup
 	}
@@ -132,7 +126,7 @@ func (n *Node) setup() cluster.Setup {
 
 // join returns once the node takes part in the cluster.
 func (n *Node) join(ctx context.Context) error {
-	if err := n.raft.Ready(ctx); err != nil {
+	if err := n.Replica.raft.Ready(ctx); err != nil {
 		return StorageError(n.waitedFor(err))
 	}
 	return nil
@@ -146,15 +140,15 @@ func (n *Node) openSession(ctx context.Context) error {
 
 	// Before anything is acknowledged the database must know of the log. Else a folder that loses its log now would be taken for
 	// an empty one.
-	if n.raft.Status().Flushed == 0 {
-		return n.raft.Flush(ctx)
+	if n.Replica.raft.Status().Flushed == 0 {
+		return n.Replica.raft.Flush(ctx)
 	}
 	return nil
 }
 
 // waitedFor adds to an error what the node was waiting for.
 func (n *Node) waitedFor(err error) error {
-	if why := n.raft.Status().Waits; why != "" && !strings.Contains(err.Error(), why) {
+	if why := n.Replica.raft.Status().Waits; why != "" && !strings.Contains(err.Error(), why) {
 		return fmt.Errorf("%w: node is %s", err, why)
 	}
 	return err
@@ -163,23 +157,26 @@ func (n *Node) waitedFor(err error) error {
 // openLoops starts all that works by itself. Nothing is executed before attend.
 func (n *Node) openLoops(ctx context.Context) error {
 	n.works, n.stop = context.WithCancel(context.WithoutCancel(ctx))
-	n.copies.works = n.works
+	n.snapshots.works = n.works
 	n.Go(n.dispatch.Run)
 	if err := n.host.open(n.works); err != nil { //nolint:contextcheck // the workers outlive the start
 		return err
 	}
 	if pool := n.host.pool; pool != nil {
+		if !n.Replica.alone {
+			n.host.client = n.contact.open()
+		}
 		n.Go(func(ctx context.Context) { _ = pool.Run(ctx) }) // ended by the drain, which returns its error too
 		n.tel.ObserveWorker(pool.Gauge)
 	}
-	n.Go(func(ctx context.Context) { n.waiters.watch(ctx, n.Find) })
+	n.Go(func(ctx context.Context) { n.waiters.watch(ctx, n.Runs.Find) })
 	n.Go(n.logs.sender.Run)
 	n.Go(n.logs.tidy)
-	n.Go(n.warnOfUnmanned)
+	n.Go(n.diagnostics.warnOfUnmanned)
 
-	n.tel.ObserveQueues(n.queueGauges)
-	if !n.alone {
-		n.tel.ObserveNodes(n.nodeGauges)
+	n.tel.ObserveQueues(n.diagnostics.queueGauges)
+	if !n.Replica.alone {
+		n.tel.ObserveNodes(n.diagnostics.nodeGauges)
 	}
 	return nil
 }
@@ -217,7 +214,7 @@ func (n *Node) declareQueues(ctx context.Context) error {
 	})
 	for _, q := range all {
 		q.App, q.Gen = n.cfg.App, n.cfg.Generation
-		err := n.PutQueue(ctx, q, store.QueueDeclare)
+		err := n.Replica.PutQueue(ctx, q, store.QueueDeclare)
 		if tenant, is := q.OfTenant(); err != nil && is {
 			return fmt.Errorf("tenant %q: %w", tenant, err)
 		} else if err != nil {
@@ -231,7 +228,7 @@ func (n *Node) declareQueues(ctx context.Context) error {
 func (n *Node) attend() {
 	switch {
 	case n.host.pool == nil:
-	case n.alone:
+	case n.Replica.alone:
 		n.host.attach()
 	default:
 		n.Go(n.contact.attend)

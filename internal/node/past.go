@@ -3,15 +3,14 @@ package node
 import (
 	"context"
 	"fmt"
-	"io"
 	"iter"
 	"log/slog"
 	"math/rand/v2"
 	"runtime"
-	"slices"
 	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/backup"
 	"github.com/escapement-go/scheduler/internal/backup/archive"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/dispatch"
@@ -51,35 +50,16 @@ func (n *Node) At(ctx context.Context, t time.Time) (*Node, error) {
 
 // openArchive opens the archive, which has all up to a time. Errors: as of [Node.At].
 func (n *Node) openArchive(ctx context.Context, t time.Time) (*archive.Archive, error) {
-	if err := n.Read(ctx); err != nil {
+	if err := n.Replica.Read(ctx); err != nil {
 		return nil, err
 	}
 	if n.cfg.Backups.Dir == "" {
 		return nil, fmt.Errorf("nothing keeps the past: WithBackups does: %w", store.ErrNotFound)
 	}
-	if now := n.clock.Now(); t.After(now) {
+	if now := n.Replica.clock.Now(); t.After(now) {
 		return nil, fmt.Errorf("%v is yet to come: %w", t.UTC().Format(time.RFC3339), store.ErrInvalid)
 	}
-	if err := n.copies.archive.reach(ctx, t); err != nil {
-		return nil, err
-	}
-	return archive.Open(n.clusterFolder(n.cfg.Backups.Dir))
-}
-
-// reach brings the archive up to a time that it may not have yet.
-func (a *archiver) reach(ctx context.Context, t time.Time) error {
-	err := a.follow(ctx)
-	if err == nil {
-		return nil
-	}
-	if err := a.lock(ctx); err != nil {
-		return err
-	}
-	defer func() { <-a.busy }()
-	if a.w != nil && t.Before(a.w.Until()) {
-		return nil
-	}
-	return fmt.Errorf("the archive does not reach so far: %w", err)
+	return n.backups.OpenArchive(ctx, t)
 }
 
 // bounded refuses a state that takes too much memory.
@@ -107,8 +87,8 @@ func (f frozen) Now() time.Time { return time.Time(f) }
 // still makes a node of a state. The history up to an index is that of this node.
 func (n *Node) still(ctx context.Context, state *store.State, index uint64, t time.Time) (*Node, error) {
 	p, err := stillNode(ctx, n.cfg, &scene{
-		id: n.id, state: state, clock: frozen(t), storage: &pastStorage{Storage: n.storage, upTo: index, state: state, wall: t.UnixNano()},
-		dispatch: func(c *dispatch.Config) { c.Ask = func(*dispatch.Query) {} },
+		id: n.Replica.id, state: state, clock: frozen(t), storage: &pastStorage{Storage: n.Replica.storage, upTo: index, state: state, wall: t.UnixNano()},
+		dispatch: func(c *dispatch.Config) { c.Query = func(*dispatch.Query) {} },
 	})
 	if err != nil {
 		return nil, err
@@ -120,7 +100,7 @@ func (n *Node) still(ctx context.Context, state *store.State, index uint64, t ti
 			p.dispatch.SetCapacity(ses.ID, int(ses.Slots), 0)
 		}
 	}
-	p.View(func(st *store.State) { p.dispatch.Lead(st, true) })
+	p.Replica.View(func(st *store.State) { p.dispatch.Lead(st, true) })
 	return p, nil
 }
 
@@ -137,36 +117,36 @@ type scene struct {
 
 // stillNode makes a node that answers for a state, and has no goroutine.
 func stillNode(ctx context.Context, cfg Config, s *scene) (*Node, error) {
-	cfg.Dir, cfg.Backups, cfg.Clock = "", Backups{}, s.clock
+	cfg.Dir, cfg.Backups, cfg.Clock = "", backup.Policy{}, s.clock
 	cfg.LogTo, cfg.Meters, cfg.Tracers = slog.DiscardHandler, nil, nil
 	cfg.Failed, cfg.Recovered, cfg.Missed, cfg.Undeclared = nil, nil, nil, nil
 	p, err := New(cfg)
 	if err != nil {
 		return nil, err
 	}
-	p.past, p.id, p.storage = true, s.id, s.storage
+	p.Replica.past, p.Replica.id, p.Replica.storage = true, s.id, s.storage
 	p.works, p.stop = context.WithCancel(context.WithoutCancel(ctx))
-	p.copies.works = p.works
-	p.triggers.asker.Start(ctx)
+	p.snapshots.works = p.works
+	p.Triggers.asker.Start(ctx)
 	p.waiters.close() // what has not ended by then does not end
 
 	decides := dispatch.Config{
 		Kick: func() {}, Steady: true, Random: rand.Uint64, Logger: p.log, LostAfter: lostAfter,
-		Now:     func() (wall, elapsed int64) { return p.raft.Now() },
-		Compile: func(st *store.State, sc *store.Schedule) (dispatch.Rule, error) { return p.compile(st, sc) },
+		Now:     func() (wall, elapsed int64) { return p.Replica.raft.Now() },
+		Compile: func(st *store.State, sc *store.Schedule) (dispatch.Rule, error) { return p.Triggers.compile(st, sc) },
 	}
 	s.dispatch(&decides)
 	p.connect(dispatch.New(decides))
 
-	setup := cluster.Setup{ID: p.id, Storage: p.storage, Clock: cfg.Clock, Logger: p.log}
+	setup := cluster.Setup{ID: p.Replica.id, Storage: p.Replica.storage, Clock: cfg.Clock, Logger: p.log}
 	if s.setup != nil {
 		s.setup(&setup)
 	}
-	if p.raft, err = cluster.Still(ctx, setup, s.state, errPast); err != nil {
+	if p.Replica.raft, err = cluster.Still(ctx, setup, s.state, errPast); err != nil {
 		return nil, err
 	}
-	p.phase = running
-	close(p.ready)
+	p.life.phase = running
+	close(p.life.ready)
 	return p, nil
 }
 
@@ -180,7 +160,7 @@ func (nobody) Preempt(*store.Run, uint64) {}
 // toldUntil yields what a run had said at a time, out of what the present knows.
 func (n *Node) toldUntil(ctx context.Context, id store.RunID, f LogFilter) iter.Seq2[runlog.Told, error] {
 	return func(yield func(runlog.Told, error) bool) {
-		if _, err := n.Get(ctx, id); err != nil {
+		if _, err := n.Runs.Get(ctx, id); err != nil {
 			yield(runlog.Told{}, err)
 			return
 		}
@@ -188,7 +168,7 @@ func (n *Node) toldUntil(ctx context.Context, id store.RunID, f LogFilter) iter.
 			return
 		}
 
-		end := n.clock.Now().UnixNano()
+		end := n.Replica.clock.Now().UnixNano()
 		last := f.Last
 		f.Last, f.Follow = 0, false // the last ones of then
 		var lines []runlog.Told
@@ -214,7 +194,7 @@ func (n *Node) toldUntil(ctx context.Context, id store.RunID, f LogFilter) iter.
 }
 
 // pastMembers returns the nodes that the state of the past knows.
-func (r *replica) pastMembers() (list []cluster.Member) {
+func (r *Replica) pastMembers() (list []cluster.Member) {
 	r.View(func(st *store.State) {
 		for _, m := range st.Meta().Nodes {
 			list = append(list, cluster.Member{ID: m.ID, Address: m.Address, Voter: !m.Observer, Observer: m.Observer, Contact: -1})
@@ -224,105 +204,4 @@ func (r *replica) pastMembers() (list []cluster.Member) {
 		list = []cluster.Member{{ID: r.id, Voter: true, Leader: true}}
 	}
 	return list
-}
-
-// pastStorage is the storage of a node as it was when a piece of the archive began. What has happened from then on is in the state, as
-// if no flush had taken it.
-type pastStorage struct {
-	Storage // of today
-	upTo    uint64
-	state   *store.State
-	wall    int64
-}
-
-// Commit, Restore and Backup are refused, and the storage is not the past's to close.
-func (*pastStorage) Commit(*store.Flush, []byte) error            { return errPast }
-func (*pastStorage) Restore(io.Reader) error                      { return errPast }
-func (*pastStorage) Backup(io.Writer) (store.Meta, []byte, error) { return store.Meta{}, nil, errPast }
-func (*pastStorage) Close() error                                 { return nil }
-
-// had reports whether a row of the history was there.
-func (s *pastStorage) had(r *store.Run) bool { return r.State.Final() && r.Index <= s.upTo }
-
-func (s *pastStorage) FinalRun(id store.RunID) (*store.Run, store.SegmentKey, error) {
-	r, at, err := s.Storage.FinalRun(id)
-	if r != nil && !s.had(r) {
-		return nil, store.SegmentKey{}, nil
-	}
-	return r, at, err
-}
-
-// Runs yields the live runs of the state, and the history of then.
-func (s *pastStorage) Runs(ctx context.Context, q *store.Query) iter.Seq2[*store.Run, error] {
-	return func(yield func(*store.Run, error) bool) {
-		var live []*store.Run
-		for r := range s.state.LiveRuns() { // it changes no more
-			if q.Matches(r) {
-				live = append(live, r)
-			}
-		}
-		slices.SortFunc(live, func(a, b *store.Run) int { return b.ID.Compare(a.ID) })
-
-		if q.Wants(store.Final) {
-			ended := *q
-			ended.Retrying = false
-			if ended.States &= store.Final; ended.States == 0 {
-				ended.States = store.Final
-			}
-			for r, err := range s.Storage.Runs(ctx, &ended) {
-				for err == nil && len(live) > 0 && live[0].ID.Compare(r.ID) > 0 {
-					if !yield(live[0], nil) {
-						return
-					}
-					live = live[1:]
-				}
-				if (err != nil || s.had(r)) && !yield(r, err) {
-					return
-				}
-			}
-		}
-		for _, r := range live {
-			if !yield(r, nil) {
-				return
-			}
-		}
-	}
-}
-
-// Count looks at each run: the counts that are kept are today's.
-func (s *pastStorage) Count(ctx context.Context, q *store.Query, by store.Field, but []store.Unflushed) (store.Tally, error) {
-	tally := make(store.Tally)
-	for r, err := range s.Runs(ctx, q) {
-		if err != nil {
-			return nil, err
-		}
-		_, recent := slices.BinarySearchFunc(but, r.ID, func(u store.Unflushed, id store.RunID) int { return id.Compare(u.ID) })
-		if !recent {
-			tally.Of(by.GroupOf(r, q.Wall, q.Elapsed)).Add(1, r.Took())
-		}
-	}
-	return tally, nil
-}
-
-func (s *pastStorage) Ticks(schedule uint64, from, to int64, newestFirst bool) iter.Seq2[*store.Tick, error] {
-	return kept(s.Storage.Ticks(schedule, from, to, newestFirst), func(t *store.Tick) bool { return t.Index <= s.upTo })
-}
-
-func (s *pastStorage) Versions(schedule uint64) iter.Seq2[*store.ScheduleVersion, error] {
-	return kept(s.Storage.Versions(schedule), func(v *store.ScheduleVersion) bool { return v.At <= s.wall })
-}
-
-func (s *pastStorage) Events(from uint64) iter.Seq2[store.PackedEvents, error] {
-	return kept(s.Storage.Events(from), func(e store.PackedEvents) bool { return e.Index <= s.upTo })
-}
-
-// kept yields the rows that had been written, and errors.
-func kept[T any](rows iter.Seq2[T, error], had func(T) bool) iter.Seq2[T, error] {
-	return func(yield func(T, error) bool) {
-		for row, err := range rows {
-			if (err != nil || had(row)) && !yield(row, err) {
-				return
-			}
-		}
-	}
 }

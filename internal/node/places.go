@@ -89,7 +89,7 @@ const settled = time.Second
 //
 // It compares what is with what should be whenever something has changed. So it does not matter when the limit is set or lifted, who
 // leads, or which events were missed.
-func (p *places) yield(ctx context.Context, in *replica, r *store.Run, back <-chan struct{}) error {
+func (p *places) yield(ctx context.Context, in *Replica, r *store.Run, back <-chan struct{}) error {
 	changed := p.watch(r.ID)
 	defer p.forget(r.ID, changed)
 	pause, began := time.NewTimer(settled), time.Now()
@@ -128,7 +128,7 @@ func (p *places) yield(ctx context.Context, in *replica, r *store.Run, back <-ch
 
 // place returns the place of a leased run, whether a limit counts it, and whether the lease is still held, as far as this node knows. Of the
 // run itself only ID and Fence count: a worker that is a process of its own says no more.
-func (r *replica) place(run *store.Run) (place store.RunPlace, limited, held bool) {
+func (r *Replica) place(run *store.Run) (place store.RunPlace, limited, held bool) {
 	r.View(func(st *store.State) {
 		now := st.LiveRun(run.ID)
 		switch {
@@ -148,7 +148,7 @@ func counted(st *store.State, r *store.Run) bool {
 }
 
 // commitYield reports whether the command was applied, here too.
-func (r *replica) commitYield(ctx context.Context, y store.Yield) bool {
+func (r *Replica) commitYield(ctx context.Context, y store.Yield) bool {
 	res, err := r.raft.Call(ctx, store.Command{Kind: store.KindYield, Yield: &y})
 	return err == nil && res.Code == store.OK && r.raft.Promised(ctx) == nil
 }

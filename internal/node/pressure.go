@@ -31,7 +31,7 @@ import (
 // The level rises at once, and falls by one after five seconds well below the threshold. So producers do not come back all together
 // only to be refused again.
 type pressure struct {
-	*replica
+	replica *Replica
 
 	now   atomic.Pointer[reading] // nil: green
 	armed atomic.Bool             // it will be looked at again
@@ -93,7 +93,7 @@ const (
 //
 // Rejected: to refuse calls as soon as a second is over, or while storage lags. Bulk loaders wait for both, and gladly.
 func (p *pressure) measures() []measure {
-	waits := p.raft.Strain()
+	waits := p.replica.raft.Strain()
 	all := []measure{{
 		waits.Seconds(), 1, 10, fmt.Sprintf(message.LogLatency, waits.Round(100*time.Millisecond)), waits,
 	}}
@@ -141,7 +141,7 @@ func (p *pressure) look() *reading {
 func (p *pressure) greedy() map[string]bool {
 	type part struct{ waiting, weight float64 }
 	parts := make(map[string]part)
-	for t := range cluster.Walk(p.raft, (*store.State).AllTenants) {
+	for t := range cluster.Walk(p.replica.raft, (*store.State).AllTenants) {
 		if t.Waiting > 0 {
 			parts[t.Name] = part{float64(t.Waiting), p.weight(t.Name)}
 		}
@@ -169,7 +169,7 @@ func (p *pressure) arm() {
 	}
 	time.AfterFunc(lookEvery, func() {
 		p.armed.Store(false)
-		if p.life.Check() == nil && p.look() != nil {
+		if p.replica.life.Check() == nil && p.look() != nil {
 			p.arm()
 		}
 	})
@@ -211,7 +211,7 @@ func (r *reading) refuses(spec *store.Spec) (what string) {
 
 // weight returns that of a tenant, by the name of its queue.
 func (p *pressure) weight(name string) (w float64) {
-	p.View(func(st *store.State) { w = float64(max(st.Bounds(name).Weight, 1)) })
+	p.replica.View(func(st *store.State) { w = float64(max(st.Bounds(name).Weight, 1)) })
 	return w
 }
 

@@ -30,7 +30,7 @@ func TestPressure_goes_by_the_highest_level(t *testing.T) {
 func TestPressure_ends_with_its_node(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		over := newLife()
-		p := &pressure{replica: &replica{life: &over}} // it has no log: to look would panic
+		p := &pressure{replica: &Replica{life: over}} // it has no log: to look would panic
 		p.arm()
 		time.Sleep(2 * lookEvery)
 		if p.armed.Load() {

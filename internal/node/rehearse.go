@@ -30,7 +30,7 @@ func (n *Node) Record(ctx context.Context, w io.Writer, from, to time.Time) erro
 		return n.present.Record(ctx, w, from, to)
 	}
 	if to.IsZero() {
-		to = n.clock.Now()
+		to = n.Replica.clock.Now()
 	}
 	if !from.Before(to) {
 		return fmt.Errorf("it ends at %s, and begins at %s: %w", to.UTC().Format(time.RFC3339), from.UTC().Format(time.RFC3339), store.ErrInvalid)
@@ -67,7 +67,7 @@ func Rehearse(ctx context.Context, cfg Config, recording io.Reader) (n *Node, pl
 		dispatch: func(c *dispatch.Config) {
 			c.Mint, c.Random = r.player.Mint, rand.New(rand.NewPCG(1, 2)).Uint64 // the same each time
 			c.Compile = func(st *store.State, sc *store.Schedule) (dispatch.Rule, error) {
-				return trigger.Compile(&sc.Trigger, n.Env(st.Calendar, sc, n.Query(ctx)))
+				return trigger.Compile(&sc.Trigger, n.Triggers.Env(st.Calendar, sc, n.Triggers.Query(ctx)))
 			}
 		},
 		setup: func(s *cluster.Setup) {
@@ -122,7 +122,7 @@ func (r *rehearsal) applied(st *store.State, b *store.Batch, events []store.Even
 }
 
 func (r *rehearsal) play(ctx context.Context, n *Node) ([]Difference, error) {
-	end := n.raft.Rehearse()
+	end := n.Replica.raft.Rehearse()
 	defer end()
 	r.declares = true
 	err := r.declare(ctx, n)
@@ -131,7 +131,7 @@ func (r *rehearsal) play(ctx context.Context, n *Node) ([]Difference, error) {
 		return nil, fmt.Errorf("declare what the options have: %w", err)
 	}
 
-	err = r.player.Play(replay.Stage{Dispatcher: n.dispatch, Set: r.hand.Store, Enter: n.raft.Enter, View: n.View}, r.check)
+	err = r.player.Play(replay.Stage{Dispatcher: n.dispatch, Set: r.hand.Store, Enter: n.Replica.raft.Enter, View: n.Replica.View}, r.check)
 	if err == nil && r.other {
 		err = ErrOtherState
 	}
@@ -140,16 +140,16 @@ func (r *rehearsal) play(ctx context.Context, n *Node) ([]Difference, error) {
 
 // declare puts in force what the options declare, and nothing later: no trigger comes that is not there now.
 func (r *rehearsal) declare(ctx context.Context, n *Node) error {
-	n.View(func(st *store.State) { n.dispatch.Lead(st, true) })
-	known := slices.Collect(cluster.Walk(n.raft, (*store.State).Tasks))
-	asks := store.OpenSession{Node: n.id, App: n.cfg.App, Gen: n.cfg.Generation}
+	n.Replica.View(func(st *store.State) { n.dispatch.Lead(st, true) })
+	known := slices.Collect(cluster.Walk(n.Replica.raft, (*store.State).Tasks))
+	asks := store.OpenSession{Node: n.Replica.id, App: n.cfg.App, Gen: n.cfg.Generation}
 	for task := range n.cfg.Handlers {
 		if !slices.Contains(known, task) {
 			asks.Asks = append(asks.Asks, task)
 		}
 	}
 	if len(asks.Asks) > 0 { // else all sessions keep their numbers
-		if _, err := n.raft.Enter(store.Command{Kind: store.KindOpenSession, Open: &asks}); err != nil {
+		if _, err := n.Replica.raft.Enter(store.Command{Kind: store.KindOpenSession, Open: &asks}); err != nil {
 			return err
 		}
 	}

@@ -5,50 +5,73 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"sync"
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/clock"
-	"github.com/escapement-go/scheduler/internal/lists"
 	"github.com/escapement-go/scheduler/internal/suggest"
 	"github.com/escapement-go/scheduler/store"
 )
 
 // A replica is the state as this node has it, with the log that changes it and the storage that keeps it. All parts of a node
 // share it.
-type replica struct {
-	id    string // "" until the folder is open, if the configuration names none
+type Replica struct {
 	alone bool   // no other node is ever a member
 	past  bool   // the state never changes, see [Node.At]
 	app   string // what changes that nobody else makes are written down as; "" if the application has no name
 	clock clock.Clock
 	life  *life
 
-	raft    *cluster.Node // nil before the log is open
 	storage Storage
+
+	// id and raft are written only during startup, so only readers that can run
+	// at that time need mu.
+	mu   sync.Mutex
+	id   string        // if not configured, empty until the data directory is open
+	raft *cluster.Node // nil until the log is open
+}
+
+func (r *Replica) setID(id string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.id = id
+}
+
+func (r *Replica) setRaft(raft *cluster.Node) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.raft = raft
+}
+
+// identity returns id and raft. It is safe to call during startup.
+func (r *Replica) identity() (string, *cluster.Node) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.id, r.raft
 }
 
 // ID returns the node's ID, which the start settles.
-func (r *replica) ID() string { return r.id }
+func (r *Replica) ID() string { return r.id }
 
 // Alone reports whether this node is the only one, and so has always seen everything.
-func (r *replica) Alone() bool { return r.alone }
+func (r *Replica) Alone() bool { return r.alone }
 
 // Storage returns what keeps the history. It may be read while the node is ready.
-func (r *replica) Storage() Storage { return r.storage }
+func (r *Replica) Storage() Storage { return r.storage }
 
 // Raft returns the node of the log, for tests and rooms that look behind the API.
-func (r *replica) Raft() *cluster.Node { return r.raft }
+func (r *Replica) Raft() *cluster.Node { return r.raft }
 
 // View calls look with the state, under its lock: it must be short. [Walk] is for listings.
-func (r *replica) View(look func(*store.State)) { r.raft.View(look) }
+func (r *Replica) View(look func(*store.State)) { r.raft.View(look) }
 
 // Walk yields what a listing of the state has, as [cluster.Walk] does.
 func Walk[T any](n *Node, list func(*store.State) iter.Seq[T]) iter.Seq[T] {
-	return cluster.Walk(n.raft, list)
+	return cluster.Walk(n.Replica.raft, list)
 }
 
 // Now returns the clocks of the cluster, ns. Before the start both are the time of day.
-func (r *replica) Now() (wall, elapsed int64) {
+func (r *Replica) Now() (wall, elapsed int64) {
 	if r.raft == nil {
 		now := r.clock.Now().UnixNano()
 		return now, now
@@ -57,7 +80,7 @@ func (r *replica) Now() (wall, elapsed int64) {
 }
 
 // LeaderNow returns the clocks as the leader would stamp an entry with.
-func (r *replica) LeaderNow() (wall, elapsed int64) { return r.raft.LeaderNow() }
+func (r *Replica) LeaderNow() (wall, elapsed int64) { return r.raft.LeaderNow() }
 
 // linearizable is the key of a context that asks for all that any node has acknowledged.
 type linearizable struct{}
@@ -67,12 +90,9 @@ func Linearizable(ctx context.Context) context.Context {
 	return context.WithValue(ctx, linearizable{}, true)
 }
 
-// Relaxed returns a context with which lists and counts of runs may miss what has happened lately, see [lists.Relaxed].
-func Relaxed(ctx context.Context) context.Context { return lists.Relaxed(ctx) }
-
 // Read returns once the state may be read: it then shows everything that this node's own calls were answered for, or, with a
 // [Linearizable] context, any node's.
-func (r *replica) Read(ctx context.Context) error {
+func (r *Replica) Read(ctx context.Context) error {
 	if err := r.life.Check(); err != nil {
 		return err
 	}
@@ -86,10 +106,10 @@ func (r *replica) Read(ctx context.Context) error {
 }
 
 // Promised returns once the state shows everything that this node's own calls were answered for.
-func (r *replica) Promised(ctx context.Context) error { return callError(r.raft.Promised(ctx)) }
+func (r *Replica) Promised(ctx context.Context) error { return callError(r.raft.Promised(ctx)) }
 
 // Confirmed returns once the state shows everything that any node has acknowledged before.
-func (r *replica) Confirmed(ctx context.Context) error {
+func (r *Replica) Confirmed(ctx context.Context) error {
 	if r.past {
 		return ctx.Err()
 	}
@@ -98,7 +118,7 @@ func (r *replica) Confirmed(ctx context.Context) error {
 
 // Propose brings a command into the log, and returns what the state answered to it. The command is the application's, or of
 // whom ctx names ([cluster.By]); what it changes stands in the audit log then.
-func (r *replica) Propose(ctx context.Context, c store.Command) (store.Result, error) {
+func (r *Replica) Propose(ctx context.Context, c store.Command) (store.Result, error) {
 	if c.By = r.author(ctx); c.By == nil && c.Kind != store.KindEnqueue && c.Kind != store.KindPutRecord {
 		c.By = &store.Author{Name: r.app}
 	}
@@ -110,7 +130,7 @@ func (r *replica) Propose(ctx context.Context, c store.Command) (store.Result, e
 }
 
 // Call brings a command into the log, and returns what the state answered to it as an error.
-func (r *replica) Call(ctx context.Context, c store.Command) error {
+func (r *Replica) Call(ctx context.Context, c store.Command) error {
 	res, err := r.Propose(ctx, c)
 	if err != nil {
 		return err
@@ -122,7 +142,7 @@ func (r *replica) Call(ctx context.Context, c store.Command) error {
 }
 
 // Declared returns an error that says what to do unless some node has declared a task. Errors: [store.ErrUnknownTask].
-func (r *replica) Declared(task string) error {
+func (r *Replica) Declared(task string) error {
 	known := false
 	if r.View(func(st *store.State) { known = st.KnownTask(task) }); known {
 		return nil
@@ -131,7 +151,7 @@ func (r *replica) Declared(task string) error {
 }
 
 // unknownTask says which task was probably meant, or what makes one known.
-func (r *replica) unknownTask(name string) error {
+func (r *Replica) unknownTask(name string) error {
 	hint := "register a handler with WithHandler; if only other processes have one, name the task in WithTasks of a node"
 	if meant := suggest.Nearest(name, cluster.Walk(r.raft, (*store.State).Tasks)); meant != "" {
 		hint = fmt.Sprintf("did you mean %q?", meant)
@@ -140,7 +160,7 @@ func (r *replica) unknownTask(name string) error {
 }
 
 // PutQueue changes a part of a queue. Errors: [store.ErrNotFound] for the pause of a queue that nobody has named.
-func (r *replica) PutQueue(ctx context.Context, q store.Queue, part store.QueuePart) error {
+func (r *Replica) PutQueue(ctx context.Context, q store.Queue, part store.QueuePart) error {
 	err := r.Call(ctx, store.Command{Kind: store.KindPutQueue, Queue: &q, QueuePart: part})
 	if !errors.Is(err, store.ErrNotFound) {
 		return err
@@ -155,7 +175,7 @@ func (r *replica) PutQueue(ctx context.Context, q store.Queue, part store.QueueP
 	return fmt.Errorf("%w: %s", err, hint)
 }
 
-func (r *replica) queueNames() iter.Seq[string] {
+func (r *Replica) queueNames() iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for q := range cluster.Walk(r.raft, (*store.State).AllQueues) {
 			if !yield(q.Name) {
@@ -170,13 +190,13 @@ func (r *replica) queueNames() iter.Seq[string] {
 //
 // The state grants the session nothing more. So when retire returns, the worker has been given all that it ever will be, and can
 // hand back what it does not start.
-func (r *replica) retire(ctx context.Context, session uint64) error {
+func (r *Replica) retire(ctx context.Context, session uint64) error {
 	_, err := r.raft.Repeat(ctx, store.Command{Kind: store.KindStopSession, End: &store.EndSession{ID: session}})
 	return err
 }
 
 // Members returns the nodes of the cluster, by ID.
-func (r *replica) Members() []cluster.Member {
+func (r *Replica) Members() []cluster.Member {
 	if r.past {
 		return r.pastMembers()
 	}
@@ -184,7 +204,7 @@ func (r *replica) Members() []cluster.Member {
 }
 
 // otherNodes returns the IDs of the members besides this node.
-func (r *replica) otherNodes() (ids []string) {
+func (r *Replica) otherNodes() (ids []string) {
 	for _, m := range r.raft.Members() {
 		if m.ID != r.id {
 			ids = append(ids, m.ID)
@@ -194,7 +214,7 @@ func (r *replica) otherNodes() (ids []string) {
 }
 
 // Remove takes a node out of the cluster for good. Errors: [store.ErrNotFound].
-func (r *replica) Remove(ctx context.Context, id string) error {
+func (r *Replica) Remove(ctx context.Context, id string) error {
 	if err := r.life.Check(); err != nil {
 		return err
 	}

@@ -17,12 +17,12 @@ import (
 //
 // Errors: [store.ErrNotFound]; [store.ErrConflict] if the run has finished or
 // the wait was already answered.
-func (r *runs) Signal(ctx context.Context, id store.RunID, signal store.Signal) (store.RunID, error) {
+func (r *Runs) Signal(ctx context.Context, id store.RunID, signal store.Signal) (store.RunID, error) {
 	for {
 		if next := r.liveSuccessor(id); next != nil {
 			id = next.ID
 		}
-		err := r.Call(ctx, store.Command{Kind: store.KindSignal, Signal: &store.SendSignal{Run: id, Signal: signal}})
+		err := r.replica.Call(ctx, store.Command{Kind: store.KindSignal, Signal: &store.SendSignal{Run: id, Signal: signal}})
 		if !errors.Is(err, store.ErrNotFound) && !errors.Is(err, store.ErrConflict) {
 			return id, err
 		}
@@ -56,7 +56,7 @@ func (r *runs) Signal(ctx context.Context, id store.RunID, signal store.Signal) 
 
 // replacement returns the live step that replaces a withdrawn wait, or else
 // the wait itself.
-func (r *runs) replacement(parent, wait *store.Run) *store.Run {
+func (r *Runs) replacement(parent, wait *store.Run) *store.Run {
 	if parent.Waits().Withdrawn.Has(wait.Step.Number) {
 		for step := range r.liveSteps(parent.ID) {
 			if step.OriginalWait() == wait.OriginalWait() {
@@ -69,8 +69,8 @@ func (r *runs) replacement(parent, wait *store.Run) *store.Run {
 
 // Latest returns the last run of the continue-as-new chain that id belongs to.
 // The first ID of a live chain stays valid after retention has dropped its run.
-func (r *runs) Latest(ctx context.Context, id store.RunID) (*store.Run, error) {
-	if err := r.Read(ctx); err != nil {
+func (r *Runs) Latest(ctx context.Context, id store.RunID) (*store.Run, error) {
+	if err := r.replica.Read(ctx); err != nil {
 		return nil, err
 	}
 	for origin := id; ; {
@@ -85,15 +85,15 @@ func (r *runs) Latest(ctx context.Context, id store.RunID) (*store.Run, error) {
 	}
 }
 
-func (r *runs) liveSuccessor(origin store.RunID) (run *store.Run) {
-	r.View(func(st *store.State) { run = st.LiveSuccessor(origin) })
+func (r *Runs) liveSuccessor(origin store.RunID) (run *store.Run) {
+	r.replica.View(func(st *store.State) { run = st.LiveSuccessor(origin) })
 	return run
 }
 
 // Cancel cancels a run, or its latest successor.
 //
 // Errors: [store.ErrNotFound]; [store.ErrConflict] if it has finished.
-func (r *runs) Cancel(ctx context.Context, id store.RunID) error {
+func (r *Runs) Cancel(ctx context.Context, id store.RunID) error {
 	for {
 		err := r.change(ctx, store.KindCancel, id)
 		if !errors.Is(err, store.ErrNotFound) && !errors.Is(err, store.ErrConflict) {
@@ -112,8 +112,8 @@ var ErrStillFinishing = errors.New("the previous run is still finishing")
 
 // SignalOrStart sends e.Signal to the run that has the unique key or the ID of
 // e's only run. If there is none, it enqueues that run with the signal.
-func (r *runs) SignalOrStart(ctx context.Context, task string, e *store.Enqueue) (store.RunID, error) {
-	if err := r.RequireLevel(ctx, store.Level2, "SendOrStart"); err != nil {
+func (r *Runs) SignalOrStart(ctx context.Context, task string, e *store.Enqueue) (store.RunID, error) {
+	if err := r.replica.RequireLevel(ctx, store.Level2, "SendOrStart"); err != nil {
 		return store.RunID{}, err
 	}
 	var finished store.RunID
@@ -148,13 +148,13 @@ func (r *runs) SignalOrStart(ctx context.Context, task string, e *store.Enqueue)
 }
 
 // existing returns the run that prevents n from being enqueued.
-func (r *runs) existing(ctx context.Context, task string, n *store.NewRun) (id store.RunID, err error) {
-	if err := r.Read(ctx); err != nil {
+func (r *Runs) existing(ctx context.Context, task string, n *store.NewRun) (id store.RunID, err error) {
+	if err := r.replica.Read(ctx); err != nil {
 		return id, err
 	}
 	held := false
-	_, now := r.Now()
-	if r.View(func(st *store.State) { id, held = st.UniqueHolder(task, n.Unique, now) }); held {
+	_, now := r.replica.Now()
+	if r.replica.View(func(st *store.State) { id, held = st.UniqueHolder(task, n.Unique, now) }); held {
 		return id, nil
 	}
 	if n.ID.IsZero() {

@@ -16,20 +16,21 @@ const livePageSize = 1 << 16
 
 // stepLog implements [workflow.StepLog] on this node.
 type stepLog struct {
-	*runs
-	run store.RunID
+	replica *Replica
+	runs    *Runs
+	run     store.RunID
 }
 
 // StepLog returns access to the steps of a run.
-func (n *Node) StepLog(run store.RunID) workflow.StepLog { return stepLog{&n.runs, run} }
+func (r *Runs) StepLog(run store.RunID) workflow.StepLog { return stepLog{r.replica, r, run} }
 
-func (l stepLog) CatchUp(ctx context.Context) error { return l.Read(Linearizable(ctx)) }
+func (l stepLog) CatchUp(ctx context.Context) error { return l.replica.Read(Linearizable(ctx)) }
 
 func (l stepLog) Level(ctx context.Context) (uint16, error) {
-	if l.AtLevel(store.FormatLevel) {
+	if l.replica.AtLevel(store.FormatLevel) {
 		return store.FormatLevel, nil
 	}
-	err := l.RequireLevel(ctx, store.FormatLevel, "")
+	err := l.replica.RequireLevel(ctx, store.FormatLevel, "")
 	if lower, ok := errors.AsType[*store.LevelError](err); ok {
 		return lower.Active, nil
 	}
@@ -39,7 +40,9 @@ func (l stepLog) Level(ctx context.Context) (uint16, error) {
 	return store.FormatLevel, nil
 }
 
-func (l stepLog) Step(ctx context.Context, id store.RunID) (*store.Run, error) { return l.Get(ctx, id) }
+func (l stepLog) Step(ctx context.Context, id store.RunID) (*store.Run, error) {
+	return l.runs.Get(ctx, id)
+}
 
 func (l stepLog) Await(ctx context.Context, id store.RunID, timeout time.Duration) (*store.Run, error) {
 	if timeout == 0 {
@@ -47,7 +50,7 @@ func (l stepLog) Await(ctx context.Context, id store.RunID, timeout time.Duratio
 	}
 	timer := time.NewTimer(timeout)
 	defer timer.Stop()
-	return l.awaitUntil(ctx, id, timer.C)
+	return l.runs.awaitUntil(ctx, id, timer.C)
 }
 
 func (l stepLog) Add(ctx context.Context, steps *store.AddSteps) (outdated bool, err error) {
@@ -56,7 +59,7 @@ func (l stepLog) Add(ctx context.Context, steps *store.AddSteps) (outdated bool,
 			return false, err
 		}
 	}
-	res, err := l.raft.Call(ctx, store.Command{Kind: store.KindAddSteps, Steps: steps})
+	res, err := l.replica.raft.Call(ctx, store.Command{Kind: store.KindAddSteps, Steps: steps})
 	if err != nil {
 		return false, callError(err)
 	}
@@ -64,7 +67,7 @@ func (l stepLog) Add(ctx context.Context, steps *store.AddSteps) (outdated bool,
 	case store.OK:
 		return false, nil
 	case store.CodeOutdated:
-		return true, l.Read(ctx)
+		return true, l.replica.Read(ctx)
 	case store.CodeStale:
 		return false, worker.ErrLeaseLost
 	default:
@@ -76,28 +79,28 @@ func (l stepLog) Add(ctx context.Context, steps *store.AddSteps) (outdated bool,
 // applying a command never reads the disk. It omits the children that an
 // earlier copy of the command has resumed.
 func (l stepLog) withChildRows(ctx context.Context, add store.AddSteps) (*store.AddSteps, error) {
-	parent, err := l.Get(Linearizable(ctx), l.run)
+	parent, err := l.runs.Get(Linearizable(ctx), l.run)
 	if err != nil {
 		return nil, err
 	}
-	asOf := l.raft.Applied()
-	if err := l.raft.Flush(ctx); err != nil {
+	asOf := l.replica.raft.Applied()
+	if err := l.replica.raft.Flush(ctx); err != nil {
 		return nil, callError(err)
 	}
 
 	update := *add.Waits
 	update.Resume = nil
 	for _, c := range add.Waits.Resume {
-		row, segment, err := l.storage.FinalRun(c.ID)
+		row, segment, err := l.replica.storage.FinalRun(c.ID)
 		switch {
 		case err != nil:
 			return nil, StorageError(err)
-		case row == nil && l.inMemory(c.ID) == nil:
+		case row == nil && l.runs.inMemory(c.ID) == nil:
 			return nil, fmt.Errorf("resume step %v: %w", c.ID, store.ErrNotFound)
 		case row == nil, parent.More == nil, row.Step != nil && row.Step.More != nil && row.Step.More.Resumed == parent.More.Revived:
 			continue
 		}
-		if row, err = l.withHandledFailures(ctx, row); err != nil {
+		if row, err = l.runs.withHandledFailures(ctx, row); err != nil {
 			return nil, err
 		}
 		update.Resume = append(update.Resume, store.RunCommand{ID: c.ID, Row: row, Segment: segment, AsOf: asOf})
@@ -107,7 +110,7 @@ func (l stepLog) withChildRows(ctx context.Context, add store.AddSteps) (*store.
 }
 
 func (l stepLog) Live(_ context.Context, after uint32) (ids []store.RunID, last uint32, err error) {
-	for r := range l.liveSteps(l.run) {
+	for r := range l.runs.liveSteps(l.run) {
 		if r.Step.Number <= after || r.Step.Nested {
 			continue
 		}
@@ -119,7 +122,7 @@ func (l stepLog) Live(_ context.Context, after uint32) (ids []store.RunID, last 
 }
 
 func (l stepLog) Cancel(ctx context.Context, id store.RunID) error {
-	err := l.Call(ctx, store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id, Dropped: true}})
+	err := l.replica.Call(ctx, store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id, Dropped: true}})
 	if errors.Is(err, store.ErrConflict) || errors.Is(err, store.ErrNotFound) {
 		return nil
 	}

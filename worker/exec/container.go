@@ -38,7 +38,7 @@ func WithContainer(task scheduler.Task[Args, Exit], in Container, p Program) sch
 		faults = append(faults, fmt.Errorf("a container needs an Image, and a Socket with its whole path: %w", scheduler.ErrInvalid))
 	}
 	if err := invalid(task.Name(), faults...); err != nil {
-		return root.Fault(err)
+		return root.InvalidOption(err)
 	}
 	c := &contained{Program: declared, in: in}
 	return scheduler.WithHandler(task, c.run)

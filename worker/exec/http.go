@@ -79,7 +79,7 @@ type Endpoint struct {
 func WithHTTP(task scheduler.Task[Request, Response], e Endpoint) scheduler.Option {
 	c, err := e.compile()
 	if err := invalid(task.Name(), err); err != nil {
-		return root.Fault(err)
+		return root.InvalidOption(err)
 	}
 	return scheduler.WithHandler(task, c.run)
 }

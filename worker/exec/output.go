@@ -8,6 +8,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/escapement-go/scheduler"
+
+	"github.com/escapement-go/scheduler/worker"
 )
 
 const (
@@ -91,7 +93,7 @@ func logger(ctx context.Context) *slog.Logger { return scheduler.Current(ctx).Lo
 func newStreams(ctx context.Context, secrets map[string]string) (out, errs *stream) {
 	r := newRedactor(secrets)
 	to := func(source string) func(line string) {
-		return func(line string) { root.Say(ctx, source, line) }
+		return func(line string) { worker.Current(ctx).Say(source, line) }
 	}
 	return &stream{secrets: r, to: to("stdout")}, &stream{secrets: r, to: to("stderr")}
 }

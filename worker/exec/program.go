@@ -87,7 +87,7 @@ func WithCommand(task scheduler.Task[Args, Exit], p Program) scheduler.Option {
 	declared, faults := p.compile()
 	seat, unfit := findSeat(&p)
 	if err := invalid(task.Name(), err, faults, unfit); err != nil {
-		return root.Fault(err)
+		return root.InvalidOption(err)
 	}
 
 	declared.Path = path
@@ -96,7 +96,7 @@ func WithCommand(task scheduler.Task[Args, Exit], p Program) scheduler.Option {
 }
 
 // root lets options be refused.
-var root = bridge.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call]()
+var root = bridge.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call, scheduler.RunFilter, scheduler.Run]()
 
 // findProgram returns the absolute path of a program.
 func findProgram(path string) (string, error) {

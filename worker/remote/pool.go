@@ -19,7 +19,7 @@ import (
 
 // poolConfig makes the pool that of a node, except for its ways to the log.
 func (w *Worker) poolConfig(maxPayload int) worker.Config {
-	set := w.opts.Config
+	set := w.opts
 	set.Host, set.MaxPayload = host{w.client, w, maxPayload}, maxPayload
 
 	cfg := set.Pool(w.tel)

@@ -21,7 +21,7 @@ import (
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
 
-var root = bridge.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call]()
+var root = bridge.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call, scheduler.RunFilter, scheduler.Run]()
 
 // Register lets workers and clients that are processes of their own come to a scheduler, by a gRPC server of yours. The server's
 // listener, its credentials and its interceptors are yours too. In a cluster any node will do, and the more have it, the better: a
@@ -109,7 +109,7 @@ func (s *service) admitWorker(ctx context.Context, id uint64) (store.Session, er
 	if err := s.reached(ctx); err != nil {
 		return store.Session{}, err
 	}
-	ses, err := s.node.WorkerSession(ctx, id)
+	ses, err := s.node.RemoteWorkers.WorkerSession(ctx, id)
 	if err != nil {
 		return store.Session{}, err
 	}
@@ -120,7 +120,7 @@ func (s *service) admitWorker(ctx context.Context, id uint64) (store.Session, er
 func (s *service) admitHolder(ctx context.Context, session uint64, run store.RunID, fence uint64) error {
 	_, err := s.admitWorker(ctx, session)
 	if err == nil {
-		err = s.node.Holds(ctx, session, run, fence)
+		err = s.node.RemoteWorkers.Holds(ctx, session, run, fence)
 	}
 	if errors.Is(err, scheduler.ErrNotFound) {
 		return scheduler.ErrLeaseLost

@@ -29,7 +29,7 @@ func (r runs) Enqueue(ctx context.Context, q *pb.EnqueueRequest) (*pb.EnqueueRes
 	if err := r.reached(ctx); err != nil { // before that, the node does not know how large a call may be
 		return nil, statusOf(err)
 	}
-	calls, tasks, err := readCalls(q.Calls, r.node.MaxPayload())
+	calls, tasks, err := readCalls(q.Calls, r.node.RemoteWorkers.MaxPayload())
 	if err == nil {
 		err = r.admit(ctx, "", tasks...)
 	}
@@ -40,7 +40,7 @@ func (r runs) Enqueue(ctx context.Context, q *pb.EnqueueRequest) (*pb.EnqueueRes
 	ctx, cancel := context.WithTimeout(ctx, answerTime)
 	defer cancel()
 	ctx = propagation.TraceContext{}.Extract(ctx, propagation.MapCarrier{traceparent: q.Traceparent})
-	if err := r.node.Enqueue(ctx, tasks[0], calls); err != nil {
+	if err := r.node.Runs.Enqueue(ctx, tasks[0], calls); err != nil {
 		return nil, statusOf(err)
 	}
 	return new(pb.EnqueueResponse), nil
@@ -169,7 +169,7 @@ func (r runs) List(ctx context.Context, q *pb.ListRequest) (*pb.ListResponse, er
 func (r runs) catchUp(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(scheduler.Linearizable(ctx), answerTime)
 	defer cancel()
-	return r.node.Read(ctx)
+	return r.node.Replica.Read(ctx)
 }
 
 // errSearch ends a search that has found nothing in its time. It would take as long the next time, and at another node.

@@ -103,7 +103,7 @@ func (r runs) readSignal(ctx context.Context, q *pb.SignalRequest) (scheduler.Si
 		return req, err
 	}
 
-	e, tasks, err := readCalls(q.Extended.Start, r.node.MaxPayload())
+	e, tasks, err := readCalls(q.Extended.Start, r.node.RemoteWorkers.MaxPayload())
 	if err != nil {
 		return req, err
 	}

@@ -145,7 +145,7 @@ func (w workers) Steps(ctx context.Context, q *pb.StepsRequest) (*pb.StepsRespon
 
 func (w workers) steps(ctx context.Context, q *pb.StepsRequest) (res *pb.StepsResponse, err error) {
 	run := runID(q.Run)
-	log := w.node.StepLog(run)
+	log := w.node.Runs.StepLog(run)
 	res = new(pb.StepsResponse)
 
 	var step *store.Run
@@ -208,7 +208,7 @@ func (w workers) readSteps(ctx context.Context, q *pb.StepsRequest, data []byte)
 	}
 
 	if p := add.Publish; p != nil {
-		if limit := w.node.MaxPayload(); len(p.Value) > limit {
+		if limit := w.node.RemoteWorkers.MaxPayload(); len(p.Value) > limit {
 			return nil, reconcile.TooLarge("state", len(p.Value), limit)
 		}
 		if !json.Valid(p.Value) || len(add.Steps) > 0 {
@@ -220,7 +220,7 @@ func (w workers) readSteps(ctx context.Context, q *pb.StepsRequest, data []byte)
 	if err != nil {
 		return invalid(err)
 	}
-	ses, err := w.node.WorkerSession(ctx, q.Session)
+	ses, err := w.node.RemoteWorkers.WorkerSession(ctx, q.Session)
 	if err == nil {
 		err = w.admit(ctx, ses.Node, tasks...)
 	}
@@ -231,10 +231,10 @@ func (w workers) readSteps(ctx context.Context, q *pb.StepsRequest, data []byte)
 	for i := range add.Steps {
 		n := &add.Steps[i]
 		n.Error, n.Skipped = worker.CutError(n.Error), worker.CutError(n.Skipped)
-		if err := errors.Join(reconcile.Name("step name", n.Step.Name), optional("key", n.Run.Key), reconcile.Payload(n.Run.Input, n.Run.Meta, w.node.MaxPayload())); err != nil {
+		if err := errors.Join(reconcile.Name("step name", n.Step.Name), optional("key", n.Run.Key), reconcile.Payload(n.Run.Input, n.Run.Meta, w.node.RemoteWorkers.MaxPayload())); err != nil {
 			return nil, err
 		}
-		if limit := w.node.MaxPayload(); len(n.Result) > limit {
+		if limit := w.node.RemoteWorkers.MaxPayload(); len(n.Result) > limit {
 			return nil, reconcile.TooLarge("result", len(n.Result), limit)
 		}
 		for _, value := range [][]byte{n.Run.Input, n.Result} {
@@ -253,7 +253,7 @@ func (w workers) checkWaits(u *store.WaitUpdate) error {
 	}
 	var values [][]byte
 	if u.Next != nil {
-		if err := reconcile.Payload(u.Next.Input, nil, w.node.MaxPayload()); err != nil {
+		if err := reconcile.Payload(u.Next.Input, nil, w.node.RemoteWorkers.MaxPayload()); err != nil {
 			return err
 		}
 		values = append(values, u.Next.Input)

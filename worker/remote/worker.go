@@ -18,8 +18,8 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/clock"
+	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/runlog"
 	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 	"github.com/escapement-go/scheduler/internal/session"
@@ -36,7 +36,7 @@ type Worker struct {
 	pool     *worker.Pool // made by Run
 	spool    *spool
 	said     *runlog.Sender // takes what handlers say
-	opts     bridge.Worker
+	opts     node.Config
 	client   *Client
 	tel      *telemetry.Telemetry
 	log      *slog.Logger

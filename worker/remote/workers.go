@@ -54,14 +54,14 @@ func (w workers) Open(ctx context.Context, q *pb.OpenRequest) (*pb.OpenResponse,
 
 	ctx, cancel := context.WithTimeout(ctx, answerTime)
 	defer cancel()
-	id, err := w.node.OpenWorker(ctx, store.OpenSession{
+	id, err := w.node.RemoteWorkers.OpenWorker(ctx, store.OpenSession{
 		Node: q.Name, Process: q.Process, Tasks: q.Tasks, Slots: q.Slots, Packs: q.Packs, Uses: q.Queues, App: q.App, Gen: q.Generation,
 		Patience: q.Patience, Labels: labels, Resources: resources,
 	}, q.Last)
 	if err != nil {
 		return nil, statusOf(err)
 	}
-	return &pb.OpenResponse{Session: id, MaxPayload: uint32(w.node.MaxPayload())}, nil
+	return &pb.OpenResponse{Session: id, MaxPayload: uint32(w.node.RemoteWorkers.MaxPayload())}, nil
 }
 
 // gearOf returns the labels and the resources of a worker, sorted.
@@ -111,7 +111,7 @@ func (w workers) Work(stream grpc.BidiStreamingServer[pb.FromWorker, pb.FromLead
 	}
 
 	go func() { // ends with the stream
-		_ = w.node.ServeWorker(ctx, l) // the worker comes again, whatever it was
+		_ = w.node.RemoteWorkers.ServeWorker(ctx, l) // the worker comes again, whatever it was
 		end(nil)
 	}()
 	<-ctx.Done()
@@ -141,7 +141,7 @@ func (w workers) Report(ctx context.Context, q *pb.ReportRequest) (*pb.ReportRes
 
 	ctx, cancel := context.WithTimeout(ctx, answerTime)
 	defer cancel()
-	late, err := w.node.Report(ctx, q.Session, reports)
+	late, err := w.node.Replica.Report(ctx, q.Session, reports)
 	if err != nil {
 		return nil, statusOf(err)
 	}
@@ -156,7 +156,7 @@ func (w workers) Report(ctx context.Context, q *pb.ReportRequest) (*pb.ReportRes
 
 // counted reports whether a report that the log refuses is in it already: its answer was lost, and it has come again.
 func (w workers) counted(ctx context.Context, session uint64, r *store.Report) bool {
-	run, err := w.node.Get(ctx, r.Run)
+	run, err := w.node.Runs.Get(ctx, r.Run)
 	if err != nil || r.Started == 0 {
 		return false
 	}
@@ -201,7 +201,7 @@ func (w workers) check(r *store.Report) error {
 	if _, ok := pb.Report_Outcome_name[int32(r.Outcome)]; !ok || r.Outcome == 0 {
 		return fmt.Errorf("outcome %d: %w", r.Outcome, scheduler.ErrInvalid)
 	}
-	if most := w.node.MaxPayload(); len(r.Result) > most {
+	if most := w.node.RemoteWorkers.MaxPayload(); len(r.Result) > most {
 		return reconcile.TooLarge("result", len(r.Result), most)
 	}
 	if len(r.Result) > 0 && !json.Valid(r.Result) {
@@ -218,7 +218,7 @@ func (w workers) check(r *store.Report) error {
 
 func (w workers) Checkpoint(ctx context.Context, q *pb.CheckpointRequest) (*pb.CheckpointResponse, error) {
 	err := w.admitHolder(ctx, q.Session, runID(q.Run), q.Fence)
-	if most := w.node.MaxPayload(); err == nil && len(q.Data) > most {
+	if most := w.node.RemoteWorkers.MaxPayload(); err == nil && len(q.Data) > most {
 		err = reconcile.TooLarge("state", len(q.Data), most)
 	}
 	if err != nil {
@@ -227,7 +227,7 @@ func (w workers) Checkpoint(ctx context.Context, q *pb.CheckpointRequest) (*pb.C
 
 	ctx, cancel := context.WithTimeout(ctx, answerTime)
 	defer cancel()
-	if err := w.node.Checkpoint(ctx, store.Checkpoint{Run: runID(q.Run), Fence: q.Fence, Data: q.Data}); err != nil {
+	if err := w.node.Replica.Checkpoint(ctx, store.Checkpoint{Run: runID(q.Run), Fence: q.Fence, Data: q.Data}); err != nil {
 		return nil, statusOf(err)
 	}
 	return new(pb.CheckpointResponse), nil
@@ -244,7 +244,7 @@ func (w workers) Wait(ctx context.Context, q *pb.WaitRequest) (*pb.WaitResponse,
 	waiting, cancel := context.WithTimeout(ctx, longest)
 	defer cancel()
 	run := &store.Run{ID: runID(q.Run), Fence: q.Fence, Spec: &store.Spec{Queue: q.Queue}}
-	err := w.node.Vacate(waiting, run, q.Back)
+	err := w.node.RemoteWorkers.Vacate(waiting, run, q.Back)
 	if err != nil && waiting.Err() != nil && ctx.Err() == nil {
 		return &pb.WaitResponse{Again: true}, nil
 	}
@@ -262,7 +262,7 @@ func (w workers) Close(ctx context.Context, q *pb.CloseRequest) (*pb.CloseRespon
 	ctx, cancel := context.WithTimeout(ctx, answerTime)
 	defer cancel()
 	if err == nil {
-		err = w.node.CloseWorker(ctx, q.Session)
+		err = w.node.RemoteWorkers.CloseWorker(ctx, q.Session)
 	}
 	if err != nil {
 		return nil, statusOf(err)

@@ -194,7 +194,7 @@ func (k *Keeper) mayFire(ctx context.Context, p *prospect, patience time.Duratio
 		if p.def.Canary != nil || p.again() || p.old != nil && store.KeepsTick(p.old, &p.sc) {
 			return nil
 		}
-		_, err := k.node.FirstTick(ctx, &p.sc, patience)
+		_, err := k.node.Triggers.FirstTick(ctx, &p.sc, patience)
 		return err
 	}
 	rule, err := triggereval.Compile(&p.sc.Trigger, p.env)

@@ -103,19 +103,19 @@ func (k *Keeper) declareCalendars(ctx context.Context) error {
 	if len(k.cfg.Calendars) == 0 {
 		return nil
 	}
-	if err := k.node.Confirmed(ctx); err != nil { // this node may lag behind what others have set
+	if err := k.node.Replica.Confirmed(ctx); err != nil { // this node may lag behind what others have set
 		return err
 	}
 
 	for name, except := range k.cfg.Calendars {
 		var there bool
-		k.node.View(func(st *store.State) { there = st.Calendar(name) != nil })
+		k.node.Replica.View(func(st *store.State) { there = st.Calendar(name) != nil })
 		if there {
 			continue
 		}
 
 		put := &store.PutCalendar{Calendar: store.Calendar{Name: name, Except: except}}
-		if err := k.node.Call(ctx, store.Command{Kind: store.KindPutCalendar, Calendar: put}); err != nil {
+		if err := k.node.Replica.Call(ctx, store.Command{Kind: store.KindPutCalendar, Calendar: put}); err != nil {
 			return fmt.Errorf("calendar %q: %w", name, err)
 		}
 	}
@@ -162,7 +162,7 @@ func (k *Keeper) declareAll(ctx context.Context, defs []*Definition, held *atomi
 func (k *Keeper) declare(ctx context.Context, d *Definition) error {
 	once := *d
 	var stored *store.Schedule
-	k.node.View(func(st *store.State) { stored = st.Schedule(d.Schedule.ID) })
+	k.node.Replica.View(func(st *store.State) { stored = st.Schedule(d.Schedule.ID) })
 	once.Declared = declarationSum(stored, &d.Schedule, d.Canary)
 	err := k.Put(ctx, &once)
 	if once.Canary != nil && errors.Is(err, store.ErrNotFound) { // a new schedule has no trial
@@ -174,7 +174,7 @@ func (k *Keeper) declare(ctx context.Context, d *Definition) error {
 	}
 
 	var is *store.Schedule
-	k.node.View(func(st *store.State) { is = st.Schedule(d.Schedule.ID) })
+	k.node.Replica.View(func(st *store.State) { is = st.Schedule(d.Schedule.ID) })
 	switch {
 	case is == nil || is.Stands(&d.Schedule):
 	case is.App == d.Schedule.App && is.Gen > d.Schedule.Gen:

@@ -47,7 +47,7 @@ func (k *Keeper) Plan(ctx context.Context, as *Config, started bool, now int64) 
 		if p.Schedules, err = k.meanings(ctx); err != nil {
 			return nil, err
 		}
-		p.Wall, elapsed = k.node.Now()
+		p.Wall, elapsed = k.node.Replica.Now()
 	}
 
 	defs := as.Schedules
@@ -202,12 +202,12 @@ func (k *Keeper) prospects(ctx context.Context, c *Config, defs []*Definition, s
 		inCode[d.Schedule.ID] = inCode[d.Schedule.ID] || d.At.File == ""
 	}
 
-	q := k.node.Query(ctx)
+	q := k.node.Triggers.Query(ctx)
 	look := func(st *store.State, list []prospect, defs []*Definition) {
 		for i, d := range defs {
 			p := &list[i]
 			p.def, p.sc, p.old = d, d.Schedule, st.Schedule(d.Schedule.ID)
-			p.env = k.node.Env(st.Calendar, &p.sc, q)
+			p.env = k.node.Triggers.Env(st.Calendar, &p.sc, q)
 
 			ofFile := d.At.File != ""
 			if ofFile && p.old != nil && p.old.App != "" && p.old.App != d.Schedule.App {
@@ -233,7 +233,7 @@ func (k *Keeper) prospects(ctx context.Context, c *Config, defs []*Definition, s
 	// No look holds the state's lock for more records than a walk does.
 	for from := 0; from < len(defs); from += cluster.MaxHeld {
 		to := min(from+cluster.MaxHeld, len(defs))
-		k.node.View(func(st *store.State) { look(st, list[from:to], defs[from:to]) })
+		k.node.Replica.View(func(st *store.State) { look(st, list[from:to], defs[from:to]) })
 	}
 	return list
 }
@@ -247,14 +247,14 @@ func (k *Keeper) meanings(ctx context.Context) ([]forecast.Schedule, error) {
 	named := func(name string) *store.Calendar { return calendars[name] }
 
 	var all []forecast.Schedule
-	q := k.node.Query(ctx)
-	wall, elapsed := k.node.Now()
+	q := k.node.Triggers.Query(ctx)
+	wall, elapsed := k.node.Replica.Now()
 	for sc := range k.Schedules() {
 		next := forecast.Schedule{Schedule: sc, Shift: wall - clockTime(sc.Trigger.TickClock(), wall, elapsed)}
 		if sc.Skips >= store.ManySkips {
-			next.BlockingStep = k.node.BlockingStep(sc)
+			next.BlockingStep = k.node.Runs.BlockingStep(sc)
 		}
-		next.Rule, next.Fault = triggereval.Compile(&sc.Trigger, k.node.Env(named, sc, q))
+		next.Rule, next.Fault = triggereval.Compile(&sc.Trigger, k.node.Triggers.Env(named, sc, q))
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
@@ -273,7 +273,7 @@ func (k *Keeper) Lately(ctx context.Context) (map[string]time.Duration, error) {
 	took := make(map[string]time.Duration)
 	n := 0
 
-	for r, err := range k.node.Storage().Runs(ctx, &store.Query{States: store.Final}) {
+	for r, err := range k.node.Replica.Storage().Runs(ctx, &store.Query{States: store.Final}) {
 		if err != nil {
 			return nil, node.StorageError(err)
 		}

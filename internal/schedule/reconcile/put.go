@@ -20,7 +20,7 @@ import (
 func (k *Keeper) Put(ctx context.Context, d *Definition) error {
 	put := d.PutSchedule
 	put.Author = cmp.Or(put.Author, k.cfg.Author())
-	if err := k.node.Promised(ctx); err != nil { // a calendar that was just set must be found
+	if err := k.node.Replica.Promised(ctx); err != nil { // a calendar that was just set must be found
 		return err
 	}
 	if err := k.knowsSteps(d); err != nil {
@@ -33,8 +33,8 @@ func (k *Keeper) Put(ctx context.Context, d *Definition) error {
 	var env trigger.Env
 	var old *store.Schedule
 	var idle bool
-	k.node.View(func(st *store.State) {
-		env, old = k.node.Env(st.Calendar, &put.Schedule, nil), st.Schedule(put.Schedule.ID)
+	k.node.Replica.View(func(st *store.State) {
+		env, old = k.node.Triggers.Env(st.Calendar, &put.Schedule, nil), st.Schedule(put.Schedule.ID)
 		idle = put.Idle(old) && st.KnownTask(put.Schedule.Spec.Task)
 	})
 	rule, err := triggereval.Compile(&put.Schedule.Trigger, env)
@@ -47,13 +47,13 @@ func (k *Keeper) Put(ctx context.Context, d *Definition) error {
 
 	// With thousands of schedules, an entry for each would make every start slow. A lone node knows that it can do without; one
 	// of several may not have seen yet what others have changed.
-	if idle && k.node.Alone() {
+	if idle && k.node.Replica.Alone() {
 		return nil
 	}
 
-	wall, elapsed := k.node.Now()
+	wall, elapsed := k.node.Replica.Now()
 	put.Next = rule.Next(clockTime(put.Schedule.Trigger.TickClock(), wall, elapsed))
-	err = k.node.Call(ctx, store.Command{Kind: store.KindPutSchedule, Schedule: &put})
+	err = k.node.Replica.Call(ctx, store.Command{Kind: store.KindPutSchedule, Schedule: &put})
 	if err == nil && put.Next == 0 && !put.Again(old) { // no error: code may keep a schedule that is over
 		k.log.Warn("schedule has no tick: all its times have passed, or are excluded", keyScheduleID, put.Schedule.ID)
 	}
@@ -63,7 +63,7 @@ func (k *Keeper) Put(ctx context.Context, d *Definition) error {
 // knowsSteps refuses steps of unknown tasks. The state looks only at the task of the schedule.
 func (k *Keeper) knowsSteps(d *Definition) (err error) {
 	if d.steps != nil {
-		k.node.View(func(st *store.State) { err = d.knowsTasks(st.KnownTask) })
+		k.node.Replica.View(func(st *store.State) { err = d.knowsTasks(st.KnownTask) })
 	}
 	return err
 }
@@ -71,13 +71,13 @@ func (k *Keeper) knowsSteps(d *Definition) (err error) {
 // putCustom is Put of a schedule with a Go trigger, which is not asked if the schedule keeps its next tick.
 func (k *Keeper) putCustom(ctx context.Context, put *store.PutSchedule, patience time.Duration) error {
 	var old *store.Schedule
-	k.node.View(func(st *store.State) {
+	k.node.Replica.View(func(st *store.State) {
 		old, put.Calendars = st.Schedule(put.Schedule.ID), st.CalendarsOf(&put.Schedule)
 	})
 	if put.Again(old) || put.Canary == nil && old != nil && store.KeepsTick(old, &put.Schedule) {
 		same := *put
 		same.Keep = true
-		err := k.node.Call(ctx, store.Command{Kind: store.KindPutSchedule, Schedule: &same})
+		err := k.node.Replica.Call(ctx, store.Command{Kind: store.KindPutSchedule, Schedule: &same})
 		if put.Only != 0 || !errors.Is(err, store.ErrConflict) { // otherwise it has changed meanwhile
 			return err
 		}
@@ -85,13 +85,13 @@ func (k *Keeper) putCustom(ctx context.Context, put *store.PutSchedule, patience
 
 	// A trial changes only what runs, so its schedule keeps the ticks.
 	if put.Canary == nil {
-		next, err := k.node.FirstTick(ctx, &put.Schedule, patience)
+		next, err := k.node.Triggers.FirstTick(ctx, &put.Schedule, patience)
 		if err != nil {
 			return err
 		}
 		put.Next = next
 	}
-	return k.node.Call(ctx, store.Command{Kind: store.KindPutSchedule, Schedule: put})
+	return k.node.Replica.Call(ctx, store.Command{Kind: store.KindPutSchedule, Schedule: put})
 }
 
 // Change changes some fields of a schedule, which are named as in schedule files, and makes a schedule that is missing. version
@@ -117,7 +117,7 @@ func (k *Keeper) Change(ctx context.Context, id string, version uint64, fields [
 
 // Draft returns what [Keeper.Change] would put in the place of a schedule, and that schedule, nil if there is none.
 func (k *Keeper) Draft(id string, version uint64, fields []byte) (d *Definition, was *store.Schedule, err error) {
-	k.node.View(func(st *store.State) { was = st.Schedule(id) })
+	k.node.Replica.View(func(st *store.State) { was = st.Schedule(id) })
 	if was == nil && version != 0 {
 		return nil, nil, store.ErrNotFound
 	}
@@ -133,7 +133,7 @@ func (k *Keeper) Draft(id string, version uint64, fields []byte) (d *Definition,
 
 // moved reports whether a schedule is of another version than it was.
 func (k *Keeper) moved(id string, was *store.Schedule) (moved bool) {
-	k.node.View(func(st *store.State) {
+	k.node.Replica.View(func(st *store.State) {
 		is := st.Schedule(id)
 		moved = (is == nil) != (was == nil) || is != nil && is.Version != was.Version
 	})
@@ -151,7 +151,7 @@ func (k *Keeper) Rollback(ctx context.Context, id string, version uint64, author
 	}
 
 	var now, to *store.Schedule
-	k.node.View(func(st *store.State) { now = st.Schedule(id) })
+	k.node.Replica.View(func(st *store.State) { now = st.Schedule(id) })
 
 	for _, row := range rows {
 		if row.Version == version {
@@ -175,7 +175,7 @@ func (k *Keeper) Rollback(ctx context.Context, id string, version uint64, author
 // EndTrial ends the trial of a schedule's version, which takes the schedule over or runs no more ticks.
 func (k *Keeper) EndTrial(ctx context.Context, id string, promote bool, author string) error {
 	end := &store.EndCanary{Schedule: id, Promote: promote, Author: cmp.Or(author, k.cfg.Author())}
-	return k.node.Call(ctx, store.Command{Kind: store.KindCanary, Canary: end})
+	return k.node.Replica.Call(ctx, store.Command{Kind: store.KindCanary, Canary: end})
 }
 
 func clockTime(c store.Clock, wall, elapsed int64) int64 {

@@ -18,7 +18,7 @@ func (k *Keeper) Schedules(ids ...string) iter.Seq[*store.Schedule] {
 	return func(yield func(*store.Schedule) bool) {
 		for _, id := range slices.Compact(slices.Sorted(slices.Values(ids))) {
 			var sc *store.Schedule
-			k.node.View(func(st *store.State) { sc = st.Schedule(id) })
+			k.node.Replica.View(func(st *store.State) { sc = st.Schedule(id) })
 			if sc != nil && !yield(sc) {
 				return
 			}
@@ -46,7 +46,7 @@ func remembered(st *store.State, id string) *store.Schedule {
 // Versions returns the kept versions of a schedule, in order, also of one that was deleted. Errors: [store.ErrNotFound].
 func (k *Keeper) Versions(id string) ([]*store.ScheduleVersion, error) {
 	var sc *store.Schedule
-	k.node.View(func(st *store.State) { sc = remembered(st, id) })
+	k.node.Replica.View(func(st *store.State) { sc = remembered(st, id) })
 	if sc == nil {
 		return nil, store.ErrNotFound
 	}
@@ -60,7 +60,7 @@ func (k *Keeper) Versions(id string) ([]*store.ScheduleVersion, error) {
 	}
 
 	var rows []*store.ScheduleVersion
-	for row, err := range k.node.Storage().Versions(sc.Number) {
+	for row, err := range k.node.Replica.Storage().Versions(sc.Number) {
 		if err != nil {
 			return nil, node.StorageError(err)
 		}
@@ -83,34 +83,34 @@ func (k *Keeper) Versions(id string) ([]*store.ScheduleVersion, error) {
 // ctx.
 func (k *Keeper) Book(ctx context.Context, id string) (*ledger.Book, error) {
 	b := &ledger.Book{
-		Zone: time.UTC, Recent: make(ledger.Recent), Unanswered: func() string { return k.node.Unanswered(ctx, id) },
+		Zone: time.UTC, Recent: make(ledger.Recent), Unanswered: func() string { return k.node.Peers.Unanswered(ctx, id) },
 		Kept: func(number uint64, from, to int64) iter.Seq2[*store.Tick, error] {
-			return until(ctx, k.node.Storage().Ticks(number, from, to, false))
+			return until(ctx, k.node.Replica.Storage().Ticks(number, from, to, false))
 		},
 	}
 	var env trigger.Env
 	look := func(st *store.State) {
 		if b.Schedule = remembered(st, id); b.Schedule != nil {
-			env = k.node.Env(st.Calendar, b.Schedule, k.node.Query(ctx))
+			env = k.node.Triggers.Env(st.Calendar, b.Schedule, k.node.Triggers.Query(ctx))
 		}
 	}
 
 	// The schedule is looked at twice. Its numbers say which rows are its own; and its next tick, which may be one that waits
 	// for an answer, must be none of those that were decided meanwhile.
-	if k.node.View(look); b.Schedule != nil {
+	if k.node.Replica.View(look); b.Schedule != nil {
 		own, other := b.Schedule.Ledgers()
 		for t := range node.Walk(k.node, (*store.State).UnflushedTicks) {
 			if t.Schedule == own || t.Schedule == other && other != 0 {
 				b.Recent.Add(t)
 			}
 		}
-		k.node.View(look)
+		k.node.Replica.View(look)
 	}
 	if b.Schedule == nil {
 		return nil, store.ErrNotFound
 	}
 
-	b.Wall, b.Elapsed = k.node.Now()
+	b.Wall, b.Elapsed = k.node.Replica.Now()
 	if b.Rule, b.Fault = triggereval.Compile(&b.Schedule.Trigger, env); b.Rule != nil {
 		b.Zone = b.Rule.Location()
 	}
@@ -143,18 +143,18 @@ func until(ctx context.Context, rows iter.Seq2[*store.Tick, error]) iter.Seq2[*s
 // has to show what any node has acknowledged. Errors: those of [Keeper.Book] and [ledger.Book.Missing].
 func (k *Keeper) Missing(ctx context.Context, id string, from, to int64) (*store.Backfill, int, error) {
 	var sc *store.Schedule
-	k.node.View(func(st *store.State) { sc = st.Schedule(id) })
+	k.node.Replica.View(func(st *store.State) { sc = st.Schedule(id) })
 	if sc == nil {
 		return nil, 0, store.ErrNotFound
 	}
-	wall, elapsed := k.node.LeaderNow()
+	wall, elapsed := k.node.Replica.LeaderNow()
 
 	book, err := k.Book(ctx, id)
 	if err != nil {
 		return nil, 0, err
 	}
 	return book.Missing(sc, from, min(to, clockTime(sc.Trigger.TickClock(), wall, elapsed)+1), func() (pruned int64) {
-		k.node.View(func(st *store.State) { pruned = st.Meta().Pruned })
+		k.node.Replica.View(func(st *store.State) { pruned = st.Meta().Pruned })
 		return pruned
 	})
 }

@@ -114,7 +114,7 @@ func (k *Keeper) tidyNow(ctx context.Context, files *Set, sources []*voice, tell
 		}
 
 		remove := &store.DeleteSchedule{ID: f.sc.ID, App: f.by.Owner, Gen: f.by.Generation}
-		err := k.node.Call(ctx, store.Command{Kind: store.KindDeleteSchedule, Delete: remove})
+		err := k.node.Replica.Call(ctx, store.Command{Kind: store.KindDeleteSchedule, Delete: remove})
 		switch {
 		case err == nil:
 			k.log.Info("schedule is no longer declared, and deleted", keyScheduleID, f.sc.ID)

@@ -26,18 +26,20 @@ import (
 )
 
 // Root is what packages beside the scheduler can do.
-var Root = bridge.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call]()
+var Root = bridge.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call, scheduler.RunFilter, scheduler.Run]()
 
 // WithClock sets the time of day of a node.
-func WithClock(c clock.Clock) scheduler.Option { return Root.Test(bridge.Parts{Clock: c}) }
+func WithClock(c clock.Clock) scheduler.Option { return Root.Override(bridge.Overrides{Clock: c}) }
 
 // WithMaxLevel holds a node, and any cluster it belongs to, at a format level.
 // Restarting the node without the option simulates its upgrade.
-func WithMaxLevel(level uint16) scheduler.Option { return Root.Test(bridge.Parts{MaxLevel: level}) }
+func WithMaxLevel(level uint16) scheduler.Option {
+	return Root.Override(bridge.Overrides{MaxLevel: level})
+}
 
 // WithDisk has a node keep everything on a disk of the test's.
 func WithDisk(log func() (cluster.LogStore, error), storage func() (node.Storage, error)) scheduler.Option {
-	return Root.Test(bridge.Parts{OpenLog: log, Storage: storage})
+	return Root.Override(bridge.Overrides{OpenLog: log, Storage: storage})
 }
 
 // Epoch is when every bubble begins: midnight of a Saturday.

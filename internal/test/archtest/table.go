@@ -34,15 +34,15 @@ var Escapement = Table{
 	Rows: []Row{
 		// The public API.
 		{Path: ".", May: []string{
-			"internal/node", "internal/workflow", "internal/bridge", "internal/schedule/reconcile", "internal/schedule/forecast", "internal/schedule/ledger", "cluster", "worker", "internal/dispatch", "engine/cron", "store", "internal/telemetry",
+			"internal/backup", "internal/node", "internal/workflow", "internal/bridge", "internal/schedule/reconcile", "internal/schedule/forecast", "internal/schedule/ledger", "cluster", "worker", "internal/dispatch", "engine/cron", "store", "internal/telemetry",
 			"internal/schedule/trigger", "internal/schedule/schedfile", "internal/schedule/triggereval", "internal/fastjson",
 		}},
 
 		// The node wires the components together.
 		{Path: "internal/node", May: []string{
 			"internal/workflow", "cluster", "worker", "internal/dispatch", "engine/cron", "store", "store/boltstore", "store/frames", "store/memstore",
-			"internal/session", "internal/telemetry", "internal/schedule/trigger", "internal/schedule/triggereval", "internal/suggest", "internal/starts",
-			"internal/lists", "internal/schedule/forecast", "internal/runlog", "internal/backup/archive", "internal/throttle", "internal/backup/replay", "dag",
+			"internal/session", "internal/telemetry", "internal/schedule/trigger", "internal/schedule/triggereval", "internal/suggest",
+			"internal/backup", "internal/schedule/forecast", "internal/runlog", "internal/backup/archive", "internal/throttle", "internal/backup/replay", "dag",
 		}},
 
 		// Gives other public packages access to the root's internals.
@@ -70,6 +70,7 @@ var Escapement = Table{
 		{Path: "cluster/seglog"},
 		{Path: "worker", May: []string{"store", "internal/runlog", "internal/telemetry"}},
 		{Path: "internal/dispatch", May: []string{"store", "engine", "internal/telemetry"}},
+		{Path: "internal/backup", May: []string{"cluster", "store", "store/boltstore", "store/frames", "internal/backup/archive", "internal/throttle"}},
 		{Path: "internal/backup/archive", May: []string{"store", "store/frames"}},
 		{Path: "internal/throttle"},
 		{Path: "internal/backup/replay", May: []string{"store", "internal/dispatch"}},
@@ -85,8 +86,6 @@ var Escapement = Table{
 
 		{Path: "internal/schedule/triggereval", May: []string{"store", "engine/cron", "worker", "internal/dispatch", "internal/schedule/trigger"}},
 
-		{Path: "internal/lists", May: []string{"store", "cluster"}},
-
 		{Path: "internal/schedule/schedfile"},
 		{Path: "internal/schedule/reconcile", May: []string{
 			"store", "engine/cron", "cluster", "internal/node", "internal/schedule/triggereval", "internal/dispatch", "internal/schedule/forecast", "internal/schedule/ledger",
@@ -96,7 +95,6 @@ var Escapement = Table{
 		// Shared utilities.
 		{Path: "internal/disk"},
 		{Path: "internal/fastjson"},
-		{Path: "internal/starts"},
 		{Path: "internal/clock"},
 		{Path: "internal/telemetry", May: []string{"store"}},
 
@@ -115,7 +113,7 @@ var Escapement = Table{
 		{Path: "ai/mcp", May: []string{".", "ai"}},
 		{Path: "ai/examples/...", May: []string{".", "ai", "ai/openai"}},
 		{Path: "ai/bench/...", May: []string{".", "ai"}},
-		{Path: "console", May: []string{".", "engine/cron", "dag", "records", "internal/bridge", "internal/httpbind", "internal/schedule/schedfile"}},
+		{Path: "console", May: []string{".", "engine/cron", "dag", "records", "store", "internal/node", "internal/bridge", "internal/httpbind", "internal/schedule/schedfile"}},
 		{Path: "schedulertest", May: []string{".", "store", "internal/bridge", "internal/node", "internal/workflow"}},
 		{Path: "outbox", May: []string{".", "store", "internal/bridge", "internal/node", "internal/telemetry"}},
 		{Path: "records", May: []string{".", "store", "internal/bridge", "internal/node"}},

@@ -102,7 +102,7 @@ func TestCluster_ConvergesAndFinishesWork(t *testing.T) {
 		time.Sleep(time.Second)
 		var digests []uint64
 		for _, s := range nodes {
-			apitest.Root.Node(s).View(func(st *store.State) { digests = append(digests, st.Digest()) })
+			apitest.Root.Node(s).Replica.View(func(st *store.State) { digests = append(digests, st.Digest()) })
 		}
 		if slices.Min(digests) != slices.Max(digests) {
 			t.Errorf("members diverged: digests %x", digests)

@@ -14,10 +14,10 @@ import (
 func wantLevel(t *testing.T, s *scheduler.Scheduler, want uint16) {
 	t.Helper()
 	n := apitest.Root.Node(s)
-	if err := n.RequireLevel(t.Context(), want, "feature"); err != nil {
+	if err := n.Replica.RequireLevel(t.Context(), want, "feature"); err != nil {
 		t.Errorf("RequireLevel(%d): %v", want, err)
 	}
-	err := n.RequireLevel(t.Context(), want+1, "feature")
+	err := n.Replica.RequireLevel(t.Context(), want+1, "feature")
 	low, ok := errors.AsType[*scheduler.LevelError](err)
 	if !ok || !errors.Is(err, scheduler.ErrFormatLevel) || *low != (scheduler.LevelError{Feature: "feature", Required: want + 1, Active: want}) {
 		t.Errorf("RequireLevel(%d): got %v, want a LevelError at level %d", want+1, err, want)

@@ -77,7 +77,7 @@ func TestReplace_LeaderBeforePromotionReachesFollower(t *testing.T) {
 
 		// The promotion is the leader's next entry. Kill the follower while it is
 		// still on the network.
-		raft := apitest.Root.Node(w.Nodes[leader]).Raft()
+		raft := apitest.Root.Node(w.Nodes[leader]).Replica.Raft()
 		for last := raft.Status().Last; raft.Status().Last == last; {
 			time.Sleep(100 * time.Microsecond)
 		}

@@ -161,7 +161,7 @@ func TestRestore_PreservesStepIdempotencyKeys(t *testing.T) {
 }
 
 func meta(s *scheduler.Scheduler) (m store.Meta) {
-	apitest.Root.Node(s).View(func(st *store.State) { m = st.Meta() })
+	apitest.Root.Node(s).Replica.View(func(st *store.State) { m = st.Meta() })
 	return m
 }
 

@@ -24,7 +24,7 @@ func newSimScheduler(l sim.ProcessConfig) (*scheduler.Scheduler, error) {
 	opts := append([]scheduler.Option{
 		scheduler.WithNodeID(l.ID),
 		scheduler.WithLogger(l.Logger),
-		apitest.Root.Test(bridge.Parts{
+		apitest.Root.Override(bridge.Overrides{
 			Clock: l.Clock, OpenLog: l.OpenLog, Storage: func() (node.Storage, error) { return l.OpenStorage(), nil }, Behind: l.Trailing,
 		}),
 	}, l.Options...)
@@ -43,7 +43,7 @@ func newSimScheduler(l sim.ProcessConfig) (*scheduler.Scheduler, error) {
 
 func simulate(t *testing.T, o sim.Options) sim.Report {
 	t.Helper()
-	o.New, o.ClusterNode = newSimScheduler, func(s *scheduler.Scheduler) *cluster.Node { return apitest.Root.Node(s).Raft() }
+	o.New, o.ClusterNode = newSimScheduler, func(s *scheduler.Scheduler) *cluster.Node { return apitest.Root.Node(s).Replica.Raft() }
 	o.Restore = func(to sim.Mount, backups string, t time.Time, id string) error {
 		log, err := to.OpenLog()
 		if err != nil {

@@ -105,7 +105,7 @@ func TestWithCodec_nothing_leaves_the_process_in_plain_text(t *testing.T) {
 		if steps != 5 {
 			t.Errorf("there are %d runs, want 5", steps)
 		}
-		apitest.Root.Node(s).View(func(st *store.State) {
+		apitest.Root.Node(s).Replica.View(func(st *store.State) {
 			for r := range st.LiveRuns() {
 				if r.More != nil && bytes.Contains(r.More.Checkpoint, []byte(word)) {
 					t.Error("the checkpoint is kept in plain text")

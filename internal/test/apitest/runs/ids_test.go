@@ -171,7 +171,7 @@ func TestEnqueue_that_comes_very_late(t *testing.T) {
 		apitest.Enqueue(t, s, apitest.Echo, "", scheduler.WithID(scheduler.NewRunID()))
 		inside, runs := apitest.Root.Node(s), 1
 		forgotten := func() (index uint64) {
-			inside.View(func(st *store.State) { index = st.Meta().Forgotten })
+			inside.Replica.View(func(st *store.State) { index = st.Meta().Forgotten })
 			return index
 		}
 		for bulk := make([]string, 1<<14); forgotten() == 0; runs += len(bulk) {
@@ -184,7 +184,7 @@ func TestEnqueue_that_comes_very_late(t *testing.T) {
 			t.Fatal(err)
 		}
 		late.AsOf = 1
-		if err := inside.Enqueue(t.Context(), "echo", late); err != nil {
+		if err := inside.Runs.Enqueue(t.Context(), "echo", late); err != nil {
 			t.Fatal(err)
 		}
 		if got := apitest.Live(t, s); got != runs+1 {

@@ -46,9 +46,9 @@ var _ io.Writer = (*lines)(nil)
 func moveToMars(t *testing.T, s *scheduler.Scheduler, id string) {
 	t.Helper()
 	put := new(store.PutSchedule)
-	apitest.Root.Node(s).View(func(st *store.State) { put.Schedule = *st.Schedule(id) })
+	apitest.Root.Node(s).Replica.View(func(st *store.State) { put.Schedule = *st.Schedule(id) })
 	put.Schedule.Trigger.Zone, put.Next = "Mars/Olympus_Mons", put.Schedule.Next
-	if err := apitest.Root.Node(s).Call(t.Context(), store.Command{Kind: store.KindPutSchedule, Schedule: put}); err != nil {
+	if err := apitest.Root.Node(s).Replica.Call(t.Context(), store.Command{Kind: store.KindPutSchedule, Schedule: put}); err != nil {
 		t.Fatal(err)
 	}
 }

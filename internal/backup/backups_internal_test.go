@@ -1,21 +1,19 @@
-package node
+package backup
 
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"math"
 	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/store"
 )
 
 func TestBackups_outOfTurnCostNoOldOnes(t *testing.T) {
-	plan := Backups{Every: 24 * time.Hour, Keep: 7}
+	plan := Policy{Every: 24 * time.Hour, Keep: 7}
 	var kept []time.Time
 	add := func(at time.Time) {
 		kept = append(kept, at)
@@ -56,38 +54,35 @@ func TestArchiver_leavesTheDiskToTheLog(t *testing.T) {
 	}
 }
 
-// Whoever asks for a moment may go before it is there. That is no fault of the archive.
-func TestArchiver_forgetsACallerWhoHasGone(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		n, err := New(Config{
-			Dir: t.TempDir(), Backups: Backups{Dir: t.TempDir(), Every: time.Hour, Keep: 1}, Slots: 1, MaxPayload: 1 << 10,
-			Clock: clock.System, LogTo: slog.DiscardHandler, HandlerLogger: slog.New(slog.DiscardHandler),
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := n.Start(t.Context()); err != nil {
-			t.Fatal(err)
-		}
-		time.Sleep(time.Minute)
+// failingReplica counts its Image calls, all of which fail.
+type failingReplica struct {
+	Replica
+	log failingLog
+}
 
-		gone, leave := context.WithCancel(t.Context())
-		leave()
-		a := n.copies.archive
-		a.busy <- struct{}{}
-		var left error
-		err = n.raft.Image(t.Context(), func(*store.Image) error { // the storage is busy, so he does not get his piece
-			left = a.begin(gone, false)
-			return nil
-		})
-		next := errors.Join(err, a.begin(t.Context(), false))
-		<-a.busy
-		if left == nil || next != nil {
-			t.Errorf("a piece for who has gone: %v; the next one: %v", left, next)
+func (r *failingReplica) Log() Log { return &r.log }
+
+type failingLog struct {
+	Log
+	images int
+}
+
+func (l *failingLog) Image(ctx context.Context, _ func(*store.Image) error) error {
+	l.images++
+	return errors.Join(ctx.Err(), errors.New("no image"))
+}
+
+func TestArchiver_BacksOffAfterFailureButNotCancellation(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		replica := new(failingReplica)
+		a := &archiver{replica: replica, data: t.TempDir()}
+		canceled, cancel := context.WithCancel(t.Context())
+		cancel()
+
+		for i, ctx := range []context.Context{canceled, t.Context(), t.Context()} {
+			if err, want := a.begin(ctx, false), min(i+1, 2); err == nil || replica.log.images != want {
+				t.Errorf("call %d = %v after %d images, want an error after %d", i+1, err, replica.log.images, want)
+			}
 		}
-		if err := n.Shutdown(context.WithoutCancel(t.Context())); err != nil {
-			t.Error(err)
-		}
-		time.Sleep(time.Hour) // some timers of the log end a while after the node
 	})
 }

@@ -1,4 +1,4 @@
-package node
+package backup
 
 import (
 	"context"
@@ -9,16 +9,15 @@ import (
 	"math"
 	"math/rand/v2"
 	"os"
-	"path/filepath"
 	"slices"
 	"sync/atomic"
 	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/backup/archive"
+	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/store"
-	"github.com/escapement-go/scheduler/store/boltstore"
 	"github.com/escapement-go/scheduler/store/frames"
 )
 
@@ -27,11 +26,12 @@ import (
 // It reads what is applied out of the log, once a second, and writes it behind the newest piece. Nobody waits for it: what it lacks
 // stays in the log, and if that grows too long, the archive has a gap. Then a copy is wanted at once.
 type archiver struct {
-	*replica
-	folder string                 // of the backups
-	data   string                 // the data folder
-	free   func(dir string) int64 // bytes that can be written there
-	log    *slog.Logger
+	replica Replica
+	clock   clock.Clock
+	folder  string                 // of the backups
+	data    string                 // the data folder
+	free    func(dir string) int64 // bytes that can be written there
+	log     *slog.Logger
 
 	safe  atomic.Uint64 // index up to which the log may go
 	fault atomic.Pointer[string]
@@ -65,13 +65,6 @@ const (
 	proofEvery = 23 * time.Hour // so that of one copy a day none is left out for being a second early
 	proofBytes = 128 << 20      // of a piece, at most: its live state is in memory meanwhile
 )
-
-func newArchiver(r *replica, cfg *Config, log *slog.Logger) *archiver {
-	return &archiver{
-		replica: r, folder: cfg.Backups.Dir, data: cfg.Dir, free: boltstore.Free, log: log,
-		begun: make(chan struct{}), gap: make(chan struct{}, 1), over: make(chan struct{}), busy: make(chan struct{}, 1),
-	}
-}
 
 // archived returns up to where the log may go, as [cluster.Setup] asks for it. Where the disk of the log is nearly full, none of it stays for
 // the archive: a gap costs a moment of the past, a full disk stops the scheduler.
@@ -140,13 +133,13 @@ func (a *archiver) follow(ctx context.Context) error {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		entries, err := a.raft.Entries(a.w.Last(), archiveBytes)
+		entries, err := a.replica.Log().Entries(a.w.Last(), archiveBytes)
 		if a.w.Last() == 0 || errors.Is(err, cluster.ErrTruncated) {
 			if err := a.begin(ctx, false); err != nil {
 				return err
 			}
 			a.look()
-			wake(a.gap)
+			a.requestBackup()
 			continue
 		}
 		if err != nil {
@@ -174,7 +167,7 @@ func (a *archiver) lock(ctx context.Context) error {
 	case a.busy <- struct{}{}:
 		return nil
 	case <-a.over:
-		return errShutDown
+		return cluster.ErrClosed
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
@@ -185,15 +178,15 @@ func (a *archiver) open() (ready bool, err error) {
 	if a.w != nil {
 		return true, nil
 	}
-	dir := a.clusterFolder(a.folder)
+	dir := clusterDir(a.replica, a.folder)
 	if dir == "" {
 		return false, nil
 	}
 
-	w, err := archive.Resume(dir, a.id)
+	w, err := archive.Resume(dir, a.replica.ID())
 	if errors.Is(err, store.ErrCorrupt) {
 		a.log.Warn("newest piece of the archive is damaged, another one begins", keyError, err)
-		w, err = archive.New(dir, a.id), nil
+		w, err = archive.New(dir, a.replica.ID()), nil
 	}
 	if err != nil {
 		return false, err
@@ -219,8 +212,8 @@ func (a *archiver) fits(w *archive.Writer, dir string) (ready bool, err error) {
 	if w.Last() == 0 {
 		return true, nil
 	}
-	last := a.raft.Status().Last
-	entries, err := a.raft.Entries(w.Last()-1, 1)
+	last := a.replica.Log().Status().Last
+	entries, err := a.replica.Log().Entries(w.Last()-1, 1)
 	switch {
 	case last < w.Last(), len(entries) > 0 && !w.GoesOn(entries[0]):
 		return false, fmt.Errorf(
@@ -256,7 +249,7 @@ func (a *archiver) begin(ctx context.Context, follows bool) (err error) {
 
 	a.last = time.Now()
 	var at store.Meta
-	err = a.raft.Image(ctx, func(img *store.Image) error {
+	err = a.replica.Log().Image(ctx, func(img *store.Image) error {
 		at = img.Meta
 		safe := at.Index // the entries behind it are read again
 		if follows {
@@ -282,7 +275,7 @@ func (a *archiver) begin(ctx context.Context, follows bool) (err error) {
 // upTo writes the entries up to an index that the newest piece lacks.
 func (a *archiver) upTo(index uint64) error {
 	for a.w.Last() < index {
-		entries, err := a.raft.Entries(a.w.Last(), archiveBytes)
+		entries, err := a.replica.Log().Entries(a.w.Last(), archiveBytes)
 		if err != nil {
 			return err
 		}
@@ -301,8 +294,8 @@ func (a *archiver) rested() bool { return time.Since(a.last) > pieceDuty*a.cost 
 
 // look notes what there is.
 func (a *archiver) look() {
-	if all, err := archive.Open(a.clusterFolder(a.folder)); err == nil {
-		all.Settle(a.id)
+	if all, err := archive.Open(clusterDir(a.replica, a.folder)); err == nil {
+		all.Settle(a.replica.ID())
 		a.files.Store(all)
 	}
 }
@@ -314,7 +307,7 @@ func (a *archiver) prove(ctx context.Context) {
 	if !a.proven.IsZero() && time.Since(a.proven) < proofEvery {
 		return
 	}
-	all, err := archive.Open(a.clusterFolder(a.folder))
+	all, err := archive.Open(clusterDir(a.replica, a.folder))
 	if err != nil {
 		return // the next copy fails too, and says why
 	}
@@ -322,7 +315,7 @@ func (a *archiver) prove(ctx context.Context) {
 		a.doubted = ""
 		a.doubt.Store(nil)
 	}
-	pieces := all.Provable(a.id, proofBytes)
+	pieces := all.Provable(a.replica.ID(), proofBytes)
 	if len(pieces) == 0 {
 		return
 	}
@@ -346,7 +339,7 @@ func (a *archiver) prove(ctx context.Context) {
 	a.doubted = p.Path
 	a.doubt.Store(&text)
 	a.log.Warn("archive of the log fails its daily test", keyError, err)
-	wake(a.gap)
+	a.requestBackup()
 }
 
 // reasons says from when on every moment can be opened and restored, without a gap or a restore in between, and what is missing in the archive.
@@ -378,12 +371,25 @@ func (a *archiver) reasons() (since time.Time, reasons []string) {
 	return since, reasons
 }
 
-// clusterFolder returns the folder of this node's cluster among the backups, "" while the cluster has no name yet.
-func (r *replica) clusterFolder(backups string) (dir string) {
-	r.View(func(st *store.State) {
-		if m := st.Meta(); m.Cluster != "" {
-			dir = filepath.Join(backups, archive.Folder(m.Cluster))
-		}
-	})
-	return dir
+// reach brings the archive up to a time that it may not have yet.
+func (a *archiver) reach(ctx context.Context, t time.Time) error {
+	err := a.follow(ctx)
+	if err == nil {
+		return nil
+	}
+	if err := a.lock(ctx); err != nil {
+		return err
+	}
+	defer func() { <-a.busy }()
+	if a.w != nil && t.Before(a.w.Until()) {
+		return nil
+	}
+	return fmt.Errorf("the archive does not reach so far: %w", err)
+}
+
+func (a *archiver) requestBackup() {
+	select {
+	case a.gap <- struct{}{}:
+	default:
+	}
 }

@@ -1,4 +1,4 @@
-package node
+package backup
 
 import (
 	"context"
@@ -12,17 +12,18 @@ import (
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/backup/archive"
 	"github.com/escapement-go/scheduler/internal/disk"
+	"github.com/escapement-go/scheduler/store"
 )
 
 // Backups say where a node writes backups by itself, how often, and how many it keeps. None are written if Dir is "".
-type Backups struct {
+type Policy struct {
 	Dir   string
 	Every time.Duration
 	Keep  int
 }
 
 // A Backup is the newest file of a node, and what became of the last attempt to write one.
-type Backup struct {
+type Status struct {
 	Time  time.Time // when it was begun; zero if there is none
 	File  string
 	Error string    // why the last attempt has failed; "" if it has not
@@ -31,18 +32,18 @@ type Backup struct {
 
 // keep writes a backup whenever one is due, until ctx ends. A slow one puts off the next. The archive comes first: it has to reach back
 // to each copy.
-func (c *copies) keep(ctx context.Context) {
+func (s *Service) keep(ctx context.Context) {
 	select {
-	case <-c.archive.begun:
+	case <-s.archiver.begun:
 	case <-ctx.Done():
 		return
 	}
-	last := c.newest()
-	c.last.Store(last)
+	last := s.newest()
+	s.last.Store(last)
 
-	wait := c.untilNext(last)
+	wait := s.untilNext(last)
 	select {
-	case <-c.archive.gap: // no copy can be brought up to now
+	case <-s.archiver.gap: // no copy can be brought up to now
 		wait = 0
 	default:
 	}
@@ -50,7 +51,7 @@ func (c *copies) keep(ctx context.Context) {
 	defer timer.Stop()
 	for began := time.Now(); ; {
 		select {
-		case <-c.archive.gap:
+		case <-s.archiver.gap:
 			timer.Reset(max(time.Minute-time.Since(began), 0)) // an archive that never keeps up is no reason to write nothing but copies
 			continue
 		case <-timer.C:
@@ -59,30 +60,30 @@ func (c *copies) keep(ctx context.Context) {
 		}
 
 		began = time.Now()
-		next, err := c.write(ctx)
+		next, err := s.write(ctx)
 		if ctx.Err() != nil || errors.Is(err, cluster.ErrClosed) {
 			return
 		}
 		took := time.Since(began)
-		wait = max(c.plan.Every-took, took)
+		wait = max(s.policy.Every-took, took)
 		if err != nil {
-			wait = min(c.plan.Every, max(c.plan.Every/10, time.Minute))
-			c.log.Warn("backup fails", keyError, err, keyNext, wait)
+			wait = min(s.policy.Every, max(s.policy.Every/10, time.Minute))
+			s.log.Warn("backup fails", keyError, err, keyNext, wait)
 		} else {
-			c.log.Info("backup is written", keyFile, next.File, keyTook, took)
+			s.log.Info("backup is written", keyFile, next.File, keyTook, took)
 		}
 		last = next.after(last, err)
-		c.last.Store(last)
+		s.last.Store(last)
 		written := time.Now()
-		c.archive.prove(c.calm.Context(ctx))
+		s.archiver.prove(s.throttle.Context(ctx))
 		timer.Reset(max(wait-time.Since(written), 0))
 	}
 }
 
 // newest returns the newest backup of this node, which an earlier process may have written. It is zero if there is none.
-func (c *copies) newest() *Backup {
-	b := new(Backup)
-	own, err := c.own()
+func (s *Service) newest() *Status {
+	b := new(Status)
+	own, err := s.own()
 	if err != nil || len(own) == 0 {
 		return b
 	}
@@ -94,17 +95,17 @@ func (c *copies) newest() *Backup {
 }
 
 // untilNext returns how long it is until the first backup of this process.
-func (c *copies) untilNext(last *Backup) time.Duration {
-	age := c.clock.Now().Sub(last.Time)
+func (s *Service) untilNext(last *Status) time.Duration {
+	age := s.clock.Now().Sub(last.Time)
 	if age < 0 { // the clock was wrong once, and nobody knows how old the backup is
 		return 0
 	}
-	return max(c.plan.Every-age, 0)
+	return max(s.policy.Every-age, 0)
 }
 
 // after returns what is known once an attempt has ended: if it wrote no file, the last one is still the newest. The value is new,
 // since [Node.Health] may be reading the last one.
-func (b Backup) after(last *Backup, err error) *Backup {
+func (b Status) after(last *Status, err error) *Status {
 	if b.File == "" {
 		b.File, b.Time = last.File, last.Time
 	}
@@ -115,19 +116,19 @@ func (b Backup) after(last *Backup, err error) *Backup {
 }
 
 // own returns this node's backups, the oldest first.
-func (c *copies) own() ([]archive.File, error) {
-	files, err := archive.List(c.clusterFolder(c.plan.Dir), archive.CopySuffix)
-	return archive.Of(c.id, files), err
+func (s *Service) own() ([]archive.File, error) {
+	files, err := archive.List(clusterDir(s.replica, s.policy.Dir), archive.CopySuffix)
+	return archive.Of(s.replica.ID(), files), err
 }
 
 // write writes a backup, whole or not at all, and removes the oldest ones if there are too many, with the log before them. If only the
 // removal fails, it returns the file and an error.
-func (c *copies) write(ctx context.Context) (done Backup, err error) {
-	dir := c.clusterFolder(c.plan.Dir)
+func (s *Service) write(ctx context.Context) (done Status, err error) {
+	dir := clusterDir(s.replica, s.policy.Dir)
 	if dir == "" {
-		return done, errNameless
+		return done, errors.New("cluster ID is not assigned yet")
 	}
-	if misfit := c.archive.misfit.Load(); misfit != nil { // nobody could tell this copy from those of the other life
+	if misfit := s.archiver.misfit.Load(); misfit != nil { // nobody could tell this copy from those of the other life
 		return done, *misfit
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
@@ -135,9 +136,9 @@ func (c *copies) write(ctx context.Context) (done Backup, err error) {
 	}
 
 	// Whatever ends the process, there is one unfinished file at most.
-	began := c.clock.Now().UTC().Truncate(time.Second)
-	part := filepath.Join(dir, archive.Escape(c.id)+".unfinished")
-	at, err := c.toFile(ctx, part)
+	began := s.clock.Now().UTC().Truncate(time.Second)
+	part := filepath.Join(dir, archive.Escape(s.replica.ID())+".unfinished")
+	at, err := s.toFile(ctx, part)
 	if err != nil {
 		_ = os.Remove(part) // it is written over by the next one
 		return done, err
@@ -147,7 +148,7 @@ func (c *copies) write(ctx context.Context) (done Backup, err error) {
 	if last := time.Unix(0, at.Wall); last.After(newest) { // it has what came while it was begun
 		newest = last
 	}
-	name, err := archive.NextName(dir, archive.CopySuffix, archive.Name{Begun: newest, Index: at.Index, Node: c.id})
+	name, err := archive.NextName(dir, archive.CopySuffix, archive.Name{Begun: newest, Index: at.Index, Node: s.replica.ID()})
 	if err == nil {
 		err = os.Rename(part, filepath.Join(dir, name))
 	}
@@ -155,14 +156,14 @@ func (c *copies) write(ctx context.Context) (done Backup, err error) {
 		return done, err
 	}
 	done.File, done.Time = filepath.Join(dir, name), began
-	err = errors.Join(disk.SyncDir(dir), c.prune(dir))
-	c.archive.look()
+	err = errors.Join(disk.SyncDir(dir), s.prune(dir))
+	s.archiver.look()
 	return done, err
 }
 
 // prune removes the backups that are too many, and the log before the others.
-func (c *copies) prune(dir string) error {
-	own, err := c.own()
+func (s *Service) prune(dir string) error {
+	own, err := s.own()
 	if len(own) == 0 {
 		return err
 	}
@@ -173,26 +174,26 @@ func (c *copies) prune(dir string) error {
 		}
 	}
 
-	for len(own) > c.plan.Keep {
-		i := c.plan.spare(times)
+	for len(own) > s.policy.Keep {
+		i := s.policy.spare(times)
 		err = errors.Join(err, os.Remove(own[i].Path))
 		own, times = slices.Delete(own, i, i+1), slices.Delete(times, i, i+1)
 	}
-	members := c.Members()
+	members := s.replica.Log().Members()
 	gone := func(node string) bool {
-		return node != c.id && !slices.ContainsFunc(members, func(m cluster.Member) bool { return m.ID == node })
+		return node != s.replica.ID() && !slices.ContainsFunc(members, func(m cluster.Member) bool { return m.ID == node })
 	}
 
 	// A new node has no old backups yet. Those of the one that it has replaced are all that there is from before.
 	before := own[0].Begun
-	if planned := c.clock.Now().Add(-c.plan.reach()); planned.Before(before) {
+	if planned := s.clock.Now().Add(-s.policy.reach()); planned.Before(before) {
 		before = planned
 	}
-	return errors.Join(err, archive.Prune(dir, c.id, own[0].Index), archive.Forget(dir, gone, before))
+	return errors.Join(err, archive.Prune(dir, s.replica.ID(), own[0].Index), archive.Forget(dir, gone, before))
 }
 
 // reach returns how far back the backups go, once there are as many as planned.
-func (b *Backups) reach() time.Duration {
+func (b *Policy) reach() time.Duration {
 	if b.Every > math.MaxInt64/time.Duration(b.Keep) {
 		return math.MaxInt64
 	}
@@ -202,11 +203,24 @@ func (b *Backups) reach() time.Duration {
 // spare returns which of the backups of these times goes first, if there are too many: the oldest, unless one was written out of turn, since
 // the archive had a gap. Without such a one, those beside it are no further apart than planned. Else a bad hour of the disk, with a gap
 // each minute, would cost all old backups.
-func (b *Backups) spare(times []time.Time) int {
+func (b *Policy) spare(times []time.Time) int {
 	for i := 1; i < len(times)-1; i++ {
 		if apart := times[i+1].Sub(times[i-1]); apart >= 0 && apart <= b.Every { // below 0 the clock was set back
 			return i
 		}
 	}
 	return 0
+}
+
+// toFile writes a durable copy into a file, reads it again, and returns where in the log it is.
+func (s *Service) toFile(ctx context.Context, path string) (at store.Meta, err error) {
+	f, err := os.OpenFile(path, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
+	if err != nil {
+		return at, err
+	}
+	at, err = s.replica.WriteSnapshot(ctx, f)
+	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
+		return at, err
+	}
+	return at, s.replica.VerifySnapshot(path)
 }

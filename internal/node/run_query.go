@@ -1,6 +1,4 @@
-// Package lists answers which runs there are, and how many. A run that has changed lately is in memory, all others are in
-// the database: a question sees them as one list, in which each run stands once.
-package lists
+package node
 
 import (
 	"context"
@@ -12,21 +10,12 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Storage is where a node keeps what has changed, some time after the change.
-type Storage interface {
-	// Runs yields the runs that match, the newest ID first. Each is in one place of it at any time.
-	Runs(ctx context.Context, q *store.Query) iter.Seq2[*store.Run, error]
-
-	// Count counts them, except for those that are listed in but, the newest ID first.
-	Count(ctx context.Context, q *store.Query, by store.Field, but []store.Unflushed) (store.Tally, error)
-}
-
 // Runs yields the runs that match, the newest ID first. A run that is there from the beginning of the loop to its end, and
 // matches all the while, is yielded exactly once, as it was at some moment of it; others may be missed.
-func Runs(ctx context.Context, n *cluster.Node, s Storage, q *store.Query) iter.Seq2[*store.Run, error] {
+func listRuns(ctx context.Context, n *cluster.Node, s Storage, q *store.Query) iter.Seq2[*store.Run, error] {
 	return func(yield func(*store.Run, error) bool) {
 		// First what is in memory: what is not among it by then is in the database, and stays there.
-		recent := unwritten(ctx, n, manyListed)
+		recent := runsToMerge(ctx, n, maxMergedForList)
 
 		for r, err := range s.Runs(ctx, q) {
 			if err != nil {
@@ -36,7 +25,7 @@ func Runs(ctx context.Context, n *cluster.Node, s Storage, q *store.Query) iter.
 				continue
 			}
 			for len(recent) > 0 && recent[0].ID.Compare(r.ID) > 0 {
-				if !give(recent[0].Run, q, yield) {
+				if !yieldIfMatch(recent[0].Run, q, yield) {
 					return
 				}
 				recent = recent[1:]
@@ -50,7 +39,7 @@ func Runs(ctx context.Context, n *cluster.Node, s Storage, q *store.Query) iter.
 		}
 
 		for _, c := range recent {
-			if !give(c.Run, q, yield) {
+			if !yieldIfMatch(c.Run, q, yield) {
 				return
 			}
 		}
@@ -58,8 +47,8 @@ func Runs(ctx context.Context, n *cluster.Node, s Storage, q *store.Query) iter.
 }
 
 // Count counts the runs that match: each that [Runs] would yield, once.
-func Count(ctx context.Context, n *cluster.Node, s Storage, q *store.Query, by store.Field) (store.Tally, error) {
-	recent := unwritten(ctx, n, manyCounted)
+func countRuns(ctx context.Context, n *cluster.Node, s Storage, q *store.Query, by store.Field) (store.Tally, error) {
+	recent := runsToMerge(ctx, n, maxMergedForCount)
 	tally, err := s.Count(ctx, q, by, recent)
 	if err != nil {
 		return nil, err
@@ -73,44 +62,44 @@ func Count(ctx context.Context, n *cluster.Node, s Storage, q *store.Query, by s
 }
 
 // give yields a run out of memory if it matches; nil is one that is gone.
-func give(r *store.Run, q *store.Query, yield func(*store.Run, error) bool) bool {
+func yieldIfMatch(r *store.Run, q *store.Query, yield func(*store.Run, error) bool) bool {
 	return r == nil || !q.Matches(r) || yield(r, nil)
 }
 
 // How many changed runs are looked through for a question. Of each that is counted, an older record may have to be found.
 const (
-	manyListed  = 10_000
-	manyCounted = 1_000
+	maxMergedForList  = 10_000
+	maxMergedForCount = 1_000
 )
 
 // patience is how long a question waits for a flush. A disk that takes longer is not well, and the question is answered without it.
-const patience = 2 * time.Second
+const queryFlushTimeout = 2 * time.Second
 
 // relaxed is the key of a context for questions that may miss what has happened lately.
-type relaxed struct{}
+type relaxedKey struct{}
 
 // Relaxed returns a context with which a question has nothing written for it. If much has changed, it is answered by what was written last.
-func Relaxed(ctx context.Context) context.Context { return context.WithValue(ctx, relaxed{}, true) }
+func Relaxed(ctx context.Context) context.Context { return context.WithValue(ctx, relaxedKey{}, true) }
 
 // unwritten returns the runs that have changed and may not be in the database, the newest ID first. Under a flood these are a hundred
 // thousand. To look through them for each question costs more than to write them a little earlier, as they will be anyway: then all
 // that has happened before the question is in the database, and none is left.
-func unwritten(ctx context.Context, n *cluster.Node, most int) []store.Unflushed {
+func runsToMerge(ctx context.Context, n *cluster.Node, most int) []store.Unflushed {
 	if n.Status().Unflushed > most {
-		if ctx.Value(relaxed{}) != nil {
+		if ctx.Value(relaxedKey{}) != nil {
 			return nil
 		}
-		soon, cancel := context.WithTimeout(ctx, patience)
+		soon, cancel := context.WithTimeout(ctx, queryFlushTimeout)
 		defer cancel()
 		if n.Flush(soon) == nil {
 			return nil
 		}
 	}
-	return changed(n)
+	return unflushedRuns(n)
 }
 
 // changed returns the runs that have changed and may not be in the database, the newest ID first.
-func changed(n *cluster.Node) []store.Unflushed {
+func unflushedRuns(n *cluster.Node) []store.Unflushed {
 	all := slices.Collect(cluster.Walk(n, (*store.State).UnflushedRuns))
 	slices.Reverse(all) // of a run that comes twice the later record counts
 	slices.SortStableFunc(all, func(a, b store.Unflushed) int { return b.ID.Compare(a.ID) })

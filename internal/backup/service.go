@@ -1,0 +1,126 @@
+// Package backup writes periodic backups of a replica and archives the Raft log
+// between them, for point-in-time recovery. Package archive defines the files.
+package backup
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"log/slog"
+	"path/filepath"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/backup/archive"
+	"github.com/escapement-go/scheduler/internal/clock"
+	"github.com/escapement-go/scheduler/internal/message"
+	"github.com/escapement-go/scheduler/internal/throttle"
+	"github.com/escapement-go/scheduler/store"
+	"github.com/escapement-go/scheduler/store/boltstore"
+)
+
+// A Replica is the node being backed up. [New] calls none of its methods.
+type Replica interface {
+	ID() string
+	ClusterID() string // empty until the first leader assigns it
+	Log() Log
+
+	// WriteSnapshot writes a consistent snapshot and returns its log position.
+	WriteSnapshot(ctx context.Context, w io.Writer) (store.Meta, error)
+	// VerifySnapshot checks the integrity of a snapshot file.
+	VerifySnapshot(path string) error
+}
+
+// Log is the read-only subset of [cluster.Node] that backups use.
+type Log interface {
+	Entries(after uint64, bytes int) (list []store.Entry, err error)
+	Image(ctx context.Context, read func(*store.Image) error) error
+	Status() cluster.Status
+	Members() []cluster.Member
+}
+
+// Config configures a [Service].
+type Config struct {
+	Policy   Policy
+	DataDir  string // holds the Raft log and temporary files
+	Clock    clock.Clock
+	Logger   *slog.Logger
+	Throttle *throttle.Budget // paces archive verification; may be nil
+}
+
+// A Service maintains one node's backups and log archive. It is safe for
+// concurrent use.
+type Service struct {
+	replica  Replica
+	policy   Policy
+	clock    clock.Clock
+	log      *slog.Logger
+	throttle *throttle.Budget
+	archiver *archiver
+
+	last atomic.Pointer[Status] // nil until the service runs
+}
+
+// New creates a service without starting it.
+func New(r Replica, cfg Config) *Service {
+	return &Service{
+		replica: r, policy: cfg.Policy, clock: cfg.Clock, log: cfg.Logger, throttle: cfg.Throttle,
+		archiver: &archiver{
+			replica: r, clock: cfg.Clock, folder: cfg.Policy.Dir, data: cfg.DataDir, free: boltstore.Free, log: cfg.Logger,
+			begun: make(chan struct{}), gap: make(chan struct{}, 1), over: make(chan struct{}), busy: make(chan struct{}, 1),
+		},
+	}
+}
+
+// Run archives the log and writes backups until ctx is done. Call it once.
+func (s *Service) Run(ctx context.Context) {
+	var wg sync.WaitGroup
+	wg.Go(func() { s.archiver.keep(ctx) })
+	s.keep(ctx)
+	wg.Wait()
+}
+
+// Archived returns the index up to which the Raft log may be truncated.
+func (s *Service) Archived() uint64 { return s.archiver.archived() }
+
+// Status returns the latest backup and a message for each current problem.
+func (s *Service) Status() (status Status, problems []string) {
+	last := s.last.Load()
+	if last == nil {
+		return status, nil
+	}
+	status = *last
+	status.Since, problems = s.archiver.reasons()
+	if status.Error != "" {
+		problems = slices.Insert(problems, 0, fmt.Sprintf(message.BackupFailed, status.Error))
+	}
+	return status, problems
+}
+
+// OpenArchive archives the log up to at least t and opens the archive.
+func (s *Service) OpenArchive(ctx context.Context, t time.Time) (*archive.Archive, error) {
+	if err := s.archiver.reach(ctx, t); err != nil {
+		return nil, err
+	}
+	return archive.Open(clusterDir(s.replica, s.policy.Dir))
+}
+
+// clusterDir returns the cluster's subdirectory of root, or "" if it has no ID yet.
+func clusterDir(r Replica, root string) string {
+	id := r.ClusterID()
+	if id == "" {
+		return ""
+	}
+	return filepath.Join(root, archive.Folder(id))
+}
+
+// Log keys.
+const (
+	keyError = "error"
+	keyFile  = "file"
+	keyNext  = "next"
+	keyTook  = "took"
+)
