@@ -1,0 +1,195 @@
+package scheduler
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"math"
+	"runtime"
+	"slices"
+	"time"
+
+	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/bridge"
+	"github.com/escapement-go/scheduler/internal/clock"
+	"github.com/escapement-go/scheduler/internal/dispatch"
+	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
+	"github.com/escapement-go/scheduler/internal/telemetry"
+	"github.com/escapement-go/scheduler/store"
+	"github.com/escapement-go/scheduler/worker"
+)
+
+// config holds the resolved options passed to New.
+type config struct {
+	node.Config
+
+	bases   map[string]*settings                // run defaults of locally handled tasks
+	decodes map[string]func(input []byte) error // input validators of those tasks
+
+	codec        Codec // Config.Codec is its internal adapter
+	calendars    map[string][]store.Exclusion
+	schedules    []*reconcile.Definition
+	scheduleFile string
+	sources      []reconcile.Source
+	prune        bool
+	zone         string // default cron time zone; empty means UTC
+
+	drainTimeout time.Duration
+	background   []func(ctx context.Context, s *Scheduler) error
+
+	faults []error
+}
+
+// Defaults for [New].
+const (
+	defaultMaxPayload   = 256 << 10
+	defaultDrainTimeout = 5 * time.Second
+)
+
+func newConfig(opts []Option) (*config, error) {
+	c := &config{
+		Config: node.Config{
+			Handlers:   make(map[string]worker.Handler),
+			Queues:     make(map[string]store.Queue),
+			Tenants:    make(map[string]store.Queue),
+			Slots:      max(32, 4*runtime.GOMAXPROCS(0)),
+			MaxPayload: defaultMaxPayload,
+			Retention:  dispatch.Retention(defaultRetention),
+
+			Clock:         clock.System,
+			HandlerLogger: slog.New(telemetry.Standard(math.MinInt)),
+			LogTo:         telemetry.Standard(slog.LevelWarn),
+		},
+		bases:        make(map[string]*settings),
+		decodes:      make(map[string]func([]byte) error),
+		drainTimeout: defaultDrainTimeout,
+	}
+
+	for _, o := range opts {
+		if o == nil {
+			c.fault(fmt.Errorf("nil option: %w", ErrInvalid))
+			continue
+		}
+		o.applyScheduler(c)
+	}
+
+	c.settleSchedules() // after all options, since their order is arbitrary
+	if c.prune && c.App == "" {
+		c.fault(fmt.Errorf("WithPrune requires WithApp to identify the schedules it may delete: %w", ErrInvalid))
+	}
+	c.checkCluster()
+	if c.OpenLog != nil && c.Dir == "" && c.Storage == nil {
+		c.fault(fmt.Errorf("WithLog requires WithDataDir: %w", ErrInvalid))
+	}
+	if c.Backups.Dir != "" && c.Dir == "" && c.Storage == nil {
+		c.fault(fmt.Errorf("WithBackups requires WithDataDir: %w", ErrInvalid))
+	}
+
+	for i, fault := range c.faults {
+		c.faults[i] = fmt.Errorf("scheduler: %w", fault)
+	}
+	return c, errors.Join(c.faults...)
+}
+
+// process returns the node configuration for s, which is nil for a remote worker.
+func (c *config) process(s *Scheduler) node.Config {
+	p := c.Config
+	p.Host, p.Zone, p.Drain = s, cmp.Or(c.zone, "UTC"), c.drainTimeout
+	if s != nil { // remote workers handle only the tasks they are authorized for
+		p.Handlers = maps.Clone(c.Handlers)
+		p.Handlers[reconcile.StepsTask] = handler(graphHandler(declareFileSteps))
+	}
+	p.Declare = func(ctx context.Context) error { return in(s).keeper.Start(ctx) }
+	p.Undeclared = func() []string { return in(s).keeper.Reasons() }
+
+	for _, f := range c.background {
+		p.Background = append(p.Background, func(ctx context.Context) error { return f(ctx, s) })
+	}
+
+	for _, base := range c.bases {
+		if name := base.spec.Queue; name != DefaultQueue {
+			p.Uses = append(p.Uses, name)
+		}
+	}
+	return p
+}
+
+// workerOf builds a remote worker's configuration, rejecting node-only options.
+func workerOf(opts []Option) (node.Config, error) {
+	c, err := newConfig(opts)
+	faults := []error{err}
+	for _, o := range []struct {
+		name  string
+		given bool
+	}{
+		{"WithDataDir", c.Dir != ""},
+		{"WithLog", c.OpenLog != nil},
+		{"WithNodeID", c.ID != ""},
+		{"WithCluster", c.Cluster != nil},
+		{"WithTasks", len(c.Tasks) > 0},
+		{"WithCalendar", len(c.calendars) > 0},
+		{"WithQueue", len(c.Queues) > 0},
+		{"WithTenant", len(c.Tenants) > 0},
+		{"WithSchedule or WithCron", len(c.schedules) > 0},
+		{"WithScheduleFile", c.scheduleFile != ""},
+		{"WithScheduleSource", len(c.sources) > 0},
+		{"WithTrigger", len(c.Triggers) > 0},
+		{"WithPrune", c.prune},
+		{"WithZone", c.zone != ""},
+		{"WithMaxPayload", c.MaxPayload != defaultMaxPayload},
+		{"WithRetention", c.Retention != dispatch.Retention(defaultRetention)},
+		{"WithBackups", c.Backups.Dir != ""},
+		{"WithOnFailed", c.Failed != nil},
+		{"WithOnRecovered", c.Recovered != nil},
+		{"WithOnMissed", c.Missed != nil},
+		{"WithBackground", len(c.background) > 0},
+	} {
+		if o.given {
+			faults = append(faults, fmt.Errorf("scheduler: %s is not supported on a remote worker: %w", o.name, ErrInvalid))
+		}
+	}
+
+	if err == nil && (len(c.Handlers) == 0 || c.Slots == 0) { // an invalid handler was already reported
+		faults = append(faults, fmt.Errorf("scheduler: a remote worker requires a handler and a concurrency of at least 1: %w", ErrInvalid))
+	}
+	return c.process(nil), errors.Join(faults...)
+}
+
+// clone returns a copy to which further options can be applied.
+func (c *config) clone() *config {
+	d := *c
+	d.Handlers, d.bases, d.decodes = maps.Clone(c.Handlers), maps.Clone(c.bases), maps.Clone(c.decodes)
+	d.calendars, d.Queues, d.Triggers = maps.Clone(c.calendars), maps.Clone(c.Queues), maps.Clone(c.Triggers)
+	d.Tenants = maps.Clone(c.Tenants)
+	d.Tasks, d.schedules, d.sources = slices.Clip(c.Tasks), slices.Clip(c.schedules), slices.Clip(c.sources)
+	d.background = slices.Clip(c.background)
+	return &d
+}
+
+// fault records a validation error, if err is not nil.
+func (c *config) fault(err error) {
+	if err != nil {
+		c.faults = append(c.faults, err)
+	}
+}
+
+// withParts replaces node components in tests.
+func withParts(p bridge.Overrides) Option {
+	return option(func(c *config) {
+		if p.Clock != nil {
+			c.Clock = p.Clock
+		}
+		if p.Storage != nil {
+			c.OpenLog, c.Storage = func(string) (cluster.LogStore, error) { return p.OpenLog() }, p.Storage
+		}
+		c.Behind = cmp.Or(p.Behind, c.Behind)
+		c.MaxLevel = cmp.Or(p.MaxLevel, c.MaxLevel)
+		if p.Alone {
+			c.Cluster = nil
+		}
+	})
+}

@@ -1,0 +1,87 @@
+package scheduler
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/escapement-go/scheduler/engine/cron"
+	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
+)
+
+// WithSchedule declares a schedule, which is created or updated at startup; see
+// [Scheduler.Schedule].
+//
+// A declaration is applied only when it is new or has changed. Runtime edits,
+// rollbacks and canary outcomes therefore survive a restart with the same
+// declaration, and the difference is logged. A deleted schedule is recreated. One
+// that is no longer declared keeps running unless [WithPrune] is set.
+//
+// Runs that have never started, including catch-up runs, receive the new input and
+// options. Queued ticks still run after a trigger change, unless it switches
+// between wall-clock times and an interval.
+func WithSchedule(id string, trigger Trigger, call Call, opts ...ScheduleOption) Option {
+	return option(func(c *config) {
+		c.addSchedule(newDefinition(id, trigger, call, opts))
+	})
+}
+
+// WithCron declares a task, its handler and its schedule under one name, like a
+// crontab line. expr is parsed by [Cron] in the [WithZone] time zone, and opts are
+// those of [WithSchedule]. Unlike with crontab, errors are retried, by default for
+// several hours; see [Retry].
+func WithCron(name, expr string, f func(ctx context.Context) error, opts ...ScheduleOption) Option {
+	return option(func(c *config) {
+		job := NewJob[None](name)
+		var work func(context.Context, None) error
+		if f != nil {
+			work = func(ctx context.Context, _ None) error { return f(ctx) }
+		}
+		WithFunc(job, work).applyScheduler(c)
+		WithSchedule(name, Cron(expr), job.With(None{}), opts...).applyScheduler(c)
+	})
+}
+
+// WithZone sets the default IANA time zone for cron expressions in code, files and
+// calls. [Zone] and a TZ= prefix override it, and other triggers, including "@every
+// 90s", ignore it. The default is UTC.
+//
+// The zone is stored with each schedule, so a change affects only schedules that
+// are declared again. Nodes that declare the same schedules must use the same zone.
+func WithZone(name string) Option {
+	return option(func(c *config) {
+		if _, err := cron.Parse("* * * * *", cron.WithZone(name)); err != nil {
+			c.fault(fmt.Errorf("%w: %w", ErrInvalid, err))
+			return
+		}
+		c.zone = name
+	})
+}
+
+// WithApp names the application that owns the declared schedules and sets its
+// generation, which must increase with every release. An older generation that
+// restarts during a rollout does not overwrite newer declarations, and logs the
+// ones it skips. A rollback therefore also needs a higher generation.
+//
+// Applications that share a cluster need distinct names. Otherwise each treats the
+// others' schedules as its own obsolete ones.
+func WithApp(name string, generation uint64) Option {
+	return option(func(c *config) {
+		c.fault(reconcile.Name("application name", name))
+		c.App, c.Generation = name, generation
+	})
+}
+
+// WithPrune deletes, at startup, the schedules that this application ([WithApp]) no
+// longer declares in code or files, so that a renamed schedule does not run twice.
+// By default they keep running and are reported in the log and by [Scheduler.Lint].
+//
+// Existing runs continue, except that catch-up runs that have never started are
+// canceled and reported to [WithOnMissed].
+//
+// Each node prunes against its own declarations, so all nodes of an application
+// must declare the same schedules. Schedules from a later generation are kept. To
+// allow rollback, nothing is pruned while a node of an earlier generation is a
+// cluster member.
+func WithPrune() Option {
+	return option(func(c *config) { c.prune = true })
+}

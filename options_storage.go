@@ -1,0 +1,121 @@
+package scheduler
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/backup"
+	"github.com/escapement-go/scheduler/internal/dispatch"
+	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
+)
+
+// WithDataDir persists all state in dir, creating it if necessary. Only one
+// Scheduler can use a directory at a time. By default, state is held in memory and
+// lost when the process exits.
+func WithDataDir(dir string) Option {
+	return option(func(c *config) {
+		if dir == "" {
+			c.fault(fmt.Errorf("WithDataDir: empty path: %w", ErrInvalid))
+		}
+		c.Dir = dir
+	})
+}
+
+// WithLog selects the Raft log store; for example, boltlog.Open uses
+// hashicorp/raft-boltdb. The default uses preallocated segments, with one write and
+// one fsync per entry. An existing data directory cannot switch stores, and
+// [Restore] always creates segments. Nodes in a cluster may differ.
+func WithLog(open func(dir string) (cluster.LogStore, error)) Option {
+	return option(func(c *config) {
+		if open == nil {
+			c.fault(fmt.Errorf("WithLog: nil function: %w", ErrInvalid))
+		}
+		c.OpenLog = open
+		if isDefaultLog(open) {
+			c.OpenLog = nil
+		}
+	})
+}
+
+// WithNodeID sets the node's ID, which must be unique in the cluster. The default
+// is a random ID stored in the data directory.
+func WithNodeID(id string) Option {
+	return option(func(c *config) {
+		c.fault(reconcile.Name("node ID", id))
+		c.ID = id
+	})
+}
+
+// Retention limits the history of finished runs and ticks. A zero field means no
+// limit. History is deleted in segments of up to a million rows, so more than the
+// limit may be retained, but never less. Steps that unfinished workflows still need
+// are always retained.
+type Retention struct {
+	MaxAge   time.Duration
+	MaxRuns  int64
+	MaxTicks int64 // ledger rows; consecutive ticks with the same outcome share a row
+	MaxBytes int64
+}
+
+var defaultRetention = Retention{MaxAge: 7 * 24 * time.Hour, MaxRuns: 10_000_000, MaxTicks: 20_000_000, MaxBytes: 8 << 30}
+
+// WithRetention limits the history. The default is 7 days, 10 million runs, 20
+// million ledger rows or 8 GiB, whichever is reached first.
+func WithRetention(r Retention) Option {
+	return option(func(c *config) {
+		if r.MaxAge < 0 || r.MaxRuns < 0 || r.MaxTicks < 0 || r.MaxBytes < 0 {
+			c.fault(fmt.Errorf("retention limits must not be negative, got %+v: %w", r, ErrInvalid))
+		}
+		c.Retention = dispatch.Retention(r)
+	})
+}
+
+// WithMaxPayload limits the encoded size, in bytes, of each input, result and
+// checkpoint, and of a run's combined [Meta]. Oversized calls return
+// [ErrPayloadTooLarge]. An oversized result fails the run permanently, since a
+// retry would only repeat the work. The default is 256 KiB and the maximum 1 MiB.
+func WithMaxPayload(n int) Option {
+	return option(func(c *config) {
+		if n < 1 || n > 1<<20 {
+			c.fault(fmt.Errorf("payload limit must be between 1 and 1048576 bytes, got %d: %w", n, ErrInvalid))
+		}
+		c.MaxPayload = n
+	})
+}
+
+// WithBackups writes a backup to dir at the given interval and retains the newest
+// keep. It also archives the Raft log once per second, so [Scheduler.At] and
+// [RestoreAt] can reach any time since the oldest backup. It requires
+// [WithDataDir], and dir should be on another disk. The interval carries over restarts.
+//
+// In a cluster, one node with this option is enough; a second fills gaps in the
+// archive. Nodes may share dir. Each deletes only its own files, and those of
+// former members that are older than keep intervals.
+//
+// Files go in a subdirectory named after the cluster ID. A backup is named by UTC
+// time, log index and node, as in 20260102T030405Z-4711-a.backup, and gets that
+// name only after verification. Archive segments end in .log.
+//
+// A slow, full or unwritable dir never blocks runs or calls. The failure is logged,
+// reported by [Health] and retried after a tenth of the interval, but at least a
+// minute. Meanwhile the data directory retains up to 1 GiB of unarchived log (on
+// Linux, macOS and FreeBSD, only while 256 MiB remain free). Beyond that the
+// archive has a gap, which Health reports, and a new backup starts immediately.
+//
+// To restore, stop all nodes and set their data directories aside. Call [RestoreAt]
+// with an empty directory and one node's ID, and start that node. Then start the
+// others with empty directories; they join automatically.
+func WithBackups(dir string, every time.Duration, keep int) Option {
+	return option(func(c *config) {
+		switch {
+		case dir == "":
+			c.fault(fmt.Errorf("backups: empty path: %w", ErrInvalid))
+		case every < time.Second:
+			c.fault(fmt.Errorf("backups: interval must be at least 1s, got %v: %w", every, ErrInvalid))
+		case keep < 1:
+			c.fault(fmt.Errorf("backups: keep must be at least 1, got %d: %w", keep, ErrInvalid))
+		}
+		c.Backups = backup.Policy{Dir: dir, Every: every, Keep: keep}
+	})
+}

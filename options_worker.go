@@ -1,0 +1,111 @@
+package scheduler
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
+	"github.com/escapement-go/scheduler/worker"
+)
+
+// WithHandler registers the function that executes a task. Handlers run
+// concurrently, up to [WithConcurrency], and may be called before Start returns if
+// runs are already pending. They reach the scheduler through [Execution.Client].
+func WithHandler[In, Out any](task Task[In, Out], f func(ctx context.Context, in In) (Out, error)) Option {
+	if f == nil {
+		return refusal(fmt.Errorf("handler of task %q is nil: %w", task.name, ErrInvalid))
+	}
+	return handles(task.name, task.base, handler(f), decodes[In])
+}
+
+// WithFunc registers the handler for a task without a result; see [NewJob].
+func WithFunc[In any](task Task[In, None], f func(ctx context.Context, in In) error) Option {
+	if f == nil {
+		return WithHandler[In, None](task, nil)
+	}
+	return WithHandler(task, func(ctx context.Context, in In) (None, error) { return None{}, f(ctx, in) })
+}
+
+// handles returns an option that registers a handler. It keeps *config out of
+// generic functions, which are compiled in the caller's package; see [inside].
+func handles(name string, base *settings, h worker.Handler, decodes func(input []byte) error) Option {
+	return option(func(c *config) { c.addHandler(name, base, h, decodes) })
+}
+
+func (c *config) addHandler(name string, base *settings, h worker.Handler, decodes func(input []byte) error) {
+	switch {
+	case base == nil:
+		c.fault(fmt.Errorf("handler for a zero Task; use NewTask: %w", ErrInvalid))
+	case base.err != nil:
+		c.fault(fmt.Errorf("task %q: %w", name, base.err))
+	case c.Handlers[name] != nil || ours(name):
+		c.fault(fmt.Errorf("task %q: %w", name, ErrDuplicate))
+	default:
+		c.Handlers[name] = h
+		c.bases[name] = base
+		c.decodes[name] = decodes
+	}
+}
+
+// WithTasks declares tasks that this process enqueues but does not handle.
+func WithTasks(names ...string) Option {
+	return option(func(c *config) {
+		for _, name := range names {
+			c.fault(reconcile.Name("task name", name))
+		}
+		c.Tasks = append(c.Tasks, names...)
+	})
+}
+
+// NoWorkers, passed to [WithConcurrency], prevents a node from executing runs.
+const NoWorkers = 0
+
+// maxSlots caps concurrency so that arithmetic on slot counts cannot overflow.
+const maxSlots = 1 << 20
+
+// WithConcurrency sets the maximum number of concurrent handlers on this node,
+// capped at 2^20. If n is at least 4, another max(1, n/8) slots are reserved for
+// [Critical] runs. The default is max(32, 4*GOMAXPROCS), since most handlers are I/O-bound.
+func WithConcurrency(n int) Option {
+	return option(func(c *config) {
+		if n < 0 {
+			c.fault(fmt.Errorf("concurrency %d must not be negative: %w", n, ErrInvalid))
+		}
+		c.Slots = min(n, maxSlots)
+	})
+}
+
+// WithDrainTimeout sets how long [Scheduler.Run] waits for handlers at shutdown.
+// The default, 5 seconds, fits within Docker's 10-second grace period.
+func WithDrainTimeout(d time.Duration) Option {
+	return option(func(c *config) {
+		if d < 0 {
+			c.fault(fmt.Errorf("drain timeout must not be negative, got %v: %w", d, ErrInvalid))
+		}
+		c.drainTimeout = d
+	})
+}
+
+// WithMiddleware wraps every attempt on this node in f. If the option is repeated,
+// the first function is outermost. [Current] identifies the run.
+//
+// next runs the handler and returns its error, or an input decoding error. It must
+// be called on f's goroutine, with a context derived from ctx. The error that f
+// returns decides the attempt: nil means success, without a result if next failed
+// or was not called. Not every error is a failure; see [IsSnooze] and the context
+// causes [ErrShutdown] and [ErrCanceled]. Panics propagate through f, which may
+// recover them.
+//
+// If a workflow is suspended during a long wait, next does not return and only
+// deferred calls run. A deadline set by f also applies to such waits, so prefer
+// [Timeout] to limit an attempt.
+func WithMiddleware(f func(ctx context.Context, next func(ctx context.Context) error) error) Option {
+	return option(func(c *config) {
+		if f == nil {
+			c.fault(fmt.Errorf("middleware is nil: %w", ErrInvalid))
+			return
+		}
+		c.Middleware = append(c.Middleware, f)
+	})
+}
