@@ -729,4 +729,5 @@ export const zh = {
   'Enter the exact name of a schedule, queue, tenant, calendar or node, or a full run ID.': '请输入计划、队列、租户、日历或节点的完整名称，或完整的运行 ID。',
   'This node is unhealthy.': '本节点状态异常。',
   'Cannot confirm that all nodes are reachable.': '无法确认所有节点均可达。',
+  'Waiting for the timer to fire.': '等待定时器到期。',
 };

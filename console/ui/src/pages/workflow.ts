@@ -116,6 +116,7 @@ function about(s: Step): string {
   const parts = s.parts ?? [];
   if (parts.length) return t('{n} of {m} succeeded.', { n: parts.filter(p => p.state === 'succeeded').length, m: parts.length });
   if (s.signal && !isFinal(s)) return t('Waiting for approval: {x}.', { x: s.signal });
+  if (s.step_kind === 'timer' && !isFinal(s)) return t('Waiting for the timer to fire.');
   if (s.state === 'blocked') return s.after?.length ? t('Waiting for {x}.', { x: s.after.join(', ') }) : t('Waiting.');
   if (s.state === 'succeeded') return s.started ? t('Succeeded in {d}.', { d: span(ms(s.finished) - ms(s.started)) }) : t('Succeeded.');
   if (s.state === 'failed') return t('Failed permanently.');
