@@ -1,40 +1,40 @@
 package store
 
-// Apply applies the entry at index, which must be the one after the last applied
-// (entries without commands may be skipped, see [State.Advance]), and returns one
-// result per command and the events in order. An entry that was applied already
-// changes nothing and returns nil. The records keep the inputs, results and
-// checkpoints of b, so they must not be changed any more.
+// Apply applies the log entry at index and returns one result per command, and the
+// events in order. Entries must be applied in order; those without commands may be
+// skipped (see [State.Advance]). An entry that was already applied is ignored and
+// returns nil.
 //
-// The returned events are valid until the next call.
+// The state retains the inputs, results and checkpoints of b, so the caller must
+// not modify them. The events are valid until the next call.
 func (s *State) Apply(index, term uint64, b *Batch) ([]Result, []Event) {
 	if index <= s.meta.Index {
 		return nil, nil
 	}
 
 	s.meta.Index, s.meta.Term = index, term
-	if c := s.follow(b); c != nil {
-		s.putOff(c)
+	if c := s.advanceClocks(b); c != nil {
+		s.correctLeap(c)
 	}
 
-	s.queues.meters.tidy()
+	s.queueTable.meters.sweep()
 	clear(s.events)
 	s.events = s.events[:0]
-	s.ends.cut = 0
+	s.finisher.batched = 0
 	if s.meta.Legacy != nil && b.Level >= Level2 {
 		legacyRules{s}.finishMigration()
 	}
 
 	results := make([]Result, len(b.Commands))
 	for i := range b.Commands {
-		results[i] = s.once(&b.Commands[i])
-		s.ends.followUp()
+		results[i] = s.applyOnce(&b.Commands[i])
+		s.finisher.followUp()
 		s.attempts.resume()
 	}
 
-	// A run that ends badly with a million steps does not end them all in one entry.
-	if len(s.families.cuts) > 0 {
-		s.ends.cutOn()
+	// Canceling the steps of a large workflow takes several entries.
+	if len(s.stepIndex.canceling) > 0 {
+		s.finisher.continueCanceling()
 		s.attempts.resume()
 	}
 
@@ -44,47 +44,47 @@ func (s *State) Apply(index, term uint64, b *Batch) ([]Result, []Event) {
 	return results, s.events
 }
 
-// Advance moves the position over an entry that holds no batch.
+// Advance moves the applied index past an entry that has no batch.
 func (s *State) Advance(index, term uint64) {
 	if index > s.meta.Index {
 		s.meta.Index, s.meta.Term = index, term
 	}
 }
 
-// once applies a command unless its session has had it applied before.
-func (s *State) once(c *Command) Result {
+// applyOnce applies a command, or returns the cached result of a duplicate.
+func (s *State) applyOnce(c *Command) Result {
 	if c.Session == 0 || c.Seq == 0 {
 		return s.apply(c)
 	}
-	ses, before := s.sessions.seen(c)
+	ses, before := s.sessionTable.deduplicate(c)
 	if ses == nil {
 		return before
 	}
 	res := s.apply(c)
 	ses.results[c.Seq] = res
-	s.sessions.dirtySessions[c.Session] = struct{}{}
+	s.sessionTable.dirtySessions[c.Session] = struct{}{}
 	return res
 }
 
-// apply carries out a command, and writes what it has changed into the audit log if it has an author.
+// apply executes a command and, if it has an author, audits it.
 func (s *State) apply(c *Command) Result {
 	if s.meta.Legacy != nil {
 		return legacyRules{s}.applyCommand(c)
 	}
 	if c.By == nil {
-		return s.carryOut(c)
+		return s.execute(c)
 	}
 	return s.applyAudited(c)
 }
 
-// carryOut does what a command asks for. The parts' methods have the contracts of the commands that they carry out.
-func (s *State) carryOut(c *Command) Result {
+// execute dispatches a command to the method that implements it.
+func (s *State) execute(c *Command) Result {
 	switch c.Kind {
 	case KindEnqueue:
 		if c.Enqueue.Signal != nil {
 			return s.steps.enqueueWithSignal(c.Enqueue, c.By)
 		}
-		return s.intake.enqueue(c.Enqueue)
+		return s.enqueuer.enqueue(c.Enqueue)
 	case KindLease:
 		return s.attempts.lease(c.Lease)
 	case KindComplete:
@@ -94,29 +94,29 @@ func (s *State) carryOut(c *Command) Result {
 	case KindCheckpoint:
 		return s.attempts.checkpoint(c.Checkpoint)
 	case KindCancel:
-		return s.ends.cancelRun(c.Run, c.By)
+		return s.finisher.cancelRun(c.Run, c.By)
 	case KindRetryNow:
-		return s.intake.retryNow(c.Run)
+		return s.enqueuer.retryNow(c.Run)
 	case KindExpire:
-		return s.ends.expire(c.Expire)
+		return s.finisher.expire(c.Expire)
 	case KindPutSchedule:
-		return s.timetable.put(c.Schedule)
+		return s.scheduleRules.put(c.Schedule)
 	case KindPauseSchedule:
-		return s.timetable.pause(c.Pause)
+		return s.scheduleRules.pause(c.Pause)
 	case KindDeleteSchedule:
 		return s.starts.deleteSchedule(c.Delete)
 	case KindTick:
 		return s.starts.tick(c.Tick)
 	case KindRearm:
-		return s.timetable.rearm(c.Rearm)
+		return s.scheduleRules.rearm(c.Rearm)
 	case KindPutQueue:
-		return s.queues.put(c.Queue, c.QueuePart)
+		return s.queueTable.put(c.Queue, c.QueuePart)
 	case KindOpenSession:
-		return s.sessions.open(c.Open)
+		return s.sessionTable.open(c.Open)
 	case KindEndSession:
-		return s.sessions.end(c.End)
+		return s.sessionTable.end(c.End)
 	case KindStopSession:
-		return s.sessions.stop(c.End)
+		return s.sessionTable.stop(c.End)
 	case KindPrune:
 		return s.prune(c.Prune)
 	case KindSetCluster:
@@ -128,9 +128,9 @@ func (s *State) carryOut(c *Command) Result {
 	case KindBackfill:
 		return s.starts.backfill(c.Backfill)
 	case KindPutCalendar:
-		return s.calendars.put(c.Calendar, s.schedules.SchedulesWithout(c.Calendar.Calendar.Name))
+		return s.calendarTable.put(c.Calendar, s.scheduleTable.SchedulesWithout(c.Calendar.Calendar.Name))
 	case KindCanary:
-		return s.timetable.endCanary(c.Canary)
+		return s.scheduleRules.endCanary(c.Canary)
 	case KindYield:
 		return s.attempts.yield(c.Yield)
 	case KindAddSteps:
@@ -138,35 +138,35 @@ func (s *State) carryOut(c *Command) Result {
 	case KindSignal:
 		return s.steps.signal(c.Signal, c.By)
 	case KindPauseRun:
-		return s.ends.pauseRun(c.Run, true)
+		return s.finisher.pauseRun(c.Run, true)
 	case KindResumeRun:
-		return s.ends.pauseRun(c.Run, false)
+		return s.finisher.pauseRun(c.Run, false)
 	case KindPutRecord:
-		return s.records.put(c.Record)
+		return s.recordTable.put(c.Record)
 	case KindRefused:
-		return Result{} // it leaves a row in the audit log, and nothing else
+		return Result{} // only writes to the audit log
 	}
-	panic("store: command that DecodeBatch should have refused")
+	panic("store: unknown command kind passed DecodeBatch")
 }
 
-// prune drops what is old: segments of the history, what is left of deleted schedules, unique keys whose time is over.
+// prune drops history segments, schedule tombstones and expired unique keys.
 func (s *State) prune(p *Prune) Result {
 	for _, key := range p.Segments {
-		if seg := s.history.segments[key]; seg != nil && !s.Pinned(key) {
-			parents, steps := s.families.workflows(key.Time)
-			s.history.drop(seg, parents, steps)
+		if seg := s.segmentTable.segments[key]; seg != nil && !s.Pinned(key) {
+			parents, steps := s.stepIndex.workflows(key.Time)
+			s.segmentTable.drop(seg, parents, steps)
 		}
 	}
 
 	for _, id := range p.Schedules {
-		if old := s.schedules.deleted[id]; old != nil {
-			s.timetable.forgetVersions(old)
-			delete(s.schedules.deleted, id)
+		if old := s.scheduleTable.deleted[id]; old != nil {
+			s.scheduleRules.deleteVersions(old)
+			delete(s.scheduleTable.deleted, id)
 			s.dirty.Schedules[id] = nil
 		}
 	}
 
-	s.uniques.free()
+	s.uniqueTable.free()
 	if len(p.Segments) > 0 {
 		s.emit(Event{Kind: EventPruned})
 	}

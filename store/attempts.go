@@ -5,48 +5,48 @@ import (
 	"slices"
 )
 
-// attempts decides what becomes of a run that a worker executes: who gets it, and what a report, a lost worker or a handler that
-// waits does to it.
+// attemptRules grants leases and applies reports, lost leases and yields.
 //
-// Each lease has a number, its fence, that grows over all runs. A report counts only while its fence is the run's current one. So
-// a worker that was taken for lost, and is not, changes nothing.
-type attempts struct {
+// Every lease has a fence that increases across all runs. A report is accepted only
+// with the run's current fence, so a worker that was wrongly presumed lost cannot
+// change the run.
+type attemptRules struct {
 	*base
-	queues    *queues
-	sessions  *sessions
-	runs      *runs
-	schedules *schedules
-	ends      *ends
-	steps     *steps
+	queues    *queueTable
+	sessions  *sessionTable
+	runs      *runTable
+	schedules *scheduleTable
+	finisher  *finisher
+	steps     *stepRules
 }
 
-// maxAhead is how long before its due time a run may be leased (ns): the bound
-// of the leader's release ahead, with room for the time its entry takes.
+// maxAhead is how early a run may be leased, in ns: the leader's maximum lead time
+// plus a margin for the commit.
 const maxAhead = int64(200e6)
 
-// maxUnread is how often a worker may fail to read a run's input before the run ends. It has nothing to do with how many
-// attempts the run has: it is safe to try again what has not begun. In a rolling deploy some nodes know a new type of input
-// and others do not yet, and a type that was changed by mistake can be mended within hours.
+// maxUnread is the number of input decoding failures that fails a run. It is
+// independent of the retry policy, because the handler never started, and leaves
+// hours to finish a rolling deploy or revert a type change.
 const maxUnread = 25
 
-// lostForGood tells those who look at a run that its lost workers have ended what to do.
-const lostForGood = ": nobody knows how far it came; RetryNow runs it again, if that is safe"
+// crashAdvice is appended to the error of a run that exhausts its crash budget.
+const crashAdvice = ": nobody knows how far it came; RetryNow runs it again, if that is safe"
 
-// lease grants runs to a session, those that may be granted.
-func (s *attempts) lease(l *Lease) Result {
+// lease grants the eligible runs to a session.
+func (s *attemptRules) lease(l *Lease) Result {
 	ses := s.sessions.byID[l.Session]
 	if ses == nil || ses.Ended || ses.Stops {
 		return Result{Code: CodeSessionGone}
 	}
 	var res Result
 	for i, id := range l.Runs {
-		res.part(i, len(l.Runs), s.grant(l.Session, id))
+		res.setItem(i, len(l.Runs), s.grant(l.Session, id))
 	}
 	return res
 }
 
-// grant gives a run to a session, under the next fence.
-func (s *attempts) grant(session uint64, id RunID) Code {
+// grant leases a run to a session under the next fence.
+func (s *attemptRules) grant(session uint64, id RunID) Code {
 	r := s.runs.live[id]
 	switch {
 	case r == nil:
@@ -59,15 +59,15 @@ func (s *attempts) grant(session uint64, id RunID) Code {
 		return CodeConflict
 	case s.runs.PausedBy(r) != nil:
 		return CodePaused
-	case len(r.Spec.Uses)+len(r.Spec.Labels) > 0 && !s.queues.uses.mayHave(&s.sessions.byID[session].Session, r):
+	case len(r.Spec.Uses)+len(r.Spec.Labels) > 0 && !s.queues.resources.fits(&s.sessions.byID[session].Session, r):
 		return CodeFull
 	}
 
-	// Handlers that have waited, and want their places back, had them before this run if they could: see resume.
+	// Resuming handlers have already taken the permits they could; see resume.
 	if code := s.queues.mayStart(r); code != OK {
 		return code
 	}
-	s.queues.started(r)
+	s.queues.chargeStart(r)
 
 	s.meta.Fence++
 	n := *r
@@ -79,24 +79,24 @@ func (s *attempts) grant(session uint64, id RunID) Code {
 	return OK
 }
 
-// complete applies a worker's reports, each for itself.
-func (s *attempts) complete(c *Complete) Result {
+// complete applies each of a worker's reports independently.
+func (s *attemptRules) complete(c *Complete) Result {
 	var res Result
 	for i := range c.Reports {
-		res.part(i, len(c.Reports), s.report(c.Session, &c.Reports[i]))
+		res.setItem(i, len(c.Reports), s.report(c.Session, &c.Reports[i]))
 	}
 	return res
 }
 
-// report ends an attempt. What becomes of its run depends on the outcome.
-func (s *attempts) report(session uint64, rep *Report) Code {
+// report ends an attempt, then finishes or reschedules its run.
+func (s *attemptRules) report(session uint64, rep *Report) Code {
 	r := s.runs.live[rep.Run]
 	if r == nil || r.State != Running || r.Fence != rep.Fence || r.Session != session {
-		s.ends.handlerStopped(RevokedLease{rep.Run, rep.Fence, session})
+		s.finisher.handlerStopped(RevokedLease{rep.Run, rep.Fence, session})
 		return CodeStale
 	}
 	if rep.Outcome == OutcomeSucceeded && !rep.Follow.IsZero() && !s.steps.mayFollow(r, rep.Follow) {
-		// The worker is done with the run. If its report were refused, the run would never end.
+		// Rejecting the report would leave the run leased forever.
 		rep = &Report{
 			Run: rep.Run, Fence: rep.Fence, Outcome: OutcomePermanent, Started: rep.Started, Finished: rep.Finished,
 			Error: fmt.Sprintf("its result was to come from run %v, which is no step of it, or one that runs at the end", rep.Follow),
@@ -109,59 +109,58 @@ func (s *attempts) report(session uint64, rep *Report) Code {
 	switch rep.Outcome {
 	case OutcomeWaits:
 		n.Attempt--
-		s.steps.leaveFor(r, &n, rep)
+		s.steps.suspend(r, &n, rep)
 	case OutcomeSucceeded:
-		if !rep.Follow.IsZero() && !s.steps.followStep(&n, rep) { // the handler is called again, and finds the result
+		if !rep.Follow.IsZero() && !s.steps.followStep(&n, rep) { // replay the handler so that it reads the result
 			n.Attempt--
-			s.giveBack(r, &n, OutcomeWaits, 0)
+			s.reschedule(r, &n, OutcomeWaits, 0)
 			break
 		}
 		n.State = Succeeded
 		if len(rep.Result) > 0 || n.More != nil {
 			n.More = n.more()
-			n.More.Result = kept(rep.Result)
+			n.More.Result = nilIfEmpty(rep.Result)
 			n.More.Checkpoint, n.More.Error, n.More.Panicked = nil, "", false
 		}
-		s.ends.finish(r, &n, rep.Outcome)
-		s.ends.abandon(n.ID) // it may have handed steps over
+		s.finisher.finish(r, &n, rep.Outcome)
+		s.finisher.cancelIfOrphaned(n.ID) // still live if it has pending steps
 	case OutcomeSnoozed:
 		n.Snoozes++
-		s.giveBack(r, &n, rep.Outcome, max(rep.Delay, 0))
+		s.reschedule(r, &n, rep.Outcome, max(rep.Delay, 0))
 	case OutcomeReleased:
 		n.Attempt--
 		n.Started = r.Started
 		if rep.Delay > 0 {
-			s.giveBack(r, &n, rep.Outcome, rep.Delay)
+			s.reschedule(r, &n, rep.Outcome, rep.Delay)
 		} else {
-			s.again(r, &n, rep.Outcome)
+			s.requeue(r, &n, rep.Outcome)
 		}
 	case OutcomeInterrupted:
 		n.Interrupts++
-		s.failed(r, &n, rep, false)
+		s.fail(r, &n, rep, false)
 	case OutcomePermanent:
 		n.Failures++
-		s.failed(r, &n, rep, true)
+		s.fail(r, &n, rep, true)
 	case OutcomeUnreadable:
 		n.More = r.more()
 		n.More.Unread++
-		s.failed(r, &n, rep, n.More.Unread >= maxUnread)
+		s.fail(r, &n, rep, n.More.Unread >= maxUnread)
 	case OutcomeMisfit:
 		n.Attempt--
-		s.failed(r, &n, rep, false)
+		s.fail(r, &n, rep, false)
 	case OutcomeFailed, OutcomeRetryAfter:
 		n.Failures++
-		s.failed(r, &n, rep, n.Failures >= r.Spec.Retry.Attempts || s.ends.awaited(r))
+		s.fail(r, &n, rep, n.Failures >= r.Spec.Retry.Attempts || s.finisher.blocksCleanup(r))
 	default:
 		return CodeInvalid
 	}
 	return OK
 }
 
-// failed records an attempt that did not succeed, and ends the run or gives it
-// back.
-func (s *attempts) failed(r, n *Run, rep *Report, final bool) {
+// fail records an unsuccessful attempt, then finishes or reschedules the run.
+func (s *attemptRules) fail(r, n *Run, rep *Report, final bool) {
 	n.More = n.more()
-	if rep.Outcome != OutcomeInterrupted { // else nothing is wrong with the run
+	if rep.Outcome != OutcomeInterrupted { // an interruption is not the run's error
 		n.More.Error, n.More.Panicked = rep.Error, rep.Panicked
 	}
 
@@ -176,7 +175,7 @@ func (s *attempts) failed(r, n *Run, rep *Report, final bool) {
 
 	if final {
 		n.State = Failed
-		s.ends.finish(r, n, rep.Outcome)
+		s.finisher.finish(r, n, rep.Outcome)
 		return
 	}
 
@@ -186,94 +185,96 @@ func (s *attempts) failed(r, n *Run, rep *Report, final bool) {
 		if delay = rep.Backoff; delay <= 0 {
 			delay = r.Spec.Retry.Delay(n.Failures+n.More.Unread, 0)
 		}
-		if rep.Outcome == OutcomeUnreadable { // a deploy takes longer than what most handlers wait for
-			delay = max(delay, untilFit(n.More.Attempts))
+		if rep.Outcome == OutcomeUnreadable { // a deploy outlasts most backoffs
+			delay = max(delay, incompatibleDelay(n.More.Attempts))
 		}
 	case OutcomeCrashed:
 		delay = max(rep.Backoff, 0)
 	case OutcomeMisfit:
-		delay = untilFit(n.More.Attempts)
-	default: // at once, or when the handler has said
+		delay = incompatibleDelay(n.More.Attempts)
+	default: // immediately, or after the handler's delay
 	}
 
-	// No tick comes to hasten a run whose schedule counts from its end.
-	if sc := s.schedules.of(n); sc != nil && sc.follows() && rep.Outcome != OutcomeRetryAfter && rep.Outcome != OutcomeUnreadable {
+	// A fixed-delay schedule has no next tick to shorten the backoff.
+	if sc := s.schedules.of(n); sc != nil && sc.fixedDelay() && rep.Outcome != OutcomeRetryAfter && rep.Outcome != OutcomeUnreadable {
 		delay = min(delay, sc.Trigger.Every)
 	}
-	s.giveBack(r, n, rep.Outcome, delay)
+	s.reschedule(r, n, rep.Outcome, delay)
 }
 
-// giveBack makes the run wait again, due after delay ns.
-func (s *attempts) giveBack(r, n *Run, outcome Outcome, delay int64) {
+// reschedule makes the run pending again, due after delay ns.
+func (s *attemptRules) reschedule(r, n *Run, outcome Outcome, delay int64) {
 	n.Clock = Elapsed
-	n.Due = s.in(delay)
-	if outcome == OutcomeInterrupted { // it keeps its place in line, and is due even if the wall clock was set back meanwhile
+	n.Due = s.after(delay)
+	if outcome == OutcomeInterrupted { // keep its queue position, even if the wall clock was set back
 		n.Due = min(s.elapsedAt(r.Clock, r.Due), n.Due)
 	}
 	n.Asked = outcome == OutcomeSnoozed || outcome == OutcomeRetryAfter || outcome == OutcomeReleased
-	if n.More != nil && n.More.ExpireAt != 0 { // it has started in time
+	if n.More != nil && n.More.ExpireAt != 0 { // it met its start deadline
 		n.More = n.more()
 		n.More.ExpireAt = 0
 	}
-	s.again(r, n, outcome)
+	s.requeue(r, n, outcome)
 }
 
-// again lets a run wait for its next attempt, if it has one.
-func (s *attempts) again(r, n *Run, outcome Outcome) {
-	s.runs.wait(r, n, outcome)
-	s.ends.abandon(n.ID)
+// requeue makes a run pending, or cancels it if it is an orphaned step.
+func (s *attemptRules) requeue(r, n *Run, outcome Outcome) {
+	s.runs.requeue(r, n, outcome)
+	s.finisher.cancelIfOrphaned(n.ID)
 }
 
-// mostSpared is how often a run is interrupted before the loss of its worker counts even if its handler waits.
-const mostSpared = 100
+// maxFreeInterrupts is the number of interruptions after which losing a waiting
+// handler counts as a crash.
+const maxFreeInterrupts = 100
 
-// endLease ends the attempt of a worker that is lost.
-func (s *attempts) endLease(e *EndLease) Result {
+// endLease ends the attempt of a lost worker.
+func (s *attemptRules) endLease(e *EndLease) Result {
 	r := s.runs.live[e.Run]
 	if r == nil || r.State != Running || r.Fence != e.Fence {
-		s.ends.handlerStopped(RevokedLease{e.Run, e.Fence, s.ends.families.revoked[e.Fence].Session})
+		s.finisher.handlerStopped(RevokedLease{e.Run, e.Fence, s.finisher.stepIndex.revoked[e.Fence].Session})
 		return Result{Code: CodeStale, Run: e.Run}
 	}
 	n := *r
 	rep := Report{Outcome: OutcomeCrashed, Error: e.Reason, Backoff: e.Backoff}
 
-	// A process that is stopping may be killed before its handlers are done, and a handler that waits does nothing. The run has no part in
-	// the loss then. But one goroutine of a handler may wait while another one brings the process down, each time; and a run that may be
-	// attempted once begins again only if it has steps, which are not repeated.
+	// The run is not charged a crash if its worker was stopping or its handler was
+	// waiting. The latter has two limits: another goroutine of the handler may
+	// crash the process every time, and a single-attempt run restarts only if it
+	// has steps, which are not repeated.
 	hasSteps := r.Steps() != nil && (r.Steps().Added > 0 || !s.AtLevel(Level2))
-	waits := r.Place != PlaceHeld && r.Interrupts < mostSpared && (r.Spec.CrashBudget() > 1 || hasSteps)
+	waits := r.Place != PlaceHeld && r.Interrupts < maxFreeInterrupts && (r.Spec.CrashBudget() > 1 || hasSteps)
 	if ses := s.sessions.byID[r.Session]; waits || ses != nil && ses.Stops {
 		rep.Outcome = OutcomeInterrupted
 		n.Interrupts++
-		s.failed(r, &n, &rep, false)
+		s.fail(r, &n, &rep, false)
 		return Result{}
 	}
 
 	n.Crashes++
 	final := n.Crashes >= r.Spec.CrashBudget()
 	if final {
-		rep.Error += lostForGood
+		rep.Error += crashAdvice
 	}
-	s.failed(r, &n, &rep, final)
+	s.fail(r, &n, &rep, final)
 	return Result{}
 }
 
-// checkpoint keeps what a handler wants to go on from.
-func (s *attempts) checkpoint(c *Checkpoint) Result {
+// checkpoint stores a handler's progress.
+func (s *attemptRules) checkpoint(c *Checkpoint) Result {
 	r := s.runs.live[c.Run]
 	if r == nil || r.State != Running || r.Fence != c.Fence {
 		return Result{Code: CodeStale, Run: c.Run}
 	}
 	n := *r
 	n.More = r.more()
-	n.More.Checkpoint = kept(c.Data)
-	n.Crashes, n.Interrupts = 0, 0 // it gets on: what becomes of its workers is not its doing, and it loses nothing by a preemption
+	n.More.Checkpoint = nilIfEmpty(c.Data)
+	n.Crashes, n.Interrupts = 0, 0 // progress resets both budgets
 	s.runs.publish(r, &n, EventCheckpointed)
 	return Result{}
 }
 
-// yield takes the place of a handler that waits, and gives it back when the handler wants to go on.
-func (s *attempts) yield(y *Yield) Result {
+// yield releases the concurrency permit of a waiting handler, or reacquires it.
+func (s *attemptRules) yield(y *Yield) Result {
 	r := s.runs.live[y.Run]
 	if r == nil || r.State != Running || r.Fence != y.Fence {
 		return Result{Code: CodeStale, Run: y.Run}
@@ -281,39 +282,39 @@ func (s *attempts) yield(y *Yield) Result {
 
 	switch {
 	case !y.Back && r.Place != PlaceYielded:
-		s.place(r, PlaceYielded, EventYielded)
-		if s.ends.families.waitsForUnrelated(s.runs.live[r.ID]) {
-			s.ends.releaseKeys(r.ID)
+		s.setPermit(r, PlaceYielded, EventYielded)
+		if s.finisher.stepIndex.waitsForUnrelated(s.runs.live[r.ID]) {
+			s.finisher.releaseKeys(r.ID)
 		}
 	case y.Back && r.Place == PlaceYielded && s.queues.fits(s.queues.of(r.Spec), r):
-		// Nobody is before it: whoever wants to go on has done so as soon as the limits let it.
-		s.place(r, PlaceHeld, EventResumed)
+		// This overtakes no other handler: those that fit have already resumed.
+		s.setPermit(r, PlaceHeld, EventResumed)
 	case y.Back && r.Place == PlaceYielded:
-		s.place(r, PlaceResuming, EventResuming)
+		s.setPermit(r, PlaceResuming, EventResuming)
 	}
 	return Result{}
 }
 
-// place changes what a run has of its queue's limit.
-func (s *attempts) place(r *Run, p RunPlace, kind EventKind) {
+// setPermit publishes a run's new permit state.
+func (s *attemptRules) setPermit(r *Run, p RunPlace, kind EventKind) {
 	n := *r
 	n.Place = p
 	s.runs.replace(r, &n)
 	s.emit(Event{Kind: kind, Run: &n, Session: r.Session, Fence: r.Fence})
 }
 
-// resume lets handlers go on that have waited, where the last command has made room: the one with the oldest lease first.
-// It comes before the next command, which may be a lease, so they go before all that has not started. A paused queue lets
-// them go on as well: it keeps runs from starting, and these have.
-func (s *attempts) resume() {
-	for _, q := range s.queues.roomy {
-		for i := 0; i < len(q.resuming) && s.queues.room(q, Low); {
+// resume hands the permits that the last command freed to resuming handlers, oldest
+// lease first. It runs before the next command, so they take precedence over new
+// leases. A paused queue does not block them, since they have already started.
+func (s *attemptRules) resume() {
+	for _, q := range s.queues.freed {
+		for i := 0; i < len(q.resuming) && s.queues.hasCapacity(q, Low); {
 			if r := s.runs.live[q.resuming[i].run]; s.queues.fits(s.queues.of(r.Spec), r) {
-				s.place(r, PlaceHeld, EventResumed) // it is in the list no more
+				s.setPermit(r, PlaceHeld, EventResumed) // removes it from q.resuming
 			} else {
-				i++ // something else keeps it
+				i++ // blocked by another limit
 			}
 		}
 	}
-	s.queues.roomy = s.queues.roomy[:0]
+	s.queues.freed = s.queues.freed[:0]
 }

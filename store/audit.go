@@ -23,7 +23,7 @@ type Author struct {
 	Filter    string `msg:"fi,omitempty"` // how that operation selected its runs
 }
 
-// Check refuses an author that nobody could read. A nil one is nobody.
+// Check validates the name and note. A nil Author is valid.
 func (a *Author) Check() error {
 	switch {
 	case a == nil:
@@ -38,21 +38,21 @@ func (a *Author) Check() error {
 	return nil
 }
 
-// maxNote bounds the note of a change, in bytes: it is kept with each version of a schedule.
+// maxNote limits a note, in bytes. Every schedule version stores one.
 const maxNote = 1 << 10
 
 // A Change is a row of the audit log: an action that was performed or denied.
 type Change struct {
 	Author  Author `msg:"a"`
-	Action  string `msg:"o"` // such as "cancel" or "pause schedule"; see [Command.action]
-	Target  string `msg:"t"` // the ID or name of what was changed, of several the first
+	Action  string `msg:"o"` // such as "cancel" or "pause schedule"
+	Target  string `msg:"t"` // ID or name of the first affected object
 	Detail  string `msg:"d,omitempty"`
 	Refused bool   `msg:"r,omitempty"`
 
-	Count uint32 `msg:"c"`           // how many were changed, or how often it was refused
-	At    int64  `msg:"w"`           // ns wall, of the first
-	Until int64  `msg:"u,omitempty"` // ns wall, of the last; 0 if there is one
-	Index uint64 `msg:"i"`           // log index of the last
+	Count uint32 `msg:"c"`           // affected objects, or denials
+	At    int64  `msg:"w"`           // ns wall, first occurrence
+	Until int64  `msg:"u,omitempty"` // ns wall, last occurrence; 0 if there is only one
+	Index uint64 `msg:"i"`           // log index of the last occurrence
 
 	// From format level 2, a signal has its value and the attributes of its
 	// recipient, which decide who may read the value after the run is gone.
@@ -71,18 +71,18 @@ const (
 	// briefly wrong clock would delete rows.
 	MaxChanges = 20_000
 
-	// together is for how long what an author does again, or is refused again, adds to a row.
-	together = int64(time.Minute)
+	// auditMergeWindow is the longest gap between actions that share a row.
+	auditMergeWindow = int64(time.Minute)
 )
 
 // continues reports whether n repeats the action of the previous row, on any target.
 func (n *Change) continues(before *Change) bool {
 	since := n.At - max(before.At, before.Until)
 	return n.Author == before.Author && n.Action == before.Action && n.Refused == before.Refused &&
-		(n.Refused || n.Detail == "") && 0 <= since && since < together
+		(n.Refused || n.Detail == "") && 0 <= since && since < auditMergeWindow
 }
 
-// change decodes a row of the audit log. The rows were encoded by [auditLog.append], and a damaged one does not pass the backend.
+// change decodes a row of the audit log. The backend has verified its checksum.
 func (r *Record) change() (c Change) {
 	if _, err := c.UnmarshalMsg(r.Data); err != nil {
 		return Change{Action: "unreadable"}
@@ -90,7 +90,7 @@ func (r *Record) change() (c Change) {
 	return c
 }
 
-// change says what a command does, for people.
+// change describes a command for the audit log.
 func (c *Command) change() Change {
 	n := Change{Count: 1}
 	one := func(action, target, detail string) { n.Action, n.Target, n.Detail = action, target, detail }
@@ -149,7 +149,8 @@ func (c *Command) change() Change {
 	return n
 }
 
-// difference says for people what is configured otherwise in a newer record: "limit: 4 → 20; rate: none → 90/1m0s".
+// difference describes a configuration change, such as "limit: 4 → 20; rate: none
+// → 90/1m0s".
 func (q *Queue) difference(is *Queue) string {
 	var parts []string
 	differs := func(what, before, after string) {
@@ -159,20 +160,20 @@ func (q *Queue) difference(is *Queue) string {
 	}
 
 	differs("like", cmp.Or(q.Like, "none"), cmp.Or(is.Like, "none"))
-	differs("weight", boundText(q.Weight), boundText(is.Weight))
-	differs("limit", boundText(q.Limit), boundText(is.Limit))
-	differs("key limit", boundText(q.KeyLimit), boundText(is.KeyLimit))
+	differs("weight", limitText(q.Weight), limitText(is.Weight))
+	differs("limit", limitText(q.Limit), limitText(is.Limit))
+	differs("key limit", limitText(q.KeyLimit), limitText(is.KeyLimit))
 	differs("rate", q.Rate.text(), is.Rate.text())
 	differs("key rate", q.KeyRate.text(), is.KeyRate.text())
-	differs("max waiting", boundText(q.MaxWaiting), boundText(is.MaxWaiting))
-	differs("max schedules", boundText(q.MaxSchedules), boundText(is.MaxSchedules))
+	differs("max waiting", limitText(q.MaxWaiting), limitText(is.MaxWaiting))
+	differs("max schedules", limitText(q.MaxSchedules), limitText(is.MaxSchedules))
 	differs("calls", q.Calls.text(), is.Calls.text())
 	differs("breaker", q.Breaker.text(), is.Breaker.text())
 	differs("routing", cmp.Or(q.Routing, "least_loaded"), cmp.Or(is.Routing, "least_loaded"))
 	return strings.Join(parts, "; ")
 }
 
-func boundText(n uint32) string {
+func limitText(n uint32) string {
 	switch n {
 	case 0:
 		return "none"
@@ -192,7 +193,7 @@ func (r Rate) text() string { // such as "90/1m0s"
 	return fmt.Sprintf("%d/%v", r.N, time.Duration(r.Per))
 }
 
-// text names the fields in their order: the share, of how many attempts at least, within what time.
+// text formats the breaker as Share/Min/Within.
 func (b Breaker) text() string {
 	if b.Min == 0 {
 		return "none"

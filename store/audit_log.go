@@ -61,13 +61,13 @@ func (s *State) applyAudited(c *Command) Result {
 	var recipient *Run
 	switch {
 	case c.Queue != nil:
-		queue = s.queues.look(c.Queue.Name).Queue
+		queue = s.queueTable.peek(c.Queue.Name).Queue
 	case c.Signal != nil:
 		recipient = s.LiveRun(c.Signal.Run) // the signal may finish it
 	}
 
 	events := len(s.events)
-	res := s.carryOut(c)
+	res := s.execute(c)
 	if res.Code != OK || len(s.events) == events && c.Kind != KindRefused {
 		return res
 	}
@@ -75,7 +75,7 @@ func (s *State) applyAudited(c *Command) Result {
 	n := c.change()
 	n.Author, n.At, n.Index = *c.By, s.meta.Wall, s.meta.Index
 	if c.Queue != nil {
-		n.Detail = queue.difference(&s.queues.look(c.Queue.Name).Queue)
+		n.Detail = queue.difference(&s.queueTable.peek(c.Queue.Name).Queue)
 	}
 	if !s.AtLevel(Level2) {
 		s.audit.addLevel1(n)

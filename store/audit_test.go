@@ -13,7 +13,7 @@ func pause(id string, paused bool, by *store.Author) store.Command {
 
 func changes(s *store.State) []store.Change { return slices.Collect(s.Changes(0)) }
 
-func TestChanges_a_change_and_its_row_are_one_entry(t *testing.T) {
+func TestChanges_AuditsOnlyEffectiveCommands(t *testing.T) {
 	m := newMachine(t)
 	ann := &store.Author{Name: "ann", Note: "the bank is down"}
 
@@ -22,14 +22,14 @@ func TestChanges_a_change_and_its_row_are_one_entry(t *testing.T) {
 	m.do(pause("mail", false, nil))
 	got := changes(m.s)
 	if len(got) != 1 || got[0].Author != *ann || got[0].Action != "pause queue" || got[0].Target != "mail" || got[0].Index != 2 {
-		t.Errorf("got %+v, want that ann paused the queue, once", got)
+		t.Errorf("changes = %+v, want one pause by ann", got)
 	}
 	if after := slices.Collect(m.s.Changes(2)); len(after) != 0 {
-		t.Errorf("after entry 2 there are %+v, want none", after)
+		t.Errorf("Changes(2) = %+v, want none", after)
 	}
 }
 
-func TestChanges_say_which_bounds_differ(t *testing.T) {
+func TestChanges_DescribesChangedLimits(t *testing.T) {
 	m := newMachine(t)
 	ann := &store.Author{Name: "ann"}
 	set := func(q store.Queue) {
@@ -56,7 +56,7 @@ func TestChanges_say_which_bounds_differ(t *testing.T) {
 	}
 }
 
-func TestChanges_what_is_done_to_many_is_one_row(t *testing.T) {
+func TestChanges_Level1MergesRepeatedActions(t *testing.T) {
 	m := newMachine(t)
 	ann, bob := &store.Author{Name: "ann"}, &store.Author{Name: "bob"}
 	refused := store.Command{Kind: store.KindRefused, Refused: &store.Change{Action: "cancel", Target: "a"}, By: bob}
@@ -70,11 +70,11 @@ func TestChanges_what_is_done_to_many_is_one_row(t *testing.T) {
 
 	got := changes(m.s)
 	if len(got) != 3 || got[0].Count != 3 || got[0].Target != "a" || !got[1].Refused || got[1].Count != 2 || got[2].Count != 1 {
-		t.Errorf("got %+v, want a row of three queues, one of two refusals and one of a queue", got)
+		t.Errorf("changes = %+v, want rows for three pauses, two denials and one pause", got)
 	}
 }
 
-func TestChanges_the_oldest_go(t *testing.T) {
+func TestChanges_EvictsOldestRows(t *testing.T) {
 	m := newMachine(t)
 	for i := range store.MaxChanges + 3 {
 		by := &store.Author{Name: []string{"ann", "bob"}[i%2]}
@@ -82,9 +82,9 @@ func TestChanges_the_oldest_go(t *testing.T) {
 	}
 	got := changes(m.s)
 	if len(got) != store.MaxChanges || got[0].Index != 5 {
-		t.Errorf("%d rows from entry %d on, want %d from entry 5 on", len(got), got[0].Index, store.MaxChanges)
+		t.Errorf("got %d rows from index %d, want %d from index 5", len(got), got[0].Index, store.MaxChanges)
 	}
 	if f := m.s.TakeFlush(); len(f.Records) != store.MaxChanges+3 {
-		t.Errorf("%d rows to write, want %d, of which 3 are to be deleted", len(f.Records), store.MaxChanges+3)
+		t.Errorf("flush has %d rows, want %d including 3 deletions", len(f.Records), store.MaxChanges+3)
 	}
 }

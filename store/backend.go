@@ -5,26 +5,26 @@ import (
 	"fmt"
 )
 
-// Errors of a backend, the place that keeps a state: on disk or in memory.
+// Errors returned by storage backends.
 var (
-	// ErrCorrupt is wrapped by every error that tells of damaged data. What a
-	// backend returned without an error is not affected.
-	ErrCorrupt = errors.New("stored state is damaged")
+	// ErrCorrupt is wrapped by every error that reports corrupt data. Data returned
+	// without an error is intact.
+	ErrCorrupt = errors.New("stored state is corrupt")
 
-	// ErrNewer says that the data was written by a newer build, and is intact.
+	// ErrNewer reports intact data that was written by a newer build.
 	ErrNewer = errors.New("stored state was written by a newer build")
 
-	// ErrBehind refuses a flush that is older than what is stored.
-	ErrBehind = errors.New("flush is older than what is stored")
+	// ErrBehind reports a flush that is older than the stored state.
+	ErrBehind = errors.New("flush is older than the stored state")
 
 	// ErrClosed is returned by every method of a closed backend.
 	ErrClosed = errors.New("store is closed")
 )
 
-// A CorruptError says where a backend found damage. It unwraps to [ErrCorrupt].
+// A CorruptError locates corruption in a backend. It unwraps to [ErrCorrupt].
 type CorruptError struct {
-	Bucket string // "" if the damage is not within one
-	Key    string // of the row, "" if it is not a row's
+	Bucket string // "" if not specific to a bucket
+	Key    string // "" if not specific to a row
 	Reason string
 }
 
@@ -40,18 +40,18 @@ func (e *CorruptError) Error() string {
 
 func (e *CorruptError) Unwrap() error { return ErrCorrupt }
 
-// Stats is what a backend can say about itself without looking for it.
+// Stats holds the backend statistics that are available without a scan.
 type Stats struct {
-	Index uint64 // last log index that is kept
+	Index uint64 // last committed log index
 
-	Bytes int64 // the size on disk, or about that in memory
-	Free  int64 // bytes of it that wait to be used again
+	Bytes int64 // size on disk, or approximate size in memory
+	Free  int64 // part of Bytes that is available for reuse
 
 	LiveRuns  int64
-	FinalRuns int64 // rows of the history
-	Ticks     int64 // rows of the ledger; a span is one row
+	FinalRuns int64 // finished runs
+	Ticks     int64 // ledger rows; a span is one row
 
-	JournalFirst uint64 // index of the oldest row of the journal, 0 if it is empty
+	JournalFirst uint64 // log index of the oldest journal row, or 0
 	JournalLast  uint64
 	JournalBytes int64
 }

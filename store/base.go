@@ -6,21 +6,19 @@ import (
 	"slices"
 )
 
-// base is what all parts of a [State] stand on: where in the log the state is, what time it is there, what the entry that is
-// being applied has told, and which rows have changed since they were last written to disk.
-//
-// A part changes its own data, puts the new row into dirty, and emits an event. So a flush has all that changed, without a
-// search.
+// base is shared by all components of a [State]: the log position, the clocks, the
+// current entry's events and the unflushed rows. Components add each changed row to
+// dirty, so a flush needs no scan.
 type base struct {
 	meta   Meta
 	specs  Specs
-	events []Event // of the entry that is being applied
+	events []Event // emitted by the current entry
 
-	dirty  *Flush // what has changed since the last flush was taken
-	taken  *Flush // the flush that is being written; nil: there is none
-	window uint32 // number of the flush that dirty becomes, from 1
+	dirty  *Flush // changes since the last TakeFlush
+	taken  *Flush // the flush being written, or nil
+	window uint32 // sequence number of dirty, from 1
 
-	between func() // see [State.Rest]; mostly nil
+	throttle func() // see [State.Rest]; usually nil
 }
 
 func newBase() *base {
@@ -30,9 +28,9 @@ func newBase() *base {
 // Meta returns the state's position and clocks.
 func (s *base) Meta() Meta { return s.meta }
 
-// follow moves the clocks to the times of an entry. It returns what has to be corrected if the entry says that a part of a
-// leap has not been, nil if nothing has.
-func (s *base) follow(b *Batch) *correction {
+// advanceClocks moves the clocks to an entry's timestamps. It returns a correction
+// if the entry settles a leap that was too long, or else nil.
+func (s *base) advanceClocks(b *Batch) *leapCorrection {
 	before := s.meta
 	s.meta.Wall = b.Wall
 	s.meta.Elapsed = max(before.Elapsed, b.Elapsed)
@@ -41,7 +39,7 @@ func (s *base) follow(b *Batch) *correction {
 	}
 
 	switch leap := before.Leap; {
-	case b.Leap == LeapInDoubt && (leap == nil || leap.Term != s.meta.Term): // the leader says it until it is applied
+	case b.Leap == LeapInDoubt && (leap == nil || leap.Term != s.meta.Term): // the leader repeats it until it is applied
 		next := &Leap{Wall: before.Wall, Term: s.meta.Term}
 		if leap != nil {
 			next.Wall, next.Over = leap.Wall, slices.Clip(leap.Over)
@@ -50,7 +48,7 @@ func (s *base) follow(b *Batch) *correction {
 		s.meta.Leap = next
 	case b.Leap == LeapSettled && leap != nil:
 		s.meta.Leap = nil
-		if known := before.Known; known != nil && !b.Known { // the elapsed clock stays ahead of where it was
+		if known := before.Known; known != nil && !b.Known { // the elapsed clock keeps the excess
 			s.meta.Known = &Moment{known.Wall, known.Elapsed + b.False}
 		}
 		if b.False > 0 {
@@ -68,9 +66,8 @@ func (s *base) now(c Clock) int64 {
 	return s.meta.Elapsed
 }
 
-// in returns the elapsed time in d ns, now if d is negative; the end of the clock's
-// range if it is beyond.
-func (s *base) in(d int64) int64 {
+// after returns the elapsed time max(d, 0) ns from now, saturating on overflow.
+func (s *base) after(d int64) int64 {
 	return s.meta.Elapsed + min(max(d, 0), math.MaxInt64-s.meta.Elapsed)
 }
 
@@ -82,20 +79,21 @@ func (s *base) until(r *Run) int64 {
 	return r.Due - s.meta.Elapsed
 }
 
-// elapsedAt returns the elapsed time at which a clock shows, or has shown, a time.
+// elapsedAt converts a time on clock c to elapsed time.
 func (s *base) elapsedAt(c Clock, t int64) int64 { return s.meta.Elapsed + t - s.now(c) }
 
-// over reports whether an elapsed time has come for what cannot be undone.
-func (s *base) over(t int64) bool { return t <= s.meta.Elapsed && !s.meta.Leap.Passed(t) }
+// passed reports whether an elapsed time has certainly been reached, as
+// irreversible decisions require.
+func (s *base) passed(t int64) bool { return t <= s.meta.Elapsed && !s.meta.Leap.Passed(t) }
 
-// expired reports whether a run has expired for sure. One that is in doubt may not start
-// either, see [RunMore.expiredBy].
-func (s *base) expired(m *RunMore) bool { return m.ExpireAt != 0 && s.over(m.ExpireAt) }
+// expired reports whether a run has certainly expired. During an unsettled leap it
+// may only be barred from starting; see [RunMore.expiredBy].
+func (s *base) expired(m *RunMore) bool { return m.ExpireAt != 0 && s.passed(m.ExpireAt) }
 
 func (s *base) emit(e Event) {
 	s.events = append(s.events, e)
-	if s.between != nil {
-		s.between()
+	if s.throttle != nil {
+		s.throttle()
 	}
 }
 
@@ -130,12 +128,11 @@ func (s *base) UnflushedEvents() iter.Seq[PackedEvents] {
 	}
 }
 
-// UnflushedTicks yields the ledger rows that are not yet known to be durable, in
-// the order of deciding.
+// UnflushedTicks yields the ledger rows not yet known to be durable, in decision order.
 func (s *base) UnflushedTicks() iter.Seq[*Tick] {
 	return func(yield func(*Tick) bool) {
 		for _, f := range s.unflushed() {
-			rows := f.Ticks // they are never changed, but a prune may put others in their place
+			rows := f.Ticks // immutable, but a prune may replace the slice
 			for i := range rows {
 				if !yield(&rows[i].Tick) {
 					return
@@ -145,13 +142,14 @@ func (s *base) UnflushedTicks() iter.Seq[*Tick] {
 	}
 }
 
-// A ChangedVersion is a version of a schedule that was made, or forgotten: then it is nil.
+// A ChangedVersion is a schedule version that was written or, if Version is nil, deleted.
 type ChangedVersion struct {
 	Key     VersionKey
 	Version *ScheduleVersion
 }
 
-// UnflushedVersions yields the changes of versions that are not yet known to be durable. The changes of one version are in order.
+// UnflushedVersions yields the version changes not yet known to be durable. Changes
+// to the same version are in order.
 func (s *base) UnflushedVersions() iter.Seq[ChangedVersion] {
 	return func(yield func(ChangedVersion) bool) {
 		for _, f := range s.unflushed() {

@@ -7,13 +7,13 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// benchBatch is the number of runs one entry is about.
+// benchBatch is the number of runs per entry.
 const benchBatch = 256
 
-// others are the numbers of runs that only wait.
-const others = 1 << 40
+// backlogBase is the first ID of the runs that stay pending.
+const backlogBase = 1 << 40
 
-// entriesOf makes the three entries in the life of n runs, from the first ID on.
+// entriesOf encodes the enqueue, lease and complete entries for n runs.
 func entriesOf(tb testing.TB, first uint64, n int, fence uint64) [3][]byte {
 	tb.Helper()
 	var runs []store.NewRun
@@ -30,7 +30,7 @@ func entriesOf(tb testing.TB, first uint64, n int, fence uint64) [3][]byte {
 		enqueue(mail, runs...), lease(ids...),
 		{Kind: store.KindComplete, Complete: &store.Complete{Session: 1, Reports: reports}},
 	} {
-		if first < others {
+		if first < backlogBase {
 			c.Session, c.Seq = 1, first*4+uint64(i)+1
 			c.Ack = c.Seq
 		}
@@ -43,18 +43,17 @@ func entriesOf(tb testing.TB, first uint64, n int, fence uint64) [3][]byte {
 	return out
 }
 
-// BenchmarkState_Apply takes runs through their life beside others that wait:
-// each entry is decoded and applied, and what changed is taken as a flush now and
-// then. One op is one run.
+// BenchmarkState_Apply decodes and applies a run's whole lifecycle, with a backlog
+// and periodic flushes. One op is one run.
 func BenchmarkState_Apply(b *testing.B) {
 	for _, waiting := range []int{1_000, 100_000, 1_000_000} {
 		b.Run(fmt.Sprint("waiting=", waiting), func(b *testing.B) {
 			if testing.Short() && waiting > 1_000 {
-				b.Skip("it takes a while")
+				b.Skip("slow setup")
 			}
 			m := newMachine(b)
 			for n := 0; n < waiting; n += 1000 {
-				m.s.Apply(m.s.Meta().Index+1, 1, decode(b, entriesOf(b, others+uint64(n), 1000, 0)[0]))
+				m.s.Apply(m.s.Meta().Index+1, 1, decode(b, entriesOf(b, backlogBase+uint64(n), 1000, 0)[0]))
 				m.s.Flushed(m.s.TakeFlush())
 			}
 			b.ReportAllocs()
@@ -77,8 +76,8 @@ func BenchmarkState_Apply(b *testing.B) {
 	}
 }
 
-// BenchmarkState_Apply_kinds times the three entries apart.
-func BenchmarkState_Apply_kinds(b *testing.B) {
+// BenchmarkState_ApplyByKind times the three commands separately.
+func BenchmarkState_ApplyByKind(b *testing.B) {
 	for which, name := range []string{"enqueue", "lease", "complete"} {
 		b.Run(name, func(b *testing.B) {
 			m := newMachine(b)

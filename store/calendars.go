@@ -7,16 +7,18 @@ import (
 	"slices"
 )
 
-// calendars knows the named sets of times that triggers exclude.
-type calendars struct {
+// calendarTable holds the named sets of times that triggers exclude.
+type calendarTable struct {
 	*base
 	byName map[string]*Calendar
 }
 
-func newCalendars(b *base) *calendars { return &calendars{base: b, byName: make(map[string]*Calendar)} }
+func newCalendarTable(b *base) *calendarTable {
+	return &calendarTable{base: b, byName: make(map[string]*Calendar)}
+}
 
-// put sets a calendar, or deletes it unless it has users: schedules that exclude its times.
-func (s *calendars) put(p *PutCalendar, users iter.Seq[*Schedule]) Result {
+// put sets or deletes a calendar. Deletion fails if any schedule uses it.
+func (s *calendarTable) put(p *PutCalendar, users iter.Seq[*Schedule]) Result {
 	name := p.Calendar.Name
 	old := s.byName[name]
 	if p.Delete {
@@ -47,13 +49,13 @@ func (s *calendars) put(p *PutCalendar, users iter.Seq[*Schedule]) Result {
 	return Result{N: n.Version}
 }
 
-func (s *calendars) drop(name string, users iter.Seq[*Schedule]) Result {
+func (s *calendarTable) drop(name string, users iter.Seq[*Schedule]) Result {
 	old := s.byName[name]
 	if old == nil {
 		return Result{Code: CodeNotFound, Text: name}
 	}
 
-	user := "" // the first by ID: they come in no order
+	user := "" // lowest ID, for a deterministic result
 	for sc := range users {
 		if user == "" || sc.ID < user {
 			user = sc.ID
@@ -69,9 +71,9 @@ func (s *calendars) drop(name string, users iter.Seq[*Schedule]) Result {
 	return Result{}
 }
 
-// CalendarsOf returns a number that changes with every change of a calendar whose times
-// the schedule excludes, while its trigger stays as it is; 0 if it excludes none's.
-func (s *calendars) CalendarsOf(sc *Schedule) (sum uint64) {
+// CalendarsOf returns the sum of the versions of the calendars that sc excludes.
+// For a given trigger, it changes whenever one of them does.
+func (s *calendarTable) CalendarsOf(sc *Schedule) (sum uint64) {
 	for i := range sc.Trigger.Except {
 		if c := s.byName[sc.Trigger.Except[i].Calendar]; c != nil {
 			sum += c.Version
@@ -81,12 +83,12 @@ func (s *calendars) CalendarsOf(sc *Schedule) (sum uint64) {
 }
 
 // Calendar returns a named calendar, or nil.
-func (s *calendars) Calendar(name string) *Calendar { return s.byName[name] }
+func (s *calendarTable) Calendar(name string) *Calendar { return s.byName[name] }
 
 // AllCalendars yields the named calendars, in no order.
-func (s *calendars) AllCalendars() iter.Seq[*Calendar] { return maps.Values(s.byName) }
+func (s *calendarTable) AllCalendars() iter.Seq[*Calendar] { return maps.Values(s.byName) }
 
-// Calendars returns the named calendars, by name.
-func (s *calendars) Calendars() []*Calendar {
+// Calendars returns the calendars sorted by name.
+func (s *calendarTable) Calendars() []*Calendar {
 	return slices.SortedFunc(s.AllCalendars(), func(a, b *Calendar) int { return cmp.Compare(a.Name, b.Name) })
 }

@@ -9,12 +9,12 @@ import (
 	"github.com/cespare/xxhash/v2"
 )
 
-// A Cause is what the errors of runs have in common that fail alike: a hash of the task and of what the error's first
-// line says without numbers, names and addresses. 0 is none.
+// A Cause groups runs that fail in the same way. It hashes the task and the error's
+// first line, ignoring numbers, quoted text and addresses. Zero means no cause.
 type Cause uint64
 
-// CauseOf returns the cause of an error of a task. The same failure has the same cause on all nodes and in all releases:
-// filters and records keep it.
+// CauseOf returns the cause of a task's error. It is stable across nodes and
+// releases, because filters and records persist it.
 func CauseOf(task, err string) Cause {
 	if err == "" {
 		return 0
@@ -22,12 +22,12 @@ func CauseOf(task, err string) Cause {
 	h := xxhash.New()
 	_, _ = h.WriteString(task)
 	_, _ = h.Write([]byte{0})
-	_, _ = h.Write(appendGist(nil, err))
+	_, _ = h.Write(appendNormalized(nil, err))
 	return Cause(max(h.Sum64(), 1))
 }
 
-// Cause returns why a run has failed, or why it is tried again. It is 0 for all other runs: what a run that has succeeded
-// failed by before does not count.
+// Cause returns the cause of a failed or retrying run. It is 0 for all other runs,
+// including those that succeeded after a failure.
 func (r *Run) Cause() Cause {
 	if !r.hasCause() {
 		return 0
@@ -35,7 +35,8 @@ func (r *Run) Cause() Cause {
 	return CauseOf(r.Spec.Task, r.More.Error)
 }
 
-// hasCause reports whether the run's error is why it has failed, or is tried again. One that was canceled and is being undone is not.
+// hasCause reports whether the run failed or is retrying after an error. It is
+// false for a canceled run that is being compensated.
 func (r *Run) hasCause() bool {
 	end := r.Becomes()
 	return r.More != nil && r.More.Error != "" && (!end.Final() || end == Failed)
@@ -51,11 +52,11 @@ func (c Cause) String() string {
 	return hex.EncodeToString(b[:])
 }
 
-// ParseCause reads what [Cause.String] returns.
+// ParseCause parses the output of [Cause.String].
 func ParseCause(s string) (Cause, error) {
 	b, err := hex.DecodeString(s)
 	if s != "" && (err != nil || len(b) != 8) {
-		return 0, fmt.Errorf("cause %.40q has not 16 hexadecimal digits: %w", s, ErrInvalid)
+		return 0, fmt.Errorf("cause %.40q must be 16 hexadecimal digits: %w", s, ErrInvalid)
 	}
 	if s == "" {
 		return 0, nil
@@ -63,22 +64,22 @@ func ParseCause(s string) (Cause, error) {
 	return Cause(binary.BigEndian.Uint64(b)), nil
 }
 
-// maxGist is how much of an error's first line counts.
-const maxGist = 300
+// maxCauseBytes limits the hashed prefix of an error's first line.
+const maxCauseBytes = 300
 
-// appendGist appends the first line of an error without what differs from run to run: a word with a digit in it (numbers,
-// times, IDs, addresses), a word that is a long hexadecimal number, and quoted text each become "#".
-func appendGist(b []byte, err string) []byte {
+// appendNormalized appends an error's first line, with quoted text and run-specific
+// words replaced by "#".
+func appendNormalized(b []byte, err string) []byte {
 	line, _, _ := strings.Cut(err, "\n")
-	line = line[:min(len(line), maxGist)]
+	line = line[:min(len(line), maxCauseBytes)]
 	for len(line) > 0 {
-		if n := quoted(line); n > 0 {
+		if n := quotedLen(line); n > 0 {
 			b, line = append(b, '#'), line[n:]
 			continue
 		}
 
 		n := 0
-		for n < len(line) && !separates(line[n]) {
+		for n < len(line) && !isSeparator(line[n]) {
 			n++
 		}
 		if n == 0 {
@@ -86,7 +87,7 @@ func appendGist(b []byte, err string) []byte {
 			continue
 		}
 
-		if word := line[:n]; differs(word) {
+		if word := line[:n]; isVariable(word) {
 			b = append(b, '#')
 		} else {
 			b = append(b, word...)
@@ -96,8 +97,8 @@ func appendGist(b []byte, err string) []byte {
 	return b
 }
 
-// quoted returns the length of the quoted text that the line begins with, 0 if it begins with none.
-func quoted(line string) int {
+// quotedLen returns the length of the quoted string that starts line, or 0.
+func quotedLen(line string) int {
 	quote := line[0]
 	if quote != '"' && quote != '\'' && quote != '`' {
 		return 0
@@ -113,15 +114,15 @@ func quoted(line string) int {
 	return 0
 }
 
-// separates reports whether a byte stands between words. An apostrophe within a word, a colon before a port and the dots
-// of an address do not.
-func separates(c byte) bool { return strings.IndexByte(" \t,;=(){}<>|\"`", c) >= 0 }
+// isSeparator reports whether c separates words. Apostrophes, colons and dots do
+// not, so an address is one word.
+func isSeparator(c byte) bool { return strings.IndexByte(" \t,;=(){}<>|\"`", c) >= 0 }
 
-// minHex is from how many digits on a hexadecimal number is taken for one that has no digit below ten.
+// minHex is the length from which a word of only a-f counts as a number.
 const minHex = 8
 
-// differs reports whether a word says something of one run alone.
-func differs(word string) bool {
+// isVariable reports whether a word looks like a number, ID, URL or address.
+func isVariable(word string) bool {
 	hexadecimal := true
 	for i := range len(word) {
 		c := word[i]

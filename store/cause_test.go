@@ -9,9 +9,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Each paragraph of testdata/causes.txt is errors that have one cause, and no two paragraphs have the same one. A cause
-// is kept in filters, records and on disk: if the line above a paragraph changes, it means another failure from then on.
-func TestCauseOf_is_the_same_for_failures_that_are_alike(t *testing.T) {
+// Each paragraph of testdata/causes.txt lists errors with one distinct cause.
+// Causes are persisted, so the hashes in that file must never change.
+func TestCauseOf_GroupsSimilarErrors(t *testing.T) {
 	const file = "testdata/causes.txt"
 	text, err := os.ReadFile(file)
 	if err != nil {
@@ -25,31 +25,31 @@ func TestCauseOf_is_the_same_for_failures_that_are_alike(t *testing.T) {
 		got = append(got, strings.Join(append([]string{"# " + cause.String()}, lines[1:]...), "\n"))
 		for _, line := range lines[1:] {
 			if c := store.CauseOf("billing.charge", line); c != cause {
-				t.Errorf("%q has another cause than %q", line, lines[1])
+				t.Errorf("%q and %q have different causes", line, lines[1])
 			}
 		}
 		if other, taken := seen[cause]; taken {
-			t.Errorf("%q has the cause of %q", lines[1], other)
+			t.Errorf("%q and %q have the same cause", lines[1], other)
 		}
 		seen[cause] = lines[1]
 	}
 	golden.Check(t, file, strings.Join(got, "\n\n")+"\n")
 }
 
-func TestCauseOf_tells_tasks_apart_and_reads_the_first_line_alone(t *testing.T) {
+func TestCauseOf_UsesTaskAndFirstLine(t *testing.T) {
 	a, b := store.CauseOf("a", "broken"), store.CauseOf("b", "broken")
 	if a == b {
-		t.Error("two tasks have one cause")
+		t.Error("different tasks have the same cause")
 	}
 	if c := store.CauseOf("a", "broken\ngoroutine 7 [running]:"); c != a {
-		t.Error("a stack changes the cause")
+		t.Error("a stack trace changed the cause")
 	}
 	if c := store.CauseOf("a", ""); c != 0 || c.String() != "" {
-		t.Errorf("no error has cause %v", c)
+		t.Errorf("cause of an empty error = %v, want 0", c)
 	}
 }
 
-func TestParseCause_reads_what_String_wrote(t *testing.T) {
+func TestParseCause_RoundTrips(t *testing.T) {
 	for _, c := range []store.Cause{0, 1, store.CauseOf("a", "broken")} {
 		if got, err := store.ParseCause(c.String()); got != c || err != nil {
 			t.Errorf("ParseCause(%q) = %v, %v", c, got, err)

@@ -5,19 +5,20 @@ import (
 	"testing"
 )
 
-// Two ways lead from a to d. Whichever came first, all replicas answer alike, and schedules that are gone leave nothing behind.
-func TestChains_know_nothing_but_what_holds(t *testing.T) {
+// There are two paths from a to d. The reported cycle must not depend on insertion
+// order, and removed schedules must leave no nodes.
+func TestScheduleGraph_IsIndependentOfHistory(t *testing.T) {
 	for _, order := range [][]string{{"b", "c"}, {"c", "b"}} {
-		var c chains
+		var c scheduleGraph
 		for _, id := range order {
 			c.set(id, []string{"a"})
 		}
 		c.set("d", []string{"b", "c"})
 		if got, want := c.set("a", []string{"d"}), []string{"d", "a", "b", "d"}; !slices.Equal(got, want) {
-			t.Errorf("circle after %v: got %v, want %v", order, got, want)
+			t.Errorf("order %v: cycle = %v, want %v", order, got, want)
 		}
 		if got, want := c.set("e", []string{"e"}), []string{"e", "e"}; !slices.Equal(got, want) {
-			t.Errorf("circle of one: got %v, want %v", got, want)
+			t.Errorf("self-cycle = %v, want %v", got, want)
 		}
 
 		for _, id := range []string{"d", "c", "b"} {

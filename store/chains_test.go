@@ -21,7 +21,7 @@ func daily(id string) store.Command {
 	}}
 }
 
-// succeed lets a run of a schedule succeed that is started by hand.
+// succeed starts a schedule manually and completes the run.
 func (m *machine) succeed(schedule string, run store.RunID) {
 	m.tb.Helper()
 	m.ok(store.Command{Kind: store.KindRunNow, RunNow: &store.RunNow{Schedule: schedule, Run: run}})
@@ -31,9 +31,9 @@ func (m *machine) succeed(schedule string, run store.RunID) {
 	}})
 }
 
-func TestAfterAll_TicksInTheEntryThatEndsTheLast(t *testing.T) {
+func TestAfterAll_ArmsWhenLastDependencySucceeds(t *testing.T) {
 	m := newMachine(t)
-	m.ok(afterAll("report", "exports", "rates")) // before those that it waits for
+	m.ok(afterAll("report", "exports", "rates")) // before its dependencies exist
 	m.ok(daily("exports"))
 	m.ok(daily("rates"))
 	next := func() int64 { return m.s.Schedule("report").Next }
@@ -41,26 +41,26 @@ func TestAfterAll_TicksInTheEntryThatEndsTheLast(t *testing.T) {
 	m.succeed("exports", id(1))
 	m.succeed("exports", id(2)) // counts once
 	if next() != 0 {
-		t.Fatal("it ticks without the rates")
+		t.Fatal("armed before rates succeeded")
 	}
 	m.succeed("rates", id(3))
 	tick := next()
 	if tick == 0 {
-		t.Fatal("it does not tick")
+		t.Fatal("not armed after all dependencies succeeded")
 	}
 	m.ok(store.Command{Kind: store.KindTick, Tick: &store.TickCommand{Schedule: "report", Version: 1, Armed: tick, Nominal: tick, Run: id(4)}})
 	m.succeed("rates", id(5))
 	if next() != 0 {
-		t.Error("it ticks again for what succeeded before its last tick")
+		t.Error("armed by a success that preceded the last tick")
 	}
 	m.succeed("exports", id(6))
 	if next() <= tick {
-		t.Errorf("its next tick is %d, after one at %d", next(), tick)
+		t.Errorf("next tick = %d, want after %d", next(), tick)
 	}
 }
 
-// Else a deploy that changes the list in the night would cost a day's report.
-func TestAfterAll_WithOtherSchedules_CountsWhatHasSucceeded(t *testing.T) {
+// Otherwise a deploy that edits the dependencies would lose a tick.
+func TestAfterAll_KeepsSuccessesWhenDependenciesChange(t *testing.T) {
 	m := newMachine(t)
 	for _, id := range []string{"exports", "rates", "taxes"} {
 		m.ok(daily(id))
@@ -71,22 +71,22 @@ func TestAfterAll_WithOtherSchedules_CountsWhatHasSucceeded(t *testing.T) {
 
 	m.ok(afterAll("report", "exports", "taxes"))
 	if next() != 0 {
-		t.Error("it ticks without the taxes")
+		t.Error("armed before taxes succeeded")
 	}
 	m.succeed("taxes", id(2))
 	if next() == 0 {
-		t.Fatal("the exports have to succeed again")
+		t.Fatal("the success of exports was lost")
 	}
 
 	m.ok(store.Command{Kind: store.KindTick, Tick: &store.TickCommand{Schedule: "report", Version: 2, Armed: next(), Nominal: next(), Run: id(3)}})
 	m.succeed("taxes", id(4))
 	m.ok(afterAll("report", "taxes"))
 	if next() == 0 {
-		t.Error("it does not tick, though it waits for nothing else")
+		t.Error("not armed although its only dependency succeeded")
 	}
 }
 
-func TestAfterAll_ThatClosesACircle_IsRefused(t *testing.T) {
+func TestAfterAll_RejectsCycle(t *testing.T) {
 	m := newMachine(t)
 	m.ok(daily("a"))
 	m.ok(afterAll("b", "a"))
@@ -98,13 +98,13 @@ func TestAfterAll_ThatClosesACircle_IsRefused(t *testing.T) {
 		t.Errorf("code %v, path (-want +got):\n%s", res.Code, diff)
 	}
 	if sc := m.s.Schedule("a"); sc.Trigger.Kind == store.TriggerAfterAll {
-		t.Errorf("it has changed to %+v", sc.Trigger)
+		t.Errorf("rejected command changed the trigger to %+v", sc.Trigger)
 	}
 
-	// Without b there is no circle any more.
+	// Deleting b breaks the cycle.
 	m.ok(store.Command{Kind: store.KindDeleteSchedule, Delete: &store.DeleteSchedule{ID: "b"}})
 	m.ok(afterAll("a", "c"))
 	if res := m.do(afterAll("b", "a")); res.Code != store.CodeCycle {
-		t.Errorf("code %v for a circle that a deleted schedule closes", res.Code)
+		t.Errorf("recreating b: code = %v, want CodeCycle", res.Code)
 	}
 }

@@ -2,7 +2,7 @@ package store
 
 import "slices"
 
-// Cleanup steps are those with [StepUndo] or [StepFinally]. [ends.conclude]
+// Cleanup steps are those with [StepUndo] or [StepFinally]. [finisher.conclude]
 // releases them. This file covers their adoption by an ancestor, their failures
 // and retries, and the key that a run holds while they execute.
 
@@ -38,7 +38,7 @@ func (r *Run) retryableCleanup() bool {
 }
 
 // hasCleanup reports whether a run or a descendant has live cleanup steps.
-func (s *families) hasCleanup(id RunID) bool {
+func (s *stepIndex) hasCleanup(id RunID) bool {
 	for r := range s.Tree(id) {
 		if s.LateSteps(r.ID) > 0 {
 			return true
@@ -48,20 +48,20 @@ func (s *families) hasCleanup(id RunID) bool {
 }
 
 // insertCleanup adds a live cleanup step to the family of its owner, at the
-// position where [families.load] would put it.
-func (s *families) insertCleanup(r *Run) {
-	f := s.use(r.Step.Owner())
+// position where [stepIndex.load] would put it.
+func (s *stepIndex) insertCleanup(r *Run) {
+	f := s.ensure(r.Step.Owner())
 	f.join(r)
-	for i := len(f.late) - 1; i > 0; i-- {
-		if prev := s.runs.live[f.late[i-1]]; prev != nil && slices.Compare(prev.Step.path(), r.Step.path()) < 0 {
+	for i := len(f.cleanup) - 1; i > 0; i-- {
+		if prev := s.runs.live[f.cleanup[i-1]]; prev != nil && slices.Compare(prev.Step.path(), r.Step.path()) < 0 {
 			break
 		}
-		f.late[i-1], f.late[i] = f.late[i], f.late[i-1]
+		f.cleanup[i-1], f.cleanup[i] = f.cleanup[i], f.cleanup[i-1]
 	}
 }
 
 // updateSteps publishes a change to the Steps of a live run.
-func (s *ends) updateSteps(r *Run, change func(*Steps)) {
+func (s *finisher) updateSteps(r *Run, change func(*Steps)) {
 	n := *r
 	n.More = r.more()
 	change(n.steps())
@@ -70,14 +70,14 @@ func (s *ends) updateSteps(r *Run, change func(*Steps)) {
 
 // neededByCleanup reports whether a step that has started is allowed to finish
 // after its run has failed or was canceled, because cleanup needs its result.
-func (s *ends) neededByCleanup(step *Run) bool {
-	return s.families.neededBy(step, StepUndo) || s.AtLevel(Level2) && s.families.neededBy(step, StepFinally)
+func (s *finisher) neededByCleanup(step *Run) bool {
+	return s.stepIndex.neededBy(step, StepUndo) || s.AtLevel(Level2) && s.stepIndex.neededBy(step, StepFinally)
 }
 
 // handOverUndo moves the [StepUndo] steps of a child that has succeeded to its
 // parent, where they take the child's position.
-func (s *ends) handOverUndo(child *Run, f *family) {
-	f.late = slices.DeleteFunc(f.late, func(id RunID) bool {
+func (s *finisher) handOverUndo(child *Run, f *stepGroup) {
+	f.cleanup = slices.DeleteFunc(f.cleanup, func(id RunID) bool {
 		r := s.runs.live[id]
 		if r == nil || r.Step.When != StepUndo {
 			return r == nil
@@ -87,8 +87,8 @@ func (s *ends) handOverUndo(child *Run, f *family) {
 		step.Adoption = &Adoption{Owner: child.Step.Parent, Path: slices.Concat(child.Step.path(), r.Step.path())}
 		n.Step = &step
 		s.runs.publish(r, &n, EventSteps)
-		f.lateLive--
-		s.families.insertCleanup(&n)
+		f.liveCleanup--
+		s.stepIndex.insertCleanup(&n)
 		return true
 	})
 }
@@ -96,12 +96,12 @@ func (s *ends) handOverUndo(child *Run, f *family) {
 // inherit passes what a finished step leaves behind to its owner: handlers that
 // have not returned, and failed cleanup. A finished step is also progress, so
 // it resets the retry budget of the owner's handler.
-func (s *ends) inherit(step *Run) {
-	leases := s.families.stillRevoked(s.families.bequeathed[step.ID])
-	delete(s.families.bequeathed, step.ID)
+func (s *finisher) inherit(step *Run) {
+	leases := s.stepIndex.stillRevoked(s.stepIndex.bequeathed[step.ID])
+	delete(s.stepIndex.bequeathed, step.ID)
 	owner := s.runs.live[step.Step.Owner()]
 	if owner == nil {
-		s.families.forgetRevoked(leases...)
+		s.stepIndex.forgetRevoked(leases...)
 		s.continueRetries(step.Step.Owner())
 		return
 	}
@@ -113,7 +113,7 @@ func (s *ends) inherit(step *Run) {
 	if step.cleanupFailed() {
 		failed = append(failed, FailedCleanup{step.ID, step.Step.Name, step.Step.When == StepUndo})
 	}
-	progress := owner.Failures > 0 && owner.Steps().Ending == 0 && step.Step.When == StepNow && !step.Step.Marker && !step.Step.Marker
+	progress := owner.Failures > 0 && owner.Steps().Ending == 0 && step.Step.When == StepNow && !step.Step.Marker
 	if len(leases)+len(failed) == 0 && !progress {
 		return
 	}
@@ -137,8 +137,8 @@ func (s *ends) inherit(step *Run) {
 
 // mayRetryCleanup rejects a retry that would execute the work of a run and its
 // cleanup concurrently.
-func (s *ends) mayRetryCleanup(row *Run) Result {
-	if s.families.LateSteps(row.ID) > 0 {
+func (s *finisher) mayRetryCleanup(row *Run) Result {
+	if s.stepIndex.LateSteps(row.ID) > 0 {
 		return Result{Code: CodeConflict, Run: row.ID, Text: "its cleanup is being retried"}
 	}
 	if row.Step != nil {
@@ -154,18 +154,18 @@ func (s *ends) mayRetryCleanup(row *Run) Result {
 // An owner that has finished stays finished. Reviving it would report its
 // outcome twice, and would fail whenever a newer run has taken its unique key
 // or its schedule.
-func (s *ends) retryCleanup(n *Run) {
+func (s *finisher) retryCleanup(n *Run) {
 	step := *n.Step
-	step.tie = &tie{run: n.ID}
-	if own := s.families.byParent[n.ID]; own != nil {
-		step.tie = own.parent
+	step.node = &stepNode{run: n.ID}
+	if own := s.stepIndex.byParent[n.ID]; own != nil {
+		step.node = own.parent
 	}
 	n.Step, n.Due, n.More.ExpireAt, n.More.EndBy = &step, Never, 0, 0
 	s.runs.publish(nil, n, EventRescheduled)
 
-	f := s.families.use(step.Owner())
-	f.late = slices.DeleteFunc(f.late, func(id RunID) bool { return id == n.ID })
-	s.families.insertCleanup(n)
+	f := s.stepIndex.ensure(step.Owner())
+	f.cleanup = slices.DeleteFunc(f.cleanup, func(id RunID) bool { return id == n.ID })
+	s.stepIndex.insertCleanup(n)
 	if s.runs.live[step.Owner()] == nil {
 		s.continueRetries(step.Owner())
 	}
@@ -173,14 +173,14 @@ func (s *ends) retryCleanup(n *Run) {
 
 // continueRetries releases the next retried cleanup step of a finished run,
 // unless one is in progress.
-func (s *ends) continueRetries(owner RunID) {
-	f := s.families.byParent[owner]
+func (s *finisher) continueRetries(owner RunID) {
+	f := s.stepIndex.byParent[owner]
 	if f == nil {
 		return
 	}
 
 	var next *Run
-	for _, id := range f.late {
+	for _, id := range f.cleanup {
 		if r := s.runs.live[id]; r != nil {
 			if r.released() {
 				return
@@ -189,7 +189,7 @@ func (s *ends) continueRetries(owner RunID) {
 		}
 	}
 	if next == nil {
-		delete(s.families.byParent, owner)
+		delete(s.stepIndex.byParent, owner)
 		return
 	}
 	s.release(next)
@@ -202,12 +202,12 @@ func (r *Run) HoldsKey() bool { return r.Key != "" && r.Steps() != nil && r.Step
 // mayHoldKey reports whether a run keeps its key during its cleanup. It does
 // not if that could deadlock: a descendant has a key of its own, or waits for
 // an unrelated run, which may have one.
-func (s *ends) mayHoldKey(r *Run) bool {
-	if r.Key == "" || s.runs.queues.look(r.Spec.Queue).KeyLimit == 0 || !s.families.hasCleanup(r.ID) {
+func (s *finisher) mayHoldKey(r *Run) bool {
+	if r.Key == "" || s.runs.queues.peek(r.Spec.Queue).KeyLimit == 0 || !s.stepIndex.hasCleanup(r.ID) {
 		return false
 	}
-	for step := range s.families.Tree(r.ID) {
-		if step.ID != r.ID && (step.Key != "" || s.families.waitsForUnrelated(step)) {
+	for step := range s.stepIndex.Tree(r.ID) {
+		if step.ID != r.ID && (step.Key != "" || s.stepIndex.waitsForUnrelated(step)) {
 			return false
 		}
 	}
@@ -216,14 +216,14 @@ func (s *ends) mayHoldKey(r *Run) bool {
 
 // waitsForUnrelated reports whether a handler is waiting although its run has
 // no step in progress.
-func (s *families) waitsForUnrelated(r *Run) bool {
+func (s *stepIndex) waitsForUnrelated(r *Run) bool {
 	f := s.byParent[r.ID]
 	return r.Place == PlaceYielded && (f == nil || f.live == 0)
 }
 
 // releaseKeys makes a run and its ancestors give up their keys, when one of the
-// conditions of [ends.mayHoldKey] no longer holds.
-func (s *ends) releaseKeys(id RunID) {
+// conditions of [finisher.mayHoldKey] no longer holds.
+func (s *finisher) releaseKeys(id RunID) {
 	for r := s.runs.live[id]; r != nil; r = s.runs.live[r.Step.Owner()] {
 		if r.HoldsKey() {
 			s.updateSteps(r, func(st *Steps) { st.HoldsKey = false })
@@ -236,7 +236,7 @@ func (s *ends) releaseKeys(id RunID) {
 
 // BlockingStep returns the innermost live step that a run is waiting for, or
 // nil if there is none.
-func (s *families) BlockingStep(id RunID) (step *Run) {
+func (s *stepIndex) BlockingStep(id RunID) (step *Run) {
 	for r := s.runs.live[id]; r != nil; {
 		if r, _ = s.OpenSteps(r); r == nil || r.Step.When != StepNow && !r.released() {
 			break

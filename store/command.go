@@ -7,34 +7,33 @@ import (
 	"github.com/tinylib/msgp/msgp"
 )
 
-// ErrFormat is wrapped by the errors of [DecodeBatch] for an entry that this
-// build cannot read: written by a newer build, or damaged.
+// ErrFormat is wrapped by [DecodeBatch] errors. The entry is corrupt or was written
+// by a newer build.
 var ErrFormat = errors.New("unreadable log entry")
 
-// A Batch is one log entry: commands decided together, and the time they were
-// stamped with.
+// A Batch is one log entry: a list of commands and their timestamps.
 type Batch struct {
 	Level    uint16    `msg:"l"`
-	Wall     int64     `msg:"w"` // ns, the proposer's time of day
+	Wall     int64     `msg:"w"` // ns, the proposer's wall clock
 	Elapsed  int64     `msg:"e"` // ns, the proposer's elapsed clock
 	Commands []Command `msg:"c"`
 
 	Leap  LeapNews `msg:"j,omitempty"`
-	False int64    `msg:"f,omitempty"` // ns, of LeapSettled
-	Known bool     `msg:"k,omitempty"` // Wall is known to be right, see [Meta.Known]
+	False int64    `msg:"f,omitempty"` // ns by which a settled leap was too long
+	Known bool     `msg:"k,omitempty"` // Wall is verified; see [Meta.Known]
 }
 
-// LeapNews is what an entry says of a [Leap].
+// LeapNews marks an entry that begins or settles a [Leap].
 type LeapNews uint8
 
-// The news of leaps.
+// The values of LeapNews.
 const (
 	_           LeapNews = iota
-	LeapInDoubt          // the elapsed clock has made one since the entry before
-	LeapSettled          // it is known how long it was: shorter by Batch.False
+	LeapInDoubt          // the elapsed clock leaped since the previous entry
+	LeapSettled          // the leap is confirmed, less Batch.False
 )
 
-// Kind says which command a [Command] is. Kinds are never renumbered.
+// Kind identifies the type of a [Command]. Kinds are never renumbered.
 type Kind uint8
 
 // The kinds of commands.
@@ -70,25 +69,24 @@ const (
 	KindPauseRun
 	KindResumeRun
 	KindPutRecord
-	KindRefused // writes into the audit log that somebody was refused something
+	KindRefused // records a denied request in the audit log
 	kindEnd
 )
 
-// A Command is an intent, already admitted by the leader. Exactly one body,
-// the one of its Kind, is set.
+// A Command is a state change that the leader has admitted. Only the body that
+// matches Kind is set.
 //
-// A command of a client carries its session and a sequence number; the state
-// remembers the result until a later command of the session acknowledges it, so
-// a repetition gets the first one's result and changes nothing. Seq 0 means that
-// repeating the command is harmless by its nature.
+// Session and Seq deduplicate retries: the state caches the result until a later
+// command acknowledges it, and returns it for any duplicate. Seq is 0 for commands
+// that are inherently idempotent.
 type Command struct {
 	Kind    Kind   `msg:"k"`
 	Session uint64 `msg:"s,omitempty"`
 	Seq     uint64 `msg:"q,omitempty"`
-	Ack     uint64 `msg:"a,omitempty"`  // results below this were received
-	Again   bool   `msg:"ag,omitempty"` // an earlier try may have been carried out: so it is not refused for what new calls are refused for
+	Ack     uint64 `msg:"a,omitempty"`  // results with a lower Seq were received
+	Again   bool   `msg:"ag,omitempty"` // a retry that may already be applied, so admission control is skipped
 
-	By *Author `msg:"by,omitempty"` // who asks for it, if the audit log should know
+	By *Author `msg:"by,omitempty"` // set if the command is audited
 
 	Enqueue    *Enqueue        `msg:"e,omitempty"`
 	Lease      *Lease          `msg:"l,omitempty"`
@@ -107,7 +105,7 @@ type Command struct {
 	End        *EndSession     `msg:"n,omitempty"` // KindEndSession, KindStopSession
 	Prune      *Prune          `msg:"g,omitempty"`
 	Cluster    *SetCluster     `msg:"b,omitempty"`
-	QueuePart  QueuePart       `msg:"z,omitempty"` // KindPutQueue: what of Queue counts
+	QueuePart  QueuePart       `msg:"z,omitempty"` // KindPutQueue: the fields of Queue to apply
 	Start      *StartCommand   `msg:"st,omitempty"`
 	RunNow     *RunNow         `msg:"y,omitempty"`
 	Backfill   *Backfill       `msg:"f,omitempty"`
@@ -117,39 +115,39 @@ type Command struct {
 	Steps      *AddSteps       `msg:"sp,omitempty"`
 	Signal     *SendSignal     `msg:"sg,omitempty"`
 	Record     *PutRecord      `msg:"rc,omitempty"`
-	Refused    *Change         `msg:"rf,omitempty"` // its Action, Target and Count count
+	Refused    *Change         `msg:"rf,omitempty"` // supplies Action, Target and Count
 }
 
-// QueuePart says which fields of a queue a command sets. What one node configures
-// and what another pauses must not undo each other.
+// QueuePart selects the queue fields that a command sets, so that concurrent
+// configuration and pausing do not overwrite each other.
 type QueuePart uint8
 
 // The parts of a queue.
 const (
 	QueueAll     QueuePart = iota
-	QueueConfig            // all that is configured: its limits and rates
-	QueuePause             // Paused alone; CodeNotFound for a queue that nobody knows, unless Known is set
-	QueueDeclare           // the same, if it is not what was declared last
-	QueueShut              // Shut alone: what its breaker has done
+	QueueConfig            // all settings, such as limits and rates
+	QueuePause             // only Paused; CodeNotFound for an unknown queue unless Known is set
+	QueueDeclare           // like QueueConfig, if it differs from the last declaration
+	QueueShut              // only Shut, the circuit breaker state
 )
 
-// Enqueue adds runs, all or none. Specs are encoded ([Spec.Encode]) and named by
-// index, so that a thousand like runs carry one.
+// Enqueue atomically adds runs. Runs refer to encoded specs ([Spec.Encode]) by
+// index, so a shared spec is sent once.
 type Enqueue struct {
 	Specs [][]byte `msg:"s,zerocopy"`
 	Runs  []NewRun `msg:"r"`
 
-	// AsOf is a log index at which no run had one of the IDs, neither a live one nor one
-	// of the history. It is refused with [CodeOutdated] if that is too long ago.
+	// AsOf is a log index at which none of the IDs belonged to a live or finished
+	// run. If it is too old to verify, the result is [CodeOutdated].
 	AsOf  uint64 `msg:"a,omitempty"`
-	Named bool   `msg:"n,omitempty"` // IDs are of the caller's making: others may ask for them too
+	Named bool   `msg:"n,omitempty"` // the caller chose the IDs, so they may collide
 
 	// Signal is placed in the inbox of the first run. It requires format level 2.
 	Signal *Signal `msg:"ws,omitempty"`
 }
 
-// NewRun is a run to be. Its ID is minted by the client, so that a call of
-// unknown outcome can be asked about.
+// NewRun is a run to enqueue. The client generates the ID, so it can look up the
+// run if the outcome of the call is unknown.
 type NewRun struct {
 	ID     RunID  `msg:"i"`
 	Spec   uint32 `msg:"p,omitempty"` // index into Enqueue.Specs
@@ -161,13 +159,14 @@ type NewRun struct {
 	Meta   []Pair `msg:"m,omitempty"`
 	Trace  string `msg:"w,omitempty"`
 
-	// Tried is the time of day, ns, since which the run may have been asked for under this ID. 0: it was not. The node that takes the
-	// call refuses it if the history no longer reaches back so far. The state does not look at it.
+	// Tried is the wall time, in ns, of the earliest possible enqueue with this ID,
+	// or 0. The receiving node rejects the run if the history no longer covers that
+	// time. Apply ignores it.
 	Tried int64 `msg:"t,omitempty"`
 }
 
-// Lease grants runs to a session. Each run that may still be granted gets the
-// next fence; the others are left alone and decided again.
+// Lease grants runs to a session. Each run that is still eligible gets the next
+// fence; the others are unchanged.
 type Lease struct {
 	Session uint64  `msg:"s"`
 	Runs    []RunID `msg:"r"`
@@ -179,8 +178,7 @@ type Complete struct {
 	Reports []Report `msg:"r"`
 }
 
-// A Report says how an attempt ended. It counts only while Fence is the run's
-// current one.
+// A Report is the outcome of an attempt. It is rejected if Fence is stale.
 type Report struct {
 	Run      RunID   `msg:"i"`
 	Fence    uint64  `msg:"g"`
@@ -190,21 +188,20 @@ type Report struct {
 	Result   []byte  `msg:"r,omitempty"`
 	Error    string  `msg:"e,omitempty"`
 	Panicked bool    `msg:"p,omitempty"`
-	Delay    int64   `msg:"d,omitempty"` // ns; OutcomeRetryAfter and OutcomeSnoozed: asked for by the handler; OutcomeReleased: by the worker
+	Delay    int64   `msg:"d,omitempty"` // ns; from the handler (OutcomeRetryAfter, OutcomeSnoozed) or worker (OutcomeReleased)
 	Backoff  int64   `msg:"j,omitempty"` // ns; OutcomeFailed, OutcomeUnreadable: stamped by the leader with [Retry.Delay]
 
-	Awaits    []RunID `msg:"a,omitempty"`  // OutcomeWaits: the steps whose ends the handler waits for
+	Awaits    []RunID `msg:"a,omitempty"`  // OutcomeWaits: the awaited steps
 	AwaitsAny bool    `msg:"wa,omitempty"` // one of Awaits is enough; requires format level 2
 
-	// Follow is the step whose result is the run's, if the handler has left the rest to its steps. Followed says that it
-	// has ended already, and that Result is its result.
+	// Follow is the step to which the handler delegated the run's result. If
+	// Followed is set, that step has finished and Result is its result.
 	Follow   RunID `msg:"w,omitzero"`
 	Followed bool  `msg:"x,omitempty"`
 }
 
-// EndLease takes the lease of a run from a worker that is lost. That is a crash, which the
-// run may have caused, unless the worker was stopping: then the attempt was interrupted. It is
-// refused if the fence has moved.
+// EndLease revokes the lease of a lost worker. The attempt counts as a crash, or as
+// an interruption if the worker was stopping. It is rejected if Fence is stale.
 type EndLease struct {
 	Run     RunID  `msg:"i"`
 	Fence   uint64 `msg:"g"`
@@ -212,139 +209,134 @@ type EndLease struct {
 	Backoff int64  `msg:"j,omitempty"` // ns before it may run again after a crash
 }
 
-// WorkerLost is the reason for which leases of a lost worker end.
+// WorkerLost is the [EndLease] reason for a lost worker.
 const WorkerLost = "worker lost"
 
-// Checkpoint keeps what a handler wants to resume from.
+// Checkpoint stores the progress from which a later attempt resumes.
 type Checkpoint struct {
 	Run   RunID  `msg:"i"`
 	Fence uint64 `msg:"g"`
 	Data  []byte `msg:"d"`
 }
 
-// Yield gives the run's place under its queue's limit back while its handler waits, or asks for it again (Back). A handler that asks
-// gets it at once if there is room, else as soon as there is, before anything that has not started; [Run.Place] says so.
-// It is refused if the fence has moved. Repeating it changes nothing.
+// Yield releases a run's concurrency permit while its handler waits or, with Back,
+// requests it again. Such a request takes precedence over new leases; [Run.Place]
+// shows when it is granted. Yield is idempotent, and is rejected if Fence is stale.
 type Yield struct {
 	Run   RunID  `msg:"i"`
 	Fence uint64 `msg:"g"`
 	Back  bool   `msg:"b,omitempty"`
 }
 
-// RunCommand names the run that somebody cancels, retries, pauses or resumes. A command about a final run carries its row,
-// because applying never reads the disk.
+// RunCommand identifies a run to cancel, retry, pause or resume. For a finished run
+// it carries the row, because Apply never reads the disk.
 type RunCommand struct {
 	ID      RunID      `msg:"i"`
 	Row     *Run       `msg:"r,omitempty"`
 	Segment SegmentKey `msg:"s,omitzero"`  // where Row was found
-	AsOf    uint64     `msg:"a,omitempty"` // log index at which Row was the newest
-	Dropped bool       `msg:"d,omitempty"` // it is canceled as a step that its run's handler does not ask for any more
+	AsOf    uint64     `msg:"a,omitempty"` // log index at which Row was read
+	Dropped bool       `msg:"d,omitempty"` // cancels a step that the handler no longer declares
 }
 
-// Expire ends runs that did not start in time, or have not ended in time.
+// Expire finishes runs that missed their start or completion deadline.
 type Expire struct {
 	Runs []RunID `msg:"r"`
 }
 
-// PutSchedule creates or replaces a schedule. Only the definition of Schedule
-// counts; its place in time is made by applying. An unchanged definition changes
-// nothing.
+// PutSchedule creates or replaces a schedule. It uses only the definition in
+// Schedule, not its tick state. An unchanged definition has no effect.
 type PutSchedule struct {
 	Schedule Schedule `msg:"s"`
 	Next     int64    `msg:"x,omitempty"` // the first tick after the stamped time
-	Before   int64    `msg:"b,omitempty"` // the tick before Next, at which the work of a new schedule begins; 0: the stamped time
+	Before   int64    `msg:"b,omitempty"` // the tick before Next, where the first period starts; 0 means now
 	Author   string   `msg:"u,omitempty"`
 	Note     string   `msg:"n,omitempty"`
-	Only     uint64   `msg:"o,omitempty"` // refused unless the schedule is of this version; 0 = whatever it is
-	Keep     bool     `msg:"k,omitempty"` // Next is not known: refused as a conflict if it would count, see [KeepsTick]
+	Only     uint64   `msg:"o,omitempty"` // required current version; 0 means any
+	Keep     bool     `msg:"k,omitempty"` // Next is unknown; a conflict unless [KeepsTick] holds
 
-	// Declared is the [Sum] of a declaration, which programs make again at each start. The same declaration as the last one changes
-	// nothing: what was changed by hand since stays.
+	// Declared is the [Sum] of a declaration, which programs repeat at every start.
+	// Repeating the last declaration has no effect, so manual edits survive it.
 	Declared uint64 `msg:"d,omitempty"`
 
-	// Calendars is [State.CalendarsOf] the schedule at the time when Next was found. If the calendars have changed since, the
-	// leader looks again.
+	// Calendars is the [State.CalendarsOf] value with which Next was computed. If
+	// it has changed, the leader recomputes Next.
 	Calendars uint64 `msg:"v,omitempty"`
 
-	// Canary, if it is set, puts what the schedule runs on trial instead: its Share,
-	// Allowed, MaxTook and Need count. Nothing else may change.
+	// Canary, if set, deploys the new spec, input and metadata as a canary with the
+	// given Share, Allowed, MaxTook and Need. No other part of the definition may change.
 	Canary *Canary `msg:"c,omitempty"`
 }
 
-// EndCanary ends the trial of a schedule's version.
+// EndCanary promotes or reverts a schedule's canary.
 type EndCanary struct {
 	Schedule string `msg:"s"`
 	Promote  bool   `msg:"p,omitempty"`
 	Author   string `msg:"u,omitempty"`
 }
 
-// PutCalendar sets a named calendar, or deletes it. One that schedules use is not
-// deleted.
+// PutCalendar sets or deletes a calendar. A calendar in use cannot be deleted.
 type PutCalendar struct {
-	Calendar Calendar `msg:"c"` // its name and exclusions count
+	Calendar Calendar `msg:"c"` // supplies Name and Except
 	Delete   bool     `msg:"d,omitempty"`
 }
 
-// PauseSchedule pauses or resumes. The armed tick stays armed: after resuming, the
-// leader decides it with all that were met while paused. Result.N of a pause is for how
-// many ns a run may still start that was released ahead of its time.
+// PauseSchedule pauses or resumes a schedule. The armed tick is kept, and the
+// leader decides the ticks of the pause on resume. For a pause, Result.N is how
+// long, in ns, a run that was dispatched early may still start.
 type PauseSchedule struct {
 	ID     string `msg:"i"`
 	Paused bool   `msg:"p,omitempty"`
 }
 
-// DeleteSchedule removes a schedule; runs it made go on. Result.N is as for
-// [PauseSchedule]. If App is set, it is refused as a conflict unless that application has
-// declared the schedule last, and in no later generation; and runs that were made late, for
-// ticks that had been missed, are canceled if no handler has had them.
+// DeleteSchedule removes a schedule; its runs continue. Result.N is as for
+// [PauseSchedule]. If App is set, the last declaration must be from App at a
+// generation up to Gen, and unstarted catch-up runs are canceled.
 type DeleteSchedule struct {
 	ID  string `msg:"i"`
 	App string `msg:"y,omitempty"`
 	Gen uint64 `msg:"g,omitempty"`
 }
 
-// TickCommand decides the armed tick of a schedule, and those between it and
-// now, in one entry. It is refused unless Armed is the armed tick and Version
-// the current version.
+// TickCommand decides a schedule's ticks from the armed one up to now. It is
+// rejected unless Armed and Version are current.
 type TickCommand struct {
 	Schedule string        `msg:"s"`
 	Version  uint64        `msg:"v"`
 	Armed    int64         `msg:"a"`
-	Spans    []DecidedSpan `msg:"p,omitempty"` // the first ticks, in order
-	Waits    []Span        `msg:"w,omitempty"` // the ticks behind those, which are to run one after another
-	Nominal  int64         `msg:"n,omitempty"` // the tick behind all those, which fires; 0 if none does
+	Spans    []DecidedSpan `msg:"p,omitempty"` // the earliest ticks, in order
+	Waits    []Span        `msg:"w,omitempty"` // the following ticks, to catch up sequentially
+	Nominal  int64         `msg:"n,omitempty"` // the last tick, which fires; 0 if none does
 	Reason   string        `msg:"r,omitempty"` // why it fires late
 	Run      RunID         `msg:"i,omitzero"`
-	Delay    int64         `msg:"d,omitempty"` // ns from Nominal until the run is due: its jitter
+	Delay    int64         `msg:"d,omitempty"` // jitter in ns
 	Limit    int64         `msg:"l,omitempty"` // [RunMore].Limit
 	Before   int64         `msg:"b,omitempty"` // as in [RunNow]
 	Next     int64         `msg:"x,omitempty"`
 
-	// Calendars is [State.CalendarsOf] the schedule as the leader saw it.
+	// Calendars is the [State.CalendarsOf] value that the leader used.
 	Calendars uint64 `msg:"c,omitempty"`
 }
 
-// StartCommand starts what has its turn: ticks of the first of a schedule's waiting
-// starts. As many start as the overlap policy lets; the others go on waiting.
+// StartCommand starts ticks of a schedule's first [Wait], as many as the overlap
+// policy allows.
 type StartCommand struct {
 	Schedule string   `msg:"s"`
-	Wait     Wait     `msg:"w"` // the one that is meant; refused unless it is the first
+	Wait     Wait     `msg:"w"` // must equal Schedule.Waiting[0]
 	Ticks    []RunNow `msg:"t"`
-	Left     int64    `msg:"x,omitempty"` // the tick after them, 0 if there is none in Wait
+	Left     int64    `msg:"x,omitempty"` // the next tick in Wait after Ticks, or 0
 }
 
-// RunNow starts a run of a schedule, for a client who asks for it by hand, or for a tick.
+// RunNow starts a run of a schedule, manually or for a tick.
 type RunNow struct {
 	Schedule string `msg:"s,omitempty"`
 	Nominal  int64  `msg:"n,omitempty"`
 	Run      RunID  `msg:"i"`
 	Limit    int64  `msg:"l,omitempty"` // [RunMore].Limit, which the leader sets
-	Before   int64  `msg:"b,omitempty"` // the tick before Nominal, if the run's part of the work begins there and not at [Schedule].Done
+	Before   int64  `msg:"b,omitempty"` // start of the run's period, if not [Schedule].Done
 }
 
-// Backfill runs ticks of the past that have not run. It is refused unless the
-// schedule is of the given version and had as many backfills before: else the
-// caller has looked at another ledger.
+// Backfill queues past ticks that did not run. It is rejected unless Version and
+// Before are current, which detects a stale read of the ledger.
 type Backfill struct {
 	Schedule string `msg:"s"`
 	Version  uint64 `msg:"v"`
@@ -353,7 +345,7 @@ type Backfill struct {
 	Pace     int64  `msg:"c,omitempty"` // ns between starts
 }
 
-// DecidedSpan is an outcome that needs no look at the state.
+// DecidedSpan is a range of ticks whose outcome the leader has determined.
 type DecidedSpan struct {
 	From    int64       `msg:"f"`
 	To      int64       `msg:"t"`
@@ -361,8 +353,8 @@ type DecidedSpan struct {
 	Reason  string      `msg:"r,omitempty"`
 }
 
-// Rearm moves armed ticks: the wall clock was set back, or a calendar was changed. A part
-// of it that has been overtaken changes nothing.
+// Rearm moves armed ticks after the wall clock was set back or a calendar changed.
+// Stale elements are ignored.
 type Rearm struct {
 	Ticks []RearmTick `msg:"t"`
 }
@@ -374,56 +366,53 @@ type RearmTick struct {
 	Armed    int64  `msg:"a"`
 	Next     int64  `msg:"x,omitempty"`
 
-	// Calendars is [State.CalendarsOf] the schedule as the leader saw it.
+	// Calendars is the [State.CalendarsOf] value that the leader used.
 	Calendars uint64 `msg:"c,omitempty"`
 }
 
-// OpenSession registers a node or worker under a new session number, returned as
-// Result.N, and makes the tasks it can do, and those it means to enqueue, known to the
-// cluster. Earlier sessions of the same node, or of the same worker, are marked as ended.
+// OpenSession registers a node or worker and its tasks, and returns the session ID
+// as Result.N. It ends earlier sessions of the same node or worker.
 //
-// It is refused if the node has a session of the number Below or a higher one: else
-// a try that was given up, and arrives late after all, would end the session that a
-// later one has opened. 0 is no bound.
+// If Below is not 0, the command is rejected when the node has a session with an ID
+// of at least Below. This keeps a delayed request from ending a newer session.
 type OpenSession struct {
 	Node  string   `msg:"n"`
-	Tasks []string `msg:"t,omitempty"`  // those it can do
-	Slots uint32   `msg:"c,omitempty"`  // runs it executes at a time, without those that only class Critical may have
-	Packs bool     `msg:"pk,omitempty"` // some of its handlers do many runs in one slot
-	Asks  []string `msg:"a,omitempty"`  // further tasks, which it only enqueues
+	Tasks []string `msg:"t,omitempty"`  // tasks it has handlers for
+	Slots uint32   `msg:"c,omitempty"`  // concurrency, excluding slots reserved for Critical
+	Packs bool     `msg:"pk,omitempty"` // has batch handlers, which execute many runs per slot
+	Asks  []string `msg:"a,omitempty"`  // tasks it only enqueues
 	Uses  []string `msg:"q,omitempty"`  // the queues of its tasks
 	Below uint64   `msg:"b,omitempty"`
-	App   string   `msg:"y,omitempty"` // the application that the node is of
-	Gen   uint64   `msg:"g,omitempty"` // the generation of that application
+	App   string   `msg:"y,omitempty"` // application name
+	Gen   uint64   `msg:"g,omitempty"` // application generation
 
-	Labels    []Pair `msg:"lb,omitempty"` // of its worker
-	Resources []Use  `msg:"rs,omitempty"` // that its worker has
+	Labels    []Pair `msg:"lb,omitempty"` // worker labels
+	Resources []Use  `msg:"rs,omitempty"` // worker capacity
 
-	// Of a worker that is a process of its own. Its name is in Node, and is no node's.
+	// These fields describe a remote worker. Node then holds the worker's name, in
+	// a separate namespace.
 	Worker   bool   `msg:"w,omitempty"`
-	Process  uint64 `msg:"k,omitempty"` // a number by which the process knows its sessions
-	Patience int64  `msg:"p,omitempty"` // ns for which it keeps its leases without contact
+	Process  uint64 `msg:"k,omitempty"` // identifies the worker process
+	Patience int64  `msg:"p,omitempty"` // ns for which its leases survive a disconnect
 }
 
-// EndSession names the session of a KindStopSession, which says that its worker is about to
-// stop and gets no more leases, or of a KindEndSession, which forgets a session that holds none.
+// EndSession identifies a session. KindStopSession stops granting it leases;
+// KindEndSession deletes it once it holds none.
 type EndSession struct {
 	ID uint64 `msg:"i"`
 }
 
-// Prune drops segments of the history, unique keys whose time is over, and what is
-// left of deleted schedules.
+// Prune drops history segments, expired unique keys and schedule tombstones.
 type Prune struct {
 	Segments  []SegmentKey `msg:"s,omitempty"`
 	Schedules []string     `msg:"d,omitempty"` // IDs
 }
 
-// SetCluster says what holds for the cluster as a whole. Empty fields change
-// nothing.
+// SetCluster updates cluster-wide metadata. Zero fields are ignored.
 type SetCluster struct {
-	ID     string       `msg:"i,omitempty"` // counts once: a cluster keeps its ID
+	ID     string       `msg:"i,omitempty"` // ignored once the cluster has an ID
 	Level  uint16       `msg:"l,omitempty"` // format level from the next entry on; never lowered
-	Put    []NodeRecord `msg:"p,omitempty"` // new, or in place of one of the same ID
+	Put    []NodeRecord `msg:"p,omitempty"` // added or replaced by ID
 	Remove []string     `msg:"r,omitempty"` // IDs; their sessions end
 }
 
@@ -432,16 +421,16 @@ func EncodeBatch(dst []byte, b *Batch) ([]byte, error) {
 	return b.MarshalMsg(dst)
 }
 
-// DecodeBatch decodes an entry. Of the batch only the specs alias data, which are read when it is applied.
-// Errors: [ErrFormat], which is [ErrNewer] too if the entry is of a level to come.
+// DecodeBatch decodes an entry. Only the encoded specs alias data, which must stay
+// valid until the batch is applied. Errors wrap [ErrFormat], and also [ErrNewer]
+// for an unsupported format level.
 func DecodeBatch(data []byte) (*Batch, error) {
 	if err := checkLevel(peekLevel(data, "l")); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrFormat, err)
 	}
 
 	b := new(Batch)
-	// A damaged length would be allocated before it is found that the data is too
-	// short for it. Skipping looks at all of them, and allocates nothing.
+	// Skip validates all lengths, so a corrupt one cannot cause a huge allocation.
 	rest, err := msgp.Skip(data)
 	if err == nil {
 		rest, err = b.UnmarshalMsg(data)

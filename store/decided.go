@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// decided reports whether any instant from … to already has its outcome.
+// decided reports whether any instant in [from, to] has an outcome.
 func (sc *Schedule) decided(from, to int64) bool {
 	for _, d := range sc.Decided {
 		if d.From <= to && from <= d.To {
@@ -15,8 +15,7 @@ func (sc *Schedule) decided(from, to int64) bool {
 	return false
 }
 
-// undecided returns what is left of the instants from … to once those that have
-// their outcome are taken out, in order.
+// undecided returns the parts of [from, to] that have no outcome, in order.
 func (sc *Schedule) undecided(from, to int64) []Span {
 	var left []Span
 	for from <= to {
@@ -29,7 +28,7 @@ func (sc *Schedule) undecided(from, to int64) []Span {
 			continue
 		}
 
-		// What is left ends where the next decided span begins.
+		// The gap ends at the next decided span.
 		end := to
 		for _, d := range sc.Decided {
 			if d.From > from && d.From <= end {
@@ -47,7 +46,7 @@ func (sc *Schedule) undecided(from, to int64) []Span {
 	return left
 }
 
-// DecidedAt returns the span around t in which every tick has its outcome.
+// DecidedAt returns the decided span that contains t.
 func (sc *Schedule) DecidedAt(t int64) (Span, bool) {
 	for _, d := range sc.Decided {
 		if d.From <= t && t <= d.To {
@@ -57,14 +56,12 @@ func (sc *Schedule) DecidedAt(t int64) (Span, bool) {
 	return Span{}, false
 }
 
-// maxDecided bounds the spans kept of a schedule.
+// maxDecided limits a schedule's decided spans and loose rows.
 const maxDecided = 16
 
-// decideFrom begins a new span at now, in n, which is not yet published. When
-// there are too many, the two of the past that are nearest to each other become
-// one, or, if the clock was set back before all of them, the two nearest at all: an
-// instant between them will have no outcome, should the clock get there, but none
-// will have two.
+// decideFrom starts a new span at now in the unpublished sc. At the limit it merges
+// the two closest past spans, or the two closest overall if fewer than two are
+// past. A tick in the merged gap never gets an outcome, but no tick gets two.
 func (sc *Schedule) decideFrom(now int64) {
 	spans := slices.Clone(sc.Decided)
 	if len(spans) >= maxDecided {
@@ -83,7 +80,7 @@ func (sc *Schedule) decideFrom(now int64) {
 
 func byFrom(a, b Span) int { return cmp.Compare(a.From, b.From) }
 
-// joinNearest makes one span of the two that are nearest to each other among the first n, which are in order.
+// joinNearest merges the closest two of the first n spans, which are sorted.
 func joinNearest(spans []Span, n int) []Span {
 	nearest := 0
 	for i := range n - 1 {
@@ -95,12 +92,10 @@ func joinNearest(spans []Span, n int) []Span {
 	return slices.Delete(spans, nearest+1, nearest+2)
 }
 
-// letGo adds rows to the loose ones of sc. When there are too many, the shortest counts as
-// decided.
-//
-// After a clock that was years ahead one row may span these years. If that one counted as
-// decided, the schedule would be silent until they are over.
-func (sc *Schedule) letGo(rows []Tick) {
+// addLoose adds rows to sc.Loose. Over the limit, the shortest row becomes decided:
+// after a wrong clock, a row may span years of the future, and deciding it would
+// stall the schedule for that long.
+func (sc *Schedule) addLoose(rows []Tick) {
 	loose := slices.Concat(sc.Loose, rows)
 	slices.SortFunc(loose, func(a, b Tick) int { return cmp.Compare(a.From, b.From) })
 	for len(loose) > maxDecided {
@@ -123,7 +118,7 @@ func (sc *Schedule) decide(t Tick) {
 	}
 	last := sc.Decided[len(sc.Decided)-1]
 	for _, l := range sc.Loose {
-		if last.To < l.From && l.To < t.From { // not to be taken in
+		if last.To < l.From && l.To < t.From { // keep the loose row out of the span
 			sc.decideFrom(t.From)
 			break
 		}
@@ -131,7 +126,7 @@ func (sc *Schedule) decide(t Tick) {
 	sc.Decided = grow(sc.Decided, t.From, t.To)
 }
 
-// grow makes the last span take in the ticks from … to, and those it then meets.
+// grow extends the last span over [from, to] and merges those it overlaps.
 func grow(decided []Span, from, to int64) []Span {
 	spans := slices.Clone(decided)
 	cur := &spans[len(spans)-1]
@@ -148,9 +143,8 @@ func grow(decided []Span, from, to int64) []Span {
 	return spans
 }
 
-// cover marks ticks of the past as decided, in sc, which is not yet published. When
-// there are too many spans, the two of the past that are nearest to each other
-// become one.
+// cover marks past ticks as decided in the unpublished sc. At the limit it merges
+// the two closest past spans.
 func (sc *Schedule) cover(from, to int64) {
 	last := len(sc.Decided) - 1
 	if cur := sc.Decided[last]; from <= cur.To && cur.From <= to {
@@ -166,8 +160,8 @@ func (sc *Schedule) cover(from, to int64) {
 	sc.Decided = append(past, sc.Decided[last])
 }
 
-// growFrom begins a new growing span at now in sc, which is not yet published. If there is a span around now already, that one
-// grows on: a new one would take in what lies between it and the next tick.
+// growFrom makes the span containing now the growing one in the unpublished sc,
+// creating it if necessary. Reusing a span avoids absorbing undecided ticks.
 func (sc *Schedule) growFrom(now int64) {
 	for i, d := range sc.Decided {
 		if d.From <= now && now <= d.To {

@@ -10,8 +10,7 @@ import (
 
 const minute = 60 * second
 
-// minutely is a machine with a schedule that ticks each minute by the wall clock,
-// made at the epoch.
+// minutely returns a machine with a cron schedule that ticks every minute.
 func minutely(t *testing.T) *machine {
 	t.Helper()
 	m := newMachine(t)
@@ -60,7 +59,7 @@ func (m *machine) want(what string, want ...[2]float64) {
 	}
 }
 
-func TestSchedule_Decided_keeps_a_tick_from_firing_twice(t *testing.T) {
+func TestDecided_PreventsDuplicateTicks(t *testing.T) {
 	m := minutely(t)
 	m.want("made", [2]float64{0, 0})
 	for n := range int64(3) {
@@ -75,20 +74,20 @@ func TestSchedule_Decided_keeps_a_tick_from_firing_twice(t *testing.T) {
 	m.rearm(epoch - 96*minute)
 	m.want("clock set back", [2]float64{0, 3}, [2]float64{-97, -97})
 	if res := m.fire(epoch-96*minute, epoch+2*minute); res.Code != store.OK {
-		t.Fatalf("a tick of the second past: %+v", res)
+		t.Fatalf("tick after the clock was set back: %+v, want OK", res)
 	}
 	if res := m.fire(epoch+2*minute, epoch+4*minute); res.Code != store.CodeConflict {
-		t.Errorf("a tick that was decided: %+v, want it to be decided again", res)
+		t.Errorf("decided tick: %+v, want CodeConflict", res)
 	}
 	m.rearm(epoch + 4*minute)
 	m.wall += 200 * minute
 	if res := m.fire(epoch+4*minute, epoch+5*minute); res.Code != store.OK {
-		t.Fatalf("the first tick not decided: %+v", res)
+		t.Fatalf("first undecided tick: %+v, want OK", res)
 	}
 	m.want("caught up", [2]float64{-97, 4})
 }
 
-func TestSchedule_Decided_outlives_a_change_of_the_trigger(t *testing.T) {
+func TestDecided_SurvivesTriggerChange(t *testing.T) {
 	m := minutely(t)
 	m.sleep(minute)
 	if res := m.fire(epoch+minute, epoch+2*minute); res.Code != store.OK {
@@ -100,13 +99,13 @@ func TestSchedule_Decided_outlives_a_change_of_the_trigger(t *testing.T) {
 	m.wall -= minute
 	m.rearm(epoch + minute)
 	if res := m.fire(epoch+minute, epoch+minute*3/2); res.Code != store.CodeConflict {
-		t.Errorf("the tick that the old trigger decided: %+v, want it to be decided again", res)
+		t.Errorf("tick decided under the old trigger: %+v, want CodeConflict", res)
 	}
 }
 
-func TestSchedule_Delete_records_only_ticks_without_an_outcome(t *testing.T) {
+func TestDeleteSchedule_RecordsOnlyUndecidedTicks(t *testing.T) {
 	m := minutely(t)
-	for n := range int64(10) { // ticks 1 … 10, then back to minute 0
+	for n := range int64(10) { // ticks 1 to 10
 		m.sleep(minute)
 		if res := m.fire(epoch+(n+1)*minute, epoch+(n+2)*minute); res.Code != store.OK {
 			t.Fatal(res)
@@ -123,7 +122,7 @@ func TestSchedule_Delete_records_only_ticks_without_an_outcome(t *testing.T) {
 			got = append(got, [2]int64{(tick.From - epoch) / minute, (tick.To - epoch) / minute})
 		}
 	}
-	// The bounds are instants, not ticks: one nanosecond beside what is decided.
+	// The bounds are 1 ns outside the decided spans, not ticks.
 	if diff := cmp.Diff([][2]int64{{-4, 0}, {10, 15}}, got); diff != "" {
 		t.Errorf("paused spans, in minutes: -want +got\n%s", diff)
 	}
@@ -135,30 +134,30 @@ func TestSchedule_Delete_records_only_ticks_without_an_outcome(t *testing.T) {
 	}
 }
 
-func TestSchedule_Decided_is_bounded_and_forgets_no_outcome(t *testing.T) {
+func TestDecided_IsBoundedAndKeepsOutcomes(t *testing.T) {
 	m := minutely(t)
 	for n := range int64(60) {
 		at := epoch - (n*7919%60)*1000*minute
 		m.wall = at - minute/2
 		m.rearm(at)
 		if _, decided := m.s.Schedule("s").DecidedAt(at); decided {
-			continue // two spans that became one
+			continue // covered by merged spans
 		}
 		if res := m.fire(at, at+minute); res.Code != store.OK {
 			t.Fatalf("step %d: %+v", n, res)
 		}
 	}
 	if n := len(m.s.Schedule("s").Decided); n > 16 {
-		t.Errorf("%d spans are kept", n)
+		t.Errorf("got %d spans, want at most 16", n)
 	}
 	for tick := range m.s.UnflushedTicks() {
 		if _, decided := m.s.Schedule("s").DecidedAt(tick.From); !decided {
-			t.Errorf("the tick at %d has an outcome that is forgotten", (tick.From-epoch)/minute)
+			t.Errorf("tick at minute %d is no longer decided", (tick.From-epoch)/minute)
 		}
 	}
 }
 
-func TestSchedule_Decided_forgets_no_outcome_of_a_clock_that_is_set_back_ever_further(t *testing.T) {
+func TestDecided_SurvivesRepeatedBackwardSteps(t *testing.T) {
 	m := minutely(t)
 	for n := range int64(40) {
 		at := epoch - (n+1)*1000*minute
@@ -169,19 +168,19 @@ func TestSchedule_Decided_forgets_no_outcome_of_a_clock_that_is_set_back_ever_fu
 		}
 	}
 	if n := len(m.s.Schedule("s").Decided); n > 16 {
-		t.Errorf("%d spans are kept", n)
+		t.Errorf("got %d spans, want at most 16", n)
 	}
 	for n := range int64(40) {
 		if at := epoch - (n+1)*1000*minute; !decidedAt(m, at) {
-			t.Errorf("the tick at %d has an outcome that is forgotten", (at-epoch)/minute)
+			t.Errorf("tick at minute %d is no longer decided", (at-epoch)/minute)
 		}
 	}
 }
 
-func TestSchedule_Decided_takes_in_nothing_when_the_clock_is_set_back_among_what_is_decided(t *testing.T) {
+func TestDecided_DoesNotAbsorbLooseTicks(t *testing.T) {
 	m := minutely(t)
 	at := func(n int64) int64 { return epoch + n*minute }
-	jump := func(to int64, next int64) { // merges the ticks up to there
+	jump := func(to int64, next int64) { // merges the skipped ticks
 		m.wall = at(to)
 		sc := m.s.Schedule("s")
 		m.ok(store.Command{Kind: store.KindTick, Tick: &store.TickCommand{
@@ -203,7 +202,7 @@ func TestSchedule_Decided_takes_in_nothing_when_the_clock_is_set_back_among_what
 	}
 	for n := int64(3); n < 50; n++ {
 		if decidedAt(m, at(n)) {
-			t.Fatalf("minute %d is decided, and never had its turn: %v", n, m.decided())
+			t.Fatalf("minute %d is decided but never fired: %v", n, m.decided())
 		}
 	}
 }

@@ -8,8 +8,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// declare puts the schedule s as a generation of an application declares it; by
-// hand, if the application has no name.
+// declare sets schedule s for an application generation, or manually if app is "".
 func declare(app string, generation uint64, input string) store.Command {
 	c := put(minute, epoch+minute)
 	c.Schedule.Schedule.App, c.Schedule.Schedule.Gen = app, generation
@@ -17,12 +16,12 @@ func declare(app string, generation uint64, input string) store.Command {
 	return c
 }
 
-func TestSchedule_Generation_is_kept_over_a_change_by_hand(t *testing.T) {
+func TestSchedule_GenerationSurvivesManualEdit(t *testing.T) {
 	m := newMachine(t)
 	m.ok(declare("app", 2, "two"))
-	m.ok(declare("", 0, "by hand"))
+	m.ok(declare("", 0, "manual edit"))
 	m.ok(declare("app", 1, "one"))
-	if got, want := string(m.s.Schedule("s").Input), "by hand"; got != want {
+	if got, want := string(m.s.Schedule("s").Input), "manual edit"; got != want {
 		t.Errorf("after an older generation has started: got %q, want %q", got, want)
 	}
 	m.ok(declare("app", 3, "three"))
@@ -31,8 +30,8 @@ func TestSchedule_Generation_is_kept_over_a_change_by_hand(t *testing.T) {
 	}
 }
 
-// What a tick has made and no handler has had yet runs as the application declares it by then. A change by hand is for what comes.
-func TestSchedule_a_run_that_has_not_begun_follows_the_declaration(t *testing.T) {
+// A manual edit, by contrast, affects only future runs.
+func TestSchedule_DeclarationUpdatesUnstartedRuns(t *testing.T) {
 	m := newMachine(t)
 	fire := func() *store.Run {
 		t.Helper()
@@ -43,40 +42,40 @@ func TestSchedule_a_run_that_has_not_begun_follows_the_declaration(t *testing.T)
 		}
 		return m.s.LiveRun(run)
 	}
-	say := func(sum uint64, input, queue string) store.Command {
+	redeclare := func(sum uint64, input, queue string) store.Command {
 		c := declare("app", 1, input)
 		spec := mail
 		spec.Queue, spec.ExpireAfter = queue, int64(sum)*minute*60
 		c.Schedule.Schedule.Spec, c.Schedule.Declared = &spec, sum
 		return c
 	}
-	m.ok(say(1, "one", "default"))
+	m.ok(redeclare(1, "one", "default"))
 	began := fire()
 	m.ok(lease(began.ID))
 	waits := fire()
-	m.ok(say(0, "by hand", "default"))
+	m.ok(redeclare(0, "manual edit", "default"))
 	if got := m.s.LiveRun(waits.ID); got != waits {
-		t.Errorf("a change by hand has changed it: %+v", got)
+		t.Errorf("manual edit changed the run: %+v", got)
 	}
 
-	m.ok(say(2, "two", "money"))
+	m.ok(redeclare(2, "two", "money"))
 	if got := m.s.LiveRun(began.ID); string(got.Input) != "one" || got.Spec.Queue != "default" {
-		t.Errorf("a run that had begun has input %q, queue %q", got.Input, got.Spec.Queue)
+		t.Errorf("started run has input %q, queue %q, want the old ones", got.Input, got.Spec.Queue)
 	}
 	got := m.s.LiveRun(waits.ID)
 	if string(got.Input) != "two" || got.Spec.Queue != "money" || got.More.Version != 3 || got.More.Nominal != waits.More.Nominal {
-		t.Errorf("a run that had not has input %q, queue %q, version %d", got.Input, got.Spec.Queue, got.More.Version)
+		t.Errorf("unstarted run has input %q, queue %q, version %d, want the new ones", got.Input, got.Spec.Queue, got.More.Version)
 	}
 	if want := waits.More.ExpireAt + 60*minute; got.More.ExpireAt != want {
-		t.Errorf("it expires at %d, want %d", got.More.ExpireAt, want)
+		t.Errorf("ExpireAt = %d, want %d", got.More.ExpireAt, want)
 	}
 	if got.Due <= waits.Due || got.Due > waits.Due+second {
-		t.Errorf("it has lost its place in line: due %d, was %d", got.Due, waits.Due)
+		t.Errorf("Due = %d, want just after %d", got.Due, waits.Due)
 	}
 }
 
-// A tick may have come that the leader is yet to decide, as after a start or an election.
-func TestSchedule_a_tick_that_has_come_outlives_another_declaration_of_its_trigger(t *testing.T) {
+// A tick may be overdue and undecided after a restart or an election.
+func TestSchedule_OverdueTickSurvivesRedeclaration(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		sum    uint64
@@ -85,9 +84,9 @@ func TestSchedule_a_tick_that_has_come_outlives_another_declaration_of_its_trigg
 		want   int64
 	}{
 		{"declared", 2, false, store.CatchUpLatest, epoch + minute},
-		{"by hand", 0, false, store.CatchUpLatest, epoch + 10*minute},
-		{"in a pause", 2, true, store.CatchUpLatest, epoch + 10*minute},
-		{"all are made up", 2, false, store.CatchUpAll, epoch + 10*minute},
+		{"manual edit", 0, false, store.CatchUpLatest, epoch + 10*minute},
+		{"paused", 2, true, store.CatchUpLatest, epoch + 10*minute},
+		{"catch up all", 2, false, store.CatchUpAll, epoch + 10*minute},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			m := newMachine(t)
@@ -103,14 +102,13 @@ func TestSchedule_a_tick_that_has_come_outlives_another_declaration_of_its_trigg
 				t.Errorf("the next tick is %v after the first one, want %v", time.Duration(got-epoch-minute), time.Duration(c.want-epoch-minute))
 			}
 			if res := m.fire(c.want, epoch+20*minute); !c.paused && res.Code != store.OK {
-				t.Errorf("it is refused: %+v", res)
+				t.Errorf("tick rejected: %+v", res)
 			}
 		})
 	}
 }
 
-// A deploy interrupts a run and declares another pause after it: the next tick is still counted from its end.
-func TestSchedule_a_delay_after_the_run_before_waits_for_it_when_it_is_changed(t *testing.T) {
+func TestSchedule_ChangedFixedDelayWaitsForLiveRun(t *testing.T) {
 	m := newMachine(t)
 	set := func(pause int64) {
 		t.Helper()
@@ -127,16 +125,15 @@ func TestSchedule_a_delay_after_the_run_before_waits_for_it_when_it_is_changed(t
 
 	set(2 * minute)
 	if next := m.s.Schedule("s").Next; next != 0 {
-		t.Errorf("it ticks %v after the change, though its run goes on", time.Duration(next-m.elapsed))
+		t.Errorf("next tick in %v, want none while the run is live", time.Duration(next-m.elapsed))
 	}
 	m.ok(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: run}})
 	if next := m.s.Schedule("s").Next; next != m.elapsed+2*minute {
-		t.Errorf("it ticks %v after the end of the run, want 2m", time.Duration(next-m.elapsed))
+		t.Errorf("next tick %v after the run finished, want 2m", time.Duration(next-m.elapsed))
 	}
 }
 
-// Else nobody would ever say what has become of it.
-func TestSchedule_a_tick_that_has_come_is_decided_though_its_schedule_waits_for_a_run_now(t *testing.T) {
+func TestSchedule_OverdueTickSurvivesSwitchToFixedDelay(t *testing.T) {
 	m := newMachine(t)
 	set := func(sum uint64, kind store.TriggerKind) {
 		t.Helper()
@@ -151,22 +148,21 @@ func TestSchedule_a_tick_that_has_come_is_decided_though_its_schedule_waits_for_
 	set(2, store.TriggerDelay)
 
 	if res := m.fire(epoch+minute, 0); res.Code != store.OK {
-		t.Fatalf("its tick is refused: %+v", res)
+		t.Fatalf("tick rejected: %+v", res)
 	}
 	var last store.Tick
 	for tick := range m.s.UnflushedTicks() {
 		last = *tick
 	}
 	if last.From != epoch+minute || last.Outcome != store.TickSkipped {
-		t.Errorf("got %+v, want that it was skipped", last)
+		t.Errorf("tick = %+v, want skipped", last)
 	}
 	if next := m.s.Schedule("s").Next; next != 0 {
-		t.Errorf("it ticks again %v after the change, though its run goes on", time.Duration(next-m.elapsed))
+		t.Errorf("next tick in %v, want none while the run is live", time.Duration(next-m.elapsed))
 	}
 }
 
-// An application that does not declare a schedule any more takes back what it had missed, and not what somebody has asked for or what came in time.
-func TestDeleteSchedule_of_an_application_ends_only_runs_of_missed_ticks(t *testing.T) {
+func TestDeleteSchedule_ByApplicationCancelsOnlyCatchUpRuns(t *testing.T) {
 	for name, c := range map[string]struct {
 		make func(m *machine)
 		ends bool
@@ -175,7 +171,7 @@ func TestDeleteSchedule_of_an_application_ends_only_runs_of_missed_ticks(t *test
 			m.sleep(60 * minute)
 			m.fire(epoch+minute, epoch+100*minute)
 		}, true},
-		"in time": {func(m *machine) {
+		"on time": {func(m *machine) {
 			m.sleep(minute)
 			m.fire(epoch+minute, epoch+100*minute)
 			m.sleep(60 * minute)
@@ -211,13 +207,13 @@ func TestDeleteSchedule_of_an_application_ends_only_runs_of_missed_ticks(t *test
 			}
 			m.ok(store.Command{Kind: store.KindDeleteSchedule, Delete: &store.DeleteSchedule{ID: "s", App: "app", Gen: 2}})
 			if ended := m.s.LiveRun(live[0]) == nil; ended != c.ends {
-				t.Errorf("its run has ended: %v, want %v", ended, c.ends)
+				t.Errorf("run finished = %v, want %v", ended, c.ends)
 			}
 		})
 	}
 }
 
-func TestState_Queues_forgets_those_that_were_merely_used(t *testing.T) {
+func TestQueues_EvictsIdleUnconfiguredQueues(t *testing.T) {
 	m := newMachine(t)
 	m.ok(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "kept", Limit: 1}})
 	before := m.s.Digest()
@@ -240,12 +236,12 @@ func TestState_Queues_forgets_those_that_were_merely_used(t *testing.T) {
 		t.Errorf("got %d queues %.100q, want the configured one and the one in use", len(got), got)
 	}
 	if m.s.Digest() == before {
-		t.Error("the digest says that nothing has happened")
+		t.Error("digest did not change")
 	}
 }
 
-// An operator who changes a tier at run time does not keep the next release from starting.
-func TestTenant_declared_again_after_the_one_it_is_like_was_set(t *testing.T) {
+// Editing a template at run time must not keep the next release from starting.
+func TestTenant_RedeclaredAfterTemplateChanges(t *testing.T) {
 	m := newMachine(t)
 	set := func(part store.QueuePart, gen uint64, name, like string) {
 		t.Helper()
@@ -261,14 +257,13 @@ func TestTenant_declared_again_after_the_one_it_is_like_was_set(t *testing.T) {
 	set(store.QueueDeclare, 2, "acme", "pro")
 	for name, want := range map[string]string{"pro": "gold", "acme": "pro"} {
 		if got := m.s.Queue(store.TenantQueue(name)).Like; got != want {
-			t.Errorf("tenant %s is like %q, want %q", name, got, want)
+			t.Errorf("tenant %s: Like = %q, want %q", name, got, want)
 		}
 	}
 }
 
-// Whoever has not asked a Go trigger for its next tick, because it would not count, may
-// have looked at an older state.
-func TestSchedule_a_tick_that_is_to_be_kept(t *testing.T) {
+// A caller that skipped evaluating a custom trigger may have read a stale state.
+func TestPutSchedule_KeepConflictsIfNextTickIsNeeded(t *testing.T) {
 	m := newMachine(t)
 	c := put(minute, 0)
 	c.Schedule.Keep, c.Schedule.Declared = true, 1
@@ -282,22 +277,22 @@ func TestSchedule_a_tick_that_is_to_be_kept(t *testing.T) {
 	first := put(minute, epoch+minute)
 	first.Schedule.Declared = 1
 	m.ok(first)
-	want("the same", store.OK)
+	want("same declaration", store.OK)
 	c.Schedule.Schedule.Input, c.Schedule.Declared = []byte("2"), 2
-	want("what keeps its tick", store.OK)
-	m.ok(put(2*minute, epoch+2*minute)) // by hand
-	want("a declaration that counts no more", store.OK)
-	m.ok(func() store.Command { // what it is, is declared
+	want("changed input", store.OK)
+	m.ok(put(2*minute, epoch+2*minute)) // a manual edit
+	want("repeated declaration", store.OK)
+	m.ok(func() store.Command { // declare the active definition
 		c := put(2*minute, 0)
 		c.Schedule.Declared = 3
 		return c
 	}())
-	want("one that counts again", store.CodeConflict)
+	want("declaration that changes the trigger", store.CodeConflict)
 	if sc := m.s.Schedule("s"); sc.Version != 3 || sc.Next != epoch+2*minute || sc.Declared != 3 {
-		t.Errorf("it is %+v", sc)
+		t.Errorf("unexpected schedule %+v", sc)
 	}
 	m.do(store.Command{Kind: store.KindRearm, Rearm: &store.Rearm{Ticks: []store.RearmTick{{Schedule: "s", Version: 3, Armed: epoch + 2*minute}}}})
 	c = put(2*minute, 0)
 	c.Schedule.Keep, c.Schedule.Schedule.Input = true, []byte("3")
-	want("one that has no tick", store.CodeConflict)
+	want("no armed tick", store.CodeConflict)
 }

@@ -8,31 +8,30 @@ import (
 	"github.com/tinylib/msgp/msgp"
 )
 
-// sameEncoding reports whether two records are equal in all that is stored.
+// sameEncoding reports whether two records have equal stored fields.
 func sameEncoding(a, b msgp.Marshaler) bool {
 	x, _ := a.MarshalMsg(nil)
 	y, _ := b.MarshalMsg(nil)
 	return bytes.Equal(x, y)
 }
 
-// SameDefinition reports whether two schedules are alike except for their place in time.
+// SameDefinition reports whether two schedules are equal apart from their runtime state.
 func SameDefinition(a, b *Schedule) bool { return sameEncoding(a.definition(), b.definition()) }
 
-// Sum hashes what a schedule is declared as, with the trial that it is to stand. It is
-// never 0. Builds may differ in it, so no state computes it.
-func Sum(sc *Schedule, trial *Canary) uint64 {
-	b, _ := sc.definition().MarshalMsg(nil) // no field of ours can fail
-	if trial != nil {
-		b, _ = trial.MarshalMsg(b)
+// Sum returns a nonzero hash of a schedule's definition and canary. It may differ
+// between builds, so Apply never computes it.
+func Sum(sc *Schedule, canary *Canary) uint64 {
+	b, _ := sc.definition().MarshalMsg(nil) // encoding cannot fail
+	if canary != nil {
+		b, _ = canary.MarshalMsg(b)
 	}
 	return max(xxhash.Sum64(b), 1)
 }
 
-// SameTrigger reports whether two triggers are alike in all that is stored.
+// SameTrigger reports whether two triggers are equal.
 func SameTrigger(a, b *Trigger) bool { return sameEncoding(a, b) }
 
-// definition returns what of a schedule its caller decides: all but its place in
-// time.
+// definition returns a copy of sc with only the user-specified fields.
 func (sc *Schedule) definition() *Schedule {
 	return &Schedule{
 		ID: sc.ID, Trigger: sc.Trigger, Spec: sc.Spec, Input: sc.Input, Meta: sc.Meta,
@@ -41,38 +40,36 @@ func (sc *Schedule) definition() *Schedule {
 	}
 }
 
-// tried returns the definition of sc with what is on trial.
-func (sc *Schedule) tried() *Schedule {
+// canaryDefinition returns the definition of sc with its canary applied.
+func (sc *Schedule) canaryDefinition() *Schedule {
 	def, c := sc.definition(), sc.Canary
 	def.Spec, def.Input, def.Meta = c.Spec, c.Input, c.Meta
 	return def
 }
 
-// Stands reports whether sc is of a definition, or tries it.
+// Stands reports whether def is the active or the canary definition of sc.
 func (sc *Schedule) Stands(def *Schedule) bool {
-	return SameDefinition(sc, def) || sc.Canary != nil && SameDefinition(sc.tried(), def)
+	return SameDefinition(sc, def) || sc.Canary != nil && SameDefinition(sc.canaryDefinition(), def)
 }
 
-// Again reports whether the last declaration of a schedule, nil if there is none, is made
-// once more.
+// Again reports whether p repeats the last declaration of old, which may be nil.
 func (p *PutSchedule) Again(old *Schedule) bool {
 	return old != nil && p.Declared != 0 && p.Declared == old.Declared
 }
 
-// Idle reports whether to apply p would change nothing: the last declaration of a schedule, nil if there is none, is made
-// once more, and by the same release.
+// Idle reports whether p has no effect, because the same release repeats the last
+// declaration of old, which may be nil.
 func (p *PutSchedule) Idle(old *Schedule) bool {
 	return p.Again(old) && p.Schedule.App == old.App && p.Schedule.Gen == old.Gen
 }
 
-// KeepsTick reports whether a schedule that is changed to a definition keeps the tick
-// that is armed, or has none.
+// KeepsTick reports whether redefining old as be leaves Schedule.Next unchanged.
 func KeepsTick(old, be *Schedule) bool {
 	return SameDefinition(old, be) || old.Next != 0 && SameTrigger(&old.Trigger, &be.Trigger)
 }
 
-// keepTrigger notes in sc, which is not yet published, that its trigger is about to be
-// changed under ticks that wait.
+// keepTrigger saves the trigger of the unpublished sc for its waiting ticks, before
+// the trigger is replaced.
 func (sc *Schedule) keepTrigger() {
 	waiting, kept := slices.Clone(sc.Waiting), false
 	for i := range waiting {
@@ -86,9 +83,9 @@ func (sc *Schedule) keepTrigger() {
 	}
 }
 
-// forgetTriggers drops the earlier triggers of sc, which is not yet published, that no
-// waiting tick is of any more.
-func (sc *Schedule) forgetTriggers() {
+// dropUnusedTriggers removes the earlier triggers that no waiting tick of the
+// unpublished sc refers to.
+func (sc *Schedule) dropUnusedTriggers() {
 	if len(sc.Earlier) == 0 {
 		return
 	}
@@ -101,10 +98,8 @@ func (sc *Schedule) forgetTriggers() {
 	sc.Earlier = kept
 }
 
-// declaredBy notes in sc, which is not yet published, that a generation of an
-// application stands for it: an older one may not take it back from now on. A call
-// that names no application leaves it with the one it has; one that is no declaration
-// leaves it declared as it was.
+// declaredBy records the declaring application in the unpublished sc, so that older
+// generations cannot revert it. An empty app or a zero sum keeps the previous value.
 func (sc *Schedule) declaredBy(app string, gen, sum uint64) {
 	if app != "" {
 		sc.App, sc.Gen = app, gen
@@ -114,9 +109,8 @@ func (sc *Schedule) declaredBy(app string, gen, sum uint64) {
 	}
 }
 
-// follows reports whether the schedule's ticks are counted from the ends of its
-// runs.
-func (sc *Schedule) follows() bool { return sc.Trigger.Kind == TriggerDelay }
+// fixedDelay reports whether each tick is timed from the end of the previous run.
+func (sc *Schedule) fixedDelay() bool { return sc.Trigger.Kind == TriggerDelay }
 
-// spent reports whether the schedule's ticks have made all the runs they may.
-func (sc *Schedule) spent() bool { return sc.MaxRuns > 0 && sc.Fired >= sc.MaxRuns }
+// exhausted reports whether the schedule has reached MaxRuns.
+func (sc *Schedule) exhausted() bool { return sc.MaxRuns > 0 && sc.Fired >= sc.MaxRuns }

@@ -1,41 +1,39 @@
-// Package store knows what is true: the model of runs, schedules and their
-// ledger, the commands that may change it, and the deterministic state machine
-// that applies them.
+// Package store defines the scheduler's data model, the commands that change it,
+// and the deterministic state machine that applies them.
 //
-// The package is pure. [State.Apply] reads no clock, no randomness, no disk and
-// no environment; times, jitter, next ticks and identifiers are stamped into the
-// commands by whoever proposes them. Two states that have applied the same
-// batches are equal, and [State.Digest] says so.
+// [State.Apply] reads no clock, randomness, disk or environment. The proposer
+// writes times, jitter, next ticks and IDs into the commands. States that have
+// applied the same batches have the same [State.Digest].
 //
 // # Immutable records
 //
-// A [Run] or [Schedule] reachable from a State is never modified: a change makes
-// a new record and replaces the pointer. Readers may therefore keep a record
-// they were handed for as long as they like, a flush is a consistent picture of
-// one log index without copying anything, and events carry records themselves.
+// A [Run] or [Schedule] reachable from a State is never modified. A change copies
+// the record, edits the unpublished copy, and publishes it by replacing the
+// pointer. Readers may therefore retain records, and flushes and events share them
+// without copying.
 //
-// A schedule to which nothing is about to happen rests: only its encoded form is
-// kept, once it is durable, and a record is made of it when somebody asks.
+// A run is live until it finishes; it then moves to the history, which only the
+// backend holds. An idle, durable schedule is packed: it is kept encoded and
+// decoded on demand.
 //
-// # Two clocks
+// # Clocks
 //
-// Elapsed only grows and is the clock of delays, backoff, leases, intervals,
-// expiry and retention. Wall is the time of day of the proposer and is the clock
-// of cron expressions and absolute times; it may step either way. Both are int64
-// nanoseconds since the Unix epoch; elapsed starts at the wall time of the first
-// entry ever applied, so that it reads as a plausible time of day.
+// The elapsed clock is monotonic and measures delays, backoff, leases, intervals,
+// expiry and retention. The wall clock is the proposer's time of day, is used for
+// cron expressions and absolute times, and may step either way. Both are int64
+// nanoseconds since the Unix epoch, written "ns elapsed" and "ns wall". The elapsed
+// clock starts at the wall time of the first entry.
 //
-// # Disk and wire
+// # Encoding
 //
-// The structs of this package are their own wire and disk form, encoded as
-// MessagePack maps with short, stable field names. See [FormatLevel] for how the
-// form may grow.
+// The structs are their own wire and disk format: MessagePack maps with short,
+// stable keys. See [FormatLevel] for how the format evolves.
 //
 // # Compatibility
 //
 // Programs written against a release keep working: names are deprecated, never
 // removed or changed. Data stored by a release opens in every later one. The
-// formats are the first layout (commit a39920b), level 1 (commit d5bda56b) and
-// the current level 2. Where the APIs of those two commits conflict, d5bda56b
-// wins; docs/compatibility.md has the upgrade steps.
+// formats are the first layout (commit a39920b), level 1 (commit d5bda56b) and the
+// current level 2. Where the APIs of those two commits conflict, d5bda56b wins;
+// docs/compatibility.md has the upgrade steps.
 package store

@@ -5,9 +5,8 @@ import (
 	"time"
 )
 
-// Each of many ended runs is found, and in few steps, whatever their IDs are like: those that users make may differ in
-// their time alone, or in their last bits.
-func TestEnded_finds_IDs_of_every_kind_in_few_steps(t *testing.T) {
+// Caller-chosen IDs may differ only in their timestamp or their last bits.
+func TestFinishedIndex_NeedsFewProbesForAnyIDPattern(t *testing.T) {
 	at := func(ms uint64) time.Time { return time.UnixMilli(1_770_000_000_000 + int64(ms)) }
 	for name, idOf := range map[string]func(n uint64) RunID{
 		"time":    func(n uint64) RunID { return NewRunID(at(n), Entropy(0, 0)) },
@@ -18,7 +17,7 @@ func TestEnded_finds_IDs_of_every_kind_in_few_steps(t *testing.T) {
 		"all":     func(n uint64) RunID { return NewRunID(at(n), Entropy(uint16(n), n)) },
 	} {
 		const n = 10_000
-		e := newEnded(0)
+		e := newFinishedIndex(0)
 		var list []ChangedRun
 		for i := range uint64(n) {
 			list = append(list, ChangedRun{ID: idOf(i), Run: new(Run), Final: i%2 == 0})
@@ -37,7 +36,7 @@ func TestEnded_finds_IDs_of_every_kind_in_few_steps(t *testing.T) {
 			}
 		}
 		if steps > 2*n {
-			t.Errorf("%s: %d steps to find %d runs", name, steps, n)
+			t.Errorf("%s: %d probes to find %d runs", name, steps, n)
 		}
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// rows returns what the state answers about ended runs: the due times of those with the given numbers, -1 for none.
+// rows returns the due times of the given finished runs, or -1 if not found.
 func (m *machine) rows(numbers ...uint64) (due []int64) {
 	for _, n := range numbers {
 		if r := m.s.Run(id(n)); r != nil && r.State.Final() {
@@ -19,8 +19,8 @@ func (m *machine) rows(numbers ...uint64) (due []int64) {
 	return due
 }
 
-// ended returns the ended runs that the state lists.
-func (m *machine) ended() map[store.RunID]bool {
+// finished returns the unflushed finished runs.
+func (m *machine) finished() map[store.RunID]bool {
 	list := make(map[store.RunID]bool)
 	for u := range m.s.UnflushedRuns() {
 		if u.Run != nil && u.Run.State.Final() {
@@ -30,9 +30,8 @@ func (m *machine) ended() map[store.RunID]bool {
 	return list
 }
 
-// A run that has ended is answered for until its row is durable, whether its flush is taken or not, and then no more.
-// Of a run that has ended several times it is the last end.
-func TestState_Run_answers_for_ended_runs_until_they_are_durable(t *testing.T) {
+// A run that finished several times is returned with its latest record.
+func TestState_ServesFinishedRunsUntilDurable(t *testing.T) {
 	m := newMachine(t)
 	end := func(n uint64) {
 		m.ok(enqueue(mail, store.NewRun{ID: id(n), Clock: store.Wall, Due: epoch + int64(m.index)}))
@@ -44,7 +43,7 @@ func TestState_Run_answers_for_ended_runs_until_they_are_durable(t *testing.T) {
 			t.Errorf("%s: got %v, want %v", when, got, want)
 		}
 		known := 3 - len(slices.DeleteFunc(slices.Clone(want), func(due int64) bool { return due >= 0 }))
-		if listed := m.ended(); len(listed) != known {
+		if listed := m.finished(); len(listed) != known {
 			t.Errorf("%s: %v are listed, want %d", when, listed, known)
 		}
 	}
@@ -57,15 +56,14 @@ func TestState_Run_answers_for_ended_runs_until_they_are_durable(t *testing.T) {
 	end(2)
 	end(3)
 	end(3)
-	want("ended again", base, base+4, base+8)
+	want("finished again", base, base+4, base+8)
 	m.s.Flushed(f)
 	want("the first are durable", -1, base+4, base+8)
 	m.s.Flushed(m.s.TakeFlush())
 	want("all are durable", -1, -1, -1)
 }
 
-// What was pruned is gone at once, though its rows were on their way to the disk.
-func TestState_Run_does_not_answer_for_pruned_runs(t *testing.T) {
+func TestState_HidesPrunedUnflushedRuns(t *testing.T) {
 	for _, taken := range []bool{false, true} {
 		m := newMachine(t)
 		m.ok(enqueue(mail, store.NewRun{ID: id(1)}))
@@ -77,7 +75,7 @@ func TestState_Run_does_not_answer_for_pruned_runs(t *testing.T) {
 		if r := m.s.Run(id(1)); r != nil {
 			t.Errorf("taken %v: got %+v, want nothing", taken, r)
 		}
-		if listed := m.ended(); len(listed) > 0 {
+		if listed := m.finished(); len(listed) > 0 {
 			t.Errorf("taken %v: %v are listed", taken, listed)
 		}
 	}

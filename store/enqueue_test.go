@@ -22,10 +22,10 @@ type machine struct {
 	s             *store.State
 	index         uint64
 	wall, elapsed int64
-	events        []store.Event // of the last command
+	events        []store.Event // emitted by the last command
 }
 
-// newMachine has the task mail.send and session 1.
+// newMachine returns a level-1 state with the task mail.send and session 1.
 func newMachine(tb testing.TB) *machine {
 	tb.Helper()
 	m := &machine{tb: tb, s: store.NewState(), wall: epoch, elapsed: epoch}
@@ -68,22 +68,22 @@ func lease(ids ...store.RunID) store.Command {
 	return store.Command{Kind: store.KindLease, Lease: &store.Lease{Session: 1, Runs: ids}}
 }
 
-func TestState_Enqueue_that_fails_changes_nothing(t *testing.T) {
+func TestEnqueue_RejectionChangesNothing(t *testing.T) {
 	held := store.NewRun{ID: id(1), Unique: "held"}
 	expired := store.NewRun{ID: id(2), Unique: "expired"}
 	for name, c := range map[string]struct {
 		runs []store.NewRun
 		want store.Result
 	}{
-		"an ID that is live": {
+		"live ID": {
 			[]store.NewRun{{ID: id(10)}, {ID: id(1)}},
 			store.Result{Code: store.CodeConflict, Run: id(1)},
 		},
-		"an ID twice": {
+		"duplicate ID": {
 			[]store.NewRun{{ID: id(10)}, {ID: id(11)}, {ID: id(10)}},
 			store.Result{Code: store.CodeConflict, Run: id(10)},
 		},
-		"an ID twice in a row": {
+		"adjacent duplicate ID": {
 			[]store.NewRun{{ID: id(10)}, {ID: id(10)}},
 			store.Result{Code: store.CodeConflict, Run: id(10)},
 		},
@@ -95,19 +95,19 @@ func TestState_Enqueue_that_fails_changes_nothing(t *testing.T) {
 			[]store.NewRun{{ID: id(10)}, {ID: id(11), Spec: 1}},
 			store.Result{Code: store.CodeInvalid, Run: id(11), Text: "no such spec"},
 		},
-		"a clock that there is not": {
+		"invalid clock": {
 			[]store.NewRun{{ID: id(10)}, {ID: id(11), Clock: store.Wall + 1}},
 			store.Result{Code: store.CodeInvalid, Run: id(11), Text: "no such clock"},
 		},
-		"a key that is held": {
+		"held key": {
 			[]store.NewRun{{ID: id(10), Unique: "free"}, {ID: id(11), Unique: "held"}},
 			store.Result{Code: store.CodeUnique, Run: id(1), Text: "held"},
 		},
-		"a key twice": {
+		"duplicate key": {
 			[]store.NewRun{{ID: id(10), Unique: "free"}, {ID: id(11), Unique: "free"}},
 			store.Result{Code: store.CodeUnique, Run: id(10), Text: "free"},
 		},
-		"a key whose time is over, then another fault": {
+		"expired key, then invalid ID": {
 			[]store.NewRun{{ID: id(10), Unique: "expired"}, {}},
 			store.Result{Code: store.CodeInvalid, Text: "run ID is not a UUIDv7"},
 		},
@@ -134,22 +134,21 @@ func TestState_Enqueue_that_fails_changes_nothing(t *testing.T) {
 			t.Errorf("%s: the state has changed", name)
 		}
 		if got, want := m.s.Unflushed(), still.s.Unflushed(); got != want {
-			t.Errorf("%s: %d rows wait to be flushed, want %d", name, got, want)
+			t.Errorf("%s: Unflushed = %d, want %d", name, got, want)
 		}
 	}
 }
 
-// Who sorts runs by class has no place for one of another: the node that leads would stop, and the next one too.
-func TestState_Enqueue_of_a_class_that_there_is_not(t *testing.T) {
+// An out-of-range priority would crash every leader in turn.
+func TestEnqueue_RejectsInvalidPriority(t *testing.T) {
 	m, other := newMachine(t), mail
 	other.Priority = store.Critical + 1
 	if res := m.do(enqueue(other, store.NewRun{ID: id(1)})); res.Code != store.CodeInvalid || m.s.Live() != 0 {
-		t.Errorf("got %+v and %d runs, want it refused", res, m.s.Live())
+		t.Errorf("got %+v and %d runs, want CodeInvalid and none", res, m.s.Live())
 	}
 }
 
-// What a node has flushed is its own affair: it must not show in results.
-func TestState_decides_alike_whatever_is_flushed(t *testing.T) {
+func TestState_ResultsAreIndependentOfFlushes(t *testing.T) {
 	late, early := newMachine(t), newMachine(t)
 	flush := func(m *machine) { m.s.Flushed(m.s.TakeFlush()) }
 	both := func(c store.Command) {
@@ -170,9 +169,8 @@ func TestState_decides_alike_whatever_is_flushed(t *testing.T) {
 	}
 }
 
-// A run that ends, is taken up again and ends in one window of flushes must take
-// the live row of an earlier window along.
-func TestState_Flush_of_a_run_that_ends_twice_removes_its_live_row(t *testing.T) {
+// The run finishes, is revived and finishes again within one flush window.
+func TestFlush_DeletesLiveRowOfRunThatFinishesTwice(t *testing.T) {
 	for _, again := range []string{"retried", "enqueued"} {
 		m := newMachine(t)
 		m.ok(enqueue(mail, store.NewRun{ID: id(1)}))
@@ -188,12 +186,12 @@ func TestState_Flush_of_a_run_that_ends_twice_removes_its_live_row(t *testing.T)
 		f := m.s.TakeFlush()
 		gone := slices.ContainsFunc(f.Runs, func(c store.ChangedRun) bool { return c.Gone })
 		if last := f.Runs[len(f.Runs)-1]; !last.Final || !gone {
-			t.Errorf("%s: the flush has %+v, want a final run whose live row goes", again, f.Runs)
+			t.Errorf("%s: flush has %+v, want a final row and a deleted live row", again, f.Runs)
 		}
 	}
 }
 
-func TestState_Prune_of_a_segment_that_is_filled_again_drops_it_first(t *testing.T) {
+func TestFlush_DropsPrunedSegmentBeforeRefillingIt(t *testing.T) {
 	m := newMachine(t)
 	cancel := func(n uint64) {
 		m.ok(enqueue(mail, store.NewRun{ID: id(n)}))
@@ -213,9 +211,8 @@ func TestState_Prune_of_a_segment_that_is_filled_again_drops_it_first(t *testing
 	}
 }
 
-// Delays that reach beyond the clock's range have ended runs, or started them, at
-// once.
-func TestEnqueue_for_ever(t *testing.T) {
+// An overflow would start or expire the run immediately.
+func TestEnqueue_SaturatesHugeDurations(t *testing.T) {
 	m := newMachine(t)
 	spec := mail
 	spec.ExpireAfter, spec.UniqueFor = math.MaxInt64, math.MaxInt64
@@ -224,48 +221,47 @@ func TestEnqueue_for_ever(t *testing.T) {
 	}})
 	r := m.s.LiveRun(id(1))
 	if r.Due != math.MaxInt64 || r.More.ExpireAt != math.MaxInt64 || r.More.UniqueUntil != math.MaxInt64 {
-		t.Errorf("due %d, expires at %d, key held until %d: want the end of time", r.Due, r.More.ExpireAt, r.More.UniqueUntil)
+		t.Errorf("Due = %d, ExpireAt = %d, UniqueUntil = %d, want MaxInt64", r.Due, r.More.ExpireAt, r.More.UniqueUntil)
 	}
 }
 
-func TestState_a_queue_is_set_in_parts(t *testing.T) {
+func TestPutQueue_KeepsConfigAndPauseIndependent(t *testing.T) {
 	m := newMachine(t)
 	m.ok(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "q", Limit: 3}, QueuePart: store.QueueConfig})
 	m.ok(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "q", Paused: true}, QueuePart: store.QueuePause})
 	m.ok(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "q", Limit: 4}, QueuePart: store.QueueConfig})
 	if q := m.s.Queue("q").Queue; q != (store.Queue{Name: "q", Limit: 4, Paused: true, Known: true}) {
-		t.Errorf("it is %+v", q)
+		t.Errorf("queue = %+v, want paused with limit 4", q)
 	}
 	m.ok(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "q"}, QueuePart: store.QueuePause})
 	if q := m.s.Queue("q").Queue; q != (store.Queue{Name: "q", Limit: 4, Known: true}) {
-		t.Errorf("resumed it is %+v", q)
+		t.Errorf("queue = %+v, want resumed with limit 4", q)
 	}
 }
 
-// A pause of a queue that nobody knows is probably a pause of another one, whose name was misspelled.
-func TestState_a_queue_that_nobody_knows_is_not_paused(t *testing.T) {
+// An unknown queue name is probably a typo.
+func TestPutQueue_RejectsPauseOfUnknownQueue(t *testing.T) {
 	m := newMachine(t)
 	pause := func(name string) store.Code {
 		return m.do(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: name, Paused: true}, QueuePart: store.QueuePause}).Code
 	}
-	m.ok(store.Command{Kind: store.KindOpenSession, Open: &store.OpenSession{Node: "n", Tasks: []string{"mail"}, Uses: []string{"of a task"}}})
+	m.ok(store.Command{Kind: store.KindOpenSession, Open: &store.OpenSession{Node: "n", Tasks: []string{"mail"}, Uses: []string{"task-queue"}}})
 	m.ok(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "configured"}, QueuePart: store.QueueConfig})
 	spec := mail
-	spec.Queue = "of a run"
+	spec.Queue = "run-queue"
 	m.ok(store.Command{Kind: store.KindEnqueue, Enqueue: &store.Enqueue{Specs: [][]byte{spec.Encode()}, Runs: []store.NewRun{{ID: id(1), Due: 5}}}})
-	for _, name := range []string{"of a task", "configured", "of a run"} {
+	for _, name := range []string{"task-queue", "configured", "run-queue"} {
 		if got := pause(name); got != store.OK {
 			t.Errorf("queue %q: %v", name, got)
 		}
 	}
-	if got := pause("of nobody"); got != store.CodeNotFound {
-		t.Errorf("a queue of nobody: got %v, want not found", got)
+	if got := pause("unknown"); got != store.CodeNotFound {
+		t.Errorf("unknown queue: got %v, want CodeNotFound", got)
 	}
 }
 
-// A try to open a session that was given up may arrive after the one that was made in
-// its place.
-func TestOpenSession_LateTryEndsNothing(t *testing.T) {
+// An abandoned request may arrive after its retry.
+func TestOpenSession_DelayedRequestKeepsNewerSession(t *testing.T) {
 	m := newMachine(t)
 	open := func(below uint64) store.Command {
 		return store.Command{Kind: store.KindOpenSession, Open: &store.OpenSession{Node: "a", Below: below}}
@@ -273,14 +269,14 @@ func TestOpenSession_LateTryEndsNothing(t *testing.T) {
 	late := open(2)
 	res := m.ok(open(2))
 	if got := m.do(late); got.Code != store.CodeConflict || len(m.events) != 0 {
-		t.Errorf("the late try: got %+v and %d events, want a conflict", got, len(m.events))
+		t.Errorf("delayed request: got %+v and %d events, want a conflict", got, len(m.events))
 	}
 	if ses, ok := m.s.Session(res.N); !ok || ses.Ended {
-		t.Errorf("session %d: %+v, want one that goes on", res.N, ses)
+		t.Errorf("session %d = %+v, want open", res.N, ses)
 	}
 	next := m.ok(open(res.N + 1))
 	if ses, ok := m.s.Session(res.N); !ok || !ses.Ended || next.N == res.N {
-		t.Errorf("session %d after session %d: %+v, want one that has ended", res.N, next.N, ses)
+		t.Errorf("session %d after opening %d = %+v, want Ended", res.N, next.N, ses)
 	}
 	m.ok(store.Command{Kind: store.KindOpenSession, Open: &store.OpenSession{Node: "b", Below: 1}})
 }

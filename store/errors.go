@@ -2,8 +2,8 @@ package store
 
 import "errors"
 
-// Errors that a caller gets whoever refuses the call: the rules that data must obey, the state machine, or the node that
-// was asked. The root package has them under the same names, with what each means to a caller.
+// Errors shared by validation, the state machine and the node. The root package
+// exports and documents them under the same names.
 var (
 	ErrInvalid         = errors.New("invalid")
 	ErrPayloadTooLarge = errors.New("payload is too large")

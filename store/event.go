@@ -1,6 +1,6 @@
 package store
 
-// EventKind says what an [Event] tells.
+// EventKind identifies the type of an [Event].
 type EventKind uint8
 
 // The kinds of events. They are stored and never renumbered.
@@ -8,30 +8,30 @@ const (
 	_                  EventKind = iota
 	EventEnqueued                // Run was added
 	EventLeased                  // Run was granted to Run.Session under Run.Fence
-	EventRescheduled             // Run goes back to waiting; Session and Fence name the lease that has ended
-	EventFinished                // Run reached a final state; Session and Fence name the lease that ended with it, if any
+	EventRescheduled             // Run is pending again; Session and Fence identify the ended lease
+	EventFinished                // Run finished; Session and Fence identify its lease, if any
 	EventCheckpointed            // Run has a new checkpoint
-	EventScheduleSet             // Schedule is new, changed, paused, resumed, or has another armed tick
+	EventScheduleSet             // Schedule was created, changed, paused, resumed or rearmed
 	EventScheduleGone            // Schedule was deleted
 	EventTick                    // Tick was decided
 	EventQueueSet                // Queue was configured
 	EventSessionOpened           // Session is new
-	EventSessionEnded            // Session will send no more
+	EventSessionEnded            // Session was deleted
 	EventPruned                  // history was dropped
-	EventClusterSet              // what holds for the cluster as a whole changed, or a node came or went
+	EventClusterSet              // cluster metadata or membership changed
 	EventCalendarSet             // Calendar is new, changed or deleted
-	EventYielded                 // Run's handler waits, and its place under the limit of its queue is free
-	EventResuming                // Run's handler wants to go on, and there is no room for it
-	EventResumed                 // Run has its place again
-	EventSteps                   // what Run knows of its steps has changed
-	EventRunPaused               // nothing new of Run starts
-	EventRunResumed              // Run goes on, and so do its steps
+	EventYielded                 // Run released its concurrency permit
+	EventResuming                // Run is waiting to reacquire its permit
+	EventResumed                 // Run reacquired its permit
+	EventSteps                   // Run's workflow state changed
+	EventRunPaused               // Run and its steps were paused
+	EventRunResumed              // Run and its steps were resumed
 	EventChanged                 // Change was written into the audit log
-	EventTenantSet               // Queue, which is that of a tenant, was configured
+	EventTenantSet               // the tenant in Queue was configured
 )
 
-// An Event is what applying a command changed. Its records are the immutable
-// ones of the state.
+// An Event describes a change made by a command. Its records are shared with the
+// state and must not be modified.
 type Event struct {
 	Kind     EventKind
 	Outcome  Outcome // EventRescheduled, EventFinished: how the attempt ended, if one did
@@ -51,10 +51,10 @@ var eventNames = [...]string{
 	"yielded", "resuming", "resumed", "steps", "run_paused", "run_resumed", "changed", "tenant_set",
 }
 
-// EventKinds returns the words of all kinds.
+// EventKinds returns the names of all event kinds.
 func EventKinds() []string { return eventNames[1:] }
 
-// String returns the kind's word.
+// String returns the kind's name.
 func (k EventKind) String() string {
 	if int(k) < len(eventNames) {
 		return eventNames[k]

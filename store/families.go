@@ -6,51 +6,50 @@ import (
 	"slices"
 )
 
-// families knows which live runs are steps of which others, and who waits for whose end. It follows from the live runs and is
-// not stored.
-//
-// That is asked several times in the short life of a step. So a step has it at hand, and nothing is looked up but the runs that have steps.
-type families struct {
-	runs *runs
+// stepIndex tracks the parents and dependencies of live steps. It is derived from
+// the live runs and not stored. Each step points directly to its [stepNode], so
+// only parents need a map lookup.
+type stepIndex struct {
+	runs *runTable
 
-	byParent map[RunID]*family // of the live runs that have had steps
-	cuts     []RunID           // runs with [Steps.Cut], by ID
+	byParent  map[RunID]*stepGroup // live runs that have had steps
+	canceling []RunID              // runs with [Steps.Cut], sorted
 
 	revoked          map[uint64]revocation    // index of [Steps].Revoked, by fence
 	revokedBySession map[uint64]int           // number of entries in revoked
 	bequeathed       map[RunID][]RevokedLease // left by finished steps for their owners; empty between commands
 }
 
-// A tie is what a live run has to do with the steps that it waits for, and with those who wait for it. Records are immutable, and this
-// changes: it hangs on the step, for as long as that is live, and is the state's alone.
-type tie struct {
-	run     RunID
-	family  *family // that it is a step of; nil: it is none
-	needers []*tie  // who waits for its end, in the order of their numbers, its parent last
-	open    int     // for how many live steps it waits itself
+// A stepNode is a live run's node in the dependency graph. Unlike the record that
+// points to it, it is mutable and private to the state.
+type stepNode struct {
+	run        RunID
+	group      *stepGroup  // nil unless the run is a step
+	dependents []*stepNode // ordered by step number, with the parent last
+	open       int         // number of live steps it waits for
 }
 
-// A family is the live steps of a run.
-type family struct {
-	parent *tie
+// A stepGroup holds the live steps of one run.
+type stepGroup struct {
+	parent *stepNode
 
-	steps []RunID // with StepNow, by number; those that have ended go when they are half of it
-	late  []RunID // the others, by number; likewise
-	live  int     // of steps
+	steps   []RunID // regular steps by number; finished ones are removed lazily
+	cleanup []RunID // cleanup steps, likewise
+	live    int     // live regular steps
 
-	lateLive  int
-	unsettled int // finished steps that [ends.followUp] has yet to process
-	signals   int // of the live steps, those that wait for a message
-	blocked   int // no more of them than that need others which have not ended; see [steps.mostWait]
+	liveCleanup int
+	unsettled   int // finished steps that [finisher.followUp] has yet to process
+	signals     int // live signal waits
+	blocked     int // upper bound on steps with unmet needs; see [stepRules.tooManyBlocked]
 }
 
-// ended counts a step out.
-func (f *family) ended(step *Step) {
+// leave updates the counters for a finished step.
+func (f *stepGroup) leave(step *Step) {
 	f.unsettled++
 	if step.When == StepNow {
 		f.live--
 	} else {
-		f.lateLive--
+		f.liveCleanup--
 	}
 	if step.Kind == StepSignal {
 		f.signals--
@@ -58,48 +57,48 @@ func (f *family) ended(step *Step) {
 }
 
 // join adds a live step.
-func (f *family) join(r *Run) {
-	r.Step.tie.family = f
+func (f *stepGroup) join(r *Run) {
+	r.Step.node.group = f
 	if r.Step.When == StepNow {
 		f.steps = append(f.steps, r.ID)
 		f.live++
 	} else {
-		f.late = append(f.late, r.ID)
-		f.lateLive++
+		f.cleanup = append(f.cleanup, r.ID)
+		f.liveCleanup++
 	}
 	if r.Step.Kind == StepSignal {
 		f.signals++
 	}
-	if r.Step.tie.open > 0 {
+	if r.Step.node.open > 0 {
 		f.blocked++
 	}
 }
 
-func newFamilies(r *runs) *families {
-	return &families{
-		runs: r, byParent: make(map[RunID]*family),
+func newStepIndex(r *runTable) *stepIndex {
+	return &stepIndex{
+		runs: r, byParent: make(map[RunID]*stepGroup),
 		revoked: make(map[uint64]revocation), revokedBySession: make(map[uint64]int), bequeathed: make(map[RunID][]RevokedLease),
 	}
 }
 
-// use returns the family of a run, and makes it if the run has had no steps yet.
-func (s *families) use(parent RunID) *family {
+// ensure returns a run's step group, creating it if necessary.
+func (s *stepIndex) ensure(parent RunID) *stepGroup {
 	f := s.byParent[parent]
 	if f == nil {
-		f = &family{parent: &tie{run: parent}}
-		if r := s.runs.live[parent]; r != nil && r.Step != nil { // it is a step itself
-			f.parent = r.Step.tie
+		f = &stepGroup{parent: &stepNode{run: parent}}
+		if r := s.runs.live[parent]; r != nil && r.Step != nil { // a child workflow
+			f.parent = r.Step.node
 		}
 		s.byParent[parent] = f
 	}
 	return f
 }
 
-// waitFor notes for which steps a run waits, and returns how many of them are live.
-func (s *families) waitFor(t *tie, steps []RunID) (n int) {
+// waitFor registers t as a dependent of the live steps and returns their number.
+func (s *stepIndex) waitFor(t *stepNode, steps []RunID) (n int) {
 	for _, id := range steps {
 		if step := s.runs.live[id]; step != nil && step.Step != nil {
-			step.Step.tie.needers = append(step.Step.tie.needers, t)
+			step.Step.node.dependents = append(step.Step.node.dependents, t)
 			n++
 		}
 	}
@@ -109,12 +108,12 @@ func (s *families) waitFor(t *tie, steps []RunID) (n int) {
 	return n
 }
 
-// load finds the families of the live runs, in the order in which they came about.
-func (s *families) load() {
+// load rebuilds the index from the live runs.
+func (s *stepIndex) load() {
 	var steps, parents []*Run
 	for _, r := range s.runs.live {
 		if r.Step != nil {
-			r.Step.tie = &tie{run: r.ID}
+			r.Step.node = &stepNode{run: r.ID}
 			steps = append(steps, r)
 		}
 		if r.Steps() != nil {
@@ -122,30 +121,30 @@ func (s *families) load() {
 		}
 	}
 
-	// Runs come in no order. Replicas that have loaded them and others that have applied every entry must decide alike.
+	// Restore declaration order, to match replicas that applied every entry.
 	slices.SortFunc(steps, func(a, b *Run) int {
 		return cmp.Or(a.Step.Owner().Compare(b.Step.Owner()), slices.Compare(a.Step.path(), b.Step.path()))
 	})
 	for _, r := range steps {
 		if !r.released() {
-			s.waitFor(r.Step.tie, r.Step.Needs)
+			s.waitFor(r.Step.node, r.Step.Needs)
 		}
-		s.use(r.Step.Owner()).join(r)
+		s.ensure(r.Step.Owner()).join(r)
 	}
 
-	for _, r := range parents { // order is not seen: each waits for steps of its own
+	for _, r := range parents { // order does not matter: each waits for its own steps
 		s.awaitSteps(r)
 		s.indexRevoked(r.ID, r.Steps().Revoked...)
 		if r.Steps().Cut {
-			s.cuts = append(s.cuts, r.ID)
+			s.canceling = append(s.canceling, r.ID)
 		}
 	}
 
-	slices.SortFunc(s.cuts, RunID.Compare)
+	slices.SortFunc(s.canceling, RunID.Compare)
 }
 
-// weed returns the list of a family's steps without the ended ones, once these are half of it.
-func (s *families) weed(list []RunID, live int) []RunID {
+// compact removes finished steps from list once they make up half of it.
+func (s *stepIndex) compact(list []RunID, live int) []RunID {
 	if len(list) < 2*live+16 {
 		return list
 	}
@@ -153,29 +152,30 @@ func (s *families) weed(list []RunID, live int) []RunID {
 }
 
 // neededBy reports whether a live cleanup step of the given kind needs this one.
-func (s *families) neededBy(step *Run, when StepWhen) bool {
-	return slices.ContainsFunc(step.Step.tie.needers, func(other *tie) bool {
+func (s *stepIndex) neededBy(step *Run, when StepWhen) bool {
+	return slices.ContainsFunc(step.Step.node.dependents, func(other *stepNode) bool {
 		r := s.runs.live[other.run]
 		return r != nil && r.Step != nil && r.Step.When == when && (r.ID != step.Step.Parent || !s.runs.AtLevel(Level2))
 	})
 }
 
-// needed reports whether a live step waits for this one, and is to run. Their run has succeeded, so what would undo something is not.
-func (s *families) needed(step *Run) bool {
-	return slices.ContainsFunc(step.Step.tie.needers, func(other *tie) bool {
+// needed reports whether a live step other than an undo step depends on step.
+func (s *stepIndex) needed(step *Run) bool {
+	return slices.ContainsFunc(step.Step.node.dependents, func(other *stepNode) bool {
 		r := s.runs.live[other.run]
 		return r != nil && r.ID != step.Step.Parent && r.Step.When != StepUndo
 	})
 }
 
-// undoesAnything reports whether a run that has ended badly has a step that undoes something and needs no other, or is itself a step of such a
-// run. Nobody knows what is undone, so nothing may be done any more when that step starts.
-func (s *families) undoesAnything(f *family) bool {
-	for ; f != nil; f = f.parent.family {
+// hasBlanketUndo reports whether an unsuccessful run, or its unsuccessful ancestor,
+// has an undo step without needs. Such a step may compensate any work, so all work
+// must stop before it starts.
+func (s *stepIndex) hasBlanketUndo(f *stepGroup) bool {
+	for ; f != nil; f = f.parent.group {
 		if r := s.runs.live[f.parent.run]; r == nil || r.Steps().Ending <= Succeeded {
 			return false
 		}
-		if f.lateLive > 0 && slices.ContainsFunc(f.late, func(id RunID) bool {
+		if f.liveCleanup > 0 && slices.ContainsFunc(f.cleanup, func(id RunID) bool {
 			r := s.runs.live[id]
 			return r != nil && r.Step.When == StepUndo && len(r.Step.Needs) == 0 && r.Step.Adoption == nil
 		}) {
@@ -185,9 +185,9 @@ func (s *families) undoesAnything(f *family) bool {
 	return false
 }
 
-// workflows returns the live runs of an hour that have steps in the history, and how many these are. Steps have the hour of
-// their run. Cost: O(live runs that have steps, and their cleanup steps).
-func (s *families) workflows(hour uint32) (parents map[RunID]struct{}, steps int64) {
+// workflows returns the live runs of an hour that have finished steps, and the
+// number of those steps. Cost: O(live workflows and their cleanup steps).
+func (s *stepIndex) workflows(hour uint32) (parents map[RunID]struct{}, steps int64) {
 	retain := func(parent RunID, n int) {
 		if n <= 0 {
 			return
@@ -199,15 +199,15 @@ func (s *families) workflows(hour uint32) (parents map[RunID]struct{}, steps int
 		steps += int64(n)
 	}
 
-	for id, f := range s.byParent { // order is not seen: they are counted
+	for id, f := range s.byParent { // order does not matter: only counted
 		if id.hour() != hour {
 			continue
 		}
 
 		// Adopted and retried cleanup steps outlive their parents, and still
 		// read the results of their siblings.
-		r, own := s.runs.live[id], f.live+f.lateLive
-		for _, late := range f.late {
+		r, own := s.runs.live[id], f.live+f.liveCleanup
+		for _, late := range f.cleanup {
 			if step := s.runs.live[late]; step != nil && (r == nil || step.Step.Adoption != nil) {
 				retain(step.Step.Parent, len(step.Step.Needs))
 				own--
@@ -220,17 +220,18 @@ func (s *families) workflows(hour uint32) (parents map[RunID]struct{}, steps int
 	return parents, steps
 }
 
-// Cutting reports whether steps wait to be canceled. Each entry cancels some, so there has to be a next one.
-func (s *families) Cutting() bool { return len(s.cuts) > 0 }
+// Cutting reports whether steps remain to be canceled. Each entry cancels a batch,
+// so the leader must append another.
+func (s *stepIndex) Cutting() bool { return len(s.canceling) > 0 }
 
-// Asks reports whether live steps of a run wait for messages.
-func (s *families) Asks(id RunID) bool {
+// Asks reports whether a run has live signal waits.
+func (s *stepIndex) Asks(id RunID) bool {
 	f := s.byParent[id]
 	return f != nil && f.signals > 0
 }
 
-// LiveSteps yields the steps of a run that have not ended, except for those that run at its end.
-func (s *families) LiveSteps(id RunID) iter.Seq[*Run] {
+// LiveSteps yields a run's unfinished steps, excluding cleanup steps.
+func (s *stepIndex) LiveSteps(id RunID) iter.Seq[*Run] {
 	return func(yield func(*Run) bool) {
 		f := s.byParent[id]
 		if f == nil {
@@ -244,18 +245,19 @@ func (s *families) LiveSteps(id RunID) iter.Seq[*Run] {
 	}
 }
 
-// OpenSteps returns the first live step for which a run waits, and how many more there are; of one whose handler runs, all
-// live steps. Those that run at the end stand last, in the order in which they will. Cost: O(steps that it needs).
-func (s *families) OpenSteps(r *Run) (first *Run, more int) {
+// OpenSteps returns the first live step that r waits for and the number of others.
+// For a running handler all live steps count. Cleanup steps come last, in execution
+// order. Cost: O(awaited steps).
+func (s *stepIndex) OpenSteps(r *Run) (first *Run, more int) {
 	var ids []RunID
 	switch st, f := r.Steps(), s.byParent[r.ID]; {
 	case st != nil && f != nil && (st.Ending != 0 || r.State == Running):
-		ids, more = slices.Concat(f.steps, f.late), f.live+f.lateLive-1
+		ids, more = slices.Concat(f.steps, f.cleanup), f.live+f.liveCleanup-1
 		slices.Reverse(ids[len(f.steps):])
 	case st != nil && f != nil && len(st.Awaits) > 0:
 		ids, more = st.Awaits, f.parent.open-1
-	case r.Step != nil && r.Step.tie != nil:
-		ids, more = r.Step.Needs, r.Step.tie.open-1
+	case r.Step != nil && r.Step.node != nil:
+		ids, more = r.Step.Needs, r.Step.node.open-1
 	}
 
 	for _, id := range ids {
@@ -266,16 +268,16 @@ func (s *families) OpenSteps(r *Run) (first *Run, more int) {
 	return nil, 0
 }
 
-// LateSteps returns how many live steps a run has that run at its end.
-func (s *families) LateSteps(id RunID) int {
+// LateSteps returns the number of a run's live cleanup steps.
+func (s *stepIndex) LateSteps(id RunID) int {
 	if f := s.byParent[id]; f != nil {
-		return f.lateLive
+		return f.liveCleanup
 	}
 	return 0
 }
 
-// Tree yields a live run with all its live steps, and their steps. Cost: O(runs that are yielded).
-func (s *families) Tree(id RunID) iter.Seq[*Run] {
+// Tree yields a live run and all its live descendants.
+func (s *stepIndex) Tree(id RunID) iter.Seq[*Run] {
 	return func(yield func(*Run) bool) {
 		for left := []RunID{id}; len(left) > 0; {
 			last := left[len(left)-1]
@@ -289,7 +291,7 @@ func (s *families) Tree(id RunID) iter.Seq[*Run] {
 			}
 
 			if f := s.byParent[last]; f != nil {
-				left = append(append(left, f.steps...), f.late...)
+				left = append(append(left, f.steps...), f.cleanup...)
 			}
 		}
 	}

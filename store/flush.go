@@ -2,45 +2,44 @@ package store
 
 //msgp:ignore Flush VersionKey ChangedRun TickRow PackedEvents Image
 
-// A Flush is all that changed since the last one: what a backend must write, in
-// one durable transaction, to be at Index. Its records are immutable; the maps
+// A Flush holds the changes since the previous one. A backend writes it in one
+// durable transaction to reach Meta.Index. The records are immutable; the maps
 // belong to the Flush.
 type Flush struct {
 	Meta Meta
 
-	// Runs are in no order of IDs. An ID that comes twice (it has ended, and was
-	// taken up again) has its changes in order.
+	// Runs is not sorted. A run that finished and was retried appears more than
+	// once, in order.
 	Runs []ChangedRun
 
-	Schedules map[string]*Schedule            // nil: deleted
-	Queues    map[string]*Queue               //
-	Sessions  map[uint64]*Session             // nil: gone
+	Schedules map[string]*Schedule // nil: deleted
+	Queues    map[string]*Queue
+	Sessions  map[uint64]*Session             // nil: deleted
 	Uniques   map[string]*Unique              // nil: free
-	Paces     map[string]*Rated               // nil: forgotten
+	Paces     map[string]*Rated               // nil: deleted
 	Calendars map[string]*Calendar            // nil: deleted
 	Records   map[string]*Record              // nil: deleted
-	Versions  map[VersionKey]*ScheduleVersion // nil: forgotten
-	Tasks     []string                        // newly known
-	Segments  map[SegmentKey]*Segment         // nil: gone
-	Arrivals  map[uint64]*Arrivals            // by number; nil: forgotten
-	Dropped   []SegmentKey                    // dropped in this order with all their rows, before this flush adds new ones
-	Keeps     map[SegmentKey]*Keep            // by dropped segment: which rows move to another one instead
-	Ticks     []TickRow                       // in the order of deciding
+	Versions  map[VersionKey]*ScheduleVersion // nil: deleted
+	Tasks     []string                        // newly registered
+	Segments  map[SegmentKey]*Segment         // nil: deleted
+	Arrivals  map[uint64]*Arrivals            // by number; nil: deleted
+	Dropped   []SegmentKey                    // dropped in order, before this flush's rows are added
+	Keeps     map[SegmentKey]*Keep            // rows to retain, by dropped segment
+	Ticks     []TickRow                       // in decision order
 	Events    []PackedEvents                  // one row of the journal per entry
 
-	ended   ended            // of Runs
-	room    int              // for how many runs some is made with the first
-	resting map[string]*cell // see Rest
+	finished finishedIndex             // index of Runs
+	runsHint int                       // initial capacity of Runs
+	packed   map[string]*scheduleEntry // see Rest
 }
 
 // VersionKey identifies a version of a schedule.
 type VersionKey struct {
-	Number  uint64 // of the schedule
+	Number  uint64 // Schedule.Number
 	Version uint64
 }
 
-// A ChangedRun is the newest version of a run that changed, and what is to become
-// of its row.
+// A ChangedRun is the latest record of a changed run and its destination.
 type ChangedRun struct {
 	ID  RunID
 	Run *Run // nil: there is nothing to write
@@ -49,12 +48,12 @@ type ChangedRun struct {
 	Final   bool
 	Segment SegmentKey
 
-	// Gone says that an earlier flush may have written a live row, which is to go.
+	// Gone means that a live row from an earlier flush may exist and must be deleted.
 	Gone bool
 }
 
-// Before returns the segment that may have an older row of a run that had ended, and was taken up again. That row is to go:
-// a run has one row, be it live or not.
+// Before returns the segment that may hold the previous final row of a retried run.
+// The backend must delete that row, so that each run has only one.
 func (c *ChangedRun) Before() (at SegmentKey, had bool) {
 	if c.Run == nil || c.Run.More == nil || c.Run.More.Home == 0 {
 		return SegmentKey{}, false
@@ -74,7 +73,7 @@ type PackedEvents struct {
 	Data  []byte
 }
 
-// Meta is the part of the state that is one small row.
+// Meta holds the state's log position, clocks, counters and cluster metadata.
 type Meta struct {
 	Format   uint16 `msg:"f"` // format level required to read the state; 0 if nothing was committed
 	Level    uint16 `msg:"l"`
@@ -82,80 +81,78 @@ type Meta struct {
 	Term     uint64 `msg:"t"` // its term
 	Elapsed  int64  `msg:"e"`
 	Wall     int64  `msg:"w"`
-	Fence    uint64 `msg:"g"`           // last fence given
-	Session  uint64 `msg:"s"`           // last session number given
-	Schedule uint64 `msg:"c"`           // last schedule number given
-	Record   uint64 `msg:"d,omitempty"` // last version of a record given
+	Fence    uint64 `msg:"g"`           // last assigned fence
+	Session  uint64 `msg:"s"`           // last assigned session ID
+	Schedule uint64 `msg:"c"`           // last assigned schedule number
+	Record   uint64 `msg:"d,omitempty"` // last assigned record version
 
-	Leap  *Leap   `msg:"j,omitempty"` // of the elapsed clock, that is not settled; never changed in place
-	Known *Moment `msg:"k,omitempty"` // when a lone node last knew its clocks to be right; nil: never; never changed in place
+	Leap  *Leap   `msg:"j,omitempty"` // unsettled leap, or nil; immutable
+	Known *Moment `msg:"k,omitempty"` // when a single node last verified its clocks, or nil; immutable
 
-	Named     uint64 `msg:"r,omitempty"` // last index at which runs were enqueued under IDs of their callers' making
-	Forgotten uint64 `msg:"b,omitempty"` // index up to which [Arrivals] are forgotten
+	Named     uint64 `msg:"r,omitempty"` // last index that enqueued caller-chosen IDs
+	Forgotten uint64 `msg:"b,omitempty"` // index up to which [Arrivals] were evicted
 
-	// Pruned is the end of the latest day of which retention has dropped rows of the ledger, ns. A tick before it may
-	// have run although it has no row.
+	// Pruned is the end, in ns, of the latest day with pruned ledger rows. An
+	// earlier tick may have run even if it has no row.
 	Pruned int64 `msg:"p,omitempty"`
-	// Dropped is when the newest row was written, ns elapsed, of the segments of runs that retention has dropped. A run that ended
-	// before it may have been, although nobody knows it any more.
+	// Dropped is the latest write time, in ns elapsed, of any pruned run segment.
+	// Runs that finished before it may have no record.
 	Dropped int64 `msg:"h,omitempty"`
 
-	Cluster string       `msg:"n,omitempty"` // ID of the cluster, be it of one node; "" until its first leader has named it
-	Nodes   []NodeRecord `msg:"m,omitempty"` // by ID; never changed in place
-	Origin  *Origin      `msg:"o,omitempty"` // nil: it did not begin with a copy; never changed in place
+	Cluster string       `msg:"n,omitempty"` // cluster ID, assigned by the first leader
+	Nodes   []NodeRecord `msg:"m,omitempty"` // sorted by ID; immutable
+	Origin  *Origin      `msg:"o,omitempty"` // nil unless restored from a backup; immutable
 
 	Legacy *Legacy `msg:"lg,omitempty"` // nil unless a migration is unfinished; never changed in place
 }
 
-// Origin says which cluster another one was before it was restored from a copy: all up to
-// Index is common to both.
+// Origin identifies the backup from which a cluster was restored. Both clusters
+// share the log up to Index.
 type Origin struct {
-	Cluster string `msg:"n"` // its ID
-	Index   uint64 `msg:"i"` // log index of the copy
+	Cluster string `msg:"n"` // ID of the source cluster
+	Index   uint64 `msg:"i"` // log index of the backup
 }
 
-// Arrivals are some of the runs that have become live lately, in the order of the log:
-// new ones, and ended ones that were taken up again.
+// Arrivals is a page of recently enqueued or revived runs, in log order.
 type Arrivals struct {
-	Number  uint64    `msg:"n"` // they are counted up
+	Number  uint64    `msg:"n"` // page number
 	Runs    []RunID   `msg:"r"`
 	Entries []Arrived `msg:"e"`
 }
 
-// Arrived says how many of the runs are of the entry at Index.
+// Arrived counts the runs of an [Arrivals] page that belong to one log entry.
 type Arrived struct {
 	Index uint64 `msg:"i"`
 	Runs  uint32 `msg:"r"`
 }
 
-// Unique is a unique key that is held by a run that has ended (UniqueFor), or of
-// a live run. Only the former are rows of their own.
+// Unique is a held unique key. It is stored as a row only while it outlives its run
+// (UniqueFor).
 type Unique struct {
 	Key    string `msg:"k"` // task, NUL, key
 	Holder RunID  `msg:"h"`
 	Until  int64  `msg:"u"` // ns elapsed
 }
 
-// TakeFlush takes what changed since the last call, or nil if nothing did. The
-// state goes on answering for the taken rows until [State.Flushed]; a flush that
-// failed is retried by its taker, which must not take another meanwhile.
-// Cost: O(sessions + queues), however much changed.
+// TakeFlush returns the changes since the last call, or nil if there are none. The
+// rows stay readable from the state until [State.Flushed]. The caller must retry a
+// failed flush before taking another. Cost: O(sessions + queues).
 func (s *State) TakeFlush() *Flush {
 	if s.taken != nil {
-		panic("store: TakeFlush before the last one was flushed")
+		panic("store: TakeFlush called with a flush in progress")
 	}
 	if s.dirty.empty() && s.dirty.Meta.Index == s.meta.Index {
 		return nil
 	}
 
 	f := s.dirty
-	s.queues.meters.take(f)
+	s.queueTable.meters.take(f)
 	f.Meta = s.meta
-	s.sessions.take(f)
-	s.history.take(f)
-	s.runs.lately.take(f)
+	s.sessionTable.take(f)
+	s.segmentTable.take(f)
+	s.runTable.recent.take(f)
 
-	s.queues.forgetIdle()
+	s.queueTable.evictIdle()
 
 	s.taken, s.dirty = f, newFlush(len(f.Runs))
 	s.dirty.Meta.Index = f.Meta.Index
@@ -163,22 +160,22 @@ func (s *State) TakeFlush() *Flush {
 	return f
 }
 
-// Flushed notes that f, the last taken flush, is on disk.
+// Flushed records that f, the last flush taken, is durable.
 func (s *State) Flushed(f *Flush) {
 	if s.taken != f {
-		panic("store: Flushed with another flush than the one taken")
+		panic("store: Flushed called with the wrong flush")
 	}
 	s.taken = nil
-	s.schedules.rest(f)
+	s.scheduleTable.installPacked(f)
 }
 
-// maxForeseen bounds the room that is made for changed runs before there are any.
-const maxForeseen = 1 << 17
+// maxRunsHint limits the preallocation of Flush.Runs.
+const maxRunsHint = 1 << 17
 
-// newFlush returns an empty flush that is expected to have as many changed runs as the one before it.
+// newFlush returns an empty flush that expects the given number of runs.
 func newFlush(runs int) *Flush {
 	return &Flush{
-		room:      min(runs, maxForeseen),
+		runsHint:  min(runs, maxRunsHint),
 		Schedules: make(map[string]*Schedule), Queues: make(map[string]*Queue),
 		Sessions: make(map[uint64]*Session), Uniques: make(map[string]*Unique), Paces: make(map[string]*Rated),
 		Segments: make(map[SegmentKey]*Segment), Calendars: make(map[string]*Calendar), Records: make(map[string]*Record),
@@ -186,11 +183,11 @@ func newFlush(runs int) *Flush {
 	}
 }
 
-// addRun returns the place of another changed run. Room is made with the first: a list that grows step by step would copy them all several times,
-// and a scheduler that rests needs none.
+// addRun appends an element to Runs and returns its index. The first call
+// preallocates, so an idle scheduler allocates nothing.
 func (f *Flush) addRun() uint32 {
 	if f.Runs == nil {
-		f.Runs, f.ended = make([]ChangedRun, 0, f.room), newEnded(f.room)
+		f.Runs, f.finished = make([]ChangedRun, 0, f.runsHint), newFinishedIndex(f.runsHint)
 	}
 	f.Runs = append(f.Runs, ChangedRun{})
 	return uint32(len(f.Runs) - 1)
@@ -203,9 +200,9 @@ func (f *Flush) rows() int {
 
 func (f *Flush) empty() bool { return f.rows() == 0 }
 
-// An Image is a whole state at one index, read from a backend by [State.Load].
-// Its functions call yield with each record until it returns an error, and
-// return that error or their own; records become the state's.
+// An Image is a backend's state at one index, as read by [State.Load]. Each
+// function calls yield per record and stops at the first error. The state takes
+// ownership of the records.
 type Image struct {
 	Meta      Meta
 	Runs      func(yield func(*Run) error) error
@@ -220,5 +217,5 @@ type Image struct {
 	Segments  func(yield func(*Segment) error) error
 	Arrivals  func(yield func(*Arrivals) error) error
 
-	NumSchedules int // with those that were deleted
+	NumSchedules int // including tombstones
 }

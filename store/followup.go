@@ -2,18 +2,18 @@ package store
 
 import "slices"
 
-// followUp goes through the steps that this command has ended, in the order of their ends, and through the runs that are over except
-// for their steps. Either may add to the other.
-func (s *ends) followUp() {
+// followUp drains the work lists of finished steps and concluding runs. Processing
+// either list may add to the other.
+func (s *finisher) followUp() {
 	if len(s.stopped) > 0 {
 		s.settleStopped()
 	}
-	for len(s.ended)+len(s.concluding) > 0 {
-		for i := 0; i < len(s.ended); i++ { // skipped steps are added to it
-			s.stepOver(s.ended[i])
+	for len(s.finished)+len(s.concluding) > 0 {
+		for i := 0; i < len(s.finished); i++ { // grows as steps are skipped
+			s.stepFinished(s.finished[i])
 		}
-		clear(s.ended)
-		s.ended = s.ended[:0]
+		clear(s.finished)
+		s.finished = s.finished[:0]
 
 		ready := s.concluding
 		s.concluding = nil
@@ -23,13 +23,13 @@ func (s *ends) followUp() {
 	}
 }
 
-// stepOver releases the runs that have waited for a step that has ended, or skips them if it has not succeeded.
-func (s *ends) stepOver(n *Run) {
-	t := n.Step.tie
+// stepFinished releases a step's dependents, or skips them if it did not succeed.
+func (s *finisher) stepFinished(n *Run) {
+	t := n.Step.node
 	t.open = 0
-	for _, other := range t.needers {
+	for _, other := range t.dependents {
 		if other.open == 0 {
-			continue // it does not wait any more
+			continue // no longer waiting
 		}
 		fails := other.run != n.Step.Parent && n.State != Succeeded
 		if !fails {
@@ -39,7 +39,7 @@ func (s *ends) stepOver(n *Run) {
 		}
 
 		switch r := s.runs.live[other.run]; {
-		case r == nil: // it has ended
+		case r == nil: // already finished
 		case fails:
 			s.skip(r, n.Fault())
 		case other.run == n.Step.Parent || r.Step.When == StepNow:
@@ -47,31 +47,31 @@ func (s *ends) stepOver(n *Run) {
 		}
 	}
 
-	t.family.unsettled--
+	t.group.unsettled--
 	if s.AtLevel(Level2) {
 		s.inherit(n)
 	}
-	s.tellParent(n)
-	n.Step.tie = nil
+	s.notifyParent(n)
+	n.Step.node = nil
 }
 
 // skip ends a step that can never start.
-func (s *ends) skip(r *Run, why string) {
+func (s *finisher) skip(r *Run, reason string) {
 	n := *r
 	n.State, n.More = Skipped, r.more()
-	n.More.Error = "skipped: " + why
+	n.More.Error = "skipped: " + reason
 	s.finish(r, &n, 0)
 }
 
-// release lets a run start that has waited for steps.
-func (s *ends) release(r *Run) {
+// release unblocks a run that was waiting for steps.
+func (s *finisher) release(r *Run) {
 	n := *r
 	if st := r.Steps(); st != nil && len(st.Awaits) > 0 {
 		n.More = r.more()
 		n.steps().Awaits = nil
 		if st.AwaitsAny {
 			n.More.Steps.AwaitsAny = false
-			s.families.stopAwaiting(r)
+			s.stepIndex.stopAwaiting(r)
 		}
 		n.Due = s.meta.Elapsed
 	} else {
@@ -79,16 +79,17 @@ func (s *ends) release(r *Run) {
 	}
 	s.runs.publish(r, &n, EventRescheduled)
 	if n.Step != nil && n.Step.Kind == StepSignal {
-		s.answer(&n)
+		s.receiveBuffered(&n)
 	}
 }
 
-// makeDue makes a step, not yet published, due as soon as its delay is over. A step that no worker executes only expires.
-func (s *ends) makeDue(r *Run) {
-	due := s.in(r.Step.Delay)
+// makeDue starts the delay and deadlines of an unpublished step. Timers and signal
+// waits never become due; they expire.
+func (s *finisher) makeDue(r *Run) {
+	due := s.after(r.Step.Delay)
 	timed := r.Step.At != 0 && r.Step.At > s.meta.Wall
 	if timed {
-		due = s.in(r.Step.At - s.meta.Wall)
+		due = s.after(r.Step.At - s.meta.Wall)
 	}
 
 	if r.Step.Kind == StepTask {
@@ -104,23 +105,23 @@ func (s *ends) makeDue(r *Run) {
 		r.More = r.more()
 		r.More.ExpireAt = m.ExpireAt
 	}
-	r.endBy(due)
+	r.setDeadline(due)
 }
 
-// tellParent takes a step that has ended out of its family, and notes what it means for its parent.
-func (s *ends) tellParent(n *Run) {
-	f, parent := n.Step.tie.family, s.runs.live[n.Step.Owner()]
+// notifyParent applies the outcome of a finished step to its owner.
+func (s *finisher) notifyParent(n *Run) {
+	f, parent := n.Step.node.group, s.runs.live[n.Step.Owner()]
 	if parent == nil {
 		return
 	}
 	if n.Step.When == StepNow {
-		f.steps = s.families.weed(f.steps, f.live)
+		f.steps = s.stepIndex.compact(f.steps, f.live)
 	} else {
-		f.late = s.families.weed(f.late, f.lateLive)
+		f.cleanup = s.stepIndex.compact(f.cleanup, f.liveCleanup)
 	}
 
-	// followed: its result is the run's. failed: the run cannot succeed, if the log judges its steps. broken: something
-	// was not undone, or not cleaned up.
+	// followed: the step supplies the run's result. failed: a required step did not
+	// succeed. broken: a cleanup step did not succeed.
 	st := parent.Steps()
 	followed := st.Follow == n.ID && n.State == Succeeded
 	failed := n.State != Succeeded && st.Failed == "" && !st.returned() &&
@@ -136,7 +137,7 @@ func (s *ends) tellParent(n *Run) {
 			}
 		case failed:
 			next.steps().Failed = n.fault()
-		default: // the others go on, and the run's error has as many as there is room for
+		default: // cleanup continues, and errors accumulate up to maxFaults
 			if next.More.Error != "" {
 				next.More.Error += "; "
 			}
@@ -148,25 +149,25 @@ func (s *ends) tellParent(n *Run) {
 	}
 
 	if n.State != Succeeded && f.signals > 0 && st.returned() {
-		s.forsake(n.Step.Needs)
+		s.cancelUnusedWaits(n.Step.Needs)
 	}
 	if st.Ending != 0 && f.live == 0 {
 		s.concluding = append(s.concluding, parent.ID)
 	}
 }
 
-// conclude does what comes next for a run whose handler and steps are over. Steps that undo something or come last run one by one, the
-// last one first. Then the run ends.
-func (s *ends) conclude(id RunID) {
-	r, f := s.runs.live[id], s.families.byParent[id]
+// conclude advances a run whose handler and regular steps are done. It releases
+// cleanup steps one at a time in reverse order, then finalizes the run.
+func (s *finisher) conclude(id RunID) {
+	r, f := s.runs.live[id], s.stepIndex.byParent[id]
 	if r == nil || r.Steps().Ending == 0 || f.live > 0 {
 		return
 	}
 	if f.unsettled > 0 && s.AtLevel(Level2) {
-		return // tellParent brings it back, after it has inherited from these steps
+		return // notifyParent queues it again after these steps are processed
 	}
 
-	// A run that has left the rest to its steps succeeds only if they do.
+	// A run that delegated its result succeeds only if its steps do.
 	if st := r.Steps(); st.Ending == Succeeded && !st.Follow.IsZero() && st.Failed != "" {
 		n := *r
 		n.More = r.more()
@@ -180,19 +181,19 @@ func (s *ends) conclude(id RunID) {
 	if !bad && r.Step != nil && r.Step.UndoWithParent && r.Step.When == StepNow {
 		s.handOverUndo(r, f)
 	}
-	for _, last := range slices.Backward(f.late) {
+	for _, last := range slices.Backward(f.cleanup) {
 		step := s.runs.live[last]
 		switch {
 		case step == nil:
 		case step.released():
-			return // it runs, or waits for its next attempt
+			return // executing or retrying
 		case step.Step.When == StepUndo && !bad:
 			s.skip(step, "there is nothing to undo")
 		case len(r.Steps().Revoked) > 0:
 			return // a canceled handler is still executing
 		default:
 			if bad {
-				s.noteCleaning(r, step.Step)
+				s.recordCleanup(r, step.Step)
 			}
 			s.release(step)
 			return
@@ -203,11 +204,11 @@ func (s *ends) conclude(id RunID) {
 	n.More = r.more()
 	st := n.steps()
 	n.State, st.Ending = st.Ending, 0
-	s.end(r, &n, 0)
+	s.finalize(r, &n, 0)
 }
 
-// noteCleaning writes down what is not there any more once a step has cleaned up: somebody may retry the run.
-func (s *ends) noteCleaning(r *Run, step *Step) {
+// recordCleanup records the work that a cleanup step reverts, for a later retry of the run.
+func (s *finisher) recordCleanup(r *Run, step *Step) {
 	undoes := step.When == StepUndo
 	if undoes && r.Steps().Undone || !undoes && len(step.Needs) == 0 {
 		return

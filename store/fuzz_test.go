@@ -8,7 +8,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Whatever DecodeBatch accepts can be applied, and is read again as it was.
+// Every batch that DecodeBatch accepts can be applied and survives a round trip.
 func FuzzDecodeBatch(f *testing.F) {
 	for _, data := range entries(f, 4, 60) {
 		f.Add(data)
@@ -28,25 +28,25 @@ func FuzzDecodeBatch(f *testing.F) {
 		}
 		again, err := store.EncodeBatch(nil, b)
 		if err != nil {
-			t.Fatalf("it cannot be encoded: %v", err)
+			t.Fatalf("encode: %v", err)
 		}
 		c, err := store.DecodeBatch(again)
 		if err != nil {
-			t.Fatalf("it cannot be read again: %v", err)
+			t.Fatalf("decode after encode: %v", err)
 		}
 		x, y := newMachine(t), newMachine(t)
 		x.s.Apply(10, 1, b)
 		y.s.Apply(10, 1, c)
 		if x.s.Digest() != y.s.Digest() {
-			t.Error("read again, it has another effect")
+			t.Error("round trip changed the batch's effect")
 		}
-		x.s.Apply(11, 1, b) // and once more, upon what it did
+		x.s.Apply(11, 1, b) // reapply to the resulting state
 		x.s.TakeFlush()
 		x.s.Digest()
 	})
 }
 
-// Whatever bytes a journal row has, unpacking them ends.
+// UnpackEvents terminates on any input.
 func FuzzUnpackEvents(f *testing.F) {
 	m := newMachine(f)
 	m.ok(enqueue(mail, store.NewRun{ID: id(1)}))

@@ -23,7 +23,7 @@ var update = golden.Update
 // frozenLevel is the highest format level whose golden files are immutable.
 const frozenLevel = store.Level1
 
-// record is anything that is encoded by itself.
+// record is a type that is stored as a row.
 type record interface {
 	msgp.Marshaler
 	msgp.Unmarshaler
@@ -225,7 +225,7 @@ func chunks(b []byte, n int) func(func([]byte) bool) {
 	}
 }
 
-// ignoreCaches compares records by what of them is stored.
+// ignoreCaches compares only stored fields.
 var ignoreCaches = cmp.Options{
 	cmpopts.IgnoreUnexported(store.Spec{}, store.Run{}, store.Step{}),
 }
@@ -253,7 +253,6 @@ func checkGoldens(t *testing.T, level int, records map[string]record) {
 	}
 }
 
-// Every kind of command is in the golden batch, and DecodeBatch takes it.
 func TestFormat2_BatchHasEveryCommand(t *testing.T) {
 	b, err := store.DecodeBatch(goldenFile(t, store.Level2, "batch", nil))
 	if err != nil {
@@ -265,7 +264,7 @@ func TestFormat2_BatchHasEveryCommand(t *testing.T) {
 		}
 	}
 
-	// A command that has the bodies of all is refused only if its kind is not known.
+	// A command with every body set is rejected only for an unknown kind.
 	next := store.Command{}
 	for _, c := range b.Commands {
 		for i := range reflect.TypeFor[store.Command]().NumField() {
@@ -280,11 +279,11 @@ func TestFormat2_BatchHasEveryCommand(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := store.DecodeBatch(data); err == nil {
-		t.Error("there are commands that the golden batch does not have")
+		t.Error("the golden batch lacks a command kind")
 	}
 }
 
-func TestFormat1_journal_reads_and_writes_as_ever(t *testing.T) {
+func TestFormat1_JournalMatchesGoldens(t *testing.T) {
 	m := newMachine(t)
 	row := func() []byte {
 		var last store.PackedEvents

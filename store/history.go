@@ -8,20 +8,21 @@ import (
 	"slices"
 )
 
-// history knows the segments of what is over: runs that have ended, by the hour in their IDs, and ticks, by their day. The
-// rows themselves are in the database; here is how many there are in each segment, so that all replicas drop the same ones.
+// segmentTable accounts for the history: finished runs by the hour in their ID, and
+// ticks by day. The rows are in the backend; the counts are replicated so that all
+// nodes prune the same segments.
 //
-// An hour or a day with very many rows has several parts, and only the last one is filled.
-type history struct {
+// A busy hour or day has several parts, and only the last receives rows.
+type segmentTable struct {
 	*base
 	segments      map[SegmentKey]*Segment
 	parts         map[segmentTime]uint32 // the part that is being filled
 	dirtySegments map[SegmentKey]struct{}
 
-	order  *list.List                   // of the segments, the least recently written first
-	places map[SegmentKey]*list.Element // in order
-	rows   [2]int64                     // of all segments, by kind
-	bytes  int64                        // of all segments
+	order    *list.List                   // segments, least recently written first
+	elements map[SegmentKey]*list.Element // elements of order
+	rows     [2]int64                     // totals by kind
+	bytes    int64                        // total
 }
 
 type segmentTime struct {
@@ -29,39 +30,39 @@ type segmentTime struct {
 	time uint32
 }
 
-func newHistory(b *base) *history {
-	return &history{
+func newSegmentTable(b *base) *segmentTable {
+	return &segmentTable{
 		base: b, segments: make(map[SegmentKey]*Segment), parts: make(map[segmentTime]uint32), dirtySegments: make(map[SegmentKey]struct{}),
-		order: list.New(), places: make(map[SegmentKey]*list.Element),
+		order: list.New(), elements: make(map[SegmentKey]*list.Element),
 	}
 }
 
-// load adds a segment that is on disk. After the last one [history.arrange] is due.
-func (s *history) load(seg *Segment) {
+// load adds a stored segment. Call [segmentTable.reorder] after the last one.
+func (s *segmentTable) load(seg *Segment) {
 	s.segments[seg.Key()] = seg
 	s.count(seg, seg.Rows, seg.Bytes)
 	at := segmentTime{seg.Kind, seg.Time}
 	s.parts[at] = max(s.parts[at], seg.Part)
 }
 
-// arrange puts the segments in order.
-func (s *history) arrange() {
+// reorder sorts the segments by last write.
+func (s *segmentTable) reorder() {
 	s.order.Init()
 	for _, seg := range slices.SortedFunc(maps.Values(s.segments), func(a, b *Segment) int {
 		return cmp.Or(cmp.Compare(a.Last, b.Last), cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Time, b.Time), cmp.Compare(a.Part, b.Part))
 	}) {
-		s.places[seg.Key()] = s.order.PushBack(seg)
+		s.elements[seg.Key()] = s.order.PushBack(seg)
 	}
 }
 
-// count adds to the rows and bytes of all segments what one has more now.
-func (s *history) count(seg *Segment, rows, bytes int64) {
+// count adjusts the totals.
+func (s *segmentTable) count(seg *Segment, rows, bytes int64) {
 	s.rows[seg.Kind] += rows
 	s.bytes += bytes
 }
 
 // take adds the segments that have changed to a flush.
-func (s *history) take(f *Flush) {
+func (s *segmentTable) take(f *Flush) {
 	for key := range s.dirtySegments {
 		seg := *s.segments[key]
 		f.Segments[key] = &seg
@@ -70,7 +71,7 @@ func (s *history) take(f *Flush) {
 }
 
 // addRow accounts for a row of the history and returns the segment it goes to.
-func (s *history) addRow(kind SegmentKind, time uint32, bytes int64) SegmentKey {
+func (s *segmentTable) addRow(kind SegmentKind, time uint32, bytes int64) SegmentKey {
 	at := segmentTime{kind, time}
 	part := s.parts[at]
 	seg := s.segments[SegmentKey{kind, time, part}]
@@ -84,20 +85,20 @@ func (s *history) addRow(kind SegmentKind, time uint32, bytes int64) SegmentKey 
 	if seg == nil {
 		seg = &Segment{Kind: kind, Time: time, Part: part}
 		s.segments[key] = seg
-		s.places[key] = s.order.PushBack(seg)
+		s.elements[key] = s.order.PushBack(seg)
 	}
 
 	seg.Rows++
 	seg.Bytes += bytes
 	s.count(seg, 1, bytes)
 	seg.Last = s.meta.Elapsed
-	s.order.MoveToBack(s.places[key])
+	s.order.MoveToBack(s.elements[key])
 	s.dirtySegments[key] = struct{}{}
 	return key
 }
 
-// addRun is addRow for a run that has ended.
-func (s *history) addRun(r *Run) SegmentKey {
+// addRun is addRow for a finished run.
+func (s *segmentTable) addRun(r *Run) SegmentKey {
 	bytes := r.weight()
 	key := s.addRow(RunSegment, r.ID.hour(), bytes)
 	if r.Step != nil {
@@ -108,9 +109,8 @@ func (s *history) addRun(r *Run) SegmentKey {
 	return key
 }
 
-// dropRow takes a row of the history out of the account: its run lives again, and
-// will have a newer row.
-func (s *history) dropRow(key SegmentKey, bytes int64) {
+// dropRow subtracts the history row of a revived run.
+func (s *segmentTable) dropRow(key SegmentKey, bytes int64) {
 	if seg := s.segments[key]; seg != nil {
 		bytes = min(bytes, seg.Bytes)
 		s.count(seg, -min(1, seg.Rows), -bytes)
@@ -120,15 +120,16 @@ func (s *history) dropRow(key SegmentKey, bytes int64) {
 	}
 }
 
-// dropStep follows dropRow if the row was that of a step.
-func (s *history) dropStep(key SegmentKey, bytes int64) {
+// dropStep must follow dropRow for a step's row.
+func (s *segmentTable) dropStep(key SegmentKey, bytes int64) {
 	if seg := s.segments[key]; seg != nil {
 		seg.Steps, seg.StepBytes = max(seg.Steps-1, 0), max(seg.StepBytes-bytes, 0)
 	}
 }
 
-// drop drops a segment with all its rows, except those of the steps of these runs. steps is how many they have in its hour.
-func (s *history) drop(seg *Segment, parents map[RunID]struct{}, steps int64) {
+// drop deletes a segment, retaining the steps of parents. steps is their number in
+// the whole hour.
+func (s *segmentTable) drop(seg *Segment, parents map[RunID]struct{}, steps int64) {
 	key := seg.Key()
 	switch key.Kind {
 	case TickSegment:
@@ -139,28 +140,29 @@ func (s *history) drop(seg *Segment, parents map[RunID]struct{}, steps int64) {
 	delete(s.segments, key)
 	delete(s.dirtySegments, key)
 	s.count(seg, -seg.Rows, -seg.Bytes)
-	s.tear(seg)
+	s.markTorn(seg)
 	s.dirty.Segments[key] = nil
 	s.dirty.Dropped = append(s.dirty.Dropped, key)
 
 	var keep *Keep
 	if steps = min(steps, seg.Steps); steps > 0 {
-		keep = &Keep{To: s.leftOver(seg, steps), Parents: parents}
+		keep = &Keep{To: s.retainSteps(seg, steps), Parents: parents}
 		s.dirty.Keeps[key] = keep
 	}
-	s.order.Remove(s.places[key])
-	delete(s.places, key)
-	s.dirty.forget(key, keep)
-	s.forgetPart(key)
+	s.order.Remove(s.elements[key])
+	delete(s.elements, key)
+	s.dirty.dropSegment(key, keep)
+	s.resetPart(key)
 }
 
-// tear notes in the other parts of an hour that one with steps is gone. A run ends after its steps, and so may be in a later part than they are:
-// if it were retried, it would do again what has succeeded.
-func (s *history) tear(gone *Segment) {
+// markTorn flags the other parts of an hour when one with steps is dropped. A run
+// may be in a later part than its steps, and retrying it without them would repeat
+// completed work.
+func (s *segmentTable) markTorn(gone *Segment) {
 	if gone.Steps == 0 {
 		return
 	}
-	for key, seg := range s.segments { // order is not seen: each is marked
+	for key, seg := range s.segments { // order does not matter
 		if key.Kind == gone.Kind && key.Time == gone.Time && !seg.Torn {
 			seg.Torn = true
 			s.dirtySegments[key] = struct{}{}
@@ -168,11 +170,11 @@ func (s *history) tear(gone *Segment) {
 	}
 }
 
-// leftOver makes a new part for the steps that are left of a dropped segment.
+// retainSteps creates a part for the retained steps of a dropped segment.
 //
-// Their number is exact while the hour has one part. With several, nobody knows which has how many, and it may be too high, but
-// never higher than that of the steps that were there. It is right again when their workflows have ended, and all of them go.
-func (s *history) leftOver(seg *Segment, steps int64) SegmentKey {
+// If the hour has several parts, the count is an upper bound, capped at the dropped
+// segment's own. The error disappears when the new part is dropped.
+func (s *segmentTable) retainSteps(seg *Segment, steps int64) SegmentKey {
 	at := segmentTime{seg.Kind, seg.Time}
 	s.parts[at]++
 	bytes := seg.StepBytes * steps / seg.Steps
@@ -180,31 +182,31 @@ func (s *history) leftOver(seg *Segment, steps int64) SegmentKey {
 		Kind: seg.Kind, Time: seg.Time, Part: s.parts[at], Last: seg.Last, Rows: steps, Bytes: bytes, Steps: steps, StepBytes: bytes,
 	}
 	s.segments[left.Key()] = left
-	s.places[left.Key()] = s.order.InsertBefore(left, s.places[seg.Key()])
+	s.elements[left.Key()] = s.order.InsertBefore(left, s.elements[seg.Key()])
 	s.count(left, left.Rows, left.Bytes)
 	s.dirtySegments[left.Key()] = struct{}{}
 	return left.Key()
 }
 
-// forgetPart makes the part to be filled the highest one that is left, as loading
-// finds it.
-func (s *history) forgetPart(key SegmentKey) {
+// resetPart makes the highest remaining part current, as load would.
+func (s *segmentTable) resetPart(key SegmentKey) {
 	at := segmentTime{key.Kind, key.Time}
 	delete(s.parts, at)
-	for k := range s.segments { // order is not seen: the highest part is taken
+	for k := range s.segments { // order does not matter
 		if k.Kind == at.kind && k.Time == at.time {
 			s.parts[at] = max(s.parts[at], k.Part)
 		}
 	}
 }
 
-// Remembers reports whether there is still a record of each run that was asked for at a time of day, ns, or later.
-func (s *history) Remembers(wall int64) bool {
+// Remembers reports whether every run enqueued at or after a wall time, in ns,
+// still has a record.
+func (s *segmentTable) Remembers(wall int64) bool {
 	return s.meta.Dropped == 0 || s.elapsedAt(Wall, wall) > s.meta.Dropped
 }
 
 // Segments yields the history's segments, the least recently written first.
-func (s *history) Segments() iter.Seq[Segment] {
+func (s *segmentTable) Segments() iter.Seq[Segment] {
 	return func(yield func(Segment) bool) {
 		for e := s.order.Front(); e != nil; e = e.Next() {
 			if !yield(*e.Value.(*Segment)) {
@@ -214,8 +216,8 @@ func (s *history) Segments() iter.Seq[Segment] {
 	}
 }
 
-// HistoryRows returns how many rows the segments of a kind have.
-func (s *history) HistoryRows(kind SegmentKind) int64 { return s.rows[kind] }
+// HistoryRows returns the number of rows in all segments of a kind.
+func (s *segmentTable) HistoryRows(kind SegmentKind) int64 { return s.rows[kind] }
 
-// HistoryBytes returns how many bytes all segments have.
-func (s *history) HistoryBytes() int64 { return s.bytes }
+// HistoryBytes returns the approximate size of all segments.
+func (s *segmentTable) HistoryBytes() int64 { return s.bytes }

@@ -10,9 +10,8 @@ import (
 	"github.com/tinylib/msgp/msgp"
 )
 
-// A RunID identifies a run for ever. It is a UUID of version 7: its first 48
-// bits are milliseconds since the Unix epoch, so IDs sort by creation (for the
-// runs of a schedule: by nominal time).
+// A RunID identifies a run. It is a UUIDv7, whose first 48 bits are Unix
+// milliseconds, so IDs sort by creation time (nominal time for scheduled runs).
 type RunID [16]byte
 
 // ErrBadRunID is returned by [ParseRunID] for text that is not a UUIDv7.
@@ -31,8 +30,8 @@ func NewRunID(t time.Time, entropy [10]byte) RunID {
 	return id
 }
 
-// Entropy makes the entropy of an ID of random bits: first is what orders the IDs of
-// a millisecond, of which 12 bits are kept.
+// Entropy builds the entropy for [NewRunID]. The low 12 bits of first order the IDs
+// within a millisecond.
 func Entropy(first uint16, rest uint64) (e [10]byte) {
 	binary.BigEndian.PutUint16(e[:], first)
 	binary.BigEndian.PutUint64(e[2:], rest)

@@ -2,21 +2,21 @@ package store
 
 import "fmt"
 
-// intake decides which runs come in: those that callers enqueue, and ended ones that are taken up again.
-type intake struct {
+// enqueuer admits new runs and revives finished runs that are retried.
+type enqueuer struct {
 	*base
-	history   *history
-	sessions  *sessions
-	runs      *runs
-	uniques   *uniques
-	families  *families
-	schedules *schedules
-	timetable *timetable
-	ends      *ends
+	history       *segmentTable
+	sessions      *sessionTable
+	runs          *runTable
+	uniques       *uniqueTable
+	stepIndex     *stepIndex
+	schedules     *scheduleTable
+	scheduleRules *scheduleRules
+	finisher      *finisher
 }
 
-// enqueue adds new runs, all or none.
-func (s *intake) enqueue(e *Enqueue) Result {
+// enqueue atomically adds runs.
+func (s *enqueuer) enqueue(e *Enqueue) Result {
 	specs, err := s.specs.internAll(e.Specs)
 	if err != nil {
 		return Result{Code: CodeInvalid, Text: err.Error()}
@@ -34,7 +34,7 @@ func (s *intake) enqueue(e *Enqueue) Result {
 		return res
 	}
 
-	s.runs.queues.admitted(specs, e.Runs)
+	s.runs.queues.chargeEnqueue(specs, e.Runs)
 	for i := range e.Runs {
 		s.add(&e.Runs[i], specs[e.Runs[i].Spec])
 	}
@@ -44,18 +44,17 @@ func (s *intake) enqueue(e *Enqueue) Result {
 	return Result{}
 }
 
-// mayEnqueue looks at all runs of the command before any is added, so that there
-// is nothing to take back.
+// mayEnqueue validates all runs before any is added, so no rollback is needed.
 //
-// Nobody else has an ID that was minted for the call, unless the call was repeated by
-// it. So such IDs are looked up only if callers have named runs since.
-func (s *intake) mayEnqueue(e *Enqueue, specs []*Spec) Result {
+// A generated ID can only collide with a call that reuses it explicitly, so it is
+// checked against recent runs only if such a call was applied since AsOf.
+func (s *enqueuer) mayEnqueue(e *Enqueue, specs []*Spec) Result {
 	named := e.Named || e.AsOf < s.meta.Named
 	if named && e.AsOf < s.meta.Forgotten {
 		return Result{Code: CodeOutdated}
 	}
 
-	seen := doubles{ids: e.Runs}
+	seen := duplicateChecker{ids: e.Runs}
 	for i := range e.Runs {
 		n := &e.Runs[i]
 		switch {
@@ -65,7 +64,7 @@ func (s *intake) mayEnqueue(e *Enqueue, specs []*Spec) Result {
 			return Result{Code: CodeInvalid, Run: n.ID, Text: "no such clock"}
 		case !n.ID.Valid():
 			return Result{Code: CodeInvalid, Run: n.ID, Text: "run ID is not a UUIDv7"}
-		case s.runs.live[n.ID] != nil || seen.id(i) || named && s.runs.lately.after(n.ID, e.AsOf):
+		case s.runs.live[n.ID] != nil || seen.id(i) || named && s.runs.recent.arrivedAfter(n.ID, e.AsOf):
 			return Result{Code: CodeConflict, Run: n.ID}
 		}
 
@@ -85,20 +84,20 @@ func (s *intake) mayEnqueue(e *Enqueue, specs []*Spec) Result {
 	return Result{}
 }
 
-// add adds a run that was looked at.
-func (s *intake) add(n *NewRun, spec *Spec) {
+// add adds a validated run.
+func (s *enqueuer) add(n *NewRun, spec *Spec) {
 	r := &Run{
-		ID: n.ID, Spec: spec, Input: kept(n.Input), Key: n.Key,
+		ID: n.ID, Spec: spec, Input: nilIfEmpty(n.Input), Key: n.Key,
 		Clock: n.Clock, Due: n.Due, Created: s.meta.Wall,
 	}
 	if n.Clock == Elapsed {
-		r.Due = s.in(n.Due)
+		r.Due = s.after(n.Due)
 	}
 
 	if n.Unique != "" || len(n.Meta) > 0 || n.Trace != "" || spec.ExpireAfter > 0 {
 		r.More = &RunMore{Unique: n.Unique, Meta: n.Meta, Trace: n.Trace}
 		if spec.ExpireAfter > 0 {
-			r.More.ExpireAt = s.in(spec.ExpireAfter)
+			r.More.ExpireAt = s.after(spec.ExpireAfter)
 		}
 	}
 
@@ -107,7 +106,7 @@ func (s *intake) add(n *NewRun, spec *Spec) {
 		if r.Clock == Wall {
 			due = max(s.elapsedAt(Wall, r.Due), s.meta.Elapsed)
 		}
-		r.endBy(due)
+		r.setDeadline(due)
 	}
 
 	if n.Unique != "" {
@@ -116,10 +115,10 @@ func (s *intake) add(n *NewRun, spec *Spec) {
 	s.runs.publish(nil, r, EventEnqueued)
 }
 
-// retryNow lets a run start now that waits for its next attempt, or takes up one that has ended.
-func (s *intake) retryNow(c *RunCommand) Result {
+// retryNow expedites a pending run or revives a finished one.
+func (s *enqueuer) retryNow(c *RunCommand) Result {
 	if r := s.runs.live[c.ID]; r != nil {
-		return s.hurry(r)
+		return s.expedite(r)
 	}
 	if res := s.mayRevive(c); res.Code != OK {
 		return res
@@ -128,20 +127,21 @@ func (s *intake) retryNow(c *RunCommand) Result {
 	return Result{}
 }
 
-// hurry makes a live run due now, unless it waits for more than time. So it does with the next attempts of its steps.
-func (s *intake) hurry(r *Run) Result {
-	switch n, more := s.ends.hasten(r, true); {
+// expedite makes a live run and the retries of its steps due now. A run that is
+// blocked by steps or by its schedule keeps waiting.
+func (s *enqueuer) expedite(r *Run) Result {
+	switch n, more := s.finisher.expedite(r, true); {
 	case more:
-		return Result{Code: CodeOutdated, Run: r.ID} // the others come with the next call
+		return Result{Code: CodeOutdated, Run: r.ID} // the next call handles the rest
 	case n > 0:
 		return Result{}
 	case r.State != Scheduled:
 		return Result{Code: CodeConflict, Run: r.ID, Text: "run has started"}
-	case r.Due == Never && (r.Step != nil || r.Steps() != nil): // it starts as soon as it may
+	case r.Due == Never && (r.Step != nil || r.Steps() != nil): // blocked by steps
 		return Result{}
 	}
 	if sc := s.schedules.of(r); sc != nil {
-		if _, waits := sc.WaitsFor(r.ID); waits { // so does this one
+		if _, waits := sc.WaitsFor(r.ID); waits { // blocked by the overlap policy
 			return Result{}
 		}
 	}
@@ -149,14 +149,14 @@ func (s *intake) hurry(r *Run) Result {
 	n := *r
 	n.Clock, n.Due, n.Asked = Elapsed, s.meta.Elapsed, false
 	if !n.begun() {
-		n.endBy(n.Due)
+		n.setDeadline(n.Due)
 	}
 	s.runs.publish(r, &n, EventRescheduled)
 	return Result{}
 }
 
-// mayRevive looks whether an ended run may be taken up again.
-func (s *intake) mayRevive(c *RunCommand) Result {
+// mayRevive checks whether a finished run may be retried.
+func (s *enqueuer) mayRevive(c *RunCommand) Result {
 	if c.Row == nil {
 		return Result{Code: CodeNotFound, Run: c.ID}
 	}
@@ -166,18 +166,18 @@ func (s *intake) mayRevive(c *RunCommand) Result {
 	if c.Row.Step != nil && (!s.AtLevel(Level2) || !c.Row.retryableCleanup()) {
 		return Result{Code: CodeConflict, Run: c.ID, Text: "it is a step: retry its run, or ask for a new one if that has succeeded"}
 	}
-	if res := s.ends.mayRetryCleanup(c.Row); res.Code != OK {
+	if res := s.finisher.mayRetryCleanup(c.Row); res.Code != OK {
 		return res
 	}
 	if st := c.Row.Steps(); st != nil && st.Undone {
 		return Result{Code: CodeOver, Run: c.ID, Text: "steps of it were undone, so it cannot go on: RunAgain begins a new run like it"}
 	}
 
-	// The row was read from the history, which applying does not read. So whoever has read it says when that was.
+	// Apply cannot read the history, so verify that Row is still current.
 	if c.AsOf < s.meta.Forgotten {
 		return Result{Code: CodeOutdated, Run: c.ID}
 	}
-	if s.runs.lately.after(c.ID, c.AsOf) {
+	if s.runs.recent.arrivedAfter(c.ID, c.AsOf) {
 		return Result{Code: CodeConflict, Run: c.ID, Text: "run has moved on"}
 	}
 
@@ -190,10 +190,10 @@ func (s *intake) mayRevive(c *RunCommand) Result {
 		}
 	}
 
-	// What has succeeded is known by the rows of the steps.
+	// Replay needs the step rows to skip completed work.
 	if st := c.Row.Steps(); st != nil && st.Added > 0 {
 		switch seg := s.history.segments[c.Segment]; {
-		case seg == nil: // dropped since the row was read, or moved
+		case seg == nil: // dropped or moved since Row was read
 			return Result{Code: CodeOutdated, Run: c.ID}
 		case seg.Torn:
 			return Result{Code: CodeOver, Run: c.ID, Text: "the history of its steps is gone, so they would all run again: RunAgain begins a new run like it"}
@@ -202,8 +202,9 @@ func (s *intake) mayRevive(c *RunCommand) Result {
 	return Result{}
 }
 
-// revive takes up an ended run that was looked at. It keeps its ID, its input and what it knows of its attempts.
-func (s *intake) revive(c *RunCommand) {
+// revive makes a validated finished run live again, with the same ID, input and
+// attempt history.
+func (s *enqueuer) revive(c *RunCommand) {
 	n := *c.Row
 	n.Spec = s.specs.share(n.Spec)
 	n.State, n.Clock, n.Due = Scheduled, Elapsed, s.meta.Elapsed
@@ -213,44 +214,43 @@ func (s *intake) revive(c *RunCommand) {
 	n.More.Revived++
 	n.More.Unread, n.More.Failing, n.More.TimedOut = 0, 0, false
 	if had := n.More.Steps; had != nil {
-		*n.steps() = Steps{Added: had.Added, Tidied: had.Tidied, Signals: had.Signals} // a message that nobody has read is still for this run
+		*n.steps() = Steps{Added: had.Added, Tidied: had.Tidied, Signals: had.Signals} // unread signals survive
 		n.More.Steps.Published, n.More.Steps.Waits = had.Published, had.Waits.retried()
-		s.families.use(n.ID)
+		s.stepIndex.ensure(n.ID)
 	}
 	n.More.expireAfter(n.Spec, n.Due)
-	n.endBy(n.Due)
+	n.setDeadline(n.Due)
 	if n.More.Unique != "" {
 		s.uniques.hold(&n)
 	}
 
-	// Its row of the history goes with the next flush: a run has one row.
+	// The next flush deletes its history row.
 	n.More.Home = c.Segment.Part + 1
 	s.history.dropRow(c.Segment, c.Row.weight())
 
 	if n.Step != nil {
 		s.history.dropStep(c.Segment, c.Row.weight())
 		if n.Step.When == StepNow {
-			s.ends.resumeChild(&n)
+			s.finisher.resumeChild(&n)
 		} else {
-			s.ends.retryCleanup(&n)
+			s.finisher.retryCleanup(&n)
 		}
 		return
 	}
-	s.timetable.rejoin(&n)
+	s.scheduleRules.rejoin(&n)
 	s.runs.publish(nil, &n, EventRescheduled)
 }
 
-// doubles tells whether a command names an ID or a unique key twice. IDs in order,
-// as they are minted, need no memory for that.
-type doubles struct {
+// duplicateChecker detects repeated IDs and unique keys within a command. It does
+// not allocate for IDs in ascending order, as generated IDs are.
+type duplicateChecker struct {
 	ids     []NewRun
 	known   map[RunID]struct{}
 	holders map[string]RunID
 }
 
-// id reports whether run i has the ID of one before it. It is asked for each i in
-// order.
-func (v *doubles) id(i int) bool {
+// id reports whether run i repeats an earlier ID. Call it for each i in order.
+func (v *duplicateChecker) id(i int) bool {
 	if v.known == nil {
 		if i == 0 || v.ids[i-1].ID.Compare(v.ids[i].ID) < 0 {
 			return false
@@ -265,8 +265,8 @@ func (v *doubles) id(i int) bool {
 	return twice
 }
 
-// holder returns the run that was given the key before, or gives it to id.
-func (v *doubles) holder(key string, id RunID) (RunID, bool) {
+// holder returns the earlier holder of key, or assigns the key to id.
+func (v *duplicateChecker) holder(key string, id RunID) (RunID, bool) {
 	if first, held := v.holders[key]; held {
 		return first, true
 	}
@@ -277,8 +277,8 @@ func (v *doubles) holder(key string, id RunID) (RunID, bool) {
 	return RunID{}, false
 }
 
-// kept returns b as a record has it: nil if it is empty, since that is how it is read again.
-func kept(b []byte) []byte {
+// nilIfEmpty normalizes b to the value that decoding would produce.
+func nilIfEmpty(b []byte) []byte {
 	if len(b) == 0 {
 		return nil
 	}

@@ -6,10 +6,10 @@ import (
 	"iter"
 )
 
-// EventRecord is an event as the journal keeps it.
+// EventRecord is an event as stored in the journal.
 type EventRecord struct {
-	Index   uint64 // of the log entry
-	Wall    int64  // ns, stamped on the entry
+	Index   uint64 // log index
+	Wall    int64  // ns, the entry's timestamp
 	Kind    EventKind
 	Outcome Outcome
 	State   RunState // run events: after the event
@@ -18,7 +18,7 @@ type EventRecord struct {
 	Task     string // run events
 	Attempt  uint32 // run events
 	Fence    uint64 // run events
-	Schedule string // schedule and tick events, and events of runs made by one
+	Schedule string // events of schedules, their ticks and their runs
 	Tick     TickOutcome
 	Nominal  int64  // tick events: ns on the trigger's clock, of the first tick
 	Session  uint64 // session and lease events
@@ -35,7 +35,7 @@ func packEvents(wall int64, events []Event) []byte {
 	b := make([]byte, 0, 16+len(events)*32)
 	b = append(b, journalVersion)
 	b = binary.AppendVarint(b, wall)
-	task := "" // of the run before: an entry has mostly runs of the same task, and this is written while it is applied
+	task := "" // a repeated task name is omitted
 	for i := range events {
 		e := &events[i]
 		b = append(b, byte(e.Kind), byte(e.Outcome))
@@ -68,7 +68,7 @@ func packEvents(wall int64, events []Event) []byte {
 		case e.Calendar != nil:
 			b = appendText(b, e.Calendar.Name)
 		case e.Change != nil:
-			row, _ := e.Change.MarshalMsg(nil) // no field of ours can fail
+			row, _ := e.Change.MarshalMsg(nil) // encoding cannot fail
 			b = appendText(b, string(row))
 		default:
 			b = binary.AppendUvarint(b, e.Session)
@@ -82,15 +82,14 @@ func appendText(b []byte, s string) []byte {
 	return append(b, s...)
 }
 
-// ErrJournal is yielded by [UnpackEvents] for a row that is damaged or written
-// by a newer build.
+// ErrJournal is yielded by [UnpackEvents] for a row that is corrupt or from a newer build.
 var ErrJournal = errors.New("unreadable journal row")
 
-// UnpackEvents yields the events of a journal row in order. A damaged row yields
-// what precedes the damage, then [ErrJournal].
+// UnpackEvents yields the events of a journal row in order. For a corrupt row it
+// yields the readable prefix, then [ErrJournal].
 func UnpackEvents(row PackedEvents) iter.Seq2[EventRecord, error] {
 	return func(yield func(EventRecord, error) bool) {
-		d := unpacker{b: row.Data}
+		d := journalDecoder{b: row.Data}
 		if d.byte() != journalVersion {
 			yield(EventRecord{}, ErrJournal)
 			return
@@ -113,14 +112,14 @@ func UnpackEvents(row PackedEvents) iter.Seq2[EventRecord, error] {
 	}
 }
 
-// unpacker reads the fields of a row; bad is set once it runs out.
-type unpacker struct {
+// journalDecoder reads the fields of a row and sets bad on malformed input.
+type journalDecoder struct {
 	b    []byte
 	bad  bool
-	task string // of the last run
+	task string // the previous run's task
 }
 
-func (d *unpacker) event(e *EventRecord) {
+func (d *journalDecoder) event(e *EventRecord) {
 	e.Kind, e.Outcome = EventKind(d.byte()), Outcome(d.byte())
 	switch e.Kind {
 	case EventEnqueued, EventLeased, EventRescheduled, EventFinished, EventCheckpointed,
@@ -156,7 +155,7 @@ func (d *unpacker) event(e *EventRecord) {
 	}
 }
 
-func (d *unpacker) take(n int) []byte {
+func (d *journalDecoder) take(n int) []byte {
 	if n < 0 || n > len(d.b) {
 		d.bad, d.b = true, nil
 		return nil
@@ -166,14 +165,14 @@ func (d *unpacker) take(n int) []byte {
 	return taken
 }
 
-func (d *unpacker) byte() byte {
+func (d *journalDecoder) byte() byte {
 	if b := d.take(1); b != nil {
 		return b[0]
 	}
 	return 0
 }
 
-func (d *unpacker) uvarint() uint64 {
+func (d *journalDecoder) uvarint() uint64 {
 	v, n := binary.Uvarint(d.b)
 	if n <= 0 {
 		d.bad, d.b = true, nil
@@ -183,7 +182,7 @@ func (d *unpacker) uvarint() uint64 {
 	return v
 }
 
-func (d *unpacker) varint() int64 {
+func (d *journalDecoder) varint() int64 {
 	v, n := binary.Varint(d.b)
 	if n <= 0 {
 		d.bad, d.b = true, nil
@@ -193,7 +192,7 @@ func (d *unpacker) varint() int64 {
 	return v
 }
 
-func (d *unpacker) text() string {
+func (d *journalDecoder) text() string {
 	n := d.uvarint()
 	if n > uint64(len(d.b)) {
 		d.bad, d.b = true, nil

@@ -2,19 +2,18 @@ package store
 
 import "slices"
 
-// A workflow may live for months, and its handler asks for the results of its first steps until the end. They are history, and
-// history is dropped by the hour. To hold back the whole hour would keep everybody's runs for the sake of one workflow.
-//
-// So when an hour is dropped, the rows of the steps of live workflows move to a new part of it. Each node moves them within its
-// own database: which rows these are follows from the state, so the log need not carry them.
+// A workflow may need the results of its steps for months, but history is pruned by
+// the hour. Rather than retain a whole hour for one workflow, pruning moves the
+// steps of live workflows to a new part. Each node derives those rows from its
+// state, so the log does not carry them.
 
-// A Keep says what of a dropped segment moves to another one: the steps of these runs.
+// A Keep moves the steps of Parents from a dropped segment to the segment To.
 type Keep struct {
 	To      SegmentKey
 	Parents map[RunID]struct{}
 }
 
-// Has reports whether the row of a final run moves.
+// Has reports whether a finished run is retained. k may be nil.
 func (k *Keep) Has(r *Run) bool {
 	if k == nil || r.Step == nil {
 		return false
@@ -23,21 +22,21 @@ func (k *Keep) Has(r *Run) bool {
 	return kept
 }
 
-// Pinned reports whether a segment stays although it is over the bounds of the history: at least half of it are steps whose
-// results live runs may ask for. Of others a prune leaves only these. Where half of it may be, that costs a look at all live workflows.
+// Pinned reports whether a segment is exempt from pruning because at least half of
+// its rows are steps of live workflows. It may scan all live workflows.
 func (s *State) Pinned(key SegmentKey) bool {
-	seg := s.history.segments[key]
+	seg := s.segmentTable.segments[key]
 	if key.Kind != RunSegment || seg == nil || 2*seg.Steps < seg.Rows {
 		return false
 	}
-	_, steps := s.families.workflows(key.Time)
+	_, steps := s.stepIndex.workflows(key.Time)
 	steps = min(steps, seg.Steps) // the hour may have other parts
 	return steps > 0 && 2*steps >= seg.Rows
 }
 
-// forget takes the rows of a dropped segment, except those that are kept, out of the flush, which is still being gathered: it
-// would bring the segment back.
-func (f *Flush) forget(key SegmentKey, keep *Keep) {
+// dropSegment removes a segment's rows from the pending flush, which would
+// otherwise recreate it. Retained rows are moved.
+func (f *Flush) dropSegment(key SegmentKey, keep *Keep) {
 	for i := range f.Runs {
 		c := &f.Runs[i]
 		switch {
@@ -45,17 +44,17 @@ func (f *Flush) forget(key SegmentKey, keep *Keep) {
 		case keep.Has(c.Run):
 			c.Segment = keep.To
 		default:
-			*c = ChangedRun{ID: c.ID, Gone: c.Gone} // the live row still has to go
+			*c = ChangedRun{ID: c.ID, Gone: c.Gone} // still delete the live row
 		}
 	}
 
 	gone := func(t TickRow) bool { return t.Segment == key }
-	if slices.ContainsFunc(f.Ticks, gone) { // readers may have the rows of the old list
+	if slices.ContainsFunc(f.Ticks, gone) { // readers may hold the old slice
 		f.Ticks = slices.DeleteFunc(slices.Clone(f.Ticks), gone)
 	}
 }
 
-// dropped reports whether an ended run of an earlier flush has gone since with its segment.
+// dropped reports whether f prunes a finished run of an earlier flush.
 func (f *Flush) dropped(c *ChangedRun) bool {
 	at := c.Segment
 	for _, key := range f.Dropped {

@@ -17,7 +17,7 @@ func (m *machine) complete(run store.RunID) {
 	}})
 }
 
-// history returns those of the runs whose rows are not yet flushed, and there.
+// history filters the run numbers to those with an unflushed final row.
 func (m *machine) history(numbers ...uint64) (there []uint64) {
 	for _, n := range numbers {
 		if r := m.s.Run(id(n)); r != nil && r.State.Final() {
@@ -27,8 +27,7 @@ func (m *machine) history(numbers ...uint64) (there []uint64) {
 	return there
 }
 
-// A workflow that lives for months holds the rows of its own steps, and nobody else's hour.
-func TestPrune_LeavesTheStepsOfALiveWorkflow(t *testing.T) {
+func TestPrune_RetainsOnlyStepsOfLiveWorkflows(t *testing.T) {
 	for _, flushed := range []bool{false, true} {
 		t.Run(fmt.Sprint("flushed ", flushed), func(t *testing.T) {
 			m := newMachine(t)
@@ -43,7 +42,7 @@ func TestPrune_LeavesTheStepsOfALiveWorkflow(t *testing.T) {
 			m.complete(id(4))
 
 			var first *store.Flush
-			if flushed { // it is on its way to the disk while the hour is dropped
+			if flushed { // the flush is in progress during the prune
 				first = m.s.TakeFlush()
 			}
 			segment := func() store.SegmentKey {
@@ -64,9 +63,9 @@ func TestPrune_LeavesTheStepsOfALiveWorkflow(t *testing.T) {
 			}
 			left := segment()
 			if left.Part != at.Part+1 || !m.s.Pinned(left) {
-				t.Errorf("what is left is in %+v, pinned %v", left, m.s.Pinned(left))
+				t.Errorf("retained segment = %+v, pinned = %v, want the next part, pinned", left, m.s.Pinned(left))
 			}
-			prune() // changes nothing: there is nothing else in it
+			prune() // no effect on a pinned segment
 			if segment() != left || len(m.history(5)) != 1 {
 				t.Error("a second prune has dropped the step")
 			}
@@ -74,7 +73,7 @@ func TestPrune_LeavesTheStepsOfALiveWorkflow(t *testing.T) {
 			m.complete(id(1))
 			prune()
 			if segment() != (store.SegmentKey{}) || len(m.history(5)) != 0 {
-				t.Errorf("the workflow has ended, and %+v is there", segment())
+				t.Errorf("segment %+v outlived its workflow", segment())
 			}
 			if first != nil {
 				m.s.Flushed(first)

@@ -6,16 +6,15 @@ import (
 	"strings"
 )
 
-// A KeyID is a key with what it belongs to: what two queues, or two tenants, call 42 are two things. The zero KeyID is that of a run without
-// a key.
+// A KeyID is a run's key, scoped to its queue and tenant. The zero value means no key.
 type KeyID struct{ Queue, Tenant, Key string }
 
-// KeyID returns what the run is about.
+// KeyID returns the run's scoped key.
 func (r *Run) KeyID() KeyID {
 	return r.Spec.KeyID(r.Key)
 }
 
-// KeyID is [Run.KeyID] of a run that is of this spec.
+// KeyID scopes key to the spec's queue and tenant.
 func (s *Spec) KeyID(key string) KeyID {
 	if key == "" {
 		return KeyID{}
@@ -23,7 +22,7 @@ func (s *Spec) KeyID(key string) KeyID {
 	return KeyID{s.Queue, s.Tenant, key}
 }
 
-// Name returns the key as one text, by which its rate is kept on disk.
+// Name returns the string under which the key's rate limit state is stored.
 func (k KeyID) Name() string {
 	if k.Key == "" {
 		return k.Queue
@@ -31,7 +30,8 @@ func (k KeyID) Name() string {
 	return k.Queue + "\x00" + k.Tenant + "\x00" + k.Key
 }
 
-// KeyNamed returns what has a name. No text in it has a zero byte, but the name of a tenant's queue begins with one.
+// KeyNamed is the inverse of [KeyID.Name]. NUL separates the components, except
+// that a leading NUL marks a tenant queue.
 func KeyNamed(name string) KeyID {
 	if strings.IndexByte(name, 0) <= 0 {
 		return KeyID{Queue: name}
@@ -41,15 +41,14 @@ func KeyNamed(name string) KeyID {
 	return KeyID{queue, tenant, key}
 }
 
-// A KeyMap has what is known of keys. It is a map for what lives a moment: most keys have one run, which starts and ends, and then nothing is
-// known of them any more. So it costs little to put something in and to take it out, the memory is used again, and a key is hashed once.
-//
-// What hashes to one slot stands there and in the slots behind it. No more than half of them are in use, so none is looked for long.
+// A KeyMap is a hash map for short-lived per-key state. Most keys have a single
+// run, so it recycles values and lets the caller hash a key once. It uses linear
+// probing and is at most half full.
 type KeyMap[T any, P keyed[T]] struct {
 	seed  maphash.Seed
-	slots []keySlot[T] // their number is a power of two
+	slots []keySlot[T] // length is a power of two
 	n     int
-	spare []*T // what was deleted
+	spare []*T // deleted values for reuse
 }
 
 type keySlot[T any] struct {
@@ -57,7 +56,7 @@ type keySlot[T any] struct {
 	of   *T // nil: the slot is free
 }
 
-// Keyed is embedded in what a [KeyMap] has.
+// Keyed must be embedded in the values of a [KeyMap].
 type Keyed struct {
 	KeyID
 	hash uint32
@@ -71,23 +70,23 @@ type keyed[T any] interface {
 }
 
 const (
-	fewSlots  = 64      // that a KeyMap has at first
-	keptSlots = 1 << 14 // that it never gives back
-	mostSpare = 4096
+	initialSlots    = 64
+	shrinkThreshold = 1 << 14 // never shrink at or below this size
+	maxSpare        = 4096
 )
 
-// Len returns of how many keys something is known.
+// Len returns the number of keys.
 func (m *KeyMap[T, P]) Len() int { return m.n }
 
-// Hash returns that of a key, by which it is found. It is never 0.
+// Hash returns a key's nonzero hash, for use with At.
 func (m *KeyMap[T, P]) Hash(id KeyID) uint32 {
 	if m.slots == nil {
-		m.seed, m.slots = maphash.MakeSeed(), make([]keySlot[T], fewSlots)
+		m.seed, m.slots = maphash.MakeSeed(), make([]keySlot[T], initialSlots)
 	}
 	return uint32(maphash.Comparable(m.seed, id)) | 1<<31
 }
 
-// Get returns what is known of a key, nil if nothing is.
+// Get returns a key's value, or nil.
 func (m *KeyMap[T, P]) Get(id KeyID) *T {
 	if m.n == 0 {
 		return nil
@@ -95,7 +94,7 @@ func (m *KeyMap[T, P]) Get(id KeyID) *T {
 	return m.slots[m.find(m.Hash(id), id)].of
 }
 
-// At returns what is known of a key with that hash. Of a new one nothing but the key is set.
+// At returns a key's value, inserting a zero one if needed. hash must be Hash(id).
 func (m *KeyMap[T, P]) At(hash uint32, id KeyID) *T {
 	if 2*m.n >= len(m.slots) {
 		m.resize(2 * len(m.slots))
@@ -117,7 +116,8 @@ func (m *KeyMap[T, P]) At(hash uint32, id KeyID) *T {
 	return of
 }
 
-// Delete takes out something that the map has. It is the zero value from then on, until it is used for another key.
+// Delete removes a value, which must be in the map. The value is zeroed and may be
+// reused for another key.
 func (m *KeyMap[T, P]) Delete(of *T) {
 	mask := uint32(len(m.slots) - 1)
 	hole := P(of).keyed().hash & mask
@@ -125,7 +125,7 @@ func (m *KeyMap[T, P]) Delete(of *T) {
 		hole = (hole + 1) & mask
 	}
 
-	// What stands behind it moves up, unless it would come to stand before the slot of its hash.
+	// Shift later entries back, but never before their home slot.
 	for at := (hole + 1) & mask; m.slots[at].of != nil; at = (at + 1) & mask {
 		if (at-m.slots[at].hash)&mask >= (at-hole)&mask {
 			m.slots[hole] = m.slots[at]
@@ -135,15 +135,15 @@ func (m *KeyMap[T, P]) Delete(of *T) {
 	m.slots[hole] = keySlot[T]{}
 
 	var zero T
-	if *of = zero; len(m.spare) < mostSpare {
+	if *of = zero; len(m.spare) < maxSpare {
 		m.spare = append(m.spare, of)
 	}
-	if m.n--; len(m.slots) > keptSlots && 16*m.n < len(m.slots) { // give a past burst's memory back
+	if m.n--; len(m.slots) > shrinkThreshold && 16*m.n < len(m.slots) { // shrink after a burst
 		m.resize(len(m.slots) / 4)
 	}
 }
 
-// All yields all that the map has, in no order. It must not be changed meanwhile.
+// All yields the values in no order. The map must not change during iteration.
 func (m *KeyMap[T, P]) All() iter.Seq[*T] {
 	return func(yield func(*T) bool) {
 		for i := range m.slots {

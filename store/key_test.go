@@ -8,8 +8,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A KeyMap is a map: whatever comes and goes, each key finds its own.
-func TestKeyMap_is_a_map(t *testing.T) {
+func TestKeyMap_MatchesBuiltinMap(t *testing.T) {
 	type known struct {
 		store.Keyed
 		n int
@@ -33,7 +32,7 @@ func TestKeyMap_is_a_map(t *testing.T) {
 	check := func() {
 		t.Helper()
 		if m.Len() != len(want) {
-			t.Fatalf("it has %d keys, want %d", m.Len(), len(want))
+			t.Fatalf("Len = %d, want %d", m.Len(), len(want))
 		}
 		n := 0
 		for k := range m.All() {
@@ -43,10 +42,10 @@ func TestKeyMap_is_a_map(t *testing.T) {
 			}
 		}
 		if n != len(want) {
-			t.Fatalf("it yields %d keys, want %d", n, len(want))
+			t.Fatalf("All yielded %d keys, want %d", n, len(want))
 		}
 		if k := m.Get(store.KeyID{Queue: "q", Tenant: "0"}); k != nil {
-			t.Fatalf("it has %+v, which nobody has put in", k)
+			t.Fatalf("Get of an absent key = %+v, want nil", k)
 		}
 	}
 

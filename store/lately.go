@@ -6,37 +6,38 @@ import (
 	"slices"
 )
 
-// lately remembers the runs that have become live lately.
+// recentRuns records the runs that recently became live.
 //
-// Applying never reads the history, but some commands rely on what the history said: there is no run of an ID yet, or a run has
-// ended. Such a command names the log index at which that was so. It is still so unless the run has become live since, and here one
-// can look that up. All runs are remembered, since any call may be repeated by the ID that its caller was told.
+// Apply never reads the history, so a command that depends on it (an ID is unused,
+// a run has finished) carries the log index of its read. The read is still valid
+// unless the run has become live since. Generated IDs are recorded too, because a
+// caller may retry any call with the ID it returned.
 //
-// The runs are on pages, the oldest first, so that a flush writes only the newest ones. Looking up costs a few nanoseconds for each
-// page that is younger than the command's index; that is mostly one.
-type lately struct {
+// Runs are stored in pages, oldest first, so a flush writes only the newest. A
+// lookup visits the pages newer than the command's index, usually one.
+type recentRuns struct {
 	*base
-	pages []*page
+	pages []*arrivalPage
 }
 
-// A page is an Arrivals in memory.
-type page struct {
+// An arrivalPage is an Arrivals row with its lookup state.
+type arrivalPage struct {
 	Arrivals
-	flushed int                        // how many of the runs were taken for a flush
+	flushed int                        // number of runs already flushed
 	filter  [pageRuns * 16 / 64]uint64 // a Bloom filter of the runs, with two bits each
-	marked  int                        // how many of the runs are in it: none before somebody looks for one
+	marked  int                        // number of runs in filter, which is filled lazily
 }
 
 const (
-	pageRuns = 128  // to a page
-	maxPages = 2048 // so 262,144 runs are remembered, in 5 MiB
+	pageRuns = 128  // runs per page
+	maxPages = 2048 // 262,144 runs in 5 MiB
 )
 
-// add notes that a run has become live.
-func (l *lately) add(id RunID) {
+// add records that a run became live.
+func (l *recentRuns) add(id RunID) {
 	n := len(l.pages)
 	if n == 0 || len(l.pages[n-1].Runs) == pageRuns {
-		next := &page{}
+		next := &arrivalPage{}
 		if n > 0 {
 			next.Number = l.pages[n-1].Number + 1
 		}
@@ -47,7 +48,7 @@ func (l *lately) add(id RunID) {
 
 	l.pages[n-1].add(id, l.meta.Index)
 
-	// Whoever has looked before this page began has to look again.
+	// Evicting a page invalidates reads older than its last entry.
 	if n > maxPages {
 		oldest := l.pages[0]
 		l.meta.Forgotten = oldest.last()
@@ -57,9 +58,9 @@ func (l *lately) add(id RunID) {
 	}
 }
 
-// after reports whether a run has become live after the entry at an index,
+// arrivedAfter reports whether a run has become live after the entry at an index,
 // which must not be below Meta.Forgotten.
-func (l *lately) after(id RunID, index uint64) bool {
+func (l *recentRuns) arrivedAfter(id RunID, index uint64) bool {
 	for _, p := range slices.Backward(l.pages) {
 		if p.last() <= index {
 			return false
@@ -71,27 +72,27 @@ func (l *lately) after(id RunID, index uint64) bool {
 	return false
 }
 
-// take adds to a flush what has arrived since the last one.
-func (l *lately) take(f *Flush) {
+// take adds the changed pages to a flush.
+func (l *recentRuns) take(f *Flush) {
 	for _, p := range slices.Backward(l.pages) {
 		if p.flushed == len(p.Runs) {
 			return
 		}
-		rec := p.Arrivals // later runs are put behind what it has of the lists
+		rec := p.Arrivals // later appends are not visible in this copy
 		f.Arrivals[p.Number] = &rec
 		p.flushed = len(p.Runs)
 	}
 }
 
-// load takes over the pages of an image, in any order.
-func (l *lately) load(pages []*Arrivals) {
+// load adopts stored pages, given in any order.
+func (l *recentRuns) load(pages []*Arrivals) {
 	slices.SortFunc(pages, func(a, b *Arrivals) int { return cmp.Compare(a.Number, b.Number) })
 	for _, rec := range pages {
-		l.pages = append(l.pages, &page{Arrivals: *rec, flushed: len(rec.Runs)})
+		l.pages = append(l.pages, &arrivalPage{Arrivals: *rec, flushed: len(rec.Runs)})
 	}
 }
 
-func (p *page) add(id RunID, index uint64) {
+func (p *arrivalPage) add(id RunID, index uint64) {
 	if n := len(p.Entries); n == 0 || p.Entries[n-1].Index != index {
 		p.Entries = append(p.Entries, Arrived{Index: index})
 	}
@@ -100,10 +101,10 @@ func (p *page) add(id RunID, index uint64) {
 }
 
 // last returns the index of the page's newest entry.
-func (p *page) last() uint64 { return p.Entries[len(p.Entries)-1].Index }
+func (p *arrivalPage) last() uint64 { return p.Entries[len(p.Entries)-1].Index }
 
-// has reports whether the run is of an entry after index.
-func (p *page) has(id RunID, index uint64) bool {
+// has reports whether the page recorded the run after index.
+func (p *arrivalPage) has(id RunID, index uint64) bool {
 	end := len(p.Runs)
 	for _, e := range slices.Backward(p.Entries) {
 		if e.Index <= index {
@@ -118,8 +119,8 @@ func (p *page) has(id RunID, index uint64) bool {
 	return false
 }
 
-// mayHave reports false only of runs that are not in the page.
-func (p *page) mayHave(id RunID) bool {
+// mayHave consults the Bloom filter. It has no false negatives.
+func (p *arrivalPage) mayHave(id RunID) bool {
 	for ; p.marked < len(p.Runs); p.marked++ {
 		a, b := filterBits(p.Runs[p.marked])
 		p.filter[a/64] |= 1 << (a % 64)
@@ -129,8 +130,8 @@ func (p *page) mayHave(id RunID) bool {
 	return p.filter[a/64]>>(a%64)&(p.filter[b/64]>>(b%64))&1 != 0
 }
 
-// filterBits returns the two bits of a run in a page's filter. IDs that callers make may be
-// random in few places, so all of the ID counts.
+// filterBits returns a run's two filter bits. It hashes the whole ID, because
+// caller-chosen IDs may have little entropy.
 func filterBits(id RunID) (a, b uint64) {
 	const odd = 0x9e3779b97f4a7c15
 	h := (binary.LittleEndian.Uint64(id[:8])*odd ^ binary.LittleEndian.Uint64(id[8:])) * odd

@@ -41,9 +41,9 @@ func (s legacyRules) applyCommand(c *Command) Result {
 	case KindPutQueue:
 		return s.putQueue(c.Queue, c.QueuePart)
 	case KindOpenSession: // sessions did not store their tasks
-		return s.sessions.open(&OpenSession{Node: c.Open.Node, Asks: c.Open.Tasks, Below: c.Open.Below})
+		return s.sessionTable.open(&OpenSession{Node: c.Open.Node, Asks: c.Open.Tasks, Below: c.Open.Below})
 	default:
-		return s.carryOut(c)
+		return s.execute(c)
 	}
 }
 
@@ -52,7 +52,7 @@ func (s legacyRules) putQueue(q *Queue, part QueuePart) Result {
 		return Result{Code: CodeInvalid, Text: "queue name is empty"}
 	}
 
-	have := s.queues.use(q.Name)
+	have := s.queueTable.ensure(q.Name)
 	n := have.Queue
 	if part != QueuePause {
 		n.Limit = q.Limit
@@ -62,7 +62,7 @@ func (s legacyRules) putQueue(q *Queue, part QueuePart) Result {
 	}
 	if n != have.Queue {
 		n.Known = true
-		s.queues.set(have, n)
+		s.queueTable.set(have, n)
 	}
 	return Result{}
 }

@@ -18,26 +18,26 @@ func (s legacyRules) finishMigration() {
 	// without a ledger row may have run, so that a backfill does not repeat it.
 	s.meta.Pruned = s.meta.Wall
 
-	for _, p := range s.runs.lately.pages {
+	for _, p := range s.runTable.recent.pages {
 		s.dirty.Arrivals[p.Number] = nil
 	}
-	s.runs.lately.pages = nil
+	s.runTable.recent.pages = nil
 	s.meta.Forgotten = s.meta.Index - 1
 
 	// a39920b kept the start deadline of a run that had started, and ignored it.
-	for _, r := range s.runs.live { // runs are independent, so order does not matter
+	for _, r := range s.runTable.live { // runs are independent, so order does not matter
 		if r.Attempt > 0 && r.More != nil && r.More.ExpireAt != 0 {
 			n := *r
 			n.More = r.more()
 			n.More.ExpireAt = 0
-			s.runs.replace(r, &n)
+			s.runTable.replace(r, &n)
 		}
 	}
 
-	for _, id := range slices.Sorted(maps.Keys(s.schedules.deleted)) {
-		s.schedules.setDeleted(s.migrateLedger(*s.schedules.deleted[id]))
+	for _, id := range slices.Sorted(maps.Keys(s.scheduleTable.deleted)) {
+		s.scheduleTable.setDeleted(s.migrateLedger(*s.scheduleTable.deleted[id]))
 	}
-	for _, id := range slices.Sorted(maps.Keys(s.schedules.byID)) {
+	for _, id := range slices.Sorted(maps.Keys(s.scheduleTable.byID)) {
 		n := s.migrateLedger(*s.Schedule(id))
 		n.Spec = s.withZone(n.Spec, &n.Trigger)
 		if n.Canary != nil {
@@ -46,8 +46,8 @@ func (s legacyRules) finishMigration() {
 			n.Canary = &canary
 		}
 		s.createManualRuns(n)
-		s.queues.know(n.Spec.Queue)
-		s.schedules.set(n)
+		s.queueTable.register(n.Spec.Queue)
+		s.scheduleTable.set(n)
 	}
 }
 
@@ -98,12 +98,12 @@ func (s legacyRules) createManualRuns(n *Schedule) {
 	var waiting []Wait
 	for _, w := range n.Waiting {
 		if w.Kind == WaitManual {
-			if s.runs.live[w.Run] != nil {
+			if s.runTable.live[w.Run] != nil {
 				continue // a39920b also dropped a start whose ID was in use
 			}
 			r := s.starts.newRun(n, RunNow{Run: w.Run})
 			r.Due = Never
-			s.runs.publish(nil, r, EventEnqueued)
+			s.runTable.publish(nil, r, EventEnqueued)
 		}
 		waiting = append(waiting, w)
 	}

@@ -7,12 +7,12 @@ const legacyMaxRevivals = 256
 func (s legacyRules) enqueue(e Enqueue) Result {
 	e.Specs = slices.Clone(e.Specs)
 	for i, raw := range e.Specs {
-		spec, _ := s.specs.Intern(raw) // intake reports the error
+		spec, _ := s.specs.Intern(raw) // enqueuer reports the error
 		if converted := s.meta.Legacy.ConvertSpec(spec); converted != spec {
 			e.Specs[i] = converted.Encode()
 		}
 	}
-	return s.intake.enqueue(&e)
+	return s.enqueuer.enqueue(&e)
 }
 
 func (s legacyRules) lease(l *Lease) (res Result) {
@@ -20,7 +20,7 @@ func (s legacyRules) lease(l *Lease) (res Result) {
 		return Result{Code: CodeSessionGone}
 	}
 	for i, id := range l.Runs {
-		res.part(i, len(l.Runs), s.grant(l.Session, s.runs.live[id]))
+		res.setItem(i, len(l.Runs), s.grant(l.Session, s.runTable.live[id]))
 	}
 	return res
 }
@@ -36,7 +36,7 @@ func (s legacyRules) grant(session uint64, r *Run) Code {
 	case s.missedDeadline(r):
 		return CodeConflict
 	}
-	switch q := s.queues.use(r.Spec.Queue); {
+	switch q := s.queueTable.ensure(r.Spec.Queue); {
 	case q.Paused:
 		return CodePaused
 	case q.Limit > 0 && q.leased >= int(q.Limit):
@@ -47,7 +47,7 @@ func (s legacyRules) grant(session uint64, r *Run) Code {
 	n := *r
 	n.State, n.Fence, n.Session = Running, s.meta.Fence, session
 	n.Attempt++
-	s.runs.replace(r, &n)
+	s.runTable.replace(r, &n)
 	s.emit(Event{Kind: EventLeased, Run: &n, Session: session, Fence: n.Fence})
 	return OK
 }
@@ -58,7 +58,7 @@ func (s legacyRules) missedDeadline(r *Run) bool {
 
 // leased returns the run that holds the lease with the given fence, or nil.
 func (s legacyRules) leased(id RunID, fence uint64) *Run {
-	if r := s.runs.live[id]; r != nil && r.State == Running && r.Fence == fence {
+	if r := s.runTable.live[id]; r != nil && r.State == Running && r.Fence == fence {
 		return r
 	}
 	return nil
@@ -66,7 +66,7 @@ func (s legacyRules) leased(id RunID, fence uint64) *Run {
 
 func (s legacyRules) complete(c *Complete) (res Result) {
 	for i := range c.Reports {
-		res.part(i, len(c.Reports), s.report(c.Session, &c.Reports[i]))
+		res.setItem(i, len(c.Reports), s.report(c.Session, &c.Reports[i]))
 	}
 	return res
 }
@@ -84,17 +84,17 @@ func (s legacyRules) report(session uint64, rep *Report) Code {
 		n.State = Succeeded
 		if len(rep.Result) > 0 || r.More != nil {
 			n.More = r.more()
-			n.More.Result, n.More.Checkpoint, n.More.Error, n.More.Panicked = kept(rep.Result), nil, "", false
+			n.More.Result, n.More.Checkpoint, n.More.Error, n.More.Panicked = nilIfEmpty(rep.Result), nil, "", false
 		}
 		s.finish(r, &n, rep.Outcome)
 	case OutcomeSnoozed:
 		n.Snoozes++
-		n.Clock, n.Due = Elapsed, s.in(rep.Delay)
-		s.runs.wait(r, &n, rep.Outcome)
+		n.Clock, n.Due = Elapsed, s.after(rep.Delay)
+		s.runTable.requeue(r, &n, rep.Outcome)
 	case OutcomeReleased:
 		n.Attempt--
 		n.Started = r.Started
-		s.runs.wait(r, &n, rep.Outcome)
+		s.runTable.requeue(r, &n, rep.Outcome)
 	case OutcomeInterrupted:
 		n.Interrupts++
 		s.fail(r, &n, rep, false)
@@ -128,8 +128,8 @@ func (s legacyRules) fail(r, n *Run, rep *Report, final bool) {
 			delay = r.Spec.Retry.Delay(n.Failures, 0)
 		}
 	}
-	n.Clock, n.Due = Elapsed, s.in(delay)
-	s.runs.wait(r, n, rep.Outcome)
+	n.Clock, n.Due = Elapsed, s.after(delay)
+	s.runTable.requeue(r, n, rep.Outcome)
 }
 
 // endLease counts a crash. The command had an outcome field, but the leader
@@ -152,15 +152,15 @@ func (s legacyRules) checkpoint(c *Checkpoint) Result {
 	}
 	n := *r
 	n.More = r.more()
-	n.More.Checkpoint, n.Crashes = kept(c.Data), 0
-	s.runs.publish(r, &n, EventCheckpointed)
+	n.More.Checkpoint, n.Crashes = nilIfEmpty(c.Data), 0
+	s.runTable.publish(r, &n, EventCheckpointed)
 	return Result{}
 }
 
 func (s legacyRules) cancel(c *RunCommand) Result {
-	r := s.runs.live[c.ID]
+	r := s.runTable.live[c.ID]
 	if r == nil {
-		return c.gone()
+		return c.notLive()
 	}
 	s.abort(r, Canceled, OutcomeCanceled, "canceled")
 	if r.State == Running {
@@ -171,7 +171,7 @@ func (s legacyRules) cancel(c *RunCommand) Result {
 
 func (s legacyRules) expire(e *Expire) Result {
 	for _, id := range e.Runs {
-		if r := s.runs.live[id]; r != nil && r.State == Scheduled && s.missedDeadline(r) {
+		if r := s.runTable.live[id]; r != nil && r.State == Scheduled && s.missedDeadline(r) {
 			s.abort(r, Expired, 0, "expired before it started")
 		}
 	}
@@ -188,8 +188,8 @@ func (s legacyRules) abort(r *Run, state RunState, outcome Outcome, reason strin
 // finish moves the live run r to the history as n.
 func (s legacyRules) finish(r, n *Run, outcome Outcome) {
 	n.Finished = s.meta.Wall
-	s.runs.end(r, n, s.history.addRow(RunSegment, n.ID.hour(), n.weight()))
-	s.uniques.release(r)
+	s.runTable.archive(r, n, s.segmentTable.addRow(RunSegment, n.ID.hour(), n.weight()))
+	s.uniqueTable.release(r)
 	s.leaveSchedule(n)
 
 	e := Event{Kind: EventFinished, Run: n, Outcome: outcome}
@@ -200,7 +200,7 @@ func (s legacyRules) finish(r, n *Run, outcome Outcome) {
 }
 
 func (s legacyRules) retryNow(c *RunCommand) Result {
-	r := s.runs.live[c.ID]
+	r := s.runTable.live[c.ID]
 	switch {
 	case r == nil:
 		return s.revive(c)
@@ -209,7 +209,7 @@ func (s legacyRules) retryNow(c *RunCommand) Result {
 	}
 	n := *r
 	n.Clock, n.Due = Elapsed, s.meta.Elapsed
-	s.runs.publish(r, &n, EventRescheduled)
+	s.runTable.publish(r, &n, EventRescheduled)
 	return Result{}
 }
 
@@ -235,7 +235,7 @@ func (s legacyRules) revive(c *RunCommand) Result {
 		if holder, held := s.UniqueHolder(n.Spec.Task, key, s.meta.Elapsed); held && holder != n.ID {
 			return Result{Code: CodeUnique, Run: holder, Text: key}
 		}
-		s.uniques.hold(&n)
+		s.uniqueTable.hold(&n)
 	}
 
 	if len(legacy.Revivals) == legacyMaxRevivals {
@@ -244,12 +244,12 @@ func (s legacyRules) revive(c *RunCommand) Result {
 	legacy.Revivals = append(slices.Clip(legacy.Revivals), LegacyRevival{n.ID, s.meta.Index})
 	s.meta.Legacy = &legacy
 
-	s.history.dropRow(c.Segment, c.Row.weight())
-	if old := s.schedules.of(&n); old != nil && n.Created >= old.CreatedAt {
+	s.segmentTable.dropRow(c.Segment, c.Row.weight())
+	if old := s.scheduleTable.of(&n); old != nil && n.Created >= old.CreatedAt {
 		sc := *old
 		sc.Live = append(slices.Clip(sc.Live), n.ID)
-		s.schedules.set(&sc)
+		s.scheduleTable.set(&sc)
 	}
-	s.runs.publish(nil, &n, EventRescheduled)
+	s.runTable.publish(nil, &n, EventRescheduled)
 	return Result{}
 }

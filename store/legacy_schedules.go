@@ -8,7 +8,7 @@ import (
 func (s legacyRules) putSchedule(p *PutSchedule) Result {
 	n := s.meta.Legacy.ConvertSchedule(*p.Schedule.definition())
 	n.App, n.Gen, n.Paused, n.Declared = p.Schedule.App, p.Schedule.Gen, p.Schedule.Paused, p.Declared
-	if res := s.timetable.check(n); res.Code != OK {
+	if res := s.scheduleRules.check(n); res.Code != OK {
 		return res
 	}
 	n.Spec = s.specs.share(n.Spec)
@@ -21,14 +21,14 @@ func (s legacyRules) putSchedule(p *PutSchedule) Result {
 	case p.Keep && old == nil:
 		return Result{Code: CodeConflict, Text: "the schedule has no tick to keep"}
 	case old == nil:
-		s.timetable.create(n, p.Next, 0)
+		s.scheduleRules.create(n, p.Next, 0)
 	case old.App == n.App && n.Gen < old.Gen:
 		return Result{N: old.Version}
 	case p.Again(old) || SameDefinition(old, n):
-		s.timetable.declared(old, n)
+		s.scheduleRules.redeclare(old, n)
 		return Result{N: old.Version}
 	case p.Canary != nil:
-		return s.timetable.try(old, n, p)
+		return s.scheduleRules.startCanary(old, n, p)
 	case p.Keep && !KeepsTick(old, n):
 		return Result{Code: CodeConflict, Text: "the schedule does not keep its tick"}
 	default:
@@ -36,10 +36,10 @@ func (s legacyRules) putSchedule(p *PutSchedule) Result {
 	}
 
 	n.ChangedAt = s.meta.Wall
-	s.timetable.keepVersion(&ScheduleVersion{
+	s.scheduleRules.saveVersion(&ScheduleVersion{
 		Number: n.Number, Version: n.Version, At: s.meta.Wall, Author: p.Author, Note: p.Note, Schedule: n.definition(),
 	})
-	s.schedules.publish(n)
+	s.scheduleTable.publish(n)
 	return Result{N: n.Version}
 }
 
@@ -59,8 +59,8 @@ func (s legacyRules) redefine(old, def *Schedule, next int64) *Schedule {
 
 	if !sameTrigger {
 		n.Next, n.Since = next, n.Version
-		s.timetable.recount(&n, old)
-	} else if n.Next == 0 && (!n.follows() || len(n.Live) == 0) {
+		s.scheduleRules.switchTrigger(&n, old)
+	} else if n.Next == 0 && (!n.fixedDelay() || len(n.Live) == 0) {
 		n.Next = next
 	}
 	s.enforceMaxRuns(&n)
@@ -71,11 +71,11 @@ func (s legacyRules) pauseSchedule(p *PauseSchedule) Result {
 	old := s.Schedule(p.ID)
 	switch {
 	case old == nil || !p.Paused:
-		return s.timetable.pause(p)
+		return s.scheduleRules.pause(p)
 	case !old.Paused:
 		n := *old
 		n.Paused, n.PausedAt, n.Pause = true, s.meta.Wall, Span{From: s.now(n.Trigger.TickClock())}
-		s.schedules.publish(&n)
+		s.scheduleTable.publish(&n)
 	}
 	return Result{}
 }
@@ -91,38 +91,38 @@ func (s legacyRules) deleteSchedule(d *DeleteSchedule) Result {
 	tombstone := n // tick events refer to n and need its spec
 	tombstone.Spec, tombstone.Input, tombstone.Meta, tombstone.Live, tombstone.Canary = nil, nil, nil, nil, nil
 	tombstone.Next, tombstone.Deleted = 0, max(s.meta.Elapsed, 1)
-	s.schedules.remove(&tombstone)
+	s.scheduleTable.remove(&tombstone)
 	s.emit(Event{Kind: EventScheduleGone, Schedule: old})
 	return Result{}
 }
 
 // leaveSchedule removes a finished run from its schedule's live runs.
 func (s legacyRules) leaveSchedule(r *Run) {
-	old := s.schedules.of(r)
+	old := s.scheduleTable.of(r)
 	if old == nil || !slices.Contains(old.Live, r.ID) {
 		return
 	}
 	n, at := *old, slices.Index(old.Live, r.ID)
 	n.Live = slices.Concat(old.Live[:at], old.Live[at+1:])
-	s.timetable.judge(&n, r)
-	if n.Next == 0 && n.follows() {
+	s.scheduleRules.scoreCanary(&n, r)
+	if n.Next == 0 && n.fixedDelay() {
 		if s.armDelay(&n); n.Next != 0 {
 			s.emit(Event{Kind: EventScheduleSet, Schedule: &n})
 		}
 	}
-	s.schedules.set(&n)
+	s.scheduleTable.set(&n)
 }
 
 // armDelay arms the next tick of a fixed-delay schedule that has no live runs.
 func (s legacyRules) armDelay(n *Schedule) {
-	n.Next = s.in(n.Trigger.Every)
-	if len(n.Live) > 0 || n.spent() || n.Trigger.Until != 0 && n.Next >= n.Trigger.Until {
+	n.Next = s.after(n.Trigger.Every)
+	if len(n.Live) > 0 || n.exhausted() || n.Trigger.Until != 0 && n.Next >= n.Trigger.Until {
 		n.Next = 0
 	}
 }
 
 func (s legacyRules) enforceMaxRuns(n *Schedule) {
-	if n.spent() {
+	if n.exhausted() {
 		n.Next = 0
 		s.dropWaitingTicks(n, "the schedule had made its last run")
 	}
@@ -167,8 +167,8 @@ func (s legacyRules) abandonTicks(n *Schedule, reason string) {
 // recordTick writes a ledger row. Unlike level 1 it evicts the oldest loose row
 // and not the shortest.
 func (s legacyRules) recordTick(n *Schedule, t Tick) {
-	s.ledger.tell(n, &t)
-	rows := s.ledger.giveWay(n, t)
+	s.ledger.announce(n, &t)
+	rows := s.ledger.splitLoose(n, t)
 	for _, row := range rows {
 		s.ledger.writeTick(row)
 	}

@@ -14,7 +14,7 @@ func (s legacyRules) tick(t *TickCommand) Result {
 		return Result{Code: CodePaused, Text: t.Schedule}
 	case t.Version != old.Version || t.Armed != old.Next || old.Next == 0 || t.Calendars != s.CalendarsOf(old):
 		return Result{Code: CodeConflict, Text: t.Schedule}
-	case !t.ordered(old) || t.overtaken(old):
+	case !t.ordered(old) || t.stale(old):
 		return Result{Code: CodeInvalid, Text: t.Schedule}
 	}
 
@@ -27,18 +27,18 @@ func (s legacyRules) tick(t *TickCommand) Result {
 			s.recordTick(&n, Tick{From: w.From, To: w.To, Outcome: TickMissed, Reason: "too many ticks wait to be made up"})
 			continue
 		}
-		s.ledger.take(&n, w.From, w.To)
+		s.ledger.reserve(&n, w.From, w.To)
 		n.wait(Wait{Kind: WaitMissed, From: w.From, To: w.To, At: s.meta.Elapsed, Pace: n.Pace})
 	}
 	if t.Nominal != 0 {
 		s.fire(&n, t)
 	}
 
-	if n.Next = t.Next; n.follows() {
+	if n.Next = t.Next; n.fixedDelay() {
 		s.armDelay(&n)
 	}
 	s.enforceMaxRuns(&n)
-	s.schedules.publish(&n)
+	s.scheduleTable.publish(&n)
 	return Result{}
 }
 
@@ -46,12 +46,12 @@ func (s legacyRules) fire(n *Schedule, t *TickCommand) {
 	tick := Tick{From: t.Nominal, To: t.Nominal, Reason: t.Reason}
 	switch blocker, verdict := n.mayStart(WaitQueued); {
 	case verdict == startsLater:
-		s.ledger.take(n, t.Nominal, t.Nominal)
+		s.ledger.reserve(n, t.Nominal, t.Nominal)
 		n.wait(Wait{Kind: WaitQueued, From: t.Nominal, To: t.Nominal})
 		return
 	case verdict == startsNever:
 		tick.Outcome, tick.Run, tick.Reason = TickSkipped, blocker, n.skipReason()
-	case s.runs.live[t.Run] != nil:
+	case s.runTable.live[t.Run] != nil:
 		tick.Outcome, tick.Reason = TickBlocked, idInUse
 	default:
 		if verdict == startsInstead {
@@ -72,7 +72,7 @@ func (s legacyRules) runNow(c *RunNow) Result {
 		return Result{Code: CodeNotFound, Text: c.Schedule}
 	case !c.Run.Valid():
 		return Result{Code: CodeInvalid, Run: c.Run, Text: "run ID is not a UUIDv7"}
-	case s.runs.live[c.Run] != nil:
+	case s.runTable.live[c.Run] != nil:
 		return Result{Code: CodeConflict, Run: c.Run}
 	}
 
@@ -88,7 +88,7 @@ func (s legacyRules) runNow(c *RunNow) Result {
 	case startsNow:
 		s.spawn(&n, RunNow{Run: c.Run}, 0)
 	}
-	s.schedules.publish(&n)
+	s.scheduleTable.publish(&n)
 	return Result{Run: c.Run}
 }
 
@@ -108,7 +108,7 @@ func (s legacyRules) start(c StartCommand) Result {
 
 	n := *old
 	for i, start := range c.Ticks {
-		if n.Room() == 0 || c.Wait.Kind.OfTrigger() && n.spent() {
+		if n.Room() == 0 || c.Wait.Kind.OfTrigger() && n.exhausted() {
 			if i == 0 {
 				return Result{Code: CodeConflict, Text: c.Schedule}
 			}
@@ -120,21 +120,21 @@ func (s legacyRules) start(c StartCommand) Result {
 
 	if c.Left != 0 {
 		n.Waiting = slices.Clone(n.Waiting)
-		n.Waiting[0].From, n.Waiting[0].At = c.Left, s.in(c.Wait.Pace)
+		n.Waiting[0].From, n.Waiting[0].At = c.Left, s.after(c.Wait.Pace)
 	} else {
 		n.Waiting = append([]Wait(nil), n.Waiting[1:]...) // nil if empty
 		if len(n.Waiting) > 0 && n.Waiting[0].Kind == c.Wait.Kind {
-			n.Waiting[0].At = max(n.Waiting[0].At, s.in(c.Wait.Pace))
+			n.Waiting[0].At = max(n.Waiting[0].At, s.after(c.Wait.Pace))
 		}
 	}
 	s.enforceMaxRuns(&n)
-	s.schedules.publish(&n)
+	s.scheduleTable.publish(&n)
 	return Result{}
 }
 
 func (s legacyRules) startWaiting(n *Schedule, kind WaitKind, start RunNow) {
 	t := Tick{From: start.Nominal, To: start.Nominal, Outcome: TickBlocked, Reason: idInUse, Backfill: kind == WaitBackfill}
-	if s.runs.live[start.Run] == nil {
+	if s.runTable.live[start.Run] == nil {
 		t.Outcome, t.Run, t.Reason = TickRan, start.Run, waitReasons[kind]
 		t.Late = max(s.now(n.Trigger.TickClock())-start.Nominal, 0)
 		t.Version = s.spawn(n, start, 0)
@@ -150,7 +150,7 @@ func (s legacyRules) startWaiting(n *Schedule, kind WaitKind, start RunNow) {
 // spawn creates a run of n that is due after delay, and returns its schedule version.
 func (s legacyRules) spawn(n *Schedule, start RunNow, delay int64) (version uint64) {
 	r := s.starts.newRun(n, start)
-	r.Due, r.More.Since = s.in(delay), 0
+	r.Due, r.More.Since = s.after(delay), 0
 	if ahead := start.Nominal - s.now(n.Trigger.TickClock()); start.Nominal != 0 && ahead > 0 && ahead <= maxAhead {
 		r.Due += ahead
 	}
@@ -161,7 +161,7 @@ func (s legacyRules) spawn(n *Schedule, start RunNow, delay int64) (version uint
 
 func (s legacyRules) cancelLive(n *Schedule) {
 	for _, id := range n.Live {
-		if r := s.runs.live[id]; r != nil {
+		if r := s.runTable.live[id]; r != nil {
 			s.abort(r, Canceled, OutcomeCanceled, "canceled: a later run of its schedule took its place")
 		}
 	}

@@ -2,8 +2,7 @@
 
 package store
 
-// FormatLevel is the newest format this build can read and write. A cluster's
-// replicated level is the lowest of its members'; nothing above it is written. A
-// batch above a build's FormatLevel, or a command it does not know, is an error
-// that stops the node: skipping it would be divergence.
+// FormatLevel is the newest format this build can read and write. A cluster writes
+// nothing above the lowest level of its members. A newer batch or an unknown
+// command stops the node, because skipping it would make replicas diverge.
 const FormatLevel = Level2

@@ -2,6 +2,6 @@
 
 package store
 
-// FormatLevel of a build with the tag nextformat, which writes nothing new: tests
-// roll a cluster from one level to the next with it.
+// FormatLevel is raised by the nextformat tag, without format changes, to test
+// rolling upgrades.
 const FormatLevel = Level2 + 1

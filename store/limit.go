@@ -8,44 +8,45 @@ import (
 	"github.com/cespare/xxhash/v2"
 )
 
-// A Queue is what is configured of a queue, or of a tenant. A bound of zero is none.
+// A Queue is the configuration of a queue or tenant. A zero limit means no limit.
 //
-// A tenant is kept as a queue, whose name is [TenantQueue]: each run is in its own queue, and in that of its tenant too. So both are
-// bounded, paused, counted and written to disk by the same code.
+// A tenant is stored as a queue named by [TenantQueue]. Every run belongs to both
+// its own queue and its tenant's, so they share the code for limits, pausing and storage.
 type Queue struct {
 	Name   string `msg:"n"`
-	Limit  uint32 `msg:"l,omitempty"` // runs at work at a time
+	Limit  uint32 `msg:"l,omitempty"` // maximum concurrency
 	Paused bool   `msg:"p,omitempty"`
-	Known  bool   `msg:"k,omitempty"` // somebody has configured it, or has a task that uses it
+	Known  bool   `msg:"k,omitempty"` // configured, or used by a registered task
 
-	KeyLimit uint32 `msg:"kl,omitempty"` // runs of one key at work at a time
-	Rate     Rate   `msg:"r,omitzero"`   // of starts
-	KeyRate  Rate   `msg:"kr,omitzero"`  // of starts of one key
+	KeyLimit uint32 `msg:"kl,omitempty"` // maximum concurrency per key
+	Rate     Rate   `msg:"r,omitzero"`   // start rate limit
+	KeyRate  Rate   `msg:"kr,omitzero"`  // start rate limit per key
 
-	Routing string `msg:"ro,omitempty"` // to which of the workers with room a run goes: see [RouteByKey] and the others
+	Routing string `msg:"ro,omitempty"` // worker selection, such as [RouteByKey]
 
 	Breaker Breaker `msg:"b,omitzero"`
-	Shut    Shut    `msg:"s,omitzero"` // what the breaker has done
+	Shut    Shut    `msg:"s,omitzero"` // circuit breaker state
 
-	// Of tenants alone.
-	Like   string `msg:"lk,omitempty"` // the tenant whose bounds hold in place of those that are zero
-	Weight uint32 `msg:"w,omitempty"`  // of its share of the workers; 0 is 1
+	// Tenants only.
+	Like   string `msg:"lk,omitempty"` // tenant from which zero limits are inherited
+	Weight uint32 `msg:"w,omitempty"`  // fair-share weight; 0 means 1
 
-	// Quotas, see quotas.go. The last two are of tenants alone.
-	MaxWaiting   uint32 `msg:"mw,omitempty"` // runs that wait
+	// Quotas. MaxSchedules and Calls apply only to tenants.
+	MaxWaiting   uint32 `msg:"mw,omitempty"` // pending runs
 	MaxSchedules uint32 `msg:"ms,omitempty"`
-	Calls        Rate   `msg:"cl,omitzero"` // runs asked for, and schedules set
+	Calls        Rate   `msg:"cl,omitzero"` // enqueued runs and schedule updates
 
 	App      string `msg:"a,omitempty"` // the application that declared it last
-	Gen      uint64 `msg:"g,omitempty"` // the generation of that application
+	Gen      uint64 `msg:"g,omitempty"` // application generation
 	Declared uint64 `msg:"d,omitempty"` // [Queue.sum] of the last declaration; 0 if there was none
 }
 
-// Locks is the task, the queue and the tenant of the runs that stand for locks of the application. They are about the lock's name, of which
-// one may be at work at a time, whatever is configured. No limit of all tenants holds for them: who has a lock may be what others wait for.
+// Locks is the task, queue and tenant of the runs that represent application locks.
+// Their key is the lock name, and KeyLimit is always 1. [AnyTenant] limits do not
+// apply, because other runs may be waiting for a lock holder.
 const Locks = "scheduler.locks"
 
-// NewQueue returns a queue that nobody has configured.
+// NewQueue returns a queue with the default configuration.
 func NewQueue(name string) Queue {
 	q := Queue{Name: name}
 	if name == Locks {
@@ -54,17 +55,17 @@ func NewQueue(name string) Queue {
 	return q
 }
 
-// AnyTenant is the tenant whose bounds hold for all others, in place of those that are zero.
+// AnyTenant is the tenant whose limits are the defaults for all others.
 const AnyTenant = "*"
 
-// TenantQueue returns the name of the queue in which the runs of a tenant are besides their own one. No other queue has such a name.
+// TenantQueue returns the reserved queue name that represents a tenant.
 func TenantQueue(tenant string) string { return "\x00" + tenant }
 
-// OfTenant reports whether the record is that of a tenant, and of which.
+// OfTenant returns the tenant that q represents, if any.
 func (q *Queue) OfTenant() (tenant string, is bool) { return strings.CutPrefix(q.Name, "\x00") }
 
-// As returns what holds for a tenant: in place of each bound that is zero that of the first other one where it is not. [Unlimited] is no
-// bound at last. Others may be nil.
+// As returns a tenant's effective configuration. Each zero limit is inherited from
+// the first of others that sets it, and [Unlimited] becomes zero. Nil elements are skipped.
 func (q Queue) As(others ...*Queue) Queue {
 	for _, o := range others {
 		if o == nil || q.Name == TenantQueue(Locks) {
@@ -90,16 +91,16 @@ func (q Queue) As(others ...*Queue) Queue {
 		}
 	}
 
-	// Unlimited has kept the bounds of others away, and is none itself.
-	for _, most := range [...]*uint32{&q.Limit, &q.MaxWaiting, &q.MaxSchedules} {
-		if *most == Unlimited {
-			*most = 0
+	// Unlimited only serves to block inheritance.
+	for _, limit := range [...]*uint32{&q.Limit, &q.MaxWaiting, &q.MaxSchedules} {
+		if *limit == Unlimited {
+			*limit = 0
 		}
 	}
 	return q
 }
 
-// configure takes over from another record what callers configure. A queue that is closed stays so unless it gets another breaker.
+// configure copies the user settings. Changing the breaker resets its state.
 func (q *Queue) configure(as *Queue) {
 	if q.Breaker != as.Breaker {
 		q.Shut = Shut{}
@@ -109,18 +110,18 @@ func (q *Queue) configure(as *Queue) {
 	q.MaxWaiting, q.MaxSchedules, q.Calls = as.MaxWaiting, as.MaxSchedules, as.Calls
 }
 
-// sum tells one configuration from another. It is never 0.
+// sum returns a nonzero hash of the user settings.
 func (q *Queue) sum() uint64 {
 	var bare Queue
 	bare.configure(q)
 	data, err := bare.MarshalMsg(nil)
 	if err != nil {
-		panic("store: encode queue: " + err.Error()) // no field of it can fail
+		panic("store: encode queue: " + err.Error()) // encoding cannot fail
 	}
 	return xxhash.Sum64(data) | 1
 }
 
-// Keyed reports whether the keys of the queue's runs matter: it has bounds for each, or sends them to workers by their keys.
+// Keyed reports whether the queue has per-key limits or routes by key.
 func (q *Queue) Keyed() bool { return q.KeyLimit > 0 || q.KeyRate.N > 0 || q.Routing == RouteByKey }
 
 // The values of [Queue].Routing.
@@ -131,24 +132,24 @@ const (
 	RouteByKey       = "by_key"
 )
 
-// A Rate bounds how often something starts: N times in each Per, evenly spaced. Of what has not started for a while, up to Burst
-// may start at once. N = 0 is no bound.
+// A Rate allows N evenly spaced starts every Per, and up to Burst at once after an
+// idle period. N = 0 means no limit.
 //
-// All that it takes to obey a rate is one number, which moves with each start (the generic cell rate algorithm): when the next start
-// would be if all were evenly spaced. So it costs the log nothing, and a new leader goes on where the old one was.
+// It uses the generic cell rate algorithm, whose only state is the theoretical time
+// of the next start. That needs no extra log entries and survives a leader change.
 type Rate struct {
 	N     uint32 `msg:"n,omitempty"`
 	Per   int64  `msg:"p,omitempty"` // ns
-	Burst uint32 `msg:"b,omitempty"` // 0 is 1
+	Burst uint32 `msg:"b,omitempty"` // 0 means 1
 }
 
-// IsZero reports whether the rate is no bound.
+// IsZero reports whether r is the zero Rate.
 func (r Rate) IsZero() bool { return r == Rate{} }
 
 // gap returns the ns between two starts that are evenly spaced.
 func (r Rate) gap() int64 { return ceil(r.Per, int64(r.N)) }
 
-// ceil returns a/b, rounded up. The sum of both may be more than an int64 holds.
+// ceil returns a/b rounded up, without overflowing.
 func ceil(a, b int64) int64 {
 	if a%b > 0 {
 		return a/b + 1
@@ -156,14 +157,14 @@ func ceil(a, b int64) int64 {
 	return a / b
 }
 
-// slowGap is from which gap on (ns) the time that a run waits at its worker would show.
+// slowGap is the spacing, in ns, above which queueing at a worker visibly distorts a rate.
 const slowGap = int64(10e6)
 
-// Slow reports whether starts are so far apart that each has to be just when it may be.
+// Slow reports whether starts are far enough apart to need individual timing.
 func (r Rate) Slow() bool { return r.N > 0 && r.gap() > slowGap }
 
-// Opens returns from when on the next start may be, ns elapsed. next is what [Rate.After] has returned for the last one, 0 if there
-// was none.
+// Opens returns the earliest time of the next start, in ns elapsed. next is the
+// last result of [Rate.After], or 0.
 func (r Rate) Opens(next int64) int64 {
 	if r.N == 0 || next == 0 {
 		return math.MinInt64
@@ -175,10 +176,10 @@ func (r Rate) Opens(next int64) int64 {
 	return next - int64(ahead)
 }
 
-// Room returns how many may start at once at a time, ns elapsed, as far as that is up to the rate.
+// Room returns the number of starts allowed at now, in ns elapsed.
 func (r Rate) Room(next, now int64) int { return r.RoomUntil(next, now, now) }
 
-// RoomUntil returns how many may start from now until a later time, each as soon as it may, ns elapsed.
+// RoomUntil returns the number of starts allowed from now to end, in ns elapsed.
 func (r Rate) RoomUntil(next, now, end int64) int {
 	if r.N == 0 {
 		return math.MaxInt
@@ -190,7 +191,7 @@ func (r Rate) RoomUntil(next, now, end int64) int {
 	return int(max(int64(max(r.Burst, 1))-ceil(first-end, gap), 0))
 }
 
-// After notes a start at a time, ns elapsed.
+// After returns the state that follows a start at now, in ns elapsed.
 func (r Rate) After(next, now int64) int64 {
 	if r.N == 0 {
 		return 0
@@ -199,7 +200,7 @@ func (r Rate) After(next, now int64) int64 {
 	return next + min(r.gap(), math.MaxInt64-next)
 }
 
-// Undo takes back a start that [Rate.After] has noted.
+// Undo reverts one call of [Rate.After].
 func (r Rate) Undo(next int64) int64 {
 	if r.N == 0 {
 		return 0
@@ -207,10 +208,11 @@ func (r Rate) Undo(next int64) int64 {
 	return max(next-r.gap(), 0)
 }
 
-// A Breaker closes a queue while what its handlers call is down: if Share of at least Min attempts within a time have failed, nothing
-// starts for a while. So what waits spends no attempt. Min = 0 is no breaker.
+// A Breaker configures a queue's circuit breaker. It trips when at least Min
+// attempts finish in the window Within and a fraction Share of them fail, so that
+// pending runs do not waste attempts on an outage. Min = 0 disables it.
 //
-// The leader counts, since an attempt that has ended is over for State. What has come of it is in the log, as [Shut].
+// The leader counts attempts and replicates only the resulting [Shut].
 type Breaker struct {
 	Share  float64 `msg:"s,omitempty"`
 	Min    uint32  `msg:"m,omitempty"`
@@ -220,27 +222,27 @@ type Breaker struct {
 // IsZero reports whether there is no breaker.
 func (b Breaker) IsZero() bool { return b == Breaker{} }
 
-// Shut says that a breaker has closed its queue, and until when nothing starts. Then one run goes through, to find out whether the queue may
-// open, and one more after each further pause.
+// Shut is the state of a tripped circuit breaker. Nothing starts before Until; then
+// one probe run starts per Pause until the breaker resets.
 type Shut struct {
 	Until  int64  `msg:"u,omitempty"` // ns elapsed
-	Pause  int64  `msg:"p,omitempty"` // ns, of which Until is the end; 0: the queue is open
-	Failed uint32 `msg:"f,omitempty"` // how many attempts had failed when it was closed,
-	Of     uint32 `msg:"o,omitempty"` // of how many
-	Fence  uint64 `msg:"g,omitempty"` // the last lease from before: later ones find out whether the queue may open
+	Pause  int64  `msg:"p,omitempty"` // ns between probes; 0 if not tripped
+	Failed uint32 `msg:"f,omitempty"` // failed attempts when it tripped
+	Of     uint32 `msg:"o,omitempty"` // total attempts when it tripped
+	Fence  uint64 `msg:"g,omitempty"` // last lease before it tripped; later ones are probes
 }
 
-// IsZero reports whether the queue is open.
+// IsZero reports whether the breaker has not tripped.
 func (s Shut) IsZero() bool { return s == Shut{} }
 
-// After notes a start at a time, ns elapsed.
+// After returns the state that follows a start at now, in ns elapsed.
 func (s Shut) After(now int64) Shut {
 	s.Until = now + s.Pause
 	return s
 }
 
-// Rated says how far the starts of a queue, or of a key, are ahead of their rate, or the calls of a tenant.
+// Rated is the stored rate limit state of a queue, a key or a tenant's calls.
 type Rated struct {
-	Key  string `msg:"k"` // the name of a queue, [KeyID.Name], or that of a tenant's calls
+	Key  string `msg:"k"` // see [KeyID.Name]
 	Next int64  `msg:"n"` // see [Rate.Opens]
 }

@@ -10,19 +10,18 @@ import (
 	"github.com/escapement-go/scheduler/store/memstore"
 )
 
-// However it is asked, a rate lets no more start within its time than it says, and no fewer than it could.
-func TestRate_spaces_starts(t *testing.T) {
+func TestRate_SpacesStarts(t *testing.T) {
 	const second = int64(time.Second)
 	for name, c := range map[string]struct {
 		rate store.Rate
-		want []int64 // when the first starts are, if one is always waiting
+		want []int64 // start times with a permanent backlog
 	}{
-		"evenly spaced":        {store.Rate{N: 2, Per: second}, []int64{100, 100 + second/2, 100 + second}},
-		"two at once":          {store.Rate{N: 1, Per: second, Burst: 2}, []int64{100, 100, 100 + second, 100 + 2*second}},
-		"no bound":             {store.Rate{}, []int64{100, 100, 100}},
-		"a time with no whole": {store.Rate{N: 3, Per: 10}, []int64{100, 104, 108}},
-		"one in 146 years":     {store.Rate{N: 2, Per: math.MaxInt64}, []int64{100, 100 + 1<<62}},
-		"a burst without end":  {store.Rate{N: 1, Per: math.MaxInt64 / 2, Burst: math.MaxUint32}, []int64{100, 100, 100}},
+		"evenly spaced":    {store.Rate{N: 2, Per: second}, []int64{100, 100 + second/2, 100 + second}},
+		"two at once":      {store.Rate{N: 1, Per: second, Burst: 2}, []int64{100, 100, 100 + second, 100 + 2*second}},
+		"no limit":         {store.Rate{}, []int64{100, 100, 100}},
+		"fractional gap":   {store.Rate{N: 3, Per: 10}, []int64{100, 104, 108}},
+		"one in 146 years": {store.Rate{N: 2, Per: math.MaxInt64}, []int64{100, 100 + 1<<62}},
+		"huge burst":       {store.Rate{N: 1, Per: math.MaxInt64 / 2, Burst: math.MaxUint32}, []int64{100, 100, 100}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			now, next := int64(100), int64(0)
@@ -36,8 +35,7 @@ func TestRate_spaces_starts(t *testing.T) {
 	}
 }
 
-// A rate is one number in the state. So it goes on where it was after a restart, and a new rate begins afresh.
-func TestRate_goes_on_after_a_restart(t *testing.T) {
+func TestRate_SurvivesRestartAndResetsOnChange(t *testing.T) {
 	s := newReplica(1)
 	var log [][]byte
 	now := int64(time.Hour)
@@ -90,9 +88,10 @@ func TestRate_goes_on_after_a_restart(t *testing.T) {
 	want("the third, under a new rate", lease(3), store.OK)
 }
 
-// Each node writes to disk when it likes. What it forgets then must not be missing once a leap of the clock turns out to be wrong.
-func TestRate_survives_a_false_leap_whatever_is_flushed(t *testing.T) {
-	const tenants = 5000 // more than fewMeters: some are forgotten
+// Nodes flush at different times, so a flush must not discard state that a leap
+// correction needs.
+func TestRate_LeapCorrectionIsIndependentOfFlushes(t *testing.T) {
+	const tenants = 5000 // exceeds minSweepSize
 	digest := func(flushes bool) uint64 {
 		m := newMachine(t)
 		m.ok(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{
@@ -116,12 +115,11 @@ func TestRate_survives_a_false_leap_whatever_is_flushed(t *testing.T) {
 		return m.s.Digest()
 	}
 	if digest(true) != digest(false) {
-		t.Error("the state of a node that has written to disk in between is another one")
+		t.Error("a flush changed the digest")
 	}
 }
 
-// A node that starts again while it is in doubt how far the clock has leapt knows of each rate what the others know.
-func TestRate_survives_a_restart_in_a_false_leap(t *testing.T) {
+func TestRate_SurvivesRestartDuringLeap(t *testing.T) {
 	digest := func(restarts bool) uint64 {
 		m, kept := newMachine(t), memstore.New(memstore.Options{})
 		flush := func() {
@@ -147,7 +145,7 @@ func TestRate_survives_a_restart_in_a_false_leap(t *testing.T) {
 		m.ok(lease(id(3)))
 		m.sleep(61 * minute)
 		m.ok(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "other", Limit: 1}})
-		flush() // and now they are behind it
+		flush() // the meter has lapsed
 
 		if restarts {
 			img, err := kept.Image()
@@ -163,12 +161,11 @@ func TestRate_survives_a_restart_in_a_false_leap(t *testing.T) {
 		return m.s.Digest()
 	}
 	if digest(true) != digest(false) {
-		t.Error("the state of a node that has started again is another one")
+		t.Error("a restart changed the digest")
 	}
 }
 
-// Room is how many starts in a row a rate lets through.
-func TestRate_Room(t *testing.T) {
+func TestRate_RoomMatchesOpens(t *testing.T) {
 	for _, r := range []store.Rate{
 		{N: 1, Per: 10}, {N: 3, Per: 10}, {N: 2, Per: 7, Burst: 5}, {N: 1_000_000, Per: 1e9, Burst: 100}, {N: 1, Per: math.MaxInt64},
 	} {
@@ -179,7 +176,7 @@ func TestRate_Room(t *testing.T) {
 				want, at = want+1, r.After(at, now)
 			}
 			if got := r.Room(next, now); got != want {
-				t.Errorf("%+v with %d: got %d, want %d", r, next, got, want)
+				t.Errorf("%+v: Room(%d) = %d, want %d", r, next, got, want)
 			}
 
 			const end = now + 25
@@ -190,7 +187,7 @@ func TestRate_Room(t *testing.T) {
 				}
 			}
 			if got := r.RoomUntil(next, now, end); min(got, 1000) != want {
-				t.Errorf("%+v with %d, for a while: got %d, want %d", r, next, got, want)
+				t.Errorf("%+v: RoomUntil(%d) = %d, want %d", r, next, got, want)
 			}
 		}
 	}

@@ -6,8 +6,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A run that may be attempted once outlives any number of workers that are killed while they stop.
-func TestState_a_lease_lost_by_a_worker_that_stops_is_no_crash(t *testing.T) {
+// Even a single-attempt run survives workers that are killed during shutdown.
+func TestEndLease_StoppingWorkerIsNotACrash(t *testing.T) {
 	m := newMachine(t)
 	once := mail
 	once.Retry.Attempts = 1
@@ -27,22 +27,22 @@ func TestState_a_lease_lost_by_a_worker_that_stops_is_no_crash(t *testing.T) {
 		m.ok(lease(n + 1))
 		m.ok(store.Command{Kind: store.KindStopSession, End: &store.EndSession{ID: uint64(n + 1)}})
 		if r := lose(); r.State != store.Scheduled || r.Crashes != 0 || r.Interrupts != n+1 || r.Due != m.elapsed {
-			t.Fatalf("killed %d times while it stopped: %+v, want it due at once without a crash", n+1, r)
+			t.Fatalf("after %d kills during shutdown: %+v, want due now without crashes", n+1, r)
 		}
 		if res := m.do(lease(n + 1)); res.Code != store.CodeSessionGone {
-			t.Fatalf("a lease for a worker that stops: %+v, want it refused", res)
+			t.Fatalf("lease for a stopping worker: %+v, want CodeSessionGone", res)
 		}
 		m.ok(store.Command{Kind: store.KindOpenSession, Open: &store.OpenSession{Node: "a"}})
 	}
 
 	m.ok(lease(6))
 	if r := lose(); r.State != store.Failed || r.Crashes != 1 {
-		t.Errorf("killed while it worked: %+v, want it failed", r)
+		t.Errorf("after a crash: %+v, want failed", r)
 	}
 }
 
-// A payment that may be tried once is not tried again because its handler was waiting, too.
-func TestState_a_run_of_one_attempt_is_lost_while_it_waits(t *testing.T) {
+// A single-attempt payment must not be repeated because its handler was waiting.
+func TestEndLease_FailsWaitingSingleAttemptRun(t *testing.T) {
 	m := newMachine(t)
 	once := mail
 	once.Retry.Attempts = 1
@@ -52,12 +52,12 @@ func TestState_a_run_of_one_attempt_is_lost_while_it_waits(t *testing.T) {
 	m.ok(store.Command{Kind: store.KindYield, Yield: &store.Yield{Run: id(1), Fence: fence}})
 	m.ok(store.Command{Kind: store.KindEndLease, EndLease: &store.EndLease{Run: id(1), Fence: fence, Reason: store.WorkerLost}})
 	if r := m.s.Run(id(1)); r.State != store.Failed {
-		t.Errorf("it is %v, want it failed", r.State)
+		t.Errorf("state = %v, want failed", r.State)
 	}
 }
 
-// A handler may wait with one goroutine and use up all memory with another. Such a run must not go from process to process for ever.
-func TestState_a_run_that_loses_each_worker_while_it_waits_ends(t *testing.T) {
+// A handler may wait in one goroutine and exhaust memory in another.
+func TestEndLease_BoundsInterruptionsWhileWaiting(t *testing.T) {
 	m := newMachine(t)
 	m.ok(enqueue(mail, store.NewRun{ID: id(1)}))
 	lost := 0
@@ -72,8 +72,7 @@ func TestState_a_run_that_loses_each_worker_while_it_waits_ends(t *testing.T) {
 	}
 }
 
-// How often a run was interrupted says how much it has lost. What it had done before its checkpoint is not lost.
-func TestState_interrupts_count_from_the_last_checkpoint(t *testing.T) {
+func TestCheckpoint_ResetsInterrupts(t *testing.T) {
 	m := newMachine(t)
 	m.ok(enqueue(mail, store.NewRun{ID: id(1)}))
 	for want := range uint32(3) {

@@ -6,112 +6,112 @@ import (
 	"slices"
 )
 
-// meters knows what bounds are held against: how many runs of a key are at work, and how far the starts under a [Rate] are ahead of it.
+// meterTable tracks usage against per-key concurrency limits and rate limits.
 //
-// A meter that shows neither says the same as no meter. That of a key is forgotten when the last run of the key ends, as most keys have no other
-// one soon. What is left, such as those whose starts are ahead then, is forgotten together once it may be half of all.
-type meters struct {
+// An idle meter is equivalent to none. A key's meter is evicted when its last run
+// ends, if possible; the rest are swept whenever the table has doubled.
+type meterTable struct {
 	*base
-	of   KeyMap[meter, *meter] // of a queue, a tenant or its calls: by its name as that of a queue
-	news []*meter              // those whose starts have moved since the last flush
-	many int                   // the number up to which none is looked for to be forgotten, if it is above fewMeters
+	byKey   KeyMap[meter, *meter] // queues, tenants and call quotas set only KeyID.Queue
+	changed []*meter              // changed since the last flush
+	sweepAt int                   // size that triggers the next sweep
 
-	last struct { // what was looked for last: a run is asked about several times in a row
-		spec *Spec
-		key  string
-		of   *meter
+	last struct { // caches the last lookup
+		spec  *Spec
+		key   string
+		byKey *meter
 	}
 }
 
 type meter struct {
 	Keyed
-	busy   uint32 // runs of the key that are at work
-	news   uint32 // 1 + its place in meters.news; 0: it has none
-	next   int64  // see [Rate.Opens]
-	stored bool   // it may have a row
+	busy       uint32 // runs holding a permit for the key
+	changedPos uint32 // 1 + index in meterTable.changed, or 0
+	next       int64  // see [Rate.Opens]
+	stored     bool   // may have a stored row
 }
 
-// fewMeters is the number of meters up to which none is looked for to be forgotten.
-const fewMeters = 4096
+// minSweepSize is the size up to which the table is never swept.
+const minSweepSize = 4096
 
-func newMeters(b *base) meters { return meters{base: b} }
+func newMeterTable(b *base) meterTable { return meterTable{base: b} }
 
-// use returns a meter, and makes it if there is none.
-func (s *meters) use(id KeyID) *meter { return s.of.At(s.of.Hash(id), id) }
+// ensure returns a meter, creating it if necessary.
+func (s *meterTable) ensure(id KeyID) *meter { return s.byKey.At(s.byKey.Hash(id), id) }
 
 // ofRun returns the meter of a run's key.
-func (s *meters) ofRun(r *Run) *meter {
-	if s.last.of == nil || s.last.key != r.Key || s.last.spec != r.Spec {
-		s.last.spec, s.last.key, s.last.of = r.Spec, r.Key, s.of.At(r.hash, r.KeyID())
+func (s *meterTable) ofRun(r *Run) *meter {
+	if s.last.byKey == nil || s.last.key != r.Key || s.last.spec != r.Spec {
+		s.last.spec, s.last.key, s.last.byKey = r.Spec, r.Key, s.byKey.At(r.hash, r.KeyID())
 	}
-	return s.last.of
+	return s.last.byKey
 }
 
-// begin counts a run that is at work.
-func (s *meters) begin(r *Run) { s.ofRun(r).busy++ }
+// acquire counts a run against its key.
+func (s *meterTable) acquire(r *Run) { s.ofRun(r).busy++ }
 
-// end counts a run out.
-func (s *meters) end(r *Run) {
+// release reverts acquire.
+func (s *meterTable) release(r *Run) {
 	m := s.ofRun(r)
 	if m.busy--; s.idle(m) {
-		s.forget(m)
+		s.evict(m)
 	}
 }
 
-// idle reports whether a meter says the same as none. What a leap of the elapsed clock has gone over does not until the leap is settled: it may be
-// put off.
-func (s *meters) idle(m *meter) bool { return m.busy == 0 && s.over(m.next) }
+// idle reports whether a meter can be evicted. One within an unsettled leap cannot,
+// because it may need correcting.
+func (s *meterTable) idle(m *meter) bool { return m.busy == 0 && s.passed(m.next) }
 
-func (s *meters) forget(m *meter) {
+func (s *meterTable) evict(m *meter) {
 	if m.stored {
 		s.dirty.Paces[m.Name()] = nil
 	}
-	if m.news > 0 { // the next flush has nothing to say of it
-		last := len(s.news) - 1
-		s.news[m.news-1], s.news[last].news = s.news[last], m.news
-		s.news[last] = nil
-		s.news = s.news[:last]
+	if m.changedPos > 0 {
+		last := len(s.changed) - 1
+		s.changed[m.changedPos-1], s.changed[last].changedPos = s.changed[last], m.changedPos
+		s.changed[last] = nil
+		s.changed = s.changed[:last]
 	}
-	if s.last.of == m {
-		s.last.of = nil
+	if s.last.byKey == m {
+		s.last.byKey = nil
 	}
-	s.of.Delete(m)
+	s.byKey.Delete(m)
 }
 
-// open reports whether a rate lets something start now. Most are behind their rate, and that is seen without it.
-func (s *meters) open(r Rate, m *meter) bool {
+// allows reports whether a rate permits a start now. The first test is a fast path.
+func (s *meterTable) allows(r Rate, m *meter) bool {
 	return m.next <= s.meta.Elapsed || r.Opens(m.next) <= s.meta.Elapsed
 }
 
-// step counts a start.
-func (s *meters) step(r Rate, m *meter) { s.set(m, r.After(m.next, s.meta.Elapsed)) }
+// charge counts a start.
+func (s *meterTable) charge(r Rate, m *meter) { s.set(m, r.After(m.next, s.meta.Elapsed)) }
 
-// stepBack takes back a start. Of what is over it does not: some nodes may have forgotten it.
-func (s *meters) stepBack(r Rate, m *meter) {
-	if !s.over(m.next) {
+// refund reverts a start, unless the meter has lapsed: other nodes may have evicted it.
+func (s *meterTable) refund(r Rate, m *meter) {
+	if !s.passed(m.next) {
 		s.set(m, r.Undo(m.next))
 	}
 }
 
-func (s *meters) set(m *meter, next int64) {
-	if m.next = next; m.news == 0 {
-		s.news = append(s.news, m)
-		m.news = uint32(len(s.news))
+func (s *meterTable) set(m *meter, next int64) {
+	if m.next = next; m.changedPos == 0 {
+		s.changed = append(s.changed, m)
+		m.changedPos = uint32(len(s.changed))
 	}
 }
 
-func (s *meters) load(r *Rated) {
-	m := s.use(KeyNamed(r.Key))
+func (s *meterTable) load(r *Rated) {
+	m := s.ensure(KeyNamed(r.Key))
 	m.next, m.stored = r.Next, true
 }
 
-// take adds those that have moved to a flush. Of those that are over by now, which are most, no row says the same. An older row does not: if the
-// elapsed clock has leapt over it, it may be put off.
-func (s *meters) take(f *Flush) {
-	for _, m := range s.news {
-		m.news = 0
+// take adds the changed meters to a flush. A lapsed meter needs no row, and its old
+// row is deleted so that a leap correction cannot revive it.
+func (s *meterTable) take(f *Flush) {
+	for _, m := range s.changed {
+		m.changedPos = 0
 		switch {
-		case !s.over(m.next):
+		case !s.passed(m.next):
 			name := m.Name()
 			m.stored, f.Paces[name] = true, &Rated{name, m.next}
 		case m.stored:
@@ -119,41 +119,41 @@ func (s *meters) take(f *Flush) {
 			f.Paces[m.Name()] = nil
 		}
 	}
-	clear(s.news)
-	s.news = s.news[:0]
+	clear(s.changed)
+	s.changed = s.changed[:0]
 }
 
-// restart begins some rates afresh, as when they are changed.
-func (s *meters) restart(of iter.Seq[KeyID], which func(KeyID) bool) {
-	for id := range of { // order is not seen: each is judged alone
-		m := s.of.Get(id)
+// reset clears the rate state of the selected meters.
+func (s *meterTable) reset(of iter.Seq[KeyID], which func(KeyID) bool) {
+	for id := range of { // order does not matter
+		m := s.byKey.Get(id)
 		if m == nil || !which(id) {
 			continue
 		}
 		if m.busy == 0 {
-			s.forget(m)
+			s.evict(m)
 		} else {
 			s.set(m, 0)
 		}
 	}
 }
 
-// tidy forgets what means nothing any more, once that may be half of all.
-func (s *meters) tidy() {
-	if s.of.Len() <= max(s.many, fewMeters) {
+// sweep evicts idle meters once the table has doubled.
+func (s *meterTable) sweep() {
+	if s.byKey.Len() <= max(s.sweepAt, minSweepSize) {
 		return
 	}
-	for _, m := range slices.Collect(s.of.All()) { // order is not seen here either
+	for _, m := range slices.Collect(s.byKey.All()) { // order does not matter
 		if s.idle(m) {
-			s.forget(m)
+			s.evict(m)
 		}
 	}
-	s.many = 2 * s.of.Len()
+	s.sweepAt = 2 * s.byKey.Len()
 }
 
-// ahead returns those whose starts are ahead of their rate, by key.
-func (s *meters) ahead() (list []*Rated) {
-	for m := range s.of.All() {
+// ahead returns the rate states that have not lapsed, sorted by key.
+func (s *meterTable) ahead() (list []*Rated) {
+	for m := range s.byKey.All() {
 		if m.next > s.meta.Elapsed {
 			list = append(list, &Rated{m.Name(), m.next})
 		}
@@ -162,24 +162,25 @@ func (s *meters) ahead() (list []*Rated) {
 	return list
 }
 
-// putOff corrects what a leap of the elapsed clock has gone over.
-func (s *meters) putOff(c *correction) {
-	for m := range s.of.All() { // order is not seen here either
-		if right := c.later(m.next, false); right != m.next {
+func (s *meterTable) correctLeap(c *leapCorrection) {
+	for m := range s.byKey.All() { // order does not matter
+		if right := c.shift(m.next, false); right != m.next {
 			s.set(m, right)
 		}
 	}
 }
 
-// NextStart returns what [Rate.Opens] wants to know of the starts of a key, or of a queue: that is a KeyID with nothing but its name.
-func (s *queues) NextStart(of KeyID) int64 {
-	if m := s.meters.of.Get(of); m != nil {
+// NextStart returns the argument for [Rate.Opens] for a key or, if only Queue is
+// set, for a queue.
+func (s *queueTable) NextStart(of KeyID) int64 {
+	if m := s.meters.byKey.Get(of); m != nil {
 		return m.next
 	}
 	return 0
 }
 
-// StartsAhead returns all keys, queues and tenants whose starts are ahead of their rate.
-func (s *queues) StartsAhead() []*Rated {
-	return slices.DeleteFunc(s.meters.ahead(), func(r *Rated) bool { return r.Key[0] == 1 }) // calls start nothing
+// StartsAhead returns the rate states of all keys, queues and tenants whose
+// theoretical next start is in the future.
+func (s *queueTable) StartsAhead() []*Rated {
+	return slices.DeleteFunc(s.meters.ahead(), func(r *Rated) bool { return r.Key[0] == 1 }) // omit call quotas
 }

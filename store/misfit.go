@@ -5,41 +5,44 @@ import (
 	"maps"
 )
 
-// A handler that is called again asks for its steps by name. In between, a deploy may have given a name to another task, or
-// changed the type of a result. To fail the run for that would undo its work, and to go on would give the handler what it did
-// not ask for. So the attempt is handed back, spends nothing, and comes again until some worker has code that fits.
+// A replayed handler looks up its steps by name, and a deploy may have changed a
+// step's task or result type. Failing the run would compensate its work, and
+// continuing would return wrong data. The attempt is instead retried, without being
+// counted, until a worker has compatible code.
 
-// The bounds of how long such a run waits before it comes again (ns).
+// Backoff range for a run that waits for compatible code, in ns.
 const (
-	firstFit = int64(1e9)
-	lastFit  = int64(600e9)
+	minIncompatibleDelay = int64(1e9)
+	maxIncompatibleDelay = int64(600e9)
 )
 
-// untilFit returns how long a run waits at least after its last attempts have all lacked other code: twice as long each time.
-func untilFit(attempts []Attempt) int64 {
-	delay := firstFit
+// incompatibleDelay returns a backoff that doubles with each consecutive attempt
+// that had the latest outcome.
+func incompatibleDelay(attempts []Attempt) int64 {
+	delay := minIncompatibleDelay
 	last := len(attempts) - 1
 	for i := last - 1; i >= 0 && attempts[i].Outcome == attempts[last].Outcome; i-- {
 		delay *= 2
 	}
-	return min(delay, lastFit)
+	return min(delay, maxIncompatibleDelay)
 }
 
-// lacksCode returns how the last attempt ended if the run waits for other code since: [OutcomeMisfit] or [OutcomeUnreadable], else 0.
-func (r *Run) lacksCode() Outcome {
+// incompatibility returns [OutcomeMisfit] or [OutcomeUnreadable] if the run is
+// waiting for compatible code, or else 0.
+func (r *Run) incompatibility() Outcome {
 	last := r.lastAttempt()
-	if r.State != Scheduled || last == nil || last.Fence != r.Fence { // after an attempt that went well, such as one that waits for steps
+	if r.State != Scheduled || last == nil || last.Fence != r.Fence { // a later attempt did not fail
 		return 0
 	}
-	if last.Outcome == OutcomeMisfit || last.Outcome == OutcomeUnreadable && r.More.Unread > 0 { // 0: it had failed for that, and was taken up again
+	if last.Outcome == OutcomeMisfit || last.Outcome == OutcomeUnreadable && r.More.Unread > 0 { // Unread is reset by a revival
 		return last.Outcome
 	}
 	return 0
 }
 
-// countUnfit counts a run that waits for other code in, or out again.
-func (s *runs) countUnfit(r *Run, why Outcome, by int) {
-	if why == OutcomeMisfit {
+// countIncompatible adds a run to the misfit or unread index, or removes it.
+func (s *runTable) countIncompatible(r *Run, reason Outcome, by int) {
+	if reason == OutcomeMisfit {
 		if s.misfits[r.ID] = struct{}{}; by < 0 {
 			delete(s.misfits, r.ID)
 		}
@@ -56,9 +59,9 @@ func (s *runs) countUnfit(r *Run, why Outcome, by int) {
 	}
 }
 
-// Misfits yields the live runs that wait because the code of the last handler did not fit the steps that they have, in no
-// order. Their errors name the step.
-func (s *runs) Misfits() iter.Seq[*Run] {
+// Misfits yields, in no order, the pending runs whose last handler was incompatible
+// with their recorded steps. Each run's error names the step.
+func (s *runTable) Misfits() iter.Seq[*Run] {
 	return func(yield func(*Run) bool) {
 		for id := range s.misfits {
 			if !yield(s.live[id]) {
@@ -68,13 +71,13 @@ func (s *runs) Misfits() iter.Seq[*Run] {
 	}
 }
 
-// An Unread is how many runs of a task wait because their last worker could not read their input.
+// An Unread counts a task's pending runs whose input could not be decoded.
 type Unread struct {
 	Task  string
 	Runs  int
-	Error string // of the newest of these attempts; after a start, of any
+	Error string // the latest error, or an arbitrary one after a restart
 }
 
-// Unread yields the tasks of which runs wait for code that can read their input, in no order. However many runs
-// these are, it looks at none.
-func (s *runs) Unread() iter.Seq[Unread] { return maps.Values(s.unread) }
+// Unread yields, in no order, the tasks that have runs with undecodable input. It
+// does not scan the runs.
+func (s *runTable) Unread() iter.Seq[Unread] { return maps.Values(s.unread) }

@@ -10,9 +10,8 @@ import (
 	"github.com/escapement-go/scheduler/store/memstore"
 )
 
-// Who has deployed a change of a type asks which runs wait for other code. A workflow that was read since then, and waits for its steps, does not:
-// not after a restart either.
-func TestState_knows_what_waits_for_other_code(t *testing.T) {
+// A workflow that has since resumed is not listed, even after a restart.
+func TestState_ListsRunsWaitingForCompatibleCode(t *testing.T) {
 	m, kept := newMachine(t), memstore.New(memstore.Options{})
 	report := func(outcome store.Outcome, text string, ids ...uint64) {
 		for _, n := range ids {
@@ -53,17 +52,17 @@ func TestState_knows_what_waits_for_other_code(t *testing.T) {
 	m.ok(enqueue(mail, store.NewRun{ID: id(1)}, store.NewRun{ID: id(2)}, store.NewRun{ID: id(3)}, store.NewRun{ID: id(4)}))
 	report(store.OutcomeUnreadable, "no number", 1, 2, 3)
 	report(store.OutcomeMisfit, "no such step", 4)
-	want("none fits", []store.RunID{id(4)}, store.Unread{Task: "mail.send", Runs: 3, Error: "no number"})
+	want("all incompatible", []store.RunID{id(4)}, store.Unread{Task: "mail.send", Runs: 3, Error: "no number"})
 
 	for _, n := range []uint64{1, 4} {
 		m.ok(lease(id(n)))
-		m.ok(m.ask(n, step(10+n, "charge")))
-		m.ok(m.leave(n, 10+n))
+		m.ok(m.addSteps(n, step(10+n, "charge")))
+		m.ok(m.suspend(n, 10+n))
 	}
-	want("the workflows go on", nil, store.Unread{Task: "mail.send", Runs: 2, Error: "no number"})
+	want("workflows resumed", nil, store.Unread{Task: "mail.send", Runs: 2, Error: "no number"})
 
 	m.ok(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id(2)}})
 	m.ok(lease(id(3)))
 	m.complete(id(3))
-	want("the others have ended", nil)
+	want("others finished", nil)
 }

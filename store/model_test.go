@@ -12,33 +12,33 @@ import (
 	"github.com/escapement-go/scheduler/store/storetest"
 )
 
-// naive is what must hold of the events of a state, told without its data
-// structures: it only ever sees commands, results and events.
-type naive struct {
-	t      *testing.T
-	ticks  map[uint64][]store.Span // decided, by schedule
-	runs   map[store.RunID]*life
-	made   map[store.RunID]made
-	fence  uint64
-	queues map[string]store.Queue
-	held   map[string]int                      // leases with a place under the limit, by queue and by key
-	told   map[[2]uint64]store.Result          // by session and sequence number
-	codes  map[store.Kind]map[store.Code]int   // how commands fared
-	ends   map[store.RunState]int              // how runs ended
-	fared  map[store.TickOutcome]int           // how ticks fared
-	again  int                                 // repeated commands
-	places map[store.RunPlace]int              // how often runs came to be of them
-	keys   map[string]map[store.RunID]struct{} // live runs by unique key
+// invariantChecker is a reference model that is built only from commands, results
+// and events.
+type invariantChecker struct {
+	t            *testing.T
+	ticks        map[uint64][]store.Span // decided, by schedule
+	runs         map[store.RunID]*modelRun
+	created      map[store.RunID]creation
+	fence        uint64
+	queues       map[string]store.Queue
+	held         map[string]int                      // held permits, by queue and by key
+	firstResults map[[2]uint64]store.Result          // by session and sequence number
+	codes        map[store.Kind]map[store.Code]int   // result counts
+	ends         map[store.RunState]int              // final state counts
+	outcomes     map[store.TickOutcome]int           // tick outcome counts
+	duplicates   int                                 // repeated commands
+	permits      map[store.RunPlace]int              // permit transition counts
+	keys         map[string]map[store.RunID]struct{} // live runs by unique key
 }
 
-// made is when a run was last enqueued, and whether its ID is of the caller's making.
-type made struct {
+// creation is the index of a run's last enqueue, and whether the caller chose its ID.
+type creation struct {
 	index uint64
 	named bool
 }
 
-// life is what is known of a run.
-type life struct {
+// modelRun is the model's view of a run.
+type modelRun struct {
 	run     *store.Run
 	leased  bool
 	final   bool
@@ -46,20 +46,20 @@ type life struct {
 	revived uint32
 }
 
-func newNaive(t *testing.T) *naive {
+func newInvariantChecker(t *testing.T) *invariantChecker {
 	t.Helper()
-	return &naive{
-		t: t, ticks: make(map[uint64][]store.Span), runs: make(map[store.RunID]*life),
-		made:   make(map[store.RunID]made),
-		queues: make(map[string]store.Queue), held: make(map[string]int), told: make(map[[2]uint64]store.Result),
+	return &invariantChecker{
+		t: t, ticks: make(map[uint64][]store.Span), runs: make(map[store.RunID]*modelRun),
+		created: make(map[store.RunID]creation),
+		queues:  make(map[string]store.Queue), held: make(map[string]int), firstResults: make(map[[2]uint64]store.Result),
 		codes: make(map[store.Kind]map[store.Code]int), ends: make(map[store.RunState]int),
-		fared: make(map[store.TickOutcome]int), places: make(map[store.RunPlace]int), keys: make(map[string]map[store.RunID]struct{}),
+		outcomes: make(map[store.TickOutcome]int), permits: make(map[store.RunPlace]int), keys: make(map[string]map[store.RunID]struct{}),
 	}
 }
 
-// results checks that a command of a session has one result for ever, and that no run is
-// enqueued whose caller cannot know that there was one of its ID.
-func (m *naive) results(index uint64, b *store.Batch, results []store.Result) {
+// results checks that duplicate commands get the original result, and that no ID is
+// reused on the basis of a stale read.
+func (m *invariantChecker) results(index uint64, b *store.Batch, results []store.Result) {
 	if len(results) != len(b.Commands) {
 		m.t.Fatalf("%d results of %d commands", len(results), len(b.Commands))
 	}
@@ -73,13 +73,13 @@ func (m *naive) results(index uint64, b *store.Batch, results []store.Result) {
 			continue
 		}
 		at := [2]uint64{c.Session, c.Seq}
-		first, repeated := m.told[at]
+		first, repeated := m.firstResults[at]
 		if !repeated {
-			m.told[at] = results[i]
+			m.firstResults[at] = results[i]
 			m.enqueues(index, c.Enqueue, results[i])
 			continue
 		}
-		m.again++
+		m.duplicates++
 		code := results[i].Code
 		if code != store.CodeRepeated && code != store.CodeSessionGone && !gocmp.Equal(results[i], first) {
 			m.t.Errorf("command %d of session %d: %+v, the first time %+v", c.Seq, c.Session, results[i], first)
@@ -87,20 +87,20 @@ func (m *naive) results(index uint64, b *store.Batch, results []store.Result) {
 	}
 }
 
-func (m *naive) enqueues(index uint64, e *store.Enqueue, res store.Result) {
+func (m *invariantChecker) enqueues(index uint64, e *store.Enqueue, res store.Result) {
 	if e == nil || res.Code != store.OK {
 		return
 	}
 	for i := range e.Runs {
 		id := e.Runs[i].ID
-		if last := m.made[id]; last.index > e.AsOf && (e.Named || last.named) {
-			m.t.Errorf("run %v: enqueued at index %d, and again at %d by who has looked at %d", id, last.index, index, e.AsOf)
+		if last := m.created[id]; last.index > e.AsOf && (e.Named || last.named) {
+			m.t.Errorf("run %v: enqueued at index %d, and again at %d with AsOf %d", id, last.index, index, e.AsOf)
 		}
-		m.made[id] = made{index, e.Named}
+		m.created[id] = creation{index, e.Named}
 	}
 }
 
-func (m *naive) event(e store.Event) {
+func (m *invariantChecker) event(e store.Event) {
 	switch e.Kind {
 	case store.EventEnqueued:
 		m.enqueued(e)
@@ -109,16 +109,16 @@ func (m *naive) event(e store.Event) {
 	case store.EventRescheduled, store.EventFinished:
 		m.ended(e)
 	case store.EventCheckpointed:
-		l := m.life(e)
+		l := m.lookup(e)
 		if l == nil || !l.leased {
 			m.t.Errorf("run %v: a checkpoint without a lease", e.Run.ID)
 			return
 		}
 		l.run = e.Run
 	case store.EventYielded, store.EventResuming, store.EventResumed:
-		m.placed(e)
+		m.permitChanged(e)
 	case store.EventRunPaused, store.EventRunResumed:
-		if l := m.life(e); l != nil {
+		if l := m.lookup(e); l != nil {
 			l.run, l.paused = e.Run, e.Kind == store.EventRunPaused
 		}
 	case store.EventTick:
@@ -128,7 +128,7 @@ func (m *naive) event(e store.Event) {
 	}
 }
 
-func (m *naive) life(e store.Event) *life {
+func (m *invariantChecker) lookup(e store.Event) *modelRun {
 	l := m.runs[e.Run.ID]
 	if l == nil {
 		m.t.Errorf("run %v: event %d of a run that was never enqueued", e.Run.ID, e.Kind)
@@ -136,16 +136,16 @@ func (m *naive) life(e store.Event) *life {
 	return l
 }
 
-func (m *naive) enqueued(e store.Event) {
+func (m *invariantChecker) enqueued(e store.Event) {
 	if l := m.runs[e.Run.ID]; l != nil && !l.final {
 		m.t.Errorf("run %v: enqueued twice", e.Run.ID)
 	}
-	m.runs[e.Run.ID] = &life{run: e.Run}
+	m.runs[e.Run.ID] = &modelRun{run: e.Run}
 	m.hold(e.Run)
 }
 
-func (m *naive) leased(e store.Event) {
-	l := m.life(e)
+func (m *invariantChecker) leased(e store.Event) {
+	l := m.lookup(e)
 	switch {
 	case l == nil:
 		return
@@ -158,24 +158,24 @@ func (m *naive) leased(e store.Event) {
 	}
 	m.fence = e.Fence
 	for _, o := range m.runs {
-		if o.leased && o.run.Place == store.PlaceResuming && o.run.Spec.Queue == e.Run.Spec.Queue && m.room(o.run) {
-			m.t.Errorf("run %v is leased before run %v goes on, which has waited", e.Run.ID, o.run.ID)
+		if o.leased && o.run.Place == store.PlaceResuming && o.run.Spec.Queue == e.Run.Spec.Queue && m.fits(o.run) {
+			m.t.Errorf("run %v was leased ahead of resuming run %v", e.Run.ID, o.run.ID)
 		}
 	}
-	m.take(e.Run)
+	m.acquire(e.Run)
 	l.run, l.leased = e.Run, true
 }
 
-// take checks that there is room for one more run.
-func (m *naive) take(r *store.Run) {
-	if !m.room(r) {
-		m.t.Errorf("run %v: its queue or its key has as many runs at work as it may", r.ID)
+// acquire takes a permit and checks that one was available.
+func (m *invariantChecker) acquire(r *store.Run) {
+	if !m.fits(r) {
+		m.t.Errorf("run %v exceeds a concurrency limit", r.ID)
 	}
 	m.count(r, +1)
 }
 
-// room reports whether the limits let one more run like this work.
-func (m *naive) room(r *store.Run) bool {
+// fits reports whether the concurrency limits admit r.
+func (m *invariantChecker) fits(r *store.Run) bool {
 	q, tenant := m.queues[r.Spec.Queue], store.TenantQueue(r.Spec.Tenant)
 	limit := uint32(0)
 	for _, name := range []string{tenant, store.TenantQueue(m.queues[tenant].Like), store.TenantQueue(store.AnyTenant)} {
@@ -186,7 +186,7 @@ func (m *naive) room(r *store.Run) bool {
 	return (limit == 0 || m.held[tenant] < int(limit)) && (q.Limit == 0 || m.held[q.Name] < int(q.Limit)) && (q.KeyLimit == 0 || r.Key == "" || m.held[r.KeyID().Name()] < int(q.KeyLimit))
 }
 
-func (m *naive) count(r *store.Run, n int) {
+func (m *invariantChecker) count(r *store.Run, n int) {
 	m.held[r.Spec.Queue] += n
 	m.held[store.TenantQueue(r.Spec.Tenant)] += n
 	if r.Key != "" {
@@ -194,9 +194,9 @@ func (m *naive) count(r *store.Run, n int) {
 	}
 }
 
-// placed follows a run that gives its place back, or has it again.
-func (m *naive) placed(e store.Event) {
-	l := m.life(e)
+// permitChanged tracks a run that releases or reacquires its permit.
+func (m *invariantChecker) permitChanged(e store.Event) {
+	l := m.lookup(e)
 	if l == nil || !l.leased || l.run.Fence != e.Run.Fence {
 		m.t.Errorf("run %v: event %v without its lease", e.Run.ID, e.Kind)
 		return
@@ -205,15 +205,15 @@ func (m *naive) placed(e store.Event) {
 		m.count(e.Run, -1)
 	}
 	if e.Run.Place == store.PlaceHeld {
-		m.take(e.Run)
+		m.acquire(e.Run)
 	}
 	l.run = e.Run
-	m.places[e.Run.Place]++
+	m.permits[e.Run.Place]++
 }
 
-// ended takes the end of an attempt, of a wait, or of the run.
-func (m *naive) ended(e store.Event) {
-	l := m.life(e)
+// ended handles the end of an attempt, a wait or a run.
+func (m *invariantChecker) ended(e store.Event) {
+	l := m.lookup(e)
 	if l == nil {
 		return
 	}
@@ -223,7 +223,7 @@ func (m *naive) ended(e store.Event) {
 	}
 	switch {
 	case l.final && (e.Kind != store.EventRescheduled || revived != l.revived+1):
-		m.t.Errorf("run %v: it ended as %v and is %v now", e.Run.ID, l.run.State, e.Run.State)
+		m.t.Errorf("run %v: final state %v changed to %v", e.Run.ID, l.run.State, e.Run.State)
 	case l.leased && (e.Fence != l.run.Fence || e.Session != l.run.Session):
 		m.t.Errorf("run %v: lease %d/%d ended by %d/%d", e.Run.ID, l.run.Session, l.run.Fence, e.Session, e.Fence)
 	case e.Run.State.Final() != (e.Kind == store.EventFinished):
@@ -246,7 +246,7 @@ func (m *naive) ended(e store.Event) {
 }
 
 // hold checks that a run that becomes live is the only one with its unique key.
-func (m *naive) hold(r *store.Run) {
+func (m *invariantChecker) hold(r *store.Run) {
 	if r.More == nil || r.More.Unique == "" {
 		return
 	}
@@ -260,12 +260,11 @@ func (m *naive) hold(r *store.Run) {
 	}
 }
 
-// ticked checks that no tick that was decided gets a second outcome. One that was
-// let go may come about later, when the clock was set back.
-func (m *naive) ticked(t *store.Tick) {
-	m.fared[t.Outcome]++
+// ticked checks that no decided tick gets a second outcome. Loose ticks may.
+func (m *invariantChecker) ticked(t *store.Tick) {
+	m.outcomes[t.Outcome]++
 	if t.Backfill {
-		return // the outcome that the tick had stays
+		return // the original outcome is kept
 	}
 	for _, d := range m.ticks[t.Schedule] {
 		if d.From <= t.To && t.From <= d.To {
@@ -277,8 +276,8 @@ func (m *naive) ticked(t *store.Tick) {
 	}
 }
 
-// state checks what the state says of itself against the events so far.
-func (m *naive) state(s *store.State) {
+// state compares the state's queries with the model.
+func (m *invariantChecker) state(s *store.State) {
 	live := 0
 	waiting, leased := make(map[string]int), make(map[string]int)
 	for id, l := range m.runs {
@@ -291,10 +290,10 @@ func (m *naive) state(s *store.State) {
 		}
 		live++
 		if got != l.run {
-			m.t.Errorf("run %v: the state has another record than the last event", id)
+			m.t.Errorf("run %v: record differs from its last event", id)
 		}
-		if l.leased && l.run.Place == store.PlaceResuming && m.room(l.run) {
-			m.t.Errorf("run %v does not go on though there is room", id)
+		if l.leased && l.run.Place == store.PlaceResuming && m.fits(l.run) {
+			m.t.Errorf("run %v did not resume despite a free permit", id)
 		}
 		if l.leased {
 			leased[l.run.Spec.Queue]++
@@ -312,11 +311,11 @@ func (m *naive) state(s *store.State) {
 	}
 }
 
-func TestState_keeps_its_promises(t *testing.T) {
+func TestState_Invariants(t *testing.T) {
 	const entries = 1500
 	for seed := range uint64(thorough.Rounds(t, 3, 12)) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			g, s, m := storetest.NewGenerator(seed), store.NewState(), newNaive(t)
+			g, s, m := storetest.NewGenerator(seed), store.NewState(), newInvariantChecker(t)
 			for index := uint64(1); index <= entries && !t.Failed(); index++ {
 				b := g.Next(s)
 				results, events := s.Apply(index, 1, b)
@@ -329,7 +328,7 @@ func TestState_keeps_its_promises(t *testing.T) {
 					m.state(s)
 				}
 			}
-			t.Logf("ends %v, ticks %v, repeated %d, places %v, codes %v", m.ends, m.fared, m.again, m.places, m.codes)
+			t.Logf("final states %v, ticks %v, duplicates %d, permits %v, codes %v", m.ends, m.outcomes, m.duplicates, m.permits, m.codes)
 		})
 	}
 }

@@ -5,16 +5,16 @@ import (
 	"strings"
 )
 
-// NodeRecord is what the cluster knows of one of its nodes.
+// NodeRecord describes a cluster member.
 type NodeRecord struct {
 	ID          string `msg:"i"`
-	Incarnation string `msg:"n"`           // of the node's folder: another one is another memory
-	Address     string `msg:"a"`           // at which it was last reached
+	Incarnation string `msg:"n"`           // identifies the node's data directory
+	Address     string `msg:"a"`           // last known address
 	Level       uint16 `msg:"l"`           // the newest format its build can read
-	Observer    bool   `msg:"o,omitempty"` // it is never to vote
+	Observer    bool   `msg:"o,omitempty"` // never becomes a voter
 }
 
-// Node returns what is known of a node.
+// Node returns the record of a member.
 func (m *Meta) Node(id string) (NodeRecord, bool) {
 	i, found := findNode(m.Nodes, id)
 	if !found {
@@ -27,7 +27,7 @@ func findNode(nodes []NodeRecord, id string) (at int, found bool) {
 	return slices.BinarySearchFunc(nodes, id, func(n NodeRecord, id string) int { return strings.Compare(n.ID, id) })
 }
 
-// setCluster sets what holds for the cluster as a whole: its ID, its format level, its nodes.
+// setCluster updates the cluster's ID, format level and members.
 func (s *State) setCluster(c *SetCluster) Result {
 	for i := range c.Put {
 		if c.Put[i].ID == "" {
@@ -43,7 +43,7 @@ func (s *State) setCluster(c *SetCluster) Result {
 	// not been upgraded can still install this node's snapshots.
 	s.meta.Format = max(s.meta.Format, s.meta.Level)
 
-	nodes := slices.Clone(s.meta.Nodes) // copies of the meta are about
+	nodes := slices.Clone(s.meta.Nodes) // shared with copies of Meta
 	for _, n := range c.Put {
 		if i, found := findNode(nodes, n.ID); found {
 			nodes[i] = n
@@ -56,7 +56,7 @@ func (s *State) setCluster(c *SetCluster) Result {
 		if i, found := findNode(nodes, id); found {
 			nodes = slices.Delete(nodes, i, i+1)
 		}
-		s.sessions.endOf(id, false)
+		s.sessionTable.endAll(id, false)
 	}
 
 	s.meta.Nodes = nodes

@@ -2,26 +2,26 @@ package store
 
 import "iter"
 
-// An outlook is what the ends of some runs would set free, looked at before they are applied: so the leader can grant
-// those runs in the entry that ends what they wait for. It changes nothing, and it may be wrong, since the entry can have
-// commands that come in between. Then the state refuses the lease.
-type outlook struct {
-	s     *families
-	yield func(*Run) bool
-	met   map[*tie]int    // how many of the steps that it waits for end, by who waits
-	done  map[*family]int // how many of its live steps end, by family
-	full  bool            // nobody wants to see more
+// A releaseForecast predicts the runs that unapplied reports will unblock, so the
+// leader can lease them in the same entry. It is read-only. If another command
+// invalidates the prediction, Apply rejects the lease.
+type releaseForecast struct {
+	s       *stepIndex
+	yield   func(*Run) bool
+	met     map[*stepNode]int  // finishing needs, by dependent
+	done    map[*stepGroup]int // finishing steps, by group
+	stopped bool               // yield returned false
 }
 
-// SetFree yields the runs that wait for others of which the last succeed with these reports, in the order in which they
-// will be set free. Cost: O(reports and what waits for them).
-func (s *families) SetFree(reports iter.Seq[*Report]) iter.Seq[*Run] {
+// SetFree yields the runs that the reports are expected to unblock, in release
+// order. Cost: O(reports and their dependents).
+func (s *stepIndex) SetFree(reports iter.Seq[*Report]) iter.Seq[*Run] {
 	return func(yield func(*Run) bool) {
 		if len(s.byParent) == 0 {
-			return // as mostly: then this costs nothing
+			return
 		}
 
-		o := outlook{s: s, yield: yield}
+		o := releaseForecast{s: s, yield: yield}
 		for rep := range reports {
 			r := s.runs.live[rep.Run]
 			if r == nil || r.Step == nil || r.State != Running || r.Fence != rep.Fence || rep.Outcome != OutcomeSucceeded {
@@ -29,38 +29,38 @@ func (s *families) SetFree(reports iter.Seq[*Report]) iter.Seq[*Run] {
 			}
 
 			if r.Steps() != nil {
-				if f := s.byParent[r.ID]; f.live+f.lateLive > 0 || !rep.Follow.IsZero() {
-					continue // it ends with its steps
+				if f := s.byParent[r.ID]; f.live+f.liveCleanup > 0 || !rep.Follow.IsZero() {
+					continue // it still waits for its steps
 				}
 			}
 			o.succeeds(r)
-			if o.full {
+			if o.stopped {
 				return
 			}
 		}
 	}
 }
 
-// succeeds follows a step that succeeds.
-func (o *outlook) succeeds(step *Run) {
-	for _, other := range step.Step.tie.needers {
+// succeeds propagates the success of a step.
+func (o *releaseForecast) succeeds(step *Run) {
+	for _, other := range step.Step.node.dependents {
 		if other.open == 0 {
-			continue // it does not wait any more
+			continue // no longer waiting
 		}
-		if o.full || other.open > 1 && count(&o.met, other) < other.open {
+		if o.stopped || other.open > 1 && increment(&o.met, other) < other.open {
 			continue
 		}
 		if r := o.s.runs.live[other.run]; r != nil && (other.run == step.Step.Parent || r.Step.When == StepNow) {
-			o.full = !o.yield(r)
+			o.stopped = !o.yield(r)
 		}
 	}
 
-	// A run whose handler is over ends with the last of its steps. Somebody may wait for it if it is a step itself.
-	f := step.Step.tie.family
-	if f.parent.family == nil || step.Step.When != StepNow {
+	// A child workflow whose handler has returned finishes with its last step.
+	f := step.Step.node.group
+	if f.parent.group == nil || step.Step.When != StepNow {
 		return
 	}
-	if done := count(&o.done, f); f.lateLive == 0 && f.live == done && !o.full {
+	if done := increment(&o.done, f); f.liveCleanup == 0 && f.live == done && !o.stopped {
 		parent := o.s.runs.live[f.parent.run]
 		if st := parent.Steps(); st.Ending == Succeeded && st.Failed == "" {
 			o.succeeds(parent)
@@ -68,8 +68,8 @@ func (o *outlook) succeeds(step *Run) {
 	}
 }
 
-// count counts one more of something, and returns how many there are. Most entries have nothing to count, so the map is made here.
-func count[K comparable](n *map[K]int, of K) int {
+// increment adds one to a counter in a lazily allocated map and returns it.
+func increment[K comparable](n *map[K]int, of K) int {
 	if *n == nil {
 		*n = make(map[K]int)
 	}

@@ -6,18 +6,18 @@ import (
 	"slices"
 )
 
-// startVerdict is what the overlap policy says of a start.
+// startVerdict is the overlap policy's decision on a start.
 type startVerdict uint8
 
 const (
-	startsNow     startVerdict = iota // it starts
-	startsNever                       // it does not, and will not
-	startsLater                       // its turn comes later
-	startsInstead                     // it starts in place of the live runs
+	startsNow     startVerdict = iota
+	startsNever                // skipped
+	startsLater                // queued
+	startsInstead              // replaces the live runs
 )
 
-// mayStart says when a new start of the schedule comes: a tick, a run that somebody asks for, or a run that is taken up again. What
-// waits for its turn has been here before, and starts when there is room. by is the run in the way.
+// mayStart applies the overlap policy to a new tick, manual start or retry. by is
+// the blocking run. Queued starts use [Schedule.Room] instead.
 func (sc *Schedule) mayStart(kind WaitKind) (by RunID, verdict startVerdict) {
 	if !sc.Contended() {
 		return RunID{}, startsNow
@@ -27,7 +27,7 @@ func (sc *Schedule) mayStart(kind WaitKind) (by RunID, verdict startVerdict) {
 		by = sc.Live[0]
 	}
 	switch {
-	case kind == WaitRetried: // it is older than the run in its way, and does not take its place
+	case kind == WaitRetried: // an older run never replaces a newer one
 		return by, startsLater
 	case sc.Overlap == OverlapReplace:
 		return by, startsInstead
@@ -37,7 +37,7 @@ func (sc *Schedule) mayStart(kind WaitKind) (by RunID, verdict startVerdict) {
 	return by, startsNever
 }
 
-// skipReason says why a start never comes.
+// skipReason explains the verdict startsNever.
 func (sc *Schedule) skipReason() string {
 	if sc.Overlap == OverlapQueue {
 		return fmt.Sprintf("an earlier run has not ended, and the queue of %d is full", sc.QueueMax)
@@ -45,10 +45,10 @@ func (sc *Schedule) skipReason() string {
 	return "an earlier run has not ended"
 }
 
-// maxWaiting bounds the spans of starts that wait for their turn.
+// maxWaiting limits the length of Schedule.Waiting.
 const maxWaiting = 4096
 
-// wait puts a start behind those that are before it.
+// wait queues w after all starts of the same or a lower kind.
 func (sc *Schedule) wait(w Wait) {
 	at, _ := slices.BinarySearchFunc(sc.Waiting, w.Kind+1, func(o Wait, k WaitKind) int { return cmp.Compare(o.Kind, k) })
 	sc.Waiting = slices.Concat(sc.Waiting[:at], []Wait{w}, sc.Waiting[at:])

@@ -7,27 +7,25 @@ import (
 	"time"
 )
 
-// The parts of a state are tested through it, since their rules are seen there. These few show what one part promises the others.
-
-func TestHistory_fills_one_part_after_another(t *testing.T) {
-	h := newHistory(newBase())
+func TestSegmentTable_StartsNewPartWhenFull(t *testing.T) {
+	h := newSegmentTable(newBase())
 	first := h.addRow(RunSegment, 7, 100)
 	h.segments[first].Rows = SegmentRows
 
 	second := h.addRow(RunSegment, 7, 100)
 	if first.Part != 0 || second.Part != 1 {
-		t.Errorf("rows are in parts %d and %d, want 0 and 1: a full part takes no more", first.Part, second.Part)
+		t.Errorf("parts = %d and %d, want 0 and 1", first.Part, second.Part)
 	}
 
 	h.drop(h.segments[second], nil, 0)
 	if h.segments[second] != nil || !slices.Contains(h.dirty.Dropped, second) {
-		t.Error("the part is there, or stays on disk")
+		t.Error("dropped part remains in memory or on disk")
 	}
 }
 
-// The bounds of the history count what is left of a dropped part as what it is: the steps, and not the average of all rows.
-func TestHistory_accounts_for_the_steps_that_are_left(t *testing.T) {
-	h := newHistory(newBase())
+// Retained steps count with their own size, not the segment's average.
+func TestSegmentTable_AccountsForRetainedSteps(t *testing.T) {
+	h := newSegmentTable(newBase())
 	id := NewRunID(time.UnixMilli(7*3_600_000), [10]byte{1})
 	step := &Run{ID: id, Step: &Step{Parent: id, Name: "a"}, More: &RunMore{Result: make([]byte, 10_000)}}
 	other := &Run{ID: id, Input: make([]byte, 100)}
@@ -43,22 +41,21 @@ func TestHistory_accounts_for_the_steps_that_are_left(t *testing.T) {
 	parents := map[RunID]struct{}{id: {}}
 	h.drop(h.segments[first], parents, 2)
 	if keep := h.dirty.Keeps[first]; keep != nil {
-		t.Errorf("of a part without steps there is left %+v", h.segments[keep.To])
+		t.Errorf("part without steps retained %+v", h.segments[keep.To])
 	}
 	h.drop(h.segments[second], parents, 2)
 	keep := h.dirty.Keeps[second]
 	if keep == nil || h.segments[keep.To] == nil {
-		t.Fatalf("of the part with the steps there is left %v", keep)
+		t.Fatalf("part with steps retained %v, want a new segment", keep)
 	}
 	if left := h.segments[keep.To]; left.Rows != 2 || left.Bytes != 2*step.weight() {
 		t.Errorf("%d rows of %d bytes are left, want 2 of %d", left.Rows, left.Bytes, 2*step.weight())
 	}
 }
 
-// Whoever drops what is over the bounds begins at the front, and looks no further than it must.
-func TestHistory_knows_its_order_and_its_size(t *testing.T) {
+func TestSegmentTable_MaintainsOrderAndTotals(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
-	h := newHistory(newBase())
+	h := newSegmentTable(newBase())
 	step := &Run{Step: &Step{Name: "a"}}
 	for range 3000 {
 		h.meta.Elapsed += rng.Int64N(3)
@@ -91,156 +88,154 @@ func TestHistory_knows_its_order_and_its_size(t *testing.T) {
 	}
 }
 
-// A run that has failed goes on from the steps that have succeeded. Where their rows may be gone it is not retried, or it would charge a card
-// again. A workflow that lived meanwhile has kept its own.
-func TestIntake_no_retry_without_the_history_of_the_steps(t *testing.T) {
+// Retrying without the step rows would repeat completed work. A workflow that was
+// live during the prune has kept its rows.
+func TestRetryNow_RequiresStepHistory(t *testing.T) {
 	s := NewState()
 	hour := func(n byte) *Run {
 		return &Run{ID: RunID{15: n}, Spec: &Spec{Task: "order", Queue: "q"}, State: Failed, More: &RunMore{Steps: &Steps{Added: 1}}}
 	}
-	first := s.history.addRun(&Run{ID: RunID{15: 9}, Step: &Step{Parent: RunID{15: 1}, Name: "charge"}})
-	s.history.segments[first].Rows = SegmentRows
+	first := s.segmentTable.addRun(&Run{ID: RunID{15: 9}, Step: &Step{Parent: RunID{15: 1}, Name: "charge"}})
+	s.segmentTable.segments[first].Rows = SegmentRows
 	lost := hour(1)
-	second := s.history.addRun(lost)
+	second := s.segmentTable.addRun(lost)
 
 	retry := func(r *Run, at SegmentKey) Code {
-		return s.intake.mayRevive(&RunCommand{ID: r.ID, Row: r, Segment: at}).Code
+		return s.enqueuer.mayRevive(&RunCommand{ID: r.ID, Row: r, Segment: at}).Code
 	}
 	if got := retry(lost, second); got != OK {
-		t.Errorf("all is there: got code %d", got)
+		t.Errorf("complete history: got code %d, want OK", got)
 	}
-	s.history.drop(s.history.segments[first], map[RunID]struct{}{{15: 2}: {}}, 1)
+	s.segmentTable.drop(s.segmentTable.segments[first], map[RunID]struct{}{{15: 2}: {}}, 1)
 	if got := retry(lost, second); got != CodeOver {
-		t.Errorf("the step that has charged is gone: got code %d, want CodeOver", got)
+		t.Errorf("pruned step: got code %d, want CodeOver", got)
 	}
 	if got := retry(lost, first); got != CodeOutdated {
 		t.Errorf("the row was dropped since it was read: got code %d, want CodeOutdated", got)
 	}
 	long := hour(2)
-	if got := retry(long, s.history.addRun(long)); got != OK {
-		t.Errorf("a workflow that had lived when the part was dropped: got code %d", got)
+	if got := retry(long, s.segmentTable.addRun(long)); got != OK {
+		t.Errorf("workflow live during the prune: got code %d, want OK", got)
 	}
 }
 
-func TestQueues_know_who_goes_on_first(t *testing.T) {
-	q := newQueues(newBase())
+func TestQueueTable_OrdersResumingRunsByFence(t *testing.T) {
+	q := newQueueTable(newBase())
 	for _, fence := range []uint64{5, 3, 9} {
 		q.count(&Run{ID: RunID{byte(fence)}, Spec: &Spec{Queue: "mail"}, State: Running, Place: PlaceResuming, Fence: fence}, +1)
 	}
 
 	var order []uint64
-	for _, r := range q.use("mail").resuming {
+	for _, r := range q.ensure("mail").resuming {
 		order = append(order, r.fence)
 	}
 	if !slices.Equal(order, []uint64{3, 5, 9}) {
-		t.Errorf("handlers go on in the order %v, want the oldest lease first", order)
+		t.Errorf("order = %v, want ascending fences", order)
 	}
 	if got := q.Queue("mail"); got.Leased != 3 || got.Yielded != 3 {
-		t.Errorf("%d runs are leased and %d without a place, want 3 of each", got.Leased, got.Yielded)
+		t.Errorf("Leased = %d, Yielded = %d, want 3 each", got.Leased, got.Yielded)
 	}
 }
 
-func TestLedger_gives_a_tick_one_outcome(t *testing.T) {
+func TestLedger_GivesTickOneOutcome(t *testing.T) {
 	b := newBase()
-	l := &ledger{b, newHistory(b)}
+	l := &tickLedger{b, newSegmentTable(b)}
 	sc := &Schedule{ID: "report", Number: 1}
 
 	l.record(sc, Tick{From: 10, To: 20, Outcome: TickMissed})
 	if sc.decided(15, 15) {
-		t.Error("a missed tick is decided, want it to come about if the clock is set back")
+		t.Error("missed tick is decided, want loose")
 	}
 	l.record(sc, Tick{From: 15, To: 15, Outcome: TickRan})
 	if !sc.decided(15, 15) || len(sc.Loose) == 0 {
-		t.Errorf("tick 15 has run; decided are %v, let go are %v", sc.Decided, sc.Loose)
+		t.Errorf("after tick 15 ran: Decided = %v, Loose = %v", sc.Decided, sc.Loose)
 	}
 	for _, row := range sc.Loose {
 		if row.From <= 15 && 15 <= row.To {
-			t.Errorf("tick 15 has run, and is in the row %d to %d of missed ones", row.From, row.To)
+			t.Errorf("tick 15 ran but is in the loose row %d to %d", row.From, row.To)
 		}
 	}
 }
 
-// Of steps that are too many for their run none is added.
-func TestSteps_one_more_than_a_run_may_have(t *testing.T) {
+func TestAddSteps_EnforcesMaxStepsAtomically(t *testing.T) {
 	s := NewState()
 	spec := Spec{Task: "load", Queue: "q"}
-	s.sessions.tasks[spec.Task] = struct{}{}
+	s.sessionTable.tasks[spec.Task] = struct{}{}
 	r := &Run{ID: RunID{6: 0x70, 8: 0x80, 15: 1}, Spec: &spec, State: Running, Fence: 1, More: &RunMore{Steps: &Steps{Added: MaxSteps - 1}}}
-	s.runs.publish(nil, r, EventLeased)
+	s.runTable.publish(nil, r, EventLeased)
 
 	add := &AddSteps{Run: r.ID, Fence: 1, Before: MaxSteps - 1, Specs: [][]byte{spec.Encode()}}
 	for n := range byte(2) {
 		add.Steps = append(add.Steps, NewStep{Run: NewRun{ID: RunID{6: 0x70, 8: 0x80, 15: n + 2}}, Step: Step{Name: string('a' + rune(n))}})
 	}
 	if res := s.steps.add(add); res.Code != CodeFull || s.Live() != 1 {
-		t.Errorf("two steps where one has room: got %+v, and %d runs; want CodeFull and the one run", res, s.Live())
+		t.Errorf("one step over the limit: got %+v and %d runs, want CodeFull and 1", res, s.Live())
 	}
 	add.Steps = add.Steps[:1]
-	for range 2 { // the second time it is a call that was repeated
+	for range 2 { // the second call is a duplicate
 		if res := s.steps.add(add); res.Code != OK || s.Live() != 2 {
 			t.Errorf("the last step: got %+v, and %d runs", res, s.Live())
 		}
 	}
 }
 
-func TestIntake_a_refused_retry_leaves_nothing_behind(t *testing.T) {
+func TestRetryNow_RejectionChangesNothing(t *testing.T) {
 	s := NewState()
 	spec := &Spec{Task: "bill", Queue: "mail"}
 	holder := &Run{ID: RunID{1}, Spec: spec, More: &RunMore{Unique: "march"}}
-	s.uniques.hold(holder)
-	s.runs.publish(nil, holder, EventEnqueued)
+	s.uniqueTable.hold(holder)
+	s.runTable.publish(nil, holder, EventEnqueued)
 
 	row := &Run{ID: RunID{2}, Spec: spec, State: Failed, More: &RunMore{Unique: "march", Steps: &Steps{Added: 1}}}
-	res := s.intake.retryNow(&RunCommand{ID: row.ID, Row: row})
+	res := s.enqueuer.retryNow(&RunCommand{ID: row.ID, Row: row})
 	if res.Code != CodeUnique || res.Run != holder.ID {
-		t.Errorf("got %+v, want that %v has the key", res, holder.ID)
+		t.Errorf("got %+v, want CodeUnique with holder %v", res, holder.ID)
 	}
-	if len(s.families.byParent) > 0 || s.runs.live[row.ID] != nil {
-		t.Errorf("there are %d families, and the run is %v; want none of either", len(s.families.byParent), s.runs.live[row.ID])
+	if len(s.stepIndex.byParent) > 0 || s.runTable.live[row.ID] != nil {
+		t.Errorf("got %d step groups and live run %v, want none", len(s.stepIndex.byParent), s.runTable.live[row.ID])
 	}
 }
 
-// What steps wait for that are workflows themselves is none of their run's business: it may have a million of them.
-func TestSteps_that_wait_for_their_own_need_no_others(t *testing.T) {
+func TestAddSteps_SuspendedChildrenAreNotBlocked(t *testing.T) {
 	s := NewState()
 	run := &Run{ID: RunID{1}, State: Running}
-	f := s.families.use(run.ID)
+	f := s.stepIndex.ensure(run.ID)
 	for n := range maxBlocked {
 		id := RunID{2, byte(n >> 16), byte(n >> 8), byte(n)}
 		step := &Run{
-			ID: id, State: Scheduled, Due: Never, Step: &Step{Parent: run.ID, tie: &tie{run: id, open: 1}},
+			ID: id, State: Scheduled, Due: Never, Step: &Step{Parent: run.ID, node: &stepNode{run: id, open: 1}},
 			More: &RunMore{Steps: &Steps{Added: 1, Awaits: []RunID{{3}}}},
 		}
-		s.runs.live[id] = step
+		s.runTable.live[id] = step
 		f.join(step)
 	}
-	if s.steps.mostWait(run, &AddSteps{Steps: []NewStep{{Step: Step{Needs: []RunID{{2}}}}}}) {
-		t.Error("a step that needs another one is refused, though no other step of the run does")
+	if s.steps.tooManyBlocked(run, &AddSteps{Steps: []NewStep{{Step: Step{Needs: []RunID{{2}}}}}}) {
+		t.Error("suspended children counted against maxBlocked")
 	}
 }
 
-// A run may have a million steps, and asks for a thousand at a time. To look at all of them each time would hold up everybody.
-func TestSteps_that_wait_are_counted_when_there_may_be_too_many(t *testing.T) {
+// Recounting a million steps for every command would stall the log.
+func TestAddSteps_RecountsBlockedStepsOnlyNearLimit(t *testing.T) {
 	s := NewState()
 	run := &Run{ID: RunID{1}, State: Running}
-	f := s.families.use(run.ID)
+	f := s.stepIndex.ensure(run.ID)
 	add := &AddSteps{Steps: []NewStep{{Step: Step{Needs: []RunID{{2}}}}}}
-	f.live, f.blocked = MaxSteps/2, 1 // a count would find none
-	if s.steps.mostWait(run, add) || f.blocked != 1 {
-		t.Errorf("one step waits at most: it is refused, or they were counted: %d", f.blocked)
+	f.live, f.blocked = MaxSteps/2, 1 // a recount would give 0
+	if s.steps.tooManyBlocked(run, add) || f.blocked != 1 {
+		t.Errorf("far below the limit: rejected or recounted, blocked = %d", f.blocked)
 	}
 	f.blocked = maxBlocked
-	if s.steps.mostWait(run, add) || f.blocked != 0 {
-		t.Errorf("none of those that have waited does any more: it is refused, or they were not counted: %d", f.blocked)
+	if s.steps.tooManyBlocked(run, add) || f.blocked != 0 {
+		t.Errorf("stale upper bound: rejected or not recounted, blocked = %d", f.blocked)
 	}
 
 	first, next := RunID{2}, RunID{3}
-	s.runs.live[run.ID] = &Run{ID: run.ID, State: Running, More: &RunMore{Steps: &Steps{Added: 2}}}
-	s.runs.live[first] = &Run{ID: first, State: Running, Step: &Step{Parent: run.ID, Number: 1}}
-	s.runs.live[next] = &Run{ID: next, Due: Never, Step: &Step{Parent: run.ID, Number: 2, Needs: []RunID{first}}}
-	loaded := newFamilies(s.runs)
+	s.runTable.live[run.ID] = &Run{ID: run.ID, State: Running, More: &RunMore{Steps: &Steps{Added: 2}}}
+	s.runTable.live[first] = &Run{ID: first, State: Running, Step: &Step{Parent: run.ID, Number: 1}}
+	s.runTable.live[next] = &Run{ID: next, Due: Never, Step: &Step{Parent: run.ID, Number: 2, Needs: []RunID{first}}}
+	loaded := newStepIndex(s.runTable)
 	loaded.load()
 	if n := loaded.byParent[run.ID].blocked; n != 1 {
-		t.Errorf("after a restart %d steps wait, want 1", n)
+		t.Errorf("after load: blocked = %d, want 1", n)
 	}
 }

@@ -10,11 +10,11 @@ func (r *Run) Published() *Published {
 
 // publishState replaces the published state of a leased run. A duplicate that
 // arrives after a newer value is ignored.
-func (s *steps) publishState(r *Run, p Published) Result {
+func (s *stepRules) publishState(r *Run, p Published) Result {
 	p.Fence = r.Fence
 	if last := r.Published(); last == nil || last.Fence != p.Fence || last.Seq < p.Seq {
-		s.families.use(r.ID)
-		s.ends.updateSteps(r, func(st *Steps) { st.Published = &p })
+		s.stepIndex.ensure(r.ID)
+		s.finisher.updateSteps(r, func(st *Steps) { st.Published = &p })
 	}
 	return Result{}
 }

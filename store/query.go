@@ -17,30 +17,30 @@ func StatesOf(list ...RunState) (set States) {
 	return set
 }
 
-// Final are the states of runs that have ended.
+// Final is the set of states of finished runs.
 const Final = States(1<<Succeeded | 1<<Failed | 1<<Canceled | 1<<Expired | 1<<Skipped)
 
-// A Query says which runs are looked for, at a moment. An empty field does not choose.
+// A Query selects runs. Zero fields match every run.
 type Query struct {
-	// Wall and Elapsed are the clocks of the moment: they tell runs that are due from those that are not.
+	// Wall and Elapsed are the current clocks, which determine whether a run is due.
 	Wall, Elapsed int64
 
 	Tasks, Queues, Tenants []string
 
 	States   States
-	Retrying bool // besides the runs in these states, those of [Brief.Retrying]
+	Retrying bool // also match [Brief.Retrying], in addition to States
 	Schedule string
 	Parent   RunID
-	Meta     []Pair // a run has all of them, and may have more
+	Meta     []Pair // all pairs must be present
 	Cause    Cause
-	Took     int64 // ns from the start of its last attempt to its end, at least; a run that has not ended has no such time
+	Took     int64 // minimum [Run.Took], in ns
 
 	Text   string // in the input, the error or the result
-	Quoted []byte // Text as it stands within a string of JSON
+	Quoted []byte // Text escaped as in a JSON string
 
-	From, To      int64 // of the time in the ID, ms since the Unix epoch; From included, To not. To 0: no end
+	From, To      int64 // ID timestamp in [From, To), in Unix ms; To 0 is unbounded
 	Before        RunID // only runs with an older ID
-	FinishedSince int64 // ns wall: only runs that have ended since, and those of Retrying
+	FinishedSince int64 // ns wall; does not exclude runs matched by Retrying
 }
 
 // Wants reports whether a run in one of the states may match.
@@ -48,12 +48,12 @@ func (q *Query) Wants(one States) bool {
 	return q.States == 0 && !q.Retrying || q.States&one != 0 || q.Retrying && one&^Final != 0
 }
 
-// OfBrief reports whether a run of this brief may match.
+// OfBrief reports whether a run with the summary b may match.
 func (q *Query) OfBrief(b Brief) bool {
 	return q.States == 0 && !q.Retrying || q.States&(1<<b.Phase(q.Wall, q.Elapsed)) != 0 || q.Retrying && b.Retrying()
 }
 
-// InRange reports whether the time of an ID is asked for.
+// InRange reports whether an ID satisfies From, To and Before.
 func (q *Query) InRange(id *RunID) bool {
 	ms := id.millis()
 	return ms >= q.From && (q.To == 0 || ms < q.To) && (q.Before.IsZero() || id.Compare(q.Before) < 0)
@@ -66,12 +66,13 @@ func (q *Query) OfSpec(s *Spec) bool {
 		(len(q.Tenants) == 0 || slices.Contains(q.Tenants, s.Tenant))
 }
 
-// OfGroup reports whether runs of a group match that has the fields of [Query.Chosen], if nothing else is asked for than these.
+// OfGroup reports whether a group matches on the fields of [Query.Chosen], which it
+// must include. Other filters are ignored.
 func (q *Query) OfGroup(g *Group) bool {
 	return (q.States == 0 || q.States&(1<<g.State) != 0) && (q.Cause == 0 || q.Cause == g.Cause) && q.OfSpec(&Spec{Task: g.Task, Queue: g.Queue, Tenant: g.Tenant})
 }
 
-// Chosen returns the fields by which the query chooses.
+// Chosen returns the grouping fields that the query filters on.
 func (q *Query) Chosen() (by Field) {
 	if len(q.Tasks) > 0 {
 		by |= ByTask
@@ -91,13 +92,13 @@ func (q *Query) Chosen() (by Field) {
 	return by
 }
 
-// Records reports whether the query asks for something that only a run's record says: neither its ID, nor its spec, nor its
-// [Brief]. A cause only records of runs that have failed can say.
+// Records reports whether matching needs the full record rather than the ID, spec
+// and [Brief]. Cause is not considered; it only needs records with Brief.Failed.
 func (q *Query) Records() bool {
 	return q.Schedule != "" || !q.Parent.IsZero() || len(q.Meta) > 0 || q.Text != "" || q.FinishedSince != 0
 }
 
-// Matches reports whether a run is looked for.
+// Matches reports whether a run satisfies the query.
 func (q *Query) Matches(r *Run) bool {
 	return q.InRange(&r.ID) && q.OfSpec(r.Spec) && q.OfBrief(r.Brief()) &&
 		(q.Cause == 0 && q.Took == 0 && !q.Records() || q.matchesRecord(r))
@@ -111,7 +112,7 @@ func (q *Query) matchesRecord(r *Run) bool {
 	if q.Schedule != "" && more.Schedule != q.Schedule ||
 		!q.Parent.IsZero() && (r.Step == nil || r.Step.Parent != q.Parent) ||
 		q.Took > 0 && r.Took() < q.Took ||
-		q.FinishedSince != 0 && !q.endedSince(r) ||
+		q.FinishedSince != 0 && !q.finishedSince(r) ||
 		q.Cause != 0 && r.Cause() != q.Cause {
 		return false
 	}
@@ -121,37 +122,38 @@ func (q *Query) matchesRecord(r *Run) bool {
 			return false
 		}
 	}
-	return q.Text == "" || strings.Contains(more.Error, q.Text) || q.within(r.Input) || q.within(more.Result)
+	return q.Text == "" || strings.Contains(more.Error, q.Text) || q.containsText(r.Input) || q.containsText(more.Result)
 }
 
-// endedSince reports whether a run has ended late enough. Those that are tried again have not ended, and are looked for all the same.
-func (q *Query) endedSince(r *Run) bool {
+// finishedSince applies the FinishedSince filter.
+func (q *Query) finishedSince(r *Run) bool {
 	if !r.State.Final() {
 		return q.Retrying && r.Brief().Retrying()
 	}
 	return r.Finished >= q.FinishedSince
 }
 
-// within reports whether JSON has the text, as it is written there or as it reads.
-func (q *Query) within(data []byte) bool {
+// containsText reports whether JSON data contains Text, escaped or verbatim.
+func (q *Query) containsText(data []byte) bool {
 	return bytes.Contains(data, q.Quoted) || bytes.Contains(data, []byte(q.Text))
 }
 
-// A Brief is what has to be known of a run to count it. It takes a few bytes and tells the run's state at any time.
+// A Brief is a compact run summary, enough to count the run and derive its state at
+// any time.
 type Brief struct {
-	State  RunState // Scheduled also stands for Ready, and Running for Assigned
-	Clock  Clock    // of When, while it is live
+	State  RunState // Scheduled includes Ready; Running includes Assigned
+	Clock  Clock    // clock of When, for a live run
 	Failed bool     // it has a [Cause]
-	When   int64    // ns: when it is due; how long it took, once it has ended
+	When   int64    // ns: due time if live, duration if finished
 }
 
-// Brief returns the brief of a run.
+// Brief returns the run's summary.
 func (r *Run) Brief() Brief {
 	b := Brief{State: r.State, Clock: r.Clock, When: r.Due}
 	switch {
 	case r.State.Final():
 		b.Clock, b.When = 0, r.Took()
-	case r.left():
+	case r.suspended():
 		b.State, b.When = Running, 0
 	case r.State == Scheduled && r.Due == Never && r.Step != nil:
 		b.State = Blocked
@@ -160,10 +162,10 @@ func (r *Run) Brief() Brief {
 	return b
 }
 
-// Retrying reports whether the run has failed before and has not ended: it is tried again.
+// Retrying reports whether the run is live and has a failed attempt.
 func (b Brief) Retrying() bool { return b.Failed && !b.State.Final() }
 
-// Phase returns what [Run.Phase] does.
+// Phase is equivalent to [Run.Phase].
 func (b Brief) Phase(wall, elapsed int64) RunState {
 	now := elapsed
 	if b.Clock == Wall {
@@ -178,7 +180,7 @@ func (b Brief) Phase(wall, elapsed int64) RunState {
 	return b.State
 }
 
-// Phases returns the states that the run may be in at some time, as long as its record does not change.
+// Phases returns every state that Phase can return for b.
 func (b Brief) Phases() States {
 	switch b.State {
 	case Scheduled:
@@ -190,8 +192,8 @@ func (b Brief) Phases() States {
 	}
 }
 
-// Took returns the nanoseconds from the start of a run's last attempt to its end, 0 for a run that has not ended or that no
-// worker has started.
+// Took returns the ns from the start of the last attempt until the run finished, or
+// 0 if it is live or never started.
 func (r *Run) Took() int64 {
 	if !r.State.Final() || r.Started == 0 {
 		return 0

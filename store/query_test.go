@@ -8,8 +8,7 @@ import (
 	"github.com/escapement-go/scheduler/store/storetest"
 )
 
-// What a database keeps beside a run answers for its record.
-func TestBrief_says_what_the_record_says(t *testing.T) {
+func TestBrief_AgreesWithRun(t *testing.T) {
 	seen := make(map[store.RunState]int)
 	for seed := range uint64(4) {
 		g, state := storetest.NewGenerator(seed), store.NewState()
@@ -31,7 +30,7 @@ func TestBrief_says_what_the_record_says(t *testing.T) {
 						t.Fatalf("run %+v at %d: %v, want %v", e.Run, at, got, phase)
 					}
 					if b.Phases()&store.StatesOf(phase) == 0 {
-						t.Fatalf("run %+v may not be %v, and is", e.Run, phase)
+						t.Fatalf("run %+v: Phases lacks %v", e.Run, phase)
 					}
 					seen[phase]++
 				}

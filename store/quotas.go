@@ -5,18 +5,17 @@ import (
 	"time"
 )
 
-// Quotas bound what may be asked for. Only what is new is refused: retries, steps of a workflow that has begun, reports and whatever else
-// belongs to work that is in are not.
+// Quotas reject only new work. Retries, steps and reports of admitted runs are exempt.
 
-// demand is how many new runs a call asks for in a queue, or of a tenant.
-type demand struct {
+// quotaDemand is the number of runs that a command adds to a queue or tenant.
+type quotaDemand struct {
 	q    *queueState
 	runs int
-	low  bool // some are of class Low
+	low  bool // some have Low priority
 }
 
-// demands adds up what a call asks for, in the order of its specs.
-func (s *queues) demands(specs []*Spec, runs []NewRun) []*demand {
+// demands totals a command's runs per queue and tenant, in spec order.
+func (s *queueTable) demands(specs []*Spec, runs []NewRun) []*quotaDemand {
 	each := make([]int, len(specs))
 	for i := range runs {
 		if int(runs[i].Spec) < len(each) {
@@ -24,13 +23,13 @@ func (s *queues) demands(specs []*Spec, runs []NewRun) []*demand {
 		}
 	}
 
-	var all []*demand
-	byName := make(map[string]*demand)
+	var all []*quotaDemand
+	byName := make(map[string]*quotaDemand)
 	for i, spec := range specs {
 		for _, name := range [...]string{spec.Queue, TenantQueue(spec.Tenant)} {
 			d := byName[name]
 			if d == nil {
-				d = &demand{q: s.look(name)}
+				d = &quotaDemand{q: s.peek(name)}
 				byName[name] = d
 				all = append(all, d)
 			}
@@ -41,31 +40,31 @@ func (s *queues) demands(specs []*Spec, runs []NewRun) []*demand {
 	return all
 }
 
-// look is use without making a queue that nobody has named.
-func (s *queues) look(name string) *queueState {
+// peek is like ensure, but does not add an unknown queue to the table.
+func (s *queueTable) peek(name string) *queueState {
 	if q := s.byName[name]; q != nil {
 		return q
 	}
 	return &queueState{Queue: Queue{Name: name}}
 }
 
-// admit refuses a call at a time, ns elapsed, that is beyond a quota.
-func (s *queues) admit(specs []*Spec, runs []NewRun, now int64) Result {
+// admit checks runs against the quotas at now, in ns elapsed.
+func (s *queueTable) admit(specs []*Spec, runs []NewRun, now int64) Result {
 	if !s.quotas {
 		return Result{}
 	}
 	for _, d := range s.demands(specs, runs) {
-		if most := s.bounds(d.q).MaxWaiting; most > 0 && d.runs > int(most) { // to come back later would not help
-			return Result{Code: CodeInvalid, Text: fmt.Sprintf("a call for %d runs, and %s may have %d waiting: split it", d.runs, d.q.title(), most)}
+		if limit := s.limits(d.q).MaxWaiting; limit > 0 && d.runs > int(limit) { // retrying cannot help
+			return Result{Code: CodeInvalid, Text: fmt.Sprintf("a call for %d runs, and %s may have %d waiting: split it", d.runs, d.q.title(), limit)}
 		}
-		if most := d.mostLow(); most > 0 && d.runs > most {
-			return Result{Code: CodeInvalid, Text: fmt.Sprintf("a call for %d runs, and %s takes those of class Low only up to %d waiting: split it", d.runs, d.q.title(), most)}
+		if limit := d.lowLimit(); limit > 0 && d.runs > limit {
+			return Result{Code: CodeInvalid, Text: fmt.Sprintf("a call for %d runs, and %s takes those of class Low only up to %d waiting: split it", d.runs, d.q.title(), limit)}
 		}
-		if why := s.crowded(d.q, d.runs); why != "" {
-			return Result{Code: CodeQuota, Of: d.q.Name, Text: why, N: uint64(time.Second)}
+		if reason := s.fullReason(d.q, d.runs); reason != "" {
+			return Result{Code: CodeQuota, Of: d.q.Name, Text: reason, N: uint64(time.Second)}
 		}
-		if why := d.filling(); why != "" {
-			return Result{Code: CodeQuota, Of: d.q.Name, Text: why, N: uint64(time.Second)}
+		if reason := d.lowFullReason(); reason != "" {
+			return Result{Code: CodeQuota, Of: d.q.Name, Text: reason, N: uint64(time.Second)}
 		}
 		if res := s.mayCall(d.q, now); res.Code != OK {
 			return res
@@ -74,47 +73,47 @@ func (s *queues) admit(specs []*Spec, runs []NewRun, now int64) Result {
 	return Result{}
 }
 
-// admitted counts a call that has passed.
-func (s *queues) admitted(specs []*Spec, runs []NewRun) {
+// chargeEnqueue counts admitted runs against call quotas.
+func (s *queueTable) chargeEnqueue(specs []*Spec, runs []NewRun) {
 	if !s.quotas {
 		return
 	}
 	for _, d := range s.demands(specs, runs) {
-		s.called(d.q, d.runs)
+		s.chargeCalls(d.q, d.runs)
 	}
 }
 
-// crowded says why a queue or a tenant takes no more runs, "" if it does.
-func (s *queues) crowded(q *queueState, more int) string {
-	most := s.bounds(q).MaxWaiting
-	if most == 0 || q.waiting+more <= int(most) {
+// fullReason explains why q cannot accept more pending runs, or returns "".
+func (s *queueTable) fullReason(q *queueState, more int) string {
+	limit := s.limits(q).MaxWaiting
+	if limit == 0 || q.waiting+more <= int(limit) {
 		return ""
 	}
-	return fmt.Sprintf("%s has %d runs waiting, and may have %d", q.title(), q.waiting, most)
+	return fmt.Sprintf("%s has %d runs waiting, and may have %d", q.title(), q.waiting, limit)
 }
 
-// mostLow returns up to how many waiting runs the call's queue takes those of class Low, 0 if that is no matter: the last part of its room is
-// for others. The quota of a tenant is the tenant's to divide.
-func (d *demand) mostLow() int {
+// lowLimit returns the backlog at which the queue rejects Low runs, reserving the
+// rest for higher priorities. It is 0 for tenants and if no limit applies.
+func (d *quotaDemand) lowLimit() int {
 	if _, is := d.q.OfTenant(); is || !d.low {
 		return 0
 	}
 	return int(d.q.MaxWaiting) * 7 / 10
 }
 
-// filling says why a queue takes no more runs of class Low, "" if it does.
-func (d *demand) filling() string {
-	most := d.mostLow()
-	if most == 0 || d.q.waiting+d.runs <= most {
+// lowFullReason explains why the queue cannot accept the Low runs, or returns "".
+func (d *quotaDemand) lowFullReason() string {
+	limit := d.lowLimit()
+	if limit == 0 || d.q.waiting+d.runs <= limit {
 		return ""
 	}
-	return fmt.Sprintf("%s has %d runs waiting, and takes those of class Low only up to %d", d.q.title(), d.q.waiting, most)
+	return fmt.Sprintf("%s has %d runs waiting, and takes those of class Low only up to %d", d.q.title(), d.q.waiting, limit)
 }
 
-// mayCall refuses a call of a tenant that has asked for more than it may. One that has not may ask for many runs at once, and pays for
-// them by waiting longer.
-func (s *queues) mayCall(q *queueState, now int64) Result {
-	rate := s.bounds(q).Calls
+// mayCall checks a tenant's call rate. A tenant within it may enqueue a batch of
+// any size, and then waits correspondingly longer.
+func (s *queueTable) mayCall(q *queueState, now int64) Result {
+	rate := s.limits(q).Calls
 	if rate.N == 0 {
 		return Result{}
 	}
@@ -128,18 +127,18 @@ func (s *queues) mayCall(q *queueState, now int64) Result {
 	}
 }
 
-func (s *queues) called(q *queueState, n int) {
-	if rate := s.bounds(q).Calls; rate.N > 0 {
-		for m := s.meters.use(callsOf(q)); n > 0; n-- {
-			s.meters.step(rate, m)
+func (s *queueTable) chargeCalls(q *queueState, n int) {
+	if rate := s.limits(q).Calls; rate.N > 0 {
+		for m := s.meters.ensure(callsOf(q)); n > 0; n-- {
+			s.meters.charge(rate, m)
 		}
 	}
 }
 
-// callsOf returns by what [meters] know the calls of a tenant.
+// callsOf returns the meter key of a tenant's call quota.
 func callsOf(q *queueState) KeyID { return KeyID{Queue: "\x01" + q.Name[1:]} }
 
-// title names a queue, or a tenant, to people.
+// title names a queue or tenant in messages.
 func (q *Queue) title() string {
 	if tenant, is := q.OfTenant(); is {
 		return fmt.Sprintf("tenant %q", tenant)
@@ -147,17 +146,18 @@ func (q *Queue) title() string {
 	return fmt.Sprintf("queue %q", q.Name)
 }
 
-// Admits reports what [State.Apply] would answer to a call if a quota is in its way. It changes nothing, so that a flood of calls costs the
-// log nothing. The caller says what time it is, ns elapsed: the state's own clock stands still while nothing is applied.
+// Admits returns the quota rejection that [State.Apply] would produce for e, or OK.
+// It is read-only, so rejected calls stay out of the log. The caller passes now, in
+// ns elapsed, because the state's clock only advances with entries.
 func (s *State) Admits(e *Enqueue, now int64) Result {
-	if !s.queues.quotas {
+	if !s.queueTable.quotas {
 		return Result{}
 	}
 	specs, err := e.ReadSpecs()
 	if err != nil {
-		return Result{} // Apply says what is wrong
+		return Result{} // Apply reports the error
 	}
-	return s.queues.admit(specs, e.Runs, max(now, s.meta.Elapsed))
+	return s.queueTable.admit(specs, e.Runs, max(now, s.meta.Elapsed))
 }
 
 // ReadSpecs decodes the specs of the call.

@@ -1,31 +1,30 @@
 package store
 
-// A Record is a small document that tools keep in the cluster, such as how far a long operation is. It is found by its
-// space, which is the tool's, and its key.
+// A Record is a small replicated document, such as the progress of a long
+// operation. It is identified by a tool's namespace, Space, and a Key.
 type Record struct {
 	Space   string `msg:"s"`
 	Key     string `msg:"k"`
-	Version uint64 `msg:"v"` // no other record, and no earlier state of this one, has the same
+	Version uint64 `msg:"v"` // unique across all records and updates
 	Changed int64  `msg:"c"` // ns wall
 	Data    []byte `msg:"d"`
 }
 
-// PutRecord makes, changes or deletes a record. Of Record its Space, Key and Data count.
-//
-// It is refused as a conflict unless the record is at Version; 0 says that there is none. So of two that change the same
-// state of a record only one succeeds. Result.N is the new version.
+// PutRecord creates, updates or deletes a record by compare-and-swap. It conflicts
+// unless Record.Version is the current version, or 0 for a new record. Result.N is
+// the new version.
 type PutRecord struct {
 	Record Record `msg:"r"`
 	Delete bool   `msg:"x,omitempty"`
 }
 
-// The bounds of records. All of them are in the memory of every node.
+// Size limits for records, which every node holds in memory.
 const (
-	MaxRecord  = 64 << 10 // bytes of one
-	MaxRecords = 32 << 20 // bytes of all, with their names
+	MaxRecord  = 64 << 10 // bytes per record
+	MaxRecords = 32 << 20 // total bytes, including names
 )
 
-// ID returns what a record is kept under.
+// ID returns the record's storage key.
 func (r *Record) ID() string { return r.Space + "\x00" + r.Key }
 
 func (r *Record) size() int { return len(r.Space) + len(r.Key) + len(r.Data) }

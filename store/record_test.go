@@ -11,7 +11,7 @@ func putRecord(version uint64, data string) *store.PutRecord {
 	return &store.PutRecord{Record: store.Record{Space: "notes", Key: "k", Version: version, Data: []byte(data)}}
 }
 
-func TestPutRecord_two_that_change_the_same_state(t *testing.T) {
+func TestPutRecord_ComparesAndSwaps(t *testing.T) {
 	m := newMachine(t)
 	put := func(p *store.PutRecord) store.Result {
 		t.Helper()
@@ -20,34 +20,34 @@ func TestPutRecord_two_that_change_the_same_state(t *testing.T) {
 
 	first := put(putRecord(0, "one"))
 	if first.Code != store.OK || first.N == 0 {
-		t.Fatalf("the first: %+v", first)
+		t.Fatalf("create: %+v", first)
 	}
 	if got := put(putRecord(0, "two")); got.Code != store.CodeConflict || got.N != first.N {
-		t.Errorf("made twice: %+v, want a conflict with version %d", got, first.N)
+		t.Errorf("second create: %+v, want a conflict with version %d", got, first.N)
 	}
 	second := put(putRecord(first.N, "two"))
 	if second.Code != store.OK || second.N <= first.N {
-		t.Errorf("a change: %+v, want a newer version than %d", second, first.N)
+		t.Errorf("update: %+v, want a version above %d", second, first.N)
 	}
 	if got := put(putRecord(first.N, "three")); got.Code != store.CodeConflict {
-		t.Errorf("a change of an older state: %+v, want a conflict", got)
+		t.Errorf("stale update: %+v, want a conflict", got)
 	}
 
 	gone := putRecord(second.N, "")
 	gone.Delete = true
 	if got := put(gone); got.Code != store.OK || m.s.Record("notes", "k") != nil {
-		t.Errorf("deleted: %+v, and there is %v", got, m.s.Record("notes", "k"))
+		t.Errorf("delete: %+v, record = %v, want nil", got, m.s.Record("notes", "k"))
 	}
 	if again := put(putRecord(0, "one")); again.N <= second.N {
-		t.Errorf("made again: version %d, want one that nothing had before", again.N)
+		t.Errorf("recreate: version %d, want a new one", again.N)
 	}
 }
 
-func TestPutRecord_has_bounds(t *testing.T) {
+func TestPutRecord_EnforcesSizeLimits(t *testing.T) {
 	m := newMachine(t)
 	large := putRecord(0, string(bytes.Repeat([]byte("x"), store.MaxRecord+1)))
 	if got := m.do(store.Command{Kind: store.KindPutRecord, Record: large}); got.Code != store.CodeFull {
-		t.Errorf("one that is too large: %+v", got)
+		t.Errorf("oversized record: %+v, want CodeFull", got)
 	}
 	for n := 0; ; n++ {
 		p := putRecord(0, string(bytes.Repeat([]byte("x"), store.MaxRecord)))
@@ -62,12 +62,11 @@ func TestPutRecord_has_bounds(t *testing.T) {
 	}
 }
 
-// The rows of the audit log are records too, which nobody writes by hand.
-func TestPutRecord_leaves_the_audit_log_alone(t *testing.T) {
+func TestPutRecord_RejectsAuditNamespace(t *testing.T) {
 	m := newMachine(t)
 	p := putRecord(0, "x")
 	p.Record.Space = "\x01audit"
 	if got := m.do(store.Command{Kind: store.KindPutRecord, Record: p}); got.Code != store.CodeInvalid {
-		t.Errorf("got %+v, want it refused", got)
+		t.Errorf("got %+v, want CodeInvalid", got)
 	}
 }

@@ -9,22 +9,24 @@ import (
 	"unicode"
 )
 
-// records holds the small documents that tools store in the cluster.
-type records struct {
+// recordTable holds the small documents that tools store in the cluster.
+type recordTable struct {
 	*base
-	byID  map[string]*Record // of tools
-	bytes int                // of these
+	byID  map[string]*Record // tool records
+	bytes int                // total size of byID
 }
 
-func newRecords(b *base) *records { return &records{base: b, byID: make(map[string]*Record)} }
+func newRecordTable(b *base) *recordTable {
+	return &recordTable{base: b, byID: make(map[string]*Record)}
+}
 
-// put makes, changes or deletes a record of a tool.
-func (s *records) put(p *PutRecord) Result {
+// put creates, updates or deletes a tool record.
+func (s *recordTable) put(p *PutRecord) Result {
 	n := p.Record
 	if n.Space == "" || n.Key == "" {
 		return Result{Code: CodeInvalid, Text: "a record needs a space and a key"}
 	}
-	if strings.ContainsFunc(n.Space, unicode.IsControl) { // such as the space of the audit log
+	if strings.ContainsFunc(n.Space, unicode.IsControl) { // protects auditSpace
 		return Result{Code: CodeInvalid, Text: "the space of a record has a control character"}
 	}
 
@@ -52,7 +54,7 @@ func (s *records) put(p *PutRecord) Result {
 	return Result{N: n.Version}
 }
 
-func (s *records) set(id string, r *Record) {
+func (s *recordTable) set(id string, r *Record) {
 	if r == nil {
 		delete(s.byID, id)
 	} else {
@@ -61,7 +63,7 @@ func (s *records) set(id string, r *Record) {
 	s.dirty.Records[id] = r
 }
 
-func (s *records) load(r *Record) {
+func (s *recordTable) load(r *Record) {
 	s.byID[r.ID()] = r
 	s.bytes += r.size()
 }
@@ -74,9 +76,9 @@ func (s *State) sortedRecords() []*Record {
 }
 
 // Record returns a record, or nil.
-func (s *records) Record(space, key string) *Record {
+func (s *recordTable) Record(space, key string) *Record {
 	return s.byID[(&Record{Space: space, Key: key}).ID()]
 }
 
-// Records yields all records of tools, in no order.
-func (s *records) Records() iter.Seq[*Record] { return maps.Values(s.byID) }
+// Records yields all records except the audit log, in no order.
+func (s *recordTable) Records() iter.Seq[*Record] { return maps.Values(s.byID) }

@@ -2,14 +2,13 @@ package store
 
 import "github.com/tinylib/msgp/msgp"
 
-// An Entry is a committed entry as it stands in a log.
+// An Entry is a committed log entry.
 type Entry struct {
 	Index, Term uint64
 	Data        []byte // an encoded [Batch]; empty if it has none, such as the first entry of a leader
 }
 
-// Replay applies an entry out of a log. It must be the one after the last applied.
-// Errors: [ErrFormat].
+// Replay decodes and applies the next log entry. Errors: [ErrFormat].
 func (s *State) Replay(e Entry) error {
 	if len(e.Data) == 0 {
 		s.Advance(e.Index, e.Term)
@@ -23,12 +22,12 @@ func (s *State) Replay(e Entry) error {
 	return nil
 }
 
-// Rest has the state call rest in the middle of entries, each time that something has changed, and of [State.Digest]: a single entry may have
-// thousands of runs, and whoever replays a log beside other work wants to rest in between.
-func (s *State) Rest(rest func()) { s.between = rest }
+// Rest sets a hook that is called after every event and periodically during
+// [State.Digest]. It lets a background replay throttle itself within large entries.
+func (s *State) Rest(rest func()) { s.throttle = rest }
 
-// Wall returns the time of day that the entry was stamped with (ns), 0 if it has no batch or cannot be read. It decodes
-// nothing else.
+// Wall decodes only the entry's wall time, in ns. It returns 0 for an empty or
+// unreadable entry.
 func (e Entry) Wall() int64 {
 	fields, rest, err := msgp.ReadMapHeaderBytes(e.Data)
 	for ; fields > 0 && err == nil; fields-- {

@@ -14,7 +14,7 @@ import (
 	"github.com/escapement-go/scheduler/store/storetest"
 )
 
-// entries makes the encoded batches of a seed.
+// entries generates n encoded batches from a seed.
 func entries(tb testing.TB, seed uint64, n int) [][]byte {
 	tb.Helper()
 	g, s := storetest.NewGenerator(seed), store.NewState()
@@ -42,8 +42,7 @@ func decode(tb testing.TB, data []byte) *store.Batch {
 	return b
 }
 
-// TestState_Replay runs the same entries through states that flush at different
-// times, and restart at different times from what they have flushed.
+// Replicas that flush and restart at different times must agree.
 func TestState_Replay(t *testing.T) {
 	const n = 1200
 	for seed := range uint64(thorough.Rounds(t, 1, 6)) {
@@ -76,16 +75,16 @@ func TestState_Replay(t *testing.T) {
 	}
 }
 
-// replica is a state with what it has flushed; every is the number of entries
-// between flushes, 0 for never.
+// replica is a state with its backend. every is the number of entries between
+// flushes; 0 means never.
 type replica struct {
-	s     *store.State
-	kept  *memstore.Store
-	every uint64
+	s       *store.State
+	backend *memstore.Store
+	every   uint64
 }
 
 func newReplica(every uint64) *replica {
-	return &replica{s: store.NewState(), kept: memstore.New(memstore.Options{}), every: every}
+	return &replica{s: store.NewState(), backend: memstore.New(memstore.Options{}), every: every}
 }
 
 func (r *replica) apply(t *testing.T, index uint64, data []byte) []store.Result {
@@ -95,10 +94,10 @@ func (r *replica) apply(t *testing.T, index uint64, data []byte) []store.Result 
 		return results
 	}
 	if f := r.s.TakeFlush(); f != nil {
-		if err := r.kept.Commit(f, nil); err != nil {
+		if err := r.backend.Commit(f, nil); err != nil {
 			t.Fatal(err)
 		}
-		if index%2 == 0 { // a host need not have its schedules rest
+		if index%2 == 0 { // packing is optional
 			f.Rest()
 		}
 		r.s.Flushed(f)
@@ -106,11 +105,11 @@ func (r *replica) apply(t *testing.T, index uint64, data []byte) []store.Result 
 	return results
 }
 
-// restart forgets what was not flushed and applies the log again, from the start:
-// what is in the image already must change nothing.
+// restart reloads the state and replays the whole log. Entries that the image
+// already covers must have no effect.
 func (r *replica) restart(t *testing.T, log [][]byte) {
 	t.Helper()
-	img, err := r.kept.Image()
+	img, err := r.backend.Image()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -127,9 +126,7 @@ func (r *replica) restart(t *testing.T, log [][]byte) {
 	}
 }
 
-// Rows that wait to be flushed are what the flush then brings: nothing is lost
-// between the memory of a state and its backend.
-func TestState_Flush_brings_every_final_run_and_tick(t *testing.T) {
+func TestFlush_ContainsEveryFinishedRunAndTick(t *testing.T) {
 	s, kept := store.NewState(), memstore.New(memstore.Options{})
 	g := storetest.NewGenerator(3)
 	g.Prune = false
@@ -169,8 +166,7 @@ func TestState_Flush_brings_every_final_run_and_tick(t *testing.T) {
 	}
 }
 
-// checkLedger checks that no two rows of a schedule overlap, and that each tick
-// that was decided, and not merely let go, has its row.
+// checkLedger checks that a schedule's rows are disjoint and cover every decided tick.
 func checkLedger(t *testing.T, kept *memstore.Store, schedule uint64, decided []store.Tick) {
 	t.Helper()
 	rows := make(map[int64]store.Tick)
@@ -180,7 +176,7 @@ func checkLedger(t *testing.T, kept *memstore.Store, schedule uint64, decided []
 			t.Fatal(err)
 		}
 		if row.Backfill {
-			continue // it stands beside others
+			continue // may overlap other rows
 		}
 		if row.From <= end {
 			t.Errorf("schedule %d: row %d to %d begins before %d, where the last one ends", schedule, row.From, row.To, end)
@@ -207,9 +203,8 @@ func encoded(tb testing.TB, r *store.Run) string {
 	return string(b)
 }
 
-// What an entry was decoded from is no part of the state: it is memory of the log, or of a frame that holds the calls of
-// many.
-func TestState_keeps_nothing_of_an_entry_that_was_decoded(t *testing.T) {
+// The buffer belongs to the log or to a network frame.
+func TestState_DoesNotAliasEntryBuffer(t *testing.T) {
 	m := newMachine(t)
 	apply := func(cmds ...store.Command) {
 		t.Helper()
@@ -238,6 +233,6 @@ func TestState_keeps_nothing_of_an_entry_that_was_decoded(t *testing.T) {
 	}})
 	r := m.s.Run(id(1))
 	if got := string(r.Input) + " " + string(r.More.Result) + " " + r.More.Unique + " " + r.More.Trace + " " + r.More.Meta[0].Value; got != "input result key trace v" {
-		t.Errorf("ended: got %q", got)
+		t.Errorf("finished: got %q", got)
 	}
 }

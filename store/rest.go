@@ -6,28 +6,27 @@ import (
 	"github.com/tinylib/msgp/msgp"
 )
 
-// A cell holds a schedule: its record or, while nothing happens to it, what the database has of it, which takes a third of
-// the memory. It is immutable.
-//
-// Whether a schedule rests differs between nodes and is not part of the state.
-type cell struct {
-	sc *Schedule // nil while it rests
+// A scheduleEntry holds a schedule either decoded or, while it is idle, packed in
+// its much smaller stored form. It is immutable. The choice is local to a node and
+// not replicated.
+type scheduleEntry struct {
+	sc *Schedule // nil if packed
 
 	spec *Spec
-	row  string // its encoded fields but ID and Spec, behind a byte with what is asked of all schedules
+	row  string // a flag byte, then the encoded fields except ID and Spec
 }
 
-// What the first byte of a cell's row says.
+// Flags of a packed schedule.
 const (
-	restMoves    = 1 << iota // see [cell.moves]
-	restDeclared             // see [ScheduleRef.Declared]
+	flagMayRearm = 1 << iota // see [scheduleEntry.mayRearm]
+	flagDeclared             // see [ScheduleRef.Declared]
 )
 
-// restAhead is how far away the next tick of a schedule that rests is (ns).
-const restAhead = int64(10e9)
+// packHorizon is the minimum time to the next tick for packing, in ns.
+const packHorizon = int64(10e9)
 
-// record returns the schedule, which has that ID; nil if c is.
-func (c *cell) record(id string) *Schedule {
+// record returns the decoded schedule with the given ID, or nil if c is nil.
+func (c *scheduleEntry) record(id string) *Schedule {
 	switch {
 	case c == nil:
 		return nil
@@ -36,68 +35,68 @@ func (c *cell) record(id string) *Schedule {
 	}
 	sc := new(Schedule)
 	if _, err := sc.UnmarshalMsg([]byte(c.row[1:])); err != nil {
-		panic("store: unpack schedule: " + err.Error()) // a record was encoded to it
+		panic("store: unpack schedule: " + err.Error()) // the row is a valid encoding
 	}
 	sc.ID, sc.Spec = id, c.spec
 	return sc
 }
 
-// tenant returns whose runs the schedule makes.
-func (c *cell) tenant() string {
+func (c *scheduleEntry) tenant() string {
 	if c.sc != nil {
 		return c.sc.Spec.Tenant
 	}
 	return c.spec.Tenant
 }
 
-// moves reports whether the schedule's next tick may be another one after a change of a calendar, or a step of the
-// wall clock that its ticks are not on.
-func (c *cell) moves() bool {
+// mayRearm reports whether a calendar change, or a wall clock step under an
+// interval trigger, can move the next tick.
+func (c *scheduleEntry) mayRearm() bool {
 	if c.sc != nil {
-		return c.sc.moves()
+		return c.sc.mayRearm()
 	}
-	return c.row[0]&restMoves != 0
+	return c.row[0]&flagMayRearm != 0
 }
 
-func (sc *Schedule) moves() bool {
+func (sc *Schedule) mayRearm() bool {
 	return len(sc.Trigger.Except) > 0 || len(sc.Earlier) > 0 || sc.Trigger.limited()
 }
 
-// limited reports whether an interval has limits, which are on the other clock.
+// limited reports whether an elapsed-clock trigger has wall-clock bounds.
 func (t *Trigger) limited() bool { return t.TickClock() == Elapsed && (t.From != 0 || t.Until != 0) }
 
-// packer packs schedules. Its zero value is ready for use.
-type packer struct{ buf, row []byte }
+// schedulePacker packs schedules, reusing its buffers.
+type schedulePacker struct{ buf, row []byte }
 
-// rested returns a cell in which sc rests.
-func (p *packer) rested(sc *Schedule) *cell {
+// pack returns a packed entry for sc.
+func (p *schedulePacker) pack(sc *Schedule) *scheduleEntry {
 	row, err := sc.MarshalMsg(p.buf[:0])
 	if err != nil {
-		panic("store: pack schedule: " + err.Error()) // no field of ours can fail
+		panic("store: pack schedule: " + err.Error()) // encoding cannot fail
 	}
 	p.buf = row
-	_, _, n, fields, err := cut(row)
+	_, _, n, fields, err := splitScheduleRow(row)
 	if err != nil {
 		panic("store: pack schedule: " + err.Error())
 	}
-	return p.cell(sc.Spec, sc.moves(), sc.Declared != 0, n, fields)
+	return p.entry(sc.Spec, sc.mayRearm(), sc.Declared != 0, n, fields)
 }
 
-// cell returns a cell of n encoded fields.
-func (p *packer) cell(spec *Spec, moves, declared bool, n uint32, fields []byte) *cell {
+// entry returns a packed entry with n encoded fields.
+func (p *schedulePacker) entry(spec *Spec, moves, declared bool, n uint32, fields []byte) *scheduleEntry {
 	p.row = append(p.row[:0], 0)
 	if moves {
-		p.row[0] |= restMoves
+		p.row[0] |= flagMayRearm
 	}
 	if declared {
-		p.row[0] |= restDeclared
+		p.row[0] |= flagDeclared
 	}
 	p.row = append(msgp.AppendMapHeader(p.row, n), fields...)
-	return &cell{spec: spec, row: string(p.row)}
+	return &scheduleEntry{spec: spec, row: string(p.row)}
 }
 
-// cut divides the row of a schedule into its ID and its spec, which are its first fields, and the n others. They alias row.
-func cut(row []byte) (id, spec []byte, n uint32, fields []byte, err error) {
+// splitScheduleRow splits a row into its leading ID and spec and the n remaining
+// fields. The results alias row.
+func splitScheduleRow(row []byte) (id, spec []byte, n uint32, fields []byte, err error) {
 	if n, row, err = msgp.ReadMapHeaderBytes(row); err != nil {
 		return nil, nil, 0, nil, err
 	}
@@ -109,7 +108,7 @@ func cut(row []byte) (id, spec []byte, n uint32, fields []byte, err error) {
 	}
 	switch {
 	case err != nil:
-	case msgp.IsNil(row): // it was deleted
+	case msgp.IsNil(row): // a tombstone
 		row, err = msgp.ReadNilBytes(row)
 	default:
 		spec, row, err = msgp.ReadBytesZC(row)
@@ -117,18 +116,18 @@ func cut(row []byte) (id, spec []byte, n uint32, fields []byte, err error) {
 	return id, spec, n - 2, row, err
 }
 
-// An outline is what must be known of a schedule that rests without making its record.
-type outline struct {
-	number   uint64
-	next     int64
-	clock    Clock
-	paused   bool
-	declared bool
-	more     bool // it has what may keep it from resting, or makes it move
+// A scheduleSummary holds the fields that are read without decoding a schedule.
+type scheduleSummary struct {
+	number      uint64
+	next        int64
+	clock       Clock
+	paused      bool
+	declared    bool
+	needsDecode bool // has fields that require full decoding
 }
 
-// read reads the outline out of n encoded fields.
-func (o *outline) read(n uint32, b []byte) error {
+// read extracts the summary from n encoded fields.
+func (o *scheduleSummary) read(n uint32, b []byte) error {
 	for range n {
 		key, rest, err := msgp.ReadMapKeyZC(b)
 		if err != nil {
@@ -147,7 +146,7 @@ func (o *outline) read(n uint32, b []byte) error {
 		case "t":
 			b, err = o.readTrigger(rest)
 		case "e", "l", "wt", "et", "cn":
-			o.more = true
+			o.needsDecode = true
 			b, err = msgp.Skip(rest)
 		default:
 			b, err = msgp.Skip(rest)
@@ -159,7 +158,7 @@ func (o *outline) read(n uint32, b []byte) error {
 	return nil
 }
 
-func (o *outline) readTrigger(b []byte) ([]byte, error) {
+func (o *scheduleSummary) readTrigger(b []byte) ([]byte, error) {
 	n, b, err := msgp.ReadMapHeaderBytes(b)
 	for ; n > 0 && err == nil; n-- {
 		var key []byte
@@ -171,9 +170,9 @@ func (o *outline) readTrigger(b []byte) ([]byte, error) {
 			var t Trigger
 			b, err = t.Kind.UnmarshalMsg(b)
 			o.clock = t.TickClock()
-			o.more = o.more || t.Kind == TriggerCustom || t.Kind == TriggerAfterAll // for chains
+			o.needsDecode = o.needsDecode || t.Kind == TriggerCustom || t.Kind == TriggerAfterAll // needed by scheduleGraph
 		case "x", "f", "u":
-			o.more = true
+			o.needsDecode = true
 			b, err = msgp.Skip(b)
 		default:
 			b, err = msgp.Skip(b)
@@ -182,32 +181,32 @@ func (o *outline) readTrigger(b []byte) ([]byte, error) {
 	return b, err
 }
 
-// far reports whether the next tick of the schedule is far away at the clocks of m, or none is to come.
-func (o *outline) far(m *Meta) bool {
+// dormant reports whether no tick is due within packHorizon.
+func (o *scheduleSummary) dormant(m *Meta) bool {
 	now := m.Elapsed
 	if o.clock == Wall {
 		now = m.Wall
 	}
-	return o.paused || o.next == 0 || o.next-now > restAhead
+	return o.paused || o.next == 0 || o.next-now > packHorizon
 }
 
-// idle reports whether nothing is about to happen to the schedule at the clocks of m.
-// One whose trigger has to be asked may be asked at any time, and what an iCalendar file
-// means is kept by where its bytes are.
+// idle reports whether the schedule can be packed. Custom triggers are excluded
+// because they may be evaluated at any time, and iCalendar exclusions because their
+// parsed form is cached by address.
 func (sc *Schedule) idle(m *Meta) bool {
-	o := outline{next: sc.Next, clock: sc.Trigger.TickClock(), paused: sc.Paused}
-	return o.far(m) && len(sc.Live) == 0 && len(sc.Waiting) == 0 && sc.Canary == nil && sc.Trigger.Kind != TriggerCustom &&
+	o := scheduleSummary{next: sc.Next, clock: sc.Trigger.TickClock(), paused: sc.Paused}
+	return o.dormant(m) && len(sc.Live) == 0 && len(sc.Waiting) == 0 && sc.Canary == nil && sc.Trigger.Kind != TriggerCustom &&
 		!slices.ContainsFunc(sc.Trigger.Except, func(x Exclusion) bool { return len(x.ICS) > 0 })
 }
 
-// Rest prepares the schedules of a taken flush for their rest, which they begin when
-// it is durable. It may be called without the state's lock.
+// Rest packs the idle schedules of a taken flush. [State.Flushed] installs the
+// packed forms. Rest does not need the state's lock.
 func (f *Flush) Rest() {
-	f.resting = make(map[string]*cell)
-	var p packer
+	f.packed = make(map[string]*scheduleEntry)
+	var p schedulePacker
 	for id, sc := range f.Schedules {
 		if sc != nil && sc.Deleted == 0 && sc.idle(&f.Meta) {
-			f.resting[id] = p.rested(sc)
+			f.packed[id] = p.pack(sc)
 		}
 	}
 }

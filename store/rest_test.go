@@ -12,13 +12,13 @@ import (
 	"github.com/escapement-go/scheduler/store/memstore"
 )
 
-// resting reports whether a schedule's record is made anew each time it is asked for.
-func (m *machine) resting(id string) bool {
+// packed reports whether each lookup of a schedule decodes a new record.
+func (m *machine) packed(id string) bool {
 	one, other := m.s.Schedule(id), m.s.Schedule(id)
 	return one != other
 }
 
-// flush flushes, and changes something before that is durable.
+// flush calls meanwhile while a flush is in progress.
 func (m *machine) flush(meanwhile func()) {
 	f := m.s.TakeFlush()
 	f.Rest()
@@ -26,7 +26,7 @@ func (m *machine) flush(meanwhile func()) {
 	m.s.Flushed(f)
 }
 
-func TestSchedule_rests_unchanged(t *testing.T) {
+func TestPacking_PreservesSchedule(t *testing.T) {
 	m := newMachine(t)
 	m.ok(store.Command{Kind: store.KindPutCalendar, Calendar: &store.PutCalendar{
 		Calendar: store.Calendar{Name: "holidays", Except: []store.Exclusion{{Days: []int32{1}}}},
@@ -41,19 +41,19 @@ func TestSchedule_rests_unchanged(t *testing.T) {
 	sc.CatchUp, sc.MaxAge, sc.MaxCount, sc.Pace, sc.MaxRuns, sc.QueueMax = store.CatchUpAll, 4, 5, 6, 7, 8
 	m.ok(whole)
 	before, digest := m.s.Schedule("s"), m.s.Digest()
-	if m.resting("s") {
-		t.Error("it rests before it is durable")
+	if m.packed("s") {
+		t.Error("packed before it was durable")
 	}
 	m.flush(func() {})
-	if !m.resting("s") {
-		t.Error("it does not rest once it is durable")
+	if !m.packed("s") {
+		t.Error("not packed after the flush")
 	}
 	same := cmp.Comparer(func(a, b *store.Spec) bool { return a == b })
 	if diff := cmp.Diff(before, m.s.Schedule("s"), same); diff != "" {
-		t.Errorf("at rest: -want +got\n%s", diff)
+		t.Errorf("packed: -want +got\n%s", diff)
 	}
 	if got := m.s.Digest(); got != digest {
-		t.Errorf("digest at rest: got %x, want %x", got, digest)
+		t.Errorf("packed digest = %x, want %x", got, digest)
 	}
 	for calendar, want := range map[string]int{"holidays": 1, "other": 0} {
 		if got := len(slices.Collect(m.s.SchedulesWithout(calendar))); got != want {
@@ -61,14 +61,14 @@ func TestSchedule_rests_unchanged(t *testing.T) {
 		}
 	}
 	if m.s.NumSchedules() != 1 || len(slices.Collect(m.s.Schedules())) != 1 {
-		t.Error("it is not counted once")
+		t.Error("want exactly one listed schedule")
 	}
 }
 
-// A start asks all schedules whether they were declared, and must not make the records of a million for that.
-func TestSchedule_says_at_rest_whether_it_was_declared(t *testing.T) {
+// Startup checks this flag on every schedule, so it must not need decoding.
+func TestPacking_PreservesDeclaredFlag(t *testing.T) {
 	m, kept := newMachine(t), memstore.New(memstore.Options{})
-	for id, sum := range map[string]uint64{"by hand": 0, "declared": 7} {
+	for id, sum := range map[string]uint64{"manual": 0, "declared": 7} {
 		c := put(0, m.wall+minute)
 		c.Schedule.Schedule.ID, c.Schedule.Declared = id, sum
 		m.ok(c)
@@ -90,13 +90,13 @@ func TestSchedule_says_at_rest_whether_it_was_declared(t *testing.T) {
 	for where, s := range map[string]*store.State{"after a flush": m.s, "after a restart": loaded} {
 		for p := range s.Schedules() {
 			if id := p.Schedule().ID; p.Declared() != (id == "declared") {
-				t.Errorf("%s: schedule %q says it was declared: %v", where, id, p.Declared())
+				t.Errorf("%s: schedule %q: Declared = %v", where, id, p.Declared())
 			}
 		}
 	}
 }
 
-func TestSchedule_does_not_rest(t *testing.T) {
+func TestPacking_SkipsActiveSchedules(t *testing.T) {
 	far := func(m *machine) int64 { return m.wall + minute }
 	pause := store.Command{Kind: store.KindPauseSchedule, Pause: &store.PauseSchedule{ID: "s", Paused: true}}
 	for name, c := range map[string]struct {
@@ -131,20 +131,18 @@ func TestSchedule_does_not_rest(t *testing.T) {
 					c.meanwhile(m)
 				}
 			})
-			if got := m.resting("s"); got != c.rests {
-				t.Errorf("it rests: got %t, want %t", got, c.rests)
+			if got := m.packed("s"); got != c.rests {
+				t.Errorf("packed = %t, want %t", got, c.rests)
 			}
-			m.ok(put(1, c.next(m))) // whatever it was, it goes on
-			if sc := m.s.Schedule("s"); sc == nil || sc.Trigger.Every != 1 || m.resting("s") {
+			m.ok(put(1, c.next(m))) // updates work in every case
+			if sc := m.s.Schedule("s"); sc == nil || sc.Trigger.Every != 1 || m.packed("s") {
 				t.Errorf("after a change: %+v", sc)
 			}
 		})
 	}
 }
 
-// A schedule is as it was after a restart, whether its row is kept as it is or becomes a record, and so is the tick that a
-// new leader arms.
-func TestSchedule_is_loaded_as_it_was(t *testing.T) {
+func TestPacking_MatchesAfterLoad(t *testing.T) {
 	m, kept := newMachine(t), memstore.New(memstore.Options{})
 	cron := store.Trigger{Kind: store.TriggerCron, Expr: "0 9 * * *", Zone: "Asia/Shanghai", Jitter: 5}
 	except := cron
@@ -189,17 +187,17 @@ func TestSchedule_is_loaded_as_it_was(t *testing.T) {
 	if got, want := loaded.Digest(), m.s.Digest(); got != want {
 		t.Errorf("digest: got %x, want %x", got, want)
 	}
-	type place struct {
+	type pos struct {
 		Schedule *store.Schedule
 		Rests    bool
 		Armed    store.Armed
 	}
-	places := func(s *store.State) map[string]place {
-		all := make(map[string]place)
+	places := func(s *store.State) map[string]pos {
+		all := make(map[string]pos)
 		for at := range s.Schedules() {
 			sc := at.Schedule()
-			first, second := s.Schedule(sc.ID), s.Schedule(sc.ID) // of one that rests each look makes a record
-			all[sc.ID] = place{Schedule: sc, Rests: first != second}
+			first, second := s.Schedule(sc.ID), s.Schedule(sc.ID) // distinct if packed
+			all[sc.ID] = pos{Schedule: sc, Rests: first != second}
 		}
 		for a := range s.Armed() {
 			p := all[a.ID]
@@ -225,6 +223,6 @@ func TestSchedule_is_loaded_as_it_was(t *testing.T) {
 		}
 	}
 	if rest == 0 || rest == len(before) || armed == 0 || armed == rest {
-		t.Errorf("%d of %d rest, and %d of these are armed: the test tells too little", rest, len(before), armed)
+		t.Errorf("%d of %d packed and %d armed, want a mix", rest, len(before), armed)
 	}
 }

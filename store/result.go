@@ -1,32 +1,31 @@
 package store
 
-// Code says how a command fared. Codes are stored and sent, and never
-// renumbered.
+// Code is the status of a command. Codes are stored and never renumbered.
 type Code uint16
 
-// The codes.
+// The status codes.
 const (
 	OK Code = iota
 	CodeNotFound
-	CodeConflict    // the state has moved on: another version, fence, armed tick, or an ID in use
+	CodeConflict    // the version, fence or armed tick has changed, or the ID is in use
 	CodeUnknownTask // no node has ever declared the task
 	CodeUnique      // the unique key is held; Run is the holder, Text the key
 	CodeStale       // the lease is not the current one
-	CodeFinal       // the run has ended; Run names it
-	CodeSessionGone // the session is unknown: expired, or of before a restore
+	CodeFinal       // Run has finished
+	CodeSessionGone // the session has expired or predates a restore
 	CodeRepeated    // the session's sequence number was acknowledged already
 	CodePaused
 	CodeFull // a replicated limit is reached
 	CodeNotDue
 	CodeInvalid
-	CodeOverlap  // the schedule has a live run, Run, and its overlap policy lets nothing start beside it
-	CodeOutdated // the caller relies on what was so too long ago: it has to look again
-	CodeCycle    // schedules would tick after each other; Text has the path
-	CodeQuota    // the queue Of, or the tenant, takes no more; Text says why, and N for how many ns; 0: until something of it goes
-	CodeOver     // the run has ended, and cannot go on where it was; Text says why
+	CodeOverlap  // the overlap policy forbids a start while Run is live
+	CodeOutdated // the command depends on a stale read; read again and retry
+	CodeCycle    // schedule dependency cycle; Text is the path
+	CodeQuota    // quota of the queue or tenant Of exceeded; retry after N ns or, if 0, once usage drops
+	CodeOver     // the finished run cannot be resumed; Text is the reason
 )
 
-// Result is what applying a command answers.
+// Result is the outcome of applying a command.
 type Result struct {
 	Code Code   `msg:"c,omitempty"`
 	Run  RunID  `msg:"i,omitzero"`
@@ -39,8 +38,8 @@ type Result struct {
 	Each []Code `msg:"e,omitempty"`
 }
 
-// part notes how the ith of n parts of a command fared.
-func (r *Result) part(i, n int, code Code) {
+// setItem records the code for item i of n.
+func (r *Result) setItem(i, n int, code Code) {
 	if code == OK {
 		return
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-func TestRetry_Delay_stays_within_its_bounds(t *testing.T) {
+func TestRetry_DelayStaysWithinBounds(t *testing.T) {
 	times := []int64{0, 1, int64(time.Millisecond), second, math.MaxInt64 / 2, math.MaxInt64}
 	factors := []float64{-1, 0, 0.5, 1, 2, 1e9, math.MaxFloat64, math.Inf(1), math.NaN()}
 	jitters := []float64{0, 0.1, 0.5, 1, -3, 7, math.NaN(), math.Inf(1)}
@@ -24,12 +24,12 @@ func TestRetry_Delay_stays_within_its_bounds(t *testing.T) {
 		}
 	}
 	for _, initial := range append(times, -1) {
-		for _, most := range times {
+		for _, limit := range times {
 			for _, factor := range factors {
 				for _, jitter := range jitters {
 					for _, failures := range []uint32{0, 1, 2, 63, 1000, math.MaxUint32} {
 						for _, rnd := range []uint64{0, 1, 1 << 63, math.MaxUint64} {
-							check(store.Retry{Initial: initial, Max: most, Factor: factor, Jitter: jitter}, failures, rnd)
+							check(store.Retry{Initial: initial, Max: limit, Factor: factor, Jitter: jitter}, failures, rnd)
 						}
 					}
 				}
@@ -38,8 +38,7 @@ func TestRetry_Delay_stays_within_its_bounds(t *testing.T) {
 	}
 }
 
-// A thousand attempts have overflowed other schedulers' backoff into the past.
-func TestRetry_Delay_of_a_thousand_attempts(t *testing.T) {
+func TestRetry_DelayDoesNotOverflow(t *testing.T) {
 	r := store.Retry{Initial: second, Max: 3600 * second, Factor: 2, Attempts: store.Unlimited}
 	last := int64(0)
 	for n := uint32(1); n <= 1000; n++ {
@@ -59,7 +58,7 @@ func TestRetry_Delay_of_a_thousand_attempts(t *testing.T) {
 	}
 }
 
-func TestRetry_Delay_takes_off_up_to_its_jitter(t *testing.T) {
+func TestRetry_DelayAppliesJitter(t *testing.T) {
 	r := store.Retry{Initial: 10 * second, Max: 10 * second, Factor: 1, Jitter: 0.5}
 	if got := r.Delay(1, 0); got != 10*second {
 		t.Errorf("with no bits set: %d", got)

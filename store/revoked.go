@@ -10,7 +10,7 @@ import (
 // Canceling a run revokes its lease at once, but its handler keeps executing
 // until it notices. Cleanup must not overtake that handler, so the lease is
 // recorded in [Steps].Revoked of the nearest live run: the run itself while it
-// has live steps, then its parent, and so on. [ends.conclude] releases no
+// has live steps, then its parent, and so on. [finisher.conclude] releases no
 // cleanup step while that list has entries. An entry is removed when the worker
 // reports the attempt, when the worker is lost, or after [StopTimeout].
 //
@@ -30,13 +30,13 @@ type revocation struct {
 }
 
 // Revoked reports whether cleanup may be waiting for the handler of a lease.
-func (s *families) Revoked(l RevokedLease) bool {
+func (s *stepIndex) Revoked(l RevokedLease) bool {
 	entry, ok := s.revoked[l.Fence]
 	return ok && entry.RevokedLease == l
 }
 
 // RevokedLeases yields, in no order, the leases for which Revoked is true.
-func (s *families) RevokedLeases() iter.Seq[RevokedLease] {
+func (s *stepIndex) RevokedLeases() iter.Seq[RevokedLease] {
 	return func(yield func(RevokedLease) bool) {
 		for entry := range maps.Values(s.revoked) {
 			if !yield(entry.RevokedLease) {
@@ -47,12 +47,12 @@ func (s *families) RevokedLeases() iter.Seq[RevokedLease] {
 }
 
 // RevokedSessions yields, in no order, the sessions that have revoked leases.
-func (s *families) RevokedSessions() iter.Seq[uint64] { return maps.Keys(s.revokedBySession) }
+func (s *stepIndex) RevokedSessions() iter.Seq[uint64] { return maps.Keys(s.revokedBySession) }
 
 // HasRevoked reports whether a session has revoked leases.
-func (s *families) HasRevoked(session uint64) bool { return s.revokedBySession[session] > 0 }
+func (s *stepIndex) HasRevoked(session uint64) bool { return s.revokedBySession[session] > 0 }
 
-func (s *families) indexRevoked(holder RunID, leases ...RevokedLease) {
+func (s *stepIndex) indexRevoked(holder RunID, leases ...RevokedLease) {
 	for _, l := range leases {
 		if !s.Revoked(l) {
 			s.revokedBySession[l.Session]++
@@ -61,7 +61,7 @@ func (s *families) indexRevoked(holder RunID, leases ...RevokedLease) {
 	}
 }
 
-func (s *families) forgetRevoked(leases ...RevokedLease) {
+func (s *stepIndex) forgetRevoked(leases ...RevokedLease) {
 	for _, l := range leases {
 		if !s.Revoked(l) {
 			continue
@@ -74,7 +74,7 @@ func (s *families) forgetRevoked(leases ...RevokedLease) {
 }
 
 // stillRevoked returns those of the leases that are in the index.
-func (s *families) stillRevoked(leases []RevokedLease) (left []RevokedLease) {
+func (s *stepIndex) stillRevoked(leases []RevokedLease) (left []RevokedLease) {
 	for _, l := range leases {
 		if s.Revoked(l) {
 			left = append(left, l)
@@ -85,7 +85,7 @@ func (s *families) stillRevoked(leases []RevokedLease) (left []RevokedLease) {
 
 // revokedBy returns the lease of r if the outcome takes it from a handler that
 // has not returned.
-func (s *ends) revokedBy(r *Run, outcome Outcome) []RevokedLease {
+func (s *finisher) revokedBy(r *Run, outcome Outcome) []RevokedLease {
 	if r.State != Running || outcome != OutcomeCanceled && outcome != OutcomeTimedOut || !s.AtLevel(Level2) {
 		return nil
 	}
@@ -94,57 +94,57 @@ func (s *ends) revokedBy(r *Run, outcome Outcome) []RevokedLease {
 
 // awaitStop adds leases to the unpublished Steps of a run and restarts its stop
 // timer.
-func (s *ends) awaitStop(id RunID, st *Steps, leases []RevokedLease) {
-	if s.over(st.StopBy) {
-		s.families.forgetRevoked(st.Revoked...)
+func (s *finisher) awaitStop(id RunID, st *Steps, leases []RevokedLease) {
+	if s.passed(st.StopBy) {
+		s.stepIndex.forgetRevoked(st.Revoked...)
 		st.Revoked = nil
 	}
 
 	// Appending in place is safe, since older records only see a prefix. A copy
 	// per lease would make canceling a wide workflow quadratic.
 	st.Revoked = append(st.Revoked, leases...)
-	st.StopBy = s.in(int64(StopTimeout))
-	s.families.indexRevoked(id, leases...)
+	st.StopBy = s.after(int64(StopTimeout))
+	s.stepIndex.indexRevoked(id, leases...)
 }
 
 // passOnRevoked takes the revoked leases from r, which is finishing as n. A
-// step leaves them for [ends.inherit].
-func (s *ends) passOnRevoked(r, n *Run, outcome Outcome) {
+// step leaves them for [finisher.inherit].
+func (s *finisher) passOnRevoked(r, n *Run, outcome Outcome) {
 	var leases []RevokedLease
 	if st := n.Steps(); st != nil && (st.StopBy != 0 || st.HoldsKey) {
-		leases = s.families.stillRevoked(st.Revoked)
+		leases = s.stepIndex.stillRevoked(st.Revoked)
 		n.More = n.more()
 		st = n.steps()
 		st.Revoked, st.StopBy, st.HoldsKey = nil, 0, false
 	}
 	if r.Step == nil {
-		s.families.forgetRevoked(leases...)
+		s.stepIndex.forgetRevoked(leases...)
 		return
 	}
 
 	if leases = append(leases, s.revokedBy(r, outcome)...); len(leases) > 0 {
-		s.families.indexRevoked(r.ID, leases...)
-		s.families.bequeathed[r.ID] = leases
+		s.stepIndex.indexRevoked(r.ID, leases...)
+		s.stepIndex.bequeathed[r.ID] = leases
 	}
 }
 
 // handlerStopped records that the handler of a revoked lease has returned or
 // was lost. Other leases are ignored.
-func (s *ends) handlerStopped(l RevokedLease) {
-	if !s.families.Revoked(l) {
+func (s *finisher) handlerStopped(l RevokedLease) {
+	if !s.stepIndex.Revoked(l) {
 		return
 	}
-	s.stopped = append(s.stopped, s.families.revoked[l.Fence].holder)
-	s.families.forgetRevoked(l)
+	s.stopped = append(s.stopped, s.stepIndex.revoked[l.Fence].holder)
+	s.stepIndex.forgetRevoked(l)
 }
 
 // settleStopped updates each run for which the command has stopped handlers,
 // once however many they were.
-func (s *ends) settleStopped() {
+func (s *finisher) settleStopped() {
 	slices.SortFunc(s.stopped, RunID.Compare)
 	for _, id := range slices.Compact(s.stopped) {
 		if r := s.runs.live[id]; r != nil {
-			s.updateSteps(r, func(st *Steps) { st.Revoked = s.families.stillRevoked(st.Revoked) })
+			s.updateSteps(r, func(st *Steps) { st.Revoked = s.stepIndex.stillRevoked(st.Revoked) })
 			s.concluding = append(s.concluding, id)
 		}
 	}
@@ -164,13 +164,13 @@ func (r *Run) stopDeadline() int64 {
 // that were allowed [StopTimeout] to finish.
 //
 // A run that had neither to wait for gives up its key: its cleanup may depend on
-// another run of that key in a way that [ends.mayHoldKey] cannot see.
-func (s *ends) stopWaiting(r *Run) {
-	s.families.forgetRevoked(r.Steps().Revoked...)
+// another run of that key in a way that [finisher.mayHoldKey] cannot see.
+func (s *finisher) stopWaiting(r *Run) {
+	s.stepIndex.forgetRevoked(r.Steps().Revoked...)
 	s.updateSteps(r, func(st *Steps) {
-		st.HoldsKey = st.HoldsKey && (len(st.Revoked) > 0 || s.families.hasWork(r.ID))
+		st.HoldsKey = st.HoldsKey && (len(st.Revoked) > 0 || s.stepIndex.hasWork(r.ID))
 		if st.Revoked, st.StopBy = nil, 0; st.HoldsKey {
-			st.StopBy = s.in(int64(StopTimeout))
+			st.StopBy = s.after(int64(StopTimeout))
 		}
 	})
 	s.concluding = append(s.concluding, r.ID)
@@ -178,8 +178,8 @@ func (s *ends) stopWaiting(r *Run) {
 		return
 	}
 
-	for step := range s.families.LiveSteps(r.ID) {
-		if step.begun() && !s.families.neededBy(step, StepUndo) {
+	for step := range s.stepIndex.LiveSteps(r.ID) {
+		if step.begun() && !s.stepIndex.neededBy(step, StepUndo) {
 			s.cancel(step, "canceled: its run has ended")
 		}
 	}
@@ -187,7 +187,7 @@ func (s *ends) stopWaiting(r *Run) {
 
 // hasWork reports whether a run has a step whose own handler is not over,
 // other than cleanup steps.
-func (s *families) hasWork(id RunID) bool {
+func (s *stepIndex) hasWork(id RunID) bool {
 	for step := range s.LiveSteps(id) {
 		if !step.Becomes().Final() {
 			return true
@@ -199,8 +199,8 @@ func (s *families) hasWork(id RunID) bool {
 // acceptsRevoked reports whether steps may be added under a revoked lease. A
 // handler that is stopping may still record its cleanup and the inline steps
 // that it has completed, but it starts nothing.
-func (s *steps) acceptsRevoked(r *Run, a *AddSteps) bool {
-	entry := s.families.revoked[a.Fence]
+func (s *stepRules) acceptsRevoked(r *Run, a *AddSteps) bool {
+	entry := s.stepIndex.revoked[a.Fence]
 	return entry.Run == r.ID && entry.holder == r.ID && len(a.Steps) > 0 && a.Publish == nil &&
 		!slices.ContainsFunc(a.Steps, func(n NewStep) bool {
 			return n.Step.When == StepNow && (n.Step.Kind != StepValue || n.Error != "")

@@ -2,7 +2,7 @@ package store
 
 import "math"
 
-// RunState is where a run is in its life.
+// RunState is a stage in a run's lifecycle.
 //
 //	             ┌──────────── retry, snooze, lost lease ───────────┐
 //	             ▼                                                  │
@@ -12,9 +12,8 @@ import "math"
 //	                                                                          ▼
 //	                                     Succeeded │ Failed │ Canceled │ Expired
 //
-// Ready is a Scheduled run whose due time has come, and Assigned is a Running
-// one whose due time has not: each pair is one stored state told apart by the
-// clock, so that becoming due costs no commit. [Run.Phase] tells them apart.
+// Ready is stored as Scheduled, and Assigned as Running. [Run.Phase] derives them
+// from the due time, so becoming due needs no commit.
 type RunState uint8
 
 // The run states.
@@ -27,7 +26,7 @@ const (
 	Failed
 	Canceled
 	Expired
-	Skipped // a step that needs one which has not succeeded
+	Skipped // a step whose dependency did not succeed
 	Blocked // a Scheduled step that waits for others, or for a signal
 )
 
@@ -35,7 +34,7 @@ var runStateNames = [...]string{
 	"scheduled", "ready", "assigned", "running", "succeeded", "failed", "canceled", "expired", "skipped", "blocked",
 }
 
-// String returns the state's word.
+// String returns the state's name.
 func (s RunState) String() string {
 	if int(s) < len(runStateNames) {
 		return runStateNames[s]
@@ -43,10 +42,10 @@ func (s RunState) String() string {
 	return "unknown"
 }
 
-// Final reports whether a run in this state has ended for good.
+// Final reports whether a run in this state has finished.
 func (s RunState) Final() bool { return s >= Succeeded && s != Blocked }
 
-// Never is when a run is due that time alone does not make due.
+// Never is the due time of a run that waits for something other than time.
 const Never = math.MaxInt64
 
 // Clock names the clock that a due time is counted on.
@@ -54,19 +53,19 @@ type Clock uint8
 
 // The clocks.
 const (
-	Elapsed Clock = iota // only grows: delays, backoff, intervals
+	Elapsed Clock = iota // monotonic: delays, backoff, intervals
 	Wall                 // the time of day: cron, absolute times
 )
 
-// RunPlace says what a leased run has of its queue's limit. A handler that waits for another run gives its place back, or
-// parents would keep their children from starting for ever.
+// RunPlace is the state of a leased run's concurrency permit. A handler releases
+// its permit while it waits for another run, so that parents cannot starve their children.
 type RunPlace uint8
 
-// The places. A run under a queue without a limit may be of any: it goes on whenever it wants to.
+// The permit states. In a queue without limits, a handler continues in any of them.
 const (
-	PlaceHeld     RunPlace = iota // it counts as one of those that the queue runs at a time
-	PlaceYielded                  // its handler waits, and another run may have the place
-	PlaceResuming                 // its handler wants to go on, as soon as there is room
+	PlaceHeld     RunPlace = iota // counts against concurrency limits
+	PlaceYielded                  // released while the handler waits
+	PlaceResuming                 // waiting to reacquire the permit
 )
 
 // A Run is one execution of a task: its input, due time, state and result.
@@ -78,11 +77,11 @@ type Run struct {
 	State RunState `msg:"s,omitempty"` // Scheduled, Running or a final state
 	Clock Clock    `msg:"k,omitempty"` // the clock of Due
 	Place RunPlace `msg:"q,omitempty"` // while State is Running
-	Asked bool     `msg:"h,omitempty"` // Due is what its handler or its worker has asked for: no tick brings it forward
+	Asked bool     `msg:"h,omitempty"` // the handler or worker chose Due, so ticks do not expedite it
 
-	window uint32 // flush window in which the run entered the live set. It and listed stand in gaps, where they make the record no larger
+	window uint32 // flush window in which it became live; like listed, it fills padding
 
-	Due      int64 `msg:"d"`           // ns on Clock; [Never] while it waits for its turn in its schedule, or for steps
+	Due      int64 `msg:"d"`           // ns on Clock; [Never] while blocked by its schedule or steps
 	Created  int64 `msg:"c"`           // ns wall
 	Started  int64 `msg:"b,omitempty"` // ns wall, of the last attempt that reported
 	Finished int64 `msg:"f,omitempty"` // ns wall, once final
@@ -96,46 +95,46 @@ type Run struct {
 	Interrupts uint32 `msg:"y,omitempty"` // since the last checkpoint: deploys, preemptions, and workers lost while the handler waited
 	Snoozes    uint32 `msg:"z,omitempty"`
 
-	listed uint32 // flush window in whose list of changed runs it is, at slot
+	listed uint32 // flush window in which it is at Flush.Runs[slot]
 
-	Index uint64 `msg:"l,omitempty"` // of the log entry that ended it, once final
+	Index uint64 `msg:"l,omitempty"` // log index at which it finished
 
-	Key  string   `msg:"ky,omitempty"` // what it is about, see [Queue].KeyLimit
-	Step *Step    `msg:"t,omitempty"`  // nil unless it is one
+	Key  string   `msg:"ky,omitempty"` // see [Queue].KeyLimit
+	Step *Step    `msg:"t,omitempty"`  // nil unless the run is a step
 	More *RunMore `msg:"m,omitempty"`
 
 	slot uint32 // see listed
-	hash uint32 // of its key in [meters], once it is live
+	hash uint32 // cached hash of Key in [meterTable]
 }
 
-// RunMore holds what most runs do not have. It is immutable like its Run.
+// RunMore holds a run's less common fields. It is immutable like its Run.
 type RunMore struct {
-	Unique      string `msg:"u,omitempty"` // its unique key, within its task
+	Unique      string `msg:"u,omitempty"` // unique key, scoped to the task
 	UniqueUntil int64  `msg:"h,omitempty"` // ns elapsed until which the key is held at least
 	Meta        []Pair `msg:"m,omitempty"`
 
-	ExpireAt int64 `msg:"x,omitempty"`  // ns elapsed by which it must have started; 0 once it has
-	EndBy    int64 `msg:"eb,omitempty"` // ns elapsed by which it must have ended; 0: no limit, or it has ended except for the steps that clean up
+	ExpireAt int64 `msg:"x,omitempty"`  // start deadline, ns elapsed; 0 once started
+	EndBy    int64 `msg:"eb,omitempty"` // completion deadline, ns elapsed; 0 if none or during cleanup
 
-	Schedule string `msg:"s,omitempty"`  // the schedule that made it
-	Version  uint64 `msg:"v,omitempty"`  // of the schedule
+	Schedule string `msg:"s,omitempty"`  // ID of the schedule that created it
+	Version  uint64 `msg:"v,omitempty"`  // schedule version
 	Nominal  int64  `msg:"t,omitempty"`  // the tick's nominal time, ns
-	Late     bool   `msg:"lt,omitempty"` // the tick had been missed, and was made up
-	Since    int64  `msg:"b,omitempty"`  // where its part of the work begins, ns: at Schedule.Done as it was then, or at the tick before; 0: not known
-	Limit    int64  `msg:"l,omitempty"`  // ns an attempt may run, if its spec has no timeout; 0 = no limit
+	Late     bool   `msg:"lt,omitempty"` // created by a catch-up tick
+	Since    int64  `msg:"b,omitempty"`  // start of its period, ns: Schedule.Done or the previous tick; 0 if unknown
+	Limit    int64  `msg:"l,omitempty"`  // attempt timeout in ns if the spec has none; 0 = no limit
 
-	Failing uint32 `msg:"fl,omitempty"` // Schedule.Failing, once final: with this run, if it has failed
+	Failing uint32 `msg:"fl,omitempty"` // once final: Schedule.Failing, counting this run
 
 	Trace string `msg:"w,omitempty"` // W3C traceparent of the enqueuing span
 
 	Checkpoint []byte `msg:"c,omitempty"`
 	Result     []byte `msg:"r,omitempty"`
-	Error      string `msg:"e,omitempty"`  // of the last failed attempt, or why it ended
+	Error      string `msg:"e,omitempty"`  // last error, or the reason for its final state
 	Panicked   bool   `msg:"p,omitempty"`  // Error is a panic's text and stack
-	TimedOut   bool   `msg:"to,omitempty"` // EndBy has ended it, and not its handler
-	Revived    uint32 `msg:"n,omitempty"`  // times a final run was taken up again
-	Unread     uint32 `msg:"d,omitempty"`  // attempts whose worker could not read the input
-	Home       uint32 `msg:"o,omitempty"`  // 1 + the part of the segment that has its older final row
+	TimedOut   bool   `msg:"to,omitempty"` // failed because EndBy passed
+	Revived    uint32 `msg:"n,omitempty"`  // retries after reaching a final state
+	Unread     uint32 `msg:"d,omitempty"`  // attempts that could not decode the input
+	Home       uint32 `msg:"o,omitempty"`  // 1 + segment part of its previous final row
 
 	Attempts []Attempt `msg:"a,omitempty"` // the last attempts that did not succeed, oldest first
 	Steps    *Steps    `msg:"st,omitempty"`
@@ -156,35 +155,35 @@ type Attempt struct {
 	Panicked bool    `msg:"p,omitempty"`
 }
 
-// Outcome says how an attempt ended.
+// Outcome is the result of an attempt.
 type Outcome uint8
 
 // The outcomes. The zero value is no outcome.
 const (
 	_                  Outcome = iota
 	OutcomeSucceeded           // the handler returned nil
-	OutcomeFailed              // the handler returned an error or panicked; spends an attempt
-	OutcomePermanent           // the handler asked for no more retries
+	OutcomeFailed              // the handler returned an error or panicked; consumes an attempt
+	OutcomePermanent           // the handler returned a non-retryable error
 	OutcomeRetryAfter          // a failure with a delay of the handler's choosing
-	OutcomeSnoozed             // the handler asked to be run again later; spends nothing
-	OutcomeReleased            // handed back before it started; spends nothing
-	OutcomeInterrupted         // stopped by a shutdown or a preemption, or lost with its worker while the handler waited; spends nothing
-	OutcomeCrashed             // its worker was lost; spends the crash budget
-	OutcomeCanceled            // the handler ended after its run was canceled
-	OutcomeUnreadable          // the worker could not read the input, and did nothing; spends no attempt
-	OutcomeWaits               // the handler waits for steps, and has left meanwhile; spends nothing
-	OutcomeTimedOut            // the time is over that the run had for all its attempts
-	OutcomeMisfit              // the handler's code does not fit the steps that its run has; spends nothing
+	OutcomeSnoozed             // the handler postponed the run; consumes no attempt
+	OutcomeReleased            // returned before it started; consumes no attempt
+	OutcomeInterrupted         // shutdown, preemption, or worker loss while waiting; consumes no attempt
+	OutcomeCrashed             // the worker was lost; consumes the crash budget
+	OutcomeCanceled            // the run was canceled
+	OutcomeUnreadable          // the worker could not decode the input; consumes no attempt
+	OutcomeWaits               // the handler was suspended to wait for steps; consumes no attempt
+	OutcomeTimedOut            // the run's total timeout passed
+	OutcomeMisfit              // the handler is incompatible with the recorded steps; consumes no attempt
 )
 
 var outcomeNames = [...]string{
 	"", "succeeded", "failed", "permanent", "retry_after", "snoozed", "released", "interrupted", "crashed", "canceled", "unreadable", "waits", "timed_out", "misfit",
 }
 
-// Outcomes is the number of the outcomes, with the zero one, which is none.
+// Outcomes is the number of Outcome values, including zero.
 const Outcomes = Outcome(len(outcomeNames))
 
-// String returns the outcome's word.
+// String returns the outcome's name.
 func (o Outcome) String() string {
 	if int(o) < len(outcomeNames) {
 		return outcomeNames[o]
@@ -192,14 +191,15 @@ func (o Outcome) String() string {
 	return "unknown"
 }
 
-// ReturnsStart reports whether an attempt that has ended so gives back the start that it has had under a [Rate]: its handler was not called, or
-// is called again because its process has ended. A run that ends processes itself does not have many attempts, see [Spec.CrashBudget].
+// ReturnsStart reports whether the attempt is refunded to its [Rate], because the
+// handler did not run or its process stopped. [Spec.CrashBudget] bounds the refunds
+// of a run that crashes its workers.
 func (o Outcome) ReturnsStart() bool {
 	return o == OutcomeReleased || o == OutcomeInterrupted || o == OutcomeCrashed || o == OutcomeUnreadable || o == OutcomeMisfit
 }
 
-// Timeout returns the nanoseconds that an attempt may run, 0 if there is no limit, and whether
-// somebody has set them: else it is the default of schedules.
+// Timeout returns the attempt timeout in ns, or 0 for none. set is false if it is
+// the schedule's default rather than the spec's.
 func (r *Run) Timeout() (ns int64, set bool) {
 	if r.Spec.Timeout == 0 && r.More != nil {
 		return r.More.Limit, false
@@ -207,8 +207,7 @@ func (r *Run) Timeout() (ns int64, set bool) {
 	return r.Spec.Timeout, true
 }
 
-// more returns a copy of the run's rare part that may be changed before the run
-// is published.
+// more returns a mutable copy of r.More, which is never nil.
 func (r *Run) more() *RunMore {
 	if r.More == nil {
 		return new(RunMore)
@@ -217,8 +216,9 @@ func (r *Run) more() *RunMore {
 	return &m
 }
 
-// UnreadableTo returns the session whose worker could not read the input, or the results of the run's steps, in the last
-// attempt that did not succeed, 0 if that was not why. In a rolling deploy another worker may have the code that can.
+// UnreadableTo returns the session that could not decode the input or step results
+// in the last unsuccessful attempt, or 0. During a rolling deploy, another worker
+// may be able to.
 func (r *Run) UnreadableTo() (session uint64) {
 	if last := r.lastAttempt(); last != nil && (last.Outcome == OutcomeUnreadable || last.Outcome == OutcomeMisfit) {
 		return last.Session
@@ -260,9 +260,8 @@ func (r *Run) weight() int64 {
 // due time has come is Ready, a Running one whose due time has not is Assigned.
 func (r *Run) Phase(wall, elapsed int64) RunState { return r.Brief().Phase(wall, elapsed) }
 
-// endBy gives a run its time for all its attempts and steps, counted from when it is due on the elapsed clock. The run is
-// not published yet.
-func (r *Run) endBy(due int64) {
+// setDeadline starts the total timeout of an unpublished run at due, in ns elapsed.
+func (r *Run) setDeadline(due int64) {
 	if r.Spec.EndAfter == 0 && (r.More == nil || r.More.EndBy == 0) {
 		return
 	}
@@ -273,8 +272,8 @@ func (r *Run) endBy(due int64) {
 	}
 }
 
-// Deadline returns the time, ns elapsed, at which a live run ends by itself: it has not started, or not ended, in time. It
-// is 0 if there is none.
+// Deadline returns a live run's next start, completion or stop deadline, in ns
+// elapsed, or 0 if it has none.
 func (r *Run) Deadline() int64 {
 	if r.More == nil {
 		return 0
@@ -292,13 +291,12 @@ func (r *Run) Deadline() int64 {
 	return min(start, end)
 }
 
-// expireAfter lets the run expire as its spec says, counted from a time on the elapsed
-// clock.
+// expireAfter sets the spec's start deadline, counted from an elapsed time.
 func (m *RunMore) expireAfter(spec *Spec, from int64) {
 	if m.ExpireAt = 0; spec.ExpireAfter > 0 {
 		m.ExpireAt = from + min(spec.ExpireAfter, math.MaxInt64-from)
 	}
 }
 
-// expiredBy reports whether the run may not start any more at a time on the elapsed clock.
+// expiredBy reports whether the start deadline has passed at an elapsed time.
 func (m *RunMore) expiredBy(elapsed int64) bool { return m.ExpireAt != 0 && m.ExpireAt <= elapsed }

@@ -5,37 +5,36 @@ import (
 	"maps"
 )
 
-// runs knows the live runs, and where their rows are among those that the next flush takes.
-//
-// A record is never changed: whoever changes a run makes a copy, changes that, and publishes it with [runs.replace].
-type runs struct {
+// runTable holds the live runs and tracks their rows in the next flush. To change a
+// run, modify a copy and publish it with [runTable.replace].
+type runTable struct {
 	*base
-	queues *queues
-	lately *lately
+	queues *queueTable
+	recent *recentRuns
 
 	live    map[RunID]*Run
 	misfits map[RunID]struct{} // see [State.Misfits]
 	unread  map[string]Unread  // by task, see [State.Unread]
-	paused  int                // live runs that are paused themselves
+	paused  int                // number of directly paused runs
 
 	successors map[RunID]RunID // by [Waits].Origin
 }
 
-func newRuns(b *base, q *queues) *runs {
-	return &runs{
-		base: b, queues: q, lately: &lately{base: b}, live: make(map[RunID]*Run), misfits: make(map[RunID]struct{}), unread: make(map[string]Unread),
+func newRunTable(b *base, q *queueTable) *runTable {
+	return &runTable{
+		base: b, queues: q, recent: &recentRuns{base: b}, live: make(map[RunID]*Run), misfits: make(map[RunID]struct{}), unread: make(map[string]Unread),
 		successors: make(map[RunID]RunID),
 	}
 }
 
-func (s *runs) load(r *Run) {
+func (s *runTable) load(r *Run) {
 	r.Spec = s.specs.share(r.Spec)
 	s.live[r.ID] = r
 	s.count(r, +1)
 }
 
-// count counts a record of a live run in, or out again.
-func (s *runs) count(r *Run, by int) {
+// count adds (by = 1) or removes (by = -1) a live run in all indexes.
+func (s *runTable) count(r *Run, by int) {
 	s.queues.count(r, by)
 	if st := r.Steps(); st != nil && st.Paused {
 		s.paused += by
@@ -43,20 +42,20 @@ func (s *runs) count(r *Run, by int) {
 	if st := r.Steps(); st != nil && st.Waits != nil {
 		s.countSuccessor(r, by)
 	}
-	if why := r.lacksCode(); why != 0 { // nearly never
-		s.countUnfit(r, why, by)
+	if reason := r.incompatibility(); reason != 0 {
+		s.countIncompatible(r, reason, by)
 	}
 }
 
 // replace publishes n as the new version of the live run r (nil for a new run).
-func (s *runs) replace(r, n *Run) {
+func (s *runTable) replace(r, n *Run) {
 	if r != nil {
 		s.count(r, -1)
 	} else {
-		n.window, n.listed = s.window, 0 // if it has ended in this window, that stays a change of its own
-		s.lately.add(n.ID)
+		n.window, n.listed = s.window, 0 // do not overwrite its final row from this window
+		s.recent.add(n.ID)
 	}
-	if r == nil || n.Key != r.Key || n.Spec != r.Spec { // a start by hand gets the key that its schedule has when its turn comes
+	if r == nil || n.Key != r.Key || n.Spec != r.Spec { // a queued manual start adopts its schedule's current key
 		n.hash = 0
 	}
 	s.count(n, +1)
@@ -64,17 +63,17 @@ func (s *runs) replace(r, n *Run) {
 	*s.changed(n) = ChangedRun{ID: n.ID, Run: n}
 }
 
-// publish replaces the live run r (nil for a new run) by n, and tells of it.
-func (s *runs) publish(r, n *Run, kind EventKind) {
+// publish calls replace and emits an event.
+func (s *runTable) publish(r, n *Run, kind EventKind) {
 	s.replace(r, n)
 	s.emit(Event{Kind: kind, Run: n})
 }
 
-// wait publishes n, a run that goes back to waiting. outcome says how its attempt ended, if one did.
-func (s *runs) wait(r, n *Run, outcome Outcome) {
+// requeue publishes n as pending. outcome is 0 unless an attempt ended.
+func (s *runTable) requeue(r, n *Run, outcome Outcome) {
 	n.State, n.Place = Scheduled, PlaceHeld
 	if outcome.ReturnsStart() {
-		s.queues.startReturned(r) // first: the meter of a key may be forgotten with its last run at work
+		s.queues.refundStart(r) // first, because replace may evict the key's meter
 	}
 	s.replace(r, n)
 	e := Event{Kind: EventRescheduled, Run: n, Outcome: outcome}
@@ -84,25 +83,24 @@ func (s *runs) wait(r, n *Run, outcome Outcome) {
 	s.emit(e)
 }
 
-// end takes the live run r out of the live ones. n, which it has become, is a row of a segment of the history from now on.
-func (s *runs) end(r, n *Run, seg SegmentKey) {
+// archive removes the live run r and writes n to a history segment.
+func (s *runTable) archive(r, n *Run, seg SegmentKey) {
 	s.count(r, -1)
 	delete(s.live, r.ID)
 	*s.changed(n) = ChangedRun{ID: n.ID, Run: n, Final: true, Segment: seg, Gone: r.window != s.window}
-	s.dirty.ended.add(s.dirty.Runs, n.slot)
+	s.dirty.finished.add(s.dirty.Runs, n.slot)
 }
 
-// changed returns the entry of n, which is about to be published, in the list of
-// changed runs.
-func (s *runs) changed(n *Run) *ChangedRun {
+// changed returns the slot of the unpublished n in the next flush.
+func (s *runTable) changed(n *Run) *ChangedRun {
 	if n.listed != s.window {
 		n.listed, n.slot = s.window, s.dirty.addRun()
 	}
 	return &s.dirty.Runs[n.slot]
 }
 
-// alive returns the runs that have not ended, nil if all have.
-func (s *runs) alive(ids []RunID) (live []RunID) {
+// filterLive returns the IDs of unfinished runs, or nil.
+func (s *runTable) filterLive(ids []RunID) (live []RunID) {
 	for _, id := range ids {
 		if s.live[id] != nil {
 			live = append(live, id)
@@ -111,17 +109,17 @@ func (s *runs) alive(ids []RunID) (live []RunID) {
 	return live
 }
 
-// fresh reports whether the live runs are one that has not started yet. To put another in its place would
-// take it out of its line, and where a run waits for longer than it is to the next tick none would ever start.
-func (s *runs) fresh(live []RunID) bool { return len(live) == 1 && !s.live[live[0]].begun() }
+// singleUnstarted reports whether live is exactly one unstarted run. Replacing it
+// would lose its queue position, and starve a schedule whose queueing delay exceeds
+// its period.
+func (s *runTable) singleUnstarted(live []RunID) bool {
+	return len(live) == 1 && !s.live[live[0]].begun()
+}
 
-// PausedBy returns the run whose pause keeps another one from starting: the run itself, or one of which it is a step,
-// directly or not. It returns nil if none does.
-//
-// A pause is kept with the run that was paused, and not with its steps: there may be a million of them, and those that the
-// handler asks for later have to wait too.
-func (s *runs) PausedBy(r *Run) *Run {
-	if s.paused == 0 { // as nearly always; and it is asked before each start
+// PausedBy returns the nearest paused run among r and its ancestors, or nil. A
+// pause is stored only on that run, so it covers any number of current and future steps.
+func (s *runTable) PausedBy(r *Run) *Run {
+	if s.paused == 0 { // fast path for every lease
 		return nil
 	}
 	for r != nil {
@@ -136,39 +134,38 @@ func (s *runs) PausedBy(r *Run) *Run {
 	return nil
 }
 
-// Run returns the newest version of a run that is live, or final and not yet
-// flushed; nil otherwise: then the backend may have it.
+// Run returns a live run or an unflushed finished one. If it returns nil, the
+// backend may have the run.
 //
-// What is flushed differs between the nodes of a cluster, so applying must not
-// ask for more than the live runs.
-func (s *runs) Run(id RunID) *Run {
+// Flush progress differs between nodes, so Apply must use only live runs.
+func (s *runTable) Run(id RunID) *Run {
 	if r := s.live[id]; r != nil {
 		return r
 	}
 	return s.final(id)
 }
 
-// final returns the unflushed row of a run that has ended, nil if there is none.
-func (s *runs) final(id RunID) *Run {
-	if c := s.dirty.ended.find(s.dirty.Runs, id); c != nil {
+// final returns the unflushed row of a finished run, or nil.
+func (s *runTable) final(id RunID) *Run {
+	if c := s.dirty.finished.find(s.dirty.Runs, id); c != nil {
 		return c.Run
 	}
 	if s.taken == nil {
 		return nil
 	}
-	c := s.taken.ended.find(s.taken.Runs, id)
+	c := s.taken.finished.find(s.taken.Runs, id)
 	if c == nil || s.dirty.dropped(c) {
 		return nil
 	}
 	return c.Run
 }
 
-// LiveRun returns a run that has not ended, or nil.
-func (s *runs) LiveRun(id RunID) *Run { return s.live[id] }
+// LiveRun returns an unfinished run, or nil.
+func (s *runTable) LiveRun(id RunID) *Run { return s.live[id] }
 
-// Newest reports whether r, a record out of the events of the last applied entry,
-// is live and has not been replaced by a later event. It costs no look-up.
-func (s *runs) Newest(r *Run) bool {
+// Newest reports whether r, taken from the last entry's events, is still the run's
+// live record. It usually avoids a map lookup.
+func (s *runTable) Newest(r *Run) bool {
 	if r.listed != s.window || int(r.slot) >= len(s.dirty.Runs) {
 		return s.live[r.ID] == r
 	}
@@ -177,19 +174,20 @@ func (s *runs) Newest(r *Run) bool {
 }
 
 // LiveRuns yields the live runs in no order.
-func (s *runs) LiveRuns() iter.Seq[*Run] { return maps.Values(s.live) }
+func (s *runTable) LiveRuns() iter.Seq[*Run] { return maps.Values(s.live) }
 
 // Live returns the number of live runs.
-func (s *runs) Live() int { return len(s.live) }
+func (s *runTable) Live() int { return len(s.live) }
 
-// An Unflushed is a run that has changed since the last flush that is on disk.
+// An Unflushed is a run that changed since the last durable flush.
 type Unflushed struct {
 	ID  RunID
-	Run *Run // its newest record; nil: it is gone
+	Run *Run // latest record; nil if deleted
 }
 
-// UnflushedRuns yields the runs that have changed and are not yet known to be durable, in no order. One may come twice.
-func (s *runs) UnflushedRuns() iter.Seq[Unflushed] {
+// UnflushedRuns yields the changed runs not yet known to be durable, in no order
+// and possibly more than once.
+func (s *runTable) UnflushedRuns() iter.Seq[Unflushed] {
 	return func(yield func(Unflushed) bool) {
 		for _, f := range s.unflushed() {
 			for i := range f.Runs {

@@ -10,43 +10,41 @@ import (
 	"github.com/tinylib/msgp/msgp"
 )
 
-// schedules knows the schedules, and what is left of deleted ones.
-//
-// Most schedules rest: nothing happens to them for hours, and a million of them would fill the memory. So a schedule is kept as a
-// cell, which has its record or its encoded form, see [cell].
-type schedules struct {
+// scheduleTable holds the schedules and the tombstones of deleted ones. Idle
+// scheduleTable are packed to save memory; see [scheduleEntry].
+type scheduleTable struct {
 	*base
-	byID     map[string]*cell
-	deleted  map[string]*Schedule // what is left of them, by ID
+	byID     map[string]*scheduleEntry
+	deleted  map[string]*Schedule // tombstones by ID
 	silenced map[string]struct{}  // IDs, see [State.Silenced]
-	owned    map[string]int       // how many each tenant has
-	chains   chains
+	owned    map[string]int       // schedule count per tenant
+	graph    scheduleGraph
 }
 
-func newSchedules(b *base) *schedules {
-	return &schedules{base: b, byID: make(map[string]*cell), deleted: make(map[string]*Schedule), silenced: make(map[string]struct{}), owned: make(map[string]int)}
+func newScheduleTable(b *base) *scheduleTable {
+	return &scheduleTable{base: b, byID: make(map[string]*scheduleEntry), deleted: make(map[string]*Schedule), silenced: make(map[string]struct{}), owned: make(map[string]int)}
 }
 
-// publish makes sc the newest record of its schedule, and tells of it.
-func (s *schedules) publish(sc *Schedule) {
+// publish stores sc and emits an event.
+func (s *scheduleTable) publish(sc *Schedule) {
 	s.set(sc)
 	s.emit(Event{Kind: EventScheduleSet, Schedule: sc})
 }
 
-// set is publish without an event: nobody has to look at the schedule again.
-func (s *schedules) set(sc *Schedule) {
+// set stores sc without an event, for changes that need no dispatching.
+func (s *scheduleTable) set(sc *Schedule) {
 	s.put(sc)
 	s.dirty.Schedules[sc.ID] = sc
 }
 
-// put puts a schedule in its place.
-func (s *schedules) put(sc *Schedule) {
+// put updates the table and its indexes, but not the next flush.
+func (s *scheduleTable) put(sc *Schedule) {
 	if old := s.byID[sc.ID]; old == nil || old.tenant() != sc.Spec.Tenant {
-		s.own(old, -1)
+		s.countOwned(old, -1)
 		s.owned[sc.Spec.Tenant]++
 	}
-	s.byID[sc.ID] = &cell{sc: sc}
-	_ = s.chains.set(sc.ID, sc.Trigger.After) // one that closes a circle was refused
+	s.byID[sc.ID] = &scheduleEntry{sc: sc}
+	_ = s.graph.set(sc.ID, sc.Trigger.After) // cycles were already rejected
 	if sc.Skips >= ManySkips {
 		s.silenced[sc.ID] = struct{}{}
 	} else if len(s.silenced) > 0 {
@@ -54,17 +52,17 @@ func (s *schedules) put(sc *Schedule) {
 	}
 }
 
-// remove takes a schedule out. left is what is left of it.
-func (s *schedules) remove(left *Schedule) {
-	s.own(s.byID[left.ID], -1)
-	delete(s.byID, left.ID)
-	delete(s.silenced, left.ID)
-	_ = s.chains.set(left.ID, nil)
-	s.setDeleted(left)
+// remove replaces a schedule with its tombstone.
+func (s *scheduleTable) remove(tombstone *Schedule) {
+	s.countOwned(s.byID[tombstone.ID], -1)
+	delete(s.byID, tombstone.ID)
+	delete(s.silenced, tombstone.ID)
+	_ = s.graph.set(tombstone.ID, nil)
+	s.setDeleted(tombstone)
 }
 
-// own counts a schedule of a tenant.
-func (s *schedules) own(c *cell, n int) {
+// countOwned adds n to the schedule count of c's tenant.
+func (s *scheduleTable) countOwned(c *scheduleEntry, n int) {
 	if c == nil {
 		return
 	}
@@ -73,35 +71,35 @@ func (s *schedules) own(c *cell, n int) {
 	}
 }
 
-// setDeleted publishes what is left of a deleted schedule.
-func (s *schedules) setDeleted(left *Schedule) {
-	s.deleted[left.ID] = left
-	s.dirty.Schedules[left.ID] = left
+// setDeleted stores a tombstone.
+func (s *scheduleTable) setDeleted(tombstone *Schedule) {
+	s.deleted[tombstone.ID] = tombstone
+	s.dirty.Schedules[tombstone.ID] = tombstone
 }
 
 // Schedule returns a schedule by ID, or nil.
-func (s *schedules) Schedule(id string) *Schedule { return s.byID[id].record(id) }
+func (s *scheduleTable) Schedule(id string) *Schedule { return s.byID[id].record(id) }
 
-// A ScheduleRef refers to a schedule as it is at a moment. Its record is made only if somebody asks for it.
+// A ScheduleRef is an immutable view of a schedule that is decoded on demand.
 type ScheduleRef struct {
 	id string
-	*cell
+	*scheduleEntry
 }
 
-// Schedule returns the schedule. It makes the record of one that rests, which takes about
-// a microsecond and not the state's lock.
+// Schedule returns the schedule, decoding it if it is packed. It does not need the
+// state's lock.
 func (r ScheduleRef) Schedule() *Schedule { return r.record(r.id) }
 
-// Declared reports whether the schedule was declared, and not only made by a call. It costs nothing.
+// Declared reports, without decoding, whether an application declared the schedule.
 func (r ScheduleRef) Declared() bool {
 	if r.sc != nil {
 		return r.sc.Declared != 0
 	}
-	return r.row[0]&restDeclared != 0
+	return r.row[0]&flagDeclared != 0
 }
 
 // Schedules yields all schedules, in no order.
-func (s *schedules) Schedules() iter.Seq[ScheduleRef] {
+func (s *scheduleTable) Schedules() iter.Seq[ScheduleRef] {
 	return func(yield func(ScheduleRef) bool) {
 		for id, c := range s.byID {
 			if !yield(ScheduleRef{id, c}) {
@@ -111,23 +109,22 @@ func (s *schedules) Schedules() iter.Seq[ScheduleRef] {
 	}
 }
 
-// NumSchedules returns how many schedules there are.
-func (s *schedules) NumSchedules() int { return len(s.byID) }
+// NumSchedules returns the number of schedules.
+func (s *scheduleTable) NumSchedules() int { return len(s.byID) }
 
-// DeletedSchedule returns what is left of a schedule that was deleted and not yet
-// forgotten, its trigger, versions and ledger; nil if there is nothing.
-func (s *schedules) DeletedSchedule(id string) *Schedule { return s.deleted[id] }
+// DeletedSchedule returns a deleted schedule's tombstone, which retains its
+// trigger, version and tick state, or nil.
+func (s *scheduleTable) DeletedSchedule(id string) *Schedule { return s.deleted[id] }
 
-// DeletedSchedules returns what is left of deleted schedules, the first deleted
-// first.
-func (s *schedules) DeletedSchedules() []*Schedule {
+// DeletedSchedules returns all tombstones in order of deletion.
+func (s *scheduleTable) DeletedSchedules() []*Schedule {
 	return slices.SortedFunc(maps.Values(s.deleted), func(a, b *Schedule) int {
 		return cmp.Or(cmp.Compare(a.Deleted, b.Deleted), cmp.Compare(a.ID, b.ID))
 	})
 }
 
-// Awake yields the schedules that do not rest, in no order.
-func (s *schedules) Awake() iter.Seq[*Schedule] {
+// Awake yields the schedules that are not packed, in no order.
+func (s *scheduleTable) Awake() iter.Seq[*Schedule] {
 	return func(yield func(*Schedule) bool) {
 		for _, c := range s.byID {
 			if c.sc != nil && !yield(c.sc) {
@@ -137,17 +134,16 @@ func (s *schedules) Awake() iter.Seq[*Schedule] {
 	}
 }
 
-// An Armed is the armed tick of a schedule that rests.
+// An Armed is the next tick of a packed schedule.
 type Armed struct {
-	ID     string // of the schedule
-	Number uint64 // of the schedule
-	Tick   int64  // on Clock
+	ID     string
+	Number uint64
+	Tick   int64 // on Clock
 	Clock  Clock
 }
 
-// Armed yields the armed ticks of the schedules that rest and are not paused, in no
-// order.
-func (s *schedules) Armed() iter.Seq[Armed] {
+// Armed yields the next ticks of packed, unpaused schedules, in no order.
+func (s *scheduleTable) Armed() iter.Seq[Armed] {
 	return func(yield func(Armed) bool) {
 		var buf []byte
 		for id, c := range s.byID {
@@ -157,12 +153,12 @@ func (s *schedules) Armed() iter.Seq[Armed] {
 			buf = append(buf[:0], c.row[1:]...)
 
 			n, fields, err := msgp.ReadMapHeaderBytes(buf)
-			var o outline
+			var o scheduleSummary
 			if err == nil {
 				err = o.read(n, fields)
 			}
 			if err != nil {
-				panic("store: read schedule: " + err.Error()) // a record was encoded to it
+				panic("store: read schedule: " + err.Error()) // the row is a valid encoding
 			}
 
 			if o.next != 0 && !o.paused && !yield(Armed{id, o.number, o.next, o.clock}) {
@@ -172,23 +168,23 @@ func (s *schedules) Armed() iter.Seq[Armed] {
 	}
 }
 
-// SchedulesWithout yields the schedules that exclude what the named calendar holds, or
-// have ticks waiting that do, in no order.
-func (s *schedules) SchedulesWithout(calendar string) iter.Seq[*Schedule] {
-	return s.moving(func(sc *Schedule) bool { return sc.uses(calendar) })
+// SchedulesWithout yields, in no order, the schedules whose trigger or queued ticks
+// exclude the named calendar.
+func (s *scheduleTable) SchedulesWithout(calendar string) iter.Seq[*Schedule] {
+	return s.rearmable(func(sc *Schedule) bool { return sc.uses(calendar) })
 }
 
-// Limited yields the schedules whose ticks are on the elapsed clock, and the limits of these on the
-// wall clock, in no order.
-func (s *schedules) Limited() iter.Seq[*Schedule] {
-	return s.moving(func(sc *Schedule) bool { return sc.Trigger.limited() })
+// Limited yields, in no order, the elapsed-clock schedules with wall-clock bounds.
+func (s *scheduleTable) Limited() iter.Seq[*Schedule] {
+	return s.rearmable(func(sc *Schedule) bool { return sc.Trigger.limited() })
 }
 
-// moving yields some of the schedules that [cell.moves] is true of: no record is made of the others.
-func (s *schedules) moving(which func(*Schedule) bool) iter.Seq[*Schedule] {
+// rearmable filters the schedules for which [scheduleEntry.mayRearm] holds, without
+// decoding the others.
+func (s *scheduleTable) rearmable(which func(*Schedule) bool) iter.Seq[*Schedule] {
 	return func(yield func(*Schedule) bool) {
 		for id, c := range s.byID {
-			if !c.moves() {
+			if !c.mayRearm() {
 				continue
 			}
 			if sc := c.record(id); which(sc) && !yield(sc) {
@@ -198,12 +194,13 @@ func (s *schedules) moving(which func(*Schedule) bool) iter.Seq[*Schedule] {
 	}
 }
 
-// ManySkips is how many ticks in a row are skipped before a schedule counts as silenced.
+// ManySkips is the number of consecutive skipped ticks at which a schedule is
+// reported by [State.Silenced].
 const ManySkips = 3
 
-// Silenced yields the schedules that have skipped many ticks in a row for the sake of a run
-// that has not ended, in no order.
-func (s *schedules) Silenced() iter.Seq[*Schedule] {
+// Silenced yields, in no order, the schedules in which an unfinished run has caused
+// at least [ManySkips] consecutive skips.
+func (s *scheduleTable) Silenced() iter.Seq[*Schedule] {
 	return func(yield func(*Schedule) bool) {
 		for id := range s.silenced {
 			if !yield(s.Schedule(id)) {
@@ -213,33 +210,34 @@ func (s *schedules) Silenced() iter.Seq[*Schedule] {
 	}
 }
 
-// rest lets the schedules of a durable flush rest, except those that were changed meanwhile.
-func (s *schedules) rest(f *Flush) {
-	for id, c := range f.resting {
+// installPacked adopts the packed schedules of a durable flush, unless they have
+// changed since.
+func (s *scheduleTable) installPacked(f *Flush) {
+	for id, c := range f.packed {
 		if now := s.byID[id]; now != nil && now.sc == f.Schedules[id] {
 			s.byID[id] = c
 		}
 	}
 }
 
-// load takes in the row of a schedule. One that rests is kept as it is: a million of them are neither decoded nor encoded.
-func (s *schedules) load(row []byte, p *packer) error {
-	id, raw, n, fields, err := cut(row)
-	var o outline
+// load adds a stored row. Idle schedules stay packed and are not decoded.
+func (s *scheduleTable) load(row []byte, p *schedulePacker) error {
+	id, raw, n, fields, err := splitScheduleRow(row)
+	var o scheduleSummary
 	if err == nil {
 		err = o.read(n, fields)
 	}
-	if err == nil && !o.more && o.far(&s.meta) {
+	if err == nil && !o.needsDecode && o.dormant(&s.meta) {
 		var spec *Spec
 		if spec, err = s.specs.Intern(raw); err == nil {
-			c := p.cell(spec, false, o.declared, n, fields)
+			c := p.entry(spec, false, o.declared, n, fields)
 			s.byID[string(id)] = c
-			s.own(c, +1)
+			s.countOwned(c, +1)
 			return nil
 		}
 	}
 
-	// Something may happen to it soon, or only its record can tell.
+	// The schedule is active, or the summary is inconclusive.
 	sc := new(Schedule)
 	if err == nil {
 		_, err = sc.UnmarshalMsg(row)
@@ -258,13 +256,13 @@ func (s *schedules) load(row []byte, p *packer) error {
 		sc.Canary.Spec = s.specs.share(sc.Canary.Spec)
 	}
 	if s.put(sc); sc.idle(&s.meta) {
-		s.byID[sc.ID] = p.rested(sc)
+		s.byID[sc.ID] = p.pack(sc)
 	}
 	return nil
 }
 
-// of returns the schedule that made a run, nil if none did or it is gone.
-func (s *schedules) of(r *Run) *Schedule {
+// of returns a run's schedule, or nil if it has none or it was deleted.
+func (s *scheduleTable) of(r *Run) *Schedule {
 	if r.More == nil {
 		return nil
 	}

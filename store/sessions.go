@@ -8,53 +8,52 @@ import (
 	"slices"
 )
 
-// sessions knows who proposes commands and executes runs, and which tasks they have ever named.
-//
-// A caller who has got no answer sends his command again. So the result of each command is kept under the session's number
-// for it, until the session says that it has arrived.
-type sessions struct {
+// sessionTable holds the sessions of nodes and workers, and every task they have
+// registered. It caches each command's result by sequence number until it is
+// acknowledged, so that retries are idempotent.
+type sessionTable struct {
 	*base
-	queues *queues
+	queues *queueTable
 
 	byID          map[uint64]*session
 	dirtySessions map[uint64]struct{}
 	tasks         map[string]struct{}
 }
 
-// session is a Session with its results by number.
+// session is a Session with its results indexed by sequence number.
 type session struct {
 	Session
 	results map[uint64]Result
 }
 
-func newSessions(b *base, q *queues) *sessions {
-	return &sessions{
+func newSessionTable(b *base, q *queueTable) *sessionTable {
+	return &sessionTable{
 		base: b, queues: q,
 		byID: make(map[uint64]*session), dirtySessions: make(map[uint64]struct{}), tasks: make(map[string]struct{}),
 	}
 }
 
-func (s *sessions) load(rec *Session) {
+func (s *sessionTable) load(rec *Session) {
 	ses := &session{Session: *rec, results: make(map[uint64]Result, len(rec.Results))}
 	for _, k := range rec.Results {
 		ses.results[k.Seq] = k.Result
 	}
 	ses.Results = nil
 	s.byID[rec.ID] = ses
-	s.queues.slots += ses.most()
+	s.queues.slots += ses.capacity()
 }
 
 // take adds the sessions that have changed to a flush.
-func (s *sessions) take(f *Flush) {
+func (s *sessionTable) take(f *Flush) {
 	for id := range s.dirtySessions {
 		f.Sessions[id] = s.byID[id].record()
 	}
 	clear(s.dirtySessions)
 }
 
-// seen returns the session of a command that is to be carried out. If the command was carried out before, or may not be, it
-// returns nil, and the answer.
-func (s *sessions) seen(c *Command) (*session, Result) {
+// deduplicate returns the session if c should be executed. Otherwise it returns nil
+// and the cached result or rejection.
+func (s *sessionTable) deduplicate(c *Command) (*session, Result) {
 	ses := s.byID[c.Session]
 	if ses == nil || ses.Ended {
 		return nil, Result{Code: CodeSessionGone}
@@ -74,15 +73,15 @@ func (s *sessions) seen(c *Command) (*session, Result) {
 }
 
 // open opens a session for a node, and ends the earlier ones of that node.
-func (s *sessions) open(o *OpenSession) Result {
+func (s *sessionTable) open(o *OpenSession) Result {
 	if o.Below != 0 {
-		for id, ses := range s.byID { // order is not seen: one is enough
+		for id, ses := range s.byID { // order does not matter
 			if ses.Node == o.Node && ses.Worker == o.Worker && id >= o.Below {
 				return Result{Code: CodeConflict}
 			}
 		}
 	}
-	s.endOf(o.Node, o.Worker)
+	s.endAll(o.Node, o.Worker)
 
 	s.meta.Session++
 	id := s.meta.Session
@@ -94,7 +93,7 @@ func (s *sessions) open(o *OpenSession) Result {
 		},
 		results: make(map[uint64]Result),
 	}
-	s.queues.slots += s.byID[id].most()
+	s.queues.slots += s.byID[id].capacity()
 	s.dirtySessions[id] = struct{}{}
 
 	for _, names := range [][]string{o.Tasks, o.Asks} {
@@ -107,14 +106,14 @@ func (s *sessions) open(o *OpenSession) Result {
 	}
 
 	for _, name := range o.Uses {
-		s.queues.know(name)
+		s.queues.register(name)
 	}
 	s.emit(Event{Kind: EventSessionOpened, Session: id})
 	return Result{N: id}
 }
 
-// stop lets a session get no more leases: its worker is about to stop.
-func (s *sessions) stop(e *EndSession) Result {
+// stop excludes the session of a stopping worker from new leases.
+func (s *sessionTable) stop(e *EndSession) Result {
 	ses := s.byID[e.ID]
 	if ses == nil {
 		return Result{Code: CodeNotFound}
@@ -124,22 +123,22 @@ func (s *sessions) stop(e *EndSession) Result {
 	return Result{}
 }
 
-// end forgets a session.
-func (s *sessions) end(e *EndSession) Result {
+// end deletes a session.
+func (s *sessionTable) end(e *EndSession) Result {
 	ses := s.byID[e.ID]
 	if ses == nil {
 		return Result{Code: CodeNotFound}
 	}
-	s.queues.slots -= ses.most()
+	s.queues.slots -= ses.capacity()
 	delete(s.byID, e.ID)
 	s.dirtySessions[e.ID] = struct{}{}
 	s.emit(Event{Kind: EventSessionEnded, Session: e.ID})
 	return Result{}
 }
 
-// endOf marks all sessions of a node, or of a worker that is a process of its own, as ended.
-func (s *sessions) endOf(name string, worker bool) {
-	for id, ses := range s.byID { // order is not seen: each is set alike
+// endAll marks all sessions of a node or remote worker as ended.
+func (s *sessionTable) endAll(name string, worker bool) {
+	for id, ses := range s.byID { // order does not matter
 		if ses.Node == name && ses.Worker == worker && !ses.Ended {
 			ses.Ended = true
 			s.dirtySessions[id] = struct{}{}
@@ -147,8 +146,9 @@ func (s *sessions) endOf(name string, worker bool) {
 	}
 }
 
-// most returns how many runs below class Critical the session's worker has at work at most. One that does not say so may have any number.
-func (ses *Session) most() uint64 {
+// capacity returns the worker's maximum concurrency below Critical priority. It is
+// unbounded for batch handlers and unspecified Slots.
+func (ses *Session) capacity() uint64 {
 	if ses.Packs || ses.Slots == 0 && len(ses.Tasks) > 0 {
 		return math.MaxUint32 + 1 // more than any limit
 	}
@@ -176,7 +176,7 @@ func (ses *session) acknowledge(ack uint64) {
 			delete(ses.results, seq)
 		}
 	} else {
-		for seq := range ses.results { // order is not seen: each is judged alone
+		for seq := range ses.results { // order does not matter
 			if seq < ack {
 				delete(ses.results, seq)
 			}
@@ -186,7 +186,7 @@ func (ses *session) acknowledge(ack uint64) {
 }
 
 // Session returns a session's row without its results, and whether it exists.
-func (s *sessions) Session(id uint64) (Session, bool) {
+func (s *sessionTable) Session(id uint64) (Session, bool) {
 	ses := s.byID[id]
 	if ses == nil {
 		return Session{}, false
@@ -195,7 +195,7 @@ func (s *sessions) Session(id uint64) (Session, bool) {
 }
 
 // Sessions yields all sessions without their results, in no order.
-func (s *sessions) Sessions() iter.Seq[Session] {
+func (s *sessionTable) Sessions() iter.Seq[Session] {
 	return func(yield func(Session) bool) {
 		for _, ses := range s.byID {
 			if !yield(ses.Session) {
@@ -206,10 +206,10 @@ func (s *sessions) Sessions() iter.Seq[Session] {
 }
 
 // KnownTask reports whether any node has ever declared the task.
-func (s *sessions) KnownTask(name string) bool {
+func (s *sessionTable) KnownTask(name string) bool {
 	_, ok := s.tasks[name]
 	return ok
 }
 
-// Tasks yields the names of all tasks that a session has ever had a handler of or asked for, in no order.
-func (s *sessions) Tasks() iter.Seq[string] { return maps.Keys(s.tasks) }
+// Tasks yields every task name that a session has registered, in no order.
+func (s *sessionTable) Tasks() iter.Seq[string] { return maps.Keys(s.tasks) }

@@ -49,7 +49,7 @@ func matchesShape(value, shape any) (ok bool) {
 	case map[string]any:
 		var object map[string]any
 		object, ok = value.(map[string]any)
-		for key, member := range object { // order is not seen: all must match
+		for key, member := range object { // order does not matter: all must match
 			ok = ok && matchesShape(member, shape[strings.ToLower(key)]) && matchesShape(member, shape["*"])
 		}
 	}

@@ -17,7 +17,7 @@ const (
 )
 
 // signal delivers a signal unless its idempotency key was seen before.
-func (s *steps) signal(c *SendSignal, by *Author) Result {
+func (s *stepRules) signal(c *SendSignal, by *Author) Result {
 	r := s.runs.live[c.Run]
 	if r == nil {
 		return Result{Code: CodeNotFound, Run: c.Run}
@@ -40,7 +40,7 @@ func (s *steps) signal(c *SendSignal, by *Author) Result {
 	}
 	res := s.deliver(r, message)
 	if res.Code == OK {
-		s.ends.updateSteps(s.runs.live[owner], func(st *Steps) {
+		s.finisher.updateSteps(s.runs.live[owner], func(st *Steps) {
 			w := st.waits()
 			w.SignalKeys = appendLatest(w.SignalKeys, c.Signal.keyHash(), maxSignalKeys)
 		})
@@ -49,8 +49,8 @@ func (s *steps) signal(c *SendSignal, by *Author) Result {
 }
 
 // enqueueWithSignal enqueues runs and signals the first in one command.
-func (s *steps) enqueueWithSignal(e *Enqueue, by *Author) Result {
-	res := s.intake.enqueue(e)
+func (s *stepRules) enqueueWithSignal(e *Enqueue, by *Author) Result {
+	res := s.enqueuer.enqueue(e)
 	if res.Code != OK || len(e.Runs) == 0 {
 		return res
 	}
@@ -58,7 +58,7 @@ func (s *steps) enqueueWithSignal(e *Enqueue, by *Author) Result {
 }
 
 // deliver completes the step that waits for a signal, or buffers the signal.
-func (s *steps) deliver(r *Run, message Signal) Result {
+func (s *stepRules) deliver(r *Run, message Signal) Result {
 	if r.IsSignalWait() {
 		switch {
 		case r.Spec.Task != message.Name:
@@ -67,8 +67,8 @@ func (s *steps) deliver(r *Run, message Signal) Result {
 			return Result{Code: CodeConflict, Run: r.ID, Text: "it was answered before"}
 		case !r.Step.accepts(message.Value):
 			return wrongShape(r)
-		case r.Step.tie.open == 0:
-			s.ends.answerWith(r, message)
+		case r.Step.node.open == 0:
+			s.finisher.completeWait(r, message)
 			return Result{}
 		}
 		return s.buffer(r, message)
@@ -78,12 +78,12 @@ func (s *steps) deliver(r *Run, message Signal) Result {
 	switch {
 	case step == nil && st != nil && st.Ending != 0 && !r.continues(): // nothing will read it
 		return Result{Code: CodeFinal, Run: r.ID, N: uint64(st.Ending)}
-	case step != nil && (st.Ending != 0 || s.families.needed(step)) && !step.Step.accepts(message.Value):
+	case step != nil && (st.Ending != 0 || s.stepIndex.needed(step)) && !step.Step.accepts(message.Value):
 		// In the other cases the handler sees the value first. It decides, because
 		// its type may have changed since it declared the wait.
 		return wrongShape(step)
-	case step != nil && step.Step.tie.open == 0:
-		s.ends.answerWith(step, message)
+	case step != nil && step.Step.node.open == 0:
+		s.finisher.completeWait(step, message)
 		return Result{}
 	}
 	return s.buffer(r, message)
@@ -94,7 +94,7 @@ func wrongShape(wait *Run) Result {
 }
 
 // buffer appends a signal to the inbox of a run or step.
-func (s *steps) buffer(r *Run, message Signal) Result {
+func (s *stepRules) buffer(r *Run, message Signal) Result {
 	n := *r
 	n.More = r.more()
 	st := n.steps()
@@ -109,15 +109,15 @@ func (s *steps) buffer(r *Run, message Signal) Result {
 		return Result{Code: CodeFull, Run: r.ID, Text: "the signals that wait to be read would take more than 8 MiB"}
 	}
 	st.Signals = append(slices.Clip(st.Signals), message)
-	s.families.use(r.ID)
+	s.stepIndex.ensure(r.ID)
 	s.runs.publish(r, &n, EventSteps)
 	return Result{}
 }
 
 // findWait returns the first step that is ready for a signal. If there is none,
 // it returns one that is still blocked by its needs, or nil.
-func (s *steps) findWait(run RunID, name string) (blocked *Run) {
-	f := s.families.byParent[run]
+func (s *stepRules) findWait(run RunID, name string) (blocked *Run) {
+	f := s.stepIndex.byParent[run]
 	if f == nil || f.signals == 0 {
 		return nil
 	}
@@ -126,7 +126,7 @@ func (s *steps) findWait(run RunID, name string) (blocked *Run) {
 		if step == nil || step.Step.Kind != StepSignal || step.Spec.Task != name || step.Answer() != nil {
 			continue
 		}
-		if step.Step.tie.open == 0 {
+		if step.Step.node.open == 0 {
 			return step
 		}
 		blocked = step
@@ -134,11 +134,11 @@ func (s *steps) findWait(run RunID, name string) (blocked *Run) {
 	return blocked
 }
 
-// answer completes a ready signal wait from its own inbox or its run's, if
+// receiveBuffered completes a ready signal wait from its own inbox or its run's, if
 // possible. Buffered signals of the wrong shape are set aside.
-func (s *ends) answer(r *Run) {
+func (s *finisher) receiveBuffered(r *Run) {
 	if own := r.Answer(); own != nil {
-		s.answerWith(r, *own)
+		s.completeWait(r, *own)
 		return
 	}
 	for {
@@ -155,17 +155,17 @@ func (s *ends) answer(r *Run) {
 			}
 		})
 		if accepted {
-			s.answerWith(r, message)
+			s.completeWait(r, message)
 			return
 		}
 	}
 }
 
-// answerWith completes a signal wait and records the sender.
-func (s *ends) answerWith(r *Run, message Signal) {
+// completeWait completes a signal wait and records the sender.
+func (s *finisher) completeWait(r *Run, message Signal) {
 	n := *r
 	n.State, n.More = Succeeded, r.more()
-	n.More.Result = kept(message.Value)
+	n.More.Result = nilIfEmpty(message.Value)
 	message.Value = nil
 	n.steps().Signals = []Signal{message}
 	s.finish(r, &n, 0)

@@ -9,8 +9,8 @@ import (
 	"github.com/tinylib/msgp/msgp"
 )
 
-// Priority is the class of a run. A higher class is served first; waiting raises
-// a run's effective class, so that nothing starves.
+// Priority is a run's priority class. Higher classes are served first, and aging
+// raises a pending run's class to prevent starvation.
 type Priority uint8
 
 // The priority classes.
@@ -22,7 +22,7 @@ const (
 	priorityEnd
 )
 
-// NoTimeout as [Spec].Timeout lets a schedule's run take as long as it likes.
+// NoTimeout as [Spec].Timeout disables a schedule's default timeout.
 const NoTimeout = math.MaxInt64
 
 // NumPriorities is the number of priority classes.
@@ -30,7 +30,7 @@ const NumPriorities = int(priorityEnd)
 
 var priorityNames = [...]string{"low", "normal", "high", "critical"}
 
-// String returns the class's word.
+// String returns the priority's name.
 func (p Priority) String() string {
 	if int(p) < len(priorityNames) {
 		return priorityNames[p]
@@ -41,34 +41,33 @@ func (p Priority) String() string {
 // MarshalText implements [encoding.TextMarshaler].
 func (p Priority) MarshalText() ([]byte, error) { return []byte(p.String()), nil }
 
-// Unlimited as a number of attempts means that handler errors never end a run.
+// Unlimited as a number of attempts retries handler errors forever.
 const Unlimited = math.MaxInt32
 
-// A Spec is what many runs have in common: everything that is asked of a run but
-// its input, its due time and its identity. Equal specs are shared in memory, so
-// a million runs of one task cost one Spec. A Spec is immutable once decoded by
-// [Specs.Intern]; build one as a literal and encode it with [Spec.Encode].
+// A Spec holds a run's options: everything except its ID, input and due time. Runs
+// with equal specs share one in memory. Build a Spec as a literal and encode it
+// with [Spec.Encode]; one returned by [Specs.Intern] is immutable.
 type Spec struct {
 	Task     string
 	Queue    string
 	Tenant   string
-	Key      string // of the runs of a schedule; others have one each, see [Run].Key
+	Key      string // for scheduled runs; others set [Run].Key
 	Priority Priority
-	Within   int64 // ns after which waiting has raised it to Critical; 0: 30 s for each class
+	Within   int64 // ns until aging reaches Critical; 0 means 30 s per class
 
-	Exclusive   bool // an attempt that loses contact stops before another one may begin
-	Preemptible bool // a Critical run may have its slot
+	Exclusive   bool // a disconnected attempt stops before another may start
+	Preemptible bool // a Critical run may take its slot
 
 	Timeout     int64 // ns an attempt may run; 0 = no limit, but see [RunMore].Limit; [NoTimeout]
-	ExpireAfter int64 // ns after creation, its tick's nominal time or its turn by which it must have started; 0 = never
-	EndAfter    int64 // ns from when it is due until it must have ended, with all its attempts and steps; 0 = no limit
+	ExpireAfter int64 // start deadline in ns from creation, nominal time or release; 0 = none
+	EndAfter    int64 // total timeout in ns from the due time, for all attempts and steps; 0 = none
 	UniqueFor   int64 // ns its unique key is held at least, from creation
 
 	Retry  Retry
-	Labels []Pair // required of the worker, sorted: one pair of each key; one without a value stands for all values
-	Uses   []Use  // what a run takes of its worker's resources, sorted by name
+	Labels []Pair // sorted; a worker must match one pair per key, and "" matches any value
+	Uses   []Use  // worker resources required, sorted by name
 
-	Zone string `json:"-"` // of the schedule's trigger, in which its runs' nominal times are told; "" is UTC
+	Zone string `json:"-"` // time zone for reporting nominal times; "" is UTC
 
 	raw []byte
 }
@@ -95,44 +94,41 @@ type specBody struct {
 	raw         []byte
 }
 
-// Pair is a key with a value; lists of pairs are sorted by key where order could
-// be seen.
+// Pair is a key-value pair. Lists are sorted by key wherever order is observable.
 type Pair struct {
 	Key   string `msg:"k"`
 	Value string `msg:"v"`
 }
 
-// Use is an amount of a resource, such as GPUs or memory: what a worker has, or what a run takes of it.
+// Use is an amount of a resource, such as GPUs, that a worker offers or a run requires.
 type Use struct {
 	Name string `msg:"n"`
 	N    uint32 `msg:"c"`
 }
 
-// SessionLabel is a label that each worker has: the number of its session.
+// SessionLabel is an implicit worker label whose value is the session ID.
 const SessionLabel = "scheduler.session"
 
-// VersionLabel is the label of a worker that says which release it is. Without it that is the generation of its application.
+// VersionLabel is the worker label for its release. It defaults to the application
+// generation.
 const VersionLabel = "version"
 
-// Retry says how handler errors are retried: the delay before retry n (from 1)
-// is Initial × Factorⁿ⁻¹, at most Max, of which a share of up to Jitter is taken
-// off at random.
+// Retry is an exponential backoff policy. The delay before retry n (from 1) is
+// min(Initial × Factorⁿ⁻¹, Max), reduced by a random fraction of up to Jitter.
 type Retry struct {
 	Initial  int64   `msg:"i"`           // ns, ≥ 0
 	Max      int64   `msg:"m"`           // ns, ≥ Initial
 	Factor   float64 `msg:"f"`           // ≥ 1
 	Jitter   float64 `msg:"j,omitempty"` // 0 … 1; 1 is full jitter
-	Attempts uint32  `msg:"a"`           // handler errors allowed, the last one final; ≥ 1
+	Attempts uint32  `msg:"a"`           // number of handler errors that fails the run; ≥ 1
 }
 
-// minRetryDelay is the floor of every retry delay (ns): a delay of nothing, made
-// by full jitter or by Initial = 0, would turn a failing handler into a spin.
+// minRetryDelay, in ns, keeps full jitter or Initial = 0 from causing a busy loop.
 const minRetryDelay = int64(1e6)
 
-// Delay returns the nanoseconds to wait before the retry after the given number
-// of failures (≥ 1). rnd are 64 uniform random bits; equal bits give equal
-// delays. The result is never below one millisecond (or Max, if that is less),
-// never above Max, and does not overflow whatever the number of failures.
+// Delay returns the backoff in ns after the given number of failures (≥ 1), using
+// the uniform random bits rnd for jitter. The result is deterministic and always
+// between min(1 ms, Max) and Max.
 func (r Retry) Delay(failures uint32, rnd uint64) int64 {
 	grown := float64(r.Initial) * math.Pow(max(r.Factor, 1), float64(max(failures, 1)-1))
 	d := r.Max
@@ -146,15 +142,15 @@ func (r Retry) Delay(failures uint32, rnd uint64) int64 {
 	return max(d, min(minRetryDelay, r.Max), 0)
 }
 
-// CrashBudget is the number of lost leases that ends a run: a run that kills
-// its worker is stopped after few crashes, and one that may be attempted once is
-// started once.
+// CrashBudget returns the number of lost leases that fails a run. It stops runs
+// that crash their workers, and never restarts a single-attempt run.
 func (s *Spec) CrashBudget() uint32 { return min(3, max(s.Retry.Attempts, 1)) }
 
-// LastChance reports whether the loss of one more worker would end a run that has had so many crashes.
+// LastChance reports whether one more crash would exhaust the crash budget.
 func (s *Spec) LastChance(crashes uint32) bool { return crashes+1 >= s.CrashBudget() }
 
-// Copy returns a Spec of its own, whose fields may be changed. One that was read, or is shared, is written as it was then.
+// Copy returns a shallow copy that may be modified. A decoded Spec caches its
+// encoding, so changes to the original would not be stored.
 func (s *Spec) Copy() *Spec {
 	own := *s
 	own.raw = nil
@@ -165,7 +161,7 @@ func (s *Spec) Copy() *Spec {
 func (s *Spec) Encode() []byte {
 	b, err := (*specBody)(s).MarshalMsg(nil)
 	if err != nil {
-		panic("store: encode spec: " + err.Error()) // no field of it can fail
+		panic("store: encode spec: " + err.Error()) // encoding cannot fail
 	}
 	return b
 }
@@ -193,7 +189,7 @@ func (s *Spec) decode(raw []byte) error {
 	if _, err := body.UnmarshalMsg(raw); err != nil {
 		return err
 	}
-	if body.Priority > Critical { // whoever sorts runs by class has no place for it
+	if body.Priority > Critical { // priorities index arrays
 		return fmt.Errorf("priority class %d: %w", uint8(body.Priority), ErrInvalid)
 	}
 	*s = Spec(body)
@@ -209,14 +205,13 @@ func (s *Spec) Msgsize() int {
 	return msgp.BytesPrefixSize + len(s.raw)
 }
 
-// Specs shares equal specs. It is a cache: dropping it changes nothing but
-// memory. Not safe for concurrent use.
+// Specs is a cache that interns equal specs. It is not safe for concurrent use.
 type Specs struct {
 	byRaw map[string]*Spec
 }
 
-// maxSharedSpecs bounds the cache; callers that make a new spec for every run
-// (a timeout computed per call, say) would otherwise grow it for ever.
+// maxSharedSpecs bounds the cache when every run has a distinct spec, such as a
+// computed timeout.
 const maxSharedSpecs = 1 << 15
 
 // Intern returns the shared Spec for an encoded form, decoding it the first time
@@ -257,7 +252,7 @@ func (c *Specs) share(s *Spec) *Spec {
 	}
 	shared, err := c.Intern(raw)
 	if err != nil {
-		panic("store: decode spec: " + err.Error()) // it was decoded, or encoded, a moment ago
+		panic("store: decode spec: " + err.Error()) // raw is a valid encoding
 	}
 	return shared
 }

@@ -9,9 +9,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// waiting is a machine whose schedule, which overlaps as given, has a live run and
-// three ticks to be made up.
-func waiting(t *testing.T, overlap store.Overlap) *machine {
+// withCatchUp returns a machine whose schedule has a live run and three queued
+// catch-up ticks.
+func withCatchUp(t *testing.T, overlap store.Overlap) *machine {
 	t.Helper()
 	m := newMachine(t)
 	c := put(minute, epoch+minute)
@@ -28,7 +28,7 @@ func waiting(t *testing.T, overlap store.Overlap) *machine {
 	return m
 }
 
-// begin starts waiting ticks, given in minutes, from the first of the span on.
+// begin starts queued ticks, given in minutes.
 func (m *machine) begin(left int64, ticks ...int64) store.Result {
 	c := &store.StartCommand{Schedule: "s", Wait: m.s.Schedule("s").Waiting[0]}
 	for _, at := range ticks {
@@ -40,45 +40,45 @@ func (m *machine) begin(left int64, ticks ...int64) store.Result {
 	return m.do(store.Command{Kind: store.KindStart, Start: c})
 }
 
-func TestSchedule_Start_checks_again_what_the_leader_decided(t *testing.T) {
-	m := waiting(t, store.OverlapSkip)
+func TestStart_RevalidatesLeaderDecision(t *testing.T) {
+	m := withCatchUp(t, store.OverlapSkip)
 	if res := m.begin(3, 2); res.Code != store.CodeConflict {
-		t.Errorf("beside a live run: %+v, want it refused", res)
+		t.Errorf("with a live run: %+v, want CodeConflict", res)
 	}
 	m.ok(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: m.s.Schedule("s").Live[0]}})
 	for what, res := range map[string]store.Result{
-		"a tick before the span": m.begin(2, 1), "ticks out of order": m.begin(0, 3, 2), "more than is left": m.begin(5, 2),
+		"a tick before the span": m.begin(2, 1), "ticks out of order": m.begin(0, 3, 2), "next tick beyond the span": m.begin(5, 2),
 		"none": m.begin(2),
 	} {
 		if res.Code != store.CodeInvalid {
-			t.Errorf("%s: %+v, want it refused", what, res)
+			t.Errorf("%s: %+v, want CodeInvalid", what, res)
 		}
 	}
 	stale := *m.s.Schedule("s")
-	if res := m.begin(0, 2, 3, 4); res.Code != store.OK { // one starts, the others wait on
+	if res := m.begin(0, 2, 3, 4); res.Code != store.OK { // only one starts
 		t.Fatal(res)
 	}
 	sc := m.s.Schedule("s")
 	if len(sc.Live) != 1 || len(sc.Waiting) != 1 || sc.Waiting[0].From != epoch+3*minute {
-		t.Errorf("one has started: %+v", sc)
+		t.Errorf("schedule = %+v, want one live run and the rest queued", sc)
 	}
 	res := m.do(store.Command{Kind: store.KindStart, Start: &store.StartCommand{
 		Schedule: "s", Wait: stale.Waiting[0], Ticks: []store.RunNow{{Nominal: epoch + 2*minute, Run: id(200)}},
 	}})
 	if res.Code != store.CodeConflict {
-		t.Errorf("a start that was decided before: %+v, want it refused", res)
+		t.Errorf("stale start: %+v, want CodeConflict", res)
 	}
 }
 
-func TestSchedule_Waiting_keeps_the_order_of_turns(t *testing.T) {
-	m := waiting(t, store.OverlapQueue)
+func TestSchedule_OrdersWaitingByKind(t *testing.T) {
+	m := withCatchUp(t, store.OverlapQueue)
 	m.ok(store.Command{Kind: store.KindBackfill, Backfill: &store.Backfill{
 		Schedule: "s", Version: 1, Spans: []store.Span{{From: epoch - 2*minute, To: epoch - minute}},
 	}})
 	m.sleep(minute)
 	m.fire(epoch+5*minute, epoch+6*minute)
 	if res := m.do(store.Command{Kind: store.KindRunNow, RunNow: &store.RunNow{Schedule: "s", Run: id(300)}}); res.Code != store.CodeOverlap {
-		t.Errorf("a start by hand behind a full queue: %+v", res)
+		t.Errorf("manual start with a full queue: %+v, want CodeOverlap", res)
 	}
 	var kinds []store.WaitKind
 	for _, w := range m.s.Schedule("s").Waiting {
@@ -88,8 +88,8 @@ func TestSchedule_Waiting_keeps_the_order_of_turns(t *testing.T) {
 		t.Errorf("waiting: -want +got\n%s", diff)
 	}
 	for what, b := range map[string]*store.Backfill{
-		"another version": {Schedule: "s", Version: 2, Before: 1}, "another ledger": {Schedule: "s", Version: 1},
-		"ticks to come": {Schedule: "s", Version: 1, Before: 1, Spans: []store.Span{{From: epoch, To: epoch + 6*minute}}},
+		"stale version": {Schedule: "s", Version: 2, Before: 1}, "stale backfill count": {Schedule: "s", Version: 1},
+		"future ticks": {Schedule: "s", Version: 1, Before: 1, Spans: []store.Span{{From: epoch, To: epoch + 6*minute}}},
 	} {
 		if res := m.do(store.Command{Kind: store.KindBackfill, Backfill: b}); res.Code == store.OK {
 			t.Errorf("%s: accepted", what)
@@ -97,10 +97,8 @@ func TestSchedule_Waiting_keeps_the_order_of_turns(t *testing.T) {
 	}
 }
 
-// Ticks that were asked for are of the trigger that the schedule had then, which is kept,
-// with its calendar, for as long as they wait.
-func TestSchedule_Earlier_is_kept_while_its_ticks_wait(t *testing.T) {
-	m := waiting(t, store.OverlapSkip)
+func TestBackfill_RetainsReplacedTriggerAndCalendar(t *testing.T) {
+	m := withCatchUp(t, store.OverlapSkip)
 	m.ok(store.Command{Kind: store.KindPutCalendar, Calendar: &store.PutCalendar{Calendar: store.Calendar{Name: "c"}}})
 	with := put(minute, epoch+6*minute)
 	with.Schedule.Schedule.Trigger.Except = []store.Exclusion{{Calendar: "c"}}
@@ -112,11 +110,11 @@ func TestSchedule_Earlier_is_kept_while_its_ticks_wait(t *testing.T) {
 	m.ok(put(3*minute, epoch+6*minute))
 	sc := m.s.Schedule("s")
 	if len(sc.Waiting) != 1 || len(sc.Earlier) != 1 || sc.TriggerOf(&sc.Waiting[0]).Every != minute {
-		t.Fatalf("after two edits: %+v wait, of %+v", sc.Waiting, sc.Earlier)
+		t.Fatalf("after two edits: Waiting = %+v, Earlier = %+v", sc.Waiting, sc.Earlier)
 	}
 	drop := store.Command{Kind: store.KindPutCalendar, Calendar: &store.PutCalendar{Calendar: store.Calendar{Name: "c"}, Delete: true}}
 	if res := m.do(drop); res.Code != store.CodeConflict {
-		t.Errorf("a calendar that waiting ticks exclude: %+v, want it kept", res)
+		t.Errorf("deleting a calendar in use: %+v, want CodeConflict", res)
 	}
 	for at := int64(-2); at < 0; at++ {
 		m.ok(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: m.s.Schedule("s").Live[0]}})
@@ -127,13 +125,12 @@ func TestSchedule_Earlier_is_kept_while_its_ticks_wait(t *testing.T) {
 		m.ok(store.Command{Kind: store.KindStart, Start: c})
 	}
 	if sc := m.s.Schedule("s"); len(sc.Waiting)+len(sc.Earlier) != 0 {
-		t.Errorf("once all have started: %+v wait, of %+v", sc.Waiting, sc.Earlier)
+		t.Errorf("Waiting = %+v, Earlier = %+v, want both empty", sc.Waiting, sc.Earlier)
 	}
 	m.ok(drop)
 }
 
-// A run that takes the place of one that waits needs no further room in the queue.
-func TestQuota_has_room_for_a_run_that_replaces_another(t *testing.T) {
+func TestQuota_DiscountsReplacedRun(t *testing.T) {
 	m := newMachine(t)
 	c := put(minute, epoch+minute)
 	c.Schedule.Schedule.Overlap = store.OverlapReplace
@@ -143,15 +140,15 @@ func TestQuota_has_room_for_a_run_that_replaces_another(t *testing.T) {
 		m.ok(store.Command{Kind: store.KindRunNow, RunNow: &store.RunNow{Schedule: "s", Run: id(300 + i)}})
 	}
 	if live := m.s.Schedule("s").Live; len(live) != 1 || live[0] != id(301) {
-		t.Errorf("live runs: got %v, want the second one alone", live)
+		t.Errorf("live runs = %v, want only the second", live)
 	}
 	if res := m.do(store.Command{Kind: store.KindEnqueue, Enqueue: &store.Enqueue{Specs: [][]byte{mail.Encode()}, Runs: []store.NewRun{{ID: id(400)}}}}); res.Code != store.CodeQuota {
-		t.Errorf("one run more: got %+v, want it refused", res)
+		t.Errorf("additional run: got %+v, want CodeQuota", res)
 	}
 }
 
-// After an outage queues are full, and the tick that was missed must not be lost for that.
-func TestQuota_lets_a_late_tick_wait(t *testing.T) {
+// Queues are often full after an outage, which must not lose the missed tick.
+func TestQuota_QueuesLateTick(t *testing.T) {
 	for late, waits := range map[int64]int{second: 0, 60 * minute: 1} {
 		m := minutely(t)
 		m.ok(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: mail.Queue, MaxWaiting: 1}})
@@ -173,14 +170,14 @@ func TestQuota_lets_a_late_tick_wait(t *testing.T) {
 			Schedule: "s", Wait: sc.Waiting[0], Ticks: []store.RunNow{{Nominal: epoch + minute, Run: id(401)}},
 		}})
 		if r := m.s.LiveRun(id(401)); r == nil || r.More.Nominal != epoch+minute {
-			t.Errorf("once there is room: %+v", r)
+			t.Errorf("after the queue drained: run = %+v", r)
 		}
 	}
 }
 
-// Whoever wants no tick to run later than that does not want it to because a queue was full either. He is told while the queue still is.
-func TestQuota_lets_no_tick_wait_for_longer_than_it_may(t *testing.T) {
-	for why, set := range map[string]func(*store.Schedule){
+// The tick is recorded as missed while the queue is still full.
+func TestQuota_QueuedTickStillExpires(t *testing.T) {
+	for reason, set := range map[string]func(*store.Schedule){
 		store.TooOld: func(sc *store.Schedule) { sc.MaxAge = 15 * minute },
 		store.HadExpired: func(sc *store.Schedule) {
 			spec := mail
@@ -211,14 +208,14 @@ func TestQuota_lets_no_tick_wait_for_longer_than_it_may(t *testing.T) {
 				t.Errorf("%v late: got %+v, want it to wait", late, last)
 			}
 		}
-		if m.s.LiveRun(id(401)) != nil || last.Outcome != store.TickMissed || last.Reason != why {
-			t.Errorf("19 minutes late: got %+v, want it missed: %s", last, why)
+		if m.s.LiveRun(id(401)) != nil || last.Outcome != store.TickMissed || last.Reason != reason {
+			t.Errorf("19 minutes late: got %+v, want it missed: %s", last, reason)
 		}
 	}
 }
 
-// What was said to a run while it waited for its turn still holds then. All else is as its schedule says by now.
-func TestSchedule_Start_keeps_what_was_said_to_a_run(t *testing.T) {
+// Its other options come from the current schedule.
+func TestStart_KeepsPauseAndSignalsOfQueuedRun(t *testing.T) {
 	m := newMachine(t)
 	c := put(minute, epoch+minute)
 	c.Schedule.Schedule.Overlap, c.Schedule.Schedule.QueueMax = store.OverlapQueue, 1
@@ -241,15 +238,14 @@ func TestSchedule_Start_keeps_what_was_said_to_a_run(t *testing.T) {
 
 	r := m.s.LiveRun(id(301))
 	if st := r.Steps(); r.Due != m.elapsed || st == nil || !st.Paused || len(st.Signals) != 1 {
-		t.Errorf("once it is its turn: %+v, want it due, paused and with a signal", r)
+		t.Errorf("run = %+v, want due, paused and with a signal", r)
 	}
 	if r.KeyID().Key != "ann" {
-		t.Errorf("it is about %q, want what its schedule says", r.KeyID().Key)
+		t.Errorf("key = %q, want ann", r.KeyID().Key)
 	}
 }
 
-// A caller who has named the run may repeat the call, also when the run has ended.
-func TestState_RunNow_twice_makes_one_run(t *testing.T) {
+func TestRunNow_IsIdempotent(t *testing.T) {
 	m := newMachine(t)
 	m.ok(put(minute, epoch+minute))
 	again := store.Command{Kind: store.KindRunNow, RunNow: &store.RunNow{Schedule: "s", Run: id(1)}}
@@ -262,8 +258,7 @@ func TestState_RunNow_twice_makes_one_run(t *testing.T) {
 	}
 }
 
-// A start by hand that waits gets the key that its schedule has when its turn comes. The limit of that key holds for it like for others.
-func TestSchedule_Start_by_hand_has_the_place_of_its_new_key(t *testing.T) {
+func TestStart_AppliesLimitOfUpdatedKey(t *testing.T) {
 	m := newMachine(t)
 	m.ok(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "default", KeyLimit: 1}})
 	define := func(key string) {
@@ -288,23 +283,23 @@ func TestSchedule_Start_by_hand_has_the_place_of_its_new_key(t *testing.T) {
 	}})
 	r := m.s.LiveRun(id(2))
 	if r.Key != "new" {
-		t.Fatalf("its key is %q", r.Key)
+		t.Fatalf("key = %q, want new", r.Key)
 	}
 	m.do(lease(id(2)))
 	if m.s.LiveRun(id(2)).State == store.Running {
-		t.Error("two runs of a key are at work, and it may have one")
+		t.Error("two runs leased despite KeyLimit 1")
 	}
 
 	m.complete(id(3))
 	m.ok(lease(id(2)))
 	m.complete(id(2))
 	if n := m.s.KeyAtWork(r.KeyID()); n != 0 {
-		t.Errorf("%d runs of the key are at work after the last has ended", n)
+		t.Errorf("KeyAtWork = %d, want 0", n)
 	}
 }
 
-// Where a quota holds back what waits, a schedule skips ticks without a run that is in their way. Whoever tells of silenced schedules names that run.
-func TestState_Silenced_has_a_live_run(t *testing.T) {
+// A quota can cause skips without a blocking run, but callers of Silenced report that run.
+func TestSilenced_RequiresLiveRun(t *testing.T) {
 	m := newMachine(t)
 	c := put(minute, epoch+minute)
 	c.Schedule.Schedule.Overlap, c.Schedule.Schedule.QueueMax = store.OverlapQueue, 1
@@ -314,14 +309,14 @@ func TestState_Silenced_has_a_live_run(t *testing.T) {
 		if res := m.fire(epoch+(n+1)*minute, epoch+(n+2)*minute); res.Code != store.OK {
 			t.Fatalf("tick %d: %+v", n, res)
 		}
-		if n == 1 { // the first run ends, and the tick behind it waits on
+		if n == 1 { // the first run finishes and the next tick stays queued
 			m.ok(cancel(m.s.Schedule("s").Live[0]))
 		}
 	}
 	if sc := m.s.Schedule("s"); len(sc.Live) != 0 || len(sc.Waiting) != 1 {
-		t.Fatalf("%d runs are live and %d ticks wait, want the one that waits", len(sc.Live), len(sc.Waiting))
+		t.Fatalf("got %d live runs and %d queued ticks, want 0 and 1", len(sc.Live), len(sc.Waiting))
 	}
 	for sc := range m.s.Silenced() {
-		t.Errorf("schedule %q counts as silenced, and no run of it is live", sc.ID)
+		t.Errorf("schedule %q is silenced without a live run", sc.ID)
 	}
 }

@@ -7,36 +7,36 @@ import (
 	"time"
 )
 
-// starts makes the runs of schedules: for ticks, by hand, and for what has waited for its turn.
-type starts struct {
+// startRules creates the runs of schedules for ticks, manual starts and queued starts.
+type startRules struct {
 	*base
-	runs      *runs
-	calendars *calendars
-	schedules *schedules
-	ledger    *ledger
-	timetable *timetable
-	ends      *ends
+	runs          *runTable
+	calendars     *calendarTable
+	schedules     *scheduleTable
+	ledger        *tickLedger
+	scheduleRules *scheduleRules
+	finisher      *finisher
 }
 
-// runNow starts a run of a schedule because somebody asks for it, or lets it wait for its turn.
-func (s *starts) runNow(c *RunNow) Result {
+// runNow starts or queues a manual run of a schedule.
+func (s *startRules) runNow(c *RunNow) Result {
 	old := s.schedules.Schedule(c.Schedule)
 	switch {
 	case old == nil:
 		return Result{Code: CodeNotFound, Text: c.Schedule}
 	case !c.Run.Valid():
 		return Result{Code: CodeInvalid, Run: c.Run, Text: "run ID is not a UUIDv7"}
-	case s.runs.live[c.Run] != nil || s.runs.lately.after(c.Run, 0): // the same call again
+	case s.runs.live[c.Run] != nil || s.runs.recent.arrivedAfter(c.Run, 0): // a duplicate call
 		return Result{Code: CodeConflict, Run: c.Run}
 	}
 
 	n := *old
 	r := s.newRun(&n, *c)
 	by, verdict := n.mayStart(WaitManual)
-	if full := s.crowded(r.Spec, &n, verdict); full != nil {
+	if full := s.checkQuota(r.Spec, &n, verdict); full != nil {
 		return *full
 	}
-	tenant := s.runs.queues.use(TenantQueue(r.Spec.Tenant))
+	tenant := s.runs.queues.ensure(TenantQueue(r.Spec.Tenant))
 	if res := s.runs.queues.mayCall(tenant, s.meta.Elapsed); res.Code != OK {
 		return res
 	}
@@ -54,16 +54,16 @@ func (s *starts) runNow(c *RunNow) Result {
 		s.spawn(&n, r)
 	}
 
-	s.runs.queues.called(tenant, 1)
+	s.runs.queues.chargeCalls(tenant, 1)
 	s.schedules.publish(&n)
 	return Result{Run: c.Run}
 }
 
-// crowdedPause is after how long (ns) a tick that waits for its turn is looked at again, if a quota was in its way.
-const crowdedPause = int64(10 * time.Second)
+// quotaRetryDelay is the ns until a tick blocked by a quota is reconsidered.
+const quotaRetryDelay = int64(10 * time.Second)
 
-// start starts what has its turn, as much of it as the overlap policy lets.
-func (s *starts) start(c *StartCommand) Result {
+// start releases as many queued starts as the overlap policy allows.
+func (s *startRules) start(c *StartCommand) Result {
 	old := s.schedules.Schedule(c.Schedule)
 	switch {
 	case old == nil:
@@ -75,18 +75,18 @@ func (s *starts) start(c *StartCommand) Result {
 	}
 
 	n := *old
-	crowded := func(tick int64) bool { // a tick that has waited can wait on, unless it comes to nothing: then people are told
-		return !c.Wait.Kind.OfRun() && !s.lapsed(old, &c.Wait, tick) && s.crowded(old.Spec, old, startsNow) != nil
+	overQuota := func(tick int64) bool { // a lapsed tick proceeds, so that it is recorded as missed
+		return !c.Wait.Kind.OfRun() && !s.lapsed(old, &c.Wait, tick) && s.checkQuota(old.Spec, old, startsNow) != nil
 	}
-	if crowded(c.Wait.From) {
+	if overQuota(c.Wait.From) {
 		n.Waiting = slices.Clone(n.Waiting)
-		n.Waiting[0].At = s.in(crowdedPause)
+		n.Waiting[0].At = s.after(quotaRetryDelay)
 		s.schedules.publish(&n)
 		return Result{}
 	}
 	left, started := c.Left, 0
 	for i := range c.Ticks {
-		if n.Room() == 0 || c.Wait.Kind.OfTrigger() && n.spent() || crowded(c.Ticks[i].Nominal) {
+		if n.Room() == 0 || c.Wait.Kind.OfTrigger() && n.exhausted() || overQuota(c.Ticks[i].Nominal) {
 			left = c.Ticks[i].Nominal
 			break
 		}
@@ -98,62 +98,62 @@ func (s *starts) start(c *StartCommand) Result {
 		started++
 	}
 
-	// What is left of the wait stays where it is, and goes on at its pace.
+	// The remaining ticks keep their position and pace.
 	switch {
 	case started == 0:
 		return Result{Code: CodeConflict, Text: c.Schedule}
 	case left != 0:
 		n.Waiting = slices.Clone(n.Waiting)
 		n.Waiting[0].From = left
-		n.Waiting[0].At = s.in(c.Wait.Pace)
+		n.Waiting[0].At = s.after(c.Wait.Pace)
 	default:
 		n.Waiting = append([]Wait(nil), n.Waiting[1:]...) // nil if it is empty
 		if len(n.Waiting) > 0 && n.Waiting[0].Kind == c.Wait.Kind {
-			n.Waiting[0].At = max(n.Waiting[0].At, s.in(c.Wait.Pace)) // spans keep the pace together
+			n.Waiting[0].At = max(n.Waiting[0].At, s.after(c.Wait.Pace)) // the pace applies across spans
 		}
 	}
 
-	if n.spent() {
-		s.timetable.afterLast(&n)
+	if n.exhausted() {
+		s.scheduleRules.retire(&n)
 	}
-	n.forgetTriggers()
+	n.dropUnusedTriggers()
 	s.schedules.publish(&n)
 	return Result{}
 }
 
-// startRun starts a run that has waited for its turn. If it was asked for by hand, it gets the input and the options that its
-// schedule has by now. If it was taken up again, it stays what it was.
-func (s *starts) startRun(n *Schedule, w *Wait, start RunNow) {
+// startRun releases a queued run. A manual run adopts the schedule's current input
+// and options; a revived run keeps its own.
+func (s *startRules) startRun(n *Schedule, w *Wait, start RunNow) {
 	r := s.runs.live[w.Run]
 	next := *r
 	next.Due, next.More = s.meta.Elapsed, r.more()
-	if w.Kind == WaitManual && r.More.Nominal == 0 { // else a tick has replaced a run
+	if w.Kind == WaitManual && r.More.Nominal == 0 { // not a replacement created by a tick
 		now := s.newRun(n, start)
-		now.More.Steps = r.Steps() // it may be paused, and may have got signals
+		now.More.Steps = r.Steps() // keep its pause and signals
 		next.Spec, next.Input, next.Key, next.More = now.Spec, now.Input, now.Key, now.More
 	}
 	next.More.expireAfter(next.Spec, next.Due)
-	next.endBy(next.Due)
+	next.setDeadline(next.Due)
 	s.runs.replace(r, &next)
 	n.Live = append(slices.Clip(n.Live), r.ID)
 	s.emit(Event{Kind: EventRescheduled, Run: &next})
 }
 
-// startTick starts a tick that has waited for its turn, and gives it its outcome.
-func (s *starts) startTick(n *Schedule, w *Wait, start RunNow) {
+// startTick starts a queued tick and records its outcome.
+func (s *startRules) startTick(n *Schedule, w *Wait, start RunNow) {
 	clock := n.TriggerOf(w).TickClock()
 	t := Tick{
 		Schedule: n.ledgerOn(clock), From: start.Nominal, To: start.Nominal, Outcome: TickRan, Run: start.Run,
 		Backfill: w.Kind == WaitBackfill, Reason: waitReasons[w.Kind], Late: max(s.now(clock)-start.Nominal, 0),
 	}
 
-	// A run that the trigger has promised expires by its nominal time, one that was asked for by its turn.
+	// Expiry counts from the nominal time, or from now for a backfill.
 	r := s.newRun(n, start)
 	r.More.Late = w.Kind == WaitMissed
 	from := r.Due
 	if w.Kind.OfTrigger() {
 		from = s.elapsedAt(clock, start.Nominal)
-		s.noteOvertaken(n, r)
+		s.clampPeriod(n, r)
 	}
 	r.More.expireAfter(r.Spec, from)
 
@@ -175,20 +175,20 @@ func (s *starts) startTick(n *Schedule, w *Wait, start RunNow) {
 	}
 }
 
-// lapsed reports whether a tick of a schedule that waits for its turn will not run, since it has waited for too long.
-func (s *starts) lapsed(sc *Schedule, w *Wait, tick int64) bool {
-	late, most := s.now(sc.TriggerOf(w).TickClock())-tick, sc.Spec.ExpireAfter
-	return sc.tooOld(w, late) || w.Kind.OfTrigger() && most > 0 && late >= most
+// lapsed reports whether a queued tick has waited too long to run.
+func (s *startRules) lapsed(sc *Schedule, w *Wait, tick int64) bool {
+	late, limit := s.now(sc.TriggerOf(w).TickClock())-tick, sc.Spec.ExpireAfter
+	return sc.tooOld(w, late) || w.Kind.OfTrigger() && limit > 0 && late >= limit
 }
 
-// tooOld reports whether the schedule does not want a tick any more that has waited and is late by now, ns. Where all run one after another, each was
-// young enough when they were found.
+// tooOld reports whether a catch-up tick that is late ns overdue exceeds MaxAge.
+// Under CatchUpAll, age is checked only when ticks are queued.
 func (sc *Schedule) tooOld(w *Wait, late int64) bool {
 	return w.Kind == WaitMissed && sc.CatchUp != CatchUpAll && sc.MaxAge > 0 && late > sc.MaxAge
 }
 
-// backfill lets ticks of the past wait for their turn to run.
-func (s *starts) backfill(c *Backfill) Result {
+// backfill queues past ticks.
+func (s *startRules) backfill(c *Backfill) Result {
 	old := s.schedules.Schedule(c.Schedule)
 	switch {
 	case old == nil:
@@ -215,9 +215,9 @@ func (s *starts) backfill(c *Backfill) Result {
 	return Result{}
 }
 
-// deleteSchedule removes a schedule, with all that waits for its turn.
-func (s *starts) deleteSchedule(d *DeleteSchedule) Result {
-	const why = "the schedule was deleted"
+// deleteSchedule removes a schedule and its queued starts.
+func (s *startRules) deleteSchedule(d *DeleteSchedule) Result {
+	const reason = "the schedule was deleted"
 	old := s.schedules.Schedule(d.ID)
 	switch {
 	case old == nil:
@@ -227,11 +227,11 @@ func (s *starts) deleteSchedule(d *DeleteSchedule) Result {
 	}
 
 	n := *old
-	s.timetable.endWaits(&n, why)
-	s.timetable.lapse(&n, why)
-	asked := n.Waiting
+	s.scheduleRules.dropQueuedTicks(&n, reason)
+	s.scheduleRules.dropOverdueTicks(&n, reason)
+	requested := n.Waiting
 
-	left := n // events have n, and whoever is told of a tick needs its spec
+	left := n // tick events refer to n and need its spec
 	left.Spec, left.Input, left.Meta, left.Canary, left.Succeeded = nil, nil, nil, nil, nil
 	left.Waiting, left.Earlier = nil, nil
 	left.Next, left.Deleted = 0, max(s.meta.Elapsed, 1)
@@ -239,46 +239,48 @@ func (s *starts) deleteSchedule(d *DeleteSchedule) Result {
 	s.schedules.remove(&left)
 	s.emit(Event{Kind: EventScheduleGone, Schedule: old})
 	if d.App != "" {
-		s.forgo(old, why)
+		s.cancelCatchUp(old, reason)
 	}
 
-	// What was asked for and has not had its turn ends with the schedule. Of a run its state says so, of a tick an event: its row in
-	// the ledger keeps the outcome that it had.
-	for _, w := range asked {
+	// Cancel queued runs. Queued backfills only emit an event, so their ledger rows
+	// keep the original outcome.
+	for _, w := range requested {
 		if w.Kind.OfRun() {
-			s.ends.cancel(s.runs.live[w.Run], "canceled: "+why+" before its turn came")
+			s.finisher.cancel(s.runs.live[w.Run], "canceled: "+reason+" before its turn came")
 			continue
 		}
-		t := Tick{Schedule: old.ledgerOn(old.TriggerOf(&w).TickClock()), From: w.From, To: w.To, Outcome: TickMissed, Reason: why, Backfill: true}
-		s.ledger.tell(old, &t)
+		t := Tick{Schedule: old.ledgerOn(old.TriggerOf(&w).TickClock()), From: w.From, To: w.To, Outcome: TickMissed, Reason: reason, Backfill: true}
+		s.ledger.announce(old, &t)
 	}
-	return Result{N: s.timetable.startingSoon(old)}
+	return Result{N: s.scheduleRules.startingSoon(old)}
 }
 
-// lateAfter is how late (ns) the run of a tick is made that the scheduler had missed. An election takes less.
+// lateAfter is the delay, in ns, beyond which a tick counts as catch-up. It exceeds
+// the duration of an election.
 const lateAfter = int64(10e9)
 
-// forgo takes away the runs that a schedule, which is gone, has made for ticks that had been missed, and that no handler has had. After an outage the
-// leader makes them before the program that was started has declared anything, and that may be there to end such work.
-func (s *starts) forgo(sc *Schedule, why string) {
+// cancelCatchUp cancels the unstarted catch-up runs of a deleted schedule. After an
+// outage, the leader creates them before the new program can remove the schedule.
+func (s *startRules) cancelCatchUp(sc *Schedule, reason string) {
 	for _, id := range sc.Live {
 		r := s.runs.live[id]
 		if r == nil || r.begun() || !r.More.Late {
 			continue
 		}
-		s.ends.cancel(r, "canceled: "+why+" before it began")
-		s.ledger.write(sc, Tick{From: r.More.Nominal, To: r.More.Nominal, Outcome: TickMissed, Reason: why, Run: id})
+		s.finisher.cancel(r, "canceled: "+reason+" before it began")
+		s.ledger.write(sc, Tick{From: r.More.Nominal, To: r.More.Nominal, Outcome: TickMissed, Reason: reason, Run: id})
 	}
 }
 
-// newRun returns a run of the schedule as it is, due now and not yet published. It is for a tick, or by hand if its nominal time is 0.
-func (s *starts) newRun(sc *Schedule, of RunNow) *Run {
+// newRun returns an unpublished run of sc that is due now. A zero nominal time
+// means a manual start.
+func (s *startRules) newRun(sc *Schedule, of RunNow) *Run {
 	r := &Run{
 		ID: of.Run, Spec: sc.Spec, Input: sc.Input, Clock: Elapsed, Due: s.meta.Elapsed, Created: s.meta.Wall,
 		More: &RunMore{Meta: sc.Meta, Schedule: sc.ID, Version: sc.Version, Nominal: of.Nominal},
 	}
 
-	if c := sc.Canary; of.Nominal != 0 && sc.tries(of.Nominal) {
+	if c := sc.Canary; of.Nominal != 0 && sc.usesCanary(of.Nominal) {
 		r.Spec, r.Input, r.More.Meta, r.More.Version = c.Spec, c.Input, c.Meta, c.Version
 	}
 
@@ -290,7 +292,7 @@ func (s *starts) newRun(sc *Schedule, of RunNow) *Run {
 	switch now := s.now(sc.Trigger.TickClock()); {
 	case of.Before != 0:
 		r.More.Since = of.Before
-	case of.Nominal == 0: // the work may begin later, with the first tick: then there is nothing to do yet
+	case of.Nominal == 0: // the period is empty if the first one starts in the future
 		r.More.Since = min(sc.Done, now)
 	case sc.Done < of.Nominal:
 		r.More.Since = sc.Done
@@ -298,17 +300,17 @@ func (s *starts) newRun(sc *Schedule, of RunNow) *Run {
 	return r
 }
 
-// noteOvertaken gives the run of a tick, not yet published, an empty part of the work if a later start by hand has done all of it. A
-// success that is still to come was by a clock that was ahead, and says nothing.
-func (s *starts) noteOvertaken(n *Schedule, r *Run) {
+// clampPeriod gives an unpublished run an empty period if a later manual run has
+// covered it. A Done in the future came from a wrong clock and is ignored.
+func (s *startRules) clampPeriod(n *Schedule, r *Run) {
 	if m := r.More; m.Since == 0 && n.Done >= m.Nominal && n.Done <= s.now(n.Trigger.TickClock())+maxAhead {
 		m.Since = m.Nominal
 	}
 }
 
-// spawn publishes a new run of n, which is not yet published, as live.
-func (s *starts) spawn(n *Schedule, r *Run) {
-	r.endBy(r.Due)
+// spawn publishes a new run and adds it to the unpublished n.
+func (s *startRules) spawn(n *Schedule, r *Run) {
+	r.setDeadline(r.Due)
 	s.runs.replace(nil, r)
 	n.Live = append(slices.Clip(n.Live), r.ID)
 	s.emit(Event{Kind: EventEnqueued, Run: r})
@@ -316,7 +318,7 @@ func (s *starts) spawn(n *Schedule, r *Run) {
 
 // queueRun publishes a new run of n that waits for its turn, and at least until
 // the given elapsed time.
-func (s *starts) queueRun(n *Schedule, r *Run, notBefore int64) {
+func (s *startRules) queueRun(n *Schedule, r *Run, notBefore int64) {
 	r.Due, r.More.ExpireAt = Never, 0
 	s.runs.publish(nil, r, EventEnqueued)
 	n.wait(Wait{Kind: WaitManual, Run: r.ID, At: notBefore})
@@ -325,27 +327,27 @@ func (s *starts) queueRun(n *Schedule, r *Run, notBefore int64) {
 // replaceLive cancels the live runs of n, which is not yet published, and
 // reports whether their replacement may start. It may not while they clean up.
 // An earlier replacement that is still waiting for that is canceled too.
-func (s *starts) replaceLive(n *Schedule) (free bool) {
-	const why = "canceled: a later run of its schedule took its place"
+func (s *startRules) replaceLive(n *Schedule) (free bool) {
+	const reason = "canceled: a later run of its schedule took its place"
 	var cleaning []RunID
 	for _, id := range n.Live {
 		if r := s.runs.live[id]; r != nil {
-			s.ends.cancel(r, why)
+			s.finisher.cancel(r, reason)
 		}
-		if s.AtLevel(Level2) && s.ends.families.hasCleanup(id) {
+		if s.AtLevel(Level2) && s.finisher.stepIndex.hasCleanup(id) {
 			cleaning = append(cleaning, id)
 		}
 	}
 
 	for s.AtLevel(Level2) && len(n.Waiting) > 0 && n.Waiting[0].Kind == WaitManual {
-		s.ends.cancel(s.runs.live[n.Waiting[0].Run], why)
+		s.finisher.cancel(s.runs.live[n.Waiting[0].Run], reason)
 		n.Waiting = append([]Wait(nil), n.Waiting[1:]...) // nil if it is empty
 	}
 	n.Live = cleaning
 	return len(cleaning) == 0
 }
 
-// ordered reports whether the command's ticks follow each other within its wait.
+// ordered reports whether the ticks are ascending and within c.Wait.
 func (c *StartCommand) ordered() bool {
 	if c.Wait.Kind.OfRun() {
 		return len(c.Ticks) == 1 && c.Ticks[0].Run == c.Wait.Run && c.Ticks[0].Nominal == 0 && c.Left == 0

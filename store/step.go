@@ -39,7 +39,7 @@ type Step struct {
 	Marker bool      `msg:"wk,omitempty"` // a [StepValue] that records the outcome of a wait rather than work
 	Nested bool      `msg:"wn,omitempty"` // declared inside an inline step, so a replay may not declare it again
 
-	tie *tie // nil unless the step is live
+	node *stepNode // nil unless the step is live
 }
 
 // An Adoption records that a [StepUndo] step outlives its parent, which
@@ -136,12 +136,12 @@ const (
 	MaxSteps = 1_000_000
 	MaxNeeds = 10_000 // of one step
 
-	maxBlocked    = 40_000 // steps of a run that wait for needs; one entry may release or skip them all
-	maxSignals    = 1_000
-	maxInboxBytes = 8 << 20  // buffered signals of a run; a snapshot record is limited to 64 MiB
-	maxFault      = 1 << 10  // bytes of a skip reason
-	maxFaults     = 64 << 10 // size of a run's error at which it stops listing failed cleanup steps
-	maxCut        = 4096     // steps that one entry cancels after their run failed or was canceled
+	maxBlocked     = 40_000 // steps of a run that wait for needs; one entry may release or skip them all
+	maxSignals     = 1_000
+	maxInboxBytes  = 8 << 20  // buffered signals of a run; a snapshot record is limited to 64 MiB
+	maxFault       = 1 << 10  // bytes of a skip reason
+	maxFaults      = 64 << 10 // size of a run's error at which it stops listing failed cleanup steps
+	maxCancelBatch = 4096     // steps that one entry cancels after their run failed or was canceled
 )
 
 // AddSteps atomically adds steps to a run. It is rejected if the fence has moved.
@@ -220,8 +220,8 @@ func (r *Run) Becomes() RunState {
 // of its steps no longer affect the run.
 func (st *Steps) returned() bool { return st.Ending == Succeeded && st.Follow.IsZero() }
 
-// left reports whether the run waits for steps while its handler is suspended or done.
-func (r *Run) left() bool {
+// suspended reports whether the run waits for steps while its handler is suspended or done.
+func (r *Run) suspended() bool {
 	st := r.Steps()
 	return r.State == Scheduled && r.Due == Never && st != nil && (len(st.Awaits) > 0 || st.Ending != 0)
 }
@@ -234,7 +234,7 @@ func (r *Run) begun() bool {
 }
 
 // released reports whether a step's needs were met. It may be waiting for steps of its own.
-func (r *Run) released() bool { return r.State != Scheduled || r.Due != Never || r.left() }
+func (r *Run) released() bool { return r.State != Scheduled || r.Due != Never || r.suspended() }
 
 // steps returns a copy of the run's Steps that may be changed before the run is published. r.More must be r's own.
 func (r *Run) steps() *Steps {

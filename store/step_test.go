@@ -10,18 +10,18 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// flow is a naive witness of workflows: it sees the events, and knows what must hold of them.
-type flow struct {
+// workflowChecker checks workflow invariants against the event stream.
+type workflowChecker struct {
 	t     *testing.T
-	runs  map[store.RunID]*store.Run // the newest record of each
-	order []store.RunID              // runs with StepUndo and StepFinally, as they were released
+	runs  map[store.RunID]*store.Run // latest records
+	order []store.RunID              // cleanup steps in start order
 	ends  map[store.RunState]int
 
-	paused map[store.RunID]bool
-	late   int // runs that have ended because their time was over
+	paused   map[store.RunID]bool
+	timedOut int
 }
 
-func (f *flow) event(e store.Event) {
+func (f *workflowChecker) event(e store.Event) {
 	r := e.Run
 	if r == nil {
 		return
@@ -44,24 +44,24 @@ func (f *flow) event(e store.Event) {
 	}
 	f.ends[r.State]++
 	if r.Answer() != nil && r.State == store.Succeeded && f.needFailed(r, true) {
-		f.t.Errorf("signal %q was answered before all that it needs has succeeded", r.Step.Name)
+		f.t.Errorf("signal wait %q completed before its needs succeeded", r.Step.Name)
 	}
 	if delete(f.paused, r.ID); r.More != nil && r.More.TimedOut {
-		f.late++
+		f.timedOut++
 	}
 	if r.Step != nil && r.State == store.Skipped && r.Step.When != store.StepUndo && !f.needFailed(r, false) {
-		f.t.Errorf("step %q was skipped, and all that it needs has succeeded", r.Step.Name)
+		f.t.Errorf("step %q was skipped although no need failed", r.Step.Name)
 	}
 	if r.Steps() != nil {
-		f.parentEnded(r)
+		f.parentFinished(r)
 	}
 }
 
-// notPaused checks that neither a run that starts is paused nor one of which it is a step.
-func (f *flow) notPaused(r *store.Run) {
+// notPaused checks that neither a starting run nor an ancestor is paused.
+func (f *workflowChecker) notPaused(r *store.Run) {
 	for at := r; at != nil; {
 		if f.paused[at.ID] {
-			f.t.Errorf("run %v starts, and run %v is paused", r.ID, at.ID)
+			f.t.Errorf("run %v started while run %v was paused", r.ID, at.ID)
 		}
 		if at.Step == nil {
 			return
@@ -70,18 +70,18 @@ func (f *flow) notPaused(r *store.Run) {
 	}
 }
 
-// needFailed reports whether a step needs one that has ended without success, or has not ended, if that counts.
-func (f *flow) needFailed(r *store.Run, orLives bool) bool {
+// needFailed reports whether a need finished unsuccessfully or, with orLive, is unfinished.
+func (f *workflowChecker) needFailed(r *store.Run, orLive bool) bool {
 	return slices.ContainsFunc(r.Step.Needs, func(id store.RunID) bool {
-		return (orLives || f.runs[id].State.Final()) && f.runs[id].State != store.Succeeded
+		return (orLive || f.runs[id].State.Final()) && f.runs[id].State != store.Succeeded
 	})
 }
 
-// started checks that a step starts only after what it needs.
-func (f *flow) started(r *store.Run) {
+// started checks that a step starts only after its needs.
+func (f *workflowChecker) started(r *store.Run) {
 	for _, need := range r.Step.Needs {
 		if f.runs[need].State != store.Succeeded {
-			f.t.Errorf("step %q starts, and step %q is %v", r.Step.Name, f.runs[need].Step.Name, f.runs[need].State)
+			f.t.Errorf("step %q started while step %q was %v", r.Step.Name, f.runs[need].Step.Name, f.runs[need].State)
 		}
 	}
 	if r.Step.When == store.StepNow {
@@ -92,13 +92,14 @@ func (f *flow) started(r *store.Run) {
 	}
 	for _, o := range f.runs {
 		if o.Step != nil && o.Step.Parent == r.Step.Parent && o.ID != r.ID && o.Step.When == store.StepNow && !o.State.Final() {
-			f.t.Errorf("step %q runs at the end, and step %q is %v", r.Step.Name, o.Step.Name, o.State)
+			f.t.Errorf("cleanup step %q started while step %q was %v", r.Step.Name, o.Step.Name, o.State)
 		}
 	}
 }
 
-// parentEnded checks that a run ends after all of its steps, and that what was done was undone, the last first.
-func (f *flow) parentEnded(parent *store.Run) {
+// parentFinished checks that a run finishes after its steps, and that compensation
+// ran in reverse order.
+func (f *workflowChecker) parentFinished(parent *store.Run) {
 	for _, r := range f.runs {
 		if r.Step == nil || r.Step.Parent != parent.ID {
 			continue
@@ -109,43 +110,43 @@ func (f *flow) parentEnded(parent *store.Run) {
 	}
 	for _, r := range f.runs {
 		if r.Step == nil || r.Step.Parent != parent.ID || r.Step.When != store.StepUndo || r.State == store.Canceled {
-			continue // somebody may have canceled it alone
+			continue // it may have been canceled directly
 		}
 		ran := r.Attempt > 0
 		if due := parent.State != store.Succeeded && !f.needFailed(r, false); ran != due {
-			f.t.Errorf("a run is %v: step %q, which undoes, has run: %v, want %v", parent.State, r.Step.Name, ran, due)
+			f.t.Errorf("run is %v: undo step %q ran = %v, want %v", parent.State, r.Step.Name, ran, due)
 		}
 	}
 	last := uint32(1 << 31)
 	for _, id := range f.order {
 		if r := f.runs[id]; r.Step.Parent == parent.ID {
 			if r.Step.Number > last {
-				f.t.Errorf("step %q comes after one that was asked for earlier", r.Step.Name)
+				f.t.Errorf("cleanup step %q ran out of order", r.Step.Name)
 			}
 			last = r.Step.Number
 		}
 	}
 }
 
-// player plays a few workflows at random.
-type player struct {
-	rng   *rand.Rand
-	s     *store.State
-	live  []store.RunID
-	next  uint64
-	calm  bool // nothing new is asked for, and nothing fails any more
-	specs [][]byte
+// workflowDriver generates random commands for a few workflows.
+type workflowDriver struct {
+	rng      *rand.Rand
+	s        *store.State
+	live     []store.RunID
+	next     uint64
+	draining bool // add no more work or permanent failures
+	specs    [][]byte
 }
 
-func (p *player) one(n int) bool { return p.rng.IntN(n) == 0 }
+func (p *workflowDriver) oneIn(n int) bool { return p.rng.IntN(n) == 0 }
 
-func (p *player) mint() store.RunID { p.next++; return id(p.next) }
+func (p *workflowDriver) newID() store.RunID { p.next++; return id(p.next) }
 
-// command returns what happens next to one of the live runs.
-func (p *player) command() store.Command {
+// command returns a random command for a live run.
+func (p *workflowDriver) command() store.Command {
 	p.live = slices.DeleteFunc(p.live, func(id store.RunID) bool { return p.s.LiveRun(id) == nil })
-	if len(p.live) < 3 && !p.calm {
-		n := store.NewRun{ID: p.mint(), Spec: uint32(p.rng.IntN(2)) * 2}
+	if len(p.live) < 3 && !p.draining {
+		n := store.NewRun{ID: p.newID(), Spec: uint32(p.rng.IntN(2)) * 2}
 		p.live = append(p.live, n.ID)
 		return store.Command{Kind: store.KindEnqueue, Enqueue: &store.Enqueue{Specs: p.specs, Runs: []store.NewRun{n}}}
 	}
@@ -154,27 +155,27 @@ func (p *player) command() store.Command {
 	}
 	r := p.s.LiveRun(p.live[p.rng.IntN(len(p.live))])
 	switch {
-	case !p.calm && p.one(60):
+	case !p.draining && p.oneIn(60):
 		return store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: r.ID}}
-	case !p.calm && p.one(30):
+	case !p.draining && p.oneIn(30):
 		return store.Command{Kind: store.KindPauseRun, Run: &store.RunCommand{ID: r.ID}}
-	case p.calm && r.Steps() != nil && r.Steps().Paused, p.one(30):
+	case p.draining && r.Steps() != nil && r.Steps().Paused, p.oneIn(30):
 		return store.Command{Kind: store.KindResumeRun, Run: &store.RunCommand{ID: r.ID}}
 	case r.More != nil && r.More.EndBy != 0 && r.More.EndBy <= p.s.Meta().Elapsed:
 		return store.Command{Kind: store.KindExpire, Expire: &store.Expire{Runs: []store.RunID{r.ID}}}
-	case !p.calm && p.one(60) || p.calm && r.Step != nil && r.Step.Kind == store.StepSignal:
+	case !p.draining && p.oneIn(60) || p.draining && r.Step != nil && r.Step.Kind == store.StepSignal:
 		return store.Command{Kind: store.KindSignal, Signal: &store.SendSignal{Run: r.ID, Signal: store.Signal{Name: "job", Value: []byte("1")}}}
 	case r.State != store.Running && r.Due == store.Never:
 		return store.Command{Kind: store.KindExpire, Expire: &store.Expire{Runs: []store.RunID{r.ID}}}
 	case r.State != store.Running:
 		return store.Command{Kind: store.KindLease, Lease: &store.Lease{Session: 1, Runs: []store.RunID{r.ID}}}
-	case !p.calm && (r.Step == nil && p.one(2) || p.one(20)): // a step may have steps too
+	case !p.draining && (r.Step == nil && p.oneIn(2) || p.oneIn(20)): // a step may have steps too
 		return p.addSteps(r)
 	}
 	return store.Command{Kind: store.KindComplete, Complete: &store.Complete{Session: 1, Reports: []store.Report{p.report(r)}}}
 }
 
-func (p *player) stepsOf(r *store.Run) (ids []store.RunID) {
+func (p *workflowDriver) stepsOf(r *store.Run) (ids []store.RunID) {
 	for _, id := range p.live {
 		if s := p.s.LiveRun(id); s != nil && s.Step != nil && s.Step.Parent == r.ID {
 			ids = append(ids, id)
@@ -183,15 +184,15 @@ func (p *player) stepsOf(r *store.Run) (ids []store.RunID) {
 	return ids
 }
 
-func (p *player) addSteps(r *store.Run) store.Command {
+func (p *workflowDriver) addSteps(r *store.Run) store.Command {
 	add := &store.AddSteps{Run: r.ID, Fence: r.Fence, Specs: p.specs}
 	if st := r.Steps(); st != nil {
 		add.Before = st.Added
 	}
 	needs := slices.DeleteFunc(p.stepsOf(r), func(id store.RunID) bool { return p.s.LiveRun(id).Step.When != store.StepNow })
 	for range 1 + p.rng.IntN(4) {
-		n := store.NewStep{Run: store.NewRun{ID: p.mint()}, Step: store.Step{Name: fmt.Sprint("step ", p.next), Optional: p.one(4)}}
-		for len(needs) > 0 && len(n.Step.Needs) < 3 && p.one(2) {
+		n := store.NewStep{Run: store.NewRun{ID: p.newID()}, Step: store.Step{Name: fmt.Sprint("step ", p.next), Optional: p.oneIn(4)}}
+		for len(needs) > 0 && len(n.Step.Needs) < 3 && p.oneIn(2) {
 			n.Step.Needs = append(n.Step.Needs, needs[p.rng.IntN(len(needs))])
 		}
 		switch p.rng.IntN(8) {
@@ -216,19 +217,19 @@ func (p *player) addSteps(r *store.Run) store.Command {
 	return store.Command{Kind: store.KindAddSteps, Steps: add}
 }
 
-func (p *player) report(r *store.Run) store.Report {
+func (p *workflowDriver) report(r *store.Run) store.Report {
 	rep := store.Report{Run: r.ID, Fence: r.Fence, Outcome: store.OutcomeSucceeded, Result: []byte("1")}
 	steps := p.stepsOf(r)
 	switch p.rng.IntN(10) {
 	case 0:
-		if !p.calm {
+		if !p.draining {
 			rep.Outcome = store.OutcomePermanent
 		}
 	case 1:
 		rep.Outcome, rep.Backoff = store.OutcomeFailed, 1
 	case 2, 3:
-		if p.one(3) { // the step has ended meanwhile
-			rep.Outcome, rep.Awaits = store.OutcomeWaits, []store.RunID{p.mint()}
+		if p.oneIn(3) { // the step has already finished
+			rep.Outcome, rep.Awaits = store.OutcomeWaits, []store.RunID{p.newID()}
 		} else if len(steps) > 0 {
 			rep.Outcome, rep.Awaits = store.OutcomeWaits, steps[:1+p.rng.IntN(len(steps))]
 		}
@@ -242,8 +243,8 @@ func (p *player) report(r *store.Run) store.Report {
 	return rep
 }
 
-// A run that ends badly must not hold up everybody until a million steps are canceled.
-func TestSteps_AreCanceledByAndBy(t *testing.T) {
+// Canceling a large workflow must not stall the log.
+func TestSteps_AreCanceledInBatches(t *testing.T) {
 	m := newMachine(t)
 	m.ok(enqueue(mail, store.NewRun{ID: id(0)}))
 	m.ok(lease(id(0)))
@@ -255,7 +256,7 @@ func TestSteps_AreCanceledByAndBy(t *testing.T) {
 	m.ok(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id(0)}})
 	for entries := 1; m.s.Cutting(); entries++ {
 		if ended := len(m.events); ended > 5000 || entries > 10 {
-			t.Fatalf("entry %d has ended %d steps", entries, ended)
+			t.Fatalf("entry %d finished %d steps", entries, ended)
 		}
 		m.ok(store.Command{Kind: store.KindExpire, Expire: new(store.Expire)})
 	}
@@ -264,8 +265,8 @@ func TestSteps_AreCanceledByAndBy(t *testing.T) {
 	}
 }
 
-// Some of its steps may be such workflows themselves, and have IDs before its own.
-func TestSteps_AreCanceledByAndBy_WithTheirOwn(t *testing.T) {
+// The children have lower IDs than their parent.
+func TestSteps_NestedAreCanceledInBatches(t *testing.T) {
 	m := newMachine(t)
 	const run, inner = 50_000, 3
 	many := func(from, n uint64) (steps []store.NewStep) {
@@ -276,16 +277,16 @@ func TestSteps_AreCanceledByAndBy_WithTheirOwn(t *testing.T) {
 	}
 	m.ok(enqueue(mail, store.NewRun{ID: id(run)}))
 	m.ok(lease(id(run)))
-	m.ok(m.ask(run, append(many(10_000, 5000), many(1, inner)...)...))
+	m.ok(m.addSteps(run, append(many(10_000, 5000), many(1, inner)...)...))
 	for n := uint64(1); n <= inner; n++ {
 		m.ok(lease(id(n)))
-		m.ok(m.ask(n, many(10_000+10_000*n, 3000)...))
+		m.ok(m.addSteps(n, many(10_000+10_000*n, 3000)...))
 	}
 
 	m.ok(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id(run)}})
 	for entries := 1; m.s.Cutting(); entries++ {
 		if ended := len(m.events); ended > 9000 || entries > 10 {
-			t.Fatalf("entry %d has ended %d steps", entries, ended)
+			t.Fatalf("entry %d finished %d steps", entries, ended)
 		}
 		m.ok(store.Command{Kind: store.KindExpire, Expire: new(store.Expire)})
 	}
@@ -294,17 +295,17 @@ func TestSteps_AreCanceledByAndBy_WithTheirOwn(t *testing.T) {
 	}
 }
 
-func TestSteps_keep_their_promises(t *testing.T) {
+func TestSteps_Invariants(t *testing.T) {
 	total, late := make(map[store.RunState]int), 0
 	for seed := range uint64(30) {
 		spec := store.Spec{Task: "job", Queue: "q", Retry: store.Retry{Attempts: 2}}
 		sleep := spec
 		sleep.ExpireAfter = 5
-		hurry := spec
-		hurry.EndAfter = 150
-		f := &flow{t: t, runs: make(map[store.RunID]*store.Run), ends: total, paused: make(map[store.RunID]bool)}
+		timed := spec
+		timed.EndAfter = 150
+		f := &workflowChecker{t: t, runs: make(map[store.RunID]*store.Run), ends: total, paused: make(map[store.RunID]bool)}
 		kept, restarted := newReplica(0), newReplica(7)
-		p := &player{rng: rand.New(rand.NewPCG(seed, 0)), s: kept.s, next: 1000 * seed, specs: [][]byte{spec.Encode(), sleep.Encode(), hurry.Encode()}}
+		p := &workflowDriver{rng: rand.New(rand.NewPCG(seed, 0)), s: kept.s, next: 1000 * seed, specs: [][]byte{spec.Encode(), sleep.Encode(), timed.Encode()}}
 		var log [][]byte
 		apply := func(cmds ...store.Command) {
 			index := uint64(len(log) + 1)
@@ -323,37 +324,37 @@ func TestSteps_keep_their_promises(t *testing.T) {
 				return
 			}
 			if restarted.restart(t, log); kept.s.Digest() != restarted.s.Digest() {
-				t.Errorf("seed %d: after entry %d a state that restarts is another one", seed, index)
+				t.Errorf("seed %d: restarted replica diverged by entry %d", seed, index)
 			}
 		}
 		apply(store.Command{Kind: store.KindOpenSession, Open: &store.OpenSession{Node: "a", Tasks: []string{"job"}}})
 		for range 600 {
 			apply(p.command())
 		}
-		for p.calm = true; kept.s.Live() > 0 && len(log) < 20_000; {
+		for p.draining = true; kept.s.Live() > 0 && len(log) < 20_000; {
 			apply(p.command())
 		}
 		if kept.s.Live() > 0 {
-			t.Errorf("seed %d: %d runs never end", seed, kept.s.Live())
+			t.Errorf("seed %d: %d runs never finish", seed, kept.s.Live())
 			for r := range kept.s.LiveRuns() {
 				t.Logf("%v %v due %d %+v %+v", r.ID, r.State, r.Due, r.Step, r.Steps())
 			}
 		}
-		late += f.late
+		late += f.timedOut
 		if kept.s.Digest() != restarted.s.Digest() {
-			t.Errorf("seed %d: a state that restarts decides otherwise", seed)
+			t.Errorf("seed %d: restarted replica diverged", seed)
 		}
 		if t.Failed() {
 			return
 		}
 	}
-	t.Logf("ends: %v, %d by time", total, late)
+	t.Logf("final states: %v, %d timed out", total, late)
 	if late < 20 {
-		t.Errorf("only %d runs ended because their time was over", late)
+		t.Errorf("only %d runs timed out", late)
 	}
 	for _, state := range []store.RunState{store.Succeeded, store.Failed, store.Canceled, store.Skipped, store.Expired} {
 		if total[state] < 20 && state != store.Expired {
-			t.Errorf("only %d runs ended as %v", total[state], state)
+			t.Errorf("only %d runs finished as %v", total[state], state)
 		}
 	}
 }
@@ -362,8 +363,8 @@ func step(n uint64, name string) store.NewStep {
 	return store.NewStep{Run: store.NewRun{ID: id(n)}, Step: store.Step{Name: name}}
 }
 
-// ask returns the command of a handler that asks for steps.
-func (m *machine) ask(run uint64, steps ...store.NewStep) store.Command {
+// addSteps returns a command that adds steps to a run.
+func (m *machine) addSteps(run uint64, steps ...store.NewStep) store.Command {
 	r := m.s.LiveRun(id(run))
 	add := &store.AddSteps{Run: r.ID, Fence: r.Fence, Specs: [][]byte{mail.Encode()}, Steps: steps}
 	if had := r.Steps(); had != nil {
@@ -372,49 +373,49 @@ func (m *machine) ask(run uint64, steps ...store.NewStep) store.Command {
 	return store.Command{Kind: store.KindAddSteps, Steps: add}
 }
 
-// A worker may be of any make. What it says about steps of others, or about their ends, must neither stop the state nor have it decide
-// otherwise after a restart.
-func TestSteps_NotAllIsBelievedThatWorkersSay(t *testing.T) {
+// False claims about steps must not crash the state or make replicas diverge.
+func TestSteps_ValidatesWorkerClaims(t *testing.T) {
 	m := newMachine(t)
 	m.ok(enqueue(mail, store.NewRun{ID: id(1)}, store.NewRun{ID: id(2)}))
 	m.ok(lease(id(1), id(2)))
-	m.ok(m.ask(1, step(3, "theirs")))
+	m.ok(m.addSteps(1, step(3, "theirs")))
 
 	undo := step(4, "undo")
 	undo.Step.When, undo.Step.Needs, undo.Met = store.StepUndo, []store.RunID{id(3)}, 1
-	if res := m.do(m.ask(1, undo)); res.Code != store.CodeInvalid {
-		t.Errorf("a need that is said to be met, and has not ended: got %+v, want it refused", res)
+	if res := m.do(m.addSteps(1, undo)); res.Code != store.CodeInvalid {
+		t.Errorf("live need marked as met: got %+v, want CodeInvalid", res)
 	}
 
 	m.ok(store.Command{Kind: store.KindComplete, Complete: &store.Complete{Session: 1, Reports: []store.Report{
 		{Run: id(2), Fence: m.s.LiveRun(id(2)).Fence, Outcome: store.OutcomeWaits, Awaits: []store.RunID{id(3)}},
 	}}})
 	if r := m.s.LiveRun(id(2)); r.Due == store.Never {
-		t.Error("a run waits for a step of another one")
+		t.Error("run waits for another run's step")
 	}
 	m.ok(lease(id(3)))
 	m.complete(id(3))
 	if r := m.s.LiveRun(id(2)); r == nil || r.State != store.Scheduled {
-		t.Errorf("the end of the step has changed the other run: %+v", r)
+		t.Errorf("finishing the step changed an unrelated run: %+v", r)
 	}
 }
 
-// A step that comes last may have steps itself. Its handler is over then, and is not called again because another step ends meanwhile.
-func TestSteps_AStepThatComesLastRunsOnce(t *testing.T) {
+// A Finally step that waits for its own steps is not released again when a sibling
+// finishes.
+func TestSteps_FinallyWorkflowRunsOnce(t *testing.T) {
 	m := newMachine(t)
 	m.ok(enqueue(mail, store.NewRun{ID: id(1)}))
 	m.ok(lease(id(1)))
 	first, last := step(2, "first"), step(3, "last")
 	first.Step.When, last.Step.When = store.StepFinally, store.StepFinally
-	m.ok(m.ask(1, first, last))
+	m.ok(m.addSteps(1, first, last))
 	m.complete(id(1))
 
-	m.ok(lease(id(3))) // the one that was asked for last
-	m.ok(m.ask(3, step(4, "inner")))
+	m.ok(lease(id(3))) // declared last, so it runs first
+	m.ok(m.addSteps(3, step(4, "inner")))
 	m.complete(id(3))
 	m.ok(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id(2)}})
 	if r := m.s.LiveRun(id(3)); r == nil || r.Due != store.Never {
-		t.Fatalf("the step is to run again: %+v", r)
+		t.Fatalf("step was released again: %+v", r)
 	}
 
 	m.ok(lease(id(4)))
@@ -424,8 +425,7 @@ func TestSteps_AStepThatComesLastRunsOnce(t *testing.T) {
 	}
 }
 
-// A step that is a workflow itself, and has failed, undoes what it has done, also if its own run fails meanwhile.
-func TestSteps_AStepThatCleansUpIsNotCanceledWithItsRun(t *testing.T) {
+func TestSteps_ChildCleanupSurvivesParentFailure(t *testing.T) {
 	m := newMachine(t)
 	fail := func(run uint64) {
 		t.Helper()
@@ -435,16 +435,16 @@ func TestSteps_AStepThatCleansUpIsNotCanceledWithItsRun(t *testing.T) {
 	}
 	m.ok(enqueue(mail, store.NewRun{ID: id(1)}))
 	m.ok(lease(id(1)))
-	m.ok(m.ask(1, step(2, "inner")))
+	m.ok(m.addSteps(1, step(2, "inner")))
 	m.ok(lease(id(2)))
 	undo := step(3, "undo")
 	undo.Step.When = store.StepUndo
-	m.ok(m.ask(2, undo))
+	m.ok(m.addSteps(2, undo))
 
 	fail(2)
 	fail(1)
 	if m.s.LiveRun(id(3)) == nil {
-		t.Fatal("what undoes was canceled")
+		t.Fatal("undo step was canceled")
 	}
 	m.ok(lease(id(3)))
 	m.complete(id(3))
@@ -453,21 +453,21 @@ func TestSteps_AStepThatCleansUpIsNotCanceledWithItsRun(t *testing.T) {
 	}
 }
 
-// A handler that has returned without the answer to a question has done without it. The question is withdrawn, or the run would never end.
-func TestSteps_SignalsThatNobodyWaitsFor_AreCanceled(t *testing.T) {
+// After the handler returns, an unneeded signal wait would block the run forever.
+func TestSteps_CancelsUnusedSignalWaits(t *testing.T) {
 	m := newMachine(t)
 	m.ok(enqueue(mail, store.NewRun{ID: id(1)}))
 	m.ok(lease(id(1)))
-	question := func(n uint64, needs ...store.RunID) store.NewStep {
-		s := step(n, fmt.Sprint("question ", n))
+	approval := func(n uint64, needs ...store.RunID) store.NewStep {
+		s := step(n, fmt.Sprint("approval ", n))
 		s.Step.Kind, s.Step.Needs = store.StepSignal, needs
 		return s
 	}
-	acts := step(4, "acts on the answer")
+	acts := step(4, "deploy")
 	acts.Step.Needs = []store.RunID{id(3)}
-	undo := step(6, "takes back what was allowed")
+	undo := step(6, "revoke")
 	undo.Step.When, undo.Step.Needs = store.StepUndo, []store.RunID{id(2)}
-	m.ok(m.ask(1, question(2), question(3), acts, question(5, id(4)), undo))
+	m.ok(m.addSteps(1, approval(2), approval(3), acts, approval(5, id(4)), undo))
 
 	m.complete(id(1))
 	for n, want := range map[uint64]store.RunState{
@@ -477,14 +477,14 @@ func TestSteps_SignalsThatNobodyWaitsFor_AreCanceled(t *testing.T) {
 			t.Errorf("step %q is %v, want %v", r.Step.Name, r.State, want)
 		}
 	}
-	m.ok(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id(4)}}) // now nobody needs the answer any more
+	m.ok(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id(4)}}) // the last dependent of wait 3
 	if r := m.s.Run(id(1)); r.State != store.Succeeded {
 		t.Errorf("the run is %v: %+v", r.State, r.Steps())
 	}
 }
 
-// The error of a run names the steps that have failed to clean up. Thousands may: then it names the first, and no copy has to take a record of any size.
-func TestSteps_FailToCleanUp_InBounds(t *testing.T) {
+// The error lists failed cleanup steps, but snapshots limit the record size.
+func TestSteps_BoundsCleanupErrors(t *testing.T) {
 	m := newMachine(t)
 	m.ok(enqueue(mail, store.NewRun{ID: id(1)}))
 	m.ok(lease(id(1)))
@@ -495,7 +495,7 @@ func TestSteps_FailToCleanUp_InBounds(t *testing.T) {
 		undo.Step.When = store.StepUndo
 		late = append(late, undo)
 	}
-	m.ok(m.ask(1, late...))
+	m.ok(m.addSteps(1, late...))
 	m.ok(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id(1)}})
 	for n := uint64(last); n >= first; n-- {
 		m.ok(lease(id(n)))
@@ -509,22 +509,21 @@ func TestSteps_FailToCleanUp_InBounds(t *testing.T) {
 	}
 }
 
-// A step that undoes something and needs no other cannot know what is still being done. So it waits for what executes.
-func TestSteps_UndoWithoutNeeds_WaitsForWhatExecutes(t *testing.T) {
+func TestUndoWithoutNeeds_WaitsForExecutingSteps(t *testing.T) {
 	m := newMachine(t)
 	m.ok(enqueue(mail, store.NewRun{ID: id(1)}))
 	m.ok(lease(id(1)))
 	undo := step(2, "restore")
 	undo.Step.When = store.StepUndo
-	m.ok(m.ask(1, undo, step(3, "deploy"), step(4, "deploy more")))
+	m.ok(m.addSteps(1, undo, step(3, "deploy"), step(4, "deploy more")))
 	m.ok(lease(id(3)))
 	m.ok(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id(1)}})
 
 	if r := m.s.LiveRun(id(3)); r == nil || m.s.LiveRun(id(2)).Due != store.Never {
-		t.Fatalf("it is to be undone, and still executes: %+v", r)
+		t.Fatalf("undo did not wait for the executing step: %+v", r)
 	}
 	if m.s.LiveRun(id(4)) != nil {
-		t.Error("a step goes on that had not begun")
+		t.Error("unstarted step was not canceled")
 	}
 	m.complete(id(3))
 	m.ok(lease(id(2)))
@@ -534,15 +533,15 @@ func TestSteps_UndoWithoutNeeds_WaitsForWhatExecutes(t *testing.T) {
 	}
 }
 
-// What executes when its run is canceled may come to its end, and does not begin again: the undo would wait for it as long as it likes.
-func TestSteps_UndoWithoutNeeds_NothingBeginsAgain(t *testing.T) {
+// A restarted step could delay compensation indefinitely.
+func TestUndoWithoutNeeds_DoesNotRestartSteps(t *testing.T) {
 	for _, outcome := range []store.Outcome{store.OutcomeSnoozed, store.OutcomeReleased, store.OutcomeInterrupted} {
 		m := newMachine(t)
 		m.ok(enqueue(mail, store.NewRun{ID: id(1)}))
 		m.ok(lease(id(1)))
 		undo := step(2, "restore")
 		undo.Step.When = store.StepUndo
-		m.ok(m.ask(1, undo, step(3, "deploy")))
+		m.ok(m.addSteps(1, undo, step(3, "deploy")))
 		m.ok(lease(id(3)))
 		m.ok(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id(1)}})
 
@@ -553,23 +552,22 @@ func TestSteps_UndoWithoutNeeds_NothingBeginsAgain(t *testing.T) {
 			t.Errorf("%v: the step is %v, want it canceled", outcome, r.State)
 		}
 		if r := m.s.LiveRun(id(2)); r == nil || r.Due == store.Never {
-			t.Errorf("%v: the undo does not begin: %+v", outcome, r)
+			t.Errorf("%v: undo was not released: %+v", outcome, r)
 		}
 	}
 }
 
-// A step that is a workflow itself, and waits for a person, does nothing. So it does not keep its run from undoing what was done: it is canceled,
-// and only what executes in it comes to its end.
-func TestSteps_UndoWithoutNeeds_DoesNotWaitForAPerson(t *testing.T) {
-	for _, leaves := range []string{"before", "after"} { // the handler of the step leaves before its run is canceled, or after
+// A suspended child is canceled, and only its executing steps may finish.
+func TestUndoWithoutNeeds_DoesNotWaitForSignals(t *testing.T) {
+	for _, leaves := range []string{"before", "after"} { // when the child suspends, relative to the cancellation
 		m := newMachine(t)
 		m.ok(enqueue(mail, store.NewRun{ID: id(1)}))
 		m.ok(lease(id(1)))
-		undo, question := step(2, "restore"), step(4, "question")
-		undo.Step.When, question.Step.Kind = store.StepUndo, store.StepSignal
-		m.ok(m.ask(1, undo, step(3, "deploy")))
+		undo, approval := step(2, "restore"), step(4, "question")
+		undo.Step.When, approval.Step.Kind = store.StepUndo, store.StepSignal
+		m.ok(m.addSteps(1, undo, step(3, "deploy")))
 		m.ok(lease(id(3)))
-		m.ok(m.ask(3, question, step(5, "copy"), step(6, "copy more")))
+		m.ok(m.addSteps(3, approval, step(5, "copy"), step(6, "copy more")))
 		m.ok(lease(id(5)))
 
 		cancel := store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id(1)}}
@@ -582,10 +580,10 @@ func TestSteps_UndoWithoutNeeds_DoesNotWaitForAPerson(t *testing.T) {
 		m.ok(leave)
 		m.ok(cancel)
 		if m.s.LiveRun(id(4)) != nil || m.s.LiveRun(id(6)) != nil {
-			t.Errorf("%s: somebody is still asked, or a step goes on that had not begun", leaves)
+			t.Errorf("%s: signal wait or unstarted step was not canceled", leaves)
 		}
 		if m.s.LiveRun(id(5)) == nil || m.s.LiveRun(id(2)).Due != store.Never {
-			t.Fatalf("%s: it is undone while a step of the step executes", leaves)
+			t.Fatalf("%s: undo did not wait for the nested step", leaves)
 		}
 		m.complete(id(5))
 		m.ok(lease(id(2)))
@@ -596,27 +594,27 @@ func TestSteps_UndoWithoutNeeds_DoesNotWaitForAPerson(t *testing.T) {
 	}
 }
 
-// The handler of a step that is a workflow itself leaves while it waits for its own steps. The step has begun all the same, and what it does is to
-// be undone: so it comes to its end first. That also holds once its own steps have ended, while it waits for a worker that calls its handler again.
-func TestSteps_UndoOfAWorkflow_WaitsForItsEnd(t *testing.T) {
+// A child that an undo step needs must finish, even if it is suspended or waiting
+// to be replayed.
+func TestUndo_WaitsForSuspendedChild(t *testing.T) {
 	for _, charged := range []bool{false, true} { // when the run is canceled
 		m := newMachine(t)
 		m.ok(enqueue(mail, store.NewRun{ID: id(1)}))
 		m.ok(lease(id(1)))
 		refund := step(3, "refund")
 		refund.Step.When, refund.Step.Needs = store.StepUndo, []store.RunID{id(2)}
-		m.ok(m.ask(1, step(2, "pay"), refund))
+		m.ok(m.addSteps(1, step(2, "pay"), refund))
 		m.ok(lease(id(2)))
-		m.ok(m.ask(2, step(4, "charge")))
+		m.ok(m.addSteps(2, step(4, "charge")))
 		m.ok(lease(id(4)))
-		m.ok(m.leave(2, 4))
+		m.ok(m.suspend(2, 4))
 		if charged {
 			m.complete(id(4))
 		}
 		m.ok(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id(1)}})
 
 		if m.s.LiveRun(id(2)) == nil || !charged && m.s.LiveRun(id(4)) == nil {
-			t.Fatalf("charged %v: it is canceled, and nobody gives the money back", charged)
+			t.Fatalf("charged %v: payment was canceled without a refund", charged)
 		}
 		if !charged {
 			m.complete(id(4))
@@ -631,40 +629,39 @@ func TestSteps_UndoOfAWorkflow_WaitsForItsEnd(t *testing.T) {
 	}
 }
 
-// leave returns the command of a handler that waits for a step of its run.
-func (m *machine) leave(run, awaits uint64) store.Command {
+// suspend returns the report of a handler that waits for a step.
+func (m *machine) suspend(run, awaits uint64) store.Command {
 	return store.Command{Kind: store.KindComplete, Complete: &store.Complete{Session: 1, Reports: []store.Report{
 		{Run: id(run), Fence: m.s.LiveRun(id(run)).Fence, Outcome: store.OutcomeWaits, Awaits: []store.RunID{id(awaits)}},
 	}}}
 }
 
-// Who hurries a workflow that waits for a worker again gives it no more time than it had.
-func TestSteps_ARetryNow_LeavesTheWorkflowItsTime(t *testing.T) {
+func TestRetryNow_KeepsWorkflowDeadline(t *testing.T) {
 	m, hour := newMachine(t), mail
 	hour.EndAfter = 3600 * second
 	m.ok(enqueue(hour, store.NewRun{ID: id(1)}))
 	end := m.s.LiveRun(id(1)).More.EndBy
 	m.ok(lease(id(1)))
-	m.ok(m.ask(1, step(2, "charge")))
-	m.ok(m.leave(1, 2))
+	m.ok(m.addSteps(1, step(2, "charge")))
+	m.ok(m.suspend(1, 2))
 	m.ok(lease(id(2)))
 	m.complete(id(2))
 
 	m.sleep(60 * second)
 	m.ok(store.Command{Kind: store.KindRetryNow, Run: &store.RunCommand{ID: id(1)}})
 	if got := m.s.LiveRun(id(1)).More.EndBy; got != end {
-		t.Errorf("it may go on until %d, want %d", got, end)
+		t.Errorf("EndBy = %d, want %d", got, end)
 	}
 }
 
-// A workflow that is itself a step has no attempt to show for it once it waits for code that fits, which may take ten minutes. Nor has its run.
-func TestSteps_ARetryNow_HastensWorkflowsThatWaitForOtherCode(t *testing.T) {
+// Misfit attempts are not counted, so these runs have Attempt 0.
+func TestRetryNow_ExpeditesMisfitWorkflows(t *testing.T) {
 	m := newMachine(t)
 	m.ok(enqueue(mail, store.NewRun{ID: id(1)}))
 	m.ok(lease(id(1)))
-	m.ok(m.ask(1, step(2, "pay")))
+	m.ok(m.addSteps(1, step(2, "pay")))
 	m.ok(lease(id(2)))
-	m.ok(m.ask(2, step(3, "charge")))
+	m.ok(m.addSteps(2, step(3, "charge")))
 	for _, n := range []uint64{1, 2} {
 		m.ok(store.Command{Kind: store.KindComplete, Complete: &store.Complete{Session: 1, Reports: []store.Report{
 			{Run: id(n), Fence: m.s.LiveRun(id(n)).Fence, Outcome: store.OutcomeMisfit},
@@ -679,13 +676,13 @@ func TestSteps_ARetryNow_HastensWorkflowsThatWaitForOtherCode(t *testing.T) {
 	}
 }
 
-// The entry that ends one step has to do with all that need it. So there is a bound of these.
-func TestSteps_NotAllOfThemMayWait(t *testing.T) {
+// One entry processes all dependents of a step, so their number is limited.
+func TestSteps_LimitsBlockedSteps(t *testing.T) {
 	m := newMachine(t)
 	m.ok(enqueue(mail, store.NewRun{ID: id(0)}))
 	m.ok(lease(id(0)))
-	m.ok(m.ask(0, step(1, "first")))
-	const most = 40_000
+	m.ok(m.addSteps(0, step(1, "first")))
+	const limit = 40_000
 	add := func(from, to uint64) store.Command {
 		var steps []store.NewStep
 		for n := from; n < to; n++ {
@@ -693,30 +690,29 @@ func TestSteps_NotAllOfThemMayWait(t *testing.T) {
 			s.Step.Needs = []store.RunID{id(1)}
 			steps = append(steps, s)
 		}
-		return m.ask(0, steps...)
+		return m.addSteps(0, steps...)
 	}
-	m.ok(add(0, most-1))
-	if res := m.do(add(most-1, most+1)); res.Code != store.CodeFull || m.s.Live() != most+1 {
-		t.Errorf("two more where there is room for one: got %+v, and %d runs", res, m.s.Live())
+	m.ok(add(0, limit-1))
+	if res := m.do(add(limit-1, limit+1)); res.Code != store.CodeFull || m.s.Live() != limit+1 {
+		t.Errorf("one step over the limit: got %+v and %d runs, want CodeFull", res, m.s.Live())
 	}
-	m.ok(add(most-1, most))
+	m.ok(add(limit-1, limit))
 
 	m.ok(lease(id(1)))
 	m.complete(id(1))
-	m.ok(m.ask(0, step(most+2, "next")))
-	after := step(most+3, "after it")
-	after.Step.Needs = []store.RunID{id(most + 2)}
-	m.ok(m.ask(0, after)) // the others do not wait any more
+	m.ok(m.addSteps(0, step(limit+2, "next")))
+	after := step(limit+3, "after it")
+	after.Step.Needs = []store.RunID{id(limit + 2)}
+	m.ok(m.addSteps(0, after)) // the others are no longer blocked
 }
 
-// Steps have what their run was given to be found by, and may have more.
-func TestSteps_HaveTheMetaOfTheirRun(t *testing.T) {
+func TestSteps_InheritMeta(t *testing.T) {
 	m := newMachine(t)
 	m.ok(enqueue(mail, store.NewRun{ID: id(1), Meta: []store.Pair{{Key: "customer", Value: "ann"}, {Key: "order", Value: "7"}}}))
 	m.ok(lease(id(1)))
 	own := step(3, "own")
 	own.Run.Meta = []store.Pair{{Key: "city", Value: "Berlin"}, {Key: "order", Value: "8"}}
-	m.ok(m.ask(1, step(2, "plain"), own))
+	m.ok(m.addSteps(1, step(2, "plain"), own))
 	for n, want := range map[uint64]string{2: "[{customer ann} {order 7}]", 3: "[{city Berlin} {customer ann} {order 8}]"} {
 		if got := fmt.Sprint(m.s.LiveRun(id(n)).More.Meta); got != want {
 			t.Errorf("got %s, want %s", got, want)
@@ -724,14 +720,13 @@ func TestSteps_HaveTheMetaOfTheirRun(t *testing.T) {
 	}
 }
 
-// A workflow whose own run has lost too many workers has failed like any other: what it had done is undone.
-func TestSteps_AreUndoneWhenWorkersAreLost(t *testing.T) {
+func TestSteps_CompensateAfterCrashBudget(t *testing.T) {
 	m := newMachine(t)
 	m.ok(enqueue(mail, store.NewRun{ID: id(1)}))
 	m.ok(lease(id(1)))
 	undo := step(3, "refund")
 	undo.Step.When, undo.Step.Needs = store.StepUndo, []store.RunID{id(2)}
-	m.ok(m.ask(1, step(2, "charge"), undo))
+	m.ok(m.addSteps(1, step(2, "charge"), undo))
 	m.ok(lease(id(2)))
 	m.complete(id(2))
 
@@ -741,7 +736,7 @@ func TestSteps_AreUndoneWhenWorkersAreLost(t *testing.T) {
 			break
 		}
 		if lost == 100 {
-			t.Fatal("it never fails")
+			t.Fatal("run never failed")
 		}
 		m.ok(lease(id(1)))
 	}

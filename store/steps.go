@@ -2,18 +2,18 @@ package store
 
 import "slices"
 
-// steps does what a handler asks of the steps of its run: it adds some, waits for them, and gives them signals.
-type steps struct {
+// stepRules adds steps, suspends handlers and delivers signals.
+type stepRules struct {
 	*base
-	sessions *sessions
-	runs     *runs
-	families *families
-	ends     *ends
-	intake   *intake
+	sessions  *sessionTable
+	runs      *runTable
+	stepIndex *stepIndex
+	finisher  *finisher
+	enqueuer  *enqueuer
 }
 
-// add adds steps to a run, all or none.
-func (s *steps) add(a *AddSteps) Result {
+// add atomically adds steps to a run.
+func (s *stepRules) add(a *AddSteps) Result {
 	r := s.runs.live[a.Run]
 	if r == nil || r.Fence != a.Fence || r.State != Running && !s.acceptsRevoked(r, a) {
 		return Result{Code: CodeStale, Run: a.Run}
@@ -26,7 +26,7 @@ func (s *steps) add(a *AddSteps) Result {
 		had = st.Added
 	}
 	switch {
-	case a.Before < had: // nobody but the holder of the lease adds steps, and one call after another
+	case a.Before < had: // a duplicate: only the lease holder adds steps, sequentially
 		return Result{}
 	case a.Before > had:
 		return Result{Code: CodeInvalid, Run: a.Run, Text: "the run has fewer steps"}
@@ -39,7 +39,7 @@ func (s *steps) add(a *AddSteps) Result {
 		return res
 	}
 
-	// The run gets on: what becomes of its workers is not its doing.
+	// Progress resets the crash budget.
 	n := *r
 	n.More = r.more()
 	if !a.onlyRecordsWaits() {
@@ -51,28 +51,28 @@ func (s *steps) add(a *AddSteps) Result {
 	}
 	first := st.Added
 	st.Added += uint32(len(a.Steps))
-	f, ties := s.families.use(r.ID), make([]tie, len(a.Steps))
+	f, nodes := s.stepIndex.ensure(r.ID), make([]stepNode, len(a.Steps))
 	s.runs.publish(r, &n, EventSteps)
 	if updatesWaits {
 		s.updateWaitSteps(r.ID, a.Waits)
 	}
 
-	var more *RunMore // of steps that have nothing of their own in it: there may be a million of them
+	var more *RunMore // shared by steps without their own metadata
 	if len(n.More.Meta) > 0 {
 		more = &RunMore{Meta: n.More.Meta}
 	}
 	for i := range a.Steps {
-		s.addOne(&a.Steps[i], specs[a.Steps[i].Run.Spec], f, &ties[i], first+uint32(i)+1, more)
+		s.addOne(&a.Steps[i], specs[a.Steps[i].Run.Spec], f, &nodes[i], first+uint32(i)+1, more)
 	}
 	return Result{}
 }
 
-// mayAdd looks at all steps of the command before any is added, so that there is nothing to take back.
-func (s *steps) mayAdd(r *Run, a *AddSteps, specs []*Spec) Result {
+// mayAdd validates all steps before any is added, so no rollback is needed.
+func (s *stepRules) mayAdd(r *Run, a *AddSteps, specs []*Spec) Result {
 	if st := r.Steps(); len(a.Steps) > MaxSteps || st != nil && int(st.Added)+len(a.Steps) > MaxSteps {
 		return Result{Code: CodeFull, Run: r.ID, Text: "a run has at most 1,000,000 steps"}
 	}
-	if s.mostWait(r, a) {
+	if s.tooManyBlocked(r, a) {
 		return Result{Code: CodeFull, Run: r.ID, Text: "40,000 of its steps need others that have not ended: wait for some of them before you ask for more"}
 	}
 
@@ -101,17 +101,17 @@ func (s *steps) mayAdd(r *Run, a *AddSteps, specs []*Spec) Result {
 		}
 
 		if n.Step.Kind == StepTask {
-			known = specs[n.Run.Spec] // most are like the one before
+			known = specs[n.Run.Spec] // skip the lookup for repeated specs
 		}
 
-		// Whoever loads the state looks at all that a step needs. So what is said to be met must have ended.
+		// Load considers all needs, so those marked as met must have finished.
 		for _, need := range n.Step.Needs[:n.Met] {
 			if _, here := seen[need]; n.Skipped == "" && (here || s.runs.live[need] != nil) {
 				return Result{Code: CodeInvalid, Run: n.Run.ID, Text: "a need is said to be met, and has not ended"}
 			}
 		}
 
-		// A step can need only what was asked for before it, so no circle can come about.
+		// Needs refer only to earlier steps, which rules out cycles.
 		for _, need := range n.Open() {
 			when, here := seen[need]
 			if other := s.runs.live[need]; other != nil && other.Step != nil && other.Step.Parent == r.ID {
@@ -124,33 +124,32 @@ func (s *steps) mayAdd(r *Run, a *AddSteps, specs []*Spec) Result {
 				return Result{Code: CodeInvalid, Run: n.Run.ID, Text: "it needs a step that runs at the end"}
 			}
 		}
-		if n.Step.Kind != StepValue { // nobody can need what has ended
+		if n.Step.Kind != StepValue { // inline steps are already finished
 			seen[n.Run.ID] = n.Step.When
 		}
 	}
 	return Result{}
 }
 
-// mostWait reports whether too many steps of a run would wait for others. The entry that ends one step releases or skips, in the worst case, all
-// that wait. A step whose handler waits for steps of its own has all that it needs.
-//
-// They are counted only when there may be too many: a run may have a million steps, and asks for a thousand at a time.
-func (s *steps) mostWait(r *Run, a *AddSteps) bool {
+// tooManyBlocked reports whether a would exceed maxBlocked, which bounds the steps
+// that one entry may release or skip. Suspended steps do not count. It recounts the
+// steps only when the cached upper bound is too high.
+func (s *stepRules) tooManyBlocked(r *Run, a *AddSteps) bool {
 	waiting := 0
 	for i := range a.Steps {
 		if len(a.Steps[i].Open()) > 0 {
 			waiting++
 		}
 	}
-	f := s.families.byParent[r.ID]
-	if waiting == 0 || f == nil || waiting+f.blocked <= maxBlocked { // nearly always
+	f := s.stepIndex.byParent[r.ID]
+	if waiting == 0 || f == nil || waiting+f.blocked <= maxBlocked {
 		return waiting > maxBlocked
 	}
 
 	f.blocked = 0
-	for _, list := range [...][]RunID{f.steps, f.late} {
+	for _, list := range [...][]RunID{f.steps, f.cleanup} {
 		for _, id := range list {
-			if step := s.runs.live[id]; step != nil && step.Step.tie.open > 0 && !step.released() {
+			if step := s.runs.live[id]; step != nil && step.Step.node.open > 0 && !step.released() {
 				f.blocked++
 			}
 		}
@@ -158,72 +157,73 @@ func (s *steps) mostWait(r *Run, a *AddSteps) bool {
 	return waiting+f.blocked > maxBlocked
 }
 
-// addOne adds a step that was looked at. It has the Meta of its run, with its own.
-func (s *steps) addOne(n *NewStep, spec *Spec, f *family, t *tie, number uint32, more *RunMore) {
+// addOne adds a validated step, which inherits its parent's Meta.
+func (s *stepRules) addOne(n *NewStep, spec *Spec, f *stepGroup, t *stepNode, number uint32, more *RunMore) {
 	t.run = n.Run.ID
 	step := n.Step
-	step.Parent, step.Number, step.Adoption, step.tie = f.parent.run, number, nil, t
-	r := &Run{ID: n.Run.ID, Spec: spec, Input: kept(n.Run.Input), Key: n.Run.Key, Clock: Elapsed, Due: Never, Created: s.meta.Wall, Step: &step, More: more}
+	step.Parent, step.Number, step.Adoption, step.node = f.parent.run, number, nil, t
+	r := &Run{ID: n.Run.ID, Spec: spec, Input: nilIfEmpty(n.Run.Input), Key: n.Run.Key, Clock: Elapsed, Due: Never, Created: s.meta.Wall, Step: &step, More: more}
 	if len(n.Run.Meta) > 0 || n.Run.Trace != "" {
 		r.More = &RunMore{Meta: n.Run.Meta, Trace: n.Run.Trace}
 		if more != nil {
 			r.More.Meta = InheritMeta(more.Meta, n.Run.Meta)
 		}
 	}
-	open := s.families.waitFor(t, n.Open())
+	open := s.stepIndex.waitFor(t, n.Open())
 	if open == 0 && step.When == StepNow {
-		s.ends.makeDue(r)
+		s.finisher.makeDue(r)
 	}
 	s.runs.replace(nil, r)
 	f.join(r)
 	s.emit(Event{Kind: EventEnqueued, Run: r})
 
 	if r.Key != "" {
-		s.ends.releaseKeys(step.Parent)
+		s.finisher.releaseKeys(step.Parent)
 	}
 	if n.Skipped != "" {
-		s.ends.skip(r, n.Skipped)
+		s.finisher.skip(r, n.Skipped)
 		return
 	}
 	switch step.Kind {
 	case StepValue:
 		end := *r
 		end.State, end.More = Succeeded, r.more()
-		end.More.Result = kept(n.Result)
+		end.More.Result = nilIfEmpty(n.Result)
 		if n.Error != "" {
 			end.State, end.More.Error = Failed, n.Error
 		}
-		s.ends.finish(r, &end, 0)
+		s.finisher.finish(r, &end, 0)
 	case StepSignal:
 		if open == 0 {
-			s.ends.answer(r)
+			s.finisher.receiveBuffered(r)
 		}
 	case StepTask, StepSleep:
 	}
 }
 
-// leaveFor gives back the run of a handler that waits for steps, and has left. It is called again when all have ended. Only steps of its
-// own that run before its end count, whatever the worker says: the others would never release it.
-func (s *steps) leaveFor(r, n *Run, rep *Report) {
+// suspend ends the lease of a handler that waits for steps. Only the run's own live
+// regular steps are awaited, since others would never release it.
+func (s *stepRules) suspend(r, n *Run, rep *Report) {
 	n.More = r.more()
 	st := n.steps()
 	st.Awaits = slices.DeleteFunc(slices.Clone(rep.Awaits), func(id RunID) bool {
 		step := s.runs.live[id]
 		return step == nil || step.Step == nil || step.Step.Parent != r.ID || step.Step.When != StepNow
 	})
-	n.More.ExpireAt = 0 // it has started in time
+	n.More.ExpireAt = 0 // it met its start deadline
 	n.Clock, n.Due = Elapsed, Never
-	if len(st.Awaits) == 0 || rep.AwaitsAny && len(st.Awaits) < len(rep.Awaits) { // nil, as it will be read again
+	if len(st.Awaits) == 0 || rep.AwaitsAny && len(st.Awaits) < len(rep.Awaits) { // nil, as decoding would produce
 		st.Awaits, n.Due = nil, s.meta.Elapsed
 	}
 	st.AwaitsAny = rep.AwaitsAny && st.Awaits != nil
-	s.runs.wait(r, n, OutcomeWaits)
-	s.families.awaitSteps(n)
-	s.ends.abandon(n.ID)
+	s.runs.requeue(r, n, OutcomeWaits)
+	s.stepIndex.awaitSteps(n)
+	s.finisher.cancelIfOrphaned(n.ID)
 }
 
-// followStep notes which step the result of a run is to come from. It returns false if that has ended unseen.
-func (s *steps) followStep(n *Run, rep *Report) bool {
+// followStep records the step that supplies a run's result. It returns false if the
+// step finished before the handler saw its outcome.
+func (s *stepRules) followStep(n *Run, rep *Report) bool {
 	if !rep.Followed && s.runs.live[rep.Follow] == nil {
 		return false
 	}
@@ -232,8 +232,8 @@ func (s *steps) followStep(n *Run, rep *Report) bool {
 	return true
 }
 
-// mayFollow reports whether the result of a run may come from that step. One that has ended may be followed as well.
-func (s *steps) mayFollow(r *Run, id RunID) bool {
+// mayFollow reports whether id is finished or a regular step of r.
+func (s *stepRules) mayFollow(r *Run, id RunID) bool {
 	other := s.runs.live[id]
 	return other == nil || other.Step != nil && other.Step.Parent == r.ID && other.Step.When == StepNow
 }

@@ -12,35 +12,35 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// TestStories plays the scripts in testdata/stories, see [golden.Play]. An answer is what a command has changed, or why it was refused.
-// Options are written as name=value.
+// TestScripts runs the golden scripts in testdata/scripts; see [golden.Play]. Each
+// command is followed by its events or its rejection.
 //
-//	> run NAME [in=5s start=5s end=1m key=K queue=Q attempts=N]    start: it expires; end: its total timeout
-//	> lease NAME..., succeed NAME, fail NAME, lose NAME            how attempts begin and end
+//	> run NAME [in=5s start=5s end=1m key=K queue=Q attempts=N]    start, end: deadlines
+//	> lease NAME..., succeed NAME, fail NAME, lose NAME
 //	> cancel NAME, pause NAME, resume NAME, retry NAME
 //	> steps RUN NAME[:NEED+NEED][:undo or :finally]...
-//	> wait RUN STEP...                                             its handler leaves until they have ended
+//	> wait RUN STEP...                                             suspend the handler
 //	> queue NAME LIMIT
 //	> schedule NAME every=10s [overlap=allow, queue or replace]    or after=OTHER+OTHER
-//	> tick SCHEDULE RUN                                            its armed tick is decided
-//	> begin SCHEDULE RUN                                           what has waited for its turn starts
-//	> pass 10s                                                     and what is over by then ends
-func TestStories(t *testing.T) {
-	golden.Play(t, "testdata/stories/*.txt", func(t *testing.T, out *strings.Builder) func([]string) error {
-		s := &story{machine: newMachine(t), out: out, ids: make(map[string]store.RunID), names: make(map[store.RunID]string)}
-		return func(words []string) error { s.carryOut(words); return nil }
+//	> tick SCHEDULE RUN                                            decide the armed tick
+//	> begin SCHEDULE RUN                                           release a queued start
+//	> pass 10s                                                     advance time, expire runs
+func TestScripts(t *testing.T) {
+	golden.Play(t, "testdata/scripts/*.txt", func(t *testing.T, out *strings.Builder) func([]string) error {
+		s := &script{machine: newMachine(t), out: out, ids: make(map[string]store.RunID), names: make(map[store.RunID]string)}
+		return func(words []string) error { s.execute(words); return nil }
 	})
 }
 
-type story struct {
+type script struct {
 	*machine
 	out   *strings.Builder
 	ids   map[string]store.RunID
 	names map[store.RunID]string
 }
 
-// carryOut carries out one command of a script.
-func (s *story) carryOut(words []string) {
+// execute runs one line of a script.
+func (s *script) execute(words []string) {
 	var args []string
 	opts := make(map[string]string)
 	for _, w := range words[1:] {
@@ -52,7 +52,7 @@ func (s *story) carryOut(words []string) {
 	}
 
 	if words[0] == "pass" {
-		s.sleep(s.span(args[0]))
+		s.sleep(s.duration(args[0]))
 		var over []store.RunID
 		for r := range s.s.LiveRuns() {
 			if at := r.Deadline(); at != 0 && at <= s.elapsed {
@@ -60,14 +60,14 @@ func (s *story) carryOut(words []string) {
 			}
 		}
 		slices.SortFunc(over, store.RunID.Compare)
-		s.answer(store.Command{Kind: store.KindExpire, Expire: &store.Expire{Runs: over}})
+		s.apply(store.Command{Kind: store.KindExpire, Expire: &store.Expire{Runs: over}})
 		return
 	}
-	s.answer(s.command(words[0], args, opts))
+	s.apply(s.command(words[0], args, opts))
 }
 
-// answer writes down what a command changes.
-func (s *story) answer(c store.Command) {
+// apply applies a command and prints its effects.
+func (s *script) apply(c store.Command) {
 	res := s.do(c)
 	code, text := res.Code, res.Text
 	for _, each := range res.Each {
@@ -76,17 +76,17 @@ func (s *story) answer(c store.Command) {
 	if code != store.OK {
 		words := map[store.Code]string{
 			store.CodeConflict: "conflict", store.CodeUnique: "unique key", store.CodePaused: "paused", store.CodeFull: "full",
-			store.CodeNotDue: "not due", store.CodeOverlap: "overlap", store.CodeFinal: "it has ended", store.CodeNotFound: "not found",
+			store.CodeNotDue: "not due", store.CodeOverlap: "overlap", store.CodeFinal: "finished", store.CodeNotFound: "not found",
 			store.CodeStale: "stale", store.CodeCycle: "cycle",
 		}
-		fmt.Fprintln(s.out, strings.TrimSpace("refused: "+cmp.Or(words[code], fmt.Sprint(code))+" "+strings.ReplaceAll(text, store.PathSeparator, " → ")))
+		fmt.Fprintln(s.out, strings.TrimSpace("rejected: "+cmp.Or(words[code], fmt.Sprint(code))+" "+strings.ReplaceAll(text, store.PathSeparator, " → ")))
 	}
 	for i := range s.events {
 		s.event(&s.events[i])
 	}
 }
 
-func (s *story) event(e *store.Event) {
+func (s *script) event(e *store.Event) {
 	switch {
 	case e.Kind == store.EventSteps:
 	case e.Tick != nil:
@@ -114,7 +114,7 @@ func (s *story) event(e *store.Event) {
 }
 
 // run returns the ID of a run by its name, a new one the first time.
-func (s *story) run(name string) store.RunID {
+func (s *script) run(name string) store.RunID {
 	if _, known := s.ids[name]; !known {
 		s.ids[name] = id(uint64(len(s.ids) + 1))
 		s.names[s.ids[name]] = name
@@ -122,7 +122,7 @@ func (s *story) run(name string) store.RunID {
 	return s.ids[name]
 }
 
-func (s *story) span(text string) int64 {
+func (s *script) duration(text string) int64 {
 	if text == "" {
 		return 0
 	}
@@ -133,14 +133,14 @@ func (s *story) span(text string) int64 {
 	return int64(d)
 }
 
-func (s *story) command(verb string, args []string, opts map[string]string) store.Command {
+func (s *script) command(verb string, args []string, opts map[string]string) store.Command {
 	switch verb {
 	case "run":
 		spec := mail
 		spec.Queue = cmp.Or(opts["queue"], spec.Queue)
-		spec.ExpireAfter, spec.EndAfter = s.span(opts["start"]), s.span(opts["end"])
+		spec.ExpireAfter, spec.EndAfter = s.duration(opts["start"]), s.duration(opts["end"])
 		_, _ = fmt.Sscan(opts["attempts"], &spec.Retry.Attempts)
-		return enqueue(spec, store.NewRun{ID: s.run(args[0]), Due: s.span(opts["in"]), Unique: opts["key"]})
+		return enqueue(spec, store.NewRun{ID: s.run(args[0]), Due: s.duration(opts["in"]), Unique: opts["key"]})
 	case "lease":
 		var runs []store.RunID
 		for _, name := range args {
@@ -154,7 +154,7 @@ func (s *story) command(verb string, args []string, opts map[string]string) stor
 			Run: s.run(args[0]), Fence: s.s.LiveRun(s.run(args[0])).Fence, Reason: "worker lost", Backoff: second,
 		}}
 	case "cancel", "pause", "resume", "retry":
-		return s.about(verb, s.run(args[0]))
+		return s.runCommand(verb, s.run(args[0]))
 	case "steps":
 		return s.steps(s.run(args[0]), args[1:])
 	case "queue":
@@ -162,13 +162,13 @@ func (s *story) command(verb string, args []string, opts map[string]string) stor
 		_, _ = fmt.Sscan(args[1], &q.Limit)
 		return store.Command{Kind: store.KindPutQueue, Queue: q, QueuePart: store.QueueConfig}
 	case "schedule", "tick", "begin":
-		return s.ofSchedule(verb, args, opts)
+		return s.scheduleCommand(verb, args, opts)
 	}
 	s.tb.Fatalf("unknown command %q", verb)
 	return store.Command{}
 }
 
-func (s *story) report(verb string, args []string) store.Command {
+func (s *script) report(verb string, args []string) store.Command {
 	r := s.s.LiveRun(s.run(args[0]))
 	rep := store.Report{Run: r.ID, Fence: r.Fence, Outcome: store.OutcomeSucceeded}
 	switch verb {
@@ -183,8 +183,8 @@ func (s *story) report(verb string, args []string) store.Command {
 	return store.Command{Kind: store.KindComplete, Complete: &store.Complete{Session: 1, Reports: []store.Report{rep}}}
 }
 
-// about is a command about a run, with its row if it has ended.
-func (s *story) about(verb string, run store.RunID) store.Command {
+// runCommand returns a command for a run, with its row if it has finished.
+func (s *script) runCommand(verb string, run store.RunID) store.Command {
 	kinds := map[string]store.Kind{
 		"cancel": store.KindCancel, "pause": store.KindPauseRun, "resume": store.KindResumeRun, "retry": store.KindRetryNow,
 	}
@@ -195,7 +195,7 @@ func (s *story) about(verb string, run store.RunID) store.Command {
 	return store.Command{Kind: kinds[verb], Run: c}
 }
 
-func (s *story) steps(run store.RunID, names []string) store.Command {
+func (s *script) steps(run store.RunID, names []string) store.Command {
 	add := &store.AddSteps{Run: run, Fence: s.s.LiveRun(run).Fence, Specs: [][]byte{mail.Encode()}}
 	if st := s.s.LiveRun(run).Steps(); st != nil {
 		add.Before = st.Added
@@ -220,7 +220,7 @@ func (s *story) steps(run store.RunID, names []string) store.Command {
 	return store.Command{Kind: store.KindAddSteps, Steps: add}
 }
 
-func (s *story) ofSchedule(verb string, args []string, opts map[string]string) store.Command {
+func (s *script) scheduleCommand(verb string, args []string, opts map[string]string) store.Command {
 	sc := s.s.Schedule(args[0])
 	switch verb {
 	case "tick":
@@ -241,7 +241,7 @@ func (s *story) ofSchedule(verb string, args []string, opts map[string]string) s
 		p.Schedule.Trigger = store.Trigger{Kind: store.TriggerAfterAll, After: strings.Split(after, "+")}
 		return store.Command{Kind: store.KindPutSchedule, Schedule: p}
 	}
-	p.Schedule.Trigger = store.Trigger{Kind: store.TriggerEvery, Every: s.span(opts["every"])}
+	p.Schedule.Trigger = store.Trigger{Kind: store.TriggerEvery, Every: s.duration(opts["every"])}
 	p.Schedule.Overlap = map[string]store.Overlap{
 		"allow": store.OverlapAllow, "queue": store.OverlapQueue, "replace": store.OverlapReplace,
 	}[opts["overlap"]]

@@ -5,10 +5,10 @@ import (
 	"slices"
 )
 
-// A Field is what runs are counted by. Fields can be combined.
+// A Field is a bit set of the dimensions by which runs are grouped.
 type Field uint8
 
-// The fields.
+// The grouping dimensions.
 const (
 	ByMinute Field = 1 << iota // of the time in the run's ID
 	ByHour
@@ -19,9 +19,9 @@ const (
 	ByCause
 )
 
-// A Group is what the runs have in common that are counted together. The fields that they are not counted by are zero.
+// A Group is the key under which runs are counted. Unused dimensions are zero.
 type Group struct {
-	Time                int64 // ms since the Unix epoch: the beginning of the minute or the hour
+	Time                int64 // start of the minute or hour, in Unix ms
 	Task, Queue, Tenant string
 	State               RunState
 	Cause               Cause
@@ -40,7 +40,7 @@ func (by Field) GroupOf(r *Run, wall, elapsed int64) (g Group) {
 	return g
 }
 
-// Of returns the group that a smaller one belongs to.
+// Of projects g onto the dimensions in by.
 func (by Field) Of(g Group) Group {
 	g.Time = by.Time(g.Time)
 	if by&ByTask == 0 {
@@ -65,7 +65,8 @@ func (by Field) ofSpec(s *Spec) Group {
 	return by.Of(Group{Task: s.Task, Queue: s.Queue, Tenant: s.Tenant})
 }
 
-// Time returns the time of a group that has runs of a time (ms).
+// Time truncates a Unix time in ms to its group's minute or hour. It returns 0 if
+// by has neither.
 func (by Field) Time(ms int64) int64 {
 	switch {
 	case by&ByMinute != 0:
@@ -76,16 +77,16 @@ func (by Field) Time(ms int64) int64 {
 	return 0
 }
 
-// A Tally is how many runs there are in each group.
+// A Tally holds run counts by group.
 type Tally map[Group]*Counted
 
-// Counted is how many runs there are, and how long those took that have ended.
+// Counted holds a run count and the durations of the finished runs.
 type Counted struct {
 	N    int64
 	Took Histogram
 }
 
-// Of returns what is counted in a group.
+// Of returns a group's counter, creating it if necessary.
 func (t Tally) Of(g Group) *Counted {
 	c := t[g]
 	if c == nil {
@@ -95,16 +96,16 @@ func (t Tally) Of(g Group) *Counted {
 	return c
 }
 
-// Clone returns a copy that shares nothing.
+// Clone returns a deep copy.
 func (c *Counted) Clone() *Counted { return &Counted{c.N, slices.Clone(c.Took)} }
 
-// Merge adds all that is counted elsewhere.
+// Merge adds o to c.
 func (c *Counted) Merge(o *Counted) {
 	c.N += o.N
 	c.Took.Merge(o.Took)
 }
 
-// Add adds n runs that have taken so long each, 0 if they have not ended; n is negative for runs that are there no more.
+// Add adds n runs that each lasted took ns, or 0 if unfinished. A negative n removes runs.
 func (c *Counted) Add(n int64, took int64) {
 	c.N += n
 	if took > 0 {
@@ -112,21 +113,21 @@ func (c *Counted) Add(n int64, took int64) {
 	}
 }
 
-// A Histogram is how many runs took how long, to 1 %, and to a microsecond below 64 µs.
+// A Histogram counts runs by duration, accurate to 1%, or 1 µs below 64 µs.
 type Histogram []Bin
 
-// A Bin is how many runs took about equally long.
+// A Bin is a histogram bucket.
 type Bin struct {
 	At uint16 // see BinOf
 	N  int64
 }
 
-// binsPerOctave is into how many bins the times from one power of two to the next are divided.
+// binsPerOctave is the number of bins between consecutive powers of two.
 const binsPerOctave = 64
 
-// BinOf returns the number of the bin of a time (ns); longer times have higher ones.
+// BinOf returns the bin for a duration in ns. It is monotonic.
 func BinOf(took int64) uint16 {
-	us := uint64(max(took, 0)) >> 10 // about
+	us := uint64(max(took, 0)) >> 10 // approximately µs
 	if us < binsPerOctave {
 		return uint16(us)
 	}
@@ -134,14 +135,14 @@ func BinOf(took int64) uint16 {
 	return uint16(shift*binsPerOctave + int(us>>shift))
 }
 
-// BinTime returns the time in the middle of a bin (ns).
+// BinTime returns the midpoint of a bin in ns.
 func BinTime(bin uint16) int64 {
 	shift := max(int(bin)/binsPerOctave-1, 0)
 	us := int64(bin) - int64(shift)*binsPerOctave
 	return (us<<10 + 1<<9) << shift
 }
 
-// Add adds n runs of a bin.
+// Add adds n runs to a bin.
 func (h *Histogram) Add(bin uint16, n int64) {
 	i, found := slices.BinarySearchFunc(*h, bin, func(b Bin, at uint16) int { return int(b.At) - int(at) })
 	if !found {
@@ -193,7 +194,7 @@ func (h Histogram) covers(other Histogram) bool {
 	return true
 }
 
-// N returns how many runs are in the histogram.
+// N returns the total count.
 func (h Histogram) N() (n int64) {
 	for _, b := range h {
 		n += b.N
@@ -201,7 +202,7 @@ func (h Histogram) N() (n int64) {
 	return n
 }
 
-// Quantile returns the time (ns) that a share of the runs, from 0 to 1, did not exceed; 0 if there are none.
+// Quantile returns the duration in ns at a quantile from 0 to 1, or 0 if h is empty.
 func (h Histogram) Quantile(share float64) int64 {
 	rank := max(int64(share*float64(h.N())+0.999999), 1)
 	for _, b := range h {

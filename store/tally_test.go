@@ -9,7 +9,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-func TestBinOf_is_within_a_percent_and_in_order(t *testing.T) {
+func TestBinOf_IsMonotonicAndAccurate(t *testing.T) {
 	last := uint16(0)
 	for took := int64(1); took > 0 && took < math.MaxInt64/3*2; took += took/50 + 1 {
 		bin := store.BinOf(took)
@@ -18,12 +18,12 @@ func TestBinOf_is_within_a_percent_and_in_order(t *testing.T) {
 		}
 		last = bin
 		if off := store.BinTime(bin) - took; math.Abs(float64(off)) > max(1024, 0.01*float64(took)) {
-			t.Fatalf("%d ns: bin %d stands for %d ns", took, bin, store.BinTime(bin))
+			t.Fatalf("%d ns: bin %d has midpoint %d ns", took, bin, store.BinTime(bin))
 		}
 	}
 }
 
-func TestHistogram_Quantile_is_that_of_the_sorted_times(t *testing.T) {
+func TestHistogram_QuantileMatchesSortedSamples(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	var h, half store.Histogram
 	var all []int64
@@ -45,6 +45,6 @@ func TestHistogram_Quantile_is_that_of_the_sorted_times(t *testing.T) {
 		}
 	}
 	if h.N() != int64(len(all)) || store.Histogram(nil).Quantile(0.5) != 0 {
-		t.Errorf("N() = %d, want %d, and 0 as the quantile of none", h.N(), len(all))
+		t.Errorf("N() = %d, want %d and a zero quantile when empty", h.N(), len(all))
 	}
 }

@@ -5,20 +5,20 @@ import (
 	"time"
 )
 
-// idInUse is why a tick has no run of its own.
+// idInUse is the reason for a tick whose run ID is taken.
 const idInUse = "its run ID is in use"
 
-// HadExpired is why a tick has no run that came up when its run would have expired.
+// HadExpired is the reason for a tick decided after its run's start deadline.
 const HadExpired = "it had expired before it could start"
 
-// TooOld is why a tick has no run that came up when the schedule did not want it any more.
+// TooOld is the reason for a tick older than the schedule's MaxAge.
 const TooOld = "it was older than the schedule allows"
 
-// WasPaused is why a tick that was met in a pause did not run, or ran late.
+// WasPaused is the reason for a tick that a pause delayed or suppressed.
 const WasPaused = "the schedule was paused"
 
 // tick decides the armed tick of a schedule, and those that were missed since.
-func (s *starts) tick(t *TickCommand) Result {
+func (s *startRules) tick(t *TickCommand) Result {
 	old := s.schedules.Schedule(t.Schedule)
 	switch {
 	case old == nil:
@@ -29,7 +29,7 @@ func (s *starts) tick(t *TickCommand) Result {
 		return Result{Code: CodeConflict, Text: t.Schedule}
 	case !t.ordered(old):
 		return Result{Code: CodeInvalid, Text: t.Schedule}
-	case t.overtaken(old):
+	case t.stale(old):
 		return Result{Code: CodeConflict, Text: t.Schedule}
 	}
 
@@ -42,7 +42,7 @@ func (s *starts) tick(t *TickCommand) Result {
 			s.ledger.record(&n, Tick{From: w.From, To: w.To, Outcome: TickMissed, Reason: "too many ticks wait to be made up"})
 			continue
 		}
-		s.ledger.take(&n, w.From, w.To)
+		s.ledger.reserve(&n, w.From, w.To)
 		n.wait(Wait{Kind: WaitMissed, From: w.From, To: w.To, At: s.meta.Elapsed, Pace: n.Pace})
 	}
 
@@ -52,10 +52,10 @@ func (s *starts) tick(t *TickCommand) Result {
 
 	n.Next = t.Next
 	switch {
-	case n.spent():
-		s.timetable.afterLast(&n)
-	case n.follows():
-		s.timetable.followOn(&n)
+	case n.exhausted():
+		s.scheduleRules.retire(&n)
+	case n.fixedDelay():
+		s.scheduleRules.armDelay(&n)
 	}
 
 	s.schedules.publish(&n)
@@ -63,48 +63,48 @@ func (s *starts) tick(t *TickCommand) Result {
 }
 
 // fire decides the command's nominal tick.
-func (s *starts) fire(n *Schedule, t *TickCommand) {
+func (s *startRules) fire(n *Schedule, t *TickCommand) {
 	tick := Tick{From: t.Nominal, To: t.Nominal, Reason: t.Reason}
 	clock := n.Trigger.TickClock()
 	r := s.newRun(n, RunNow{Nominal: t.Nominal, Run: t.Run, Limit: t.Limit, Before: t.Before})
 	late := s.now(clock)-t.Nominal > lateAfter
 	r.More.Late = late && t.Reason != WasPaused
 	r.More.expireAfter(r.Spec, s.elapsedAt(clock, t.Nominal)+t.Delay)
-	s.noteOvertaken(n, r)
+	s.clampPeriod(n, r)
 
 	by, verdict := n.mayStart(WaitQueued)
-	does := ""
-	if verdict == startsNever || verdict == startsLater || verdict == startsInstead && s.runs.fresh(n.Live) {
-		by, does = s.hasten(n.Live, t.Delay)
+	status := ""
+	if verdict == startsNever || verdict == startsLater || verdict == startsInstead && s.runs.singleUnstarted(n.Live) {
+		by, status = s.expedite(n.Live, t.Delay)
 	}
 
 	switch {
-	case does != "" && n.Overlap != OverlapQueue:
+	case status != "" && n.Overlap != OverlapQueue:
 		n.Skips = 0
-		tick.Outcome, tick.Run, tick.Reason = TickMerged, by, does
+		tick.Outcome, tick.Run, tick.Reason = TickMerged, by, status
 		s.ledger.record(n, tick)
 		return
 	case verdict == startsNever:
-		if len(n.Live) > 0 { // else the queue is full of ticks that a quota holds back
+		if len(n.Live) > 0 { // otherwise a quota, not a run, is blocking the queue
 			n.Skips++
 		}
 		tick.Outcome, tick.Run, tick.Reason = TickSkipped, by, n.skipReason()
 		s.ledger.record(n, tick)
 		return
 	case verdict == startsLater:
-		s.ledger.take(n, t.Nominal, t.Nominal)
+		s.ledger.reserve(n, t.Nominal, t.Nominal)
 		n.wait(Wait{Kind: WaitQueued, From: t.Nominal, To: t.Nominal})
 		return
 	case s.runs.live[t.Run] != nil:
 		tick.Outcome, tick.Reason = TickBlocked, idInUse
 		s.ledger.record(n, tick)
 		return
-	case late && len(n.Waiting) < maxWaiting && s.crowded(r.Spec, n, verdict) != nil: // as if several were made up
-		s.ledger.take(n, t.Nominal, t.Nominal)
-		n.wait(Wait{Kind: WaitMissed, From: t.Nominal, To: t.Nominal, At: s.in(crowdedPause), Pace: n.Pace})
+	case late && len(n.Waiting) < maxWaiting && s.checkQuota(r.Spec, n, verdict) != nil: // queue it as a catch-up tick
+		s.ledger.reserve(n, t.Nominal, t.Nominal)
+		n.wait(Wait{Kind: WaitMissed, From: t.Nominal, To: t.Nominal, At: s.after(quotaRetryDelay), Pace: n.Pace})
 		return
-	case s.crowded(r.Spec, n, verdict) != nil:
-		tick.Outcome, tick.Reason = TickBlocked, s.crowded(r.Spec, n, verdict).Text
+	case s.checkQuota(r.Spec, n, verdict) != nil:
+		tick.Outcome, tick.Reason = TickBlocked, s.checkQuota(r.Spec, n, verdict).Text
 		s.ledger.record(n, tick)
 		return
 	case s.expired(r.More):
@@ -120,9 +120,9 @@ func (s *starts) fire(n *Schedule, t *TickCommand) {
 		}
 	}
 
-	// The run of a tick is due on the elapsed clock: the tick is decided, and must not wait for its time again if the wall clock is
-	// set back now. A late one is due now, and not in the past: it has not waited for a worker.
-	r.Due = s.in(t.Delay)
+	// Use the elapsed clock, so that setting the wall clock back cannot delay a
+	// decided tick. A late run is due now, so its lateness is not counted as queueing.
+	r.Due = s.after(t.Delay)
 	if ahead := t.Nominal - s.now(clock); ahead > 0 && ahead <= maxAhead {
 		r.Due += ahead
 	}
@@ -130,7 +130,7 @@ func (s *starts) fire(n *Schedule, t *TickCommand) {
 		n.Skips++ // cleanup that hangs silences the schedule
 		s.queueRun(n, r, r.Due)
 	} else {
-		n.Skips = 0 // an earlier run may go on beside this one
+		n.Skips = 0 // an earlier run may still be live
 		s.spawn(n, r)
 	}
 	tick.Outcome, tick.Run, tick.Version = TickRan, t.Run, r.More.Version
@@ -139,8 +139,9 @@ func (s *starts) fire(n *Schedule, t *TickCommand) {
 	n.Fired++
 }
 
-// crowded says why the queue or the tenant takes no more runs of a schedule, nil if both do. A run that takes the place of others has theirs.
-func (s *starts) crowded(spec *Spec, n *Schedule, verdict startVerdict) *Result {
+// checkQuota returns a rejection if the queue or tenant cannot accept another run
+// of n, or else nil. Pending runs that it would replace are discounted.
+func (s *startRules) checkQuota(spec *Spec, n *Schedule, verdict startVerdict) *Result {
 	for _, q := range s.runs.queues.of(spec) {
 		more := 1
 		if verdict == startsInstead {
@@ -150,20 +151,20 @@ func (s *starts) crowded(spec *Spec, n *Schedule, verdict startVerdict) *Result 
 				}
 			}
 		}
-		if why := s.runs.queues.crowded(q, more); why != "" {
-			return &Result{Code: CodeQuota, Of: q.Name, Text: why, N: uint64(time.Second)}
+		if reason := s.runs.queues.fullReason(q, more); reason != "" {
+			return &Result{Code: CodeQuota, Of: q.Name, Text: reason, N: uint64(time.Second)}
 		}
 	}
 	return nil
 }
 
-// hasten lets the live run that is in the way of a tick start with the tick, if that run is waiting. It returns the run and what it
-// does; "" if it executes.
+// expedite makes the pending run that blocks a tick due with that tick, so a long
+// backoff cannot stall the schedule. It returns the run and its status, which is ""
+// if it is executing.
 //
-// A run that has failed again and again waits for up to an hour, and would silence its schedule for so long, although what made it
-// fail may be over. Two runs do not get an earlier start: one whose handler has asked for a time, since the handler knows more than
-// the trigger, and one whose input could not be read, since that takes another release.
-func (s *starts) hasten(live []RunID, delay int64) (by RunID, does string) {
+// A run keeps its due time if its handler chose it, or if its input is undecodable,
+// which takes a deploy to fix.
+func (s *startRules) expedite(live []RunID, delay int64) (by RunID, status string) {
 	var r *Run
 	for _, id := range live {
 		switch other := s.runs.live[id]; {
@@ -179,11 +180,11 @@ func (s *starts) hasten(live []RunID, delay int64) (by RunID, does string) {
 		return RunID{}, ""
 	case r.Asked && r.Attempt > 0:
 		return r.ID, "tries again when its handler has asked for"
-	case r.lacksCode() == OutcomeUnreadable:
+	case r.incompatibility() == OutcomeUnreadable:
 		return r.ID, "waits for a worker that can read its input"
-	case !r.Asked && r.State == Scheduled && r.Due > s.in(delay):
+	case !r.Asked && r.State == Scheduled && r.Due > s.after(delay):
 		n := *r
-		n.Due = s.in(delay)
+		n.Due = s.after(delay)
 		s.runs.publish(r, &n, EventRescheduled)
 	}
 	if r.Attempt > 0 {
@@ -192,15 +193,15 @@ func (s *starts) hasten(live []RunID, delay int64) (by RunID, does string) {
 	return r.ID, "has not started yet"
 }
 
-// overtaken reports whether some of the command's ticks were decided while it was on its way, as a backfill does. Then it has to be made
-// again.
-func (t *TickCommand) overtaken(sc *Schedule) bool {
+// stale reports whether any of the ticks was decided, for example by a backfill,
+// after the command was built.
+func (t *TickCommand) stale(sc *Schedule) bool {
 	return slices.ContainsFunc(t.Spans, func(d DecidedSpan) bool { return sc.decided(d.From, d.To) }) ||
 		slices.ContainsFunc(t.Waits, func(w Span) bool { return sc.decided(w.From, w.To) }) ||
 		t.Nominal != 0 && sc.decided(t.Nominal, t.Nominal)
 }
 
-// ordered reports whether the command's ticks follow each other from the armed one on.
+// ordered reports whether the ticks ascend from the armed one.
 func (t *TickCommand) ordered(sc *Schedule) bool {
 	last := t.Armed - 1
 	for _, d := range t.Spans {

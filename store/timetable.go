@@ -6,30 +6,30 @@ import (
 	"slices"
 )
 
-// timetable decides what schedules are, and when each ticks next. It defines and pauses them, and notes which of their runs have
-// ended. What a tick does is decided by [starts].
+// scheduleRules defines, pauses and arms schedules, and tracks the outcomes of
+// their runs. [startRules] decides their ticks.
 //
-// A schedule is changed as a copy, which is published once, at the end. Methods that take such a copy say that it is "not yet
-// published".
-type timetable struct {
+// A *Schedule parameter named n is an unpublished copy, which the method may modify
+// and the caller publishes.
+type scheduleRules struct {
 	*base
-	queues    *queues
-	sessions  *sessions
-	calendars *calendars
-	runs      *runs
-	schedules *schedules
-	ledger    *ledger
+	queues    *queueTable
+	sessions  *sessionTable
+	calendars *calendarTable
+	runs      *runTable
+	schedules *scheduleTable
+	ledger    *tickLedger
 }
 
-// put creates or changes a schedule, or puts a version of it on trial.
-func (s *timetable) put(p *PutSchedule) Result {
+// put creates or updates a schedule, or starts a canary.
+func (s *scheduleRules) put(p *PutSchedule) Result {
 	n := *p.Schedule.definition()
 	n.App, n.Gen, n.Paused, n.Declared = p.Schedule.App, p.Schedule.Gen, p.Schedule.Paused, p.Declared
 	if res := s.check(&n); res.Code != OK {
 		return res
 	}
 	n.Spec = s.specs.share(n.Spec)
-	s.queues.know(n.Spec.Queue)
+	s.queues.register(n.Spec.Queue)
 
 	old := s.schedules.Schedule(n.ID)
 	switch {
@@ -39,25 +39,25 @@ func (s *timetable) put(p *PutSchedule) Result {
 		return Result{Code: CodeConflict, Text: "the schedule is of another version"}
 	case p.Keep && old == nil:
 		return Result{Code: CodeConflict, Text: "the schedule has no tick to keep"}
-	case old == nil: // it is new
-	case old.App == n.App && n.Gen < old.Gen: // an older release takes nothing back
+	case old == nil:
+	case old.App == n.App && n.Gen < old.Gen: // ignore older generations
 		return Result{N: old.Version}
 	case p.Again(old) || SameDefinition(old, &n):
-		s.declared(old, &n)
+		s.redeclare(old, &n)
 		return Result{N: old.Version}
 	case p.Canary != nil:
-		return s.try(old, &n, p)
+		return s.startCanary(old, &n, p)
 	case p.Keep && !KeepsTick(old, &n):
 		return Result{Code: CodeConflict, Text: "the schedule does not keep its tick"}
 	}
 
-	if res := s.maySet(old, &n); res.Code != OK {
+	if res := s.checkQuota(old, &n); res.Code != OK {
 		return res
 	}
-	if res := s.chain(&n); res.Code != OK {
+	if res := s.setDependencies(&n); res.Code != OK {
 		return res
 	}
-	s.noteSet(&n)
+	s.chargeCall(&n)
 	if old == nil {
 		s.create(&n, p.Next, p.Before)
 	} else {
@@ -65,35 +65,35 @@ func (s *timetable) put(p *PutSchedule) Result {
 	}
 
 	n.ChangedAt = s.meta.Wall
-	s.keepVersion(&ScheduleVersion{
+	s.saveVersion(&ScheduleVersion{
 		Number: n.Number, Version: n.Version, At: s.meta.Wall, Author: p.Author, Note: p.Note, Schedule: n.definition(),
 	})
 	s.schedules.publish(&n)
 	return Result{N: n.Version}
 }
 
-// maySet refuses to make n of a schedule, nil if it is new, whose tenant has as many as it may, or asks too often.
-func (s *timetable) maySet(old, n *Schedule) Result {
+// checkQuota checks the tenant's schedule and call quotas. old may be nil.
+func (s *scheduleRules) checkQuota(old, n *Schedule) Result {
 	tenant := n.Spec.Tenant
-	q, more := s.queues.use(TenantQueue(tenant)), old == nil || old.Spec.Tenant != tenant
-	if most := s.queues.bounds(q).MaxSchedules; more && most > 0 && s.schedules.owned[tenant] >= int(most) {
-		return Result{Code: CodeQuota, Of: q.Name, Text: fmt.Sprintf("%s has %d schedules, as many as it may", q.title(), most)}
+	q, more := s.queues.ensure(TenantQueue(tenant)), old == nil || old.Spec.Tenant != tenant
+	if limit := s.queues.limits(q).MaxSchedules; more && limit > 0 && s.schedules.owned[tenant] >= int(limit) {
+		return Result{Code: CodeQuota, Of: q.Name, Text: fmt.Sprintf("%s has %d schedules, as many as it may", q.title(), limit)}
 	}
-	if n.Declared != 0 { // by the application, and not by a call for the tenant: a deploy may change thousands
+	if n.Declared != 0 { // declarations are exempt: a deploy may change thousands
 		return Result{}
 	}
 	return s.queues.mayCall(q, s.meta.Elapsed)
 }
 
-// noteSet counts the call that has set a schedule.
-func (s *timetable) noteSet(n *Schedule) {
+// chargeCall counts a schedule update against the tenant's call quota.
+func (s *scheduleRules) chargeCall(n *Schedule) {
 	if n.Declared == 0 {
-		s.queues.called(s.queues.use(TenantQueue(n.Spec.Tenant)), 1)
+		s.queues.chargeCalls(s.queues.ensure(TenantQueue(n.Spec.Tenant)), 1)
 	}
 }
 
-// check refuses a definition that names what nobody knows.
-func (s *timetable) check(n *Schedule) Result {
+// check rejects an empty ID and unknown tasks or calendars.
+func (s *scheduleRules) check(n *Schedule) Result {
 	if n.ID == "" {
 		return Result{Code: CodeInvalid, Text: "schedule ID is empty"}
 	}
@@ -108,9 +108,9 @@ func (s *timetable) check(n *Schedule) Result {
 	return Result{}
 }
 
-// create gives a new schedule its place in time. If there was one of the same ID, the new one goes on with its number, its versions
-// and its decided ticks: a tick is known by the ID and the nominal time, and must not run twice.
-func (s *timetable) create(n *Schedule, next, before int64) {
+// create initializes the tick state of n. It inherits the number, versions and
+// decided ticks of a tombstone with the same ID, so that no tick runs twice.
+func (s *scheduleRules) create(n *Schedule, next, before int64) {
 	n.CreatedAt, n.Next = s.meta.Wall, next
 	if n.Paused {
 		n.PausedAt, n.Pause.From = s.meta.Wall, s.now(n.Trigger.TickClock())
@@ -121,12 +121,12 @@ func (s *timetable) create(n *Schedule, next, before int64) {
 		n.Number, n.Version = old.Number, old.Last+1
 		n.Last, n.Since = n.Version, n.Version
 		n.Decided, n.Loose, n.Ledger, n.Other, n.Done = old.Decided, old.Loose, old.Ledger, old.Other, old.Done
-		if n.Declared == 0 { // by hand
+		if n.Declared == 0 { // created manually
 			n.Declared = old.Declared
 		}
 
-		s.recount(n, old)
-		if n.Live = s.runs.alive(old.Live); len(n.Live) > 0 && n.follows() {
+		s.switchTrigger(n, old)
+		if n.Live = s.runs.filterLive(old.Live); len(n.Live) > 0 && n.fixedDelay() {
 			n.Next = 0
 		}
 		return
@@ -139,8 +139,8 @@ func (s *timetable) create(n *Schedule, next, before int64) {
 	n.Done = cmp.Or(before, now)
 }
 
-// change gives a changed schedule the place in time of the old one. A version on trial is dropped.
-func (s *timetable) change(n, old *Schedule, next int64) {
+// change carries the tick state of old over to n and drops any canary.
+func (s *scheduleRules) change(n, old *Schedule, next int64) {
 	def, app, gen, sum := n.definition(), n.App, n.Gen, n.Declared
 	*n = *old
 	n.Trigger, n.Spec, n.Input, n.Meta = def.Trigger, def.Spec, def.Input, def.Meta
@@ -149,68 +149,70 @@ func (s *timetable) change(n, old *Schedule, next int64) {
 	n.declaredBy(app, gen, sum)
 	n.Version, n.Last, n.Canary = old.Last+1, old.Last+1, nil
 	if sum != 0 {
-		s.renew(n)
+		s.refreshUnstarted(n)
 	}
 
-	// Under the same trigger the armed tick stays, unless there may be more runs than before, or fewer.
+	// An unchanged trigger keeps its armed tick, subject to MaxRuns.
 	if SameTrigger(&old.Trigger, &n.Trigger) {
 		switch {
-		case n.spent(): // there may be fewer runs than before
-			s.afterLast(n)
-		case n.Next == 0 && (!n.follows() || len(n.Live) == 0):
-			n.Next = next // there may be more
+		case n.exhausted(): // MaxRuns may have been lowered
+			s.retire(n)
+		case n.Next == 0 && (!n.fixedDelay() || len(n.Live) == 0):
+			n.Next = next // MaxRuns may have been raised
 		}
 		return
 	}
 
-	// Under another trigger the next tick is counted from now. What was decided stays decided, since the clock may be set back.
-	// What was asked for goes on waiting: ticks of the past are still found by the trigger that the schedule had then. So do ticks that have come
-	// if the application declares the other trigger: after an outage of days most of them wait for their turn when it does.
+	// A new trigger counts from now. Decided ticks stay decided, since the clock
+	// may be set back. Manual starts and backfills stay queued under the old
+	// trigger. A declaration also keeps queued ticks, since it often follows an outage.
 	was, clock := *old, n.Trigger.TickClock()
 	declared := sum != 0 && clock == old.Trigger.TickClock()
 	if !declared {
-		s.endWaits(&was, triggerChanged)
+		s.dropQueuedTicks(&was, triggerChanged)
 	}
 
-	// Nor is a tick lost then that the leader has not come to decide: it stays armed. With a calendar it would look like one that this excludes. Where
-	// all ticks are made up, the other trigger could have one for the same day: there they wait for their turn too.
+	// A declaration keeps an overdue, undecided tick armed too, unless a calendar
+	// would make it look excluded. Under CatchUpAll the overdue ticks are queued
+	// instead, because the new trigger could repeat them.
 	now := s.now(clock)
-	if n.follows() && len(n.Live) > 0 { // their end arms it
+	if n.fixedDelay() && len(n.Live) > 0 { // armed when they finish
 		next = 0
 	}
 	switch due := declared && !old.Paused && old.Next != 0 && old.Next <= now; {
 	case due && n.CatchUp != CatchUpAll && s.calendars.CalendarsOf(n) == 0:
 		next = old.Next
-	case due && n.CatchUp == CatchUpAll && s.calendars.CalendarsOf(old) == 0 && n.makesUp(old, now):
-		s.ledger.take(&was, old.Next, now)
+	case due && n.CatchUp == CatchUpAll && s.calendars.CalendarsOf(old) == 0 && n.catchesUpAll(old, now):
+		s.ledger.reserve(&was, old.Next, now)
 		was.wait(Wait{Kind: WaitMissed, From: old.Next, To: now, At: s.meta.Elapsed, Pace: n.Pace})
 	default:
-		s.lapse(&was, triggerChanged)
+		s.dropOverdueTicks(&was, triggerChanged)
 	}
 
 	was.keepTrigger()
 	n.Decided, n.Loose, n.Waiting, n.Earlier = was.Decided, was.Loose, was.Waiting, was.Earlier
 	n.Next, n.Since, n.Succeeded = next, n.Version, nil
-	s.recount(n, old)
+	s.switchTrigger(n, old)
 	if n.Next == 0 && n.Trigger.Kind == TriggerAfterAll {
-		s.countOn(n, old)
+		s.inheritSuccesses(n, old)
 	}
-	if n.spent() {
-		s.afterLast(n)
+	if n.exhausted() {
+		s.retire(n)
 	}
 }
 
-// makesUp reports whether all ticks of old from the armed one up to now run under the catch-up policy of sc, which is to take its place. Only the
-// leader can count ticks, or ask a Go trigger for them.
-func (sc *Schedule) makesUp(old *Schedule, now int64) bool {
+// catchesUpAll reports whether the policy of sc certainly runs all overdue ticks of
+// old. Apply can neither count ticks nor evaluate custom triggers.
+func (sc *Schedule) catchesUpAll(old *Schedule, now int64) bool {
 	left := old.undecided(old.Next, now)
 	return (old.Trigger.Kind == TriggerCron || old.Trigger.Kind == TriggerEvery || old.Trigger.Kind == TriggerTimes) &&
 		sc.MaxCount == 0 && (sc.MaxAge == 0 || now-old.Next <= sc.MaxAge) && len(left) == 1 && left[0] == Span{old.Next, now}
 }
 
-// renew gives the runs of n, not yet published, that have not begun what the application declares now. After an outage the tick that was missed
-// is decided before the new program has declared anything, and that may have been started to correct an input.
-func (s *timetable) renew(n *Schedule) {
+// refreshUnstarted applies a new declaration to the unstarted runs of n. After an
+// outage, the missed tick is decided before the new program, which may correct its
+// input, has declared anything.
+func (s *scheduleRules) refreshUnstarted(n *Schedule) {
 	for _, id := range n.Live {
 		r := s.runs.live[id]
 		if r == nil || r.begun() {
@@ -221,31 +223,32 @@ func (s *timetable) renew(n *Schedule) {
 		next.Spec, next.Input, next.Key, next.More = n.Spec, n.Input, n.Spec.Key, r.more()
 		next.More.Meta, next.More.Version = n.Meta, n.Version
 		next.More.Limit = cmp.Or(r.More.Limit, r.Spec.Timeout) // for a spec without a timeout
-		next.endBy(r.Due)
+		next.setDeadline(r.Due)
 		from := r.Due
-		if r.More.ExpireAt != 0 { // it was counted from the tick, which may have come long ago
+		if r.More.ExpireAt != 0 { // keep counting from the tick
 			from = r.More.ExpireAt - r.Spec.ExpireAfter
 		}
 		next.More.expireAfter(next.Spec, from)
 
-		// It keeps its place, unless it is in another line now. What the leader has noted for its old time is out of date. A lease that is on its
-		// way would count in the old line, or be for a worker without the handler of another task. So that comes too early.
+		// Changing Due by 1 ns invalidates the leader's timer but keeps the queue
+		// position. If the requirements changed, delay the run enough to reject an
+		// in-flight lease, which was based on the old ones.
 		next.Due++
-		if !sameLine(next.Spec, r.Spec) {
-			next.Due = max(next.Due, s.in(maxAhead)+1)
+		if !sameRequirements(next.Spec, r.Spec) {
+			next.Due = max(next.Due, s.after(maxAhead)+1)
 		}
 		s.runs.publish(r, &next, EventRescheduled)
 	}
 }
 
-// sameLine reports whether runs of two specs take up the same: places of a queue, a tenant and a key, and what workers have.
-func sameLine(a, b *Spec) bool {
+// sameRequirements reports whether two specs use the same handler, limits and resources.
+func sameRequirements(a, b *Spec) bool {
 	return a.Task == b.Task && a.Queue == b.Queue && a.Tenant == b.Tenant && a.Key == b.Key && a.Priority == b.Priority && slices.Equal(a.Uses, b.Uses)
 }
 
-// recount begins a new span of decided ticks at now in n, which is not yet published and has another trigger than old had. If the
-// new trigger is on the other clock, other ticks count as decided: each clock has its own ledger.
-func (s *timetable) recount(n, old *Schedule) {
+// switchTrigger starts a new decided span in n after a trigger change, and swaps
+// ledgers if the clock changed.
+func (s *scheduleRules) switchTrigger(n, old *Schedule) {
 	was, is := old.Trigger.TickClock(), n.Trigger.TickClock()
 	if was != is {
 		if n.Pause = (Span{}); n.Paused {
@@ -269,13 +272,13 @@ func (s *timetable) recount(n, old *Schedule) {
 	n.decideFrom(s.now(is))
 }
 
-// declared notes who has declared sc, which stays as it is. A new declaration of what is in force ends the trial of another
-// version.
-func (s *timetable) declared(sc, as *Schedule) {
+// redeclare records a declaration that leaves the definition unchanged. Newly
+// declaring the active definition reverts a canary.
+func (s *scheduleRules) redeclare(sc, as *Schedule) {
 	n := *sc
 	n.declaredBy(as.App, as.Gen, as.Declared)
 	if n.Declared != sc.Declared && n.Canary != nil && SameDefinition(sc, as) {
-		s.endTrial(&n, false, Reverted+": what is in force was declared")
+		s.resolveCanary(&n, false, Reverted+": what is in force was declared")
 	}
 	if n.App == sc.App && n.Gen == sc.Gen && n.Declared == sc.Declared {
 		return
@@ -284,7 +287,7 @@ func (s *timetable) declared(sc, as *Schedule) {
 }
 
 // pause pauses a schedule, or resumes it.
-func (s *timetable) pause(p *PauseSchedule) Result {
+func (s *scheduleRules) pause(p *PauseSchedule) Result {
 	old := s.schedules.Schedule(p.ID)
 	if old == nil {
 		return Result{Code: CodeNotFound, Text: p.ID}
@@ -299,7 +302,7 @@ func (s *timetable) pause(p *PauseSchedule) Result {
 	switch {
 	case !p.Paused:
 		n.Pause = Span{min(n.Pause.From, now), now}
-	case n.Next != 0 && n.Next <= old.Pause.To: // ticks of the last pause are not decided yet: it goes on
+	case n.Next != 0 && n.Next <= old.Pause.To: // extend the last pause, whose ticks are undecided
 		n.PausedAt, n.Pause.To = s.meta.Wall, 0
 	default:
 		n.PausedAt, n.Pause = s.meta.Wall, Span{From: now}
@@ -312,8 +315,8 @@ func (s *timetable) pause(p *PauseSchedule) Result {
 	return Result{N: s.startingSoon(old)}
 }
 
-// startingSoon returns for how long (ns) runs of a schedule may still start: those that workers got ahead of their time.
-func (s *timetable) startingSoon(sc *Schedule) (ns uint64) {
+// startingSoon returns how long, in ns, runs dispatched early may still start.
+func (s *scheduleRules) startingSoon(sc *Schedule) (ns uint64) {
 	for _, id := range sc.Live {
 		r := s.runs.live[id]
 		if r == nil {
@@ -326,31 +329,32 @@ func (s *timetable) startingSoon(sc *Schedule) (ns uint64) {
 	return ns
 }
 
-// triggerChanged is why ticks of an earlier trigger did not run.
+// triggerChanged is the reason for the dropped ticks of a replaced trigger.
 const triggerChanged = "the trigger was changed"
 
-// endWaits gives an outcome to the ticks of n, not yet published, that wait for their turn and will not have it. What was asked for goes on
-// waiting.
-func (s *timetable) endWaits(n *Schedule, why string) {
-	var asked []Wait
+// dropQueuedTicks records the queued ticks of n as missed. Manual starts, retries
+// and backfills stay queued.
+func (s *scheduleRules) dropQueuedTicks(n *Schedule, reason string) {
+	var requested []Wait
 	for _, w := range n.Waiting {
 		if w.Kind.OfTrigger() {
-			s.ledger.write(n, Tick{From: w.From, To: w.To, Outcome: TickMissed, Reason: why, Version: w.Since}) // whose trigger had them
+			s.ledger.write(n, Tick{From: w.From, To: w.To, Outcome: TickMissed, Reason: reason, Version: w.Since}) // the version of their trigger
 		} else {
-			asked = append(asked, w)
+			requested = append(requested, w)
 		}
 	}
-	n.Waiting = asked
+	n.Waiting = requested
 }
 
-// lapse gives an outcome to the ticks of n, not yet published, that have come and will never be decided, because its trigger is about to go.
-func (s *timetable) lapse(n *Schedule, why string) {
+// dropOverdueTicks records an outcome for the overdue ticks of n before its trigger
+// is removed.
+func (s *scheduleRules) dropOverdueTicks(n *Schedule, reason string) {
 	now := s.now(n.Trigger.TickClock())
 	if n.Next == 0 || n.Next > now {
 		return
 	}
 
-	t := Tick{Outcome: TickMissed, Reason: why}
+	t := Tick{Outcome: TickMissed, Reason: reason}
 	if n.Paused || n.Pause.From <= n.Next && n.Next <= n.Pause.To {
 		t = Tick{Outcome: TickPaused, Reason: WasPaused}
 	}
@@ -360,30 +364,30 @@ func (s *timetable) lapse(n *Schedule, why string) {
 	}
 }
 
-// followOn arms the tick of n, not yet published, that follows the end of its runs,
-// if none is live.
-func (s *timetable) followOn(n *Schedule) {
+// armDelay arms the next fixed-delay tick of n if it has no live runs.
+func (s *scheduleRules) armDelay(n *Schedule) {
 	n.Next = 0
-	if len(n.Live) > 0 || n.spent() {
+	if len(n.Live) > 0 || n.exhausted() {
 		return
 	}
-	next, ahead := s.in(n.Trigger.Every), s.meta.Wall-s.meta.Elapsed // the limits are on the wall clock
+	next, ahead := s.after(n.Trigger.Every), s.meta.Wall-s.meta.Elapsed // From and Until are wall times
 	if from := n.Trigger.From; from != 0 {
-		next = max(next, from-ahead+n.Trigger.Every) // a run by hand may end before it begins
+		next = max(next, from-ahead+n.Trigger.Every) // a manual run may finish before From
 	}
 	if until := n.Trigger.Until; until == 0 || next+ahead < until {
 		n.Next = next
 	}
 }
 
-// afterLast ends the ticks of n, not yet published, which have made the last run they may. Only what was asked for goes on waiting.
-func (s *timetable) afterLast(n *Schedule) {
+// retire disarms n and drops its queued ticks once it has reached MaxRuns.
+func (s *scheduleRules) retire(n *Schedule) {
 	n.Next = 0
-	s.endWaits(n, "the schedule had made its last run")
+	s.dropQueuedTicks(n, "the schedule had made its last run")
 }
 
-// noteFailing notes in a run that ends, and is not yet published, how many of its schedule have failed one after another.
-func (s *timetable) noteFailing(r *Run) {
+// recordFailing stores the schedule's consecutive failure count in an unpublished
+// final run.
+func (s *scheduleRules) recordFailing(r *Run) {
 	failing := uint32(0)
 	if sc := s.schedules.of(r); sc != nil && (r.State == Failed || r.State == Succeeded) {
 		failing = sc.Failing
@@ -397,9 +401,9 @@ func (s *timetable) noteFailing(r *Run) {
 	}
 }
 
-// leave takes a run that has ended out of its schedule. Its end may arm the next tick, of this schedule or of one that ticks after
-// it, and may decide the trial of a version.
-func (s *timetable) leave(r *Run) {
+// leave removes a finished run from its schedule. This may arm the schedule or its
+// dependents, and promote or revert a canary.
+func (s *scheduleRules) leave(r *Run) {
 	old := s.schedules.of(r)
 	if old == nil {
 		s.leaveDeleted(r)
@@ -415,48 +419,49 @@ func (s *timetable) leave(r *Run) {
 		switch r.State {
 		case Succeeded:
 			n.Failing = 0
-			s.noteDone(&n, s.nominal(&n, r))
+			s.advanceDone(&n, s.nominal(&n, r))
 		case Failed:
 			n.Failing = r.More.Failing
-		default: // says neither
+		default: // neither success nor failure
 		}
 
-		s.judge(&n, r)
-		if n.follows() { // of a start by hand too: then a tick is armed already
-			if s.followOn(&n); n.Next != old.Next {
+		s.scoreCanary(&n, r)
+		if n.fixedDelay() { // a manual run moves an already armed tick
+			if s.armDelay(&n); n.Next != old.Next {
 				s.emit(Event{Kind: EventScheduleSet, Schedule: &n})
 			}
 		}
 
 		s.schedules.set(&n)
 		if r.State == Succeeded {
-			s.succeeded(n.ID)
+			s.notifyDependents(n.ID)
 		}
 		return
 	}
 
-	// It was canceled before its turn came.
+	// The run was canceled while queued.
 	if at := slices.IndexFunc(old.Waiting, func(w Wait) bool { return w.Run == r.ID }); at >= 0 {
 		n.Waiting = append(append([]Wait(nil), old.Waiting[:at]...), old.Waiting[at+1:]...)
 		s.schedules.publish(&n)
 	}
 }
 
-// leaveDeleted notes in what is left of its deleted schedule that a run has succeeded: a new schedule of the same ID must not do its work again.
-func (s *timetable) leaveDeleted(r *Run) {
+// leaveDeleted records a success in a tombstone, so that a recreated schedule does
+// not repeat the period.
+func (s *scheduleRules) leaveDeleted(r *Run) {
 	if r.State != Succeeded || r.More == nil || s.schedules.deleted[r.More.Schedule] == nil {
 		return
 	}
 	n := *s.schedules.deleted[r.More.Schedule]
-	s.noteDone(&n, s.nominal(&n, r))
+	s.advanceDone(&n, s.nominal(&n, r))
 	s.schedules.setDeleted(&n)
 }
 
-// rejoin puts a run that is taken up again, and is not yet published, back into its schedule: it starts now, or waits for its turn.
-func (s *timetable) rejoin(r *Run) {
+// rejoin adds an unpublished revived run to its schedule, as live or queued.
+func (s *scheduleRules) rejoin(r *Run) {
 	old := s.schedules.of(r)
 	if old == nil {
-		s.goesOn(r)
+		s.rejoinDeleted(r)
 		return
 	}
 
@@ -470,41 +475,39 @@ func (s *timetable) rejoin(r *Run) {
 	s.schedules.publish(&n)
 }
 
-// goesOn notes a run that is taken up again in what is left of its deleted schedule: a new schedule of the same ID has to know
-// that it is live.
-func (s *timetable) goesOn(r *Run) {
+// rejoinDeleted records a revived run in a tombstone, so that a recreated schedule
+// sees it as live.
+func (s *scheduleRules) rejoinDeleted(r *Run) {
 	if r.More == nil || s.schedules.deleted[r.More.Schedule] == nil {
 		return
 	}
 	n := *s.schedules.deleted[r.More.Schedule]
-	n.Live = append(s.runs.alive(n.Live), r.ID)
+	n.Live = append(s.runs.filterLive(n.Live), r.ID)
 	s.schedules.setDeleted(&n)
 }
 
-// noteDone notes in n, which is not yet published, that a run for a nominal time has succeeded.
-//
-// A run that was retried or backfilled has an earlier time than the latest one, and changes nothing. But if the latest one is
-// still to come, the clock was ahead then, and has been set right since.
-func (s *timetable) noteDone(n *Schedule, nominal int64) {
+// advanceDone records a success at a nominal time. Done moves backward only if it
+// is in the future, which means that the clock has since been corrected.
+func (s *scheduleRules) advanceDone(n *Schedule, nominal int64) {
 	if nominal > n.Done || n.Done > s.now(n.Trigger.TickClock())+maxAhead {
 		n.Done = nominal
 	}
 }
 
-// nominal returns the time for which a run of sc was made, on the clock of its trigger.
-func (s *timetable) nominal(sc *Schedule, r *Run) int64 {
+// nominal returns a run's nominal or creation time on the trigger's clock.
+func (s *scheduleRules) nominal(sc *Schedule, r *Run) int64 {
 	if r.More.Nominal != 0 {
 		return r.More.Nominal
 	}
 	return r.Created + s.now(sc.Trigger.TickClock()) - s.meta.Wall
 }
 
-// rearm moves armed ticks, where nothing has overtaken the leader's look at them.
-func (s *timetable) rearm(m *Rearm) Result {
+// rearm moves the armed ticks that are unchanged since the leader read them.
+func (s *scheduleRules) rearm(m *Rearm) Result {
 	for i := range m.Ticks {
 		t := &m.Ticks[i]
 		old := s.schedules.Schedule(t.Schedule)
-		if old == nil || old.Version != t.Version || old.Next != t.Armed || t.Calendars != s.calendars.CalendarsOf(old) || old.spent() {
+		if old == nil || old.Version != t.Version || old.Next != t.Armed || t.Calendars != s.calendars.CalendarsOf(old) || old.exhausted() {
 			continue
 		}
 

@@ -2,27 +2,28 @@ package store
 
 import "container/heap"
 
-// uniques knows which run holds which unique key. A key is held by a live run, or for some time after its run has ended.
-type uniques struct {
+// uniqueTable maps unique keys to their holders. A key is held while its run is
+// live, and optionally for some time afterward.
+type uniqueTable struct {
 	*base
-	runs *runs
+	runs *runTable
 
 	byKey map[string]*Unique
-	held  lapses // of the keys whose runs have ended
+	held  expiryHeap // keys of finished runs
 }
 
-func newUniques(b *base, r *runs) *uniques {
-	return &uniques{base: b, runs: r, byKey: make(map[string]*Unique)}
+func newUniqueTable(b *base, r *runTable) *uniqueTable {
+	return &uniqueTable{base: b, runs: r, byKey: make(map[string]*Unique)}
 }
 
-// load takes in the key of a run that has ended.
-func (s *uniques) load(u *Unique) {
+// load adds the key of a finished run.
+func (s *uniqueTable) load(u *Unique) {
 	s.byKey[u.Key] = u
-	s.holdOn(u)
+	s.scheduleExpiry(u)
 }
 
-// loadRun takes in the key of a live run, if it has one.
-func (s *uniques) loadRun(r *Run) {
+// loadRun adds the key of a live run, if any.
+func (s *uniqueTable) loadRun(r *Run) {
 	if m := r.More; m != nil && m.Unique != "" {
 		key := uniqueKey(r.Spec.Task, m.Unique)
 		s.byKey[key] = &Unique{Key: key, Holder: r.ID, Until: m.UniqueUntil}
@@ -31,7 +32,7 @@ func (s *uniques) loadRun(r *Run) {
 
 // UniqueHolder returns the run that holds a task's unique key at the given
 // elapsed time.
-func (s *uniques) UniqueHolder(task, key string, elapsed int64) (RunID, bool) {
+func (s *uniqueTable) UniqueHolder(task, key string, elapsed int64) (RunID, bool) {
 	u := s.byKey[uniqueKey(task, key)]
 	if u == nil || s.runs.live[u.Holder] == nil && u.Until <= elapsed && !s.meta.Leap.Passed(u.Until) {
 		return RunID{}, false
@@ -40,10 +41,10 @@ func (s *uniques) UniqueHolder(task, key string, elapsed int64) (RunID, bool) {
 }
 
 // hold gives r, not yet published, its unique key.
-func (s *uniques) hold(r *Run) {
+func (s *uniqueTable) hold(r *Run) {
 	key := uniqueKey(r.Spec.Task, r.More.Unique)
 	if r.Spec.UniqueFor > 0 && r.More.UniqueUntil == 0 {
-		r.More.UniqueUntil = s.in(r.Spec.UniqueFor)
+		r.More.UniqueUntil = s.after(r.Spec.UniqueFor)
 	}
 	if old := s.byKey[key]; old != nil {
 		s.dirty.Uniques[key] = nil // a row of an earlier holder, if there was one
@@ -51,8 +52,8 @@ func (s *uniques) hold(r *Run) {
 	s.byKey[key] = &Unique{Key: key, Holder: r.ID, Until: r.More.UniqueUntil}
 }
 
-// release frees the key of a run that ends, unless it is to be held on.
-func (s *uniques) release(r *Run) {
+// release frees a finishing run's key, unless UniqueFor retains it.
+func (s *uniqueTable) release(r *Run) {
 	if r.More == nil || r.More.Unique == "" {
 		return
 	}
@@ -62,32 +63,31 @@ func (s *uniques) release(r *Run) {
 		return
 	}
 
-	if !s.over(r.More.UniqueUntil) {
+	if !s.passed(r.More.UniqueUntil) {
 		s.dirty.Uniques[key] = u
-		s.holdOn(u)
+		s.scheduleExpiry(u)
 		return
 	}
 	delete(s.byKey, key)
 }
 
-// holdOn notes when the key of a run that has ended is over.
-func (s *uniques) holdOn(u *Unique) { heap.Push(&s.held, lapse{u.Until, u.Key}) }
+// scheduleExpiry queues the expiry of a finished run's key.
+func (s *uniqueTable) scheduleExpiry(u *Unique) { heap.Push(&s.held, keyExpiry{u.Until, u.Key}) }
 
-// UniquesOver reports whether a unique key may be held past its time, so that a
-// prune would free it.
-func (s *uniques) UniquesOver() bool {
-	return len(s.held) > 0 && s.over(s.held[0].until)
+// UniquesOver reports whether a prune may free an expired unique key.
+func (s *uniqueTable) UniquesOver() bool {
+	return len(s.held) > 0 && s.passed(s.held[0].until)
 }
 
-// free frees the keys whose time is over. Cost: O(log held keys) for each.
-func (s *uniques) free() {
+// free deletes expired keys, in O(log held keys) each.
+func (s *uniqueTable) free() {
 	for len(s.held) > 0 {
-		// Lapses that are out of date go first, whatever their time. A state that was loaded does not
-		// have them, and while a leap is in doubt one of them could hold up those behind it.
+		// Drop stale entries regardless of their time. A loaded state lacks them,
+		// so letting one block the heap during a leap would make replicas diverge.
 		next := s.held[0]
 		u := s.byKey[next.key]
 		current := u != nil && u.Until == next.until && s.runs.live[u.Holder] == nil
-		if current && !s.over(next.until) {
+		if current && !s.passed(next.until) {
 			return
 		}
 
@@ -99,27 +99,27 @@ func (s *uniques) free() {
 	}
 }
 
-// A lapse is the time at which a unique key is over that is held on after its run
-// has ended. It may be out of date: the key may have been taken again since.
-type lapse struct {
+// A keyExpiry is the expiry of a finished run's unique key. It is stale if the key
+// was acquired again.
+type keyExpiry struct {
 	until int64 // ns elapsed
 	key   string
 }
 
-// lapses is a heap, the earliest first.
-type lapses []lapse
+// expiryHeap is a min-heap ordered by until.
+type expiryHeap []keyExpiry
 
-func (l lapses) Len() int           { return len(l) }
-func (l lapses) Less(i, j int) bool { return l[i].until < l[j].until }
-func (l lapses) Swap(i, j int)      { l[i], l[j] = l[j], l[i] }
+func (l expiryHeap) Len() int           { return len(l) }
+func (l expiryHeap) Less(i, j int) bool { return l[i].until < l[j].until }
+func (l expiryHeap) Swap(i, j int)      { l[i], l[j] = l[j], l[i] }
 
 // Push implements [heap.Interface].
-func (l *lapses) Push(x any) { *l = append(*l, x.(lapse)) }
+func (l *expiryHeap) Push(x any) { *l = append(*l, x.(keyExpiry)) }
 
 // Pop implements [heap.Interface].
-func (l *lapses) Pop() any {
+func (l *expiryHeap) Pop() any {
 	last := (*l)[len(*l)-1]
-	(*l)[len(*l)-1] = lapse{}
+	(*l)[len(*l)-1] = keyExpiry{}
 	*l = (*l)[:len(*l)-1]
 	return last
 }

@@ -8,13 +8,11 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A prune frees the keys whose time is over and no others, whatever has happened to
-// them and to the state meanwhile.
-func TestState_Prune_frees_unique_keys_when_they_are_over(t *testing.T) {
+func TestPrune_FreesOnlyExpiredUniqueKeys(t *testing.T) {
 	for seed := range uint64(50) {
 		rnd := rand.New(rand.NewPCG(seed, 3))
 		m := newMachine(t)
-		until := make(map[string]int64) // when an ended run's key is over
+		until := make(map[string]int64) // expiry by key
 		var minted uint64
 		for range 200 {
 			m.sleep(rnd.Int64N(2 * second))
@@ -27,7 +25,7 @@ func TestState_Prune_frees_unique_keys_when_they_are_over(t *testing.T) {
 				until[key] = m.elapsed + short.UniqueFor
 				m.ok(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: run.ID}})
 			} else if until[key] <= m.elapsed {
-				t.Fatalf("seed %d: %s is held past its end", seed, key)
+				t.Fatalf("seed %d: %s is held past its expiry", seed, key)
 			}
 			over := false
 			for k, end := range until {
@@ -38,11 +36,11 @@ func TestState_Prune_frees_unique_keys_when_they_are_over(t *testing.T) {
 				delete(until, k)
 			}
 			if over && !m.s.UniquesOver() {
-				t.Fatalf("seed %d: a key is over and nobody knows", seed)
+				t.Fatalf("seed %d: UniquesOver = false with an expired key", seed)
 			}
 			m.ok(store.Command{Kind: store.KindPrune, Prune: new(store.Prune)})
 			if m.s.UniquesOver() {
-				t.Fatalf("seed %d: a key is over after a prune", seed)
+				t.Fatalf("seed %d: UniquesOver = true after a prune", seed)
 			}
 			freed := 0
 			flush := m.s.TakeFlush()
@@ -57,7 +55,7 @@ func TestState_Prune_frees_unique_keys_when_they_are_over(t *testing.T) {
 			}
 			for k := range until {
 				if _, held := m.s.UniqueHolder("mail.send", k, m.elapsed); !held {
-					t.Fatalf("seed %d: %s is free before its end", seed, k)
+					t.Fatalf("seed %d: %s was freed early", seed, k)
 				}
 			}
 		}

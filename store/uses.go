@@ -5,7 +5,7 @@ import (
 	"strconv"
 )
 
-// Labeled reports whether a worker has, of each key, one of the labels.
+// Labeled reports whether the worker matches at least one wanted label per key.
 func (ses *Session) Labeled(wanted []Pair) bool {
 	for i := 0; i < len(wanted); {
 		key, has := wanted[i].Key, false
@@ -19,7 +19,7 @@ func (ses *Session) Labeled(wanted []Pair) bool {
 	return true
 }
 
-// label reports whether a worker has a label; without a value, whether it has any of the key.
+// label reports whether the worker has a label. An empty value matches any.
 func (ses *Session) label(key, value string) bool {
 	if key == SessionLabel {
 		return value == strconv.FormatUint(ses.ID, 10)
@@ -31,7 +31,7 @@ func (ses *Session) label(key, value string) bool {
 		!slices.ContainsFunc(ses.Labels, func(l Pair) bool { return l.Key == VersionLabel })
 }
 
-// Has returns how much a worker has of a resource.
+// Has returns the worker's capacity for a resource.
 func (ses *Session) Has(resource string) int {
 	for _, r := range ses.Resources {
 		if r.Name == resource {
@@ -41,30 +41,30 @@ func (ses *Session) Has(resource string) int {
 	return 0
 }
 
-// uses knows how much of a worker's resources its runs have.
-type uses map[useOf]int
+// resourceUsage tracks the worker resources held by leased runs.
+type resourceUsage map[resourceKey]int
 
-type useOf struct {
+type resourceKey struct {
 	session  uint64
 	resource string
 }
 
-// count adds what a leased run has of its worker, or takes it away.
-func (u uses) count(r *Run, n int) {
+// count adds (n = 1) or removes (n = -1) the resources of a leased run.
+func (u resourceUsage) count(r *Run, n int) {
 	for _, use := range r.Spec.Uses {
-		of := useOf{r.Session, use.Name}
+		of := resourceKey{r.Session, use.Name}
 		if u[of] += n * int(use.N); u[of] == 0 {
 			delete(u, of)
 		}
 	}
 }
 
-// mayHave reports whether a worker has what a run wants of it, and enough of that is free.
+// fits reports whether a worker has the labels and free resources for a run.
 //
-// The leader looks at this too, as far as he knows. But when he begins again, he does not know of the leases that are on their way. And where a
-// call is repeated with other options, the run is still what the first call has made of it.
-func (u uses) mayHave(ses *Session, r *Run) bool {
+// The leader's own check is not enough: a restarted dispatcher misses in-flight
+// leases, and a repeated enqueue may carry other options than the stored run.
+func (u resourceUsage) fits(ses *Session, r *Run) bool {
 	return ses.Labeled(r.Spec.Labels) && !slices.ContainsFunc(r.Spec.Uses, func(use Use) bool {
-		return u[useOf{ses.ID, use.Name}]+int(use.N) > ses.Has(use.Name)
+		return u[resourceKey{ses.ID, use.Name}]+int(use.N) > ses.Has(use.Name)
 	})
 }

@@ -2,11 +2,10 @@ package store
 
 import "fmt"
 
-// Reverted is what [ScheduleVersion].Trial begins with if the version did not stand its
-// trial.
+// Reverted is the prefix of [ScheduleVersion].Trial for a reverted canary.
 const Reverted = "reverted"
 
-// same reports whether c tries the same, in the same way.
+// same reports whether two canaries have the same definition and policy.
 func (c *Canary) same(other *Canary) bool {
 	a, b := *c, *other
 	for _, x := range []*Canary{&a, &b} {
@@ -15,16 +14,16 @@ func (c *Canary) same(other *Canary) bool {
 	return sameEncoding(&a, &b)
 }
 
-// tries reports whether a tick is one of those that the version on trial runs: a
-// share that depends on nothing but the schedule and the tick.
-func (sc *Schedule) tries(nominal int64) bool {
+// usesCanary reports whether the canary runs a tick. The choice depends only on the
+// schedule and the tick.
+func (sc *Schedule) usesCanary(nominal int64) bool {
 	h := (uint64(nominal) ^ sc.Number<<40) * 0x9e3779b97f4a7c15
 	h = (h ^ h>>32) * 0xd6e8feb86659fd93
 	return sc.Canary != nil && uint32((h^h>>32)%1000) < sc.Canary.Share
 }
 
-// try puts what n runs on trial.
-func (s *timetable) try(old, n *Schedule, p *PutSchedule) Result {
+// startCanary deploys the spec, input and metadata of n as a canary of old.
+func (s *scheduleRules) startCanary(old, n *Schedule, p *PutSchedule) Result {
 	c := *p.Canary
 	same := n.definition()
 	same.Spec, same.Input, same.Meta = old.Spec, old.Input, old.Meta
@@ -35,19 +34,19 @@ func (s *timetable) try(old, n *Schedule, p *PutSchedule) Result {
 	c.Version, c.Spec, c.Input, c.Meta = old.Last+1, n.Spec, n.Input, n.Meta
 	c.Ended, c.Failures = 0, 0
 	if on := old.Canary; on != nil && on.same(&c) {
-		s.declared(old, n)
+		s.redeclare(old, n)
 		return Result{N: on.Version}
 	}
-	if res := s.maySet(old, n); res.Code != OK { // it may have another tenant
+	if res := s.checkQuota(old, n); res.Code != OK { // the tenant may differ
 		return res
 	}
-	s.noteSet(n)
+	s.chargeCall(n)
 
 	next := *old
 	next.declaredBy(n.App, n.Gen, n.Declared)
 	next.Last, next.Canary, next.ChangedAt = c.Version, &c, s.meta.Wall
 	c.Author, c.Note, c.At = p.Author, p.Note, s.meta.Wall
-	s.keepVersion(&ScheduleVersion{
+	s.saveVersion(&ScheduleVersion{
 		Number: old.Number, Version: c.Version, At: c.At, Author: c.Author, Note: c.Note, Schedule: n.definition(),
 	})
 
@@ -55,8 +54,8 @@ func (s *timetable) try(old, n *Schedule, p *PutSchedule) Result {
 	return Result{N: c.Version}
 }
 
-// endCanary ends a trial because somebody asks for it.
-func (s *timetable) endCanary(c *EndCanary) Result {
+// endCanary promotes or reverts a canary on request.
+func (s *scheduleRules) endCanary(c *EndCanary) Result {
 	old := s.schedules.Schedule(c.Schedule)
 	switch {
 	case old == nil:
@@ -74,17 +73,16 @@ func (s *timetable) endCanary(c *EndCanary) Result {
 		how += " by " + c.Author
 	}
 
-	s.endTrial(&n, c.Promote, how)
+	s.resolveCanary(&n, c.Promote, how)
 	s.schedules.publish(&n)
 	return Result{N: n.Version}
 }
 
-// endTrial makes the version on trial the own one of n, not yet published, or drops
-// it, and notes how.
-func (s *timetable) endTrial(n *Schedule, promote bool, how string) {
+// resolveCanary promotes or drops the canary of n and records the outcome.
+func (s *scheduleRules) resolveCanary(n *Schedule, promote bool, how string) {
 	c := n.Canary
-	s.keepVersion(&ScheduleVersion{
-		Number: n.Number, Version: c.Version, At: c.At, Author: c.Author, Note: c.Note, Trial: how, Schedule: n.tried(),
+	s.saveVersion(&ScheduleVersion{
+		Number: n.Number, Version: c.Version, At: c.At, Author: c.Author, Note: c.Note, Trial: how, Schedule: n.canaryDefinition(),
 	})
 	if promote {
 		n.Version, n.Spec, n.Input, n.Meta = c.Version, c.Spec, c.Input, c.Meta
@@ -92,9 +90,8 @@ func (s *timetable) endTrial(n *Schedule, promote bool, how string) {
 	n.Canary, n.ChangedAt = nil, s.meta.Wall
 }
 
-// judge counts an ended run of the version on trial in n, which is not yet
-// published.
-func (s *timetable) judge(n *Schedule, r *Run) {
+// scoreCanary counts a finished run toward promoting or reverting n's canary.
+func (s *scheduleRules) scoreCanary(n *Schedule, r *Run) {
 	c := n.Canary
 	if c == nil || r.More.Version != c.Version || r.State == Canceled {
 		return
@@ -109,25 +106,25 @@ func (s *timetable) judge(n *Schedule, r *Run) {
 
 	switch {
 	case next.Failures > next.Allowed:
-		s.endTrial(n, false, fmt.Sprintf(Reverted+": %d of %d runs failed or took too long", next.Failures, next.Ended))
+		s.resolveCanary(n, false, fmt.Sprintf(Reverted+": %d of %d runs failed or took too long", next.Failures, next.Ended))
 	case next.Need > 0 && next.Ended >= next.Need:
-		s.endTrial(n, true, fmt.Sprintf("promoted after %d runs", next.Ended))
+		s.resolveCanary(n, true, fmt.Sprintf("promoted after %d runs", next.Ended))
 	default:
 		return
 	}
 	s.emit(Event{Kind: EventScheduleSet, Schedule: n})
 }
 
-// keepVersion writes a version's row, and forgets the oldest one.
-func (s *timetable) keepVersion(v *ScheduleVersion) {
+// saveVersion writes a version and deletes the one beyond MaxVersions.
+func (s *scheduleRules) saveVersion(v *ScheduleVersion) {
 	s.dirty.Versions[VersionKey{v.Number, v.Version}] = v
 	if v.Version > MaxVersions {
 		s.dirty.Versions[VersionKey{v.Number, v.Version - MaxVersions}] = nil
 	}
 }
 
-// forgetVersions forgets the versions of a schedule.
-func (s *timetable) forgetVersions(sc *Schedule) {
+// deleteVersions deletes a schedule's version history.
+func (s *scheduleRules) deleteVersions(sc *Schedule) {
 	for v := sc.Last; v > 0 && v+MaxVersions > sc.Last; v-- {
 		s.dirty.Versions[VersionKey{sc.Number, v}] = nil
 	}

@@ -33,7 +33,7 @@ func (a *AddSteps) onlyRecordsWaits() bool {
 
 // mayUpdateWaits validates a.Waits, and adds the children that it resumes to
 // the steps that others may need. The update of a revoked lease is ignored.
-func (s *steps) mayUpdateWaits(r *Run, a *AddSteps, needable map[RunID]StepWhen) Result {
+func (s *stepRules) mayUpdateWaits(r *Run, a *AddSteps, needable map[RunID]StepWhen) Result {
 	u := a.Waits
 	if u == nil || r.State != Running {
 		return Result{}
@@ -65,7 +65,7 @@ func (s *steps) mayUpdateWaits(r *Run, a *AddSteps, needable map[RunID]StepWhen)
 		}
 		c.Row = new(*c.Row)
 		c.Row.Step = nil // the conditions are those for a top-level run
-		if res := s.intake.mayRevive(&c); res.Code != OK {
+		if res := s.enqueuer.mayRevive(&c); res.Code != OK {
 			return res
 		}
 		needable[c.ID] = StepNow
@@ -83,7 +83,7 @@ func (st *Steps) updateWaits(u *WaitUpdate) {
 	w := st.waits()
 	w.Handled, w.Causes = w.Handled.With(u.Handled...), slices.Concat(u.Causes)
 	if u.Next != nil {
-		w.Next = &Continuation{u.Next.Run, u.Next.Fence, kept(u.Next.Input)}
+		w.Next = &Continuation{u.Next.Run, u.Next.Fence, nilIfEmpty(u.Next.Input)}
 	}
 
 	for _, wd := range slices.Backward(u.Withdraw) {
@@ -94,7 +94,7 @@ func (st *Steps) updateWaits(u *WaitUpdate) {
 			continue
 		}
 		message := *wd.Signal
-		if message.Value = kept(message.Value); wd.Rejected {
+		if message.Value = nilIfEmpty(message.Value); wd.Rejected {
 			w.reject(message)
 		} else { // it arrived before the buffered signals of its name
 			st.Signals = slices.Concat([]Signal{message}, st.Signals)
@@ -103,34 +103,34 @@ func (st *Steps) updateWaits(u *WaitUpdate) {
 }
 
 // updateWaitSteps applies the part of a validated update that changes steps.
-func (s *steps) updateWaitSteps(run RunID, u *WaitUpdate) {
+func (s *stepRules) updateWaitSteps(run RunID, u *WaitUpdate) {
 	for _, w := range u.Withdraw {
 		if r := s.runs.live[w.Step]; r != nil && r.IsSignalWait() && r.Step.Parent == run {
 			n := *r
 			n.Step = new(*r.Step)
 			n.Step.Optional = true
-			s.ends.cancel(&n, "canceled: the handler no longer waits for it")
+			s.finisher.cancel(&n, "canceled: the handler no longer waits for it")
 		}
 	}
 	for _, w := range u.Withdraw {
 		if w.Signal != nil {
-			if step := s.findWait(run, w.Signal.Name); step != nil && step.Step.tie.open == 0 {
-				s.ends.answer(step)
+			if step := s.findWait(run, w.Signal.Name); step != nil && step.Step.node.open == 0 {
+				s.finisher.receiveBuffered(step)
 			}
 		}
 	}
 	for i := range u.Resume {
 		if c := &u.Resume[i]; c.Row != nil && s.runs.live[c.ID] == nil {
-			s.intake.revive(c)
+			s.enqueuer.revive(c)
 		}
 	}
 }
 
 // resumeChild publishes a revived child workflow. Its parent has not observed
 // the outcome that it will have now.
-func (s *ends) resumeChild(n *Run) {
+func (s *finisher) resumeChild(n *Run) {
 	parent, step := s.runs.live[n.Step.Parent], *n.Step
-	step.More, step.tie = &StepMore{Resumed: parent.More.Revived}, s.families.use(n.ID).parent
+	step.More, step.node = &StepMore{Resumed: parent.More.Revived}, s.stepIndex.ensure(n.ID).parent
 	n.Step = &step
 	s.runs.publish(nil, n, EventRescheduled)
 	s.updateSteps(parent, func(st *Steps) {
@@ -140,7 +140,7 @@ func (s *ends) resumeChild(n *Run) {
 	})
 
 	// Live steps stay ordered by number, as in a state loaded from disk.
-	f := s.families.use(parent.ID)
+	f := s.stepIndex.ensure(parent.ID)
 	f.join(n)
 	for i := len(f.steps) - 1; i > 0; i-- {
 		if prev := s.runs.live[f.steps[i-1]]; prev != nil && prev.Step.Number < step.Number {
@@ -151,8 +151,8 @@ func (s *ends) resumeChild(n *Run) {
 }
 
 // awaitSteps registers a suspended handler with the steps that it waits for.
-func (s *families) awaitSteps(r *Run) {
-	t := s.use(r.ID).parent
+func (s *stepIndex) awaitSteps(r *Run) {
+	t := s.ensure(r.ID).parent
 	if s.waitFor(t, r.Steps().Awaits) > 0 && r.Steps().AwaitsAny {
 		t.open = 1
 	}
@@ -160,11 +160,11 @@ func (s *families) awaitSteps(r *Run) {
 
 // stopAwaiting unregisters a handler from the steps that lost its race, so that
 // they do not end a later wait.
-func (s *families) stopAwaiting(r *Run) {
+func (s *stepIndex) stopAwaiting(r *Run) {
 	for _, id := range r.Steps().Awaits {
 		if step := s.runs.live[id]; step != nil {
-			t := step.Step.tie
-			t.needers = slices.DeleteFunc(t.needers, func(other *tie) bool { return other.run == r.ID })
+			t := step.Step.node
+			t.dependents = slices.DeleteFunc(t.dependents, func(other *stepNode) bool { return other.run == r.ID })
 		}
 	}
 }
@@ -181,7 +181,7 @@ func (r *Run) continues() bool {
 
 // successor returns the unpublished run that continues n, or nil. It moves the
 // unread signals out of n, which is final and not yet published.
-func (s *ends) successor(n *Run) *Run {
+func (s *finisher) successor(n *Run) *Run {
 	if !n.continues() || s.runs.live[n.Waits().Next.Run] != nil {
 		return nil
 	}
@@ -195,23 +195,23 @@ func (s *ends) successor(n *Run) *Run {
 			Waits: &Waits{Origin: cmp.Or(w.Origin, n.ID), SignalKeys: w.SignalKeys},
 		}},
 	}
-	next.endBy(next.Due)
+	next.setDeadline(next.Due)
 	st.Signals, w.SignalKeys, w.Next, w.ContinuedAs = nil, nil, nil, next.ID
 	return next
 }
 
 // startSuccessor publishes a successor. It replaces a run that was already
 // admitted, so no quota applies.
-func (s *ends) startSuccessor(next *Run) {
+func (s *finisher) startSuccessor(next *Run) {
 	if next.More.Unique != "" {
 		s.uniques.hold(next)
 	}
-	s.families.use(next.ID)
+	s.stepIndex.ensure(next.ID)
 	s.runs.publish(nil, next, EventEnqueued)
 }
 
 // countSuccessor adds a live run to the index of successors, or removes it.
-func (s *runs) countSuccessor(r *Run, by int) {
+func (s *runTable) countSuccessor(r *Run, by int) {
 	switch origin := r.Waits().Origin; {
 	case origin.IsZero():
 	case by > 0:
@@ -223,4 +223,4 @@ func (s *runs) countSuccessor(r *Run, by int) {
 
 // LiveSuccessor returns the live run that continues the chain which began with
 // origin, or nil.
-func (s *runs) LiveSuccessor(origin RunID) *Run { return s.live[s.successors[origin]] }
+func (s *runTable) LiveSuccessor(origin RunID) *Run { return s.live[s.successors[origin]] }

@@ -8,11 +8,11 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Runs of one narrow queue, some of them of the same key, start, wait, go on and end, while its limits change.
-func TestYield_no_limit_is_passed_and_nobody_is_left_behind(t *testing.T) {
+// Runs of one queue start, yield and resume at random while its limits change.
+func TestYield_RespectsLimitsAndResumesPromptly(t *testing.T) {
 	for seed := range uint64(thorough.Rounds(t, 3, 10)) {
 		rng := rand.New(rand.NewPCG(seed, 0))
-		m, kept, restarted := newNaive(t), newReplica(0), newReplica(7)
+		m, kept, restarted := newInvariantChecker(t), newReplica(0), newReplica(7)
 		var log [][]byte
 		apply := func(cmds ...store.Command) {
 			index := uint64(len(log) + 1)
@@ -58,10 +58,10 @@ func TestYield_no_limit_is_passed_and_nobody_is_left_behind(t *testing.T) {
 			m.state(kept.s)
 		}
 		if kept.s.Digest() != restarted.s.Digest() {
-			t.Errorf("seed %d: a state that restarts decides otherwise", seed)
+			t.Errorf("seed %d: restarted replica diverged", seed)
 		}
-		if m.places[store.PlaceResuming] < 50 || m.places[store.PlaceHeld] < 50 {
-			t.Errorf("seed %d is empty: %v", seed, m.places)
+		if m.permits[store.PlaceResuming] < 50 || m.permits[store.PlaceHeld] < 50 {
+			t.Errorf("seed %d: too few permit transitions: %v", seed, m.permits)
 		}
 	}
 }
