@@ -27,7 +27,7 @@ var (
 
 // The source patch that disables ledger rows. Tick deduplication is unaffected.
 const (
-	file = "store/ledger.go"
+	file = "store/apply_ledger.go"
 	rows = `	seg := s.history.addRow(TickSegment, uint32(max(t.To, 0)/tickDay), int64(64+len(t.Reason)))
 	s.dirty.Ticks = append(s.dirty.Ticks, TickRow{seg, t})
 `

@@ -21,22 +21,22 @@ var mutants = []struct {
 	patches []patch
 }{
 	{"report with a stale fence is accepted", lostWorkers, []patch{
-		{"store/attempts.go", `r.State != Running || r.Fence != rep.Fence || r.Session != session {`, `r.State != Running {`},
+		{"store/apply_attempt.go", `r.State != Running || r.Fence != rep.Fence || r.Session != session {`, `r.State != Running {`},
 	}},
 	{"loss of a stopping worker counts as a crash", singleNode, []patch{
-		{"store/attempts.go", `ses != nil && ses.Stops {`, `ses != nil && ses.Slots > 1<<20 {`},
+		{"store/apply_attempt.go", `ses != nil && ses.Stops {`, `ses != nil && ses.Slots > 1<<20 {`},
 	}},
 	{"cleanup does not wait for canceled handlers", "./internal/test/apitest/cleanup TestCleanup_WaitsForInterruptedWork", []patch{
-		{"store/followup.go", `case len(r.Steps().Revoked) > 0:`, `case false:`},
+		{"store/apply_followup.go", `case len(r.Steps().Revoked) > 0:`, `case false:`},
 	}},
 	{"retried call is applied twice", threeNodes, []patch{
-		{"store/sessions.go", `if kept, ok := ses.results[c.Seq]; ok {`, `if kept, ok := ses.results[c.Seq]; ok && c.Kind == KindOpenSession {`},
+		{"store/table_session.go", `if kept, ok := ses.results[c.Seq]; ok {`, `if kept, ok := ses.results[c.Seq]; ok && c.Kind == KindOpenSession {`},
 	}},
 	{"missed ticks are not recorded", singleNode, []patch{
 		{"internal/dispatch/catch_up.go", `t.Spans = skippedSpans(rule, sc, rule.Last(sc.Next, first-1), skipped)`, `_ = skipped`},
 	}},
 	{"new leader arms ticks from the current time", singleNode, []patch{
-		{"store/ticks.go", `t.Armed != old.Next || old.Next == 0 || `, ``},
+		{"store/apply_tick.go", `t.Armed != old.Next || old.Next == 0 || `, ``},
 		{"internal/dispatch/catch_up.go", `first, skipped := firstToRun(rule, sc, last, now)`, `first, skipped := firstToRun(rule, sc, last, now)
 	if now-sc.Next > int64(5*time.Second) {
 		t.Armed, t.Nominal = rule.Last(sc.Next, now), rule.Last(sc.Next, now)
@@ -44,32 +44,32 @@ var mutants = []struct {
 	}`},
 	}},
 	{"overlap policy is ignored", singleNode, []patch{
-		{"store/overlap.go", `if !sc.Contended() {`, `if true {`},
+		{"store/apply_overlap.go", `if !sc.Contended() {`, `if true {`},
 	}},
 	{"retrying run blocks its schedule", singleNode, []patch{
-		{"store/ticks.go", `r.State == Scheduled && r.Due > s.in(delay):`, `r.Due < 0:`},
+		{"store/apply_tick.go", `r.State == Scheduled && r.Due > s.after(delay):`, `r.Due < 0:`},
 	}},
 	{"catch-up run has no timeout", singleNode, []patch{
 		{"internal/dispatch/starts.go", `Run: a.mint(sc.ID, at), Limit: limit}`, `Run: a.mint(sc.ID, at), Limit: min(limit, 0)}`},
 	}},
 	{"unique keys are ignored", singleNode, []patch{
-		{"store/intake.go", `		if held {
+		{"store/apply_enqueue.go", `		if held {
 			return`, `		if held && seen.known != nil {
 			return`},
 	}},
 	{"lagging node recreates a finished run", threeNodes, []patch{
-		{"store/intake.go", ` || named && s.runs.lately.after(n.ID, e.AsOf)`, ``},
+		{"store/apply_enqueue.go", ` || named && s.runs.recent.arrivedAfter(n.ID, e.AsOf)`, ``},
 	}},
 	{"queue limit is off by one", singleNode, []patch{
-		{"store/queues.go", `q.leased-q.yielded < int(limit)`, `q.leased-q.yielded <= int(limit)`},
+		{"store/table_queue.go", `q.leased-q.yielded < int(limit)`, `q.leased-q.yielded <= int(limit)`},
 		{"internal/dispatch/usage.go", `u.busy() >= int(limit)`, `u.busy() > int(limit)`},
 	}},
 	{"key limit is off by one", singleNode, []patch{
-		{"store/queues.go", `s.meters.ofRun(r).busy < own.KeyLimit`, `s.meters.ofRun(r).busy <= own.KeyLimit`},
+		{"store/table_queue.go", `s.meters.ofRun(r).busy < own.KeyLimit`, `s.meters.ofRun(r).busy <= own.KeyLimit`},
 		{"internal/dispatch/usage.go", `u.busy() >= int(limit)`, `u.busy() > int(limit)`},
 	}},
 	{"tenant limit is ignored", singleNode, []patch{
-		{"store/queues.go", `s.room(own, class) && s.room(in[1], class)`, `s.room(own, class)`},
+		{"store/table_queue.go", `s.hasCapacity(own, class) && s.hasCapacity(in[1], class)`, `s.hasCapacity(own, class)`},
 		{"internal/dispatch/gates.go", `l.tenant.full(l.tenant.Limit)`, `l.tenant.full(0)`},
 	}},
 	{"lock survives a partition of its holder", clusterTests + "TestLock_HolderLost", []patch{
@@ -77,10 +77,10 @@ var mutants = []struct {
 	}},
 	{"worker resources are ignored", singleNode, []patch{
 		{"internal/dispatch/worker.go", `w.retired || !w.hasFree(l.group.uses)`, `w.retired`},
-		{"store/attempts.go", `len(r.Spec.Uses)+len(r.Spec.Labels) > 0 && `, `false && `},
+		{"store/apply_attempt.go", `len(r.Spec.Uses)+len(r.Spec.Labels) > 0 && `, `false && `},
 	}},
 	{"critical runs exceed the queue limit", "./internal/test/apitest/runs TestLimit_of_all_slots_is_never_passed", []patch{
-		{"store/queues.go", `class < Critical && s.slots+uint64(q.critical) <= uint64(limit)`, `s.slots <= uint64(limit)`},
+		{"store/table_queue.go", `class < Critical && s.slots+uint64(q.critical) <= uint64(limit)`, `s.slots <= uint64(limit)`},
 		{"internal/dispatch/usage.go", `return l.class < store.Critical && q.urgent == 0 && q.permits[store.PlaceResuming] == 0 && l.slots+uint64(q.critical) <=`, `return l.slots <=`},
 	}},
 	{"failed canary keeps receiving runs", "./internal/dispatch TestCanary", []patch{
@@ -91,27 +91,27 @@ var mutants = []struct {
 `, ``},
 	}},
 	{"tick over quota is not recorded", singleNode, []patch{
-		{"store/ticks.go", `		tick.Outcome, tick.Reason = TickBlocked, s.crowded(r.Spec, n, verdict).Text
+		{"store/apply_tick.go", `		tick.Outcome, tick.Reason = TickBlocked, s.checkQuota(r.Spec, n, verdict).Text
 		s.ledger.record(n, tick)`, `		_ = tick`},
 	}},
 	{"tenant quota is off by one", singleNode, []patch{
-		{"store/quotas.go", `q.waiting+more <= int(most)`, `q.waiting+more <= int(most)+1`},
+		{"store/apply_quota.go", `q.waiting+more <= int(limit)`, `q.waiting+more <= int(limit)+1`},
 	}},
 	{"tripped breaker admits every run", singleNode, []patch{
-		{"store/queues.go", `own.Shut = own.Shut.After(s.meta.Elapsed)`, `_ = own`},
+		{"store/table_queue.go", `own.Shut = own.Shut.After(s.meta.Elapsed)`, `_ = own`},
 		{"internal/dispatch/limiter.go", `l.queue.Shut = l.queue.Shut.After(lim.elapsed)`, `_ = lim`},
 	}},
 	{"tenant weight is not inherited", tenantOverload, []patch{
-		{"store/limit.go", `			q.Weight = o.Weight`, `			q.Weight = 1`},
+		{"store/model_queue.go", `			q.Weight = o.Weight`, `			q.Weight = 1`},
 	}},
 	{"tenant quota is not inherited", tenantOverload, []patch{
-		{"store/limit.go", `			q.MaxWaiting = o.MaxWaiting`, `			q.MaxWaiting = 0`},
+		{"store/model_queue.go", `			q.MaxWaiting = o.MaxWaiting`, `			q.MaxWaiting = 0`},
 	}},
 	{"schedule quota is off by one", tenantOverload, []patch{
-		{"store/timetable.go", `s.schedules.owned[tenant] >= int(most)`, `s.schedules.owned[tenant] > int(most)`},
+		{"store/apply_schedule.go", `s.schedules.owned[tenant] >= int(limit)`, `s.schedules.owned[tenant] > int(limit)`},
 	}},
 	{"batch counts as one call", tenantOverload, []patch{
-		{"store/quotas.go", `for m := s.meters.use(callsOf(q)); n > 0; n-- {`, `for m := s.meters.use(callsOf(q)); n > 0; n = 0 {`},
+		{"store/apply_quota.go", `for m := s.meters.ensure(callsOf(q)); n > 0; n-- {`, `for m := s.meters.ensure(callsOf(q)); n > 0; n = 0 {`},
 	}},
 	{"run is preempted immediately", tenantOverload, []patch{
 		{"internal/dispatch/preempt.go", `e.elapsed-g.since < minVictimRunTime, `, ``},
@@ -120,13 +120,13 @@ var mutants = []struct {
 		{"internal/dispatch/preempt.go", `run.Interrupts >= maxPreemptions, `, ``},
 	}},
 	{"key permits leak", singleNode, []patch{
-		{"store/meters.go", `m.busy--; s.idle(m)`, `m.busy -= r.Attempt & 1; s.idle(m)`},
+		{"store/table_meter.go", `m.busy--; s.idle(m)`, `m.busy -= r.Attempt & 1; s.idle(m)`},
 	}},
 	{"tenant usage is not counted", shares, []patch{
 		{"internal/dispatch/fair_share.go", `t.used += float64(t.permits[store.PlaceHeld]) *`, `t.used += 0 *`},
 	}},
 	{"restart resets rate limits", singleNode, []patch{
-		{"store/state.go", `s.queues.meters.load(r); return nil`, `return nil`},
+		{"store/state.go", `s.queueTable.meters.load(r); return nil`, `return nil`},
 	}},
 	{"waiting handler keeps its permit", singleNode, []patch{
 		{"internal/node/host.go", `	cfg.Yield = func(ctx context.Context, r *store.Run, back <-chan struct{}) error {
@@ -139,21 +139,21 @@ var mutants = []struct {
 		if l.err != nil {`, `		if p.state == fresh {`},
 	}},
 	{"new run takes the permit of a resuming run", singleNode, []patch{
-		{"store/apply.go", `		s.ends.followUp()
+		{"store/apply.go", `		s.finisher.followUp()
 		s.attempts.resume()
-	}`, `		s.ends.followUp()
+	}`, `		s.finisher.followUp()
 	}
 	s.attempts.resume()`},
 		{"internal/dispatch/usage.go", `u.permits[store.PlaceHeld] + u.permits[store.PlaceResuming]`, `u.permits[store.PlaceHeld]`},
 	}},
 	{"tick runs as soon as it is decided", singleNode, []patch{
-		{"store/ticks.go", `r.Due += ahead`, `_ = ahead`},
+		{"store/apply_tick.go", `r.Due += ahead`, `_ = ahead`},
 	}},
 	{"worker starts runs early", singleNode, []patch{
 		{"internal/node/host.go", `Fence: g.Run.Fence, In: g.In}`, `Fence: g.Run.Fence}`},
 	}},
 	{"session is not flushed", singleNode, []patch{
-		{"store/sessions.go", `f.Sessions[id] = s.byID[id].record()`, `_ = id`},
+		{"store/table_session.go", `f.Sessions[id] = s.byID[id].record()`, `_ = id`},
 	}},
 	{"log write error is ignored", singleNode, []patch{
 		{"cluster/guarded_log.go", `	if err != nil {
@@ -163,28 +163,28 @@ var mutants = []struct {
 		g.latch(err)`},
 	}},
 	{"replaced run is not canceled", singleNode, []patch{
-		{"store/starts.go", `r := s.runs.live[id]; r != nil {`, `r := s.runs.live[id]; r != nil && len(n.Live) == 0 {`},
+		{"store/apply_start.go", `r := s.runs.live[id]; r != nil {`, `r := s.runs.live[id]; r != nil && len(n.Live) == 0 {`},
 	}},
 	{"overlap queue is off by one", singleNode, []patch{
-		{"store/overlap.go", `sc.queued() < int(sc.QueueMax)`, `sc.queued() <= int(sc.QueueMax)`},
+		{"store/apply_overlap.go", `sc.queued() < int(sc.QueueMax)`, `sc.queued() <= int(sc.QueueMax)`},
 	}},
 	{"catch-up count is ignored", singleNode, []patch{
 		{"internal/dispatch/catch_up.go", `nthBefore(rule, sc, last, first, sc.MaxCount)`, `nthBefore(rule, sc, last, first, 0)`},
 	}},
 	{"catch-up pace is ignored", singleNode, []patch{
-		{"store/starts.go", `n.Waiting[0].At = s.in(c.Wait.Pace)`, `n.Waiting[0].At = s.in(0)`},
+		{"store/apply_start.go", `n.Waiting[0].At = s.after(c.Wait.Pace)`, `n.Waiting[0].At = s.after(0)`},
 	}},
 	{"paused schedule starts queued ticks", singleNode, []patch{
-		{"store/schedule.go", `sc.Paused && !sc.Waiting[0].Kind.OfRun()`, `false`},
+		{"store/model_schedule.go", `sc.Paused && !sc.Waiting[0].Kind.OfRun()`, `false`},
 	}},
 	{"trigger change drops queued starts", singleNode, []patch{
-		{"store/timetable.go", `was.Loose, was.Waiting, was.Earlier`, `was.Loose, nil, nil`},
+		{"store/apply_schedule.go", `was.Loose, was.Waiting, was.Earlier`, `was.Loose, nil, nil`},
 	}},
 	{"queued backfill uses the new trigger", singleNode, []patch{
 		{"internal/dispatch/starts.go", `then.Trigger = *sc.TriggerOf(w)`, `_ = w`},
 	}},
 	{"retried run bypasses the overlap policy", singleNode, []patch{
-		{"store/timetable.go", `verdict := n.mayStart(WaitRetried); verdict == startsNow {`, `verdict := n.mayStart(WaitRetried); verdict <= startsInstead {`},
+		{"store/apply_schedule.go", `verdict := n.mayStart(WaitRetried); verdict == startsNow {`, `verdict := n.mayStart(WaitRetried); verdict <= startsInstead {`},
 	}},
 	{"tick that ran is backfilled", singleNode, []patch{
 		{"internal/schedule/ledger/backfill.go", `if mayHaveRun(at) || Waits(of, at) {`, `if mayHaveRun(at) && false || Waits(of, at) {`},
@@ -211,7 +211,7 @@ var mutants = []struct {
 		{"store/memstore/copy.go", `		add(frames.Tick, &at, t)`, `		_, _ = at, t`},
 	}},
 	{"removed node keeps its session", members, []patch{
-		{"store/node.go", `		s.sessions.endOf(id, false)`, `		_ = id`},
+		{"store/model_node.go", `		s.sessionTable.endAll(id, false)`, `		_ = id`},
 	}},
 	{"node is ready before its promotion", "TestSim_RollingReplacement", []patch{
 		{"cluster/promotion.go", `|| n.promoted.Load() {`, `|| true {`},
@@ -233,37 +233,37 @@ var mutants = []struct {
 		{"cluster/replica.go", `r.state, r.configuration = state, configuration`, `r.configuration = configuration`},
 	}},
 	{"step starts before its last dependency finishes", singleNode, []patch{
-		{"store/followup.go", `other.open--; other.open > 0 {`, `other.open--; other.open > 1 {`},
+		{"store/apply_followup.go", `other.open--; other.open > 0 {`, `other.open--; other.open > 1 {`},
 	}},
 	{"run finishes before its last step", singleNode, []patch{
-		{"store/followup.go", `r.Steps().Ending == 0 || f.live > 0 {`, `r.Steps().Ending == 0 || f.live > 1 {`},
+		{"store/apply_followup.go", `r.Steps().Ending == 0 || f.live > 0 {`, `r.Steps().Ending == 0 || f.live > 1 {`},
 	}},
 	{"step failure is ignored", singleNode, []patch{
-		{"store/followup.go", `next.steps().Failed = n.fault()`, `next.steps().Paused = false`},
+		{"store/apply_followup.go", `next.steps().Failed = n.fault()`, `next.steps().Paused = false`},
 	}},
 	{"compensation runs in forward order", singleNode, []patch{
-		{"store/followup.go", `range slices.Backward(f.late) {`, `range slices.All(f.late) {`},
+		{"store/apply_followup.go", `range slices.Backward(f.cleanup) {`, `range slices.All(f.cleanup) {`},
 	}},
 	{"only the last signal is buffered", singleNode, []patch{
-		{"store/signals.go", `append(slices.Clip(st.Signals), message)`, `[]Signal{message}`},
+		{"store/apply_signal.go", `append(slices.Clip(st.Signals), message)`, `[]Signal{message}`},
 	}},
-	{"signal is delivered before its dependencies finish", "./store TestSignal_WaitsForWhatTheQuestionNeeds", []patch{
-		{"store/signals.go", `step != nil && step.Step.tie.open == 0`, `step != nil`},
-		{"store/steps.go", `		if open == 0 {
-			s.ends.answer(r)
-		}`, `		s.ends.answer(r)`},
+	{"signal is delivered before its dependencies finish", "./store TestSignal_IsBufferedUntilNeedsSucceed", []patch{
+		{"store/apply_signal.go", `step != nil && step.Step.node.open == 0`, `step != nil`},
+		{"store/apply_step.go", `		if open == 0 {
+			s.finisher.receiveBuffered(r)
+		}`, `		s.finisher.receiveBuffered(r)`},
 	}},
 	{"retry repeats successful steps", singleNode, []patch{
 		{"internal/workflow/history.go", `generation == h.generation || !h.repeats(latest)`, `generation == h.generation`},
 	}},
 	{"successful dependency skips a step", singleNode, []patch{
-		{"store/followup.go", `other.run != n.Step.Parent && n.State != Succeeded`, `other.run != n.Step.Parent && (n.State != Succeeded || other.open > 1)`},
+		{"store/apply_followup.go", `other.run != n.Step.Parent && n.State != Succeeded`, `other.run != n.Step.Parent && (n.State != Succeeded || other.open > 1)`},
 	}},
 	{"successful workflow is compensated", singleNode, []patch{
-		{"store/followup.go", `case step.Step.When == StepUndo && !bad:`, `case false:`},
+		{"store/apply_followup.go", `case step.Step.When == StepUndo && !bad:`, `case false:`},
 	}},
 	{"retention prunes steps of a live workflow", retention, []patch{
-		{"store/history.go", `steps = min(steps, seg.Steps); steps > 0 {`, `steps = min(steps, seg.Steps, 0); steps > 0 {`},
+		{"store/table_segment.go", `steps = min(steps, seg.Steps); steps > 0 {`, `steps = min(steps, seg.Steps, 0); steps > 0 {`},
 	}},
 	{"partitioned worker keeps starting runs", contact, []patch{
 		{"internal/session/contact.go", `k.cfg.Pool.StartUntil(time.Now().Add(k.cfg.TTL - ago))`, `k.cfg.Pool.StartUntil(time.Time{})`},
@@ -301,7 +301,7 @@ var mutants = []struct {
 		if err := to.Send(f); err != nil {`},
 	}},
 	{"step of a paused run starts", singleNode, []patch{
-		{"store/runs.go", `r = s.live[r.Step.Owner()]`, `r = nil`},
+		{"store/table_run.go", `r = s.live[r.Step.Owner()]`, `r = nil`},
 	}},
 	{"log is compacted before it is archived", "./cluster TestEntries_RetainedUntilArchived", []patch{
 		{"cluster/archive.go", `return min(durable, archived+minTrailing)`, `return durable`},
