@@ -2,23 +2,22 @@ package cron
 
 import "time"
 
-// AST is an expression as it was written, read but not yet worked out. Numbers
-// are normalised: weekdays count from Sunday = 0 in every dialect, and 7 is left
-// only as the end of a range.
+// AST is the syntax tree of an expression. Weekdays are normalized to Sunday = 0 in
+// every dialect; 7 appears only as the end of a range.
 type AST struct {
-	Zone  string        // the zone of a TZ= or CRON_TZ= prefix; "" without one
-	Macro string        // "@daily" and so on; the fields are then those it stands for
-	Every time.Duration // of "@every d"; the fields are then nil
+	Zone  string        // from a TZ= or CRON_TZ= prefix, if any
+	Macro string        // such as "@daily"; the fields hold its expansion
+	Every time.Duration // interval of "@every d"; the fields are then nil
 
-	Second     Node // nil if the dialect has no such field or it was left out
+	Second     Node // nil if omitted
 	Minute     Node
 	Hour       Node
 	DayOfMonth Node
 	Month      Node
 	DayOfWeek  Node
-	Year       Node // nil as Second
+	Year       Node // nil if omitted
 
-	Both bool // the weekday field begins with +: both day fields must fit
+	Both bool // the weekday field starts with +, so both day fields must match
 }
 
 // Node is one of Wildcard, Value, Range, Step, List, Last, NearestWeekday,
@@ -34,8 +33,7 @@ type (
 	// Value is one number: 5, MON.
 	Value struct{ N int }
 
-	// Range is From to To, both included. From > To runs through the end of the
-	// field.
+	// Range is inclusive. It wraps around if From > To.
 	Range struct{ From, To int }
 
 	// Step is every Nth value of a Wildcard, Range or Hash, or from a Value to the end
@@ -45,7 +43,7 @@ type (
 		N  int
 	}
 
-	// List is any of its items, which are no lists themselves.
+	// List matches any of its items. Lists do not nest.
 	List struct{ Items []Node }
 
 	// Last is the last day of the month (L), or Before days before it (L-n).
@@ -54,12 +52,12 @@ type (
 	// NearestWeekday is the working day nearest to a day in the same month: nW, or
 	// counted from the end, LW and L-nW.
 	NearestWeekday struct {
-		Day  int  // the day; or the days before the last one
+		Day  int  // day of the month, or days before the last day
 		Last bool // counted from the end
 	}
 
-	// NthWeekday is the Nth such weekday of the month (FRI#2), or the last one
-	// (FRI#L, FRIL) if N is LastWeek.
+	// NthWeekday is the Nth occurrence of a weekday in the month (FRI#2), or the
+	// last (FRI#L, FRIL) if N is LastWeek.
 	NthWeekday struct {
 		Weekday time.Weekday
 		N       int
@@ -72,7 +70,7 @@ type (
 	}
 )
 
-// LastWeek is the N of a NthWeekday that means the last one of the month.
+// LastWeek, used as NthWeekday.N, selects the last occurrence in the month.
 const LastWeek = -1
 
 func (Wildcard) node()       {}
@@ -93,17 +91,16 @@ func items(n Node) []Node {
 	return []Node{n}
 }
 
-// wild reports whether n leaves its field unrestricted. Only * and ? do: */1 and
-// full ranges are restrictions.
-func wild(n Node) bool {
+// isWildcard reports whether n is * or ?. */1 and full ranges count as restrictions.
+func isWildcard(n Node) bool {
 	_, ok := n.(Wildcard)
 	return ok
 }
 
-// elapsing reports whether n is * or */n: the job then follows elapsed time.
-func elapsing(n Node) bool {
+// isPeriodic reports whether n is * or */n.
+func isPeriodic(n Node) bool {
 	if s, ok := n.(Step); ok {
 		n = s.Of
 	}
-	return wild(n)
+	return isWildcard(n)
 }

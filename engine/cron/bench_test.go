@@ -9,8 +9,7 @@ import (
 	"github.com/escapement-go/scheduler/engine/cron"
 )
 
-// Each benchmark runs an expression here and in github.com/robfig/cron/v3, so that
-// the two figures come from the same machine in the same minute.
+// The benchmarks compare this package with github.com/robfig/cron/v3.
 var benchExprs = []struct{ name, expr, zone string }{
 	{"every_minute", "* * * * *", "UTC"},
 	{"quarter_hours", "*/15 9-17 * * MON-FRI", "America/New_York"},
@@ -46,8 +45,8 @@ func BenchmarkParse(b *testing.B) {
 	}
 }
 
-// BenchmarkNext walks from firing to firing, a hundred at a time, so that near and
-// far jumps and changes of the clock are all in the figure.
+// BenchmarkNext follows 100 consecutive firings, to include DST transitions and
+// both short and long searches.
 func BenchmarkNext(b *testing.B) {
 	for _, c := range benchExprs {
 		ours, err := cron.Options{Zone: c.zone, Dialect: cron.Standard}.Parse(c.expr)
@@ -75,8 +74,8 @@ func BenchmarkNext(b *testing.B) {
 	}
 }
 
-// BenchmarkNext_Worst reports the dearest single Next of the corpus under any policy, each
-// as the best of many tries: what the search itself costs at worst.
+// BenchmarkNext_Worst reports the slowest Next in the corpus under any policy. Each
+// case takes the best of 50 runs to exclude noise.
 func BenchmarkNext_Worst(b *testing.B) {
 	type query struct {
 		id   string
@@ -93,7 +92,7 @@ func BenchmarkNext_Worst(b *testing.B) {
 			}
 		}
 	}
-	var dearest query
+	var slowest query
 	var worst time.Duration
 	for b.Loop() {
 		worst = 0
@@ -105,12 +104,12 @@ func BenchmarkNext_Worst(b *testing.B) {
 				best = min(best, time.Since(start))
 			}
 			if best > worst {
-				dearest, worst = q, best
+				slowest, worst = q, best
 			}
 		}
 	}
 	b.ReportMetric(float64(worst.Nanoseconds()), "worst-ns")
-	b.Logf("dearest of %d: %s %q", len(queries), dearest.id, dearest.e.Source())
+	b.Logf("slowest of %d: %s %q", len(queries), slowest.id, slowest.e.Source())
 }
 
 func BenchmarkPrev(b *testing.B) {

@@ -1,7 +1,7 @@
 package cron
 
-// Local time is counted here in seconds since 1970-01-01 00:00:00 of the wall
-// clock itself, as if the zone had no offset; days are whole days of that count.
+// Local times are wall-clock seconds since 1970-01-01 00:00:00, ignoring the zone's
+// offset. Days are counted from the same epoch.
 
 const (
 	minYear = 1970
@@ -26,18 +26,18 @@ func leap(y int) int {
 	return 0
 }
 
-// yearStart returns the day of 1 January.
+// yearStart returns January 1 in days since the epoch.
 func yearStart(y int) int {
 	p := y - 1
 	return 365*(y-minYear) + p/4 - p/100 + p/400 - 477
 }
 
-// civil returns the date of a day not before 1970. It is Howard Hinnant's
-// civil_from_days (https://howardhinnant.github.io/date_algorithms.html), without
-// the care for negative days.
+// civil converts days since the epoch to a date. It is Howard Hinnant's
+// civil_from_days (https://howardhinnant.github.io/date_algorithms.html),
+// restricted to non-negative days.
 func civil(day int) (y, m, d int) {
-	// An era is 400 years, after which the calendar repeats. The year begins in March here, so that the leap day is
-	// its last one.
+	// The calendar repeats every 400-year era. Years start in March so that the
+	// leap day comes last.
 	z := uint32(day) + 719468
 	era := z / 146097
 	doe := z - era*146097
@@ -49,7 +49,7 @@ func civil(day int) (y, m, d int) {
 	m = int(mp) + 3
 	y = int(yoe + era*400)
 
-	// January and February belong to the next year again.
+	// January and February belong to the next calendar year.
 	if m > 12 {
 		m -= 12
 		y++
@@ -58,5 +58,5 @@ func civil(day int) (y, m, d int) {
 	return y, m, d
 }
 
-// weekday returns the weekday of a day not before 1970, Sunday being 0.
+// weekday converts non-negative days since the epoch to a weekday (Sunday = 0).
 func weekday(day int) int { return (day + 4) % 7 }

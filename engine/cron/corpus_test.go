@@ -10,7 +10,7 @@ import (
 	"github.com/escapement-go/scheduler/engine/cron"
 )
 
-// corpusCase is one case of testdata/cron_cases.json, which explains itself.
+// A corpusCase is an entry of testdata/cron_cases.json, which documents the format.
 type corpusCase struct {
 	ID      string
 	Expr    string
@@ -37,7 +37,7 @@ type corpusCase struct {
 	}
 }
 
-// options returns the dialect of the case, exactly: nothing that it does not name.
+// options enables only the dialect flags that the case lists.
 func (c corpusCase) options() cron.Options {
 	o := cron.Options{Zone: c.TZ}
 	if c.Dialect.Base == "quartz" {
@@ -97,13 +97,13 @@ func TestCorpus(t *testing.T) {
 			case "property":
 				checkProperty(t, e, c)
 			default:
-				t.Fatalf("case expects %q, which this test does not know", c.Expect)
+				t.Fatalf("unknown expectation %q", c.Expect)
 			}
 		})
 	}
 }
 
-// TestCorpus_Standard: the Standard dialect changes no expression that Plain accepts.
+// Standard must not change the meaning of any Plain expression.
 func TestCorpus_Standard(t *testing.T) {
 	n := 0
 	for _, c := range loadCorpus(t) {
@@ -125,8 +125,7 @@ func TestCorpus_Standard(t *testing.T) {
 	}
 }
 
-// TestCorpus_Alternatives runs the cases under the other policies and rules that
-// are offered: gap_skip, gap_shift, overlap_both and and.
+// Some cases list results for other DST policies and for the And dialect.
 func TestCorpus_Alternatives(t *testing.T) {
 	ran := 0
 	for _, c := range loadCorpus(t) {
@@ -142,7 +141,7 @@ func TestCorpus_Alternatives(t *testing.T) {
 			case "and":
 				o.Dialect |= cron.And
 			case "overlap_last", "clamp", "interval_once":
-				continue // not offered
+				continue // unsupported
 			default:
 				t.Fatalf("%s: unknown alternative %q", c.ID, name)
 			}
@@ -161,7 +160,7 @@ func TestCorpus_Alternatives(t *testing.T) {
 	}
 }
 
-// checkTimes asks for the times one by one, and back again.
+// checkTimes checks the firings forward with Next and backward with Prev.
 func checkTimes(t *testing.T, e *cron.Expr, from time.Time, want []time.Time, final bool) {
 	t.Helper()
 	at := from
@@ -194,12 +193,12 @@ func checkTimes(t *testing.T, e *cron.Expr, from time.Time, want []time.Time, fi
 	}
 	if len(want) > 0 {
 		if got := e.Prev(want[0]); got.After(from) {
-			t.Errorf("Prev(%v) = %v, which Next(%v) has left out", want[0], got, from)
+			t.Errorf("Prev(%v) = %v, which Next(%v) skipped", want[0], got, from)
 		}
 	}
 }
 
-// checkError wants the field to match, and the kind too.
+// checkError checks the error's field, kind and position.
 func checkError(t *testing.T, c corpusCase, err error) {
 	t.Helper()
 	if err == nil {
@@ -262,7 +261,7 @@ func checkProperty(t *testing.T, e *cron.Expr, c corpusCase) {
 				t.Errorf("key %q: %v after %v", key, at, last)
 			}
 			if got := again.Next(at.Add(-time.Nanosecond)); !got.Equal(at) {
-				t.Errorf("key %q: parsed again it fires at %v, want %v", key, got, at)
+				t.Errorf("key %q: Next after reparsing = %v, want %v", key, got, at)
 			}
 			last = at
 		}

@@ -5,25 +5,24 @@ import (
 	"time"
 )
 
-// Expr is a parsed expression together with its Options: all that is needed to
-// say when it fires. It is immutable and safe for concurrent use.
+// Expr is a parsed expression and its Options. It is immutable and safe for concurrent use.
 //
-// It satisfies the Schedule interface of github.com/robfig/cron/v3 and [Schedule].
+// It implements [Schedule] and the Schedule interface of github.com/robfig/cron/v3.
 type Expr struct {
 	src     string
 	opts    Options
-	zone    *zone
-	every   time.Duration // of "@every d", else zero
+	zone    *zoneTable
+	every   time.Duration // interval of "@every d", or zero
 	elapsed bool          // minute or hour is * or */n: follows elapsed time
-	cal     calendar
+	matcher matcher
 }
 
-// MaxLength is the length in bytes past which an expression is refused unread, and
-// after reading if its canonical text ([Expr.String]) is longer.
+// MaxLength is the maximum length in bytes of an expression and of its canonical
+// form ([Expr.String]).
 const MaxLength = 1024
 
-// Parse reads expr in the Standard dialect, in UTC, with the RunOnce policy, or as
-// the options say. The error is a *SyntaxError, a *ZoneError or an *OptionError.
+// Parse parses expr. The defaults are the Standard dialect, UTC and the RunOnce
+// policy. The error is a *SyntaxError, *ZoneError or *OptionError.
 func Parse(expr string, opts ...Option) (*Expr, error) {
 	o := Options{Dialect: Standard}
 	for _, opt := range opts {
@@ -32,7 +31,7 @@ func Parse(expr string, opts ...Option) (*Expr, error) {
 	return o.Parse(expr)
 }
 
-// MustParse is Parse for expressions known to be good; it panics on an error.
+// MustParse is like Parse but panics on error.
 func MustParse(expr string, opts ...Option) *Expr {
 	e, err := Parse(expr, opts...)
 	if err != nil {
@@ -41,15 +40,14 @@ func MustParse(expr string, opts ...Option) *Expr {
 	return e
 }
 
-// Parse reads expr under exactly these options. The error is a *SyntaxError, a
-// *ZoneError or an *OptionError.
+// Parse parses expr with these options, applying no defaults. The error is a
+// *SyntaxError, *ZoneError or *OptionError.
 func (o Options) Parse(expr string) (*Expr, error) {
 	if err := o.validate(); err != nil {
 		return nil, err
 	}
 
-	// From here on the version of the dialect is part of the options, so that a later version of this package reads
-	// the same.
+	// Pin the version so that later releases interpret the options identically.
 	o.Dialect = o.Dialect.Pinned()
 
 	ast, prefix, err := parse(expr, o)
@@ -58,7 +56,7 @@ func (o Options) Parse(expr string) (*Expr, error) {
 	}
 
 	e := &Expr{src: expr, opts: o, zone: prefix}
-	if o.Zone != "" || prefix == nil { // a zone given is checked even if the prefix wins
+	if o.Zone != "" || prefix == nil { // validate o.Zone even if the prefix overrides it
 		z, err := loadZone(o.Zone, -1)
 		if err != nil {
 			return nil, err
@@ -73,8 +71,8 @@ func (o Options) Parse(expr string) (*Expr, error) {
 }
 
 // Next returns the first firing strictly after the given instant, in the
-// expression's zone; the zero Time if there is none before the year 2200. It
-// allocates nothing, and its cost does not depend on how far away the firing is.
+// expression's zone, or the zero Time if there is none before 2200. It does not
+// allocate, and a distant firing is about as cheap to find as a near one.
 func (e *Expr) Next(after time.Time) time.Time {
 	if e.every > 0 {
 		return e.everyFrom(after, e.every)
@@ -83,8 +81,8 @@ func (e *Expr) Next(after time.Time) time.Time {
 }
 
 // Prev returns the last firing strictly before the given instant, in the
-// expression's zone; the zero Time if there is none since 1970. For "@every d",
-// which has no beat of its own, it is d earlier.
+// expression's zone, or the zero Time if there is none since 1970. For "@every d"
+// it subtracts d.
 func (e *Expr) Prev(before time.Time) time.Time {
 	if e.every > 0 {
 		return e.everyFrom(before, -e.every)
@@ -96,27 +94,24 @@ func (e *Expr) Prev(before time.Time) time.Time {
 	return e.time(e.prevUnix(t))
 }
 
-// NextN returns the first n firings strictly after the given instant, fewer if
-// there are no more.
+// NextN returns up to n firings strictly after the given instant.
 func (e *Expr) NextN(after time.Time, n int) []time.Time { return NextN(e, after, n) }
 
-// All yields the firings strictly after the given instant, in order, until there
-// is none or the loop is left.
+// All yields the firings strictly after the given instant, in order.
 func (e *Expr) All(after time.Time) iter.Seq[time.Time] { return All(e, after) }
 
-// Location returns the zone in which the expression is read.
+// Location returns the expression's time zone.
 func (e *Expr) Location() *time.Location { return e.zone.loc }
 
-// Source returns the text that was parsed, as it was given.
+// Source returns the original text of the expression.
 func (e *Expr) Source() string { return e.src }
 
-// Options returns the options the expression was parsed under, with the version
-// of the dialect filled in: Options().Parse(Source()) is the same schedule, also
-// under later versions of this package.
+// Options returns the parse options with the dialect version pinned.
+// Options().Parse(Source()) yields the same schedule, even in later releases.
 func (e *Expr) Options() Options { return e.opts }
 
-// AST returns the expression as it was read. It is read again: an Expr keeps no
-// tree, since there may be millions of them.
+// AST returns the syntax tree. To save memory, an Expr does not retain it, so each
+// call parses the source again.
 func (e *Expr) AST() AST {
 	ast, _, err := parse(e.src, e.opts)
 	if err != nil {
@@ -125,7 +120,7 @@ func (e *Expr) AST() AST {
 	return ast
 }
 
-// time converts the answer of a search for the caller.
+// time converts a search result to a Time in the expression's zone.
 func (e *Expr) time(unix int64, ok bool) time.Time {
 	if !ok {
 		return time.Time{}
@@ -133,9 +128,9 @@ func (e *Expr) time(unix int64, ok bool) time.Time {
 	return time.Unix(unix, 0).In(e.zone.loc)
 }
 
-// everyFrom is one beat of "@every d" from t, within the known years.
+// everyFrom returns t+d, or the zero Time outside the supported years.
 func (e *Expr) everyFrom(t time.Time, d time.Duration) time.Time {
-	if t.Unix() >= realEnd || t.Unix() < realStart {
+	if t.Unix() >= unixEnd || t.Unix() < unixStart {
 		return time.Time{}
 	}
 	t = t.Add(d).Round(0).In(e.zone.loc)

@@ -16,8 +16,7 @@ func at(s string) time.Time {
 	return t
 }
 
-// TestExpr_Next_Bounds asks from the ends of time.
-func TestExpr_Next_Bounds(t *testing.T) {
+func TestNext_StaysWithinSupportedYears(t *testing.T) {
 	for _, expr := range []string{"* * * * *", "0 0 1 1 *", "@every 1h", "0 0 30 2 *", "*/15 2 * * *"} {
 		for _, policy := range []cron.DSTPolicy{cron.RunOnce, cron.Skip, cron.Shift, cron.Both} {
 			e := cron.MustParse(expr, cron.WithZone("America/New_York"), cron.WithDST(policy))
@@ -38,7 +37,7 @@ func TestExpr_Next_Bounds(t *testing.T) {
 	}
 }
 
-func TestExpr_First_And_Last(t *testing.T) {
+func TestExpr_FirstAndLastFiring(t *testing.T) {
 	for _, zone := range []string{"UTC", "America/New_York", "Pacific/Kiritimati"} {
 		e := cron.MustParse("* * * * * *", cron.WithDialect(cron.Seconds), cron.WithZone(zone))
 		first := e.Next(time.Time{})
@@ -50,12 +49,12 @@ func TestExpr_First_And_Last(t *testing.T) {
 			t.Errorf("%s: last = %v, want %v", zone, last, want)
 		}
 		if !e.Next(last).IsZero() || !e.Prev(first).IsZero() {
-			t.Errorf("%s: there is more past the ends", zone)
+			t.Errorf("%s: fires outside the supported years", zone)
 		}
 	}
 }
 
-func TestExpr_Next_Allocates_Nothing(t *testing.T) {
+func TestNext_DoesNotAllocate(t *testing.T) {
 	from := at("2024-03-09T12:00:00Z")
 	for _, expr := range []string{"* * * * *", "30 2 * * *", "0 0 29 2 +MON", "0 0 30 2 *", "@every 5m"} {
 		e := cron.MustParse(expr, cron.WithZone("America/New_York"))
@@ -76,7 +75,7 @@ func TestDialect_String(t *testing.T) {
 	}
 }
 
-// TestDialect_OptionalFields reads six fields as seconds first when both are optional.
+// If seconds and year are both optional, a sixth field means seconds.
 func TestDialect_OptionalFields(t *testing.T) {
 	d := cron.Standard | cron.OptionalSeconds | cron.OptionalYear
 	for expr, want := range map[string]string{

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// days are the two day fields together: which days of a month fit.
-type days struct {
+// A dayMatcher combines the day-of-month and day-of-week fields.
+type dayMatcher struct {
 	dom  uint32 // bit d: day d
 	last uint32 // bit n: n days before the last day
 
@@ -14,11 +14,11 @@ type days struct {
 	nearestKind nearestKind
 
 	dow uint8    // bit w: each weekday w
-	nth [6]uint8 // bit w of nth[n]: the nth weekday w; of nth[0]: the last one
+	nth [6]uint8 // bit w of nth[n]: nth weekday w; nth[0] is for the last
 
 	anyDOM, anyDOW bool // the field is * or ?
 	hasNth         bool // nth is not empty
-	both           bool // if both fields are restricted, both must fit
+	both           bool // AND the two fields instead of ORing them
 }
 
 type nearestKind uint8
@@ -29,9 +29,9 @@ const (
 	nearestToLast
 )
 
-// of returns the matching days (bit d: day d) of a month of size days whose 1st
-// is weekday first.
-func (s *days) of(first, size int) uint32 {
+// inMonth returns the matching days (bit d: day d) of a month that has size days
+// and starts on weekday first.
+func (s *dayMatcher) inMonth(first, size int) uint32 {
 	month := uint32(1)<<(size+1) - 2
 	switch {
 	case s.anyDOM && s.anyDOW:
@@ -48,7 +48,7 @@ func (s *days) of(first, size int) uint32 {
 }
 
 // monthDays returns the days named by the day-of-month field.
-func (s *days) monthDays(first, size int) uint32 {
+func (s *dayMatcher) monthDays(first, size int) uint32 {
 	set := s.dom
 	if s.last != 0 {
 		set |= bits.Reverse32(s.last) >> (31 - size)
@@ -62,14 +62,14 @@ func (s *days) monthDays(first, size int) uint32 {
 	return set
 }
 
-// nearestWeekday returns, as a set, the working day nearest to day within the
-// month; nothing if the month has no such day.
+// nearestWeekday returns the bit of the working day nearest to day, or 0 if the
+// month has no such day.
 func nearestWeekday(day, first, size int) uint32 {
 	if day < 1 || day > size {
 		return 0
 	}
 
-	// A weekend day moves to the working day beside it, unless that one lies in another month.
+	// Move to the adjacent working day, without leaving the month.
 	switch time.Weekday((first + day - 1) % 7) {
 	case time.Saturday:
 		if day == 1 {
@@ -89,13 +89,13 @@ func nearestWeekday(day, first, size int) uint32 {
 }
 
 // weekdays returns the days named by the weekday field.
-func (s *days) weekdays(first, size int) uint32 {
+func (s *dayMatcher) weekdays(first, size int) uint32 {
 	set := spread(s.dow, first)
 	if !s.hasNth {
 		return set
 	}
 	for n := 1; n <= 5; n++ {
-		week := uint32(0xfe) << (7 * (n - 1)) // the nth of any weekday is in the nth seven days
+		week := uint32(0xfe) << (7 * (n - 1)) // days 7n-6 to 7n
 		set |= spread(s.nth[n], first) & week
 	}
 	lastWeek := uint32(0x7f) << (size - 6)
@@ -108,9 +108,9 @@ func spread(dow uint8, first int) uint32 {
 	return uint32(uint64(dow)*weeks>>first) << 1
 }
 
-// dense reports that every month is sure to have a matching day, which is not
-// always told but never told wrongly.
-func (s *days) dense() bool {
+// matchesEveryMonth is conservative: it may return false even though every month
+// has a matching day.
+func (s *dayMatcher) matchesEveryMonth() bool {
 	const always = 1<<29 - 2 // days 1 to 28
 	dom := s.anyDOM || s.dom&always != 0 || s.last&(1<<28-1) != 0 ||
 		s.nearestKind == nearestToDay && s.nearest <= 28 || s.nearestKind == nearestToLast && s.nearest <= 27

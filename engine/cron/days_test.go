@@ -12,8 +12,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
-// TestExpr_Days compares the days on which random day fields fit with the model, day by
-// day over two years anywhere in the calendar, forwards and backwards.
+// Next and Prev must agree with the model for random day fields over two years.
 func TestExpr_Days(t *testing.T) {
 	rng := rand.New(rand.NewPCG(7, 8))
 	for range thorough.Rounds(t, 400, 1500) {
@@ -26,7 +25,7 @@ func TestExpr_Days(t *testing.T) {
 		to := from.AddDate(2, 0, 0)
 		var want []time.Time
 		for a, day := e.AST(), from; day.Before(to); day = day.AddDate(0, 0, 1) {
-			if modelFits(a, day) {
+			if modelMatches(a, day) {
 				want = append(want, day)
 			}
 		}
@@ -44,7 +43,7 @@ func TestExpr_Days(t *testing.T) {
 	}
 }
 
-// randomDays makes day of month, month and weekday fields with everything they may have.
+// randomDays generates day-of-month, month and weekday fields using all syntax.
 func randomDays(rng *rand.Rand) string {
 	pick := func(ss ...string) string { return ss[rng.IntN(len(ss))] }
 	span := func(lo, hi int) string {

@@ -7,44 +7,41 @@ import (
 	"time"
 )
 
-// Lang is a language of Describe.
+// Lang selects the output language of [Expr.Describe].
 type Lang string
 
-// The languages.
+// Supported languages.
 const (
 	English Lang = "en"
 	Chinese Lang = "zh"
 )
 
-// Duration says a length of time, which is not negative: "1h30m", "1 小时 30 分钟". A
-// language that is not known is taken for English.
+// Duration formats a non-negative duration: "1h30m", "1 小时 30 分钟". Unknown
+// languages fall back to English.
 func (l Lang) Duration(d time.Duration) string {
 	if l == Chinese {
-		return chinese{}.length(d)
+		return chineseDescriber{}.duration(d)
 	}
-	return english{}.length(d)
+	return englishDescriber{}.duration(d)
 }
 
-// Describe says in plain words when the expression fires: "at 09:00 on weekdays",
-// "工作日 09:00". Values chosen by the hash key appear as they came out. A language
-// that is not known is taken for English.
+// Describe returns a human-readable description: "at 09:00 on weekdays", "工作日
+// 09:00". H appears as its resolved value. Unknown languages fall back to English.
 func (e *Expr) Describe(lang Lang) string {
 	var w interface {
-		beat(every string) string
-		sentence(*calendar) string
-	} = english{}
+		interval(every string) string
+		sentence(*matcher) string
+	} = englishDescriber{}
 	if lang == Chinese {
-		w = chinese{}
+		w = chineseDescriber{}
 	}
 	if e.every > 0 {
-		return w.beat(lang.Duration(e.every))
+		return w.interval(lang.Duration(e.every))
 	}
-	return w.sentence(&e.cal)
+	return w.sentence(&e.matcher)
 }
 
-// What follows is what both languages need to know about a calendar.
-
-// values returns the bits of a mask.
+// values returns the indexes of the set bits.
 func values(mask uint64) []int {
 	vs := make([]int, 0, bits.OnesCount64(mask))
 	for ; mask != 0; mask &= mask - 1 {
@@ -53,10 +50,9 @@ func values(mask uint64) []int {
 	return vs
 }
 
-// evenly reports whether the mask is start, start+step, … all round a field of size
-// values without a shorter hop at its end. Two values are not yet a beat, unless
-// they are the whole field.
-func evenly(mask uint64, size int) (start, step int, ok bool) {
+// evenlySpaced reports whether mask holds two or more values at a constant step,
+// including where a field of size values wraps around.
+func evenlySpaced(mask uint64, size int) (start, step int, ok bool) {
 	n := bits.OnesCount64(mask)
 	if n < 2 || size%n != 0 {
 		return 0, 0, false
@@ -70,9 +66,9 @@ func evenly(mask uint64, size int) (start, step int, ok bool) {
 	return start, step, start < step
 }
 
-// run reports whether the mask is one unbroken stretch from..to of a field of size
-// values, perhaps through its end.
-func run(mask uint64, size int) (from, to int, ok bool) {
+// contiguous reports whether mask is a single range, possibly wrapping, in a field
+// of size values.
+func contiguous(mask uint64, size int) (from, to int, ok bool) {
 	all := uint64(1)<<size - 1
 	rotated := (mask<<1 | mask>>(size-1)) & all
 	starts := mask &^ rotated
@@ -91,7 +87,7 @@ const (
 	weekend     = 1<<time.Saturday | 1<<time.Sunday
 )
 
-// clockForm is the way in which the times of a day are best told.
+// clockForm selects the phrasing for the times of day.
 type clockForm uint8
 
 const (
@@ -100,20 +96,19 @@ const (
 	formMinutes                   // some or all minutes of some hours
 	formHourly                    // one minute of every hour
 	formEvery                     // one minute every few hours, evenly
-	formHourSpan                  // one minute of an unbroken stretch of hours
+	formHourSpan                  // one minute of each hour in a range
 	formHours                     // one minute of many hours
 )
 
-// form chooses the form.
-func (c *calendar) form() clockForm {
+func (c *matcher) form() clockForm {
 	times := bits.OnesCount64(c.minute) * bits.OnesCount32(c.hour)
-	_, _, even := evenly(uint64(c.hour), 24)
-	_, _, unbroken := run(uint64(c.hour), 24)
+	_, _, even := evenlySpaced(uint64(c.hour), 24)
+	_, _, isRange := contiguous(uint64(c.hour), 24)
 	oneMinute := c.minute&(c.minute-1) == 0
 	oneSecond := c.second&(c.second-1) == 0
 
 	switch {
-	case oneSecond && (times <= 3 || times <= 6 && oneMinute && !even && !unbroken):
+	case oneSecond && (times <= 3 || times <= 6 && oneMinute && !even && !isRange):
 		return formTimes
 	case c.second != 1:
 		return formSeconds
@@ -123,7 +118,7 @@ func (c *calendar) form() clockForm {
 		return formHourly
 	case even:
 		return formEvery
-	case unbroken:
+	case isRange:
 		return formHourSpan
 	default:
 		return formHours
@@ -131,7 +126,7 @@ func (c *calendar) form() clockForm {
 }
 
 // times returns all times of day, as 09:00 or 09:00:30.
-func (c *calendar) times() []string {
+func (c *matcher) times() []string {
 	var ts []string
 	for _, h := range values(uint64(c.hour)) {
 		for _, m := range values(c.minute) {
@@ -146,7 +141,7 @@ func (c *calendar) times() []string {
 }
 
 // yearsOf returns the years as ranges and single years; nil if there is no restriction.
-func (c *calendar) yearsOf() []string {
+func (c *matcher) yearsOf() []string {
 	var ys []string
 	for y := minYear; y <= maxYear; y++ {
 		if !c.hasYear(y) {
@@ -171,8 +166,8 @@ func (c *calendar) yearsOf() []string {
 	return ys
 }
 
-// joined is a list as one says it: "a, b and c" with ", " and " and ".
-func joined(items []string, comma, and string) string {
+// joinList formats a list such as "a, b and c".
+func joinList(items []string, comma, and string) string {
 	if len(items) < 2 {
 		return strings.Join(items, "")
 	}
@@ -180,8 +175,7 @@ func joined(items []string, comma, and string) string {
 	return strings.Join(items[:last], comma) + and + items[last]
 }
 
-// mapped turns numbers to words.
-func mapped(vs []int, word func(int) string) []string {
+func formatEach(vs []int, word func(int) string) []string {
 	ws := make([]string, len(vs))
 	for i, v := range vs {
 		ws[i] = word(v)
@@ -189,7 +183,7 @@ func mapped(vs []int, word func(int) string) []string {
 	return ws
 }
 
-// phrase joins the parts that are not empty with single blanks.
+// phrase joins the non-empty parts with spaces.
 func phrase(parts ...string) string {
 	kept := parts[:0]
 	for _, p := range parts {

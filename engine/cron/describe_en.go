@@ -8,12 +8,12 @@ import (
 	"time"
 )
 
-// english tells a calendar in English: clock, days, months, years.
-type english struct{}
+// englishDescriber describes the time, days, months and years, in that order.
+type englishDescriber struct{}
 
-func (english) beat(every string) string { return "every " + every }
+func (englishDescriber) interval(every string) string { return "every " + every }
 
-func (english) length(d time.Duration) string {
+func (englishDescriber) duration(d time.Duration) string {
 	s := d.String()
 	for _, zero := range [...]string{"m0s", "h0m"} {
 		if strings.HasSuffix(s, zero) {
@@ -23,7 +23,7 @@ func (english) length(d time.Duration) string {
 	return s
 }
 
-func (w english) sentence(c *calendar) string {
+func (w englishDescriber) sentence(c *matcher) string {
 	clock, days := w.clock(c), w.days(c)
 	if days == "" && c.form() == formTimes {
 		days = "every day"
@@ -31,7 +31,7 @@ func (w english) sentence(c *calendar) string {
 	return phrase(clock, days, w.years(c))
 }
 
-func (w english) clock(c *calendar) string {
+func (w englishDescriber) clock(c *matcher) string {
 	minute, hours := bits.TrailingZeros64(c.minute), uint64(c.hour)
 	switch c.form() {
 	case formTimes:
@@ -46,23 +46,23 @@ func (w english) clock(c *calendar) string {
 		}
 		return fmt.Sprintf("at minute %d of every hour", minute)
 	case formEvery:
-		start, step, _ := evenly(hours, 24)
+		start, step, _ := evenlySpaced(hours, 24)
 		if start == 0 && minute == 0 {
 			return fmt.Sprintf("every %d hours", step)
 		}
 		return fmt.Sprintf("every %d hours from %02d:%02d", step, start, minute)
 	case formHourSpan:
-		from, to, _ := run(hours, 24)
+		from, to, _ := contiguous(hours, 24)
 		return fmt.Sprintf("every hour from %02d:%02d to %02d:%02d", from, minute, to, minute)
 	default:
 		return fmt.Sprintf("at minute %d of %s", minute, w.hourList(hours))
 	}
 }
 
-// ticks tells the seconds or minutes that fit.
-func (w english) ticks(mask uint64, unit string) string {
-	start, step, even := evenly(mask, 60)
-	from, to, unbroken := run(mask, 60)
+// ticks describes the matching seconds or minutes.
+func (w englishDescriber) ticks(mask uint64, unit string) string {
+	start, step, even := evenlySpaced(mask, 60)
+	from, to, isRange := contiguous(mask, 60)
 	switch {
 	case mask == allSixty:
 		return "every " + unit
@@ -70,22 +70,22 @@ func (w english) ticks(mask uint64, unit string) string {
 		return fmt.Sprintf("every %d %ss", step, unit)
 	case even:
 		return fmt.Sprintf("every %d %ss from %s %d", step, unit, unit, start)
-	case unbroken && from < to && to-from >= 2:
+	case isRange && from < to && to-from >= 2:
 		return fmt.Sprintf("at %ss %d to %d", unit, from, to)
 	case mask&(mask-1) == 0:
 		return fmt.Sprintf("at %s %d", unit, from)
 	default:
-		return fmt.Sprintf("at %ss %s", unit, w.list(mapped(values(mask), strconv.Itoa)))
+		return fmt.Sprintf("at %ss %s", unit, w.list(formatEach(values(mask), strconv.Itoa)))
 	}
 }
 
-// within tells the minutes and hours in which seconds tick.
-func (w english) within(c *calendar) string {
+// within describes the minutes and hours that qualify a seconds phrase.
+func (w englishDescriber) within(c *matcher) string {
 	if c.minute == allSixty {
 		if c.second == allSixty || c.hour != allHours {
 			return w.hours(c)
 		}
-		if _, _, even := evenly(c.second, 60); even {
+		if _, _, even := evenlySpaced(c.second, 60); even {
 			return ""
 		}
 		return "of every minute"
@@ -96,30 +96,30 @@ func (w english) within(c *calendar) string {
 	return phrase("of "+strings.TrimPrefix(w.ticks(c.minute, "minute"), "at "), w.hours(c))
 }
 
-// hours tells the hours in which minutes or seconds tick.
-func (w english) hours(c *calendar) string {
-	from, to, unbroken := run(uint64(c.hour), 24)
+// hours describes the hours that qualify a minutes or seconds phrase.
+func (w englishDescriber) hours(c *matcher) string {
+	from, to, isRange := contiguous(uint64(c.hour), 24)
 	switch {
-	case c.hour != allHours && unbroken:
+	case c.hour != allHours && isRange:
 		return fmt.Sprintf("from %02d:00 to %02d:59", from, to)
 	case c.hour != allHours:
 		return "in " + w.hourList(uint64(c.hour))
 	}
-	if _, _, even := evenly(c.minute, 60); even {
+	if _, _, even := evenlySpaced(c.minute, 60); even {
 		return ""
 	}
 	return "of every hour"
 }
 
-func (w english) hourList(hours uint64) string {
-	if start, step, even := evenly(hours, 24); even && start == 0 {
+func (w englishDescriber) hourList(hours uint64) string {
+	if start, step, even := evenlySpaced(hours, 24); even && start == 0 {
 		return "every " + ordinal(step) + " hour"
 	}
-	return "the hours " + w.list(mapped(values(hours), func(h int) string { return fmt.Sprintf("%02d", h) }))
+	return "the hours " + w.list(formatEach(values(hours), func(h int) string { return fmt.Sprintf("%02d", h) }))
 }
 
-// days tells which days, months included; "" if every day.
-func (w english) days(c *calendar) string {
+// days describes the days and months, or returns "" for every day.
+func (w englishDescriber) days(c *matcher) string {
 	s := &c.days
 	months := w.months(c)
 	inMonths := ""
@@ -150,15 +150,14 @@ func (w english) days(c *calendar) string {
 	}
 }
 
-// monthDays tells the day-of-month field.
-func (w english) monthDays(s *days, months string) string {
+func (w englishDescriber) monthDays(s *dayMatcher, months string) string {
 	var parts []string
-	if from, to, ok := run(uint64(s.dom>>1), 31); ok && to-from >= 2 {
+	if from, to, ok := contiguous(uint64(s.dom>>1), 31); ok && to-from >= 2 {
 		parts = append(parts, fmt.Sprintf("days %d to %d", from+1, to+1))
 	} else if bits.OnesCount32(s.dom) > 6 {
-		parts = append(parts, "days "+w.list(mapped(values(uint64(s.dom)), strconv.Itoa)))
+		parts = append(parts, "days "+w.list(formatEach(values(uint64(s.dom)), strconv.Itoa)))
 	} else if s.dom != 0 {
-		parts = append(parts, "the "+w.list(mapped(values(uint64(s.dom)), ordinal)))
+		parts = append(parts, "the "+w.list(formatEach(values(uint64(s.dom)), ordinal)))
 	}
 
 	for _, n := range values(uint64(s.last)) {
@@ -184,20 +183,20 @@ func (w english) monthDays(s *days, months string) string {
 	return "on " + w.list(parts) + " of " + months
 }
 
-// weekdays tells the weekday field as days that recur.
-func (w english) weekdays(s *days, months string) string {
+// weekdays describes recurring weekdays: "on Mondays and Fridays".
+func (w englishDescriber) weekdays(s *dayMatcher, months string) string {
 	var parts []string
-	switch from, to, unbroken := run(uint64(s.dow), 7); {
+	switch from, to, isRange := contiguous(uint64(s.dow), 7); {
 	case s.dow == workingDays:
 		parts = append(parts, "weekdays")
 	case s.dow == weekend:
 		parts = append(parts, "weekends")
 	case s.dow == 1<<7-1:
 		return "every day of the week"
-	case unbroken && bits.OnesCount8(s.dow) > 3:
+	case isRange && bits.OnesCount8(s.dow) > 3:
 		parts = append(parts, fmt.Sprintf("%ss to %ss", time.Weekday(from), time.Weekday(to)))
 	default:
-		parts = mapped(values(uint64(s.dow)), func(d int) string { return time.Weekday(d).String() + "s" })
+		parts = formatEach(values(uint64(s.dow)), func(d int) string { return time.Weekday(d).String() + "s" })
 	}
 
 	if s.hasNth {
@@ -207,8 +206,8 @@ func (w english) weekdays(s *days, months string) string {
 	return "on " + w.list(parts)
 }
 
-// oneOf tells the weekday field as what a day can be.
-func (w english) oneOf(s *days) string {
+// oneOf describes weekdays as alternatives: "a Monday or a Friday".
+func (w englishDescriber) oneOf(s *dayMatcher) string {
 	var parts []string
 	switch s.dow {
 	case workingDays:
@@ -216,13 +215,13 @@ func (w english) oneOf(s *days) string {
 	case weekend:
 		parts = append(parts, "on a weekend")
 	default:
-		parts = mapped(values(uint64(s.dow)), func(d int) string { return "a " + time.Weekday(d).String() })
+		parts = formatEach(values(uint64(s.dow)), func(d int) string { return "a " + time.Weekday(d).String() })
 	}
-	return joined(append(parts, w.nths(s)...), ", ", " or ")
+	return joinList(append(parts, w.nths(s)...), ", ", " or ")
 }
 
-// nths tells the weekdays that have a number.
-func (w english) nths(s *days) []string {
+// nths describes numbered weekdays: "the second Friday".
+func (w englishDescriber) nths(s *dayMatcher) []string {
 	words := [...]string{"last", "first", "second", "third", "fourth", "fifth"}
 	var parts []string
 	for _, n := range [...]int{1, 2, 3, 4, 5, 0} {
@@ -233,15 +232,15 @@ func (w english) nths(s *days) []string {
 	return parts
 }
 
-// months tells the months; "" if all.
-func (w english) months(c *calendar) string {
+// months returns "" if every month matches.
+func (w englishDescriber) months(c *matcher) string {
 	if c.month == allMonths {
 		return ""
 	}
-	return w.list(mapped(values(uint64(c.month)), func(m int) string { return time.Month(m).String() }))
+	return w.list(formatEach(values(uint64(c.month)), func(m int) string { return time.Month(m).String() }))
 }
 
-func (w english) years(c *calendar) string {
+func (w englishDescriber) years(c *matcher) string {
 	ys := c.yearsOf()
 	if ys == nil {
 		return ""
@@ -249,7 +248,7 @@ func (w english) years(c *calendar) string {
 	return "in " + w.list(ys)
 }
 
-func (english) list(items []string) string { return joined(items, ", ", " and ") }
+func (englishDescriber) list(items []string) string { return joinList(items, ", ", " and ") }
 
 // ordinal returns 1st, 2nd, 3rd, 4th.
 func ordinal(n int) string {

@@ -11,11 +11,9 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/golden"
 )
 
-// describeDialect lets an expression have seconds in front and a year behind.
 const describeDialect = cron.Standard | cron.OptionalSeconds | cron.OptionalYear
 
-// TestExpr_Describe reads testdata/describe.txt: an expression, and below it what it
-// is in English and in Chinese.
+// Each block of the golden file is an expression and its two descriptions.
 func TestExpr_Describe(t *testing.T) {
 	const file = "testdata/describe.txt"
 	data, err := os.ReadFile(file)

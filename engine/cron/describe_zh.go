@@ -8,12 +8,13 @@ import (
 	"time"
 )
 
-// chinese tells a calendar in Chinese: years, months, days, clock.
-type chinese struct{}
+// chineseDescriber describes the years, months, days and time, in that order. Its
+// methods mirror those of [englishDescriber].
+type chineseDescriber struct{}
 
-func (chinese) beat(every string) string { return "每 " + every }
+func (chineseDescriber) interval(every string) string { return "每 " + every }
 
-func (chinese) length(d time.Duration) string {
+func (chineseDescriber) duration(d time.Duration) string {
 	if d <= 0 {
 		return "0 秒"
 	}
@@ -32,7 +33,7 @@ func (chinese) length(d time.Duration) string {
 	return strings.Join(parts, " ")
 }
 
-func (w chinese) sentence(c *calendar) string {
+func (w chineseDescriber) sentence(c *matcher) string {
 	days := w.days(c)
 	if days == "" && c.form() == formTimes {
 		days = "每天"
@@ -44,7 +45,7 @@ func (w chinese) sentence(c *calendar) string {
 	return phrase(years, days, w.clock(c))
 }
 
-func (w chinese) clock(c *calendar) string {
+func (w chineseDescriber) clock(c *matcher) string {
 	minute, hours := bits.TrailingZeros64(c.minute), uint64(c.hour)
 	switch c.form() {
 	case formTimes:
@@ -59,23 +60,23 @@ func (w chinese) clock(c *calendar) string {
 		}
 		return fmt.Sprintf("每小时第 %d 分", minute)
 	case formEvery:
-		start, step, _ := evenly(hours, 24)
+		start, step, _ := evenlySpaced(hours, 24)
 		if start == 0 && minute == 0 {
 			return fmt.Sprintf("每 %d 小时", step)
 		}
 		return fmt.Sprintf("从 %02d:%02d 起每 %d 小时", start, minute, step)
 	case formHourSpan:
-		from, to, _ := run(hours, 24)
+		from, to, _ := contiguous(hours, 24)
 		return fmt.Sprintf("%02d:%02d 至 %02d:%02d 每小时", from, minute, to, minute)
 	default:
 		return fmt.Sprintf("%s第 %d 分", w.hourList(hours), minute)
 	}
 }
 
-// ticks tells the seconds or minutes that fit; unit counts them, name numbers them.
-func (w chinese) ticks(mask uint64, unit, name string) string {
-	start, step, even := evenly(mask, 60)
-	from, to, unbroken := run(mask, 60)
+// ticks uses unit for intervals and name for ordinals.
+func (w chineseDescriber) ticks(mask uint64, unit, name string) string {
+	start, step, even := evenlySpaced(mask, 60)
+	from, to, isRange := contiguous(mask, 60)
 	switch {
 	case mask == allSixty:
 		return "每" + unit
@@ -83,24 +84,23 @@ func (w chinese) ticks(mask uint64, unit, name string) string {
 		return fmt.Sprintf("每 %d %s", step, unit)
 	case even:
 		return fmt.Sprintf("从第 %d %s起每 %d %s", start, name, step, unit)
-	case unbroken && from < to && to-from >= 2:
+	case isRange && from < to && to-from >= 2:
 		return fmt.Sprintf("第 %d 至 %d %s", from, to, name)
 	default:
-		return fmt.Sprintf("第 %s %s", w.list(mapped(values(mask), strconv.Itoa)), name)
+		return fmt.Sprintf("第 %s %s", w.list(formatEach(values(mask), strconv.Itoa)), name)
 	}
 }
 
-// perHour leads to minutes that are no beat of their own.
-func (w chinese) perHour(c *calendar) string {
-	if _, _, even := evenly(c.minute, 60); even || c.hour != allHours {
+// perHour returns the "every hour" prefix for unevenly spaced minutes.
+func (w chineseDescriber) perHour(c *matcher) string {
+	if _, _, even := evenlySpaced(c.minute, 60); even || c.hour != allHours {
 		return ""
 	}
 	return "每小时"
 }
 
-// within tells the minutes in which seconds tick.
-func (w chinese) within(c *calendar) string {
-	_, _, even := evenly(c.second, 60)
+func (w chineseDescriber) within(c *matcher) string {
+	_, _, even := evenlySpaced(c.second, 60)
 	switch {
 	case c.minute == allSixty && even:
 		return ""
@@ -111,25 +111,23 @@ func (w chinese) within(c *calendar) string {
 	}
 }
 
-// hours tells the hours in which minutes or seconds tick; "" if all.
-func (w chinese) hours(c *calendar) string {
-	from, to, unbroken := run(uint64(c.hour), 24)
+func (w chineseDescriber) hours(c *matcher) string {
+	from, to, isRange := contiguous(uint64(c.hour), 24)
 	switch {
 	case c.hour == allHours:
 		return ""
-	case unbroken:
+	case isRange:
 		return fmt.Sprintf("%02d:00 至 %02d:59", from, to)
 	default:
 		return w.hourList(uint64(c.hour))
 	}
 }
 
-func (w chinese) hourList(hours uint64) string {
-	return w.list(mapped(values(hours), strconv.Itoa)) + " 时"
+func (w chineseDescriber) hourList(hours uint64) string {
+	return w.list(formatEach(values(hours), strconv.Itoa)) + " 时"
 }
 
-// days tells which days, months included; "" if every day.
-func (w chinese) days(c *calendar) string {
+func (w chineseDescriber) days(c *matcher) string {
 	s := &c.days
 	months := w.months(c)
 	dow := w.weekdays(s, months == "")
@@ -161,13 +159,12 @@ func (w chinese) days(c *calendar) string {
 	}
 }
 
-// monthDays tells the day-of-month field.
-func (w chinese) monthDays(s *days) string {
+func (w chineseDescriber) monthDays(s *dayMatcher) string {
 	var parts []string
-	if from, to, ok := run(uint64(s.dom>>1), 31); ok && to-from >= 2 {
+	if from, to, ok := contiguous(uint64(s.dom>>1), 31); ok && to-from >= 2 {
 		parts = append(parts, fmt.Sprintf(" %d 至 %d 日", from+1, to+1))
 	} else if s.dom != 0 {
-		parts = append(parts, " "+w.list(mapped(values(uint64(s.dom)), strconv.Itoa))+" 日")
+		parts = append(parts, " "+w.list(formatEach(values(uint64(s.dom)), strconv.Itoa))+" 日")
 	}
 
 	for _, n := range values(uint64(s.last)) {
@@ -190,8 +187,7 @@ func (w chinese) monthDays(s *days) string {
 	return w.list(parts)
 }
 
-// weekdays tells the weekday field as days that recur.
-func (w chinese) weekdays(s *days, everyMonth bool) string {
+func (w chineseDescriber) weekdays(s *dayMatcher, everyMonth bool) string {
 	var parts []string
 	switch {
 	case s.dow == workingDays:
@@ -213,8 +209,7 @@ func (w chinese) weekdays(s *days, everyMonth bool) string {
 	return strings.Join(parts, "以及")
 }
 
-// oneOf tells the weekday field as what a day can be.
-func (w chinese) oneOf(s *days) string {
+func (w chineseDescriber) oneOf(s *dayMatcher) string {
 	var parts []string
 	switch {
 	case s.dow == workingDays:
@@ -227,8 +222,7 @@ func (w chinese) oneOf(s *days) string {
 	return strings.Join(append(parts, w.nths(s)...), "或")
 }
 
-// nths tells the weekdays that have a number.
-func (w chinese) nths(s *days) []string {
+func (w chineseDescriber) nths(s *dayMatcher) []string {
 	words := [...]string{"最后一个", "第一个", "第二个", "第三个", "第四个", "第五个"}
 	var parts []string
 	for _, n := range [...]int{1, 2, 3, 4, 5, 0} {
@@ -239,11 +233,11 @@ func (w chinese) nths(s *days) []string {
 	return parts
 }
 
-// numerals returns the weekdays from Monday on, Sunday last, as they are counted in Chinese.
-func (w chinese) numerals(dow uint8) []string {
+// numerals returns the Chinese weekday numerals, Monday first.
+func (w chineseDescriber) numerals(dow uint8) []string {
 	var ds []string
 	names := [...]string{"一", "二", "三", "四", "五", "六", "日"}
-	if from, to, ok := run(uint64(dow), 7); ok && bits.OnesCount8(dow) > 3 {
+	if from, to, ok := contiguous(uint64(dow), 7); ok && bits.OnesCount8(dow) > 3 {
 		return []string{names[(from+6)%7] + "至" + names[(to+6)%7]}
 	}
 	for i, d := range names {
@@ -254,15 +248,14 @@ func (w chinese) numerals(dow uint8) []string {
 	return ds
 }
 
-// months tells the months; "" if all.
-func (w chinese) months(c *calendar) string {
+func (w chineseDescriber) months(c *matcher) string {
 	if c.month == allMonths {
 		return ""
 	}
-	return w.list(mapped(values(uint64(c.month)), strconv.Itoa)) + " 月"
+	return w.list(formatEach(values(uint64(c.month)), strconv.Itoa)) + " 月"
 }
 
-func (w chinese) years(c *calendar) string {
+func (w chineseDescriber) years(c *matcher) string {
 	ys := c.yearsOf()
 	if ys == nil {
 		return ""
@@ -270,4 +263,4 @@ func (w chinese) years(c *calendar) string {
 	return w.list(ys) + " 年"
 }
 
-func (chinese) list(items []string) string { return strings.Join(items, "、") }
+func (chineseDescriber) list(items []string) string { return strings.Join(items, "、") }

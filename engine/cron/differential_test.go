@@ -12,41 +12,41 @@ import (
 	"github.com/escapement-go/scheduler/engine/cron"
 )
 
-// Each is usable as the other.
+// The interfaces are interchangeable.
 var (
 	_ robfig.Schedule = (*cron.Expr)(nil)
 	_ cron.Schedule   = robfig.Schedule(nil)
 )
 
-// differences from github.com/robfig/cron/v3 v3.0.1 on what both can read, or one
-// of them refuses. "error" means refused, "never" the zero Time.
+// differences lists intentional deviations from github.com/robfig/cron/v3 v3.0.1.
+// "error" means a parse error, and "never" the zero Time.
 var differences = []struct {
 	name, reason     string
 	expr, zone, from string
 	ours, theirs     string
 }{
 	{
-		"gap", "a missing reading is made up once, theirs is lost",
+		"gap", "a skipped time fires once; robfig drops it",
 		"30 2 * * *", "America/New_York", "2024-03-09T12:00:00-05:00",
 		"2024-03-10T03:00:00-04:00", "2024-03-11T02:30:00-04:00",
 	},
 	{
-		"overlap", "a fixed time fires on the first pass only, theirs on both",
+		"overlap", "a repeated time fires once; robfig fires it twice",
 		"30 1 * * *", "America/New_York", "2024-11-03T01:30:00-04:00",
 		"2024-11-04T01:30:00-05:00", "2024-11-03T01:30:00-05:00",
 	},
 	{
-		"five years", "they look five years ahead and then say never",
+		"five years", "robfig searches only five years ahead",
 		"0 0 29 2 *", "UTC", "2096-03-01T00:00:00Z",
 		"2104-02-29T00:00:00Z", "never",
 	},
 	{
-		"end of years", "ours end with 2199",
+		"year limit", "supported years end with 2199",
 		"0 0 1 1 *", "UTC", "2199-06-01T00:00:00Z",
 		"never", "2200-01-01T00:00:00Z",
 	},
 	{
-		"step of one", "*/1 is a restriction here, as any spelling but * and ?; theirs is a *",
+		"step of one", "*/1 counts as a restriction; robfig treats it as *",
 		"0 0 */1 * MON", "UTC", "2024-05-01T00:00:00Z",
 		"2024-05-02T00:00:00Z", "2024-05-06T00:00:00Z",
 	},
@@ -56,7 +56,7 @@ var differences = []struct {
 		"2024-05-05T00:00:00Z", "error",
 	},
 	{
-		"backwards", "ranges may run through the end of the field",
+		"backwards", "ranges may wrap around",
 		"0 22-2 * * *", "UTC", "2024-05-01T00:30:00Z",
 		"2024-05-01T01:00:00Z", "error",
 	},
@@ -71,25 +71,24 @@ var differences = []struct {
 		"error", "2024-02-01T00:01:00Z",
 	},
 	{
-		"empty item", "an empty list item is a slip",
+		"empty item", "an empty list item is probably a typo",
 		"5,,6 * * * *", "UTC", "2024-02-01T00:00:00Z",
 		"error", "2024-02-01T00:05:00Z",
 	},
 	{
-		"short beat", "they lift a beat of less than a second, zero included, to one second",
+		"zero interval", "robfig raises shorter intervals to one second",
 		"@every 0s", "UTC", "2024-02-01T00:00:00Z",
 		"error", "2024-02-01T00:00:01Z",
 	},
 	{
-		"rounded beat", "@every is exact here, theirs is cut to whole seconds",
+		"fractional seconds", "@every is exact; robfig truncates to whole seconds",
 		"@every 1h", "UTC", "2024-02-01T00:00:00.5Z",
 		"2024-02-01T01:00:00.5Z", "2024-02-01T01:00:00Z",
 	},
 }
 
-// TestExpr_Robfig_Differences shows that each difference is one, and is as told.
-func TestExpr_Robfig_Differences(t *testing.T) {
-	answer := func(s cron.Schedule, err error, from time.Time) string {
+func TestExpr_DocumentedRobfigDifferences(t *testing.T) {
+	result := func(s cron.Schedule, err error, from time.Time) string {
 		if err != nil {
 			return "error"
 		}
@@ -113,18 +112,18 @@ func TestExpr_Robfig_Differences(t *testing.T) {
 				t.Fatal(err)
 			}
 			e, err := cron.Parse(d.expr, cron.WithZone(d.zone))
-			if got := answer(e, err, from); got != d.ours {
+			if got := result(e, err, from); got != d.ours {
 				t.Errorf("ours: %q after %s = %s, want %s", d.expr, d.from, got, d.ours)
 			}
 			r, err := robfig.ParseStandard(d.expr)
-			if got := answer(r, err, from.In(loc)); got != d.theirs {
+			if got := result(r, err, from.In(loc)); got != d.theirs {
 				t.Errorf("theirs: %q after %s = %s, want %s", d.expr, d.from, got, d.theirs)
 			}
 		})
 	}
 }
 
-// commonExpr makes an expression that both read, and take to mean the same.
+// commonExpr generates an expression that both libraries interpret identically.
 func commonExpr(rng *rand.Rand) string {
 	field := func(lo, hi int) string {
 		n := func() int { return lo + rng.IntN(hi-lo+1) }
@@ -158,13 +157,13 @@ func commonExpr(rng *rand.Rand) string {
 	return strings.Join([]string{field(0, 59), field(0, 23), field(1, 31), field(1, 12), field(0, 6)}, " ")
 }
 
-// checkRobfig compares a few steps from at on. Near a shift theirs is what Skip says
-// for gaps and Both for overlaps.
+// checkRobfig compares ten firings. robfig behaves like Skip in gaps and like Both
+// in overlaps.
 func checkRobfig(t *testing.T, expr, zone string, at time.Time) {
 	t.Helper()
 	skip, err := cron.Parse(expr, cron.WithZone(zone), cron.WithDST(cron.Skip))
 	if err != nil {
-		t.Fatalf("ours refuses %q: %v", expr, err)
+		t.Fatalf("Parse(%q): %v", expr, err)
 	}
 	both, err := cron.Parse(expr, cron.WithZone(zone), cron.WithDST(cron.Both))
 	if err != nil {
@@ -172,7 +171,7 @@ func checkRobfig(t *testing.T, expr, zone string, at time.Time) {
 	}
 	theirs, err := robfig.ParseStandard(expr)
 	if err != nil {
-		t.Fatalf("theirs refuses %q: %v", expr, err)
+		t.Fatalf("robfig.ParseStandard(%q): %v", expr, err)
 	}
 	at = at.In(skip.Location())
 	for range 10 {
@@ -194,7 +193,7 @@ func checkRobfig(t *testing.T, expr, zone string, at time.Time) {
 
 var robfigZones = []string{"UTC", "Asia/Kolkata", "America/New_York", "Europe/Berlin"}
 
-func TestExpr_Robfig(t *testing.T) {
+func TestExpr_MatchesRobfig(t *testing.T) {
 	rng := rand.New(rand.NewPCG(3, 4))
 	for range 1500 {
 		at := time.Unix(1.5e9+rng.Int64N(1e9), rng.Int64N(1e9))
@@ -202,7 +201,6 @@ func TestExpr_Robfig(t *testing.T) {
 	}
 }
 
-// FuzzRobfig does the same from a seed and an instant that the fuzzer chooses.
 func FuzzRobfig(f *testing.F) {
 	f.Add(uint64(1), int64(1.7e9), uint8(2))
 	f.Add(uint64(2), int64(1.73e9), uint8(3))
@@ -231,7 +229,7 @@ func TestAdapt(t *testing.T) {
 		}
 	}
 	if e := cron.MustParse("@daily"); cron.Adapt(e) != cron.Schedule(e) {
-		t.Error("an *Expr is wrapped")
+		t.Error("Adapt wrapped an *Expr, want it unchanged")
 	}
 }
 

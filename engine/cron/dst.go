@@ -1,21 +1,19 @@
 package cron
 
-// This file maps readings of the wall clock, which the calendar finds, to real
-// instants, which the caller wants, by the policy for gaps and overlaps. Instants
-// are unix seconds. The zone is asked once per jump.
+// This file maps matching local times to Unix seconds under a DST policy.
 //
-// For RunOnce and Skip the map from readings to instants is monotone (a reading in
-// an overlap means its first pass, one in a gap means the gap's end), so the first
-// matching reading past the frontier of the last instant is the answer. Expressions
-// that follow elapsed time go span by span instead, since a reading can count twice.
+// For RunOnce and Skip the mapping is monotonic: a repeated time maps to its first
+// occurrence, and a skipped time to the end of the gap. The first match that the
+// clock has not yet reached is therefore the result. Where a local time can fire
+// twice, the search visits each zone period instead.
 
 // nextUnix returns the first firing at or after t.
 func (e *Expr) nextUnix(t int64) (int64, bool) {
-	if t >= realEnd {
+	if t >= unixEnd {
 		return 0, false
 	}
 
-	t = max(t, realStart)
+	t = max(t, unixStart)
 	switch {
 	case e.elapsed:
 		return e.nextElapsed(t, false)
@@ -30,11 +28,11 @@ func (e *Expr) nextUnix(t int64) (int64, bool) {
 
 // prevUnix returns the last firing at or before t.
 func (e *Expr) prevUnix(t int64) (int64, bool) {
-	if t < realStart {
+	if t < unixStart {
 		return 0, false
 	}
 
-	t = min(t, realEnd)
+	t = min(t, unixEnd)
 	switch {
 	case e.elapsed:
 		return e.prevElapsed(t, false)
@@ -47,26 +45,26 @@ func (e *Expr) prevUnix(t int64) (int64, bool) {
 	}
 }
 
-// nextFixed fires readings on their first pass; those in a gap at its end if
-// makeUp is set, else not at all.
-func (e *Expr) nextFixed(t int64, makeUp bool) (int64, bool) {
-	s := &e.zone.spans[e.zone.at(t)]
-	l := max(t+s.offset, s.front)
-	if t == s.start && makeUp {
-		l = s.front // the readings of the gap that ends right here
+// nextFixed fires each local time at its first occurrence. Skipped times fire at
+// the end of the gap if fireSkipped is set.
+func (e *Expr) nextFixed(t int64, fireSkipped bool) (int64, bool) {
+	s := &e.zone.periods[e.zone.at(t)]
+	l := max(t+s.offset, s.frontier)
+	if t == s.start && fireSkipped {
+		l = s.frontier // include the gap that ends at t
 	}
 
 	for {
-		r, ok := e.cal.next(l)
+		r, ok := e.matcher.next(l)
 		if !ok {
 			return 0, false
 		}
-		s = &e.zone.spans[e.zone.atLocal(r)]
+		s = &e.zone.periods[e.zone.atLocal(r)]
 
 		switch {
 		case r >= s.startLocal():
 			return r - s.offset, true
-		case makeUp:
+		case fireSkipped:
 			return s.start, true
 		}
 
@@ -74,48 +72,48 @@ func (e *Expr) nextFixed(t int64, makeUp bool) (int64, bool) {
 	}
 }
 
-func (e *Expr) prevFixed(t int64, makeUp bool) (int64, bool) {
-	s := &e.zone.spans[e.zone.at(t)]
+func (e *Expr) prevFixed(t int64, fireSkipped bool) (int64, bool) {
+	s := &e.zone.periods[e.zone.at(t)]
 	l := t + s.offset
-	if l < s.front {
-		l = s.front - 1 // in the second pass: all of the first has been
+	if l < s.frontier {
+		l = s.frontier - 1 // t is in a repeated hour, whose first pass is over
 	}
 
 	for {
-		r, ok := e.cal.prev(l)
+		r, ok := e.matcher.prev(l)
 		if !ok {
 			return 0, false
 		}
-		s = &e.zone.spans[e.zone.atLocal(r)]
+		s = &e.zone.periods[e.zone.atLocal(r)]
 
 		switch {
 		case r >= s.startLocal():
 			return r - s.offset, true
-		case makeUp:
+		case fireSkipped:
 			return s.start, true
 		}
 
-		l = s.front - 1
+		l = s.frontier - 1
 	}
 }
 
-// nextShift fires readings in a gap as much later as the gap is long. They then
-// fall among the readings of the next span, so both are asked.
+// nextShift delays skipped times by the length of the gap. They then interleave
+// with the next period's times, so both are searched.
 func (e *Expr) nextShift(t int64) (int64, bool) {
-	s := &e.zone.spans[e.zone.at(t)]
+	s := &e.zone.periods[e.zone.at(t)]
 	best, found := e.nextShifted(s, t)
 
-	r, ok := e.cal.next(max(t+s.offset, s.front))
+	r, ok := e.matcher.next(max(t+s.offset, s.frontier))
 	if !ok {
 		return best, found
 	}
 
-	s = &e.zone.spans[e.zone.atLocal(r)]
+	s = &e.zone.periods[e.zone.atLocal(r)]
 	next := r - s.offset
 	if r < s.startLocal() {
-		next = r - s.front + s.start
-		// Only a reading within the length of the gap behind it can come before that.
-		if r, ok = e.cal.next(s.startLocal()); ok {
+		next = r - s.frontier + s.start
+		// A regular match just after the gap may fire earlier.
+		if r, ok = e.matcher.next(s.startLocal()); ok {
 			next = min(next, r-s.offset)
 		}
 	}
@@ -127,27 +125,27 @@ func (e *Expr) nextShift(t int64) (int64, bool) {
 }
 
 // nextShifted returns the first firing at or after t that comes from the gap before s.
-func (e *Expr) nextShifted(s *span, t int64) (int64, bool) {
-	if t-s.start >= s.startLocal()-s.front {
+func (e *Expr) nextShifted(s *zonePeriod, t int64) (int64, bool) {
+	if t-s.start >= s.startLocal()-s.frontier {
 		return 0, false
 	}
-	r, ok := e.cal.next(t - s.start + s.front)
-	return r - s.front + s.start, ok && r < s.startLocal()
+	r, ok := e.matcher.next(t - s.start + s.frontier)
+	return r - s.frontier + s.start, ok && r < s.startLocal()
 }
 
 func (e *Expr) prevShift(t int64) (int64, bool) {
-	s := &e.zone.spans[e.zone.at(t)]
+	s := &e.zone.periods[e.zone.at(t)]
 	l := t + s.offset
-	if l < s.front {
-		l = s.front - 1
+	if l < s.frontier {
+		l = s.frontier - 1
 	}
 
 	for {
-		r, ok := e.cal.prev(l)
+		r, ok := e.matcher.prev(l)
 		if !ok {
 			return 0, false
 		}
-		s = &e.zone.spans[e.zone.atLocal(r)]
+		s = &e.zone.periods[e.zone.atLocal(r)]
 
 		best, found := e.prevShifted(s, t)
 		if r >= s.startLocal() && (!found || r-s.offset > best) {
@@ -158,71 +156,71 @@ func (e *Expr) prevShift(t int64) (int64, bool) {
 			return best, true
 		}
 
-		l = s.front - 1
+		l = s.frontier - 1
 	}
 }
 
 // prevShifted returns the last firing at or before t that comes from the gap before s.
-func (e *Expr) prevShifted(s *span, t int64) (int64, bool) {
-	if s.startLocal() <= s.front {
+func (e *Expr) prevShifted(s *zonePeriod, t int64) (int64, bool) {
+	if s.startLocal() <= s.frontier {
 		return 0, false
 	}
-	r, ok := e.cal.prev(min(t-s.start+s.front, s.startLocal()-1))
-	return r - s.front + s.start, ok && r >= s.front
+	r, ok := e.matcher.prev(min(t-s.start+s.frontier, s.startLocal()-1))
+	return r - s.frontier + s.start, ok && r >= s.frontier
 }
 
-// nextElapsed fires at every instant whose reading fits, and, if makeUp is set,
-// at the end of a gap in which readings are missing.
-func (e *Expr) nextElapsed(t int64, makeUp bool) (int64, bool) {
+// nextElapsed fires whenever the local time matches. Skipped times fire at the end
+// of the gap if fireSkipped is set.
+func (e *Expr) nextElapsed(t int64, fireSkipped bool) (int64, bool) {
 	z := e.zone
 	k := z.at(t)
-	s := &z.spans[k]
+	s := &z.periods[k]
 	l := t + s.offset
-	if makeUp && t == s.start {
-		l = min(l, s.front)
+	if fireSkipped && t == s.start {
+		l = min(l, s.frontier)
 	}
 
 	for {
-		r, ok := e.cal.next(l)
+		r, ok := e.matcher.next(l)
 		if ok && r < z.endLocal(k) {
 			return max(r-s.offset, s.start), true
 		}
 
-		// The reading lies past the end of this span: go on in the next one.
+		// No match in this period; continue in the next.
 		k++
-		if k == len(z.spans) {
+		if k == len(z.periods) {
 			return 0, false
 		}
-		s = &z.spans[k]
+		s = &z.periods[k]
 
 		if s.startLocal() >= l {
-			// Nothing from l on comes again right behind this span, so nothing fits
-			// before r; spans are longer than overlaps, so this holds further on too.
+			// This transition repeats no local time from l on. Neither do later
+			// ones, since periods are longer than overlaps, so jump to r.
 			if !ok {
 				return 0, false
 			}
 			k = max(k, z.atLocal(r))
-			s = &z.spans[k]
+			s = &z.periods[k]
 			l = r
 		} else {
 			l = s.startLocal()
 		}
 
-		if !makeUp {
+		if !fireSkipped {
 			l = max(l, s.startLocal())
 		}
 	}
 }
 
-func (e *Expr) prevElapsed(t int64, makeUp bool) (int64, bool) {
+func (e *Expr) prevElapsed(t int64, fireSkipped bool) (int64, bool) {
 	z := e.zone
 	k := z.at(t)
-	s := &z.spans[k]
+	s := &z.periods[k]
 	l := t + s.offset
 
 	for {
-		r, ok := e.cal.prev(l)
-		if ok && (r >= s.startLocal() || makeUp && r >= s.front) {
+		r, ok := e.matcher.prev(l)
+		if ok && (r >= s.startLocal() || fireSkipped && r >= s.frontier) {
 			return max(r-s.offset, s.start), true
 		}
 
@@ -233,20 +231,20 @@ func (e *Expr) prevElapsed(t int64, makeUp bool) (int64, bool) {
 
 		end := z.endLocal(k) - 1
 		if end > l {
-			l = end // the first pass of readings that have come a second time
+			l = end // search the first pass of the repeated times
 		} else {
 			if !ok {
 				return 0, false
 			}
-			// Nothing fits between r and l. If r came twice, its second pass counts.
+			// Nothing matches between r and l. If r repeats, use its second pass.
 			j := z.atLocal(r)
-			if j < k && z.spans[j+1].startLocal() <= r {
+			if j < k && z.periods[j+1].startLocal() <= r {
 				j++
 			}
 			k = min(k, j)
 			l = min(r, z.endLocal(k)-1)
 		}
 
-		s = &z.spans[k]
+		s = &z.periods[k]
 	}
 }

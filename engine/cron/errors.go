@@ -5,22 +5,22 @@ import (
 	"fmt"
 )
 
-// The sentinels, for errors.Is.
+// Sentinel errors for use with errors.Is.
 var (
-	// ErrSyntax: the text is no expression of its dialect. The error is a *SyntaxError.
+	// ErrSyntax is wrapped by [SyntaxError].
 	ErrSyntax = errors.New("cron: not a valid expression")
-	// ErrUnknownZone: no such time zone. The error is a *ZoneError.
+	// ErrUnknownZone is wrapped by [ZoneError].
 	ErrUnknownZone = errors.New("cron: unknown time zone")
-	// ErrOption: options that this version does not know. The error is an *OptionError.
+	// ErrOption is wrapped by [OptionError].
 	ErrOption = errors.New("cron: unknown option")
 )
 
-// Field names a place in an expression.
+// Field identifies a field of an expression.
 type Field uint8
 
-// The fields, in the order in which they are written, and the whole.
+// Fields, in expression order.
 const (
-	FieldExpression Field = iota // the expression as a whole: its count of fields, its macro
+	FieldExpression Field = iota // the expression as a whole
 	FieldSecond
 	FieldMinute
 	FieldHour
@@ -42,8 +42,8 @@ func (f Field) String() string {
 // MarshalText implements [encoding.TextMarshaler].
 func (f Field) MarshalText() ([]byte, error) { return []byte(f.String()), nil }
 
-// words returns the name as it is written in a sentence.
-func (f Field) words() string {
+// displayName returns the name used in messages.
+func (f Field) displayName() string {
 	switch f {
 	case FieldDayOfMonth:
 		return "day-of-month"
@@ -54,42 +54,41 @@ func (f Field) words() string {
 	}
 }
 
-// Kind is the sort of a syntax error, for programs; Msg is for people.
+// Kind is the machine-readable category of a [SyntaxError].
 type Kind string
 
-// The kinds.
+// Syntax error kinds.
 const (
-	KindEmpty            Kind = "empty"             // nothing but blanks
-	KindTooLong          Kind = "too_long"          // more than MaxLength bytes, as it is or in canonical text
+	KindEmpty            Kind = "empty"             // empty or only whitespace
+	KindTooLong          Kind = "too_long"          // source or canonical form exceeds MaxLength
 	KindFieldCount       Kind = "field_count"       // too few or too many fields
-	KindBadChar          Kind = "bad_char"          // a character that has no place in any field
+	KindBadChar          Kind = "bad_char"          // invalid character
 	KindBadMacro         Kind = "bad_macro"         // unknown macro
-	KindUnsupportedMacro Kind = "unsupported_macro" // known elsewhere, not offered
-	KindBadDuration      Kind = "bad_duration"      // @every without a proper duration
-	KindBadName          Kind = "bad_name"          // letters that are no name in this field
-	KindOutOfRange       Kind = "out_of_range"      // a number outside the field
-	KindBadRange         Kind = "bad_range"         // a range backwards, or with an end missing
-	KindBadStep          Kind = "bad_step"          // a step that is zero, no number, or out of place
-	KindBadModifier      Kind = "bad_modifier"      // L W # + where it has no meaning
-	KindBadQuestion      Kind = "bad_question"      // ? where it has no meaning
+	KindUnsupportedMacro Kind = "unsupported_macro" // recognized but unsupported macro
+	KindBadDuration      Kind = "bad_duration"      // @every without a valid duration
+	KindBadName          Kind = "bad_name"          // invalid name for the field
+	KindOutOfRange       Kind = "out_of_range"      // number out of range
+	KindBadRange         Kind = "bad_range"         // reversed or incomplete range
+	KindBadStep          Kind = "bad_step"          // zero, non-numeric or misplaced step
+	KindBadModifier      Kind = "bad_modifier"      // misplaced L, W, # or +
+	KindBadQuestion      Kind = "bad_question"      // misplaced or missing ?
 	KindBadHash          Kind = "bad_hash"          // H without a key, or with a malformed range
-	KindShape            Kind = "syntax"            // characters are fine, the shape is not
+	KindShape            Kind = "syntax"            // other malformed input
 )
 
-// SyntaxError says what is wrong with an expression, where, and what was
-// probably meant. It unwraps to ErrSyntax.
+// SyntaxError describes an invalid expression. It unwraps to ErrSyntax.
 type SyntaxError struct {
-	Expr  string // the expression as given, cut to MaxLength bytes
-	Field Field  // the field at fault
-	Pos   int    // byte offset in Expr of the text at fault
-	Kind  Kind   // the sort of fault
-	Msg   string // what is wrong
-	Hint  string // what was probably meant; "" if there is no good guess
+	Expr  string // the source, truncated to MaxLength bytes
+	Field Field  // the invalid field
+	Pos   int    // byte offset of the error in Expr
+	Kind  Kind   // error category
+	Msg   string // human-readable description
+	Hint  string // suggested fix, if any
 }
 
 // Error returns `cron: parse "0 25 * * *": hour at offset 2: 25 is outside 0-23`, and the hint.
 func (e *SyntaxError) Error() string {
-	s := fmt.Sprintf("cron: parse %q: %s at offset %d: %s", e.Expr, e.Field.words(), e.Pos, e.Msg)
+	s := fmt.Sprintf("cron: parse %q: %s at offset %d: %s", e.Expr, e.Field.displayName(), e.Pos, e.Msg)
 	if e.Hint != "" {
 		s += "; " + e.Hint
 	}
@@ -99,13 +98,12 @@ func (e *SyntaxError) Error() string {
 // Unwrap returns ErrSyntax.
 func (e *SyntaxError) Unwrap() error { return ErrSyntax }
 
-// ZoneError says that a zone's name is not known, here, or at all. A schedule is
-// never run in UTC instead. It unwraps to ErrUnknownZone.
+// ZoneError reports an unknown or unsupported time zone. It unwraps to ErrUnknownZone.
 type ZoneError struct {
 	Zone string // the name as given
-	Pos  int    // byte offset of the name in the expression's prefix; -1 if it was given as an option
-	Msg  string // what is wrong with it
-	Hint string // what was probably meant; "" if there is no good guess
+	Pos  int    // byte offset in the expression, or -1 if the zone was an option
+	Msg  string // human-readable description
+	Hint string // suggested fix, if any
 }
 
 // Error returns `cron: zone "Mars/Olympus": unknown zone`, and the hint.
@@ -120,8 +118,8 @@ func (e *ZoneError) Error() string {
 // Unwrap returns ErrUnknownZone.
 func (e *ZoneError) Unwrap() error { return ErrUnknownZone }
 
-// OptionError names an option this version of the package does not know,
-// typically one stored by a newer version. It unwraps to ErrOption.
+// OptionError reports an unsupported option, typically one stored by a newer
+// release. It unwraps to ErrOption.
 type OptionError struct {
 	Option string // "dialect" or "dst"
 	Msg    string

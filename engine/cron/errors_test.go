@@ -8,13 +8,12 @@ import (
 	"github.com/escapement-go/scheduler/engine/cron"
 )
 
-// TestSyntaxError_Place wants the fault's place and the hint to be those a person needs.
-func TestSyntaxError_Place(t *testing.T) {
+func TestSyntaxError_PositionAndHint(t *testing.T) {
 	for _, c := range []struct {
 		expr    string
 		dialect cron.Dialect
 		field   cron.Field
-		at      string // what the text at Pos begins with
+		at      string // prefix of the text at Pos
 		msg     string // part of Msg
 		hint    string // part of Hint
 	}{
@@ -71,13 +70,13 @@ func TestSyntaxError_Place(t *testing.T) {
 			continue
 		}
 		if e.Field != c.field || !strings.HasPrefix(c.expr[e.Pos:], c.at) {
-			t.Errorf("%q: fault in %s at %d, want %s at %q", c.expr, e.Field, e.Pos, c.field, c.at)
+			t.Errorf("%q: error in %s at %d, want %s at %q", c.expr, e.Field, e.Pos, c.field, c.at)
 		}
 		if !strings.Contains(e.Msg, c.msg) || !strings.Contains(e.Hint, c.hint) {
 			t.Errorf("%q: %v, want %q and %q", c.expr, err, c.msg, c.hint)
 		}
 		if strings.Contains(err.Error(), "%!") {
-			t.Errorf("%q: botched text %v", c.expr, err)
+			t.Errorf("%q: malformed message %v", c.expr, err)
 		}
 	}
 }
@@ -96,8 +95,7 @@ func TestOptions_Unknown(t *testing.T) {
 	}
 }
 
-// TestOptions_Stored: an expression comes back from what a schedule stores.
-func TestOptions_Stored(t *testing.T) {
+func TestOptions_RoundTrip(t *testing.T) {
 	e := cron.MustParse("H H 29,L * *", cron.WithZone("Europe/Dublin"), cron.WithDST(cron.Shift), cron.WithHashKey("bills"))
 	o := e.Options()
 	if got := o.Dialect.Version(); got != cron.DialectVersion {
@@ -116,8 +114,7 @@ func TestOptions_Stored(t *testing.T) {
 	}
 }
 
-// TestHash_Golden pins what version 1 draws: a change here moves the ticks of
-// schedules that exist.
+// Changing these values would move the ticks of existing schedules.
 func TestHash_Golden(t *testing.T) {
 	for _, c := range []struct{ expr, key, want string }{
 		{"H H H H H", "nightly-report", "2024-09-06T22:59"},

@@ -40,7 +40,7 @@ func ExampleParse_errors() {
 }
 
 func ExampleOptions_Parse() {
-	// What a schedule stores is enough to rebuild it anywhere.
+	// The expression and its options rebuild the same schedule on any machine.
 	stored := cron.Options{Zone: "Europe/Berlin", Dialect: cron.Standard, DST: cron.Skip, HashKey: "invoices"}
 	e, err := stored.Parse("H 2 L * *")
 	if err != nil {
@@ -53,7 +53,7 @@ func ExampleOptions_Parse() {
 }
 
 func ExampleExpr_Next() {
-	// 02:30 is missing on 10 March: it fires once, when the missing hour is over.
+	// DST skips 02:30 on March 10, so it fires at the end of the gap.
 	e := cron.MustParse("30 2 * * *", cron.WithZone("America/New_York"))
 	t := time.Date(2024, 3, 9, 0, 0, 0, 0, e.Location())
 	for range 3 {
@@ -79,7 +79,7 @@ func ExampleExpr_Prev() {
 }
 
 func ExampleExpr_All() {
-	e := cron.MustParse("0 0 13 * +FRI") // both: Friday the 13th
+	e := cron.MustParse("0 0 13 * +FRI") // + requires both day fields: Friday the 13th
 	for t := range e.All(time.Date(2024, 1, 1, 0, 0, 0, 0, time.UTC)) {
 		if t.Year() > 2025 {
 			break
@@ -120,7 +120,7 @@ func ExampleExpr_AST() {
 }
 
 func ExampleAdapt() {
-	// A schedule written for robfig/cron works here, and an *Expr works there.
+	// Schedules are interchangeable with those of robfig/cron.
 	theirs, err := robfig.ParseStandard("@hourly")
 	if err != nil {
 		fmt.Println(err)

@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// String returns the expression in canonical text: single blanks, no leading
-// zeros, weekdays by name, L and # in one spelling. Parsed again under the same
-// options it is the same schedule and has the same text.
+// String returns the canonical form: single spaces, no leading zeros, named
+// weekdays and one spelling of L and #. Parsing it with the same options yields the
+// same schedule and the same string.
 func (e *Expr) String() string {
 	a := e.AST()
 	return a.text(e.opts.Dialect)
@@ -19,7 +19,7 @@ func (a *AST) text(d Dialect) string {
 	return string(p.buf)
 }
 
-// printer writes a tree in the spelling of a dialect.
+// A printer formats a syntax tree for a dialect.
 type printer struct {
 	buf     []byte
 	dialect Dialect
@@ -42,7 +42,6 @@ func (p *printer) ast(a *AST) {
 		return
 	}
 
-	// What is left is an expression of fields, separated by blanks.
 	for _, f := range [...]struct {
 		field Field
 		node  Node
@@ -128,8 +127,8 @@ func (p *printer) value(n int) {
 	p.text(strconv.Itoa(n))
 }
 
-// span writes a range. The whole week from Sunday to Sunday has no spelling by name;
-// Quartz, where 7 is Saturday, reads nothing as that.
+// span writes a range. 0-7 stays numeric, because SUN-SUN would mean one day.
+// Quartz, where 7 is Saturday, never produces that range.
 func (p *printer) span(r Range) {
 	if p.field == FieldDayOfWeek && r.From == 0 && r.To == 7 {
 		p.text("0-7")
@@ -147,10 +146,10 @@ func (p *printer) fromLast(before int) {
 	}
 }
 
-// dayName returns the name of three capitals.
+// dayName returns an abbreviation such as "MON".
 func dayName(w time.Weekday) string { return dayNames[3*w : 3*w+3] }
 
-// text returns one field as String writes it.
+// text returns the canonical form of one field.
 func (f Field) text(d Dialect, n Node) string {
 	p := printer{dialect: d, field: f}
 	p.node(n)

@@ -43,24 +43,23 @@ func TestExpr_String(t *testing.T) {
 			continue
 		}
 		if got := e.String(); got != c.want {
-			t.Errorf("%q is written %q, want %q", c.in, got, c.want)
+			t.Errorf("%q: String = %q, want %q", c.in, got, c.want)
 		}
 		checkRoundTrip(t, e)
 	}
 }
 
-// quartzDays is what no other flag says of Quartz: how it numbers weekdays, and its ?.
+// quartzDays recovers the unexported dialect flag.
 const quartzDays = cron.Quartz &^ (cron.Seconds | cron.OptionalYear | cron.NStep | cron.Wrap | cron.Ext)
 
-// TestExpr_String_EveryItem writes whatever each dialect makes of each item, alone, in lists and with a +: the same
-// dialect must read it again, as the same tree.
-func TestExpr_String_EveryItem(t *testing.T) {
+// Every item must round-trip in every dialect: alone, in a list and after a +.
+func TestString_RoundTripsItems(t *testing.T) {
 	const parts = 32
-	take := thorough.Rounds(t, 1, parts) // of the texts; each dialect gets others
+	take := thorough.Rounds(t, 1, parts) // each dialect samples different inputs
 	for _, f := range []struct {
-		name, ends, more string // the ends of ranges, and items besides
+		name, ends, more string // range endpoints and extra items
 		pattern, quartz  string
-		least            int // how many texts, dialects counted, are no error
+		least            int // minimum number of valid inputs across dialects
 	}{
 		{"second", "0 5 59", "", "%s 0 0 * * *", "%s 0 0 ? * *", 14000},
 		{"minute", "0 5 59", "", "0 %s 0 * * *", "0 %s 0 ? * *", 14000},
@@ -88,18 +87,18 @@ func TestExpr_String_EveryItem(t *testing.T) {
 						continue
 					}
 					read++
-					readAgain(t, e)
+					reparse(t, e)
 				}
 			}
-			if least := f.least * take / parts; read < least {
-				t.Errorf("%d texts are read, want at least %d: the test has lost its subject", read, least)
+			if minCount := f.least * take / parts; read < minCount {
+				t.Errorf("%d inputs parsed, want at least %d", read, minCount)
 			}
 		})
 	}
 }
 
-// fieldTexts returns every kind of item that can be made of the ends, and more, alone, first and last in a list, and
-// behind a +.
+// fieldTexts builds every kind of item from ends and more, and returns each one
+// alone, first and last in a list, and after a +.
 func fieldTexts(ends, more []string) (texts []string) {
 	items := append([]string{"*", "H"}, more...)
 	for _, from := range ends {
@@ -134,8 +133,7 @@ func subsets(flags ...cron.Dialect) []cron.Dialect {
 	return all
 }
 
-// TestExpr_String_EveryShape does the same with the things that stand round the fields.
-func TestExpr_String_EveryShape(t *testing.T) {
+func TestString_RoundTripsPrefixesAndMacros(t *testing.T) {
 	var texts []string
 	for _, prefix := range []string{"", "TZ=UTC ", "\tCRON_TZ=Asia/Tokyo\t "} {
 		for _, body := range []string{
@@ -151,23 +149,22 @@ func TestExpr_String_EveryShape(t *testing.T) {
 		for _, text := range texts {
 			if e, err := (cron.Options{Dialect: d}).Parse(text); err == nil {
 				read++
-				readAgain(t, e)
+				reparse(t, e)
 			}
 		}
 	}
 	if read < 5000 {
-		t.Errorf("%d texts are read, want at least 5000: the test has lost its subject", read)
+		t.Errorf("%d inputs parsed, want at least 5000", read)
 	}
 }
 
-// TestExpr_String_Length: what is short enough to be read is, once written, short enough to be read again.
-func TestExpr_String_Length(t *testing.T) {
+func TestString_StaysWithinMaxLength(t *testing.T) {
 	for _, item := range []string{"1", "1-2", "1L", "1#2", "H(1-2)", "SUNL", "1/2", "*"} {
 		for n := 1; ; n++ {
 			text := "TZ=America/Argentina/ComodRivadavia 0 0 * * " + strings.Repeat(item+",", n) + "1"
 			e, err := cron.Parse(text, cron.WithHashKey("k"))
 			if err == nil {
-				readAgain(t, e)
+				reparse(t, e)
 				continue
 			}
 			var syntax *cron.SyntaxError

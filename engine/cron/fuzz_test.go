@@ -13,9 +13,8 @@ import (
 	"github.com/escapement-go/scheduler/engine/cron"
 )
 
-// FuzzParse feeds any bytes, in any dialect. Whatever parses must search both ways
-// consistently and survive being written and read again; whatever does not must say
-// so with a typed error that points into the text.
+// FuzzParse checks that valid expressions round-trip and have consistent Next and
+// Prev results, and that invalid ones return a typed error with a valid position.
 func FuzzParse(f *testing.F) {
 	for _, c := range loadCorpus(f) {
 		o := c.options()
@@ -37,7 +36,7 @@ func FuzzParse(f *testing.F) {
 		after := time.Unix(at, 0)
 		for _, text := range []string{e.Describe(cron.English), e.Describe(cron.Chinese), fmt.Sprint(e.Lint(after, after.AddDate(1, 0, 0)))} {
 			if text == "" || strings.Contains(text, "%!") || strings.Contains(text, "  ") {
-				t.Errorf("%q: botched text %q", expr, text)
+				t.Errorf("%q: malformed message %q", expr, text)
 			}
 		}
 		next, prev := e.Next(after), e.Prev(after)
@@ -49,10 +48,10 @@ func FuzzParse(f *testing.F) {
 		}
 		if !next.IsZero() && e.AST().Every == 0 {
 			if back := e.Prev(next.Add(1)); !back.Equal(next) {
-				t.Errorf("%q: Prev just behind Next(%v) = %v, want %v", expr, after, back, next)
+				t.Errorf("%q: Prev just after Next(%v) = %v, want %v", expr, after, back, next)
 			}
 			if back := e.Prev(next); !back.IsZero() && back.After(after) {
-				t.Errorf("%q: Prev(%v) = %v, which Next(%v) left out", expr, next, back, after)
+				t.Errorf("%q: Prev(%v) = %v, which Next(%v) skipped", expr, next, back, after)
 			}
 		}
 	})
@@ -77,35 +76,35 @@ func checkTyped(t *testing.T, expr string, err error) {
 	}
 }
 
-// checkRoundTrip wants what String writes to be the same schedule.
+// checkRoundTrip checks that the canonical form has the same firings.
 func checkRoundTrip(t *testing.T, e *cron.Expr) {
 	t.Helper()
-	again := readAgain(t, e)
+	again := reparse(t, e)
 	at := time.Date(2024, 2, 27, 12, 0, 0, 0, time.UTC)
 	if diff := cmp.Diff(e.NextN(at, 50), again.NextN(at, 50)); diff != "" {
-		t.Errorf("%q is written %q, which fires otherwise:\n%s", e.Source(), again.Source(), diff)
+		t.Errorf("%q and its canonical form %q fire differently:\n%s", e.Source(), again.Source(), diff)
 	}
 }
 
-// readAgain parses what String writes, and wants the same tree and text.
-func readAgain(t *testing.T, e *cron.Expr) *cron.Expr {
+// reparse checks that the canonical form has the same syntax tree and string.
+func reparse(t *testing.T, e *cron.Expr) *cron.Expr {
 	t.Helper()
 	text := e.String()
 	again, err := e.Options().Parse(text)
 	if err != nil {
-		t.Fatalf("%q (%v) is written %q, which does not parse: %v", e.Source(), e.Options().Dialect, text, err)
+		t.Fatalf("%q (%v): canonical form %q does not parse: %v", e.Source(), e.Options().Dialect, text, err)
 	}
 	if got := again.String(); got != text {
-		t.Errorf("%q is written %q and then %q", e.Source(), text, got)
+		t.Errorf("%q: canonical form changed from %q to %q", e.Source(), text, got)
 	}
-	if got, want := tree(again), tree(e); !reflect.DeepEqual(got, want) {
-		t.Errorf("%q is read as %+v, and written %q as %+v", e.Source(), want, text, got)
+	if got, want := normalizedAST(again), normalizedAST(e); !reflect.DeepEqual(got, want) {
+		t.Errorf("%q parses as %+v, but canonical form %q as %+v", e.Source(), want, text, got)
 	}
 	return again
 }
 
-// tree returns the AST without the one thing that canonical text may drop: whether a day field was * or ?.
-func tree(e *cron.Expr) cron.AST {
+// normalizedAST replaces ? with *, as the canonical form may.
+func normalizedAST(e *cron.Expr) cron.AST {
 	a := e.AST()
 	for _, n := range []*cron.Node{&a.DayOfMonth, &a.DayOfWeek} {
 		if _, ok := (*n).(cron.Wildcard); ok {

@@ -9,10 +9,10 @@ import (
 	"github.com/escapement-go/scheduler/internal/suggest"
 )
 
-// This file guesses what a faulty expression was meant to say.
+// This file suggests fixes for syntax errors.
 
 // countHint explains a wrong number of fields.
-func countHint(n int, words []word) string {
+func countHint(n int, words []token) string {
 	switch {
 	case n == 3 && words[0].text == "every" && strings.HasPrefix(words[2].text, "minute"):
 		return fmt.Sprintf(message.HintDidYouMean, "*/"+words[1].text+" * * * *")
@@ -33,7 +33,7 @@ func countHint(n int, words []word) string {
 	}
 }
 
-// macroHint finds the macro that was meant.
+// macroHint suggests a similarly spelled macro.
 func macroHint(name string) string {
 	word, _, more := strings.Cut(name, " ")
 	lower := strings.ToLower(word)
@@ -52,7 +52,7 @@ func macroHint(name string) string {
 	return message.HintMacros
 }
 
-// durationHint explains what is missing from a duration.
+// durationHint suggests a fix for an invalid duration.
 func durationHint(arg string) string {
 	if _, digits := number(arg); digits {
 		return fmt.Sprintf(message.HintDidYouMean, arg+"s")
@@ -68,7 +68,7 @@ func durationHint(arg string) string {
 	return message.HintDuration
 }
 
-// charHint names the plain character that was probably meant.
+// charHint suggests an ASCII replacement for c.
 func charHint(c rune) string {
 	switch {
 	case c == '"' || c == '\'' || c == '`' || c == '“' || c == '”':
@@ -92,7 +92,7 @@ func charHint(c rune) string {
 	}
 }
 
-// starHint explains a * that touches other text.
+// starHint suggests */n for *n.
 func starHint(text string) string {
 	if n := strings.Trim(text, "*"); n != text {
 		if _, digits := number(n); digits && strings.Count(text, "*") == 1 {
@@ -102,7 +102,7 @@ func starHint(text string) string {
 	return ""
 }
 
-// rangeHint explains a number outside its field.
+// rangeHint explains an out-of-range number.
 func (p *parser) rangeHint(n int) string {
 	switch {
 	case p.field == FieldHour && n == 24:
@@ -124,7 +124,7 @@ func (p *parser) rangeHint(n int) string {
 	}
 }
 
-// nameHint finds the name that was meant.
+// nameHint suggests a valid month or weekday name.
 func (p *parser) nameHint(s string) string {
 	up := strings.ToUpper(s)
 	names, other, wrongFieldHint := "", "", ""

@@ -7,30 +7,27 @@ import (
 	"github.com/escapement-go/scheduler/internal/message"
 )
 
-// This file has the rules about changes of the clock.
-
-// shifts tells what the changes of the clock between from and to do.
-func (l *linter) shifts() {
-	z, c := l.e.zone, &l.e.cal
-	var gaps, overlaps []shift
-	for _, s := range z.spans[1:] {
+// transitions reports the effects of UTC offset changes in the lint window.
+func (l *linter) transitions() {
+	z, c := l.e.zone, &l.e.matcher
+	var gaps, overlaps []zoneTransition
+	for _, s := range z.periods[1:] {
 		at := time.Unix(s.start, 0)
 		if at.Before(l.from) || !at.Before(l.to) {
 			continue
 		}
 
-		// The readings between lo and hi are those that the clock leaves out or repeats. The change matters only if
-		// one of them fires.
-		lo, hi := min(s.front, s.startLocal()), max(s.front, s.startLocal())
+		// The transition skips or repeats the local times in [lo, hi).
+		lo, hi := min(s.frontier, s.startLocal()), max(s.frontier, s.startLocal())
 		r, ok := c.next(lo)
 		if !ok || r >= hi {
 			continue
 		}
 
-		if s.front < s.startLocal() {
-			gaps = append(gaps, shift{at.In(z.loc), r})
+		if s.frontier < s.startLocal() {
+			gaps = append(gaps, zoneTransition{at.In(z.loc), r})
 		} else {
-			overlaps = append(overlaps, shift{at.In(z.loc), r})
+			overlaps = append(overlaps, zoneTransition{at.In(z.loc), r})
 		}
 	}
 
@@ -38,17 +35,17 @@ func (l *linter) shifts() {
 	l.overlaps(overlaps)
 }
 
-// shift is a change of the clock and the first matching reading that it concerns.
-type shift struct {
-	at      time.Time
-	reading int64
+// A zoneTransition is a UTC offset change and the first match that it affects.
+type zoneTransition struct {
+	at    time.Time
+	local int64
 }
 
-// wall returns a reading as a time of UTC with the same fields.
-func wall(reading int64) time.Time { return time.Unix(reading, 0).UTC() }
+// wall converts local seconds to a UTC Time with the same date and clock.
+func wall(local int64) time.Time { return time.Unix(local, 0).UTC() }
 
-// gaps reports firings whose time of day the clock jumps over.
-func (l *linter) gaps(gaps []shift) {
+// gaps reports firings at skipped local times.
+func (l *linter) gaps(gaps []zoneTransition) {
 	if len(gaps) == 0 {
 		return
 	}
@@ -56,7 +53,7 @@ func (l *linter) gaps(gaps []shift) {
 	severity, outcome := Warning, ""
 	switch {
 	case l.e.elapsed && l.ast.hourly():
-		return // an hourly beat loses nothing that elapsed time has
+		return // the elapsed time between firings is unchanged
 	case l.e.elapsed:
 		outcome = message.CronGapElapsed
 	case l.e.opts.DST == Skip:
@@ -68,11 +65,11 @@ func (l *linter) gaps(gaps []shift) {
 		outcome = fmt.Sprintf(message.CronGapMoved, gaps[0].at.Format("15:04"))
 	}
 
-	l.shift(severity, RuleGap, gaps, message.CronDSTGap, outcome)
+	l.addTransitions(severity, RuleGap, gaps, message.CronDSTGap, outcome)
 }
 
-// overlaps reports firings whose time of day comes twice.
-func (l *linter) overlaps(overlaps []shift) {
+// overlaps reports firings at repeated local times.
+func (l *linter) overlaps(overlaps []zoneTransition) {
 	if len(overlaps) == 0 {
 		return
 	}
@@ -90,22 +87,22 @@ func (l *linter) overlaps(overlaps []shift) {
 		outcome = message.CronOverlapFirst
 	}
 
-	l.shift(severity, RuleOverlap, overlaps, message.CronDSTOverlap, outcome)
+	l.addTransitions(severity, RuleOverlap, overlaps, message.CronDSTOverlap, outcome)
 }
 
-// shift words a finding: what happens to the first reading, when, and with what outcome.
-func (l *linter) shift(severity Severity, r Rule, shifts []shift, format, outcome string) {
+// addTransitions adds one finding for a list of transitions.
+func (l *linter) addTransitions(severity Severity, r Rule, shifts []zoneTransition, format, outcome string) {
 	var times []time.Time
 	for _, s := range shifts {
 		times = append(times, s.at)
 	}
-	first := wall(shifts[0].reading)
+	first := wall(shifts[0].local)
 	dates := date(first)
 	if n := len(shifts) - 1; n > 0 {
-		dates = fmt.Sprintf(message.CronDSTMoreDates, dates, count(n, "more time"))
+		dates = fmt.Sprintf(message.CronDSTMoreDates, dates, pluralize(n, "more time"))
 	}
 	l.add(severity, r, FieldHour, times, format, first.Format("15:04"), l.e.zone.loc, dates, outcome)
 }
 
-// hourly reports whether the hour is a plain *: the beat has no hour to lose.
-func (a *AST) hourly() bool { return wild(a.Hour) }
+// hourly reports whether the hour field is *.
+func (a *AST) hourly() bool { return isWildcard(a.Hour) }

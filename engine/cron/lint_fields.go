@@ -9,17 +9,15 @@ import (
 	"github.com/escapement-go/scheduler/internal/message"
 )
 
-// This file has the rules about the fields themselves.
-
-// dayFields explains two restricted day fields, of which either is enough.
+// dayFields warns that two restricted day fields are ORed.
 func (l *linter) dayFields() {
-	s := &l.e.cal.days
+	s := &l.e.matcher.days
 	if s.both || s.anyDOM || s.anyDOW {
 		return
 	}
 
 	dow := FieldDayOfWeek.text(l.e.opts.Dialect, l.ast.DayOfWeek)
-	w := english{}
+	w := englishDescriber{}
 	switch {
 	case s.dow == 1<<7-1 || s.dom == 1<<32-2:
 		l.add(Warning, RuleEitherDay, FieldDayOfWeek, nil,
@@ -33,7 +31,7 @@ func (l *linter) dayFields() {
 	}
 }
 
-// starMinute warns of * below a fixed value: sixty firings where one was meant.
+// starMinute warns about expressions such as "* 9 * * *", which fires 60 times.
 func (l *linter) starMinute() {
 	fixed := func(n Node) bool {
 		for _, item := range items(n) {
@@ -45,26 +43,26 @@ func (l *linter) starMinute() {
 	}
 
 	switch {
-	case l.ast.Second != nil && wild(l.ast.Second) && fixed(l.ast.Minute):
+	case l.ast.Second != nil && isWildcard(l.ast.Second) && fixed(l.ast.Minute):
 		l.add(Warning, RuleStarMinute, FieldSecond, nil, message.CronStarSecond)
-	case wild(l.ast.Minute) && fixed(l.ast.Hour):
+	case isWildcard(l.ast.Minute) && fixed(l.ast.Hour):
 		l.add(Warning, RuleStarMinute, FieldMinute, nil, message.CronStarMinute)
 	}
 }
 
-// weekdays points out numbers of weekdays where 1 is Sunday, as it is nowhere else.
+// weekdays flags numeric weekdays in Quartz, where 1 is Sunday.
 func (l *linter) weekdays() {
 	if !l.e.opts.Dialect.Has(quartzDays) {
 		return
 	}
 
-	// The parsed expression counts every weekday from Sunday = 0. What its author wrote is in the source alone.
+	// The AST normalizes weekdays, so inspect the source.
 	fields := strings.Fields(l.e.Source())
-	if len(fields) > 0 && strings.Contains(fields[0], "=") { // the zone
+	if len(fields) > 0 && strings.Contains(fields[0], "=") { // zone prefix
 		fields = fields[1:]
 	}
 
-	const weekday = 5 // after the seconds and four others
+	const weekday = 5 // field index, including seconds
 	if len(fields) <= weekday {
 		return // a macro
 	}
@@ -105,16 +103,16 @@ func (l *linter) everyField() {
 	}
 }
 
-// step explains steps that are no steady beat.
+// step flags steps that do not produce a constant interval.
 func (l *linter) step(f Field, n Node) {
 	s, ok := n.(Step)
-	if !ok || !wild(s.Of) || f == FieldYear {
+	if !ok || !isWildcard(s.Of) || f == FieldYear {
 		return
 	}
 
 	lo, hi := f.bounds()
 	size := hi - lo + 1
-	unit := f.words()
+	unit := f.displayName()
 	if f.isDay() {
 		unit = "day"
 	}
@@ -129,19 +127,19 @@ func (l *linter) step(f Field, n Node) {
 		if f == FieldDayOfWeek {
 			sev = Note
 		}
-		l.add(sev, RuleUnevenStep, f, nil, message.CronUnevenStep, s.N, size, last, lo, count(size-(last-lo), unit), s.N)
+		l.add(sev, RuleUnevenStep, f, nil, message.CronUnevenStep, s.N, size, last, lo, pluralize(size-(last-lo), unit), s.N)
 	}
 }
 
-// count returns "1 minute", "4 minutes".
-func count(n int, unit string) string {
+// pluralize returns "1 minute", "4 minutes".
+func pluralize(n int, unit string) string {
 	if n != 1 {
 		unit += "s"
 	}
 	return fmt.Sprintf("%d %s", n, unit)
 }
 
-// wrap points out ranges that run backwards.
+// wrap flags reversed ranges.
 func (l *linter) wrap(f Field, n Node) {
 	if s, ok := n.(Step); ok {
 		n = s.Of
@@ -151,7 +149,7 @@ func (l *linter) wrap(f Field, n Node) {
 	}
 }
 
-// duplicates points out lists that name a value more than once.
+// duplicates flags lists that include a value more than once.
 func (l *linter) duplicates(f Field, n Node) {
 	list, ok := n.(List)
 	if !ok || f == FieldYear {
@@ -174,14 +172,14 @@ func (l *linter) duplicates(f Field, n Node) {
 	}
 
 	if twice != 0 {
-		l.add(Note, RuleDuplicate, f, nil, message.CronDuplicate, english{}.list(mapped(values(twice), func(v int) string { return f.text(l.e.opts.Dialect, Value{v}) })))
+		l.add(Note, RuleDuplicate, f, nil, message.CronDuplicate, englishDescriber{}.list(formatEach(values(twice), func(v int) string { return f.text(l.e.opts.Dialect, Value{v}) })))
 	}
 }
 
 // years explains years without a firing.
 func (l *linter) years() {
 	const common = 1<<7 - 1
-	c := &l.e.cal
+	c := &l.e.matcher
 	switch {
 	case c.kinds == allKinds:
 	case c.kinds&common == 0:
@@ -192,37 +190,37 @@ func (l *linter) years() {
 		for _, t := range times {
 			years = append(years, fmt.Sprint(t.Year()))
 		}
-		l.add(Note, RuleRareYears, FieldExpression, times, message.CronRareYears, english{}.list(years))
+		l.add(Note, RuleRareYears, FieldExpression, times, message.CronRareYears, englishDescriber{}.list(years))
 	}
 }
 
 // months explains months without a firing.
 func (l *linter) months() {
-	c := &l.e.cal
-	if c.days.dense() || c.kinds != allKinds {
+	c := &l.e.matcher
+	if c.days.matchesEveryMonth() || c.kinds != allKinds {
 		return
 	}
 
-	var never, seldom []string
+	var never, sometimes []string
 	for _, m := range values(uint64(c.month)) {
-		switch fits := c.monthFits(m); {
+		switch fits := c.yearKindsForMonth(m); {
 		case fits == 0:
 			never = append(never, time.Month(m).String())
 		case fits != allKinds:
-			seldom = append(seldom, time.Month(m).String())
+			sometimes = append(sometimes, time.Month(m).String())
 		}
 	}
 
 	var parts []string
 	if len(never) > 0 {
-		parts = append(parts, fmt.Sprintf(message.CronNeverInMonths, english{}.list(never)))
+		parts = append(parts, fmt.Sprintf(message.CronNeverInMonths, englishDescriber{}.list(never)))
 	}
 
 	switch {
-	case len(seldom) > 6:
+	case len(sometimes) > 6:
 		parts = append(parts, message.CronSkipsMonths)
-	case len(seldom) > 0:
-		parts = append(parts, fmt.Sprintf(message.CronSometimesSkips, english{}.list(seldom)))
+	case len(sometimes) > 0:
+		parts = append(parts, fmt.Sprintf(message.CronSometimesSkips, englishDescriber{}.list(sometimes)))
 	}
 
 	if len(parts) > 0 {
@@ -230,12 +228,12 @@ func (l *linter) months() {
 	}
 }
 
-// monthFits returns the kinds of years in which the month has a matching day.
-func (c *calendar) monthFits(m int) (kinds uint16) {
+// yearKindsForMonth returns the year kinds in which month m has a match.
+func (c *matcher) yearKindsForMonth(m int) (kinds uint16) {
 	one := *c
 	one.month = 1 << m
 	for kind := range 14 {
-		if one.yearFits(kind/7, kind%7) {
+		if one.matchesYearKind(kind/7, kind%7) {
 			kinds |= 1 << kind
 		}
 	}

@@ -13,8 +13,8 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/golden"
 )
 
-// TestExpr_Lint reads testdata/lint.txt: a line "expression | zone | policy", and
-// below it the findings for the years 2024 and 2025.
+// Each block of the golden file is "expression | zone | policy", followed by the
+// findings for 2024 and 2025.
 func TestExpr_Lint(t *testing.T) {
 	const file = "testdata/lint.txt"
 	data, err := os.ReadFile(file)
@@ -43,13 +43,13 @@ func TestExpr_Lint(t *testing.T) {
 	golden.Check(t, file, got.String())
 }
 
-// In the dialect of Quartz 2 is Monday, in all others Tuesday.
-func TestExpr_Lint_Weekday(t *testing.T) {
+// 2 is Monday in Quartz and Tuesday in other dialects.
+func TestLint_FlagsQuartzWeekdayNumbers(t *testing.T) {
 	from, to := time.Date(2024, 1, 1, 0, 0, 0, 0, time.UTC), time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	for _, c := range []struct {
 		expr    string
 		dialect cron.Dialect
-		want    string // what the expression could say instead; "": it needs not
+		want    string // suggested replacement; "" for no finding
 	}{
 		{"0 0 9 ? * 2", cron.Quartz, "MON"},
 		{"CRON_TZ=Asia/Tokyo 0 0 9 ? * 2-6", cron.Quartz | cron.ZonePrefix, "MON-FRI"},
@@ -81,8 +81,7 @@ func TestExpr_Lint_Weekday(t *testing.T) {
 	}
 }
 
-// TestExpr_Lint_Times wants the instants of the shifts, for programs.
-func TestExpr_Lint_Times(t *testing.T) {
+func TestLint_ReportsTransitionTimes(t *testing.T) {
 	e := cron.MustParse("30 1 * * *", cron.WithZone("America/New_York"))
 	from, to := time.Date(2024, 1, 1, 0, 0, 0, 0, time.UTC), time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	found := e.Lint(from, to)

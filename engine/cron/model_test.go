@@ -12,33 +12,32 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
-// The model is the policy in its plainest form: walk through real time minute by
-// minute and look at the wall clock. It shares nothing with the package but the tree.
+// The reference model checks the local time at every minute. It shares only the
+// syntax tree with the implementation.
 
-// reading is what a wall clock shows, as the UTC time with the same fields.
-func reading(t time.Time) time.Time {
+// localTime returns a UTC time with the same date and clock as t.
+func localTime(t time.Time) time.Time {
 	_, offset := t.Zone()
 	return t.UTC().Add(time.Duration(offset) * time.Second)
 }
 
-// modelFits reports whether a reading fits the tree.
-func modelFits(a cron.AST, r time.Time) bool {
-	if !nodeFits(a.Minute, r.Minute(), 0, 59) || !nodeFits(a.Hour, r.Hour(), 0, 23) || !nodeFits(a.Month, int(r.Month()), 1, 12) {
+func modelMatches(a cron.AST, r time.Time) bool {
+	if !nodeMatches(a.Minute, r.Minute(), 0, 59) || !nodeMatches(a.Hour, r.Hour(), 0, 23) || !nodeMatches(a.Month, int(r.Month()), 1, 12) {
 		return false
 	}
-	if a.Year != nil && !nodeFits(a.Year, r.Year(), 1970, 2199) {
+	if a.Year != nil && !nodeMatches(a.Year, r.Year(), 1970, 2199) {
 		return false
 	}
 	_, anyDOM := a.DayOfMonth.(cron.Wildcard)
 	_, anyDOW := a.DayOfWeek.(cron.Wildcard)
-	dom, dow := dayFits(a.DayOfMonth, r), weekdayFits(a.DayOfWeek, r)
+	dom, dow := dayMatches(a.DayOfMonth, r), weekdayMatches(a.DayOfWeek, r)
 	if !a.Both && !anyDOM && !anyDOW {
 		return dom || dow
 	}
 	return dom && dow
 }
 
-func nodeFits(n cron.Node, v, lo, hi int) bool {
+func nodeMatches(n cron.Node, v, lo, hi int) bool {
 	switch n := n.(type) {
 	case cron.Wildcard:
 		return true
@@ -60,7 +59,7 @@ func nodeFits(n cron.Node, v, lo, hi int) bool {
 		case cron.Range:
 			from = of.From
 		}
-		if !nodeFits(n.Of, v, lo, hi) {
+		if !nodeMatches(n.Of, v, lo, hi) {
 			if _, ok := n.Of.(cron.Value); !ok {
 				return false
 			}
@@ -70,16 +69,16 @@ func nodeFits(n cron.Node, v, lo, hi int) bool {
 		}
 		return (v-from)%n.N == 0
 	case cron.List:
-		return slices.ContainsFunc(n.Items, func(n cron.Node) bool { return nodeFits(n, v, lo, hi) })
+		return slices.ContainsFunc(n.Items, func(n cron.Node) bool { return nodeMatches(n, v, lo, hi) })
 	}
-	panic(fmt.Sprintf("model does not know %T", n))
+	panic(fmt.Sprintf("unsupported node %T", n))
 }
 
-func dayFits(n cron.Node, r time.Time) bool {
+func dayMatches(n cron.Node, r time.Time) bool {
 	size := time.Date(r.Year(), r.Month()+1, 0, 0, 0, 0, 0, time.UTC).Day()
 	switch n := n.(type) {
 	case cron.List:
-		return slices.ContainsFunc(n.Items, func(n cron.Node) bool { return dayFits(n, r) })
+		return slices.ContainsFunc(n.Items, func(n cron.Node) bool { return dayMatches(n, r) })
 	case cron.Last:
 		return r.Day() == size-n.Before
 	case cron.NearestWeekday:
@@ -109,35 +108,35 @@ func dayFits(n cron.Node, r time.Time) bool {
 		}
 		return (r.Day()-1)/7+1 == n.N
 	}
-	return nodeFits(n, r.Day(), 1, 31)
+	return nodeMatches(n, r.Day(), 1, 31)
 }
 
-func weekdayFits(n cron.Node, r time.Time) bool {
+func weekdayMatches(n cron.Node, r time.Time) bool {
 	switch n := n.(type) {
 	case cron.List:
-		return slices.ContainsFunc(n.Items, func(n cron.Node) bool { return weekdayFits(n, r) })
+		return slices.ContainsFunc(n.Items, func(n cron.Node) bool { return weekdayMatches(n, r) })
 	case cron.NthWeekday:
-		return dayFits(n, r)
+		return dayMatches(n, r)
 	}
-	return nodeFits(n, int(r.Weekday()), 0, 6)
+	return nodeMatches(n, int(r.Weekday()), 0, 6)
 }
 
-// modelFirings returns all firings in [from, to), from which must be a whole minute.
+// modelFirings returns the firings in [from, to). from must be a whole minute.
 func modelFirings(a cron.AST, loc *time.Location, p cron.DSTPolicy, from, to time.Time) []time.Time {
-	fixed := !isBeat(a.Minute) && !isBeat(a.Hour)
-	seen := map[int64]bool{} // readings that have been
+	fixed := !isPeriodicNode(a.Minute) && !isPeriodicNode(a.Hour)
+	seen := map[int64]bool{} // local times already visited
 	firings := map[time.Time]bool{}
 	add := func(t time.Time) {
 		if !t.Before(from) && t.Before(to) {
 			firings[t.UTC()] = true
 		}
 	}
-	start := from.Add(-50 * time.Hour) // for what was seen, and for what is shifted into the window
-	next := reading(start.In(loc))     // what the clock shows now, if nothing has happened to it
+	start := from.Add(-50 * time.Hour) // earlier times can repeat in, or shift into, the window
+	next := localTime(start.In(loc))   // expected local time unless the offset changes
 	for t := start; t.Before(to); t = t.Add(time.Minute) {
-		now := reading(t.In(loc))
+		now := localTime(t.In(loc))
 		for missing := next; fixed && missing.Before(now); missing = missing.Add(time.Minute) {
-			if seen[missing.Unix()] || !modelFits(a, missing) {
+			if seen[missing.Unix()] || !modelMatches(a, missing) {
 				continue
 			}
 			switch p {
@@ -147,7 +146,7 @@ func modelFirings(a cron.AST, loc *time.Location, p cron.DSTPolicy, from, to tim
 				add(t.Add(missing.Sub(next)))
 			}
 		}
-		if modelFits(a, now) && (!fixed || p == cron.Both || !seen[now.Unix()]) {
+		if modelMatches(a, now) && (!fixed || p == cron.Both || !seen[now.Unix()]) {
 			add(t)
 		}
 		seen[now.Unix()] = true
@@ -161,7 +160,7 @@ func modelFirings(a cron.AST, loc *time.Location, p cron.DSTPolicy, from, to tim
 	return all
 }
 
-func isBeat(n cron.Node) bool {
+func isPeriodicNode(n cron.Node) bool {
 	if s, ok := n.(cron.Step); ok {
 		n = s.Of
 	}
@@ -169,8 +168,8 @@ func isBeat(n cron.Node) bool {
 	return ok
 }
 
-// shifts are instants near which clocks were changed, all kinds of them.
-var shifts = []struct{ zone, at string }{
+// transitions samples the different kinds of UTC offset change.
+var transitions = []struct{ zone, at string }{
 	{"America/New_York", "2024-03-10T07:00:00Z"},
 	{"America/New_York", "2024-11-03T06:00:00Z"},
 	{"America/New_York", "2150-03-08T07:00:00Z"},
@@ -193,12 +192,10 @@ var shifts = []struct{ zone, at string }{
 	{"Asia/Shanghai", "2024-02-29T00:00:00Z"},
 }
 
-// TestExpr_Model compares Next and Prev with the model around shifts of all kinds,
-// for random expressions and all policies.
-func TestExpr_Model(t *testing.T) {
+func TestExpr_MatchesModelNearTransitions(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	each := thorough.Rounds(t, 5, 20)
-	for _, s := range shifts {
+	for _, s := range transitions {
 		t.Run(s.zone+"/"+s.at, func(t *testing.T) {
 			at, err := time.Parse(time.RFC3339, s.at)
 			if err != nil {
@@ -237,7 +234,7 @@ func checkModel(t *testing.T, expr, zone string, p cron.DSTPolicy, at time.Time)
 	if !slices.Equal(got, want) {
 		t.Errorf("%q %s %s: Prev gives\n%v, want\n%v", expr, zone, p, got, want)
 	}
-	// Asked from any instant, not just from one firing to the next, and often near the shift.
+	// Also search from arbitrary instants, mostly near the transition.
 	for i := range 100 {
 		after := at.Add(time.Duration(i-50) * 97 * time.Second)
 		if i%3 == 0 {
@@ -254,12 +251,11 @@ func checkModel(t *testing.T, expr, zone string, p cron.DSTPolicy, at time.Time)
 	}
 }
 
-// TestExpr_Model_FromAfar asks for firings on the date of a shift from ten years before
-// and after, over all the shifts between.
-func TestExpr_Model_FromAfar(t *testing.T) {
+// The search starts ten years away, so it crosses many transitions.
+func TestExpr_MatchesModelAcrossTransitions(t *testing.T) {
 	rng := rand.New(rand.NewPCG(9, 10))
 	each := thorough.Rounds(t, 3, 10)
-	for _, s := range shifts {
+	for _, s := range transitions {
 		shift := at(s.at)
 		for range each {
 			loc := cron.MustParse("@daily", cron.WithZone(s.zone)).Location()
@@ -286,7 +282,7 @@ func TestExpr_Model_FromAfar(t *testing.T) {
 	}
 }
 
-// randomExpr makes an expression that fires often enough to be interesting near a shift.
+// randomExpr generates an expression that is likely to fire near a transition.
 func randomExpr(rng *rand.Rand) string {
 	pick := func(ss ...string) string { return ss[rng.IntN(len(ss))] }
 	n := func(hi int) int { return rng.IntN(hi) }

@@ -6,61 +6,57 @@ import (
 	"strings"
 )
 
-// DialectVersion is the newest version of the rules by which expressions are
-// read. A schedule stores the version it was written under (in the top byte of
-// its [Dialect]), so that a later change of the rules never moves the ticks of
-// a schedule that already exists.
+// DialectVersion is the latest version of the parsing rules. Each schedule stores
+// its version in its [Dialect], so rule changes never affect existing schedules.
 const DialectVersion = 1
 
-// Dialect says which spellings an expression may use. It is a set of flags with
-// a version number in its top byte, so that one stored integer rebuilds the same
-// parser for ever. A version of zero means the newest; [Expr.Options] returns
-// the dialect with its version filled in.
+// Dialect selects the syntax that an expression may use. It is a set of flags with
+// a version in the top byte, and can be persisted as an integer. Version zero means
+// the latest; see [Dialect.Pinned].
 type Dialect uint32
 
-// The flags of version 1. Numbers are stored: never renumber.
+// Dialect flags. The values are persisted and must not change.
 const (
-	// Seconds: a seconds field comes first.
+	// Seconds requires a leading seconds field.
 	Seconds Dialect = 1 << iota
-	// OptionalSeconds: a seconds field may come first.
+	// OptionalSeconds allows a leading seconds field.
 	OptionalSeconds
-	// Year: a year field comes last.
+	// Year requires a trailing year field.
 	Year
-	// OptionalYear: a year field may come last.
+	// OptionalYear allows a trailing year field.
 	OptionalYear
-	// NStep: N/step is allowed and runs from N to the end of the field.
+	// NStep allows N/step, which runs from N to the end of the field.
 	NStep
-	// Wrap: ranges may run backwards, through the end of the field (22-2).
+	// Wrap allows ranges that wrap around, such as 22-2.
 	Wrap
-	// Ext: LW, L-n and L-nW are allowed as days of the month.
+	// Ext allows LW, L-n and L-nW as days of the month.
 	Ext
-	// Hashed: H is a value chosen by the hash key, stable on every machine.
+	// Hashed allows H, a stable value derived from the hash key.
 	Hashed
-	// Every: "@every <Go duration>" is allowed.
+	// Every allows "@every <Go duration>".
 	Every
-	// ZonePrefix: TZ=Area/City or CRON_TZ=Area/City may come first; it wins over
-	// the zone given as an option.
+	// ZonePrefix allows a leading TZ=Area/City or CRON_TZ=Area/City, which
+	// overrides the zone option.
 	ZonePrefix
-	// And: if both day fields are restricted, both must fit. Without it either
-	// is enough, unless the weekday field begins with a +.
+	// And requires both day fields to match if both are restricted. By default they
+	// are ORed, unless the weekday field starts with +.
 	And
-	// quartzDays: weekdays are 1-7 from Sunday, and exactly one day field is ?.
+	// quartzDays numbers weekdays 1-7 from Sunday and requires ? in one day field.
 	quartzDays
 
 	flagsEnd
 )
 
-// The presets.
+// Dialect presets.
 const (
-	// Plain is what every cron reads: five fields, names, ranges, steps on stars
-	// and ranges, L, nW, weekday#n and the macros. Nothing else.
+	// Plain allows only five fields with names, lists, ranges, steps on wildcards
+	// and ranges, L, nW and weekday#n, or a macro.
 	Plain Dialect = 0
-	// Standard is the default: Plain and every extension that changes no
-	// expression that Plain accepts.
+	// Standard, the default, is Plain with all backward-compatible extensions.
 	Standard = NStep | Wrap | Ext | Hashed | Every | ZonePrefix
-	// Quartz reads the expressions of the Java scheduler of that name: seconds
-	// first, weekdays 1-7 from Sunday, ? in exactly one day field, year optional. A
-	// weekday with L or # is no item of a list.
+	// Quartz is the syntax of the Java Quartz scheduler: seconds first, weekdays
+	// 1-7 from Sunday, ? in exactly one day field, and an optional year. Weekdays
+	// with L or # cannot appear in a list.
 	Quartz = Seconds | OptionalYear | NStep | Wrap | Ext | quartzDays
 )
 
@@ -69,13 +65,13 @@ const (
 	flagMask     = Dialect(1)<<versionShift - 1
 )
 
-// Version returns the version of the rules, zero if it was left open.
+// Version returns the dialect's version, or zero if it is not pinned.
 func (d Dialect) Version() int { return int(d >> versionShift) }
 
 // Has reports whether all flags of f are set in d.
 func (d Dialect) Has(f Dialect) bool { return d&f&flagMask == f&flagMask }
 
-// Pinned returns d with an open version replaced by the newest: what to store.
+// Pinned replaces a zero version with the latest. Call it before persisting d.
 func (d Dialect) Pinned() Dialect {
 	if d.Version() == 0 {
 		d |= DialectVersion << versionShift
@@ -83,23 +79,23 @@ func (d Dialect) Pinned() Dialect {
 	return d
 }
 
-// fieldCounts returns how few and how many fields an expression may have.
-func (d Dialect) fieldCounts() (least, most int) {
-	least, most = 5, 5
+// fieldCounts returns the minimum and maximum number of fields.
+func (d Dialect) fieldCounts() (minCount, maxCount int) {
+	minCount, maxCount = 5, 5
 	switch {
 	case d.Has(Seconds):
-		least, most = least+1, most+1
+		minCount, maxCount = minCount+1, maxCount+1
 	case d.Has(OptionalSeconds):
-		most++
+		maxCount++
 	}
 
 	switch {
 	case d.Has(Year):
-		least, most = least+1, most+1
+		minCount, maxCount = minCount+1, maxCount+1
 	case d.Has(OptionalYear):
-		most++
+		maxCount++
 	}
-	return least, most
+	return minCount, maxCount
 }
 
 // flagNames are the names of the flags in messages and in configuration, in order.
@@ -107,9 +103,9 @@ var flagNames = [...]string{
 	"seconds", "seconds?", "year", "year?", "n/step", "wrap", "ext", "hash", "every", "tz", "and", "quartz",
 }
 
-// ParseDialect reads a dialect of the newest version as it is written in configuration:
-// plain, standard or quartz, or several names with | between them, of these and of the
-// flags as [Dialect.String] has them: "standard|year?|and". The error is an *OptionError.
+// ParseDialect parses a |-separated list of presets (plain, standard, quartz) and
+// flag names as printed by [Dialect.String], such as "standard|year?|and". The
+// result has the latest version. The error is an *OptionError.
 func ParseDialect(text string) (Dialect, error) {
 	presets := map[string]Dialect{"plain": Plain, "standard": Standard, "quartz": Quartz}
 	var d Dialect
@@ -121,7 +117,7 @@ func ParseDialect(text string) (Dialect, error) {
 		}
 
 		if !known {
-			return 0, &OptionError{Option: "dialect", Msg: fmt.Sprintf("unknown name %q: want plain, standard, quartz, or several of these and of %s with | between them",
+			return 0, &OptionError{Option: "dialect", Msg: fmt.Sprintf("unknown name %q: want plain, standard, quartz, or a |-separated combination of these and %s",
 				name, strings.Join(flagNames[:len(flagNames)-1], ", "))}
 		}
 		d |= flags
@@ -143,27 +139,23 @@ func (d Dialect) String() string {
 	return fmt.Sprintf("v%d %s", d.Version(), strings.Join(on, "|"))
 }
 
-// DSTPolicy says what happens to wall-clock readings that a change of the
-// zone's offset leaves out (a gap, in spring) or gives twice (an overlap, in
-// autumn).
+// DSTPolicy controls local times that a UTC offset change skips (a gap) or repeats
+// (an overlap).
 //
-// It concerns fixed expressions only. An expression whose minute or hour field
-// is * or */n follows elapsed time: it fires at every real instant whose wall
-// clock fits, on both passes of a repeated hour, and nothing is made up for
-// readings that did not exist.
+// It applies only to fixed times of day. An expression whose minute or hour field
+// is * or */n always fires in both passes of an overlap, and never for a gap.
 type DSTPolicy uint8
 
-// The policies. Numbers are stored: never renumber.
+// DST policies. The values are persisted and must not change.
 const (
-	// RunOnce, the default: readings in a gap fire once, at the first instant
-	// after it; readings in an overlap fire on the first pass only.
+	// RunOnce, the default, fires skipped times once at the end of the gap, and
+	// repeated times only at their first occurrence.
 	RunOnce DSTPolicy = iota
-	// Skip: readings in a gap do not fire. Overlaps as in RunOnce.
+	// Skip is like RunOnce, but skipped times do not fire.
 	Skip
-	// Shift: each reading in a gap fires later by the length of the gap.
-	// Overlaps as in RunOnce.
+	// Shift is like RunOnce, but delays each skipped time by the gap's length.
 	Shift
-	// Both: readings in an overlap fire on both passes. Gaps as in RunOnce.
+	// Both is like RunOnce, but repeated times fire twice.
 	Both
 
 	policiesEnd
@@ -178,25 +170,23 @@ func (p DSTPolicy) String() string {
 	return names[p]
 }
 
-// Options are all that decides the meaning of an expression besides its text.
-// They are plain data: an expression and its Options, stored and parsed again
-// on another machine, give the same schedule.
+// Options control how an expression is interpreted. They are plain data, and can be
+// stored with it to rebuild the same schedule on any machine.
 //
-// The zero value reads Plain expressions in UTC.
+// The zero value parses Plain expressions in UTC.
 type Options struct {
-	// Zone is the IANA name of the zone whose wall clock is read; "" is UTC.
-	// "Local" is refused: it means something else on every machine.
+	// Zone is an IANA time zone name; "" means UTC. "Local" is rejected because it
+	// depends on the machine.
 	Zone string
-	// Dialect is what the expression may use. Unlike [Parse], Options do not
-	// replace a zero Dialect by Standard: zero is Plain.
+	// Dialect is the allowed syntax. Zero is Plain, although [Parse] defaults to Standard.
 	Dialect Dialect
-	// DST is what happens when the zone's clock is put forward or back.
+	// DST is the policy for skipped and repeated local times.
 	DST DSTPolicy
-	// HashKey is the identity from which H is drawn, usually the schedule's ID.
+	// HashKey determines the value of H. It is usually the schedule's ID.
 	HashKey string
 }
 
-// Option changes one of the Options of a call of Parse.
+// Option configures [Parse].
 type Option func(*Options)
 
 // WithZone sets the zone by its IANA name; the default is UTC.
@@ -205,17 +195,17 @@ func WithZone(name string) Option { return func(o *Options) { o.Zone = name } }
 // WithDialect sets the dialect; the default is Standard.
 func WithDialect(d Dialect) Option { return func(o *Options) { o.Dialect = d } }
 
-// WithDST sets the policy for missing and repeated readings; the default is RunOnce.
+// WithDST sets the daylight saving time policy; the default is RunOnce.
 func WithDST(p DSTPolicy) Option { return func(o *Options) { o.DST = p } }
 
-// WithHashKey sets the identity from which H is drawn; without one, H is an error.
+// WithHashKey sets the key that determines H. Without a key, H is an error.
 func WithHashKey(key string) Option { return func(o *Options) { o.HashKey = key } }
 
-// validate reports options that no version of this package has offered.
+// validate rejects unknown versions, flags and policies.
 func (o Options) validate() error {
 	switch d := o.Dialect; {
 	case d.Version() > DialectVersion:
-		return &OptionError{Option: "dialect", Msg: fmt.Sprintf("version %d is newer than %d, the newest known here", d.Version(), DialectVersion)}
+		return &OptionError{Option: "dialect", Msg: fmt.Sprintf("version %d is newer than the latest supported version, %d", d.Version(), DialectVersion)}
 	case d&flagMask >= flagsEnd:
 		return &OptionError{Option: "dialect", Msg: fmt.Sprintf("unknown flags %#x", uint32(d&flagMask&^(flagsEnd-1)))}
 	case o.DST >= policiesEnd:

@@ -20,13 +20,13 @@ func TestParseDialect(t *testing.T) {
 	for _, d := range []cron.Dialect{cron.Plain, cron.Standard, cron.Quartz, cron.Standard | cron.Seconds | cron.Year | cron.And} {
 		_, names, _ := strings.Cut(d.Pinned().String(), " ")
 		if got, err := cron.ParseDialect(names); err != nil || got != d.Pinned() {
-			t.Errorf("%q is read as %v, %v", names, got, err)
+			t.Errorf("ParseDialect(%q) = %v, %v", names, got, err)
 		}
 	}
 	for _, text := range []string{"", "Quartz", "standard,year", "standard|", "v1 plain"} {
 		_, err := cron.ParseDialect(text)
 		if _, ok := errors.AsType[*cron.OptionError](err); !ok || !strings.Contains(err.Error(), "want plain, standard, quartz") {
-			t.Errorf("%q: %v, want an OptionError that names the names", text, err)
+			t.Errorf("%q: got %v, want an OptionError listing the valid names", text, err)
 		}
 	}
 }

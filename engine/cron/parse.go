@@ -8,36 +8,36 @@ import (
 	"github.com/escapement-go/scheduler/internal/message"
 )
 
-// parser reads one expression. fail is the only way out of the middle: it records
-// the error, and every caller returns at once on !ok.
+// A parser parses one expression. On an error, a method calls fail and all its
+// callers return false.
 type parser struct {
 	expr    string
 	dialect Dialect
 	key     string
-	field   Field // the field being read
-	zone    *zone // of a prefix
+	field   Field      // current field
+	zone    *zoneTable // from the TZ= prefix
 	err     error
 }
 
-// parse reads an expression. z is the zone of a TZ= prefix, nil without one. The
-// error is a *SyntaxError or, for the prefix, a *ZoneError.
-func parse(expr string, o Options) (ast AST, z *zone, err error) {
+// parse returns the syntax tree and the zone of the TZ= prefix, if any. The error
+// is a *SyntaxError or *ZoneError.
+func parse(expr string, o Options) (ast AST, z *zoneTable, err error) {
 	p := parser{expr: expr, dialect: o.Dialect, key: o.HashKey}
 	if len(expr) > MaxLength {
 		p.expr = expr[:MaxLength]
 		p.fail(KindTooLong, MaxLength, fmt.Sprintf(message.CronTooLong, len(expr), MaxLength), "")
 		return AST{}, nil, p.err
 	}
-	if !p.expression(&ast) || !p.fits(&ast) {
+	if !p.expression(&ast) || !p.checkCanonicalLength(&ast) {
 		return AST{}, nil, p.err
 	}
 	return ast, p.zone, nil
 }
 
-// fits checks that what String makes of the expression is not too long to be read
-// again: names of weekdays take more room than their numbers.
-func (p *parser) fits(ast *AST) bool {
-	if len(p.expr) < MaxLength/3 { // names at most double a text, a prefix and a duration add a few bytes
+// checkCanonicalLength ensures that the output of String can be parsed again. It
+// may be longer than the source, because weekday numbers become names.
+func (p *parser) checkCanonicalLength(ast *AST) bool {
+	if len(p.expr) < MaxLength/3 { // names at most double the length, plus a few bytes
 		return true
 	}
 	if n := len(ast.text(p.dialect)); n > MaxLength {
@@ -47,7 +47,7 @@ func (p *parser) fits(ast *AST) bool {
 	return true
 }
 
-// fail records what is wrong and returns false.
+// fail records the first error and returns false.
 func (p *parser) fail(kind Kind, pos int, msg, hint string) bool {
 	if p.err == nil {
 		p.err = &SyntaxError{Expr: p.expr, Field: p.field, Pos: pos, Kind: kind, Msg: msg, Hint: hint}
@@ -55,7 +55,7 @@ func (p *parser) fail(kind Kind, pos int, msg, hint string) bool {
 	return false
 }
 
-// expression reads prefix, then macro or fields.
+// expression parses an optional prefix, followed by a macro or fields.
 func (p *parser) expression(ast *AST) bool {
 	pos, ok := p.prefix(ast, p.skipBlanks(0))
 	if !ok {
@@ -74,9 +74,8 @@ func (p *parser) expression(ast *AST) bool {
 	return p.fields(ast, pos)
 }
 
-// prefix reads a TZ= or CRON_TZ= prefix at pos, if there is one, and returns where
-// it ends. The zone is looked up before anything else is read: if the blank behind
-// it was forgotten, that is what the error shows.
+// prefix parses an optional TZ= or CRON_TZ= prefix and returns its end. It resolves
+// the zone immediately, so that the error reveals a missing space after the name.
 func (p *parser) prefix(ast *AST, pos int) (end int, ok bool) {
 	rest := p.expr[pos:]
 	if !strings.HasPrefix(rest, "TZ=") && !strings.HasPrefix(rest, "CRON_TZ=") {
@@ -101,7 +100,6 @@ func (p *parser) prefix(ast *AST, pos int) (end int, ok bool) {
 	return end, p.err == nil
 }
 
-// skipBlanks returns the first position from pos on that is no blank.
 func (p *parser) skipBlanks(pos int) int {
 	for pos < len(p.expr) && blank(p.expr[pos]) {
 		pos++
@@ -111,15 +109,15 @@ func (p *parser) skipBlanks(pos int) int {
 
 func blank(c byte) bool { return c == ' ' || c == '\t' }
 
-// word is one field's text and where it stands.
-type word struct {
+// A token is part of the source with its byte offset.
+type token struct {
 	text string
 	pos  int
 }
 
-// fields reads all fields from pos on.
+// fields parses all fields, starting at pos.
 func (p *parser) fields(ast *AST, pos int) bool {
-	var words [7]word
+	var words [7]token
 	n := 0
 	for pos < len(p.expr) {
 		start := pos
@@ -127,52 +125,52 @@ func (p *parser) fields(ast *AST, pos int) bool {
 			pos++
 		}
 		if n < len(words) {
-			words[n] = word{p.expr[start:pos], start}
+			words[n] = token{p.expr[start:pos], start}
 		}
 		n++
 		pos = p.skipBlanks(pos)
 	}
 
-	least, most := p.dialect.fieldCounts()
-	if n < least || n > most {
-		want := most
-		if n < least {
-			want = least
+	minCount, maxCount := p.dialect.fieldCounts()
+	if n < minCount || n > maxCount {
+		want := maxCount
+		if n < minCount {
+			want = minCount
 		}
 		return p.fail(KindFieldCount, words[0].pos, fmt.Sprintf(message.CronFieldCount, n, want), countHint(n, words[:min(n, 7)]))
 	}
 
 	in := words[:n]
-	if p.dialect.Has(Seconds) || p.dialect.Has(OptionalSeconds) && n > least {
-		if !p.one(FieldSecond, in[0], &ast.Second) {
+	if p.dialect.Has(Seconds) || p.dialect.Has(OptionalSeconds) && n > minCount {
+		if !p.parseField(FieldSecond, in[0], &ast.Second) {
 			return false
 		}
 		in = in[1:]
 	}
 
-	ok := p.one(FieldMinute, in[0], &ast.Minute) &&
-		p.one(FieldHour, in[1], &ast.Hour) &&
-		p.one(FieldDayOfMonth, in[2], &ast.DayOfMonth) &&
-		p.one(FieldMonth, in[3], &ast.Month) &&
+	ok := p.parseField(FieldMinute, in[0], &ast.Minute) &&
+		p.parseField(FieldHour, in[1], &ast.Hour) &&
+		p.parseField(FieldDayOfMonth, in[2], &ast.DayOfMonth) &&
+		p.parseField(FieldMonth, in[3], &ast.Month) &&
 		p.weekdays(in[4], ast)
 
 	if ok && len(in) > 5 {
-		ok = p.one(FieldYear, in[5], &ast.Year)
+		ok = p.parseField(FieldYear, in[5], &ast.Year)
 	}
-	return ok && p.questions(ast, in[4].pos)
+	return ok && p.checkQuestionMarks(ast, in[4].pos)
 }
 
-// weekdays reads the weekday field with the + that may precede it.
-func (p *parser) weekdays(w word, ast *AST) bool {
+// weekdays parses the weekday field and its optional + prefix.
+func (p *parser) weekdays(w token, ast *AST) bool {
 	if len(w.text) > 1 && w.text[0] == '+' {
 		ast.Both = true
 		w.text, w.pos = w.text[1:], w.pos+1
 	}
-	return p.one(FieldDayOfWeek, w, &ast.DayOfWeek)
+	return p.parseField(FieldDayOfWeek, w, &ast.DayOfWeek)
 }
 
-// questions checks the rule of Quartz about its two day fields.
-func (p *parser) questions(ast *AST, pos int) bool {
+// checkQuestionMarks enforces Quartz's rule that exactly one day field is ?.
+func (p *parser) checkQuestionMarks(ast *AST, pos int) bool {
 	if !p.dialect.Has(quartzDays) {
 		return true
 	}
@@ -184,7 +182,7 @@ func (p *parser) questions(ast *AST, pos int) bool {
 	return true
 }
 
-// macros are the names in front of which stands @, and what they stand for.
+// macros maps each macro to its expansion.
 var macros = map[string]AST{
 	"@yearly":   macro("@yearly", Value{0}, Value{0}, Value{1}, Value{1}, Wildcard{}),
 	"@annually": macro("@yearly", Value{0}, Value{0}, Value{1}, Value{1}, Wildcard{}),
@@ -199,7 +197,7 @@ func macro(name string, minute, hour, dom, month, dow Node) AST {
 	return AST{Macro: name, Minute: minute, Hour: hour, DayOfMonth: dom, Month: month, DayOfWeek: dow}
 }
 
-// macro reads the @ name at pos, which is all that may be left.
+// macro parses the rest of the expression as a macro.
 func (p *parser) macro(ast *AST, pos int) bool {
 	name := strings.TrimRight(p.expr[pos:], " \t")
 	if strings.HasPrefix(name, "@every") {
@@ -219,10 +217,10 @@ func (p *parser) macro(ast *AST, pos int) bool {
 	}
 }
 
-// minEvery is the shortest beat of @every: below it a schedule is a hot loop.
+// minEvery is the shortest @every interval. Anything less is a busy loop.
 const minEvery = time.Millisecond
 
-// every reads "@every d".
+// every parses "@every d".
 func (p *parser) every(ast *AST, pos int, text string) bool {
 	if !p.dialect.Has(Every) {
 		return p.fail(KindUnsupportedMacro, pos, message.CronRequiresEvery, "")

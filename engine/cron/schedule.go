@@ -5,29 +5,27 @@ import (
 	"time"
 )
 
-// Schedule is anything that knows its next firing: the interface of
-// github.com/robfig/cron/v3, so that schedules written for it can be used here and
-// an *Expr there. The zero Time means never.
+// Schedule computes firing times. Next returns the zero Time if there are no more.
+// The interface is identical to that of github.com/robfig/cron/v3.
 type Schedule interface {
 	Next(after time.Time) time.Time
 }
 
-// Adapt guards a Schedule that is not ours: the result gives instants strictly
-// after the one asked about, or the zero Time, whatever s does. An instant that s
-// repeats or that lies in the past ends the schedule, since going on would fire
-// without end. An *Expr is returned as it is.
+// Adapt wraps a third-party Schedule so that Next always advances. If s returns a
+// time that is not after its argument, the wrapper returns the zero Time, which
+// prevents an infinite loop. An *Expr is returned unchanged.
 //
-// It cannot guard against an s that does not return.
+// Adapt does not protect against a Next that blocks.
 func Adapt(s Schedule) Schedule {
 	if e, ok := s.(*Expr); ok {
 		return e
 	}
-	return adapted{s}
+	return advancingSchedule{s}
 }
 
-type adapted struct{ s Schedule }
+type advancingSchedule struct{ s Schedule }
 
-func (a adapted) Next(after time.Time) time.Time {
+func (a advancingSchedule) Next(after time.Time) time.Time {
 	t := a.s.Next(after)
 	if !t.After(after) {
 		return time.Time{}
@@ -35,8 +33,7 @@ func (a adapted) Next(after time.Time) time.Time {
 	return t
 }
 
-// NextN returns the first n firings of s strictly after the given instant, fewer
-// if there are no more.
+// NextN returns up to n firings of s strictly after the given instant.
 func NextN(s Schedule, after time.Time, n int) []time.Time {
 	var ts []time.Time
 	for t := range All(s, after) {
@@ -48,8 +45,7 @@ func NextN(s Schedule, after time.Time, n int) []time.Time {
 	return ts
 }
 
-// All yields the firings of s strictly after the given instant, in order, until
-// there is none or the loop is left.
+// All yields the firings of s strictly after the given instant, in order.
 func All(s Schedule, after time.Time) iter.Seq[time.Time] {
 	return func(yield func(time.Time) bool) {
 		for t := s.Next(after); !t.IsZero(); t = s.Next(t) {

@@ -6,43 +6,44 @@ import (
 	"strings"
 	"sync"
 	"time"
-	_ "time/tzdata" // the fallback where the system has no zone database, as in slim containers
+	_ "time/tzdata" // fallback for systems without a zone database
 
 	"github.com/escapement-go/scheduler/internal/message"
 )
 
-// zone is a time zone laid out for searching: the spans of constant offset that
-// touch the years known here, in order. It is immutable and shared.
-type zone struct {
-	loc   *time.Location
-	spans []span
+// A zoneTable lists a time zone's periods over the supported years, in order. It is
+// immutable and shared.
+type zoneTable struct {
+	loc     *time.Location
+	periods []zonePeriod
 }
 
-// span is a stretch of real time with one offset. It ends where the next begins.
+// A zonePeriod has a constant UTC offset and ends where the next one starts. It
+// follows either a gap or an overlap:
 //
-//	gap before a span:      front < start+offset    readings [front, start+offset) do not exist
-//	overlap before a span:  front > start+offset    readings [start+offset, front) come again
-type span struct {
-	start  int64 // unix seconds; far in the past for the first
-	front  int64 // local seconds: all readings before it exist before start, or never
-	offset int64 // seconds east of UTC
+//	gap:      local times [frontier, start+offset) are skipped
+//	overlap:  local times [start+offset, frontier) are repeated
+type zonePeriod struct {
+	start    int64 // Unix seconds; longAgo for the first period
+	frontier int64 // highest local time reached before start, exclusive
+	offset   int64 // seconds east of UTC
 }
 
 const (
-	// realStart and realEnd enclose all instants whose local year is known.
-	realStart = -2 * daySeconds
-	realEnd   = localEnd + 2*daySeconds
+	// unixStart and unixEnd bound the supported years in any zone.
+	unixStart = -2 * daySeconds
+	unixEnd   = localEnd + 2*daySeconds
 
 	longAgo = math.MinInt64 / 4
 	forever = math.MaxInt64 / 4
 )
 
-// at returns the index of the span that holds the instant t.
-func (z *zone) at(t int64) int {
-	lo, hi := 0, len(z.spans)
+// at returns the index of the period that contains Unix time t.
+func (z *zoneTable) at(t int64) int {
+	lo, hi := 0, len(z.periods)
 	for hi-lo > 1 {
 		mid := int(uint(lo+hi) >> 1)
-		if z.spans[mid].start <= t {
+		if z.periods[mid].start <= t {
 			lo = mid
 		} else {
 			hi = mid
@@ -51,13 +52,13 @@ func (z *zone) at(t int64) int {
 	return lo
 }
 
-// atLocal returns the index of the span in which the reading l first comes, or
-// before which it is missing.
-func (z *zone) atLocal(l int64) int {
-	lo, hi := 0, len(z.spans)
+// atLocal returns the index of the first period that contains local time l or, if l
+// is skipped, the period after the gap.
+func (z *zoneTable) atLocal(l int64) int {
+	lo, hi := 0, len(z.periods)
 	for hi-lo > 1 {
 		mid := int(uint(lo+hi) >> 1)
-		if z.spans[mid].front <= l {
+		if z.periods[mid].frontier <= l {
 			lo = mid
 		} else {
 			hi = mid
@@ -66,43 +67,42 @@ func (z *zone) atLocal(l int64) int {
 	return lo
 }
 
-// endLocal returns the first reading past the end of span k.
-func (z *zone) endLocal(k int) int64 {
-	if k+1 == len(z.spans) {
+// endLocal returns the local time at which period k ends, exclusive.
+func (z *zoneTable) endLocal(k int) int64 {
+	if k+1 == len(z.periods) {
 		return forever
 	}
-	return z.spans[k+1].start + z.spans[k].offset
+	return z.periods[k+1].start + z.periods[k].offset
 }
 
-// startLocal returns the first reading of the span.
-func (s span) startLocal() int64 { return s.start + s.offset }
+func (s zonePeriod) startLocal() int64 { return s.start + s.offset }
 
-// newZone lays out loc. It costs some hundred look-ups in loc.
-func newZone(loc *time.Location) *zone {
-	z := &zone{loc: loc}
-	t := time.Unix(realStart, 0).In(loc)
+// newZone builds the table for loc, using a few hundred lookups.
+func newZone(loc *time.Location) *zoneTable {
+	z := &zoneTable{loc: loc}
+	t := time.Unix(unixStart, 0).In(loc)
 	_, offset := t.Zone()
-	start, front := int64(longAgo), int64(longAgo)
+	start, frontier := int64(longAgo), int64(longAgo)
 
 	for {
-		z.spans = append(z.spans, span{start: start, front: front, offset: int64(offset)})
+		z.periods = append(z.periods, zonePeriod{start: start, frontier: frontier, offset: int64(offset)})
 		end, next, ok := offsetEnd(t, offset)
 		if !ok {
 			return z
 		}
 
 		start = end.Unix()
-		front = max(front, start+int64(offset))
+		frontier = max(frontier, start+int64(offset))
 		t, offset = end, next
 	}
 }
 
-// offsetEnd returns the first instant after t at which the offset is not off, and
-// what it is then; ok is false if there is none before realEnd.
+// offsetEnd returns the first instant after t at which the offset changes from off,
+// and the new offset. ok is false if there is none before unixEnd.
 //
-// time.Time.ZoneBounds is not enough: it also ends where only the name of the zone
-// changes, and in the years behind the last transition of the database's table it can
-// end before t itself (seen for Pacific/Auckland on 31 December 2040).
+// time.Time.ZoneBounds alone is insufficient. It also stops where only the zone's
+// name changes, and past the database's last transition it can return an end before
+// t (Pacific/Auckland on 2040-12-31).
 func offsetEnd(t time.Time, off int) (end time.Time, next int, ok bool) {
 	for {
 		_, end := t.ZoneBounds()
@@ -115,7 +115,7 @@ func offsetEnd(t time.Time, off int) (end time.Time, next int, ok bool) {
 			end = t.Add(time.Hour)
 		}
 
-		if end.Unix() >= realEnd {
+		if end.Unix() >= unixEnd {
 			return end, 0, false
 		}
 
@@ -130,8 +130,7 @@ func offsetEnd(t time.Time, off int) (end time.Time, next int, ok bool) {
 	}
 }
 
-// bisect returns the first whole second after lo, at the latest hi, at which the
-// offset is not off.
+// bisect returns the first whole second in (lo, hi] whose offset is not off.
 func bisect(lo, hi time.Time, off int) time.Time {
 	for hi.Sub(lo) > time.Second {
 		mid := lo.Add(hi.Sub(lo) / 2).Truncate(time.Second)
@@ -147,24 +146,22 @@ func bisect(lo, hi time.Time, off int) time.Time {
 var (
 	utc = newZone(time.UTC)
 
-	// zones keeps what loadZone has found: laying out a zone is dear, and all
-	// schedules of a zone share it. It holds real zones under their own names only, so it
-	// is bounded by the size of the zone database.
-	zones sync.Map // name → *zone
+	// zones caches tables, which are expensive to build. It holds only valid names,
+	// so the zone database bounds its size.
+	zones sync.Map // name → *zoneTable
 )
 
-// loadZone returns the zone of that name. pos is where the name stands, for the
-// *ZoneError that is the only error.
-func loadZone(name string, pos int) (*zone, error) {
+// loadZone returns the named zone, or a *ZoneError with the given position.
+func loadZone(name string, pos int) (*zoneTable, error) {
 	switch name {
 	case "", "UTC":
 		return utc, nil
 	}
 
 	if z, ok := zones.Load(name); ok {
-		return z.(*zone), nil
+		return z.(*zoneTable), nil
 	}
-	if msg, hint := refuseZone(name); msg != "" {
+	if msg, hint := checkZoneName(name); msg != "" {
 		return nil, &ZoneError{Zone: name, Pos: pos, Msg: msg, Hint: hint}
 	}
 
@@ -174,12 +171,11 @@ func loadZone(name string, pos int) (*zone, error) {
 	}
 
 	z, _ := zones.LoadOrStore(name, newZone(loc))
-	return z.(*zone), nil
+	return z.(*zoneTable), nil
 }
 
-// refuseZone says why a name is not looked up at all: because it depends on the
-// machine, or cannot be a zone.
-func refuseZone(name string) (msg, hint string) {
+// checkZoneName returns a message if name is malformed or machine-dependent.
+func checkZoneName(name string) (msg, hint string) {
 	const placeHint = message.HintZoneName
 	switch name {
 	case "Local", "localtime", "posixrules", "Factory":
@@ -188,14 +184,14 @@ func refuseZone(name string) (msg, hint string) {
 	if strings.HasPrefix(name, "right/") || strings.HasPrefix(name, "posix/") {
 		return message.ZoneNotPortable, fmt.Sprintf(message.HintRemove, name[:6])
 	}
-	// One name for one zone: with its slashes doubled a file would be found as well.
-	if len(name) > 64 || strings.ContainsFunc(name, notInZone) || strings.Contains("/"+name+"/", "//") {
+	// The file system would accept doubled slashes, giving one zone many names.
+	if len(name) > 64 || strings.ContainsFunc(name, invalidZoneChar) || strings.Contains("/"+name+"/", "//") {
 		return message.ZoneUnknown, zoneHint(name)
 	}
 	return "", ""
 }
 
-func notInZone(r rune) bool {
+func invalidZoneChar(r rune) bool {
 	switch {
 	case r >= 'a' && r <= 'z', r >= 'A' && r <= 'Z', r >= '0' && r <= '9':
 		return false
@@ -204,7 +200,7 @@ func notInZone(r rune) bool {
 	}
 }
 
-// zoneHint guesses what a name that is no zone was meant to be.
+// zoneHint suggests a fix for an unknown zone name.
 func zoneHint(name string) string {
 	rest := strings.TrimPrefix(strings.TrimPrefix(strings.ToUpper(name), "UTC"), "GMT")
 	switch {

@@ -18,7 +18,7 @@ func zoneNames(t *testing.T) []string {
 	t.Helper()
 	f, err := os.Open("/usr/share/zoneinfo/tzdata.zi")
 	if err != nil {
-		t.Skipf("no list of zones here: %v", err)
+		t.Skipf("no system zone list: %v", err)
 	}
 	defer f.Close()
 	var names []string
@@ -33,8 +33,7 @@ func zoneNames(t *testing.T) []string {
 	return names
 }
 
-// TestZones_All: in every zone of the database every-minute jobs fire at every whole
-// minute of real time whose wall clock has second zero, near and far.
+// Check an every-second and a daily expression at random instants in every zone.
 func TestZones_All(t *testing.T) {
 	rng := rand.New(rand.NewPCG(5, 6))
 	n := 0
@@ -68,7 +67,7 @@ func TestZones_All(t *testing.T) {
 	}
 }
 
-func TestZones_Refused(t *testing.T) {
+func TestZones_RejectsInvalidNames(t *testing.T) {
 	for _, name := range []string{
 		"Local", "localtime", "posixrules", "Factory", "right/Europe/Berlin", "posix/UTC", "/etc/localtime", "../zoneinfo/UTC",
 		"Europe/../Europe/Berlin", "Europe//Berlin", "Europe/Berlin/", "Europe", "UTC+3", "+03:00", "GMT+3:00", "CEST", "Asia/Shangai", "Europe/Berlin\x00", " UTC",
@@ -90,7 +89,7 @@ func TestZones_Refused(t *testing.T) {
 			t.Errorf("prefix %.40q: error %v", name, err)
 		}
 	}
-	// The zone that a prefix overrides is checked all the same.
+	// The zone option is validated even if a prefix overrides it.
 	if _, err := cron.Parse("TZ=UTC @daily", cron.WithZone("Mars/Olympus")); !errors.Is(err, cron.ErrUnknownZone) {
 		t.Errorf("overridden zone: error %v", err)
 	}

@@ -8,23 +8,23 @@ import (
 	"github.com/escapement-go/scheduler/internal/message"
 )
 
-// This file reads the items that only a day field has: L, W and #. Each reader says
-// done if the item is one of these, or is meant to be, and ok if it is well formed.
+// This file parses the day modifiers L, W and #. In the results, done means that
+// the item uses a modifier, and ok that it is valid.
 
-// refuseModifiers turns down L and W in the fields that count no days.
-func (p *parser) refuseModifiers(w word) (done, ok bool) {
+// rejectModifiers rejects L and W outside the day fields.
+func (p *parser) rejectModifiers(w token) (done, ok bool) {
 	end := w.text[len(w.text)-1]
 	if end != 'L' && end != 'W' {
 		return false, false
 	}
 	if strings.Trim(w.text, "0123456789LW") != "" {
-		return false, false // JUL
+		return false, false // a name such as JUL
 	}
 	return true, p.fail(KindBadModifier, w.pos+len(w.text)-1, fmt.Sprintf(message.CronModifierField, end), "")
 }
 
-// specialDay reads L, L-n, LW, L-nW and nW.
-func (p *parser) specialDay(w word, inList bool) (n Node, done, ok bool) {
+// specialDay parses L, L-n, LW, L-nW and nW.
+func (p *parser) specialDay(w token, inList bool) (n Node, done, ok bool) {
 	body, nearest := strings.CutSuffix(w.text, "W")
 	before, fromEnd := strings.CutPrefix(body, "L-")
 
@@ -46,18 +46,18 @@ func (p *parser) specialDay(w word, inList bool) (n Node, done, ok bool) {
 		return nil, true, p.fail(KindBadModifier, w.pos, message.CronWRange, "")
 	}
 
-	// nW is left, or a word that ends in W.
+	// The item is nW, or a word that ends in W.
 	if _, digits := number(body); !digits {
 		v, ok := p.value(w)
-		return Value{v}, true, ok // no number, no name: value says so
+		return Value{v}, true, ok // value has recorded the error
 	}
 
-	v, ok := p.value(word{body, w.pos})
+	v, ok := p.value(token{body, w.pos})
 	return NearestWeekday{Day: v}, true, ok
 }
 
-// fromLast reads L-n, LW and L-nW.
-func (p *parser) fromLast(w word, before string, plain, nearest bool) (Node, bool) {
+// fromLast parses L-n, LW and L-nW.
+func (p *parser) fromLast(w token, before string, plain, nearest bool) (Node, bool) {
 	if !p.dialect.Has(Ext) {
 		return nil, p.fail(KindBadModifier, w.pos, fmt.Sprintf(message.CronRequiresExt, w.text), "")
 	}
@@ -80,8 +80,8 @@ func (p *parser) fromLast(w word, before string, plain, nearest bool) (Node, boo
 	return Last{Before: v}, true
 }
 
-// specialWeekday reads day#n, day#L, dayL and the L of Quartz.
-func (p *parser) specialWeekday(w word, inList bool) (n Node, done, ok bool) {
+// specialWeekday parses day#n, day#L, dayL and Quartz's bare L.
+func (p *parser) specialWeekday(w token, inList bool) (n Node, done, ok bool) {
 	day, nth, sharp := strings.Cut(w.text, "#")
 	if sharp {
 		n, ok = p.nth(w, day, nth, inList)
@@ -97,14 +97,14 @@ func (p *parser) specialWeekday(w word, inList bool) (n Node, done, ok bool) {
 	case end == 'W':
 		return nil, true, p.fail(KindBadModifier, w.pos+len(w.text)-1, message.CronWField, message.HintWeekdays)
 	case end == 'L':
-		n, ok = p.lastWeekday(word{w.text[:len(w.text)-1], w.pos}, inList)
+		n, ok = p.lastWeekday(token{w.text[:len(w.text)-1], w.pos}, inList)
 		return n, true, ok
 	}
 	return nil, false, false
 }
 
-// nth reads day#n and day#L.
-func (p *parser) nth(w word, day, nth string, inList bool) (Node, bool) {
+// nth parses day#n and day#L.
+func (p *parser) nth(w token, day, nth string, inList bool) (Node, bool) {
 	if p.dialect.Has(quartzDays) && inList {
 		return nil, p.fail(KindBadModifier, w.pos, message.CronQuartzNth, message.HintSeparateExpression)
 	}
@@ -112,7 +112,7 @@ func (p *parser) nth(w word, day, nth string, inList bool) (Node, bool) {
 		return nil, p.fail(KindBadModifier, w.pos, message.CronNthWeekday, message.HintNthWeekday)
 	}
 
-	v, ok := p.value(word{day, w.pos})
+	v, ok := p.value(token{day, w.pos})
 	if !ok {
 		return nil, false
 	}
@@ -133,8 +133,8 @@ func (p *parser) nth(w word, day, nth string, inList bool) (Node, bool) {
 	return NthWeekday{time.Weekday(v % 7), k}, true
 }
 
-// lastWeekday reads the day of dayL.
-func (p *parser) lastWeekday(w word, inList bool) (Node, bool) {
+// lastWeekday parses the day in dayL.
+func (p *parser) lastWeekday(w token, inList bool) (Node, bool) {
 	if strings.ContainsAny(w.text, "-*/") {
 		return nil, p.fail(KindBadModifier, w.pos, message.CronLWeekday, "")
 	}

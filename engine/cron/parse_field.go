@@ -7,8 +7,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/message"
 )
 
-// bounds are the least and the greatest value of a field. Weekdays are counted
-// as in the AST, 0 to 6.
+// bounds returns the field's inclusive range. Weekdays are 0 to 6.
 func (f Field) bounds() (lo, hi int) {
 	switch f {
 	case FieldSecond, FieldMinute:
@@ -29,15 +28,15 @@ func (f Field) bounds() (lo, hi int) {
 // isDay reports whether f is one of the two day fields.
 func (f Field) isDay() bool { return f == FieldDayOfMonth || f == FieldDayOfWeek }
 
-// one reads a whole field into node.
-func (p *parser) one(f Field, w word, node *Node) bool {
+// parseField parses a complete field into node.
+func (p *parser) parseField(f Field, w token, node *Node) bool {
 	p.field = f
 	if w.text == "*" {
 		*node = Wildcard{}
 		return true
 	}
 
-	if !p.characters(w) {
+	if !p.checkChars(w) {
 		return false
 	}
 	if w.text == "?" {
@@ -47,14 +46,14 @@ func (p *parser) one(f Field, w word, node *Node) bool {
 
 	first, rest, list := strings.Cut(w.text, ",")
 	if !list {
-		n, ok := p.item(word{first, w.pos}, false)
+		n, ok := p.item(token{first, w.pos}, false)
 		*node = n
 		return ok
 	}
 
 	items := make([]Node, 0, 2+strings.Count(rest, ","))
 	for text, pos := first, w.pos; ; {
-		n, ok := p.item(word{text, pos}, true)
+		n, ok := p.item(token{text, pos}, true)
 		if !ok {
 			return false
 		}
@@ -68,8 +67,8 @@ func (p *parser) one(f Field, w word, node *Node) bool {
 	}
 }
 
-// characters checks those things about a field that a single character decides.
-func (p *parser) characters(w word) bool {
+// checkChars rejects characters that are invalid in the current field.
+func (p *parser) checkChars(w token) bool {
 	for i, c := range w.text {
 		at := w.pos + i
 		switch {
@@ -92,14 +91,13 @@ func (p *parser) characters(w word) bool {
 	return true
 }
 
-// item reads one item of a list, or all of a field that is none.
-func (p *parser) item(w word, inList bool) (Node, bool) {
+// item parses a list item, or a field that has only one.
+func (p *parser) item(w token, inList bool) (Node, bool) {
 	if w.text == "" {
 		return nil, p.fail(KindShape, w.pos, message.CronEmptyItem, message.HintExtraComma)
 	}
 
-	// Letters such as L, W and # have a meaning in one day field only. The rest of this function reads what all
-	// fields share.
+	// L, W and # are specific to the day fields.
 	var n Node
 	var done, ok bool
 	switch p.field {
@@ -108,27 +106,27 @@ func (p *parser) item(w word, inList bool) (Node, bool) {
 	case FieldDayOfWeek:
 		n, done, ok = p.specialWeekday(w, inList)
 	default:
-		done, ok = p.refuseModifiers(w)
+		done, ok = p.rejectModifiers(w)
 	}
 	if done {
 		return n, ok
 	}
 
 	base, step, hasStep := strings.Cut(w.text, "/")
-	n, ok = p.base(word{base, w.pos})
+	n, ok = p.base(token{base, w.pos})
 	if !ok {
 		return nil, false
 	}
 
 	every := 1
 	if hasStep {
-		if every, ok = p.step(word{step, w.pos + len(base) + 1}, n); !ok {
+		if every, ok = p.step(token{step, w.pos + len(base) + 1}, n); !ok {
 			return nil, false
 		}
 	}
 
 	if r, isRange := n.(Range); isRange && r.From == r.To {
-		return Value{r.From}, true // 5-5 and 5-5/2 are 5 and no more, unlike 5/2
+		return Value{r.From}, true // 5-5 and 5-5/2 match only 5, unlike 5/2
 	}
 
 	if !hasStep {
@@ -137,8 +135,8 @@ func (p *parser) item(w word, inList bool) (Node, bool) {
 	return Step{Of: n, N: every}, true
 }
 
-// base reads an item without its step.
-func (p *parser) base(w word) (Node, bool) {
+// base parses an item without its step.
+func (p *parser) base(w token) (Node, bool) {
 	switch {
 	case w.text == "*":
 		return Wildcard{}, true
@@ -149,7 +147,7 @@ func (p *parser) base(w word) (Node, bool) {
 	case p.dialect.Has(Hashed) && (w.text == "H" || strings.ContainsAny(w.text, "()")):
 		return p.hash(w)
 	case strings.Contains(w.text, "-"):
-		r, ok := p.span(w)
+		r, ok := p.parseRange(w)
 		return r, ok
 	}
 
@@ -160,18 +158,17 @@ func (p *parser) base(w word) (Node, bool) {
 	return Value{v}, ok
 }
 
-// span reads a range.
-func (p *parser) span(w word) (Range, bool) {
+func (p *parser) parseRange(w token) (Range, bool) {
 	from, to, _ := strings.Cut(w.text, "-")
 	if from == "" || to == "" || strings.Contains(to, "-") {
 		return Range{}, p.fail(KindBadRange, w.pos, message.CronRangeEnds, fmt.Sprintf(message.HintUse, "from-to"))
 	}
 
-	a, ok := p.value(word{from, w.pos})
+	a, ok := p.value(token{from, w.pos})
 	if !ok {
 		return Range{}, false
 	}
-	b, ok := p.value(word{to, w.pos + len(from) + 1})
+	b, ok := p.value(token{to, w.pos + len(from) + 1})
 	if !ok {
 		return Range{}, false
 	}
@@ -190,11 +187,11 @@ func (p *parser) span(w word) (Range, bool) {
 	return Range{a, b}, true
 }
 
-// maxStep is the greatest step that is read; no field is longer.
+// maxStep exceeds the size of every field.
 const maxStep = 9999
 
-// step reads what comes after the slash; n is what came before.
-func (p *parser) step(w word, n Node) (int, bool) {
+// step parses the number after a slash. n is the item before it.
+func (p *parser) step(w token, n Node) (int, bool) {
 	if strings.Contains(w.text, "/") {
 		return 0, p.fail(KindBadStep, w.pos, message.CronTwoSlashes, "")
 	}
@@ -218,8 +215,8 @@ func (p *parser) step(w word, n Node) (int, bool) {
 	return v, true
 }
 
-// hash reads H or H(a-b).
-func (p *parser) hash(w word) (Node, bool) {
+// hash parses H or H(a-b).
+func (p *parser) hash(w token) (Node, bool) {
 	lo, hi := p.field.bounds()
 	switch {
 	case p.field == FieldYear:
@@ -238,7 +235,7 @@ func (p *parser) hash(w word) (Node, bool) {
 	if !opened || !closed || strings.ContainsAny(inner, "()") || !strings.Contains(inner, "-") {
 		return nil, p.fail(KindBadHash, w.pos, fmt.Sprintf(message.CronHashSyntax, w.text), message.HintHashSyntax)
 	}
-	r, ok := p.span(word{inner, w.pos + 2})
+	r, ok := p.parseRange(token{inner, w.pos + 2})
 	switch {
 	case !ok:
 		return nil, false

@@ -6,14 +6,13 @@ import (
 	"github.com/escapement-go/scheduler/internal/message"
 )
 
-// monthNames and dayNames are the names of three letters, in the order of their numbers.
+// Concatenated three-letter names, in numeric order.
 const (
 	monthNames = "JANFEBMARAPRMAYJUNJULAUGSEPOCTNOVDEC" // from 1
 	dayNames   = "SUNMONTUEWEDTHUFRISAT"                // from 0
 )
 
-// number reads s as a decimal number. Numbers too large to be anything here come
-// out as 1e9, never wrapped round.
+// number parses a decimal number, saturating at 1e9.
 func number(s string) (n int, digits bool) {
 	if s == "" {
 		return 0, false
@@ -30,9 +29,8 @@ func number(s string) (n int, digits bool) {
 	return n, true
 }
 
-// value reads a number or a name of the field, and checks its range. Weekdays
-// come out as 0 to 7.
-func (p *parser) value(w word) (int, bool) {
+// value parses and range-checks a number or name. Weekdays are returned as 0 to 7.
+func (p *parser) value(w token) (int, bool) {
 	if n, digits := number(w.text); digits {
 		return p.inRange(w, n)
 	}
@@ -57,8 +55,8 @@ func (p *parser) value(w word) (int, bool) {
 	return 0, p.fail(KindBadName, w.pos, fmt.Sprintf(message.CronBadName, w.text), p.nameHint(w.text))
 }
 
-// inRange checks n as it is written in this dialect.
-func (p *parser) inRange(w word, n int) (int, bool) {
+// inRange range-checks n and normalizes the dialect's weekday numbering.
+func (p *parser) inRange(w token, n int) (int, bool) {
 	lo, hi := p.field.bounds()
 	shift := 0
 	if p.field == FieldDayOfWeek {
@@ -73,8 +71,7 @@ func (p *parser) inRange(w word, n int) (int, bool) {
 	return n - shift, true
 }
 
-// nameIndex returns the place of the name among names of three letters, or -1.
-// Case does not matter, and is ASCII case: no locale can change what a name means.
+// nameIndex returns the index of s among three-letter names, ignoring ASCII case, or -1.
 func nameIndex(names, s string) int {
 	if len(s) != 3 {
 		return -1
