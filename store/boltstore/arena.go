@@ -8,17 +8,16 @@ import (
 	"github.com/tinylib/msgp/msgp"
 )
 
-// An arena is the memory of one transaction's rows: bbolt refers to them until
-// it is over.
+// An arena allocates a transaction's rows, which bbolt references until it ends.
 type arena struct {
-	pool   *sync.Pool // of chunks that other transactions have used
+	pool   *sync.Pool // recycled chunks
 	chunks []*chunk
-	buf    []byte // what is left of the last chunk, as capacity
+	buf    []byte // its capacity is the unused part of the last chunk
 }
 
 type chunk [1 << 20]byte
 
-// release gives the memory to later transactions. bbolt must not refer to it any more.
+// release recycles the memory. The transaction must have ended.
 func (a *arena) release() {
 	for _, c := range a.chunks {
 		a.pool.Put(c)
@@ -26,7 +25,7 @@ func (a *arena) release() {
 	a.chunks, a.buf = nil, nil
 }
 
-// begin returns an empty slice with room for a row of n bytes, header set aside.
+// begin returns a row header with capacity for an n-byte body.
 func (a *arena) begin(n int) []byte {
 	n += rowHeader
 	if n > cap(a.buf) {
@@ -43,9 +42,9 @@ func (a *arena) begin(n int) []byte {
 	return a.buf[:rowHeader]
 }
 
-// end takes what begin returned and the caller has filled.
+// end commits the allocation of a row that was started with begin.
 func (a *arena) end(row []byte) []byte {
-	if cap(a.buf) == cap(row) { // not moved: it is the front of buf
+	if cap(a.buf) == cap(row) { // still in buf
 		a.buf = row[len(row):len(row):cap(row)]
 	}
 	return slices.Clip(row)

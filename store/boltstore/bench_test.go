@@ -23,7 +23,7 @@ func benchID(n uint64) store.RunID {
 	return store.NewRunID(time.UnixMilli(1_780_000_000_000+int64(n/100)), entropy)
 }
 
-// benchRun makes a run whose row has about 400 bytes if input has 100.
+// benchRun returns a run that encodes to about 400 bytes with 100 bytes of input.
 func benchRun(n uint64, spec *store.Spec, input []byte, final bool) *store.Run {
 	now := int64(1_780_000_000_000_000_000)
 	r := &store.Run{ID: benchID(n), Spec: spec, Input: input, Due: now, Created: now}
@@ -112,7 +112,7 @@ func BenchmarkStore_Image(b *testing.B) {
 	for _, runs := range []uint64{1_000, 100_000, 1_000_000} {
 		b.Run(fmt.Sprint(runs), func(b *testing.B) {
 			if testing.Short() && runs > 1000 {
-				b.Skip("it takes a while")
+				b.Skip("slow setup")
 			}
 			dir := b.TempDir()
 			fillLive(b, dir, runs)
@@ -154,7 +154,7 @@ func BenchmarkOpen(b *testing.B) {
 	for _, rows := range []uint64{10_000, 1_000_000} {
 		b.Run(fmt.Sprint("history=", rows), func(b *testing.B) {
 			if testing.Short() && rows > 10_000 {
-				b.Skip("it takes a while")
+				b.Skip("slow setup")
 			}
 			dir := b.TempDir()
 			s := openBench(b, dir)
@@ -216,9 +216,9 @@ func mustCommit(tb testing.TB, s *boltstore.Store, f *store.Flush) {
 	}
 }
 
-// BenchmarkStore_Commit_scattered writes flushes of 1,000 final runs whose IDs lie
-// anywhere among those of 200,000 older ones, as those of delayed runs do.
-func BenchmarkStore_Commit_scattered(b *testing.B) {
+// BenchmarkStore_CommitScattered inserts 1,000 finished runs per flush at random
+// positions among 200,000, as happens with delayed runs.
+func BenchmarkStore_CommitScattered(b *testing.B) {
 	const old, rows = 200_000, 1_000
 	s := openBench(b, b.TempDir())
 	spec, input := sharedSpec(b), make([]byte, 100)
@@ -249,7 +249,7 @@ func BenchmarkStore_Commit_scattered(b *testing.B) {
 	b.ReportMetric(rows*float64(b.N)/b.Elapsed().Seconds(), "rows/s")
 }
 
-// BenchmarkStore_Count counts runs of a day that are looked at one by one.
+// BenchmarkStore_Count measures a count that cannot use cached tallies.
 func BenchmarkStore_Count(b *testing.B) {
 	const perFlush, flushes = 10_000, 10
 	for _, final := range []bool{true, false} {

@@ -10,48 +10,45 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// The runs of a bucket are packed into blocks: a block holds those from its key,
-// which is the ID of its first run, to before the next block's. bbolt handles a
-// block like one row, and runs of one task share the bytes of their spec.
+// Runs are packed into blocks. A block is one bbolt row, keyed by the ID of its
+// first run, and covers the IDs up to the next block. Its runs share equal specs.
 //
-//	mask                   what is in the block, see mask
+//	filter                 see blockFilter
 //	number of specs        uvarint
 //	specs                  each a msgp binary
 //	number of runs         uvarint
-//	runs, ordered by ID    number of the spec, uvarint; brief; length, uvarint; the run, its spec left nil
+//	runs, ordered by ID    spec index, uvarint; brief; length, uvarint; run without its spec
 //
-// A brief is what of a run is asked for most often, so that nobody decodes a run to count it or to pass it over: its state
-// and clock in one byte, then when it is due or how long it took, an uvarint.
-//
-// A run that is larger than a block is to be has one of its own.
+// The brief ([store.Brief]) is a byte of state and flags, then the due time or
+// duration as a uvarint. It lets scans count or skip a run without decoding it. An
+// oversized run gets a block of its own.
 const (
-	// blockBytes is the size of a block, at most. Two of them, which is the least
-	// that bbolt keeps together, fill two pages of 4 KiB. Larger ones are written
-	// a little faster in the order of IDs; but a change among older runs writes
-	// all of a block again, and its neighbor.
+	// blockBytes is the block size limit. Two blocks, bbolt's minimum per node,
+	// fill two 4 KiB pages. Larger blocks append slightly faster, but each random
+	// update rewrites a whole block and its neighbor.
 	blockBytes = 4000
-	// maxBlockSpecs is among how many specs an equal one is looked for.
+	// maxBlockSpecs is the number of recent specs searched for a duplicate.
 	maxBlockSpecs = 16
 )
 
 // A packedRun is a run in a block.
 type packedRun struct {
-	id    []byte // in body
+	id    []byte // aliases body
 	spec  []byte
 	body  []byte
 	brief store.Brief
 
-	run   *store.Run // nil: it was read from a block
+	run   *store.Run // nil if read from a block
 	cause store.Cause
 
-	number int         // of the spec in the block
-	shared *store.Spec // the spec as it was decoded for all runs of the block; nil: not yet
+	number int         // index of the spec in the block
+	shared *store.Spec // decoded spec, set by shareSpecs
 }
 
-// size is about what the run takes in a block, without its spec.
+// size estimates the run's size in a block, excluding its spec.
 func (r *packedRun) size() int { return len(r.body) + 10 }
 
-// Bits of a brief's first byte, beside the state.
+// Bit fields of a brief's first byte.
 const (
 	briefStates = 0x0f
 	briefWall   = 0x10
@@ -82,7 +79,7 @@ func cutBrief(b []byte) (r store.Brief, rest []byte, err error) {
 	return r, rest, err
 }
 
-// runIDField is what stands before the ID, which is a run's first field.
+// runIDField is the encoded prefix of the ID, which is a run's first field.
 var runIDField = []byte{0xa1, 'i', 0xc4, byte(len(store.RunID{}))}
 
 // bodyID returns the ID in an encoded run, nil if it does not begin with one.
@@ -106,11 +103,11 @@ type blockWriter struct {
 	block []byte
 }
 
-// pack returns the body of a block of the runs. It is valid until the next call. Those that were read come from a block
-// with the mask old: what was in that block may still be there.
-func (w *blockWriter) pack(runs []packedRun, old *mask) []byte {
+// pack returns a block body that is valid until the next call. If any run was read
+// from a block, that block's filter, old, is merged into the new one.
+func (w *blockWriter) pack(runs []packedRun, old *blockFilter) []byte {
 	w.specs, w.runs = w.specs[:0], w.runs[:0]
-	var m mask
+	var m blockFilter
 	kept := false
 	for i := range runs {
 		r := &runs[i]
@@ -142,7 +139,7 @@ func (w *blockWriter) pack(runs []packedRun, old *mask) []byte {
 	return w.block
 }
 
-// spec returns the number of a spec in the block, and whether it was not there before.
+// spec returns a spec's index in the block, and whether it was added.
 func (w *blockWriter) spec(spec []byte) (number int, added bool) {
 	for i := len(w.specs) - 1; i >= max(0, len(w.specs)-maxBlockSpecs); i-- {
 		if bytes.Equal(w.specs[i], spec) {
@@ -171,10 +168,10 @@ func openBlock(runs []packedRun, path string, key, row []byte) ([]packedRun, err
 	return runs, nil
 }
 
-var errBlock = errors.New("it is not a block of runs")
+var errBlock = errors.New("malformed run block")
 
-// findInBlock returns a run of the block with the given key and row, nil if it is not there. It aliases row, and the other runs are
-// passed over. Errors: [ErrCorrupt], [ErrNewer].
+// findInBlock returns the run with the given ID, aliasing row, or nil. Errors:
+// [ErrCorrupt], [ErrNewer].
 func findInBlock(path string, key, row, id []byte) (*packedRun, error) {
 	body, err := open(pathText(path), key, row)
 	if err != nil {
@@ -212,9 +209,9 @@ type blockReader struct {
 	b     []byte
 }
 
-// readBlock begins to read the body of a block.
+// readBlock returns a reader for a block body.
 func readBlock(b []byte) (r blockReader, err error) {
-	_, b, err = cutMask(b)
+	_, b, err = cutFilter(b)
 	if err != nil {
 		return r, err
 	}
@@ -236,7 +233,7 @@ func readBlock(b []byte) (r blockReader, err error) {
 	return r, err
 }
 
-// next reads the next run, which stands behind the number of its spec, its brief and its length. It returns false after the last one.
+// next reads one run. It returns false at the end of the block.
 func (r *blockReader) next(run *packedRun) (more bool, err error) {
 	if r.left == 0 {
 		if len(r.b) > 0 {
@@ -281,10 +278,10 @@ func cutUvarint(b []byte) (uint64, []byte, error) {
 // use.
 type runReader struct {
 	specs store.Specs
-	block []*store.Spec // of the last block, by their numbers
+	block []*store.Spec // specs of the last block, by index
 }
 
-// read decodes a run. Nothing of it aliases p. Errors: [ErrCorrupt].
+// read decodes a run without aliasing p. Errors: [ErrCorrupt].
 func (d *runReader) read(path string, p *packedRun) (*store.Run, error) {
 	r := new(store.Run)
 	spec, err := p.shared, error(nil)
@@ -306,8 +303,8 @@ func (d *runReader) read(path string, p *packedRun) (*store.Run, error) {
 	return r, nil
 }
 
-// shareSpecs decodes the specs of a block, each of them once. A run whose spec is damaged gets none: whoever reads the run
-// finds out.
+// shareSpecs decodes each spec of a block once. A corrupt spec is left nil, and
+// read reports the error.
 func (d *runReader) shareSpecs(runs []packedRun) {
 	clear(d.block)
 	for i := range runs {

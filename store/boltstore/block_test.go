@@ -12,8 +12,7 @@ import (
 	"github.com/escapement-go/scheduler/store/boltstore"
 )
 
-// finals makes a store with n final runs in several blocks, each a step after the
-// one before.
+// finals creates a database with n finished runs whose IDs are step apart.
 func finals(t *testing.T, dir string, n, step uint64) []store.RunID {
 	t.Helper()
 	s := mustOpen(t, dir)
@@ -48,9 +47,9 @@ func blocks(t *testing.T, dir string, fn func(b *bbolt.Bucket) error) {
 	}
 }
 
-// damage changes a byte of a block, or of its key, and returns the IDs that cannot
-// be told of any more: those from the block's key to before the next one's.
-func damage(t *testing.T, dir string, number int, inKey bool) (from, to store.RunID) {
+// corruptBlock changes a byte of a block or its key, and returns the half-open
+// range of affected IDs.
+func corruptBlock(t *testing.T, dir string, number int, inKey bool) (from, to store.RunID) {
 	t.Helper()
 	blocks(t, dir, func(b *bbolt.Bucket) error {
 		c := b.Cursor()
@@ -77,17 +76,17 @@ func damage(t *testing.T, dir string, number int, inKey bool) (from, to store.Ru
 	return from, to
 }
 
-func TestStore_Damage_in_a_block_spoils_no_other(t *testing.T) {
+func TestCorruption_AffectsOnlyOneBlock(t *testing.T) {
 	for name, inKey := range map[string]bool{"content": false, "key": true} {
 		for _, number := range []int{0, 1, 5} {
 			dir := t.TempDir()
 			ids := finals(t, dir, 1_000, 2)
-			from, to := damage(t, dir, number, inKey)
+			from, to := corruptBlock(t, dir, number, inKey)
 			s := mustOpen(t, dir)
 			intact := 0
 			for _, id := range ids {
 				r, _, err := s.FinalRun(id)
-				if damaged := id.Compare(from) >= 0 && id.Compare(to) < 0; damaged {
+				if corrupt := id.Compare(from) >= 0 && id.Compare(to) < 0; corrupt {
 					if !errors.Is(err, boltstore.ErrCorrupt) {
 						t.Fatalf("%s of block %d: FinalRun(%v) = %v, %v, want ErrCorrupt", name, number, id, r, err)
 					}
@@ -101,51 +100,50 @@ func TestStore_Damage_in_a_block_spoils_no_other(t *testing.T) {
 			if intact == 0 || intact == len(ids) {
 				t.Fatalf("%d of %d runs are in other blocks", intact, len(ids))
 			}
-			listed, damaged := 0, 0
+			listed, corrupt := 0, 0
 			for r, err := range s.Runs(t.Context(), new(store.Query)) {
 				switch {
 				case errors.Is(err, boltstore.ErrCorrupt):
-					damaged++
+					corrupt++
 				case err != nil || r.ID.Compare(from) >= 0 && r.ID.Compare(to) < 0:
 					t.Fatalf("%s of block %d: listed %v, %v", name, number, r, err)
 				default:
 					listed++
 				}
 			}
-			if listed != intact || damaged == 0 {
-				t.Errorf("%s of block %d: listed %d of %d intact runs and %d errors", name, number, listed, intact, damaged)
+			if listed != intact || corrupt == 0 {
+				t.Errorf("%s of block %d: listed %d of %d intact runs and %d errors", name, number, listed, intact, corrupt)
 			}
 		}
 	}
 }
 
-// A listing that ends, or begins, in a damaged block says so.
-func TestStore_Runs_tells_of_damage_at_its_bounds(t *testing.T) {
+func TestRuns_ReportsCorruptionAtRangeBounds(t *testing.T) {
 	dir := t.TempDir()
 	finals(t, dir, 1_000, 100)
-	from, to := damage(t, dir, 3, false)
+	from, to := corruptBlock(t, dir, 3, false)
 	s := mustOpen(t, dir)
 	first, last := from.Time().UnixMilli()+1, to.Time().UnixMilli()-1
 	if first >= last {
 		t.Fatalf("the block has runs from %v to %v only", from.Time(), to.Time())
 	}
 	for _, bounds := range [][2]int64{{0, last}, {first, 0}, {first, last}} {
-		damaged := 0
+		corrupt := 0
 		for _, err := range s.Runs(t.Context(), &store.Query{From: bounds[0], To: bounds[1]}) {
 			if err != nil {
-				damaged++
+				corrupt++
 			}
 		}
-		if damaged == 0 {
+		if corrupt == 0 {
 			t.Errorf("runs from %d to %d: no error", bounds[0], bounds[1])
 		}
 	}
 }
 
-func TestStore_Commit_into_a_damaged_block_fails_and_others_do_not(t *testing.T) {
+func TestCommit_FailsOnlyForCorruptBlock(t *testing.T) {
 	dir := t.TempDir()
 	finals(t, dir, 1_000, 2)
-	damage(t, dir, 1, false)
+	corruptBlock(t, dir, 1, false)
 	s := mustOpen(t, dir)
 	into := emptyFlush(2)
 	for i := range uint64(1_000) {
@@ -173,7 +171,7 @@ func sizes(t *testing.T, dir string) (all []int) {
 	return all
 }
 
-func TestStore_Blocks_are_filled_and_split(t *testing.T) {
+func TestBlocks_AreFilledAndSplit(t *testing.T) {
 	dir := t.TempDir()
 	s := mustOpen(t, dir)
 	n := uint64(0)
@@ -210,11 +208,11 @@ func TestStore_Blocks_are_filled_and_split(t *testing.T) {
 	got = sizes(t, dir)
 	for i, size := range got {
 		if size > 4_100 {
-			t.Errorf("block %d of %d has %d bytes after runs came between", i, len(got), size)
+			t.Errorf("block %d of %d has %d bytes after insertions", i, len(got), size)
 		}
 	}
 	if len(got) <= before {
-		t.Errorf("%d blocks, of %d before", len(got), before)
+		t.Errorf("got %d blocks, want more than %d", len(got), before)
 	}
 }
 
@@ -223,7 +221,7 @@ func FuzzUnpack(f *testing.F) {
 	spec, _ := run.Spec.MarshalMsg(nil)
 	run.Spec = nil
 	body, _ := run.MarshalMsg(nil)
-	block := append(make([]byte, boltstore.MaskSize), 1) // an empty mask
+	block := append(make([]byte, boltstore.FilterSize), 1) // an empty filter
 	block = append(block, spec...)
 	block = append(block, 2)
 	for range 2 {

@@ -6,30 +6,30 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A census counts runs by each base. Nearly all runs are like one before them, of the same spec and minute: so these are found by
-// a pointer, and a group is looked for by its names once.
-type census struct {
-	tallies [len(bases)]store.Tally // nil: there are too many groups
-	specs   map[*store.Spec]*alikes
+// A tallyBuilder counts finished runs for each base grouping. Consecutive runs
+// usually share a spec and minute, so it caches their counters by spec pointer.
+type tallyBuilder struct {
+	tallies [len(baseGroupings)]store.Tally // nil if there are too many groups
+	specs   map[*store.Spec]*specCounters
 }
 
-// alikes are the runs of a spec that have no cause, by their states.
-type alikes struct {
+// specCounters caches, by state, the counters for a spec's runs without a cause.
+type specCounters struct {
 	minute int64
-	counts [len(bases)][briefStates + 1]*store.Counted // of this minute, where the base has minutes
+	counts [len(baseGroupings)][briefStates + 1]*store.Counted // per-minute groupings refer to minute
 }
 
-func newCensus() *census {
-	all := &census{specs: make(map[*store.Spec]*alikes)}
-	for i := range bases {
+func newTallyBuilder() *tallyBuilder {
+	all := &tallyBuilder{specs: make(map[*store.Spec]*specCounters)}
+	for i := range baseGroupings {
 		all.tallies[i] = make(store.Tally)
 	}
 	return all
 }
 
-// census returns one that goes on from the tally.
-func (p *partTally) census() *census {
-	all := newCensus()
+// builder returns a builder initialized with a copy of p.
+func (p *partTally) builder() *tallyBuilder {
+	all := newTallyBuilder()
 	for i, base := range p.base {
 		if base == nil {
 			all.tallies[i] = nil
@@ -41,14 +41,14 @@ func (p *partTally) census() *census {
 	return all
 }
 
-// part returns what was counted, in a bucket that has the given sum.
-func (all *census) part(now sum) *partTally {
-	all.bound()
+// part returns the result for a bucket with the given sum.
+func (all *tallyBuilder) part(now bucketSum) *partTally {
+	all.dropOversized()
 	return &partTally{sum: now, base: all.tallies, by: make(map[store.Field]store.Tally)}
 }
 
-// bound gives up the bases that have too many groups.
-func (all *census) bound() {
+// dropOversized discards the groupings that exceed maxGroups.
+func (all *tallyBuilder) dropOversized() {
 	for i, t := range all.tallies {
 		if len(t) > maxGroups {
 			all.tallies[i] = nil
@@ -59,8 +59,8 @@ func (all *census) bound() {
 	}
 }
 
-// add counts a run that has ended. Its record is read if need be.
-func (all *census) add(r *packedRun, read func() (*store.Run, error)) error {
+// add counts a finished run. It calls read only if the brief is insufficient.
+func (all *tallyBuilder) add(r *packedRun, read func() (*store.Run, error)) error {
 	if r.shared == nil || r.brief.Failed {
 		run, err := read()
 		if err != nil {
@@ -68,7 +68,7 @@ func (all *census) add(r *packedRun, read func() (*store.Run, error)) error {
 		}
 		for i, t := range all.tallies {
 			if t != nil {
-				t.Of(bases[i].GroupOf(run, 0, 0)).Add(1, run.Took())
+				t.Of(baseGroupings[i].GroupOf(run, 0, 0)).Add(1, run.Took())
 			}
 		}
 		return nil
@@ -76,13 +76,13 @@ func (all *census) add(r *packedRun, read func() (*store.Run, error)) error {
 
 	of := all.specs[r.shared]
 	if of == nil {
-		of = new(alikes)
+		of = new(specCounters)
 		all.specs[r.shared] = of
 	}
 	minute := store.ByMinute.Time(keyTime(r.id))
 	if of.minute != minute {
 		of.minute = minute
-		for i, by := range bases {
+		for i, by := range baseGroupings {
 			if by&store.ByMinute != 0 {
 				clear(of.counts[i][:])
 			}
@@ -95,7 +95,7 @@ func (all *census) add(r *packedRun, read func() (*store.Run, error)) error {
 		}
 		counted := &of.counts[i][r.brief.State]
 		if *counted == nil {
-			*counted = t.Of(bases[i].Of(store.Group{
+			*counted = t.Of(baseGroupings[i].Of(store.Group{
 				Time: minute, Task: r.shared.Task, Queue: r.shared.Queue, Tenant: r.shared.Tenant, State: r.brief.State,
 			}))
 		}
@@ -104,9 +104,9 @@ func (all *census) add(r *packedRun, read func() (*store.Run, error)) error {
 	return nil
 }
 
-// countBucket counts the runs of a bucket of the history, and returns in how many blocks they are.
-func countBucket(b *bbolt.Bucket, path string, d *runReader) (all *census, blocks int, err error) {
-	all = newCensus()
+// countBucket counts a history bucket and returns the number of blocks read.
+func countBucket(b *bbolt.Bucket, path string, d *runReader) (all *tallyBuilder, blocks int, err error) {
+	all = newTallyBuilder()
 	var block []packedRun
 	c := b.Cursor()
 	for k, row := c.First(); k != nil; k, row = c.Next() {
@@ -120,7 +120,7 @@ func countBucket(b *bbolt.Bucket, path string, d *runReader) (all *census, block
 				return nil, blocks, err
 			}
 		}
-		all.bound()
+		all.dropOversized()
 	}
 	return all, blocks, nil
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/disk"
 )
 
-func damaged(format string, args ...any) error {
+func corruptf(format string, args ...any) error {
 	return &CorruptError{Reason: fmt.Sprintf(format, args...)}
 }
 
@@ -21,14 +21,13 @@ func lock(f *os.File) error {
 	return err
 }
 
-// checkFile reports the number of rows in each bucket of a bbolt file, or what is
-// wrong with it. One that is at the transaction before the last is accepted: the
-// log has what it lacks. Errors: [CorruptError], those of the operating system.
-// Cost: reads every page in use once.
+// checkFile validates every used page of a bbolt file and returns the row count of
+// each bucket. A file that is one transaction behind is accepted, since the log
+// covers the difference. Errors: [CorruptError], I/O errors.
 func checkFile(f *os.File) (map[string]uint64, error) {
 	content, err := disk.CheckBolt(f)
-	if damage, is := errors.AsType[*disk.CorruptError](err); is {
-		return nil, &CorruptError{Reason: damage.Reason}
+	if corruption, is := errors.AsType[*disk.CorruptError](err); is {
+		return nil, &CorruptError{Reason: corruption.Reason}
 	}
 	return content.Rows, err
 }

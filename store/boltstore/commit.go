@@ -13,15 +13,13 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Commit makes a flush durable, with the configuration as of its index (nil: it
-// has not changed). Either all of it is stored or nothing.
+// Commit atomically and durably stores a flush and the cluster configuration at its
+// index. A nil configuration means unchanged. The flush is not retained.
 //
-// After an error the store answers as before the call, and the same flush can be
-// committed again: a repetition of one that was stored after all changes nothing.
-// What became of a write or fsync that failed is not guessed: the file is opened
-// again from disk first. The flush and its records are not kept.
+// Commit is idempotent, so a failed flush can be retried. After a failed write or
+// fsync the file is reopened from disk rather than trusted.
 //
-// Errors: a *[CommitError] that wraps the cause, [ErrBehind], [ErrClosed].
+// Errors: a *[CommitError] that wraps the cause, such as [ErrBehind] or [ErrClosed].
 func (s *Store) Commit(f *store.Flush, configuration []byte) error {
 	s.writing.Lock()
 	defer s.writing.Unlock()
@@ -37,26 +35,26 @@ func (s *Store) commit(f *store.Flush, configuration []byte) error {
 			return err
 		}
 	}
-	if s.file == nil { // writing guards it too
+	if s.file == nil { // safe to read while holding s.writing
 		return s.err
 	}
 
-	next := head{meta: f.Meta, config: s.head.config, totals: s.head.totals}
+	next := header{meta: f.Meta, config: s.header.config, totals: s.header.totals}
 	if configuration != nil {
 		next.config = bytes.Clone(configuration)
 	}
 
-	// A flush that was stored after all may come again: only its configuration can be new.
-	known := s.head.meta.Index != 0
+	// A repeated flush can only change the configuration.
+	known := s.header.meta.Index != 0
 	switch {
-	case known && f.Meta.Index < s.head.meta.Index:
+	case known && f.Meta.Index < s.header.meta.Index:
 		return ErrBehind
-	case known && f.Meta.Index == s.head.meta.Index:
-		if bytes.Equal(next.config, s.head.config) {
+	case known && f.Meta.Index == s.header.meta.Index:
+		if bytes.Equal(next.config, s.header.config) {
 			return nil
 		}
-		f = &store.Flush{Meta: s.head.meta}
-		next.meta = s.head.meta
+		f = &store.Flush{Meta: s.header.meta}
+		next.meta = s.header.meta
 	}
 
 	w, stuck, err := s.write(f, &next)
@@ -69,7 +67,7 @@ func (s *Store) commit(f *store.Flush, configuration []byte) error {
 	s.tallies.committed(w)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	next.sums = s.head.sums
+	next.sums = s.header.sums
 	for path, t := range w.tables {
 		if t == nil {
 			delete(next.sums, path)
@@ -77,19 +75,19 @@ func (s *Store) commit(f *store.Flush, configuration []byte) error {
 			next.sums[path] = t.sum
 		}
 	}
-	s.head = next
+	s.header = next
 	return nil
 }
 
-// letGoEvery is after how many commits the pages that they have read are let go:
-// often enough for memory, and so seldom that mapping them again costs nothing.
-const letGoEvery = 16
+// releasePagesEvery is the number of commits between calls to releasePages. It
+// bounds resident memory while keeping page faults negligible.
+const releasePagesEvery = 16
 
-// write writes a flush in one transaction, and returns what knows the changes. stuck says that bbolt's locks are lost: a fault
-// left the transaction where it can neither go on nor back.
-func (s *Store) write(f *store.Flush, next *head) (w *writer, stuck bool, err error) {
+// write commits a flush in one transaction. stuck reports that a fault prevented
+// the rollback, which leaves bbolt's locks held.
+func (s *Store) write(f *store.Flush, next *header) (w *writer, stuck bool, err error) {
 	w = &writer{
-		rows: &arena{pool: &s.chunks}, known: s.head.sums, next: next,
+		rows: &arena{pool: &s.chunks}, known: s.header.sums, next: next,
 		tables: make(map[string]*table), added: make(map[string][]runChange), journalBytes: s.opts.JournalBytes,
 	}
 
@@ -98,20 +96,20 @@ func (s *Store) write(f *store.Flush, next *head) (w *writer, stuck bool, err er
 		if err != nil {
 			return err
 		}
-		defer func() { // after Commit it only says that it is over
+		defer func() { // a no-op after Commit
 			_, stuck = errors.AsType[*faultError](guard(tx.Rollback))
 		}()
 
 		w.tx = tx
-		if err := cmp.Or(w.flush(f), s.keepTallies(w, len(f.Runs))); err != nil {
+		if err := cmp.Or(w.flush(f), s.persistTallies(w, len(f.Runs))); err != nil {
 			return err
 		}
-		if s.commits++; s.commits%letGoEvery == 0 {
-			letGo(tx)
+		if s.commits++; s.commits%releasePagesEvery == 0 {
+			releasePages(tx)
 		}
 
-		// Before it is committed: whoever reads from then on must not remember live runs as they were.
-		s.tallies.changing(tx.ID(), w.hours)
+		// Invalidate before committing, so that no reader caches stale live runs.
+		s.tallies.invalidateLive(tx.ID(), w.hours)
 		return tx.Commit()
 	})
 	if err != nil {
@@ -122,20 +120,20 @@ func (s *Store) write(f *store.Flush, next *head) (w *writer, stuck bool, err er
 	return w, false, nil
 }
 
-// A writer writes one flush, in one transaction. It keeps the sums of the buckets in step, by which the next start finds out whether a
-// page was lost.
+// A writer writes one flush in one transaction. It maintains the bucket sums, from
+// which the next Open detects lost pages.
 type writer struct {
 	tx    *bbolt.Tx
 	rows  *arena
-	known map[string]sum // before this transaction
-	next  *head
-	// tables are those used so far, by path; nil: dropped.
+	known map[string]bucketSum // before this transaction
+	next  *header
+	// tables holds the buckets used so far, by path; nil if dropped.
 	tables       map[string]*table
 	journalBytes int64
 
-	hours []uint32               // of the live runs that it changes
-	added map[string][]runChange // by path, where nothing else has changed
-	moved []store.ChangedRun     // out of segments that were dropped, see keep
+	hours []uint32               // hours with changed live runs
+	added map[string][]runChange // by path, for buckets that only gained runs
+	moved []store.ChangedRun     // see retainSteps
 }
 
 func (w *writer) flush(f *store.Flush) error {
@@ -153,7 +151,7 @@ func (w *writer) flush(f *store.Flush) error {
 	return w.next.write(w.tx, w.rows)
 }
 
-// table returns the table at path, made if there is none.
+// table returns the table at path, creating it if necessary.
 func (w *writer) table(path string, fill float64) (*table, error) {
 	if t := w.tables[path]; t != nil {
 		return t, nil
@@ -170,9 +168,9 @@ func (w *writer) table(path string, fill float64) (*table, error) {
 	b.FillPercent = fill
 	t := &table{b: b, sum: w.known[path]}
 
-	// One that was dropped in this transaction begins empty.
+	// A bucket dropped in this transaction starts empty.
 	if last, gone := w.tables[path]; gone && last == nil {
-		t.sum = sum{}
+		t.sum = bucketSum{}
 	}
 	if k, _ := b.Cursor().Last(); k != nil {
 		t.last = bytes.Clone(k)
@@ -182,10 +180,10 @@ func (w *writer) table(path string, fill float64) (*table, error) {
 	return t, nil
 }
 
-// drop drops the segments that the flush says are gone.
+// drop deletes the flush's pruned segments.
 func (w *writer) drop(f *store.Flush) error {
 	for _, key := range f.Dropped {
-		if err := w.keep(key, f.Keeps[key]); err != nil {
+		if err := w.retainSteps(key, f.Keeps[key]); err != nil {
 			return err
 		}
 		if err := w.dropBucket(segmentPath(key)); err != nil {
@@ -214,7 +212,7 @@ func (w *writer) dropBucket(path string) error {
 		return nil
 	}
 	kept := w.tx.Bucket([]byte(talliesBucket))
-	return cmp.Or(kept.Delete([]byte(child)), kept.Delete(masksKey([]byte(child))))
+	return cmp.Or(kept.Delete([]byte(child)), kept.Delete(filterIndexKey([]byte(child))))
 }
 
 // sums writes the sums of the tables that were used.

@@ -7,10 +7,10 @@ import (
 	"github.com/escapement-go/scheduler/store/storetest"
 )
 
-// folder is a place on disk.
-type folder string
+// dataDir implements storetest.Place.
+type dataDir string
 
-func (f folder) Open(tb testing.TB, b storetest.Bounds) storetest.Backend {
+func (f dataDir) Open(tb testing.TB, b storetest.Bounds) storetest.Backend {
 	tb.Helper()
 	s, err := boltstore.Open(string(f), boltstore.Options{JournalBytes: b.JournalBytes})
 	if err != nil {
@@ -20,9 +20,9 @@ func (f folder) Open(tb testing.TB, b storetest.Bounds) storetest.Backend {
 }
 
 func TestStore_Conformance(t *testing.T) {
-	boltstore.ReadLittle(t)
+	boltstore.UseSmallLimits(t)
 	storetest.Test(t, func(tb testing.TB) storetest.Place {
 		tb.Helper()
-		return folder(tb.TempDir())
+		return dataDir(tb.TempDir())
 	})
 }

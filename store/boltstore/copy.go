@@ -18,29 +18,29 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A copy is the file, followed by a trailer: so that a copy cut short or changed
-// on its way is not taken for a state. bbolt ignores what follows its pages: a
-// copy that is named state.db in a folder of its own can be opened.
+// A backup is the database file followed by a trailer with its hash, which detects
+// truncation and corruption. bbolt ignores trailing bytes, so a backup renamed to
+// state.db can be opened directly.
 const (
 	trailerMagic = "escapement copy\x01"
 	trailerSize  = len(trailerMagic) + 8
 )
 
-// Backup writes a copy of everything, as of one commit, and returns its position
-// and configuration. The copy is made in the store's folder first, so that a slow
-// w does not hold up anything. Commits go on meanwhile. [Store.Close] ends it.
+// Backup writes a consistent snapshot and returns its Meta and configuration. It is
+// staged in the data directory, so a slow w pins no transaction. Commits continue
+// concurrently, and [Store.Close] aborts the staging.
 //
-// A copy that would take more than three quarters of what is free there is refused with
-// ENOSPC: the log, which is mostly on the same disk, must have room.
+// Backup fails with ENOSPC if it would take more than three quarters of the free
+// space, because the log usually shares the disk.
 func (s *Store) Backup(w io.Writer) (store.Meta, []byte, error) {
 	temp, err := tempFile(s.dir)
 	if err != nil {
-		return store.Meta{}, nil, fmt.Errorf("copy: %w", err)
+		return store.Meta{}, nil, fmt.Errorf("write snapshot: %w", err)
 	}
-	defer os.Remove(temp.Name()) //nolint:errcheck // it is swept when the folder is opened next
-	defer temp.Close()           //nolint:errcheck // nothing of it is kept
+	defer os.Remove(temp.Name()) //nolint:errcheck // the next Open removes leftovers
+	defer temp.Close()           //nolint:errcheck // the file is discarded
 
-	var h head
+	var h header
 	err = s.view(func(tx *bbolt.Tx) (err error) {
 		if h.meta, err = readMetaRow(tx); err != nil {
 			return err
@@ -53,12 +53,11 @@ func (s *Store) Backup(w io.Writer) (store.Meta, []byte, error) {
 			return err
 		}
 
-		// The log needs room on this disk more than a copy does.
-		if size, room := tx.Size(), Free(s.dir); size > room/4*3 {
-			return fmt.Errorf("it takes %d bytes, and %d are free: %w", size, room, syscall.ENOSPC)
+		if size, free := tx.Size(), Free(s.dir); size > free/4*3 {
+			return fmt.Errorf("need %d bytes plus a reserve, have %d free: %w", size, free, syscall.ENOSPC)
 		}
 
-		_, err = tx.WriteTo(&interruptible{temp, &s.closing})
+		_, err = tx.WriteTo(&interruptibleFile{temp, &s.closing})
 		return err
 	})
 
@@ -66,34 +65,34 @@ func (s *Store) Backup(w io.Writer) (store.Meta, []byte, error) {
 		_, err = temp.Seek(0, io.SeekStart)
 	}
 	if err == nil {
-		err = sendCopy(w, temp)
+		err = writeBackup(w, temp)
 	}
 	if err != nil {
-		return store.Meta{}, nil, fmt.Errorf("copy: %w", err)
+		return store.Meta{}, nil, fmt.Errorf("write snapshot: %w", err)
 	}
 	return h.meta, h.config, nil
 }
 
-// An interruptible file is written in pieces, until stop is set.
-type interruptible struct {
+// An interruptibleFile fails writes once stop is set.
+type interruptibleFile struct {
 	f    *os.File
 	stop *atomic.Bool
 }
 
-// pieceSize is how much is written at once, bytes.
-const pieceSize = 16 << 20
+// copyChunkBytes is the amount copied between checks of stop.
+const copyChunkBytes = 16 << 20
 
-func (w *interruptible) Write(b []byte) (int, error) {
+func (w *interruptibleFile) Write(b []byte) (int, error) {
 	if w.stop.Load() {
 		return 0, ErrClosed
 	}
 	return w.f.Write(b)
 }
 
-// ReadFrom implements [io.ReaderFrom], by which the system copies from file to file.
-func (w *interruptible) ReadFrom(r io.Reader) (n int64, err error) {
+// ReadFrom implements [io.ReaderFrom] to allow in-kernel file copies.
+func (w *interruptibleFile) ReadFrom(r io.Reader) (n int64, err error) {
 	from := io.LimitedReader{R: r, N: math.MaxInt64}
-	if limited, is := r.(*io.LimitedReader); is { // the system has to see the file in it
+	if limited, is := r.(*io.LimitedReader); is { // expose the underlying file to os.File.ReadFrom
 		from = *limited
 	}
 
@@ -101,10 +100,10 @@ func (w *interruptible) ReadFrom(r io.Reader) (n int64, err error) {
 		if w.stop.Load() {
 			return n, ErrClosed
 		}
-		var piece int64
-		piece, err = io.CopyN(w.f, from.R, min(from.N, pieceSize))
-		from.N -= piece
-		n += piece
+		var copied int64
+		copied, err = io.CopyN(w.f, from.R, min(from.N, copyChunkBytes))
+		from.N -= copied
+		n += copied
 	}
 
 	if errors.Is(err, io.EOF) {
@@ -113,7 +112,7 @@ func (w *interruptible) ReadFrom(r io.Reader) (n int64, err error) {
 	return n, err
 }
 
-func sendCopy(w io.Writer, r io.Reader) error {
+func writeBackup(w io.Writer, r io.Reader) error {
 	hash := xxhash.New()
 	if _, err := io.Copy(io.MultiWriter(w, hash), r); err != nil {
 		return err
@@ -123,12 +122,9 @@ func sendCopy(w io.Writer, r io.Reader) error {
 	return err
 }
 
-// Restore replaces everything by a copy that [Store.Backup] made, read to its
-// end. The old state stays until the new one is durable, and stays for good if
-// that fails; only when making the file's new name durable fails is the new state
-// there together with an error.
-// Errors: [ErrCorrupt] for a copy that is cut short or changed, [ErrNewer],
-// [ErrClosed], those of r and of the operating system.
+// Restore replaces the database with a snapshot from [Store.Backup], reading r to
+// EOF. On error the old database remains, unless only the final directory sync
+// failed. Errors: [ErrCorrupt], [ErrNewer], [ErrClosed], I/O errors.
 func (s *Store) Restore(r io.Reader) error {
 	s.writing.Lock()
 	defer s.writing.Unlock()
@@ -147,12 +143,12 @@ func (s *Store) replace(r io.Reader) error {
 	if err != nil {
 		return err
 	}
-	defer os.Remove(temp.Name()) //nolint:errcheck // after the rename there is nothing of this name
-	if err := errors.Join(receiveCopy(temp, r), temp.Close()); err != nil {
+	defer os.Remove(temp.Name()) //nolint:errcheck // gone after the rename
+	if err := errors.Join(receiveBackup(temp, r), temp.Close()); err != nil {
 		return err
 	}
 
-	// It is locked under its first name, so nobody can come between.
+	// Lock it before the rename, so that no other process can open it.
 	f, err := openFile(temp.Name())
 	if err != nil {
 		return err
@@ -168,36 +164,36 @@ func (s *Store) replace(r io.Reader) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.file != nil {
-		_ = s.file.close(false) // it has no name any more
+		_ = s.file.close(false) // already unlinked
 	}
-	s.file, s.head, s.err, s.retry = f, head, nil, false
-	s.tallies = tallies{} // its transactions have other numbers
+	s.file, s.header, s.err, s.retry = f, head, nil, false
+	s.tallies = tallyCache{} // transaction IDs have changed
 	return disk.SyncDir(s.dir)
 }
 
-// CheckCopy reads a copy that [Store.Backup] has written to a file, from the disk where the
-// system allows that. Errors: [ErrCorrupt], those of the operating system.
+// CheckCopy verifies the checksum of a file written by [Store.Backup], bypassing
+// the page cache where possible. Errors: [ErrCorrupt], [ErrNewer], I/O errors.
 func CheckCopy(path string) error {
 	uncache(path)
 	f, err := os.Open(path)
 	if err != nil {
 		return err
 	}
-	return errors.Join(readCopy(io.Discard, f), f.Close())
+	return errors.Join(readBackup(io.Discard, f), f.Close())
 }
 
-// receiveCopy writes the file in a copy to f and checks its trailer.
-func receiveCopy(f *os.File, r io.Reader) error {
-	if err := readCopy(f, r); err != nil {
+// receiveBackup extracts a backup into f and syncs it.
+func receiveBackup(f *os.File, r io.Reader) error {
+	if err := readBackup(f, r); err != nil {
 		return err
 	}
 	return f.Sync()
 }
 
-// readCopy writes what is in a copy to w, and checks its trailer.
-func readCopy(w io.Writer, r io.Reader) error {
+// readBackup writes a backup's database to w and verifies the trailer.
+func readBackup(w io.Writer, r io.Reader) error {
 	hash := xxhash.New()
-	held := &holder{w: io.MultiWriter(w, hash)}
+	held := &trailerSplitter{w: io.MultiWriter(w, hash)}
 	if _, err := io.Copy(held, r); err != nil {
 		return err
 	}
@@ -206,18 +202,18 @@ func readCopy(w io.Writer, r io.Reader) error {
 		return fmt.Errorf("%w: backup has version %d, this build reads up to %d", ErrNewer, held.tail[at], want[at])
 	}
 	if !bytes.Equal(held.tail, want) {
-		return damaged("the copy is cut short or changed")
+		return corruptf("snapshot is truncated or fails its checksum")
 	}
 	return nil
 }
 
-// A holder passes on all that is written to it, except the last trailerSize bytes.
-type holder struct {
+// A trailerSplitter forwards all but the last trailerSize bytes to w.
+type trailerSplitter struct {
 	w    io.Writer
 	tail []byte
 }
 
-func (h *holder) Write(p []byte) (int, error) {
+func (h *trailerSplitter) Write(p []byte) (int, error) {
 	h.tail = append(h.tail, p...)
 	if n := len(h.tail) - trailerSize; n > 0 {
 		if _, err := h.w.Write(h.tail[:n]); err != nil {

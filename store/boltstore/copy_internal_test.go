@@ -8,31 +8,31 @@ import (
 	"testing"
 )
 
-// endsAfter is a source that has the copy stopped once so much was read.
-type endsAfter struct {
+// stopAfter is an endless reader that sets stop after left bytes.
+type stopAfter struct {
 	left int
 	stop *atomic.Bool
 }
 
-func (r *endsAfter) Read(b []byte) (int, error) {
+func (r *stopAfter) Read(b []byte) (int, error) {
 	if r.left -= len(b); r.left <= 0 {
 		r.stop.Store(true)
 	}
 	return len(b), nil
 }
 
-// A shutdown does not wait until gigabytes are copied.
-func TestInterruptible_stops_between_two_pieces(t *testing.T) {
+// Shutdown must not wait for a large backup.
+func TestInterruptibleFile_StopsBetweenChunks(t *testing.T) {
 	f, err := os.Create(t.TempDir() + "/copy")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer f.Close()
 	var stop atomic.Bool
-	w := &interruptible{f, &stop}
-	n, err := w.ReadFrom(&endsAfter{pieceSize / 2, &stop})
-	if n != pieceSize || !errors.Is(err, ErrClosed) {
-		t.Errorf("got %d bytes and %v, want one piece and %v", n, err, ErrClosed)
+	w := &interruptibleFile{f, &stop}
+	n, err := w.ReadFrom(&stopAfter{copyChunkBytes / 2, &stop})
+	if n != copyChunkBytes || !errors.Is(err, ErrClosed) {
+		t.Errorf("got %d bytes and %v, want one chunk and %v", n, err, ErrClosed)
 	}
 	stop.Store(false)
 	if n, err := w.ReadFrom(strings.NewReader("all")); n != 3 || err != nil {

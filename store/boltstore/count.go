@@ -8,15 +8,15 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Count counts the runs that match, as the last commit has them, except for those that are listed in but, the newest ID
-// first: the caller has newer records of them. Errors: [ErrCorrupt], [ErrClosed], that of ctx.
+// Count counts the committed runs that match q. It skips the runs in exclude, which
+// must be sorted by descending ID. Errors: [ErrCorrupt], [ErrClosed], ctx.Err().
 //
-// Cost: a look at each run, some 50 ns. A record is decoded only if the query asks for what it alone says. Whole
-// hours of ended runs are counted once and remembered, see tallies.
-func (s *Store) Count(ctx context.Context, q *store.Query, by store.Field, but []store.Unflushed) (store.Tally, error) {
-	w := newWalk(q)
+// It scans run summaries and decodes a record only if the query requires it. Counts
+// of whole hours are cached.
+func (s *Store) Count(ctx context.Context, q *store.Query, by store.Field, exclude []store.Unflushed) (store.Tally, error) {
+	w := newRunScan(q)
 	w.tallies = &s.tallies
-	w.count = &counter{q: q, by: by, but: but, tally: make(store.Tally), groups: make(map[alike]*store.Counted)}
+	w.count = &counter{q: q, by: by, exclude: exclude, tally: make(store.Tally), groups: make(map[groupKey]*store.Counted)}
 
 	for !w.done {
 		if err := cmp.Or(ctx.Err(), s.view(w.chunk)); err != nil {
@@ -34,45 +34,45 @@ func (s *Store) Count(ctx context.Context, q *store.Query, by store.Field, but [
 	return w.count.tally, nil
 }
 
-// A counter counts the runs of a walk by what their blocks say of them.
+// A counter counts the runs of a scan from their briefs.
 type counter struct {
-	q     *store.Query
-	by    store.Field
-	but   []store.Unflushed
-	tally store.Tally
+	q       *store.Query
+	by      store.Field
+	exclude []store.Unflushed
+	tally   store.Tally
 
-	groups map[alike]*store.Counted // in tally: looking for a group by its names would cost more than all else
+	groups map[groupKey]*store.Counted // caches lookups in tally, whose string keys are slow
 }
 
-// alike is what runs have in common that are in the same group, whatever they are counted by.
-type alike struct {
+// groupKey is a cheap key that determines the group of a run without a cause.
+type groupKey struct {
 	spec  *store.Spec
 	state store.RunState
 	time  int64
 }
 
-// skips reports whether a run is not to be counted. Runs come with descending IDs.
+// skips reports whether a run is excluded. IDs must be passed in descending order.
 func (c *counter) skips(id []byte) bool {
-	for len(c.but) > 0 {
-		switch c.but[0].ID.Compare(store.RunID(id)) {
+	for len(c.exclude) > 0 {
+		switch c.exclude[0].ID.Compare(store.RunID(id)) {
 		case 0:
 			return true
 		case -1:
 			return false
 		}
-		c.but = c.but[1:]
+		c.exclude = c.exclude[1:]
 	}
 	return false
 }
 
-// add counts a run that may match. It returns false if its record has to be looked at.
+// add counts a candidate run, or returns false if it must be decoded.
 func (c *counter) add(r *packedRun) bool {
 	spec := r.shared
 	if spec == nil || c.q.Records() || r.brief.Failed && (c.by&store.ByCause != 0 || c.q.Cause != 0) {
 		return false
 	}
 
-	key := alike{spec, r.brief.Phase(c.q.Wall, c.q.Elapsed), c.by.Time(keyTime(r.id))}
+	key := groupKey{spec, r.brief.Phase(c.q.Wall, c.q.Elapsed), c.by.Time(keyTime(r.id))}
 	counted := c.groups[key]
 	if counted == nil {
 		counted = c.tally.Of(c.by.Of(store.Group{

@@ -9,9 +9,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// TestStore_Count_while_runs_end counts while runs go from the live ones to the ended ones, and back: in each transaction a run
-// is in one place, and a count that needs several of them must not find it twice or nowhere.
-func TestStore_Count_while_runs_end(t *testing.T) {
+// Runs move between the live and history buckets during a count that spans several
+// transactions. Each must be counted exactly once.
+func TestCount_IsExactDuringCommits(t *testing.T) {
 	const runs, hours = 6_000, 5
 	s := mustOpen(t, t.TempDir())
 	defer s.Close()

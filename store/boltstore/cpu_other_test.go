@@ -4,5 +4,5 @@ package boltstore_test
 
 import "time"
 
-// cpuTime is not known here.
+// cpuTime is not supported on this platform.
 func cpuTime() time.Duration { return 0 }

@@ -12,30 +12,29 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
-// A commit writes the changed pages, syncs them, writes one meta page and syncs
-// that. So a power cut leaves any part of the pages, and the meta page only once
-// all of them are there. The test makes those files out of the file before and
-// after each commit, and reads each of them.
-func TestStore_PowerCut(t *testing.T) {
+// A commit syncs its data pages, then one meta page. A power loss can leave any
+// subset of the data pages, or all of them and a partial meta page. The test builds
+// and opens such files for every commit.
+func TestStore_SurvivesPowerLoss(t *testing.T) {
 	dir := t.TempDir()
 	s := mustOpen(t, dir)
 	rng := rand.New(rand.NewPCG(1, 2))
-	before := used(mustRead(t, stateFile(dir)))
+	before := trimZeroPages(mustRead(t, stateFile(dir)))
 	was := readAll(t, s, nil)
 	cuts, commits := 0, 0
-	history(t, s, 11, uint64(thorough.Rounds(t, 70, 280)), func(index uint64) {
+	populate(t, s, 11, uint64(thorough.Rounds(t, 70, 280)), func(index uint64) {
 		whole := mustRead(t, stateFile(dir))
-		after, size := used(whole), int64(len(whole))
+		after, size := trimZeroPages(whole), int64(len(whole))
 		is := readAll(t, s, nil)
 		commits++
-		for name, image := range cutImages(rng, before, after) {
+		for name, image := range crashImages(rng, before, after) {
 			cuts++
 			got := readImage(t, image, max(size, int64(len(image))))
 			if diff := cmp.Diff(was, got); diff != "" && !cmp.Equal(is, got) {
 				t.Fatalf("commit of index %d, cut at %s: neither before nor after: -before +got\n%s", index, name, diff)
 			}
 			if name == "nothing lost" && !cmp.Equal(is, got) {
-				t.Fatalf("commit of index %d is not found again", index)
+				t.Fatalf("commit of index %d was lost", index)
 			}
 		}
 		before, was = after, is
@@ -43,8 +42,8 @@ func TestStore_PowerCut(t *testing.T) {
 	t.Logf("%d commits, %d cuts", commits, cuts)
 }
 
-// cutImages makes the files that a power cut between two states may leave.
-func cutImages(rng *rand.Rand, before, after []byte) map[string][]byte {
+// crashImages returns files that a power loss between two states may leave.
+func crashImages(rng *rand.Rand, before, after []byte) map[string][]byte {
 	var meta int
 	var pages []int
 	for n := range (len(after) + pageSize - 1) / pageSize {
@@ -110,7 +109,7 @@ func readImage(t *testing.T, image []byte, size int64) content {
 	return readAll(t, s, nil)
 }
 
-func TestOpen_sweeps_what_was_left_half_done(t *testing.T) {
+func TestOpen_RemovesTemporaryFiles(t *testing.T) {
 	dir := t.TempDir()
 	s := mustOpen(t, dir)
 	f := emptyFlush(5)
@@ -127,6 +126,6 @@ func TestOpen_sweeps_what_was_left_half_done(t *testing.T) {
 		t.Errorf("Stats() = %+v", got)
 	}
 	if _, err := os.Stat(left); !os.IsNotExist(err) {
-		t.Errorf("the file left over: %v, want it gone", err)
+		t.Errorf("stat temporary file: %v, want not exist", err)
 	}
 }

@@ -16,16 +16,15 @@ import (
 	"github.com/escapement-go/scheduler/store/boltstore"
 )
 
-// damagedStore makes a folder with a state, and says what it has and what it had
-// a commit before.
-func damagedStore(t *testing.T, seed uint64) (dir string, ids []store.RunID, now, before content) {
+// populatedStore creates a database and returns its content at the last two commits.
+func populatedStore(t *testing.T, seed uint64) (dir string, ids []store.RunID, now, before content) {
 	t.Helper()
 	dir = t.TempDir()
 	s := mustOpen(t, dir)
-	ids = history(t, s, seed, 350, func(uint64) {})
+	ids = populate(t, s, seed, 350, func(uint64) {})
 	now = readAll(t, s, ids)
 	before = now
-	// One more commit, so that what was before it can be told.
+	// Make the last two commits distinguishable.
 	f := emptyFlush(1_000)
 	f.Queues = map[string]*store.Queue{"last": {Name: "last", Limit: 1}}
 	if err := s.Commit(f, nil); err != nil {
@@ -38,30 +37,30 @@ func damagedStore(t *testing.T, seed uint64) (dir string, ids []store.RunID, now
 	return dir, ids, now, before
 }
 
-// layouts can be raised to look longer: each has other rows, and other bits that change.
-var layouts = flag.Uint64("layouts", 2, "how many files are damaged")
+// Raise -layouts for a longer run with different rows and bit flips.
+var layouts = flag.Uint64("layouts", 2, "number of databases to corrupt")
 
-func TestStore_Damage_is_named_and_never_wrong_data(t *testing.T) {
+func TestCorruption_NeverReturnsWrongData(t *testing.T) {
 	for seed := range *layouts {
-		t.Run(fmt.Sprint("layout ", seed), func(t *testing.T) { damageBits(t, 21+seed) })
+		t.Run(fmt.Sprint("layout ", seed), func(t *testing.T) { flipBits(t, 21+seed) })
 	}
 }
 
-func damageBits(t *testing.T, seed uint64) {
-	dir, ids, now, before := damagedStore(t, seed)
+func flipBits(t *testing.T, seed uint64) {
+	dir, ids, now, before := populatedStore(t, seed)
 	whole := mustRead(t, stateFile(dir))
 	size := int64(len(whole))
-	whole = used(whole)
+	whole = trimZeroPages(whole)
 	if now["live"] == before["live"] {
 		t.Fatal("the last commit changed nothing")
 	}
 	rng := rand.New(rand.NewPCG(seed, 4))
 	flips := flipsPerPage * len(whole) / pageSize
 	flips = thorough.Rounds(t, flips/4, flips)
-	refused, partly, older, unseen := 0, 0, 0, 0
+	rejected, partly, older, unseen := 0, 0, 0, 0
 	for range flips {
 		at := rng.IntN(len(whole))
-		switch rng.IntN(6) { // some bytes are few and matter much
+		switch rng.IntN(6) { // favor page headers and meta pages
 		case 0, 1:
 			at = at/pageSize*pageSize + rng.IntN(120)
 		case 2:
@@ -72,7 +71,7 @@ func damageBits(t *testing.T, seed uint64) {
 		writeFile(t, stateFile(dir), changed, size)
 		s, err := boltstore.Open(dir, boltstore.Options{})
 		if err != nil {
-			refused++
+			rejected++
 			if !errors.Is(err, boltstore.ErrCorrupt) {
 				t.Errorf("byte %d of page %d changed: %v, want ErrCorrupt", at%pageSize, at/pageSize, err)
 			}
@@ -92,12 +91,13 @@ func damageBits(t *testing.T, seed uint64) {
 			t.Error(err)
 		}
 	}
-	t.Logf("%d bits flipped: %d refused at opening, %d told when read, %d at the commit before, %d not in use",
-		flips, refused, partly, older, unseen)
+	t.Logf("%d bits flipped: %d detected on open, %d on read, %d fell back one commit, %d unused",
+		flips, rejected, partly, older, unseen)
 }
 
-// A row whose key was damaged may belong to another schedule, or to no time that is asked for. Its neighbours tell.
-func TestStore_names_a_row_that_has_left_its_range(t *testing.T) {
+// A corrupt key may move a row out of the queried range. Checking the neighboring
+// rows detects that.
+func TestCorruption_DetectsKeyMovedOutOfRange(t *testing.T) {
 	dir := t.TempDir()
 	s := mustOpen(t, dir)
 	f := emptyFlush(1)
@@ -127,16 +127,16 @@ func TestStore_names_a_row_that_has_left_its_range(t *testing.T) {
 		what string
 		key  []byte
 		at   int  // the byte of the key that changes
-		bits byte // those of the byte that change
+		bits byte // bits to flip
 		read func(s *boltstore.Store) error
 	}{
 		{"the last tick of a schedule", tick(1004), 7, 1, readTicks(schedule, 0, 2000)},
 		{"the first tick of a schedule", tick(1000), 7, 2, readTicks(schedule, 0, 2000)},
-		{"the last tick of a time", tick(1004), 14, 0x80, readTicks(schedule, 1000, 1005)},
-		{"the first tick of a time", tick(1000), 14, 1, readTicks(schedule, 1000, 1005)},
+		{"the last tick of a range", tick(1004), 14, 0x80, readTicks(schedule, 1000, 1005)},
+		{"the first tick of a range", tick(1000), 14, 1, readTicks(schedule, 1000, 1005)},
 		{"the last version of a schedule", version(1004), 7, 1, readVersions(schedule)},
 		{"the first version of a schedule", version(1000), 7, 2, readVersions(schedule)},
-		{"the first event of some", event(1010), 7, 2, readEvents(1010)},
+		{"the first event of a range", event(1010), 7, 2, readEvents(1010)},
 	} {
 		changed := bytes.Clone(whole)
 		found := 0
@@ -165,30 +165,30 @@ func TestStore_names_a_row_that_has_left_its_range(t *testing.T) {
 
 func readTicks(schedule uint64, from, to int64) func(*boltstore.Store) error {
 	return func(s *boltstore.Store) error {
-		if err := fault(s.Ticks(schedule, from, to, false)); err == nil {
+		if err := listErrors(s.Ticks(schedule, from, to, false)); err == nil {
 			return nil
 		}
-		return fault(s.Ticks(schedule, from, to, true))
+		return listErrors(s.Ticks(schedule, from, to, true))
 	}
 }
 
 func readVersions(schedule uint64) func(*boltstore.Store) error {
-	return func(s *boltstore.Store) error { return fault(s.Versions(schedule)) }
+	return func(s *boltstore.Store) error { return listErrors(s.Versions(schedule)) }
 }
 
 func readEvents(from uint64) func(*boltstore.Store) error {
-	return func(s *boltstore.Store) error { return fault(s.Events(from)) }
+	return func(s *boltstore.Store) error { return listErrors(s.Events(from)) }
 }
 
-// fault returns what a listing found damaged.
-func fault[T any](list iter.Seq2[T, error]) (err error) {
+// listErrors joins the errors of a listing.
+func listErrors[T any](list iter.Seq2[T, error]) (err error) {
 	for _, e := range list {
 		err = errors.Join(err, e)
 	}
 	return err
 }
 
-// flipsPerPage is how many bits of each page are changed, one at a time.
+// flipsPerPage is the average number of single-bit trials per page.
 const flipsPerPage = 2
 
 func equal(a, b content) bool {
@@ -200,10 +200,10 @@ func equal(a, b content) bool {
 	return true
 }
 
-func TestOpen_refuses_a_file_cut_short(t *testing.T) {
-	dir, ids, now, _ := damagedStore(t, 21)
+func TestOpen_RejectsTruncatedFile(t *testing.T) {
+	dir, ids, now, _ := populatedStore(t, 21)
 	whole := mustRead(t, stateFile(dir))
-	inUse := len(used(whole))
+	inUse := len(trimZeroPages(whole))
 	step := inUse / 60
 	for size := 0; size < inUse+2*step; size += step {
 		writeFile(t, stateFile(dir), whole[:size], int64(size))
@@ -221,7 +221,7 @@ func TestOpen_refuses_a_file_cut_short(t *testing.T) {
 	}
 }
 
-func TestOpen_refuses_other_files(t *testing.T) {
+func TestOpen_RejectsNonDatabase(t *testing.T) {
 	for name, content := range map[string][]byte{
 		"empty": {},
 		"text":  bytes.Repeat([]byte("not a database\n"), 10_000),
@@ -242,16 +242,16 @@ func TestOpen_refuses_other_files(t *testing.T) {
 	}
 }
 
-// The file shrinks under an open store: reading its mapped pages faults.
-func TestStore_survives_a_file_that_shrinks_under_it(t *testing.T) {
+// Reading the truncated pages of the mapping faults.
+func TestStore_SurvivesTruncationWhileOpen(t *testing.T) {
 	dir := t.TempDir()
 	s := mustOpen(t, dir)
-	ids := history(t, s, 5, 200, func(uint64) {})
+	ids := populate(t, s, 5, 200, func(uint64) {})
 	if err := os.Truncate(stateFile(dir), 2*pageSize); err != nil {
 		t.Fatal(err)
 	}
-	if got := readAll(t, s, ids); got["final"] != "damaged" || got["lookups"] != "damaged" {
-		t.Errorf("read %v, want damage", got)
+	if got := readAll(t, s, ids); got["final"] != "corrupt" || got["lookups"] != "corrupt" {
+		t.Errorf("read %v, want corruption", got)
 	}
 	f := emptyFlush(1_000)
 	addLive(f, benchRun(1, benchSpec, nil, false))

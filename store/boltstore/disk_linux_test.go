@@ -7,7 +7,7 @@ import (
 
 var errNoSpace error = syscall.ENOSPC
 
-// smallDisk is a file system of 4 MiB.
+// smallDisk mounts a 4 MiB file system.
 func smallDisk(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()

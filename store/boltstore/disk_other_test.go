@@ -11,6 +11,6 @@ var errNoSpace = errors.New("no space")
 
 func smallDisk(t *testing.T) string {
 	t.Helper()
-	t.Skip("a small file system is only made on Linux")
+	t.Skip("mounting tmpfs requires Linux")
 	return ""
 }

@@ -1,48 +1,42 @@
-// Package boltstore keeps a state of package store on disk: in one bbolt file,
-// written behind by one flush at a time.
+// Package boltstore persists a [store.State] in one bbolt file, one flush per transaction.
 //
-// # What is where
+// # Buckets
 //
-//	meta        format, state (the position), totals (the sums' own sum)
-//	config      the membership as of the position, opaque
-//	sums        per bucket: rows, bytes and digest
-//	runs        live runs by ID, in blocks
-//	schedules, queues, sessions, uniques, tasks, segments, calendars, records, versions,
-//	paces
-//	history     a bucket per hour and part: final runs by ID, in blocks
-//	ticks       a bucket per day and part: ledger rows by schedule and nominal time
-//	journal     a bucket per stretch of log indexes: packed events by index
-//	tallies     per bucket of the history in which nothing changes any more: how many runs of which kind, and the
-//	            masks of its blocks. Nothing depends on it
+//	meta      file format, store.Meta, and a checksum of the sums
+//	config    cluster membership at the last commit, opaque
+//	sums      row count, size and digest of each bucket
+//	runs      live runs by ID, in blocks
+//	history   a bucket per hour and part: finished runs by ID, in blocks
+//	ticks     a bucket per day and part: ledger rows by schedule and nominal time
+//	journal   a bucket per range of log indexes: packed events by index
+//	tallies   cached counts and block filters of settled history buckets
+//
+// Schedules, queues, sessions, uniques, tasks, segments, calendars, records,
+// versions, arrivals and paces each have a bucket with one row per record.
 //
 // # Blocks
 //
-// A row of bbolt costs a search, a node's growth and some fifty bytes; at a hundred
-// thousand runs a second that is most of what storing them costs. So runs are packed
-// into blocks, each a row under the ID of its first run, and blocks of one bucket never
-// overlap: a run is looked for in one block, and a listing reads one after the other.
-// A block has up to 4 KB: a few dozen runs. A change among older runs writes one block
-// again, so changes in no order cost about what they would if each run had a row.
+// Per-row overhead dominates the cost of storing runs in bbolt, so runs are packed
+// into disjoint blocks of up to 4 KB, keyed by their first ID. A lookup reads one
+// block. A random update rewrites one block, which costs about as much as rewriting
+// one row.
 //
-// # What is checked, and when
+// # Integrity
 //
-// Each row carries a checksum of its key and content, and each bucket has a row
-// count and a digest that does not depend on order. Opening walks the page tree
-// and compares the row counts of all buckets, so that bbolt is only ever given a
-// file it can read. The digests of live rows, except for versions, are compared when
-// the image is loaded. Versions and rows of the history are checked when they are
-// read, together with those on both sides of what is read: a row whose key was damaged
-// may have left it. A damaged block takes
-// its runs with it, a few dozen, and a commit that has to change it fails.
+// Every row has a checksum of its key and content, and every bucket a row count and
+// an order-independent digest. Open validates the page tree and the row counts
+// before bbolt reads any data. Loading an image verifies the digests of live
+// buckets. Versions and history rows are verified on read, along with the rows next
+// to the range, since a corrupt key may have moved a row out of it. A corrupt block
+// loses its few dozen runs, and fails any commit that modifies it.
 //
-// A power cut leaves the file at the last commit or at the one before, never
-// between: bbolt writes the pages first and the page that points at them last. A
-// damaged copy of that last page is the same thing to see as a power cut while it
-// was written, and has the same effect: the file opens at the commit before.
+// A power loss leaves the file at the last commit or the previous one, because
+// bbolt writes its meta page last. A corrupt newest meta page is indistinguishable
+// from that, so the file then opens at the previous commit.
 //
 // # Concurrency
 //
-// All methods of a [Store] may be called at the same time. Listings read in short
-// transactions of their own, so a slow consumer pins nothing: a listing shows
-// each row as it was at some moment of the listing.
+// A [Store] is safe for concurrent use. Listings read in short transactions, so a
+// slow consumer pins no pages. They are not snapshots: each row reflects some
+// moment during the listing.
 package boltstore

@@ -7,12 +7,10 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Errors of opening and using a store. Those that any backend can return are
-// package store's.
+// Errors returned by a Store.
 var (
-	// ErrInUse says that another process, or another Store of this one, has the
-	// folder open.
-	ErrInUse = errors.New("folder is in use")
+	// ErrInUse reports that another Store, in any process, has the directory open.
+	ErrInUse = errors.New("directory is in use")
 
 	// ErrCorrupt is [store.ErrCorrupt].
 	ErrCorrupt = store.ErrCorrupt
@@ -30,10 +28,10 @@ var (
 // CorruptError is [store.CorruptError].
 type CorruptError = store.CorruptError
 
-// A CommitError says that a flush did not become durable. The same flush can be
-// committed again once the cause, which Err wraps (ENOSPC, EIO), is gone.
+// A CommitError reports a failed commit. The flush can be retried once the cause in
+// Err, such as ENOSPC or EIO, is resolved.
 type CommitError struct {
-	Index uint64 // of the flush
+	Index uint64 // the flush's log index
 	Err   error
 }
 

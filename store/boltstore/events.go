@@ -11,20 +11,17 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Events yields the rows of the journal from an index on, in log order. What the
-// bound of the journal has dropped is not among them. A damaged row is yielded as
-// an error with its index, and the listing goes on.
-//
-// A reader may be so slow that rows which are still to come are dropped before it.
-// Then the listing ends with [store.ErrNotFound].
+// Events yields the retained journal rows from an index on, in log order. A corrupt
+// row yields an error with its index, and the listing continues. If rows are
+// trimmed before a slow consumer reaches them, it ends with [store.ErrNotFound].
 func (s *Store) Events(fromIndex uint64) iter.Seq2[store.PackedEvents, error] {
 	return func(yield func(store.PackedEvents, error) bool) {
 		for next, more := fromIndex, true; more; {
-			var chunk []packed
+			var chunk []foundEvents
 			err := s.view(func(tx *bbolt.Tx) error {
 				chunk = readEvents(tx.Bucket([]byte(journalBucket)), next, next == fromIndex)
-				if next != fromIndex && overtaken(tx, chunk, next) {
-					return fmt.Errorf("the journal begins with entry %d by now, and what was before is gone: %w", chunk[0].Index, store.ErrNotFound)
+				if next != fromIndex && trimmed(tx, chunk, next) {
+					return fmt.Errorf("journal was trimmed up to entry %d while being read: %w", chunk[0].Index, store.ErrNotFound)
 				}
 				return nil
 			})
@@ -44,9 +41,8 @@ func (s *Store) Events(fromIndex uint64) iter.Seq2[store.PackedEvents, error] {
 	}
 }
 
-// overtaken reports whether the journal has dropped what was before a chunk that is
-// to go on at next.
-func overtaken(tx *bbolt.Tx, chunk []packed, next uint64) bool {
+// trimmed reports whether rows between next and the chunk may have been dropped.
+func trimmed(tx *bbolt.Tx, chunk []foundEvents, next uint64) bool {
 	if len(chunk) == 0 || chunk[0].err != nil || chunk[0].Index == next {
 		return false
 	}
@@ -54,41 +50,41 @@ func overtaken(tx *bbolt.Tx, chunk []packed, next uint64) bool {
 	return chunk[0].Index == first
 }
 
-type packed struct {
+type foundEvents struct {
 	store.PackedEvents
 	err error
 }
 
-// readEvents reads a chunk of the journal. The first chunk of a listing begins with an
-// error if a row may have been before from only since its key was damaged.
-func readEvents(journal *bbolt.Bucket, from uint64, first bool) (chunk []packed) {
+// readEvents reads a chunk of the journal. For the first chunk it also verifies the
+// preceding row; see checkNeighbors.
+func readEvents(journal *bbolt.Bucket, from uint64, first bool) (chunk []foundEvents) {
 	seek := numberKey(from)
-	stretches := journal.Cursor()
-	name, _ := stretches.Seek(seek)
-	if !bytes.Equal(name, seek) { // the stretch before may reach into the range
+	buckets := journal.Cursor()
+	name, _ := buckets.Seek(seek)
+	if !bytes.Equal(name, seek) { // the previous bucket may overlap the range
 		if name == nil {
-			name, _ = stretches.Last()
-		} else if prev, _ := stretches.Prev(); prev != nil {
+			name, _ = buckets.Last()
+		} else if prev, _ := buckets.Prev(); prev != nil {
 			name = prev
 		} else {
-			name, _ = stretches.First()
+			name, _ = buckets.First()
 		}
 	}
 
 	bytesRead := 0
-	for ; name != nil; name, _ = stretches.Next() {
+	for ; name != nil; name, _ = buckets.Next() {
 		path := pathText(journalBucket + "/" + string(name))
 		b := journal.Bucket(name)
 		if first {
-			if err := beside(b, path, seek, nil); err != nil {
-				chunk = append(chunk, packed{store.PackedEvents{Index: from}, err})
+			if err := checkNeighbors(b, path, seek, nil); err != nil {
+				chunk = append(chunk, foundEvents{store.PackedEvents{Index: from}, err})
 			}
 			first = false
 		}
 
 		c := b.Cursor()
 		for k, row := c.Seek(seek); k != nil; k, row = c.Next() {
-			var e packed
+			var e foundEvents
 			var body []byte
 			body, e.err = open(path, k, row)
 			if len(k) == 8 {

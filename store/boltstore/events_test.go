@@ -8,8 +8,7 @@ import (
 	"github.com/escapement-go/scheduler/store/boltstore"
 )
 
-// Who reads the journal so slowly that rows are dropped before they are read is told.
-func TestEvents_says_what_is_dropped_meanwhile(t *testing.T) {
+func TestEvents_ReportsRowsTrimmedDuringRead(t *testing.T) {
 	s, err := boltstore.Open(t.TempDir(), boltstore.Options{JournalBytes: 200_000})
 	if err != nil {
 		t.Fatal(err)
@@ -26,7 +25,7 @@ func TestEvents_says_what_is_dropped_meanwhile(t *testing.T) {
 		}
 	}
 	var many []uint64
-	for index := range uint64(2000) { // more than are read at a time
+	for index := range uint64(2000) { // more than one chunk
 		many = append(many, index+1)
 	}
 	commit(1, many...)
@@ -40,11 +39,11 @@ func TestEvents_says_what_is_dropped_meanwhile(t *testing.T) {
 			t.Fatal(err)
 		}
 		if rows++; rows == 1 {
-			commit(300_000, 5000, 5002) // each is more than the journal keeps
+			commit(300_000, 5000, 5002) // each exceeds JournalBytes
 		}
 		if e.Index > uint64(len(many)) {
-			t.Fatalf("after %d rows comes entry %d, and nothing is said of those between", rows-1, e.Index)
+			t.Fatalf("after %d rows got entry %d, want ErrNotFound", rows-1, e.Index)
 		}
 	}
-	t.Errorf("the journal ends after %d rows", rows)
+	t.Errorf("listing ended after %d rows without an error", rows)
 }

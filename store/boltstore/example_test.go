@@ -9,15 +9,14 @@ import (
 	"github.com/escapement-go/scheduler/store/boltstore"
 )
 
-// A state is written behind: what changed is taken as a flush, and a restart loads
-// what was committed last.
+// This example commits a flush and reloads the state after a restart.
 func Example() {
 	dir, err := os.MkdirTemp("", "")
 	if err != nil {
 		panic(err)
 	}
 	defer os.RemoveAll(dir)
-	kept, err := boltstore.Open(dir, boltstore.Options{})
+	db, err := boltstore.Open(dir, boltstore.Options{})
 	if err != nil {
 		panic(err)
 	}
@@ -32,20 +31,20 @@ func Example() {
 		}},
 	}})
 	flush := state.TakeFlush()
-	if err := kept.Commit(flush, []byte("configuration")); err != nil {
+	if err := db.Commit(flush, []byte("configuration")); err != nil {
 		panic(err)
 	}
 	state.Flushed(flush)
-	if err := kept.Close(); err != nil {
+	if err := db.Close(); err != nil {
 		panic(err)
 	}
 
-	kept, err = boltstore.Open(dir, boltstore.Options{})
+	db, err = boltstore.Open(dir, boltstore.Options{})
 	if err != nil {
 		panic(err)
 	}
-	defer kept.Close()
-	img, err := kept.Image()
+	defer db.Close()
+	img, err := db.Image()
 	if err != nil {
 		panic(err)
 	}

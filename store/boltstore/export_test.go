@@ -10,19 +10,17 @@ import (
 	"github.com/escapement-go/scheduler/internal/disk"
 )
 
-// BreakFile makes what is written to the file fail, once, as a disk does that
-// reports an error: reading mapped pages goes on.
+// BreakFile makes the next commit fail with an I/O error. Reads still work.
 func (s *Store) BreakFile() {
 	_ = disk.Unlock(s.file.f)
 	_ = s.file.f.Close()
 }
 
-// UnpackBlock decodes the runs in the body of a block and returns how many there
-// are, before an error too.
+// UnpackBlock decodes a block body and returns the number of runs before any error.
 func UnpackBlock(body []byte) (n int, err error) {
 	runs, err := unpack(nil, body)
 	if err != nil {
-		return len(runs), damaged("%v", err)
+		return len(runs), corruptf("%v", err)
 	}
 	var d runReader
 	for i := range runs {
@@ -33,16 +31,16 @@ func UnpackBlock(body []byte) (n int, err error) {
 	return len(runs), nil
 }
 
-// ReadLittle has listings and counts look at so few blocks in one transaction that there is an end of it at every place, and
-// remember the counts of few hours; those of the others are kept in the database at once.
-func ReadLittle(tb testing.TB) {
+// UseSmallLimits makes scans switch transactions often, shrinks the tally cache and
+// persists tallies immediately.
+func UseSmallLimits(tb testing.TB) {
 	tb.Helper()
-	blocks, groups, quiet := walkBlocks, maxAllGroups, settled
-	walkBlocks, maxAllGroups, settled = 8, 100, 0 // blocks: more than there are piles
-	tb.Cleanup(func() { walkBlocks, maxAllGroups, settled = blocks, groups, quiet })
+	blocks, groups, quiet := scanBlocks, maxAllGroups, settleTime
+	scanBlocks, maxAllGroups, settleTime = 8, 100, 0 // must exceed the number of cursors
+	tb.Cleanup(func() { scanBlocks, maxAllGroups, settleTime = blocks, groups, quiet })
 }
 
-// ChangeTallies changes the tallies that are kept in the file, and returns how many there are.
+// ChangeTallies rewrites the stored tallies and returns their number.
 func (s *Store) ChangeTallies(change func(key, row []byte) []byte) (n int, err error) {
 	err = s.file.db.Update(func(tx *bbolt.Tx) error {
 		n, err = changeRows(tx.Bucket([]byte(talliesBucket)), change)
@@ -51,12 +49,12 @@ func (s *Store) ChangeTallies(change func(key, row []byte) []byte) (n int, err e
 	return n, err
 }
 
-// BreakHistory makes all runs that have ended unreadable.
+// BreakHistory corrupts all finished runs.
 func (s *Store) BreakHistory() error {
 	return s.file.db.Update(func(tx *bbolt.Tx) error {
 		history := tx.Bucket([]byte(historyBucket))
 		return history.ForEachBucket(func(name []byte) error {
-			_, err := changeRows(history.Bucket(name), func(_, row []byte) []byte { row[rowHeader] ^= 1; return row }) // a block's mask is there
+			_, err := changeRows(history.Bucket(name), func(_, row []byte) []byte { row[rowHeader] ^= 1; return row }) // in the block's filter
 			return err
 		})
 	})
@@ -74,14 +72,14 @@ func changeRows(b *bbolt.Bucket, change func(key, row []byte) []byte) (n int, er
 	return len(rows), err
 }
 
-// Reseal makes a row valid again that a test has changed.
+// Reseal recomputes the checksum of a modified row.
 func Reseal(key, row []byte) []byte {
 	seal(key, row)
 	return row
 }
 
-// MaskSize is the size of an empty mask.
-const MaskSize = maskSize
+// FilterSize is the size of an empty block filter.
+const FilterSize = filterSize
 
 // Migrate migrates a legacy database in transactions of batchBytes, and calls
 // progress after each step that writes.

@@ -17,7 +17,7 @@ import (
 	"github.com/escapement-go/scheduler/store/boltstore"
 )
 
-// flushOf makes a flush of live runs with some bytes of input each.
+// flushOf returns a flush of n live runs with size bytes of input each.
 func flushOf(index, first, n uint64, size int) *store.Flush {
 	f := emptyFlush(index)
 	for i := range n {
@@ -26,7 +26,7 @@ func flushOf(index, first, n uint64, size int) *store.Flush {
 	return f
 }
 
-func TestOpen_of_a_folder_in_use_fails_at_once(t *testing.T) {
+func TestOpen_RejectsLockedDirectory(t *testing.T) {
 	dir := t.TempDir()
 	s := mustOpen(t, dir)
 	if _, err := boltstore.Open(dir, boltstore.Options{}); !errors.Is(err, boltstore.ErrInUse) {
@@ -43,7 +43,7 @@ func TestOpen_of_a_folder_in_use_fails_at_once(t *testing.T) {
 	}
 }
 
-func TestOpen_makes_the_folder_or_says_why_not(t *testing.T) {
+func TestOpen_CreatesDirectory(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "a", "b")
 	mustOpen(t, dir)
 	file := filepath.Join(t.TempDir(), "file")
@@ -54,7 +54,7 @@ func TestOpen_makes_the_folder_or_says_why_not(t *testing.T) {
 	}
 }
 
-// breakRow replaces a row of the meta bucket by one with another body or version.
+// breakRow overwrites a row of the meta bucket with a valid checksum.
 func breakRow(t *testing.T, dir, key string, version byte, body []byte) {
 	t.Helper()
 	db, err := bbolt.Open(stateFile(dir), 0o600, &bbolt.Options{Timeout: time.Second})
@@ -73,7 +73,7 @@ func breakRow(t *testing.T, dir, key string, version byte, body []byte) {
 	}
 }
 
-func TestOpen_refuses_what_a_newer_build_wrote(t *testing.T) {
+func TestOpen_RejectsNewerFormat(t *testing.T) {
 	meta := store.Meta{Format: store.FormatLevel + 1, Index: 4}
 	state, _ := meta.MarshalMsg(nil)
 	for _, c := range []struct {
@@ -97,7 +97,7 @@ func TestOpen_refuses_what_a_newer_build_wrote(t *testing.T) {
 	}
 }
 
-func TestOpen_refuses_a_bbolt_file_of_another_program(t *testing.T) {
+func TestOpen_RejectsForeignBoltFile(t *testing.T) {
 	dir := t.TempDir()
 	db, err := bbolt.Open(stateFile(dir), 0o600, &bbolt.Options{Timeout: time.Second})
 	if err != nil {
@@ -115,7 +115,7 @@ func TestOpen_refuses_a_bbolt_file_of_another_program(t *testing.T) {
 	}
 }
 
-func TestStore_Commit_that_fails_can_be_repeated(t *testing.T) {
+func TestCommit_CanBeRetriedAfterWriteError(t *testing.T) {
 	dir := t.TempDir()
 	s := mustOpen(t, dir)
 	if err := s.Commit(flushOf(1, 1, 100, 100), []byte("one")); err != nil {
@@ -149,7 +149,7 @@ func TestStore_Commit_that_fails_can_be_repeated(t *testing.T) {
 	}
 }
 
-func TestStore_Commit_on_a_full_disk_can_be_repeated_once_there_is_room(t *testing.T) {
+func TestCommit_CanBeRetriedAfterFullDisk(t *testing.T) {
 	dir := smallDisk(t)
 	s := mustOpen(t, dir)
 	defer s.Close()
@@ -172,7 +172,7 @@ func TestStore_Commit_on_a_full_disk_can_be_repeated_once_there_is_room(t *testi
 		t.Fatal(err)
 	}
 	if err := s.Commit(f, nil); err != nil {
-		t.Fatalf("repeated with room: %v", err)
+		t.Fatalf("Commit after freeing space: %v", err)
 	}
 	if got := s.Stats().LiveRuns; got != 1_300 {
 		t.Errorf("%d live runs, want 1300", got)
@@ -185,7 +185,7 @@ func TestStore_Commit_on_a_full_disk_can_be_repeated_once_there_is_room(t *testi
 	}
 }
 
-func TestStore_Restore_that_fails_leaves_everything(t *testing.T) {
+func TestRestore_FailureKeepsDatabase(t *testing.T) {
 	s := mustOpen(t, t.TempDir())
 	if err := s.Commit(flushOf(1, 1, 100, 100), []byte("config")); err != nil {
 		t.Fatal(err)
@@ -197,10 +197,10 @@ func TestStore_Restore_that_fails_leaves_everything(t *testing.T) {
 		t.Errorf("Restore: %v, want the reader's error", err)
 	}
 	if got := readAll(t, s, nil); !equal(got, was) {
-		t.Errorf("after it: %v, want %v", got, was)
+		t.Errorf("after failed Restore: %v, want %v", got, was)
 	}
 	if err := s.Commit(flushOf(2, 200, 1, 1), nil); err != nil {
-		t.Errorf("Commit after it: %v", err)
+		t.Errorf("Commit after failed Restore: %v", err)
 	}
 }
 
@@ -218,10 +218,9 @@ func (r *failingReader) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// A copy without its trailer is bbolt's own file: a backup can be opened.
-func TestStore_Backup_is_a_file_that_opens(t *testing.T) {
+func TestBackup_OpensAsDatabase(t *testing.T) {
 	s := mustOpen(t, t.TempDir())
-	ids := history(t, s, 8, 150, func(uint64) {})
+	ids := populate(t, s, 8, 150, func(uint64) {})
 	var copied bytes.Buffer
 	if _, _, err := s.Backup(&copied); err != nil {
 		t.Fatal(err)
@@ -230,18 +229,18 @@ func TestStore_Backup_is_a_file_that_opens(t *testing.T) {
 	writeFile(t, stateFile(dir), copied.Bytes(), int64(copied.Len()))
 	opened := mustOpen(t, dir)
 	if got, want := readAll(t, opened, ids), readAll(t, s, ids); !equal(got, want) {
-		t.Errorf("opened copy: %v, want %v", got, want)
+		t.Errorf("backup content = %v, want %v", got, want)
 	}
 	if err := opened.Commit(flushOf(10_000, 1, 50, 10), nil); err != nil {
-		t.Errorf("Commit to it: %v", err)
+		t.Errorf("Commit: %v", err)
 	}
 }
 
-// The log is mostly on the same disk, and without room for it nothing runs.
-func TestBackup_leaves_room_on_the_disk(t *testing.T) {
+// The log usually shares the disk.
+func TestBackup_ReservesDiskSpace(t *testing.T) {
 	dir := smallDisk(t)
 	s := mustOpen(t, dir)
-	history(t, s, 1, 50, func(uint64) {})
+	populate(t, s, 1, 50, func(uint64) {})
 	var whole bytes.Buffer
 	if _, _, err := s.Backup(&whole); err != nil {
 		t.Fatal(err)
@@ -257,8 +256,8 @@ func TestBackup_leaves_room_on_the_disk(t *testing.T) {
 		n, err = ballast.Write(make([]byte, 4096))
 		written += int64(n)
 	}
-	if err := ballast.Truncate(written - int64(whole.Len())*5/4); err != nil { // the copy alone would fit
-		t.Fatalf("of %d bytes, with a copy of %d: %v", written, whole.Len(), err)
+	if err := ballast.Truncate(written - int64(whole.Len())*5/4); err != nil { // the backup alone would fit
+		t.Fatalf("truncate %d bytes for a backup of %d: %v", written, whole.Len(), err)
 	}
 
 	if _, _, err := s.Backup(io.Discard); !errors.Is(err, errNoSpace) {
@@ -268,6 +267,6 @@ func TestBackup_leaves_room_on_the_disk(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, _, err := s.Backup(io.Discard); err != nil {
-		t.Errorf("backup once there is room: %v", err)
+		t.Errorf("Backup after freeing space: %v", err)
 	}
 }

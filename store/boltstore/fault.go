@@ -5,19 +5,19 @@ import (
 	"runtime/debug"
 )
 
-// guard runs fn and makes an error of its panic, and of a fault at a mapped page
-// that the disk cannot deliver or the file no longer has.
+// guard runs fn and converts panics to errors, including memory faults on
+// unreadable or truncated pages of the mapping.
 func guard(fn func() error) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		if p := recover(); p != nil {
-			err = &faultError{CorruptError{Reason: fmt.Sprintf("it cannot be read: %v", p)}}
+			err = &faultError{CorruptError{Reason: fmt.Sprintf("read fault: %v", p)}}
 		}
 	}()
 	return fn()
 }
 
-// faultError is a CorruptError that was a panic or a fault.
+// faultError is a CorruptError recovered by guard.
 type faultError struct{ CorruptError }
 
 func (e *faultError) Unwrap() error { return &e.CorruptError }

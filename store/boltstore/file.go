@@ -15,21 +15,19 @@ import (
 	"github.com/escapement-go/scheduler/internal/disk"
 )
 
-// fileName is the state's file in its folder; a file that is to take its place
-// has a name of newPattern until it is complete.
+// The names of the database and of temporary files in the data directory.
 const (
 	fileName   = "state.db"
 	newPattern = "state.new-*"
 )
 
-// mapSizes are the sizes bbolt is asked to map, largest first. A map costs
-// address space only, and while it is larger than the file, a reader never makes
-// the writer wait. Where address space is scarce the next one is tried.
+// mapSizes returns the initial mmap sizes to try, largest first. A large mapping
+// costs only address space, and avoids remaps, which wait for readers.
 func mapSizes() []int {
-	if bits.UintSize < 64 || runtime.GOOS == "windows" { // there the map is the file's size
+	if bits.UintSize < 64 || runtime.GOOS == "windows" { // Windows grows the file to the mapping
 		return []int{0}
 	}
-	gib := 1 << 30 // a variable: on 32 bits the products below are no constants
+	gib := 1 << 30 // not a constant, which would overflow on 32 bits
 	return []int{16 * gib, gib, 0}
 }
 
@@ -37,15 +35,15 @@ func mapSizes() []int {
 type file struct {
 	db *bbolt.DB
 	f  *os.File // owned by db
-	// rows are the rows found in each bucket when it was opened.
+	// rows holds the row count of each bucket when the file was opened.
 	rows map[string]uint64
 }
 
-// openFile locks and checks the file at path and gives it to bbolt.
-// Errors: [ErrInUse], [CorruptError], those of the operating system.
+// openFile locks, validates and opens a database. Errors: [ErrInUse],
+// [CorruptError], I/O errors.
 func openFile(path string) (f *file, err error) {
 	for _, size := range mapSizes() {
-		if f, err = openMapped(path, size); err == nil || !noRoom(err) {
+		if f, err = openMapped(path, size); err == nil || !outOfAddressSpace(err) {
 			break
 		}
 	}
@@ -75,7 +73,7 @@ func openMapped(path string, mapSize int) (*file, error) {
 	return &file{db: db, f: f, rows: rows}, nil
 }
 
-// openBolt gives f to bbolt, which closes it when it is closed or fails.
+// openBolt passes ownership of f to bbolt.
 func openBolt(f *os.File, mapSize int) (*bbolt.DB, error) {
 	var db *bbolt.DB
 	err := guard(func() (err error) {
@@ -94,25 +92,24 @@ func openBolt(f *os.File, mapSize int) (*bbolt.DB, error) {
 	return db, err
 }
 
-// createFile makes the file of an empty state at path, complete or not at all. A
-// file that is there already is opened.
+// createFile atomically creates an empty database, unless one exists, and opens it.
 func createFile(path string) (*file, error) {
 	dir := filepath.Dir(path)
 	temp, err := tempFile(dir)
 	if err != nil {
 		return nil, err
 	}
-	defer os.Remove(temp.Name()) //nolint:errcheck // it is gone, or swept when the folder is opened next
+	defer os.Remove(temp.Name()) //nolint:errcheck // the next Open removes leftovers
 
 	db, err := openBolt(temp, 0)
 	if err != nil {
 		return nil, errors.Join(err, temp.Close())
 	}
-	if err := errors.Join(db.Update(layOut), db.Close()); err != nil {
+	if err := errors.Join(db.Update(initLayout), db.Close()); err != nil {
 		return nil, err
 	}
 
-	// Unlike a rename, a link never takes the place of what another has just made.
+	// Unlike a rename, a link cannot overwrite a concurrently created file.
 	err = os.Link(temp.Name(), path)
 	if errors.Is(err, errors.ErrUnsupported) || errors.Is(err, fs.ErrPermission) {
 		err = os.Rename(temp.Name(), path)
@@ -135,15 +132,15 @@ func tempFile(dir string) (*os.File, error) {
 	return f, f.Chmod(0o600)
 }
 
-// sweep removes what an earlier process left half done. The folder is locked.
-func sweep(dir string) {
+// removeTempFiles deletes leftover temporary files. The directory must be locked.
+func removeTempFiles(dir string) {
 	left, _ := filepath.Glob(filepath.Join(dir, newPattern))
 	for _, name := range left {
 		_ = os.Remove(name)
 	}
 }
 
-// makeDir makes the folder and its name durable.
+// makeDir creates dir and syncs its parent.
 func makeDir(dir string) error {
 	if _, err := os.Stat(dir); err == nil {
 		return nil
@@ -154,11 +151,11 @@ func makeDir(dir string) error {
 	return disk.SyncDir(filepath.Dir(dir))
 }
 
-// close gives everything back, even if bbolt is stuck: if a fault has left its
-// locks taken for ever, only the file is closed.
+// close closes the database. If a fault left bbolt's locks stuck, it only unlocks
+// and closes the file.
 func (f *file) close(stuck bool) error {
 	if stuck {
-		return errors.Join(disk.Unlock(f.f), f.f.Close()) // the map stays, as long as the process does
+		return errors.Join(disk.Unlock(f.f), f.f.Close()) // leaks the mapping
 	}
 	return f.db.Close()
 }

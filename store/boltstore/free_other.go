@@ -2,5 +2,5 @@
 
 package boltstore
 
-// Free cannot tell on these systems: the writing will.
+// Free returns a very large number, because this platform cannot report free space.
 func Free(string) int64 { return 1 << 62 }

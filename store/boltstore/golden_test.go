@@ -14,7 +14,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-var update = flag.Bool("update", false, "write the golden files anew")
+var update = flag.Bool("update", false, "rewrite the golden files")
 
 // The level-1 database is frozen: -update does not rewrite it.
 func TestFormat1_DatabaseMatchesGolden(t *testing.T) {
@@ -43,7 +43,7 @@ func checkGolden(t *testing.T, golden string) {
 		t.Errorf("-want +got\n%s", diff)
 	}
 	if err := s.Commit(flushOf(1_000_000, 1, 10, 10), nil); err != nil {
-		t.Errorf("Commit to it: %v", err)
+		t.Errorf("Commit: %v", err)
 	}
 }
 
@@ -51,7 +51,7 @@ func writeGolden(t *testing.T, golden string) {
 	t.Helper()
 	dir := t.TempDir()
 	s := mustOpen(t, dir)
-	history(t, s, 1, 90, func(uint64) {})
+	populate(t, s, 1, 90, func(uint64) {})
 	text, err := json.MarshalIndent(readAll(t, s, nil), "", "\t")
 	if err != nil {
 		t.Fatal(err)
@@ -67,7 +67,7 @@ func writeGolden(t *testing.T, golden string) {
 		t.Fatal(err)
 	}
 	w := gzip.NewWriter(f)
-	if _, err := w.Write(used(mustRead(t, stateFile(dir)))); err != nil {
+	if _, err := w.Write(trimZeroPages(mustRead(t, stateFile(dir)))); err != nil {
 		t.Fatal(err)
 	}
 	if err := w.Close(); err != nil {
@@ -93,16 +93,15 @@ func unzip(t *testing.T, from, to string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// What bbolt has allocated beyond the last page with content is zeros.
+	// Restore the trailing zero pages that were stripped.
 	writeFile(t, to, b, int64(len(b))+64*pageSize)
 }
 
-// A run's row is read in one of two ways; this is the other one.
-func TestStore_Image_reads_runs_of_every_shape(t *testing.T) {
+func TestImage_ReadsRunsWithEitherMapHeader(t *testing.T) {
 	s := mustOpen(t, t.TempDir())
 	f := emptyFlush(1)
 	small := benchRun(1, benchSpec, nil, false)
-	large := benchRun(2, benchSpec, []byte("input"), true) // more fields than a short map has
+	large := benchRun(2, benchSpec, []byte("input"), true) // too many fields for a fixmap
 	large.State, large.Clock = store.Scheduled, store.Wall
 	large.Failures, large.Crashes, large.Interrupts, large.Snoozes = 1, 2, 3, 4
 	put := make(map[store.RunID]*store.Run)

@@ -17,16 +17,16 @@ import (
 // fileFormat is the newest layout of the file that this build can read and write.
 const fileFormat = 1
 
-// head is what is known of the file's content at the last commit.
-type head struct {
+// header is the database's metadata as of the last commit.
+type header struct {
 	meta   store.Meta
 	config []byte
-	sums   map[string]sum // by path
-	totals sum            // of the rows that hold sums
+	sums   map[string]bucketSum // by path
+	totals bucketSum            // sum of the sums bucket
 }
 
-// layOut makes an empty state.
-func layOut(tx *bbolt.Tx) error {
+// initLayout creates the buckets of an empty database.
+func initLayout(tx *bbolt.Tx) error {
 	for _, name := range topBuckets() {
 		if _, err := tx.CreateBucket([]byte(name)); err != nil {
 			return err
@@ -37,11 +37,11 @@ func layOut(tx *bbolt.Tx) error {
 	if err := tx.Bucket([]byte(metaBucket)).Put(formatKey, format); err != nil {
 		return err
 	}
-	return new(head).write(tx, &rows)
+	return new(header).write(tx, &rows)
 }
 
 // write writes the rows of the meta and config buckets.
-func (h *head) write(tx *bbolt.Tx, rows *arena) error {
+func (h *header) write(tx *bbolt.Tx, rows *arena) error {
 	if h.config != nil {
 		if err := tx.Bucket([]byte(configBucket)).Put(configKey, rows.raw(configKey, h.config)); err != nil {
 			return err
@@ -59,8 +59,8 @@ func (h *head) write(tx *bbolt.Tx, rows *arena) error {
 	return meta.Put(stateKey, state)
 }
 
-// appendTotals appends what ties the sums and the configuration to the position.
-func (h *head) appendTotals(b []byte) []byte {
+// appendTotals encodes the row that binds the sums and configuration to the log index.
+func (h *header) appendTotals(b []byte) []byte {
 	b = h.totals.append(b)
 	b = append(b, 0)
 	if h.config != nil {
@@ -70,10 +70,9 @@ func (h *head) appendTotals(b []byte) []byte {
 	return binary.LittleEndian.AppendUint32(b, crc32.Checksum(h.config, castagnoli))
 }
 
-// readHead reads the file's head and compares what the file has with what it
-// should have.
-func readHead(f *file) (head, error) {
-	var h head
+// readHeader reads the metadata and verifies the row counts against it.
+func readHeader(f *file) (header, error) {
+	var h header
 	err := guard(func() error {
 		return f.db.View(func(tx *bbolt.Tx) (err error) {
 			// Versions come first: a newer layout may have other buckets.
@@ -90,28 +89,28 @@ func readHead(f *file) (head, error) {
 
 			for _, name := range topBuckets() {
 				if tx.Bucket([]byte(name)) == nil {
-					return damaged("bucket %q is missing: not a scheduler database", name)
+					return corruptf("bucket %q is missing: not a scheduler database", name)
 				}
 			}
 			return h.readSums(tx)
 		})
 	})
 	if err != nil {
-		return head{}, err
+		return header{}, err
 	}
 	return h, h.compare(f.rows)
 }
 
 func readFormat(tx *bbolt.Tx) error {
 	if tx.Bucket([]byte(metaBucket)) == nil {
-		return damaged("bucket %q is missing: not a scheduler database", metaBucket)
+		return corruptf("bucket %q is missing: not a scheduler database", metaBucket)
 	}
 	body, err := lookup(tx.Bucket([]byte(metaBucket)), metaBucket, formatKey)
 	if err != nil {
 		return err
 	}
 	if len(body) < 2 {
-		return damaged("the file's format is not given")
+		return corruptf("file format version is missing")
 	}
 	if format := binary.LittleEndian.Uint16(body); format > fileFormat {
 		return fmt.Errorf("%w: the file has format %d, this build reads up to %d", ErrNewer, format, fileFormat)
@@ -119,14 +118,14 @@ func readFormat(tx *bbolt.Tx) error {
 	return nil
 }
 
-// readMetaRow returns the position, the zero Meta if nothing was ever committed.
+// readMetaRow returns the stored Meta, which is zero before the first commit.
 func readMetaRow(tx *bbolt.Tx) (m store.Meta, err error) {
 	body, err := lookup(tx.Bucket([]byte(metaBucket)), metaBucket, stateKey)
 	switch {
 	case err != nil:
 		return m, err
 	case body == nil:
-		return m, &CorruptError{Bucket: metaBucket, Reason: "the position is missing"}
+		return m, &CorruptError{Bucket: metaBucket, Reason: "state metadata is missing"}
 	}
 
 	if m, err = store.DecodeMeta(body); err != nil && !errors.Is(err, ErrNewer) {
@@ -135,17 +134,17 @@ func readMetaRow(tx *bbolt.Tx) (m store.Meta, err error) {
 	return m, err
 }
 
-// readSums reads the sums, their own sum and the configuration.
-func (h *head) readSums(tx *bbolt.Tx) error {
-	h.sums = make(map[string]sum)
-	var got sum
+// readSums reads and verifies the bucket sums and the configuration.
+func (h *header) readSums(tx *bbolt.Tx) error {
+	h.sums = make(map[string]bucketSum)
+	var got bucketSum
 	err := tx.Bucket([]byte(sumsBucket)).ForEach(func(key, row []byte) error {
 		body, err := open(sumsBucket, key, row)
 		if err != nil {
 			return err
 		}
 		if len(body) != sumSize {
-			return &CorruptError{Bucket: sumsBucket, Key: keyText(key), Reason: "it is not a sum"}
+			return &CorruptError{Bucket: sumsBucket, Key: keyText(key), Reason: "malformed bucket checksum"}
 		}
 		h.sums[string(key)] = parseSum(body)
 		got.add(key, row)
@@ -167,33 +166,33 @@ func (h *head) readSums(tx *bbolt.Tx) error {
 		h.config = bytes.Clone(body)
 	}
 
-	// So an old page with sums is found, although each row in it is intact.
+	// This detects a stale page whose rows are individually valid.
 	if h.totals = got; !bytes.Equal(totals, h.appendTotals(nil)) {
-		return &CorruptError{Bucket: sumsBucket, Reason: "the sums are not those of the position"}
+		return &CorruptError{Bucket: sumsBucket, Reason: "bucket checksums do not match the last commit"}
 	}
 	return nil
 }
 
-// compare compares the rows found in each bucket with the sums.
-func (h *head) compare(found map[string]uint64) error {
+// compare checks each bucket's row count against its sum.
+func (h *header) compare(found map[string]uint64) error {
 	found = maps.Clone(found)
 	for path, sum := range h.sums {
 		if found[path] != sum.rows {
 			return &CorruptError{
 				Bucket: pathText(path),
-				Reason: fmt.Sprintf("it has %d rows and should have %d", found[path], sum.rows),
+				Reason: fmt.Sprintf("found %d rows, expected %d", found[path], sum.rows),
 			}
 		}
 		delete(found, path)
 	}
 
 	for _, name := range []string{metaBucket, configBucket, sumsBucket, talliesBucket} {
-		delete(found, name) // their rows are read one by one
+		delete(found, name) // verified when read
 	}
 
 	for path, rows := range found {
 		if rows > 0 {
-			return &CorruptError{Bucket: pathText(path), Reason: fmt.Sprintf("it has %d rows and should have none", rows)}
+			return &CorruptError{Bucket: pathText(path), Reason: fmt.Sprintf("found %d rows, expected none", rows)}
 		}
 	}
 	return nil

@@ -27,9 +27,9 @@ func mustOpen(tb testing.TB, dir string) *boltstore.Store {
 	return s
 }
 
-// history makes commits from a seed, one for every few entries, and calls after
-// with each; it returns the IDs of all runs that were ever enqueued.
-func history(tb testing.TB, s *boltstore.Store, seed, entries uint64, after func(index uint64)) []store.RunID {
+// populate applies generated entries, committing every few and then calling after.
+// It returns the IDs of all enqueued runs.
+func populate(tb testing.TB, s *boltstore.Store, seed, entries uint64, after func(index uint64)) []store.RunID {
 	tb.Helper()
 	g := storetest.NewGenerator(seed)
 	g.Prune = false
@@ -57,13 +57,13 @@ func history(tb testing.TB, s *boltstore.Store, seed, entries uint64, after func
 	return slices.Compact(ids)
 }
 
-// content is what a store has: a hash of each part, or the error it gave instead.
+// content maps each section of a store to its hash, or to "corrupt".
 type content map[string]string
 
-// partial are the parts that are checked when they are read, row by row.
+// partial lists the sections that are verified on read.
 var partial = []string{"final", "ticks", "journal", "lookups"}
 
-// readAll reads everything there is. Errors other than ErrCorrupt fail the test.
+// readAll hashes the whole store. Errors other than ErrCorrupt fail the test.
 func readAll(tb testing.TB, s *boltstore.Store, ids []store.RunID) content {
 	tb.Helper()
 	c := content{"configuration": fmt.Sprintf("%x", s.Configuration())}
@@ -79,38 +79,38 @@ func readAll(tb testing.TB, s *boltstore.Store, ids []store.RunID) content {
 		add(fmt.Sprintf("%d %x", img.Meta.Index, state.Digest()))
 		return nil
 	})
-	c.part(tb, "final", func(add func(string)) (damage error) {
+	c.part(tb, "final", func(add func(string)) (corruption error) {
 		for r, err := range s.Runs(tb.Context(), &store.Query{States: store.Final}) {
 			if err != nil {
-				damage = err
+				corruption = err
 				continue
 			}
 			add(encoded(tb, r))
 		}
-		return damage
+		return corruption
 	})
-	c.part(tb, "ticks", func(add func(string)) (damage error) {
+	c.part(tb, "ticks", func(add func(string)) (corruption error) {
 		for n := range uint64(10) {
 			for tick, err := range s.Ticks(n, math.MinInt64, math.MaxInt64, false) {
 				if err != nil {
-					damage = err
+					corruption = err
 					continue
 				}
 				b, _ := tick.MarshalMsg(nil)
 				add(string(b))
 			}
 		}
-		return damage
+		return corruption
 	})
-	c.part(tb, "journal", func(add func(string)) (damage error) {
+	c.part(tb, "journal", func(add func(string)) (corruption error) {
 		for e, err := range s.Events(0) {
 			if err != nil {
-				damage = err
+				corruption = err
 				continue
 			}
 			add(fmt.Sprintf("%d %x", e.Index, e.Data))
 		}
-		return damage
+		return corruption
 	})
 	c.part(tb, "lookups", func(add func(string)) error {
 		for _, id := range ids {
@@ -144,13 +144,13 @@ func (c content) part(tb testing.TB, name string, read func(add func(string)) er
 	if !errors.Is(err, store.ErrCorrupt) {
 		tb.Errorf("%s: %v, want ErrCorrupt", name, err)
 	}
-	c[name] = "damaged"
+	c[name] = "corrupt"
 }
 
-// within reports whether c says nothing but what want says or that it is damaged.
+// within reports whether each section equals want or is reported as corrupt.
 func (c content) within(want content) bool {
 	for part, got := range c {
-		if got != want[part] && (got != "damaged" || !slices.Contains(append(partial, "live"), part)) {
+		if got != want[part] && (got != "corrupt" || !slices.Contains(append(partial, "live"), part)) {
 			return false
 		}
 	}
@@ -175,8 +175,8 @@ func mustRead(tb testing.TB, path string) []byte {
 	return b
 }
 
-// used cuts off the zeros at the end of a file, up to whole pages.
-func used(b []byte) []byte {
+// trimZeroPages removes trailing pages of zeros.
+func trimZeroPages(b []byte) []byte {
 	n := len(b)
 	for n > 0 && b[n-1] == 0 {
 		n--
@@ -186,7 +186,7 @@ func used(b []byte) []byte {
 
 const pageSize = 4096
 
-// writeFile makes a file of the given size that begins with b.
+// writeFile writes b and resizes the file to size.
 func writeFile(tb testing.TB, path string, b []byte, size int64) {
 	tb.Helper()
 	if err := os.WriteFile(path, b, 0o600); err != nil {

@@ -13,11 +13,9 @@ const msPerHour = 3_600_000
 
 const msPerMinute = 60_000
 
-// FinalRun returns the newest final row of a run and the segment it is in, nil if
-// the history has none. A run that was taken up again is live and still has its
-// older row here: callers look in memory first.
-// Errors: [ErrCorrupt] if the block it is in, or should be, is damaged;
-// [ErrClosed].
+// FinalRun returns a run's latest history row and its segment, or nil. A revived
+// run keeps its row until the next flush, so callers check the state first. Errors:
+// [ErrCorrupt] if a block that may hold the run is corrupt, [ErrClosed].
 func (s *Store) FinalRun(id store.RunID) (run *store.Run, at store.SegmentKey, err error) {
 	hour := hourOf(id.Time().UnixMilli())
 	err = s.view(func(tx *bbolt.Tx) error {

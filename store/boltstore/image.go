@@ -9,17 +9,15 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// chunkRows and chunkBytes bound what a listing reads in one transaction.
+// chunkRows and chunkBytes limit one transaction of a listing.
 const (
 	chunkRows  = 1024
 	chunkBytes = 1 << 20
 )
 
-// Image returns the whole state as of the last commit; its Meta is zero if there
-// was none. Its functions read when they are called, and fail if a commit has
-// come between. They check every row, and each bucket as a whole.
-//
-// Errors, also of the image's functions: [ErrCorrupt], [ErrClosed].
+// Image returns the live state as of the last commit, with a zero Meta if there was
+// none. Its functions read lazily, verify every row and bucket, and fail after a
+// later commit. Errors, including theirs: [ErrCorrupt], [ErrClosed].
 func (s *Store) Image() (*store.Image, error) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
@@ -27,11 +25,11 @@ func (s *Store) Image() (*store.Image, error) {
 		return nil, s.err
 	}
 
-	meta := s.head.meta
+	meta := s.header.meta
 	return &store.Image{
 		Meta:      meta,
 		Runs:      runsOf(s, meta.Index),
-		Schedules: bodiesOf(s, meta.Index, schedulesBucket), NumSchedules: int(s.head.sums[schedulesBucket].rows),
+		Schedules: bodiesOf(s, meta.Index, schedulesBucket), NumSchedules: int(s.header.sums[schedulesBucket].rows),
 		Queues:    recordsOf[store.Queue](s, meta.Index, queuesBucket),
 		Sessions:  recordsOf[store.Session](s, meta.Index, sessionsBucket),
 		Uniques:   recordsOf[store.Unique](s, meta.Index, uniquesBucket),
@@ -53,7 +51,7 @@ func recordsOf[T any, P record[T]](s *Store, index uint64, bucket string) func(f
 
 // bodiesOf returns a function that yields the encoded records. They are valid during the call.
 func bodiesOf(s *Store, index uint64, bucket string) func(func([]byte) error) error {
-	var buf []byte // of a chunk
+	var buf []byte // holds one chunk
 	rows := rowsOf(s, index, bucket, func(key, row []byte) ([]byte, error) {
 		body, err := open(bucket, key, row)
 		at := len(buf)
@@ -62,7 +60,7 @@ func bodiesOf(s *Store, index uint64, bucket string) func(func([]byte) error) er
 	})
 	return func(yield func([]byte) error) error {
 		return rows(func(body []byte) error {
-			buf = buf[:0] // the next chunk is read once all of this one was yielded
+			buf = buf[:0] // reused only after the whole chunk is yielded
 			return yield(body)
 		})
 	}
@@ -97,25 +95,24 @@ func runsOf(s *Store, index uint64) func(func(*store.Run) error) error {
 	}
 }
 
-// rowsOf returns a function that yields what decode makes of each row of a live
-// bucket.
+// rowsOf returns a function that decodes and yields the rows of a live bucket.
 func rowsOf[T any](s *Store, index uint64, bucket string, decode func(key, row []byte) (T, error)) func(func(T) error) error {
 	return func(yield func(T) error) error {
 		r := rowReader[T]{decode: decode}
 		for !r.done {
 			err := s.view(func(tx *bbolt.Tx) error {
-				if s.head.meta.Index != index {
-					return fmt.Errorf("image of index %d read after a commit of index %d", index, s.head.meta.Index)
+				if s.header.meta.Index != index {
+					return fmt.Errorf("image of index %d read after a commit of index %d", index, s.header.meta.Index)
 				}
 				if err := r.read(tx.Bucket([]byte(bucket))); err != nil || !r.done {
 					return err
 				}
-				letGo(tx)
+				releasePages(tx)
 
-				// Each row was checked alone. Their sum says whether a row is missing, or of an older commit.
-				want := s.head.sums[bucket]
+				// The sum detects missing and stale rows, which row checksums cannot.
+				want := s.header.sums[bucket]
 				if want.runs = 0; r.sum != want {
-					return &CorruptError{Bucket: bucket, Reason: "its rows are not those that were written"}
+					return &CorruptError{Bucket: bucket, Reason: "rows do not match the bucket's checksum"}
 				}
 				return nil
 			})
@@ -137,8 +134,8 @@ func rowsOf[T any](s *Store, index uint64, bucket string, decode func(key, row [
 type rowReader[T any] struct {
 	decode func(key, row []byte) (T, error)
 	chunk  []T
-	sum    sum    // of the rows so far
-	after  []byte // the last key; nil: none yet
+	sum    bucketSum // of the rows so far
+	after  []byte    // the last key; nil: none yet
 	done   bool
 }
 
@@ -151,7 +148,7 @@ func (r *rowReader[T]) read(b *bbolt.Bucket) error {
 		}
 	}
 
-	clear(r.chunk) // it is not the chunk that is to keep the records
+	clear(r.chunk) // drop references to the previous records
 	r.chunk = r.chunk[:0]
 	for bytesRead := 0; k != nil && len(r.chunk) < chunkRows && bytesRead < chunkBytes; k, row = c.Next() {
 		rec, err := r.decode(k, row)

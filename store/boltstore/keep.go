@@ -7,11 +7,10 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// keep takes the rows that outlive their segment out of it, before it is dropped. They are written with the runs of the flush.
-//
-// It reads only the blocks that may have them: a step has the time of its run in its ID, and the runs are in the order of IDs.
-func (w *writer) keep(key store.SegmentKey, keep *store.Keep) error {
-	// What came into this segment by a drop before it, in the same flush, goes on from here.
+// retainSteps collects in w.moved the rows that outlive a dropped segment. Steps
+// share their parent's ID timestamp, so only the blocks at those times are read.
+func (w *writer) retainSteps(key store.SegmentKey, keep *store.Keep) error {
+	// Rows moved here by an earlier drop in this flush move again.
 	var left []store.ChangedRun
 	w.moved = slices.DeleteFunc(w.moved, func(c store.ChangedRun) bool {
 		if c.Segment == key && keep.Has(c.Run) {
@@ -30,7 +29,7 @@ func (w *writer) keep(key store.SegmentKey, keep *store.Keep) error {
 	if b == nil {
 		return nil
 	}
-	var times [][]byte // of the workflows, as they begin the IDs
+	var times [][]byte // ID prefixes of the workflows
 	for id := range keep.Parents {
 		times = append(times, bytes.Clone(id[:timeBytes]))
 	}
@@ -44,7 +43,7 @@ func (w *writer) keep(key store.SegmentKey, keep *store.Keep) error {
 		k, _ := c.Seek(at)
 		if k == nil {
 			k, row = c.Last()
-		} else if before, older := c.Prev(); before != nil { // a block has runs up to the next one's key
+		} else if before, older := c.Prev(); before != nil { // the previous block may contain the prefix
 			k, row = before, older
 		} else {
 			k, row = c.First()
@@ -72,13 +71,13 @@ func (w *writer) keep(key store.SegmentKey, keep *store.Keep) error {
 	return nil
 }
 
-// timeBytes is how many bytes of a run's ID are its time.
+// timeBytes is the length of the timestamp in a run ID.
 const timeBytes = 6
 
-// withMoved returns the changed runs with those that were moved, which come first: a flush may have newer rows.
+// withMoved prepends the moved runs, so that newer changes override them.
 func (w *writer) withMoved(runs []store.ChangedRun) []store.ChangedRun {
 	if len(w.moved) == 0 {
-		return runs // as nearly always
+		return runs
 	}
 	return slices.Concat(w.moved, runs)
 }

@@ -11,8 +11,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// The buckets. Those of the history hold buckets of their own, whose path is
-// "parent/name".
+// Top-level buckets. A nested bucket has the path "parent/name".
 const (
 	metaBucket   = "meta"
 	configBucket = "config"
@@ -47,7 +46,7 @@ var liveBuckets = []string{
 // groupBuckets hold buckets, which have one sum each.
 var groupBuckets = []string{historyBucket, ticksBucket, journalBucket}
 
-// topBuckets are all that are in no group.
+// topBuckets returns all top-level buckets.
 func topBuckets() []string {
 	return append(append([]string{metaBucket, configBucket, sumsBucket, talliesBucket}, liveBuckets...), groupBuckets...)
 }
@@ -60,13 +59,13 @@ var (
 	configKey = []byte("configuration")
 )
 
-// split takes the path of a bucket apart; child is "" if it is in no group.
+// split splits a bucket path. child is "" for a top-level bucket.
 func split(path string) (parent, child string) {
 	parent, child, _ = strings.Cut(path, "/")
 	return parent, child
 }
 
-// pathText makes a path readable.
+// pathText formats a path for error messages.
 func pathText(path string) string {
 	parent, child := split(path)
 	switch {
@@ -101,10 +100,10 @@ func parseSegmentName(name []byte) (period, part uint32) {
 	return binary.BigEndian.Uint32(name), binary.BigEndian.Uint32(name[4:])
 }
 
-// maxTextKey is the longest text that is its own key; bbolt bounds keys.
+// maxTextKey is the length above which a key is hashed, since bbolt limits keys.
 const maxTextKey = 512
 
-// textKey makes a key of any text: the empty one, and those that are too long.
+// textKey returns a valid key for any string, including empty and long ones.
 func textKey(s string) []byte {
 	if len(s) > maxTextKey {
 		h := sha256.Sum256([]byte(s))
@@ -125,8 +124,7 @@ func segmentKey(k store.SegmentKey) []byte {
 	return binary.BigEndian.AppendUint32(b, k.Part)
 }
 
-// tickKey orders the rows of the ledger by schedule, then nominal time; what a tick
-// was backfilled with is behind the outcome that it had.
+// tickKey orders ledger rows by schedule, then nominal time, with backfills last.
 func tickKey(schedule uint64, to int64, backfill bool) (key [17]byte) {
 	binary.BigEndian.PutUint64(key[:], schedule)
 	binary.BigEndian.PutUint64(key[8:], uint64(to)^1<<63)
@@ -149,7 +147,7 @@ var lastRunKey = [16]byte(bytes.Repeat([]byte{0xff}, 16))
 // keyTime returns the time (ms) in the key of a run.
 func keyTime(key []byte) int64 { return int64(binary.BigEndian.Uint64(key) >> 16) }
 
-// keyText makes a key readable.
+// keyText formats a key for error messages.
 func keyText(key []byte) string {
 	for _, b := range key {
 		if b < ' ' || b > '~' {

@@ -60,8 +60,8 @@ func decodeLegacyMeta(body []byte) (store.Meta, error) {
 	return m, err
 }
 
-// unpackLegacyBlock returns the runs of a block that has no mask and no briefs.
-// They alias body.
+// unpackLegacyBlock returns the runs of a block without a filter or briefs. They
+// alias body.
 func unpackLegacyBlock(body []byte) ([]packedRun, error) {
 	r := legacyReader{rest: body}
 	var specs [][]byte

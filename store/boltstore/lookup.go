@@ -4,22 +4,19 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// lookup returns the body of a row, nil if there is none. It is valid until the
-// transaction ends.
+// lookup returns a row's body, valid for the transaction, or nil.
 func lookup(b *bbolt.Bucket, path string, key []byte) ([]byte, error) {
 	if row := b.Get(key); row != nil {
 		return open(pathText(path), key, row)
 	}
-	return nil, beside(b, path, key, key)
+	return nil, checkNeighbors(b, path, key, key)
 }
 
-// beside checks the last row before low and the first one from high on; high nil: there
-// is no bound.
+// checkNeighbors verifies the rows on both sides of [low, high). A nil high is unbounded.
 //
-// A row whose key was damaged is not found under it, but it stands where it did, since
-// the order of keys was checked when the file was opened. So if the rows on both sides
-// of a range are intact, no row has left the range.
-func beside(b *bbolt.Bucket, path string, low, high []byte) error {
+// Open verifies key order, so a row with a corrupt key is still at its original
+// position. If both neighbors are intact, no row has left the range.
+func checkNeighbors(b *bbolt.Bucket, path string, low, high []byte) error {
 	c := b.Cursor()
 	var row []byte
 	k, _ := c.Seek(low)

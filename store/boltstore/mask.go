@@ -9,37 +9,36 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A mask says which runs may be in a block, so that a listing opens only those blocks that may have some it looks for. It
-// may name too much, never too little.
+// A blockFilter summarizes a block so that scans can skip it. It may give false
+// positives but never false negatives. It has its own checksum, because the rest of
+// a skipped block is not read:
 //
-// It has a checksum of its own, since a block that is passed over is not read any further:
-//
-//	crc32c of the block's key and the rest of the mask   4 bytes
-//	states that its runs may be in                       2 bytes
-//	the longest time that one of them took, see BinOf    2 bytes
-//	a Bloom filter of names and causes                   20 bytes
-//	a Bloom filter of schedules                          8 bytes
-//	length of the next part, 0 or 96                     1 byte
-//	a Bloom filter of the runs' Meta
-type mask struct {
+//	crc32c of the block's key and the following   4 bytes
+//	possible run states                           2 bytes
+//	longest duration, see store.BinOf             2 bytes
+//	Bloom filter of names and causes              20 bytes
+//	Bloom filter of schedules                     8 bytes
+//	length of the next field, 0 or 96             1 byte
+//	Bloom filter of the runs' Meta
+type blockFilter struct {
 	states    store.States
 	longest   uint16
 	names     [namesSize]byte // tasks, queues, tenants, parents and causes
 	schedules [schedulesSize]byte
-	meta      []byte // nil: no run has any
+	meta      []byte // nil if no run has metadata
 }
 
-// Schedules have a filter of their own. Nearly every block has all tasks and queues, while a schedule is in few blocks. In one filter with
-// them, a schedule whose bits theirs cover would seem to be in every block.
+// Schedules have a separate Bloom filter. Nearly every block contains all tasks and
+// queues, so a schedule that collided with them would match every block.
 const (
-	maskSumSize   = 4
+	filterSumSize = 4
 	namesSize     = 20
 	schedulesSize = 8
-	maskSize      = maskSumSize + 2 + 2 + namesSize + schedulesSize + 1
+	filterSize    = filterSumSize + 2 + 2 + namesSize + schedulesSize + 1
 	metaSize      = 96
 )
 
-// What a name in a mask is of.
+// Hash domains of the names in a filter.
 const (
 	taskName = iota
 	queueName
@@ -49,72 +48,72 @@ const (
 	causeName
 )
 
-// nameHash returns the hash of a name; the same text is another name for another kind.
+// nameHash hashes a name within its domain.
 func nameHash[T ~string | ~[]byte](kind uint64, name T) uint64 {
 	return (xxhash.Sum64String(string(name)) + kind) * 0x9e3779b97f4a7c15
 }
 
-// causeHash returns the hash of a cause, which is one already.
+// causeHash only adds the domain, since a cause is already a hash.
 func causeHash(c store.Cause) uint64 { return uint64(c) ^ causeName }
 
 func pairHash(p store.Pair) uint64 {
 	return xxhash.Sum64String(p.Key)*0x9e3779b97f4a7c15 + xxhash.Sum64String(p.Value)
 }
 
-// put adds a hash to a Bloom filter, as two bits of it.
-func put(filter []byte, hash uint64) {
+// bloomAdd sets the two bits of a hash.
+func bloomAdd(filter []byte, hash uint64) {
 	bits := uint32(len(filter)) * 8
 	a, b := uint32(hash)%bits, uint32(hash>>32)%bits
 	filter[a/8] |= 1 << (a % 8)
 	filter[b/8] |= 1 << (b % 8)
 }
 
-// has reports whether a hash may be in a Bloom filter.
-func has(filter []byte, hash uint64) bool {
+// bloomHas reports whether a hash may be in a Bloom filter.
+func bloomHas(filter []byte, hash uint64) bool {
 	bits := uint32(len(filter)) * 8
 	a, b := uint32(hash)%bits, uint32(hash>>32)%bits
 	return filter[a/8]&(1<<(a%8)) != 0 && filter[b/8]&(1<<(b%8)) != 0
 }
 
-// add adds a run that was packed just now, but not its spec.
-func (m *mask) add(p *packedRun) {
+// add adds a newly encoded run, except for its spec.
+func (m *blockFilter) add(p *packedRun) {
 	m.states |= p.brief.Phases()
 	if p.brief.State.Final() {
 		m.longest = max(m.longest, store.BinOf(p.brief.When))
 	}
 
 	if p.cause != 0 {
-		put(m.names[:], causeHash(p.cause))
+		bloomAdd(m.names[:], causeHash(p.cause))
 	}
 
 	r := p.run
 	if r.Step != nil {
-		put(m.names[:], nameHash(parentName, r.Step.Parent[:]))
+		bloomAdd(m.names[:], nameHash(parentName, r.Step.Parent[:]))
 	}
 
 	if r.More == nil {
 		return
 	}
 	if r.More.Schedule != "" {
-		put(m.schedules[:], nameHash(scheduleName, r.More.Schedule))
+		bloomAdd(m.schedules[:], nameHash(scheduleName, r.More.Schedule))
 	}
 	for _, p := range r.More.Meta {
 		if m.meta == nil {
 			m.meta = make([]byte, metaSize)
 		}
-		put(m.meta, pairHash(p))
+		bloomAdd(m.meta, pairHash(p))
 	}
 }
 
-// addSpec adds the names that a run's spec has.
-func (m *mask) addSpec(s *store.Spec) {
-	put(m.names[:], nameHash(taskName, s.Task))
-	put(m.names[:], nameHash(queueName, s.Queue))
-	put(m.names[:], nameHash(tenantName, s.Tenant))
+// addSpec adds a spec's task, queue and tenant.
+func (m *blockFilter) addSpec(s *store.Spec) {
+	bloomAdd(m.names[:], nameHash(taskName, s.Task))
+	bloomAdd(m.names[:], nameHash(queueName, s.Queue))
+	bloomAdd(m.names[:], nameHash(tenantName, s.Tenant))
 }
 
-// merge adds all that another mask has.
-func (m *mask) merge(o *mask) {
+// merge makes m the union of m and o.
+func (m *blockFilter) merge(o *blockFilter) {
 	m.states |= o.states
 	m.longest = max(m.longest, o.longest)
 	for i, b := range o.names {
@@ -135,8 +134,8 @@ func (m *mask) merge(o *mask) {
 	}
 }
 
-// append appends the mask of the block with a key.
-func (m *mask) append(b, key []byte) []byte {
+// append encodes the filter for the block with the given key.
+func (m *blockFilter) append(b, key []byte) []byte {
 	at := len(b)
 	b = append(b, 0, 0, 0, 0)
 	b = binary.LittleEndian.AppendUint16(b, uint16(m.states))
@@ -145,41 +144,41 @@ func (m *mask) append(b, key []byte) []byte {
 	b = append(b, m.schedules[:]...)
 	b = append(b, byte(len(m.meta)))
 	b = append(b, m.meta...)
-	binary.LittleEndian.PutUint32(b[at:], maskSum(key, b[at:]))
+	binary.LittleEndian.PutUint32(b[at:], filterSum(key, b[at:]))
 	return b
 }
 
-func maskSum(key, mask []byte) uint32 {
-	return crc32.Update(crc32.Checksum(key, castagnoli), castagnoli, mask[maskSumSize:])
+func filterSum(key, filter []byte) uint32 {
+	return crc32.Update(crc32.Checksum(key, castagnoli), castagnoli, filter[filterSumSize:])
 }
 
-// cutMask cuts the mask off the body of a block. Its Meta aliases body.
-func cutMask(body []byte) (m mask, rest []byte, err error) {
-	if len(body) < maskSize || len(body) < maskSize+int(body[maskSize-1]) {
-		return mask{}, nil, errBlock
+// cutFilter decodes the filter that starts a block body. Its meta aliases body.
+func cutFilter(body []byte) (m blockFilter, rest []byte, err error) {
+	if len(body) < filterSize || len(body) < filterSize+int(body[filterSize-1]) {
+		return blockFilter{}, nil, errBlock
 	}
 	m.states = store.States(binary.LittleEndian.Uint16(body[4:]))
 	m.longest = binary.LittleEndian.Uint16(body[6:])
 	copy(m.names[:], body[8:])
 	copy(m.schedules[:], body[8+namesSize:])
-	if n := int(body[maskSize-1]); n > 0 {
-		m.meta = body[maskSize : maskSize+n : maskSize+n]
+	if n := int(body[filterSize-1]); n > 0 {
+		m.meta = body[filterSize : filterSize+n : filterSize+n]
 	}
-	return m, body[maskSize+len(m.meta):], nil
+	return m, body[filterSize+len(m.meta):], nil
 }
 
-// A sieve is what a query asks of the masks of blocks.
-type sieve struct {
+// A filterQuery is a query compiled for matching against block filters.
+type filterQuery struct {
 	states   store.States // 0: any
 	longest  uint16
-	names    []uint64   // all of them
-	anyNames [][]uint64 // one of each
+	names    []uint64   // all must match
+	anyNames [][]uint64 // one of each list must match
 	schedule []uint64   // one at most
-	meta     []uint64   // all of them
+	meta     []uint64   // all must match
 }
 
-func newSieve(q *store.Query) *sieve {
-	s := &sieve{states: q.States}
+func newFilterQuery(q *store.Query) *filterQuery {
+	s := &filterQuery{states: q.States}
 	if q.Retrying {
 		s.states |= ^store.Final
 	}
@@ -212,56 +211,56 @@ func newSieve(q *store.Query) *sieve {
 	return s
 }
 
-// passes reports whether a block may have runs that the query asks for, by no more than the beginning of its row. A mask
-// that is damaged passes: whoever opens the block finds out.
-func (s *sieve) passes(key, row []byte) bool {
-	m := maskOf(row)
-	return m == nil || s.admits(m[maskSumSize:]) || binary.LittleEndian.Uint32(m) != maskSum(key, m)
+// passes reports whether a block must be opened, reading only its filter. A corrupt
+// filter passes, so that opening the block reports the error.
+func (s *filterQuery) passes(key, row []byte) bool {
+	m := filterOf(row)
+	return m == nil || s.admits(m[filterSumSize:]) || binary.LittleEndian.Uint32(m) != filterSum(key, m)
 }
 
-// maskOf returns the mask at the beginning of a block's row, nil if the row is too short for one.
-func maskOf(row []byte) []byte {
-	if len(row) < rowHeader+maskSize {
+// filterOf returns the encoded filter of a row, or nil if the row is too short.
+func filterOf(row []byte) []byte {
+	if len(row) < rowHeader+filterSize {
 		return nil
 	}
 	m := row[rowHeader:]
-	return m[:min(maskSize+int(m[maskSize-1]), len(m))]
+	return m[:min(filterSize+int(m[filterSize-1]), len(m))]
 }
 
-// admits reports whether there may be runs that the query asks for behind a mask, which is given without its checksum.
-func (s *sieve) admits(m []byte) bool {
-	const fixed = maskSize - maskSumSize // 4 bytes of states and longest, two filters of names, and the length of the rest
+// admits matches an encoded filter, given without its checksum.
+func (s *filterQuery) admits(m []byte) bool {
+	const fixed = filterSize - filterSumSize // offset of the Meta filter
 	names, schedules, meta := m[4:4+namesSize], m[4+namesSize:fixed-1], m[fixed:]
 	if s.states != 0 && s.states&store.States(binary.LittleEndian.Uint16(m)) == 0 ||
 		s.longest > binary.LittleEndian.Uint16(m[2:]) ||
-		!hasAll(names, s.names) || !hasAll(schedules, s.schedule) || !hasAll(meta, s.meta) {
+		!bloomHasAll(names, s.names) || !bloomHasAll(schedules, s.schedule) || !bloomHasAll(meta, s.meta) {
 		return false
 	}
 	for _, any := range s.anyNames {
-		if !hasAny(names, any) {
+		if !bloomHasAny(names, any) {
 			return false
 		}
 	}
 	return true
 }
 
-// chooses reports whether the query asks for anything that masks can tell.
-func (s *sieve) chooses() bool {
+// selective reports whether the query can rule out any block.
+func (s *filterQuery) selective() bool {
 	return s.states != 0 || s.longest != 0 || len(s.names)+len(s.anyNames)+len(s.schedule)+len(s.meta) > 0
 }
 
-func hasAll(filter []byte, hashes []uint64) bool {
+func bloomHasAll(filter []byte, hashes []uint64) bool {
 	for _, h := range hashes {
-		if len(filter) == 0 || !has(filter, h) {
+		if len(filter) == 0 || !bloomHas(filter, h) {
 			return false
 		}
 	}
 	return true
 }
 
-func hasAny(filter []byte, hashes []uint64) bool {
+func bloomHasAny(filter []byte, hashes []uint64) bool {
 	for _, h := range hashes {
-		if has(filter, h) {
+		if bloomHas(filter, h) {
 			return true
 		}
 	}

@@ -7,36 +7,36 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// The masks of an hour in which nothing changes any more stand together in a row beside its tallies. A search that finds little reads
-// some hundred kilobytes an hour then, in one piece. Else it would touch each block, which is most of the file, and a disk takes long for that.
+// The filters of a settled history bucket are also stored together in one row, its
+// filter index. A selective search reads that row instead of touching every block.
 //
 //	the bucket's sum       32 bytes
-//	blocks, newest first   each the key, and the mask without its checksum
+//	blocks, newest first   key, then filter without its checksum
 
-// masksKey returns the key of the row with the masks of a bucket of the history.
-func masksKey(bucket []byte) []byte { return append(bytes.Clone(bucket), 'm') }
+// filterIndexKey returns the key of a history bucket's filter index.
+func filterIndexKey(bucket []byte) []byte { return append(bytes.Clone(bucket), 'm') }
 
-// masksOf returns the masks of all blocks of a bucket that has the given sum, as they are kept; nil if one of them is damaged.
-func masksOf(b *bbolt.Bucket, now sum) []byte {
+// buildFilterIndex encodes a bucket's filter index, or returns nil if a filter is corrupt.
+func buildFilterIndex(b *bbolt.Bucket, now bucketSum) []byte {
 	body := now.append(nil)
 	c := b.Cursor()
 	for key, row := c.Last(); key != nil; key, row = c.Prev() {
-		m := maskOf(row)
-		if len(key) != len(lastRunKey) || m == nil || binary.LittleEndian.Uint32(m) != maskSum(key, m) {
+		m := filterOf(row)
+		if len(key) != len(lastRunKey) || m == nil || binary.LittleEndian.Uint32(m) != filterSum(key, m) {
 			return nil
 		}
-		body = append(append(body, key...), m[maskSumSize:]...)
+		body = append(append(body, key...), m[filterSumSize:]...)
 	}
 	return body
 }
 
-// keptMasks returns the masks that are kept of a part, nil if there are none of what it has now.
-func keptMasks(tx *bbolt.Tx, p *part) []byte {
+// readFilterIndex returns a part's filter index, or nil if it is missing or stale.
+func readFilterIndex(tx *bbolt.Tx, p *segmentPart) []byte {
 	_, name := split(p.path)
-	key := masksKey([]byte(name))
+	key := filterIndexKey([]byte(name))
 	row := tx.Bucket([]byte(talliesBucket)).Get(key)
 	body, err := lookup(tx.Bucket([]byte(sumsBucket)), sumsBucket, []byte(p.path))
-	if row == nil || err != nil || len(body) != sumSize || keptSum(row) != parseSum(body) {
+	if row == nil || err != nil || len(body) != sumSize || storedSum(row) != parseSum(body) {
 		return nil
 	}
 	if body, err = open(talliesBucket, key, row); err != nil {
@@ -45,33 +45,33 @@ func keptMasks(tx *bbolt.Tx, p *part) []byte {
 	return body[sumSize:]
 }
 
-// cutKept cuts the first block's key and mask off kept masks. It reports false if they are not whole.
-func cutKept(masks []byte) (key, mask, rest []byte, ok bool) {
-	at := len(lastRunKey) + maskSize - maskSumSize
-	if len(masks) < at || len(masks) < at+int(masks[at-1]) {
+// cutIndexEntry splits off the first entry of an index. ok is false if it is truncated.
+func cutIndexEntry(index []byte) (key, filter, rest []byte, ok bool) {
+	at := len(lastRunKey) + filterSize - filterSumSize
+	if len(index) < at || len(index) < at+int(index[at-1]) {
 		return nil, nil, nil, false
 	}
-	end := at + int(masks[at-1])
-	return masks[:len(lastRunKey)], masks[len(lastRunKey):end], masks[end:], true
+	end := at + int(index[at-1])
+	return index[:len(lastRunKey)], index[len(lastRunKey):end], index[end:], true
 }
 
-// seekKept moves a pile to the next block that may have a run which matches, by its masks.
-func (w *walk) seekKept(p *pile) {
-	for len(p.masks) > 0 {
-		key, mask, rest, ok := cutKept(p.masks)
+// seekIndexed moves a cursor to the next block that its filter index admits.
+func (w *runScan) seekIndexed(p *blockCursor) {
+	for len(p.index) > 0 {
+		key, filter, rest, ok := cutIndexEntry(p.index)
 		if !ok {
-			p.masks = nil
+			p.index = nil
 			p.below(p.bound)
 			return
 		}
 
-		p.masks = rest
+		p.index = rest
 		if bytes.Compare(key, p.bound) >= 0 {
-			continue // another transaction has looked at it
+			continue // handled by an earlier transaction
 		}
 
-		w.looks++
-		if w.sieve.admits(mask) {
+		w.indexReads++
+		if w.filter.admits(filter) {
 			if p.key, p.row = p.c.Seek(key); bytes.Equal(p.key, key) {
 				return
 			}

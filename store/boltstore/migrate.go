@@ -42,7 +42,7 @@ type migration struct {
 	batchBytes int
 	progress   func() // called between steps that write; may be nil
 
-	old, next head
+	old, next header
 	db        *bbolt.DB // the new file
 	chunks    sync.Pool
 	runs      runReader
@@ -50,10 +50,10 @@ type migration struct {
 	tasks     map[store.RunID]string // cache of taskOf
 }
 
-// readOrMigrate returns the head of f, which was opened from path, and the file
+// readOrMigrate returns the header of f, which was opened from path, and the file
 // to use from now on. It closes f if it fails or replaces it.
-func readOrMigrate(f *file, path string) (*file, head, error) {
-	h, err := readHead(f)
+func readOrMigrate(f *file, path string) (*file, header, error) {
+	h, err := readHeader(f)
 	if errors.Is(err, errLegacy) {
 		m := migration{batchBytes: migrationBatchBytes}
 		if err := m.replace(f, path); err != nil {
@@ -62,7 +62,7 @@ func readOrMigrate(f *file, path string) (*file, head, error) {
 		if f, err = openFile(path); err != nil {
 			return nil, h, err
 		}
-		h, err = readHead(f)
+		h, err = readHeader(f)
 	}
 	if err != nil {
 		return nil, h, errors.Join(err, f.close(false))
@@ -85,7 +85,7 @@ func (m *migration) replace(old *file, path string) error {
 
 	dir := filepath.Dir(path)
 	if filepath.Base(path) == fileName {
-		sweep(dir) // reclaim the space of an interrupted attempt
+		removeTempFiles(dir) // reclaim the space of an interrupted attempt
 	}
 	temp, err := tempFile(dir)
 	if err != nil {
@@ -142,8 +142,8 @@ func (m *migration) copyAll(tx *bbolt.Tx, rowCounts map[string]uint64) error {
 		return err
 	}
 
-	m.next = head{meta: m.old.meta, config: m.old.config, sums: make(map[string]sum)}
-	if err := m.db.Update(layOut); err != nil {
+	m.next = header{meta: m.old.meta, config: m.old.config, sums: make(map[string]bucketSum)}
+	if err := m.db.Update(initLayout); err != nil {
 		return err
 	}
 
@@ -159,7 +159,7 @@ func (m *migration) copyAll(tx *bbolt.Tx, rowCounts map[string]uint64) error {
 			return err
 		}
 	}
-	return m.commit(func(*writer) error { return nil }) // an empty database needs its head too
+	return m.commit(func(*writer) error { return nil }) // an empty database needs its header too
 }
 
 // copyBucket converts the rows of a bucket and verifies their checksums and sum.
@@ -174,9 +174,9 @@ func (m *migration) copyBucket(tx *bbolt.Tx, path string) error {
 		b = b.Bucket([]byte(child))
 	}
 
-	got := sum{runs: want.runs}
+	got := bucketSum{runs: want.runs}
 	c := b.Cursor()
-	for key, row := c.First(); key != nil; letGo(tx) {
+	for key, row := c.First(); key != nil; releasePages(tx) {
 		err := m.commit(func(w *writer) error {
 			var runs store.Flush
 			for end := got.bytes + uint64(m.batchBytes); key != nil && got.bytes < end; key, row = c.Next() {
@@ -287,7 +287,7 @@ func (m *migration) taskOf(tx *bbolt.Tx, id store.RunID) (string, error) {
 	// Neighboring events mostly concern neighboring runs, so cache whole blocks.
 	m.tasks[id] = prunedTask
 	parts := partsOf(tx.Bucket([]byte(historyBucket)), historyBucket, hourOf(keyTime(id[:])))
-	for _, p := range append(parts, &part{path: runsBucket, c: tx.Bucket([]byte(runsBucket)).Cursor()}) {
+	for _, p := range append(parts, &segmentPart{path: runsBucket, c: tx.Bucket([]byte(runsBucket)).Cursor()}) {
 		key, row := floor(p.c, id[:])
 		if key == nil {
 			continue

@@ -1,7 +1,6 @@
 package boltstore
 
-// Options of a store. The zero value is a good choice. They are this node's own
-// and may differ between nodes.
+// Options configures a Store. Zero fields use defaults. Options may differ between nodes.
 type Options struct {
 	// JournalBytes bounds the journal on disk; its oldest rows are dropped first.
 	// Default: 64 MiB.

@@ -7,17 +7,17 @@ import (
 	"strings"
 )
 
-// ownerName is the file that says who has the folder: a process and its machine. The lock
-// itself is on the database.
+// ownerName is the file with the PID and host of the directory's user. It is only
+// informational; the lock is on the database.
 const ownerName = "in-use-by"
 
-// own notes that this process has the folder, which it has locked.
-func own(dir string) {
+// writeOwner records this process as the user of a locked directory.
+func writeOwner(dir string) {
 	host, _ := os.Hostname()
-	_ = os.WriteFile(filepath.Join(dir, ownerName), fmt.Appendf(nil, "%d %s\n", os.Getpid(), host), 0o600) // it only helps to find out
+	_ = os.WriteFile(filepath.Join(dir, ownerName), fmt.Appendf(nil, "%d %s\n", os.Getpid(), host), 0o600) // best effort
 }
 
-// Owner says in words who has a folder that is in use, as in "process 4711".
+// Owner describes the user of a locked directory, such as "process 4711".
 func Owner(dir string) string {
 	kept, _ := os.ReadFile(filepath.Join(dir, ownerName))
 	pid, host, _ := strings.Cut(strings.TrimSpace(string(kept)), " ")

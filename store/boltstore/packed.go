@@ -10,11 +10,10 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// groupBytes is about how much is packed at a time.
+// groupBytes is the approximate amount of data packed at a time.
 const groupBytes = 256 << 10
 
-// floor returns the row with the highest key that is not above a key, nil if
-// there is none, and leaves the cursor there.
+// floor moves the cursor to the last row at or before key and returns it, or nil.
 func floor(c *bbolt.Cursor, key []byte) (k, row []byte) {
 	if k, row = c.Seek(key); k == nil {
 		return c.Last()
@@ -36,10 +35,8 @@ func floor(c *bbolt.Cursor, key []byte) (k, row []byte) {
 	return k, row
 }
 
-// findRun returns a run of a bucket, nil if it is not there. It is valid until the
-// transaction ends. A block whose key was damaged is not found under it, but it
-// stands where it did, since the order of keys was checked. So before a run is
-// called absent, the blocks on both sides must be intact.
+// findRun returns a run, valid for the transaction, or nil. Before reporting it
+// absent, it verifies the blocks on both sides; see checkNeighbors.
 func findRun(b *bbolt.Bucket, path string, id []byte) (*packedRun, error) {
 	c := b.Cursor()
 	k, row := floor(c, id)
@@ -61,33 +58,31 @@ func findRun(b *bbolt.Bucket, path string, id []byte) (*packedRun, error) {
 	return nil, nil
 }
 
-// searchRun returns where a run is, or would be.
+// searchRun returns a run's index or insertion point.
 func searchRun(runs []packedRun, id []byte) (int, bool) {
 	return slices.BinarySearchFunc(runs, id, func(r packedRun, id []byte) int { return bytes.Compare(r.id, id) })
 }
 
-// A runChange is what becomes of a run in one bucket.
+// A runChange writes or deletes a run in one bucket.
 type runChange struct {
 	id  *store.RunID
-	run *store.Run // nil: it goes
+	run *store.Run // nil to delete
 }
 
-// A packer writes changes of runs to buckets of blocks.
-//
-// A block cannot be changed in place: it is read, its runs are merged with the changes, and what comes out is written as one block or
-// more. So changes come in the order of IDs, and all that fall into a block are applied at once.
-type packer struct {
+// A blockUpdater applies run changes to a bucket. It reads each affected block
+// once, merges its changes and writes the result as one or more blocks.
+type blockUpdater struct {
 	rows    *arena
 	specs   map[*store.Spec][]byte
 	old     []packedRun
-	mask    mask // of the block that old is of
+	filter  blockFilter // filter of the block in old
 	merged  []packedRun
-	scratch []byte // has the bodies of merged
+	scratch []byte // backs the bodies in merged
 	blocks  blockWriter
 }
 
-// apply brings changes, in the order of IDs and each of another run, to a bucket.
-func (p *packer) apply(t *table, path string, changes []runChange) error {
+// apply applies changes with strictly ascending IDs.
+func (p *blockUpdater) apply(t *table, path string, changes []runChange) error {
 	for len(changes) > 0 {
 		n, err := p.group(t, path, changes)
 		if err != nil {
@@ -98,25 +93,25 @@ func (p *packer) apply(t *table, path string, changes []runChange) error {
 	return nil
 }
 
-// group applies the first of the changes, those that belong into the same block
-// or between the same two, up to about groupBytes. It returns how many these are.
-func (p *packer) group(t *table, path string, changes []runChange) (n int, err error) {
+// group applies the leading changes that fall into one block or gap, up to about
+// groupBytes, and returns their number.
+func (p *blockUpdater) group(t *table, path string, changes []runChange) (n int, err error) {
 	first := changes[0].id[:]
 	c := t.b.Cursor()
 	key, row := floor(c, first)
-	var next []byte // key of the block behind
+	var next []byte // key of the following block
 	if p.old = p.old[:0]; key == nil {
 		next, _ = c.First()
 	} else {
 		if p.old, err = openBlock(p.old, path, key, row); err != nil {
 			return 0, err
 		}
-		p.mask, _, _ = cutMask(row[rowHeader:]) // it was opened
+		p.filter, _, _ = cutFilter(row[rowHeader:]) // validated by openBlock
 		next, _ = c.Next()
 	}
 
 	if len(p.old) > 0 && len(row) >= blockBytes/2 && bytes.Compare(first, p.old[len(p.old)-1].id) > 0 {
-		p.old = p.old[:0] // it is full, and nothing of it changes
+		p.old = p.old[:0] // full enough: start a new block
 	}
 
 	had := len(p.old)
@@ -125,20 +120,20 @@ func (p *packer) group(t *table, path string, changes []runChange) (n int, err e
 		return n, err
 	}
 
-	// A block is found by its first run: with another one it is another row.
+	// A new first run changes the block's key.
 	if had > 0 && (len(p.merged) == 0 || !bytes.Equal(p.merged[0].id, key)) {
 		if err := t.delete(key); err != nil {
 			return n, err
 		}
 	}
 
-	t.sum.runs += uint64(len(p.merged) - had) // wraps around as it should
+	t.sum.runs += uint64(len(p.merged) - had) // wraps around to subtract
 	return n, p.put(t)
 }
 
-// merge makes merged of old and of the changes below next. It returns how many
-// these are, and whether anything is changed by them.
-func (p *packer) merge(next []byte, changes []runChange) (n int, changed bool, err error) {
+// merge combines p.old and the changes below next into p.merged. It returns the
+// number consumed and whether they had any effect.
+func (p *blockUpdater) merge(next []byte, changes []runChange) (n int, changed bool, err error) {
 	p.merged, p.scratch = p.merged[:0], p.scratch[:0]
 	old := p.old
 	for n < len(changes) && (len(old) > 0 || len(p.scratch) < groupBytes) {
@@ -167,7 +162,7 @@ func (p *packer) merge(next []byte, changes []runChange) (n int, changed bool, e
 }
 
 // encode appends a run to merged.
-func (p *packer) encode(r *store.Run) error {
+func (p *blockUpdater) encode(r *store.Run) error {
 	spec := p.specs[r.Spec]
 	if spec == nil {
 		var err error
@@ -196,7 +191,7 @@ func (p *packer) encode(r *store.Run) error {
 }
 
 // put stores merged in blocks of about equal sizes.
-func (p *packer) put(t *table) error {
+func (p *blockUpdater) put(t *table) error {
 	total := 0
 	for i := range p.merged {
 		total += p.merged[i].size()
@@ -219,12 +214,12 @@ func (p *packer) put(t *table) error {
 			n++
 		}
 
-		if err := t.put(runs[0].id, p.rows.raw(runs[0].id, p.blocks.pack(runs[:n], &p.mask))); err != nil {
+		if err := t.put(runs[0].id, p.rows.raw(runs[0].id, p.blocks.pack(runs[:n], &p.filter))); err != nil {
 			return err
 		}
 
 		runs = runs[n:]
-		runtime.Gosched() // a commit is long work: attempts whose time has come go first
+		runtime.Gosched() // do not delay due runs during a long commit
 	}
 	return nil
 }

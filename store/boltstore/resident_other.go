@@ -4,5 +4,5 @@ package boltstore
 
 import "go.etcd.io/bbolt"
 
-// letGo does nothing: there is no portable way to ask for it.
-func letGo(*bbolt.Tx) {}
+// releasePages is not supported on this platform.
+func releasePages(*bbolt.Tx) {}

@@ -2,4 +2,4 @@
 
 package boltstore
 
-func noRoom(error) bool { return false }
+func outOfAddressSpace(error) bool { return false }

@@ -7,5 +7,5 @@ import (
 	"syscall"
 )
 
-// noRoom reports whether address space is what was lacking.
-func noRoom(err error) bool { return errors.Is(err, syscall.ENOMEM) }
+// outOfAddressSpace reports whether a smaller mapping might succeed.
+func outOfAddressSpace(err error) bool { return errors.Is(err, syscall.ENOMEM) }

@@ -9,7 +9,7 @@ import (
 	"github.com/tinylib/msgp/msgp"
 )
 
-// A row is its record's encoded form behind a checksum and a version:
+// Every row has this layout:
 //
 //	crc32c of key, version and body, little endian  4 bytes
 //	version                                         1 byte
@@ -31,7 +31,7 @@ func rowSum(key, row []byte) uint32 {
 	return crc32.Update(crc32.Checksum(key, castagnoli), castagnoli, row[4:])
 }
 
-// open returns the body of a row. It aliases row.
+// open verifies a row and returns its body, which aliases row.
 func open(bucket string, key, row []byte) ([]byte, error) {
 	switch {
 	case len(row) < rowHeader:
@@ -50,7 +50,7 @@ type record[T any] interface {
 	msgp.Unmarshaler
 }
 
-// read decodes the record of a row. Nothing of it aliases row.
+// read verifies and decodes a row without aliasing it.
 func read[T any, P record[T]](bucket string, key, row []byte) (*T, error) {
 	body, err := open(bucket, key, row)
 	if err != nil {
@@ -67,37 +67,37 @@ func read[T any, P record[T]](bucket string, key, row []byte) (*T, error) {
 	return rec, nil
 }
 
-// A sum says what a bucket holds, whatever the order it came in.
-type sum struct {
+// A bucketSum is an order-independent checksum of a bucket.
+type bucketSum struct {
 	rows   uint64
 	bytes  uint64 // of keys and rows
 	digest uint64 // sum of the rows' hashes; a row's checksum covers its key
-	runs   uint64 // in the rows, where these are blocks of them
+	runs   uint64 // number of runs, if the rows are blocks
 }
 
 const sumSize = 32
 
-func (s *sum) add(key, row []byte) {
+func (s *bucketSum) add(key, row []byte) {
 	s.rows++
 	s.bytes += uint64(len(key) + len(row))
 	s.digest += xxhash.Sum64(row)
 }
 
-func (s *sum) remove(key, row []byte) {
+func (s *bucketSum) remove(key, row []byte) {
 	s.rows--
 	s.bytes -= uint64(len(key) + len(row))
 	s.digest -= xxhash.Sum64(row)
 }
 
-func (s *sum) append(b []byte) []byte {
+func (s *bucketSum) append(b []byte) []byte {
 	b = binary.LittleEndian.AppendUint64(b, s.rows)
 	b = binary.LittleEndian.AppendUint64(b, s.bytes)
 	b = binary.LittleEndian.AppendUint64(b, s.digest)
 	return binary.LittleEndian.AppendUint64(b, s.runs)
 }
 
-func parseSum(b []byte) sum {
-	return sum{
+func parseSum(b []byte) bucketSum {
+	return bucketSum{
 		rows:   binary.LittleEndian.Uint64(b),
 		bytes:  binary.LittleEndian.Uint64(b[8:]),
 		digest: binary.LittleEndian.Uint64(b[16:]),

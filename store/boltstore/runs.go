@@ -13,14 +13,14 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Runs yields the runs that match, live ones and ended ones, as the last commit has them; the newest ID first. In the place
-// of a damaged block an error is yielded, and the listing goes on. It ends with the error of ctx.
+// Runs yields the committed runs, live and finished, that match q, by descending
+// ID. A corrupt block yields an error, and the listing continues. If ctx is done,
+// it ends with ctx.Err().
 //
-// Cost: reading the blocks whose masks say that they may have a run that matches, and a look at each of the others,
-// back to where the loop is left.
+// It checks the filter of every block that it passes, and reads only possible matches.
 func (s *Store) Runs(ctx context.Context, q *store.Query) iter.Seq2[*store.Run, error] {
 	return func(yield func(*store.Run, error) bool) {
-		w := newWalk(q)
+		w := newRunScan(q)
 		for !w.done {
 			if err := cmp.Or(ctx.Err(), s.view(w.chunk)); err != nil {
 				yield(nil, err)
@@ -35,35 +35,34 @@ func (s *Store) Runs(ctx context.Context, q *store.Query) iter.Seq2[*store.Run, 
 	}
 }
 
-// A walk goes through the runs that may match a query, from the newest ID to the oldest.
-//
-// The order of IDs is the only order there is on disk, in the bucket of live runs and in the buckets of ended ones. So the buckets
-// are piles, and the next run is the highest one that lies on top of any. An open transaction keeps pages from being used
-// again: a walk reads in several short ones, and each of them shows every run in one place.
-type walk struct {
-	q     *store.Query
-	sieve *sieve
-	read  runReader
+// A runScan visits the runs that may match a query by descending ID, merging
+// cursors over the live bucket and the history buckets. It uses several short
+// transactions, because an open one prevents page reuse. Within each, a run is in
+// exactly one bucket.
+type runScan struct {
+	q      *store.Query
+	filter *filterQuery
+	read   runReader
 
-	spec   *store.Spec // the last one that was looked at
+	spec   *store.Spec // last spec checked
 	wanted bool        // whether runs of spec may match
 
-	count   *counter // nil: the runs are listed
-	tallies *tallies // of the store, if they are counted
-	live    *pile    // the live runs; nil: they are not asked for
-	low     []byte   // the lowest ID that is asked for
-	before  []byte   // what is left has lower IDs
-	from    []byte   // before, as this transaction found it
-	begun   bool
-	dense   bool // the last transaction has found as many runs as it was to
+	count   *counter     // nil when listing
+	tallies *tallyCache  // nil when listing
+	live    *blockCursor // nil if the query excludes live runs
+	low     []byte       // inclusive lower bound
+	before  []byte       // exclusive upper bound of the remaining IDs
+	from    []byte       // before, at the start of this transaction
+	started bool
+	dense   bool // the last transaction reached its limit
 	done    bool
 
-	piles  []*pile
-	found  []foundRun
-	room   int // how many runs are to be found in one transaction
-	bytes  int // read in this one
-	blocks int // looked at in this one
-	looks  int // at masks that are kept together; they are added to blocks before another hour is begun
+	cursors    []*blockCursor
+	found      []foundRun
+	limit      int // results per transaction
+	bytes      int // read in this transaction
+	blocks     int // visited in this transaction
+	indexReads int // filter index entries not yet added to blocks
 }
 
 type foundRun struct {
@@ -71,16 +70,16 @@ type foundRun struct {
 	err error
 }
 
-// Bounds of what a walk does in one transaction.
+// Limits on the results of one transaction.
 const (
-	firstRuns = 64  // a page, mostly
-	mostRuns  = 256 // less than half a millisecond: it does not look at its context meanwhile, and a calm one wants to rest
+	initialChunkRuns = 64  // a typical page of results
+	maxChunkRuns     = 256 // keeps cancellation and throttling responsive
 )
 
-// walkBlocks is how many blocks a walk looks at in one transaction: some milliseconds, if none of them is opened.
-var walkBlocks = 1 << 13 // tests have smaller ones
+// scanBlocks limits the blocks visited in one transaction.
+var scanBlocks = 1 << 13 // lowered by tests
 
-func newWalk(q *store.Query) *walk {
+func newRunScan(q *store.Query) *runScan {
 	low, high := runKeyAt(q.From), lastRunKey
 	if q.To != 0 {
 		high = runKeyAt(q.To)
@@ -88,43 +87,43 @@ func newWalk(q *store.Query) *walk {
 	if !q.Before.IsZero() && bytes.Compare(q.Before[:], high[:]) < 0 {
 		high = q.Before
 	}
-	return &walk{
-		q: q, sieve: newSieve(q), low: low[:], before: high[:], room: firstRuns,
+	return &runScan{
+		q: q, filter: newFilterQuery(q), low: low[:], before: high[:], limit: initialChunkRuns,
 		done: bytes.Compare(low[:], high[:]) >= 0,
 	}
 }
 
-// A pile is a bucket of blocks, read from its newest run to its oldest.
-type pile struct {
+// A blockCursor iterates over the runs of a bucket by descending ID.
+type blockCursor struct {
 	path     string
 	c        *bbolt.Cursor
-	key, row []byte      // the next block; nil: none is left
-	runs     []packedRun // of the open block, those that may match; the next one is the last
-	bound    []byte      // what is left in blocks that are not open has lower IDs
-	masks    []byte      // of the blocks that are left, if they are kept together; nil: each block is looked at
+	key, row []byte      // the next block, or nil
+	runs     []packedRun // candidates from the open block, consumed from the end
+	bound    []byte      // exclusive upper bound of unopened blocks
+	index    []byte      // remaining filter index, or nil
 }
 
-// next returns the ID of the next run; as long as its block is not open, a bound that it is below.
-func (p *pile) next() (id []byte, open bool) {
+// next returns the next run's ID or, if no block is open, an exclusive upper bound.
+func (p *blockCursor) next() (id []byte, open bool) {
 	if n := len(p.runs); n > 0 {
 		return p.runs[n-1].id, true
 	}
 	return p.bound, false
 }
 
-// above reports whether the next run of the pile may be newer than the next run of another pile.
-func (p *pile) above(o *pile) bool {
+// above reports whether p's next run may be newer than o's.
+func (p *blockCursor) above(o *blockCursor) bool {
 	a, open := p.next()
 	b, _ := o.next()
 	order := bytes.Compare(a, b)
 	return order > 0 || order == 0 && open
 }
 
-// chunk finds the next runs.
-func (w *walk) chunk(tx *bbolt.Tx) error {
-	w.found, w.piles, w.bytes, w.blocks, w.looks, w.live, w.from = w.found[:0], w.piles[:0], 0, 0, 0, nil, w.before
+// chunk collects one transaction's results in w.found.
+func (w *runScan) chunk(tx *bbolt.Tx) error {
+	w.found, w.cursors, w.bytes, w.blocks, w.indexReads, w.live, w.from = w.found[:0], w.cursors[:0], 0, 0, 0, nil, w.before
 	if w.q.Wants(^store.Final) {
-		w.live = w.pile(tx.Bucket([]byte(runsBucket)), runsBucket, w.before)
+		w.live = w.addCursor(tx.Bucket([]byte(runsBucket)), runsBucket, w.before)
 	}
 	history := tx.Bucket([]byte(historyBucket))
 	hour, left := w.hourBefore(tx, hourOf(keyTime(w.before)))
@@ -133,21 +132,21 @@ func (w *walk) chunk(tx *bbolt.Tx) error {
 		p := w.highest()
 		switch {
 		case left && hour < hourOf(w.q.From):
-			left = false // what is left is older than what is asked for
+			left = false // the remaining hours are out of range
 		case left && (p == nil || p.endsBefore(hour)):
-			w.blocks += w.looks / 16 // a look at a kept mask costs a fraction of one at a block
-			w.looks = 0
-			if next := (&pile{bound: w.bound(hour)}); w.full(next) {
+			w.blocks += w.indexReads / 16 // index entries are much cheaper than blocks
+			w.indexReads = 0
+			if next := (&blockCursor{bound: w.bound(hour)}); w.full(next) {
 				w.pause(next)
 				return nil
 			}
-			var parts []*part
+			var parts []*segmentPart
 			if w.q.Wants(store.Final) {
-				parts = slices.DeleteFunc(partsOf(history, historyBucket, hour), func(p *part) bool { return w.endedBefore(tx, hour, p) })
+				parts = slices.DeleteFunc(partsOf(history, historyBucket, hour), func(p *segmentPart) bool { return w.finishedBefore(tx, hour, p) })
 			}
-			if !w.hour(tx, hour, parts) {
+			if !w.countHour(tx, hour, parts) {
 				for _, part := range parts {
-					w.hourPile(tx, part, w.bound(hour))
+					w.addHistoryCursor(tx, part, w.bound(hour))
 				}
 			}
 			if left = hour > hourOf(w.q.From); left {
@@ -165,9 +164,9 @@ func (w *walk) chunk(tx *bbolt.Tx) error {
 	}
 }
 
-// hourBefore returns the newest hour up to the given one that has runs which are looked at hour by hour: ended ones, and live
-// ones if they are counted.
-func (w *walk) hourBefore(tx *bbolt.Tx, upTo uint32) (hour uint32, left bool) {
+// hourBefore returns the latest hour up to upTo that has finished runs or, when
+// counting, live runs.
+func (w *runScan) hourBefore(tx *bbolt.Tx, upTo uint32) (hour uint32, left bool) {
 	if w.q.Wants(store.Final) {
 		hour, left = nextPeriod(tx.Bucket([]byte(historyBucket)), upTo, true)
 	}
@@ -196,10 +195,10 @@ func (w *walk) hourBefore(tx *bbolt.Tx, upTo uint32) (hour uint32, left bool) {
 	return max(hour, hourOf(keyTime(newest))), true
 }
 
-// endedBefore reports whether all runs of a part had ended long before the time from which on they are asked for: most hours of
-// the history need no look then.
-func (w *walk) endedBefore(tx *bbolt.Tx, hour uint32, p *part) bool {
-	const tolerance = int64(time.Hour) // between the clock of a run's end and that of the segment
+// finishedBefore reports whether a part was last written well before FinishedSince,
+// and can be skipped.
+func (w *runScan) finishedBefore(tx *bbolt.Tx, hour uint32, p *segmentPart) bool {
+	const tolerance = int64(time.Hour) // allows for skew between the two clocks
 
 	if w.q.FinishedSince == 0 {
 		return false
@@ -213,15 +212,15 @@ func (w *walk) endedBefore(tx *bbolt.Tx, hour uint32, p *part) bool {
 	return err == nil && w.q.Elapsed-seg.Last > w.q.Wall-w.q.FinishedSince+tolerance
 }
 
-// full reports whether enough was done in one transaction, p being where the next one would go on. That has to be below where this
-// one has begun: else the next one would do the same again, and so for ever.
-func (w *walk) full(p *pile) bool {
-	enough := len(w.found) >= w.room || w.bytes >= chunkBytes || w.blocks >= walkBlocks
-	return enough && bytes.Compare(p.place(), w.from) < 0
+// full reports whether the transaction should end, to resume at p. It requires
+// progress, or the next transaction would repeat this one forever.
+func (w *runScan) full(p *blockCursor) bool {
+	enough := len(w.found) >= w.limit || w.bytes >= chunkBytes || w.blocks >= scanBlocks
+	return enough && bytes.Compare(p.position(), w.from) < 0
 }
 
-// bound returns what is above all runs of an hour that are left.
-func (w *walk) bound(hour uint32) []byte {
+// bound returns the exclusive upper bound of an hour's remaining IDs.
+func (w *runScan) bound(hour uint32) []byte {
 	end := runKeyAt(int64(hour+1) * msPerHour)
 	if bytes.Compare(end[:], w.before) > 0 {
 		return w.before
@@ -229,62 +228,63 @@ func (w *walk) bound(hour uint32) []byte {
 	return end[:]
 }
 
-// endsBefore reports whether an hour may have a newer run than the pile.
-func (p *pile) endsBefore(hour uint32) bool {
+// endsBefore reports whether an hour may have a newer run than p's next.
+func (p *blockCursor) endsBefore(hour uint32) bool {
 	end := runKeyAt(int64(hour+1) * msPerHour)
 	id, _ := p.next()
 	return bytes.Compare(end[:], id) > 0
 }
 
-// pause notes where the next transaction goes on, p being the highest pile.
-func (w *walk) pause(p *pile) {
-	w.dense = len(w.found) >= w.room
-	w.before, w.begun, w.room = p.place(), true, min(2*w.room, mostRuns)
+// pause saves the position of the highest cursor, p, for the next transaction.
+func (w *runScan) pause(p *blockCursor) {
+	w.dense = len(w.found) >= w.limit
+	w.before, w.started, w.limit = p.position(), true, min(2*w.limit, maxChunkRuns)
 }
 
-// place returns a copy of the lowest key that is above all that is left of a pile.
-func (p *pile) place() []byte {
+// position returns a copy of the exclusive upper bound of p's remaining runs.
+func (p *blockCursor) position() []byte {
 	id, open := p.next()
 	if id = bytes.Clone(id); open {
-		id = append(id, 0) // that run is still to come
+		id = append(id, 0) // include that run
 	}
 	return id
 }
 
-// pile adds a bucket. Where the walk begins, the block above it has to be intact: a run of the range may be in there if
-// its key was damaged. All others are walked through.
-func (w *walk) pile(b *bbolt.Bucket, path string, bound []byte) *pile {
-	p := &pile{path: path, c: b.Cursor(), bound: bound}
+// addCursor adds a bucket to the merge. The first transaction verifies the block
+// above the range, which a corrupt key may have moved there.
+func (w *runScan) addCursor(b *bbolt.Bucket, path string, bound []byte) *blockCursor {
+	p := &blockCursor{path: path, c: b.Cursor(), bound: bound}
 	if p.key, p.row = p.c.Seek(w.before); p.key == nil {
 		p.key, p.row = p.c.Last()
 	} else {
-		if !w.begun {
+		if !w.started {
 			if _, err := open(pathText(path), p.key, p.row); err != nil {
 				w.found = append(w.found, foundRun{err: err})
 			}
 		}
 		p.key, p.row = p.c.Prev()
 	}
-	w.piles = append(w.piles, p)
+	w.cursors = append(w.cursors, p)
 	return p
 }
 
-// hourPile adds a bucket of ended runs. Where the masks of its blocks are kept together, only blocks that may match are touched. While most
-// do, the blocks say so themselves, and all masks need not be read for each transaction.
-func (w *walk) hourPile(tx *bbolt.Tx, part *part, bound []byte) {
-	if w.sieve.chooses() && !w.dense {
-		if masks := keptMasks(tx, part); masks != nil {
-			p := &pile{path: part.path, c: part.b.Cursor(), bound: bound, masks: masks}
-			w.seekKept(p)
-			w.piles = append(w.piles, p)
+// addHistoryCursor adds a history bucket, using its filter index if the query is
+// selective. With dense matches, rereading the index in each transaction would cost
+// more than it saves.
+func (w *runScan) addHistoryCursor(tx *bbolt.Tx, part *segmentPart, bound []byte) {
+	if w.filter.selective() && !w.dense {
+		if index := readFilterIndex(tx, part); index != nil {
+			p := &blockCursor{path: part.path, c: part.b.Cursor(), bound: bound, index: index}
+			w.seekIndexed(p)
+			w.cursors = append(w.cursors, p)
 			return
 		}
 	}
-	w.pile(part.b, part.path, bound)
+	w.addCursor(part.b, part.path, bound)
 }
 
-// skip leaves out the runs from a key on.
-func (p *pile) skip(from []byte) {
+// skip discards the runs at or above a key.
+func (p *blockCursor) skip(from []byte) {
 	at, _ := searchRun(p.runs, from)
 	p.runs = p.runs[:at]
 	if bytes.Compare(from, p.bound) < 0 {
@@ -295,8 +295,8 @@ func (p *pile) skip(from []byte) {
 	}
 }
 
-// below moves the pile to the last block that begins below a key.
-func (p *pile) below(key []byte) {
+// below moves to the last block that starts below key.
+func (p *blockCursor) below(key []byte) {
 	if p.key, p.row = p.c.Seek(key); p.key == nil {
 		p.key, p.row = p.c.Last()
 	} else {
@@ -304,10 +304,10 @@ func (p *pile) below(key []byte) {
 	}
 }
 
-// highest returns the pile on which the newest run lies that is left, nil if there is none. It may have to be opened first.
-func (w *walk) highest() (best *pile) {
-	w.piles = slices.DeleteFunc(w.piles, func(p *pile) bool { return p.key == nil && len(p.runs) == 0 })
-	for _, p := range w.piles {
+// highest returns the cursor that may have the newest remaining run, or nil.
+func (w *runScan) highest() (best *blockCursor) {
+	w.cursors = slices.DeleteFunc(w.cursors, func(p *blockCursor) bool { return p.key == nil && len(p.runs) == 0 })
+	for _, p := range w.cursors {
 		if best == nil || p.above(best) {
 			best = p
 		}
@@ -315,8 +315,8 @@ func (w *walk) highest() (best *pile) {
 	return best
 }
 
-// step takes the next run off a pile, or opens its next block.
-func (w *walk) step(p *pile) {
+// step consumes a cursor's next run, or opens its next block.
+func (w *runScan) step(p *blockCursor) {
 	n := len(p.runs) - 1
 	if n < 0 {
 		w.open(p)
@@ -336,11 +336,11 @@ func (w *walk) step(p *pile) {
 	}
 }
 
-// open opens the next block of a pile if it may have a run that matches.
-func (w *walk) open(p *pile) {
+// open advances a cursor by one block, and unpacks it if its filter passes.
+func (w *runScan) open(p *blockCursor) {
 	w.blocks++
 	key, row := p.key, p.row
-	if p.bound = key; w.sieve.passes(key, row) {
+	if p.bound = key; w.filter.passes(key, row) {
 		runs, err := openBlock(p.runs, p.path, key, row)
 		if err != nil {
 			w.found = append(w.found, foundRun{err: err})
@@ -350,7 +350,7 @@ func (w *walk) open(p *pile) {
 		w.read.shareSpecs(runs)
 		p.runs = runs[:0]
 		for i := range runs {
-			if w.may(&runs[i]) {
+			if w.mayMatch(&runs[i]) {
 				p.runs = append(p.runs, runs[i])
 			}
 		}
@@ -360,20 +360,20 @@ func (w *walk) open(p *pile) {
 	switch {
 	case bytes.Compare(key, w.low) <= 0:
 		p.key = nil
-	case p.masks != nil:
-		w.seekKept(p)
+	case p.index != nil:
+		w.seekIndexed(p)
 	default:
 		p.key, p.row = p.c.Prev()
 	}
 }
 
-// may reports whether a run may match, by what a block says of it.
-func (w *walk) may(r *packedRun) bool {
+// mayMatch checks a run's ID, spec and brief against the query.
+func (w *runScan) mayMatch(r *packedRun) bool {
 	if bytes.Compare(r.id, w.before) >= 0 || bytes.Compare(r.id, w.low) < 0 || !w.q.OfBrief(r.brief) {
 		return false
 	}
 	if r.shared == nil {
-		return true // whoever decodes the run finds out
+		return true // decoding reports the corrupt spec
 	}
 	if w.spec != r.shared {
 		w.spec, w.wanted = r.shared, w.q.OfSpec(r.shared)

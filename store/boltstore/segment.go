@@ -8,8 +8,8 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// A period is an hour of final runs or a day of ticks. Its rows are in one bucket
-// per part. A ledger row may be in several: then the newest part has the newest one.
+// A period is an hour of finished runs or a day of ticks, stored as one bucket per
+// part. If several parts have the same ledger key, the newest wins.
 
 // nextPeriod returns the first period at or after from (reverse: at or before)
 // that has a bucket in the group.
@@ -36,8 +36,8 @@ func nextPeriod(group *bbolt.Bucket, from uint32, reverse bool) (uint32, bool) {
 	return period, true
 }
 
-// A part is one bucket of a period and a place in it.
-type part struct {
+// A segmentPart is one bucket of a period, with a cursor.
+type segmentPart struct {
 	number uint32
 	path   string
 	b      *bbolt.Bucket
@@ -46,21 +46,21 @@ type part struct {
 }
 
 // partsOf returns the parts of a period, newest first.
-func partsOf(group *bbolt.Bucket, parent string, period uint32) []*part {
-	var parts []*part
+func partsOf(group *bbolt.Bucket, parent string, period uint32) []*segmentPart {
+	var parts []*segmentPart
 	c := group.Cursor()
 	first := segmentName(period, 0)
 	for k, _ := c.Seek(first[:]); len(k) == 8 && bytes.Equal(k[:4], first[:4]); k, _ = c.Next() {
 		_, number := parseSegmentName(k)
 		b := group.Bucket(k)
-		parts = append(parts, &part{number: number, path: parent + "/" + string(k), b: b, c: b.Cursor()})
+		parts = append(parts, &segmentPart{number: number, path: parent + "/" + string(k), b: b, c: b.Cursor()})
 	}
 	slices.Reverse(parts)
 	return parts
 }
 
 // seek moves to the first row at or after low, or to the last row before high.
-func (p *part) seek(low, high []byte, reverse bool) {
+func (p *segmentPart) seek(low, high []byte, reverse bool) {
 	if !reverse {
 		p.k, p.row = p.c.Seek(low)
 		return
@@ -74,7 +74,7 @@ func (p *part) seek(low, high []byte, reverse bool) {
 	p.k, p.row = p.c.Last()
 }
 
-func (p *part) move(reverse bool) {
+func (p *segmentPart) move(reverse bool) {
 	if reverse {
 		p.k, p.row = p.c.Prev()
 	} else {
@@ -82,26 +82,26 @@ func (p *part) move(reverse bool) {
 	}
 }
 
-// outside reports whether the row is not among those from low to before high.
-func (p *part) outside(low, high []byte, reverse bool) bool {
+// outside reports whether the cursor has left [low, high).
+func (p *segmentPart) outside(low, high []byte, reverse bool) bool {
 	return p.k == nil || reverse && bytes.Compare(p.k, low) < 0 || !reverse && high != nil && bytes.Compare(p.k, high) >= 0
 }
 
-// merge calls fn with the parts at their rows, from low (inclusive) to high
-// (exclusive; nil: no bound), each key once, until it returns false.
-func merge(parts []*part, low, high []byte, reverse bool, fn func(p *part) bool) {
+// merge calls fn once per key in [low, high), in order, until it returns false. A
+// nil high is unbounded.
+func merge(parts []*segmentPart, low, high []byte, reverse bool, fn func(p *segmentPart) bool) {
 	for _, p := range parts {
 		p.seek(low, high, reverse)
 	}
 
 	for {
-		var best *part
+		var best *segmentPart
 		for _, p := range parts {
 			if p.outside(low, high, reverse) {
 				continue
 			}
 			if best == nil || !reverse && bytes.Compare(p.k, best.k) < 0 || reverse && bytes.Compare(p.k, best.k) > 0 {
-				best = p // of equal keys the newest part's, which comes first
+				best = p // on ties the first, newest part wins
 			}
 		}
 

@@ -13,35 +13,33 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A Store keeps one state in a folder. Its methods may be called concurrently.
+// A Store persists one state in a directory. It is safe for concurrent use.
 type Store struct {
 	dir  string
 	opts Options
 
-	writing sync.Mutex // held by whoever changes the file or replaces it
-	chunks  sync.Pool  // of arenas. While the scheduler rests there are no transactions, and the garbage collector takes them
-	commits uint       // begun so far
-	retry   bool       // the file must be opened again before it is written
-	tallied []byte     // the bucket of the history that keepTallies has looked at last
+	writing sync.Mutex // serializes modifying and replacing the file
+	chunks  sync.Pool  // arena chunks, garbage collected while idle
+	commits uint       // commits attempted
+	retry   bool       // reopen the file before the next write
+	tallied []byte     // last history bucket visited by persistTallies
 
-	closing atomic.Bool // ends a copy that is being made
-	tallies tallies
+	closing atomic.Bool // aborts a backup in progress
+	tallies tallyCache
 
-	mu   sync.RWMutex // guards what follows; held to read for as long as a read transaction
-	file *file        // nil once closed, and after a failed reopen
-	err  error        // why file is nil
-	head head
+	mu     sync.RWMutex // guards the fields below; read-locked during read transactions
+	file   *file        // nil once closed, and after a failed reopen
+	err    error        // why file is nil
+	header header
 }
 
-// Open opens the state in dir; folder and file are made if there are none. Only
-// one Store at a time has a folder open.
+// Open opens and locks the database in dir, creating both if necessary. It reads
+// the whole file once, including the history.
 //
 // A database written by commit a39920b is first rewritten in the current layout,
 // which needs free space for a second copy. If that fails, the file is unchanged.
 //
-// Errors: [ErrInUse], [ErrCorrupt] (as a *[CorruptError] that says where),
-// [ErrNewer], and those of the operating system.
-// Cost: reads the whole file once, history included.
+// Errors: [ErrInUse], [ErrCorrupt] as a *[CorruptError], [ErrNewer], I/O errors.
 func Open(dir string, opts Options) (*Store, error) {
 	s := &Store{dir: dir, opts: opts.withDefaults()}
 	if err := s.open(); err != nil {
@@ -70,13 +68,13 @@ func (s *Store) open() error {
 		return err
 	}
 
-	sweep(s.dir)
-	own(s.dir)
-	s.file, s.head, s.err = f, head, nil
+	removeTempFiles(s.dir)
+	writeOwner(s.dir)
+	s.file, s.header, s.err = f, head, nil
 	return nil
 }
 
-// reopen replaces the file by what the disk has of it. The caller holds writing.
+// reopen discards cached pages and reopens the file. The caller holds s.writing.
 func (s *Store) reopen(stuck bool) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -84,18 +82,18 @@ func (s *Store) reopen(stuck bool) error {
 		_ = s.file.close(stuck) // it failed already
 		s.file = nil
 	}
-	s.tallies = tallies{} // transactions may have other numbers now
+	s.tallies = tallyCache{} // transaction IDs may have changed
 	uncache(s.path())
 	if err := s.open(); err != nil {
-		s.err = fmt.Errorf("open %s again after a failed commit: %w", s.dir, err)
+		s.err = fmt.Errorf("reopen %s after a failed commit: %w", s.dir, err)
 		return s.err
 	}
 	s.retry = false
 	return nil
 }
 
-// Close gives the folder back. It waits for calls in progress, except that it ends a
-// [Store.Backup]; later ones return [ErrClosed]. Closing again does nothing.
+// Close aborts any [Store.Backup], waits for other calls and unlocks the directory.
+// Later calls return [ErrClosed]. Close is idempotent.
 func (s *Store) Close() error {
 	s.closing.Store(true)
 	s.writing.Lock()
@@ -115,7 +113,7 @@ func (s *Store) Close() error {
 func (s *Store) Configuration() []byte {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	return s.head.config
+	return s.header.config
 }
 
 // Stats returns sizes and counts as of the last commit.
@@ -123,8 +121,8 @@ func (s *Store) Stats() store.Stats {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 
-	st := store.Stats{Index: s.head.meta.Index}
-	for path, sum := range s.head.sums {
+	st := store.Stats{Index: s.header.meta.Index}
+	for path, sum := range s.header.sums {
 		switch parent, _ := split(path); parent {
 		case runsBucket:
 			st.LiveRuns += int64(sum.runs)

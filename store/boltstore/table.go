@@ -9,8 +9,8 @@ import (
 // A table is a bucket in a transaction, with its sum.
 type table struct {
 	b    *bbolt.Bucket
-	sum  sum
-	last []byte // no key is above it; nil if there is no key
+	sum  bucketSum
+	last []byte // upper bound of the keys; nil if empty
 }
 
 // put stores a row. The row must not change while the transaction lasts.

@@ -11,117 +11,117 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// tallies remembers what was counted hour by hour, from the first question on until nobody has asked for a while: who never
-// counts pays nothing.
+// tallyCache caches run counts per hour. It is filled on demand and cleared after
+// tallyTTL without queries.
 //
-// Ended runs have a bucket an hour, and its sum says what is in it. So a tally is right as long as the sum is the one that it
-// was made of: the hours of the past are counted once. Where a commit has only added runs, as in the present hour, the tally
-// takes them in; after any other change the hour is counted again. Live runs share one bucket. There the last transaction that
-// changed a run of the hour takes the place of the sum.
-//
-// Hours in which nothing changes any more have their tallies in the database too, see keepTallies.
-type tallies struct {
-	mu      sync.Mutex // guards what follows
-	parts   map[string]*partTally
-	groups  int                   // in parts
-	live    map[uint32]*liveTally // by hour
-	changes map[uint32]int        // by hour: the last transaction that changed live runs of it, or tried to
-	asked   time.Time
+// The tally of a history bucket is valid while the bucket's sum is unchanged. A
+// commit that only adds runs updates it; any other change evicts it. Live runs
+// share one bucket, so their tallies are validated by transaction ID instead.
+// Settled hours are also stored; see persistTallies.
+type tallyCache struct {
+	mu       sync.Mutex // guards the fields below
+	parts    map[string]*partTally
+	groups   int                   // total in parts
+	live     map[uint32]*liveTally // by hour
+	changes  map[uint32]int        // by hour: last transaction that may have changed its live runs
+	lastUsed time.Time
 }
 
-// bases are the sets of fields that runs are counted by, whatever is asked for: a question needs some fields of one of them.
-// By all fields together, nearly each run would be a group of its own.
-var bases = [...]store.Field{
+// baseGroupings are the groupings that are cached. A query rolls up one of them.
+// Grouping by all fields at once would give nearly one group per run.
+var baseGroupings = [...]store.Field{
 	store.ByTask | store.ByState | store.ByQueue | store.ByTenant | store.ByCause,
 	store.ByMinute | store.ByState | store.ByQueue,
 }
 
-// baseOf returns which base has all of the fields, -1 if none has.
+// baseOf returns the index of a base grouping that includes by, or -1.
 func baseOf(by store.Field) int {
-	return slices.IndexFunc(bases[:], func(base store.Field) bool { return by&^base == 0 })
+	return slices.IndexFunc(baseGroupings[:], func(base store.Field) bool { return by&^base == 0 })
 }
 
-// A partTally is what a bucket of ended runs has. No tally in it changes.
+// A partTally holds the counts of a history bucket. Each Tally is immutable.
 type partTally struct {
-	sum  sum
-	kept bool                        // the bases are in the database alone
-	base [len(bases)]store.Tally     // nil: there are too many groups
-	by   map[store.Field]store.Tally // the bases by fewer fields, as was asked for: then there is less to add up next time
+	sum    bucketSum
+	stored bool                            // base is only in the database
+	base   [len(baseGroupings)]store.Tally // nil if there are too many groups
+	by     map[store.Field]store.Tally     // cached rollups
 }
 
 const (
-	// keepTallies is how long tallies are kept after the last question.
-	keepTallies = 10 * time.Minute
-	// maxGroups is how many groups of a bucket are remembered: there may be as many tenants as runs.
+	// tallyTTL is the cache's lifetime after the last query.
+	tallyTTL = 10 * time.Minute
+	// maxGroups limits the groups per bucket, since every run may have its own tenant.
 	maxGroups = 1 << 14
-	// maxNewer is how many newer runs of an hour are looked for one by one; looking at all runs of it is better then.
+	// maxNewer is the number of unflushed runs in an hour above which a scan is
+	// cheaper than individual lookups.
 	maxNewer = 1000
 )
 
-// maxAllGroups is how many groups are remembered in all: some 50 MB.
-var maxAllGroups = 100_000 // tests have fewer
+// maxAllGroups limits the whole cache to roughly 50 MB.
+var maxAllGroups = 100_000 // lowered by tests
 
-// get returns the tally of a bucket that has the given sum, and whether it is known. It is nil if there are too many groups.
-func (t *tallies) get(path string, now sum, by store.Field) (tally store.Tally, known bool) {
+// get returns the cached tally of a bucket with the given sum. A known but nil
+// tally has too many groups.
+func (t *tallyCache) get(path string, now bucketSum, by store.Field) (tally store.Tally, known bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.asked = time.Now()
+	t.lastUsed = time.Now()
 	p := t.parts[path]
 	if p == nil || p.sum != now {
 		return nil, false
 	}
 
 	base := p.base[baseOf(by)]
-	if tally = p.by[by]; tally == nil && p.kept {
+	if tally = p.by[by]; tally == nil && p.stored {
 		return nil, false
 	}
 	if tally == nil && base != nil {
-		tally = byFewer(base, by)
-		t.add(path, p, by, tally)
+		tally = rollUp(base, by)
+		t.addLocked(path, p, by, tally)
 	}
 	return tally, true
 }
 
-// put remembers what is known of a bucket. The caller holds mu.
-func (t *tallies) put(path string, p *partTally) {
+// putLocked caches a bucket's tallies.
+func (t *tallyCache) putLocked(path string, p *partTally) {
 	if t.parts == nil {
 		t.parts = make(map[string]*partTally)
 	}
-	t.drop(path)
+	t.dropLocked(path)
 	t.parts[path] = p
 	t.groups += p.groups()
-	t.bound(path)
+	t.trimLocked(path)
 }
 
-// add remembers what a bucket that is remembered has by some fields. The caller holds mu.
-func (t *tallies) add(path string, p *partTally, by store.Field, tally store.Tally) {
+// addLocked caches a rollup of a cached bucket.
+func (t *tallyCache) addLocked(path string, p *partTally, by store.Field, tally store.Tally) {
 	t.groups += len(tally) - len(p.by[by])
 	p.by[by] = tally
-	t.bound(path)
+	t.trimLocked(path)
 }
 
-// drop forgets a bucket. The caller holds mu.
-func (t *tallies) drop(path string) {
+// dropLocked evicts a bucket.
+func (t *tallyCache) dropLocked(path string) {
 	if p := t.parts[path]; p != nil {
 		t.groups -= p.groups()
 		delete(t.parts, path)
 	}
 }
 
-// read remembers a tally that was read from the database.
-func (t *tallies) read(path string, now sum, by store.Field, tally store.Tally) {
+// putStored caches a tally that was read from the database.
+func (t *tallyCache) putStored(path string, now bucketSum, by store.Field, tally store.Tally) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	p := t.parts[path]
 	if p == nil || p.sum != now {
-		p = &partTally{sum: now, kept: true, by: make(map[store.Field]store.Tally)}
-		t.put(path, p)
+		p = &partTally{sum: now, stored: true, by: make(map[store.Field]store.Tally)}
+		t.putLocked(path, p)
 	}
-	t.add(path, p, by, tally)
+	t.addLocked(path, p, by, tally)
 }
 
-// bound forgets the oldest hours while there are too many groups in all.
-func (t *tallies) bound(newest string) {
+// trimLocked evicts the oldest hours, except newest, down to maxAllGroups.
+func (t *tallyCache) trimLocked(newest string) {
 	for t.groups > maxAllGroups && len(t.parts) > 1 {
 		oldest := ""
 		for path := range t.parts {
@@ -129,7 +129,7 @@ func (t *tallies) bound(newest string) {
 				oldest = path
 			}
 		}
-		t.drop(oldest)
+		t.dropLocked(oldest)
 	}
 }
 
@@ -143,11 +143,11 @@ func (p *partTally) groups() (n int) {
 	return n
 }
 
-// committed follows a commit.
-func (t *tallies) committed(w *writer) {
+// committed updates the cache after a commit.
+func (t *tallyCache) committed(w *writer) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if time.Since(t.asked) > keepTallies {
+	if time.Since(t.lastUsed) > tallyTTL {
 		t.parts, t.groups, t.live = nil, 0, nil
 	}
 	for path, now := range w.tables {
@@ -156,42 +156,42 @@ func (t *tallies) committed(w *writer) {
 			continue
 		}
 		added := w.added[path]
-		if now == nil || added == nil || p.kept || p.sum != w.known[path] || now.sum.runs != p.sum.runs+uint64(len(added)) { // it may have begun again
-			t.drop(path)
+		if now == nil || added == nil || p.stored || p.sum != w.known[path] || now.sum.runs != p.sum.runs+uint64(len(added)) { // it may have been dropped and recreated
+			t.dropLocked(path)
 			continue
 		}
 
-		counted := p.census()
+		counted := p.builder()
 		for _, c := range added {
-			// It cannot fail: the record is at hand.
+			// The callback cannot fail.
 			_ = counted.add(&packedRun{id: c.id[:], shared: c.run.Spec, brief: c.run.Brief()}, func() (*store.Run, error) { return c.run, nil })
 		}
-		t.put(path, counted.part(now.sum))
+		t.putLocked(path, counted.part(now.sum))
 	}
 }
 
-// hour counts the runs of an hour, of which the ended ones are all in parts, if tallies can say how many match. Live and ended
-// runs are counted in one transaction: in the next one, a run may have gone from here to there.
-func (w *walk) hour(tx *bbolt.Tx, hour uint32, parts []*part) (counted bool) {
+// countHour counts an hour from its tallies, and reports whether that was possible.
+// It covers live and finished runs in one transaction, since runs move between the two.
+func (w *runScan) countHour(tx *bbolt.Tx, hour uint32, parts []*segmentPart) (counted bool) {
 	c := w.count
 	if c == nil || c.q.Took != 0 || c.q.Retrying || c.q.Records() {
 		return false
 	}
 	begin, end := runKeyAt(int64(hour)*msPerHour), runKeyAt(int64(hour+1)*msPerHour)
 	from, by := begin, (c.by|c.q.Chosen())&^store.ByHour
-	if bytes.Compare(begin[:], w.low) < 0 { // a part of the hour is asked for
+	if bytes.Compare(begin[:], w.low) < 0 { // a partial hour
 		if c.q.From%msPerMinute != 0 {
 			return false
 		}
 		from, by = store.RunID(w.low), by|store.ByMinute
 	}
-	newer := between(c.but, from, end)
+	newer := between(c.exclude, from, end)
 	if baseOf(by) < 0 || bytes.Compare(end[:], w.before) > 0 || len(newer) > maxNewer {
 		return false
 	}
 
-	// Nothing is added before all is known: if anything fails, the runs are looked at, and that says what is wrong.
-	all, older, known := w.known(tx, hour, parts, by, newer)
+	// Collect everything first. On failure the fallback scan reports the error.
+	all, older, known := w.hourTallies(tx, hour, parts, by, newer)
 	if !known {
 		return false
 	}
@@ -218,9 +218,9 @@ func (w *walk) hour(tx *bbolt.Tx, hour uint32, parts []*part) (counted bool) {
 	return true
 }
 
-// known returns the tallies of an hour by the given fields, and the runs in them of which the caller has newer records. It reports
-// false if anything fails, or if there are too many groups.
-func (w *walk) known(tx *bbolt.Tx, hour uint32, parts []*part, by store.Field, newer []store.Unflushed) (all []store.Tally, older []*store.Run, ok bool) {
+// hourTallies returns an hour's tallies and the stored versions of the runs in
+// newer, which must be subtracted. ok is false on errors or too many groups.
+func (w *runScan) hourTallies(tx *bbolt.Tx, hour uint32, parts []*segmentPart, by store.Field, newer []store.Unflushed) (all []store.Tally, older []*store.Run, ok bool) {
 	for _, p := range parts {
 		t, err := w.tally(tx, p, by)
 		if err != nil || t == nil {
@@ -234,12 +234,12 @@ func (w *walk) known(tx *bbolt.Tx, hour uint32, parts []*part, by store.Field, n
 			return nil, nil, false
 		}
 		all = append(all, t.at(baseOf(by), w.q.Wall, w.q.Elapsed))
-		parts = append(parts, &part{path: runsBucket, b: tx.Bucket([]byte(runsBucket))})
+		parts = append(parts, &segmentPart{path: runsBucket, b: tx.Bucket([]byte(runsBucket))})
 	}
 
 	for _, p := range parts {
 		for i := range newer {
-			r, err := w.older(p, &newer[i].ID)
+			r, err := w.storedRun(p, &newer[i].ID)
 			if err != nil {
 				return nil, nil, false
 			}
@@ -251,8 +251,8 @@ func (w *walk) known(tx *bbolt.Tx, hour uint32, parts []*part, by store.Field, n
 	return all, older, true
 }
 
-// older returns the run of an ID in a part, nil if there is none.
-func (w *walk) older(p *part, id *store.RunID) (*store.Run, error) {
+// storedRun returns a run from a part, or nil.
+func (w *runScan) storedRun(p *segmentPart, id *store.RunID) (*store.Run, error) {
 	packed, err := findRun(p.b, p.path, id[:])
 	if err != nil || packed == nil {
 		return nil, err
@@ -260,8 +260,8 @@ func (w *walk) older(p *part, id *store.RunID) (*store.Run, error) {
 	return w.read.read(p.path, packed)
 }
 
-// tally returns what a part has by the given fields; nil if there are too many groups.
-func (w *walk) tally(tx *bbolt.Tx, p *part, by store.Field) (store.Tally, error) {
+// tally returns a part's counts, or nil if there are too many groups.
+func (w *runScan) tally(tx *bbolt.Tx, p *segmentPart, by store.Field) (store.Tally, error) {
 	body, err := lookup(tx.Bucket([]byte(sumsBucket)), sumsBucket, []byte(p.path))
 	if err != nil || len(body) != sumSize {
 		return nil, err
@@ -271,25 +271,25 @@ func (w *walk) tally(tx *bbolt.Tx, p *part, by store.Field) (store.Tally, error)
 		return t, nil
 	}
 
-	if t, known := keptTally(tx, p.path, now, by); known {
+	if t, known := storedTally(tx, p.path, now, by); known {
 		w.blocks++
-		w.tallies.read(p.path, now, by, t)
+		w.tallies.putStored(p.path, now, by, t)
 		return t, nil
 	}
 
 	all, blocks, err := countBucket(p.b, p.path, &w.read)
-	w.blocks += 4 * blocks // they are opened, which costs more than a look at their masks
+	w.blocks += 4 * blocks // unpacking costs more than checking a filter
 	if err != nil {
 		return nil, err
 	}
 	w.tallies.mu.Lock()
-	w.tallies.put(p.path, all.part(now))
+	w.tallies.putLocked(p.path, all.part(now))
 	w.tallies.mu.Unlock()
 	t, _ := w.tallies.get(p.path, now, by)
 	return t, nil
 }
 
-// between returns the runs with IDs from begin to before end; all has the newest ID first.
+// between returns the runs in [begin, end) of a list sorted by descending ID.
 func between(all []store.Unflushed, begin, end store.RunID) []store.Unflushed {
 	below := func(key store.RunID) int { // the first one with a lower ID
 		i, _ := slices.BinarySearchFunc(all, key, func(c store.Unflushed, key store.RunID) int {

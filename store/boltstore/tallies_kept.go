@@ -12,23 +12,23 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// settled is how long no run of an hour has ended before the hour is counted for good.
-var settled = 10 * time.Minute // tests do not wait
+// settleTime is the time without writes after which a history bucket is settled.
+var settleTime = 10 * time.Minute // lowered by tests
 
-// talliesLooks is how many hours a commit looks at, to find one that is to be counted.
-const talliesLooks = 16
+// maxTallyChecks limits the buckets that persistTallies visits per commit.
+const maxTallyChecks = 16
 
-// keepTallies counts hours in which nothing changes any more, and keeps their tallies and the masks of their blocks: so the first
-// question after a start reads a few rows an hour, and does not look at ten million runs.
+// persistTallies stores the tallies and filter indexes of settled buckets, so the
+// first query after a restart need not scan the history.
 //
-// A commit counts about as many runs as it has written, or one hour. It goes on behind the hour that the last one has looked at,
-// and begins again behind the newest: an hour that has changed since it was counted gets its turn again.
+// Each commit counts about as many runs as it wrote, or one whole bucket.
+// Buckets are visited round-robin, so changed ones are eventually recounted.
 //
-// Nothing depends on these rows. Each has the sum of the bucket that it was counted in: if that is another one by now, or if the
-// row is missing or damaged, the runs are counted by whoever asks.
-func (s *Store) keepTallies(w *writer, written int) error {
+// The rows are only a cache. Each records its bucket's sum, and readers fall back
+// to scanning if a row is stale, missing or corrupt.
+func (s *Store) persistTallies(w *writer, written int) error {
 	history, rows := w.tx.Bucket([]byte(historyBucket)), w.tx.Bucket([]byte(talliesBucket))
-	for looks, counted := 0, uint64(0); looks < talliesLooks && counted <= uint64(written); looks++ {
+	for checks, counted := 0, uint64(0); checks < maxTallyChecks && counted <= uint64(written); checks++ {
 		c := history.Cursor()
 		name, _ := c.Seek(s.tallied)
 		if name != nil && bytes.Equal(name, s.tallied) {
@@ -40,14 +40,14 @@ func (s *Store) keepTallies(w *writer, written int) error {
 
 		path := historyBucket + "/" + string(s.tallied)
 		now := w.known[path]
-		masks := masksKey(s.tallied)
-		if _, used := w.tables[path]; used || !w.settled(s.tallied) || keptSum(rows.Get(s.tallied)) == now && keptSum(rows.Get(masks)) == now {
+		index := filterIndexKey(s.tallied)
+		if _, used := w.tables[path]; used || !w.settled(s.tallied) || storedSum(rows.Get(s.tallied)) == now && storedSum(rows.Get(index)) == now {
 			continue
 		}
 		counted += now.runs
 
-		// A damaged block, or a disk that cannot deliver it, is no reason to fail: this flush has nothing to do with it.
-		p := s.tallies.whole(path, now)
+		// An unreadable block must not fail an unrelated flush.
+		p := s.tallies.complete(path, now)
 		var all []byte
 		err := guard(func() error {
 			b := history.Bucket(s.tallied)
@@ -58,13 +58,13 @@ func (s *Store) keepTallies(w *writer, written int) error {
 				}
 				p = runs.part(now)
 			}
-			all = masksOf(b, now)
+			all = buildFilterIndex(b, now)
 			return nil
 		})
 		if err != nil || all == nil {
 			continue
 		}
-		if err := cmp.Or(rows.Put(s.tallied, w.rows.raw(s.tallied, p.append(nil))), rows.Put(masks, w.rows.raw(masks, all))); err != nil {
+		if err := cmp.Or(rows.Put(s.tallied, w.rows.raw(s.tallied, p.append(nil))), rows.Put(index, w.rows.raw(index, all))); err != nil {
 			return err
 		}
 		runtime.Gosched()
@@ -72,7 +72,7 @@ func (s *Store) keepTallies(w *writer, written int) error {
 	return nil
 }
 
-// settled reports whether no run of a bucket of the history has ended lately.
+// settled reports whether a history bucket has had no writes for settleTime.
 func (w *writer) settled(name []byte) bool {
 	hour, part := parseSegmentName(name)
 	key := segmentKey(store.SegmentKey{Kind: store.RunSegment, Time: hour, Part: part})
@@ -81,55 +81,54 @@ func (w *writer) settled(name []byte) bool {
 		return false
 	}
 	seg, err := read[store.Segment](segmentsBucket, key, row)
-	return err == nil && w.next.meta.Elapsed-seg.Last >= int64(settled)
+	return err == nil && w.next.meta.Elapsed-seg.Last >= int64(settleTime)
 }
 
-// whole returns what is remembered of a bucket that has the given sum; nil if that is not all.
-func (t *tallies) whole(path string, now sum) *partTally {
+// complete returns a bucket's cached tallies if they are current and include the
+// base groupings, or else nil.
+func (t *tallyCache) complete(path string, now bucketSum) *partTally {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if p := t.parts[path]; p != nil && p.sum == now && !p.kept {
+	if p := t.parts[path]; p != nil && p.sum == now && !p.stored {
 		return p
 	}
 	return nil
 }
 
-// append appends the tallies as they are kept:
+// append encodes the tallies. All integers are uvarints.
 //
-//	the bucket's sum       32 bytes
-//	by each of keptFields  its length, uvarint; 0 if there are too many groups
-//	  number of names      uvarint
-//	  names                each a length, uvarint, and the text
-//	  number of groups     uvarint
-//	  groups               time, task, queue, tenant (numbers of names), state, cause, runs, bins, then each bin's distance from the
-//	                       last one and its runs; all uvarints
+//	the bucket's sum      32 bytes
+//	per stored grouping   length; 0 if there are too many groups
+//	  names               count, then length and bytes of each
+//	  groups              count, then for each: time; name indexes of task, queue and
+//	                      tenant; state; cause; runs; bin count; per bin, delta and runs
 func (p *partTally) append(b []byte) []byte {
 	b = p.sum.append(b)
-	for _, by := range keptFields {
+	for _, by := range storedGroupings {
 		base := p.base[baseOf(by)]
 		if base == nil {
 			b = append(b, 0)
 			continue
 		}
-		one := appendTally(nil, byFewer(base, by))
+		one := appendTally(nil, rollUp(base, by))
 		b = binary.AppendUvarint(b, uint64(len(one)))
 		b = append(b, one...)
 	}
 	return b
 }
 
-// keptFields are the sets of fields by which hours are kept. The first ones are what is asked for most; they have few groups, so that
-// a week of them is read in a moment. The last ones are the bases.
-var keptFields = [...]store.Field{
+// storedGroupings lists the persisted groupings: small rollups for common queries
+// first, then the base groupings.
+var storedGroupings = [...]store.Field{
 	store.ByState | store.ByTask | store.ByQueue,
 	store.ByState | store.ByTenant,
 	store.ByState | store.ByCause,
-	bases[1],
-	bases[0],
+	baseGroupings[1],
+	baseGroupings[0],
 }
 
-// byFewer adds up groups by fewer fields.
-func byFewer(all store.Tally, by store.Field) store.Tally {
+// rollUp aggregates a tally by a subset of its fields.
+func rollUp(all store.Tally, by store.Field) store.Tally {
 	t := make(store.Tally)
 	for g, n := range all {
 		t.Of(by.Of(g)).Merge(n)
@@ -168,20 +167,21 @@ func appendTally(b []byte, t store.Tally) []byte {
 	return append(binary.AppendUvarint(b, uint64(len(t))), groups...)
 }
 
-// keptSum returns the sum of the bucket that a row was counted in, without a look at the rest of it.
-func keptSum(row []byte) (s sum) {
+// storedSum returns the bucket sum that a cache row was built from, without
+// verifying the row.
+func storedSum(row []byte) (s bucketSum) {
 	if len(row) < rowHeader+sumSize {
 		return s
 	}
 	return parseSum(row[rowHeader:])
 }
 
-// keptTally returns what is kept of a bucket that has the given sum, by the given fields, and whether it is there. It is nil if there
-// are too many groups.
-func keptTally(tx *bbolt.Tx, path string, now sum, by store.Field) (t store.Tally, known bool) {
+// storedTally reads the tally of a bucket with the given sum. A known but nil tally
+// has too many groups.
+func storedTally(tx *bbolt.Tx, path string, now bucketSum, by store.Field) (t store.Tally, known bool) {
 	_, name := split(path)
 	row := tx.Bucket([]byte(talliesBucket)).Get([]byte(name))
-	if row == nil || keptSum(row) != now {
+	if row == nil || storedSum(row) != now {
 		return nil, false
 	}
 	body, err := open(talliesBucket, []byte(name), row)
@@ -189,8 +189,8 @@ func keptTally(tx *bbolt.Tx, path string, now sum, by store.Field) (t store.Tall
 		return nil, false
 	}
 
-	r := uvarints{b: body[sumSize:]}
-	for _, fields := range keptFields {
+	r := uvarintReader{b: body[sumSize:]}
+	for _, fields := range storedGroupings {
 		one := r.cut(r.next())
 		if by&^fields != 0 {
 			continue
@@ -203,9 +203,9 @@ func keptTally(tx *bbolt.Tx, path string, now sum, by store.Field) (t store.Tall
 	return nil, false
 }
 
-// readTally adds up the groups of a base by fewer fields.
+// readTally decodes a tally and rolls it up.
 func readTally(b []byte, by store.Field) (t store.Tally, ok bool) {
-	r := uvarints{b: b}
+	r := uvarintReader{b: b}
 	names := make([]string, min(r.next(), uint64(len(b))))
 	for i := range names {
 		names[i] = string(r.cut(r.next()))
@@ -234,13 +234,13 @@ func readTally(b []byte, by store.Field) (t store.Tally, ok bool) {
 	return t, !r.bad
 }
 
-// uvarints reads numbers one after the other. Behind the end they are 0, and bad.
-type uvarints struct {
+// uvarintReader decodes uvarints. Past the end it returns 0 and sets bad.
+type uvarintReader struct {
 	b   []byte
 	bad bool
 }
 
-func (r *uvarints) next() uint64 {
+func (r *uvarintReader) next() uint64 {
 	v, n := binary.Uvarint(r.b)
 	if n <= 0 {
 		r.bad = true
@@ -251,7 +251,7 @@ func (r *uvarints) next() uint64 {
 }
 
 // cut returns the next n bytes.
-func (r *uvarints) cut(n uint64) (b []byte) {
+func (r *uvarintReader) cut(n uint64) (b []byte) {
 	if n > uint64(len(r.b)) {
 		r.bad = true
 		return nil

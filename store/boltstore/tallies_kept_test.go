@@ -9,16 +9,16 @@ import (
 	"github.com/escapement-go/scheduler/store/boltstore"
 )
 
-// settledDay makes a folder with runs of three hours, in which nothing has changed for long.
-func settledDay(t *testing.T, dir string) (d *day) {
-	d = &day{T: t, spec: sharedSpec(t)}
+// settledDay creates a database with three settled hours.
+func settledDay(t *testing.T, dir string) (d *dayFixture) {
+	d = &dayFixture{T: t, spec: sharedSpec(t)}
 	s := mustOpen(t, dir)
 	defer s.Close()
 
 	f := emptyFlush(1)
 	f.Segments = make(map[store.SegmentKey]*store.Segment)
 	for at := range 9 {
-		key := d.ended(f, time.Duration(at)*20*time.Minute)
+		key := d.addFinished(f, time.Duration(at)*20*time.Minute)
 		f.Segments[key] = &store.Segment{Kind: key.Kind, Time: key.Time}
 	}
 	mustCommit(t, s, f)
@@ -30,13 +30,13 @@ func settledDay(t *testing.T, dir string) (d *day) {
 	return d
 }
 
-func TestTallies_are_kept_for_the_next_start(t *testing.T) {
+func TestTallies_SurviveRestart(t *testing.T) {
 	dir := t.TempDir()
 	d := settledDay(t, dir)
 	s := mustOpen(t, dir)
 	defer s.Close()
 
-	// Whoever has to look at the runs fails now.
+	// Any scan of the runs now fails.
 	if err := s.BreakHistory(); err != nil {
 		t.Fatal(err)
 	}
@@ -47,12 +47,12 @@ func TestTallies_are_kept_for_the_next_start(t *testing.T) {
 		t.Errorf("%v for a count that needs the runs, want ErrCorrupt", err)
 	}
 	for r, err := range s.Runs(t.Context(), &store.Query{Schedule: "none"}) {
-		t.Errorf("looked at a run in search of a schedule that has none: %v, %v", r, err)
+		t.Errorf("search for an absent schedule read a block: %v, %v", r, err)
 	}
 }
 
-// listed returns how many runs of the day's task are listed.
-func (d *day) listed(s *boltstore.Store) (n int) {
+// listed returns the number of finished runs that Runs yields for the task.
+func (d *dayFixture) listed(s *boltstore.Store) (n int) {
 	d.Helper()
 	for _, err := range s.Runs(d.Context(), &store.Query{Tasks: []string{d.spec.Task}, States: store.Final}) {
 		if err != nil {
@@ -63,15 +63,15 @@ func (d *day) listed(s *boltstore.Store) (n int) {
 	return n
 }
 
-func TestTallies_that_are_damaged_or_old_are_not_believed(t *testing.T) {
+func TestTallies_IgnoresCorruptOrStaleRows(t *testing.T) {
 	for _, one := range []struct {
 		name   string
 		change func(key, row []byte) []byte
 	}{
-		{"a bit has changed", func(_, row []byte) []byte { row[len(row)-1] ^= 1; return row }},
-		{"the row is cut", func(_, row []byte) []byte { return row[:len(row)/2] }},
-		{"the row is cut and has a right checksum", func(key, row []byte) []byte { return boltstore.Reseal(key, row[:len(row)-3]) }},
-		{"it is of another state of the hour", func(key, row []byte) []byte { row[6]++; return boltstore.Reseal(key, row) }},
+		{"flipped bit", func(_, row []byte) []byte { row[len(row)-1] ^= 1; return row }},
+		{"truncated", func(_, row []byte) []byte { return row[:len(row)/2] }},
+		{"truncated with valid checksum", func(key, row []byte) []byte { return boltstore.Reseal(key, row[:len(row)-3]) }},
+		{"stale", func(key, row []byte) []byte { row[6]++; return boltstore.Reseal(key, row) }},
 	} {
 		t.Run(one.name, func(t *testing.T) {
 			dir := t.TempDir()
@@ -91,9 +91,9 @@ func TestTallies_that_are_damaged_or_old_are_not_believed(t *testing.T) {
 	}
 }
 
-func TestRuns_go_on_past_masks_that_fill_a_transaction(t *testing.T) {
-	boltstore.ReadLittle(t)
-	d := &day{T: t, spec: sharedSpec(t)}
+func TestRuns_ProgressesPastLargeFilterIndex(t *testing.T) {
+	boltstore.UseSmallLimits(t)
+	d := &dayFixture{T: t, spec: sharedSpec(t)}
 	s := mustOpen(t, t.TempDir())
 
 	f := emptyFlush(1)

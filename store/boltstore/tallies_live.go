@@ -10,25 +10,25 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A liveTally is what the live runs of an hour are counted by. Time goes on while they stay as they are: a run that waits for
-// its time is ready later. So the tally has the times that were still to come when it was made.
+// A liveTally counts the live runs of an hour. It keeps their future due times,
+// because a run's state changes when it becomes due.
 type liveTally struct {
-	tx            int                                  // in which it was made
-	wall, elapsed int64                                // when it was made
-	groups        [len(bases)]map[liveGroup]*liveCount // by each base; nil: there are too many
+	tx            int                                          // transaction that built it
+	wall, elapsed int64                                        // clocks when it was built
+	groups        [len(baseGroupings)]map[liveGroup]*liveCount // nil if there are too many groups
 }
 
 type liveGroup struct {
-	store.Group             // State is that of the briefs
-	clock       store.Clock // of the times
+	store.Group             // State is Brief.State
+	clock       store.Clock // clock of the due times
 }
 
 type liveCount struct {
-	due   int64   // how many runs had nothing to wait for
-	later []int64 // when the others are due, in order
+	due   int64   // runs that were already due
+	later []int64 // sorted due times of the others
 }
 
-// at returns how many runs there are in each group of a base at a moment.
+// at evaluates a base grouping at the given time.
 func (t *liveTally) at(base int, wall, elapsed int64) store.Tally {
 	all := make(store.Tally)
 	add := func(g liveGroup, when int64, n int) {
@@ -50,9 +50,9 @@ func (t *liveTally) at(base int, wall, elapsed int64) store.Tally {
 	return all
 }
 
-// changing notes the hours of which a transaction is about to change live runs. Whoever reads them from then on either sees
-// this transaction or must not remember what it sees.
-func (t *tallies) changing(tx int, hours []uint32) {
+// invalidateLive records that a transaction is about to change the live runs of the
+// hours. Tallies built by earlier transactions become invalid.
+func (t *tallyCache) invalidateLive(tx int, hours []uint32) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.changes == nil {
@@ -64,8 +64,8 @@ func (t *tallies) changing(tx int, hours []uint32) {
 	}
 }
 
-// getLive returns the tally of an hour's live runs as a transaction sees them, nil if it is not known.
-func (t *tallies) getLive(tx int, hour uint32, q *store.Query) *liveTally {
+// getLive returns an hour's live tally if it is valid for the transaction, or nil.
+func (t *tallyCache) getLive(tx int, hour uint32, q *store.Query) *liveTally {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	known := t.live[hour]
@@ -75,7 +75,7 @@ func (t *tallies) getLive(tx int, hour uint32, q *store.Query) *liveTally {
 	return known
 }
 
-func (t *tallies) putLive(hour uint32, tally *liveTally) {
+func (t *tallyCache) putLive(hour uint32, tally *liveTally) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.live == nil {
@@ -84,20 +84,20 @@ func (t *tallies) putLive(hour uint32, tally *liveTally) {
 	t.live[hour] = tally
 }
 
-// liveTally returns what the live runs of an hour are counted by.
-func (w *walk) liveTally(tx *bbolt.Tx, hour uint32) (*liveTally, error) {
+// liveTally returns an hour's live tally, building it if necessary.
+func (w *runScan) liveTally(tx *bbolt.Tx, hour uint32) (*liveTally, error) {
 	if t := w.tallies.getLive(tx.ID(), hour, w.q); t != nil {
 		return t, nil
 	}
 
 	t := &liveTally{tx: tx.ID(), wall: w.q.Wall, elapsed: w.q.Elapsed}
-	for i := range bases {
+	for i := range baseGroupings {
 		t.groups[i] = make(map[liveGroup]*liveCount)
 	}
 
 	begin, end := runKeyAt(int64(hour)*msPerHour), runKeyAt(int64(hour+1)*msPerHour)
 	var block []packedRun
-	specs := make(map[*store.Spec]*liveAlikes)
+	specs := make(map[*store.Spec]*liveSpecCounters)
 	c := tx.Bucket([]byte(runsBucket)).Cursor()
 	k, row := floor(c, begin[:])
 	if k == nil {
@@ -131,13 +131,13 @@ func (w *walk) liveTally(tx *bbolt.Tx, hour uint32) (*liveTally, error) {
 	return t, nil
 }
 
-// liveAlikes are the live runs of a spec and a minute that have no cause, by clock and state: as in a census.
-type liveAlikes struct {
+// liveSpecCounters is specCounters for live runs, by clock and state.
+type liveSpecCounters struct {
 	minute int64
-	counts [2][briefStates + 1][len(bases)]*liveCount
+	counts [2][briefStates + 1][len(baseGroupings)]*liveCount
 }
 
-func (t *liveTally) add(w *walk, r *packedRun, specs map[*store.Spec]*liveAlikes) error {
+func (t *liveTally) add(w *runScan, r *packedRun, specs map[*store.Spec]*liveSpecCounters) error {
 	if r.shared == nil || r.brief.Failed {
 		run, err := w.read.read(runsBucket, r)
 		if err != nil {
@@ -151,7 +151,7 @@ func (t *liveTally) add(w *walk, r *packedRun, specs map[*store.Spec]*liveAlikes
 
 	of, minute := specs[r.shared], store.ByMinute.Time(keyTime(r.id))
 	if of == nil || of.minute != minute {
-		of = &liveAlikes{minute: minute}
+		of = &liveSpecCounters{minute: minute}
 		specs[r.shared] = of
 	}
 	counts := &of.counts[r.brief.Clock&1][r.brief.State]
@@ -164,9 +164,9 @@ func (t *liveTally) add(w *walk, r *packedRun, specs map[*store.Spec]*liveAlikes
 	return nil
 }
 
-// counts returns what a run is counted in, by each base.
-func (t *liveTally) counts(r *packedRun, spec *store.Spec, cause store.Cause) (counts [len(bases)]*liveCount) {
-	for i, by := range bases {
+// counts returns a run's counter in each base grouping.
+func (t *liveTally) counts(r *packedRun, spec *store.Spec, cause store.Cause) (counts [len(baseGroupings)]*liveCount) {
+	for i, by := range baseGroupings {
 		g := liveGroup{clock: r.brief.Clock, Group: by.Of(store.Group{
 			Time: keyTime(r.id), Task: spec.Task, Queue: spec.Queue, Tenant: spec.Tenant, State: r.brief.State, Cause: cause,
 		})}

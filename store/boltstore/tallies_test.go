@@ -9,35 +9,35 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A day is runs at the hours of one, for tests of counts.
-type day struct {
+// A dayFixture creates runs at offsets into a fixed day.
+type dayFixture struct {
 	*testing.T
 	spec *store.Spec
 	n    uint64
 }
 
-func (d *day) run(at time.Duration, state store.RunState) *store.Run {
+func (d *dayFixture) run(at time.Duration, state store.RunState) *store.Run {
 	d.n++
 	r := benchRun(d.n, d.spec, []byte("1"), false)
 	r.ID, r.State = store.NewRunID(time.UnixMilli(1_780_012_800_000).Add(at), store.Entropy(0, d.n)), state
 	return r
 }
 
-// ended adds a run that has ended to a flush.
-func (d *day) ended(f *store.Flush, at time.Duration) store.SegmentKey {
+// addFinished adds a finished run to a flush.
+func (d *dayFixture) addFinished(f *store.Flush, at time.Duration) store.SegmentKey {
 	r := d.run(at, store.Succeeded)
 	key := store.SegmentKey{Time: uint32(r.ID.Time().UnixMilli() / 3_600_000)}
 	f.Runs = append(f.Runs, store.ChangedRun{ID: r.ID, Run: r, Final: true, Segment: key})
 	return key
 }
 
-func (d *day) count(s interface {
-	Count(ctx context.Context, q *store.Query, by store.Field, but []store.Unflushed) (store.Tally, error)
-}, q store.Query, but ...store.Unflushed,
+func (d *dayFixture) count(s interface {
+	Count(ctx context.Context, q *store.Query, by store.Field, exclude []store.Unflushed) (store.Tally, error)
+}, q store.Query, exclude ...store.Unflushed,
 ) (n int64) {
 	d.Helper()
 	q.Wall, q.Elapsed = 1, 1
-	tally, err := s.Count(d.Context(), &q, 0, but)
+	tally, err := s.Count(d.Context(), &q, 0, exclude)
 	if err != nil {
 		d.Fatal(err)
 	}
@@ -47,11 +47,11 @@ func (d *day) count(s interface {
 	return n
 }
 
-func TestCount_from_a_time_after_all_that_is_stored(t *testing.T) {
-	d := &day{T: t, spec: sharedSpec(t)}
+func TestCount_FromAfterAllRuns(t *testing.T) {
+	d := &dayFixture{T: t, spec: sharedSpec(t)}
 	s := mustOpen(t, t.TempDir())
 	f := emptyFlush(1)
-	d.ended(f, time.Hour)
+	d.addFinished(f, time.Hour)
 	mustCommit(t, s, f)
 
 	fresh := d.run(5*time.Hour-time.Second, store.Scheduled)
@@ -61,12 +61,12 @@ func TestCount_from_a_time_after_all_that_is_stored(t *testing.T) {
 	}
 }
 
-func TestCount_after_an_hour_was_dropped_and_begun_again(t *testing.T) {
-	d := &day{T: t, spec: sharedSpec(t)}
+func TestCount_AfterSegmentIsRecreated(t *testing.T) {
+	d := &dayFixture{T: t, spec: sharedSpec(t)}
 	s := mustOpen(t, t.TempDir())
 	f := emptyFlush(1)
-	d.ended(f, time.Hour)
-	key := d.ended(f, time.Hour)
+	d.addFinished(f, time.Hour)
+	key := d.addFinished(f, time.Hour)
 	mustCommit(t, s, f)
 	if n := d.count(s, store.Query{}); n != 2 {
 		t.Fatalf("counted %d runs, want 2", n)
@@ -74,15 +74,15 @@ func TestCount_after_an_hour_was_dropped_and_begun_again(t *testing.T) {
 
 	f = emptyFlush(2)
 	f.Dropped = append(f.Dropped, key)
-	d.ended(f, time.Hour)
+	d.addFinished(f, time.Hour)
 	mustCommit(t, s, f)
 	if n := d.count(s, store.Query{}); n != 1 {
-		t.Errorf("counted %d runs, want the one that ended after the drop", n)
+		t.Errorf("counted %d runs, want 1", n)
 	}
 }
 
-func TestCount_after_a_copy_took_the_place_of_the_file(t *testing.T) {
-	d := &day{T: t, spec: sharedSpec(t)}
+func TestCount_AfterRestore(t *testing.T) {
+	d := &dayFixture{T: t, spec: sharedSpec(t)}
 	s, other := mustOpen(t, t.TempDir()), mustOpen(t, t.TempDir())
 	for i, s := range []interface {
 		Commit(*store.Flush, []byte) error
@@ -107,6 +107,6 @@ func TestCount_after_a_copy_took_the_place_of_the_file(t *testing.T) {
 		t.Fatal(err)
 	}
 	if n := d.count(s, store.Query{}); n != 2 {
-		t.Errorf("counted %d runs, want the 2 of the copy", n)
+		t.Errorf("counted %d runs, want 2", n)
 	}
 }

@@ -16,10 +16,9 @@ const nsPerDay = 86_400_000_000_000
 
 func dayOf(ns int64) uint32 { return uint32(max(ns, 0) / nsPerDay) }
 
-// Ticks yields the ledger rows of a schedule, by its number, that have a tick from from to before to (ns, nominal time), in
-// the order of their last tick or against it. A row of a span that reaches into the range is among them, and rows of
-// backfilled ticks beyond it may be. In the place of a damaged row an error is yielded, and the listing goes on.
-// Cost: O(rows yielded); it reads about a thousand rows at a time.
+// Ticks yields the rows of a schedule's ledger that overlap [from, to), in ns of
+// nominal time, ordered by their last tick. It may also yield later backfill rows.
+// A corrupt row yields an error, and the listing continues. Cost: O(rows yielded).
 func (s *Store) Ticks(schedule uint64, from, to int64, newestFirst bool) iter.Seq2[*store.Tick, error] {
 	return func(yield func(*store.Tick, error) bool) {
 		if from >= to {
@@ -32,14 +31,14 @@ func (s *Store) Ticks(schedule uint64, from, to int64, newestFirst bool) iter.Se
 			bounds[1] = next[:]
 		}
 		if !newestFirst {
-			l := &listing{s: s, low: bounds[0], high: bounds[1], period: dayOf(from), last: math.MaxUint32, to: to}
+			l := &tickScan{s: s, low: bounds[0], high: bounds[1], period: dayOf(from), last: math.MaxUint32, to: to}
 			l.each(yield)
 			return
 		}
 
-		// A span is where its end is: those that reach beyond the range come first.
+		// Rows are keyed by their last tick, so spans that extend past to come first.
 		var beyond []foundTick
-		l := &listing{s: s, low: end[:], high: bounds[1], period: dayOf(to), last: math.MaxUint32, to: to}
+		l := &tickScan{s: s, low: end[:], high: bounds[1], period: dayOf(to), last: math.MaxUint32, to: to}
 		l.each(func(t *store.Tick, err error) bool {
 			beyond = append(beyond, foundTick{t, err})
 			return true
@@ -49,23 +48,23 @@ func (s *Store) Ticks(schedule uint64, from, to int64, newestFirst bool) iter.Se
 				return
 			}
 		}
-		l = &listing{s: s, reverse: true, low: bounds[0], high: end[:], period: dayOf(to), last: dayOf(from), to: to}
+		l = &tickScan{s: s, reverse: true, low: bounds[0], high: end[:], period: dayOf(to), last: dayOf(from), to: to}
 		l.each(yield)
 	}
 }
 
-// A listing reads rows of the ledger in the order of their periods and keys.
-type listing struct {
+// A tickScan reads ledger rows in order of period and key.
+type tickScan struct {
 	s         *Store
 	reverse   bool
-	low, high []byte // keys, closed and open; high nil: no bound
-	period    uint32 // where to go on
+	low, high []byte // half-open key range; a nil high is unbounded
+	period    uint32 // current period
 	last      uint32
-	to        int64 // it ends at the first row that begins then or later, except for backfilled ticks
+	to        int64 // stop at the first non-backfill row that starts at or after this
 
 	found []foundTick
-	at    []byte // the key in period to go on behind; nil: at the beginning
-	begun bool   // the listing is within period
+	at    []byte // last key read in period, or nil
+	begun bool   // period has been entered
 	done  bool
 }
 
@@ -74,7 +73,7 @@ type foundTick struct {
 	err  error
 }
 
-func (l *listing) each(yield func(*store.Tick, error) bool) {
+func (l *tickScan) each(yield func(*store.Tick, error) bool) {
 	for !l.done {
 		l.found = l.found[:0]
 		if err := l.s.view(l.chunk); err != nil {
@@ -91,7 +90,7 @@ func (l *listing) each(yield func(*store.Tick, error) bool) {
 }
 
 // chunk reads on until the chunk is full or nothing is left.
-func (l *listing) chunk(tx *bbolt.Tx) error {
+func (l *tickScan) chunk(tx *bbolt.Tx) error {
 	group := tx.Bucket([]byte(ticksBucket))
 	for !l.done {
 		period, ok := nextPeriod(group, l.period, l.reverse)
@@ -122,10 +121,10 @@ func (l *listing) chunk(tx *bbolt.Tx) error {
 }
 
 // read reads rows of a period until the chunk is full.
-func (l *listing) read(parts []*part) (full bool) {
+func (l *tickScan) read(parts []*segmentPart) (full bool) {
 	low, high := l.rest()
 	bytesRead := 0
-	merge(parts, low, high, l.reverse, func(p *part) bool {
+	merge(parts, low, high, l.reverse, func(p *segmentPart) bool {
 		t, err := read[store.Tick](pathText(p.path), p.k, p.row)
 		if err == nil && t.From >= l.to && !t.Backfill && !l.reverse {
 			l.done = true
@@ -141,18 +140,18 @@ func (l *listing) read(parts []*part) (full bool) {
 	return full
 }
 
-// begin begins a period: it checks the rows beside the range.
-func (l *listing) begin(parts []*part) {
+// begin enters a period and verifies the rows next to the range.
+func (l *tickScan) begin(parts []*segmentPart) {
 	l.begun = true
 	for _, p := range parts {
-		if err := beside(p.b, p.path, l.low, l.high); err != nil {
+		if err := checkNeighbors(p.b, p.path, l.low, l.high); err != nil {
 			l.found = append(l.found, foundTick{err: err})
 		}
 	}
 }
 
-// end checks the rows at which the parts stand: one that should come earlier may be there only since its key was damaged.
-func (l *listing) end(parts []*part) {
+// end verifies the row at each cursor, which a corrupt key may have moved past the range.
+func (l *tickScan) end(parts []*segmentPart) {
 	for _, p := range parts {
 		if p.k == nil {
 			continue
@@ -163,8 +162,8 @@ func (l *listing) end(parts []*part) {
 	}
 }
 
-// rest returns which keys of the period are still to be read.
-func (l *listing) rest() (low, high []byte) {
+// rest returns the period's unread key range.
+func (l *tickScan) rest() (low, high []byte) {
 	switch {
 	case l.at == nil:
 		return l.low, l.high

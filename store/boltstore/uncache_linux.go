@@ -6,9 +6,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// uncache makes the kernel forget what it has of a file. After a failed fsync it
-// calls pages clean that never reached the disk; what is read next must be what
-// a power cut would leave.
+// uncache evicts a file from the page cache. After a failed fsync the kernel marks
+// unwritten pages clean, so reads must come from the disk.
 func uncache(path string) {
 	f, err := os.Open(path)
 	if err != nil {

@@ -2,5 +2,5 @@
 
 package boltstore
 
-// uncache does nothing: there is no portable way to ask for it.
+// uncache is not supported on this platform.
 func uncache(string) {}

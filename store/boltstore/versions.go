@@ -9,9 +9,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Versions yields the kept versions of a schedule, by its number, the oldest first.
-// They are few, and read in one transaction.
-// Errors: [ErrCorrupt], [ErrClosed].
+// Versions yields the retained versions of a schedule number, oldest first, from
+// one transaction. Errors: [ErrCorrupt], [ErrClosed].
 func (s *Store) Versions(schedule uint64) iter.Seq2[*store.ScheduleVersion, error] {
 	return func(yield func(*store.ScheduleVersion, error) bool) {
 		var rows []*store.ScheduleVersion
@@ -19,7 +18,7 @@ func (s *Store) Versions(schedule uint64) iter.Seq2[*store.ScheduleVersion, erro
 
 		err := s.view(func(tx *bbolt.Tx) error {
 			b := tx.Bucket([]byte(versionsBucket))
-			if err := beside(b, versionsBucket, prefix, numberKey(schedule+1)); err != nil {
+			if err := checkNeighbors(b, versionsBucket, prefix, numberKey(schedule+1)); err != nil {
 				return err
 			}
 

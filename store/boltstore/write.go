@@ -10,8 +10,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// How full pages are left when they split: keys that only grow leave nothing
-// between them to fill later.
+// Page fill factors on split. Ascending keys need no space for later insertions.
 const (
 	appendFill = 0.95
 	randomFill = 0.5
@@ -30,7 +29,7 @@ func (w *writer) runs(f *store.Flush) error {
 			live.add(runChange{&c.ID, nil})
 		}
 		if before, had := c.Before(); had {
-			if to := changes.ofSegment(before); w.sum(to.path).rows > 0 || len(to.list) > 0 { // else it was dropped
+			if to := changes.ofSegment(before); w.sum(to.path).rows > 0 || len(to.list) > 0 { // unless it was dropped
 				to.add(runChange{&c.ID, nil})
 			}
 		}
@@ -45,7 +44,7 @@ func (w *writer) runs(f *store.Flush) error {
 		}
 	}
 
-	p := &packer{rows: w.rows, specs: make(map[*store.Spec][]byte)}
+	p := &blockUpdater{rows: w.rows, specs: make(map[*store.Spec][]byte)}
 	for _, path := range slices.Sorted(maps.Keys(changes.byPath)) {
 		list := changes.byPath[path].list
 		if len(list) == 0 {
@@ -74,18 +73,19 @@ type runChanges struct {
 }
 
 func (r *runChanges) add(c runChange) {
-	if n := len(r.list); n > 0 && *r.list[n-1].id == *c.id { // the later one counts
+	if n := len(r.list); n > 0 && *r.list[n-1].id == *c.id { // the last change wins
 		r.list[n-1] = c
 	} else {
 		r.list = append(r.list, c)
 	}
 }
 
-// bucketChanges are the changes of a flush by bucket. Most ended runs of a flush are in one segment, which is not looked up for each.
+// bucketChanges groups a flush's changes by bucket. It caches the last segment,
+// which most finished runs share.
 type bucketChanges struct {
 	byPath map[string]*runChanges
 	last   store.SegmentKey
-	recent *runChanges // those of last; nil: none was asked for
+	recent *runChanges // changes of last, or nil
 }
 
 func (b *bucketChanges) of(path string) *runChanges {
@@ -104,23 +104,23 @@ func (b *bucketChanges) ofSegment(k store.SegmentKey) *runChanges {
 	return b.recent
 }
 
-// sortedRuns returns the changes in the order of IDs. The changes of one ID stay in their order.
+// sortedRuns returns the changes stably sorted by ID.
 func sortedRuns(runs []store.ChangedRun) []*store.ChangedRun {
-	type place struct { // the ID as numbers, which are compared at once and without a look at the change
+	type sortKey struct { // integers compare faster and without indirection
 		high, low uint64
 		at        int
 	}
-	places := make([]place, len(runs))
+	keys := make([]sortKey, len(runs))
 	for i := range runs {
 		id := &runs[i].ID
-		places[i] = place{binary.BigEndian.Uint64(id[:8]), binary.BigEndian.Uint64(id[8:]), i}
+		keys[i] = sortKey{binary.BigEndian.Uint64(id[:8]), binary.BigEndian.Uint64(id[8:]), i}
 	}
-	slices.SortFunc(places, func(a, b place) int {
+	slices.SortFunc(keys, func(a, b sortKey) int {
 		return cmp.Or(cmp.Compare(a.high, b.high), cmp.Compare(a.low, b.low), cmp.Compare(a.at, b.at))
 	})
 
 	sorted := make([]*store.ChangedRun, len(runs))
-	for i, p := range places {
+	for i, p := range keys {
 		sorted[i] = &runs[p.at]
 	}
 	return sorted
@@ -170,9 +170,9 @@ func putAll[K comparable, R any, P interface {
 		return err
 	}
 
-	rows := make([]change, 0, len(recs))
+	rows := make([]rowChange, 0, len(recs))
 	for k, rec := range recs {
-		row := change{key: key(k)}
+		row := rowChange{key: key(k)}
 		if rec != nil {
 			row.rec = rec
 		}
@@ -181,15 +181,15 @@ func putAll[K comparable, R any, P interface {
 	return w.putSorted(t, rows)
 }
 
-// A change is a row that is to be written; without rec it is to be deleted.
-type change struct {
+// A rowChange writes a row, or deletes it if rec is nil.
+type rowChange struct {
 	key []byte
 	rec codec
 }
 
-// putSorted is a function of its own since putAll is compiled for each type, and sorting is most of the code.
-func (w *writer) putSorted(t *table, rows []change) error {
-	slices.SortFunc(rows, func(a, b change) int { return bytes.Compare(a.key, b.key) })
+// putSorted is separate from putAll so that it is not instantiated per type.
+func (w *writer) putSorted(t *table, rows []rowChange) error {
+	slices.SortFunc(rows, func(a, b rowChange) int { return bytes.Compare(a.key, b.key) })
 	for _, r := range rows {
 		if r.rec == nil {
 			if err := t.delete(r.key); err != nil {
@@ -208,8 +208,7 @@ func (w *writer) putSorted(t *table, rows []change) error {
 	return nil
 }
 
-// ticks writes the ledger rows in the order of their keys. Of rows with one key
-// the last one decided stays.
+// ticks writes the ledger rows in key order. For equal keys the last row wins.
 func (w *writer) ticks(f *store.Flush) error {
 	order := make([]int, len(f.Ticks))
 	for i := range order {
@@ -252,8 +251,8 @@ func (w *writer) ticks(f *store.Flush) error {
 	return nil
 }
 
-// journalChunks is into how many buckets the journal is divided at least: it is
-// trimmed by whole ones.
+// journalChunks is the number of buckets in a full journal, which is trimmed by
+// whole buckets.
 const journalChunks = 16
 
 // events appends to the journal, and drops its oldest buckets while it is above
@@ -309,11 +308,11 @@ func (w *writer) journalChunks() (chunks []string, total uint64) {
 	return chunks, total
 }
 
-// sum returns what the bucket at path holds by now.
-func (w *writer) sum(path string) sum {
+// bucketSum returns a bucket's sum, including this transaction's changes.
+func (w *writer) sum(path string) bucketSum {
 	if t, used := w.tables[path]; used {
 		if t == nil {
-			return sum{}
+			return bucketSum{}
 		}
 		return t.sum
 	}

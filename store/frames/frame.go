@@ -1,5 +1,5 @@
-// Package frames writes the records of a state one after another, each with a checksum, and reads them again. Pieces of the archive are made
-// of frames, and so are the copies of a store in memory.
+// Package frames encodes a state's records as a stream of checksummed frames.
+// Archive segments and memstore backups use this format.
 package frames
 
 import (
@@ -14,11 +14,12 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A frame is the length of its body (4 bytes), its kind (1 byte), a checksum of all three (8 bytes), and the body.
+// A frame is a body length (4 bytes), a kind (1 byte), a checksum of length, kind
+// and body (8 bytes), and the body.
 const headerBytes = 4 + 1 + 8
 
-// The kinds of frames. They are written, and never renumbered. Those from Meta to LiveEnd are a live state, in the order in which a state is
-// loaded.
+// Frame kinds, which are stored and never renumbered. Meta through LiveEnd make up
+// a live state, in load order.
 const (
 	Head byte = iota + 1
 	Meta
@@ -35,9 +36,9 @@ const (
 	Segment
 	LiveEnd
 	Entry
-	Digest // of a recording, at its end
+	Digest // ends a recording
 
-	Config // this and the following are of copies
+	Config // this and the following are used by backups
 	Version
 	Final
 	Tick
@@ -45,7 +46,8 @@ const (
 	End
 )
 
-// maxBody bounds a frame, so that a damaged length is not allocated. No entry is larger, and no record.
+// maxBody keeps a corrupt length from causing a huge allocation. No entry or record
+// exceeds it.
 const maxBody = 64 << 20
 
 func checksum(header, body []byte) uint64 {
@@ -55,7 +57,7 @@ func checksum(header, body []byte) uint64 {
 	return h.Sum64()
 }
 
-// Append appends a frame whose body is what put appends.
+// Append appends a frame to b, calling put to append the body.
 func Append(b []byte, kind byte, put func([]byte) ([]byte, error)) ([]byte, error) {
 	at := len(b)
 	b = append(b, make([]byte, headerBytes)...)
@@ -65,7 +67,7 @@ func Append(b []byte, kind byte, put func([]byte) ([]byte, error)) ([]byte, erro
 	}
 	header, body := b[at:at+headerBytes], b[at+headerBytes:]
 	if len(body) > maxBody {
-		return b[:at], fmt.Errorf("a record takes %d bytes", len(body))
+		return b[:at], fmt.Errorf("record of %d bytes exceeds the frame size limit", len(body))
 	}
 	binary.LittleEndian.PutUint32(header, uint32(len(body)))
 	header[4] = kind
@@ -73,11 +75,12 @@ func Append(b []byte, kind byte, put func([]byte) ([]byte, error)) ([]byte, erro
 	return b, nil
 }
 
-// ErrTorn is the end of a file whose last frame is not whole, or not what was written.
-var ErrTorn = errors.New("it ends within a frame")
+// ErrTorn reports a frame that is truncated or fails its checksum.
+var ErrTorn = errors.New("truncated or corrupt frame")
 
-// GoesOn reports whether a whole frame of a kind lies somewhere behind the beginning of rest, and none at it. Then a file that cannot be
-// read on there was damaged, and does not end. A frame that is whole there by now was still being written.
+// GoesOn reports whether the first valid frame of a kind in rest is at a nonzero
+// offset. This distinguishes corruption within a file from a torn tail, and from a
+// frame that was still being written when it was first read.
 func GoesOn(rest []byte, kind byte) bool {
 	for i := 0; i+headerBytes < len(rest); i++ {
 		header, n := rest[i:i+headerBytes], binary.LittleEndian.Uint32(rest[i:])
@@ -93,11 +96,11 @@ func GoesOn(rest []byte, kind byte) bool {
 
 // A Reader reads frames.
 type Reader struct {
-	Rest func() // is called after some records of a live state, of which there may be a million; may be nil
+	Rest func() // optional throttling hook, called periodically while reading a live state
 
 	r    *bufio.Reader
-	End  int64 // of the last whole frame
-	kind byte  // of the frame that was peeked at; 0: none
+	End  int64 // offset after the last valid frame
+	kind byte  // kind of the peeked frame, or 0
 	body []byte
 }
 
@@ -112,13 +115,13 @@ func NewReader(r io.Reader, magic string, bytes int) (*Reader, error) {
 		return nil, fmt.Errorf("%w: file has version %d, this build reads up to %d", store.ErrNewer, begin[at], magic[at])
 	}
 	if err != nil || string(begin) != magic {
-		return nil, &store.CorruptError{Reason: fmt.Sprintf("it does not begin with %q", magic)}
+		return nil, &store.CorruptError{Reason: fmt.Sprintf("missing file signature %q", magic)}
 	}
 	return f, nil
 }
 
-// Next returns the next frame. The body is valid until the call after it.
-// Errors: [io.EOF], [ErrTorn], those of the disk.
+// Next returns the next frame. The body is valid until the next call. Errors:
+// [io.EOF], [ErrTorn], read errors.
 func (f *Reader) Next() (kind byte, body []byte, err error) {
 	if f.kind != 0 {
 		kind, f.kind = f.kind, 0
@@ -149,7 +152,7 @@ func (f *Reader) Next() (kind byte, body []byte, err error) {
 	return header[4], f.body, nil
 }
 
-// torn tells a file that ends from one that cannot be read.
+// torn maps an unexpected EOF to ErrTorn.
 func torn(err error) error {
 	if errors.Is(err, io.ErrUnexpectedEOF) {
 		return ErrTorn
@@ -157,7 +160,8 @@ func torn(err error) error {
 	return err
 }
 
-// Take returns the next frame if it is of a kind; ok is false if it is of another one, which stays.
+// Take returns the next frame if it has the given kind. Otherwise ok is false and
+// the frame is not consumed.
 func (f *Reader) Take(want byte) (body []byte, ok bool, err error) {
 	kind, body, err := f.Next()
 	if err != nil {

@@ -7,8 +7,8 @@ import (
 	"github.com/escapement-go/scheduler/store/frames"
 )
 
-// A reader may come to the end of a file while several frames are written there.
-func TestGoesOn_tells_a_damaged_file_from_one_that_grows(t *testing.T) {
+// A reader may reach EOF while frames are being appended.
+func TestGoesOn_DistinguishesCorruptionFromGrowth(t *testing.T) {
 	var file []byte
 	for _, text := range []string{"one", "two", "three"} {
 		var err error
@@ -16,16 +16,16 @@ func TestGoesOn_tells_a_damaged_file_from_one_that_grows(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	damaged := bytes.Replace(file, []byte("one"), []byte("0ne"), 1)
+	corrupt := bytes.Replace(file, []byte("one"), []byte("0ne"), 1)
 
 	for _, test := range []struct {
 		what string
 		rest []byte
 		want bool
 	}{
-		{"a frame that is damaged", damaged, true},
-		{"one that is whole by now", file, false},
-		{"one that is half written", file[:14], false},
+		{"corrupt frame", corrupt, true},
+		{"completed frame", file, false},
+		{"partial frame", file[:14], false},
 		{"nothing", nil, false},
 	} {
 		if got := frames.GoesOn(test.rest, frames.Entry); got != test.want {

@@ -11,7 +11,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// WriteLive writes the live state of an image: all of a state but its history.
+// WriteLive writes an image, which excludes the history, as frames.
 func WriteLive(w io.Writer, img *store.Image) error {
 	l := &liveWriter{w: bufio.NewWriterSize(w, 256<<10)}
 	for _, write := range []func() error{
@@ -58,7 +58,7 @@ func (l *liveWriter) record(kind byte, rec msgp.Marshaler) error {
 	return l.frame(kind, rec.MarshalMsg)
 }
 
-// Bytes returns what appends data to a frame.
+// Bytes returns a body function for [Append] that appends data.
 func Bytes(data []byte) func([]byte) ([]byte, error) {
 	return func(b []byte) ([]byte, error) { return append(b, data...), nil }
 }
@@ -74,7 +74,7 @@ func section[T any, P record[T]](l *liveWriter, kind byte, all func(func(*T) err
 	return all(func(rec *T) error { return l.record(kind, P(rec)) })
 }
 
-// ReadLive loads a state from the live state of a piece, and stands before the entries then.
+// ReadLive loads a live state and leaves f after its LiveEnd frame.
 func ReadLive(f *Reader) (*store.State, error) {
 	img, err := ReadImage(f)
 	if err != nil {
@@ -85,13 +85,13 @@ func ReadLive(f *Reader) (*store.State, error) {
 		return nil, err
 	}
 	if _, ok, err := f.Take(LiveEnd); err != nil || !ok {
-		return nil, &store.CorruptError{Reason: fmt.Sprintf("its live state is cut short: %v", err)}
+		return nil, &store.CorruptError{Reason: fmt.Sprintf("live state is truncated: %v", err)}
 	}
 	return state, nil
 }
 
-// ReadImage returns the live state as an image that can be loaded once: its functions read on in the file, and have to be called in the
-// order of the frames.
+// ReadImage returns a single-use image that streams from f. Its functions must be
+// called in frame order.
 func ReadImage(f *Reader) (*store.Image, error) {
 	meta, err := ReadMeta(f)
 	if err != nil {
@@ -115,11 +115,11 @@ func ReadImage(f *Reader) (*store.Image, error) {
 	}, nil
 }
 
-// ReadMeta reads where a live state is in the log.
+// ReadMeta reads the Meta frame that starts a live state.
 func ReadMeta(f *Reader) (*store.Meta, error) {
 	body, ok, err := f.Take(Meta)
 	if err != nil || !ok {
-		return nil, &store.CorruptError{Reason: fmt.Sprintf("it has no position: %v", err)}
+		return nil, &store.CorruptError{Reason: fmt.Sprintf("state metadata is missing: %v", err)}
 	}
 	meta, err := store.DecodeMeta(body)
 	switch {
@@ -140,7 +140,7 @@ func bodies(f *Reader, kind byte) func(func([]byte) error) error {
 			}
 			body, ok, err := f.Take(kind)
 			if errors.Is(err, io.EOF) || errors.Is(err, ErrTorn) {
-				return &store.CorruptError{Reason: "its live state is cut short or changed"}
+				return &store.CorruptError{Reason: "live state is truncated or fails its checksum"}
 			}
 			if err != nil || !ok {
 				return err

@@ -21,7 +21,7 @@ func runID(at time.Time, n uint64) store.RunID {
 	return store.NewRunID(at, entropy)
 }
 
-// finals makes a flush of final runs, one each minute from a minute on.
+// finals returns a flush with one finished run and tick per minute.
 func finals(index uint64, from, n int) *store.Flush {
 	f := &store.Flush{Meta: store.Meta{Format: 1, Level: 1, Index: index}}
 	for i := range n {
@@ -38,10 +38,10 @@ func finals(index uint64, from, n int) *store.Flush {
 	return f
 }
 
-func TestStore_keeps_the_newest_of_the_past(t *testing.T) {
+func TestStore_EvictsOldestHistory(t *testing.T) {
 	s := memstore.New(memstore.Options{FinalRuns: 100, Ticks: 70})
 	for i := range 10 {
-		// In no order: the oldest by their time go, not the first that came.
+		// Commit out of order: eviction goes by timestamp, not arrival.
 		if err := s.Commit(finals(uint64(i+1), (i*7%10)*40, 40), nil); err != nil {
 			t.Fatal(err)
 		}
@@ -71,8 +71,8 @@ func TestStore_keeps_the_newest_of_the_past(t *testing.T) {
 	}
 }
 
-// Records that were committed are a State's, and go on being its own.
-func TestStore_Image_shares_nothing(t *testing.T) {
+// Committed records still belong to the State.
+func TestImage_ReturnsDeepCopies(t *testing.T) {
 	s := memstore.New(memstore.Options{})
 	id := runID(start, 1)
 	f := finals(1, 0, 0)
@@ -87,7 +87,7 @@ func TestStore_Image_shares_nothing(t *testing.T) {
 	}
 	err = img.Runs(func(r *store.Run) error {
 		if r == committed || r.Spec == committed.Spec || r.More == committed.More || &r.Input[0] == &committed.Input[0] {
-			t.Error("the image shares memory with what was committed")
+			t.Error("image aliases a committed record")
 		}
 		return nil
 	})

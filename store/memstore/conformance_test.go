@@ -8,18 +8,17 @@ import (
 	"github.com/escapement-go/scheduler/store/storetest"
 )
 
-// place hands its store from one opening to the next: a store in memory ends when
-// it is closed.
-type place struct{ s *memstore.Store }
+// memoryPlace simulates persistence by restoring a backup on each Open.
+type memoryPlace struct{ s *memstore.Store }
 
-// lasting is a store whose content outlives it, as it does within a process.
-type lasting struct {
+// reopenableStore saves its content to its memoryPlace on Close.
+type reopenableStore struct {
 	*memstore.Store
-	p      *place
+	p      *memoryPlace
 	closed bool
 }
 
-func (l *lasting) Close() error {
+func (l *reopenableStore) Close() error {
 	if l.closed {
 		return nil
 	}
@@ -36,7 +35,7 @@ func (l *lasting) Close() error {
 	return l.Store.Close()
 }
 
-func (p *place) Open(tb testing.TB, b storetest.Bounds) storetest.Backend {
+func (p *memoryPlace) Open(tb testing.TB, b storetest.Bounds) storetest.Backend {
 	tb.Helper()
 	s := memstore.New(memstore.Options{JournalBytes: b.JournalBytes})
 	if p.s != nil {
@@ -49,9 +48,9 @@ func (p *place) Open(tb testing.TB, b storetest.Bounds) storetest.Backend {
 		}
 	}
 	p.s = s
-	return &lasting{Store: s, p: p}
+	return &reopenableStore{Store: s, p: p}
 }
 
 func TestStore_Conformance(t *testing.T) {
-	storetest.Test(t, func(testing.TB) storetest.Place { return new(place) })
+	storetest.Test(t, func(testing.TB) storetest.Place { return new(memoryPlace) })
 }

@@ -13,41 +13,41 @@ import (
 	"github.com/escapement-go/scheduler/store/frames"
 )
 
-// copyMagic is what a copy begins with: its kind and version. Frames follow: the configuration, the live state, the history, and an end.
-// Rows of the history have their segment's key in front of the record.
-const copyMagic = "escapement memory\x02\n"
+// backupMagic starts a backup and holds its version. It is followed by frames for
+// the configuration, the live state, the history and the end. History rows are
+// prefixed with their segment key.
+const backupMagic = "escapement memory\x02\n"
 
-// Backup writes a copy of everything, as of one commit, and returns its position
-// and configuration. A slow w holds up nothing.
+// Backup writes a consistent snapshot and returns its Meta and configuration. A
+// slow w does not block other calls.
 func (s *Store) Backup(w io.Writer) (store.Meta, []byte, error) {
 	s.mu.RLock()
 	if s.closed {
 		s.mu.RUnlock()
 		return store.Meta{}, nil, store.ErrClosed
 	}
-	meta, config := s.kept.meta, s.kept.config
-	b, err := s.kept.encode()
+	meta, config := s.db.meta, s.db.config
+	b, err := s.db.encode()
 	s.mu.RUnlock()
 
 	if err == nil {
 		_, err = w.Write(b)
 	}
 	if err != nil {
-		return store.Meta{}, nil, fmt.Errorf("copy: %w", err)
+		return store.Meta{}, nil, fmt.Errorf("write snapshot: %w", err)
 	}
 	return meta, config, nil
 }
 
-// Restore replaces everything by a copy that [Store.Backup] made, read to its
-// end. On an error the old state stays.
-// Errors: [store.ErrCorrupt] for a copy that is cut short or changed, and those
-// of r.
+// Restore replaces the contents with a snapshot from [Store.Backup], reading r to
+// EOF. On error they are unchanged. Errors: [store.ErrCorrupt], [store.ErrNewer],
+// [store.ErrClosed], read errors.
 func (s *Store) Restore(r io.Reader) error {
 	b, err := io.ReadAll(r)
 	if err != nil {
 		return fmt.Errorf("restore: %w", err)
 	}
-	k, err := decodeKept(b)
+	k, err := decodeDatabase(b)
 	if err != nil {
 		return fmt.Errorf("restore: %w", err)
 	}
@@ -57,17 +57,17 @@ func (s *Store) Restore(r io.Reader) error {
 	if s.closed {
 		return store.ErrClosed
 	}
-	s.kept = k
+	s.db = k
 	return nil
 }
 
-func (k *kept) encode() ([]byte, error) {
+func (k *database) encode() ([]byte, error) {
 	var live bytes.Buffer
 	err := frames.WriteLive(&live, k.image(false))
-	b := []byte(copyMagic)
+	b := []byte(backupMagic)
 	add := func(kind byte, recs ...msgp.Marshaler) {
-		var wrong error
-		b, wrong = frames.Append(b, kind, func(b []byte) (_ []byte, err error) {
+		var appendErr error
+		b, appendErr = frames.Append(b, kind, func(b []byte) (_ []byte, err error) {
 			for _, rec := range recs {
 				if b, err = rec.MarshalMsg(b); err != nil {
 					break
@@ -75,7 +75,7 @@ func (k *kept) encode() ([]byte, error) {
 			}
 			return b, err
 		})
-		err = cmp.Or(err, wrong)
+		err = cmp.Or(err, appendErr)
 	}
 
 	if k.config != nil {
@@ -98,21 +98,21 @@ func (k *kept) encode() ([]byte, error) {
 	return b, err
 }
 
-func damaged(reason string) error { return &store.CorruptError{Reason: reason} }
+func corrupt(reason string) error { return &store.CorruptError{Reason: reason} }
 
-func decodeKept(b []byte) (*kept, error) {
-	f, err := frames.NewReader(bytes.NewReader(b), copyMagic, 64<<10)
+func decodeDatabase(b []byte) (*database, error) {
+	f, err := frames.NewReader(bytes.NewReader(b), backupMagic, 64<<10)
 	if err != nil {
 		return nil, err
 	}
 
-	k := newKept()
+	k := newDatabase()
 	if err = k.decodeLive(f); err == nil {
 		err = k.decodeHistory(f)
 	}
 	switch {
 	case errors.Is(err, io.EOF), errors.Is(err, frames.ErrTorn):
-		return nil, damaged("the copy is cut short or changed")
+		return nil, corrupt("snapshot is truncated or fails its checksum")
 	case err != nil:
 		return nil, err
 	}
@@ -120,7 +120,7 @@ func decodeKept(b []byte) (*kept, error) {
 }
 
 // decodeLive reads the configuration and the live state.
-func (k *kept) decodeLive(f *frames.Reader) error {
+func (k *database) decodeLive(f *frames.Reader) error {
 	config, ok, err := f.Take(frames.Config)
 	if err == nil && ok {
 		k.config, _, err = msgp.ReadBytesBytes(config, nil)
@@ -159,7 +159,7 @@ func (k *kept) decodeLive(f *frames.Reader) error {
 	}
 	_, ok, err = f.Take(frames.LiveEnd)
 	if err == nil && !ok {
-		err = damaged("the copy has a frame in a place that is not its own")
+		err = corrupt("snapshot has a frame out of order")
 	}
 	return err
 }
@@ -172,8 +172,8 @@ func into[K comparable, T any](to map[K]*T, key func(*T) K) func(*T) error {
 	}
 }
 
-// decodeHistory reads the history, up to the end of the copy.
-func (k *kept) decodeHistory(f *frames.Reader) error {
+// decodeHistory reads the remaining frames.
+func (k *database) decodeHistory(f *frames.Reader) error {
 	for {
 		kind, body, err := f.Next()
 		if err == nil && kind != frames.End {
@@ -184,14 +184,14 @@ func (k *kept) decodeHistory(f *frames.Reader) error {
 		}
 		if kind == frames.End {
 			if _, _, err := f.Next(); !errors.Is(err, io.EOF) {
-				return damaged("something follows the copy")
+				return corrupt("snapshot has trailing data")
 			}
 			return nil
 		}
 	}
 }
 
-func (k *kept) decodeRow(kind byte, body []byte) error {
+func (k *database) decodeRow(kind byte, body []byte) error {
 	switch kind {
 	case frames.Version:
 		v, err := decode[store.ScheduleVersion](body)
@@ -210,7 +210,7 @@ func (k *kept) decodeRow(kind byte, body []byte) error {
 		return err
 	case frames.Final, frames.Tick:
 	default:
-		return fmt.Errorf("%w: the copy has frames of kind %d", store.ErrNewer, kind)
+		return fmt.Errorf("%w: snapshot has unknown frame kind %d", store.ErrNewer, kind)
 	}
 
 	var at store.SegmentKey
@@ -242,7 +242,7 @@ type record[T any] interface {
 func decode[T any, P record[T]](body []byte) (P, error) {
 	rec := P(new(T))
 	if _, err := rec.UnmarshalMsg(body); err != nil {
-		return nil, damaged(err.Error())
+		return nil, corrupt(err.Error())
 	}
 	return rec, nil
 }

@@ -1,4 +1,3 @@
-// Package memstore keeps a state of package store in memory, for as long as the
-// process lives: the twin of boltstore without the disk. What it keeps of the
-// past is bounded by count, not by retention alone.
+// Package memstore is the in-memory counterpart of boltstore. Its history is
+// limited by row count as well as by retention.
 package memstore

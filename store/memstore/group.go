@@ -9,46 +9,44 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// tickKey orders the rows of the ledger by schedule, then nominal time; what a tick
-// was backfilled with is behind the outcome that it had.
+// tickKey orders ledger rows by schedule, then nominal time, with backfills last.
 type tickKey struct {
 	schedule uint64
 	to       int64
-	late     uint8 // 1: backfilled
+	backfill uint8 // 0 or 1
 }
 
 func keyOf(t *store.Tick) tickKey {
 	k := tickKey{schedule: t.Schedule, to: t.To}
 	if t.Backfill {
-		k.late = 1
+		k.backfill = 1
 	}
 	return k
 }
 
 func (k tickKey) compare(other tickKey) int {
-	return cmp.Or(cmp.Compare(k.schedule, other.schedule), cmp.Compare(k.to, other.to), cmp.Compare(k.late, other.late))
+	return cmp.Or(cmp.Compare(k.schedule, other.schedule), cmp.Compare(k.to, other.to), cmp.Compare(k.backfill, other.backfill))
 }
 
-// A group holds the rows of one kind of segments. In a period, which is an hour
-// of final runs or a day of ticks, a key may be in several parts: then the newest
-// part has the newest row.
-type group[K comparable, V any] struct {
+// A segmentSet holds the segments of one kind. A period is an hour of runs or a day
+// of ticks. If several of its parts have the same key, the newest wins.
+type segmentSet[K comparable, V any] struct {
 	compare  func(a, b K) int
 	segments map[store.SegmentKey]*segment[K, V]
 	rows     int
 }
 
-// segment holds rows by key, and the keys in order once somebody needs that.
+// segment holds rows by key. keys is sorted lazily.
 type segment[K comparable, V any] struct {
 	rows map[K]V
 	keys []K
 }
 
-func newGroup[K comparable, V any](compare func(a, b K) int) group[K, V] {
-	return group[K, V]{compare: compare, segments: make(map[store.SegmentKey]*segment[K, V])}
+func newSegmentSet[K comparable, V any](compare func(a, b K) int) segmentSet[K, V] {
+	return segmentSet[K, V]{compare: compare, segments: make(map[store.SegmentKey]*segment[K, V])}
 }
 
-func (g *group[K, V]) put(at store.SegmentKey, key K, row V) {
+func (g *segmentSet[K, V]) put(at store.SegmentKey, key K, row V) {
 	seg := g.segments[at]
 	if seg == nil {
 		seg = &segment[K, V]{rows: make(map[K]V)}
@@ -61,7 +59,7 @@ func (g *group[K, V]) put(at store.SegmentKey, key K, row V) {
 	seg.rows[key] = row
 }
 
-func (g *group[K, V]) remove(at store.SegmentKey, key K) {
+func (g *segmentSet[K, V]) remove(at store.SegmentKey, key K) {
 	seg := g.segments[at]
 	if seg == nil {
 		return
@@ -73,23 +71,23 @@ func (g *group[K, V]) remove(at store.SegmentKey, key K) {
 	}
 }
 
-func (g *group[K, V]) drop(at store.SegmentKey) {
+func (g *segmentSet[K, V]) drop(at store.SegmentKey) {
 	if seg := g.segments[at]; seg != nil {
 		g.rows -= len(seg.rows)
 		delete(g.segments, at)
 	}
 }
 
-// order returns the segment's keys in order. The caller may write to the group.
-func (g *group[K, V]) order(seg *segment[K, V]) []K {
+// order returns the segment's sorted keys. It requires the write lock.
+func (g *segmentSet[K, V]) order(seg *segment[K, V]) []K {
 	if seg.keys == nil {
 		seg.keys = slices.SortedFunc(maps.Keys(seg.rows), g.compare)
 	}
 	return seg.keys
 }
 
-// bound drops the oldest rows until at most limit are left.
-func (g *group[K, V]) bound(limit int) {
+// trim drops the oldest rows until at most limit are left.
+func (g *segmentSet[K, V]) trim(limit int) {
 	if g.rows <= limit {
 		return
 	}
@@ -113,14 +111,14 @@ func (g *group[K, V]) bound(limit int) {
 }
 
 // keys returns the segments' keys, oldest first.
-func (g *group[K, V]) keys() []store.SegmentKey {
+func (g *segmentSet[K, V]) keys() []store.SegmentKey {
 	return slices.SortedFunc(maps.Keys(g.segments), func(a, b store.SegmentKey) int {
 		return cmp.Or(cmp.Compare(a.Time, b.Time), cmp.Compare(a.Part, b.Part))
 	})
 }
 
 // periods returns the periods that have segments, oldest first.
-func (g *group[K, V]) periods() []uint32 {
+func (g *segmentSet[K, V]) periods() []uint32 {
 	var all []uint32
 	for _, at := range g.keys() {
 		if n := len(all); n == 0 || all[n-1] != at.Time {
@@ -131,8 +129,8 @@ func (g *group[K, V]) periods() []uint32 {
 }
 
 // newest returns the row of a key in a period and its segment.
-func (g *group[K, V]) newest(kind store.SegmentKind, period uint32, key K) (row V, at store.SegmentKey, ok bool) {
-	for k, seg := range g.segments { // order is not seen: the highest part wins
+func (g *segmentSet[K, V]) newest(kind store.SegmentKind, period uint32, key K) (row V, at store.SegmentKey, ok bool) {
+	for k, seg := range g.segments { // order does not matter: the highest part wins
 		if k.Kind != kind || k.Time != period || ok && k.Part < at.Part {
 			continue
 		}
@@ -143,9 +141,8 @@ func (g *group[K, V]) newest(kind store.SegmentKind, period uint32, key K) (row 
 	return row, at, ok
 }
 
-// between returns the rows of a period with keys from low to before high, in
-// order. The caller may write to the group.
-func (g *group[K, V]) between(period uint32, low, high K) []V {
+// between returns a period's rows in [low, high), in order. It requires the write lock.
+func (g *segmentSet[K, V]) between(period uint32, low, high K) []V {
 	newest := make(map[K]V)
 	var keys []K
 	for _, at := range g.keys() { // later parts overwrite
@@ -176,7 +173,7 @@ func (g *group[K, V]) between(period uint32, low, high K) []V {
 }
 
 // all yields every row with its segment, in no order.
-func (g *group[K, V]) all() iter.Seq2[store.SegmentKey, V] {
+func (g *segmentSet[K, V]) all() iter.Seq2[store.SegmentKey, V] {
 	return func(yield func(store.SegmentKey, V) bool) {
 		for at, seg := range g.segments {
 			for _, row := range seg.rows {

@@ -17,34 +17,32 @@ const (
 
 func hourOf(ms int64) uint32 { return uint32(min(max(ms, 0)/msPerHour, math.MaxUint32)) }
 
-// FinalRun returns the newest final row of a run and the segment it is in, nil if
-// the history has none. A run that was taken up again is live and still has its
-// older row here: callers look in memory first.
-// Errors: [store.ErrClosed].
+// FinalRun returns a run's latest history row and its segment, or nil. A revived
+// run keeps its row until the next flush, so callers check the state first. Errors:
+// [store.ErrClosed].
 func (s *Store) FinalRun(id store.RunID) (*store.Run, store.SegmentKey, error) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	if s.closed {
 		return nil, store.SegmentKey{}, store.ErrClosed
 	}
-	r, at, _ := s.kept.history.newest(store.RunSegment, hourOf(id.Time().UnixMilli()), id)
+	r, at, _ := s.db.history.newest(store.RunSegment, hourOf(id.Time().UnixMilli()), id)
 	return r, at, nil
 }
 
-// Runs yields the runs that match, live ones and ended ones, as the last commit has them; the newest ID first. It ends with
-// the error of ctx.
-// Cost: O(live runs + history).
+// Runs yields the committed runs, live and finished, that match q, by descending
+// ID. If ctx is done, it ends with ctx.Err(). Cost: O(all runs).
 func (s *Store) Runs(ctx context.Context, q *store.Query) iter.Seq2[*store.Run, error] {
 	return func(yield func(*store.Run, error) bool) {
 		s.mu.RLock()
 		closed := s.closed
 		var found []*store.Run
-		for _, r := range s.kept.runs {
+		for _, r := range s.db.runs {
 			if q.Matches(r) {
 				found = append(found, r)
 			}
 		}
-		for _, r := range s.kept.history.all() {
+		for _, r := range s.db.history.all() {
 			if q.Matches(r) {
 				found = append(found, r)
 			}
@@ -68,11 +66,11 @@ func (s *Store) Runs(ctx context.Context, q *store.Query) iter.Seq2[*store.Run, 
 	}
 }
 
-// Count counts the runs that match, except for those that are listed in but: the caller has newer records of them.
-// Errors: [store.ErrClosed], that of ctx.
-func (s *Store) Count(ctx context.Context, q *store.Query, by store.Field, but []store.Unflushed) (store.Tally, error) {
-	newer := make(map[store.RunID]bool, len(but))
-	for _, c := range but {
+// Count counts the committed runs that match q and are not in exclude. Errors:
+// [store.ErrClosed], ctx.Err().
+func (s *Store) Count(ctx context.Context, q *store.Query, by store.Field, exclude []store.Unflushed) (store.Tally, error) {
+	newer := make(map[store.RunID]bool, len(exclude))
+	for _, c := range exclude {
 		newer[c.ID] = true
 	}
 
@@ -88,10 +86,8 @@ func (s *Store) Count(ctx context.Context, q *store.Query, by store.Field, but [
 	return tally, nil
 }
 
-// Ticks yields the ledger rows of a schedule, by its number, that have a tick
-// from from to before to (ns, nominal time), in the order of their last tick or against it. A
-// row of a span that reaches into the range is among them, and rows of backfilled
-// ticks beyond it may be.
+// Ticks yields the rows of a schedule's ledger that overlap [from, to), in ns of
+// nominal time, ordered by their last tick. It may also yield later backfill rows.
 func (s *Store) Ticks(schedule uint64, from, to int64, newestFirst bool) iter.Seq2[*store.Tick, error] {
 	return func(yield func(*store.Tick, error) bool) {
 		rows, err := s.ticks(schedule, from, to)
@@ -113,7 +109,7 @@ func (s *Store) Ticks(schedule uint64, from, to int64, newestFirst bool) iter.Se
 }
 
 func (s *Store) ticks(schedule uint64, from, to int64) (found []*store.Tick, err error) {
-	s.mu.Lock() // order writes
+	s.mu.Lock() // between sorts lazily
 	defer s.mu.Unlock()
 	if s.closed {
 		return nil, store.ErrClosed
@@ -122,12 +118,12 @@ func (s *Store) ticks(schedule uint64, from, to int64) (found []*store.Tick, err
 		return nil, nil
 	}
 
-	for _, period := range s.kept.ticks.periods() {
+	for _, period := range s.db.ticks.periods() {
 		if period < uint32(max(from, 0)/nsPerDay) {
 			continue
 		}
 
-		rows := s.kept.ticks.between(period, tickKey{schedule: schedule, to: from}, tickKey{schedule: schedule + 1, to: math.MinInt64})
+		rows := s.db.ticks.between(period, tickKey{schedule: schedule, to: from}, tickKey{schedule: schedule + 1, to: math.MinInt64})
 		for _, t := range rows {
 			if t.From >= to && !t.Backfill {
 				return found, nil
@@ -138,13 +134,13 @@ func (s *Store) ticks(schedule uint64, from, to int64) (found []*store.Tick, err
 	return found, nil
 }
 
-// Versions yields the kept versions of a schedule, by its number, the oldest first.
+// Versions yields the retained versions of a schedule number, oldest first.
 func (s *Store) Versions(schedule uint64) iter.Seq2[*store.ScheduleVersion, error] {
 	return func(yield func(*store.ScheduleVersion, error) bool) {
 		s.mu.RLock()
 		closed := s.closed
 		var rows []*store.ScheduleVersion
-		for key, v := range s.kept.versions {
+		for key, v := range s.db.versions {
 			if key.Number == schedule {
 				rows = append(rows, v)
 			}
@@ -165,16 +161,15 @@ func (s *Store) Versions(schedule uint64) iter.Seq2[*store.ScheduleVersion, erro
 	}
 }
 
-// Events yields the rows of the journal from an index on, in log order. What the
-// bound of the journal has dropped is not among them.
+// Events yields the retained journal rows from an index on, in log order.
 func (s *Store) Events(fromIndex uint64) iter.Seq2[store.PackedEvents, error] {
 	return func(yield func(store.PackedEvents, error) bool) {
 		s.mu.RLock()
 		closed := s.closed
-		at, _ := slices.BinarySearchFunc(s.kept.journal, fromIndex, func(e store.PackedEvents, index uint64) int {
+		at, _ := slices.BinarySearchFunc(s.db.journal, fromIndex, func(e store.PackedEvents, index uint64) int {
 			return int(min(max(int64(e.Index-index), -1), 1))
 		})
-		rows := slices.Clone(s.kept.journal[at:])
+		rows := slices.Clone(s.db.journal[at:])
 		s.mu.RUnlock()
 
 		if closed {

@@ -10,14 +10,14 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Options of a store. The zero value is a good choice.
+// Options configures a Store. Zero fields use defaults.
 type Options struct {
-	// FinalRuns bounds the final runs that are kept, and Ticks the ledger rows;
-	// the oldest go first. Default: 100,000 each.
+	// FinalRuns and Ticks limit the finished runs and ledger rows. The oldest are
+	// evicted first. Default: 100,000 each.
 	FinalRuns int
 	Ticks     int
 
-	// JournalBytes bounds the journal; its oldest rows go first. Default: 16 MiB.
+	// JournalBytes limits the journal. The oldest rows are evicted first. Default: 16 MiB.
 	JournalBytes int64
 }
 
@@ -34,17 +34,17 @@ func (o Options) withDefaults() Options {
 	return o
 }
 
-// A Store keeps one state. Its methods may be called concurrently.
+// A Store holds one state in memory. It is safe for concurrent use.
 type Store struct {
 	opts Options
 
-	mu     sync.RWMutex // guards what follows
-	kept   *kept
+	mu     sync.RWMutex // guards the fields below
+	db     *database
 	closed bool
 }
 
-// kept is a whole state. The records in it are immutable and may be a State's.
-type kept struct {
+// database holds all rows. Its records are immutable and may be shared with a State.
+type database struct {
 	meta   store.Meta
 	config []byte
 
@@ -61,15 +61,15 @@ type kept struct {
 	segments  map[store.SegmentKey]*store.Segment
 	arrivals  map[uint64]*store.Arrivals
 
-	history group[store.RunID, *store.Run]
-	ticks   group[tickKey, *store.Tick]
+	history segmentSet[store.RunID, *store.Run]
+	ticks   segmentSet[tickKey, *store.Tick]
 
 	journal      []store.PackedEvents
 	journalBytes int64
 }
 
-func newKept() *kept {
-	return &kept{
+func newDatabase() *database {
+	return &database{
 		runs:      make(map[store.RunID]*store.Run),
 		schedules: make(map[string]*store.Schedule),
 		calendars: make(map[string]*store.Calendar),
@@ -82,33 +82,32 @@ func newKept() *kept {
 		tasks:     make(map[string]struct{}),
 		segments:  make(map[store.SegmentKey]*store.Segment),
 		arrivals:  make(map[uint64]*store.Arrivals),
-		history:   newGroup[store.RunID, *store.Run](store.RunID.Compare),
-		ticks:     newGroup[tickKey, *store.Tick](tickKey.compare),
+		history:   newSegmentSet[store.RunID, *store.Run](store.RunID.Compare),
+		ticks:     newSegmentSet[tickKey, *store.Tick](tickKey.compare),
 	}
 }
 
 // New returns an empty store.
 func New(opts Options) *Store {
-	return &Store{opts: opts.withDefaults(), kept: newKept()}
+	return &Store{opts: opts.withDefaults(), db: newDatabase()}
 }
 
-// Close ends the store; later calls return [store.ErrClosed].
+// Close discards the contents. Later calls return [store.ErrClosed].
 func (s *Store) Close() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.closed = true
-	s.kept = newKept()
+	s.db = newDatabase()
 	return nil
 }
 
-// Commit keeps a flush, with the configuration as of its index (nil: it has not
-// changed). A repetition changes nothing. The records of the flush are shared
-// with it, its maps are not.
-// Errors: [store.ErrBehind], [store.ErrClosed].
+// Commit stores a flush and the cluster configuration at its index. A nil
+// configuration means unchanged. Commit is idempotent, and retains the flush's
+// records but not its maps. Errors: [store.ErrBehind], [store.ErrClosed].
 func (s *Store) Commit(f *store.Flush, configuration []byte) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	k := s.kept
+	k := s.db
 	if s.closed {
 		return store.ErrClosed
 	}
@@ -128,15 +127,15 @@ func (s *Store) Commit(f *store.Flush, configuration []byte) error {
 	k.meta = f.Meta
 	k.putHistory(f)
 	k.putLive(f)
-	k.history.bound(s.opts.FinalRuns)
-	k.ticks.bound(s.opts.Ticks)
+	k.history.trim(s.opts.FinalRuns)
+	k.ticks.trim(s.opts.Ticks)
 	k.trimJournal(s.opts.JournalBytes)
 	return nil
 }
 
-func (k *kept) putHistory(f *store.Flush) {
+func (k *database) putHistory(f *store.Flush) {
 	for _, key := range f.Dropped {
-		k.keep(key, f.Keeps[key])
+		k.retainSteps(key, f.Keeps[key])
 		k.dropSegment(key)
 	}
 	for key, seg := range f.Segments {
@@ -151,7 +150,7 @@ func (k *kept) putHistory(f *store.Flush) {
 			delete(k.runs, c.ID)
 		}
 
-		// A run has one row, be it live or not.
+		// Delete the previous row of a revived run.
 		if before, had := c.Before(); had {
 			k.history.remove(before, c.ID)
 		}
@@ -174,8 +173,8 @@ func (k *kept) putHistory(f *store.Flush) {
 	}
 }
 
-// keep moves the rows that outlive their segment.
-func (k *kept) keep(key store.SegmentKey, keep *store.Keep) {
+// retainSteps moves the rows that outlive their segment.
+func (k *database) retainSteps(key store.SegmentKey, keep *store.Keep) {
 	seg := k.history.segments[key]
 	if seg == nil || keep == nil {
 		return
@@ -187,7 +186,7 @@ func (k *kept) keep(key store.SegmentKey, keep *store.Keep) {
 	}
 }
 
-func (k *kept) dropSegment(key store.SegmentKey) {
+func (k *database) dropSegment(key store.SegmentKey) {
 	if key.Kind == store.TickSegment {
 		k.ticks.drop(key)
 	} else {
@@ -195,7 +194,7 @@ func (k *kept) dropSegment(key store.SegmentKey) {
 	}
 }
 
-func (k *kept) putLive(f *store.Flush) {
+func (k *database) putLive(f *store.Flush) {
 	putAll(k.schedules, f.Schedules)
 	putAll(k.calendars, f.Calendars)
 	putAll(k.records, f.Records)
@@ -221,10 +220,10 @@ func putAll[K comparable, R any](have, changed map[K]*R) {
 	}
 }
 
-// eventBytes is what a row of the journal counts.
+// eventBytes returns the accounted size of a journal row.
 func eventBytes(e store.PackedEvents) int64 { return int64(len(e.Data)) + 8 }
 
-func (k *kept) trimJournal(bound int64) {
+func (k *database) trimJournal(bound int64) {
 	n := 0
 	for ; k.journalBytes > bound && n < len(k.journal)-1; n++ {
 		k.journalBytes -= eventBytes(k.journal[n])
@@ -237,21 +236,21 @@ func (k *kept) trimJournal(bound int64) {
 func (s *Store) Configuration() []byte {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	return s.kept.config
+	return s.db.config
 }
 
-// Stats returns counts as of the last commit, and about the bytes they take.
+// Stats returns row counts and an estimated size as of the last commit.
 func (s *Store) Stats() store.Stats {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	k := s.kept
+	k := s.db
 	st := store.Stats{
 		Index:    k.meta.Index,
 		LiveRuns: int64(len(k.runs)), FinalRuns: int64(k.history.rows), Ticks: int64(k.ticks.rows),
 		JournalBytes: k.journalBytes,
 	}
 
-	const perRun, perTick = 512, 160 // a guess: nothing is walked to know better
+	const perRun, perTick = 512, 160 // estimates, to avoid a scan
 	st.Bytes = (st.LiveRuns+st.FinalRuns)*perRun + st.Ticks*perTick + st.JournalBytes
 
 	if n := len(k.journal); n > 0 {
@@ -260,9 +259,8 @@ func (s *Store) Stats() store.Stats {
 	return st
 }
 
-// Image returns a copy of the whole state as of the last commit; its Meta is zero
-// if there was none. Its records share nothing with those that were committed.
-// Errors, also of the image's functions: [store.ErrClosed].
+// Image returns a deep copy of the live state as of the last commit, with a zero
+// Meta if there was none. Errors: [store.ErrClosed].
 func (s *Store) Image() (*store.Image, error) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
@@ -270,24 +268,24 @@ func (s *Store) Image() (*store.Image, error) {
 		return nil, store.ErrClosed
 	}
 
-	return s.kept.image(true), nil
+	return s.db.image(true), nil
 }
 
-// image returns the live part as an image, whose records are copies if others may change them.
-func (k *kept) image(own bool) *store.Image {
+// image returns the live state, with cloned records if deepCopy is set.
+func (k *database) image(deepCopy bool) *store.Image {
 	tasks := slices.Sorted(maps.Keys(k.tasks))
 	return &store.Image{
 		Meta:      k.meta,
-		Runs:      records(k.runs, own),
+		Runs:      records(k.runs, deepCopy),
 		Schedules: encoded(k.schedules), NumSchedules: len(k.schedules),
-		Calendars: records(k.calendars, own),
-		Records:   records(k.records, own),
-		Queues:    records(k.queues, own),
-		Sessions:  records(k.sessions, own),
-		Uniques:   records(k.uniques, own),
-		Paces:     records(k.paces, own),
-		Segments:  records(k.segments, own),
-		Arrivals:  records(k.arrivals, own),
+		Calendars: records(k.calendars, deepCopy),
+		Records:   records(k.records, deepCopy),
+		Queues:    records(k.queues, deepCopy),
+		Sessions:  records(k.sessions, deepCopy),
+		Uniques:   records(k.uniques, deepCopy),
+		Paces:     records(k.paces, deepCopy),
+		Segments:  records(k.segments, deepCopy),
+		Arrivals:  records(k.arrivals, deepCopy),
 		Tasks: func(yield func(string) error) error {
 			for _, name := range tasks {
 				if err := yield(name); err != nil {
@@ -301,7 +299,7 @@ func (k *kept) image(own bool) *store.Image {
 
 // encoded returns a function that yields each record encoded.
 func encoded[K comparable, T any, P record[T]](recs map[K]P) func(func([]byte) error) error {
-	all := slices.Collect(maps.Values(recs)) // the map goes on changing
+	all := slices.Collect(maps.Values(recs)) // later commits modify the map
 	return func(yield func([]byte) error) error {
 		var buf []byte
 		for _, rec := range all {
@@ -318,12 +316,12 @@ func encoded[K comparable, T any, P record[T]](recs map[K]P) func(func([]byte) e
 }
 
 // records returns a function that yields each record, or a deep copy of it.
-func records[K comparable, T any, P record[T]](recs map[K]P, own bool) func(func(*T) error) error {
-	all := slices.Collect(maps.Values(recs)) // the map goes on changing
+func records[K comparable, T any, P record[T]](recs map[K]P, deepCopy bool) func(func(*T) error) error {
+	all := slices.Collect(maps.Values(recs)) // later commits modify the map
 	return func(yield func(*T) error) error {
 		for _, rec := range all {
 			c, err := (*T)(rec), error(nil)
-			if own {
+			if deepCopy {
 				c, err = clone[T](rec)
 			}
 			if err == nil {

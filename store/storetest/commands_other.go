@@ -17,7 +17,7 @@ func (g *Generator) now(c store.Clock) int64 {
 	return g.elapsed
 }
 
-// after returns the first tick after t that is not decided, 0 if it is too far.
+// after returns the first undecided tick after t.
 func after(sc *store.Schedule, t int64) int64 {
 	next := t - t%sc.Trigger.Every + sc.Trigger.Every
 	for {
@@ -30,7 +30,7 @@ func after(sc *store.Schedule, t int64) int64 {
 }
 
 func (g *Generator) scheduleID() string {
-	if id, ok := pick(g, g.schedules); ok && !g.one(20) {
+	if id, ok := pick(g, g.schedules); ok && !g.oneIn(20) {
 		return id
 	}
 	return fmt.Sprintf("schedule-%d", g.rng.IntN(6))
@@ -42,26 +42,26 @@ func (g *Generator) putSchedule(s *store.State) store.Command {
 	sc := store.Schedule{
 		ID: g.scheduleID(), Spec: spec, Input: []byte(`{}`), App: "app", Gen: uint64(g.rng.IntN(3)),
 		Trigger: store.Trigger{Kind: store.TriggerCron, Expr: "@", Every: int64(1+g.rng.IntN(4)) * int64(time.Minute)},
-		Overlap: store.Overlap(g.rng.IntN(4)), QueueMax: uint32(1 + g.rng.IntN(3)), Paused: g.one(10),
+		Overlap: store.Overlap(g.rng.IntN(4)), QueueMax: uint32(1 + g.rng.IntN(3)), Paused: g.oneIn(10),
 		MaxRuns: uint64(max(g.rng.IntN(60)-30, 0)), CatchUp: store.CatchUp(g.rng.IntN(3)), Pace: g.rng.Int64N(int64(time.Minute)),
 	}
 
-	if g.one(40) {
+	if g.oneIn(40) {
 		sc.ID = ""
 	}
 	if old := s.Schedule(sc.ID); old != nil {
 		sc.Trigger.Kind, sc.Decided = old.Trigger.Kind, old.Decided
 		switch {
-		case g.one(4):
+		case g.oneIn(4):
 			sc = *old // nothing new
-		case g.one(8): // to the other clock
+		case g.oneIn(8): // to the other clock
 			sc.Trigger.Kind, sc.Decided = store.TriggerCron+store.TriggerEvery-old.Trigger.Kind, nil
 			if old.Other != nil {
 				sc.Decided = old.Other.Spans
 			}
 		}
 	} else {
-		if g.one(3) {
+		if g.oneIn(3) {
 			sc.Trigger.Kind = store.TriggerEvery
 		}
 		if old := s.DeletedSchedule(sc.ID); old != nil {
@@ -72,16 +72,16 @@ func (g *Generator) putSchedule(s *store.State) store.Command {
 	next := after(&sc, g.now(sc.Trigger.TickClock()))
 	sc.Decided, sc.Live, sc.Number, sc.Version = nil, nil, 0, 0
 	p := &store.PutSchedule{Schedule: sc, Next: next, Author: "a"}
-	if old := s.Schedule(sc.ID); old != nil && g.one(4) {
+	if old := s.Schedule(sc.ID); old != nil && g.oneIn(4) {
 		p.Schedule = *old
 		p.Schedule.Input = []byte(`{"trial":true}`)
 		p.Canary = &store.Canary{Share: 500, Allowed: uint32(g.rng.IntN(3)), Need: uint32(g.rng.IntN(4))}
 	}
 
-	if g.one(3) {
+	if g.oneIn(3) {
 		p.Declared = uint64(1 + g.rng.IntN(3))
 	}
-	p.Keep = g.one(10)
+	p.Keep = g.oneIn(10)
 	return store.Command{Kind: store.KindPutSchedule, Schedule: p}
 }
 
@@ -99,7 +99,7 @@ func (g *Generator) deleteSchedule() store.Command {
 	return store.Command{Kind: store.KindDeleteSchedule, Delete: &store.DeleteSchedule{ID: g.scheduleID()}}
 }
 
-// tick decides the armed tick if it has come, with those between it and now.
+// tick decides a schedule's due ticks.
 func (g *Generator) tick(s *store.State) store.Command {
 	t := &store.TickCommand{Schedule: g.scheduleID()}
 	for range 10 {
@@ -135,7 +135,7 @@ func (g *Generator) decide(t *store.TickCommand, sc *store.Schedule) {
 	last := max(now-now%sc.Trigger.Every, sc.Next)
 	if last > sc.Next {
 		t.Spans = []store.DecidedSpan{{From: sc.Next, To: last - sc.Trigger.Every, Outcome: store.TickMissed, Reason: "late"}}
-		if n := (last - sc.Next) / sc.Trigger.Every; n > 1 && g.one(2) {
+		if n := (last - sc.Next) / sc.Trigger.Every; n > 1 && g.oneIn(2) {
 			t.Spans = []store.DecidedSpan{
 				{From: sc.Next, To: sc.Next, Outcome: store.TickBlocked, Reason: "blocked"},
 				{From: sc.Next + sc.Trigger.Every, To: last - sc.Trigger.Every, Outcome: store.TickMerged},
@@ -147,15 +147,15 @@ func (g *Generator) decide(t *store.TickCommand, sc *store.Schedule) {
 		t.Next = after(sc, max(last, now))
 		return
 	}
-	t.Nominal, t.Run = last, g.mint(last)
-	if g.one(10) {
+	t.Nominal, t.Run = last, g.newID(last)
+	if g.oneIn(10) {
 		t.Spans = append(t.Spans, store.DecidedSpan{From: last, To: last, Outcome: store.TickSkipped})
 		t.Nominal = 0
 	}
 	t.Next = after(sc, max(last, now))
 }
 
-// start starts what waits for its turn.
+// start releases a queued start.
 func (g *Generator) start(s *store.State) store.Command {
 	c := &store.StartCommand{Schedule: g.scheduleID()}
 	for range 10 {
@@ -176,7 +176,7 @@ func (g *Generator) startFirst(c *store.StartCommand, sc *store.Schedule) {
 	}
 	at := c.Wait.From
 	for range 1 + g.rng.IntN(3) {
-		c.Ticks = append(c.Ticks, store.RunNow{Nominal: at, Run: g.mint(at)})
+		c.Ticks = append(c.Ticks, store.RunNow{Nominal: at, Run: g.newID(at)})
 		if at += sc.TriggerOf(&c.Wait).Every; at > c.Wait.To {
 			return
 		}
@@ -191,14 +191,14 @@ func (g *Generator) startFirst(c *store.StartCommand, sc *store.Schedule) {
 }
 
 func (g *Generator) runNow() store.Command {
-	id := g.mint(g.wall)
-	if g.one(10) {
+	id := g.newID(g.wall)
+	if g.oneIn(10) {
 		id = g.run()
 	}
 	return store.Command{Kind: store.KindRunNow, RunNow: &store.RunNow{Schedule: g.scheduleID(), Run: id}}
 }
 
-// backfill asks for ticks of the past.
+// backfill requests past ticks.
 func (g *Generator) backfill(s *store.State) store.Command {
 	b := &store.Backfill{Schedule: g.scheduleID(), Pace: g.rng.Int64N(int64(time.Minute))}
 	if sc := s.Schedule(b.Schedule); sc != nil {
@@ -210,17 +210,17 @@ func (g *Generator) backfill(s *store.State) store.Command {
 }
 
 func (g *Generator) putCalendar() store.Command {
-	p := &store.PutCalendar{Delete: g.one(4)}
+	p := &store.PutCalendar{Delete: g.oneIn(4)}
 	p.Calendar.Name = []string{"holidays", "works", ""}[g.rng.IntN(3)]
 	p.Calendar.Except = []store.Exclusion{{Days: []int32{int32(g.rng.IntN(3))}}}
 	return store.Command{Kind: store.KindPutCalendar, Calendar: p}
 }
 
-// putRecord changes a record, most often the newest state of it.
+// putRecord updates a record, usually at its current version.
 func (g *Generator) putRecord(s *store.State) store.Command {
-	p := &store.PutRecord{Delete: g.one(4)}
+	p := &store.PutRecord{Delete: g.oneIn(4)}
 	p.Record.Space, p.Record.Key = "notes", []string{"a", "b", ""}[g.rng.IntN(3)]
-	if now := s.Record(p.Record.Space, p.Record.Key); now != nil && !g.one(5) {
+	if now := s.Record(p.Record.Space, p.Record.Key); now != nil && !g.oneIn(5) {
 		p.Record.Version = now.Version
 	}
 	p.Record.Data = []byte{byte(g.rng.IntN(256))}
@@ -228,10 +228,10 @@ func (g *Generator) putRecord(s *store.State) store.Command {
 }
 
 func (g *Generator) endCanary() store.Command {
-	return store.Command{Kind: store.KindCanary, Canary: &store.EndCanary{Schedule: g.scheduleID(), Promote: g.one(2)}}
+	return store.Command{Kind: store.KindCanary, Canary: &store.EndCanary{Schedule: g.scheduleID(), Promote: g.oneIn(2)}}
 }
 
-// rearm finds the next ticks again after the wall clock was set back.
+// rearm recomputes the next ticks after the wall clock was set back.
 func (g *Generator) rearm(s *store.State) store.Command {
 	m := &store.Rearm{}
 	for _, id := range g.schedules {
@@ -247,33 +247,33 @@ func (g *Generator) rearm(s *store.State) store.Command {
 }
 
 func (g *Generator) putQueue() store.Command {
-	q := &store.Queue{Name: queues[g.rng.IntN(len(queues))], Paused: g.one(6)}
+	q := &store.Queue{Name: queues[g.rng.IntN(len(queues))], Paused: g.oneIn(6)}
 	if q.Name == "limited" {
 		q.Limit = uint32(1 + g.rng.IntN(3))
 	}
-	if g.one(3) {
+	if g.oneIn(3) {
 		q.KeyLimit = uint32(1 + g.rng.IntN(2))
 	}
-	if g.one(3) {
+	if g.oneIn(3) {
 		q.Rate = store.Rate{N: uint32(1 + g.rng.IntN(5)), Per: 1 + g.rng.Int64N(int64(10*time.Second)), Burst: uint32(g.rng.IntN(4))}
 	}
-	if g.one(3) {
+	if g.oneIn(3) {
 		q.KeyRate = store.Rate{N: 1, Per: int64(time.Second)}
 	}
 
-	if g.one(3) {
+	if g.oneIn(3) {
 		q.Name, q.Limit, q.KeyLimit = store.TenantQueue(pickOf(g.rng, "acme", "pro", store.AnyTenant)), uint32(g.rng.IntN(6)), 0
-		if g.one(2) && q.Name == store.TenantQueue("acme") {
+		if g.oneIn(2) && q.Name == store.TenantQueue("acme") {
 			q.Like = "pro"
 		}
 	}
-	if g.one(3) {
+	if g.oneIn(3) {
 		q.Breaker = store.Breaker{Share: 0.5, Min: uint32(1 + g.rng.IntN(5)), Within: int64(time.Minute)}
 	}
-	if g.one(3) {
+	if g.oneIn(3) {
 		q.Shut = store.Shut{Until: g.rng.Int64N(int64(time.Hour)), Pause: int64(10 * time.Second), Failed: 3, Of: 4}
 	}
-	if g.one(30) {
+	if g.oneIn(30) {
 		q.Name = ""
 	}
 	return store.Command{Kind: store.KindPutQueue, Queue: q, QueuePart: store.QueuePart(g.rng.IntN(5))}
@@ -287,12 +287,12 @@ func (g *Generator) openSession() store.Command {
 }
 
 func (g *Generator) endSession() store.Command {
-	e := &store.EndSession{ID: uint64(g.rng.IntN(40))} // most are gone, or ended
-	if g.one(4) {
+	e := &store.EndSession{ID: uint64(g.rng.IntN(40))} // usually a deleted or ended session
+	if g.oneIn(4) {
 		e.ID = g.session()
 	}
 	kind := store.KindEndSession
-	if g.one(2) {
+	if g.oneIn(2) {
 		kind = store.KindStopSession
 	}
 	return store.Command{Kind: kind, End: e}
@@ -301,12 +301,12 @@ func (g *Generator) endSession() store.Command {
 func (g *Generator) prune(s *store.State) store.Command {
 	p := &store.Prune{Segments: []store.SegmentKey{{Kind: store.TickSegment, Time: 7}}}
 	for seg := range s.Segments() {
-		if g.one(3) {
+		if g.oneIn(3) {
 			p.Segments = append(p.Segments, seg.Key())
 		}
 	}
 	for _, sc := range s.DeletedSchedules() {
-		if g.one(3) {
+		if g.oneIn(3) {
 			p.Schedules = append(p.Schedules, sc.ID)
 		}
 	}

@@ -8,12 +8,12 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// addSteps asks for steps of a run, or sends it a signal.
+// addSteps adds steps to a run, or sends it a signal.
 func (g *Generator) addSteps(s *store.State) store.Command {
 	id, r := g.runIn(s, store.Running)
-	if g.one(8) {
+	if g.oneIn(8) {
 		value := store.Signal{Name: tasks[g.rng.IntN(len(tasks)-1)], Value: []byte(`"yes"`)}
-		if s.AtLevel(store.Level2) && g.one(2) {
+		if s.AtLevel(store.Level2) && g.oneIn(2) {
 			value.Key = fmt.Sprint(g.rng.IntN(2))
 		}
 		return store.Command{Kind: store.KindSignal, Signal: &store.SendSignal{Run: id, Signal: value}}
@@ -22,11 +22,11 @@ func (g *Generator) addSteps(s *store.State) store.Command {
 	a := &store.AddSteps{Run: id, Specs: [][]byte{g.spec().Encode(), g.spec().Encode()}}
 	if r != nil {
 		a.Fence = r.Fence
-		if had := r.Steps(); had != nil && !g.one(20) { // else as if the answer to the first call was lost
+		if had := r.Steps(); had != nil && !g.oneIn(20) { // otherwise it looks like a duplicate
 			a.Before = had.Added
 		}
 	}
-	if s.AtLevel(store.Level2) && g.one(3) {
+	if s.AtLevel(store.Level2) && g.oneIn(3) {
 		a.Waits = g.waitUpdate(s, a)
 	}
 	known := stepsOf(s, id)
@@ -40,17 +40,17 @@ func (g *Generator) addSteps(s *store.State) store.Command {
 	return store.Command{Kind: store.KindAddSteps, Steps: a}
 }
 
-// newStep makes a step of a run, which may need some of those that are known.
+// newStep generates a step that may depend on those in known.
 func (g *Generator) newStep(run store.RunID, known []store.RunID) store.NewStep {
 	n := store.NewStep{
-		Run:  store.NewRun{ID: g.mint(run.Time().UnixNano()), Spec: uint32(g.rng.IntN(2)), Input: fmt.Append(nil, g.rng.IntN(1000))},
-		Step: store.Step{Name: fmt.Sprint("step ", g.rng.Uint32()), Optional: g.one(4)},
+		Run:  store.NewRun{ID: g.newID(run.Time().UnixNano()), Spec: uint32(g.rng.IntN(2)), Input: fmt.Append(nil, g.rng.IntN(1000))},
+		Step: store.Step{Name: fmt.Sprint("step ", g.rng.Uint32()), Optional: g.oneIn(4)},
 	}
-	if g.one(4) {
+	if g.oneIn(4) {
 		n.Run.Input, n.Run.Key = []byte{}, "a"
 		n.Run.Meta = []store.Pair{{Key: "order", Value: "7"}}
 	}
-	if g.one(6) {
+	if g.oneIn(6) {
 		n.Step.Delay = g.rng.Int64N(int64(time.Minute))
 	}
 	for range g.rng.IntN(3) {
@@ -78,21 +78,21 @@ func (g *Generator) newStep(run store.RunID, known []store.RunID) store.NewStep 
 	return n
 }
 
-// leaveToSteps makes some reports those of handlers that wait for their steps, or leave the result to one.
-func (g *Generator) leaveToSteps(s *store.State, r *store.Run, rep *store.Report) {
+// deferToSteps randomly turns a success into a suspension or a delegated result.
+func (g *Generator) deferToSteps(s *store.State, r *store.Run, rep *store.Report) {
 	steps := stepsOf(s, r.ID)
-	if len(steps) == 0 || rep.Outcome != store.OutcomeSucceeded || g.one(3) {
+	if len(steps) == 0 || rep.Outcome != store.OutcomeSucceeded || g.oneIn(3) {
 		return
 	}
-	if g.one(2) {
+	if g.oneIn(2) {
 		rep.Follow = steps[g.rng.IntN(len(steps))]
 		return
 	}
 	rep.Outcome, rep.Awaits = store.OutcomeWaits, steps
-	rep.AwaitsAny = s.AtLevel(store.Level2) && g.one(2)
+	rep.AwaitsAny = s.AtLevel(store.Level2) && g.oneIn(2)
 }
 
-// stepsOf returns the live steps of a run that run before its end.
+// stepsOf returns a run's live regular steps.
 func stepsOf(s *store.State, run store.RunID) (ids []store.RunID) {
 	for r := range s.LiveSteps(run) {
 		ids = append(ids, r.ID)

@@ -1,3 +1,3 @@
-// Package storetest has what tests of states and their backends share: a
-// conformance suite that every backend passes, and a generator of commands.
+// Package storetest provides a conformance suite for storage backends and a seeded
+// generator of commands.
 package storetest

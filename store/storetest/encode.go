@@ -6,16 +6,16 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// encode returns the encoded form of a record: what of it is stored.
+// encode returns a record's stored form.
 func encode(rec msgp.Marshaler) string {
 	b, err := rec.MarshalMsg(nil)
 	if err != nil {
-		panic("storetest: encode record: " + err.Error()) // none of them can fail
+		panic("storetest: encode record: " + err.Error()) // encoding cannot fail
 	}
 	return string(b)
 }
 
-// reread returns the run as a reader of its row gets it.
+// reread returns r after an encoding round trip.
 func reread(r *store.Run) *store.Run {
 	n := new(store.Run)
 	if _, err := n.UnmarshalMsg([]byte(encode(r))); err != nil {

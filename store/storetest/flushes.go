@@ -11,7 +11,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// start is the time of the flushes made by hand: the start of an hour and a day.
+// start is the base time of the fixtures, aligned to a day.
 var start = time.Date(2026, 5, 4, 0, 0, 0, 0, time.UTC)
 
 const hour = 3_600_000 // ms
@@ -39,10 +39,10 @@ func hourSegment(id store.RunID, part uint32) store.SegmentKey {
 	return store.SegmentKey{Kind: store.RunSegment, Time: uint32(id.Time().UnixMilli() / hour), Part: part}
 }
 
-// flushes makes flushes with growing indexes.
-type flushes struct{ index uint64 }
+// flushSequence creates flushes with increasing indexes.
+type flushSequence struct{ index uint64 }
 
-func (f *flushes) next() *store.Flush {
+func (f *flushSequence) next() *store.Flush {
 	f.index += 10
 	return &store.Flush{
 		Meta:      store.Meta{Format: store.FormatLevel, Level: store.FormatLevel, Index: f.index, Term: 2, Wall: 3},
@@ -85,7 +85,7 @@ func addTick(f *store.Flush, schedule uint64, from, to time.Time, part uint32) {
 	})
 }
 
-// fullFlush has a row of everything.
+// fullFlush adds a row of every kind to f.
 func fullFlush(f *store.Flush) {
 	live, final := runID(start, 1), runID(start, 2)
 	addLive(f, liveRun(live, "live"))
@@ -106,7 +106,7 @@ func fullFlush(f *store.Flush) {
 	f.Arrivals[7] = &store.Arrivals{Number: 7, Runs: []store.RunID{live}, Entries: []store.Arrived{{Index: 3, Runs: 1}}}
 }
 
-// contents is everything a backend has, readable.
+// contents is a comparable dump of a backend.
 type contents struct {
 	Meta                                                   string
 	Runs, Schedules, Queues, Sessions, Uniques, Segments   map[string]string
@@ -118,7 +118,7 @@ type contents struct {
 	LiveRuns, FinalRows, TickRows, JournalFrom, JournalEnd int64
 }
 
-// read reads everything: ticks of the schedules 1 … 9.
+// read dumps a backend, with the ticks and versions of schedules 1 to 9.
 func read(tb testing.TB, b Backend) contents {
 	tb.Helper()
 	img, err := b.Image()
@@ -204,7 +204,7 @@ func reopened(tb testing.TB, p Place, b Backend) Backend {
 	return p.Open(tb, Bounds{})
 }
 
-func same(tb testing.TB, what string, got, want any) {
+func checkEqual(tb testing.TB, what string, got, want any) {
 	tb.Helper()
 	if diff := cmp.Diff(want, got); diff != "" {
 		tb.Errorf("%s: -want +got\n%s", what, diff)

@@ -8,10 +8,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A Generator makes batches of commands for a State: most are plausible, some are
-// stale, repeated, contradictory or plainly wrong, none is one that DecodeBatch
-// would refuse. Equal seeds make equal batches, as long as the state is given the
-// batches and the generator its events.
+// A Generator produces random batches for a State. Most commands are valid, and
+// some are stale, duplicated or invalid, but all pass DecodeBatch. The output
+// depends only on the seed, provided that every batch is applied and observed:
 //
 //	g := storetest.NewGenerator(seed)
 //	for index := uint64(1); index < 1000; index++ {
@@ -20,11 +19,10 @@ import (
 //		g.Observe(index, events)
 //	}
 type Generator struct {
-	// Clock makes steps of the clocks, Prune drops of segments a part of the mix.
-	// Both are on by default.
+	// Clock enables wall clock steps, and Prune enables pruning. Default: true.
 	Clock, Prune bool
 
-	// Leaps makes leaps of the elapsed clock a part of it, too, and Steps workflows. Both are off by default.
+	// Leaps enables elapsed clock leaps, and Steps enables workflows. Default: false.
 	Leaps, Steps bool
 
 	// Level is the format level that the first batch activates. Default: [store.FormatLevel].
@@ -33,32 +31,32 @@ type Generator struct {
 	rng           *rand.Rand
 	index         uint64
 	wall, elapsed int64
-	skew          int64 // wall less what it would be without steps
-	leapt         int64 // by the leap that is in doubt
+	skew          int64 // sum of the wall clock steps
+	leapt         int64 // length of the unsettled leap
 
-	ids       []store.RunID // minted lately, oldest first
+	ids       []store.RunID // recent IDs, oldest first
 	rows      map[store.RunID]finalRow
 	schedules []string
 	sessions  []*client
-	stepped   bool // the wall clock was set back in the batch being made
+	stepped   bool // the wall clock was set back for this batch
 }
 
-// finalRow is what a reader of the history would know of a final run.
+// finalRow is a finished run and the index at which it was read.
 type finalRow struct {
 	run  *store.Run
 	asOf uint64
 }
 
-// client is a session with its numbers.
+// client is a session with its sequence numbers.
 type client struct {
 	id, seq, acked uint64
 	last           *store.Command
 }
 
-// keptIDs bounds the runs that later commands are about.
+// keptIDs limits the recent runs that commands target.
 const keptIDs = 400
 
-// NewGenerator returns the generator of a seed.
+// NewGenerator returns a generator with the given seed.
 func NewGenerator(seed uint64) *Generator {
 	start := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC).UnixNano()
 	return &Generator{
@@ -78,7 +76,7 @@ func (g *Generator) Next(s *store.State) *store.Batch {
 		g.leap(b)
 	}
 	b.Wall, b.Elapsed = g.wall, g.elapsed
-	g.forget(s)
+	g.dropSessions(s)
 	if len(g.sessions) == 0 {
 		b.Commands = append(b.Commands, g.openSession())
 		if !s.AtLevel(g.Level) {
@@ -95,9 +93,9 @@ func (g *Generator) Next(s *store.State) *store.Batch {
 	return b
 }
 
-// forget drops the sessions that are gone, and sometimes leaves one.
-func (g *Generator) forget(s *store.State) {
-	keep := g.one(4)
+// dropSessions removes ended sessions, sometimes keeping one to cause rejections.
+func (g *Generator) dropSessions(s *store.State) {
+	keep := g.oneIn(4)
 	g.sessions = slices.DeleteFunc(g.sessions, func(c *client) bool {
 		ses, ok := s.Session(c.id)
 		if ok && !ses.Ended {
@@ -109,7 +107,7 @@ func (g *Generator) forget(s *store.State) {
 	})
 }
 
-// Observe tells the generator what its batch has changed.
+// Observe records the events of the last batch.
 func (g *Generator) Observe(index uint64, events []store.Event) {
 	g.index = index
 	for i := range events {
@@ -126,35 +124,33 @@ func (g *Generator) Observe(index uint64, events []store.Event) {
 	}
 }
 
-// leap lets days pass without a node now and then, and settles some entries later how many
-// they were.
+// leap occasionally simulates a long outage, and settles it some entries later.
 func (g *Generator) leap(b *store.Batch) {
 	switch {
-	case g.leapt == 0 && g.one(60):
+	case g.leapt == 0 && g.oneIn(60):
 		g.leapt = 1 + g.rng.Int64N(int64(20*24*time.Hour))
 		g.wall += g.leapt
 		g.elapsed += g.leapt
 		b.Leap = store.LeapInDoubt
-	case g.leapt != 0 && g.one(10):
+	case g.leapt != 0 && g.oneIn(10):
 		b.Leap, b.False = store.LeapSettled, g.rng.Int64N(2*g.leapt)
 		g.leapt = 0
 	}
 }
 
-// advance moves the clocks: mostly by a little, sometimes by hours, and the wall
-// clock back now and then.
+// advance moves the clocks by seconds or occasionally hours, and may step the wall clock.
 func (g *Generator) advance() {
 	step := g.rng.Int64N(int64(2 * time.Second))
-	if g.one(60) {
+	if g.oneIn(60) {
 		step = g.rng.Int64N(int64(5 * time.Hour))
 	}
 	g.wall += step
 	g.elapsed += step
-	if !g.Clock || !g.one(80) {
+	if !g.Clock || !g.oneIn(80) {
 		return
 	}
 	jump := g.rng.Int64N(int64(3 * time.Hour))
-	if g.one(2) {
+	if g.oneIn(2) {
 		g.wall += jump
 		g.skew += jump
 		return
@@ -164,8 +160,8 @@ func (g *Generator) advance() {
 	g.stepped = true
 }
 
-// one is true once in n times.
-func (g *Generator) one(n int) bool { return g.rng.IntN(n) == 0 }
+// oneIn returns true with probability 1/n.
+func (g *Generator) oneIn(n int) bool { return g.rng.IntN(n) == 0 }
 
 func pick[T any](g *Generator, from []T) (T, bool) {
 	if len(from) == 0 {
@@ -175,25 +171,25 @@ func pick[T any](g *Generator, from []T) (T, bool) {
 	return from[g.rng.IntN(len(from))], true
 }
 
-// sequence makes a command; most are of a session and numbered, some repeat the
-// last one of their session or refer to one that is gone.
+// sequence generates a command, usually with a session and sequence number. Some
+// are duplicates or use an ended session.
 func (g *Generator) sequence(s *store.State) store.Command {
 	c, ok := pick(g, g.sessions)
-	if !ok || g.one(4) {
+	if !ok || g.oneIn(4) {
 		return g.command(s)
 	}
-	if c.last != nil && g.one(15) {
+	if c.last != nil && g.oneIn(15) {
 		return *c.last
 	}
 	cmd := g.command(s)
 	c.seq++
-	if g.one(4) {
+	if g.oneIn(4) {
 		cmd.By = &store.Author{Name: []string{"ann", "bob"}[g.rng.IntN(2)], Note: "why"}
 		if s.AtLevel(store.Level2) { // mix in routine calls and bulk operations
 			cmd.By.Note, cmd.By.Operation = []string{"", "why"}[c.seq%2], c.seq%3
 		}
 	}
-	if g.one(3) {
+	if g.oneIn(3) {
 		c.acked = c.seq - min(c.seq, uint64(g.rng.IntN(4)))
 	}
 	cmd.Session, cmd.Seq, cmd.Ack = c.id, c.seq, c.acked
@@ -201,9 +197,9 @@ func (g *Generator) sequence(s *store.State) store.Command {
 	return cmd
 }
 
-// command makes one command.
+// command generates a command of a random kind.
 func (g *Generator) command(s *store.State) store.Command {
-	if g.Steps && g.one(6) {
+	if g.Steps && g.oneIn(6) {
 		return g.addSteps(s)
 	}
 	switch n := g.rng.IntN(100); {

@@ -1,4 +1,4 @@
-//nolint:thelper // these are the tests themselves: a failure belongs to its own line
+//nolint:thelper // these are test bodies, so failures should report their own lines
 package storetest
 
 import (
@@ -16,7 +16,7 @@ import (
 func showKey(k store.SegmentKey) string { return fmt.Sprint(k) }
 
 func reversed(list []string) []string {
-	var back []string // nil if there is none
+	var back []string // nil if empty
 	for _, text := range slices.Backward(list) {
 		back = append(back, text)
 	}
@@ -24,10 +24,10 @@ func reversed(list []string) []string {
 }
 
 func testRunsByTime(t *testing.T, p Place) {
-	var fl flushes
+	var fl flushSequence
 	b := p.Open(t, Bounds{})
 	defer closeBackend(t, b)
-	// Three hours, the middle one larger than what is read at once.
+	// Three hours, of which the middle one spans several read chunks.
 	var ids []store.RunID
 	f := fl.next()
 	for n := range uint64(3000) {
@@ -64,7 +64,7 @@ func testRunsByTime(t *testing.T, p Place) {
 				want = append(want, id.String())
 			}
 		}
-		same(t, fmt.Sprint(rng), list(t, b.Runs(t.Context(), &store.Query{From: rng[0], To: rng[1]}), show), reversed(want))
+		checkEqual(t, fmt.Sprint(rng), list(t, b.Runs(t.Context(), &store.Query{From: rng[0], To: rng[1]}), show), reversed(want))
 	}
 
 	n := 0
@@ -75,12 +75,12 @@ func testRunsByTime(t *testing.T, p Place) {
 	}
 
 	if n != 1500 {
-		t.Errorf("a listing left early gave %d rows, want 1500", n)
+		t.Errorf("stopped listing yielded %d rows, want 1500", n)
 	}
 }
 
 func testTicks(t *testing.T, p Place) {
-	var fl flushes
+	var fl flushSequence
 	b := p.Open(t, Bounds{})
 	defer closeBackend(t, b)
 	at := func(hours int) time.Time { return start.Add(time.Duration(hours) * time.Hour) }
@@ -124,32 +124,32 @@ func testTicks(t *testing.T, p Place) {
 		{9, 1, nil},
 	} {
 		got := list(t, b.Ticks(3, at(c.from).UnixNano(), at(c.to).UnixNano(), false), show)
-		same(t, fmt.Sprintf("ticks from %d to %d h", c.from, c.to), got, c.want)
+		checkEqual(t, fmt.Sprintf("ticks from %d to %d h", c.from, c.to), got, c.want)
 		got = list(t, b.Ticks(3, at(c.from).UnixNano(), at(c.to).UnixNano(), true), show)
-		same(t, fmt.Sprintf("ticks from %d to %d h, the newest first", c.from, c.to), got, reversed(c.want))
+		checkEqual(t, fmt.Sprintf("ticks from %d to %d h, the newest first", c.from, c.to), got, reversed(c.want))
 	}
 
 	if got := list(t, b.Ticks(3, math.MinInt64, math.MaxInt64, false), show); len(got) != 6 {
 		t.Errorf("all ticks: %v, want 6", got)
 	}
 	all := []string{"50 50", "5 100", "100 100", "150 150"}
-	same(t, "backfilled ticks beside what they had been", list(t, b.Ticks(6, math.MinInt64, math.MaxInt64, false), show), all)
-	same(t, "the same, the newest first", list(t, b.Ticks(6, math.MinInt64, math.MaxInt64, true), show), reversed(all))
+	checkEqual(t, "backfilled and original rows", list(t, b.Ticks(6, math.MinInt64, math.MaxInt64, false), show), all)
+	checkEqual(t, "the same, the newest first", list(t, b.Ticks(6, math.MinInt64, math.MaxInt64, true), show), reversed(all))
 	if got := list(t, b.Ticks(6, at(0).UnixNano(), at(10).UnixNano(), true), show); !slices.Contains(got, "5 100") {
-		t.Errorf("a span behind a backfilled tick out of the range is not listed: %v", got)
+		t.Errorf("got %v, want the span that follows an out-of-range backfill", got)
 	}
 	showNs := func(tick *store.Tick) string { return fmt.Sprint(tick.To) }
 	upwards := list(t, b.Ticks(5, math.MinInt64, math.MaxInt64, false), showNs)
 	if len(upwards) != 2000 || !slices.IsSortedFunc(upwards, func(a, b string) int { return cmp.Or(len(a)-len(b), strings.Compare(a, b)) }) {
 		t.Errorf("%d ticks, want 2000 in order", len(upwards))
 	}
-	same(t, "many ticks, the newest first", list(t, b.Ticks(5, math.MinInt64, math.MaxInt64, true), showNs), reversed(upwards))
+	checkEqual(t, "many ticks, the newest first", list(t, b.Ticks(5, math.MinInt64, math.MaxInt64, true), showNs), reversed(upwards))
 }
 
 func showEvents(e store.PackedEvents) string { return fmt.Sprint(e.Index, " ", len(e.Data)) }
 
 func testEvents(t *testing.T, p Place) {
-	var fl flushes
+	var fl flushSequence
 	b := p.Open(t, Bounds{})
 	defer closeBackend(t, b)
 	var all []string
@@ -172,7 +172,7 @@ func testEvents(t *testing.T, p Place) {
 			}
 			want = want[1:]
 		}
-		same(t, fmt.Sprint("from ", from), list(t, b.Events(from), showEvents), want)
+		checkEqual(t, fmt.Sprint("from ", from), list(t, b.Events(from), showEvents), want)
 	}
 
 	if got := list(t, b.Events(30199), showEvents); len(got) != 0 {
@@ -182,7 +182,7 @@ func testEvents(t *testing.T, p Place) {
 
 func testJournalBound(t *testing.T, p Place) {
 	const bound = 100_000
-	var fl flushes
+	var fl flushSequence
 	b := p.Open(t, Bounds{JournalBytes: bound})
 	defer func() { closeBackend(t, b) }()
 	for range 20 {
@@ -203,6 +203,6 @@ func testJournalBound(t *testing.T, p Place) {
 	if st.JournalBytes < bound/2 || st.JournalLast != 199 || len(got) == 0 {
 		t.Fatalf("Stats() = %+v with %d rows, want most of the bound in use", st, len(got))
 	}
-	same(t, "first and last row", []string{got[0], got[len(got)-1]},
+	checkEqual(t, "first and last row", []string{got[0], got[len(got)-1]},
 		[]string{fmt.Sprint(st.JournalFirst, " 2000"), fmt.Sprint(st.JournalLast, " 2000")})
 }

@@ -1,4 +1,4 @@
-//nolint:thelper // these are the tests themselves: a failure belongs to its own line
+//nolint:thelper // these are test bodies, so failures should report their own lines
 package storetest
 
 import (
@@ -17,30 +17,29 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A crowd is many runs of a few hours, in whatever order they come and go, and what a
-// backend should have of them.
-type crowd struct {
+// A runModel generates random run changes and tracks a backend's expected contents.
+type runModel struct {
 	rng         *rand.Rand
 	ids         []store.RunID
 	live, final map[store.RunID]*store.Run
 }
 
-const crowdHours = 4
+const modelHours = 4
 
-// newCrowd makes the IDs of n runs; those that follow each other are far apart.
-func newCrowd(seed uint64, n int) *crowd {
-	c := &crowd{
+// newRunModel spreads n run IDs evenly over modelHours.
+func newRunModel(seed uint64, n int) *runModel {
+	c := &runModel{
 		rng:  rand.New(rand.NewPCG(seed, 7)),
 		live: make(map[store.RunID]*store.Run), final: make(map[store.RunID]*store.Run),
 	}
 	for i := range n {
-		c.ids = append(c.ids, runID(start.Add(time.Duration(i)*crowdHours*time.Hour/time.Duration(n)), uint64(i)))
+		c.ids = append(c.ids, runID(start.Add(time.Duration(i)*modelHours*time.Hour/time.Duration(n)), uint64(i)))
 	}
 	return c
 }
 
 // spec returns one of few specs, or one that no other run has.
-func (c *crowd) spec() *store.Spec {
+func (c *runModel) spec() *store.Spec {
 	spec := *someSpec
 	switch c.rng.IntN(10) {
 	case 0:
@@ -53,8 +52,8 @@ func (c *crowd) spec() *store.Spec {
 	return &spec
 }
 
-// more returns what some runs have.
-func (c *crowd) more() *store.RunMore {
+// more returns random optional fields.
+func (c *runModel) more() *store.RunMore {
 	m := new(store.RunMore)
 	if c.rng.IntN(5) == 0 {
 		m.Schedule = pickOf(c.rng, "nightly", "hourly", "rare")
@@ -70,8 +69,8 @@ func (c *crowd) more() *store.RunMore {
 
 func pickOf[T any](rng *rand.Rand, list ...T) T { return list[rng.IntN(len(list))] }
 
-// query returns one of many questions.
-func (c *crowd) query() *store.Query {
+// query returns a random query.
+func (c *runModel) query() *store.Query {
 	q := &store.Query{Wall: c.rng.Int64N(3_000), Elapsed: c.rng.Int64N(3_000)}
 	some := func(n int, then func()) {
 		if c.rng.IntN(n) == 0 {
@@ -93,15 +92,15 @@ func (c *crowd) query() *store.Query {
 	some(8, func() { q.Parent = c.ids[c.rng.IntN(10)] })
 	some(8, func() { q.Text = "declined"; q.Quoted = []byte(q.Text) })
 	some(8, func() { q.FinishedSince = 2e9 })
-	some(4, func() { q.From = start.UnixMilli() + c.rng.Int64N(crowdHours*hour) })
+	some(4, func() { q.From = start.UnixMilli() + c.rng.Int64N(modelHours*hour) })
 	some(2, func() { q.From -= q.From % 60_000 })
-	some(4, func() { q.To = start.UnixMilli() + c.rng.Int64N(crowdHours*hour) })
+	some(4, func() { q.To = start.UnixMilli() + c.rng.Int64N(modelHours*hour) })
 	some(4, func() { q.Before = c.ids[c.rng.IntN(len(c.ids))] })
 	return q
 }
 
-// input returns mostly little, and now and then more than many runs together.
-func (c *crowd) input() []byte {
+// input returns a small input, or occasionally one larger than a block.
+func (c *runModel) input() []byte {
 	size := 1 + c.rng.IntN(120)
 	switch c.rng.IntN(40) {
 	case 0:
@@ -112,9 +111,8 @@ func (c *crowd) input() []byte {
 	return bytes.Repeat([]byte{byte(size)}, size)
 }
 
-// change adds a change of a run to a flush: it becomes live, changes, ends, is
-// taken up again or goes.
-func (c *crowd) change(f *store.Flush, id store.RunID) {
+// change adds a random insert, update, finish, revival or delete of a run to f.
+func (c *runModel) change(f *store.Flush, id store.RunID) {
 	r := liveRun(id, "")
 	r.Spec, r.Input, r.More = c.spec(), c.input(), c.more()
 	r.Due, r.Clock = c.rng.Int64N(3_000), pickOf(c.rng, store.Wall, store.Elapsed)
@@ -146,19 +144,19 @@ func (c *crowd) change(f *store.Flush, id store.RunID) {
 	}
 }
 
-func testCrowd(t *testing.T, p Place) {
-	c := newCrowd(1, 1500)
-	var fl flushes
+func testRandomChanges(t *testing.T, p Place) {
+	c := newRunModel(1, 1500)
+	var fl flushSequence
 	b := p.Open(t, Bounds{})
 	for round := range thorough.Rounds(t, 20, 40) {
 		f := fl.next()
 		at, n := c.rng.IntN(len(c.ids)), 1+c.rng.IntN(30)
 		switch {
-		case round < 10: // they come in order
+		case round < 10: // ascending IDs
 			for _, id := range c.ids[round*100 : round*100+100] {
 				c.change(f, id)
 			}
-		case round%4 == 0: // many that follow each other
+		case round%4 == 0: // a contiguous range
 			for _, id := range c.ids[at:min(at+300, len(c.ids))] {
 				c.change(f, id)
 			}
@@ -184,8 +182,8 @@ func testCrowd(t *testing.T, p Place) {
 	closeBackend(t, b)
 }
 
-// check compares what the backend has with what it should have.
-func (c *crowd) check(t *testing.T, b Backend) {
+// check compares the backend with the model.
+func (c *runModel) check(t *testing.T, b Backend) {
 	if got := b.Stats(); got.LiveRuns != int64(len(c.live)) || got.FinalRuns != int64(len(c.final)) {
 		t.Fatalf("Stats() = %+v, want %d live and %d final runs", got, len(c.live), len(c.final))
 	}
@@ -201,7 +199,7 @@ func (c *crowd) check(t *testing.T, b Backend) {
 		want[id.String()] = encode(r)
 	}
 	if !maps.Equal(got, want) {
-		same(t, "live runs", got, want)
+		checkEqual(t, "live runs", got, want)
 	}
 	for _, i := range c.rng.Perm(len(c.ids))[:100] {
 		id := c.ids[i]
@@ -220,17 +218,17 @@ func (c *crowd) check(t *testing.T, b Backend) {
 	c.checkCount(t, b, &store.Query{Wall: 1_000, Elapsed: 2_000})
 }
 
-// checkCount compares counts with a look at every run.
-func (c *crowd) checkCount(t *testing.T, b Backend, q *store.Query) {
+// checkCount compares Count with a brute-force count.
+func (c *runModel) checkCount(t *testing.T, b Backend, q *store.Query) {
 	by := store.Field(c.rng.IntN(1 << 7))
 	if c.rng.IntN(2) == 0 {
-		by &= store.ByMinute | store.ByState // what time series need
+		by &= store.ByMinute | store.ByState // the grouping of time series
 	}
-	var but []store.Unflushed
+	var exclude []store.Unflushed
 	want := make(store.Tally)
 	for _, id := range slices.Backward(c.ids) {
 		if c.rng.IntN(50) == 0 {
-			but = append(but, store.Unflushed{ID: id})
+			exclude = append(exclude, store.Unflushed{ID: id})
 			continue
 		}
 		for _, r := range []*store.Run{c.live[id], c.final[id]} {
@@ -239,14 +237,14 @@ func (c *crowd) checkCount(t *testing.T, b Backend, q *store.Query) {
 			}
 		}
 	}
-	got, err := b.Count(t.Context(), q, by, but)
+	got, err := b.Count(t.Context(), q, by, exclude)
 	if diff := cmp.Diff(want, got, cmpopts.EquateEmpty()); err != nil || diff != "" {
 		t.Fatalf("Count(%+v, by %b): %v, -want +got\n%s", q, by, err, diff)
 	}
 }
 
-// checkList compares a listing with a look at every run.
-func (c *crowd) checkList(t *testing.T, b Backend, q *store.Query) {
+// checkList compares Runs with a brute-force listing.
+func (c *runModel) checkList(t *testing.T, b Backend, q *store.Query) {
 	var want []string
 	for _, id := range slices.Backward(c.ids) {
 		for _, r := range []*store.Run{c.live[id], c.final[id]} {
@@ -256,6 +254,6 @@ func (c *crowd) checkList(t *testing.T, b Backend, q *store.Query) {
 		}
 	}
 	if got := list(t, b.Runs(t.Context(), q), func(r *store.Run) string { return encode(r) }); !slices.Equal(got, want) {
-		same(t, fmt.Sprintf("runs that match %+v", q), got, want)
+		checkEqual(t, fmt.Sprintf("runs that match %+v", q), got, want)
 	}
 }

@@ -1,4 +1,4 @@
-//nolint:thelper // these are the tests themselves: a failure belongs to its own line
+//nolint:thelper // these are test bodies, so failures should report their own lines
 package storetest
 
 import (
@@ -20,7 +20,7 @@ func testEmpty(t *testing.T, p Place) {
 		Sessions: map[string]string{}, Uniques: map[string]string{}, Segments: map[string]string{}, Calendars: map[string]string{},
 		Arrivals: map[string]string{}, Records: map[string]string{}, Paces: map[string]string{},
 	}
-	same(t, "contents", got, want)
+	checkEqual(t, "contents", got, want)
 	if c := b.Configuration(); c != nil {
 		t.Errorf("Configuration() = %q, want nil", c)
 	}
@@ -30,7 +30,7 @@ func testEmpty(t *testing.T, p Place) {
 }
 
 func testRoundTrip(t *testing.T, p Place) {
-	var fl flushes
+	var fl flushSequence
 	b := p.Open(t, Bounds{})
 	f := fl.next()
 	fullFlush(f)
@@ -58,9 +58,9 @@ func testRoundTrip(t *testing.T, p Place) {
 	for key, seg := range f.Segments {
 		want.Segments[showKey(key)] = encode(seg)
 	}
-	same(t, "before a restart", read(t, b), want)
+	checkEqual(t, "before a restart", read(t, b), want)
 	b = reopened(t, p, b)
-	same(t, "after a restart", read(t, b), want)
+	checkEqual(t, "after a restart", read(t, b), want)
 
 	gone := fl.next()
 	gone.Runs = append(gone.Runs, store.ChangedRun{ID: runID(start, 1), Gone: true})
@@ -72,12 +72,12 @@ func testRoundTrip(t *testing.T, p Place) {
 	want.Calendars, want.Versions, want.Arrivals = map[string]string{}, want.Versions[1:], map[string]string{}
 	want.Meta, want.LiveRuns = encode(&gone.Meta), 0
 	want.Runs, want.Schedules, want.Sessions, want.Uniques = map[string]string{}, map[string]string{}, map[string]string{}, map[string]string{}
-	same(t, "after deleting", read(t, b), want)
+	checkEqual(t, "after deleting", read(t, b), want)
 	closeBackend(t, b)
 }
 
 func testFinalMoves(t *testing.T, p Place) {
-	var fl flushes
+	var fl flushSequence
 	b := p.Open(t, Bounds{})
 	id := runID(start, 1)
 	f := fl.next()
@@ -104,7 +104,7 @@ func testFinalMoves(t *testing.T, p Place) {
 }
 
 func testRevival(t *testing.T, p Place) {
-	var fl flushes
+	var fl flushSequence
 	b := p.Open(t, Bounds{})
 	id := runID(start, 1)
 	f := fl.next()
@@ -115,7 +115,7 @@ func testRevival(t *testing.T, p Place) {
 	addLive(f, revived(liveRun(id, "again"), 0))
 	commit(t, b, f)
 	if got := b.Stats(); got.LiveRuns != 1 || got.FinalRuns != 0 {
-		t.Errorf("Stats() = %+v, want the run live alone", got)
+		t.Errorf("Stats() = %+v, want only a live run", got)
 	}
 
 	f = fl.next()
@@ -131,7 +131,7 @@ func testRevival(t *testing.T, p Place) {
 	}
 }
 
-// revived returns the record of a run that had ended, and whose row is in a part of its hour.
+// revived marks r as a retried run whose previous row is in the given part.
 func revived(r *store.Run, part uint32) *store.Run {
 	if r.More == nil {
 		r.More = new(store.RunMore)
@@ -141,7 +141,7 @@ func revived(r *store.Run, part uint32) *store.Run {
 }
 
 func testParts(t *testing.T, p Place) {
-	var fl flushes
+	var fl flushSequence
 	b := p.Open(t, Bounds{})
 	defer closeBackend(t, b)
 	f := fl.next()
@@ -156,7 +156,7 @@ func testParts(t *testing.T, p Place) {
 	commit(t, b, f)
 	want := []string{"1 old", "2 old", "3 new", "4 new", "5 old", "6 old"}
 	show := func(r *store.Run) string { return string('0'+r.ID[15]) + " " + string(r.Input) }
-	same(t, "runs", list(t, b.Runs(t.Context(), new(store.Query)), show), reversed(want))
+	checkEqual(t, "runs", list(t, b.Runs(t.Context(), new(store.Query)), show), reversed(want))
 	if r, at, err := b.FinalRun(runID(start, 3)); err != nil || r == nil || string(r.Input) != "new" || at.Part != 2 {
 		t.Errorf("FinalRun = %+v, %v, %v, want the row of part 2", r, at, err)
 	}
@@ -166,7 +166,7 @@ func testParts(t *testing.T, p Place) {
 }
 
 func testDrop(t *testing.T, p Place) {
-	var fl flushes
+	var fl flushSequence
 	b := p.Open(t, Bounds{})
 	stays, goes := runID(start, 1), runID(start.Add(time.Hour), 1)
 	f := fl.next()
@@ -179,19 +179,19 @@ func testDrop(t *testing.T, p Place) {
 	tick := f.Ticks[0].Segment
 	f = fl.next()
 	f.Segments[hourSegment(goes, 0)], f.Segments[tick] = nil, nil
-	f.Segments[store.SegmentKey{Time: 1}] = nil // there is none
+	f.Segments[store.SegmentKey{Time: 1}] = nil // does not exist
 	commit(t, b, f)
 	b = reopened(t, p, b)
 	defer closeBackend(t, b)
 	got := read(t, b)
-	same(t, "final runs", got.FinalRuns, []string{encode(finalRun(stays, "x"))})
+	checkEqual(t, "final runs", got.FinalRuns, []string{encode(finalRun(stays, "x"))})
 	if len(got.Ticks) != 0 || len(got.Segments) != 0 || got.FinalRows != 1 || got.TickRows != 0 {
 		t.Errorf("after the drop: %+v", got)
 	}
 }
 
 func testDropAndRefill(t *testing.T, p Place) {
-	var fl flushes
+	var fl flushSequence
 	b := p.Open(t, Bounds{})
 	older, newer := runID(start, 1), runID(start, 2)
 	f := fl.next()
@@ -205,12 +205,12 @@ func testDropAndRefill(t *testing.T, p Place) {
 	commit(t, b, f)
 	b = reopened(t, p, b)
 	defer closeBackend(t, b)
-	same(t, "final runs", read(t, b).FinalRuns, []string{encode(finalRun(newer, "x"))})
+	checkEqual(t, "final runs", read(t, b).FinalRuns, []string{encode(finalRun(newer, "x"))})
 }
 
-// The steps of a workflow that lives outlive their hour, also if that is dropped twice between two flushes.
+// Retained steps must survive two drops within one flush.
 func testKeep(t *testing.T, p Place) {
-	var fl flushes
+	var fl flushSequence
 	b := p.Open(t, Bounds{})
 	lives, gone, when := runID(start, 1), runID(start, 2), start.Add(time.Minute)
 	step := func(n uint64, parent store.RunID, at time.Time) *store.Run {
@@ -240,14 +240,14 @@ func testKeep(t *testing.T, p Place) {
 	commit(t, b, f)
 	b = reopened(t, p, b)
 	defer closeBackend(t, b)
-	same(t, "final runs", read(t, b).FinalRuns, []string{encode(second), encode(first)})
+	checkEqual(t, "final runs", read(t, b).FinalRuns, []string{encode(second), encode(first)})
 	if _, at, err := b.FinalRun(first.ID); at != last || err != nil {
-		t.Errorf("it is in %v, %v; want %v", at, err, last)
+		t.Errorf("segment = %v, %v, want %v", at, err, last)
 	}
 }
 
 func testKeys(t *testing.T, p Place) {
-	var fl flushes
+	var fl flushSequence
 	b := p.Open(t, Bounds{})
 	long := strings.Repeat("long ", 20_000)
 	f := fl.next()
@@ -260,10 +260,10 @@ func testKeys(t *testing.T, p Place) {
 	b = reopened(t, p, b)
 	defer closeBackend(t, b)
 	got := read(t, b)
-	same(t, "tasks", got.Tasks, map[string]bool{"": true, long: true, "long": true})
+	checkEqual(t, "tasks", got.Tasks, map[string]bool{"": true, long: true, "long": true})
 	for key := range f.Uniques {
 		if got.Uniques[key] != encode(f.Uniques[key]) || got.Queues[key] != encode(f.Queues[key]) {
-			t.Errorf("key of %d bytes: not what was committed", len(key))
+			t.Errorf("key of %d bytes: row differs from the committed one", len(key))
 		}
 	}
 	if len(got.Uniques) != len(f.Uniques) {
@@ -272,35 +272,35 @@ func testKeys(t *testing.T, p Place) {
 }
 
 func testRepeatedCommit(t *testing.T, p Place) {
-	var fl flushes
+	var fl flushSequence
 	b := p.Open(t, Bounds{})
 	f := fl.next()
 	fullFlush(f)
 	commit(t, b, f)
 	want := read(t, b)
 	commit(t, b, f)
-	same(t, "repeated at once", read(t, b), want)
+	checkEqual(t, "repeated at once", read(t, b), want)
 	b = reopened(t, p, b)
 	defer closeBackend(t, b)
 	commit(t, b, f)
-	same(t, "repeated after a restart", read(t, b), want)
+	checkEqual(t, "repeated after a restart", read(t, b), want)
 
 	if err := b.Commit(f, []byte("changed")); err != nil {
 		t.Fatalf("Commit: %v", err)
 	}
 	want.Configuration = "changed"
-	same(t, "repeated with another configuration", read(t, b), want)
+	checkEqual(t, "repeated with another configuration", read(t, b), want)
 
 	f = fl.next()
 	if err := b.Commit(f, nil); err != nil {
 		t.Fatalf("Commit: %v", err)
 	}
 	want.Meta = encode(&f.Meta)
-	same(t, "the next one without a configuration", read(t, b), want)
+	checkEqual(t, "the next one without a configuration", read(t, b), want)
 }
 
 func testBehind(t *testing.T, p Place) {
-	var fl flushes
+	var fl flushSequence
 	b := p.Open(t, Bounds{})
 	defer closeBackend(t, b)
 	older, newer := fl.next(), fl.next()
@@ -310,5 +310,5 @@ func testBehind(t *testing.T, p Place) {
 	if err := b.Commit(older, nil); !errors.Is(err, store.ErrBehind) {
 		t.Errorf("Commit of an older flush: %v, want ErrBehind", err)
 	}
-	same(t, "after it", read(t, b), want)
+	checkEqual(t, "after rejection", read(t, b), want)
 }

@@ -1,4 +1,4 @@
-//nolint:thelper // these are the tests themselves: a failure belongs to its own line
+//nolint:thelper // these are test bodies, so failures should report their own lines
 package storetest
 
 import (
@@ -13,8 +13,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-func testCopy(t *testing.T, p Place) {
-	var fl flushes
+func testBackup(t *testing.T, p Place) {
+	var fl flushSequence
 	b := p.Open(t, Bounds{})
 	f := fl.next()
 	fullFlush(f)
@@ -36,18 +36,18 @@ func testCopy(t *testing.T, p Place) {
 	if err := b.Restore(bytes.NewReader(copied.Bytes())); err != nil {
 		t.Fatalf("Restore: %v", err)
 	}
-	same(t, "restored", read(t, b), want)
+	checkEqual(t, "restored", read(t, b), want)
 	b = reopened(t, p, b)
 	defer closeBackend(t, b)
-	same(t, "restored and opened again", read(t, b), want)
+	checkEqual(t, "restored and opened again", read(t, b), want)
 	commit(t, b, later)
 	if got := b.Stats().LiveRuns; got != 2 {
 		t.Errorf("after a commit on top: %d live runs, want 2", got)
 	}
 }
 
-func testDamagedCopy(t *testing.T, p Place) {
-	var fl flushes
+func testCorruptBackup(t *testing.T, p Place) {
+	var fl flushSequence
 	b := p.Open(t, Bounds{})
 	defer closeBackend(t, b)
 	f := fl.next()
@@ -73,14 +73,14 @@ func testDamagedCopy(t *testing.T, p Place) {
 		}
 	}
 
-	same(t, "after all of them", read(t, b), want)
+	checkEqual(t, "after failed restores", read(t, b), want)
 }
 
 func testClosed(t *testing.T, p Place) {
 	b := p.Open(t, Bounds{})
 	closeBackend(t, b)
 	closeBackend(t, b)
-	var fl flushes
+	var fl flushSequence
 	_, imageErr := b.Image()
 	_, _, copyErr := b.Backup(new(bytes.Buffer))
 	_, _, runErr := b.FinalRun(runID(start, 1))
@@ -109,7 +109,7 @@ func testClosed(t *testing.T, p Place) {
 }
 
 func testConcurrent(t *testing.T, p Place) {
-	var fl flushes
+	var fl flushSequence
 	b := p.Open(t, Bounds{JournalBytes: 10_000})
 	defer closeBackend(t, b)
 	done := make(chan struct{})
@@ -118,7 +118,7 @@ func testConcurrent(t *testing.T, p Place) {
 		func() error { return drain(b.Runs(t.Context(), new(store.Query))) },
 		func() error { return drain(b.Runs(t.Context(), &store.Query{Schedule: "x"})) },
 		func() error { return drain(b.Ticks(1, math.MinInt64, math.MaxInt64, false)) },
-		func() error { // who reads slowly is told of what is gone
+		func() error { // a slow reader may get ErrNotFound
 			if err := drain(b.Events(0)); !errors.Is(err, store.ErrNotFound) {
 				return err
 			}
@@ -168,8 +168,8 @@ func drain[T any](seq func(func(T, error) bool)) error {
 	return nil
 }
 
-// testRestarts runs a state that is flushed and loaded again at random beside one
-// that never is.
+// testRestarts compares a state that is flushed and reloaded at random with one
+// that is not.
 func testRestarts(t *testing.T, p Place) {
 	entries := uint64(thorough.Rounds(t, 500, 1500))
 	b := p.Open(t, Bounds{})
@@ -181,7 +181,7 @@ func testRestarts(t *testing.T, p Place) {
 		_, events := plain.Apply(index, 1, batch)
 		g.Observe(index, events)
 		kept.Apply(index, 1, batch)
-		if !g.one(4) && index < entries {
+		if !g.oneIn(4) && index < entries {
 			continue
 		}
 		if f := kept.TakeFlush(); f != nil {
@@ -189,7 +189,7 @@ func testRestarts(t *testing.T, p Place) {
 			kept.Flushed(f)
 		}
 
-		if g.one(8) || index == entries {
+		if g.oneIn(8) || index == entries {
 			b = reopened(t, p, b)
 			kept = load(t, b)
 		}
@@ -200,7 +200,7 @@ func testRestarts(t *testing.T, p Place) {
 	}
 }
 
-// load makes a state of what a backend has.
+// load returns the state stored in a backend.
 func load(tb testing.TB, b Backend) *store.State {
 	tb.Helper()
 	img, err := b.Image()
