@@ -62,7 +62,7 @@ func newConfig(opts []Option) (*config, error) {
 
 			Clock:         clock.System,
 			HandlerLogger: slog.New(telemetry.Standard(math.MinInt)),
-			LogTo:         telemetry.Standard(slog.LevelWarn),
+			LogHandler:    telemetry.Standard(slog.LevelWarn),
 		},
 		bases:        make(map[string]*settings),
 		decodes:      make(map[string]func([]byte) error),
@@ -98,7 +98,7 @@ func newConfig(opts []Option) (*config, error) {
 // process returns the node configuration for s, which is nil for a remote worker.
 func (c *config) process(s *Scheduler) node.Config {
 	p := c.Config
-	p.Host, p.Zone, p.Drain = s, cmp.Or(c.zone, "UTC"), c.drainTimeout
+	p.Host, p.Zone, p.DrainTimeout = s, cmp.Or(c.zone, "UTC"), c.drainTimeout
 	if s != nil { // remote workers handle only the tasks they are authorized for
 		p.Handlers = maps.Clone(c.Handlers)
 		p.Handlers[reconcile.StepsTask] = handler(graphHandler(declareFileSteps))
@@ -112,7 +112,7 @@ func (c *config) process(s *Scheduler) node.Config {
 
 	for _, base := range c.bases {
 		if name := base.spec.Queue; name != DefaultQueue {
-			p.Uses = append(p.Uses, name)
+			p.HandlerQueues = append(p.HandlerQueues, name)
 		}
 	}
 	return p
@@ -186,9 +186,9 @@ func withParts(p bridge.Overrides) Option {
 		if p.Storage != nil {
 			c.OpenLog, c.Storage = func(string) (cluster.LogStore, error) { return p.OpenLog() }, p.Storage
 		}
-		c.Behind = cmp.Or(p.Behind, c.Behind)
+		c.TrailingBytes = cmp.Or(p.TrailingBytes, c.TrailingBytes)
 		c.MaxLevel = cmp.Or(p.MaxLevel, c.MaxLevel)
-		if p.Alone {
+		if p.SingleNode {
 			c.Cluster = nil
 		}
 	})

@@ -42,7 +42,7 @@ func (s *Scheduler) EnqueueMany(ctx context.Context, calls []Call) ([]RunID, err
 	if err != nil {
 		return nil, err
 	}
-	if err := node.Seal(ctx, in(s).cfg.Codec, e, in(s).cfg.MaxPayload); err != nil {
+	if err := node.EncodeInputs(ctx, in(s).cfg.Codec, e, in(s).cfg.MaxPayload); err != nil {
 		return nil, failure(err, "enqueue %q", calls[0].Task())
 	}
 	if err = in(s).node.Runs.Enqueue(ctx, calls[0].Task(), e); err != nil {

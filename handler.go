@@ -334,7 +334,7 @@ func WithBatch[In, Out any](task Task[In, Out], n int, wait time.Duration, f fun
 func packs(handler func() Option) Option {
 	return option(func(c *config) {
 		handler().applyScheduler(c)
-		c.Packs = true
+		c.Batches = true
 	})
 }
 

@@ -144,7 +144,7 @@ func (s *Scheduler) lint(ctx context.Context, p *reconcile.Plan, started bool) (
 
 // plan computes the schedules that would exist if declared were applied.
 func plan(ctx context.Context, s *Scheduler, declared []Option) (p *reconcile.Plan, started bool, err error) {
-	if started = in(s).node.Begun(); started {
+	if started = in(s).node.Started(); started {
 		if err := s.reading(ctx); err != nil {
 			return nil, true, err
 		}

@@ -38,7 +38,7 @@ func WithLogger(l *slog.Logger) Option {
 			c.fault(fmt.Errorf("nil logger: %w", ErrInvalid))
 			return
 		}
-		c.HandlerLogger, c.LogTo = l, l.Handler()
+		c.HandlerLogger, c.LogHandler = l, l.Handler()
 	})
 }
 

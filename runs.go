@@ -118,7 +118,7 @@ func (s *Scheduler) RetryMany(ctx context.Context, f RunFilter) (int, error) {
 	over, last, why := 0, RunID{}, error(nil)
 	retry := func(ctx context.Context, id RunID) error {
 		err := s.RetryNow(ctx, id)
-		if errors.Is(err, node.ErrOver) {
+		if errors.Is(err, node.ErrNotResumable) {
 			mu.Lock()
 			defer mu.Unlock()
 			over, last, why = over+1, id, errors.Unwrap(err)
@@ -242,7 +242,7 @@ func (s *Scheduler) Get(ctx context.Context, id RunID) (Run, error) {
 
 	run := s.view(r)
 	if run.State == Running {
-		handler, _ := in(s).node.Runs.Handler(ctx, r)
+		handler, _ := in(s).node.Runs.Progress(ctx, r)
 		run.hear(handler)
 	}
 	return run, nil
@@ -351,7 +351,7 @@ func (s *Scheduler) Runs(ctx context.Context, f RunFilter) iter.Seq2[Run, error]
 		}
 
 		wall, elapsed := in(s).node.Replica.Now()
-		handler, worker := in(s).node.Runs.Handlers(ctx), s.workers()
+		handler, worker := in(s).node.Runs.ProgressLookup(ctx), s.workers()
 		given := 0
 		for r, err := range in(s).node.Runs.List(ctx, f.query(wall, elapsed)) {
 			if err != nil {

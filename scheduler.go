@@ -224,7 +224,7 @@ func (s *Scheduler) Export(ctx context.Context, w io.Writer, from, to time.Time)
 	if err := s.check(); err != nil {
 		return err
 	}
-	return in(s).node.Record(ctx, w, from, to)
+	return in(s).node.Export(ctx, w, from, to)
 }
 
 // replay replays a recording from Export. It returns a read-only view of the final
@@ -236,7 +236,7 @@ func replay(ctx context.Context, recording io.Reader, opts []Option) (then *Sche
 		return nil, nil, err
 	}
 	then = &Scheduler{&inside{cfg: cfg}}
-	n, play, err := node.Rehearse(ctx, cfg.process(then), recording)
+	n, play, err := node.Replay(ctx, cfg.process(then), recording)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -231,7 +231,7 @@ func (s *Scheduler) sendSignal(ctx context.Context, req *SignalRequest) (id stor
 
 	e, err := newEnqueue(ctx, []Call{*req.Start}, cfg.MaxPayload, false)
 	if err == nil {
-		err = node.Seal(ctx, cfg.Codec, e, cfg.MaxPayload)
+		err = node.EncodeInputs(ctx, cfg.Codec, e, cfg.MaxPayload)
 	}
 	if err != nil {
 		return id, err

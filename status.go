@@ -118,7 +118,7 @@ func (s *Scheduler) Explain(ctx context.Context, id RunID) (e Explanation, err e
 		return Explanation{}, err
 	}
 
-	e = Explanation{Run: s.view(why.Run), Reason: why.Reason, Ahead: why.Ahead, Question: RunID(why.Question)}
+	e = Explanation{Run: s.view(why.Run), Reason: why.Reason, Ahead: why.Ahead, Question: RunID(why.SignalWait)}
 	e.Run.hear(why.Handler)
 
 	wall, elapsed := in(s).node.Replica.Now()

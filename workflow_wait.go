@@ -174,7 +174,7 @@ func succeededSiblings[T any](ctx context.Context, futures []Future[T]) (*Schedu
 	for i, f := range futures {
 		ids[i] = store.RunID(f.id)
 	}
-	runs := in(s).node.Runs.Ended(ids)
+	runs := in(s).node.Runs.Finished(ids)
 	for i, r := range runs {
 		if r != nil && (r.State != store.Succeeded || r.Step == nil || r.Step.Parent != x.Run().Step.Parent) {
 			runs[i] = nil

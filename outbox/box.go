@@ -27,7 +27,7 @@ type Box struct {
 	seal     func(context.Context, *store.Enqueue) error // encodes inputs; nil without a codec
 	err      error                                       // configuration error, returned by every call
 
-	ids node.IDs
+	ids node.IDGenerator
 
 	mu     sync.Mutex // guards relays
 	relays map[*relay]struct{}
@@ -56,7 +56,7 @@ func Codec(c scheduler.Codec) Option {
 			return
 		}
 		codec := root.Codec(scheduler.WithCodec(c))
-		b.seal = func(ctx context.Context, e *store.Enqueue) error { return node.Seal(ctx, codec, e, maxPayload) }
+		b.seal = func(ctx context.Context, e *store.Enqueue) error { return node.EncodeInputs(ctx, codec, e, maxPayload) }
 	}
 }
 

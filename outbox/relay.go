@@ -81,7 +81,7 @@ func (b *Box) Relay(ctx context.Context, db *sql.DB, to scheduler.Client) error 
 		if root.Node(s).Dir() == "" {
 			r.log.Warn("outbox is relaying to an in-memory scheduler; runs are lost on exit without WithDataDir")
 		}
-		unregister := root.Node(s).Also(r.reasons)
+		unregister := root.Node(s).AddHealthCheck(r.reasons)
 		defer unregister()
 		select {
 		case <-s.Ready():

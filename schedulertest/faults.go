@@ -14,7 +14,7 @@ import (
 // one more attempt. The test fails if the task is unknown or the failure is never injected.
 func (s *Scheduler) FailNext(task string, err error) {
 	s.t.Helper()
-	if err := behind.Node(s.Scheduler).Replica.Declared(task); err != nil {
+	if err := behind.Node(s.Scheduler).Replica.CheckTask(task); err != nil {
 		s.t.Errorf("FailNext: %v", err)
 		return
 	}

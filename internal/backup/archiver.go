@@ -21,110 +21,110 @@ import (
 	"github.com/escapement-go/scheduler/store/frames"
 )
 
-// archiver keeps the log of this node in the folder of the backups, so that every moment between them can be opened.
+// An archiver appends applied Raft entries to the newest archive segment once a second.
 //
-// It reads what is applied out of the log, once a second, and writes it behind the newest piece. Nobody waits for it: what it lacks
-// stays in the log, and if that grows too long, the archive has a gap. Then a copy is wanted at once.
+// Writes never wait for it. Unarchived entries stay in the Raft log; if the log has
+// to be truncated anyway, the archive gets a gap and a new backup is requested.
 type archiver struct {
-	replica Replica
-	clock   clock.Clock
-	folder  string                 // of the backups
-	data    string                 // the data folder
-	free    func(dir string) int64 // bytes that can be written there
-	log     *slog.Logger
+	replica   Replica
+	clock     clock.Clock
+	backupDir string
+	dataDir   string
+	free      func(dir string) int64 // available bytes
+	log       *slog.Logger
 
-	safe  atomic.Uint64 // index up to which the log may go
-	fault atomic.Pointer[string]
-	files atomic.Pointer[archive.Archive] // as they were when a piece or a copy was last written
-	begun chan struct{}                   // closed after the first attempt
-	gap   chan struct{}                   // 1: a copy is wanted, since none can be brought up to now
+	safeIndex atomic.Uint64 // the log may be truncated up to this index
+	failure   atomic.Pointer[string]
+	files     atomic.Pointer[archive.Archive] // as of the last segment or backup written
+	started   chan struct{}                   // closed after the first attempt
+	gap       chan struct{}                   // signaled when a new backup is needed
 
-	over chan struct{} // closed: nothing is archived any more
+	stopped chan struct{} // closed when archiving stops
 
-	busy chan struct{} // 1: held by whoever uses what follows
-	w    *archive.Writer
-	last time.Time     // when a piece was last begun
-	cost time.Duration // of writing its live state
-	why  error         // why that has failed; nil if it has not
+	writeLock  chan struct{} // cancelable lock for the fields below
+	w          *archive.Writer
+	rotatedAt  time.Time
+	rotateCost time.Duration // time spent writing its live state
+	rotateErr  error
 
-	misfit atomic.Pointer[error] // why this node's log cannot be archived here; nil if it can
+	diverged atomic.Pointer[error] // set if this node's log does not continue the archive
 
-	proven  time.Time // when a piece was last tested; this and doubted are of the goroutine that writes copies
-	doubted string    // the piece that has failed
-	doubt   atomic.Pointer[string]
+	verifiedAt    time.Time // owned by the backup goroutine, like badSegment
+	badSegment    string    // path of the segment that failed verification
+	verifyFailure atomic.Pointer[string]
 }
 
 const (
-	archiveEvery = time.Second
-	archiveBytes = 1 << 20   // are read at a time
-	leastFree    = 256 << 20 // bytes that the log has to itself
+	archiveInterval = time.Second
+	archiveBytes    = 1 << 20   // read at a time
+	minFreeBytes    = 256 << 20 // free bytes reserved for the Raft log
 
-	pieceDuty  = 300 // between two live states there is at least so many times what writing one takes
-	faultPause = 10 * time.Second
+	rotationCostRatio = 300 // spend at most 1/300 of the time writing live states
+	failureBackoff    = 10 * time.Second
 
-	proofEvery = 23 * time.Hour // so that of one copy a day none is left out for being a second early
-	proofBytes = 128 << 20      // of a piece, at most: its live state is in memory meanwhile
+	verifyInterval = 23 * time.Hour // under a day, so that every daily backup triggers it
+	maxVerifyBytes = 128 << 20      // largest segment to verify, since its state is loaded into memory
 )
 
-// archived returns up to where the log may go, as [cluster.Setup] asks for it. Where the disk of the log is nearly full, none of it stays for
-// the archive: a gap costs a moment of the past, a full disk stops the scheduler.
+// archived returns the index up to which the log may be truncated. On a nearly full
+// disk it retains nothing: a gap loses some history, but a full disk stops the scheduler.
 func (a *archiver) archived() uint64 {
-	if a.free(a.data) < leastFree {
+	if a.free(a.dataDir) < minFreeBytes {
 		return math.MaxUint64
 	}
-	return a.safe.Load()
+	return a.safeIndex.Load()
 }
 
-// keep follows the log until ctx ends.
-func (a *archiver) keep(ctx context.Context) {
-	ticker := time.NewTicker(archiveEvery)
+// run archives the log until ctx is done.
+func (a *archiver) run(ctx context.Context) {
+	ticker := time.NewTicker(archiveInterval)
 	defer ticker.Stop()
-	for begun := false; ; {
-		err := a.follow(ctx)
-		a.tell(ctx, err)
-		if !begun && (err != nil || a.safe.Load() != 0) { // else the cluster has no name yet
-			close(a.begun)
-			begun = true
+	for started := false; ; {
+		err := a.catchUp(ctx)
+		a.report(ctx, err)
+		if !started && (err != nil || a.safeIndex.Load() != 0) { // otherwise the cluster has no ID yet
+			close(a.started)
+			started = true
 		}
 		select {
 		case <-ticker.C:
 		case <-ctx.Done():
-			// What the last second has brought. If the disk hangs, the shutdown does not wait for it.
+			// Archive the final entries. Shutdown does not wait for this if the disk hangs.
 			last := context.WithoutCancel(ctx)
-			a.tell(last, a.follow(last))
-			close(a.over)
-			a.busy <- struct{}{}
+			a.report(last, a.catchUp(last))
+			close(a.stopped)
+			a.writeLock <- struct{}{}
 			if a.w != nil {
-				_ = a.w.Close() // all of it is on disk
+				_ = a.w.Close() // already synced
 			}
 			return
 		}
 	}
 }
 
-// tell notes a fault, and logs it once.
-func (a *archiver) tell(ctx context.Context, err error) {
+// report records the result of a pass, and logs when archiving fails or recovers.
+func (a *archiver) report(ctx context.Context, err error) {
 	if ctx.Err() != nil || errors.Is(err, cluster.ErrClosed) || errors.Is(err, store.ErrClosed) {
 		return
 	}
 	if err == nil {
-		if a.fault.Swap(nil) != nil {
-			a.log.Info("archive of the log works again")
+		if a.failure.Swap(nil) != nil {
+			a.log.Info("log archiving recovered")
 		}
 		return
 	}
 	text := err.Error()
-	if a.fault.Swap(&text) == nil {
-		a.log.Warn("archive of the log fails", keyError, err)
+	if a.failure.Swap(&text) == nil {
+		a.log.Warn("log archiving failed", keyError, err)
 	}
 }
 
-// follow brings the archive up to what is applied now.
-func (a *archiver) follow(ctx context.Context) error {
+// catchUp archives all applied entries.
+func (a *archiver) catchUp(ctx context.Context) error {
 	if err := a.lock(ctx); err != nil {
 		return err
 	}
-	defer func() { <-a.busy }()
+	defer func() { <-a.writeLock }()
 
 	if ready, err := a.open(); !ready {
 		return err
@@ -135,10 +135,10 @@ func (a *archiver) follow(ctx context.Context) error {
 		}
 		entries, err := a.replica.Log().Entries(a.w.Last(), archiveBytes)
 		if a.w.Last() == 0 || errors.Is(err, cluster.ErrTruncated) {
-			if err := a.begin(ctx, false); err != nil {
+			if err := a.beginSegment(ctx, false); err != nil {
 				return err
 			}
-			a.look()
+			a.rescan()
 			a.requestBackup()
 			continue
 		}
@@ -149,9 +149,9 @@ func (a *archiver) follow(ctx context.Context) error {
 		if err := a.w.Append(entries); err != nil {
 			return err
 		}
-		a.safe.Store(a.w.Last())
-		if a.w.Full() && a.rested() {
-			if err := a.begin(ctx, true); err != nil {
+		a.safeIndex.Store(a.w.Last())
+		if a.w.Full() && a.mayRotate() {
+			if err := a.beginSegment(ctx, true); err != nil {
 				return err
 			}
 		}
@@ -161,107 +161,108 @@ func (a *archiver) follow(ctx context.Context) error {
 	}
 }
 
-// lock waits for its turn to write.
+// lock acquires exclusive use of the writer.
 func (a *archiver) lock(ctx context.Context) error {
 	select {
-	case a.busy <- struct{}{}:
+	case a.writeLock <- struct{}{}:
 		return nil
-	case <-a.over:
+	case <-a.stopped:
 		return cluster.ErrClosed
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
 }
 
-// open goes on with what an earlier process has written. It reports false while the cluster has no name yet.
+// open resumes the existing archive. It reports false until the cluster has an ID.
 func (a *archiver) open() (ready bool, err error) {
 	if a.w != nil {
 		return true, nil
 	}
-	dir := clusterDir(a.replica, a.folder)
+	dir := clusterDir(a.replica, a.backupDir)
 	if dir == "" {
 		return false, nil
 	}
 
 	w, err := archive.Resume(dir, a.replica.ID())
 	if errors.Is(err, store.ErrCorrupt) {
-		a.log.Warn("newest piece of the archive is damaged, another one begins", keyError, err)
+		a.log.Warn("newest archive segment is corrupt; starting a new one", keyError, err)
 		w, err = archive.New(dir, a.replica.ID()), nil
 	}
 	if err != nil {
 		return false, err
 	}
 
-	ready, err = a.fits(w, dir)
-	a.misfit.Store(nil)
+	ready, err = a.checkContinuity(w, dir)
+	a.diverged.Store(nil)
 	if err != nil {
-		a.misfit.Store(&err)
+		a.diverged.Store(&err)
 	}
 	if !ready {
 		return false, errors.Join(err, w.Close())
 	}
 	a.w = w
-	a.safe.Store(w.Last())
-	a.look()
+	a.safeIndex.Store(w.Last())
+	a.rescan()
 	return true, nil
 }
 
-// fits reports whether the log goes on from what is archived. An entry that is archived was in the log. One that is missing there, or is another
-// one now, was taken back by hand: the pieces would tell of two lives as if they were one.
-func (a *archiver) fits(w *archive.Writer, dir string) (ready bool, err error) {
+// checkContinuity reports whether the log continues the archive. If the last
+// archived entry is missing from the log or differs, the data directory was rolled
+// back manually, and appending would mix two histories.
+func (a *archiver) checkContinuity(w *archive.Writer, dir string) (ready bool, err error) {
 	if w.Last() == 0 {
 		return true, nil
 	}
 	last := a.replica.Log().Status().Last
 	entries, err := a.replica.Log().Entries(w.Last()-1, 1)
 	switch {
-	case last < w.Last(), len(entries) > 0 && !w.GoesOn(entries[0]):
+	case last < w.Last(), len(entries) > 0 && !w.MatchesLast(entries[0]):
 		return false, fmt.Errorf(
-			"%s has entries up to %d that are not in the log of this node, which ends at %d: was its data folder set back by hand? Remove the node's files there, and use RestoreAt to go back",
+			"%s has entries up to %d that are not in this node's log, which ends at %d; if the data directory was rolled back manually, remove this node's archive files, and use RestoreAt for rollbacks",
 			dir, w.Last(), last)
-	case errors.Is(err, cluster.ErrTruncated): // there is a gap, see follow
+	case errors.Is(err, cluster.ErrTruncated): // catchUp handles the gap
 		return true, nil
 	}
-	return len(entries) > 0, err // none: it is not applied yet
+	return len(entries) > 0, err // empty if not applied yet
 }
 
-// begin begins a piece. The live state is written into the data folder first: the storage stands still meanwhile, and must not wait for
-// the disk of the archive.
+// beginSegment starts a new segment. The live state is staged in the data
+// directory, because storage is blocked meanwhile and must not wait for the archive's disk.
 //
-// follows says that the log reaches back to the last piece. The storage may be ahead of that piece, so it gets the entries up to the live
-// state first: else they would be in neither.
-func (a *archiver) begin(ctx context.Context, follows bool) (err error) {
-	if a.why != nil && time.Since(a.last) < faultPause { // a disk that is full does not change so soon
-		return a.why
+// If contiguous, the log still reaches back to the previous segment, which is first
+// extended up to the live state so that no entry falls between the two.
+func (a *archiver) beginSegment(ctx context.Context, contiguous bool) (err error) {
+	if a.rotateErr != nil && time.Since(a.rotatedAt) < failureBackoff { // back off; the disk is probably still full
+		return a.rotateErr
 	}
 	defer func() {
-		if ctx.Err() == nil { // else it says nothing of the archive: whoever has asked for a moment has gone
-			a.why = err
+		if ctx.Err() == nil { // a canceled caller is not an archive failure
+			a.rotateErr = err
 		}
 	}()
 
-	spool, err := os.CreateTemp(a.data, cluster.TemporaryFiles)
+	spool, err := os.CreateTemp(a.dataDir, cluster.TemporaryFiles)
 	if err != nil {
 		return err
 	}
-	defer os.Remove(spool.Name()) //nolint:errcheck // it is swept when the folder is opened next
-	defer spool.Close()           //nolint:errcheck // nothing of it is kept
+	defer os.Remove(spool.Name()) //nolint:errcheck // leftovers are deleted at startup
+	defer spool.Close()           //nolint:errcheck // temporary file
 
-	a.last = time.Now()
+	a.rotatedAt = time.Now()
 	var at store.Meta
 	err = a.replica.Log().Image(ctx, func(img *store.Image) error {
 		at = img.Meta
-		safe := at.Index // the entries behind it are read again
-		if follows {
+		safe := at.Index // later entries are still needed
+		if contiguous {
 			safe = min(safe, a.w.Last())
 		}
-		a.safe.Store(safe)
+		a.safeIndex.Store(safe)
 		began := time.Now()
-		defer func() { a.cost = time.Since(began) }()
+		defer func() { a.rotateCost = time.Since(began) }()
 		return frames.WriteLive(spool, img)
 	})
-	if err == nil && follows {
-		err = a.upTo(at.Index)
+	if err == nil && contiguous {
+		err = a.appendUpTo(at.Index)
 	}
 	if err == nil {
 		_, err = spool.Seek(0, io.SeekStart)
@@ -272,14 +273,14 @@ func (a *archiver) begin(ctx context.Context, follows bool) (err error) {
 	return err
 }
 
-// upTo writes the entries up to an index that the newest piece lacks.
-func (a *archiver) upTo(index uint64) error {
+// appendUpTo extends the newest segment through index.
+func (a *archiver) appendUpTo(index uint64) error {
 	for a.w.Last() < index {
 		entries, err := a.replica.Log().Entries(a.w.Last(), archiveBytes)
 		if err != nil {
 			return err
 		}
-		if len(entries) == 0 { // the storage has them, so they were applied
+		if len(entries) == 0 { // they were applied, so the log must be closed
 			return cluster.ErrClosed
 		}
 		if err := a.w.Append(entries); err != nil {
@@ -289,73 +290,75 @@ func (a *archiver) upTo(index uint64) error {
 	return nil
 }
 
-// rested reports whether another live state may be written, though the last piece could go on.
-func (a *archiver) rested() bool { return time.Since(a.last) > pieceDuty*a.cost }
+// mayRotate reports whether enough time has passed to write another live state.
+func (a *archiver) mayRotate() bool { return time.Since(a.rotatedAt) > rotationCostRatio*a.rotateCost }
 
-// look notes what there is.
-func (a *archiver) look() {
-	if all, err := archive.Open(clusterDir(a.replica, a.folder)); err == nil {
-		all.Settle(a.replica.ID())
+// rescan refreshes the cached list of archive files.
+func (a *archiver) rescan() {
+	if all, err := archive.Open(clusterDir(a.replica, a.backupDir)); err == nil {
+		all.ResolveEnds(a.replica.ID())
 		a.files.Store(all)
 	}
 }
 
-// prove replays a piece of the archive once a day, and compares what comes out with the live state of the next one. A disk may lose what it had, and
-// a new build may read an old log differently. The piece is chosen at random; one that has failed is tested again until it is gone. Since
-// moments after it cannot be relied on either, a new copy is wanted at once.
-func (a *archiver) prove(ctx context.Context) {
-	if !a.proven.IsZero() && time.Since(a.proven) < proofEvery {
+// verify replays a random segment once a day and compares the result with the next
+// segment's live state. This detects disk corruption and builds that apply old logs
+// differently. A failure requests a new backup, and that segment is checked each
+// day until it is deleted.
+func (a *archiver) verify(ctx context.Context) {
+	if !a.verifiedAt.IsZero() && time.Since(a.verifiedAt) < verifyInterval {
 		return
 	}
-	all, err := archive.Open(clusterDir(a.replica, a.folder))
+	all, err := archive.Open(clusterDir(a.replica, a.backupDir))
 	if err != nil {
-		return // the next copy fails too, and says why
+		return // the next backup reports this error
 	}
-	if !slices.ContainsFunc(all.Pieces, func(p archive.Piece) bool { return p.Path == a.doubted }) { // it is gone, and its moments with it
-		a.doubted = ""
-		a.doubt.Store(nil)
+	if !slices.ContainsFunc(all.Segments, func(p archive.Segment) bool { return p.Path == a.badSegment }) { // it was deleted
+		a.badSegment = ""
+		a.verifyFailure.Store(nil)
 	}
-	pieces := all.Provable(a.replica.ID(), proofBytes)
-	if len(pieces) == 0 {
+	segments := all.Verifiable(a.replica.ID(), maxVerifyBytes)
+	if len(segments) == 0 {
 		return
 	}
-	a.proven = time.Now()
-	p := &pieces[rand.IntN(len(pieces))]
-	if i := slices.IndexFunc(pieces, func(p archive.Piece) bool { return p.Path == a.doubted }); i >= 0 {
-		p = &pieces[i]
+	a.verifiedAt = time.Now()
+	p := &segments[rand.IntN(len(segments))]
+	if i := slices.IndexFunc(segments, func(p archive.Segment) bool { return p.Path == a.badSegment }); i >= 0 {
+		p = &segments[i]
 	}
 
-	err = all.Prove(ctx, p)
+	err = all.Verify(ctx, p)
 	if ctx.Err() != nil {
 		return
 	}
 	if err == nil {
-		a.doubted = ""
-		a.doubt.Store(nil)
+		a.badSegment = ""
+		a.verifyFailure.Store(nil)
 		return
 	}
 	text := fmt.Sprintf(message.ArchiveUnverified,
 		p.From.Format(time.RFC3339), p.To.Format(time.RFC3339), err)
-	a.doubted = p.Path
-	a.doubt.Store(&text)
-	a.log.Warn("archive of the log fails its daily test", keyError, err)
+	a.badSegment = p.Path
+	a.verifyFailure.Store(&text)
+	a.log.Warn("daily archive verification failed", keyError, err)
 	a.requestBackup()
 }
 
-// reasons says from when on every moment can be opened and restored, without a gap or a restore in between, and what is missing in the archive.
-func (a *archiver) reasons() (since time.Time, reasons []string) {
-	if fault := a.fault.Load(); fault != nil {
-		reasons = append(reasons, fmt.Sprintf(message.ArchivingFailed, *fault))
+// status returns the start of the current unbroken restorable range, and the
+// archive's problems.
+func (a *archiver) status() (since time.Time, reasons []string) {
+	if failure := a.failure.Load(); failure != nil {
+		reasons = append(reasons, fmt.Sprintf(message.ArchivingFailed, *failure))
 	}
-	if doubt := a.doubt.Load(); doubt != nil {
-		reasons = append(reasons, *doubt)
+	if problem := a.verifyFailure.Load(); problem != nil {
+		reasons = append(reasons, *problem)
 	}
 	all := a.files.Load()
 	if all == nil {
 		return since, reasons
 	}
 
-	for _, f := range all.Faults {
+	for _, f := range all.BadSegments {
 		reasons = append(reasons, fmt.Sprintf(message.ArchiveCorrupt, f.Err.Error()))
 	}
 	spans := all.Spans()
@@ -363,28 +366,28 @@ func (a *archiver) reasons() (since time.Time, reasons []string) {
 		reasons = append(reasons, fmt.Sprintf(message.ArchiveGap,
 			spans[i-1].To.Format(time.RFC3339), spans[i].From.Format(time.RFC3339)))
 	}
-	if back := all.Restorable(); len(back) > 0 && back[len(back)-1].To.IsZero() {
-		since = back[len(back)-1].From
+	if restorable := all.Restorable(); len(restorable) > 0 && restorable[len(restorable)-1].To.IsZero() {
+		since = restorable[len(restorable)-1].From
 	} else if len(spans) > 1 {
 		reasons[len(reasons)-1] = fmt.Sprintf(message.ArchiveNeedsBackup, reasons[len(reasons)-1])
 	}
 	return since, reasons
 }
 
-// reach brings the archive up to a time that it may not have yet.
-func (a *archiver) reach(ctx context.Context, t time.Time) error {
-	err := a.follow(ctx)
+// catchUpTo ensures that the archive extends to t.
+func (a *archiver) catchUpTo(ctx context.Context, t time.Time) error {
+	err := a.catchUp(ctx)
 	if err == nil {
 		return nil
 	}
 	if err := a.lock(ctx); err != nil {
 		return err
 	}
-	defer func() { <-a.busy }()
+	defer func() { <-a.writeLock }()
 	if a.w != nil && t.Before(a.w.Until()) {
 		return nil
 	}
-	return fmt.Errorf("the archive does not reach so far: %w", err)
+	return fmt.Errorf("the archive does not extend to that time: %w", err)
 }
 
 func (a *archiver) requestBackup() {

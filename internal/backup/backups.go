@@ -15,26 +15,28 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Backups say where a node writes backups by itself, how often, and how many it keeps. None are written if Dir is "".
+// A Policy specifies where and how often backups are written, and how many are
+// retained. An empty Dir disables them.
 type Policy struct {
 	Dir   string
 	Every time.Duration
 	Keep  int
 }
 
-// A Backup is the newest file of a node, and what became of the last attempt to write one.
+// Status describes a node's newest backup and its latest attempt to write one.
 type Status struct {
-	Time  time.Time // when it was begun; zero if there is none
+	Time  time.Time // when the backup started; zero if there is none
 	File  string
-	Error string    // why the last attempt has failed; "" if it has not
-	Since time.Time // from when on every moment can be opened and restored; zero while that takes another copy
+	Error string    // empty if the latest attempt succeeded
+	Since time.Time // start of the unbroken restorable range; zero if a new backup is needed first
 }
 
-// keep writes a backup whenever one is due, until ctx ends. A slow one puts off the next. The archive comes first: it has to reach back
-// to each copy.
-func (s *Service) keep(ctx context.Context) {
+// runBackups writes periodic backups until ctx is done. A slow backup delays the
+// next. It waits for the archiver first, because the archive must reach back to
+// every backup.
+func (s *Service) runBackups(ctx context.Context) {
 	select {
-	case <-s.archiver.begun:
+	case <-s.archiver.started:
 	case <-ctx.Done():
 		return
 	}
@@ -43,7 +45,7 @@ func (s *Service) keep(ctx context.Context) {
 
 	wait := s.untilNext(last)
 	select {
-	case <-s.archiver.gap: // no copy can be brought up to now
+	case <-s.archiver.gap: // no existing backup can be rolled forward
 		wait = 0
 	default:
 	}
@@ -52,7 +54,7 @@ func (s *Service) keep(ctx context.Context) {
 	for began := time.Now(); ; {
 		select {
 		case <-s.archiver.gap:
-			timer.Reset(max(time.Minute-time.Since(began), 0)) // an archive that never keeps up is no reason to write nothing but copies
+			timer.Reset(max(time.Minute-time.Since(began), 0)) // at most once a minute, in case gaps recur
 			continue
 		case <-timer.C:
 		case <-ctx.Done():
@@ -68,43 +70,43 @@ func (s *Service) keep(ctx context.Context) {
 		wait = max(s.policy.Every-took, took)
 		if err != nil {
 			wait = min(s.policy.Every, max(s.policy.Every/10, time.Minute))
-			s.log.Warn("backup fails", keyError, err, keyNext, wait)
+			s.log.Warn("backup failed", keyError, err, keyNext, wait)
 		} else {
-			s.log.Info("backup is written", keyFile, next.File, keyTook, took)
+			s.log.Info("backup written", keyFile, next.File, keyTook, took)
 		}
 		last = next.after(last, err)
 		s.last.Store(last)
 		written := time.Now()
-		s.archiver.prove(s.throttle.Context(ctx))
+		s.archiver.verify(s.throttle.Context(ctx))
 		timer.Reset(max(wait-time.Since(written), 0))
 	}
 }
 
-// newest returns the newest backup of this node, which an earlier process may have written. It is zero if there is none.
+// newest returns the status of this node's newest backup on disk, or a zero status.
 func (s *Service) newest() *Status {
 	b := new(Status)
-	own, err := s.own()
-	if err != nil || len(own) == 0 {
+	backups, err := s.list()
+	if err != nil || len(backups) == 0 {
 		return b
 	}
-	b.File = own[len(own)-1].Path
+	b.File = backups[len(backups)-1].Path
 	if f, err := os.Stat(b.File); err == nil {
-		b.Time = f.ModTime().UTC() // the time in the name stays ahead if the clock ever was
+		b.Time = f.ModTime().UTC() // the time in the name stays ahead after a clock error
 	}
 	return b
 }
 
-// untilNext returns how long it is until the first backup of this process.
+// untilNext returns the delay before this process's first backup.
 func (s *Service) untilNext(last *Status) time.Duration {
 	age := s.clock.Now().Sub(last.Time)
-	if age < 0 { // the clock was wrong once, and nobody knows how old the backup is
+	if age < 0 { // the clock was wrong, so the age is unknown
 		return 0
 	}
 	return max(s.policy.Every-age, 0)
 }
 
-// after returns what is known once an attempt has ended: if it wrote no file, the last one is still the newest. The value is new,
-// since [Node.Health] may be reading the last one.
+// after returns the status following an attempt, retaining the previous file if
+// none was written. It does not modify last, which may have concurrent readers.
 func (b Status) after(last *Status, err error) *Status {
 	if b.File == "" {
 		b.File, b.Time = last.File, last.Time
@@ -115,40 +117,40 @@ func (b Status) after(last *Status, err error) *Status {
 	return &b
 }
 
-// own returns this node's backups, the oldest first.
-func (s *Service) own() ([]archive.File, error) {
-	files, err := archive.List(clusterDir(s.replica, s.policy.Dir), archive.CopySuffix)
-	return archive.Of(s.replica.ID(), files), err
+// list returns this node's backups, oldest first.
+func (s *Service) list() ([]archive.File, error) {
+	files, err := archive.List(clusterDir(s.replica, s.policy.Dir), archive.BackupSuffix)
+	return archive.OfNode(s.replica.ID(), files), err
 }
 
-// write writes a backup, whole or not at all, and removes the oldest ones if there are too many, with the log before them. If only the
-// removal fails, it returns the file and an error.
+// write atomically writes a backup and prunes old files. If only pruning fails, it
+// returns both the backup and an error.
 func (s *Service) write(ctx context.Context) (done Status, err error) {
 	dir := clusterDir(s.replica, s.policy.Dir)
 	if dir == "" {
 		return done, errors.New("cluster ID is not assigned yet")
 	}
-	if misfit := s.archiver.misfit.Load(); misfit != nil { // nobody could tell this copy from those of the other life
-		return done, *misfit
+	if diverged := s.archiver.diverged.Load(); diverged != nil { // backups of the two histories would be indistinguishable
+		return done, *diverged
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return done, err
 	}
 
-	// Whatever ends the process, there is one unfinished file at most.
+	// With a fixed temporary name, crashes leave at most one partial file.
 	began := s.clock.Now().UTC().Truncate(time.Second)
 	part := filepath.Join(dir, archive.Escape(s.replica.ID())+".unfinished")
-	at, err := s.toFile(ctx, part)
+	at, err := s.writeFile(ctx, part)
 	if err != nil {
-		_ = os.Remove(part) // it is written over by the next one
+		_ = os.Remove(part) // the next attempt overwrites it
 		return done, err
 	}
-	_ = os.Chtimes(part, began, began) // a disk that cannot do this has the time of the writing, which is as good
+	_ = os.Chtimes(part, began, began) // on failure, the write time is close enough
 	newest := began
-	if last := time.Unix(0, at.Wall); last.After(newest) { // it has what came while it was begun
+	if last := time.Unix(0, at.Wall); last.After(newest) { // it includes entries applied after it started
 		newest = last
 	}
-	name, err := archive.NextName(dir, archive.CopySuffix, archive.Name{Begun: newest, Index: at.Index, Node: s.replica.ID()})
+	name, err := archive.NextName(dir, archive.BackupSuffix, archive.Name{Started: newest, Index: at.Index, Node: s.replica.ID()})
 	if err == nil {
 		err = os.Rename(part, filepath.Join(dir, name))
 	}
@@ -157,63 +159,64 @@ func (s *Service) write(ctx context.Context) (done Status, err error) {
 	}
 	done.File, done.Time = filepath.Join(dir, name), began
 	err = errors.Join(disk.SyncDir(dir), s.prune(dir))
-	s.archiver.look()
+	s.archiver.rescan()
 	return done, err
 }
 
-// prune removes the backups that are too many, and the log before the others.
+// prune deletes excess backups and the segments that precede the remaining ones.
 func (s *Service) prune(dir string) error {
-	own, err := s.own()
-	if len(own) == 0 {
+	backups, err := s.list()
+	if len(backups) == 0 {
 		return err
 	}
-	times := make([]time.Time, len(own)) // as in newest: the names may be ahead
-	for i, f := range own {
+	times := make([]time.Time, len(backups)) // the times in the names may be ahead
+	for i, f := range backups {
 		if info, err := os.Stat(f.Path); err == nil {
 			times[i] = info.ModTime()
 		}
 	}
 
-	for len(own) > s.policy.Keep {
-		i := s.policy.spare(times)
-		err = errors.Join(err, os.Remove(own[i].Path))
-		own, times = slices.Delete(own, i, i+1), slices.Delete(times, i, i+1)
+	for len(backups) > s.policy.Keep {
+		i := s.policy.nextToDelete(times)
+		err = errors.Join(err, os.Remove(backups[i].Path))
+		backups, times = slices.Delete(backups, i, i+1), slices.Delete(times, i, i+1)
 	}
 	members := s.replica.Log().Members()
 	gone := func(node string) bool {
 		return node != s.replica.ID() && !slices.ContainsFunc(members, func(m cluster.Member) bool { return m.ID == node })
 	}
 
-	// A new node has no old backups yet. Those of the one that it has replaced are all that there is from before.
-	before := own[0].Begun
-	if planned := s.clock.Now().Add(-s.policy.reach()); planned.Before(before) {
+	// A new node has no old backups, so retain those of the node it replaced for
+	// the full window.
+	before := backups[0].Started
+	if planned := s.clock.Now().Add(-s.policy.window()); planned.Before(before) {
 		before = planned
 	}
-	return errors.Join(err, archive.Prune(dir, s.replica.ID(), own[0].Index), archive.Forget(dir, gone, before))
+	return errors.Join(err, archive.Prune(dir, s.replica.ID(), backups[0].Index), archive.PruneRemovedNodes(dir, gone, before))
 }
 
-// reach returns how far back the backups go, once there are as many as planned.
-func (b *Policy) reach() time.Duration {
+// window returns the time covered by a full set of backups.
+func (b *Policy) window() time.Duration {
 	if b.Every > math.MaxInt64/time.Duration(b.Keep) {
 		return math.MaxInt64
 	}
 	return b.Every * time.Duration(b.Keep)
 }
 
-// spare returns which of the backups of these times goes first, if there are too many: the oldest, unless one was written out of turn, since
-// the archive had a gap. Without such a one, those beside it are no further apart than planned. Else a bad hour of the disk, with a gap
-// each minute, would cost all old backups.
-func (b *Policy) spare(times []time.Time) int {
+// nextToDelete returns the index of the backup to delete first. It prefers an extra
+// backup, one whose neighbors are at most Every apart, to the oldest. Otherwise an
+// hour of archive gaps, each triggering a backup, would evict all old backups.
+func (b *Policy) nextToDelete(times []time.Time) int {
 	for i := 1; i < len(times)-1; i++ {
-		if apart := times[i+1].Sub(times[i-1]); apart >= 0 && apart <= b.Every { // below 0 the clock was set back
+		if apart := times[i+1].Sub(times[i-1]); apart >= 0 && apart <= b.Every { // negative if the clock was set back
 			return i
 		}
 	}
 	return 0
 }
 
-// toFile writes a durable copy into a file, reads it again, and returns where in the log it is.
-func (s *Service) toFile(ctx context.Context, path string) (at store.Meta, err error) {
+// writeFile writes, syncs and verifies a snapshot, and returns its log position.
+func (s *Service) writeFile(ctx context.Context, path string) (at store.Meta, err error) {
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
 	if err != nil {
 		return at, err

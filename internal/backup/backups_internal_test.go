@@ -12,13 +12,13 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-func TestBackups_outOfTurnCostNoOldOnes(t *testing.T) {
-	plan := Policy{Every: 24 * time.Hour, Keep: 7}
+func TestPolicy_ExtraBackupsDoNotEvictOldOnes(t *testing.T) {
+	policy := Policy{Every: 24 * time.Hour, Keep: 7}
 	var kept []time.Time
 	add := func(at time.Time) {
 		kept = append(kept, at)
-		for len(kept) > plan.Keep {
-			i := plan.spare(kept)
+		for len(kept) > policy.Keep {
+			i := policy.nextToDelete(kept)
 			kept = slices.Delete(kept, i, i+1)
 		}
 	}
@@ -28,29 +28,29 @@ func TestBackups_outOfTurnCostNoOldOnes(t *testing.T) {
 		add(first.AddDate(0, 0, day))
 	}
 	if want := first.AddDate(0, 0, 3); len(kept) != 7 || !kept[0].Equal(want) {
-		t.Fatalf("after ten days: got %v, want the last seven, from %v on", kept, want)
+		t.Fatalf("after ten days: got %v, want seven backups starting at %v", kept, want)
 	}
 
 	last := kept[len(kept)-1]
-	for range 100 { // the archive has a gap each minute
+	for range 100 { // one archive gap per minute
 		last = last.Add(time.Minute)
 		add(last)
 	}
 	if want := first.AddDate(0, 0, 4); !kept[0].Equal(want) || !kept[len(kept)-1].Equal(last) {
-		t.Errorf("after a hundred gaps: got %v, want them from %v to %v", kept, want, last)
+		t.Errorf("after 100 gaps: got %v, want %v through %v", kept, want, last)
 	}
 }
 
-func TestArchiver_leavesTheDiskToTheLog(t *testing.T) {
-	free := int64(leastFree)
+func TestArchiver_ReleasesLogWhenDiskIsFull(t *testing.T) {
+	free := int64(minFreeBytes)
 	a := &archiver{free: func(string) int64 { return free }}
-	a.safe.Store(7)
+	a.safeIndex.Store(7)
 	if got := a.archived(); got != 7 {
-		t.Errorf("with enough room the log may go up to %d, want 7", got)
+		t.Errorf("archived() with free space = %d, want 7", got)
 	}
 	free--
 	if got := a.archived(); got != math.MaxUint64 {
-		t.Errorf("without room the log may go up to %d, want all of it", got)
+		t.Errorf("archived() on a full disk = %d, want MaxUint64", got)
 	}
 }
 
@@ -75,12 +75,12 @@ func (l *failingLog) Image(ctx context.Context, _ func(*store.Image) error) erro
 func TestArchiver_BacksOffAfterFailureButNotCancellation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		replica := new(failingReplica)
-		a := &archiver{replica: replica, data: t.TempDir()}
+		a := &archiver{replica: replica, dataDir: t.TempDir()}
 		canceled, cancel := context.WithCancel(t.Context())
 		cancel()
 
 		for i, ctx := range []context.Context{canceled, t.Context(), t.Context()} {
-			if err, want := a.begin(ctx, false), min(i+1, 2); err == nil || replica.log.images != want {
+			if err, want := a.beginSegment(ctx, false), min(i+1, 2); err == nil || replica.log.images != want {
 				t.Errorf("call %d = %v after %d images, want an error after %d", i+1, err, replica.log.images, want)
 			}
 		}

@@ -69,8 +69,8 @@ func New(r Replica, cfg Config) *Service {
 	return &Service{
 		replica: r, policy: cfg.Policy, clock: cfg.Clock, log: cfg.Logger, throttle: cfg.Throttle,
 		archiver: &archiver{
-			replica: r, clock: cfg.Clock, folder: cfg.Policy.Dir, data: cfg.DataDir, free: boltstore.Free, log: cfg.Logger,
-			begun: make(chan struct{}), gap: make(chan struct{}, 1), over: make(chan struct{}), busy: make(chan struct{}, 1),
+			replica: r, clock: cfg.Clock, backupDir: cfg.Policy.Dir, dataDir: cfg.DataDir, free: boltstore.Free, log: cfg.Logger,
+			started: make(chan struct{}), gap: make(chan struct{}, 1), stopped: make(chan struct{}), writeLock: make(chan struct{}, 1),
 		},
 	}
 }
@@ -78,8 +78,8 @@ func New(r Replica, cfg Config) *Service {
 // Run archives the log and writes backups until ctx is done. Call it once.
 func (s *Service) Run(ctx context.Context) {
 	var wg sync.WaitGroup
-	wg.Go(func() { s.archiver.keep(ctx) })
-	s.keep(ctx)
+	wg.Go(func() { s.archiver.run(ctx) })
+	s.runBackups(ctx)
 	wg.Wait()
 }
 
@@ -93,7 +93,7 @@ func (s *Service) Status() (status Status, problems []string) {
 		return status, nil
 	}
 	status = *last
-	status.Since, problems = s.archiver.reasons()
+	status.Since, problems = s.archiver.status()
 	if status.Error != "" {
 		problems = slices.Insert(problems, 0, fmt.Sprintf(message.BackupFailed, status.Error))
 	}
@@ -102,7 +102,7 @@ func (s *Service) Status() (status Status, problems []string) {
 
 // OpenArchive archives the log up to at least t and opens the archive.
 func (s *Service) OpenArchive(ctx context.Context, t time.Time) (*archive.Archive, error) {
-	if err := s.archiver.reach(ctx, t); err != nil {
+	if err := s.archiver.catchUpTo(ctx, t); err != nil {
 		return nil, err
 	}
 	return archive.Open(clusterDir(s.replica, s.policy.Dir))
@@ -114,7 +114,7 @@ func clusterDir(r Replica, root string) string {
 	if id == "" {
 		return ""
 	}
-	return filepath.Join(root, archive.Folder(id))
+	return filepath.Join(root, archive.DirName(id))
 }
 
 // Log keys.

@@ -55,12 +55,12 @@ type Setting struct {
 
 // Overrides replaces node components in tests. Zero fields have no effect.
 type Overrides struct {
-	Clock    clock.Clock
-	OpenLog  func() (cluster.LogStore, error) // with Storage, replaces the data directory; called on every open
-	Storage  func() (node.Storage, error)
-	Behind   int64  // log bytes retained for lagging followers
-	Alone    bool   // ignore WithCluster
-	MaxLevel uint16 // highest format level the node agrees to
+	Clock         clock.Clock
+	OpenLog       func() (cluster.LogStore, error) // with Storage, replaces the data directory; called on every open
+	Storage       func() (node.Storage, error)
+	TrailingBytes int64  // log bytes retained for lagging followers
+	SingleNode    bool   // ignore WithCluster
+	MaxLevel      uint16 // highest format level the node agrees to
 }
 
 var registered any

@@ -12,46 +12,48 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// alerts are what the functions of the application are still to be told of: runs that have failed for good, schedules that work
-// again, and ticks that do no work. An alert is added while an entry is applied, so adding waits for nothing.
-type alerts struct {
-	failed    func(ctx context.Context, r *store.Run, wall, elapsed int64) // nil: not wanted
-	recovered func(ctx context.Context, r *store.Run, wall, elapsed int64) // nil: not wanted
-	missed    func(ctx context.Context, sc *store.Schedule, t *store.Tick) // nil: not wanted
+// An alertQueue delivers the application's failure, recovery and missed-tick
+// callbacks on one goroutine. Alerts are added while an entry is being applied, so
+// adding never blocks; a full queue drops them.
+type alertQueue struct {
+	failed    func(ctx context.Context, r *store.Run, wall, elapsed int64) // optional
+	recovered func(ctx context.Context, r *store.Run, wall, elapsed int64) // optional
+	missed    func(ctx context.Context, sc *store.Schedule, t *store.Tick) // optional
 	log       *slog.Logger
-	waiting   chan alert
-	dropped   atomic.Int64 // how many found no room
+	pending   chan alert
+	dropped   atomic.Int64 // alerts lost to a full queue
 
-	cancel context.CancelCauseFunc // ends the context of the functions; nil before start
-	last   chan struct{}           // closed: run ends when nothing waits
-	ended  chan struct{}           // closed when run returns
+	cancel  context.CancelCauseFunc // cancels the callbacks; nil before start
+	closing chan struct{}           // closed to make run return once the queue is empty
+	done    chan struct{}           // closed when run returns
 }
 
-// An alert is a call of one of the functions.
+// An alert is a pending callback.
 type alert struct {
-	option string    // whose function it is
-	about  slog.Attr // what it is about
-	call   func(ctx context.Context)
+	option  string    // the option that registered it
+	subject slog.Attr // the run or schedule
+	call    func(ctx context.Context)
 }
 
 const (
 	maxAlerts  = 1000
-	alertGrace = time.Second // for a function to return once its context has ended
+	alertGrace = time.Second // for a callback to return after cancellation
 )
 
-// newAlerts returns nil if the application has no function for them.
-func newAlerts(cfg *Config, log *slog.Logger) *alerts {
+// newAlertQueue returns nil if no callbacks are configured.
+func newAlertQueue(cfg *Config, log *slog.Logger) *alertQueue {
 	if cfg.Failed == nil && cfg.Recovered == nil && cfg.Missed == nil {
 		return nil
 	}
-	return &alerts{
+	return &alertQueue{
 		failed: cfg.Failed, recovered: cfg.Recovered, missed: cfg.Missed, log: log,
-		waiting: make(chan alert, maxAlerts), last: make(chan struct{}), ended: make(chan struct{}),
+		pending: make(chan alert, maxAlerts), closing: make(chan struct{}), done: make(chan struct{}),
 	}
 }
 
-// runEnded adds a run, at these clocks, if it has failed for good, or is the first of its schedule to succeed after others have.
-func (a *alerts) runEnded(r *store.Run, wall, elapsed int64) {
+// runEnded queues an alert if r failed permanently, or is its schedule's first
+// success after failures.
+func (a *alertQueue) runEnded(r *store.Run, wall, elapsed int64) {
 	if a == nil {
 		return
 	}
@@ -63,104 +65,104 @@ func (a *alerts) runEnded(r *store.Run, wall, elapsed int64) {
 	}
 }
 
-// tickMissed adds ticks that did no work.
-func (a *alerts) tickMissed(sc *store.Schedule, t *store.Tick) {
+// tickMissed queues an alert if t was skipped, missed or blocked.
+func (a *alertQueue) tickMissed(sc *store.Schedule, t *store.Tick) {
 	if a == nil || a.missed == nil || t.Outcome != store.TickSkipped && t.Outcome != store.TickMissed && t.Outcome != store.TickBlocked {
 		return
 	}
 	a.add(alert{"WithOnMissed", slog.String(keySchedule, sc.ID), func(ctx context.Context) { a.missed(ctx, sc, t) }})
 }
 
-func (a *alerts) add(x alert) {
+func (a *alertQueue) add(x alert) {
 	select {
-	case a.waiting <- x:
+	case a.pending <- x:
 	default:
 		if a.dropped.Add(1) == 1 {
-			a.log.Warn("alerts are left out: a function takes too long", keyOption, x.option)
+			a.log.Warn("alert queue is full; dropping alerts", keyOption, x.option)
 		}
 	}
 }
 
-// start begins to call the functions, also for alerts that were added before.
-func (a *alerts) start(ctx context.Context) {
+// start begins delivery, including of alerts queued earlier.
+func (a *alertQueue) start(ctx context.Context) {
 	ctx, a.cancel = context.WithCancelCause(context.WithoutCancel(ctx))
-	go a.run(ctx) // ended and awaited by close
+	go a.run(ctx) // stopped by close
 }
 
-func (a *alerts) run(ctx context.Context) {
+func (a *alertQueue) run(ctx context.Context) {
 	done := false
 	defer func() {
 		if done {
-			close(a.ended)
+			close(a.done)
 			return
 		}
-		a.log.Error("function for alerts has left its goroutine")
-		go a.run(ctx) // as in start: others are still to be told
+		a.log.Error("alert callback called runtime.Goexit")
+		go a.run(ctx) // deliver the remaining alerts
 	}()
-	a.tell(ctx)
+	a.deliver(ctx)
 	done = true
 }
 
-// tell calls the functions until ctx ends, or nothing waits at the end.
-func (a *alerts) tell(ctx context.Context) {
+// deliver runs callbacks until ctx is done or the queue is closed and empty.
+func (a *alertQueue) deliver(ctx context.Context) {
 	for ctx.Err() == nil {
 		select {
-		case x := <-a.waiting:
+		case x := <-a.pending:
 			a.call(ctx, x)
 			continue
 		default:
 		}
 
-		// All alerts that found room are told. Now there is room again.
+		// The queue is empty, so any overflow has ended.
 		if n := a.dropped.Swap(0); n > 0 {
-			a.log.Warn("alerts were left out: a function took too long", keyLeftOut, n)
+			a.log.Warn("alerts dropped because a callback was too slow", keyDropped, n)
 		}
 		select {
-		case x := <-a.waiting:
+		case x := <-a.pending:
 			a.call(ctx, x)
-		case <-a.last:
-			if len(a.waiting) == 0 {
+		case <-a.closing:
+			if len(a.pending) == 0 {
 				return
 			}
 		}
 	}
 }
 
-// call survives a panic of the application's function, which would end the process.
-func (a *alerts) call(ctx context.Context, x alert) {
+// call runs a callback and recovers from its panic.
+func (a *alertQueue) call(ctx context.Context, x alert) {
 	defer func() {
 		if v := recover(); v != nil {
-			a.log.With(x.about).Error("function for alerts panicked",
+			a.log.With(x.subject).Error("alert callback panicked",
 				keyOption, x.option, keyError, fmt.Sprint(v), keyStack, string(debug.Stack()))
 		}
 	}()
 	x.call(ctx)
 }
 
-// close returns when all are told, or a little after ctx has ended.
-func (a *alerts) close(ctx context.Context) error {
+// close waits until all alerts are delivered, or until shortly after ctx is done.
+func (a *alertQueue) close(ctx context.Context) error {
 	if a == nil || a.cancel == nil {
 		return nil
 	}
 	defer a.cancel(nil)
-	close(a.last)
+	close(a.closing)
 	select {
-	case <-a.ended:
+	case <-a.done:
 		return nil
 	case <-ctx.Done():
 	}
 
-	// The time for the shutdown is over. A function that obeys its context still gets to its end.
+	// Give the current callback time to react to cancellation.
 	a.cancel(worker.ErrShutdown)
 	timer := time.NewTimer(alertGrace)
 	defer timer.Stop()
 	select {
-	case <-a.ended:
+	case <-a.done:
 	case <-timer.C:
-		a.log.Warn("function for alerts has not returned")
+		a.log.Warn("alert callback did not return")
 	}
-	if n := int64(len(a.waiting)) + a.dropped.Load(); n > 0 {
-		a.log.Warn("alerts were left out: the scheduler stops", keyLeftOut, n)
+	if n := int64(len(a.pending)) + a.dropped.Load(); n > 0 {
+		a.log.Warn("alerts dropped at shutdown", keyDropped, n)
 	}
 	return nil
 }

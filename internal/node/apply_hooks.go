@@ -8,23 +8,23 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// lead follows this node's leadership, under the state's lock.
-func (n *Node) lead(st *store.State, leading bool) {
+// onLeadership is called under the state lock when this node gains or loses leadership.
+func (n *Node) onLeadership(st *store.State, leading bool) {
 	n.dispatch.Lead(st, leading)
 	term := uint64(0)
 	if leading {
 		term = n.Replica.raft.Term()
 	}
-	n.contact.lead(term)
+	n.link.lead(term)
 }
 
-// applied follows an applied entry, under the state's lock.
-func (n *Node) applied(st *store.State, _ uint64, b *store.Batch, results []store.Result, events []store.Event) {
+// onApply is called under the state lock after each entry is applied.
+func (n *Node) onApply(st *store.State, _ uint64, b *store.Batch, results []store.Result, events []store.Event) {
 	n.dispatch.Applied(st, b, results, events)
-	n.waiters.tell(events)
-	n.places.tell(events)
+	n.waiters.notify(events)
+	n.permits.notify(events)
 
-	// The leader alone counts an event, and tells the application of it: so both happen once in the cluster.
+	// Only the leader records events, so that each is counted and alerted once per cluster.
 	if !n.Replica.raft.Leading() {
 		return
 	}
@@ -34,7 +34,7 @@ func (n *Node) applied(st *store.State, _ uint64, b *store.Batch, results []stor
 // An eventRecorder turns state machine events into metrics, alerts and warnings.
 type eventRecorder struct {
 	tel    *telemetry.Telemetry
-	alerts *alerts
+	alerts *alertQueue
 	log    *slog.Logger
 }
 
@@ -49,7 +49,7 @@ func (rec *eventRecorder) record(st *store.State, events []store.Event) {
 			rec.ticked(e)
 		case store.EventRescheduled, store.EventFinished:
 			rec.ended(st, e)
-		default: // is not counted
+		default:
 		}
 	}
 }
@@ -67,12 +67,12 @@ func (rec *eventRecorder) ticked(e *store.Event) {
 	rec.tel.Tick(e.Tick.Outcome)
 	rec.alerts.tickMissed(e.Schedule, e.Tick)
 	if e.Tick.Outcome == store.TickSkipped && e.Schedule.Skips == store.ManySkips {
-		rec.log.Warn("schedule has skipped 3 ticks in a row, for a run that has not ended: set scheduler.Timeout if it should have",
+		rec.log.Warn("schedule skipped 3 ticks in a row because a run is unfinished; consider scheduler.Timeout",
 			keySchedule, e.Schedule.ID, keyRun, e.Tick.Run, keySince, e.Tick.Run.Time())
 	}
 }
 
-// ended follows the end of an attempt, or of a run that has no lease.
+// ended records the end of an attempt, or of a run without a lease.
 func (rec *eventRecorder) ended(st *store.State, e *store.Event) {
 	now := st.Meta()
 	if e.Outcome != store.OutcomeSucceeded {
@@ -83,7 +83,7 @@ func (rec *eventRecorder) ended(st *store.State, e *store.Event) {
 	switch {
 	case e.Fence != 0:
 		took := time.Duration(0)
-		if e.Run.Started != 0 { // by the attempt's own report
+		if e.Run.Started != 0 { // as reported by the worker
 			took = time.Duration(max(now.Wall-e.Run.Started, 0))
 		}
 		rec.tel.LeaseEnded(e.Outcome)

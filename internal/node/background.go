@@ -14,90 +14,92 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// background are the functions of the application that work beside the scheduler, from the end of its start until its shutdown.
-type background struct {
+// A backgroundGroup runs the WithBackground functions from the end of startup until
+// shutdown.
+type backgroundGroup struct {
 	functions []func(ctx context.Context) error
 	log       *slog.Logger
 
-	cancel context.CancelCauseFunc // ends their context; nil before start
-	ended  chan error              // has room for what each of them returns
-	failed chan struct{}           // 1: one has returned an error by itself
+	cancel  context.CancelCauseFunc // nil before start
+	results chan error              // buffered for every function's result
+	failed  chan struct{}           // signaled when a function fails before shutdown
 
-	mu     sync.Mutex // guards faults
-	faults []string   // of those that have failed
+	mu       sync.Mutex
+	failures []string
 }
 
-// backgroundGrace is how long the functions have to return at least, also if the time for the shutdown is over.
+// backgroundGrace is the minimum time that functions get to return, even past the
+// shutdown deadline.
 const backgroundGrace = time.Second
 
-func newBackground(functions []func(ctx context.Context) error, log *slog.Logger) background {
-	return background{functions: functions, log: log, ended: make(chan error, len(functions)), failed: make(chan struct{}, 1)}
+func newBackgroundGroup(functions []func(ctx context.Context) error, log *slog.Logger) backgroundGroup {
+	return backgroundGroup{functions: functions, log: log, results: make(chan error, len(functions)), failed: make(chan struct{}, 1)}
 }
 
-func (b *background) start(ctx context.Context) {
+func (b *backgroundGroup) start(ctx context.Context) {
 	ctx, b.cancel = context.WithCancelCause(context.WithoutCancel(ctx))
 	for _, f := range b.functions {
-		go func() { // ended and awaited by close
+		go func() { // stopped by close
 			err := errGoexit
-			defer func() { b.ended <- b.judge(ctx, err) }()
-			err = b.survive(ctx, f)
+			defer func() { b.results <- b.recordExit(ctx, err) }()
+			err = b.call(ctx, f)
 		}()
 	}
 }
 
-// errGoexit is why a function has not returned, and yet is over.
-var errGoexit = errors.New("it has left its goroutine")
+var errGoexit = errors.New("called runtime.Goexit")
 
-// judge returns the error that a function has ended with, unless it was told to stop.
-func (b *background) judge(ctx context.Context, err error) error {
+// recordExit logs and returns a function's error, unless the function was canceled.
+func (b *backgroundGroup) recordExit(ctx context.Context, err error) error {
 	if err == nil || ctx.Err() != nil {
-		return nil //nolint:nilerr // it was told to stop, and may say so
+		return nil //nolint:nilerr // errors after cancellation are expected
 	}
 
-	b.log.Error("function of WithBackground has failed", keyError, err)
+	b.log.Error("background function failed", keyError, err)
 	b.mu.Lock()
-	b.faults = append(b.faults, fmt.Sprintf(message.BackgroundFailed, FirstLine(err.Error())))
+	b.failures = append(b.failures, fmt.Sprintf(message.BackgroundFailed, FirstLine(err.Error())))
 	b.mu.Unlock()
 	wake(b.failed)
-	return fmt.Errorf("function of WithBackground: %w", err)
+	return fmt.Errorf("background function: %w", err)
 }
 
-// survive makes an error of a panic, which would end the process in the middle of its handlers.
-func (b *background) survive(ctx context.Context, f func(ctx context.Context) error) (err error) {
+// call runs f and converts a panic to an error.
+func (b *backgroundGroup) call(ctx context.Context, f func(ctx context.Context) error) (err error) {
 	defer func() {
 		if v := recover(); v != nil {
-			b.log.Error("function of WithBackground panicked", keyError, fmt.Sprint(v), keyStack, string(debug.Stack()))
+			b.log.Error("background function panicked", keyError, fmt.Sprint(v), keyStack, string(debug.Stack()))
 			err = fmt.Errorf("panic: %v", v)
 		}
 	}()
 	return f(ctx)
 }
 
-// reasons says which functions have failed, for those who do not wait for it.
-func (b *background) reasons() []string {
+// reasons returns a health message for each failed function.
+func (b *backgroundGroup) reasons() []string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return slices.Clone(b.faults)
+	return slices.Clone(b.failures)
 }
 
-// close tells the functions to stop and returns, with their errors, when they have, or a little after ctx has ended.
-func (b *background) close(ctx context.Context) error {
+// close cancels the functions and returns their errors. It stops waiting shortly
+// after ctx is done.
+func (b *backgroundGroup) close(ctx context.Context) error {
 	if b.cancel == nil {
 		return nil
 	}
 	b.cancel(worker.ErrShutdown)
-	last, cancel := outlast(ctx, backgroundGrace)
+	last, cancel := withGrace(ctx, backgroundGrace)
 	defer cancel()
 
-	var faults []error
+	var errs []error
 	for range b.functions {
 		select {
-		case err := <-b.ended:
-			faults = append(faults, err)
+		case err := <-b.results:
+			errs = append(errs, err)
 		case <-last.Done():
-			b.log.Warn("function of WithBackground has not returned")
-			return errors.Join(faults...)
+			b.log.Warn("background function did not return")
+			return errors.Join(errs...)
 		}
 	}
-	return errors.Join(faults...)
+	return errors.Join(errs...)
 }

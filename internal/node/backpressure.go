@@ -19,54 +19,54 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// pressure says whether the cluster takes new runs. It is about what the leader can bear, and not about how much waits: a durable queue is
-// there to wait in. What is in already is never refused.
+// backpressure rejects new runs when the leader is overloaded. It depends on log
+// latency and memory, not on backlog size, and never affects runs already enqueued.
 //
-//	green    takes everything
-//	yellow   refuses class Low, and tenants that have more than twice their share of what waits
-//	red      refuses all but class Critical
+//	green    accepts everything
+//	yellow   rejects Low priority, and tenants with over twice their share of pending runs
+//	red      rejects everything but Critical priority
 //
-// Locks are never refused.
+// Locks are always accepted.
 //
-// The level rises at once, and falls by one after five seconds well below the threshold. So producers do not come back all together
-// only to be refused again.
-type pressure struct {
+// The level rises immediately, and falls one step after five seconds well below the
+// threshold, so that returning producers do not make it oscillate.
+type backpressure struct {
 	replica *Replica
 
-	now   atomic.Pointer[reading] // nil: green
-	armed atomic.Bool             // it will be looked at again
+	current atomic.Pointer[pressureReading] // nil when green
+	armed   atomic.Bool                     // a sample is scheduled
 
-	mu    sync.Mutex // guards what follows
-	level level
-	below time.Time // since when the measures would do with a lower level; zero: they would not
+	mu    sync.Mutex
+	level pressureLevel
+	below time.Time // since when a lower level would suffice, or zero
 }
 
-type level uint8
+type pressureLevel uint8
 
 const (
-	green level = iota
+	green pressureLevel = iota
 	yellow
 	red
 )
 
-func (l level) String() string { return [...]string{"", "yellow", "red"}[l] }
+func (l pressureLevel) String() string { return [...]string{"", "yellow", "red"}[l] }
 
-// A reading is what pressure has found at a level above green.
-type reading struct {
-	level  level
-	why    string
-	wait   time.Duration   // until it may be over
-	greedy map[string]bool // queues of the tenants that have more than twice their share of what waits
+// A pressureReading is a sample taken at yellow or red.
+type pressureReading struct {
+	level     pressureLevel
+	reason    string
+	wait      time.Duration   // estimated time to recover
+	overShare map[string]bool // tenant queues with over twice their share of pending runs
 }
 
-// A measure is one that pressure goes by. The worst one counts.
-type measure struct {
+// A pressureMetric is a load measurement and its thresholds.
+type pressureMetric struct {
 	value, yellow, red float64
-	why                string
+	reason             string
 	wait               time.Duration
 }
 
-func (m *measure) level(part float64) level {
+func (m *pressureMetric) level(part float64) pressureLevel {
 	switch {
 	case m.value >= part*m.red:
 		return red
@@ -76,69 +76,72 @@ func (m *measure) level(part float64) level {
 	return green
 }
 
-// worstOf returns the measure of the highest level, and of several the one that is furthest on its way to red, or beyond it.
-func worstOf(all []measure) measure {
-	return slices.MaxFunc(all, func(m, o measure) int {
+// worstOf returns the metric with the highest level, breaking ties by the ratio to
+// the red threshold.
+func worstOf(all []pressureMetric) pressureMetric {
+	return slices.MaxFunc(all, func(m, o pressureMetric) int {
 		return cmp.Or(cmp.Compare(m.level(1), o.level(1)), cmp.Compare(m.value/m.red, o.value/o.red))
 	})
 }
 
 const (
-	lookEvery = time.Second // while calls come, or the level is above green
-	calmFor   = 5 * time.Second
-	calmAt    = 0.9 // of a threshold
+	sampleInterval = time.Second // while calls arrive or the level is above green
+	recoveryDelay  = 5 * time.Second
+	recoveryRatio  = 0.9 // fraction of a threshold
 )
 
-// measures returns what can become too much.
+// metrics measures the current load.
 //
-// Rejected: to refuse calls as soon as a second is over, or while storage lags. Bulk loaders wait for both, and gladly.
-func (p *pressure) measures() []measure {
+// A single slow call and storage lag deliberately do not count, since bulk loaders
+// would rather wait than be rejected.
+func (p *backpressure) metrics() []pressureMetric {
 	waits := p.replica.raft.Strain()
-	all := []measure{{
+	all := []pressureMetric{{
 		waits.Seconds(), 1, 10, fmt.Sprintf(message.LogLatency, waits.Round(100*time.Millisecond)), waits,
 	}}
-	if live, most := heap(); most > 0 {
-		used := float64(live) / float64(most)
-		all = append(all, measure{used, 0.7, 0.85, fmt.Sprintf(message.MemoryUsed, 100*used), calmFor})
+	if live, limit := heapUsage(); limit > 0 {
+		used := float64(live) / float64(limit)
+		all = append(all, pressureMetric{used, 0.7, 0.85, fmt.Sprintf(message.MemoryUsed, 100*used), recoveryDelay})
 	}
 	return all
 }
 
-// look takes the measures.
-func (p *pressure) look() *reading {
-	all := p.measures()
+// sample updates the level and returns the reading, or nil when green.
+func (p *backpressure) sample() *pressureReading {
+	all := p.metrics()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
-	worst, calm := worstOf(all), green
+	worst, relaxedLevel := worstOf(all), green
 	for i := range all {
-		calm = max(calm, all[i].level(calmAt))
+		relaxedLevel = max(relaxedLevel, all[i].level(recoveryRatio))
 	}
 	now := time.Now()
 	switch {
 	case worst.level(1) > p.level:
 		p.level, p.below = worst.level(1), time.Time{}
-	case calm >= p.level:
+	case relaxedLevel >= p.level:
 		p.below = time.Time{}
 	case p.below.IsZero():
 		p.below = now
-	case now.Sub(p.below) >= calmFor:
+	case now.Sub(p.below) >= recoveryDelay:
 		p.level, p.below = p.level-1, now
 	}
 
 	if p.level == green {
-		p.now.Store(nil)
+		p.current.Store(nil)
 		return nil
 	}
-	r := &reading{p.level, worst.why, worst.wait, p.greedy()}
-	p.now.Store(r)
+	r := &pressureReading{p.level, worst.reason, worst.wait, p.overShare()}
+	p.current.Store(r)
 	return r
 }
 
-// greedy returns the queues of the tenants that have more than twice their share of the runs that wait.
+// overShare returns the tenant queues with over twice their share of pending runs.
 //
-// It is decided here, for all at one time. A share from now, held against what waits a moment later, would refuse a tenant that is alone.
-func (p *pressure) greedy() map[string]bool {
+// Shares and counts come from one pass. Comparing a share with a later count would
+// reject a sole tenant.
+func (p *backpressure) overShare() map[string]bool {
 	type part struct{ waiting, weight float64 }
 	parts := make(map[string]part)
 	for t := range cluster.Walk(p.replica.raft, (*store.State).AllTenants) {
@@ -152,74 +155,74 @@ func (p *pressure) greedy() map[string]bool {
 		all.weight += t.weight
 	}
 
-	greedy := make(map[string]bool)
+	overShare := make(map[string]bool)
 	for name, t := range parts {
 		if t.waiting*all.weight > 2*all.waiting*t.weight {
-			greedy[name] = true
+			overShare[name] = true
 		}
 	}
-	return greedy
+	return overShare
 }
 
-// arm has the measures taken soon, and again as long as calls come. So an idle node measures nothing, and one that has stopped is let go
-// also while memory is short.
-func (p *pressure) arm() {
+// arm schedules a sample. An idle node takes none, and a stopped node can be
+// garbage collected even under memory pressure.
+func (p *backpressure) arm() {
 	if p.armed.Load() || !p.armed.CompareAndSwap(false, true) {
 		return
 	}
-	time.AfterFunc(lookEvery, func() {
+	time.AfterFunc(sampleInterval, func() {
 		p.armed.Store(false)
-		if p.replica.life.Check() == nil && p.look() != nil {
+		if p.replica.lifecycle.Check() == nil && p.sample() != nil {
 			p.arm()
 		}
 	})
 }
 
-// admit says why the cluster does not take new runs, nil if it does.
-func (p *pressure) admit(e *store.Enqueue) *cluster.OverloadedError {
+// admit returns an error if e must be rejected.
+func (p *backpressure) admit(e *store.Enqueue) *cluster.OverloadedError {
 	p.arm()
-	r := p.now.Load()
+	r := p.current.Load()
 	if r == nil {
 		return nil
 	}
 	specs, err := e.ReadSpecs()
 	if err != nil {
-		return nil //nolint:nilerr // the state says what is wrong
+		return nil //nolint:nilerr // Apply reports the error
 	}
 	for _, spec := range specs {
-		if what := r.refuses(spec); what != "" {
-			return &cluster.OverloadedError{What: what, RetryAfter: scattered(min(max(r.wait, 100*time.Millisecond), time.Minute))}
+		if what := r.rejection(spec); what != "" {
+			return &cluster.OverloadedError{What: what, RetryAfter: jitter(min(max(r.wait, 100*time.Millisecond), time.Minute))}
 		}
 	}
 	return nil
 }
 
-// refuses says why a run is not taken, "" if it is.
-func (r *reading) refuses(spec *store.Spec) (what string) {
+// rejection returns the reason to reject a run, or "".
+func (r *pressureReading) rejection(spec *store.Spec) (what string) {
 	switch {
-	case spec.Priority == store.Critical, spec.Task == store.Locks: // who cannot have a lock cannot end what he does
+	case spec.Priority == store.Critical, spec.Task == store.Locks: // work in progress may need a lock to finish
 		return ""
 	case r.level == red:
-		return fmt.Sprintf(message.RejectedNotCritical, r.why)
+		return fmt.Sprintf(message.RejectedNotCritical, r.reason)
 	case spec.Priority == store.Low:
-		return fmt.Sprintf(message.RejectedLow, r.why)
-	case r.greedy[store.TenantQueue(spec.Tenant)]:
-		return fmt.Sprintf(message.RejectedOverShare, r.why, spec.Tenant)
+		return fmt.Sprintf(message.RejectedLow, r.reason)
+	case r.overShare[store.TenantQueue(spec.Tenant)]:
+		return fmt.Sprintf(message.RejectedOverShare, r.reason, spec.Tenant)
 	}
 	return ""
 }
 
-// weight returns that of a tenant, by the name of its queue.
-func (p *pressure) weight(name string) (w float64) {
+// weight returns a tenant's weight, given its queue name.
+func (p *backpressure) weight(name string) (w float64) {
 	p.replica.View(func(st *store.State) { w = float64(max(st.Bounds(name).Weight, 1)) })
 	return w
 }
 
-// heap returns how much of the heap was in use after the last collection, and how much memory the process may have: by GOMEMLIMIT, or else
-// by its container.
-func heap() (live, most uint64) {
-	most = memoryLimit()
-	if most == 0 {
+// heapUsage returns the live heap after the last collection, and the limit from
+// GOMEMLIMIT or else the cgroup.
+func heapUsage() (live, limit uint64) {
+	limit = memoryLimit()
+	if limit == 0 {
 		return 0, 0
 	}
 	sample := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
@@ -227,11 +230,11 @@ func heap() (live, most uint64) {
 	if sample[0].Value.Kind() != metrics.KindUint64 {
 		return 0, 0
 	}
-	return sample[0].Value.Uint64(), most
+	return sample[0].Value.Uint64(), limit
 }
 
-var ofContainer = sync.OnceValue(func() uint64 {
-	text, err := os.ReadFile("/sys/fs/cgroup/memory.max") // there is none elsewhere than on Linux, and none without a container
+var cgroupLimit = sync.OnceValue(func() uint64 {
+	text, err := os.ReadFile("/sys/fs/cgroup/memory.max") // exists only in Linux containers
 	if err != nil {
 		return 0
 	}
@@ -246,5 +249,5 @@ func memoryLimit() uint64 {
 	if limit := debug.SetMemoryLimit(-1); limit < math.MaxInt64 {
 		return uint64(limit)
 	}
-	return ofContainer()
+	return cgroupLimit()
 }

@@ -15,12 +15,12 @@ import (
 // backupSource implements [backup.Replica] and tracks the backups in progress,
 // so that shutdown can cancel and wait for them.
 type backupSource struct {
-	replica *Replica
-	life    *life
-	log     *slog.Logger
-	onDisk  bool
+	replica   *Replica
+	lifecycle *lifecycle
+	log       *slog.Logger
+	onDisk    bool
 
-	works   context.Context //nolint:containedctx // canceled at shutdown; set before the node is ready
+	runCtx  context.Context //nolint:containedctx // canceled at shutdown; set before the node is ready
 	writing sync.WaitGroup
 }
 
@@ -39,8 +39,8 @@ func (s *backupSource) VerifySnapshot(path string) error {
 	return StorageError(boltstore.CheckCopy(path))
 }
 
-// Backup writes a consistent copy of everything that this node has acknowledged before the call, or any node, if ctx is
-// [Linearizable].
+// Backup writes a consistent snapshot of every write acknowledged by this node or,
+// if ctx is [Linearizable], by any node.
 func (n *Node) Backup(ctx context.Context, w io.Writer) error {
 	if err := n.Replica.Read(ctx); err != nil {
 		return err
@@ -49,22 +49,22 @@ func (n *Node) Backup(ctx context.Context, w io.Writer) error {
 	return err
 }
 
-// to writes a copy to w, and returns where in the log the copy is.
+// WriteSnapshot writes a snapshot to w and returns its log position. Shutdown cancels it.
 func (s *backupSource) WriteSnapshot(ctx context.Context, w io.Writer) (at store.Meta, err error) {
-	if !s.life.joins(&s.writing) {
+	if !s.lifecycle.tryAdd(&s.writing) {
 		return at, errShutDown
 	}
 	defer s.writing.Done()
 
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	stop := context.AfterFunc(s.works, func() { cancel(errShutDown) }) //nolint:contextcheck // it ends with either
+	stop := context.AfterFunc(s.runCtx, func() { cancel(errShutDown) }) //nolint:contextcheck // merges two contexts
 	defer stop()
 	if err := s.replica.raft.Flush(ctx); err != nil {
 		return at, callError(err)
 	}
 
-	until := writer(func(b []byte) (int, error) {
+	until := writerFunc(func(b []byte) (int, error) {
 		if ctx.Err() != nil {
 			return 0, context.Cause(ctx)
 		}
@@ -77,14 +77,14 @@ func (s *backupSource) WriteSnapshot(ctx context.Context, w io.Writer) (at store
 	return at, err
 }
 
-type writer func(b []byte) (int, error)
+type writerFunc func(b []byte) (int, error)
 
-func (w writer) Write(b []byte) (int, error) { return w(b) }
+func (w writerFunc) Write(b []byte) (int, error) { return w(b) }
 
-// await returns once nothing is written to anybody's writer any more, or one has hung for a second.
+// await waits up to a second for backups in progress to stop.
 func (s *backupSource) await() {
 	written := make(chan struct{})
-	go func() { // ends when the writers do, which are the application's
+	go func() { // outlives the call only if a writer hangs
 		s.writing.Wait()
 		close(written)
 	}()
@@ -93,6 +93,6 @@ func (s *backupSource) await() {
 	select {
 	case <-written:
 	case <-timer.C:
-		s.log.Warn("the writer of a backup hangs")
+		s.log.Warn("backup writer is blocked")
 	}
 }

@@ -9,18 +9,20 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// together is how many runs are changed at a time: their commands share entries of the log, and what they read of the disk.
-const together = 256
+// bulkConcurrency is the number of runs changed at once, so that they share log
+// entries and disk reads.
+const bulkConcurrency = 256
 
-// ChangeMany does the same to each run that a listing yields, many at a time, and returns to how many it was done. A run that has
-// changed since it was listed, so that it cannot be done any more, is passed over. The first other error ends it.
+// ChangeMany calls change concurrently for the listed runs and returns the number
+// that succeeded. It skips runs that conflict or no longer exist, and stops at any
+// other error.
 func ChangeMany[ID any](ctx context.Context, list iter.Seq2[ID, error], change func(context.Context, ID) error) (done int, err error) {
 	var batch []ID
 	for id, err := range list {
 		if err != nil {
 			return done, err
 		}
-		if batch = append(batch, id); len(batch) < together {
+		if batch = append(batch, id); len(batch) < bulkConcurrency {
 			continue
 		}
 
@@ -38,7 +40,7 @@ func changeBatch[ID any](ctx context.Context, batch []ID, change func(context.Co
 	errs := make([]error, len(batch))
 	var changing sync.WaitGroup
 	for i, id := range batch {
-		changing.Go(func() { errs[i] = change(ctx, id) }) // ends with ctx at the latest
+		changing.Go(func() { errs[i] = change(ctx, id) })
 	}
 	changing.Wait()
 

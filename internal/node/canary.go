@@ -9,9 +9,10 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// PutCanary puts a release of a task's handler on trial, or ends that, if c is nil. Errors: [store.ErrUnknownTask].
+// PutCanary starts a canary of a task's handler, or ends it if c is nil. Errors:
+// [store.ErrUnknownTask].
 func (r *Replica) PutCanary(ctx context.Context, task string, c *dispatch.Canary) error {
-	if err := r.Declared(task); err != nil {
+	if err := r.CheckTask(task); err != nil {
 		return err
 	}
 	p := store.PutRecord{Record: store.Record{Space: dispatch.Canaries, Key: task}, Delete: c == nil}
@@ -28,7 +29,7 @@ func (r *Replica) PutCanary(ctx context.Context, task string, c *dispatch.Canary
 		p.Record.Data = data
 	}
 
-	// The leader changes the record too, when something has failed.
+	// Retry on conflict: the leader also updates the record, to count failures.
 	for {
 		put := p
 		res, err := r.Propose(ctx, store.Command{Kind: store.KindPutRecord, Record: &put})

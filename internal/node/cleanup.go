@@ -42,17 +42,17 @@ func (r *Runs) retryCleanup(ctx context.Context, run *store.Run) (handled bool, 
 		}
 	}
 	if len(errs) < len(failed) { // a step that is already running is no reason to fail the call
-		errs = slices.DeleteFunc(errs, func(err error) bool { return errors.Is(err, store.ErrConflict) && !errors.Is(err, ErrOver) })
+		errs = slices.DeleteFunc(errs, func(err error) bool { return errors.Is(err, store.ErrConflict) && !errors.Is(err, ErrNotResumable) })
 	}
 	if !run.State.Final() { // they queue behind the current cleanup step, which may be in backoff
-		errs = append(errs, r.hasten(ctx, run.ID))
+		errs = append(errs, r.skipBackoff(ctx, run.ID))
 	}
 	return true, errors.Join(errs...)
 }
 
-// hasten skips the backoff of a live run's steps. Unlike a retry, it does
+// skipBackoff skips the backoff of a live run's steps. Unlike a retry, it does
 // nothing if the run has finished in the meantime.
-func (r *Runs) hasten(ctx context.Context, id store.RunID) error {
+func (r *Runs) skipBackoff(ctx context.Context, id store.RunID) error {
 	err := r.replica.Call(ctx, store.Command{Kind: store.KindRetryNow, Run: &store.RunCommand{ID: id}})
 	if errors.Is(err, store.ErrNotFound) {
 		return nil

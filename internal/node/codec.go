@@ -8,8 +8,8 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// Seal has a codec encode the inputs of runs that are about to be asked for. Without one it does nothing.
-func Seal(ctx context.Context, codec worker.Codec, e *store.Enqueue, maxPayload int) error {
+// EncodeInputs encodes the inputs of e's runs in place. A nil codec does nothing.
+func EncodeInputs(ctx context.Context, codec worker.Codec, e *store.Enqueue, maxPayload int) error {
 	if codec == nil {
 		return nil
 	}
@@ -25,7 +25,7 @@ func Seal(ctx context.Context, codec worker.Codec, e *store.Enqueue, maxPayload 
 			return err
 		}
 		if len(n.Input) > maxPayload {
-			return fmt.Errorf("%w: an encoded input of %d bytes, and %d are the most", store.ErrPayloadTooLarge, len(n.Input), maxPayload)
+			return fmt.Errorf("%w: encoded input is %d bytes, limit is %d", store.ErrPayloadTooLarge, len(n.Input), maxPayload)
 		}
 	}
 	return nil

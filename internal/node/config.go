@@ -19,75 +19,76 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// Config is what a process is made of. It was checked when it was filled in.
+// Config configures a [Node]. The caller must have validated it.
 type Config struct {
-	// ID names the node. "" is the name that the folder has, or else a new one.
+	// ID identifies the node. If empty, the data directory's ID or a new one is used.
 	ID string
 
-	Dir     string                                     // "" keeps everything in memory
-	OpenLog func(dir string) (cluster.LogStore, error) // nil: segments
-	Storage func() (Storage, error)                    // instead of Dir: the simulator has disks of its own
-	Cluster *cluster.Config                            // nil: the node is alone
-	Behind  int64                                      // bytes of the log that are kept for other nodes; 0: as usual
+	Dir           string                                     // data directory; empty means in memory
+	OpenLog       func(dir string) (cluster.LogStore, error) // nil means the segment log
+	Storage       func() (Storage, error)                    // replaces Dir in the simulator
+	Cluster       *cluster.Config                            // nil for a single node
+	TrailingBytes int64                                      // log bytes retained for followers; 0 means the default
 
 	MaxLevel uint16 // highest format level the node agrees to; 0: [store.FormatLevel]
 
-	// The application, and its release.
+	// The application's name and release number.
 	App        string
 	Generation uint64
 
-	Handlers   map[string]worker.Handler   // by task
-	Tasks      []string                    // that are asked for here, besides those that have handlers
-	Queues     map[string]store.Queue      // that are declared
-	Tenants    map[string]store.Queue      // that are declared, by name
-	Uses       []string                    // queues of the tasks that have handlers
-	Middleware []Middleware                // the first one is the outermost
-	Slots      int                         // handlers at a time; 0: none
-	Packs      bool                        // some of the handlers do many runs at a time
-	Labels     []store.Pair                // of the worker, sorted
-	Resources  []store.Use                 // that the worker has, sorted
-	Codec      worker.Codec                // nil: inputs and results are as they are
-	Host       any                         // what handlers get as the host of their attempt
-	MaxPayload int                         // bytes of a result and of a checkpoint
-	Triggers   map[string]triggereval.Func // written in Go, by name
-	Zone       string                      // default time zone of cron expressions
-	Drain      time.Duration               // how long a graceful shutdown waits for handlers
-	Retention  dispatch.Retention
-	Backups    backup.Policy
+	Handlers      map[string]worker.Handler   // by task
+	Tasks         []string                    // tasks enqueued here that have no local handler
+	Queues        map[string]store.Queue      // by name
+	Tenants       map[string]store.Queue      // by name
+	HandlerQueues []string                    // queues of locally handled tasks
+	Middleware    []Middleware                // outermost first
+	Slots         int                         // concurrent handlers; 0 disables the worker
+	Batches       bool                        // some handlers process runs in batches
+	Labels        []store.Pair                // worker labels, sorted
+	Resources     []store.Use                 // worker resources, sorted
+	Codec         worker.Codec                // optional
+	Host          any                         // returned by [worker.Execution.Host]
+	MaxPayload    int                         // in bytes
+	Triggers      map[string]triggereval.Func // custom triggers by name
+	Zone          string                      // default time zone of cron expressions
+	DrainTimeout  time.Duration               // how long a graceful shutdown waits for handlers
+	Retention     dispatch.Retention
+	Backups       backup.Policy
 
-	// Declare puts in force what the application declares. It is called at the end of the start, when this node takes part
-	// and calls from outside are not taken yet.
+	// Declare applies the application's declarations. It runs at the end of
+	// startup, after the node has joined and before it accepts calls.
 	Declare func(ctx context.Context) error
-	// Undeclared returns what of that is not in force, a sentence each, for [Node.Health].
+	// Undeclared returns a [Node.Health] message for each declaration not yet applied.
 	Undeclared func() []string
 
-	// Failed, Recovered and Missed, if set, get the runs that have failed for good, the first of a schedule that succeeds after such
-	// runs, and the ticks that do no work.
+	// Optional callbacks for a permanently failed run, a schedule's first success
+	// after failures, and a tick that started no run.
 	Failed, Recovered func(ctx context.Context, r *store.Run, wall, elapsed int64)
 	Missed            func(ctx context.Context, sc *store.Schedule, t *store.Tick)
 
-	// Background are functions that are called once the node is ready, each on a goroutine of its own. The shutdown waits for them.
+	// Background functions each run on a goroutine once the node is ready. Shutdown
+	// waits for them.
 	Background []func(ctx context.Context) error
 
 	Clock         clock.Clock
-	LogTo         slog.Handler // gets the lines of the scheduler, on a goroutine of its own
-	HandlerLogger *slog.Logger // is for handlers alone, who may wait for it
+	LogHandler    slog.Handler // receives the scheduler's logs asynchronously
+	HandlerLogger *slog.Logger // used by handlers; may block
 	Meters        metric.MeterProvider
 	Tracers       trace.TracerProvider
 }
 
-// Storage is what a node keeps its state in and reads its history from.
+// Storage persists a node's state and serves its history.
 type Storage interface {
 	cluster.Storage
 	FinalRun(id store.RunID) (*store.Run, store.SegmentKey, error)
 	Runs(ctx context.Context, q *store.Query) iter.Seq2[*store.Run, error]
-	Count(ctx context.Context, q *store.Query, by store.Field, but []store.Unflushed) (store.Tally, error)
+	Count(ctx context.Context, q *store.Query, by store.Field, exclude []store.Unflushed) (store.Tally, error)
 	Ticks(schedule uint64, from, to int64, newestFirst bool) iter.Seq2[*store.Tick, error]
 	Versions(schedule uint64) iter.Seq2[*store.ScheduleVersion, error]
 	Events(fromIndex uint64) iter.Seq2[store.PackedEvents, error]
 }
 
-// author names the application as the author of a change.
+// author returns the application's name for the audit log.
 func (c *Config) author() string {
 	if c.App == "" {
 		return ""
@@ -95,10 +96,9 @@ func (c *Config) author() string {
 	return fmt.Sprintf("%s/%d", c.App, c.Generation)
 }
 
-// executes reports whether the node has a worker.
-func (c *Config) executes() bool { return c.Slots > 0 && len(c.Handlers) > 0 }
+func (c *Config) hasWorker() bool { return c.Slots > 0 && len(c.Handlers) > 0 }
 
-// Keys of log lines.
+// Log keys.
 const (
 	keyNode     = "node_id"
 	keyPeer     = "peer"
@@ -112,7 +112,7 @@ const (
 	keySince    = "since"
 	keyStack    = "stack"
 	keyOption   = "option"
-	keyLeftOut  = "left_out" // how many
-	keyHandlers = "handlers" // that run
-	keyWithin   = "within"   // the time that they have
+	keyDropped  = "left_out"
+	keyHandlers = "handlers"
+	keyWithin   = "within"
 )

@@ -17,34 +17,34 @@ import (
 	"github.com/escapement-go/scheduler/store/memstore"
 )
 
-// Files of a data folder, besides the log and the database.
+// Files in the data directory, besides the log and the database.
 const (
-	nodeIDFile = "node-id" // the ID of its node
-	startsFile = "starts"  // which attempts the process has begun
-	logsFile   = "logs.db" // what they have said; there is none before they say something
+	nodeIDFile  = "node-id"
+	journalFile = "starts"  // see attemptJournal
+	logsFile    = "logs.db" // run logs; created lazily
 
-	// restoringFile is there from the beginning of a restore to its end. A folder that has it is not opened: what there is would
-	// be taken for a new and empty scheduler.
+	// restoringFile exists during a restore. It keeps a partly restored directory
+	// from being opened as an empty scheduler.
 	restoringFile = "restoring"
 )
 
-// A folder is what a node finds when it opens its data folder. One without a folder has everything in memory.
-type folder struct {
-	id      string // of the node
+// A dataDir is an opened data directory, or its in-memory equivalent.
+type dataDir struct {
+	id      string // node ID
 	storage Storage
-	starts  *attemptJournal // nil without a folder, and where it could tell nothing
-	past    *priorAttempts
+	journal *attemptJournal // nil in memory and on systems without a boot ID
+	prior   *priorAttempts
 }
 
-// Disk returns how many bytes the data folder takes, and how many can still be written there. It returns 0 for what is not known, and waits
-// for the disk.
+// Disk returns the data directory's used and free bytes, or 0 where unknown. It
+// blocks on disk I/O.
 func (n *Node) Disk() (used, free int64) {
 	if n.cfg.Dir == "" {
 		return 0, 0
 	}
 	_ = filepath.WalkDir(n.cfg.Dir, func(_ string, f fs.DirEntry, err error) error {
 		if err != nil || f.IsDir() {
-			return nil //nolint:nilerr // files come and go, and a file that is gone takes nothing
+			return nil //nolint:nilerr // files may be deleted concurrently
 		}
 		if info, err := f.Info(); err == nil {
 			used += info.Size()
@@ -52,12 +52,12 @@ func (n *Node) Disk() (used, free int64) {
 		return nil
 	})
 	if free = boltstore.Free(n.cfg.Dir); free >= 1<<60 {
-		free = 0 // this system does not tell
+		free = 0 // not reported on this platform
 	}
 	return used, free
 }
 
-// logsPath returns where the logs of runs are, "" if they are in memory.
+// logsPath returns the path of the run log database, or "" if it is in memory.
 func (c *Config) logsPath() string {
 	if c.Dir == "" {
 		return ""
@@ -65,26 +65,26 @@ func (c *Config) logsPath() string {
 	return filepath.Join(c.Dir, logsFile)
 }
 
-// openFolder opens the folder and settles the node's ID. Errors: [ErrInUse], [ErrCorrupt], [ErrNewer], [store.ErrInvalid] if the
-// folder belongs to another node.
-func openFolder(ctx context.Context, cfg *Config) (*folder, error) {
+// openDataDir opens the data directory and resolves the node ID. Errors:
+// [ErrInUse], [ErrCorrupt], [ErrNewer]; [store.ErrInvalid] if it belongs to another node.
+func openDataDir(ctx context.Context, cfg *Config) (*dataDir, error) {
 	if cfg.Dir == "" {
 		return openMemory(cfg)
 	}
 	if err := os.MkdirAll(cfg.Dir, 0o700); err != nil {
-		return nil, fmt.Errorf("data folder: %w", err)
+		return nil, fmt.Errorf("data directory: %w", err)
 	}
 	if _, err := os.Lstat(filepath.Join(cfg.Dir, restoringFile)); err == nil {
-		return nil, fmt.Errorf("%w: a restore into %s has failed, or was cut short: restore again", ErrCorrupt, cfg.Dir)
+		return nil, fmt.Errorf("%w: a restore into %s failed or was interrupted: restore again", ErrCorrupt, cfg.Dir)
 	}
 
 	db, err := openDatabase(ctx, cfg.Dir)
 	if err != nil {
 		return nil, StorageError(err)
 	}
-	f := &folder{storage: db}
-	if f.id, err = settleID(cfg, db.Configuration() != nil); err == nil {
-		f.starts, f.past, err = openAttemptJournal(filepath.Join(cfg.Dir, startsFile))
+	f := &dataDir{storage: db}
+	if f.id, err = resolveID(cfg, db.Configuration() != nil); err == nil {
+		f.journal, f.prior, err = openAttemptJournal(filepath.Join(cfg.Dir, journalFile))
 	}
 	if err != nil {
 		return nil, errors.Join(err, db.Close())
@@ -92,8 +92,8 @@ func openFolder(ctx context.Context, cfg *Config) (*folder, error) {
 	return f, nil
 }
 
-func openMemory(cfg *Config) (f *folder, err error) {
-	f = &folder{id: cfg.ID}
+func openMemory(cfg *Config) (f *dataDir, err error) {
+	f = &dataDir{id: cfg.ID}
 	if f.id == "" {
 		f.id = newID()
 	}
@@ -105,13 +105,13 @@ func openMemory(cfg *Config) (f *folder, err error) {
 	return f, err
 }
 
-// letGoWithin is how long a start waits for another process to let go of the folder: one that was killed has it until its last
-// write has ended.
-const letGoWithin = 5 * time.Second
+// dirLockTimeout is how long startup waits for the directory lock. A killed process
+// holds it until its last write completes.
+const dirLockTimeout = 5 * time.Second
 
-// openDatabase opens the database of a folder, once nobody else has it. Errors: [ErrInUse].
+// openDatabase opens the database, waiting for its lock. Errors: [ErrInUse].
 func openDatabase(ctx context.Context, dir string) (*boltstore.Store, error) {
-	ctx, cancel := context.WithTimeout(ctx, letGoWithin)
+	ctx, cancel := context.WithTimeout(ctx, dirLockTimeout)
 	defer cancel()
 	again := time.NewTicker(50 * time.Millisecond)
 	defer again.Stop()
@@ -123,23 +123,24 @@ func openDatabase(ctx context.Context, dir string) (*boltstore.Store, error) {
 		select {
 		case <-again.C:
 		case <-ctx.Done():
-			return nil, fmt.Errorf("%w: %s has %s; stop it first, or give this one a folder of its own", ErrInUse, boltstore.Owner(dir), dir)
+			return nil, fmt.Errorf("%w: %s has locked %s; stop it first or use another directory", ErrInUse, boltstore.Owner(dir), dir)
 		}
 	}
 }
 
 func newID() string { return "node-" + uuid.NewString()[:8] }
 
-// settleID reads the folder's node ID, or writes it if there is none yet. A folder that is in use already has one.
-func settleID(cfg *Config, used bool) (string, error) {
+// resolveID reads the directory's node ID, or writes one. used means that the
+// directory already holds data.
+func resolveID(cfg *Config, used bool) (string, error) {
 	path := filepath.Join(cfg.Dir, nodeIDFile)
 	kept, err := os.ReadFile(path)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
-		return "", fmt.Errorf("data folder: %w", err)
+		return "", fmt.Errorf("data directory: %w", err)
 	}
 	if id := strings.TrimSpace(string(kept)); id != "" {
 		if cfg.ID != "" && cfg.ID != id {
-			return "", fmt.Errorf("data folder belongs to node %q, not %q: use that ID, or name none: %w", id, cfg.ID, store.ErrInvalid)
+			return "", fmt.Errorf("data directory belongs to node %q, not %q: use that ID or omit it: %w", id, cfg.ID, store.ErrInvalid)
 		}
 		return id, nil
 	}
@@ -152,12 +153,12 @@ func settleID(cfg *Config, used bool) (string, error) {
 		id = newID()
 	}
 	if err := writeID(path, id); err != nil {
-		return "", fmt.Errorf("data folder: %w", err)
+		return "", fmt.Errorf("data directory: %w", err)
 	}
 	return id, nil
 }
 
-// writeID writes the file whole or not at all. Opening the log makes its name durable.
+// writeID writes the file atomically. Opening the log later syncs the directory.
 func writeID(path, id string) error {
 	f, err := os.OpenFile(path+".new", os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
 	if err != nil {

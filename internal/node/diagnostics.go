@@ -25,65 +25,66 @@ type diagnostics struct {
 	log      *slog.Logger
 }
 
-// waiting says what stands still: schedules for their Go triggers and runs for a handler, which the leader knows, and schedules
-// for a run that does not end.
-func (d *diagnostics) waiting() []string {
-	var unasked, silenced, lacking, unfit, unread, shut []string
+// stalled describes the schedules, queues and runs that cannot make progress. Some
+// are visible only on the leader.
+func (d *diagnostics) stalled() []string {
+	var blocked, skipping, noUpstream, incompatible, unread, tripped []string
 	for _, u := range d.dispatch.StalledSchedules() {
-		unasked = append(unasked, fmt.Sprintf(message.ScheduleBlocked, u.Schedule, unanswered(u)))
+		blocked = append(blocked, fmt.Sprintf(message.ScheduleBlocked, u.Schedule, describeStall(u)))
 	}
 
 	for sc := range cluster.Walk(d.replica.raft, (*store.State).Silenced) {
-		silenced = append(silenced, fmt.Sprintf(message.ScheduleSkipping, sc.ID, forecast.Silenced(sc, d.runs.BlockingStep(sc))))
+		skipping = append(skipping, fmt.Sprintf(message.ScheduleSkipping, sc.ID, forecast.Silenced(sc, d.runs.BlockingStep(sc))))
 	}
 	for l := range cluster.Walk(d.replica.raft, (*store.State).Lacks) {
-		lacking = append(lacking, fmt.Sprintf(message.ScheduleMissingUpstream, l.Schedule, l.After))
+		noUpstream = append(noUpstream, fmt.Sprintf(message.ScheduleMissingUpstream, l.Schedule, l.After))
 	}
 	for run := range cluster.Walk(d.replica.raft, (*store.State).Misfits) {
-		unfit = append(unfit, fmt.Sprintf(message.StepsIncompatible, run.ID, FirstLine(errorOf(run))))
+		incompatible = append(incompatible, fmt.Sprintf(message.StepsIncompatible, run.ID, FirstLine(errorOf(run))))
 	}
 	for u := range cluster.Walk(d.replica.raft, (*store.State).Unread) {
 		unread = append(unread, fmt.Sprintf(message.InputUndecodable, u.Runs, u.Task, FirstLine(u.Error)))
 	}
 	for q := range cluster.Walk(d.replica.raft, (*store.State).AllQueues) {
 		if q.Shut.Pause > 0 {
-			shut = append(shut, fmt.Sprintf(message.BreakerProbing,
+			tripped = append(tripped, fmt.Sprintf(message.BreakerProbing,
 				q.Name, q.Shut.Failed, q.Shut.Of, time.Duration(q.Shut.Pause)))
 		}
 	}
 
-	return slices.Concat(few(shut, message.MoreBreakers), few(d.canariesOver(), message.MoreCanaries), few(unasked, message.MoreBlockedSchedules),
-		d.unmanned(), few(silenced, message.MoreSkippingSchedules), few(lacking, message.MoreMissingUpstream),
-		few(unfit, message.MoreIncompatibleRuns), few(unread, message.MoreUndecodableTasks))
+	return slices.Concat(summarize(tripped, message.MoreBreakers), summarize(d.failedCanaries(), message.MoreCanaries), summarize(blocked, message.MoreBlockedSchedules),
+		d.unschedulable(), summarize(skipping, message.MoreSkippingSchedules), summarize(noUpstream, message.MoreMissingUpstream),
+		summarize(incompatible, message.MoreIncompatibleRuns), summarize(unread, message.MoreUndecodableTasks))
 }
 
-// unmanned says for which tasks runs wait that no live worker could have, on the leader.
-func (d *diagnostics) unmanned() (reasons []string) {
+// unschedulable describes pending runs that no live worker can execute. Only the
+// leader has any.
+func (d *diagnostics) unschedulable() (reasons []string) {
 	for of, runs := range d.dispatch.Unschedulable() {
 		reasons = append(reasons, fmt.Sprintf(message.TaskUnschedulable, runs, of.Task, cmp.Or(of.Why, message.TaskNoHandler)))
 	}
-	return few(reasons, message.MoreUnschedulableTasks)
+	return summarize(reasons, message.MoreUnschedulableTasks)
 }
 
-// warnOfUnmanned logs what unmanned says: once the workers have had time to come after a start, and then each hour. A task that was renamed with runs
-// in its queue fails nothing, so nobody would look for it.
-func (d *diagnostics) warnOfUnmanned(ctx context.Context) {
-	look := time.NewTimer(lostAfter)
-	defer look.Stop()
+// logUnschedulable logs unschedulable runs once workers have had time to connect,
+// and then hourly. Such runs, as after renaming a task, never fail and would go unnoticed.
+func (d *diagnostics) logUnschedulable(ctx context.Context) {
+	read := time.NewTimer(lostAfter)
+	defer read.Stop()
 	for {
 		select {
-		case <-look.C:
+		case <-read.C:
 		case <-ctx.Done():
 			return
 		}
-		for _, reason := range d.unmanned() {
+		for _, reason := range d.unschedulable() {
 			d.log.Warn("runs have no worker", keyReason, reason)
 		}
-		look.Reset(time.Hour)
+		read.Reset(time.Hour)
 	}
 }
 
-// queueGauges measures the queues, on the leader.
+// queueGauges returns queue metrics on the leader, and nil elsewhere.
 func (d *diagnostics) queueGauges() []telemetry.QueueGauge {
 	if !d.replica.raft.Leading() {
 		return nil
@@ -99,7 +100,7 @@ func (d *diagnostics) queueGauges() []telemetry.QueueGauge {
 	return gauges
 }
 
-// nodeGauges measures the leader's contact to the others.
+// nodeGauges returns follower metrics on the leader, and nil elsewhere.
 func (d *diagnostics) nodeGauges() []telemetry.NodeGauge {
 	if !d.replica.raft.Leading() {
 		return nil
@@ -113,8 +114,8 @@ func (d *diagnostics) nodeGauges() []telemetry.NodeGauge {
 	return gauges
 }
 
-// canariesOver says which releases on trial have failed.
-func (d *diagnostics) canariesOver() (over []string) {
+// failedCanaries returns a message for each canary that was stopped.
+func (d *diagnostics) failedCanaries() (over []string) {
 	for r := range cluster.Walk(d.replica.raft, (*store.State).Records) {
 		var c dispatch.Canary
 		if r.Space == dispatch.Canaries && json.Unmarshal(r.Data, &c) == nil && c.Over() {

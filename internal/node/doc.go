@@ -1,16 +1,17 @@
-// Package node is one process of the cluster. It starts the parts that a scheduler is made of, in order, and stops them in
-// reverse: the data folder, the log, the dispatcher, the worker pool. The root package turns options into a [Config], and the
-// records that a [Node] gives it into public values.
+// Package node assembles one scheduler process. It opens the data directory, Raft
+// log, dispatcher and worker pool in that order, and closes them in reverse. The
+// root package converts options to a [Config] and stored records to public values.
 //
-//	Node ─┬─ life      between start and shutdown: who may call now
-//	      ├─ folder    the data folder, and the ID that it gives the node
-//	      ├─ replica   the state as this node has it, and the log that changes it
-//	      ├─ runs      ask for runs, find them, wait for them, explain them
-//	      ├─ host      the pool that executes handlers, and its session
-//	      ├─ contact   attaches the pool to whichever node leads, and serves the sessions of other pools
-//	      ├─ guests    workers that are processes of their own
-//	      ├─ triggers  what says when a schedule has its ticks, also triggers written in Go
-//	      ├─ peers     questions to other nodes, and the answers to theirs
-//	      ├─ alerts    tells the application of runs and ticks that have failed it
-//	      └─ copies    backups
+// Callers use the exported components of a [Node]:
+//
+//	Replica        reads the state and proposes commands
+//	Runs           enqueues, queries, awaits and explains runs
+//	Locks          distributed locks
+//	Peers          queries that only another node can answer
+//	Triggers       compiles and evaluates schedule triggers
+//	RemoteWorkers  sessions of out-of-process workers
+//
+// The main internal components are lifecycle (startup and shutdown state),
+// localWorker (the handler pool), leaderLink (the pool's connection to the leader)
+// and backpressure (admission control). No component refers to the Node.
 package node

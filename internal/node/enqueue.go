@@ -11,14 +11,14 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// IDs makes the IDs of the runs that a process asks for. It is the newest of them: its milliseconds, and a count within them.
-type IDs struct{ last atomic.Uint64 }
+// An IDGenerator creates ascending run IDs. The zero value is ready for concurrent use.
+type IDGenerator struct{ last atomic.Uint64 }
 
-// Next makes an ID at the client, so that a call of unknown outcome can be asked about.
+// Next returns a new ID. Clients create IDs so that they can look up a run after a
+// call with an unknown outcome.
 //
-// The IDs of one process ascend, within a millisecond too: the newest run has the highest ID, and the rows of a bulk call are in
-// order. Only a clock that is set back by more than a second makes lower ones.
-func (m *IDs) Next(at time.Time) store.RunID {
+// IDs ascend even within a millisecond, unless the clock is set back by more than a second.
+func (m *IDGenerator) Next(at time.Time) store.RunID {
 	const perMilli = 1 << 12
 	now := uint64(max(at.UnixMilli(), 0)) * perMilli
 	for {
@@ -33,11 +33,12 @@ func (m *IDs) Next(at time.Time) store.RunID {
 	}
 }
 
-// NewRunID makes an ID for a run that is about to be asked for.
-func (r *Runs) NewRunID() store.RunID { return r.minted.Next(r.replica.clock.Now()) }
+// NewRunID returns an ID for a new run.
+func (r *Runs) NewRunID() store.RunID { return r.ids.Next(r.replica.clock.Now()) }
 
-// Enqueue asks for runs, all or none. Those without an ID get one, which counts also if the outcome of the call is unknown. task is
-// the task of the first run. A call that was on its way for a while may say in AsOf since which log index.
+// Enqueue atomically enqueues e's runs. It fills in missing IDs, which are valid
+// even if the outcome is unknown. task names the first run's task, for tracing. A
+// forwarded call may set e.AsOf to the log index at which it began.
 func (r *Runs) Enqueue(ctx context.Context, task string, e *store.Enqueue) error {
 	ctx, span := r.tel.StartEnqueue(ctx, task, len(e.Runs))
 	trace := r.tel.Traceparent(ctx)
@@ -48,7 +49,7 @@ func (r *Runs) Enqueue(ctx context.Context, task string, e *store.Enqueue) error
 		run := &e.Runs[i]
 		run.Trace = trace
 		if run.ID.IsZero() {
-			run.ID = r.NewRunID() // after AsOf was taken: there can be no run of it yet
+			run.ID = r.NewRunID() // created after AsOf, so it cannot exist yet
 		} else {
 			e.Named = true
 		}
@@ -58,19 +59,19 @@ func (r *Runs) Enqueue(ctx context.Context, task string, e *store.Enqueue) error
 	return err
 }
 
-// enqueueOnce commits an Enqueue unless there is a run of one of the IDs already.
+// enqueueOnce commits e unless one of its IDs is in use.
 //
-// The state knows the live runs, and those that have become live lately; the others are in the history, which applying does not
-// read. So we look there first, and the command says as of which log index there was none. If that is too long ago when it
-// comes to be applied, nothing has happened and we look again.
+// Apply sees only live and recent runs, never the history. So the history is
+// checked here, and the command carries the log index of that check. If the index
+// is too old when the command is applied, it has no effect and is retried.
 func (r *Runs) enqueueOnce(ctx context.Context, e *store.Enqueue) error {
-	for look := e.Named; ; look = true {
-		if look {
-			asOf, err := r.unused(e.Runs)
+	for read := e.Named; ; read = true {
+		if read {
+			asOf, err := r.checkUnused(e.Runs)
 			if err != nil {
 				return err
 			}
-			again := *e // the log may still have the command of before
+			again := *e // the log may still reference the previous command
 			e, again.AsOf = &again, asOf
 		}
 
@@ -80,9 +81,9 @@ func (r *Runs) enqueueOnce(ctx context.Context, e *store.Enqueue) error {
 			if res = st.Admits(e, now); res.Code != store.CodeQuota {
 				return
 			}
-			q, most := st.Queue(res.Of), int(st.Bounds(res.Of).MaxWaiting)
-			if missing := q.Waiting + len(e.Runs) - most; most > 0 && missing > 0 { // else its calls come too fast, and it is known when the next one may
-				res.N = uint64(r.room.in(&q, missing, now))
+			q, limit := st.Queue(res.Of), int(st.Bounds(res.Of).MaxWaiting)
+			if missing := q.Waiting + len(e.Runs) - limit; limit > 0 && missing > 0 { // otherwise it hit a rate limit, whose delay is exact
+				res.N = uint64(r.retryAfter.estimate(&q, missing, now))
 			}
 		})
 		if res.Code != store.OK {
@@ -93,15 +94,15 @@ func (r *Runs) enqueueOnce(ctx context.Context, e *store.Enqueue) error {
 		if !errors.Is(err, errOutdated) {
 			return err
 		}
-		if err := r.replica.Promised(ctx); err != nil {
+		if err := r.replica.AwaitOwnWrites(ctx); err != nil {
 			return err
 		}
 	}
 }
 
-// unused returns a log index as of which there is no run with the ID of any of these. Errors: [store.ErrConflict] if there is
-// one; [store.ErrNotFound] if there may have been one that the history has dropped.
-func (r *Runs) unused(news []store.NewRun) (asOf uint64, err error) {
+// checkUnused returns a log index at which none of the IDs was in use. Errors:
+// [store.ErrConflict]; [store.ErrNotFound] if retention may have deleted such a run.
+func (r *Runs) checkUnused(news []store.NewRun) (asOf uint64, err error) {
 	asOf = r.replica.raft.Applied()
 	for i := range news {
 		if _, err := r.Find(news[i].ID); err == nil {
@@ -109,23 +110,23 @@ func (r *Runs) unused(news []store.NewRun) (asOf uint64, err error) {
 		} else if !errors.Is(err, store.ErrNotFound) {
 			return 0, err
 		}
-		if tried := news[i].Tried; tried != 0 && !r.remembers(tried) {
-			return 0, fmt.Errorf("nobody knows whether the call had its run: the history does not reach back to %s: %w",
+		if tried := news[i].Tried; tried != 0 && !r.historyCovers(tried) {
+			return 0, fmt.Errorf("cannot determine whether the run was already enqueued: history does not reach back to %s: %w",
 				time.Unix(0, tried).UTC().Format(time.DateTime+" MST"), store.ErrNotFound)
 		}
 	}
 	return asOf, nil
 }
 
-// remembers reports whether the history has all runs that were asked for at a time of day, ns, or later.
-func (r *Runs) remembers(wall int64) (all bool) {
+// historyCovers reports whether all runs enqueued since wall (Unix ns) are retained.
+func (r *Runs) historyCovers(wall int64) (all bool) {
 	r.replica.View(func(st *store.State) { all = st.Remembers(wall) })
 	return all
 }
 
 // RunNow enqueues a run of a schedule. Reusing id returns [store.ErrConflict].
 func (r *Runs) RunNow(ctx context.Context, schedule string, id store.RunID) error {
-	if err := r.replica.life.Check(); err != nil {
+	if err := r.replica.lifecycle.Check(); err != nil {
 		return err
 	}
 	return r.replica.Call(ctx, store.Command{Kind: store.KindRunNow, RunNow: &store.RunNow{Schedule: schedule, Run: id}})

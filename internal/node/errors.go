@@ -13,38 +13,40 @@ import (
 )
 
 var (
-	// ErrInHandler means that a handler has called Shutdown, which waits for the handler.
-	ErrInHandler = errors.New("called by a handler with a context that has no deadline")
-	// ErrInUse means that another process has the folder.
-	ErrInUse = errors.New("data folder is in use")
-	// ErrNewer means that the folder was written by a newer version.
-	ErrNewer = errors.New("data folder was written by a newer version")
-	// ErrCorrupt means that the folder's files are damaged.
-	ErrCorrupt = errors.New("data folder is damaged")
-	// ErrOver means that a run has ended and cannot go on where it was. It is a [store.ErrConflict].
-	ErrOver = fmt.Errorf("%w", store.ErrConflict)
+	// ErrInHandler means that a handler called Shutdown, which would wait for it forever.
+	ErrInHandler = errors.New("called from a handler without a context deadline")
+	// ErrInUse means that another process has locked the data directory.
+	ErrInUse = errors.New("data directory is in use")
+	// ErrNewer means that a newer version wrote the data directory.
+	ErrNewer = errors.New("data directory was written by a newer version")
+	// ErrCorrupt means that files in the data directory are corrupt.
+	ErrCorrupt = errors.New("data directory is corrupt")
+	// ErrNotResumable means that a finished run cannot be resumed. It wraps
+	// [store.ErrConflict].
+	ErrNotResumable = fmt.Errorf("%w", store.ErrConflict)
 
-	// errOutdated means that a command relies on what was so too long ago. It is made again, and no caller sees the error.
-	errOutdated = errors.New("it has taken too long")
+	// errOutdated means that a command's AsOf index is too old. The command is
+	// retried, so callers never see it.
+	errOutdated = errors.New("command is outdated")
 )
 
-// closedError is a [cluster.ErrClosed] that says where the node is in its life.
+// closedError is a [cluster.ErrClosed] that names the lifecycle phase.
 type closedError string
 
 const (
 	errNotStarted   closedError = "the scheduler has not started: call Start or Run first, and wait for Ready"
-	errStartedTwice closedError = "it was started before: New makes another one"
+	errStartedTwice closedError = "already started: create another scheduler with New"
 	errShutDown     closedError = "the scheduler is shut down"
 )
 
 func (e closedError) Error() string { return string(e) }
 func (e closedError) Unwrap() error { return cluster.ErrClosed }
 
-// A HeldError names the run that is in the way of another one. It wraps [store.ErrConflict].
+// A HeldError identifies the run that blocks another. It wraps [store.ErrConflict].
 type HeldError struct {
-	Key    string // that the run holds; "" if it is in the way as an earlier run of the schedule
+	Key    string // the unique key; empty for a schedule overlap
 	Holder store.RunID
-	Reason string // a sentence of the overlap policy; "" for a key
+	Reason string // the overlap policy's message; empty for a key
 }
 
 func (e *HeldError) Error() string {
@@ -56,10 +58,11 @@ func (e *HeldError) Error() string {
 
 func (e *HeldError) Unwrap() error { return store.ErrConflict }
 
-// An OverloadedError says when there may be room again. It wraps [cluster.ErrOverloaded].
+// An OverloadedError reports a rejected call and when to retry. It wraps
+// [cluster.ErrOverloaded].
 type OverloadedError struct {
-	Tenant     string // whose quota is used up; "": nobody's
-	What       string // what there is too much of
+	Tenant     string // the tenant over its quota, if any
+	What       string // the exceeded limit
 	RetryAfter time.Duration
 }
 
@@ -67,7 +70,7 @@ func (e *OverloadedError) Error() string {
 	if e.RetryAfter == 0 {
 		return fmt.Sprintf("%v: %s", cluster.ErrOverloaded, e.What)
 	}
-	return fmt.Sprintf("%v: %s, try again in %v", cluster.ErrOverloaded, e.What, e.RetryAfter)
+	return fmt.Sprintf("%v: %s, retry in %v", cluster.ErrOverloaded, e.What, e.RetryAfter)
 }
 
 func (e *OverloadedError) Unwrap() error { return cluster.ErrOverloaded }
@@ -83,7 +86,7 @@ func (e callTooLargeError) Error() string {
 
 func (e callTooLargeError) Unwrap() []error { return []error{store.ErrPayloadTooLarge, e.cause} }
 
-// callError returns what a caller is told instead of an error of the cluster.
+// callError converts a cluster error to the form that callers see.
 func callError(err error) error {
 	if busy, ok := errors.AsType[*cluster.OverloadedError](err); ok {
 		return &OverloadedError{"", busy.What, busy.RetryAfter}
@@ -94,7 +97,7 @@ func callError(err error) error {
 	return err
 }
 
-// ResultError returns what the state answered to a command as an error, nil if the command was carried out.
+// ResultError converts a command's result to an error, or nil on success.
 func ResultError(res store.Result) error {
 	switch res.Code {
 	case store.OK:
@@ -118,15 +121,15 @@ func ResultError(res store.Result) error {
 		return store.ErrConflict
 	case store.CodeQuota:
 		of := store.Queue{Name: res.Of}
-		tenant, is := of.OfTenant()
-		if !is {
+		tenant, ok := of.OfTenant()
+		if !ok {
 			tenant = ""
 		}
 		return &OverloadedError{tenant, res.Text, time.Duration(res.N)}
 	case store.CodeOver:
-		return fmt.Errorf("%s: %w", res.Text, ErrOver)
+		return fmt.Errorf("%s: %w", res.Text, ErrNotResumable)
 	case store.CodeCycle:
-		return fmt.Errorf("schedules would wait for each other: %w: %w",
+		return fmt.Errorf("schedules depend on each other: %w: %w",
 			&dag.CycleError{Path: strings.Split(res.Text, store.PathSeparator)}, store.ErrInvalid)
 	case store.CodeOutdated:
 		return errOutdated
@@ -136,7 +139,7 @@ func ResultError(res store.Result) error {
 	return fmt.Errorf("result code %d: %w", res.Code, store.ErrConflict)
 }
 
-// StorageError turns errors of the folder's database and of the log into errors of this package.
+// StorageError maps database and log errors to this package's sentinels.
 func StorageError(err error) error {
 	for _, known := range [...]struct{ is, becomes error }{
 		{boltstore.ErrInUse, ErrInUse},

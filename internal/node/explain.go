@@ -14,56 +14,60 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// An Explanation says why a run is where it is.
+// An Explanation describes why a run is in its current state.
 type Explanation struct {
 	Run     *store.Run
-	Handler worker.Running // how far it is, if it runs and its node answers
-	Reason  string         // a sentence
+	Handler worker.Running // progress, if it is running and its node responded
+	Reason  string
 
-	// Gates are what a waiting run has to pass before it starts, in order. The first one that is closed holds it.
+	// Gates are the conditions for a pending run to start, in order. The first
+	// closed one blocks it.
 	Gates []dispatch.Gate
-	Ahead int // how many runs of its queue come before it, as [dispatch.Dispatcher.Ahead] counts them
+	Ahead int // runs ahead of it in its queue; see [dispatch.Dispatcher.Ahead]
 
-	Question store.RunID // the step that waits for a signal; zero if nobody has to answer
+	SignalWait store.RunID // the step waiting for a signal, if any
 }
 
-// hold makes a closed gate the reason, and the only one that is known.
-func (e *Explanation) hold(name, reason string) {
+// block sets the reason and a single closed gate.
+func (e *Explanation) block(name, reason string) {
 	e.Reason, e.Gates = reason, []dispatch.Gate{{Name: name, Reason: reason}}
 }
 
-// Explain says why a run has not started, how far it is, or how it ended. For a waiting run the leader is asked, whose gates
-// decide when it starts. Errors: [store.ErrNotFound]; [cluster.ErrNotLeader] if no leader answers before ctx ends.
+// Explain reports why a run has not started, its progress, or how it finished. For
+// a pending run it queries the leader.
+//
+// Errors: [store.ErrNotFound]; [cluster.ErrNotLeader] if no leader responds before
+// ctx is done.
 func (r *Runs) Explain(ctx context.Context, id store.RunID) (*Explanation, error) {
 	run, err := r.Get(ctx, id)
 	if err != nil {
 		return nil, err
 	}
 
-	e := &Explanation{Run: run, Question: r.question(run)}
+	e := &Explanation{Run: run, SignalWait: r.openSignalWait(run)}
 	switch phase := run.Phase(r.replica.Now()); {
 	case phase.Final():
-		e.Reason = finalWords[phase]
+		e.Reason = finalMessages[phase]
 		switch text := displayError(run); {
 		case text == "":
-		case phase == store.Succeeded: // but a step that came last has not
+		case phase == store.Succeeded: // a cleanup step failed
 			e.Reason += "; " + text
 		case phase == store.Failed:
 			e.Reason += ": " + text
 		case phase == store.Expired && run.Step != nil && run.Step.Kind == store.StepSignal:
 			e.Reason = text
-		case phase == store.Canceled, phase == store.Skipped: // the text begins with the same word
+		case phase == store.Canceled, phase == store.Skipped: // the text starts with the state's name
 			e.Reason += strings.TrimPrefix(text, phase.String())
 		}
 	case run.State == store.Scheduled && r.pauseReason(run) != "":
-		e.hold("paused", r.pauseReason(run))
+		e.block("paused", r.pauseReason(run))
 	case waitsForSteps(run):
-		e.hold("needs", r.needsReason(run)+r.unaskedReason(run))
-		e.Gates[0].Until = r.waitsUntil(run)
+		e.block("needs", r.dependencyReason(run)+r.unreadSignalReason(run))
+		e.Gates[0].Until = r.waitDeadline(run)
 	case phase == store.Running:
-		e.Handler, _ = r.Handler(ctx, run)
-		gate, waits := r.waitingReason(id)
-		e.Reason = runningReason(run, &e.Handler) + r.stepsReason(run) + r.unaskedReason(run) + waits
+		e.Handler, _ = r.Progress(ctx, run)
+		gate, waits := r.yieldReason(id)
+		e.Reason = runningReason(run, &e.Handler) + r.stepsReason(run) + r.unreadSignalReason(run) + waits
 		if r.pauseReason(run) != "" {
 			e.Reason += "; " + message.RunPausedWhileRunning
 		}
@@ -71,20 +75,20 @@ func (r *Runs) Explain(ctx context.Context, id store.RunID) (*Explanation, error
 			e.Gates = []dispatch.Gate{{Name: gate, Reason: strings.TrimPrefix(waits, "; ")}}
 		}
 	case phase == store.Assigned:
-		e.hold("due", message.RunAssigned)
+		e.block("due", message.RunAssigned)
 		e.Gates[0].Until = run.Due
 	default:
-		err = r.explainWaiting(ctx, e)
+		err = r.explainPending(ctx, e)
 	}
 	e.Reason += signalNotes(run)
 	return e, err
 }
 
-// explainWaiting says what a run waits for that no worker has.
-func (r *Runs) explainWaiting(ctx context.Context, e *Explanation) error {
+// explainPending explains a run that has no lease.
+func (r *Runs) explainPending(ctx context.Context, e *Explanation) error {
 	run := e.Run
-	if why := r.turnReason(run); why != "" {
-		e.hold("overlap", why)
+	if reason := r.overlapReason(run); reason != "" {
+		e.block("overlap", reason)
 		return nil
 	}
 	all, ahead, err := r.peers.gates(ctx, run)
@@ -96,7 +100,7 @@ func (r *Runs) explainWaiting(ctx context.Context, e *Explanation) error {
 	for i := range e.Gates {
 		if g := &e.Gates[i]; g.Name == "due" && !g.Open && (run.Failures+run.Crashes > 0 || run.UnreadableTo() != 0) {
 			format := message.AwaitingRetry
-			if run.UnreadableTo() != 0 { // no attempt is spent
+			if run.UnreadableTo() != 0 { // this does not use up an attempt
 				format = message.AwaitingCompatibleCode
 			}
 			g.Reason = fmt.Sprintf(format, displayError(run))
@@ -108,27 +112,27 @@ func (r *Runs) explainWaiting(ctx context.Context, e *Explanation) error {
 		e.Reason = e.Gates[closed].Reason
 	case len(all) > 0:
 		e.Reason = message.RunAboutToStart
-	default: // it does not wait any more
+	default: // no longer pending
 		e.Reason = message.RunChangingState
 	}
 	return nil
 }
 
-// pauseReason says which run was paused that keeps another one from starting; "" if none does.
-func (r *Runs) pauseReason(run *store.Run) (why string) {
+// pauseReason names the paused run that blocks run, or returns "".
+func (r *Runs) pauseReason(run *store.Run) (reason string) {
 	r.replica.View(func(st *store.State) {
 		switch by := st.PausedBy(run); {
 		case by == nil:
 		case by.ID == run.ID:
-			why = message.RunPaused
+			reason = message.RunPaused
 		default:
-			why = fmt.Sprintf(message.ParentPaused, by.ID)
+			reason = fmt.Sprintf(message.ParentPaused, by.ID)
 		}
 	})
-	return why
+	return reason
 }
 
-// stepsReason says how many steps have ended of a run whose handler runs, "" if none is open.
+// stepsReason describes a running workflow's progress, or returns "" if no step is open.
 func (r *Runs) stepsReason(run *store.Run) string {
 	if run.Steps() == nil {
 		return ""
@@ -139,39 +143,39 @@ func (r *Runs) stepsReason(run *store.Run) string {
 	if first == nil || first.Step.When != store.StepNow {
 		return ""
 	}
-	if run.More.Revived > 0 { // the steps of earlier tries count too, and nobody knows how many were asked for again
-		return "; " + fmt.Sprintf(message.FinishesAfter, stepsFrom(first, more-late))
+	if run.More.Revived > 0 { // the total includes steps from before the retry, so omit it
+		return "; " + fmt.Sprintf(message.FinishesAfter, describeSteps(first, more-late))
 	}
 	all, open := int(run.Steps().Added)-late, more+1-late
-	return fmt.Sprintf("; "+message.StepsProgress, all-open, all, first.Step.Name) + againReason(first)
+	return fmt.Sprintf("; "+message.StepsProgress, all-open, all, first.Step.Name) + retryReason(first)
 }
 
-// againReason says after which error a live step is tried again; "" if no attempt at it has failed.
-func againReason(step *store.Run) string {
+// retryReason gives the error after which a live step is being retried, or "".
+func retryReason(step *store.Run) string {
 	if step.Failures+step.Crashes == 0 || step.Becomes().Final() {
 		return ""
 	}
 	all := step.More.Attempts
-	for len(all) > 1 && all[len(all)-1].Outcome == store.OutcomeInterrupted { // nothing was wrong with the step then
+	for len(all) > 1 && all[len(all)-1].Outcome == store.OutcomeInterrupted { // not a failure of the step
 		all = all[:len(all)-1]
 	}
 	last := &all[len(all)-1]
 	return fmt.Sprintf("; "+message.StepRetrying, step.Step.Name, last.Number, FirstLine(last.Error))
 }
 
-// waitsForSteps reports whether a run waits for steps, or is itself a step that is due at no time. Another run that is due at no time waits for its
-// turn in its schedule, also if it has had steps, messages or a pause.
+// waitsForSteps reports whether a run is waiting for steps, or is a step with no
+// due time. Any other run with no due time is queued behind its schedule's earlier runs.
 func waitsForSteps(run *store.Run) bool {
 	st := run.Steps()
 	return run.Due == store.Never && (run.Step != nil || st != nil && (st.Ending != 0 || len(st.Awaits) > 0))
 }
 
-// needsReason says for which steps, or for what else, a run waits of which waitsForSteps is true.
-func (r *Runs) needsReason(run *store.Run) string {
+// dependencyReason explains a run for which waitsForSteps is true.
+func (r *Runs) dependencyReason(run *store.Run) string {
 	var first *store.Run
 	var more int
 	r.replica.View(func(st *store.State) { first, more = st.OpenSteps(run) })
-	which := stepsFrom(first, more)
+	which := describeSteps(first, more)
 
 	steps := run.Steps()
 	switch {
@@ -180,16 +184,16 @@ func (r *Runs) needsReason(run *store.Run) string {
 	case steps != nil && steps.Ending == store.Succeeded:
 		return fmt.Sprintf(message.HandlerReturned, which)
 	case steps != nil && steps.Ending != 0:
-		why := finalWords[steps.Ending]
+		reason := finalMessages[steps.Ending]
 		if steps.Ending == store.Failed {
-			why += ": " + displayError(run)
+			reason += ": " + displayError(run)
 		} else if steps.Ending == store.Canceled {
-			why += strings.TrimPrefix(displayError(run), steps.Ending.String())
+			reason += strings.TrimPrefix(displayError(run), steps.Ending.String())
 		}
 		if first != nil && first.Step.When == store.StepUndo {
-			return why + "; " + fmt.Sprintf(message.Compensating, which)
+			return reason + "; " + fmt.Sprintf(message.Compensating, which)
 		}
-		return why + "; " + fmt.Sprintf(message.FinishesAfter, which)
+		return reason + "; " + fmt.Sprintf(message.FinishesAfter, which)
 	case steps != nil && len(steps.Awaits) > 0:
 		return fmt.Sprintf(message.WaitingFor, which)
 	case run.Step.Kind == store.StepSignal && first == nil:
@@ -204,11 +208,11 @@ func (r *Runs) needsReason(run *store.Run) string {
 	return fmt.Sprintf(message.DependsOn, which)
 }
 
-// stepsFrom names the first of some live steps, if it is known, and says how many more there are.
-func stepsFrom(first *store.Run, more int) string {
+// describeSteps names the first step, if known, and counts the rest.
+func describeSteps(first *store.Run, more int) string {
 	which, again := message.OtherSteps, ""
 	if first != nil {
-		which, again = fmt.Sprintf(message.NamedStep, first.Step.Name), againReason(first)
+		which, again = fmt.Sprintf(message.NamedStep, first.Step.Name), retryReason(first)
 		if first.Step.Kind == store.StepSignal {
 			which = fmt.Sprintf(message.NamedSignal, first.Spec.Task)
 		}
@@ -219,8 +223,8 @@ func stepsFrom(first *store.Run, more int) string {
 	return which + again
 }
 
-// waitsUntil returns when the signal or the sleep ends for which a run waits, or that it is, ns elapsed; 0 if there is no such time.
-func (r *Runs) waitsUntil(run *store.Run) int64 {
+// waitDeadline returns when a run's sleep or signal wait expires, in elapsed ns, or 0.
+func (r *Runs) waitDeadline(run *store.Run) int64 {
 	if steps := run.Steps(); steps != nil && len(steps.Awaits) == 1 {
 		run = r.inMemory(steps.Awaits[0])
 	}
@@ -230,9 +234,9 @@ func (r *Runs) waitsUntil(run *store.Run) int64 {
 	return run.More.ExpireAt
 }
 
-// unaskedReason names a message that has come to a run, or to the run of a step that waits for one, and that nobody has asked for: its
-// name may be misspelled. It is "" if there is none.
-func (r *Runs) unaskedReason(run *store.Run) string {
+// unreadSignalReason names a received signal that no step waits for, which may be
+// misspelled, or returns "".
+func (r *Runs) unreadSignalReason(run *store.Run) string {
 	if run.Step != nil && run.Step.Kind == store.StepSignal {
 		run = r.inMemory(run.Step.Parent)
 	}
@@ -240,20 +244,20 @@ func (r *Runs) unaskedReason(run *store.Run) string {
 		return ""
 	}
 
-	asked := make(map[string]bool) // by steps that need others before
+	requested := make(map[string]bool) // includes waits still blocked by dependencies
 	for step := range r.liveSteps(run.ID) {
-		asked[step.Spec.Task] = asked[step.Spec.Task] || step.Step.Kind == store.StepSignal
+		requested[step.Spec.Task] = requested[step.Spec.Task] || step.Step.Kind == store.StepSignal
 	}
 	for _, signal := range run.Steps().Signals {
-		if !asked[signal.Name] {
+		if !requested[signal.Name] {
 			return fmt.Sprintf("; "+message.UnreadSignal, signal.Name)
 		}
 	}
 	return ""
 }
 
-// question returns the first step of a run that waits for a signal which nobody has sent, or the run itself if it is such a step.
-func (r *Runs) question(run *store.Run) store.RunID {
+// openSignalWait returns run's first unanswered signal wait, which may be run itself.
+func (r *Runs) openSignalWait(run *store.Run) store.RunID {
 	open := func(step *store.Run) bool {
 		return step.Step.Kind == store.StepSignal && !step.State.Final() && step.Answer() == nil
 	}
@@ -263,7 +267,7 @@ func (r *Runs) question(run *store.Run) store.RunID {
 
 	asks := false
 	r.replica.View(func(st *store.State) { asks = st.Asks(run.ID) })
-	if !asks { // it may have a million steps
+	if !asks { // avoid scanning a large workflow
 		return store.RunID{}
 	}
 	for step := range r.liveSteps(run.ID) {
@@ -274,8 +278,9 @@ func (r *Runs) question(run *store.Run) store.RunID {
 	return store.RunID{}
 }
 
-// turnReason says for which run of its schedule a run waits; "" if it does not wait for its turn.
-func (r *Runs) turnReason(run *store.Run) (why string) {
+// overlapReason names the run of the same schedule that run is queued behind, or
+// returns "".
+func (r *Runs) overlapReason(run *store.Run) (reason string) {
 	if run.More == nil || run.Due != store.Never {
 		return ""
 	}
@@ -286,16 +291,16 @@ func (r *Runs) turnReason(run *store.Run) (why string) {
 		}
 		switch before, waits := sc.WaitsFor(run.ID); {
 		case waits && before == run.ID:
-			why = message.NextInSchedule
+			reason = message.NextInSchedule
 		case waits:
-			why = fmt.Sprintf(message.BehindScheduleRun, before)
+			reason = fmt.Sprintf(message.BehindScheduleRun, before)
 		}
 	})
-	return why
+	return reason
 }
 
-// waitingReason says what a leased run waits for, "" if it works.
-func (r *Runs) waitingReason(id store.RunID) (gate, reason string) {
+// yieldReason explains a leased run that has yielded its permit, or returns "".
+func (r *Runs) yieldReason(id store.RunID) (gate, reason string) {
 	r.replica.View(func(st *store.State) {
 		run := st.LiveRun(id)
 		if run == nil {
@@ -303,38 +308,38 @@ func (r *Runs) waitingReason(id store.RunID) (gate, reason string) {
 		}
 		switch q := st.Queue(run.Spec.Queue); run.Place {
 		case store.PlaceYielded:
-			if counted(st, run) {
+			if isLimited(st, run) {
 				reason = fmt.Sprintf("; "+message.PermitReleased, q.Name)
 			}
 		case store.PlaceResuming:
-			gate, reason = goesOn(st, run, &q)
+			gate, reason = resumeReason(st, run, &q)
 		case store.PlaceHeld:
 		}
 	})
 	return gate, reason
 }
 
-// goesOn says what keeps a handler that has waited, and wants to go on.
-func goesOn(st *store.State, run *store.Run, q *store.QueueStats) (gate, reason string) {
+// resumeReason names the limit that keeps a yielded handler from resuming.
+func resumeReason(st *store.State, run *store.Run, q *store.QueueStats) (gate, reason string) {
 	t := st.Queue(store.TenantQueue(run.Spec.Tenant))
-	most := st.Bounds(t.Name).Limit
+	limit := st.Bounds(t.Name).Limit
 	switch {
 	case q.Limit > 0 && q.Leased-q.Yielded >= int(q.Limit):
 		return "queue_limit", fmt.Sprintf("; "+message.ResumeAwaitsQueue,
 			q.Name, q.Limit, q.Leased-q.Yielded)
-	case most > 0 && t.Leased-t.Yielded >= int(most):
+	case limit > 0 && t.Leased-t.Yielded >= int(limit):
 		return "tenant_limit", fmt.Sprintf("; "+message.ResumeAwaitsTenant,
-			run.Spec.Tenant, most, t.Leased-t.Yielded)
+			run.Spec.Tenant, limit, t.Leased-t.Yielded)
 	case run.Key != "":
 		return "key_limit", fmt.Sprintf("; "+message.ResumeAwaitsKey, run.Key, q.Name)
 	}
 	return "", "; " + message.AboutToResume
 }
 
-// runningReason says how far a run is that a worker has and that is due. The handler is zero if its node has not answered.
+// runningReason describes a running attempt. h is zero if its node did not respond.
 func runningReason(run *store.Run, h *worker.Running) string {
 	text := fmt.Sprintf(message.AttemptRunning, run.Attempt)
-	if !h.Since.IsZero() { // a worker elsewhere says only how far it is
+	if !h.Since.IsZero() { // remote workers report only progress
 		text = fmt.Sprintf(message.AttemptRunningSince, run.Attempt, h.Since.UTC().Format(time.RFC3339Nano))
 	}
 	switch {
@@ -346,8 +351,7 @@ func runningReason(run *store.Run, h *worker.Running) string {
 	return text
 }
 
-// finalWords say what became of a run.
-var finalWords = map[store.RunState]string{
+var finalMessages = map[store.RunState]string{
 	store.Succeeded: message.RunSucceeded, store.Failed: message.RunFailed, store.Canceled: message.RunCanceled,
 	store.Expired: message.RunExpired, store.Skipped: message.RunSkipped,
 }
@@ -355,7 +359,7 @@ var finalWords = map[store.RunState]string{
 // displayError returns the first line of a run's last error, worded for display.
 func displayError(run *store.Run) string { return message.Display(FirstLine(errorOf(run))) }
 
-// errorOf returns the text of a run's last error, "" if it has none.
+// errorOf returns a run's last error message, or "".
 func errorOf(run *store.Run) string {
 	if run.More == nil {
 		return ""
@@ -363,7 +367,7 @@ func errorOf(run *store.Run) string {
 	return run.More.Error
 }
 
-// FirstLine returns a text up to its first line break: of a panic, what it said without the stack.
+// FirstLine returns the first line of text, such as a panic message without its stack.
 func FirstLine(text string) string {
 	first, _, _ := strings.Cut(text, "\n")
 	return first

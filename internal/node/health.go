@@ -12,7 +12,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Health says how a node is.
+// Health is a node's status.
 type Health struct {
 	Node, Role, Leader string
 	LeaderSince        time.Time
@@ -20,82 +20,83 @@ type Health struct {
 	Volatile           bool // everything is in memory
 	Applied            uint64
 	Level              int
-	Reasons            []string // what is wrong or unusual, a sentence each
+	Reasons            []string // problems and warnings
 	Backup             backup.Status
-	Pressure           string // yellow, red; "" if every call is taken
+	Pressure           string // "yellow", "red", or empty without backpressure
 }
 
-// roles are the values of Health's role. A node that has won its election counts as a candidate until it has applied all earlier entries.
+// roles maps Raft roles to Health.Role. An elected node is a candidate until it has
+// applied all earlier entries.
 var roles = map[cluster.Role]string{
 	cluster.Down: "stopped", cluster.Follower: "follower", cluster.Candidate: "candidate", cluster.Elected: "candidate", cluster.Leader: "leader",
 }
 
-// A reign is the time of one leader, as this node sees it.
-type reign struct {
-	leader string // "" if none is known
+// A leaderTerm records the current leader and when this node first observed it.
+type leaderTerm struct {
+	leader string // empty if unknown
 	since  time.Time
 }
 
-// Health reports how the node is. It may be called at any time.
+// Health returns the node's status. It may be called in any phase.
 func (n *Node) Health() Health {
-	h, works := n.outline()
-	if !works {
+	h, available := n.lifecycleHealth()
+	if !available {
 		return h
 	}
 	st := n.Replica.raft.Status()
 
-	if n.Replica.past {
+	if n.Replica.historical {
 		h.Role, h.Applied = "past", st.Applied
 		h.Reasons = []string{fmt.Sprintf(message.HistoricalView, n.Replica.clock.Now().UTC().Format(time.RFC3339))}
 		return h
 	}
 
 	h.Role, h.Leader, h.Applied, h.Volatile = roles[st.Role], st.LeaderID, st.Applied, n.cfg.Dir == ""
-	if r := n.reign.Load(); r != nil && r.leader == h.Leader && h.Leader != "" {
+	if r := n.leaderTerm.Load(); r != nil && r.leader == h.Leader && h.Leader != "" {
 		h.LeaderSince = r.since
 	}
-	var doubt bool
+	var clockUnverified bool
 	n.Replica.View(func(st *store.State) {
 		m := st.Meta()
-		h.Level, doubt = int(m.Level), m.Leap != nil
+		h.Level, clockUnverified = int(m.Level), m.Leap != nil
 	})
 
-	h.Reasons = append(h.Reasons, unable(st)...)
+	h.Reasons = append(h.Reasons, blockingProblems(st)...)
 	h.OK = len(h.Reasons) == 0
 
-	if doubt {
+	if clockUnverified {
 		h.Reasons = append(h.Reasons, message.ClockUnverified)
 	}
-	if r := n.pressure.look(); r != nil {
+	if r := n.pressure.sample(); r != nil {
 		h.Pressure = r.level.String()
 		takes := message.SheddingLow
 		if r.level == red {
 			takes = message.SheddingAll
 		}
-		h.Reasons = append(h.Reasons, fmt.Sprintf(message.Backpressure, r.why, takes))
+		h.Reasons = append(h.Reasons, fmt.Sprintf(message.Backpressure, r.reason, takes))
 	}
-	h.Reasons = append(h.Reasons, lost(n.Replica.raft.Members())...)
+	h.Reasons = append(h.Reasons, unreachableVoters(n.Replica.raft.Members())...)
 	if n.cfg.Undeclared != nil {
 		h.Reasons = append(h.Reasons, n.cfg.Undeclared()...)
 	}
 	var backupReasons []string
 	h.Backup, backupReasons = n.backups.Status()
-	h.Reasons = slices.Concat(h.Reasons, backupReasons, n.beside.reasons(), n.host.stuck(), n.diagnostics.waiting())
-	n.others.Range(func(_, say any) bool {
-		h.Reasons = append(h.Reasons, say.(func() []string)()...)
+	h.Reasons = slices.Concat(h.Reasons, backupReasons, n.background.reasons(), n.worker.stuck(), n.diagnostics.stalled())
+	n.healthChecks.Range(func(_, check any) bool {
+		h.Reasons = append(h.Reasons, check.(func() []string)()...)
 		return true
 	})
 	return h
 }
 
-// unable says what keeps a node from its work.
-func unable(st cluster.Status) (reasons []string) {
+// blockingProblems returns the conditions that make a node unhealthy.
+func blockingProblems(st cluster.Status) (reasons []string) {
 	if st.Parked != nil {
 		reasons = append(reasons, fmt.Sprintf(message.ApplyStopped, st.Parked.Error()))
 	}
 	if st.Fault != nil {
 		reasons = append(reasons, fmt.Sprintf(message.DiskUnwritable, st.Fault.Error()))
-	} else if st.LeaderID == "" { // after a fault raft is opened again, and knows no leader meanwhile
+	} else if st.LeaderID == "" { // a disk failure reopens Raft, which implies no leader
 		reasons = append(reasons, message.NoLeader)
 	}
 	if st.Waits != "" {
@@ -107,14 +108,15 @@ func unable(st cluster.Status) (reasons []string) {
 	return reasons
 }
 
-// lost says which voters the leader has not heard of for a while, and what that means.
-func lost(members []cluster.Member) (reasons []string) {
-	const while = 10 * time.Second // a deploy restarts nodes
+// unreachableVoters reports voters out of contact with the leader, and any risk to
+// the quorum.
+func unreachableVoters(members []cluster.Member) (reasons []string) {
+	const threshold = 10 * time.Second // tolerates restarts during a deploy
 
-	members = slices.DeleteFunc(members, func(m cluster.Member) bool { return !m.Voter }) // without the others all goes on
+	members = slices.DeleteFunc(members, func(m cluster.Member) bool { return !m.Voter })
 	spare := (len(members) - 1) / 2
 	for _, m := range members {
-		if m.Silent >= while {
+		if m.Silent >= threshold {
 			spare--
 			reasons = append(reasons, fmt.Sprintf(message.NodeUnreachable, m.ID, time.Now().Add(-m.Silent).UTC().Format("2006-01-02 15:04:05 MST")))
 		}
@@ -127,24 +129,25 @@ func lost(members []cluster.Member) (reasons []string) {
 	return reasons
 }
 
-// Also has Health say also what f returns, until the returned function is called. f must not wait.
-func (n *Node) Also(f func() []string) (end func()) {
+// AddHealthCheck adds f's messages to Health until the returned function is called.
+// f must not block.
+func (n *Node) AddHealthCheck(f func() []string) (end func()) {
 	key := new(byte)
-	n.others.Store(key, f)
-	return func() { n.others.Delete(key) }
+	n.healthChecks.Store(key, f)
+	return func() { n.healthChecks.Delete(key) }
 }
 
-// outline returns what Health can say by the phase that a node is in. It reports whether the node works: then there is more to
-// say.
-func (n *Node) outline() (h Health, works bool) {
-	phase, step := n.life.status()
+// lifecycleHealth returns the status implied by the lifecycle phase, and whether
+// the components are available for further checks.
+func (n *Node) lifecycleHealth() (h Health, available bool) {
+	phase, step := n.lifecycle.status()
 	id, raft := n.Replica.identity()
 	select {
-	case <-n.life.ready:
-		works = phase != stopped
+	case <-n.lifecycle.ready:
+		available = phase != stopped
 	default:
 	}
-	if works || phase == idle || phase == stopped { // else the start settles it just now
+	if available || phase == idle || phase == stopped { // otherwise startup is still resolving it
 		h.Node = id
 	}
 
@@ -164,11 +167,11 @@ func (n *Node) outline() (h Health, works bool) {
 	case stopped:
 		h.Reasons = []string{message.NodeShutDown}
 	}
-	return h, works
+	return h, available
 }
 
-// stuck lists this node's handlers that go on though their contexts have ended: they keep their slots.
-func (h *host) stuck() (reasons []string) {
+// stuck describes local handlers that ignore cancellation and still hold slots.
+func (h *localWorker) stuck() (reasons []string) {
 	if h.pool == nil {
 		return nil
 	}
@@ -176,15 +179,15 @@ func (h *host) stuck() (reasons []string) {
 		reasons = append(reasons, fmt.Sprintf(message.HandlerStuck,
 			x.Task, x.ID, x.Since.UTC().Format("2006-01-02 15:04 MST")))
 	}
-	return few(reasons, message.MoreStuckHandlers)
+	return summarize(reasons, message.MoreStuckHandlers)
 }
 
-// few returns the first ten reasons, sorted, and how many further ones there are.
-func few(reasons []string, moreFormat string) []string {
-	const most = 10
+// summarize returns the first ten reasons in sorted order, and a count of the rest.
+func summarize(reasons []string, moreFormat string) []string {
+	const limit = 10
 	slices.Sort(reasons)
-	if n := len(reasons) - most; n > 0 {
-		reasons = append(reasons[:most], fmt.Sprintf(moreFormat, n))
+	if n := len(reasons) - limit; n > 0 {
+		reasons = append(reasons[:limit], fmt.Sprintf(moreFormat, n))
 	}
 	return reasons
 }

@@ -19,84 +19,86 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// errPast refuses to change what has been.
-const errPast closedError = "this is the past, which cannot be changed"
+// errReadOnly rejects writes to a historical view.
+const errReadOnly closedError = "a historical view is read-only"
 
-// maxPast bounds the rows that a moment of the past has in memory besides its live state: they take about a gigabyte.
-const maxPast = 1 << 20
+// maxViewRows limits the history rows that a historical view holds in memory to
+// about 1 GiB.
+const maxViewRows = 1 << 20
 
-// At returns the node as it was at a time: right after the last entry of the log that was stamped up to then. It answers every question,
-// and changes nothing. It has no goroutine and needs no Shutdown.
+// At returns a read-only view of the node just after the last entry stamped at or
+// before t. It has no goroutines and needs no Shutdown.
 //
-// The state is that of the archive. The history that is older than the nearest piece of the archive is today's, without the rows that
-// were written since.
-// Errors: [store.ErrNotFound] if the archive does not have the time; [cluster.ErrOverloaded] if it would take too much memory;
-// [ErrCorrupt]; that of ctx.
+// The state is rebuilt from the archive. History older than the nearest segment
+// comes from current storage, without the rows written since.
+//
+// Errors: [store.ErrNotFound] if t is not archived; [cluster.ErrOverloaded] if the
+// view is too large; [ErrCorrupt]; the context's error.
 func (n *Node) At(ctx context.Context, t time.Time) (*Node, error) {
-	if n.present != nil {
-		return n.present.At(ctx, t)
+	if n.live != nil {
+		return n.live.At(ctx, t)
 	}
 	all, err := n.openArchive(ctx, t)
 	if err != nil {
 		return nil, err
 	}
-	from, common := all.Reaching(t)
-	state, index, err := from.State(n.calm.Context(ctx), t, common, bounded)
+	from, common := all.Covering(t)
+	state, index, err := from.State(n.throttle.Context(ctx), t, common, checkViewSize)
 	if err != nil {
 		return nil, StorageError(err)
 	}
-	return n.still(ctx, state, index, t)
+	return n.historicalView(ctx, state, index, t)
 }
 
-// openArchive opens the archive, which has all up to a time. Errors: as of [Node.At].
+// openArchive opens the archive after bringing it up to t.
 func (n *Node) openArchive(ctx context.Context, t time.Time) (*archive.Archive, error) {
 	if err := n.Replica.Read(ctx); err != nil {
 		return nil, err
 	}
 	if n.cfg.Backups.Dir == "" {
-		return nil, fmt.Errorf("nothing keeps the past: WithBackups does: %w", store.ErrNotFound)
+		return nil, fmt.Errorf("historical views require WithBackups: %w", store.ErrNotFound)
 	}
 	if now := n.Replica.clock.Now(); t.After(now) {
-		return nil, fmt.Errorf("%v is yet to come: %w", t.UTC().Format(time.RFC3339), store.ErrInvalid)
+		return nil, fmt.Errorf("%v is in the future: %w", t.UTC().Format(time.RFC3339), store.ErrInvalid)
 	}
 	return n.backups.OpenArchive(ctx, t)
 }
 
-// bounded refuses a state that takes too much memory.
-func bounded(st *store.State) error {
-	if st.Unflushed() <= maxPast {
+// checkViewSize rejects a state that exceeds maxViewRows.
+func checkViewSize(st *store.State) error {
+	if st.Unflushed() <= maxViewRows {
 		return nil
 	}
-	return fmt.Errorf("so much has happened between that time and the piece of the archive before it that it would take more than 1 GiB of memory: restore it into a folder with RestoreAt: %w",
+	return fmt.Errorf("a view of that time would need more than 1 GiB of memory; use RestoreAt instead: %w",
 		cluster.ErrOverloaded)
 }
 
-// newCalm returns what work on the past may take from the runs beside it: a tenth of a processor, where there are few.
-func newCalm() *throttle.Budget {
+// newThrottle limits archive work to about a tenth of a CPU on small machines.
+func newThrottle() *throttle.Budget {
 	if runtime.GOMAXPROCS(0) > 4 {
 		return nil
 	}
 	return &throttle.Budget{Pause: time.Millisecond}
 }
 
-// frozen is a clock that shows one time.
-type frozen time.Time
+// A fixedClock always returns the same time.
+type fixedClock time.Time
 
-func (f frozen) Now() time.Time { return time.Time(f) }
+func (f fixedClock) Now() time.Time { return time.Time(f) }
 
-// still makes a node of a state. The history up to an index is that of this node.
-func (n *Node) still(ctx context.Context, state *store.State, index uint64, t time.Time) (*Node, error) {
-	p, err := stillNode(ctx, n.cfg, &scene{
-		id: n.Replica.id, state: state, clock: frozen(t), storage: &pastStorage{Storage: n.Replica.storage, upTo: index, state: state, wall: t.UnixNano()},
+// historicalView wraps state in a read-only node that shares n's history up to index.
+func (n *Node) historicalView(ctx context.Context, state *store.State, index uint64, t time.Time) (*Node, error) {
+	p, err := newOfflineNode(ctx, n.cfg, &offlineConfig{
+		id: n.Replica.id, state: state, clock: fixedClock(t), storage: &historicalStorage{Storage: n.Replica.storage, upTo: index, state: state, wall: t.UnixNano()},
 		dispatch: func(c *dispatch.Config) { c.Query = func(*dispatch.Query) {} },
 	})
 	if err != nil {
 		return nil, err
 	}
-	p.present = n
+	p.live = n
 	for ses := range state.Sessions() {
 		if !ses.Ended && len(ses.Tasks) > 0 {
-			p.dispatch.Attach(ses.ID, nobody{}, ses.Tasks, int(ses.Slots))
+			p.dispatch.Attach(ses.ID, noopWorker{}, ses.Tasks, int(ses.Slots))
 			p.dispatch.SetCapacity(ses.ID, int(ses.Slots), 0)
 		}
 	}
@@ -104,75 +106,76 @@ func (n *Node) still(ctx context.Context, state *store.State, index uint64, t ti
 	return p, nil
 }
 
-// A scene is what a node stands on that has no log.
-type scene struct {
+// offlineConfig configures a node that has no Raft log.
+type offlineConfig struct {
 	id      string
 	state   *store.State
 	clock   clock.Clock
-	storage Storage // the history
+	storage Storage // serves the history
 
-	dispatch func(*dispatch.Config) // adds to what the dispatcher is made of
-	setup    func(*cluster.Setup)   // adds to what the node of the log is made of; may be nil
+	dispatch func(*dispatch.Config) // adjusts the dispatcher's configuration
+	setup    func(*cluster.Setup)   // optional
 }
 
-// stillNode makes a node that answers for a state, and has no goroutine.
-func stillNode(ctx context.Context, cfg Config, s *scene) (*Node, error) {
+// newOfflineNode creates a node that serves queries from a given state, without goroutines.
+func newOfflineNode(ctx context.Context, cfg Config, s *offlineConfig) (*Node, error) {
 	cfg.Dir, cfg.Backups, cfg.Clock = "", backup.Policy{}, s.clock
-	cfg.LogTo, cfg.Meters, cfg.Tracers = slog.DiscardHandler, nil, nil
+	cfg.LogHandler, cfg.Meters, cfg.Tracers = slog.DiscardHandler, nil, nil
 	cfg.Failed, cfg.Recovered, cfg.Missed, cfg.Undeclared = nil, nil, nil, nil
 	p, err := New(cfg)
 	if err != nil {
 		return nil, err
 	}
-	p.Replica.past, p.Replica.id, p.Replica.storage = true, s.id, s.storage
-	p.works, p.stop = context.WithCancel(context.WithoutCancel(ctx))
-	p.snapshots.works = p.works
-	p.Triggers.asker.Start(ctx)
-	p.waiters.close() // what has not ended by then does not end
+	p.Replica.historical, p.Replica.id, p.Replica.storage = true, s.id, s.storage
+	p.runCtx, p.stop = context.WithCancel(context.WithoutCancel(ctx))
+	p.snapshots.runCtx = p.runCtx
+	p.Triggers.evaluator.Start(ctx)
+	p.waiters.close() // unfinished runs never finish here
 
-	decides := dispatch.Config{
+	dispatchCfg := dispatch.Config{
 		Kick: func() {}, Steady: true, Random: rand.Uint64, Logger: p.log, LostAfter: lostAfter,
 		Now:     func() (wall, elapsed int64) { return p.Replica.raft.Now() },
 		Compile: func(st *store.State, sc *store.Schedule) (dispatch.Rule, error) { return p.Triggers.compile(st, sc) },
 	}
-	s.dispatch(&decides)
-	p.connect(dispatch.New(decides))
+	s.dispatch(&dispatchCfg)
+	p.connect(dispatch.New(dispatchCfg))
 
 	setup := cluster.Setup{ID: p.Replica.id, Storage: p.Replica.storage, Clock: cfg.Clock, Logger: p.log}
 	if s.setup != nil {
 		s.setup(&setup)
 	}
-	if p.Replica.raft, err = cluster.Still(ctx, setup, s.state, errPast); err != nil {
+	if p.Replica.raft, err = cluster.Still(ctx, setup, s.state, errReadOnly); err != nil {
 		return nil, err
 	}
-	p.life.phase = running
-	close(p.life.ready)
+	p.lifecycle.phase = running
+	close(p.lifecycle.ready)
 	return p, nil
 }
 
-// nobody is a worker of the past. It is there for the gates, which ask who could take a run.
-type nobody struct{}
+// noopWorker represents a worker in a historical view, so that Explain can evaluate
+// the gates.
+type noopWorker struct{}
 
-func (nobody) Assign([]dispatch.Grant)    {}
-func (nobody) Cancel(*store.Run, uint64)  {}
-func (nobody) Preempt(*store.Run, uint64) {}
+func (noopWorker) Assign([]dispatch.Grant)    {}
+func (noopWorker) Cancel(*store.Run, uint64)  {}
+func (noopWorker) Preempt(*store.Run, uint64) {}
 
-// toldUntil yields what a run had said at a time, out of what the present knows.
-func (n *Node) toldUntil(ctx context.Context, id store.RunID, f LogFilter) iter.Seq2[runlog.Told, error] {
+// historicalLogs yields the live node's log lines for a run, up to the view's time.
+func (n *Node) historicalLogs(ctx context.Context, id store.RunID, f LogFilter) iter.Seq2[runlog.Told, error] {
 	return func(yield func(runlog.Told, error) bool) {
 		if _, err := n.Runs.Get(ctx, id); err != nil {
 			yield(runlog.Told{}, err)
 			return
 		}
-		if n.present == nil { // it was played again, and nobody has said anything
+		if n.live == nil { // a replay has no logs
 			return
 		}
 
 		end := n.Replica.clock.Now().UnixNano()
 		last := f.Last
-		f.Last, f.Follow = 0, false // the last ones of then
+		f.Last, f.Follow = 0, false // apply Last after filtering by time
 		var lines []runlog.Told
-		for line, err := range n.present.Logs(ctx, id, f) {
+		for line, err := range n.live.Logs(ctx, id, f) {
 			if err != nil {
 				yield(line, err)
 				return
@@ -193,8 +196,8 @@ func (n *Node) toldUntil(ctx context.Context, id store.RunID, f LogFilter) iter.
 	}
 }
 
-// pastMembers returns the nodes that the state of the past knows.
-func (r *Replica) pastMembers() (list []cluster.Member) {
+// historicalMembers returns the members recorded in the state.
+func (r *Replica) historicalMembers() (list []cluster.Member) {
 	r.View(func(st *store.State) {
 		for _, m := range st.Meta().Nodes {
 			list = append(list, cluster.Member{ID: m.ID, Address: m.Address, Voter: !m.Observer, Observer: m.Observer, Contact: -1})

@@ -14,133 +14,134 @@ import (
 	"github.com/escapement-go/scheduler/internal/session"
 )
 
-// A contact keeps the pool of one node of several attached to the leader: to the dispatcher itself while this node leads, else
-// through a session over the network. It is the other end of such sessions too, also on a node that is alone: workers may be
-// processes of their own.
-type contact struct {
+// A leaderLink keeps the local pool attached to the leader's dispatcher: directly
+// while this node leads, and otherwise through a network session. It also serves
+// the leader's end of sessions, which even a single node needs for remote workers.
+type leaderLink struct {
 	replica *Replica
-	host    *host
+	worker  *localWorker
 	log     *slog.Logger
 	server  *session.Server
-	client  *session.Client // nil on a node that executes nothing, or is alone
-	woken   chan struct{}   // 1: the leader may have changed
+	client  *session.Client // nil on a single node or one without a worker
+	woken   chan struct{}   // signaled when the leader may have changed
 
-	stays context.Context    //nolint:containedctx // ends when this node is about to stop
-	part  context.CancelFunc // ends stays
+	serving     context.Context //nolint:containedctx // canceled when shutdown begins
+	stopServing context.CancelFunc
 
-	term atomic.Uint64 // in which this node leads; 0 if it does not
+	term atomic.Uint64 // 0 unless this node leads
 
-	mu    sync.Mutex         // guards both below
-	reign context.Context    //nolint:containedctx // ends with this node's leadership
-	end   context.CancelFunc // of reign; nil while this node does not lead
+	mu      sync.Mutex
+	termCtx context.Context    //nolint:containedctx // canceled when leadership is lost
+	endTerm context.CancelFunc // nil unless this node leads
 }
 
-func newContact(r *Replica, h *host, log *slog.Logger) *contact {
-	k := &contact{replica: r, host: h, log: log, woken: make(chan struct{}, 1)}
-	k.stays, k.part = context.WithCancel(context.Background()) //nolint:forbidigo // a node that closes ends it at first
-	k.server = session.NewServer(session.ServerConfig{
-		Dispatcher: h.dispatch, Term: k.term.Load, View: r.View,
+func newLeaderLink(r *Replica, h *localWorker, log *slog.Logger) *leaderLink {
+	l := &leaderLink{replica: r, worker: h, log: log, woken: make(chan struct{}, 1)}
+	l.serving, l.stopServing = context.WithCancel(context.Background()) //nolint:forbidigo // canceled by stepDown
+	l.server = session.NewServer(session.ServerConfig{
+		Dispatcher: h.dispatch, Term: l.term.Load, View: r.View,
 		Retire: r.retire, Now: r.clock.Now, Logger: log,
 	})
-	return k
+	return l
 }
 
-// open makes the worker's end, once the pool and its session are there.
-func (k *contact) open() *session.Client {
-	k.client = session.NewClient(session.ClientConfig{
-		Dial:    k.dialLeader,
-		Session: func() uint64 { return k.host.session },
-		Pool:    k.host.pool,
-		Tasks:   slices.Sorted(maps.Keys(k.host.cfg.Handlers)),
-		Slots:   k.host.cfg.Slots,
-		Now:     k.replica.clock.Now,
-		Logger:  k.log,
+// open creates the session client. The pool and its session must exist.
+func (l *leaderLink) open() *session.Client {
+	l.client = session.NewClient(session.ClientConfig{
+		Dial:    l.dialLeader,
+		Session: func() uint64 { return l.worker.session },
+		Pool:    l.worker.pool,
+		Tasks:   slices.Sorted(maps.Keys(l.worker.cfg.Handlers)),
+		Slots:   l.worker.cfg.Slots,
+		Now:     l.replica.clock.Now,
+		Logger:  l.log,
 	})
-	return k.client
+	return l.client
 }
 
-// dialLeader makes a line to another node, which leads.
-func (k *contact) dialLeader(ctx context.Context) (session.Line, error) {
-	conn, err := k.replica.raft.DialLeader(ctx)
+// dialLeader connects to a remote leader.
+func (l *leaderLink) dialLeader(ctx context.Context) (session.Line, error) {
+	conn, err := l.replica.raft.DialLeader(ctx)
 	if err != nil {
 		return nil, err
 	}
 	return session.Stream(conn, 0), nil
 }
 
-// lead follows this node's leadership, under the state's lock. term is 0 if it does not lead.
-func (k *contact) lead(term uint64) {
-	k.mu.Lock()
-	if k.end != nil {
-		k.end()
-		k.reign, k.end = nil, nil
+// lead records a leadership change, under the state lock. term is 0 if this node
+// does not lead.
+func (l *leaderLink) lead(term uint64) {
+	l.mu.Lock()
+	if l.endTerm != nil {
+		l.endTerm()
+		l.termCtx, l.endTerm = nil, nil
 	}
 	if term != 0 {
-		k.reign, k.end = context.WithCancel(context.Background()) //nolint:forbidigo // ended by the next call at the latest: a node that closes leads no more
+		l.termCtx, l.endTerm = context.WithCancel(context.Background()) //nolint:forbidigo // canceled by the next call, which shutdown guarantees
 	}
-	k.mu.Unlock()
-	k.term.Store(term)
-	k.wake()
+	l.mu.Unlock()
+	l.term.Store(term)
+	l.wake()
 }
 
-// wake wakes the goroutine that keeps the pool attached.
-func (k *contact) wake() { wake(k.woken) }
+// wake makes run check the leader again.
+func (l *leaderLink) wake() { wake(l.woken) }
 
-// serve is the leader's end of another node's worker session.
-func (k *contact) serve(ctx context.Context, conn net.Conn, from string) {
-	if err := k.serveLine(ctx, session.Stream(conn, 0)); err != nil {
-		k.log.Debug("worker session ends", keyPeer, from, keyError, err)
+// serve handles another node's worker session.
+func (l *leaderLink) serve(ctx context.Context, conn net.Conn, from string) {
+	if err := l.serveStream(ctx, session.Stream(conn, 0)); err != nil {
+		l.log.Debug("worker session ended", keyPeer, from, keyError, err)
 	}
 }
 
-// serveLine is the leader's end of a session until ctx, the line or this node's leadership ends.
-func (k *contact) serveLine(ctx context.Context, line session.Line) error {
-	k.mu.Lock()
-	reign := k.reign
-	k.mu.Unlock()
-	if reign == nil {
+// serveStream handles a session until ctx is done, the stream closes or leadership is lost.
+func (l *leaderLink) serveStream(ctx context.Context, line session.Line) error {
+	l.mu.Lock()
+	termCtx := l.termCtx
+	l.mu.Unlock()
+	if termCtx == nil {
 		return cluster.ErrNotLeader
 	}
 
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	stop := context.AfterFunc(reign, cancel) //nolint:contextcheck // it ends with either
+	stop := context.AfterFunc(termCtx, cancel) //nolint:contextcheck // merges two contexts
 	defer stop()
-	return k.server.Serve(ctx, line)
+	return l.server.Serve(ctx, line)
 }
 
-// attend keeps the pool attached until ctx ends.
-func (k *contact) attend(ctx context.Context) {
+// run keeps the pool attached until ctx is done.
+func (l *leaderLink) run(ctx context.Context) {
 	for ctx.Err() == nil {
-		if k.term.Load() == 0 {
-			k.away(ctx)
+		if l.term.Load() == 0 {
+			l.attachRemote(ctx)
 			continue
 		}
-		k.host.pool.StartUntil(time.Time{})
-		k.host.attach()
-		look := time.NewTicker(time.Second) // as often as others send pings
-		for k.term.Load() != 0 && ctx.Err() == nil {
+		l.worker.pool.StartUntil(time.Time{})
+		l.worker.attach()
+		read := time.NewTicker(time.Second) // the heartbeat interval of remote sessions
+		for l.term.Load() != 0 && ctx.Err() == nil {
 			select {
-			case <-k.woken:
-			case <-look.C:
-				k.host.dispatch.SetHealth(k.host.session, k.host.pool.Health())
+			case <-l.woken:
+			case <-read.C:
+				l.worker.dispatch.SetHealth(l.worker.session, l.worker.pool.Health())
 			case <-ctx.Done():
 			}
 		}
-		look.Stop()
-		k.host.dispatch.Detach(k.host.session)
+		read.Stop()
+		l.worker.dispatch.Detach(l.worker.session)
 	}
 }
 
-// away keeps the pool attached to another node for as long as this one does not lead.
-func (k *contact) away(ctx context.Context) {
+// attachRemote keeps the pool attached to a remote leader until this node leads.
+func (l *leaderLink) attachRemote(ctx context.Context) {
 	ctx, cancel := context.WithCancel(ctx)
 	var kept sync.WaitGroup
-	kept.Go(func() { k.client.Keep(ctx) }) // ends with ctx, awaited below
-	for k.term.Load() == 0 && ctx.Err() == nil {
+	kept.Go(func() { l.client.Keep(ctx) })
+	for l.term.Load() == 0 && ctx.Err() == nil {
 		select {
-		case <-k.woken:
-			k.client.Redial()
+		case <-l.woken:
+			l.client.Redial()
 		case <-ctx.Done():
 		}
 	}
@@ -148,21 +149,22 @@ func (k *contact) away(ctx context.Context) {
 	kept.Wait()
 }
 
-// retire ends the granting of runs to this node's pool. What it is still granted, the pool hands back. The function that
-// it returns awaits what is left of that, after it has called cancel, which ends ctx.
-func (k *contact) retire(ctx context.Context, cancel context.CancelFunc) (await func()) {
-	if k.client == nil {
+// retire stops new leases to this node's pool; the pool releases any still in
+// flight. The returned function calls cancel, which must cancel ctx, and waits for
+// the request to end.
+func (l *leaderLink) retire(ctx context.Context, cancel context.CancelFunc) (await func()) {
+	if l.client == nil {
 		return func() {}
 	}
 	retired := make(chan struct{})
-	go func() { // ends with ctx, awaited by the caller
+	go func() {
 		defer close(retired)
-		_ = k.client.Retire(ctx)
+		_ = l.client.Retire(ctx)
 	}()
-	if k.term.Load() == 0 {
+	if l.term.Load() == 0 {
 		<-retired
 	} else {
-		_ = k.replica.retire(ctx, k.host.session) // its error says what the hand-over will say too
+		_ = l.replica.retire(ctx, l.worker.session) // the leadership transfer reports the same error
 	}
 	return func() { cancel(); <-retired }
 }

@@ -7,21 +7,21 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// A life is where a node is between its start and its end. It decides who may call, and lets all who shut the node down
-// share one shutdown.
+// A lifecycle tracks a node's phase. It determines whether calls are accepted, and
+// lets concurrent callers share one shutdown.
 //
 //	idle ── Start ──▶ starting ──▶ running ── Shutdown ──▶ stopping ──▶ stopped
 //	  └──────────────────┴───────────── Shutdown ──────────────┘
-type life struct {
-	ready chan struct{} // closed once the start has succeeded
-	done  chan struct{} // closed once everything is closed
+type lifecycle struct {
+	ready chan struct{} // closed when startup succeeds
+	done  chan struct{} // closed when shutdown completes
 
-	mu    sync.Mutex // guards all below
-	phase phase
-	step  string                  // what the start or the shutdown is doing
-	abort context.CancelFunc      // ends a start
-	hurry context.CancelCauseFunc // ends the waiting for handlers; nil unless it began
-	err   error                   // of the shutdown; set before done is closed
+	mu          sync.Mutex
+	phase       phase
+	step        string                  // current startup or shutdown step
+	abort       context.CancelFunc      // cancels startup
+	cancelDrain context.CancelCauseFunc // nil until the drain begins
+	err         error                   // shutdown result; set before done is closed
 }
 
 type phase int
@@ -34,10 +34,13 @@ const (
 	stopped
 )
 
-func newLife() *life { return &life{ready: make(chan struct{}), done: make(chan struct{})} }
+func newLifecycle() *lifecycle {
+	return &lifecycle{ready: make(chan struct{}), done: make(chan struct{})}
+}
 
-// Check returns an error unless calls are taken. They are while the node drains: handlers may need them to finish.
-func (l *life) Check() error {
+// Check returns an error unless calls are accepted. They are during the drain,
+// because handlers may need them to finish.
+func (l *lifecycle) Check() error {
 	select {
 	case <-l.ready:
 	default:
@@ -51,8 +54,8 @@ func (l *life) Check() error {
 	return errShutDown
 }
 
-// begin lets one start happen. abort ends it.
-func (l *life) begin(abort context.CancelFunc) error {
+// beginStart enters the starting phase, at most once. Shutdown calls abort to cancel it.
+func (l *lifecycle) beginStart(abort context.CancelFunc) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.phase != idle {
@@ -62,9 +65,9 @@ func (l *life) begin(abort context.CancelFunc) error {
 	return nil
 }
 
-// open ends the start. If it has succeeded, and no shutdown came before, first is called under the lock: a shutdown comes
-// after all of it.
-func (l *life) open(err error, first func()) error {
+// finishStart leaves the starting phase. If err is nil and no shutdown has begun,
+// it calls onReady under the lock, so that a shutdown cannot overlap it.
+func (l *lifecycle) finishStart(err error, first func()) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.phase == stopping {
@@ -80,8 +83,8 @@ func (l *life) open(err error, first func()) error {
 	return nil
 }
 
-// joins adds one to a group that the shutdown waits for, unless it has begun.
-func (l *life) joins(group *sync.WaitGroup) bool {
+// tryAdd adds one to a group that shutdown waits for, provided the node is running.
+func (l *lifecycle) tryAdd(group *sync.WaitGroup) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.phase != running {
@@ -91,15 +94,15 @@ func (l *life) joins(group *sync.WaitGroup) bool {
 	return true
 }
 
-// does notes what the node is doing, for those who wonder what takes so long.
-func (l *life) does(step string) {
+// setStep records the current step for Health.
+func (l *lifecycle) setStep(step string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.step = step
 }
 
-// end notes that everything is closed.
-func (l *life) end(err error) {
+// markStopped records the shutdown's result and releases its waiters.
+func (l *lifecycle) markStopped(err error) {
 	l.mu.Lock()
 	l.phase, l.err = stopped, err
 	l.mu.Unlock()
@@ -107,7 +110,7 @@ func (l *life) end(err error) {
 }
 
 // status returns the current phase and startup or shutdown step.
-func (l *life) status() (phase, string) {
+func (l *lifecycle) status() (phase, string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.phase, l.step
@@ -116,7 +119,7 @@ func (l *life) status() (phase, string) {
 // shutdown begins or joins the shutdown and waits for it. The first caller runs
 // closeIdle if the node never started, or stop, under the lock, if it is running.
 // The drain context is canceled as soon as any caller's ctx is done.
-func (l *life) shutdown(ctx context.Context, closeIdle func() error, stop func(drain context.Context)) error {
+func (l *lifecycle) shutdown(ctx context.Context, closeIdle func() error, stop func(drain context.Context)) error {
 	inHandler := worker.InHandler()
 	if _, bounded := ctx.Deadline(); inHandler && !bounded {
 		return ErrInHandler
@@ -126,28 +129,29 @@ func (l *life) shutdown(ctx context.Context, closeIdle func() error, stop func(d
 	if l.phase == idle {
 		l.phase = stopping
 		l.mu.Unlock()
-		l.end(closeIdle())
+		l.markStopped(closeIdle())
 		return l.err
 	}
 
-	// A start that is aborted closes everything itself, and does not know ctx. And a handler cannot wait for its own end.
+	// Stop waiting when ctx is done in two cases: an aborted Start cleans up
+	// regardless of ctx, and a handler cannot wait for itself.
 	leave := inHandler || l.phase == starting
 	switch l.phase {
 	case starting:
-		l.phase = stopping // Start sees it and closes
+		l.phase = stopping // Start cleans up
 		l.abort()
 	case running:
 		l.phase = stopping
 		var drain context.Context
-		drain, l.hurry = context.WithCancelCause(context.WithoutCancel(ctx))
+		drain, l.cancelDrain = context.WithCancelCause(context.WithoutCancel(ctx))
 		stop(drain)
 	default:
 	}
-	hurry := l.hurry
+	cancelDrain := l.cancelDrain
 	l.mu.Unlock()
 
-	if hurry != nil {
-		unhook := context.AfterFunc(ctx, func() { hurry(context.Cause(ctx)) })
+	if cancelDrain != nil {
+		unhook := context.AfterFunc(ctx, func() { cancelDrain(context.Cause(ctx)) })
 		defer unhook()
 	}
 	if !leave {

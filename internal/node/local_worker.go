@@ -18,49 +18,51 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// drainGrace is how long handlers have to return once the time for the shutdown is over, and then their results to be written.
-// With the default of WithDrainTimeout all is over in less than the ten seconds after which Docker kills.
+// drainGrace is how long handlers get to return after the shutdown deadline, and
+// again how long their results get to commit. With the default drain timeout, the
+// total fits Docker's 10-second stop timeout.
 const drainGrace = 2 * time.Second
 
-// A host has the worker pool of this node, and the session under which the state knows it. A node that executes nothing has a
-// session too, which says for which tasks it asks.
-type host struct {
-	replica  *Replica
-	cfg      *Config
-	tel      *telemetry.Telemetry
-	log      *slog.Logger
-	places   *places
-	said     *runlog.Sender // takes what the handlers say
-	dispatch *dispatch.Dispatcher
-	client   *session.Client // to a remote leader; nil on a single node
+// A localWorker owns this node's worker pool and session. A node without a pool
+// still opens a session, to declare the tasks it enqueues.
+type localWorker struct {
+	replica   *Replica
+	cfg       *Config
+	tel       *telemetry.Telemetry
+	log       *slog.Logger
+	permits   *permitTracker
+	logSender *runlog.Sender
+	dispatch  *dispatch.Dispatcher
+	client    *session.Client // to a remote leader; nil on a single node
 
 	session uint64
-	pool    *worker.Pool    // nil on a node that executes nothing
-	starts  *attemptJournal // nil without a folder, and where it could tell nothing
-	past    *priorAttempts  // which attempts the process before this one had begun
+	pool    *worker.Pool    // nil if the node executes no runs
+	journal *attemptJournal // nil in memory and on systems without a boot ID
+	prior   *priorAttempts
 }
 
-// openSession opens this node's session, after the last one has given back what it had not begun.
-func (h *host) openSession(ctx context.Context) error {
-	if err := h.handBack(ctx); err != nil {
+// openSession releases the previous process's unstarted runs and opens a new session.
+func (h *localWorker) openSession(ctx context.Context) error {
+	if err := h.releaseUnstarted(ctx); err != nil {
 		return err
 	}
 	var err error
-	if h.session, err = h.replica.raft.OpenSession(ctx, h.introduction()); err != nil || h.starts == nil {
+	if h.session, err = h.replica.raft.OpenSession(ctx, h.sessionRequest()); err != nil || h.journal == nil {
 		return err
 	}
-	return h.starts.Follow(h.session)
+	return h.journal.SetSession(h.session)
 }
 
-// handBack gives back the runs that were on their way to a handler when the process before was killed. It does so for those that
-// the loss of their worker would end: of these it is known that they have not begun.
-func (h *host) handBack(ctx context.Context) error {
-	if h.past == nil || h.past.Session == 0 {
+// releaseUnstarted releases runs that the previous process had leased but,
+// according to its journal, not started. Only runs that a crash would fail
+// permanently are journaled.
+func (h *localWorker) releaseUnstarted(ctx context.Context) error {
+	if h.prior == nil || h.prior.Session == 0 {
 		return nil
 	}
-	back := &store.Complete{Session: h.past.Session}
+	back := &store.Complete{Session: h.prior.Session}
 	for r := range cluster.Walk(h.replica.raft, (*store.State).LiveRuns) {
-		if r.State == store.Running && r.Session == h.past.Session && r.Spec.LastChance(r.Crashes) && !h.past.Begun(r.Fence) {
+		if r.State == store.Running && r.Session == h.prior.Session && r.Spec.LastChance(r.Crashes) && !h.prior.Started(r.Fence) {
 			back.Reports = append(back.Reports, store.Report{Run: r.ID, Fence: r.Fence, Outcome: store.OutcomeReleased})
 		}
 	}
@@ -71,34 +73,34 @@ func (h *host) handBack(ctx context.Context) error {
 	return err
 }
 
-// introduction says who this node is, and what it can do.
-func (h *host) introduction() store.OpenSession {
+// sessionRequest describes this node's identity and capabilities.
+func (h *localWorker) sessionRequest() store.OpenSession {
 	open := store.OpenSession{Node: h.replica.id, App: h.cfg.App, Gen: h.cfg.Generation}
 	handled := slices.Sorted(maps.Keys(h.cfg.Handlers))
-	asked := slices.Clone(h.cfg.Tasks)
-	if h.cfg.executes() {
-		open.Tasks, open.Slots, open.Packs = handled, uint32(min(h.cfg.Slots, math.MaxInt32)), h.cfg.Packs
+	requested := slices.Clone(h.cfg.Tasks)
+	if h.cfg.hasWorker() {
+		open.Tasks, open.Slots, open.Packs = handled, uint32(min(h.cfg.Slots, math.MaxInt32)), h.cfg.Batches
 		open.Labels, open.Resources = h.cfg.Labels, h.cfg.Resources
 	} else {
-		asked = append(asked, handled...)
+		requested = append(requested, handled...)
 	}
 
-	open.Uses = slices.Compact(slices.Sorted(slices.Values(h.cfg.Uses)))
-	slices.Sort(asked)
-	open.Asks = slices.DeleteFunc(slices.Compact(asked), func(name string) bool { return slices.Contains(open.Tasks, name) })
+	open.Uses = slices.Compact(slices.Sorted(slices.Values(h.cfg.HandlerQueues)))
+	slices.Sort(requested)
+	open.Asks = slices.DeleteFunc(slices.Compact(requested), func(name string) bool { return slices.Contains(open.Tasks, name) })
 	return open
 }
 
-// open makes the pool, which gets nothing to execute before [host.attach].
-func (h *host) open(ctx context.Context) error {
-	if !h.cfg.executes() {
+// open creates the pool, which receives no runs until it is attached.
+func (h *localWorker) open(ctx context.Context) error {
+	if !h.cfg.hasWorker() {
 		return nil
 	}
 	cfg := h.cfg.Pool(h.tel)
-	cfg.Log = h.said
-	if h.starts != nil {
+	cfg.Log = h.logSender
+	if h.journal != nil {
 		for task, f := range cfg.Handlers {
-			cfg.Handlers[task] = h.noted(f)
+			cfg.Handlers[task] = h.journaled(f)
 		}
 	}
 	cfg.Checkpoint = h.replica.Checkpoint
@@ -107,7 +109,7 @@ func (h *host) open(ctx context.Context) error {
 		return err
 	}
 	cfg.Yield = func(ctx context.Context, r *store.Run, back <-chan struct{}) error {
-		return h.places.yield(ctx, h.replica, r, back)
+		return h.permits.yield(ctx, h.replica, r, back)
 	}
 	cfg.OnCapacity = func(int) { h.offer() }
 	pool, err := worker.New(cfg)
@@ -115,7 +117,7 @@ func (h *host) open(ctx context.Context) error {
 		return err
 	}
 
-	// It is open before anybody can drain it: a pool that was never open takes its runs with it.
+	// Open it before shutdown can see it: draining an unopened pool would lose its runs.
 	if err := pool.Open(ctx); err != nil {
 		return err
 	}
@@ -123,24 +125,25 @@ func (h *host) open(ctx context.Context) error {
 	return nil
 }
 
-// attach lets the dispatcher of this node give runs to the pool.
-func (h *host) attach() {
+// attach connects the pool to the local dispatcher.
+func (h *localWorker) attach() {
 	h.dispatch.Attach(h.session, poolWorker{h.pool}, slices.Collect(maps.Keys(h.cfg.Handlers)), h.cfg.Slots)
 	h.offer()
 }
 
-// offer tells the dispatcher, this node's or the leader's, how much the pool wants.
-func (h *host) offer() {
-	if !h.replica.alone {
+// offer reports the pool's capacity to the local and the leader's dispatcher.
+func (h *localWorker) offer() {
+	if !h.replica.singleNode {
 		h.client.Offer()
 	}
 	h.dispatch.SetSlots(h.session, h.pool.Slots())
 	h.dispatch.SetCapacity(h.session, h.pool.Capacity(), h.pool.Reserved())
 }
 
-// letGo ends what the pool has if this node stops for good, as one does that was taken out of the cluster: the others execute
-// it again, and nobody takes its results.
-func (h *host) letGo(ctx context.Context) {
+// cancelWhenParked cancels all attempts if the node stops permanently, as after
+// removal from the cluster. Their results could not be committed, and other nodes
+// rerun them.
+func (h *localWorker) cancelWhenParked(ctx context.Context) {
 	select {
 	case <-h.replica.raft.Parked():
 	case <-ctx.Done():
@@ -151,21 +154,23 @@ func (h *host) letGo(ctx context.Context) {
 	}
 }
 
-// undeliverable is how long a node that stops waits for somebody to take the last reports.
-const undeliverable = 10 * time.Second
+// leaderlessDrainTimeout is how long a draining node waits for a leader to accept
+// its last results.
+const leaderlessDrainTimeout = 10 * time.Second
 
-// drain ends the pool.
+// drain stops the pool.
 //
-// Of nodes that all stop, the last ones find no majority. So results that nobody has taken, because there is no leader, are
-// given up once no handler runs any more. Their runs are executed again.
-func (h *host) drain(ctx context.Context) error {
-	if h.replica.alone {
+// When a whole cluster shuts down, the last nodes have no quorum. Once their
+// handlers have returned they eventually discard the uncommitted results, and those
+// runs execute again.
+func (h *localWorker) drain(ctx context.Context) error {
+	if h.replica.singleNode {
 		return h.pool.Drain(ctx)
 	}
 
 	ctx, giveUp := context.WithCancelCause(ctx)
 	var watching sync.WaitGroup
-	watching.Go(func() { // ends with ctx, awaited below
+	watching.Go(func() {
 		ticker := time.NewTicker(time.Second)
 		defer ticker.Stop()
 		for since := time.Now(); ; {
@@ -177,7 +182,7 @@ func (h *host) drain(ctx context.Context) error {
 			if h.replica.raft.Status().LeaderID != "" || h.pool.Running() > 0 {
 				since = time.Now()
 			}
-			if time.Since(since) >= undeliverable {
+			if time.Since(since) >= leaderlessDrainTimeout {
 				giveUp(cluster.ErrNotLeader)
 			}
 		}
@@ -189,8 +194,8 @@ func (h *host) drain(ctx context.Context) error {
 	return err
 }
 
-// running returns how far the handlers of this node are: the handler of one run, or all if id is zero.
-func (h *host) running(id store.RunID) []worker.Running {
+// running returns the progress of a run's local handler, or of all handlers if id is zero.
+func (h *localWorker) running(id store.RunID) []worker.Running {
 	if h.pool == nil {
 		return nil
 	}
@@ -203,10 +208,9 @@ func (h *host) running(id store.RunID) []worker.Running {
 	return nil
 }
 
-// warnOfLimits logs the queues that can never run as many at a time as they are declared to, because this node, which has no
-// others beside it, does not.
-func (h *host) warnOfLimits() {
-	if h.pool == nil || !h.replica.alone {
+// logUnreachableLimits warns about queue limits that exceed a single node's concurrency.
+func (h *localWorker) logUnreachableLimits() {
+	if h.pool == nil || !h.replica.singleNode {
 		return
 	}
 	for _, name := range slices.Sorted(maps.Keys(h.cfg.Queues)) {
@@ -216,7 +220,7 @@ func (h *host) warnOfLimits() {
 	}
 }
 
-// poolWorker is the pool as the dispatcher of its own node sees it.
+// poolWorker adapts the pool to [dispatch.Worker].
 type poolWorker struct{ pool *worker.Pool }
 
 func (w poolWorker) Assign(grants []dispatch.Grant) {
@@ -242,18 +246,18 @@ func (w poolWorker) Preempt(run *store.Run, fence uint64) {
 	w.pool.Cancel(run.ID, fence, worker.ErrPreempted)
 }
 
-// noted returns a handler whose starts are noted, if the loss of the worker would end the run.
-func (h *host) noted(f worker.Handler) worker.Handler {
+// journaled wraps f to journal the start of attempts that a crash would fail permanently.
+func (h *localWorker) journaled(f worker.Handler) worker.Handler {
 	return func(ctx context.Context, x *worker.Execution) ([]byte, error) {
 		if r := x.Run(); !r.Spec.LastChance(r.Crashes) {
 			return f(ctx, x)
 		}
-		place, err := h.starts.Begin(x.Fence())
+		permit, err := h.journal.Begin(x.Fence())
 		if err != nil {
-			h.log.Warn("run is postponed: its start cannot be recorded", keyRun, x.ID(), keyError, err)
+			h.log.Warn("run postponed: cannot journal its start", keyRun, x.ID(), keyError, err)
 			return nil, worker.Snooze(time.Second)
 		}
-		defer h.starts.End(place)
+		defer h.journal.End(permit)
 		return f(ctx, x)
 	}
 }

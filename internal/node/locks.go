@@ -11,118 +11,119 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// locks are those that callers of this node wait for, or have.
+// Locks provides distributed locks.
 //
-// A lock is a run whose work the caller does himself: it is about the lock's name, of which one run is at work at a time, and only the
-// worker of this process may have it. Its handler tells the caller that his turn has come, and returns when he is done. So turns, fences,
-// lost nodes and explanations are those of all runs, and nothing else had to be made.
+// A lock is an exclusive run keyed by the lock's name and pinned to this node's
+// worker. Its handler wakes the caller and returns on Unlock. Ordering, fencing,
+// failover and Explain therefore work as for any run.
 //
-// The handler takes no slot. Else handlers that wait for a lock could take all slots, and the one that has it would wait for them.
+// The handler uses no slot. Otherwise handlers waiting for a lock could fill all
+// slots and deadlock.
 type Locks struct {
 	runs    *Runs
-	host    *host
-	while   func(f func(ctx context.Context)) bool // [Node.While]
-	waiting sync.Map                               // of [awaited] by [store.RunID]
+	worker  *localWorker
+	tryGo   func(f func(ctx context.Context)) bool // [Node.TryGo]
+	waiting sync.Map                               // store.RunID to lockWaiter
 }
 
-// A Lock is one that the caller has.
+// A Lock is an acquired distributed lock.
 type Lock struct {
 	Fence uint64
-	Ctx   context.Context //nolint:containedctx // ends before anybody else can have the lock
+	Ctx   context.Context //nolint:containedctx // canceled before the lock passes on
 
-	end      context.CancelCauseFunc // of Ctx
-	begun    chan struct{}           // closed when Fence is set
+	cancel   context.CancelCauseFunc // cancels Ctx
+	acquired chan struct{}           // closed when Fence is set
 	released chan struct{}
 	once     sync.Once
 }
 
-// errTurn ends the waiting for a lock.
-var errTurn = errors.New("its turn has come")
+// errAcquired ends the wait for a lock.
+var errAcquired = errors.New("lock acquired")
 
-// Lock waits until the caller has the lock of a name. Errors: those of every call; the cause of ctx; [store.ErrInvalid] if this node
-// executes nothing.
+// Lock blocks until it acquires the named lock. Errors: those of [Runs.Enqueue];
+// the cause of ctx; [store.ErrInvalid] if the node has no worker.
 func (l *Locks) Lock(ctx context.Context, name string) (*Lock, error) {
-	if l.host.pool == nil {
-		return nil, fmt.Errorf("a node without a worker cannot have a lock, WithConcurrency gives it one: %w", store.ErrInvalid)
+	if l.worker.pool == nil {
+		return nil, fmt.Errorf("locks require a worker on this node, see WithConcurrency: %w", store.ErrInvalid)
 	}
 	id := l.runs.NewRunID()
-	waiting, turn := context.WithCancelCause(ctx)
-	defer turn(nil)
-	lock := &Lock{begun: make(chan struct{}), released: make(chan struct{})}
-	lock.Ctx, lock.end = context.WithCancelCause(context.WithoutCancel(ctx))
-	l.waiting.Store(id, awaited{lock, turn})
+	waiting, endWait := context.WithCancelCause(ctx)
+	defer endWait(nil)
+	lock := &Lock{acquired: make(chan struct{}), released: make(chan struct{})}
+	lock.Ctx, lock.cancel = context.WithCancelCause(context.WithoutCancel(ctx))
+	l.waiting.Store(id, lockWaiter{lock, endWait})
 
-	// Whoever waits in a handler takes no slot and no place of his queue meanwhile, as with all that handlers wait for.
-	goOn := func(context.Context) error { return nil }
+	// A handler yields its slot and permit while it waits.
+	resume := func(context.Context) error { return nil }
 	if x := worker.Current(ctx); x != nil {
-		goOn = x.Yield() //nolint:contextcheck // the pool ends its handlers by contexts of its own
+		resume = x.Yield() //nolint:contextcheck // uses the attempt's context
 	}
-	err := l.runs.Enqueue(waiting, store.Locks, l.turn(id, name))
+	err := l.runs.Enqueue(waiting, store.Locks, l.lockRun(id, name))
 	if err == nil {
 		_, err = l.runs.Await(waiting, id)
 	}
 	if _, still := l.waiting.LoadAndDelete(id); still {
 		lock.Unlock()
-		_ = goOn(ctx)
-		l.while(func(ctx context.Context) { _ = l.runs.Cancel(ctx, id) }) // if that fails, the lock is passed on when its turn comes
+		_ = resume(ctx)
+		l.tryGo(func(ctx context.Context) { _ = l.runs.Cancel(ctx, id) }) // if this fails, hold releases the lock at once
 		if err == nil {
-			err = fmt.Errorf("somebody has ended its run %v: %w", id, worker.ErrCanceled)
+			err = fmt.Errorf("lock run %v ended before the lock was acquired: %w", id, worker.ErrCanceled)
 		}
 		return nil, err
 	}
 
-	<-lock.begun // the handler is about to
-	if err := goOn(ctx); err != nil {
+	<-lock.acquired // hold is about to close it
+	if err := resume(ctx); err != nil {
 		lock.Unlock()
 		return nil, err
 	}
 	return lock, nil
 }
 
-// turn returns the run of a lock. If this process dies, it goes to nobody else.
-func (l *Locks) turn(id store.RunID, name string) *store.Enqueue {
+// lockRun returns the run for a lock, pinned to this process's session.
+func (l *Locks) lockRun(id store.RunID, name string) *store.Enqueue {
 	spec := &store.Spec{
 		Task: store.Locks, Queue: store.Locks, Tenant: store.Locks, Priority: store.Normal, Exclusive: true,
 		Retry:  store.Retry{Factor: 1, Attempts: 1},
-		Labels: []store.Pair{{Key: store.SessionLabel, Value: strconv.FormatUint(l.host.session, 10)}},
+		Labels: []store.Pair{{Key: store.SessionLabel, Value: strconv.FormatUint(l.worker.session, 10)}},
 	}
 	return &store.Enqueue{Specs: [][]byte{spec.Encode()}, Runs: []store.NewRun{{ID: id, Key: name}}}
 }
 
-// awaited is a lock that its caller waits for.
-type awaited struct {
+// A lockWaiter is a pending call of [Locks.Lock].
+type lockWaiter struct {
 	*Lock
-	turn context.CancelCauseFunc // ends the waiting
+	endWait context.CancelCauseFunc
 }
 
-// hold is the handler of the runs of locks.
+// hold is the handler of lock runs.
 func (l *Locks) hold(ctx context.Context, x *worker.Execution) ([]byte, error) {
 	found, waits := l.waiting.LoadAndDelete(x.ID())
 	if !waits {
-		return nil, nil // who has given up meanwhile
+		return nil, nil // the caller gave up
 	}
-	lock := found.(awaited)
+	lock := found.(lockWaiter)
 	lock.Fence = x.Fence()
-	close(lock.begun)
-	lock.turn(errTurn)
+	close(lock.acquired)
+	lock.endWait(errAcquired)
 
 	select {
 	case <-lock.released:
 	case <-ctx.Done():
-		why := context.Cause(ctx)
-		if errors.Is(why, worker.ErrPreempted) { // so a lock is asked for whose run somebody has canceled
-			why = worker.ErrCanceled
+		reason := context.Cause(ctx)
+		if errors.Is(reason, worker.ErrPreempted) { // canceling a lock's run arrives as preemption
+			reason = worker.ErrCanceled
 		}
-		lock.end(why)
-		<-lock.released // the caller needs a moment to stop, and nobody else may have the lock meanwhile
+		lock.cancel(reason)
+		<-lock.released // hold the lock until the caller has stopped
 	}
 	return nil, nil
 }
 
-// Unlock lets the next one have the lock. A second call does nothing.
+// Unlock releases the lock. It is idempotent.
 func (l *Lock) Unlock() {
 	l.once.Do(func() {
-		l.end(context.Canceled)
+		l.cancel(context.Canceled)
 		close(l.released)
 	})
 }

@@ -31,150 +31,151 @@ type Node struct {
 	Triggers      *Triggers
 	RemoteWorkers *RemoteWorkers
 
-	cfg  Config
-	tel  *telemetry.Telemetry
-	log  *slog.Logger
-	life *life
+	cfg       Config
+	tel       *telemetry.Telemetry
+	log       *slog.Logger
+	lifecycle *lifecycle
 
 	alarm       *clock.Timer
 	dispatch    *dispatch.Dispatcher
-	host        *host
-	contact     *contact
-	waiters     *waiters
-	places      *places
-	pressure    *pressure
-	logs        *logs
+	worker      *localWorker
+	link        *leaderLink
+	waiters     *runWaiters
+	permits     *permitTracker
+	pressure    *backpressure
+	logs        *runLogs
 	snapshots   *backupSource
 	backups     *backup.Service
-	alerts      *alerts // nil if no callbacks are configured
+	alerts      *alertQueue // nil if no callbacks are configured
 	events      *eventRecorder
 	diagnostics *diagnostics
-	beside      background
+	background  backgroundGroup
 
-	reign   atomic.Pointer[reign]
-	others  sync.Map         // of func() []string; see AddHealthCheck
-	present *Node            // the live node, if this is a historical view
-	calm    *throttle.Budget // shared by all work on the archive
+	leaderTerm   atomic.Pointer[leaderTerm]
+	healthChecks sync.Map         // of func() []string; see AddHealthCheck
+	live         *Node            // the live node, if this is a historical view
+	throttle     *throttle.Budget // shared by all work on the archive
 
-	loops sync.WaitGroup
-	works context.Context    //nolint:containedctx // lifetime of the loops
-	stop  context.CancelFunc // stops the loops
+	loops  sync.WaitGroup
+	runCtx context.Context    //nolint:containedctx // lifetime of the loops
+	stop   context.CancelFunc // stops the loops
 }
 
-// New makes a node and starts nothing.
+// New creates a node without starting it.
 func New(cfg Config) (*Node, error) {
-	tel, err := telemetry.New(cfg.Meters, cfg.Tracers, cfg.LogTo)
+	tel, err := telemetry.New(cfg.Meters, cfg.Tracers, cfg.LogHandler)
 	if err != nil {
 		return nil, fmt.Errorf("telemetry: %w", err)
 	}
 	n := &Node{
-		cfg: cfg, tel: tel, log: tel.Logger(), life: newLife(), calm: newCalm(),
-		waiters: &waiters{missed: make(chan struct{}, 1)}, places: new(places),
+		cfg: cfg, tel: tel, log: tel.Logger(), lifecycle: newLifecycle(), throttle: newThrottle(),
+		waiters: &runWaiters{missed: make(chan struct{}, 1)}, permits: new(permitTracker),
 	}
-	replica := &Replica{id: cfg.ID, alone: cfg.Cluster == nil, app: cfg.author(), clock: cfg.Clock, life: n.life}
+	replica := &Replica{id: cfg.ID, singleNode: cfg.Cluster == nil, app: cfg.author(), clock: cfg.Clock, lifecycle: n.lifecycle}
 	n.Replica = replica
-	n.pressure = &pressure{replica: replica}
+	n.pressure = &backpressure{replica: replica}
 
 	logStore := runlog.NewStore(cfg.logsPath(), n.log)
 	sender := runlog.NewSender(func(_ context.Context, chunks []runlog.Chunk) error { return logStore.Put(chunks) })
-	n.host = &host{replica: replica, cfg: &n.cfg, tel: tel, log: n.log, places: n.places, said: sender}
-	n.Peers = &Peers{replica: replica, host: n.host}
+	n.worker = &localWorker{replica: replica, cfg: &n.cfg, tel: tel, log: n.log, permits: n.permits, logSender: sender}
+	n.Peers = &Peers{replica: replica, worker: n.worker}
 	n.Runs = &Runs{replica: replica, peers: n.Peers, waiters: n.waiters, tel: tel}
-	n.logs = &logs{replica: replica, runs: n.Runs, peers: n.Peers, waiters: n.waiters, kept: logStore, sender: sender}
-	n.RemoteWorkers = &RemoteWorkers{replica: replica, vacant: n.places, maxPayload: cfg.MaxPayload}
+	n.logs = &runLogs{replica: replica, runs: n.Runs, peers: n.Peers, waiters: n.waiters, store: logStore, sender: sender}
+	n.RemoteWorkers = &RemoteWorkers{replica: replica, permits: n.permits, maxPayload: cfg.MaxPayload}
 	n.Triggers = newTriggers(replica, n.Peers, cfg.Triggers, func(q *dispatch.Query, res dispatch.QueryResult, err error) {
 		n.dispatch.Deliver(q, res, err)
 	})
 
-	n.Locks = &Locks{runs: n.Runs, host: n.host, while: n.While}
-	if cfg.executes() {
+	n.Locks = &Locks{runs: n.Runs, worker: n.worker, tryGo: n.While}
+	if cfg.hasWorker() {
 		n.cfg.Handlers = maps.Clone(cfg.Handlers)
 		n.cfg.Handlers[store.Locks] = n.Locks.hold
 	}
 
-	n.snapshots = &backupSource{replica: replica, life: n.life, log: n.log, onDisk: cfg.Dir != ""}
-	n.backups = backup.New(n.snapshots, backup.Config{Policy: cfg.Backups, DataDir: cfg.Dir, Clock: cfg.Clock, Logger: n.log, Throttle: n.calm})
-	n.alerts = newAlerts(&n.cfg, n.log)
+	n.snapshots = &backupSource{replica: replica, lifecycle: n.lifecycle, log: n.log, onDisk: cfg.Dir != ""}
+	n.backups = backup.New(n.snapshots, backup.Config{Policy: cfg.Backups, DataDir: cfg.Dir, Clock: cfg.Clock, Logger: n.log, Throttle: n.throttle})
+	n.alerts = newAlertQueue(&n.cfg, n.log)
 	n.events = &eventRecorder{tel: tel, alerts: n.alerts, log: n.log}
-	n.beside = newBackground(cfg.Background, n.log)
+	n.background = newBackgroundGroup(cfg.Background, n.log)
 	return n, nil
 }
 
 // Ready returns a channel that is closed once Start has succeeded.
-func (n *Node) Ready() <-chan struct{} { return n.life.ready }
+func (n *Node) Ready() <-chan struct{} { return n.lifecycle.ready }
 
-// Begun reports whether Start or Shutdown has been called.
-func (n *Node) Begun() bool {
-	phase, _ := n.life.status()
+// Started reports whether Start or Shutdown has been called.
+func (n *Node) Started() bool {
+	phase, _ := n.lifecycle.status()
 	return phase != idle
 }
 
 // Check returns an error unless the node accepts calls.
-func (n *Node) Check() error { return n.life.Check() }
+func (n *Node) Check() error { return n.lifecycle.Check() }
 
 // Zone returns the default time zone of cron expressions.
 func (n *Node) Zone() string { return n.cfg.Zone }
 
 // DrainTimeout returns how long a graceful shutdown waits for handlers.
-func (n *Node) DrainTimeout() time.Duration { return n.cfg.Drain }
+func (n *Node) DrainTimeout() time.Duration { return n.cfg.DrainTimeout }
 
-// Logger returns the logger for the scheduler's own lines. It never blocks.
+// Logger returns the scheduler's non-blocking logger.
 func (n *Node) Logger() *slog.Logger { return n.log }
 
-// Logs yields what the attempts of a run have said. Errors: [store.ErrNotFound]; those of every query.
+// Logs yields the log lines of a run's attempts. Errors: those of [Runs.Get].
 func (n *Node) Logs(ctx context.Context, id store.RunID, f LogFilter) iter.Seq2[runlog.Told, error] {
-	if n.Replica.past {
-		return n.toldUntil(ctx, id, f)
+	if n.Replica.historical {
+		return n.historicalLogs(ctx, id, f)
 	}
 	return n.logs.read(ctx, id, f)
 }
 
-// Hear keeps what a worker that is no node has said. Errors: those of every call.
-func (n *Node) Hear(ctx context.Context, from store.Session, chunks []runlog.Chunk) error {
-	return n.logs.hear(ctx, from, chunks)
+// AppendWorkerLogs stores run logs sent by a remote worker.
+func (n *Node) AppendWorkerLogs(ctx context.Context, from store.Session, chunks []runlog.Chunk) error {
+	return n.logs.appendRemote(ctx, from, chunks)
 }
 
-// Dir returns the data folder, "" if everything is in memory.
+// Dir returns the data directory, or "" for an in-memory node.
 func (n *Node) Dir() string { return n.cfg.Dir }
 
-// A step is a part of a start or of a shutdown. Its name says what the node does meanwhile.
-type step struct {
+// A lifecycleStep is a named stage of startup or shutdown.
+type lifecycleStep struct {
 	name string
 	do   func(ctx context.Context) error
 }
 
-// Start opens the node, and returns once it is ready. ctx bounds the starting alone. After an error everything is closed again.
+// Start opens the node and returns once it is ready. ctx limits only startup. On
+// error, everything is closed again.
 func (n *Node) Start(ctx context.Context) error {
 	opening, abort := context.WithCancel(ctx)
 	defer abort()
-	if err := n.life.begin(abort); err != nil {
+	if err := n.lifecycle.beginStart(abort); err != nil {
 		return err
 	}
 
 	n.tel.Start()
-	err := n.take(opening, n.opening())
-	err = n.life.open(err, func() {
+	err := n.runSteps(opening, n.startupSteps())
+	err = n.lifecycle.finishStart(err, func() {
 		if n.alerts != nil {
-			n.alerts.start(ctx) // not before: what it calls may call the scheduler
+			n.alerts.start(ctx) // only now, since callbacks may call the scheduler
 		}
 		if n.cfg.Backups.Dir != "" {
-			n.snapshots.writing.Go(func() { n.backups.Run(n.works) })
+			n.snapshots.writing.Go(func() { n.backups.Run(n.runCtx) })
 		}
-		n.attend()
-		n.beside.start(ctx)
+		n.attachWorker()
+		n.background.start(ctx)
 	})
 	if err != nil {
-		n.life.end(errors.Join(n.close(context.WithoutCancel(ctx)), n.tel.Close()))
+		n.lifecycle.markStopped(errors.Join(n.close(context.WithoutCancel(ctx)), n.tel.Close()))
 		return err
 	}
 	n.log.Info("scheduler started", keyNode, n.Replica.id)
 	return nil
 }
 
-// take does the steps up to the first error.
-func (n *Node) take(ctx context.Context, steps []step) error {
+// runSteps runs steps in order until one fails.
+func (n *Node) runSteps(ctx context.Context, steps []lifecycleStep) error {
 	for _, s := range steps {
-		n.life.does(s.name)
+		n.lifecycle.setStep(s.name)
 		if err := s.do(ctx); err != nil {
 			return err
 		}
@@ -182,51 +183,52 @@ func (n *Node) take(ctx context.Context, steps []step) error {
 	return nil
 }
 
-// close does all steps of a shutdown, also after one has failed.
+// close runs every shutdown step and joins the errors.
 func (n *Node) close(ctx context.Context) error {
-	var faults []error
-	for _, s := range n.closing() {
-		n.life.does(s.name)
-		faults = append(faults, s.do(ctx))
+	var errs []error
+	for _, s := range n.shutdownSteps() {
+		n.lifecycle.setStep(s.name)
+		errs = append(errs, s.do(ctx))
 	}
-	return errors.Join(faults...)
+	return errors.Join(errs...)
 }
 
-// Wait returns when ctx ends, when a shutdown is complete, when a function beside the node has failed, or when the node stops for
-// good by itself. In the last case it returns why.
+// Wait blocks until ctx is done, shutdown completes, a background function fails or
+// the node is parked. It returns an error only in the last case.
 func (n *Node) Wait(ctx context.Context) error {
 	select {
 	case <-ctx.Done():
-	case <-n.life.done:
-	case <-n.beside.failed: // the shutdown returns its error
+	case <-n.lifecycle.done:
+	case <-n.background.failed: // Shutdown returns the error
 	case <-n.Replica.raft.Parked():
 		return n.Replica.raft.Status().Parked
 	}
 	return nil
 }
 
-// Shutdown stops the node. When ctx ends, handlers that still run are told to stop. All calls share one shutdown.
+// Shutdown stops the node, canceling any remaining handlers when ctx is done.
+// Concurrent calls share one shutdown.
 func (n *Node) Shutdown(ctx context.Context) error {
-	if n.Replica.past {
+	if n.Replica.historical {
 		return nil
 	}
-	return n.life.shutdown(ctx, n.tel.Close, func(drain context.Context) {
-		n.tellStopping(ctx)
+	return n.lifecycle.shutdown(ctx, n.tel.Close, func(drain context.Context) {
+		n.logStopping(ctx)
 		go n.finish(drain) // Shutdown waits for it
 	})
 }
 
-// finish brings a running node to its end. When ctx ends it does not wait for handlers any more.
+// finish shuts down a running node. ctx limits the drain.
 func (n *Node) finish(ctx context.Context) {
 	err := n.close(ctx)
 	n.log.Info("scheduler stopped", keyNode, n.Replica.id)
-	n.life.end(errors.Join(err, n.tel.Close()))
+	n.lifecycle.markStopped(errors.Join(err, n.tel.Close()))
 }
 
-// tellStopping logs what the shutdown is about to wait for, and for how long.
-func (n *Node) tellStopping(ctx context.Context) {
+// logStopping logs the number of running handlers and the time they have left.
+func (n *Node) logStopping(ctx context.Context) {
 	attrs := []any{keyNode, n.Replica.id}
-	if pool := n.host.pool; pool != nil {
+	if pool := n.worker.pool; pool != nil {
 		attrs = append(attrs, keyHandlers, pool.Running())
 	}
 	if end, bounded := ctx.Deadline(); bounded {
@@ -235,21 +237,22 @@ func (n *Node) tellStopping(ctx context.Context) {
 	n.log.Info("scheduler stopping", attrs...)
 }
 
-// Go runs f on a goroutine of its own, with a context that ends when the node stops. It may be called from the declarations
-// of the start on, and by what runs in this way.
+// Go runs f on a goroutine that shutdown cancels and waits for. Call it only during
+// startup, such as from Config.Declare, or from another such goroutine.
 func (n *Node) Go(f func(ctx context.Context)) {
-	n.loops.Go(func() { f(n.works) }) // ended by stop, awaited by closeLoops
+	n.loops.Go(func() { f(n.runCtx) })
 }
 
-// While runs f on a goroutine of its own for as long as the node works, for those who come from outside. When the context of f has
-// ended, f may still make its last calls: the shutdown waits for it. Unless the node runs, While reports false and calls nothing.
+// TryGo is like Go but safe to call at any time. It reports false, without calling
+// f, unless the node is running. f may still make final calls after its context is
+// canceled.
 func (n *Node) While(f func(ctx context.Context)) bool {
-	if !n.life.joins(&n.loops) {
+	if !n.lifecycle.tryAdd(&n.loops) {
 		return false
 	}
-	go func() { // ended by stop, awaited by closeLoops
+	go func() {
 		defer n.loops.Done()
-		f(n.works)
+		f(n.runCtx)
 	}()
 	return true
 }

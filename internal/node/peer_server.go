@@ -13,56 +13,56 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// A question is what one node asks another, mostly the one that leads, because the answer is only there. Questions change
-// nothing. A node that does not know a field ignores it, and answers what is left.
-type question struct {
-	Gates   *store.RunID          `json:"gates,omitempty"`   // how the gates stand for this waiting run
-	Trigger *triggereval.Question `json:"trigger,omitempty"` // what a Go trigger says; of any node
-	Waits   string                `json:"waits,omitempty"`   // why this schedule waits for its trigger
-	Running *handlersOf           `json:"running,omitempty"` // how far the node's handlers are; of any node
-	Ready   bool                  `json:"ready,omitempty"`   // what waits for a worker
-	Said    uint64                `json:"said,omitempty"`    // how far the handlers are of the worker with this session, which is no node
-	Workers bool                  `json:"workers,omitempty"` // who is attached
-	Log     *logQuestion          `json:"log,omitempty"`     // what a run has said; of any node
+// A peerRequest is a read-only query to another node, by default the leader. Nodes
+// ignore fields they do not recognize.
+type peerRequest struct {
+	Gates          *store.RunID          `json:"gates,omitempty"`   // gates of this pending run
+	Trigger        *triggereval.Question `json:"trigger,omitempty"` // evaluate a custom trigger; any node
+	Stalled        string                `json:"waits,omitempty"`   // why this schedule's trigger is stalled
+	Running        *progressRequest      `json:"running,omitempty"` // progress of local handlers; any node
+	Ready          bool                  `json:"ready,omitempty"`   // runs waiting for a worker
+	RemoteProgress uint64                `json:"said,omitempty"`    // progress of this remote worker session
+	Workers        bool                  `json:"workers,omitempty"` // attached workers
+	Log            *logRequest           `json:"log,omitempty"`     // run logs; any node
 }
 
-// handlersOf chooses the handler of one run, or all if the ID is zero.
-type handlersOf struct {
+// A progressRequest selects one run's handler, or all handlers if Run is zero.
+type progressRequest struct {
 	Run store.RunID `json:"run,omitzero"`
 }
 
-// An answer has what was asked for; the other fields are zero.
-type answer struct {
+// A peerResponse has only the requested fields set.
+type peerResponse struct {
 	Gates   []dispatch.Gate    `json:"gates,omitempty"`
-	Ahead   int                `json:"ahead,omitempty"` // how many runs come before it
+	Ahead   int                `json:"ahead,omitempty"` // runs ahead in the queue
 	Trigger *triggereval.Reply `json:"trigger,omitempty"`
-	Waits   string             `json:"waits,omitempty"` // "" if it does not
+	Stalled string             `json:"waits,omitempty"` // empty if not stalled
 	Running []worker.Running   `json:"running,omitempty"`
 
-	Ready   map[string]dispatch.ReadyRuns `json:"ready,omitzero"` // by queue; empty if nothing waits, nil if this node does not lead
-	Said    []session.Said                `json:"said,omitempty"`
-	Workers map[uint64]dispatch.Attached  `json:"workers,omitempty"` // by session
-	Log     runlog.Page                   `json:"log,omitzero"`
+	Ready          map[string]dispatch.ReadyRuns `json:"ready,omitzero"` // by queue; nil only if the node does not lead
+	RemoteProgress []session.Said                `json:"said,omitempty"`
+	Workers        map[uint64]dispatch.Attached  `json:"workers,omitempty"` // by session
+	Log            runlog.Page                   `json:"log,omitzero"`
 }
 
 // A peerServer serves the requests that other nodes send through [Peers].
 type peerServer struct {
-	replica  *Replica
-	dispatch *dispatch.Dispatcher
-	asker    *triggereval.Asker
-	host     *host
-	sessions *session.Server
-	logs     *logs
+	replica   *Replica
+	dispatch  *dispatch.Dispatcher
+	evaluator *triggereval.Asker
+	worker    *localWorker
+	sessions  *session.Server
+	logs      *runLogs
 }
 
-// answer is the part of the node that is asked.
-func (p *peerServer) answer(asked []byte) ([]byte, error) {
-	var q question
-	if err := json.Unmarshal(asked, &q); err != nil {
-		return nil, fmt.Errorf("question of another node: %w", err)
+// serve handles one JSON-encoded request.
+func (p *peerServer) serve(requested []byte) ([]byte, error) {
+	var q peerRequest
+	if err := json.Unmarshal(requested, &q); err != nil {
+		return nil, fmt.Errorf("decode peer request: %w", err)
 	}
 
-	var a answer
+	var a peerResponse
 	if q.Gates != nil {
 		var r *store.Run
 		p.replica.View(func(st *store.State) { r = st.LiveRun(*q.Gates) })
@@ -72,19 +72,19 @@ func (p *peerServer) answer(asked []byte) ([]byte, error) {
 		}
 	}
 	if q.Trigger != nil {
-		a.Trigger = p.asker.Reply(q.Trigger)
+		a.Trigger = p.evaluator.Reply(q.Trigger)
 	}
-	if q.Waits != "" {
-		a.Waits = stallReason(p.dispatch, q.Waits)
+	if q.Stalled != "" {
+		a.Stalled = stallReason(p.dispatch, q.Stalled)
 	}
 	if q.Running != nil {
-		a.Running = p.host.running(q.Running.Run)
+		a.Running = p.worker.running(q.Running.Run)
 	}
 	if q.Ready {
 		a.Ready = p.dispatch.Ready()
 	}
-	if q.Said != 0 {
-		a.Said = p.sessions.Said(q.Said)
+	if q.RemoteProgress != 0 {
+		a.RemoteProgress = p.sessions.Said(q.RemoteProgress)
 	}
 	if q.Workers {
 		a.Workers = p.dispatch.Attached()

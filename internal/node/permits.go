@@ -9,18 +9,18 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// places are what runs have of the limits of their queues and keys. A run that executes has a place in its queue. While its handler waits for
-// another run it gives the place back, for that run may need it; and it goes on only once it has a place again. So a handler can
-// wait for runs in its own full queue.
+// A permitTracker yields and reacquires the concurrency permits of running
+// handlers. A handler that waits for another run releases its permit, so it can
+// wait for runs in its own full queue without deadlock.
 //
-// The state decides who gets a place. This type wakes the handlers of this node that wait, whenever the state may have decided about
-// them.
-type places struct {
-	mu    sync.Mutex                    // guards byRun
-	byRun map[store.RunID]chan struct{} // 1: there is something to look at
+// The state machine grants the permits. The tracker wakes local handlers whenever
+// theirs may have changed.
+type permitTracker struct {
+	mu    sync.Mutex
+	byRun map[store.RunID]chan struct{} // signaled on a possible change
 }
 
-func (p *places) watch(id store.RunID) <-chan struct{} {
+func (p *permitTracker) watch(id store.RunID) <-chan struct{} {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.byRun == nil {
@@ -31,8 +31,8 @@ func (p *places) watch(id store.RunID) <-chan struct{} {
 	return ch
 }
 
-// forget ends a watch, unless a later one of the run has taken its place.
-func (p *places) forget(id store.RunID, watch <-chan struct{}) {
+// unwatch removes a watch, unless a newer one has replaced it.
+func (p *permitTracker) unwatch(id store.RunID, watch <-chan struct{}) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.byRun[id] == watch {
@@ -40,8 +40,8 @@ func (p *places) forget(id store.RunID, watch <-chan struct{}) {
 	}
 }
 
-// tell follows the events of an entry.
-func (p *places) tell(events []store.Event) {
+// notify wakes the handlers affected by an entry's events.
+func (p *permitTracker) notify(events []store.Event) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if len(p.byRun) == 0 {
@@ -57,20 +57,20 @@ func (p *places) tell(events []store.Event) {
 	}
 }
 
-// wakeAll is for when the state was replaced, without events.
-func (p *places) wakeAll() {
+// wakeAll is called after a snapshot install, which produces no events.
+func (p *permitTracker) wakeAll() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.wakeAllLocked()
 }
 
-func (p *places) wakeAllLocked() {
+func (p *permitTracker) wakeAllLocked() {
 	for _, ch := range p.byRun {
 		wake(ch)
 	}
 }
 
-// wake leaves a token in the channel, which has room for one and may be nil.
+// wake signals a channel of capacity 1 without blocking. ch may be nil.
 func wake(ch chan struct{}) {
 	select {
 	case ch <- struct{}{}:
@@ -78,46 +78,48 @@ func wake(ch chan struct{}) {
 	}
 }
 
-// yieldPause is between two tries to write that a handler waits, or wants to go on.
-const yieldPause = 100 * time.Millisecond
+// yieldRetryDelay is the pause after a failed Yield command.
+const yieldRetryDelay = 100 * time.Millisecond
 
-// settled is for how long a handler has waited when that comes into the log although no limit counts its run: from then on the loss of its
-// process is no fault of the run. Most waits are shorter, and cost no entry.
-const settled = time.Second
+// longWait is how long a handler under no limit waits before its yield is
+// committed. From then on, a crash does not count against the run. Most waits are
+// shorter and cost no log entry.
+const longWait = time.Second
 
-// yield gives the place of a run back while its handler waits, until back is closed, and returns as soon as the run has a place again.
+// yield releases a run's permit until resume is closed, and returns once the run
+// holds one again.
 //
-// It compares what is with what should be whenever something has changed. So it does not matter when the limit is set or lifted, who
-// leads, or which events were missed.
-func (p *places) yield(ctx context.Context, in *Replica, r *store.Run, back <-chan struct{}) error {
+// It compares the actual and desired state after every change, so it tolerates
+// limit changes, failovers and missed events.
+func (p *permitTracker) yield(ctx context.Context, replica *Replica, r *store.Run, resume <-chan struct{}) error {
 	changed := p.watch(r.ID)
-	defer p.forget(r.ID, changed)
-	pause, began := time.NewTimer(settled), time.Now()
+	defer p.unwatch(r.ID, changed)
+	pause, began := time.NewTimer(longWait), time.Now()
 	defer pause.Stop()
 
 	wanted := false
 	for {
-		place, limited, held := in.place(r)
-		var again <-chan time.Time // nil: time alone changes nothing
-		switch long := settled - time.Since(began); {
+		permit, limited, held := replica.permitState(r)
+		var again <-chan time.Time // nil if no timer is needed
+		switch long := longWait - time.Since(began); {
 		case !held:
 			return worker.ErrLeaseLost
-		case wanted && place == store.PlaceHeld:
+		case wanted && permit == store.PlaceHeld:
 			return nil
-		case !wanted && place == store.PlaceHeld && !limited && long > 0:
+		case !wanted && permit == store.PlaceHeld && !limited && long > 0:
 			pause.Reset(long)
 			again = pause.C
-		case wanted && place == store.PlaceYielded, !wanted && place == store.PlaceHeld:
-			if in.commitYield(ctx, store.Yield{Run: r.ID, Fence: r.Fence, Back: wanted}) {
+		case wanted && permit == store.PlaceYielded, !wanted && permit == store.PlaceHeld:
+			if replica.commitYield(ctx, store.Yield{Run: r.ID, Fence: r.Fence, Back: wanted}) {
 				continue
 			}
-			pause.Reset(yieldPause)
+			pause.Reset(yieldRetryDelay)
 			again = pause.C
 		}
 
 		select {
-		case <-back:
-			wanted, back = true, nil
+		case <-resume:
+			wanted, resume = true, nil
 		case <-changed:
 		case <-again:
 		case <-ctx.Done():
@@ -126,28 +128,29 @@ func (p *places) yield(ctx context.Context, in *Replica, r *store.Run, back <-ch
 	}
 }
 
-// place returns the place of a leased run, whether a limit counts it, and whether the lease is still held, as far as this node knows. Of the
-// run itself only ID and Fence count: a worker that is a process of its own says no more.
-func (r *Replica) place(run *store.Run) (place store.RunPlace, limited, held bool) {
+// permitState returns a run's permit state, whether a limit applies, and whether
+// the lease is still held, as applied on this node. It uses only run.ID and
+// run.Fence, which is all that remote workers send.
+func (r *Replica) permitState(run *store.Run) (permit store.RunPlace, limited, held bool) {
 	r.View(func(st *store.State) {
 		now := st.LiveRun(run.ID)
 		switch {
-		case st.Meta().Fence < run.Fence: // the lease was here before its entry, which wakes the handler
+		case st.Meta().Fence < run.Fence: // the lease's entry is not applied yet; it will wake the handler
 			held = true
 		case now != nil && now.State == store.Running && now.Fence == run.Fence:
-			place, limited, held = now.Place, counted(st, now), true
+			permit, limited, held = now.Place, isLimited(st, now), true
 		}
 	})
-	return place, limited, held
+	return permit, limited, held
 }
 
-// counted reports whether a limit of its queue, its key or its tenant counts a run.
-func counted(st *store.State, r *store.Run) bool {
+// isLimited reports whether a queue, key or tenant concurrency limit applies to r.
+func isLimited(st *store.State, r *store.Run) bool {
 	q := st.Queue(r.Spec.Queue)
 	return q.Limit > 0 || q.KeyLimit > 0 && r.Key != "" || st.Bounds(store.TenantQueue(r.Spec.Tenant)).Limit > 0
 }
 
-// commitYield reports whether the command was applied, here too.
+// commitYield reports whether the command succeeded and was applied locally.
 func (r *Replica) commitYield(ctx context.Context, y store.Yield) bool {
 	res, err := r.raft.Call(ctx, store.Command{Kind: store.KindYield, Yield: &y})
 	return err == nil && res.Code == store.OK && r.raft.Promised(ctx) == nil

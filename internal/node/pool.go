@@ -11,13 +11,14 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// Pool returns what the pool of this node and that of a process which only executes have in common: everything but their ways to the
-// log. Around each handler are the application's middleware and, outside of that, a span.
+// Pool returns the pool configuration shared by nodes and remote workers. The
+// caller adds the callbacks that write to the log. Each handler is wrapped in the
+// middleware and then in a span.
 func (c *Config) Pool(tel *telemetry.Telemetry) worker.Config {
 	handlers := make(map[string]worker.Handler, len(c.Handlers))
 	for task, f := range c.Handlers {
-		if task != store.Locks { // that one is ours
-			f = around(f, c.Middleware)
+		if task != store.Locks { // internal handler
+			f = withMiddleware(f, c.Middleware)
 			if c.Tracers != nil {
 				f = traced(f, tel)
 			}
@@ -44,11 +45,11 @@ func (c *Config) Pool(tel *telemetry.Telemetry) worker.Config {
 	}
 }
 
-// Middleware is a function around each attempt. next calls the handler.
+// Middleware wraps each attempt. next calls the handler.
 type Middleware = func(ctx context.Context, next func(ctx context.Context) error) error
 
-// around returns a handler within all the functions.
-func around(h worker.Handler, all []Middleware) worker.Handler {
+// withMiddleware wraps h, with the first middleware outermost.
+func withMiddleware(h worker.Handler, all []Middleware) worker.Handler {
 	for _, m := range slices.Backward(all) {
 		inner := h
 		h = func(ctx context.Context, x *worker.Execution) (result []byte, err error) {
@@ -65,7 +66,7 @@ func around(h worker.Handler, all []Middleware) worker.Handler {
 	return h
 }
 
-// traced returns a handler whose attempts are spans, linked to the call that asked for the run.
+// traced wraps each attempt in a span linked to the enqueuing span.
 func traced(f worker.Handler, tel *telemetry.Telemetry) worker.Handler {
 	return func(ctx context.Context, x *worker.Execution) ([]byte, error) {
 		r := x.Run()

@@ -11,27 +11,26 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// guests are the workers that are processes of their own. They may come to any node: what they say goes into the log like what this
-// node's own worker says, and their sessions are passed on to the leader.
+// RemoteWorkers serves out-of-process workers. They may connect to any node, which
+// proposes their commands and relays their sessions to the leader.
 type RemoteWorkers struct {
 	replica    *Replica
-	contact    *contact
-	vacant     *places
+	link       *leaderLink
+	permits    *permitTracker
 	maxPayload int
 }
 
-// ErrReplaced means that a later process has the name of the worker.
+// ErrReplaced means that a newer process has registered with the worker's name.
 var ErrReplaced = errors.New("another process has taken the worker's name")
 
-// MaxPayload returns how many bytes an input, a result and a checkpoint may have.
+// MaxPayload returns the size limit of an input, result or checkpoint in bytes.
 func (g *RemoteWorkers) MaxPayload() int { return g.maxPayload }
 
-// OpenWorker opens a session for a worker, and returns its number. last is the one that the same process had before, 0 if none.
+// OpenWorker opens a worker session and returns its ID. last is the process's
+// previous session, or 0.
 //
-// Of two processes with one name the later counts. The earlier finds its session ended and asks for another, which must not end that
-// of the later again: so it is refused if somebody else has come since.
-//
-// Errors: [ErrReplaced]; those of every call.
+// If two processes share a name, the newer one wins. When the older one reconnects
+// it gets [ErrReplaced], so that the two do not keep evicting each other.
 func (g *RemoteWorkers) OpenWorker(ctx context.Context, open store.OpenSession, last uint64) (uint64, error) {
 	open.Worker = true
 	for {
@@ -39,17 +38,17 @@ func (g *RemoteWorkers) OpenWorker(ctx context.Context, open store.OpenSession, 
 			return 0, err
 		}
 
-		newest, below := g.newestOf(open.Node)
+		newest, below := g.newestSession(open.Node)
 		if newest.ID > last && !newest.Ended {
 			switch {
 			case newest.Process == open.Process:
-				return newest.ID, nil // by a try whose answer was lost
+				return newest.ID, nil // opened by a request whose response was lost
 			case last != 0:
 				return 0, ErrReplaced
 			}
 		}
 
-		// A try that was given up may still arrive. It must not end a session that was opened since.
+		// An abandoned request may still be applied, and must not end a newer session.
 		open.Below = below
 		try := open
 		res, err := g.replica.raft.Repeat(ctx, store.Command{Kind: store.KindOpenSession, Open: &try})
@@ -62,8 +61,8 @@ func (g *RemoteWorkers) OpenWorker(ctx context.Context, open store.OpenSession, 
 	}
 }
 
-// newestOf returns the last session of a worker's name, and the number of the next session of anybody.
-func (g *RemoteWorkers) newestOf(name string) (newest store.Session, next uint64) {
+// newestSession returns the named worker's latest session and the next session ID.
+func (g *RemoteWorkers) newestSession(name string) (newest store.Session, next uint64) {
 	g.replica.View(func(st *store.State) { next = st.Meta().Session + 1 })
 	for ses := range cluster.Walk(g.replica.raft, (*store.State).Sessions) {
 		if ses.Worker && ses.Node == name && ses.ID > newest.ID {
@@ -73,16 +72,16 @@ func (g *RemoteWorkers) newestOf(name string) (newest store.Session, next uint64
 	return newest, next
 }
 
-// WorkerSession returns the session of a worker, also if another node has just opened it. Errors: [store.ErrNotFound]; those of
-// every call.
+// WorkerSession returns a worker's session, even one just opened through another
+// node. Errors include [store.ErrNotFound].
 func (g *RemoteWorkers) WorkerSession(ctx context.Context, id uint64) (ses store.Session, err error) {
 	known := false
-	look := func(st *store.State) { ses, known = st.Session(id) }
-	if g.replica.View(look); !known {
+	read := func(st *store.State) { ses, known = st.Session(id) }
+	if g.replica.View(read); !known {
 		if err := g.replica.Read(Linearizable(ctx)); err != nil {
 			return ses, err
 		}
-		g.replica.View(look)
+		g.replica.View(read)
 	}
 	if !known || !ses.Worker {
 		return ses, store.ErrNotFound
@@ -90,20 +89,20 @@ func (g *RemoteWorkers) WorkerSession(ctx context.Context, id uint64) (ses store
 	return ses, nil
 }
 
-// Holds returns nil if a session has the lease of a run, also if another node has just granted it. Errors: [worker.ErrLeaseLost]; those
-// of every call.
-func (g *RemoteWorkers) Holds(ctx context.Context, session uint64, run store.RunID, fence uint64) error {
+// CheckLease returns [worker.ErrLeaseLost] unless the session holds the lease. It
+// catches up with the leader before rejecting.
+func (g *RemoteWorkers) CheckLease(ctx context.Context, session uint64, run store.RunID, fence uint64) error {
 	holds := false
-	look := func(st *store.State) {
+	read := func(st *store.State) {
 		r := st.LiveRun(run)
 		holds = r != nil && r.State == store.Running && r.Fence == fence && r.Session == session ||
 			st.Revoked(store.RevokedLease{Run: run, Fence: fence, Session: session}) // it may still record cleanup steps
 	}
-	if g.replica.View(look); !holds {
+	if g.replica.View(read); !holds {
 		if err := g.replica.Read(Linearizable(ctx)); err != nil {
 			return err
 		}
-		g.replica.View(look)
+		g.replica.View(read)
 	}
 	if !holds {
 		return worker.ErrLeaseLost
@@ -111,57 +110,60 @@ func (g *RemoteWorkers) Holds(ctx context.Context, session uint64, run store.Run
 	return nil
 }
 
-// CloseWorker forgets the session of a worker that holds nothing any more.
+// CloseWorker ends the session of a drained worker.
 func (g *RemoteWorkers) CloseWorker(ctx context.Context, session uint64) error {
 	_, err := g.replica.raft.Repeat(ctx, store.Command{Kind: store.KindEndSession, End: &store.EndSession{ID: session}})
 	return callError(err)
 }
 
-// Vacate has a run not count under the limit of its queue while its handler waits, until ctx ends. With back it returns once the run
-// counts again. Errors: [worker.ErrLeaseLost]; the cause of ctx.
-func (g *RemoteWorkers) Vacate(ctx context.Context, r *store.Run, back bool) error {
+// YieldPermit releases a run's concurrency permit until ctx is done. If resume is
+// set, it instead returns once the run holds a permit again. Errors:
+// [worker.ErrLeaseLost]; the cause of ctx.
+func (g *RemoteWorkers) YieldPermit(ctx context.Context, r *store.Run, resume bool) error {
 	wanted := make(chan struct{})
-	if back {
+	if resume {
 		close(wanted)
 	}
-	return g.vacant.yield(ctx, g.replica, r, wanted)
+	return g.permits.yield(ctx, g.replica, r, wanted)
 }
 
-// leaderTime is how long a worker that comes to this node waits for a leader: about as long as an election takes.
-const leaderTime = time.Second
+// leaderTimeout is how long a connecting worker waits for a leader: about one election.
+const leaderTimeout = time.Second
 
-// ServeWorker is the leader's end of the session of a worker, wherever the leader is. It returns when ctx or the line ends, when the
-// leader changes, and when this node is about to stop: then the worker connects again, or to another node.
+// ServeWorker serves a worker's session, or relays it to the leader. It returns
+// when ctx is done, the stream closes, the leader changes or shutdown begins. The
+// worker then reconnects.
 func (g *RemoteWorkers) ServeWorker(ctx context.Context, line session.Line) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	stop := context.AfterFunc(g.contact.stays, cancel) //nolint:contextcheck // it ends with either
+	stop := context.AfterFunc(g.link.serving, cancel) //nolint:contextcheck // merges two contexts
 	defer stop()
 
-	far, here, err := g.leader(ctx)
+	upstream, local, err := g.leader(ctx)
 	switch {
 	case err != nil:
 		return line.Send(&session.Refused{Why: session.RefusedNotLeading})
-	case here:
-		return g.contact.serveLine(ctx, line)
+	case local:
+		return g.link.serveStream(ctx, line)
 	}
 	hangUp := context.AfterFunc(ctx, func() { _ = line.Close() })
 	defer hangUp()
-	return session.Relay(line, far)
+	return session.Relay(line, upstream)
 }
 
-// leader returns a line to the node that leads, or reports that this one does. It waits while there is none, but not for long.
-func (g *RemoteWorkers) leader(ctx context.Context) (far session.Line, here bool, err error) {
-	ctx, cancel := context.WithTimeout(ctx, leaderTime)
+// leader returns a stream to the leader, or reports that this node leads. It waits
+// up to leaderTimeout.
+func (g *RemoteWorkers) leader(ctx context.Context) (upstream session.Line, local bool, err error) {
+	ctx, cancel := context.WithTimeout(ctx, leaderTimeout)
 	defer cancel()
-	again := time.NewTicker(leaderTime / 50)
+	again := time.NewTicker(leaderTimeout / 50)
 	defer again.Stop()
 	for {
-		if g.contact.term.Load() != 0 {
+		if g.link.term.Load() != 0 {
 			return nil, true, nil
 		}
-		if far, err = g.contact.dialLeader(ctx); err == nil {
-			return far, false, nil
+		if upstream, err = g.link.dialLeader(ctx); err == nil {
+			return upstream, false, nil
 		}
 
 		select {
@@ -172,8 +174,8 @@ func (g *RemoteWorkers) leader(ctx context.Context) (far session.Line, here bool
 	}
 }
 
-// Report commits how attempts of a session have ended. late has, for each report, whether it does not count because the run was no
-// longer the session's; it is nil if all count.
+// Report commits the results of a session's attempts. late marks those rejected
+// because the lease had ended, and is nil if all were accepted.
 func (r *Replica) Report(ctx context.Context, session uint64, reports []store.Report) (late []bool, err error) {
 	res, err := r.raft.Repeat(ctx, store.Command{
 		Kind:     store.KindComplete,
@@ -189,7 +191,7 @@ func (r *Replica) Report(ctx context.Context, session uint64, reports []store.Re
 	return late, nil
 }
 
-// Checkpoint commits what a later attempt of a run can go on from. Errors: [worker.ErrLeaseLost]; those of every call.
+// Checkpoint commits a checkpoint for later attempts. Errors include [worker.ErrLeaseLost].
 func (r *Replica) Checkpoint(ctx context.Context, c store.Checkpoint) error {
 	res, err := r.raft.Call(ctx, store.Command{Kind: store.KindCheckpoint, Checkpoint: &c})
 	if err != nil {

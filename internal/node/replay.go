@@ -20,38 +20,41 @@ import (
 	"github.com/escapement-go/scheduler/store/memstore"
 )
 
-// A Difference is something that this build, with its options, decides otherwise than was recorded.
+// A Difference is a replayed decision that differs from the recorded one.
 type Difference = replay.Difference
 
-// Record writes what has happened between two times into w, without personal data, for [Rehearse]. The zero time is now.
-// Errors: as of [Node.At]; those of w.
-func (n *Node) Record(ctx context.Context, w io.Writer, from, to time.Time) error {
-	if n.present != nil {
-		return n.present.Record(ctx, w, from, to)
+// Export writes an anonymized recording of a time range, for [Replay]. A zero to
+// means now. Errors: those of [Node.At] and w.
+func (n *Node) Export(ctx context.Context, w io.Writer, from, to time.Time) error {
+	if n.live != nil {
+		return n.live.Export(ctx, w, from, to)
 	}
 	if to.IsZero() {
 		to = n.Replica.clock.Now()
 	}
 	if !from.Before(to) {
-		return fmt.Errorf("it ends at %s, and begins at %s: %w", to.UTC().Format(time.RFC3339), from.UTC().Format(time.RFC3339), store.ErrInvalid)
+		return fmt.Errorf("end %s must be after start %s: %w", to.UTC().Format(time.RFC3339), from.UTC().Format(time.RFC3339), store.ErrInvalid)
 	}
 	all, err := n.openArchive(ctx, to)
 	if err != nil {
 		return err
 	}
-	return StorageError(all.Record(n.calm.Context(ctx), w, from, to, bounded))
+	return StorageError(all.Record(n.throttle.Context(ctx), w, from, to, checkViewSize))
 }
 
-// Rehearse makes a node that is as it was when a recording began, and has no log. play plays the recording with what cfg declares. Then
-// the node is a moment of a past that has not been, and changes no more. play returns what was decided otherwise.
-// Errors: [store.ErrCorrupt], [store.ErrNewer], those of the recording's reader and of ctx. play also returns [ErrOtherState].
-func Rehearse(ctx context.Context, cfg Config, recording io.Reader) (n *Node, play func() ([]Difference, error), err error) {
+// Replay creates an offline node in a recording's initial state. play replays the
+// recording with cfg's declarations and returns the decisions that differ, leaving
+// the node read-only.
+//
+// Errors: [store.ErrCorrupt], [store.ErrNewer], and those of the reader and ctx.
+// play may also return [ErrStateMismatch].
+func Replay(ctx context.Context, cfg Config, recording io.Reader) (n *Node, play func() ([]Difference, error), err error) {
 	rec, err := archive.ReadRecording(recording)
 	if err != nil {
 		return nil, nil, StorageError(err)
 	}
-	r := &rehearsal{recording: rec, check: func(st *store.State) error { return errors.Join(bounded(st), context.Cause(ctx)) }}
-	if err := r.tell(); err != nil {
+	r := &replayer{recording: rec, check: func(st *store.State) error { return errors.Join(checkViewSize(st), context.Cause(ctx)) }}
+	if err := r.loadTrace(); err != nil {
 		return nil, nil, StorageError(err)
 	}
 
@@ -59,13 +62,13 @@ func Rehearse(ctx context.Context, cfg Config, recording io.Reader) (n *Node, pl
 	if err != nil {
 		return nil, nil, StorageError(err)
 	}
-	r.player = replay.NewPlayer(r.story, state, slices.Collect(maps.Keys(cfg.Handlers)))
-	r.hand.Store(state.Meta().Wall)
+	r.player = replay.NewPlayer(r.trace, state, slices.Collect(maps.Keys(cfg.Handlers)))
+	r.now.Store(state.Meta().Wall)
 	cfg.Cluster, cfg.OpenLog = nil, nil
-	n, err = stillNode(ctx, cfg, &scene{
-		id: "replay", state: state, clock: r, storage: &pastStorage{Storage: memstore.New(memstore.Options{}), state: state},
+	n, err = newOfflineNode(ctx, cfg, &offlineConfig{
+		id: "replay", state: state, clock: r, storage: &historicalStorage{Storage: memstore.New(memstore.Options{}), state: state},
 		dispatch: func(c *dispatch.Config) {
-			c.Mint, c.Random = r.player.Mint, rand.New(rand.NewPCG(1, 2)).Uint64 // the same each time
+			c.Mint, c.Random = r.player.Mint, rand.New(rand.NewPCG(1, 2)).Uint64 // deterministic
 			c.Compile = func(st *store.State, sc *store.Schedule) (dispatch.Rule, error) {
 				return trigger.Compile(&sc.Trigger, n.Triggers.Env(st.Calendar, sc, n.Triggers.Query(ctx)))
 			}
@@ -84,62 +87,64 @@ func Rehearse(ctx context.Context, cfg Config, recording io.Reader) (n *Node, pl
 	return n, func() ([]Difference, error) { return r.play(ctx, n) }, nil
 }
 
-// ErrOtherState means that the entries of a recording do not make the state that they made when they were recorded.
-var ErrOtherState = errors.New("this build makes another state of the same log")
+// ErrStateMismatch means that applying a recording's entries did not reproduce its
+// final state.
+var ErrStateMismatch = errors.New("this build produces a different state from the same log")
 
-// rehearsal plays a recording. It is the clock of the node that does.
-type rehearsal struct {
+// A replayer drives an offline node through a recording and acts as its clock.
+type replayer struct {
 	recording *archive.Recording
-	story     *replay.Story
+	trace     *replay.Trace
 	player    *replay.Player
 	check     func(*store.State) error
-	other     bool // see ErrOtherState
-	hand      atomic.Int64
-	declares  bool
+	mismatch  bool // see ErrStateMismatch
+	now       atomic.Int64
+	declaring bool
 }
 
 // Now implements [clock.Clock].
-func (r *rehearsal) Now() time.Time { return time.Unix(0, r.hand.Load()) }
+func (r *replayer) Now() time.Time { return time.Unix(0, r.now.Load()) }
 
-// tell applies the recording as it is.
-func (r *rehearsal) tell() error {
+// loadTrace applies the recording unchanged, to extract its inputs and outcomes.
+func (r *replayer) loadTrace() error {
 	state, err := r.recording.State()
 	if err != nil {
 		return err
 	}
-	r.story, err = replay.Tell(state, r.recording.Entries(state.Meta().Index), r.recording.To, lostAfter, r.check)
-	r.other = err == nil && !r.recording.Made(state)
+	r.trace, err = replay.NewTrace(state, r.recording.Entries(state.Meta().Index), r.recording.To, lostAfter, r.check)
+	r.mismatch = err == nil && !r.recording.Matches(state)
 	return err
 }
 
-// applied follows an entry of the rehearsal.
-func (r *rehearsal) applied(st *store.State, b *store.Batch, events []store.Event) {
-	if r.declares {
-		r.player.Fix(b)
+// applied observes a replayed entry.
+func (r *replayer) applied(st *store.State, b *store.Batch, events []store.Event) {
+	if r.declaring {
+		r.player.Override(b)
 		return
 	}
-	r.player.Fates.See(st, events)
+	r.player.Outcomes.Observe(st, events)
 }
 
-func (r *rehearsal) play(ctx context.Context, n *Node) ([]Difference, error) {
+func (r *replayer) play(ctx context.Context, n *Node) ([]Difference, error) {
 	end := n.Replica.raft.Rehearse()
 	defer end()
-	r.declares = true
+	r.declaring = true
 	err := r.declare(ctx, n)
-	r.declares = false
+	r.declaring = false
 	if err != nil {
-		return nil, fmt.Errorf("declare what the options have: %w", err)
+		return nil, fmt.Errorf("apply declarations: %w", err)
 	}
 
-	err = r.player.Play(replay.Stage{Dispatcher: n.dispatch, Set: r.hand.Store, Enter: n.Replica.raft.Enter, View: n.Replica.View}, r.check)
-	if err == nil && r.other {
-		err = ErrOtherState
+	err = r.player.Play(replay.Target{Dispatcher: n.dispatch, Set: r.now.Store, Enter: n.Replica.raft.Enter, View: n.Replica.View}, r.check)
+	if err == nil && r.mismatch {
+		err = ErrStateMismatch
 	}
-	return r.story.Differences(r.player.Fates), err
+	return r.trace.Differences(r.player.Outcomes), err
 }
 
-// declare puts in force what the options declare, and nothing later: no trigger comes that is not there now.
-func (r *rehearsal) declare(ctx context.Context, n *Node) error {
+// declare applies the declarations once and stops their retry loops, since a
+// missing trigger cannot appear later.
+func (r *replayer) declare(ctx context.Context, n *Node) error {
 	n.Replica.View(func(st *store.State) { n.dispatch.Lead(st, true) })
 	known := slices.Collect(cluster.Walk(n.Replica.raft, (*store.State).Tasks))
 	asks := store.OpenSession{Node: n.Replica.id, App: n.cfg.App, Gen: n.cfg.Generation}
@@ -148,7 +153,7 @@ func (r *rehearsal) declare(ctx context.Context, n *Node) error {
 			asks.Asks = append(asks.Asks, task)
 		}
 	}
-	if len(asks.Asks) > 0 { // else all sessions keep their numbers
+	if len(asks.Asks) > 0 { // an unneeded session would shift later session IDs
 		if _, err := n.Replica.raft.Enter(store.Command{Kind: store.KindOpenSession, Open: &asks}); err != nil {
 			return err
 		}
@@ -161,6 +166,6 @@ func (r *rehearsal) declare(ctx context.Context, n *Node) error {
 
 	n.stop()
 	n.loops.Wait()
-	n.works, n.stop = context.WithCancel(context.WithoutCancel(ctx))
+	n.runCtx, n.stop = context.WithCancel(context.WithoutCancel(ctx))
 	return err
 }

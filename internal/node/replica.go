@@ -13,14 +13,14 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A replica is the state as this node has it, with the log that changes it and the storage that keeps it. All parts of a node
-// share it.
+// A Replica is this node's copy of the state, with its Raft log and storage. All
+// components share it.
 type Replica struct {
-	alone bool   // no other node is ever a member
-	past  bool   // the state never changes, see [Node.At]
-	app   string // what changes that nobody else makes are written down as; "" if the application has no name
-	clock clock.Clock
-	life  *life
+	singleNode bool
+	historical bool   // read-only; see [Node.At]
+	app        string // default author in the audit log; may be empty
+	clock      clock.Clock
+	lifecycle  *lifecycle
 
 	storage Storage
 
@@ -50,27 +50,28 @@ func (r *Replica) identity() (string, *cluster.Node) {
 	return r.id, r.raft
 }
 
-// ID returns the node's ID, which the start settles.
+// ID returns the node ID, which is resolved during startup.
 func (r *Replica) ID() string { return r.id }
 
-// Alone reports whether this node is the only one, and so has always seen everything.
-func (r *Replica) Alone() bool { return r.alone }
+// SingleNode reports whether the node runs without a cluster, and so never lags.
+func (r *Replica) SingleNode() bool { return r.singleNode }
 
-// Storage returns what keeps the history. It may be read while the node is ready.
+// Storage returns the history store, which is readable while the node is ready.
 func (r *Replica) Storage() Storage { return r.storage }
 
-// Raft returns the node of the log, for tests and rooms that look behind the API.
+// Raft returns the underlying cluster node.
 func (r *Replica) Raft() *cluster.Node { return r.raft }
 
-// View calls look with the state, under its lock: it must be short. [Walk] is for listings.
-func (r *Replica) View(look func(*store.State)) { r.raft.View(look) }
+// View calls read under the state lock, so it must be quick. Use [Walk] for listings.
+func (r *Replica) View(read func(*store.State)) { r.raft.View(read) }
 
-// Walk yields what a listing of the state has, as [cluster.Walk] does.
+// Walk iterates over a listing of n's state; see [cluster.Walk].
 func Walk[T any](n *Node, list func(*store.State) iter.Seq[T]) iter.Seq[T] {
 	return cluster.Walk(n.Replica.raft, list)
 }
 
-// Now returns the clocks of the cluster, ns. Before the start both are the time of day.
+// Now returns the cluster's wall and elapsed clocks in ns. Before startup, both are
+// the local wall time.
 func (r *Replica) Now() (wall, elapsed int64) {
 	if r.raft == nil {
 		now := r.clock.Now().UnixNano()
@@ -79,45 +80,45 @@ func (r *Replica) Now() (wall, elapsed int64) {
 	return r.raft.Now()
 }
 
-// LeaderNow returns the clocks as the leader would stamp an entry with.
+// LeaderNow returns the timestamps that the leader would give an entry now.
 func (r *Replica) LeaderNow() (wall, elapsed int64) { return r.raft.LeaderNow() }
 
-// linearizable is the key of a context that asks for all that any node has acknowledged.
-type linearizable struct{}
+type linearizableKey struct{}
 
-// Linearizable returns a context with which [replica.Read] waits for all that was acknowledged by any node before.
+// Linearizable returns a context that makes [Replica.Read] wait for writes
+// acknowledged by any node.
 func Linearizable(ctx context.Context) context.Context {
-	return context.WithValue(ctx, linearizable{}, true)
+	return context.WithValue(ctx, linearizableKey{}, true)
 }
 
-// Read returns once the state may be read: it then shows everything that this node's own calls were answered for, or, with a
-// [Linearizable] context, any node's.
+// Read waits until the state includes every write acknowledged by this node or, if
+// ctx is [Linearizable], by any node.
 func (r *Replica) Read(ctx context.Context) error {
-	if err := r.life.Check(); err != nil {
+	if err := r.lifecycle.Check(); err != nil {
 		return err
 	}
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	if ctx.Value(linearizable{}) != nil {
-		return r.Confirmed(ctx)
+	if ctx.Value(linearizableKey{}) != nil {
+		return r.AwaitAllWrites(ctx)
 	}
-	return r.Promised(ctx)
+	return r.AwaitOwnWrites(ctx)
 }
 
-// Promised returns once the state shows everything that this node's own calls were answered for.
-func (r *Replica) Promised(ctx context.Context) error { return callError(r.raft.Promised(ctx)) }
+// AwaitOwnWrites waits until the state includes every write acknowledged by this node.
+func (r *Replica) AwaitOwnWrites(ctx context.Context) error { return callError(r.raft.Promised(ctx)) }
 
-// Confirmed returns once the state shows everything that any node has acknowledged before.
-func (r *Replica) Confirmed(ctx context.Context) error {
-	if r.past {
+// AwaitAllWrites waits until the state includes every write acknowledged by any node.
+func (r *Replica) AwaitAllWrites(ctx context.Context) error {
+	if r.historical {
 		return ctx.Err()
 	}
 	return callError(r.raft.Confirmed(ctx))
 }
 
-// Propose brings a command into the log, and returns what the state answered to it. The command is the application's, or of
-// whom ctx names ([cluster.By]); what it changes stands in the audit log then.
+// Propose commits a command and returns its result. The audit log attributes it to
+// ctx's author ([cluster.By]), or else to the application.
 func (r *Replica) Propose(ctx context.Context, c store.Command) (store.Result, error) {
 	if c.By = r.author(ctx); c.By == nil && c.Kind != store.KindEnqueue && c.Kind != store.KindPutRecord {
 		c.By = &store.Author{Name: r.app}
@@ -129,7 +130,7 @@ func (r *Replica) Propose(ctx context.Context, c store.Command) (store.Result, e
 	return res, callError(err)
 }
 
-// Call brings a command into the log, and returns what the state answered to it as an error.
+// Call is like Propose, but converts the result to an error.
 func (r *Replica) Call(ctx context.Context, c store.Command) error {
 	res, err := r.Propose(ctx, c)
 	if err != nil {
@@ -141,8 +142,9 @@ func (r *Replica) Call(ctx context.Context, c store.Command) error {
 	return ResultError(res)
 }
 
-// Declared returns an error that says what to do unless some node has declared a task. Errors: [store.ErrUnknownTask].
-func (r *Replica) Declared(task string) error {
+// CheckTask returns [store.ErrUnknownTask], with a hint, unless some node has
+// declared the task.
+func (r *Replica) CheckTask(task string) error {
 	known := false
 	if r.View(func(st *store.State) { known = st.KnownTask(task) }); known {
 		return nil
@@ -150,27 +152,27 @@ func (r *Replica) Declared(task string) error {
 	return r.unknownTask(task)
 }
 
-// unknownTask says which task was probably meant, or what makes one known.
+// unknownTask returns an error that suggests a similar name or how to declare the task.
 func (r *Replica) unknownTask(name string) error {
-	hint := "register a handler with WithHandler; if only other processes have one, name the task in WithTasks of a node"
-	if meant := suggest.Nearest(name, cluster.Walk(r.raft, (*store.State).Tasks)); meant != "" {
-		hint = fmt.Sprintf("did you mean %q?", meant)
+	hint := "register a handler with WithHandler, or list the task in WithTasks if only other processes handle it"
+	if suggestion := suggest.Nearest(name, cluster.Walk(r.raft, (*store.State).Tasks)); suggestion != "" {
+		hint = fmt.Sprintf("did you mean %q?", suggestion)
 	}
 	return fmt.Errorf("%w %q: %s", store.ErrUnknownTask, name, hint)
 }
 
-// PutQueue changes a part of a queue. Errors: [store.ErrNotFound] for the pause of a queue that nobody has named.
+// PutQueue updates part of a queue. Pausing an unknown queue returns [store.ErrNotFound].
 func (r *Replica) PutQueue(ctx context.Context, q store.Queue, part store.QueuePart) error {
 	err := r.Call(ctx, store.Command{Kind: store.KindPutQueue, Queue: &q, QueuePart: part})
 	if !errors.Is(err, store.ErrNotFound) {
 		return err
 	}
-	if _, is := q.OfTenant(); is {
-		return fmt.Errorf("%w: it has no runs; SetTenant makes it known", err)
+	if _, ok := q.OfTenant(); ok {
+		return fmt.Errorf("%w: it has no runs; create it with SetTenant", err)
 	}
-	hint := "it has no runs; SetQueue makes it known"
-	if meant := suggest.Nearest(q.Name, r.queueNames()); meant != "" {
-		hint = fmt.Sprintf("did you mean %q?", meant)
+	hint := "it has no runs; create it with SetQueue"
+	if suggestion := suggest.Nearest(q.Name, r.queueNames()); suggestion != "" {
+		hint = fmt.Sprintf("did you mean %q?", suggestion)
 	}
 	return fmt.Errorf("%w: %s", err, hint)
 }
@@ -185,25 +187,25 @@ func (r *Replica) queueNames() iter.Seq[string] {
 	}
 }
 
-// retire makes it known to the state that a session's worker is about to stop. This comes before the worker drains, for it may
-// be killed at any moment from then on.
+// retire marks a session as stopping. It precedes the drain, during which the
+// process may be killed.
 //
-// The state grants the session nothing more. So when retire returns, the worker has been given all that it ever will be, and can
-// hand back what it does not start.
+// Once it returns, the session gets no further leases, so the worker can release
+// all that it has not started.
 func (r *Replica) retire(ctx context.Context, session uint64) error {
 	_, err := r.raft.Repeat(ctx, store.Command{Kind: store.KindStopSession, End: &store.EndSession{ID: session}})
 	return err
 }
 
-// Members returns the nodes of the cluster, by ID.
+// Members returns the cluster's nodes, sorted by ID.
 func (r *Replica) Members() []cluster.Member {
-	if r.past {
-		return r.pastMembers()
+	if r.historical {
+		return r.historicalMembers()
 	}
 	return r.raft.Members()
 }
 
-// otherNodes returns the IDs of the members besides this node.
+// otherNodes returns the IDs of the other members.
 func (r *Replica) otherNodes() (ids []string) {
 	for _, m := range r.raft.Members() {
 		if m.ID != r.id {
@@ -213,13 +215,13 @@ func (r *Replica) otherNodes() (ids []string) {
 	return ids
 }
 
-// Remove takes a node out of the cluster for good. Errors: [store.ErrNotFound].
+// Remove permanently removes a node from the cluster. Errors: [store.ErrNotFound].
 func (r *Replica) Remove(ctx context.Context, id string) error {
-	if err := r.life.Check(); err != nil {
+	if err := r.lifecycle.Check(); err != nil {
 		return err
 	}
-	if r.past {
-		return errPast
+	if r.historical {
+		return errReadOnly
 	}
 	if cluster.AuthorOf(ctx) == nil {
 		ctx = cluster.By(ctx, &store.Author{Name: r.app})

@@ -12,44 +12,45 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// logs are what runs have said. Each node keeps what its own worker says, and what the workers say that come to it. So a log is asked of
-// all nodes, and made one by who reads it.
-type logs struct {
+// runLogs stores and reads run logs. They are not replicated: each node stores the
+// output of its own pool and of the remote workers connected to it, and readers
+// merge the parts from all nodes.
+type runLogs struct {
 	replica *Replica
 	runs    *Runs
 	peers   *Peers
-	waiters *waiters
-	kept    *runlog.Store
-	sender  *runlog.Sender // of this node's worker
+	waiters *runWaiters
+	store   *runlog.Store
+	sender  *runlog.Sender // used by the local pool
 }
 
-// close keeps what was said last.
-func (l *logs) close(ctx context.Context) error {
-	_ = l.sender.Flush(ctx) // a log that cannot be written is told of, and fails nothing
-	return l.kept.Close()
+// close flushes buffered lines and closes the store.
+func (l *runLogs) close(ctx context.Context) error {
+	_ = l.sender.Flush(ctx) // write errors are logged and do not fail the shutdown
+	return l.store.Close()
 }
 
-// hear keeps what a worker that is no node has said. What it says of the attempts of others is dropped.
-func (l *logs) hear(ctx context.Context, from store.Session, chunks []runlog.Chunk) error {
-	var its []runlog.Chunk
+// appendRemote stores a remote worker's logs, dropping those for other workers' attempts.
+func (l *runLogs) appendRemote(ctx context.Context, from store.Session, chunks []runlog.Chunk) error {
+	var owned []runlog.Chunk
 	for _, c := range chunks {
 		run, err := l.runs.Find(c.Run)
-		if errors.Is(err, store.ErrNotFound) || err == nil && run.Fence < c.Fence { // another node may have granted it just now
+		if errors.Is(err, store.ErrNotFound) || err == nil && run.Fence < c.Fence { // this node may not have applied the lease yet
 			run, err = l.runs.Get(Linearizable(ctx), c.Run)
 		}
 		switch {
 		case err != nil && !errors.Is(err, store.ErrNotFound):
 			return err
-		case err == nil && l.executes(from, run, c.Fence) && len(c.Lines) > 0:
-			its = append(its, c)
+		case err == nil && l.mayOwn(from, run, c.Fence) && len(c.Lines) > 0:
+			owned = append(owned, c)
 		}
 	}
-	return l.kept.Put(its)
+	return l.store.Put(owned)
 }
 
-// executes reports whether an attempt is, or may have been, that of a worker. Who had the last lease is known, for a while after its end
-// too. Of earlier ones nobody knows it, so there the worker's tasks have to do.
-func (l *logs) executes(worker store.Session, run *store.Run, fence uint64) bool {
+// mayOwn reports whether an attempt may belong to a worker. Only the latest lease's
+// holder is recorded, so for earlier attempts it checks just the worker's tasks.
+func (l *runLogs) mayOwn(worker store.Session, run *store.Run, fence uint64) bool {
 	var holder store.Session
 	if fence == run.Fence {
 		l.replica.View(func(st *store.State) { holder, _ = st.Session(run.Session) })
@@ -57,8 +58,8 @@ func (l *logs) executes(worker store.Session, run *store.Run, fence uint64) bool
 	return fence <= run.Fence && slices.Contains(worker.Tasks, run.Spec.Task) && (holder.ID == 0 || holder.Worker && holder.Node == worker.Node)
 }
 
-// tidy drops logs, an hour late at most, with the history that their runs were in.
-func (l *logs) tidy(ctx context.Context) {
+// pruneHourly calls prune until ctx is done.
+func (l *runLogs) pruneHourly(ctx context.Context) {
 	hourly := time.NewTicker(time.Hour)
 	defer hourly.Stop()
 	for {
@@ -68,51 +69,52 @@ func (l *logs) tidy(ctx context.Context) {
 			return
 		}
 
-		_ = l.forget() // if the disk fails, an hour later
+		_ = l.prune() // retried in an hour
 	}
 }
 
-// forget drops the logs of runs that are gone. Only those need a look that are as old as what was last dropped of the history. What is of the
-// last hour stays: this node may lag, and not know of the run yet.
-func (l *logs) forget() error {
+// prune deletes the logs of runs that retention has deleted. It skips runs newer
+// than the retention horizon, and those of the last hour, which a lagging node may
+// not have applied.
+func (l *runLogs) prune() error {
 	var m store.Meta
 	l.replica.View(func(st *store.State) { m = st.Meta() })
 	if m.Dropped == 0 {
 		return nil
 	}
 
-	const skew = int64(time.Minute) // an ID has the time of the node that made it
+	const skew = int64(time.Minute) // an ID's timestamp comes from its creator's clock
 	before := time.Unix(0, m.Wall-(m.Elapsed-m.Dropped)+skew)
 	if recent := l.replica.clock.Now().Add(-time.Hour); recent.Before(before) {
 		before = recent
 	}
-	return l.kept.Forget(before, func(id store.RunID) bool {
+	return l.store.Forget(before, func(id store.RunID) bool {
 		_, err := l.runs.Find(id)
 		return errors.Is(err, store.ErrNotFound)
 	})
 }
 
-// A LogFilter chooses lines of a run's log.
+// A LogFilter selects lines of a run's log.
 type LogFilter struct {
-	Attempt int  // 0: all
-	Last    int  // so many lines at most, the newest; 0: all
-	Follow  bool // go on until the run has ended
+	Attempt int  // 0 means all
+	Last    int  // only this many newest lines; 0 means all
+	Follow  bool // stream until the run finishes
 }
 
-// read is [Node.Logs].
-func (l *logs) read(ctx context.Context, id store.RunID, f LogFilter) iter.Seq2[runlog.Told, error] {
+// read implements [Node.Logs].
+func (l *runLogs) read(ctx context.Context, id store.RunID, f LogFilter) iter.Seq2[runlog.Told, error] {
 	return func(yield func(runlog.Told, error) bool) {
 		if _, err := l.runs.Get(ctx, id); err != nil {
 			yield(runlog.Told{}, err)
 			return
 		}
 
-		r := &reader{
-			replica: l.replica, logs: l, merger: runlog.NewMerger(f.Last), places: make(map[string]runlog.Place),
-			query: logQuestion{Query: runlog.Query{Run: id, Attempt: f.Attempt, Last: f.Last}},
+		r := &logReader{
+			replica: l.replica, logs: l, merger: runlog.NewMerger(f.Last), cursors: make(map[string]runlog.Place),
+			query: logRequest{Query: runlog.Query{Run: id, Attempt: f.Attempt, Last: f.Last}},
 		}
 		for again, sure := true, false; ; {
-			// A run that has ended has said everything. So what is read after this look is all there is.
+			// Check before reading: if the run has finished, this read is complete.
 			ended := !f.Follow || l.ended(id)
 			r.query.Wait = !again && !ended
 			more, err := r.next(ctx)
@@ -137,39 +139,39 @@ func (l *logs) read(ctx context.Context, id store.RunID, f LogFilter) iter.Seq2[
 	}
 }
 
-// ended reports whether a run says nothing more.
-func (l *logs) ended(id store.RunID) bool {
+// ended reports whether a run can produce no more output.
+func (l *runLogs) ended(id store.RunID) bool {
 	run, err := l.runs.Find(id)
 	return err != nil || run.State.Final()
 }
 
-// A logQuestion asks a node for a part of a run's log.
-type logQuestion struct {
+// A logRequest requests a page of a run's log from a node.
+type logRequest struct {
 	runlog.Query
-	Wait bool `json:"wait,omitzero"` // for something new, but not for long
+	Wait bool `json:"wait,omitzero"` // long-poll for new lines
 }
 
-// A reader reads the log of a run from all nodes.
-type reader struct {
+// A logReader merges a run's log from all nodes.
+type logReader struct {
 	replica *Replica
-	logs    *logs
-	query   logQuestion
+	logs    *runLogs
+	query   logRequest
 	merger  *runlog.Merger
-	places  map[string]runlog.Place // by node: what has been read
+	cursors map[string]runlog.Place // by node
 }
 
 const (
-	logTime = 2 * time.Second // for the answer of another node
-	tailFor = time.Second     // for something new
+	logPeerTimeout = 2 * time.Second // for a peer's response
+	logPollTimeout = time.Second     // for new lines
 )
 
-// next reads the next page of each node, and reports whether there is more. If it is to wait, it returns as soon as one of them has
-// something new, or the run has ended.
-func (r *reader) next(ctx context.Context) (more bool, err error) {
-	asking, enough := context.WithCancel(ctx)
-	var asked sync.WaitGroup
-	defer asked.Wait()
-	defer enough()
+// next reads a page from every node and reports whether more remain. When
+// long-polling, it returns as soon as any node has new lines or the run finishes.
+func (r *logReader) next(ctx context.Context) (more bool, err error) {
+	fetchCtx, stop := context.WithCancel(ctx)
+	var requested sync.WaitGroup
+	defer requested.Wait()
+	defer stop()
 
 	type answer struct {
 		node string
@@ -177,12 +179,12 @@ func (r *reader) next(ctx context.Context) (more bool, err error) {
 		err  error
 	}
 	nodes := append([]string{r.replica.id}, r.replica.otherNodes()...)
-	answers := make(chan answer, len(nodes)) // each sends once
+	answers := make(chan answer, len(nodes)) // one per node
 	for _, node := range nodes {
 		q := r.query
-		q.After = r.places[node]
-		asked.Go(func() { // ends with asking; awaited above
-			page, err := r.ask(asking, node, q)
+		q.After = r.cursors[node]
+		requested.Go(func() {
+			page, err := r.fetch(fetchCtx, node, q)
 			answers <- answer{node, page, err}
 		})
 	}
@@ -198,7 +200,7 @@ func (r *reader) next(ctx context.Context) (more bool, err error) {
 		select {
 		case <-ended:
 			ended = nil
-			enough()
+			stop()
 			continue
 		case a = <-answers:
 			left--
@@ -209,45 +211,45 @@ func (r *reader) next(ctx context.Context) (more bool, err error) {
 			return false, ctx.Err()
 		case a.err == nil:
 			r.merger.Add(&a.page)
-			r.places[a.node] = a.page.End
+			r.cursors[a.node] = a.page.End
 			more = more || a.page.More
 			if r.query.Wait && len(a.page.Chunks) > 0 {
-				enough()
+				stop()
 			}
-		case a.node == r.replica.id && errors.Is(a.err, errShutDown): // there is no next time
+		case a.node == r.replica.id && errors.Is(a.err, errShutDown):
 			return false, a.err
-		case asking.Err() != nil: // what it would have said is read the next time
+		case fetchCtx.Err() != nil: // the next call fetches this page again
 		case a.node == r.replica.id:
 			return false, a.err
 		default:
 			r.merger.Silent = append(r.merger.Silent, a.node)
 		}
 	}
-	r.query.Last = 0 // from now on, all that is new
+	r.query.Last = 0 // applies only to the first page
 	return more, nil
 }
 
-// ask returns what a node has.
-func (r *reader) ask(ctx context.Context, node string, q logQuestion) (runlog.Page, error) {
+// fetch reads a page from the given node.
+func (r *logReader) fetch(ctx context.Context, node string, q logRequest) (runlog.Page, error) {
 	if node == r.replica.id {
 		return r.logs.page(ctx, q)
 	}
-	ctx, cancel := context.WithTimeout(ctx, logTime)
+	ctx, cancel := context.WithTimeout(ctx, logPeerTimeout)
 	defer cancel()
-	a, err := r.logs.peers.ask(ctx, node, question{Log: &q})
+	a, err := r.logs.peers.request(ctx, node, peerRequest{Log: &q})
 	return a.Log, err
 }
 
-// page returns what this node has. Without waiting, that is everything that its worker has said.
-func (l *logs) page(ctx context.Context, q logQuestion) (runlog.Page, error) {
+// page reads a local page. Unless long-polling, it flushes the pool's buffered lines first.
+func (l *runLogs) page(ctx context.Context, q logRequest) (runlog.Page, error) {
 	if !q.Wait {
-		_ = l.sender.Flush(ctx) // what cannot be written now is read later
+		_ = l.sender.Flush(ctx) // unwritten lines appear in a later read
 	}
-	soon := time.NewTimer(tailFor)
+	soon := time.NewTimer(logPollTimeout)
 	defer soon.Stop()
 	for {
-		changed := l.kept.Changed()
-		page, err := l.kept.Read(q.Query)
+		changed := l.store.Changed()
+		page, err := l.store.Read(q.Query)
 		if errors.Is(err, runlog.ErrClosed) {
 			err = errShutDown
 		}

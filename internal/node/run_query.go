@@ -10,11 +10,12 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Runs yields the runs that match, the newest ID first. A run that is there from the beginning of the loop to its end, and
-// matches all the while, is yielded exactly once, as it was at some moment of it; others may be missed.
+// listRuns merges matching runs from memory and storage, newest ID first. A run
+// that exists and matches throughout the iteration is yielded exactly once; others
+// may be missed.
 func listRuns(ctx context.Context, n *cluster.Node, s Storage, q *store.Query) iter.Seq2[*store.Run, error] {
 	return func(yield func(*store.Run, error) bool) {
-		// First what is in memory: what is not among it by then is in the database, and stays there.
+		// Read memory first: any run not found there is already in storage.
 		recent := runsToMerge(ctx, n, maxMergedForList)
 
 		for r, err := range s.Runs(ctx, q) {
@@ -31,7 +32,7 @@ func listRuns(ctx context.Context, n *cluster.Node, s Storage, q *store.Query) i
 				recent = recent[1:]
 			}
 			if len(recent) > 0 && recent[0].ID == r.ID {
-				continue // the database has an older record of it
+				continue // the stored version is stale
 			}
 			if !yield(r, nil) {
 				return
@@ -46,7 +47,7 @@ func listRuns(ctx context.Context, n *cluster.Node, s Storage, q *store.Query) i
 	}
 }
 
-// Count counts the runs that match: each that [Runs] would yield, once.
+// countRuns counts the runs that listRuns would yield.
 func countRuns(ctx context.Context, n *cluster.Node, s Storage, q *store.Query, by store.Field) (store.Tally, error) {
 	recent := runsToMerge(ctx, n, maxMergedForCount)
 	tally, err := s.Count(ctx, q, by, recent)
@@ -61,31 +62,32 @@ func countRuns(ctx context.Context, n *cluster.Node, s Storage, q *store.Query, 
 	return tally, nil
 }
 
-// give yields a run out of memory if it matches; nil is one that is gone.
+// yieldIfMatch yields an in-memory run if it matches. nil is a deleted run.
 func yieldIfMatch(r *store.Run, q *store.Query, yield func(*store.Run, error) bool) bool {
 	return r == nil || !q.Matches(r) || yield(r, nil)
 }
 
-// How many changed runs are looked through for a question. Of each that is counted, an older record may have to be found.
+// Limits on the unflushed runs merged into a query. Counting costs more, since it
+// may look up each run's stored version.
 const (
 	maxMergedForList  = 10_000
 	maxMergedForCount = 1_000
 )
 
-// patience is how long a question waits for a flush. A disk that takes longer is not well, and the question is answered without it.
+// queryFlushTimeout is how long a query waits for a flush before merging from
+// memory instead.
 const queryFlushTimeout = 2 * time.Second
 
-// relaxed is the key of a context for questions that may miss what has happened lately.
 type relaxedKey struct{}
 
-// Relaxed returns a context with which a question has nothing written for it. If much has changed, it is answered by what was written last.
+// Relaxed returns a context whose queries never force a flush. Under load they may
+// miss recent changes.
 func Relaxed(ctx context.Context) context.Context { return context.WithValue(ctx, relaxedKey{}, true) }
 
-// unwritten returns the runs that have changed and may not be in the database, the newest ID first. Under a flood these are a hundred
-// thousand. To look through them for each question costs more than to write them a little earlier, as they will be anyway: then all
-// that has happened before the question is in the database, and none is left.
-func runsToMerge(ctx context.Context, n *cluster.Node, most int) []store.Unflushed {
-	if n.Status().Unflushed > most {
+// runsToMerge returns the unflushed runs that a query must merge, newest ID first.
+// Above limit it flushes instead, which is cheaper than scanning them for every query.
+func runsToMerge(ctx context.Context, n *cluster.Node, limit int) []store.Unflushed {
+	if n.Status().Unflushed > limit {
 		if ctx.Value(relaxedKey{}) != nil {
 			return nil
 		}
@@ -98,10 +100,10 @@ func runsToMerge(ctx context.Context, n *cluster.Node, most int) []store.Unflush
 	return unflushedRuns(n)
 }
 
-// changed returns the runs that have changed and may not be in the database, the newest ID first.
+// unflushedRuns returns the changed runs that may not be in storage, newest ID first.
 func unflushedRuns(n *cluster.Node) []store.Unflushed {
 	all := slices.Collect(cluster.Walk(n, (*store.State).UnflushedRuns))
-	slices.Reverse(all) // of a run that comes twice the later record counts
+	slices.Reverse(all) // the later version of a run wins
 	slices.SortStableFunc(all, func(a, b store.Unflushed) int { return b.ID.Compare(a.ID) })
 	return slices.CompactFunc(all, func(a, b store.Unflushed) bool { return a.ID == b.ID })
 }

@@ -15,18 +15,18 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// runs are the runs of the cluster: those that have not ended are in the state, the others in the history of the storage, and
-// for a moment in both.
+// Runs enqueues, queries and changes runs. Live runs are in the state and finished
+// runs in storage; a run is briefly in both.
 type Runs struct {
-	replica *Replica
-	peers   *Peers
-	waiters *waiters
-	room    room // when there is some again in what is full
-	minted  IDs
-	tel     *telemetry.Telemetry
+	replica    *Replica
+	peers      *Peers
+	waiters    *runWaiters
+	retryAfter retryAfterEstimator
+	ids        IDGenerator
+	tel        *telemetry.Telemetry
 }
 
-// Get returns a run's newest record, as new as ctx asks for. Errors: [store.ErrNotFound].
+// Get returns a run at the consistency that ctx requires. Errors: [store.ErrNotFound].
 func (r *Runs) Get(ctx context.Context, id store.RunID) (*store.Run, error) {
 	if err := r.replica.Read(ctx); err != nil {
 		return nil, err
@@ -34,7 +34,8 @@ func (r *Runs) Get(ctx context.Context, id store.RunID) (*store.Run, error) {
 	return r.Find(id)
 }
 
-// Find returns a run's newest record that this node knows of now. Errors: [store.ErrNotFound].
+// Find returns a run without waiting for this node to catch up. Errors:
+// [store.ErrNotFound].
 func (r *Runs) Find(id store.RunID) (*store.Run, error) {
 	if run := r.inMemory(id); run != nil {
 		return run, nil
@@ -46,22 +47,23 @@ func (r *Runs) Find(id store.RunID) (*store.Run, error) {
 	return run, StorageError(err)
 }
 
-// inMemory returns a run's newest record unless the history alone has it.
+// inMemory returns a run from the state, or nil.
 func (r *Runs) inMemory(id store.RunID) (run *store.Run) {
 	r.replica.View(func(st *store.State) { run = st.Run(id) })
 	return run
 }
 
-// liveSteps yields the steps of a run that have not ended, except for those that run at its end.
+// liveSteps yields a run's unfinished steps, excluding cleanup steps.
 func (r *Runs) liveSteps(id store.RunID) iter.Seq[*store.Run] {
 	return cluster.Walk(r.replica.raft, func(st *store.State) iter.Seq[*store.Run] { return st.LiveSteps(id) })
 }
 
-// Ended returns those of some runs that have ended, as far as the memory of this node knows, each in its place, and nil for the others.
-func (r *Runs) Ended(ids []store.RunID) []*store.Run {
-	const atOnce = 4096 // then others may have the state's lock
+// Finished returns, for each ID, the run if it has finished and is still in memory,
+// and otherwise nil.
+func (r *Runs) Finished(ids []store.RunID) []*store.Run {
+	const chunkSize = 4096 // limits how long the state lock is held
 	all := make([]*store.Run, 0, len(ids))
-	for some := range slices.Chunk(ids, atOnce) {
+	for some := range slices.Chunk(ids, chunkSize) {
 		r.replica.View(func(st *store.State) {
 			for _, id := range some {
 				run := st.Run(id)
@@ -75,52 +77,51 @@ func (r *Runs) Ended(ids []store.RunID) []*store.Run {
 	return all
 }
 
-// Await returns the run once it has ended; at once if it has already. Errors: [store.ErrNotFound], the cause of ctx, and
-// [cluster.ErrParked] if this node stops for good before it has heard of the end.
+// Await waits for a run to finish and returns it. Errors: [store.ErrNotFound];
+// [cluster.ErrParked]; the cause of ctx.
 func (r *Runs) Await(ctx context.Context, id store.RunID) (*store.Run, error) {
 	return r.awaitUntil(ctx, id, nil)
 }
 
-// errLong ends a wait that was to be short.
-var errLong = errors.New("the run takes long")
+var errAwaitTimeout = errors.New("timed out waiting for the run")
 
-// awaitUntil is Await that gives up with errLong when it hears from enough. A context with a deadline would do too, and cost a goroutine
-// each when thousands of them end at once.
-func (r *Runs) awaitUntil(ctx context.Context, id store.RunID, enough <-chan time.Time) (*store.Run, error) {
-	if err := r.replica.life.Check(); err != nil {
+// awaitUntil is Await with a timeout channel. A context deadline would cost a
+// goroutine per wait when thousands expire together.
+func (r *Runs) awaitUntil(ctx context.Context, id store.RunID, stop <-chan time.Time) (*store.Run, error) {
+	if err := r.replica.lifecycle.Check(); err != nil {
 		return nil, err
 	}
 
-	// The waiting begins before the look: a run that ends in between is told.
+	// Subscribe before reading, so that a completion in between is not missed.
 	ended := r.waiters.add(id)
 	defer r.waiters.remove(id, ended)
 	if run, err := r.Get(ctx, id); err != nil || run.State.Final() {
 		return run, err
 	}
-	return r.hear(ctx, ended, enough)
+	return r.receive(ctx, ended, stop)
 }
 
-// hear returns what a waiter is told. Its errors are those of [runs.awaitUntil].
-func (r *Runs) hear(ctx context.Context, told <-chan *store.Run, enough <-chan time.Time) (*store.Run, error) {
+// receive waits on a waiter's channel, with the errors of [Runs.awaitUntil].
+func (r *Runs) receive(ctx context.Context, received <-chan *store.Run, stop <-chan time.Time) (*store.Run, error) {
 	select {
-	case run, open := <-told:
-		if !open && r.replica.past {
-			return nil, errPast
+	case run, open := <-received:
+		if !open && r.replica.historical {
+			return nil, errReadOnly
 		}
 		if !open {
 			return nil, errShutDown
 		}
 		return run, nil
-	case <-r.replica.raft.Parked(): // it hears of no run any more
+	case <-r.replica.raft.Parked(): // no more entries will be applied
 		return nil, r.replica.raft.Status().Parked
-	case <-enough:
-		return nil, errLong
+	case <-stop:
+		return nil, errAwaitTimeout
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
 	}
 }
 
-// List yields the runs that match, the newest ID first, as [lists.Runs] does.
+// List yields matching runs, newest ID first, with the guarantees of listRuns.
 func (r *Runs) List(ctx context.Context, q *store.Query) iter.Seq2[*store.Run, error] {
 	return func(yield func(*store.Run, error) bool) {
 		for run, err := range listRuns(ctx, r.replica.raft, r.replica.storage, q) {
@@ -135,31 +136,32 @@ func (r *Runs) List(ctx context.Context, q *store.Query) iter.Seq2[*store.Run, e
 	}
 }
 
-// Count counts the runs that match, as [lists.Count] does.
+// Count counts matching runs, grouped by a field.
 func (r *Runs) Count(ctx context.Context, q *store.Query, by store.Field) (store.Tally, error) {
 	tally, err := countRuns(ctx, r.replica.raft, r.replica.storage, q, by)
 	return tally, StorageError(err)
 }
 
-// Handlers returns what tells how far the handler of a running run is. Each node is asked once, however many runs it has.
-func (r *Runs) Handlers(ctx context.Context) func(*store.Run) (worker.Running, bool) {
-	heard := make(map[uint64][]worker.Running) // by session
+// ProgressLookup returns a function like [Runs.Progress] that queries each worker
+// only once.
+func (r *Runs) ProgressLookup(ctx context.Context) func(*store.Run) (worker.Running, bool) {
+	cache := make(map[uint64][]worker.Running) // by session
 	return func(run *store.Run) (worker.Running, bool) {
-		all, asked := heard[run.Session]
-		if !asked {
+		all, requested := cache[run.Session]
+		if !requested {
 			all = r.peers.running(ctx, run.Session, store.RunID{})
-			heard[run.Session] = all
+			cache[run.Session] = all
 		}
 		return handlerOf(run, all)
 	}
 }
 
-// Handler tells how far the handler of a running run is, if its node answers.
-func (r *Runs) Handler(ctx context.Context, run *store.Run) (worker.Running, bool) {
+// Progress returns the progress of a run's handler, if its node responds.
+func (r *Runs) Progress(ctx context.Context, run *store.Run) (worker.Running, bool) {
 	return handlerOf(run, r.peers.running(ctx, run.Session, run.ID))
 }
 
-// handlerOf returns the handler of the run's present attempt.
+// handlerOf finds the handler of the run's current attempt.
 func handlerOf(run *store.Run, all []worker.Running) (worker.Running, bool) {
 	if i := slices.IndexFunc(all, func(h worker.Running) bool { return h.Fence == run.Fence }); i >= 0 {
 		return all[i], true
@@ -167,8 +169,8 @@ func handlerOf(run *store.Run, all []worker.Running) (worker.Running, bool) {
 	return worker.Running{}, false
 }
 
-// Retry runs a waiting run at once, and takes up one that has not succeeded again. Errors: [store.ErrNotFound];
-// [store.ErrConflict] if it has started or succeeded.
+// Retry makes a pending run due now, or restarts an unsuccessful one. Errors:
+// [store.ErrNotFound]; [store.ErrConflict] if it is running or has succeeded.
 func (r *Runs) Retry(ctx context.Context, id store.RunID) error {
 	run, err := r.Get(ctx, id)
 	if err != nil {
@@ -185,7 +187,8 @@ func (r *Runs) Retry(ctx context.Context, id store.RunID) error {
 	return r.change(ctx, store.KindRetryNow, id)
 }
 
-// Pause lets nothing new of a run start, or lets it go on. Errors: [store.ErrNotFound]; [store.ErrConflict] if it has ended.
+// Pause pauses or resumes a run. Errors: [store.ErrNotFound]; [store.ErrConflict]
+// if it has finished.
 func (r *Runs) Pause(ctx context.Context, id store.RunID, pause bool) error {
 	kind := store.KindResumeRun
 	if pause {
@@ -211,13 +214,14 @@ func (r *Runs) change(ctx context.Context, kind store.Kind, id store.RunID) erro
 
 		err = r.replica.Call(ctx, store.Command{Kind: kind, Run: &c})
 		if errors.Is(err, store.ErrNotFound) || errors.Is(err, errOutdated) {
-			continue // it has ended since it was looked at, or that was too long ago
+			continue // the read is stale
 		}
 		return err
 	}
 }
 
-// finalRow reads the row that a command about an ended run carries: applying a command reads no disk.
+// finalRow builds a command that carries a finished run's row, because Apply never
+// reads the disk.
 func (r *Runs) finalRow(ctx context.Context, id store.RunID) (store.RunCommand, error) {
 	c := store.RunCommand{ID: id}
 	r.replica.View(func(st *store.State) { c.AsOf = st.Meta().Index })

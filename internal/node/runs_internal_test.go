@@ -8,11 +8,10 @@ import (
 	"github.com/escapement-go/scheduler/store/memstore"
 )
 
-// A reader of events that was away for too long is told, and one that has seen the first event there is misses nothing.
-func TestJournal_SaysWhatIsGone(t *testing.T) {
+func TestStoredEvents_ReportsDeletedRange(t *testing.T) {
 	st := memstore.New(memstore.Options{JournalBytes: 1})
 	read := func(after uint64) (rows int, err error) {
-		for _, err := range journal(st, after) {
+		for _, err := range storedEvents(st, after) {
 			if err != nil {
 				return rows, err
 			}
@@ -25,7 +24,7 @@ func TestJournal_SaysWhatIsGone(t *testing.T) {
 	}
 
 	f := &store.Flush{Meta: store.Meta{Format: store.FormatLevel, Level: store.FormatLevel, Index: 20, Term: 1}}
-	for index := uint64(2); index <= 20; index += 3 { // as much as a row may be is kept of them: the last one
+	for index := uint64(2); index <= 20; index += 3 { // only the last row is retained
 		f.Events = append(f.Events, store.PackedEvents{Index: index, Data: make([]byte, 1)})
 	}
 	if err := st.Commit(f, nil); err != nil {
@@ -38,13 +37,12 @@ func TestJournal_SaysWhatIsGone(t *testing.T) {
 	}
 }
 
-// A deploy interrupts the retry of a step. Who asks why that takes so long wants its last error, and not to hear of the deploy.
-func TestAgainReason_LeavesOutInterruptions(t *testing.T) {
+func TestRetryReason_IgnoresInterruptions(t *testing.T) {
 	step := &store.Run{Failures: 1, Step: &store.Step{Name: "salary"}, More: &store.RunMore{Attempts: []store.Attempt{
 		{Number: 1, Outcome: store.OutcomeFailed, Error: "bank closed"},
 		{Number: 2, Outcome: store.OutcomeInterrupted, Error: "shutdown"},
 	}}}
-	if got, want := againReason(step), `; retrying "salary" after attempt 1: bank closed`; got != want {
+	if got, want := retryReason(step), `; retrying "salary" after attempt 1: bank closed`; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }

@@ -6,73 +6,74 @@ import (
 	"time"
 )
 
-// closing is how a node stops, in reverse. Each step leaves alone what was not opened: a start may have failed anywhere.
-func (n *Node) closing() []step {
-	return []step{
-		{"hands over what it leads", n.stepAside},
-		{"waits for its handlers", n.drain},
-		{"waits for the functions of WithOnFailed, WithOnRecovered and WithOnMissed", n.alerts.close}, // while calls are still taken
-		{"waits for the functions of WithBackground", n.beside.close},                                 // likewise
-		{"stops its loops", n.closeLoops},
-		{"writes the logs of its runs", n.logs.close},
-		{"closes its log and its data folder", n.closeLog},
+// shutdownSteps returns the shutdown sequence. Startup may have failed at any
+// point, so each step tolerates unopened components.
+func (n *Node) shutdownSteps() []lifecycleStep {
+	return []lifecycleStep{
+		{"transferring leadership", n.stepDown},
+		{"draining handlers", n.drain},
+		{"delivering alerts", n.alerts.close},                 // while calls are still accepted
+		{"stopping background functions", n.background.close}, // likewise
+		{"stopping loops", n.stopLoops},
+		{"flushing run logs", n.logs.close},
+		{"closing the log and data directory", n.closeLog},
 	}
 }
 
-// stepTimeout bounds what a node that stops does before it drains.
-const stepTimeout = 2 * time.Second
+// stepDownTimeout limits how long stepping down can delay the drain.
+const stepDownTimeout = 2 * time.Second
 
-// stepAside retires the worker's session and hands leadership over before the node drains, so that the others go on without
-// a pause.
-func (n *Node) stepAside(ctx context.Context) error {
+// stepDown retires the worker's session and transfers leadership before the drain,
+// so that the cluster continues without a pause.
+func (n *Node) stepDown(ctx context.Context) error {
 	if n.Replica.raft == nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stepTimeout)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stepDownTimeout)
 	defer cancel()
-	n.contact.part()
-	if n.Replica.alone {
-		if n.host.pool != nil {
-			_ = n.Replica.retire(ctx, n.host.session) // after an error the log takes nothing, the last results neither
+	n.link.stopServing()
+	if n.Replica.singleNode {
+		if n.worker.pool != nil {
+			_ = n.Replica.retire(ctx, n.worker.session) // if the log has failed, the drain fails too
 		}
 		return nil
 	}
 
-	settle := n.contact.retire(ctx, cancel)
+	settle := n.link.retire(ctx, cancel)
 	defer settle()
 	if err := n.Replica.raft.StepAside(ctx); err != nil {
-		n.log.Warn("leadership is not handed over", keyError, err)
+		n.log.Warn("leadership transfer failed", keyError, err)
 	}
 	return nil
 }
 
 func (n *Node) drain(ctx context.Context) error {
 	var err error
-	if n.host.pool != nil {
-		err = n.host.drain(ctx)
+	if n.worker.pool != nil {
+		err = n.worker.drain(ctx)
 	}
-	if n.host.starts != nil {
-		err = errors.Join(err, n.host.starts.Close())
+	if n.worker.journal != nil {
+		err = errors.Join(err, n.worker.journal.Close())
 	}
 	return err
 }
 
-func (n *Node) closeLoops(context.Context) error {
+func (n *Node) stopLoops(context.Context) error {
 	if n.stop != nil {
 		n.stop()
 	}
 	n.snapshots.await()
 	n.loops.Wait()
-	n.Triggers.asker.Close()
+	n.Triggers.evaluator.Close()
 	return nil
 }
 
-// closeTimeout is how long the last write has.
+// closeTimeout is the minimum time allowed for the final write.
 const closeTimeout = 10 * time.Second
 
 func (n *Node) closeLog(ctx context.Context) (err error) {
 	if n.Replica.raft != nil {
-		last, cancel := outlast(ctx, closeTimeout)
+		last, cancel := withGrace(ctx, closeTimeout)
 		defer cancel()
 		err = n.Replica.raft.Shutdown(last) // closes the storage too
 	} else if n.Replica.storage != nil {
@@ -85,9 +86,9 @@ func (n *Node) closeLog(ctx context.Context) (err error) {
 	return err
 }
 
-// outlast returns a context that ends when ctx has ended and d is over. The last write must have its time also when ctx has
-// ended with the drain, or is about to.
-func outlast(ctx context.Context, d time.Duration) (context.Context, context.CancelFunc) {
+// withGrace returns a context that is canceled once ctx is done and d has passed
+// since the call.
+func withGrace(ctx context.Context, d time.Duration) (context.Context, context.CancelFunc) {
 	end := time.Now().Add(d)
 	last, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
 	stop := context.AfterFunc(ctx, func() {

@@ -46,7 +46,7 @@ func (r *Runs) Signal(ctx context.Context, id store.RunID, signal store.Signal) 
 			continue
 		case answer != nil:
 			at := time.Unix(0, answer.At).UTC().Format(time.RFC3339)
-			return id, fmt.Errorf("%s has answered it already, at %s: %w", cmp.Or(answer.By, "somebody"), at, store.ErrConflict)
+			return id, fmt.Errorf("already answered by %s at %s: %w", cmp.Or(answer.By, "somebody"), at, store.ErrConflict)
 		case run.State.Final():
 			return id, fmt.Errorf(message.AlreadyFinished+": %w", run.State, store.ErrConflict)
 		}
@@ -164,7 +164,7 @@ func (r *Runs) existing(ctx context.Context, task string, n *store.NewRun) (id s
 	return n.ID, err
 }
 
-// signalNotes explains what became of the signals that a run did not read.
+// signalNotes describes a run's successor and its unread signals.
 func signalNotes(run *store.Run) (notes string) {
 	w := run.Waits()
 	if !w.ContinuedAs.IsZero() {

@@ -18,45 +18,46 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// opening is how a node starts. Each step needs the ones before it.
-func (n *Node) opening() []step {
-	return []step{
-		{message.OpeningDataDir, n.openFolder},
+// startupSteps returns the startup sequence. Each step depends on the earlier ones.
+func (n *Node) startupSteps() []lifecycleStep {
+	return []lifecycleStep{
+		{message.OpeningDataDir, n.openDataDir},
 		{message.OpeningLog, n.openLog},
 		{message.JoiningCluster, n.join},
 		{message.OpeningSession, n.openSession},
-		{message.StartingWorkers, n.openLoops},
+		{message.StartingWorkers, n.startLoops},
 		{message.Declaring, n.declare},
 	}
 }
 
-// lostAfter is how long a worker that is out of contact keeps its leases.
+// lostAfter is how long a disconnected worker retains its leases.
 const lostAfter = 10 * time.Second
 
-// trailingBytes is how much of the log is kept behind the folder's database of a node that is alone: one large segment, so
-// that space comes back soon.
+// trailingBytes is how much flushed log a single node retains: one large segment,
+// so that space is reclaimed quickly.
 const trailingBytes = 64 << 20
 
-func (n *Node) openFolder(ctx context.Context) error {
-	f, err := openFolder(ctx, &n.cfg)
+func (n *Node) openDataDir(ctx context.Context) error {
+	f, err := openDataDir(ctx, &n.cfg)
 	if err != nil {
 		return err
 	}
 	n.Replica.setID(f.id)
 	n.Replica.storage = f.storage
-	n.host.starts, n.host.past = f.starts, f.past
+	n.worker.journal, n.worker.prior = f.journal, f.prior
 	return nil
 }
 
-// openLog makes the dispatcher, which gets to work once this node leads, and opens the log below it.
+// openLog creates the dispatcher, which is idle until this node leads, and opens
+// the Raft log.
 func (n *Node) openLog(ctx context.Context) error {
 	n.alarm = clock.NewTimer()
-	n.Triggers.asker.Start(ctx)
+	n.Triggers.evaluator.Start(ctx)
 	n.connect(dispatch.New(dispatch.Config{
 		Kick:      func() { n.Replica.raft.Kick() },
 		Now:       func() (wall, elapsed int64) { return n.Replica.raft.Now() },
 		Compile:   func(st *store.State, sc *store.Schedule) (dispatch.Rule, error) { return n.Triggers.compile(st, sc) },
-		Query:     n.Triggers.asker.Begin,
+		Query:     n.Triggers.evaluator.Begin,
 		Random:    rand.Uint64,
 		Steady:    clock.Steady(n.cfg.Clock),
 		Alarm:     n.alarm,
@@ -65,7 +66,8 @@ func (n *Node) openLog(ctx context.Context) error {
 		LostAfter: lostAfter,
 	}))
 
-	// The log calls back while it opens. So it gives the replica its node by Opened, before its goroutines run.
+	// Open invokes callbacks before it returns, so the replica gets its Raft node
+	// through Setup.Opened.
 	if _, err := cluster.Open(ctx, n.setup()); err != nil {
 		n.Replica.setRaft(nil)
 		return StorageError(err)
@@ -73,18 +75,18 @@ func (n *Node) openLog(ctx context.Context) error {
 	return nil
 }
 
-// connect gives the node its dispatcher, and makes the parts that need one.
+// connect wires up the components that depend on the dispatcher.
 func (n *Node) connect(d *dispatch.Dispatcher) {
-	n.dispatch, n.host.dispatch = d, d
-	n.contact = newContact(n.Replica, n.host, n.log)
-	n.RemoteWorkers.contact = n.contact
-	n.Peers.dispatch, n.Peers.sessions = d, n.contact.server
+	n.dispatch, n.worker.dispatch = d, d
+	n.link = newLeaderLink(n.Replica, n.worker, n.log)
+	n.RemoteWorkers.link = n.link
+	n.Peers.dispatch, n.Peers.sessions = d, n.link.server
 	n.diagnostics = &diagnostics{replica: n.Replica, runs: n.Runs, dispatch: d, log: n.log}
 }
 
 func (n *Node) setup() cluster.Setup {
 	server := &peerServer{
-		replica: n.Replica, dispatch: n.dispatch, asker: n.Triggers.asker, host: n.host, sessions: n.contact.server, logs: n.logs,
+		replica: n.Replica, dispatch: n.dispatch, evaluator: n.Triggers.evaluator, worker: n.worker, sessions: n.link.server, logs: n.logs,
 	}
 	setup := cluster.Setup{
 		ID:  n.Replica.id,
@@ -98,95 +100,93 @@ func (n *Node) setup() cluster.Setup {
 		Opened:    n.Replica.setRaft,
 		Prepare:   n.dispatch.Prepare,
 		Admit:     n.pressure.admit,
-		OnApply:   n.applied,
-		OnLead:    n.lead,
+		OnApply:   n.onApply,
+		OnLead:    n.onLeadership,
 		OnDrop:    n.dispatch.Dropped,
-		OnAsk:     server.answer,
-		OnReplace: func() { n.waiters.wake(); n.places.wakeAll() },
+		OnAsk:     server.serve,
+		OnReplace: func() { n.waiters.wake(); n.permits.wakeAll() },
 		Observe: cluster.Observe{
 			Batch: n.tel.Committed,
 			Flush: n.tel.Flushed,
 			Leader: func(id string, _ uint64) {
-				n.reign.Store(&reign{leader: id, since: n.Replica.clock.Now()})
+				n.leaderTerm.Store(&leaderTerm{leader: id, since: n.Replica.clock.Now()})
 				n.tel.Leader(id == n.Replica.id)
-				n.contact.wake()
+				n.link.wake()
 			},
 		},
 	}
 	if n.cfg.Backups.Dir != "" {
 		setup.Archived = n.backups.Archived
 	}
-	if n.Replica.alone {
-		setup.TrailingBytes = trailingBytes // no follower will ask for what the storage has
+	if n.Replica.singleNode {
+		setup.TrailingBytes = trailingBytes // there are no followers to catch up
 		return setup
 	}
-	setup.Cluster, setup.OnSession, setup.TrailingBytes = n.cfg.Cluster, n.contact.serve, n.cfg.Behind
+	setup.Cluster, setup.OnSession, setup.TrailingBytes = n.cfg.Cluster, n.link.serve, n.cfg.TrailingBytes
 	return setup
 }
 
-// join returns once the node takes part in the cluster.
+// join waits until the node has joined the cluster.
 func (n *Node) join(ctx context.Context) error {
 	if err := n.Replica.raft.Ready(ctx); err != nil {
-		return StorageError(n.waitedFor(err))
+		return StorageError(n.withWaitReason(err))
 	}
 	return nil
 }
 
-// openSession opens this node's worker session, which is the first entry that the node writes.
+// openSession opens the worker session, which is the node's first write.
 func (n *Node) openSession(ctx context.Context) error {
-	if err := n.host.openSession(ctx); err != nil {
-		return StorageError(n.waitedFor(err))
+	if err := n.worker.openSession(ctx); err != nil {
+		return StorageError(n.withWaitReason(err))
 	}
 
-	// Before anything is acknowledged the database must know of the log. Else a folder that loses its log now would be taken for
-	// an empty one.
+	// Flush before acknowledging anything. Otherwise a data directory that lost its
+	// log would look new.
 	if n.Replica.raft.Status().Flushed == 0 {
 		return n.Replica.raft.Flush(ctx)
 	}
 	return nil
 }
 
-// waitedFor adds to an error what the node was waiting for.
-func (n *Node) waitedFor(err error) error {
-	if why := n.Replica.raft.Status().Waits; why != "" && !strings.Contains(err.Error(), why) {
-		return fmt.Errorf("%w: node is %s", err, why)
+// withWaitReason annotates err with what the node was waiting for.
+func (n *Node) withWaitReason(err error) error {
+	if reason := n.Replica.raft.Status().Waits; reason != "" && !strings.Contains(err.Error(), reason) {
+		return fmt.Errorf("%w: node is %s", err, reason)
 	}
 	return err
 }
 
-// openLoops starts all that works by itself. Nothing is executed before attend.
-func (n *Node) openLoops(ctx context.Context) error {
-	n.works, n.stop = context.WithCancel(context.WithoutCancel(ctx))
-	n.snapshots.works = n.works
+// startLoops starts the node's goroutines. No run executes before attachWorker.
+func (n *Node) startLoops(ctx context.Context) error {
+	n.runCtx, n.stop = context.WithCancel(context.WithoutCancel(ctx))
+	n.snapshots.runCtx = n.runCtx
 	n.Go(n.dispatch.Run)
-	if err := n.host.open(n.works); err != nil { //nolint:contextcheck // the workers outlive the start
+	if err := n.worker.open(n.runCtx); err != nil { //nolint:contextcheck // the workers outlive the start
 		return err
 	}
-	if pool := n.host.pool; pool != nil {
-		if !n.Replica.alone {
-			n.host.client = n.contact.open()
+	if pool := n.worker.pool; pool != nil {
+		if !n.Replica.singleNode {
+			n.worker.client = n.link.open()
 		}
-		n.Go(func(ctx context.Context) { _ = pool.Run(ctx) }) // ended by the drain, which returns its error too
+		n.Go(func(ctx context.Context) { _ = pool.Run(ctx) }) // the drain stops it and returns its error
 		n.tel.ObserveWorker(pool.Gauge)
 	}
 	n.Go(func(ctx context.Context) { n.waiters.watch(ctx, n.Runs.Find) })
 	n.Go(n.logs.sender.Run)
-	n.Go(n.logs.tidy)
-	n.Go(n.diagnostics.warnOfUnmanned)
+	n.Go(n.logs.pruneHourly)
+	n.Go(n.diagnostics.logUnschedulable)
 
 	n.tel.ObserveQueues(n.diagnostics.queueGauges)
-	if !n.Replica.alone {
+	if !n.Replica.singleNode {
 		n.tel.ObserveNodes(n.diagnostics.nodeGauges)
 	}
 	return nil
 }
 
-// declare puts in force what the application declares.
-//
-// To declare something twice is to declare it once. So when the answer of a call is lost, as when the leader dies, or when the cluster has too
-// much to do, everything is declared again, and the start does not fail for it.
+// declare applies the application's declarations. They are idempotent, so it
+// retries all of them after an unknown outcome or overload.
 func (n *Node) declare(ctx context.Context) error {
-	n.host.warnOfLimits()
+	n.worker.logUnreachableLimits()
 
 	pause := time.NewTicker(100 * time.Millisecond)
 	defer pause.Stop()
@@ -206,7 +206,8 @@ func (n *Node) declare(ctx context.Context) error {
 	}
 }
 
-// declareQueues declares queues and tenants, which are the same to the state. A tenant comes after the one that it is like.
+// declareQueues declares queues and tenants, both stored as queues. Tenants that
+// inherit through Like come last.
 func (n *Node) declareQueues(ctx context.Context) error {
 	all := slices.Concat(slices.Collect(maps.Values(n.cfg.Queues)), slices.Collect(maps.Values(n.cfg.Tenants)))
 	slices.SortFunc(all, func(a, b store.Queue) int {
@@ -215,7 +216,7 @@ func (n *Node) declareQueues(ctx context.Context) error {
 	for _, q := range all {
 		q.App, q.Gen = n.cfg.App, n.cfg.Generation
 		err := n.Replica.PutQueue(ctx, q, store.QueueDeclare)
-		if tenant, is := q.OfTenant(); err != nil && is {
+		if tenant, ok := q.OfTenant(); err != nil && ok {
 			return fmt.Errorf("tenant %q: %w", tenant, err)
 		} else if err != nil {
 			return fmt.Errorf("queue %q: %w", q.Name, err)
@@ -224,14 +225,14 @@ func (n *Node) declareQueues(ctx context.Context) error {
 	return nil
 }
 
-// attend lets the pool have runs: from this node's dispatcher or, on one of several, from whichever node leads.
-func (n *Node) attend() {
+// attachWorker lets the pool receive runs from the leader.
+func (n *Node) attachWorker() {
 	switch {
-	case n.host.pool == nil:
-	case n.Replica.alone:
-		n.host.attach()
+	case n.worker.pool == nil:
+	case n.Replica.singleNode:
+		n.worker.attach()
 	default:
-		n.Go(n.contact.attend)
-		n.Go(n.host.letGo)
+		n.Go(n.link.run)
+		n.Go(n.worker.cancelWhenParked)
 	}
 }

@@ -13,22 +13,23 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// triggers give schedules their meaning. What the data of a trigger says depends on calendars that the cluster keeps, and on Go
-// functions that only some nodes have and that may hang: so these are asked, with a patience.
+// Triggers compiles and evaluates schedule triggers. They depend on replicated
+// calendars and on custom Go functions, which may exist only on other nodes and are
+// called with a timeout.
 type Triggers struct {
 	replica   *Replica
 	calendars trigger.Cache
-	asker     *triggereval.Asker
+	evaluator *triggereval.Asker
 }
 
 func newTriggers(r *Replica, peers *Peers, funcs map[string]triggereval.Func, deliver func(*dispatch.Query, dispatch.QueryResult, error)) *Triggers {
 	t := &Triggers{replica: r}
-	t.asker = triggereval.New(triggereval.Config{
+	t.evaluator = triggereval.New(triggereval.Config{
 		Trigger:   func(name string) triggereval.Func { return funcs[name] },
 		Calendars: &t.calendars,
 		Peers:     r.otherNodes,
 		Ask: func(ctx context.Context, node string, q *triggereval.Question) (*triggereval.Reply, error) {
-			a, err := peers.ask(ctx, node, question{Trigger: q})
+			a, err := peers.request(ctx, node, peerRequest{Trigger: q})
 			if err != nil {
 				return nil, err
 			}
@@ -39,11 +40,11 @@ func newTriggers(r *Replica, peers *Peers, funcs map[string]triggereval.Func, de
 	return t
 }
 
-// Query begins a query that may ask Go triggers of this node. It does not outlast ctx.
-func (t *Triggers) Query(ctx context.Context) *triggereval.Query { return t.asker.Query(ctx) }
+// Query starts an evaluation that may call local custom triggers until ctx is done.
+func (t *Triggers) Query(ctx context.Context) *triggereval.Query { return t.evaluator.Query(ctx) }
 
-// Env returns what the meaning of a schedule's trigger depends on: the named calendars, as find has them now, and Go triggers, of
-// which a nil query has none.
+// Env returns the environment for compiling sc's trigger. It resolves calendars
+// through find immediately. If q is nil, custom triggers are unavailable.
 func (t *Triggers) Env(find func(name string) *store.Calendar, sc *store.Schedule, q *triggereval.Query) trigger.Env {
 	wall, elapsed := t.replica.Now()
 	env := trigger.Env{ID: sc.ID, Cache: &t.calendars, Shift: wall - elapsed}
@@ -61,8 +62,8 @@ func (t *Triggers) Env(find func(name string) *store.Calendar, sc *store.Schedul
 	return env
 }
 
-// compile gives the trigger of a schedule its meaning, with the calendars of the state. Go triggers have none: the dispatcher
-// asks them.
+// compile compiles a built-in trigger. The dispatcher evaluates custom triggers
+// asynchronously instead.
 func (t *Triggers) compile(st *store.State, sc *store.Schedule) (*trigger.Rule, error) {
 	rule, err := trigger.Compile(&sc.Trigger, t.Env(st.Calendar, sc, nil))
 	if err != nil {
@@ -71,9 +72,9 @@ func (t *Triggers) compile(st *store.State, sc *store.Schedule) (*trigger.Rule, 
 	return rule, nil
 }
 
-// FirstTick asks the Go trigger of a schedule that does not exist yet for its first tick. Errors: [triggereval.ErrUnavailable],
-// [store.ErrInvalid], that of ctx.
-func (t *Triggers) FirstTick(ctx context.Context, sc *store.Schedule, patience time.Duration) (int64, error) {
+// FirstTick evaluates a new schedule's custom trigger for its first tick. Errors:
+// [triggereval.ErrUnavailable], [store.ErrInvalid], the context's error.
+func (t *Triggers) FirstTick(ctx context.Context, sc *store.Schedule, timeout time.Duration) (int64, error) {
 	wall, _ := t.replica.LeaderNow()
 	var q *dispatch.Query
 	t.replica.View(func(st *store.State) { q = dispatch.NewQuery(st, sc, dispatch.QueryNext, wall) })
@@ -83,14 +84,15 @@ func (t *Triggers) FirstTick(ctx context.Context, sc *store.Schedule, patience t
 		}
 	}
 
-	next, err := t.asker.First(ctx, q, patience)
+	next, err := t.evaluator.First(ctx, q, timeout)
 	if err == nil || ctx.Err() != nil || errors.Is(err, triggereval.ErrUnavailable) {
 		return next, err
 	}
 	return 0, fmt.Errorf("%w: %w", store.ErrInvalid, err)
 }
 
-// NotAsked reports whether an error says that a Go trigger could not be asked. It may answer another time.
-func NotAsked(err error) bool {
+// IsTriggerUnavailable reports whether err means that a custom trigger could not be
+// reached. A retry may succeed.
+func IsTriggerUnavailable(err error) bool {
 	return errors.Is(err, triggereval.ErrUnavailable) || errors.Is(err, triggereval.ErrMissing)
 }

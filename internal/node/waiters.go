@@ -12,23 +12,23 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// anything is what those wait for who want to know that something has happened. No run has this ID.
-var anything store.RunID
+// anyEvent subscribes to every applied entry. No run has this ID.
+var anyEvent store.RunID
 
-// waiters are the calls that wait for runs to end, or for [anything]. They are told by the events of the log, without polling: a million runs that nobody
-// waits for cost nothing.
-type waiters struct {
-	n      atomic.Int64  // how many, to be asked without the lock
-	missed chan struct{} // 1: runs may have ended without an event
+// runWaiters wakes callers that wait for a run to finish, or for [anyEvent]. It is
+// event-driven, so runs without waiters cost nothing.
+type runWaiters struct {
+	n      atomic.Int64  // number of waiters, readable without mu
+	missed chan struct{} // signaled when runs may have finished without an event
 
-	mu     sync.Mutex // guards all below
+	mu     sync.Mutex
 	byRun  map[store.RunID][]chan *store.Run
 	closed bool
 }
 
-// add returns a channel that receives the run once it has ended, or is closed when the scheduler stops. The channel has room for the
-// run, so that tell never waits.
-func (w *waiters) add(id store.RunID) chan *store.Run {
+// add returns a channel that receives the finished run, or is closed at shutdown.
+// It is buffered so that notify never blocks.
+func (w *runWaiters) add(id store.RunID) chan *store.Run {
 	ch := make(chan *store.Run, 1)
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -44,8 +44,8 @@ func (w *waiters) add(id store.RunID) chan *store.Run {
 	return ch
 }
 
-// remove takes back a channel that was added.
-func (w *waiters) remove(id store.RunID, ch chan *store.Run) {
+// remove unsubscribes a channel.
+func (w *runWaiters) remove(id store.RunID, ch chan *store.Run) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	list := w.byRun[id]
@@ -56,7 +56,7 @@ func (w *waiters) remove(id store.RunID, ch chan *store.Run) {
 				delete(w.byRun, id)
 				return
 			}
-			list[i] = list[len(list)-1] // in any order
+			list[i] = list[len(list)-1]
 			list[len(list)-1] = nil
 			w.byRun[id] = list[:len(list)-1]
 			return
@@ -64,22 +64,22 @@ func (w *waiters) remove(id store.RunID, ch chan *store.Run) {
 	}
 }
 
-// tell hands ended runs to those who wait for them, and nil to those who wait for anything.
-func (w *waiters) tell(events []store.Event) {
+// notify sends finished runs to their waiters, and nil to those of anyEvent.
+func (w *runWaiters) notify(events []store.Event) {
 	if w.n.Load() == 0 {
 		return
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.handLocked(anything, nil)
+	w.sendLocked(anyEvent, nil)
 	for i := range events {
 		if e := &events[i]; e.Kind == store.EventFinished {
-			w.handLocked(e.Run.ID, e.Run)
+			w.sendLocked(e.Run.ID, e.Run)
 		}
 	}
 }
 
-func (w *waiters) handLocked(id store.RunID, run *store.Run) {
+func (w *runWaiters) sendLocked(id store.RunID, run *store.Run) {
 	for _, ch := range w.byRun[id] {
 		ch <- run
 		w.n.Add(-1)
@@ -87,8 +87,8 @@ func (w *waiters) handLocked(id store.RunID, run *store.Run) {
 	delete(w.byRun, id)
 }
 
-// close lets everybody go.
-func (w *waiters) close() {
+// close releases all waiters.
+func (w *runWaiters) close() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, list := range w.byRun {
@@ -99,11 +99,11 @@ func (w *waiters) close() {
 	w.byRun, w.closed = nil, true
 }
 
-// wake makes watch look for runs that have ended while the state was replaced: they were in no event.
-func (w *waiters) wake() { wake(w.missed) }
+// wake requests a rescan after a snapshot install, which produces no events.
+func (w *runWaiters) wake() { wake(w.missed) }
 
-// watch looks for ended runs each time that it is woken, until ctx ends.
-func (w *waiters) watch(ctx context.Context, find func(store.RunID) (*store.Run, error)) {
+// watch rescans the awaited runs after each wake, until ctx is done.
+func (w *runWaiters) watch(ctx context.Context, find func(store.RunID) (*store.Run, error)) {
 	for {
 		select {
 		case <-w.missed:
@@ -121,12 +121,12 @@ func (w *waiters) watch(ctx context.Context, find func(store.RunID) (*store.Run,
 			case err == nil && r.State.Final():
 				ended = append(ended, store.Event{Kind: store.EventFinished, Run: r})
 			case err != nil && !errors.Is(err, store.ErrNotFound):
-				w.wake() // it could not be read now
+				w.wake() // retry the read
 			}
 		}
-		w.tell(ended)
+		w.notify(ended)
 
-		timer := time.NewTimer(time.Second) // between two looks
+		timer := time.NewTimer(time.Second) // limits the rescan rate
 		select {
 		case <-timer.C:
 		case <-ctx.Done():

@@ -253,7 +253,7 @@ func TestRelay_SetsAsideUnverifiableDelivery(t *testing.T) {
 		stop := p.relay(t, s.Scheduler)
 		s.Advance(time.Minute)
 		reasons := fmt.Sprint(s.Health(t.Context()).Reasons)
-		if p.rows(t) != 1 || !strings.Contains(reasons, "the history does not reach back to ") || !strings.Contains(reasons, ids[0].String()) {
+		if p.rows(t) != 1 || !strings.Contains(reasons, "history does not reach back to ") || !strings.Contains(reasons, ids[0].String()) {
 			t.Errorf("Health().Reasons = %s with %d rows, want one set aside", reasons, p.rows(t))
 		}
 		if _, err := s.Get(t.Context(), ids[1]); err != nil {

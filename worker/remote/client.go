@@ -27,7 +27,7 @@ import (
 // one that ends. A call of [Client.Enqueue] that is repeated makes no second run.
 type Client struct {
 	nodes *nodes
-	ids   node.IDs
+	ids   node.IDGenerator
 	codec scheduler.Codec // nil: none
 	seal  worker.Codec    // the same, by records
 }
@@ -89,7 +89,7 @@ func (c *Client) EnqueueMany(ctx context.Context, calls []scheduler.Call) ([]sch
 	if err != nil {
 		return nil, err
 	}
-	if err := node.Seal(ctx, c.seal, e, maxPayload); err != nil {
+	if err := node.EncodeInputs(ctx, c.seal, e, maxPayload); err != nil {
 		return nil, fmt.Errorf("remote: enqueue %q: %w", calls[0].Task(), err)
 	}
 

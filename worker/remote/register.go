@@ -120,7 +120,7 @@ func (s *service) admitWorker(ctx context.Context, id uint64) (store.Session, er
 func (s *service) admitHolder(ctx context.Context, session uint64, run store.RunID, fence uint64) error {
 	_, err := s.admitWorker(ctx, session)
 	if err == nil {
-		err = s.node.RemoteWorkers.Holds(ctx, session, run, fence)
+		err = s.node.RemoteWorkers.CheckLease(ctx, session, run, fence)
 	}
 	if errors.Is(err, scheduler.ErrNotFound) {
 		return scheduler.ErrLeaseLost

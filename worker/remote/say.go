@@ -105,7 +105,7 @@ func (w workers) Say(ctx context.Context, q *pb.SayRequest) (*pb.SayResponse, er
 
 	ctx, cancel := context.WithTimeout(ctx, answerTime)
 	defer cancel()
-	if err := w.node.Hear(ctx, ses, chunks); err != nil {
+	if err := w.node.AppendWorkerLogs(ctx, ses, chunks); err != nil {
 		return nil, statusOf(err)
 	}
 	return new(pb.SayResponse), nil

@@ -59,7 +59,7 @@ func (c *Client) signalRequest(ctx context.Context, req *scheduler.SignalRequest
 
 	e, err := root.Calls(ctx, []scheduler.Call{*req.Start}, maxPayload, false)
 	if err == nil {
-		err = node.Seal(ctx, c.seal, e, maxPayload)
+		err = node.EncodeInputs(ctx, c.seal, e, maxPayload)
 	}
 	if err != nil {
 		return nil, err

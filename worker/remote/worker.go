@@ -68,7 +68,7 @@ func NewWorker(cfg Config, opts ...scheduler.Option) (*Worker, error) {
 	if err != nil {
 		return nil, fmt.Errorf("remote: new worker: %w", err)
 	}
-	tel, err := telemetry.New(set.Meters, set.Tracers, set.LogTo)
+	tel, err := telemetry.New(set.Meters, set.Tracers, set.LogHandler)
 	if err != nil {
 		return nil, fmt.Errorf("remote: new worker: telemetry: %w", err)
 	}
@@ -213,7 +213,7 @@ func (w *Worker) open(ctx context.Context, last uint64) (*pb.OpenResponse, error
 	res := new(pb.OpenResponse)
 	req := &pb.OpenRequest{
 		Name: w.name, Process: w.process, Last: last, Tasks: slices.Sorted(maps.Keys(w.opts.Handlers)), Slots: uint32(w.opts.Slots),
-		Queues: w.opts.Uses, App: w.opts.App, Generation: w.opts.Generation, Packs: w.opts.Packs,
+		Queues: w.opts.HandlerQueues, App: w.opts.App, Generation: w.opts.Generation, Packs: w.opts.Batches,
 		Patience: int64(w.patience), Level: store.FormatLevel, Labels: make(map[string]string), Resources: make(map[string]uint32),
 	}
 	for _, l := range w.opts.Labels {
@@ -275,7 +275,7 @@ func (w *Worker) drain(ctx context.Context, pool *worker.Pool, open bool) error 
 		cancel()
 	}
 
-	finish, cancel := context.WithTimeout(ctx, w.opts.Drain)
+	finish, cancel := context.WithTimeout(ctx, w.opts.DrainTimeout)
 	defer cancel()
 	err := pool.Drain(finish)
 	if left, ok := errors.AsType[*worker.DrainError](err); ok && len(left.Unreported) > 0 {

@@ -244,7 +244,7 @@ func (w workers) Wait(ctx context.Context, q *pb.WaitRequest) (*pb.WaitResponse,
 	waiting, cancel := context.WithTimeout(ctx, longest)
 	defer cancel()
 	run := &store.Run{ID: runID(q.Run), Fence: q.Fence, Spec: &store.Spec{Queue: q.Queue}}
-	err := w.node.RemoteWorkers.Vacate(waiting, run, q.Back)
+	err := w.node.RemoteWorkers.YieldPermit(waiting, run, q.Back)
 	if err != nil && waiting.Err() != nil && ctx.Err() == nil {
 		return &pb.WaitResponse{Again: true}, nil
 	}

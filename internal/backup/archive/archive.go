@@ -18,113 +18,114 @@ import (
 	"github.com/escapement-go/scheduler/store/frames"
 )
 
-// magic is what a piece begins with: its kind and version. Frames follow.
+// magic identifies a segment file and its version. Frames follow it.
 const magic = "escapement log\x01\n"
 
-// Pieces are read as a whole, or only their beginning.
+// Buffer sizes for reading a whole segment or just its header.
 const (
-	wholePiece = 256 << 10
-	beginning  = 4 << 10
+	segmentBufferSize = 256 << 10
+	headerBufferSize  = 4 << 10
 )
 
 func newFrames(r io.Reader, bytes int) (*frames.Reader, error) {
 	return frames.NewReader(r, magic, bytes)
 }
 
-// errDamaged is a frame that is not what was written, with whole ones behind it.
-var errDamaged = errors.New("a frame is damaged")
+// errCorruptFrame marks a bad frame followed by valid ones, unlike a torn write.
+var errCorruptFrame = errors.New("corrupt frame")
 
-// goesOn reports whether a whole entry lies behind the place where a file cannot be read on.
-func goesOn(f *os.File, end int64) bool {
+// hasEntryAfter reports whether a valid entry follows an unreadable offset.
+func hasEntryAfter(f *os.File, end int64) bool {
 	rest, err := io.ReadAll(io.NewSectionReader(f, end, 64<<20))
 	return err == nil && frames.GoesOn(rest, frames.Entry)
 }
 
-// A Piece is a part of a node's log, with the live state before it.
-type Piece struct {
+// A Segment is a range of a node's log, preceded by the live state at its start.
+type Segment struct {
 	File
 	Meta store.Meta // of the live state
 
-	From time.Time // from when on the piece can open a moment
-	To   time.Time // when its last entry was stamped; zero if the node has begun no other piece
-	Last uint64    // the index of this entry, [math.MaxUint64] if it is not known
+	From time.Time // earliest time it covers
+	To   time.Time // time of its last entry; zero for the node's newest segment
+	Last uint64    // index of its last entry; [math.MaxUint64] if unknown
 
-	prev uint64 // index at which the node's piece before it begins, 0 if it did not go on from one
+	prev uint64 // start index of the node's previous segment, or 0
 }
 
-// An Archive is what there is of a cluster, as it was when it was opened. Its files are opened when they are needed.
+// An Archive lists a cluster's files as of [Open]. Their contents are read on demand.
 type Archive struct {
-	Dir    string
-	Copies []File
-	Pieces []Piece // in the order in which they were begun
-	Faults []Fault // pieces that cannot be read, or not to their end
+	Dir         string
+	Backups     []File
+	Segments    []Segment    // by start time
+	BadSegments []BadSegment // wholly or partly unreadable
 
-	after *Archive // of the cluster that began with a copy of this one, if it was found by that
+	successor *Archive // set by Predecessor: the cluster restored from this one
 }
 
-// A Fault is why a piece cannot be read.
-type Fault struct {
+// A BadSegment is a segment that cannot be read.
+type BadSegment struct {
 	File
-	Err  error  // names the file
-	next uint64 // index at which the node's piece after it begins, [math.MaxUint64] if there is none
+	Err  error  // includes the path
+	next uint64 // start index of the node's next segment, or [math.MaxUint64]
 }
 
-// Open opens the folder of a cluster.
+// Open opens a cluster's archive directory.
 func Open(dir string) (*Archive, error) {
-	copies, err := List(dir, CopySuffix)
+	backups, err := List(dir, BackupSuffix)
 	if err != nil {
 		return nil, err
 	}
-	files, err := List(dir, pieceSuffix)
+	files, err := List(dir, segmentSuffix)
 	if err != nil {
 		return nil, err
 	}
 
-	a := &Archive{Dir: dir, Copies: copies}
-	last := make(map[string]int) // the piece of a node before this one
+	a := &Archive{Dir: dir, Backups: backups}
+	last := make(map[string]int) // position of each node's previous segment
 	for _, f := range files {
-		for i := range a.Faults {
-			if d := &a.Faults[i]; d.Node == f.Node && d.next == math.MaxUint64 {
+		for i := range a.BadSegments {
+			if d := &a.BadSegments[i]; d.Node == f.Node && d.next == math.MaxUint64 {
 				d.next = f.Index
 			}
 		}
-		p, h, err := openPiece(f)
+		p, h, err := openSegment(f)
 		if err != nil {
-			a.faulty(f, math.MaxUint64, err)
+			a.markBad(f, math.MaxUint64, err)
 			continue
 		}
 		if i, has := last[f.Node]; has {
-			if err := a.Pieces[i].endBefore(&p, h); err != nil {
-				a.faulty(a.Pieces[i].File, f.Index, err)
+			if err := a.Segments[i].endBefore(&p, h); err != nil {
+				a.markBad(a.Segments[i].File, f.Index, err)
 			}
 		}
-		last[f.Node] = len(a.Pieces)
-		a.Pieces = append(a.Pieces, p)
+		last[f.Node] = len(a.Segments)
+		a.Segments = append(a.Segments, p)
 	}
-	slices.SortStableFunc(a.Pieces, func(x, y Piece) int { return x.From.Compare(y.From) })
+	slices.SortStableFunc(a.Segments, func(x, y Segment) int { return x.From.Compare(y.From) })
 	return a, nil
 }
 
-// faulty notes why a piece cannot be read. One that is gone since the folder was read is no fault: its node has removed it, since it was too old.
-func (a *Archive) faulty(f File, next uint64, err error) {
+// markBad records a read error, unless the segment was just pruned.
+func (a *Archive) markBad(f File, next uint64, err error) {
 	if errors.Is(err, os.ErrNotExist) {
 		return
 	}
-	a.Faults = append(a.Faults, Fault{f, fmt.Errorf("%s: %w", f.Path, err), next})
+	a.BadSegments = append(a.BadSegments, BadSegment{f, fmt.Errorf("%s: %w", f.Path, err), next})
 }
 
-// endBefore notes where a piece ends, since its node has begun another one. If that one was begun right after it, it says so itself. Else a piece
-// between them is missing or cannot be read, and only the entries tell.
-func (p *Piece) endBefore(next *Piece, h head) error {
+// endBefore sets p's end from the header of its successor. If a segment is missing
+// in between, it scans p instead.
+func (p *Segment) endBefore(next *Segment, h segmentHeader) error {
 	if next.prev == p.Index {
 		p.Last, p.To = h.After, time.Unix(0, h.Until).UTC()
 		return nil
 	}
-	return p.measure()
+	return p.scanEnd()
 }
 
-// measure looks where the entries of a piece end. Errors: that something in the middle of it is damaged; then it ends there.
-func (p *Piece) measure() error {
+// scanEnd finds the segment's last readable entry. Corruption is an error; a torn
+// tail is not.
+func (p *Segment) scanEnd() error {
 	p.To = p.From
 	last, err := p.read(p.Index, func(e store.Entry) bool {
 		if wall := time.Unix(0, e.Wall()).UTC(); wall.After(p.To) {
@@ -139,18 +140,18 @@ func (p *Piece) measure() error {
 	return err
 }
 
-// openPiece reads the beginning of a piece.
-func openPiece(file File) (p Piece, h head, err error) {
+// openSegment reads a segment's header and metadata.
+func openSegment(file File) (p Segment, h segmentHeader, err error) {
 	f, err := os.Open(file.Path)
 	if err != nil {
 		return p, h, err
 	}
-	defer f.Close() //nolint:errcheck // it was only read
-	r, err := newFrames(f, beginning)
+	defer f.Close() //nolint:errcheck // read-only
+	r, err := newFrames(f, headerBufferSize)
 	if err != nil {
 		return p, h, err
 	}
-	if h, err = readHead(r); err != nil {
+	if h, err = readHeader(r); err != nil {
 		return p, h, err
 	}
 	meta, err := frames.ReadMeta(r)
@@ -158,23 +159,24 @@ func openPiece(file File) (p Piece, h head, err error) {
 		return p, h, err
 	}
 
-	// A restored cluster begins with the state of a copy, whose last entry may be days old. In between another cluster was there.
+	// A restored cluster's state may be days older than the restore. That interval
+	// belongs to the previous cluster.
 	from := meta.Wall
 	if o := meta.Origin; o != nil && meta.Index <= o.Index+1 {
-		from = h.Begun
+		from = h.Started
 	}
-	return Piece{File: file, Meta: *meta, From: time.Unix(0, from).UTC(), Last: math.MaxUint64, prev: h.Prev}, h, nil
+	return Segment{File: file, Meta: *meta, From: time.Unix(0, from).UTC(), Last: math.MaxUint64, prev: h.Prev}, h, nil
 }
 
-// open opens a piece, and stands before its live state.
-func (p *Piece) open() (*frames.Reader, *os.File, error) {
+// open returns a reader positioned at the live state.
+func (p *Segment) open() (*frames.Reader, *os.File, error) {
 	file, err := os.Open(p.Path)
 	if err != nil {
 		return nil, nil, err
 	}
-	f, err := newFrames(file, wholePiece)
+	f, err := newFrames(file, segmentBufferSize)
 	if err == nil {
-		_, err = readHead(f)
+		_, err = readHeader(f)
 	}
 	if err != nil {
 		return nil, nil, errors.Join(fmt.Errorf("%s: %w", p.Path, err), file.Close())
@@ -182,24 +184,23 @@ func (p *Piece) open() (*frames.Reader, *os.File, error) {
 	return f, file, nil
 }
 
-// readHead reads what a piece begins with.
-func readHead(f *frames.Reader) (h head, err error) {
+func readHeader(f *frames.Reader) (h segmentHeader, err error) {
 	body, ok, err := f.Take(frames.Head)
 	if err == nil && ok {
 		err = json.Unmarshal(body, &h)
 	}
 	if err != nil || !ok {
-		return h, &store.CorruptError{Reason: fmt.Sprintf("its beginning is damaged: %v", err)}
+		return h, &store.CorruptError{Reason: fmt.Sprintf("invalid segment header: %v", err)}
 	}
 	return h, nil
 }
 
-// entries yields the entries of a piece after an index. An entry is valid until the next one.
-func (p *Piece) entries(after uint64) iter.Seq2[store.Entry, error] {
+// entries yields the entries after an index. Each is valid only until the next iteration.
+func (p *Segment) entries(after uint64) iter.Seq2[store.Entry, error] {
 	return func(yield func(store.Entry, error) bool) {
 		last, err := p.read(after, func(e store.Entry) bool { return yield(e, nil) })
-		if torn := errors.Is(err, frames.ErrTorn); torn && p.Last != math.MaxUint64 && last < p.Last || errors.Is(err, errDamaged) {
-			err = &store.CorruptError{Reason: fmt.Sprintf("entry %d is damaged", last+1)}
+		if torn := errors.Is(err, frames.ErrTorn); torn && p.Last != math.MaxUint64 && last < p.Last || errors.Is(err, errCorruptFrame) {
+			err = &store.CorruptError{Reason: fmt.Sprintf("entry %d is corrupt", last+1)}
 		}
 		if err != nil && !errors.Is(err, frames.ErrTorn) {
 			yield(store.Entry{}, fmt.Errorf("%s: %w", p.Path, err))
@@ -207,15 +208,16 @@ func (p *Piece) entries(after uint64) iter.Seq2[store.Entry, error] {
 	}
 }
 
-// read gives the entries after an index, until give returns false, and returns the index of the last entry that it has seen.
-func (p *Piece) read(after uint64, give func(store.Entry) bool) (last uint64, err error) {
+// read passes the entries after an index to yield until it returns false, and
+// returns the last index read.
+func (p *Segment) read(after uint64, yield func(store.Entry) bool) (last uint64, err error) {
 	last = p.Index
 	f, err := os.Open(p.Path)
 	if err != nil {
 		return last, err
 	}
-	defer f.Close() //nolint:errcheck // it was only read
-	r, err := newFrames(f, wholePiece)
+	defer f.Close() //nolint:errcheck // read-only
+	r, err := newFrames(f, segmentBufferSize)
 	if err != nil {
 		return last, err
 	}
@@ -223,10 +225,10 @@ func (p *Piece) read(after uint64, give func(store.Entry) bool) (last uint64, er
 	for {
 		kind, body, err := r.Next()
 		if errors.Is(err, io.EOF) {
-			return last, frames.ErrTorn // where nothing is missing, that is its end
+			return last, frames.ErrTorn // the caller checks for missing entries
 		}
-		if errors.Is(err, frames.ErrTorn) && goesOn(f, r.End) { // else the newest piece may just be growing
-			return last, errDamaged
+		if errors.Is(err, frames.ErrTorn) && hasEntryAfter(f, r.End) { // otherwise it may be an append in progress
+			return last, errCorruptFrame
 		}
 		if err != nil {
 			return last, err
@@ -240,28 +242,31 @@ func (p *Piece) read(after uint64, give func(store.Entry) bool) (last uint64, er
 			return last, err
 		}
 		last = e.Index
-		if e.Index > after && !give(e) {
+		if e.Index > after && !yield(e) {
 			return last, nil
 		}
 	}
 }
 
-// Entries yields the entries after an index, from whichever piece has them, up to the end of the archive. An entry is valid until the
-// next one. Errors: [store.ErrNotFound] at a gap; [store.ErrCorrupt] for a damaged piece, if no other one has the entry.
+// Entries yields all archived entries after an index, from any node's segments.
+// Each is valid only until the next iteration.
+//
+// Errors: [store.ErrNotFound] at a gap; [store.ErrCorrupt] if no segment has an
+// intact copy of an entry.
 func (a *Archive) Entries(after uint64) iter.Seq2[store.Entry, error] {
 	return func(yield func(store.Entry, error) bool) {
 		for {
 			from := after
-			var fault error
+			var readErr error
 
-			for i := len(a.Pieces) - 1; i >= 0 && after == from; i-- {
-				p := &a.Pieces[i]
+			for i := len(a.Segments) - 1; i >= 0 && after == from; i-- {
+				p := &a.Segments[i]
 				if p.Index > after || p.Last <= after {
 					continue
 				}
 				for e, err := range p.entries(after) {
 					if err != nil {
-						fault = cmp.Or(fault, err)
+						readErr = cmp.Or(readErr, err)
 						break
 					}
 					if e.Index != after+1 {
@@ -277,21 +282,21 @@ func (a *Archive) Entries(after uint64) iter.Seq2[store.Entry, error] {
 				continue
 			}
 
-			// Nobody has the next entry. Where others begin behind it, that is not the end.
-			if fault == nil && slices.ContainsFunc(a.Pieces, func(p Piece) bool { return p.Index > after }) {
-				fault = a.gap(after)
+			// No segment has the next entry. That is a gap if any segment starts later.
+			if readErr == nil && slices.ContainsFunc(a.Segments, func(p Segment) bool { return p.Index > after }) {
+				readErr = a.gap(after)
 			}
-			if fault != nil {
-				yield(store.Entry{}, fault)
+			if readErr != nil {
+				yield(store.Entry{}, readErr)
 			}
 			return
 		}
 	}
 }
 
-// gap says that the archive has no entry after an index, and which file should have it, if there is one.
+// gap returns the error for a missing entry, naming the bad segment if there is one.
 func (a *Archive) gap(after uint64) error {
-	for _, f := range a.Faults {
+	for _, f := range a.BadSegments {
 		if f.Index <= after && f.next > after {
 			return fmt.Errorf("the log has a gap after entry %d: %w", after, f.Err)
 		}
@@ -299,27 +304,28 @@ func (a *Archive) gap(after uint64) error {
 	return fmt.Errorf("the log has a gap after entry %d: %w", after, store.ErrNotFound)
 }
 
-// near returns the piece that begins nearest before a time, and not after an index. Errors: [store.ErrNotFound].
-func (a *Archive) near(t time.Time, index uint64) (*Piece, error) {
-	for i := range slices.Backward(a.Pieces) {
-		if p := &a.Pieces[i]; !p.From.After(t) && p.Index <= index {
-			return &a.Pieces[i], nil
+// segmentAt returns the latest segment that starts at or before both t and index.
+// Errors: [store.ErrNotFound].
+func (a *Archive) segmentAt(t time.Time, index uint64) (*Segment, error) {
+	for i := range slices.Backward(a.Segments) {
+		if p := &a.Segments[i]; !p.From.After(t) && p.Index <= index {
+			return &a.Segments[i], nil
 		}
 	}
-	return nil, a.noMoment(t, nil)
+	return nil, a.notArchived(t, nil)
 }
 
-// Until yields the entries after an index that were stamped up to a time. Where the wall clock was set back, the first time that it
-// showed a later one counts. Errors: as [Archive.Entries].
+// Until is like [Archive.Entries], but stops at the first entry stamped after t,
+// even if the clock was later set back.
 func (a *Archive) Until(after uint64, t time.Time) iter.Seq2[store.Entry, error] {
 	return func(yield func(store.Entry, error) bool) {
 		end, last := t.UnixNano(), int64(0)
 		for e, err := range a.Entries(after) {
-			if err != nil && last == end { // what is missing came later
+			if err != nil && last == end { // the missing entries come after t
 				return
 			}
 			if err != nil {
-				yield(e, a.noMoment(t, err))
+				yield(e, a.notArchived(t, err))
 				return
 			}
 			if last = max(last, e.Wall()); last > end || !yield(e, nil) {
@@ -329,12 +335,13 @@ func (a *Archive) Until(after uint64, t time.Time) iter.Seq2[store.Entry, error]
 	}
 }
 
-// State returns the state as it was at a time: right after the last entry that was stamped up to then. The state has no history, but
-// that of the entries after the index from, which no flush has taken, and which is not above common. check is called after each entry;
-// its error ends all. ctx is asked often whether to go on.
-// Errors: [store.ErrNotFound], [store.ErrCorrupt], that of ctx.
+// State rebuilds the state just after the last entry stamped at or before t. It
+// replays from the index from, which is at most common, and holds only the history
+// since then, unflushed. check is called after each entry and can abort the replay.
+//
+// Errors: [store.ErrNotFound], [store.ErrCorrupt], the context's error.
 func (a *Archive) State(ctx context.Context, t time.Time, common uint64, check func(*store.State) error) (state *store.State, from uint64, err error) {
-	p, err := a.near(t, common)
+	p, err := a.segmentAt(t, common)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -347,7 +354,7 @@ func (a *Archive) State(ctx context.Context, t time.Time, common uint64, check f
 			err = state.Replay(e)
 		}
 		if err == nil {
-			err = cmp.Or(check(state), ended(ctx))
+			err = cmp.Or(check(state), checkContext(ctx))
 		}
 		if err != nil {
 			return nil, 0, err
@@ -356,21 +363,21 @@ func (a *Archive) State(ctx context.Context, t time.Time, common uint64, check f
 	return state, p.Index, nil
 }
 
-// resting returns what rests in the middle of something, if ctx is a calm one.
-func resting(ctx context.Context) func() { return func() { _ = ctx.Err() } }
+// pauser returns a function that lets a throttled context pause.
+func pauser(ctx context.Context) func() { return func() { _ = ctx.Err() } }
 
-// ended returns why a context has ended, nil if it has not. A calm one rests first.
-func ended(ctx context.Context) error {
+// checkContext lets a throttled context pause, and returns its cause if it is done.
+func checkContext(ctx context.Context) error {
 	if ctx.Err() == nil {
 		return nil
 	}
 	return context.Cause(ctx)
 }
 
-// Highest returns a fence and a session number that are not below any that the archive's cluster has given out: each of them has
-// taken more than a byte of the log.
+// Highest returns upper bounds on the fences and session IDs that the cluster
+// issued. Issuing one takes more than a byte of log, so file sizes bound them.
 func (a *Archive) Highest() (fence, session uint64) {
-	for _, p := range a.Pieces {
+	for _, p := range a.Segments {
 		size := uint64(0)
 		if info, err := os.Stat(p.Path); err == nil {
 			size = uint64(info.Size())
@@ -380,28 +387,28 @@ func (a *Archive) Highest() (fence, session uint64) {
 	return fence, session
 }
 
-// Before returns the archive of the cluster from whose copy this one began; nil if it began with none, or nothing is left of it.
-func (a *Archive) Before() *Archive {
-	if len(a.Pieces) == 0 || a.Pieces[0].Meta.Origin == nil {
+// Predecessor returns the archive of the cluster that this one was restored from, or nil.
+func (a *Archive) Predecessor() *Archive {
+	if len(a.Segments) == 0 || a.Segments[0].Meta.Origin == nil {
 		return nil
 	}
-	before, err := Open(filepath.Join(filepath.Dir(a.Dir), Folder(a.Pieces[0].Meta.Origin.Cluster)))
-	if err != nil || len(before.Pieces) == 0 {
+	before, err := Open(filepath.Join(filepath.Dir(a.Dir), DirName(a.Segments[0].Meta.Origin.Cluster)))
+	if err != nil || len(before.Segments) == 0 {
 		return nil
 	}
-	before.after = a
+	before.successor = a
 	return before
 }
 
-// Reaching returns the archive that has a time: this one, or that of a cluster before it. The log is the same in both up to the index
-// common.
-func (a *Archive) Reaching(t time.Time) (at *Archive, common uint64) {
+// Covering returns the archive that covers t: a or one of its predecessors. Their
+// logs are identical up to the index common.
+func (a *Archive) Covering(t time.Time) (at *Archive, common uint64) {
 	common = math.MaxUint64
-	for at = a; at != nil && len(at.Pieces) > 0; at = at.Before() {
-		if !at.Pieces[0].From.After(t) {
+	for at = a; at != nil && len(at.Segments) > 0; at = at.Predecessor() {
+		if !at.Segments[0].From.After(t) {
 			return at, common
 		}
-		if o := at.Pieces[0].Meta.Origin; o != nil {
+		if o := at.Segments[0].Meta.Origin; o != nil {
 			common = min(common, o.Index)
 		}
 	}

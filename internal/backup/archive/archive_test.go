@@ -18,8 +18,8 @@ import (
 	"github.com/escapement-go/scheduler/store/storetest"
 )
 
-// A world is a state with its log, in which an entry is stamped a second after the one before.
-type world struct {
+// A fixture is a state and the generated log that produced it.
+type fixture struct {
 	tb      testing.TB
 	state   *store.State
 	db      *memstore.Store
@@ -28,15 +28,15 @@ type world struct {
 	digests []uint64 // after each entry
 }
 
-func newWorld(tb testing.TB, seed uint64) *world {
+func newFixture(tb testing.TB, seed uint64) *fixture {
 	tb.Helper()
 	g := storetest.NewGenerator(seed)
 	g.Clock = false
-	return &world{tb: tb, state: store.NewState(), db: memstore.New(memstore.Options{}), gen: g}
+	return &fixture{tb: tb, state: store.NewState(), db: memstore.New(memstore.Options{}), gen: g}
 }
 
 // run applies n more entries.
-func (w *world) run(n int) {
+func (w *fixture) run(n int) {
 	w.tb.Helper()
 	for range n {
 		index := uint64(len(w.log) + 1)
@@ -56,11 +56,11 @@ func (w *world) run(n int) {
 	}
 }
 
-// begin begins a piece with what there is now.
-func (w *world) begin(to *archive.Writer) { w.beginAs(to, nil) }
+// begin starts a segment at the current state.
+func (w *fixture) begin(to *archive.Writer) { w.beginAs(to, nil) }
 
-// beginAs begins the piece of a cluster that was restored, if it has an origin.
-func (w *world) beginAs(to *archive.Writer, origin *store.Origin) {
+// beginAs is like begin, for a cluster restored from origin.
+func (w *fixture) beginAs(to *archive.Writer, origin *store.Origin) {
 	w.tb.Helper()
 	if f := w.state.TakeFlush(); f != nil {
 		if err := w.db.Commit(f, nil); err != nil {
@@ -82,14 +82,14 @@ func (w *world) beginAs(to *archive.Writer, origin *store.Origin) {
 	}
 }
 
-func (w *world) append(to *archive.Writer) {
+func (w *fixture) append(to *archive.Writer) {
 	w.tb.Helper()
 	if err := to.Append(w.log[to.Last():]); err != nil {
 		w.tb.Fatal(err)
 	}
 }
 
-func (w *world) time(index int) time.Time { return time.Unix(0, w.log[index-1].Wall()) }
+func (w *fixture) time(index int) time.Time { return time.Unix(0, w.log[index-1].Wall()) }
 
 func open(tb testing.TB, dir string) *archive.Archive {
 	tb.Helper()
@@ -102,12 +102,12 @@ func open(tb testing.TB, dir string) *archive.Archive {
 
 func noCheck(*store.State) error { return nil }
 
-// wantStates asks for the state after each entry, and compares it with what it was.
-func (w *world) wantStates(a *archive.Archive, from, to int) {
+// wantStates checks the rebuilt state at a sample of indexes.
+func (w *fixture) wantStates(a *archive.Archive, from, to int) {
 	w.tb.Helper()
 	for index := from; index <= to; index += max((to-from)/20, 1) {
 		if index < len(w.log) && w.time(index).Equal(w.time(index+1)) {
-			continue // no time tells the two apart
+			continue // same timestamp as the next entry
 		}
 		st, _, err := a.State(w.tb.Context(), w.time(index), ^uint64(0), noCheck)
 		if err != nil {
@@ -119,9 +119,9 @@ func (w *world) wantStates(a *archive.Archive, from, to int) {
 	}
 }
 
-func TestArchive_has_the_state_after_each_entry(t *testing.T) {
+func TestArchive_RebuildsStateAtEachEntry(t *testing.T) {
 	for seed := range uint64(2) {
-		w := newWorld(t, seed)
+		w := newFixture(t, seed)
 		dir := t.TempDir()
 		to := archive.New(dir, "a")
 		w.run(50)
@@ -135,16 +135,15 @@ func TestArchive_has_the_state_after_each_entry(t *testing.T) {
 	}
 }
 
-// A power cut leaves any part of what was written last. What is whole counts, and the writer goes on behind it.
-func TestWriter_goes_on_after_a_power_cut_at_each_byte(t *testing.T) {
-	w := newWorld(t, 1)
+func TestWriter_ResumesAfterTornWrite(t *testing.T) {
+	w := newFixture(t, 1)
 	dir := t.TempDir()
 	to := archive.New(dir, "a")
 	w.run(20)
 	w.begin(to)
 	files, err := filepath.Glob(filepath.Join(dir, "*.log"))
 	if err != nil || len(files) != 1 {
-		t.Fatalf("pieces: %v, %v", files, err)
+		t.Fatalf("segments: %v, %v", files, err)
 	}
 	before := size(t, files[0])
 	w.run(3)
@@ -168,7 +167,7 @@ func TestWriter_goes_on_after_a_power_cut_at_each_byte(t *testing.T) {
 			t.Fatalf("cut at %d: %v", cut, err)
 		}
 		if again.Last() < 20 || again.Last() > 23 || cut == before && again.Last() != 20 {
-			t.Fatalf("cut at %d: goes on after entry %d", cut, again.Last())
+			t.Fatalf("cut at %d: resumed after entry %d", cut, again.Last())
 		}
 		w.append(again)
 		if err := again.Close(); err != nil {
@@ -187,22 +186,22 @@ func size(t *testing.T, path string) int64 {
 	return info.Size()
 }
 
-func TestArchive_names_what_is_missing(t *testing.T) {
-	w := newWorld(t, 2)
+func TestArchive_ReportsMissingRanges(t *testing.T) {
+	w := newFixture(t, 2)
 	dir := t.TempDir()
 	a := archive.New(dir, "a")
 	w.run(10)
 	w.begin(a)
 	w.run(10)
 	w.append(a)
-	w.run(10) // the log was cut before they were read
+	w.run(10) // truncated before being archived
 	w.begin(a)
 	w.run(10)
 	w.append(a)
 
-	t.Run("a time before all", func(t *testing.T) {
+	t.Run("before the first segment", func(t *testing.T) {
 		_, _, err := open(t, dir).State(t.Context(), w.time(1).Add(-time.Hour), ^uint64(0), noCheck)
-		if !errors.Is(err, store.ErrNotFound) || !strings.Contains(err.Error(), "moments can be opened from "+w.time(10).UTC().Add(time.Second-1).Truncate(time.Second).Format(time.RFC3339)) {
+		if !errors.Is(err, store.ErrNotFound) || !strings.Contains(err.Error(), "the archive can be opened from "+w.time(10).UTC().Add(time.Second-1).Truncate(time.Second).Format(time.RFC3339)) {
 			t.Errorf("got %v", err)
 		}
 	})
@@ -217,9 +216,9 @@ func TestArchive_names_what_is_missing(t *testing.T) {
 			t.Errorf("within the gap: %v", err)
 		}
 	})
-	t.Run("another node fills it", func(t *testing.T) {
+	t.Run("gap filled by another node", func(t *testing.T) {
 		b := archive.New(dir, "b")
-		other := newWorld(t, 2)
+		other := newFixture(t, 2)
 		other.run(15)
 		other.begin(b)
 		other.run(25)
@@ -232,14 +231,14 @@ func TestArchive_names_what_is_missing(t *testing.T) {
 	})
 }
 
-func TestArchive_names_a_damaged_piece(t *testing.T) {
-	w := newWorld(t, 3)
+func TestArchive_ReportsCorruptSegment(t *testing.T) {
+	w := newFixture(t, 3)
 	dir := t.TempDir()
 	to := archive.New(dir, "a")
 	w.run(10)
 	w.begin(to)
-	first := size(t, one(t, dir))
-	path := one(t, dir)
+	first := size(t, onlySegment(t, dir))
+	path := onlySegment(t, dir)
 	w.run(10)
 	w.append(to)
 	w.begin(to)
@@ -264,45 +263,45 @@ func TestArchive_names_a_damaged_piece(t *testing.T) {
 	}
 }
 
-func TestArchive_names_a_damaged_live_state(t *testing.T) {
-	w := newWorld(t, 3)
+func TestArchive_ReportsCorruptLiveState(t *testing.T) {
+	w := newFixture(t, 3)
 	dir := t.TempDir()
 	w.run(10)
 	w.begin(archive.New(dir, "a"))
-	b, err := os.ReadFile(one(t, dir))
+	b, err := os.ReadFile(onlySegment(t, dir))
 	if err != nil {
 		t.Fatal(err)
 	}
 	b[len(b)-1] ^= 1
-	if err := os.WriteFile(one(t, dir), b, 0o600); err != nil {
+	if err := os.WriteFile(onlySegment(t, dir), b, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := open(t, dir).State(t.Context(), w.time(10), ^uint64(0), noCheck); !errors.Is(err, store.ErrCorrupt) || !strings.Contains(err.Error(), one(t, dir)) {
+	if _, _, err := open(t, dir).State(t.Context(), w.time(10), ^uint64(0), noCheck); !errors.Is(err, store.ErrCorrupt) || !strings.Contains(err.Error(), onlySegment(t, dir)) {
 		t.Errorf("got %v", err)
 	}
 }
 
-func one(t *testing.T, dir string) string {
+func onlySegment(t *testing.T, dir string) string {
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join(dir, "*.log"))
 	if err != nil || len(files) != 1 {
-		t.Fatalf("pieces: %v, %v", files, err)
+		t.Fatalf("segments: %v, %v", files, err)
 	}
 	return files[0]
 }
 
-// Else a restore would give an older state than there is, and say nothing.
-func TestCopy_where_the_log_ends_first(t *testing.T) {
-	w := newWorld(t, 5)
+// Otherwise a restore would silently return an older state than is available.
+func TestBackupFor_PrefersBackupNewerThanLog(t *testing.T) {
+	w := newFixture(t, 5)
 	dir := t.TempDir()
 	to := archive.New(dir, "a")
 	w.run(10)
 	w.begin(to)
 	w.run(10)
 	w.append(to)
-	w.run(20) // after a fault, nothing of it is archived
+	w.run(20) // never archived
 	for _, index := range []int{10, 30} {
-		name := archive.Name{Begun: w.time(index), Index: uint64(index), Node: "a"}.File(archive.CopySuffix)
+		name := archive.Name{Started: w.time(index), Index: uint64(index), Node: "a"}.File(archive.BackupSuffix)
 		if err := os.WriteFile(filepath.Join(dir, name), nil, 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -313,70 +312,70 @@ func TestCopy_where_the_log_ends_first(t *testing.T) {
 		at          time.Time
 		from, index uint64
 	}{{w.time(15), 10, 15}, {newest, 30, 30}} {
-		if from, index, err := open(t, dir).Copy(test.at); err != nil || from.Index != test.from || index != test.index {
-			t.Errorf("at %v: got the copy at %d for entry %d, %v; want that at %d for %d", test.at, from.Index, index, err, test.from, test.index)
+		if from, index, err := open(t, dir).BackupFor(test.at); err != nil || from.Index != test.from || index != test.index {
+			t.Errorf("at %v: got backup %d, entry %d, %v; want backup %d, entry %d", test.at, from.Index, index, err, test.from, test.index)
 		}
 	}
 
-	// The newest piece has more than all copies, and cannot be read.
+	// Corrupt a segment that is newer than every backup.
 	w.begin(to)
-	pieces, err := filepath.Glob(filepath.Join(dir, "*.log"))
-	if err != nil || len(pieces) != 2 {
-		t.Fatalf("pieces: %v, %v", pieces, err)
+	segments, err := filepath.Glob(filepath.Join(dir, "*.log"))
+	if err != nil || len(segments) != 2 {
+		t.Fatalf("segments: %v, %v", segments, err)
 	}
-	if err := os.WriteFile(pieces[1], []byte("damaged"), 0o600); err != nil {
+	if err := os.WriteFile(segments[1], []byte("damaged"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := open(t, dir).Copy(newest); !errors.Is(err, store.ErrCorrupt) || !strings.Contains(err.Error(), pieces[1]) {
-		t.Errorf("the newest piece is damaged: got %v", err)
+	if _, _, err := open(t, dir).BackupFor(newest); !errors.Is(err, store.ErrCorrupt) || !strings.Contains(err.Error(), segments[1]) {
+		t.Errorf("corrupt newest segment: got %v", err)
 	}
-	if _, index, err := open(t, dir).Copy(w.time(15)); err != nil || index != 15 {
-		t.Errorf("a time before the damaged piece: got entry %d, %v", index, err)
+	if _, index, err := open(t, dir).BackupFor(w.time(15)); err != nil || index != 15 {
+		t.Errorf("before the corrupt segment: got entry %d, %v", index, err)
 	}
 }
 
-// The newest piece ends where it cannot be read on, unless there is more behind that.
-func TestCopy_where_the_newest_piece_is_damaged_within(t *testing.T) {
-	w := newWorld(t, 6)
+// A bad frame followed by valid ones is corruption, not a torn tail.
+func TestBackupFor_ReportsCorruptionInNewestSegment(t *testing.T) {
+	w := newFixture(t, 6)
 	dir := t.TempDir()
 	to := archive.New(dir, "a")
 	w.run(10)
 	w.begin(to)
-	copied := archive.Name{Begun: w.time(10), Index: 10, Node: "a"}.File(archive.CopySuffix)
+	copied := archive.Name{Started: w.time(10), Index: 10, Node: "a"}.File(archive.BackupSuffix)
 	if err := os.WriteFile(filepath.Join(dir, copied), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	w.run(5)
 	w.append(to)
-	whole := size(t, one(t, dir))
+	whole := size(t, onlySegment(t, dir))
 	w.run(5)
 	w.append(to)
 
-	b, err := os.ReadFile(one(t, dir))
+	b, err := os.ReadFile(onlySegment(t, dir))
 	if err != nil {
 		t.Fatal(err)
 	}
 	b[whole+20] ^= 1 // in entry 16
-	if err := os.WriteFile(one(t, dir), b, 0o600); err != nil {
+	if err := os.WriteFile(onlySegment(t, dir), b, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	_, _, err = open(t, dir).Copy(w.time(20).Add(time.Hour))
-	if last := w.time(15).UTC().Format(time.RFC3339Nano); !errors.Is(err, store.ErrCorrupt) || !strings.Contains(err.Error(), "what came after "+last+" may be lost") {
-		t.Errorf("the newest moment: got %v", err)
+	_, _, err = open(t, dir).BackupFor(w.time(20).Add(time.Hour))
+	if last := w.time(15).UTC().Format(time.RFC3339Nano); !errors.Is(err, store.ErrCorrupt) || !strings.Contains(err.Error(), "changes after "+last+" may be lost") {
+		t.Errorf("latest state: got %v", err)
 	}
-	if _, index, err := open(t, dir).Copy(w.time(15)); err != nil || index != 15 {
-		t.Errorf("the time that it names: got entry %d, %v", index, err)
+	if _, index, err := open(t, dir).BackupFor(w.time(15)); err != nil || index != 15 {
+		t.Errorf("suggested time: got entry %d, %v", index, err)
 	}
 }
 
-func TestForget_removes_what_gone_nodes_have_left(t *testing.T) {
+func TestPruneRemovedNodes_DeletesExpiredFiles(t *testing.T) {
 	dir := t.TempDir()
 	day := time.Date(2026, 10, 1, 0, 0, 0, 0, time.UTC)
-	for node, begun := range map[string]time.Time{"gone:1": day, "just gone": day.Add(48 * time.Hour), "here": day} {
-		for i, suffix := range []string{archive.CopySuffix, ".log"} {
-			name := archive.Name{Begun: begun.Add(-time.Duration(i) * time.Hour), Index: 7, Node: node}.File(suffix)
+	for node, started := range map[string]time.Time{"gone:1": day, "just gone": day.Add(48 * time.Hour), "here": day} {
+		for i, suffix := range []string{archive.BackupSuffix, ".log"} {
+			name := archive.Name{Started: started.Add(-time.Duration(i) * time.Hour), Index: 7, Node: node}.File(suffix)
 			if strings.ContainsAny(name, `:*?<>|"\\/`) {
-				t.Errorf("no file can be named %s on Windows", name)
+				t.Errorf("file name %s is invalid on Windows", name)
 			}
 			if err := os.WriteFile(filepath.Join(dir, name), nil, 0o600); err != nil {
 				t.Fatal(err)
@@ -385,21 +384,21 @@ func TestForget_removes_what_gone_nodes_have_left(t *testing.T) {
 	}
 	gone := func(node string) bool {
 		if node == "gone:1" { // another node removes the same files
-			_ = os.Remove(filepath.Join(dir, archive.Name{Begun: day, Index: 7, Node: node}.File(archive.CopySuffix)))
+			_ = os.Remove(filepath.Join(dir, archive.Name{Started: day, Index: 7, Node: node}.File(archive.BackupSuffix)))
 		}
 		return node != "here"
 	}
-	if err := archive.Forget(dir, gone, day.Add(24*time.Hour)); err != nil {
+	if err := archive.PruneRemovedNodes(dir, gone, day.Add(24*time.Hour)); err != nil {
 		t.Fatal(err)
 	}
-	left, err := archive.List(dir, archive.CopySuffix)
+	left, err := archive.List(dir, archive.BackupSuffix)
 	if err != nil || len(left) != 2 || left[0].Node != "here" || left[1].Node != "just gone" {
 		t.Errorf("left: %v, %v", left, err)
 	}
 }
 
-func TestPrune_keeps_what_a_copy_needs(t *testing.T) {
-	w := newWorld(t, 4)
+func TestPrune_RetainsSegmentsNeededByBackup(t *testing.T) {
+	w := newFixture(t, 4)
 	dir := t.TempDir()
 	to := archive.New(dir, "a")
 	for range 4 {
@@ -413,16 +412,16 @@ func TestPrune_keeps_what_a_copy_needs(t *testing.T) {
 		t.Fatal(err)
 	}
 	var left []string
-	for _, p := range open(t, dir).Pieces {
+	for _, p := range open(t, dir).Segments {
 		left = append(left, fmt.Sprint(p.Index))
 	}
 	if got := strings.Join(left, " "); got != "20 30 40" {
-		t.Errorf("pieces at %s, want 20 30 40", got)
+		t.Errorf("segments start at %s, want 20 30 40", got)
 	}
 }
 
 func FuzzOpen(f *testing.F) {
-	w := newWorld(f, 5)
+	w := newFixture(f, 5)
 	dir := f.TempDir()
 	to := archive.New(dir, "a")
 	w.run(5)

@@ -2,5 +2,5 @@ package archive
 
 import "github.com/escapement-go/scheduler/store"
 
-// NewVeil returns what covers the entries of a recording.
-func NewVeil() func(store.Entry) (store.Entry, error) { return newVeil().entry }
+// NewRedactor returns a function that redacts entries.
+func NewRedactor() func(store.Entry) (store.Entry, error) { return newRedactor().entry }

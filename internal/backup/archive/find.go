@@ -12,20 +12,21 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Find opens the archive in a folder: that of a cluster, or one with the folders of clusters. Of clusters that began with copies of each
-// other it opens the last one. all are the archives of all clusters there.
-// Errors: [store.ErrNotFound]; [store.ErrInvalid] if several could be meant.
+// Find opens the archives in dir, which is a cluster's directory or its parent.
+// last is the end of the chain of restores.
+//
+// Errors: [store.ErrNotFound]; [store.ErrInvalid] if last is ambiguous.
 func Find(dir string) (last *Archive, all []*Archive, err error) {
 	dir = filepath.Clean(dir)
-	if a, err := openReadable(dir); err != nil || len(a.Pieces) > 0 {
+	if a, err := openReadable(dir); err != nil || len(a.Segments) > 0 {
 		return a, []*Archive{a}, err
 	}
-	folders, err := os.ReadDir(dir)
+	dirs, err := os.ReadDir(dir)
 	if err != nil {
 		return nil, nil, err
 	}
-	began := make(map[string]bool) // others with their copies, by folder
-	for _, f := range folders {
+	superseded := make(map[string]bool) // directories of clusters that have a successor
+	for _, f := range dirs {
 		if !f.IsDir() || f.Name() == disk.LostAndFound {
 			continue
 		}
@@ -33,16 +34,16 @@ func Find(dir string) (last *Archive, all []*Archive, err error) {
 		if err != nil {
 			return nil, nil, err
 		}
-		if len(a.Pieces) == 0 {
+		if len(a.Segments) == 0 {
 			continue
 		}
 		all = append(all, a)
-		if o := a.Pieces[0].Meta.Origin; o != nil {
-			began[Folder(o.Cluster)] = true
+		if o := a.Segments[0].Meta.Origin; o != nil {
+			superseded[DirName(o.Cluster)] = true
 		}
 	}
 
-	ends := slices.DeleteFunc(slices.Clone(all), func(a *Archive) bool { return began[filepath.Base(a.Dir)] })
+	ends := slices.DeleteFunc(slices.Clone(all), func(a *Archive) bool { return superseded[filepath.Base(a.Dir)] })
 	switch len(ends) {
 	case 0:
 		return nil, nil, fmt.Errorf("%s has no archive: %w", dir, store.ErrNotFound)
@@ -53,17 +54,17 @@ func Find(dir string) (last *Archive, all []*Archive, err error) {
 	for _, a := range ends {
 		names = append(names, a.Dir)
 	}
-	return nil, nil, fmt.Errorf("%s has archives of several clusters, name one of them: %s: %w", dir, strings.Join(names, ", "), store.ErrInvalid)
+	return nil, nil, fmt.Errorf("%s has archives of several clusters, specify one of %s: %w", dir, strings.Join(names, ", "), store.ErrInvalid)
 }
 
 // openReadable is [Open], but returns [store.ErrNewer] for an archive that would
 // look empty because a newer build wrote it.
 func openReadable(dir string) (*Archive, error) {
 	a, err := Open(dir)
-	if err != nil || len(a.Pieces) > 0 {
+	if err != nil || len(a.Segments) > 0 {
 		return a, err
 	}
-	for _, f := range a.Faults {
+	for _, f := range a.BadSegments {
 		if errors.Is(f.Err, store.ErrNewer) {
 			return nil, f.Err
 		}

@@ -10,27 +10,27 @@ import (
 	"time"
 )
 
-// The ends of the names of files.
+// File name suffixes.
 const (
-	CopySuffix  = ".backup"
-	pieceSuffix = ".log"
+	BackupSuffix  = ".backup"
+	segmentSuffix = ".log"
 )
 
-const stamp = "20060102T150405Z"
+const timeLayout = "20060102T150405Z"
 
-// A Name says what a file of an archive is: TIME-INDEX-NODE, and what kind of file.
+// A Name is a parsed file name of the form TIME-INDEX-NODE.
 type Name struct {
-	Begun time.Time // to the second
-	Index uint64    // of the log, at which the copy is or the piece begins
-	Node  string
+	Started time.Time // to the second
+	Index   uint64    // log index of the backup or the segment's start
+	Node    string
 }
 
-// File returns the name of a file.
+// File formats the name with a suffix.
 func (n Name) File(suffix string) string {
-	return fmt.Sprintf("%s-%d-%s%s", n.Begun.UTC().Format(stamp), n.Index, Escape(n.Node), suffix)
+	return fmt.Sprintf("%s-%d-%s%s", n.Started.UTC().Format(timeLayout), n.Index, Escape(n.Node), suffix)
 }
 
-// parse reads the name of a file; ok is false for one that is none of ours.
+// parse parses a file name, and reports false for unrelated files.
 func parse(file, suffix string) (n Name, ok bool) {
 	base, is := strings.CutSuffix(filepath.Base(file), suffix)
 	parts := strings.SplitN(base, "-", 3)
@@ -38,19 +38,19 @@ func parse(file, suffix string) (n Name, ok bool) {
 		return n, false
 	}
 	var errs [3]error
-	n.Begun, errs[0] = time.Parse(stamp, parts[0])
+	n.Started, errs[0] = time.Parse(timeLayout, parts[0])
 	n.Index, errs[1] = strconv.ParseUint(parts[1], 10, 64)
 	n.Node, errs[2] = url.QueryUnescape(parts[2])
 	return n, errs == [3]error{}
 }
 
-// A File is a file of an archive.
+// A File is a backup or a segment on disk.
 type File struct {
 	Name
 	Path string
 }
 
-// List returns the files of a kind, the oldest first by their names. A folder that does not exist has none.
+// List returns the files with a suffix, oldest first. A missing directory is empty.
 func List(dir, suffix string) (files []File, err error) {
 	all, err := os.ReadDir(dir) // sorted
 	if os.IsNotExist(err) {
@@ -64,8 +64,8 @@ func List(dir, suffix string) (files []File, err error) {
 	return files, err
 }
 
-// Of keeps the files of a node.
-func Of(node string, files []File) (own []File) {
+// OfNode returns the files written by a node.
+func OfNode(node string, files []File) (own []File) {
 	for _, f := range files {
 		if f.Node == node {
 			own = append(own, f)
@@ -74,23 +74,23 @@ func Of(node string, files []File) (own []File) {
 	return own
 }
 
-// NextName returns the name of a node's next file. The names are in the order of the files, also if the clock was set back since the
-// last one.
+// NextName returns a name that sorts after the node's existing files, even if the
+// clock was set back.
 func NextName(dir, suffix string, n Name) (string, error) {
 	files, err := List(dir, suffix)
-	if own := Of(n.Node, files); len(own) > 0 {
-		if next := own[len(own)-1].Begun.Add(time.Second); n.Begun.Before(next) {
-			n.Begun = next
+	if own := OfNode(n.Node, files); len(own) > 0 {
+		if next := own[len(own)-1].Started.Add(time.Second); n.Started.Before(next) {
+			n.Started = next
 		}
 	}
 	return n.File(suffix), err
 }
 
-// Escape returns the name of a node as it stands in names of files, on Windows too.
+// Escape makes a node ID safe for file names, including on Windows.
 func Escape(node string) string { return url.QueryEscape(node) }
 
-// Folder returns the name of a cluster's folder.
-func Folder(cluster string) string {
+// DirName returns the name of a cluster's subdirectory.
+func DirName(cluster string) string {
 	short, _, _ := strings.Cut(cluster, "-")
 	return url.PathEscape(short)
 }

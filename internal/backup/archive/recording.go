@@ -17,36 +17,39 @@ import (
 	"github.com/escapement-go/scheduler/store/frames"
 )
 
-// A Recording is what was decided between two times, without personal data: a piece in one compressed file, with the digest of the state
-// at its end. It begins where a piece of the archive does, which may be a little before From.
+// A Recording is an anonymized, compressed segment that covers a time range and
+// ends with a digest of the final state. Its data starts at a segment boundary,
+// possibly before From.
 type Recording struct {
 	From, To time.Time
 
-	packed []byte
-	digest uint64
+	compressed []byte
+	digest     uint64
 }
 
-// Record writes what has happened between two times, for [ReadRecording]. check is called after each entry; its error ends all.
-// Errors: as [Archive.State]; [store.ErrInvalid] if the cluster was restored in between; those of w and of ctx.
+// Record writes a recording for [ReadRecording]. check is called after each entry
+// and can abort it.
+//
+// Errors: those of [Archive.State] and w; [store.ErrInvalid] if the range spans a restore.
 func (a *Archive) Record(ctx context.Context, w io.Writer, from, to time.Time, check func(*store.State) error) error {
-	at, common := a.Reaching(from)
-	p, err := at.near(from, common)
+	at, common := a.Covering(from)
+	p, err := at.segmentAt(from, common)
 	if err != nil {
 		return err
 	}
-	if after, _ := a.Reaching(to); after.Dir != at.Dir { // the log of one does not go on in the other
-		return fmt.Errorf("the cluster was restored in between, begin at %s or end before that: %w", after.Pieces[0].From.Format(time.RFC3339Nano), store.ErrInvalid)
+	if after, _ := a.Covering(to); after.Dir != at.Dir { // the two logs are not contiguous
+		return fmt.Errorf("the range spans a restore; start at %s or end before it: %w", after.Segments[0].From.Format(time.RFC3339Nano), store.ErrInvalid)
 	}
 
-	packed := gzip.NewWriter(w)
-	out := bufio.NewWriterSize(packed, 256<<10)
-	v := newVeil()
-	state, err := v.begin(ctx, out, p, head{Begun: p.From.UnixNano(), From: from.UnixNano(), To: to.UnixNano()})
+	compressed := gzip.NewWriter(w)
+	out := bufio.NewWriterSize(compressed, 256<<10)
+	v := newRedactor()
+	state, err := v.begin(ctx, out, p, segmentHeader{Started: p.From.UnixNano(), From: from.UnixNano(), To: to.UnixNano()})
 	if err != nil {
 		return fmt.Errorf("%s: %w", p.Path, err)
 	}
 
-	state.Rest(resting(ctx))
+	state.Rest(pauser(ctx))
 	var buf []byte
 	frame := func(kind byte, body []byte) (err error) {
 		if buf, err = frames.Append(buf[:0], kind, frames.Bytes(body)); err == nil {
@@ -59,27 +62,28 @@ func (a *Archive) Record(ctx context.Context, w io.Writer, from, to time.Time, c
 			e, err = v.entry(e)
 		}
 		if err == nil {
-			err = errors.Join(frame(frames.Entry, appendEntry(nil, e)), state.Replay(e), check(state), ended(ctx))
+			err = errors.Join(frame(frames.Entry, appendEntry(nil, e)), state.Replay(e), check(state), checkContext(ctx))
 		}
 		if err != nil {
 			return err
 		}
-		if f := state.TakeFlush(); f != nil { // the history is not asked for
+		if f := state.TakeFlush(); f != nil { // discard the history
 			state.Flushed(f)
 		}
 	}
 	digest := binary.LittleEndian.AppendUint64(nil, state.Digest())
-	return errors.Join(frame(frames.Digest, digest), out.Flush(), packed.Close())
+	return errors.Join(frame(frames.Digest, digest), out.Flush(), compressed.Close())
 }
 
-// begin writes the beginning of a recording, and returns the state that whoever reads it will have.
-func (v *veil) begin(ctx context.Context, w io.Writer, p *Piece, h head) (*store.State, error) {
+// begin writes a recording's header and redacted state, and returns that state as a
+// reader will load it.
+func (v *redactor) begin(ctx context.Context, w io.Writer, p *Segment, h segmentHeader) (*store.State, error) {
 	f, file, err := p.open()
 	if err != nil {
 		return nil, err
 	}
-	defer file.Close() //nolint:errcheck // it was only read
-	f.Rest = resting(ctx)
+	defer file.Close() //nolint:errcheck // read-only
+	f.Rest = pauser(ctx)
 	img, err := frames.ReadImage(f)
 	if err != nil {
 		return nil, err
@@ -102,7 +106,7 @@ func (v *veil) begin(ctx context.Context, w io.Writer, p *Piece, h head) (*store
 			return nil, err
 		}
 	}
-	again, err := newFrames(io.MultiReader(bytes.NewReader([]byte(magic)), &live), wholePiece)
+	again, err := newFrames(io.MultiReader(bytes.NewReader([]byte(magic)), &live), segmentBufferSize)
 	if err != nil {
 		return nil, err
 	}
@@ -110,13 +114,13 @@ func (v *veil) begin(ctx context.Context, w io.Writer, p *Piece, h head) (*store
 	return frames.ReadLive(again)
 }
 
-// image returns an image of which each record is covered when it is read. The documents of tools and the audit log are not in it.
-func (v *veil) image(img *store.Image) *store.Image {
+// image returns a lazily redacted image, without tool records and the audit log.
+func (v *redactor) image(img *store.Image) *store.Image {
 	c := *img
-	v.cover(&c.Meta)
-	c.Arrivals, c.Queues, c.Paces, c.Runs = covered(v, img.Arrivals), covered(v, img.Queues), covered(v, img.Paces), covered(v, img.Runs)
-	c.Sessions, c.Uniques, c.Calendars = covered(v, img.Sessions), covered(v, img.Uniques), covered(v, img.Calendars)
-	c.Segments = covered(v, img.Segments)
+	v.redact(&c.Meta)
+	c.Arrivals, c.Queues, c.Paces, c.Runs = redactAll(v, img.Arrivals), redactAll(v, img.Queues), redactAll(v, img.Paces), redactAll(v, img.Runs)
+	c.Sessions, c.Uniques, c.Calendars = redactAll(v, img.Sessions), redactAll(v, img.Uniques), redactAll(v, img.Calendars)
+	c.Segments = redactAll(v, img.Segments)
 	c.Records = func(func(*store.Record) error) error {
 		return img.Records(func(*store.Record) error { return nil })
 	}
@@ -125,7 +129,7 @@ func (v *veil) image(img *store.Image) *store.Image {
 			sc := new(store.Schedule)
 			_, err := sc.UnmarshalMsg(row)
 			if err == nil {
-				v.cover(sc)
+				v.redact(sc)
 				row, err = sc.MarshalMsg(nil)
 			}
 			return errors.Join(err, yield(row))
@@ -134,17 +138,17 @@ func (v *veil) image(img *store.Image) *store.Image {
 	return &c
 }
 
-func covered[T any](v *veil, all func(func(*T) error) error) func(func(*T) error) error {
+func redactAll[T any](v *redactor, all func(func(*T) error) error) func(func(*T) error) error {
 	return func(yield func(*T) error) error {
 		return all(func(rec *T) error {
-			v.cover(rec)
+			v.redact(rec)
 			return yield(rec)
 		})
 	}
 }
 
-// entry returns a covered entry.
-func (v *veil) entry(e store.Entry) (store.Entry, error) {
+// entry returns a redacted copy of e.
+func (v *redactor) entry(e store.Entry) (store.Entry, error) {
 	if len(e.Data) == 0 {
 		return e, nil
 	}
@@ -152,31 +156,32 @@ func (v *veil) entry(e store.Entry) (store.Entry, error) {
 	if err != nil {
 		return e, err
 	}
-	v.cover(b)
+	v.redact(b)
 	e.Data, err = store.EncodeBatch(nil, b)
 	return e, err
 }
 
-// ReadRecording reads what [Archive.Record] has written. Errors: [store.ErrCorrupt], [store.ErrNewer], those of r.
+// ReadRecording reads the output of [Archive.Record]. Errors: [store.ErrCorrupt],
+// [store.ErrNewer], those of r.
 func ReadRecording(r io.Reader) (*Recording, error) {
-	packed, err := io.ReadAll(r)
+	compressed, err := io.ReadAll(r)
 	if err != nil {
 		return nil, err
 	}
-	rec := &Recording{packed: packed}
+	rec := &Recording{compressed: compressed}
 	f, h, err := rec.open()
 	if err != nil {
 		return nil, err
 	}
 	if h.To == 0 {
-		return nil, &store.CorruptError{Reason: "it is no recording"}
+		return nil, &store.CorruptError{Reason: "not a recording"}
 	}
 	rec.From, rec.To = time.Unix(0, h.From).UTC(), time.Unix(0, h.To).UTC()
 
 	for {
 		kind, body, err := f.Next()
 		if err != nil {
-			return nil, &store.CorruptError{Reason: "the recording is cut short or changed"}
+			return nil, &store.CorruptError{Reason: "recording is truncated or modified"}
 		}
 		if kind == frames.Digest && len(body) == 8 {
 			rec.digest = binary.LittleEndian.Uint64(body)
@@ -185,16 +190,16 @@ func ReadRecording(r io.Reader) (*Recording, error) {
 	}
 }
 
-// open begins to read the file, and stands before its live state.
-func (r *Recording) open() (f *frames.Reader, h head, err error) {
-	unpacked, err := gzip.NewReader(bytes.NewReader(r.packed))
+// open returns a reader positioned at the live state.
+func (r *Recording) open() (f *frames.Reader, h segmentHeader, err error) {
+	unpacked, err := gzip.NewReader(bytes.NewReader(r.compressed))
 	if err != nil {
-		return nil, h, &store.CorruptError{Reason: "it is no recording: " + err.Error()}
+		return nil, h, &store.CorruptError{Reason: "not a recording: " + err.Error()}
 	}
-	if f, err = newFrames(unpacked, wholePiece); err != nil {
+	if f, err = newFrames(unpacked, segmentBufferSize); err != nil {
 		return nil, h, err
 	}
-	h, err = readHead(f)
+	h, err = readHeader(f)
 	return f, h, err
 }
 
@@ -222,7 +227,7 @@ func (r *Recording) State() (*store.State, error) {
 	return state, nil
 }
 
-// Entries yields the entries after an index. An entry is valid until the next one.
+// Entries yields the entries after an index. Each is valid only until the next iteration.
 func (r *Recording) Entries(after uint64) iter.Seq2[store.Entry, error] {
 	return func(yield func(store.Entry, error) bool) {
 		f, _, err := r.open()
@@ -241,10 +246,10 @@ func (r *Recording) Entries(after uint64) iter.Seq2[store.Entry, error] {
 	}
 }
 
-// Made reports whether a state is the one that the entries made when they were recorded. It is asked of the state after all of them.
-func (r *Recording) Made(state *store.State) bool { return state.Digest() == r.digest }
+// Matches reports whether state equals the recorded final state.
+func (r *Recording) Matches(state *store.State) bool { return state.Digest() == r.digest }
 
-// entriesOf yields the entries that a reader comes to. An entry is valid until the next one.
+// entriesOf yields f's remaining entries. Each is valid only until the next iteration.
 func entriesOf(f *frames.Reader) iter.Seq2[store.Entry, error] {
 	return func(yield func(store.Entry, error) bool) {
 		for {

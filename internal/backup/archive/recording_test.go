@@ -14,8 +14,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// record returns what has happened between two entries.
-func record(t *testing.T, w *world, from, to int) []byte {
+// record returns a recording of the entries between two indexes.
+func record(t *testing.T, w *fixture, from, to int) []byte {
 	t.Helper()
 	dir := t.TempDir()
 	writer := archive.New(dir, "a")
@@ -29,10 +29,10 @@ func record(t *testing.T, w *world, from, to int) []byte {
 	return file.Bytes()
 }
 
-// All commands that there are go through the veil, and the state that is recorded is made again.
-func TestRecording_makes_the_same_state_again(t *testing.T) {
+// The generator covers every command kind.
+func TestRecording_ReproducesFinalState(t *testing.T) {
 	for seed := range uint64(2) {
-		w := newWorld(t, seed)
+		w := newFixture(t, seed)
 		w.run(100)
 		rec, err := archive.ReadRecording(bytes.NewReader(record(t, w, 150, 300)))
 		if err != nil {
@@ -45,8 +45,8 @@ func TestRecording_makes_the_same_state_again(t *testing.T) {
 		if at := state.Meta().Index; at < 150 {
 			t.Errorf("seed %d: it begins after entry %d, want 150 or later", seed, at)
 		}
-		if rec.Made(state) {
-			t.Errorf("seed %d: the state at the beginning is that at the end", seed)
+		if rec.Matches(state) {
+			t.Errorf("seed %d: the initial state matches the final digest", seed)
 		}
 		live := state.Live()
 		for e, err := range rec.Entries(state.Meta().Index) {
@@ -57,33 +57,32 @@ func TestRecording_makes_the_same_state_again(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if !rec.Made(state) || state.Meta().Index != 300 || live == 0 {
-			t.Errorf("seed %d: after entry %d the state is another one than was recorded", seed, state.Meta().Index)
+		if !rec.Matches(state) || state.Meta().Index != 300 || live == 0 {
+			t.Errorf("seed %d: the state after entry %d differs from the recording", seed, state.Meta().Index)
 		}
 		if got, want := state.Live(), w.state.Live(); got != want {
-			t.Errorf("seed %d: %d live runs, without the veil %d", seed, got, want)
+			t.Errorf("seed %d: live runs = %d, want %d", seed, got, want)
 		}
 	}
 }
 
-// What is hidden decides as it did.
-func TestVeil_changes_no_answer(t *testing.T) {
+func TestRedactor_PreservesCommandResults(t *testing.T) {
 	for seed := range uint64(4) {
-		w := newWorld(t, seed)
+		w := newFixture(t, seed)
 		w.run(300)
-		veil, plain, covered := archive.NewVeil(), store.NewState(), store.NewState()
+		redact, plain, redacted := archive.NewRedactor(), store.NewState(), store.NewState()
 		for _, e := range w.log {
-			c, err := veil(e)
+			c, err := redact(e)
 			if err != nil {
 				t.Fatal(err)
 			}
-			is, was := results(t, covered, c), results(t, plain, e)
+			is, was := results(t, redacted, c), results(t, plain, e)
 			if !slices.Equal(is, was) {
 				b, _ := store.DecodeBatch(e.Data)
 				for i := range was {
 					if is[i] != was[i] {
-						asked, _ := json.Marshal(b.Commands[i])
-						t.Fatalf("seed %d, entry %d: %s has %s, without the veil %s", seed, e.Index, asked, is[i], was[i])
+						command, _ := json.Marshal(b.Commands[i])
+						t.Fatalf("seed %d, entry %d: result of redacted %s = %s, want %s", seed, e.Index, command, is[i], was[i])
 					}
 				}
 			}
@@ -91,8 +90,8 @@ func TestVeil_changes_no_answer(t *testing.T) {
 	}
 }
 
-// No bound of all tenants holds for locks, and the state knows them by the name of their tenant.
-func TestVeil_leaves_locks_what_they_are(t *testing.T) {
+// The state exempts locks from tenant limits by their tenant name.
+func TestRedactor_PreservesLockTenant(t *testing.T) {
 	now := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	lock := store.Spec{Task: store.Locks, Queue: store.Locks, Tenant: store.Locks, Priority: store.Normal, Retry: store.Retry{Factor: 1, Attempts: 1}}
 	data, err := store.EncodeBatch(nil, &store.Batch{Level: store.FormatLevel, Wall: now.UnixNano(), Elapsed: 1, Commands: []store.Command{
@@ -107,19 +106,19 @@ func TestVeil_leaves_locks_what_they_are(t *testing.T) {
 	}
 
 	plain := store.Entry{Index: 1, Term: 1, Data: data}
-	covered, err := archive.NewVeil()(plain)
+	redacted, err := archive.NewRedactor()(plain)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for what, e := range map[string]store.Entry{"plain": plain, "covered": covered} {
+	for what, e := range map[string]store.Entry{"plain": plain, "covered": redacted} {
 		st := store.NewState()
 		if codes := results(t, st, e); st.Live() != 2 {
-			t.Errorf("%s: %d locks are waited for, want 2; codes %v", what, st.Live(), codes)
+			t.Errorf("%s: pending locks = %d, want 2; codes %v", what, st.Live(), codes)
 		}
 	}
 }
 
-// results applies an entry, and returns how each command fared.
+// results applies an entry and returns each command's result code.
 func results(t *testing.T, st *store.State, e store.Entry) (codes []string) {
 	t.Helper()
 	b, err := store.DecodeBatch(bytes.Clone(e.Data))
@@ -133,20 +132,20 @@ func results(t *testing.T, st *store.State, e store.Entry) (codes []string) {
 	return codes
 }
 
-func TestReadRecording_refuses_what_is_none(t *testing.T) {
-	w := newWorld(t, 1)
+func TestReadRecording_RejectsInvalidInput(t *testing.T) {
+	w := newFixture(t, 1)
 	w.run(20)
 	whole := record(t, w, 30, 40)
 	changed := bytes.Clone(whole)
 	changed[len(changed)/2] ^= 1
-	for what, data := range map[string][]byte{"nothing": nil, "text": []byte("escapement"), "one that is cut short": whole[:len(whole)-20], "one that is changed": changed} {
+	for what, data := range map[string][]byte{"nothing": nil, "text": []byte("escapement"), "truncated": whole[:len(whole)-20], "modified": changed} {
 		if _, err := archive.ReadRecording(bytes.NewReader(data)); !errors.Is(err, store.ErrCorrupt) {
 			t.Errorf("%s: got %v, want %v", what, err, store.ErrCorrupt)
 		}
 	}
 }
 
-// FuzzReadRecording gives the reader what may lie in a repository: it must not panic, and take no memory for lengths that are no lengths.
+// FuzzReadRecording checks that malformed input causes no panic or huge allocation.
 func FuzzReadRecording(f *testing.F) {
 	f.Add([]byte(strings.Repeat("x", 40)))
 	f.Fuzz(func(t *testing.T, data []byte) {

@@ -12,60 +12,62 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A veil takes out of records and commands what a recording must not tell: what customers are called, what a run was given, what it
-// answered. It is a walk over all fields, and what it does not know it hides. So a new field tells nothing before somebody decides that it may.
+// A redactor removes personal data, such as tenant names, inputs and results, from
+// records and commands. It redacts every field not listed in fieldRules, so new
+// fields are private by default.
 //
-// A hidden text becomes a word that stands for it in this recording alone. So what was equal stays equal, and unique keys, keys of queues
-// and tenants decide as they did. Nobody can try out which text it was: the secret is not kept.
-type veil struct {
+// Strings become pseudonyms that are consistent within one recording, so keys and
+// tenants lead to the same decisions. The HMAC secret is discarded, which prevents
+// dictionary attacks.
+type redactor struct {
 	secret []byte
-	marks  map[reflect.Type][]mark // by struct, of its fields
+	rules  map[reflect.Type][]fieldRule // by struct type and field index
 	known  store.Specs
 }
 
-// A mark says what the veil does with the texts of a field.
-type mark byte
+// A fieldRule specifies how a field is redacted.
+type fieldRule byte
 
 const (
-	hides mark = iota // texts become other words; bytes, which nobody compares, are left out
-	shows             // the field stays as it is, with all that it holds
-	words             // its bytes become a word too, since a schedule with another input is another version
-	tails             // what stands before the first NUL is the name of a queue or a task, and stays
-	specs             // it has encoded specs
-	dates             // it is an iCalendar file, of which only the times stay
+	redactField fieldRule = iota // pseudonymize strings and drop bytes
+	keepField                    // including nested values
+	hashBytes                    // pseudonymize bytes too, since a changed input is a new schedule version
+	keepPrefix                   // keep the queue or task name before the first NUL
+	redactSpecs                  // decode, redact and re-encode
+	keepDates                    // keep only the times of an iCalendar file
 )
 
-// shown are the fields that do not hide their texts. These are what a program is made of: names of tasks, schedules and queues, and
-// what triggers say; and sentences that the scheduler has written.
-var shown = map[string]mark{
-	"Spec.Task": shows, "Spec.Queue": shows, "Spec.Labels": shows, "Spec.Uses": shows, "Spec.Zone": shows,
-	"Pair.Key": shows, "Schedule.Input": words, "Canary.Input": words,
-	"Enqueue.Specs": specs, "AddSteps.Specs": specs,
+// fieldRules lists the exceptions to full redaction: names that come from the
+// program, trigger definitions, and messages written by the scheduler.
+var fieldRules = map[string]fieldRule{
+	"Spec.Task": keepField, "Spec.Queue": keepField, "Spec.Labels": keepField, "Spec.Uses": keepField, "Spec.Zone": keepField,
+	"Pair.Key": keepField, "Schedule.Input": hashBytes, "Canary.Input": hashBytes,
+	"Enqueue.Specs": redactSpecs, "AddSteps.Specs": redactSpecs,
 
-	"Schedule.ID": shows, "Schedule.App": shows, "Schedule.Succeeded": shows,
-	"Trigger.Expr": shows, "Trigger.Zone": shows, "Trigger.HashKey": shows, "Trigger.After": shows, "Trigger.Name": shows, "Trigger.Params": shows,
-	"Exclusion.Expr": shows, "Exclusion.Calendar": shows, "Exclusion.ICS": dates, "Calendar.Name": shows,
-	"PauseSchedule.ID": shows, "DeleteSchedule.ID": shows, "DeleteSchedule.App": shows, "EndCanary.Schedule": shows,
-	"TickCommand.Schedule": shows, "TickCommand.Reason": shows, "DecidedSpan.Reason": shows, "Tick.Reason": shows,
-	"StartCommand.Schedule": shows, "RunNow.Schedule": shows, "Backfill.Schedule": shows, "RearmTick.Schedule": shows, "Prune.Schedules": shows,
-	"RunMore.Schedule": shows, "EndLease.Reason": shows, "Signal.Name": shows, // a step waits for a signal by the name of its task
+	"Schedule.ID": keepField, "Schedule.App": keepField, "Schedule.Succeeded": keepField,
+	"Trigger.Expr": keepField, "Trigger.Zone": keepField, "Trigger.HashKey": keepField, "Trigger.After": keepField, "Trigger.Name": keepField, "Trigger.Params": keepField,
+	"Exclusion.Expr": keepField, "Exclusion.Calendar": keepField, "Exclusion.ICS": keepDates, "Calendar.Name": keepField,
+	"PauseSchedule.ID": keepField, "DeleteSchedule.ID": keepField, "DeleteSchedule.App": keepField, "EndCanary.Schedule": keepField,
+	"TickCommand.Schedule": keepField, "TickCommand.Reason": keepField, "DecidedSpan.Reason": keepField, "Tick.Reason": keepField,
+	"StartCommand.Schedule": keepField, "RunNow.Schedule": keepField, "Backfill.Schedule": keepField, "RearmTick.Schedule": keepField, "Prune.Schedules": keepField,
+	"RunMore.Schedule": keepField, "EndLease.Reason": keepField, "Signal.Name": keepField, // must match the waiting step's task name
 
-	"Queue.Name": tails, "Queue.Routing": shows, "Queue.App": shows, "Rated.Key": tails, "Unique.Key": tails,
-	"OpenSession.Tasks": shows, "OpenSession.Asks": shows, "OpenSession.Uses": shows, "OpenSession.App": shows,
-	"OpenSession.Labels": shows, "OpenSession.Resources": shows,
-	"Session.Tasks": shows, "Session.App": shows, "Session.Labels": shows, "Session.Resources": shows,
+	"Queue.Name": keepPrefix, "Queue.Routing": keepField, "Queue.App": keepField, "Rated.Key": keepPrefix, "Unique.Key": keepPrefix,
+	"OpenSession.Tasks": keepField, "OpenSession.Asks": keepField, "OpenSession.Uses": keepField, "OpenSession.App": keepField,
+	"OpenSession.Labels": keepField, "OpenSession.Resources": keepField,
+	"Session.Tasks": keepField, "Session.App": keepField, "Session.Labels": keepField, "Session.Resources": keepField,
 }
 
-func newVeil() *veil {
+func newRedactor() *redactor {
 	secret := make([]byte, 32)
 	_, _ = rand.Read(secret) // it never fails
-	return &veil{secret: secret, marks: make(map[reflect.Type][]mark)}
+	return &redactor{secret: secret, rules: make(map[reflect.Type][]fieldRule)}
 }
 
-// cover hides what a record, or a batch, has. record is a pointer to it.
-func (v *veil) cover(record any) { v.walk(reflect.ValueOf(record).Elem(), hides) }
+// redact redacts a record or batch in place, given a pointer to it.
+func (v *redactor) redact(record any) { v.walk(reflect.ValueOf(record).Elem(), redactField) }
 
-func (v *veil) walk(x reflect.Value, m mark) {
+func (v *redactor) walk(x reflect.Value, m fieldRule) {
 	switch x.Kind() {
 	case reflect.String:
 		x.SetString(v.text(x.String(), m))
@@ -73,7 +75,7 @@ func (v *veil) walk(x reflect.Value, m mark) {
 		if x.IsNil() {
 			return
 		}
-		if spec, is := x.Interface().(*store.Spec); is { // it may be shared, and knows how it was encoded
+		if spec, is := x.Interface().(*store.Spec); is { // specs are shared and cache their encoding
 			x.Set(reflect.ValueOf(v.spec(spec)))
 			return
 		}
@@ -82,75 +84,75 @@ func (v *veil) walk(x reflect.Value, m mark) {
 		v.slice(x, m)
 	case reflect.Struct:
 		for i, m := range v.fields(x.Type()) {
-			if f := x.Field(i); m != shows && f.CanSet() {
+			if f := x.Field(i); m != keepField && f.CanSet() {
 				v.walk(f, m)
 			}
 		}
-	default: // numbers and IDs tell nothing
+	default: // numbers and IDs are not personal
 	}
 }
 
-func (v *veil) slice(x reflect.Value, m mark) {
+func (v *redactor) slice(x reflect.Value, m fieldRule) {
 	switch {
 	case x.Type().Elem().Kind() != reflect.Uint8:
 		for i := range x.Len() {
 			v.walk(x.Index(i), m)
 		}
-	case m == specs:
-		if spec, err := v.known.Intern(x.Bytes()); err == nil { // else it is refused when it is applied, as it was
+	case m == redactSpecs:
+		if spec, err := v.known.Intern(x.Bytes()); err == nil { // an invalid spec must stay invalid
 			x.SetBytes(v.spec(spec).Encode())
 		}
-	case m == words && x.Len() > 0:
-		x.SetBytes(strconv.AppendQuote(nil, v.hide(string(x.Bytes()))))
-	case m == dates:
+	case m == hashBytes && x.Len() > 0:
+		x.SetBytes(strconv.AppendQuote(nil, v.pseudonym(string(x.Bytes()))))
+	case m == keepDates:
 		x.SetBytes(onlyDates(x.Bytes()))
 	default:
 		x.SetZero()
 	}
 }
 
-// fields returns what is done with the fields of a struct.
-func (v *veil) fields(t reflect.Type) []mark {
-	marks, known := v.marks[t]
+// fields returns the rule for each field of a struct.
+func (v *redactor) fields(t reflect.Type) []fieldRule {
+	rules, known := v.rules[t]
 	if !known {
 		for f := range t.Fields() {
-			marks = append(marks, shown[t.Name()+"."+f.Name])
+			rules = append(rules, fieldRules[t.Name()+"."+f.Name])
 		}
-		v.marks[t] = marks
+		v.rules[t] = rules
 	}
-	return marks
+	return rules
 }
 
-func (v *veil) spec(s *store.Spec) *store.Spec {
+func (v *redactor) spec(s *store.Spec) *store.Spec {
 	s = s.Copy()
-	v.walk(reflect.ValueOf(s).Elem(), hides)
+	v.walk(reflect.ValueOf(s).Elem(), redactField)
 	return s
 }
 
-func (v *veil) text(s string, m mark) string {
-	if m != tails {
-		return v.hide(s)
+func (v *redactor) text(s string, m fieldRule) string {
+	if m != keepPrefix {
+		return v.pseudonym(s)
 	}
 	first, rest, composed := strings.Cut(s, "\x00")
-	if calls, is := strings.CutPrefix(first, "\x01"); is { // of a tenant, see [store.Rated]
-		first = "\x01" + v.hide(calls)
+	if calls, is := strings.CutPrefix(first, "\x01"); is { // a tenant name; see [store.Rated]
+		first = "\x01" + v.pseudonym(calls)
 	}
 	if !composed {
 		return first
 	}
 	parts := strings.Split(rest, "\x00")
 	for i := range parts {
-		parts[i] = v.hide(parts[i])
+		parts[i] = v.pseudonym(parts[i])
 	}
 	return first + "\x00" + strings.Join(parts, "\x00")
 }
 
-// letters make words that are no numbers, so that errors which differ have different causes.
+// letters has no hex digits, which error grouping would ignore as numbers.
 const letters = "ghijklmnopqrstuv"
 
-// hide returns the word that stands for a text.
-func (v *veil) hide(s string) string {
-	if s == "" || s == store.AnyTenant || s == store.Locks { // these mean something to the state
+// pseudonym returns the replacement for s.
+func (v *redactor) pseudonym(s string) string {
+	if s == "" || s == store.AnyTenant || s == store.Locks { // reserved names
 		return s
 	}
 	h := hmac.New(sha256.New, v.secret)
@@ -162,19 +164,19 @@ func (v *veil) hide(s string) string {
 	return string(word)
 }
 
-// dated are the properties of an iCalendar file that say when.
-var dated = map[string]bool{
+// timeProperties are the iCalendar properties that affect timing.
+var timeProperties = map[string]bool{
 	"BEGIN": true, "END": true, "DTSTART": true, "DTEND": true, "DURATION": true, "RRULE": true, "RDATE": true, "EXDATE": true,
 	"STATUS": true, "TRANSP": true, "TZID": true, "TZOFFSETFROM": true, "TZOFFSETTO": true,
 }
 
-// onlyDates leaves out the lines of an iCalendar file that do not say when.
+// onlyDates strips an iCalendar file down to its timeProperties.
 func onlyDates(file []byte) (kept []byte) {
 	keeps := false
 	for line := range bytes.Lines(file) {
-		if line[0] != ' ' && line[0] != '\t' { // else it goes on with the line before
+		if line[0] != ' ' && line[0] != '\t' { // otherwise it is a continuation line
 			end := bytes.IndexAny(line, ":;")
-			keeps = end > 0 && dated[strings.ToUpper(string(line[:end]))]
+			keeps = end > 0 && timeProperties[strings.ToUpper(string(line[:end]))]
 		}
 		if keeps {
 			kept = append(kept, line...)

@@ -12,20 +12,20 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Newest stands for the newest moment that there is.
+// Newest is the time that selects the latest archived state.
 var Newest = time.Unix(0, math.MaxInt64)
 
-// A Span is a time of which each moment is there.
+// A Span is a time range archived without gaps.
 type Span struct {
-	From, To time.Time // To is zero: until now
+	From, To time.Time // a zero To means now
 
-	first, last uint64 // the log has all entries after first, up to last
+	first, last uint64 // covers the entries in (first, last]
 }
 
-// Spans returns the times that can be opened, in order.
+// Spans returns the ranges that [Archive.State] can rebuild, in order.
 func (a *Archive) Spans() (list []Span) {
-	pieces := slices.SortedStableFunc(slices.Values(a.Pieces), func(x, y Piece) int { return cmp.Compare(x.Index, y.Index) })
-	for _, p := range pieces {
+	segments := slices.SortedStableFunc(slices.Values(a.Segments), func(x, y Segment) int { return cmp.Compare(x.Index, y.Index) })
+	for _, p := range segments {
 		if len(list) == 0 || p.Index > list[len(list)-1].last {
 			list = append(list, Span{p.From, p.To, p.Index, p.Last})
 		} else if s := &list[len(list)-1]; p.Last > s.last {
@@ -35,25 +35,25 @@ func (a *Archive) Spans() (list []Span) {
 	return list
 }
 
-// Settle looks where the logs of other nodes end, if that of a node has a gap. A node that is gone has not said so: its log would seem to go on
-// until now, and to fill the gap.
-func (a *Archive) Settle(node string) {
-	if !slices.ContainsFunc(a.Pieces, func(p Piece) bool { return p.Node == node && p.Last != math.MaxUint64 && a.next(&p) == nil }) {
+// ResolveEnds scans for the ends of other nodes' logs if node's own has a gap.
+// Otherwise a dead node's last segment would look open-ended and hide the gap.
+func (a *Archive) ResolveEnds(node string) {
+	if !slices.ContainsFunc(a.Segments, func(p Segment) bool { return p.Node == node && p.Last != math.MaxUint64 && a.next(&p) == nil }) {
 		return
 	}
-	for i := range a.Pieces {
-		if p := &a.Pieces[i]; p.Node != node && p.Last == math.MaxUint64 {
-			_ = p.measure() // what is damaged there ends it
+	for i := range a.Segments {
+		if p := &a.Segments[i]; p.Node != node && p.Last == math.MaxUint64 {
+			_ = p.scanEnd() // a corrupt segment ends at the corruption
 		}
 	}
 }
 
-// Restorable returns the times that can be restored, in order: those since the first copy in each of [Archive.Spans].
+// Restorable returns the part of each of [Archive.Spans] that follows its first backup.
 func (a *Archive) Restorable() (list []Span) {
 	for _, s := range a.Spans() {
 		var first *File
-		for i := range a.Copies {
-			if c := &a.Copies[i]; s.has(c.Index) && (first == nil || c.Index < first.Index) {
+		for i := range a.Backups {
+			if c := &a.Backups[i]; s.has(c.Index) && (first == nil || c.Index < first.Index) {
 				first = c
 			}
 		}
@@ -61,7 +61,7 @@ func (a *Archive) Restorable() (list []Span) {
 			continue
 		}
 
-		if whole := first.Begun.Add(time.Second); whole.After(s.From) { // its name has no fractions
+		if whole := first.Started.Add(time.Second); whole.After(s.From) { // names are truncated to seconds
 			s.From = whole
 		}
 		if s.To.IsZero() || !s.To.Before(s.From) {
@@ -71,18 +71,18 @@ func (a *Archive) Restorable() (list []Span) {
 	return list
 }
 
-// has reports whether the log leads on from an index, or ends there.
+// has reports whether index is in the span, bounds included.
 func (s *Span) has(index uint64) bool { return s.first <= index && index <= s.last }
 
-// everywhere returns the spans of this archive, and of those before and after it, in order. Where two have a time, the later one counts, as
-// in [Archive.Reaching].
-func (a *Archive) everywhere(spans func(*Archive) []Span) (list []Span) {
-	for a.after != nil {
-		a = a.after
+// lineageSpans returns the ordered spans of a, its predecessors and its successors.
+// Where they overlap the later cluster wins, as in [Archive.Covering].
+func (a *Archive) lineageSpans(spans func(*Archive) []Span) (list []Span) {
+	for a.successor != nil {
+		a = a.successor
 	}
 	list = spans(a)
-	for a = a.Before(); a != nil; a = a.Before() {
-		end := a.after.Pieces[0].From.Add(-1)
+	for a = a.Predecessor(); a != nil; a = a.Predecessor() {
+		end := a.successor.Segments[0].From.Add(-1)
 		for _, s := range slices.Backward(spans(a)) {
 			if s.To.IsZero() || s.To.After(end) {
 				s.To = end
@@ -93,9 +93,9 @@ func (a *Archive) everywhere(spans func(*Archive) []Span) (list []Span) {
 	return list
 }
 
-// within says in words which times there are of those that can be opened, or restored: the newest ones, if they are many. Who asks for one of
-// them must not be refused.
-func within(list []Span, what string) string {
+// describeSpans lists the newest spans for an error message. It rounds inward, so
+// that every time shown is valid.
+func describeSpans(list []Span, what string) string {
 	const most = 5
 	var parts []string
 	for _, s := range list {
@@ -108,73 +108,75 @@ func within(list []Span, what string) string {
 		}
 	}
 	if len(parts) == 0 {
-		return "no moment can be " + what + " yet"
+		return "the archive cannot be " + what + " yet"
 	}
 	if more := len(parts) - most; more > 0 {
-		parts = slices.Replace(parts, 0, more, "in older spans")
+		parts = slices.Replace(parts, 0, more, "in older ranges")
 	}
-	return "moments can be " + what + " " + strings.Join(parts, " and ")
+	return "the archive can be " + what + " " + strings.Join(parts, " and ")
 }
 
-// noMoment says that a time cannot be opened, and which ones can.
-func (a *Archive) noMoment(t time.Time, why error) error {
-	reach := within(a.everywhere((*Archive).Spans), "opened")
-	if why != nil && !errors.Is(why, store.ErrNotFound) {
-		return fmt.Errorf("%w; %s", why, reach)
+// notArchived returns an error for t that lists the available ranges.
+func (a *Archive) notArchived(t time.Time, cause error) error {
+	reach := describeSpans(a.lineageSpans((*Archive).Spans), "opened")
+	if cause != nil && !errors.Is(cause, store.ErrNotFound) {
+		return fmt.Errorf("%w; %s", cause, reach)
 	}
-	return fmt.Errorf("%s is not in the archive, %s: %w", said(t), reach, store.ErrNotFound)
+	return fmt.Errorf("%s is not in the archive; %s: %w", describeTime(t), reach, store.ErrNotFound)
 }
 
-func said(t time.Time) string {
+func describeTime(t time.Time) string {
 	if t.Equal(Newest) {
-		return "the newest moment"
+		return "the latest state"
 	}
 	return t.UTC().Format(time.RFC3339)
 }
 
-// Copy returns the newest copy from which a time can be reached, and the index at which the state was then. Where the log ends before that
-// time, as after a fault of the archive, a copy may have more than the log.
-// Errors: [store.ErrNotFound], which says which times can be restored; [store.ErrCorrupt], also if a damaged piece may have had what came last.
-func (a *Archive) Copy(t time.Time) (from File, index uint64, err error) {
-	index, err = a.index(t)
+// BackupFor returns the newest backup that can be rolled forward to t, and the log
+// index at t. If archiving failed, that backup may be ahead of the archived log.
+//
+// Errors: [store.ErrNotFound], listing the restorable ranges; [store.ErrCorrupt],
+// including when a bad segment may hold the last entries.
+func (a *Archive) BackupFor(t time.Time) (from File, index uint64, err error) {
+	index, err = a.indexAt(t)
 	if err != nil && !errors.Is(err, store.ErrNotFound) {
 		return from, 0, err
 	}
-	a.finish()
+	a.scanEnds()
 
 	if err == nil {
-		from = a.leading(index)
+		from = a.backupBefore(index)
 	}
 	if from.Path == "" {
-		return from, 0, fmt.Errorf("no copy leads to %s, %s: %w", said(t), within(a.everywhere(restorable), "restored"), store.ErrNotFound)
+		return from, 0, fmt.Errorf("no backup covers %s; %s: %w", describeTime(t), describeSpans(a.lineageSpans(restorable), "restored"), store.ErrNotFound)
 	}
 	return from, index, nil
 }
 
-// finish looks where the log of each node ends. One that is gone has not said so.
-func (a *Archive) finish() {
-	for i := range a.Pieces {
-		if p := &a.Pieces[i]; p.Last == math.MaxUint64 {
-			_ = p.measure() // something damaged there ends it
+// scanEnds finds the end of every open-ended segment.
+func (a *Archive) scanEnds() {
+	for i := range a.Segments {
+		if p := &a.Segments[i]; p.Last == math.MaxUint64 {
+			_ = p.scanEnd() // a corrupt segment ends at the corruption
 		}
 	}
 }
 
-// restorable is [Archive.Restorable] of a cluster that has ended.
+// restorable is [Archive.Restorable] for a stopped cluster.
 func restorable(a *Archive) []Span {
-	a.finish()
+	a.scanEnds()
 	return a.Restorable()
 }
 
-// leading returns the newest copy from which the log leads to an index. It is zero if there is none.
-func (a *Archive) leading(index uint64) (from File) {
+// backupBefore returns the newest backup with an unbroken log up to index, or a zero File.
+func (a *Archive) backupBefore(index uint64) (from File) {
 	first := index
 	for _, s := range a.Spans() {
 		if s.has(index) {
 			first = s.first
 		}
 	}
-	for _, c := range a.Copies {
+	for _, c := range a.Backups {
 		if first <= c.Index && c.Index <= index && c.Index >= from.Index {
 			from = c
 		}
@@ -182,24 +184,24 @@ func (a *Archive) leading(index uint64) (from File) {
 	return from
 }
 
-// index returns where the state was at a time, as far as the log and the copies say. Errors: as of [Archive.Copy].
-func (a *Archive) index(t time.Time) (uint64, error) {
-	p, err := a.near(t, math.MaxUint64)
+// indexAt returns the log index at t, with the errors of [Archive.BackupFor].
+func (a *Archive) indexAt(t time.Time) (uint64, error) {
+	p, err := a.segmentAt(t, math.MaxUint64)
 	if err != nil {
 		return 0, err
 	}
 
 	index := p.Index
-	last := p.From // when the newest entry was stamped
-	if p.Begun.After(last) {
-		last = p.Begun
+	last := p.From // time of the newest entry
+	if p.Started.After(last) {
+		last = p.Started
 	}
 	for e, err := range a.Entries(p.Index) {
 		if err != nil && !last.Before(t) {
-			return index, nil // what is missing or damaged came later
+			return index, nil // the gap or corruption comes after t
 		}
 		if errors.Is(err, store.ErrCorrupt) {
-			return 0, lost(last, err)
+			return 0, dataLossError(last, err)
 		}
 		if err != nil {
 			return 0, err
@@ -213,26 +215,26 @@ func (a *Archive) index(t time.Time) (uint64, error) {
 			last = at
 		}
 	}
-	return a.beyond(index, last, t)
+	return a.indexBeyondLog(index, last, t)
 }
 
-// beyond returns the index of the newest copy up to a time, if it is above that at which the log ends. last is when the log ends.
-// Errors: [store.ErrCorrupt] if there was a piece after that, which cannot be read.
-func (a *Archive) beyond(index uint64, last, t time.Time) (uint64, error) {
-	for _, c := range a.Copies {
-		if c.Index > index && !c.Begun.After(t) {
-			index, last = c.Index, c.Begun
+// indexBeyondLog handles a log that ends at index and last, before t. It advances
+// to the newest backup up to t, and fails if a still newer segment is unreadable.
+func (a *Archive) indexBeyondLog(index uint64, last, t time.Time) (uint64, error) {
+	for _, c := range a.Backups {
+		if c.Index > index && !c.Started.After(t) {
+			index, last = c.Index, c.Started
 		}
 	}
-	for _, f := range a.Faults {
-		if f.Begun.After(last) && !f.Begun.After(t) {
-			return 0, lost(last, f.Err)
+	for _, f := range a.BadSegments {
+		if f.Started.After(last) && !f.Started.After(t) {
+			return 0, dataLossError(last, f.Err)
 		}
 	}
 	return index, nil
 }
 
-// lost says up to when all is there.
-func lost(last time.Time, why error) error {
-	return fmt.Errorf("what came after %s may be lost, name this time to go back to it: %w", last.UTC().Format(time.RFC3339Nano), why)
+// dataLossError names the last time that can be restored in full.
+func dataLossError(last time.Time, cause error) error {
+	return fmt.Errorf("changes after %s may be lost; restore to that time instead: %w", last.UTC().Format(time.RFC3339Nano), cause)
 }

@@ -16,7 +16,7 @@ import (
 func TestArchive_RejectsNewerLevel(t *testing.T) {
 	for name, olderSegment := range map[string]bool{"only newer segments": false, "after an upgrade": true} {
 		t.Run(name, func(t *testing.T) {
-			dir, w := t.TempDir(), newWorld(t, 1)
+			dir, w := t.TempDir(), newFixture(t, 1)
 			to := archive.New(dir, "a")
 			w.run(10)
 			if olderSegment {
@@ -33,7 +33,7 @@ func TestArchive_RejectsNewerLevel(t *testing.T) {
 
 			a, _, err := archive.Find(dir)
 			if err == nil {
-				_, _, err = a.Copy(archive.Newest)
+				_, _, err = a.BackupFor(archive.Newest)
 			}
 			if !errors.Is(err, store.ErrNewer) {
 				t.Errorf("got %v, want ErrNewer", err)
@@ -43,10 +43,10 @@ func TestArchive_RejectsNewerLevel(t *testing.T) {
 }
 
 func TestArchive_RejectsNewerFileVersion(t *testing.T) {
-	dir, w := t.TempDir(), newWorld(t, 1)
+	dir, w := t.TempDir(), newFixture(t, 1)
 	w.run(10)
 	w.begin(archive.New(dir, "a"))
-	if err := os.WriteFile(one(t, dir), []byte("escapement log\x02\nanother layout"), 0o600); err != nil {
+	if err := os.WriteFile(onlySegment(t, dir), []byte("escapement log\x02\nanother layout"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if _, _, err := archive.Find(dir); !errors.Is(err, store.ErrNewer) {

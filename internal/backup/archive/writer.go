@@ -19,56 +19,56 @@ import (
 	"github.com/escapement-go/scheduler/store/frames"
 )
 
-// A head says where a piece stands among the pieces of its node.
-type head struct {
-	Begun int64 `json:"begun"` // ns wall
+// A segmentHeader links a segment to the node's previous one.
+type segmentHeader struct {
+	Started int64 `json:"begun"` // Unix ns
 
-	// After is the last entry that the node has archived before. The entries between it and the piece's live state are missing:
-	// a gap, which began at Until.
+	// After is the last entry archived before this segment. Any entries between it
+	// and the live state form a gap that starts at Until.
 	After uint64 `json:"after,omitempty"`
-	Until int64  `json:"until,omitempty"` // ns wall, of the entry After
-	Prev  uint64 `json:"prev,omitempty"`  // index at which the piece with this entry begins
+	Until int64  `json:"until,omitempty"` // Unix ns of entry After
+	Prev  uint64 `json:"prev,omitempty"`  // start index of the previous segment
 
-	From int64 `json:"from,omitempty"` // ns wall, of a [Recording]
+	From int64 `json:"from,omitempty"` // Unix ns; only in a [Recording]
 	To   int64 `json:"to,omitempty"`
 }
 
-// PieceBytes is how much the entries of a piece take at least, before there is another one.
-const PieceBytes = 8 << 20
+// SegmentBytes is the minimum size of a segment's entries before rotation.
+const SegmentBytes = 8 << 20
 
-// A Writer writes the pieces of a node. What [Writer.Append] has returned for is on disk. After an error the same is written
-// again by the next call. Not safe for concurrent use.
+// A Writer writes one node's segments. Appends are durable on return and can be
+// retried after an error. It is not safe for concurrent use.
 type Writer struct {
 	dir, node string
 
-	file *os.File // nil before the first piece
-	end  int64    // of what is on disk
-	torn bool     // there may be something behind end
+	file *os.File // nil before the first segment
+	end  int64    // offset after the last synced frame
+	torn bool     // a partial write may follow end
 	live int64    // bytes before the entries
 	from uint64   // index of the live state
 	last uint64   // index of the newest entry, or of the live state
-	wall int64    // of it
+	wall int64    // timestamp of last
 	buf  []byte
 
-	found uint64 // checksum of the last entry that was there when the piece was opened again, 0 if there was none
+	found uint64 // checksum of the last entry found by Resume, or 0
 }
 
-// New returns a writer that begins without looking at what the node has written before.
+// New returns a writer that ignores the node's existing segments.
 func New(dir, node string) *Writer { return &Writer{dir: dir, node: node} }
 
-// Resume opens the newest piece of a node in the folder of a cluster, to go on with it. There need not be one.
+// Resume returns a writer that continues the node's newest segment, if any.
 func Resume(dir, node string) (*Writer, error) {
 	w := New(dir, node)
-	pieces, err := List(dir, pieceSuffix)
+	segments, err := List(dir, segmentSuffix)
 	if err != nil {
 		return nil, err
 	}
-	pieces = Of(node, pieces)
-	if len(pieces) == 0 {
+	segments = OfNode(node, segments)
+	if len(segments) == 0 {
 		return w, nil
 	}
 
-	path := pieces[len(pieces)-1].Path
+	path := segments[len(segments)-1].Path
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
 		return nil, err
@@ -77,15 +77,15 @@ func Resume(dir, node string) (*Writer, error) {
 		return nil, errors.Join(fmt.Errorf("%s: %w", path, err), f.Close())
 	}
 	w.file, w.torn = f, true
-	if err := w.mend(); err != nil {
+	if err := w.truncateTorn(); err != nil {
 		return nil, errors.Join(err, f.Close())
 	}
 	return w, nil
 }
 
-// scan finds the end of a piece, and what it has. A power cut may have left a frame that is not whole.
+// scan finds the end of a segment, ignoring a torn final frame.
 func (w *Writer) scan(f *os.File) error {
-	r, err := newFrames(f, wholePiece)
+	r, err := newFrames(f, segmentBufferSize)
 	if err != nil {
 		return err
 	}
@@ -94,7 +94,7 @@ func (w *Writer) scan(f *os.File) error {
 		switch {
 		case errors.Is(err, io.EOF), errors.Is(err, frames.ErrTorn):
 			if w.live == 0 {
-				return &store.CorruptError{Reason: "its live state is damaged"} // it was durable before the file had its name
+				return &store.CorruptError{Reason: "incomplete live state"} // not a torn write: it was synced before the rename
 			}
 			w.end = r.End
 			return nil
@@ -116,28 +116,28 @@ func (w *Writer) scan(f *os.File) error {
 			if err != nil {
 				return err
 			}
-			w.saw(e)
+			w.advance(e)
 			w.found = xxhash.Sum64(body)
 		}
 	}
 }
 
-// GoesOn reports whether a log that has an entry at the index [Writer.Last] is the one that the piece has been written from. It is to be
-// asked right after [Resume].
-func (w *Writer) GoesOn(e store.Entry) bool {
+// MatchesLast reports whether e is the entry archived at [Writer.Last]. It is valid
+// only right after [Resume].
+func (w *Writer) MatchesLast(e store.Entry) bool {
 	return w.found == 0 || w.found == xxhash.Sum64(appendEntry(nil, e))
 }
 
-// saw notes the newest entry.
-func (w *Writer) saw(e store.Entry) {
+// advance records e as the newest entry.
+func (w *Writer) advance(e store.Entry) {
 	w.last = e.Index
 	if wall := e.Wall(); wall != 0 {
 		w.wall = wall
 	}
 }
 
-// mend cuts off what a write has left that failed.
-func (w *Writer) mend() error {
+// truncateTorn removes the remains of a failed write.
+func (w *Writer) truncateTorn() error {
 	if !w.torn {
 		return nil
 	}
@@ -148,34 +148,35 @@ func (w *Writer) mend() error {
 	return nil
 }
 
-// Last returns the index up to which all is on disk, 0 if there is nothing yet.
+// Last returns the last durable index, or 0.
 func (w *Writer) Last() uint64 { return w.last }
 
-// Until returns when the newest entry was stamped.
+// Until returns the timestamp of the newest entry.
 func (w *Writer) Until() time.Time { return time.Unix(0, w.wall).UTC() }
 
-// Full reports whether it is time for another piece: when the entries take as much as the live state before them, and enough. So a
-// moment is near the beginning of a piece, and the archive takes at most twice the log.
-func (w *Writer) Full() bool { return w.end-w.live >= max(PieceBytes, w.live) }
+// Full reports whether the entries have outgrown both SegmentBytes and the live
+// state. Rotating then keeps replays short and the archive within twice the log's size.
+func (w *Writer) Full() bool { return w.end-w.live >= max(SegmentBytes, w.live) }
 
-// Begin begins a piece with a live state, as [frames.WriteLive] has written it, of an index of the log. After an error the last piece goes on.
+// Begin starts a segment with a live state from [frames.WriteLive]. On error, the
+// previous segment stays active.
 func (w *Writer) Begin(now time.Time, at store.Meta, live io.Reader) error {
 	if err := os.MkdirAll(w.dir, 0o700); err != nil {
 		return err
 	}
-	temp := filepath.Join(w.dir, Escape(w.node)+".beginning") // whatever ends the process, there is one at most
+	temp := filepath.Join(w.dir, Escape(w.node)+".beginning") // a fixed name, so crashes leave at most one
 	f, err := os.OpenFile(temp, os.O_CREATE|os.O_TRUNC|os.O_RDWR, 0o600)
 	if err != nil {
 		return err
 	}
 
-	begun := max(now.UnixNano(), at.Wall)
-	size, err := writeBegin(f, head{Begun: begun, After: w.last, Until: w.wall, Prev: w.from}, live)
-	err = errors.Join(err, f.Close()) // not everywhere can an open file get another name
+	started := max(now.UnixNano(), at.Wall)
+	size, err := writePreamble(f, segmentHeader{Started: started, After: w.last, Until: w.wall, Prev: w.from}, live)
+	err = errors.Join(err, f.Close()) // Windows cannot rename an open file
 	if err != nil {
 		return err
 	}
-	name, err := NextName(w.dir, pieceSuffix, Name{Begun: time.Unix(0, begun), Index: at.Index, Node: w.node})
+	name, err := NextName(w.dir, segmentSuffix, Name{Started: time.Unix(0, started), Index: at.Index, Node: w.node})
 	if err != nil {
 		return err
 	}
@@ -185,20 +186,20 @@ func (w *Writer) Begin(now time.Time, at store.Meta, live io.Reader) error {
 		f, err = os.OpenFile(path, os.O_RDWR, 0)
 	}
 	if err != nil {
-		_ = os.Remove(path) // what follows goes into the last piece, which must stay the newest
+		_ = os.Remove(path) // the active segment must remain the newest
 		return err
 	}
 
 	old := w.file
 	*w = Writer{dir: w.dir, node: w.node, file: f, end: size, live: size, from: at.Index, last: at.Index, wall: at.Wall, buf: w.buf}
 	if old != nil {
-		_ = old.Close() // all of it is on disk
+		_ = old.Close() // already synced
 	}
 	return nil
 }
 
-// writeBegin writes what stands before the entries of a piece, and returns its size.
-func writeBegin(f *os.File, h head, live io.Reader) (int64, error) {
+// writePreamble writes the header and live state, and returns their size.
+func writePreamble(f *os.File, h segmentHeader, live io.Reader) (int64, error) {
 	data, err := json.Marshal(h)
 	if err != nil {
 		return 0, err
@@ -214,9 +215,9 @@ func writeBegin(f *os.File, h head, live io.Reader) (int64, error) {
 	return int64(len(begin)) + n, errors.Join(err, f.Sync())
 }
 
-// Append writes entries that follow on the last one. Those that are there already are passed over.
+// Append writes consecutive entries, skipping those already archived.
 func (w *Writer) Append(entries []store.Entry) error {
-	if err := w.mend(); err != nil {
+	if err := w.truncateTorn(); err != nil {
 		return err
 	}
 	next := *w
@@ -225,8 +226,8 @@ func (w *Writer) Append(entries []store.Entry) error {
 		if e.Index <= next.last {
 			continue
 		}
-		next.buf, _ = frames.Append(next.buf, frames.Entry, func(b []byte) ([]byte, error) { return appendEntry(b, e), nil }) // it is not too large
-		next.saw(e)
+		next.buf, _ = frames.Append(next.buf, frames.Entry, func(b []byte) ([]byte, error) { return appendEntry(b, e), nil }) // an entry always fits in a frame
+		next.advance(e)
 	}
 	if len(next.buf) == 0 {
 		return nil
@@ -240,14 +241,14 @@ func (w *Writer) Append(entries []store.Entry) error {
 		return err
 	}
 	next.end += int64(len(next.buf))
-	if cap(next.buf) > 4<<20 { // an entry was very large
+	if cap(next.buf) > 4<<20 { // do not retain an oversized buffer
 		next.buf = nil
 	}
 	*w = next
 	return nil
 }
 
-// Close closes the newest piece. All that was appended is on disk.
+// Close closes the active segment.
 func (w *Writer) Close() error {
 	if w.file == nil {
 		return nil
@@ -261,7 +262,7 @@ func appendEntry(b []byte, e store.Entry) []byte {
 	return append(b, e.Data...)
 }
 
-// decodeEntry reads an entry, which shares its data with the body.
+// decodeEntry decodes an entry whose Data aliases body.
 func decodeEntry(body []byte) (e store.Entry, err error) {
 	var n, m int
 	if e.Index, n = binary.Uvarint(body); n > 0 {
@@ -274,29 +275,29 @@ func decodeEntry(body []byte) (e store.Entry, err error) {
 	return e, nil
 }
 
-// Prune removes the pieces of a node that end before a log index.
+// Prune deletes a node's segments that end before a log index.
 func Prune(dir, node string, before uint64) error {
-	pieces, err := List(dir, pieceSuffix)
-	pieces = Of(node, pieces)
-	for i := 0; i+1 < len(pieces) && pieces[i+1].Index <= before; i++ {
-		err = errors.Join(err, os.Remove(pieces[i].Path))
+	segments, err := List(dir, segmentSuffix)
+	segments = OfNode(node, segments)
+	for i := 0; i+1 < len(segments) && segments[i+1].Index <= before; i++ {
+		err = errors.Join(err, os.Remove(segments[i].Path))
 	}
 	return err
 }
 
-// Forget removes the files of nodes that are gone, once all of a node were begun before a time.
-func Forget(dir string, gone func(node string) bool, before time.Time) error {
-	copies, err := List(dir, CopySuffix)
-	pieces, wrong := List(dir, pieceSuffix)
-	all := append(copies, pieces...)
+// PruneRemovedNodes deletes a removed node's files once all of them predate before.
+func PruneRemovedNodes(dir string, gone func(node string) bool, before time.Time) error {
+	backups, err := List(dir, BackupSuffix)
+	segments, otherErr := List(dir, segmentSuffix)
+	all := append(backups, segments...)
 	for _, f := range all {
-		young := func(o File) bool { return o.Node == f.Node && !o.Begun.Before(before) }
-		if !gone(f.Node) || slices.ContainsFunc(all, young) {
+		recent := func(o File) bool { return o.Node == f.Node && !o.Started.Before(before) }
+		if !gone(f.Node) || slices.ContainsFunc(all, recent) {
 			continue
 		}
-		if wrong := os.Remove(f.Path); !errors.Is(wrong, fs.ErrNotExist) { // else another node was quicker
-			err = errors.Join(err, wrong)
+		if otherErr := os.Remove(f.Path); !errors.Is(otherErr, fs.ErrNotExist) { // another node may have deleted it
+			err = errors.Join(err, otherErr)
 		}
 	}
-	return errors.Join(err, wrong)
+	return errors.Join(err, otherErr)
 }

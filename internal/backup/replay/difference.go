@@ -8,30 +8,30 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A Difference is something that was decided otherwise than before.
+// A Difference is a replayed decision that differs from the recorded one.
 type Difference struct {
-	Time      time.Time // when it was decided, before or now
-	Schedule  string    // of a tick, or of a run that a tick has made
-	Tick      time.Time // nominal; zero for a run that none has made
+	Time      time.Time // of the decision
+	Schedule  string    // set for ticks and scheduled runs
+	Tick      time.Time // nominal time; zero for other runs
 	Run       store.RunID
-	Task      string // of a run
-	Then, Now string // what became of it
+	Task      string // set for runs
+	Then, Now string // recorded and replayed outcomes
 }
 
-// enough is the least time that makes a difference, ns.
-const enough = int64(time.Second)
+// tolerance is the smallest timing difference reported, in ns.
+const tolerance = int64(time.Second)
 
-// Differences compares what became of all then with what becomes of it now, in the order of time.
-func (s *Story) Differences(now *Fates) (all []Difference) {
-	for _, f := range []struct{ one, other *Fates }{{s.Then, now}, {now, s.Then}} {
+// Differences compares the recorded and replayed outcomes, in time order.
+func (s *Trace) Differences(now *Outcomes) (all []Difference) {
+	for _, f := range []struct{ one, other *Outcomes }{{s.Recorded, now}, {now, s.Recorded}} {
 		for at := range f.one.ticks {
-			if _, both := f.other.ticks[at]; !both || f.one == s.Then {
-				all = s.tick(all, at, now)
+			if _, both := f.other.ticks[at]; !both || f.one == s.Recorded {
+				all = s.diffTick(all, at, now)
 			}
 		}
 		for _, id := range f.one.order {
-			if f.other.runs[id] == nil || f.one == s.Then {
-				all = s.run(all, id, now)
+			if f.other.runs[id] == nil || f.one == s.Recorded {
+				all = s.diffRun(all, id, now)
 			}
 		}
 	}
@@ -44,12 +44,13 @@ func (s *Story) Differences(now *Fates) (all []Difference) {
 	return all
 }
 
-// late reports whether something has happened so near to the end that it may lie behind it in the other story.
-func (s *Story) late(elapsed int64) bool { return elapsed > s.end-enough }
+// nearEnd reports whether an event is so late that its counterpart may fall outside
+// the trace.
+func (s *Trace) nearEnd(elapsed int64) bool { return elapsed > s.end-tolerance }
 
-// tick adds the difference of a tick, if there is one.
-func (s *Story) tick(all []Difference, at tick, now *Fates) []Difference {
-	a, was := s.Then.ticks[at]
+// diffTick appends a tick's difference, if any.
+func (s *Trace) diffTick(all []Difference, at tickKey, now *Outcomes) []Difference {
+	a, was := s.Recorded.ticks[at]
 	b, is := now.ticks[at]
 	if was && is && a.Outcome == b.Outcome && a.To == b.To {
 		return all
@@ -58,7 +59,7 @@ func (s *Story) tick(all []Difference, at tick, now *Fates) []Difference {
 	if !was {
 		decided = b.Decided
 	}
-	if was != is && s.late(decided-s.begun.wall+s.begun.elapsed) {
+	if was != is && s.nearEnd(decided-s.start.wall+s.start.elapsed) {
 		return all
 	}
 	d := Difference{Time: time.Unix(0, decided).UTC(), Schedule: at.schedule, Tick: time.Unix(0, at.nominal).UTC(), Then: outcome(a, was), Now: outcome(b, is)}
@@ -75,14 +76,15 @@ func outcome(t store.Tick, was bool) string {
 	return t.Outcome.String()
 }
 
-// run adds the difference of a run, if there is one. Where a tick has made a run only once, the tick tells the difference.
-func (s *Story) run(all []Difference, id store.RunID, now *Fates) []Difference {
-	a, b := s.Then.runs[id], now.runs[id]
+// diffRun appends a run's difference, if any. A scheduled run that exists on one
+// side only is reported through its tick.
+func (s *Trace) diffRun(all []Difference, id store.RunID, now *Outcomes) []Difference {
+	a, b := s.Recorded.runs[id], now.runs[id]
 	r := b
 	if a != nil {
 		r = a
 	}
-	d := Difference{Time: s.begun.of(r.last), Run: id, Task: r.run.Spec.Task}
+	d := Difference{Time: s.start.of(r.last), Run: id, Task: r.run.Spec.Task}
 	if m := r.run.More; m != nil && m.Schedule != "" {
 		d.Schedule = m.Schedule
 		if m.Nominal != 0 {
@@ -92,7 +94,7 @@ func (s *Story) run(all []Difference, id store.RunID, now *Fates) []Difference {
 
 	switch {
 	case a == nil || b == nil:
-		if !d.Tick.IsZero() || s.late(r.last) {
+		if !d.Tick.IsZero() || s.nearEnd(r.last) {
 			return all
 		}
 		d.Then, d.Now = "refused", "refused"
@@ -101,19 +103,19 @@ func (s *Story) run(all []Difference, id store.RunID, now *Fates) []Difference {
 		} else {
 			d.Now = b.run.State.String()
 		}
-	case a.run.State != b.run.State && !s.late(max(a.last, b.last)):
+	case a.run.State != b.run.State && !s.nearEnd(max(a.last, b.last)):
 		d.Then, d.Now = a.run.State.String(), b.run.State.String()
-	case len(a.starts) != len(b.starts) && !s.late(max(a.last, b.last)):
+	case len(a.starts) != len(b.starts) && !s.nearEnd(max(a.last, b.last)):
 		d.Then, d.Now = attempts(len(a.starts)), attempts(len(b.starts))
 	default:
 		i := 0
-		for i < min(len(a.starts), len(b.starts)) && max(a.starts[i]-b.starts[i], b.starts[i]-a.starts[i]) < enough {
+		for i < min(len(a.starts), len(b.starts)) && max(a.starts[i]-b.starts[i], b.starts[i]-a.starts[i]) < tolerance {
 			i++
 		}
 		if i == min(len(a.starts), len(b.starts)) {
 			return all
 		}
-		d.Time = s.begun.of(a.starts[i])
+		d.Time = s.start.of(a.starts[i])
 		d.Then, d.Now = s.started(a.starts[i]), s.started(b.starts[i])
 	}
 	return append(all, d)
@@ -126,6 +128,6 @@ func attempts(n int) string {
 	return fmt.Sprintf("%d attempts", n)
 }
 
-func (s *Story) started(elapsed int64) string {
-	return "started at " + s.begun.of(elapsed).Format("2006-01-02 15:04:05.000")
+func (s *Trace) started(elapsed int64) string {
+	return "started at " + s.start.of(elapsed).Format("2006-01-02 15:04:05.000")
 }

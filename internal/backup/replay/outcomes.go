@@ -6,39 +6,39 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Fates are what became of ticks and runs.
-type Fates struct {
-	ticks map[tick]store.Tick
-	runs  map[store.RunID]*fate
-	order []store.RunID // in which they were seen first
+// Outcomes collects the results of ticks and runs.
+type Outcomes struct {
+	ticks map[tickKey]store.Tick
+	runs  map[store.RunID]*runOutcome
+	order []store.RunID // by first appearance
 }
 
-// A tick is named by its schedule and its nominal time. Of ticks that fared alike it is the first.
-type tick struct {
+// A tickKey identifies a tick, or the first of a range with the same outcome.
+type tickKey struct {
 	schedule string
 	nominal  int64
 }
 
-// fate is what is known of a run.
-type fate struct {
+// A runOutcome is a run's latest record and its timing.
+type runOutcome struct {
 	run    *store.Run
 	starts []int64 // of its attempts, ns elapsed
-	last   int64   // when something of it has changed last, ns elapsed
+	last   int64   // latest change, ns elapsed
 }
 
-func newFates() *Fates {
-	return &Fates{ticks: make(map[tick]store.Tick), runs: make(map[store.RunID]*fate)}
+func newOutcomes() *Outcomes {
+	return &Outcomes{ticks: make(map[tickKey]store.Tick), runs: make(map[store.RunID]*runOutcome)}
 }
 
-// See takes in what an entry has changed. st is the state after it.
-func (f *Fates) See(st *store.State, events []store.Event) {
+// Observe records an entry's events. st is the state after the entry.
+func (f *Outcomes) Observe(st *store.State, events []store.Event) {
 	now := st.Meta()
 	for i := range events {
 		e := &events[i]
 		switch e.Kind {
 		case store.EventTick:
 			if !e.Tick.Backfill {
-				f.ticks[tick{e.Schedule.ID, e.Tick.From}] = *e.Tick
+				f.ticks[tickKey{e.Schedule.ID, e.Tick.From}] = *e.Tick
 			}
 		case store.EventEnqueued:
 			f.of(e.Run).last = now.Elapsed
@@ -48,16 +48,16 @@ func (f *Fates) See(st *store.State, events []store.Event) {
 			x.starts = append(x.starts, x.last)
 		case store.EventRescheduled, store.EventFinished:
 			f.of(e.Run).ended(e, &now)
-		default: // changes neither
+		default:
 		}
 	}
 }
 
-// of returns the fate of a run, whose newest record is r.
-func (f *Fates) of(r *store.Run) *fate {
+// of stores r as the run's latest record and returns its outcome.
+func (f *Outcomes) of(r *store.Run) *runOutcome {
 	x := f.runs[r.ID]
 	if x == nil {
-		x = new(fate)
+		x = new(runOutcome)
 		f.runs[r.ID] = x
 		f.order = append(f.order, r.ID)
 	}
@@ -65,7 +65,8 @@ func (f *Fates) of(r *store.Run) *fate {
 	return x
 }
 
-// startOf returns when the handler of a run begins that gets its lease now, ns elapsed: a worker may have it ahead of its time.
+// startOf returns when a newly leased run starts, in elapsed ns. Runs may be leased
+// before they are due.
 func startOf(now *store.Meta, r *store.Run) int64 {
 	due := r.Due
 	if r.Clock == store.Wall {
@@ -74,22 +75,22 @@ func startOf(now *store.Meta, r *store.Run) int64 {
 	return max(due, now.Elapsed)
 }
 
-// times turns elapsed times into the time of day, as it was at the beginning of a story.
-type times struct{ wall, elapsed int64 }
+// A timeBase converts elapsed time to wall time, using the offset at the start of a trace.
+type timeBase struct{ wall, elapsed int64 }
 
-func (t times) of(elapsed int64) time.Time { return time.Unix(0, t.wall+elapsed-t.elapsed).UTC() }
+func (t timeBase) of(elapsed int64) time.Time { return time.Unix(0, t.wall+elapsed-t.elapsed).UTC() }
 
-// ended takes in that a run waits again, or has ended.
-func (x *fate) ended(e *store.Event, now *store.Meta) {
+// ended records that the run finished or was rescheduled.
+func (x *runOutcome) ended(e *store.Event, now *store.Meta) {
 	x.last = now.Elapsed
 	if e.Fence == 0 || len(x.starts) == 0 {
 		return
 	}
 	start := &x.starts[len(x.starts)-1]
 	switch {
-	case e.Outcome == store.OutcomeReleased: // it was given back, and has not begun
+	case e.Outcome == store.OutcomeReleased: // never started
 		x.starts = x.starts[:len(x.starts)-1]
-	case e.Run.Started != 0: // it may have waited at its worker
+	case e.Run.Started != 0: // it may have been queued on the worker
 		*start = min(max(*start, e.Run.Started+now.Elapsed-now.Wall), now.Elapsed)
 	}
 }

@@ -10,75 +10,75 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A Stage is a scheduler without a log. Its clocks stand still between two calls of Set.
-type Stage struct {
+// A Target is an offline scheduler whose clocks advance only through Set.
+type Target struct {
 	Dispatcher *dispatch.Dispatcher
-	Set        func(wall int64)                                        // sets the time of day, ns; the elapsed clock goes on by as much
-	Enter      func(commands ...store.Command) ([]store.Result, error) // applies an entry at once, with what the dispatcher adds
+	Set        func(wall int64)                                        // sets the wall clock in ns; the elapsed clock follows
+	Enter      func(commands ...store.Command) ([]store.Result, error) // synchronously applies the commands and the dispatcher's decisions
 	View       func(func(*store.State))
 }
 
-// A Player plays a [Story] on a [Stage]. Its methods are for one goroutine.
+// A Player replays a [Trace] on a [Target]. It is not safe for concurrent use.
 type Player struct {
-	story *Story
-	stage Stage
-	tasks []string        // that can be done now, whoever could then
-	there []store.Session // at the beginning
+	trace           *Trace
+	target          Target
+	tasks           []string // handled by the current program; added to every worker
+	initialSessions []store.Session
 
-	now   int64 // ns elapsed
-	Fates *Fates
-	fixed map[string]bool // schedules and queues that the program of today declares: what was declared then does not count
+	now        int64 // ns elapsed
+	Outcomes   *Outcomes
+	overridden map[string]bool // schedules and queues whose recorded declarations are superseded
 
-	sessions map[uint64]uint64   // of now, by what they were then
-	workers  map[uint64]*standIn // by their sessions of now
+	sessions map[uint64]uint64           // recorded ID to replayed ID
+	workers  map[uint64]*simulatedWorker // by replayed session ID
 	attempts map[uint64]*attempt
 	granted  map[store.RunID]int
-	agenda   agenda
-	added    int               // to the agenda
-	resized  map[*standIn]bool // stand-ins whose slots are not what the dispatcher knows
+	actions  actionQueue
+	added    int                       // actions queued so far
+	resized  map[*simulatedWorker]bool // slot changes not yet reported to the dispatcher
 }
 
-// An attempt is what a stand-in has.
+// An attempt is a lease held by a simulated worker.
 type attempt struct {
-	worker *standIn
-	began  int64 // ns elapsed
-	away   bool  // its handler waits, and has given its slot back
+	worker  *simulatedWorker
+	began   int64 // ns elapsed
+	yielded bool  // the handler has released its slot
 }
 
-// NewPlayer makes a player, which begins with a state. tasks are those that the program of today can do.
-func NewPlayer(s *Story, begins *store.State, tasks []string) *Player {
+// NewPlayer creates a player from the initial state and the current program's tasks.
+func NewPlayer(s *Trace, initial *store.State, tasks []string) *Player {
 	p := &Player{
-		story: s, tasks: tasks, now: s.begun.elapsed, Fates: newFates(), fixed: make(map[string]bool),
-		sessions: make(map[uint64]uint64), workers: make(map[uint64]*standIn), attempts: make(map[uint64]*attempt), granted: make(map[store.RunID]int),
-		resized: make(map[*standIn]bool),
+		trace: s, tasks: tasks, now: s.start.elapsed, Outcomes: newOutcomes(), overridden: make(map[string]bool),
+		sessions: make(map[uint64]uint64), workers: make(map[uint64]*simulatedWorker), attempts: make(map[uint64]*attempt), granted: make(map[store.RunID]int),
+		resized: make(map[*simulatedWorker]bool),
 	}
-	for ses := range begins.Sessions() {
+	for ses := range initial.Sessions() {
 		if !ses.Ended && !ses.Stops {
-			p.there = append(p.there, ses)
+			p.initialSessions = append(p.initialSessions, ses)
 		}
 	}
 	return p
 }
 
-// Mint is [dispatch.Config.Mint]: the run of a tick has the ID that it had then.
+// Mint implements [dispatch.Config.Mint], reusing each tick's recorded run ID.
 func (p *Player) Mint(schedule string, nominal int64) store.RunID {
-	id := p.story.named[tick{schedule, nominal}]
-	if p.Fates.runs[id] != nil { // something else has made it already
+	id := p.trace.tickRuns[tickKey{schedule, nominal}]
+	if p.Outcomes.runs[id] != nil { // already in use
 		return store.RunID{}
 	}
 	return id
 }
 
-// Fix notes what the program of today declares.
-func (p *Player) Fix(b *store.Batch) {
+// Override makes b's declarations supersede the recorded ones.
+func (p *Player) Override(b *store.Batch) {
 	for i := range b.Commands {
 		if name := declared(&b.Commands[i]); name != "" {
-			p.fixed[name] = true
+			p.overridden[name] = true
 		}
 	}
 }
 
-// declared names what a command declares, "" if it declares nothing.
+// declared returns a key for the object that c declares, or "".
 func declared(c *store.Command) string {
 	switch {
 	case c.Schedule != nil && c.Schedule.Declared != 0:
@@ -91,40 +91,40 @@ func declared(c *store.Command) string {
 	return ""
 }
 
-// least is how far apart two entries are, ns: less than on any disk.
-const least = 20_000
+// minEntryGap is the minimum time between entries in ns, below any disk's latency.
+const minEntryGap = 20_000
 
-// Play plays the story to its end. check is called after each entry; its error ends all.
-func (p *Player) Play(stage Stage, check func(*store.State) error) error {
-	p.stage = stage
-	for _, ses := range p.there {
+// Play replays the whole trace. check is called after each entry and can abort it.
+func (p *Player) Play(target Target, check func(*store.State) error) error {
+	p.target = target
+	for _, ses := range p.initialSessions {
 		p.attach(ses.ID, ses.Tasks, ses.Slots)
 	}
-	stage.View(func(st *store.State) { stage.Dispatcher.Lead(st, true) })
+	target.View(func(st *store.State) { target.Dispatcher.Lead(st, true) })
 
-	calls, gaps := p.story.calls, p.story.gaps
+	calls, gaps := p.trace.inputs, p.trace.gaps
 	for idle := false; ; {
-		next := p.story.end
+		next := p.trace.end
 		if len(calls) > 0 {
 			next = min(next, calls[0].at)
 		}
-		if len(p.agenda) > 0 {
-			next = min(next, p.agenda[0].at)
+		if len(p.actions) > 0 {
+			next = min(next, p.actions[0].at)
 		}
-		wait := int64(stage.Dispatcher.Next())
-		if wait <= 0 && idle { // it had nothing to decide after all
+		wait := int64(target.Dispatcher.Next())
+		if wait <= 0 && idle { // nothing was due; avoid spinning
 			wait = int64(time.Second)
 		}
 		next = min(next, p.now+wait)
-		p.set(max(next, p.now+least))
+		p.set(max(next, p.now+minEntryGap))
 
-		// Where nobody led, nothing was decided. Who led next began with the state.
+		// Skip leaderless periods, then rebuild the dispatcher as a new leader would.
 		for len(gaps) > 0 && p.now > gaps[0].From {
 			p.set(max(p.now, gaps[0].To))
 			gaps = gaps[1:]
-			stage.View(func(st *store.State) { stage.Dispatcher.Lead(st, true) })
+			target.View(func(st *store.State) { target.Dispatcher.Lead(st, true) })
 		}
-		if p.now >= p.story.end {
+		if p.now >= p.trace.end {
 			return nil
 		}
 
@@ -137,7 +137,7 @@ func (p *Player) Play(stage Stage, check func(*store.State) error) error {
 			return err
 		}
 		calls, idle = calls[due:], !entered
-		stage.View(func(st *store.State) { err = check(st) })
+		target.View(func(st *store.State) { err = check(st) })
 		if err != nil {
 			return err
 		}
@@ -145,21 +145,22 @@ func (p *Player) Play(stage Stage, check func(*store.State) error) error {
 }
 
 func (p *Player) set(elapsed int64) {
-	p.now = min(elapsed, p.story.end)
-	p.stage.Set(p.story.begun.of(p.now).UnixNano())
+	p.now = min(elapsed, p.trace.end)
+	p.target.Set(p.trace.start.of(p.now).UnixNano())
 }
 
-// enter makes an entry of the calls and of what stand-ins have done by now. It reports whether there was anything to decide.
-func (p *Player) enter(calls []call) (something bool, err error) {
+// enter applies the calls and the due worker actions as one entry, and reports
+// whether it had any commands.
+func (p *Player) enter(calls []input) (applied bool, err error) {
 	var commands []store.Command
-	opened := make(map[int]*call)
+	opened := make(map[int]*input)
 	for i := range calls {
 		if calls[i].command.Kind == 0 {
-			p.move(&calls[i])
+			p.setConnected(&calls[i])
 			continue
 		}
-		c, counts := p.again(calls[i].command)
-		if !counts {
+		c, ok := p.rewrite(calls[i].command)
+		if !ok {
 			continue
 		}
 		if c.Kind == store.KindOpenSession {
@@ -167,14 +168,14 @@ func (p *Player) enter(calls []call) (something bool, err error) {
 		}
 		commands = append(commands, c)
 	}
-	for len(p.agenda) > 0 && p.agenda[0].at <= p.now {
-		if c, counts := p.act(heap.Pop(&p.agenda).(*due)); counts {
+	for len(p.actions) > 0 && p.actions[0].at <= p.now {
+		if c, ok := p.act(heap.Pop(&p.actions).(*scheduledAction)); ok {
 			commands = append(commands, c)
 		}
 	}
 
 	p.resize()
-	results, err := p.stage.Enter(commands...)
+	results, err := p.target.Enter(commands...)
 	if err != nil {
 		return false, err
 	}
@@ -185,23 +186,24 @@ func (p *Player) enter(calls []call) (something bool, err error) {
 	return len(results) > 0, nil
 }
 
-// resize tells the dispatcher how many slots there are, which stand-ins cannot while it calls them.
+// resize reports slot changes, which workers cannot do from dispatcher callbacks.
 func (p *Player) resize() {
 	for w := range p.resized {
-		p.stage.Dispatcher.SetSlots(w.session, w.slots)
-		p.stage.Dispatcher.SetCapacity(w.session, w.slots, 0)
+		p.target.Dispatcher.SetSlots(w.session, w.slots)
+		p.target.Dispatcher.SetCapacity(w.session, w.slots, 0)
 	}
 	clear(p.resized)
 }
 
-// again returns a call as it is made once more. It reports false for one that the program of today makes in its own way.
-func (p *Player) again(c store.Command) (_ store.Command, counts bool) {
-	if p.fixed[declared(&c)] {
+// rewrite adapts a recorded command to the replayed state. It reports false for a
+// superseded declaration.
+func (p *Player) rewrite(c store.Command) (_ store.Command, ok bool) {
+	if p.overridden[declared(&c)] {
 		return c, false
 	}
 	c.Session, c.Seq, c.Ack = 0, 0, 0
 	index := uint64(0)
-	p.stage.View(func(st *store.State) { index = st.Meta().Index })
+	p.target.View(func(st *store.State) { index = st.Meta().Index })
 	switch {
 	case c.Enqueue != nil && c.Enqueue.AsOf != 0:
 		e := *c.Enqueue
@@ -219,50 +221,50 @@ func (p *Player) again(c store.Command) (_ store.Command, counts bool) {
 		if now, moved := p.sessions[c.End.ID]; moved {
 			c.End = &store.EndSession{ID: now}
 		}
-	case c.Schedule != nil: // the leader stamps it
+	case c.Schedule != nil: // copied because the leader modifies it
 		s := *c.Schedule
 		c.Schedule = &s
 	}
 	return c, true
 }
 
-// attach gives a session its stand-in, unless it executes nothing.
+// attach creates a simulated worker for a session that executes runs.
 func (p *Player) attach(session uint64, tasks []string, slots uint32) {
 	if len(tasks) == 0 || slots == 0 {
 		return
 	}
-	w := &standIn{player: p, session: session, tasks: slices.Concat(tasks, p.tasks), slots: int(slots)}
+	w := &simulatedWorker{player: p, session: session, tasks: slices.Concat(tasks, p.tasks), slots: int(slots)}
 	p.workers[session] = w
 	w.attach()
 }
 
-// move has a worker come back, or loses it.
-func (p *Player) move(c *call) {
+// setConnected disconnects or reconnects a worker.
+func (p *Player) setConnected(c *input) {
 	w := p.workers[cmp.Or(p.sessions[c.session], c.session)]
 	switch {
-	case w == nil: // it executes nothing
-	case c.back:
+	case w == nil: // the session has no worker
+	case c.reconnected:
 		w.attach()
 	default:
-		p.stage.Dispatcher.Detach(w.session)
+		p.target.Dispatcher.Detach(w.session)
 	}
 }
 
-// A standIn takes the place of a worker. What its attempts do is what they did then.
-type standIn struct {
+// A simulatedWorker repeats the recorded actions of each attempt.
+type simulatedWorker struct {
 	player  *Player
 	session uint64
 	tasks   []string
-	slots   int // with those of handlers that wait
+	slots   int // plus one for each yielded handler
 }
 
-func (w *standIn) attach() {
-	w.player.stage.Dispatcher.Attach(w.session, w, w.tasks, w.slots)
-	w.player.stage.Dispatcher.SetCapacity(w.session, w.slots, 0)
+func (w *simulatedWorker) attach() {
+	w.player.target.Dispatcher.Attach(w.session, w, w.tasks, w.slots)
+	w.player.target.Dispatcher.SetCapacity(w.session, w.slots, 0)
 }
 
 // Assign implements [dispatch.Worker].
-func (w *standIn) Assign(grants []dispatch.Grant) {
+func (w *simulatedWorker) Assign(grants []dispatch.Grant) {
 	p := w.player
 	for _, g := range grants {
 		if p.attempts[g.Run.Fence] != nil {
@@ -272,35 +274,38 @@ func (w *standIn) Assign(grants []dispatch.Grant) {
 		p.attempts[g.Run.Fence] = a
 		for _, x := range p.script(g.Run) {
 			p.added++
-			heap.Push(&p.agenda, &due{a.began + x.after, p.added, g.Run.Fence, x.command})
+			heap.Push(&p.actions, &scheduledAction{a.began + x.after, p.added, g.Run.Fence, x.command})
 		}
 	}
 }
 
-// Cancel implements [dispatch.Worker]. It is called for all leases that have ended, those that were reported too.
-func (w *standIn) Cancel(_ *store.Run, fence uint64) {
+// Cancel implements [dispatch.Worker]. It is called for every ended lease,
+// including completed ones.
+func (w *simulatedWorker) Cancel(_ *store.Run, fence uint64) {
 	if a := w.player.attempts[fence]; a != nil {
-		a.leaves(false)
+		a.setYielded(false)
 		delete(w.player.attempts, fence)
 	}
 }
 
-// Preempt implements [dispatch.Worker]. When an attempt ended is in the story already.
-func (w *standIn) Preempt(*store.Run, uint64) {}
+// Preempt implements [dispatch.Worker]. The trace already determines when attempts end.
+func (w *simulatedWorker) Preempt(*store.Run, uint64) {}
 
-// script returns what the next attempt of a run does. One that there was not takes as long as is usual, and succeeds.
-func (p *Player) script(r *store.Run) []act {
+// script returns the actions of a run's next attempt. An unrecorded attempt
+// succeeds after the task's median duration.
+func (p *Player) script(r *store.Run) []action {
 	n := p.granted[r.ID]
 	p.granted[r.ID]++
-	if tries := p.story.tries[r.ID]; n < len(tries) {
-		return tries[n].acts
+	if tries := p.trace.attempts[r.ID]; n < len(tries) {
+		return tries[n].actions
 	}
 	report := store.Report{Run: r.ID, Outcome: store.OutcomeSucceeded}
-	return []act{{p.story.usual[r.Spec.Task], store.Command{Kind: store.KindComplete, Complete: &store.Complete{Reports: []store.Report{report}}}}}
+	return []action{{p.trace.medianDuration[r.Spec.Task], store.Command{Kind: store.KindComplete, Complete: &store.Complete{Reports: []store.Report{report}}}}}
 }
 
-// act returns what a stand-in does now, under the lease that its run has. It reports false if that lease has ended.
-func (p *Player) act(d *due) (c store.Command, counts bool) {
+// act returns an action's command under the replayed lease, or false if the lease
+// has ended.
+func (p *Player) act(d *scheduledAction) (c store.Command, ok bool) {
 	a := p.attempts[d.fence]
 	if a == nil {
 		return c, false
@@ -309,14 +314,14 @@ func (p *Player) act(d *due) (c store.Command, counts bool) {
 	switch {
 	case c.Complete != nil:
 		rep := c.Complete.Reports[0]
-		rep.Fence, rep.Started, rep.Finished = d.fence, p.story.begun.of(a.began).UnixNano(), p.story.begun.of(p.now).UnixNano()
+		rep.Fence, rep.Started, rep.Finished = d.fence, p.trace.start.of(a.began).UnixNano(), p.trace.start.of(p.now).UnixNano()
 		c.Complete = &store.Complete{Session: a.worker.session, Reports: []store.Report{rep}}
-		a.leaves(false)
+		a.setYielded(false)
 	case c.EndLease != nil:
 		e := *c.EndLease
 		e.Fence = d.fence
 		c.EndLease = &e
-		a.leaves(false)
+		a.setYielded(false)
 	case c.Steps != nil:
 		s := *c.Steps
 		s.Fence = d.fence
@@ -325,19 +330,19 @@ func (p *Player) act(d *due) (c store.Command, counts bool) {
 		y := *c.Yield
 		y.Fence = d.fence
 		c.Yield = &y
-		a.leaves(!y.Back)
+		a.setYielded(!y.Back)
 	}
 	return c, true
 }
 
-// leaves notes whether a handler waits for other runs: then its slot is free.
-func (a *attempt) leaves(away bool) {
-	if a.away == away {
+// setYielded frees or retakes the attempt's slot.
+func (a *attempt) setYielded(yielded bool) {
+	if a.yielded == yielded {
 		return
 	}
 	w := a.worker
-	a.away = away
-	if away {
+	a.yielded = yielded
+	if yielded {
 		w.slots++
 	} else {
 		w.slots--
@@ -345,28 +350,28 @@ func (a *attempt) leaves(away bool) {
 	w.player.resized[w] = true
 }
 
-// due is something that a stand-in does at a time.
-type due struct {
+// A scheduledAction is a worker action with an absolute time.
+type scheduledAction struct {
 	at      int64 // ns elapsed
-	number  int   // of two at the same time the lower one is first
+	number  int   // breaks ties
 	fence   uint64
 	command store.Command
 }
 
-// agenda is a heap, the earliest first.
-type agenda []*due
+// actionQueue is a min-heap by time.
+type actionQueue []*scheduledAction
 
-func (a agenda) Len() int { return len(a) }
-func (a agenda) Less(i, j int) bool {
+func (a actionQueue) Len() int { return len(a) }
+func (a actionQueue) Less(i, j int) bool {
 	return cmp.Or(cmp.Compare(a[i].at, a[j].at), a[i].number-a[j].number) < 0
 }
-func (a agenda) Swap(i, j int) { a[i], a[j] = a[j], a[i] }
+func (a actionQueue) Swap(i, j int) { a[i], a[j] = a[j], a[i] }
 
 // Push implements [heap.Interface].
-func (a *agenda) Push(x any) { *a = append(*a, x.(*due)) }
+func (a *actionQueue) Push(x any) { *a = append(*a, x.(*scheduledAction)) }
 
 // Pop implements [heap.Interface].
-func (a *agenda) Pop() any {
+func (a *actionQueue) Pop() any {
 	last := (*a)[len(*a)-1]
 	*a = (*a)[:len(*a)-1]
 	return last

@@ -10,59 +10,60 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A Story is what a log tells of some time.
-type Story struct {
-	Then *Fates // what became of all
+// A Trace holds the inputs and outcomes extracted from a range of the log.
+type Trace struct {
+	Recorded *Outcomes
 
-	begun times
-	end   int64                  // ns elapsed
-	gaps  []store.Span           // in which nobody led: ns elapsed
-	calls []call                 // in the order of time
-	tries map[store.RunID][]*try // of each run, in order
-	usual map[string]int64       // ns that an attempt takes which succeeds, by task: the median
-	named map[tick]store.RunID   // the runs that ticks have made
+	start          timeBase
+	end            int64                              // ns elapsed
+	gaps           []store.Span                       // leaderless periods, ns elapsed
+	inputs         []input                            // in time order
+	attempts       map[store.RunID][]*recordedAttempt // of each run, in order
+	medianDuration map[string]int64                   // of successful attempts by task, ns
+	tickRuns       map[tickKey]store.RunID
 }
 
-// A call is something that came from outside at a time: a command, or a worker that was lost or came back.
-type call struct {
-	at      int64         // ns elapsed
-	command store.Command // of no kind: a worker was lost, or came back
-	session uint64        // that it has opened; of the worker
-	back    bool          // it came back
+// An input is an external event: a command, or a worker disconnecting or reconnecting.
+type input struct {
+	at          int64         // ns elapsed
+	command     store.Command // zero for a worker event
+	session     uint64        // the worker's session, or the one that the command opened
+	reconnected bool
 }
 
-// A try is what came from the worker during an attempt.
-type try struct {
-	begun   int64 // ns elapsed
+// A recordedAttempt holds the actions that a worker took during one attempt.
+type recordedAttempt struct {
+	start   int64 // ns elapsed
 	session uint64
-	acts    []act
+	actions []action
 }
 
-// An act is a command of a worker or of a handler.
-type act struct {
-	after   int64 // ns since the attempt has begun
+// An action is a command sent by a worker or handler.
+type action struct {
+	after   int64 // ns since the attempt started
 	command store.Command
 }
 
-// Tell makes a story of the entries after a state, which it changes, up to a time. A worker out of contact has kept its leases for patience,
-// unless its session says otherwise. check is called after each entry; its error ends all.
-func Tell(state *store.State, entries iter.Seq2[store.Entry, error], to time.Time, patience time.Duration, check func(*store.State) error) (*Story, error) {
+// NewTrace applies entries to state and returns their trace, which ends at to.
+// lostAfter is the default time for which a disconnected worker kept its leases.
+// check is called after each entry and can abort.
+func NewTrace(state *store.State, entries iter.Seq2[store.Entry, error], to time.Time, lostAfter time.Duration, check func(*store.State) error) (*Trace, error) {
 	m := state.Meta()
-	s := &Story{
-		Then: newFates(), begun: times{m.Wall, m.Elapsed}, tries: make(map[store.RunID][]*try), usual: make(map[string]int64),
-		named: make(map[tick]store.RunID),
+	s := &Trace{
+		Recorded: newOutcomes(), start: timeBase{m.Wall, m.Elapsed}, attempts: make(map[store.RunID][]*recordedAttempt), medianDuration: make(map[string]int64),
+		tickRuns: make(map[tickKey]store.RunID),
 	}
 	s.end = m.Elapsed + to.UnixNano() - m.Wall
 
 	took := make(map[string][]int64)
-	leases := make(map[uint64]*try)
+	leases := make(map[uint64]*recordedAttempt)
 	for r := range state.LiveRuns() {
 		if r.State == store.Running {
 			leases[r.Fence] = s.begin(r, m.Elapsed)
 		}
 	}
 
-	contact := &contacts{story: s, patience: int64(patience), lost: make(map[uint64]bool)}
+	disconnects := &disconnectTracker{trace: s, lostAfter: int64(lostAfter), lost: make(map[uint64]bool)}
 	done := make(map[[2]uint64]bool) // calls by session and number
 	before := m
 	for e, err := range entries {
@@ -73,12 +74,12 @@ func Tell(state *store.State, entries iter.Seq2[store.Entry, error], to time.Tim
 			state.Advance(e.Index, e.Term)
 			continue
 		}
-		b, err := store.DecodeBatch(bytes.Clone(e.Data)) // the calls are kept
+		b, err := store.DecodeBatch(bytes.Clone(e.Data)) // the commands outlive the entry
 		if err != nil {
 			return nil, err
 		}
 
-		contact.before(state, b, leases)
+		disconnects.before(state, b, leases)
 		results, events := state.Apply(e.Index, e.Term, b)
 		now := state.Meta()
 		if now.Term != before.Term {
@@ -86,7 +87,7 @@ func Tell(state *store.State, entries iter.Seq2[store.Entry, error], to time.Tim
 		}
 		before = now
 
-		// A call that was repeated is in the log twice, and was one.
+		// Deduplicate retried calls.
 		for i := range b.Commands {
 			c := &b.Commands[i]
 			id := [2]uint64{c.Session, c.Seq}
@@ -94,44 +95,44 @@ func Tell(state *store.State, entries iter.Seq2[store.Entry, error], to time.Tim
 				continue
 			}
 			done[id] = true
-			if fromOutside(c) {
-				s.calls = append(s.calls, call{at: now.Elapsed, command: *c, session: results[i].N})
+			if isExternal(c) {
+				s.inputs = append(s.inputs, input{at: now.Elapsed, command: *c, session: results[i].N})
 			} else {
-				note(leases, c, &now)
+				recordAction(leases, c, &now)
 			}
 		}
 
-		contact.after(events, now.Elapsed)
-		s.follow(leases, took, events, &now)
-		s.Then.See(state, events)
+		disconnects.after(events, now.Elapsed)
+		s.observe(leases, took, events, &now)
+		s.Recorded.Observe(state, events)
 		if err := check(state); err != nil {
 			return nil, err
 		}
 	}
 
-	slices.SortStableFunc(s.calls, func(a, b call) int { return cmp.Compare(a.at, b.at) }) // that a worker was lost is known later
+	slices.SortStableFunc(s.inputs, func(a, b input) int { return cmp.Compare(a.at, b.at) }) // disconnections are detected late
 	for task, all := range took {
 		slices.Sort(all)
-		s.usual[task] = all[len(all)/2]
+		s.medianDuration[task] = all[len(all)/2]
 	}
 	return s, nil
 }
 
-// begin notes that an attempt of a run begins at a time.
-func (s *Story) begin(r *store.Run, at int64) *try {
-	t := &try{begun: at, session: r.Session}
-	s.tries[r.ID] = append(s.tries[r.ID], t)
+// begin records the start of an attempt.
+func (s *Trace) begin(r *store.Run, at int64) *recordedAttempt {
+	t := &recordedAttempt{start: at, session: r.Session}
+	s.attempts[r.ID] = append(s.attempts[r.ID], t)
 	return t
 }
 
-// follow takes in what an entry has changed.
-func (s *Story) follow(leases map[uint64]*try, took map[string][]int64, events []store.Event, now *store.Meta) {
+// observe records an entry's events.
+func (s *Trace) observe(leases map[uint64]*recordedAttempt, took map[string][]int64, events []store.Event, now *store.Meta) {
 	for i := range events {
 		e := &events[i]
 		switch e.Kind {
 		case store.EventEnqueued:
 			if m := e.Run.More; m != nil && m.Schedule != "" && m.Nominal != 0 {
-				s.named[tick{m.Schedule, m.Nominal}] = e.Run.ID
+				s.tickRuns[tickKey{m.Schedule, m.Nominal}] = e.Run.ID
 			}
 		case store.EventLeased:
 			leases[e.Run.Fence] = s.begin(e.Run, startOf(now, e.Run))
@@ -143,43 +144,45 @@ func (s *Story) follow(leases map[uint64]*try, took map[string][]int64, events [
 			delete(leases, e.Fence)
 			switch e.Outcome {
 			case store.OutcomeSucceeded:
-				took[e.Run.Spec.Task] = append(took[e.Run.Spec.Task], now.Elapsed-t.begun)
-			case store.OutcomeReleased: // it has never begun, and is granted again
-				tries := s.tries[e.Run.ID]
-				s.tries[e.Run.ID] = tries[:len(tries)-1]
+				took[e.Run.Spec.Task] = append(took[e.Run.Spec.Task], now.Elapsed-t.start)
+			case store.OutcomeReleased: // never started
+				tries := s.attempts[e.Run.ID]
+				s.attempts[e.Run.ID] = tries[:len(tries)-1]
 			default:
 			}
-		default: // says nothing of attempts
+		default:
 		}
 	}
 }
 
-// fromOutside reports whether somebody has asked for a command. All others are decisions of the leader, or come from attempts.
-func fromOutside(c *store.Command) bool {
+// isExternal reports whether c came from a caller, rather than from the leader or
+// an attempt.
+func isExternal(c *store.Command) bool {
 	switch c.Kind {
 	case store.KindEnqueue, store.KindCancel, store.KindRetryNow, store.KindPauseRun, store.KindResumeRun, store.KindSignal,
 		store.KindPutSchedule, store.KindPauseSchedule, store.KindDeleteSchedule, store.KindRunNow, store.KindBackfill, store.KindCanary,
 		store.KindPutCalendar, store.KindOpenSession, store.KindStopSession:
 		return true
 	case store.KindPutQueue:
-		return c.QueuePart != store.QueueShut // its breaker is the leader's
+		return c.QueuePart != store.QueueShut // the leader trips circuit breakers
 	default:
 		return false
 	}
 }
 
-// note keeps what came from an attempt, so that a stand-in can do it again. A checkpoint is not kept: its data are not recorded.
-func note(leases map[uint64]*try, c *store.Command, now *store.Meta) {
+// recordAction adds c to its attempt. Checkpoints are skipped, since recordings
+// omit their data.
+func recordAction(leases map[uint64]*recordedAttempt, c *store.Command, now *store.Meta) {
 	add := func(fence uint64, c store.Command) {
 		if t := leases[fence]; t != nil {
-			t.acts = append(t.acts, act{max(now.Elapsed-t.begun, 0), c})
+			t.actions = append(t.actions, action{max(now.Elapsed-t.start, 0), c})
 		}
 	}
 	switch c.Kind {
 	case store.KindComplete:
 		for _, rep := range c.Complete.Reports {
 			if t := leases[rep.Fence]; t != nil && rep.Started != 0 {
-				t.waited(rep.Started + now.Elapsed - now.Wall - t.begun)
+				t.delayStart(rep.Started + now.Elapsed - now.Wall - t.start)
 			}
 			add(rep.Fence, store.Command{Kind: c.Kind, Complete: &store.Complete{Reports: []store.Report{rep}}})
 		}
@@ -189,17 +192,17 @@ func note(leases map[uint64]*try, c *store.Command, now *store.Meta) {
 		add(c.Steps.Fence, *c)
 	case store.KindYield:
 		add(c.Yield.Fence, *c)
-	default: // the leader decides it again
+	default: // the dispatcher decides it again
 	}
 }
 
-// waited notes that a worker has had a run for so long (ns) before its handler began: it had no slot.
-func (t *try) waited(ns int64) {
+// delayStart accounts for the ns that a leased run waited for a slot.
+func (t *recordedAttempt) delayStart(ns int64) {
 	if ns <= 0 {
 		return
 	}
-	t.begun += ns
-	for i := range t.acts {
-		t.acts[i].after = max(t.acts[i].after-ns, 0)
+	t.start += ns
+	for i := range t.actions {
+		t.actions[i].after = max(t.actions[i].after-ns, 0)
 	}
 }

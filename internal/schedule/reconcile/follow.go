@@ -160,7 +160,7 @@ func (k *Keeper) readFiles(ctx context.Context) (*Set, error) {
 		err := k.mayFire(ctx, &p, patience)
 		switch {
 		case err == nil:
-		case !node.NotAsked(err):
+		case !node.IsTriggerUnavailable(err):
 			p.refusals = append(p.refusals, err)
 		case errors.Is(err, dispatch.ErrSlow):
 			patience = triggereval.Impatient(patience)

@@ -103,7 +103,7 @@ func (k *Keeper) declareCalendars(ctx context.Context) error {
 	if len(k.cfg.Calendars) == 0 {
 		return nil
 	}
-	if err := k.node.Replica.Confirmed(ctx); err != nil { // this node may lag behind what others have set
+	if err := k.node.Replica.AwaitAllWrites(ctx); err != nil { // this node may lag behind what others have set
 		return err
 	}
 
@@ -126,7 +126,7 @@ func (k *Keeper) declareCalendars(ctx context.Context) error {
 // trigger could not be asked, its tenant has as many schedules as it may, or the cluster has too much to do.
 func mayPass(err error) bool {
 	_, busy := errors.AsType[*node.OverloadedError](err)
-	return node.NotAsked(err) || busy
+	return node.IsTriggerUnavailable(err) || busy
 }
 
 // declareAll puts definitions in force, except those that [mayPass] later: it returns these, to be declared again, and notes in held what is wrong

@@ -20,7 +20,7 @@ import (
 func (k *Keeper) Put(ctx context.Context, d *Definition) error {
 	put := d.PutSchedule
 	put.Author = cmp.Or(put.Author, k.cfg.Author())
-	if err := k.node.Replica.Promised(ctx); err != nil { // a calendar that was just set must be found
+	if err := k.node.Replica.AwaitOwnWrites(ctx); err != nil { // a calendar that was just set must be found
 		return err
 	}
 	if err := k.knowsSteps(d); err != nil {
@@ -47,7 +47,7 @@ func (k *Keeper) Put(ctx context.Context, d *Definition) error {
 
 	// With thousands of schedules, an entry for each would make every start slow. A lone node knows that it can do without; one
 	// of several may not have seen yet what others have changed.
-	if idle && k.node.Replica.Alone() {
+	if idle && k.node.Replica.SingleNode() {
 		return nil
 	}
 

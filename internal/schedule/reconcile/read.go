@@ -83,7 +83,7 @@ func (k *Keeper) Versions(id string) ([]*store.ScheduleVersion, error) {
 // ctx.
 func (k *Keeper) Book(ctx context.Context, id string) (*ledger.Book, error) {
 	b := &ledger.Book{
-		Zone: time.UTC, Recent: make(ledger.Recent), Unanswered: func() string { return k.node.Peers.Unanswered(ctx, id) },
+		Zone: time.UTC, Recent: make(ledger.Recent), Unanswered: func() string { return k.node.Peers.StallReason(ctx, id) },
 		Kept: func(number uint64, from, to int64) iter.Seq2[*store.Tick, error] {
 			return until(ctx, k.node.Replica.Storage().Ticks(number, from, to, false))
 		},

@@ -241,7 +241,7 @@ func TestWithBackups_BadDirectoryDoesNotAffectRuns(t *testing.T) {
 		if h := s.Health(t.Context()); !h.OK || h.Backup.Error == "" || len(h.Reasons) != 2 || !strings.Contains(h.Reasons[0], dir) || !strings.Contains(h.Reasons[1], dir) {
 			t.Errorf("Health() = %+v, want OK with backup and log archive errors", h)
 		}
-		if n := log.count("backup fails"); n != 1 {
+		if n := log.count("backup failed"); n != 1 {
 			t.Errorf("logged %d times, want 1", n)
 		}
 

@@ -191,7 +191,7 @@ func TestRestoreAt_AcceptsAdvertisedRange(t *testing.T) {
 		if !errors.Is(err, scheduler.ErrNotFound) {
 			t.Fatalf("yesterday: got %v, want %v", err, scheduler.ErrNotFound)
 		}
-		if offer := since.Format(time.RFC3339); !strings.Contains(err.Error(), "moments can be restored from "+offer) {
+		if offer := since.Format(time.RFC3339); !strings.Contains(err.Error(), "the archive can be restored from "+offer) {
 			t.Errorf("error does not mention %s: %v", offer, err)
 		}
 		if err := scheduler.RestoreAt(dir, backups, since, ""); err != nil {
@@ -400,7 +400,7 @@ func TestRestoreAt_UpToCorruption(t *testing.T) {
 
 		dir := filepath.Join(t.TempDir(), "restored")
 		corruptErr := scheduler.RestoreAt(dir, backups, late, "")
-		_, named, _ := strings.Cut(fmt.Sprint(corruptErr), "what came after ")
+		_, named, _ := strings.Cut(fmt.Sprint(corruptErr), "changes after ")
 		named, _, _ = strings.Cut(named, " ")
 		whole, err := time.Parse(time.RFC3339Nano, named)
 		if err != nil {
@@ -485,7 +485,7 @@ func TestWithBackups_SkipsRolledBackDataDir(t *testing.T) {
 		if err := os.CopyFS(copied, os.DirFS(dir)); err != nil {
 			t.Fatal(err)
 		}
-		const fault = "was its data folder set back by hand?"
+		const fault = "data directory was rolled back manually"
 		if got := live(dir, 3); strings.Contains(got, fault) {
 			t.Errorf("health after a restart = %s", got)
 		}

@@ -25,7 +25,7 @@ func newSimScheduler(l sim.ProcessConfig) (*scheduler.Scheduler, error) {
 		scheduler.WithNodeID(l.ID),
 		scheduler.WithLogger(l.Logger),
 		apitest.Root.Override(bridge.Overrides{
-			Clock: l.Clock, OpenLog: l.OpenLog, Storage: func() (node.Storage, error) { return l.OpenStorage(), nil }, Behind: l.Trailing,
+			Clock: l.Clock, OpenLog: l.OpenLog, Storage: func() (node.Storage, error) { return l.OpenStorage(), nil }, TrailingBytes: l.Trailing,
 		}),
 	}, l.Options...)
 	if len(l.Peers) > 1 {

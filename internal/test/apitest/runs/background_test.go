@@ -138,7 +138,7 @@ func TestWithBackground_an_error_ends_Run(t *testing.T) {
 		}))
 		began := time.Now()
 		err := s.Run(t.Context())
-		if want := "scheduler: shutdown: function of WithBackground: no database"; err == nil || err.Error() != want || time.Since(began) != time.Minute {
+		if want := "scheduler: shutdown: background function: no database"; err == nil || err.Error() != want || time.Since(began) != time.Minute {
 			t.Errorf("after %v got %v, want %s", time.Since(began), err, want)
 		}
 	})
@@ -149,7 +149,7 @@ func TestWithBackground_a_panic_is_an_error(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.NewScheduler(t, scheduler.WithBackground(func(context.Context, *scheduler.Scheduler) error { panic("no map") }))
 		err := s.Run(t.Context())
-		if want := "scheduler: shutdown: function of WithBackground: panic: no map"; err == nil || err.Error() != want {
+		if want := "scheduler: shutdown: background function: panic: no map"; err == nil || err.Error() != want {
 			t.Errorf("got %v, want %s", err, want)
 		}
 	})
@@ -182,7 +182,7 @@ func TestWithBackground_the_end_of_its_goroutine_is_an_error(t *testing.T) {
 		}))
 		began := time.Now()
 		err := s.Run(t.Context())
-		if want := "scheduler: shutdown: function of WithBackground: it has left its goroutine"; err == nil || err.Error() != want || !time.Now().Equal(began) {
+		if want := "scheduler: shutdown: background function: called runtime.Goexit"; err == nil || err.Error() != want || !time.Now().Equal(began) {
 			t.Errorf("after %v got %v, want %s at once", time.Since(began), err, want)
 		}
 	})

@@ -176,7 +176,7 @@ func TestWithOnFailed_holds_up_nothing(t *testing.T) {
 			t.Errorf("told of %d runs, want 1001", n)
 		}
 		apitest.WantLines(t, "logged", logged.Take(),
-			"alerts are left out: a function takes too long", "function for alerts panicked", "alerts were left out: a function took too long")
+			"alert queue is full; dropping alerts", "alert callback panicked", "alerts dropped because a callback was too slow")
 	})
 }
 

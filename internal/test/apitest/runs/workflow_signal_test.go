@@ -55,7 +55,7 @@ func TestSignal_CountsOnceTheTestsHaveSucceeded(t *testing.T) {
 			t.Errorf("got %v and %v, and it did %q; want one charge, where the tests have succeeded", failed, err, shop.log())
 		}
 		for _, run := range []scheduler.RunID{question, good.ID()} {
-			want := "ann has answered it already, at 2000-01-01T00:01:00Z"
+			want := "already answered by ann at 2000-01-01T00:01:00Z"
 			if run != question {
 				want = "run already finished (succeeded)"
 			}

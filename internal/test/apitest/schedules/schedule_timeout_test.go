@@ -110,7 +110,7 @@ func TestSchedule_WhoseHandlerHangs(t *testing.T) {
 			t.Errorf("the run that hung: %+v", failed)
 		}
 		apitest.Shutdown(t, s)
-		if n := strings.Count(log.String(), "has skipped 3 ticks in a row"); n != 1 {
+		if n := strings.Count(log.String(), "schedule skipped 3 ticks in a row"); n != 1 {
 			t.Errorf("%d lines are about it:\n%s", n, &log)
 		}
 	})
