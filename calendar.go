@@ -42,15 +42,15 @@ func Except(calendars ...Calendar) TriggerOption {
 
 // Calendars returns the union of the calendars.
 func Calendars(calendars ...Calendar) (all Calendar) {
-	var faults []error
+	var errs []error
 	for _, c := range calendars {
 		if len(c.except) == 0 && c.err == nil {
 			c.err = fmt.Errorf("zero Calendar: %w", ErrInvalid)
 		}
 		all.except = append(all.except, c.except...)
-		faults = append(faults, c.err)
+		errs = append(errs, c.err)
 	}
-	all.err = errors.Join(faults...)
+	all.err = errors.Join(errs...)
 	return all
 }
 
@@ -98,12 +98,12 @@ func NamedCalendar(name string) Calendar {
 func WithCalendar(name string, c Calendar) Option {
 	return option(func(o *config) {
 		c := Calendars(c)
-		o.fault(cmp.Or(reconcile.Name("calendar name", name), c.err))
+		o.addError(cmp.Or(reconcile.Name("calendar name", name), c.err))
 		if slices.ContainsFunc(c.except, func(x store.Exclusion) bool { return x.Calendar != "" }) {
-			o.fault(fmt.Errorf("calendar %q must not contain a named calendar: %w", name, ErrInvalid))
+			o.addError(fmt.Errorf("calendar %q must not contain a named calendar: %w", name, ErrInvalid))
 		}
 		if _, twice := o.calendars[name]; twice {
-			o.fault(fmt.Errorf("calendar %q: %w", name, ErrDuplicate))
+			o.addError(fmt.Errorf("calendar %q: %w", name, ErrDuplicate))
 		}
 		if o.calendars == nil {
 			o.calendars = make(map[string][]store.Exclusion)
@@ -121,12 +121,12 @@ func WithCalendar(name string, c Calendar) Option {
 //
 // Errors: [ErrInvalid] and the common write errors.
 func (s *Scheduler) SetCalendar(ctx context.Context, name string, c Calendar) (err error) {
-	defer during(&err, "set calendar %q", name)
+	defer annotate(&err, "set calendar %q", name)
 	c = Calendars(c)
 	if err := cmp.Or(s.check(), reconcile.Name("calendar name", name), c.err); err != nil {
 		return err
 	}
-	return in(s).node.Replica.Call(ctx, store.Command{Kind: store.KindPutCalendar, Calendar: &store.PutCalendar{
+	return componentsOf(s).node.Replica.Call(ctx, store.Command{Kind: store.KindPutCalendar, Calendar: &store.PutCalendar{
 		Calendar: store.Calendar{Name: name, Except: c.except},
 	}})
 }
@@ -134,22 +134,22 @@ func (s *Scheduler) SetCalendar(ctx context.Context, name string, c Calendar) (e
 // DeleteCalendar deletes a named calendar. It returns [ErrNotFound] if there is
 // none and [ErrConflict] if a schedule uses it.
 func (s *Scheduler) DeleteCalendar(ctx context.Context, name string) (err error) {
-	defer during(&err, "delete calendar %q", name)
+	defer annotate(&err, "delete calendar %q", name)
 	if err := s.check(); err != nil {
 		return err
 	}
-	return in(s).node.Replica.Call(ctx, store.Command{Kind: store.KindPutCalendar, Calendar: &store.PutCalendar{
+	return componentsOf(s).node.Replica.Call(ctx, store.Command{Kind: store.KindPutCalendar, Calendar: &store.PutCalendar{
 		Calendar: store.Calendar{Name: name}, Delete: true,
 	}})
 }
 
 // Calendars returns the sorted names of the stored calendars.
 func (s *Scheduler) Calendars(ctx context.Context) ([]string, error) {
-	if err := s.reading(ctx); err != nil {
-		return nil, failure(err, "calendars")
+	if err := s.awaitReadable(ctx); err != nil {
+		return nil, opError(err, "calendars")
 	}
 	var names []string
-	for c := range node.Walk(in(s).node, (*store.State).AllCalendars) {
+	for c := range node.Walk(componentsOf(s).node, (*store.State).AllCalendars) {
 		names = append(names, c.Name)
 	}
 	slices.Sort(names)
@@ -161,12 +161,12 @@ func (s *Scheduler) Calendars(ctx context.Context) ([]string, error) {
 // To recover an earlier version, read it from a historical view ([Scheduler.At])
 // and pass it to [Scheduler.SetCalendar].
 func (s *Scheduler) Calendar(ctx context.Context, name string) (c Calendar, err error) {
-	defer during(&err, "calendar %q", name)
-	if err := s.reading(ctx); err != nil {
+	defer annotate(&err, "calendar %q", name)
+	if err := s.awaitReadable(ctx); err != nil {
 		return Calendar{}, err
 	}
 	err = ErrNotFound
-	in(s).node.Replica.View(func(st *store.State) {
+	componentsOf(s).node.Replica.View(func(st *store.State) {
 		if kept := st.Calendar(name); kept != nil {
 			c, err = Calendar{except: kept.Except}, nil
 		}

@@ -22,7 +22,7 @@ import (
 func WithCluster(c cluster.Config) Option {
 	return option(func(o *config) {
 		if c.ID != "" {
-			o.fault(reconcile.Name("node ID", c.ID))
+			o.addError(reconcile.Name("node ID", c.ID))
 		}
 		o.Cluster = &c
 	})
@@ -37,13 +37,13 @@ func (c *config) checkCluster() {
 	case c.ID == "":
 		c.ID = c.Cluster.ID
 	case c.Cluster.ID != "" && c.Cluster.ID != c.ID:
-		c.fault(fmt.Errorf("WithNodeID %q differs from the WithCluster ID %q: %w", c.ID, c.Cluster.ID, ErrInvalid))
+		c.addError(fmt.Errorf("WithNodeID %q differs from the WithCluster ID %q: %w", c.ID, c.Cluster.ID, ErrInvalid))
 	}
 	if err := c.Cluster.Validate(c.ID); err != nil {
-		c.fault(fmt.Errorf("%w: %w", ErrInvalid, err))
+		c.addError(fmt.Errorf("%w: %w", ErrInvalid, err))
 	}
 	if c.Dir == "" && c.Storage == nil {
-		c.fault(fmt.Errorf("WithCluster requires WithDataDir, because Raft state must survive restarts: %w", ErrInvalid))
+		c.addError(fmt.Errorf("WithCluster requires WithDataDir, because Raft state must survive restarts: %w", ErrInvalid))
 	}
 }
 
@@ -79,11 +79,11 @@ func (n Node) MarshalJSON() ([]byte, error) {
 
 // Nodes returns the cluster's members, sorted by ID.
 func (s *Scheduler) Nodes(ctx context.Context) (list []Node, err error) {
-	defer during(&err, "nodes")
-	if err := s.reading(ctx); err != nil {
+	defer annotate(&err, "nodes")
+	if err := s.awaitReadable(ctx); err != nil {
 		return nil, err
 	}
-	for _, m := range in(s).node.Replica.Members() {
+	for _, m := range componentsOf(s).node.Replica.Members() {
 		list = append(list, Node{
 			ID: m.ID, Address: m.Address, Voter: m.Voter, Leader: m.Leader, Observer: m.Observer,
 			Contact: m.Contact, ClockOffset: m.Offset, ClockError: m.Error, ClockDrift: m.Drift,
@@ -118,13 +118,13 @@ type Worker struct {
 // Workers returns the workers, sorted by name. Nodes without handlers are omitted.
 // A lost worker is listed until its leases expire.
 func (s *Scheduler) Workers(ctx context.Context) (list []Worker, err error) {
-	defer during(&err, "workers")
-	if err := s.reading(ctx); err != nil {
+	defer annotate(&err, "workers")
+	if err := s.awaitReadable(ctx); err != nil {
 		return nil, err
 	}
-	wall, elapsed := in(s).node.Replica.Now()
-	for _, w := range in(s).node.Peers.Workers(ctx) {
-		own := slices.DeleteFunc(slices.Sorted(slices.Values(w.Tasks)), ours)
+	wall, elapsed := componentsOf(s).node.Replica.Now()
+	for _, w := range componentsOf(s).node.Peers.Workers(ctx) {
+		own := slices.DeleteFunc(slices.Sorted(slices.Values(w.Tasks)), isBuiltinTask)
 		one := Worker{
 			Node: w.Node, Remote: w.Worker, Connected: w.Attached, Runs: w.Runs, App: w.App, Generation: w.Gen, Slots: int(w.Slots),
 			Tasks: own, Stopping: w.Stops, Since: instant(w.Opened + wall - elapsed),
@@ -146,11 +146,11 @@ func (s *Scheduler) Workers(ctx context.Context) (list []Worker, err error) {
 //
 // Errors: [ErrNotFound], [ErrNoLeader], or the context's error.
 func (s *Scheduler) RemoveNode(ctx context.Context, id string) (err error) {
-	defer during(&err, "remove node %q", id)
+	defer annotate(&err, "remove node %q", id)
 	if err := s.check(); err != nil {
 		return err
 	}
-	return in(s).node.Replica.Remove(ctx, id)
+	return componentsOf(s).node.Replica.Remove(ctx, id)
 }
 
 // Linearizable returns a context whose queries observe every write acknowledged by
@@ -166,8 +166,8 @@ func Linearizable(ctx context.Context) context.Context { return node.Linearizabl
 // first, which delays runs. Relaxed queries read the last flush instead.
 func Relaxed(ctx context.Context) context.Context { return node.Relaxed(ctx) }
 
-// ours reports whether task is built into every node.
-func ours(task string) bool { return task == StepsTask || task == store.Locks }
+// isBuiltinTask reports whether task is built into every node.
+func isBuiltinTask(task string) bool { return task == StepsTask || task == store.Locks }
 
 // put sets a map entry, allocating the map if necessary.
 func put[V any](in *map[string]V, key string, v V) {

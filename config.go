@@ -41,7 +41,7 @@ type config struct {
 	drainTimeout time.Duration
 	background   []func(ctx context.Context, s *Scheduler) error
 
-	faults []error
+	errs []error
 }
 
 // Defaults for [New].
@@ -71,7 +71,7 @@ func newConfig(opts []Option) (*config, error) {
 
 	for _, o := range opts {
 		if o == nil {
-			c.fault(fmt.Errorf("nil option: %w", ErrInvalid))
+			c.addError(fmt.Errorf("nil option: %w", ErrInvalid))
 			continue
 		}
 		o.applyScheduler(c)
@@ -79,32 +79,32 @@ func newConfig(opts []Option) (*config, error) {
 
 	c.settleSchedules() // after all options, since their order is arbitrary
 	if c.prune && c.App == "" {
-		c.fault(fmt.Errorf("WithPrune requires WithApp to identify the schedules it may delete: %w", ErrInvalid))
+		c.addError(fmt.Errorf("WithPrune requires WithApp to identify the schedules it may delete: %w", ErrInvalid))
 	}
 	c.checkCluster()
 	if c.OpenLog != nil && c.Dir == "" && c.Storage == nil {
-		c.fault(fmt.Errorf("WithLog requires WithDataDir: %w", ErrInvalid))
+		c.addError(fmt.Errorf("WithLog requires WithDataDir: %w", ErrInvalid))
 	}
 	if c.Backups.Dir != "" && c.Dir == "" && c.Storage == nil {
-		c.fault(fmt.Errorf("WithBackups requires WithDataDir: %w", ErrInvalid))
+		c.addError(fmt.Errorf("WithBackups requires WithDataDir: %w", ErrInvalid))
 	}
 
-	for i, fault := range c.faults {
-		c.faults[i] = fmt.Errorf("scheduler: %w", fault)
+	for i, fault := range c.errs {
+		c.errs[i] = fmt.Errorf("scheduler: %w", fault)
 	}
-	return c, errors.Join(c.faults...)
+	return c, errors.Join(c.errs...)
 }
 
-// process returns the node configuration for s, which is nil for a remote worker.
-func (c *config) process(s *Scheduler) node.Config {
+// nodeConfig returns the node configuration for s, which is nil for a remote worker.
+func (c *config) nodeConfig(s *Scheduler) node.Config {
 	p := c.Config
 	p.Host, p.Zone, p.DrainTimeout = s, cmp.Or(c.zone, "UTC"), c.drainTimeout
 	if s != nil { // remote workers handle only the tasks they are authorized for
 		p.Handlers = maps.Clone(c.Handlers)
 		p.Handlers[reconcile.StepsTask] = handler(graphHandler(declareFileSteps))
 	}
-	p.Declare = func(ctx context.Context) error { return in(s).keeper.Start(ctx) }
-	p.Undeclared = func() []string { return in(s).keeper.Reasons() }
+	p.Declare = func(ctx context.Context) error { return componentsOf(s).keeper.Start(ctx) }
+	p.Undeclared = func() []string { return componentsOf(s).keeper.Reasons() }
 
 	for _, f := range c.background {
 		p.Background = append(p.Background, func(ctx context.Context) error { return f(ctx, s) })
@@ -121,7 +121,7 @@ func (c *config) process(s *Scheduler) node.Config {
 // workerOf builds a remote worker's configuration, rejecting node-only options.
 func workerOf(opts []Option) (node.Config, error) {
 	c, err := newConfig(opts)
-	faults := []error{err}
+	errs := []error{err}
 	for _, o := range []struct {
 		name  string
 		given bool
@@ -149,14 +149,14 @@ func workerOf(opts []Option) (node.Config, error) {
 		{"WithBackground", len(c.background) > 0},
 	} {
 		if o.given {
-			faults = append(faults, fmt.Errorf("scheduler: %s is not supported on a remote worker: %w", o.name, ErrInvalid))
+			errs = append(errs, fmt.Errorf("scheduler: %s is not supported on a remote worker: %w", o.name, ErrInvalid))
 		}
 	}
 
 	if err == nil && (len(c.Handlers) == 0 || c.Slots == 0) { // an invalid handler was already reported
-		faults = append(faults, fmt.Errorf("scheduler: a remote worker requires a handler and a concurrency of at least 1: %w", ErrInvalid))
+		errs = append(errs, fmt.Errorf("scheduler: a remote worker requires a handler and a concurrency of at least 1: %w", ErrInvalid))
 	}
-	return c.process(nil), errors.Join(faults...)
+	return c.nodeConfig(nil), errors.Join(errs...)
 }
 
 // clone returns a copy to which further options can be applied.
@@ -170,15 +170,15 @@ func (c *config) clone() *config {
 	return &d
 }
 
-// fault records a validation error, if err is not nil.
-func (c *config) fault(err error) {
+// addError records a validation error, if err is not nil.
+func (c *config) addError(err error) {
 	if err != nil {
-		c.faults = append(c.faults, err)
+		c.errs = append(c.errs, err)
 	}
 }
 
-// withParts replaces node components in tests.
-func withParts(p bridge.Overrides) Option {
+// withOverrides replaces node components in tests.
+func withOverrides(p bridge.Overrides) Option {
 	return option(func(c *config) {
 		if p.Clock != nil {
 			c.Clock = p.Clock

@@ -12,15 +12,15 @@ import (
 
 // settings describes the options for display in the console, omitting secrets.
 func (c *config) settings() []bridge.Setting {
-	usual, _ := newConfig(nil) // the defaults are valid
-	all := c.say()
-	for i, s := range usual.say() {
+	defaults, _ := newConfig(nil) // the defaults are valid
+	all := c.describe()
+	for i, s := range defaults.describe() {
 		all[i].Usual = all[i].Value == s.Value
 	}
 	return all
 }
 
-func (c *config) say() []bridge.Setting {
+func (c *config) describe() []bridge.Setting {
 	given := func(yes bool, format string, args ...any) string {
 		if !yes {
 			return ""

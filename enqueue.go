@@ -32,21 +32,21 @@ func (s *Scheduler) Enqueue(ctx context.Context, call Call) (RunID, error) {
 // per call. Errors are as for [Scheduler.Enqueue].
 func (s *Scheduler) EnqueueMany(ctx context.Context, calls []Call) ([]RunID, error) {
 	if err := s.checkAndSync(ctx); err != nil {
-		return nil, failure(err, "enqueue")
+		return nil, opError(err, "enqueue")
 	}
 	if len(calls) == 0 {
 		return nil, nil
 	}
 	x := worker.Current(ctx)
-	e, err := newEnqueue(ctx, calls, in(s).cfg.MaxPayload, x != nil && x.Host() == any(s))
+	e, err := newEnqueue(ctx, calls, componentsOf(s).cfg.MaxPayload, x != nil && x.Host() == any(s))
 	if err != nil {
 		return nil, err
 	}
-	if err := node.EncodeInputs(ctx, in(s).cfg.Codec, e, in(s).cfg.MaxPayload); err != nil {
-		return nil, failure(err, "enqueue %q", calls[0].Task())
+	if err := node.EncodeInputs(ctx, componentsOf(s).cfg.Codec, e, componentsOf(s).cfg.MaxPayload); err != nil {
+		return nil, opError(err, "enqueue %q", calls[0].Task())
 	}
-	if err = in(s).node.Runs.Enqueue(ctx, calls[0].Task(), e); err != nil {
-		err = failure(err, "enqueue %q", calls[0].Task())
+	if err = componentsOf(s).node.Runs.Enqueue(ctx, calls[0].Task(), e); err != nil {
+		err = opError(err, "enqueue %q", calls[0].Task())
 		if !errors.Is(err, ErrOutcomeUnknown) {
 			return nil, err
 		}
@@ -59,8 +59,8 @@ func (s *Scheduler) EnqueueMany(ctx context.Context, calls []Call) ([]RunID, err
 	return ids, err
 }
 
-// ofHandler makes calls from a handler inherit its tenant unless they set one.
-func ofHandler(ctx context.Context, calls []Call) []Call {
+// inheritTenant makes calls from a handler inherit its tenant unless they set one.
+func inheritTenant(ctx context.Context, calls []Call) []Call {
 	x := worker.Current(ctx)
 	if x == nil || x.Run().Spec.Tenant == "" {
 		return calls
@@ -78,20 +78,20 @@ func ofHandler(ctx context.Context, calls []Call) []Call {
 // share a spec. own indicates that a handler is calling its own scheduler, where
 // the current run's ID is already taken.
 func newEnqueue(ctx context.Context, calls []Call, maxPayload int, own bool) (*store.Enqueue, error) {
-	calls = ofHandler(ctx, calls)
-	asking := worker.Current(ctx)
+	calls = inheritTenant(ctx, calls)
+	caller := worker.Current(ctx)
 	e := &store.Enqueue{Runs: make([]store.NewRun, len(calls))}
 	var last *settings
 	var spec uint32 // of last
 	index := make(map[string]uint32)
 	for i := range calls {
 		if err := calls[i].check(maxPayload); err != nil {
-			return nil, failure(err, "enqueue %q", calls[i].Task())
+			return nil, opError(err, "enqueue %q", calls[i].Task())
 		}
 
 		set := calls[i].settings
-		if own && asking != nil && !set.id.IsZero() && (set.id == asking.ID() || set.id == asking.First()) { // ErrConflict would look like a successful earlier enqueue
-			return nil, failure(fmt.Errorf("WithID must not reuse the calling run's ID; use NewRunID: %w", ErrInvalid), "enqueue %q", calls[i].Task())
+		if own && caller != nil && !set.id.IsZero() && (set.id == caller.ID() || set.id == caller.First()) { // ErrConflict would look like a successful earlier enqueue
+			return nil, opError(fmt.Errorf("WithID must not reuse the calling run's ID; use NewRunID: %w", ErrInvalid), "enqueue %q", calls[i].Task())
 		}
 		if set != last {
 			var seen bool

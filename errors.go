@@ -71,21 +71,21 @@ type LevelError = store.LevelError
 
 var errNoClient = fmt.Errorf("the Client is nil: %w", ErrInvalid)
 
-// during, when deferred, prefixes a public method's error with the operation. Inner
+// annotate, when deferred, prefixes a public method's error with the operation. Inner
 // layers return only the cause, so the context appears once.
-func during(err *error, asked string, args ...any) {
+func annotate(err *error, op string, args ...any) {
 	if *err != nil {
-		*err = failure(*err, asked, args...)
+		*err = opError(*err, op, args...)
 	}
 }
 
-// failure is like during, for hot paths where deferred arguments would allocate.
-func failure(err error, asked string, args ...any) error {
-	return fmt.Errorf("scheduler: %s: %w", fmt.Sprintf(asked, args...), public(err))
+// opError is like annotate, for hot paths where deferred arguments would allocate.
+func opError(err error, op string, args ...any) error {
+	return fmt.Errorf("scheduler: %s: %w", fmt.Sprintf(op, args...), toPublicError(err))
 }
 
-// public makes an internal error also match the corresponding exported type.
-func public(err error) error {
+// toPublicError makes an internal error also match the corresponding exported type.
+func toPublicError(err error) error {
 	var typed error
 	if held, ok := errors.AsType[*node.HeldError](err); ok {
 		typed = &UniqueError{held.Key, RunID(held.Holder), held.Reason}
@@ -201,7 +201,7 @@ func newRunError(r Run) *RunError {
 	case r.State == Canceled:
 		e.Err = ErrCanceled
 	case r.State == Expired && r.Signal != "":
-		e.Err = passedError{ErrExpired, r.Error}
+		e.Err = rewordedError{ErrExpired, r.Error}
 	case r.State == Expired:
 		e.Err = ErrExpired
 	case r.State == Skipped:
@@ -231,9 +231,9 @@ func runErrors(err error) (all []*RunError) {
 	return all
 }
 
-// passedOn shortens the RunError messages embedded in a handler's error, so that
+// shortenRunErrors shortens the RunError messages embedded in a handler's error, so that
 // prefixes do not pile up across nested workflows.
-func passedOn(err error) error {
+func shortenRunErrors(err error) error {
 	others := runErrors(err)
 	if len(others) == 0 {
 		return err
@@ -242,17 +242,17 @@ func passedOn(err error) error {
 	for _, other := range others {
 		text = strings.ReplaceAll(text, other.Error(), fmt.Sprintf("run %v: %v", other.Run, other.Err))
 	}
-	return passedError{err, text}
+	return rewordedError{err, text}
 }
 
-// A passedError replaces the message of the error it wraps.
-type passedError struct {
+// A rewordedError replaces the message of the error it wraps.
+type rewordedError struct {
 	error
 	text string
 }
 
-func (e passedError) Error() string { return e.text }
-func (e passedError) Unwrap() error { return e.error }
+func (e rewordedError) Error() string { return e.text }
+func (e rewordedError) Unwrap() error { return e.error }
 
 // lostWorker reports whether the run failed because its last worker was lost.
 func (r *Run) lostWorker() bool {

@@ -19,15 +19,15 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// decodes checks that input can be decoded as an In.
-func decodes[In any](input []byte) error {
+// checkDecodes checks that input can be decoded as an In.
+func checkDecodes[In any](input []byte) error {
 	var in In
 	return json.Unmarshal(input, &in)
 }
 
 // handler adapts a typed function to a worker.Handler.
 func handler[In, Out any](f func(context.Context, In) (Out, error)) worker.Handler {
-	decode, lost := fastjson.Decoder[In](), new(lostFields)
+	decode, lost := fastjson.Decoder[In](), new(unknownFieldWarner)
 	return func(ctx context.Context, x *worker.Execution) ([]byte, error) {
 		input, err := inputOf(ctx, x)
 		if err != nil {
@@ -37,10 +37,10 @@ func handler[In, Out any](f func(context.Context, In) (Out, error)) worker.Handl
 		var in In
 		plain, err := decode(input, &in)
 		if err != nil {
-			return nil, worker.Unreadable(unreadable[In](x.Unquoted(err)))
+			return nil, worker.Unreadable(inputDecodeError[In](x.Unquoted(err)))
 		}
-		if !plain && lost.wanted() {
-			lost.tell(x, reflect.TypeFor[In](), fastjson.Unknown[In](input))
+		if !plain && lost.shouldCheck() {
+			lost.warn(x, reflect.TypeFor[In](), fastjson.Unknown[In](input))
 		}
 
 		if err := x.OpenCheckpoint(ctx); err != nil {
@@ -51,7 +51,7 @@ func handler[In, Out any](f func(context.Context, In) (Out, error)) worker.Handl
 		if had := x.Run().Steps(); had != nil && had.Added > 0 {
 			_, _ = flowOf(ctx) // cancel steps that an earlier release declared and this one does not
 		}
-		out, err := tidily(ctx, x, f, in)
+		out, err := callHandler(ctx, x, f, in)
 		if steps, ok := x.Flow(nil).(*flow); ok {
 			var continued bool
 			if continued, err = steps.finish(ctx, err); continued {
@@ -62,7 +62,7 @@ func handler[In, Out any](f func(context.Context, In) (Out, error)) worker.Handl
 			return nil, worker.Snooze(busy.RetryAfter)
 		}
 		if err != nil {
-			return nil, passedOn(err)
+			return nil, shortenRunErrors(err)
 		}
 
 		switch out := any(out).(type) {
@@ -82,8 +82,8 @@ func handler[In, Out any](f func(context.Context, In) (Out, error)) worker.Handl
 	}
 }
 
-// tidily calls a handler and commits its cleanup steps even if it panics.
-func tidily[In, Out any](ctx context.Context, x *worker.Execution, f func(context.Context, In) (Out, error), in In) (out Out, err error) {
+// callHandler calls a handler and commits its cleanup steps even if it panics.
+func callHandler[In, Out any](ctx context.Context, x *worker.Execution, f func(context.Context, In) (Out, error), in In) (out Out, err error) {
 	returned := false
 	defer func() {
 		steps, ok := x.Flow(nil).(*flow)
@@ -100,8 +100,8 @@ func tidily[In, Out any](ctx context.Context, x *worker.Execution, f func(contex
 	return out, err
 }
 
-// unreadable describes a mismatch between an input and the task's input type.
-func unreadable[In any](err error) error {
+// inputDecodeError describes a mismatch between an input and the task's input type.
+func inputDecodeError[In any](err error) error {
 	in := reflect.TypeFor[In]()
 	wrong, ok := errors.AsType[*json.UnmarshalTypeError](err)
 	switch {
@@ -113,18 +113,18 @@ func unreadable[In any](err error) error {
 	return fmt.Errorf("decode input: field %s is a JSON %s, but %v expects %v (did the input type change?)", wrong.Field, wrong.Value, in, wrong.Type)
 }
 
-// lostFields warns, once per process, about input fields that the task's type does
+// unknownFieldWarner warns, once per process, about input fields that the task's type does
 // not declare. They usually indicate a renamed field.
-type lostFields struct {
+type unknownFieldWarner struct {
 	inputs atomic.Int64 // inputs that may have unknown fields
-	told   atomic.Bool
+	warned atomic.Bool
 }
 
-// wanted samples inputs, because checking one costs more than decoding it.
-func (l *lostFields) wanted() bool {
+// shouldCheck samples inputs, because checking one costs more than decoding it.
+func (l *unknownFieldWarner) shouldCheck() bool {
 	const all = 1000
 	n := l.inputs.Add(1)
-	return !l.told.Load() && (n <= all || n%all == 0)
+	return !l.warned.Load() && (n <= all || n%all == 0)
 }
 
 // Log attribute keys.
@@ -133,8 +133,8 @@ const (
 	keyType   = "type"
 )
 
-func (l *lostFields) tell(x *worker.Execution, in reflect.Type, names []string) {
-	if len(names) > 0 && !l.told.Swap(true) {
+func (l *unknownFieldWarner) warn(x *worker.Execution, in reflect.Type, names []string) {
+	if len(names) > 0 && !l.warned.Swap(true) {
 		x.Logger().Warn("ignoring unknown input fields; was a field renamed?",
 			keyFields, names, keyType, in.String())
 	}
@@ -159,7 +159,7 @@ func inputOf(ctx context.Context, x *worker.Execution) ([]byte, error) {
 		run, err = awaitKnown(ctx, client, RunID(of))
 	}
 	if err == nil {
-		run, err = run.readable(ctx, client)
+		run, err = run.withDecodedResult(ctx, client)
 	}
 
 	if err != nil {
@@ -320,18 +320,18 @@ func (x *Execution) String() string { return x.attempt.String() }
 func WithBatch[In, Out any](task Task[In, Out], n int, wait time.Duration, f func(ctx context.Context, in []In) ([]Out, error)) Option {
 	switch {
 	case n < 1 || n > maxBatch:
-		return refusal(fmt.Errorf("WithBatch for task %q: size %d must be between 1 and %d: %w", task.name, n, maxBatch, ErrInvalid))
+		return errorOption(fmt.Errorf("WithBatch for task %q: size %d must be between 1 and %d: %w", task.name, n, maxBatch, ErrInvalid))
 	case wait < 0 || wait > time.Minute:
-		return refusal(fmt.Errorf("WithBatch for task %q: wait must be between 0 and 1m, got %v: %w", task.name, wait, ErrInvalid))
+		return errorOption(fmt.Errorf("WithBatch for task %q: wait must be between 0 and 1m, got %v: %w", task.name, wait, ErrInvalid))
 	case f == nil:
 		return WithHandler[In, Out](task, nil)
 	}
-	return packs(func() Option { return WithHandler(task, worker.NewBatch(n, wait, each(f)).Do) })
+	return batchOption(func() Option { return WithHandler(task, worker.NewBatch(n, wait, perInputErrors(f)).Do) })
 }
 
-// packs registers a batch handler. It creates one per scheduler, because the runs
+// batchOption registers a batch handler. It creates one per scheduler, because the runs
 // in a batch must belong to the same worker pool.
-func packs(handler func() Option) Option {
+func batchOption(handler func() Option) Option {
 	return option(func(c *config) {
 		handler().applyScheduler(c)
 		c.Batches = true
@@ -357,8 +357,8 @@ func (e BatchError) Error() string {
 // Unwrap returns the errors.
 func (e BatchError) Unwrap() []error { return e }
 
-// each adapts f to return either one error per input or one for the whole batch.
-func each[In, Out any](f func(context.Context, []In) ([]Out, error)) func(context.Context, []In) ([]Out, []error) {
+// perInputErrors adapts f to return either one error per input or one for the whole batch.
+func perInputErrors[In, Out any](f func(context.Context, []In) ([]Out, error)) func(context.Context, []In) ([]Out, []error) {
 	return func(ctx context.Context, in []In) ([]Out, []error) {
 		out, err := f(ctx, in)
 		errs := make([]error, len(in))

@@ -72,7 +72,7 @@ func (f Finding) String() string {
 //
 // Invalid declarations produce a joined error, with line and column for files.
 func (s *Scheduler) Lint(ctx context.Context, declared ...Option) (found []Finding, err error) {
-	defer during(&err, "lint")
+	defer annotate(&err, "lint")
 	p, started, err := plan(ctx, s, declared)
 	if err != nil {
 		return nil, err
@@ -85,14 +85,14 @@ func (s *Scheduler) Lint(ctx context.Context, declared ...Option) (found []Findi
 // [Scheduler.Lint] findings. Reasons to reject the schedule as a whole, such as an
 // unknown task, are reported as findings.
 func (s *Scheduler) PreviewSchedule(ctx context.Context, id string, version int, fields json.RawMessage) (sc Schedule, found []Finding, err error) {
-	defer during(&err, "preview schedule %q", id)
+	defer annotate(&err, "preview schedule %q", id)
 	if version < 0 {
 		return Schedule{}, nil, fmt.Errorf("version %d is negative: %w", version, ErrInvalid)
 	}
-	if err := s.reading(ctx); err != nil {
+	if err := s.awaitReadable(ctx); err != nil {
 		return Schedule{}, nil, err
 	}
-	d, was, err := in(s).keeper.Draft(id, uint64(version), fields)
+	d, was, err := componentsOf(s).keeper.Draft(id, uint64(version), fields)
 	if err != nil {
 		return Schedule{}, nil, err
 	}
@@ -103,9 +103,9 @@ func (s *Scheduler) PreviewSchedule(ctx context.Context, id string, version int,
 		return Schedule{}, nil, err
 	}
 
-	as := in(s).cfg.declares()
+	as := componentsOf(s).cfg.declarations()
 	as.Schedules, as.File, as.Sources = []*reconcile.Definition{d}, "", nil
-	p, err := in(s).keeper.Plan(ctx, as, true, 0)
+	p, err := componentsOf(s).keeper.Plan(ctx, as, true, 0)
 	if err != nil {
 		return Schedule{}, nil, err
 	}
@@ -114,7 +114,7 @@ func (s *Scheduler) PreviewSchedule(ctx context.Context, id string, version int,
 		return Schedule{}, nil, err
 	}
 
-	wall, elapsed := in(s).node.Replica.Now()
+	wall, elapsed := componentsOf(s).node.Replica.Now()
 	for i := range p.Schedules {
 		if p.Schedules[i].ID == id {
 			sc = viewSchedule(p.Schedules[i].Schedule, wall, elapsed)
@@ -125,7 +125,7 @@ func (s *Scheduler) PreviewSchedule(ctx context.Context, id string, version int,
 
 func (s *Scheduler) lint(ctx context.Context, p *reconcile.Plan, started bool) (found []Finding, err error) {
 	if started {
-		if p.Past.Took, err = in(s).keeper.Lately(ctx); err != nil {
+		if p.Past.Took, err = componentsOf(s).keeper.Lately(ctx); err != nil {
 			return nil, err
 		}
 	}
@@ -144,16 +144,16 @@ func (s *Scheduler) lint(ctx context.Context, p *reconcile.Plan, started bool) (
 
 // plan computes the schedules that would exist if declared were applied.
 func plan(ctx context.Context, s *Scheduler, declared []Option) (p *reconcile.Plan, started bool, err error) {
-	if started = in(s).node.Started(); started {
-		if err := s.reading(ctx); err != nil {
+	if started = componentsOf(s).node.Started(); started {
+		if err := s.awaitReadable(ctx); err != nil {
 			return nil, true, err
 		}
 	}
-	as, err := in(s).cfg.with(declared, started)
+	as, err := componentsOf(s).cfg.with(declared, started)
 	if err != nil {
 		return nil, started, err
 	}
-	p, err = in(s).keeper.Plan(ctx, as, started, in(s).cfg.Clock.Now().UnixNano())
+	p, err = componentsOf(s).keeper.Plan(ctx, as, started, componentsOf(s).cfg.Clock.Now().UnixNano())
 	return p, started, err
 }
 
@@ -162,7 +162,7 @@ func plan(ctx context.Context, s *Scheduler, declared []Option) (p *reconcile.Pl
 // form one set, so overriding one of them includes the others.
 func (c *config) with(declared []Option, started bool) (*reconcile.Config, error) {
 	all := c.clone()
-	all.scheduleFile, all.sources, all.faults = "", nil, nil
+	all.scheduleFile, all.sources, all.errs = "", nil, nil
 	if started {
 		all.schedules = nil
 		clear(all.Handlers)
@@ -171,7 +171,7 @@ func (c *config) with(declared []Option, started bool) (*reconcile.Config, error
 	own := len(all.schedules)
 	for _, o := range declared {
 		if o == nil {
-			all.fault(fmt.Errorf("nil declaration: %w", ErrInvalid))
+			all.addError(fmt.Errorf("nil declaration: %w", ErrInvalid))
 			continue
 		}
 		o.applyScheduler(all)
@@ -184,7 +184,7 @@ func (c *config) with(declared []Option, started bool) (*reconcile.Config, error
 			}
 		}
 	}
-	as := all.declares()
-	all.faults = append(all.faults, as.SettleDeclared(as.Schedules[own:])...)
-	return as, errors.Join(all.faults...)
+	as := all.declarations()
+	all.errs = append(all.errs, as.SettleDeclared(as.Schedules[own:])...)
+	return as, errors.Join(all.errs...)
 }

@@ -10,15 +10,15 @@ import (
 
 // An Option configures a [Scheduler].
 type Option interface {
-	applyScheduler(any) // takes a *config; see [inside] for why it is untyped
+	applyScheduler(any) // takes a *config; see [components] for why it is untyped
 }
 
 type option func(*config)
 
 func (f option) applyScheduler(c any) { f(c.(*config)) }
 
-// refusal returns an option that makes [New] fail with err.
-func refusal(err error) Option { return option(func(c *config) { c.fault(err) }) }
+// errorOption returns an option that makes [New] fail with err.
+func errorOption(err error) Option { return option(func(c *config) { c.addError(err) }) }
 
 // WithLogger sets the logger. By default, the scheduler's warnings and errors and
 // all handler logs go to [slog.Default]. Use [slog.DiscardHandler] to disable logging.
@@ -35,7 +35,7 @@ func refusal(err error) Option { return option(func(c *config) { c.fault(err) })
 func WithLogger(l *slog.Logger) Option {
 	return option(func(c *config) {
 		if l == nil {
-			c.fault(fmt.Errorf("nil logger: %w", ErrInvalid))
+			c.addError(fmt.Errorf("nil logger: %w", ErrInvalid))
 			return
 		}
 		c.HandlerLogger, c.LogHandler = l, l.Handler()

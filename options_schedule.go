@@ -50,7 +50,7 @@ func WithCron(name, expr string, f func(ctx context.Context) error, opts ...Sche
 func WithZone(name string) Option {
 	return option(func(c *config) {
 		if _, err := cron.Parse("* * * * *", cron.WithZone(name)); err != nil {
-			c.fault(fmt.Errorf("%w: %w", ErrInvalid, err))
+			c.addError(fmt.Errorf("%w: %w", ErrInvalid, err))
 			return
 		}
 		c.zone = name
@@ -66,7 +66,7 @@ func WithZone(name string) Option {
 // others' schedules as its own obsolete ones.
 func WithApp(name string, generation uint64) Option {
 	return option(func(c *config) {
-		c.fault(reconcile.Name("application name", name))
+		c.addError(reconcile.Name("application name", name))
 		c.App, c.Generation = name, generation
 	})
 }

@@ -16,7 +16,7 @@ import (
 func WithDataDir(dir string) Option {
 	return option(func(c *config) {
 		if dir == "" {
-			c.fault(fmt.Errorf("WithDataDir: empty path: %w", ErrInvalid))
+			c.addError(fmt.Errorf("WithDataDir: empty path: %w", ErrInvalid))
 		}
 		c.Dir = dir
 	})
@@ -29,7 +29,7 @@ func WithDataDir(dir string) Option {
 func WithLog(open func(dir string) (cluster.LogStore, error)) Option {
 	return option(func(c *config) {
 		if open == nil {
-			c.fault(fmt.Errorf("WithLog: nil function: %w", ErrInvalid))
+			c.addError(fmt.Errorf("WithLog: nil function: %w", ErrInvalid))
 		}
 		c.OpenLog = open
 		if isDefaultLog(open) {
@@ -42,7 +42,7 @@ func WithLog(open func(dir string) (cluster.LogStore, error)) Option {
 // is a random ID stored in the data directory.
 func WithNodeID(id string) Option {
 	return option(func(c *config) {
-		c.fault(reconcile.Name("node ID", id))
+		c.addError(reconcile.Name("node ID", id))
 		c.ID = id
 	})
 }
@@ -65,7 +65,7 @@ var defaultRetention = Retention{MaxAge: 7 * 24 * time.Hour, MaxRuns: 10_000_000
 func WithRetention(r Retention) Option {
 	return option(func(c *config) {
 		if r.MaxAge < 0 || r.MaxRuns < 0 || r.MaxTicks < 0 || r.MaxBytes < 0 {
-			c.fault(fmt.Errorf("retention limits must not be negative, got %+v: %w", r, ErrInvalid))
+			c.addError(fmt.Errorf("retention limits must not be negative, got %+v: %w", r, ErrInvalid))
 		}
 		c.Retention = dispatch.Retention(r)
 	})
@@ -78,7 +78,7 @@ func WithRetention(r Retention) Option {
 func WithMaxPayload(n int) Option {
 	return option(func(c *config) {
 		if n < 1 || n > 1<<20 {
-			c.fault(fmt.Errorf("payload limit must be between 1 and 1048576 bytes, got %d: %w", n, ErrInvalid))
+			c.addError(fmt.Errorf("payload limit must be between 1 and 1048576 bytes, got %d: %w", n, ErrInvalid))
 		}
 		c.MaxPayload = n
 	})
@@ -110,11 +110,11 @@ func WithBackups(dir string, every time.Duration, keep int) Option {
 	return option(func(c *config) {
 		switch {
 		case dir == "":
-			c.fault(fmt.Errorf("backups: empty path: %w", ErrInvalid))
+			c.addError(fmt.Errorf("backups: empty path: %w", ErrInvalid))
 		case every < time.Second:
-			c.fault(fmt.Errorf("backups: interval must be at least 1s, got %v: %w", every, ErrInvalid))
+			c.addError(fmt.Errorf("backups: interval must be at least 1s, got %v: %w", every, ErrInvalid))
 		case keep < 1:
-			c.fault(fmt.Errorf("backups: keep must be at least 1, got %d: %w", keep, ErrInvalid))
+			c.addError(fmt.Errorf("backups: keep must be at least 1, got %d: %w", keep, ErrInvalid))
 		}
 		c.Backups = backup.Policy{Dir: dir, Every: every, Keep: keep}
 	})

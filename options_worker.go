@@ -14,9 +14,9 @@ import (
 // runs are already pending. They reach the scheduler through [Execution.Client].
 func WithHandler[In, Out any](task Task[In, Out], f func(ctx context.Context, in In) (Out, error)) Option {
 	if f == nil {
-		return refusal(fmt.Errorf("handler of task %q is nil: %w", task.name, ErrInvalid))
+		return errorOption(fmt.Errorf("handler of task %q is nil: %w", task.name, ErrInvalid))
 	}
-	return handles(task.name, task.base, handler(f), decodes[In])
+	return handlerOption(task.name, task.base, handler(f), checkDecodes[In])
 }
 
 // WithFunc registers the handler for a task without a result; see [NewJob].
@@ -27,20 +27,20 @@ func WithFunc[In any](task Task[In, None], f func(ctx context.Context, in In) er
 	return WithHandler(task, func(ctx context.Context, in In) (None, error) { return None{}, f(ctx, in) })
 }
 
-// handles returns an option that registers a handler. It keeps *config out of
-// generic functions, which are compiled in the caller's package; see [inside].
-func handles(name string, base *settings, h worker.Handler, decodes func(input []byte) error) Option {
+// handlerOption returns an option that registers a handler. It keeps *config out of
+// generic functions, which are compiled in the caller's package; see [components].
+func handlerOption(name string, base *settings, h worker.Handler, decodes func(input []byte) error) Option {
 	return option(func(c *config) { c.addHandler(name, base, h, decodes) })
 }
 
 func (c *config) addHandler(name string, base *settings, h worker.Handler, decodes func(input []byte) error) {
 	switch {
 	case base == nil:
-		c.fault(fmt.Errorf("handler for a zero Task; use NewTask: %w", ErrInvalid))
+		c.addError(fmt.Errorf("handler for a zero Task; use NewTask: %w", ErrInvalid))
 	case base.err != nil:
-		c.fault(fmt.Errorf("task %q: %w", name, base.err))
-	case c.Handlers[name] != nil || ours(name):
-		c.fault(fmt.Errorf("task %q: %w", name, ErrDuplicate))
+		c.addError(fmt.Errorf("task %q: %w", name, base.err))
+	case c.Handlers[name] != nil || isBuiltinTask(name):
+		c.addError(fmt.Errorf("task %q: %w", name, ErrDuplicate))
 	default:
 		c.Handlers[name] = h
 		c.bases[name] = base
@@ -52,7 +52,7 @@ func (c *config) addHandler(name string, base *settings, h worker.Handler, decod
 func WithTasks(names ...string) Option {
 	return option(func(c *config) {
 		for _, name := range names {
-			c.fault(reconcile.Name("task name", name))
+			c.addError(reconcile.Name("task name", name))
 		}
 		c.Tasks = append(c.Tasks, names...)
 	})
@@ -70,7 +70,7 @@ const maxSlots = 1 << 20
 func WithConcurrency(n int) Option {
 	return option(func(c *config) {
 		if n < 0 {
-			c.fault(fmt.Errorf("concurrency %d must not be negative: %w", n, ErrInvalid))
+			c.addError(fmt.Errorf("concurrency %d must not be negative: %w", n, ErrInvalid))
 		}
 		c.Slots = min(n, maxSlots)
 	})
@@ -81,7 +81,7 @@ func WithConcurrency(n int) Option {
 func WithDrainTimeout(d time.Duration) Option {
 	return option(func(c *config) {
 		if d < 0 {
-			c.fault(fmt.Errorf("drain timeout must not be negative, got %v: %w", d, ErrInvalid))
+			c.addError(fmt.Errorf("drain timeout must not be negative, got %v: %w", d, ErrInvalid))
 		}
 		c.drainTimeout = d
 	})
@@ -103,7 +103,7 @@ func WithDrainTimeout(d time.Duration) Option {
 func WithMiddleware(f func(ctx context.Context, next func(ctx context.Context) error) error) Option {
 	return option(func(c *config) {
 		if f == nil {
-			c.fault(fmt.Errorf("middleware is nil: %w", ErrInvalid))
+			c.addError(fmt.Errorf("middleware is nil: %w", ErrInvalid))
 			return
 		}
 		c.Middleware = append(c.Middleware, f)

@@ -84,47 +84,47 @@ func Preemptible() RunOption {
 //
 // Errors: [ErrInvalid], [ErrUnknownTask] and the common write errors.
 func (s *Scheduler) SetCanary(ctx context.Context, task, version string, c Canary) (err error) {
-	defer during(&err, "set canary of task %q", task)
+	defer annotate(&err, "set canary of task %q", task)
 	if err := s.check(); err != nil {
 		return err
 	}
-	faults := []error{reconcile.Name("version", version)}
+	errs := []error{reconcile.Name("version", version)}
 	if !(c.Share >= 0 && c.Share <= 1) || c.Share == 0 && len(c.Tenants) == 0 {
-		faults = append(faults, fmt.Errorf("Canary.Share must be between 0 and 1, and positive unless Tenants is set, got %v: %w", c.Share, ErrInvalid))
+		errs = append(errs, fmt.Errorf("Canary.Share must be between 0 and 1, and positive unless Tenants is set, got %v: %w", c.Share, ErrInvalid))
 	}
 	if c.Failures < 0 || c.MaxLatency < 0 {
-		faults = append(faults, fmt.Errorf("Canary.Failures and MaxLatency must not be negative, got %d and %v: %w", c.Failures, c.MaxLatency, ErrInvalid))
+		errs = append(errs, fmt.Errorf("Canary.Failures and MaxLatency must not be negative, got %d and %v: %w", c.Failures, c.MaxLatency, ErrInvalid))
 	}
 	if c.Runs != 0 {
-		faults = append(faults, fmt.Errorf("Canary.Runs applies only to schedules, got %d; use EndCanary instead: %w", c.Runs, ErrInvalid))
+		errs = append(errs, fmt.Errorf("Canary.Runs applies only to schedules, got %d; use EndCanary instead: %w", c.Runs, ErrInvalid))
 	}
 	for _, tenant := range c.Tenants {
-		faults = append(faults, reconcile.Name("tenant", tenant))
+		errs = append(errs, reconcile.Name("tenant", tenant))
 	}
-	if err := errors.Join(faults...); err != nil {
+	if err := errors.Join(errs...); err != nil {
 		return err
 	}
-	return in(s).node.Replica.PutCanary(ctx, task, &dispatch.Canary{
+	return componentsOf(s).node.Replica.PutCanary(ctx, task, &dispatch.Canary{
 		Version: version, Share: c.Share, Tenants: slices.Clone(c.Tenants), Failures: c.Failures, MaxLatency: c.MaxLatency,
 	})
 }
 
 // EndCanary removes a task's canary, if any, so that all workers receive its runs.
 func (s *Scheduler) EndCanary(ctx context.Context, task string) (err error) {
-	defer during(&err, "end canary of task %q", task)
+	defer annotate(&err, "end canary of task %q", task)
 	if err := s.check(); err != nil {
 		return err
 	}
-	return in(s).node.Replica.PutCanary(ctx, task, nil)
+	return componentsOf(s).node.Replica.PutCanary(ctx, task, nil)
 }
 
 // WithLabel sets a worker label, such as a zone or GPU model; see [Requires].
 func WithLabel(label, value string) Option {
 	return option(func(c *config) {
-		c.fault(cmp.Or(reconcile.Own("label", label), reconcile.Name("value of label "+label, value)))
+		c.addError(cmp.Or(reconcile.Own("label", label), reconcile.Name("value of label "+label, value)))
 		at, twice := slices.BinarySearchFunc(c.Labels, label, func(l store.Pair, key string) int { return cmp.Compare(l.Key, key) })
 		if twice {
-			c.fault(fmt.Errorf("label %q: %w", label, ErrDuplicate))
+			c.addError(fmt.Errorf("label %q: %w", label, ErrDuplicate))
 			return
 		}
 		c.Labels = slices.Insert(slices.Clip(c.Labels), at, store.Pair{Key: label, Value: value})
@@ -134,14 +134,14 @@ func WithLabel(label, value string) Option {
 // WithResource declares that the worker has n units of a resource; see [Uses].
 func WithResource(resource string, n int) Option {
 	return option(func(c *config) {
-		c.fault(reconcile.Name("resource", resource))
+		c.addError(reconcile.Name("resource", resource))
 		if n < 1 || n > math.MaxInt32 {
-			c.fault(fmt.Errorf("amount %d of resource %q must be between 1 and 2147483647: %w", n, resource, ErrInvalid))
+			c.addError(fmt.Errorf("amount %d of resource %q must be between 1 and 2147483647: %w", n, resource, ErrInvalid))
 			return
 		}
 		at, twice := slices.BinarySearchFunc(c.Resources, resource, func(u store.Use, name string) int { return cmp.Compare(u.Name, name) })
 		if twice {
-			c.fault(fmt.Errorf("resource %q: %w", resource, ErrDuplicate))
+			c.addError(fmt.Errorf("resource %q: %w", resource, ErrDuplicate))
 			return
 		}
 		c.Resources = slices.Insert(slices.Clip(c.Resources), at, store.Use{Name: resource, N: uint32(n)})
@@ -170,11 +170,11 @@ func (x *Execution) Units(resource string) []int { return x.attempt.Units(resour
 // Errors: [ErrInvalid] for an invalid name or on a node with [NoWorkers];
 // [ErrCanceled]; the context's cause; the common write errors.
 func (s *Scheduler) Lock(ctx context.Context, name string) (_ *Lock, err error) {
-	defer during(&err, "lock %q", name)
+	defer annotate(&err, "lock %q", name)
 	if err := cmp.Or(s.checkAndSync(ctx), reconcile.Name("lock", name)); err != nil {
 		return nil, err
 	}
-	held, err := in(s).node.Locks.Lock(ctx, name)
+	held, err := componentsOf(s).node.Locks.Lock(ctx, name)
 	if err != nil {
 		return nil, err
 	}

@@ -90,7 +90,7 @@ func (b Breaker) MarshalJSON() ([]byte, error) {
 // Unknown fields are rejected.
 func (b *Breaker) UnmarshalJSON(data []byte) (err error) {
 	var read breakerJSON
-	if err := readExactly(data, &read); err != nil {
+	if err := decodeStrict(data, &read); err != nil {
 		return err
 	}
 	*b = Breaker{Share: read.Share, Min: read.Min}
@@ -98,9 +98,9 @@ func (b *Breaker) UnmarshalJSON(data []byte) (err error) {
 	return err
 }
 
-// readExactly decodes JSON and rejects unknown fields, so that a typo cannot
+// decodeStrict decodes JSON and rejects unknown fields, so that a typo cannot
 // silently disable a limit.
-func readExactly(data []byte, to any) error {
+func decodeStrict(data []byte, to any) error {
 	dec := json.NewDecoder(bytes.NewReader(data))
 	dec.DisallowUnknownFields()
 	return dec.Decode(to)
@@ -159,7 +159,7 @@ func (r Rate) MarshalJSON() ([]byte, error) {
 // fields are rejected.
 func (r *Rate) UnmarshalJSON(data []byte) (err error) {
 	var read rateJSON
-	if err := readExactly(data, &read); err != nil {
+	if err := decodeStrict(data, &read); err != nil {
 		return err
 	}
 	*r = Rate{N: read.N, Burst: read.Burst}
@@ -209,12 +209,12 @@ func (q Queue) record(name string) (store.Queue, error) {
 // stop runs that exceed a new limit. Unconfigured queues have no limits. Setting
 // Queue{} removes the limits, but the queue remains listed.
 func (s *Scheduler) SetQueue(ctx context.Context, name string, q Queue) (err error) {
-	defer during(&err, "set queue %q", name)
+	defer annotate(&err, "set queue %q", name)
 	rec, err := q.record(name)
 	if err := cmp.Or(s.check(), err); err != nil {
 		return err
 	}
-	return in(s).node.Replica.PutQueue(ctx, rec, store.QueueConfig)
+	return componentsOf(s).node.Replica.PutQueue(ctx, rec, store.QueueConfig)
 }
 
 // PauseQueue stops a queue's runs from starting. Running handlers continue, and
@@ -223,13 +223,13 @@ func (s *Scheduler) SetQueue(ctx context.Context, name string, q Queue) (err err
 // To catch typos, it returns [ErrNotFound] if the queue is empty, unconfigured and
 // not used by any schedule or handler.
 func (s *Scheduler) PauseQueue(ctx context.Context, name string) (err error) {
-	defer during(&err, "pause queue %q", name)
+	defer annotate(&err, "pause queue %q", name)
 	return pauseQueue(ctx, s, name, true)
 }
 
 // ResumeQueue resumes a paused queue and resets its [Breaker].
 func (s *Scheduler) ResumeQueue(ctx context.Context, name string) (err error) {
-	defer during(&err, "resume queue %q", name)
+	defer annotate(&err, "resume queue %q", name)
 	return pauseQueue(ctx, s, name, false)
 }
 
@@ -237,7 +237,7 @@ func pauseQueue(ctx context.Context, s *Scheduler, name string, paused bool) err
 	if err := cmp.Or(s.check(), reconcile.Name("queue name", name)); err != nil {
 		return err
 	}
-	return in(s).node.Replica.PutQueue(ctx, store.Queue{Name: name, Paused: paused, Known: name == DefaultQueue}, store.QueuePause)
+	return componentsOf(s).node.Replica.PutQueue(ctx, store.Queue{Name: name, Paused: paused, Known: name == DefaultQueue}, store.QueuePause)
 }
 
 // WithQueue declares a queue's configuration at startup. It is applied only when
@@ -254,7 +254,7 @@ func (c *config) addQueue(all map[string]store.Queue, what, name string, rec sto
 		err = cmp.Or(err, ErrDuplicate)
 	}
 	if err != nil {
-		c.fault(fmt.Errorf("%s %q: %w", what, name, err))
+		c.addError(fmt.Errorf("%s %q: %w", what, name, err))
 		return
 	}
 	all[name] = rec
@@ -319,12 +319,12 @@ func (t Tenant) record(name string) (store.Queue, error) {
 // or stop running handlers. It returns [ErrInvalid] if Like names an unconfigured
 // tenant or one that sets Like itself.
 func (s *Scheduler) SetTenant(ctx context.Context, name string, t Tenant) (err error) {
-	defer during(&err, "set tenant %q", name)
+	defer annotate(&err, "set tenant %q", name)
 	rec, err := t.record(name)
 	if err := cmp.Or(s.check(), err); err != nil {
 		return err
 	}
-	return in(s).node.Replica.PutQueue(ctx, rec, store.QueueConfig)
+	return componentsOf(s).node.Replica.PutQueue(ctx, rec, store.QueueConfig)
 }
 
 // PauseTenant stops a tenant's runs from starting. Running handlers continue, and
@@ -333,13 +333,13 @@ func (s *Scheduler) SetTenant(ctx context.Context, name string, t Tenant) (err e
 // Errors: [ErrNotFound] if the tenant has no runs and no configuration;
 // [ErrInvalid] for [AnyTenant].
 func (s *Scheduler) PauseTenant(ctx context.Context, name string) (err error) {
-	defer during(&err, "pause tenant %q", name)
+	defer annotate(&err, "pause tenant %q", name)
 	return pauseTenant(ctx, s, name, true)
 }
 
 // ResumeTenant resumes a paused tenant.
 func (s *Scheduler) ResumeTenant(ctx context.Context, name string) (err error) {
-	defer during(&err, "resume tenant %q", name)
+	defer annotate(&err, "resume tenant %q", name)
 	return pauseTenant(ctx, s, name, false)
 }
 
@@ -352,7 +352,7 @@ func pauseTenant(ctx context.Context, s *Scheduler, name string, paused bool) er
 		return fmt.Errorf("AnyTenant only supplies defaults; name a specific tenant or queue: %w", ErrInvalid)
 	}
 	rec.Paused = paused
-	return in(s).node.Replica.PutQueue(ctx, rec, store.QueuePause)
+	return componentsOf(s).node.Replica.PutQueue(ctx, rec, store.QueuePause)
 }
 
 // WithTenant declares a tenant's configuration at startup, like [WithQueue].

@@ -40,10 +40,10 @@ func (s RunState) String() string { return store.RunState(s).String() }
 func (s RunState) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 
 // UnmarshalText implements [encoding.TextUnmarshaler].
-func (s *RunState) UnmarshalText(text []byte) error { return parseWord(s, Blocked, "run state", text) }
+func (s *RunState) UnmarshalText(text []byte) error { return parseEnum(s, Blocked, "run state", text) }
 
-// parseWord sets v to the enum value in [0, last] whose name is text.
-func parseWord[T interface {
+// parseEnum sets v to the enum value in [0, last] whose name is text.
+func parseEnum[T interface {
 	~uint8
 	fmt.Stringer
 }](v *T, last T, what string, text []byte) error {
@@ -216,7 +216,7 @@ func (r *Run) Cause() string {
 func WithOnFailed(f func(ctx context.Context, r Run)) Option {
 	return option(func(c *config) {
 		if f == nil {
-			c.fault(fmt.Errorf("WithOnFailed: nil function: %w", ErrInvalid))
+			c.addError(fmt.Errorf("WithOnFailed: nil function: %w", ErrInvalid))
 		}
 		c.Failed = func(ctx context.Context, r *store.Run, wall, elapsed int64) { f(ctx, view(r, wall, elapsed)) }
 	})
@@ -228,7 +228,7 @@ func WithOnFailed(f func(ctx context.Context, r Run)) Option {
 func WithOnRecovered(f func(ctx context.Context, r Run)) Option {
 	return option(func(c *config) {
 		if f == nil {
-			c.fault(fmt.Errorf("WithOnRecovered: nil function: %w", ErrInvalid))
+			c.addError(fmt.Errorf("WithOnRecovered: nil function: %w", ErrInvalid))
 		}
 		c.Recovered = func(ctx context.Context, r *store.Run, wall, elapsed int64) { f(ctx, view(r, wall, elapsed)) }
 	})
@@ -304,8 +304,8 @@ func view(r *store.Run, wall, elapsed int64) Run {
 	return v
 }
 
-// hear merges the worker's live report on the current attempt into r.
-func (r *Run) hear(h worker.Running) {
+// mergeProgress merges the worker's live report on the current attempt into r.
+func (r *Run) mergeProgress(h worker.Running) {
 	r.Progress, r.Note = h.Progress, h.Note
 	if !h.Since.IsZero() {
 		r.Started = h.Since.UTC()
@@ -370,26 +370,26 @@ type Codec interface {
 func WithCodec(c Codec) Option {
 	return option(func(cfg *config) {
 		if c == nil {
-			cfg.fault(fmt.Errorf("codec is nil: %w", ErrInvalid))
+			cfg.addError(fmt.Errorf("codec is nil: %w", ErrInvalid))
 			return
 		}
-		cfg.codec, cfg.Codec = c, coder{c}
+		cfg.codec, cfg.Codec = c, codecAdapter{c}
 	})
 }
 
-// coder adapts a Codec to stored run records.
-type coder struct{ Codec }
+// codecAdapter adapts a Codec to stored run records.
+type codecAdapter struct{ Codec }
 
-func (c coder) Encode(ctx context.Context, r *store.Run, plain []byte) ([]byte, error) {
-	return c.Codec.Encode(ctx, owner(r), plain)
+func (c codecAdapter) Encode(ctx context.Context, r *store.Run, plain []byte) ([]byte, error) {
+	return c.Codec.Encode(ctx, codecView(r), plain)
 }
 
-func (c coder) Decode(ctx context.Context, r *store.Run, data []byte) ([]byte, error) {
-	return c.Codec.Decode(ctx, owner(r), data)
+func (c codecAdapter) Decode(ctx context.Context, r *store.Run, data []byte) ([]byte, error) {
+	return c.Codec.Decode(ctx, codecView(r), data)
 }
 
-// owner returns the fields of r that are exposed to a Codec.
-func owner(r *store.Run) Run {
+// codecView returns the fields of r that are exposed to a Codec.
+func codecView(r *store.Run) Run {
 	v := view(r, 0, 0)
 	return Run{
 		ID: v.ID, Task: v.Task, Queue: v.Queue, Tenant: v.Tenant, Meta: v.Meta, UniqueKey: v.UniqueKey,
@@ -402,7 +402,7 @@ func (s *Scheduler) Codec() Codec {
 	if s == nil {
 		return nil
 	}
-	return in(s).cfg.codec
+	return componentsOf(s).cfg.codec
 }
 
 // Plain returns r with its payloads decoded by c's codec, if any.
@@ -419,11 +419,11 @@ func (r Run) Plain(ctx context.Context, c Client) (Run, error) {
 		return r, fmt.Errorf("scheduler: decode published state of run %v: %w", r.ID, err)
 	}
 	r.Input, r.Published = input, published
-	return r.readable(ctx, c)
+	return r.withDecodedResult(ctx, c)
 }
 
-// readable returns the run with its result decoded.
-func (r Run) readable(ctx context.Context, c Client) (Run, error) {
+// withDecodedResult returns the run with its result decoded.
+func (r Run) withDecodedResult(ctx context.Context, c Client) (Run, error) {
 	result, err := worker.Open(ctx, c.Codec(), r, r.Result)
 	if err != nil {
 		return r, fmt.Errorf("scheduler: decode result of run %v: %w", r.ID, err)

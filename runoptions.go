@@ -36,7 +36,7 @@ type settings struct {
 	tried  int64 // see [store.NewRun]
 	err    error
 
-	tenants *tenants // per-tenant cache; set only on a task's defaults
+	tenants *tenantCache // per-tenant cache; set only on a task's defaults
 }
 
 // DefaultQueue is the queue used when [InQueue] is not set.
@@ -73,19 +73,19 @@ func (s *settings) encode() {
 
 // Key and ForTenant have their own types so that [settings.like] can detect them.
 type (
-	aboutKey string
-	ofTenant string
+	keyOption    string
+	tenantOption string
 )
 
-func (k aboutKey) applyRun(s *settings) {
+func (k keyOption) applyRun(s *settings) {
 	s.check(reconcile.Name("key", string(k)))
 	s.spec.Key = string(k)
 }
 
-func (k aboutKey) applySchedule(d *scheduleDef) { d.how = append(d.how, k) }
-func (k aboutKey) applyStep(s *stepSettings)    { s.run = append(s.run, k) }
+func (k keyOption) applySchedule(d *scheduleDef) { d.how = append(d.how, k) }
+func (k keyOption) applyStep(s *stepSettings)    { s.run = append(s.run, k) }
 
-func (name ofTenant) applyRun(s *settings) {
+func (name tenantOption) applyRun(s *settings) {
 	s.check(reconcile.Own("tenant name", string(name)))
 	if name == AnyTenant {
 		s.check(fmt.Errorf("tenant name %q is reserved for AnyTenant: %w", string(name), ErrInvalid))
@@ -93,8 +93,8 @@ func (name ofTenant) applyRun(s *settings) {
 	s.spec.Tenant = string(name)
 }
 
-func (name ofTenant) applySchedule(d *scheduleDef) { d.how = append(d.how, name) }
-func (name ofTenant) applyStep(s *stepSettings)    { s.run = append(s.run, name) }
+func (name tenantOption) applySchedule(d *scheduleDef) { d.how = append(d.how, name) }
+func (name tenantOption) applyStep(s *stepSettings)    { s.run = append(s.run, name) }
 
 // like is the fast path for options that set only a key or tenant. It returns
 // shared settings and the key, avoiding a copy per call.
@@ -102,12 +102,12 @@ func (s *settings) like(opts []RunOption) (of *settings, key string, shared bool
 	of = s
 	for _, o := range opts {
 		switch o := o.(type) {
-		case aboutKey:
+		case keyOption:
 			if reconcile.Name("key", string(o)) != nil {
 				return nil, "", false // the slow path reports the error
 			}
 			key = string(o)
-		case ofTenant:
+		case tenantOption:
 			if of.tenants == nil {
 				return nil, "", false
 			}
@@ -119,15 +119,15 @@ func (s *settings) like(opts []RunOption) (of *settings, key string, shared bool
 	return of, key, s.raw != nil
 }
 
-// tenants caches a task's settings for recently used tenants.
-type tenants struct {
+// tenantCache caches a task's settings for recently used tenants.
+type tenantCache struct {
 	seed maphash.Seed
 	sets [64]atomic.Pointer[settings]
 }
 
-func newTenants() *tenants { return &tenants{seed: maphash.MakeSeed()} }
+func newTenantCache() *tenantCache { return &tenantCache{seed: maphash.MakeSeed()} }
 
-func (t *tenants) of(s *settings, name ofTenant) *settings {
+func (t *tenantCache) of(s *settings, name tenantOption) *settings {
 	at := &t.sets[maphash.String(t.seed, string(name))%uint64(len(t.sets))]
 	if set := at.Load(); set != nil && set.spec.Tenant == string(name) {
 		return set
@@ -183,7 +183,7 @@ func InQueue(name string) RunOption {
 // Key sets the run's concurrency key, such as a customer or account ID, for
 // [Queue].KeyLimit and [Queue].KeyRate. Keys are scoped to a queue and tenant.
 func Key(key string) RunOption {
-	return aboutKey(key)
+	return keyOption(key)
 }
 
 // PriorityClass is a run's priority. Higher classes start first.
@@ -205,7 +205,7 @@ func (p PriorityClass) MarshalText() ([]byte, error) { return []byte(p.String())
 
 // UnmarshalText implements [encoding.TextUnmarshaler].
 func (p *PriorityClass) UnmarshalText(text []byte) error {
-	return parseWord(p, Critical, "priority class", text)
+	return parseEnum(p, Critical, "priority class", text)
 }
 
 // Priority sets the run's priority. To prevent starvation, it rises as the run
@@ -235,7 +235,7 @@ func StartWithin(d time.Duration) RunOption {
 
 // ForTenant assigns the run and its steps to a tenant; see [Tenant].
 func ForTenant(name string) RunOption {
-	return ofTenant(name)
+	return tenantOption(name)
 }
 
 // NoTimeout, passed to [Timeout], disables a scheduled run's default timeout.

@@ -26,10 +26,10 @@ func (s *Scheduler) Await(ctx context.Context, id RunID) (Run, error) {
 	err := s.checkAndSync(ctx)
 	var r *store.Run
 	if err == nil {
-		r, err = in(s).node.Runs.Await(ctx, store.RunID(id))
+		r, err = componentsOf(s).node.Runs.Await(ctx, store.RunID(id))
 	}
 	if err != nil {
-		return Run{}, failure(err, "wait for run %v", id)
+		return Run{}, opError(err, "wait for run %v", id)
 	}
 	return s.view(r), nil
 }
@@ -41,11 +41,11 @@ func (s *Scheduler) Await(ctx context.Context, id RunID) (Run, error) {
 // Errors: [ErrNotFound]; [ErrConflict] if the run has finished or only its [Undo]
 // and [Finally] steps remain.
 func (s *Scheduler) Cancel(ctx context.Context, id RunID) (err error) {
-	defer during(&err, "cancel run %v", id)
+	defer annotate(&err, "cancel run %v", id)
 	if err := s.check(); err != nil {
 		return err
 	}
-	return workflow.Cancel(ctx, store.RunID(id), in(s).node.Runs.Cancel)
+	return workflow.Cancel(ctx, store.RunID(id), componentsOf(s).node.Runs.Cancel)
 }
 
 // RetryNow starts a waiting run immediately, along with any of its steps that are
@@ -71,11 +71,11 @@ func (s *Scheduler) Cancel(ctx context.Context, id RunID) (err error) {
 // Errors: [ErrNotFound]; [ErrConflict] if the run is running, succeeded or was
 // compensated, or if retention may have deleted some of its steps.
 func (s *Scheduler) RetryNow(ctx context.Context, id RunID) (err error) {
-	defer during(&err, "retry run %v", id)
+	defer annotate(&err, "retry run %v", id)
 	if err := s.checkFor(ctx, id); err != nil {
 		return err
 	}
-	return in(s).node.Runs.Retry(ctx, store.RunID(id))
+	return componentsOf(s).node.Runs.Retry(ctx, store.RunID(id))
 }
 
 // PauseRun prevents a run from starting new attempts or steps until
@@ -85,22 +85,22 @@ func (s *Scheduler) RetryNow(ctx context.Context, id RunID) (err error) {
 //
 // Errors: [ErrNotFound]; [ErrConflict] if the run has finished.
 func (s *Scheduler) PauseRun(ctx context.Context, id RunID) (err error) {
-	defer during(&err, "pause run %v", id)
+	defer annotate(&err, "pause run %v", id)
 	if err := s.checkFor(ctx, id); err != nil {
 		return err
 	}
-	return in(s).node.Runs.Pause(ctx, store.RunID(id), true)
+	return componentsOf(s).node.Runs.Pause(ctx, store.RunID(id), true)
 }
 
 // ResumeRun resumes a paused run.
 //
 // Errors: [ErrNotFound]; [ErrConflict] if the run has finished.
 func (s *Scheduler) ResumeRun(ctx context.Context, id RunID) (err error) {
-	defer during(&err, "resume run %v", id)
+	defer annotate(&err, "resume run %v", id)
 	if err := s.checkFor(ctx, id); err != nil {
 		return err
 	}
-	return in(s).node.Runs.Pause(ctx, store.RunID(id), false)
+	return componentsOf(s).node.Runs.Pause(ctx, store.RunID(id), false)
 }
 
 // RetryMany calls [Scheduler.RetryNow] for matching runs, newest first and up to
@@ -146,8 +146,8 @@ func (s *Scheduler) RetryMany(ctx context.Context, f RunFilter) (int, error) {
 func (s *Scheduler) CancelMany(ctx context.Context, f RunFilter) (int, error) {
 	return changeMany(ctx, s, f, "cancel", s.Cancel, func(r *Run) bool {
 		return r.State.Final() || r.Undo || r.Finally ||
-			in(s).node.Runs.EndsWithAncestor(store.RunID(r.Parent), func(run *store.Run) bool {
-				return f.query(in(s).node.Replica.Now()).Matches(run)
+			componentsOf(s).node.Runs.EndsWithAncestor(store.RunID(r.Parent), func(run *store.Run) bool {
+				return f.query(componentsOf(s).node.Replica.Now()).Matches(run)
 			})
 	})
 }
@@ -157,12 +157,12 @@ func (s *Scheduler) CancelMany(ctx context.Context, f RunFilter) (int, error) {
 func changeMany(
 	ctx context.Context, s *Scheduler, f RunFilter, verb string, change func(context.Context, RunID) error, skip func(*Run) bool,
 ) (int, error) {
-	if !f.chooses() {
+	if !f.hasCondition() {
 		return 0, fmt.Errorf("scheduler: %s runs: filter must have at least one condition: %w", verb, ErrInvalid)
 	}
 
 	if s.check() == nil { // otherwise Runs reports the error
-		ctx = in(s).node.Replica.BulkOperation(ctx, f.auditParams())
+		ctx = componentsOf(s).node.Replica.BulkOperation(ctx, f.auditParams())
 	}
 
 	most, given := f.Limit, 0
@@ -191,18 +191,18 @@ func changeMany(
 // steps; those of [Scheduler.Enqueue].
 func (s *Scheduler) RunAgain(ctx context.Context, id RunID, opts ...RunOption) (RunID, error) {
 	if err := s.checkFor(ctx, id); err != nil {
-		return RunID{}, failure(err, "run %v again", id)
+		return RunID{}, opError(err, "run %v again", id)
 	}
-	r, err := in(s).node.Runs.Get(ctx, store.RunID(id))
+	r, err := componentsOf(s).node.Runs.Get(ctx, store.RunID(id))
 	var input []byte
 	if err == nil {
-		input, err = worker.Open(ctx, in(s).cfg.Codec, r, r.Input)
+		input, err = worker.Open(ctx, componentsOf(s).cfg.Codec, r, r.Input)
 	}
 	if err == nil && r.Step != nil && (bytes.HasPrefix(input, []byte(resultOf)) || len(futuresIn(input)) > 0) {
 		err = fmt.Errorf("step depends on the results of other steps; rerun its workflow %v instead: %w", RunID(r.Step.Parent), ErrInvalid)
 	}
 	if err != nil {
-		return RunID{}, failure(err, "run %v again", id)
+		return RunID{}, opError(err, "run %v again", id)
 	}
 
 	set := &settings{spec: *r.Spec}
@@ -234,23 +234,23 @@ func (s *Scheduler) Get(ctx context.Context, id RunID) (Run, error) {
 	err := s.checkFor(ctx, id)
 	var r *store.Run
 	if err == nil {
-		r, err = in(s).node.Runs.Get(ctx, store.RunID(id))
+		r, err = componentsOf(s).node.Runs.Get(ctx, store.RunID(id))
 	}
 	if err != nil {
-		return Run{}, failure(err, "get run %v", id)
+		return Run{}, opError(err, "get run %v", id)
 	}
 
 	run := s.view(r)
 	if run.State == Running {
-		handler, _ := in(s).node.Runs.Progress(ctx, r)
-		run.hear(handler)
+		handler, _ := componentsOf(s).node.Runs.Progress(ctx, r)
+		run.mergeProgress(handler)
 	}
 	return run, nil
 }
 
 // view converts a stored run to a Run using the current clocks.
 func (s *Scheduler) view(r *store.Run) Run {
-	wall, elapsed := in(s).node.Replica.Now()
+	wall, elapsed := componentsOf(s).node.Replica.Now()
 	run := view(r, wall, elapsed)
 	run.Worker = s.workers()(r.Session)
 	run.FailedCleanup = s.unresolved(run.FailedCleanup)
@@ -263,7 +263,7 @@ func (s *Scheduler) workers() func(session uint64) string {
 	return func(id uint64) string {
 		name, known := names[id]
 		if !known {
-			in(s).node.Replica.View(func(st *store.State) {
+			componentsOf(s).node.Replica.View(func(st *store.State) {
 				session, _ := st.Session(id)
 				name = session.Node
 			})
@@ -304,8 +304,8 @@ func (f *RunFilter) check() error {
 	return err
 }
 
-// chooses reports whether f has any condition besides Limit.
-func (f *RunFilter) chooses() bool {
+// hasCondition reports whether f has any condition besides Limit.
+func (f *RunFilter) hasCondition() bool {
 	return len(f.Tasks)+len(f.Queues)+len(f.Tenants)+len(f.States)+len(f.Meta) > 0 ||
 		f.Schedule != "" || !f.Parent.IsZero() || f.Text != "" || f.Cause != "" || f.Took > 0 || f.Retrying || !f.FinishedSince.IsZero() || !f.From.IsZero() || !f.To.IsZero() || !f.Before.IsZero()
 }
@@ -345,17 +345,17 @@ func millisUp(t time.Time) int64 {
 // Text scans every run that matches the other fields. Results are read lazily.
 func (s *Scheduler) Runs(ctx context.Context, f RunFilter) iter.Seq2[Run, error] {
 	return func(yield func(Run, error) bool) {
-		if err := cmp.Or(s.checkAndSync(ctx), s.reading(ctx), f.check()); err != nil {
-			yield(Run{}, failure(err, "runs"))
+		if err := cmp.Or(s.checkAndSync(ctx), s.awaitReadable(ctx), f.check()); err != nil {
+			yield(Run{}, opError(err, "runs"))
 			return
 		}
 
-		wall, elapsed := in(s).node.Replica.Now()
-		handler, worker := in(s).node.Runs.ProgressLookup(ctx), s.workers()
+		wall, elapsed := componentsOf(s).node.Replica.Now()
+		handler, worker := componentsOf(s).node.Runs.ProgressLookup(ctx), s.workers()
 		given := 0
-		for r, err := range in(s).node.Runs.List(ctx, f.query(wall, elapsed)) {
+		for r, err := range componentsOf(s).node.Runs.List(ctx, f.query(wall, elapsed)) {
 			if err != nil {
-				yield(Run{}, failure(err, "runs"))
+				yield(Run{}, opError(err, "runs"))
 				return
 			}
 			run := view(r, wall, elapsed)
@@ -363,7 +363,7 @@ func (s *Scheduler) Runs(ctx context.Context, f RunFilter) iter.Seq2[Run, error]
 			run.FailedCleanup = s.unresolved(run.FailedCleanup)
 			if run.State == Running {
 				h, _ := handler(r)
-				run.hear(h)
+				run.mergeProgress(h)
 			}
 			given++
 			if !yield(run, nil) || given == f.Limit {
@@ -407,13 +407,13 @@ func (s *Scheduler) Logs(ctx context.Context, id RunID, f LogFilter) iter.Seq2[L
 			err = fmt.Errorf("LogFilter.Attempt and Last must not be negative, got %d and %d: %w", f.Attempt, f.Last, ErrInvalid)
 		}
 		if err != nil {
-			yield(LogLine{}, failure(err, "log of run %v", id))
+			yield(LogLine{}, opError(err, "log of run %v", id))
 			return
 		}
 
-		for l, err := range in(s).node.Logs(ctx, store.RunID(id), node.LogFilter(f)) {
+		for l, err := range componentsOf(s).node.Logs(ctx, store.RunID(id), node.LogFilter(f)) {
 			if err != nil {
-				yield(LogLine{}, failure(err, "log of run %v", id))
+				yield(LogLine{}, opError(err, "log of run %v", id))
 				return
 			}
 			line := LogLine{Attempt: l.Attempt, Number: l.Number, Time: instant(l.Time), Source: l.Source, Level: l.Level, Text: l.Text}

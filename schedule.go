@@ -146,9 +146,9 @@ func WithScheduleFile(path string) Option {
 	return option(func(c *config) {
 		switch {
 		case path == "":
-			c.fault(fmt.Errorf("schedule file: empty path: %w", ErrInvalid))
+			c.addError(fmt.Errorf("schedule file: empty path: %w", ErrInvalid))
 		case c.scheduleFile != "":
-			c.fault(fmt.Errorf("schedule file: %w", ErrDuplicate))
+			c.addError(fmt.Errorf("schedule file: %w", ErrDuplicate))
 		}
 		c.scheduleFile = path
 	})
@@ -163,12 +163,12 @@ func WithScheduleFile(path string) Option {
 // fails, its last result stays in effect.
 func WithScheduleSource(name string, f func(ctx context.Context) ([]byte, error)) Option {
 	return option(func(c *config) {
-		c.fault(reconcile.Name("schedule source name", name))
+		c.addError(reconcile.Name("schedule source name", name))
 		switch {
 		case f == nil:
-			c.fault(fmt.Errorf("schedule source %q: nil function: %w", name, ErrInvalid))
+			c.addError(fmt.Errorf("schedule source %q: nil function: %w", name, ErrInvalid))
 		case slices.ContainsFunc(c.sources, func(other reconcile.Source) bool { return other.Name == name }):
-			c.fault(fmt.Errorf("schedule source %q: %w", name, ErrDuplicate))
+			c.addError(fmt.Errorf("schedule source %q: %w", name, ErrDuplicate))
 		}
 		c.sources = append(c.sources, reconcile.Source{Name: name, Read: f})
 	})
@@ -194,7 +194,7 @@ func newDefinition(id string, when Trigger, call Call, opts []ScheduleOption) (*
 		return &d.def, err
 	}
 
-	set := call.whole()
+	set := call.mergedSettings()
 	if set.delay != 0 || !set.at.IsZero() || set.unique != "" || !set.id.IsZero() {
 		return &d.def, fmt.Errorf("scheduled runs cannot use In, At, Unique or WithID: %w", ErrInvalid)
 	}
@@ -205,8 +205,8 @@ func newDefinition(id string, when Trigger, call Call, opts []ScheduleOption) (*
 	return &d.def, d.def.Check()
 }
 
-// declares returns the declarations for the schedule reconciler.
-func (c *config) declares() *reconcile.Config {
+// declarations returns the declarations for the schedule reconciler.
+func (c *config) declarations() *reconcile.Config {
 	return &reconcile.Config{
 		App: c.App, Generation: c.Generation, Prune: c.prune, Zone: c.zone, MaxPayload: c.MaxPayload,
 		Schedules: c.schedules, File: c.scheduleFile, Sources: c.sources, Calendars: c.calendars,
@@ -226,22 +226,22 @@ func (c *config) declares() *reconcile.Config {
 func (c *config) addSchedule(d *reconcile.Definition, err error) {
 	id := d.Schedule.ID
 	if slices.ContainsFunc(c.schedules, func(other *reconcile.Definition) bool { return other.Schedule.ID == id }) {
-		c.fault(fmt.Errorf("schedule %q: %w", id, ErrDuplicate))
+		c.addError(fmt.Errorf("schedule %q: %w", id, ErrDuplicate))
 		return
 	}
 	if d.Refused = err != nil; d.Refused {
-		c.fault(fmt.Errorf("schedule %q: %w", id, err))
+		c.addError(fmt.Errorf("schedule %q: %w", id, err))
 	}
 	c.schedules = append(c.schedules, d)
 }
 
 // settleSchedules applies scheduler-wide defaults and limits to the schedules.
 func (c *config) settleSchedules() {
-	as := c.declares()
-	c.faults = append(c.faults, as.SettleDeclared(as.Schedules)...)
+	as := c.declarations()
+	c.errs = append(c.errs, as.SettleDeclared(as.Schedules)...)
 	for _, d := range as.Schedules {
 		if err := d.Fires(); err != nil {
-			c.fault(fmt.Errorf("schedule %q: %w", d.Schedule.ID, err))
+			c.addError(fmt.Errorf("schedule %q: %w", d.Schedule.ID, err))
 		}
 	}
 }
@@ -256,7 +256,7 @@ func (c *config) settleSchedules() {
 // Errors: [ErrInvalid], [*cron.SyntaxError], [ErrUnknownTask],
 // [ErrTriggerUnavailable] and the common write errors.
 func (s *Scheduler) Schedule(ctx context.Context, id string, when Trigger, call Call, opts ...ScheduleOption) (err error) {
-	defer during(&err, "schedule %q", id)
+	defer annotate(&err, "schedule %q", id)
 	if err := s.check(); err != nil {
 		return err
 	}
@@ -265,16 +265,16 @@ func (s *Scheduler) Schedule(ctx context.Context, id string, when Trigger, call 
 		return err
 	}
 
-	by, err := changeOf(ctx)
+	by, err := attributionOf(ctx)
 	if err != nil {
 		return err
 	}
 
-	if err := in(s).cfg.declares().Settle(d); err != nil {
+	if err := componentsOf(s).cfg.declarations().Settle(d); err != nil {
 		return err
 	}
 	d.Author, d.Note = by.author, by.note
-	return in(s).keeper.Put(ctx, d)
+	return componentsOf(s).keeper.Put(ctx, d)
 }
 
 // DefineSchedule patches or creates a schedule from a JSON object in the format of
@@ -289,18 +289,18 @@ func (s *Scheduler) Schedule(ctx context.Context, id string, when Trigger, call 
 // schedule has another version and [ErrNotFound] if it does not exist. Otherwise it
 // behaves like [Scheduler.Schedule].
 func (s *Scheduler) DefineSchedule(ctx context.Context, id string, version int, fields json.RawMessage) (err error) {
-	defer during(&err, "define schedule %q", id)
+	defer annotate(&err, "define schedule %q", id)
 	if version < 0 {
 		return fmt.Errorf("version %d is negative: %w", version, ErrInvalid)
 	}
-	by, err := changeOf(ctx)
+	by, err := attributionOf(ctx)
 	if err != nil {
 		return err
 	}
-	if err := s.reading(Linearizable(ctx)); err != nil { // patch the latest version
+	if err := s.awaitReadable(Linearizable(ctx)); err != nil { // patch the latest version
 		return err
 	}
-	return in(s).keeper.Change(ctx, id, uint64(version), fields, by.author, by.note)
+	return componentsOf(s).keeper.Change(ctx, id, uint64(version), fields, by.author, by.note)
 }
 
 // A Schedule is a snapshot of a schedule's definition and status.
@@ -344,14 +344,14 @@ func (s Schedule) Definition() json.RawMessage {
 // iteration may be missed.
 func (s *Scheduler) Schedules(ctx context.Context, ids ...string) iter.Seq2[Schedule, error] {
 	return func(yield func(Schedule, error) bool) {
-		if err := s.reading(ctx); err != nil {
-			yield(Schedule{}, failure(err, "schedules"))
+		if err := s.awaitReadable(ctx); err != nil {
+			yield(Schedule{}, opError(err, "schedules"))
 			return
 		}
-		wall, elapsed := in(s).node.Replica.Now()
-		for _, sc := range slices.SortedFunc(in(s).keeper.Schedules(ids...), func(a, b *store.Schedule) int { return cmp.Compare(a.ID, b.ID) }) {
+		wall, elapsed := componentsOf(s).node.Replica.Now()
+		for _, sc := range slices.SortedFunc(componentsOf(s).keeper.Schedules(ids...), func(a, b *store.Schedule) int { return cmp.Compare(a.ID, b.ID) }) {
 			if err := ctx.Err(); err != nil {
-				yield(Schedule{}, failure(err, "schedules"))
+				yield(Schedule{}, opError(err, "schedules"))
 				return
 			}
 			if !yield(viewSchedule(sc, wall, elapsed), nil) {
@@ -412,11 +412,11 @@ func (s *Scheduler) ResumeSchedule(ctx context.Context, id string) error {
 }
 
 func setPaused(ctx context.Context, s *Scheduler, verb, id string, paused bool) (err error) {
-	defer during(&err, "%s schedule %q", verb, id)
+	defer annotate(&err, "%s schedule %q", verb, id)
 	if err := s.check(); err != nil {
 		return err
 	}
-	return still(ctx, s, store.Command{Kind: store.KindPauseSchedule, Pause: &store.PauseSchedule{ID: id, Paused: paused}})
+	return stopTicks(ctx, s, store.Command{Kind: store.KindPauseSchedule, Pause: &store.PauseSchedule{ID: id, Paused: paused}})
 }
 
 // RunNow starts a manual run of a schedule, even a paused one, subject to its
@@ -429,12 +429,12 @@ func setPaused(ctx context.Context, s *Scheduler, verb, id string, paused bool) 
 // [*OverloadedError] if too many runs are pending; the common write errors.
 // [ErrOutcomeUnknown] is returned with the run's ID.
 func (s *Scheduler) RunNow(ctx context.Context, id string) (run RunID, err error) {
-	defer during(&err, "run schedule %q now", id)
+	defer annotate(&err, "run schedule %q now", id)
 	if err := s.check(); err != nil {
 		return RunID{}, err
 	}
-	run = RunID(in(s).node.Runs.NewRunID())
-	if err = in(s).node.Runs.RunNow(ctx, id, store.RunID(run)); err != nil && !errors.Is(err, ErrOutcomeUnknown) {
+	run = RunID(componentsOf(s).node.Runs.NewRunID())
+	if err = componentsOf(s).node.Runs.RunNow(ctx, id, store.RunID(run)); err != nil && !errors.Is(err, ErrOutcomeUnknown) {
 		return RunID{}, err
 	}
 	return run, err
@@ -445,17 +445,17 @@ func (s *Scheduler) RunNow(ctx context.Context, id string) (run RunID, err error
 // remains until retention removes it. A later schedule with the same ID continues
 // the version history and ledger, so no tick is repeated. Errors: [ErrNotFound].
 func (s *Scheduler) DeleteSchedule(ctx context.Context, id string) (err error) {
-	defer during(&err, "delete schedule %q", id)
+	defer annotate(&err, "delete schedule %q", id)
 	if err := s.check(); err != nil {
 		return err
 	}
-	return still(ctx, s, store.Command{Kind: store.KindDeleteSchedule, Delete: &store.DeleteSchedule{ID: id}})
+	return stopTicks(ctx, s, store.Command{Kind: store.KindDeleteSchedule, Delete: &store.DeleteSchedule{ID: id}})
 }
 
-// still proposes a command that stops a schedule, then waits until any tick
+// stopTicks proposes a command that stops a schedule, then waits until any tick
 // released ahead of time is due.
-func still(ctx context.Context, s *Scheduler, c store.Command) error {
-	res, err := in(s).node.Replica.Propose(ctx, c)
+func stopTicks(ctx context.Context, s *Scheduler, c store.Command) error {
+	res, err := componentsOf(s).node.Replica.Propose(ctx, c)
 	if err != nil {
 		return err
 	}

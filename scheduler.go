@@ -19,20 +19,20 @@ import (
 // Create one with [New] and start it with [Scheduler.Run] or [Scheduler.Start]. It
 // is safe for concurrent use.
 type Scheduler struct {
-	inside any // *inside
+	components any // *components
 }
 
-// inside holds a Scheduler's components. It is stored as an any because otherwise
+// components holds a Scheduler's components. It is stored as an any because otherwise
 // every importing package would instantiate the generic code reachable from these
 // types, adding about a second to its build.
-type inside struct {
+type components struct {
 	cfg    *config
 	node   *node.Node
 	keeper *reconcile.Keeper // reconciles declared schedules
 }
 
-// in returns s's components. A method would expose their types to importers.
-func in(s *Scheduler) *inside { return s.inside.(*inside) }
+// componentsOf returns s's components. A method would expose their types to importers.
+func componentsOf(s *Scheduler) *components { return s.components.(*components) }
 
 // New creates a scheduler without starting it. It reports all invalid options in one error.
 func New(opts ...Option) (*Scheduler, error) {
@@ -40,11 +40,11 @@ func New(opts ...Option) (*Scheduler, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Scheduler{&inside{cfg: cfg}}
-	if in(s).node, err = node.New(cfg.process(s)); err != nil {
+	s := &Scheduler{&components{cfg: cfg}}
+	if componentsOf(s).node, err = node.New(cfg.nodeConfig(s)); err != nil {
 		return nil, fmt.Errorf("scheduler: %w", err)
 	}
-	in(s).keeper = reconcile.NewKeeper(cfg.declares(), in(s).node)
+	componentsOf(s).keeper = reconcile.NewKeeper(cfg.declarations(), componentsOf(s).node)
 	return s, nil
 }
 
@@ -58,12 +58,12 @@ func (s *Scheduler) Run(ctx context.Context) error {
 	if err := s.Start(ctx); err != nil {
 		return err
 	}
-	parked := in(s).node.Wait(ctx)
+	parked := componentsOf(s).node.Wait(ctx)
 	if parked != nil {
 		parked = fmt.Errorf("scheduler: %w", parked)
 	}
 
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), in(s).cfg.drainTimeout)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), componentsOf(s).cfg.drainTimeout)
 	defer cancel()
 	return errors.Join(parked, s.Shutdown(ctx))
 }
@@ -79,8 +79,8 @@ func (s *Scheduler) Run(ctx context.Context) error {
 // Errors: [ErrInUse], [ErrNewer], [ErrCorrupt]; [ErrClosed] if already started or
 // shut down; file system errors; the context's error.
 func (s *Scheduler) Start(ctx context.Context) (err error) {
-	defer during(&err, "start")
-	return in(s).node.Start(ctx)
+	defer annotate(&err, "start")
+	return componentsOf(s).node.Start(ctx)
 }
 
 // WithBackground runs f on its own goroutine once [Scheduler.Start] completes, for
@@ -96,7 +96,7 @@ func (s *Scheduler) Start(ctx context.Context) (err error) {
 func WithBackground(f func(ctx context.Context, s *Scheduler) error) Option {
 	return option(func(c *config) {
 		if f == nil {
-			c.fault(fmt.Errorf("WithBackground: nil function: %w", ErrInvalid))
+			c.addError(fmt.Errorf("WithBackground: nil function: %w", ErrInvalid))
 			return
 		}
 		c.background = append(c.background, f)
@@ -104,7 +104,7 @@ func WithBackground(f func(ctx context.Context, s *Scheduler) error) Option {
 }
 
 // Ready returns a channel that is closed once Start has succeeded.
-func (s *Scheduler) Ready() <-chan struct{} { return in(s).node.Ready() }
+func (s *Scheduler) Ready() <-chan struct{} { return componentsOf(s).node.Ready() }
 
 // Shutdown stops the scheduler gracefully, as described in the package
 // documentation. It waits for handlers until ctx is done, then cancels them with
@@ -120,8 +120,8 @@ func (s *Scheduler) Ready() <-chan struct{} { return in(s).node.Ready() }
 // continues; if ctx has no deadline, it does nothing and returns [ErrInHandler]. A
 // handler can instead call it in a new goroutine with [context.WithoutCancel].
 func (s *Scheduler) Shutdown(ctx context.Context) (err error) {
-	defer during(&err, "shutdown")
-	return in(s).node.Shutdown(ctx)
+	defer annotate(&err, "shutdown")
+	return componentsOf(s).node.Shutdown(ctx)
 }
 
 // Backup writes a consistent online backup to w, for use with [Restore]. It
@@ -133,8 +133,8 @@ func (s *Scheduler) Shutdown(ctx context.Context) (err error) {
 //
 // Errors: [ErrClosed], including during shutdown; errors from ctx, w or the disk.
 func (s *Scheduler) Backup(ctx context.Context, w io.Writer) (err error) {
-	defer during(&err, "backup")
-	return in(s).node.Backup(ctx, w)
+	defer annotate(&err, "backup")
+	return componentsOf(s).node.Backup(ctx, w)
 }
 
 // Restore creates a data directory from the output of [Scheduler.Backup]. dir must
@@ -152,7 +152,7 @@ func (s *Scheduler) Backup(ctx context.Context, w io.Writer) (err error) {
 // Errors: [ErrInvalid] for an invalid nodeID; [ErrConflict] if dir is not empty;
 // [ErrInUse] during another restore; [ErrCorrupt]; [ErrNewer].
 func Restore(dir string, r io.Reader, nodeID string) (err error) {
-	defer during(&err, "restore %s", dir)
+	defer annotate(&err, "restore %s", dir)
 	if nodeID != "" {
 		if err := reconcile.Name("node ID", nodeID); err != nil {
 			return err
@@ -173,7 +173,7 @@ func Restore(dir string, r io.Reader, nodeID string) (err error) {
 // Errors: those of Restore; [ErrNotFound], listing the available ranges, if t is
 // not archived.
 func RestoreAt(dir, backups string, t time.Time, nodeID string) (err error) {
-	defer during(&err, "restore %s", dir)
+	defer annotate(&err, "restore %s", dir)
 	if nodeID != "" {
 		if err := reconcile.Name("node ID", nodeID); err != nil {
 			return err
@@ -199,15 +199,15 @@ func RestoreAt(dir, backups string, t time.Time, nodeID string) (err error) {
 // [ErrInvalid] if t is in the future; [ErrOverloaded] if the view needs more than 1
 // GiB; [ErrCorrupt]; [ErrClosed]; the context's error.
 func (s *Scheduler) At(ctx context.Context, t time.Time) (then *Scheduler, err error) {
-	defer during(&err, "at %s", t.UTC().Format(time.RFC3339))
+	defer annotate(&err, "at %s", t.UTC().Format(time.RFC3339))
 	if err := s.check(); err != nil {
 		return nil, err
 	}
-	past, err := in(s).node.At(ctx, t)
+	past, err := componentsOf(s).node.At(ctx, t)
 	if err != nil {
 		return nil, err
 	}
-	return &Scheduler{&inside{cfg: in(s).cfg, node: past, keeper: reconcile.NewKeeper(in(s).cfg.declares(), past)}}, nil
+	return &Scheduler{&components{cfg: componentsOf(s).cfg, node: past, keeper: reconcile.NewKeeper(componentsOf(s).cfg.declarations(), past)}}, nil
 }
 
 // Export writes an anonymized recording of the scheduling decisions between from
@@ -220,55 +220,55 @@ func (s *Scheduler) At(ctx context.Context, t time.Time) (then *Scheduler, err e
 //
 // Errors: those of At and w; [ErrInvalid] if the range is empty or spans a restore.
 func (s *Scheduler) Export(ctx context.Context, w io.Writer, from, to time.Time) (err error) {
-	defer during(&err, "export")
+	defer annotate(&err, "export")
 	if err := s.check(); err != nil {
 		return err
 	}
-	return in(s).node.Export(ctx, w, from, to)
+	return componentsOf(s).node.Export(ctx, w, from, to)
 }
 
 // replay replays a recording from Export. It returns a read-only view of the final
 // state and the decisions that differ from the recording.
 func replay(ctx context.Context, recording io.Reader, opts []Option) (then *Scheduler, changed []node.Difference, err error) {
-	defer during(&err, "replay")
+	defer annotate(&err, "replay")
 	cfg, err := newConfig(opts)
 	if err != nil {
 		return nil, nil, err
 	}
-	then = &Scheduler{&inside{cfg: cfg}}
-	n, play, err := node.Replay(ctx, cfg.process(then), recording)
+	then = &Scheduler{&components{cfg: cfg}}
+	n, play, err := node.Replay(ctx, cfg.nodeConfig(then), recording)
 	if err != nil {
 		return nil, nil, err
 	}
-	in(then).node, in(then).keeper = n, reconcile.NewKeeper(cfg.declares(), n)
+	componentsOf(then).node, componentsOf(then).keeper = n, reconcile.NewKeeper(cfg.declarations(), n)
 	changed, err = play()
 	return then, changed, err
 }
 
 // Expose internals to sibling packages without adding them to the public API.
 var _ = bridge.Register(bridge.Converters[*Scheduler, Option, Call, RunFilter, Run]{
-	Node:  func(s *Scheduler) *node.Node { return in(s).node },
+	Node:  func(s *Scheduler) *node.Node { return componentsOf(s).node },
 	Calls: newEnqueue,
 	Call:  callOf,
 	Task: func(s *Scheduler, name string) (any, *store.Spec) {
-		if base := in(s).cfg.bases[name]; base != nil {
+		if base := componentsOf(s).cfg.bases[name]; base != nil {
 			return Task[json.RawMessage, json.RawMessage]{name, base}, &base.spec
 		}
 		return NewTask[json.RawMessage, json.RawMessage](name), nil
 	},
 	Codec:         func(o Option) worker.Codec { cfg, _ := newConfig([]Option{o}); return cfg.Codec }, // New reports the error
 	Worker:        workerOf,
-	Override:      withParts,
-	InvalidOption: refusal,
+	Override:      withOverrides,
+	InvalidOption: errorOption,
 
-	Query: func(s *Scheduler, f *RunFilter) *store.Query { return f.query(in(s).node.Replica.Now()) },
+	Query: func(s *Scheduler, f *RunFilter) *store.Query { return f.query(componentsOf(s).node.Replica.Now()) },
 	Run:   (*Scheduler).view,
 	Error: func(err error, format string, args ...any) error {
-		during(&err, format, args...)
+		annotate(&err, format, args...)
 		return err
 	},
 	Replay:   replay,
-	Settings: func(s *Scheduler) []bridge.Setting { return in(s).cfg.settings() },
+	Settings: func(s *Scheduler) []bridge.Setting { return componentsOf(s).cfg.settings() },
 })
 
 // check returns an error unless calls are accepted.
@@ -276,13 +276,13 @@ func (s *Scheduler) check() error {
 	if s == nil {
 		return errNoClient
 	}
-	return in(s).node.Check()
+	return componentsOf(s).node.Check()
 }
 
-// reading waits until the state can be read at the consistency that ctx requires.
-func (s *Scheduler) reading(ctx context.Context) error {
+// awaitReadable waits until the state can be read at the consistency that ctx requires.
+func (s *Scheduler) awaitReadable(ctx context.Context) error {
 	if s == nil {
 		return errNoClient
 	}
-	return in(s).node.Replica.Read(ctx)
+	return componentsOf(s).node.Replica.Read(ctx)
 }

@@ -50,7 +50,7 @@ func (g Signal[T]) Name() string { return g.name }
 func (g Signal[T]) Receive(ctx context.Context, name string, opts ...StepOption) Future[T] {
 	f, err := flowOf(ctx)
 	if err != nil {
-		return Future[T]{err: failure(err, "signal %q", g.name)}
+		return Future[T]{err: opError(err, "signal %q", g.name)}
 	}
 	o := newStepSettings(opts)
 	o.step.Kind, o.step.More = store.StepSignal, &store.StepMore{Shape: g.shape}
@@ -64,7 +64,7 @@ func (g Signal[T]) Receive(ctx context.Context, name string, opts ...StepOption)
 		})
 	}
 	if err != nil {
-		return Future[T]{err: failure(err, "signal %q", g.name)}
+		return Future[T]{err: opError(err, "signal %q", g.name)}
 	}
 	return Future[T]{client: f.client, id: RunID(id)}
 }
@@ -76,7 +76,7 @@ func (g Signal[T]) Receive(ctx context.Context, name string, opts ...StepOption)
 func (g Signal[T]) Next(ctx context.Context, opts ...StepOption) Future[T] {
 	f, err := flowOf(ctx)
 	if err != nil {
-		return Future[T]{err: failure(err, "signal %q", g.name)}
+		return Future[T]{err: opError(err, "signal %q", g.name)}
 	}
 	return g.Receive(ctx, f.NextWaitName(ctx, g.name), opts...)
 }
@@ -100,14 +100,14 @@ func (g Signal[T]) WithKey(key string) Signal[T] {
 func (g Signal[T]) Send(ctx context.Context, c Client, run RunID, v T) error {
 	value, err := g.encode(ctx, c, v)
 	if err != nil {
-		return failure(err, "signal %q", g.name)
+		return opError(err, "signal %q", g.name)
 	}
 	if g.key != "" {
 		_, err := g.send(ctx, c, SignalRequest{Run: run, Value: value})
 		return err
 	}
 	if value, err = sealSignal(ctx, c, run, value); err != nil {
-		return failure(err, "signal %q", g.name)
+		return opError(err, "signal %q", g.name)
 	}
 	return c.Signal(ctx, run, g.name, value)
 }
@@ -126,7 +126,7 @@ func (g Signal[T]) Send(ctx context.Context, c Client, run RunID, v T) error {
 func (g Signal[T]) SendOrStart(ctx context.Context, c Client, call Call, v T) (RunID, error) {
 	value, err := g.encode(ctx, c, v)
 	if err != nil {
-		return RunID{}, failure(err, "signal %q", g.name)
+		return RunID{}, opError(err, "signal %q", g.name)
 	}
 	return g.send(ctx, c, SignalRequest{Start: &call, Value: value})
 }
@@ -155,13 +155,13 @@ func (g Signal[T]) send(ctx context.Context, c Client, req SignalRequest) (_ Run
 	case req.Start == nil:
 		req.Value, err = sealSignal(ctx, c, req.Run, req.Value)
 	case req.Start.err == nil && req.Start.settings != nil: // otherwise SendSignal reports it
-		set := ofHandler(ctx, []Call{*req.Start})[0].settings
+		set := inheritTenant(ctx, []Call{*req.Start})[0].settings
 		req.Value, err = worker.Seal(ctx, c.Codec(), Run{
 			ID: RunID(set.id), Task: set.spec.Task, Queue: set.spec.Queue, Tenant: set.spec.Tenant, Meta: metaOf(set.meta), UniqueKey: set.unique,
 		}, req.Value)
 	}
 	if err != nil {
-		return RunID{}, failure(err, "signal %q", g.name)
+		return RunID{}, opError(err, "signal %q", g.name)
 	}
 	req.Name, req.Key = g.name, g.key
 	return sender.SendSignal(ctx, req)
@@ -211,22 +211,22 @@ func (s *Scheduler) SendSignal(ctx context.Context, req SignalRequest) (RunID, e
 		id = store.RunID{}
 	}
 	if req.Start != nil {
-		return RunID(id), failure(err, "signal %q to task %q", req.Name, req.Start.Task())
+		return RunID(id), opError(err, "signal %q to task %q", req.Name, req.Start.Task())
 	}
-	return RunID(id), failure(err, "signal %q to run %v", req.Name, req.Run)
+	return RunID(id), opError(err, "signal %q to run %v", req.Name, req.Run)
 }
 
 func (s *Scheduler) sendSignal(ctx context.Context, req *SignalRequest) (id store.RunID, err error) {
 	if err := s.checkAndSync(ctx); err != nil {
 		return id, err
 	}
-	cfg := in(s).cfg
+	cfg := componentsOf(s).cfg
 	if err := req.validate(cfg.MaxPayload); err != nil {
 		return id, err
 	}
 	signal := store.Signal{Name: req.Name, Value: req.Value, Key: req.Key}
 	if req.Start == nil {
-		return in(s).node.Runs.Signal(ctx, store.RunID(req.Run), signal)
+		return componentsOf(s).node.Runs.Signal(ctx, store.RunID(req.Run), signal)
 	}
 
 	e, err := newEnqueue(ctx, []Call{*req.Start}, cfg.MaxPayload, false)
@@ -237,7 +237,7 @@ func (s *Scheduler) sendSignal(ctx context.Context, req *SignalRequest) (id stor
 		return id, err
 	}
 	e.Signal = &signal
-	return in(s).node.Runs.SignalOrStart(ctx, req.Start.Task(), e)
+	return componentsOf(s).node.Runs.SignalOrStart(ctx, req.Start.Task(), e)
 }
 
 func (req *SignalRequest) validate(maxPayload int) error {

@@ -41,7 +41,7 @@ type BackupHealth struct {
 // write that takes more than 5 seconds counts as a failure. Health can be called at
 // any time; during [Scheduler.Start] it reports what startup is waiting for.
 func (s *Scheduler) Health(context.Context) Health {
-	h := in(s).node.Health()
+	h := componentsOf(s).node.Health()
 	return Health{
 		Node: h.Node, Role: h.Role, Leader: h.Leader, LeaderSince: h.LeaderSince, OK: h.OK, Volatile: h.Volatile, Applied: h.Applied, Level: h.Level,
 		Reasons: h.Reasons, Pressure: h.Pressure, Backup: BackupHealth(h.Backup),
@@ -109,19 +109,19 @@ type Gate struct {
 // Errors: [ErrNotFound]; [ErrNoLeader] if the run is pending and no leader responds
 // before ctx is done.
 func (s *Scheduler) Explain(ctx context.Context, id RunID) (e Explanation, err error) {
-	defer during(&err, "explain run %v", id)
+	defer annotate(&err, "explain run %v", id)
 	if err := s.checkFor(ctx, id); err != nil {
 		return Explanation{}, err
 	}
-	why, err := in(s).node.Runs.Explain(ctx, store.RunID(id))
+	why, err := componentsOf(s).node.Runs.Explain(ctx, store.RunID(id))
 	if err != nil {
 		return Explanation{}, err
 	}
 
 	e = Explanation{Run: s.view(why.Run), Reason: why.Reason, Ahead: why.Ahead, Question: RunID(why.SignalWait)}
-	e.Run.hear(why.Handler)
+	e.Run.mergeProgress(why.Handler)
 
-	wall, elapsed := in(s).node.Replica.Now()
+	wall, elapsed := componentsOf(s).node.Replica.Now()
 	for _, g := range why.Gates {
 		gate := Gate{Name: g.Name, Open: g.Open, Reason: g.Reason, Have: g.Have, Most: g.Most, By: RunID(g.By)}
 		if g.Until != 0 {
@@ -194,15 +194,15 @@ type EventFilter struct {
 func (s *Scheduler) Events(ctx context.Context, f EventFilter) iter.Seq2[Event, error] {
 	wrong := cmp.Or(s.check(), f.check())
 	if wrong == nil && f.Follow && f.After == 0 {
-		f.After = in(s).node.Replica.Raft().Applied()
+		f.After = componentsOf(s).node.Replica.Raft().Applied()
 	}
 	return func(yield func(Event, error) bool) {
 		if wrong != nil {
-			yield(Event{}, failure(wrong, "events"))
+			yield(Event{}, opError(wrong, "events"))
 			return
 		}
 		if f.audits() && !f.Follow {
-			for _, c := range in(s).node.Replica.Changes(f.After) {
+			for _, c := range componentsOf(s).node.Replica.Changes(f.After) {
 				e := &store.EventRecord{Index: c.Index, Wall: c.At, Kind: store.EventChanged, Change: c}
 				if f.matches(e) && !yield(viewEvent(e), ctx.Err()) {
 					return
@@ -211,18 +211,18 @@ func (s *Scheduler) Events(ctx context.Context, f EventFilter) iter.Seq2[Event, 
 			return
 		}
 
-		events := in(s).node.Runs.Events
+		events := componentsOf(s).node.Runs.Events
 		if f.Follow {
-			events = in(s).node.Runs.Follow
+			events = componentsOf(s).node.Runs.Follow
 		}
 		for packed, err := range events(ctx, f.After) {
 			if err != nil {
-				yield(Event{}, failure(err, "events"))
+				yield(Event{}, opError(err, "events"))
 				return
 			}
 			for e, err := range store.UnpackEvents(packed) {
 				if err != nil {
-					yield(Event{}, failure(err, "events"))
+					yield(Event{}, opError(err, "events"))
 					return
 				}
 				if f.matches(&e) && !yield(viewEvent(&e), nil) {
@@ -341,13 +341,13 @@ type TenantStats struct {
 
 // tenantStats lists tenants, omitting the default tenant unless it is configured.
 func (s *Scheduler) tenantStats() (list []TenantStats) {
-	for t := range node.Walk(in(s).node, (*store.State).AllTenants) {
+	for t := range node.Walk(componentsOf(s).node, (*store.State).AllTenants) {
 		name, _ := t.OfTenant()
 		if !t.Known && t.Waiting+t.Leased == 0 || !t.Known && name == "" {
 			continue
 		}
 		var holds store.Queue
-		in(s).node.Replica.View(func(st *store.State) { holds = st.Bounds(t.Name) })
+		componentsOf(s).node.Replica.View(func(st *store.State) { holds = st.Bounds(t.Name) })
 		list = append(list, TenantStats{
 			Name: name, Like: t.Like, Weight: int(max(holds.Weight, 1)), Limit: int(holds.Limit), Rate: rateOf(holds.Rate), Paused: t.Paused,
 			Waiting: t.Waiting, Leased: t.Leased,
@@ -360,18 +360,18 @@ func (s *Scheduler) tenantStats() (list []TenantStats) {
 
 // Stats returns current run, schedule, queue and tenant counts.
 func (s *Scheduler) Stats(ctx context.Context) (Stats, error) {
-	if err := s.reading(ctx); err != nil {
-		return Stats{}, failure(err, "stats")
+	if err := s.awaitReadable(ctx); err != nil {
+		return Stats{}, opError(err, "stats")
 	}
 
 	var stats Stats
-	in(s).node.Replica.View(func(st *store.State) {
+	componentsOf(s).node.Replica.View(func(st *store.State) {
 		stats.Live, stats.Unflushed = st.Live(), st.Unflushed()
 		stats.History = st.HistoryRows(store.RunSegment)
 		stats.Schedules = st.NumSchedules()
 	})
 
-	for q := range node.Walk(in(s).node, (*store.State).AllQueues) {
+	for q := range node.Walk(componentsOf(s).node, (*store.State).AllQueues) {
 		stats.Queues = append(stats.Queues, QueueStats{
 			Name: q.Name, Limit: int(q.Limit), Paused: q.Paused, Waiting: q.Waiting, Leased: q.Leased,
 			KeyLimit: int(q.KeyLimit), Rate: rateOf(q.Rate), KeyRate: rateOf(q.KeyRate), MaxWaiting: int(q.MaxWaiting),
@@ -420,16 +420,16 @@ func (d Demand) Slots(within time.Duration) int {
 // Demand queries the leader for each queue's demand, sorted by queue name. It
 // returns [ErrNoLeader] if there is no leader.
 func (s *Scheduler) Demand(ctx context.Context) (list []Demand, err error) {
-	defer during(&err, "demand")
-	if err := s.reading(ctx); err != nil {
+	defer annotate(&err, "demand")
+	if err := s.awaitReadable(ctx); err != nil {
 		return nil, err
 	}
 
-	ready := in(s).node.Peers.Backlog(ctx)
+	ready := componentsOf(s).node.Peers.Backlog(ctx)
 	if ready == nil {
 		return nil, ErrNoLeader
 	}
-	for q := range node.Walk(in(s).node, (*store.State).AllQueues) {
+	for q := range node.Walk(componentsOf(s).node, (*store.State).AllQueues) {
 		r := ready[q.Name]
 		if q.Name != store.Locks && (q.Leased+r.Runs > 0 || q.Known) { // a lock takes no slot
 			list = append(list, Demand{q.Name, q.Leased, r.Runs - r.Held, r.Held, r.Oldest, r.Work})
@@ -454,7 +454,7 @@ var countedBy = map[string]store.Field{
 //
 // Errors: [ErrInvalid], [ErrCorrupt], or the context's error.
 func (s *Scheduler) Count(ctx context.Context, f RunFilter, by ...string) (counts []Count, err error) {
-	defer during(&err, "count runs")
+	defer annotate(&err, "count runs")
 	var set store.Field
 	for _, name := range by {
 		field, known := countedBy[name]
@@ -463,11 +463,11 @@ func (s *Scheduler) Count(ctx context.Context, f RunFilter, by ...string) (count
 		}
 		set |= field
 	}
-	if err := cmp.Or(s.checkAndSync(ctx), s.reading(ctx), f.check()); err != nil {
+	if err := cmp.Or(s.checkAndSync(ctx), s.awaitReadable(ctx), f.check()); err != nil {
 		return nil, err
 	}
 
-	tally, err := in(s).node.Runs.Count(ctx, f.query(in(s).node.Replica.Now()), set)
+	tally, err := componentsOf(s).node.Runs.Count(ctx, f.query(componentsOf(s).node.Replica.Now()), set)
 	if err != nil {
 		return nil, err
 	}

@@ -33,7 +33,7 @@ func NewTask[In, Out any](name string, defaults ...RunOption) Task[In, Out] {
 	base.check(checkJSON("result", reflect.TypeFor[Out]()))
 	base.apply(defaults)
 	base.encode()
-	base.tenants = newTenants()
+	base.tenants = newTenantCache()
 	return Task[In, Out]{name: name, base: base}
 }
 
@@ -139,14 +139,14 @@ func (c Call) with(opts []RunOption) Call {
 	if set, key, shared := c.settings.like(opts); shared {
 		c.settings, c.key = set, cmp.Or(key, c.key)
 	} else {
-		c.settings, c.key = c.whole().with(opts), ""
+		c.settings, c.key = c.mergedSettings().with(opts), ""
 	}
 	c.err = c.settings.err
 	return c
 }
 
-// whole returns the settings with the call's key merged in.
-func (c Call) whole() *settings {
+// mergedSettings returns the settings with the call's key merged in.
+func (c Call) mergedSettings() *settings {
 	if c.key == "" {
 		return c.settings
 	}
@@ -170,13 +170,13 @@ func (c Call) check(maxPayload int) error {
 func checkJSON(what string, t reflect.Type) error {
 	of := t
 	for of.Kind() == reflect.Pointer || of.Kind() == reflect.Slice || of.Kind() == reflect.Array {
-		if ownForm(of) {
+		if hasMarshaler(of) {
 			return nil
 		}
 		of = of.Elem()
 	}
 
-	if of.Kind() != reflect.Struct || of.NumField() == 0 || ownForm(of) {
+	if of.Kind() != reflect.Struct || of.NumField() == 0 || hasMarshaler(of) {
 		return nil
 	}
 
@@ -188,8 +188,8 @@ func checkJSON(what string, t reflect.Type) error {
 	return fmt.Errorf("%s of type %v has no exported fields to encode as JSON: %w", what, t, ErrInvalid)
 }
 
-// ownForm reports whether t or *t has a custom JSON or text marshaler.
-func ownForm(t reflect.Type) bool {
+// hasMarshaler reports whether t or *t has a custom JSON or text marshaler.
+func hasMarshaler(t reflect.Type) bool {
 	p := reflect.PointerTo(t)
 	return p.Implements(reflect.TypeFor[json.Marshaler]()) || p.Implements(reflect.TypeFor[encoding.TextMarshaler]())
 }
@@ -240,7 +240,7 @@ func endedRun(client Client, id RunID) (run Run, known bool) {
 	if !here {
 		return run, false
 	}
-	r, err := in(s).node.Runs.Find(store.RunID(id))
+	r, err := componentsOf(s).node.Runs.Find(store.RunID(id))
 	if err != nil || !r.State.Final() {
 		return run, false
 	}
@@ -255,8 +255,8 @@ func (f Future[Out]) Cancel(ctx context.Context) error {
 	return f.client.Cancel(ctx, f.id)
 }
 
-// futureForm is the JSON encoding of a Future.
-type futureForm struct {
+// futureJSON is the JSON encoding of a Future.
+type futureJSON struct {
 	Run   *RunID          `json:"$run,omitempty"`
 	Value json.RawMessage `json:"$value,omitempty"`
 }
@@ -289,7 +289,7 @@ func (f Future[Out]) MarshalJSON() ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		return json.Marshal(futureForm{Value: value})
+		return json.Marshal(futureJSON{Value: value})
 	}
 	data := append(make([]byte, 0, len(futureMark)+38), futureMark...) // fast path for large joins
 	return append(append(data, f.id.String()...), `"}`...), nil
@@ -304,7 +304,7 @@ func (f *Future[Out]) UnmarshalJSON(data []byte) error {
 		}
 	}
 
-	var form futureForm
+	var form futureJSON
 	if err := json.Unmarshal(data, &form); err != nil {
 		return err
 	}

@@ -37,7 +37,7 @@ func (o TickOutcome) MarshalText() ([]byte, error) { return []byte(o.String()), 
 
 // UnmarshalText implements [encoding.TextUnmarshaler].
 func (o *TickOutcome) UnmarshalText(text []byte) error {
-	return parseWord(o, TickBlocked, "tick outcome", text)
+	return parseEnum(o, TickBlocked, "tick outcome", text)
 }
 
 // A Tick is one firing time of a schedule, with its outcome.
@@ -107,15 +107,15 @@ func (s *Scheduler) Ticks(ctx context.Context, id string, from, to time.Time) it
 	}
 
 	return func(yield func(Tick, error) bool) {
-		book, err := openBook(ctx, s, id)
+		book, err := openLedger(ctx, s, id)
 		if err != nil {
-			yield(Tick{}, failure(err, "ticks of schedule %q", id))
+			yield(Tick{}, opError(err, "ticks of schedule %q", id))
 			return
 		}
 
 		for row, err := range book.Ticks(lo, hi) {
 			if err != nil {
-				yield(Tick{}, failure(err, "ticks of schedule %q", id))
+				yield(Tick{}, opError(err, "ticks of schedule %q", id))
 				return
 			}
 			if !yield(viewTick(&row, book.Zone), nil) {
@@ -125,23 +125,23 @@ func (s *Scheduler) Ticks(ctx context.Context, id string, from, to time.Time) it
 	}
 }
 
-// openBook opens the ledger of a schedule.
-func openBook(ctx context.Context, s *Scheduler, id string) (*ledger.Book, error) {
-	if err := s.reading(ctx); err != nil {
+// openLedger opens the ledger of a schedule.
+func openLedger(ctx context.Context, s *Scheduler, id string) (*ledger.Book, error) {
+	if err := s.awaitReadable(ctx); err != nil {
 		return nil, err
 	}
-	return in(s).keeper.Book(ctx, id)
+	return componentsOf(s).keeper.Book(ctx, id)
 }
 
 // ExplainTick explains, in the result's Reason, why a schedule did or did not run
 // at the given time. If the ledger has no entry for that time, Outcome is zero and
 // the reason is derived from the trigger and current state. Errors: [ErrNotFound].
 func (s *Scheduler) ExplainTick(ctx context.Context, id string, at time.Time) (tick Tick, err error) {
-	defer during(&err, "explain a tick of schedule %q", id)
+	defer annotate(&err, "explain a tick of schedule %q", id)
 	if err := reconcile.Time(at); err != nil {
 		return Tick{}, err
 	}
-	book, err := openBook(ctx, s, id)
+	book, err := openLedger(ctx, s, id)
 	if err != nil {
 		return Tick{}, err
 	}
@@ -171,7 +171,7 @@ func (s *Scheduler) ExplainTick(ctx context.Context, id string, at time.Time) (t
 // more than 100,000 ticks or 1,024 separate spans; [ErrTriggerUnavailable]; the
 // common write errors.
 func (s *Scheduler) Backfill(ctx context.Context, id string, from, to time.Time, pace time.Duration) (n int, err error) {
-	defer during(&err, "backfill schedule %q", id)
+	defer annotate(&err, "backfill schedule %q", id)
 	if pace < 0 {
 		return 0, fmt.Errorf("pace %v is negative: %w", pace, ErrInvalid)
 	}
@@ -180,15 +180,15 @@ func (s *Scheduler) Backfill(ctx context.Context, id string, from, to time.Time,
 	}
 
 	for {
-		if err := s.reading(Linearizable(ctx)); err != nil { // the leader rejects backfills based on stale state
+		if err := s.awaitReadable(Linearizable(ctx)); err != nil { // the leader rejects backfills based on stale state
 			return 0, err
 		}
-		b, n, err := in(s).keeper.Missing(ctx, id, nanos(from), nanos(to))
+		b, n, err := componentsOf(s).keeper.Missing(ctx, id, nanos(from), nanos(to))
 		if err != nil || n == 0 {
 			return 0, err
 		}
 		b.Pace = int64(pace)
-		res, err := in(s).node.Replica.Propose(ctx, store.Command{Kind: store.KindBackfill, Backfill: b})
+		res, err := componentsOf(s).node.Replica.Propose(ctx, store.Command{Kind: store.KindBackfill, Backfill: b})
 		if err != nil {
 			return 0, err
 		}
@@ -240,7 +240,7 @@ const maxForecast = 35 * 24 * time.Hour
 // Errors: [ErrInvalid], declaration errors, or the context's error. With
 // [ErrTriggerUnavailable], the result still covers all other schedules.
 func (s *Scheduler) Forecast(ctx context.Context, from, to time.Time, declared ...Option) (loads []Count, err error) {
-	defer during(&err, "forecast")
+	defer annotate(&err, "forecast")
 	if err := cmp.Or(reconcile.Time(from), reconcile.Time(to)); err != nil {
 		return nil, err
 	}
@@ -271,7 +271,7 @@ func (s *Scheduler) Forecast(ctx context.Context, from, to time.Time, declared .
 func WithOnMissed(f func(ctx context.Context, schedule string, t Tick)) Option {
 	return option(func(c *config) {
 		if f == nil {
-			c.fault(fmt.Errorf("WithOnMissed: nil function: %w", ErrInvalid))
+			c.addError(fmt.Errorf("WithOnMissed: nil function: %w", ErrInvalid))
 		}
 		c.Missed = func(ctx context.Context, sc *store.Schedule, t *store.Tick) { f(ctx, sc.ID, viewTick(t, zoneOf(sc))) }
 	})

@@ -106,12 +106,12 @@ func Custom(name string, params any, opts ...TriggerOption) Trigger {
 // f runs without locks, on one goroutine per schedule, and is abandoned after 5 seconds.
 func WithTrigger(name string, f func(params json.RawMessage) (cron.Schedule, error)) Option {
 	return option(func(c *config) {
-		c.fault(reconcile.Name("trigger name", name))
+		c.addError(reconcile.Name("trigger name", name))
 		switch {
 		case f == nil:
-			c.fault(fmt.Errorf("trigger %q is nil: %w", name, ErrInvalid))
+			c.addError(fmt.Errorf("trigger %q is nil: %w", name, ErrInvalid))
 		case c.Triggers[name] != nil:
-			c.fault(fmt.Errorf("trigger %q: %w", name, ErrDuplicate))
+			c.addError(fmt.Errorf("trigger %q: %w", name, ErrDuplicate))
 		}
 		if c.Triggers == nil {
 			c.Triggers = make(map[string]triggereval.Func)
@@ -193,7 +193,7 @@ func DST(p cron.DSTPolicy) TriggerOption {
 // trigger was read from. It returns [ErrInvalid] if the trigger is invalid, custom
 // or uses a named calendar.
 func (t Trigger) Next(after time.Time, n int) (ticks []time.Time, err error) {
-	defer during(&err, "next ticks")
+	defer annotate(&err, "next ticks")
 	if t.err != nil {
 		return nil, t.err
 	}
@@ -241,7 +241,7 @@ func (t Trigger) DescribeIn(lang cron.Lang) string {
 	if t.err != nil {
 		return t.err.Error()
 	}
-	w := wordsOf(lang)
+	w := phrasesFor(lang)
 	text := t.describe(lang, w)
 	if d := time.Duration(t.data.Jitter); d > 0 {
 		text += fmt.Sprintf(w.jitter, lang.Duration(d))
@@ -252,7 +252,7 @@ func (t Trigger) DescribeIn(lang cron.Lang) string {
 	return text
 }
 
-func (t Trigger) describe(lang cron.Lang, w words) string {
+func (t Trigger) describe(lang cron.Lang, w triggerPhrases) string {
 	switch t.data.Kind {
 	case store.TriggerEvery:
 		return fmt.Sprintf(w.every, lang.Duration(time.Duration(t.data.Every)))
@@ -279,20 +279,20 @@ func (t Trigger) describe(lang cron.Lang, w words) string {
 	return text
 }
 
-// words holds one language's format strings for describing triggers.
-type words struct {
+// triggerPhrases holds one language's format strings for describing triggers.
+type triggerPhrases struct {
 	every, after, afterAll, times, custom string // one per trigger kind
 	zone, jitter, except                  string // suffixes
 }
 
-func wordsOf(lang cron.Lang) words {
+func phrasesFor(lang cron.Lang) triggerPhrases {
 	if lang == cron.Chinese {
-		return words{
+		return triggerPhrases{
 			every: "每 %s", after: "上次运行结束 %s后", afterAll: "在 %s 全部成功之后", times: "在 %d 个给定时间", custom: "由触发器 %s 决定",
 			zone: "（%s）", jitter: "，最多推迟 %s", except: "，有 %d 项排除",
 		}
 	}
-	return words{
+	return triggerPhrases{
 		every: "every %s", after: "%s after the previous run finishes", afterAll: "once %s have succeeded", times: "at given times (%d)", custom: "on custom trigger %s",
 		zone: " (%s)", jitter: ", delayed by up to %s", except: ", exclusions: %d",
 	}

@@ -24,15 +24,15 @@ func By(ctx context.Context, author, note string) context.Context {
 	return cluster.By(ctx, &store.Author{Name: author, Note: note})
 }
 
-type change struct{ author, note string }
+type attribution struct{ author, note string }
 
-// changeOf returns the validated attribution set by [By], if any.
-func changeOf(ctx context.Context) (change, error) {
+// attributionOf returns the validated attribution set by [By], if any.
+func attributionOf(ctx context.Context) (attribution, error) {
 	by := cluster.AuthorOf(ctx)
 	if by == nil {
-		return change{}, nil
+		return attribution{}, nil
 	}
-	return change{by.Name, by.Note}, by.Check()
+	return attribution{by.Name, by.Note}, by.Check()
 }
 
 // Canary is a [ScheduleOption] that rolls out a change gradually. The new version
@@ -91,13 +91,13 @@ func (c Change) String() string { return fmt.Sprintf("%s: %s → %s", c.Field, c
 // was deleted. Errors: [ErrNotFound].
 func (s *Scheduler) ScheduleVersions(ctx context.Context, id string) iter.Seq2[ScheduleVersion, error] {
 	return func(yield func(ScheduleVersion, error) bool) {
-		err := s.reading(ctx)
+		err := s.awaitReadable(ctx)
 		var rows []*store.ScheduleVersion
 		if err == nil {
-			rows, err = in(s).keeper.Versions(id)
+			rows, err = componentsOf(s).keeper.Versions(id)
 		}
 		if err != nil {
-			yield(ScheduleVersion{}, failure(err, "versions of schedule %q", id))
+			yield(ScheduleVersion{}, opError(err, "versions of schedule %q", id))
 			return
 		}
 		for i, row := range rows {
@@ -188,37 +188,37 @@ func between(from, until int64) (text string) {
 //
 // Errors: [ErrNotFound]; [ErrConflict] on a concurrent update.
 func (s *Scheduler) RollbackSchedule(ctx context.Context, id string, version int) error {
-	by, err := changeOf(ctx)
+	by, err := attributionOf(ctx)
 	if err == nil {
-		err = s.reading(Linearizable(ctx))
+		err = s.awaitReadable(Linearizable(ctx))
 	}
 	if err == nil {
-		err = in(s).keeper.Rollback(ctx, id, uint64(max(version, 0)), by.author, by.note)
+		err = componentsOf(s).keeper.Rollback(ctx, id, uint64(max(version, 0)), by.author, by.note)
 	}
-	during(&err, "roll schedule %q back to version %d", id, version)
+	annotate(&err, "roll schedule %q back to version %d", id, version)
 	return err
 }
 
 // PromoteSchedule makes a schedule's [Canary] version the active one. Errors:
 // [ErrNotFound]; [ErrConflict] if there is no canary.
 func (s *Scheduler) PromoteSchedule(ctx context.Context, id string) error {
-	return endTrial(ctx, s, id, true)
+	return endCanary(ctx, s, id, true)
 }
 
 // RevertSchedule discards a schedule's [Canary] version. Errors: [ErrNotFound];
 // [ErrConflict] if there is no canary.
 func (s *Scheduler) RevertSchedule(ctx context.Context, id string) error {
-	return endTrial(ctx, s, id, false)
+	return endCanary(ctx, s, id, false)
 }
 
-func endTrial(ctx context.Context, s *Scheduler, id string, promote bool) (err error) {
-	defer during(&err, "end canary of schedule %q", id)
+func endCanary(ctx context.Context, s *Scheduler, id string, promote bool) (err error) {
+	defer annotate(&err, "end canary of schedule %q", id)
 	if err := s.check(); err != nil {
 		return err
 	}
-	by, err := changeOf(ctx)
+	by, err := attributionOf(ctx)
 	if err != nil {
 		return err
 	}
-	return in(s).keeper.EndTrial(ctx, id, promote, by.author)
+	return componentsOf(s).keeper.EndTrial(ctx, id, promote, by.author)
 }

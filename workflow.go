@@ -150,7 +150,7 @@ func Step[T any](ctx context.Context, name string, f func(ctx context.Context) (
 	}
 	var out T
 	if err := cmp.Or(err, reconcile.Name("step name", name)); err != nil {
-		return out, failure(err, "step %q", name)
+		return out, opError(err, "step %q", name)
 	}
 
 	outcome, err := fl.Inline(ctx, name, func(ctx context.Context) (_ []byte, failed error) {
@@ -159,12 +159,12 @@ func Step[T any](ctx context.Context, name string, f func(ctx context.Context) (
 		}
 		value, err := fastjson.Marshal(out)
 		if err != nil {
-			return nil, cmp.Or(failed, failure(err, "step %q: encode result", name))
+			return nil, cmp.Or(failed, opError(err, "step %q: encode result", name))
 		}
 		return value, failed
 	})
 	if err != nil {
-		return out, failure(err, "step %q", name)
+		return out, opError(err, "step %q", name)
 	}
 	if outcome.Replayed {
 		if out, err = decodeResult[T](outcome.Value); err != nil && outcome.Err == nil {
@@ -184,9 +184,9 @@ func Value[T any](v T) Future[T] { return Future[T]{given: &v} }
 // all steps do, except for [Optional] ones.
 func WithWorkflow[In, Out any](task Task[In, Out], f func(ctx context.Context, in In) (Future[Out], error)) Option {
 	if f == nil {
-		return refusal(fmt.Errorf("workflow of task %q is nil: %w", task.name, ErrInvalid))
+		return errorOption(fmt.Errorf("workflow of task %q is nil: %w", task.name, ErrInvalid))
 	}
-	return handles(task.name, task.base, handler(graphHandler(f)), decodes[In])
+	return handlerOption(task.name, task.base, handler(graphHandler(f)), checkDecodes[In])
 }
 
 // graphHandler adapts a function that returns a future to an ordinary handler.
@@ -256,7 +256,7 @@ func declareFileSteps(ctx context.Context, input json.RawMessage) (last Future[j
 //
 // Errors: [ErrInvalid].
 func Version(ctx context.Context, change string, latest int) (version int, err error) {
-	defer during(&err, "version of %q", change)
+	defer annotate(&err, "version of %q", change)
 	f, err := flowOf(ctx)
 	if err := cmp.Or(err, reconcile.Name("change name", change)); err != nil {
 		return 0, err
@@ -287,5 +287,5 @@ func (t Task[In, Out]) ContinueAsNew(ctx context.Context, in In) error {
 			return next
 		}
 	}
-	return failure(err, "continue %q as new", t.name)
+	return opError(err, "continue %q as new", t.name)
 }

@@ -42,7 +42,7 @@ func failedCleanupOf(steps *store.Steps) (failed []FailedCleanup) {
 // does not change when its cleanup is retried, so the steps are consulted.
 func (s *Scheduler) unresolved(recorded []FailedCleanup) (failed []FailedCleanup) {
 	for _, c := range recorded {
-		step, err := in(s).node.Runs.Find(store.RunID(c.Run))
+		step, err := componentsOf(s).node.Runs.Find(store.RunID(c.Run))
 		if err != nil || step.State != store.Succeeded {
 			c.Retrying = err == nil && !step.State.Final()
 			failed = append(failed, c)
@@ -58,12 +58,12 @@ func (s *Scheduler) retriedAlone(step *Run, f *RunFilter) bool {
 		return false
 	}
 	for id := store.RunID(step.Parent); ; {
-		run, err := in(s).node.Runs.Find(id)
+		run, err := componentsOf(s).node.Runs.Find(id)
 		if err != nil {
 			return true
 		}
 		if run.Step == nil {
-			return !run.State.Final() || run.State == store.Succeeded || !f.query(in(s).node.Replica.Now()).Matches(run)
+			return !run.State.Final() || run.State == store.Succeeded || !f.query(componentsOf(s).node.Replica.Now()).Matches(run)
 		}
 		id = run.Step.Parent
 	}

@@ -49,7 +49,7 @@ func flowOf(ctx context.Context) (*flow, error) {
 	f := &flow{attempt: x}
 	switch host := x.Host().(type) {
 	case *Scheduler:
-		f.client, f.log, f.maxPayload = host, in(host).node.Runs.StepLog(x.ID()), in(host).cfg.MaxPayload
+		f.client, f.log, f.maxPayload = host, componentsOf(host).node.Runs.StepLog(x.ID()), componentsOf(host).cfg.MaxPayload
 	case remoteHost:
 		f.client, f.log, f.maxPayload = host, host.StepLog(x), host.MaxPayload()
 	default:
@@ -71,7 +71,7 @@ func (f *flow) Result(ctx context.Context, step *store.Run) ([]byte, error) {
 	defer cancel()
 	run := ended(step)
 	run.Result = step.More.Result
-	run, err := run.readable(ctx, f.client)
+	run, err := run.withDecodedResult(ctx, f.client)
 	return run.Result, err
 }
 
@@ -80,7 +80,7 @@ func (*flow) ValueSpec() *store.Spec        { return &inlineSettings.spec }
 func (f *flow) MaxPayload() int             { return f.maxPayload }
 
 func (*flow) AttemptError(err error) error {
-	if busy, ok := errors.AsType[*OverloadedError](public(err)); ok && busy.RetryAfter > 0 {
+	if busy, ok := errors.AsType[*OverloadedError](toPublicError(err)); ok && busy.RetryAfter > 0 {
 		return worker.Snooze(busy.RetryAfter)
 	}
 	return err
@@ -93,7 +93,7 @@ func ended(r *store.Run) Run { return view(r, 0, 0) }
 func declareStep[Out any](ctx context.Context, noun, name string, call Call, o *stepSettings) Future[Out] {
 	f, err := flowOf(ctx)
 	if err != nil {
-		return Future[Out]{err: failure(err, "%s %q", noun, name)}
+		return Future[Out]{err: opError(err, "%s %q", noun, name)}
 	}
 	var id store.RunID
 	n, spec, err := f.newStep(ctx, name, call, o)
@@ -101,7 +101,7 @@ func declareStep[Out any](ctx context.Context, noun, name string, call Call, o *
 		id, err = f.Declare(ctx, n, spec)
 	}
 	if err != nil {
-		return Future[Out]{err: failure(err, "%s %q", noun, name)}
+		return Future[Out]{err: opError(err, "%s %q", noun, name)}
 	}
 	return Future[Out]{client: f.client, id: RunID(id)}
 }
@@ -111,7 +111,7 @@ func (f *flow) newStep(ctx context.Context, name string, call Call, o *stepSetti
 	if err := cmp.Or(o.err, call.check(f.maxPayload), reconcile.Name("step name", name)); err != nil {
 		return n, nil, err
 	}
-	set := call.whole()
+	set := call.mergedSettings()
 	switch {
 	case set.unique != "" || !set.id.IsZero():
 		return n, nil, fmt.Errorf("Unique and WithID do not apply to steps, which are identified by name: %w", ErrInvalid)

@@ -20,7 +20,7 @@ import (
 // Errors: [ErrInvalid] outside of a handler or if v has no JSON form,
 // [ErrPayloadTooLarge], [ErrFormatLevel].
 func Publish(ctx context.Context, v any) (err error) {
-	defer during(&err, "publish")
+	defer annotate(&err, "publish")
 	f, err := flowOf(ctx)
 	if err != nil {
 		return err

@@ -45,7 +45,7 @@ func (f Future[Out]) Wait(ctx context.Context) (out Out, err error) {
 		}
 	}
 	if client == nil {
-		return out, failure(errNoClient, "wait for run %v", f.id)
+		return out, opError(errNoClient, "wait for run %v", f.id)
 	}
 
 	value, err := waitForRun(ctx, client, f.id, f.client == nil)
@@ -59,7 +59,7 @@ func (f Future[Out]) Wait(ctx context.Context) (out Out, err error) {
 func waitForStep[Out any](ctx context.Context, f *flow, id RunID) (out Out, err error) {
 	r, err := f.Wait(ctx, store.RunID(id))
 	if r == nil {
-		return out, failure(err, "wait for run %v", id)
+		return out, opError(err, "wait for run %v", id)
 	}
 	if err != nil {
 		return out, err
@@ -116,7 +116,7 @@ func (r Run) outcome(ctx context.Context, c Client) ([]byte, error) {
 	if r.State != Succeeded {
 		return nil, newRunError(r)
 	}
-	r, err := r.readable(ctx, c)
+	r, err := r.withDecodedResult(ctx, c)
 	return r.Result, err
 }
 
@@ -135,7 +135,7 @@ func decodeRunResult[Out any](ctx context.Context, id RunID, value []byte) (Out,
 	if x := worker.Current(ctx); x != nil {
 		err = x.Unquoted(err)
 	}
-	return out, failure(err, "wait for run %v: decode result", id)
+	return out, opError(err, "wait for run %v: decode result", id)
 }
 
 // WaitAll waits for the futures in order and returns their results, or the error
@@ -174,7 +174,7 @@ func succeededSiblings[T any](ctx context.Context, futures []Future[T]) (*Schedu
 	for i, f := range futures {
 		ids[i] = store.RunID(f.id)
 	}
-	runs := in(s).node.Runs.Finished(ids)
+	runs := componentsOf(s).node.Runs.Finished(ids)
 	for i, r := range runs {
 		if r != nil && (r.State != store.Succeeded || r.Step == nil || r.Step.Parent != x.Run().Step.Parent) {
 			runs[i] = nil
@@ -206,7 +206,7 @@ type AnyFuture interface {
 // is not a step of this run; [ErrDuplicate]; [ErrFormatLevel]; the cause of ctx.
 // The index is -1 with an error.
 func WaitAny(ctx context.Context, name string, futures ...AnyFuture) (winner int, err error) {
-	defer during(&err, "wait for any %q", name)
+	defer annotate(&err, "wait for any %q", name)
 	f, err := flowOf(ctx)
 	if err := cmp.Or(err, reconcile.Name("step name", name)); err != nil {
 		return -1, err
