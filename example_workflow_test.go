@@ -135,5 +135,5 @@ func ExampleAfterAll() {
 	fmt.Println(s.Schedule(ctx, "rates", scheduler.AfterAll("report"), report.With(17)))
 	// Output:
 	// once exports, rates have succeeded
-	// scheduler: schedule "rates": schedules would wait for each other: cycle: report → rates → report: invalid
+	// scheduler: schedule "rates": schedules depend on each other: cycle: report → rates → report: invalid
 }

@@ -26,7 +26,7 @@ const (
 
 var errJournalFull = errors.New("attempt journal: too many concurrent attempts")
 
-// An attemptJournal records which attempts a process has started. It is safe for
+// An AttemptJournal records which attempts a process has started. It is safe for
 // concurrent use.
 //
 // A process can be killed between committing a lease and starting its handler. An
@@ -37,7 +37,7 @@ var errJournalFull = errors.New("attempt journal: too many concurrent attempts")
 //
 // It does not survive a reboot, so the file records the boot ID. If that differs or
 // is unavailable, every leased attempt counts as started.
-type attemptJournal struct {
+type AttemptJournal struct {
 	f    *os.File
 	boot string
 
@@ -46,30 +46,30 @@ type attemptJournal struct {
 	next  int
 }
 
-// priorAttempts holds the attempts that the previous process started.
-type priorAttempts struct {
+// PriorAttempts holds the attempts that the previous process started.
+type PriorAttempts struct {
 	Session uint64 // its worker session, or 0 if unknown
 	started map[uint64]struct{}
 }
 
 // Started reports whether the attempt with the given fence had started.
-func (p *priorAttempts) Started(fence uint64) bool {
+func (p *PriorAttempts) Started(fence uint64) bool {
 	_, ok := p.started[fence]
 	return ok
 }
 
-// openAttemptJournal opens or creates the journal and returns its previous
+// OpenAttemptJournal opens or creates the journal and returns its previous
 // contents. The journal is nil on systems without a boot ID.
-func openAttemptJournal(path string) (*attemptJournal, *priorAttempts, error) {
+func OpenAttemptJournal(path string) (*AttemptJournal, *PriorAttempts, error) {
 	name, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	boot := strings.TrimSpace(string(name))
 	if err != nil || boot == "" || len(boot) > journalHeaderSize-16 {
-		return nil, new(priorAttempts), nil //nolint:nilerr // as on most systems other than Linux
+		return nil, new(PriorAttempts), nil //nolint:nilerr // as on most systems other than Linux
 	}
 	return openJournalForBoot(path, boot)
 }
 
-func openJournalForBoot(path, boot string) (*attemptJournal, *priorAttempts, error) {
+func openJournalForBoot(path, boot string) (*AttemptJournal, *PriorAttempts, error) {
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
 		return nil, nil, fmt.Errorf("attempt journal: %w", err)
@@ -79,11 +79,11 @@ func openJournalForBoot(path, boot string) (*attemptJournal, *priorAttempts, err
 	if err != nil && !errors.Is(err, io.EOF) {
 		return nil, nil, errors.Join(fmt.Errorf("attempt journal: %w", err), f.Close())
 	}
-	return &attemptJournal{f: f, boot: boot}, parseAttemptJournal(data[:n], boot), nil
+	return &AttemptJournal{f: f, boot: boot}, parseAttemptJournal(data[:n], boot), nil
 }
 
-func parseAttemptJournal(data []byte, boot string) *priorAttempts {
-	p := new(priorAttempts)
+func parseAttemptJournal(data []byte, boot string) *PriorAttempts {
+	p := new(PriorAttempts)
 	if len(data) < journalHeaderSize || string(data[:8]) != journalMagic || strings.TrimRight(string(data[16:journalHeaderSize]), "\x00") != boot {
 		return p
 	}
@@ -97,7 +97,7 @@ func parseAttemptJournal(data []byte, boot string) *priorAttempts {
 }
 
 // SetSession assigns the journal to a session, before any of its attempts start.
-func (l *attemptJournal) SetSession(session uint64) error {
+func (l *AttemptJournal) SetSession(session uint64) error {
 	head := make([]byte, journalHeaderSize)
 	copy(head, journalMagic)
 	binary.LittleEndian.PutUint64(head[8:], session)
@@ -110,7 +110,7 @@ func (l *attemptJournal) SetSession(session uint64) error {
 
 // Begin records that an attempt is about to start. On error it must not start;
 // otherwise, call End when its handler returns.
-func (l *attemptJournal) Begin(fence uint64) (slot int, err error) {
+func (l *AttemptJournal) Begin(fence uint64) (slot int, err error) {
 	if slot = l.take(); slot < 0 {
 		return slot, errJournalFull
 	}
@@ -121,7 +121,7 @@ func (l *attemptJournal) Begin(fence uint64) (slot int, err error) {
 	return slot, nil
 }
 
-func (l *attemptJournal) take() (slot int) {
+func (l *AttemptJournal) take() (slot int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for range journalSlots {
@@ -135,14 +135,14 @@ func (l *attemptJournal) take() (slot int) {
 }
 
 // End marks a slot as reusable.
-func (l *attemptJournal) End(slot int) {
+func (l *AttemptJournal) End(slot int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.inUse[slot] = false
 }
 
 // Close closes the file.
-func (l *attemptJournal) Close() error {
+func (l *AttemptJournal) Close() error {
 	if err := l.f.Close(); err != nil && !errors.Is(err, fs.ErrClosed) {
 		return fmt.Errorf("attempt journal: %w", err)
 	}

@@ -20,7 +20,7 @@ import (
 // Files in the data directory, besides the log and the database.
 const (
 	nodeIDFile  = "node-id"
-	journalFile = "starts"  // see attemptJournal
+	journalFile = "starts"  // see AttemptJournal
 	logsFile    = "logs.db" // run logs; created lazily
 
 	// restoringFile exists during a restore. It keeps a partly restored directory
@@ -32,8 +32,8 @@ const (
 type dataDir struct {
 	id      string // node ID
 	storage Storage
-	journal *attemptJournal // nil in memory and on systems without a boot ID
-	prior   *priorAttempts
+	journal *AttemptJournal // nil in memory and on systems without a boot ID
+	prior   *PriorAttempts
 }
 
 // Disk returns the data directory's used and free bytes, or 0 where unknown. It
@@ -84,7 +84,7 @@ func openDataDir(ctx context.Context, cfg *Config) (*dataDir, error) {
 	}
 	f := &dataDir{storage: db}
 	if f.id, err = resolveID(cfg, db.Configuration() != nil); err == nil {
-		f.journal, f.prior, err = openAttemptJournal(filepath.Join(cfg.Dir, journalFile))
+		f.journal, f.prior, err = OpenAttemptJournal(filepath.Join(cfg.Dir, journalFile))
 	}
 	if err != nil {
 		return nil, errors.Join(err, db.Close())

@@ -37,8 +37,8 @@ type localWorker struct {
 
 	session uint64
 	pool    *worker.Pool    // nil if the node executes no runs
-	journal *attemptJournal // nil in memory and on systems without a boot ID
-	prior   *priorAttempts
+	journal *AttemptJournal // nil in memory and on systems without a boot ID
+	prior   *PriorAttempts
 }
 
 // openSession releases the previous process's unstarted runs and opens a new session.

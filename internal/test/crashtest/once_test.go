@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/starts"
+	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/test/crashtest"
 	"github.com/escapement-go/scheduler/internal/test/harness"
 )
@@ -58,7 +58,7 @@ func TestKill_DoesNotFailUnstartedSingleAttemptRuns(t *testing.T) {
 	t.Parallel()
 	work := t.TempDir()
 	a := loadArgs{Dir: filepath.Join(work, "data"), EventLog: filepath.Join(work, "events"), Generation: 1}
-	var journals []*starts.Past
+	var journals []*node.PriorAttempts
 	kills := killRounds(t)
 	for range kills {
 		p := spawn(t, "payments", a)
@@ -70,7 +70,7 @@ func TestKill_DoesNotFailUnstartedSingleAttemptRuns(t *testing.T) {
 
 		// The kill may land between the handler call and its first line, so handler
 		// events alone are insufficient.
-		log, past, err := starts.Open(filepath.Join(a.Dir, "starts"))
+		log, past, err := node.OpenAttemptJournal(filepath.Join(a.Dir, "starts"))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -105,7 +105,7 @@ func TestKill_DoesNotFailUnstartedSingleAttemptRuns(t *testing.T) {
 		}
 		if r.State == scheduler.Failed {
 			lost++
-			if !slices.ContainsFunc(journals, func(p *starts.Past) bool { return p.Begun(r.Fence) }) {
+			if !slices.ContainsFunc(journals, func(p *node.PriorAttempts) bool { return p.Started(r.Fence) }) {
 				never++
 			}
 		}

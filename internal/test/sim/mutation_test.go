@@ -129,8 +129,8 @@ var mutants = []struct {
 		{"store/state.go", `s.queueTable.meters.load(r); return nil`, `return nil`},
 	}},
 	{"waiting handler keeps its permit", singleNode, []patch{
-		{"internal/node/host.go", `	cfg.Yield = func(ctx context.Context, r *store.Run, back <-chan struct{}) error {
-		return h.places.yield(ctx, h.replica, r, back)
+		{"internal/node/local_worker.go", `	cfg.Yield = func(ctx context.Context, r *store.Run, back <-chan struct{}) error {
+		return h.permits.yield(ctx, h.replica, r, back)
 	}
 `, ``},
 	}},
@@ -150,7 +150,7 @@ var mutants = []struct {
 		{"store/apply_tick.go", `r.Due += ahead`, `_ = ahead`},
 	}},
 	{"worker starts runs early", singleNode, []patch{
-		{"internal/node/host.go", `Fence: g.Run.Fence, In: g.In}`, `Fence: g.Run.Fence}`},
+		{"internal/node/local_worker.go", `Fence: g.Run.Fence, In: g.In}`, `Fence: g.Run.Fence}`},
 	}},
 	{"session is not flushed", singleNode, []patch{
 		{"store/table_session.go", `f.Sessions[id] = s.byID[id].record()`, `_ = id`},
@@ -201,7 +201,7 @@ var mutants = []struct {
 		{"internal/telemetry/async_log.go", `h.lines.put(logEntry{h, r.Clone()})`, `h.lines.write(logEntry{h, r.Clone()})`},
 	}},
 	{"cancel does not reach the handler", singleNode, []patch{
-		{"internal/node/host.go", `w.pool.Cancel(run.ID, fence, cause)`, `_ = cause`},
+		{"internal/node/local_worker.go", `w.pool.Cancel(run.ID, fence, cause)`, `_ = cause`},
 	}},
 	{"snapshot omits queues", snapshots, []patch{
 		{"store/frames/live.go", `		func() error { return section(l, Queue, img.Queues) },
@@ -320,14 +320,14 @@ var mutants = []struct {
 	{"restore skips an entry", clusterTests + "TestRestoreAt_AnyTime", []patch{
 		{"internal/node/restore.go", `s.archive.Entries(img.Meta.Index)`, `s.archive.Entries(img.Meta.Index + 1)`},
 	}},
-	{"restore uses a backup from before a gap", "./internal/backup/archive TestCopy_says_which_times_can_be_restored", []patch{
-		{"internal/backup/archive/reach.go", `first <= c.Index && c.Index <= index`, `first >= 0 && c.Index <= index`},
+	{"restore uses a backup from before a gap", "./internal/backup/archive TestBackupFor_ListsRestorableRanges", []patch{
+		{"internal/backup/archive/spans.go", `first <= c.Index && c.Index <= index`, `first >= 0 && c.Index <= index`},
 	}},
 	{"restore advances fences by a fixed amount", clusterTests + "TestRestore_FencesKeepIncreasing", []patch{
 		{"internal/node/restore.go", `first := second<<20 |`, `first := m.Fence + 1<<20 + 0*second |`},
 	}},
 	{"historical view includes later history", clusterTests + "TestAt_MatchesEarlierQueries", []patch{
-		{"internal/node/past.go", `r.State.Final() && r.Index <= s.upTo`, `r.State.Final()`},
+		{"internal/node/historical_storage.go", `r.State.Final() && r.Index <= s.upTo`, `r.State.Final()`},
 	}},
 }
 

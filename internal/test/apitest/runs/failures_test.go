@@ -156,7 +156,7 @@ func TestWithOnFailed_holds_up_nothing(t *testing.T) {
 				}
 			}),
 			scheduler.WithLogger(slog.New(apitest.Handle(func(r slog.Record) {
-				if strings.Contains(r.Message, "alerts") {
+				if strings.Contains(r.Message, "alert") {
 					logged.Add("%s", r.Message)
 				}
 			}))))

@@ -69,7 +69,7 @@ func TestStart_waits_until_the_folder_is_let_go(t *testing.T) {
 		second := apitest.NewScheduler(t, scheduler.WithDataDir(dir))
 		err := second.Start(t.Context())
 		apitest.WantErr(t, "start beside another", err, scheduler.ErrInUse)
-		if want := "in use: another Scheduler of this process has " + dir + "; stop it first"; !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "store") {
+		if want := "in use: another Scheduler of this process has locked " + dir + "; stop it first"; !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "store") {
 			t.Errorf("start beside another: got %q, want %q and nothing of inner packages", err, want)
 		}
 
