@@ -1,6 +1,8 @@
 package cluster
 
 import (
+	"errors"
+	"fmt"
 	"io"
 
 	"github.com/hashicorp/raft"
@@ -11,10 +13,18 @@ import (
 // prevent all future elections.
 const maxTermJump = 1 << 32
 
+// errRPCRejected reports a stale or invalid message from a peer. Unlike
+// [ErrDamaged], it implies nothing about stored data.
+var errRPCRejected = errors.New("raft message rejected")
+
+func rejectedf(format string, args ...any) error {
+	return fmt.Errorf("%w: %s", errRPCRejected, fmt.Sprintf(format, args...))
+}
+
 // checkTerm rejects an implausible term from a corrupt or malicious peer.
 func (g *guardedLog) checkTerm(term uint64) error {
 	if now := g.term.Load(); term > now && term-now > maxTermJump {
-		return corruptf("implausible term %d; current term is %d", term, now)
+		return rejectedf("peer sent implausible term %d; current term is %d", term, now)
 	}
 	return nil
 }
@@ -45,7 +55,7 @@ func (g *guardedLog) checkStoredTerm(storage uint64) error {
 	return nil
 }
 
-// checkCommand rejects RPCs that no healthy node would send. That includes entries
+// checkCommand rejects RPCs that Raft must not process. That includes entries
 // from a future term, whose holder would win every election or never vote again.
 func (g *guardedLog) checkCommand(command any) error {
 	var term, last uint64
@@ -55,10 +65,10 @@ func (g *guardedLog) checkCommand(command any) error {
 		for i, entry := range req.Entries {
 			at := req.PrevLogEntry + uint64(i) + 1
 			if err := checkEntry(at, entry); err != nil {
-				return corruptf("received invalid entry %d: %v", at, err)
+				return rejectedf("received invalid entry %d: %v", at, err)
 			}
 			if entry.Term < last {
-				return corruptf("entry %d of term %d follows one of term %d", at, entry.Term, last)
+				return rejectedf("entry %d of term %d follows one of term %d", at, entry.Term, last)
 			}
 			last = entry.Term
 		}
@@ -69,12 +79,17 @@ func (g *guardedLog) checkCommand(command any) error {
 	case *raft.InstallSnapshotRequest:
 		term, last = req.Term, req.LastLogTerm
 		if err := checkConfiguration(req.Configuration); err != nil || req.SnapshotVersion < 1 {
-			return corruptf("received invalid snapshot at index %d, version %d: %v", req.LastLogIndex, req.SnapshotVersion, err)
+			return rejectedf("received invalid snapshot at index %d, version %d: %v", req.LastLogIndex, req.SnapshotVersion, err)
+		}
+		// A deposed leader's replication goroutine can outlive its term and pick
+		// up a snapshot that already has the next leader's entries.
+		if last > term {
+			return rejectedf("snapshot from a former leader: sent in term %d, but has entries of term %d", term, last)
 		}
 	}
 
 	if last > term {
-		return corruptf("peer in term %d claims an entry from term %d", term, last)
+		return rejectedf("peer in term %d claims an entry from term %d", term, last)
 	}
 	return g.checkTerm(term)
 }

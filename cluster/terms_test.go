@@ -78,7 +78,7 @@ func TestTerms_RejectsImplausibleRPCs(t *testing.T) {
 				"copy":     snapshot(maxTerm, 1, members), "snapshot from the future": snapshot(now, maxTerm, members),
 				"snapshot without members": snapshot(now, 1, nil),
 			} {
-				if err == nil || !strings.Contains(err.Error(), "corrupt") {
+				if err == nil || !strings.Contains(err.Error(), "raft message rejected") {
 					t.Errorf("%s to %s: got %v, want a rejection", what, p.ID, err)
 				}
 			}

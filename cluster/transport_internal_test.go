@@ -140,7 +140,7 @@ func TestTransport_CloseStopsRelay(t *testing.T) {
 func TestTransport_RejectsImplausibleResponseTerm(t *testing.T) {
 	trans, f := newFlakyTransport()
 	f.down = false
-	if err := trans.send(&raft.AppendEntriesRequest{Term: 1 << 60}); !errors.Is(err, ErrDamaged) {
-		t.Errorf("got %v, want %v", err, ErrDamaged)
+	if err := trans.send(&raft.AppendEntriesRequest{Term: 1 << 60}); !errors.Is(err, errRPCRejected) {
+		t.Errorf("got %v, want %v", err, errRPCRejected)
 	}
 }
