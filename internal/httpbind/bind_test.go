@@ -34,6 +34,7 @@ func TestRequest_AcceptsUnambiguousInput(t *testing.T) {
 		want                input
 	}{
 		{"GET", "state=&limit=", "", input{}},
+		{"GET", "_=1&t=2&noCache&0.75&limit=3", "{}", input{Limit: 3}},
 		{"POST", "&state=a,b&state=c&limit=2&limit=2&", "null", input{State: []string{"a", "b", "c"}, Limit: 2}},
 		{"POST", "meta.rate=50%25", " \n", input{Meta: map[string]string{"rate": "50%"}}},
 		{"POST", "", "\uFEFF" + `{"TASK": "\ud83d\ude00 \\ud800", "at": null}`, input{Body: item{Task: `😀 \ud800`}}},
@@ -64,6 +65,15 @@ func TestRequest_LocatesInvalidField(t *testing.T) {
 		err := httpbind.Request(httptest.NewRequest("POST", "/", strings.NewReader(body)), new(input))
 		if e, ok := errors.AsType[*httpbind.FieldError](err); !ok || e.Field != want {
 			t.Errorf("%s: got %v, want an error in %s", body, err, want)
+		}
+	}
+}
+
+func TestRequest_RejectsOtherUnknownParameters(t *testing.T) {
+	for _, call := range []string{"POST /?_=1", "POST /?t=mail", "GET /?tsk=mail", "GET /?_state=failed"} {
+		method, target, _ := strings.Cut(call, " ")
+		if err := httpbind.Request(httptest.NewRequest(method, target, nil), new(input)); err == nil {
+			t.Errorf("%s: got no error", call)
 		}
 	}
 }

@@ -37,6 +37,10 @@ var (
 	errTime  = errors.New("must be an RFC 3339 time with a zone, such as 2030-01-02T09:00:00Z")
 )
 
+// cacheBuster matches the conventional names of a parameter whose only purpose is
+// to make a URL unique, including a bare timestamp or random number.
+var cacheBuster = regexp.MustCompile(`(?i)^(_|_?(t|ts|cb|nocache|cachebust(er)?)|\d+(\.\d+)?)$`)
+
 // Request fills the struct that dst points to. Field tags name the source:
 //
 //	path:"id"      the path wildcard {id}
@@ -47,7 +51,7 @@ var (
 // Without a body field, the body must be empty, null or {}. An empty parameter
 // means "not set" in GET and HEAD requests, as HTML forms and pagination loops
 // expect. Other methods reject it, so that an unset shell variable cannot widen
-// a filter.
+// a filter. GET and HEAD requests may also carry a cache buster such as _=123.
 //
 // Every error is the client's. The caller must limit the size of r.Body.
 func Request(r *http.Request, dst any) error {
@@ -62,6 +66,9 @@ func Request(r *http.Request, dst any) error {
 	}
 	if err := b.bindFields(reflect.ValueOf(dst).Elem()); err != nil {
 		return err
+	}
+	if b.allowEmpty {
+		maps.DeleteFunc(query, func(name string, _ []string) bool { return cacheBuster.MatchString(name) })
 	}
 	if len(query) > 0 {
 		return fmt.Errorf("unknown parameter %.80q", slices.Min(slices.Collect(maps.Keys(query))))
