@@ -10,8 +10,6 @@ import (
 	"net/url"
 	"slices"
 	"strings"
-	"unicode"
-	"unicode/utf8"
 )
 
 // hasCredentials reports whether built-in authentication is enabled.
@@ -56,7 +54,7 @@ func credentialUser(r *http.Request) string {
 	switch {
 	case !basic:
 		return "token"
-	case name == "" || len(name) > 255 || !utf8.ValidString(name) || strings.ContainsFunc(name, unicode.IsControl):
+	case name == "" || !isValidName(name):
 		return "anonymous"
 	}
 	return name
@@ -96,12 +94,12 @@ func checkLocal(r *http.Request) error {
 	return nil
 }
 
-// isInboundLink reports whether a browser is following a link from another site
-// to a console page. Pages contain no data, and the API requests they issue
-// carry the console's own address as the Referer.
+// isInboundLink reports whether a browser is following a link from another site,
+// which cannot read the response. The Referer then names that site rather than
+// the console's public address, so it is no evidence of a proxy.
 func isInboundLink(r *http.Request) bool {
-	return r.Header.Get("Sec-Fetch-Mode") == "navigate" && r.Header.Get("Sec-Fetch-Site") == "cross-site" &&
-		!strings.HasPrefix(r.URL.Path, "/api/")
+	site := r.Header.Get("Sec-Fetch-Site") // "none" if the user initiated the request
+	return r.Method == http.MethodGet && r.Header.Get("Sec-Fetch-Mode") == "navigate" && (site == "cross-site" || site == "none")
 }
 
 // isLoopback reports whether a host, with or without a port, is this machine.

@@ -77,8 +77,17 @@ func TestLocalOnly_RejectsSignsOfProxy(t *testing.T) {
 			}
 		}
 
+		for _, header := range [][]string{
+			{"Sec-Fetch-Mode: navigate", "Sec-Fetch-Site: same-origin"},
+			{"Sec-Fetch-Mode: cors", "Sec-Fetch-Site: cross-site"},
+		} {
+			if got := w.do("GET runs", "", append(header, "Referer: https://jobs.example.com/")...).StatusCode; got != http.StatusForbidden {
+				t.Errorf("%q: got %d, want 403", header, got)
+			}
+		}
+
 		link := []string{"Referer: https://wiki.example.com/", "Sec-Fetch-Mode: navigate", "Sec-Fetch-Site: cross-site"}
-		for call, want := range map[string]int{"GET /runs": 200, "GET runs": 403} {
+		for call, want := range map[string]int{"GET /runs": 200, "GET runs": 200, "POST /runs": 403, "POST queues/default/pause": 403} {
 			if got := w.do(call, "", link...).StatusCode; got != want {
 				t.Errorf("%s from a link: got %d, want %d", call, got, want)
 			}

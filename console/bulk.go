@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/escapement-go/scheduler"
-
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -17,6 +16,7 @@ type bulkHandler struct {
 	config *Config
 	redact *redactor
 	runner *bulkRunner
+	keys   *keyTable
 }
 
 // target includes only the filter fields that have a single value.
@@ -165,7 +165,7 @@ func (h *bulkHandler) start(q *request, action string, in bulkInput) (Operation,
 	if action == "cancel" && in.Body.First > 0 {
 		return Operation{}, invalid("field first applies only to retry")
 	}
-	id, err := q.idempotencyKey()
+	id, err := h.keys.resolve(q)
 	if err != nil {
 		return Operation{}, err
 	}

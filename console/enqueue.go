@@ -12,13 +12,13 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
-
 	"github.com/escapement-go/scheduler/store"
 )
 
 // enqueueHandler serves the routes that create runs, all of them idempotently.
 type enqueueHandler struct {
 	sched *scheduler.Scheduler
+	keys  *keyTable
 }
 
 func (in *enqueueInput) target(v *view, _ *request) (Target, error) {
@@ -39,11 +39,11 @@ func (s *submission) asTarget() Target {
 	return Target{Task: cmp.Or(s.Task, s.Name), Queue: cmp.Or(s.Queue, scheduler.DefaultQueue), Tenant: s.Tenant}
 }
 
-// enqueue uses the idempotency key as the run ID, so a retried request finds the
-// original run without any extra state.
+// enqueue derives the run ID from the idempotency key, so a retried request finds
+// the original run.
 func (h *enqueueHandler) enqueue(q *request, in enqueueInput) (Run, error) {
 	if in.Body.ID.IsZero() {
-		id, err := q.idempotencyKey()
+		id, err := h.keys.resolve(q)
 		if err != nil {
 			return Run{}, err
 		}
@@ -51,6 +51,9 @@ func (h *enqueueHandler) enqueue(q *request, in enqueueInput) (Run, error) {
 	}
 	call, err := in.Body.call(q.scope)
 	if err != nil {
+		return Run{}, err
+	}
+	if err := in.Body.checkNewNames(q.ctx(), h.sched, ""); err != nil {
 		return Run{}, err
 	}
 	id, err := h.sched.Enqueue(q.ctx(), call)
@@ -96,14 +99,17 @@ var errKeyUsed = &Problem{
 	Detail: "the Idempotency-Key was used for a different request; generate a new one",
 }
 
+// sameJSON compares values as the scheduler stores them: compacted, and with
+// characters such as & and < escaped.
 func sameJSON(a, b json.RawMessage) bool {
-	var x, y bytes.Buffer
-	return json.Compact(&x, a) == nil && json.Compact(&y, b) == nil && bytes.Equal(x.Bytes(), y.Bytes())
+	x, errA := json.Marshal(a)
+	y, errB := json.Marshal(b)
+	return errA == nil && errB == nil && bytes.Equal(x, y)
 }
 
 func (h *enqueueHandler) enqueueMany(q *request, in enqueueManyInput) (Runs, error) {
-	keyed := q.http.Header.Get("Idempotency-Key") != ""
-	key, err := q.idempotencyKey()
+	keyed := q.idempotencyKey() != ""
+	key, err := h.batchKey(q)
 	if err != nil {
 		return Runs{}, err
 	}
@@ -123,12 +129,15 @@ func (h *enqueueHandler) enqueueMany(q *request, in enqueueManyInput) (Runs, err
 		if err != nil {
 			return Runs{}, fmt.Errorf("run %d: %w", i, err)
 		}
+		if err := s.checkNewNames(q.ctx(), h.sched, fmt.Sprintf("runs[%d].", i)); err != nil {
+			return Runs{}, err
+		}
 		calls[i] = call
 	}
 
 	ids, err := h.sched.EnqueueMany(q.ctx(), calls)
 	if keyed && isIDConflict(err) {
-		return h.repeatedBatch(q, in.Body.Runs)
+		return h.repeatedBatch(q, key, in.Body.Runs)
 	}
 	if err != nil {
 		return Runs{}, err
@@ -146,6 +155,20 @@ func (h *enqueueHandler) enqueueMany(q *request, in enqueueManyInput) (Runs, err
 	return out, nil
 }
 
+// batchKey resolves a batch's idempotency key. Unlike other routes, runs/many has
+// always accepted a UUIDv7 of any age. An old one is treated like any other
+// string, unless it has already created runs.
+func (h *enqueueHandler) batchKey(q *request) (scheduler.RunID, error) {
+	key, err := scheduler.ParseRunID(q.idempotencyKey())
+	if err != nil || !keyExpired(key) {
+		return h.keys.resolve(q)
+	}
+	if _, err := h.sched.Get(scheduler.Linearizable(q.ctx()), batchRunID(key, 0)); !errors.Is(err, scheduler.ErrNotFound) {
+		return key, err
+	}
+	return h.keys.reserve(q.ctx(), q.user, q.idempotencyKey())
+}
+
 // batchRunID derives the ID of a batch's i-th run from its idempotency key. The
 // IDs keep the key's timestamp and sort in batch order.
 func batchRunID(key scheduler.RunID, i int) scheduler.RunID {
@@ -156,7 +179,10 @@ func batchRunID(key scheduler.RunID, i int) scheduler.RunID {
 }
 
 // repeatedBatch returns the runs that an earlier, identical request enqueued.
-func (h *enqueueHandler) repeatedBatch(q *request, batch []submission) (out Runs, err error) {
+func (h *enqueueHandler) repeatedBatch(q *request, key scheduler.RunID, batch []submission) (out Runs, err error) {
+	if _, err := h.sched.Get(q.ctx(), batchRunID(key, len(batch))); err == nil {
+		return Runs{}, errKeyUsed // the original batch was longer
+	}
 	for i := range batch {
 		r, err := h.repeated(q, batch[i].ID, batch[i].matches)
 		if errors.Is(err, scheduler.ErrNotFound) {
@@ -177,7 +203,7 @@ func isIDConflict(err error) bool {
 
 // again enqueues a copy of a run.
 func (h *enqueueHandler) again(q *request, in runPath) (Run, error) {
-	id, err := q.idempotencyKey()
+	id, err := h.keys.resolve(q)
 	if err != nil {
 		return Run{}, err
 	}
@@ -255,7 +281,7 @@ func (s *submission) options() (opts []scheduler.RunOption, err error) {
 }
 
 func (h *enqueueHandler) runSchedule(q *request, in schedulePath) (Run, error) {
-	id, err := q.idempotencyKey()
+	id, err := h.keys.resolve(q)
 	if err != nil {
 		return Run{}, err
 	}

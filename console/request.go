@@ -133,22 +133,6 @@ func (q *request) takeParam(name string) (string, error) {
 	return value, nil
 }
 
-// idempotencyKey returns the Idempotency-Key header, or a new ID if it is absent.
-func (q *request) idempotencyKey() (scheduler.RunID, error) {
-	key := q.http.Header.Get("Idempotency-Key")
-	if key == "" {
-		return scheduler.NewRunID(), nil
-	}
-	id, err := scheduler.ParseRunID(key)
-	if err != nil {
-		return id, invalid("header Idempotency-Key must be a UUIDv7: %w", err)
-	}
-	if age := time.Since(id.Time()); age > 24*time.Hour {
-		return id, invalid("header Idempotency-Key is %v old; the maximum is 24h", age.Round(time.Hour))
-	}
-	return id, nil
-}
-
 // encode marshals v without HTML escaping; responses are never parsed as HTML.
 func encode(v any) ([]byte, error) {
 	var b strings.Builder

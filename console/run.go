@@ -107,7 +107,7 @@ func (h *runHandler) resume(q *request, in runPath) (Run, error) {
 }
 
 func (h *runHandler) signal(q *request, in signalInput) (Run, error) {
-	req := scheduler.SignalRequest{Run: in.ID, Name: in.Name, Value: withApprover(in.Value, q.user), Key: q.http.Header.Get("Idempotency-Key")}
+	req := scheduler.SignalRequest{Run: in.ID, Name: in.Name, Value: withApprover(in.Value, q.user), Key: q.signalKey()}
 	_, err := h.sched.SendSignal(q.ctx(), req)
 	if errors.Is(err, scheduler.ErrFormatLevel) {
 		// Clients that always send a key must keep working during a rolling upgrade.

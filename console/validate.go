@@ -2,11 +2,16 @@ package console
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"math"
 	"net/http"
 	"slices"
 	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/escapement-go/scheduler"
 )
 
 // A validator is a route input with constraints that decoding cannot check. It
@@ -36,7 +41,30 @@ func (s *submission) validate(prefix string) error {
 	case s.Attempts < 0 || int64(s.Attempts) > math.MaxUint32:
 		return invalidField(prefix+"attempts", "must be between 0 and %d, got %d", uint32(math.MaxUint32), s.Attempts)
 	}
-	return cmp.Or(checkTrimmed(prefix+"queue", s.Queue), checkTrimmed(prefix+"tenant", s.Tenant))
+	return nil
+}
+
+// checkNewNames applies checkTrimmed to a queue or tenant that the submission
+// would create. Existing names stay valid.
+func (s *submission) checkNewNames(ctx context.Context, sched *scheduler.Scheduler, prefix string) error {
+	queue, tenant := checkTrimmed(prefix+"queue", s.Queue), checkTrimmed(prefix+"tenant", s.Tenant)
+	if queue == nil && tenant == nil {
+		return nil
+	}
+
+	stats, err := sched.Stats(ctx)
+	if err != nil {
+		return err
+	}
+	defaults := submission{Task: s.Task, Name: s.Name}
+	defaults.applyDefaults(sched)
+	if s.Queue == defaults.Queue || slices.ContainsFunc(stats.Queues, func(q scheduler.QueueStats) bool { return q.Name == s.Queue }) {
+		queue = nil
+	}
+	if s.Tenant == defaults.Tenant || slices.ContainsFunc(stats.Tenants, func(t scheduler.TenantStats) bool { return t.Name == s.Tenant }) {
+		tenant = nil
+	}
+	return cmp.Or(queue, tenant)
 }
 
 func (in *bulkInput) validate() error {
@@ -138,4 +166,9 @@ func checkPreconditions(q *request, v *view, in any) error {
 		return resource.checkVersion(v, q)
 	}
 	return invalid("header If-Match is not supported by %s %s", q.route.method, q.route.path)
+}
+
+// isValidName reports whether the scheduler can store text as a name.
+func isValidName(text string) bool {
+	return len(text) <= 255 && utf8.ValidString(text) && !strings.ContainsFunc(text, unicode.IsControl)
 }

@@ -168,3 +168,15 @@ func TestTriggerPreview_DefaultsToSchedulerZone(t *testing.T) {
 		}
 	}, scheduler.WithZone("Asia/Tokyo"))
 }
+
+func TestEnqueue_AcceptsExistingNamesWithWhitespace(t *testing.T) {
+	withConsole(t, console.Config{}, func(w *fixture) {
+		const body = `{"task": "greet", "queue": "mail ", "tenant": "Acme "}`
+		w.wantInvalid("whitespace", "POST runs", body)
+		if _, err := greet.Enqueue(w.Context(), w.s, "", scheduler.InQueue("mail "), scheduler.ForTenant("Acme "), scheduler.In(time.Hour)); err != nil {
+			w.Fatal(err)
+		}
+		w.mustDo(nil, "POST runs", body)
+		w.wantInvalid("tenant", "POST runs", strings.Replace(body, "Acme", "Other", 1))
+	})
+}

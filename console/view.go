@@ -67,7 +67,7 @@ func newView(s *scheduler.Scheduler, c *Config, now func() time.Time) *view {
 		logs:      &logHandler{sched: s, shutdown: shutdown},
 		reports:   &statsHandler{sched: s, now: now, stats: stats},
 		runs:      &runHandler{sched: s, now: now, stats: stats},
-		enqueues:  &enqueueHandler{sched: s},
+		enqueues:  &enqueueHandler{sched: s, keys: newKeyTable(s)},
 		runner:    &bulkRunner{sched: s, records: records.Open[Operation](s, "console.operations")},
 		ticks:     &tickHandler{sched: s, now: now},
 		workflows: &workflowHandler{sched: s, index: workflowIndex{sched: s, now: now}},
@@ -77,7 +77,7 @@ func newView(s *scheduler.Scheduler, c *Config, now func() time.Time) *view {
 		audit:     &auditHandler{sched: s},
 		cluster:   &clusterHandler{sched: s},
 	}
-	v.bulk = &bulkHandler{sched: s, config: c, redact: redact, runner: v.runner}
+	v.bulk = &bulkHandler{sched: s, config: c, redact: redact, runner: v.runner, keys: v.enqueues.keys}
 	v.schedules = &scheduleHandler{sched: s, redact: redact, ticks: v.ticks}
 	v.editor = &scheduleEditor{sched: s, schedules: v.schedules}
 	v.overview = &overviewHandler{sched: s, now: now, stats: stats, queues: v.queues, schedules: v.schedules, advisor: c.Advisor}

@@ -1,0 +1,114 @@
+package console
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"strconv"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/records"
+)
+
+const (
+	keyLifetime = 24 * time.Hour
+
+	// A full table takes about 11 of the 32 MiB available to records. With
+	// 100,000 keys, the chance that any bucket overflows is below one in a million.
+	// The number of buckets and the entry layout are stored formats.
+	keyBuckets    = 4096
+	keysPerBucket = 64
+	keyHashSize   = 16
+	keyEntrySize  = keyHashSize + len(scheduler.RunID{})
+)
+
+// A keyTable turns an Idempotency-Key into the ID of the run or operation that
+// the request creates. The scheduler rejects a second use of that ID.
+//
+// A UUIDv7 is its own ID. Other keys cannot simply be hashed into one, because an
+// ID's timestamp determines its run's order and retention. They reserve a new ID
+// in a replicated hash table first, so a retry gets the same ID on any node,
+// wherever the first request failed. Each bucket is a record that lists (key hash,
+// ID) entries, oldest first. Writes drop expired entries; nothing else prunes.
+type keyTable struct {
+	buckets *records.Space[[]byte]
+}
+
+func newKeyTable(s *scheduler.Scheduler) *keyTable {
+	return &keyTable{buckets: records.Open[[]byte](s, "console.idempotency")}
+}
+
+// resolve returns the ID for a request's key, or a new ID if it has none.
+func (t *keyTable) resolve(q *request) (scheduler.RunID, error) {
+	if q.idempotencyKey() == "" {
+		return scheduler.NewRunID(), nil
+	}
+	id, err := scheduler.ParseRunID(q.idempotencyKey())
+	if err != nil {
+		return t.reserve(q.ctx(), q.user, q.idempotencyKey())
+	}
+	if keyExpired(id) {
+		return id, invalid("header Idempotency-Key is %v old; the maximum is 24h", time.Since(id.Time()).Round(time.Hour))
+	}
+	return id, nil
+}
+
+// reserve returns the ID stored for a user's key, creating it if necessary.
+func (t *keyTable) reserve(ctx context.Context, user, key string) (scheduler.RunID, error) {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%d:%s%s", len(user), user, key))
+	hash, name := [keyHashSize]byte(sum[:]), strconv.Itoa(int(binary.BigEndian.Uint16(sum[keyHashSize:])%keyBuckets))
+
+	var conflict error
+	var tried uint64
+	for read := ctx; ; read = scheduler.Linearizable(ctx) {
+		bucket, err := t.buckets.Get(read, name)
+		if err != nil && !errors.Is(err, scheduler.ErrNotFound) {
+			return scheduler.RunID{}, err
+		}
+		if conflict != nil && bucket.Version == tried { // no concurrent write, so records are full
+			return scheduler.RunID{}, conflict
+		}
+
+		id, updated := findOrAddKey(bucket.Value, hash)
+		if updated == nil {
+			return id, nil
+		}
+		if _, err = t.buckets.Put(ctx, name, updated, bucket.Version); !errors.Is(err, scheduler.ErrConflict) {
+			return id, err
+		}
+		conflict, tried = err, bucket.Version
+	}
+}
+
+// findOrAddKey returns the ID of a key and, if the key is new, the bucket to store.
+func findOrAddKey(bucket []byte, hash [keyHashSize]byte) (id scheduler.RunID, updated []byte) {
+	for ; len(bucket) >= keyEntrySize; bucket = bucket[keyEntrySize:] {
+		if id = scheduler.RunID(bucket[keyHashSize:]); keyExpired(id) {
+			continue
+		}
+		if [keyHashSize]byte(bucket) == hash {
+			return id, nil
+		}
+		updated = append(updated, bucket[:keyEntrySize]...)
+	}
+
+	id = scheduler.NewRunID()
+	updated = append(append(updated, hash[:]...), id[:]...)
+	return id, updated[max(len(updated)-keysPerBucket*keyEntrySize, 0):]
+}
+
+func keyExpired(id scheduler.RunID) bool { return time.Since(id.Time()) > keyLifetime }
+
+func (q *request) idempotencyKey() string { return q.http.Header.Get("Idempotency-Key") }
+
+// signalKey returns the request's key, hashed if the scheduler would reject it.
+func (q *request) signalKey() string {
+	key := q.idempotencyKey()
+	if !isValidName(key) {
+		return fmt.Sprintf("%x", sha256.Sum256([]byte(key)))
+	}
+	return key
+}
