@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 	"sync"
 	"time"
@@ -12,13 +13,13 @@ import (
 )
 
 // A denialLog records denied requests in the audit log, or in the application log
-// for unnamed users. The first denial is written immediately. Repeats are counted
-// and written about once a minute, so a client cannot flood the log.
+// for unnamed users. The first denial on a target is written immediately. Repeats
+// are counted and written about once a minute, so a client cannot flood the log.
 type denialLog struct {
 	sched *scheduler.Scheduler
 
-	mu      sync.Mutex // guards repeats
-	repeats map[denialKey]int
+	mu      sync.Mutex                   // guards repeats
+	repeats map[denialKey]map[string]int // by target
 }
 
 type denialKey struct {
@@ -26,9 +27,15 @@ type denialKey struct {
 	action Action
 }
 
-// maxDenialKeys limits the user and action pairs tracked at once. Further denials
-// are not logged.
-const maxDenialKeys = 1000
+const (
+	// maxDenialKeys limits the user and action pairs tracked at once. Further
+	// denials are not logged.
+	maxDenialKeys = 1000
+
+	// maxDenialTargets limits the targets tracked at once for each pair. Further
+	// denials are counted together, without a target.
+	maxDenialTargets = 20
+)
 
 // denialFlushInterval is just below the minute within which the audit log merges entries.
 const denialFlushInterval = 55 * time.Second
@@ -39,34 +46,49 @@ func (d *denialLog) record(q *request, err error) {
 		return
 	}
 	key := denialKey{cmp.Or(q.user, q.from), q.route.action}
-	d.mu.Lock()
-	_, tracked := d.repeats[key]
-	hasCapacity := len(d.repeats) < maxDenialKeys
-	switch {
-	case tracked:
-		d.repeats[key]++
-	case hasCapacity:
-		if d.repeats == nil {
-			d.repeats = make(map[denialKey]int)
-		}
-		d.repeats[key] = 0
-	}
-	d.mu.Unlock()
-
-	if tracked || !hasCapacity {
+	target, first := d.count(key, deniedTarget(q.target))
+	if !first {
 		return
 	}
-	d.write(q, err, 1)
-	if !internals.Node(d.sched).While(func(ctx context.Context) { d.flushRepeats(ctx, q, err, key) }) {
+	d.write(q, err, target, 1)
+	if !internals.Node(d.sched).While(func(ctx context.Context) { d.flushRepeats(ctx, q, err, key, target) }) {
 		d.mu.Lock() // the scheduler is not running, so nothing would flush the entry
-		delete(d.repeats, key)
+		d.forgetLocked(key, target)
 		d.mu.Unlock()
 	}
 }
 
+// count tracks a denial. It returns the target under which it was counted, and
+// whether it is the first there.
+func (d *denialLog) count(key denialKey, target string) (_ string, first bool) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	targets := d.repeats[key]
+	if targets == nil {
+		if len(d.repeats) >= maxDenialKeys {
+			return "", false
+		}
+		if d.repeats == nil {
+			d.repeats = make(map[denialKey]map[string]int)
+		}
+		targets = make(map[string]int)
+		d.repeats[key] = targets
+	}
+
+	if _, tracked := targets[target]; !tracked && len(targets) >= maxDenialTargets {
+		target = ""
+	}
+	n, tracked := targets[target]
+	if tracked {
+		n++
+	}
+	targets[target] = n
+	return target, !tracked
+}
+
 // flushRepeats periodically writes the repeat count until it is zero. It flushes
 // immediately on shutdown.
-func (d *denialLog) flushRepeats(ctx context.Context, q *request, reason error, key denialKey) {
+func (d *denialLog) flushRepeats(ctx context.Context, q *request, reason error, key denialKey, target string) {
 	wait := time.NewTicker(denialFlushInterval)
 	defer wait.Stop()
 	for {
@@ -74,31 +96,33 @@ func (d *denialLog) flushRepeats(ctx context.Context, q *request, reason error, 
 		case <-wait.C:
 		case <-ctx.Done():
 		}
-		n := d.take(key)
+		n := d.take(key, target)
 		if n == 0 {
 			return
 		}
-		d.write(q, reason, n) //nolint:contextcheck // logged even after cancellation
+		d.write(q, reason, target, n) //nolint:contextcheck // logged even after cancellation
 	}
 }
 
-// take returns and resets a key's repeat count, and deletes the key if it was zero.
-func (d *denialLog) take(key denialKey) int {
+// take returns and resets a target's repeat count, and forgets the target if it was zero.
+func (d *denialLog) take(key denialKey, target string) int {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	n := d.repeats[key]
-	if d.repeats[key] = 0; n == 0 {
-		delete(d.repeats, key)
+	n := d.repeats[key][target]
+	if d.repeats[key][target] = 0; n == 0 {
+		d.forgetLocked(key, target)
 	}
 	return n
 }
 
-func (d *denialLog) write(q *request, reason error, times int) {
-	action := strings.ReplaceAll(string(q.route.action), "_", " ")
-	target := cmp.Or(q.target.Schedule, q.target.Queue, q.target.Node, q.target.Task)
-	if !q.target.Run.IsZero() {
-		target = q.target.Run.String()
+func (d *denialLog) forgetLocked(key denialKey, target string) {
+	if delete(d.repeats[key], target); len(d.repeats[key]) == 0 {
+		delete(d.repeats, key)
 	}
+}
+
+func (d *denialLog) write(q *request, reason error, target string, times int) {
+	action := strings.ReplaceAll(string(q.route.action), "_", " ")
 	if q.user != "" {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(q.ctx()), time.Second) // this delays the response
 		defer cancel()
@@ -108,6 +132,15 @@ func (d *denialLog) write(q *request, reason error, times int) {
 	}
 	internals.Node(d.sched).Logger().Warn("console request denied",
 		keyUser, q.user, keyFrom, q.from, keyAction, action, keyTarget, target, keyCount, times, keyReason, reason)
+}
+
+// deniedTarget returns the most specific name in a target. It is truncated,
+// because the names in a denied request were never validated.
+func deniedTarget(on Target) string {
+	if !on.Run.IsZero() {
+		return on.Run.String()
+	}
+	return fmt.Sprintf("%.255s", cmp.Or(on.Schedule, on.Queue, on.Node, on.Task, on.Tenant))
 }
 
 // Log keys.
