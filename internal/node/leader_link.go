@@ -65,7 +65,7 @@ func (l *leaderLink) dialLeader(ctx context.Context) (session.Line, error) {
 	if err != nil {
 		return nil, err
 	}
-	return session.Stream(conn, 0), nil
+	return session.NewConn(conn, 0), nil
 }
 
 // lead records a leadership change, under the state lock. term is 0 if this node
@@ -89,7 +89,7 @@ func (l *leaderLink) wake() { wake(l.woken) }
 
 // serve handles another node's worker session.
 func (l *leaderLink) serve(ctx context.Context, conn net.Conn, from string) {
-	if err := l.serveStream(ctx, session.Stream(conn, 0)); err != nil {
+	if err := l.serveStream(ctx, session.NewConn(conn, 0)); err != nil {
 		l.log.Debug("worker session ended", keyPeer, from, keyError, err)
 	}
 }
@@ -137,7 +137,7 @@ func (l *leaderLink) run(ctx context.Context) {
 func (l *leaderLink) attachRemote(ctx context.Context) {
 	ctx, cancel := context.WithCancel(ctx)
 	var kept sync.WaitGroup
-	kept.Go(func() { l.client.Keep(ctx) })
+	kept.Go(func() { l.client.Run(ctx) })
 	for l.term.Load() == 0 && ctx.Err() == nil {
 		select {
 		case <-l.woken:

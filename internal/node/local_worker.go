@@ -134,7 +134,7 @@ func (h *localWorker) attach() {
 // offer reports the pool's capacity to the local and the leader's dispatcher.
 func (h *localWorker) offer() {
 	if !h.replica.singleNode {
-		h.client.Offer()
+		h.client.NotifyCapacity()
 	}
 	h.dispatch.SetSlots(h.session, h.pool.Slots())
 	h.dispatch.SetCapacity(h.session, h.pool.Capacity(), h.pool.Reserved())

@@ -88,7 +88,7 @@ func (l *runLogs) prune() error {
 	if recent := l.replica.clock.Now().Add(-time.Hour); recent.Before(before) {
 		before = recent
 	}
-	return l.store.Forget(before, func(id store.RunID) bool {
+	return l.store.Prune(before, func(id store.RunID) bool {
 		_, err := l.runs.Find(id)
 		return errors.Is(err, store.ErrNotFound)
 	})
@@ -110,7 +110,7 @@ func (l *runLogs) read(ctx context.Context, id store.RunID, f LogFilter) iter.Se
 		}
 
 		r := &logReader{
-			replica: l.replica, logs: l, merger: runlog.NewMerger(f.Last), cursors: make(map[string]runlog.Place),
+			replica: l.replica, logs: l, merger: runlog.NewMerger(f.Last), cursors: make(map[string]runlog.Position),
 			query: logRequest{Query: runlog.Query{Run: id, Attempt: f.Attempt, Last: f.Last}},
 		}
 		for again, sure := true, false; ; {
@@ -123,7 +123,7 @@ func (l *runLogs) read(ctx context.Context, id store.RunID, f LogFilter) iter.Se
 				return
 			}
 
-			lines, held := r.merger.Tell(sure)
+			lines, held := r.merger.Next(sure)
 			for _, line := range lines {
 				if !yield(line, nil) {
 					return
@@ -157,7 +157,7 @@ type logReader struct {
 	logs    *runLogs
 	query   logRequest
 	merger  *runlog.Merger
-	cursors map[string]runlog.Place // by node
+	cursors map[string]runlog.Position // by node
 }
 
 const (
@@ -194,7 +194,7 @@ func (r *logReader) next(ctx context.Context) (more bool, err error) {
 		ended = r.logs.waiters.add(r.query.Run)
 		defer r.logs.waiters.remove(r.query.Run, ended)
 	}
-	r.merger.Silent = nil
+	r.merger.Unreachable = nil
 	for left := len(nodes); left > 0; {
 		var a answer
 		select {
@@ -222,7 +222,7 @@ func (r *logReader) next(ctx context.Context) (more bool, err error) {
 		case a.node == r.replica.id:
 			return false, a.err
 		default:
-			r.merger.Silent = append(r.merger.Silent, a.node)
+			r.merger.Unreachable = append(r.merger.Unreachable, a.node)
 		}
 	}
 	r.query.Last = 0 // applies only to the first page

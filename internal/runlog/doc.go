@@ -1,9 +1,9 @@
-// Package runlog has the logs of runs: what handlers and the programs that they start have said.
+// Package runlog collects, stores and merges the log output of runs.
 //
-// Each attempt has a [Voice], which numbers its lines from 1 on. A [Sender] gathers what the voices of a process say, and brings it to a
-// [Store] in batches: to that of its own node, or over the network. Saying something never waits for either. A [Merger] makes one log of
-// what the stores of several nodes have.
+// Each attempt has a writer ([Voice]), which numbers lines from 1 and never blocks.
+// A [Sender] batches a process's lines to a local or remote [Store]. A [Merger]
+// combines the stores of several nodes into one log.
 //
-// Logs are not replicated, and bounded at each step. But a number is never given twice and never left out, so whatever is missing is
-// seen by whoever reads, who then says so by a line of the source [Gap].
+// Run logs are not replicated, and every stage may drop lines to stay bounded. Line
+// numbers are consecutive, so readers detect losses and insert a [Gap] line.
 package runlog

@@ -1,7 +1,7 @@
 package runlog
 
-// SetMost bounds a store more closely.
-func (s *Store) SetMost(bytes int64) { s.most = bytes }
+// SetMaxBytes overrides the store's size limit.
+func (s *Store) SetMaxBytes(bytes int64) { s.maxBytes = bytes }
 
-// MaxWaiting is how many bytes wait for a sender at most.
-const MaxWaiting = maxWaiting
+// MaxBuffered is the size of a Sender's buffer in bytes.
+const MaxBuffered = maxBuffered

@@ -14,24 +14,24 @@ import (
 	"github.com/escapement-go/scheduler/internal/disk"
 )
 
-// A file is a bbolt file with one bucket.
-type file struct {
+// A boltFile is an open bbolt database with one bucket.
+type boltFile struct {
 	db *bbolt.DB
 	f  *os.File // owned by db
 }
 
 var linesBucket = []byte("lines")
 
-// bucket is rows on disk.
-type bucket struct{ *bbolt.Bucket }
+// A boltTable is a table on disk.
+type boltTable struct{ *bbolt.Bucket }
 
-func (b bucket) cursor() cursor { return b.Cursor() }
+func (b boltTable) cursor() cursor { return b.Cursor() }
 
 // ErrClosed means that the store was closed.
-var ErrClosed = errors.New("the log of runs is closed")
+var ErrClosed = errors.New("run log store is closed")
 
-// update changes rows. It tells f how many bytes are in use.
-func (s *Store) update(f func(r rows, used int64) error) error {
+// update calls f in a write transaction with the number of bytes in use.
+func (s *Store) update(f func(r table, used int64) error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.closed {
@@ -44,23 +44,23 @@ func (s *Store) update(f func(r rows, used int64) error) error {
 		return err
 	}
 
-	err := guard(func() error {
+	err := recoverCorrupt(func() error {
 		return s.file.db.Update(func(tx *bbolt.Tx) error {
 			b, err := tx.CreateBucketIfNotExists(linesBucket)
 			if err != nil {
 				return err
 			}
-			b.FillPercent = 0.9 // most lines come in the order of their keys
+			b.FillPercent = 0.9 // inserts are mostly sequential
 			stats := s.file.db.Stats()
 			free := int64(stats.FreePageN+stats.PendingPageN) * int64(s.file.db.Info().PageSize)
-			return f(bucket{b}, tx.Size()-free)
+			return f(boltTable{b}, tx.Size()-free)
 		})
 	})
-	return s.judgeLocked(err)
+	return s.closeOnErrorLocked(err)
 }
 
-// view reads rows.
-func (s *Store) view(f func(r rows) error) error {
+// view calls f in a read transaction.
+func (s *Store) view(f func(r table) error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.closed {
@@ -70,32 +70,32 @@ func (s *Store) view(f func(r rows) error) error {
 		return f(s.memory)
 	}
 	if _, err := os.Stat(s.path); errors.Is(err, fs.ErrNotExist) {
-		return f(new(memory)) // nobody has said anything yet
+		return f(new(memoryTable)) // nothing has been logged yet
 	}
 	if err := s.openLocked(); err != nil {
 		return err
 	}
 
-	err := guard(func() error {
+	err := recoverCorrupt(func() error {
 		return s.file.db.View(func(tx *bbolt.Tx) error {
 			if b := tx.Bucket(linesBucket); b != nil {
-				return f(bucket{b})
+				return f(boltTable{b})
 			}
-			return f(new(memory))
+			return f(new(memoryTable))
 		})
 	})
-	return s.judgeLocked(err)
+	return s.closeOnErrorLocked(err)
 }
 
-// openLocked opens the file unless it is open.
+// openLocked opens the file if necessary.
 func (s *Store) openLocked() error {
 	if s.file != nil {
 		return nil
 	}
-	opened := new(file)
-	err := guard(func() (err error) {
+	opened := new(boltFile)
+	err := recoverCorrupt(func() (err error) {
 		opened.db, err = bbolt.Open(s.path, 0o600, &bbolt.Options{
-			Timeout:      time.Millisecond, // one try: nobody else has a file in this folder
+			Timeout:      time.Millisecond, // do not wait: the data directory is already locked
 			FreelistType: bbolt.FreelistMapType,
 			OpenFile: func(path string, flag int, mode os.FileMode) (*os.File, error) {
 				f, err := os.OpenFile(path, flag, mode)
@@ -112,55 +112,55 @@ func (s *Store) openLocked() error {
 	}
 
 	if errors.Is(err, berrors.ErrInvalid) || errors.Is(err, berrors.ErrChecksum) || errors.Is(err, berrors.ErrVersionMismatch) {
-		err = fmt.Errorf("%w: %w", errDamaged, err)
+		err = fmt.Errorf("%w: %w", errCorrupt, err)
 	}
-	return s.putAside(err)
+	return s.quarantine(err)
 }
 
-// errDamaged means that the file cannot be read.
-var errDamaged = errors.New("the file is damaged")
+var errCorrupt = errors.New("file is corrupt")
 
-// guard calls f, and makes an error of a panic: bbolt panics over a damaged file, and so does the reading of one whose disk fails.
-func guard(f func() error) (err error) {
+// recoverCorrupt calls f and converts a panic to errCorrupt. bbolt panics on
+// corrupt files, and mmap reads fault on a failing disk.
+func recoverCorrupt(f func() error) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		if p := recover(); p != nil {
-			err = fmt.Errorf("%w: %v", errDamaged, p)
+			err = fmt.Errorf("%w: %v", errCorrupt, p)
 		}
 	}()
 	return f()
 }
 
-// judgeLocked gives the file up after an error: the next call opens it again. A damaged one is not closed as usual, for bbolt may have left
-// its locks taken.
-func (s *Store) judgeLocked(err error) error {
+// closeOnErrorLocked closes the file after an error; the next call reopens it. A
+// corrupt file bypasses DB.Close, because bbolt may still hold its locks.
+func (s *Store) closeOnErrorLocked(err error) error {
 	if err == nil {
 		return nil
 	}
-	if errors.Is(err, errDamaged) {
+	if errors.Is(err, errCorrupt) {
 		_ = disk.Unlock(s.file.f)
 		_ = s.file.f.Close()
 	} else {
 		_ = s.file.db.Close()
 	}
 	s.file = nil
-	return s.putAside(err)
+	return s.quarantine(err)
 }
 
-// putAside makes room for a new file if the error says that the present one is damaged.
-func (s *Store) putAside(err error) error {
-	if !errors.Is(err, errDamaged) {
+// quarantine renames the file if err is errCorrupt, so that a new one is created.
+func (s *Store) quarantine(err error) error {
+	if !errors.Is(err, errCorrupt) {
 		return err
 	}
-	aside := s.path + ".damaged"
-	if wrong := os.Rename(s.path, aside); wrong != nil {
-		return errors.Join(err, wrong)
+	renamed := s.path + ".damaged"
+	if renameErr := os.Rename(s.path, renamed); renameErr != nil {
+		return errors.Join(err, renameErr)
 	}
-	s.log.Warn("the logs of earlier runs are lost: their file is damaged", keyFile, aside, keyError, err)
+	s.log.Warn("run log file is corrupt; earlier logs are lost", keyFile, renamed, keyError, err)
 	return err
 }
 
-// Close gives the file back. Later calls return [ErrClosed].
+// Close closes the store. Later reads and writes return [ErrClosed].
 func (s *Store) Close() error {
 	defer s.wake()
 	s.mu.Lock()

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// A Told is a line with its attempt, as it is shown.
+// An Entry is a line together with the attempt that logged it.
 type Told struct {
 	Fence   uint64
 	Attempt int
@@ -18,120 +18,122 @@ func compare(a, b Told) int {
 	return cmp.Or(cmp.Compare(a.Fence, b.Fence), cmp.Compare(a.Number, b.Number))
 }
 
-// A Merger makes one log of what several stores have: each line once, those of an attempt in the order of their numbers, and a line of
-// the source [Gap] wherever some are missing. Attempts follow each other, except for lines that come late: from a node that was cut off.
+// A Merger combines pages from several stores into one log. It drops duplicates,
+// orders each attempt's lines by number, and inserts a [Gap] line for missing ones.
+// Attempts appear in order, except for late lines from a partitioned node.
 type Merger struct {
-	Silent []string // nodes whose stores do not answer
+	Unreachable []string // nodes whose stores did not respond
 
-	waiting []Told           // that were added and not told
-	until   *Told            // a store may have others after this one that are not added yet; nil: all are
-	told    map[uint64]int64 // the last number of each attempt, by fence
-	last    Told             // that was told; zero at the beginning
-	first   uint64           // fence of the first attempt that was asked for
-	newest  int              // so many lines are wanted of those that there are at first; 0: all
-	cut     bool             // a store has dropped lines that may have been of this run
+	pending  []Told           // added but not yet returned
+	until    *Told            // unread pages may follow this entry; nil if there are none
+	returned map[uint64]int64 // last line number returned, by fence
+	last     Told             // last entry returned
+	first    uint64           // fence of the first requested attempt
+	newest   int              // initial tail length; 0 means all
+	evicted  bool             // a store may have evicted lines of this run
 }
 
-// NewMerger returns a Merger. If newest is not 0, it begins with so many lines at most, the newest of those that there are.
-func NewMerger(newest int) *Merger { return &Merger{newest: newest, told: make(map[uint64]int64)} }
+// NewMerger returns a Merger. A positive newest skips all but that many of the
+// existing lines.
+func NewMerger(newest int) *Merger { return &Merger{newest: newest, returned: make(map[uint64]int64)} }
 
-// Add adds a page of a store.
+// Add adds a page read from a store.
 func (m *Merger) Add(p *Page) {
 	var last Told
 	for i := range p.Chunks {
 		c := &p.Chunks[i]
 		for _, l := range c.Lines {
 			last = Told{c.Fence, c.Attempt, l}
-			m.waiting = append(m.waiting, last)
+			m.pending = append(m.pending, last)
 		}
 	}
 	if p.More && (m.until == nil || compare(last, *m.until) < 0) {
 		m.until = &last
 	}
-	m.cut = m.cut || p.Cut
+	m.evicted = m.evicted || p.Evicted
 }
 
-// Tell returns the lines that come next. Unless it is sure that nothing is missing but what no store has, it stops before a gap, and held
-// is true: the lines may just have come to a store that was read before the others.
-func (m *Merger) Tell(sure bool) (lines []Told, held bool) {
-	slices.SortStableFunc(m.waiting, compare)
-	if m.newest > 0 && len(m.waiting) > 0 { // what is before these was not asked for, and is not missing
-		m.waiting = m.waiting[max(len(m.waiting)-m.newest, 0):]
-		first := m.waiting[0]
-		m.first, m.told[first.Fence] = first.Fence, first.Number-1
+// Next returns the next entries. Unless final is set, it stops before a gap and
+// sets held, because the missing lines may have reached a store after it was read.
+func (m *Merger) Next(final bool) (lines []Told, held bool) {
+	slices.SortStableFunc(m.pending, compare)
+	if m.newest > 0 && len(m.pending) > 0 { // lines before the tail are skipped, not missing
+		m.pending = m.pending[max(len(m.pending)-m.newest, 0):]
+		first := m.pending[0]
+		m.first, m.returned[first.Fence] = first.Fence, first.Number-1
 		m.newest = 0
 	}
 
-	given := 0
-	for _, l := range m.waiting {
+	consumed := 0
+	for _, l := range m.pending {
 		if m.until != nil && compare(l, *m.until) > 0 {
 			break
 		}
-		given++
-		known := m.told[l.Fence]
+		consumed++
+		known := m.returned[l.Fence]
 		if known == 0 && l.Fence < m.first {
 			known = l.Number - 1
 		}
 		if l.Number <= known {
-			continue // another store has it too
+			continue // duplicate from another store
 		}
 		switch missing := l.Number - known - 1; {
 		case l.Source == Gap:
 			l = gap(l, known+1, l.Number, l.Text)
-		case missing > 0 && !sure:
-			given--
+		case missing > 0 && !final:
+			consumed--
 			held = true
 		case missing > 0:
-			lines = append(lines, gap(l, known+1, l.Number-1, m.why(known)))
+			lines = append(lines, gap(l, known+1, l.Number-1, m.gapReason(known)))
 		}
 		if held {
 			break
 		}
 		lines = append(lines, l)
-		m.last, m.told[l.Fence] = l, l.Number
+		m.last, m.returned[l.Fence] = l, l.Number
 	}
-	m.waiting = slices.Delete(m.waiting, 0, given)
+	m.pending = slices.Delete(m.pending, 0, consumed)
 	m.until = nil
 	return lines, held
 }
 
-// why says why lines are missing after a line of an attempt, or before its first one.
-func (m *Merger) why(known int64) string {
+// gapReason explains a gap after line number known, or at the start if it is 0.
+func (m *Merger) gapReason(known int64) string {
 	switch {
-	case len(m.Silent) > 0:
-		return m.silence()
+	case len(m.Unreachable) > 0:
+		return m.unreachableReason()
 	case known == 0:
-		return "a node keeps 1 GiB of logs, and those of the oldest runs go first"
+		return "each node retains 1 GiB of logs and evicts the oldest runs first"
 	}
-	return "of an attempt the first 1 MiB and the last 3 MiB are kept"
+	return "only the first 1 MiB and last 3 MiB of an attempt are retained"
 }
 
-func (m *Merger) silence() string {
-	if len(m.Silent) == 1 {
-		return fmt.Sprintf("node %s does not answer", m.Silent[0])
+func (m *Merger) unreachableReason() string {
+	if len(m.Unreachable) == 1 {
+		return fmt.Sprintf("node %s is unreachable", m.Unreachable[0])
 	}
-	return fmt.Sprintf("nodes %s do not answer", strings.Join(m.Silent, ", "))
+	return fmt.Sprintf("nodes %s are unreachable", strings.Join(m.Unreachable, ", "))
 }
 
-// gap returns a line that stands for others, before or in place of l.
-func gap(l Told, from, to int64, why string) Told {
+// gap returns a placeholder for missing lines of l's attempt.
+func gap(l Told, from, to int64, reason string) Told {
 	l.Number, l.Source, l.Level = to, Gap, 0
-	l.Text = fmt.Sprintf("lines %d to %d are missing: %s", from, to, why)
+	l.Text = fmt.Sprintf("lines %d to %d are missing: %s", from, to, reason)
 	if from == to {
-		l.Text = fmt.Sprintf("line %d is missing: %s", to, why)
+		l.Text = fmt.Sprintf("line %d is missing: %s", to, reason)
 	}
 	return l
 }
 
-// End returns a line that says what else may be missing at the end, if anything may.
+// End returns a final gap entry if more lines may be missing.
 func (m *Merger) End() (l Told, missing bool) {
 	l = m.last
 	l.Source, l.Level = Gap, 0
 	switch {
-	case len(m.Silent) > 0:
-		l.Text = "there may be more lines: " + m.silence()
-	case m.cut && l.Number == 0:
-		l.Text = "there may have been lines: " + m.why(0)
+	case len(m.Unreachable) > 0:
+		l.Text = "there may be more lines: " + m.unreachableReason()
+	case m.evicted && l.Number == 0:
+		l.Text = "lines may have been evicted: " + m.gapReason(0)
 	default:
 		return l, false
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/runlog"
 )
 
-// page returns what a store has of one attempt.
+// page returns a page with the given line numbers of one attempt.
 func page(fence uint64, more bool, numbers ...int64) *runlog.Page {
 	c := runlog.Chunk{Fence: fence, Attempt: int(fence)}
 	for _, n := range numbers {
@@ -16,58 +16,58 @@ func page(fence uint64, more bool, numbers ...int64) *runlog.Page {
 	return &runlog.Page{Chunks: []runlog.Chunk{c}, More: more}
 }
 
-func tell(m *runlog.Merger, sure bool) (lines []string, held bool) {
-	told, held := m.Tell(sure)
-	for _, l := range told {
+func nextLines(m *runlog.Merger, final bool) (lines []string, held bool) {
+	entries, held := m.Next(final)
+	for _, l := range entries {
 		lines = append(lines, fmt.Sprintf("%d.%d %s", l.Attempt, l.Number, l.Text))
 	}
 	return lines, held
 }
 
-func TestMerger_tells_each_line_once_and_in_order(t *testing.T) {
+func TestMerger_OrdersAndDeduplicates(t *testing.T) {
 	m := runlog.NewMerger(0)
 	m.Add(page(2, false, 1, 2))
 	m.Add(page(1, true, 1, 2))
-	lines, _ := tell(m, false)
+	lines, _ := nextLines(m, false)
 	want(t, lines, "1.1 x", "1.2 x") // the first attempt may have more
 
 	m.Add(page(1, false, 2, 3))
-	lines, _ = tell(m, false)
+	lines, _ = nextLines(m, false)
 	want(t, lines, "1.3 x", "2.1 x", "2.2 x")
 }
 
-func TestMerger_looks_twice_before_it_calls_lines_missing(t *testing.T) {
+func TestMerger_HoldsAtGapUntilFinal(t *testing.T) {
 	m := runlog.NewMerger(0)
 	m.Add(page(1, false, 1, 4))
-	lines, held := tell(m, false)
+	lines, held := nextLines(m, false)
 	want(t, lines, "1.1 x")
 	if !held {
-		t.Error("it does not wait for the lines between")
+		t.Error("held = false, want true")
 	}
 
-	m.Add(page(1, false, 2)) // has come to another store meanwhile
-	lines, held = tell(m, true)
-	want(t, lines, "1.2 x", "1.3 line 3 is missing: of an attempt the first 1 MiB and the last 3 MiB are kept", "1.4 x")
+	m.Add(page(1, false, 2)) // arrived late at another store
+	lines, held = nextLines(m, true)
+	want(t, lines, "1.2 x", "1.3 line 3 is missing: only the first 1 MiB and last 3 MiB of an attempt are retained", "1.4 x")
 	if held {
-		t.Error("it still waits")
+		t.Error("held = true, want false")
 	}
 }
 
-func TestMerger_names_nodes_that_do_not_answer(t *testing.T) {
+func TestMerger_NamesUnreachableNodes(t *testing.T) {
 	m := runlog.NewMerger(0)
-	m.Silent = []string{"b"}
+	m.Unreachable = []string{"b"}
 	m.Add(page(1, false, 3))
-	lines, _ := tell(m, true)
-	want(t, lines, "1.2 lines 1 to 2 are missing: node b does not answer", "1.3 x")
-	if l, missing := m.End(); !missing || l.Text != "there may be more lines: node b does not answer" || l.Number != 3 {
-		t.Errorf("at the end it says %+v, %v", l, missing)
+	lines, _ := nextLines(m, true)
+	want(t, lines, "1.2 lines 1 to 2 are missing: node b is unreachable", "1.3 x")
+	if l, missing := m.End(); !missing || l.Text != "there may be more lines: node b is unreachable" || l.Number != 3 {
+		t.Errorf("End() = %+v, %v; want a gap naming node b", l, missing)
 	}
 }
 
-func TestMerger_begins_with_the_newest_lines_of_all(t *testing.T) {
+func TestMerger_TailsAcrossStores(t *testing.T) {
 	m := runlog.NewMerger(3)
 	m.Add(page(1, false, 7, 8, 9))
 	m.Add(page(2, false, 1, 2))
-	lines, _ := tell(m, false)
+	lines, _ := nextLines(m, false)
 	want(t, lines, "1.9 x", "2.1 x", "2.2 x")
 }

@@ -9,60 +9,61 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A Sender gathers what the attempts of a process say, and has it kept a few times a second. What is said faster than it can be kept
-// is left out: so a handler never waits, and memory is bounded.
+// A Sender buffers the log lines of a process's attempts and flushes them a few
+// times per second. It drops lines when the buffer is full, so handlers never block
+// and memory is bounded.
 type Sender struct {
-	keep func(ctx context.Context, chunks []Chunk) error
-	wake chan struct{} // 1: something waits
+	put  func(ctx context.Context, chunks []Chunk) error
+	wake chan struct{} // capacity 1; signals buffered lines
 
-	sending lock    // held while something is on its way
-	taken   []Chunk // from the voices, and not kept yet; guarded by sending
+	sending ctxMutex // held during a flush
+	taken   []Chunk  // collected but not yet stored; guarded by sending
 
-	mu       sync.Mutex // guards all below
-	speaking []*Voice   // that have lines which wait
-	waiting  int64      // bytes of these lines, and of those in taken
+	mu       sync.Mutex
+	writers  []*Voice // writers with buffered lines
+	buffered int64    // bytes buffered, including taken
 }
 
 const (
-	interval   = 250 * time.Millisecond // between two batches
-	pace       = 4 << 20                // bytes a second
-	maxWaiting = 8 << 20                // bytes
-	maxChunk   = 64 << 10               // bytes, or a single line
+	flushInterval = 250 * time.Millisecond // minimum delay between batches
+	maxFlushRate  = 4 << 20                // bytes per second
+	maxBuffered   = 8 << 20                // bytes
+	maxChunk      = 64 << 10               // bytes, or a single line
 )
 
-// NewSender returns a Sender that has chunks kept by a function. After an error the same chunks are offered again, so the function may
-// have kept some of them.
-func NewSender(keep func(ctx context.Context, chunks []Chunk) error) *Sender {
-	return &Sender{keep: keep, wake: make(chan struct{}, 1), sending: make(lock, 1)}
+// NewSender returns a Sender that passes chunks to put. A failed batch is retried
+// unchanged, so put must be idempotent.
+func NewSender(put func(ctx context.Context, chunks []Chunk) error) *Sender {
+	return &Sender{put: put, wake: make(chan struct{}, 1), sending: make(ctxMutex, 1)}
 }
 
-// Voice returns what takes the lines of an attempt.
+// Voice returns the log writer for an attempt.
 func (s *Sender) Voice(run store.RunID, fence uint64, attempt int) *Voice {
-	return &Voice{to: s, run: run, fence: fence, attempt: attempt}
+	return &Voice{sender: s, run: run, fence: fence, attempt: attempt}
 }
 
 func (s *Sender) add(v *Voice, l Line) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if len(v.lines) == 0 && v.missed == 0 {
-		s.speaking = append(s.speaking, v)
-		s.again()
+	if len(v.lines) == 0 && v.droppedAt == 0 {
+		s.writers = append(s.writers, v)
+		s.notify()
 	}
 
-	// Once a line has found no room, the following ones are left out with it, until there is a line that says so.
+	// After one line is dropped, drop the rest until a gap line records the loss.
 	v.number++
-	if v.missed != 0 || s.waiting+l.weight() > maxWaiting {
-		v.missed = l.Time
+	if v.droppedAt != 0 || s.buffered+l.size() > maxBuffered {
+		v.droppedAt = l.Time
 		return
 	}
 	l.Number = v.number
 	v.lines = append(v.lines, l)
-	s.waiting += l.weight()
+	s.buffered += l.size()
 }
 
-// Run has lines kept until ctx ends. What is said after that waits for [Sender.Flush].
+// Run flushes periodically until ctx is done. Later lines need [Sender.Flush].
 func (s *Sender) Run(ctx context.Context) {
-	for pause := interval; ; {
+	for pause := flushInterval; ; {
 		select {
 		case <-s.wake:
 		case <-ctx.Done():
@@ -73,23 +74,23 @@ func (s *Sender) Run(ctx context.Context) {
 		}
 
 		s.mu.Lock()
-		pause = max(interval, time.Duration(s.waiting)*time.Second/pace)
+		pause = max(flushInterval, time.Duration(s.buffered)*time.Second/maxFlushRate)
 		s.mu.Unlock()
 		if s.Flush(ctx) != nil {
-			s.again()
+			s.notify()
 		}
 	}
 }
 
-// again wakes Run.
-func (s *Sender) again() {
+// notify wakes Run.
+func (s *Sender) notify() {
 	select {
 	case s.wake <- struct{}{}:
 	default:
 	}
 }
 
-// Flush returns once everything that was said before is kept. Errors: that of ctx, and those of the function that keeps it.
+// Flush stores all lines logged so far. It returns the error of ctx or put.
 func (s *Sender) Flush(ctx context.Context) error {
 	if s.idle() {
 		return nil
@@ -99,7 +100,7 @@ func (s *Sender) Flush(ctx context.Context) error {
 	}
 	defer s.sending.unlock()
 
-	// What an earlier try has left goes first. It stays as it was, for some of it may have been kept.
+	// Retry a failed batch first, unchanged, because part of it may be stored.
 	for last := false; !last; {
 		if len(s.taken) == 0 {
 			s.taken, last = s.take(), true
@@ -107,64 +108,64 @@ func (s *Sender) Flush(ctx context.Context) error {
 		if len(s.taken) == 0 {
 			return nil
 		}
-		if err := s.keep(ctx, s.taken); err != nil {
+		if err := s.put(ctx, s.taken); err != nil {
 			return err
 		}
-		kept := int64(0)
+		stored := int64(0)
 		for i := range s.taken {
-			kept += s.taken[i].weight()
+			stored += s.taken[i].size()
 		}
 		s.taken = nil
 		s.mu.Lock()
-		s.waiting -= kept
+		s.buffered -= stored
 		s.mu.Unlock()
 	}
 	return nil
 }
 
-// idle reports whether everything is kept.
+// idle reports whether nothing is buffered.
 func (s *Sender) idle() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.waiting == 0 && len(s.speaking) == 0
+	return s.buffered == 0 && len(s.writers) == 0
 }
 
-// take fetches the lines that wait.
+// take collects the buffered lines of all writers.
 func (s *Sender) take() (chunks []Chunk) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, v := range s.speaking {
-		if v.missed != 0 {
-			l := Line{Number: v.number, Time: v.missed, Source: Gap, Text: "more was said than could be kept"}
-			v.lines, v.missed = append(v.lines, l), 0
-			s.waiting += l.weight()
+	for _, v := range s.writers {
+		if v.droppedAt != 0 {
+			l := Line{Number: v.number, Time: v.droppedAt, Source: Gap, Text: "the log buffer overflowed"}
+			v.lines, v.droppedAt = append(v.lines, l), 0
+			s.buffered += l.size()
 		}
-		chunks = v.cut(chunks)
+		chunks = v.appendChunks(chunks)
 		v.lines = nil
 	}
-	s.speaking = nil
+	s.writers = nil
 	return chunks
 }
 
-// cut appends the lines that wait as chunks.
-func (v *Voice) cut(chunks []Chunk) []Chunk {
+// appendChunks splits the buffered lines into chunks.
+func (v *Voice) appendChunks(chunks []Chunk) []Chunk {
 	for rest := v.lines; len(rest) > 0; {
 		size, n := int64(0), 0
-		for n < len(rest) && (n == 0 || size+rest[n].weight() <= maxChunk) {
-			size += rest[n].weight()
+		for n < len(rest) && (n == 0 || size+rest[n].size() <= maxChunk) {
+			size += rest[n].size()
 			n++
 		}
-		chunks = append(chunks, Chunk{Run: v.run, Fence: v.fence, Attempt: v.attempt, Offset: v.said, Lines: rest[:n:n]})
-		v.said += size
+		chunks = append(chunks, Chunk{Run: v.run, Fence: v.fence, Attempt: v.attempt, Offset: v.offset, Lines: rest[:n:n]})
+		v.offset += size
 		rest = rest[n:]
 	}
 	return chunks
 }
 
-// A lock is a mutex that is waited for no longer than a context lasts. It has a capacity of 1.
-type lock chan struct{}
+// A ctxMutex is a mutex whose lock can be canceled. Its capacity must be 1.
+type ctxMutex chan struct{}
 
-func (l lock) lock(ctx context.Context) error {
+func (l ctxMutex) lock(ctx context.Context) error {
 	select {
 	case l <- struct{}{}:
 		return nil
@@ -173,4 +174,4 @@ func (l lock) lock(ctx context.Context) error {
 	}
 }
 
-func (l lock) unlock() { <-l }
+func (l ctxMutex) unlock() { <-l }

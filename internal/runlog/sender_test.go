@@ -14,7 +14,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/runlog"
 )
 
-func TestSender_brings_lines_a_few_times_a_second(t *testing.T) {
+func TestSender_FlushesPeriodically(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var batches []int
 		s := runlog.NewSender(func(_ context.Context, chunks []runlog.Chunk) error {
@@ -22,7 +22,7 @@ func TestSender_brings_lines_a_few_times_a_second(t *testing.T) {
 			return nil
 		})
 		ctx, stop := context.WithCancel(t.Context())
-		go s.Run(ctx) // ends with ctx, awaited by the bubble
+		go s.Run(ctx) // synctest waits for it
 		a, b := s.Voice(run(1), 1, 1), s.Voice(run(2), 2, 1)
 		for range 100 {
 			a.Say(runlog.Line{Text: "a"})
@@ -33,57 +33,57 @@ func TestSender_brings_lines_a_few_times_a_second(t *testing.T) {
 		synctest.Wait()
 		stop()
 		if len(batches) < 3 || len(batches) > 5 || batches[0] != 2 {
-			t.Errorf("in one second there were batches of %v chunks, want about four of two", batches)
+			t.Errorf("batch sizes = %v, want about four batches of 2", batches)
 		}
 	})
 }
 
-func TestSender_never_waits_and_says_what_it_left_out(t *testing.T) {
+func TestSender_RecordsDroppedLines(t *testing.T) {
 	s := runlog.NewStore("", quiet)
-	cut := true
+	offline := true
 	sender := runlog.NewSender(func(_ context.Context, chunks []runlog.Chunk) error {
-		if cut {
+		if offline {
 			return errors.New("no connection")
 		}
 		return s.Put(chunks)
 	})
-	voice := sender.Voice(run(1), 1, 1)
+	w := sender.Voice(run(1), 1, 1)
 	const size = 10_000
-	for n := range runlog.MaxWaiting / size * 2 {
-		voice.Say(runlog.Line{Time: 1, Text: strings.Repeat("x", size)})
+	for n := range runlog.MaxBuffered / size * 2 {
+		w.Say(runlog.Line{Time: 1, Text: strings.Repeat("x", size)})
 		if n == 10 && sender.Flush(t.Context()) == nil {
-			t.Fatal("the flush has worked")
+			t.Fatal("Flush succeeded, want an error")
 		}
 	}
 
-	cut = false
+	offline = false
 	if err := sender.Flush(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	voice.Say(runlog.Line{Time: 1, Text: "again"})
+	w.Say(runlog.Line{Time: 1, Text: "again"})
 	if err := sender.Flush(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	lines := log(t, s, runlog.Query{Run: run(1)})
+	lines := readLog(t, s, runlog.Query{Run: run(1)})
 	end := lines[len(lines)-2:]
-	if !strings.HasSuffix(end[0], "are missing: more was said than could be kept") {
-		t.Errorf("it does not say that lines are missing: %.80q", end[0])
+	if !strings.HasSuffix(end[0], "are missing: the log buffer overflowed") {
+		t.Errorf("got %.80q, want a gap line", end[0])
 	}
-	if want := fmt.Sprintf("1.%d again", runlog.MaxWaiting/size*2+1); end[1] != want {
+	if want := fmt.Sprintf("1.%d again", runlog.MaxBuffered/size*2+1); end[1] != want {
 		t.Errorf("got %.40q, want %q", end[1], want)
 	}
 }
 
-func TestVoice_splits_long_lines(t *testing.T) {
+func TestVoice_SplitsLongLines(t *testing.T) {
 	s := runlog.NewStore("", quiet)
-	say(t, s, run(1), 1, 1)("a" + strings.Repeat("é", 10_000))
-	lines := log(t, s, runlog.Query{Run: run(1)})
+	writer(t, s, run(1), 1, 1)("a" + strings.Repeat("é", 10_000))
+	lines := readLog(t, s, runlog.Query{Run: run(1)})
 	if len(lines) != 2 || strings.Count(strings.Join(lines, ""), "é") != 10_000 {
-		t.Errorf("got %d lines", len(lines))
+		t.Errorf("got %d lines, want 2 with all runes intact", len(lines))
 	}
 }
 
-func TestOutput_makes_lines_wherever_it_is_cut(t *testing.T) {
+func TestOutput_IndependentOfWriteSize(t *testing.T) {
 	text := "one\r\n\ntwo " + strings.Repeat("é", 20_000) + "\n" + strings.Repeat("\x80", 40_000) + "\nend"
 	var want []string
 	for _, size := range []int{len(text), 1, 7, 1000} {
@@ -101,7 +101,7 @@ func TestOutput_makes_lines_wherever_it_is_cut(t *testing.T) {
 			want = lines
 		}
 		if diff := cmp.Diff(want, lines); diff != "" {
-			t.Errorf("in parts of %d bytes there are other lines:\n%.1000s", size, diff)
+			t.Errorf("writes of %d bytes (-want +got):\n%.1000s", size, diff)
 		}
 	}
 	if want[0] != "one" || want[1] != "" || want[len(want)-1] != "end" || strings.Count(strings.Join(want, ""), "é") != 20_000 {

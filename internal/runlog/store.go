@@ -12,52 +12,54 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A Store keeps lines, in a file or in memory. It is safe for concurrent use.
+// A Store holds run logs in a file or in memory. It is safe for concurrent use.
 //
-// It needs no file before somebody says something. A file that is damaged is put aside, and a new one begun: no run depends on it.
+// The file is created on the first write. No run depends on it, so a corrupt file
+// is renamed and replaced.
 type Store struct {
-	path string // "" keeps everything in memory
-	log  *slog.Logger
-	most int64 // bytes
+	path     string // "" for an in-memory store
+	log      *slog.Logger
+	maxBytes int64
 
-	mu      sync.Mutex // guards all below
-	file    *file      // nil until it is needed
-	memory  *memory    // nil if there is a path
+	mu      sync.Mutex
+	file    *boltFile    // opened lazily
+	memory  *memoryTable // nil if there is a path
 	closed  bool
-	failing bool // the last change could not be written
+	failing bool // the last write failed
 
-	watching sync.Mutex    // guards changed
-	changed  chan struct{} // closed by the next change; nil if nobody waits for it
+	changedMu sync.Mutex    // guards changed
+	changed   chan struct{} // closed by the next write; nil without waiters
 }
 
-// What is kept. Of an attempt, what lies between its beginning and its end goes first; then the logs of the oldest runs go.
+// Retention limits. The middle of a long attempt is dropped first, then the logs of
+// the oldest runs.
 const (
-	keptFirst  = 1 << 20 // bytes of an attempt
-	keptLast   = 3 << 20 // bytes of an attempt
-	maxFile    = 1 << 30 // bytes of a node
+	headBytes  = 1 << 20 // bytes per attempt
+	tailBytes  = 3 << 20 // bytes per attempt
+	maxFile    = 1 << 30 // bytes per node
 	maxMemory  = 16 << 20
-	maxPage    = 1 << 20 // bytes that are read at once
-	maxForgets = 1000    // runs in a transaction
+	maxPage    = 1 << 20 // bytes per read
+	pruneBatch = 1000    // runs per transaction
 )
 
-// NewStore returns a store whose file has the path, or is in memory if that is "".
+// NewStore returns a store backed by the file at path, or by memory if it is "".
 func NewStore(path string, log *slog.Logger) *Store {
-	s := &Store{path: path, log: log, most: maxFile}
+	s := &Store{path: path, log: log, maxBytes: maxFile}
 	if path == "" {
-		s.memory, s.most = new(memory), maxMemory
+		s.memory, s.maxBytes = new(memoryTable), maxMemory
 	}
 	return s
 }
 
-// Put adds chunks. One that is there already stays as it is.
+// Put stores chunks, ignoring those that already exist.
 func (s *Store) Put(chunks []Chunk) error {
 	if len(chunks) == 0 {
 		return nil
 	}
-	err := s.update(func(r rows, used int64) error {
+	err := s.update(func(r table, used int64) error {
 		for i := range chunks {
 			c := &chunks[i]
-			key := keyOf(c.Run, c.place())
+			key := keyOf(c.Run, c.position())
 			if r.Get(key) != nil {
 				continue
 			}
@@ -69,15 +71,15 @@ func (s *Store) Put(chunks []Chunk) error {
 				return err
 			}
 
-			if end := c.Offset + c.weight(); end > keptFirst+keptLast {
-				if err := remove(r, keyOf(c.Run, Place{c.Fence, keptFirst}), keyOf(c.Run, Place{c.Fence, end - keptLast})); err != nil {
+			if end := c.Offset + c.size(); end > headBytes+tailBytes {
+				if err := remove(r, keyOf(c.Run, Position{c.Fence, headBytes}), keyOf(c.Run, Position{c.Fence, end - tailBytes})); err != nil {
 					return err
 				}
 			}
 		}
-		return s.makeRoom(r, used)
+		return s.evict(r, used)
 	})
-	s.tell(err)
+	s.logWriteError(err)
 	if err != nil {
 		return err
 	}
@@ -86,28 +88,28 @@ func (s *Store) Put(chunks []Chunk) error {
 	return nil
 }
 
-// wake wakes those who wait for a change.
+// wake closes the channel returned by Changed.
 func (s *Store) wake() {
-	s.watching.Lock()
-	defer s.watching.Unlock()
+	s.changedMu.Lock()
+	defer s.changedMu.Unlock()
 	if s.changed != nil {
 		close(s.changed)
 		s.changed = nil
 	}
 }
 
-// Changed returns a channel that is closed as soon as there are more lines, or the store is closed.
+// Changed returns a channel that is closed by the next Put or Close.
 func (s *Store) Changed() <-chan struct{} {
-	s.watching.Lock()
-	defer s.watching.Unlock()
+	s.changedMu.Lock()
+	defer s.changedMu.Unlock()
 	if s.changed == nil {
 		s.changed = make(chan struct{})
 	}
 	return s.changed
 }
 
-// remove deletes the rows from a key on and before another one.
-func remove(r rows, from, to []byte) error {
+// remove deletes the keys in [from, to).
+func remove(r table, from, to []byte) error {
 	var keys [][]byte
 	c := r.cursor()
 	for key, _ := c.Seek(from); key != nil && bytes.Compare(key, to) < 0; key, _ = c.Next() {
@@ -116,7 +118,7 @@ func remove(r rows, from, to []byte) error {
 	return removeAll(r, keys)
 }
 
-func removeAll(r rows, keys [][]byte) error {
+func removeAll(r table, keys [][]byte) error {
 	for _, key := range keys {
 		if err := r.Delete(key); err != nil {
 			return err
@@ -125,13 +127,14 @@ func removeAll(r rows, keys [][]byte) error {
 	return nil
 }
 
-// makeRoom deletes the logs of the oldest runs if there is too much, and some more, so that it is not done at each change. The sequence
-// number of the rows is the time, ms, of the last run that has lost lines so.
-func (s *Store) makeRoom(r rows, used int64) error {
-	if used <= s.most {
+// evict deletes the oldest logs when the store is over its limit, plus a margin to
+// amortize the work. The table's sequence records the time (Unix ms) of the newest
+// evicted run.
+func (s *Store) evict(r table, used int64) error {
+	if used <= s.maxBytes {
 		return nil
 	}
-	left := used - s.most + s.most/16
+	left := used - s.maxBytes + s.maxBytes/16
 	var keys [][]byte
 	c := r.cursor()
 	for key, value := c.First(); key != nil && left > 0; key, value = c.Next() {
@@ -148,32 +151,32 @@ func (s *Store) makeRoom(r rows, used int64) error {
 	return removeAll(r, keys)
 }
 
-// A Query chooses lines of a run.
+// A Query selects lines of a run's log.
 type Query struct {
 	Run     store.RunID `json:"run"`
 	Attempt int         `json:"attempt,omitzero"` // 0: all
-	After   Place       `json:"after,omitzero"`   // the last chunk that is known
-	Last    int         `json:"last,omitzero"`    // so many lines at most, the newest; 0: all
+	After   Position    `json:"after,omitzero"`   // resume after this chunk
+	Last    int         `json:"last,omitzero"`    // return only the newest n lines; 0: all
 }
 
-// A Page is what a store has, or the beginning of it.
+// A Page is one batch of query results.
 type Page struct {
-	Chunks []Chunk `json:"chunks,omitempty"`
-	End    Place   `json:"end,omitzero"`  // the last chunk that was looked at; to go on, it is the next After
-	More   bool    `json:"more,omitzero"` // there may be more now
-	Cut    bool    `json:"cut,omitzero"`  // the run may have had older lines, which had to make room
+	Chunks  []Chunk  `json:"chunks,omitempty"`
+	End     Position `json:"end,omitzero"`  // last chunk scanned; pass as Query.After to continue
+	More    bool     `json:"more,omitzero"` // another page may be available
+	Evicted bool     `json:"cut,omitzero"`  // older lines may have been evicted
 }
 
 // Read returns a page of a run's log.
 func (s *Store) Read(q Query) (p Page, err error) {
-	err = s.view(func(r rows) error {
-		p = Page{End: q.After, Cut: uint64(q.Run.Time().UnixMilli()) <= r.Sequence()}
+	err = s.view(func(r table) error {
+		p = Page{End: q.After, Evicted: uint64(q.Run.Time().UnixMilli()) <= r.Sequence()}
 		if q.Last > 0 {
 			p.readLast(r, q)
 			return nil
 		}
 
-		if q.After != (Place{}) {
+		if q.After != (Position{}) {
 			q.After.Offset++
 		}
 		c := r.cursor()
@@ -184,7 +187,7 @@ func (s *Store) Read(q Query) (p Page, err error) {
 				return nil
 			}
 			size += len(value)
-			p.End = placeOf(key)
+			p.End = positionOf(key)
 			p.add(q, value)
 		}
 		return nil
@@ -192,7 +195,8 @@ func (s *Store) Read(q Query) (p Page, err error) {
 	return p, err
 }
 
-// add appends a chunk if it is asked for, and returns how many lines it has. One that cannot be read is missing like any other.
+// add appends a chunk that matches q and returns its line count. An undecodable
+// chunk is skipped and appears as a gap.
 func (p *Page) add(q Query, value []byte) (lines int) {
 	c := Chunk{Run: q.Run}
 	if json.Unmarshal(value, &c) != nil || q.Attempt != 0 && c.Attempt != q.Attempt {
@@ -202,25 +206,25 @@ func (p *Page) add(q Query, value []byte) (lines int) {
 	return len(c.Lines)
 }
 
-// readLast goes backwards from the end.
-func (p *Page) readLast(r rows, q Query) {
+// readLast reads the newest q.Last lines.
+func (p *Page) readLast(r table, q Query) {
 	c := r.cursor()
 	var key, value []byte
-	if next, _ := c.Seek(keyOf(q.Run, end)); next != nil {
+	if next, _ := c.Seek(keyOf(q.Run, endOfRun)); next != nil {
 		key, value = c.Prev()
 	} else {
 		key, value = c.Last()
 	}
 
 	if bytes.HasPrefix(key, q.Run[:]) {
-		p.End = placeOf(key)
+		p.End = positionOf(key)
 	}
 
 	size := 0
 	for left := q.Last; left > 0 && bytes.HasPrefix(key, q.Run[:]) && size < maxPage; key, value = c.Prev() {
 		n := p.add(q, value)
-		if n == 0 && q.Attempt != 0 { // another attempt, which may have said more than a page has
-			c.Seek(keyOf(q.Run, Place{Fence: placeOf(key).Fence}))
+		if n == 0 && q.Attempt != 0 { // skip the whole attempt, which may exceed a page
+			c.Seek(keyOf(q.Run, Position{Fence: positionOf(key).Fence}))
 			continue
 		}
 
@@ -234,12 +238,12 @@ func (p *Page) readLast(r rows, q Query) {
 	slices.Reverse(p.Chunks)
 }
 
-// Forget deletes the logs of runs from before a time that are gone.
-func (s *Store) Forget(before time.Time, gone func(store.RunID) bool) error {
+// Prune deletes the logs of runs older than before for which gone returns true.
+func (s *Store) Prune(before time.Time, gone func(store.RunID) bool) error {
 	var old []store.RunID
-	err := s.view(func(r rows) error {
+	err := s.view(func(r table) error {
 		c := r.cursor()
-		for key, _ := c.First(); key != nil; key, _ = c.Seek(keyOf(old[len(old)-1], end)) {
+		for key, _ := c.First(); key != nil; key, _ = c.Seek(keyOf(old[len(old)-1], endOfRun)) {
 			run := store.RunID(key[:runSize])
 			if !run.Time().Before(before) {
 				return nil
@@ -253,10 +257,10 @@ func (s *Store) Forget(before time.Time, gone func(store.RunID) bool) error {
 	}
 
 	old = slices.DeleteFunc(old, func(run store.RunID) bool { return !gone(run) })
-	for some := range slices.Chunk(old, maxForgets) {
-		err := s.update(func(r rows, _ int64) error {
-			for _, run := range some {
-				if err := remove(r, keyOf(run, Place{}), keyOf(run, end)); err != nil {
+	for batch := range slices.Chunk(old, pruneBatch) {
+		err := s.update(func(r table, _ int64) error {
+			for _, run := range batch {
+				if err := remove(r, keyOf(run, Position{}), keyOf(run, endOfRun)); err != nil {
 					return err
 				}
 			}
@@ -269,8 +273,8 @@ func (s *Store) Forget(before time.Time, gone func(store.RunID) bool) error {
 	return nil
 }
 
-// tell logs that lines cannot be written, once until they can.
-func (s *Store) tell(err error) {
+// logWriteError logs the first of consecutive write failures.
+func (s *Store) logWriteError(err error) {
 	if errors.Is(err, ErrClosed) {
 		return
 	}
@@ -279,11 +283,11 @@ func (s *Store) tell(err error) {
 	s.failing = err != nil
 	s.mu.Unlock()
 	if err != nil && !before {
-		s.log.Warn("what handlers say cannot be written: it waits in memory", keyFile, s.path, keyError, err)
+		s.log.Warn("cannot write run logs; buffering in memory", keyFile, s.path, keyError, err)
 	}
 }
 
-// Keys of log lines.
+// Log attribute keys.
 const (
 	keyFile  = "file"
 	keyError = "error"

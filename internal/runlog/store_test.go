@@ -20,13 +20,13 @@ import (
 
 var quiet = slog.New(slog.DiscardHandler)
 
-// run returns the ID of a run of the n-th minute.
+// run returns the ID of a run created at minute n.
 func run(n int) store.RunID {
 	return store.NewRunID(time.Unix(int64(n)*60, 0), [10]byte{byte(n)})
 }
 
-// both calls f with a store in memory and with one on disk.
-func both(t *testing.T, f func(t *testing.T, s *runlog.Store)) {
+// forEachStore runs f with an in-memory and an on-disk store.
+func forEachStore(t *testing.T, f func(t *testing.T, s *runlog.Store)) {
 	t.Helper()
 	for kind, path := range map[string]string{"memory": "", "disk": filepath.Join(t.TempDir(), "logs.db")} {
 		t.Run(kind, func(t *testing.T) {
@@ -41,15 +41,15 @@ func both(t *testing.T, f func(t *testing.T, s *runlog.Store)) {
 	}
 }
 
-// say has an attempt say lines, and returns a function that has it say more.
-func say(t *testing.T, s *runlog.Store, id store.RunID, fence uint64, attempt int) func(lines ...string) {
+// writer returns a function that logs and flushes lines of one attempt.
+func writer(t *testing.T, s *runlog.Store, id store.RunID, fence uint64, attempt int) func(lines ...string) {
 	t.Helper()
 	sender := runlog.NewSender(func(_ context.Context, chunks []runlog.Chunk) error { return s.Put(chunks) })
-	voice := sender.Voice(id, fence, attempt)
+	w := sender.Voice(id, fence, attempt)
 	return func(lines ...string) {
 		t.Helper()
 		for _, text := range lines {
-			voice.Say(runlog.Line{Time: 1, Source: "test", Text: text})
+			w.Say(runlog.Line{Time: 1, Source: "test", Text: text})
 		}
 		if err := sender.Flush(t.Context()); err != nil {
 			t.Fatal(err)
@@ -57,8 +57,8 @@ func say(t *testing.T, s *runlog.Store, id store.RunID, fence uint64, attempt in
 	}
 }
 
-// log returns all that a store has of a run, as "attempt.number text".
-func log(t *testing.T, s *runlog.Store, q runlog.Query) (lines []string) {
+// readLog returns all matching lines as "attempt.number text".
+func readLog(t *testing.T, s *runlog.Store, q runlog.Query) (lines []string) {
 	t.Helper()
 	m := runlog.NewMerger(q.Last)
 	for {
@@ -67,8 +67,8 @@ func log(t *testing.T, s *runlog.Store, q runlog.Query) (lines []string) {
 			t.Fatal(err)
 		}
 		m.Add(&p)
-		told, _ := m.Tell(true)
-		for _, l := range told {
+		entries, _ := m.Next(true)
+		for _, l := range entries {
 			lines = append(lines, fmt.Sprintf("%d.%d %s", l.Attempt, l.Number, l.Text))
 		}
 		q.After, q.Last = p.End, 0
@@ -89,51 +89,51 @@ func want(t *testing.T, got []string, want ...string) {
 	}
 }
 
-func TestStore_has_each_run_apart_and_in_order(t *testing.T) {
-	both(t, func(t *testing.T, s *runlog.Store) {
-		first, second, other := say(t, s, run(1), 7, 1), say(t, s, run(1), 9, 2), say(t, s, run(2), 8, 1)
+func TestStore_OrdersLinesPerRun(t *testing.T) {
+	forEachStore(t, func(t *testing.T, s *runlog.Store) {
+		first, second, other := writer(t, s, run(1), 7, 1), writer(t, s, run(1), 9, 2), writer(t, s, run(2), 8, 1)
 		first("a", "b")
 		second("d")
 		other("x")
 		first("c")
-		want(t, log(t, s, runlog.Query{Run: run(1)}), "1.1 a", "1.2 b", "1.3 c", "2.1 d")
-		want(t, log(t, s, runlog.Query{Run: run(1), Attempt: 2}), "2.1 d")
-		want(t, log(t, s, runlog.Query{Run: run(1), Last: 2}), "1.3 c", "2.1 d")
-		want(t, log(t, s, runlog.Query{Run: run(2), Last: 9}), "1.1 x")
-		want(t, log(t, s, runlog.Query{Run: run(3)}))
+		want(t, readLog(t, s, runlog.Query{Run: run(1)}), "1.1 a", "1.2 b", "1.3 c", "2.1 d")
+		want(t, readLog(t, s, runlog.Query{Run: run(1), Attempt: 2}), "2.1 d")
+		want(t, readLog(t, s, runlog.Query{Run: run(1), Last: 2}), "1.3 c", "2.1 d")
+		want(t, readLog(t, s, runlog.Query{Run: run(2), Last: 9}), "1.1 x")
+		want(t, readLog(t, s, runlog.Query{Run: run(3)}))
 	})
 }
 
-func TestStore_finds_the_last_lines_of_an_attempt_behind_a_long_one(t *testing.T) {
-	both(t, func(t *testing.T, s *runlog.Store) {
-		say(t, s, run(1), 7, 1)("a", "b", "c")
-		say(t, s, run(1), 8, 2)(slices.Repeat([]string{strings.Repeat("x", 10_000)}, 200)...)
-		want(t, log(t, s, runlog.Query{Run: run(1), Attempt: 1, Last: 2}), "1.2 b", "1.3 c")
+func TestStore_TailSkipsLongLaterAttempt(t *testing.T) {
+	forEachStore(t, func(t *testing.T, s *runlog.Store) {
+		writer(t, s, run(1), 7, 1)("a", "b", "c")
+		writer(t, s, run(1), 8, 2)(slices.Repeat([]string{strings.Repeat("x", 10_000)}, 200)...)
+		want(t, readLog(t, s, runlog.Query{Run: run(1), Attempt: 1, Last: 2}), "1.2 b", "1.3 c")
 	})
 }
 
-func TestStore_keeps_the_beginning_and_the_end_of_an_attempt(t *testing.T) {
-	both(t, func(t *testing.T, s *runlog.Store) {
-		speak := say(t, s, run(1), 1, 1)
+func TestStore_RetainsHeadAndTail(t *testing.T) {
+	forEachStore(t, func(t *testing.T, s *runlog.Store) {
+		write := writer(t, s, run(1), 1, 1)
 		long := strings.Repeat("x", 1000)
 		for range 25 {
 			lines := make([]string, 400)
 			for i := range lines {
 				lines[i] = long
 			}
-			speak(lines...)
+			write(lines...)
 		}
 
-		lines := log(t, s, runlog.Query{Run: run(1)})
+		lines := readLog(t, s, runlog.Query{Run: run(1)})
 		gaps, bytes := 0, 0
 		for _, l := range lines {
 			bytes += len(l)
-			if strings.Contains(l, "are missing: of an attempt the first 1 MiB and the last 3 MiB are kept") {
+			if strings.Contains(l, "are missing: only the first 1 MiB and last 3 MiB of an attempt are retained") {
 				gaps++
 			}
 		}
 		if first, last := lines[0], lines[len(lines)-1]; !strings.HasPrefix(first, "1.1 x") || !strings.HasPrefix(last, "1.10000 x") {
-			t.Errorf("it goes from %.20q to %.20q", first, last)
+			t.Errorf("log spans %.20q to %.20q, want lines 1 to 10000", first, last)
 		}
 		if gaps != 1 || bytes < 7<<19 || bytes > 9<<19 {
 			t.Errorf("%d gaps, %d bytes; want 1 and about 4 MiB", gaps, bytes)
@@ -141,64 +141,64 @@ func TestStore_keeps_the_beginning_and_the_end_of_an_attempt(t *testing.T) {
 	})
 }
 
-func TestStore_drops_the_logs_of_the_oldest_runs_for_room(t *testing.T) {
-	both(t, func(t *testing.T, s *runlog.Store) {
-		s.SetMost(1 << 20)
+func TestStore_EvictsOldestRuns(t *testing.T) {
+	forEachStore(t, func(t *testing.T, s *runlog.Store) {
+		s.SetMaxBytes(1 << 20)
 		for n := 1; n <= 60; n++ {
-			say(t, s, run(n), uint64(n), 1)(strings.Repeat("x", 10_000), strings.Repeat("x", 10_000), strings.Repeat("x", 10_000), strings.Repeat("x", 10_000), strings.Repeat("x", 10_000))
+			writer(t, s, run(n), uint64(n), 1)(strings.Repeat("x", 10_000), strings.Repeat("x", 10_000), strings.Repeat("x", 10_000), strings.Repeat("x", 10_000), strings.Repeat("x", 10_000))
 		}
-		want(t, log(t, s, runlog.Query{Run: run(1)}),
-			"there may have been lines: a node keeps 1 GiB of logs, and those of the oldest runs go first")
-		kept := 0
+		want(t, readLog(t, s, runlog.Query{Run: run(1)}),
+			"lines may have been evicted: each node retains 1 GiB of logs and evicts the oldest runs first")
+		stored := 0
 		for n := 1; n <= 60; n++ {
-			if lines := log(t, s, runlog.Query{Run: run(n)}); strings.Contains(lines[0], "xxx") {
-				kept++
-			} else if kept > 0 {
-				t.Fatalf("the log of run %d is gone, and that of an older one is not", n)
+			if lines := readLog(t, s, runlog.Query{Run: run(n)}); strings.Contains(lines[0], "xxx") {
+				stored++
+			} else if stored > 0 {
+				t.Fatalf("run %d was evicted before an older run", n)
 			}
 		}
-		if kept < 10 || kept > 22 {
-			t.Errorf("%d logs of 50 kB are kept in 1 MiB", kept)
+		if stored < 10 || stored > 22 {
+			t.Errorf("retained %d logs, want 10 to 22", stored)
 		}
 	})
 }
 
-func TestStore_forgets_runs_that_are_gone(t *testing.T) {
-	both(t, func(t *testing.T, s *runlog.Store) {
+func TestStore_PrunesDeletedRuns(t *testing.T) {
+	forEachStore(t, func(t *testing.T, s *runlog.Store) {
 		for n := 1; n <= 4; n++ {
-			say(t, s, run(n), uint64(n), 1)("a")
+			writer(t, s, run(n), uint64(n), 1)("a")
 		}
-		err := s.Forget(run(4).Time(), func(id store.RunID) bool { return id != run(2) })
+		err := s.Prune(run(4).Time(), func(id store.RunID) bool { return id != run(2) })
 		if err != nil {
 			t.Fatal(err)
 		}
 		for n, lines := range map[int][]string{1: nil, 2: {"1.1 a"}, 3: nil, 4: {"1.1 a"}} {
-			want(t, log(t, s, runlog.Query{Run: run(n)}), lines...)
+			want(t, readLog(t, s, runlog.Query{Run: run(n)}), lines...)
 		}
 	})
 }
 
-func TestStore_survives(t *testing.T) {
+func TestStore_Reopens(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "logs.db")
 	s := runlog.NewStore(path, quiet)
-	want(t, log(t, s, runlog.Query{Run: run(1)}))
+	want(t, readLog(t, s, runlog.Query{Run: run(1)}))
 	if _, err := os.Stat(path); !os.IsNotExist(err) {
-		t.Errorf("nobody has said anything, and there is a file: %v", err)
+		t.Errorf("Stat before the first write = %v, want not exist", err)
 	}
-	say(t, s, run(1), 1, 1)("a")
+	writer(t, s, run(1), 1, 1)("a")
 
-	t.Run("a restart", func(t *testing.T) {
+	t.Run("after restart", func(t *testing.T) {
 		if err := s.Close(); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := s.Read(runlog.Query{Run: run(1)}); !errors.Is(err, runlog.ErrClosed) {
-			t.Errorf("got %v of a closed store", err)
+			t.Errorf("Read = %v, want ErrClosed", err)
 		}
 		s = runlog.NewStore(path, quiet)
-		want(t, log(t, s, runlog.Query{Run: run(1)}), "1.1 a")
+		want(t, readLog(t, s, runlog.Query{Run: run(1)}), "1.1 a")
 	})
 
-	t.Run("a damaged file", func(t *testing.T) {
+	t.Run("after corruption", func(t *testing.T) {
 		if err := s.Close(); err != nil {
 			t.Fatal(err)
 		}
@@ -212,10 +212,10 @@ func TestStore_survives(t *testing.T) {
 		}
 		s = runlog.NewStore(path, quiet)
 		if _, err := s.Read(runlog.Query{Run: run(1)}); err == nil {
-			t.Error("a damaged file can be read")
+			t.Error("Read of a corrupt file succeeded")
 		}
-		say(t, s, run(1), 1, 1)("b")
-		want(t, log(t, s, runlog.Query{Run: run(1)}), "1.1 b")
+		writer(t, s, run(1), 1, 1)("b")
+		want(t, readLog(t, s, runlog.Query{Run: run(1)}), "1.1 b")
 		if err := s.Close(); err != nil {
 			t.Fatal(err)
 		}

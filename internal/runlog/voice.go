@@ -9,58 +9,59 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// maxLine is how many bytes a line has at most; a longer one is split.
+// maxLine is the length in bytes at which a line is split.
 const maxLine = 16 << 10
 
-// A Voice takes what one attempt says. It is safe for concurrent use.
+// A Voice is the log writer of one attempt. It is safe for concurrent use.
+// Its name and methods are part of the public API through worker.Config.Log.
 type Voice struct {
-	to      *Sender
+	sender  *Sender
 	run     store.RunID
 	fence   uint64
 	attempt int
 
 	// Guarded by the sender's mu.
-	lines  []Line // that nobody has fetched yet
-	number int64  // of the last line
-	said   int64  // bytes, without those of lines
-	missed int64  // when the last line was said that was left out after lines; 0: there is none
+	lines     []Line // not yet collected by the sender
+	number    int64  // last line number
+	offset    int64  // bytes already collected
+	droppedAt int64  // time of the last dropped line; 0 if none
 }
 
-// Say adds a line, or several if the text is long. It never waits.
+// Say adds a line, splitting it if it is too long. It never blocks.
 func (v *Voice) Say(l Line) {
 	l.Text = strings.ToValidUTF8(l.Text, "\uFFFD")
 	for rest := l.Text; ; {
 		l.Text, rest = split(rest, maxLine)
-		v.to.add(v, l)
+		v.sender.add(v, l)
 		if rest == "" {
 			return
 		}
 	}
 }
 
-// split cuts a text after so many bytes at most, and not within a character.
-func split(text string, most int) (first, rest string) {
-	if len(text) <= most {
+// split cuts text at a rune boundary within limit bytes.
+func split(text string, limit int) (first, rest string) {
+	if len(text) <= limit {
 		return text, ""
 	}
-	for !utf8.RuneStart(text[most]) { // the text is valid
-		most--
+	for !utf8.RuneStart(text[limit]) { // text is valid UTF-8
+		limit--
 	}
-	return text[:most], text[most:]
+	return text[:limit], text[limit:]
 }
 
-// An Output cuts what is written to it into lines. It is safe for concurrent use.
+// An Output is a writer that splits data into lines. It is safe for concurrent use.
 type Output struct {
-	say func(text string)
+	emit func(text string)
 
 	mu   sync.Mutex // guards line
-	line []byte     // that has no end yet
+	line []byte     // incomplete line
 }
 
-// NewOutput returns an Output that calls say with each line, without its end.
-func NewOutput(say func(text string)) *Output { return &Output{say: say} }
+// NewOutput returns an Output that calls emit with each line, minus the newline.
+func NewOutput(emit func(text string)) *Output { return &Output{emit: emit} }
 
-// Write implements [io.Writer]. It takes everything.
+// Write implements [io.Writer]. It never fails.
 func (o *Output) Write(p []byte) (int, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -70,8 +71,8 @@ func (o *Output) Write(p []byte) (int, error) {
 		if end := bytes.IndexByte(p, '\n'); end >= 0 {
 			part, ends = p[:end], true
 		}
-		if room := maxLine + utf8.UTFMax - len(o.line); len(part) >= room {
-			part, ends = part[:room], false
+		if free := maxLine + utf8.UTFMax - len(o.line); len(part) >= free {
+			part, ends = part[:free], false
 		}
 
 		o.line, p = append(o.line, part...), p[len(part):]
@@ -86,22 +87,22 @@ func (o *Output) Write(p []byte) (int, error) {
 	return n, nil
 }
 
-// splitLocked says the beginning of a line that is too long, without a character that may not be complete.
+// splitLocked emits the start of an overlong line, up to a rune boundary.
 func (o *Output) splitLocked() {
 	end := maxLine
 	for end > maxLine-utf8.UTFMax && !utf8.RuneStart(o.line[end]) {
 		end--
 	}
-	o.say(string(o.line[:end]))
+	o.emit(string(o.line[:end]))
 	o.line = append(o.line[:0], o.line[end:]...)
 }
 
 func (o *Output) endLocked() {
-	o.say(string(bytes.TrimSuffix(o.line, []byte("\r"))))
+	o.emit(string(bytes.TrimSuffix(o.line, []byte("\r"))))
 	o.line = o.line[:0]
 }
 
-// Close says a last line that has no end.
+// Close emits any unterminated line.
 func (o *Output) Close() {
 	o.mu.Lock()
 	defer o.mu.Unlock()

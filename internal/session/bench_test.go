@@ -14,28 +14,28 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// pair is a pool that is attached to a dispatcher that does nothing by itself, over TCP of this machine.
-type pair struct {
+// A stubDispatcher hands attached workers to the benchmark.
+type stubDispatcher struct {
 	attached chan dispatch.Worker
 }
 
-func (p *pair) Attach(_ uint64, w dispatch.Worker, _ []string, _ int) { p.attached <- w }
-func (p *pair) Detach(uint64)                                         {}
-func (p *pair) SetCapacity(uint64, int, int)                          {}
-func (p *pair) SetSlots(uint64, int)                                  {}
-func (p *pair) SetHealth(uint64, int)                                 {}
+func (p *stubDispatcher) Attach(_ uint64, w dispatch.Worker, _ []string, _ int) { p.attached <- w }
+func (p *stubDispatcher) Detach(uint64)                                         {}
+func (p *stubDispatcher) SetCapacity(uint64, int, int)                          {}
+func (p *stubDispatcher) SetSlots(uint64, int)                                  {}
+func (p *stubDispatcher) SetHealth(uint64, int)                                 {}
 
-// newPair returns the worker as the dispatcher sees it. started is called for each attempt.
-func newPair(b *testing.B, started func(run *store.Run), reported func(n int)) (dispatch.Worker, *worker.Pool) {
+// connectPool attaches a pool over loopback TCP. It calls started for each attempt.
+func connectPool(b *testing.B, started func(run *store.Run), reported func(n int)) (dispatch.Worker, *worker.Pool) {
 	b.Helper()
 	ctx, stop := context.WithCancel(context.WithoutCancel(b.Context()))
 	st := store.NewState()
 	st.Apply(1, 1, &store.Batch{Level: store.FormatLevel, Wall: 1, Elapsed: 1, Commands: []store.Command{
 		{Kind: store.KindOpenSession, Open: &store.OpenSession{Node: "n"}},
 	}})
-	p := &pair{attached: make(chan dispatch.Worker, 1)}
+	p := &stubDispatcher{attached: make(chan dispatch.Worker, 1)}
 	server := session.NewServer(session.ServerConfig{
-		Dispatcher: p, Term: func() uint64 { return 1 }, View: func(look func(*store.State)) { look(st) },
+		Dispatcher: p, Term: func() uint64 { return 1 }, View: func(read func(*store.State)) { read(st) },
 		Retire: func(context.Context, uint64) error { return nil },
 	})
 	lis, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
@@ -59,22 +59,22 @@ func newPair(b *testing.B, started func(run *store.Run), reported func(n int)) (
 		Pool: pool, Session: func() uint64 { return 1 }, Slots: 64,
 		Dial: func(ctx context.Context) (session.Line, error) {
 			conn, err := new(net.Dialer).DialContext(ctx, "tcp", lis.Addr().String())
-			return session.Stream(conn, 0), err
+			return session.NewConn(conn, 0), err
 		},
 	})
-	var own sync.WaitGroup
-	own.Go(func() { _ = pool.Run(ctx) })
-	own.Go(func() { client.Keep(ctx) })
-	own.Go(func() {
+	var wg sync.WaitGroup
+	wg.Go(func() { _ = pool.Run(ctx) })
+	wg.Go(func() { client.Run(ctx) })
+	wg.Go(func() {
 		conn, err := lis.Accept()
 		if err == nil {
-			_ = server.Serve(ctx, session.Stream(conn, 0))
+			_ = server.Serve(ctx, session.NewConn(conn, 0))
 		}
 	})
 	b.Cleanup(func() {
 		stop()
 		_ = lis.Close()
-		own.Wait()
+		wg.Wait()
 	})
 	return <-p.attached, pool
 }
@@ -87,11 +87,11 @@ func benchRun(n int, spec *store.Spec, in time.Duration) *store.Run {
 	}
 }
 
-// Runs a second from Assign of the leader to the report of the worker.
+// BenchmarkAssign measures throughput from assignment to report.
 func BenchmarkAssign(b *testing.B) {
 	const batch = 256
-	done := make(chan int, 1<<16) // batches of reports; a report each at worst
-	w, _ := newPair(b, func(*store.Run) {}, func(n int) { done <- n })
+	done := make(chan int, 1<<16) // batches may hold a single report
+	w, _ := connectPool(b, func(*store.Run) {}, func(n int) { done <- n })
 	spec := &store.Spec{Task: "work", Queue: "default", Priority: store.Normal}
 	n, out := 0, 0
 	b.ReportAllocs()
@@ -113,34 +113,34 @@ func BenchmarkAssign(b *testing.B) {
 	b.ReportMetric(float64(n)/b.Elapsed().Seconds(), "runs/s")
 }
 
-// How late attempts start that are assigned 50 ms ahead, one every millisecond or so, by the clock that both ends share
-// here: through a session, and to the same pool directly, for comparison.
+// BenchmarkLateness measures the start delay of runs assigned 50 ms ahead, about
+// one per millisecond, with and without a session.
 func BenchmarkLateness(b *testing.B) {
 	b.Run("session", func(b *testing.B) {
 		benchLateness(b, func(w dispatch.Worker, _ *worker.Pool) dispatch.Worker { return w })
 	})
 	b.Run("direct", func(b *testing.B) {
-		benchLateness(b, func(_ dispatch.Worker, p *worker.Pool) dispatch.Worker { return direct{p} })
+		benchLateness(b, func(_ dispatch.Worker, p *worker.Pool) dispatch.Worker { return localWorker{p} })
 	})
 }
 
-// direct is a pool as its own node's dispatcher sees it.
-type direct struct{ *worker.Pool }
+// A localWorker assigns directly to a pool.
+type localWorker struct{ *worker.Pool }
 
-func (d direct) Assign(grants []dispatch.Grant) {
+func (d localWorker) Assign(grants []dispatch.Grant) {
 	for _, g := range grants {
 		d.Pool.Assign([]worker.Assignment{{Run: g.Run, Fence: g.Run.Fence, In: g.In}})
 	}
 }
-func (d direct) Cancel(*store.Run, uint64)  {}
-func (d direct) Preempt(*store.Run, uint64) {}
+func (d localWorker) Cancel(*store.Run, uint64)  {}
+func (d localWorker) Preempt(*store.Run, uint64) {}
 
 func benchLateness(b *testing.B, choose func(dispatch.Worker, *worker.Pool) dispatch.Worker) {
 	const ahead = 50 * time.Millisecond
 	var late []time.Duration
 	var mu sync.Mutex // guards late
 	var out sync.WaitGroup
-	w := choose(newPair(b, func(run *store.Run) {
+	w := choose(connectPool(b, func(run *store.Run) {
 		d := time.Duration(time.Now().UnixNano() - run.Due)
 		mu.Lock()
 		defer mu.Unlock()

@@ -13,72 +13,72 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// ClientConfig is what a [Client] is made of. Durations that are zero take their defaults.
+// ClientConfig configures a [Client]. Zero durations select the defaults.
 type ClientConfig struct {
-	// Dial makes a line to the node that leads now. It must return when ctx ends.
+	// Dial connects to the current leader. It must return when ctx is done.
 	Dial func(ctx context.Context) (Line, error)
-	// Session returns the number of the worker's session, 0 as long as it has none.
-	Session func() uint64
-	Pool    *worker.Pool
-	Tasks   []string // that the pool has handlers for
-	Slots   int      // that the pool has for runs of every class
-	Tell    bool     // the leader how far the handlers are; a node is asked itself
+	// Session returns the worker's session ID, or 0 if it has none yet.
+	Session        func() uint64
+	Pool           *worker.Pool
+	Tasks          []string // tasks with a handler in the pool
+	Slots          int      // slots available to every priority class
+	ReportProgress bool     // send handler progress in pings; nodes are queried directly instead
 
-	// Sample, if set, is called at each contact with how far the leader's time of day is ahead of this node's. The true value
-	// is within half of the round trip of it. It must not block.
-	Sample func(offset, roundTrip time.Duration)
-	// Gone, if set, is called when the leader does not know the session, or says that it has ended. Whoever opens another calls
-	// [Client.Redial] then. It must not block.
-	Gone func(session uint64)
+	// OnClockSample, if set, receives the leader's wall clock minus the local one
+	// after each pong, accurate to half the round trip. It must not block.
+	OnClockSample func(offset, roundTrip time.Duration)
+	// OnSessionLost, if set, is called when the leader reports the session as
+	// unknown or ended. It must not block. Open a new session, then call [Client.Redial].
+	OnSessionLost func(session uint64)
 
-	Now    func() time.Time // time of day; default: time.Now
+	Now    func() time.Time // wall clock; default: time.Now
 	Logger *slog.Logger     // default: none
 
-	// TTL is for how long after the last proof of contact attempts may be started. It must be shorter, by more than
-	// clocks may drift, than the time for which a leader lets a worker keep its leases that it has lost. Default 5 s.
+	// TTL is how long attempts may start after the last acknowledged ping. It must
+	// be shorter than the leader's lease timeout by more than the clock drift. Default 5 s.
 	TTL time.Duration
-	// Every is how often contact is proved. Default 1 s.
-	Every time.Duration
-	// Idle is how often that is done while the pool holds nothing. It must be well below TTL. Default: Every.
-	Idle time.Duration
-	// Silence is how long Dial may take, and for how long there may be no contact before the log says so. Default 3 s.
-	Silence time.Duration
+	// PingInterval is the heartbeat period. Default 1 s.
+	PingInterval time.Duration
+	// IdlePingInterval applies while the pool holds no leases. It must be well
+	// below TTL. Default: PingInterval.
+	IdlePingInterval time.Duration
+	// DialTimeout limits Dial. Longer outages are logged. Default 3 s.
+	DialTimeout time.Duration
 }
 
 const (
-	defaultTTL   = 5 * time.Second
-	defaultEvery = time.Second
+	defaultTTL          = 5 * time.Second
+	defaultPingInterval = time.Second
 
-	firstPause = 10 * time.Millisecond // before the next try
-	maxPause   = time.Second
+	minBackoff = 10 * time.Millisecond
+	maxBackoff = time.Second
 )
 
-// errRedial is why a connection ends whose leader leads no more.
+// errRedial is the cause of a disconnect by [Client.Redial].
 var errRedial = errors.New("leader changed")
 
-// A Client is the worker's end of a session: it keeps the pool in contact with whichever node leads. It is safe for
-// concurrent use.
+// A Client is the worker side of a session. It keeps a pool connected to the
+// current leader, and is safe for concurrent use.
 //
-// It has to stop the pool from starting attempts before the leader gives their leases to others, though it cannot hear the
-// leader then. So it bounds the starts ahead of time: each answer of the leader allows them for TTL more, counted from when
-// the question was sent.
+// A partitioned pool must stop starting attempts before the leader reassigns their
+// leases. Each response therefore permits starts only until TTL after its request was sent.
 type Client struct {
-	cfg     ClientConfig
-	hold    *time.Timer   // ends exclusive attempts; set by Keep
-	clock   steady        // likewise
-	until   int64         // on that clock, when hold is to do so; of the goroutine of Keep
-	wake    chan struct{} // capacity 1, a token: there is something to tell the leader
-	retired chan struct{} // closed once nothing more will be granted
+	cfg      ClientConfig
+	cutoff   *time.Timer    // cancels exclusive attempts; set by Run
+	clock    monotonicClock // set by Run
+	cutoffAt int64          // when cutoff is due on clock; owned by Run
+	wake     chan struct{}  // capacity 1; signals a pending update for the leader
+	retired  chan struct{}  // closed once no more runs will be assigned
 
-	mu       sync.Mutex              // guards what follows
-	redial   context.CancelCauseFunc // ends the present try; nil before the first
-	retiring bool
-	settled  bool      // retired is closed
-	term     uint64    // the highest of a leader that the worker has been attached to
-	lost     time.Time // since when there is no contact; zero while there is
+	mu             sync.Mutex
+	redial         context.CancelCauseFunc // cancels the current connection; nil before the first
+	retiring       bool
+	isRetired      bool      // retired is closed
+	term           uint64    // highest leader term seen
+	disconnectedAt time.Time // start of the current outage; zero while connected
 }
 
-// NewClient returns a client that does nothing until [Client.Keep].
+// NewClient returns a client that is idle until [Client.Run].
 func NewClient(cfg ClientConfig) *Client {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
@@ -88,95 +88,98 @@ func NewClient(cfg ClientConfig) *Client {
 	}
 
 	cfg.TTL = cmp.Or(cfg.TTL, defaultTTL)
-	cfg.Every = cmp.Or(cfg.Every, defaultEvery)
-	cfg.Silence = cmp.Or(cfg.Silence, defaultSilence)
+	cfg.PingInterval = cmp.Or(cfg.PingInterval, defaultPingInterval)
+	cfg.DialTimeout = cmp.Or(cfg.DialTimeout, defaultTimeout)
 	return &Client{cfg: cfg, wake: make(chan struct{}, 1), retired: make(chan struct{})}
 }
 
-// Keep keeps the pool attached to the leader until ctx ends. From its call on the pool starts attempts only as long as
-// contact is proved, at first for TTL: a pool that was attached to its own node's dispatcher is given to Keep at once
-// when the node leads no more, and has its bound lifted ([worker.Pool.StartUntil]) when it leads again and Keep has
-// returned. Keep may be called again then, but not twice at a time.
-func (c *Client) Keep(ctx context.Context) {
+// Run keeps the pool attached to the leader until ctx is done. The pool may start
+// attempts for TTL, and after that only while pings are acknowledged.
+//
+// A node calls Run as soon as it loses leadership. On regaining it, the node waits
+// for Run to return and clears the deadline with [worker.Pool.StartUntil]. Calls
+// must not overlap.
+func (c *Client) Run(ctx context.Context) {
 	c.cfg.Pool.StartUntil(time.Now().Add(c.cfg.TTL))
-	c.hold = time.AfterFunc(holdFor(c.cfg.TTL), c.cfg.Pool.CutOff)
-	defer c.hold.Stop()
-	c.clock = newSteady()
-	c.until = int64(holdFor(c.cfg.TTL))
+	c.cutoff = time.AfterFunc(cutoffDelay(c.cfg.TTL), c.cfg.Pool.CutOff)
+	defer c.cutoff.Stop()
+	c.clock = newMonotonicClock()
+	c.cutoffAt = int64(cutoffDelay(c.cfg.TTL))
 
-	pause := firstPause
-	c.setLost(time.Now())
-	told := false // that contact was lost for longer than a change of leaders takes
+	backoff := minBackoff
+	c.setDisconnected(time.Now())
+	warned := false // the current outage was logged
 
 	for ctx.Err() == nil {
-		try, redial := context.WithCancelCause(ctx)
+		connCtx, redial := context.WithCancelCause(ctx)
 		c.mu.Lock()
 		c.redial = redial
 		c.mu.Unlock()
 
-		attached, err := c.try(try)
-		if c.clock.now() >= c.until && c.hold.Stop() { // it has stood still while the machine was suspended
+		attached, err := c.connect(connCtx)
+		if c.clock.now() >= c.cutoffAt && c.cutoff.Stop() { // timers pause while the machine is suspended
 			c.cfg.Pool.CutOff()
 		}
 		if attached {
-			c.setLost(time.Now())
-			told = false
+			c.setDisconnected(time.Now())
+			warned = false
 		}
 
-		if ctx.Err() == nil && !told && time.Since(c.Lost()) > c.cfg.Silence {
-			told = true
-			c.cfg.Logger.Warn("no contact with the leader", keyError, err)
+		if ctx.Err() == nil && !warned && time.Since(c.DisconnectedSince()) > c.cfg.DialTimeout {
+			warned = true
+			c.cfg.Logger.Warn("leader unreachable", keyError, err)
 		}
 
-		if attached || errors.Is(context.Cause(try), errRedial) {
-			pause = firstPause
+		if attached || errors.Is(context.Cause(connCtx), errRedial) {
+			backoff = minBackoff
 		}
-		clock.Sleep(try, pause)
+		clock.Sleep(connCtx, backoff)
 		redial(nil)
-		pause = min(2*pause, maxPause)
+		backoff = min(2*backoff, maxBackoff)
 	}
 }
 
-// holdFor returns for how long after the last proof of contact exclusive attempts may go on: a little longer than others may be
-// started, and shorter than the leader's patience, which is twice ttl, by what handlers need to return.
-func holdFor(ttl time.Duration) time.Duration { return ttl * 7 / 5 }
+// cutoffDelay returns how long exclusive attempts may run after the last
+// acknowledged ping. It leaves handlers time to return before the leader's lease
+// timeout of 2*ttl.
+func cutoffDelay(ttl time.Duration) time.Duration { return ttl * 7 / 5 }
 
-// try connects once and stays as long as that lasts. attached tells whether it came to anything.
-func (c *Client) try(ctx context.Context) (attached bool, err error) {
+// connect serves one connection and reports whether the leader accepted it.
+func (c *Client) connect(ctx context.Context) (attached bool, err error) {
 	session := c.cfg.Session()
 	if session == 0 {
-		return false, errors.New("none is open")
+		return false, errors.New("no open session")
 	}
 
-	dial, cancel := context.WithTimeout(ctx, c.cfg.Silence)
+	dial, cancel := context.WithTimeout(ctx, c.cfg.DialTimeout)
 	defer cancel()
-	line, err := c.cfg.Dial(dial)
+	conn, err := c.cfg.Dial(dial)
 	if err != nil {
 		return false, cmp.Or(context.Cause(ctx), err)
 	}
 
 	ctx, fail := context.WithCancelCause(ctx)
-	k := &contact{Client: c, line: line, session: session, roused: make(chan struct{}, 1)}
+	k := &clientConn{Client: c, conn: conn, session: session, pingNow: make(chan struct{}, 1)}
 
-	var own sync.WaitGroup
-	own.Go(func() { // ends with ctx, which ends below
+	var wg sync.WaitGroup
+	wg.Go(func() { // ctx is canceled below
 		<-ctx.Done()
-		_ = line.Close() // a network that failed has nothing to say
+		_ = conn.Close()
 	})
 
 	if err = k.attach(); err == nil {
 		attached = true
-		c.setLost(time.Time{})
-		own.Go(func() { fail(k.write(ctx)) }) // ends with ctx, or with the connection
-		err = k.read()                        //nolint:contextcheck // what it assigns runs under the pool's context
+		c.setDisconnected(time.Time{})
+		wg.Go(func() { fail(k.write(ctx)) }) // exits with ctx or the connection
+		err = k.read()                       //nolint:contextcheck // attempts use the pool's context
 	}
 
 	fail(err)
-	own.Wait() // a later connection says what the pool holds, so this one must have nothing left to give it
+	wg.Wait() // the next connection lists the pool's leases, so this one must be finished
 	return attached, context.Cause(ctx)
 }
 
-// Redial has Keep ask again which node leads, at once. It is for when that has changed, or the session.
+// Redial makes Run reconnect immediately, after a leader or session change.
 func (c *Client) Redial() {
 	c.mu.Lock()
 	redial := c.redial
@@ -186,34 +189,35 @@ func (c *Client) Redial() {
 	}
 }
 
-// Lost returns since when there is no contact with a leader, the zero time while there is.
-func (c *Client) Lost() time.Time {
+// DisconnectedSince returns the start of the outage, or zero while connected.
+func (c *Client) DisconnectedSince() time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.lost
+	return c.disconnectedAt
 }
 
-func (c *Client) setLost(since time.Time) {
+func (c *Client) setDisconnected(since time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.lost = since
+	c.disconnectedAt = since
 }
 
-// Offer tells the leader, soon, how much the pool wants. It does not block.
-func (c *Client) Offer() {
+// NotifyCapacity schedules a capacity update for the leader. It does not block.
+func (c *Client) NotifyCapacity() {
 	select {
 	case c.wake <- struct{}{}:
-	default: // it will be looked at anyway
+	default: // an update is already pending
 	}
 }
 
-// Retire asks the leader to grant nothing more to this worker, for good. When it has returned nil, the pool has been given
-// all that it ever will be. It needs Keep to be running, and returns the cause when ctx ends before.
+// Retire permanently stops assignments to this worker. After a nil return, the pool
+// has received its last run. It requires Run to be active, and returns the cause of
+// ctx if that is done first.
 func (c *Client) Retire(ctx context.Context) error {
 	c.mu.Lock()
 	c.retiring = true
 	c.mu.Unlock()
-	c.Offer()
+	c.NotifyCapacity()
 
 	select {
 	case <-c.retired:
@@ -223,8 +227,8 @@ func (c *Client) Retire(ctx context.Context) error {
 	}
 }
 
-// want returns what the pool wants to hold, and whether it is about to want nothing for good.
-func (c *Client) want() (want Credit, retiring bool) {
+// credit returns the pool's capacity, which is zero once it is retiring.
+func (c *Client) credit() (want Credit, retiring bool) {
 	c.mu.Lock()
 	retiring = c.retiring
 	c.mu.Unlock()
@@ -235,19 +239,19 @@ func (c *Client) want() (want Credit, retiring bool) {
 	return Credit{c.cfg.Pool.Capacity(), c.cfg.Pool.Reserved(), c.cfg.Pool.Slots()}, false
 }
 
-// settle tells Retire that the leader grants nothing more.
-func (c *Client) settle() {
+// markRetired unblocks Retire.
+func (c *Client) markRetired() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.retiring && !c.settled {
-		c.settled = true
+	if c.retiring && !c.isRetired {
+		c.isRetired = true
 		close(c.retired)
 	}
 }
 
-// follow notes the term of a leader that takes the worker. It reports false for one that has been followed by another:
-// such a node does not know what has been granted since, and would take it away.
-func (c *Client) follow(term uint64) bool {
+// acceptTerm records a leader's term. It returns false for a deposed leader, which
+// would cancel leases granted by its successor.
+func (c *Client) acceptTerm(term uint64) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if term < c.term {

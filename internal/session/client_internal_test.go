@@ -14,24 +14,24 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// A site is a worker whose leader is the test.
-type site struct {
+// A clientFixture is a worker for which the test plays the leader.
+type clientFixture struct {
 	*Client
 	pool *worker.Pool
 
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex
 	session uint64
 	dialed  []time.Time
-	refuse  bool // nobody leads
+	refuse  bool // fail every dial
 	started int
 	causes  []error
 
 	conns chan net.Conn // the leader's ends
 }
 
-func newSite(t *testing.T, change ...func(*ClientConfig)) *site {
+func newClientFixture(t *testing.T, change ...func(*ClientConfig)) *clientFixture {
 	t.Helper()
-	s := &site{session: 1, conns: make(chan net.Conn, 64)} // more than a test dials
+	s := &clientFixture{session: 1, conns: make(chan net.Conn, 64)} // more than a test dials
 	quick := func(context.Context, *worker.Execution) ([]byte, error) { return nil, nil }
 	hang := func(ctx context.Context, _ *worker.Execution) ([]byte, error) {
 		<-ctx.Done()
@@ -64,12 +64,12 @@ func newSite(t *testing.T, change ...func(*ClientConfig)) *site {
 	}
 	s.Client = NewClient(cfg)
 	ctx, stop := context.WithCancel(context.WithoutCancel(t.Context()))
-	var own sync.WaitGroup
-	own.Go(func() { _ = s.pool.Run(ctx) })
-	own.Go(func() { s.Keep(ctx) })
+	var wg sync.WaitGroup
+	wg.Go(func() { _ = s.pool.Run(ctx) })
+	wg.Go(func() { s.Run(ctx) })
 	t.Cleanup(func() {
 		stop()
-		own.Wait()
+		wg.Wait()
 		close(s.conns)
 		for c := range s.conns {
 			_ = c.Close()
@@ -78,7 +78,7 @@ func newSite(t *testing.T, change ...func(*ClientConfig)) *site {
 	return s
 }
 
-func (s *site) dial(context.Context) (Line, error) {
+func (s *clientFixture) dial(context.Context) (Line, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.dialed = append(s.dialed, time.Now())
@@ -87,20 +87,20 @@ func (s *site) dial(context.Context) (Line, error) {
 	}
 	near, far := net.Pipe()
 	s.conns <- far
-	return Stream(near, s.cfg.Silence), nil
+	return NewConn(near, s.cfg.DialTimeout), nil
 }
 
-// next awaits a connection and reads what the worker says first.
-func (s *site) next(t *testing.T) (*peer, *Attach) {
+// next accepts a connection and reads its Attach frame.
+func (s *clientFixture) next(t *testing.T) (*peer, *Attach) {
 	t.Helper()
 	conn := <-s.conns
 	t.Cleanup(func() { _ = conn.Close() })
-	p := &peer{Conn: conn, in: newReader(conn)}
+	p := &peer{Conn: conn, in: newFrameReader(conn)}
 	return p, receive[*Attach](t, p)
 }
 
-// accept greets the worker and reads its first ping.
-func (s *site) accept(t *testing.T, term uint64) *peer {
+// accept completes the handshake and reads the first ping.
+func (s *clientFixture) accept(t *testing.T, term uint64) *peer {
 	t.Helper()
 	p, _ := s.next(t)
 	p.send(t, &Attached{Term: term})
@@ -108,36 +108,36 @@ func (s *site) accept(t *testing.T, term uint64) *peer {
 	return p
 }
 
-func (s *site) ended() []error {
+func (s *clientFixture) ended() []error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return append([]error(nil), s.causes...)
 }
 
-// given makes the frame that assigns one run.
-func given(task string, n byte) *assign {
+// assignFrame returns a frame that assigns one run.
+func assignFrame(task string, n byte) *wireAssign {
 	spec := store.Spec{Task: task, Queue: "q"}
 	run := &store.Run{ID: store.RunID{n}, State: store.Running, Fence: uint64(n) + 1, Session: 1, Attempt: 1}
-	return &assign{Specs: [][]byte{spec.Encode()}, Grants: []grant{{0, 0, run}}}
+	return &wireAssign{Specs: [][]byte{spec.Encode()}, Grants: []wireGrant{{0, 0, run}}}
 }
 
-// Whatever a leader sends that it must not, the worker looks for another, and keeps what it has.
-func TestClient_Garbage(t *testing.T) {
+// The worker keeps its leases across the reconnect.
+func TestClient_RedialsOnProtocolError(t *testing.T) {
 	future := int64(time.Hour)
-	bad := given("work", 9)
+	bad := assignFrame("work", 9)
 	bad.Specs[0] = []byte{0xc1}
 	for name, data := range map[string][]byte{
-		"no frame":              []byte("HTTP/1.1 400 Bad Request\r\n\r\n"),
-		"what a worker sends":   encoded(t, new(Retire)),
-		"a second attached":     encoded(t, new(Attached)),
-		"a pong to no ping yet": encoded(t, &Pong{Sent: future, Got: 1, At: 1}),
-		"a spec that is none":   encoded(t, bad),
+		"malformed frame":      []byte("HTTP/1.1 400 Bad Request\r\n\r\n"),
+		"worker frame":         encoded(t, new(Retire)),
+		"duplicate Attached":   encoded(t, new(Attached)),
+		"pong from the future": encoded(t, &Pong{Sent: future, Got: 1, At: 1}),
+		"invalid spec":         encoded(t, bad),
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				s := newSite(t)
+				s := newClientFixture(t)
 				p := s.accept(t, 1)
-				p.send(t, given("hang", 1))
+				p.send(t, assignFrame("hang", 1))
 				_, _ = p.Write(data)
 				for { // until it hangs up
 					if _, err := p.in.next(); err != nil {
@@ -156,17 +156,17 @@ func TestClient_Garbage(t *testing.T) {
 	}
 }
 
-func TestClient_FollowsNoLowerTerm(t *testing.T) {
+func TestClient_RejectsLowerTerm(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := newSite(t)
+		s := newClientFixture(t)
 		p := s.accept(t, 5)
-		p.send(t, given("hang", 1))
+		p.send(t, assignFrame("hang", 1))
 		_ = p.Close()
 		p, hello := s.next(t)
 		if hello.Term != 5 || len(hello.Held) != 1 {
-			t.Fatalf("attach: got %+v, want term 5 and what it holds", hello)
+			t.Fatalf("attach = %+v, want term 5 and one lease", hello)
 		}
-		p.send(t, &Attached{Term: 4, Ended: []Ended{{store.RunID{1}, 2, CauseLost}}})
+		p.send(t, &Attached{Term: 4, Ended: []EndedLease{{store.RunID{1}, 2, CauseLost}}})
 		if _, err := p.in.next(); !errors.Is(err, io.EOF) {
 			t.Fatalf("got %v, want EOF", err)
 		}
@@ -177,9 +177,9 @@ func TestClient_FollowsNoLowerTerm(t *testing.T) {
 	})
 }
 
-func TestClient_SilentLeader(t *testing.T) {
+func TestClient_TimesOutSilentLeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := newSite(t)
+		s := newClientFixture(t)
 		p := s.accept(t, 1)
 		begin := time.Now()
 		for {
@@ -187,20 +187,20 @@ func TestClient_SilentLeader(t *testing.T) {
 				break
 			}
 		}
-		if got := time.Since(begin); got != defaultSilence {
-			t.Fatalf("it hung up after %v, want %v", got, defaultSilence)
+		if got := time.Since(begin); got != defaultTimeout {
+			t.Fatalf("disconnected after %v, want %v", got, defaultTimeout)
 		}
 		s.next(t)
 	})
 }
 
-// Pings that are sent do not count, and those that are answered count from when they were sent.
-func TestClient_StartsOnlyInContact(t *testing.T) {
+// Only acknowledged pings extend the deadline, counted from their send time.
+func TestClient_EnforcesStartDeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := newSite(t, func(c *ClientConfig) { c.Silence = time.Minute })
+		s := newClientFixture(t, func(c *ClientConfig) { c.DialTimeout = time.Minute })
 		p := s.accept(t, 1)
 		begin := time.Now()
-		go func() { // reads what is not answered; ends with p
+		go func() { // discards pings until p closes
 			for {
 				if _, err := p.in.next(); err != nil {
 					return
@@ -208,37 +208,36 @@ func TestClient_StartsOnlyInContact(t *testing.T) {
 			}
 		}()
 		n := byte(0)
-		assigned := func(at time.Duration, want int, why string) {
+		assigned := func(at time.Duration, want int, reason string) {
 			t.Helper()
 			time.Sleep(time.Until(begin.Add(at)))
 			n++
-			p.send(t, given("work", n))
+			p.send(t, assignFrame("work", n))
 			synctest.Wait()
 			s.mu.Lock()
 			defer s.mu.Unlock()
 			if s.started != want {
-				t.Fatalf("%s: started %d, want %d", why, s.started, want)
+				t.Fatalf("%s: started %d, want %d", reason, s.started, want)
 			}
 		}
 		assigned(defaultTTL-time.Millisecond, 1, "just before TTL has passed")
 		assigned(defaultTTL+time.Millisecond, 1, "just after")
 		p.send(t, &Pong{Sent: int64(time.Second), Got: 1, At: 1})
-		assigned(defaultTTL+time.Second-time.Millisecond, 2, "after the answer to a ping of one second later")
-		assigned(defaultTTL+time.Second+time.Millisecond, 2, "that second later")
+		assigned(defaultTTL+time.Second-time.Millisecond, 2, "within the extended deadline")
+		assigned(defaultTTL+time.Second+time.Millisecond, 2, "past the extended deadline")
 	})
 }
 
-// A worker that holds nothing proves its contact less often, and at once when it is given something: from then on its loss matters.
-func TestClient_IsCalmWhileItHoldsNothing(t *testing.T) {
+func TestClient_PingsLessWhileIdle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := newSite(t, func(c *ClientConfig) { c.Idle = 3 * time.Second })
+		s := newClientFixture(t, func(c *ClientConfig) { c.IdlePingInterval = 3 * time.Second })
 		p, _ := s.next(t)
 		last := time.Now()
 		ping := func(after time.Duration, when string) {
 			t.Helper()
 			got := receive[*Ping](t, p)
 			if took := time.Since(last); took != after {
-				t.Errorf("%s the next ping comes after %v, want %v", when, took, after)
+				t.Errorf("%s: ping after %v, want %v", when, took, after)
 			}
 			last = time.Now()
 			p.send(t, &Pong{Sent: got.Sent, Got: 1, At: 1})
@@ -250,22 +249,21 @@ func TestClient_IsCalmWhileItHoldsNothing(t *testing.T) {
 			ping(3*time.Second, "without runs")
 		}
 		time.Sleep(time.Second)
-		p.send(t, given("hang", 1))
+		p.send(t, assignFrame("hang", 1))
 		ping(time.Second, "when there is a run")
 		ping(time.Second, "while there is a run")
 	})
 }
 
-// A run may come while a ping is made that says that there is none.
-func TestClient_IsRousedByARunThatComesWithAPing(t *testing.T) {
+func TestClient_AssignmentDuringIdlePingTriggersPing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		pings, second := 0, make(chan struct{})
-		s := newSite(t, func(c *ClientConfig) {
-			c.Idle = 3 * time.Second
+		s := newClientFixture(t, func(c *ClientConfig) {
+			c.IdlePingInterval = 3 * time.Second
 			c.Now = func() time.Time {
 				if pings++; pings == 2 {
 					close(second)
-					time.Sleep(time.Millisecond) // virtual: the run has been taken in then
+					time.Sleep(time.Millisecond) // virtual time: lets the assignment arrive
 				}
 				return time.Now()
 			}
@@ -275,19 +273,19 @@ func TestClient_IsRousedByARunThatComesWithAPing(t *testing.T) {
 		first := receive[*Ping](t, p)
 		p.send(t, &Pong{Sent: first.Sent, Got: 1, At: 1})
 		<-second
-		p.send(t, given("hang", 1))
+		p.send(t, assignFrame("hang", 1))
 		receive[*Ping](t, p)
 		begin := time.Now()
 		receive[*Ping](t, p)
 		if took := time.Since(begin); took != 0 {
-			t.Errorf("the next ping comes after %v, want it at once", took)
+			t.Errorf("ping after %v, want 0", took)
 		}
 	})
 }
 
-func TestClient_Pauses(t *testing.T) {
+func TestClient_BacksOffDials(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := newSite(t)
+		s := newClientFixture(t)
 		p := s.accept(t, 1)
 		s.mu.Lock()
 		s.refuse, s.dialed = true, nil
@@ -308,16 +306,16 @@ func TestClient_Pauses(t *testing.T) {
 		s.Redial()
 		s.next(t)
 		if got := time.Since(begin); got != 0 {
-			t.Fatalf("dialed %v after it was told to, want at once", got)
+			t.Fatalf("dialed %v after Redial, want 0", got)
 		}
 	})
 }
 
-func TestClient_Ended(t *testing.T) {
+func TestClient_CancelsRunsWhenSessionEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var s *site
-		s = newSite(t, func(c *ClientConfig) {
-			c.Gone = func(uint64) { // as a node does that opens another
+		var s *clientFixture
+		s = newClientFixture(t, func(c *ClientConfig) {
+			c.OnSessionLost = func(uint64) { // open a new session, as a node would
 				s.mu.Lock()
 				s.session = 2
 				s.mu.Unlock()
@@ -325,7 +323,7 @@ func TestClient_Ended(t *testing.T) {
 			}
 		})
 		p := s.accept(t, 1)
-		p.send(t, given("hang", 1))
+		p.send(t, assignFrame("hang", 1))
 		synctest.Wait()
 		p.send(t, &Refused{RefusedEnded})
 		_, hello := s.next(t)
@@ -339,19 +337,20 @@ func TestClient_Ended(t *testing.T) {
 	})
 }
 
-// A machine sleeps for an hour, and wakes up where there is no network. Others have its exclusive runs by then, but its timers have stood still.
-func TestClient_EndsExclusiveRunsAfterASleep(t *testing.T) {
+// The machine resumes offline after an hour. Its timers were paused, but its
+// exclusive runs have been reassigned.
+func TestClient_CancelsExclusiveRunsAfterSuspend(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := newSite(t)
+		s := newClientFixture(t)
 		p := s.accept(t, 1)
-		work := given("hang", 1)
+		work := assignFrame("hang", 1)
 		work.Specs[0] = (&store.Spec{Task: "hang", Exclusive: true}).Encode()
 		p.send(t, work)
 		synctest.Wait()
 
 		s.mu.Lock()
 		s.refuse = true
-		s.clock.slept -= time.Hour
+		s.clock.suspended -= time.Hour
 		s.mu.Unlock()
 		_ = p.Close()
 		time.Sleep(time.Second)
@@ -361,17 +360,16 @@ func TestClient_EndsExclusiveRunsAfterASleep(t *testing.T) {
 	})
 }
 
-// What the leader is told of the capacity is the last, however often that has changed.
-func TestClient_Offers(t *testing.T) {
+func TestClient_CoalescesCapacityUpdates(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := newSite(t)
+		s := newClientFixture(t)
 		p, hello := s.next(t)
 		if hello.Capacity != 2 || hello.Slots != 2 || len(hello.Tasks) != 1 {
 			t.Fatalf("attach: got %+v", hello)
 		}
 		p.send(t, new(Attached))
 		receive[*Ping](t, p)
-		s.Offer() // nothing has changed
+		s.NotifyCapacity() // nothing has changed
 		synctest.Wait()
 		drained := make(chan struct{})
 		go func() { // awaited below
@@ -379,8 +377,8 @@ func TestClient_Offers(t *testing.T) {
 			_ = s.pool.Drain(t.Context())
 		}()
 		<-drained
-		s.Offer()
-		s.Offer()
+		s.NotifyCapacity()
+		s.NotifyCapacity()
 		if got := receive[*Credit](t, p); *got != (Credit{}) {
 			t.Fatalf("got %+v, want none", got)
 		}

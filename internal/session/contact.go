@@ -9,81 +9,82 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// contact is the worker's end of one line.
-type contact struct {
+// A clientConn is the worker side of one connection.
+type clientConn struct {
 	*Client
-	line    Line
-	session uint64
-	offered Credit // what the leader has been told last; after attach it is the writer's
-	ahead   ahead  // the reader's
+	conn       Line
+	session    uint64
+	sentCredit Credit      // last credit sent; owned by write after attach
+	offset     clockOffset // owned by read
 
-	idle   atomic.Bool   // the next ping comes late
-	roused chan struct{} // capacity 1, a token: it must not
+	idle    atomic.Bool   // pinging at the idle interval
+	pingNow chan struct{} // capacity 1; requests an immediate ping
 }
 
-// attach says what the worker has and takes back what it has no more. It returns nil once the leader has accepted it.
-func (k *contact) attach() error {
+// attach performs the handshake: it lists the worker's leases and cancels those
+// that have ended.
+func (k *clientConn) attach() error {
 	hello := &Attach{Session: k.session, Term: k.seenTerm(), Tasks: k.cfg.Tasks, Slots: k.cfg.Slots}
 
-	// The leader does not miss what is beyond the limit of a list: it is sent again.
+	// Truncation is safe, because the leader resends omitted leases.
 	held := k.cfg.Pool.Held()
 	for _, h := range held[:min(len(held), maxListed)] {
 		hello.Held = append(hello.Held, Lease(h))
 	}
 
-	k.offered, _ = k.want()
-	hello.Capacity, hello.Reserved = k.offered.Capacity, k.offered.Reserved
-	if k.offered.Slots > 0 {
-		k.offered.Slots = hello.Slots // write tells if handlers have given theirs back
+	k.sentCredit, _ = k.credit()
+	hello.Capacity, hello.Reserved = k.sentCredit.Capacity, k.sentCredit.Reserved
+	if k.sentCredit.Slots > 0 {
+		k.sentCredit.Slots = hello.Slots // write reports any difference
 	}
 
 	sent := k.clock.now()
-	if err := k.line.Send(hello); err != nil {
+	if err := k.conn.Send(hello); err != nil {
 		return err
 	}
-	f, err := k.line.Receive()
+	f, err := k.conn.Receive()
 	if err != nil {
 		return err
 	}
 
 	switch f := f.(type) {
 	case *Attached:
-		if !k.follow(f.Term) {
-			return fmt.Errorf("%w: leader of an old term %d", ErrProtocol, f.Term)
+		if !k.acceptTerm(f.Term) {
+			return fmt.Errorf("%w: stale leader term %d", ErrProtocol, f.Term)
 		}
-		k.end(f.Ended) // before anything may be started again
-		k.proved(sent)
+		k.cancelLeases(f.Ended) // before starts are allowed again
+		k.extendDeadlines(sent)
 		k.cfg.Logger.Info("attached to the leader", keySession, k.session, keyTerm, f.Term,
 			keyHeld, len(held), keyEnded, len(f.Ended))
 		return nil
 	case *Refused:
 		return k.refused(f)
 	default:
-		return fmt.Errorf("%w: frame %d before the worker was attached", ErrProtocol, f.kind())
+		return fmt.Errorf("%w: unexpected frame %d during handshake", ErrProtocol, f.kind())
 	}
 }
 
-// write tells the leader what changes, and proves contact, until ctx ends.
-func (k *contact) write(ctx context.Context) error {
+// write sends pings and capacity updates until ctx is done.
+func (k *clientConn) write(ctx context.Context) error {
 	next := time.NewTimer(0)
 	defer next.Stop()
 	ping := func() error {
 		p := k.ping()
-		next.Reset(k.cfg.Every + time.Duration(p.Pause))
-		return k.line.Send(p)
+		next.Reset(k.cfg.PingInterval + time.Duration(p.Pause))
+		return k.conn.Send(p)
 	}
 	if err := ping(); err != nil {
 		return err
 	}
 
-	for asked := false; ; {
+	for requested := false; ; {
 		var err error
-		if want, retiring := k.want(); retiring && !asked {
-			asked = true
-			err = k.line.Send(new(Retire))
-		} else if want != k.offered && !retiring {
-			k.offered = want
-			err = k.line.Send(&want)
+		if want, retiring := k.credit(); retiring && !requested {
+			requested = true
+			err = k.conn.Send(new(Retire))
+		} else if want != k.sentCredit && !retiring {
+			k.sentCredit = want
+			err = k.conn.Send(&want)
 		}
 		if err != nil {
 			return err
@@ -94,7 +95,7 @@ func (k *contact) write(ctx context.Context) error {
 			return context.Cause(ctx)
 		case <-k.wake:
 			continue
-		case <-k.roused:
+		case <-k.pingNow:
 		case <-next.C:
 		}
 		if err := ping(); err != nil {
@@ -103,36 +104,36 @@ func (k *contact) write(ctx context.Context) error {
 	}
 }
 
-// maxSaid is how many handlers a ping says something of: more than anybody reads.
-const maxSaid = 256
+// maxProgress limits the progress entries in one ping.
+const maxProgress = 256
 
-func (k *contact) ping() *Ping {
+func (k *clientConn) ping() *Ping {
 	p := new(Ping)
-	if k.cfg.Idle > k.cfg.Every {
-		k.idle.Store(true) // before the look: a run that comes after it has the next ping come at once
+	if k.cfg.IdlePingInterval > k.cfg.PingInterval {
+		k.idle.Store(true) // set first, so that a concurrent assignment triggers a ping
 		if len(k.cfg.Pool.Held()) == 0 {
-			p.Pause = int64(k.cfg.Idle - k.cfg.Every)
+			p.Pause = int64(k.cfg.IdlePingInterval - k.cfg.PingInterval)
 		} else {
 			k.idle.Store(false)
 		}
 	}
 	p.Sent, p.Wall = k.clock.now(), k.cfg.Now().UnixNano()
 	p.Health = k.cfg.Pool.Health()
-	if !k.cfg.Tell {
+	if !k.cfg.ReportProgress {
 		return p
 	}
 	for _, r := range k.cfg.Pool.Snapshot().Running {
-		if (r.Progress != 0 || r.Note != "") && len(p.Said) < maxSaid {
-			p.Said = append(p.Said, Said{r.Fence, r.Progress, r.Note})
+		if (r.Progress != 0 || r.Note != "") && len(p.Progress) < maxProgress {
+			p.Progress = append(p.Progress, Said{r.Fence, r.Progress, r.Note})
 		}
 	}
 	return p
 }
 
-// read does what the leader says until the connection ends.
-func (k *contact) read() error {
+// read handles the leader's frames until the connection closes.
+func (k *clientConn) read() error {
 	for {
-		f, err := k.line.Receive()
+		f, err := k.conn.Receive()
 		if err != nil {
 			return err
 		}
@@ -141,15 +142,15 @@ func (k *contact) read() error {
 		case *Assign:
 			k.assign(f)
 		case *Cancel:
-			k.end(f.Ended)
+			k.cancelLeases(f.Ended)
 		case *Pong:
 			err = k.pong(f)
 		case *Retired:
-			k.settle()
+			k.markRetired()
 		case *Refused:
 			err = k.refused(f)
 		default:
-			err = fmt.Errorf("%w: frame %d from a leader", ErrProtocol, f.kind())
+			err = fmt.Errorf("%w: unexpected frame %d from leader", ErrProtocol, f.kind())
 		}
 
 		if err != nil {
@@ -158,75 +159,75 @@ func (k *contact) read() error {
 	}
 }
 
-func (k *contact) assign(f *Assign) {
+func (k *clientConn) assign(f *Assign) {
 	now := k.clock.now()
-	k.ahead.learn(f.At, now)
+	k.offset.observe(f.At, now)
 
 	list := make([]worker.Assignment, len(f.Grants))
 	for i, g := range f.Grants {
-		list[i] = worker.Assignment{Run: g.Run, Fence: g.Run.Fence, In: k.ahead.until(g.Due, now)}
+		list[i] = worker.Assignment{Run: g.Run, Fence: g.Run.Fence, In: k.offset.until(g.Due, now)}
 	}
 	k.cfg.Pool.Assign(list)
-	if k.idle.Swap(false) { // from now on its loss matters, and has to be noticed soon
+	if k.idle.Swap(false) { // the worker now holds leases, so failures must be detected quickly
 		select {
-		case k.roused <- struct{}{}:
-		default: // the ping before this one is not sent yet
+		case k.pingNow <- struct{}{}:
+		default: // a ping is already pending
 		}
 	}
 }
 
-func (k *contact) end(list []Ended) {
+func (k *clientConn) cancelLeases(list []EndedLease) {
 	for i := range list {
 		cause := worker.ErrLeaseLost
-		switch list[i].Why {
+		switch list[i].Reason {
 		case CauseCanceled:
 			cause = worker.ErrCanceled
 		case CauseTimedOut:
 			cause = worker.ErrTimeout
 		case CausePreempted:
 			cause = worker.ErrPreempted
-		case CauseLost: // as it is
+		case CauseLost: // the default
 		}
 		k.cfg.Pool.Cancel(list[i].Run, list[i].Fence, cause)
 	}
 }
 
-func (k *contact) pong(f *Pong) error {
+func (k *clientConn) pong(f *Pong) error {
 	now := k.clock.now()
 	if f.Sent < 0 || f.Sent > now || f.At < f.Got {
-		return fmt.Errorf("%w: pong of another time", ErrProtocol)
+		return fmt.Errorf("%w: pong has inconsistent timestamps", ErrProtocol)
 	}
 
-	k.ahead.learn(f.At, now)
-	k.proved(f.Sent)
+	k.offset.observe(f.At, now)
+	k.extendDeadlines(f.Sent)
 
-	if k.cfg.Sample != nil {
-		there := f.GotWall - f.SentWall
+	if k.cfg.OnClockSample != nil {
+		outbound := f.GotWall - f.SentWall
 		back := f.GotWall + (f.At - f.Got) - k.cfg.Now().UnixNano()
-		k.cfg.Sample(time.Duration((there+back)/2), time.Duration(now-f.Sent-(f.At-f.Got)))
+		k.cfg.OnClockSample(time.Duration((outbound+back)/2), time.Duration(now-f.Sent-(f.At-f.Got)))
 	}
 	return nil
 }
 
-// proved takes in that the leader has answered what was sent at the given time, and so counted the worker as attached
-// then or later.
-func (k *contact) proved(sent int64) {
+// extendDeadlines records the response to a request sent at the given time. The
+// leader considered the worker attached at or after that time.
+func (k *clientConn) extendDeadlines(sent int64) {
 	ago := time.Duration(k.clock.now() - sent)
 	k.cfg.Pool.StartUntil(time.Now().Add(k.cfg.TTL - ago))
-	k.hold.Reset(holdFor(k.cfg.TTL) - ago)
-	k.until = sent + int64(holdFor(k.cfg.TTL))
+	k.cutoff.Reset(cutoffDelay(k.cfg.TTL) - ago)
+	k.cutoffAt = sent + int64(cutoffDelay(k.cfg.TTL))
 }
 
-func (k *contact) refused(f *Refused) error {
+func (k *clientConn) refused(f *Refused) error {
 	if f.Why == RefusedEnded {
-		// It never comes back, and its leases are being given to others.
+		// The session cannot resume, and its leases are being reassigned.
 		for _, h := range k.cfg.Pool.Held() {
 			k.cfg.Pool.Cancel(h.Run, h.Fence, worker.ErrLeaseLost)
 		}
 	}
 
-	if f.Why != RefusedNotLeading && k.cfg.Gone != nil {
-		k.cfg.Gone(k.session)
+	if f.Why != RefusedNotLeading && k.cfg.OnSessionLost != nil {
+		k.cfg.OnSessionLost(k.session)
 	}
 	return fmt.Errorf("%w: %v", ErrRefused, f.Why)
 }

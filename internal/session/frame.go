@@ -14,37 +14,37 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// ErrProtocol is what the other end has done that sends what is no frame, or not its turn. It ends the connection.
+// ErrProtocol reports a malformed or unexpected frame. It closes the connection.
 var ErrProtocol = errors.New("protocol error")
 
 const (
-	headLen  = 5       // four bytes of length, and the kind
-	maxFrame = 8 << 20 // bytes of a frame's body: a run with all that it may have, several times
-	maxKept  = 1 << 20 // bytes that a buffer may have to be kept for the next frame
+	headerLen       = 5       // 4-byte length and 1-byte kind
+	maxFrame        = 8 << 20 // body size limit; fits several maximum-size runs
+	maxReusedBuffer = 1 << 20 // largest buffer to reuse, in bytes
 )
 
-// frame is the body of one, as it goes over a connection.
-type frame interface {
+// A wireFrame is a Frame with a msgp encoding.
+type wireFrame interface {
 	Frame
 	msgp.Marshaler
 	msgp.Unmarshaler
-	check() error // what the codec cannot know to be wrong
+	check() error // validates the decoded fields
 }
 
-func (*Attach) kind() kind   { return kindAttach }
-func (*Credit) kind() kind   { return kindCapacity }
-func (*Ping) kind() kind     { return kindPing }
-func (*Retire) kind() kind   { return kindRetire }
-func (*Attached) kind() kind { return kindAttached }
-func (*Refused) kind() kind  { return kindRefused }
-func (*assign) kind() kind   { return kindAssign }
-func (*Assign) kind() kind   { return kindAssign }
-func (*Cancel) kind() kind   { return kindCancel }
-func (*Pong) kind() kind     { return kindPong }
-func (*Retired) kind() kind  { return kindRetired }
+func (*Attach) kind() frameKind     { return kindAttach }
+func (*Credit) kind() frameKind     { return kindCapacity }
+func (*Ping) kind() frameKind       { return kindPing }
+func (*Retire) kind() frameKind     { return kindRetire }
+func (*Attached) kind() frameKind   { return kindAttached }
+func (*Refused) kind() frameKind    { return kindRefused }
+func (*wireAssign) kind() frameKind { return kindAssign }
+func (*Assign) kind() frameKind     { return kindAssign }
+func (*Cancel) kind() frameKind     { return kindCancel }
+func (*Pong) kind() frameKind       { return kindPong }
+func (*Retired) kind() frameKind    { return kindRetired }
 
-// newFrame returns an empty frame of the kind, nil if there is no such kind.
-func newFrame(k kind) frame {
+// newFrame returns an empty frame, or nil if k is unknown.
+func newFrame(k frameKind) wireFrame {
 	switch k {
 	case kindAttach:
 		return new(Attach)
@@ -59,7 +59,7 @@ func newFrame(k kind) frame {
 	case kindRefused:
 		return new(Refused)
 	case kindAssign:
-		return new(assign)
+		return new(wireAssign)
 	case kindCancel:
 		return new(Cancel)
 	case kindPong:
@@ -70,18 +70,19 @@ func newFrame(k kind) frame {
 	return nil
 }
 
-// A session of 0 is nobody's. The leader refuses it as any other that it does not know, and so the worker learns to open another.
+// Session 0 passes. The leader rejects it as unknown, which prompts the worker to
+// open a new one.
 func (a *Attach) check() error { return checkCapacity(a.Capacity, a.Reserved) }
 
 func (c *Credit) check() error {
 	return cmp.Or(checkCapacity(c.Capacity, c.Reserved), checkCapacity(c.Slots, 0))
 }
 
-// checkCapacity keeps what the dispatcher counts on in bounds.
+// checkCapacity rejects values that could overflow the dispatcher's counters.
 func checkCapacity(capacity, reserved int) error {
-	const most = 1 << 30
-	if capacity < 0 || reserved < 0 || capacity > most || reserved > most {
-		return fmt.Errorf("capacity of %d and %d", capacity, reserved)
+	const limit = 1 << 30
+	if capacity < 0 || reserved < 0 || capacity > limit || reserved > limit {
+		return fmt.Errorf("capacity %d or reserved capacity %d is out of range", capacity, reserved)
 	}
 	return nil
 }
@@ -89,27 +90,27 @@ func checkCapacity(capacity, reserved int) error {
 func (a *Attached) check() error { return checkEnded(a.Ended) }
 func (c *Cancel) check() error   { return checkEnded(c.Ended) }
 
-func checkEnded(list []Ended) error {
+func checkEnded(list []EndedLease) error {
 	for i := range list {
-		if w := list[i].Why; w < CauseLost || w > CausePreempted {
+		if w := list[i].Reason; w < CauseLost || w > CausePreempted {
 			return fmt.Errorf("unknown cause %d", w)
 		}
 	}
 	return nil
 }
 
-func (a *assign) check() error {
+func (a *wireAssign) check() error {
 	for i := range a.Grants {
 		if g := &a.Grants[i]; g.Run == nil || g.Run.Spec != nil || int(g.Spec) >= len(a.Specs) {
-			return fmt.Errorf("grant %d has no run, or no spec", i)
+			return fmt.Errorf("grant %d lacks a run or spec", i)
 		}
 	}
 	return nil
 }
 
-// pack lists the specs of the runs: equal ones are mostly shared.
-func pack(f *Assign) *assign {
-	a := &assign{At: f.At, Grants: make([]grant, len(f.Grants))}
+// pack converts f to its wire form, deduplicating specs by pointer.
+func pack(f *Assign) *wireAssign {
+	a := &wireAssign{At: f.At, Grants: make([]wireGrant, len(f.Grants))}
 	specs := make(map[*store.Spec]uint32)
 	for i := range f.Grants {
 		r := *f.Grants[i].Run
@@ -120,28 +121,28 @@ func pack(f *Assign) *assign {
 			a.Specs = append(a.Specs, r.Spec.Encode())
 		}
 		r.Spec = nil
-		a.Grants[i] = grant{f.Grants[i].Due, n, &r}
+		a.Grants[i] = wireGrant{f.Grants[i].Due, n, &r}
 	}
 	return a
 }
 
-// Encode returns the frame as it goes over a connection between nodes.
+// Encode returns the frame's msgp body.
 func (a *Assign) Encode() ([]byte, error) { return pack(a).MarshalMsg(nil) }
 
-// A Decoder reads what [Assign.Encode] has written. Runs share the specs that have come before.
+// A Decoder decodes the output of [Assign.Encode], interning specs across calls.
 type Decoder struct{ specs store.Specs }
 
-// Decode does not keep data. Errors: [ErrProtocol].
+// Decode decodes one frame without retaining data. Errors wrap [ErrProtocol].
 func (d *Decoder) Decode(data []byte) (*Assign, error) {
 	f, err := decode(kindAssign, data)
 	if err != nil {
 		return nil, err
 	}
-	return f.(*assign).unpack(&d.specs)
+	return f.(*wireAssign).unpack(&d.specs)
 }
 
-// unpack gives the runs, which it takes over, their specs.
-func (a *assign) unpack(known *store.Specs) (*Assign, error) {
+// unpack reverses pack. It takes ownership of the runs.
+func (a *wireAssign) unpack(known *store.Specs) (*Assign, error) {
 	specs := make([]*store.Spec, len(a.Specs))
 	for i, raw := range a.Specs {
 		var err error
@@ -164,44 +165,43 @@ func (*Refused) check() error { return nil }
 func (*Pong) check() error    { return nil }
 func (*Retired) check() error { return nil }
 
-// appendFrame appends f as it goes over the connection.
-func appendFrame(dst []byte, f frame) ([]byte, error) {
+// appendFrame appends the header and body of f to dst.
+func appendFrame(dst []byte, f wireFrame) ([]byte, error) {
 	start := len(dst)
 	dst, err := f.MarshalMsg(append(dst, 0, 0, 0, 0, byte(f.kind())))
 	if err != nil {
 		return nil, fmt.Errorf("encode frame %d: %w", f.kind(), err)
 	}
 
-	n := len(dst) - start - headLen
+	n := len(dst) - start - headerLen
 	if n > maxFrame {
-		return nil, fmt.Errorf("frame %d of %d bytes is over the limit of %d", f.kind(), n, maxFrame)
+		return nil, fmt.Errorf("frame %d is %d bytes, limit is %d", f.kind(), n, maxFrame)
 	}
 	binary.BigEndian.PutUint32(dst[start:], uint32(n))
 	return dst, nil
 }
 
-// reader reads frames.
-type reader struct {
+type frameReader struct {
 	r    *bufio.Reader
 	body bytes.Buffer
 }
 
-func newReader(r io.Reader) *reader { return &reader{r: bufio.NewReaderSize(r, 64<<10)} }
+func newFrameReader(r io.Reader) *frameReader { return &frameReader{r: bufio.NewReaderSize(r, 64<<10)} }
 
-// next reads a frame. Errors: io.EOF at the end, [ErrProtocol], and what the connection returns.
-func (r *reader) next() (frame, error) {
-	var head [headLen]byte
+// next reads a frame. It returns io.EOF, [ErrProtocol] or a connection error.
+func (r *frameReader) next() (wireFrame, error) {
+	var head [headerLen]byte
 	if _, err := io.ReadFull(r.r, head[:]); err != nil {
 		return nil, err
 	}
 
 	n := binary.BigEndian.Uint32(head[:])
 	if n > maxFrame {
-		return nil, fmt.Errorf("%w: frame of %d bytes", ErrProtocol, n)
+		return nil, fmt.Errorf("%w: frame too large: %d bytes", ErrProtocol, n)
 	}
 
 	r.body.Reset()
-	// The buffer grows with what comes, not with what is announced.
+	// Grow the buffer as data arrives rather than trusting the length.
 	if _, err := io.CopyN(&r.body, r.r, int64(n)); err != nil {
 		if errors.Is(err, io.EOF) {
 			err = io.ErrUnexpectedEOF
@@ -209,28 +209,28 @@ func (r *reader) next() (frame, error) {
 		return nil, err
 	}
 
-	f, err := decode(kind(head[4]), r.body.Bytes())
-	if r.body.Cap() > maxKept {
+	f, err := decode(frameKind(head[4]), r.body.Bytes())
+	if r.body.Cap() > maxReusedBuffer {
 		r.body = bytes.Buffer{}
 	}
 	return f, err
 }
 
-// decode makes a frame of its body, which it does not keep.
-func decode(k kind, body []byte) (frame, error) {
+// decode decodes a frame without retaining body.
+func decode(k frameKind, body []byte) (wireFrame, error) {
 	f := newFrame(k)
 	if f == nil {
 		return nil, fmt.Errorf("%w: unknown frame %d", ErrProtocol, k)
 	}
 
-	// Skipping finds that lengths are longer than the body, before anything is made of that length.
+	// Skip detects corrupt lengths before anything is allocated for them.
 	rest, err := msgp.Skip(body)
 	if err == nil {
 		rest, err = f.UnmarshalMsg(body)
 	}
 
 	if err == nil && len(rest) > 0 {
-		err = fmt.Errorf("%d bytes follow", len(rest))
+		err = fmt.Errorf("%d trailing bytes", len(rest))
 	}
 	if err == nil {
 		err = f.check()

@@ -12,23 +12,23 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// frames has one of each kind, with all that it may have.
-func frames() []frame {
+// frames returns a populated frame of each kind.
+func frames() []wireFrame {
 	id := store.RunID{1, 2, 3}
 	spec := store.Spec{Task: "work", Queue: "default"}
 	run := &store.Run{
 		ID: id, Input: []byte("input"), State: store.Running, Due: 5, Fence: 7, Session: 3, Attempt: 1,
 		More: &store.RunMore{Checkpoint: []byte("so far"), Meta: []store.Pair{{Key: "k", Value: "v"}}},
 	}
-	return []frame{
+	return []wireFrame{
 		&Attach{Session: 3, Term: 2, Tasks: []string{"work"}, Slots: 4, Capacity: 3, Reserved: 1, Held: []Lease{{id, 7}}},
 		&Credit{5, 1, 4},
-		&Ping{Sent: 9, Wall: 10, Said: []Said{{7, 0.5, "half"}}},
+		&Ping{Sent: 9, Wall: 10, Progress: []Said{{7, 0.5, "half"}}},
 		new(Retire),
-		&Attached{Term: 2, Ended: []Ended{{id, 7, CauseLost}}},
+		&Attached{Term: 2, Ended: []EndedLease{{id, 7, CauseLost}}},
 		&Refused{RefusedEnded},
-		&assign{At: 11, Specs: [][]byte{spec.Encode()}, Grants: []grant{{12, 0, run}}},
-		&Cancel{Ended: []Ended{{id, 7, CauseCanceled}}},
+		&wireAssign{At: 11, Specs: [][]byte{spec.Encode()}, Grants: []wireGrant{{12, 0, run}}},
+		&Cancel{Ended: []EndedLease{{id, 7, CauseCanceled}}},
 		&Pong{9, 10, 11, 12, 13},
 		new(Retired),
 	}
@@ -42,7 +42,7 @@ func TestFrame_RoundTrip(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	in := newReader(bytes.NewReader(data))
+	in := newFrameReader(bytes.NewReader(data))
 	for _, want := range frames() {
 		got, err := in.next()
 		if err != nil {
@@ -57,43 +57,43 @@ func TestFrame_RoundTrip(t *testing.T) {
 	}
 }
 
-func TestFrame_Refused(t *testing.T) {
+func TestFrame_RejectsMalformed(t *testing.T) {
 	id := store.RunID{1}
 	for name, data := range map[string][]byte{
-		"unknown kind":       {0, 0, 0, 1, 99, 0x80},
-		"kind 0":             {0, 0, 0, 1, 0, 0x80},
-		"too long":           {0xff, 0xff, 0xff, 0xff, byte(kindPing)},
-		"no body":            {0, 0, 0, 0, byte(kindPing)},
-		"trailing":           {0, 0, 0, 2, byte(kindRetire), 0x80, 0x80},
-		"a list of too many": {0, 0, 0, 8, byte(kindAttach), 0x81, 0xa1, 'h', 0xdd, 0xff, 0xff, 0xff, 0xff},
-		"negative capacity":  encoded(t, &Credit{Capacity: -1}),
-		"unknown cause":      encoded(t, &Cancel{[]Ended{{id, 1, 9}}}),
-		"no run":             encoded(t, &assign{Specs: [][]byte{{}}, Grants: []grant{{}}}),
-		"no spec":            encoded(t, &assign{Grants: []grant{{0, 0, new(store.Run)}}}),
-		"an HTTP request":    []byte("GET / HTTP/1.1\r\nHost: x\r\n\r\n"),
+		"unknown kind":      {0, 0, 0, 1, 99, 0x80},
+		"kind 0":            {0, 0, 0, 1, 0, 0x80},
+		"too long":          {0xff, 0xff, 0xff, 0xff, byte(kindPing)},
+		"no body":           {0, 0, 0, 0, byte(kindPing)},
+		"trailing":          {0, 0, 0, 2, byte(kindRetire), 0x80, 0x80},
+		"oversized list":    {0, 0, 0, 8, byte(kindAttach), 0x81, 0xa1, 'h', 0xdd, 0xff, 0xff, 0xff, 0xff},
+		"negative capacity": encoded(t, &Credit{Capacity: -1}),
+		"unknown cause":     encoded(t, &Cancel{[]EndedLease{{id, 1, 9}}}),
+		"no run":            encoded(t, &wireAssign{Specs: [][]byte{{}}, Grants: []wireGrant{{}}}),
+		"no spec":           encoded(t, &wireAssign{Grants: []wireGrant{{0, 0, new(store.Run)}}}),
+		"an HTTP request":   []byte("GET / HTTP/1.1\r\nHost: x\r\n\r\n"),
 	} {
 		t.Run(name, func(t *testing.T) {
-			if f, err := newReader(bytes.NewReader(data)).next(); !errors.Is(err, ErrProtocol) {
+			if f, err := newFrameReader(bytes.NewReader(data)).next(); !errors.Is(err, ErrProtocol) {
 				t.Fatalf("got %v, %v, want ErrProtocol", f, err)
 			}
 		})
 	}
 	whole := encoded(t, &Ping{Sent: 1, Wall: 2})
 	for n := 1; n < len(whole); n++ {
-		if _, err := newReader(bytes.NewReader(whole[:n])).next(); !errors.Is(err, io.ErrUnexpectedEOF) {
+		if _, err := newFrameReader(bytes.NewReader(whole[:n])).next(); !errors.Is(err, io.ErrUnexpectedEOF) {
 			t.Fatalf("cut after %d bytes: got %v, want ErrUnexpectedEOF", n, err)
 		}
 	}
 }
 
-func TestFrame_OverTheLimit(t *testing.T) {
+func TestFrame_RejectsOversized(t *testing.T) {
 	run := &store.Run{Input: make([]byte, maxFrame)}
-	if _, err := appendFrame(nil, &assign{Grants: []grant{{0, 0, run}}}); err == nil {
-		t.Fatal("it was written, and nobody would read it")
+	if _, err := appendFrame(nil, &wireAssign{Grants: []wireGrant{{0, 0, run}}}); err == nil {
+		t.Fatal("appendFrame succeeded, want an error")
 	}
 }
 
-func encoded(tb testing.TB, f frame) []byte {
+func encoded(tb testing.TB, f wireFrame) []byte {
 	tb.Helper()
 	data, err := appendFrame(nil, f)
 	if err != nil {
@@ -102,14 +102,14 @@ func encoded(tb testing.TB, f frame) []byte {
 	return data
 }
 
-// Whatever bytes come, reading them ends; what is read is written as something that is read as the same.
+// FuzzFrame checks that decoding terminates and that decoded frames round-trip.
 func FuzzFrame(f *testing.F) {
 	for _, fr := range frames() {
 		f.Add(encoded(f, fr))
 	}
 	f.Add([]byte{0, 0, 0, 8, byte(kindAttach), 0x81, 0xa1, 'h', 0xdd, 0xff, 0xff, 0xff, 0xff})
 	f.Fuzz(func(t *testing.T, data []byte) {
-		in := newReader(bytes.NewReader(data))
+		in := newFrameReader(bytes.NewReader(data))
 		for {
 			got, err := in.next()
 			if err != nil {
@@ -119,12 +119,12 @@ func FuzzFrame(f *testing.F) {
 				return
 			}
 			once := encoded(t, got)
-			again, err := newReader(bytes.NewReader(once)).next()
+			again, err := newFrameReader(bytes.NewReader(once)).next()
 			if err != nil {
-				t.Fatalf("it cannot be read again: %v", err)
+				t.Fatalf("decode re-encoded frame: %v", err)
 			}
 			if twice := encoded(t, again); !bytes.Equal(once, twice) {
-				t.Fatalf("it is another: %x, then %x", once, twice)
+				t.Fatalf("round trip changed %x to %x", once, twice)
 			}
 		}
 	})

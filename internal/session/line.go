@@ -10,61 +10,61 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A Frame is what one end of a session says to the other: a pointer to one of the structs of this package, from [Attach] to
-// [Retired].
-type Frame interface{ kind() kind }
+// A Frame is a protocol message, such as [*Attach] or [*Pong].
+type Frame interface{ kind() frameKind }
 
-// A Line carries the frames of one contact between a worker and a leader, in order. One goroutine sends and one receives.
+// A Conn carries frames in order between a worker and a leader. It supports one
+// sender and one receiver concurrently.
 //
-// Send and Receive give up, each with an error, once the other end has been silent for too long, or does not read. Nobody uses
-// a line after that.
+// Send and Receive time out if the peer stops reading or sending. A Conn is
+// unusable after an error.
 type Line interface {
 	Send(f Frame) error
-	Receive() (Frame, error) // io.EOF once the other end has closed the line
-	Close() error            // ends both; may be called at any time
+	Receive() (Frame, error) // io.EOF after the peer closes
+	Close() error            // unblocks Send and Receive; safe at any time
 }
 
-// A Calm knows how much longer than usual the other end of a line may be silent. Both ends learn it from the pings that go by, and so does
-// who relays them: a worker without runs sends fewer.
-type Calm struct{ pause atomic.Int64 }
+// An IdleGrace extends a read timeout by the delay announced in the last ping,
+// because idle workers ping less often. Both peers and any relay keep one.
+type IdleGrace struct{ pause atomic.Int64 }
 
-// maxCalm is as much as a worker may ask for.
-const maxCalm = 10 * time.Second
+// maxIdleGrace caps the delay that a worker can announce.
+const maxIdleGrace = 10 * time.Second
 
-// Note takes in a frame that is sent or has been received.
-func (c *Calm) Note(f Frame) {
+// Observe records a sent or received frame.
+func (c *IdleGrace) Observe(f Frame) {
 	if p, ok := f.(*Ping); ok {
-		c.pause.Store(min(max(p.Pause, 0), int64(maxCalm)))
+		c.pause.Store(min(max(p.Pause, 0), int64(maxIdleGrace)))
 	}
 }
 
-// Longer returns for how long the other end may be silent that usually may be so for d.
-func (c *Calm) Longer(d time.Duration) time.Duration { return d + time.Duration(c.pause.Load()) }
+// Extend returns d plus the announced delay.
+func (c *IdleGrace) Extend(d time.Duration) time.Duration { return d + time.Duration(c.pause.Load()) }
 
-// Stream turns a connection between nodes into a line. silence is for how long the other end may say nothing, and how long a write may
-// take. Default 3 s.
-func Stream(conn net.Conn, silence time.Duration) Line {
-	return &stream{conn: conn, in: newReader(conn), silence: cmp.Or(silence, defaultSilence)}
+// NewConn wraps a connection between nodes. The timeout applies to each read and
+// write, and defaults to 3 s.
+func NewConn(conn net.Conn, timeout time.Duration) Line {
+	return &framedConn{conn: conn, in: newFrameReader(conn), timeout: cmp.Or(timeout, defaultTimeout)}
 }
 
-const defaultSilence = 3 * time.Second
+const defaultTimeout = 3 * time.Second
 
-type stream struct {
+type framedConn struct {
 	conn    net.Conn
-	silence time.Duration
-	calm    Calm
+	timeout time.Duration
+	grace   IdleGrace
 
-	out []byte // the sender's
+	out []byte // owned by Send
 
-	in    *reader // this and what follows is the receiver's
+	in    *frameReader // owned by Receive, as is specs
 	specs store.Specs
 }
 
-func (s *stream) Close() error { return s.conn.Close() }
+func (s *framedConn) Close() error { return s.conn.Close() }
 
-func (s *stream) Send(f Frame) (err error) {
-	s.calm.Note(f)
-	body, plain := f.(frame)
+func (s *framedConn) Send(f Frame) (err error) {
+	s.grace.Observe(f)
+	body, plain := f.(wireFrame)
 	if !plain {
 		body = pack(f.(*Assign))
 	}
@@ -72,52 +72,52 @@ func (s *stream) Send(f Frame) (err error) {
 		return err
 	}
 
-	if err := s.conn.SetWriteDeadline(time.Now().Add(s.silence)); err != nil {
+	if err := s.conn.SetWriteDeadline(time.Now().Add(s.timeout)); err != nil {
 		return err
 	}
 	_, err = s.conn.Write(s.out)
-	if cap(s.out) > maxKept {
+	if cap(s.out) > maxReusedBuffer {
 		s.out = nil
 	}
 	return err
 }
 
-func (s *stream) Receive() (Frame, error) {
-	if err := s.conn.SetReadDeadline(time.Now().Add(s.calm.Longer(s.silence))); err != nil {
+func (s *framedConn) Receive() (Frame, error) {
+	if err := s.conn.SetReadDeadline(time.Now().Add(s.grace.Extend(s.timeout))); err != nil {
 		return nil, err
 	}
 	f, err := s.in.next()
 	if err != nil {
 		return nil, err
 	}
-	if a, ok := f.(*assign); ok {
+	if a, ok := f.(*wireAssign); ok {
 		return a.unpack(&s.specs)
 	}
-	s.calm.Note(f)
+	s.grace.Observe(f)
 	return f, nil
 }
 
-// Relay carries frames between two lines until one of them ends, closes both, and returns why. It is for a node that a worker has
-// reached and that does not lead. It keeps nothing, answers nothing and looks at no clock, so whatever the two ends say of time
-// stays true.
+// Relay copies frames in both directions until either connection fails, then closes
+// both and returns the first error. Followers use it to connect workers to the
+// leader. It never answers or alters frames, so timing guarantees hold end to end.
 func Relay(near, far Line) error {
 	var first sync.Once
-	var why error
+	var reason error
 	carry := func(from, to Line) {
-		err := pass(from, to)
-		first.Do(func() { why = err })
-		_ = near.Close() // what a line that has ended has to say comes from Send and Receive
+		err := copyFrames(from, to)
+		first.Do(func() { reason = err })
+		_ = near.Close() // Send and Receive report failures
 		_ = far.Close()
 	}
 
 	var back sync.WaitGroup
-	back.Go(func() { carry(far, near) }) // ends with either line
+	back.Go(func() { carry(far, near) }) // exits when either connection closes
 	carry(near, far)
 	back.Wait()
-	return why
+	return reason
 }
 
-func pass(from, to Line) error {
+func copyFrames(from, to Line) error {
 	for {
 		f, err := from.Receive()
 		if err != nil {

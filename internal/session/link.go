@@ -11,82 +11,83 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// link is the leader's end of one connection: the worker, as the dispatcher sees it.
-type link struct {
-	line  Line
-	clock steady
-	// fail ends the connection for a reason; the first one counts. It does not block and may be called under any lock.
+// A serverConn is the leader side of one connection and a [dispatch.Worker].
+type serverConn struct {
+	conn  Line
+	clock monotonicClock
+	// fail closes the connection; the first cause wins. It does not block and may
+	// be called under any lock.
 	fail context.CancelCauseFunc
 
-	session uint64             // this and what follows is set once, before the dispatcher knows the link
-	term    uint64             // of this node's leadership
-	has     map[Lease]struct{} // what the worker had when it was attached: it need not be sent again
+	session uint64             // session, term and held are set once, before Dispatcher.Attach
+	term    uint64             // this node's leader term
+	held    map[Lease]struct{} // leases held at attach, which are not resent
 
-	wake chan struct{} // capacity 1, a token: the queue is no longer empty
-	said atomic.Pointer[[]Said]
+	wake     chan struct{} // capacity 1; signals a non-empty queue
+	progress atomic.Pointer[[]Said]
 
-	mu    sync.Mutex // guards what follows; nothing else is locked under it
+	mu    sync.Mutex // leaf lock
 	queue []message
 }
 
-// message is what waits to be written.
+// A message is an entry in the send queue.
 type message struct {
 	run   *store.Run // an assignment
-	due   int64      // ns on the leader's steady clock
-	ended Ended      // a cancel, if Why is set
+	due   int64      // ns on the leader's monotonic clock
+	ended EndedLease // a cancellation, if Reason is set
 	frame Frame      // anything else
 }
 
 const (
-	// maxQueue is the most messages that wait for the writer. A dispatcher never grants as much, even if it gives a
-	// worker all that it holds for a second time, so it is only kept from growing without end if the dispatcher errs.
+	// maxQueue limits the send queue as a safeguard. A correct dispatcher stays
+	// below it, even when it resends every lease.
 	maxQueue = 1 << 17
-	maxSpare = 1 << 13 // messages that an empty queue keeps room for
+	maxSpare = 1 << 13 // largest queue capacity to reuse
 
-	maxPacked = 32 << 10 // bytes of runs in a frame, about, unless a single one has more: the worker begins while others are being written
+	maxPacked = 32 << 10 // target bytes of runs per frame, so that the worker can start early
 )
 
-func newLink(line Line, clock steady, fail context.CancelCauseFunc) *link {
-	return &link{line: line, clock: clock, fail: fail, wake: make(chan struct{}, 1)}
+func newServerConn(conn Line, clock monotonicClock, fail context.CancelCauseFunc) *serverConn {
+	return &serverConn{conn: conn, clock: clock, fail: fail, wake: make(chan struct{}, 1)}
 }
 
 // Assign implements [dispatch.Worker].
-func (l *link) Assign(grants []dispatch.Grant) {
+func (l *serverConn) Assign(grants []dispatch.Grant) {
 	now := l.clock.now()
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for i := range grants {
 		g := &grants[i]
-		if _, ok := l.has[Lease{g.Run.ID, g.Run.Fence}]; !ok {
+		if _, ok := l.held[Lease{g.Run.ID, g.Run.Fence}]; !ok {
 			l.pushLocked(message{run: g.Run, due: after(now, g.In)})
 		}
 	}
 }
 
 // Cancel implements [dispatch.Worker].
-func (l *link) Cancel(run *store.Run, fence uint64) {
-	why := CauseLost
+func (l *serverConn) Cancel(run *store.Run, fence uint64) {
+	reason := CauseLost
 	switch {
 	case run.More != nil && run.More.TimedOut:
-		why = CauseTimedOut
+		reason = CauseTimedOut
 	case run.Becomes() == store.Canceled:
-		why = CauseCanceled
+		reason = CauseCanceled
 	}
-	l.push(message{ended: Ended{run.ID, fence, why}})
+	l.push(message{ended: EndedLease{run.ID, fence, reason}})
 }
 
 // Preempt implements [dispatch.Worker].
-func (l *link) Preempt(run *store.Run, fence uint64) {
-	l.push(message{ended: Ended{run.ID, fence, CausePreempted}})
+func (l *serverConn) Preempt(run *store.Run, fence uint64) {
+	l.push(message{ended: EndedLease{run.ID, fence, CausePreempted}})
 }
 
-func (l *link) push(m message) {
+func (l *serverConn) push(m message) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.pushLocked(m)
 }
 
-func (l *link) pushLocked(m message) {
+func (l *serverConn) pushLocked(m message) {
 	if len(l.queue) >= maxQueue {
 		l.fail(ErrSlow)
 		return
@@ -96,13 +97,13 @@ func (l *link) pushLocked(m message) {
 	if len(l.queue) == 1 {
 		select {
 		case l.wake <- struct{}{}:
-		default: // the token of an earlier message is still there
+		default: // a wakeup is already pending
 		}
 	}
 }
 
-// take returns all that waits, in exchange for what it has returned before.
-func (l *link) take(done []message) []message {
+// take returns the queued messages and reuses done, the previous batch.
+func (l *serverConn) take(done []message) []message {
 	clear(done)
 	if cap(done) > maxSpare {
 		done = nil
@@ -115,9 +116,9 @@ func (l *link) take(done []message) []message {
 	return queue
 }
 
-// write sends the greeting, and then what is pushed, until ctx ends.
-func (l *link) write(ctx context.Context, greeting Frame) error {
-	if err := l.line.Send(greeting); err != nil {
+// write sends greeting, then queued messages, until ctx is done.
+func (l *serverConn) write(ctx context.Context, greeting Frame) error {
+	if err := l.conn.Send(greeting); err != nil {
 		return err
 	}
 
@@ -135,7 +136,7 @@ func (l *link) write(ctx context.Context, greeting Frame) error {
 			if r, ok := f.(*Refused); ok {
 				return l.refuse(r.Why)
 			}
-			if err := l.line.Send(f); err != nil {
+			if err := l.conn.Send(f); err != nil {
 				return err
 			}
 			rest = rest[n:]
@@ -143,20 +144,20 @@ func (l *link) write(ctx context.Context, greeting Frame) error {
 	}
 }
 
-// refuse sends the last frame of a connection.
-func (l *link) refuse(why Refusal) error {
-	return cmp.Or(l.line.Send(&Refused{why}), fmt.Errorf("%w: %v", ErrRefused, why))
+// refuse sends a final Refused frame.
+func (l *serverConn) refuse(reason Refusal) error {
+	return cmp.Or(l.conn.Send(&Refused{reason}), fmt.Errorf("%w: %v", ErrRefused, reason))
 }
 
-// pack puts as many messages as fit into one frame, and returns their number.
-func (l *link) pack(queue []message) (Frame, int) {
+// pack batches leading messages into one frame and returns how many it used.
+func (l *serverConn) pack(queue []message) (Frame, int) {
 	switch m := &queue[0]; {
 	case m.run != nil:
 		return l.packAssign(queue)
-	case m.ended.Why != 0:
+	case m.ended.Reason != 0:
 		c := new(Cancel)
 		for i := range queue {
-			if queue[i].ended.Why == 0 || i == maxListed {
+			if queue[i].ended.Reason == 0 || i == maxListed {
 				break
 			}
 			c.Ended = append(c.Ended, queue[i].ended)
@@ -170,7 +171,7 @@ func (l *link) pack(queue []message) (Frame, int) {
 	}
 }
 
-func (l *link) packAssign(queue []message) (*Assign, int) {
+func (l *serverConn) packAssign(queue []message) (*Assign, int) {
 	a := &Assign{At: l.clock.now()}
 	for i, size := 0, 0; i < len(queue) && queue[i].run != nil && size < maxPacked; i++ {
 		size += queue[i].run.Msgsize()

@@ -22,17 +22,17 @@ import (
 func TestMain(m *testing.M) { testmain.Run(m) }
 
 const (
-	lostAfter = 10 * time.Second
-	ttl       = 5 * time.Second
-	silence   = 3 * time.Second
-	latency   = 2 * time.Millisecond
+	lostAfter   = 10 * time.Second
+	ttl         = 5 * time.Second
+	connTimeout = 3 * time.Second
+	latency     = 2 * time.Millisecond
 )
 
-// A rig is a state with a leader of it, which may be followed by others, and one node with a pool that is attached to
-// the leader through a stream. Entries of the log are applied as soon as they are prepared.
-type rig struct {
+// A fixture is a state, a replaceable leader, and one pool attached over a
+// simulated link. Log entries are applied immediately.
+type fixture struct {
 	t       *testing.T
-	ctx     context.Context // of all that runs
+	ctx     context.Context // canceled at cleanup
 	session uint64
 	pool    *worker.Pool
 	client  *session.Client
@@ -42,20 +42,20 @@ type rig struct {
 	index  uint64
 	minted uint64
 
-	mu       sync.Mutex // guards what follows
-	leader   *leader    // nil: nobody leads
-	term     uint64
-	streams  []*stream // the last is the newest
-	latency  time.Duration
-	relayed  bool // streams to come lead to a node that does not lead
-	cutAfter int  // for streams to come; < 0: none
-	cut      bool // the node reaches nobody
-	started  []start
-	samples  []time.Duration
-	gone     []uint64
-	causes   []error
+	mu          sync.Mutex
+	leader      *leader // nil without a leader
+	term        uint64
+	streams     []*simLink // the last is the newest
+	latency     time.Duration
+	relayed     bool // route new connections through a relay
+	cutAfter    int  // byte limit of new connections; < 0: none
+	partitioned bool // the worker is partitioned
+	started     []start
+	samples     []time.Duration
+	gone        []uint64
+	causes      []error
 
-	own sync.WaitGroup
+	wg sync.WaitGroup
 }
 
 type start struct {
@@ -65,25 +65,25 @@ type start struct {
 	fence uint64
 }
 
-// leader is one node's leadership.
+// A leader holds the components of one leader term.
 type leader struct {
-	*rig
+	*fixture
 	d      *dispatch.Dispatcher
 	server *session.Server
 	term   atomic.Uint64
 	kick   chan struct{}
-	ctx    context.Context // ends with the leadership
+	ctx    context.Context // canceled when deposed
 	stop   context.CancelFunc
-	own    sync.WaitGroup
+	wg     sync.WaitGroup
 }
 
-var errCut = errors.New("no contact")
+var errUnreachable = errors.New("leader unreachable")
 
-// newRig returns a rig with a leader, whose node's Keep runs. It ends when the test does.
-func newRig(t *testing.T, slots int, handlers map[string]worker.Handler) *rig {
+// newFixture starts a leader and a client that run until the test ends.
+func newFixture(t *testing.T, slots int, handlers map[string]worker.Handler) *fixture {
 	t.Helper()
 	ctx, stop := context.WithCancel(context.WithoutCancel(t.Context()))
-	r := &rig{t: t, ctx: ctx, st: store.NewState(), latency: latency, cutAfter: -1}
+	r := &fixture{t: t, ctx: ctx, st: store.NewState(), latency: latency, cutAfter: -1}
 	r.lead()
 	res := r.must(store.Command{Kind: store.KindOpenSession, Open: &store.OpenSession{Node: "n", Tasks: []string{"work", "hang"}}})
 	r.session = res[0].N
@@ -94,8 +94,8 @@ func newRig(t *testing.T, slots int, handlers map[string]worker.Handler) *rig {
 	r.pool, err = worker.New(worker.Config{
 		Slots: slots, Handlers: handlers,
 		Report:     r.report,
-		Checkpoint: func(context.Context, store.Checkpoint) error { return errCut },
-		OnCapacity: func(int) { r.client.Offer() },
+		Checkpoint: func(context.Context, store.Checkpoint) error { return errUnreachable },
+		OnCapacity: func(int) { r.client.NotifyCapacity() },
 		Observer:   worker.Observer{Started: r.observe},
 	})
 	if err != nil {
@@ -103,20 +103,20 @@ func newRig(t *testing.T, slots int, handlers map[string]worker.Handler) *rig {
 	}
 	r.client = session.NewClient(session.ClientConfig{
 		Dial: r.dial, Session: func() uint64 { return r.session }, Pool: r.pool, Tasks: []string{"work", "hang"}, Slots: slots,
-		Sample: func(offset, _ time.Duration) { r.note(func() { r.samples = append(r.samples, offset) }) },
-		Gone:   func(s uint64) { r.note(func() { r.gone = append(r.gone, s) }) },
-		TTL:    ttl, Every: time.Second, Silence: silence,
+		OnClockSample: func(offset, _ time.Duration) { r.locked(func() { r.samples = append(r.samples, offset) }) },
+		OnSessionLost: func(s uint64) { r.locked(func() { r.gone = append(r.gone, s) }) },
+		TTL:           ttl, PingInterval: time.Second, DialTimeout: connTimeout,
 	})
 	pool := make(chan struct{})
 	go func() { // awaited below
 		defer close(pool)
 		_ = r.pool.Run(ctx)
 	}()
-	r.own.Go(func() { r.client.Keep(ctx) })
+	r.wg.Go(func() { r.client.Run(ctx) })
 	t.Cleanup(func() {
 		r.heal()
 		stop()
-		r.own.Wait()
+		r.wg.Wait()
 		r.depose()
 		<-pool
 		for _, s := range r.streams {
@@ -127,50 +127,52 @@ func newRig(t *testing.T, slots int, handlers map[string]worker.Handler) *rig {
 	return r
 }
 
-func (r *rig) note(f func()) {
+func (r *fixture) locked(f func()) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	f()
 }
 
-func (r *rig) observe(run *store.Run, late time.Duration) {
-	r.note(func() { r.started = append(r.started, start{run.ID, time.Now(), late, run.Fence}) })
+func (r *fixture) observe(run *store.Run, late time.Duration) {
+	r.locked(func() { r.started = append(r.started, start{run.ID, time.Now(), late, run.Fence}) })
 }
 
-// work is a handler that is quick.
-func (r *rig) work(context.Context, *worker.Execution) ([]byte, error) { return []byte("done"), nil }
+// work is a handler that returns immediately.
+func (r *fixture) work(context.Context, *worker.Execution) ([]byte, error) {
+	return []byte("done"), nil
+}
 
-// hang is a handler that runs until its context ends.
-func (r *rig) hang(ctx context.Context, _ *worker.Execution) ([]byte, error) {
+// hang is a handler that blocks until canceled.
+func (r *fixture) hang(ctx context.Context, _ *worker.Execution) ([]byte, error) {
 	<-ctx.Done()
-	r.note(func() { r.causes = append(r.causes, context.Cause(ctx)) })
+	r.locked(func() { r.causes = append(r.causes, context.Cause(ctx)) })
 	return nil, ctx.Err()
 }
 
-// starts returns what has been started so far.
-func (r *rig) starts() []start {
+// starts returns the attempts started so far.
+func (r *fixture) starts() []start {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return append([]start(nil), r.started...)
 }
 
-func (r *rig) ended() []error {
+func (r *fixture) ended() []error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return append([]error(nil), r.causes...)
 }
 
-// lead makes a new leader of the state.
-func (r *rig) lead() *leader {
+// lead replaces the leader.
+func (r *fixture) lead() *leader {
 	r.depose()
 	ctx, stop := context.WithCancel(r.ctx)
-	l := &leader{rig: r, kick: make(chan struct{}, 1), ctx: ctx, stop: stop}
+	l := &leader{fixture: r, kick: make(chan struct{}, 1), ctx: ctx, stop: stop}
 	alarm := clock.NewTimer()
 	l.d = dispatch.New(dispatch.Config{
 		Kick: func() {
 			select {
 			case l.kick <- struct{}{}:
-			default: // one is as good as two
+			default: // already pending
 			}
 		},
 		Now: func() (int64, int64) { now := time.Now().UnixNano(); return now, now },
@@ -182,10 +184,10 @@ func (r *rig) lead() *leader {
 	})
 	l.server = session.NewServer(session.ServerConfig{
 		Dispatcher: l.d, Term: l.term.Load,
-		View: func(look func(*store.State)) {
+		View: func(read func(*store.State)) {
 			r.state.Lock()
 			defer r.state.Unlock()
-			look(r.st)
+			read(r.st)
 		},
 		Retire: func(_ context.Context, id uint64) error {
 			_, err := r.propose(store.Command{Kind: store.KindStopSession, End: &store.EndSession{ID: id}})
@@ -195,30 +197,30 @@ func (r *rig) lead() *leader {
 	r.state.Lock()
 	l.d.Lead(r.st, true)
 	r.state.Unlock()
-	r.note(func() {
+	r.locked(func() {
 		r.term++
 		l.term.Store(r.term)
 		r.leader = l
 	})
-	l.own.Go(func() {
+	l.wg.Go(func() {
 		defer alarm.Close()
 		l.d.Run(ctx)
 	})
-	l.own.Go(func() {
+	l.wg.Go(func() {
 		for {
 			select {
 			case <-ctx.Done():
 				return
 			case <-l.kick:
-				_, _ = r.propose() // of an old leader: nothing comes of it
+				_, _ = r.propose() // harmless once deposed
 			}
 		}
 	})
 	return l
 }
 
-// depose ends the leadership there is.
-func (r *rig) depose() {
+// depose stops the current leader.
+func (r *fixture) depose() {
 	r.mu.Lock()
 	l := r.leader
 	r.leader = nil
@@ -228,73 +230,73 @@ func (r *rig) depose() {
 	}
 	l.term.Store(0)
 	l.stop()
-	l.own.Wait()
+	l.wg.Wait()
 }
 
 // dial connects the node to the leader.
-func (r *rig) dial(context.Context) (session.Line, error) {
+func (r *fixture) dial(context.Context) (session.Line, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	l := r.leader
-	if r.cut || l == nil {
-		return nil, errCut
+	if r.partitioned || l == nil {
+		return nil, errUnreachable
 	}
-	s := newStream(r.latency)
+	s := newSimLink(r.latency)
 	if r.cutAfter >= 0 {
 		s.left = r.cutAfter
 	}
 	r.streams = append(r.streams, s)
 	near, far := s.near, s.far
 	if r.relayed {
-		next := newStream(r.latency)
+		next := newSimLink(r.latency)
 		r.streams = append(r.streams, next)
-		from, to := session.Stream(s.far, silence), session.Stream(next.near, silence)
-		r.own.Go(func() { _ = session.Relay(from, to) }) // ends with either stream
+		from, to := session.NewConn(s.far, connTimeout), session.NewConn(next.near, connTimeout)
+		r.wg.Go(func() { _ = session.Relay(from, to) }) // exits when either link closes
 		far = next.far
 	}
-	l.own.Go(func() { _ = l.server.Serve(l.ctx, session.Stream(far, silence)) })
-	return session.Stream(near, silence), nil
+	l.wg.Go(func() { _ = l.server.Serve(l.ctx, session.NewConn(far, connTimeout)) })
+	return session.NewConn(near, connTimeout), nil
 }
 
-// part takes the node from the network: what is under way does not arrive.
-func (r *rig) part() {
+// partition isolates the worker, stalling data in flight.
+func (r *fixture) partition() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.cut = true
+	r.partitioned = true
 	for _, s := range r.streams {
 		s.hold()
 	}
 }
 
-// heal undoes part.
-func (r *rig) heal() {
+// heal ends the partition.
+func (r *fixture) heal() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.cut = false
+	r.partitioned = false
 	for _, s := range r.streams {
 		s.release()
 	}
 }
 
-func (r *rig) stream() *stream {
+func (r *fixture) stream() *simLink {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.streams[len(r.streams)-1]
 }
 
-func (r *rig) connections() int {
+func (r *fixture) connections() int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return len(r.streams)
 }
 
-// propose commits an entry through the leader there is.
-func (r *rig) propose(cmds ...store.Command) ([]store.Result, error) {
+// propose commits an entry through the current leader.
+func (r *fixture) propose(cmds ...store.Command) ([]store.Result, error) {
 	r.mu.Lock()
 	l := r.leader
 	r.mu.Unlock()
 	if l == nil {
-		return nil, errCut
+		return nil, errUnreachable
 	}
 	r.state.Lock()
 	defer r.state.Unlock()
@@ -317,7 +319,7 @@ func (r *rig) propose(cmds ...store.Command) ([]store.Result, error) {
 	return results, nil
 }
 
-func (r *rig) must(cmds ...store.Command) []store.Result {
+func (r *fixture) must(cmds ...store.Command) []store.Result {
 	r.t.Helper()
 	results, err := r.propose(cmds...)
 	if err != nil {
@@ -331,20 +333,20 @@ func (r *rig) must(cmds ...store.Command) []store.Result {
 	return results
 }
 
-// report is the pool's way to the log, which the network does not carry in these tests.
-func (r *rig) report(_ context.Context, reports []store.Report) error {
+// report commits reports directly, bypassing the simulated link.
+func (r *fixture) report(_ context.Context, reports []store.Report) error {
 	r.mu.Lock()
-	cut := r.cut
+	cut := r.partitioned
 	r.mu.Unlock()
 	if cut {
-		return errCut
+		return errUnreachable
 	}
 	_, err := r.propose(store.Command{Kind: store.KindComplete, Complete: &store.Complete{Session: r.session, Reports: reports}})
 	return err
 }
 
 // enqueue adds n runs that are due after the delay.
-func (r *rig) enqueue(task string, n int, delay time.Duration, change ...func(*store.Spec)) []store.RunID {
+func (r *fixture) enqueue(task string, n int, delay time.Duration, change ...func(*store.Spec)) []store.RunID {
 	r.t.Helper()
 	spec := &store.Spec{
 		Task: task, Queue: "default", Priority: store.Normal,
@@ -368,8 +370,8 @@ func (r *rig) enqueue(task string, n int, delay time.Duration, change ...func(*s
 	return ids
 }
 
-// run returns a run's row, as it is now.
-func (r *rig) run(id store.RunID) *store.Run {
+// run returns a run's current state.
+func (r *fixture) run(id store.RunID) *store.Run {
 	r.t.Helper()
 	r.state.Lock()
 	defer r.state.Unlock()
@@ -380,15 +382,15 @@ func (r *rig) run(id store.RunID) *store.Run {
 	return run
 }
 
-func (r *rig) wantState(id store.RunID, want store.RunState) {
+func (r *fixture) wantState(id store.RunID, want store.RunState) {
 	r.t.Helper()
 	if got := r.run(id); got.State != want {
 		r.t.Fatalf("run %v: got %v, want %v: %+v", id, got.State, want, got)
 	}
 }
 
-// pass lets time pass, and then everything come to rest.
-func pass(d time.Duration) {
+// advance advances virtual time and waits for goroutines to block.
+func advance(d time.Duration) {
 	time.Sleep(d)
 	synctest.Wait()
 }

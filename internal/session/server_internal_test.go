@@ -17,41 +17,41 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// fakeDispatcher notes what it is told. Like the real one it calls workers under its lock, and gives a worker at once
-// what it still holds.
+// A fakeDispatcher records its calls. Like the real one, it calls workers under its
+// lock and resends their leases on attach.
 type fakeDispatcher struct {
-	mu      sync.Mutex // guards what follows
-	told    []string
+	mu      sync.Mutex
+	calls   []string
 	workers map[uint64]dispatch.Worker
-	back    []dispatch.Grant // what every worker holds when it is attached
+	resend  []dispatch.Grant // grants to resend on attach
 }
 
-func (d *fakeDispatcher) note(format string, args ...any) {
-	d.told = append(d.told, fmt.Sprintf(format, args...))
+func (d *fakeDispatcher) record(format string, args ...any) {
+	d.calls = append(d.calls, fmt.Sprintf(format, args...))
 }
 
 func (d *fakeDispatcher) Attach(session uint64, w dispatch.Worker, tasks []string, slots int) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.note("attach %d %v %d", session, tasks, slots)
+	d.record("attach %d %v %d", session, tasks, slots)
 	if d.workers == nil {
 		d.workers = make(map[uint64]dispatch.Worker)
 	}
 	d.workers[session] = w
-	w.Assign(d.back)
+	w.Assign(d.resend)
 }
 
 func (d *fakeDispatcher) Detach(session uint64) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.note("detach %d", session)
+	d.record("detach %d", session)
 	delete(d.workers, session)
 }
 
 func (d *fakeDispatcher) SetCapacity(session uint64, capacity, reserved int) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.note("capacity %d %d %d", session, capacity, reserved)
+	d.record("capacity %d %d %d", session, capacity, reserved)
 }
 
 func (d *fakeDispatcher) SetSlots(uint64, int) {}
@@ -69,24 +69,24 @@ func (d *fakeDispatcher) want(t *testing.T, want ...string) {
 	synctest.Wait()
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if !slices.Equal(d.told, want) {
-		t.Fatalf("the dispatcher was told\n%q\nwant\n%q", d.told, want)
+	if !slices.Equal(d.calls, want) {
+		t.Fatalf("dispatcher calls =\n%q\nwant\n%q", d.calls, want)
 	}
 }
 
-// desk is a server with its surroundings.
-type desk struct {
+// A serverFixture is a Server with fake dependencies.
+type serverFixture struct {
 	*Server
 	d      fakeDispatcher
 	st     *store.State
 	term   uint64
-	busy   time.Duration // for how long the state's lock is held by others
+	busy   time.Duration // simulated wait for the state lock
 	retire func(ctx context.Context, session uint64) error
 }
 
-func newDesk(t *testing.T) *desk {
+func newServerFixture(t *testing.T) *serverFixture {
 	t.Helper()
-	k := &desk{st: store.NewState(), term: 1, retire: func(context.Context, uint64) error { return nil }}
+	k := &serverFixture{st: store.NewState(), term: 1, retire: func(context.Context, uint64) error { return nil }}
 	for i := range 2 {
 		b := &store.Batch{Level: store.FormatLevel, Wall: 1, Elapsed: 1, Commands: []store.Command{{
 			Kind: store.KindOpenSession, Open: &store.OpenSession{Node: fmt.Sprint("n", i)},
@@ -96,34 +96,34 @@ func newDesk(t *testing.T) *desk {
 		}
 	}
 	k.Server = NewServer(ServerConfig{
-		Dispatcher: &k.d, Term: func() uint64 { return k.term }, View: func(look func(*store.State)) {
+		Dispatcher: &k.d, Term: func() uint64 { return k.term }, View: func(read func(*store.State)) {
 			time.Sleep(k.busy)
-			look(k.st)
+			read(k.st)
 		},
 		Retire: func(ctx context.Context, session uint64) error { return k.retire(ctx, session) },
 	})
 	return k
 }
 
-// A peer is a worker's end, by hand.
+// A peer is a connection end driven by the test.
 type peer struct {
 	net.Conn
-	in  *reader
-	end chan error // gets what Serve has returned
+	in  *frameReader
+	end chan error // receives the result of Serve
 }
 
-// connect serves a connection of which the test is the other end.
-func (k *desk) connect(t *testing.T) *peer {
+// connect serves a new connection and returns the worker's end.
+func (k *serverFixture) connect(t *testing.T) *peer {
 	t.Helper()
 	near, far := net.Pipe()
-	p := &peer{near, newReader(near), make(chan error, 1)}
+	p := &peer{near, newFrameReader(near), make(chan error, 1)}
 	ctx := context.WithoutCancel(t.Context())
-	go func() { p.end <- k.Serve(ctx, Stream(far, 0)) }() // ends with near at the latest
+	go func() { p.end <- k.Serve(ctx, NewConn(far, 0)) }() // exits once near closes
 	t.Cleanup(func() { _ = near.Close() })
 	return p
 }
 
-func (p *peer) send(t *testing.T, frames ...frame) {
+func (p *peer) send(t *testing.T, frames ...wireFrame) {
 	t.Helper()
 	for _, f := range frames {
 		if _, err := p.Write(encoded(t, f)); err != nil {
@@ -133,7 +133,7 @@ func (p *peer) send(t *testing.T, frames ...frame) {
 }
 
 // receive reads a frame of the wanted type.
-func receive[F frame](t *testing.T, p *peer) F {
+func receive[F wireFrame](t *testing.T, p *peer) F {
 	t.Helper()
 	f, err := p.in.next()
 	if err != nil {
@@ -153,61 +153,61 @@ func (p *peer) wantEnd(t *testing.T, want error) {
 	}
 }
 
-func someRun(n byte, size int) *store.Run {
+func testRun(n byte, size int) *store.Run {
 	return &store.Run{
 		ID: store.RunID{n}, Spec: &store.Spec{Task: "work", Queue: "q"}, Input: make([]byte, size),
 		State: store.Running, Fence: uint64(n) + 1, Session: 1,
 	}
 }
 
-func TestServer_Replaced(t *testing.T) {
+func TestServer_NewerConnectionReplacesOlder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		k := newDesk(t)
+		k := newServerFixture(t)
 		old := k.connect(t)
 		old.send(t, &Attach{Session: 1, Capacity: 2})
 		receive[*Attached](t, old)
 		k.d.want(t, "attach 1 [] 0", "capacity 1 2 0")
-		k.d.told = nil
+		k.d.calls = nil
 
 		newer := k.connect(t)
 		newer.send(t, &Attach{Session: 1, Capacity: 3})
 		receive[*Attached](t, newer)
 		old.wantEnd(t, ErrReplaced)
 		k.d.want(t, "attach 1 [] 0", "capacity 1 3 0") // and no detach
-		k.d.assign(1, []dispatch.Grant{{Run: someRun(1, 0)}})
-		receive[*assign](t, newer)
+		k.d.assign(1, []dispatch.Grant{{Run: testRun(1, 0)}})
+		receive[*wireAssign](t, newer)
 
 		_ = newer.Close()
 		newer.wantEnd(t, nil)
 		k.d.want(t, "attach 1 [] 0", "capacity 1 3 0", "detach 1")
-		if len(k.links) != 0 {
-			t.Fatalf("links are left: %v", k.links)
+		if len(k.conns) != 0 {
+			t.Fatalf("connections = %v, want none", k.conns)
 		}
 	})
 }
 
-func TestServer_GreetsFirst(t *testing.T) {
+func TestServer_SendsAttachedFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		k := newDesk(t)
-		k.d.back = []dispatch.Grant{{Run: someRun(1, 0)}, {Run: someRun(2, 0), In: time.Minute}}
+		k := newServerFixture(t)
+		k.d.resend = []dispatch.Grant{{Run: testRun(1, 0)}, {Run: testRun(2, 0), In: time.Minute}}
 		p := k.connect(t)
 		had := Lease{store.RunID{1}, 2}
 		p.send(t, &Attach{Session: 1, Held: []Lease{had}})
 		got := receive[*Attached](t, p)
-		// The state knows nothing of it, whatever this dispatcher says.
-		if want := []Ended{{had.Run, had.Fence, CauseLost}}; !slices.Equal(got.Ended, want) {
+		// The state lacks this lease, and it overrides the dispatcher.
+		if want := []EndedLease{{had.Run, had.Fence, CauseLost}}; !slices.Equal(got.Ended, want) {
 			t.Fatalf("ended: got %v, want %v", got.Ended, want)
 		}
-		// What the worker has is not sent again.
-		a := receive[*assign](t, p)
+		// Held leases are not resent.
+		a := receive[*wireAssign](t, p)
 		if len(a.Grants) != 1 || a.Grants[0].Run.ID != (store.RunID{2}) || a.Grants[0].Due-a.At != int64(time.Minute) {
 			t.Fatalf("assigned: got %+v, want run 2 in a minute", a.Grants)
 		}
 	})
 }
 
-func TestServer_Refuses(t *testing.T) {
-	refuse := func(t *testing.T, k *desk, hello *Attach, want Refusal) {
+func TestServer_RefusesInvalidSessionOrTerm(t *testing.T) {
+	refuse := func(t *testing.T, k *serverFixture, hello *Attach, want Refusal) {
 		t.Helper()
 		p := k.connect(t)
 		p.send(t, hello)
@@ -218,7 +218,7 @@ func TestServer_Refuses(t *testing.T) {
 		k.d.want(t)
 	}
 	synctest.Test(t, func(t *testing.T) {
-		k := newDesk(t)
+		k := newServerFixture(t)
 		refuse(t, k, &Attach{Session: 1, Term: 2}, RefusedNotLeading)
 		refuse(t, k, &Attach{Session: 77}, RefusedUnknown)
 		refuse(t, k, new(Attach), RefusedUnknown)
@@ -231,9 +231,9 @@ func TestServer_Refuses(t *testing.T) {
 		k.st.Apply(3, 1, b)
 		refuse(t, k, &Attach{Session: 1}, RefusedEnded)
 	})
-	t.Run("at a ping, once it does not lead any more", func(t *testing.T) {
+	t.Run("on ping after a term change", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			k := newDesk(t)
+			k := newServerFixture(t)
 			p := k.connect(t)
 			p.send(t, &Attach{Session: 1})
 			receive[*Attached](t, p)
@@ -242,7 +242,7 @@ func TestServer_Refuses(t *testing.T) {
 				t.Fatalf("pong: %+v", got)
 			}
 			synctest.Wait()
-			k.term = 2 // it leads again, but has it led all the time?
+			k.term = 2 // another node may have led in between
 			p.send(t, new(Ping))
 			receive[*Refused](t, p)
 			p.wantEnd(t, ErrRefused)
@@ -251,10 +251,9 @@ func TestServer_Refuses(t *testing.T) {
 	})
 }
 
-// The state's lock does not count as a way of the network.
-func TestServer_BusyState(t *testing.T) {
+func TestServer_PongExcludesLockWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		k := newDesk(t)
+		k := newServerFixture(t)
 		p := k.connect(t)
 		p.send(t, &Attach{Session: 1})
 		receive[*Attached](t, p)
@@ -269,18 +268,18 @@ func TestServer_BusyState(t *testing.T) {
 	})
 }
 
-func TestServer_Silence(t *testing.T) {
-	for name, hello := range map[string][]frame{"before attach": nil, "after it": {&Attach{Session: 1}}} {
+func TestServer_TimesOutSilentWorker(t *testing.T) {
+	for name, hello := range map[string][]wireFrame{"before attach": nil, "after attach": {&Attach{Session: 1}}} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				k := newDesk(t)
+				k := newServerFixture(t)
 				p := k.connect(t)
 				p.send(t, hello...)
 				begin := time.Now()
-				go func() { _, _ = io.Copy(io.Discard, p) }() // ends with p
+				go func() { _, _ = io.Copy(io.Discard, p) }() // exits when p closes
 				p.wantEnd(t, os.ErrDeadlineExceeded)
-				if got := time.Since(begin); got != defaultSilence {
-					t.Fatalf("ended after %v, want %v", got, defaultSilence)
+				if got := time.Since(begin); got != defaultTimeout {
+					t.Fatalf("ended after %v, want %v", got, defaultTimeout)
 				}
 				if len(hello) > 0 {
 					k.d.want(t, "attach 1 [] 0", "capacity 1 0 0", "detach 1")
@@ -290,19 +289,19 @@ func TestServer_Silence(t *testing.T) {
 	}
 }
 
-func TestServer_SlowReader(t *testing.T) {
-	t.Run("is given up when a write takes too long", func(t *testing.T) {
+func TestServer_DisconnectsSlowReader(t *testing.T) {
+	t.Run("write timeout", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			k := newDesk(t)
+			k := newServerFixture(t)
 			p := k.connect(t)
 			p.send(t, &Attach{Session: 1})
 			receive[*Attached](t, p)
-			for n := range byte(100) { // which blocks nobody
-				k.d.assign(1, []dispatch.Grant{{Run: someRun(n, 100<<10)}})
+			for n := range byte(100) { // must not block
+				k.d.assign(1, []dispatch.Grant{{Run: testRun(n, 100<<10)}})
 			}
 			var talk sync.WaitGroup
 			defer talk.Wait()
-			talk.Go(func() { // it is not silent, but it does not read; ends with p
+			talk.Go(func() { // writes without reading until p closes
 				for {
 					if _, err := p.Write(encoded(t, &Credit{Capacity: 1})); err != nil {
 						return
@@ -314,42 +313,41 @@ func TestServer_SlowReader(t *testing.T) {
 			synctest.Wait()
 			k.d.mu.Lock()
 			defer k.d.mu.Unlock()
-			if got := k.d.told[len(k.d.told)-1]; got != "detach 1" {
-				t.Fatalf("the last that the dispatcher was told: got %q, want detach", got)
+			if got := k.d.calls[len(k.d.calls)-1]; got != "detach 1" {
+				t.Fatalf("last dispatcher call = %q, want detach", got)
 			}
 		})
 	})
-	t.Run("is given up when the queue is full", func(t *testing.T) {
+	t.Run("queue overflow", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			k := newDesk(t)
+			k := newServerFixture(t)
 			p := k.connect(t)
 			p.send(t, &Attach{Session: 1})
 			receive[*Attached](t, p)
 			synctest.Wait()
-			k.d.assign(1, slices.Repeat([]dispatch.Grant{{Run: someRun(1, 0)}}, maxQueue+1))
+			k.d.assign(1, slices.Repeat([]dispatch.Grant{{Run: testRun(1, 0)}}, maxQueue+1))
 			p.wantEnd(t, ErrSlow)
 		})
 	})
 }
 
-// Assignments are packed into frames that can be read, in order, with their specs.
-func TestServer_Packs(t *testing.T) {
+func TestServer_BatchesMessagesInOrder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		k := newDesk(t)
+		k := newServerFixture(t)
 		p := k.connect(t)
 		p.send(t, &Attach{Session: 1})
 		receive[*Attached](t, p)
 		var grants []dispatch.Grant
 		for n := range byte(200) {
-			r := someRun(n, int(n)*100)
+			r := testRun(n, int(n)*100)
 			r.Spec.Task = fmt.Sprint("task", n%3)
 			grants = append(grants, dispatch.Grant{Run: r})
 		}
-		k.d.assign(1, append(grants, dispatch.Grant{Run: someRun(200, 2<<20)}))
+		k.d.assign(1, append(grants, dispatch.Grant{Run: testRun(200, 2<<20)}))
 		frames := 0
 		var specs store.Specs
 		for n := 0; n <= 200; frames++ {
-			a := receive[*assign](t, p)
+			a := receive[*wireAssign](t, p)
 			for _, g := range a.Grants {
 				spec, err := specs.Intern(a.Specs[g.Spec])
 				if err != nil {
@@ -365,53 +363,53 @@ func TestServer_Packs(t *testing.T) {
 			t.Fatalf("frames: got %d, want several runs in each, and several frames", frames)
 		}
 		k.d.mu.Lock()
-		k.d.workers[1].Cancel(someRun(1, 0), 2)
-		gone := someRun(2, 0)
+		k.d.workers[1].Cancel(testRun(1, 0), 2)
+		gone := testRun(2, 0)
 		gone.State = store.Canceled
 		k.d.workers[1].Cancel(gone, 3)
 		k.d.mu.Unlock()
 		got := receive[*Cancel](t, p)
-		for len(got.Ended) < 2 { // the writer may have been quick
+		for len(got.Ended) < 2 { // may span two frames
 			got.Ended = append(got.Ended, receive[*Cancel](t, p).Ended...)
 		}
-		if want := []Ended{{store.RunID{1}, 2, CauseLost}, {store.RunID{2}, 3, CauseCanceled}}; !slices.Equal(got.Ended, want) {
+		if want := []EndedLease{{store.RunID{1}, 2, CauseLost}, {store.RunID{2}, 3, CauseCanceled}}; !slices.Equal(got.Ended, want) {
 			t.Fatalf("ended: got %v, want %v", got.Ended, want)
 		}
 	})
 }
 
 func TestServer_Retire(t *testing.T) {
-	t.Run("is answered after what was in the log", func(t *testing.T) {
+	t.Run("confirms after pending assignments", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			k := newDesk(t)
-			asked := 0
+			k := newServerFixture(t)
+			requested := 0
 			k.retire = func(_ context.Context, session uint64) error {
-				asked++
+				requested++
 				time.Sleep(time.Second)
-				k.d.assign(session, []dispatch.Grant{{Run: someRun(1, 0)}})
+				k.d.assign(session, []dispatch.Grant{{Run: testRun(1, 0)}})
 				return nil
 			}
 			p := k.connect(t)
 			p.send(t, &Attach{Session: 1})
 			receive[*Attached](t, p)
-			p.send(t, new(Retire), new(Retire)) // asking twice is asking once
-			receive[*assign](t, p)
+			p.send(t, new(Retire), new(Retire)) // idempotent
+			receive[*wireAssign](t, p)
 			receive[*Retired](t, p)
-			if asked != 1 {
-				t.Errorf("the state was told %d times, want once", asked)
+			if requested != 1 {
+				t.Errorf("Retire calls = %d, want 1", requested)
 			}
 		})
 	})
-	t.Run("is not answered by a leader that cannot say", func(t *testing.T) {
+	t.Run("disconnects on error", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			k := newDesk(t)
+			k := newServerFixture(t)
 			k.retire = func(context.Context, uint64) error { return errors.New("not leading") }
 			p := k.connect(t)
 			p.send(t, &Attach{Session: 1})
 			receive[*Attached](t, p)
 			p.send(t, new(Retire))
 			if f, err := p.in.next(); err == nil {
-				t.Fatalf("got frame %#v, want the end", f)
+				t.Fatalf("got frame %#v, want a disconnect", f)
 			}
 			if err := <-p.end; err == nil {
 				t.Fatal("Serve: got nil, want the error")
@@ -420,20 +418,20 @@ func TestServer_Retire(t *testing.T) {
 	})
 }
 
-func TestServer_Garbage(t *testing.T) {
+func TestServer_DisconnectsOnProtocolError(t *testing.T) {
 	for name, data := range map[string][]byte{
-		"no frame":             []byte("GET / HTTP/1.1\r\nHost: x\r\n\r\n"),
-		"a ping at first":      encoded(t, new(Ping)),
-		"a second attach":      append(encoded(t, &Attach{Session: 1}), encoded(t, &Attach{Session: 1})...),
-		"what a leader sends":  append(encoded(t, &Attach{Session: 1}), encoded(t, new(Pong))...),
-		"no frame afterwards":  append(encoded(t, &Attach{Session: 1}), 0, 0, 0, 0, 200),
-		"a capacity too large": append(encoded(t, &Attach{Session: 1}), encoded(t, &Credit{Capacity: 1 << 40})...),
+		"malformed frame":        []byte("GET / HTTP/1.1\r\nHost: x\r\n\r\n"),
+		"ping before attach":     encoded(t, new(Ping)),
+		"duplicate attach":       append(encoded(t, &Attach{Session: 1}), encoded(t, &Attach{Session: 1})...),
+		"leader frame":           append(encoded(t, &Attach{Session: 1}), encoded(t, new(Pong))...),
+		"malformed after attach": append(encoded(t, &Attach{Session: 1}), 0, 0, 0, 0, 200),
+		"capacity too large":     append(encoded(t, &Attach{Session: 1}), encoded(t, &Credit{Capacity: 1 << 40})...),
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				k := newDesk(t)
+				k := newServerFixture(t)
 				p := k.connect(t)
-				go func() { _, _ = io.Copy(io.Discard, p) }() // ends with p
+				go func() { _, _ = io.Copy(io.Discard, p) }() // exits when p closes
 				_, _ = p.Write(data)
 				p.wantEnd(t, ErrProtocol)
 				if len(k.d.workers) != 0 {
@@ -442,9 +440,9 @@ func TestServer_Garbage(t *testing.T) {
 			})
 		})
 	}
-	t.Run("an end within a frame", func(t *testing.T) {
+	t.Run("truncated frame", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			k := newDesk(t)
+			k := newServerFixture(t)
 			p := k.connect(t)
 			p.send(t, &Attach{Session: 1})
 			receive[*Attached](t, p)
@@ -455,15 +453,15 @@ func TestServer_Garbage(t *testing.T) {
 	})
 }
 
-func TestServer_ContextEnds(t *testing.T) {
+func TestServer_DetachesOnCancel(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		k := newDesk(t)
+		k := newServerFixture(t)
 		near, far := net.Pipe()
 		defer near.Close()
 		ctx, cancel := context.WithCancel(t.Context())
 		end := make(chan error, 1)
-		go func() { end <- k.Serve(ctx, Stream(far, 0)) }() // awaited below
-		p := &peer{near, newReader(near), end}
+		go func() { end <- k.Serve(ctx, NewConn(far, 0)) }() // awaited below
+		p := &peer{near, newFrameReader(near), end}
 		p.send(t, &Attach{Session: 1})
 		receive[*Attached](t, p)
 		cancel()

@@ -12,12 +12,12 @@ import (
 )
 
 func TestSession_Executes(t *testing.T) {
-	t.Run("what is due at once", func(t *testing.T) {
+	t.Run("immediate runs", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			r := newRig(t, 4, nil)
-			pass(time.Second)
+			r := newFixture(t, 4, nil)
+			advance(time.Second)
 			ids := r.enqueue("work", 500, 0)
-			pass(time.Second)
+			advance(time.Second)
 			for _, id := range ids {
 				r.wantState(id, store.Succeeded)
 			}
@@ -26,17 +26,17 @@ func TestSession_Executes(t *testing.T) {
 			}
 		})
 	})
-	t.Run("never early and late by no more than the fastest way", func(t *testing.T) {
+	t.Run("delayed runs start on time", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			r := newRig(t, 100, nil)
-			pass(time.Second)
+			r := newFixture(t, 100, nil)
+			advance(time.Second)
 			begin := time.Now()
 			r.enqueue("work", 50, 3*time.Second)
-			pass(2 * time.Second)
+			advance(2 * time.Second)
 			r.stream().mu.Lock()
-			r.stream().latency = 40 * time.Millisecond // slower than before: what was learned holds
+			r.stream().latency = 40 * time.Millisecond // the earlier, tighter bound still applies
 			r.stream().mu.Unlock()
-			pass(2 * time.Second)
+			advance(2 * time.Second)
 			got := r.starts()
 			if len(got) != 50 {
 				t.Fatalf("started: got %d, want 50", len(got))
@@ -49,16 +49,16 @@ func TestSession_Executes(t *testing.T) {
 			}
 		})
 	})
-	t.Run("with its capacity changing", func(t *testing.T) {
+	t.Run("capacity changes", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			r := newRig(t, 2, nil)
-			pass(time.Second)
+			r := newFixture(t, 2, nil)
+			advance(time.Second)
 			stop := r.enqueue("hang", 2, 0)
 			ids := r.enqueue("work", 1, 0)
-			pass(time.Second)
+			advance(time.Second)
 			r.wantState(ids[0], store.Scheduled)
 			r.must(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: stop[0]}})
-			pass(time.Second)
+			advance(time.Second)
 			r.wantState(stop[0], store.Canceled)
 			r.wantState(ids[0], store.Succeeded)
 			if got := r.ended(); len(got) != 1 || !errors.Is(got[0], worker.ErrCanceled) {
@@ -68,10 +68,10 @@ func TestSession_Executes(t *testing.T) {
 	})
 }
 
-func TestSession_Samples(t *testing.T) {
+func TestSession_SamplesClock(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, 2, nil)
-		pass(5500 * time.Millisecond)
+		r := newFixture(t, 2, nil)
+		advance(5500 * time.Millisecond)
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		if len(r.samples) < 5 {
@@ -79,25 +79,25 @@ func TestSession_Samples(t *testing.T) {
 		}
 		for _, offset := range r.samples {
 			if offset < -latency || offset > latency {
-				t.Fatalf("offset of one and the same clock: got %v", offset)
+				t.Fatalf("offset = %v, want about 0", offset)
 			}
 		}
 	})
 }
 
-// Wherever the connection is cut, each run is executed, and once under each fence.
-func TestSession_CutAnywhere(t *testing.T) {
+// Every run must execute, at most once per fence.
+func TestSession_SurvivesDisconnectAtAnyOffset(t *testing.T) {
 	for n := range 120 {
 		synctest.Test(t, func(t *testing.T) {
-			r := newRig(t, 4, nil)
-			pass(time.Second)
+			r := newFixture(t, 4, nil)
+			advance(time.Second)
 			ids := append(r.enqueue("work", 3, 0), r.enqueue("work", 3, 50*time.Millisecond)...)
-			r.note(func() { r.cutAfter = n * 17 }) // and so are the next ones
+			r.locked(func() { r.cutAfter = n * 17 }) // cut later connections too
 			r.stream().cutAfter(n * 7)
-			pass(500 * time.Millisecond)
-			r.note(func() { r.cutAfter = -1 })
+			advance(500 * time.Millisecond)
+			r.locked(func() { r.cutAfter = -1 })
 			r.stream().cutAfter(-1)
-			pass(5 * time.Second)
+			advance(5 * time.Second)
 			for _, id := range ids {
 				r.wantState(id, store.Succeeded)
 			}
@@ -107,7 +107,7 @@ func TestSession_CutAnywhere(t *testing.T) {
 }
 
 // wantOnce fails if an attempt was started twice.
-func wantOnce(t *testing.T, r *rig) {
+func wantOnce(t *testing.T, r *fixture) {
 	t.Helper()
 	seen := make(map[uint64]bool)
 	for _, s := range r.starts() {
@@ -118,27 +118,27 @@ func wantOnce(t *testing.T, r *rig) {
 	}
 }
 
-func TestSession_LeaderChanges(t *testing.T) {
+func TestSession_SurvivesLeaderChange(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, 4, nil)
-		pass(time.Second)
+		r := newFixture(t, 4, nil)
+		advance(time.Second)
 		running := r.enqueue("hang", 2, 0)
-		pass(time.Second)
-		// Assigned, but on its way when the leader fails.
+		advance(time.Second)
+		// This assignment is in flight when the leader fails.
 		r.stream().hold()
 		lost := r.enqueue("work", 1, 0)
 		fence := r.run(running[0]).Fence
-		pass(100 * time.Millisecond)
+		advance(100 * time.Millisecond)
 		r.lead()
 		r.client.Redial()
-		pass(time.Second)
+		advance(time.Second)
 		r.wantState(running[0], store.Running)
 		if got := r.run(running[0]).Fence; got != fence {
-			t.Fatalf("fence of what runs: got %d, want %d still", got, fence)
+			t.Fatalf("fence = %d, want %d", got, fence)
 		}
 		r.wantState(lost[0], store.Succeeded)
 		next := r.enqueue("work", 1, 0)
-		pass(2 * lostAfter)
+		advance(2 * lostAfter)
 		r.wantState(running[0], store.Running)
 		r.wantState(next[0], store.Succeeded)
 		wantOnce(t, r)
@@ -149,63 +149,61 @@ func TestSession_LeaderChanges(t *testing.T) {
 	})
 }
 
-func TestSession_OutOfContact(t *testing.T) {
-	// Four of hang fill the slots, so what is ready waits in the pool. It would be handed back by the pool soon, so
-	// contact is lost at once.
-	t.Run("nothing is started once TTL has passed, and what runs goes on", func(t *testing.T) {
+func TestSession_Partition(t *testing.T) {
+	t.Run("starts stop after TTL while attempts continue", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			r := newRig(t, 4, nil)
-			pass(time.Second)
+			r := newFixture(t, 4, nil)
+			advance(time.Second)
 			running := r.enqueue("hang", 1, 0)
-			pass(time.Second)
-			r.part()
-			parted := time.Now()
-			for range 80 { // assigned straight to the pool, as a frame that was under way would be
+			advance(time.Second)
+			r.partition()
+			partitionedAt := time.Now()
+			for range 80 { // simulate frames that were in flight
 				r.pool.Assign([]worker.Assignment{stray("work")})
-				pass(100 * time.Millisecond)
+				advance(100 * time.Millisecond)
 			}
 			var last time.Time
 			n := 0
 			for _, s := range r.starts() {
-				if s.at.After(parted) {
+				if s.at.After(partitionedAt) {
 					last = s.at
 					n++
 				}
 			}
-			// The last ping that was answered was sent within the second before.
-			if since := last.Sub(parted); n == 0 || since > ttl || since < ttl-1200*time.Millisecond {
-				t.Fatalf("the last of %d was started %v after contact was lost, want about %v", n, since, ttl)
+			// The last acknowledged ping was sent up to a second before the partition.
+			if since := last.Sub(partitionedAt); n == 0 || since > ttl || since < ttl-1200*time.Millisecond {
+				t.Fatalf("last of %d starts came %v after the partition, want about %v", n, since, ttl)
 			}
 			r.wantState(running[0], store.Running)
 			if got := r.ended(); len(got) != 0 {
 				t.Fatalf("handlers ended: %v", got)
 			}
 			r.heal()
-			pass(3 * time.Second)
+			advance(3 * time.Second)
 			r.wantState(running[0], store.Running)
 			again := r.enqueue("work", 1, 0)
-			pass(time.Second)
+			advance(time.Second)
 			r.wantState(again[0], store.Succeeded)
 		})
 	})
-	t.Run("leases are given up, and the worker is told when it is back", func(t *testing.T) {
+	t.Run("expired leases are canceled on reconnect", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			r := newRig(t, 4, nil)
-			pass(time.Second)
+			r := newFixture(t, 4, nil)
+			advance(time.Second)
 			running := r.enqueue("hang", 1, 0)
 			canceled := r.enqueue("hang", 1, 0)
-			pass(time.Second)
-			r.part()
-			pass(time.Second)
+			advance(time.Second)
+			r.partition()
+			advance(time.Second)
 			r.must(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: canceled[0]}})
-			pass(lostAfter + silence)
+			advance(lostAfter + connTimeout)
 			r.wantState(running[0], store.Scheduled) // in its backoff, or waiting for a worker
 			if got := r.run(running[0]).Crashes; got != 1 {
 				t.Fatalf("crashes: got %d, want 1", got)
 			}
 			fence := r.run(running[0]).Fence
 			r.heal()
-			pass(3 * time.Second)
+			advance(3 * time.Second)
 			got := r.ended()
 			if len(got) != 2 {
 				t.Fatalf("causes: got %v, want two", got)
@@ -221,17 +219,17 @@ func TestSession_OutOfContact(t *testing.T) {
 			}
 		})
 	})
-	t.Run("contact is regained before that, and nothing is lost", func(t *testing.T) {
+	t.Run("timely reconnect keeps leases", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			r := newRig(t, 4, nil)
-			pass(time.Second)
+			r := newFixture(t, 4, nil)
+			advance(time.Second)
 			running := r.enqueue("hang", 2, 0)
-			pass(time.Second)
+			advance(time.Second)
 			fence := r.run(running[0]).Fence
-			r.part()
-			pass(lostAfter - time.Second)
+			r.partition()
+			advance(lostAfter - time.Second)
 			r.heal()
-			pass(2 * lostAfter)
+			advance(2 * lostAfter)
 			r.wantState(running[0], store.Running)
 			if got := r.run(running[0]); got.Fence != fence || got.Crashes != 0 {
 				t.Fatalf("got fence %d and %d crashes, want %d and none", got.Fence, got.Crashes, fence)
@@ -241,14 +239,14 @@ func TestSession_OutOfContact(t *testing.T) {
 			}
 		})
 	})
-	t.Run("without a leader from the start, TTL runs all the same", func(t *testing.T) {
+	t.Run("TTL applies before the first connection", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			r := newRig(t, 4, nil)
-			r.part()
+			r := newFixture(t, 4, nil)
+			r.partition()
 			r.depose()
-			pass(ttl + time.Second)
+			advance(ttl + time.Second)
 			r.pool.Assign([]worker.Assignment{stray("work")})
-			pass(time.Second)
+			advance(time.Second)
 			if got := r.starts(); len(got) != 0 {
 				t.Fatalf("started: got %v, want nothing", got)
 			}
@@ -257,7 +255,7 @@ func TestSession_OutOfContact(t *testing.T) {
 	})
 }
 
-// stray makes an assignment that the state knows nothing of.
+// stray returns an assignment that is absent from the state.
 func stray(task string) worker.Assignment {
 	strays++
 	fence := 1<<40 + strays
@@ -268,15 +266,15 @@ func stray(task string) worker.Assignment {
 
 var strays uint64 // tests of this package do not run in parallel
 
-func TestSession_HeldMismatch(t *testing.T) {
+func TestSession_CancelsUnknownLeaseOnAttach(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, 4, nil)
-		pass(time.Second)
+		r := newFixture(t, 4, nil)
+		advance(time.Second)
 		kept := r.enqueue("hang", 1, 0)
-		pass(time.Second)
+		advance(time.Second)
 		r.pool.Assign([]worker.Assignment{stray("hang")})
 		r.client.Redial()
-		pass(time.Second)
+		advance(time.Second)
 		if got := r.ended(); len(got) != 1 || !errors.Is(got[0], worker.ErrLeaseLost) {
 			t.Fatalf("causes: got %v, want ErrLeaseLost", got)
 		}
@@ -284,54 +282,54 @@ func TestSession_HeldMismatch(t *testing.T) {
 	})
 }
 
-// A leader that has been deposed without knowing it would take away what its successor has granted.
-func TestSession_OldLeader(t *testing.T) {
+// A deposed leader would cancel the leases granted by its successor.
+func TestSession_IgnoresDeposedLeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, 4, nil)
-		pass(time.Second)
+		r := newFixture(t, 4, nil)
+		advance(time.Second)
 		r.lead()
-		pass(2 * time.Second)
+		advance(2 * time.Second)
 		running := r.enqueue("hang", 1, 0)
-		pass(time.Second)
-		r.leader.term.Store(1) // as the first has it
+		advance(time.Second)
+		r.leader.term.Store(1) // impersonate the first leader
 		r.client.Redial()
-		pass(2 * time.Second)
+		advance(2 * time.Second)
 		if got := r.ended(); len(got) != 0 {
 			t.Fatalf("handlers ended: %v", got)
 		}
 		r.leader.term.Store(2)
 		next := r.enqueue("work", 1, 0)
-		pass(2 * time.Second)
+		advance(2 * time.Second)
 		r.wantState(next[0], store.Succeeded)
 		r.wantState(running[0], store.Running)
 	})
 }
 
-func TestSession_NodeStopsLeading(t *testing.T) {
+func TestSession_RedialsWhenLeaderStepsDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, 4, nil)
-		pass(time.Second)
+		r := newFixture(t, 4, nil)
+		advance(time.Second)
 		n := r.connections()
 		r.leader.term.Store(0)
-		pass(3 * time.Second)
+		advance(3 * time.Second)
 		if got := r.connections(); got < n+2 {
-			t.Fatalf("connections: got %d, want the worker to look for another leader", got)
+			t.Fatalf("connections = %d, want repeated redials", got)
 		}
 		r.lead()
 		ids := r.enqueue("work", 1, 0)
-		pass(2 * time.Second)
+		advance(2 * time.Second)
 		r.wantState(ids[0], store.Succeeded)
 	})
 }
 
-func TestSession_EndedByAnother(t *testing.T) {
+func TestSession_ReplacedByNewSession(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, 4, nil)
-		pass(time.Second)
+		r := newFixture(t, 4, nil)
+		advance(time.Second)
 		r.enqueue("hang", 1, 0)
-		pass(time.Second)
+		advance(time.Second)
 		r.must(store.Command{Kind: store.KindOpenSession, Open: &store.OpenSession{Node: "n"}})
-		pass(3 * time.Second)
+		advance(3 * time.Second)
 		if got := r.ended(); len(got) != 1 || !errors.Is(got[0], worker.ErrLeaseLost) {
 			t.Fatalf("causes: got %v, want ErrLeaseLost", got)
 		}
@@ -344,14 +342,14 @@ func TestSession_EndedByAnother(t *testing.T) {
 }
 
 func TestSession_Retire(t *testing.T) {
-	t.Run("the pool has all that it was granted, and gets nothing more", func(t *testing.T) {
+	t.Run("delivers granted runs and no more", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			r := newRig(t, 100, nil)
-			pass(time.Second)
-			r.note(func() { r.latency = 30 * time.Millisecond })
+			r := newFixture(t, 100, nil)
+			advance(time.Second)
+			r.locked(func() { r.latency = 30 * time.Millisecond })
 			r.client.Redial()
-			pass(time.Second)
-			granted := r.enqueue("hang", 50, 0) // on their way
+			advance(time.Second)
+			granted := r.enqueue("hang", 50, 0) // still in flight
 			if err := r.client.Retire(r.ctx); err != nil {
 				t.Fatal(err)
 			}
@@ -362,36 +360,36 @@ func TestSession_Retire(t *testing.T) {
 				t.Fatalf("held: got %d, want 50", got)
 			}
 			later := r.enqueue("work", 1, 0)
-			r.client.Offer()
-			pass(time.Second)
+			r.client.NotifyCapacity()
+			advance(time.Second)
 			r.client.Redial()
-			pass(time.Second)
+			advance(time.Second)
 			r.wantState(later[0], store.Scheduled)
 		})
 	})
-	t.Run("over a change of leader", func(t *testing.T) {
+	t.Run("survives leader change", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			r := newRig(t, 4, nil)
-			pass(time.Second)
-			r.part()
-			answer := make(chan error, 1)
-			go func() { answer <- r.client.Retire(r.ctx) }() // awaited below
-			pass(time.Second)
+			r := newFixture(t, 4, nil)
+			advance(time.Second)
+			r.partition()
+			resp := make(chan error, 1)
+			go func() { resp <- r.client.Retire(r.ctx) }() // awaited below
+			advance(time.Second)
 			r.heal()
 			r.stream().cutAfter(0)
 			r.lead()
-			if err := <-answer; err != nil {
+			if err := <-resp; err != nil {
 				t.Fatal(err)
 			}
 			later := r.enqueue("work", 1, 0)
-			pass(time.Second)
+			advance(time.Second)
 			r.wantState(later[0], store.Scheduled)
 		})
 	})
-	t.Run("gives up with its context", func(t *testing.T) {
+	t.Run("honors context", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			r := newRig(t, 4, nil)
-			r.part()
+			r := newFixture(t, 4, nil)
+			r.partition()
 			ctx, cancel := context.WithTimeout(r.ctx, time.Second)
 			defer cancel()
 			if err := r.client.Retire(ctx); !errors.Is(err, context.DeadlineExceeded) {

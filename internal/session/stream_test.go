@@ -6,14 +6,14 @@ import (
 	"time"
 )
 
-// A stream is a connection with a latency, which can be held up or cut.
-type stream struct {
-	near, far net.Conn // of the worker, of the leader
+// A simLink is a connection with latency that can be stalled or cut.
+type simLink struct {
+	near, far net.Conn // worker's end, leader's end
 
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex
 	latency time.Duration
-	held    chan struct{} // closed when it flows on; nil while it flows
-	left    int           // bytes that the leader may still send; < 0: no end
+	held    chan struct{} // non-nil while stalled; closed on release
+	left    int           // bytes the leader may still send; < 0: unlimited
 	gone    sync.WaitGroup
 }
 
@@ -22,10 +22,10 @@ type chunk struct {
 	at   time.Time
 }
 
-// newStream returns a stream that ends when both of its ends are closed, or one and the latency has passed.
-func newStream(latency time.Duration) *stream {
-	s := &stream{latency: latency, left: -1}
-	var near, far net.Conn // inside
+// newSimLink returns a link. Closing one end closes the other after the latency.
+func newSimLink(latency time.Duration) *simLink {
+	s := &simLink{latency: latency, left: -1}
+	var near, far net.Conn // internal ends
 	s.near, near = net.Pipe()
 	far, s.far = net.Pipe()
 	s.carry(near, far, false)
@@ -33,10 +33,10 @@ func newStream(latency time.Duration) *stream {
 	return s
 }
 
-// carry takes what one end writes to the other.
-func (s *stream) carry(from, to net.Conn, counted bool) {
+// carry forwards data in one direction.
+func (s *simLink) carry(from, to net.Conn, counted bool) {
 	chunks := make(chan chunk, 1<<10) // more than any test writes within the latency
-	s.gone.Go(func() {                // ends when either end is closed
+	s.gone.Go(func() {                // exits when either end is closed
 		defer close(chunks)
 		for {
 			buf := make([]byte, 16<<10)
@@ -58,7 +58,7 @@ func (s *stream) carry(from, to net.Conn, counted bool) {
 			}
 		}
 	})
-	s.gone.Go(func() { // ends with the one above
+	s.gone.Go(func() { // exits with the reader
 		for c := range chunks {
 			time.Sleep(time.Until(c.at))
 			s.mu.Lock()
@@ -76,8 +76,8 @@ func (s *stream) carry(from, to net.Conn, counted bool) {
 	})
 }
 
-// hold lets nothing arrive any more, in either direction, until release.
-func (s *stream) hold() {
+// hold stalls both directions until release.
+func (s *simLink) hold() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.held == nil {
@@ -85,7 +85,7 @@ func (s *stream) hold() {
 	}
 }
 
-func (s *stream) release() {
+func (s *simLink) release() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.held != nil {
@@ -94,8 +94,8 @@ func (s *stream) release() {
 	}
 }
 
-// cutAfter ends the stream when the leader has sent so many more bytes.
-func (s *stream) cutAfter(n int) {
+// cutAfter closes the link after the leader sends n more bytes.
+func (s *simLink) cutAfter(n int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.left = n

@@ -4,19 +4,19 @@ import "github.com/escapement-go/scheduler/store"
 
 //go:generate go run github.com/tinylib/msgp@v1.6.5 -file wire.go -unexported -io=false -tests=false -o wire_gen.go
 
-// A damaged length is refused before room is made for it.
+// Reject corrupt lengths before allocating.
 //msgp:limit arrays:131072 maps:64
-//msgp:tuple Lease Ended Said grant
-//msgp:ignore kind Frame frame Assign Grant
+//msgp:tuple Lease EndedLease Said wireGrant
+//msgp:ignore frameKind Frame wireFrame Assign Grant
 
-// maxListed is the most elements that a list of a frame may have, as said to the generator above.
+// maxListed limits list lengths. It must match the msgp limit above.
 const maxListed = 131072
 
-// kind says what a frame is.
-type kind uint8
+// A frameKind identifies a frame's type on the wire.
+type frameKind uint8
 
 const (
-	kindAttach kind = 1 + iota // from the worker
+	kindAttach frameKind = 1 + iota // from the worker
 	kindCapacity
 	kindPing
 	kindRetire
@@ -28,10 +28,10 @@ const (
 	kindRetired
 )
 
-// Attach asks to be the worker of a session.
+// Attach binds a connection to a session. It is the worker's first frame.
 type Attach struct {
 	Session  uint64   `msg:"s"`
-	Term     uint64   `msg:"t"` // the highest of a leader that the worker has been attached to
+	Term     uint64   `msg:"t"` // highest leader term the worker has seen
 	Tasks    []string `msg:"k"`
 	Slots    int      `msg:"n"`
 	Capacity int      `msg:"c"`
@@ -39,126 +39,126 @@ type Attach struct {
 	Held     []Lease  `msg:"h"`
 }
 
-// Lease names an attempt that the worker holds.
+// Lease identifies an attempt that the worker holds.
 type Lease struct {
 	Run   store.RunID `msg:"r"`
 	Fence uint64      `msg:"g"`
 }
 
-// Credit says how many assignments the worker wants to hold at a time.
+// Credit sets how many assignments the worker can hold at once.
 type Credit struct {
 	Capacity int `msg:"c"`
-	Reserved int `msg:"r"` // beyond that, of class Critical
-	Slots    int `msg:"n"` // how many it executes at a time by now; 0: as many as Attach has said
+	Reserved int `msg:"r"` // additional capacity for Critical runs
+	Slots    int `msg:"n"` // current concurrency; 0 means Attach.Slots
 }
 
-// Ping asks for a sign of life, and what time it is.
+// Ping is a heartbeat that also samples the leader's clocks.
 type Ping struct {
-	Sent int64 `msg:"s"` // ns on the worker's steady clock
-	Wall int64 `msg:"w"` // ns, the worker's time of day at Sent
+	Sent int64 `msg:"s"` // ns on the worker's monotonic clock
+	Wall int64 `msg:"w"` // worker's wall clock at Sent, Unix ns
 
-	Said  []Said `msg:"n,omitempty"` // of a worker that is a process of its own
-	Pause int64  `msg:"p,omitempty"` // ns by which the next ping comes later than usual: the worker has nothing to do
+	Progress []Said `msg:"n,omitempty"` // sent only by remote workers
+	Pause    int64  `msg:"p,omitempty"` // extra ns until an idle worker's next ping
 
-	Health int `msg:"h,omitempty"` // of the worker, in percent; 0: it does not tell
+	Health int `msg:"h,omitempty"` // percent; 0 if not reported
 }
 
-// Said is how far a handler is.
+// HandlerProgress is the progress reported by a running handler.
 type Said struct {
 	Fence    uint64  `msg:"g"`
 	Progress float64 `msg:"p"`
 	Note     string  `msg:"n"`
 }
 
-// Retire asks to be granted nothing more.
+// Retire requests that no more runs be assigned.
 type Retire struct{}
 
-// Attached says that the worker is the session's now.
+// Attached accepts an Attach.
 type Attached struct {
-	Term  uint64  `msg:"t"`
-	Ended []Ended `msg:"e"` // of what the worker said it holds
+	Term  uint64       `msg:"t"`
+	Ended []EndedLease `msg:"e"` // subset of Attach.Held
 }
 
-// Ended is a lease that is not the worker's any more.
-type Ended struct {
-	Run   store.RunID `msg:"r"`
-	Fence uint64      `msg:"g"`
-	Why   Cause       `msg:"w"`
+// EndedLease is a lease that the worker must give up.
+type EndedLease struct {
+	Run    store.RunID `msg:"r"`
+	Fence  uint64      `msg:"g"`
+	Reason Cause       `msg:"w"`
 }
 
-// A Cause is the reason for which a lease has ended.
+// A Cause is the reason a lease ended.
 type Cause uint8
 
-// The causes.
+// Values of Cause.
 const (
 	CauseLost      Cause = 1 + iota // another worker may have the run
-	CauseCanceled                   // the run has been canceled
-	CauseTimedOut                   // its time for all attempts is over
-	CausePreempted                  // it has not ended: a more urgent run needs the slot
+	CauseCanceled                   // the run was canceled
+	CauseTimedOut                   // the run's total timeout expired
+	CausePreempted                  // still leased, but a higher-priority run needs the slot
 )
 
-// Refused is the last frame of a connection that the leader does not want.
+// Refused is the last frame of a rejected connection.
 type Refused struct {
 	Why Refusal `msg:"w"`
 }
 
-// A Refusal is why a leader does not want a connection.
+// A Refusal is the reason a connection was rejected.
 type Refusal uint8
 
-// The refusals.
+// Values of Refusal.
 const (
-	RefusedNotLeading Refusal = 1 + iota // this node does not lead, or not yet
-	RefusedUnknown                       // it knows no such session
+	RefusedNotLeading Refusal = 1 + iota // the node is not a ready leader
+	RefusedUnknown                       // the session is unknown
 	RefusedEnded                         // the session has ended
 )
 
 // Assign gives leased runs to the worker.
 type Assign struct {
-	At     int64 // when it was written, ns on the leader's steady clock
+	At     int64 // send time, ns on the leader's monotonic clock
 	Grants []Grant
 }
 
 // Grant is a leased run.
 type Grant struct {
-	Due int64 // ns on the leader's steady clock
+	Due int64 // ns on the leader's monotonic clock
 	Run *store.Run
 }
 
-// assign is an [Assign] as it goes over a connection between nodes: with each spec once.
-type assign struct {
-	At     int64    `msg:"a"` // when it was written, ns on the leader's steady clock
-	Specs  [][]byte `msg:"p"`
-	Grants []grant  `msg:"g"`
+// wireAssign is the encoded form of [Assign], with each spec listed once.
+type wireAssign struct {
+	At     int64       `msg:"a"` // send time, ns on the leader's monotonic clock
+	Specs  [][]byte    `msg:"p"`
+	Grants []wireGrant `msg:"g"`
 }
 
-type grant struct {
-	Due  int64      `msg:"d"` // ns on the leader's steady clock
-	Spec uint32     `msg:"s"` // in Specs
+type wireGrant struct {
+	Due  int64      `msg:"d"` // ns on the leader's monotonic clock
+	Spec uint32     `msg:"s"` // index into Specs
 	Run  *store.Run `msg:"r"` // without its Spec
 }
 
-// Cancel takes leases back.
+// Cancel revokes leases.
 type Cancel struct {
-	Ended []Ended `msg:"e"`
+	Ended []EndedLease `msg:"e"`
 }
 
-// Pong answers a ping.
+// Pong is the response to a Ping.
 type Pong struct {
-	Sent     int64 `msg:"s"` // as it was in the ping
+	Sent     int64 `msg:"s"` // echoed from the ping
 	SentWall int64 `msg:"w"`
-	Got      int64 `msg:"g"` // when the ping was read, ns on the leader's steady clock
-	GotWall  int64 `msg:"v"` // ns, the leader's time of day at Got
-	At       int64 `msg:"a"` // when the pong was written, ns on the leader's steady clock
+	Got      int64 `msg:"g"` // ping arrival, ns on the leader's monotonic clock
+	GotWall  int64 `msg:"v"` // leader's wall clock at Got, Unix ns
+	At       int64 `msg:"a"` // send time, ns on the leader's monotonic clock
 }
 
-// Retired says that the worker has been sent all that it has been granted, and will be granted no more.
+// Retired confirms that the worker's last assignment has been sent.
 type Retired struct{}
 
 // String implements [fmt.Stringer].
 func (r Refusal) String() string {
 	switch r {
 	case RefusedNotLeading:
-		return "node does not lead"
+		return "node is not the leader"
 	case RefusedUnknown:
 		return "unknown session"
 	case RefusedEnded:

@@ -211,7 +211,7 @@ func (z *Attached) MarshalMsg(b []byte) (o []byte, err error) {
 			return
 		}
 		o = msgp.AppendUint64(o, z.Ended[za0001].Fence)
-		o = msgp.AppendUint8(o, uint8(z.Ended[za0001].Why))
+		o = msgp.AppendUint8(o, uint8(z.Ended[za0001].Reason))
 	}
 	return
 }
@@ -258,7 +258,7 @@ func (z *Attached) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			if cap(z.Ended) >= int(zb0002) {
 				z.Ended = (z.Ended)[:zb0002]
 			} else {
-				z.Ended = make([]Ended, zb0002)
+				z.Ended = make([]EndedLease, zb0002)
 			}
 			for za0001 := range z.Ended {
 				var zb0003 uint32
@@ -288,7 +288,7 @@ func (z *Attached) UnmarshalMsg(bts []byte) (o []byte, err error) {
 						err = msgp.WrapError(err, "Ended", za0001, "Why")
 						return
 					}
-					z.Ended[za0001].Why = Cause(zb0004)
+					z.Ended[za0001].Reason = Cause(zb0004)
 				}
 			}
 		default:
@@ -328,7 +328,7 @@ func (z *Cancel) MarshalMsg(b []byte) (o []byte, err error) {
 			return
 		}
 		o = msgp.AppendUint64(o, z.Ended[za0001].Fence)
-		o = msgp.AppendUint8(o, uint8(z.Ended[za0001].Why))
+		o = msgp.AppendUint8(o, uint8(z.Ended[za0001].Reason))
 	}
 	return
 }
@@ -369,7 +369,7 @@ func (z *Cancel) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			if cap(z.Ended) >= int(zb0002) {
 				z.Ended = (z.Ended)[:zb0002]
 			} else {
-				z.Ended = make([]Ended, zb0002)
+				z.Ended = make([]EndedLease, zb0002)
 			}
 			for za0001 := range z.Ended {
 				var zb0003 uint32
@@ -399,7 +399,7 @@ func (z *Cancel) UnmarshalMsg(bts []byte) (o []byte, err error) {
 						err = msgp.WrapError(err, "Ended", za0001, "Why")
 						return
 					}
-					z.Ended[za0001].Why = Cause(zb0004)
+					z.Ended[za0001].Reason = Cause(zb0004)
 				}
 			}
 		default:
@@ -526,7 +526,7 @@ func (z Credit) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
-func (z *Ended) MarshalMsg(b []byte) (o []byte, err error) {
+func (z *EndedLease) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// array header, size 3
 	o = append(o, 0x93)
@@ -536,12 +536,12 @@ func (z *Ended) MarshalMsg(b []byte) (o []byte, err error) {
 		return
 	}
 	o = msgp.AppendUint64(o, z.Fence)
-	o = msgp.AppendUint8(o, uint8(z.Why))
+	o = msgp.AppendUint8(o, uint8(z.Reason))
 	return
 }
 
 // UnmarshalMsg implements msgp.Unmarshaler
-func (z *Ended) UnmarshalMsg(bts []byte) (o []byte, err error) {
+func (z *EndedLease) UnmarshalMsg(bts []byte) (o []byte, err error) {
 	var zb0001 uint32
 	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
 	if err != nil {
@@ -569,14 +569,14 @@ func (z *Ended) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Why")
 			return
 		}
-		z.Why = Cause(zb0002)
+		z.Reason = Cause(zb0002)
 	}
 	o = bts
 	return
 }
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
-func (z *Ended) Msgsize() (s int) {
+func (z *EndedLease) Msgsize() (s int) {
 	s = 1 + z.Run.Msgsize() + msgp.Uint64Size + msgp.Uint8Size
 	return
 }
@@ -634,7 +634,7 @@ func (z *Ping) MarshalMsg(b []byte) (o []byte, err error) {
 	zb0001Len := uint32(5)
 	var zb0001Mask uint8 /* 5 bits */
 	_ = zb0001Mask
-	if z.Said == nil {
+	if z.Progress == nil {
 		zb0001Len--
 		zb0001Mask |= 0x4
 	}
@@ -660,13 +660,13 @@ func (z *Ping) MarshalMsg(b []byte) (o []byte, err error) {
 		if (zb0001Mask & 0x4) == 0 { // if not omitted
 			// string "n"
 			o = append(o, 0xa1, 0x6e)
-			o = msgp.AppendArrayHeader(o, uint32(len(z.Said)))
-			for za0001 := range z.Said {
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Progress)))
+			for za0001 := range z.Progress {
 				// array header, size 3
 				o = append(o, 0x93)
-				o = msgp.AppendUint64(o, z.Said[za0001].Fence)
-				o = msgp.AppendFloat64(o, z.Said[za0001].Progress)
-				o = msgp.AppendString(o, z.Said[za0001].Note)
+				o = msgp.AppendUint64(o, z.Progress[za0001].Fence)
+				o = msgp.AppendFloat64(o, z.Progress[za0001].Progress)
+				o = msgp.AppendString(o, z.Progress[za0001].Note)
 			}
 		}
 		if (zb0001Mask & 0x8) == 0 { // if not omitted
@@ -728,12 +728,12 @@ func (z *Ping) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.ErrLimitExceeded
 				return
 			}
-			if cap(z.Said) >= int(zb0002) {
-				z.Said = (z.Said)[:zb0002]
+			if cap(z.Progress) >= int(zb0002) {
+				z.Progress = (z.Progress)[:zb0002]
 			} else {
-				z.Said = make([]Said, zb0002)
+				z.Progress = make([]Said, zb0002)
 			}
-			for za0001 := range z.Said {
+			for za0001 := range z.Progress {
 				var zb0003 uint32
 				zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
 				if err != nil {
@@ -744,17 +744,17 @@ func (z *Ping) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					err = msgp.ArrayError{Wanted: 3, Got: zb0003}
 					return
 				}
-				z.Said[za0001].Fence, bts, err = msgp.ReadUint64Bytes(bts)
+				z.Progress[za0001].Fence, bts, err = msgp.ReadUint64Bytes(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "Said", za0001, "Fence")
 					return
 				}
-				z.Said[za0001].Progress, bts, err = msgp.ReadFloat64Bytes(bts)
+				z.Progress[za0001].Progress, bts, err = msgp.ReadFloat64Bytes(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "Said", za0001, "Progress")
 					return
 				}
-				z.Said[za0001].Note, bts, err = msgp.ReadStringBytes(bts)
+				z.Progress[za0001].Note, bts, err = msgp.ReadStringBytes(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "Said", za0001, "Note")
 					return
@@ -787,8 +787,8 @@ func (z *Ping) UnmarshalMsg(bts []byte) (o []byte, err error) {
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Ping) Msgsize() (s int) {
 	s = 1 + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.ArrayHeaderSize
-	for za0001 := range z.Said {
-		s += 1 + msgp.Uint64Size + msgp.Float64Size + msgp.StringPrefixSize + len(z.Said[za0001].Note)
+	for za0001 := range z.Progress {
+		s += 1 + msgp.Uint64Size + msgp.Float64Size + msgp.StringPrefixSize + len(z.Progress[za0001].Note)
 	}
 	s += 2 + msgp.Int64Size + 2 + msgp.IntSize
 	return
@@ -1121,7 +1121,7 @@ func (z Said) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
-func (z *assign) MarshalMsg(b []byte) (o []byte, err error) {
+func (z *wireAssign) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// map header, size 3
 	// string "a"
@@ -1147,7 +1147,7 @@ func (z *assign) MarshalMsg(b []byte) (o []byte, err error) {
 }
 
 // UnmarshalMsg implements msgp.Unmarshaler
-func (z *assign) UnmarshalMsg(bts []byte) (o []byte, err error) {
+func (z *wireAssign) UnmarshalMsg(bts []byte) (o []byte, err error) {
 	var field []byte
 	_ = field
 	var zb0001 uint32
@@ -1227,7 +1227,7 @@ func (z *assign) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			if cap(z.Grants) >= int(zb0004) {
 				z.Grants = (z.Grants)[:zb0004]
 			} else {
-				z.Grants = make([]grant, zb0004)
+				z.Grants = make([]wireGrant, zb0004)
 			}
 			for za0002 := range z.Grants {
 				bts, err = z.Grants[za0002].UnmarshalMsg(bts)
@@ -1249,7 +1249,7 @@ func (z *assign) UnmarshalMsg(bts []byte) (o []byte, err error) {
 }
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
-func (z *assign) Msgsize() (s int) {
+func (z *wireAssign) Msgsize() (s int) {
 	s = 1 + 2 + msgp.Int64Size + 2 + msgp.ArrayHeaderSize
 	for za0001 := range z.Specs {
 		s += msgp.BytesPrefixSize + len(z.Specs[za0001])
@@ -1262,7 +1262,7 @@ func (z *assign) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
-func (z *grant) MarshalMsg(b []byte) (o []byte, err error) {
+func (z *wireGrant) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// array header, size 3
 	o = append(o, 0x93)
@@ -1281,7 +1281,7 @@ func (z *grant) MarshalMsg(b []byte) (o []byte, err error) {
 }
 
 // UnmarshalMsg implements msgp.Unmarshaler
-func (z *grant) UnmarshalMsg(bts []byte) (o []byte, err error) {
+func (z *wireGrant) UnmarshalMsg(bts []byte) (o []byte, err error) {
 	var zb0001 uint32
 	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
 	if err != nil {
@@ -1323,7 +1323,7 @@ func (z *grant) UnmarshalMsg(bts []byte) (o []byte, err error) {
 }
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
-func (z *grant) Msgsize() (s int) {
+func (z *wireGrant) Msgsize() (s int) {
 	s = 1 + msgp.Int64Size + msgp.Uint32Size
 	if z.Run == nil {
 		s += msgp.NilSize

@@ -16,14 +16,15 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// A cgroup is the group of an attempt's processes that the kernel keeps, in version 2. A nil one does nothing.
+// A cgroup is the cgroup v2 that holds an attempt's processes. A nil cgroup means
+// that cgroups are unavailable.
 type cgroup struct {
 	path string
 	dir  *os.File
 }
 
-// newCgroup makes a group in a folder, or returns nil if there is no folder.
-func newCgroup(parent string, m mark, l Limits) (*cgroup, error) {
+// newCgroup creates a cgroup under parent. It returns nil if parent is empty.
+func newCgroup(parent string, m attemptTag, l Limits) (*cgroup, error) {
 	if parent == "" {
 		return nil, nil
 	}
@@ -43,28 +44,29 @@ func newCgroup(parent string, m mark, l Limits) (*cgroup, error) {
 	return g, nil
 }
 
-// ownCgroup returns the folder of this process's group if groups can be made in it, else "".
+// ownCgroup returns this process's cgroup directory, or "" if child cgroups cannot
+// be created there.
 var ownCgroup = sync.OnceValue(func() string {
 	own := findCgroup()
-	probe := filepath.Join(own, ownPrefix+string(self())+"0")
-	if own == "" || !startsInGroups() || os.Mkdir(probe, 0o755) != nil {
+	probe := filepath.Join(own, ownPrefix+string(processTag())+"0")
+	if own == "" || !clone3Available() || os.Mkdir(probe, 0o755) != nil {
 		return ""
 	}
-	defer os.Remove(probe) //nolint:errcheck // it is empty
+	defer os.Remove(probe) //nolint:errcheck // empty probe
 	if _, err := os.Stat(filepath.Join(probe, "cgroup.kill")); err != nil {
 		return "" // Linux before 5.14
 	}
 	return own
 })
 
-// startsInGroups reports whether processes can be started in a group. That takes a call of the kernel (clone3) that filters for containers
-// know as none of theirs. Without arguments it does nothing.
-func startsInGroups() bool {
+// clone3Available reports whether clone3, which starts a process inside a cgroup,
+// is allowed. Container seccomp filters often block it. The probe has no side effects.
+func clone3Available() bool {
 	_, _, err := syscall.Syscall(unix.SYS_CLONE3, 0, 0, 0)
 	return err == syscall.EINVAL
 }
 
-// findCgroup returns the folder of this process's group, "" if it has none.
+// findCgroup returns this process's cgroup directory, or "" if it has none.
 func findCgroup() string {
 	groups, _ := os.ReadFile("/proc/self/cgroup")
 	var path string
@@ -88,25 +90,26 @@ func findCgroup() string {
 	return ""
 }
 
-// limitingCgroup returns the folder in which groups can have these limits.
+// limitingCgroup returns a cgroup directory whose children can enforce l.
 //
-// A group that has processes cannot divide what it has among groups below it, unless it is the first of all. So the folder is
-// that of this process or, where systemd has put the process into a group below the one that is its to divide, the one above.
+// A non-root cgroup that contains processes cannot enable controllers for its
+// children. If systemd placed this process in a subgroup of a delegated cgroup, the
+// parent is used instead.
 func limitingCgroup(l Limits) (string, error) {
 	if own := ownCgroup(); own != "" {
-		if divides(own, l) {
+		if enableControllers(own, l) {
 			return own, nil
 		}
-		if parent := filepath.Dir(own); delegated(parent) && divides(parent, l) {
+		if parent := filepath.Dir(own); delegated(parent) && enableControllers(parent, l) {
 			return parent, nil
 		}
 	}
-	return "", fmt.Errorf("limits need a cgroup of version 2 that this process may divide, such as that of a systemd service with Delegate=yes and DelegateSubgroup=main: %w",
+	return "", fmt.Errorf("limits require a delegated cgroup v2, such as a systemd service with Delegate=yes and DelegateSubgroup=main: %w",
 		scheduler.ErrInvalid)
 }
 
-// divides has a group hand on what the limits need.
-func divides(path string, l Limits) bool {
+// enableControllers enables the controllers that l needs for path's children.
+func enableControllers(path string, l Limits) bool {
 	var needed []string
 	if l.Memory > 0 {
 		needed = append(needed, "+memory")
@@ -120,7 +123,7 @@ func divides(path string, l Limits) bool {
 	return os.WriteFile(filepath.Join(path, "cgroup.subtree_control"), []byte(strings.Join(needed, " ")), 0) == nil
 }
 
-// delegated reports whether systemd leaves a group to its service.
+// delegated reports whether systemd delegated the cgroup to its service.
 func delegated(path string) bool {
 	for _, name := range []string{"user.delegate", "trusted.delegate"} {
 		value := make([]byte, 1)
@@ -136,7 +139,7 @@ func (g *cgroup) limit(l Limits) error {
 	var errs []error
 	if l.Memory > 0 {
 		errs = append(errs, set("memory.max", strconv.FormatInt(l.Memory, 10)), set("memory.oom.group", "1"))
-		if err := set("memory.swap.max", "0"); !errors.Is(err, os.ErrNotExist) { // a kernel without swap has no such file
+		if err := set("memory.swap.max", "0"); !errors.Is(err, os.ErrNotExist) { // absent on kernels without swap
 			errs = append(errs, err)
 		}
 	}
@@ -150,26 +153,26 @@ func (g *cgroup) limit(l Limits) error {
 	return errors.Join(errs...)
 }
 
-// admit has a process begin in the group.
-func (g *cgroup) admit(attributes *syscall.SysProcAttr) {
+// attach configures a process to start in the cgroup.
+func (g *cgroup) attach(attributes *syscall.SysProcAttr) {
 	if g != nil {
 		attributes.UseCgroupFD, attributes.CgroupFD = true, int(g.dir.Fd())
 	}
 }
 
-// kill ends all processes of the group, and returns once they have ended, or ctx.
+// kill kills the cgroup's processes and waits until they exit or ctx is done.
 func (g *cgroup) kill(ctx context.Context) {
-	for wait := (pause{}); ctx.Err() == nil && g.populated(); wait.sleep() {
-		_ = os.WriteFile(filepath.Join(g.path, "cgroup.kill"), []byte("1"), 0) // the next look tells whether it has helped
+	for wait := (pollBackoff{}); ctx.Err() == nil && g.populated(); wait.sleep() {
+		_ = os.WriteFile(filepath.Join(g.path, "cgroup.kill"), []byte("1"), 0) // retried while processes remain
 	}
 }
 
-// populated reports whether there is a process in the group that has not ended.
+// populated reports whether the cgroup contains a live process.
 func (g *cgroup) populated() bool { return g.count("cgroup.events", "populated") > 0 }
 
 func (g *cgroup) outOfMemory() bool { return g != nil && g.count("memory.events", "oom_kill") > 0 }
 
-// count returns a number of a file of the group, 0 if there is none.
+// count reads a counter from a cgroup file. A missing counter is 0.
 func (g *cgroup) count(file, name string) int {
 	data, _ := os.ReadFile(filepath.Join(g.path, file))
 	for line := range strings.Lines(string(data)) {
@@ -188,10 +191,10 @@ func (g *cgroup) remove() {
 	if g.dir != nil {
 		_ = g.dir.Close()
 	}
-	_ = os.Remove(g.path) // the next scheduler finds it, if it cannot be removed
+	_ = os.Remove(g.path) // on failure, the next scheduler removes it
 }
 
-// clearOrphanedCgroups ends and removes what schedulers have left that were killed.
+// clearOrphanedCgroups kills and removes the cgroups of crashed schedulers.
 func clearOrphanedCgroups(ctx context.Context) {
 	own := ownCgroup()
 	if own == "" {
@@ -200,7 +203,7 @@ func clearOrphanedCgroups(ctx context.Context) {
 	for _, parent := range []string{own, filepath.Dir(own)} {
 		groups, _ := filepath.Glob(filepath.Join(parent, ownPrefix+"*"))
 		for _, path := range groups {
-			if mark(strings.TrimPrefix(filepath.Base(path), ownPrefix)).orphaned() {
+			if attemptTag(strings.TrimPrefix(filepath.Base(path), ownPrefix)).orphaned() {
 				g := &cgroup{path: path}
 				g.kill(ctx)
 				g.remove()

@@ -19,90 +19,91 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// A command executes a program of this machine.
-type command struct {
+// A commandRunner runs a program on the local machine.
+type commandRunner struct {
 	Program
-	seat seat
+	sandbox sandbox
 }
 
-// ownPrefix begins the names of an attempt's folder and of its cgroup. A mark follows, so that what is left of a scheduler that was
-// killed is known.
+// ownPrefix prefixes the names of an attempt's directory and cgroup. An attemptTag
+// follows, which identifies orphans after a crash.
 const ownPrefix = "escapement-"
 
-// run is the handler.
-func (c *command) run(ctx context.Context, in Args) (Exit, error) {
+// run is the task handler.
+func (c *commandRunner) run(ctx context.Context, in Args) (Exit, error) {
 	args, secrets, err := c.prepare(ctx, in)
 	if err != nil {
 		return Exit{}, err
 	}
 
-	// The folder is for the result, and to work in unless there is another one.
-	folder, err := os.MkdirTemp("", ownPrefix+string(self())+"*")
+	// Holds the result file and serves as the default working directory.
+	dir, err := os.MkdirTemp("", ownPrefix+string(processTag())+"*")
 	if err != nil {
 		return Exit{}, err
 	}
-	defer os.RemoveAll(folder) //nolint:errcheck // what cannot be removed is the system's to clear, as all in its folder for such files
-	if err := c.seat.own(folder); err != nil {
+	defer os.RemoveAll(dir) //nolint:errcheck // best effort; it is a temporary directory
+	if err := c.sandbox.chown(dir); err != nil {
 		return Exit{}, err
 	}
-	result := filepath.Join(folder, ".escapement-result")
+	result := filepath.Join(dir, ".escapement-result")
 
-	// The context ends the processes by way of their tree, which os/exec does not know.
-	out, errs := newStreams(ctx, secrets)
+	// execute handles cancellation, because os/exec would not kill descendants.
+	out, errs := newOutputWriters(ctx, secrets)
 	cmd := osexec.CommandContext(context.WithoutCancel(ctx), c.Path, args...)
-	cmd.Dir = folder
+	cmd.Dir = dir
 	if c.Dir != "" {
 		cmd.Dir = c.Dir
 	}
 	cmd.Env = append(append(c.path(), c.environment(ctx, in, secrets)...), "ESCAPEMENT_RESULT="+result)
 	cmd.Stdin = strings.NewReader(in.Stdin)
 	cmd.Stdout, cmd.Stderr = out, errs
-	cmd.WaitDelay = pipesDelay
+	cmd.WaitDelay = pipeDrainTimeout
 
 	end, err := c.execute(ctx, cmd)
 	if err != nil {
-		return Exit{}, errors.New(out.secrets.text(err.Error()))
+		return Exit{}, errors.New(out.secrets.redact(err.Error()))
 	}
 	out.close()
 	errs.close()
 
 	exit := Exit{Code: exitCode(cmd.ProcessState), Output: out.last()}
-	var unfit error // matters only if the program has succeeded
-	exit.Result, unfit = readResult(result)
-	if err := conclude(ctx, &c.Program, exit, end, errs); err != nil {
+	var checkErr error // ignored unless the program succeeded
+	exit.Result, checkErr = readResult(result)
+	if err := exitError(ctx, &c.Program, exit, end, errs); err != nil {
 		return Exit{}, err
 	}
-	return exit, unfit
+	return exit, checkErr
 }
 
-// pipesDelay bounds the wait for what a program has written, in case a process that cannot be ended holds its outputs open.
-const pipesDelay = 10 * time.Second
+// pipeDrainTimeout limits the wait for output when a surviving process keeps the
+// pipes open.
+const pipeDrainTimeout = 10 * time.Second
 
-// An ending is what else is known of a program's end.
-type ending struct {
-	told     bool // it was told to stop
-	noMemory bool // it had used up its memory
+// A termination records whether a program was forced to exit.
+type termination struct {
+	stopped   bool // its attempt was canceled
+	oomKilled bool // it exceeded its memory limit
 }
 
-// conclude returns what an end means for the run.
-func conclude(ctx context.Context, p *Program, exit Exit, end ending, errs *stream) error {
+// exitError converts a program's exit into the attempt's error.
+func exitError(ctx context.Context, p *Program, exit Exit, end termination, errs *outputWriter) error {
 	var err error
 	switch {
-	case end.told:
-		// Many programs that are told to stop end with exit code 0, however much of their work is left.
-		err = fmt.Errorf("%w: it ended with exit code %d", context.Cause(ctx), exit.Code)
-	case end.noMemory:
-		err = fmt.Errorf("exit code %d: its %d MiB of memory were used up", exit.Code, p.Limits.Memory>>20)
+	case end.stopped:
+		// Many programs exit with 0 on SIGTERM even if their work is unfinished.
+		err = fmt.Errorf("%w: stopped with exit code %d", context.Cause(ctx), exit.Code)
+	case end.oomKilled:
+		err = fmt.Errorf("exit code %d: memory limit of %d MiB exceeded", exit.Code, p.Limits.Memory>>20)
 	default:
 		err = p.Judge(exit)
 	}
 	if err != nil {
-		return &failure{err, errs.last()}
+		return &programError{err, errs.last()}
 	}
 	return nil
 }
 
-// exitCode returns the code as shells do.
+// exitCode follows the shell convention of 128+n for signal n.
 func exitCode(s *os.ProcessState) int {
 	if status, ok := s.Sys().(syscall.WaitStatus); ok && status.Signaled() {
 		return 128 + int(status.Signal())
@@ -110,11 +111,12 @@ func exitCode(s *os.ProcessState) int {
 	return s.ExitCode()
 }
 
-// maxResult is the most that a result may have: see [scheduler.WithMaxPayload].
+// maxResult is the result size limit in bytes; see [scheduler.WithMaxPayload].
 const maxResult = 1 << 20
 
-// readResult returns the JSON that a program has left in a file, nil if there is none. The program may have another user, so
-// what is there must be a file, not a link to one that only this process can read.
+// readResult returns the JSON in the result file, or nil if there is none. It
+// rejects symlinks, which could expose this process's files to a program running as
+// another user.
 func readResult(path string) (json.RawMessage, error) {
 	info, err := os.Lstat(path)
 	switch {
@@ -123,31 +125,31 @@ func readResult(path string) (json.RawMessage, error) {
 	case err != nil:
 		return nil, err
 	case !info.Mode().IsRegular():
-		return nil, refuse("result: $ESCAPEMENT_RESULT is no file any more")
+		return nil, permanentf("result: $ESCAPEMENT_RESULT is not a regular file")
 	}
 
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, err
 	}
-	defer f.Close() //nolint:errcheck // it was only read
+	defer f.Close() //nolint:errcheck // read-only
 	data, err := io.ReadAll(io.LimitReader(f, maxResult+1))
 	if err != nil {
 		return nil, err
 	}
 	if len(data) > maxResult {
-		return nil, refuse("result: the program has written more than 1 MiB to $ESCAPEMENT_RESULT: %w", scheduler.ErrPayloadTooLarge)
+		return nil, permanentf("result: $ESCAPEMENT_RESULT exceeds 1 MiB: %w", scheduler.ErrPayloadTooLarge)
 	}
 	if data = bytes.TrimSpace(data); len(data) == 0 {
 		return nil, nil
 	}
 	if !json.Valid(data) {
-		return nil, refuse("result: the program has written to $ESCAPEMENT_RESULT what is not JSON")
+		return nil, permanentf("result: $ESCAPEMENT_RESULT is not JSON")
 	}
 	return data, nil
 }
 
-// traceparent returns the trace of ctx as programs and services read it, "" if there is none.
+// traceparent returns the W3C traceparent of ctx, or "" if it has no span.
 func traceparent(ctx context.Context) string {
 	span := trace.SpanContextFromContext(ctx)
 	if !span.IsValid() {
@@ -156,13 +158,13 @@ func traceparent(ctx context.Context) string {
 	return fmt.Sprintf("00-%s-%s-%s", span.TraceID(), span.SpanID(), span.TraceFlags())
 }
 
-// stopGrace returns how long programs have after SIGTERM.
+// stopGrace returns the delay between SIGTERM and SIGKILL.
 func stopGrace(ctx context.Context, grace time.Duration) time.Duration {
 	switch cause := context.Cause(ctx); {
 	case errors.Is(cause, scheduler.ErrLeaseLost):
-		return 0 // another worker may begin at any moment
+		return 0 // another worker may start the run at any moment
 	case errors.Is(cause, scheduler.ErrShutdown):
-		return min(grace, time.Second) // after two, this process ends
+		return min(grace, time.Second) // shutdown waits only two seconds
 	}
 	return grace
 }

@@ -19,7 +19,7 @@ import (
 	"github.com/escapement-go/scheduler/worker/exec"
 )
 
-func TestCommand_TellsItsProgramWhatItNeeds(t *testing.T) {
+func TestCommand_PassesArgsEnvAndStdin(t *testing.T) {
 	t.Setenv("OF_THE_WORKER", "not for programs")
 	task := exec.Command("report")
 	p := sh(`
@@ -34,7 +34,7 @@ func TestCommand_TellsItsProgramWhatItNeeds(t *testing.T) {
 	p.Stdin = true
 	s, _ := start(t, exec.WithCommand(task, p))
 
-	run, exit, err := do(t, s, task, exec.Args{
+	run, exit, err := runTask(t, s, task, exec.Args{
 		Params: map[string]string{"target": "db"}, Extra: []string{"--quick", "--and clean"}, Stdin: "from stdin\n",
 	})
 	if err != nil {
@@ -49,36 +49,36 @@ func TestCommand_TellsItsProgramWhatItNeeds(t *testing.T) {
 	}
 }
 
-func TestCommand_RefusesWhatIsNotDeclared(t *testing.T) {
+func TestCommand_RejectsInvalidInput(t *testing.T) {
 	anything := exec.Params{"text": regexp.MustCompile(`(?s).*`)}
 	for name, c := range map[string]struct {
 		program exec.Program
 		in      exec.Args
 		want    string
 	}{
-		"a parameter that is missing":        {exec.Program{Params: exec.Params{"a": exec.Word}}, exec.Args{}, `parameter "a" is missing`},
-		"a parameter that nobody declared":   {exec.Program{}, args("b", "x"), `there is no parameter "b"`},
-		"an option":                          {exec.Program{Params: exec.Params{"a": exec.Word}}, args("a", "-rf"), "does not match"},
-		"a path":                             {exec.Program{Params: exec.Params{"a": exec.Word}}, args("a", "../etc"), "does not match"},
-		"shell code":                         {exec.Program{Params: exec.Params{"a": exec.Word}}, args("a", "a;reboot"), "does not match"},
-		"a match of a part":                  {exec.Program{Params: exec.Params{"a": regexp.MustCompile(`(?m)^[a-z]+$`)}}, args("a", "a\n-rf"), "does not match"},
-		"an option where all texts may be":   {exec.Program{Args: []string{"{text}"}, Params: anything}, args("text", "-rf"), "would be an option"},
-		"a zero byte where all texts may be": {exec.Program{Args: []string{"{text}"}, Params: anything}, args("text", "a\x00b"), "zero byte"},
-		"further arguments":                  {exec.Program{}, exec.Args{Extra: []string{"x"}}, "takes no further arguments"},
-		"other further arguments":            {exec.Program{Extra: exec.Word}, exec.Args{Extra: []string{"x", "--all"}}, "further argument 2 does not match"},
-		"an input":                           {exec.Program{}, exec.Args{Stdin: "x"}, "takes no input"},
+		"missing parameter":            {exec.Program{Params: exec.Params{"a": exec.Word}}, exec.Args{}, `parameter "a" is missing`},
+		"undeclared parameter":         {exec.Program{}, args("b", "x"), `unknown parameter "b"`},
+		"flag":                         {exec.Program{Params: exec.Params{"a": exec.Word}}, args("a", "-rf"), "does not match"},
+		"path traversal":               {exec.Program{Params: exec.Params{"a": exec.Word}}, args("a", "../etc"), "does not match"},
+		"shell code":                   {exec.Program{Params: exec.Params{"a": exec.Word}}, args("a", "a;reboot"), "does not match"},
+		"partial match":                {exec.Program{Params: exec.Params{"a": regexp.MustCompile(`(?m)^[a-z]+$`)}}, args("a", "a\n-rf"), "does not match"},
+		"flag with permissive pattern": {exec.Program{Args: []string{"{text}"}, Params: anything}, args("text", "-rf"), "parsed as a flag"},
+		"NUL with permissive pattern":  {exec.Program{Args: []string{"{text}"}, Params: anything}, args("text", "a\x00b"), "NUL byte"},
+		"undeclared extra arguments":   {exec.Program{}, exec.Args{Extra: []string{"x"}}, "does not accept extra arguments"},
+		"mismatched extra argument":    {exec.Program{Extra: exec.Word}, exec.Args{Extra: []string{"x", "--all"}}, "extra argument 2 does not match"},
+		"undeclared stdin":             {exec.Program{}, exec.Args{Stdin: "x"}, "does not accept standard input"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			task := exec.Command("t", soon)
-			c.program.Path, c.program.User = "echo", me()
+			task := exec.Command("t", retryOnce)
+			c.program.Path, c.program.User = "echo", currentUser()
 			s, _ := start(t, exec.WithCommand(task, c.program))
-			run, exit, err := do(t, s, task, c.in)
+			run, exit, err := runTask(t, s, task, c.in)
 			if err == nil {
-				t.Fatalf("it has run: %+v", exit)
+				t.Fatalf("exit = %+v, want an error", exit)
 			}
 			contains(t, "error", run.Error, c.want)
 			if run.Attempt != 1 {
-				t.Errorf("it was tried %d times", run.Attempt)
+				t.Errorf("attempts = %d, want 1", run.Attempt)
 			}
 		})
 	}
@@ -86,84 +86,84 @@ func TestCommand_RefusesWhatIsNotDeclared(t *testing.T) {
 
 func args(name, value string) exec.Args { return exec.Args{Params: map[string]string{name: value}} }
 
-func TestCommand_OptionsEndWhereTheWorkerSaysSo(t *testing.T) {
+func TestCommand_AllowsLeadingDashAfterSeparator(t *testing.T) {
 	task := exec.Command("t")
 	s, _ := start(t, exec.WithCommand(task, exec.Program{
-		Path: "echo", User: me(), Args: []string{"--", "{text}"}, Params: exec.Params{"text": regexp.MustCompile(`.*`)},
+		Path: "echo", User: currentUser(), Args: []string{"--", "{text}"}, Params: exec.Params{"text": regexp.MustCompile(`.*`)},
 	}))
-	_, exit, err := do(t, s, task, args("text", "-n; $(reboot) *"))
+	_, exit, err := runTask(t, s, task, args("text", "-n; $(reboot) *"))
 	if want := "-- -n; $(reboot) *\n"; err != nil || exit.Output != want {
 		t.Errorf("got %q and %v, want %q", exit.Output, err, want)
 	}
 }
 
-func TestWithCommand_IsRefusedWithTheReason(t *testing.T) {
+func TestWithCommand_RejectsInvalidProgram(t *testing.T) {
 	word := exec.Params{"name": exec.Word}
 	for name, c := range map[string]struct {
 		program exec.Program
 		want    string
 	}{
-		"no program":                  {exec.Program{}, "a program needs a Path"},
-		"a program that is not there": {exec.Program{Path: "no-such-program"}, `"no-such-program"`},
-		"a parameter nobody knows":    {exec.Program{Path: "echo", Args: []string{"{nam}"}, Params: word}, `{nam} in "{nam}" names no parameter`},
-		"a nil pattern":               {exec.Program{Path: "echo", Params: exec.Params{"name": nil}}, "most are exec.Word"},
-		"a pattern without an end":    {exec.Program{Path: "echo", Params: exec.Params{"name": regexp.MustCompile(`\Qa.b`)}}, "cannot be a part of another"},
-		"a parameter as code":         {exec.Program{Path: "sh", Args: []string{"-ec", "rm {name}"}, Params: word}, "$ESCAPEMENT_PARAM_NAME"},
-		"a parameter as code, later":  {exec.Program{Path: "env", Args: []string{"A=1", "bash", "-c", "rm {name}"}, Params: word}, "would become code"},
-		"a parameter as code, behind": {exec.Program{Path: "sh", Args: []string{"-c", "-x", "--", "rm {name}"}, Params: word}, "would become code"},
-		"a parameter as code, within": {exec.Program{Path: "sh", Args: []string{"-crm {name}"}, Params: word}, "would become code"},
-		"a parameter as a filter":     {exec.Program{Path: "awk", Args: []string{"-v", "n={name}", "/{name}/"}, Params: word}, `"/{name}/"`},
-		"a variable of ours":          {exec.Program{Path: "echo", Env: map[string]string{"ESCAPEMENT_FENCE": "1"}}, "is the scheduler's"},
-		"a secret that is nil":        {exec.Program{Path: "echo", Secrets: map[string]exec.Secret{"KEY": nil}}, `secret "KEY" is nil`},
-		"a limit below zero":          {exec.Program{Path: "echo", Limits: exec.Limits{CPU: -1}}, "below zero"},
-		"a user nobody knows":         {exec.Program{Path: "echo", User: "no-such-user"}, `user "no-such-user"`},
+		"no program":               {exec.Program{}, "program requires a Path"},
+		"program not found":        {exec.Program{Path: "no-such-program"}, `"no-such-program"`},
+		"undeclared parameter":     {exec.Program{Path: "echo", Args: []string{"{nam}"}, Params: word}, `{nam} in "{nam}" is not a declared parameter`},
+		"nil pattern":              {exec.Program{Path: "echo", Params: exec.Params{"name": nil}}, "pattern is nil"},
+		"unterminated pattern":     {exec.Program{Path: "echo", Params: exec.Params{"name": regexp.MustCompile(`\Qa.b`)}}, "cannot be anchored"},
+		"parameter in code":        {exec.Program{Path: "sh", Args: []string{"-ec", "rm {name}"}, Params: word}, "$ESCAPEMENT_PARAM_NAME"},
+		"code after env":           {exec.Program{Path: "env", Args: []string{"A=1", "bash", "-c", "rm {name}"}, Params: word}, "executed as code"},
+		"code after more flags":    {exec.Program{Path: "sh", Args: []string{"-c", "-x", "--", "rm {name}"}, Params: word}, "executed as code"},
+		"code attached to flag":    {exec.Program{Path: "sh", Args: []string{"-crm {name}"}, Params: word}, "executed as code"},
+		"parameter in awk program": {exec.Program{Path: "awk", Args: []string{"-v", "n={name}", "/{name}/"}, Params: word}, `"/{name}/"`},
+		"reserved variable":        {exec.Program{Path: "echo", Env: map[string]string{"ESCAPEMENT_FENCE": "1"}}, "invalid or reserved"},
+		"nil secret":               {exec.Program{Path: "echo", Secrets: map[string]exec.Secret{"KEY": nil}}, `secret "KEY" is nil`},
+		"negative limit":           {exec.Program{Path: "echo", Limits: exec.Limits{CPU: -1}}, "must not be negative"},
+		"unknown user":             {exec.Program{Path: "echo", User: "no-such-user"}, `user "no-such-user"`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := scheduler.New(exec.WithCommand(exec.Command("t"), c.program))
 			if !errors.Is(err, scheduler.ErrInvalid) {
-				t.Fatalf("got %v", err)
+				t.Fatalf("unexpected error: %v", err)
 			}
 			contains(t, "error", err.Error(), `scheduler: task "t": `, c.want)
 		})
 	}
 }
 
-func TestCommand_ExitCodesDecide(t *testing.T) {
+func TestCommand_ClassifiesExit(t *testing.T) {
 	for name, c := range map[string]struct {
 		script   string
 		judge    func(exec.Exit) error
 		attempts int
-		want     string // "": it succeeds
+		want     string // "" for success
 	}{
-		"0 is success":             {"exit 0", nil, 1, ""},
-		"1 is retried":             {"echo first >&2; echo last >&2; exit 1", nil, 2, "exit code 1: last\n\nfirst\nlast"},
-		"64 is permanent":          {"exit 64", nil, 1, "exit code 64"},
-		"127 is permanent":         {"no-such-program", nil, 1, "exit code 127: "},
-		"a signal is retried":      {"kill -KILL $$", nil, 2, "exit code 137: ended by signal 9"},
-		"255 is of no signal":      {"echo broken >&2; exit 255", nil, 2, "exit code 255: broken"},
-		"a judge may know better":  {"echo none found; exit 1", func(exec.Exit) error { return nil }, 1, ""},
-		"a judge sees the output":  {"echo broken", func(e exec.Exit) error { return scheduler.Permanent(errors.New("it says " + e.Output)) }, 1, "it says broken"},
-		"a result has to be JSON":  {"echo oops > $ESCAPEMENT_RESULT", nil, 1, "is not JSON"},
-		"a result has its bounds":  {`(printf '"'; head -c 2000000 /dev/zero | tr '\0' 1; printf '"') > $ESCAPEMENT_RESULT`, nil, 1, "more than 1 MiB"},
-		"a result is no link":      {"ln -s /etc/passwd $ESCAPEMENT_RESULT", nil, 1, "is no file"},
-		"a folder is not a result": {"mkdir $ESCAPEMENT_RESULT", nil, 1, "is no file"},
+		"0 is success":          {"exit 0", nil, 1, ""},
+		"1 is retried":          {"echo first >&2; echo last >&2; exit 1", nil, 2, "exit code 1: last\n\nfirst\nlast"},
+		"64 is permanent":       {"exit 64", nil, 1, "exit code 64"},
+		"127 is permanent":      {"no-such-program", nil, 1, "exit code 127: "},
+		"a signal is retried":   {"kill -KILL $$", nil, 2, "exit code 137: killed by signal 9"},
+		"255 is not a signal":   {"echo broken >&2; exit 255", nil, 2, "exit code 255: broken"},
+		"Judge overrides code":  {"echo none found; exit 1", func(exec.Exit) error { return nil }, 1, ""},
+		"Judge receives output": {"echo broken", func(e exec.Exit) error { return scheduler.Permanent(errors.New("output: " + e.Output)) }, 1, "output: broken"},
+		"result is not JSON":    {"echo oops > $ESCAPEMENT_RESULT", nil, 1, "is not JSON"},
+		"result too large":      {`(printf '"'; head -c 2000000 /dev/zero | tr '\0' 1; printf '"') > $ESCAPEMENT_RESULT`, nil, 1, "exceeds 1 MiB"},
+		"result is a symlink":   {"echo 1 > target; ln -s target $ESCAPEMENT_RESULT", nil, 1, "not a regular file"},
+		"result is a directory": {"mkdir $ESCAPEMENT_RESULT", nil, 1, "not a regular file"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			task := exec.Command("t", soon)
+			task := exec.Command("t", retryOnce)
 			p := sh(c.script)
 			p.Judge = c.judge
 			s, _ := start(t, exec.WithCommand(task, p))
-			run, _, err := do(t, s, task, exec.Args{})
+			run, _, err := runTask(t, s, task, exec.Args{})
 			if (err == nil) != (c.want == "") || !strings.Contains(run.Error, c.want) || run.Attempt != c.attempts {
-				t.Errorf("after %d attempts: %v, with the text %q; want %d and %q", run.Attempt, err, run.Error, c.attempts, c.want)
+				t.Errorf("got %d attempts, %v, run error %q; want %d and %q", run.Attempt, err, run.Error, c.attempts, c.want)
 			}
 		})
 	}
 }
 
-func TestCommand_WritesNoSecret(t *testing.T) {
+func TestCommand_RedactsSecrets(t *testing.T) {
 	const secret = "s3cr3t/with?signs&more"
-	task := exec.Command("t", soon)
+	task := exec.Command("t", retryOnce)
 	fetched := 0
 	p := sh(`
 		echo "before $KEY after"
@@ -175,31 +175,31 @@ func TestCommand_WritesNoSecret(t *testing.T) {
 	p.Judge = func(e exec.Exit) error { output = e.Output; return errors.New("failed") }
 	s, lines := start(t, exec.WithCommand(task, p))
 
-	run, _, _ := do(t, s, task, exec.Args{})
+	run, _, _ := runTask(t, s, task, exec.Args{})
 	if fetched != 2 || run.Error != "failed: ***" {
-		t.Errorf("fetched %d times, and the error is %q", fetched, run.Error)
+		t.Errorf("got %d fetches and error %q, want 2 and a redacted error", fetched, run.Error)
 	}
 	contains(t, "output", output, "before *** after\n", "***")
 	if encoded := base64.StdEncoding.EncodeToString([]byte("user:" + secret)); strings.Contains(output, encoded[8:16]) {
-		t.Errorf("%q has a part of %s", output, encoded)
+		t.Errorf("output %q leaks part of %s", output, encoded)
 	}
 	for range 6 {
 		if line := <-lines; strings.Contains(line, "s3cr3t") {
-			t.Errorf("the log has %q", line)
+			t.Errorf("log line %q leaks the secret", line)
 		}
 	}
 
 	p.Secrets["KEY"] = func(context.Context) (string, error) { return "", errors.New("vault is sealed") }
-	other := exec.Command("other", soon)
+	other := exec.Command("other", retryOnce)
 	s, _ = start(t, exec.WithCommand(other, p))
-	run, _, _ = do(t, s, other, exec.Args{})
+	run, _, _ = runTask(t, s, other, exec.Args{})
 	contains(t, "error", run.Error, `secret "KEY": vault is sealed`)
 }
 
-// The vault takes its time, and does not look at its context. Meanwhile somebody has canceled the run.
-func TestCommand_DoesNotBeginAfterACancel(t *testing.T) {
-	before, _ := start(t, exec.WithCommand(exec.Command("t"), sh(""))) // the first command of a process looks for what others have left
-	if _, _, err := do(t, before, exec.Command("t"), exec.Args{}); err != nil {
+// The run is canceled while a slow Secret ignores its context.
+func TestCommand_DoesNotStartAfterCancel(t *testing.T) {
+	before, _ := start(t, exec.WithCommand(exec.Command("t"), sh(""))) // get the first orphan sweep out of the way
+	if _, _, err := runTask(t, before, exec.Command("t"), exec.Args{}); err != nil {
 		t.Fatal(err)
 	}
 
@@ -229,9 +229,9 @@ func TestCommand_DoesNotBeginAfterACancel(t *testing.T) {
 	}
 }
 
-func TestCommand_ItsOutputMayHaveNoEnd(t *testing.T) {
+func TestCommand_HandlesUnboundedOutput(t *testing.T) {
 	task := exec.Command("t")
-	s, lines := start(t, exec.WithCommand(task, sh("yes so it goes on and on")))
+	s, lines := start(t, exec.WithCommand(task, sh("yes endless output")))
 	future, err := task.Enqueue(t.Context(), s, exec.Args{})
 	if err != nil {
 		t.Fatal(err)
@@ -243,12 +243,12 @@ func TestCommand_ItsOutputMayHaveNoEnd(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := future.Wait(t.Context()); !errors.Is(err, scheduler.ErrCanceled) {
-		t.Errorf("got %v", err)
+		t.Errorf("unexpected error: %v", err)
 	}
 
 	last := exec.Command("last")
 	s, _ = start(t, exec.WithCommand(last, sh("yes 0123456 | head -n 100000; echo the end")))
-	_, exit, err := do(t, s, last, exec.Args{})
+	_, exit, err := runTask(t, s, last, exec.Args{})
 	if err != nil || len(exit.Output) != 4<<10 || !strings.HasSuffix(exit.Output, "0123456\nthe end\n") {
 		t.Errorf("got %d bytes of output and %v", len(exit.Output), err)
 	}
@@ -256,31 +256,31 @@ func TestCommand_ItsOutputMayHaveNoEnd(t *testing.T) {
 
 func TestWithCommand_LimitsAndUsersNeedLinux(t *testing.T) {
 	if runtime.GOOS == "linux" {
-		t.Skip("this is Linux")
+		t.Skip("applies only outside Linux")
 	}
 	_, err := scheduler.New(exec.WithCommand(exec.Command("t"), exec.Program{Path: "echo", Limits: exec.Limits{CPU: 1}}))
 	if !errors.Is(err, scheduler.ErrInvalid) {
-		t.Errorf("got %v", err)
+		t.Errorf("unexpected error: %v", err)
 	}
 }
 
-func TestCommand_KnowsItsTrace(t *testing.T) {
+func TestCommand_PropagatesTrace(t *testing.T) {
 	span := trace.NewSpanContext(trace.SpanContextConfig{TraceID: trace.TraceID{1}, SpanID: trace.SpanID{2}, TraceFlags: trace.FlagsSampled})
 	headers := make(chan string, 1)
 	address := serve(t, func(_ http.ResponseWriter, r *http.Request) { headers <- r.Header.Get("traceparent") })
 	command, call := exec.Command("command"), exec.HTTP("call")
 	s, _ := start(t,
 		exec.WithCommand(command, sh(`echo "$TRACEPARENT"`)),
-		exec.WithHTTP(call, exec.Endpoint{URL: address, Allow: here}),
+		exec.WithHTTP(call, exec.Endpoint{URL: address, Allow: loopback}),
 		scheduler.WithMiddleware(func(ctx context.Context, next func(context.Context) error) error {
 			return next(trace.ContextWithSpanContext(ctx, span))
 		}))
 
 	const want = "00-01000000000000000000000000000000-0200000000000000-01"
-	if _, exit, err := do(t, s, command, exec.Args{}); exit.Output != want+"\n" || err != nil {
+	if _, exit, err := runTask(t, s, command, exec.Args{}); exit.Output != want+"\n" || err != nil {
 		t.Errorf("the command got %q, %v", exit.Output, err)
 	}
-	if _, _, err := do(t, s, call, exec.Request{}); err != nil {
+	if _, _, err := runTask(t, s, call, exec.Request{}); err != nil {
 		t.Fatal(err)
 	}
 	if got := <-headers; got != want {

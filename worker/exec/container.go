@@ -17,75 +17,77 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// A Container is where a program runs that is not to see the worker's machine.
+// A Container isolates a program from the worker's machine.
 //
-// It has no network, its files can be read and not written, except in /tmp, and its processes have no capabilities and get none.
+// It has no network by default. Its root file system is read-only except for /tmp,
+// and its processes have no capabilities and cannot gain privileges.
 type Container struct {
-	Image   string   // such as registry.internal/render@sha256:…; it is pulled if the engine does not have it
-	Socket  string   // of the engine, Docker or Podman; default: /var/run/docker.sock
-	Network string   // a network of the engine; default: none
-	Volumes []string // folders of the machine or volumes of the engine that it sees, such as "/srv/in:/in:ro"
+	Image   string   // such as registry.internal/render@sha256:…; pulled if missing
+	Socket  string   // Docker or Podman socket; default: /var/run/docker.sock
+	Network string   // network name; default: none
+	Volumes []string // bind mounts or named volumes, such as "/srv/in:/in:ro"
 }
 
-// WithContainer makes this scheduler execute a program in a new container for each run of the task. Callers see no difference
-// to [WithCommand]. Where p has no Path, Dir, User or PATH, those of the image count. There is no $ESCAPEMENT_RESULT: what the
-// program answers is its output.
+// WithContainer registers a handler that runs p in a new container for each
+// attempt. Callers use the task as with [WithCommand]. Path, Dir, User and PATH
+// default to the image's. $ESCAPEMENT_RESULT is unavailable; return data on
+// standard output instead.
 func WithContainer(task scheduler.Task[Args, Exit], in Container, p Program) scheduler.Option {
 	declared, err := p.compile()
-	faults := []error{err}
+	errs := []error{err}
 	in.Socket = cmp.Or(in.Socket, "/var/run/docker.sock")
 	if in.Image == "" || !filepath.IsAbs(in.Socket) {
-		faults = append(faults, fmt.Errorf("a container needs an Image, and a Socket with its whole path: %w", scheduler.ErrInvalid))
+		errs = append(errs, fmt.Errorf("container requires an Image and an absolute Socket path: %w", scheduler.ErrInvalid))
 	}
-	if err := invalid(task.Name(), faults...); err != nil {
+	if err := invalid(task.Name(), errs...); err != nil {
 		return root.InvalidOption(err)
 	}
-	c := &contained{Program: declared, in: in}
+	c := &containerRunner{Program: declared, container: in}
 	return scheduler.WithHandler(task, c.run)
 }
 
-// A contained executes a program in containers.
-type contained struct {
+// A containerRunner runs a program in a container.
+type containerRunner struct {
 	Program
-	in   Container
-	left leftovers
+	container Container
+	orphans   orphanSweeper
 }
 
-// Labels of containers.
+// Container labels.
 const (
-	labelRun  = "escapement.run"
-	labelMark = "escapement.mark" // see mark
+	labelRun = "escapement.run"
+	labelTag = "escapement.mark" // see attemptTag
 )
 
-// run is the handler.
-func (c *contained) run(ctx context.Context, in Args) (Exit, error) {
+// run is the task handler.
+func (c *containerRunner) run(ctx context.Context, in Args) (Exit, error) {
 	args, secrets, err := c.prepare(ctx, in)
 	if err != nil {
 		return Exit{}, err
 	}
 
-	e := newEngine(c.in.Socket)
-	if err := e.greet(ctx); err != nil {
+	e := newEngineClient(c.container.Socket)
+	if err := e.negotiateVersion(ctx); err != nil {
 		return Exit{}, err
 	}
-	if err := c.left.clear(ctx, func(ctx context.Context) error { return clearContainers(ctx, e) }); err != nil {
+	if err := c.orphans.clear(ctx, func(ctx context.Context) error { return clearContainers(ctx, e) }); err != nil {
 		return Exit{}, err
 	}
 
-	// The name is ours, so the container is found and removed even if the engine's answer is lost. It must not outlive
-	// the attempt: its end is awaited also when the attempt's time is over.
+	// Choosing the name lets us remove the container even if the create response is
+	// lost. It must not outlive the attempt, so removal ignores cancellation.
 	x := scheduler.Current(ctx)
 	name := fmt.Sprintf("escapement-%v-%d", x.ID(), x.Fence())
 	defer func() {
 		if err := remove(context.WithoutCancel(ctx), e, name); err != nil {
-			logger(ctx).Warn(notRemoved, keyContainer, name, keyError, err)
+			logger(ctx).Warn(msgRemoveFailed, keyContainer, name, keyError, err)
 		}
 	}()
 	if err := c.create(ctx, e, name, c.spec(ctx, in, args, secrets)); err != nil {
 		return Exit{}, err
 	}
 
-	out, errs := newStreams(ctx, secrets)
+	out, errs := newOutputWriters(ctx, secrets)
 	code, end, err := c.execute(ctx, e, name, in.Stdin, out, errs)
 	if err != nil {
 		return Exit{}, err
@@ -93,112 +95,114 @@ func (c *contained) run(ctx context.Context, in Args) (Exit, error) {
 	out.close()
 	errs.close()
 	exit := Exit{Code: code, Output: out.last()}
-	return exit, conclude(ctx, &c.Program, exit, end, errs)
+	return exit, exitError(ctx, &c.Program, exit, end, errs)
 }
 
-// execute starts a container, and returns once it has ended and all that it has written is there.
-func (c *contained) execute(ctx context.Context, e *engine, name, stdin string, out, errs io.Writer) (code int, end ending, err error) {
+// execute starts a container and waits for its exit and remaining output.
+func (c *containerRunner) execute(ctx context.Context, e *engineClient, name, stdin string, out, errs io.Writer) (code int, end termination, err error) {
 	streams, err := e.attach(ctx, name, c.Stdin)
 	if err != nil {
 		return 0, end, err
 	}
-	defer streams.Close() //nolint:errcheck // its end was read
+	defer streams.Close() //nolint:errcheck // already drained
 
-	// Engines say of a container that has never run that it ended well. So this answer counts, and not only that of await.
+	// Engines report exit code 0 for a container that never started, so await alone
+	// would miss this error.
 	if err := e.call(ctx, http.MethodPost, "/containers/"+name+"/start", nil, nil); err != nil {
 		return 0, end, err
 	}
 
-	// Both end with the container or, at the latest, with the deadline below.
+	// Both goroutines exit with the container, or at the deadline below.
 	var pipes sync.WaitGroup
-	var cut error
-	pipes.Go(func() { cut = streams.copyTo(out, errs) })
+	var copyErr error
+	pipes.Go(func() { copyErr = streams.copyTo(out, errs) })
 	if c.Stdin {
-		pipes.Go(func() { streams.feed(stdin) })
+		pipes.Go(func() { streams.writeStdin(stdin) })
 	}
 	code, end, err = c.await(ctx, e, name)
-	_ = streams.SetDeadline(time.Now().Add(pipesDelay)) // a connection that cannot have one is closed already
+	_ = streams.SetDeadline(time.Now().Add(pipeDrainTimeout)) // fails only if already closed
 	pipes.Wait()
-	if cut != nil && err == nil {
-		logger(ctx).Warn("the container's output is not complete", keyError, cut)
+	if copyErr != nil && err == nil {
+		logger(ctx).Warn("container output is incomplete", keyError, copyErr)
 	}
 	return code, end, err
 }
 
-const notRemoved = "a container cannot be removed"
+const msgRemoveFailed = "cannot remove container"
 
-// Keys of a log line.
+// Log attribute keys.
 const (
 	keyContainer = "container"
 	keyError     = "error"
 )
 
-// clearContainers removes containers of this run's earlier attempts, and those of schedulers of this machine that were killed.
-func clearContainers(ctx context.Context, e *engine) error {
+// clearContainers removes containers left by this run's earlier attempts and by
+// crashed schedulers on this machine.
+func clearContainers(ctx context.Context, e *engineClient) error {
 	x := scheduler.Current(ctx)
-	var there []struct {
+	var containers []struct {
 		ID     string
 		Labels map[string]string
 	}
 	filter := url.QueryEscape(`{"label":["` + labelRun + `"]}`)
-	if err := e.call(ctx, http.MethodGet, "/containers/json?all=1&filters="+filter, nil, &there); err != nil {
+	if err := e.call(ctx, http.MethodGet, "/containers/json?all=1&filters="+filter, nil, &containers); err != nil {
 		return err
 	}
-	for _, one := range there {
-		own := one.Labels[labelRun] == x.ID().String()
-		if !own && !mark(one.Labels[labelMark]).orphaned() {
+	for _, container := range containers {
+		own := container.Labels[labelRun] == x.ID().String()
+		if !own && !attemptTag(container.Labels[labelTag]).orphaned() {
 			continue
 		}
-		switch err := remove(ctx, e, one.ID); {
+		switch err := remove(ctx, e, container.ID); {
 		case err != nil && own:
 			return err
-		case err != nil: // that is no reason for this run to fail
-			logger(ctx).Warn(notRemoved, keyContainer, one.ID, keyError, err)
+		case err != nil: // another run's orphan must not fail this run
+			logger(ctx).Warn(msgRemoveFailed, keyContainer, container.ID, keyError, err)
 		}
 	}
 	return nil
 }
 
-// remove ends a container, if it runs, and waits until it is gone.
-func remove(ctx context.Context, e *engine, name string) error {
+// remove force-removes a container and waits until it is gone.
+func remove(ctx context.Context, e *engineClient, name string) error {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	for {
 		err := e.call(ctx, http.MethodDelete, "/containers/"+name+"?force=1&v=1", nil, nil)
-		if refused(err, http.StatusNotFound) {
+		if hasStatus(err, http.StatusNotFound) {
 			return nil
 		}
-		if !refused(err, http.StatusConflict) || ctx.Err() != nil {
+		if !hasStatus(err, http.StatusConflict) || ctx.Err() != nil {
 			return err
 		}
-		clock.Sleep(ctx, 100*time.Millisecond) // somebody else removes it, as when two tasks begin at once
+		clock.Sleep(ctx, 100*time.Millisecond) // a concurrent removal is in progress
 	}
 }
 
-// create makes the container, with an image that is there or can be had.
-func (c *contained) create(ctx context.Context, e *engine, name string, spec map[string]any) error {
+// create creates the container, pulling the image if necessary.
+func (c *containerRunner) create(ctx context.Context, e *engineClient, name string, spec map[string]any) error {
 	path := "/containers/create?name=" + name
 	err := e.call(ctx, http.MethodPost, path, spec, nil)
-	if !refused(err, http.StatusNotFound) {
+	if !hasStatus(err, http.StatusNotFound) {
 		return err
 	}
 
-	if err := e.pull(ctx, c.in.Image); err != nil {
+	if err := e.pull(ctx, c.container.Image); err != nil {
 		return err
 	}
 	return e.call(ctx, http.MethodPost, path, spec, nil)
 }
 
-// spec describes the container as the engine wants it.
-func (c *contained) spec(ctx context.Context, in Args, args []string, secrets map[string]string) map[string]any {
+// spec returns the body of the create request.
+func (c *containerRunner) spec(ctx context.Context, in Args, args []string, secrets map[string]string) map[string]any {
 	spec := map[string]any{
-		"Image": c.in.Image, "Cmd": args, "Env": c.environment(ctx, in, secrets), "User": c.User, "WorkingDir": c.Dir,
-		"Labels":       map[string]string{labelRun: scheduler.Current(ctx).ID().String(), labelMark: string(newMark())},
+		"Image": c.container.Image, "Cmd": args, "Env": c.environment(ctx, in, secrets), "User": c.User, "WorkingDir": c.Dir,
+		"Labels":       map[string]string{labelRun: scheduler.Current(ctx).ID().String(), labelTag: string(newAttemptTag())},
 		"AttachStdout": true, "AttachStderr": true, "AttachStdin": c.Stdin, "OpenStdin": c.Stdin, "StdinOnce": c.Stdin,
 		"HostConfig": map[string]any{
-			"NetworkMode": cmp.Or(c.in.Network, "none"), "Binds": c.in.Volumes, "Tmpfs": map[string]string{"/tmp": ""}, "ReadonlyRootfs": true,
+			"NetworkMode": cmp.Or(c.container.Network, "none"), "Binds": c.container.Volumes, "Tmpfs": map[string]string{"/tmp": ""}, "ReadonlyRootfs": true,
 			"CapDrop": []string{"ALL"}, "SecurityOpt": []string{"no-new-privileges"},
-			"LogConfig": map[string]any{"Type": "none"}, // it has gone to the run's
+			"LogConfig": map[string]any{"Type": "none"}, // output goes to the run log
 			"Memory":    c.Limits.Memory, "MemorySwap": c.Limits.Memory, "NanoCpus": int64(c.Limits.CPU * 1e9), "PidsLimit": c.Limits.Processes,
 		},
 	}
@@ -208,54 +212,54 @@ func (c *contained) spec(ctx context.Context, in Args, args []string, secrets ma
 	return spec
 }
 
-// await returns the exit code of a container once it has ended, and ends it when its attempt has to stop.
-func (c *contained) await(ctx context.Context, e *engine, name string) (code int, end ending, err error) {
+// await waits for the container to exit, stopping it when ctx is done.
+func (c *containerRunner) await(ctx context.Context, e *engineClient, name string) (code int, end termination, err error) {
 	var ended struct{ StatusCode int }
 	err = e.wait(ctx, name, &ended)
 	if err != nil && ctx.Err() != nil {
 		grace := stopGrace(ctx, c.Grace)
 		last, cancel := context.WithTimeout(context.WithoutCancel(ctx), grace+callTimeout)
 		defer cancel()
-		go func() { // ends with last
+		go func() { // exits when await returns
 			select {
 			case <-worker.Current(ctx).Lost():
-				cancel() // the container is removed at once, for another worker may begin
+				cancel() // skip the grace period: another worker may start the run
 			case <-last.Done():
 			}
 		}()
 		seconds := int((grace + time.Second - 1) / time.Second)
-		if end.told, err = e.stop(last, name, seconds); err == nil {
+		if end.stopped, err = e.stop(last, name, seconds); err == nil {
 			err = e.wait(last, name, &ended)
 		}
 	}
-	if err != nil || end.told || c.Limits.Memory == 0 {
+	if err != nil || end.stopped || c.Limits.Memory == 0 {
 		return ended.StatusCode, end, err
 	}
 
-	// The program has ended, and its work is not done again because this question has no answer.
+	// The program has finished, so a failed inspection must not cause a retry.
 	var seen struct{ State struct{ OOMKilled bool } }
 	if err := e.call(context.WithoutCancel(ctx), http.MethodGet, "/containers/"+name+"/json", nil, &seen); err != nil {
-		logger(ctx).Warn("it is not known whether the container has used up its memory", keyError, err)
+		logger(ctx).Warn("cannot check whether the container ran out of memory", keyError, err)
 	}
-	end.noMemory = seen.State.OOMKilled
+	end.oomKilled = seen.State.OOMKilled
 	return ended.StatusCode, end, nil
 }
 
-// patience is how long an engine may be away while a container runs.
-const patience = time.Minute
+// maxEngineOutage is how long the engine may be unreachable during an attempt.
+const maxEngineOutage = time.Minute
 
-// wait returns once the container has ended, or the context.
-func (e *engine) wait(ctx context.Context, name string, ended any) error {
-	for until := time.Now().Add(patience); ; {
-		asked := time.Now()
-		err := e.ask(ctx, http.MethodPost, "/containers/"+name+"/wait", nil, ended)
-		if _, answered := errors.AsType[*refusal](err); err == nil || answered || ctx.Err() != nil || asked.After(until) {
+// wait blocks until the container exits or ctx is done.
+func (e *engineClient) wait(ctx context.Context, name string, ended any) error {
+	for until := time.Now().Add(maxEngineOutage); ; {
+		sent := time.Now()
+		err := e.do(ctx, http.MethodPost, "/containers/"+name+"/wait", nil, ended)
+		if _, answered := errors.AsType[*engineError](err); err == nil || answered || ctx.Err() != nil || sent.After(until) {
 			return err
 		}
 
 		const again = time.Second
-		if time.Since(asked) > again { // it was there until now
-			until = time.Now().Add(patience)
+		if time.Since(sent) > again { // the engine was reachable until now
+			until = time.Now().Add(maxEngineOutage)
 		}
 		clock.Sleep(ctx, again)
 	}

@@ -16,18 +16,18 @@ import (
 	"time"
 )
 
-// An engine is Docker's, or another one that speaks its language, as Podman does, behind a Unix socket.
-type engine struct {
+// An engineClient calls the Docker Engine API (Docker or Podman) on a Unix socket.
+type engineClient struct {
 	socket  string
-	version string // of its API; the engine says it
+	version string // API path prefix, set by negotiateVersion
 	client  http.Client
 }
 
-// callTimeout is for calls that wait for nothing but the engine itself. Some copy a whole image.
+// callTimeout limits engine calls. It is long because some copy a whole image.
 const callTimeout = 2 * time.Minute
 
-func newEngine(socket string) *engine {
-	e := &engine{socket: socket}
+func newEngineClient(socket string) *engineClient {
+	e := &engineClient{socket: socket}
 	e.client.Transport = &http.Transport{
 		DisableKeepAlives: true,
 		DialContext:       func(ctx context.Context, _, _ string) (net.Conn, error) { return e.dial(ctx) },
@@ -35,53 +35,53 @@ func newEngine(socket string) *engine {
 	return e
 }
 
-func (e *engine) dial(ctx context.Context) (net.Conn, error) {
+func (e *engineClient) dial(ctx context.Context) (net.Conn, error) {
 	var d net.Dialer
 	return d.DialContext(ctx, "unix", e.socket)
 }
 
-// greet asks for the version that all other calls name.
-func (e *engine) greet(ctx context.Context) error {
+// negotiateVersion fetches the API version to use in later requests.
+func (e *engineClient) negotiateVersion(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	answer, err := e.send(ctx, http.MethodGet, "/_ping", nil)
+	resp, err := e.send(ctx, http.MethodGet, "/_ping", nil)
 	if err != nil {
 		return err
 	}
-	defer answer.Body.Close() //nolint:errcheck // it was only read
-	version := answer.Header.Get("Api-Version")
+	defer resp.Body.Close() //nolint:errcheck // read-only
+	version := resp.Header.Get("Api-Version")
 	if version == "" {
-		return fmt.Errorf("%s is no container engine: it names no Api-Version", e.socket)
+		return fmt.Errorf("%s is not a container engine: missing Api-Version header", e.socket)
 	}
 	e.version = "/v" + version
 	return nil
 }
 
-// A refusal is an answer of the engine that is no success.
-type refusal struct {
+// An engineError is an error response from the container engine.
+type engineError struct {
 	status  int
 	message string
 }
 
-func (r *refusal) Error() string { return "container engine: " + r.message }
+func (r *engineError) Error() string { return "container engine: " + r.message }
 
-func newRefusal(answer *http.Response) *refusal {
-	defer answer.Body.Close() //nolint:errcheck // it was only read
-	text, _ := io.ReadAll(io.LimitReader(answer.Body, maxTail))
-	var said struct{ Message string }
-	if json.Unmarshal(text, &said) != nil || said.Message == "" {
-		said.Message = answer.Status
+func newEngineError(resp *http.Response) *engineError {
+	defer resp.Body.Close() //nolint:errcheck // read-only
+	text, _ := io.ReadAll(io.LimitReader(resp.Body, maxTail))
+	var output struct{ Message string }
+	if json.Unmarshal(text, &output) != nil || output.Message == "" {
+		output.Message = resp.Status
 	}
-	return &refusal{answer.StatusCode, said.Message}
+	return &engineError{resp.StatusCode, output.Message}
 }
 
-func refused(err error, status int) bool {
-	r, ok := errors.AsType[*refusal](err)
+func hasStatus(err error, status int) bool {
+	r, ok := errors.AsType[*engineError](err)
 	return ok && r.status == status
 }
 
-// send makes a request. Whoever calls it closes the answer's body.
-func (e *engine) send(ctx context.Context, method, path string, body any) (*http.Response, error) {
+// send sends a request. The caller closes the response body.
+func (e *engineClient) send(ctx context.Context, method, path string, body any) (*http.Response, error) {
 	var content io.Reader
 	if body != nil {
 		data, err := json.Marshal(body)
@@ -96,63 +96,63 @@ func (e *engine) send(ctx context.Context, method, path string, body any) (*http
 	}
 	request.Header.Set("Content-Type", "application/json")
 
-	answer, err := e.client.Do(request)
+	resp, err := e.client.Do(request)
 	if err != nil {
-		if asked, ok := errors.AsType[*url.Error](err); ok {
-			err = asked.Err // without the address, which means nothing here
+		if urlErr, ok := errors.AsType[*url.Error](err); ok {
+			err = urlErr.Err // drop the placeholder URL
 		}
 		return nil, fmt.Errorf("container engine: %w", err)
 	}
-	if answer.StatusCode < 400 {
-		return answer, nil
+	if resp.StatusCode < 400 {
+		return resp, nil
 	}
-	return nil, newRefusal(answer)
+	return nil, newEngineError(resp)
 }
 
-// call makes a request that the engine should answer soon.
-func (e *engine) call(ctx context.Context, method, path string, body, into any) error {
+// call is do with callTimeout.
+func (e *engineClient) call(ctx context.Context, method, path string, body, into any) error {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	return e.ask(ctx, method, path, body, into)
+	return e.do(ctx, method, path, body, into)
 }
 
-// ask makes a request and decodes its answer, if somebody wants it.
-func (e *engine) ask(ctx context.Context, method, path string, body, into any) error {
-	answer, err := e.send(ctx, method, e.version+path, body)
+// do sends a request and decodes the response, unless into is nil.
+func (e *engineClient) do(ctx context.Context, method, path string, body, into any) error {
+	resp, err := e.send(ctx, method, e.version+path, body)
 	if err != nil {
 		return err
 	}
-	defer answer.Body.Close() //nolint:errcheck // it was only read
+	defer resp.Body.Close() //nolint:errcheck // read-only
 
 	if into == nil {
 		return nil
 	}
-	if err := json.NewDecoder(answer.Body).Decode(into); err != nil {
+	if err := json.NewDecoder(resp.Body).Decode(into); err != nil {
 		return fmt.Errorf("container engine: %s %s: %w", method, path, err)
 	}
 	return nil
 }
 
-// stop ends a container, and reports false if it had ended before.
-func (e *engine) stop(ctx context.Context, name string, grace int) (told bool, err error) {
-	answer, err := e.send(ctx, http.MethodPost, fmt.Sprintf("%s/containers/%s/stop?t=%d", e.version, name, grace), nil)
+// stop stops a container. It returns false if the container had already exited.
+func (e *engineClient) stop(ctx context.Context, name string, grace int) (stopped bool, err error) {
+	resp, err := e.send(ctx, http.MethodPost, fmt.Sprintf("%s/containers/%s/stop?t=%d", e.version, name, grace), nil)
 	if err != nil {
 		return true, err
 	}
-	return answer.StatusCode != http.StatusNotModified, answer.Body.Close()
+	return resp.StatusCode != http.StatusNotModified, resp.Body.Close()
 }
 
-// pull has the engine fetch an image. What fails on the way is told in the answer.
-func (e *engine) pull(ctx context.Context, image string) error {
+// pull pulls an image. Failures arrive in the streamed response body.
+func (e *engineClient) pull(ctx context.Context, image string) error {
 	if name := image[strings.LastIndexByte(image, '/')+1:]; !strings.ContainsAny(name, ":@") {
-		image += ":latest" // else Docker fetches every version that there is
+		image += ":latest" // otherwise Docker pulls every tag
 	}
-	answer, err := e.send(ctx, http.MethodPost, e.version+"/images/create?fromImage="+url.QueryEscape(image), nil)
+	resp, err := e.send(ctx, http.MethodPost, e.version+"/images/create?fromImage="+url.QueryEscape(image), nil)
 	if err != nil {
 		return err
 	}
-	defer answer.Body.Close() //nolint:errcheck // it was only read
-	for steps := json.NewDecoder(answer.Body); ; {
+	defer resp.Body.Close() //nolint:errcheck // read-only
+	for steps := json.NewDecoder(resp.Body); ; {
 		var step struct{ Error string }
 		err := steps.Decode(&step)
 		switch {
@@ -166,9 +166,9 @@ func (e *engine) pull(ctx context.Context, image string) error {
 	}
 }
 
-// attach opens the streams of a container that has not started. It is no HTTP any more after the answer, so the connection is
-// our own.
-func (e *engine) attach(ctx context.Context, id string, stdin bool) (*attached, error) {
+// attach opens the streams of a container before it starts. It dials its own
+// connection, which is upgraded to a raw stream.
+func (e *engineClient) attach(ctx context.Context, id string, stdin bool) (*attachConn, error) {
 	conn, err := e.dial(ctx)
 	if err != nil {
 		return nil, err
@@ -186,44 +186,45 @@ func (e *engine) attach(ctx context.Context, id string, stdin bool) (*attached, 
 	request.Header.Set("Connection", "Upgrade")
 	request.Header.Set("Upgrade", "tcp")
 
-	_ = conn.SetDeadline(time.Now().Add(callTimeout)) // a connection that cannot have one fails below
+	_ = conn.SetDeadline(time.Now().Add(callTimeout)) // a broken connection fails below
 	from := bufio.NewReader(conn)
 	err = request.Write(conn)
 	if err == nil {
-		var answer *http.Response
-		if answer, err = http.ReadResponse(from, request); err == nil && answer.StatusCode >= 300 { //nolint:bodyclose // it is the connection
-			err = newRefusal(answer)
+		var resp *http.Response
+		if resp, err = http.ReadResponse(from, request); err == nil && resp.StatusCode >= 300 { //nolint:bodyclose // the body is conn
+			err = newEngineError(resp)
 		}
 	}
 	if !unwatch() {
 		err = context.Cause(ctx)
 	}
 	if err != nil {
-		_ = conn.Close() // it may be closed
+		_ = conn.Close() // may already be closed
 		return nil, err
 	}
-	return &attached{conn, from}, conn.SetDeadline(time.Time{})
+	return &attachConn{conn, from}, conn.SetDeadline(time.Time{})
 }
 
-// An attached is the connection to a container's streams.
-type attached struct {
+// An attachConn carries a container's standard streams.
+type attachConn struct {
 	net.Conn
-	from *bufio.Reader
+	reader *bufio.Reader
 }
 
-// feed writes a container's input, and ends it.
-func (a *attached) feed(text string) {
+// writeStdin writes text to the container's standard input and closes it.
+func (a *attachConn) writeStdin(text string) {
 	_, _ = io.WriteString(a, text) // a program need not read its input
 	if half, ok := a.Conn.(interface{ CloseWrite() error }); ok {
 		_ = half.CloseWrite()
 	}
 }
 
-// copyTo passes on what a container writes, until it has ended. Each piece begins with its stream and its size.
-func (a *attached) copyTo(out, errs io.Writer) error {
+// copyTo demultiplexes the container's output until EOF. Each frame starts with a
+// stream ID and a length.
+func (a *attachConn) copyTo(out, errs io.Writer) error {
 	var head [8]byte
 	for {
-		if _, err := io.ReadFull(a.from, head[:]); err != nil {
+		if _, err := io.ReadFull(a.reader, head[:]); err != nil {
 			if errors.Is(err, io.EOF) {
 				return nil
 			}
@@ -233,7 +234,7 @@ func (a *attached) copyTo(out, errs io.Writer) error {
 		if head[0] == 2 {
 			to = errs
 		}
-		if _, err := io.CopyN(to, a.from, int64(binary.BigEndian.Uint32(head[4:]))); err != nil {
+		if _, err := io.CopyN(to, a.reader, int64(binary.BigEndian.Uint32(head[4:]))); err != nil {
 			return err
 		}
 	}

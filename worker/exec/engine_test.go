@@ -20,18 +20,19 @@ import (
 	"testing"
 )
 
-// A fakeEngine speaks the language of Docker's engine on a Unix socket. Its containers are processes of this machine. It can be
-// told to behave badly.
+// A fakeEngine serves the Docker Engine API on a Unix socket, running containers as
+// local processes.
 type fakeEngine struct {
 	t      *testing.T
 	socket string
 
-	// Called before each request is answered, as "POST start". It returns true if it has answered itself.
-	trouble func(call string, w http.ResponseWriter, r *http.Request) bool
+	// intercept injects faults. It receives each call, such as "POST start", and
+	// returns true if it handled the request.
+	intercept func(call string, w http.ResponseWriter, r *http.Request) bool
 
 	mu         sync.Mutex
 	containers map[string]*fakeContainer
-	made       int
+	created    int
 }
 
 type fakeContainer struct {
@@ -54,7 +55,7 @@ func newFakeEngine(t *testing.T) *fakeEngine {
 	e := &fakeEngine{t: t, socket: filepath.Join(dir, "sock"), containers: make(map[string]*fakeContainer)}
 	listener, err := new(net.ListenConfig).Listen(t.Context(), "unix", e.socket)
 	if err != nil {
-		t.Skipf("there are no Unix sockets: %v", err)
+		t.Skipf("Unix sockets unavailable: %v", err)
 	}
 	server := httptest.NewUnstartedServer(e)
 	server.Listener.Close()
@@ -70,14 +71,14 @@ func (e *fakeEngine) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if len(parts) == 1 && r.Method == http.MethodDelete {
 		call = "DELETE"
 	}
-	if e.trouble != nil && e.trouble(call, w, r) {
+	if e.intercept != nil && e.intercept(call, w, r) {
 		return
 	}
 	e.mu.Lock()
 	c := e.containers[parts[0]]
 	e.mu.Unlock()
 	if c == nil && len(parts) > 1 && r.URL.Path != "/_ping" {
-		refuse(w, http.StatusNotFound, "no such container")
+		writeError(w, http.StatusNotFound, "no such container")
 		return
 	}
 
@@ -90,8 +91,8 @@ func (e *fakeEngine) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			e.t.Error(err)
 		}
 		e.mu.Lock()
-		e.made++
-		id := cmp.Or(r.URL.Query().Get("name"), fmt.Sprint(e.made)) // this engine has one name for each
+		e.created++
+		id := cmp.Or(r.URL.Query().Get("name"), fmt.Sprint(e.created)) // the name doubles as the ID
 		e.containers[id] = c
 		e.mu.Unlock()
 		fmt.Fprintf(w, `{"Id": %q}`, id)
@@ -105,7 +106,7 @@ func (e *fakeEngine) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprint(stream, "HTTP/1.1 101 UPGRADED\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n")
 	case "POST start":
 		if err := c.start(); err != nil {
-			refuse(w, http.StatusBadRequest, err.Error())
+			writeError(w, http.StatusBadRequest, err.Error())
 		}
 	case "POST wait":
 		select {
@@ -124,17 +125,17 @@ func (e *fakeEngine) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case "GET json":
 		e.mu.Lock()
 		defer e.mu.Unlock()
-		there := []map[string]any{}
+		containers := []map[string]any{}
 		for id, c := range maps.All(e.containers) {
-			there = append(there, map[string]any{"Id": id, "Labels": c.Labels})
+			containers = append(containers, map[string]any{"Id": id, "Labels": c.Labels})
 		}
-		_ = json.NewEncoder(w).Encode(there)
+		_ = json.NewEncoder(w).Encode(containers)
 	case "DELETE":
 		e.mu.Lock()
 		delete(e.containers, parts[0])
 		e.mu.Unlock()
 		if c == nil {
-			refuse(w, http.StatusNotFound, "no such container")
+			writeError(w, http.StatusNotFound, "no such container")
 			return
 		}
 		if c.cmd != nil {
@@ -145,23 +146,23 @@ func (e *fakeEngine) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			c.stream.Close()
 		}
 	default:
-		refuse(w, http.StatusNotFound, "no such call: "+call)
+		writeError(w, http.StatusNotFound, "no such call: "+call)
 	}
 }
 
-func refuse(w http.ResponseWriter, status int, message string) {
+func writeError(w http.ResponseWriter, status int, message string) {
 	w.WriteHeader(status)
 	_ = json.NewEncoder(w).Encode(map[string]string{"message": message})
 }
 
-// A frame writes pieces as engines do, which begin with their stream and their size.
-type frame struct {
+// A muxWriter prefixes each write with a stream ID and length, as engines do.
+type muxWriter struct {
 	to     io.Writer
 	stream byte
 	mu     *sync.Mutex
 }
 
-func (f frame) Write(p []byte) (int, error) {
+func (f muxWriter) Write(p []byte) (int, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	head := append([]byte{f.stream, 0, 0, 0}, binary.BigEndian.AppendUint32(nil, uint32(len(p)))...)
@@ -176,7 +177,7 @@ func (c *fakeContainer) start() error {
 	c.cmd = osexec.CommandContext(context.Background(), words[0], words[1:]...)
 	c.cmd.Env = append(c.Env, "PATH="+os.Getenv("PATH"))
 	mu := new(sync.Mutex)
-	c.cmd.Stdout, c.cmd.Stderr = frame{c.stream, 1, mu}, frame{c.stream, 2, mu}
+	c.cmd.Stdout, c.cmd.Stderr = muxWriter{c.stream, 1, mu}, muxWriter{c.stream, 2, mu}
 	stdin, err := c.cmd.StdinPipe()
 	if err != nil {
 		return err
@@ -200,21 +201,21 @@ func (c *fakeContainer) start() error {
 	return nil
 }
 
-// newPodman starts the engine of Podman, with an image "localhost/busybox". It skips the test where that is not possible.
+// newPodman starts Podman with the image "localhost/busybox", or skips the test.
 func newPodman(t *testing.T) (socket string) {
 	t.Helper()
 	for _, program := range []string{"podman", "runc", "conmon", "busybox"} {
 		if _, err := osexec.LookPath(program); err != nil {
-			t.Skipf("Podman is not here: apt-get install podman runc conmon busybox-static: %v", err)
+			t.Skipf("requires podman, runc, conmon and busybox-static: %v", err)
 		}
 	}
-	dir, err := os.MkdirTemp("", "podman") //nolint:usetesting // likewise
+	dir, err := os.MkdirTemp("", "podman") //nolint:usetesting // socket paths must be short
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { os.RemoveAll(dir) })
 
-	// With these it works in most sandboxes, which permit neither overlays, nor networks, nor higher limits.
+	// Most sandboxes forbid overlays, networks and raised ulimits.
 	settings := "[containers]\ndefault_ulimits = [\"nofile=1024:1024\", \"nproc=1024:1024\"]\n[engine]\nruntime = \"runc\"\ncgroup_manager = \"cgroupfs\"\nevents_logger = \"file\"\n"
 	if err := os.WriteFile(dir+"/containers.conf", []byte(settings), 0o600); err != nil {
 		t.Fatal(err)
@@ -229,8 +230,8 @@ func newPodman(t *testing.T) (socket string) {
 		podman("import", "--change", `ENTRYPOINT ["/busybox"]`, dir+"/image.tar", "localhost/busybox"),
 		podman("run", "--rm", "--network=none", "localhost/busybox", "true"),
 	} {
-		if said, err := step.CombinedOutput(); err != nil {
-			t.Skipf("Podman starts no container here: %v: %s", err, said)
+		if output, err := step.CombinedOutput(); err != nil {
+			t.Skipf("Podman cannot start containers: %v: %s", err, output)
 		}
 	}
 

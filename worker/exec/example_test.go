@@ -14,13 +14,13 @@ import (
 	"github.com/escapement-go/scheduler/worker/exec"
 )
 
-// Greet is declared once, and shared by those who ask for it and those who do it.
+// Greet is declared once and shared by callers and workers.
 var Greet = exec.Command("greet", scheduler.Timeout(time.Minute))
 
 func ExampleCommand() {
 	ctx := context.Background()
 	s, err := scheduler.New(exec.WithCommand(Greet, exec.Program{
-		Path: "echo", Args: []string{"Hello,", "{name}"}, Params: exec.Params{"name": exec.Word}, User: me(),
+		Path: "echo", Args: []string{"Hello,", "{name}"}, Params: exec.Params{"name": exec.Word}, User: currentUser(),
 	}))
 	if err != nil {
 		log.Fatal(err)
@@ -41,14 +41,14 @@ func ExampleCommand() {
 	// <nil>
 }
 
-// A program of several lines reads its parameters from the environment.
+// Inline scripts read their parameters from the environment.
 func ExampleWithCommand() {
 	count := exec.Command("count")
 	ctx := context.Background()
 	s, err := scheduler.New(exec.WithCommand(count, exec.Program{
 		Path: "sh", Args: []string{"-c", `printf '{"letters": %d}' "${#ESCAPEMENT_PARAM_WORD}" > "$ESCAPEMENT_RESULT"`},
 		Params: exec.Params{"word": regexp.MustCompile(`[a-z]+`)},
-		User:   me(),
+		User:   currentUser(),
 	}))
 	if err != nil {
 		log.Fatal(err)
@@ -69,7 +69,7 @@ func ExampleWithCommand() {
 
 func ExampleHTTP() {
 	billing := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		fmt.Fprintf(w, `{"asked": "%s %s"}`, r.Method, r.URL)
+		fmt.Fprintf(w, `{"request": "%s %s"}`, r.Method, r.URL)
 	}))
 	defer billing.Close()
 
@@ -77,7 +77,7 @@ func ExampleHTTP() {
 	ctx := context.Background()
 	s, err := scheduler.New(exec.WithHTTP(invoice, exec.Endpoint{
 		URL: billing.URL + "/v1/{customer}", Params: exec.Params{"customer": exec.Word},
-		Allow: []netip.Prefix{netip.MustParsePrefix("127.0.0.1/32")}, // it is on this machine
+		Allow: []netip.Prefix{netip.MustParsePrefix("127.0.0.1/32")}, // loopback is blocked by default
 	}))
 	if err != nil {
 		log.Fatal(err)
@@ -93,7 +93,7 @@ func ExampleHTTP() {
 	}
 	response, err := sent.Wait(ctx)
 	fmt.Println(response.Status, string(response.Body), err)
-	// Output: 200 {"asked":"POST /v1/ada"} <nil>
+	// Output: 200 {"request":"POST /v1/ada"} <nil>
 }
 
 func ExampleWithHTTP() {
@@ -111,7 +111,7 @@ func ExampleWithHTTP() {
 }
 
 func ExampleWithContainer() {
-	render := exec.Command("render") // its callers need not know that it is a container
+	render := exec.Command("render") // callers use it like any command
 	_, err := scheduler.New(exec.WithContainer(render,
 		exec.Container{Image: "registry.internal/render:7"},
 		exec.Program{

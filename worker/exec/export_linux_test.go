@@ -6,21 +6,20 @@ import (
 	"strings"
 )
 
-// WithoutCgroups has the programs of tasks that are declared from now on live without cgroups, until the returned function is
-// called.
+// WithoutCgroups disables cgroups for tasks declared until undo is called.
 func WithoutCgroups() (undo func()) {
 	was := ownCgroup
 	ownCgroup = func() string { return "" }
 	return func() { ownCgroup = was }
 }
 
-// HasCgroups reports whether groups can be made here.
+// HasCgroups reports whether cgroups can be created.
 func HasCgroups() bool { return ownCgroup() != "" }
 
-// OnMachine has this process take itself for one of another machine: schedulers that give another name, or none, do not clear what it
-// leaves behind. It has to be called before anything else.
+// OnMachine overrides this process's machine identity, so that only schedulers with
+// the same name clean up its orphans. Call it before anything else.
 func OnMachine(name string) {
-	_, rest, _ := strings.Cut(string(self()), "-")
-	other := mark(fmt.Sprintf("%08x-%s", crc32.ChecksumIEEE([]byte(name)), rest))
-	self = func() mark { return other }
+	_, rest, _ := strings.Cut(string(processTag()), "-")
+	other := attemptTag(fmt.Sprintf("%08x-%s", crc32.ChecksumIEEE([]byte(name)), rest))
+	processTag = func() attemptTag { return other }
 }

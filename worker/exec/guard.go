@@ -13,7 +13,7 @@ import (
 	"code.dny.dev/ssrf"
 )
 
-// Private networks are where most of the services are that a scheduler calls.
+// Private networks are allowed, because most target services are internal.
 var private = ssrf.WithAllowedV4Prefixes(
 	netip.MustParsePrefix("10.0.0.0/8"),
 	netip.MustParsePrefix("172.16.0.0/12"),
@@ -23,8 +23,8 @@ var private = ssrf.WithAllowedV4Prefixes(
 var (
 	private6 = netip.MustParsePrefix("fc00::/7")
 
-	// What clouds tell their machines, keys among it, is at link-local addresses, and at these.
-	clouds = []netip.Addr{
+	// Cloud metadata endpoints outside the link-local range. They expose credentials.
+	metadataAddrs = []netip.Addr{
 		netip.MustParseAddr("168.63.129.16"),   // Azure
 		netip.MustParseAddr("fd00:ec2::254"),   // AWS
 		netip.MustParseAddr("fd20:ce::254"),    // Google
@@ -32,21 +32,21 @@ var (
 	}
 )
 
-// transport returns a transport that dials only what may be reached.
-func transport(given *http.Transport, allow []netip.Prefix) *http.Transport {
+// transport returns a transport that dials only allowed addresses.
+func transport(custom *http.Transport, allow []netip.Prefix) *http.Transport {
 	t := &http.Transport{ForceAttemptHTTP2: true, TLSHandshakeTimeout: 10 * time.Second, DisableKeepAlives: true}
-	if given != nil {
-		t = given.Clone()
+	if custom != nil {
+		t = custom.Clone()
 	}
-	dialer := net.Dialer{Timeout: 10 * time.Second, Control: guard(allow)}
+	dialer := net.Dialer{Timeout: 10 * time.Second, Control: dialControl(allow)}
 	t.DialContext, t.DialTLSContext = dialer.DialContext, nil
-	t.DialTLS = nil //nolint:staticcheck // it is deprecated, and would still be asked
+	t.DialTLS = nil //nolint:staticcheck // deprecated, but still honored
 	return t
 }
 
-// guard returns what a dialer asks before it connects to an address.
-func guard(allow []netip.Prefix) func(network, address string, _ syscall.RawConn) error {
-	usual := ssrf.New(ssrf.WithAnyPort(), private, ssrf.WithAllowedV6Prefixes(private6))
+// dialControl returns a [net.Dialer] hook that rejects prohibited addresses.
+func dialControl(allow []netip.Prefix) func(network, address string, _ syscall.RawConn) error {
+	defaults := ssrf.New(ssrf.WithAnyPort(), private, ssrf.WithAllowedV6Prefixes(private6))
 	return func(_, address string, _ syscall.RawConn) error {
 		to, err := netip.ParseAddrPort(address)
 		if err != nil {
@@ -58,10 +58,10 @@ func guard(allow []netip.Prefix) func(network, address string, _ syscall.RawConn
 				return nil
 			}
 		}
-		if slices.Contains(clouds, ip) {
-			return fmt.Errorf("%w: %v is where a cloud tells its machines their secrets", ssrf.ErrProhibitedIP, ip)
+		if slices.Contains(metadataAddrs, ip) {
+			return fmt.Errorf("%w: %v is a cloud metadata address", ssrf.ErrProhibitedIP, ip)
 		}
-		return usual.SafeAddr(ip)
+		return defaults.SafeAddr(ip)
 	}
 }
 

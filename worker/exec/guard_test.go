@@ -5,17 +5,17 @@ import (
 	"testing"
 )
 
-func TestGuard_JudgesAddresses(t *testing.T) {
-	judge := guard([]netip.Prefix{netip.MustParsePrefix("100.64.0.0/10")})
-	for address, may := range map[string]bool{
+func TestDialControl_FiltersAddresses(t *testing.T) {
+	judge := dialControl([]netip.Prefix{netip.MustParsePrefix("100.64.0.0/10")})
+	for address, allowed := range map[string]bool{
 		"93.184.215.14:443":           true,
 		"10.1.2.3:8080":               true,
 		"172.16.0.1:80":               true,
 		"192.168.1.1:80":              true,
 		"[2606:4700::1111]:443":       true,
 		"[fd12::1]:443":               true,
-		"100.64.0.1:80":               true, // permitted here
-		"100.100.100.200:80":          true, // likewise: who permits a network permits all of it
+		"100.64.0.1:80":               true, // explicitly allowed
+		"100.100.100.200:80":          true, // Allow overrides the metadata list
 		"127.0.0.1:80":                false,
 		"127.8.8.8:80":                false,
 		"0.0.0.0:80":                  false,
@@ -32,7 +32,7 @@ func TestGuard_JudgesAddresses(t *testing.T) {
 		"[fd00:ec2::254]:80":          false,
 		"[fd20:ce::254]:80":           false,
 	} {
-		if err := judge("tcp", address, nil); (err == nil) != may {
+		if err := judge("tcp", address, nil); (err == nil) != allowed {
 			t.Errorf("%s: %v", address, err)
 		}
 	}

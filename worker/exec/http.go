@@ -22,60 +22,66 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// Request is what callers say to a service. The run fails for good if it is not what the worker has declared.
+// Request is the input of an [HTTP] task. The run fails permanently if it does not
+// match the worker's [Endpoint].
 type Request struct {
 	Params map[string]string `json:"params,omitempty"` // see [Endpoint].Params
-	Body   json.RawMessage   `json:"body,omitempty"`   // what is sent, if the worker has no text of its own for it
+	Body   json.RawMessage   `json:"body,omitempty"`   // allowed only if [Endpoint].Body is empty
 }
 
-// Response is what a service has answered.
+// Response is the result of an [HTTP] task.
 type Response struct {
 	Status int `json:"status"` // such as 200
-	// Body is the answer's if that is JSON, and a JSON string of it otherwise. Of a long one it has the first 64 KiB.
+	// Body is the response body, truncated to 64 KiB. A body that is not JSON is
+	// encoded as a JSON string.
 	Body json.RawMessage `json:"body,omitempty"`
 }
 
-// HTTP declares a task that is a call of a service: see [WithHTTP]. The options are defaults for its runs. An attempt may take a
-// minute, unless there is another [scheduler.Timeout].
+// HTTP declares a task that sends an HTTP request; see [WithHTTP]. The options are
+// defaults for its runs. The default [scheduler.Timeout] is one minute.
 func HTTP(name string, defaults ...scheduler.RunOption) scheduler.Task[Request, Response] {
 	return scheduler.NewTask[Request, Response](name, append([]scheduler.RunOption{scheduler.Timeout(time.Minute)}, defaults...)...)
 }
 
-// An Endpoint is what a worker calls for a task of [HTTP].
+// An Endpoint describes the request that a worker sends for an [HTTP] task.
 //
-// Where its texts have {name}, the value of that parameter or secret is put in, written so that it stays one value: as a part of
-// the path, of the query, of JSON or of a form.
+// Each {name} placeholder is replaced by that parameter or secret, escaped for its
+// context: path, query, JSON or form.
 //
-// Each call has the headers Idempotency-Key, that of [scheduler.Execution.IdempotencyKey], Escapement-Fence, which is
-// higher in each later attempt, and traceparent, if there is a trace.
+// Requests carry the headers Idempotency-Key (see
+// [scheduler.Execution.IdempotencyKey]), Escapement-Fence, which increases with
+// each attempt, and traceparent if the run is traced.
 type Endpoint struct {
 	Method string            // default: POST
-	URL    string            // such as https://billing.internal/v1/{customer}; scheme and host have no parameters
-	Header map[string]string // Content-Type is application/json if it has none
+	URL    string            // such as https://billing.internal/v1/{customer}; no placeholders in scheme or host
+	Header map[string]string // Content-Type defaults to application/json
 
-	// Body is what is sent. Its parameters need JSON or a form. In JSON, a parameter without quotes around it must be given as JSON,
-	// such as a number. Default: what the caller gives; nothing with GET and HEAD.
+	// Body is the request body template. Placeholders require a JSON or form
+	// content type. In JSON, an unquoted placeholder takes a JSON value, such as a
+	// number. Default: the caller's body; none for GET and HEAD.
 	Body string
 
-	Params  Params            // what callers have to say; default: nothing
-	Secrets map[string]Secret // are fetched for each attempt, and struck out of answers and errors: see [Program].Secrets
+	Params  Params            // required parameters; default: none
+	Secrets map[string]Secret // fetched per attempt and redacted from responses and errors; see [Program].Secrets
 
-	// Allow are networks that may be reached although they are not by default. The Internet and private networks may; this
-	// machine (127.0.0.0/8, ::1), link-local addresses and the addresses at which clouds tell machines their secrets may not.
-	// The address is judged when it is dialed, so a name that leads there is no way around.
+	// Allow lists networks to permit in addition to public and private ones.
+	// Loopback, link-local and cloud metadata addresses are blocked by default.
+	// Addresses are checked at dial time, so DNS cannot bypass the check.
 	Allow []netip.Prefix
 
-	// Transport has settings of the connection, such as certificates, or a proxy, whose address is then the one that is judged. Its
-	// dialer is not used. Default: no proxy, and a connection for each call.
+	// Transport configures connections, for example with certificates or a proxy.
+	// With a proxy, only the proxy's address is checked. Its dialer is ignored.
+	// Default: no proxy and one connection per request.
 	Transport *http.Transport
 
-	// Judge says what an answer means: nil, the run has succeeded; an error, it is retried; one of [scheduler.Permanent], it has
-	// failed. Default: 2xx is success; 408, 425, 429 and 5xx are retried, when Retry-After says so if that is within an hour;
-	// all others are permanent. Redirects are not followed.
+	// Judge classifies a response: nil is success, a [scheduler.Permanent] error
+	// fails the run, and any other error is retried. By default 2xx succeeds; 408,
+	// 425, 429 and 5xx are retried, honoring a Retry-After of up to an hour; the
+	// rest fail permanently. Redirects are not followed.
 	Judge func(Response) error
 }
 
-// WithHTTP makes this scheduler call a service for each run of the task.
+// WithHTTP registers a handler that calls e for each attempt of the task.
 func WithHTTP(task scheduler.Task[Request, Response], e Endpoint) scheduler.Option {
 	c, err := e.compile()
 	if err := invalid(task.Name(), err); err != nil {
@@ -84,33 +90,33 @@ func WithHTTP(task scheduler.Task[Request, Response], e Endpoint) scheduler.Opti
 	return scheduler.WithHandler(task, c.run)
 }
 
-// A caller calls an endpoint.
-type caller struct {
+// An httpRunner sends the requests of an Endpoint.
+type httpRunner struct {
 	Endpoint
 	client http.Client
-	fill   func(text string, value func(name string) string) (string, error) // the body
+	fill   func(text string, value func(name string) string) (string, error) // expands the body template
 }
 
-func (e Endpoint) compile() (*caller, error) {
-	c := &caller{Endpoint: e}
+func (e Endpoint) compile() (*httpRunner, error) {
+	c := &httpRunner{Endpoint: e}
 	c.Method = cmp.Or(e.Method, http.MethodPost)
 	var err error
 	c.Params, err = e.Params.compile()
-	faults := []error{err}
+	errs := []error{err}
 
 	names := maps.Clone(e.Params)
 	for _, name := range slices.Sorted(maps.Keys(e.Secrets)) {
-		if _, twice := e.Params[name]; twice || !paramName.MatchString(name) || e.Secrets[name] == nil {
-			faults = append(faults, fmt.Errorf("secret %q is nil, has a name that parameters cannot have, or that of one: %w", name, scheduler.ErrInvalid))
+		if _, duplicate := e.Params[name]; duplicate || !paramName.MatchString(name) || e.Secrets[name] == nil {
+			errs = append(errs, fmt.Errorf("secret %q must be non-nil and have a valid name that no parameter uses: %w", name, scheduler.ErrInvalid))
 		}
 		if names == nil {
 			names = make(Params)
 		}
 		names[name] = Word
 	}
-	faults = append(faults, names.uses(e.URL), names.uses(e.Body), checkURL(e.URL))
+	errs = append(errs, names.checkPlaceholders(e.URL), names.checkPlaceholders(e.Body), checkURL(e.URL))
 	for _, text := range e.Header {
-		faults = append(faults, names.uses(text))
+		errs = append(errs, names.checkPlaceholders(text))
 	}
 
 	c.Header = make(map[string]string)
@@ -124,21 +130,21 @@ func (e Endpoint) compile() (*caller, error) {
 	case strings.HasPrefix(kind, "application/x-www-form-urlencoded"):
 		c.fill = fillForm
 	case len(placeholders(e.Body)) == 0:
-		c.fill = fillForm // nothing
+		c.fill = fillForm // nothing to expand
 	default:
-		faults = append(faults, fmt.Errorf("a Body with parameters must be JSON or a form, and not %s: %w", kind, scheduler.ErrInvalid))
+		errs = append(errs, fmt.Errorf("a Body with parameters must be JSON or a form, got %s: %w", kind, scheduler.ErrInvalid))
 	}
 
 	c.client = http.Client{Transport: transport(e.Transport, e.Allow), CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
-	return c, errors.Join(faults...)
+	return c, errors.Join(errs...)
 }
 
-// origin is what callers have no part in.
+// origin matches a scheme and host without placeholders.
 var origin = regexp.MustCompile(`^https?://[^/?#@{}]+(?:[/?#]|$)`)
 
 func checkURL(text string) error {
 	if !origin.MatchString(text) {
-		return fmt.Errorf("URL has to begin with http:// or https:// and a host, without a user or a parameter: %w", scheduler.ErrInvalid)
+		return fmt.Errorf("URL must start with http:// or https:// and a host without user info or parameters: %w", scheduler.ErrInvalid)
 	}
 	if _, err := url.Parse(text); err != nil {
 		return fmt.Errorf("URL: %w: %w", scheduler.ErrInvalid, err)
@@ -146,15 +152,15 @@ func checkURL(text string) error {
 	return nil
 }
 
-// maxBody is how many bytes of an answer are kept.
+// maxBody is the number of response bytes retained.
 const maxBody = 64 << 10
 
-// run is the handler.
-func (c *caller) run(ctx context.Context, in Request) (Response, error) {
+// run is the task handler.
+func (c *httpRunner) run(ctx context.Context, in Request) (Response, error) {
 	if err := c.Params.check(in.Params); err != nil {
 		return Response{}, scheduler.Permanent(err)
 	}
-	secrets, err := fetch(ctx, c.Secrets)
+	secrets, err := fetchSecrets(ctx, c.Secrets)
 	if err != nil {
 		return Response{}, err
 	}
@@ -163,44 +169,44 @@ func (c *caller) run(ctx context.Context, in Request) (Response, error) {
 		return Response{}, err
 	}
 
-	hide := newRedactor(secrets)
-	answer, err := c.client.Do(request)
+	secretFilter := newRedactor(secrets)
+	resp, err := c.client.Do(request)
 	if err != nil {
-		text := errors.New(hide.text(err.Error()))
+		text := errors.New(secretFilter.redact(err.Error()))
 		if prohibited(err) {
 			return Response{}, scheduler.Permanent(fmt.Errorf("%w: see Endpoint.Allow", text))
 		}
 		return Response{}, text
 	}
-	defer answer.Body.Close() //nolint:errcheck // it was only read
+	defer resp.Body.Close() //nolint:errcheck // read-only
 
-	most := maxBody + hide.longest
-	text, err := io.ReadAll(io.LimitReader(answer.Body, int64(most)))
-	if err == nil { // a service may work while it answers, and stop when nobody listens any more
-		_, err = io.Copy(io.Discard, answer.Body)
+	limit := maxBody + secretFilter.longest
+	text, err := io.ReadAll(io.LimitReader(resp.Body, int64(limit)))
+	if err == nil { // drain the body: a streaming service may abort its work on disconnect
+		_, err = io.Copy(io.Discard, resp.Body)
 	}
 	if err != nil {
-		return Response{}, errors.New(hide.text(err.Error()))
+		return Response{}, errors.New(secretFilter.redact(err.Error()))
 	}
-	body := []byte(hide.text(string(text)))
-	if len(text) == most { // its end may be the beginning of a secret
-		body = body[:max(len(body)-hide.longest, 0)]
+	body := []byte(secretFilter.redact(string(text)))
+	if len(text) == limit { // truncation may have split a secret
+		body = body[:max(len(body)-secretFilter.longest, 0)]
 	}
-	response := Response{answer.StatusCode, asJSON(body)}
+	response := Response{resp.StatusCode, asJSON(body)}
 	if c.Judge != nil {
 		return response, c.Judge(response)
 	}
-	return response, judgeStatus(answer, body)
+	return response, judgeStatus(resp, body)
 }
 
-// request puts the values of a caller and the secrets where they belong.
-func (c *caller) request(ctx context.Context, in Request, secrets map[string]string) (*http.Request, error) {
+// request builds the HTTP request from the caller's input and the secrets.
+func (c *httpRunner) request(ctx context.Context, in Request, secrets map[string]string) (*http.Request, error) {
 	value := func(name string) string { return cmp.Or(in.Params[name], secrets[name]) }
 
 	path, query, _ := strings.Cut(c.URL, "?")
 	for _, name := range placeholders(path) {
 		if v := value(name); v == "" || v == "." || v == ".." {
-			return nil, refuse("parameter %q would lead to another path", name)
+			return nil, permanentf("path parameter %q must not be empty, \".\" or \"..\"", name)
 		}
 	}
 	address := fill(path, func(name string) string { return url.PathEscape(value(name)) })
@@ -215,14 +221,14 @@ func (c *caller) request(ctx context.Context, in Request, secrets map[string]str
 	body := []byte(filled)
 	if len(in.Body) > 0 {
 		if c.Body != "" || c.Method == http.MethodGet || c.Method == http.MethodHead {
-			return nil, refuse("this task takes no body")
+			return nil, permanentf("task does not accept a body")
 		}
 		body = in.Body
 	}
 
 	r, err := http.NewRequestWithContext(ctx, c.Method, address, bytes.NewReader(body))
 	if err != nil {
-		return nil, refuse("the address is not possible with these parameters")
+		return nil, permanentf("parameters produce an invalid URL")
 	}
 	x := scheduler.Current(ctx)
 	r.Header.Set("Idempotency-Key", x.IdempotencyKey().String())
@@ -236,20 +242,21 @@ func (c *caller) request(ctx context.Context, in Request, secrets map[string]str
 	for name, text := range c.Header {
 		filled := fill(text, value)
 		if strings.ContainsFunc(filled, unicode.IsControl) {
-			return nil, refuse("header %s would have a line break or another control character", name)
+			return nil, permanentf("header %s contains a line break or other control character", name)
 		}
 		r.Header.Set(name, filled)
 	}
 
-	// With a header that is spelled so, net/http makes a call again by itself when a connection is lost that it had kept. But how often it is made is
-	// for the run to say, and not every service heeds the key.
+	// With the canonical spelling of these headers, net/http resends a request when
+	// a reused connection fails. Only the retry policy may do that, since the
+	// service might ignore the key.
 	for _, name := range []string{"Idempotency-Key", "X-Idempotency-Key"} {
 		if value, has := r.Header[name]; has {
 			delete(r.Header, name)
 			r.Header[strings.ToLower(name)] = value
 		}
 	}
-	r.Host = r.Header.Get("Host") // net/http sends this one, that of the address if it is ""
+	r.Host = r.Header.Get("Host") // empty means the URL's host
 	return r, nil
 }
 
@@ -257,8 +264,8 @@ func fillForm(text string, value func(name string) string) (string, error) {
 	return fill(text, func(name string) string { return url.QueryEscape(value(name)) }), nil
 }
 
-// fillJSON puts values into JSON. Between quotes each is a part of that text. Elsewhere it stands for itself, as a number does, and must
-// be one piece of JSON.
+// fillJSON expands placeholders in a JSON template. Values inside strings are
+// escaped; any other must be a single JSON value.
 func fillJSON(text string, value func(name string) string) (string, error) {
 	var filled strings.Builder
 	for quoted := false; ; {
@@ -280,20 +287,21 @@ func fillJSON(text string, value func(name string) string) (string, error) {
 		if quoted {
 			v = string(quote(v))
 		} else if !json.Valid([]byte(v)) {
-			return "", refuse("parameter %q is no JSON, and stands without quotes in the body", name)
+			return "", permanentf("parameter %q is unquoted in the body and must be valid JSON", name)
 		}
 		filled.WriteString(text[:next[0]] + v)
 		text = text[next[1]:]
 	}
 }
 
-// asJSON returns a body as it is if it is JSON, and else as a JSON string.
+// asJSON returns body unchanged if it is JSON, or else as a JSON string.
 func asJSON(body []byte) json.RawMessage {
 	if len(body) == 0 || json.Valid(body) {
 		return body
 	}
 
-	// In JSON a byte may become six. An answer must not be too large for a result then, or the call would have failed.
+	// Escaping can grow the body sixfold. Trim it so that an oversized result does
+	// not fail a successful request.
 	text := quote(string(body))
 	for len(text) > maxBody {
 		body = body[:len(body)*maxBody/len(text)]
@@ -302,24 +310,24 @@ func asJSON(body []byte) json.RawMessage {
 	return slices.Concat([]byte{'"'}, text, []byte{'"'})
 }
 
-// quote returns a text as it stands between the quotes of a JSON string.
+// quote JSON-escapes text, without the surrounding quotes.
 func quote(text string) []byte {
 	quoted, _ := json.Marshal(text) // a string can always be encoded
 	return quoted[1 : len(quoted)-1]
 }
 
-// judgeStatus says what an answer means for the run.
-func judgeStatus(answer *http.Response, body []byte) error {
-	const said = 1 << 10
-	code := answer.StatusCode
-	err := fmt.Errorf("%s answers %s: %s", answer.Request.URL.Host, answer.Status, bytes.TrimSpace(body[:min(len(body), said)]))
+// judgeStatus is the default [Endpoint].Judge.
+func judgeStatus(resp *http.Response, body []byte) error {
+	const maxExcerpt = 1 << 10
+	code := resp.StatusCode
+	err := fmt.Errorf("%s returned %s: %s", resp.Request.URL.Host, resp.Status, bytes.TrimSpace(body[:min(len(body), maxExcerpt)]))
 	switch {
 	case code/100 == 2:
 		return nil
 	case code/100 == 3:
-		return scheduler.Permanent(fmt.Errorf("%s answers %s and names another address: call that one", answer.Request.URL.Host, answer.Status))
+		return scheduler.Permanent(fmt.Errorf("%s returned %s: redirects are not followed; use the target URL", resp.Request.URL.Host, resp.Status))
 	case code == http.StatusRequestTimeout, code == http.StatusTooEarly, code == http.StatusTooManyRequests, code/100 == 5:
-		if wait, ok := retryAfter(answer.Header.Get("Retry-After")); ok && wait <= time.Hour {
+		if wait, ok := retryAfter(resp.Header.Get("Retry-After")); ok && wait <= time.Hour {
 			return scheduler.RetryAfter(err, wait)
 		}
 		return err
@@ -327,7 +335,7 @@ func judgeStatus(answer *http.Response, body []byte) error {
 	return scheduler.Permanent(err)
 }
 
-// retryAfter reads a header that has seconds or a time.
+// retryAfter parses a Retry-After header: seconds or an HTTP date.
 func retryAfter(text string) (time.Duration, bool) {
 	if seconds, err := strconv.ParseUint(text, 10, 31); err == nil {
 		return time.Duration(seconds) * time.Second, true

@@ -22,14 +22,14 @@ import (
 	"github.com/escapement-go/scheduler/worker/exec"
 )
 
-// here lets tests call this machine.
-var here = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8"), netip.MustParsePrefix("::1/128")}
+// loopback allows requests to the test servers.
+var loopback = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8"), netip.MustParsePrefix("::1/128")}
 
 func secret(value string) exec.Secret {
 	return func(context.Context) (string, error) { return value, nil }
 }
 
-// serve returns the address of a service.
+// serve starts a test server and returns its URL.
 func serve(t *testing.T, f http.HandlerFunc) string {
 	t.Helper()
 	service := httptest.NewServer(f)
@@ -37,7 +37,7 @@ func serve(t *testing.T, f http.HandlerFunc) string {
 	return service.URL
 }
 
-func TestHTTP_PutsEachValueWhereItBelongs(t *testing.T) {
+func TestHTTP_EscapesParameters(t *testing.T) {
 	anything := regexp.MustCompile(`(?s).*`)
 	type call struct{ Method, URI, Body, Key, Type, ID string }
 	calls := make(chan call, 1)
@@ -45,7 +45,7 @@ func TestHTTP_PutsEachValueWhereItBelongs(t *testing.T) {
 		body, _ := io.ReadAll(r.Body)
 		calls <- call{r.Method, r.RequestURI, string(body), r.Header.Get("X-Key"), r.Header.Get("Content-Type"), r.Header.Get("Idempotency-Key")}
 		if fence := r.Header.Get("Escapement-Fence"); fence == "" || fence == "0" {
-			t.Errorf("the fence is %q", fence)
+			t.Errorf("fence = %q, want nonzero", fence)
 		}
 		fmt.Fprintf(w, `{"paid": true, "key": %q}`, r.Header.Get("X-Key"))
 	})
@@ -56,9 +56,9 @@ func TestHTTP_PutsEachValueWhereItBelongs(t *testing.T) {
 		Header: map[string]string{"x-key": "Key {key}"},
 		Body:   `{"note": "{note}", "key": "{key}", "amount": {amount}}`,
 		Params: exec.Params{"customer": anything, "note": anything, "amount": anything}, Secrets: map[string]exec.Secret{"key": secret("s3cr3t")},
-		Allow: here,
+		Allow: loopback,
 	}))
-	run, response, err := do(t, s, task, exec.Request{Params: map[string]string{"customer": "a/b?c", "note": `"&x=1` + "\n", "amount": "1.5"}})
+	run, response, err := runTask(t, s, task, exec.Request{Params: map[string]string{"customer": "a/b?c", "note": `"&x=1` + "\n", "amount": "1.5"}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -74,20 +74,20 @@ func TestHTTP_PutsEachValueWhereItBelongs(t *testing.T) {
 	}
 }
 
-func TestHTTP_KeepsTheBeginningOfALongAnswer(t *testing.T) {
+func TestHTTP_TruncatesLongResponse(t *testing.T) {
 	long := strings.Repeat("x", 64<<10-3)
 	address := serve(t, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, long+"s3cr3t"+long) })
 	task := exec.HTTP("t")
-	s, _ := start(t, exec.WithHTTP(task, exec.Endpoint{URL: address, Secrets: map[string]exec.Secret{"key": secret("s3cr3t")}, Allow: here}))
-	_, response, err := do(t, s, task, exec.Request{})
+	s, _ := start(t, exec.WithHTTP(task, exec.Endpoint{URL: address, Secrets: map[string]exec.Secret{"key": secret("s3cr3t")}, Allow: loopback}))
+	_, response, err := runTask(t, s, task, exec.Request{})
 	if err != nil || !strings.HasPrefix(string(response.Body), `"`+long) || strings.Contains(string(response.Body), "s3") {
 		t.Errorf("got %d bytes, which end with %q, and %v", len(response.Body), response.Body[max(len(response.Body)-10, 0):], err)
 	}
 }
 
-// As a script does that prints a line for each item. PHP ends one whose reader has gone.
-func TestHTTP_ListensToTheEndOfALongAnswer(t *testing.T) {
-	const parts = 32 // more than a connection holds
+// PHP, for example, aborts a streaming script when its client disconnects.
+func TestHTTP_DrainsLongResponse(t *testing.T) {
+	const parts = 32 // exceeds the socket buffers
 	written := make(chan int, 1)
 	address := serve(t, func(w http.ResponseWriter, _ *http.Request) {
 		n := 0
@@ -99,27 +99,26 @@ func TestHTTP_ListensToTheEndOfALongAnswer(t *testing.T) {
 		written <- n
 	})
 	task := exec.HTTP("t")
-	s, _ := start(t, exec.WithHTTP(task, exec.Endpoint{URL: address, Allow: here}))
-	if _, _, err := do(t, s, task, exec.Request{}); err != nil {
+	s, _ := start(t, exec.WithHTTP(task, exec.Endpoint{URL: address, Allow: loopback}))
+	if _, _, err := runTask(t, s, task, exec.Request{}); err != nil {
 		t.Error(err)
 	}
 	if n := <-written; n != parts {
-		t.Errorf("the service could write %d parts of its answer, want %d", n, parts)
+		t.Errorf("parts written = %d, want %d", n, parts)
 	}
 }
 
-// What has been done has succeeded, whatever the answer looks like.
-func TestHTTP_AnAnswerThatIsNoTextIsNotTooLarge(t *testing.T) {
+func TestHTTP_BinaryResponseFitsResult(t *testing.T) {
 	address := serve(t, func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(make([]byte, 100_000)) })
 	task := exec.HTTP("t")
-	s, _ := start(t, exec.WithHTTP(task, exec.Endpoint{URL: address, Allow: here}))
-	if _, response, err := do(t, s, task, exec.Request{}); err != nil || len(response.Body) < 60_000 {
+	s, _ := start(t, exec.WithHTTP(task, exec.Endpoint{URL: address, Allow: loopback}))
+	if _, response, err := runTask(t, s, task, exec.Request{}); err != nil || len(response.Body) < 60_000 {
 		t.Errorf("got %d bytes and %v", len(response.Body), err)
 	}
 }
 
-// A payment may have been made when the connection is lost.
-func TestHTTP_IsCalledOnceInAnAttempt(t *testing.T) {
+// A payment may already have been made when the connection breaks.
+func TestHTTP_SendsOncePerAttempt(t *testing.T) {
 	var calls atomic.Int64
 	address := serve(t, func(_ http.ResponseWriter, r *http.Request) {
 		if r.Header.Get("Idempotency-Key") == "" {
@@ -130,63 +129,63 @@ func TestHTTP_IsCalledOnceInAnAttempt(t *testing.T) {
 		}
 	})
 	task := exec.HTTP("pay", scheduler.Retry(scheduler.Backoff{Attempts: 1}))
-	s, _ := start(t, exec.WithHTTP(task, exec.Endpoint{URL: address, Allow: here, Transport: new(http.Transport)})) // which keeps its connections
-	if _, _, err := do(t, s, task, exec.Request{}); err != nil {
+	s, _ := start(t, exec.WithHTTP(task, exec.Endpoint{URL: address, Allow: loopback, Transport: new(http.Transport)})) // enables connection reuse
+	if _, _, err := runTask(t, s, task, exec.Request{}); err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := do(t, s, task, exec.Request{}); err == nil || calls.Load() != 2 {
+	if _, _, err := runTask(t, s, task, exec.Request{}); err == nil || calls.Load() != 2 {
 		t.Errorf("got %v after %d calls, want an error after the second", err, calls.Load())
 	}
 }
 
-func TestHTTP_NamesAnotherHost(t *testing.T) {
+func TestHTTP_OverridesHost(t *testing.T) {
 	address := serve(t, func(w http.ResponseWriter, r *http.Request) { fmt.Fprintf(w, "%q", r.Host) })
 	task := exec.HTTP("t")
-	s, _ := start(t, exec.WithHTTP(task, exec.Endpoint{URL: address, Header: map[string]string{"host": "billing.test"}, Allow: here}))
-	if _, response, err := do(t, s, task, exec.Request{}); err != nil || string(response.Body) != `"billing.test"` {
+	s, _ := start(t, exec.WithHTTP(task, exec.Endpoint{URL: address, Header: map[string]string{"host": "billing.test"}, Allow: loopback}))
+	if _, response, err := runTask(t, s, task, exec.Request{}); err != nil || string(response.Body) != `"billing.test"` {
 		t.Errorf("got %s and %v", response.Body, err)
 	}
 }
 
-func TestHTTP_SendsWhatItsCallerGives(t *testing.T) {
+func TestHTTP_SendsCallerBody(t *testing.T) {
 	address := serve(t, func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(w, io.MultiReader(strings.NewReader("got "), r.Body))
 	})
 	task := exec.HTTP("echo")
-	s, _ := start(t, exec.WithHTTP(task, exec.Endpoint{Method: "PUT", URL: address, Allow: here}))
-	_, response, err := do(t, s, task, exec.Request{Body: json.RawMessage(`{"a":1}`)})
+	s, _ := start(t, exec.WithHTTP(task, exec.Endpoint{Method: "PUT", URL: address, Allow: loopback}))
+	_, response, err := runTask(t, s, task, exec.Request{Body: json.RawMessage(`{"a":1}`)})
 	if want := `"got {\"a\":1}"`; err != nil || string(response.Body) != want {
 		t.Errorf("got %s and %v, want %s", response.Body, err, want)
 	}
 }
 
-func TestHTTP_AnswersDecide(t *testing.T) {
+func TestHTTP_ClassifiesResponse(t *testing.T) {
 	for name, c := range map[string]struct {
-		first    int // the status of the first answer; the second one is 200
+		first    int // first status; the second is 200
 		header   string
 		attempts int
-		want     string // "": it succeeds
+		want     string // "" for success
 	}{
-		"2xx is success":                    {201, "", 1, ""},
-		"3xx is permanent":                  {302, "", 1, "answers 302 Found and names another address"},
-		"4xx is permanent":                  {404, "", 1, "answers 404 Not Found: because"},
-		"425 is retried":                    {425, "", 2, ""},
-		"5xx is retried":                    {500, "", 2, ""},
-		"a lost connection is retried":      {0, "", 2, ""},
-		"Retry-After counts, in seconds":    {429, "0", 2, ""},
-		"Retry-After counts, with its time": {503, "Mon, 02 Jan 2006 15:04:05 GMT", 2, ""},
+		"2xx is success":               {201, "", 1, ""},
+		"3xx is permanent":             {302, "", 1, "returned 302 Found: redirects are not followed"},
+		"4xx is permanent":             {404, "", 1, "returned 404 Not Found: because"},
+		"425 is retried":               {425, "", 2, ""},
+		"5xx is retried":               {500, "", 2, ""},
+		"a lost connection is retried": {0, "", 2, ""},
+		"Retry-After in seconds":       {429, "0", 2, ""},
+		"Retry-After as a date":        {503, "Mon, 02 Jan 2006 15:04:05 GMT", 2, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			var answers atomic.Int32
+			var responses atomic.Int32
 			address := serve(t, func(w http.ResponseWriter, _ *http.Request) {
-				if answers.Add(1) > 1 {
+				if responses.Add(1) > 1 {
 					return
 				}
 				if c.first == 0 {
 					panic(http.ErrAbortHandler)
 				}
 				w.Header().Set("Retry-After", c.header)
-				w.Header().Set("Location", "http://169.254.169.254/")
+				w.Header().Set("Location", "/moved")
 				w.WriteHeader(c.first)
 				fmt.Fprint(w, "because")
 			})
@@ -195,23 +194,23 @@ func TestHTTP_AnswersDecide(t *testing.T) {
 				backoff.Initial, backoff.Max, backoff.Jitter = 1000*time.Hour, 1000*time.Hour, scheduler.NoJitter
 			}
 			task := exec.HTTP("t", scheduler.Retry(backoff))
-			s, _ := start(t, exec.WithHTTP(task, exec.Endpoint{URL: address, Allow: here}))
-			run, _, err := do(t, s, task, exec.Request{})
+			s, _ := start(t, exec.WithHTTP(task, exec.Endpoint{URL: address, Allow: loopback}))
+			run, _, err := runTask(t, s, task, exec.Request{})
 			if (err == nil) != (c.want == "") || !strings.Contains(run.Error, c.want) || run.Attempt != c.attempts {
-				t.Errorf("after %d attempts: %v, with the text %q; want %d and %q", run.Attempt, err, run.Error, c.attempts, c.want)
+				t.Errorf("got %d attempts, %v, run error %q; want %d and %q", run.Attempt, err, run.Error, c.attempts, c.want)
 			}
 		})
 	}
 }
 
-func TestHTTP_ReachesNothingThatItMustNot(t *testing.T) {
-	address := serve(t, func(http.ResponseWriter, *http.Request) { t.Error("it was reached") })
+func TestHTTP_BlocksLoopback(t *testing.T) {
+	address := serve(t, func(http.ResponseWriter, *http.Request) { t.Error("blocked server received a request") })
 	_, port, _ := strings.Cut(strings.TrimPrefix(address, "http://"), ":")
 	for _, host := range []string{"127.0.0.1", "localhost", "[::ffff:127.0.0.1]", "0.0.0.0"} {
 		t.Run(host, func(t *testing.T) {
-			task := exec.HTTP("t", soon)
+			task := exec.HTTP("t", retryOnce)
 			s, _ := start(t, exec.WithHTTP(task, exec.Endpoint{URL: "http://" + host + ":" + port + "/{key}", Secrets: map[string]exec.Secret{"key": secret("s3cr3t")}}))
-			run, _, err := do(t, s, task, exec.Request{})
+			run, _, err := runTask(t, s, task, exec.Request{})
 			if err == nil || run.Attempt != 1 {
 				t.Errorf("after %d attempts: %v", run.Attempt, err)
 			}
@@ -220,18 +219,20 @@ func TestHTTP_ReachesNothingThatItMustNot(t *testing.T) {
 	}
 }
 
-func TestHTTP_UsesNoOtherDialer(t *testing.T) {
+func TestHTTP_IgnoresCustomDialer(t *testing.T) {
+	address := serve(t, func(http.ResponseWriter, *http.Request) { t.Error("unexpected request") })
 	dial := func(string, string) (net.Conn, error) {
-		t.Error("it was asked")
+		t.Error("custom dialer was called")
 		return nil, errors.New("no")
 	}
-	task := exec.HTTP("t", soon)
-	s, _ := start(t, exec.WithHTTP(task, exec.Endpoint{URL: "https://127.0.0.1/", Transport: &http.Transport{Dial: dial, DialTLS: dial}}))
-	run, _, _ := do(t, s, task, exec.Request{})
+	task := exec.HTTP("t", retryOnce)
+	s, _ := start(t, exec.WithHTTP(task, exec.Endpoint{URL: strings.Replace(address, "http:", "https:", 1), Transport: &http.Transport{Dial: dial, DialTLS: dial}}))
+	run, _, _ := runTask(t, s, task, exec.Request{})
 	contains(t, "error", run.Error, "see Endpoint.Allow")
 }
 
-func TestHTTP_RefusesWhatIsNotDeclared(t *testing.T) {
+func TestHTTP_RejectsInvalidInput(t *testing.T) {
+	address := serve(t, func(http.ResponseWriter, *http.Request) { t.Error("unexpected request") })
 	anything := exec.Params{"text": regexp.MustCompile(`(?s).*`)}
 	text := func(value string) exec.Request { return exec.Request{Params: map[string]string{"text": value}} }
 	for name, c := range map[string]struct {
@@ -239,17 +240,17 @@ func TestHTTP_RefusesWhatIsNotDeclared(t *testing.T) {
 		in       exec.Request
 		want     string
 	}{
-		"another path":      {exec.Endpoint{URL: "http://a.test/v1/{text}", Params: anything}, text(".."), "another path"},
-		"another header":    {exec.Endpoint{URL: "http://a.test/", Header: map[string]string{"X": "{text}"}, Params: anything}, text("a\r\nHost: b"), "control character"},
-		"a body with GET":   {exec.Endpoint{URL: "http://a.test/", Method: "GET"}, exec.Request{Body: json.RawMessage("1")}, "takes no body"},
-		"more JSON":         {exec.Endpoint{URL: "http://a.test/", Body: `{"n": {text}}`, Params: anything}, text(`1, "admin": true`), `"text" is no JSON`},
-		"a body of its own": {exec.Endpoint{URL: "http://a.test/", Body: "{}"}, exec.Request{Body: json.RawMessage("1")}, "takes no body"},
-		"no parameter":      {exec.Endpoint{URL: "http://a.test/{text}", Params: anything}, exec.Request{}, `"text" is missing`},
+		"path parameter":     {exec.Endpoint{URL: address + "/v1/{text}", Params: anything}, text(".."), "path parameter"},
+		"header injection":   {exec.Endpoint{URL: address, Header: map[string]string{"X": "{text}"}, Params: anything}, text("a\r\nHost: b"), "control character"},
+		"body with GET":      {exec.Endpoint{URL: address, Method: "GET"}, exec.Request{Body: json.RawMessage("1")}, "does not accept a body"},
+		"JSON injection":     {exec.Endpoint{URL: address, Body: `{"n": {text}}`, Params: anything}, text(`1, "admin": true`), `"text" is unquoted`},
+		"body with template": {exec.Endpoint{URL: address, Body: "{}"}, exec.Request{Body: json.RawMessage("1")}, "does not accept a body"},
+		"no parameter":       {exec.Endpoint{URL: address + "/{text}", Params: anything}, exec.Request{}, `"text" is missing`},
 	} {
 		t.Run(name, func(t *testing.T) {
-			task := exec.HTTP("t", soon)
+			task := exec.HTTP("t", retryOnce)
 			s, _ := start(t, exec.WithHTTP(task, c.endpoint))
-			run, _, err := do(t, s, task, c.in)
+			run, _, err := runTask(t, s, task, c.in)
 			if err == nil || run.Attempt != 1 {
 				t.Errorf("after %d attempts: %v", run.Attempt, err)
 			}
@@ -258,24 +259,24 @@ func TestHTTP_RefusesWhatIsNotDeclared(t *testing.T) {
 	}
 }
 
-func TestWithHTTP_IsRefusedWithTheReason(t *testing.T) {
+func TestWithHTTP_RejectsInvalidEndpoint(t *testing.T) {
 	word := exec.Params{"name": exec.Word}
 	for name, c := range map[string]struct {
 		endpoint exec.Endpoint
 		want     string
 	}{
-		"no address":                {exec.Endpoint{}, "has to begin with http:// or https://"},
-		"another scheme":            {exec.Endpoint{URL: "file:///etc/passwd"}, "has to begin with http:// or https://"},
-		"a parameter as host":       {exec.Endpoint{URL: "https://{name}.test/", Params: word}, "without a user or a parameter"},
-		"a password in the address": {exec.Endpoint{URL: "https://me:pw@a.test/"}, "without a user or a parameter"},
-		"a parameter nobody knows":  {exec.Endpoint{URL: "https://a.test/{nam}", Params: word}, "names no parameter"},
-		"a body in another form":    {exec.Endpoint{URL: "https://a.test/", Body: "<{name}/>", Header: map[string]string{"content-type": "text/xml"}, Params: word}, "must be JSON or a form"},
-		"a secret like a parameter": {exec.Endpoint{URL: "https://a.test/", Params: word, Secrets: map[string]exec.Secret{"name": secret("x")}}, `secret "name"`},
+		"no URL":                   {exec.Endpoint{}, "must start with http:// or https://"},
+		"unsupported scheme":       {exec.Endpoint{URL: "file:///etc/passwd"}, "must start with http:// or https://"},
+		"parameter in host":        {exec.Endpoint{URL: "https://{name}.test/", Params: word}, "without user info or parameters"},
+		"password in URL":          {exec.Endpoint{URL: "https://me:pw@a.test/"}, "without user info or parameters"},
+		"undeclared parameter":     {exec.Endpoint{URL: "https://a.test/{nam}", Params: word}, "not a declared parameter"},
+		"unsupported content type": {exec.Endpoint{URL: "https://a.test/", Body: "<{name}/>", Header: map[string]string{"content-type": "text/xml"}, Params: word}, "must be JSON or a form"},
+		"secret shadows parameter": {exec.Endpoint{URL: "https://a.test/", Params: word, Secrets: map[string]exec.Secret{"name": secret("x")}}, `secret "name"`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := scheduler.New(exec.WithHTTP(exec.HTTP("t"), c.endpoint))
 			if !errors.Is(err, scheduler.ErrInvalid) {
-				t.Fatalf("got %v", err)
+				t.Fatalf("got %v, want ErrInvalid", err)
 			}
 			contains(t, "error", err.Error(), `scheduler: task "t": `, c.want)
 		})

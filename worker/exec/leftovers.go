@@ -9,38 +9,39 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// leftovers are what schedulers of this machine have left behind that were killed. They are looked for before the first attempt of this
-// process, and before each attempt whose run has had one before: then there may be something.
-type leftovers struct {
-	mu    sync.Mutex
-	first chan struct{} // closed when the first look is over; nil before it has begun
-	over  atomic.Bool   // it is closed
+// An orphanSweeper decides when to clean up after crashed schedulers on this
+// machine: before this process's first attempt, and before every retry.
+type orphanSweeper struct {
+	mu        sync.Mutex
+	first     chan struct{} // closed after the first sweep; nil until it starts
+	firstDone atomic.Bool   // first is closed
 }
 
-// firstLook is for how long other attempts wait for the first look. A process that waits for a lost disk cannot be ended.
-const firstLook = 10 * time.Second
+// firstSweepTimeout limits how long other attempts wait for the first sweep. A
+// process blocked on a failed disk cannot be killed.
+const firstSweepTimeout = 10 * time.Second
 
-// clear calls look if there may be something.
-func (l *leftovers) clear(ctx context.Context, look func(ctx context.Context) error) error {
+// clear calls sweep if there may be orphans.
+func (l *orphanSweeper) clear(ctx context.Context, sweep func(ctx context.Context) error) error {
 	l.mu.Lock()
-	first, begins := l.first, l.first == nil
-	if begins {
+	first, isFirst := l.first, l.first == nil
+	if isFirst {
 		first = make(chan struct{})
 		l.first = first
 	}
 	l.mu.Unlock()
 
-	if begins {
-		over := sync.OnceFunc(func() {
-			l.over.Store(true)
+	if isFirst {
+		finish := sync.OnceFunc(func() {
+			l.firstDone.Store(true)
 			close(first)
 		})
-		defer time.AfterFunc(firstLook, over).Stop()
-		defer over()
-		return look(ctx)
+		defer time.AfterFunc(firstSweepTimeout, finish).Stop()
+		defer finish()
+		return sweep(ctx)
 	}
 
-	if !l.over.Load() {
+	if !l.firstDone.Load() {
 		select {
 		case <-first:
 		case <-ctx.Done():
@@ -50,5 +51,5 @@ func (l *leftovers) clear(ctx context.Context, look func(ctx context.Context) er
 	if scheduler.Current(ctx).Attempt() == 1 {
 		return nil
 	}
-	return look(ctx)
+	return sweep(ctx)
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/escapement-go/scheduler/worker/exec"
 )
 
-// child, if set, is what this process does if a test has started it: it returns false for all others.
+// child, if set, runs the subprocess role. It returns false in the test process.
 var child func() (bool, error)
 
 func TestMain(m *testing.M) {
@@ -30,8 +30,8 @@ func TestMain(m *testing.M) {
 	testmain.Run(m)
 }
 
-// me is who executes the programs of these tests.
-func me() string {
+// currentUser returns the UID that test programs run as.
+func currentUser() string {
 	u, err := user.Current()
 	if err != nil {
 		panic(err)
@@ -39,28 +39,28 @@ func me() string {
 	return u.Uid
 }
 
-// sh is a program that a shell reads.
+// sh returns a Program that runs a shell script.
 func sh(script string) exec.Program {
-	return exec.Program{Path: "sh", Args: []string{"-c", script}, User: me()}
+	return exec.Program{Path: "sh", Args: []string{"-c", script}, User: currentUser()}
 }
 
-// soon is for tasks whose runs fail: what is retried is so at once, and once.
-var soon = scheduler.Retry(scheduler.Backoff{Initial: time.Millisecond, Attempts: 2})
+// retryOnce retries a failed run once, almost immediately.
+var retryOnce = scheduler.Retry(scheduler.Backoff{Initial: time.Millisecond, Attempts: 2})
 
-// said is a logger's handler that passes on what programs write, a line at a time.
-type said chan string
+// outputLines is a slog.Handler that forwards the output lines of programs.
+type outputLines chan string
 
-func (s said) Enabled(context.Context, slog.Level) bool { return true }
-func (s said) WithAttrs([]slog.Attr) slog.Handler       { return s }
-func (s said) WithGroup(string) slog.Handler            { return s }
+func (s outputLines) Enabled(context.Context, slog.Level) bool { return true }
+func (s outputLines) WithAttrs([]slog.Attr) slog.Handler       { return s }
+func (s outputLines) WithGroup(string) slog.Handler            { return s }
 
-func (s said) Handle(ctx context.Context, r slog.Record) error {
+func (s outputLines) Handle(ctx context.Context, r slog.Record) error {
 	if r.Message == "output" {
 		r.Attrs(func(a slog.Attr) bool {
 			if a.Key == "text" {
 				select {
 				case s <- a.Value.String():
-				default: // nobody reads so much
+				default: // drop when full
 				}
 			}
 			return true
@@ -69,10 +69,10 @@ func (s said) Handle(ctx context.Context, r slog.Record) error {
 	return nil
 }
 
-// start returns a scheduler that lives until the test ends, and what its programs write.
-func start(t *testing.T, opts ...scheduler.Option) (*scheduler.Scheduler, said) {
+// start starts a scheduler for the test and returns it with its program output.
+func start(t *testing.T, opts ...scheduler.Option) (*scheduler.Scheduler, outputLines) {
 	t.Helper()
-	lines := make(said, 100)
+	lines := make(outputLines, 100)
 	s, err := scheduler.New(append([]scheduler.Option{scheduler.WithLogger(slog.New(lines))}, opts...)...)
 	if err != nil {
 		t.Fatal(err)
@@ -82,7 +82,7 @@ func start(t *testing.T, opts ...scheduler.Option) (*scheduler.Scheduler, said) 
 	}
 	t.Cleanup(func() {
 		ctx := context.WithoutCancel(t.Context())
-		_, _ = s.CancelMany(ctx, scheduler.RunFilter{}) // a test that has failed may have left a program without an end
+		_, _ = s.CancelMany(ctx, scheduler.RunFilter{}) // a failed test may leave a program running
 		if err := s.Shutdown(ctx); err != nil {
 			t.Error(err)
 		}
@@ -90,8 +90,8 @@ func start(t *testing.T, opts ...scheduler.Option) (*scheduler.Scheduler, said) 
 	return s, lines
 }
 
-// do executes a task once and returns its run and its result.
-func do[In, Out any](t *testing.T, s *scheduler.Scheduler, task scheduler.Task[In, Out], in In) (scheduler.Run, Out, error) {
+// runTask enqueues a task and returns the finished run and its result.
+func runTask[In, Out any](t *testing.T, s *scheduler.Scheduler, task scheduler.Task[In, Out], in In) (scheduler.Run, Out, error) {
 	t.Helper()
 	future, err := task.Enqueue(t.Context(), s, in)
 	if err != nil {

@@ -15,109 +15,113 @@ import (
 	"syscall"
 )
 
-// A mark names an attempt: "5f3a9c02-4026531836.4711.1234567.3" is the third of the process that has ID 4711 in this namespace of this
-// machine, and that began 1234567 ticks after the machine. It is in the environment of all processes of the attempt, and in
-// the name of its cgroup.
-type mark string
+// An attemptTag identifies an attempt and its scheduler process, in the form
+// machine-namespace.pid.starttime.sequence, such as
+// "5f3a9c02-4026531836.4711.1234567.3". It appears in the environment of the
+// attempt's processes and in the name of its cgroup.
+type attemptTag string
 
-const markVariable = "ESCAPEMENT_MARK="
+const tagVariable = "ESCAPEMENT_MARK="
 
-// self is the part of a mark that names this process.
-var self = sync.OnceValue(func() mark {
-	// Machines may share the folder for temporary files, and the first namespace has the same number on all.
+// processTag returns the tag prefix that identifies this process.
+var processTag = sync.OnceValue(func() attemptTag {
+	// Machines may share a temporary directory, and the initial PID namespace has
+	// the same number everywhere.
 	host, _ := os.Hostname()
 	id, _ := os.ReadFile("/etc/machine-id")
 	machine := crc32.ChecksumIEEE(append(id, host...))
 
-	space, _ := os.Readlink("/proc/self/ns/pid") // pid:[4026531836]
+	namespace, _ := os.Readlink("/proc/self/ns/pid") // pid:[4026531836]
 	pid := os.Getpid()
-	return mark(fmt.Sprintf("%08x-%s.%d.%s.", machine, strings.Trim(space, "pid:[]"), pid, born(strconv.Itoa(pid))))
+	return attemptTag(fmt.Sprintf("%08x-%s.%d.%s.", machine, strings.Trim(namespace, "pid:[]"), pid, startTime(strconv.Itoa(pid))))
 })
 
 var attempts atomic.Uint64
 
-func newMark() mark { return self() + mark(strconv.FormatUint(attempts.Add(1), 10)) }
+func newAttemptTag() attemptTag {
+	return processTag() + attemptTag(strconv.FormatUint(attempts.Add(1), 10))
+}
 
-func (m mark) variable() string { return markVariable + string(m) }
+func (m attemptTag) variable() string { return tagVariable + string(m) }
 
-// What stat says of a process after its name: see proc(5).
+// Indexes of the /proc/pid/stat fields after the command name; see proc(5).
 const (
-	statState       = 0
-	statFlags       = 6
-	statBorn        = 19
-	statEnvironment = 48 // where it ends
+	statState     = 0
+	statFlags     = 6
+	statStartTime = 19
+	statEnvEnd    = 48 // env_end
 )
 
-// stat returns what the kernel says of a process, nil if there is none of this ID, or only its remains.
+// stat returns the stat fields of a process, or nil if it is gone or a zombie.
 func stat(pid string) []string {
 	text, _ := os.ReadFile("/proc/" + pid + "/stat")
-	fields := strings.Fields(string(text[bytes.LastIndexByte(text, ')')+1:])) // the name before it may have anything
-	if len(fields) <= statEnvironment || fields[statState] == "Z" {
+	fields := strings.Fields(string(text[bytes.LastIndexByte(text, ')')+1:])) // the command name may contain any character
+	if len(fields) <= statEnvEnd || fields[statState] == "Z" {
 		return nil
 	}
 	return fields
 }
 
-// born returns when a process began, "" if there is none.
-func born(pid string) string {
+// startTime returns a process's start time, or "" if it does not exist.
+func startTime(pid string) string {
 	if fields := stat(pid); fields != nil {
-		return fields[statBorn]
+		return fields[statStartTime]
 	}
 	return ""
 }
 
-// unseen reports whether a process has, or is about to have, an environment, although none was seen: while a process begins to
-// execute another program, the kernel shows none.
-func unseen(pid string) bool {
+// environPending reports whether an empty environment should be read again. The
+// kernel shows none while a process is in execve.
+func environPending(pid string) bool {
 	fields := stat(pid)
 	if fields == nil {
 		return false
 	}
-	from, to := fields[statEnvironment-1], fields[statEnvironment]
+	from, to := fields[statEnvEnd-1], fields[statEnvEnd]
 	if to != "0" {
-		return from != to // it is there now
+		return from != to // execve has finished
 	}
-	const exiting, kernel = 0x4, 0x200000 // these have none, and will have none
+	const exiting, kernel = 0x4, 0x200000 // such processes have no environment
 	flags, err := strconv.ParseUint(fields[statFlags], 10, 64)
 	return err == nil && flags&(exiting|kernel) == 0
 }
 
-// orphaned reports whether the mark is of a process of this namespace that is no more.
-func (m mark) orphaned() bool {
+// orphaned reports whether the tag belongs to a dead scheduler in this namespace.
+func (m attemptTag) orphaned() bool {
 	owner := strings.Split(string(m), ".")
-	space, _, _ := strings.Cut(string(self()), ".")
-	if len(owner) != 4 || owner[0] != space {
+	namespace, _, _ := strings.Cut(string(processTag()), ".")
+	if len(owner) != 4 || owner[0] != namespace {
 		return false
 	}
 
-	start := born(owner[1])
+	start := startTime(owner[1])
 	pid, _ := strconv.Atoi(owner[1])
-	hidden := start == "" && errors.Is(syscall.Kill(pid, 0), syscall.EPERM) // as /proc may do with other users' processes
+	hidden := start == "" && errors.Is(syscall.Kill(pid, 0), syscall.EPERM) // /proc may hide other users' processes
 	return start != owner[2] && !hidden
 }
 
-// markOf returns the mark in a process's environment, "" if it has none, has ended, or is not ours to look at.
-func markOf(pid string) mark {
+// tagOf returns the tag in a process's environment, or "" if none is readable.
+func tagOf(pid string) attemptTag {
 	environment, err := os.ReadFile("/proc/" + pid + "/environ")
-	for wait := (pause{}); err == nil && len(environment) == 0 && unseen(pid); {
+	for wait := (pollBackoff{}); err == nil && len(environment) == 0 && environPending(pid); {
 		wait.sleep()
 		environment, err = os.ReadFile("/proc/" + pid + "/environ")
 	}
 
 	for entry := range bytes.SplitSeq(environment, []byte{0}) {
-		if m, ok := bytes.CutPrefix(entry, []byte(markVariable)); ok {
-			return mark(m)
+		if m, ok := bytes.CutPrefix(entry, []byte(tagVariable)); ok {
+			return attemptTag(m)
 		}
 	}
 	return ""
 }
 
-// marked returns the IDs of the processes whose marks are chosen.
-func marked(chosen func(mark) bool) (pids []string) {
+// taggedPIDs returns the processes whose tags match.
+func taggedPIDs(match func(attemptTag) bool) (pids []string) {
 	entries, _ := os.ReadDir("/proc")
 	for _, e := range entries {
 		if name := e.Name(); name[0] >= '1' && name[0] <= '9' {
-			if m := markOf(name); m != "" && chosen(m) {
+			if m := tagOf(name); m != "" && match(m) {
 				pids = append(pids, name)
 			}
 		}
@@ -125,59 +129,61 @@ func marked(chosen func(mark) bool) (pids []string) {
 	return pids
 }
 
-func (m mark) processes() []string { return marked(func(other mark) bool { return other == m }) }
+func (m attemptTag) processes() []string {
+	return taggedPIDs(func(other attemptTag) bool { return other == m })
+}
 
-// killMarked ends all processes whose marks are chosen, and returns once they have ended, or ctx.
+// killTagged kills the processes whose tags match and waits until they exit or ctx is done.
 //
-// One look is not enough: who is about to be killed may still have started another one. Nor is one that finds nobody: a process
-// may have started another one after the list was made, and have ended before it was looked at, as daemons do. So two have to
-// find nobody, one after the other.
-func killMarked(ctx context.Context, chosen func(mark) bool) {
-	for wait, none := (pause{}), 0; none < 2 && ctx.Err() == nil; {
-		none++
-		if killOnce(chosen) {
-			none = 0
+// It requires two consecutive empty scans, because a process can fork and exit
+// between being listed and being inspected, as daemons do.
+func killTagged(ctx context.Context, match func(attemptTag) bool) {
+	for wait, emptyScans := (pollBackoff{}), 0; emptyScans < 2 && ctx.Err() == nil; {
+		emptyScans++
+		if killOnce(match) {
+			emptyScans = 0
 			wait.sleep()
 		}
 	}
 }
 
-// killOnce kills the processes that are there now, and reports whether there were any.
-func killOnce(chosen func(mark) bool) bool {
-	pids := marked(chosen)
+// killOnce kills the matches of one scan and reports whether there were any.
+func killOnce(match func(attemptTag) bool) bool {
+	pids := taggedPIDs(match)
 	for _, pid := range pids {
 		id, _ := strconv.Atoi(pid)
-		p, err := os.FindProcess(id) // holds on to this process, whoever gets its ID afterwards
+		p, err := os.FindProcess(id) // the pidfd guards against PID reuse
 		if err != nil {
 			continue
 		}
-		if m := markOf(pid); m != "" && chosen(m) {
-			_ = p.Kill() // it may have ended
+		if m := tagOf(pid); m != "" && match(m) {
+			_ = p.Kill() // may have exited
 		}
 		_ = p.Release()
 	}
 	return len(pids) > 0
 }
 
-// clearOrphanedFolders removes what the attempts of schedulers that were killed had to work in.
-func clearOrphanedFolders() {
-	folders, _ := filepath.Glob(filepath.Join(os.TempDir(), ownPrefix+"*"))
-	for _, path := range folders {
-		if mark(strings.TrimPrefix(filepath.Base(path), ownPrefix)).orphaned() {
-			_ = os.RemoveAll(path) // the next scheduler tries again
+// clearOrphanedDirs removes the working directories of crashed schedulers.
+func clearOrphanedDirs() {
+	dirs, _ := filepath.Glob(filepath.Join(os.TempDir(), ownPrefix+"*"))
+	for _, path := range dirs {
+		if attemptTag(strings.TrimPrefix(filepath.Base(path), ownPrefix)).orphaned() {
+			_ = os.RemoveAll(path) // the next scheduler retries
 		}
 	}
 }
 
-var left leftovers // of processes
+var processSweeper orphanSweeper
 
-// clearProcesses ends what schedulers of this machine have left behind that were killed. It gives up with the attempt.
+// clearProcesses removes the processes, cgroups and directories of crashed
+// schedulers on this machine. It fails if ctx is done first.
 func clearProcesses(ctx context.Context) error {
 	clearOrphanedCgroups(ctx)
-	killMarked(ctx, mark.orphaned)
+	killTagged(ctx, attemptTag.orphaned)
 	if ctx.Err() != nil {
-		return fmt.Errorf("%w: processes of a scheduler that was killed are still there", context.Cause(ctx))
+		return fmt.Errorf("%w: processes of a crashed scheduler are still running", context.Cause(ctx))
 	}
-	clearOrphanedFolders()
+	clearOrphanedDirs()
 	return nil
 }

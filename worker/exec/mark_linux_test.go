@@ -12,16 +12,16 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The kernel shows a process without an environment while it begins to execute another program, which is when Start returns.
-func TestMark_IsSeenWhileAProgramBegins(t *testing.T) {
+// Start returns during execve, while the kernel shows an empty environment.
+func TestAttemptTag_VisibleDuringExec(t *testing.T) {
 	for range 300 {
-		own := newMark()
+		own := newAttemptTag()
 		cmd := osexec.CommandContext(t.Context(), "sleep", "1000")
 		cmd.Env = []string{own.variable()}
 		if err := cmd.Start(); err != nil {
 			t.Fatal(err)
 		}
-		got := markOf(strconv.Itoa(cmd.Process.Pid))
+		got := tagOf(strconv.Itoa(cmd.Process.Pid))
 		_ = cmd.Process.Kill()
 		_ = cmd.Wait()
 		if got != own {
@@ -30,9 +30,9 @@ func TestMark_IsSeenWhileAProgramBegins(t *testing.T) {
 	}
 }
 
-// A process that waits for a lost disk ignores even SIGKILL.
-func TestKillMarked_GivesUpWithItsContext(t *testing.T) {
-	own := newMark()
+// A process blocked on a failed disk survives even SIGKILL.
+func TestKillTagged_StopsOnCancel(t *testing.T) {
+	own := newAttemptTag()
 	cmd := osexec.CommandContext(t.Context(), "sleep", "1000")
 	cmd.Env = []string{own.variable()}
 	if err := cmd.Start(); err != nil {
@@ -40,49 +40,49 @@ func TestKillMarked_GivesUpWithItsContext(t *testing.T) {
 	}
 
 	ctx, cancel := context.WithCancel(t.Context())
-	looks := 0
-	killMarked(ctx, func(m mark) bool {
+	calls := 0
+	killTagged(ctx, func(m attemptTag) bool {
 		if m != own {
 			return false
 		}
-		if looks++; looks == 5 {
+		if calls++; calls == 5 {
 			cancel()
 		}
-		return looks%2 == 1 // it is found, and not killed
+		return calls%2 == 1 // match the scan but not the recheck, so it survives
 	})
 
 	_ = cmd.Process.Kill()
 	_ = cmd.Wait()
-	if looks < 5 {
-		t.Errorf("looked %d times", looks)
+	if calls < 5 {
+		t.Errorf("match calls = %d, want at least 5", calls)
 	}
 }
 
-// Machines that share a folder for temporary files must not clear each other's.
-func TestMark_IsNoOrphanOfAnotherMachine(t *testing.T) {
+// Machines that share a temporary directory must not delete each other's files.
+func TestAttemptTag_OtherMachineIsNotOrphaned(t *testing.T) {
 	const dead = ".999999999.1.1"
-	machine, space, _ := strings.Cut(string(self()), "-")
-	space, _, _ = strings.Cut(space, ".")
-	if m := mark(machine + "-" + space + dead); !m.orphaned() {
-		t.Errorf("%s, of this machine, is not taken for an orphan", m)
+	machine, namespace, _ := strings.Cut(string(processTag()), "-")
+	namespace, _, _ = strings.Cut(namespace, ".")
+	if m := attemptTag(machine + "-" + namespace + dead); !m.orphaned() {
+		t.Errorf("local tag %s: orphaned = false, want true", m)
 	}
-	if m := mark("another-" + space + dead); m.orphaned() {
-		t.Errorf("%s, of another machine, is taken for an orphan", m)
+	if m := attemptTag("another-" + namespace + dead); m.orphaned() {
+		t.Errorf("foreign tag %s: orphaned = true, want false", m)
 	}
 }
 
-// Where /proc shows only one's own processes, a scheduler of another user is not taken for one that is no more.
-func TestMark_IsNoOrphanOfAHiddenProcess(t *testing.T) {
+// With hidepid, another user's scheduler must not be mistaken for dead.
+func TestAttemptTag_HiddenProcessIsNotOrphaned(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("only root can hide processes")
 	}
-	space, _, _ := strings.Cut(string(self()), ".")
-	first := mark(space) + ".1." + mark(born("1")) + ".1"
+	namespace, _, _ := strings.Cut(string(processTag()), ".")
+	first := attemptTag(namespace) + ".1." + attemptTag(startTime("1")) + ".1"
 
 	orphaned, seen := false, true
 	failed := make(chan error)
 	go func() {
-		runtime.LockOSThread() // for good: what follows is for this thread alone, which ends with the goroutine
+		runtime.LockOSThread() // never unlocked, so the modified thread exits with the goroutine
 		err := unix.Unshare(unix.CLONE_NEWNS)
 		if err == nil {
 			err = unix.Setgroups(nil)
@@ -93,20 +93,20 @@ func TestMark_IsNoOrphanOfAHiddenProcess(t *testing.T) {
 		if err == nil {
 			err = unix.Mount("proc", "/proc", "proc", 0, "hidepid=2")
 		}
-		for _, call := range []uintptr{unix.SYS_SETRESGID, unix.SYS_SETRESUID} { // the group of root sees them too
-			if _, _, fault := unix.RawSyscall(call, 65534, 65534, 65534); err == nil && fault != 0 {
-				err = fault
+		for _, call := range []uintptr{unix.SYS_SETRESGID, unix.SYS_SETRESUID} { // group 0 bypasses hidepid too
+			if _, _, errno := unix.RawSyscall(call, 65534, 65534, 65534); err == nil && errno != 0 {
+				err = errno
 			}
 		}
 		if err == nil {
-			seen, orphaned = born("1") != "", first.orphaned()
+			seen, orphaned = startTime("1") != "", first.orphaned()
 		}
 		failed <- err
 	}()
 	if err := <-failed; err != nil || seen {
-		t.Skipf("no process can be hidden here: %v", err)
+		t.Skipf("cannot hide processes: %v", err)
 	}
 	if orphaned {
-		t.Error("it is taken for dead")
+		t.Error("orphaned = true, want false")
 	}
 }

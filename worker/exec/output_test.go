@@ -6,11 +6,11 @@ import (
 	"testing"
 )
 
-type record []string
+type lineRecorder []string
 
-func (r *record) add(line string) { *r = append(*r, line) }
+func (r *lineRecorder) add(line string) { *r = append(*r, line) }
 
-func TestStream_StrikesSecretsOutWhereverItIsCut(t *testing.T) {
+func TestOutputWriter_RedactsAcrossWrites(t *testing.T) {
 	secrets := newRedactor(map[string]string{
 		"PASSWORD": "correct horse",
 		"KEY":      "-----BEGIN KEY-----\nMIIEvQIBADAN\nab\n-----END KEY-----\n",
@@ -21,8 +21,8 @@ func TestStream_StrikesSecretsOutWhereverItIsCut(t *testing.T) {
 
 	for _, size := range []int{1, 2, 7, 1000, maxLine, len(text)} {
 		t.Run(fmt.Sprint(size), func(t *testing.T) {
-			lines := new(record)
-			s := &stream{secrets: secrets, to: lines.add}
+			lines := new(lineRecorder)
+			s := &outputWriter{secrets: secrets, onLine: lines.add}
 			for rest := text; rest != ""; {
 				n := min(size, len(rest))
 				if wrote, err := s.Write([]byte(rest[:n])); wrote != n || err != nil {
@@ -34,10 +34,10 @@ func TestStream_StrikesSecretsOutWhereverItIsCut(t *testing.T) {
 
 			for _, line := range *lines {
 				if len(line) > maxLine+secrets.longest+1 {
-					t.Errorf("a line has %d bytes", len(line))
+					t.Errorf("line too long: %d bytes", len(line))
 				}
 			}
-			// Parts of the long line come one after the other.
+			// Reassemble the split line.
 			short := strings.Join((*lines)[:3], "|") + "|"
 			long := strings.Join((*lines)[3:len(*lines)-1], "") + "|" + (*lines)[len(*lines)-1]
 			if got := short + long; got != want {
@@ -47,26 +47,26 @@ func TestStream_StrikesSecretsOutWhereverItIsCut(t *testing.T) {
 	}
 }
 
-// Whoever answers in JSON need not escape what Go does, and PHP escapes the slashes that many keys have.
-func TestRedactor_KnowsTheJSONOfOtherLanguages(t *testing.T) {
+// JSON encoders differ in which characters they escape.
+func TestRedactor_HandlesJSONVariants(t *testing.T) {
 	r := newRedactor(map[string]string{"KEY": `wJal/K7"MD<E&NG\u003c`})
 	for language, text := range map[string]string{
 		"Go":         `wJal/K7\"MD\u003cE\u0026NG\\u003c`,
 		"JavaScript": `wJal/K7\"MD<E&NG\\u003c`,
 		"PHP":        `wJal\/K7\"MD<E&NG\\u003c`,
 	} {
-		if got := r.text(`{"key":"` + text + `"}`); got != `{"key":"***"}` {
+		if got := r.redact(`{"key":"` + text + `"}`); got != `{"key":"***"}` {
 			t.Errorf("%s: got %s", language, got)
 		}
 	}
 }
 
-func TestStream_SplitsWhatIsNoText(t *testing.T) {
+func TestOutputWriter_SplitsBinaryOutput(t *testing.T) {
 	for name, secrets := range map[string]map[string]string{"with secrets": {"KEY": "correct horse"}, "without": nil} {
 		t.Run(name, func(t *testing.T) {
-			lines := new(record)
-			s := &stream{secrets: newRedactor(secrets), to: lines.add}
-			binary := strings.Repeat("\x80", 3*maxLine) // no character begins here
+			lines := new(lineRecorder)
+			s := &outputWriter{secrets: newRedactor(secrets), onLine: lines.add}
+			binary := strings.Repeat("\x80", 3*maxLine) // continuation bytes only
 			if n, err := s.Write([]byte(binary)); n != len(binary) || err != nil {
 				t.Errorf("wrote %d of %d: %v", n, len(binary), err)
 			}
@@ -76,14 +76,14 @@ func TestStream_SplitsWhatIsNoText(t *testing.T) {
 			}
 			s.close()
 			if all := strings.Join(*lines, ""); strings.Count(all, "é") != 4*maxLine {
-				t.Errorf("of %d characters %d are left", 4*maxLine, strings.Count(all, "é"))
+				t.Errorf("wrote %d runes, got %d", 4*maxLine, strings.Count(all, "é"))
 			}
 		})
 	}
 }
 
-func TestStream_KeepsTheEnd(t *testing.T) {
-	s := &stream{secrets: newRedactor(nil), to: new(record).add}
+func TestOutputWriter_RetainsTail(t *testing.T) {
+	s := &outputWriter{secrets: newRedactor(nil), onLine: new(lineRecorder).add}
 	for i := range 10_000 {
 		fmt.Fprintf(s, "line %d é\n", i)
 	}

@@ -11,12 +11,13 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// Params are the parameters that callers give: each by its name, with what its value must match as a whole. All of them must
-// be given, and no others. A name has lower-case letters, digits and "_", and stands as {name} where its value belongs.
+// Params maps each parameter name to a pattern that its entire value must match.
+// Callers must supply exactly these parameters. Names consist of lowercase letters,
+// digits and "_", and appear in templates as {name}.
 type Params map[string]*regexp.Regexp
 
-// Word is what most parameters are: letters, digits, "_", "." and "-", and neither "." nor "-" at the start. So a word is no
-// option, leads to no other folder and is nothing to a shell.
+// Word matches letters, digits, "_", "." and "-", without a leading "." or "-".
+// Such a value cannot be a flag, a path traversal or shell syntax.
 var Word = regexp.MustCompile(`[A-Za-z0-9_][A-Za-z0-9_.-]*`)
 
 var (
@@ -24,7 +25,7 @@ var (
 	placeholder = regexp.MustCompile(`\{[a-z][a-z0-9_]*\}`)
 )
 
-// placeholders returns the names that stand as {name} in a text.
+// placeholders returns the name of each {name} in text.
 func placeholders(text string) []string {
 	found := placeholder.FindAllString(text, -1)
 	for i, p := range found {
@@ -33,62 +34,62 @@ func placeholders(text string) []string {
 	return found
 }
 
-// fill replaces each {name} in a text.
+// fill replaces each {name} in text.
 func fill(text string, value func(name string) string) string {
 	return placeholder.ReplaceAllStringFunc(text, func(p string) string { return value(p[1 : len(p)-1]) })
 }
 
-const wholeBegin, wholeEnd = `\A(?:`, `)\z`
+const anchorStart, anchorEnd = `\A(?:`, `)\z`
 
-// whole returns a pattern that matches only all of a value.
-func whole(pattern *regexp.Regexp) (*regexp.Regexp, error) {
-	all, err := regexp.Compile(wholeBegin + pattern.String() + wholeEnd)
-	if err != nil { // such as \Q without \E, which takes in what follows
-		return nil, fmt.Errorf("pattern %q cannot be a part of another one: %w", pattern, scheduler.ErrInvalid)
+// anchor returns a version of pattern that must match the entire value.
+func anchor(pattern *regexp.Regexp) (*regexp.Regexp, error) {
+	all, err := regexp.Compile(anchorStart + pattern.String() + anchorEnd)
+	if err != nil { // for example, \Q without \E swallows the anchor
+		return nil, fmt.Errorf("pattern %q cannot be anchored: %w", pattern, scheduler.ErrInvalid)
 	}
 	return all, nil
 }
 
-// given returns the text of the pattern that whole was given.
-func given(whole *regexp.Regexp) string {
-	return strings.TrimSuffix(strings.TrimPrefix(whole.String(), wholeBegin), wholeEnd)
+// unanchored returns the source of the pattern passed to anchor.
+func unanchored(anchored *regexp.Regexp) string {
+	return strings.TrimSuffix(strings.TrimPrefix(anchored.String(), anchorStart), anchorEnd)
 }
 
-// compile checks the declaration, and returns it with patterns that match whole values.
+// compile validates p and returns a copy with anchored patterns.
 func (p Params) compile() (Params, error) {
 	compiled := make(Params, len(p))
-	var faults []error
+	var errs []error
 	for _, name := range slices.Sorted(maps.Keys(p)) {
 		switch pattern := p[name]; {
 		case !paramName.MatchString(name):
-			faults = append(faults, fmt.Errorf("parameter %q: a name has lower-case letters, digits and _: %w", name, scheduler.ErrInvalid))
+			errs = append(errs, fmt.Errorf("parameter %q: name must match [a-z][a-z0-9_]*: %w", name, scheduler.ErrInvalid))
 		case pattern == nil:
-			faults = append(faults, fmt.Errorf("parameter %q: the pattern is nil, most are exec.Word: %w", name, scheduler.ErrInvalid))
+			errs = append(errs, fmt.Errorf("parameter %q: pattern is nil (exec.Word suits most values): %w", name, scheduler.ErrInvalid))
 		default:
 			var err error
-			if compiled[name], err = whole(pattern); err != nil {
-				faults = append(faults, fmt.Errorf("parameter %q: %w", name, err))
+			if compiled[name], err = anchor(pattern); err != nil {
+				errs = append(errs, fmt.Errorf("parameter %q: %w", name, err))
 			}
 		}
 	}
-	return compiled, errors.Join(faults...)
+	return compiled, errors.Join(errs...)
 }
 
-// uses reports placeholders in a text that name no parameter.
-func (p Params) uses(text string) error {
+// checkPlaceholders returns an error if text refers to an undeclared parameter.
+func (p Params) checkPlaceholders(text string) error {
 	for _, name := range placeholders(text) {
 		if p[name] == nil {
-			return fmt.Errorf("{%s} in %q names no parameter; if it is meant as it stands, put a space after the brace: %w", name, text, scheduler.ErrInvalid)
+			return fmt.Errorf("{%s} in %q is not a declared parameter; for a literal brace, add a space after it: %w", name, text, scheduler.ErrInvalid)
 		}
 	}
 	return nil
 }
 
-// check says what is wrong with the values that a caller has given. It does not repeat them.
+// check validates a caller's values. Errors never include the values.
 func (p Params) check(values map[string]string) error {
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		if p[name] == nil {
-			return fmt.Errorf("there is no parameter %q, only %q", name, slices.Sorted(maps.Keys(p)))
+			return fmt.Errorf("unknown parameter %q, expected %q", name, slices.Sorted(maps.Keys(p)))
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(p)) {
@@ -97,9 +98,9 @@ func (p Params) check(values map[string]string) error {
 		case !ok:
 			return fmt.Errorf("parameter %q is missing", name)
 		case strings.ContainsRune(value, 0):
-			return fmt.Errorf("parameter %q has a zero byte", name)
+			return fmt.Errorf("parameter %q contains a NUL byte", name)
 		case !p[name].MatchString(value):
-			return fmt.Errorf("parameter %q does not match %s", name, given(p[name]))
+			return fmt.Errorf("parameter %q does not match %s", name, unanchored(p[name]))
 		}
 	}
 	return nil

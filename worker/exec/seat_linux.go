@@ -12,28 +12,28 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// A seat is where a command's processes run, and as whom.
-type seat struct {
-	credential *syscall.Credential // nil: as this process
-	cgroups    string              // the folder for their groups, "" if there can be none
+// A sandbox is the user and parent cgroup that a command runs under.
+type sandbox struct {
+	credential   *syscall.Credential // nil for the current user
+	cgroupParent string              // parent cgroup directory; "" if unavailable
 }
 
-func findSeat(p *Program) (s seat, err error) {
-	s.cgroups = ownCgroup()
+func newSandbox(p *Program) (s sandbox, err error) {
+	s.cgroupParent = ownCgroup()
 	var limits error
 	if p.Limits != (Limits{}) {
-		s.cgroups, limits = limitingCgroup(p.Limits)
+		s.cgroupParent, limits = limitingCgroup(p.Limits)
 	}
 	s.credential, err = findUser(p.User)
 	return s, errors.Join(err, limits)
 }
 
-// findUser returns what a process needs to become the user, nil if it is the user already.
+// findUser returns the credential of a user, or nil for the current user.
 func findUser(name string) (*syscall.Credential, error) {
 	own := os.Geteuid()
 	if name == "" {
 		if own == 0 {
-			return nil, fmt.Errorf("this process is root: say by User who executes the program: %w", scheduler.ErrInvalid)
+			return nil, fmt.Errorf("running as root requires an explicit Program.User: %w", scheduler.ErrInvalid)
 		}
 		return nil, nil
 	}
@@ -50,7 +50,7 @@ func findUser(name string) (*syscall.Credential, error) {
 	return c, nil
 }
 
-// credential looks a name up. Numbers, such as "1000:1000", need no entry anywhere.
+// credential looks up a user. Numeric IDs such as "1000:1000" need not exist.
 func credential(name string) (*syscall.Credential, error) {
 	u, err := user.Lookup(name)
 	if err != nil {
@@ -83,10 +83,10 @@ func credential(name string) (*syscall.Credential, error) {
 	return &syscall.Credential{Uid: numbers[0], Gid: numbers[1], Groups: numbers[2:]}, nil
 }
 
-// own gives a folder to the user.
-func (s *seat) own(folder string) error {
+// chown makes the sandbox user the owner of dir.
+func (s *sandbox) chown(dir string) error {
 	if s.credential == nil {
 		return nil
 	}
-	return os.Chown(folder, int(s.credential.Uid), int(s.credential.Gid))
+	return os.Chown(dir, int(s.credential.Uid), int(s.credential.Gid))
 }

@@ -10,12 +10,14 @@ import (
 	"strings"
 )
 
-// A Secret returns a password or a key. The worker calls it for each attempt, so that it may change. It is in no input, result
-// or entry of the log, and [Program].Secrets says how it is struck out of what programs write.
+// A Secret returns a password or key. The worker calls it for each attempt, so the
+// value can be rotated. It is not stored in inputs or the Raft log; see
+// [Program].Secrets for how output is redacted.
 type Secret func(ctx context.Context) (string, error)
 
-// fetch calls each of them. That may take long: if the attempt has to stop by then, its work must not begin, and the error is the reason.
-func fetch(ctx context.Context, secrets map[string]Secret) (map[string]string, error) {
+// fetchSecrets resolves all secrets. That can be slow, so it returns the cause of
+// ctx if the attempt was canceled meanwhile.
+func fetchSecrets(ctx context.Context, secrets map[string]Secret) (map[string]string, error) {
 	values := make(map[string]string, len(secrets))
 	for _, name := range slices.Sorted(maps.Keys(secrets)) {
 		value, err := secrets[name](ctx)
@@ -27,29 +29,29 @@ func fetch(ctx context.Context, secrets map[string]Secret) (map[string]string, e
 	return values, context.Cause(ctx)
 }
 
-// A redactor strikes secrets out of text.
+// A redactor replaces secrets with ***.
 type redactor struct {
 	replace *strings.Replacer
-	longest int // bytes of the longest form of a secret
+	longest int // length of the longest encoded secret
 }
 
-// minSecret is from how many bytes on a secret is looked for: shorter ones are in too many texts by chance.
+// minSecret is the shortest secret to redact. Shorter ones match by chance.
 const minSecret = 6
 
 func newRedactor(secrets map[string]string) *redactor {
 	found := make(map[string]bool)
 	for _, secret := range secrets {
-		// What has several lines, such as a key, is written line by line.
+		// Output is redacted by line, so split multiline secrets.
 		for line := range strings.Lines(secret) {
 			if line = strings.TrimRight(line, "\r\n"); len(line) >= minSecret {
-				for _, form := range forms(line) {
+				for _, form := range encodings(line) {
 					found[form] = true
 				}
 			}
 		}
 	}
 
-	// Where two forms begin at the same place, the longer one counts.
+	// Prefer the longest match.
 	longestFirst := slices.SortedFunc(maps.Keys(found), func(a, b string) int { return len(b) - len(a) })
 	r := new(redactor)
 	var pairs []string
@@ -61,15 +63,15 @@ func newRedactor(secrets map[string]string) *redactor {
 	return r
 }
 
-// forms returns how a secret looks in addresses, in JSON and in base64.
-func forms(secret string) []string {
-	// Go escapes more than JavaScript and Python do, and PHP the slashes too.
+// encodings returns a secret in its plain, URL, JSON and base64 forms.
+func encodings(secret string) []string {
+	// Go escapes more than JavaScript and Python, and PHP also escapes slashes.
 	quoted := string(quote(secret))
 	bare := strings.NewReplacer(`\u003c`, "<", `\u003e`, ">", `\u0026`, "&", `\\`, `\\`).Replace(quoted)
 	all := []string{secret, url.QueryEscape(secret), url.PathEscape(secret), quoted, bare, strings.ReplaceAll(bare, "/", `\/`)}
 
-	// As a part of a longer text, such as "user:password", a secret has three forms in base64: by how many bytes are before it.
-	// The characters at its ends also depend on its neighbours.
+	// Inside a longer string, such as "user:password", a secret has three base64
+	// alignments. Omit the edge characters, which depend on adjacent bytes.
 	for before := range 3 {
 		first, end := (before*8+5)/6, (before+len(secret))*8/6
 		for _, encoding := range []*base64.Encoding{base64.RawStdEncoding, base64.RawURLEncoding} {
@@ -79,4 +81,4 @@ func forms(secret string) []string {
 	return all
 }
 
-func (r *redactor) text(s string) string { return r.replace.Replace(s) }
+func (r *redactor) redact(s string) string { return r.replace.Replace(s) }

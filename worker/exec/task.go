@@ -9,71 +9,74 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// Args is what callers say to a program. The run fails for good if it is not what the worker has declared.
+// Args is the input of a [Command] task. The run fails permanently if it does not
+// match the worker's [Program].
 type Args struct {
 	Params map[string]string `json:"params,omitempty"` // see [Program].Params
-	Extra  []string          `json:"extra,omitempty"`  // further arguments, after those of the worker
+	Extra  []string          `json:"extra,omitempty"`  // appended to [Program].Args
 	Stdin  string            `json:"stdin,omitempty"`  // the program's standard input
 }
 
-// Exit is how a program has ended.
+// Exit is the result of a [Command] task.
 type Exit struct {
-	Code   int             `json:"code"`             // 128 and the signal's number if a signal has ended it
-	Output string          `json:"output,omitempty"` // the last 4 KiB of its standard output
-	Result json.RawMessage `json:"result,omitempty"` // the JSON that it has written to the file $ESCAPEMENT_RESULT
+	Code   int             `json:"code"`             // 128+n if killed by signal n
+	Output string          `json:"output,omitempty"` // last 4 KiB of standard output
+	Result json.RawMessage `json:"result,omitempty"` // JSON written to the file $ESCAPEMENT_RESULT
 }
 
-// Command declares a task that a program does: see [WithCommand] and [WithContainer]. The options are defaults for its runs. Give a
-// [scheduler.Timeout], since a program that hangs has no other end.
+// Command declares a task that runs a program; see [WithCommand] and
+// [WithContainer]. The options are defaults for its runs. Set a
+// [scheduler.Timeout], or a hung program runs forever.
 func Command(name string, defaults ...scheduler.RunOption) scheduler.Task[Args, Exit] {
 	return scheduler.NewTask[Args, Exit](name, defaults...)
 }
 
-// judge says what an exit code means for the run.
+// judge is the default [Program].Judge.
 func judge(e Exit) error {
 	err := fmt.Errorf("exit code %d", e.Code)
 	switch e.Code {
 	case 0:
 		return nil
-	case 64, 65, 77, 78: // of sysexits.h: wrong usage, wrong input, no permission, wrong configuration
+	case 64, 65, 77, 78: // sysexits.h: EX_USAGE, EX_DATAERR, EX_NOPERM, EX_CONFIG
 		return scheduler.Permanent(err)
-	case 126, 127: // of shells: what they were to start is no program, or is not there
+	case 126, 127: // shell: not executable, not found
 		return scheduler.Permanent(err)
 	}
-	if signal := e.Code - 128; signal > 0 && signal <= 64 { // 255 is what ssh, Perl and PHP end with
-		return fmt.Errorf("%w: ended by signal %d", err, signal)
+	if signal := e.Code - 128; signal > 0 && signal <= 64 { // excludes 255, which ssh, Perl and PHP use
+		return fmt.Errorf("%w: killed by signal %d", err, signal)
 	}
 	return err
 }
 
-// A failure is an error of a program with what it has said last: the last line first, where lists and logs show it.
-type failure struct {
-	err  error
-	said string // the end of its standard error
+// A programError adds the tail of standard error to an error. The last line comes
+// first, so that one-line summaries show it.
+type programError struct {
+	err    error
+	stderr string
 }
 
-func (f *failure) Error() string {
-	said := strings.TrimSpace(f.said)
-	if said == "" {
+func (f *programError) Error() string {
+	output := strings.TrimSpace(f.stderr)
+	if output == "" {
 		return f.err.Error()
 	}
-	last := said[strings.LastIndexByte(said, '\n')+1:]
-	if last == said {
+	last := output[strings.LastIndexByte(output, '\n')+1:]
+	if last == output {
 		return f.err.Error() + ": " + last
 	}
-	return f.err.Error() + ": " + last + "\n\n" + said
+	return f.err.Error() + ": " + last + "\n\n" + output
 }
 
-func (f *failure) Unwrap() error { return f.err }
+func (f *programError) Unwrap() error { return f.err }
 
-// refuse fails a run for good because of what its caller has said.
-func refuse(format string, args ...any) error {
+// permanentf formats a [scheduler.Permanent] error.
+func permanentf(format string, args ...any) error {
 	return scheduler.Permanent(fmt.Errorf(format, args...))
 }
 
-// invalid reports all that is wrong with the declaration of a task's work, nil if nothing is.
-func invalid(task string, faults ...error) error {
-	if err := errors.Join(faults...); err != nil {
+// invalid joins a task's configuration errors. It returns nil if there are none.
+func invalid(task string, errs ...error) error {
+	if err := errors.Join(errs...); err != nil {
 		return fmt.Errorf("task %q: %w", task, err)
 	}
 	return nil

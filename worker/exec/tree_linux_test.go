@@ -20,9 +20,9 @@ import (
 	"github.com/escapement-go/scheduler/worker/exec"
 )
 
-// family starts processes that leave their parent in all the ways there are, ignore what they are told, and never end. Each has
-// FAMILY in its environment.
-const family = `
+// spawnDaemons starts processes that detach in various ways, ignore SIGTERM and
+// never exit. They inherit FAMILY in their environment.
+const spawnDaemons = `
 	trap '' TERM
 	sleep 1000 &
 	setsid sh -c 'trap "" TERM; setsid sh -c "trap \"\" TERM; while :; do sleep 1000; done" & while :; do sleep 1000; done' &
@@ -30,8 +30,8 @@ const family = `
 	(nohup setsid sh -c 'echo ready; exec sleep 1000' 2>&1 &)
 	`
 
-// living returns how many processes have a variable in their environment.
-func living(t *testing.T, variable string) int {
+// countProcesses counts the processes with the given environment entry.
+func countProcesses(t *testing.T, variable string) int {
 	t.Helper()
 	return len(processes(t, variable))
 }
@@ -40,7 +40,7 @@ func processes(t *testing.T, variable string) (pids []int) {
 	t.Helper()
 	environments, err := filepath.Glob("/proc/[0-9]*/environ")
 	if err != nil || len(environments) == 0 {
-		t.Fatalf("no processes are seen: %v", err)
+		t.Fatalf("cannot list processes: %v", err)
 	}
 	for _, path := range environments {
 		if text, err := os.ReadFile(path); err == nil && bytes.Contains(text, []byte(variable+"\x00")) {
@@ -51,20 +51,20 @@ func processes(t *testing.T, variable string) (pids []int) {
 	return pids
 }
 
-// awaitFamily returns once a program has started all that it starts.
-func awaitFamily(t *testing.T, variable string) {
+// awaitDaemons waits until spawnDaemons has started all its processes.
+func awaitDaemons(t *testing.T, variable string) {
 	t.Helper()
-	for living(t, variable) < 8 {
+	for countProcesses(t, variable) < 8 {
 		time.Sleep(time.Millisecond)
 	}
 }
 
-// eachWay calls f for each way in which the processes of an attempt are found.
-func eachWay(t *testing.T, f func(t *testing.T)) {
+// forEachTracking runs f with each way of tracking descendants.
+func forEachTracking(t *testing.T, f func(t *testing.T)) {
 	t.Helper()
 	t.Run("by cgroup", func(t *testing.T) {
 		if !exec.HasCgroups() {
-			t.Skip("no cgroup can be made here")
+			t.Skip("cgroups unavailable")
 		}
 		f(t)
 	})
@@ -76,16 +76,16 @@ func eachWay(t *testing.T, f func(t *testing.T)) {
 
 func TestCommand_LeavesNoProcess(t *testing.T) {
 	const forever = "while :; do sleep 1000; done"
-	eachWay(t, func(t *testing.T) {
+	forEachTracking(t, func(t *testing.T) {
 		for name, c := range map[string]struct {
 			script string
 			grace  time.Duration
 			opts   []scheduler.RunOption
 		}{
-			"when it succeeds":              {script: family + `while [ ! -e "$GO" ]; do sleep 0.01; done`},
-			"when it is canceled":           {script: family + forever, grace: time.Millisecond},
-			"when it obeys, and others not": {script: family + "trap 'exit 0' TERM; while :; do sleep 0.01; done", grace: 100 * time.Millisecond},
-			"when its time is over":         {script: family + forever, grace: time.Millisecond, opts: []scheduler.RunOption{scheduler.Timeout(500 * time.Millisecond)}},
+			"success":                          {script: spawnDaemons + `while [ ! -e "$GO" ]; do sleep 0.01; done`},
+			"cancel":                           {script: spawnDaemons + forever, grace: time.Millisecond},
+			"only the leader exits on SIGTERM": {script: spawnDaemons + "trap 'exit 0' TERM; while :; do sleep 0.01; done", grace: 100 * time.Millisecond},
+			"timeout":                          {script: spawnDaemons + forever, grace: time.Millisecond, opts: []scheduler.RunOption{scheduler.Timeout(500 * time.Millisecond)}},
 		} {
 			t.Run(name, func(t *testing.T) {
 				succeeds, timed := c.grace == 0, len(c.opts) > 0
@@ -100,9 +100,9 @@ func TestCommand_LeavesNoProcess(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				if !timed { // its time may be over before there is a family
+				if !timed { // the timeout may fire before the daemons start
 					<-lines // ready
-					awaitFamily(t, "FAMILY="+own)
+					awaitDaemons(t, "FAMILY="+own)
 				}
 				if succeeds {
 					err = os.WriteFile(p.Env["GO"], nil, 0o600)
@@ -116,11 +116,12 @@ func TestCommand_LeavesNoProcess(t *testing.T) {
 					t.Errorf("got %v", err)
 				}
 
-				// A canceled run has ended before its handler returns, which Shutdown waits for.
+				// A canceled run finishes before its handler returns; Shutdown
+				// waits for both.
 				if err := s.Shutdown(context.WithoutCancel(t.Context())); err != nil {
 					t.Fatal(err)
 				}
-				if n := living(t, "FAMILY="+own); n > 0 {
+				if n := countProcesses(t, "FAMILY="+own); n > 0 {
 					t.Errorf("%d processes are left", n)
 				}
 			})
@@ -128,11 +129,11 @@ func TestCommand_LeavesNoProcess(t *testing.T) {
 	})
 }
 
-func TestCommand_HasTimeToEnd(t *testing.T) {
-	eachWay(t, func(t *testing.T) {
+func TestCommand_GraceCoversDescendants(t *testing.T) {
+	forEachTracking(t, func(t *testing.T) {
 		file := filepath.Join(t.TempDir(), "saved")
 		task := exec.Command("t")
-		// The shell ends at once, and what it has started still works.
+		// The shell exits immediately while its child is still working.
 		p := sh(`sh -c 'trap "sleep 0.3; echo all > $FILE; exit" TERM; echo ready; while :; do sleep 0.01; done' & wait`)
 		p.Env, p.Grace = map[string]string{"FILE": file}, time.Hour
 		s, lines := start(t, exec.WithCommand(task, p))
@@ -153,8 +154,7 @@ func TestCommand_HasTimeToEnd(t *testing.T) {
 	})
 }
 
-// A program that ends well because it was told to stop has not done its work.
-func TestCommand_ToldToStopIsNoSuccess(t *testing.T) {
+func TestCommand_ExitZeroAfterCancelFails(t *testing.T) {
 	task := exec.Command("t")
 	var failed error
 	s, lines := start(t, exec.WithCommand(task, sh(`trap 'exit 0' TERM; echo ready; while :; do sleep 0.01; done`)),
@@ -174,31 +174,31 @@ func TestCommand_ToldToStopIsNoSuccess(t *testing.T) {
 		t.Fatal(err)
 	}
 	if failed == nil {
-		t.Fatal("it has succeeded")
+		t.Fatal("attempt succeeded, want an error")
 	}
-	contains(t, "error", failed.Error(), "run canceled: it ended with exit code 0")
+	contains(t, "error", failed.Error(), "run canceled: stopped with exit code 0")
 }
 
-// A late context ends when the program has, and not before.
-type late struct {
+// An afterExitContext is canceled just after the program exits.
+type afterExitContext struct {
 	context.Context
-	pid string // the file that has the program's ID
+	pid string // path of the PID file
 }
 
-func (l late) ended() bool {
+func (l afterExitContext) ended() bool {
 	text, _ := os.ReadFile(l.pid)
 	pid, err := strconv.Atoi(strings.TrimSpace(string(text)))
 	return err == nil && zombie(pid)
 }
 
-func (l late) Err() error {
+func (l afterExitContext) Err() error {
 	if l.ended() {
 		return context.Canceled
 	}
 	return nil
 }
 
-func (l late) Done() <-chan struct{} {
+func (l afterExitContext) Done() <-chan struct{} {
 	for !l.ended() {
 		time.Sleep(time.Millisecond)
 	}
@@ -207,23 +207,23 @@ func (l late) Done() <-chan struct{} {
 	return done
 }
 
-// What is done is not done again because somebody wanted to stop it a moment later.
-func TestCommand_HadEndedBeforeItWasToldTo(t *testing.T) {
+// A cancellation just after the exit must not discard finished work.
+func TestCommand_ExitBeforeCancelSucceeds(t *testing.T) {
 	for range 10 {
 		pid := filepath.Join(t.TempDir(), "pid")
-		task := exec.Command("t", soon)
+		task := exec.Command("t", retryOnce)
 		p := sh(`echo $$ > "$FILE"`)
 		p.Env = map[string]string{"FILE": pid}
 		s, _ := start(t, exec.WithCommand(task, p), scheduler.WithMiddleware(func(ctx context.Context, next func(context.Context) error) error {
-			return next(late{ctx, pid})
+			return next(afterExitContext{ctx, pid})
 		}))
-		if run, _, err := do(t, s, task, exec.Args{}); err != nil || run.Attempt != 1 {
+		if run, _, err := runTask(t, s, task, exec.Args{}); err != nil || run.Attempt != 1 {
 			t.Fatalf("after %d attempts: %v", run.Attempt, err)
 		}
 	}
 }
 
-// A daemon's parent ends as soon as it has started it, perhaps while somebody looks for both.
+// A daemon's parent may fork and exit in the middle of a scan.
 func TestCommand_LeavesNoDaemon(t *testing.T) {
 	t.Cleanup(exec.WithoutCgroups())
 	own := scheduler.NewRunID().String()
@@ -232,16 +232,16 @@ func TestCommand_LeavesNoDaemon(t *testing.T) {
 	p.Env, p.Params = map[string]string{"FAMILY": own}, exec.Params{"time": exec.Word}
 	s, _ := start(t, exec.WithCommand(task, p))
 	for i := range 50 {
-		if _, _, err := do(t, s, task, args("time", fmt.Sprintf("0.%04d", i%50))); err != nil {
+		if _, _, err := runTask(t, s, task, args("time", fmt.Sprintf("0.%04d", i%50))); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if n := living(t, "FAMILY="+own); n > 0 {
+	if n := countProcesses(t, "FAMILY="+own); n > 0 {
 		t.Errorf("%d processes are left", n)
 	}
 }
 
-// dirVariable names the folder of the scheduler that a child of this test is.
+// dirVariable passes the directory to the scheduler subprocess.
 const dirVariable = "ESCAPEMENT_TEST_WORKER"
 
 func init() {
@@ -250,19 +250,19 @@ func init() {
 		if dir == "" {
 			return false, nil
 		}
-		return true, work(dir)
+		return true, runChild(dir)
 	}
 }
 
-// work is that child: a scheduler with one run, whose first attempt has no end.
-func work(dir string) error {
-	exec.OnMachine(dir) // or a scheduler of another test could be the first to clear what is left
+// runChild runs a scheduler with one run whose first attempt hangs.
+func runChild(dir string) error {
+	exec.OnMachine(dir) // keep other tests from sweeping these orphans
 	if os.Getenv("WITHOUT_CGROUPS") != "" {
 		exec.WithoutCgroups()
 	}
 	task := exec.Command("t")
-	p := sh(`[ -e "$FOLDER/tried" ] && exit 0; touch "$FOLDER/tried"; ` + family + ` echo $$ > "$FOLDER/pid"; while :; do sleep 1000; done`)
-	p.Env = map[string]string{"FOLDER": dir}
+	p := sh(`[ -e "$DIR/tried" ] && exit 0; touch "$DIR/tried"; ` + spawnDaemons + ` echo $$ > "$DIR/pid"; while :; do sleep 1000; done`)
+	p.Env = map[string]string{"DIR": dir}
 	s, err := scheduler.New(exec.WithCommand(task, p), scheduler.WithDataDir(filepath.Join(dir, "data")), scheduler.WithLogger(slog.New(slog.DiscardHandler)))
 	if err != nil {
 		return err
@@ -284,8 +284,8 @@ func work(dir string) error {
 	return s.Shutdown(ctx)
 }
 
-func TestCommand_NothingIsLeftOfAKilledWorker(t *testing.T) {
-	eachWay(t, func(t *testing.T) {
+func TestCommand_SweepsOrphansAfterCrash(t *testing.T) {
+	forEachTracking(t, func(t *testing.T) {
 		dir := t.TempDir()
 		worker := func() *osexec.Cmd {
 			c := osexec.CommandContext(t.Context(), os.Args[0])
@@ -312,26 +312,26 @@ func TestCommand_NothingIsLeftOfAKilledWorker(t *testing.T) {
 		}
 		_ = first.Wait()
 		t.Cleanup(func() {
-			for _, pid := range processes(t, "FOLDER="+dir) {
-				_ = syscall.Kill(pid, syscall.SIGKILL) // nobody else does
+			for _, pid := range processes(t, "DIR="+dir) {
+				_ = syscall.Kill(pid, syscall.SIGKILL) // no other scheduler sweeps them
 			}
 		})
-		// The kernel ends the program itself.
+		// Pdeathsig kills the program itself.
 		for syscall.Kill(pid, 0) == nil && !zombie(pid) {
 			time.Sleep(time.Millisecond)
 		}
 
-		if n := living(t, "FOLDER="+dir); n == 0 {
-			t.Fatal("nothing is left, so there is nothing to find")
+		if n := countProcesses(t, "DIR="+dir); n == 0 {
+			t.Fatal("setup left no orphans")
 		}
 		if err := worker().Run(); err != nil {
 			t.Fatal(err)
 		}
-		if n := living(t, "FOLDER="+dir); n > 0 {
+		if n := countProcesses(t, "DIR="+dir); n > 0 {
 			t.Errorf("%d processes are left", n)
 		}
 		if left, err := filepath.Glob(dir + "/escapement-*"); len(left) > 0 || err != nil {
-			t.Errorf("folders are left: %v, %v", left, err)
+			t.Errorf("remaining directories = %v, %v; want none", left, err)
 		}
 	})
 }
@@ -341,7 +341,7 @@ func zombie(pid int) bool {
 	return bytes.Contains(stat, []byte(") Z "))
 }
 
-func TestCommand_SurvivesAFullDisk(t *testing.T) {
+func TestCommand_RecoversFromFullDisk(t *testing.T) {
 	disk := filepath.Join(t.TempDir(), "disk")
 	if err := os.Mkdir(disk, 0o700); err != nil {
 		t.Fatal(err)
@@ -352,15 +352,15 @@ func TestCommand_SurvivesAFullDisk(t *testing.T) {
 	t.Cleanup(func() { _ = syscall.Unmount(disk, syscall.MNT_DETACH) })
 	t.Setenv("TMPDIR", disk)
 
-	full := exec.Command("full", soon)
-	room := exec.Command("room", soon)
+	full := exec.Command("full", retryOnce)
+	small := exec.Command("small", retryOnce)
 	s, _ := start(t,
 		exec.WithCommand(full, sh(`head -c 100000 /dev/zero > "$ESCAPEMENT_RESULT"`)),
-		exec.WithCommand(room, sh(`echo '"fits"' > "$ESCAPEMENT_RESULT"`)))
-	run, _, _ := do(t, s, full, exec.Args{})
+		exec.WithCommand(small, sh(`echo '"fits"' > "$ESCAPEMENT_RESULT"`)))
+	run, _, _ := runTask(t, s, full, exec.Args{})
 	contains(t, "error", run.Error, "exit code 1", "No space left on device")
 
-	// There is no room even for a folder. What was written before was removed, or there would not be any below.
+	// Exhaust the inodes. The last run succeeds only if earlier files were removed.
 	var inodes []string
 	for {
 		dir := filepath.Join(disk, strconv.Itoa(len(inodes)))
@@ -369,7 +369,7 @@ func TestCommand_SurvivesAFullDisk(t *testing.T) {
 		}
 		inodes = append(inodes, dir)
 	}
-	run, _, _ = do(t, s, room, exec.Args{})
+	run, _, _ = runTask(t, s, small, exec.Args{})
 	contains(t, "error", run.Error, "no space left on device")
 
 	for _, dir := range inodes {
@@ -377,47 +377,47 @@ func TestCommand_SurvivesAFullDisk(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	_, exit, err := do(t, s, room, exec.Args{})
+	_, exit, err := runTask(t, s, small, exec.Args{})
 	if err != nil || !bytes.Equal(exit.Result, json.RawMessage(`"fits"`)) {
 		t.Errorf("got %s and %v", exit.Result, err)
 	}
 }
 
-func TestCommand_LimitsHold(t *testing.T) {
+func TestCommand_EnforcesLimits(t *testing.T) {
 	limits := exec.Limits{Memory: 32 << 20, Processes: 8, CPU: 0.5}
-	eat := sh(`head -c 100000000 /dev/zero | tail -c 99999999 | wc -c`)
-	eat.Limits = limits
+	allocate := sh(`head -c 100000000 /dev/zero | tail -c 99999999 | wc -c`)
+	allocate.Limits = limits
 	fork := sh(`for i in 1 2 3 4 5 6 7 8 9; do sleep 1000 & done; echo all`)
 	fork.Limits = limits
-	memory, processes := exec.Command("memory", soon), exec.Command("processes", soon)
-	if _, err := scheduler.New(exec.WithCommand(memory, eat)); err != nil {
+	memory, processes := exec.Command("memory", retryOnce), exec.Command("processes", retryOnce)
+	if _, err := scheduler.New(exec.WithCommand(memory, allocate)); err != nil {
 		contains(t, "error", err.Error(), "Delegate=yes")
 		t.Skip(err)
 	}
 
-	s, _ := start(t, exec.WithCommand(memory, eat), exec.WithCommand(processes, fork))
-	run, _, _ := do(t, s, memory, exec.Args{})
-	contains(t, "error", run.Error, "its 32 MiB of memory were used up")
-	_, exit, err := do(t, s, processes, exec.Args{})
+	s, _ := start(t, exec.WithCommand(memory, allocate), exec.WithCommand(processes, fork))
+	run, _, _ := runTask(t, s, memory, exec.Args{})
+	contains(t, "error", run.Error, "memory limit of 32 MiB exceeded")
+	_, exit, err := runTask(t, s, processes, exec.Args{})
 	if err == nil {
-		t.Errorf("nine processes more: %+v", exit)
+		t.Errorf("exit = %+v, want a failure at the process limit", exit)
 	}
 }
 
-func TestCommand_BelongsToItsUser(t *testing.T) {
+func TestCommand_RunsAsUser(t *testing.T) {
 	if os.Geteuid() != 0 {
 		_, err := scheduler.New(exec.WithCommand(exec.Command("t"), exec.Program{Path: "id", User: "0"}))
 		contains(t, "error", fmt.Sprint(err), "only root can")
 		return
 	}
 	_, err := scheduler.New(exec.WithCommand(exec.Command("t"), exec.Program{Path: "id"}))
-	contains(t, "error", fmt.Sprint(err), "say by User who executes the program")
+	contains(t, "error", fmt.Sprint(err), "requires an explicit Program.User")
 
 	task := exec.Command("t")
-	p := sh(`id -u; id -G; echo 1 > "$ESCAPEMENT_RESULT"; ` + family)
+	p := sh(`id -u; id -G; echo 1 > "$ESCAPEMENT_RESULT"; ` + spawnDaemons)
 	p.User = "65534:65533"
 	s, _ := start(t, exec.WithCommand(task, p))
-	_, exit, err := do(t, s, task, exec.Args{})
+	_, exit, err := runTask(t, s, task, exec.Args{})
 	if !strings.HasPrefix(exit.Output, "65534\n65533\n") || string(exit.Result) != "1" || err != nil {
 		t.Errorf("got %+v, %v", exit, err)
 	}

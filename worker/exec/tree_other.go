@@ -13,44 +13,44 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// A seat is as whom a command's processes run: always as this process.
-type seat struct{}
+// A sandbox is empty outside Linux: commands run as the current user.
+type sandbox struct{}
 
-func findSeat(p *Program) (s seat, err error) {
+func newSandbox(p *Program) (s sandbox, err error) {
 	if p.User != "" || p.Limits != (Limits{}) {
-		err = fmt.Errorf("a User and Limits need Linux: %w", scheduler.ErrInvalid)
+		err = fmt.Errorf("setting User or Limits requires Linux: %w", scheduler.ErrInvalid)
 	}
 	return s, err
 }
 
-func (*seat) own(string) error { return nil }
+func (*sandbox) chown(string) error { return nil }
 
-// A mark tells whether the process that has made a container is still there, which only Linux has here.
-type mark string
+// An attemptTag is empty outside Linux, where orphans are not detected.
+type attemptTag string
 
-func newMark() mark { return "" }
+func newAttemptTag() attemptTag { return "" }
 
-func self() mark { return "" }
+func processTag() attemptTag { return "" }
 
-func (mark) orphaned() bool { return false }
+func (attemptTag) orphaned() bool { return false }
 
-// execute starts the program and waits for its end. What it has started itself stays.
-func (c *command) execute(ctx context.Context, cmd *osexec.Cmd) (ending, error) {
+// execute starts the program and waits for it. Descendants are not killed.
+func (c *commandRunner) execute(ctx context.Context, cmd *osexec.Cmd) (termination, error) {
 	if err := cmd.Start(); err != nil {
-		return ending{}, err
+		return termination{}, err
 	}
 	exited := make(chan struct{})
-	go func() { // until the program has ended, which is awaited below
+	go func() { // awaited below
 		defer close(exited)
-		_ = cmd.Wait() // ProcessState says how it ended
+		_ = cmd.Wait() // the caller reads ProcessState
 	}()
 
 	select {
 	case <-exited:
-		return ending{}, nil
+		return termination{}, nil
 	case <-ctx.Done():
 	}
-	if cmd.Process.Signal(syscall.SIGTERM) == nil { // Windows has none
+	if cmd.Process.Signal(syscall.SIGTERM) == nil { // unsupported on Windows
 		timer := time.NewTimer(stopGrace(ctx, c.Grace))
 		defer timer.Stop()
 		select {
@@ -59,7 +59,7 @@ func (c *command) execute(ctx context.Context, cmd *osexec.Cmd) (ending, error) 
 		case <-worker.Current(ctx).Lost():
 		}
 	}
-	_ = cmd.Process.Kill() // it may have ended
+	_ = cmd.Process.Kill() // may have exited
 	<-exited
-	return ending{told: true}, nil
+	return termination{stopped: true}, nil
 }

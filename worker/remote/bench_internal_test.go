@@ -17,30 +17,30 @@ import (
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
 
-// A giver is a leader that gives its worker what the benchmark says.
-type giver struct {
+// A stubLeader lets the benchmark assign runs directly.
+type stubLeader struct {
 	pb.UnimplementedWorkersServer
-	leads    *session.Server
+	server   *session.Server
 	attached chan dispatch.Worker
 }
 
-func (g *giver) Attach(_ uint64, w dispatch.Worker, _ []string, _ int) { g.attached <- w }
-func (g *giver) Detach(uint64)                                         {}
-func (g *giver) SetCapacity(uint64, int, int)                          {}
-func (g *giver) SetHealth(uint64, int)                                 {}
-func (g *giver) SetSlots(uint64, int)                                  {}
+func (g *stubLeader) Attach(_ uint64, w dispatch.Worker, _ []string, _ int) { g.attached <- w }
+func (g *stubLeader) Detach(uint64)                                         {}
+func (g *stubLeader) SetCapacity(uint64, int, int)                          {}
+func (g *stubLeader) SetHealth(uint64, int)                                 {}
+func (g *stubLeader) SetSlots(uint64, int)                                  {}
 
-func (g *giver) Work(stream grpc.BidiStreamingServer[pb.FromWorker, pb.FromLeader]) error {
+func (g *stubLeader) Work(stream grpc.BidiStreamingServer[pb.FromWorker, pb.FromLeader]) error {
 	ctx, end := context.WithCancel(stream.Context())
 	defer end()
-	return g.leads.Serve(ctx, &line[pb.FromWorker, pb.FromLeader]{
-		stream: stream, end: end,
+	return g.server.Serve(ctx, &streamConn[pb.FromWorker, pb.FromLeader]{
+		stream: stream, cancel: end,
 		pack:   func(f session.Frame) *pb.FromLeader { return toWorker(f, true) },
 		unpack: func(m *pb.FromWorker) (session.Frame, error) { return fromWorker(m), nil },
 	})
 }
 
-// Runs a second from the leader's Assign, through one stream, to the report of the worker's pool.
+// BenchmarkAssign measures throughput from assignment to report over one stream.
 func BenchmarkAssign(b *testing.B) {
 	const batch = 256
 	ctx, stop := context.WithCancel(context.WithoutCancel(b.Context()))
@@ -48,8 +48,8 @@ func BenchmarkAssign(b *testing.B) {
 	st.Apply(1, 1, &store.Batch{Level: store.FormatLevel, Wall: 1, Elapsed: 1, Commands: []store.Command{
 		{Kind: store.KindOpenSession, Open: &store.OpenSession{Node: "n"}},
 	}})
-	g := &giver{attached: make(chan dispatch.Worker, 1)}
-	g.leads = session.NewServer(session.ServerConfig{
+	g := &stubLeader{attached: make(chan dispatch.Worker, 1)}
+	g.server = session.NewServer(session.ServerConfig{
 		Dispatcher: g, Term: func() uint64 { return 1 }, View: func(look func(*store.State)) { look(st) },
 	})
 	lis, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
@@ -59,7 +59,7 @@ func BenchmarkAssign(b *testing.B) {
 	server := grpc.NewServer()
 	pb.RegisterWorkersServer(server, g)
 
-	done := make(chan int, 1<<16) // batches of reports; a report each at worst
+	done := make(chan int, 1<<16) // batches may hold a single report
 	pool, err := worker.New(worker.Config{
 		Slots: 64, Handlers: map[string]worker.Handler{"work": func(context.Context, *worker.Execution) ([]byte, error) { return nil, nil }},
 		Report: func(_ context.Context, reports []store.Report) error {
@@ -71,18 +71,18 @@ func BenchmarkAssign(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	nodes, err := newNodes(Config{Addresses: []string{lis.Addr().String()}, Dial: []grpc.DialOption{grpc.WithTransportCredentials(insecure.NewCredentials())}})
+	nodes, err := newFailoverConn(Config{Addresses: []string{lis.Addr().String()}, Dial: []grpc.DialOption{grpc.WithTransportCredentials(insecure.NewCredentials())}})
 	if err != nil {
 		b.Fatal(err)
 	}
 	w := &Worker{client: &Client{nodes: nodes}}
-	contact := session.NewClient(session.ClientConfig{Dial: w.dial, Session: func() uint64 { return 1 }, Pool: pool, Slots: 64})
+	client := session.NewClient(session.ClientConfig{Dial: w.dial, Session: func() uint64 { return 1 }, Pool: pool, Slots: 64})
 
-	var own sync.WaitGroup
-	own.Go(func() { _ = server.Serve(lis) })
-	own.Go(func() { _ = pool.Run(ctx) })
-	own.Go(func() { contact.Keep(ctx) })
-	defer own.Wait()
+	var wg sync.WaitGroup
+	wg.Go(func() { _ = server.Serve(lis) })
+	wg.Go(func() { _ = pool.Run(ctx) })
+	wg.Go(func() { client.Run(ctx) })
+	defer wg.Wait()
 	defer server.Stop()
 	defer nodes.close()
 	defer stop()

@@ -20,15 +20,15 @@ import (
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
 
-// What a client is told is what a scheduler says.
+// A client returns the same results as a scheduler.
 func TestClient(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
-		w.work(w.config("worker"), echos, scheduler.WithHandler(block, func(ctx context.Context, _ int) (int, error) {
+	withNode(t, func(t *testing.T, w *fixture) {
+		w.startWorker(w.config("worker"), echoHandler, scheduler.WithHandler(block, func(ctx context.Context, _ int) (int, error) {
 			<-ctx.Done()
 			return 0, context.Cause(ctx)
 		}))
 		time.Sleep(time.Second)
-		c, ctx := w.client(), w.soon(time.Hour)
+		c, ctx := w.client(), w.timeout(time.Hour)
 
 		f, err := echo.Enqueue(ctx, c, "hello", scheduler.Meta("k", "v"))
 		if err != nil {
@@ -75,7 +75,7 @@ func TestClient(t *testing.T) {
 		}
 		_, err = block.Enqueue(ctx, c, 1, scheduler.Unique("one"))
 		if unique, ok := errors.AsType[*scheduler.UniqueError](err); !ok || unique.Holder != held.ID() || unique.Key != "one" {
-			t.Errorf("a second one of a key: got %v, want a UniqueError that names %v", err, held.ID())
+			t.Errorf("duplicate key: got %v, want a UniqueError with holder %v", err, held.ID())
 		}
 		if err := held.Cancel(ctx); err != nil {
 			t.Errorf("cancel: %v", err)
@@ -87,27 +87,27 @@ func TestClient(t *testing.T) {
 }
 
 func TestClient_Errors(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
-		c, ctx := w.client(), w.soon(time.Hour)
+	withNode(t, func(t *testing.T, w *fixture) {
+		c, ctx := w.client(), w.timeout(time.Hour)
 		unknown := scheduler.NewTask[string, string]("unknown")
 		_, err := unknown.Enqueue(ctx, c, "")
-		apitest.WantErr(t, "a task that nobody has", err, scheduler.ErrUnknownTask)
+		apitest.WantErr(t, "unknown task", err, scheduler.ErrUnknownTask)
 		_, err = echo.Enqueue(ctx, c, strings.Repeat("x", 300<<10))
-		apitest.WantErr(t, "an input that is too large", err, scheduler.ErrPayloadTooLarge)
+		apitest.WantErr(t, "oversized input", err, scheduler.ErrPayloadTooLarge)
 		_, err = echo.EnqueueMany(ctx, c, slices.Repeat([]string{strings.Repeat("x", 250<<10)}, 20))
-		apitest.WantErr(t, "too many inputs at once", err, scheduler.ErrPayloadTooLarge)
+		apitest.WantErr(t, "oversized batch", err, scheduler.ErrPayloadTooLarge)
 		_, err = echo.Enqueue(ctx, c, "", scheduler.InQueue("\n"))
-		apitest.WantErr(t, "a queue without a name", err, scheduler.ErrInvalid)
+		apitest.WantErr(t, "invalid queue name", err, scheduler.ErrInvalid)
 		_, err = c.Get(ctx, scheduler.NewRunID())
-		apitest.WantErr(t, "an unknown run", err, scheduler.ErrNotFound)
-		apitest.WantErr(t, "its end", c.Cancel(ctx, scheduler.NewRunID()), scheduler.ErrNotFound)
-		apitest.WantErr(t, "a message to it", c.Signal(ctx, scheduler.NewRunID(), "go", nil), scheduler.ErrNotFound)
+		apitest.WantErr(t, "get unknown run", err, scheduler.ErrNotFound)
+		apitest.WantErr(t, "cancel unknown run", c.Cancel(ctx, scheduler.NewRunID()), scheduler.ErrNotFound)
+		apitest.WantErr(t, "signal unknown run", c.Signal(ctx, scheduler.NewRunID(), "go", nil), scheduler.ErrNotFound)
 		for _, err := range c.Runs(ctx, scheduler.RunFilter{Limit: -1}) {
-			apitest.WantErr(t, "a filter that means nothing", err, scheduler.ErrInvalid)
+			apitest.WantErr(t, "invalid filter", err, scheduler.ErrInvalid)
 		}
 
-		w.cut("client", "a", true)
-		_, err = c.Get(w.soon(time.Minute), scheduler.NewRunID())
+		w.partition("client", "a", true)
+		_, err = c.Get(w.timeout(time.Minute), scheduler.NewRunID())
 		apitest.WantErr(t, "no node", err, context.DeadlineExceeded)
 		c.Close()
 		_, err = c.Get(ctx, scheduler.NewRunID())
@@ -115,16 +115,15 @@ func TestClient_Errors(t *testing.T) {
 	})
 }
 
-// A call whose answer is lost is repeated, and counts once.
-func TestClient_Repeats(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
-		w.work(w.config("worker"), echos)
+func TestClient_RetryIsIdempotent(t *testing.T) {
+	withNode(t, func(t *testing.T, w *fixture) {
+		w.startWorker(w.config("worker"), echoHandler)
 		time.Sleep(time.Second)
 		c := w.client()
 		if _, err := echo.Enqueue(t.Context(), c, "connects"); err != nil {
 			t.Fatal(err)
 		}
-		w.net.SetCut("a-rpc", "client", true) // the node hears, and is not heard
+		w.net.SetCut("a-rpc", "client", true) // drop responses only
 		heal := time.AfterFunc(15*time.Second, func() { w.net.SetCut("a-rpc", "client", false) })
 		defer heal.Stop()
 		f, err := echo.Enqueue(t.Context(), c, "once", scheduler.Unique("once"), scheduler.UniqueFor(time.Hour))
@@ -138,73 +137,73 @@ func TestClient_Repeats(t *testing.T) {
 	})
 }
 
-// A node that refuses a repeated call, for want of room or because a token has expired meanwhile, does not know what became of the first one.
-// Who took that for a refusal would ask for the same work twice.
-func TestClient_Repeats_AndIsRefused(t *testing.T) {
-	for _, refusal := range []codes.Code{codes.ResourceExhausted, codes.Unauthenticated} {
-		t.Run(refusal.String(), func(t *testing.T) { synctest.Test(t, func(t *testing.T) { repeatRefused(t, refusal) }) })
+// The first try may have committed. A caller that saw only the rejection would
+// enqueue a duplicate.
+func TestClient_RejectedRetryHasUnknownOutcome(t *testing.T) {
+	for _, code := range []codes.Code{codes.ResourceExhausted, codes.Unauthenticated} {
+		t.Run(code.String(), func(t *testing.T) { synctest.Test(t, func(t *testing.T) { testRejectedRetry(t, code) }) })
 	}
 }
 
-func repeatRefused(t *testing.T, refusal codes.Code) {
+func testRejectedRetry(t *testing.T, code codes.Code) {
 	var calls atomic.Int32
-	answer := func(ctx context.Context, req any, call *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (any, error) {
+	intercept := func(ctx context.Context, req any, call *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (any, error) {
 		if call.FullMethod != pb.Runs_Enqueue_FullMethodName {
 			return handle(ctx, req)
 		}
 		if calls.Add(1) > 1 {
-			return nil, status.Error(refusal, "not now")
+			return nil, status.Error(code, "not now")
 		}
 		if _, err := handle(ctx, req); err != nil {
 			t.Errorf("the first call: %v", err)
 		}
-		return nil, status.Error(codes.Unavailable, "the answer is lost")
+		return nil, status.Error(codes.Unavailable, "response lost")
 	}
-	w := &world{t: t, net: newNetwork(), options: []grpc.ServerOption{grpc.UnaryInterceptor(answer)}}
+	w := &fixture{t: t, net: newNetwork(), options: []grpc.ServerOption{grpc.UnaryInterceptor(intercept)}}
 	w.s = apitest.Start(t, scheduler.WithConcurrency(scheduler.NoWorkers), scheduler.WithTasks(echo.Name()))
 	w.serve("a", w.s)
 
-	f, err := echo.Enqueue(w.soon(time.Minute), w.client(), "once")
-	apitest.WantErr(t, "a call that is refused the second time", err, scheduler.ErrOutcomeUnknown)
+	f, err := echo.Enqueue(w.timeout(time.Minute), w.client(), "once")
+	apitest.WantErr(t, "rejected retry", err, scheduler.ErrOutcomeUnknown)
 	if run := apitest.Get(t, w.s, f.ID()); run.Task != echo.Name() {
 		t.Errorf("the run of the first call: got %+v", run)
 	}
 }
 
 func TestRegister_Authorize(t *testing.T) {
-	var asked apitest.Journal
-	inWorld(t, func(t *testing.T, w *world) {
-		w.work(w.config("worker"), echos)
+	var accesses apitest.Journal
+	withNode(t, func(t *testing.T, w *fixture) {
+		w.startWorker(w.config("worker"), echoHandler)
 		time.Sleep(time.Second)
 		result(w, apitest.Enqueue(t, w.s, echo, ""))
-		if err := w.work(w.config("stranger"), echos).stop(); status.Code(err) != codes.PermissionDenied {
-			t.Errorf("a stranger: got %v, want PermissionDenied", err)
+		if err := w.startWorker(w.config("unauthorized"), echoHandler).stop(); status.Code(err) != codes.PermissionDenied {
+			t.Errorf("unauthorized worker: got %v, want PermissionDenied", err)
 		}
 		if _, err := echo.Enqueue(t.Context(), w.client(), ""); status.Code(err) != codes.PermissionDenied {
 			t.Errorf("a client: got %v, want PermissionDenied", err)
 		}
-		apitest.WantLines(t, "asked", asked.Take(), "Open worker echo", "Work worker echo", "Report worker echo", "Open stranger echo", "Enqueue  echo")
+		apitest.WantLines(t, "accesses", accesses.Take(), "Open worker echo", "Work worker echo", "Report worker echo", "Open unauthorized echo", "Enqueue  echo")
 	}, remote.Authorize(func(_ context.Context, a remote.Access) error {
-		asked.Add("%s %s %s", a.Method, a.Worker, strings.Join(a.Tasks, ","))
+		accesses.Add("%s %s %s", a.Method, a.Worker, strings.Join(a.Tasks, ","))
 		if a.Worker != "worker" {
-			return errors.New("who is that?")
+			return errors.New("unknown caller")
 		}
 		return nil
 	}))
 }
 
-// A search that takes long comes to its end. It would not if the client gave up each node that does not answer at once.
-func TestClient_Runs_slow(t *testing.T) {
+// A slow search must not trigger a failover.
+func TestClient_WaitsForSlowSearch(t *testing.T) {
 	slow := remote.Authorize(func(_ context.Context, a remote.Access) error {
 		if a.Method == "List" {
 			time.Sleep(30 * time.Second)
 		}
 		return nil
 	})
-	inWorld(t, func(t *testing.T, w *world) {
-		w.work(w.config("worker"), echos)
+	withNode(t, func(t *testing.T, w *fixture) {
+		w.startWorker(w.config("worker"), echoHandler)
 		apitest.Enqueue(t, w.s, echo, "")
-		if runs := apitest.Collect(t, w.client().Runs(w.soon(time.Minute), scheduler.RunFilter{})); len(runs) != 1 {
+		if runs := apitest.Collect(t, w.client().Runs(w.timeout(time.Minute), scheduler.RunFilter{})); len(runs) != 1 {
 			t.Errorf("got %d runs, want 1", len(runs))
 		}
 	}, slow)

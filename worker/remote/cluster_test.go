@@ -12,30 +12,30 @@ import (
 	"github.com/escapement-go/scheduler/worker/remote"
 )
 
-// A town is three nodes to each of which workers may come.
-type town struct {
-	*world
+// A clusterFixture is three nodes that each serve remote workers.
+type clusterFixture struct {
+	*fixture
 	*apitest.World
 
-	mu   sync.Mutex
-	at   string // the node that a worker has come to last
-	came int    // how often one has come
+	mu       sync.Mutex
+	lastNode string // node of the latest Work stream
+	streams  int    // number of Work streams opened
 }
 
-func inTown(t *testing.T, test func(t *testing.T, w *town)) {
+func withCluster(t *testing.T, test func(t *testing.T, w *clusterFixture)) {
 	t.Helper()
 	opts := func(string) []scheduler.Option {
 		return []scheduler.Option{scheduler.WithConcurrency(scheduler.NoWorkers), scheduler.WithTasks(echo.Name(), block.Name())}
 	}
 	apitest.InBubble(t, opts, func(c *apitest.World) {
-		w := &town{world: &world{t: c.T, net: c.Net}, World: c}
+		w := &clusterFixture{fixture: &fixture{t: c.T, net: c.Net}, World: c}
 		for id, s := range c.Nodes {
 			w.serve(id, s, remote.Authorize(func(_ context.Context, a remote.Access) error {
 				if a.Method == "Work" {
 					w.mu.Lock()
 					defer w.mu.Unlock()
-					w.at = id
-					w.came++
+					w.lastNode = id
+					w.streams++
 				}
 				return nil
 			}))
@@ -44,40 +44,39 @@ func inTown(t *testing.T, test func(t *testing.T, w *town)) {
 	})
 }
 
-func (w *town) place() string {
+func (w *clusterFixture) connectedNode() string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.at
+	return w.lastNode
 }
 
-// arrivals returns how often workers have come to nodes.
-func (w *town) arrivals() int {
+func (w *clusterFixture) streamCount() int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.came
+	return w.streams
 }
 
-// kill ends a node, and its gRPC server with it.
-func (w *town) kill(id string) {
+// kill crashes a node and its gRPC server.
+func (w *clusterFixture) kill(id string) {
 	w.hosts[id].Kill(false)
 	w.Kill(id)
 }
 
-// Whichever node goes, and however, an attempt goes on, and its result counts.
-func TestWorker_OutlivesNodes(t *testing.T) {
-	for name, end := range map[string]func(w *town){
-		"the leader is killed":                      func(w *town) { w.kill(w.Leader()) },
-		"the node that the worker is at is killed":  func(w *town) { w.kill(w.place()) },
-		"the node that the worker is at stops":      func(w *town) { w.Stop(w.place()) },
-		"the leader stops":                          func(w *town) { w.Stop(w.Leader()) },
-		"the worker cannot reach the node any more": func(w *town) { w.cut("worker", w.place(), true) },
-		"the leader is cut off from the others":     func(w *town) { w.CutOff(w.Leader()) },
-		"the node that the worker is at is cut off": func(w *town) { w.CutOff(w.place()) },
+// The running attempt continues and its result is recorded.
+func TestWorker_SurvivesNodeFailure(t *testing.T) {
+	for name, end := range map[string]func(w *clusterFixture){
+		"leader killed":              func(w *clusterFixture) { w.kill(w.Leader()) },
+		"connected node killed":      func(w *clusterFixture) { w.kill(w.connectedNode()) },
+		"connected node stopped":     func(w *clusterFixture) { w.Stop(w.connectedNode()) },
+		"leader stopped":             func(w *clusterFixture) { w.Stop(w.Leader()) },
+		"connected node unreachable": func(w *clusterFixture) { w.partition("worker", w.connectedNode(), true) },
+		"leader partitioned":         func(w *clusterFixture) { w.CutOff(w.Leader()) },
+		"connected node partitioned": func(w *clusterFixture) { w.CutOff(w.connectedNode()) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			inTown(t, func(t *testing.T, w *town) {
+			withCluster(t, func(t *testing.T, w *clusterFixture) {
 				var starts atomic.Int32
-				w.work(w.config("worker", w.Ids...), echos, scheduler.WithHandler(block, func(context.Context, int) (int, error) {
+				w.startWorker(w.config("worker", w.Ids...), echoHandler, scheduler.WithHandler(block, func(context.Context, int) (int, error) {
 					starts.Add(1)
 					time.Sleep(20 * time.Second)
 					return 7, nil
@@ -95,11 +94,11 @@ func TestWorker_OutlivesNodes(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				result(w.world, next)
+				result(w.fixture, next)
 				if took := time.Since(begin); took > 15*time.Second {
 					t.Errorf("the next run took %v", took)
 				}
-				if got := result(w.world, long); got != 7 {
+				if got := result(w.fixture, long); got != 7 {
 					t.Errorf("result: got %d, want 7", got)
 				}
 				run, err := c.Get(w.Soon(time.Minute), long.ID())
@@ -111,24 +110,24 @@ func TestWorker_OutlivesNodes(t *testing.T) {
 	}
 }
 
-// Workers without runs say little, and stay where they are: at the leader, and at nodes that relay.
-func TestWorker_StaysWhileItHasNothing(t *testing.T) {
-	inTown(t, func(t *testing.T, w *town) {
+// Slower idle pings must not time out at the leader or at a relay.
+func TestWorker_StaysConnectedWhileIdle(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *clusterFixture) {
 		for _, node := range w.Ids {
-			w.work(w.config("of "+node, node), echos)
+			w.startWorker(w.config("worker-"+node, node), echoHandler)
 		}
 		time.Sleep(10 * time.Second)
-		before := w.arrivals()
+		before := w.streamCount()
 		time.Sleep(time.Minute)
-		if got := w.arrivals() - before; got != 0 || before == 0 {
-			t.Errorf("workers came %d times, and then %d times more, want them to stay", before, got)
+		if got := w.streamCount() - before; got != 0 || before == 0 {
+			t.Errorf("got %d connections and %d reconnects, want no reconnects", before, got)
 		}
 	})
 }
 
-// When worker and leader die together, the next leader gives the worker ten seconds to come back.
-func TestWorker_DiesWithTheLeader(t *testing.T) {
-	inTown(t, func(t *testing.T, w *town) {
+// The new leader waits ten seconds for the worker before reassigning its runs.
+func TestWorker_FailsTogetherWithLeader(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *clusterFixture) {
 		works := scheduler.WithHandler(block, func(ctx context.Context, _ int) (int, error) {
 			if scheduler.Current(ctx).Attempt() == 1 {
 				<-ctx.Done()
@@ -136,25 +135,25 @@ func TestWorker_DiesWithTheLeader(t *testing.T) {
 			}
 			return 7, nil
 		})
-		w.work(w.config("first", w.Ids...), works)
+		w.startWorker(w.config("first", w.Ids...), works)
 		c := w.client(w.Ids...)
 		f, err := block.Enqueue(w.Soon(time.Minute), c, 0, apitest.Exact(0, 3))
 		if err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Second)
-		w.work(w.config("second", w.Ids...), works)
+		w.startWorker(w.config("second", w.Ids...), works)
 
 		begin := time.Now()
 		for _, node := range w.Ids {
-			w.cut("first", node, true)
+			w.partition("first", node, true)
 		}
 		w.kill(w.Leader())
-		if got := result(w.world, f); got != 7 {
+		if got := result(w.fixture, f); got != 7 {
 			t.Errorf("result: got %d, want 7", got)
 		}
 		if took := time.Since(begin); took < 10*time.Second || took > 20*time.Second {
-			t.Errorf("it started elsewhere after %v, want 10 s after the election", took)
+			t.Errorf("reassigned after %v, want 10 s after the election", took)
 		}
 		run, err := c.Get(w.Soon(time.Minute), f.ID())
 		if err != nil || run.Attempt != 2 || run.Crashes != 1 {

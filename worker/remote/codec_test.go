@@ -11,33 +11,33 @@ import (
 	"github.com/escapement-go/scheduler/worker/remote"
 )
 
-// backwards is a codec that anybody could read, but not as it stands.
-type backwards struct{}
+// reverseCodec obscures payloads by reversing their bytes.
+type reverseCodec struct{}
 
-func (backwards) Encode(_ context.Context, _ scheduler.Run, plain []byte) ([]byte, error) {
+func (reverseCodec) Encode(_ context.Context, _ scheduler.Run, plain []byte) ([]byte, error) {
 	data := slices.Clone(plain)
 	slices.Reverse(data)
 	return data, nil
 }
 
-func (b backwards) Decode(ctx context.Context, r scheduler.Run, data []byte) ([]byte, error) {
+func (b reverseCodec) Decode(ctx context.Context, r scheduler.Run, data []byte) ([]byte, error) {
 	return b.Encode(ctx, r, data)
 }
 
-func TestConfig_Codec_reaches_the_worker_and_back(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) { // the node has no codec, and needs none to pass things on
+func TestConfig_CodecRoundTrips(t *testing.T) {
+	withNode(t, func(t *testing.T, w *fixture) { // the node needs no codec to forward payloads
 		at := w.config("worker")
-		at.Codec = backwards{}
-		w.work(at, echos)
+		at.Codec = reverseCodec{}
+		w.startWorker(at, echoHandler)
 
-		asks := w.config("client")
-		asks.Codec = backwards{}
-		c, err := remote.NewClient(asks)
+		clientCfg := w.config("client")
+		clientCfg.Codec = reverseCodec{}
+		c, err := remote.NewClient(clientCfg)
 		if err != nil {
 			t.Fatal(err)
 		}
 		t.Cleanup(c.Close)
-		f, err := echo.Enqueue(w.soon(1e12), c, "a secret")
+		f, err := echo.Enqueue(w.timeout(1e12), c, "a secret")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -46,13 +46,13 @@ func TestConfig_Codec_reaches_the_worker_and_back(t *testing.T) {
 		}
 		run, err := w.s.Get(t.Context(), f.ID())
 		if text := string(run.Input) + string(run.Result); err != nil || strings.Contains(text, "secret") {
-			t.Errorf("the node has %s, %v", text, err)
+			t.Errorf("stored payloads = %s, %v; want them encoded", text, err)
 		}
 	})
 }
 
-func TestNewWorker_refuses_WithCodec(t *testing.T) {
-	_, err := remote.NewWorker(remote.Config{Addresses: []string{"a:1"}}, echos, scheduler.WithCodec(backwards{}))
+func TestNewWorker_RejectsWithCodec(t *testing.T) {
+	_, err := remote.NewWorker(remote.Config{Addresses: []string{"a:1"}}, echoHandler, scheduler.WithCodec(reverseCodec{}))
 	if !errors.Is(err, scheduler.ErrInvalid) || !strings.Contains(err.Error(), "Config.Codec") {
 		t.Errorf("got %v", err)
 	}

@@ -1,35 +1,35 @@
-// Package remote lets processes that are no nodes work with a scheduler, over gRPC. A worker executes runs, and a client asks for them:
+// Package remote connects workers and clients to a scheduler over gRPC. Workers
+// execute runs, and clients enqueue them:
 //
 //	server := grpc.NewServer(grpc.Creds(creds))
-//	remote.Register(server, s) // in the process of a node
+//	remote.Register(server, s) // on each node
 //
 //	w, err := remote.NewWorker(remote.Config{Addresses: []string{"node-a:7443", "node-b:7443"}, Dial: dial},
 //		scheduler.WithHandler(Thumbnail, thumbnail))
-//	err = w.Run(ctx) // elsewhere: as many as you like, in containers that come and go
+//	err = w.Run(ctx) // in each worker process
 //
 //	c, err := remote.NewClient(remote.Config{Addresses: …})
 //	future, err := Thumbnail.Enqueue(ctx, c, "a.png")
 //
-// Nodes decide, and workers only execute: they keep no data, take no part in elections, and cost the nodes next to nothing while they are
-// idle. Let the work be done by nodes as long as it fits into them, and by workers where it needs other machines, other libraries, or
-// more of them at noon than at night.
+// Workers hold no replicated state, do not vote, and cost the nodes little while
+// idle. Use them when handlers need different hardware or dependencies, or must
+// scale independently. Handlers and workflows behave as they do on a node.
 //
-// # What a worker can do
+// # Failures
 //
-// Its handlers are like those of a node, workflows included.
+//   - If a worker crashes, its runs restart elsewhere after ten seconds, or as soon
+//     as a worker with the same name starts.
+//   - If a node fails, its workers switch to another without interrupting runs.
+//     Electing a new leader takes about a second.
+//   - If no node is reachable, handlers continue and results are buffered. No
+//     attempt starts after five seconds.
+//   - If a result arrives after its run was reassigned, it is discarded with a warning.
 //
-// # When something fails
-//
-//	a worker is killed             its runs start elsewhere ten seconds later, or at once when a worker of its name starts
-//	a worker loses its node        it goes on with another one; its runs do not notice
-//	a node, or the leader, dies    likewise; a new leader needs about a second
-//	no node can be reached         handlers go on and their results are kept; nothing is started after five seconds
-//	a result comes too late        it does not count, because another worker has the run; the log says so
-//
-// A run may so be executed twice, as on nodes, and one result counts. [scheduler.Execution.Fence] tells the attempts apart.
+// As on nodes, a run may execute twice but only one result is recorded.
+// [scheduler.Execution.Fence] distinguishes the attempts.
 //
 // # Other languages
 //
-// The protocol is in remotepb/workers.proto. A worker needs three of its calls: Open, Work and Report. To ask for runs there is the
-// HTTP API of package console.
+// remotepb/workers.proto defines the protocol. A minimal worker needs Open, Work
+// and Report. To enqueue runs, use the HTTP API of package console.
 package remote

@@ -21,8 +21,8 @@ var Thumbnail = scheduler.NewTask[string, string]("thumbnail")
 
 func thumbnail(_ context.Context, image string) (string, error) { return "small " + image, nil }
 
-// node is a scheduler to which workers and clients may come. It returns where.
-func node(ctx context.Context) (address string, stop func()) {
+// startNode starts a scheduler with a gRPC server and returns its address.
+func startNode(ctx context.Context) (address string, stop func()) {
 	s, err := scheduler.New(scheduler.WithTasks(Thumbnail.Name()))
 	if err != nil {
 		log.Fatal(err)
@@ -40,7 +40,7 @@ func node(ctx context.Context) (address string, stop func()) {
 	served := make(chan error, 1)
 	go func() { served <- server.Serve(listener) }()
 	return listener.Addr().String(), func() {
-		if err := s.Shutdown(ctx); err != nil { // before the server, so that workers go elsewhere
+		if err := s.Shutdown(ctx); err != nil { // before the server, so that workers fail over
 			log.Print(err)
 		}
 		server.Stop()
@@ -50,20 +50,20 @@ func node(ctx context.Context) (address string, stop func()) {
 	}
 }
 
-// A worker and a client would be processes of their own.
+// In production, the worker and the client are separate processes.
 func Example() {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
-	address, stop := node(ctx)
+	address, stop := startNode(ctx)
 	defer stop()
 
 	w, err := remote.NewWorker(remote.Config{Addresses: []string{address}}, scheduler.WithHandler(Thumbnail, thumbnail))
 	if err != nil {
 		log.Fatal(err)
 	}
-	working, end := context.WithCancel(ctx)
+	workerCtx, end := context.WithCancel(ctx)
 	ended := make(chan error, 1)
-	go func() { ended <- w.Run(working) }()
+	go func() { ended <- w.Run(workerCtx) }()
 
 	c, err := remote.NewClient(remote.Config{Addresses: []string{address}})
 	if err != nil {
@@ -83,24 +83,24 @@ func Example() {
 	// <nil>
 }
 
-// What a run says is followed from a process that is neither its worker nor a node.
+// A client follows the log of a run on a remote worker.
 func ExampleClient_Logs() {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
-	address, stop := node(ctx)
+	address, stop := startNode(ctx)
 	defer stop()
 
 	w, err := remote.NewWorker(remote.Config{Addresses: []string{address}},
 		scheduler.WithHandler(Thumbnail, func(ctx context.Context, image string) (string, error) {
-			_, err := fmt.Fprintln(scheduler.Current(ctx).Output(), "reads", image)
+			_, err := fmt.Fprintln(scheduler.Current(ctx).Output(), "reading", image)
 			return "small " + image, err
 		}))
 	if err != nil {
 		log.Fatal(err)
 	}
-	working, end := context.WithCancel(ctx)
+	workerCtx, end := context.WithCancel(ctx)
 	ended := make(chan error, 1)
-	go func() { ended <- w.Run(working) }()
+	go func() { ended <- w.Run(workerCtx) }()
 
 	c, err := remote.NewClient(remote.Config{Addresses: []string{address}})
 	if err != nil {
@@ -111,7 +111,7 @@ func ExampleClient_Logs() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	for line, err := range c.Logs(ctx, image.ID(), scheduler.LogFilter{Follow: true}) { // ends with the run
+	for line, err := range c.Logs(ctx, image.ID(), scheduler.LogFilter{Follow: true}) { // until the run finishes
 		if err != nil {
 			log.Fatal(err)
 		}
@@ -121,11 +121,11 @@ func ExampleClient_Logs() {
 	end()
 	fmt.Println(<-ended)
 	// Output:
-	// output: reads cat.png
+	// output: reading cat.png
 	// <nil>
 }
 
-// Of the certificates that the server accepts, each lets in the worker that it names.
+// Require each worker's name to match its client certificate.
 func ExampleAuthorize() {
 	s, err := scheduler.New()
 	if err != nil {
@@ -136,7 +136,7 @@ func ExampleAuthorize() {
 		p, _ := peer.FromContext(ctx)
 		info, ok := p.AuthInfo.(credentials.TLSInfo)
 		if !ok || info.State.PeerCertificates[0].Subject.CommonName != a.Worker {
-			return errors.New("the certificate is not that of the worker")
+			return errors.New("certificate does not match the worker name")
 		}
 		return nil
 	}))
@@ -144,7 +144,7 @@ func ExampleAuthorize() {
 	// Output: 2 services
 }
 
-// Inside a network that nobody else can reach.
+// Use Insecure only on a trusted network.
 func ExampleInsecure() {
 	s, err := scheduler.New()
 	if err != nil {

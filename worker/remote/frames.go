@@ -8,7 +8,8 @@ import (
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
 
-// The frames of a session as messages, and back. A message that is unknown, because the other end is newer, has no frame.
+// Conversions between session frames and protobuf messages. An unknown message from
+// a newer peer converts to nil.
 
 func fromWorker(m *pb.FromWorker) session.Frame {
 	switch f := m.Frame.(type) {
@@ -26,10 +27,10 @@ func fromWorker(m *pb.FromWorker) session.Frame {
 		p := &session.Ping{Sent: f.Ping.Sent, Wall: f.Ping.Wall, Pause: f.Ping.Pause, Health: int(min(f.Ping.Health, 100))}
 		for _, s := range f.Ping.Said {
 			at := s.Progress
-			if !(at >= 0) { // NaN too, which JSON does not have
+			if !(at >= 0) { // includes NaN, which JSON cannot encode
 				at = 0
 			}
-			p.Said = append(p.Said, session.Said{Fence: s.Fence, Progress: min(at, 1), Note: s.Note})
+			p.Progress = append(p.Progress, session.Said{Fence: s.Fence, Progress: min(at, 1), Note: s.Note})
 		}
 		return p
 	case *pb.FromWorker_Retire:
@@ -38,10 +39,10 @@ func fromWorker(m *pb.FromWorker) session.Frame {
 	return nil
 }
 
-// toCredit keeps what the dispatcher counts on in bounds.
+// toCredit clamps values that could overflow the dispatcher's counters.
 func toCredit(c *pb.Credit) *session.Credit {
-	const most = 1 << 20
-	return &session.Credit{Capacity: int(min(c.GetAny(), most)), Reserved: int(min(c.GetCritical(), most)), Slots: int(min(c.GetSlots(), most))}
+	const limit = 1 << 20
+	return &session.Credit{Capacity: int(min(c.GetAny(), limit)), Reserved: int(min(c.GetCritical(), limit)), Slots: int(min(c.GetSlots(), limit))}
 }
 
 func toLeader(f session.Frame) *pb.FromWorker {
@@ -61,7 +62,7 @@ func toLeader(f session.Frame) *pb.FromWorker {
 		}}}
 	case *session.Ping:
 		p := &pb.Ping{Sent: f.Sent, Wall: f.Wall, Pause: f.Pause, Health: uint32(f.Health)}
-		for _, s := range f.Said {
+		for _, s := range f.Progress {
 			p.Said = append(p.Said, &pb.Said{Fence: s.Fence, Progress: s.Progress, Note: s.Note})
 		}
 		return &pb.FromWorker{Frame: &pb.FromWorker_Ping{Ping: p}}
@@ -71,7 +72,7 @@ func toLeader(f session.Frame) *pb.FromWorker {
 	return new(pb.FromWorker)
 }
 
-// The reasons have the same numbers in messages as in frames.
+// Reason enums have the same values in messages and frames.
 
 func toWorker(f session.Frame, records bool) *pb.FromLeader {
 	switch f := f.(type) {
@@ -93,22 +94,22 @@ func toWorker(f session.Frame, records bool) *pb.FromLeader {
 	return new(pb.FromLeader)
 }
 
-func endedOf(list []session.Ended) []*pb.Ended {
+func endedOf(list []session.EndedLease) []*pb.Ended {
 	all := make([]*pb.Ended, len(list))
 	for i := range list {
 		e := &list[i]
-		all[i] = &pb.Ended{Run: e.Run[:], Fence: e.Fence, Why: pb.Ended_Why(e.Why)}
+		all[i] = &pb.Ended{Run: e.Run[:], Fence: e.Fence, Why: pb.Ended_Why(e.Reason)}
 	}
 	return all
 }
 
-// assign returns runs as their worker wants them. A worker in Go gets the whole records, as the pool of a node does, so that a handler sees
-// the same of its run wherever it is called.
+// assign encodes runs in the format the worker requested. Go workers receive full
+// records, so handlers see the same data as on a node.
 func assign(f *session.Assign, records bool) *pb.Assign {
 	if records {
 		all, err := f.Encode()
 		if err != nil {
-			panic("remote: encode runs: " + err.Error()) // no field of them can fail
+			panic("remote: encode runs: " + err.Error()) // unreachable: every field is encodable
 		}
 		return &pb.Assign{Records: all}
 	}
@@ -135,16 +136,16 @@ func assignment(g session.Grant) *pb.Assignment {
 			if a.Meta == nil {
 				a.Meta = make(map[string]string, len(m.Meta))
 			}
-			a.Meta[p.Key] = strings.ToValidUTF8(p.Value, "?") // else the message could not be sent, nor any after it
+			a.Meta[p.Key] = strings.ToValidUTF8(p.Value, "?") // invalid UTF-8 would break the stream
 		}
 	}
 	return a
 }
 
-// A reader reads what the leader says to a worker in Go.
-type reader struct{ runs session.Decoder }
+// A frameDecoder decodes the leader's messages for a Go worker.
+type frameDecoder struct{ runs session.Decoder }
 
-func (r *reader) fromLeader(m *pb.FromLeader) (session.Frame, error) {
+func (r *frameDecoder) fromLeader(m *pb.FromLeader) (session.Frame, error) {
 	switch f := m.Frame.(type) {
 	case *pb.FromLeader_Attached:
 		return &session.Attached{Term: f.Attached.Term, Ended: toEnded(f.Attached.Ended)}, nil
@@ -163,15 +164,15 @@ func (r *reader) fromLeader(m *pb.FromLeader) (session.Frame, error) {
 	return nil, nil
 }
 
-func toEnded(list []*pb.Ended) []session.Ended {
-	all := make([]session.Ended, len(list))
+func toEnded(list []*pb.Ended) []session.EndedLease {
+	all := make([]session.EndedLease, len(list))
 	for i, e := range list {
-		all[i] = session.Ended{Run: runID(e.Run), Fence: e.Fence, Why: session.Cause(e.Why)}
+		all[i] = session.EndedLease{Run: runID(e.Run), Fence: e.Fence, Reason: session.Cause(e.Why)}
 	}
 	return all
 }
 
-// runID returns the ID with these bytes. One of another length is that of no run.
+// runID converts b to a run ID, truncating or zero-padding it.
 func runID(b []byte) (id store.RunID) {
 	copy(id[:], b)
 	return id

@@ -12,7 +12,7 @@ import (
 
 func TestClient_ReturnsLevelError(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := &world{t: t, net: newNetwork(), s: apitest.Start(t, apitest.WithMaxLevel(1), echos)}
+		w := &fixture{t: t, net: newNetwork(), s: apitest.Start(t, apitest.WithMaxLevel(1), echoHandler)}
 		w.serve("a", w.s)
 		id := apitest.Enqueue(t, w.s, echo, "", scheduler.In(time.Hour)).ID()
 

@@ -6,61 +6,60 @@ import (
 	"github.com/escapement-go/scheduler/internal/session"
 )
 
-// silence is after how long of hearing nothing a contact is given up, and how long it may take to send something.
-const silence = 3 * time.Second
+// streamTimeout limits each send and receive on a Work stream.
+const streamTimeout = 3 * time.Second
 
-// idle is how often a worker without runs proves its contact, so that a thousand of them cost the leader little.
-const idle = 3 * time.Second
+// idlePingInterval keeps the heartbeat load of idle workers low.
+const idlePingInterval = 3 * time.Second
 
-// A line carries the frames of a session as the messages of a stream. In and Out are those that this end receives and sends.
-//
-// A stream of gRPC has no deadlines of its own: Send blocks for as long as the other end does not read, and Recv while it is silent.
-// So each is watched, and ended with the whole stream.
-type line[In, Out any] struct {
+// A streamConn adapts a gRPC stream that receives In and sends Out to
+// [session.Conn]. gRPC has no per-message deadlines, so a timer cancels the whole
+// stream when Send or Recv blocks too long.
+type streamConn[In, Out any] struct {
 	stream interface {
 		Send(m *Out) error
 		Recv() (*In, error)
 	}
 	pack   func(f session.Frame) *Out
-	unpack func(m *In) (session.Frame, error) // nil: a frame that this release does not know
-	end    func()                             // has Send and Recv return
+	unpack func(m *In) (session.Frame, error) // returns nil for an unknown message
+	cancel func()                             // unblocks Send and Recv
 
-	sending, hearing *time.Timer // nil before the first frame
-	calm             session.Calm
+	sendTimer, recvTimer *time.Timer // nil before the first frame
+	grace                session.IdleGrace
 }
 
-// watch ends the line unless its timer is stopped in time. There is one for each direction, which is used again for each frame.
-func (l *line[In, Out]) watch(timer **time.Timer, d time.Duration) {
+// armTimer schedules the stream's cancellation after d, reusing the timer.
+func (l *streamConn[In, Out]) armTimer(timer **time.Timer, d time.Duration) {
 	if *timer == nil {
-		*timer = time.AfterFunc(d, l.end)
+		*timer = time.AfterFunc(d, l.cancel)
 		return
 	}
 	(*timer).Reset(d)
 }
 
-func (l *line[In, Out]) Send(f session.Frame) error {
-	l.calm.Note(f)
-	l.watch(&l.sending, silence)
-	defer l.sending.Stop()
+func (l *streamConn[In, Out]) Send(f session.Frame) error {
+	l.grace.Observe(f)
+	l.armTimer(&l.sendTimer, streamTimeout)
+	defer l.sendTimer.Stop()
 	return l.stream.Send(l.pack(f))
 }
 
-func (l *line[In, Out]) Receive() (session.Frame, error) {
-	l.watch(&l.hearing, l.calm.Longer(silence))
-	defer l.hearing.Stop()
+func (l *streamConn[In, Out]) Receive() (session.Frame, error) {
+	l.armTimer(&l.recvTimer, l.grace.Extend(streamTimeout))
+	defer l.recvTimer.Stop()
 	for {
 		m, err := l.stream.Recv()
 		if err != nil {
 			return nil, err
 		}
 		if f, err := l.unpack(m); f != nil || err != nil {
-			l.calm.Note(f)
+			l.grace.Observe(f)
 			return f, err
 		}
 	}
 }
 
-func (l *line[In, Out]) Close() error {
-	l.end()
+func (l *streamConn[In, Out]) Close() error {
+	l.cancel()
 	return nil
 }

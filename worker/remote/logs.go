@@ -21,100 +21,102 @@ import (
 )
 
 const (
-	maxTails = 64               // logs that are followed at a node at a time
-	maxAhead = 256              // lines that wait to be sent
-	beat     = 10 * time.Second // after which a node that has nothing to tell says so
+	maxTails     = 64               // concurrently followed logs per node
+	logBuffer    = 256              // lines buffered per stream
+	logKeepalive = 10 * time.Second // interval between empty responses
 )
 
-// Logs yields what a run has said, see [scheduler.Scheduler.Logs]. If its node is gone it goes on with another one, where it was.
+// Logs yields a run's log lines; see [scheduler.Scheduler.Logs]. If the node fails,
+// it resumes at the same position on another.
 func (c *Client) Logs(ctx context.Context, id scheduler.RunID, f scheduler.LogFilter) iter.Seq2[scheduler.LogLine, error] {
 	return func(yield func(scheduler.LogLine, error) bool) {
 		err := workflow.Sync(ctx)
 		if f.Attempt < 0 || f.Last < 0 {
-			err = fmt.Errorf("attempt %d, last %d: neither can be negative: %w", f.Attempt, f.Last, scheduler.ErrInvalid)
+			err = fmt.Errorf("filter Attempt and Last must not be negative, got %d and %d: %w", f.Attempt, f.Last, scheduler.ErrInvalid)
 		}
 		if err != nil {
-			yield(scheduler.LogLine{}, failed(err, "log of run %v", id))
+			yield(scheduler.LogLine{}, callError(err, "log of run %v", id))
 			return
 		}
 
-		l := &listener{nodes: c.nodes, yield: yield, told: make(map[uint64]int64), req: &pb.LogsRequest{
+		l := &logReader{nodes: c.nodes, yield: yield, yielded: make(map[uint64]int64), req: &pb.LogsRequest{
 			Run: id[:], Attempt: uint32(min(f.Attempt, math.MaxInt32)), Last: uint32(min(f.Last, math.MaxInt32)), Follow: f.Follow,
 		}}
 		for {
-			err := l.listen(ctx)
+			err := l.read(ctx)
 			if err == nil {
 				return
 			}
-			if !elsewhere(err) || !clock.Sleep(ctx, maxPause/10) {
+			if !shouldFailOver(err) || !clock.Sleep(ctx, maxBackoff/10) {
 				if ctx.Err() != nil {
 					err = fmt.Errorf("%w: %w", context.Cause(ctx), err)
 				}
-				yield(scheduler.LogLine{}, failed(err, "log of run %v", id))
+				yield(scheduler.LogLine{}, callError(err, "log of run %v", id))
 				return
 			}
 		}
 	}
 }
 
-// A listener reads one log, from one node after another.
-type listener struct {
-	nodes *nodes
+// A logReader reads one run's log across node failovers.
+type logReader struct {
+	nodes *failoverConn
 	req   *pb.LogsRequest
 	yield func(scheduler.LogLine, error) bool
 
-	told  map[uint64]int64 // the last line of each attempt, by fence
-	first uint64           // the fence of the first line
+	yielded map[uint64]int64 // last line number yielded, by fence
+	first   uint64           // the fence of the first line
 }
 
-// listen reads what the present node tells. It returns nil when the log has ended, or nobody wants more of it.
-func (l *listener) listen(ctx context.Context) error {
-	conn, err := l.nodes.present()
+// read streams from the current node. It returns nil at the end of the log or when
+// the consumer stops.
+func (l *logReader) read(ctx context.Context) error {
+	conn, err := l.nodes.current()
 	if err != nil {
 		return err
 	}
-	try, end := context.WithCancel(ctx)
+	callCtx, end := context.WithCancel(ctx)
 	defer end()
-	watch := time.AfterFunc(2*beat, end)
+	watch := time.AfterFunc(2*logKeepalive, end)
 	defer watch.Stop()
 
-	stream, err := pb.NewRunsClient(conn).Logs(try, l.req)
+	stream, err := pb.NewRunsClient(conn).Logs(callCtx, l.req)
 	for err == nil {
 		var res *pb.LogsResponse
 		if res, err = stream.Recv(); err != nil {
 			break
 		}
-		watch.Stop() // the reader may take its time
-		if !l.tell(res.Speeches) {
+		watch.Stop() // a slow consumer is not a timeout
+		if !l.emit(res.Speeches) {
 			return nil
 		}
-		watch.Reset(2 * beat)
+		watch.Reset(2 * logKeepalive)
 	}
 	if errors.Is(err, io.EOF) {
 		return nil
 	}
-	if err = errorOf(err); elsewhere(err) && ctx.Err() == nil {
-		l.nodes.leave(conn)
+	if err = errorOf(err); shouldFailOver(err) && ctx.Err() == nil {
+		l.nodes.failOver(conn)
 	}
 	return err
 }
 
-// tell yields the lines that were not told before, and reports whether more are wanted.
-func (l *listener) tell(speeches []*pb.Speech) (more bool) {
-	for _, s := range speeches {
+// emit yields new lines and reports whether the consumer wants more.
+func (l *logReader) emit(chunks []*pb.Speech) (more bool) {
+	for _, s := range chunks {
 		for _, line := range s.Lines {
-			known, said := l.told[s.Fence], lineOf(line)
-			again := said.Number < known || said.Number == known && said.Source != runlog.Gap // at the end a gap has the number of the last line
+			known, logged := l.yielded[s.Fence], lineFromProto(line)
+			again := logged.Number < known || logged.Number == known && logged.Source != runlog.Gap // a trailing gap repeats the last line number
 			if again || s.Fence < l.first {
 				continue
 			}
 			if l.first == 0 {
-				l.first, l.req.Last = s.Fence, 0 // another node is asked for all that follows
+				l.first, l.req.Last = s.Fence, 0 // after a failover, request everything and deduplicate
 			}
-			l.told[s.Fence] = said.Number
+			l.yielded[s.Fence] = logged.Number
 
 			out := scheduler.LogLine{
-				Attempt: int(s.Attempt), Number: said.Number, Time: time.Unix(0, said.Time).UTC(), Source: said.Source, Level: said.Level, Text: said.Text,
+				Attempt: int(s.Attempt), Number: logged.Number, Time: time.Unix(0, logged.Time).UTC(), Source: logged.Source, Level: logged.Level, Text: logged.Text,
 			}
 			if !l.yield(out, nil) {
 				return false
@@ -124,7 +126,7 @@ func (l *listener) tell(speeches []*pb.Speech) (more bool) {
 	return true
 }
 
-func (r runs) Logs(q *pb.LogsRequest, stream grpc.ServerStreamingServer[pb.LogsResponse]) error {
+func (r runsServer) Logs(q *pb.LogsRequest, stream grpc.ServerStreamingServer[pb.LogsResponse]) error {
 	if err := r.admit(stream.Context(), ""); err != nil {
 		return statusOf(err)
 	}
@@ -133,21 +135,21 @@ func (r runs) Logs(q *pb.LogsRequest, stream grpc.ServerStreamingServer[pb.LogsR
 		case r.tails <- struct{}{}:
 			defer func() { <-r.tails }()
 		default:
-			return statusOf(fmt.Errorf("%d logs are followed at this node: ask for this one without Follow: %w", maxTails, scheduler.ErrOverloaded))
+			return statusOf(fmt.Errorf("node is at its limit of %d followed logs; retry without Follow: %w", maxTails, scheduler.ErrOverloaded))
 		}
 	}
 
 	ctx, end := context.WithCancel(scheduler.Linearizable(stream.Context()))
-	var reading sync.WaitGroup
-	defer reading.Wait()
+	var wg sync.WaitGroup
+	defer wg.Wait()
 	defer end()
-	lines := make(chan runlog.Told, maxAhead)
-	var fault error
-	reading.Go(func() { // ends with ctx; awaited above
+	lines := make(chan runlog.Told, logBuffer)
+	var readErr error
+	wg.Go(func() { // exits with ctx; awaited above
 		defer close(lines)
 		f := node.LogFilter{Attempt: int(q.Attempt), Last: int(q.Last), Follow: q.Follow}
 		for line, err := range r.node.Logs(ctx, runID(q.Run), f) {
-			if fault = err; err != nil {
+			if readErr = err; err != nil {
 				return
 			}
 			select {
@@ -158,15 +160,15 @@ func (r runs) Logs(q *pb.LogsRequest, stream grpc.ServerStreamingServer[pb.LogsR
 		}
 	})
 
-	if err := speak(stream, lines); err != nil {
+	if err := streamLogs(stream, lines); err != nil {
 		return err
 	}
-	return statusOf(fault)
+	return statusOf(readErr)
 }
 
-// speak sends lines until there are no more.
-func speak(to grpc.ServerStreamingServer[pb.LogsResponse], lines <-chan runlog.Told) error {
-	idle := time.NewTicker(beat)
+// streamLogs sends lines and keepalives until the channel is closed.
+func streamLogs(to grpc.ServerStreamingServer[pb.LogsResponse], lines <-chan runlog.Told) error {
+	idle := time.NewTicker(logKeepalive)
 	defer idle.Stop()
 	for {
 		res := new(pb.LogsResponse)
@@ -175,10 +177,10 @@ func speak(to grpc.ServerStreamingServer[pb.LogsResponse], lines <-chan runlog.T
 			if !more {
 				return nil
 			}
-			res.Speeches = append(res.Speeches, speechOf(&line))
-			for size := len(line.Text); size < maxSaid && len(lines) > 0; size += len(line.Text) { // what is there already goes along
+			res.Speeches = append(res.Speeches, entryToProto(&line))
+			for size := len(line.Text); size < maxLogBatch && len(lines) > 0; size += len(line.Text) { // batch the buffered lines
 				line = <-lines
-				res.Speeches = append(res.Speeches, speechOf(&line))
+				res.Speeches = append(res.Speeches, entryToProto(&line))
 			}
 		case <-idle.C:
 		}
@@ -188,6 +190,6 @@ func speak(to grpc.ServerStreamingServer[pb.LogsResponse], lines <-chan runlog.T
 	}
 }
 
-func speechOf(l *runlog.Told) *pb.Speech {
-	return &pb.Speech{Fence: l.Fence, Attempt: uint32(l.Attempt), Lines: []*pb.Line{lineTo(&l.Line)}}
+func entryToProto(l *runlog.Told) *pb.Speech {
+	return &pb.Speech{Fence: l.Fence, Attempt: uint32(l.Attempt), Lines: []*pb.Line{lineToProto(&l.Line)}}
 }

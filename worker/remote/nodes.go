@@ -18,27 +18,30 @@ import (
 	"github.com/escapement-go/scheduler/internal/clock"
 )
 
-// Config says how a process reaches the nodes of a scheduler.
+// Config configures a [Worker] or [Client].
 type Config struct {
-	// Addresses are where the gRPC servers of nodes are, as [grpc.NewClient] takes them: "host:port", or "dns:///nodes.internal:7443"
-	// for all that a name has. Any node will do: the process stays with one for as long as that answers.
+	// Addresses lists the nodes' gRPC targets, in the syntax of [grpc.NewClient]:
+	// "host:port" or "dns:///nodes.internal:7443". The process uses any one node
+	// until it stops responding.
 	Addresses []string
-	// Dial are options of each connection, such as [grpc.WithTransportCredentials]. Default: no TLS, which is for nodes on the same
-	// machine.
+	// Dial holds connection options, such as [grpc.WithTransportCredentials].
+	// Default: no TLS, which suits nodes on the same machine.
 	Dial []grpc.DialOption
-	// Name names a worker. It is seen in lists, and tells a worker that starts again from a new one: what it held when it was killed
-	// is given to others at once, and not after ten seconds. Of two processes with one name the later gets the runs, see
-	// [ErrReplaced]. Default: the name of the machine with a random end.
+	// Name identifies a worker in listings and across restarts. When a worker
+	// restarts under the same name, its runs are reassigned immediately rather than
+	// after Patience. If two processes share a name, the newer one wins; see
+	// [ErrReplaced]. Default: the hostname with a random suffix.
 	Name string
-	// Patience is for how long a worker that reaches no node keeps the runs that it has: its handlers go on, and their results count
-	// once a node can be reached again. Nobody else gets these runs meanwhile, also if the worker is dead. So an hour is for machines
-	// whose network comes and goes. From 10 s, the default, to [MaxPatience].
+	// Patience is how long a disconnected worker keeps its leases. Its handlers
+	// continue, and their results are accepted on reconnect. The runs are not
+	// reassigned meanwhile, even if the worker is dead, so raise it only for
+	// unreliable networks. Range: 10 s (the default) to [MaxPatience].
 	Patience time.Duration
-	// Dir is a folder in which a worker keeps results until a node has taken them, so that they count also if the worker is killed
-	// before that and starts again in time. Each worker needs one of its own. It also keeps the worker's Name if that is left out.
-	// Default: results are kept in memory.
+	// Dir is a directory for results that no node has acknowledged yet, so that
+	// they survive a restart within Patience. It also stores the generated Name.
+	// Each worker needs its generated. Default: results are buffered in memory.
 	Dir string
-	// Codec is that of [scheduler.WithCodec], which all processes of an application have in common. Default: none.
+	// Codec must match the application's [scheduler.WithCodec]. Default: none.
 	Codec scheduler.Codec
 }
 
@@ -50,53 +53,53 @@ const (
 
 func checkPatience(d time.Duration) error {
 	if d != 0 && (d < minPatience || d > MaxPatience) {
-		return fmt.Errorf("patience of %v is not within %v and %v: %w", d, minPatience, MaxPatience, scheduler.ErrInvalid)
+		return fmt.Errorf("patience %v must be between %v and %v: %w", d, minPatience, MaxPatience, scheduler.ErrInvalid)
 	}
 	return nil
 }
 
-// nodes are the nodes of a scheduler, as another process reaches them: one at a time, and the next one when that does not answer.
-type nodes struct {
+// A failoverConn connects to one node at a time and switches when it fails.
+type failoverConn struct {
 	addresses []string
 	options   []grpc.DialOption
 
-	mu     sync.Mutex // guards all below
-	at     int
-	conn   *grpc.ClientConn // to addresses[at]; nil until it is needed
+	mu     sync.Mutex
+	index  int
+	conn   *grpc.ClientConn // connection to addresses[index], created lazily
 	closed bool
 }
 
-func newNodes(cfg Config) (*nodes, error) {
+func newFailoverConn(cfg Config) (*failoverConn, error) {
 	if len(cfg.Addresses) == 0 {
-		return nil, fmt.Errorf("no Addresses of nodes: %w", scheduler.ErrInvalid)
+		return nil, fmt.Errorf("at least one entry in Addresses is required: %w", scheduler.ErrInvalid)
 	}
-	n := &nodes{addresses: slices.Clone(cfg.Addresses)}
+	n := &failoverConn{addresses: slices.Clone(cfg.Addresses)}
 	n.options = append(n.options, grpc.WithTransportCredentials(insecure.NewCredentials()),
-		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxAnswer)),
-		grpc.WithStaticStreamWindowSize(window), grpc.WithStaticConnWindowSize(4*window))
+		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxResponseSize)),
+		grpc.WithStaticStreamWindowSize(flowWindow), grpc.WithStaticConnWindowSize(4*flowWindow))
 	n.options = append(n.options, cfg.Dial...)
 
-	// Each address is tried, which connects to nothing yet, so that a wrong one is found now.
+	// Validate every address now. This does not connect.
 	for range n.addresses {
-		conn, err := n.present()
+		conn, err := n.current()
 		if err != nil {
-			return nil, fmt.Errorf("address %q: %w: %w", n.addresses[n.at], scheduler.ErrInvalid, err)
+			return nil, fmt.Errorf("address %q: %w: %w", n.addresses[n.index], scheduler.ErrInvalid, err)
 		}
-		n.leave(conn)
+		n.failOver(conn)
 	}
 	rand.Shuffle(len(n.addresses), func(i, j int) { n.addresses[i], n.addresses[j] = n.addresses[j], n.addresses[i] })
 	return n, nil
 }
 
-// present returns the connection to the node that is asked now.
-func (n *nodes) present() (*grpc.ClientConn, error) {
+// current returns the connection to the selected node.
+func (n *failoverConn) current() (*grpc.ClientConn, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.closed {
 		return nil, errClosed
 	}
 	if n.conn == nil {
-		conn, err := grpc.NewClient(n.addresses[n.at], n.options...)
+		conn, err := grpc.NewClient(n.addresses[n.index], n.options...)
 		if err != nil {
 			return nil, err
 		}
@@ -107,79 +110,80 @@ func (n *nodes) present() (*grpc.ClientConn, error) {
 
 var errClosed = fmt.Errorf("the client is closed: %w", scheduler.ErrClosed)
 
-// leave goes on to the next node, unless somebody has done so before. With a single address that is a new connection, which looks
-// the name up again.
-func (n *nodes) leave(conn *grpc.ClientConn) {
+// failOver selects the next node, unless conn was already replaced. With a single
+// address, it reconnects and resolves the name again.
+func (n *failoverConn) failOver(conn *grpc.ClientConn) {
 	n.mu.Lock()
-	present := n.conn == conn
-	if present {
-		n.conn, n.at = nil, (n.at+1)%len(n.addresses)
+	isCurrent := n.conn == conn
+	if isCurrent {
+		n.conn, n.index = nil, (n.index+1)%len(n.addresses)
 	}
 	n.mu.Unlock()
-	if present {
-		_ = conn.Close() // it says only whether it was closed before
+	if isCurrent {
+		_ = conn.Close() // fails only if already closed
 	}
 }
 
-func (n *nodes) close() {
+func (n *failoverConn) close() {
 	n.mu.Lock()
 	n.closed = true
 	conn := n.conn
 	n.mu.Unlock()
 	if conn != nil {
-		n.leave(conn)
+		n.failOver(conn)
 	}
 }
 
 const (
-	maxAnswer = 16 << 20 // bytes: a page of runs, the last of which may have all that a run may have
-	window    = 1 << 20  // bytes that may be on their way. Without a fixed number gRPC measures the network with each message, which costs as much as the message
+	maxResponseSize = 16 << 20 // bytes; a page that ends with a maximum-size run
+	flowWindow      = 1 << 20  // bytes; fixed, because gRPC's bandwidth probing doubles the cost per message
 
-	patience = 10 * time.Second // for the answer to a call
-	longer   = 40 * time.Second // for one that the node answers after half a minute at the latest
+	callTimeout     = 10 * time.Second
+	longPollTimeout = 40 * time.Second // must exceed maxLongPoll
 
-	firstPause = 10 * time.Millisecond // between two tries
-	maxPause   = time.Second
+	minBackoff = 10 * time.Millisecond
+	maxBackoff = time.Second
 )
 
-// ask makes a call to the present node. After an error, open tells whether it may have had an effect.
-func (n *nodes) ask(ctx context.Context, limit time.Duration, method string, req, res proto.Message) (open bool, err error) {
-	conn, err := n.present()
+// invoke calls the current node once. On error, uncertain reports whether the call
+// may have taken effect.
+func (n *failoverConn) invoke(ctx context.Context, limit time.Duration, method string, req, res proto.Message) (uncertain bool, err error) {
+	conn, err := n.current()
 	if err != nil {
 		return false, err
 	}
-	try, cancel := context.WithTimeout(ctx, limit)
+	callCtx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 
-	var reached peer.Peer // is set only if the call has been sent
-	if err = conn.Invoke(try, method, req, res, grpc.Peer(&reached)); err == nil {
+	var reached peer.Peer // set only if the request was sent
+	if err = conn.Invoke(callCtx, method, req, res, grpc.Peer(&reached)); err == nil {
 		return false, nil
 	}
 	err = errorOf(err)
-	if elsewhere(err) && ctx.Err() == nil {
-		n.leave(conn)
+	if shouldFailOver(err) && ctx.Err() == nil {
+		n.failOver(conn)
 	}
-	if f, ok := errors.AsType[*fault](err); ok {
+	if f, ok := errors.AsType[*nodeError](err); ok {
 		return f.name == unknownOutcome, err
 	}
 	return reached.Addr != nil, err
 }
 
-// insist asks node after node, until one has answered or ctx ends. open tells whether any try before the last may have had an effect,
-// or, if ctx has ended, any at all.
-func (n *nodes) insist(ctx context.Context, limit time.Duration, method string, req, res proto.Message) (open bool, err error) {
-	var why error
-	for pause := firstPause; ; pause = min(2*pause, maxPause) {
-		now, err := n.ask(ctx, limit, method, req, res)
-		if err == nil || !elsewhere(err) {
-			return open, err
+// invokeWithRetry tries each node in turn until one responds or ctx is done.
+// uncertain reports whether an unanswered try may have taken effect.
+func (n *failoverConn) invokeWithRetry(ctx context.Context, limit time.Duration, method string, req, res proto.Message) (uncertain bool, err error) {
+	var cause error
+	for backoff := minBackoff; ; backoff = min(2*backoff, maxBackoff) {
+		maybeApplied, err := n.invoke(ctx, limit, method, req, res)
+		if err == nil || !shouldFailOver(err) {
+			return uncertain, err
 		}
-		if open = open || now; why == nil || ctx.Err() == nil { // a try that was cut short by ctx says less than the one before
-			why = err
+		if uncertain = uncertain || maybeApplied; cause == nil || ctx.Err() == nil { // prefer an earlier error to one caused by ctx
+			cause = err
 		}
 
-		if !clock.Sleep(ctx, pause/2+rand.N(pause/2)) {
-			return open, fmt.Errorf("%w: no node has answered: %w", context.Cause(ctx), why)
+		if !clock.Sleep(ctx, backoff/2+rand.N(backoff/2)) {
+			return uncertain, fmt.Errorf("%w: no node responded: %w", context.Cause(ctx), cause)
 		}
 	}
 }

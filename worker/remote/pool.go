@@ -17,142 +17,143 @@ import (
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
 
-// poolConfig makes the pool that of a node, except for its ways to the log.
+// poolConfig configures the pool as on a node, but with writes sent over RPC.
 func (w *Worker) poolConfig(maxPayload int) worker.Config {
 	set := w.opts
-	set.Host, set.MaxPayload = host{w.client, w, maxPayload}, maxPayload
+	set.Host, set.MaxPayload = handlerHost{w.client, w, maxPayload}, maxPayload
 
 	cfg := set.Pool(w.tel)
-	cfg.Report, cfg.Checkpoint, cfg.Yield, cfg.Log = w.report, w.checkpoint, w.yield, w.said
+	cfg.Report, cfg.Checkpoint, cfg.Yield, cfg.Log = w.report, w.checkpoint, w.yield, w.logs
 	cfg.OnCapacity = func(int) {
-		if contact := w.contact.Load(); contact != nil {
-			contact.Offer()
+		if client := w.sessionClient.Load(); client != nil {
+			client.NotifyCapacity()
 		}
 	}
-	cfg.Now = func() time.Time { return w.opts.Clock.Now().Add(time.Duration(w.ahead.Load())) } // so that times fit those of nodes
+	cfg.Now = func() time.Time { return w.opts.Clock.Now().Add(time.Duration(w.clockOffset.Load())) } // align with the leader's clock
 	return cfg
 }
 
-// dial begins a contact with the leader, through the present node.
+// dial opens a stream to the leader through the current node.
 func (w *Worker) dial(ctx context.Context) (session.Line, error) {
-	conn, err := w.client.nodes.present()
+	conn, err := w.client.nodes.current()
 	if err != nil {
 		return nil, err
 	}
 
-	// The stream outlives ctx, which is for the dialing.
-	lasting, end := context.WithCancel(context.WithoutCancel(ctx))
+	// ctx limits only the dial; the stream outlives it.
+	streamCtx, end := context.WithCancel(context.WithoutCancel(ctx))
 	stop := context.AfterFunc(ctx, end)
-	stream, err := pb.NewWorkersClient(conn).Work(lasting)
+	stream, err := pb.NewWorkersClient(conn).Work(streamCtx)
 	if !stop() && err == nil {
 		err = context.Cause(ctx)
 	}
 	if err != nil {
 		end()
-		w.client.nodes.leave(conn)
+		w.client.nodes.failOver(conn)
 		return nil, errorOf(err)
 	}
 
-	return &contact{line: line[pb.FromLeader, pb.FromWorker]{stream: stream, pack: toLeader, unpack: new(reader).fromLeader, end: end}, leave: func() {
-		w.client.nodes.leave(conn)
+	return &leaderConn{streamConn: streamConn[pb.FromLeader, pb.FromWorker]{stream: stream, pack: toLeader, unpack: new(frameDecoder).fromLeader, cancel: end}, failOver: func() {
+		w.client.nodes.failOver(conn)
 	}}, nil
 }
 
-// A contact is a line to a node. When it breaks, or the node knows no leader, the next one is to another node.
-type contact struct {
-	line[pb.FromLeader, pb.FromWorker]
-	leave func()
+// A leaderConn is a Work stream that fails over when it breaks or finds no leader.
+type leaderConn struct {
+	streamConn[pb.FromLeader, pb.FromWorker]
+	failOver func()
 }
 
-func (c *contact) Receive() (session.Frame, error) {
-	f, err := c.line.Receive()
+func (c *leaderConn) Receive() (session.Frame, error) {
+	f, err := c.streamConn.Receive()
 	switch refused, _ := f.(*session.Refused); {
 	case err != nil && !errors.Is(err, io.EOF), refused != nil && refused.Why == session.RefusedNotLeading:
-		c.leave()
+		c.failOver()
 	}
 	return f, errorOf(err)
 }
 
-// report brings reports to the log. The pool repeats it after an error, with the same reports.
+// report sends a batch of reports. The pool retries the same batch on error.
 //
-// What has taken long is written to disk before the first try, and everything once that lasts for a second or has failed.
+// Results of long attempts are spooled first. The rest are spooled if sending fails
+// or takes a second.
 func (w *Worker) report(ctx context.Context, reports []store.Report) error {
 	session := w.session.Load()
 	if slices.ContainsFunc(reports, func(r store.Report) bool { return r.Started != 0 && r.Finished-r.Started >= int64(time.Second) }) {
-		w.spool.keep(session, reports)
+		w.spool.save(session, reports)
 	}
-	stop := w.keepOn(ctx)
-	w.sayFirst(ctx)
+	stop := w.spoolPeriodically(ctx)
+	w.flushLogs(ctx)
 	err := w.send(ctx, session, reports)
 	stop()
 	if err != nil {
-		w.spool.keep(w.session.Load(), w.pool.Unreported())
+		w.spool.save(w.session.Load(), w.pool.Unreported())
 		return err
 	}
-	w.spool.forget()
+	w.spool.clear()
 	return nil
 }
 
-// keepOn writes to disk what ends while a node is asked, until stop is called.
-func (w *Worker) keepOn(ctx context.Context) (stop func()) {
+// spoolPeriodically spools unreported results every second until stop is called.
+func (w *Worker) spoolPeriodically(ctx context.Context) (stop func()) {
 	if w.spool.dir == "" {
 		return func() {}
 	}
-	asking, end := context.WithCancel(ctx)
-	var keeping sync.WaitGroup
-	keeping.Go(func() { // ends with asking; awaited by stop
-		for clock.Sleep(asking, time.Second) {
-			w.spool.keep(w.session.Load(), w.pool.Unreported())
+	spoolCtx, end := context.WithCancel(ctx)
+	var wg sync.WaitGroup
+	wg.Go(func() { // awaited by stop
+		for clock.Sleep(spoolCtx, time.Second) {
+			w.spool.save(w.session.Load(), w.pool.Unreported())
 		}
 	})
-	return func() { end(); keeping.Wait() }
+	return func() { end(); wg.Wait() }
 }
 
-// deliver sends what earlier processes have left in the folder.
+// deliver sends the results that earlier processes spooled.
 func (w *Worker) deliver(ctx context.Context) error {
-	for left := range w.spool.left() {
-		for pause := firstPause; ; pause = min(2*pause, maxPause) {
+	for left := range w.spool.recovered() {
+		for backoff := minBackoff; ; backoff = min(2*backoff, maxBackoff) {
 			err := w.send(ctx, left.Session, left.Reports)
 			if err == nil {
 				break
 			}
-			if !elsewhere(err) && !busy(err) || !clock.Sleep(ctx, pause) {
-				return fmt.Errorf("results that an earlier process has left: %w", err)
+			if !shouldFailOver(err) && !overloaded(err) || !clock.Sleep(ctx, backoff) {
+				return fmt.Errorf("deliver spooled results: %w", err)
 			}
 		}
-		w.spool.forget()
+		w.spool.clear()
 	}
 	return nil
 }
 
-// send makes one try to bring the reports of a session to the log.
+// send submits a session's reports without retrying.
 func (w *Worker) send(ctx context.Context, session uint64, reports []store.Report) error {
-	records, err := encode(session, reports)
+	records, err := encodeReports(session, reports)
 	if err != nil {
 		return err
 	}
 	res := new(pb.ReportResponse)
 	req := &pb.ReportRequest{Session: session, Records: records}
-	_, err = w.client.nodes.ask(ctx, patience, pb.Workers_Report_FullMethodName, req, res)
+	_, err = w.client.nodes.invoke(ctx, callTimeout, pb.Workers_Report_FullMethodName, req, res)
 	if tooLarge(err) {
-		return w.sendLess(ctx, session, reports, err)
+		return w.sendSplit(ctx, session, reports, err)
 	}
 	if err != nil {
 		return err
 	}
 	for _, i := range res.Late {
 		r := &reports[min(int(i), len(reports)-1)]
-		if r.Outcome != store.OutcomeReleased && r.Outcome != store.OutcomeCanceled { // else nothing is lost
-			w.log.Warn("result does not count: another worker has got the run",
+		if r.Outcome != store.OutcomeReleased && r.Outcome != store.OutcomeCanceled { // those outcomes lose no work
+			w.log.Warn("result discarded: run was reassigned",
 				keyWorker, w.name, keyRun, r.Run, keyFence, r.Fence, keyOutcome, r.Outcome)
 		}
 	}
 	return nil
 }
 
-// sendLess is for reports that are more than a node or its gRPC server takes at once. What is too much alone fails its run for good: it
-// would be so each time.
-func (w *Worker) sendLess(ctx context.Context, session uint64, reports []store.Report, tooMuch error) error {
+// sendSplit halves a batch that was too large. A single oversized result fails its
+// run permanently, since a retry would produce the same.
+func (w *Worker) sendSplit(ctx context.Context, session uint64, reports []store.Report, sizeErr error) error {
 	if half := len(reports) / 2; half > 0 {
 		if err := w.send(ctx, session, reports[:half]); err != nil {
 			return err
@@ -161,24 +162,25 @@ func (w *Worker) sendLess(ctx context.Context, session uint64, reports []store.R
 	}
 	failed := reports[0]
 	if failed.Result == nil {
-		return tooMuch
+		return sizeErr
 	}
 	failed.Outcome, failed.Result = store.OutcomePermanent, nil
-	failed.Error = fmt.Sprintf("no node takes the result: %v", tooMuch)
+	failed.Error = fmt.Sprintf("node rejected the result: %v", sizeErr)
 	return w.send(ctx, session, []store.Report{failed})
 }
 
 func (w *Worker) checkpoint(ctx context.Context, c store.Checkpoint) error {
 	req := &pb.CheckpointRequest{Session: w.session.Load(), Run: c.Run[:], Fence: c.Fence, Data: c.Data}
-	_, err := w.client.nodes.insist(ctx, patience, pb.Workers_Checkpoint_FullMethodName, req, new(pb.CheckpointResponse))
+	_, err := w.client.nodes.invokeWithRetry(ctx, callTimeout, pb.Workers_Checkpoint_FullMethodName, req, new(pb.CheckpointResponse))
 	return err
 }
 
-// yield lets other runs have the place of a run in its queue until back is closed, and returns once the run has it again.
+// yield releases the run's concurrency permit until back is closed, then waits to
+// reacquire it.
 func (w *Worker) yield(ctx context.Context, r *store.Run, back <-chan struct{}) error {
-	away, end := context.WithCancel(ctx)
+	yieldCtx, end := context.WithCancel(ctx)
 	var waiting sync.WaitGroup
-	waiting.Go(func() { _ = w.wait(away, r, false) }) // ends with away
+	waiting.Go(func() { _ = w.wait(yieldCtx, r, false) }) // awaited below
 	select {
 	case <-back:
 	case <-ctx.Done():
@@ -192,7 +194,7 @@ func (w *Worker) wait(ctx context.Context, r *store.Run, back bool) error {
 	for {
 		req := &pb.WaitRequest{Session: w.session.Load(), Run: r.ID[:], Fence: r.Fence, Queue: r.Spec.Queue, Back: back}
 		res := new(pb.WaitResponse)
-		_, err := w.client.nodes.insist(ctx, longer, pb.Workers_Wait_FullMethodName, req, res)
+		_, err := w.client.nodes.invokeWithRetry(ctx, longPollTimeout, pb.Workers_Wait_FullMethodName, req, res)
 		if errors.Is(err, scheduler.ErrLeaseLost) {
 			return worker.ErrLeaseLost
 		}
@@ -202,7 +204,7 @@ func (w *Worker) wait(ctx context.Context, r *store.Run, back bool) error {
 	}
 }
 
-// Keys of log attributes.
+// Log attribute keys.
 const (
 	keyWorker   = "worker"
 	keyRun      = "run_id"

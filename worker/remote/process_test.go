@@ -19,34 +19,34 @@ import (
 	"github.com/escapement-go/scheduler/worker/remote"
 )
 
-// role makes the test binary a process that can be killed: a node, or a worker that holds on to what it gets.
+// role is the environment variable that runs the test binary as a node or worker.
 const role = "ESCAPEMENT_REMOTE_ROLE"
 
 func TestMain(m *testing.M) {
 	if os.Getenv(role) == "" {
 		testmain.Run(m)
 	}
-	if err := play(os.Getenv(role), os.Getenv(role+"_ADDRESS"), os.Getenv(role+"_DIR")); err != nil {
+	if err := runRole(os.Getenv(role), os.Getenv(role+"_ADDRESS"), os.Getenv(role+"_DIR")); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
 	os.Exit(0)
 }
 
-func play(as, address, dir string) error {
+func runRole(as, address, dir string) error {
 	ctx, stop := context.WithCancel(context.Background())
-	go func() { // ends with the parent
+	go func() { // exits with the parent
 		_, _ = io.Copy(io.Discard, os.Stdin)
 		stop()
 	}()
 	switch as {
-	case "deadly", "frozen", "dies before", "dies after":
-		return rowRole(ctx, as, address)
+	case "crashing", "frozen", "dies before", "dies after":
+		return runFaultyWorker(ctx, as, address)
 	}
 	if as == "worker" {
 		w, err := remote.NewWorker(remote.Config{Addresses: []string{address}, Name: "press"},
 			scheduler.WithHandler(block, func(ctx context.Context, _ int) (int, error) {
-				fmt.Println("holds it")
+				fmt.Println("handler started")
 				<-ctx.Done()
 				return 0, ctx.Err()
 			}))
@@ -69,27 +69,27 @@ func play(as, address, dir string) error {
 	}
 	server := grpc.NewServer()
 	remote.Register(server, s)
-	fmt.Println("is there")
+	fmt.Println("listening")
 	return server.Serve(listener)
 }
 
-// spawn starts a process and waits until it says something. The function that it returns kills it.
+// spawn calls startProcess and returns a function that kills the process.
 func spawn(t *testing.T, as, address, dir string) (kill func()) {
 	t.Helper()
-	cmd := begin(t, as, address, dir)
+	cmd := startProcess(t, as, address, dir)
 	return func() {
-		_ = cmd.Process.Kill() // it may have ended
+		_ = cmd.Process.Kill() // may have exited
 		_ = cmd.Wait()
 	}
 }
 
-// begin is spawn for a process that is to do more than to be killed.
-func begin(t *testing.T, as, address, dir string) *exec.Cmd {
+// startProcess starts a subprocess and waits for its first line of output.
+func startProcess(t *testing.T, as, address, dir string) *exec.Cmd {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), os.Args[0])
 	cmd.Env = append(os.Environ(), role+"="+as, role+"_ADDRESS="+address, role+"_DIR="+dir)
 	cmd.Stderr = os.Stderr
-	if _, err := cmd.StdinPipe(); err != nil { // is closed when this process ends
+	if _, err := cmd.StdinPipe(); err != nil { // closed when this process exits
 		t.Fatal(err)
 	}
 	out, err := cmd.StdoutPipe()
@@ -100,16 +100,16 @@ func begin(t *testing.T, as, address, dir string) *exec.Cmd {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		_ = cmd.Process.Kill() // it may have ended
+		_ = cmd.Process.Kill() // may have exited
 		_ = cmd.Wait()
 	})
 	if _, err := bufio.NewReader(out).ReadString('\n'); err != nil {
-		t.Fatalf("%s says nothing: %v", as, err)
+		t.Fatalf("read output of %s: %v", as, err)
 	}
 	return cmd
 }
 
-// Processes are killed in the middle of a run: the worker that has it, and then the node.
+// The worker and then the node are killed in the middle of a run.
 func TestProcesses(t *testing.T) {
 	t.Parallel()
 	ctx := apitest.Within(t)
@@ -126,7 +126,7 @@ func TestProcesses(t *testing.T) {
 	}
 	spawn(t, "worker", address, "")()
 
-	// Under its old name the worker gives back what it had. Its patience outlasts the slowest restart of a node.
+	// Reusing the name releases the old leases. MaxPatience outlasts any node restart.
 	started, finish := make(chan int), make(chan struct{})
 	w, err := remote.NewWorker(remote.Config{Addresses: []string{address}, Name: "press", Patience: remote.MaxPatience}, apitest.Quiet,
 		scheduler.WithHandler(block, func(ctx context.Context, n int) (int, error) {
@@ -137,9 +137,9 @@ func TestProcesses(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	working, stop := context.WithCancel(ctx)
+	workerCtx, stop := context.WithCancel(ctx)
 	ended := make(chan error, 1)
-	go func() { ended <- w.Run(working) }()
+	go func() { ended <- w.Run(workerCtx) }()
 	if got := <-started; got != 2 {
 		t.Errorf("attempt %d, want 2 after the worker was killed", got)
 	}

@@ -20,8 +20,8 @@ import (
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
 
-// speak returns a way to say to a node whatever the protocol allows.
-func (w *world) speak(process, node string) pb.WorkersClient {
+// rawClient returns a bare gRPC client of the Workers service.
+func (w *fixture) rawClient(process, node string) pb.WorkersClient {
 	w.t.Helper()
 	conn, err := grpc.NewClient("passthrough:///"+node+":rpc", grpc.WithTransportCredentials(insecure.NewCredentials()),
 		grpc.WithContextDialer(w.net.Host(process).Dial))
@@ -32,14 +32,14 @@ func (w *world) speak(process, node string) pb.WorkersClient {
 	return pb.NewWorkersClient(conn)
 }
 
-// A worker in another language has nothing but the protocol.
+// TestProtocol acts as a worker written in another language.
 func TestProtocol(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
-		ctx := w.soon(time.Minute)
-		c := w.speak("python", "a")
+	withNode(t, func(t *testing.T, w *fixture) {
+		ctx := w.timeout(time.Minute)
+		c := w.rawClient("python", "a")
 		_, err := c.Open(ctx, &pb.OpenRequest{Name: "python", Process: 1, Level: store.FormatLevel + 1})
-		if status.Code(err) != codes.InvalidArgument || !strings.Contains(err.Error(), "nodes to the new release first") {
-			t.Errorf("a worker of a later release: got %v, want that it is told what to do", err)
+		if status.Code(err) != codes.InvalidArgument || !strings.Contains(err.Error(), "upgrade the nodes first") {
+			t.Errorf("newer worker: got %v, want an upgrade hint", err)
 		}
 		open, err := c.Open(ctx, &pb.OpenRequest{Name: "python", Process: 1, Tasks: []string{"echo"}, Slots: 1})
 		if err != nil {
@@ -51,15 +51,15 @@ func TestProtocol(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		say := func(m *pb.FromWorker) {
+		send := func(m *pb.FromWorker) {
 			t.Helper()
 			if err := stream.Send(m); err != nil {
 				t.Fatal(err)
 			}
 		}
-		say(&pb.FromWorker{Frame: &pb.FromWorker_Attach{Attach: &pb.Attach{Session: open.Session, Credit: &pb.Credit{Any: 1}}}})
-		say(&pb.FromWorker{Frame: &pb.FromWorker_Ping{Ping: &pb.Ping{Said: []*pb.Said{{Fence: 1, Progress: math.NaN()}}}}})
-		say(new(pb.FromWorker)) // of a protocol to come
+		send(&pb.FromWorker{Frame: &pb.FromWorker_Attach{Attach: &pb.Attach{Session: open.Session, Credit: &pb.Credit{Any: 1}}}})
+		send(&pb.FromWorker{Frame: &pb.FromWorker_Ping{Ping: &pb.Ping{Said: []*pb.Said{{Fence: 1, Progress: math.NaN()}}}}})
+		send(new(pb.FromWorker)) // an unknown future message
 		var run *pb.Assignment
 		for attached, alive := false, false; run == nil || !alive; {
 			m, err := stream.Recv()
@@ -76,19 +76,19 @@ func TestProtocol(t *testing.T) {
 			}
 		}
 		if run.Task != "echo" || string(run.Input) != `"hello"` || run.Attempt != 1 || run.Timeout != int64(time.Minute) || run.Meta["k"] != "v" {
-			t.Errorf("assigned: got %v, want all that the run has", run)
+			t.Errorf("assignment = %v, want the run's fields", run)
 		}
 
 		if _, err := json.Marshal(apitest.Get(t, w.s, f.ID())); err != nil {
-			t.Errorf("a run whose progress is no number: %v", err)
+			t.Errorf("marshal run with NaN progress: %v", err)
 		}
 
-		speech := &pb.Speech{Run: run.Run, Fence: run.Fence, Attempt: 1, Lines: []*pb.Line{{Number: 1, Source: "the leader", Text: "hi"}}}
-		if _, err := c.Say(ctx, &pb.SayRequest{Session: open.Session, Speeches: []*pb.Speech{speech}}); err != nil {
+		chunk := &pb.Speech{Run: run.Run, Fence: run.Fence, Attempt: 1, Lines: []*pb.Line{{Number: 1, Source: "the leader", Text: "hi"}}}
+		if _, err := c.Say(ctx, &pb.SayRequest{Session: open.Session, Speeches: []*pb.Speech{chunk}}); err != nil {
 			t.Error(err)
 		}
 		if lines := apitest.Collect(t, w.s.Logs(ctx, f.ID(), scheduler.LogFilter{})); len(lines) != 1 || lines[0].Source != "output" {
-			t.Errorf("the run's log: got %+v, want a line whose source is one that there is", lines)
+			t.Errorf("log = %+v, want one line with source output", lines)
 		}
 
 		report := &pb.ReportRequest{Session: open.Session, Reports: []*pb.Report{
@@ -98,19 +98,19 @@ func TestProtocol(t *testing.T) {
 		plain := &pb.Report{Run: run.Run, Fence: run.Fence, Outcome: pb.Report_SUCCEEDED, Result: []byte("done")}
 		_, err = c.Report(ctx, &pb.ReportRequest{Session: open.Session, Reports: []*pb.Report{plain}})
 		if status.Code(err) != codes.InvalidArgument || !strings.Contains(err.Error(), "not JSON") {
-			t.Errorf("a result that is no JSON: got %v, want that it is refused", err) // nobody could list the run any more
+			t.Errorf("non-JSON result: got %v, want InvalidArgument", err) // it would break run listings
 		}
-		for range 2 { // the first answer may be lost
-			answer, err := c.Report(ctx, report)
-			if err != nil || len(answer.Late) != 1 || answer.Late[0] != 1 {
-				t.Errorf("report: got %v, %v; want the second one to be late", answer, err)
+		for range 2 { // Report is idempotent
+			resp, err := c.Report(ctx, report)
+			if err != nil || len(resp.Late) != 1 || resp.Late[0] != 1 {
+				t.Errorf("report: got %v, %v; want the second one to be late", resp, err)
 			}
 		}
 		if got := result(w, f); got != "done" {
 			t.Errorf("result: got %q, want %q", got, "done")
 		}
 
-		// Nobody has canceled this one. It ends all the same, with an error that is kept in bounds.
+		// A spurious CANCELED outcome fails the run, with the error truncated.
 		f = apitest.Enqueue(t, w.s, echo, "hello", apitest.Exact(0, 1))
 		for run = nil; run == nil; {
 			m, err := stream.Recv()
@@ -126,7 +126,7 @@ func TestProtocol(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, err := f.Wait(ctx); err == nil || !strings.Contains(err.Error(), "oh no") || len(err.Error()) > 10_000 {
-			t.Errorf("a run that its worker calls canceled: got %.100v, want the beginning of the worker's error", err)
+			t.Errorf("spurious cancel: got %.100v, want the truncated worker error", err)
 		}
 		if err := stream.CloseSend(); err != nil {
 			t.Error(err)
@@ -137,10 +137,10 @@ func TestProtocol(t *testing.T) {
 	})
 }
 
-// A process that comes from outside has no part in what nodes and other workers execute, whichever numbers it guesses.
-func TestProtocol_OthersRuns(t *testing.T) {
+// Guessing session IDs and fences must not give access to others' runs.
+func TestProtocol_RejectsForeignLeases(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := &world{t: t, net: newNetwork()}
+		w := &fixture{t: t, net: newNetwork()}
 		leases := make(chan *pb.Report, 1)
 		w.s = apitest.Start(t, scheduler.WithHandler(block, func(ctx context.Context, _ int) (int, error) {
 			x := scheduler.Current(ctx)
@@ -153,16 +153,16 @@ func TestProtocol_OthersRuns(t *testing.T) {
 		f := apitest.Enqueue(t, w.s, block, 0)
 		lease := <-leases
 
-		ctx := w.soon(time.Minute)
-		c := w.speak("stranger", "a")
-		own, err := c.Open(ctx, &pb.OpenRequest{Name: "stranger", Process: 1, Tasks: []string{"block"}, Slots: 1})
+		ctx := w.timeout(time.Minute)
+		c := w.rawClient("unauthorized", "a")
+		own, err := c.Open(ctx, &pb.OpenRequest{Name: "unauthorized", Process: 1, Tasks: []string{"block"}, Slots: 1})
 		if err != nil {
 			t.Fatal(err)
 		}
-		for session := range own.Session + 1 { // the node's is among them
-			answer, err := c.Report(ctx, &pb.ReportRequest{Session: session, Reports: []*pb.Report{lease}})
-			if err != nil || len(answer.Late) != 1 {
-				t.Errorf("report under session %d: got %v, %v; want it to be late", session, answer, err)
+		for session := range own.Session + 1 { // includes the node's session
+			resp, err := c.Report(ctx, &pb.ReportRequest{Session: session, Reports: []*pb.Report{lease}})
+			if err != nil || len(resp.Late) != 1 {
+				t.Errorf("report under session %d: got %v, %v; want it to be late", session, resp, err)
 			}
 			_, err = c.Checkpoint(ctx, &pb.CheckpointRequest{Session: session, Run: lease.Run, Fence: lease.Fence, Data: []byte("1")})
 			if status.Code(err) != codes.FailedPrecondition {
@@ -170,7 +170,7 @@ func TestProtocol_OthersRuns(t *testing.T) {
 			}
 			line := &pb.Speech{Run: lease.Run, Fence: lease.Fence, Attempt: 1, Lines: []*pb.Line{{Number: 1, Text: "666"}}}
 			if _, err := c.Say(ctx, &pb.SayRequest{Session: session, Speeches: []*pb.Speech{line}}); err != nil {
-				t.Errorf("lines under session %d: got %v, want that they are dropped", session, err)
+				t.Errorf("Say in session %d = %v, want nil", session, err)
 			}
 			if session == own.Session {
 				break
@@ -189,19 +189,18 @@ func TestProtocol_OthersRuns(t *testing.T) {
 			}
 		}
 		if got := result(w, f); got != 1 {
-			t.Errorf("result: got %d, want that of the node", got)
+			t.Errorf("result = %d, want 1", got)
 		}
 		if lines := apitest.Collect(t, w.s.Logs(t.Context(), f.ID(), scheduler.LogFilter{})); len(lines) > 0 {
-			t.Errorf("the run's log has %+v", lines)
+			t.Errorf("log = %+v, want none", lines)
 		}
 	})
 }
 
-// A worker whose session is forgotten is told to open another, by whichever node it comes to.
-func TestProtocol_ForgottenSession(t *testing.T) {
-	inTown(t, func(t *testing.T, w *town) {
+func TestProtocol_EveryNodeRefusesUnknownSession(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *clusterFixture) {
 		for _, node := range w.Ids {
-			stream, err := w.speak("worker", node).Work(w.Soon(time.Minute))
+			stream, err := w.rawClient("worker", node).Work(w.Soon(time.Minute))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -210,20 +209,19 @@ func TestProtocol_ForgottenSession(t *testing.T) {
 				t.Fatal(err)
 			}
 			if m, err := stream.Recv(); err != nil || m.GetRefused().GetWhy() != pb.Refused_NO_SESSION {
-				t.Errorf("at node %s: got %v, %v; want a refusal for want of a session", node, m, err)
+				t.Errorf("node %s: got %v, %v; want NO_SESSION", node, m, err)
 			}
 		}
 	})
 }
 
-// Outcomes have the same numbers as in the log, and the same names.
-func TestProtocol_Outcomes(t *testing.T) {
+func TestProtocol_OutcomesMatchStore(t *testing.T) {
 	for n, name := range pb.Report_Outcome_name {
 		if n == 0 {
 			continue
 		}
 		if got := store.Outcome(n).String(); got != strings.ToLower(name) {
-			t.Errorf("outcome %d: %s, and in the log %s", n, name, got)
+			t.Errorf("outcome %d is %s in the protocol and %s in the store", n, name, got)
 		}
 	}
 }

@@ -9,11 +9,12 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// withGRPC returns a Python that has gRPC. The one that is found first may be another than Debian's, which has Debian's packages.
-func withGRPC(t *testing.T) string {
+// findPython returns an interpreter with gRPC. The first on PATH may lack the
+// system packages.
+func findPython(t *testing.T) string {
 	t.Helper()
 	if _, err := exec.LookPath("protoc"); err != nil {
-		t.Skip("there is no protoc")
+		t.Skip("protoc not found")
 	}
 	for _, python := range []string{"python3", "/usr/bin/python3"} {
 		if exec.CommandContext(t.Context(), python, "-c", "import grpc, google.protobuf").Run() == nil {
@@ -24,12 +25,12 @@ func withGRPC(t *testing.T) string {
 	return ""
 }
 
-// The example in another language keeps to the protocol as it is published.
+// TestPython runs the Python example against the published protocol.
 func TestPython(t *testing.T) {
 	t.Parallel()
-	python, ctx := withGRPC(t), apitest.Within(t)
+	python, ctx := findPython(t), apitest.Within(t)
 	resize := scheduler.NewTask[string, string]("image.resize")
-	s, address := serveHere(t, resize.Name())
+	s, address := serveTCP(t, resize.Name())
 
 	cmd := exec.CommandContext(ctx, python, "../../examples/remote/worker.py", address)
 	cmd.Stdout, cmd.Stderr = t.Output(), t.Output()
@@ -48,9 +49,9 @@ func TestPython(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := cmd.Wait(); err != nil {
-		t.Errorf("it does not stop in good order: %v", err)
+		t.Errorf("graceful stop: %v", err)
 	}
 	if all, err := s.Workers(ctx); err != nil || len(all) != 0 {
-		t.Errorf("workers that are left: %+v, %v", all, err)
+		t.Errorf("workers = %+v, %v; want none", all, err)
 	}
 }

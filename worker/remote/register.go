@@ -23,72 +23,74 @@ import (
 
 var root = bridge.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call, scheduler.RunFilter, scheduler.Run]()
 
-// Register lets workers and clients that are processes of their own come to a scheduler, by a gRPC server of yours. The server's
-// listener, its credentials and its interceptors are yours too. In a cluster any node will do, and the more have it, the better: a
-// worker whose node is gone goes on with another.
+// Register adds the services for remote workers and clients to a gRPC server. The
+// caller owns the listener, credentials and interceptors. In a cluster, register on
+// several nodes so that workers can fail over.
 //
-// By default the server is open to all who can reach it, and without TLS to processes of the same machine alone. See [Authorize] and
-// [Insecure].
+// By default every caller is authorized, and plaintext is accepted only from the
+// same machine. See [Authorize] and [Insecure].
 //
-// To stop a node, shut its scheduler down before the server: workers then go to other nodes. A server waits for them until then.
+// Shut down the scheduler before the server, so that workers move to other nodes.
+// Otherwise a graceful stop waits for their streams.
 func Register(to grpc.ServiceRegistrar, s *scheduler.Scheduler, opts ...ServerOption) {
 	svc := &service{s: s, node: root.Node(s), tails: make(chan struct{}, maxTails)}
 	for _, o := range opts {
 		o(svc)
 	}
-	pb.RegisterWorkersServer(to, workers{service: svc})
-	pb.RegisterRunsServer(to, runs{service: svc})
+	pb.RegisterWorkersServer(to, workersServer{service: svc})
+	pb.RegisterRunsServer(to, runsServer{service: svc})
 }
 
-// A ServerOption changes whom [Register] lets in.
+// A ServerOption configures access control for [Register].
 type ServerOption func(*service)
 
-// An Access is what a process asks for.
+// An Access describes a request to authorize.
 type Access struct {
-	Method string   // of the service Workers: Open, Work, Report, Checkpoint, Say, Wait, Steps, Close; of Runs: Enqueue, Get, Await, List, Cancel, Signal, Logs
-	Worker string   // the name of the worker; "" for a client
-	Tasks  []string // that the worker executes, or that are asked for
+	Method string   // Workers service: Open, Work, Report, Checkpoint, Say, Wait, Steps, Close; Runs service: Enqueue, Get, Await, List, Cancel, Signal, Logs
+	Worker string   // worker name; "" for a client
+	Tasks  []string // tasks that the worker executes or the request enqueues
 }
 
-// Authorize has f decide about each call, for example by the certificate of the caller, which [peer.FromContext] has. An error of f
-// refuses the call: as it is if it is a status of gRPC, else as [codes.PermissionDenied]. A worker can do nothing under the session
-// of another name than its own. Default: everybody may do everything.
+// Authorize calls f for each request, for example to check the certificate from
+// [peer.FromContext]. An error rejects the request: a gRPC status is returned as
+// is, and anything else as [codes.PermissionDenied]. Requests in a session are
+// authorized under the name of the worker that opened it. Default: allow all.
 func Authorize(f func(ctx context.Context, a Access) error) ServerOption {
 	return func(s *service) { s.authorize = f }
 }
 
-// Insecure lets processes of other machines in without TLS. Whoever can read their connections reads all inputs and results, and
-// whoever can reach the server can execute runs.
+// Insecure accepts plaintext connections from other machines. Eavesdroppers can
+// then read inputs and results, and anyone who reaches the server can execute runs.
 func Insecure() ServerOption { return func(s *service) { s.insecure = true } }
 
-// service is what both services have in common.
+// service is the state shared by both gRPC services.
 type service struct {
 	s         *scheduler.Scheduler
 	node      *node.Node
-	authorize func(ctx context.Context, a Access) error // nil: everybody may
+	authorize func(ctx context.Context, a Access) error // nil allows all
 	insecure  bool
-	tails     chan struct{} // has one for each log that somebody follows
+	tails     chan struct{} // semaphore for followed logs
 }
 
-// answerTime is how long a node tries to carry out a call. It is shorter than the patience of who asks, who so learns that nothing has
-// happened when there is no leader.
-const answerTime = 5 * time.Second
+// serverTimeout limits a request on the node. It is shorter than callTimeout, so
+// that without a leader the caller gets a definite failure.
+const serverTimeout = 5 * time.Second
 
-// reached returns an error unless the node works, and the caller has come to it by a way that it allows.
-func (s *service) reached(ctx context.Context) error {
+// checkConn verifies that the node is running and the transport is allowed.
+func (s *service) checkConn(ctx context.Context) error {
 	if err := s.node.Check(); err != nil {
 		return err
 	}
-	if !s.insecure && !protected(ctx) {
-		return status.Error(codes.PermissionDenied, "this node lets processes of other machines in over TLS alone: "+
-			"give its gRPC server and this process credentials, or let it be by remote.Insecure()")
+	if !s.insecure && !isSecure(ctx) {
+		return status.Error(codes.PermissionDenied, "node requires TLS for connections from other machines: "+
+			"configure credentials on both sides, or use remote.Insecure()")
 	}
 	return nil
 }
 
-// admit returns an error unless the caller may do what it asks for.
+// admit checks the connection and authorizes the request.
 func (s *service) admit(ctx context.Context, worker string, tasks ...string) error {
-	if err := s.reached(ctx); err != nil {
+	if err := s.checkConn(ctx); err != nil {
 		return err
 	}
 	if s.authorize == nil {
@@ -103,10 +105,11 @@ func (s *service) admit(ctx context.Context, worker string, tasks ...string) err
 	return err
 }
 
-// admitWorker is admit for a worker that has a session. The error is [scheduler.ErrNotFound] if no worker has it. Then nobody can say
-// whether the caller may use it, so nothing is to be done under that number: it may be the session of a node.
+// admitWorker authorizes a request in a worker session. It returns
+// [scheduler.ErrNotFound] if no remote worker has that ID. Callers must not act on
+// the ID then, because it may be a node's session.
 func (s *service) admitWorker(ctx context.Context, id uint64) (store.Session, error) {
-	if err := s.reached(ctx); err != nil {
+	if err := s.checkConn(ctx); err != nil {
 		return store.Session{}, err
 	}
 	ses, err := s.node.RemoteWorkers.WorkerSession(ctx, id)
@@ -116,7 +119,7 @@ func (s *service) admitWorker(ctx context.Context, id uint64) (store.Session, er
 	return ses, s.admit(ctx, ses.Node, ses.Tasks...)
 }
 
-// admitHolder is admitWorker for a call about a run, which the session must have.
+// admitHolder is admitWorker that also requires the session to hold the lease.
 func (s *service) admitHolder(ctx context.Context, session uint64, run store.RunID, fence uint64) error {
 	_, err := s.admitWorker(ctx, session)
 	if err == nil {
@@ -128,8 +131,8 @@ func (s *service) admitHolder(ctx context.Context, session uint64, run store.Run
 	return err
 }
 
-// protected reports whether nobody else can read what the caller says: it is on this machine, or the connection is encrypted.
-func protected(ctx context.Context) bool {
+// isSecure reports whether the caller's connection is local or encrypted.
+func isSecure(ctx context.Context) bool {
 	p, ok := peer.FromContext(ctx)
 	if !ok {
 		return false
@@ -140,6 +143,6 @@ func protected(ctx context.Context) bool {
 	if !strings.HasPrefix(p.Addr.Network(), "tcp") {
 		return true
 	}
-	from, err := netip.ParseAddrPort(p.Addr.String()) // behind an HTTP server it is no [net.TCPAddr]
+	from, err := netip.ParseAddrPort(p.Addr.String()) // not a [net.TCPAddr] behind an HTTP server
 	return err == nil && from.Addr().Unmap().IsLoopback()
 }

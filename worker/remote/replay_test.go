@@ -14,12 +14,12 @@ import (
 	"github.com/escapement-go/scheduler/schedulertest"
 )
 
-// Two workers have one slot each, and one of them is lost for some minutes. Runs that begin meanwhile have to wait for the other one, in the replay
-// too.
-func TestReplay_has_as_many_workers_as_there_were(t *testing.T) {
+// One of two single-slot workers is partitioned for a while. The replay must
+// reproduce the resulting queueing.
+func TestReplay_ReproducesWorkerCapacity(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "night.log")
 	synctest.Test(t, func(t *testing.T) {
-		w := &world{t: t, net: newNetwork()}
+		w := &fixture{t: t, net: newNetwork()}
 		w.s = apitest.Start(t, scheduler.WithConcurrency(scheduler.NoWorkers), scheduler.WithDataDir(t.TempDir()), scheduler.WithBackups(t.TempDir(), 24*time.Hour, 1))
 		w.serve("a", w.s)
 		slow := scheduler.WithHandler(echo, func(ctx context.Context, in string) (string, error) {
@@ -30,8 +30,8 @@ func TestReplay_has_as_many_workers_as_there_were(t *testing.T) {
 				return "", ctx.Err()
 			}
 		})
-		w.work(w.config("first"), slow, scheduler.WithConcurrency(1))
-		w.work(w.config("second"), slow, scheduler.WithConcurrency(1))
+		w.startWorker(w.config("first"), slow, scheduler.WithConcurrency(1))
+		w.startWorker(w.config("second"), slow, scheduler.WithConcurrency(1))
 		time.Sleep(3 * time.Second)
 		from := time.Now()
 
@@ -45,10 +45,10 @@ func TestReplay_has_as_many_workers_as_there_were(t *testing.T) {
 		apitest.Enqueue(t, w.s, echo, "")
 		apitest.Enqueue(t, w.s, echo, "")
 		time.Sleep(time.Second)
-		w.cut("first", "a", true)
+		w.partition("first", "a", true)
 		time.Sleep(time.Minute)
 		some()
-		w.cut("first", "a", false)
+		w.partition("first", "a", false)
 		time.Sleep(time.Minute)
 		some()
 
@@ -66,6 +66,6 @@ func TestReplay_has_as_many_workers_as_there_were(t *testing.T) {
 		t.Error(d)
 	}
 	if stats, err := then.Stats(t.Context()); err != nil || stats.Live > 0 {
-		t.Errorf("%d runs have not ended, %v", stats.Live, err)
+		t.Errorf("unfinished runs = %d, %v; want 0", stats.Live, err)
 	}
 }

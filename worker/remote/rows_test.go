@@ -21,8 +21,8 @@ import (
 	"github.com/escapement-go/scheduler/worker/remote"
 )
 
-// serveHere starts a scheduler without workers in this process, for workers that are others, until the test ends.
-func serveHere(t *testing.T, tasks ...string) (s *scheduler.Scheduler, address string) {
+// serveTCP starts a scheduler without local workers on a loopback port.
+func serveTCP(t *testing.T, tasks ...string) (s *scheduler.Scheduler, address string) {
 	t.Helper()
 	s, err := scheduler.New(scheduler.WithConcurrency(scheduler.NoWorkers), scheduler.WithTasks(tasks...), apitest.Quiet)
 	if err != nil {
@@ -49,28 +49,28 @@ func serveHere(t *testing.T, tasks ...string) (s *scheduler.Scheduler, address s
 	return s, listener.Addr().String()
 }
 
-// rowRole is what the processes of the tests below do. Both say a line once they have a run of block.
-func rowRole(ctx context.Context, as, address string) error {
+// runFaultyWorker runs a subprocess role. It prints a line on receiving a run.
+func runFaultyWorker(ctx context.Context, as, address string) error {
 	die := func() error { return syscall.Kill(os.Getpid(), syscall.SIGKILL) }
 	around := scheduler.WithMiddleware(func(ctx context.Context, next func(context.Context) error) error {
 		switch as {
 		case "dies before":
-			fmt.Println("has it")
+			fmt.Println("assigned")
 			return die()
 		case "dies after":
 			return errors.Join(next(ctx), die())
 		}
 		return next(ctx)
 	})
-	w, err := remote.NewWorker(remote.Config{Addresses: []string{address}, Name: as}, echos, around,
+	w, err := remote.NewWorker(remote.Config{Addresses: []string{address}, Name: as}, echoHandler, around,
 		scheduler.WithHandler(block, func(ctx context.Context, _ int) (int, error) {
-			if as == "deadly" {
-				fmt.Println("dies of it")
+			if as == "crashing" {
+				fmt.Println("crashing")
 				os.Exit(3)
 			}
 			woken := make(chan os.Signal, 1)
 			signal.Notify(woken, syscall.SIGCONT)
-			fmt.Println("holds it")
+			fmt.Println("handler started")
 			if as == "frozen" {
 				<-woken
 			}
@@ -82,30 +82,30 @@ func rowRole(ctx context.Context, as, address string) error {
 	return w.Run(ctx)
 }
 
-// Of the field: a worker was killed with a task in hand, and the task was neither queued nor finished (row 10). It dies before the first line
-// of the handler, and after the last one, when nobody has the result yet. [TestProcesses] has the kill in between.
-func TestRow10_a_worker_that_is_killed(t *testing.T) {
+// The worker dies just before the handler or just after it, before reporting.
+// [TestProcesses] covers a kill during the handler.
+func TestWorker_KilledWorkerLosesNoRun(t *testing.T) {
 	for _, as := range []string{"dies before", "dies after"} {
 		t.Run(as, func(t *testing.T) {
 			t.Parallel()
 			ctx := apitest.Within(t)
-			s, address := serveHere(t, block.Name(), echo.Name())
+			s, address := serveTCP(t, block.Name(), echo.Name())
 			run, err := block.Enqueue(ctx, s, 0, apitest.Exact(0, 3))
 			if err != nil {
 				t.Fatal(err)
 			}
-			_ = begin(t, as, address, "").Wait() // it kills itself
+			_ = startProcess(t, as, address, "").Wait() // it kills itself
 
 			w, err := remote.NewWorker(remote.Config{Addresses: []string{address}, Name: as}, apitest.Quiet,
 				scheduler.WithHandler(block, func(context.Context, int) (int, error) { return 7, nil }))
 			if err != nil {
 				t.Fatal(err)
 			}
-			working, stop := context.WithCancel(ctx)
+			workerCtx, stop := context.WithCancel(ctx)
 			ended := make(chan error, 1)
-			go func() { ended <- w.Run(working) }() // awaited below
+			go func() { ended <- w.Run(workerCtx) }() // awaited below
 			if got, err := run.Wait(ctx); got != 7 || err != nil {
-				t.Errorf("result: got %d, %v; want that of the second worker", got, err)
+				t.Errorf("result = %d, %v; want 7", got, err)
 			}
 			if run := apitest.Get(t, s, run.ID()); run.Attempt != 2 || run.Crashes != 1 {
 				t.Errorf("run: got attempt %d and %d crashes, want 2 and 1", run.Attempt, run.Crashes)
@@ -118,35 +118,34 @@ func TestRow10_a_worker_that_is_killed(t *testing.T) {
 	}
 }
 
-// Of the field: a task took its process down each time, and was tried 32 times although one attempt was allowed (row 16).
-func TestRow16_a_run_that_kills_its_worker(t *testing.T) {
+func TestWorker_CrashesCountTowardAttemptLimit(t *testing.T) {
 	for attempts := range 3 {
-		most := attempts + 1
-		t.Run(fmt.Sprint(most), func(t *testing.T) {
+		limit := attempts + 1
+		t.Run(fmt.Sprint(limit), func(t *testing.T) {
 			t.Parallel()
 			ctx := apitest.Within(t)
-			s, address := serveHere(t, block.Name(), echo.Name())
-			deadly, err := block.Enqueue(ctx, s, 0, apitest.Exact(0, uint32(most)))
+			s, address := serveTCP(t, block.Name(), echo.Name())
+			crashing, err := block.Enqueue(ctx, s, 0, apitest.Exact(0, uint32(limit)))
 			if err != nil {
 				t.Fatal(err)
 			}
-			for range most {
-				_ = begin(t, "deadly", address, "").Wait() // it has an end of its own
+			for range limit {
+				_ = startProcess(t, "crashing", address, "").Wait() // it exits by itself
 			}
 
-			// Under its old name it gives back what it had, and goes on with the others.
-			w, err := remote.NewWorker(remote.Config{Addresses: []string{address}, Name: "deadly"}, echos, apitest.Quiet)
+			// Reusing the name releases the old lease.
+			w, err := remote.NewWorker(remote.Config{Addresses: []string{address}, Name: "crashing"}, echoHandler, apitest.Quiet)
 			if err != nil {
 				t.Fatal(err)
 			}
-			working, stop := context.WithCancel(ctx)
+			workerCtx, stop := context.WithCancel(ctx)
 			ended := make(chan error, 1)
-			go func() { ended <- w.Run(working) }() // awaited below
-			if _, err := deadly.Wait(ctx); !errors.Is(err, scheduler.ErrWorkerLost) {
-				t.Errorf("the deadly run: got %v, want ErrWorkerLost", err)
+			go func() { ended <- w.Run(workerCtx) }() // awaited below
+			if _, err := crashing.Wait(ctx); !errors.Is(err, scheduler.ErrWorkerLost) {
+				t.Errorf("crashing run: got %v, want ErrWorkerLost", err)
 			}
-			if run := apitest.Get(t, s, deadly.ID()); run.Attempt != most {
-				t.Errorf("it was attempted %d times, want %d", run.Attempt, most)
+			if run := apitest.Get(t, s, crashing.ID()); run.Attempt != limit {
+				t.Errorf("attempts = %d, want %d", run.Attempt, limit)
 			}
 			healthy, err := echo.EnqueueMany(ctx, s, []string{"a", "b", "c"})
 			if err != nil {
@@ -165,19 +164,19 @@ func TestRow16_a_run_that_kills_its_worker(t *testing.T) {
 	}
 }
 
-// Of the field: a worker that was frozen for longer than its lease woke, and spoiled what others had done meanwhile (row 11).
-func TestRow11_a_worker_that_freezes(t *testing.T) {
+// A worker frozen past its lease must not overwrite its successor's result.
+func TestWorker_FrozenWorkerIsFenced(t *testing.T) {
 	if thorough.Rounds(t, 0, 1) == 0 {
-		t.Skip("ESCAPEMENT_THOROUGH is not set; it takes a quarter of a minute")
+		t.Skip("takes 15 s; set ESCAPEMENT_THOROUGH")
 	}
 	t.Parallel()
 	ctx := apitest.Within(t)
-	s, address := serveHere(t, block.Name())
+	s, address := serveTCP(t, block.Name())
 	run, err := block.Enqueue(ctx, s, 0, apitest.Exact(0, 5))
 	if err != nil {
 		t.Fatal(err)
 	}
-	frozen := begin(t, "frozen", address, "")
+	frozen := startProcess(t, "frozen", address, "")
 	if err := frozen.Process.Signal(syscall.SIGSTOP); err != nil {
 		t.Fatal(err)
 	}
@@ -192,14 +191,14 @@ func TestRow11_a_worker_that_freezes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	working, stop := context.WithCancel(ctx)
+	workerCtx, stop := context.WithCancel(ctx)
 	ended := make(chan error, 1)
-	go func() { ended <- w.Run(working) }() // awaited below
+	go func() { ended <- w.Run(workerCtx) }() // awaited below
 	if got := <-started; got != 2 {
 		t.Errorf("attempt %d, want 2", got)
 	}
 
-	// The first one wakes, and reports before the second is done. That does not count.
+	// The first worker resumes and reports before the second finishes.
 	if err := frozen.Process.Signal(syscall.SIGCONT); err != nil {
 		t.Fatal(err)
 	}
@@ -218,7 +217,7 @@ func TestRow11_a_worker_that_freezes(t *testing.T) {
 	}
 	close(finish)
 	if got, err := run.Wait(ctx); got != 7 || err != nil {
-		t.Errorf("result: got %d, %v; want that of the second worker", got, err)
+		t.Errorf("result = %d, %v; want 7", got, err)
 	}
 	stop()
 	if err := <-ended; err != nil {
@@ -226,20 +225,20 @@ func TestRow11_a_worker_that_freezes(t *testing.T) {
 	}
 }
 
-// Of the field: an output that was over the limit of the transport took agent and server down (row 20).
-func TestRow20_sizes(t *testing.T) {
+// Oversized results and errors must not break the worker or the node.
+func TestWorker_EnforcesPayloadLimits(t *testing.T) {
 	const limit = 256 << 10
-	inWorld(t, func(t *testing.T, w *world) {
+	withNode(t, func(t *testing.T, w *fixture) {
 		var attempts atomic.Int32
 		size := scheduler.NewTask[int, string]("size", apitest.Exact(0, 2))
-		w.work(w.config("worker"), scheduler.WithHandler(size, func(_ context.Context, n int) (string, error) {
+		w.startWorker(w.config("worker"), scheduler.WithHandler(size, func(_ context.Context, n int) (string, error) {
 			if n < 0 && attempts.Add(1) == 1 {
 				return "", errors.New(strings.Repeat("x", -n))
 			}
 			return strings.Repeat("x", max(n, 0)), nil
 		}))
-		for _, n := range []int{limit - 2, limit - 1, 100 * limit} { // two quotes belong to it
-			run, err := w.s.Await(w.soon(time.Minute), apitest.Enqueue(t, w.s, size, n).ID())
+		for _, n := range []int{limit - 2, limit - 1, 100 * limit} { // JSON adds two quotes
+			run, err := w.s.Await(w.timeout(time.Minute), apitest.Enqueue(t, w.s, size, n).ID())
 			fits := n+2 <= limit
 			if err != nil || fits != (run.State == scheduler.Succeeded) || !fits && (run.Attempt != 1 || !strings.Contains(run.Error, "WithMaxPayload")) {
 				t.Errorf("a result of %d bytes: got %v after attempt %d, %q, %v", n+2, run.State, run.Attempt, run.Error, err)
@@ -247,7 +246,7 @@ func TestRow20_sizes(t *testing.T) {
 		}
 		for _, n := range []int{2 << 10, 1 << 20, 64 << 20} {
 			attempts.Store(0)
-			run, err := w.s.Await(w.soon(time.Minute), apitest.Enqueue(t, w.s, size, -n).ID())
+			run, err := w.s.Await(w.timeout(time.Minute), apitest.Enqueue(t, w.s, size, -n).ID())
 			if err != nil || run.State != scheduler.Succeeded || len(run.Attempts) != 1 || len(run.Attempts[0].Error) > 8<<10 {
 				t.Errorf("an error of %d bytes: got %v with %d failures, %v", n, run.State, len(run.Attempts), err)
 			}

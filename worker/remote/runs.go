@@ -15,18 +15,18 @@ import (
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
 
-// runs is a node's side of the processes that ask for runs. What they get is as new as what any node has acknowledged: their call before
-// may have been to another one.
-type runs struct {
+// runsServer implements the Runs service. Reads are linearizable, because the
+// client's previous call may have gone to another node.
+type runsServer struct {
 	pb.UnimplementedRunsServer
 	*service
 }
 
-// traceparent is the key under which a span travels.
+// traceparent is the W3C trace context key.
 const traceparent = "traceparent"
 
-func (r runs) Enqueue(ctx context.Context, q *pb.EnqueueRequest) (*pb.EnqueueResponse, error) {
-	if err := r.reached(ctx); err != nil { // before that, the node does not know how large a call may be
+func (r runsServer) Enqueue(ctx context.Context, q *pb.EnqueueRequest) (*pb.EnqueueResponse, error) {
+	if err := r.checkConn(ctx); err != nil { // MaxPayload is unknown until the node starts
 		return nil, statusOf(err)
 	}
 	calls, tasks, err := readCalls(q.Calls, r.node.RemoteWorkers.MaxPayload())
@@ -37,7 +37,7 @@ func (r runs) Enqueue(ctx context.Context, q *pb.EnqueueRequest) (*pb.EnqueueRes
 		return nil, statusOf(err)
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, answerTime)
+	ctx, cancel := context.WithTimeout(ctx, serverTimeout)
 	defer cancel()
 	ctx = propagation.TraceContext{}.Extract(ctx, propagation.MapCarrier{traceparent: q.Traceparent})
 	if err := r.node.Runs.Enqueue(ctx, tasks[0], calls); err != nil {
@@ -46,59 +46,59 @@ func (r runs) Enqueue(ctx context.Context, q *pb.EnqueueRequest) (*pb.EnqueueRes
 	return new(pb.EnqueueResponse), nil
 }
 
-// readCalls returns calls as the log takes them, and the names of their tasks. What is wrong with them must be found here: the log
-// carries out what it has.
+// readCalls decodes and validates an enqueue command before it enters the log. It
+// also returns the task names.
 func readCalls(data []byte, maxPayload int) (*store.Enqueue, []string, error) {
-	wrong := func(err error) (*store.Enqueue, []string, error) {
+	invalid := func(err error) (*store.Enqueue, []string, error) {
 		return nil, nil, fmt.Errorf("calls: %w: %w", scheduler.ErrInvalid, err)
 	}
 	entry, err := store.DecodeBatch(data)
 	if err != nil {
-		return wrong(err)
+		return invalid(err)
 	}
 	if len(entry.Commands) != 1 || entry.Commands[0].Enqueue == nil || len(entry.Commands[0].Enqueue.Runs) == 0 {
-		return wrong(errors.New("there are none"))
+		return invalid(errors.New("expected one command that enqueues runs"))
 	}
 
 	e := entry.Commands[0].Enqueue
 	if e.Signal != nil {
-		return wrong(errors.New("a signal must be sent with the Signal method"))
+		return invalid(errors.New("a signal must be sent with the Signal method"))
 	}
 	tasks, err := readSpecs(e.Specs)
 	if err != nil {
-		return wrong(err)
+		return invalid(err)
 	}
 	for i := range e.Runs {
 		run := &e.Runs[i]
 		if int(run.Spec) >= len(e.Specs) || run.ID.IsZero() {
-			return wrong(fmt.Errorf("run %d has no ID, or no task", i))
+			return invalid(fmt.Errorf("run %d lacks an ID or task", i))
 		}
-		if err := errors.Join(optional("key", run.Key), reconcile.Payload(run.Input, run.Meta, maxPayload)); err != nil {
+		if err := errors.Join(checkOptionalName("key", run.Key), reconcile.Payload(run.Input, run.Meta, maxPayload)); err != nil {
 			return nil, nil, err
 		}
 		if len(run.Input) > 0 && !json.Valid(run.Input) {
-			return wrong(fmt.Errorf("input of run %d is not JSON", i))
+			return invalid(fmt.Errorf("input of run %d is not JSON", i))
 		}
 	}
 	return e, tasks, nil
 }
 
-// optional is [reconcile.Name] for what a run need not have.
-func optional(what, name string) error {
+// checkOptionalName validates name unless it is empty.
+func checkOptionalName(what, name string) error {
 	if name == "" {
 		return nil
 	}
 	return reconcile.Own(what, name)
 }
 
-// readSpecs returns the names of the tasks that are asked for.
+// readSpecs validates encoded specs and returns their task names.
 func readSpecs(encoded [][]byte) ([]string, error) {
 	var specs store.Specs
 	tasks := make([]string, len(encoded))
 	for i, raw := range encoded {
 		spec, err := specs.Intern(raw)
 		if err == nil {
-			err = errors.Join(reconcile.Own("task name", spec.Task), reconcile.Own("queue name", spec.Queue), optional("tenant", spec.Tenant), reconcile.Wants(spec))
+			err = errors.Join(reconcile.Own("task name", spec.Task), reconcile.Own("queue name", spec.Queue), checkOptionalName("tenant", spec.Tenant), reconcile.Wants(spec))
 		}
 		if err != nil {
 			return nil, err
@@ -108,24 +108,24 @@ func readSpecs(encoded [][]byte) ([]string, error) {
 	return tasks, nil
 }
 
-func (r runs) Get(ctx context.Context, q *pb.RunRequest) (*pb.RunResponse, error) {
+func (r runsServer) Get(ctx context.Context, q *pb.RunRequest) (*pb.RunResponse, error) {
 	if err := r.admit(ctx, ""); err != nil {
 		return nil, statusOf(err)
 	}
-	ctx, cancel := context.WithTimeout(scheduler.Linearizable(ctx), answerTime)
+	ctx, cancel := context.WithTimeout(scheduler.Linearizable(ctx), serverTimeout)
 	defer cancel()
 	return runResponse(r.s.Get(ctx, scheduler.RunID(runID(q.Run))))
 }
 
-func (r runs) Await(ctx context.Context, q *pb.RunRequest) (*pb.RunResponse, error) {
+func (r runsServer) Await(ctx context.Context, q *pb.RunRequest) (*pb.RunResponse, error) {
 	if err := r.admit(ctx, ""); err != nil {
 		return nil, statusOf(err)
 	}
-	waiting, cancel := context.WithTimeout(scheduler.Linearizable(ctx), longest)
+	waiting, cancel := context.WithTimeout(scheduler.Linearizable(ctx), maxLongPoll)
 	defer cancel()
 	run, err := r.s.Await(waiting, scheduler.RunID(runID(q.Run)))
 	if err != nil && waiting.Err() != nil && ctx.Err() == nil {
-		return new(pb.RunResponse), nil // it is asked again
+		return new(pb.RunResponse), nil // the client polls again
 	}
 	return runResponse(run, err)
 }
@@ -141,13 +141,13 @@ func runResponse(run scheduler.Run, err error) (*pb.RunResponse, error) {
 	return &pb.RunResponse{Run: data}, nil
 }
 
-// A page of a list has so many runs at most, and about so many bytes.
+// Page limits for List. The byte limit is approximate.
 const (
 	pageRuns  = 256
 	pageBytes = 1 << 20
 )
 
-func (r runs) List(ctx context.Context, q *pb.ListRequest) (*pb.ListResponse, error) {
+func (r runsServer) List(ctx context.Context, q *pb.ListRequest) (*pb.ListResponse, error) {
 	err := r.admit(ctx, "")
 	if err == nil {
 		err = r.catchUp(ctx)
@@ -160,26 +160,26 @@ func (r runs) List(ctx context.Context, q *pb.ListRequest) (*pb.ListResponse, er
 		return nil, statusOf(fmt.Errorf("filter: %w: %w", scheduler.ErrInvalid, err))
 	}
 
-	searching, cancel := context.WithTimeoutCause(ctx, longest, errSearch)
+	searchCtx, cancel := context.WithTimeoutCause(ctx, maxLongPoll, errSearch)
 	defer cancel()
-	return pageOf(searching, r.s.Runs(searching, f))
+	return pageOf(searchCtx, r.s.Runs(searchCtx, f))
 }
 
-// catchUp returns once this node knows what any node has acknowledged.
-func (r runs) catchUp(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(scheduler.Linearizable(ctx), answerTime)
+// catchUp waits until this node has applied every acknowledged write.
+func (r runsServer) catchUp(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(scheduler.Linearizable(ctx), serverTimeout)
 	defer cancel()
 	return r.node.Replica.Read(ctx)
 }
 
-// errSearch ends a search that has found nothing in its time. It would take as long the next time, and at another node.
-var errSearch = fmt.Errorf("no run was found within %v: let the filter say more, such as Tasks or From: %w", longest, scheduler.ErrInvalid)
+// errSearch reports a search that timed out without a match. Retrying cannot help.
+var errSearch = fmt.Errorf("no run found within %v; narrow the filter, for example with Tasks or From: %w", maxLongPoll, scheduler.ErrInvalid)
 
-// pageOf returns the first runs of a search. If its time is over, it returns those that were found by then.
-func pageOf(searching context.Context, found iter.Seq2[scheduler.Run, error]) (*pb.ListResponse, error) {
+// pageOf returns the first page of a search, or a partial page on timeout.
+func pageOf(searchCtx context.Context, found iter.Seq2[scheduler.Run, error]) (*pb.ListResponse, error) {
 	page, size := new(pb.ListResponse), 0
 	for run, err := range found {
-		slow := err != nil && errors.Is(context.Cause(searching), errSearch)
+		slow := err != nil && errors.Is(context.Cause(searchCtx), errSearch)
 		if len(page.Runs) == pageRuns || size > pageBytes || slow && len(page.Runs) > 0 {
 			page.More = true
 			break
@@ -201,11 +201,11 @@ func pageOf(searching context.Context, found iter.Seq2[scheduler.Run, error]) (*
 	return page, nil
 }
 
-func (r runs) Cancel(ctx context.Context, q *pb.RunRequest) (*pb.CancelResponse, error) {
+func (r runsServer) Cancel(ctx context.Context, q *pb.RunRequest) (*pb.CancelResponse, error) {
 	if err := r.admit(ctx, ""); err != nil {
 		return nil, statusOf(err)
 	}
-	ctx, cancel := context.WithTimeout(scheduler.Linearizable(ctx), answerTime)
+	ctx, cancel := context.WithTimeout(scheduler.Linearizable(ctx), serverTimeout)
 	defer cancel()
 	if err := r.s.Cancel(ctx, scheduler.RunID(runID(q.Run))); err != nil {
 		return nil, statusOf(err)

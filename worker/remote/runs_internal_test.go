@@ -12,18 +12,18 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A process in another language may say whatever the protocol allows. What the nodes could not bear must not come into the log.
+// Clients can send arbitrary commands, and invalid ones must not reach the log.
 func TestReadCalls(t *testing.T) {
 	for what, c := range map[string]struct {
 		change func(*store.Spec, *store.NewRun)
 		want   error
 	}{
-		"a plain call":           {func(*store.Spec, *store.NewRun) {}, nil},
-		"a tenant and a key":     {func(s *store.Spec, r *store.NewRun) { s.Tenant, r.Key = "acme", "a/b" }, nil},
-		"no such class":          {func(s *store.Spec, _ *store.NewRun) { s.Priority = store.Critical + 1 }, scheduler.ErrInvalid},
-		"a tenant with a zero":   {func(s *store.Spec, _ *store.NewRun) { s.Tenant = "a\x00b" }, scheduler.ErrInvalid},
-		"a key with a zero":      {func(_ *store.Spec, r *store.NewRun) { r.Key = "a\x00b" }, scheduler.ErrInvalid},
-		"a queue without a name": {func(s *store.Spec, _ *store.NewRun) { s.Queue = "" }, scheduler.ErrInvalid},
+		"a plain call":       {func(*store.Spec, *store.NewRun) {}, nil},
+		"a tenant and a key": {func(s *store.Spec, r *store.NewRun) { s.Tenant, r.Key = "acme", "a/b" }, nil},
+		"unknown priority":   {func(s *store.Spec, _ *store.NewRun) { s.Priority = store.Critical + 1 }, scheduler.ErrInvalid},
+		"NUL in tenant":      {func(s *store.Spec, _ *store.NewRun) { s.Tenant = "a\x00b" }, scheduler.ErrInvalid},
+		"NUL in key":         {func(_ *store.Spec, r *store.NewRun) { r.Key = "a\x00b" }, scheduler.ErrInvalid},
+		"empty queue name":   {func(s *store.Spec, _ *store.NewRun) { s.Queue = "" }, scheduler.ErrInvalid},
 	} {
 		spec, run := reconcile.NewSpec("echo"), store.NewRun{ID: store.NewRunID(time.Now(), [10]byte{})}
 		c.change(&spec, &run)
@@ -39,29 +39,29 @@ func TestReadCalls(t *testing.T) {
 	}
 }
 
-// A search through years of history ends after a while, and what it has found by then is not lost. Else the client would ask node after node for
-// ever, and each time close the connection that its other calls share.
-func TestPageOf_a_search_that_takes_long(t *testing.T) {
+// Without a server-side timeout, the client would fail over forever, each time
+// closing the connection that its other calls share.
+func TestPageOf_ReturnsPartialPageOnTimeout(t *testing.T) {
 	for _, found := range []int{0, 3} {
 		synctest.Test(t, func(t *testing.T) {
-			searching, cancel := context.WithTimeoutCause(t.Context(), longest, errSearch)
+			searchCtx, cancel := context.WithTimeoutCause(t.Context(), maxLongPoll, errSearch)
 			defer cancel()
-			page, err := pageOf(searching, func(yield func(scheduler.Run, error) bool) {
+			page, err := pageOf(searchCtx, func(yield func(scheduler.Run, error) bool) {
 				for range found {
 					if !yield(scheduler.Run{}, nil) {
 						return
 					}
 				}
-				<-searching.Done()
-				yield(scheduler.Run{}, searching.Err())
+				<-searchCtx.Done()
+				yield(scheduler.Run{}, searchCtx.Err())
 			})
 
 			if found == 0 {
-				if err = errorOf(err); !errors.Is(err, scheduler.ErrInvalid) || elsewhere(err) {
-					t.Errorf("nothing was found: got %v, want ErrInvalid from this node alone", err)
+				if err = errorOf(err); !errors.Is(err, scheduler.ErrInvalid) || shouldFailOver(err) {
+					t.Errorf("no matches: got %v, want ErrInvalid without failover", err)
 				}
 			} else if err != nil || len(page.Runs) != found || !page.More {
-				t.Errorf("%d runs were found: got %v, %v; want them, and that there may be more", found, page, err)
+				t.Errorf("%d matches: got %v, %v; want all of them and More", found, page, err)
 			}
 		})
 	}

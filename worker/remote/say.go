@@ -16,73 +16,73 @@ import (
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
 
-// maxSaid is how many bytes of lines are sent at once. A gRPC server takes 4 MiB if its host has not said otherwise.
-const maxSaid = 1 << 20
+// maxLogBatch is the target size of a log message. gRPC's default limit is 4 MiB.
+const maxLogBatch = 1 << 20
 
-// say brings what handlers have said to a node. After an error it is called again with the same.
-func (w *Worker) say(ctx context.Context, chunks []runlog.Chunk) error {
+// sendLogs uploads run logs. On error, the Sender retries the same chunks.
+func (w *Worker) sendLogs(ctx context.Context, chunks []runlog.Chunk) error {
 	for len(chunks) > 0 {
 		req := &pb.SayRequest{Session: w.session.Load()}
 		size := 0
-		for size < maxSaid && len(chunks) > 0 {
+		for size < maxLogBatch && len(chunks) > 0 {
 			c := &chunks[0]
-			speech := &pb.Speech{Run: c.Run[:], Fence: c.Fence, Attempt: uint32(c.Attempt), Offset: c.Offset}
+			chunk := &pb.Speech{Run: c.Run[:], Fence: c.Fence, Attempt: uint32(c.Attempt), Offset: c.Offset}
 			for i := range c.Lines {
-				speech.Lines = append(speech.Lines, lineTo(&c.Lines[i]))
+				chunk.Lines = append(chunk.Lines, lineToProto(&c.Lines[i]))
 			}
-			req.Speeches = append(req.Speeches, speech)
-			size += proto.Size(speech) // there may be more around the texts than in them
+			req.Speeches = append(req.Speeches, chunk)
+			size += proto.Size(chunk) // overhead can exceed the text
 			chunks = chunks[1:]
 		}
 
-		_, err := w.client.nodes.ask(ctx, patience, pb.Workers_Say_FullMethodName, req, new(pb.SayResponse))
+		_, err := w.client.nodes.invoke(ctx, callTimeout, pb.Workers_Say_FullMethodName, req, new(pb.SayResponse))
 		switch {
 		case err == nil:
-		case ctx.Err() != nil, elsewhere(err), busy(err), unwell(err):
+		case ctx.Err() != nil, shouldFailOver(err), overloaded(err), transientFailure(err):
 			return err
-		default: // it would be so each time
-			w.log.Warn("no node takes what handlers say", keyWorker, w.name, keyError, err)
+		default: // retrying cannot help
+			w.log.Warn("node rejected run logs", keyWorker, w.name, keyError, err)
 		}
 	}
 	return nil
 }
 
-// sayFirst lets what handlers have said arrive before their results do, so that the log of a run that has ended is complete. But no
-// result waits for long.
-func (w *Worker) sayFirst(ctx context.Context) {
+// flushLogs runs before reporting, so that a finished run's log is complete. It
+// delays results by at most a second.
+func (w *Worker) flushLogs(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	_ = w.said.Flush(ctx) // what has not arrived is sent later
+	_ = w.logs.Flush(ctx) // the remainder is sent later
 }
 
-// sayLast waits a little until a node has taken what handlers have said last. After the end of the session nobody can say whose it is.
-func (w *Worker) sayLast(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, retireTime)
+// drainLogs briefly retries the final flush. Nodes ignore logs from a closed session.
+func (w *Worker) drainLogs(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, retireTimeout)
 	defer cancel()
 	for more := true; more; {
-		more = w.said.Flush(ctx) != nil && clock.Sleep(ctx, maxPause/10)
+		more = w.logs.Flush(ctx) != nil && clock.Sleep(ctx, maxBackoff/10)
 	}
 }
 
-// maxSpeech is how many bytes a line may have.
-const maxSpeech = 16 << 10
+// maxLogLine is the line length limit in bytes.
+const maxLogLine = 16 << 10
 
-// sources are those that a line may have.
+// sources lists the valid line sources.
 var sources = []string{runlog.FromLogger, runlog.FromOutput, "stdout", "stderr", runlog.Gap}
 
-// A line of a log as it travels, and back.
+// Conversions between log lines and protobuf messages.
 
-func lineTo(l *runlog.Line) *pb.Line {
+func lineToProto(l *runlog.Line) *pb.Line {
 	return &pb.Line{Number: l.Number, Time: l.Time, Source: l.Source, Level: int32(l.Level), Text: l.Text}
 }
 
-func lineOf(l *pb.Line) runlog.Line {
+func lineFromProto(l *pb.Line) runlog.Line {
 	return runlog.Line{Number: l.Number, Time: l.Time, Source: l.Source, Level: slog.Level(l.Level), Text: l.Text}
 }
 
-func (w workers) Say(ctx context.Context, q *pb.SayRequest) (*pb.SayResponse, error) {
+func (w workersServer) Say(ctx context.Context, q *pb.SayRequest) (*pb.SayResponse, error) {
 	ses, err := w.admitWorker(ctx, q.Session)
-	if errors.Is(err, scheduler.ErrNotFound) { // nobody can say whose runs these are
+	if errors.Is(err, scheduler.ErrNotFound) { // cannot be authorized, so drop the lines
 		return new(pb.SayResponse), nil
 	}
 	if err != nil {
@@ -93,9 +93,9 @@ func (w workers) Say(ctx context.Context, q *pb.SayRequest) (*pb.SayResponse, er
 	for _, s := range q.Speeches {
 		c := runlog.Chunk{Run: runID(s.Run), Fence: s.Fence, Attempt: int(s.Attempt), Offset: max(s.Offset, 0)}
 		for _, l := range s.Lines {
-			line := lineOf(l)
-			line.Text = strings.ToValidUTF8(line.Text[:min(len(line.Text), maxSpeech)], "")
-			if !slices.Contains(sources, line.Source) { // people know what these mean
+			line := lineFromProto(l)
+			line.Text = strings.ToValidUTF8(line.Text[:min(len(line.Text), maxLogLine)], "")
+			if !slices.Contains(sources, line.Source) { // readers expect a documented source
 				line.Source = runlog.FromOutput
 			}
 			c.Lines = append(c.Lines, line)
@@ -103,7 +103,7 @@ func (w workers) Say(ctx context.Context, q *pb.SayRequest) (*pb.SayResponse, er
 		chunks = append(chunks, c)
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, answerTime)
+	ctx, cancel := context.WithTimeout(ctx, serverTimeout)
 	defer cancel()
 	if err := w.node.AppendWorkerLogs(ctx, ses, chunks); err != nil {
 		return nil, statusOf(err)

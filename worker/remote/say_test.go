@@ -21,12 +21,11 @@ import (
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
 
-// What a handler says is in the log of its run, also if its worker is cut off meanwhile.
-func TestWorker_Logs(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
-		cfg := w.config("talker")
+func TestWorker_LogsSurvivePartition(t *testing.T) {
+	withNode(t, func(t *testing.T, w *fixture) {
+		cfg := w.config("worker")
 		cfg.Patience = time.Hour
-		w.work(cfg, scheduler.WithHandler(block, func(ctx context.Context, n int) (int, error) {
+		w.startWorker(cfg, scheduler.WithHandler(block, func(ctx context.Context, n int) (int, error) {
 			for i := range n {
 				scheduler.Current(ctx).Logger().Info("counts", "i", i+1)
 				time.Sleep(time.Second)
@@ -34,11 +33,11 @@ func TestWorker_Logs(t *testing.T) {
 			return n, nil
 		}))
 		f := apitest.Enqueue(t, w.s, block, 60)
-		time.AfterFunc(10*time.Second, func() { w.cut("talker", "a", true) })
-		time.AfterFunc(50*time.Second, func() { w.cut("talker", "a", false) })
+		time.AfterFunc(10*time.Second, func() { w.partition("worker", "a", true) })
+		time.AfterFunc(50*time.Second, func() { w.partition("worker", "a", false) })
 
 		n := 0
-		for l, err := range w.s.Logs(w.soon(time.Hour), f.ID(), scheduler.LogFilter{Follow: true}) {
+		for l, err := range w.s.Logs(w.timeout(time.Hour), f.ID(), scheduler.LogFilter{Follow: true}) {
 			if n++; err != nil || l.Text != fmt.Sprintf("counts i=%d", n) || l.Number != int64(n) || l.Attempt != 1 {
 				t.Fatalf("line %d is %+v, %v", n, l, err)
 			}
@@ -48,15 +47,14 @@ func TestWorker_Logs(t *testing.T) {
 			}
 		}
 		if n != 60 {
-			t.Errorf("there are %d lines, want 60", n)
+			t.Errorf("lines = %d, want 60", n)
 		}
 	})
 }
 
-// Who is no node reads the same log, and goes on where it was when its node could not be reached.
-func TestClient_Logs(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
-		w.work(w.config("talker"), scheduler.WithHandler(block, func(ctx context.Context, n int) (int, error) {
+func TestClient_LogsResumeAfterPartition(t *testing.T) {
+	withNode(t, func(t *testing.T, w *fixture) {
+		w.startWorker(w.config("worker"), scheduler.WithHandler(block, func(ctx context.Context, n int) (int, error) {
 			for i := range n {
 				scheduler.Current(ctx).Logger().Warn("counts", "i", i+1)
 				time.Sleep(time.Second)
@@ -65,17 +63,17 @@ func TestClient_Logs(t *testing.T) {
 		}))
 		c := w.client()
 		f := apitest.Enqueue(t, w.s, block, 120)
-		time.AfterFunc(10*time.Second, func() { w.cut("client", "a", true) })
-		time.AfterFunc(50*time.Second, func() { w.cut("client", "a", false) })
+		time.AfterFunc(10*time.Second, func() { w.partition("client", "a", true) })
+		time.AfterFunc(50*time.Second, func() { w.partition("client", "a", false) })
 
 		n := 0
-		for l, err := range c.Logs(w.soon(time.Hour), f.ID(), scheduler.LogFilter{Follow: true}) {
+		for l, err := range c.Logs(w.timeout(time.Hour), f.ID(), scheduler.LogFilter{Follow: true}) {
 			if n++; err != nil || l.Text != fmt.Sprintf("counts i=%d", n) || l.Level != slog.LevelWarn {
 				t.Fatalf("line %d is %+v, %v", n, l, err)
 			}
 		}
 		if took := time.Since(apitest.Epoch); n != 120 || took < 2*time.Minute {
-			t.Errorf("there are %d lines after %v, want 120 when the run ends", n, took)
+			t.Errorf("got %d lines after %v, want 120 after 2m", n, took)
 		}
 
 		for _, filter := range []scheduler.LogFilter{{}, {Last: 7}, {Attempt: 1, Last: 3}, {Attempt: 2}} {
@@ -88,58 +86,58 @@ func TestClient_Logs(t *testing.T) {
 	})
 }
 
-// A program that writes a dot for each file says more lines at once than one message may have.
-func TestWorker_Logs_many_short_lines(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
-		w.work(w.config("talker"), scheduler.WithHandler(block, func(ctx context.Context, n int) (int, error) {
+// Many short lines exceed the message limit through overhead alone.
+func TestWorker_SplitsLogBatches(t *testing.T) {
+	withNode(t, func(t *testing.T, w *fixture) {
+		w.startWorker(w.config("worker"), scheduler.WithHandler(block, func(ctx context.Context, n int) (int, error) {
 			return io.WriteString(scheduler.Current(ctx).Output(), strings.Repeat(".\n", n))
 		}))
-		const lines = 165_000 // 8 MiB wait at most, and each line counts 48 bytes besides its text
+		const lines = 165_000 // just fits the 8 MiB buffer at 48 bytes of overhead per line
 		f := apitest.Enqueue(t, w.s, block, lines)
 		result(w, f)
-		told := apitest.Collect(t, w.s.Logs(t.Context(), f.ID(), scheduler.LogFilter{Last: 1}))
-		if len(told) != 1 || told[0].Number != lines {
-			t.Errorf("the last line is %+v, want number %d", told, lines)
+		entries := apitest.Collect(t, w.s.Logs(t.Context(), f.ID(), scheduler.LogFilter{Last: 1}))
+		if len(entries) != 1 || entries[0].Number != lines {
+			t.Errorf("the last line is %+v, want number %d", entries, lines)
 		}
 	})
 }
 
-// What a node refuses for a while, because its disk fails or a token has expired, it takes later. A worker that stops waits a little for that.
-func TestWorker_Logs_wait_for_a_node_that_refuses_them(t *testing.T) {
-	for _, refusal := range []codes.Code{codes.ResourceExhausted, codes.Unauthenticated, codes.Unknown} {
-		t.Run(refusal.String(), func(t *testing.T) { synctest.Test(t, func(t *testing.T) { refuseLines(t, refusal) }) })
+// A stopping worker briefly retries logs after a transient rejection.
+func TestWorker_RetriesRejectedLogs(t *testing.T) {
+	for _, code := range []codes.Code{codes.ResourceExhausted, codes.Unauthenticated, codes.Unknown} {
+		t.Run(code.String(), func(t *testing.T) { synctest.Test(t, func(t *testing.T) { testRejectedLogs(t, code) }) })
 	}
 }
 
-func refuseLines(t *testing.T, refusal codes.Code) {
-	var well atomic.Bool
-	answer := func(ctx context.Context, req any, call *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (any, error) {
-		if call.FullMethod == pb.Workers_Say_FullMethodName && !well.Load() {
-			return nil, status.Error(refusal, "not now")
+func testRejectedLogs(t *testing.T, code codes.Code) {
+	var healthy atomic.Bool
+	intercept := func(ctx context.Context, req any, call *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (any, error) {
+		if call.FullMethod == pb.Workers_Say_FullMethodName && !healthy.Load() {
+			return nil, status.Error(code, "not now")
 		}
 		return handle(ctx, req)
 	}
-	w := &world{t: t, net: newNetwork(), options: []grpc.ServerOption{grpc.UnaryInterceptor(answer)}}
+	w := &fixture{t: t, net: newNetwork(), options: []grpc.ServerOption{grpc.UnaryInterceptor(intercept)}}
 	w.s = apitest.Start(t, scheduler.WithConcurrency(scheduler.NoWorkers))
 	w.serve("a", w.s)
-	talker := w.work(w.config("talker"), scheduler.WithHandler(block, func(ctx context.Context, n int) (int, error) {
+	worker := w.startWorker(w.config("worker"), scheduler.WithHandler(block, func(ctx context.Context, n int) (int, error) {
 		scheduler.Current(ctx).Logger().Info("it is done")
 		return n, nil
 	}))
 
 	f := apitest.Enqueue(t, w.s, block, 1)
 	result(w, f)
-	time.AfterFunc(time.Second, func() { well.Store(true) })
-	if err := talker.stop(); err != nil {
+	time.AfterFunc(time.Second, func() { healthy.Store(true) })
+	if err := worker.stop(); err != nil {
 		t.Error(err)
 	}
-	if told := apitest.Collect(t, w.s.Logs(t.Context(), f.ID(), scheduler.LogFilter{})); len(told) != 1 || told[0].Text != "it is done" {
-		t.Errorf("the log has %+v", told)
+	if entries := apitest.Collect(t, w.s.Logs(t.Context(), f.ID(), scheduler.LogFilter{})); len(entries) != 1 || entries[0].Text != "it is done" {
+		t.Errorf("log = %+v, want the handler's line", entries)
 	}
 }
 
-func TestClient_Logs_Errors(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+func TestClient_LogsErrors(t *testing.T) {
+	withNode(t, func(t *testing.T, w *fixture) {
 		c := w.client()
 		want := func(ctx context.Context, what string, id scheduler.RunID, f scheduler.LogFilter, is error) {
 			t.Helper()
@@ -150,11 +148,11 @@ func TestClient_Logs_Errors(t *testing.T) {
 			t.Errorf("%s: no error", what)
 		}
 		want(t.Context(), "an unknown run", scheduler.NewRunID(), scheduler.LogFilter{}, scheduler.ErrNotFound)
-		w.work(w.config("worker"), echos)
+		w.startWorker(w.config("worker"), echoHandler)
 		f := apitest.Enqueue(t, w.s, apitest.Echo, "", scheduler.In(time.Hour))
 		want(t.Context(), "a negative number", f.ID(), scheduler.LogFilter{Last: -1}, scheduler.ErrInvalid)
-		want(w.soon(time.Minute), "a context that ends", f.ID(), scheduler.LogFilter{Follow: true}, context.DeadlineExceeded)
-		w.cut("client", "a", true)
-		want(w.soon(time.Minute), "no node", f.ID(), scheduler.LogFilter{}, context.DeadlineExceeded)
+		want(w.timeout(time.Minute), "deadline", f.ID(), scheduler.LogFilter{Follow: true}, context.DeadlineExceeded)
+		w.partition("client", "a", true)
+		want(w.timeout(time.Minute), "no node", f.ID(), scheduler.LogFilter{}, context.DeadlineExceeded)
 	})
 }

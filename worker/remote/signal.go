@@ -20,23 +20,23 @@ var _ scheduler.SignalSender = (*Client)(nil)
 func (c *Client) SendSignal(ctx context.Context, req scheduler.SignalRequest) (scheduler.RunID, error) {
 	q, err := c.signalRequest(ctx, &req)
 	if err != nil {
-		return scheduler.RunID{}, failed(err, "signal %q", req.Name)
+		return scheduler.RunID{}, callError(err, "signal %q", req.Name)
 	}
 
 	var unknown bool
 	res := new(pb.SignalResponse)
 	for again := true; again; again = err == nil && res.Again {
 		if req.Key != "" && req.Start == nil {
-			unknown, err = c.nodes.insist(ctx, patience, pb.Runs_Signal_FullMethodName, q, res)
+			unknown, err = c.nodes.invokeWithRetry(ctx, callTimeout, pb.Runs_Signal_FullMethodName, q, res)
 		} else {
-			unknown, err = c.once(ctx, pb.Runs_Signal_FullMethodName, q, res)
+			unknown, err = c.invokeAtMostOnce(ctx, pb.Runs_Signal_FullMethodName, q, res)
 		}
 	}
 	switch {
 	case err != nil && req.Start != nil:
-		return scheduler.RunID{}, changed(unknown, err, "signal %q to task %q", req.Name, req.Start.Task())
+		return scheduler.RunID{}, mutationError(unknown, err, "signal %q to task %q", req.Name, req.Start.Task())
 	case err != nil:
-		return scheduler.RunID{}, changed(unknown, err, "signal %q to run %v", req.Name, req.Run)
+		return scheduler.RunID{}, mutationError(unknown, err, "signal %q to run %v", req.Name, req.Run)
 	case len(res.Run) == 0: // an older node
 		return req.Run, nil
 	}
@@ -50,7 +50,7 @@ func (c *Client) signalRequest(ctx context.Context, req *scheduler.SignalRequest
 	} else {
 		q.Extended = &pb.ExtendedSignal{Name: req.Name, Key: req.Key}
 	}
-	if err := optional("idempotency key", req.Key); err != nil {
+	if err := checkOptionalName("idempotency key", req.Key); err != nil {
 		return nil, err
 	}
 	if req.Start == nil {
@@ -59,7 +59,7 @@ func (c *Client) signalRequest(ctx context.Context, req *scheduler.SignalRequest
 
 	e, err := root.Calls(ctx, []scheduler.Call{*req.Start}, maxPayload, false)
 	if err == nil {
-		err = node.EncodeInputs(ctx, c.seal, e, maxPayload)
+		err = node.EncodeInputs(ctx, c.recordCodec, e, maxPayload)
 	}
 	if err != nil {
 		return nil, err
@@ -76,12 +76,12 @@ func (c *Client) signalRequest(ctx context.Context, req *scheduler.SignalRequest
 	return q, workflow.Sync(ctx)
 }
 
-func (r runs) Signal(ctx context.Context, q *pb.SignalRequest) (*pb.SignalResponse, error) {
+func (r runsServer) Signal(ctx context.Context, q *pb.SignalRequest) (*pb.SignalResponse, error) {
 	req, err := r.readSignal(ctx, q)
 	if err != nil {
 		return nil, statusOf(err)
 	}
-	ctx, cancel := context.WithTimeout(ctx, answerTime)
+	ctx, cancel := context.WithTimeout(ctx, serverTimeout)
 	defer cancel()
 	id, err := r.s.SendSignal(ctx, req)
 	if errors.Is(err, node.ErrStillFinishing) && ctx.Err() != nil {
@@ -94,7 +94,7 @@ func (r runs) Signal(ctx context.Context, q *pb.SignalRequest) (*pb.SignalRespon
 }
 
 // readSignal decodes and authorizes a request.
-func (r runs) readSignal(ctx context.Context, q *pb.SignalRequest) (scheduler.SignalRequest, error) {
+func (r runsServer) readSignal(ctx context.Context, q *pb.SignalRequest) (scheduler.SignalRequest, error) {
 	req := scheduler.SignalRequest{Run: scheduler.RunID(runID(q.Run)), Name: q.Name, Value: q.Value}
 	if q.Extended != nil {
 		req.Name, req.Key = q.Extended.Name, q.Extended.Key

@@ -12,62 +12,62 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A spool keeps reports on disk until a node has taken them: the present batch, and what has ended since. Each file has the entry of the log that
-// its reports are to become.
+// A spool persists reports until a node acknowledges them. Each file holds one
+// encoded Complete command.
 //
-// To send a report twice does no harm: the log takes it from the holder of the run's present lease alone. So nothing is locked here, and
-// a file that could not be removed is only sent again.
+// Resending is harmless, because only the current lease holder's report is applied.
+// So the spool needs no file locks and tolerates failed deletions.
 type spool struct {
-	dir   string // "" keeps nothing
-	log   *slog.Logger
-	files []string
-	n     int    // reports in them
-	as    uint64 // the session under which they are there
+	dir     string // "" disables the spool
+	log     *slog.Logger
+	files   []string
+	n       int    // number of reports in files
+	session uint64 // session they were saved under
 }
 
-const spooled = "*.reports"
+const spoolPattern = "*.reports"
 
-// keep writes those reports that are not on disk yet. It is given the same ones each time, and behind them what has been added. A disk that fails
-// costs nothing but the safety.
+// save writes the reports that are not yet on disk. Each call must pass the
+// previous reports followed by any new ones. Disk errors are only logged.
 //
-// The log takes a report from the session alone that has the run. So after a change of sessions all are written again: some may be of runs that the
-// new one has got, and have been written under the old one.
-func (s *spool) keep(session uint64, reports []store.Report) {
-	if session != s.as {
-		s.n, s.as = 0, session
+// After a session change it rewrites them all: a report is accepted only from the
+// session that holds the lease, and some may have been saved under the old one.
+func (s *spool) save(session uint64, reports []store.Report) {
+	if session != s.session {
+		s.n, s.session = 0, session
 	}
 	if s.dir == "" || len(reports) <= s.n {
 		return
 	}
-	data, err := encode(session, reports[s.n:])
+	data, err := encodeReports(session, reports[s.n:])
 	file := ""
 	if err == nil {
 		file, err = s.write(data)
 	}
 	if err != nil {
-		s.log.Warn("results are kept in memory alone: the folder cannot be written", keyError, err)
+		s.log.Warn("cannot spool results; keeping them in memory only", keyError, err)
 		return
 	}
 	s.files, s.n = append(s.files, file), len(reports)
 }
 
-// encode returns the entry of the log that reports are to become, and decode what it reports.
-func encode(session uint64, reports []store.Report) ([]byte, error) {
+// encodeReports encodes reports as a Complete command.
+func encodeReports(session uint64, reports []store.Report) ([]byte, error) {
 	return store.EncodeCommand(store.Command{Kind: store.KindComplete, Complete: &store.Complete{Session: session, Reports: reports}})
 }
 
-func decode(data []byte) (*store.Complete, error) {
+func decodeReports(data []byte) (*store.Complete, error) {
 	entry, err := store.DecodeBatch(data)
 	if err != nil {
 		return nil, err
 	}
 	if len(entry.Commands) != 1 || entry.Commands[0].Complete == nil {
-		return nil, errors.New("there are no reports")
+		return nil, errors.New("expected one command with reports")
 	}
 	return entry.Commands[0].Complete, nil
 }
 
-// write writes a file that is there as a whole or not at all.
+// write creates a spool file atomically.
 func (s *spool) write(data []byte) (name string, err error) {
 	if err := os.MkdirAll(s.dir, 0o700); err != nil {
 		return "", err
@@ -81,10 +81,10 @@ func (s *spool) write(data []byte) (name string, err error) {
 	if err == nil {
 		err = f.Sync()
 	}
-	if wrong := f.Close(); err == nil {
-		err = wrong
+	if closeErr := f.Close(); err == nil {
+		err = closeErr
 	}
-	name = f.Name() + filepath.Ext(spooled)
+	name = f.Name() + filepath.Ext(spoolPattern)
 	if err == nil {
 		err = os.Rename(f.Name(), name)
 	}
@@ -92,34 +92,36 @@ func (s *spool) write(data []byte) (name string, err error) {
 		err = disk.SyncDir(s.dir)
 	}
 	if err != nil {
-		_ = os.Remove(f.Name()) // the first error says more
+		_ = os.Remove(f.Name()) // keep the original error
 	}
 	return name, err
 }
 
-// forget removes the files, since a node has taken the batch. What has ended since is the next one, and is written again if it has to wait.
-func (s *spool) forget() {
+// clear removes the files of an acknowledged batch. Newer reports form the next
+// batch and are saved again if it is delayed.
+func (s *spool) clear() {
 	for _, file := range s.files {
 		_ = os.Remove(file)
 	}
 	s.files, s.n = nil, 0
 }
 
-// left yields what earlier processes have kept, file by file. Each is the present one until the next.
-func (s *spool) left() iter.Seq[*store.Complete] {
+// recovered yields the batches of earlier processes. Calling clear removes the one
+// last yielded.
+func (s *spool) recovered() iter.Seq[*store.Complete] {
 	return func(yield func(*store.Complete) bool) {
 		if s.dir == "" {
 			return
 		}
-		files, _ := filepath.Glob(filepath.Join(s.dir, spooled)) // the pattern is right
+		files, _ := filepath.Glob(filepath.Join(s.dir, spoolPattern)) // the pattern is valid
 		for _, file := range slices.Sorted(slices.Values(files)) {
 			data, err := os.ReadFile(file)
 			var reports *store.Complete
 			if err == nil {
-				reports, err = decode(data)
+				reports, err = decodeReports(data)
 			}
 			if err != nil {
-				s.log.Warn("results of an earlier process cannot be read: their runs are executed again", keyFile, file, keyError, err)
+				s.log.Warn("cannot read spooled results; their runs will execute again", keyFile, file, keyError, err)
 				_ = os.Remove(file)
 				continue
 			}

@@ -15,16 +15,18 @@ import (
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
 
-// A host gives handlers access to the scheduler and to the steps of their runs.
-type host struct {
+// A handlerHost gives handlers access to the scheduler and their runs' steps.
+type handlerHost struct {
 	*Client
 	w          *Worker
 	maxPayload int
 }
 
-func (h host) MaxPayload() int { return h.maxPayload }
+func (h handlerHost) MaxPayload() int { return h.maxPayload }
 
-func (h host) StepLog(x *worker.Execution) workflow.StepLog { return stepLog{h.w, x.ID(), x.Fence()} }
+func (h handlerHost) StepLog(x *worker.Execution) workflow.StepLog {
+	return stepLog{h.w, x.ID(), x.Fence()}
+}
 
 // A stepLog implements [workflow.StepLog] over RPC.
 type stepLog struct {
@@ -37,7 +39,7 @@ type stepLog struct {
 func (l stepLog) call(ctx context.Context, limit time.Duration, req *pb.StepsRequest) (*pb.StepsResponse, error) {
 	req.Session, req.Run, req.Fence = l.w.session.Load(), l.run[:], l.fence
 	res := new(pb.StepsResponse)
-	_, err := l.w.client.nodes.insist(ctx, limit, pb.Workers_Steps_FullMethodName, req, res)
+	_, err := l.w.client.nodes.invokeWithRetry(ctx, limit, pb.Workers_Steps_FullMethodName, req, res)
 	if errors.Is(err, scheduler.ErrLeaseLost) {
 		err = worker.ErrLeaseLost
 	}
@@ -52,7 +54,7 @@ func (l stepLog) Level(ctx context.Context) (uint16, error) {
 	if l.w.upgradedIn.Load() == session {
 		return store.FormatLevel, nil
 	}
-	res, err := l.call(ctx, patience, &pb.StepsRequest{Ask: &pb.StepsRequest_Level{Level: true}})
+	res, err := l.call(ctx, callTimeout, &pb.StepsRequest{Ask: &pb.StepsRequest_Level{Level: true}})
 	if errors.Is(err, scheduler.ErrInvalid) { // the node predates this request
 		return store.Level1, nil
 	}
@@ -63,7 +65,7 @@ func (l stepLog) Level(ctx context.Context) (uint16, error) {
 }
 
 func (l stepLog) Step(ctx context.Context, id store.RunID) (*store.Run, error) {
-	res, err := l.call(ctx, patience, &pb.StepsRequest{Ask: &pb.StepsRequest_Get{Get: id[:]}})
+	res, err := l.call(ctx, callTimeout, &pb.StepsRequest{Ask: &pb.StepsRequest_Get{Get: id[:]}})
 	if err != nil {
 		return nil, err
 	}
@@ -84,7 +86,7 @@ func (l stepLog) Add(ctx context.Context, steps *store.AddSteps) (outdated bool,
 	if err != nil {
 		return false, fmt.Errorf("remote: steps: %w", err)
 	}
-	res, err := l.call(ctx, patience, &pb.StepsRequest{Ask: &pb.StepsRequest_Add{Add: data}})
+	res, err := l.call(ctx, callTimeout, &pb.StepsRequest{Ask: &pb.StepsRequest_Add{Add: data}})
 	return res.Missed, err
 }
 
@@ -98,7 +100,7 @@ func (l stepLog) Await(ctx context.Context, id store.RunID, limit time.Duration)
 		defer cancel()
 	}
 	for {
-		res, err := l.call(ctx, longer, &pb.StepsRequest{Ask: &pb.StepsRequest_Await{Await: id[:]}})
+		res, err := l.call(ctx, longPollTimeout, &pb.StepsRequest{Ask: &pb.StepsRequest_Await{Await: id[:]}})
 		if err != nil {
 			return nil, err
 		}
@@ -109,7 +111,7 @@ func (l stepLog) Await(ctx context.Context, id store.RunID, limit time.Duration)
 }
 
 func (l stepLog) Live(ctx context.Context, after uint32) (ids []store.RunID, last uint32, err error) {
-	res, err := l.call(ctx, patience, &pb.StepsRequest{Ask: &pb.StepsRequest_Live{Live: after}})
+	res, err := l.call(ctx, callTimeout, &pb.StepsRequest{Ask: &pb.StepsRequest_Live{Live: after}})
 	for _, id := range res.Live {
 		ids = append(ids, runID(id))
 	}
@@ -117,24 +119,24 @@ func (l stepLog) Live(ctx context.Context, after uint32) (ids []store.RunID, las
 }
 
 func (l stepLog) Cancel(ctx context.Context, id store.RunID) error {
-	_, err := l.call(ctx, patience, &pb.StepsRequest{Ask: &pb.StepsRequest_Cancel{Cancel: id[:]}})
+	_, err := l.call(ctx, callTimeout, &pb.StepsRequest{Ask: &pb.StepsRequest_Cancel{Cancel: id[:]}})
 	return err
 }
 
 // Steps serves a stepLog.
-func (w workers) Steps(ctx context.Context, q *pb.StepsRequest) (*pb.StepsResponse, error) {
+func (w workersServer) Steps(ctx context.Context, q *pb.StepsRequest) (*pb.StepsResponse, error) {
 	if err := w.admitHolder(ctx, q.Session, runID(q.Run), q.Fence); err != nil {
 		return nil, statusOf(err)
 	}
-	limit := answerTime
+	limit := serverTimeout
 	if _, long := q.Ask.(*pb.StepsRequest_Await); long {
-		limit = longest
+		limit = maxLongPoll
 	}
 	bounded, cancel := context.WithTimeout(scheduler.Linearizable(ctx), limit)
 	defer cancel()
 
 	res, err := w.steps(bounded, q)
-	if err != nil && limit == longest && bounded.Err() != nil && ctx.Err() == nil {
+	if err != nil && limit == maxLongPoll && bounded.Err() != nil && ctx.Err() == nil {
 		return new(pb.StepsResponse), nil // the worker polls again
 	}
 	if err != nil {
@@ -143,7 +145,7 @@ func (w workers) Steps(ctx context.Context, q *pb.StepsRequest) (*pb.StepsRespon
 	return res, nil
 }
 
-func (w workers) steps(ctx context.Context, q *pb.StepsRequest) (res *pb.StepsResponse, err error) {
+func (w workersServer) steps(ctx context.Context, q *pb.StepsRequest) (res *pb.StepsResponse, err error) {
 	run := runID(q.Run)
 	log := w.node.Runs.StepLog(run)
 	res = new(pb.StepsResponse)
@@ -191,7 +193,7 @@ func (w workers) steps(ctx context.Context, q *pb.StepsRequest) (res *pb.StepsRe
 }
 
 // readSteps decodes and validates a worker's command before it enters the log.
-func (w workers) readSteps(ctx context.Context, q *pb.StepsRequest, data []byte) (*store.AddSteps, error) {
+func (w workersServer) readSteps(ctx context.Context, q *pb.StepsRequest, data []byte) (*store.AddSteps, error) {
 	invalid := func(err error) (*store.AddSteps, error) {
 		return nil, fmt.Errorf("steps of run %v: %w: %w", runID(q.Run), scheduler.ErrInvalid, err)
 	}
@@ -231,7 +233,7 @@ func (w workers) readSteps(ctx context.Context, q *pb.StepsRequest, data []byte)
 	for i := range add.Steps {
 		n := &add.Steps[i]
 		n.Error, n.Skipped = worker.CutError(n.Error), worker.CutError(n.Skipped)
-		if err := errors.Join(reconcile.Name("step name", n.Step.Name), optional("key", n.Run.Key), reconcile.Payload(n.Run.Input, n.Run.Meta, w.node.RemoteWorkers.MaxPayload())); err != nil {
+		if err := errors.Join(reconcile.Name("step name", n.Step.Name), checkOptionalName("key", n.Run.Key), reconcile.Payload(n.Run.Input, n.Run.Meta, w.node.RemoteWorkers.MaxPayload())); err != nil {
 			return nil, err
 		}
 		if limit := w.node.RemoteWorkers.MaxPayload(); len(n.Result) > limit {
@@ -247,7 +249,7 @@ func (w workers) readSteps(ctx context.Context, q *pb.StepsRequest, data []byte)
 }
 
 // checkWaits validates the payloads in a worker's update, which may be nil.
-func (w workers) checkWaits(u *store.WaitUpdate) error {
+func (w workersServer) checkWaits(u *store.WaitUpdate) error {
 	if u == nil {
 		return nil
 	}

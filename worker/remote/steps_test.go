@@ -16,16 +16,15 @@ import (
 	"github.com/escapement-go/scheduler/worker/remote"
 )
 
-// A handler of a worker asks for steps as one of a node does. When it has waited for long it is called again, here by the other worker,
-// and what is done is not repeated.
-func TestWorker_AsksForSteps(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+// Completed steps are not repeated.
+func TestWorker_ResumesWorkflowOnAnotherWorker(t *testing.T) {
+	withNode(t, func(t *testing.T, w *fixture) {
 		var once atomic.Int32
 		publish := scheduler.NewTask[string, string]("publish")
 		goLive := scheduler.NewSignal[scheduler.Approval]("go-live")
 		var journal apitest.Journal
-		serve := func(name string) *process {
-			return w.work(w.config(name), echos, scheduler.WithHandler(publish, func(ctx context.Context, version string) (string, error) {
+		serve := func(name string) *runningWorker {
+			return w.startWorker(w.config(name), echoHandler, scheduler.WithHandler(publish, func(ctx context.Context, version string) (string, error) {
 				journal.Add("%s", name)
 				built := echo.Step(ctx, "build", version)
 				number, err := scheduler.Step(ctx, "number", func(context.Context) (int32, error) { return once.Add(1), nil })
@@ -40,14 +39,14 @@ func TestWorker_AsksForSteps(t *testing.T) {
 				if err != nil {
 					return "", err
 				}
-				answer, err := goLive.Next(ctx).Wait(ctx)
+				resp, err := goLive.Next(ctx).Wait(ctx)
 				if err != nil {
 					return "", err
 				}
-				if err := scheduler.Sleep(ctx, "calm", 10*time.Minute); err != nil {
+				if err := scheduler.Sleep(ctx, "pause", 10*time.Minute); err != nil {
 					return "", err
 				}
-				return fmt.Sprint(results[19], " ", number, " ", len(results), " ", answer.By), nil
+				return fmt.Sprint(results[19], " ", number, " ", len(results), " ", resp.By), nil
 			}))
 		}
 		first := serve("first")
@@ -68,13 +67,12 @@ func TestWorker_AsksForSteps(t *testing.T) {
 	})
 }
 
-// What a worker has asked for is undone when its run fails, and a graph is handed over.
-func TestWorker_AsksForSteps_AndTheLogGoesOn(t *testing.T) {
-	inWorld(t, func(t *testing.T, w *world) {
+func TestWorker_RunsCompensationsAndGraphs(t *testing.T) {
+	withNode(t, func(t *testing.T, w *fixture) {
 		var journal apitest.Journal
 		note := scheduler.NewTask[string, string]("note")
 		buy, graph := scheduler.NewTask[string, string]("buy"), scheduler.NewTask[string, string]("graph")
-		w.work(w.config("worker"),
+		w.startWorker(w.config("worker"),
 			scheduler.WithHandler(note, func(_ context.Context, in string) (string, error) {
 				journal.Add("%s", in)
 				if strings.HasPrefix(in, "bad") {
@@ -94,7 +92,7 @@ func TestWorker_AsksForSteps_AndTheLogGoesOn(t *testing.T) {
 				return note.From(ctx, "b", note.Step(ctx, "a", in)), nil
 			}))
 
-		_, err := apitest.Enqueue(t, w.s, buy, "bad address").Wait(w.soon(time.Hour))
+		_, err := apitest.Enqueue(t, w.s, buy, "bad address").Wait(w.timeout(time.Hour))
 		if err == nil || !strings.Contains(err.Error(), `step "ship": no`) {
 			t.Errorf("got %v, want the error of the step", err)
 		}
@@ -106,13 +104,13 @@ func TestWorker_AsksForSteps_AndTheLogGoesOn(t *testing.T) {
 	})
 }
 
-// A node whose answer is lost may have added the steps. The call comes again, to the next one, and they are added once.
-func TestWorker_AsksForSteps_Once(t *testing.T) {
-	inTown(t, func(t *testing.T, w *town) {
+// A node may add the steps and lose the response, so the request is retried.
+func TestWorker_AddsStepsOnceAcrossFailover(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *clusterFixture) {
 		flow := scheduler.NewTask[int, int]("flow")
 		var calls atomic.Int32
 		count := scheduler.NewTask[int, int]("count")
-		w.work(w.config("worker", w.Ids...),
+		w.startWorker(w.config("worker", w.Ids...),
 			scheduler.WithHandler(count, func(_ context.Context, n int) (int, error) { calls.Add(1); return n, nil }),
 			scheduler.WithHandler(flow, func(ctx context.Context, n int) (sum int, err error) {
 				for i := range n {
@@ -128,15 +126,15 @@ func TestWorker_AsksForSteps_Once(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for i := range 20 { // the worker goes from node to node, in the middle of whatever it asks
+		for i := range 20 { // force failovers in the middle of requests
 			time.Sleep(time.Duration(37*i) * time.Millisecond)
 			id := w.Ids[i%len(w.Ids)]
-			w.cut("worker", id, true)
+			w.partition("worker", id, true)
 			time.Sleep(100 * time.Millisecond)
 			w.net.Reset("worker", id+"-rpc")
-			w.cut("worker", id, false)
+			w.partition("worker", id, false)
 		}
-		if got := result(w.world, run); got != 199*200/2 {
+		if got := result(w.fixture, run); got != 199*200/2 {
 			t.Errorf("got %d, want %d", got, 199*200/2)
 		}
 		if n := calls.Load(); n != 200 {
@@ -145,22 +143,21 @@ func TestWorker_AsksForSteps_Once(t *testing.T) {
 	})
 }
 
-// A worker can only do something about the steps of the run that it has.
-func TestWorker_AsksForSteps_OfItsOwnRunAlone(t *testing.T) {
-	asked := make(chan string, 100)
-	inWorld(t, func(t *testing.T, w *world) {
+func TestWorker_AuthorizesStepTasks(t *testing.T) {
+	accesses := make(chan string, 100)
+	withNode(t, func(t *testing.T, w *fixture) {
 		flow := scheduler.NewTask[string, string]("flow", apitest.Exact(0, 1))
-		w.work(w.config("worker"), echos, scheduler.WithHandler(flow, func(ctx context.Context, in string) (string, error) {
+		w.startWorker(w.config("worker"), echoHandler, scheduler.WithHandler(flow, func(ctx context.Context, in string) (string, error) {
 			return echo.Step(ctx, "forbidden", in).Wait(ctx)
 		}))
-		_, err := apitest.Enqueue(t, w.s, flow, "x").Wait(w.soon(time.Hour))
-		if diff := cmp.Diff("worker echo", <-asked); diff != "" || err == nil || !strings.Contains(err.Error(), "not this one") {
-			t.Errorf("got %v; asked (-want +got):\n%s", err, diff)
+		_, err := apitest.Enqueue(t, w.s, flow, "x").Wait(w.timeout(time.Hour))
+		if diff := cmp.Diff("worker echo", <-accesses); diff != "" || err == nil || !strings.Contains(err.Error(), "task not allowed") {
+			t.Errorf("got %v; access (-want +got):\n%s", err, diff)
 		}
 	}, remote.Authorize(func(_ context.Context, a remote.Access) error {
 		if a.Method == "Steps" && len(a.Tasks) == 1 {
-			asked <- a.Worker + " " + a.Tasks[0]
-			return errors.New("not this one")
+			accesses <- a.Worker + " " + a.Tasks[0]
+			return errors.New("task not allowed")
 		}
 		return nil
 	}))

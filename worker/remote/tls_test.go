@@ -23,8 +23,8 @@ import (
 	"github.com/escapement-go/scheduler/worker/remote"
 )
 
-// certify makes a certificate that vouches for itself.
-func certify(t *testing.T, name string) tls.Certificate {
+// selfSigned creates a self-signed certificate.
+func selfSigned(t *testing.T, name string) tls.Certificate {
 	t.Helper()
 	public, private, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {
@@ -47,11 +47,10 @@ func certify(t *testing.T, name string) tls.Certificate {
 	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: private, Leaf: leaf}
 }
 
-// A node has got another certificate, and the worker does not trust it. It goes on looking, and its log says why.
-func TestWorker_says_what_is_wrong_with_the_certificate_of_a_node(t *testing.T) {
+func TestWorker_LogsUntrustedNodeCertificate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		before, after := certify(t, "a"), certify(t, "a")
-		w := &world{t: t, net: newNetwork(), options: []grpc.ServerOption{grpc.Creds(credentials.NewServerTLSFromCert(&after))}}
+		before, after := selfSigned(t, "a"), selfSigned(t, "a")
+		w := &fixture{t: t, net: newNetwork(), options: []grpc.ServerOption{grpc.Creds(credentials.NewServerTLSFromCert(&after))}}
 		w.s = apitest.Start(t, scheduler.WithConcurrency(scheduler.NoWorkers))
 		w.serve("a", w.s)
 		trusted := x509.NewCertPool()
@@ -59,26 +58,25 @@ func TestWorker_says_what_is_wrong_with_the_certificate_of_a_node(t *testing.T) 
 		cfg := w.config("press")
 		cfg.Dial = append(cfg.Dial, grpc.WithTransportCredentials(credentials.NewClientTLSFromCert(trusted, "a")))
 
-		var said bytes.Buffer
-		press, err := remote.NewWorker(cfg, echos, scheduler.WithLogger(slog.New(slog.NewTextHandler(&said, nil))))
+		var logged bytes.Buffer
+		press, err := remote.NewWorker(cfg, echoHandler, scheduler.WithLogger(slog.New(slog.NewTextHandler(&logged, nil))))
 		if err != nil {
 			t.Fatal(err)
 		}
-		apitest.WantErr(t, "run", press.Run(w.soon(time.Minute)), context.DeadlineExceeded)
-		if n := strings.Count(said.String(), "failed to verify certificate"); n != 1 {
-			t.Errorf("the log names the reason %d times, want 1:\n%s", n, said.String())
+		apitest.WantErr(t, "run", press.Run(w.timeout(time.Minute)), context.DeadlineExceeded)
+		if n := strings.Count(logged.String(), "failed to verify certificate"); n != 1 {
+			t.Errorf("reason logged %d times, want 1:\n%s", n, logged.String())
 		}
 	})
 }
 
-// A server that wants certificates lets nobody in without one.
-func TestWorker_WithoutCertificate(t *testing.T) {
+func TestWorker_RejectedWithoutTrustedCertificate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		node, press, stranger := certify(t, "a"), certify(t, "press"), certify(t, "stranger")
+		node, press, untrusted := selfSigned(t, "a"), selfSigned(t, "press"), selfSigned(t, "unauthorized")
 		trusted := x509.NewCertPool()
 		trusted.AddCert(node.Leaf)
 		trusted.AddCert(press.Leaf)
-		w := &world{t: t, net: newNetwork(), options: []grpc.ServerOption{grpc.Creds(credentials.NewTLS(&tls.Config{
+		w := &fixture{t: t, net: newNetwork(), options: []grpc.ServerOption{grpc.Creds(credentials.NewTLS(&tls.Config{
 			Certificates: []tls.Certificate{node}, ClientCAs: trusted, ClientAuth: tls.RequireAndVerifyClientCert,
 		}))}}
 		w.s = apitest.Start(t, scheduler.WithConcurrency(scheduler.NoWorkers))
@@ -91,14 +89,14 @@ func TestWorker_WithoutCertificate(t *testing.T) {
 			return cfg
 		}
 
-		w.work(config("press", press), echos)
+		w.startWorker(config("press", press), echoHandler)
 		result(w, apitest.Enqueue(t, w.s, echo, ""))
-		for name, cfg := range map[string]remote.Config{"no certificate": config("nobody"), "a strange one": config("stranger", stranger)} {
-			other, err := remote.NewWorker(cfg, echos, apitest.Quiet)
+		for name, cfg := range map[string]remote.Config{"no certificate": config("nobody"), "an untrusted certificate": config("unauthorized", untrusted)} {
+			other, err := remote.NewWorker(cfg, echoHandler, apitest.Quiet)
 			if err != nil {
 				t.Fatal(err)
 			}
-			err = other.Run(w.soon(time.Minute))
+			err = other.Run(w.timeout(time.Minute))
 			apitest.WantErr(t, "a worker with "+name, err, context.DeadlineExceeded)
 		}
 		if all, err := w.s.Workers(t.Context()); len(all) != 1 || err != nil {

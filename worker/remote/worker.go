@@ -29,41 +29,43 @@ import (
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
 
-// A Worker executes runs in a process that is no node. Its handlers are those of a node, and see the same of their runs.
+// A Worker executes runs outside the cluster. Handlers behave as they do on a node.
 type Worker struct {
 	name     string
 	patience time.Duration
-	pool     *worker.Pool // made by Run
+	pool     *worker.Pool // set by Run
 	spool    *spool
-	said     *runlog.Sender // takes what handlers say
+	logs     *runlog.Sender
 	opts     node.Config
 	client   *Client
 	tel      *telemetry.Telemetry
 	log      *slog.Logger
-	process  uint64 // a random number, by which nodes know a repeated call
+	process  uint64 // random ID that makes Open idempotent
 
-	run        atomic.Bool
-	session    atomic.Uint64
-	upgradedIn atomic.Uint64                  // session in which the cluster was at this build's format level
-	ahead      atomic.Int64                   // ns by which the leader's time of day is ahead of this machine's
-	contact    atomic.Pointer[session.Client] // nil before the first session is open
-	gone       chan uint64                    // 1: a session that the leader does not know any more
+	started       atomic.Bool
+	session       atomic.Uint64
+	upgradedIn    atomic.Uint64                  // session in which the cluster was at this build's format level
+	clockOffset   atomic.Int64                   // leader's wall clock minus ours, in ns
+	sessionClient atomic.Pointer[session.Client] // nil before the first session is open
+	expired       chan uint64                    // capacity 1; receives the ID of an expired session
 }
 
-// NewWorker returns a worker that does nothing before [Worker.Run]. The options are those of [scheduler.New] that say what is executed
-// and how: handlers, [scheduler.WithConcurrency], [scheduler.WithMiddleware], [scheduler.WithDrainTimeout], [scheduler.WithApp], the
-// logger and the providers of OpenTelemetry. Its error lists all faults at once, among them each option that is for nodes.
+// NewWorker returns a worker that is idle until [Worker.Run]. It accepts the
+// execution options of [scheduler.New]: handlers, [scheduler.WithConcurrency],
+// [scheduler.WithMiddleware], [scheduler.WithDrainTimeout], [scheduler.WithApp],
+// the logger and the OpenTelemetry providers. All invalid settings, including
+// node-only options, are reported together.
 func NewWorker(cfg Config, opts ...scheduler.Option) (*Worker, error) {
 	set, err := root.Worker(opts)
 	if set.Codec != nil {
-		err = errors.Join(err, fmt.Errorf("WithCodec: a worker has its codec in Config.Codec: %w", scheduler.ErrInvalid))
+		err = errors.Join(err, fmt.Errorf("WithCodec does not apply to workers; set Config.Codec: %w", scheduler.ErrInvalid))
 	}
-	nodes, wrong := newNodes(cfg)
-	err = errors.Join(err, wrong, checkPatience(cfg.Patience))
-	if err == nil || cfg.Name != "" { // else it may have to be written
-		var wrong error
-		cfg.Name, wrong = nameOf(cfg)
-		err = errors.Join(err, wrong)
+	nodes, connErr := newFailoverConn(cfg)
+	err = errors.Join(err, connErr, checkPatience(cfg.Patience))
+	if err == nil || cfg.Name != "" { // do not persist a name for an invalid configuration
+		var nameErr error
+		cfg.Name, nameErr = nameOf(cfg)
+		err = errors.Join(err, nameErr)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("remote: new worker: %w", err)
@@ -74,21 +76,21 @@ func NewWorker(cfg Config, opts ...scheduler.Option) (*Worker, error) {
 	}
 
 	client := newClient(cfg, nodes)
-	set.Codec = client.seal
+	set.Codec = client.recordCodec
 	w := &Worker{
 		name: cfg.Name, patience: cmp.Or(cfg.Patience, minPatience), opts: set, client: client,
 		spool: &spool{dir: cfg.Dir, log: tel.Logger()}, tel: tel, log: tel.Logger(),
-		process: rand.Uint64() | 1, gone: make(chan uint64, 1),
+		process: rand.Uint64() | 1, expired: make(chan uint64, 1),
 	}
-	w.said = runlog.NewSender(w.say)
+	w.logs = runlog.NewSender(w.sendLogs)
 	return w, nil
 }
 
-// nameOf returns the name of a worker: the given one, that of an earlier process with the same folder, or a new one.
+// nameOf returns the configured name, the one stored in cfg.Dir, or a new one.
 func nameOf(cfg Config) (string, error) {
 	if cfg.Name != "" || cfg.Dir == "" {
-		name := cmp.Or(cfg.Name, someName())
-		return name, reconcile.Name("name of the worker", name)
+		name := cmp.Or(cfg.Name, randomName())
+		return name, reconcile.Name("worker name", name)
 	}
 	if err := os.MkdirAll(cfg.Dir, 0o700); err != nil {
 		return "", err
@@ -96,15 +98,15 @@ func nameOf(cfg Config) (string, error) {
 
 	file := filepath.Join(cfg.Dir, "name")
 	kept, err := os.ReadFile(file)
-	if errors.Is(err, fs.ErrNotExist) || err == nil && len(kept) == 0 { // or the machine went down before it was written
-		kept = []byte(someName())
+	if errors.Is(err, fs.ErrNotExist) || err == nil && len(kept) == 0 { // a crash can leave the file empty
+		kept = []byte(randomName())
 		err = os.WriteFile(file, kept, 0o600)
 	}
 	return string(kept), errors.Join(err, reconcile.Name("name in "+file, string(kept)))
 }
 
-// someName returns a name that no other process has.
-func someName() string {
+// randomName returns the hostname with a random suffix.
+func randomName() string {
 	end := make([]byte, 4)
 	for i := range end {
 		end[i] = byte(rand.Uint32())
@@ -119,21 +121,24 @@ func someName() string {
 // Name returns the worker's name.
 func (w *Worker) Name() string { return w.name }
 
-// Client returns a client over the worker's own connection, for handlers that ask for runs. It works while the worker runs.
+// Client returns a client that shares the worker's connection, for handlers that
+// enqueue runs. It is closed when Run returns.
 func (w *Worker) Client() *Client { return w.client }
 
-// Run executes runs until ctx ends. Then nothing more is started, handlers may finish within [scheduler.WithDrainTimeout], and what has
-// not begun goes to other workers. Run returns nil if every result was written. A worker runs once.
+// Run executes runs until ctx is done. It then releases unstarted runs, gives
+// handlers [scheduler.WithDrainTimeout] to finish, and returns nil if every result
+// was recorded. It can be called only once.
 //
-// Run waits for a node as long as there is none, and looks for another one whenever the one that it has does not answer. Handlers go on
-// meanwhile, and their results are kept until a node takes them. After [Config].Patience without contact other workers get the runs: a
-// handler that still executes one then has its context ended with [scheduler.ErrLeaseLost] as soon as there is contact again.
+// Run waits for a reachable node and fails over as needed, while handlers continue
+// and results are buffered. After [Config].Patience without a connection the runs
+// are reassigned, and their handlers are canceled with [scheduler.ErrLeaseLost] on
+// reconnect.
 //
-// Errors: [ErrReplaced]; those of a node that does not let the worker in; one that says which handlers have not returned, or which results
-// nobody has taken.
+// It returns [ErrReplaced], a node's rejection of the worker, or an error listing
+// stuck handlers and unreported results.
 func (w *Worker) Run(ctx context.Context) (err error) {
-	if w.run.Swap(true) {
-		return fmt.Errorf("remote: worker %q was run before, NewWorker makes another one: %w", w.name, scheduler.ErrClosed)
+	if w.started.Swap(true) {
+		return fmt.Errorf("remote: worker %q has already run; create another with NewWorker: %w", w.name, scheduler.ErrClosed)
 	}
 	w.tel.Start()
 	defer func() {
@@ -143,44 +148,44 @@ func (w *Worker) Run(ctx context.Context) (err error) {
 		}
 	}()
 
-	pool, err := w.begin(ctx)
+	pool, err := w.start(ctx)
 	if err != nil {
 		return err
 	}
-	contact := w.contact.Load()
+	client := w.sessionClient.Load()
 	w.tel.ObserveWorker(func() telemetry.WorkerGauge {
 		g := pool.Gauge()
 		g.Remote = true
-		if since := contact.Lost(); !since.IsZero() {
+		if since := client.DisconnectedSince(); !since.IsZero() {
 			g.Lost = time.Since(since)
 		}
 		return g
 	})
 
-	// The work outlives ctx by the drain. It is open before that can begin.
+	// The pool outlives ctx in order to drain, and must be open before draining.
 	work, stop := context.WithCancel(context.WithoutCancel(ctx))
-	_ = pool.Open(work) // it is new
-	var own sync.WaitGroup
-	own.Go(func() { _ = pool.Run(work) }) // ended by the drain, which returns its error too
-	own.Go(func() { contact.Keep(work) })
-	own.Go(func() { w.said.Run(work) })
+	_ = pool.Open(work) // cannot fail on a new pool
+	var wg sync.WaitGroup
+	wg.Go(func() { _ = pool.Run(work) }) // drain stops it and returns its error
+	wg.Go(func() { client.Run(work) })
+	wg.Go(func() { w.logs.Run(work) })
 	lost := make(chan error, 1)
-	own.Go(func() { lost <- w.keepSession(work) })
+	wg.Go(func() { lost <- w.maintainSession(work) })
 
-	var why error
+	var cause error
 	select {
 	case <-ctx.Done():
-	case why = <-lost:
+	case cause = <-lost:
 	}
-	err = w.drain(work, pool, why == nil)
+	err = w.drain(work, pool, cause == nil)
 	stop()
-	own.Wait()
-	return errors.Join(why, err)
+	wg.Wait()
+	return errors.Join(cause, err)
 }
 
-// begin opens the first session, and makes the pool that works under it.
-func (w *Worker) begin(ctx context.Context) (*worker.Pool, error) {
-	// What an earlier process has left goes first: a new session of the same name ends that of before, and its runs with it.
+// start opens the first session and creates the pool.
+func (w *Worker) start(ctx context.Context) (*worker.Pool, error) {
+	// Deliver spooled results first: opening a session ends the previous one's leases.
 	if err := w.deliver(ctx); err != nil {
 		return nil, err
 	}
@@ -194,21 +199,21 @@ func (w *Worker) begin(ctx context.Context) (*worker.Pool, error) {
 	}
 	w.pool = pool
 
-	w.contact.Store(session.NewClient(session.ClientConfig{
-		Dial: w.dial, Session: w.session.Load, Pool: pool, Tell: true, Now: w.opts.Clock.Now, Logger: w.log,
-		Slots: w.opts.Slots, Silence: silence, TTL: w.patience / 2, Idle: idle,
-		Sample: func(offset, _ time.Duration) { w.ahead.Store(int64(offset)) },
-		Gone: func(id uint64) {
+	w.sessionClient.Store(session.NewClient(session.ClientConfig{
+		Dial: w.dial, Session: w.session.Load, Pool: pool, ReportProgress: true, Now: w.opts.Clock.Now, Logger: w.log,
+		Slots: w.opts.Slots, DialTimeout: streamTimeout, TTL: w.patience / 2, IdlePingInterval: idlePingInterval,
+		OnClockSample: func(offset, _ time.Duration) { w.clockOffset.Store(int64(offset)) },
+		OnSessionLost: func(id uint64) {
 			select {
-			case w.gone <- id:
-			default: // it is being seen to
+			case w.expired <- id:
+			default: // already being handled
 			}
 		},
 	}))
 	return pool, nil
 }
 
-// open opens a session. last is the one before, 0 if there was none.
+// open opens a session. last is the previous session, or 0.
 func (w *Worker) open(ctx context.Context, last uint64) (*pb.OpenResponse, error) {
 	res := new(pb.OpenResponse)
 	req := &pb.OpenRequest{
@@ -223,55 +228,55 @@ func (w *Worker) open(ctx context.Context, last uint64) (*pb.OpenResponse, error
 		req.Resources[r.Name] = r.N
 	}
 
-	// Nobody should have to guess why a worker does nothing: the address may be wrong, or the certificate of the node a new one.
+	// Warn after five seconds, so that a wrong address or certificate is noticed.
 	first, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
-	for looking, pause := first, firstPause; ; pause = min(2*pause, maxPause) {
-		_, err := w.client.nodes.insist(looking, patience, pb.Workers_Open_FullMethodName, req, res)
+	for openCtx, backoff := first, minBackoff; ; backoff = min(2*backoff, maxBackoff) {
+		_, err := w.client.nodes.invokeWithRetry(openCtx, callTimeout, pb.Workers_Open_FullMethodName, req, res)
 		if err == nil {
 			w.session.Store(res.Session)
 			return res, nil
 		}
-		if looking == first && first.Err() != nil && ctx.Err() == nil {
-			w.log.Warn("worker looks for a node: none has answered yet", keyWorker, w.name, keyAddresses, w.client.nodes.addresses, keyError, err)
-			looking = ctx
+		if openCtx == first && first.Err() != nil && ctx.Err() == nil {
+			w.log.Warn("no node reachable yet; retrying", keyWorker, w.name, keyAddresses, w.client.nodes.addresses, keyError, err)
+			openCtx = ctx
 			continue
 		}
-		if !busy(err) || !clock.Sleep(ctx, pause) {
+		if !overloaded(err) || !clock.Sleep(ctx, backoff) {
 			return nil, err
 		}
 	}
 }
 
-// keepSession opens another session whenever the one there is has gone, until ctx ends or the worker is not wanted any more.
-func (w *Worker) keepSession(ctx context.Context) error {
+// maintainSession replaces expired sessions until ctx is done or Open is rejected.
+func (w *Worker) maintainSession(ctx context.Context) error {
 	for {
 		select {
-		case id := <-w.gone:
+		case id := <-w.expired:
 			if id != w.session.Load() {
 				continue
 			}
 			if _, err := w.open(ctx, id); err != nil && ctx.Err() == nil {
 				return err
 			}
-			w.contact.Load().Redial()
+			w.sessionClient.Load().Redial()
 		case <-ctx.Done():
 			return nil
 		}
 	}
 }
 
-// retireTime is how long a worker that stops waits until it is assigned nothing more.
-const retireTime = 2 * time.Second
+// retireTimeout limits each exchange with the leader during shutdown.
+const retireTimeout = 2 * time.Second
 
-// drain brings the pool to its end, and then the session, unless that has ended already. Contact is kept until the last result is
-// written: else the runs would be given to others meanwhile.
+// drain stops the pool, then closes the session if it is open. Heartbeats continue
+// until the last result is recorded, so that runs are not reassigned.
 func (w *Worker) drain(ctx context.Context, pool *worker.Pool, open bool) error {
 	w.log.Info("worker stopping", keyWorker, w.name, keyHandlers, pool.Running())
 	retired := errClosed
 	if open {
-		retire, cancel := context.WithTimeout(ctx, retireTime)
-		retired = w.contact.Load().Retire(retire)
+		retire, cancel := context.WithTimeout(ctx, retireTimeout)
+		retired = w.sessionClient.Load().Retire(retire)
 		cancel()
 	}
 
@@ -279,28 +284,28 @@ func (w *Worker) drain(ctx context.Context, pool *worker.Pool, open bool) error 
 	defer cancel()
 	err := pool.Drain(finish)
 	if left, ok := errors.AsType[*worker.DrainError](err); ok && len(left.Unreported) > 0 {
-		w.spool.keep(w.session.Load(), left.Unreported)
+		w.spool.save(w.session.Load(), left.Unreported)
 	}
 	if err != nil || retired != nil {
-		return err // the leader finds out itself that nobody is there
+		return err // the leader expires the session
 	}
-	w.sayLast(ctx)
-	last, cancel := context.WithTimeout(ctx, retireTime)
+	w.drainLogs(ctx)
+	last, cancel := context.WithTimeout(ctx, retireTimeout)
 	defer cancel()
 	req := &pb.CloseRequest{Session: w.session.Load()}
-	_, _ = w.client.nodes.insist(last, patience, pb.Workers_Close_FullMethodName, req, new(pb.CloseResponse)) // likewise
+	_, _ = w.client.nodes.invokeWithRetry(last, callTimeout, pb.Workers_Close_FullMethodName, req, new(pb.CloseResponse)) // best effort
 	return nil
 }
 
-// Health returns nil while the worker gets runs, else why it does not. It is for a probe that asks whether the process is ready: one
-// that has lost contact goes on by itself, so there is no reason to end it.
+// Health returns nil while the worker can receive runs. Use it for readiness, not
+// liveness: a disconnected worker reconnects automatically.
 func (w *Worker) Health() error {
-	contact := w.contact.Load()
-	if contact == nil {
+	client := w.sessionClient.Load()
+	if client == nil {
 		return fmt.Errorf("remote: worker %q has not reached a node yet: %w", w.name, scheduler.ErrNoLeader)
 	}
-	if since := contact.Lost(); !since.IsZero() && time.Since(since) > silence {
-		return fmt.Errorf("remote: worker %q has no contact with a node for %v: %w",
+	if since := client.DisconnectedSince(); !since.IsZero() && time.Since(since) > streamTimeout {
+		return fmt.Errorf("remote: worker %q has been disconnected for %v: %w",
 			w.name, time.Since(since).Round(time.Second), scheduler.ErrNoLeader)
 	}
 	return nil

@@ -22,37 +22,37 @@ import (
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
 
-// workers is a node's side of the processes that execute runs.
-type workers struct {
+// workersServer implements the Workers service.
+type workersServer struct {
 	pb.UnimplementedWorkersServer
 	*service
 }
 
-func (w workers) Open(ctx context.Context, q *pb.OpenRequest) (*pb.OpenResponse, error) {
+func (w workersServer) Open(ctx context.Context, q *pb.OpenRequest) (*pb.OpenResponse, error) {
 	if err := w.admit(ctx, q.Name, q.Tasks...); err != nil {
 		return nil, statusOf(err)
 	}
-	err := errors.Join(reconcile.Name("name of the worker", q.Name), checkPatience(time.Duration(q.Patience)))
+	err := errors.Join(reconcile.Name("worker name", q.Name), checkPatience(time.Duration(q.Patience)))
 	for _, task := range q.Tasks {
 		err = errors.Join(err, reconcile.Own("task name", task))
 	}
 	for _, queue := range q.Queues {
 		err = errors.Join(err, reconcile.Name("queue name", queue))
 	}
-	labels, resources, wrong := gearOf(q)
-	err = errors.Join(err, wrong)
+	labels, resources, capErr := capabilitiesOf(q)
+	err = errors.Join(err, capErr)
 	if q.Level > store.FormatLevel {
-		err = errors.Join(err, fmt.Errorf("the worker speaks format level %d, and this node up to %d: bring the nodes to the new release first: %w",
+		err = errors.Join(err, fmt.Errorf("worker uses format level %d but this node supports up to %d; upgrade the nodes first: %w",
 			q.Level, store.FormatLevel, scheduler.ErrInvalid))
 	}
 	if q.Process == 0 {
-		err = errors.Join(err, fmt.Errorf("process is 0, where a random number is wanted: %w", scheduler.ErrInvalid))
+		err = errors.Join(err, fmt.Errorf("process must be a nonzero random number: %w", scheduler.ErrInvalid))
 	}
 	if err != nil {
 		return nil, statusOf(err)
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, answerTime)
+	ctx, cancel := context.WithTimeout(ctx, serverTimeout)
 	defer cancel()
 	id, err := w.node.RemoteWorkers.OpenWorker(ctx, store.OpenSession{
 		Node: q.Name, Process: q.Process, Tasks: q.Tasks, Slots: q.Slots, Packs: q.Packs, Uses: q.Queues, App: q.App, Gen: q.Generation,
@@ -64,8 +64,8 @@ func (w workers) Open(ctx context.Context, q *pb.OpenRequest) (*pb.OpenResponse,
 	return &pb.OpenResponse{Session: id, MaxPayload: uint32(w.node.RemoteWorkers.MaxPayload())}, nil
 }
 
-// gearOf returns the labels and the resources of a worker, sorted.
-func gearOf(q *pb.OpenRequest) (labels []store.Pair, resources []store.Use, err error) {
+// capabilitiesOf validates and sorts a worker's labels and resources.
+func capabilitiesOf(q *pb.OpenRequest) (labels []store.Pair, resources []store.Use, err error) {
 	for _, key := range slices.Sorted(maps.Keys(q.Labels)) {
 		err = errors.Join(err, reconcile.Own("label", key), reconcile.Name("value of label "+key, q.Labels[key]))
 		labels = append(labels, store.Pair{Key: key, Value: q.Labels[key]})
@@ -77,15 +77,15 @@ func gearOf(q *pb.OpenRequest) (labels []store.Pair, resources []store.Use, err 
 	return labels, resources, err
 }
 
-// Work serves one contact of a worker. Only the end of this function ends the stream, and only that has a Recv return which nobody
-// answers: so whoever wants the contact to end has it return.
-func (w workers) Work(stream grpc.BidiStreamingServer[pb.FromWorker, pb.FromLeader]) error {
-	if err := w.reached(stream.Context()); err != nil { // a worker with a session may come before the node has started
+// Work serves one worker stream. Only returning from this handler unblocks Recv, so
+// the session runs in a goroutine while Work waits for cancellation.
+func (w workersServer) Work(stream grpc.BidiStreamingServer[pb.FromWorker, pb.FromLeader]) error {
+	if err := w.checkConn(stream.Context()); err != nil { // a worker may reconnect before the node has started
 		return statusOf(err)
 	}
 	ctx, end := context.WithCancelCause(stream.Context())
 	records := new(atomic.Bool)
-	l := &line[pb.FromWorker, pb.FromLeader]{
+	l := &streamConn[pb.FromWorker, pb.FromLeader]{
 		stream: stream,
 		pack:   func(f session.Frame) *pb.FromLeader { return toWorker(f, records.Load()) },
 		unpack: func(m *pb.FromWorker) (session.Frame, error) {
@@ -95,10 +95,10 @@ func (w workers) Work(stream grpc.BidiStreamingServer[pb.FromWorker, pb.FromLead
 				return f, nil
 			}
 
-			// What the worker executes is what it was let in for.
+			// Use the tasks that were authorized when the session opened.
 			ses, err := w.admitWorker(ctx, hello.Session)
 			if errors.Is(err, scheduler.ErrNotFound) {
-				hello.Session = 0 // which is nobody's: the leader tells the worker to open another
+				hello.Session = 0 // never valid, so the leader makes the worker open a new session
 			} else if err != nil {
 				end(err)
 				return nil, err
@@ -107,11 +107,11 @@ func (w workers) Work(stream grpc.BidiStreamingServer[pb.FromWorker, pb.FromLead
 			records.Store(m.GetAttach().Records)
 			return f, nil
 		},
-		end: func() { end(nil) },
+		cancel: func() { end(nil) },
 	}
 
-	go func() { // ends with the stream
-		_ = w.node.RemoteWorkers.ServeWorker(ctx, l) // the worker comes again, whatever it was
+	go func() { // exits with the stream
+		_ = w.node.RemoteWorkers.ServeWorker(ctx, l) // the worker reconnects after any error
 		end(nil)
 	}()
 	<-ctx.Done()
@@ -121,7 +121,7 @@ func (w workers) Work(stream grpc.BidiStreamingServer[pb.FromWorker, pb.FromLead
 	return nil
 }
 
-func (w workers) Report(ctx context.Context, q *pb.ReportRequest) (*pb.ReportResponse, error) {
+func (w workersServer) Report(ctx context.Context, q *pb.ReportRequest) (*pb.ReportResponse, error) {
 	_, err := w.admitWorker(ctx, q.Session)
 	unknown := errors.Is(err, scheduler.ErrNotFound)
 	if err != nil && !unknown {
@@ -131,31 +131,31 @@ func (w workers) Report(ctx context.Context, q *pb.ReportRequest) (*pb.ReportRes
 	if err != nil {
 		return nil, statusOf(err)
 	}
-	if unknown { // all come too late
-		answer := new(pb.ReportResponse)
+	if unknown { // every report is late
+		resp := new(pb.ReportResponse)
 		for i := range reports {
-			answer.Late = append(answer.Late, uint32(i))
+			resp.Late = append(resp.Late, uint32(i))
 		}
-		return answer, nil
+		return resp, nil
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, answerTime)
+	ctx, cancel := context.WithTimeout(ctx, serverTimeout)
 	defer cancel()
 	late, err := w.node.Replica.Report(ctx, q.Session, reports)
 	if err != nil {
 		return nil, statusOf(err)
 	}
-	answer := new(pb.ReportResponse)
+	resp := new(pb.ReportResponse)
 	for i := range late {
-		if late[i] && !w.counted(ctx, q.Session, &reports[i]) {
-			answer.Late = append(answer.Late, uint32(i))
+		if late[i] && !w.alreadyApplied(ctx, q.Session, &reports[i]) {
+			resp.Late = append(resp.Late, uint32(i))
 		}
 	}
-	return answer, nil
+	return resp, nil
 }
 
-// counted reports whether a report that the log refuses is in it already: its answer was lost, and it has come again.
-func (w workers) counted(ctx context.Context, session uint64, r *store.Report) bool {
+// alreadyApplied reports whether a rejected report is a retry of a recorded one.
+func (w workersServer) alreadyApplied(ctx context.Context, session uint64, r *store.Report) bool {
 	run, err := w.node.Runs.Get(ctx, r.Run)
 	if err != nil || r.Started == 0 {
 		return false
@@ -168,11 +168,11 @@ func (w workers) counted(ctx context.Context, session uint64, r *store.Report) b
 	})
 }
 
-// reports returns the reports of a worker, which may be of any make, as the log takes them.
-func (w workers) reports(q *pb.ReportRequest) ([]store.Report, error) {
+// reports decodes and validates the reports in either wire format.
+func (w workersServer) reports(q *pb.ReportRequest) ([]store.Report, error) {
 	var reports []store.Report
 	if len(q.Records) > 0 {
-		all, err := decode(q.Records)
+		all, err := decodeReports(q.Records)
 		if err != nil {
 			return nil, fmt.Errorf("reports: %w: %w", scheduler.ErrInvalid, err)
 		}
@@ -196,36 +196,37 @@ func reportOf(r *pb.Report) store.Report {
 	}
 }
 
-// check finds what is wrong with a report, and leaves nothing in it that the log does not expect.
-func (w workers) check(r *store.Report) error {
+// check validates and sanitizes a report before it enters the log.
+func (w workersServer) check(r *store.Report) error {
 	if _, ok := pb.Report_Outcome_name[int32(r.Outcome)]; !ok || r.Outcome == 0 {
-		return fmt.Errorf("outcome %d: %w", r.Outcome, scheduler.ErrInvalid)
+		return fmt.Errorf("unknown outcome %d: %w", r.Outcome, scheduler.ErrInvalid)
 	}
-	if most := w.node.RemoteWorkers.MaxPayload(); len(r.Result) > most {
-		return reconcile.TooLarge("result", len(r.Result), most)
+	if limit := w.node.RemoteWorkers.MaxPayload(); len(r.Result) > limit {
+		return reconcile.TooLarge("result", len(r.Result), limit)
 	}
 	if len(r.Result) > 0 && !json.Valid(r.Result) {
 		return fmt.Errorf("the result is not JSON: %w", scheduler.ErrInvalid)
 	}
 
-	// After a cancel a report comes too late, whatever it says. So where this one counts, nobody has canceled the run: the attempt failed.
+	// Reports for a canceled run are always late. If this one is applied, the run
+	// was not canceled, so the attempt failed.
 	if r.Outcome == store.OutcomeCanceled {
-		r.Outcome, r.Error = store.OutcomeFailed, cmp.Or(r.Error, "its worker says that it was canceled, and nobody has canceled it")
+		r.Outcome, r.Error = store.OutcomeFailed, cmp.Or(r.Error, "worker reported a cancellation, but the run was not canceled")
 	}
 	r.Error, r.Delay, r.Backoff = worker.CutError(r.Error), max(r.Delay, 0), 0
 	return nil
 }
 
-func (w workers) Checkpoint(ctx context.Context, q *pb.CheckpointRequest) (*pb.CheckpointResponse, error) {
+func (w workersServer) Checkpoint(ctx context.Context, q *pb.CheckpointRequest) (*pb.CheckpointResponse, error) {
 	err := w.admitHolder(ctx, q.Session, runID(q.Run), q.Fence)
-	if most := w.node.RemoteWorkers.MaxPayload(); err == nil && len(q.Data) > most {
-		err = reconcile.TooLarge("state", len(q.Data), most)
+	if limit := w.node.RemoteWorkers.MaxPayload(); err == nil && len(q.Data) > limit {
+		err = reconcile.TooLarge("state", len(q.Data), limit)
 	}
 	if err != nil {
 		return nil, statusOf(err)
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, answerTime)
+	ctx, cancel := context.WithTimeout(ctx, serverTimeout)
 	defer cancel()
 	if err := w.node.Replica.Checkpoint(ctx, store.Checkpoint{Run: runID(q.Run), Fence: q.Fence, Data: q.Data}); err != nil {
 		return nil, statusOf(err)
@@ -233,15 +234,15 @@ func (w workers) Checkpoint(ctx context.Context, q *pb.CheckpointRequest) (*pb.C
 	return new(pb.CheckpointResponse), nil
 }
 
-// longest is how long a call may wait at a node for something to happen.
-const longest = 30 * time.Second
+// maxLongPoll limits how long a request blocks on the node.
+const maxLongPoll = 30 * time.Second
 
-func (w workers) Wait(ctx context.Context, q *pb.WaitRequest) (*pb.WaitResponse, error) {
+func (w workersServer) Wait(ctx context.Context, q *pb.WaitRequest) (*pb.WaitResponse, error) {
 	if err := w.admitHolder(ctx, q.Session, runID(q.Run), q.Fence); err != nil {
 		return nil, statusOf(err)
 	}
 
-	waiting, cancel := context.WithTimeout(ctx, longest)
+	waiting, cancel := context.WithTimeout(ctx, maxLongPoll)
 	defer cancel()
 	run := &store.Run{ID: runID(q.Run), Fence: q.Fence, Spec: &store.Spec{Queue: q.Queue}}
 	err := w.node.RemoteWorkers.YieldPermit(waiting, run, q.Back)
@@ -254,12 +255,12 @@ func (w workers) Wait(ctx context.Context, q *pb.WaitRequest) (*pb.WaitResponse,
 	return new(pb.WaitResponse), nil
 }
 
-func (w workers) Close(ctx context.Context, q *pb.CloseRequest) (*pb.CloseResponse, error) {
+func (w workersServer) Close(ctx context.Context, q *pb.CloseRequest) (*pb.CloseResponse, error) {
 	_, err := w.admitWorker(ctx, q.Session)
 	if errors.Is(err, scheduler.ErrNotFound) {
 		return new(pb.CloseResponse), nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, answerTime)
+	ctx, cancel := context.WithTimeout(ctx, serverTimeout)
 	defer cancel()
 	if err == nil {
 		err = w.node.RemoteWorkers.CloseWorker(ctx, q.Session)

@@ -18,30 +18,30 @@ import (
 	"github.com/escapement-go/scheduler/worker/remote"
 )
 
-// A world is a scheduler whose gRPC server is reached through a simulated network, in virtual time. Its nodes are reached at "a:rpc",
-// from hosts that are named as their processes.
-type world struct {
+// A fixture serves schedulers over a simulated network in virtual time. Node a
+// listens on "a:rpc", and each process dials from a host with its own name.
+type fixture struct {
 	t   *testing.T
 	net *sim.Network
-	s   *scheduler.Scheduler // of a lone node
+	s   *scheduler.Scheduler // single-node tests only
 
-	hosts   map[string]*sim.Host // of the gRPC servers, by node
-	options []grpc.ServerOption  // of these servers
+	hosts   map[string]*sim.Host // gRPC hosts by node
+	options []grpc.ServerOption
 }
 
-// inWorld runs a test of a lone node.
-func inWorld(t *testing.T, test func(t *testing.T, w *world), opts ...remote.ServerOption) {
+// withNode runs a test against a single node.
+func withNode(t *testing.T, test func(t *testing.T, w *fixture), opts ...remote.ServerOption) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		w := &world{t: t, net: newNetwork()}
+		w := &fixture{t: t, net: newNetwork()}
 		w.s = apitest.Start(t, scheduler.WithConcurrency(scheduler.NoWorkers))
 		w.serve("a", w.s, opts...)
 		test(t, w)
 	})
 }
 
-// serve lets processes come to a node, until the test ends or stop is called.
-func (w *world) serve(node string, s *scheduler.Scheduler, opts ...remote.ServerOption) (stop func()) {
+// serve runs a node's gRPC server until the test ends or stop is called.
+func (w *fixture) serve(node string, s *scheduler.Scheduler, opts ...remote.ServerOption) (stop func()) {
 	w.t.Helper()
 	host := w.net.Host(node + "-rpc")
 	if w.hosts == nil {
@@ -66,8 +66,8 @@ func (w *world) serve(node string, s *scheduler.Scheduler, opts ...remote.Server
 	return stop
 }
 
-// config is that of a process on a host of its own.
-func (w *world) config(process string, nodes ...string) remote.Config {
+// config returns the Config of a process on its own host.
+func (w *fixture) config(process string, nodes ...string) remote.Config {
 	cfg := remote.Config{Name: process, Dial: []grpc.DialOption{grpc.WithContextDialer(w.net.Host(process).Dial)}}
 	if len(nodes) == 0 {
 		nodes = []string{"a"}
@@ -78,7 +78,7 @@ func (w *world) config(process string, nodes ...string) remote.Config {
 	return cfg
 }
 
-func (w *world) client(nodes ...string) *remote.Client {
+func (w *fixture) client(nodes ...string) *remote.Client {
 	w.t.Helper()
 	c, err := remote.NewClient(w.config("client", nodes...))
 	if err != nil {
@@ -88,14 +88,14 @@ func (w *world) client(nodes ...string) *remote.Client {
 	return c
 }
 
-// A process is a worker that runs.
-type process struct {
+// A runningWorker is a started Worker.
+type runningWorker struct {
 	*remote.Worker
-	stop func() error // returns what Run has returned
+	stop func() error // returns the result of Run
 }
 
-// work starts a worker, which lives until the test ends or it is stopped, and gives it time to come to a node.
-func (w *world) work(cfg remote.Config, opts ...scheduler.Option) *process {
+// startWorker starts a worker for the test and gives it time to connect.
+func (w *fixture) startWorker(cfg remote.Config, opts ...scheduler.Option) *runningWorker {
 	w.t.Helper()
 	worker, err := remote.NewWorker(cfg, append([]scheduler.Option{apitest.Quiet}, opts...)...)
 	if err != nil {
@@ -104,7 +104,7 @@ func (w *world) work(cfg remote.Config, opts ...scheduler.Option) *process {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(w.t.Context()))
 	ended := make(chan error, 1)
 	go func() { ended <- worker.Run(ctx) }() // awaited below
-	p := &process{Worker: worker, stop: sync.OnceValue(func() error {
+	p := &runningWorker{Worker: worker, stop: sync.OnceValue(func() error {
 		cancel()
 		return <-ended
 	})}
@@ -113,23 +113,23 @@ func (w *world) work(cfg remote.Config, opts ...scheduler.Option) *process {
 	return p
 }
 
-// cut has nothing arrive any more that a process and a node say to each other.
-func (w *world) cut(process, node string, cut bool) {
+// partition blocks or restores traffic between a process and a node.
+func (w *fixture) partition(process, node string, cut bool) {
 	w.net.SetCut(process, node+"-rpc", cut)
 	w.net.SetCut(node+"-rpc", process, cut)
 }
 
-// soon returns a context for what must come to an end.
-func (w *world) soon(d time.Duration) context.Context {
+// timeout returns a context that expires after d.
+func (w *fixture) timeout(d time.Duration) context.Context {
 	ctx, cancel := context.WithTimeout(w.t.Context(), d)
 	w.t.Cleanup(cancel)
 	return ctx
 }
 
 // result waits for the result of a run.
-func result[T any](w *world, f scheduler.Future[T]) T {
+func result[T any](w *fixture, f scheduler.Future[T]) T {
 	w.t.Helper()
-	got, err := f.Wait(w.soon(time.Hour))
+	got, err := f.Wait(w.timeout(time.Hour))
 	if err != nil {
 		w.t.Fatalf("run %v: %v", f.ID(), err)
 	}

@@ -287,9 +287,9 @@ var mutants = []struct {
 	}`},
 	}},
 	{"draining worker disconnects", drains, []patch{
-		{"worker/remote/worker.go", `	err = w.drain(work, pool, why == nil)
+		{"worker/remote/worker.go", `	err = w.drain(work, pool, cause == nil)
 	stop()`, `	stop()
-	err = w.drain(context.WithoutCancel(work), pool, why == nil)`},
+	err = w.drain(context.WithoutCancel(work), pool, cause == nil)`},
 	}},
 	{"relay responds to pings itself", relayed, []patch{
 		{"internal/session/line.go", `		if err := to.Send(f); err != nil {`, `		if p, ok := f.(*Ping); ok {
@@ -342,9 +342,9 @@ const (
 
 	historicalViews = "TestSim_HistoricalViews"
 
-	contact = "./internal/session TestClient_StartsOnlyInContact"
+	contact = "./internal/session TestClient_EnforcesStartDeadline"
 	relayed = "./internal/session TestRelay"
-	spools  = "./worker/remote TestWorker_Dir"
+	spools  = "./worker/remote TestWorker_DeliversSpoolAfterRestart"
 	drains  = "./worker/remote TestWorker_Drains"
 	sleeps  = "./worker TestPool_StartUntilCountsSuspendTime"
 

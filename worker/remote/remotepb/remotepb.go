@@ -1,5 +1,5 @@
-// Package remotepb is the protocol of package worker/remote, for workers in other languages and for interceptors. Applications in Go
-// use that package instead. workers.proto has the description.
+// Package remotepb contains the gRPC protocol defined in workers.proto, for use in
+// interceptors and custom workers. Go applications should use worker/remote.
 package remotepb
 
 //go:generate go run -C gen .

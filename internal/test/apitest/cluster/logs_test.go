@@ -68,7 +68,7 @@ func TestLogs_ReportUnreachableNode(t *testing.T) {
 				continue
 			}
 			lines := apitest.Collect(w.T, s.Logs(w.Soon(time.Minute), f.ID(), scheduler.LogFilter{}))
-			if want := fmt.Sprintf("there may be more lines: node %s does not answer", at); len(lines) != 1 || lines[0].Text != want || lines[0].Source != "gap" {
+			if want := fmt.Sprintf("there may be more lines: node %s is unreachable", at); len(lines) != 1 || lines[0].Text != want || lines[0].Source != "gap" {
 				w.T.Errorf("node %s: got %+v, want %q", id, lines, want)
 			}
 		}

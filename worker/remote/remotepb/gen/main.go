@@ -1,5 +1,5 @@
-// Command gen writes the Go code of workers.proto. It needs no protoc: the compiler is a library, and the plugins are tools of its
-// module.
+// Command gen generates Go code from workers.proto. It uses protocompile and the
+// plugins pinned in its module, so protoc is not required.
 package main
 
 import (
@@ -19,7 +19,7 @@ import (
 
 const (
 	file = "workers.proto"
-	to   = ".." // where it lies, and its code
+	dir  = ".." // source and output directory
 )
 
 func main() {
@@ -31,7 +31,7 @@ func main() {
 
 func run() error {
 	compiler := protocompile.Compiler{
-		Resolver:       &protocompile.SourceResolver{ImportPaths: []string{to}},
+		Resolver:       &protocompile.SourceResolver{ImportPaths: []string{dir}},
 		SourceInfoMode: protocompile.SourceInfoStandard, // for the comments
 	}
 	files, err := compiler.Compile(context.Background(), file)
@@ -55,7 +55,7 @@ func run() error {
 	return nil
 }
 
-// generate has a plugin write its files.
+// generate runs a plugin and writes its output.
 func generate(plugin string, request []byte) error {
 	tool := exec.Command("go", "tool", plugin)
 	tool.Stdin, tool.Stderr = bytes.NewReader(request), os.Stderr
@@ -64,15 +64,15 @@ func generate(plugin string, request []byte) error {
 		return err
 	}
 
-	var answer pluginpb.CodeGeneratorResponse
-	if err := proto.Unmarshal(out, &answer); err != nil {
+	var response pluginpb.CodeGeneratorResponse
+	if err := proto.Unmarshal(out, &response); err != nil {
 		return err
 	}
-	if answer.Error != nil {
-		return fmt.Errorf("%s", answer.GetError())
+	if response.Error != nil {
+		return fmt.Errorf("%s", response.GetError())
 	}
-	for _, f := range answer.File {
-		if err := os.WriteFile(filepath.Join(to, f.GetName()), []byte(f.GetContent()), 0o644); err != nil {
+	for _, f := range response.File {
+		if err := os.WriteFile(filepath.Join(dir, f.GetName()), []byte(f.GetContent()), 0o644); err != nil {
 			return err
 		}
 	}
