@@ -266,7 +266,7 @@ var mutants = []struct {
 		{"store/table_segment.go", `steps = min(steps, seg.Steps); steps > 0 {`, `steps = min(steps, seg.Steps, 0); steps > 0 {`},
 	}},
 	{"partitioned worker keeps starting runs", contact, []patch{
-		{"internal/session/contact.go", `k.cfg.Pool.StartUntil(time.Now().Add(k.cfg.TTL - ago))`, `k.cfg.Pool.StartUntil(time.Time{})`},
+		{"internal/session/client_conn.go", `k.cfg.Pool.StartUntil(time.Now().Add(k.cfg.TTL - ago))`, `k.cfg.Pool.StartUntil(time.Time{})`},
 	}},
 	{"worker ignores system suspend", sleeps, []patch{
 		{"worker/start_deadline.go", `now.at+int64(d.suspended(now)-d.base) > d.at`, `now.at > d.at`},
@@ -292,7 +292,7 @@ var mutants = []struct {
 	err = w.drain(context.WithoutCancel(work), pool, cause == nil)`},
 	}},
 	{"relay responds to pings itself", relayed, []patch{
-		{"internal/session/line.go", `		if err := to.Send(f); err != nil {`, `		if p, ok := f.(*Ping); ok {
+		{"internal/session/conn.go", `		if err := to.Send(f); err != nil {`, `		if p, ok := f.(*Ping); ok {
 			if err := from.Send(&Pong{Sent: p.Sent, SentWall: p.Wall, Got: p.Sent, GotWall: p.Wall, At: p.Sent}); err != nil {
 				return err
 			}
