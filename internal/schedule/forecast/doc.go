@@ -1,3 +1,3 @@
-// Package forecast looks at all schedules together: how many start in which minute to come, and what is probably not meant. It
-// is pure: the caller has gathered the schedules, what their triggers mean, and the time.
+// Package forecast predicts ticks per minute and lints a set of schedules. It is
+// pure: the caller supplies the schedules, their compiled triggers and the time.
 package forecast

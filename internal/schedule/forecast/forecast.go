@@ -10,38 +10,38 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A Schedule is a schedule as it is, or as a declaration would make it, with what its trigger means.
+// A Schedule is a stored or proposed schedule with its compiled trigger.
 type Schedule struct {
 	*store.Schedule
 	Rule  *trigger.Rule // nil if this node cannot evaluate the trigger
 	Fault error         // why Rule is nil
-	Where string        // file:line:column of its definition, if that is one of a file and not yet applied
-	Shift int64         // from the trigger's clock to the wall clock, ns
+	Where string        // file:line:column, if proposed by a schedule file
+	Shift int64         // wall clock minus the trigger's clock, ns
 
 	BlockingStep *store.Run // the step that makes it skip ticks, if any
 }
 
-// A Minute is how many ticks there are in a minute.
+// A Minute holds the tick counts for one minute.
 type Minute struct {
-	Time      time.Time // its beginning
+	Time      time.Time // start of the minute
 	Ticks     int
-	Schedules int // that have any of them
+	Schedules int // with at least one tick
 }
 
-// Ticks counts the ticks to come in [from, to) by the minute, which from begins. Minutes without a tick are left out. The
-// error is the one of ctx.
+// Ticks counts the upcoming ticks in [from, to) in one-minute buckets aligned to
+// from. It omits empty buckets, and fails only if ctx is done.
 func Ticks(ctx context.Context, all []Schedule, from, to time.Time) ([]Minute, error) {
 	return count(ctx, all, (*Schedule).ticks, from, to)
 }
 
-// count counts what of yields for each schedule that is not paused: wall times in a window, in ns.
+// countByMinute buckets the wall times that of yields for each unpaused schedule.
 func count(ctx context.Context, all []Schedule, of func(sc *Schedule, from, to int64) iter.Seq[int64], from, to time.Time) ([]Minute, error) {
 	minutes := make([]Minute, (to.Sub(from)+time.Minute-1)/time.Minute)
 	for i := range minutes {
 		minutes[i].Time = from.Add(time.Duration(i) * time.Minute)
 	}
 
-	counted := make([]int, len(minutes)) // the last schedule that was counted in each minute, from 1
+	counted := make([]int, len(minutes)) // 1-based index of the last schedule counted
 	for k := range all {
 		sc := &all[k]
 		if sc.Paused || sc.Rule == nil {
@@ -54,7 +54,7 @@ func count(ctx context.Context, all []Schedule, of func(sc *Schedule, from, to i
 				continue
 			}
 
-			// A schedule may have millions of ticks in the window. To look once a minute whether ctx has ended is enough.
+			// A schedule may have millions of ticks, so check ctx once per bucket.
 			minutes[i].Schedules++
 			counted[i] = k + 1
 			if ctx.Err() != nil {
@@ -68,7 +68,7 @@ func count(ctx context.Context, all []Schedule, of func(sc *Schedule, from, to i
 	return slices.DeleteFunc(minutes, func(m Minute) bool { return m.Ticks == 0 }), nil
 }
 
-// ticks yields the wall times of the ticks that are to come in a window.
+// ticks yields the wall times of the upcoming ticks in [from, to).
 func (sc *Schedule) ticks(from, to int64) iter.Seq[int64] {
 	return func(yield func(int64) bool) {
 		for at, n := sc.first(from-sc.Shift), sc.Fired; at != 0 && at+sc.Shift < to; at = sc.Rule.Next(at) {
@@ -83,8 +83,8 @@ func (sc *Schedule) ticks(from, to int64) iter.Seq[int64] {
 	}
 }
 
-// first returns a tick to come from which the search for the ticks of a window begins. Ticks before the window are passed over at
-// once, unless they have to be counted for the sake of MaxRuns.
+// searchStart returns the tick at which to start searching a window. It skips
+// earlier ticks unless they count toward MaxRuns.
 func (sc *Schedule) first(from int64) int64 {
 	at, every := sc.Next, sc.Trigger.Every
 	switch {
@@ -97,8 +97,7 @@ func (sc *Schedule) first(from int64) int64 {
 	}
 }
 
-// starts yields the wall times at which the runs of such ticks are to start, within the window, in the order of the ticks:
-// they are later by jitter.
+// starts is like ticks, but adds each tick's jitter.
 func (sc *Schedule) starts(from, to int64) iter.Seq[int64] {
 	return func(yield func(int64) bool) {
 		for at := range sc.ticks(from, to) {

@@ -14,7 +14,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// In these tests it is 8 on a Monday. The elapsed clock shows an hour.
+// now is a Monday.
 var now = time.Date(2026, 6, 1, 8, 0, 0, 0, time.UTC)
 
 const elapsed = int64(time.Hour)
@@ -25,7 +25,7 @@ func every(d time.Duration) store.Trigger {
 	return store.Trigger{Kind: store.TriggerEvery, Every: int64(d)}
 }
 
-// schedule returns a schedule that was made just now, with further changes.
+// schedule returns a schedule created at now, with the given changes.
 func schedule(t *testing.T, id string, when store.Trigger, change ...func(sc *store.Schedule)) forecast.Schedule {
 	t.Helper()
 	sc := &store.Schedule{ID: id, Trigger: when, Spec: new(store.Spec)}
@@ -51,16 +51,16 @@ func TestTicks(t *testing.T) {
 		all  []forecast.Schedule
 		want []string
 	}{
-		{"ticks and schedules are counted by the minute", []forecast.Schedule{
+		{"counts ticks and schedules per minute", []forecast.Schedule{
 			schedule(t, "a", at("0 9 * * *")), schedule(t, "b", at("0,1 9 * * *")),
 		}, []string{"09:00 2 ticks of 2", "09:01 1 ticks of 1"}},
-		{"an interval is counted on its own clock, from its next tick", []forecast.Schedule{
+		{"interval on the elapsed clock", []forecast.Schedule{
 			schedule(t, "a", every(25*time.Minute)),
 		}, []string{"08:25 1 ticks of 1", "08:50 1 ticks of 1", "09:15 1 ticks of 1", "09:40 1 ticks of 1"}},
-		{"a schedule may have many ticks in a minute", []forecast.Schedule{
+		{"several ticks per minute", []forecast.Schedule{
 			schedule(t, "a", every(20*time.Second), func(sc *store.Schedule) { sc.MaxRuns = 5 }),
 		}, []string{"08:00 2 ticks of 1", "08:01 3 ticks of 1"}},
-		{"a paused schedule has none, nor has one that has made all its runs", []forecast.Schedule{
+		{"paused or at MaxRuns", []forecast.Schedule{
 			schedule(t, "a", at("0 9 * * *"), func(sc *store.Schedule) { sc.Paused = true }),
 			schedule(t, "b", at("0 9 * * *"), func(sc *store.Schedule) { sc.MaxRuns, sc.Fired = 3, 3 }),
 		}, nil},
@@ -94,7 +94,7 @@ func TestLint(t *testing.T) {
 		past forecast.History
 		want []cron.Rule
 	}{
-		{"a good schedule", []forecast.Schedule{schedule(t, "a", at("0 9 * * *"))}, forecast.History{}, nil},
+		{"valid schedule", []forecast.Schedule{schedule(t, "a", at("0 9 * * *"))}, forecast.History{}, nil},
 		{"ten schedules in one minute of the week", crowd, forecast.History{}, []cron.Rule{forecast.RuleHotMinute}},
 		{
 			"runs that take longer than the gap between ticks",
@@ -102,22 +102,22 @@ func TestLint(t *testing.T) {
 			forecast.History{Took: map[string]time.Duration{"a": 90 * time.Second}},
 			[]cron.Rule{forecast.RuleOverlaps},
 		},
-		{"catching up on each minute of an outage", []forecast.Schedule{
+		{"unpaced catch-up", []forecast.Schedule{
 			schedule(t, "a", every(time.Minute), func(sc *store.Schedule) { sc.CatchUp = store.CatchUpAll }),
 		}, forecast.History{}, []cron.Rule{forecast.RuleStorm}},
-		{"catching up at a pace", []forecast.Schedule{
+		{"paced catch-up", []forecast.Schedule{
 			schedule(t, "a", every(time.Minute), func(sc *store.Schedule) { sc.CatchUp, sc.Pace = store.CatchUpAll, int64(time.Second) }),
 		}, forecast.History{}, nil},
 		{"a list of times that have all passed", []forecast.Schedule{
 			schedule(t, "a", store.Trigger{Kind: store.TriggerTimes, Times: []int64{now.UnixNano() - 1}}),
 		}, forecast.History{}, []cron.Rule{cron.RuleOver}},
-		{"a run that hangs and silences its schedule", []forecast.Schedule{
+		{"hung run causes skips", []forecast.Schedule{
 			schedule(t, "a", at("0 9 * * *"), func(sc *store.Schedule) { sc.Skips, sc.Live = store.ManySkips, []store.RunID{run} }),
 		}, forecast.History{}, []cron.Rule{forecast.RuleSilenced}},
 		{"a trigger that this node cannot evaluate", []forecast.Schedule{
 			{Schedule: &store.Schedule{ID: "a"}, Fault: errors.New("no such calendar")},
 		}, forecast.History{}, []cron.Rule{forecast.RuleBlocked}},
-		{"a schedule that the application does not declare any more", []forecast.Schedule{
+		{"no longer declared", []forecast.Schedule{
 			schedule(t, "a", at("0 9 * * *"), func(sc *store.Schedule) { sc.Declared = 1 }),
 		}, forecast.History{Forgotten: []string{"a"}}, []cron.Rule{forecast.RuleForgotten}},
 	} {

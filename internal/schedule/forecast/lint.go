@@ -14,7 +14,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// The rules that look at more than a trigger.
+// Lint rules that need more than a cron expression.
 const (
 	RuleHotMinute cron.Rule = "hot-minute"
 	RuleOverlaps  cron.Rule = "predicted-overlap"
@@ -25,20 +25,21 @@ const (
 	RuleForgotten cron.Rule = "undeclared"
 )
 
-// A Finding is something that is probably not meant, or a fault.
+// A Finding is a lint result for a schedule or for the whole set.
 type Finding struct {
 	Schedule string // "" if it is not about one schedule
 	Where    string // as in [Schedule]
 	cron.Finding
 }
 
-// History is what the linter knows of the past. Its zero value knows nothing.
+// History is optional runtime data for [Lint].
 type History struct {
-	Took      map[string]time.Duration // by schedule, how long the longest of its last runs took
-	Forgotten []string                 // schedules that their application does not declare any more
+	Took      map[string]time.Duration // longest recent run, by schedule ID
+	Forgotten []string                 // IDs of schedules that are no longer declared
 }
 
-// Lint looks at all schedules, alone and together, for what is probably not meant. The error is that of ctx.
+// Lint reports likely mistakes in the schedules, individually and as a set. It
+// fails only if ctx is done.
 func Lint(ctx context.Context, all []Schedule, now time.Time, past History) (found []Finding, err error) {
 	for i := range all {
 		sc := &all[i]
@@ -58,18 +59,19 @@ func Lint(ctx context.Context, all []Schedule, now time.Time, past History) (fou
 		sc := &all[i]
 		about := notes{sc, &found}
 
-		// All ticks that were wanted of a Go trigger have been asked for by now.
+		// Custom triggers fail lazily, so check them after all evaluations.
 		if sc.Rule != nil && sc.Rule.Err() != nil {
 			about.say(cron.Fault, RuleBlocked, fmt.Sprintf(message.LintTicksUnavailable, sc.Rule.Err().Error()))
 		}
-		if sc.Declared != 0 && slices.Contains(past.Forgotten, sc.ID) { // otherwise it is one of the declarations given
+		if sc.Declared != 0 && slices.Contains(past.Forgotten, sc.ID) { // Declared is 0 for a proposed schedule
 			about.say(cron.Warning, RuleForgotten, message.LintUndeclared)
 		}
 	}
 	return found, nil
 }
 
-// neverAfter finds schedules that wait for others which do not exist. They may be made later, so that is no fault.
+// missingUpstreams finds AfterAll triggers that refer to nonexistent schedules.
+// This is only a warning, since they may be created later.
 func neverAfter(all []Schedule) (found []Finding) {
 	exists := make(map[string]bool, len(all))
 	for i := range all {
@@ -85,12 +87,12 @@ func neverAfter(all []Schedule) (found []Finding) {
 	return found
 }
 
-// Sort puts the worst findings first.
+// Sort orders findings by descending severity.
 func Sort(found []Finding) {
 	slices.SortStableFunc(found, func(a, b Finding) int { return cmp.Compare(b.Severity, a.Severity) })
 }
 
-// notes adds findings about one schedule to a list.
+// A findingReporter appends one schedule's findings to a list.
 type notes struct {
 	sc    *Schedule
 	found *[]Finding
@@ -102,7 +104,7 @@ func (n notes) say(severity cron.Severity, rule cron.Rule, text string) {
 	n.add(cron.Finding{Severity: severity, Rule: rule, Text: text})
 }
 
-// lint looks at a schedule alone.
+// lint runs the per-schedule rules.
 func (sc *Schedule) lint(now time.Time, took time.Duration, about notes) {
 	if sc.Rule == nil {
 		about.say(cron.Fault, RuleBlocked, fmt.Sprintf(message.LintBadTrigger, sc.Fault.Error()))
@@ -112,7 +114,7 @@ func (sc *Schedule) lint(now time.Time, took time.Duration, about notes) {
 		about.say(cron.Warning, RuleSilenced, fmt.Sprintf(message.LintSkipping, Silenced(sc.Schedule, sc.BlockingStep)))
 	}
 
-	over := false // the expression has said already that there are no ticks any more
+	over := false // the cron linter already reported that no ticks remain
 	if e := sc.Rule.Cron(); e != nil {
 		for _, f := range e.Lint(now, now.AddDate(1, 0, 0)) {
 			about.add(f)
@@ -126,7 +128,7 @@ func (sc *Schedule) lint(now time.Time, took time.Duration, about notes) {
 	sc.lintDay(now.UnixNano(), took, about)
 }
 
-// Silenced describes the run that makes a schedule skip its ticks, and the
+// DescribeSkips describes the run that makes a schedule skip its ticks, and the
 // option that would limit it. step is the step that blocks the run, if any.
 func Silenced(sc *store.Schedule, step *store.Run) string {
 	run := sc.Live[0]
@@ -140,7 +142,7 @@ func Silenced(sc *store.Schedule, step *store.Run) string {
 		sc.Skips, run, run.Time().UTC().Format("2006-01-02 15:04 MST"))
 }
 
-// lintDay looks at the ticks of the coming day.
+// lintDay checks the ticks of the next 24 hours.
 func (sc *Schedule) lintDay(now int64, took time.Duration, about notes) {
 	const most = 2000
 	n, last, gap := 0, int64(0), int64(math.MaxInt64)
@@ -164,10 +166,10 @@ func (sc *Schedule) lintDay(now int64, took time.Duration, about notes) {
 	}
 }
 
-// lintOverlap finds runs that are not over when the next tick comes, by the shortest gap between two ticks.
+// lintOverlap warns if a run may outlast gap, the shortest time between ticks.
 func (sc *Schedule) lintOverlap(gap, took time.Duration, about notes) {
 	jitter := time.Duration(sc.Trigger.Jitter)
-	if sc.Overlap == store.OverlapAllow { // a run that is yet to start is in no other's way
+	if sc.Overlap == store.OverlapAllow { // a run that has not started blocks nothing
 		jitter = 0
 	}
 	if took+jitter <= gap || sc.Trigger.Kind == store.TriggerDelay {
@@ -188,7 +190,7 @@ func (sc *Schedule) lintOverlap(gap, took time.Duration, about notes) {
 	about.say(cron.Warning, RuleOverlaps, fmt.Sprintf(message.LintOverlap, strings.Join(why, ", "), gap, what))
 }
 
-// hotMinutes finds the minutes of the coming week in which far more schedules start runs than in one of it on average.
+// hotMinutes finds minutes in the next week with far more starts than average.
 func hotMinutes(ctx context.Context, all []Schedule, now time.Time) ([]Finding, error) {
 	const week, least, times = 7 * 24 * 60, 10, 5
 	from := now.Truncate(time.Minute)

@@ -7,20 +7,21 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Bounds of a backfill.
+// Backfill limits.
 const (
 	maxBackfill      = 100_000
 	maxBackfillSpans = 1024
 )
 
-// Missing returns the ticks in [from, to) that have not run and do not wait for their turn, as the backfill that runs them, and
-// how many there are.
+// Missing returns a backfill for the ticks in [from, to) that have neither run nor
+// been queued, and their count.
 //
-// of is the schedule as it was before the book was opened: what was decided since has no place in the range. pruned returns the
-// wall time before which retention may have dropped rows. It is asked once the ledger has been read: otherwise rows that are
-// dropped meanwhile would look as if they had never been.
+// sc is the schedule as read before the view was opened; ticks decided since then
+// are excluded. pruned returns the wall time before which retention may have
+// deleted rows. It is called after the ledger is read, so that rows deleted
+// concurrently are not mistaken for missed ticks.
 //
-// Errors: [store.ErrInvalid] for an interval, and for more ticks than a backfill may have; those of the ledger and the trigger.
+// It returns [store.ErrInvalid] for an interval trigger or too many ticks.
 func (b *Book) Missing(of *store.Schedule, from, to int64, pruned func() int64) (*store.Backfill, int, error) {
 	switch {
 	case b.Rule == nil:
@@ -30,14 +31,14 @@ func (b *Book) Missing(of *store.Schedule, from, to int64, pruned func() int64) 
 	case of.Next != 0:
 		to = min(to, of.Next)
 	}
-	rule := b.Rule // a book whose Go trigger contradicts itself goes on without it
+	rule := b.Rule // reading may clear v.Rule if a custom trigger is inconsistent
 	outcomes, err := b.outcomes(from, to)
 	if err != nil {
 		return nil, 0, err
 	}
 
-	// The schedule remembers for ever in which spans it has decided its ticks, but retention drops the ledger's rows. A tick
-	// that was decided and has no row any more may have run.
+	// Retention deletes ledger rows but not the schedule's decided spans. A decided
+	// tick whose row was deleted may have run.
 	kept := pruned()
 	mayHaveRun := func(at int64) bool {
 		if outcome, known := outcomes[at]; known || at >= kept {
@@ -48,7 +49,7 @@ func (b *Book) Missing(of *store.Schedule, from, to int64, pruned func() int64) 
 	}
 
 	missing, n := &store.Backfill{Schedule: of.ID, Version: of.Version, Before: of.Backfills}, 0
-	open := false // the last span goes on
+	open := false // the last span can be extended
 	for at := rule.Next(from - 1); at != 0 && at < to; at = rule.Next(at) {
 		if mayHaveRun(at) || Waits(of, at) {
 			open = false
@@ -68,7 +69,7 @@ func (b *Book) Missing(of *store.Schedule, from, to int64, pruned func() int64) 
 	return missing, n, rule.Err()
 }
 
-// outcomes returns the outcomes of the ticks in a range, on the clock of the trigger, by their nominal times.
+// outcomes maps the nominal times in [from, to) to their recorded outcomes.
 func (b *Book) outcomes(from, to int64) (map[int64]store.TickOutcome, error) {
 	outcomes := make(map[int64]store.TickOutcome)
 	own, _ := b.Schedule.Ledgers()
@@ -83,10 +84,10 @@ func (b *Book) outcomes(from, to int64) (map[int64]store.TickOutcome, error) {
 	return outcomes, nil
 }
 
-// Waits reports whether a tick waits for its turn.
+// IsQueued reports whether a tick is queued to start.
 func Waits(sc *store.Schedule, at int64) bool { return waiting(sc, at) != nil }
 
-// waiting returns what a tick waits in for its turn, nil if it does not.
+// queuedSpan returns the queued span that contains a tick, or nil.
 func waiting(sc *store.Schedule, at int64) *store.Wait {
 	i := slices.IndexFunc(sc.Waiting, func(w store.Wait) bool { return !w.Kind.OfRun() && w.From <= at && at <= w.To })
 	if i < 0 {

@@ -1,6 +1,6 @@
-// Package ledger reads the ledger of a schedule: what became of each of its ticks, and why a time has none. It is pure:
-// the opener of a [Book] has gathered the rows and the clocks.
+// Package ledger reads the recorded outcomes of a schedule's ticks and explains
+// missing ones. It is pure: the caller supplies the rows and clock readings.
 //
-// A row of the ledger ([store.Tick]) is one tick, or a span of ticks with the same outcome: ten missed years are one row. The
-// schedule's trigger says which ticks lie in such a span, so a [Book] can split it.
+// A row ([store.Tick]) covers one tick or a span of ticks with the same outcome, so
+// a long outage takes a single row. A [View] expands spans using the trigger.
 package ledger

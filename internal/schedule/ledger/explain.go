@@ -10,14 +10,14 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Explain returns what became of the tick at a time, and says it in a sentence. If the ledger has nothing there, the tick has
-// no outcome and the sentence says why.
+// Explain returns the tick at a nominal time and describes its outcome. If none is
+// recorded, the tick is zero and the description explains why.
 func (b *Book) Explain(at int64) (tick store.Tick, why string, err error) {
 	for t, err := range b.Ticks(at, at+1) {
 		if err != nil {
 			return t, "", err
 		}
-		tick = t // of two on different clocks, the one on the present clock comes last
+		tick = t // the last is on the current clock
 	}
 	if tick.Outcome == 0 {
 		return tick, b.absence(at), nil
@@ -25,7 +25,6 @@ func (b *Book) Explain(at int64) (tick store.Tick, why string, err error) {
 	return tick, sentence(&tick), nil
 }
 
-// sentence says what became of a tick that has its outcome.
 func sentence(t *store.Tick) string {
 	why := ""
 	if t.Reason != "" {
@@ -42,13 +41,13 @@ func sentence(t *store.Tick) string {
 		if !t.Run.IsZero() {
 			why = fmt.Sprintf(message.WithRun, why, t.Run)
 		}
-	default: // the reason says it all
+	default: // no run to mention
 	}
 	return fmt.Sprintf(message.TickNotRun, t.Outcome) + why
 }
 
-// absence says why the ledger has nothing at a time. The first reason that holds is given: that the schedule or its trigger
-// has no tick there comes before what holds up a tick.
+// explainAbsence explains why no outcome is recorded at a time. Order matters:
+// reasons that there is no tick precede reasons that a tick is delayed.
 func (b *Book) absence(at int64) string {
 	sc, now := b.Schedule, b.Now()
 	interval := sc.Trigger.TickClock() == store.Elapsed
@@ -92,11 +91,11 @@ func (b *Book) absence(at int64) string {
 	return message.TickNotRetained
 }
 
-// turn says what holds up the first of the schedule's starts that wait for their turn; "" if nothing does.
+// queueDelay describes what blocks the first queued start, or returns "".
 func (b *Book) turn() string {
 	sc := b.Schedule
 	first := &sc.Waiting[0]
-	switch next := time.Duration(first.At - b.Elapsed + int64(time.Second) - 1).Truncate(time.Second); { // up to its last moment there is a reason
+	switch next := time.Duration(first.At - b.Elapsed + int64(time.Second) - 1).Truncate(time.Second); { // round up, so that any delay is reported
 	case sc.Paused:
 		return ": " + message.ScheduleIsPaused
 	case sc.Room() == 0 && sc.Overlap == store.OverlapAllow:
@@ -111,7 +110,7 @@ func (b *Book) turn() string {
 	return ""
 }
 
-// waitsForOthers says which schedules have not succeeded that the schedule ticks after.
+// explainUpstream names the upstream schedules that have not succeeded yet.
 func (b *Book) waitsForOthers() string {
 	sc := b.Schedule
 	open := slices.DeleteFunc(slices.Clone(sc.Trigger.After), func(id string) bool { return slices.Contains(sc.Succeeded, id) })
@@ -126,8 +125,8 @@ func (b *Book) toCome(at int64) string {
 	return fmt.Sprintf(message.TickDueIn, time.Duration(at-b.Now()).Round(time.Second))
 }
 
-// upcoming returns the first tick of an interval that is not before a time to come; 0 if there is none, or if it depends on
-// the end of a run.
+// upcoming returns an interval's first tick at or after a future time, or 0 if
+// there is none or it depends on when a run finishes.
 func (b *Book) upcoming(at int64) int64 {
 	armed := b.Schedule.Next
 	switch {
@@ -139,7 +138,7 @@ func (b *Book) upcoming(at int64) int64 {
 	return b.Rule.Next(b.Rule.Last(armed, at-1))
 }
 
-// noBeat says why an interval has no tick at a time to come.
+// noIntervalTick explains why an interval has no tick at a future time.
 func (b *Book) noBeat(at int64) string {
 	if next := b.upcoming(at); next != 0 {
 		return fmt.Sprintf(message.NoTickNextAt, b.text(next))
@@ -150,7 +149,7 @@ func (b *Book) noBeat(at int64) string {
 	return message.NoTick
 }
 
-// noTick says why a time of day is no tick.
+// noTick explains why a wall-clock trigger has no tick at a time.
 func (b *Book) noTick(at int64) string {
 	text := message.NoTick
 	if end := b.Rule.Excluded(at); end != 0 {
@@ -162,7 +161,7 @@ func (b *Book) noTick(at int64) string {
 		text = b.withClockChange(text, at)
 	}
 
-	// A Go trigger that has failed meanwhile says never to all questions.
+	// If a custom trigger failed above, its results are meaningless.
 	if err := b.Rule.Err(); err != nil {
 		return fmt.Sprintf(message.TriggerUnavailableHere, err.Error())
 	}
@@ -182,7 +181,7 @@ func (b *Book) withClockChange(text string, at int64) string {
 		return text
 	}
 
-	// The offset changes once in that day, so the second of the change is found by halving.
+	// Binary search for the transition, assuming at most one in 24 hours.
 	first := sort.Search(int(2*near/1e9), func(sec int) bool { return offset(at-near+int64(sec)*1e9) != before })
 	format := message.ClockMovesForward
 	if after < before {

@@ -14,24 +14,25 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// The schedule of these tests ticks at 9 each day of June 2026. It was made on the 1st, and now it is noon on the 10th.
+// The test schedule ticks daily at 09:00. It was created on June 1, 2026, and the
+// current time is noon on June 10.
 
 func nine(day int) int64 { return time.Date(2026, 6, day, 9, 0, 0, 0, time.UTC).UnixNano() }
 
 const hour = int64(time.Hour)
 
-// span is a row of the ticks from one day to another.
+// span returns a row for an inclusive range of days.
 func span(from, to int, outcome store.TickOutcome, reason string) store.Tick {
 	return store.Tick{Schedule: 1, Version: 1, From: nine(from), To: nine(to), Outcome: outcome, Reason: reason}
 }
 
 func backfilled(day int) store.Tick {
-	t := span(day, day, store.TickRan, "somebody asked for it")
+	t := span(day, day, store.TickRan, "backfilled")
 	t.Backfill = true
 	return t
 }
 
-// open opens the ledger with these rows on disk, in their order.
+// open returns a view with the given rows on disk.
 func open(t *testing.T, disk ...store.Tick) *ledger.Book {
 	t.Helper()
 	sc := &store.Schedule{
@@ -60,25 +61,25 @@ func open(t *testing.T, disk ...store.Tick) *ledger.Book {
 
 func day(ns int64) int { return time.Unix(0, ns).UTC().Day() }
 
-func TestBook_Ticks(t *testing.T) {
+func TestView_Ticks(t *testing.T) {
 	for _, tc := range []struct {
 		name string
 		disk []store.Tick
-		then func(b *ledger.Book) // what is different about the book
+		then func(b *ledger.Book) // optional
 		want []string             // ticks from the 2nd to the 8th
 	}{
 		{
-			name: "a span of ticks is one row, and is read as its ticks",
+			name: "expands a span",
 			disk: []store.Tick{span(1, 3, store.TickMissed, "nothing ran"), span(4, 4, store.TickRan, "")},
 			want: []string{"2 missed: nothing ran", "3 missed: nothing ran", "4 ran"},
 		},
 		{
-			name: "a backfilled run takes the place of the outcome, and says what that was",
+			name: "backfill overrides the original outcome",
 			disk: []store.Tick{backfilled(3), span(2, 4, store.TickMissed, "nothing ran")},
-			want: []string{"2 missed: nothing ran", "3 ran: somebody asked for it; it was missed before: nothing ran", "4 missed: nothing ran"},
+			want: []string{"2 missed: nothing ran", "3 ran: backfilled; it was missed before: nothing ran", "4 missed: nothing ran"},
 		},
 		{
-			name: "a row that is not on disk yet replaces the one there",
+			name: "unflushed row replaces a stored row",
 			disk: []store.Tick{span(2, 2, store.TickMissed, ""), span(5, 5, store.TickRan, "")},
 			then: func(b *ledger.Book) {
 				newer, other := span(2, 2, store.TickRan, ""), span(3, 3, store.TickSkipped, "")
@@ -88,19 +89,19 @@ func TestBook_Ticks(t *testing.T) {
 			want: []string{"2 ran", "3 skipped", "5 ran"},
 		},
 		{
-			name: "a span of an earlier trigger stays whole, since nobody knows its ticks any more",
+			name: "span of an earlier trigger is not expanded",
 			disk: []store.Tick{span(2, 4, store.TickMissed, "")},
 			then: func(b *ledger.Book) { b.Schedule.Since = 2 },
 			want: []string{"2 to 4 missed"},
 		},
 		{
-			name: "so it does if its first tick was backfilled",
+			name: "backfill does not replace an unexpanded span",
 			disk: []store.Tick{backfilled(2), span(2, 4, store.TickMissed, "")},
 			then: func(b *ledger.Book) { b.Schedule.Since = 2 },
-			want: []string{"2 to 4 missed", "2 ran: somebody asked for it"},
+			want: []string{"2 to 4 missed", "2 ran: backfilled"},
 		},
 		{
-			name: "ticks of a pause that lasts have no row in the state, and are added",
+			name: "includes an ongoing pause",
 			then: func(b *ledger.Book) {
 				b.Schedule.Paused, b.Schedule.Next = true, nine(6)
 				b.AddUndecided()
@@ -135,7 +136,7 @@ func TestBook_Ticks(t *testing.T) {
 	}
 }
 
-func TestBook_Explain(t *testing.T) {
+func TestView_Explain(t *testing.T) {
 	run := store.NewRunID(time.Unix(0, nine(9)), store.Entropy(0, 0))
 	for _, tc := range []struct {
 		name string
@@ -143,30 +144,30 @@ func TestBook_Explain(t *testing.T) {
 		then func(sc *store.Schedule)
 		want string
 	}{
-		{"a tick with an outcome", nine(3), nil, "tick did not run (missed): nothing ran"},
-		{"a tick to come", nine(11), nil, "tick is due in 21h0m0s"},
-		{"a tick to come of a paused schedule", nine(11), func(sc *store.Schedule) { sc.Paused = true }, "tick is due in 21h0m0s, but the schedule is paused"},
-		{"a time that is no tick", nine(4) + hour, nil, "no tick at this time: the next one is at 2026-06-05 09:00:00 UTC"},
-		{"before the schedule", nine(1) - 24*hour, nil, "the schedule was created later, at 2026-06-01 08:00:00 UTC"},
-		{"after its end", nine(9), func(sc *store.Schedule) { sc.Deleted = nine(8) }, "the schedule was deleted at 2026-06-08 09:00:00 UTC"},
-		{"a tick that history has dropped", nine(5), nil, "the tick's outcome is no longer retained"},
-		{"a tick whose turn has not come", nine(9), func(sc *store.Schedule) {
+		{"recorded outcome", nine(3), nil, "tick did not run (missed): nothing ran"},
+		{"future tick", nine(11), nil, "tick is due in 21h0m0s"},
+		{"future tick while paused", nine(11), func(sc *store.Schedule) { sc.Paused = true }, "tick is due in 21h0m0s, but the schedule is paused"},
+		{"not a tick", nine(4) + hour, nil, "no tick at this time: the next one is at 2026-06-05 09:00:00 UTC"},
+		{"before creation", nine(1) - 24*hour, nil, "the schedule was created later, at 2026-06-01 08:00:00 UTC"},
+		{"after deletion", nine(9), func(sc *store.Schedule) { sc.Deleted = nine(8) }, "the schedule was deleted at 2026-06-08 09:00:00 UTC"},
+		{"deleted by retention", nine(5), nil, "the tick's outcome is no longer retained"},
+		{"queued behind a run", nine(9), func(sc *store.Schedule) {
 			sc.Live, sc.Waiting = []store.RunID{run}, []store.Wait{{Kind: store.WaitQueued, From: nine(8), To: nine(9)}}
 		}, fmt.Sprintf("tick is queued: run %v has not finished", run)},
-		{"a tick that is made up beside others", nine(9), func(sc *store.Schedule) {
+		{"paced catch-up", nine(9), func(sc *store.Schedule) {
 			sc.Overlap, sc.Live = store.OverlapAllow, []store.RunID{run}
 			sc.Waiting = []store.Wait{{Kind: store.WaitMissed, From: nine(8), To: nine(9), At: nine(10) + 4*hour, Pace: 2 * hour}}
 		}, "tick is queued: starts are paced at one per 2h0m0s (next in 1h0m0s)"},
-		{"a tick to be made up that a quota holds back", nine(9), func(sc *store.Schedule) {
+		{"catch-up blocked by a quota", nine(9), func(sc *store.Schedule) {
 			sc.Waiting = []store.Wait{{Kind: store.WaitMissed, From: nine(8), To: nine(9), At: nine(10) + 4*hour}}
 		}, "tick is queued: the queue or tenant is at its MaxWaiting limit (next check in 1h0m0s)"},
-		{"a moment before a quota is looked at again", nine(9), func(sc *store.Schedule) {
+		{"just before a quota recheck", nine(9), func(sc *store.Schedule) {
 			sc.Waiting = []store.Wait{{Kind: store.WaitMissed, From: nine(8), To: nine(9), At: nine(10) + 3*hour + 1}}
 		}, "tick is queued: the queue or tenant is at its MaxWaiting limit (next check in 1s)"},
-		{"a tick to be made up of a paused schedule", nine(9), func(sc *store.Schedule) {
+		{"catch-up while paused", nine(9), func(sc *store.Schedule) {
 			sc.Paused, sc.Waiting = true, []store.Wait{{Kind: store.WaitMissed, From: nine(8), To: nine(9)}}
 		}, "tick is queued: the schedule is paused"},
-		{"a tick to be made up of an earlier trigger", nine(8) + hour, func(sc *store.Schedule) {
+		{"catch-up for an earlier trigger", nine(8) + hour, func(sc *store.Schedule) {
 			sc.Since, sc.Waiting = 2, []store.Wait{{Kind: store.WaitMissed, From: nine(8) + hour, To: nine(9) + hour, Since: 1}}
 		}, "the schedule had a different trigger then, and any tick it had at that time is queued"},
 	} {
@@ -183,9 +184,8 @@ func TestBook_Explain(t *testing.T) {
 	}
 }
 
-// Retention has dropped what is older than the 6th. A tick that was decided before and has no row may have run, so it is not
-// run again.
-func TestBook_Missing_leaves_out_what_may_have_run(t *testing.T) {
+// Retention has pruned rows before June 6, so earlier ticks without one may have run.
+func TestMissing_ExcludesPrunedTicks(t *testing.T) {
 	b := open(t, span(2, 2, store.TickRan, ""), span(3, 4, store.TickMissed, ""))
 	b.Schedule.Decided = []store.Span{{From: nine(1), To: nine(10)}}
 	b.Schedule.Waiting = []store.Wait{{Kind: store.WaitQueued, From: nine(7), To: nine(8)}}
@@ -204,10 +204,10 @@ func TestBook_Missing_leaves_out_what_may_have_run(t *testing.T) {
 	}
 }
 
-func TestBook_Missing_refuses_an_interval(t *testing.T) {
+func TestMissing_RejectsInterval(t *testing.T) {
 	b := open(t)
 	b.Schedule.Trigger = store.Trigger{Kind: store.TriggerEvery, Every: hour}
 	if _, _, err := b.Missing(b.Schedule, nine(1), nine(2), func() int64 { return 0 }); !errors.Is(err, store.ErrInvalid) {
-		t.Errorf("got %v, want ErrInvalid: an interval has only the ticks that it had", err)
+		t.Errorf("Missing = %v, want ErrInvalid", err)
 	}
 }

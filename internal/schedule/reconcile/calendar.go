@@ -28,7 +28,7 @@ func Days(days []string) (x store.Exclusion, err error) {
 	return x, nil
 }
 
-// Blackout excludes the time from one instant up to another, which is not in it.
+// Blackout excludes the range [from, to).
 func Blackout(from, to time.Time) (x store.Exclusion, err error) {
 	if err := cmp.Or(Time(from), Time(to)); err != nil {
 		return x, err
@@ -40,7 +40,7 @@ func Blackout(from, to time.Time) (x store.Exclusion, err error) {
 	return x, nil
 }
 
-// Window excludes a stretch from each firing of a cron expression on.
+// Window excludes a period of the given length after each firing of expr.
 func Window(expr string, length time.Duration) (store.Exclusion, error) {
 	return compiles(store.Exclusion{Expr: expr, Length: int64(length)})
 }
@@ -53,7 +53,7 @@ func ICS(file []byte) (store.Exclusion, error) {
 	return compiles(store.Exclusion{ICS: slices.Clone(file)})
 }
 
-// compiles returns an exclusion if it can be read.
+// checkExclusion returns x and any error from compiling it.
 func compiles(x store.Exclusion) (store.Exclusion, error) {
 	_, err := triggereval.Compile(&store.Trigger{Kind: store.TriggerTimes, Except: []store.Exclusion{x}}, trigger.Env{})
 	return x, err

@@ -12,22 +12,19 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A Definition is a schedule as somebody wants it to be, on its way into the state.
-//
-// It is made in three steps, wherever it comes from. Its data is filled in; [Definition.Check] finds what is wrong
-// in every process; and [Config.Settle] adds what the options of this process say for all schedules. Then a [Keeper] puts it in
-// force.
+// A Definition is the desired state of a schedule. It is validated by
+// [Definition.Check], completed by [Config.Finalize] and stored by a [Reconciler].
 type Definition struct {
 	store.PutSchedule
 
-	At       schedfile.Pos // where it is written; zero if it is not in a file
-	Zoned    bool          // its trigger was read from a schedule: without a zone it is in UTC, not in the zone of WithZone
-	Refused  bool          // it breaks a rule, and the option that declares it has reported that
-	Patience time.Duration // how long to wait for its Go trigger; 0: as long as a call waits
-	steps    *Steps        // those that it was just given in the place of a task
+	At       schedfile.Pos // zero if not from a file
+	Zoned    bool          // from a stored schedule, so an empty zone is UTC regardless of WithZone
+	Refused  bool          // its option has already reported a validation error
+	Patience time.Duration // for a custom trigger; 0 means [triggereval.Timeout]
+	steps    *Steps        // set if this definition specifies steps
 }
 
-// Check reports what is wrong with a definition, whatever is known.
+// Check performs the validation that does not depend on configuration or state.
 func (d *Definition) Check() error {
 	sc := &d.Schedule
 	if err := Name("schedule ID", sc.ID); err != nil {
@@ -47,7 +44,7 @@ func (d *Definition) Check() error {
 	return cmp.Or(checkOverlap(sc), checkCatchUp(sc))
 }
 
-// maxQueue bounds how many starts wait under the overlap policy that queues them.
+// maxQueue is the largest n in the queue(n) overlap policy.
 const maxQueue = 1000
 
 func checkOverlap(sc *store.Schedule) error {
@@ -71,7 +68,7 @@ func OverlapText(o store.Overlap, queue uint32) string {
 	return fmt.Sprintf("overlap-policy-%d", uint32(o)|queue<<8)
 }
 
-// setOverlap sets the policy that [OverlapText] names.
+// setOverlap parses the format of [OverlapText] into sc.
 func setOverlap(sc *store.Schedule, text string) error {
 	kind, queue := store.OverlapQueue, uint32(0)
 	if at := slices.Index(overlaps[:], text); at >= 0 {
@@ -105,34 +102,35 @@ func checkCatchUp(sc *store.Schedule) error {
 	return nil
 }
 
-// Config is what an application declares, and what its options say for all schedules.
+// Config holds an application's declarations and its defaults for all schedules.
 type Config struct {
-	App        string // "" is an application without a name
-	Generation uint64 // of the application: an older one takes nothing back
-	Prune      bool   // what is no longer declared is deleted
-	Zone       string // of cron expressions that name none; "" is UTC
+	App        string // "" for an unnamed application
+	Generation uint64 // an older generation never overrides a newer one
+	Prune      bool   // delete schedules that are no longer declared
+	Zone       string // default for cron expressions; "" is UTC
 	MaxPayload int    // bytes
 
-	Schedules []*Definition // in code
-	File      string        // the path of files that declare others; "" if there are none
-	Sources   []Source      // functions that declare others
+	Schedules []*Definition // declared in code
+	File      string        // schedule file or directory, if any
+	Sources   []Source
 	Calendars map[string][]store.Exclusion
 
-	// Task returns what is known of a task whose handler is here; nil of another one.
+	// Task returns the defaults of a task with a local handler, or nil.
 	Task func(name string) *Task
-	// Knows reports whether the options name a task. Nothing is known if they name none at all.
+	// HasTask reports whether the options register a task. NoTasks is set if they
+	// register none.
 	Knows   func(task string) bool
 	NoTasks bool
 }
 
-// A Task is what a process knows of a task whose handler it has.
+// TaskDefaults holds a task's default run options and its input validator.
 type Task struct {
-	Spec  store.Spec // the defaults of its runs
+	Spec  store.Spec
 	Meta  []store.Pair
-	Reads func(input []byte) error // why the handler could not read an input
+	Reads func(input []byte) error // fails if the handler cannot decode input
 }
 
-// Author names the application as the author of a change.
+// Author returns the default author of changes, "app/generation".
 func (c *Config) Author() string {
 	if c.App == "" {
 		return ""
@@ -140,14 +138,15 @@ func (c *Config) Author() string {
 	return fmt.Sprintf("%s/%d", c.App, c.Generation)
 }
 
-// Settle gives a definition what the options say for all schedules, and checks it against them.
+// Finalize applies the default time zone to d and checks its payload size.
 func (c *Config) Settle(d *Definition) error {
 	sc := &d.Schedule
 	if !d.Zoned {
 		inZone(&sc.Trigger, sc.ID, c.Zone)
 	}
 
-	// A run shows its nominal time in the zone of the trigger. If the zone is not known here, compiling the trigger says so.
+	// Runs report nominal times in the trigger's zone. An unknown zone is reported
+	// when the trigger is compiled.
 	sc.Spec.Zone = ""
 	if loc, err := trigger.Location(&sc.Trigger, sc.ID); err == nil && loc != time.UTC {
 		sc.Spec.Zone = loc.String()
@@ -155,7 +154,7 @@ func (c *Config) Settle(d *Definition) error {
 	return Payload(sc.Input, sc.Meta, c.MaxPayload)
 }
 
-// SettleDeclared settles definitions of the options, and returns what is wrong with each.
+// FinalizeDeclared sets the owner of defs, finalizes them and returns all errors.
 func (c *Config) SettleDeclared(defs []*Definition) (faults []error) {
 	for _, d := range defs {
 		d.Schedule.App, d.Schedule.Gen = c.App, c.Generation

@@ -1,6 +1,7 @@
-// Package reconcile knows how a schedule is defined, and keeps the declared ones in force.
+// Package reconcile validates schedule definitions and keeps stored schedules in
+// sync with declared ones.
 //
-// A [Definition] comes from Go options, from a file, from the HTTP API or from another process. The rules that its data must
-// obey are here, so that all of them get the same errors. A [Keeper] puts definitions in force: from a call once, from
-// the application's code at each start, and from files whenever the files change.
+// Definitions from Go options, files and APIs all pass the same validation. A
+// [Reconciler] applies those declared in code at startup, and those declared in
+// files whenever the files change.
 package reconcile

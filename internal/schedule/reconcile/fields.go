@@ -13,8 +13,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Change returns the definition of a schedule of which some fields are to change: they are named as in schedule files. was is
-// the schedule as it is, nil if there is none: then the fields are all that it has.
+// Change applies a JSON object of schedule file fields to old and returns the new
+// definition. If old is nil, the fields must define a complete schedule.
 func (c *Config) Change(id string, was *store.Schedule, fields []byte) (*Definition, error) {
 	parsed, err := schedfile.ParseFields("fields", fields)
 	if err != nil {
@@ -36,7 +36,7 @@ func (c *Config) Change(id string, was *store.Schedule, fields []byte) (*Definit
 	return d, nil
 }
 
-// When are the fields of a schedule file that say when.
+// TriggerFields is a trigger in the schedule file format.
 type When struct {
 	Cron     string        `json:"cron,omitempty"`
 	Every    string        `json:"every,omitempty"`
@@ -58,14 +58,14 @@ type customFields struct {
 	Params json.RawMessage `json:"params,omitempty"`
 }
 
-// WhenOf returns the fields of a trigger, except what it excludes.
+// TriggerFieldsOf converts a trigger, without its exclusions.
 func WhenOf(t *store.Trigger) When {
 	w := When{
 		Cron: t.Expr, AfterAll: t.After, Zone: t.Zone, HashKey: t.HashKey,
 		Jitter: duration(t.Jitter), Start: instant(t.From), End: instant(t.Until),
 	}
 	if t.Kind == store.TriggerCron && cron.Dialect(t.Dialect) != cronDialect {
-		_, w.Dialect, _ = strings.Cut(cron.Dialect(t.Dialect).String(), " ") // files name no version
+		_, w.Dialect, _ = strings.Cut(cron.Dialect(t.Dialect).String(), " ") // drop the version
 	}
 	if t.DST != 0 {
 		w.DST = cron.DSTPolicy(t.DST).String()
@@ -78,7 +78,7 @@ func WhenOf(t *store.Trigger) When {
 		w.After = duration(t.Every)
 	case store.TriggerCustom:
 		w.Custom = &customFields{t.Name, t.Params}
-	default: // an expression, times and other schedules have their fields for all kinds
+	default: // other kinds need only the common fields
 	}
 
 	for _, at := range t.Times {
@@ -135,8 +135,8 @@ type exceptFields struct {
 	To       time.Time `json:"to,omitzero"`
 }
 
-// Fields returns the definition of a schedule as JSON, with the fields of an entry of a schedule file. [Config.Change] turns
-// them into the same schedule again, even if it is gone. So a default that an application may have set otherwise is written out.
+// Fields renders a schedule as a JSON schedule file entry. Configurable defaults
+// are explicit, so [Config.Change] recreates the same schedule in any application.
 func Fields(sc *store.Schedule) json.RawMessage {
 	f := allFields{
 		ID: sc.ID, When: WhenOf(&sc.Trigger), workFields: workFieldsOf(sc.Spec, sc.Input, sc.Meta),
@@ -160,8 +160,8 @@ func Fields(sc *store.Schedule) json.RawMessage {
 		f.CatchUp = sc.CatchUp.String()
 	}
 	data, err := json.Marshal(f)
-	if err != nil { // what is stored was JSON, and its times and numbers can all be written
-		panic(fmt.Sprintf("declare: fields of schedule %q: %v", sc.ID, err))
+	if err != nil { // stored values are always encodable
+		panic(fmt.Sprintf("reconcile: encode schedule %q: %v", sc.ID, err))
 	}
 	return data
 }
@@ -201,7 +201,7 @@ func workFieldsOf(spec *store.Spec, input []byte, meta []store.Pair) workFields 
 	return f
 }
 
-// Except returns exclusions as JSON, in the form of "except" in a schedule file.
+// MarshalExclusions renders the "except" field of a schedule file as JSON.
 func Except(all []store.Exclusion) ([]byte, error) {
 	list := []exceptFields{}
 	for i := range all {
@@ -210,7 +210,7 @@ func Except(all []store.Exclusion) ([]byte, error) {
 	return json.Marshal(list)
 }
 
-// exclusionFields returns an exclusion as a file has it: of several spans one after another.
+// exclusionFields converts x to the file format, with one item per span.
 func exclusionFields(x *store.Exclusion) (list []exceptFields) {
 	for _, span := range x.Spans {
 		list = append(list, exceptFields{From: instant(span.From), To: instant(span.To)})
@@ -225,7 +225,7 @@ func exclusionFields(x *store.Exclusion) (list []exceptFields) {
 	return []exceptFields{f}
 }
 
-// duration returns the text of a duration, "" of 0.
+// duration formats ns, or returns "" for 0.
 func duration(ns int64) string {
 	if ns == 0 {
 		return ""

@@ -14,28 +14,28 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A Set are the schedules that one owner declares in one place: in code or in files.
+// A DeclarationSet holds the schedules that one owner declares in code or in files.
 type Set struct {
-	Owner       string // "" is an application without a name
+	Owner       string // "" for an unnamed application
 	Generation  uint64
 	Prune       bool
 	Definitions []*Definition
 
-	names []string // of the files that schedule files name
-	looks string   // of these, before they were read
+	names []string // referenced iCalendar files
+	looks string   // taken before they were read
 }
 
-// InCode returns what the options declare.
+// InCode returns the schedules declared by options.
 func (c *Config) InCode() *Set {
 	return &Set{Owner: c.App, Generation: c.Generation, Prune: c.Prune, Definitions: c.Schedules}
 }
 
-// ReadFiles reads the files of a path, and what sources have said as if it were in files too. The error joins all that is wrong with them, whatever is
-// known, each with its place.
+// ReadFiles parses the schedule files at path and the sources' latest contents,
+// without consulting the state. It joins all errors, each with its position.
 func (c *Config) ReadFiles(path string, sources ...*voice) (*Set, error) {
 	r := &reading{cfg: c, set: &Set{Owner: c.App, Generation: c.Generation}, places: make(map[string]schedfile.Pos)}
 	names := scheduleFiles(path)
-	if path != "" && len(names) == 0 { // it may not be mounted, or its files are about to be written
+	if path != "" && len(names) == 0 { // the volume may not be mounted or populated yet
 		r.faults = append(r.faults, fmt.Errorf("folder %s has no schedule files: %w", path, store.ErrInvalid))
 	}
 	for _, name := range names {
@@ -49,7 +49,7 @@ func (c *Config) ReadFiles(path string, sources ...*voice) (*Set, error) {
 		}
 	}
 
-	// Only now it is known who the owner is: any of the files may say so.
+	// Any file may set the owner, so assign it last.
 	set := r.set
 	set.Owner = cmp.Or(set.Owner, "schedule file")
 	for _, d := range set.Definitions {
@@ -59,16 +59,16 @@ func (c *Config) ReadFiles(path string, sources ...*voice) (*Set, error) {
 	return set, errors.Join(r.faults...)
 }
 
-// A reading makes one set of several files.
+// A setBuilder merges schedule files into one DeclarationSet.
 type reading struct {
 	cfg    *Config
 	set    *Set
-	owner  schedfile.Pos            // where the owner is named
-	places map[string]schedfile.Pos // of schedules, by ID
+	owner  schedfile.Pos            // where the owner is set
+	places map[string]schedfile.Pos // by schedule ID
 	faults []error
 }
 
-// add adds a file, or why it could not be read. ics reads the iCalendar files that it names.
+// add merges a file or records its error. ics resolves its iCalendar references.
 func (r *reading) add(f *schedfile.File, err error, ics func(*schedfile.Except) ([]byte, error)) {
 	if err != nil {
 		r.faults = append(r.faults, err)
@@ -106,8 +106,8 @@ func (r *reading) add(f *schedfile.File, err error, ics func(*schedfile.Except) 
 	}
 }
 
-// readICS reads an iCalendar file that an entry names. Its path begins at the folder of the entry's file and does not lead
-// out of it: who may write schedules must not read what the process may.
+// readICS resolves an iCalendar reference. The path is confined to the schedule
+// file's directory, so that schedule authors cannot read arbitrary files.
 func (s *Set) readICS(x *schedfile.Except) ([]byte, error) {
 	if x.Inline() {
 		return []byte(x.ICS), nil
@@ -119,7 +119,7 @@ func (s *Set) readICS(x *schedfile.Except) ([]byte, error) {
 	return schedfile.ReadWithin(folder, x.ICS, trigger.MaxICS)
 }
 
-// writtenICS returns an iCalendar file that is written out. Who may change schedules from elsewhere must not read the files of this machine.
+// inlineICS accepts only inline data, so that API callers cannot read local files.
 func writtenICS(x *schedfile.Except) ([]byte, error) {
 	if !x.Inline() {
 		return nil, fmt.Errorf("ics %.64q is not the text of an iCalendar file: %w", x.ICS, store.ErrInvalid)
@@ -135,7 +135,8 @@ func readFile(name string) (*schedfile.File, error) {
 	return schedfile.Parse(name, data)
 }
 
-// scheduleFiles returns the files of a path, sorted: itself, or what is in it.
+// scheduleFiles lists the schedule files in a directory in sorted order, or returns
+// path itself if it is not a readable directory.
 func scheduleFiles(path string) []string {
 	if path == "" {
 		return nil
@@ -153,7 +154,8 @@ func scheduleFiles(path string) []string {
 	return names
 }
 
-// footprint changes with the files of a path, with the others that are named, and with what sources say.
+// fingerprint returns a string that changes when a schedule file, a source or a
+// referenced file does.
 func footprint(path string, sources []*voice, named []string) string {
 	var b strings.Builder
 	for _, v := range sources {
@@ -165,8 +167,8 @@ func footprint(path string, sources []*voice, named []string) string {
 	return b.String()
 }
 
-// look returns what a file looks like without reading it. A symbolic link may be swapped for another one while time and size
-// are the same, so its target counts too.
+// fileFingerprint identifies a file's version without reading it. It includes the
+// symlink target, which can change while the size and modification time do not.
 func look(name string) string {
 	target, err := filepath.EvalSymlinks(name)
 	if err == nil {

@@ -19,16 +19,17 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A Plan are the schedules as they are or, once some declarations were applied, would be.
+// A Plan is a dry run: the schedules as they would be after applying declarations.
 type Plan struct {
 	Wall      int64
-	Schedules []forecast.Schedule // by ID
-	Refused   []forecast.Finding  // why something would not be applied
+	Schedules []forecast.Schedule // sorted by ID
+	Refused   []forecast.Finding  // declarations that would be rejected or ignored
 	Past      forecast.History
 }
 
-// Plan looks at all schedules, with those that as declares in their place. Before [Keeper.Start] there are only the declared
-// ones, and now is the time. The error joins what is wrong with the declarations.
+// Plan overlays the proposed declarations on the stored schedules. If the node has
+// not started, it uses only the declarations and takes now as the current time. The
+// error joins all problems with the files and sources.
 func (k *Keeper) Plan(ctx context.Context, as *Config, started bool, now int64) (*Plan, error) {
 	var files *Set // nil if there are none
 	if as.File != "" || len(as.Sources) > 0 {
@@ -99,8 +100,9 @@ func (p *Plan) records() iter.Seq[*store.Schedule] {
 	}
 }
 
-// takes reports whether a prospect takes the place of what exists in the plan, and notes why it would not be applied: one
-// of an older generation changes nothing, one that is refused is looked at all the same.
+// accept reports whether a candidate replaces the stored schedule in the plan, and
+// records why it would not be applied. Rejected candidates are included so that
+// they are linted; outdated and repeated declarations are not.
 func (p *Plan) takes(next *prospect) bool {
 	say := func(severity cron.Severity, text string) {
 		f := forecast.Finding{Schedule: next.sc.ID, Where: next.where()}
@@ -111,7 +113,7 @@ func (p *Plan) takes(next *prospect) bool {
 		say(cron.Fault, fmt.Sprintf(message.LintRejected, err))
 	}
 	if next.def.Only != 0 {
-		return true // a change by hand, and no declaration
+		return true // a manual edit
 	}
 
 	if old := next.old; old != nil && old.App == next.sc.App && old.Gen > next.sc.Gen {
@@ -125,8 +127,8 @@ func (p *Plan) takes(next *prospect) bool {
 	return true
 }
 
-// Unanswered returns an error that names the first schedules whose Go triggers give no answer, or are not here; nil if there
-// are none.
+// TriggerErrors reports up to ten schedules whose custom triggers are unavailable
+// on this node, or returns nil.
 func (p *Plan) Unanswered() error {
 	const most = 10
 	var faults []error
@@ -153,21 +155,21 @@ func (p *Plan) Unanswered() error {
 	return fmt.Errorf("%d schedules are left out: %w", n, errors.Join(faults...))
 }
 
-// A prospect is what a definition would be as a schedule.
+// A candidateSchedule is a definition that has been checked but not applied.
 type prospect struct {
 	def      *Definition
 	sc       store.Schedule
 	env      trigger.Env
-	old      *store.Schedule // of its ID; nil if there is none
-	refusals []error         // why it would not be taken, whatever its trigger
+	old      *store.Schedule // the stored schedule, if any
+	refusals []error         // validation errors, excluding those of the trigger
 }
 
-// again reports whether the schedule was declared so the last time: then it stays what it is.
+// unchanged reports whether the candidate repeats the last declaration.
 func (p *prospect) again() bool {
 	return p.old != nil && p.old.Declared == declarationSum(p.old, &p.sc, p.def.Canary)
 }
 
-// where returns the place of a definition of a file.
+// where returns the definition's file position, if any.
 func (p *prospect) where() string {
 	if p.def.At.File == "" {
 		return ""
@@ -175,7 +177,7 @@ func (p *prospect) where() string {
 	return p.def.At.String()
 }
 
-// schedule gives a prospect the place in time that applying it would.
+// schedule returns the candidate with the runtime state it would have if applied.
 func (p *prospect) schedule(wall, elapsed int64) forecast.Schedule {
 	now := clockTime(p.sc.Trigger.TickClock(), wall, elapsed)
 	if p.old != nil {
@@ -193,10 +195,10 @@ func (p *prospect) schedule(wall, elapsed int64) forecast.Schedule {
 	return sc
 }
 
-// prospects looks at definitions beside what the state and the options know.
+// candidates checks definitions against the state and the options.
 func (k *Keeper) prospects(ctx context.Context, c *Config, defs []*Definition, started bool) []prospect {
 	list := make([]prospect, len(defs))
-	anyTask := !started && k.cfg.NoTasks // nothing says which there are
+	anyTask := !started && k.cfg.NoTasks // nothing to check task names against
 	inCode := make(map[string]bool)
 	for _, d := range slices.Concat(k.cfg.Schedules, defs) {
 		inCode[d.Schedule.ID] = inCode[d.Schedule.ID] || d.At.File == ""
@@ -230,7 +232,7 @@ func (k *Keeper) prospects(ctx context.Context, c *Config, defs []*Definition, s
 		return list
 	}
 
-	// No look holds the state's lock for more records than a walk does.
+	// Work in batches to bound how long the state lock is held.
 	for from := 0; from < len(defs); from += cluster.MaxHeld {
 		to := min(from+cluster.MaxHeld, len(defs))
 		k.node.Replica.View(func(st *store.State) { look(st, list[from:to], defs[from:to]) })
@@ -238,7 +240,7 @@ func (k *Keeper) prospects(ctx context.Context, c *Config, defs []*Definition, s
 	return list
 }
 
-// meanings returns all schedules, by ID, with what their triggers mean.
+// compileAll returns all schedules with their compiled triggers, sorted by ID.
 func (k *Keeper) meanings(ctx context.Context) ([]forecast.Schedule, error) {
 	calendars := make(map[string]*store.Calendar)
 	for c := range node.Walk(k.node, (*store.State).AllCalendars) {
@@ -265,10 +267,10 @@ func (k *Keeper) meanings(ctx context.Context) ([]forecast.Schedule, error) {
 	return all, nil
 }
 
-// maxLately is how many runs of the history the linter looks at.
+// maxRecentRuns limits the history that the linter scans.
 const maxLately = 10_000
 
-// Lately returns, by schedule, how long the longest of its last runs took.
+// RecentDurations returns each schedule's longest recent successful run.
 func (k *Keeper) Lately(ctx context.Context) (map[string]time.Duration, error) {
 	took := make(map[string]time.Duration)
 	n := 0

@@ -12,15 +12,14 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Put creates a schedule, or changes the one of this ID to the definition. Its next tick is counted from now. Its Go trigger is
-// waited for as long as the definition's patience lasts.
+// Put creates or replaces a schedule, computing its next tick from now.
 //
-// Errors: [store.ErrInvalid]; [store.ErrConflict] if the schedule is not of the wanted version; [triggereval.ErrUnavailable]; those of
-// every call.
+// Errors include [store.ErrInvalid], [store.ErrConflict] on a version mismatch, and
+// [triggereval.ErrUnavailable].
 func (k *Keeper) Put(ctx context.Context, d *Definition) error {
 	put := d.PutSchedule
 	put.Author = cmp.Or(put.Author, k.cfg.Author())
-	if err := k.node.Replica.AwaitOwnWrites(ctx); err != nil { // a calendar that was just set must be found
+	if err := k.node.Replica.AwaitOwnWrites(ctx); err != nil { // observe recently set calendars
 		return err
 	}
 	if err := k.knowsSteps(d); err != nil {
@@ -45,8 +44,8 @@ func (k *Keeper) Put(ctx context.Context, d *Definition) error {
 		return err
 	}
 
-	// With thousands of schedules, an entry for each would make every start slow. A lone node knows that it can do without; one
-	// of several may not have seen yet what others have changed.
+	// Skipping no-op writes speeds up startup with thousands of schedules. It is
+	// safe only on a single node, whose state cannot be stale.
 	if idle && k.node.Replica.SingleNode() {
 		return nil
 	}
@@ -54,13 +53,13 @@ func (k *Keeper) Put(ctx context.Context, d *Definition) error {
 	wall, elapsed := k.node.Replica.Now()
 	put.Next = rule.Next(clockTime(put.Schedule.Trigger.TickClock(), wall, elapsed))
 	err = k.node.Replica.Call(ctx, store.Command{Kind: store.KindPutSchedule, Schedule: &put})
-	if err == nil && put.Next == 0 && !put.Again(old) { // no error: code may keep a schedule that is over
+	if err == nil && put.Next == 0 && !put.Again(old) { // not an error: code may declare a finished schedule
 		k.log.Warn("schedule has no tick: all its times have passed, or are excluded", keyScheduleID, put.Schedule.ID)
 	}
 	return err
 }
 
-// knowsSteps refuses steps of unknown tasks. The state looks only at the task of the schedule.
+// checkStepTasks rejects steps with unknown tasks, which State.Apply does not check.
 func (k *Keeper) knowsSteps(d *Definition) (err error) {
 	if d.steps != nil {
 		k.node.Replica.View(func(st *store.State) { err = d.knowsTasks(st.KnownTask) })
@@ -68,7 +67,8 @@ func (k *Keeper) knowsSteps(d *Definition) (err error) {
 	return err
 }
 
-// putCustom is Put of a schedule with a Go trigger, which is not asked if the schedule keeps its next tick.
+// putCustom implements Put for a custom trigger, which it calls only if the next
+// tick must be recomputed.
 func (k *Keeper) putCustom(ctx context.Context, put *store.PutSchedule, patience time.Duration) error {
 	var old *store.Schedule
 	k.node.Replica.View(func(st *store.State) {
@@ -78,12 +78,12 @@ func (k *Keeper) putCustom(ctx context.Context, put *store.PutSchedule, patience
 		same := *put
 		same.Keep = true
 		err := k.node.Replica.Call(ctx, store.Command{Kind: store.KindPutSchedule, Schedule: &same})
-		if put.Only != 0 || !errors.Is(err, store.ErrConflict) { // otherwise it has changed meanwhile
+		if put.Only != 0 || !errors.Is(err, store.ErrConflict) { // after a concurrent change, recompute the tick
 			return err
 		}
 	}
 
-	// A trial changes only what runs, so its schedule keeps the ticks.
+	// A canary never changes the trigger.
 	if put.Canary == nil {
 		next, err := k.node.Triggers.FirstTick(ctx, &put.Schedule, patience)
 		if err != nil {
@@ -94,10 +94,9 @@ func (k *Keeper) putCustom(ctx context.Context, put *store.PutSchedule, patience
 	return k.node.Replica.Call(ctx, store.Command{Kind: store.KindPutSchedule, Schedule: put})
 }
 
-// Change changes some fields of a schedule, which are named as in schedule files, and makes a schedule that is missing. version
-// is the version to change; 0 is any.
-//
-// Errors: those of [Keeper.Put]; [store.ErrNotFound] if a version is wanted of a schedule that is not there.
+// Change updates or creates a schedule from a JSON object of schedule file fields.
+// A nonzero version must match that of an existing schedule. It returns
+// [store.ErrNotFound] or an error from [Reconciler.Put].
 func (k *Keeper) Change(ctx context.Context, id string, version uint64, fields []byte, author, note string) error {
 	for {
 		d, was, err := k.Draft(id, version, fields)
@@ -106,8 +105,7 @@ func (k *Keeper) Change(ctx context.Context, id string, version uint64, fields [
 		}
 		d.Author, d.Note = author, cmp.Or(note, d.Note)
 
-		// The fields that are not named are those that the schedule had when it was read. If somebody has changed it since, and
-		// any version will do, it is read again.
+		// Retry the read-modify-write on a conflict, unless the version is pinned.
 		err = k.Put(ctx, d)
 		if version != 0 || !errors.Is(err, store.ErrConflict) || ctx.Err() != nil || !k.moved(id, was) {
 			return err
@@ -115,7 +113,8 @@ func (k *Keeper) Change(ctx context.Context, id string, version uint64, fields [
 	}
 }
 
-// Draft returns what [Keeper.Change] would put in the place of a schedule, and that schedule, nil if there is none.
+// Draft returns the definition that [Reconciler.Change] would store, and the
+// current schedule, if any.
 func (k *Keeper) Draft(id string, version uint64, fields []byte) (d *Definition, was *store.Schedule, err error) {
 	k.node.Replica.View(func(st *store.State) { was = st.Schedule(id) })
 	if was == nil && version != 0 {
@@ -131,7 +130,7 @@ func (k *Keeper) Draft(id string, version uint64, fields []byte) (d *Definition,
 	return d, was, nil
 }
 
-// moved reports whether a schedule is of another version than it was.
+// changedSince reports whether the stored schedule's version differs from old's.
 func (k *Keeper) moved(id string, was *store.Schedule) (moved bool) {
 	k.node.Replica.View(func(st *store.State) {
 		is := st.Schedule(id)
@@ -140,10 +139,9 @@ func (k *Keeper) moved(id string, was *store.Schedule) (moved bool) {
 	return moved
 }
 
-// Rollback makes a kept version's definition the schedule's newest version. One that is on trial is reverted if the version to
-// go back to is the one in force.
-//
-// Errors: [store.ErrNotFound]; those of [Keeper.Put].
+// Rollback restores a retained version as a new version. Rolling back to the active
+// definition reverts a running canary. It returns [store.ErrNotFound] or an error
+// from [Reconciler.Put].
 func (k *Keeper) Rollback(ctx context.Context, id string, version uint64, author, note string) error {
 	rows, err := k.Versions(id)
 	if err != nil {
@@ -172,7 +170,7 @@ func (k *Keeper) Rollback(ctx context.Context, id string, version uint64, author
 	return k.Put(ctx, d)
 }
 
-// EndTrial ends the trial of a schedule's version, which takes the schedule over or runs no more ticks.
+// EndCanary promotes or reverts a schedule's canary.
 func (k *Keeper) EndTrial(ctx context.Context, id string, promote bool, author string) error {
 	end := &store.EndCanary{Schedule: id, Promote: promote, Author: cmp.Or(author, k.cfg.Author())}
 	return k.node.Replica.Call(ctx, store.Command{Kind: store.KindCanary, Canary: end})

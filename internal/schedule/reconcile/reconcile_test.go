@@ -14,11 +14,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// shop is what the options of an application say for all schedules.
 var shop = reconcile.Config{App: "shop", Generation: 7, Zone: "Europe/Berlin", MaxPayload: 100}
 
-// The fields of a schedule are all there is to it: an application with other defaults makes the same one from them.
-func TestFields_make_the_same_schedule_elsewhere(t *testing.T) {
+func TestFields_RoundTripWithDifferentDefaults(t *testing.T) {
 	other := reconcile.Config{App: "other", Zone: "Asia/Shanghai", MaxPayload: 1000}
 	for _, fields := range []string{
 		`{"task": "report", "cron": "0 9 * * MON-FRI"}`,
@@ -40,14 +38,14 @@ func TestFields_make_the_same_schedule_elsewhere(t *testing.T) {
 				t.Fatalf("%s: %v", written, err)
 			}
 			if !store.SameDefinition(&made.Schedule, &again.Schedule) {
-				t.Errorf("the other one differs (-want +got):\n%s", cmp.Diff(string(written), string(reconcile.Fields(&again.Schedule))))
+				t.Errorf("definition after round trip (-want +got):\n%s", cmp.Diff(string(written), string(reconcile.Fields(&again.Schedule))))
 			}
 		})
 	}
 }
 
-// A change names some fields. All others stay as they are, also where the options have another default now.
-func TestConfig_Change_leaves_other_fields_alone(t *testing.T) {
+// Omitted fields keep their values even if the defaults have changed.
+func TestChange_PreservesOmittedFields(t *testing.T) {
 	made, err := shop.Change("id", nil, []byte(`{"task": "report", "cron": "0 9 * * *", "overlap": "allow", "timeout": "5m"}`))
 	if err != nil {
 		t.Fatal(err)
@@ -65,7 +63,7 @@ func TestConfig_Change_leaves_other_fields_alone(t *testing.T) {
 	}
 }
 
-func TestConfig_Change_says_what_is_wrong(t *testing.T) {
+func TestChange_RejectsInvalidFields(t *testing.T) {
 	for _, tc := range []struct{ fields, want string }{
 		{`{"task": "report"}`, "want one of cron, every, after, after_all, times and custom"},
 		{`{"task": "report", "cron": "@daily", "every": "1h"}`, "want one of cron, every, after, after_all, times and custom"},
@@ -87,7 +85,7 @@ func TestConfig_Change_says_what_is_wrong(t *testing.T) {
 	}
 }
 
-// Any file of a folder may name the owner. It owns the schedules of all files.
+// The owner set in one file applies to the whole directory.
 func TestConfig_ReadFiles(t *testing.T) {
 	folder := t.TempDir()
 	write := func(name, text string) {
@@ -108,20 +106,20 @@ func TestConfig_ReadFiles(t *testing.T) {
 	for _, d := range set.Definitions {
 		got = append(got, d.Schedule.ID+" by "+d.Author)
 	}
-	// The application is at generation 7, which is later than the one of the files.
+	// The application's generation, 7, is higher than the file's.
 	if diff := cmp.Diff([]string{"one by ops/7", "two by ops/7"}, got); diff != "" || !set.Prune {
 		t.Errorf("prune %v; schedules (-want +got):\n%s", set.Prune, diff)
 	}
 
-	// Each fault says where it is, and the good entries do not hide the bad ones.
+	// Every error is reported with its position.
 	write("c.yaml", "owner: dev\nschedules:\n  - {id: one, task: report, cron: '@daily'}\n  - {id: three, task: report}\n")
 	_, err = shop.ReadFiles(folder)
 	if !errors.Is(err, store.ErrDuplicate) || !errors.Is(err, store.ErrConflict) || !errors.Is(err, store.ErrInvalid) {
-		t.Errorf("got %v, want a second owner, a second schedule of one ID, and a schedule without a trigger", err)
+		t.Errorf("ReadFiles = %v, want ErrDuplicate, ErrConflict and ErrInvalid", err)
 	}
 	for _, place := range []string{"c.yaml:1:8: ", "c.yaml:3:10: ", "c.yaml:4:5: "} {
 		if err == nil || !strings.Contains(err.Error(), place) {
-			t.Errorf("got %v, want a fault at %s", err, place)
+			t.Errorf("ReadFiles = %v, want an error at %s", err, place)
 		}
 	}
 }
@@ -135,8 +133,8 @@ func TestBackoff_Retry(t *testing.T) {
 		in   reconcile.Backoff
 		want store.Retry
 	}{
-		{"a zero field has its default", reconcile.Backoff{}, usual},
-		{"the longest delay is no shorter than the first", reconcile.Backoff{Initial: 2 * time.Hour}, slow},
+		{"zero fields use defaults", reconcile.Backoff{}, usual},
+		{"Max is at least Initial", reconcile.Backoff{Initial: 2 * time.Hour}, slow},
 	} {
 		if got, err := tc.in.Retry(); err != nil || got != tc.want {
 			t.Errorf("%s: got %+v, %v; want %+v", tc.name, got, err, tc.want)

@@ -12,21 +12,20 @@ import (
 	"github.com/escapement-go/scheduler/internal/schedule/triggereval"
 )
 
-// A Source is a function of the application that returns what a file of schedules would have in it.
+// A Source is an application function that returns a schedule file's contents.
 type Source struct {
 	Name string
 	Read func(ctx context.Context) ([]byte, error)
 }
 
-// askAgain is how often sources are asked.
 const askAgain = 10 * time.Second
 
-// A voice is a source and the last that it has said.
+// A cachedSource is a Source with its last successful result.
 type voice struct {
 	Source
 	said    []byte
-	changes int         // of said; 0: it has said nothing yet
-	calling chan answer // of a call that has not returned; nil if there is none
+	changes int         // changes to data; 0 until first loaded
+	calling chan answer // result of the call in progress, if any
 }
 
 type answer struct {
@@ -42,19 +41,20 @@ func voices(sources []Source) []*voice {
 	return list
 }
 
-// askAll asks all sources at the same time, and waits for none too long. What is wrong with one leaves its last answer as it was.
+// refreshSources calls the sources concurrently, with a timeout. A source that
+// fails keeps its previous data.
 func askAll(ctx context.Context, all []*voice) error {
 	ctx, cancel := context.WithTimeout(ctx, triggereval.Patience)
 	defer cancel()
 	for _, v := range all {
 		select {
-		case <-v.calling: // it has come too late, and what it says may be out of date
+		case <-v.calling: // discard the stale result of a timed-out call
 			v.calling = nil
 		default:
 		}
-		if v.calling == nil { // a function that hangs is not called again
+		if v.calling == nil { // never call a hung source again
 			v.calling = make(chan answer, 1)
-			go func(to chan<- answer) { to <- v.call(ctx) }(v.calling) // ends when the function returns; nobody waits for that
+			go func(to chan<- answer) { to <- v.call(ctx) }(v.calling) // abandoned if it hangs
 		}
 	}
 
@@ -86,16 +86,16 @@ func (v *voice) call(ctx context.Context) (a answer) {
 	if a.err == nil && ctx.Err() != nil {
 		a.err = fmt.Errorf("its answer has come too late: %w", ctx.Err())
 	}
-	a.data = bytes.Clone(a.data) // the function may use its buffer again
+	a.data = bytes.Clone(a.data) // the source may reuse its buffer
 	return a
 }
 
-// silent reports whether a source has said nothing yet, so that nobody knows what it declares.
+// anyUnloaded reports whether some source has never succeeded.
 func silent(all []*voice) bool {
 	return slices.ContainsFunc(all, func(v *voice) bool { return v.changes == 0 })
 }
 
-// places names the files and the sources.
+// origins lists the file path and source names, for logging.
 func (c *Config) places() string {
 	var names []string
 	if c.File != "" {

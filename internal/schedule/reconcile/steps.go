@@ -9,18 +9,18 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// StepsTask is the task of schedules that have steps in the place of a task. Its input are the steps, as [Fields] has them, and
-// every node has its handler, which only asks for them. So a schedule with steps is like any other one: a run has the steps
-// that the schedule had when it began, whatever becomes of the file.
+// StepsTask is the built-in task that runs a schedule's steps, which are its input.
+// Every node handles it. Because the input is copied into each run, editing the
+// schedule does not affect runs in progress.
 const StepsTask = "schedule.steps"
 
-// Steps are what a run of [StepsTask] is to ask for.
+// Steps is the decoded input of [StepsTask].
 type Steps struct {
-	All    []Step // each after those that it needs, and else as they were written
-	Result string // the step whose result is the run's: the last one that was written, except for those at the end
+	All    []Step // in dependency order, then file order
+	Result string // last non-cleanup step in the file; provides the run's result
 }
 
-// A Step is one of them. It has the input of its own, or the result of the step From.
+// A Step is a workflow step. Its input is Input, or the result of step From.
 type Step struct {
 	Name, From string
 	Needs      []string
@@ -30,26 +30,26 @@ type Step struct {
 	Input      []byte
 	Meta       []store.Pair
 
-	task schedfile.Pos // where its task is written
+	task schedfile.Pos // position of the task field
 }
 
-// ReadSteps reads the input of a run of [StepsTask].
+// ReadSteps decodes the input of [StepsTask].
 func ReadSteps(input []byte) (*Steps, error) {
 	entry, err := schedfile.ParseFields("steps", input)
 	if err != nil {
 		return nil, err
 	}
-	return new(Config).steps(entry) // nothing is left to the defaults of tasks
+	return new(Config).steps(entry) // task defaults were applied when encoding
 }
 
-// steps converts the steps of an entry to what is stored. Each error says where it is.
+// steps validates and orders a schedule's steps. Errors include their position.
 func (c *Config) steps(e *schedfile.Schedule) (*Steps, error) {
 	if len(e.Steps) == 0 {
 		return nil, &schedfile.Error{Pos: e.At("steps"), Err: fmt.Errorf("no steps: %w", store.ErrInvalid)}
 	}
 	out := new(Steps)
 	known := make(map[string]*Step, len(e.Steps))
-	order := dag.New() // keeps the order in which they are written, as far as it can
+	order := dag.New() // preserves file order where possible
 	for _, written := range e.Steps {
 		s, err := c.step(written)
 		if err != nil {
@@ -89,7 +89,7 @@ func stepFault(s *schedfile.Step, field string, err error) error {
 	return &schedfile.Error{Pos: s.At(field), Err: err}
 }
 
-// connect notes that a step needs another one.
+// connect records that s depends on the step named need.
 func connect(order *dag.Graph, known map[string]*Step, s *schedfile.Step, field, need string) error {
 	other := known[need]
 	switch {
@@ -104,7 +104,7 @@ func connect(order *dag.Graph, known map[string]*Step, s *schedfile.Step, field,
 	return nil
 }
 
-// step converts one of them.
+// step validates a step and resolves its run options.
 func (c *Config) step(written *schedfile.Step) (*Step, error) {
 	if err := Name("step name", written.Name); err != nil {
 		return nil, stepFault(written, "name", err)
@@ -122,11 +122,10 @@ func (c *Config) step(written *schedfile.Step) (*Step, error) {
 		return nil, stepFault(written, "input", fmt.Errorf("step %q: want from or input: %w", s.Name, store.ErrInvalid))
 	}
 
-	// What runs is said in the same fields for a step and for a schedule.
 	var sc store.Schedule
 	known := c.task(written.Task)
 	if s.From != "" {
-		known = &Task{Spec: known.Spec, Meta: known.Meta, Reads: readsAll} // nobody knows the result yet
+		known = &Task{Spec: known.Spec, Meta: known.Meta, Reads: readsAll} // the input is unknown until run time
 	}
 	if err := (&entry{Schedule: &schedfile.Schedule{Work: written.Work}}).work(&sc, known, written.Task); err != nil {
 		return nil, err
@@ -135,7 +134,7 @@ func (c *Config) step(written *schedfile.Step) (*Step, error) {
 	return s, nil
 }
 
-// stepFields are those of a step in a schedule file.
+// stepFields is a step in the schedule file format, without its run options.
 type stepFields struct {
 	Name     string   `json:"name"`
 	From     string   `json:"from,omitempty"`
@@ -146,7 +145,7 @@ type stepFields struct {
 	workFields
 }
 
-// encode returns the steps as the input of a run, in the order in which they are written.
+// encode returns the input of [StepsTask], with the steps in file order.
 func (s *Steps) encode(written []*schedfile.Step) ([]byte, error) {
 	all := make(map[string]*Step, len(s.All))
 	for i := range s.All {
@@ -170,9 +169,9 @@ func (s *Steps) encode(written []*schedfile.Step) ([]byte, error) {
 	return json.Marshal(input)
 }
 
-// knowsTasks returns an error that names the first task that a definition asks for and nobody knows, nil if there is none.
+// checkTasks returns an error for the first unknown task that d uses.
 func (d *Definition) knowsTasks(known func(task string) bool) error {
-	if task := d.Schedule.Spec.Task; task != StepsTask && !known(task) { // each process has its handler
+	if task := d.Schedule.Spec.Task; task != StepsTask && !known(task) { // StepsTask is built in
 		return fmt.Errorf("%w %q", store.ErrUnknownTask, task)
 	}
 	if d.steps == nil {

@@ -13,11 +13,11 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// cronDialect is what [Cron] reads: five fields or, with seconds first, six.
+// cronDialect is the default: five fields, or six with leading seconds.
 const cronDialect = cron.Standard&^cron.Every | cron.OptionalSeconds | cron.DialectVersion<<24
 
-// Cron returns the trigger of an expression. "@every 90s" gives an interval. What is wrong with other expressions,
-// [Trigger] finds: it depends on the dialect.
+// Cron returns a cron trigger, or an interval for "@every". Other expressions are
+// validated by [CheckTrigger], once the dialect is set.
 func Cron(expr string) (store.Trigger, error) {
 	if strings.HasPrefix(strings.TrimSpace(expr), "@every") {
 		e, err := cron.Parse(expr)
@@ -29,20 +29,20 @@ func Cron(expr string) (store.Trigger, error) {
 	return store.Trigger{Kind: store.TriggerCron, Expr: expr, Dialect: uint32(cronDialect), Version: cron.DialectVersion}, nil
 }
 
-// SetDialect sets how the expression of a trigger is read.
+// SetDialect sets a cron trigger's dialect.
 func SetDialect(t *store.Trigger, d cron.Dialect) error {
 	switch {
 	case t.Kind == store.TriggerCron:
-		stored := (d &^ cron.Every).Pinned() // of @every Cron makes an interval
+		stored := (d &^ cron.Every).Pinned() // Cron converts @every to an interval
 		t.Dialect, t.Version = uint32(stored), uint32(stored.Version())
-	case t.Kind == store.TriggerEvery && d.Has(cron.Every): // it may be such an interval
+	case t.Kind == store.TriggerEvery && d.Has(cron.Every): // may have come from @every
 	default:
 		return fmt.Errorf("dialect %v: only cron expressions have one: %w", d, store.ErrInvalid)
 	}
 	return nil
 }
 
-// Times returns the trigger of a list of times.
+// Times returns a trigger that fires at the given times.
 func Times(times []time.Time) (store.Trigger, error) {
 	t := store.Trigger{Kind: store.TriggerTimes}
 	if len(times) == 0 {
@@ -59,7 +59,7 @@ func Times(times []time.Time) (store.Trigger, error) {
 	return t, nil
 }
 
-// AfterAll returns the trigger of a schedule that ticks after others.
+// AfterAll returns a trigger that fires once the given schedules have succeeded.
 func AfterAll(ids []string) (store.Trigger, error) {
 	t := store.Trigger{Kind: store.TriggerAfterAll, After: slices.Compact(slices.Sorted(slices.Values(ids)))}
 	if len(ids) == 0 {
@@ -73,7 +73,7 @@ func AfterAll(ids []string) (store.Trigger, error) {
 	return t, nil
 }
 
-// Custom returns the trigger of a Go function with parameters, which have to have a JSON form.
+// Custom returns a custom trigger. params must be encodable as JSON.
 func Custom(name string, params any) (store.Trigger, error) {
 	t := store.Trigger{Kind: store.TriggerCustom, Name: name}
 	if err := Name("trigger name", name); err != nil {
@@ -87,7 +87,7 @@ func Custom(name string, params any) (store.Trigger, error) {
 	return t, nil
 }
 
-// Trigger reports what no scheduler could accept. Which calendars and Go triggers there are, is known to a scheduler alone.
+// CheckTrigger validates t, assuming that its calendars and custom trigger exist.
 func Trigger(t *store.Trigger) error {
 	every := time.Duration(t.Every)
 	interval := t.Kind == store.TriggerEvery || t.Kind == store.TriggerDelay
@@ -114,7 +114,7 @@ func Trigger(t *store.Trigger) error {
 	return err
 }
 
-// Fires returns an error for a cron expression that no time fits.
+// CheckFires rejects a cron expression that never matches.
 func Fires(rule *trigger.Rule, t *store.Trigger) error {
 	if c := rule.Cron(); c != nil && c.Next(time.Unix(0, 0)).IsZero() {
 		return fmt.Errorf("cron %q never fires: %w", t.Expr, store.ErrInvalid)
@@ -122,31 +122,32 @@ func Fires(rule *trigger.Rule, t *store.Trigger) error {
 	return nil
 }
 
-// Fires returns an error for a definition whose expression no time fits. Other faults are found elsewhere.
+// CheckFires rejects a cron expression that never matches, ignoring other errors.
 func (d *Definition) Fires() error {
 	if d.Refused {
 		return nil
 	}
 	rule, err := triggereval.Compile(&d.Schedule.Trigger, anywhere(d.Schedule.ID))
 	if err != nil {
-		return nil //nolint:nilerr // Check and Settle have told, or the zone is known to others
+		return nil //nolint:nilerr // reported by Check, or the zone exists on other nodes
 	}
 	return Fires(rule, &d.Schedule.Trigger)
 }
 
-// inZone gives a cron expression a zone if it names none.
+// setDefaultZone sets the zone of a cron trigger that has none.
 func inZone(t *store.Trigger, id, zone string) {
 	if zone == "" || t.Zone != "" {
 		return
 	}
 	expr, err := trigger.Expr(t, id)
-	if err != nil || expr.AST().Zone != "" { // it is no cron expression, or has a prefix
+	if err != nil || expr.AST().Zone != "" { // not cron, or has a TZ= prefix
 		return
 	}
 	t.Zone = zone
 }
 
-// anywhere stands for what a scheduler has, where none runs: every calendar, which is empty, and every Go trigger.
+// stubEnv allows validation without a scheduler. Every calendar and custom trigger
+// exists in it, and is empty.
 func anywhere(id string) trigger.Env {
 	return trigger.Env{ID: id, Calendar: anyCalendar, Custom: func(string, []byte) (cron.Schedule, error) { return never{}, nil }}
 }
@@ -157,7 +158,7 @@ type never struct{}
 
 func (never) Next(time.Time) time.Time { return time.Time{} }
 
-// instant returns a time as it is shown; 0 is the zero time.
+// instant converts Unix nanoseconds to UTC, and 0 to the zero Time.
 func instant(ns int64) time.Time {
 	if ns == 0 {
 		return time.Time{}

@@ -1,4 +1,4 @@
-// Package schedfile reads files of schedules, YAML or JSON, and says of each fault
-// in which line and column it is. What the values mean is for its caller to say.
-// Their form is published as schedules.schema.json beside this package.
+// Package schedfile parses YAML and JSON schedule files, reporting each error with
+// its line and column. Semantic validation is left to the caller. The format is
+// published as schedules.schema.json.
 package schedfile

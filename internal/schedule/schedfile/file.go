@@ -17,14 +17,14 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// MaxBytes is the size past which a file is refused. No more of it is read.
+// MaxBytes is the maximum size of a schedule file.
 const MaxBytes = 4 << 20
 
-// Read reads at most limit bytes of a regular file, and one more to tell that it has more.
+// Read reads up to limit+1 bytes of a regular file, so that the caller can detect
+// an oversized one.
 func Read(name string, limit int64) ([]byte, error) { return read(os.OpenFile, name, limit) }
 
-// ReadWithin is Read of a file in a folder, or below it. A path that leads out of the folder is an error, also by a
-// symbolic link.
+// ReadWithin is like Read, but rejects paths and symlinks that escape dir.
 func ReadWithin(folder, name string, limit int64) ([]byte, error) {
 	root, err := os.OpenRoot(folder)
 	if err != nil {
@@ -35,7 +35,7 @@ func ReadWithin(folder, name string, limit int64) ([]byte, error) {
 }
 
 func read(open func(name string, flag int, perm os.FileMode) (*os.File, error), name string, limit int64) ([]byte, error) {
-	f, err := open(name, os.O_RDONLY|syscall.O_NONBLOCK, 0) // opening a pipe would wait for who writes to it
+	f, err := open(name, os.O_RDONLY|syscall.O_NONBLOCK, 0) // opening a FIFO would otherwise block
 	if err != nil {
 		return nil, err
 	}
@@ -50,7 +50,7 @@ func read(open func(name string, flag int, perm os.FileMode) (*os.File, error), 
 	return data, errors.Join(err, f.Close())
 }
 
-// A Pos is a place in a file; lines and columns are counted from 1.
+// A Pos is a position in a file. Lines and columns start at 1.
 type Pos struct {
 	File         string
 	Line, Column int
@@ -59,19 +59,19 @@ type Pos struct {
 // String returns "file:line:column".
 func (p Pos) String() string { return fmt.Sprintf("%s:%d:%d", p.File, p.Line, p.Column) }
 
-// An Error is a fault at a place.
+// An Error is a validation error with its position.
 type Error struct {
 	Pos   Pos
 	Err   error
-	Field string // of a schedule, in which the fault is; "" if it is in none, or in several
+	Field string // the invalid schedule field, if there is exactly one
 }
 
 func (e *Error) Error() string { return fmt.Sprintf("%v: %v", e.Pos, e.Err) }
 
-// Unwrap returns the fault.
+// Unwrap returns Err.
 func (e *Error) Unwrap() error { return e.Err }
 
-// A File is what a file says.
+// A File is a parsed schedule file.
 type File struct {
 	OwnerAt    Pos
 	Owner      string
@@ -80,11 +80,10 @@ type File struct {
 	Schedules  []*Schedule
 }
 
-// A Schedule is an entry of a file. Strings are as they were written; zero values were
-// not.
+// A Schedule is an entry in a schedule file. Omitted fields are zero.
 type Schedule struct {
 	Work
-	Steps []*Step // in the place of a task
+	Steps []*Step // instead of a task
 
 	Custom                  *Custom
 	ID, Cron, Dialect       string
@@ -102,13 +101,13 @@ type Schedule struct {
 	Note                    string
 }
 
-// Custom is a Go trigger.
+// Custom refers to a registered custom trigger.
 type Custom struct {
 	Name   string
 	Params []byte // JSON; nil if there are none
 }
 
-// Canary is a trial of what the schedule runs.
+// Canary configures the gradual rollout of a change.
 type Canary struct {
 	Share      float64
 	Failures   int
@@ -116,21 +115,21 @@ type Canary struct {
 	Runs       int
 }
 
-// Except is an exclusion: one of its forms.
+// Except is an exclusion. A valid one sets the fields of only one form.
 type Except struct {
 	Pos      Pos
 	Days     []string
 	Calendar string
-	ICS      string // the path of a file, or what is in it: see Inline
+	ICS      string // file path or inline data
 	From, To time.Time
 	Window   string // a cron expression
 	Length   time.Duration
 }
 
-// Inline reports whether an iCalendar file is written out, and not named.
+// Inline reports whether ICS holds iCalendar data rather than a path.
 func (x *Except) Inline() bool { return strings.Contains(x.ICS, "BEGIN:VCALENDAR") }
 
-// Parse reads a file. The error joins all faults, each an [*Error].
+// Parse parses a schedule file. The error joins [*Error] values.
 func Parse(name string, data []byte) (*File, error) {
 	p := &parser{name: name, anchors: make(map[*yaml.Node]int)}
 	doc, err := p.document(data)
@@ -155,12 +154,12 @@ func Parse(name string, data []byte) (*File, error) {
 	return f, nil
 }
 
-// document returns the value that a text holds.
+// document returns the root node of a YAML or JSON document.
 func (p *parser) document(data []byte) (*yaml.Node, error) {
 	if len(data) > MaxBytes {
 		return nil, &Error{Pos: Pos{p.name, 1, 1}, Err: fmt.Errorf("the file has more than %d bytes", MaxBytes)}
 	}
-	if json.Valid(data) && utf8.Valid(data) { // other bytes would be replaced, and YAML refuses them
+	if json.Valid(data) && utf8.Valid(data) { // encoding/json would replace invalid UTF-8; YAML rejects it
 		return newTree(data, true).value(""), nil
 	}
 	dec := yaml.NewDecoder(bytes.NewReader(data))
@@ -179,7 +178,7 @@ func (p *parser) document(data []byte) (*yaml.Node, error) {
 		return nil, p.syntax(err)
 	}
 
-	// Before anything follows an alias, the size of what all of them stand for is known.
+	// Check the expanded size before following any alias.
 	if p.weigh(&doc); len(p.faults) > 0 {
 		return nil, p.faults[0]
 	}
@@ -187,7 +186,8 @@ func (p *parser) document(data []byte) (*yaml.Node, error) {
 	return doc.Content[0], nil
 }
 
-// keepDays makes texts of what YAML takes for times. JSON has none, and of the day 2026-01-31 in an input it would make 2026-01-31T00:00:00Z.
+// timestampsToStrings keeps YAML from turning an input such as 2026-01-31 into
+// 2026-01-31T00:00:00Z.
 func keepDays(n *yaml.Node) {
 	if n.Tag == "!!timestamp" {
 		n.Tag = "!!str"
@@ -197,14 +197,14 @@ func keepDays(n *yaml.Node) {
 	}
 }
 
-// parser gathers faults.
+// A parser converts YAML nodes and collects all errors.
 type parser struct {
 	name    string
-	nulls   bool   // a field of a schedule may be null
-	field   string // of a schedule, that is being read
+	nulls   bool   // allow null fields
+	field   string // current top-level field of a schedule
 	faults  []error
-	anchors map[*yaml.Node]int // what each comes to, see weigh
-	aliased int                // what all aliases so far stand for
+	anchors map[*yaml.Node]int // expanded size of each anchor
+	aliased int                // total expanded size of the aliases so far
 }
 
 func (p *parser) pos(n *yaml.Node) Pos { return Pos{p.name, n.Line, n.Column} }
@@ -213,7 +213,7 @@ func (p *parser) fault(n *yaml.Node, err error) {
 	p.faults = append(p.faults, &Error{Pos: p.pos(n), Err: err, Field: p.field})
 }
 
-// syntax turns an error of the YAML library, which has the line in its text, into a fault.
+// yamlSyntaxError extracts the line number from the YAML library's message.
 func (p *parser) syntax(err error) error {
 	at := Pos{p.name, 1, 1}
 	var rest string
@@ -224,7 +224,7 @@ func (p *parser) syntax(err error) error {
 	return &Error{Pos: at, Err: err}
 }
 
-// schedule reads an entry, which must have the wanted fields.
+// schedule parses an entry and checks that the required fields are present.
 func (p *parser) schedule(n *yaml.Node, wanted ...string) *Schedule {
 	s := new(Schedule)
 	text := func(to *string) func(*yaml.Node) { return func(n *yaml.Node) { *to = p.text(n) } }
@@ -305,7 +305,7 @@ func (p *parser) except(n *yaml.Node) Except {
 	return x
 }
 
-// fields reads a mapping; a key that is not known, or comes twice, is a fault.
+// fields parses a mapping, rejecting unknown and duplicate keys.
 func (p *parser) fields(n *yaml.Node, known map[string]func(*yaml.Node)) {
 	if n = follow(n); n.Kind != yaml.MappingNode {
 		p.fault(n, errors.New("want a mapping"))
@@ -329,14 +329,14 @@ func (p *parser) fields(n *yaml.Node, known map[string]func(*yaml.Node)) {
 	}
 }
 
-// Aliases of lists of aliases grow with the product. What all of them stand for may come to maxAliased bytes, with perValue
-// for each value beside its text.
+// Nested aliases expand exponentially, so their total size is limited to maxAliased
+// bytes. Each value counts as its length plus perValue.
 const (
 	maxAliased = 1 << 20
 	perValue   = 16
 )
 
-// weigh returns about how many bytes a value comes to with everything written out that its aliases stand for.
+// expandedSize estimates the size of n in bytes with all aliases expanded.
 func (p *parser) weigh(n *yaml.Node) int {
 	size := perValue + len(n.Value)
 	if n.Kind == yaml.AliasNode {
@@ -361,7 +361,6 @@ func (p *parser) weigh(n *yaml.Node) int {
 	return size
 }
 
-// follow returns what an alias stands for.
 func follow(n *yaml.Node) *yaml.Node {
 	if n.Kind == yaml.AliasNode {
 		return n.Alias
@@ -377,7 +376,7 @@ func (p *parser) items(n *yaml.Node) []*yaml.Node {
 	return n.Content
 }
 
-// list reads a list of texts.
+// list parses a list of strings.
 func (p *parser) list(n *yaml.Node) (all []string) {
 	for _, item := range p.items(n) {
 		all = append(all, p.text(item))
@@ -417,7 +416,6 @@ func (p *parser) duration(n *yaml.Node) time.Duration {
 	return d
 }
 
-// timeout reads a duration, or none: the longest that there is.
 func (p *parser) timeout(n *yaml.Node) time.Duration {
 	if follow(n).Value == "none" {
 		return math.MaxInt64
@@ -441,7 +439,6 @@ func (p *parser) count(n *yaml.Node) int {
 	return int(v)
 }
 
-// attempts reads a number of attempts, or unlimited: the highest that there is.
 func (p *parser) attempts(n *yaml.Node) uint32 {
 	if follow(n).Value == "unlimited" {
 		return math.MaxInt32
@@ -473,7 +470,7 @@ func (p *parser) flag(n *yaml.Node) bool {
 	return v
 }
 
-// json makes JSON of any value.
+// json encodes any value as JSON.
 func (p *parser) json(n *yaml.Node) []byte {
 	if n.Tag == rawTag {
 		return []byte(n.Value)
@@ -494,8 +491,8 @@ func (p *parser) json(n *yaml.Node) []byte {
 	return data
 }
 
-// changed returns a number that would not stay as it is written, nil if there is none. YAML takes 0042 for 34 and 2026_01 for 202601, and
-// loses digits of a whole number that has more than 64 bits.
+// findLossyNumber returns a number that YAML would alter, or nil. YAML reads 0042
+// as 34 and 2026_01 as 202601, and rounds integers beyond 64 bits.
 func changed(n *yaml.Node) *yaml.Node {
 	n = follow(n)
 	whole := strings.Trim(n.Value, "-0123456789") == ""

@@ -12,8 +12,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/schedule/schedfile"
 )
 
-// Every field of the published form is read, as YAML and as JSON.
-func TestParse_reads_what_the_schema_has(t *testing.T) {
+func TestParse_AcceptsEverySchemaField(t *testing.T) {
 	data, err := os.ReadFile("schedules.schema.json")
 	if err != nil {
 		t.Fatal(err)
@@ -35,7 +34,7 @@ func TestParse_reads_what_the_schema_has(t *testing.T) {
 	file := map[string]any{"schedules": []any{entry}}
 	step := make(map[string]any)
 	for name, f := range schema.Defs.Step.Properties {
-		if step[name] = entry[name]; len(f.Examples) > 0 { // others are those of a schedule
+		if step[name] = entry[name]; len(f.Examples) > 0 { // references reuse the schedule's example
 			step[name] = f.Examples[0]
 		}
 	}
@@ -74,7 +73,7 @@ func TestParse_reads_what_the_schema_has(t *testing.T) {
 	}
 }
 
-func TestParse_Faults(t *testing.T) {
+func TestParse_ReportsErrorPositions(t *testing.T) {
 	for text, want := range map[string]string{
 		"":                        "x:1:1: the file is empty",
 		"- a":                     "x:1:1: want a mapping",
@@ -108,12 +107,12 @@ func TestParse_Faults(t *testing.T) {
 			t.Errorf("%q:\n got %s\nwant %s", text, got, want)
 		}
 		if _, ok := errors.AsType[*schedfile.Error](err); !ok {
-			t.Errorf("%q: %v is no Error", text, err)
+			t.Errorf("%q: got %v, want an *Error", text, err)
 		}
 	}
 }
 
-func TestRead_reads_no_more_than_it_takes(t *testing.T) {
+func TestRead_StopsAtLimit(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "x")
 	f, err := os.Create(name)
 	if err == nil {
@@ -142,15 +141,14 @@ func FuzzParse(f *testing.F) {
 	})
 }
 
-func TestParse_TimeoutThatIsNone(t *testing.T) {
+func TestParse_TimeoutNone(t *testing.T) {
 	f, err := schedfile.Parse("x.yaml", []byte("schedules:\n  - {id: a, task: b, cron: '@daily', timeout: none}\n"))
 	if err != nil || f.Schedules[0].Timeout != 1<<63-1 {
-		t.Errorf("got %+v, %v; want the longest time that there is", f, err)
+		t.Errorf("Parse = %+v, %v; want the maximum timeout", f, err)
 	}
 }
 
-// A handler gets a day as it is written, and not the midnight that YAML makes of it.
-func TestParse_a_day_of_an_input_stays_a_day(t *testing.T) {
+func TestParse_KeepsInputDatesAsStrings(t *testing.T) {
 	f, err := schedfile.Parse("x.yaml", []byte("schedules:\n  - {id: a, task: b, cron: '@daily', input: {from: &day 2026-01-31, to: *day}}\n"))
 	if err != nil {
 		t.Fatal(err)
@@ -160,8 +158,8 @@ func TestParse_a_day_of_an_input_stays_a_day(t *testing.T) {
 	}
 }
 
-// The library that reads YAML knows most of JSON, but neither long numbers nor characters in two halves.
-func TestParse_JSON_is_read_as_JSON(t *testing.T) {
+// The YAML library mishandles long numbers and surrogate pairs.
+func TestParse_PreservesJSONValues(t *testing.T) {
 	f, err := schedfile.Parse("x.json", []byte(`{"schedules": [{"id": "a", "task": "b", "note": "\ud83d\ude00", "input": {"n": 36893488147419103233, "a": 1}}]}`))
 	if err != nil {
 		t.Fatal(err)

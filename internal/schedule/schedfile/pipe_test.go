@@ -10,8 +10,8 @@ import (
 	"github.com/escapement-go/scheduler/internal/schedule/schedfile"
 )
 
-// Nobody writes to the pipe: who opens it as a file waits for ever.
-func TestRead_of_a_pipe_does_not_hang(t *testing.T) {
+// Opening a FIFO without a writer normally blocks forever.
+func TestRead_RejectsFIFO(t *testing.T) {
 	folder := t.TempDir()
 	pipe := filepath.Join(folder, "pipe")
 	if err := syscall.Mkfifo(pipe, 0o600); err != nil {

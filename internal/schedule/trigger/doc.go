@@ -1,4 +1,3 @@
-// Package trigger gives meaning to the data of a trigger: it says when a
-// [store.Trigger] has its ticks. Cron expressions are read by engine/cron, the
-// other kinds, exclusions and calendars here.
+// Package trigger compiles a [store.Trigger] and its exclusions into a [Rule] that
+// computes ticks. Cron expressions are delegated to engine/cron.
 package trigger

@@ -10,13 +10,13 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// An exclusion is a set of times. until returns the end of the stretch of them that
-// holds t, zero if t is not among them.
+// An exclusion is a set of time ranges without ticks. until returns the end of the
+// range that contains t, or the zero Time.
 type exclusion interface {
 	until(t time.Time) time.Time
 }
 
-// excluded returns the end of the excluded stretch that holds a tick, 0 if none does.
+// excluded returns the end of the excluded range that contains tick, or 0.
 func (r *Rule) excluded(tick int64) (until int64) {
 	t := time.Unix(0, tick).In(r.Location())
 	for _, x := range r.except {
@@ -37,7 +37,7 @@ func (r *Rule) exclude(x *store.Exclusion, env *Env) error {
 		if c == nil {
 			return fmt.Errorf("%w calendar %q", ErrUnknown, x.Calendar)
 		}
-		// A calendar names no other calendar, so what is inside it is worked out without knowing any.
+		// Calendars cannot nest, so omit the lookup function.
 		for i := range c.Except {
 			if err := r.exclude(&c.Except[i], &Env{Cache: env.Cache}); err != nil {
 				return fmt.Errorf("calendar %q: %w", x.Calendar, err)
@@ -67,11 +67,10 @@ func (r *Rule) exclude(x *store.Exclusion, env *Env) error {
 	return nil
 }
 
-// windowDialect is what the beginning of a window is written in.
+// windowDialect is the syntax of a window's start expression.
 const windowDialect = cron.Standard&^(cron.Every|cron.Hashed|cron.ZonePrefix) | cron.DialectVersion<<24
 
-// days are whole days in the zone of the time that is asked about, counted from
-// 1970-01-01, sorted.
+// excludedDays is a sorted list of local dates, as returned by [DayOf].
 type days []int32
 
 func (d days) until(t time.Time) time.Time {
@@ -82,13 +81,13 @@ func (d days) until(t time.Time) time.Time {
 	return time.Date(y, m, day+1, 0, 0, 0, 0, t.Location())
 }
 
-// DayOf returns the day of a time in its zone, counted from 1970-01-01.
+// DayOf returns t's local date in days since 1970-01-01.
 func DayOf(t time.Time) int32 {
 	y, m, d := t.Date()
 	return int32(time.Date(y, m, d, 0, 0, 0, 0, time.UTC).Unix() / 86_400)
 }
 
-// spans are stretches of time, their ends not included, sorted by their beginnings.
+// excludedSpans is a list of half-open ranges, sorted by start.
 type spans []store.Span
 
 func (s spans) until(t time.Time) time.Time {
@@ -105,10 +104,11 @@ func (s spans) until(t time.Time) time.Time {
 	return time.Unix(0, end)
 }
 
-// windows begin whenever the clock on the wall shows a time of an expression, and are as long by that clock. So a weekend ends at midnight
-// also if the clock was set within it, and an hour that comes twice is in a window both times.
+// An excludedWindow starts whenever an expression matches. Its length is in local
+// time, so a weekend ends at midnight despite a DST transition, and both passes of
+// a repeated hour are excluded.
 type windows struct {
-	expr   *cron.Expr // in UTC, for what the clock shows
+	expr   *cron.Expr // in UTC; evaluated on local times
 	length time.Duration
 }
 
@@ -121,7 +121,7 @@ func (w windows) until(t time.Time) time.Time {
 		return time.Time{}
 	}
 
-	// If the clock is set before that, the stretch ends there, and the next one begins by what the clock shows then.
+	// Stop at an offset change. The caller reevaluates from there.
 	end := t.Add(left)
 	if _, change := t.ZoneBounds(); change.After(t) && change.Before(end) {
 		return change

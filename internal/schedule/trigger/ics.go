@@ -15,33 +15,33 @@ import (
 	"github.com/teambition/rrule-go"
 )
 
-// Bounds of an iCalendar file: with them no year of it takes longer to lay out than some ten milliseconds.
+// These limits keep the expansion of a calendar year to tens of milliseconds.
 const (
 	MaxICS    = 256 << 10 // bytes
 	maxEvents = 5000
-	maxYearly = 20_000  // times that its events take place in a year
-	maxYear   = 1 << 18 // days that are looked at to lay out a year
-	maxCounts = 1 << 20 // days that are looked at to find where each COUNT ends
+	maxYearly = 20_000  // occurrences per year
+	maxYear   = 1 << 18 // days examined to expand one year
+	maxCounts = 1 << 20 // days examined to resolve all COUNT rules
 )
 
-// An event is a VEVENT in a zone: a stretch of time, or of whole days, that may recur.
+// An icsEvent is a VEVENT resolved in a time zone.
 type event struct {
 	from, to time.Time
-	days     int         // of whole days: how many; else 0
+	days     int         // length of an all-day event, or 0
 	rule     *recurrence // nil if it does not recur
-	until    time.Time   // zero, or after which it does not
+	until    time.Time   // UNTIL, or zero
 	added    []time.Time // RDATE
 	without  []int64     // EXDATE: Unix seconds, sorted
 }
 
-// An ICSError is what is wrong with an iCalendar file.
+// An ICSError describes an invalid iCalendar file.
 type ICSError struct {
-	Event int    // the one that it is about, counted from 1; 0: the file
-	What  string // has no word of the file
-	Cause error  // may quote it; nil if there is nothing to add
+	Event int    // 1-based index, or 0 for the whole file
+	What  string // never quotes the file
+	Cause error  // optional; may quote the file
 }
 
-// Bare returns the error without what it may quote of the file.
+// Redacted returns the error without any of the file's contents.
 func (e *ICSError) Bare() error { return &ICSError{Event: e.Event, What: e.What} }
 
 func (e *ICSError) Error() string {
@@ -56,8 +56,8 @@ func (e *ICSError) Error() string {
 	return text
 }
 
-// parseICS reads the events of an iCalendar file in a zone. The library panics on some lines that are cut short; a file
-// of a user must not take the process down.
+// parseICS parses an iCalendar file's events. It recovers from panics, which the
+// library raises on some truncated lines.
 func parseICS(data []byte, zone *time.Location) (events []event, fault *ICSError) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -101,11 +101,11 @@ func parseICS(data []byte, zone *time.Location) (events []event, fault *ICSError
 	return events, nil
 }
 
-// cost is what the events of a file come to.
+// expansionCost tracks the work needed to expand a file's events.
 type cost struct {
-	yearly int // times that they take place in a year
-	year   int // days that are looked at to lay out one
-	counts int // days that were looked at to find where each COUNT ends
+	yearly int // occurrences per year
+	year   int // days examined per year
+	counts int // days examined to resolve COUNT rules
 }
 
 func (c *cost) check() *ICSError {
@@ -120,7 +120,7 @@ func (c *cost) check() *ICSError {
 	return nil
 }
 
-// newEvent reads an event, and adds what it comes to.
+// newEvent parses an event and adds its cost to all.
 func newEvent(e ical.Event, zone *time.Location, all *cost) (ev event, fault *ICSError) {
 	var err error
 
@@ -135,16 +135,17 @@ func newEvent(e ical.Event, zone *time.Location, all *cost) (ev event, fault *IC
 		return ev, &ICSError{What: "its end cannot be read", Cause: err}
 	}
 
-	// An event of whole days that says no end lasts one day.
+	// An all-day event without an end lasts one day.
 	if start.ValueType() == ical.ValueDate {
 		if e.Props.Get(ical.PropDateTimeEnd) == nil && e.Props.Get(ical.PropDuration) == nil {
 			ev.to = ev.from.AddDate(0, 0, 1)
 		}
-		ev.days = int((ev.to.Sub(ev.from) + 12*time.Hour) / (24 * time.Hour)) // however long the clock makes them
+		ev.days = int((ev.to.Sub(ev.from) + 12*time.Hour) / (24 * time.Hour)) // round, since DST changes day lengths
 		ev.from = dayStart(ev.from, 0)
 	}
 
-	// A calendar is checked in UTC when it is set. Whether it is accepted must not depend on the zone of a trigger.
+	// Validate only in UTC, as when the calendar is set, so that validity does not
+	// depend on a trigger's zone.
 	switch {
 	case zone != time.UTC:
 	case !ev.to.After(ev.from):
@@ -163,7 +164,7 @@ func newEvent(e ical.Event, zone *time.Location, all *cost) (ev event, fault *IC
 	return ev, fault
 }
 
-// recur gives the event its rule.
+// setRecurrence parses an RRULE and adds its cost to all.
 func (ev *event) recur(text string, all *cost) *ICSError {
 	if tooFine(text) {
 		return &ICSError{What: "it recurs more often than daily", Cause: errors.New(text)}
@@ -171,7 +172,7 @@ func (ev *event) recur(text string, all *cost) *ICSError {
 
 	o, err := rrule.StrToROptionInLocation(text, ev.from.Location())
 	if err == nil {
-		_, err = rrule.NewRRule(*o) // looks whether its numbers can be
+		_, err = rrule.NewRRule(*o) // validates the ranges
 	}
 
 	switch {
@@ -186,7 +187,7 @@ func (ev *event) recur(text string, all *cost) *ICSError {
 	r := newRecurrence(*o, dateOf(ev.from))
 	ev.rule, ev.until = r, o.Until
 
-	// In the first year of its first period there are as many as in any other.
+	// Estimate the yearly cost from the first year.
 	year := *r
 	year.first, _ = r.period(0)
 	year.walk(year.first, year.first+365, func(date) bool { all.yearly++; return true })
@@ -204,7 +205,7 @@ func (ev *event) recur(text string, all *cost) *ICSError {
 	return nil
 }
 
-// otherDates reads EXDATE and RDATE.
+// otherDates parses EXDATE and RDATE.
 func otherDates(e ical.Event, zone *time.Location) (without []int64, added []time.Time, fault *ICSError) {
 	for _, name := range []string{ical.PropExceptionDates, ical.PropRecurrenceDates} {
 		for _, prop := range e.Props[name] {
@@ -228,7 +229,7 @@ func otherDates(e ical.Event, zone *time.Location) (without []int64, added []tim
 	return without, added, nil
 }
 
-// tooFine reports whether a rule names anything but days.
+// isSubDaily reports whether an RRULE uses hours, minutes or seconds.
 func tooFine(rule string) bool {
 	for part := range strings.SplitSeq(strings.ToUpper(rule), ";") {
 		switch freq, is := strings.CutPrefix(part, "FREQ="); {
@@ -240,19 +241,19 @@ func tooFine(rule string) bool {
 	return false
 }
 
-// A stretch is from one time up to another, which is not included.
+// A timeRange is the half-open range [from, to).
 type stretch struct{ from, to time.Time }
 
-// A Cache has what iCalendar files lay out, for rules that read the same one in the
-// same zone to share. Its zero value is ready; nil keeps nothing. Safe for concurrent
-// use.
+// A Cache shares expanded iCalendar files between rules with the same file and
+// zone. The zero value is ready to use, and a nil Cache disables caching. It is
+// safe for concurrent use.
 type Cache struct {
-	mu      sync.Mutex // guards agendas
+	mu      sync.Mutex
 	agendas map[agendaKey]*agenda
 }
 
 type agendaKey struct {
-	first *byte // of the file, which is part of an immutable record
+	first *byte // identifies the data, which is immutable
 	size  int
 	zone  *time.Location
 }
@@ -284,13 +285,13 @@ func (c *Cache) agenda(ics []byte, zone *time.Location) (*agenda, error) {
 	return a, nil
 }
 
-// An agenda are the stretches of events in a zone, laid out by the year. Safe for
-// concurrent use.
+// An icsCalendar expands events into time ranges on demand, one year at a time. It
+// is safe for concurrent use.
 type agenda struct {
 	events []event
 
 	mu    sync.Mutex        // guards years
-	years map[int][]stretch // merged, in order: those that touch the year in UTC
+	years map[int][]stretch // sorted, merged ranges that overlap each UTC year
 }
 
 func (a *agenda) until(t time.Time) time.Time {
@@ -302,7 +303,6 @@ func (a *agenda) until(t time.Time) time.Time {
 	return time.Time{}
 }
 
-// maxYears bounds the years that an agenda keeps laid out.
 const maxYears = 16
 
 func (a *agenda) year(y int) []stretch {
@@ -327,7 +327,7 @@ func (a *agenda) lay(y int) []stretch {
 	}
 	slices.SortFunc(all, func(x, y stretch) int { return x.from.Compare(y.from) })
 
-	// Stretches that touch become one, so that the end of a stretch is outside all of them.
+	// Merge adjacent ranges, so that the end of one is never excluded.
 	var merged []stretch
 	for _, s := range all {
 		if n := len(merged) - 1; n >= 0 && !s.from.After(merged[n].to) {
@@ -341,23 +341,22 @@ func (a *agenda) lay(y int) []stretch {
 	return merged
 }
 
-// dayStart returns the beginning of the day that is so many days after the one whose midnight is given.
-//
-// Where clocks are put forward at midnight, the day has none: the time package then answers with an hour of the day before,
-// or with one o'clock.
+// dayStart returns the start of the day that is the given number of days after
+// midnight. If DST skips midnight, time.Date may return either 01:00 or a time on
+// the previous day.
 func dayStart(midnight time.Time, days int) time.Time {
 	y, m, d := midnight.Add(2 * time.Hour).Date()
 	start := time.Date(y, m, d+days, 0, 0, 0, 0, midnight.Location())
-	if hour, minute, second := start.Clock(); hour >= 12 { // of the day before: the day begins when that one ends
+	if hour, minute, second := start.Clock(); hour >= 12 { // previous day: advance to its end
 		start = start.Add(24*time.Hour - time.Duration(hour*3600+minute*60+second)*time.Second)
 	}
 	return start
 }
 
-// lastTime is the end of the years that cron expressions know.
+// lastTime is the last date that cron expressions support.
 var lastTime = time.Date(2199, 12, 31, 0, 0, 0, 0, time.UTC)
 
-// between appends the stretches of the event that touch the range.
+// between appends the occurrences that overlap [low, high).
 func (ev *event) between(all []stretch, low, high time.Time) []stretch {
 	length := ev.to.Sub(ev.from)
 
@@ -376,7 +375,7 @@ func (ev *event) between(all []stretch, low, high time.Time) []stretch {
 		}
 		put(begin, begin.Add(length))
 
-		// An hour that comes twice is in the event both times: the time package has chosen one of the two.
+		// Package time picks one pass of a repeated hour. Exclude the other too.
 		_, offset := begin.Zone()
 		for _, d := range [...]time.Duration{-time.Hour, -time.Hour / 2, time.Hour / 2, time.Hour} {
 			if _, other := begin.Add(d).Zone(); time.Duration(offset-other)*time.Second == d {
@@ -394,11 +393,10 @@ func (ev *event) between(all []stretch, low, high time.Time) []stretch {
 		return all
 	}
 
-	// Each occurrence begins at the event's time of day. The walk starts early enough to find those that reach into
-	// the range.
+	// Start early enough to include occurrences that extend into the range.
 	hour, minute, second := ev.from.Clock()
 	if ev.days > 0 {
-		hour, minute, second = 0, 0, 0 // its first day may have begun later
+		hour, minute, second = 0, 0, 0 // DST may have skipped the first midnight
 	}
 	zone := ev.from.Location()
 	ev.rule.walk(dateOf(low.Add(-length))-2, dateOf(high)+1, func(d date) bool {

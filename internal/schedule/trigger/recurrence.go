@@ -7,16 +7,16 @@ import (
 	"github.com/teambition/rrule-go"
 )
 
-// A recurrence is what an RRULE says of the days, from the one on which it begins. It knows by arithmetic which of its
-// periods a day is in, so that a week of this year costs the same whenever the event began. (The library that reads rules
-// follows each from its beginning, and one of which nothing comes to the year 9999.)
+// A recurrence evaluates an RRULE by day. It seeks to a period arithmetically, so
+// cost is independent of the event's age. rrule-go instead iterates from the start,
+// up to the year 9999 if nothing matches.
 type recurrence struct {
 	rrule.ROption
-	first, last date // no day before or after them
-	steps       int  // days that were looked at so far: what it has cost
+	first, last date // inclusive bounds
+	steps       int  // days examined so far
 }
 
-// date is a day, counted from 1970-01-01.
+// An epochDay is a date in days since 1970-01-01.
 type date int64
 
 func dateOf(t time.Time) date {
@@ -30,10 +30,10 @@ func dateAt(y int, m time.Month, d int) date {
 
 func (d date) utc() time.Time { return time.Unix(int64(d)*86_400, 0).UTC() }
 
-// weekday counts from Monday, as rules do.
+// weekday returns 0 for Monday, as in rrule-go.
 func (d date) weekday() int { return int((d%7 + 10) % 7) }
 
-// longest is more periods than there are days.
+// maxInterval exceeds the number of supported days.
 const longest = 1 << 20
 
 func newRecurrence(o rrule.ROption, first date) *recurrence {
@@ -43,7 +43,7 @@ func newRecurrence(o rrule.ROption, first date) *recurrence {
 		return r
 	}
 
-	// What a rule leaves out is as on the first day.
+	// Omitted parts default to those of the start date.
 	begin := first.utc()
 	switch r.Freq {
 	case rrule.YEARLY:
@@ -55,13 +55,12 @@ func newRecurrence(o rrule.ROption, first date) *recurrence {
 		r.Bymonthday = []int{begin.Day()}
 	case rrule.WEEKLY:
 		r.Byweekday = []rrule.Weekday{[...]rrule.Weekday{rrule.MO, rrule.TU, rrule.WE, rrule.TH, rrule.FR, rrule.SA, rrule.SU}[first.weekday()]}
-	default: // each day
+	default: // daily
 	}
 	return r
 }
 
-// period returns the first day of the nth year, month, week or day in which there may be occurrences, and the day after
-// its last.
+// period returns the half-open range of the nth active year, month, week or day.
 func (r *recurrence) period(n int) (from, to date) {
 	n *= r.Interval
 	y, m, _ := r.first.utc().Date()
@@ -78,7 +77,7 @@ func (r *recurrence) period(n int) (from, to date) {
 	}
 }
 
-// number returns the last period that begins on the day or before it. The day is not before the first.
+// periodIndex returns the last period that starts by d. It requires d >= r.first.
 func (r *recurrence) number(d date) int {
 	y, m, _ := r.first.utc().Date()
 	now := d.utc()
@@ -97,7 +96,7 @@ func (r *recurrence) number(d date) int {
 	return n / r.Interval
 }
 
-// walk calls visit for each occurrence from one day to another, both included, in order, until it returns false.
+// walk calls visit for each occurrence in [from, to], in order, until it returns false.
 func (r *recurrence) walk(from, to date, visit func(date) bool) {
 	from, to = max(from, r.first), min(to, r.last)
 	if from > to {
@@ -125,7 +124,7 @@ func (r *recurrence) walk(from, to date, visit func(date) bool) {
 	}
 }
 
-// days appends the days of a period that the rule names.
+// days appends the matching days in [from, to).
 func (r *recurrence) days(days []date, from, to date) []date {
 	for d := from; d < to; d++ {
 		r.steps++
@@ -133,7 +132,7 @@ func (r *recurrence) days(days []date, from, to date) []date {
 		y, m, day := t.Date()
 		month, year := lengths(y, m)
 
-		// The usual rule has one day of one month: the others need no look.
+		// Most rules match one day of one month, so skip ahead where possible.
 		if len(r.Bymonth) > 0 && !slices.Contains(r.Bymonth, int(m)) || len(r.Bymonthday) == 1 && 0 < r.Bymonthday[0] && r.Bymonthday[0] < day {
 			d += date(month - day)
 			continue
@@ -164,13 +163,13 @@ func lengths(y int, m time.Month) (month, year int) {
 	return month, 365 + leap
 }
 
-// named reports whether a list has the nth of so many, counted from the beginning or, negative, from the end. An empty
-// list has all.
+// matchesOrdinal reports whether list selects the nth of total items. Negative
+// entries count from the end, and an empty list selects everything.
 func named(list []int, n, of int) bool {
 	return len(list) == 0 || slices.Contains(list, n) || slices.Contains(list, n-of-1)
 }
 
-// onWeekday reports whether BYDAY has the day: each Friday, or the second, or the last, of its month or year.
+// onWeekday reports whether d matches BYDAY.
 func (r *recurrence) onWeekday(d date, t time.Time, month, year int) bool {
 	n, of := t.Day(), month
 	if r.Freq == rrule.YEARLY && len(r.Bymonth) == 0 {
@@ -187,10 +186,11 @@ func (r *recurrence) onWeekday(d date, t time.Time, month, year int) bool {
 	return false
 }
 
-// inWeek reports whether BYWEEKNO has the week of the day. A week is of the year in which it has most of its days.
+// inWeek reports whether d matches BYWEEKNO. A week belongs to the year that
+// contains most of its days.
 func (r *recurrence) inWeek(d date) bool {
 	middle := (d - date((d.weekday()-r.Wkst.Day()+7)%7) + 3).utc()
-	last := dateAt(middle.Year(), 12, 28) // is in the last week of each year
+	last := dateAt(middle.Year(), 12, 28) // always in the last week
 	last += 3 - date((last.weekday()-r.Wkst.Day()+7)%7)
 	return named(r.Byweekno, (middle.YearDay()-1)/7+1, (last.utc().YearDay()-1)/7+1)
 }

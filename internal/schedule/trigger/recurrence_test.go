@@ -12,7 +12,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
-// pick returns up to n different numbers from low to high, and their negatives.
+// pick returns up to n distinct numbers in [low, high], each with a random sign.
 func pick(rng *rand.Rand, n, low, high int) (list []int) {
 	for range rng.IntN(n + 1) {
 		if v := low + rng.IntN(high-low+1); !slices.Contains(list, v) && !slices.Contains(list, -v) {
@@ -22,8 +22,7 @@ func pick(rng *rand.Rand, n, low, high int) (list []int) {
 	return list
 }
 
-// The library that reads the rules follows them too, from their beginning: an oracle that is slow and right.
-func TestRecurrence_is_as_the_library_says(t *testing.T) {
+func TestRecurrence_MatchesRRuleLibrary(t *testing.T) {
 	weekdays := []rrule.Weekday{rrule.MO, rrule.TU, rrule.WE, rrule.TH, rrule.FR, rrule.SA, rrule.SU}
 	rng := rand.New(rand.NewPCG(1, 2))
 	for range thorough.Rounds(t, 150, 500) {
@@ -32,7 +31,7 @@ func TestRecurrence_is_as_the_library_says(t *testing.T) {
 			Freq: rrule.Frequency(rng.IntN(4)), Dtstart: begin, Interval: 1 + rng.IntN(3)*rng.IntN(2), Wkst: weekdays[rng.IntN(7)],
 			Until: begin.AddDate(12, 0, 0),
 		}
-		// No rule here is one of which nothing comes: the library follows those for 8,000 years.
+		// Avoid rules that never match, which the library searches for 8,000 years.
 		months := pick(rng, 2, 1, 12)
 		for _, m := range months {
 			o.Bymonth = append(o.Bymonth, max(m, -m))
@@ -41,7 +40,7 @@ func TestRecurrence_is_as_the_library_says(t *testing.T) {
 		case 0:
 			o.Bymonthday = pick(rng, 3, 1, 28)
 		case 1:
-			if o.Freq != rrule.WEEKLY { // which has no such part
+			if o.Freq != rrule.WEEKLY { // BYYEARDAY is invalid in weekly rules
 				o.Byyearday, o.Bymonth = pick(rng, 4, 1, 365), nil
 			}
 		case 2:
@@ -80,7 +79,7 @@ func TestRecurrence_is_as_the_library_says(t *testing.T) {
 	}
 }
 
-// fullest is a file as large as may be, of events that begin long ago.
+// largestFile returns a maximum-size file of events that start in 1970.
 func fullest(rule string) []byte {
 	var b strings.Builder
 	b.WriteString("BEGIN:VCALENDAR\r\nVERSION:2.0\r\nPRODID:x\r\n")
@@ -92,8 +91,8 @@ func fullest(rule string) []byte {
 	return []byte(b.String())
 }
 
-// A full file of events that recurred since 1970 held up every call for ten seconds, after each restart again.
-func TestAgenda_of_a_full_file_is_cheap_or_refused(t *testing.T) {
+// Expanding such a file from its start date would take seconds.
+func TestICS_BoundsExpansionCost(t *testing.T) {
 	for rule, refused := range map[string]bool{
 		"FREQ=YEARLY": false, "FREQ=YEARLY;INTERVAL=2": false, "FREQ=YEARLY;BYMONTH=2;BYMONTHDAY=30": false, "FREQ=DAILY;BYMONTH=2;BYMONTHDAY=30": true,
 		"FREQ=YEARLY;COUNT=20": false, "FREQ=WEEKLY;INTERVAL=52": false, "FREQ=YEARLY;BYMONTH=5;BYDAY=-1MO": false,
@@ -115,7 +114,7 @@ func TestAgenda_of_a_full_file_is_cheap_or_refused(t *testing.T) {
 		before := steps()
 		a.until(time.Date(2026, 7, 1, 0, 0, 0, 0, time.UTC))
 		if n := steps() - before; n > 2*maxYear {
-			t.Errorf("%s: %d days were looked at for one year", rule, n)
+			t.Errorf("%s: examined %d days for one year", rule, n)
 		}
 	}
 }

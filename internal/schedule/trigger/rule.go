@@ -12,40 +12,38 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// ErrUnknown means that a trigger needs what this process does not have: a
-// calendar, or a Go trigger of some name.
+// ErrUnknown means that this process lacks a trigger's calendar, function or kind.
 var ErrUnknown = errors.New("unknown")
 
-// Env is what the meaning of a trigger depends on besides its data.
+// Env supplies the dependencies for compiling a trigger.
 type Env struct {
-	// ID is the hash key of a trigger that names none.
+	// ID is the default hash key.
 	ID string
-	// Calendar returns a named calendar, nil if there is none. A nil function knows
-	// none.
+	// Calendar, if set, returns a named calendar or nil.
 	Calendar func(name string) *store.Calendar
-	// Custom makes a Go trigger from its parameters. A nil function knows none. What it
-	// makes may say never because it has failed, if its method Err() error tells why.
+	// Custom, if set, builds a custom trigger. The result can report a failure by
+	// returning the zero Time and implementing Err() error.
 	Custom func(name string, params []byte) (cron.Schedule, error)
-	// Cache, if there is one, has rules share what calendars lay out.
+	// Cache is optional.
 	Cache *Cache
-	// Shift is by how much the wall clock is ahead of the elapsed one (ns): the limits of an interval
-	// are times of day, and its ticks are not.
+	// Shift is wall time minus elapsed time, in ns. It converts an interval's start
+	// and end to the elapsed clock.
 	Shift int64
 }
 
-// A Rule says when a trigger has its ticks, in ns on the trigger's clock. Safe for
-// concurrent use if its Go trigger is.
+// A Rule is a compiled trigger. Its ticks are in ns on the trigger's clock. It is
+// safe for concurrent use if its custom trigger is.
 type Rule struct {
 	data   *store.Trigger
 	loc    *time.Location
 	cron   *cron.Expr
 	custom cron.Schedule
-	fault  func() error // of custom; nil if it never fails
+	fault  func() error // custom's Err method, if any
 	except []exclusion
 }
 
-// Compile gives a trigger its meaning. t is kept. Errors: those of engine/cron,
-// [ErrUnknown], and others that say what is wrong.
+// Compile returns the rule for t, which it retains. Errors include [ErrUnknown] and
+// those of engine/cron.
 func Compile(t *store.Trigger, env Env) (*Rule, error) {
 	r := &Rule{data: t, loc: time.UTC}
 
@@ -97,7 +95,7 @@ func Compile(t *store.Trigger, env Env) (*Rule, error) {
 	return r, nil
 }
 
-// shifted returns a limit on the elapsed clock; 0 is none.
+// shifted converts a start or end time to the elapsed clock. 0 means unset.
 func shifted(limit, shift int64) int64 {
 	if limit == 0 || limit == math.MaxInt64 {
 		return limit
@@ -105,30 +103,29 @@ func shifted(limit, shift int64) int64 {
 	return max(limit-shift, 1)
 }
 
-// Expr reads the expression of a cron trigger; id is the hash key of one that names
-// none. Errors: those of engine/cron; and triggers of other kinds have none.
+// Expr parses a cron trigger's expression, with id as the default hash key. It
+// fails for other kinds of trigger.
 func Expr(t *store.Trigger, id string) (*cron.Expr, error) {
 	if t.Kind != store.TriggerCron {
 		return nil, fmt.Errorf("trigger kind %d has no expression", t.Kind)
 	}
 	key := cmp.Or(t.HashKey, id)
 	if key == "" {
-		key = "schedule" // only to check a trigger that has no schedule yet
+		key = "schedule" // placeholder for validating a standalone trigger
 	}
 	return cron.Options{
 		Dialect: cron.Dialect(t.Dialect), Zone: t.Zone, DST: cron.DSTPolicy(t.DST), HashKey: key,
 	}.Parse(t.Expr)
 }
 
-// Location returns the zone in which a trigger is read, its calendars too; id is as in
-// [Expr]. Errors: those of engine/cron.
+// Location returns the time zone of a trigger and its calendars. id is as in [Expr].
 func Location(t *store.Trigger, id string) (*time.Location, error) {
 	var expr *cron.Expr
 	var err error
 	if t.Kind == store.TriggerCron {
-		expr, err = Expr(t, id) // which may name another zone
+		expr, err = Expr(t, id) // a TZ= prefix overrides t.Zone
 	} else {
-		expr, err = cron.Options{Zone: t.Zone}.Parse("* * * * *") // looks the zone up
+		expr, err = cron.Options{Zone: t.Zone}.Parse("* * * * *") // resolves the zone
 	}
 	if err != nil {
 		return nil, err
@@ -136,8 +133,8 @@ func Location(t *store.Trigger, id string) (*time.Location, error) {
 	return expr.Location(), nil
 }
 
-// Err returns why its Go trigger has failed, from which on Next says never and Last
-// finds nothing later; nil if it has not. To be asked after a search.
+// Err returns the custom trigger's failure, if any. Check it after a search: once
+// the trigger has failed, Next returns 0 and Last finds no later ticks.
 func (r *Rule) Err() error {
 	if r.fault == nil {
 		return nil
@@ -145,14 +142,14 @@ func (r *Rule) Err() error {
 	return r.fault()
 }
 
-// Cron returns the expression of a cron trigger, nil of another kind.
+// Cron returns the cron expression, or nil for other kinds of trigger.
 func (r *Rule) Cron() *cron.Expr { return r.cron }
 
-// Location returns the zone in which the trigger is read.
+// Location returns the trigger's time zone.
 func (r *Rule) Location() *time.Location { return r.loc }
 
-// Excluded returns the end of the excluded stretch that holds a time at which the
-// trigger would have a tick otherwise; 0 if there is none.
+// Excluded returns the end of the exclusion that suppresses a tick at the given
+// time, or 0 if no tick is suppressed.
 func (r *Rule) Excluded(at int64) int64 {
 	if r.bounded(at-1) != at {
 		return 0
@@ -160,8 +157,7 @@ func (r *Rule) Excluded(at int64) int64 {
 	return r.excluded(at)
 }
 
-// maxSkips bounds how many excluded ticks, or stretches of them, a search passes:
-// then it says never.
+// maxSkips is how many excluded ranges Next crosses before returning 0.
 const maxSkips = 10_000
 
 // Next returns the first tick strictly after the given time, 0 if there is none.
@@ -199,7 +195,7 @@ func (r *Rule) bounded(after int64) int64 {
 
 func (r *Rule) next(after int64) int64 {
 	switch r.data.Kind {
-	case store.TriggerAfterAll: // the state arms it when the others have succeeded
+	case store.TriggerAfterAll: // State.Apply arms it when the upstream schedules succeed
 		return 0
 	case store.TriggerEvery, store.TriggerDelay:
 		if next := after + r.data.Every; next > after {
@@ -219,7 +215,7 @@ func (r *Rule) next(after int64) int64 {
 	}
 }
 
-// Last returns the latest tick that is not after at; armed is one that is not.
+// Last returns the latest tick <= at, given a known tick armed <= at.
 func (r *Rule) Last(armed, at int64) int64 {
 	if r.data.Until != 0 && at >= r.data.Until {
 		at = r.data.Until - 1
@@ -243,10 +239,10 @@ func (r *Rule) Last(armed, at int64) int64 {
 	}
 }
 
-// search is Last by halving: what Next says grows with what it is asked, so that the
-// cost does not grow with the number of ticks.
+// search implements Last by binary search, since Next is monotonic. Its cost is
+// independent of the number of ticks.
 func (r *Rule) search(armed, at int64) int64 {
-	low, high := armed, at // Next(low) may be within, Next(high) is not
+	low, high := armed, at // invariant: no tick in (high, at]
 	last := armed
 	for low < high {
 		mid := low + (high-low)/2
@@ -260,8 +256,7 @@ func (r *Rule) search(armed, at int64) int64 {
 	return last
 }
 
-// Nanos returns a time as it is stored: 0 is the zero time, and one beyond the
-// range of 64 bits is an end of it.
+// Nanos returns t in Unix nanoseconds, saturating on overflow. The zero Time is 0.
 func Nanos(t time.Time) int64 {
 	switch {
 	case t.IsZero():

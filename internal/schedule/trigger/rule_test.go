@@ -90,7 +90,7 @@ func TestRule_Exclusions(t *testing.T) {
 			cronTrigger("0 */6 * * *", "", store.Exclusion{Expr: "0 22 * * FRI", Length: int64(10 * time.Hour)}),
 			"2024-05-03 11:00", "05-03 12:00, 05-03 18:00, 05-04 12:00",
 		},
-		"a window in the hour that comes twice": {
+		"window in a repeated hour": {
 			cronTrigger("30 * * * *", "Europe/Berlin", store.Exclusion{Expr: "0 2 * * *", Length: int64(time.Hour)}),
 			"2026-10-25 00:45", "10-25 01:30, 10-25 03:30",
 		},
@@ -102,11 +102,11 @@ func TestRule_Exclusions(t *testing.T) {
 			cronTrigger("30 0 * * *", "Europe/Berlin", store.Exclusion{Expr: "0 0 * * SAT", Length: int64(48 * time.Hour)}),
 			"2026-03-26 12:00", "03-27 00:30, 03-30 00:30",
 		},
-		"a window in the hour that is left out": {
+		"window in a skipped hour": {
 			cronTrigger("30 2,3 * * *", "Europe/Berlin", store.Exclusion{Expr: "0 2 * * SUN", Length: int64(time.Hour)}),
 			"2026-03-28 12:00", "03-29 03:00, 03-29 03:30",
 		},
-		"windows that meet leave nothing": {
+		"adjacent windows exclude everything": {
 			cronTrigger("30 2 * * *", "", store.Exclusion{Expr: "0 * * * *", Length: int64(time.Hour)}), "2024-05-03 11:00", "never",
 		},
 		"ics: a day": {
@@ -123,7 +123,7 @@ func TestRule_Exclusions(t *testing.T) {
 				"DTSTART:20240506T080000Z", "DURATION:PT2H", "RRULE:FREQ=WEEKLY;BYDAY=MO,TU", "EXDATE:20240514T080000Z")}),
 			"2024-05-12 10:00", "05-14 09:00, 05-15 09:00",
 		},
-		"ics: days that are added and taken out": {
+		"ics: RDATE and EXDATE": {
 			cronTrigger("0 9 * * *", "", store.Exclusion{ICS: vevent(
 				"DTSTART;VALUE=DATE:20240506", "RRULE:FREQ=DAILY;COUNT=5", "EXDATE;VALUE=DATE:20240507,20240509", "RDATE;VALUE=DATE:20240512")}),
 			"2024-05-05 10:00", "05-07 09:00, 05-09 09:00, 05-11 09:00, 05-13 09:00",
@@ -132,31 +132,31 @@ func TestRule_Exclusions(t *testing.T) {
 			cronTrigger("0 9 * * *", "America/New_York", store.Exclusion{ICS: vevent("DTSTART;VALUE=DATE:20240506", "RRULE:FREQ=DAILY;UNTIL=20240508")}),
 			"2024-05-05 20:00", "05-09 09:00",
 		},
-		"ics: a day that begins at one o'clock": {
+		"ics: DST skips midnight": {
 			cronTrigger("30 0,23 * * *", "Africa/Cairo", store.Exclusion{ICS: vevent("DTSTART;VALUE=DATE:20260424")}),
 			"2026-04-23 12:00", "04-23 23:30, 04-25 00:30",
 		},
-		"ics: a week later it begins at one o'clock": {
+		"ics: DST skips midnight of a later occurrence": {
 			cronTrigger("30 0,23 * * *", "America/Santiago", store.Exclusion{ICS: vevent("DTSTART;VALUE=DATE:20260830", "RRULE:FREQ=WEEKLY")}),
 			"2026-09-05 12:00", "09-05 23:30, 09-07 00:30",
 		},
-		"ics: the first one begins at one o'clock": {
+		"ics: DST skips midnight of the first occurrence": {
 			cronTrigger("30 23 * * *", "America/Santiago", store.Exclusion{ICS: vevent("DTSTART;VALUE=DATE:20260906", "RRULE:FREQ=WEEKLY;UNTIL=20260913")}),
 			"2026-09-11 23:30", "09-12 23:30, 09-14 23:30",
 		},
-		"ics: a time without a zone is in the trigger's": {
+		"ics: floating time uses the trigger's zone": {
 			cronTrigger("0 9,10 * * *", "Asia/Tokyo", store.Exclusion{ICS: vevent("DTSTART:20240506T083000", "DTEND:20240506T093000")}),
 			"2024-05-06 00:00", "05-06 10:00",
 		},
-		"ics: in the hour that comes twice": {
+		"ics: repeated hour": {
 			cronTrigger("30 * * * *", "Europe/Berlin", store.Exclusion{ICS: vevent("DTSTART:20260104T020000", "DURATION:PT1H", "RRULE:FREQ=WEEKLY")}),
 			"2026-10-25 00:45", "10-25 01:30, 10-25 03:30",
 		},
-		"ics: in the hour that comes twice, in the west": {
+		"ics: repeated hour west of UTC": {
 			cronTrigger("30 * * * *", "America/New_York", store.Exclusion{ICS: vevent("DTSTART:20260104T010000", "DURATION:PT1H", "RRULE:FREQ=WEEKLY")}),
 			"2026-11-01 00:15", "11-01 00:30, 11-01 02:30",
 		},
-		"ics: a recurrence that never comes": {
+		"ics: rule that never matches": {
 			cronTrigger("0 9 * * *", "", store.Exclusion{ICS: vevent("DTSTART:20240506T080000Z", "DURATION:PT2H", "RRULE:FREQ=YEARLY;BYMONTH=2;BYMONTHDAY=30")}),
 			"2024-05-12 10:00", "05-13 09:00",
 		},
@@ -164,7 +164,7 @@ func TestRule_Exclusions(t *testing.T) {
 			cronTrigger("TZ=Asia/Tokyo 0 9,12 * * *", "", store.Exclusion{Expr: "0 8 * * *", Length: int64(2 * time.Hour)}),
 			"2024-05-01 10:00", "05-01 12:00, 05-02 12:00",
 		},
-		"days of times, in their zone": {
+		"days in the zone of a Times trigger": {
 			&store.Trigger{
 				Kind: store.TriggerTimes, Zone: "Asia/Tokyo", Except: []store.Exclusion{{Days: []int32{day("2024-05-02")}}},
 				Times: []int64{instant("2024-05-01 14:00"), instant("2024-05-01 16:00"), instant("2024-05-02 16:00")},
@@ -191,28 +191,28 @@ func TestRule_NamedCalendar(t *testing.T) {
 	}
 	cal := &store.Calendar{Name: "c", Except: []store.Exclusion{{Days: []int32{day("2024-05-02")}}, {ICS: vevent("DTSTART;VALUE=DATE:20240503")}}}
 	env := trigger.Env{Cache: new(trigger.Cache), Calendar: func(string) *store.Calendar { return cal }}
-	for range 2 { // the second shares what the first has laid out
+	for range 2 { // the second iteration hits the cache
 		if got, want := ticks(t, compile(t, data, env), "2024-05-01 12:00", 1), "05-04 00:00"; got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}
 }
 
-func TestCompile_Refuses(t *testing.T) {
+func TestCompile_RejectsInvalidTriggers(t *testing.T) {
 	for name, x := range map[string]store.Exclusion{
-		"no expression":       {Expr: "nonsense", Length: 1},
-		"no length":           {Expr: "0 0 * * *"},
-		"no events":           {ICS: ics()},
-		"no calendar at all":  {ICS: []byte("nonsense")},
-		"no start":            {ICS: vevent("SUMMARY:x")},
-		"a bad start":         {ICS: vevent("DTSTART:20241399")},
-		"an end before it":    {ICS: vevent("DTSTART:20240102T000000Z", "DTEND:20240101T000000Z")},
-		"no end of a time":    {ICS: vevent("DTSTART:20240102T000000Z")},
-		"each second":         {ICS: vevent("DTSTART:20240102T000000Z", "DURATION:PT1S", "RRULE:FREQ=SECONDLY")},
-		"seconds of a day":    {ICS: vevent("DTSTART:20240102T000000Z", "DURATION:PT1S", "RRULE:FREQ=DAILY;BYSECOND=1,2")},
-		"a bad rule":          {ICS: vevent("DTSTART:20240102T000000Z", "DURATION:PT1S", "RRULE:FREQ=SOMETIMES")},
-		"a zone nobody knows": {ICS: vevent("DTSTART;TZID=Atlantis/Town:20240102T000000", "DURATION:PT1S")},
-		"more than is read":   {ICS: append(vevent("DTSTART;VALUE=DATE:20240102"), make([]byte, trigger.MaxICS)...)},
+		"invalid expression":         {Expr: "nonsense", Length: 1},
+		"no length":                  {Expr: "0 0 * * *"},
+		"no events":                  {ICS: ics()},
+		"not iCalendar":              {ICS: []byte("nonsense")},
+		"no start":                   {ICS: vevent("SUMMARY:x")},
+		"a bad start":                {ICS: vevent("DTSTART:20241399")},
+		"end before start":           {ICS: vevent("DTSTART:20240102T000000Z", "DTEND:20240101T000000Z")},
+		"timed event without an end": {ICS: vevent("DTSTART:20240102T000000Z")},
+		"each second":                {ICS: vevent("DTSTART:20240102T000000Z", "DURATION:PT1S", "RRULE:FREQ=SECONDLY")},
+		"seconds of a day":           {ICS: vevent("DTSTART:20240102T000000Z", "DURATION:PT1S", "RRULE:FREQ=DAILY;BYSECOND=1,2")},
+		"a bad rule":                 {ICS: vevent("DTSTART:20240102T000000Z", "DURATION:PT1S", "RRULE:FREQ=SOMETIMES")},
+		"unknown zone":               {ICS: vevent("DTSTART;TZID=Atlantis/Town:20240102T000000", "DURATION:PT1S")},
+		"too large":                  {ICS: append(vevent("DTSTART;VALUE=DATE:20240102"), make([]byte, trigger.MaxICS)...)},
 	} {
 		if _, err := trigger.Compile(cronTrigger("0 0 * * *", "", x), trigger.Env{}); err == nil {
 			t.Errorf("%s: accepted", name)
@@ -220,8 +220,8 @@ func TestCompile_Refuses(t *testing.T) {
 	}
 	for name, data := range map[string]*store.Trigger{
 		"an interval with exclusions": {Kind: store.TriggerEvery, Every: 1, Except: []store.Exclusion{{Days: []int32{1}}}},
-		"a Go trigger nobody has":     {Kind: store.TriggerCustom, Name: "x"},
-		"a kind to come":              {Kind: 99},
+		"unregistered custom trigger": {Kind: store.TriggerCustom, Name: "x"},
+		"unknown kind":                {Kind: 99},
 	} {
 		if _, err := trigger.Compile(data, trigger.Env{}); err == nil {
 			t.Errorf("%s: accepted", name)
@@ -229,17 +229,16 @@ func TestCompile_Refuses(t *testing.T) {
 	}
 }
 
-// Last agrees with walking from tick to tick, whatever the kind.
-func TestRule_Last_is_the_last_of_Next(t *testing.T) {
+func TestLast_AgreesWithNext(t *testing.T) {
 	custom := func(string, []byte) (cron.Schedule, error) { return cron.MustParse("*/7 3-5 * * *"), nil }
 	start := instant("2024-03-30 00:00")
 	for name, data := range map[string]*store.Trigger{
-		"cron":              cronTrigger("*/13 * * * *", "Europe/Paris"),
-		"cron without days": cronTrigger("*/13 * * * *", "Europe/Paris", store.Exclusion{Days: []int32{day("2024-03-31")}}),
-		"custom":            {Kind: store.TriggerCustom, Name: "x"},
-		"every":             {Kind: store.TriggerEvery, Every: int64(11 * time.Minute)},
-		"times":             {Kind: store.TriggerTimes, Times: []int64{start + 1, start + 5e12, start + 9e13}},
-		"until":             {Kind: store.TriggerEvery, Every: int64(11 * time.Minute), Until: start + int64(5*time.Hour)},
+		"cron":                    cronTrigger("*/13 * * * *", "Europe/Paris"),
+		"cron with excluded days": cronTrigger("*/13 * * * *", "Europe/Paris", store.Exclusion{Days: []int32{day("2024-03-31")}}),
+		"custom":                  {Kind: store.TriggerCustom, Name: "x"},
+		"every":                   {Kind: store.TriggerEvery, Every: int64(11 * time.Minute)},
+		"times":                   {Kind: store.TriggerTimes, Times: []int64{start + 1, start + 5e12, start + 9e13}},
+		"until":                   {Kind: store.TriggerEvery, Every: int64(11 * time.Minute), Until: start + int64(5*time.Hour)},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := compile(t, data, trigger.Env{Custom: custom})
@@ -257,8 +256,7 @@ func TestRule_Last_is_the_last_of_Next(t *testing.T) {
 	}
 }
 
-// However far it is to the last tick, finding it costs little.
-func TestRule_Last_does_not_count_ticks(t *testing.T) {
+func TestLast_CostIsIndependentOfTickCount(t *testing.T) {
 	asked := 0
 	custom := func(string, []byte) (cron.Schedule, error) { return counting{&asked}, nil }
 	r := compile(t, &store.Trigger{Kind: store.TriggerCustom, Name: "x"}, trigger.Env{Custom: custom})
@@ -268,11 +266,11 @@ func TestRule_Last_does_not_count_ticks(t *testing.T) {
 		t.Errorf("got %v", time.Unix(0, got).UTC())
 	}
 	if asked > 200 {
-		t.Errorf("Next was asked %d times", asked)
+		t.Errorf("Next called %d times, want at most 200", asked)
 	}
 }
 
-// counting ticks each second.
+// A countingTrigger ticks every second and counts calls.
 type counting struct{ asked *int }
 
 func (c counting) Next(after time.Time) time.Time {
@@ -280,7 +278,7 @@ func (c counting) Next(after time.Time) time.Time {
 	return after.Truncate(time.Second).Add(time.Second)
 }
 
-func TestRule_EndsAtTheEndOfTime(t *testing.T) {
+func TestNext_DoesNotOverflow(t *testing.T) {
 	for _, data := range []*store.Trigger{
 		cronTrigger("* * * * *", ""), {Kind: store.TriggerEvery, Every: 1 << 40}, {Kind: store.TriggerTimes, Times: []int64{1}},
 	} {

@@ -14,18 +14,17 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// Patience is how long a call of a Go trigger is waited for.
+// Timeout limits the wait for a custom trigger.
 const Patience = 5 * time.Second
 
-// keepAnswer is how long an answer is kept that nobody has waited for: it is asked for
-// again before.
+// resultTTL is how long the result of a timed-out call is cached for a retry.
 const keepAnswer = time.Minute
 
-// calls calls Go triggers, each on a goroutine, which is left behind if it does not
-// return. There are two of a schedule at most at a time, one for what is decided and one
-// for queries: another has to wait.
+// A callGroup runs each trigger call in a goroutine, which is abandoned if it
+// hangs. Each schedule has at most one call for the dispatcher and one for previews
+// in flight; further calls wait.
 type calls struct {
-	mu      sync.Mutex // guards all below
+	mu      sync.Mutex // guards running
 	running map[callKey]*call
 }
 
@@ -34,12 +33,12 @@ type callKey struct {
 	query    bool
 }
 
-// A call is being made, or has its answer, which somebody has still to take.
+// A triggerCall is in flight, or has a result that has not been collected.
 type call struct {
-	question *dispatch.Query // that it answers; nil of a query
+	question *dispatch.Query // nil for a preview
 	began    time.Time
-	waiting  int           // for the answer to question; guarded by mu of calls
-	done     chan struct{} // closed once what follows is set
+	waiting  int           // callers awaiting the result; guarded by callGroup.mu
+	done     chan struct{} // closed once the fields below are set
 	answer   dispatch.QueryResult
 	err      error
 }
@@ -53,11 +52,9 @@ func (c *call) over() bool {
 	}
 }
 
-// do has f called. A question that is asked again while it is being answered gets that
-// answer, which holds although some time has passed. do waits no longer than the patience
-// lasts, and for a call no longer than [Patience] from its beginning.
-// Errors: [dispatch.ErrSlow], also if done is closed; those of f, and a
-// [*worker.PanicError].
+// do runs f, or shares the result of a pending call for an equivalent query. It
+// returns [dispatch.ErrSlow] once timeout has passed, the call has run for
+// [Timeout], or done is closed. A panic in f becomes a [*worker.PanicError].
 func (c *calls) do(done <-chan struct{}, patience time.Duration, key callKey, q *dispatch.Query, f func() (dispatch.QueryResult, error)) (dispatch.QueryResult, error) {
 	for end := time.Now().Add(patience); ; {
 		e, mine := c.enter(key, q, f)
@@ -79,7 +76,7 @@ func (c *calls) do(done <-chan struct{}, patience time.Duration, key callKey, q 
 	}
 }
 
-// enter returns the call that has to be over next, and whether it answers q.
+// enter starts or finds the call for key, and reports whether its result is for q.
 func (c *calls) enter(key callKey, q *dispatch.Query, f func() (dispatch.QueryResult, error)) (e *call, mine bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -88,7 +85,7 @@ func (c *calls) enter(key callKey, q *dispatch.Query, f func() (dispatch.QueryRe
 	case e == nil:
 		e = &call{question: q, began: time.Now(), done: make(chan struct{}), err: errLeft}
 		c.running[key] = e
-		go c.run(key, e, f) // ends when the trigger returns; nobody waits for that
+		go c.run(key, e, f) // abandoned if it hangs
 	case q == nil || !same(e.question, q):
 		return e, false
 	}
@@ -96,7 +93,7 @@ func (c *calls) enter(key callKey, q *dispatch.Query, f func() (dispatch.QueryRe
 	return e, true
 }
 
-// wait reports whether a call was over in time.
+// wait reports whether the call finished in time.
 func (c *call) wait(done <-chan struct{}, patience time.Duration) bool {
 	left := time.NewTimer(min(patience, Patience-time.Since(c.began)))
 	defer left.Stop()
@@ -123,7 +120,7 @@ func (c *calls) run(key callKey, e *call, f func() (dispatch.QueryResult, error)
 	e.answer, e.err = f()
 }
 
-// drop forgets a call.
+// drop removes e, unless it has been replaced.
 func (c *calls) drop(key callKey, e *call) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -132,8 +129,7 @@ func (c *calls) drop(key callKey, e *call) {
 	}
 }
 
-// hangs reports whether a call is being made, or its answer is there, that does not
-// answer q.
+// busy reports whether a call for a different query is in flight.
 func (c *calls) hangs(key callKey, q *dispatch.Query) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -141,8 +137,7 @@ func (c *calls) hangs(key callKey, q *dispatch.Query) bool {
 	return e != nil && !e.over() && !same(e.question, q)
 }
 
-// same reports whether the answer to one question is one to the other too, which is
-// asked later.
+// equivalent reports whether a's result is also valid for the later query b.
 func same(a, b *dispatch.Query) bool {
 	x, y := a.Schedule, b.Schedule
 	return a.Kind == b.Kind && a.Excluded == b.Excluded && a.Now <= b.Now && x.Number == y.Number && x.Version == y.Version && x.Next == y.Next && x.Pause == y.Pause &&
@@ -150,13 +145,11 @@ func same(a, b *dispatch.Query) bool {
 		store.SameTrigger(&x.Trigger, &y.Trigger) // its calendars may have changed
 }
 
-// errLeft means that a trigger has ended the goroutine that called it.
 var errLeft = errors.New("it has left its goroutine")
 
-// panicked is a Go trigger's panic. It unwraps to a [*worker.PanicError]; only the log
-// has the stack.
+// A triggerPanic wraps a [*worker.PanicError]. The stack appears only in logs.
 type panicked struct {
-	node     string // "" is this one
+	node     string // "" if local
 	panicked worker.PanicError
 }
 

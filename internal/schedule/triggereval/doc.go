@@ -1,7 +1,7 @@
-// Package triggereval asks Go triggers, which an application has registered under names: they
-// may be on another node only, take their time, hang or panic. Nobody waits for one
-// longer than it has to, and one schedule's trigger holds up no other schedule.
+// Package triggereval evaluates custom triggers: application functions that may be
+// slow, hang, panic or exist only on another node. Every call has a timeout, and
+// one schedule's trigger never blocks another's.
 //
-// An [Asker] takes the dispatcher's questions to a node that has the function, and
-// answers the questions of other nodes. A [Query] has ticks of triggers that are on this node.
+// An [Evaluator] routes the dispatcher's queries to a node that has the function. A
+// [Preview] evaluates local triggers for read-only operations.
 package triggereval

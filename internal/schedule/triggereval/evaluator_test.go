@@ -24,9 +24,9 @@ import (
 
 const minute = int64(time.Minute)
 
-// moody is a trigger that ticks each minute, after what its mood does.
+// A fakeTrigger ticks every minute, calling its hook first.
 type moody struct {
-	mu    sync.Mutex // guards all below
+	mu    sync.Mutex // guards the fields below
 	mood  func()
 	stuck int // calls that have not returned
 	most  int
@@ -55,16 +55,16 @@ func (m *moody) set(mood func()) {
 	m.mood = mood
 }
 
-// peak is how many calls there were at a time.
+// peak returns the maximum number of concurrent calls.
 func (m *moody) peak() int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.most
 }
 
-// told is what became of questions, by schedule.
+// A resultRecorder holds the latest result for each schedule.
 type told struct {
-	mu      sync.Mutex // guards all below
+	mu      sync.Mutex // guards the fields below
 	answers map[string]dispatch.QueryResult
 	errs    map[string]error
 }
@@ -81,13 +81,13 @@ func (g *told) len() int {
 	return len(g.errs)
 }
 
-// newAsker makes an Asker of one trigger "moody", and of others that the peer is asked for.
+// newEvaluator registers m as "fake" and routes other triggers to peer.
 func newAsker(t *testing.T, m *moody, peer func(ctx context.Context, node string, asked *triggereval.Question) (*triggereval.Reply, error)) (*triggereval.Asker, *told) {
 	t.Helper()
 	got := &told{answers: make(map[string]dispatch.QueryResult), errs: make(map[string]error)}
 	a := triggereval.New(triggereval.Config{
 		Trigger: func(name string) triggereval.Func {
-			if name != "moody" {
+			if name != "fake" {
 				return nil
 			}
 			return func(json.RawMessage) (cron.Schedule, error) { return m, nil }
@@ -111,7 +111,7 @@ func newAsker(t *testing.T, m *moody, peer func(ctx context.Context, node string
 	return a, got
 }
 
-// question asks for the first tick after noon of a schedule that excludes some minutes.
+// nextTickQuery requests the first tick after noon, excluding the given minutes.
 func question(id, name string, except ...int64) *dispatch.Query {
 	sc := &store.Schedule{ID: id, Number: 7, Version: 1, Trigger: store.Trigger{Kind: store.TriggerCustom, Name: name}}
 	for _, at := range except {
@@ -120,55 +120,55 @@ func question(id, name string, except ...int64) *dispatch.Query {
 	return &dispatch.Query{Kind: dispatch.QueryNext, Now: 720 * minute, Schedule: sc}
 }
 
-func TestAsker_Begin(t *testing.T) {
-	t.Run("a calendar that has changed makes another question", func(t *testing.T) {
+func TestEvaluator_Begin(t *testing.T) {
+	t.Run("changed calendar causes a new call", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			m := &moody{mood: func() { time.Sleep(1500 * time.Millisecond) }}
 			a, got := newAsker(t, m, nil)
-			a.Begin(question("s", "moody"))
+			a.Begin(question("s", "fake"))
 			time.Sleep(time.Second)
-			a.Begin(question("s", "moody", 721))
+			a.Begin(question("s", "fake", 721))
 			time.Sleep(time.Minute)
 			if a, err := got.of("s"); a.Next != 722*minute || m.peak() != 1 {
 				t.Errorf("next: noon + %v, %v, %d calls at a time; want noon + 2m and 1", time.Duration(a.Next-720*minute), err, m.peak())
 			}
 		})
 	})
-	t.Run("what is asked again gets the answer, which is kept for a minute", func(t *testing.T) {
+	t.Run("late result is cached for a retry", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			m := &moody{mood: func() { time.Sleep(8 * time.Second) }}
 			a, got := newAsker(t, m, nil)
 			for _, id := range []string{"a", "b"} {
-				a.Begin(question(id, "moody"))
+				a.Begin(question(id, "fake"))
 			}
 			time.Sleep(9 * time.Second)
 			if _, err := got.of("a"); !errors.Is(err, dispatch.ErrSlow) || a.Calls() != 2 {
 				t.Errorf("%v, %d calls; want %v and 2", err, a.Calls(), dispatch.ErrSlow)
 			}
 			m.set(func() { t.Error("called again") })
-			a.Begin(question("a", "moody"))
+			a.Begin(question("a", "fake"))
 			synctest.Wait()
 			if answer, err := got.of("a"); err != nil || answer.Next != 721*minute {
-				t.Errorf("asked again: %+v, %v", answer, err)
+				t.Errorf("retry = %+v, %v, want the cached result", answer, err)
 			}
 			time.Sleep(time.Minute)
 			if n := a.Calls(); n != 0 {
-				t.Errorf("%d answers are kept that nobody has come for", n)
+				t.Errorf("cached results = %d, want 0", n)
 			}
 		})
 	})
-	t.Run("only the log has the stack of a panic", func(t *testing.T) {
+	t.Run("panic stack appears only in logs", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			a, got := newAsker(t, &moody{mood: func() { panic("on fire") }}, nil)
-			a.Begin(question("s", "moody"))
+			a.Begin(question("s", "fake"))
 			synctest.Wait()
 			_, err := got.of("s")
-			if v, ok := err.(slog.LogValuer); !ok || err.Error() != "it panics: on fire" || !strings.Contains(v.LogValue().String(), "ask_test.go") {
+			if v, ok := err.(slog.LogValuer); !ok || err.Error() != "it panics: on fire" || !strings.Contains(v.LogValue().String(), "evaluator_test.go") {
 				t.Errorf("%v", err)
 			}
 		})
 	})
-	t.Run("not more are asked at a time than a node answers", func(t *testing.T) {
+	t.Run("limits concurrent peer requests", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			var mu sync.Mutex
 			asking, most := 0, 0
@@ -187,27 +187,27 @@ func TestAsker_Begin(t *testing.T) {
 			for i := range n {
 				a.Begin(question(fmt.Sprint(i), "elsewhere"))
 			}
-			a.Begin(question("near", "moody"))
+			a.Begin(question("near", "fake"))
 			synctest.Wait()
 			if answer, _ := got.of("near"); answer.Next == 0 {
-				t.Error("a trigger that is here waits for those that are elsewhere")
+				t.Error("local trigger was blocked by remote ones")
 			}
 			time.Sleep(3 * triggereval.Patience)
 			synctest.Wait()
 			if got.len() != n+1 || most != triggereval.MaxAskers {
-				t.Errorf("%d questions have failed, %d were asked at a time; want %d and %d", got.len()-1, most, n, triggereval.MaxAskers)
+				t.Errorf("failures = %d, peak concurrency = %d; want %d and %d", got.len()-1, most, n, triggereval.MaxAskers)
 			}
 		})
 	})
 }
 
-func TestAsker_First(t *testing.T) {
+func TestEvaluator_First(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := new(moody)
 		var replier *triggereval.Asker
 		a, _ := newAsker(t, m, func(_ context.Context, _ string, asked *triggereval.Question) (*triggereval.Reply, error) {
 			if replier == nil {
-				return nil, errors.New("no way there")
+				return nil, errors.New("no route")
 			}
 			q := *asked
 			return replier.Reply(&q), nil
@@ -224,30 +224,29 @@ func TestAsker_First(t *testing.T) {
 		}
 		want("a peer that cannot be reached", first("elsewhere"), triggereval.ErrUnavailable)
 		replier, _ = newAsker(t, m, nil)
-		want("one that nobody has", first("elsewhere"), triggereval.ErrMissing)
+		want("unregistered trigger", first("elsewhere"), triggereval.ErrMissing)
 		m.set(func() { panic("on fire") })
-		_, err := a.First(t.Context(), question("s", "moody"), triggereval.Patience)
+		_, err := a.First(t.Context(), question("s", "fake"), triggereval.Patience)
 		want("a panic", err, triggereval.ErrUnavailable)
 		p, ok := errors.AsType[*worker.PanicError](err)
-		if !ok || p.Value != "on fire" || !strings.Contains(string(p.Stack), "moody") || strings.Contains(err.Error(), "goroutine") {
+		if !ok || p.Value != "on fire" || !strings.Contains(string(p.Stack), "fakeTrigger") || strings.Contains(err.Error(), "goroutine") {
 			t.Errorf("a panic: %v", err)
 		}
 		m.set(runtime.Goexit)
-		if err = first("moody"); err == nil || !strings.Contains(err.Error(), "it has left its goroutine") {
-			t.Errorf("one that ends its goroutine: %v", err)
+		if err = first("fake"); err == nil || !strings.Contains(err.Error(), "it has left its goroutine") {
+			t.Errorf("Goexit: %v", err)
 		}
 		m.set(func() { time.Sleep(time.Hour) })
-		want("one that hangs", first("moody"), triggereval.ErrUnavailable)
+		want("hung trigger", first("fake"), triggereval.ErrUnavailable)
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
-		_, err = a.First(ctx, question("other", "moody"), triggereval.Patience)
+		_, err = a.First(ctx, question("other", "fake"), triggereval.Patience)
 		want("a call that is canceled", err, context.Canceled)
 		time.Sleep(2 * time.Hour)
 	})
 }
 
-// An answer of another node says what its trigger did.
-func TestAsker_Reply(t *testing.T) {
+func TestEvaluator_PropagatesPeerResults(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := new(moody)
 		has, _ := newAsker(t, m, nil)
@@ -256,7 +255,7 @@ func TestAsker_Reply(t *testing.T) {
 			if _, err := sc.UnmarshalMsg(asked.Schedule); err != nil {
 				t.Error(err)
 			}
-			sc.Trigger.Name = "moody" // as it is called there
+			sc.Trigger.Name = "fake" // its name on the peer
 			q := *asked
 			q.Schedule, _ = sc.MarshalMsg(nil)
 			return &q
@@ -266,7 +265,7 @@ func TestAsker_Reply(t *testing.T) {
 		})
 		next, err := a.First(t.Context(), question("s", "there", 721), triggereval.Patience)
 		if err != nil || next != 722*minute {
-			t.Errorf("an answer: %v, %v", next, err)
+			t.Errorf("First = %v, %v, want noon + 2m", next, err)
 		}
 		m.set(func() { panic("on fire") })
 		_, err = a.First(t.Context(), question("s", "there"), triggereval.Patience)
@@ -276,14 +275,14 @@ func TestAsker_Reply(t *testing.T) {
 		}
 		m.set(func() { time.Sleep(time.Hour) })
 		if _, err = a.First(t.Context(), question("s", "there"), triggereval.Patience); !errors.Is(err, dispatch.ErrSlow) || !errors.Is(err, triggereval.ErrUnavailable) {
-			t.Errorf("one that hangs: %v", err)
+			t.Errorf("hung trigger: %v", err)
 		}
 		time.Sleep(2 * time.Hour)
 	})
 }
 
 func TestQuery(t *testing.T) {
-	t.Run("triggers that hang pile up nothing, and use up the patience", func(t *testing.T) {
+	t.Run("hung triggers cost bounded goroutines and time", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			release := make(chan struct{})
 			m := &moody{mood: func() { <-release }}
@@ -295,9 +294,9 @@ func TestQuery(t *testing.T) {
 				queries.Go(func() {
 					q := a.Query(t.Context())
 					for i := range schedules {
-						s, err := q.Make(fmt.Sprint(i), "moody", nil)
+						s, err := q.Make(fmt.Sprint(i), "fake", nil)
 						if err != nil {
-							continue // another query found out before
+							continue // blocked by another preview's call
 						}
 						if at := s.Next(time.Unix(0, 0)); !at.IsZero() || !errors.Is(s.(interface{ Err() error }).Err(), triggereval.ErrUnavailable) {
 							t.Errorf("schedule %d: %v, %v", i, at, s)
@@ -312,19 +311,19 @@ func TestQuery(t *testing.T) {
 			close(release)
 		})
 	})
-	t.Run("ends with its context", func(t *testing.T) {
+	t.Run("stops when the context is done", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			m := &moody{mood: func() { time.Sleep(time.Second) }}
 			a, _ := newAsker(t, m, nil)
 			ctx, cancel := context.WithTimeout(t.Context(), 2500*time.Millisecond)
 			defer cancel()
-			s, err := a.Query(ctx).Make("s", "moody", nil)
+			s, err := a.Query(ctx).Make("s", "fake", nil)
 			if err != nil {
 				t.Fatal(err)
 			}
 			got := slices.Collect(cron.All(s, time.Unix(0, 0)))
 			if err := s.(interface{ Err() error }).Err(); len(got) != 2 || !errors.Is(err, context.DeadlineExceeded) || errors.Is(err, triggereval.ErrUnavailable) {
-				t.Errorf("%v, %v; want two ticks, and the end of the context", got, err)
+				t.Errorf("got %v, %v; want two ticks and DeadlineExceeded", got, err)
 			}
 			time.Sleep(time.Minute)
 		})
@@ -332,7 +331,7 @@ func TestQuery(t *testing.T) {
 	t.Run("before Start", func(t *testing.T) {
 		a := triggereval.New(triggereval.Config{Trigger: func(string) triggereval.Func { return func(json.RawMessage) (cron.Schedule, error) { panic("no") } }})
 		if _, err := a.Query(t.Context()).Make("s", "any", nil); !errors.Is(err, triggereval.ErrUnavailable) {
-			t.Errorf("a trigger that panics when it is made: %v", err)
+			t.Errorf("Build of a panicking trigger = %v, want ErrUnavailable", err)
 		}
 		a.Close()
 	})

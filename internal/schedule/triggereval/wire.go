@@ -11,24 +11,23 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// A Question is a [dispatch.Question] on its way to another node. Who does not know a
-// field ignores it.
+// A Request is the wire form of a [dispatch.Query]. Unknown fields are ignored.
 type Question struct {
 	Kind     dispatch.QueryKind `json:"kind"`
 	Now      int64              `json:"now"`
-	Schedule []byte             `json:"schedule"` // as it is stored
+	Schedule []byte             `json:"schedule"` // encoded store.Schedule
 	Fell     bool               `json:"fell,omitempty"`
 }
 
-// A Reply is a [dispatch.Answer] on its way back, or says why there is none.
+// A Response is the wire form of a [dispatch.QueryResult] or an error.
 type Reply struct {
-	Unknown bool   `json:"unknown,omitempty"` // the node lacks something
+	Unknown bool   `json:"unknown,omitempty"` // the node cannot evaluate this query
 	Slow    bool   `json:"slow,omitempty"`
 	Panic   string `json:"panic,omitempty"`
 	Stack   []byte `json:"stack,omitempty"` // of Panic
 	Fault   string `json:"fault,omitempty"`
 
-	Tick  []byte  `json:"tick,omitempty"` // as it goes into the log
+	Tick  []byte  `json:"tick,omitempty"` // encoded store.TickCommand
 	Next  int64   `json:"next,omitempty"`
 	Ticks []int64 `json:"ticks,omitempty"`
 	Rest  bool    `json:"rest,omitempty"`
@@ -42,11 +41,11 @@ func encodeQuestion(q *dispatch.Query) (*Question, error) {
 	return &Question{q.Kind, q.Now, sc, q.Excluded}, nil
 }
 
-// Reply answers a question of another node.
+// Handle evaluates a peer's request.
 func (a *Asker) Reply(asked *Question) *Reply {
 	q := &dispatch.Query{Kind: asked.Kind, Now: asked.Now, Excluded: asked.Fell, Schedule: new(store.Schedule)}
 	if _, err := q.Schedule.UnmarshalMsg(asked.Schedule); err != nil || !q.Valid() {
-		return &Reply{Unknown: true} // of a build to come
+		return &Reply{Unknown: true} // from a newer release
 	}
 	if a.cfg.Trigger(q.Schedule.Trigger.Name) == nil {
 		return &Reply{Unknown: true}
@@ -74,7 +73,7 @@ func (a *Asker) Reply(asked *Question) *Reply {
 	return told
 }
 
-// decodeAnswer reads the reply of a node; nil is the reply of an earlier build.
+// decodeResponse converts a peer's response, which is nil from an older release.
 func decodeAnswer(r *Reply, node string) (dispatch.QueryResult, error) {
 	var none dispatch.QueryResult
 	switch {

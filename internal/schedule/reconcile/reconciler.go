@@ -16,50 +16,51 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A Keeper puts definitions in force and keeps the declared ones so.
+// A Reconciler stores schedule definitions and keeps declared schedules up to date.
 //
-// An application declares its schedules at each start, on each node, and some of them cannot be put in force at once: their Go
-// trigger may be on a node that is not there yet, their tenant has as many as it may, or a file has a fault. That must fail
-// neither the start nor the other schedules. So the Keeper goes on trying, and says in [Keeper.Reasons] what is not in force.
+// Every node declares its schedules at startup. Some cannot be applied right away:
+// the node with their custom trigger is down, their tenant is at its limit, or a
+// file is invalid. These block neither startup nor unrelated schedules. They are
+// retried in the background and reported by [Reconciler.Problems].
 //
-// Before [Keeper.Start] it answers questions about declarations alone.
+// Before [Reconciler.Start], only declarations can be inspected.
 type Keeper struct {
 	cfg  *Config
 	node *node.Node
 	log  *slog.Logger
 
-	fault     atomic.Pointer[error]    // of the files; nil while they are in force
-	filesHeld atomic.Pointer[error]    // why some of the files' schedules are not in force yet; nil if all are
-	codeHeld  atomic.Pointer[error]    // why some of the options' schedules are not in force yet; nil if all are
-	forgotten atomic.Pointer[[]string] // IDs of schedules that are declared no more, when that was looked at last
+	fault     atomic.Pointer[error]    // why the files were rejected
+	filesHeld atomic.Pointer[error]    // why declarations in files are deferred
+	codeHeld  atomic.Pointer[error]    // why declarations in code are deferred
+	forgotten atomic.Pointer[[]string] // IDs of stored schedules that are no longer declared
 
-	unheard atomic.Pointer[error] // why some sources give no answer; nil if all do
+	unheard atomic.Pointer[error] // why sources are failing
 
-	// Of Start, and then of the loop that follows the files.
-	voices []*voice           // of the sources
-	asked  time.Time          // when they were last
-	names  []string           // of the files that schedule files name
-	stands map[string]stand   // what the files have declared, by ID
-	later  []*Definition      // of the files, to be declared again
-	untidy context.CancelFunc // ends the waiting for older nodes, see tidy
+	// Owned by Start, and then by watchFiles.
+	voices []*voice
+	asked  time.Time          // when the sources were last polled
+	names  []string           // referenced iCalendar files
+	stands map[string]stand   // last declared from files, by schedule ID
+	later  []*Definition      // file declarations to retry
+	untidy context.CancelFunc // cancels background pruning
 }
 
-// NewKeeper makes a Keeper of what the options declare, on a node.
+// New returns a Reconciler for the declarations in cfg.
 func NewKeeper(cfg *Config, n *node.Node) *Keeper {
 	return &Keeper{cfg: cfg, node: n, log: n.Logger(), voices: voices(cfg.Sources)}
 }
 
-// Keys of log lines.
+// Log keys.
 const (
 	keyScheduleID = "schedule_id"
 	keyVersion    = "version"
 	keyError      = "error"
 	keyPath       = "path"
-	keySchedules  = "schedules" // how many
+	keySchedules  = "schedules" // a count
 )
 
-// Start puts in force what the application declares, in the order of dependence, and returns. What has to wait is put in force
-// later, as long as the node works.
+// Start applies the declared calendars and then the schedules. It retries deferred
+// declarations and watches the files until the node stops.
 func (k *Keeper) Start(ctx context.Context) error {
 	if err := k.declareCalendars(ctx); err != nil {
 		return err
@@ -70,7 +71,7 @@ func (k *Keeper) Start(ctx context.Context) error {
 	}
 
 	if k.cfg.File == "" && len(k.voices) == 0 {
-		err = k.tidy(ctx, new(Set)) // of no owner, as is what the application has declared before it had a name
+		err = k.tidy(ctx, new(Set)) // the empty owner covers declarations from before the application was named
 	} else {
 		k.askSources(ctx)
 		applied := k.applyFiles(ctx)
@@ -82,7 +83,7 @@ func (k *Keeper) Start(ctx context.Context) error {
 	return err
 }
 
-// Reasons says what is declared and not in force.
+// Problems describes the declarations that have not been applied.
 func (k *Keeper) Reasons() (reasons []string) {
 	if fault := k.fault.Load(); fault != nil {
 		reasons = append(reasons, fmt.Sprintf(message.ScheduleFilesRejected, (*fault).Error()))
@@ -98,12 +99,12 @@ func (k *Keeper) Reasons() (reasons []string) {
 	return reasons
 }
 
-// declareCalendars creates the calendars of the options that do not exist yet.
+// declareCalendars creates the declared calendars that do not exist yet.
 func (k *Keeper) declareCalendars(ctx context.Context) error {
 	if len(k.cfg.Calendars) == 0 {
 		return nil
 	}
-	if err := k.node.Replica.AwaitAllWrites(ctx); err != nil { // this node may lag behind what others have set
+	if err := k.node.Replica.AwaitAllWrites(ctx); err != nil { // the local state may be stale
 		return err
 	}
 
@@ -122,15 +123,15 @@ func (k *Keeper) declareCalendars(ctx context.Context) error {
 	return nil
 }
 
-// mayPass reports whether a definition that was refused may be put in force later, as it is. Until then it must not hold up those after it: its Go
-// trigger could not be asked, its tenant has as many schedules as it may, or the cluster has too much to do.
+// isRetryable reports whether a rejected definition may succeed unchanged: its
+// custom trigger is unavailable, or its tenant or the cluster is at capacity.
 func mayPass(err error) bool {
 	_, busy := errors.AsType[*node.OverloadedError](err)
 	return node.IsTriggerUnavailable(err) || busy
 }
 
-// declareAll puts definitions in force, except those that [mayPass] later: it returns these, to be declared again, and notes in held what is wrong
-// with them.
+// declareAll applies defs. It returns those that failed with a retryable error, and
+// records their errors in status.
 func (k *Keeper) declareAll(ctx context.Context, defs []*Definition, held *atomic.Pointer[error]) (later []*Definition, err error) {
 	patience := triggereval.Patience
 	var faults []error
@@ -147,7 +148,7 @@ func (k *Keeper) declareAll(ctx context.Context, defs []*Definition, held *atomi
 			return nil, err
 		}
 
-		// A hundred schedules of a trigger that hangs must not take a hundred times as long.
+		// Bound the total delay when many schedules share a hung trigger.
 		if errors.Is(err, dispatch.ErrSlow) {
 			patience = triggereval.Impatient(patience)
 		}
@@ -157,15 +158,14 @@ func (k *Keeper) declareAll(ctx context.Context, defs []*Definition, held *atomi
 	return later, nil
 }
 
-// declare puts a definition that is declared again and again in force, or on trial, unless it was the last time it was
-// declared.
+// declare applies a declaration, unless it is unchanged since it was last declared.
 func (k *Keeper) declare(ctx context.Context, d *Definition) error {
 	once := *d
 	var stored *store.Schedule
 	k.node.Replica.View(func(st *store.State) { stored = st.Schedule(d.Schedule.ID) })
 	once.Declared = declarationSum(stored, &d.Schedule, d.Canary)
 	err := k.Put(ctx, &once)
-	if once.Canary != nil && errors.Is(err, store.ErrNotFound) { // a new schedule has no trial
+	if once.Canary != nil && errors.Is(err, store.ErrNotFound) { // a new schedule has no baseline for a canary
 		once.Canary = nil
 		err = k.Put(ctx, &once)
 	}
@@ -190,7 +190,7 @@ func (k *Keeper) declare(ctx context.Context, d *Definition) error {
 	return nil
 }
 
-// hold notes what is wrong with definitions that will be declared again, and logs it once; nil if nothing is.
+// recordDeferred stores err in status, or clears it, and logs any change.
 func (k *Keeper) hold(held *atomic.Pointer[error], err error) {
 	last := held.Load()
 	if err == nil {
@@ -204,13 +204,13 @@ func (k *Keeper) hold(held *atomic.Pointer[error], err error) {
 	}
 }
 
-// How long a Keeper waits before it declares again what had to wait: twice as long each time, for each try may be an entry of the log.
+// Deferred declarations back off exponentially, as each retry may write to the log.
 const (
 	firstAgain = time.Second
 	lastAgain  = 30 * time.Second
 )
 
-// declareLater declares those definitions of the options again that had to wait, until all are in force or ctx ends.
+// retryDeferred retries declarations from code until all succeed or ctx is done.
 func (k *Keeper) declareLater(ctx context.Context, later []*Definition) {
 	pause := time.NewTimer(firstAgain)
 	defer pause.Stop()

@@ -13,58 +13,57 @@ import (
 	"github.com/escapement-go/scheduler/internal/schedule/trigger"
 )
 
-// Config is what an [Asker] needs.
+// Config holds an [Evaluator]'s dependencies.
 type Config struct {
-	Trigger   func(name string) Func // of this node; nil if it has none of that name
+	Trigger   func(name string) Func // returns nil if not registered locally
 	Calendars *trigger.Cache
 	Peers     func() []string // the other nodes
-	// Ask asks another node, which answers by [Asker.Reply].
+	// CallPeer sends a request to another node's [Evaluator.Handle].
 	Ask  func(ctx context.Context, node string, asked *Question) (*Reply, error)
 	Told func(*dispatch.Query, dispatch.QueryResult, error)
 }
 
-// A Func makes a Go trigger of its parameters.
+// A Func builds a custom trigger from its parameters.
 type Func = func(params json.RawMessage) (cron.Schedule, error)
 
 var (
-	// ErrUnavailable means that a Go trigger gives no answer, and may do so another
-	// time: it takes too long, it panics, or a node that may have it cannot be asked.
+	// ErrUnavailable is a transient failure: the custom trigger timed out or
+	// panicked, or a node that may have it is unreachable.
 	ErrUnavailable = errors.New("no answer of the Go trigger")
-	// ErrMissing means that no node that can be asked has the Go trigger.
+	// ErrMissing means that no reachable node has registered the custom trigger.
 	ErrMissing = errors.New("unknown Go trigger: see WithTrigger")
 
 	errUnreachable = errors.New("node cannot be asked")
 )
 
-// replyTime is how long another node's question is waited for: it may take that long to
-// go there and back that [Patience] is over else.
+// peerTimeout limits a peer's request, leaving part of [Timeout] for the round trip.
 const replyTime = 4 * time.Second
 
-// An Asker asks Go triggers, here or on other nodes. Safe for concurrent use.
+// An Evaluator calls local and remote custom triggers. It is safe for concurrent use.
 type Asker struct {
 	cfg   Config
 	calls calls
-	ctx   context.Context //nolint:containedctx // of what is asked; set by Start
+	ctx   context.Context //nolint:containedctx // parent of all evaluations; set by Start
 	stop  context.CancelFunc
-	work  sync.WaitGroup // the asking; not the functions themselves, which may never return
+	work  sync.WaitGroup // excludes the trigger calls, which may never return
 
-	mu    sync.Mutex        // guards all below
-	near  queue             // of triggers that are here
-	far   queue             // of those that are elsewhere: a node that is cut off holds up no others
-	homes map[string]string // by trigger, the node that was the last to know it
+	mu    sync.Mutex // guards the fields below
+	near  queue
+	far   queue             // separate, so that an unreachable node cannot block local triggers
+	homes map[string]string // node that last evaluated each trigger
 }
 
-// New makes an Asker. Only its queries work before [Asker.Start].
+// New returns an Evaluator. Only previews work before [Evaluator.Start].
 func New(cfg Config) *Asker {
 	return &Asker{cfg: cfg, calls: calls{running: make(map[callKey]*call)}, homes: make(map[string]string)}
 }
 
-// Start has it ask and answer until [Asker.Close]; of ctx only the values count.
+// Start enables evaluation until [Evaluator.Close]. It ignores ctx's cancellation.
 func (a *Asker) Start(ctx context.Context) {
 	a.ctx, a.stop = context.WithCancel(context.WithoutCancel(ctx))
 }
 
-// Close ends the asking.
+// Close cancels pending queries and waits for the workers to exit.
 func (a *Asker) Close() {
 	a.mu.Lock()
 	if a.stop != nil {
@@ -74,17 +73,17 @@ func (a *Asker) Close() {
 	a.work.Wait()
 }
 
-// A queue has questions that wait to be asked, in order.
+// A queryQueue is a FIFO of pending queries.
 type queue struct {
 	questions []*dispatch.Query
-	askers    int // that work on it
+	askers    int // goroutines serving the queue
 }
 
-// maxAskers bounds the questions of a queue that are asked at a time: a node answers
-// no more than 1024 of another.
+// maxWorkers limits each queue's concurrency. A node serves at most 1024 concurrent
+// requests per peer.
 const maxAskers = 128
 
-// Begin takes the dispatcher's question to where it is answered. It does not block.
+// Begin evaluates q asynchronously and passes the result to OnResult.
 func (a *Asker) Begin(q *dispatch.Query) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -98,11 +97,11 @@ func (a *Asker) Begin(q *dispatch.Query) {
 	w.questions = append(w.questions, q)
 	if w.askers < maxAskers {
 		w.askers++
-		a.work.Go(func() { a.serve(w) }) // ends with what it works on, soon after ctx at the latest; awaited by Close
+		a.work.Go(func() { a.serve(w) })
 	}
 }
 
-// serve asks the questions of a queue until there are none.
+// serve evaluates queries until the queue is empty.
 func (a *Asker) serve(w *queue) {
 	for q := a.next(w); q != nil; q = a.next(w) {
 		ctx, cancel := context.WithTimeout(a.ctx, Patience)
@@ -112,7 +111,7 @@ func (a *Asker) serve(w *queue) {
 	}
 }
 
-// next takes the next question; nil ends the asker.
+// next pops a query, or returns nil if the worker should exit.
 func (a *Asker) next(w *queue) *dispatch.Query {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -126,9 +125,8 @@ func (a *Asker) next(w *queue) *dispatch.Query {
 	return q
 }
 
-// First asks for the first tick of a schedule that does not exist yet.
-// Errors: [ErrUnavailable], [ErrMissing], that of ctx, and others that say what the trigger
-// does not take.
+// First returns the first tick of a new schedule. It fails with [ErrUnavailable],
+// [ErrMissing], the context's error or the trigger's own error.
 func (a *Asker) First(ctx context.Context, q *dispatch.Query, patience time.Duration) (int64, error) {
 	bounded, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
@@ -139,14 +137,14 @@ func (a *Asker) First(ctx context.Context, q *dispatch.Query, patience time.Dura
 			return 0, ctx.Err()
 		case err != nil:
 			return 0, unavailable(q.Schedule.Trigger.Name, err)
-		case answer.Next == 0 || answer.Next > q.Now: // else it was asked a while ago
+		case answer.Next == 0 || answer.Next > q.Now: // otherwise the result is stale
 			return answer.Next, nil
 		}
 	}
 }
 
-// ask has a question answered: here if this node has the trigger, else on a node that
-// has it. While an earlier question about the schedule hangs here, others are asked too.
+// evaluate runs q locally if the trigger is registered here, and otherwise on a
+// peer. If an earlier local call for the schedule is stuck, it tries both.
 func (a *Asker) ask(ctx context.Context, q *dispatch.Query) (dispatch.QueryResult, error) {
 	name := q.Schedule.Trigger.Name
 	here := func(ctx context.Context) (dispatch.QueryResult, error) { return a.here(ctx, q) }
@@ -166,7 +164,7 @@ func (a *Asker) ask(ctx context.Context, q *dispatch.Query) (dispatch.QueryResul
 		if ranked(err) >= slow {
 			return answer, err
 		}
-		a.settle(name, "") // it has gone
+		a.settle(name, "") // no longer available there
 	}
 
 	answer, err := anyOf(ctx, a.others(q, name))
@@ -176,7 +174,7 @@ func (a *Asker) ask(ctx context.Context, q *dispatch.Query) (dispatch.QueryResul
 	return answer, err
 }
 
-// settle notes where a trigger is.
+// setHost caches the node that has a trigger. "" clears the entry.
 func (a *Asker) settle(name, node string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -185,7 +183,7 @@ func (a *Asker) settle(name, node string) {
 	}
 }
 
-// others returns what asks the other nodes.
+// peerCalls returns one evalFunc per peer.
 func (a *Asker) others(q *dispatch.Query, name string) (list []asker) {
 	for _, id := range a.cfg.Peers() {
 		list = append(list, func(ctx context.Context) (dispatch.QueryResult, error) {
@@ -199,7 +197,6 @@ func (a *Asker) others(q *dispatch.Query, name string) (list []asker) {
 	return list
 }
 
-// there has a question answered by another node.
 func (a *Asker) there(ctx context.Context, q *dispatch.Query, node string) (dispatch.QueryResult, error) {
 	var none dispatch.QueryResult
 	asked, err := encodeQuestion(q)
@@ -216,7 +213,6 @@ func (a *Asker) there(ctx context.Context, q *dispatch.Query, node string) (disp
 	return decodeAnswer(told, node)
 }
 
-// here has a question answered by this node.
 func (a *Asker) here(ctx context.Context, q *dispatch.Query) (dispatch.QueryResult, error) {
 	return a.calls.do(ctx.Done(), Patience, callKey{schedule: q.Schedule.ID}, q, func() (answer dispatch.QueryResult, err error) {
 		rule, err := trigger.Compile(&q.Schedule.Trigger, trigger.Env{ID: q.Schedule.ID, Cache: a.cfg.Calendars, Custom: a.custom})
@@ -231,23 +227,24 @@ func (a *Asker) custom(name string, params []byte) (cron.Schedule, error) {
 	return a.make(name, params)
 }
 
-// An asker asks one node.
+// An evalFunc evaluates a query on one node.
 type asker func(ctx context.Context) (dispatch.QueryResult, error)
 
-// anyOf returns the first answer. If all fail, it returns the error with the highest rank.
+// firstSuccess runs funcs concurrently and returns the first successful result, or
+// else the highest-ranked error.
 func anyOf(ctx context.Context, askers []asker) (dispatch.QueryResult, error) {
 	ctx, cancel := context.WithCancel(ctx)
-	type told struct {
-		answer dispatch.QueryResult
+	type outcome struct {
+		result dispatch.QueryResult
 		err    error
 	}
-	all := make(chan told, len(askers)) // each sends once, and may do so after the first answer
+	all := make(chan outcome, len(askers)) // senders never block
 	var asking sync.WaitGroup
 	defer asking.Wait()
 	defer cancel()
 
 	for _, ask := range askers {
-		asking.Go(func() { // ends with ctx; awaited above
+		asking.Go(func() {
 			answer, err := ask(ctx)
 			all <- told{answer, err}
 		})
@@ -257,7 +254,7 @@ func anyOf(ctx context.Context, askers []asker) (dispatch.QueryResult, error) {
 	for range askers {
 		r := <-all
 		if r.err == nil {
-			return r.answer, nil
+			return r.result, nil
 		}
 		if ranked(r.err) > ranked(failed) {
 			failed = r.err
@@ -266,14 +263,14 @@ func anyOf(ctx context.Context, askers []asker) (dispatch.QueryResult, error) {
 	return dispatch.QueryResult{}, failed
 }
 
-// A rank says how much a failure says about the trigger itself.
+// An errorRank orders errors by how much they reveal about the trigger.
 type rank int
 
 const (
-	lacks       rank = iota // the node has no such trigger
-	unreachable             // nor can it be said whether it has
-	slow                    // it has, and it takes its time
-	says                    // the trigger itself has failed; or it has not
+	lacks       rank = iota // not registered on the node
+	unreachable             // the node did not respond
+	slow                    // registered, but timed out
+	says                    // the trigger ran, successfully or not
 )
 
 func ranked(err error) rank {

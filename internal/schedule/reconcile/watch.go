@@ -15,22 +15,23 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// watchFiles is how often the files of schedules are looked at. Notices of the operating system would come sooner, but a file
-// has to rest for as long anyway, so that it is not read half written; and where files change by mounts, over a network or
-// under an overlay no notice comes. A look is a few calls of stat.
+// filePollInterval is how often schedule files are checked. Polling is cheap and,
+// unlike file notifications, works on network and overlay mounts. Notifications
+// would be no faster, since a file must be stable for this long before it is read.
 const watchFiles = time.Second
 
-// In the virtual time of a test seconds are free, and looks are not: a day has 86,400. Files that have rested for so many looks, a
-// quarter of an hour, are looked at once in watchResting there.
+// Under virtual time, polling slows down after idlePolls checks without a change.
+// Otherwise each simulated day would cost 86,400 polls.
 const (
 	restAfter    = 900
 	watchResting = time.Minute
 )
 
-// followFiles applies the changes of the files until ctx ends. applied is the footprint that is in force.
+// watchFiles applies file changes until ctx is done. applied is the fingerprint of
+// the last version handled.
 func (k *Keeper) followFiles(ctx context.Context, applied string) {
 	seen, rested := applied, 0
-	again, pause := time.Now(), firstAgain // of what had to wait
+	again, pause := time.Now(), firstAgain // for deferred definitions
 	tick := time.NewTicker(watchFiles)
 	defer tick.Stop()
 	for {
@@ -50,10 +51,10 @@ func (k *Keeper) followFiles(ctx context.Context, applied string) {
 		} else if rested == restAfter && clock.Virtual() {
 			tick.Reset(watchResting)
 		}
-		if now == seen && now != applied { // nobody is writing any more
+		if now == seen && now != applied { // changed, and stable since the last poll
 			applied = k.applyFiles(ctx)
 			again, pause = time.Now(), firstAgain
-			now = footprint(k.cfg.File, k.voices, k.names) // they may name other files now
+			now = footprint(k.cfg.File, k.voices, k.names) // the referenced files may have changed
 		}
 		seen = now
 
@@ -68,7 +69,7 @@ func (k *Keeper) followFiles(ctx context.Context, applied string) {
 	}
 }
 
-// askSources asks the sources, and notes and logs, once, why some give no answer.
+// pollSources refreshes the sources, logging an error only if it has changed.
 func (k *Keeper) askSources(ctx context.Context) {
 	err := askAll(ctx, k.voices)
 	k.asked = time.Now()
@@ -79,8 +80,8 @@ func (k *Keeper) askSources(ctx context.Context) {
 	}
 }
 
-// applyFiles applies the files as they are. It returns the footprint that is done with: none if they are to be applied again
-// although they have not changed.
+// applyFiles applies the files and returns their fingerprint, or "" if it should be
+// retried even though they have not changed.
 func (k *Keeper) applyFiles(ctx context.Context) (mark string) {
 	k.names, k.later = nil, nil
 	mark = footprint(k.cfg.File, k.voices, nil)
@@ -89,18 +90,18 @@ func (k *Keeper) applyFiles(ctx context.Context) (mark string) {
 	if err != nil {
 		k.refuseFiles(err)
 		if errors.Is(err, store.ErrUnknownTask) || errors.Is(err, store.ErrConflict) || errors.Is(err, trigger.ErrUnknown) {
-			return "" // what they need may yet come to be
+			return "" // may be resolved without editing the files
 		}
 		return mark
 	}
 
 	if err = k.declareNews(ctx, set.Definitions); err == nil && !silent(k.voices) {
-		err = k.tidy(ctx, set) // only now: what a source that is silent declares must not be deleted
+		err = k.tidy(ctx, set) // safe only once every source has loaded
 	}
 	if err != nil {
 		k.refuseFiles(err)
 		if errors.Is(err, store.ErrInvalid) && !errors.Is(err, trigger.ErrUnknown) {
-			return mark // until they change
+			return mark // retry after the next edit
 		}
 		return ""
 	}
@@ -110,16 +111,17 @@ func (k *Keeper) applyFiles(ctx context.Context) (mark string) {
 	return mark
 }
 
-// A stand is what this node has last declared of a schedule.
+// A declarationStamp identifies a declaration, to detect changes.
 type stand struct {
 	sum    uint64 // see [store.Sum]
-	paused bool   // which is not in the sum
+	paused bool   // not covered by sum
 	owner  string
 	gen    uint64
 }
 
-// declareNews puts those definitions of the files in force that this node has not declared last. To declare the others again would take back what
-// another node has heard a moment later, and several nodes would write an entry for each schedule whenever one changes.
+// declareChanged applies the definitions that changed since this node last declared
+// them. Redeclaring the rest could revert a newer version from another node, and
+// would write a log entry per schedule and node on every edit.
 func (k *Keeper) declareNews(ctx context.Context, defs []*Definition) (err error) {
 	var news []*Definition
 	stands := make(map[string]stand, len(defs))
@@ -127,7 +129,7 @@ func (k *Keeper) declareNews(ctx context.Context, defs []*Definition) (err error
 		id, is := d.Schedule.ID, stand{store.Sum(&d.Schedule, d.Canary), d.Schedule.Paused, d.Schedule.App, d.Schedule.Gen}
 		if stands[id] = is; k.stands[id] != is {
 			news = append(news, d)
-			delete(k.stands, id) // nobody knows what stands if an error comes
+			delete(k.stands, id) // the outcome is unknown if declaring fails
 		}
 	}
 
@@ -141,7 +143,7 @@ func (k *Keeper) declareNews(ctx context.Context, defs []*Definition) (err error
 	return nil
 }
 
-// refuseFiles notes and logs what is wrong with the files, once.
+// rejectFiles records err, and logs it if it has changed.
 func (k *Keeper) refuseFiles(err error) {
 	k.filesHeld.Store(nil)
 	if last := k.fault.Swap(&err); last == nil || (*last).Error() != err.Error() {
@@ -149,8 +151,8 @@ func (k *Keeper) refuseFiles(err error) {
 	}
 }
 
-// readFiles reads the files and checks them against what is known, so that files with a fault change nothing. The error joins
-// all that is wrong with them.
+// readFiles parses the files and validates them against the state up front, so that
+// invalid files change nothing. It joins all errors.
 func (k *Keeper) readFiles(ctx context.Context) (*Set, error) {
 	set, err := k.cfg.ReadFiles(k.cfg.File, k.voices...)
 	faults := []error{err}
@@ -172,7 +174,7 @@ func (k *Keeper) readFiles(ctx context.Context) (*Set, error) {
 
 		for _, err := range p.refusals {
 			at := p.def.At
-			if inner, ok := errors.AsType[*schedfile.Error](err); ok { // it knows better
+			if inner, ok := errors.AsType[*schedfile.Error](err); ok { // use the more precise position
 				at, err = inner.Pos, inner.Err
 			}
 			faults = append(faults, &schedfile.Error{Pos: at, Err: fmt.Errorf("schedule %q: %w", p.sc.ID, err)})
@@ -181,14 +183,15 @@ func (k *Keeper) readFiles(ctx context.Context) (*Set, error) {
 	return set, errors.Join(faults...)
 }
 
-// onlyRuns reports whether a new definition differs from the present one only in what it runs.
+// onlyRunsDiffer reports whether the definitions are equal apart from their run
+// options, input and metadata.
 func onlyRuns(is *store.Schedule, be store.Schedule) bool {
 	be.Spec, be.Input, be.Meta = is.Spec, is.Input, is.Meta
 	return store.SameDefinition(is, &be)
 }
 
-// mayFire returns why a new definition would never fire, or cannot be asked. It does not ask the Go trigger of one that
-// keeps its tick.
+// checkFires fails if a candidate's trigger never fires or cannot be evaluated. It
+// does not call a custom trigger if the schedule keeps its next tick.
 func (k *Keeper) mayFire(ctx context.Context, p *prospect, patience time.Duration) error {
 	if p.sc.Trigger.Kind == store.TriggerCustom {
 		if p.def.Canary != nil || p.again() || p.old != nil && store.KeepsTick(p.old, &p.sc) {

@@ -10,24 +10,24 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A Book is the ledger of one schedule, with what splits its rows into ticks. Not for concurrent use.
+// A View reads one schedule's ledger. It is not safe for concurrent use.
 type Book struct {
-	Schedule *store.Schedule // what is left of it, if it was deleted
+	Schedule *store.Schedule // or its tombstone, if deleted
 	Rule     *trigger.Rule   // nil if this node cannot evaluate the trigger
 	Fault    error           // why Rule is nil
-	Zone     *time.Location  // in which times are written
+	Zone     *time.Location  // for formatting times
 
-	Wall, Elapsed int64 // the clocks when the book was opened
+	Wall, Elapsed int64 // clock readings when the view was opened
 
-	// Kept yields the rows on disk, under a ledger's number, that touch the ticks in [from, to), in order.
+	// Stored yields a ledger's on-disk rows that overlap [from, to), in order.
 	Kept func(ledger uint64, from, to int64) iter.Seq2[*store.Tick, error]
-	// Recent has the rows that may not be on disk yet. They take the place of rows with the same key.
+	// Unflushed rows override stored rows with the same key.
 	Recent Recent
-	// Unanswered says why the schedule's Go trigger gives no answer; "" if it does, or if nobody knows.
+	// TriggerFailure returns why the custom trigger is failing, or "".
 	Unanswered func() string
 }
 
-// Now returns the present time of the schedule's clock.
+// Now returns the current time on the trigger's clock.
 func (b *Book) Now() int64 {
 	if b.Schedule.Trigger.TickClock() == store.Wall {
 		return b.Wall
@@ -35,8 +35,8 @@ func (b *Book) Now() int64 {
 	return b.Elapsed
 }
 
-// AddUndecided adds a row for the ticks whose time has come and that stay undecided, if there are any: the schedule is
-// paused, or its trigger cannot be evaluated. The state has no row of them yet.
+// AddUndecided synthesizes a row for overdue ticks that have none yet, because the
+// schedule is paused or its trigger cannot be evaluated.
 func (b *Book) AddUndecided() {
 	sc := b.Schedule
 	if sc.Next == 0 || sc.Next > b.Now() {
@@ -61,11 +61,11 @@ func (b *Book) AddUndecided() {
 	}
 }
 
-// Ticks yields the ticks with a nominal time in [from, to), in order, each as a row of its own. Where the trigger has changed
-// since, a span cannot be taken apart, and is yielded as it is.
+// Ticks yields one row per tick with a nominal time in [from, to), in order. A span
+// recorded under an earlier trigger cannot be expanded and is yielded whole.
 //
-// A trigger that was changed from a cron expression to an interval, or back, has ticks on two clocks. Both are yielded, and of
-// two ticks at the same time the one on the present clock comes last.
+// A schedule that switched between cron and interval has a ledger for each clock.
+// They are merged, with the current clock's tick last on a tie.
 func (b *Book) Ticks(from, to int64) iter.Seq2[store.Tick, error] {
 	own, other := b.Schedule.Ledgers()
 	if other == 0 {
@@ -97,7 +97,7 @@ func (b *Book) Ticks(from, to int64) iter.Seq2[store.Tick, error] {
 	}
 }
 
-// ledger yields the ticks that are recorded under a number.
+// ledger yields the ticks of the ledger with the given number.
 func (b *Book) ledger(number uint64, from, to int64) iter.Seq2[store.Tick, error] {
 	return func(yield func(store.Tick, error) bool) {
 		r := reader{book: b, from: from, to: to, yield: yield}

@@ -8,7 +8,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Recent are rows that may not be on disk yet. A later row with the same key takes the place of an earlier one.
+// UnflushedRows holds the latest version of rows that may not be on disk yet.
 type Recent map[rowKey]*store.Tick
 
 // rowKey identifies a row of a schedule's ledgers.
@@ -20,7 +20,7 @@ type rowKey struct {
 
 func keyOf(t *store.Tick) rowKey { return rowKey{t.Schedule, t.To, t.Backfill} }
 
-// compare orders the keys of one ledger as they are on disk: what a tick was backfilled with comes after the tick.
+// compare matches the on-disk order, where a backfill follows its original tick.
 func compare(a, b rowKey) int {
 	order := cmp.Compare(a.to, b.to)
 	switch {
@@ -32,10 +32,10 @@ func compare(a, b rowKey) int {
 	return 1
 }
 
-// Add adds a row.
+// Add adds or replaces a row.
 func (r Recent) Add(t *store.Tick) { r[keyOf(t)] = t }
 
-// merge yields the rows of a ledger in order: those on disk, and the recent ones.
+// merge yields a ledger's stored and unflushed rows in order.
 func (r Recent) merge(disk iter.Seq2[*store.Tick, error], ledger uint64, from, to int64) iter.Seq2[*store.Tick, error] {
 	var all []*store.Tick
 	for _, t := range r {
@@ -59,7 +59,7 @@ func (r Recent) merge(disk iter.Seq2[*store.Tick, error], ledger uint64, from, t
 				recent = recent[1:]
 			}
 
-			// A recent row with the key of this one is newer. It comes in its turn.
+			// Skip stored rows that an unflushed row replaces.
 			if r[keyOf(row)] == nil && !yield(row, nil) {
 				return
 			}

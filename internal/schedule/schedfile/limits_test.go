@@ -10,30 +10,29 @@ import (
 	"github.com/escapement-go/scheduler/internal/schedule/schedfile"
 )
 
-// Lists of aliases of lists of aliases: a few bytes stand for as much as one likes.
-func TestParse_bounds_what_aliases_stand_for(t *testing.T) {
+func TestParse_LimitsAliasExpansion(t *testing.T) {
 	entry := "schedules:\n  - id: a\n    task: b\n    input:\n"
 	product := entry + "      - &a [" + strings.Repeat("1,", 2000) + "1]\n      - &b [" + strings.Repeat("*a,", 2000) + "*a]\n"
 	if _, err := schedfile.Parse("x", []byte(product)); err == nil || !strings.Contains(err.Error(), "with its aliases written out, the file has more than 1048576 bytes") {
-		t.Errorf("a list of lists: %v", err)
+		t.Errorf("quadratic aliases: got %v, want a size error", err)
 	}
 	tower := []byte(entry + "      - &a0 x\n")
 	for i := range 100 {
 		tower = fmt.Appendf(tower, "      - &a%d [*a%d, *a%d]\n", i+1, i, i)
 	}
 	if _, err := schedfile.Parse("x", tower); err == nil {
-		t.Error("a tower of aliases is accepted")
+		t.Error("exponential aliases: got nil, want an error")
 	}
 	if _, err := schedfile.Parse("x", []byte(entry+"      &a [*a]\n")); err == nil || !strings.Contains(err.Error(), "refers to itself") {
-		t.Errorf("one that stands for itself: %v", err)
+		t.Errorf("recursive alias: got %v, want a self-reference error", err)
 	}
 	f, err := schedfile.Parse("x", []byte(entry+"      - &a {to: x}\n      - *a\n"))
 	if err != nil || string(f.Schedules[0].Input) != `[{"to":"x"},{"to":"x"}]` {
-		t.Errorf("one that is used: %+v, %v", f, err)
+		t.Errorf("valid alias: got %+v, %v, want it expanded", f, err)
 	}
 }
 
-func TestReadWithin_stays_in_the_folder(t *testing.T) {
+func TestReadWithin_StaysInDirectory(t *testing.T) {
 	outside, folder := t.TempDir(), t.TempDir()
 	for _, name := range []string{filepath.Join(outside, "secret"), filepath.Join(folder, "real")} {
 		if err := os.WriteFile(name, []byte("text"), 0o600); err != nil {

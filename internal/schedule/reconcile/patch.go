@@ -16,19 +16,18 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// An entry is a schedule as a file has it, or some of its fields, on the way to a [Definition].
+// A schedulePatch is a set of parsed fields to convert to a [Definition].
 //
-// A field that is written takes the place of what was before. What that is depends: a schedule of a file begins with the
-// defaults of its task, and a change of a schedule with the schedule as it is. A field that is null, or zero, goes back to the
-// default.
+// The fields override the existing schedule or, for a new one, its task's defaults.
+// A null or zero value resets a field to its default.
 type entry struct {
 	*schedfile.Schedule
-	was  *store.Schedule // nil if the schedule is defined from the beginning
+	was  *store.Schedule // nil for a complete definition
 	bare store.Schedule  // with the defaults of its task
 	ics  func(x *schedfile.Except) ([]byte, error)
 }
 
-// define converts an entry to a definition. Each error says where it is.
+// define converts a patch to a definition. Errors include their position.
 func (c *Config) define(e *entry) (*Definition, error) {
 	d := &Definition{At: e.At("id")}
 	d.Note = e.Note
@@ -57,7 +56,7 @@ func (c *Config) define(e *entry) (*Definition, error) {
 	return d, nil
 }
 
-// asksFor returns the task of a schedule. Steps are the input of a task of their own.
+// resolveTask returns the schedule's task. Steps become the input of [StepsTask].
 func (c *Config) asksFor(d *Definition, e *entry) (task string, err error) {
 	if len(e.Steps) > 0 {
 		if e.Task != "" || e.Input != nil {
@@ -65,7 +64,7 @@ func (c *Config) asksFor(d *Definition, e *entry) (task string, err error) {
 		}
 		if d.steps, err = c.steps(e.Schedule); err != nil {
 			if fault, ok := errors.AsType[*schedfile.Error](err); ok {
-				fault.Field = "steps" // that of the schedule, whatever is wrong in it
+				fault.Field = "steps" // report the top-level field
 			}
 			return "", err
 		}
@@ -104,7 +103,7 @@ func (e *entry) work(sc *store.Schedule, known *Task, task string) error {
 	return nil
 }
 
-// defined returns what was defined of a schedule, without its place in time.
+// definitionOf copies a schedule without its runtime state.
 func defined(sc *store.Schedule) store.Schedule {
 	return store.Schedule{
 		ID: sc.ID, Spec: sc.Spec, Trigger: sc.Trigger, Input: sc.Input, Meta: sc.Meta, Overlap: sc.Overlap, QueueMax: sc.QueueMax,
@@ -112,7 +111,7 @@ func defined(sc *store.Schedule) store.Schedule {
 	}
 }
 
-// task returns what is known of a task. Of one whose handler is elsewhere that is nothing.
+// task returns a task's defaults, or the global ones if it has no local handler.
 func (c *Config) task(name string) *Task {
 	if name == StepsTask {
 		return &Task{Spec: NewSpec(name), Reads: func(input []byte) error {
@@ -137,7 +136,6 @@ func (e *entry) fault(field string, err error) error {
 	return &schedfile.Error{Pos: e.At(field), Err: err, Field: field}
 }
 
-// when fills in the trigger.
 func (e *entry) when(sc *store.Schedule) error {
 	t, field, err := e.rule()
 	if err != nil {
@@ -171,7 +169,7 @@ func (e *entry) when(sc *store.Schedule) error {
 		t.DST = uint8(policies[p])
 	}
 
-	// A schedule that has no zone is in UTC, and its definition says so. That must not make it another one.
+	// [Fields] renders an empty zone as UTC, which must round-trip unchanged.
 	if e.Has("zone") && !(e.Zone == "UTC" && e.was != nil && e.was.Trigger.Zone == "") {
 		t.Zone = e.Zone
 	}
@@ -187,14 +185,15 @@ func (e *entry) when(sc *store.Schedule) error {
 	return e.ruleFault(field, Trigger(&t))
 }
 
-// set sets a value if its field is written.
+// set assigns value if the patch includes field.
 func set[T any](e *entry, field string, to *T, value T) {
 	if e.Has(field) {
 		*to = value
 	}
 }
 
-// rule returns the trigger that the entry names, and the name of its field; "" if a change names none.
+// parseTrigger returns the patch's trigger and the field that specifies it. field
+// is "" if the patch keeps the existing trigger.
 func (e *entry) rule() (t store.Trigger, field string, err error) {
 	n := 0
 	for name, given := range map[string]bool{
@@ -226,7 +225,7 @@ func (e *entry) rule() (t store.Trigger, field string, err error) {
 	return t, field, e.ruleFault(field, err)
 }
 
-// ruleFault says where the fault of a trigger is: in an expression by the column.
+// triggerError adds a position to err, including the offset in a cron expression.
 func (e *entry) ruleFault(field string, err error) error {
 	if err == nil {
 		return nil
@@ -241,7 +240,7 @@ func (e *entry) ruleFault(field string, err error) error {
 	return &schedfile.Error{Pos: at, Err: err, Field: field}
 }
 
-// keepOptions gives a new rule the options of the one before, as far as they fit it.
+// keepOptions copies the old trigger's options that apply to the new one.
 func keepOptions(t, was *store.Trigger) {
 	t.Jitter, t.From, t.Until = was.Jitter, was.From, was.Until
 	ofDay := t.Kind == store.TriggerCron || t.Kind == store.TriggerTimes || t.Kind == store.TriggerCustom
@@ -256,7 +255,6 @@ func keepOptions(t, was *store.Trigger) {
 	}
 }
 
-// except fills in what the trigger excludes.
 func (e *entry) except(t *store.Trigger) error {
 	if !e.Has("except") {
 		return nil
@@ -293,7 +291,7 @@ func (e *entry) exclusion(x *schedfile.Except) (out store.Exclusion, err error) 
 			return store.Exclusion{}, err
 		}
 		out, err := ICS(data)
-		if fault, ok := errors.AsType[*trigger.ICSError](err); ok && !x.Inline() { // who names a file may not be allowed to read it
+		if fault, ok := errors.AsType[*trigger.ICSError](err); ok && !x.Inline() { // do not leak the file's contents
 			err = fmt.Errorf("%s: %w: %w", x.ICS, store.ErrInvalid, fault.Bare())
 		}
 		return out, err
@@ -394,7 +392,7 @@ func (e *entry) input(sc *store.Schedule) error {
 	return nil
 }
 
-// policies fills in how ticks become runs.
+// applyPolicies sets the overlap, catch-up, run limit and pause fields.
 func (e *entry) policies(sc *store.Schedule) error {
 	if e.Has("overlap") {
 		if err := setOverlap(sc, cmp.Or(e.Overlap, overlaps[store.OverlapSkip])); err != nil {
@@ -427,7 +425,8 @@ func (e *entry) trial() *store.Canary {
 	return Trial(e.Canary.Share, e.Canary.Failures, e.Canary.MaxLatency, e.Canary.Runs)
 }
 
-// Trial returns a trial as it is stored. A share that cannot be is one that [Definition.Check] refuses.
+// NewCanary converts canary settings to their stored form. An out-of-range share
+// remains invalid, so that [Definition.Check] rejects it.
 func Trial(share float64, failures int, maxLatency time.Duration, runs int) *store.Canary {
 	return &store.Canary{
 		Share: uint32(max(min(share, 2), 0)*1000 + 0.5), Allowed: uint32(min(max(failures, 0), math.MaxInt32)),

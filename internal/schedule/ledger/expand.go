@@ -10,22 +10,21 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A reader takes rows apart into ticks.
+// A rowExpander expands ledger rows into individual ticks.
 //
-// Rows come in the order of their last tick. So what a tick was backfilled with comes before the span in which the tick lies,
-// if the span ends later. The reader therefore holds such rows until it has the span, and then yields them instead of the
-// span's outcome.
+// Rows are ordered by their last tick, so a backfill row can precede the span that
+// it overrides. Backfill rows are buffered until that span is expanded.
 type reader struct {
 	book     *Book
 	from, to int64
 	yield    func(store.Tick, error) bool
 
-	fault    error         // why a row could not be taken apart up to its end
-	held     *store.Tick   // the last row that was not backfilled
-	backfill []*store.Tick // those before the end of held, or after it, in order
+	fault    error         // trigger failure during expansion
+	held     *store.Tick   // latest non-backfill row, not yet yielded
+	backfill []*store.Tick // buffered backfill rows, in order
 }
 
-// row takes the next row. It returns false once nothing more is wanted.
+// row consumes the next row. It returns false if iteration has stopped.
 func (r *reader) row(row *store.Tick) bool {
 	if row.Backfill {
 		r.backfill = append(r.backfill, row)
@@ -68,7 +67,8 @@ func (r *reader) backfilled(to int64) bool {
 	return true
 }
 
-// tick yields a tick of a row, or what it was backfilled with. A row that cannot be taken apart comes first, since it has other ticks too.
+// tick yields one tick of a row, or the backfill that overrides it. A span that
+// cannot be expanded is never overridden, because it covers other ticks too.
 func (r *reader) tick(row *store.Tick, at int64) bool {
 	t := r.one(row, at)
 	if len(r.backfill) == 0 || r.backfill[0].From != at || t.To != at {
@@ -85,14 +85,14 @@ func (r *reader) tick(row *store.Tick, at int64) bool {
 	return r.yield(t, nil)
 }
 
-// one returns the tick of a row at a time, or the whole row if it cannot be taken apart.
+// tickAt narrows a row to one tick, if the row can be expanded.
 func (r *reader) one(row *store.Tick, at int64) store.Tick {
 	t := *row
 	if t.From = at; r.apart(row) {
 		t.To = at
 	}
 
-	// The row of a merged tick says what the earlier run does. Which run that is, a reader knows by its time.
+	// The stored reason lacks a subject. message.Display matches this wording.
 	if t.Outcome == store.TickMerged && !t.Run.IsZero() {
 		zone := r.book.Zone
 		t.Reason = "the run of " + timeBeside(t.Run.Time().In(zone), time.Unix(0, at).In(zone)) + " " + t.Reason
@@ -100,7 +100,7 @@ func (r *reader) one(row *store.Tick, at int64) store.Tick {
 	return t
 }
 
-// timeBeside returns a time as people say it beside another one: "02:00" if it is on the same day.
+// shortTime formats t, omitting the date if it equals that of other.
 func timeBeside(t, other time.Time) string {
 	layout := "15:04"
 	if t.Second() != 0 {
@@ -112,15 +112,16 @@ func timeBeside(t, other time.Time) string {
 	return t.Format(layout)
 }
 
-// apart reports whether the rule knows the ticks of a row.
+// canExpand reports whether the row was recorded under the compiled trigger.
 func (r *reader) apart(row *store.Tick) bool {
 	return r.book.Rule != nil && row.Version >= r.book.Schedule.Since
 }
 
-// errContradicts means that a Go trigger does not know ticks that it had.
+// errInconsistentTrigger indicates a nondeterministic or modified custom trigger.
 var errContradicts = errors.New("the trigger does not know ticks that it had")
 
-// ticks yields the ticks of a row that are in the range; only the first one if the row cannot be taken apart.
+// ticks yields a row's ticks within the range, or only its first if the row cannot
+// be expanded.
 func (r *reader) ticks(row *store.Tick) iter.Seq[int64] {
 	return func(yield func(int64) bool) {
 		if row.From == row.To || !r.apart(row) {
@@ -129,7 +130,7 @@ func (r *reader) ticks(row *store.Tick) iter.Seq[int64] {
 		}
 		rule, at := r.book.Rule, row.From
 
-		// A pause over ticks that were decided before is cut at these, which are no ticks of a trigger on the wall clock.
+		// A pause is split around already decided ticks, so From may not be a tick.
 		if r.book.Schedule.Trigger.TickClock() == store.Wall {
 			at = rule.Next(at - 1)
 		}
@@ -139,7 +140,7 @@ func (r *reader) ticks(row *store.Tick) iter.Seq[int64] {
 			return
 		}
 
-		// A span may be years long, and only a day of it be asked for.
+		// Seek to the start of the range, since a span may cover years.
 		if at != 0 && at < r.from {
 			if at = rule.Last(at, r.from); at < r.from {
 				at = rule.Next(at)

@@ -9,8 +9,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Compile gives a trigger its meaning. Errors: [store.ErrInvalid]; of one whose Go trigger is asked [ErrUnavailable], and that
-// of the query's context.
+// Compile calls [trigger.Compile]. It wraps errors in [store.ErrInvalid], except
+// for [ErrUnavailable] and context errors.
 func Compile(t *store.Trigger, env trigger.Env) (*trigger.Rule, error) {
 	r, err := trigger.Compile(t, env)
 	switch {

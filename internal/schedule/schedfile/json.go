@@ -10,8 +10,8 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// ParseFields reads some fields of an entry from a JSON object, as a change of a schedule has them. A field that is null is one
-// that [Schedule.Has], and has no value. The error joins all faults, each an [*Error].
+// ParseFields parses a partial schedule from a JSON object. A null field is present
+// according to [Schedule.Has], with a zero value. The error joins [*Error] values.
 func ParseFields(name string, data []byte) (*Schedule, error) {
 	p := &parser{name: name, nulls: true}
 	switch {
@@ -28,7 +28,7 @@ func ParseFields(name string, data []byte) (*Schedule, error) {
 	return s, nil
 }
 
-// notJSON says where a text is no JSON.
+// jsonSyntaxError returns the syntax error in data, with its position.
 func (p *parser) notJSON(data []byte) error {
 	var none any
 	err := json.Unmarshal(data, &none)
@@ -39,25 +39,24 @@ func (p *parser) notJSON(data []byte) error {
 	return &Error{Pos: Pos{p.name, t.line + 1, t.at - t.begin + 1}, Err: fmt.Errorf("want a JSON object: %w", err)}
 }
 
-// A tree makes the nodes of YAML out of JSON, for the parser that files have too.
-//
-// The YAML library reads most of JSON, but not all as it is meant: it refuses some characters, and loses digits of long numbers.
+// A jsonNodeBuilder converts JSON to YAML nodes, so that both formats share a
+// parser. The YAML library itself rejects some valid JSON and rounds long numbers.
 type tree struct {
 	data []byte
 	dec  *json.Decoder
-	file bool // it is a whole file, and not an entry
+	file bool // data is a file rather than a single schedule
 
-	at, line, begin int // the byte of the last value, its line from 0, and where that begins
+	at, line, begin int // last value's offset, 0-based line, and line start
 }
 
-// newTree returns the tree of a valid text.
+// newJSONNodeBuilder requires valid JSON.
 func newTree(data []byte, file bool) *tree {
 	t := &tree{data: data, dec: json.NewDecoder(bytes.NewReader(data)), file: file}
 	t.dec.UseNumber()
 	return t
 }
 
-// moveTo notes the place of a value. Values come in order, so no byte is looked at twice.
+// moveTo advances the position to the given byte offset.
 func (t *tree) moveTo(at int) {
 	for ; t.at < at; t.at++ {
 		if t.data[t.at] == '\n' {
@@ -66,14 +65,15 @@ func (t *tree) moveTo(at int) {
 	}
 }
 
-// rawTag marks a node whose value is JSON as it was written.
+// rawTag marks a node whose value is encoded JSON.
 const rawTag = "!json"
 
-// raw are the fields of an entry that may have any value. It is kept as it is, since another order of its fields would be another input. In a
-// file they are sorted, as in YAML: a program that writes the file again may have another order each time.
+// rawFields may hold any JSON value. Key order affects the definition's hash, so
+// ParseFields preserves it. In files, keys are sorted as for YAML, because a
+// generator may emit them in a different order each time.
 var raw = map[string]bool{".input": true, ".custom.params": true, ".steps[].input": true}
 
-// value returns the next value, which is there: the text is valid. path names its field.
+// value converts the next JSON value. path identifies its field.
 func (t *tree) value(path string) *yaml.Node {
 	start := int(t.dec.InputOffset())
 	start += len(t.data[start:]) - len(bytes.TrimLeft(t.data[start:], ":, \t\r\n"))
@@ -86,7 +86,7 @@ func (t *tree) value(path string) *yaml.Node {
 			v = new(any)
 		}
 		_ = t.dec.Decode(v)
-		text, _ := json.Marshal(v) // without blanks, as all that is stored
+		text, _ := json.Marshal(v) // stored JSON is always compact
 		if n.Tag, n.Value = rawTag, string(text); n.Value == "null" {
 			n.Tag = "!!null"
 		}
@@ -107,12 +107,12 @@ func (t *tree) value(path string) *yaml.Node {
 			}
 			n.Content = append(n.Content, t.value(inner))
 		}
-		_, _ = t.dec.Token() // its end
+		_, _ = t.dec.Token() // closing delimiter
 	case string:
 		n.Tag, n.Value, n.Style = "!!str", v, yaml.DoubleQuotedStyle
 	case nil:
 		n.Tag, n.Value = "!!null", "null"
-	default: // a number or a truth value
+	default: // number or boolean
 		n.Value = fmt.Sprint(v)
 	}
 	return n

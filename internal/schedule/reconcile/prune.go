@@ -13,14 +13,14 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A forgottenSchedule was declared by an owner, who does not do so any more.
+// An undeclaredSchedule is stored, but no longer declared by its owner.
 type forgottenSchedule struct {
 	sc *store.Schedule
 	by *Set
 }
 
-// forgotten returns, by ID, the schedules that the owner of some sets has declared before, in no later generation, and
-// that none of the sets has now.
+// findUndeclared returns the schedules that a set's owner declared in the same or
+// an earlier generation and that are now in no set, sorted by ID.
 func forgotten(all iter.Seq[*store.Schedule], now ...*Set) (list []forgottenSchedule) {
 	declared := make(map[string]bool)
 	for _, set := range now {
@@ -30,7 +30,7 @@ func forgotten(all iter.Seq[*store.Schedule], now ...*Set) (list []forgottenSche
 	}
 
 	for sc := range all {
-		if sc.Declared == 0 || declared[sc.ID] { // it was made by hand, or stands
+		if sc.Declared == 0 || declared[sc.ID] { // created manually, or still declared
 			continue
 		}
 
@@ -49,14 +49,13 @@ func forgotten(all iter.Seq[*store.Schedule], now ...*Set) (list []forgottenSche
 	return list
 }
 
-// tidyEvery is how often a node looks if the nodes of an earlier release are gone.
 const tidyEvery = 10 * time.Second
 
-// tidy deletes, or logs, the schedules that are no longer declared, in code or in the files. While nodes of an earlier
-// release still run, which declare these schedules, it goes on until they are gone or the files change.
+// prune deletes or logs schedules that are no longer declared. While nodes of an
+// older generation are running, deletion is deferred and retried in the background.
 func (k *Keeper) tidy(ctx context.Context, files *Set) error {
 	if k.untidy != nil {
-		k.untidy() // the files have changed meanwhile
+		k.untidy() // superseded by the new files
 	}
 	sources := voices(k.cfg.Sources)
 	later, err := k.tidyNow(ctx, files, sources, true)
@@ -82,12 +81,11 @@ func (k *Keeper) tidy(ctx context.Context, files *Set) error {
 	return nil
 }
 
-// maxForgotten is how many lines the log gets about schedules that are no longer declared.
 const maxForgotten = 20
 
-// tidyNow is one try of tidy. It reports whether another one has to come later.
+// pruneOnce makes one pass and reports whether another is needed.
 func (k *Keeper) tidyNow(ctx context.Context, files *Set, sources []*voice, tell bool) (later bool, err error) {
-	old := false // there are nodes of an earlier release
+	old := false // a node of an older generation is running
 	for ses := range node.Walk(k.node, (*store.State).Sessions) {
 		old = old || !ses.Ended && ses.App == k.cfg.App && ses.Gen < k.cfg.Generation
 	}
@@ -95,7 +93,7 @@ func (k *Keeper) tidyNow(ctx context.Context, files *Set, sources []*voice, tell
 	list := forgotten(k.declaredBefore(), k.cfg.InCode(), files)
 	if (len(sources) > 0 || k.cfg.File != "") && slices.ContainsFunc(list, func(f forgottenSchedule) bool { return f.by.Prune }) {
 		if list, err = k.stillForgotten(ctx, list, sources); err != nil {
-			return true, nil //nolint:nilerr // nothing is deleted unless all of them answer; who follows the files says what is wrong
+			return true, nil //nolint:nilerr // delete nothing on incomplete input; watchFiles reports the error
 		}
 	}
 
@@ -118,7 +116,7 @@ func (k *Keeper) tidyNow(ctx context.Context, files *Set, sources []*voice, tell
 		switch {
 		case err == nil:
 			k.log.Info("schedule is no longer declared, and deleted", keyScheduleID, f.sc.ID)
-		case !errors.Is(err, store.ErrNotFound) && !errors.Is(err, store.ErrConflict): // otherwise it was deleted, or declared, meanwhile
+		case !errors.Is(err, store.ErrNotFound) && !errors.Is(err, store.ErrConflict): // ignore concurrent deletions and declarations
 			return later, fmt.Errorf("delete schedule %q: %w", f.sc.ID, err)
 		}
 	}
@@ -126,8 +124,8 @@ func (k *Keeper) tidyNow(ctx context.Context, files *Set, sources []*voice, tell
 	return later, nil
 }
 
-// stillForgotten asks the sources and reads the files once more for schedules that they have not declared. Another node may have heard of one
-// after this node has looked, and have made it since.
+// confirmUndeclared rereads the files and sources and filters list again. Another
+// node may have created a schedule from a newer version than this node had read.
 func (k *Keeper) stillForgotten(ctx context.Context, list []forgottenSchedule, sources []*voice) ([]forgottenSchedule, error) {
 	if err := askAll(ctx, sources); err != nil {
 		return nil, err
@@ -145,8 +143,8 @@ func (k *Keeper) stillForgotten(ctx context.Context, list []forgottenSchedule, s
 	}, k.cfg.InCode(), now), nil
 }
 
-// declaredBefore yields the schedules that were declared at some time, in no order. There may be a million others, of which no
-// record is made.
+// declaredSchedules yields the stored schedules that came from declarations, in
+// unspecified order. It avoids materializing the rest, which may be millions.
 func (k *Keeper) declaredBefore() iter.Seq[*store.Schedule] {
 	return func(yield func(*store.Schedule) bool) {
 		for p := range node.Walk(k.node, (*store.State).Schedules) {

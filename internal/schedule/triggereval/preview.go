@@ -11,31 +11,28 @@ import (
 	"github.com/escapement-go/scheduler/internal/dispatch"
 )
 
-// A Query makes the Go triggers of this node that one query asks, of however many
-// schedules and ticks. Each that does not answer within the patience halves it for
-// those that follow. Not for concurrent use.
+// A Preview evaluates local custom triggers for one read-only operation, such as a
+// forecast. Each timeout halves the next. It is not safe for concurrent use.
 type Query struct {
 	a        *Asker
-	done     <-chan struct{} // closed when the context of the query has ended
-	ended    func() error    // why
+	done     <-chan struct{} // the context's Done
+	ended    func() error    // the context's Err
 	patience time.Duration
 }
 
-// Query begins a query, which does not outlast ctx.
+// Preview returns a Preview that is valid until ctx is done.
 func (a *Asker) Query(ctx context.Context) *Query { return &Query{a, ctx.Done(), ctx.Err, Patience} }
 
-// minPatience is what is left of it after many that have not answered.
 const minPatience = 10 * time.Millisecond
 
-// Impatient returns the patience after a trigger that has not answered within it.
+// ReduceTimeout returns the timeout to use after a trigger has timed out.
 func Impatient(patience time.Duration) time.Duration { return max(patience/2, minPatience) }
 
-// Make makes the Go trigger of a schedule. Once it has failed it says never, and its Err
-// tells why: see [trigger.Rule.Err].
-// Errors: [ErrUnavailable], also if this node lacks it; that of the query's ctx; those of
-// the function.
+// Build returns a schedule's custom trigger, which reports later failures through
+// [trigger.Rule.Err]. It returns [ErrUnavailable] if the trigger times out, panics
+// or is not registered locally, and otherwise the context's or function's error.
 func (q *Query) Make(id, name string, params []byte) (cron.Schedule, error) {
-	made := make(chan cron.Schedule, 1) // the function may come back when nobody waits any more
+	made := make(chan cron.Schedule, 1) // the function may return after the timeout
 	t := &queried{q: q, id: id, name: name}
 	t.call(func() error {
 		s, err := q.a.make(name, params)
@@ -49,12 +46,12 @@ func (q *Query) Make(id, name string, params []byte) (cron.Schedule, error) {
 	return t, nil
 }
 
-// queried is a Go trigger for a query.
+// A guardedTrigger adds timeouts and panic recovery to a custom trigger.
 type queried struct {
 	q        *Query
 	id, name string
 	made     cron.Schedule
-	err      error // the first one
+	err      error // first failure
 }
 
 // Next implements [cron.Schedule].
@@ -62,7 +59,7 @@ func (t *queried) Next(after time.Time) time.Time {
 	if t.err != nil {
 		return time.Time{}
 	}
-	next := make(chan time.Time, 1) // as made in Make
+	next := make(chan time.Time, 1) // Next may return after the timeout
 	t.call(func() error {
 		next <- t.made.Next(after)
 		return nil
@@ -73,7 +70,7 @@ func (t *queried) Next(after time.Time) time.Time {
 	return <-next
 }
 
-// Err returns why there are no ticks any more; nil if the trigger says so.
+// Err returns the trigger's first failure, if any.
 func (t *queried) Err() error { return t.err }
 
 func (t *queried) call(f func() error) {
@@ -93,8 +90,7 @@ func (t *queried) call(f func() error) {
 	}
 }
 
-// unavailable returns the failure of a trigger as an error, with [ErrUnavailable] if it may answer
-// another time.
+// wrapError adds the trigger's name, and [ErrUnavailable] if err is transient.
 func unavailable(name string, err error) error {
 	if ranked(err) == slow || ranked(err) == unreachable || errors.As(err, new(*panicked)) {
 		return fmt.Errorf("trigger %q: %w: %w", name, ErrUnavailable, err)
@@ -102,7 +98,7 @@ func unavailable(name string, err error) error {
 	return fmt.Errorf("trigger %q: %w", name, err)
 }
 
-// make makes the Go trigger of a name.
+// build calls the function registered under name.
 func (a *Asker) make(name string, params json.RawMessage) (cron.Schedule, error) {
 	f := a.cfg.Trigger(name)
 	if f == nil {

@@ -9,10 +9,10 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// Work is what an entry says of the runs that it asks for: those of a schedule, or that of a step.
+// RunFields holds the task, input and run options of a schedule or step.
 type Work struct {
 	Pos    Pos
-	Places map[string]Pos // of the values, by field
+	Places map[string]Pos // of each field's value
 
 	Task, Queue, Tenant, Key, Priority string
 	Input                              []byte // JSON
@@ -25,22 +25,22 @@ type Work struct {
 	Meta                               map[string]string
 }
 
-// A Step is one of those that a schedule has in the place of a task.
+// A Step is one step of a schedule's workflow.
 type Step struct {
 	Work
 	Name                    string
-	From                    string   // the step whose result is its input; "" if it has an input of its own
-	Needs                   []string // the steps that it waits for besides
+	From                    string   // step whose result is the input, if any
+	Needs                   []string // additional dependencies
 	Undo, Finally, Optional bool
 }
 
-// Has reports whether a field is written, even as null.
+// Has reports whether a field is present, even as null.
 func (w *Work) Has(field string) bool {
 	_, ok := w.Places[field]
 	return ok
 }
 
-// At returns where a field is written; where the entry begins if it is not.
+// At returns a field's position, or the entry's if the field is absent.
 func (w *Work) At(field string) Pos {
 	if p, ok := w.Places[field]; ok {
 		return p
@@ -48,7 +48,7 @@ func (w *Work) At(field string) Pos {
 	return w.Pos
 }
 
-// work reads an entry that has other fields besides those of its runs.
+// runFields parses a mapping of the run fields and the given others.
 func (p *parser) work(n *yaml.Node, w *Work, others map[string]func(*yaml.Node)) {
 	w.Pos, w.Places = p.pos(n), make(map[string]Pos)
 	text := func(to *string) func(*yaml.Node) { return func(n *yaml.Node) { *to = p.text(n) } }
@@ -69,13 +69,13 @@ func (p *parser) work(n *yaml.Node, w *Work, others map[string]func(*yaml.Node))
 		known[name] = func(n *yaml.Node) {
 			at := p.pos(n)
 			if n.Style&(yaml.SingleQuotedStyle|yaml.DoubleQuotedStyle) != 0 {
-				at.Column++ // of the text itself
+				at.Column++ // skip the opening quote
 			}
 			w.Places[name] = at
 			if p.nulls && follow(n).Tag == "!!null" {
 				return
 			}
-			outer := p.field // of a schedule, if this is one of its steps
+			outer := p.field // "steps" while parsing a step
 			p.field = cmp.Or(outer, name)
 			read(n)
 			p.field = outer

@@ -13,7 +13,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Schedules yields the schedules of these IDs that there are, or all if none is given, in no order.
+// Schedules yields the existing schedules among ids, or all schedules if ids is
+// empty, in unspecified order.
 func (k *Keeper) Schedules(ids ...string) iter.Seq[*store.Schedule] {
 	return func(yield func(*store.Schedule) bool) {
 		for _, id := range slices.Compact(slices.Sorted(slices.Values(ids))) {
@@ -35,7 +36,7 @@ func (k *Keeper) Schedules(ids ...string) iter.Seq[*store.Schedule] {
 	}
 }
 
-// remembered returns a schedule, or what is left of a deleted one; nil if there was none.
+// findWithDeleted returns a schedule, its tombstone, or nil.
 func remembered(st *store.State, id string) *store.Schedule {
 	if sc := st.Schedule(id); sc != nil {
 		return sc
@@ -43,7 +44,8 @@ func remembered(st *store.State, id string) *store.Schedule {
 	return st.DeletedSchedule(id)
 }
 
-// Versions returns the kept versions of a schedule, in order, also of one that was deleted. Errors: [store.ErrNotFound].
+// Versions returns the retained versions of a live or deleted schedule in order, or
+// [store.ErrNotFound].
 func (k *Keeper) Versions(id string) ([]*store.ScheduleVersion, error) {
 	var sc *store.Schedule
 	k.node.Replica.View(func(st *store.State) { sc = remembered(st, id) })
@@ -51,7 +53,7 @@ func (k *Keeper) Versions(id string) ([]*store.ScheduleVersion, error) {
 		return nil, store.ErrNotFound
 	}
 
-	// A version that is not on disk yet takes the place of the row there. It is nil if the row is to be deleted.
+	// Unflushed versions override stored ones; nil marks a deletion.
 	recent := make(map[uint64]*store.ScheduleVersion)
 	for v := range node.Walk(k.node, (*store.State).UnflushedVersions) {
 		if v.Key.Number == sc.Number {
@@ -79,8 +81,7 @@ func (k *Keeper) Versions(id string) ([]*store.ScheduleVersion, error) {
 	return rows, nil
 }
 
-// Book opens the ledger of a schedule. Errors: [store.ErrNotFound], that of
-// ctx.
+// Ledger opens a view of a schedule's ledger, or returns [store.ErrNotFound].
 func (k *Keeper) Book(ctx context.Context, id string) (*ledger.Book, error) {
 	b := &ledger.Book{
 		Zone: time.UTC, Recent: make(ledger.Recent), Unanswered: func() string { return k.node.Peers.StallReason(ctx, id) },
@@ -95,8 +96,8 @@ func (k *Keeper) Book(ctx context.Context, id string) (*ledger.Book, error) {
 		}
 	}
 
-	// The schedule is looked at twice. Its numbers say which rows are its own; and its next tick, which may be one that waits
-	// for an answer, must be none of those that were decided meanwhile.
+	// Read the schedule twice: first for its ledger numbers, and again after the
+	// rows, so that its next tick is not one that was decided in between.
 	if k.node.Replica.View(look); b.Schedule != nil {
 		own, other := b.Schedule.Ledgers()
 		for t := range node.Walk(k.node, (*store.State).UnflushedTicks) {
@@ -115,7 +116,7 @@ func (k *Keeper) Book(ctx context.Context, id string) (*ledger.Book, error) {
 		b.Zone = b.Rule.Location()
 	}
 	b.AddUndecided()
-	if b.Rule != nil && b.Rule.Err() != nil { // it has not answered the question of AddUndecided
+	if b.Rule != nil && b.Rule.Err() != nil { // the trigger failed in AddUndecided
 		b.Rule, b.Fault = nil, b.Rule.Err()
 	}
 
@@ -125,7 +126,7 @@ func (k *Keeper) Book(ctx context.Context, id string) (*ledger.Book, error) {
 	return b, nil
 }
 
-// until yields rows until ctx ends.
+// withContext makes rows yield an error once ctx is done.
 func until(ctx context.Context, rows iter.Seq2[*store.Tick, error]) iter.Seq2[*store.Tick, error] {
 	return func(yield func(*store.Tick, error) bool) {
 		for row, err := range rows {
@@ -139,8 +140,8 @@ func until(ctx context.Context, rows iter.Seq2[*store.Tick, error]) iter.Seq2[*s
 	}
 }
 
-// Missing returns the ticks in [from, to) that have not run, as the backfill that runs them, and how many there are. The state
-// has to show what any node has acknowledged. Errors: those of [Keeper.Book] and [ledger.Book.Missing].
+// Missing calls [ledger.View.Missing] for the past ticks in [from, to). The local
+// state must already include all acknowledged writes.
 func (k *Keeper) Missing(ctx context.Context, id string, from, to int64) (*store.Backfill, int, error) {
 	var sc *store.Schedule
 	k.node.Replica.View(func(st *store.State) { sc = st.Schedule(id) })
