@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -90,7 +91,7 @@ func newCalendar(x store.Exclusion, err error) Calendar {
 // NamedCalendar refers to a calendar stored by [WithCalendar] or
 // [Scheduler.SetCalendar]. Updates to it affect every schedule that uses it.
 func NamedCalendar(name string) Calendar {
-	return newCalendar(store.Exclusion{Calendar: name}, reconcile.Name("calendar name", name))
+	return newCalendar(store.Exclusion{Calendar: name}, runspec.CheckName("calendar name", name))
 }
 
 // WithCalendar creates a named calendar at startup, before schedules are declared.
@@ -98,7 +99,7 @@ func NamedCalendar(name string) Calendar {
 func WithCalendar(name string, c Calendar) Option {
 	return option(func(o *config) {
 		c := Calendars(c)
-		o.addError(cmp.Or(reconcile.Name("calendar name", name), c.err))
+		o.addError(cmp.Or(runspec.CheckName("calendar name", name), c.err))
 		if slices.ContainsFunc(c.except, func(x store.Exclusion) bool { return x.Calendar != "" }) {
 			o.addError(fmt.Errorf("calendar %q must not contain a named calendar: %w", name, ErrInvalid))
 		}
@@ -123,7 +124,7 @@ func WithCalendar(name string, c Calendar) Option {
 func (s *Scheduler) SetCalendar(ctx context.Context, name string, c Calendar) (err error) {
 	defer annotate(&err, "set calendar %q", name)
 	c = Calendars(c)
-	if err := cmp.Or(s.check(), reconcile.Name("calendar name", name), c.err); err != nil {
+	if err := cmp.Or(s.check(), runspec.CheckName("calendar name", name), c.err); err != nil {
 		return err
 	}
 	return componentsOf(s).node.Replica.Call(ctx, store.Command{Kind: store.KindPutCalendar, Calendar: &store.PutCalendar{

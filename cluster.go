@@ -9,7 +9,7 @@ import (
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/node"
-	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
+	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -22,7 +22,7 @@ import (
 func WithCluster(c cluster.Config) Option {
 	return option(func(o *config) {
 		if c.ID != "" {
-			o.addError(reconcile.Name("node ID", c.ID))
+			o.addError(runspec.CheckName("node ID", c.ID))
 		}
 		o.Cluster = &c
 	})

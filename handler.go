@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/fastjson"
-	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
+	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -275,7 +275,7 @@ func (x *Execution) Checkpoint(v any) error {
 		err = x.attempt.Checkpoint(v)
 	}
 	if size, ok := errors.AsType[*worker.SizeError](err); ok {
-		return fmt.Errorf("scheduler: checkpoint: %w", reconcile.TooLarge("state", size.Size, size.Limit))
+		return fmt.Errorf("scheduler: checkpoint: %w", runspec.PayloadTooLarge("state", size.Size, size.Limit))
 	}
 	if err != nil {
 		return fmt.Errorf("scheduler: %w", err)

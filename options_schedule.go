@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/escapement-go/scheduler/engine/cron"
-	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
+	"github.com/escapement-go/scheduler/internal/runspec"
 )
 
 // WithSchedule declares a schedule, which is created or updated at startup; see
@@ -66,7 +66,7 @@ func WithZone(name string) Option {
 // others' schedules as its own obsolete ones.
 func WithApp(name string, generation uint64) Option {
 	return option(func(c *config) {
-		c.addError(reconcile.Name("application name", name))
+		c.addError(runspec.CheckName("application name", name))
 		c.App, c.Generation = name, generation
 	})
 }

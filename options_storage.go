@@ -7,7 +7,7 @@ import (
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/backup"
 	"github.com/escapement-go/scheduler/internal/dispatch"
-	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
+	"github.com/escapement-go/scheduler/internal/runspec"
 )
 
 // WithDataDir persists all state in dir, creating it if necessary. Only one
@@ -42,7 +42,7 @@ func WithLog(open func(dir string) (cluster.LogStore, error)) Option {
 // is a random ID stored in the data directory.
 func WithNodeID(id string) Option {
 	return option(func(c *config) {
-		c.addError(reconcile.Name("node ID", id))
+		c.addError(runspec.CheckName("node ID", id))
 		c.ID = id
 	})
 }

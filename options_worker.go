@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
+	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/worker"
 )
 
@@ -52,7 +52,7 @@ func (c *config) addHandler(name string, base *settings, h worker.Handler, decod
 func WithTasks(names ...string) Option {
 	return option(func(c *config) {
 		for _, name := range names {
-			c.addError(reconcile.Name("task name", name))
+			c.addError(runspec.CheckName("task name", name))
 		}
 		c.Tasks = append(c.Tasks, names...)
 	})

@@ -10,7 +10,7 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/dispatch"
 	"github.com/escapement-go/scheduler/internal/node"
-	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
+	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -22,13 +22,13 @@ import (
 // [Scheduler.Health] report why.
 func Requires(label string, anyOf ...string) RunOption {
 	return runOption(func(s *settings) {
-		s.check(reconcile.Own("label", label))
+		s.check(runspec.CheckUnreservedName("label", label))
 		wanted := slices.DeleteFunc(slices.Clone(s.spec.Labels), func(l store.Pair) bool { return l.Key == label })
 		if len(anyOf) == 0 {
 			wanted = append(wanted, store.Pair{Key: label})
 		}
 		for _, value := range anyOf {
-			s.check(reconcile.Name("value of label "+label, value))
+			s.check(runspec.CheckName("value of label "+label, value))
 			wanted = append(wanted, store.Pair{Key: label, Value: value})
 		}
 		slices.SortFunc(wanted, func(a, b store.Pair) int { return cmp.Or(cmp.Compare(a.Key, b.Key), cmp.Compare(a.Value, b.Value)) })
@@ -44,7 +44,7 @@ func Requires(label string, anyOf ...string) RunOption {
 // if it is suspended.
 func Uses(resource string, n int) RunOption {
 	return runOption(func(s *settings) {
-		s.check(reconcile.Name("resource", resource))
+		s.check(runspec.CheckName("resource", resource))
 		if n < 0 || n > math.MaxInt32 {
 			s.check(fmt.Errorf("amount %d of resource %s must be between 0 and 2147483647: %w", n, resource, ErrInvalid))
 			return
@@ -88,7 +88,7 @@ func (s *Scheduler) SetCanary(ctx context.Context, task, version string, c Canar
 	if err := s.check(); err != nil {
 		return err
 	}
-	errs := []error{reconcile.Name("version", version)}
+	errs := []error{runspec.CheckName("version", version)}
 	if !(c.Share >= 0 && c.Share <= 1) || c.Share == 0 && len(c.Tenants) == 0 {
 		errs = append(errs, fmt.Errorf("Canary.Share must be between 0 and 1, and positive unless Tenants is set, got %v: %w", c.Share, ErrInvalid))
 	}
@@ -99,7 +99,7 @@ func (s *Scheduler) SetCanary(ctx context.Context, task, version string, c Canar
 		errs = append(errs, fmt.Errorf("Canary.Runs applies only to schedules, got %d; use EndCanary instead: %w", c.Runs, ErrInvalid))
 	}
 	for _, tenant := range c.Tenants {
-		errs = append(errs, reconcile.Name("tenant", tenant))
+		errs = append(errs, runspec.CheckName("tenant", tenant))
 	}
 	if err := errors.Join(errs...); err != nil {
 		return err
@@ -121,7 +121,7 @@ func (s *Scheduler) EndCanary(ctx context.Context, task string) (err error) {
 // WithLabel sets a worker label, such as a zone or GPU model; see [Requires].
 func WithLabel(label, value string) Option {
 	return option(func(c *config) {
-		c.addError(cmp.Or(reconcile.Own("label", label), reconcile.Name("value of label "+label, value)))
+		c.addError(cmp.Or(runspec.CheckUnreservedName("label", label), runspec.CheckName("value of label "+label, value)))
 		at, twice := slices.BinarySearchFunc(c.Labels, label, func(l store.Pair, key string) int { return cmp.Compare(l.Key, key) })
 		if twice {
 			c.addError(fmt.Errorf("label %q: %w", label, ErrDuplicate))
@@ -134,7 +134,7 @@ func WithLabel(label, value string) Option {
 // WithResource declares that the worker has n units of a resource; see [Uses].
 func WithResource(resource string, n int) Option {
 	return option(func(c *config) {
-		c.addError(reconcile.Name("resource", resource))
+		c.addError(runspec.CheckName("resource", resource))
 		if n < 1 || n > math.MaxInt32 {
 			c.addError(fmt.Errorf("amount %d of resource %q must be between 1 and 2147483647: %w", n, resource, ErrInvalid))
 			return
@@ -171,7 +171,7 @@ func (x *Execution) Units(resource string) []int { return x.attempt.Units(resour
 // [ErrCanceled]; the context's cause; the common write errors.
 func (s *Scheduler) Lock(ctx context.Context, name string) (_ *Lock, err error) {
 	defer annotate(&err, "lock %q", name)
-	if err := cmp.Or(s.checkAndSync(ctx), reconcile.Name("lock", name)); err != nil {
+	if err := cmp.Or(s.checkAndSync(ctx), runspec.CheckName("lock", name)); err != nil {
 		return nil, err
 	}
 	held, err := componentsOf(s).node.Locks.Lock(ctx, name)

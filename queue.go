@@ -9,7 +9,7 @@ import (
 	"math"
 	"time"
 
-	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
+	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -183,7 +183,7 @@ func (r Rate) record(what string) (store.Rate, error) {
 }
 
 func (q Queue) record(name string) (store.Queue, error) {
-	if err := reconcile.Name("queue name", name); err != nil {
+	if err := runspec.CheckName("queue name", name); err != nil {
 		return store.Queue{}, err
 	}
 	if q.Limit < 0 || q.Limit > math.MaxInt32 {
@@ -234,7 +234,7 @@ func (s *Scheduler) ResumeQueue(ctx context.Context, name string) (err error) {
 }
 
 func pauseQueue(ctx context.Context, s *Scheduler, name string, paused bool) error {
-	if err := cmp.Or(s.check(), reconcile.Name("queue name", name)); err != nil {
+	if err := cmp.Or(s.check(), runspec.CheckName("queue name", name)); err != nil {
 		return err
 	}
 	return componentsOf(s).node.Replica.PutQueue(ctx, store.Queue{Name: name, Paused: paused, Known: name == DefaultQueue}, store.QueuePause)
@@ -284,7 +284,7 @@ type Tenant struct {
 
 func (t Tenant) record(name string) (store.Queue, error) {
 	if name != "" { // "" is the default tenant
-		if err := reconcile.Name("tenant name", name); err != nil {
+		if err := runspec.CheckName("tenant name", name); err != nil {
 			return store.Queue{}, err
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
+	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -40,11 +40,11 @@ type settings struct {
 }
 
 // DefaultQueue is the queue used when [InQueue] is not set.
-const DefaultQueue = reconcile.DefaultQueue
+const DefaultQueue = runspec.DefaultQueue
 
 func newSettings(task string) *settings {
-	s := &settings{spec: reconcile.NewSpec(task)}
-	s.check(reconcile.Own("task name", task))
+	s := &settings{spec: runspec.Default(task)}
+	s.check(runspec.CheckUnreservedName("task name", task))
 	return s
 }
 
@@ -78,7 +78,7 @@ type (
 )
 
 func (k keyOption) applyRun(s *settings) {
-	s.check(reconcile.Name("key", string(k)))
+	s.check(runspec.CheckName("key", string(k)))
 	s.spec.Key = string(k)
 }
 
@@ -86,7 +86,7 @@ func (k keyOption) applySchedule(d *scheduleDef) { d.how = append(d.how, k) }
 func (k keyOption) applyStep(s *stepSettings)    { s.run = append(s.run, k) }
 
 func (name tenantOption) applyRun(s *settings) {
-	s.check(reconcile.Own("tenant name", string(name)))
+	s.check(runspec.CheckUnreservedName("tenant name", string(name)))
 	if name == AnyTenant {
 		s.check(fmt.Errorf("tenant name %q is reserved for AnyTenant: %w", string(name), ErrInvalid))
 	}
@@ -103,7 +103,7 @@ func (s *settings) like(opts []RunOption) (of *settings, key string, shared bool
 	for _, o := range opts {
 		switch o := o.(type) {
 		case keyOption:
-			if reconcile.Name("key", string(o)) != nil {
+			if runspec.CheckName("key", string(o)) != nil {
 				return nil, "", false // the slow path reports the error
 			}
 			key = string(o)
@@ -161,7 +161,7 @@ func In(d time.Duration) RunOption {
 // At makes the run due at wall-clock time t, or immediately if t has passed.
 func At(t time.Time) RunOption {
 	return runOption(func(s *settings) {
-		if err := reconcile.Time(t); err != nil {
+		if err := runspec.CheckTime(t); err != nil {
 			s.check(err)
 			return
 		}
@@ -175,7 +175,7 @@ func At(t time.Time) RunOption {
 // InQueue sets the run's queue. The default is [DefaultQueue].
 func InQueue(name string) RunOption {
 	return runOption(func(s *settings) {
-		s.check(reconcile.Own("queue name", name))
+		s.check(runspec.CheckUnreservedName("queue name", name))
 		s.spec.Queue = name
 	})
 }
@@ -229,7 +229,7 @@ func StartWithin(d time.Duration) RunOption {
 		if d <= 0 {
 			s.check(fmt.Errorf("StartWithin must be positive, got %v: %w", d, ErrInvalid))
 		}
-		s.spec.Within = reconcile.Round(int64(d))
+		s.spec.Within = runspec.RoundUp(int64(d))
 	})
 }
 
@@ -249,7 +249,7 @@ const NoTimeout time.Duration = store.NoTimeout
 // than three ticks remain.
 func Timeout(d time.Duration) RunOption {
 	return runOption(func(s *settings) {
-		s.check(reconcile.Timeout(d))
+		s.check(runspec.CheckPositive("timeout", d))
 		s.spec.Timeout = int64(d)
 	})
 }
@@ -287,7 +287,7 @@ func TotalTimeout(d time.Duration) RunOption {
 // the overlap policy releases the run.
 func ExpireAfter(d time.Duration) RunOption {
 	return runOption(func(s *settings) {
-		s.check(reconcile.Expiry(d))
+		s.check(runspec.CheckPositive("expiry", d))
 		s.spec.ExpireAfter = int64(d)
 	})
 }
@@ -319,7 +319,7 @@ type Backoff struct {
 // Retry sets how handler errors are retried.
 func Retry(b Backoff) RunOption {
 	return runOption(func(s *settings) {
-		retry, err := reconcile.Backoff(b).Retry()
+		retry, err := runspec.Backoff(b).Retry()
 		s.check(err)
 		s.spec.Retry = retry
 	})
@@ -330,7 +330,7 @@ func Retry(b Backoff) RunOption {
 // finishes, or later with [UniqueFor].
 func Unique(key string) RunOption {
 	return runOption(func(s *settings) {
-		s.check(reconcile.Name("unique key", key))
+		s.check(runspec.CheckName("unique key", key))
 		s.unique = key
 	})
 }
@@ -350,7 +350,7 @@ func UniqueFor(d time.Duration) RunOption {
 // they set the same key.
 func Meta(key, value string) RunOption {
 	return runOption(func(s *settings) {
-		s.check(reconcile.Name("meta key", key))
+		s.check(runspec.CheckName("meta key", key))
 		at, found := slices.BinarySearchFunc(s.meta, key, func(p store.Pair, k string) int { return cmp.Compare(p.Key, k) })
 		if found {
 			s.meta[at].Value = value

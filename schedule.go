@@ -13,6 +13,7 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 	"github.com/escapement-go/scheduler/internal/schedule/trigger"
 	"github.com/escapement-go/scheduler/store"
@@ -163,7 +164,7 @@ func WithScheduleFile(path string) Option {
 // fails, its last result stays in effect.
 func WithScheduleSource(name string, f func(ctx context.Context) ([]byte, error)) Option {
 	return option(func(c *config) {
-		c.addError(reconcile.Name("schedule source name", name))
+		c.addError(runspec.CheckName("schedule source name", name))
 		switch {
 		case f == nil:
 			c.addError(fmt.Errorf("schedule source %q: nil function: %w", name, ErrInvalid))

@@ -10,6 +10,7 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -154,7 +155,7 @@ func (s *Scheduler) Backup(ctx context.Context, w io.Writer) (err error) {
 func Restore(dir string, r io.Reader, nodeID string) (err error) {
 	defer annotate(&err, "restore %s", dir)
 	if nodeID != "" {
-		if err := reconcile.Name("node ID", nodeID); err != nil {
+		if err := runspec.CheckName("node ID", nodeID); err != nil {
 			return err
 		}
 	}
@@ -175,7 +176,7 @@ func Restore(dir string, r io.Reader, nodeID string) (err error) {
 func RestoreAt(dir, backups string, t time.Time, nodeID string) (err error) {
 	defer annotate(&err, "restore %s", dir)
 	if nodeID != "" {
-		if err := reconcile.Name("node ID", nodeID); err != nil {
+		if err := runspec.CheckName("node ID", nodeID); err != nil {
 			return err
 		}
 	}

@@ -12,7 +12,7 @@ import (
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/node"
-	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
+	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -241,9 +241,9 @@ func (s *Scheduler) sendSignal(ctx context.Context, req *SignalRequest) (id stor
 }
 
 func (req *SignalRequest) validate(maxPayload int) error {
-	err := reconcile.Name("signal name", req.Name)
+	err := runspec.CheckName("signal name", req.Name)
 	if req.Key != "" {
-		err = cmp.Or(err, reconcile.Name("idempotency key", req.Key))
+		err = cmp.Or(err, runspec.CheckName("idempotency key", req.Key))
 	}
 	if req.Start != nil {
 		err = cmp.Or(err, req.Start.check(maxPayload))

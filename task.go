@@ -11,7 +11,7 @@ import (
 	"reflect"
 
 	"github.com/escapement-go/scheduler/internal/fastjson"
-	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
+	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -162,7 +162,7 @@ func (c Call) check(maxPayload int) error {
 	case c.settings == nil:
 		return fmt.Errorf("zero Call; use Task.With: %w", ErrInvalid)
 	}
-	return reconcile.Payload(c.input, c.settings.meta, maxPayload)
+	return runspec.CheckPayload(c.input, c.settings.meta, maxPayload)
 }
 
 // checkJSON rejects structs that would encode as {} because all their fields are

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/schedule/forecast"
 	"github.com/escapement-go/scheduler/internal/schedule/ledger"
-	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -138,7 +138,7 @@ func openLedger(ctx context.Context, s *Scheduler, id string) (*ledger.Book, err
 // the reason is derived from the trigger and current state. Errors: [ErrNotFound].
 func (s *Scheduler) ExplainTick(ctx context.Context, id string, at time.Time) (tick Tick, err error) {
 	defer annotate(&err, "explain a tick of schedule %q", id)
-	if err := reconcile.Time(at); err != nil {
+	if err := runspec.CheckTime(at); err != nil {
 		return Tick{}, err
 	}
 	book, err := openLedger(ctx, s, id)
@@ -241,7 +241,7 @@ const maxForecast = 35 * 24 * time.Hour
 // [ErrTriggerUnavailable], the result still covers all other schedules.
 func (s *Scheduler) Forecast(ctx context.Context, from, to time.Time, declared ...Option) (loads []Count, err error) {
 	defer annotate(&err, "forecast")
-	if err := cmp.Or(reconcile.Time(from), reconcile.Time(to)); err != nil {
+	if err := cmp.Or(runspec.CheckTime(from), runspec.CheckTime(to)); err != nil {
 		return nil, err
 	}
 	if window := to.Sub(from); window <= 0 || window > maxForecast {

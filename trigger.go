@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/engine/cron"
+	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 	"github.com/escapement-go/scheduler/internal/schedule/trigger"
 	"github.com/escapement-go/scheduler/internal/schedule/triggereval"
@@ -106,7 +107,7 @@ func Custom(name string, params any, opts ...TriggerOption) Trigger {
 // f runs without locks, on one goroutine per schedule, and is abandoned after 5 seconds.
 func WithTrigger(name string, f func(params json.RawMessage) (cron.Schedule, error)) Option {
 	return option(func(c *config) {
-		c.addError(reconcile.Name("trigger name", name))
+		c.addError(runspec.CheckName("trigger name", name))
 		switch {
 		case f == nil:
 			c.addError(fmt.Errorf("trigger %q is nil: %w", name, ErrInvalid))

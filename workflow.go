@@ -9,6 +9,7 @@ import (
 	"reflect"
 
 	"github.com/escapement-go/scheduler/internal/fastjson"
+	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -149,7 +150,7 @@ func Step[T any](ctx context.Context, name string, f func(ctx context.Context) (
 		return f(ctx)
 	}
 	var out T
-	if err := cmp.Or(err, reconcile.Name("step name", name)); err != nil {
+	if err := cmp.Or(err, runspec.CheckName("step name", name)); err != nil {
 		return out, opError(err, "step %q", name)
 	}
 
@@ -258,7 +259,7 @@ func declareFileSteps(ctx context.Context, input json.RawMessage) (last Future[j
 func Version(ctx context.Context, change string, latest int) (version int, err error) {
 	defer annotate(&err, "version of %q", change)
 	f, err := flowOf(ctx)
-	if err := cmp.Or(err, reconcile.Name("change name", change)); err != nil {
+	if err := cmp.Or(err, runspec.CheckName("change name", change)); err != nil {
 		return 0, err
 	}
 	if latest < 1 {

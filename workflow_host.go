@@ -7,7 +7,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
+	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -108,7 +108,7 @@ func declareStep[Out any](ctx context.Context, noun, name string, call Call, o *
 
 // newStep validates a call and converts it to a step.
 func (f *flow) newStep(ctx context.Context, name string, call Call, o *stepSettings) (n store.NewStep, _ *store.Spec, err error) {
-	if err := cmp.Or(o.err, call.check(f.maxPayload), reconcile.Name("step name", name)); err != nil {
+	if err := cmp.Or(o.err, call.check(f.maxPayload), runspec.CheckName("step name", name)); err != nil {
 		return n, nil, err
 	}
 	set := call.mergedSettings()
@@ -184,7 +184,7 @@ func (f *flow) newContinuation(ctx context.Context, call Call) (*continuation, e
 	if err != nil {
 		return nil, err
 	}
-	if err := reconcile.Payload(input, nil, f.maxPayload); err != nil {
+	if err := runspec.CheckPayload(input, nil, f.maxPayload); err != nil {
 		return nil, Permanent(err)
 	}
 	return &continuation{store.Continuation{Run: store.RunID(NewRunID()), Fence: f.attempt.Fence(), Input: input}}, nil

@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
+	"github.com/escapement-go/scheduler/internal/runspec"
 )
 
 // Publish stores v, as JSON, as the state of the calling handler's run. It
@@ -33,7 +33,7 @@ func Publish(ctx context.Context, v any) (err error) {
 		return f.Check(ctx, err)
 	}
 	if len(value) > f.maxPayload {
-		return reconcile.TooLarge("state", len(value), f.maxPayload)
+		return runspec.PayloadTooLarge("state", len(value), f.maxPayload)
 	}
 	return f.Publish(ctx, value)
 }

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/fastjson"
-	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
+	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -208,7 +208,7 @@ type AnyFuture interface {
 func WaitAny(ctx context.Context, name string, futures ...AnyFuture) (winner int, err error) {
 	defer annotate(&err, "wait for any %q", name)
 	f, err := flowOf(ctx)
-	if err := cmp.Or(err, reconcile.Name("step name", name)); err != nil {
+	if err := cmp.Or(err, runspec.CheckName("step name", name)); err != nil {
 		return -1, err
 	}
 	if len(futures) == 0 || len(futures) > store.MaxNeeds {

@@ -12,7 +12,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/engine/cron"
-	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
+	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/schedule/schedfile"
 	"github.com/escapement-go/scheduler/internal/schedule/trigger"
 	"github.com/escapement-go/scheduler/schedulertest"
@@ -20,7 +20,7 @@ import (
 )
 
 func TestDefaults_MatchConstants(t *testing.T) {
-	spec := reconcile.NewSpec("task")
+	spec := runspec.Default("task")
 	wantDocumented(t, map[string]any{
 		"`InQueue`":                             spec.Queue,
 		"`Priority`":                            spec.Priority,

@@ -10,7 +10,7 @@ import (
 	"go.opentelemetry.io/otel/propagation"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
+	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/store"
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
@@ -73,7 +73,7 @@ func readCalls(data []byte, maxPayload int) (*store.Enqueue, []string, error) {
 		if int(run.Spec) >= len(e.Specs) || run.ID.IsZero() {
 			return invalid(fmt.Errorf("run %d lacks an ID or task", i))
 		}
-		if err := errors.Join(checkOptionalName("key", run.Key), reconcile.Payload(run.Input, run.Meta, maxPayload)); err != nil {
+		if err := errors.Join(checkOptionalName("key", run.Key), runspec.CheckPayload(run.Input, run.Meta, maxPayload)); err != nil {
 			return nil, nil, err
 		}
 		if len(run.Input) > 0 && !json.Valid(run.Input) {
@@ -88,7 +88,7 @@ func checkOptionalName(what, name string) error {
 	if name == "" {
 		return nil
 	}
-	return reconcile.Own(what, name)
+	return runspec.CheckUnreservedName(what, name)
 }
 
 // readSpecs validates encoded specs and returns their task names.
@@ -98,7 +98,7 @@ func readSpecs(encoded [][]byte) ([]string, error) {
 	for i, raw := range encoded {
 		spec, err := specs.Intern(raw)
 		if err == nil {
-			err = errors.Join(reconcile.Own("task name", spec.Task), reconcile.Own("queue name", spec.Queue), checkOptionalName("tenant", spec.Tenant), reconcile.Wants(spec))
+			err = errors.Join(runspec.CheckUnreservedName("task name", spec.Task), runspec.CheckUnreservedName("queue name", spec.Queue), checkOptionalName("tenant", spec.Tenant), runspec.CheckRequirements(spec))
 		}
 		if err != nil {
 			return nil, err

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
+	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -25,7 +25,7 @@ func TestReadCalls(t *testing.T) {
 		"NUL in key":         {func(_ *store.Spec, r *store.NewRun) { r.Key = "a\x00b" }, scheduler.ErrInvalid},
 		"empty queue name":   {func(s *store.Spec, _ *store.NewRun) { s.Queue = "" }, scheduler.ErrInvalid},
 	} {
-		spec, run := reconcile.NewSpec("echo"), store.NewRun{ID: store.NewRunID(time.Now(), [10]byte{})}
+		spec, run := runspec.Default("echo"), store.NewRun{ID: store.NewRunID(time.Now(), [10]byte{})}
 		c.change(&spec, &run)
 		data, err := store.EncodeBatch(nil, &store.Batch{Level: store.FormatLevel, Commands: []store.Command{{
 			Kind: store.KindEnqueue, Enqueue: &store.Enqueue{Specs: [][]byte{spec.Encode()}, Runs: []store.NewRun{run}},

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
+	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -211,7 +211,7 @@ func (w workersServer) readSteps(ctx context.Context, q *pb.StepsRequest, data [
 
 	if p := add.Publish; p != nil {
 		if limit := w.node.RemoteWorkers.MaxPayload(); len(p.Value) > limit {
-			return nil, reconcile.TooLarge("state", len(p.Value), limit)
+			return nil, runspec.PayloadTooLarge("state", len(p.Value), limit)
 		}
 		if !json.Valid(p.Value) || len(add.Steps) > 0 {
 			return invalid(errors.New("published state must be JSON and must be sent without steps"))
@@ -233,11 +233,11 @@ func (w workersServer) readSteps(ctx context.Context, q *pb.StepsRequest, data [
 	for i := range add.Steps {
 		n := &add.Steps[i]
 		n.Error, n.Skipped = worker.CutError(n.Error), worker.CutError(n.Skipped)
-		if err := errors.Join(reconcile.Name("step name", n.Step.Name), checkOptionalName("key", n.Run.Key), reconcile.Payload(n.Run.Input, n.Run.Meta, w.node.RemoteWorkers.MaxPayload())); err != nil {
+		if err := errors.Join(runspec.CheckName("step name", n.Step.Name), checkOptionalName("key", n.Run.Key), runspec.CheckPayload(n.Run.Input, n.Run.Meta, w.node.RemoteWorkers.MaxPayload())); err != nil {
 			return nil, err
 		}
 		if limit := w.node.RemoteWorkers.MaxPayload(); len(n.Result) > limit {
-			return nil, reconcile.TooLarge("result", len(n.Result), limit)
+			return nil, runspec.PayloadTooLarge("result", len(n.Result), limit)
 		}
 		for _, value := range [][]byte{n.Run.Input, n.Result} {
 			if len(value) > 0 && !json.Valid(value) {
@@ -255,7 +255,7 @@ func (w workersServer) checkWaits(u *store.WaitUpdate) error {
 	}
 	var values [][]byte
 	if u.Next != nil {
-		if err := reconcile.Payload(u.Next.Input, nil, w.node.RemoteWorkers.MaxPayload()); err != nil {
+		if err := runspec.CheckPayload(u.Next.Input, nil, w.node.RemoteWorkers.MaxPayload()); err != nil {
 			return err
 		}
 		values = append(values, u.Next.Input)

@@ -21,7 +21,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/runlog"
-	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
+	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/session"
 	"github.com/escapement-go/scheduler/internal/telemetry"
 	"github.com/escapement-go/scheduler/store"
@@ -90,7 +90,7 @@ func NewWorker(cfg Config, opts ...scheduler.Option) (*Worker, error) {
 func nameOf(cfg Config) (string, error) {
 	if cfg.Name != "" || cfg.Dir == "" {
 		name := cmp.Or(cfg.Name, randomName())
-		return name, reconcile.Name("worker name", name)
+		return name, runspec.CheckName("worker name", name)
 	}
 	if err := os.MkdirAll(cfg.Dir, 0o700); err != nil {
 		return "", err
@@ -102,7 +102,7 @@ func nameOf(cfg Config) (string, error) {
 		kept = []byte(randomName())
 		err = os.WriteFile(file, kept, 0o600)
 	}
-	return string(kept), errors.Join(err, reconcile.Name("name in "+file, string(kept)))
+	return string(kept), errors.Join(err, runspec.CheckName("name in "+file, string(kept)))
 }
 
 // randomName returns the hostname with a random suffix.
@@ -112,7 +112,7 @@ func randomName() string {
 		end[i] = byte(rand.Uint32())
 	}
 	host, err := os.Hostname()
-	if err != nil || reconcile.Name("host", host) != nil {
+	if err != nil || runspec.CheckName("host", host) != nil {
 		host = "worker"
 	}
 	return host + "-" + hex.EncodeToString(end)

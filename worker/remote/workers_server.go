@@ -15,7 +15,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
+	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/session"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -32,12 +32,12 @@ func (w workersServer) Open(ctx context.Context, q *pb.OpenRequest) (*pb.OpenRes
 	if err := w.admit(ctx, q.Name, q.Tasks...); err != nil {
 		return nil, statusOf(err)
 	}
-	err := errors.Join(reconcile.Name("worker name", q.Name), checkPatience(time.Duration(q.Patience)))
+	err := errors.Join(runspec.CheckName("worker name", q.Name), checkPatience(time.Duration(q.Patience)))
 	for _, task := range q.Tasks {
-		err = errors.Join(err, reconcile.Own("task name", task))
+		err = errors.Join(err, runspec.CheckUnreservedName("task name", task))
 	}
 	for _, queue := range q.Queues {
-		err = errors.Join(err, reconcile.Name("queue name", queue))
+		err = errors.Join(err, runspec.CheckName("queue name", queue))
 	}
 	labels, resources, capErr := capabilitiesOf(q)
 	err = errors.Join(err, capErr)
@@ -67,11 +67,11 @@ func (w workersServer) Open(ctx context.Context, q *pb.OpenRequest) (*pb.OpenRes
 // capabilitiesOf validates and sorts a worker's labels and resources.
 func capabilitiesOf(q *pb.OpenRequest) (labels []store.Pair, resources []store.Use, err error) {
 	for _, key := range slices.Sorted(maps.Keys(q.Labels)) {
-		err = errors.Join(err, reconcile.Own("label", key), reconcile.Name("value of label "+key, q.Labels[key]))
+		err = errors.Join(err, runspec.CheckUnreservedName("label", key), runspec.CheckName("value of label "+key, q.Labels[key]))
 		labels = append(labels, store.Pair{Key: key, Value: q.Labels[key]})
 	}
 	for _, name := range slices.Sorted(maps.Keys(q.Resources)) {
-		err = errors.Join(err, reconcile.Name("resource", name))
+		err = errors.Join(err, runspec.CheckName("resource", name))
 		resources = append(resources, store.Use{Name: name, N: min(q.Resources[name], math.MaxInt32)})
 	}
 	return labels, resources, err
@@ -202,7 +202,7 @@ func (w workersServer) check(r *store.Report) error {
 		return fmt.Errorf("unknown outcome %d: %w", r.Outcome, scheduler.ErrInvalid)
 	}
 	if limit := w.node.RemoteWorkers.MaxPayload(); len(r.Result) > limit {
-		return reconcile.TooLarge("result", len(r.Result), limit)
+		return runspec.PayloadTooLarge("result", len(r.Result), limit)
 	}
 	if len(r.Result) > 0 && !json.Valid(r.Result) {
 		return fmt.Errorf("the result is not JSON: %w", scheduler.ErrInvalid)
@@ -220,7 +220,7 @@ func (w workersServer) check(r *store.Report) error {
 func (w workersServer) Checkpoint(ctx context.Context, q *pb.CheckpointRequest) (*pb.CheckpointResponse, error) {
 	err := w.admitHolder(ctx, q.Session, runID(q.Run), q.Fence)
 	if limit := w.node.RemoteWorkers.MaxPayload(); err == nil && len(q.Data) > limit {
-		err = reconcile.TooLarge("state", len(q.Data), limit)
+		err = runspec.PayloadTooLarge("state", len(q.Data), limit)
 	}
 	if err != nil {
 		return nil, statusOf(err)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/schedule/trigger"
 	"github.com/escapement-go/scheduler/internal/schedule/triggereval"
 	"github.com/escapement-go/scheduler/store"
@@ -30,7 +31,7 @@ func Days(days []string) (x store.Exclusion, err error) {
 
 // Blackout excludes the range [from, to).
 func Blackout(from, to time.Time) (x store.Exclusion, err error) {
-	if err := cmp.Or(Time(from), Time(to)); err != nil {
+	if err := cmp.Or(runspec.CheckTime(from), runspec.CheckTime(to)); err != nil {
 		return x, err
 	}
 	if !from.Before(to) {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/schedule/schedfile"
 	"github.com/escapement-go/scheduler/internal/schedule/trigger"
 	"github.com/escapement-go/scheduler/store"
@@ -27,7 +28,7 @@ type Definition struct {
 // Check performs the validation that does not depend on configuration or state.
 func (d *Definition) Check() error {
 	sc := &d.Schedule
-	if err := Name("schedule ID", sc.ID); err != nil {
+	if err := runspec.CheckName("schedule ID", sc.ID); err != nil {
 		return err
 	}
 	if err := Trigger(&sc.Trigger); err != nil {
@@ -151,7 +152,7 @@ func (c *Config) Settle(d *Definition) error {
 	if loc, err := trigger.Location(&sc.Trigger, sc.ID); err == nil && loc != time.UTC {
 		sc.Spec.Zone = loc.String()
 	}
-	return Payload(sc.Input, sc.Meta, c.MaxPayload)
+	return runspec.CheckPayload(sc.Input, sc.Meta, c.MaxPayload)
 }
 
 // FinalizeDeclared sets the owner of defs, finalizes them and returns all errors.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/engine/cron"
+	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/schedule/schedfile"
 	"github.com/escapement-go/scheduler/internal/schedule/trigger"
 	"github.com/escapement-go/scheduler/store"
@@ -87,15 +88,15 @@ func WhenOf(t *store.Trigger) When {
 	return w
 }
 
-// allFields are the fields of an entry of a schedule file.
-type allFields struct {
+// leadingFields are the fields of a schedule that precede its run options.
+type leadingFields struct {
 	ID string `json:"id"`
 	When
 	Except []exceptFields `json:"except,omitempty"`
+}
 
-	workFields
-	Steps json.RawMessage `json:"steps,omitempty"` // in the place of a task with its input
-
+// policyFields are the fields of a schedule that follow its run options and steps.
+type policyFields struct {
 	Overlap      string `json:"overlap,omitempty"`
 	CatchUp      string `json:"catch_up,omitempty"`
 	CatchUpAge   string `json:"catch_up_age,omitempty"`
@@ -103,26 +104,6 @@ type allFields struct {
 	CatchUpPace  string `json:"catch_up_pace,omitempty"`
 	MaxRuns      uint64 `json:"max_runs,omitempty"`
 	Paused       bool   `json:"paused,omitempty"`
-}
-
-// workFields say what runs, for a schedule or for a step.
-type workFields struct {
-	Task          string            `json:"task,omitempty"`
-	Input         json.RawMessage   `json:"input,omitempty"`
-	Queue         string            `json:"queue"`
-	Tenant        string            `json:"tenant,omitempty"`
-	Key           string            `json:"key,omitempty"`
-	Priority      string            `json:"priority"`
-	Timeout       string            `json:"timeout,omitempty"`
-	TotalTimeout  string            `json:"total_timeout,omitempty"`
-	ExpireAfter   string            `json:"expire_after,omitempty"`
-	Exclusive     bool              `json:"exclusive,omitempty"`
-	Attempts      any               `json:"attempts"`
-	Backoff       string            `json:"backoff"`
-	MaxBackoff    string            `json:"max_backoff"`
-	BackoffFactor float64           `json:"backoff_factor,omitempty"`
-	BackoffJitter *float64          `json:"backoff_jitter,omitempty"`
-	Meta          map[string]string `json:"meta,omitempty"`
 }
 
 type exceptFields struct {
@@ -138,8 +119,9 @@ type exceptFields struct {
 // Fields renders a schedule as a JSON schedule file entry. Configurable defaults
 // are explicit, so [Config.Change] recreates the same schedule in any application.
 func Fields(sc *store.Schedule) json.RawMessage {
-	f := allFields{
-		ID: sc.ID, When: WhenOf(&sc.Trigger), workFields: workFieldsOf(sc.Spec, sc.Input, sc.Meta),
+	f := leadingFields{ID: sc.ID, When: WhenOf(&sc.Trigger)}
+	run := runspec.Template{Spec: sc.Spec.Copy(), Input: sc.Input, Meta: sc.Meta}
+	policy := policyFields{
 		CatchUpAge: duration(sc.MaxAge), CatchUpCount: sc.MaxCount, CatchUpPace: duration(sc.Pace), MaxRuns: sc.MaxRuns, Paused: sc.Paused,
 	}
 
@@ -149,56 +131,37 @@ func Fields(sc *store.Schedule) json.RawMessage {
 	for i := range sc.Trigger.Except {
 		f.Except = append(f.Except, exclusionFields(&sc.Trigger.Except[i])...)
 	}
-	if sc.Spec.Task == StepsTask && json.Unmarshal(sc.Input, &f) == nil {
-		f.Task, f.Input = "", nil
+	var steps stepsInput
+	if run.Task == StepsTask && json.Unmarshal(sc.Input, &steps) == nil {
+		run.Task, run.Input = "", nil
 	}
 
 	if sc.Overlap != store.OverlapSkip {
-		f.Overlap = OverlapText(sc.Overlap, sc.QueueMax)
+		policy.Overlap = OverlapText(sc.Overlap, sc.QueueMax)
 	}
 	if sc.CatchUp != store.CatchUpLatest {
-		f.CatchUp = sc.CatchUp.String()
+		policy.CatchUp = sc.CatchUp.String()
 	}
-	data, err := json.Marshal(f)
+	data, err := marshalMerged(f, run, steps, policy)
 	if err != nil { // stored values are always encodable
 		panic(fmt.Sprintf("reconcile: encode schedule %q: %v", sc.ID, err))
 	}
 	return data
 }
 
-func workFieldsOf(spec *store.Spec, input []byte, meta []store.Pair) workFields {
-	retry := spec.Retry
-	f := workFields{
-		Task: spec.Task, Input: input, Queue: spec.Queue, Tenant: spec.Tenant, Key: spec.Key, Priority: spec.Priority.String(),
-		Timeout: duration(spec.Timeout), TotalTimeout: duration(spec.EndAfter), ExpireAfter: duration(spec.ExpireAfter),
-		Exclusive: spec.Exclusive,
-		Attempts:  retry.Attempts, Backoff: duration(retry.Initial), MaxBackoff: duration(retry.Max),
-	}
-
-	// Values that have a word of their own, and those that are the default of every task.
-	if spec.Timeout == store.NoTimeout {
-		f.Timeout = "none"
-	}
-	if retry.Attempts == store.Unlimited {
-		f.Attempts = "unlimited"
-	}
-	if retry.Factor != defaultFactor {
-		f.BackoffFactor = retry.Factor
-	}
-	if jitter := retry.Jitter; jitter != defaultJitter {
-		if jitter == noJitter {
-			jitter = 0
+// marshalMerged encodes several JSON objects as one, preserving field order.
+func marshalMerged(objects ...any) (json.RawMessage, error) {
+	var members []string
+	for _, o := range objects {
+		data, err := json.Marshal(o)
+		if err != nil {
+			return nil, err
 		}
-		f.BackoffJitter = &jitter
-	}
-
-	for _, p := range meta {
-		if f.Meta == nil {
-			f.Meta = make(map[string]string)
+		if len(data) > len("{}") {
+			members = append(members, string(data[1:len(data)-1]))
 		}
-		f.Meta[p.Key] = p.Value
 	}
-	return f
+	return json.RawMessage("{" + strings.Join(members, ",") + "}"), nil
 }
 
 // MarshalExclusions renders the "except" field of a schedule file as JSON.

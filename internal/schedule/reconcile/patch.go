@@ -5,12 +5,12 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"math"
 	"slices"
 	"time"
 
 	"github.com/escapement-go/scheduler/engine/cron"
+	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/schedule/schedfile"
 	"github.com/escapement-go/scheduler/internal/schedule/trigger"
 	"github.com/escapement-go/scheduler/store"
@@ -22,9 +22,8 @@ import (
 // A null or zero value resets a field to its default.
 type entry struct {
 	*schedfile.Schedule
-	was  *store.Schedule // nil for a complete definition
-	bare store.Schedule  // with the defaults of its task
-	ics  func(x *schedfile.Except) ([]byte, error)
+	was *store.Schedule // nil for a complete definition
+	ics func(x *schedfile.Except) ([]byte, error)
 }
 
 // define converts a patch to a definition. Errors include their position.
@@ -45,9 +44,15 @@ func (c *Config) define(e *entry) (*Definition, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := cmp.Or(e.work(sc, c.task(task), task), e.policies(sc)); err != nil {
+	var base *runspec.Template
+	if e.was != nil {
+		base = &runspec.Template{Spec: sc.Spec, Input: sc.Input, Meta: sc.Meta}
+	}
+	run, err := resolveRun(&e.Work, task, c.task(task), base)
+	if err := cmp.Or(err, e.policies(sc)); err != nil {
 		return nil, err
 	}
+	sc.Spec, sc.Input, sc.Meta = run.Spec, run.Input, run.Meta
 
 	d.Canary = e.trial()
 	if err := cmp.Or(d.Check(), c.Settle(d)); err != nil {
@@ -60,7 +65,7 @@ func (c *Config) define(e *entry) (*Definition, error) {
 func (c *Config) asksFor(d *Definition, e *entry) (task string, err error) {
 	if len(e.Steps) > 0 {
 		if e.Task != "" || e.Input != nil {
-			return "", e.fault("steps", fmt.Errorf("want steps, or task with input: %w", store.ErrInvalid))
+			return "", e.FieldError("steps", fmt.Errorf("want steps, or task with input: %w", store.ErrInvalid))
 		}
 		if d.steps, err = c.steps(e.Schedule); err != nil {
 			if fault, ok := errors.AsType[*schedfile.Error](err); ok {
@@ -70,7 +75,7 @@ func (c *Config) asksFor(d *Definition, e *entry) (task string, err error) {
 		}
 		e.Input, err = d.steps.encode(e.Steps)
 		e.Places["input"] = e.At("steps")
-		return StepsTask, e.fault("steps", err)
+		return StepsTask, e.FieldError("steps", err)
 	}
 
 	had := e.was != nil && e.was.Spec.Task == StepsTask
@@ -83,24 +88,27 @@ func (c *Config) asksFor(d *Definition, e *entry) (task string, err error) {
 	return task, nil
 }
 
-// work fills in what runs, and how. known are the defaults of its task.
-func (e *entry) work(sc *store.Schedule, known *Task, task string) error {
-	e.bare = store.Schedule{Input: []byte("null"), Spec: &known.Spec, Meta: known.Meta}
-	if sc.Spec == nil {
-		sc.Spec, sc.Meta = e.bare.Spec, e.bare.Meta
+// resolveRun applies f to old, or to the task's defaults if old is nil.
+func resolveRun(f *schedfile.Work, task string, defaults *Task, old *runspec.Template) (runspec.Template, error) {
+	if err := runspec.CheckName("task name", task); err != nil {
+		return runspec.Template{}, f.FieldError("task", err)
 	}
-	sc.Spec = sc.Spec.Copy() // that of the state, or of the task, is shared
-	sc.Spec.Task = task
+	t, field, err := f.Options.Apply(old, runspec.Template{Spec: &defaults.Spec, Meta: defaults.Meta})
+	if err != nil {
+		return t, f.FieldError(field, err)
+	}
 
-	for _, fill := range []func(*store.Schedule) error{e.how, e.retry, e.input} {
-		if err := fill(sc); err != nil {
-			return err
-		}
+	t.Task = task
+	if f.Has("input") {
+		t.Input = f.Input
 	}
-	if err := known.Reads(sc.Input); err != nil {
-		return e.fault("input", fmt.Errorf("input of task %q: %w: %w", task, store.ErrInvalid, err))
+	if t.Input == nil {
+		t.Input = []byte("null")
 	}
-	return nil
+	if err := defaults.Reads(t.Input); err != nil {
+		return t, f.FieldError("input", fmt.Errorf("input of task %q: %w: %w", task, store.ErrInvalid, err))
+	}
+	return t, nil
 }
 
 // definitionOf copies a schedule without its runtime state.
@@ -114,7 +122,7 @@ func defined(sc *store.Schedule) store.Schedule {
 // task returns a task's defaults, or the global ones if it has no local handler.
 func (c *Config) task(name string) *Task {
 	if name == StepsTask {
-		return &Task{Spec: NewSpec(name), Reads: func(input []byte) error {
+		return &Task{Spec: runspec.Default(name), Reads: func(input []byte) error {
 			_, err := ReadSteps(input)
 			return err
 		}}
@@ -124,17 +132,10 @@ func (c *Config) task(name string) *Task {
 			return t
 		}
 	}
-	return &Task{Spec: NewSpec(name), Reads: readsAll}
+	return &Task{Spec: runspec.Default(name), Reads: readsAll}
 }
 
 func readsAll([]byte) error { return nil }
-
-func (e *entry) fault(field string, err error) error {
-	if err == nil {
-		return nil
-	}
-	return &schedfile.Error{Pos: e.At(field), Err: err, Field: field}
-}
 
 func (e *entry) when(sc *store.Schedule) error {
 	t, field, err := e.rule()
@@ -153,10 +154,10 @@ func (e *entry) when(sc *store.Schedule) error {
 			dialect, err = cron.ParseDialect(e.Dialect)
 		}
 		if err != nil {
-			return e.fault("dialect", fmt.Errorf("%w: %w", store.ErrInvalid, err))
+			return e.FieldError("dialect", fmt.Errorf("%w: %w", store.ErrInvalid, err))
 		}
 		if err := SetDialect(&t, dialect); err != nil {
-			return e.fault("dialect", err)
+			return e.FieldError("dialect", err)
 		}
 	}
 
@@ -164,7 +165,7 @@ func (e *entry) when(sc *store.Schedule) error {
 		policies := []cron.DSTPolicy{cron.RunOnce, cron.Skip, cron.Shift, cron.Both}
 		p := slices.IndexFunc(policies, func(p cron.DSTPolicy) bool { return p.String() == cmp.Or(e.DST, cron.RunOnce.String()) })
 		if p < 0 {
-			return e.fault("dst", fmt.Errorf("policy %q: want run-once, skip, shift or both: %w", e.DST, store.ErrInvalid))
+			return e.FieldError("dst", fmt.Errorf("policy %q: want run-once, skip, shift or both: %w", e.DST, store.ErrInvalid))
 		}
 		t.DST = uint8(policies[p])
 	}
@@ -280,7 +281,7 @@ func (e *entry) exclusion(x *schedfile.Except) (out store.Exclusion, err error) 
 	}
 
 	form(x.Calendar != "", func() (store.Exclusion, error) {
-		return store.Exclusion{Calendar: x.Calendar}, Name("calendar name", x.Calendar)
+		return store.Exclusion{Calendar: x.Calendar}, runspec.CheckName("calendar name", x.Calendar)
 	})
 	form(x.Window != "", func() (store.Exclusion, error) { return Window(x.Window, x.Length) })
 	form(len(x.Days) > 0, func() (store.Exclusion, error) { return Days(x.Days) })
@@ -303,100 +304,11 @@ func (e *entry) exclusion(x *schedfile.Except) (out store.Exclusion, err error) 
 	return out, err
 }
 
-// how fills in the options of the runs.
-func (e *entry) how(sc *store.Schedule) error {
-	spec, bare := sc.Spec, e.bare.Spec
-	if err := Name("task name", spec.Task); err != nil {
-		return e.fault("task", err)
-	}
-
-	for _, x := range []struct {
-		field, what, value, bare string
-		to                       *string
-	}{{"queue", "queue name", e.Queue, bare.Queue, &spec.Queue}, {"tenant", "tenant name", e.Tenant, bare.Tenant, &spec.Tenant}, {"key", "key", e.Key, bare.Key, &spec.Key}} {
-		if !e.Has(x.field) {
-			continue
-		}
-		if *x.to = cmp.Or(x.value, x.bare); x.value != "" {
-			if err := Name(x.what, x.value); err != nil {
-				return e.fault(x.field, err)
-			}
-		}
-	}
-
-	set(e, "timeout", &spec.Timeout, cmp.Or(int64(e.Timeout), bare.Timeout))
-	set(e, "total_timeout", &spec.EndAfter, cmp.Or(int64(e.TotalTimeout), bare.EndAfter))
-	set(e, "exclusive", &spec.Exclusive, e.Exclusive)
-	set(e, "expire_after", &spec.ExpireAfter, cmp.Or(int64(e.ExpireAfter), bare.ExpireAfter))
-	if e.Has("priority") {
-		if spec.Priority = bare.Priority; e.Priority != "" {
-			words := []string{store.Low.String(), store.Normal.String(), store.High.String(), store.Critical.String()}
-			class := slices.Index(words, e.Priority)
-			if class < 0 {
-				return e.fault("priority", fmt.Errorf("priority %q: want low, normal, high or critical: %w", e.Priority, store.ErrInvalid))
-			}
-			spec.Priority = store.Priority(class)
-		}
-	}
-	return nil
-}
-
-// retry fills in how errors are retried. The defaults of the task are for a schedule that says nothing of it: if it names one
-// field, the others have the defaults of every task.
-func (e *entry) retry(sc *store.Schedule) error {
-	if e.was == nil && e.Attempts == 0 && e.Backoff == 0 && e.MaxBackoff == 0 && e.BackoffFactor == 0 && e.BackoffJitter == 0 {
-		return nil
-	}
-
-	var b Backoff
-	if was := sc.Spec.Retry; e.was != nil {
-		b = Backoff{time.Duration(was.Initial), time.Duration(was.Max), was.Factor, was.Jitter, was.Attempts}
-	}
-	set(e, "attempts", &b.Attempts, e.Attempts)
-	set(e, "backoff", &b.Initial, e.Backoff)
-	set(e, "max_backoff", &b.Max, e.MaxBackoff)
-	set(e, "backoff_factor", &b.Factor, e.BackoffFactor)
-	set(e, "backoff_jitter", &b.Jitter, e.BackoffJitter)
-
-	retry, err := b.Retry()
-	sc.Spec.Retry = retry
-	return e.fault("backoff", err)
-}
-
-// input fills in what the runs are given and carry.
-func (e *entry) input(sc *store.Schedule) error {
-	if e.Has("input") {
-		sc.Input = e.Input
-	}
-
-	if sc.Input == nil {
-		sc.Input = e.bare.Input
-	}
-	if !e.Has("meta") {
-		return nil
-	}
-
-	meta := make(map[string]string)
-	for _, p := range e.bare.Meta {
-		meta[p.Key] = p.Value
-	}
-	maps.Copy(meta, e.Meta)
-
-	sc.Meta = nil
-	for _, key := range slices.Sorted(maps.Keys(meta)) {
-		if err := Name("meta key", key); err != nil {
-			return e.fault("meta", err)
-		}
-		sc.Meta = append(sc.Meta, store.Pair{Key: key, Value: meta[key]})
-	}
-	return nil
-}
-
 // applyPolicies sets the overlap, catch-up, run limit and pause fields.
 func (e *entry) policies(sc *store.Schedule) error {
 	if e.Has("overlap") {
 		if err := setOverlap(sc, cmp.Or(e.Overlap, overlaps[store.OverlapSkip])); err != nil {
-			return e.fault("overlap", err)
+			return e.FieldError("overlap", err)
 		}
 	}
 
@@ -404,7 +316,7 @@ func (e *entry) policies(sc *store.Schedule) error {
 		words := []string{store.CatchUpLatest.String(), store.CatchUpNone.String(), store.CatchUpAll.String()}
 		policy := slices.Index(words, cmp.Or(e.CatchUp, words[0]))
 		if policy < 0 {
-			return e.fault("catch_up", fmt.Errorf("catch-up policy %q: want latest, none or all: %w", e.CatchUp, store.ErrInvalid))
+			return e.FieldError("catch_up", fmt.Errorf("catch-up policy %q: want latest, none or all: %w", e.CatchUp, store.ErrInvalid))
 		}
 		sc.CatchUp = store.CatchUp(policy)
 	}
@@ -415,7 +327,7 @@ func (e *entry) policies(sc *store.Schedule) error {
 	set(e, "max_runs", &sc.MaxRuns, uint64(e.MaxRuns))
 	set(e, "paused", &sc.Paused, e.Paused)
 
-	return e.fault("catch_up", checkCatchUp(sc))
+	return e.FieldError("catch_up", checkCatchUp(sc))
 }
 
 func (e *entry) trial() *store.Canary {

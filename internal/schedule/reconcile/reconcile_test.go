@@ -6,7 +6,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -120,29 +119,6 @@ func TestConfig_ReadFiles(t *testing.T) {
 	for _, place := range []string{"c.yaml:1:8: ", "c.yaml:3:10: ", "c.yaml:4:5: "} {
 		if err == nil || !strings.Contains(err.Error(), place) {
 			t.Errorf("ReadFiles = %v, want an error at %s", err, place)
-		}
-	}
-}
-
-func TestBackoff_Retry(t *testing.T) {
-	usual := store.Retry{Initial: int64(time.Second), Max: int64(time.Hour), Factor: 2, Jitter: 1, Attempts: 25}
-	slow := usual
-	slow.Initial, slow.Max = int64(2*time.Hour), int64(2*time.Hour)
-	for _, tc := range []struct {
-		name string
-		in   reconcile.Backoff
-		want store.Retry
-	}{
-		{"zero fields use defaults", reconcile.Backoff{}, usual},
-		{"Max is at least Initial", reconcile.Backoff{Initial: 2 * time.Hour}, slow},
-	} {
-		if got, err := tc.in.Retry(); err != nil || got != tc.want {
-			t.Errorf("%s: got %+v, %v; want %+v", tc.name, got, err, tc.want)
-		}
-	}
-	for _, bad := range []reconcile.Backoff{{Initial: -1}, {Factor: 0.5}, {Jitter: 2}} {
-		if _, err := bad.Retry(); !errors.Is(err, store.ErrInvalid) {
-			t.Errorf("%+v: got %v, want ErrInvalid", bad, err)
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/escapement-go/scheduler/dag"
+	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/schedule/schedfile"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -56,7 +57,7 @@ func (c *Config) steps(e *schedfile.Schedule) (*Steps, error) {
 			return nil, err
 		}
 		if known[s.Name] != nil {
-			return nil, stepFault(written, "name", fmt.Errorf("step %q: %w", s.Name, store.ErrDuplicate))
+			return nil, written.FieldError("name", fmt.Errorf("step %q: %w", s.Name, store.ErrDuplicate))
 		}
 		order.Add(s.Name)
 		if known[s.Name] = s; s.When == store.StepNow {
@@ -85,52 +86,48 @@ func (c *Config) steps(e *schedfile.Schedule) (*Steps, error) {
 	return out, nil
 }
 
-func stepFault(s *schedfile.Step, field string, err error) error {
-	return &schedfile.Error{Pos: s.At(field), Err: err}
-}
-
 // connect records that s depends on the step named need.
 func connect(order *dag.Graph, known map[string]*Step, s *schedfile.Step, field, need string) error {
 	other := known[need]
 	switch {
 	case other == nil:
-		return stepFault(s, field, fmt.Errorf("step %q needs step %q, which is not there: %w", s.Name, need, store.ErrInvalid))
+		return s.FieldError(field, fmt.Errorf("step %q needs step %q, which is not there: %w", s.Name, need, store.ErrInvalid))
 	case other.When != store.StepNow:
-		return stepFault(s, field, fmt.Errorf("step %q needs step %q, which runs at the end: %w", s.Name, need, store.ErrInvalid))
+		return s.FieldError(field, fmt.Errorf("step %q needs step %q, which runs at the end: %w", s.Name, need, store.ErrInvalid))
 	}
 	if err := order.Connect(need, s.Name); err != nil {
-		return stepFault(s, field, fmt.Errorf("steps would wait for each other: %w: %w", err, store.ErrInvalid))
+		return s.FieldError(field, fmt.Errorf("steps would wait for each other: %w: %w", err, store.ErrInvalid))
 	}
 	return nil
 }
 
 // step validates a step and resolves its run options.
 func (c *Config) step(written *schedfile.Step) (*Step, error) {
-	if err := Name("step name", written.Name); err != nil {
-		return nil, stepFault(written, "name", err)
+	if err := runspec.CheckName("step name", written.Name); err != nil {
+		return nil, written.FieldError("name", err)
 	}
 	s := &Step{Name: written.Name, From: written.From, Needs: written.Needs, Optional: written.Optional, task: written.At("task")}
 	switch {
 	case written.Undo && written.Finally:
-		return nil, stepFault(written, "finally", fmt.Errorf("step %q: want undo or finally: %w", s.Name, store.ErrInvalid))
+		return nil, written.FieldError("finally", fmt.Errorf("step %q: want undo or finally: %w", s.Name, store.ErrInvalid))
 	case written.Undo:
 		s.When = store.StepUndo
 	case written.Finally:
 		s.When = store.StepFinally
 	}
 	if s.From != "" && written.Input != nil {
-		return nil, stepFault(written, "input", fmt.Errorf("step %q: want from or input: %w", s.Name, store.ErrInvalid))
+		return nil, written.FieldError("input", fmt.Errorf("step %q: want from or input: %w", s.Name, store.ErrInvalid))
 	}
 
-	var sc store.Schedule
 	known := c.task(written.Task)
 	if s.From != "" {
 		known = &Task{Spec: known.Spec, Meta: known.Meta, Reads: readsAll} // the input is unknown until run time
 	}
-	if err := (&entry{Schedule: &schedfile.Schedule{Work: written.Work}}).work(&sc, known, written.Task); err != nil {
+	run, err := resolveRun(&written.Work, written.Task, known, nil)
+	if err != nil {
 		return nil, err
 	}
-	s.Spec, s.Input, s.Meta = sc.Spec, sc.Input, sc.Meta
+	s.Spec, s.Input, s.Meta = run.Spec, run.Input, run.Meta
 	return s, nil
 }
 
@@ -142,7 +139,11 @@ type stepFields struct {
 	Undo     bool     `json:"undo,omitempty"`
 	Finally  bool     `json:"finally,omitempty"`
 	Optional bool     `json:"optional,omitempty"`
-	workFields
+}
+
+// stepsInput is the encoded input of [StepsTask].
+type stepsInput struct {
+	Steps []json.RawMessage `json:"steps,omitempty"`
 }
 
 // encode returns the input of [StepsTask], with the steps in file order.
@@ -151,20 +152,22 @@ func (s *Steps) encode(written []*schedfile.Step) ([]byte, error) {
 	for i := range s.All {
 		all[s.All[i].Name] = &s.All[i]
 	}
-	var input struct {
-		Steps []stepFields `json:"steps"`
-	}
+	var input stepsInput
 	for _, w := range written {
 		step := all[w.Name]
 		f := stepFields{
 			Name: step.Name, From: step.From, Needs: step.Needs, Optional: step.Optional,
 			Undo: step.When == store.StepUndo, Finally: step.When == store.StepFinally,
-			workFields: workFieldsOf(step.Spec, step.Input, step.Meta),
 		}
-		if string(f.Input) == "null" {
-			f.Input = nil
+		run := runspec.Template{Spec: step.Spec, Meta: step.Meta}
+		if string(step.Input) != "null" {
+			run.Input = step.Input
 		}
-		input.Steps = append(input.Steps, f)
+		data, err := marshalMerged(f, run)
+		if err != nil {
+			return nil, err
+		}
+		input.Steps = append(input.Steps, data)
 	}
 	return json.Marshal(input)
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/engine/cron"
+	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/schedule/trigger"
 	"github.com/escapement-go/scheduler/internal/schedule/triggereval"
 	"github.com/escapement-go/scheduler/store"
@@ -49,7 +50,7 @@ func Times(times []time.Time) (store.Trigger, error) {
 		return t, fmt.Errorf("no times: %w", store.ErrInvalid)
 	}
 	for _, at := range times {
-		if err := Time(at); err != nil {
+		if err := runspec.CheckTime(at); err != nil {
 			return t, err
 		}
 		t.Times = append(t.Times, at.UnixNano())
@@ -66,7 +67,7 @@ func AfterAll(ids []string) (store.Trigger, error) {
 		return t, fmt.Errorf("after all of no schedules: %w", store.ErrInvalid)
 	}
 	for _, id := range ids {
-		if err := Name("schedule ID", id); err != nil {
+		if err := runspec.CheckName("schedule ID", id); err != nil {
 			return t, err
 		}
 	}
@@ -76,7 +77,7 @@ func AfterAll(ids []string) (store.Trigger, error) {
 // Custom returns a custom trigger. params must be encodable as JSON.
 func Custom(name string, params any) (store.Trigger, error) {
 	t := store.Trigger{Kind: store.TriggerCustom, Name: name}
-	if err := Name("trigger name", name); err != nil {
+	if err := runspec.CheckName("trigger name", name); err != nil {
 		return t, err
 	}
 	data, err := json.Marshal(params)

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math"
 	"os"
 	"strconv"
 	"strings"
@@ -416,13 +415,6 @@ func (p *parser) duration(n *yaml.Node) time.Duration {
 	return d
 }
 
-func (p *parser) timeout(n *yaml.Node) time.Duration {
-	if follow(n).Value == "none" {
-		return math.MaxInt64
-	}
-	return p.duration(n)
-}
-
 func (p *parser) time(n *yaml.Node) time.Time {
 	t, err := time.Parse(time.RFC3339, p.text(n))
 	if err != nil {
@@ -437,13 +429,6 @@ func (p *parser) count(n *yaml.Node) int {
 		p.fault(n, fmt.Errorf("%q is not a number from 0 to 2147483647", follow(n).Value))
 	}
 	return int(v)
-}
-
-func (p *parser) attempts(n *yaml.Node) uint32 {
-	if follow(n).Value == "unlimited" {
-		return math.MaxInt32
-	}
-	return uint32(p.count(n))
 }
 
 func (p *parser) number(n *yaml.Node, low, high float64) float64 {

@@ -143,7 +143,7 @@ func FuzzParse(f *testing.F) {
 
 func TestParse_TimeoutNone(t *testing.T) {
 	f, err := schedfile.Parse("x.yaml", []byte("schedules:\n  - {id: a, task: b, cron: '@daily', timeout: none}\n"))
-	if err != nil || f.Schedules[0].Timeout != 1<<63-1 {
+	if err != nil || f.Schedules[0].Options["timeout"] != int64(1<<63-1) {
 		t.Errorf("Parse = %+v, %v; want the maximum timeout", f, err)
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/escapement-go/scheduler/internal/runspec"
 )
 
 // RunFields holds the task, input and run options of a schedule or step.
@@ -14,15 +16,9 @@ type Work struct {
 	Pos    Pos
 	Places map[string]Pos // of each field's value
 
-	Task, Queue, Tenant, Key, Priority string
-	Input                              []byte // JSON
-	Timeout, ExpireAfter               time.Duration
-	TotalTimeout                       time.Duration
-	Exclusive                          bool
-	Attempts                           uint32 // math.MaxInt32 is no bound
-	Backoff, MaxBackoff                time.Duration
-	BackoffFactor, BackoffJitter       float64
-	Meta                               map[string]string
+	Task    string
+	Input   []byte // JSON
+	Options runspec.Values
 }
 
 // A Step is one step of a schedule's workflow.
@@ -48,20 +44,23 @@ func (w *Work) At(field string) Pos {
 	return w.Pos
 }
 
+// FieldError wraps err with a field's name and position. It returns nil for nil.
+func (w *Work) FieldError(field string, err error) error {
+	if err == nil {
+		return nil
+	}
+	return &Error{Pos: w.At(field), Err: err, Field: field}
+}
+
 // runFields parses a mapping of the run fields and the given others.
 func (p *parser) work(n *yaml.Node, w *Work, others map[string]func(*yaml.Node)) {
-	w.Pos, w.Places = p.pos(n), make(map[string]Pos)
-	text := func(to *string) func(*yaml.Node) { return func(n *yaml.Node) { *to = p.text(n) } }
-	span := func(to *time.Duration) func(*yaml.Node) { return func(n *yaml.Node) { *to = p.duration(n) } }
+	w.Pos, w.Places, w.Options = p.pos(n), make(map[string]Pos), make(runspec.Values)
 	known := map[string]func(*yaml.Node){
-		"task": text(&w.Task), "queue": text(&w.Queue), "tenant": text(&w.Tenant), "key": text(&w.Key), "priority": text(&w.Priority),
-		"timeout": func(n *yaml.Node) { w.Timeout = p.timeout(n) }, "total_timeout": span(&w.TotalTimeout), "expire_after": span(&w.ExpireAfter),
-		"attempts": func(n *yaml.Node) { w.Attempts = p.attempts(n) }, "backoff": span(&w.Backoff), "max_backoff": span(&w.MaxBackoff),
-		"backoff_factor": func(n *yaml.Node) { w.BackoffFactor = p.number(n, 1, 1e300) },
-		"backoff_jitter": func(n *yaml.Node) { w.BackoffJitter = max(p.number(n, 0, 1), 1e-300) },
-		"exclusive":      func(n *yaml.Node) { w.Exclusive = p.flag(n) },
-		"input":          func(n *yaml.Node) { w.Input = p.json(n) },
-		"meta":           func(n *yaml.Node) { w.Meta = p.texts(n) },
+		"task":  func(n *yaml.Node) { w.Task = p.text(n) },
+		"input": func(n *yaml.Node) { w.Input = p.json(n) },
+	}
+	for _, f := range runspec.Fields {
+		known[f.Name] = func(n *yaml.Node) { w.Options[f.Name] = f.Parse(nodeDecoder{p, n}) }
 	}
 	maps.Copy(known, others)
 
@@ -73,6 +72,7 @@ func (p *parser) work(n *yaml.Node, w *Work, others map[string]func(*yaml.Node))
 			}
 			w.Places[name] = at
 			if p.nulls && follow(n).Tag == "!!null" {
+				w.Options[name] = nil // ignored unless it is a run option
 				return
 			}
 			outer := p.field // "steps" while parsing a step
@@ -99,3 +99,17 @@ func (p *parser) step(n *yaml.Node) *Step {
 	}
 	return s
 }
+
+// A nodeDecoder implements [runspec.Decoder] for a YAML node.
+type nodeDecoder struct {
+	p *parser
+	n *yaml.Node
+}
+
+func (d nodeDecoder) Is(keyword string) bool           { return follow(d.n).Value == keyword }
+func (d nodeDecoder) Text() string                     { return d.p.text(d.n) }
+func (d nodeDecoder) Bool() bool                       { return d.p.flag(d.n) }
+func (d nodeDecoder) Count() int                       { return d.p.count(d.n) }
+func (d nodeDecoder) Duration() time.Duration          { return d.p.duration(d.n) }
+func (d nodeDecoder) Number(low, high float64) float64 { return d.p.number(d.n, low, high) }
+func (d nodeDecoder) StringMap() map[string]string     { return d.p.texts(d.n) }

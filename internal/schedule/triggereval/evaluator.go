@@ -246,7 +246,7 @@ func anyOf(ctx context.Context, askers []asker) (dispatch.QueryResult, error) {
 	for _, ask := range askers {
 		asking.Go(func() {
 			answer, err := ask(ctx)
-			all <- told{answer, err}
+			all <- outcome{answer, err}
 		})
 	}
 

@@ -35,7 +35,7 @@ var Escapement = Table{
 		// The public API.
 		{Path: ".", May: []string{
 			"internal/backup", "internal/node", "internal/workflow", "internal/bridge", "internal/schedule/reconcile", "internal/schedule/forecast", "internal/schedule/ledger", "cluster", "worker", "internal/dispatch", "engine/cron", "store", "internal/telemetry",
-			"internal/schedule/trigger", "internal/schedule/schedfile", "internal/schedule/triggereval", "internal/fastjson",
+			"internal/schedule/trigger", "internal/schedule/schedfile", "internal/schedule/triggereval", "internal/fastjson", "internal/runspec",
 		}},
 
 		// The node wires the components together.
@@ -58,6 +58,7 @@ var Escapement = Table{
 		{Path: "dag", Pure: true},
 		{Path: "internal/message", Pure: true},
 		{Path: "store", Pure: true, May: []string{"dag"}},
+		{Path: "internal/runspec", Pure: true, May: []string{"store"}},
 		{Path: "internal/suggest", Pure: true},
 		{Path: "internal/httpbind"},
 
@@ -86,10 +87,10 @@ var Escapement = Table{
 
 		{Path: "internal/schedule/triggereval", May: []string{"store", "engine/cron", "worker", "internal/dispatch", "internal/schedule/trigger"}},
 
-		{Path: "internal/schedule/schedfile"},
+		{Path: "internal/schedule/schedfile", May: []string{"internal/runspec"}},
 		{Path: "internal/schedule/reconcile", May: []string{
 			"store", "engine/cron", "cluster", "internal/node", "internal/schedule/triggereval", "internal/dispatch", "internal/schedule/forecast", "internal/schedule/ledger",
-			"internal/schedule/schedfile", "internal/schedule/trigger", "dag",
+			"internal/schedule/schedfile", "internal/schedule/trigger", "internal/runspec", "dag",
 		}},
 
 		// Shared utilities.
@@ -101,7 +102,7 @@ var Escapement = Table{
 		// Optional packages, never linked by the root.
 		{Path: "cluster/boltlog", May: []string{"cluster"}},
 		{Path: "worker/remote", May: []string{
-			".", "worker", "store", "internal/bridge", "internal/node", "internal/workflow", "internal/runlog", "internal/session", "internal/schedule/reconcile", "internal/telemetry", "worker/remote/remotepb",
+			".", "worker", "store", "internal/bridge", "internal/node", "internal/workflow", "internal/runlog", "internal/session", "internal/runspec", "internal/telemetry", "worker/remote/remotepb",
 		}},
 		{Path: "worker/remote/remotepb/..."},
 		{Path: "worker/exec", May: []string{".", "worker", "internal/bridge"}},

@@ -1,0 +1,170 @@
+package runspec
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/escapement-go/scheduler/store"
+)
+
+// A Decoder reads one value of a document. It records type and range errors
+// itself, so that it can report all of them with their positions.
+type Decoder interface {
+	Is(keyword string) bool
+	Text() string
+	Bool() bool
+	Count() int              // 0 to math.MaxInt32
+	Duration() time.Duration // non-negative
+	Number(low, high float64) float64
+	StringMap() map[string]string
+}
+
+// A codec converts one option between its text form and a Template.
+type codec struct {
+	schema map[string]any
+	parse  func(Decoder) any
+	apply  func(t, defaults *Template, value any) error // value is from parse, or nil
+	render func(t *Template) (value any, present bool)
+}
+
+// scalarCodec stores a value unchanged, treats null as zero, and omits zero.
+func scalarCodec[T comparable](jsonType any, field func(*Template) *T, parse func(Decoder) T) codec {
+	var zero T
+	return codec{
+		schema: map[string]any{"type": jsonType},
+		parse:  func(d Decoder) any { return parse(d) },
+		apply: func(t, _ *Template, value any) error {
+			*field(t), _ = value.(T)
+			return nil
+		},
+		render: func(t *Template) (any, bool) { return *field(t), *field(t) != zero },
+	}
+}
+
+func boolCodec(field func(*Template) *bool) codec {
+	return scalarCodec("boolean", field, Decoder.Bool)
+}
+
+// nameCodec validates with [CheckName]. An empty name selects the task's default.
+func nameCodec(what string, field func(*Template) *string) codec {
+	c := scalarCodec("string", field, Decoder.Text)
+	c.apply = func(t, defaults *Template, value any) error {
+		name, _ := value.(string)
+		if *field(t) = cmp.Or(name, *field(defaults)); name == "" {
+			return nil
+		}
+		return CheckName(what, name)
+	}
+	return c
+}
+
+// delayCodec stores a duration in nanoseconds.
+func delayCodec(field func(*Template) *int64) codec {
+	c := scalarCodec("string", field, func(d Decoder) int64 { return int64(d.Duration()) })
+	c.render = func(t *Template) (any, bool) { return time.Duration(*field(t)).String(), *field(t) != 0 }
+	return c
+}
+
+// durationCodec is like delayCodec, but zero selects the task's default.
+func durationCodec(field func(*Template) *int64) codec {
+	c := delayCodec(field)
+	c.apply = func(t, defaults *Template, value any) error {
+		ns, _ := value.(int64)
+		*field(t) = cmp.Or(ns, *field(defaults))
+		return nil
+	}
+	return c
+}
+
+// numberCodec accepts a non-negative number in [low, high] and omits the default.
+func numberCodec(low, high, def float64, field func(*Template) *float64) codec {
+	c := scalarCodec("number", field, func(d Decoder) float64 { return max(d.Number(low, high), explicitZero) })
+	c.schema["minimum"], c.schema["maximum"] = low, high
+	c.render = func(t *Template) (any, bool) {
+		if *field(t) == explicitZero {
+			return 0, true
+		}
+		return *field(t), *field(t) != def
+	}
+	return c
+}
+
+// withKeyword extends base with a keyword that stands for a special value.
+func withKeyword[T comparable](base codec, field func(*Template) *T, keyword string, value T) codec {
+	c := base
+	c.parse = func(d Decoder) any {
+		if d.Is(keyword) {
+			return value
+		}
+		return base.parse(d)
+	}
+	c.render = func(t *Template) (any, bool) {
+		if *field(t) == value {
+			return keyword, true
+		}
+		return base.render(t)
+	}
+	return c
+}
+
+func timeoutCodec() codec {
+	field := func(t *Template) *int64 { return &t.Timeout }
+	return withKeyword(durationCodec(field), field, "none", store.NoTimeout)
+}
+
+func attemptsCodec() codec {
+	field := func(t *Template) *uint32 { return &t.Retry.Attempts }
+	c := scalarCodec([]string{"integer", "string"}, field, func(d Decoder) uint32 { return uint32(d.Count()) })
+	c.schema["minimum"], c.schema["pattern"] = 0, "^unlimited$"
+	return withKeyword(c, field, "unlimited", store.Unlimited)
+}
+
+func priorityCodec() codec {
+	names := []string{store.Low.String(), store.Normal.String(), store.High.String(), store.Critical.String()}
+	return codec{
+		schema: map[string]any{"enum": names},
+		parse:  func(d Decoder) any { return d.Text() },
+		apply: func(t, defaults *Template, value any) error {
+			name, _ := value.(string)
+			class := slices.Index(names, cmp.Or(name, defaults.Priority.String()))
+			if class < 0 {
+				return fmt.Errorf("priority %q: want low, normal, high or critical: %w", name, store.ErrInvalid)
+			}
+			t.Priority = store.Priority(class)
+			return nil
+		},
+		render: func(t *Template) (any, bool) { return t.Priority, true },
+	}
+}
+
+func metaCodec() codec {
+	toMap := func(pairs []store.Pair) map[string]string {
+		m := make(map[string]string, len(pairs))
+		for _, p := range pairs {
+			m[p.Key] = p.Value
+		}
+		return m
+	}
+	return codec{
+		schema: map[string]any{"type": "object", "additionalProperties": map[string]any{"type": "string"}},
+		parse:  func(d Decoder) any { return d.StringMap() },
+		apply: func(t, defaults *Template, value any) error {
+			meta := toMap(defaults.Meta)
+			overrides, _ := value.(map[string]string)
+			maps.Copy(meta, overrides)
+
+			t.Meta = nil
+			for _, key := range slices.Sorted(maps.Keys(meta)) {
+				if err := CheckName("meta key", key); err != nil {
+					return err
+				}
+				t.Meta = append(t.Meta, store.Pair{Key: key, Value: meta[key]})
+			}
+			return nil
+		},
+		render: func(t *Template) (any, bool) { return toMap(t.Meta), len(t.Meta) > 0 },
+	}
+}

@@ -1,0 +1,84 @@
+package runspec
+
+import "maps"
+
+// A Field is a run option as it appears in schedule files and the HTTP API.
+type Field struct {
+	Name    string
+	example any
+	codec
+	description string
+}
+
+// Fields lists the run options. To keep the hashes of declared schedules stable,
+// do not reorder it, and omit a new option from the output when it is unset.
+var Fields = []Field{
+	{
+		"queue", "reports", nameCodec("queue name", func(t *Template) *string { return &t.Queue }),
+		"Queue of the runs. Defaults to the task's queue.",
+	},
+	{
+		"tenant", "acme", nameCodec("tenant name", func(t *Template) *string { return &t.Tenant }),
+		"Tenant of the runs. Defaults to the task's tenant.",
+	},
+	{
+		"key", "customer-42", nameCodec("key", func(t *Template) *string { return &t.Key }),
+		"Concurrency key for the queue's per-key limits.",
+	},
+	{
+		"priority", "high", priorityCodec(),
+		"Priority class. Defaults to the task's priority.",
+	},
+	{
+		"timeout", "90s", timeoutCodec(),
+		`Time limit per attempt, or "none". By default, a scheduled run times out at the third tick after it starts, but not before an hour.`,
+	},
+	{
+		"total_timeout", "6h", durationCodec(func(t *Template) *int64 { return &t.EndAfter }),
+		"Time limit for the whole run, including retries. Unlimited by default.",
+	},
+	{
+		"expire_after", "90s", durationCodec(func(t *Template) *int64 { return &t.ExpireAfter }),
+		"A run expires if it has not started within this duration.",
+	},
+	{
+		"exclusive", true, boolCodec(func(t *Template) *bool { return &t.Exclusive }),
+		"Prevents attempts from overlapping during a network partition.",
+	},
+	{
+		"attempts", 3, attemptsCodec(),
+		`Maximum attempts including the first, or "unlimited". Defaults to 25.`,
+	},
+	{
+		"backoff", "90s", delayCodec(func(t *Template) *int64 { return &t.Retry.Initial }),
+		"Delay before the first retry. Defaults to 1s.",
+	},
+	{
+		"max_backoff", "10m", delayCodec(func(t *Template) *int64 { return &t.Retry.Max }),
+		"Maximum delay between retries. Defaults to 1h.",
+	},
+	{
+		"backoff_factor", 1.5, numberCodec(1, maxFactor, defaultFactor, func(t *Template) *float64 { return &t.Retry.Factor }),
+		"Multiplier applied to the delay after each retry. Defaults to 2.",
+	},
+	{
+		"backoff_jitter", 0.5, numberCodec(0, 1, defaultJitter, func(t *Template) *float64 { return &t.Retry.Jitter }),
+		"Fraction of each delay that is randomized. Defaults to 1.",
+	},
+	{
+		"meta",
+		map[string]string{"team": "mail"},
+		metaCodec(),
+		"Searchable key-value pairs, merged with those of the task.",
+	},
+}
+
+// Parse decodes the field's value for use in [Values].
+func (f Field) Parse(d Decoder) any { return f.parse(d) }
+
+// Schema returns the field's JSON Schema.
+func (f Field) Schema() map[string]any {
+	s := maps.Clone(f.schema)
+	s["description"], s["examples"] = f.description, []any{f.example}
+	return s
+}

@@ -1,0 +1,94 @@
+// Package runspec defines the defaults, validation and text form of run options.
+// It is shared by the scheduler, schedule files and remote clients.
+//
+// The [Fields] table drives parsing, validation, rendering and the JSON Schema
+// for the options of schedules and their steps.
+package runspec
+
+import (
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"github.com/escapement-go/scheduler/store"
+)
+
+// DefaultQueue is the queue of runs that do not specify one.
+const DefaultQueue = "default"
+
+// Default returns a spec with the default options.
+func Default(task string) store.Spec {
+	retry, _ := Backoff{}.Retry() // the defaults are valid
+	return store.Spec{Task: task, Queue: DefaultQueue, Priority: store.Normal, Retry: retry}
+}
+
+// A Template describes the runs that a schedule or step creates.
+type Template struct {
+	*store.Spec
+	Input []byte // JSON
+	Meta  []store.Pair
+}
+
+// Values holds the results of [Field.Parse] by field name. Null is stored as nil.
+type Values map[string]any
+
+// Apply returns a copy of old, or of the task's defaults if old is nil, with v
+// applied. On an error it also returns the name of the invalid field.
+func (v Values) Apply(old *Template, defaults Template) (t Template, field string, err error) {
+	if t = defaults; old != nil {
+		t = *old
+	}
+	t.Spec = t.Copy()
+
+	// A new template inherits the task's retry policy only as a whole. If it sets
+	// any retry field, the others take the global defaults.
+	if old == nil {
+		t.Retry = store.Retry{}
+	}
+	for _, f := range Fields {
+		if value, ok := v[f.Name]; ok {
+			if err := f.apply(&t, &defaults, value); err != nil {
+				return t, f.Name, err
+			}
+		}
+	}
+
+	r := t.Retry
+	if old == nil && r == (store.Retry{}) {
+		r = defaults.Retry
+	}
+	t.Retry, err = Backoff{time.Duration(r.Initial), time.Duration(r.Max), r.Factor, r.Jitter, r.Attempts}.Retry()
+	if err != nil {
+		return t, "backoff", err
+	}
+	return t, "", nil
+}
+
+// MarshalJSON renders the task, the input and the options in table order. The
+// result for a step is part of its schedule's hash, so it must not change.
+func (t Template) MarshalJSON() ([]byte, error) {
+	b, err := json.Marshal(struct {
+		Task  string          `json:"task,omitempty"`
+		Input json.RawMessage `json:"input,omitempty"`
+	}{t.Task, t.Input})
+	if err != nil {
+		return nil, err
+	}
+
+	b = b[:len(b)-1] // reopen the object
+	for _, f := range Fields {
+		value, ok := f.render(&t)
+		if !ok {
+			continue
+		}
+		data, err := json.Marshal(value)
+		if err != nil {
+			return nil, err
+		}
+		if len(b) > 1 {
+			b = append(b, ',')
+		}
+		b = fmt.Appendf(b, "%q:%s", f.Name, data)
+	}
+	return append(b, '}'), nil
+}
