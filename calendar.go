@@ -28,7 +28,7 @@ func (c Calendar) MarshalJSON() ([]byte, error) {
 	if c.err != nil {
 		return nil, c.err
 	}
-	return reconcile.Except(c.except)
+	return reconcile.MarshalExclusions(c.except)
 }
 
 // Except excludes the times in the calendars from a trigger. Excluded times are not

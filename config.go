@@ -103,8 +103,8 @@ func (c *config) nodeConfig(s *Scheduler) node.Config {
 		p.Handlers = maps.Clone(c.Handlers)
 		p.Handlers[reconcile.StepsTask] = handler(graphHandler(declareFileSteps))
 	}
-	p.Declare = func(ctx context.Context) error { return componentsOf(s).keeper.Start(ctx) }
-	p.Undeclared = func() []string { return componentsOf(s).keeper.Reasons() }
+	p.Declare = func(ctx context.Context) error { return componentsOf(s).reconciler.Start(ctx) }
+	p.Undeclared = func() []string { return componentsOf(s).reconciler.Problems() }
 
 	for _, f := range c.background {
 		p.Background = append(p.Background, func(ctx context.Context) error { return f(ctx, s) })

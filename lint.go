@@ -92,20 +92,20 @@ func (s *Scheduler) PreviewSchedule(ctx context.Context, id string, version int,
 	if err := s.awaitReadable(ctx); err != nil {
 		return Schedule{}, nil, err
 	}
-	d, was, err := componentsOf(s).keeper.Draft(id, uint64(version), fields)
+	d, was, err := componentsOf(s).reconciler.Draft(id, uint64(version), fields)
 	if err != nil {
 		return Schedule{}, nil, err
 	}
 	if was != nil && d.Only != was.Version {
 		return Schedule{}, nil, fmt.Errorf("the current version is %d: %w", was.Version, ErrConflict)
 	}
-	if err := d.Fires(); err != nil {
+	if err := d.CheckFires(); err != nil {
 		return Schedule{}, nil, err
 	}
 
 	as := componentsOf(s).cfg.declarations()
 	as.Schedules, as.File, as.Sources = []*reconcile.Definition{d}, "", nil
-	p, err := componentsOf(s).keeper.Plan(ctx, as, true, 0)
+	p, err := componentsOf(s).reconciler.Plan(ctx, as, true, 0)
 	if err != nil {
 		return Schedule{}, nil, err
 	}
@@ -125,16 +125,16 @@ func (s *Scheduler) PreviewSchedule(ctx context.Context, id string, version int,
 
 func (s *Scheduler) lint(ctx context.Context, p *reconcile.Plan, started bool) (found []Finding, err error) {
 	if started {
-		if p.Past.Took, err = componentsOf(s).keeper.Lately(ctx); err != nil {
+		if p.History.Durations, err = componentsOf(s).reconciler.RecentDurations(ctx); err != nil {
 			return nil, err
 		}
 	}
 
-	meant, err := forecast.Lint(ctx, p.Schedules, time.Unix(0, p.Wall), p.Past)
+	meant, err := forecast.Lint(ctx, p.Schedules, time.Unix(0, p.Wall), p.History)
 	if err != nil {
 		return nil, err
 	}
-	all := slices.Concat(p.Refused, meant)
+	all := slices.Concat(p.Rejected, meant)
 	forecast.Sort(all)
 	for _, f := range all {
 		found = append(found, Finding(f))
@@ -153,7 +153,7 @@ func plan(ctx context.Context, s *Scheduler, declared []Option) (p *reconcile.Pl
 	if err != nil {
 		return nil, started, err
 	}
-	p, err = componentsOf(s).keeper.Plan(ctx, as, started, componentsOf(s).cfg.Clock.Now().UnixNano())
+	p, err = componentsOf(s).reconciler.Plan(ctx, as, started, componentsOf(s).cfg.Clock.Now().UnixNano())
 	return p, started, err
 }
 
@@ -185,6 +185,6 @@ func (c *config) with(declared []Option, started bool) (*reconcile.Config, error
 		}
 	}
 	as := all.declarations()
-	all.errs = append(all.errs, as.SettleDeclared(as.Schedules[own:])...)
+	all.errs = append(all.errs, as.FinalizeDeclared(as.Schedules[own:])...)
 	return as, errors.Join(all.errs...)
 }

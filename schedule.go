@@ -202,7 +202,7 @@ func newDefinition(id string, when Trigger, call Call, opts []ScheduleOption) (*
 
 	sc, spec := &d.def.Schedule, set.spec
 	sc.Trigger, sc.Spec, sc.Input, sc.Meta = when.data, &spec, call.input, set.meta
-	d.def.Zoned = when.id != ""
+	d.def.ZoneResolved = when.id != ""
 	return &d.def, d.def.Check()
 }
 
@@ -211,14 +211,14 @@ func (c *config) declarations() *reconcile.Config {
 	return &reconcile.Config{
 		App: c.App, Generation: c.Generation, Prune: c.prune, Zone: c.zone, MaxPayload: c.MaxPayload,
 		Schedules: c.schedules, File: c.scheduleFile, Sources: c.sources, Calendars: c.calendars,
-		Task: func(name string) *reconcile.Task {
+		Task: func(name string) *reconcile.TaskDefaults {
 			base := c.bases[name]
 			if base == nil {
 				return nil
 			}
-			return &reconcile.Task{Spec: base.spec, Meta: base.meta, Reads: c.decodes[name]}
+			return &reconcile.TaskDefaults{Spec: base.spec, Meta: base.meta, CheckInput: c.decodes[name]}
 		},
-		Knows:   func(task string) bool { return c.Handlers[task] != nil || slices.Contains(c.Tasks, task) },
+		HasTask: func(task string) bool { return c.Handlers[task] != nil || slices.Contains(c.Tasks, task) },
 		NoTasks: len(c.Handlers)+len(c.Tasks) == 0,
 	}
 }
@@ -230,7 +230,7 @@ func (c *config) addSchedule(d *reconcile.Definition, err error) {
 		c.addError(fmt.Errorf("schedule %q: %w", id, ErrDuplicate))
 		return
 	}
-	if d.Refused = err != nil; d.Refused {
+	if d.Invalid = err != nil; d.Invalid {
 		c.addError(fmt.Errorf("schedule %q: %w", id, err))
 	}
 	c.schedules = append(c.schedules, d)
@@ -239,9 +239,9 @@ func (c *config) addSchedule(d *reconcile.Definition, err error) {
 // settleSchedules applies scheduler-wide defaults and limits to the schedules.
 func (c *config) settleSchedules() {
 	as := c.declarations()
-	c.errs = append(c.errs, as.SettleDeclared(as.Schedules)...)
+	c.errs = append(c.errs, as.FinalizeDeclared(as.Schedules)...)
 	for _, d := range as.Schedules {
-		if err := d.Fires(); err != nil {
+		if err := d.CheckFires(); err != nil {
 			c.addError(fmt.Errorf("schedule %q: %w", d.Schedule.ID, err))
 		}
 	}
@@ -271,11 +271,11 @@ func (s *Scheduler) Schedule(ctx context.Context, id string, when Trigger, call 
 		return err
 	}
 
-	if err := componentsOf(s).cfg.declarations().Settle(d); err != nil {
+	if err := componentsOf(s).cfg.declarations().Finalize(d); err != nil {
 		return err
 	}
 	d.Author, d.Note = by.author, by.note
-	return componentsOf(s).keeper.Put(ctx, d)
+	return componentsOf(s).reconciler.Put(ctx, d)
 }
 
 // DefineSchedule patches or creates a schedule from a JSON object in the format of
@@ -301,7 +301,7 @@ func (s *Scheduler) DefineSchedule(ctx context.Context, id string, version int, 
 	if err := s.awaitReadable(Linearizable(ctx)); err != nil { // patch the latest version
 		return err
 	}
-	return componentsOf(s).keeper.Change(ctx, id, uint64(version), fields, by.author, by.note)
+	return componentsOf(s).reconciler.Change(ctx, id, uint64(version), fields, by.author, by.note)
 }
 
 // A Schedule is a snapshot of a schedule's definition and status.
@@ -350,7 +350,7 @@ func (s *Scheduler) Schedules(ctx context.Context, ids ...string) iter.Seq2[Sche
 			return
 		}
 		wall, elapsed := componentsOf(s).node.Replica.Now()
-		for _, sc := range slices.SortedFunc(componentsOf(s).keeper.Schedules(ids...), func(a, b *store.Schedule) int { return cmp.Compare(a.ID, b.ID) }) {
+		for _, sc := range slices.SortedFunc(componentsOf(s).reconciler.Schedules(ids...), func(a, b *store.Schedule) int { return cmp.Compare(a.ID, b.ID) }) {
 			if err := ctx.Err(); err != nil {
 				yield(Schedule{}, opError(err, "schedules"))
 				return

@@ -27,9 +27,9 @@ type Scheduler struct {
 // every importing package would instantiate the generic code reachable from these
 // types, adding about a second to its build.
 type components struct {
-	cfg    *config
-	node   *node.Node
-	keeper *reconcile.Keeper // reconciles declared schedules
+	cfg        *config
+	node       *node.Node
+	reconciler *reconcile.Reconciler
 }
 
 // componentsOf returns s's components. A method would expose their types to importers.
@@ -45,7 +45,7 @@ func New(opts ...Option) (*Scheduler, error) {
 	if componentsOf(s).node, err = node.New(cfg.nodeConfig(s)); err != nil {
 		return nil, fmt.Errorf("scheduler: %w", err)
 	}
-	componentsOf(s).keeper = reconcile.NewKeeper(cfg.declarations(), componentsOf(s).node)
+	componentsOf(s).reconciler = reconcile.New(cfg.declarations(), componentsOf(s).node)
 	return s, nil
 }
 
@@ -208,7 +208,7 @@ func (s *Scheduler) At(ctx context.Context, t time.Time) (then *Scheduler, err e
 	if err != nil {
 		return nil, err
 	}
-	return &Scheduler{&components{cfg: componentsOf(s).cfg, node: past, keeper: reconcile.NewKeeper(componentsOf(s).cfg.declarations(), past)}}, nil
+	return &Scheduler{&components{cfg: componentsOf(s).cfg, node: past, reconciler: reconcile.New(componentsOf(s).cfg.declarations(), past)}}, nil
 }
 
 // Export writes an anonymized recording of the scheduling decisions between from
@@ -241,7 +241,7 @@ func replay(ctx context.Context, recording io.Reader, opts []Option) (then *Sche
 	if err != nil {
 		return nil, nil, err
 	}
-	componentsOf(then).node, componentsOf(then).keeper = n, reconcile.NewKeeper(cfg.declarations(), n)
+	componentsOf(then).node, componentsOf(then).reconciler = n, reconcile.New(cfg.declarations(), n)
 	changed, err = play()
 	return then, changed, err
 }

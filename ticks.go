@@ -126,11 +126,11 @@ func (s *Scheduler) Ticks(ctx context.Context, id string, from, to time.Time) it
 }
 
 // openLedger opens the ledger of a schedule.
-func openLedger(ctx context.Context, s *Scheduler, id string) (*ledger.Book, error) {
+func openLedger(ctx context.Context, s *Scheduler, id string) (*ledger.View, error) {
 	if err := s.awaitReadable(ctx); err != nil {
 		return nil, err
 	}
-	return componentsOf(s).keeper.Book(ctx, id)
+	return componentsOf(s).reconciler.Ledger(ctx, id)
 }
 
 // ExplainTick explains, in the result's Reason, why a schedule did or did not run
@@ -183,7 +183,7 @@ func (s *Scheduler) Backfill(ctx context.Context, id string, from, to time.Time,
 		if err := s.awaitReadable(Linearizable(ctx)); err != nil { // the leader rejects backfills based on stale state
 			return 0, err
 		}
-		b, n, err := componentsOf(s).keeper.Missing(ctx, id, nanos(from), nanos(to))
+		b, n, err := componentsOf(s).reconciler.Missing(ctx, id, nanos(from), nanos(to))
 		if err != nil || n == 0 {
 			return 0, err
 		}
@@ -261,7 +261,7 @@ func (s *Scheduler) Forecast(ctx context.Context, from, to time.Time, declared .
 	for _, m := range minutes {
 		loads = append(loads, Count{Time: m.Time, N: m.Ticks, Schedules: m.Schedules, Minute: m.Time, Ticks: m.Ticks})
 	}
-	return loads, p.Unanswered()
+	return loads, p.TriggerErrors()
 }
 
 // WithOnMissed sets a hook that is called for skipped, missed and blocked ticks,

@@ -133,7 +133,7 @@ func (t Trigger) With(opts ...TriggerOption) Trigger {
 
 	// Validate last, since one option may be valid only with another.
 	if t.err == nil {
-		t.err = reconcile.Trigger(&t.data)
+		t.err = reconcile.CheckTrigger(&t.data)
 	}
 	return t
 }
@@ -306,9 +306,9 @@ func (t Trigger) MarshalJSON() ([]byte, error) {
 		return nil, t.err
 	}
 	v := struct {
-		reconcile.When
+		reconcile.TriggerFields
 		Description string `json:"description,omitempty"`
-	}{When: reconcile.WhenOf(&t.data)}
+	}{TriggerFields: reconcile.TriggerFieldsOf(&t.data)}
 	if t.data.Kind != 0 {
 		v.Description = t.Describe()
 	}

@@ -53,7 +53,7 @@ type Canary struct {
 }
 
 func (c Canary) applySchedule(d *scheduleDef) {
-	d.def.Canary = reconcile.Trial(c.Share, c.Failures, c.MaxLatency, c.Runs)
+	d.def.Canary = reconcile.NewCanary(c.Share, c.Failures, c.MaxLatency, c.Runs)
 	if len(c.Tenants) > 0 {
 		d.how = append(d.how, runOption(func(s *settings) {
 			s.check(fmt.Errorf("Canary.Tenants applies only to SetCanary, not to schedules: %w", ErrInvalid))
@@ -94,7 +94,7 @@ func (s *Scheduler) ScheduleVersions(ctx context.Context, id string) iter.Seq2[S
 		err := s.awaitReadable(ctx)
 		var rows []*store.ScheduleVersion
 		if err == nil {
-			rows, err = componentsOf(s).keeper.Versions(id)
+			rows, err = componentsOf(s).reconciler.Versions(id)
 		}
 		if err != nil {
 			yield(ScheduleVersion{}, opError(err, "versions of schedule %q", id))
@@ -193,7 +193,7 @@ func (s *Scheduler) RollbackSchedule(ctx context.Context, id string, version int
 		err = s.awaitReadable(Linearizable(ctx))
 	}
 	if err == nil {
-		err = componentsOf(s).keeper.Rollback(ctx, id, uint64(max(version, 0)), by.author, by.note)
+		err = componentsOf(s).reconciler.Rollback(ctx, id, uint64(max(version, 0)), by.author, by.note)
 	}
 	annotate(&err, "roll schedule %q back to version %d", id, version)
 	return err
@@ -220,5 +220,5 @@ func endCanary(ctx context.Context, s *Scheduler, id string, promote bool) (err 
 	if err != nil {
 		return err
 	}
-	return componentsOf(s).keeper.EndTrial(ctx, id, promote, by.author)
+	return componentsOf(s).reconciler.EndCanary(ctx, id, promote, by.author)
 }

@@ -16,14 +16,14 @@ import (
 // A peerRequest is a read-only query to another node, by default the leader. Nodes
 // ignore fields they do not recognize.
 type peerRequest struct {
-	Gates          *store.RunID          `json:"gates,omitempty"`   // gates of this pending run
-	Trigger        *triggereval.Question `json:"trigger,omitempty"` // evaluate a custom trigger; any node
-	Stalled        string                `json:"waits,omitempty"`   // why this schedule's trigger is stalled
-	Running        *progressRequest      `json:"running,omitempty"` // progress of local handlers; any node
-	Ready          bool                  `json:"ready,omitempty"`   // runs waiting for a worker
-	RemoteProgress uint64                `json:"said,omitempty"`    // progress of this remote worker session
-	Workers        bool                  `json:"workers,omitempty"` // attached workers
-	Log            *logRequest           `json:"log,omitempty"`     // run logs; any node
+	Gates          *store.RunID         `json:"gates,omitempty"`   // gates of this pending run
+	Trigger        *triggereval.Request `json:"trigger,omitempty"` // evaluate a custom trigger; any node
+	Stalled        string               `json:"waits,omitempty"`   // why this schedule's trigger is stalled
+	Running        *progressRequest     `json:"running,omitempty"` // progress of local handlers; any node
+	Ready          bool                 `json:"ready,omitempty"`   // runs waiting for a worker
+	RemoteProgress uint64               `json:"said,omitempty"`    // progress of this remote worker session
+	Workers        bool                 `json:"workers,omitempty"` // attached workers
+	Log            *logRequest          `json:"log,omitempty"`     // run logs; any node
 }
 
 // A progressRequest selects one run's handler, or all handlers if Run is zero.
@@ -33,11 +33,11 @@ type progressRequest struct {
 
 // A peerResponse has only the requested fields set.
 type peerResponse struct {
-	Gates   []dispatch.Gate    `json:"gates,omitempty"`
-	Ahead   int                `json:"ahead,omitempty"` // runs ahead in the queue
-	Trigger *triggereval.Reply `json:"trigger,omitempty"`
-	Stalled string             `json:"waits,omitempty"` // empty if not stalled
-	Running []worker.Running   `json:"running,omitempty"`
+	Gates   []dispatch.Gate       `json:"gates,omitempty"`
+	Ahead   int                   `json:"ahead,omitempty"` // runs ahead in the queue
+	Trigger *triggereval.Response `json:"trigger,omitempty"`
+	Stalled string                `json:"waits,omitempty"` // empty if not stalled
+	Running []worker.Running      `json:"running,omitempty"`
 
 	Ready          map[string]dispatch.ReadyRuns `json:"ready,omitzero"` // by queue; nil only if the node does not lead
 	RemoteProgress []session.Said                `json:"said,omitempty"`
@@ -49,7 +49,7 @@ type peerResponse struct {
 type peerServer struct {
 	replica   *Replica
 	dispatch  *dispatch.Dispatcher
-	evaluator *triggereval.Asker
+	evaluator *triggereval.Evaluator
 	worker    *localWorker
 	sessions  *session.Server
 	logs      *runLogs
@@ -72,7 +72,7 @@ func (p *peerServer) serve(requested []byte) ([]byte, error) {
 		}
 	}
 	if q.Trigger != nil {
-		a.Trigger = p.evaluator.Reply(q.Trigger)
+		a.Trigger = p.evaluator.Handle(q.Trigger)
 	}
 	if q.Stalled != "" {
 		a.Stalled = stallReason(p.dispatch, q.Stalled)

@@ -19,7 +19,7 @@ import (
 type Triggers struct {
 	replica   *Replica
 	calendars trigger.Cache
-	evaluator *triggereval.Asker
+	evaluator *triggereval.Evaluator
 }
 
 func newTriggers(r *Replica, peers *Peers, funcs map[string]triggereval.Func, deliver func(*dispatch.Query, dispatch.QueryResult, error)) *Triggers {
@@ -28,28 +28,28 @@ func newTriggers(r *Replica, peers *Peers, funcs map[string]triggereval.Func, de
 		Trigger:   func(name string) triggereval.Func { return funcs[name] },
 		Calendars: &t.calendars,
 		Peers:     r.otherNodes,
-		Ask: func(ctx context.Context, node string, q *triggereval.Question) (*triggereval.Reply, error) {
+		CallPeer: func(ctx context.Context, node string, q *triggereval.Request) (*triggereval.Response, error) {
 			a, err := peers.request(ctx, node, peerRequest{Trigger: q})
 			if err != nil {
 				return nil, err
 			}
 			return a.Trigger, nil
 		},
-		Told: deliver,
+		OnResult: deliver,
 	})
 	return t
 }
 
 // Query starts an evaluation that may call local custom triggers until ctx is done.
-func (t *Triggers) Query(ctx context.Context) *triggereval.Query { return t.evaluator.Query(ctx) }
+func (t *Triggers) Query(ctx context.Context) *triggereval.Preview { return t.evaluator.Preview(ctx) }
 
 // Env returns the environment for compiling sc's trigger. It resolves calendars
 // through find immediately. If q is nil, custom triggers are unavailable.
-func (t *Triggers) Env(find func(name string) *store.Calendar, sc *store.Schedule, q *triggereval.Query) trigger.Env {
+func (t *Triggers) Env(find func(name string) *store.Calendar, sc *store.Schedule, q *triggereval.Preview) trigger.Env {
 	wall, elapsed := t.replica.Now()
 	env := trigger.Env{ID: sc.ID, Cache: &t.calendars, Shift: wall - elapsed}
 	if q != nil {
-		env.Custom = func(name string, params []byte) (cron.Schedule, error) { return q.Make(sc.ID, name, params) }
+		env.Custom = func(name string, params []byte) (cron.Schedule, error) { return q.Build(sc.ID, name, params) }
 	}
 
 	calendars := make(map[string]*store.Calendar)

@@ -13,10 +13,10 @@ import (
 // A Schedule is a stored or proposed schedule with its compiled trigger.
 type Schedule struct {
 	*store.Schedule
-	Rule  *trigger.Rule // nil if this node cannot evaluate the trigger
-	Fault error         // why Rule is nil
-	Where string        // file:line:column, if proposed by a schedule file
-	Shift int64         // wall clock minus the trigger's clock, ns
+	Rule    *trigger.Rule // nil if this node cannot evaluate the trigger
+	RuleErr error         // why Rule is nil
+	Where   string        // file:line:column, if proposed by a schedule file
+	Shift   int64         // wall clock minus the trigger's clock, ns
 
 	BlockingStep *store.Run // the step that makes it skip ticks, if any
 }
@@ -31,11 +31,11 @@ type Minute struct {
 // Ticks counts the upcoming ticks in [from, to) in one-minute buckets aligned to
 // from. It omits empty buckets, and fails only if ctx is done.
 func Ticks(ctx context.Context, all []Schedule, from, to time.Time) ([]Minute, error) {
-	return count(ctx, all, (*Schedule).ticks, from, to)
+	return countByMinute(ctx, all, (*Schedule).ticks, from, to)
 }
 
 // countByMinute buckets the wall times that of yields for each unpaused schedule.
-func count(ctx context.Context, all []Schedule, of func(sc *Schedule, from, to int64) iter.Seq[int64], from, to time.Time) ([]Minute, error) {
+func countByMinute(ctx context.Context, all []Schedule, of func(sc *Schedule, from, to int64) iter.Seq[int64], from, to time.Time) ([]Minute, error) {
 	minutes := make([]Minute, (to.Sub(from)+time.Minute-1)/time.Minute)
 	for i := range minutes {
 		minutes[i].Time = from.Add(time.Duration(i) * time.Minute)
@@ -71,8 +71,8 @@ func count(ctx context.Context, all []Schedule, of func(sc *Schedule, from, to i
 // ticks yields the wall times of the upcoming ticks in [from, to).
 func (sc *Schedule) ticks(from, to int64) iter.Seq[int64] {
 	return func(yield func(int64) bool) {
-		for at, n := sc.first(from-sc.Shift), sc.Fired; at != 0 && at+sc.Shift < to; at = sc.Rule.Next(at) {
-			if most := sc.MaxRuns; most > 0 && n >= most {
+		for at, n := sc.searchStart(from-sc.Shift), sc.Fired; at != 0 && at+sc.Shift < to; at = sc.Rule.Next(at) {
+			if limit := sc.MaxRuns; limit > 0 && n >= limit {
 				return
 			}
 			if at+sc.Shift >= from && !yield(at+sc.Shift) {
@@ -85,7 +85,7 @@ func (sc *Schedule) ticks(from, to int64) iter.Seq[int64] {
 
 // searchStart returns the tick at which to start searching a window. It skips
 // earlier ticks unless they count toward MaxRuns.
-func (sc *Schedule) first(from int64) int64 {
+func (sc *Schedule) searchStart(from int64) int64 {
 	at, every := sc.Next, sc.Trigger.Every
 	switch {
 	case at == 0 || at >= from || sc.MaxRuns > 0:

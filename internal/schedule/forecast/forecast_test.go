@@ -83,9 +83,9 @@ func TestTicks(t *testing.T) {
 
 func TestLint(t *testing.T) {
 	run := store.NewRunID(now, store.Entropy(0, 0))
-	var crowd []forecast.Schedule
+	var simultaneous []forecast.Schedule
 	for i := range 10 {
-		crowd = append(crowd, schedule(t, fmt.Sprint("backup ", i), at("0 3 * * SUN")))
+		simultaneous = append(simultaneous, schedule(t, fmt.Sprint("backup ", i), at("0 3 * * SUN")))
 	}
 
 	for _, tc := range []struct {
@@ -95,11 +95,11 @@ func TestLint(t *testing.T) {
 		want []cron.Rule
 	}{
 		{"valid schedule", []forecast.Schedule{schedule(t, "a", at("0 9 * * *"))}, forecast.History{}, nil},
-		{"ten schedules in one minute of the week", crowd, forecast.History{}, []cron.Rule{forecast.RuleHotMinute}},
+		{"ten schedules in one minute of the week", simultaneous, forecast.History{}, []cron.Rule{forecast.RuleHotMinute}},
 		{
 			"runs that take longer than the gap between ticks",
 			[]forecast.Schedule{schedule(t, "a", every(time.Minute))},
-			forecast.History{Took: map[string]time.Duration{"a": 90 * time.Second}},
+			forecast.History{Durations: map[string]time.Duration{"a": 90 * time.Second}},
 			[]cron.Rule{forecast.RuleOverlaps},
 		},
 		{"unpaced catch-up", []forecast.Schedule{
@@ -115,11 +115,11 @@ func TestLint(t *testing.T) {
 			schedule(t, "a", at("0 9 * * *"), func(sc *store.Schedule) { sc.Skips, sc.Live = store.ManySkips, []store.RunID{run} }),
 		}, forecast.History{}, []cron.Rule{forecast.RuleSilenced}},
 		{"a trigger that this node cannot evaluate", []forecast.Schedule{
-			{Schedule: &store.Schedule{ID: "a"}, Fault: errors.New("no such calendar")},
+			{Schedule: &store.Schedule{ID: "a"}, RuleErr: errors.New("no such calendar")},
 		}, forecast.History{}, []cron.Rule{forecast.RuleBlocked}},
 		{"no longer declared", []forecast.Schedule{
 			schedule(t, "a", at("0 9 * * *"), func(sc *store.Schedule) { sc.Declared = 1 }),
-		}, forecast.History{Forgotten: []string{"a"}}, []cron.Rule{forecast.RuleForgotten}},
+		}, forecast.History{Undeclared: []string{"a"}}, []cron.Rule{forecast.RuleForgotten}},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			found, err := forecast.Lint(t.Context(), tc.all, now, tc.past)

@@ -34,16 +34,16 @@ type Finding struct {
 
 // History is optional runtime data for [Lint].
 type History struct {
-	Took      map[string]time.Duration // longest recent run, by schedule ID
-	Forgotten []string                 // IDs of schedules that are no longer declared
+	Durations  map[string]time.Duration // longest recent run, by schedule ID
+	Undeclared []string                 // IDs of schedules that are no longer declared
 }
 
 // Lint reports likely mistakes in the schedules, individually and as a set. It
 // fails only if ctx is done.
-func Lint(ctx context.Context, all []Schedule, now time.Time, past History) (found []Finding, err error) {
+func Lint(ctx context.Context, all []Schedule, now time.Time, history History) (found []Finding, err error) {
 	for i := range all {
 		sc := &all[i]
-		sc.lint(now, past.Took[sc.ID], notes{sc, &found})
+		sc.lint(now, history.Durations[sc.ID], findingReporter{sc, &found})
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
@@ -53,18 +53,18 @@ func Lint(ctx context.Context, all []Schedule, now time.Time, past History) (fou
 		return nil, err
 	}
 	found = append(found, hot...)
-	found = append(found, neverAfter(all)...)
+	found = append(found, missingUpstreams(all)...)
 
 	for i := range all {
 		sc := &all[i]
-		about := notes{sc, &found}
+		out := findingReporter{sc, &found}
 
 		// Custom triggers fail lazily, so check them after all evaluations.
 		if sc.Rule != nil && sc.Rule.Err() != nil {
-			about.say(cron.Fault, RuleBlocked, fmt.Sprintf(message.LintTicksUnavailable, sc.Rule.Err().Error()))
+			out.report(cron.Fault, RuleBlocked, fmt.Sprintf(message.LintTicksUnavailable, sc.Rule.Err().Error()))
 		}
-		if sc.Declared != 0 && slices.Contains(past.Forgotten, sc.ID) { // Declared is 0 for a proposed schedule
-			about.say(cron.Warning, RuleForgotten, message.LintUndeclared)
+		if sc.Declared != 0 && slices.Contains(history.Undeclared, sc.ID) { // Declared is 0 for a proposed schedule
+			out.report(cron.Warning, RuleForgotten, message.LintUndeclared)
 		}
 	}
 	return found, nil
@@ -72,7 +72,7 @@ func Lint(ctx context.Context, all []Schedule, now time.Time, past History) (fou
 
 // missingUpstreams finds AfterAll triggers that refer to nonexistent schedules.
 // This is only a warning, since they may be created later.
-func neverAfter(all []Schedule) (found []Finding) {
+func missingUpstreams(all []Schedule) (found []Finding) {
 	exists := make(map[string]bool, len(all))
 	for i := range all {
 		exists[all[i].ID] = true
@@ -80,7 +80,7 @@ func neverAfter(all []Schedule) (found []Finding) {
 	for i := range all {
 		for _, other := range all[i].Trigger.After {
 			if !exists[other] {
-				notes{&all[i], &found}.say(cron.Warning, cron.RuleNever, fmt.Sprintf(message.LintMissingUpstream, other))
+				findingReporter{&all[i], &found}.report(cron.Warning, cron.RuleNever, fmt.Sprintf(message.LintMissingUpstream, other))
 			}
 		}
 	}
@@ -93,44 +93,46 @@ func Sort(found []Finding) {
 }
 
 // A findingReporter appends one schedule's findings to a list.
-type notes struct {
+type findingReporter struct {
 	sc    *Schedule
 	found *[]Finding
 }
 
-func (n notes) add(f cron.Finding) { *n.found = append(*n.found, Finding{n.sc.ID, n.sc.Where, f}) }
+func (n findingReporter) add(f cron.Finding) {
+	*n.found = append(*n.found, Finding{n.sc.ID, n.sc.Where, f})
+}
 
-func (n notes) say(severity cron.Severity, rule cron.Rule, text string) {
+func (n findingReporter) report(severity cron.Severity, rule cron.Rule, text string) {
 	n.add(cron.Finding{Severity: severity, Rule: rule, Text: text})
 }
 
 // lint runs the per-schedule rules.
-func (sc *Schedule) lint(now time.Time, took time.Duration, about notes) {
+func (sc *Schedule) lint(now time.Time, took time.Duration, out findingReporter) {
 	if sc.Rule == nil {
-		about.say(cron.Fault, RuleBlocked, fmt.Sprintf(message.LintBadTrigger, sc.Fault.Error()))
+		out.report(cron.Fault, RuleBlocked, fmt.Sprintf(message.LintBadTrigger, sc.RuleErr.Error()))
 		return
 	}
 	if sc.Skips >= store.ManySkips {
-		about.say(cron.Warning, RuleSilenced, fmt.Sprintf(message.LintSkipping, Silenced(sc.Schedule, sc.BlockingStep)))
+		out.report(cron.Warning, RuleSilenced, fmt.Sprintf(message.LintSkipping, DescribeSkips(sc.Schedule, sc.BlockingStep)))
 	}
 
 	over := false // the cron linter already reported that no ticks remain
 	if e := sc.Rule.Cron(); e != nil {
 		for _, f := range e.Lint(now, now.AddDate(1, 0, 0)) {
-			about.add(f)
+			out.add(f)
 			over = over || f.Rule == cron.RuleNever || f.Rule == cron.RuleOver
 		}
 	}
 	follows := sc.Trigger.Kind == store.TriggerDelay || sc.Trigger.Kind == store.TriggerAfterAll // its next tick depends on runs
 	if sc.Next == 0 && !follows && !over && sc.Rule.Err() == nil {
-		about.say(cron.Warning, cron.RuleOver, message.LintNoTicks)
+		out.report(cron.Warning, cron.RuleOver, message.LintNoTicks)
 	}
-	sc.lintDay(now.UnixNano(), took, about)
+	sc.lintDay(now.UnixNano(), took, out)
 }
 
 // DescribeSkips describes the run that makes a schedule skip its ticks, and the
 // option that would limit it. step is the step that blocks the run, if any.
-func Silenced(sc *store.Schedule, step *store.Run) string {
+func DescribeSkips(sc *store.Schedule, step *store.Run) string {
 	run := sc.Live[0]
 	if step != nil {
 		if step.Step.When != store.StepNow { // the run's own TotalTimeout excludes its cleanup
@@ -143,31 +145,31 @@ func Silenced(sc *store.Schedule, step *store.Run) string {
 }
 
 // lintDay checks the ticks of the next 24 hours.
-func (sc *Schedule) lintDay(now int64, took time.Duration, about notes) {
-	const most = 2000
+func (sc *Schedule) lintDay(now int64, took time.Duration, out findingReporter) {
+	const limit = 2000
 	n, last, gap := 0, int64(0), int64(math.MaxInt64)
 	for at := range sc.ticks(now, now+int64(24*time.Hour)) {
 		if n > 0 {
 			gap = min(gap, at-last)
 		}
-		if last = at; n == most {
+		if last = at; n == limit {
 			break
 		}
 		n++
 	}
-	sc.lintOverlap(time.Duration(gap), took, about)
+	sc.lintOverlap(time.Duration(gap), took, out)
 
 	const storm = 100
 	if sc.CatchUp == store.CatchUpAll && sc.Pace == 0 && n > storm && (sc.MaxCount == 0 || sc.MaxCount > storm) && sc.MaxAge == 0 {
 		if sc.MaxCount > 0 {
 			n = min(n, int(sc.MaxCount))
 		}
-		about.say(cron.Warning, RuleStorm, fmt.Sprintf(message.LintCatchUpStorm, n))
+		out.report(cron.Warning, RuleStorm, fmt.Sprintf(message.LintCatchUpStorm, n))
 	}
 }
 
 // lintOverlap warns if a run may outlast gap, the shortest time between ticks.
-func (sc *Schedule) lintOverlap(gap, took time.Duration, about notes) {
+func (sc *Schedule) lintOverlap(gap, took time.Duration, out findingReporter) {
 	jitter := time.Duration(sc.Trigger.Jitter)
 	if sc.Overlap == store.OverlapAllow { // a run that has not started blocks nothing
 		jitter = 0
@@ -187,14 +189,14 @@ func (sc *Schedule) lintOverlap(gap, took time.Duration, about notes) {
 	if took > 0 {
 		why = append(why, fmt.Sprintf(message.LintDuration, took.Round(time.Millisecond)))
 	}
-	about.say(cron.Warning, RuleOverlaps, fmt.Sprintf(message.LintOverlap, strings.Join(why, ", "), gap, what))
+	out.report(cron.Warning, RuleOverlaps, fmt.Sprintf(message.LintOverlap, strings.Join(why, ", "), gap, what))
 }
 
 // hotMinutes finds minutes in the next week with far more starts than average.
 func hotMinutes(ctx context.Context, all []Schedule, now time.Time) ([]Finding, error) {
-	const week, least, times = 7 * 24 * 60, 10, 5
+	const week, minSchedules, times = 7 * 24 * 60, 10, 5
 	from := now.Truncate(time.Minute)
-	minutes, err := count(ctx, all, (*Schedule).starts, from, from.Add(week*time.Minute))
+	minutes, err := countByMinute(ctx, all, (*Schedule).starts, from, from.Add(week*time.Minute))
 	if err != nil {
 		return nil, err
 	}
@@ -205,7 +207,7 @@ func hotMinutes(ctx context.Context, all []Schedule, now time.Time) ([]Finding, 
 			hottest = m
 		}
 	}
-	if mean := max(sum/week, 1); hottest.Schedules < least || hottest.Schedules < times*mean {
+	if mean := max(sum/week, 1); hottest.Schedules < minSchedules || hottest.Schedules < times*mean {
 		return nil, nil
 	}
 

@@ -22,36 +22,36 @@ const (
 // concurrently are not mistaken for missed ticks.
 //
 // It returns [store.ErrInvalid] for an interval trigger or too many ticks.
-func (b *Book) Missing(of *store.Schedule, from, to int64, pruned func() int64) (*store.Backfill, int, error) {
+func (v *View) Missing(sc *store.Schedule, from, to int64, pruned func() int64) (*store.Backfill, int, error) {
 	switch {
-	case b.Rule == nil:
-		return nil, 0, b.Fault
-	case of.Trigger.TickClock() == store.Elapsed:
+	case v.Rule == nil:
+		return nil, 0, v.RuleErr
+	case sc.Trigger.TickClock() == store.Elapsed:
 		return nil, 0, fmt.Errorf("an interval has only the ticks that it had: %w", store.ErrInvalid)
-	case of.Next != 0:
-		to = min(to, of.Next)
+	case sc.Next != 0:
+		to = min(to, sc.Next)
 	}
-	rule := b.Rule // reading may clear v.Rule if a custom trigger is inconsistent
-	outcomes, err := b.outcomes(from, to)
+	rule := v.Rule // reading may clear v.Rule if a custom trigger is inconsistent
+	outcomes, err := v.outcomes(from, to)
 	if err != nil {
 		return nil, 0, err
 	}
 
 	// Retention deletes ledger rows but not the schedule's decided spans. A decided
 	// tick whose row was deleted may have run.
-	kept := pruned()
+	retainedFrom := pruned()
 	mayHaveRun := func(at int64) bool {
-		if outcome, known := outcomes[at]; known || at >= kept {
+		if outcome, known := outcomes[at]; known || at >= retainedFrom {
 			return outcome == store.TickRan
 		}
-		_, decided := of.DecidedAt(at)
+		_, decided := sc.DecidedAt(at)
 		return decided
 	}
 
-	missing, n := &store.Backfill{Schedule: of.ID, Version: of.Version, Before: of.Backfills}, 0
+	missing, n := &store.Backfill{Schedule: sc.ID, Version: sc.Version, Before: sc.Backfills}, 0
 	open := false // the last span can be extended
 	for at := rule.Next(from - 1); at != 0 && at < to; at = rule.Next(at) {
-		if mayHaveRun(at) || Waits(of, at) {
+		if mayHaveRun(at) || IsQueued(sc, at) {
 			open = false
 			continue
 		}
@@ -70,10 +70,10 @@ func (b *Book) Missing(of *store.Schedule, from, to int64, pruned func() int64) 
 }
 
 // outcomes maps the nominal times in [from, to) to their recorded outcomes.
-func (b *Book) outcomes(from, to int64) (map[int64]store.TickOutcome, error) {
+func (v *View) outcomes(from, to int64) (map[int64]store.TickOutcome, error) {
 	outcomes := make(map[int64]store.TickOutcome)
-	own, _ := b.Schedule.Ledgers()
-	for tick, err := range b.ledger(own, max(from, 1), max(to, 1)) {
+	own, _ := v.Schedule.Ledgers()
+	for tick, err := range v.ledger(own, max(from, 1), max(to, 1)) {
 		if err != nil {
 			return nil, err
 		}
@@ -85,10 +85,10 @@ func (b *Book) outcomes(from, to int64) (map[int64]store.TickOutcome, error) {
 }
 
 // IsQueued reports whether a tick is queued to start.
-func Waits(sc *store.Schedule, at int64) bool { return waiting(sc, at) != nil }
+func IsQueued(sc *store.Schedule, at int64) bool { return queuedSpan(sc, at) != nil }
 
 // queuedSpan returns the queued span that contains a tick, or nil.
-func waiting(sc *store.Schedule, at int64) *store.Wait {
+func queuedSpan(sc *store.Schedule, at int64) *store.Wait {
 	i := slices.IndexFunc(sc.Waiting, func(w store.Wait) bool { return !w.Kind.OfRun() && w.From <= at && at <= w.To })
 	if i < 0 {
 		return nil

@@ -14,18 +14,18 @@ import (
 //
 // Rows are ordered by their last tick, so a backfill row can precede the span that
 // it overrides. Backfill rows are buffered until that span is expanded.
-type reader struct {
-	book     *Book
+type rowExpander struct {
+	view     *View
 	from, to int64
 	yield    func(store.Tick, error) bool
 
-	fault    error         // trigger failure during expansion
+	err      error         // trigger failure during expansion
 	held     *store.Tick   // latest non-backfill row, not yet yielded
 	backfill []*store.Tick // buffered backfill rows, in order
 }
 
 // row consumes the next row. It returns false if iteration has stopped.
-func (r *reader) row(row *store.Tick) bool {
+func (r *rowExpander) row(row *store.Tick) bool {
 	if row.Backfill {
 		r.backfill = append(r.backfill, row)
 		return true
@@ -36,7 +36,7 @@ func (r *reader) row(row *store.Tick) bool {
 }
 
 // flush yields the held row, and backfilled ticks up to a time.
-func (r *reader) flush(to int64) bool {
+func (r *rowExpander) flush(to int64) bool {
 	row := r.held
 	r.held = nil
 	if row == nil {
@@ -48,19 +48,19 @@ func (r *reader) flush(to int64) bool {
 			return false
 		}
 	}
-	if r.fault != nil {
-		r.yield(store.Tick{}, r.fault)
+	if r.err != nil {
+		r.yield(store.Tick{}, r.err)
 		return false
 	}
 	return r.backfilled(to)
 }
 
 // backfilled yields the backfilled ticks up to a time.
-func (r *reader) backfilled(to int64) bool {
+func (r *rowExpander) backfilled(to int64) bool {
 	for len(r.backfill) > 0 && r.backfill[0].From <= to {
 		row := r.backfill[0]
 		r.backfill = r.backfill[1:]
-		if row.From >= r.from && row.From < r.to && !r.yield(r.one(row, row.From), nil) {
+		if row.From >= r.from && row.From < r.to && !r.yield(r.tickAt(row, row.From), nil) {
 			return false
 		}
 	}
@@ -69,39 +69,39 @@ func (r *reader) backfilled(to int64) bool {
 
 // tick yields one tick of a row, or the backfill that overrides it. A span that
 // cannot be expanded is never overridden, because it covers other ticks too.
-func (r *reader) tick(row *store.Tick, at int64) bool {
-	t := r.one(row, at)
+func (r *rowExpander) tick(row *store.Tick, at int64) bool {
+	t := r.tickAt(row, at)
 	if len(r.backfill) == 0 || r.backfill[0].From != at || t.To != at {
 		return r.yield(t, nil)
 	}
 
-	had := t
-	t = r.one(r.backfill[0], at)
+	original := t
+	t = r.tickAt(r.backfill[0], at)
 	r.backfill = r.backfill[1:]
-	t.Reason += fmt.Sprintf("; it was %v before", had.Outcome)
-	if had.Reason != "" {
-		t.Reason += ": " + had.Reason
+	t.Reason += fmt.Sprintf("; it was %v before", original.Outcome)
+	if original.Reason != "" {
+		t.Reason += ": " + original.Reason
 	}
 	return r.yield(t, nil)
 }
 
 // tickAt narrows a row to one tick, if the row can be expanded.
-func (r *reader) one(row *store.Tick, at int64) store.Tick {
+func (r *rowExpander) tickAt(row *store.Tick, at int64) store.Tick {
 	t := *row
-	if t.From = at; r.apart(row) {
+	if t.From = at; r.canExpand(row) {
 		t.To = at
 	}
 
 	// The stored reason lacks a subject. message.Display matches this wording.
 	if t.Outcome == store.TickMerged && !t.Run.IsZero() {
-		zone := r.book.Zone
-		t.Reason = "the run of " + timeBeside(t.Run.Time().In(zone), time.Unix(0, at).In(zone)) + " " + t.Reason
+		zone := r.view.Zone
+		t.Reason = "the run of " + shortTime(t.Run.Time().In(zone), time.Unix(0, at).In(zone)) + " " + t.Reason
 	}
 	return t
 }
 
 // shortTime formats t, omitting the date if it equals that of other.
-func timeBeside(t, other time.Time) string {
+func shortTime(t, other time.Time) string {
 	layout := "15:04"
 	if t.Second() != 0 {
 		layout = time.TimeOnly
@@ -113,29 +113,29 @@ func timeBeside(t, other time.Time) string {
 }
 
 // canExpand reports whether the row was recorded under the compiled trigger.
-func (r *reader) apart(row *store.Tick) bool {
-	return r.book.Rule != nil && row.Version >= r.book.Schedule.Since
+func (r *rowExpander) canExpand(row *store.Tick) bool {
+	return r.view.Rule != nil && row.Version >= r.view.Schedule.Since
 }
 
 // errInconsistentTrigger indicates a nondeterministic or modified custom trigger.
-var errContradicts = errors.New("the trigger does not know ticks that it had")
+var errInconsistentTrigger = errors.New("the trigger does not know ticks that it had")
 
 // ticks yields a row's ticks within the range, or only its first if the row cannot
 // be expanded.
-func (r *reader) ticks(row *store.Tick) iter.Seq[int64] {
+func (r *rowExpander) ticks(row *store.Tick) iter.Seq[int64] {
 	return func(yield func(int64) bool) {
-		if row.From == row.To || !r.apart(row) {
+		if row.From == row.To || !r.canExpand(row) {
 			yield(row.From)
 			return
 		}
-		rule, at := r.book.Rule, row.From
+		rule, at := r.view.Rule, row.From
 
 		// A pause is split around already decided ticks, so From may not be a tick.
-		if r.book.Schedule.Trigger.TickClock() == store.Wall {
+		if r.view.Schedule.Trigger.TickClock() == store.Wall {
 			at = rule.Next(at - 1)
 		}
-		if at == 0 && r.book.Schedule.Trigger.Kind == store.TriggerCustom {
-			r.book.Rule, r.book.Fault = nil, cmp.Or(rule.Err(), errContradicts)
+		if at == 0 && r.view.Schedule.Trigger.Kind == store.TriggerCustom {
+			r.view.Rule, r.view.RuleErr = nil, cmp.Or(rule.Err(), errInconsistentTrigger)
 			yield(row.From)
 			return
 		}
@@ -152,7 +152,7 @@ func (r *reader) ticks(row *store.Tick) iter.Seq[int64] {
 			}
 		}
 		if at == 0 {
-			r.fault = rule.Err()
+			r.err = rule.Err()
 		}
 	}
 }

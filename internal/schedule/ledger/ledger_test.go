@@ -33,7 +33,7 @@ func backfilled(day int) store.Tick {
 }
 
 // open returns a view with the given rows on disk.
-func open(t *testing.T, disk ...store.Tick) *ledger.Book {
+func open(t *testing.T, disk ...store.Tick) *ledger.View {
 	t.Helper()
 	sc := &store.Schedule{
 		ID: "report", Number: 1, Version: 1, Since: 1, CreatedAt: nine(1) - hour, Next: nine(11),
@@ -44,10 +44,10 @@ func open(t *testing.T, disk ...store.Tick) *ledger.Book {
 		t.Fatal(err)
 	}
 	now := nine(10) + 3*hour
-	return &ledger.Book{
-		Schedule: sc, Rule: rule, Zone: time.UTC, Wall: now, Elapsed: now, Recent: make(ledger.Recent),
-		Unanswered: func() string { return "" },
-		Kept: func(_ uint64, from, to int64) iter.Seq2[*store.Tick, error] {
+	return &ledger.View{
+		Schedule: sc, Rule: rule, Zone: time.UTC, Wall: now, Elapsed: now, Unflushed: make(ledger.UnflushedRows),
+		TriggerFailure: func() string { return "" },
+		Stored: func(_ uint64, from, to int64) iter.Seq2[*store.Tick, error] {
 			return func(yield func(*store.Tick, error) bool) {
 				for i := range disk {
 					if disk[i].To >= from && disk[i].From < to && !yield(&disk[i], nil) {
@@ -65,7 +65,7 @@ func TestView_Ticks(t *testing.T) {
 	for _, tc := range []struct {
 		name string
 		disk []store.Tick
-		then func(b *ledger.Book) // optional
+		then func(v *ledger.View) // optional
 		want []string             // ticks from the 2nd to the 8th
 	}{
 		{
@@ -81,42 +81,42 @@ func TestView_Ticks(t *testing.T) {
 		{
 			name: "unflushed row replaces a stored row",
 			disk: []store.Tick{span(2, 2, store.TickMissed, ""), span(5, 5, store.TickRan, "")},
-			then: func(b *ledger.Book) {
+			then: func(v *ledger.View) {
 				newer, other := span(2, 2, store.TickRan, ""), span(3, 3, store.TickSkipped, "")
-				b.Recent.Add(&newer)
-				b.Recent.Add(&other)
+				v.Unflushed.Add(&newer)
+				v.Unflushed.Add(&other)
 			},
 			want: []string{"2 ran", "3 skipped", "5 ran"},
 		},
 		{
 			name: "span of an earlier trigger is not expanded",
 			disk: []store.Tick{span(2, 4, store.TickMissed, "")},
-			then: func(b *ledger.Book) { b.Schedule.Since = 2 },
+			then: func(v *ledger.View) { v.Schedule.Since = 2 },
 			want: []string{"2 to 4 missed"},
 		},
 		{
 			name: "backfill does not replace an unexpanded span",
 			disk: []store.Tick{backfilled(2), span(2, 4, store.TickMissed, "")},
-			then: func(b *ledger.Book) { b.Schedule.Since = 2 },
+			then: func(v *ledger.View) { v.Schedule.Since = 2 },
 			want: []string{"2 to 4 missed", "2 ran: backfilled"},
 		},
 		{
 			name: "includes an ongoing pause",
-			then: func(b *ledger.Book) {
-				b.Schedule.Paused, b.Schedule.Next = true, nine(6)
-				b.AddUndecided()
+			then: func(v *ledger.View) {
+				v.Schedule.Paused, v.Schedule.Next = true, nine(6)
+				v.AddUndecided()
 			},
 			want: []string{"6 paused: the schedule is paused", "7 paused: the schedule is paused"},
 		},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			b := open(t, tc.disk...)
+			v := open(t, tc.disk...)
 			if tc.then != nil {
-				tc.then(b)
+				tc.then(v)
 			}
 
 			var got []string
-			for tick, err := range b.Ticks(nine(2), nine(8)) {
+			for tick, err := range v.Ticks(nine(2), nine(8)) {
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -172,11 +172,11 @@ func TestView_Explain(t *testing.T) {
 		}, "the schedule had a different trigger then, and any tick it had at that time is queued"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			b := open(t, span(2, 3, store.TickMissed, "nothing ran"))
+			v := open(t, span(2, 3, store.TickMissed, "nothing ran"))
 			if tc.then != nil {
-				tc.then(b.Schedule)
+				tc.then(v.Schedule)
 			}
-			_, got, err := b.Explain(tc.at)
+			_, got, err := v.Explain(tc.at)
 			if err != nil || got != tc.want {
 				t.Errorf("got %q, %v\nwant %q", got, err, tc.want)
 			}
@@ -186,11 +186,11 @@ func TestView_Explain(t *testing.T) {
 
 // Retention has pruned rows before June 6, so earlier ticks without one may have run.
 func TestMissing_ExcludesPrunedTicks(t *testing.T) {
-	b := open(t, span(2, 2, store.TickRan, ""), span(3, 4, store.TickMissed, ""))
-	b.Schedule.Decided = []store.Span{{From: nine(1), To: nine(10)}}
-	b.Schedule.Waiting = []store.Wait{{Kind: store.WaitQueued, From: nine(7), To: nine(8)}}
+	v := open(t, span(2, 2, store.TickRan, ""), span(3, 4, store.TickMissed, ""))
+	v.Schedule.Decided = []store.Span{{From: nine(1), To: nine(10)}}
+	v.Schedule.Waiting = []store.Wait{{Kind: store.WaitQueued, From: nine(7), To: nine(8)}}
 
-	missing, n, err := b.Missing(b.Schedule, nine(1), nine(30), func() int64 { return nine(6) - hour })
+	missing, n, err := v.Missing(v.Schedule, nine(1), nine(30), func() int64 { return nine(6) - hour })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -205,9 +205,9 @@ func TestMissing_ExcludesPrunedTicks(t *testing.T) {
 }
 
 func TestMissing_RejectsInterval(t *testing.T) {
-	b := open(t)
-	b.Schedule.Trigger = store.Trigger{Kind: store.TriggerEvery, Every: hour}
-	if _, _, err := b.Missing(b.Schedule, nine(1), nine(2), func() int64 { return 0 }); !errors.Is(err, store.ErrInvalid) {
+	v := open(t)
+	v.Schedule.Trigger = store.Trigger{Kind: store.TriggerEvery, Every: hour}
+	if _, _, err := v.Missing(v.Schedule, nine(1), nine(2), func() int64 { return 0 }); !errors.Is(err, store.ErrInvalid) {
 		t.Errorf("Missing = %v, want ErrInvalid", err)
 	}
 }

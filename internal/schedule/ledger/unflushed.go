@@ -9,7 +9,7 @@ import (
 )
 
 // UnflushedRows holds the latest version of rows that may not be on disk yet.
-type Recent map[rowKey]*store.Tick
+type UnflushedRows map[rowKey]*store.Tick
 
 // rowKey identifies a row of a schedule's ledgers.
 type rowKey struct {
@@ -21,29 +21,29 @@ type rowKey struct {
 func keyOf(t *store.Tick) rowKey { return rowKey{t.Schedule, t.To, t.Backfill} }
 
 // compare matches the on-disk order, where a backfill follows its original tick.
-func compare(a, b rowKey) int {
-	order := cmp.Compare(a.to, b.to)
+func compare(a, v rowKey) int {
+	order := cmp.Compare(a.to, v.to)
 	switch {
-	case order != 0 || a.backfill == b.backfill:
+	case order != 0 || a.backfill == v.backfill:
 		return order
-	case b.backfill:
+	case v.backfill:
 		return -1
 	}
 	return 1
 }
 
 // Add adds or replaces a row.
-func (r Recent) Add(t *store.Tick) { r[keyOf(t)] = t }
+func (r UnflushedRows) Add(t *store.Tick) { r[keyOf(t)] = t }
 
 // merge yields a ledger's stored and unflushed rows in order.
-func (r Recent) merge(disk iter.Seq2[*store.Tick, error], ledger uint64, from, to int64) iter.Seq2[*store.Tick, error] {
+func (r UnflushedRows) merge(disk iter.Seq2[*store.Tick, error], ledger uint64, from, to int64) iter.Seq2[*store.Tick, error] {
 	var all []*store.Tick
 	for _, t := range r {
 		if t.Schedule == ledger && t.To >= from && t.From < to {
 			all = append(all, t)
 		}
 	}
-	slices.SortFunc(all, func(a, b *store.Tick) int { return compare(keyOf(a), keyOf(b)) })
+	slices.SortFunc(all, func(a, v *store.Tick) int { return compare(keyOf(a), keyOf(v)) })
 
 	return func(yield func(*store.Tick, error) bool) {
 		recent := all

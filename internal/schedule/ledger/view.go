@@ -11,53 +11,53 @@ import (
 )
 
 // A View reads one schedule's ledger. It is not safe for concurrent use.
-type Book struct {
+type View struct {
 	Schedule *store.Schedule // or its tombstone, if deleted
 	Rule     *trigger.Rule   // nil if this node cannot evaluate the trigger
-	Fault    error           // why Rule is nil
+	RuleErr  error           // why Rule is nil
 	Zone     *time.Location  // for formatting times
 
 	Wall, Elapsed int64 // clock readings when the view was opened
 
 	// Stored yields a ledger's on-disk rows that overlap [from, to), in order.
-	Kept func(ledger uint64, from, to int64) iter.Seq2[*store.Tick, error]
+	Stored func(ledger uint64, from, to int64) iter.Seq2[*store.Tick, error]
 	// Unflushed rows override stored rows with the same key.
-	Recent Recent
+	Unflushed UnflushedRows
 	// TriggerFailure returns why the custom trigger is failing, or "".
-	Unanswered func() string
+	TriggerFailure func() string
 }
 
 // Now returns the current time on the trigger's clock.
-func (b *Book) Now() int64 {
-	if b.Schedule.Trigger.TickClock() == store.Wall {
-		return b.Wall
+func (v *View) Now() int64 {
+	if v.Schedule.Trigger.TickClock() == store.Wall {
+		return v.Wall
 	}
-	return b.Elapsed
+	return v.Elapsed
 }
 
 // AddUndecided synthesizes a row for overdue ticks that have none yet, because the
 // schedule is paused or its trigger cannot be evaluated.
-func (b *Book) AddUndecided() {
-	sc := b.Schedule
-	if sc.Next == 0 || sc.Next > b.Now() {
+func (v *View) AddUndecided() {
+	sc := v.Schedule
+	if sc.Next == 0 || sc.Next > v.Now() {
 		return
 	}
 	own, _ := sc.Ledgers()
-	t := &store.Tick{Schedule: own, Version: sc.Version, From: sc.Next, To: sc.Next, Decided: b.Wall}
+	t := &store.Tick{Schedule: own, Version: sc.Version, From: sc.Next, To: sc.Next, Decided: v.Wall}
 
 	switch {
 	case sc.Paused:
 		t.Outcome, t.Reason = store.TickPaused, message.ScheduleIsPaused
-		if b.Rule != nil {
-			t.To = b.Rule.Last(sc.Next, b.Now())
+		if v.Rule != nil {
+			t.To = v.Rule.Last(sc.Next, v.Now())
 		}
 	case sc.Trigger.Kind == store.TriggerCustom:
-		t.Outcome, t.Reason = store.TickBlocked, b.Unanswered()
-	case b.Rule == nil:
-		t.Outcome, t.Reason = store.TickBlocked, b.Fault.Error()
+		t.Outcome, t.Reason = store.TickBlocked, v.TriggerFailure()
+	case v.Rule == nil:
+		t.Outcome, t.Reason = store.TickBlocked, v.RuleErr.Error()
 	}
 	if t.Reason != "" {
-		b.Recent.Add(t)
+		v.Unflushed.Add(t)
 	}
 }
 
@@ -66,25 +66,25 @@ func (b *Book) AddUndecided() {
 //
 // A schedule that switched between cron and interval has a ledger for each clock.
 // They are merged, with the current clock's tick last on a tie.
-func (b *Book) Ticks(from, to int64) iter.Seq2[store.Tick, error] {
-	own, other := b.Schedule.Ledgers()
+func (v *View) Ticks(from, to int64) iter.Seq2[store.Tick, error] {
+	own, other := v.Schedule.Ledgers()
 	if other == 0 {
-		return b.ledger(own, from, to)
+		return v.ledger(own, from, to)
 	}
 
 	return func(yield func(store.Tick, error) bool) {
-		next, stop := iter.Pull2(b.ledger(other, from, to))
+		next, stop := iter.Pull2(v.ledger(other, from, to))
 		defer stop()
 		before, err, more := next()
 
-		for tick, fault := range b.ledger(own, from, to) {
-			for more && (err != nil || fault != nil || before.From <= tick.From) {
+		for tick, tickErr := range v.ledger(own, from, to) {
+			for more && (err != nil || tickErr != nil || before.From <= tick.From) {
 				if !yield(before, err) {
 					return
 				}
 				before, err, more = next()
 			}
-			if !yield(tick, fault) {
+			if !yield(tick, tickErr) {
 				return
 			}
 		}
@@ -98,10 +98,10 @@ func (b *Book) Ticks(from, to int64) iter.Seq2[store.Tick, error] {
 }
 
 // ledger yields the ticks of the ledger with the given number.
-func (b *Book) ledger(number uint64, from, to int64) iter.Seq2[store.Tick, error] {
+func (v *View) ledger(number uint64, from, to int64) iter.Seq2[store.Tick, error] {
 	return func(yield func(store.Tick, error) bool) {
-		r := reader{book: b, from: from, to: to, yield: yield}
-		for row, err := range b.Recent.merge(b.Kept(number, from, to), number, from, to) {
+		r := rowExpander{view: v, from: from, to: to, yield: yield}
+		for row, err := range v.Unflushed.merge(v.Stored(number, from, to), number, from, to) {
 			if err != nil {
 				yield(store.Tick{}, err)
 				return

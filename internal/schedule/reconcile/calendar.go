@@ -43,7 +43,7 @@ func Blackout(from, to time.Time) (x store.Exclusion, err error) {
 
 // Window excludes a period of the given length after each firing of expr.
 func Window(expr string, length time.Duration) (store.Exclusion, error) {
-	return compiles(store.Exclusion{Expr: expr, Length: int64(length)})
+	return checkExclusion(store.Exclusion{Expr: expr, Length: int64(length)})
 }
 
 // ICS excludes the events of an iCalendar file.
@@ -51,11 +51,11 @@ func ICS(file []byte) (store.Exclusion, error) {
 	if len(file) == 0 {
 		return store.Exclusion{}, fmt.Errorf("empty iCalendar file: %w", store.ErrInvalid)
 	}
-	return compiles(store.Exclusion{ICS: slices.Clone(file)})
+	return checkExclusion(store.Exclusion{ICS: slices.Clone(file)})
 }
 
 // checkExclusion returns x and any error from compiling it.
-func compiles(x store.Exclusion) (store.Exclusion, error) {
+func checkExclusion(x store.Exclusion) (store.Exclusion, error) {
 	_, err := triggereval.Compile(&store.Trigger{Kind: store.TriggerTimes, Except: []store.Exclusion{x}}, trigger.Env{})
 	return x, err
 }

@@ -18,11 +18,11 @@ import (
 type Definition struct {
 	store.PutSchedule
 
-	At       schedfile.Pos // zero if not from a file
-	Zoned    bool          // from a stored schedule, so an empty zone is UTC regardless of WithZone
-	Refused  bool          // its option has already reported a validation error
-	Patience time.Duration // for a custom trigger; 0 means [triggereval.Timeout]
-	steps    *Steps        // set if this definition specifies steps
+	At           schedfile.Pos // zero if not from a file
+	ZoneResolved bool          // from a stored schedule, so an empty zone is UTC regardless of WithZone
+	Invalid      bool          // its option has already reported a validation error
+	Timeout      time.Duration // for a custom trigger; 0 means [triggereval.Timeout]
+	steps        *Steps        // set if this definition specifies steps
 }
 
 // Check performs the validation that does not depend on configuration or state.
@@ -31,15 +31,15 @@ func (d *Definition) Check() error {
 	if err := runspec.CheckName("schedule ID", sc.ID); err != nil {
 		return err
 	}
-	if err := Trigger(&sc.Trigger); err != nil {
+	if err := CheckTrigger(&sc.Trigger); err != nil {
 		return err
 	}
 
 	if c := d.Canary; c != nil && (c.Share < 1 || c.Share > 1000) {
 		return fmt.Errorf("a trial for %d of a thousand ticks: %w", c.Share, store.ErrInvalid)
 	}
-	if most := int64(sc.MaxRuns); most < 0 || most > math.MaxInt32 {
-		return fmt.Errorf("%d runs at most: %w", most, store.ErrInvalid)
+	if limit := int64(sc.MaxRuns); limit < 0 || limit > math.MaxInt32 {
+		return fmt.Errorf("%d runs at most: %w", limit, store.ErrInvalid)
 	}
 
 	return cmp.Or(checkOverlap(sc), checkCatchUp(sc))
@@ -117,18 +117,18 @@ type Config struct {
 	Calendars map[string][]store.Exclusion
 
 	// Task returns the defaults of a task with a local handler, or nil.
-	Task func(name string) *Task
+	Task func(name string) *TaskDefaults
 	// HasTask reports whether the options register a task. NoTasks is set if they
 	// register none.
-	Knows   func(task string) bool
+	HasTask func(task string) bool
 	NoTasks bool
 }
 
 // TaskDefaults holds a task's default run options and its input validator.
-type Task struct {
-	Spec  store.Spec
-	Meta  []store.Pair
-	Reads func(input []byte) error // fails if the handler cannot decode input
+type TaskDefaults struct {
+	Spec       store.Spec
+	Meta       []store.Pair
+	CheckInput func(input []byte) error // fails if the handler cannot decode input
 }
 
 // Author returns the default author of changes, "app/generation".
@@ -140,10 +140,10 @@ func (c *Config) Author() string {
 }
 
 // Finalize applies the default time zone to d and checks its payload size.
-func (c *Config) Settle(d *Definition) error {
+func (c *Config) Finalize(d *Definition) error {
 	sc := &d.Schedule
-	if !d.Zoned {
-		inZone(&sc.Trigger, sc.ID, c.Zone)
+	if !d.ZoneResolved {
+		setDefaultZone(&sc.Trigger, sc.ID, c.Zone)
 	}
 
 	// Runs report nominal times in the trigger's zone. An unknown zone is reported
@@ -156,15 +156,15 @@ func (c *Config) Settle(d *Definition) error {
 }
 
 // FinalizeDeclared sets the owner of defs, finalizes them and returns all errors.
-func (c *Config) SettleDeclared(defs []*Definition) (faults []error) {
+func (c *Config) FinalizeDeclared(defs []*Definition) (errs []error) {
 	for _, d := range defs {
 		d.Schedule.App, d.Schedule.Gen = c.App, c.Generation
-		if d.Refused {
+		if d.Invalid {
 			continue
 		}
-		if err := c.Settle(d); err != nil {
-			faults = append(faults, fmt.Errorf("schedule %q: %w", d.Schedule.ID, err))
+		if err := c.Finalize(d); err != nil {
+			errs = append(errs, fmt.Errorf("schedule %q: %w", d.Schedule.ID, err))
 		}
 	}
-	return faults
+	return errs
 }

@@ -16,7 +16,7 @@ import (
 
 // Change applies a JSON object of schedule file fields to old and returns the new
 // definition. If old is nil, the fields must define a complete schedule.
-func (c *Config) Change(id string, was *store.Schedule, fields []byte) (*Definition, error) {
+func (c *Config) Change(id string, old *store.Schedule, fields []byte) (*Definition, error) {
 	parsed, err := schedfile.ParseFields("fields", fields)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", store.ErrInvalid, err)
@@ -25,11 +25,11 @@ func (c *Config) Change(id string, was *store.Schedule, fields []byte) (*Definit
 		return nil, fmt.Errorf("the fields belong to schedule %q: %w", parsed.ID, store.ErrInvalid)
 	}
 	parsed.ID = id
-	if was != nil && parsed.Has("paused") && parsed.Paused != was.Paused {
+	if old != nil && parsed.Has("paused") && parsed.Paused != old.Paused {
 		return nil, fmt.Errorf("paused is only for a new schedule: use PauseSchedule or ResumeSchedule: %w", store.ErrInvalid)
 	}
 
-	d, err := c.define(&entry{Schedule: parsed, was: was, ics: writtenICS})
+	d, err := c.define(&schedulePatch{Schedule: parsed, old: old, ics: inlineICS})
 	if err != nil {
 		return nil, err
 	}
@@ -38,7 +38,7 @@ func (c *Config) Change(id string, was *store.Schedule, fields []byte) (*Definit
 }
 
 // TriggerFields is a trigger in the schedule file format.
-type When struct {
+type TriggerFields struct {
 	Cron     string        `json:"cron,omitempty"`
 	Every    string        `json:"every,omitempty"`
 	After    string        `json:"after,omitempty"`
@@ -60,8 +60,8 @@ type customFields struct {
 }
 
 // TriggerFieldsOf converts a trigger, without its exclusions.
-func WhenOf(t *store.Trigger) When {
-	w := When{
+func TriggerFieldsOf(t *store.Trigger) TriggerFields {
+	w := TriggerFields{
 		Cron: t.Expr, AfterAll: t.After, Zone: t.Zone, HashKey: t.HashKey,
 		Jitter: duration(t.Jitter), Start: instant(t.From), End: instant(t.Until),
 	}
@@ -91,7 +91,7 @@ func WhenOf(t *store.Trigger) When {
 // leadingFields are the fields of a schedule that precede its run options.
 type leadingFields struct {
 	ID string `json:"id"`
-	When
+	TriggerFields
 	Except []exceptFields `json:"except,omitempty"`
 }
 
@@ -119,7 +119,7 @@ type exceptFields struct {
 // Fields renders a schedule as a JSON schedule file entry. Configurable defaults
 // are explicit, so [Config.Change] recreates the same schedule in any application.
 func Fields(sc *store.Schedule) json.RawMessage {
-	f := leadingFields{ID: sc.ID, When: WhenOf(&sc.Trigger)}
+	f := leadingFields{ID: sc.ID, TriggerFields: TriggerFieldsOf(&sc.Trigger)}
 	run := runspec.Template{Spec: sc.Spec.Copy(), Input: sc.Input, Meta: sc.Meta}
 	policy := policyFields{
 		CatchUpAge: duration(sc.MaxAge), CatchUpCount: sc.MaxCount, CatchUpPace: duration(sc.Pace), MaxRuns: sc.MaxRuns, Paused: sc.Paused,
@@ -165,7 +165,7 @@ func marshalMerged(objects ...any) (json.RawMessage, error) {
 }
 
 // MarshalExclusions renders the "except" field of a schedule file as JSON.
-func Except(all []store.Exclusion) ([]byte, error) {
+func MarshalExclusions(all []store.Exclusion) ([]byte, error) {
 	list := []exceptFields{}
 	for i := range all {
 		list = append(list, exclusionFields(&all[i])...)

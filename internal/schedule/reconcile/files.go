@@ -15,28 +15,28 @@ import (
 )
 
 // A DeclarationSet holds the schedules that one owner declares in code or in files.
-type Set struct {
+type DeclarationSet struct {
 	Owner       string // "" for an unnamed application
 	Generation  uint64
 	Prune       bool
 	Definitions []*Definition
 
-	names []string // referenced iCalendar files
-	looks string   // taken before they were read
+	icsPaths       []string // referenced iCalendar files
+	icsFingerprint string   // taken before they were read
 }
 
 // InCode returns the schedules declared by options.
-func (c *Config) InCode() *Set {
-	return &Set{Owner: c.App, Generation: c.Generation, Prune: c.Prune, Definitions: c.Schedules}
+func (c *Config) InCode() *DeclarationSet {
+	return &DeclarationSet{Owner: c.App, Generation: c.Generation, Prune: c.Prune, Definitions: c.Schedules}
 }
 
 // ReadFiles parses the schedule files at path and the sources' latest contents,
 // without consulting the state. It joins all errors, each with its position.
-func (c *Config) ReadFiles(path string, sources ...*voice) (*Set, error) {
-	r := &reading{cfg: c, set: &Set{Owner: c.App, Generation: c.Generation}, places: make(map[string]schedfile.Pos)}
+func (c *Config) ReadFiles(path string, sources ...*cachedSource) (*DeclarationSet, error) {
+	r := &setBuilder{cfg: c, set: &DeclarationSet{Owner: c.App, Generation: c.Generation}, positions: make(map[string]schedfile.Pos)}
 	names := scheduleFiles(path)
 	if path != "" && len(names) == 0 { // the volume may not be mounted or populated yet
-		r.faults = append(r.faults, fmt.Errorf("folder %s has no schedule files: %w", path, store.ErrInvalid))
+		r.errs = append(r.errs, fmt.Errorf("folder %s has no schedule files: %w", path, store.ErrInvalid))
 	}
 	for _, name := range names {
 		f, err := readFile(name)
@@ -44,8 +44,8 @@ func (c *Config) ReadFiles(path string, sources ...*voice) (*Set, error) {
 	}
 	for _, v := range sources {
 		if v.changes > 0 {
-			f, err := schedfile.Parse(v.Name, v.said)
-			r.add(f, err, writtenICS)
+			f, err := schedfile.Parse(v.Name, v.data)
+			r.add(f, err, inlineICS)
 		}
 	}
 
@@ -56,22 +56,22 @@ func (c *Config) ReadFiles(path string, sources ...*voice) (*Set, error) {
 		d.Schedule.App, d.Schedule.Gen = set.Owner, set.Generation
 		d.Author = fmt.Sprintf("%s/%d", set.Owner, set.Generation)
 	}
-	return set, errors.Join(r.faults...)
+	return set, errors.Join(r.errs...)
 }
 
 // A setBuilder merges schedule files into one DeclarationSet.
-type reading struct {
-	cfg    *Config
-	set    *Set
-	owner  schedfile.Pos            // where the owner is set
-	places map[string]schedfile.Pos // by schedule ID
-	faults []error
+type setBuilder struct {
+	cfg       *Config
+	set       *DeclarationSet
+	owner     schedfile.Pos            // where the owner is set
+	positions map[string]schedfile.Pos // by schedule ID
+	errs      []error
 }
 
 // add merges a file or records its error. ics resolves its iCalendar references.
-func (r *reading) add(f *schedfile.File, err error, ics func(*schedfile.Except) ([]byte, error)) {
+func (r *setBuilder) add(f *schedfile.File, err error, ics func(*schedfile.Except) ([]byte, error)) {
 	if err != nil {
-		r.faults = append(r.faults, err)
+		r.errs = append(r.errs, err)
 		return
 	}
 
@@ -79,7 +79,7 @@ func (r *reading) add(f *schedfile.File, err error, ics func(*schedfile.Except) 
 	switch {
 	case f.Owner == "":
 	case r.owner.File != "" && f.Owner != set.Owner:
-		r.faults = append(r.faults, &schedfile.Error{
+		r.errs = append(r.errs, &schedfile.Error{
 			Pos: f.OwnerAt, Err: fmt.Errorf("owner %q: it is %q in %v: %w", f.Owner, set.Owner, r.owner, store.ErrConflict),
 		})
 	default:
@@ -89,17 +89,17 @@ func (r *reading) add(f *schedfile.File, err error, ics func(*schedfile.Except) 
 	set.Prune = set.Prune || f.Prune
 
 	for _, e := range f.Schedules {
-		if at, twice := r.places[e.ID]; twice {
-			r.faults = append(r.faults, &schedfile.Error{
+		if at, duplicate := r.positions[e.ID]; duplicate {
+			r.errs = append(r.errs, &schedfile.Error{
 				Pos: e.At("id"), Err: fmt.Errorf("schedule %q: %w: it is in %v already", e.ID, store.ErrDuplicate, at),
 			})
 			continue
 		}
 
-		r.places[e.ID] = e.At("id")
-		d, err := r.cfg.define(&entry{Schedule: e, ics: ics})
+		r.positions[e.ID] = e.At("id")
+		d, err := r.cfg.define(&schedulePatch{Schedule: e, ics: ics})
 		if err != nil {
-			r.faults = append(r.faults, err)
+			r.errs = append(r.errs, err)
 			continue
 		}
 		set.Definitions = append(set.Definitions, d)
@@ -108,19 +108,19 @@ func (r *reading) add(f *schedfile.File, err error, ics func(*schedfile.Except) 
 
 // readICS resolves an iCalendar reference. The path is confined to the schedule
 // file's directory, so that schedule authors cannot read arbitrary files.
-func (s *Set) readICS(x *schedfile.Except) ([]byte, error) {
+func (s *DeclarationSet) readICS(x *schedfile.Except) ([]byte, error) {
 	if x.Inline() {
 		return []byte(x.ICS), nil
 	}
-	folder := filepath.Dir(x.Pos.File)
-	path := filepath.Join(folder, x.ICS)
-	s.names = append(s.names, path)
-	s.looks += look(path)
-	return schedfile.ReadWithin(folder, x.ICS, trigger.MaxICS)
+	dir := filepath.Dir(x.Pos.File)
+	path := filepath.Join(dir, x.ICS)
+	s.icsPaths = append(s.icsPaths, path)
+	s.icsFingerprint += fileFingerprint(path)
+	return schedfile.ReadWithin(dir, x.ICS, trigger.MaxICS)
 }
 
 // inlineICS accepts only inline data, so that API callers cannot read local files.
-func writtenICS(x *schedfile.Except) ([]byte, error) {
+func inlineICS(x *schedfile.Except) ([]byte, error) {
 	if !x.Inline() {
 		return nil, fmt.Errorf("ics %.64q is not the text of an iCalendar file: %w", x.ICS, store.ErrInvalid)
 	}
@@ -156,20 +156,20 @@ func scheduleFiles(path string) []string {
 
 // fingerprint returns a string that changes when a schedule file, a source or a
 // referenced file does.
-func footprint(path string, sources []*voice, named []string) string {
+func fingerprint(path string, sources []*cachedSource, named []string) string {
 	var b strings.Builder
 	for _, v := range sources {
 		fmt.Fprintln(&b, v.changes)
 	}
 	for _, name := range slices.Concat(scheduleFiles(path), named) {
-		b.WriteString(look(name))
+		b.WriteString(fileFingerprint(name))
 	}
 	return b.String()
 }
 
 // fileFingerprint identifies a file's version without reading it. It includes the
 // symlink target, which can change while the size and modification time do not.
-func look(name string) string {
+func fileFingerprint(name string) string {
 	target, err := filepath.EvalSymlinks(name)
 	if err == nil {
 		var info os.FileInfo

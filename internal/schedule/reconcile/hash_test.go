@@ -33,17 +33,17 @@ func TestChange_HashesMatchRelease(t *testing.T) {
 		}
 		return b.String()
 	}
-	cfg := reconcile.Config{MaxPayload: 1 << 20, Task: func(name string) *reconcile.Task {
+	cfg := reconcile.Config{MaxPayload: 1 << 20, Task: func(name string) *reconcile.TaskDefaults {
 		if name != "local" {
 			return nil
 		}
-		return &reconcile.Task{
+		return &reconcile.TaskDefaults{
 			Spec: store.Spec{
 				Task: name, Queue: "q", Tenant: "t", Key: "y", Priority: store.High, Timeout: 1, EndAfter: 2, ExpireAfter: 3, Exclusive: true,
 				Retry: store.Retry{Initial: 4, Max: int64(time.Minute), Factor: 3, Jitter: 0.25, Attempts: 7},
 			},
-			Meta:  []store.Pair{{Key: "team", Value: "data"}},
-			Reads: func([]byte) error { return nil },
+			Meta:       []store.Pair{{Key: "team", Value: "data"}},
+			CheckInput: func([]byte) error { return nil },
 		}
 	}}
 

@@ -20,76 +20,76 @@ import (
 //
 // The fields override the existing schedule or, for a new one, its task's defaults.
 // A null or zero value resets a field to its default.
-type entry struct {
+type schedulePatch struct {
 	*schedfile.Schedule
-	was *store.Schedule // nil for a complete definition
+	old *store.Schedule // nil for a complete definition
 	ics func(x *schedfile.Except) ([]byte, error)
 }
 
 // define converts a patch to a definition. Errors include their position.
-func (c *Config) define(e *entry) (*Definition, error) {
+func (c *Config) define(e *schedulePatch) (*Definition, error) {
 	d := &Definition{At: e.At("id")}
 	d.Note = e.Note
 	d.Schedule = store.Schedule{ID: e.ID}
-	if e.was != nil {
-		d.Schedule = defined(e.was)
-		d.Zoned = e.was.Trigger.Kind == store.TriggerCron && !(e.Has("zone") && e.Zone == "")
+	if e.old != nil {
+		d.Schedule = definitionOf(e.old)
+		d.ZoneResolved = e.old.Trigger.Kind == store.TriggerCron && !(e.Has("zone") && e.Zone == "")
 	}
 	sc := &d.Schedule
-	if err := e.when(sc); err != nil {
+	if err := e.applyTrigger(sc); err != nil {
 		return nil, err
 	}
 
-	task, err := c.asksFor(d, e)
+	task, err := c.resolveTask(d, e)
 	if err != nil {
 		return nil, err
 	}
 	var base *runspec.Template
-	if e.was != nil {
+	if e.old != nil {
 		base = &runspec.Template{Spec: sc.Spec, Input: sc.Input, Meta: sc.Meta}
 	}
-	run, err := resolveRun(&e.Work, task, c.task(task), base)
-	if err := cmp.Or(err, e.policies(sc)); err != nil {
+	run, err := resolveRun(&e.RunFields, task, c.task(task), base)
+	if err := cmp.Or(err, e.applyPolicies(sc)); err != nil {
 		return nil, err
 	}
 	sc.Spec, sc.Input, sc.Meta = run.Spec, run.Input, run.Meta
 
-	d.Canary = e.trial()
-	if err := cmp.Or(d.Check(), c.Settle(d)); err != nil {
+	d.Canary = e.canary()
+	if err := cmp.Or(d.Check(), c.Finalize(d)); err != nil {
 		return nil, &schedfile.Error{Pos: e.Pos, Err: err}
 	}
 	return d, nil
 }
 
 // resolveTask returns the schedule's task. Steps become the input of [StepsTask].
-func (c *Config) asksFor(d *Definition, e *entry) (task string, err error) {
+func (c *Config) resolveTask(d *Definition, e *schedulePatch) (task string, err error) {
 	if len(e.Steps) > 0 {
 		if e.Task != "" || e.Input != nil {
 			return "", e.FieldError("steps", fmt.Errorf("want steps, or task with input: %w", store.ErrInvalid))
 		}
 		if d.steps, err = c.steps(e.Schedule); err != nil {
-			if fault, ok := errors.AsType[*schedfile.Error](err); ok {
-				fault.Field = "steps" // report the top-level field
+			if cause, ok := errors.AsType[*schedfile.Error](err); ok {
+				cause.Field = "steps" // report the top-level field
 			}
 			return "", err
 		}
 		e.Input, err = d.steps.encode(e.Steps)
-		e.Places["input"] = e.At("steps")
+		e.Positions["input"] = e.At("steps")
 		return StepsTask, e.FieldError("steps", err)
 	}
 
-	had := e.was != nil && e.was.Spec.Task == StepsTask
-	if task = e.Task; task == "" && e.was != nil && !(had && e.Has("steps")) {
-		task = e.was.Spec.Task
+	hadSteps := e.old != nil && e.old.Spec.Task == StepsTask
+	if task = e.Task; task == "" && e.old != nil && !(hadSteps && e.Has("steps")) {
+		task = e.old.Spec.Task
 	}
-	if had && task != StepsTask {
+	if hadSteps && task != StepsTask {
 		d.Schedule.Input = nil // no other task can read steps
 	}
 	return task, nil
 }
 
 // resolveRun applies f to old, or to the task's defaults if old is nil.
-func resolveRun(f *schedfile.Work, task string, defaults *Task, old *runspec.Template) (runspec.Template, error) {
+func resolveRun(f *schedfile.RunFields, task string, defaults *TaskDefaults, old *runspec.Template) (runspec.Template, error) {
 	if err := runspec.CheckName("task name", task); err != nil {
 		return runspec.Template{}, f.FieldError("task", err)
 	}
@@ -105,14 +105,14 @@ func resolveRun(f *schedfile.Work, task string, defaults *Task, old *runspec.Tem
 	if t.Input == nil {
 		t.Input = []byte("null")
 	}
-	if err := defaults.Reads(t.Input); err != nil {
+	if err := defaults.CheckInput(t.Input); err != nil {
 		return t, f.FieldError("input", fmt.Errorf("input of task %q: %w: %w", task, store.ErrInvalid, err))
 	}
 	return t, nil
 }
 
 // definitionOf copies a schedule without its runtime state.
-func defined(sc *store.Schedule) store.Schedule {
+func definitionOf(sc *store.Schedule) store.Schedule {
 	return store.Schedule{
 		ID: sc.ID, Spec: sc.Spec, Trigger: sc.Trigger, Input: sc.Input, Meta: sc.Meta, Overlap: sc.Overlap, QueueMax: sc.QueueMax,
 		CatchUp: sc.CatchUp, MaxAge: sc.MaxAge, MaxCount: sc.MaxCount, Pace: sc.Pace, MaxRuns: sc.MaxRuns, Paused: sc.Paused,
@@ -120,9 +120,9 @@ func defined(sc *store.Schedule) store.Schedule {
 }
 
 // task returns a task's defaults, or the global ones if it has no local handler.
-func (c *Config) task(name string) *Task {
+func (c *Config) task(name string) *TaskDefaults {
 	if name == StepsTask {
-		return &Task{Spec: runspec.Default(name), Reads: func(input []byte) error {
+		return &TaskDefaults{Spec: runspec.Default(name), CheckInput: func(input []byte) error {
 			_, err := ReadSteps(input)
 			return err
 		}}
@@ -132,13 +132,13 @@ func (c *Config) task(name string) *Task {
 			return t
 		}
 	}
-	return &Task{Spec: runspec.Default(name), Reads: readsAll}
+	return &TaskDefaults{Spec: runspec.Default(name), CheckInput: acceptAnyInput}
 }
 
-func readsAll([]byte) error { return nil }
+func acceptAnyInput([]byte) error { return nil }
 
-func (e *entry) when(sc *store.Schedule) error {
-	t, field, err := e.rule()
+func (e *schedulePatch) applyTrigger(sc *store.Schedule) error {
+	t, field, err := e.parseTrigger()
 	if err != nil {
 		return err
 	}
@@ -171,23 +171,23 @@ func (e *entry) when(sc *store.Schedule) error {
 	}
 
 	// [Fields] renders an empty zone as UTC, which must round-trip unchanged.
-	if e.Has("zone") && !(e.Zone == "UTC" && e.was != nil && e.was.Trigger.Zone == "") {
+	if e.Has("zone") && !(e.Zone == "UTC" && e.old != nil && e.old.Trigger.Zone == "") {
 		t.Zone = e.Zone
 	}
 	set(e, "hash_key", &t.HashKey, e.HashKey)
 	set(e, "jitter", &t.Jitter, int64(e.Jitter))
 	set(e, "start", &t.From, max(trigger.Nanos(e.Start), 0))
 	set(e, "end", &t.Until, trigger.Nanos(e.End))
-	if err := e.except(&t); err != nil {
+	if err := e.applyExclusions(&t); err != nil {
 		return err
 	}
 
 	sc.Trigger = t
-	return e.ruleFault(field, Trigger(&t))
+	return e.triggerError(field, CheckTrigger(&t))
 }
 
 // set assigns value if the patch includes field.
-func set[T any](e *entry, field string, to *T, value T) {
+func set[T any](e *schedulePatch, field string, to *T, value T) {
 	if e.Has(field) {
 		*to = value
 	}
@@ -195,7 +195,7 @@ func set[T any](e *entry, field string, to *T, value T) {
 
 // parseTrigger returns the patch's trigger and the field that specifies it. field
 // is "" if the patch keeps the existing trigger.
-func (e *entry) rule() (t store.Trigger, field string, err error) {
+func (e *schedulePatch) parseTrigger() (t store.Trigger, field string, err error) {
 	n := 0
 	for name, given := range map[string]bool{
 		"cron": e.Cron != "", "every": e.Every != 0, "after": e.After != 0, "after_all": len(e.AfterAll) > 0,
@@ -205,7 +205,7 @@ func (e *entry) rule() (t store.Trigger, field string, err error) {
 			field, n = name, n+1
 		}
 	}
-	if n > 1 || n == 0 && e.was == nil {
+	if n > 1 || n == 0 && e.old == nil {
 		return t, "", &schedfile.Error{Pos: e.Pos, Err: fmt.Errorf("want one of cron, every, after, after_all, times and custom: %w", store.ErrInvalid)}
 	}
 
@@ -223,11 +223,11 @@ func (e *entry) rule() (t store.Trigger, field string, err error) {
 	case "custom":
 		t, err = Custom(e.Custom.Name, json.RawMessage(cmp.Or(string(e.Custom.Params), "null")))
 	}
-	return t, field, e.ruleFault(field, err)
+	return t, field, e.triggerError(field, err)
 }
 
 // triggerError adds a position to err, including the offset in a cron expression.
-func (e *entry) ruleFault(field string, err error) error {
+func (e *schedulePatch) triggerError(field string, err error) error {
 	if err == nil {
 		return nil
 	}
@@ -242,21 +242,21 @@ func (e *entry) ruleFault(field string, err error) error {
 }
 
 // keepOptions copies the old trigger's options that apply to the new one.
-func keepOptions(t, was *store.Trigger) {
-	t.Jitter, t.From, t.Until = was.Jitter, was.From, was.Until
-	ofDay := t.Kind == store.TriggerCron || t.Kind == store.TriggerTimes || t.Kind == store.TriggerCustom
-	if ofDay {
-		t.Zone, t.DST, t.Except = was.Zone, was.DST, was.Except
+func keepOptions(t, old *store.Trigger) {
+	t.Jitter, t.From, t.Until = old.Jitter, old.From, old.Until
+	wallClock := t.Kind == store.TriggerCron || t.Kind == store.TriggerTimes || t.Kind == store.TriggerCustom
+	if wallClock {
+		t.Zone, t.DST, t.Except = old.Zone, old.DST, old.Except
 	}
-	if ofDay || t.Jitter > 0 {
-		t.HashKey = was.HashKey
+	if wallClock || t.Jitter > 0 {
+		t.HashKey = old.HashKey
 	}
-	if t.Kind == store.TriggerCron && was.Kind == store.TriggerCron {
-		t.Dialect, t.Version = was.Dialect, was.Version
+	if t.Kind == store.TriggerCron && old.Kind == store.TriggerCron {
+		t.Dialect, t.Version = old.Dialect, old.Version
 	}
 }
 
-func (e *entry) except(t *store.Trigger) error {
+func (e *schedulePatch) applyExclusions(t *store.Trigger) error {
 	if !e.Has("except") {
 		return nil
 	}
@@ -271,7 +271,7 @@ func (e *entry) except(t *store.Trigger) error {
 	return nil
 }
 
-func (e *entry) exclusion(x *schedfile.Except) (out store.Exclusion, err error) {
+func (e *schedulePatch) exclusion(x *schedfile.Except) (out store.Exclusion, err error) {
 	forms := 0
 	form := func(given bool, read func() (store.Exclusion, error)) {
 		if given {
@@ -292,8 +292,8 @@ func (e *entry) exclusion(x *schedfile.Except) (out store.Exclusion, err error) 
 			return store.Exclusion{}, err
 		}
 		out, err := ICS(data)
-		if fault, ok := errors.AsType[*trigger.ICSError](err); ok && !x.Inline() { // do not leak the file's contents
-			err = fmt.Errorf("%s: %w: %w", x.ICS, store.ErrInvalid, fault.Bare())
+		if cause, ok := errors.AsType[*trigger.ICSError](err); ok && !x.Inline() { // do not leak the file's contents
+			err = fmt.Errorf("%s: %w: %w", x.ICS, store.ErrInvalid, cause.Redacted())
 		}
 		return out, err
 	})
@@ -305,7 +305,7 @@ func (e *entry) exclusion(x *schedfile.Except) (out store.Exclusion, err error) 
 }
 
 // applyPolicies sets the overlap, catch-up, run limit and pause fields.
-func (e *entry) policies(sc *store.Schedule) error {
+func (e *schedulePatch) applyPolicies(sc *store.Schedule) error {
 	if e.Has("overlap") {
 		if err := setOverlap(sc, cmp.Or(e.Overlap, overlaps[store.OverlapSkip])); err != nil {
 			return e.FieldError("overlap", err)
@@ -330,16 +330,16 @@ func (e *entry) policies(sc *store.Schedule) error {
 	return e.FieldError("catch_up", checkCatchUp(sc))
 }
 
-func (e *entry) trial() *store.Canary {
+func (e *schedulePatch) canary() *store.Canary {
 	if e.Canary == nil {
 		return nil
 	}
-	return Trial(e.Canary.Share, e.Canary.Failures, e.Canary.MaxLatency, e.Canary.Runs)
+	return NewCanary(e.Canary.Share, e.Canary.Failures, e.Canary.MaxLatency, e.Canary.Runs)
 }
 
 // NewCanary converts canary settings to their stored form. An out-of-range share
 // remains invalid, so that [Definition.Check] rejects it.
-func Trial(share float64, failures int, maxLatency time.Duration, runs int) *store.Canary {
+func NewCanary(share float64, failures int, maxLatency time.Duration, runs int) *store.Canary {
 	return &store.Canary{
 		Share: uint32(max(min(share, 2), 0)*1000 + 0.5), Allowed: uint32(min(max(failures, 0), math.MaxInt32)),
 		MaxTook: int64(max(maxLatency, 0)), Need: uint32(min(max(runs, 0), math.MaxInt32)),

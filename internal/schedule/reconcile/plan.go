@@ -23,39 +23,39 @@ import (
 type Plan struct {
 	Wall      int64
 	Schedules []forecast.Schedule // sorted by ID
-	Refused   []forecast.Finding  // declarations that would be rejected or ignored
-	Past      forecast.History
+	Rejected  []forecast.Finding  // declarations that would be rejected or ignored
+	History   forecast.History
 }
 
 // Plan overlays the proposed declarations on the stored schedules. If the node has
 // not started, it uses only the declarations and takes now as the current time. The
 // error joins all problems with the files and sources.
-func (k *Keeper) Plan(ctx context.Context, as *Config, started bool, now int64) (*Plan, error) {
-	var files *Set // nil if there are none
-	if as.File != "" || len(as.Sources) > 0 {
-		sources := voices(as.Sources)
-		if err := askAll(ctx, sources); err != nil {
+func (r *Reconciler) Plan(ctx context.Context, proposed *Config, started bool, now int64) (*Plan, error) {
+	var files *DeclarationSet // nil if there are none
+	if proposed.File != "" || len(proposed.Sources) > 0 {
+		sources := newCachedSources(proposed.Sources)
+		if err := refreshSources(ctx, sources); err != nil {
 			return nil, err
 		}
 		var err error
-		if files, err = as.ReadFiles(as.File, sources...); err != nil {
+		if files, err = proposed.ReadFiles(proposed.File, sources...); err != nil {
 			return nil, err
 		}
 	}
 	p, elapsed := &Plan{Wall: now}, now
 	if started {
 		var err error
-		if p.Schedules, err = k.meanings(ctx); err != nil {
+		if p.Schedules, err = r.compileAll(ctx); err != nil {
 			return nil, err
 		}
-		p.Wall, elapsed = k.node.Replica.Now()
+		p.Wall, elapsed = r.node.Replica.Now()
 	}
 
-	defs := as.Schedules
+	defs := proposed.Schedules
 	if files != nil {
 		defs = append(slices.Clip(defs), files.Definitions...)
-		for _, f := range forgotten(p.records(), k.cfg.InCode(), files) {
-			if f.by.Prune {
+		for _, f := range findUndeclared(p.records(), r.cfg.InCode(), files) {
+			if f.owner.Prune {
 				p.Schedules = slices.DeleteFunc(p.Schedules, func(sc forecast.Schedule) bool { return sc.ID == f.sc.ID })
 			}
 		}
@@ -65,8 +65,8 @@ func (k *Keeper) Plan(ctx context.Context, as *Config, started bool, now int64) 
 	for i := range p.Schedules {
 		at[p.Schedules[i].ID] = i
 	}
-	for _, next := range k.prospects(ctx, as, defs, started) {
-		if !p.takes(&next) {
+	for _, next := range r.candidates(ctx, proposed, defs, started) {
+		if !p.accept(&next) {
 			continue
 		}
 		i, exists := at[next.sc.ID]
@@ -82,8 +82,8 @@ func (k *Keeper) Plan(ctx context.Context, as *Config, started bool, now int64) 
 	}
 	slices.SortFunc(p.Schedules, byID)
 
-	if gone := k.forgotten.Load(); gone != nil {
-		p.Past.Forgotten = *gone
+	if gone := r.undeclared.Load(); gone != nil {
+		p.History.Undeclared = *gone
 	}
 	return p, nil
 }
@@ -103,25 +103,25 @@ func (p *Plan) records() iter.Seq[*store.Schedule] {
 // accept reports whether a candidate replaces the stored schedule in the plan, and
 // records why it would not be applied. Rejected candidates are included so that
 // they are linted; outdated and repeated declarations are not.
-func (p *Plan) takes(next *prospect) bool {
-	say := func(severity cron.Severity, text string) {
+func (p *Plan) accept(next *candidateSchedule) bool {
+	report := func(severity cron.Severity, text string) {
 		f := forecast.Finding{Schedule: next.sc.ID, Where: next.where()}
 		f.Severity, f.Rule, f.Text = severity, forecast.RuleRefused, text
-		p.Refused = append(p.Refused, f)
+		p.Rejected = append(p.Rejected, f)
 	}
-	for _, err := range next.refusals {
-		say(cron.Fault, fmt.Sprintf(message.LintRejected, err))
+	for _, err := range next.errs {
+		report(cron.Fault, fmt.Sprintf(message.LintRejected, err))
 	}
 	if next.def.Only != 0 {
 		return true // a manual edit
 	}
 
 	if old := next.old; old != nil && old.App == next.sc.App && old.Gen > next.sc.Gen {
-		say(cron.Warning, fmt.Sprintf(message.LintOldGeneration, next.sc.Gen, old.App, old.Gen))
+		report(cron.Warning, fmt.Sprintf(message.LintOldGeneration, next.sc.Gen, old.App, old.Gen))
 		return false
 	}
-	if next.again() && !next.old.Stands(&next.sc) {
-		say(cron.Warning, fmt.Sprintf(message.LintUnchanged, next.old.Version))
+	if next.unchanged() && !next.old.Stands(&next.sc) {
+		report(cron.Warning, fmt.Sprintf(message.LintUnchanged, next.old.Version))
 		return false
 	}
 	return true
@@ -129,13 +129,13 @@ func (p *Plan) takes(next *prospect) bool {
 
 // TriggerErrors reports up to ten schedules whose custom triggers are unavailable
 // on this node, or returns nil.
-func (p *Plan) Unanswered() error {
-	const most = 10
-	var faults []error
+func (p *Plan) TriggerErrors() error {
+	const limit = 10
+	var errs []error
 	n := 0
 	for i := range p.Schedules {
 		sc := &p.Schedules[i]
-		err := sc.Fault
+		err := sc.RuleErr
 		if sc.Rule != nil {
 			err = sc.Rule.Err()
 		}
@@ -144,33 +144,33 @@ func (p *Plan) Unanswered() error {
 			continue
 		}
 
-		if n++; n <= most {
-			faults = append(faults, fmt.Errorf("schedule %q: %w", sc.ID, err))
+		if n++; n <= limit {
+			errs = append(errs, fmt.Errorf("schedule %q: %w", sc.ID, err))
 		}
 	}
 
 	if n == 0 {
 		return nil
 	}
-	return fmt.Errorf("%d schedules are left out: %w", n, errors.Join(faults...))
+	return fmt.Errorf("%d schedules are left out: %w", n, errors.Join(errs...))
 }
 
 // A candidateSchedule is a definition that has been checked but not applied.
-type prospect struct {
-	def      *Definition
-	sc       store.Schedule
-	env      trigger.Env
-	old      *store.Schedule // the stored schedule, if any
-	refusals []error         // validation errors, excluding those of the trigger
+type candidateSchedule struct {
+	def  *Definition
+	sc   store.Schedule
+	env  trigger.Env
+	old  *store.Schedule // the stored schedule, if any
+	errs []error         // validation errors, excluding those of the trigger
 }
 
 // unchanged reports whether the candidate repeats the last declaration.
-func (p *prospect) again() bool {
+func (p *candidateSchedule) unchanged() bool {
 	return p.old != nil && p.old.Declared == declarationSum(p.old, &p.sc, p.def.Canary)
 }
 
 // where returns the definition's file position, if any.
-func (p *prospect) where() string {
+func (p *candidateSchedule) where() string {
 	if p.def.At.File == "" {
 		return ""
 	}
@@ -178,7 +178,7 @@ func (p *prospect) where() string {
 }
 
 // schedule returns the candidate with the runtime state it would have if applied.
-func (p *prospect) schedule(wall, elapsed int64) forecast.Schedule {
+func (p *candidateSchedule) schedule(wall, elapsed int64) forecast.Schedule {
 	now := clockTime(p.sc.Trigger.TickClock(), wall, elapsed)
 	if p.old != nil {
 		p.sc.Fired, p.sc.Paused = p.old.Fired, p.old.Paused
@@ -188,7 +188,7 @@ func (p *prospect) schedule(wall, elapsed int64) forecast.Schedule {
 	}
 
 	sc := forecast.Schedule{Schedule: &p.sc, Where: p.where(), Shift: wall - now}
-	sc.Rule, sc.Fault = triggereval.Compile(&p.sc.Trigger, p.env)
+	sc.Rule, sc.RuleErr = triggereval.Compile(&p.sc.Trigger, p.env)
 	if sc.Rule != nil && p.sc.Next == 0 && (p.sc.MaxRuns == 0 || p.sc.Fired < p.sc.MaxRuns) {
 		p.sc.Next = sc.Rule.Next(now)
 	}
@@ -196,36 +196,36 @@ func (p *prospect) schedule(wall, elapsed int64) forecast.Schedule {
 }
 
 // candidates checks definitions against the state and the options.
-func (k *Keeper) prospects(ctx context.Context, c *Config, defs []*Definition, started bool) []prospect {
-	list := make([]prospect, len(defs))
-	anyTask := !started && k.cfg.NoTasks // nothing to check task names against
+func (r *Reconciler) candidates(ctx context.Context, c *Config, defs []*Definition, started bool) []candidateSchedule {
+	list := make([]candidateSchedule, len(defs))
+	anyTask := !started && r.cfg.NoTasks // nothing to check task names against
 	inCode := make(map[string]bool)
-	for _, d := range slices.Concat(k.cfg.Schedules, defs) {
+	for _, d := range slices.Concat(r.cfg.Schedules, defs) {
 		inCode[d.Schedule.ID] = inCode[d.Schedule.ID] || d.At.File == ""
 	}
 
-	q := k.node.Triggers.Query(ctx)
-	look := func(st *store.State, list []prospect, defs []*Definition) {
+	q := r.node.Triggers.Query(ctx)
+	read := func(st *store.State, list []candidateSchedule, defs []*Definition) {
 		for i, d := range defs {
 			p := &list[i]
 			p.def, p.sc, p.old = d, d.Schedule, st.Schedule(d.Schedule.ID)
-			p.env = k.node.Triggers.Env(st.Calendar, &p.sc, q)
+			p.env = r.node.Triggers.Env(st.Calendar, &p.sc, q)
 
-			ofFile := d.At.File != ""
-			if ofFile && p.old != nil && p.old.App != "" && p.old.App != d.Schedule.App {
-				p.refusals = append(p.refusals, fmt.Errorf("it is declared by %q: %w", p.old.App, store.ErrConflict))
+			fromFile := d.At.File != ""
+			if fromFile && p.old != nil && p.old.App != "" && p.old.App != d.Schedule.App {
+				p.errs = append(p.errs, fmt.Errorf("it is declared by %q: %w", p.old.App, store.ErrConflict))
 			}
-			if ofFile && inCode[d.Schedule.ID] {
-				p.refusals = append(p.refusals, fmt.Errorf("%w: it is in the code too. Leave it out of one of them; its time can be changed in the console", store.ErrDuplicate))
+			if fromFile && inCode[d.Schedule.ID] {
+				p.errs = append(p.errs, fmt.Errorf("%w: it is in the code too. Leave it out of one of them; its time can be changed in the console", store.ErrDuplicate))
 			}
-			if err := d.knowsTasks(func(task string) bool { return anyTask || c.Knows(task) || st.KnownTask(task) }); err != nil {
-				p.refusals = append(p.refusals, err)
+			if err := d.checkTasks(func(task string) bool { return anyTask || c.HasTask(task) || st.KnownTask(task) }); err != nil {
+				p.errs = append(p.errs, err)
 			}
 		}
 	}
 
 	if !started {
-		look(store.NewState(), list, defs)
+		read(store.NewState(), list, defs)
 		for i := range list {
 			list[i].env.Calendar = anyCalendar
 		}
@@ -235,28 +235,28 @@ func (k *Keeper) prospects(ctx context.Context, c *Config, defs []*Definition, s
 	// Work in batches to bound how long the state lock is held.
 	for from := 0; from < len(defs); from += cluster.MaxHeld {
 		to := min(from+cluster.MaxHeld, len(defs))
-		k.node.Replica.View(func(st *store.State) { look(st, list[from:to], defs[from:to]) })
+		r.node.Replica.View(func(st *store.State) { read(st, list[from:to], defs[from:to]) })
 	}
 	return list
 }
 
 // compileAll returns all schedules with their compiled triggers, sorted by ID.
-func (k *Keeper) meanings(ctx context.Context) ([]forecast.Schedule, error) {
+func (r *Reconciler) compileAll(ctx context.Context) ([]forecast.Schedule, error) {
 	calendars := make(map[string]*store.Calendar)
-	for c := range node.Walk(k.node, (*store.State).AllCalendars) {
+	for c := range node.Walk(r.node, (*store.State).AllCalendars) {
 		calendars[c.Name] = c
 	}
 	named := func(name string) *store.Calendar { return calendars[name] }
 
 	var all []forecast.Schedule
-	q := k.node.Triggers.Query(ctx)
-	wall, elapsed := k.node.Replica.Now()
-	for sc := range k.Schedules() {
+	q := r.node.Triggers.Query(ctx)
+	wall, elapsed := r.node.Replica.Now()
+	for sc := range r.Schedules() {
 		next := forecast.Schedule{Schedule: sc, Shift: wall - clockTime(sc.Trigger.TickClock(), wall, elapsed)}
 		if sc.Skips >= store.ManySkips {
-			next.BlockingStep = k.node.Runs.BlockingStep(sc)
+			next.BlockingStep = r.node.Runs.BlockingStep(sc)
 		}
-		next.Rule, next.Fault = triggereval.Compile(&sc.Trigger, k.node.Triggers.Env(named, sc, q))
+		next.Rule, next.RuleErr = triggereval.Compile(&sc.Trigger, r.node.Triggers.Env(named, sc, q))
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
@@ -268,10 +268,10 @@ func (k *Keeper) meanings(ctx context.Context) ([]forecast.Schedule, error) {
 }
 
 // maxRecentRuns limits the history that the linter scans.
-const maxLately = 10_000
+const maxRecentRuns = 10_000
 
 // RecentDurations returns each schedule's longest recent successful run.
-func (k *Keeper) Lately(ctx context.Context) (map[string]time.Duration, error) {
+func (k *Reconciler) RecentDurations(ctx context.Context) (map[string]time.Duration, error) {
 	took := make(map[string]time.Duration)
 	n := 0
 
@@ -282,7 +282,7 @@ func (k *Keeper) Lately(ctx context.Context) (map[string]time.Duration, error) {
 		if r.More != nil && r.More.Schedule != "" && r.Started != 0 && r.State == store.Succeeded {
 			took[r.More.Schedule] = max(took[r.More.Schedule], time.Duration(r.Finished-r.Started))
 		}
-		if n++; n == maxLately {
+		if n++; n == maxRecentRuns {
 			break
 		}
 	}

@@ -16,68 +16,68 @@ import (
 //
 // Errors include [store.ErrInvalid], [store.ErrConflict] on a version mismatch, and
 // [triggereval.ErrUnavailable].
-func (k *Keeper) Put(ctx context.Context, d *Definition) error {
+func (r *Reconciler) Put(ctx context.Context, d *Definition) error {
 	put := d.PutSchedule
-	put.Author = cmp.Or(put.Author, k.cfg.Author())
-	if err := k.node.Replica.AwaitOwnWrites(ctx); err != nil { // observe recently set calendars
+	put.Author = cmp.Or(put.Author, r.cfg.Author())
+	if err := r.node.Replica.AwaitOwnWrites(ctx); err != nil { // observe recently set calendars
 		return err
 	}
-	if err := k.knowsSteps(d); err != nil {
+	if err := r.checkStepTasks(d); err != nil {
 		return err
 	}
 	if put.Schedule.Trigger.Kind == store.TriggerCustom {
-		return k.putCustom(ctx, &put, cmp.Or(d.Patience, triggereval.Patience))
+		return r.putCustom(ctx, &put, cmp.Or(d.Timeout, triggereval.Timeout))
 	}
 
 	var env trigger.Env
 	var old *store.Schedule
 	var idle bool
-	k.node.Replica.View(func(st *store.State) {
-		env, old = k.node.Triggers.Env(st.Calendar, &put.Schedule, nil), st.Schedule(put.Schedule.ID)
+	r.node.Replica.View(func(st *store.State) {
+		env, old = r.node.Triggers.Env(st.Calendar, &put.Schedule, nil), st.Schedule(put.Schedule.ID)
 		idle = put.Idle(old) && st.KnownTask(put.Schedule.Spec.Task)
 	})
 	rule, err := triggereval.Compile(&put.Schedule.Trigger, env)
 	if err != nil {
 		return err
 	}
-	if err := Fires(rule, &put.Schedule.Trigger); err != nil {
+	if err := CheckFires(rule, &put.Schedule.Trigger); err != nil {
 		return err
 	}
 
 	// Skipping no-op writes speeds up startup with thousands of schedules. It is
 	// safe only on a single node, whose state cannot be stale.
-	if idle && k.node.Replica.SingleNode() {
+	if idle && r.node.Replica.SingleNode() {
 		return nil
 	}
 
-	wall, elapsed := k.node.Replica.Now()
+	wall, elapsed := r.node.Replica.Now()
 	put.Next = rule.Next(clockTime(put.Schedule.Trigger.TickClock(), wall, elapsed))
-	err = k.node.Replica.Call(ctx, store.Command{Kind: store.KindPutSchedule, Schedule: &put})
+	err = r.node.Replica.Call(ctx, store.Command{Kind: store.KindPutSchedule, Schedule: &put})
 	if err == nil && put.Next == 0 && !put.Again(old) { // not an error: code may declare a finished schedule
-		k.log.Warn("schedule has no tick: all its times have passed, or are excluded", keyScheduleID, put.Schedule.ID)
+		r.log.Warn("schedule has no tick: all its times have passed, or are excluded", keyScheduleID, put.Schedule.ID)
 	}
 	return err
 }
 
 // checkStepTasks rejects steps with unknown tasks, which State.Apply does not check.
-func (k *Keeper) knowsSteps(d *Definition) (err error) {
+func (r *Reconciler) checkStepTasks(d *Definition) (err error) {
 	if d.steps != nil {
-		k.node.Replica.View(func(st *store.State) { err = d.knowsTasks(st.KnownTask) })
+		r.node.Replica.View(func(st *store.State) { err = d.checkTasks(st.KnownTask) })
 	}
 	return err
 }
 
 // putCustom implements Put for a custom trigger, which it calls only if the next
 // tick must be recomputed.
-func (k *Keeper) putCustom(ctx context.Context, put *store.PutSchedule, patience time.Duration) error {
+func (r *Reconciler) putCustom(ctx context.Context, put *store.PutSchedule, timeout time.Duration) error {
 	var old *store.Schedule
-	k.node.Replica.View(func(st *store.State) {
+	r.node.Replica.View(func(st *store.State) {
 		old, put.Calendars = st.Schedule(put.Schedule.ID), st.CalendarsOf(&put.Schedule)
 	})
 	if put.Again(old) || put.Canary == nil && old != nil && store.KeepsTick(old, &put.Schedule) {
 		same := *put
 		same.Keep = true
-		err := k.node.Replica.Call(ctx, store.Command{Kind: store.KindPutSchedule, Schedule: &same})
+		err := r.node.Replica.Call(ctx, store.Command{Kind: store.KindPutSchedule, Schedule: &same})
 		if put.Only != 0 || !errors.Is(err, store.ErrConflict) { // after a concurrent change, recompute the tick
 			return err
 		}
@@ -85,29 +85,29 @@ func (k *Keeper) putCustom(ctx context.Context, put *store.PutSchedule, patience
 
 	// A canary never changes the trigger.
 	if put.Canary == nil {
-		next, err := k.node.Triggers.FirstTick(ctx, &put.Schedule, patience)
+		next, err := r.node.Triggers.FirstTick(ctx, &put.Schedule, timeout)
 		if err != nil {
 			return err
 		}
 		put.Next = next
 	}
-	return k.node.Replica.Call(ctx, store.Command{Kind: store.KindPutSchedule, Schedule: put})
+	return r.node.Replica.Call(ctx, store.Command{Kind: store.KindPutSchedule, Schedule: put})
 }
 
 // Change updates or creates a schedule from a JSON object of schedule file fields.
 // A nonzero version must match that of an existing schedule. It returns
 // [store.ErrNotFound] or an error from [Reconciler.Put].
-func (k *Keeper) Change(ctx context.Context, id string, version uint64, fields []byte, author, note string) error {
+func (r *Reconciler) Change(ctx context.Context, id string, version uint64, fields []byte, author, note string) error {
 	for {
-		d, was, err := k.Draft(id, version, fields)
+		d, old, err := r.Draft(id, version, fields)
 		if err != nil {
 			return err
 		}
 		d.Author, d.Note = author, cmp.Or(note, d.Note)
 
 		// Retry the read-modify-write on a conflict, unless the version is pinned.
-		err = k.Put(ctx, d)
-		if version != 0 || !errors.Is(err, store.ErrConflict) || ctx.Err() != nil || !k.moved(id, was) {
+		err = r.Put(ctx, d)
+		if version != 0 || !errors.Is(err, store.ErrConflict) || ctx.Err() != nil || !r.changedSince(id, old) {
 			return err
 		}
 	}
@@ -115,26 +115,26 @@ func (k *Keeper) Change(ctx context.Context, id string, version uint64, fields [
 
 // Draft returns the definition that [Reconciler.Change] would store, and the
 // current schedule, if any.
-func (k *Keeper) Draft(id string, version uint64, fields []byte) (d *Definition, was *store.Schedule, err error) {
-	k.node.Replica.View(func(st *store.State) { was = st.Schedule(id) })
-	if was == nil && version != 0 {
+func (r *Reconciler) Draft(id string, version uint64, fields []byte) (d *Definition, old *store.Schedule, err error) {
+	r.node.Replica.View(func(st *store.State) { old = st.Schedule(id) })
+	if old == nil && version != 0 {
 		return nil, nil, store.ErrNotFound
 	}
 
-	if d, err = k.cfg.Change(id, was, fields); err != nil {
-		return nil, was, err
+	if d, err = r.cfg.Change(id, old, fields); err != nil {
+		return nil, old, err
 	}
-	if was != nil {
-		d.Only = cmp.Or(version, was.Version)
+	if old != nil {
+		d.Only = cmp.Or(version, old.Version)
 	}
-	return d, was, nil
+	return d, old, nil
 }
 
 // changedSince reports whether the stored schedule's version differs from old's.
-func (k *Keeper) moved(id string, was *store.Schedule) (moved bool) {
-	k.node.Replica.View(func(st *store.State) {
-		is := st.Schedule(id)
-		moved = (is == nil) != (was == nil) || is != nil && is.Version != was.Version
+func (r *Reconciler) changedSince(id string, old *store.Schedule) (moved bool) {
+	r.node.Replica.View(func(st *store.State) {
+		current := st.Schedule(id)
+		moved = (current == nil) != (old == nil) || current != nil && current.Version != old.Version
 	})
 	return moved
 }
@@ -142,14 +142,14 @@ func (k *Keeper) moved(id string, was *store.Schedule) (moved bool) {
 // Rollback restores a retained version as a new version. Rolling back to the active
 // definition reverts a running canary. It returns [store.ErrNotFound] or an error
 // from [Reconciler.Put].
-func (k *Keeper) Rollback(ctx context.Context, id string, version uint64, author, note string) error {
-	rows, err := k.Versions(id)
+func (r *Reconciler) Rollback(ctx context.Context, id string, version uint64, author, note string) error {
+	rows, err := r.Versions(id)
 	if err != nil {
 		return err
 	}
 
 	var now, to *store.Schedule
-	k.node.Replica.View(func(st *store.State) { now = st.Schedule(id) })
+	r.node.Replica.View(func(st *store.State) { now = st.Schedule(id) })
 
 	for _, row := range rows {
 		if row.Version == version {
@@ -161,19 +161,19 @@ func (k *Keeper) Rollback(ctx context.Context, id string, version uint64, author
 	}
 
 	if now.Canary != nil && store.SameDefinition(now, to) {
-		return k.EndTrial(ctx, id, false, author)
+		return r.EndCanary(ctx, id, false, author)
 	}
 	d := &Definition{PutSchedule: store.PutSchedule{
 		Schedule: *to, Author: author, Note: cmp.Or(note, fmt.Sprintf("back to version %d", version)), Only: now.Version,
 	}}
 	d.Schedule.App, d.Schedule.Gen = now.App, now.Gen
-	return k.Put(ctx, d)
+	return r.Put(ctx, d)
 }
 
 // EndCanary promotes or reverts a schedule's canary.
-func (k *Keeper) EndTrial(ctx context.Context, id string, promote bool, author string) error {
-	end := &store.EndCanary{Schedule: id, Promote: promote, Author: cmp.Or(author, k.cfg.Author())}
-	return k.node.Replica.Call(ctx, store.Command{Kind: store.KindCanary, Canary: end})
+func (r *Reconciler) EndCanary(ctx context.Context, id string, promote bool, author string) error {
+	end := &store.EndCanary{Schedule: id, Promote: promote, Author: cmp.Or(author, r.cfg.Author())}
+	return r.node.Replica.Call(ctx, store.Command{Kind: store.KindCanary, Canary: end})
 }
 
 func clockTime(c store.Clock, wall, elapsed int64) int64 {

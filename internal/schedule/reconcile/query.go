@@ -15,11 +15,11 @@ import (
 
 // Schedules yields the existing schedules among ids, or all schedules if ids is
 // empty, in unspecified order.
-func (k *Keeper) Schedules(ids ...string) iter.Seq[*store.Schedule] {
+func (r *Reconciler) Schedules(ids ...string) iter.Seq[*store.Schedule] {
 	return func(yield func(*store.Schedule) bool) {
 		for _, id := range slices.Compact(slices.Sorted(slices.Values(ids))) {
 			var sc *store.Schedule
-			k.node.Replica.View(func(st *store.State) { sc = st.Schedule(id) })
+			r.node.Replica.View(func(st *store.State) { sc = st.Schedule(id) })
 			if sc != nil && !yield(sc) {
 				return
 			}
@@ -28,7 +28,7 @@ func (k *Keeper) Schedules(ids ...string) iter.Seq[*store.Schedule] {
 			return
 		}
 
-		for p := range node.Walk(k.node, (*store.State).Schedules) {
+		for p := range node.Walk(r.node, (*store.State).Schedules) {
 			if !yield(p.Schedule()) {
 				return
 			}
@@ -37,7 +37,7 @@ func (k *Keeper) Schedules(ids ...string) iter.Seq[*store.Schedule] {
 }
 
 // findWithDeleted returns a schedule, its tombstone, or nil.
-func remembered(st *store.State, id string) *store.Schedule {
+func findWithDeleted(st *store.State, id string) *store.Schedule {
 	if sc := st.Schedule(id); sc != nil {
 		return sc
 	}
@@ -46,23 +46,23 @@ func remembered(st *store.State, id string) *store.Schedule {
 
 // Versions returns the retained versions of a live or deleted schedule in order, or
 // [store.ErrNotFound].
-func (k *Keeper) Versions(id string) ([]*store.ScheduleVersion, error) {
+func (r *Reconciler) Versions(id string) ([]*store.ScheduleVersion, error) {
 	var sc *store.Schedule
-	k.node.Replica.View(func(st *store.State) { sc = remembered(st, id) })
+	r.node.Replica.View(func(st *store.State) { sc = findWithDeleted(st, id) })
 	if sc == nil {
 		return nil, store.ErrNotFound
 	}
 
 	// Unflushed versions override stored ones; nil marks a deletion.
 	recent := make(map[uint64]*store.ScheduleVersion)
-	for v := range node.Walk(k.node, (*store.State).UnflushedVersions) {
+	for v := range node.Walk(r.node, (*store.State).UnflushedVersions) {
 		if v.Key.Number == sc.Number {
 			recent[v.Key.Version] = v.Version
 		}
 	}
 
 	var rows []*store.ScheduleVersion
-	for row, err := range k.node.Replica.Storage().Versions(sc.Number) {
+	for row, err := range r.node.Replica.Storage().Versions(sc.Number) {
 		if err != nil {
 			return nil, node.StorageError(err)
 		}
@@ -82,42 +82,42 @@ func (k *Keeper) Versions(id string) ([]*store.ScheduleVersion, error) {
 }
 
 // Ledger opens a view of a schedule's ledger, or returns [store.ErrNotFound].
-func (k *Keeper) Book(ctx context.Context, id string) (*ledger.Book, error) {
-	b := &ledger.Book{
-		Zone: time.UTC, Recent: make(ledger.Recent), Unanswered: func() string { return k.node.Peers.StallReason(ctx, id) },
-		Kept: func(number uint64, from, to int64) iter.Seq2[*store.Tick, error] {
-			return until(ctx, k.node.Replica.Storage().Ticks(number, from, to, false))
+func (r *Reconciler) Ledger(ctx context.Context, id string) (*ledger.View, error) {
+	b := &ledger.View{
+		Zone: time.UTC, Unflushed: make(ledger.UnflushedRows), TriggerFailure: func() string { return r.node.Peers.StallReason(ctx, id) },
+		Stored: func(number uint64, from, to int64) iter.Seq2[*store.Tick, error] {
+			return withContext(ctx, r.node.Replica.Storage().Ticks(number, from, to, false))
 		},
 	}
 	var env trigger.Env
-	look := func(st *store.State) {
-		if b.Schedule = remembered(st, id); b.Schedule != nil {
-			env = k.node.Triggers.Env(st.Calendar, b.Schedule, k.node.Triggers.Query(ctx))
+	read := func(st *store.State) {
+		if b.Schedule = findWithDeleted(st, id); b.Schedule != nil {
+			env = r.node.Triggers.Env(st.Calendar, b.Schedule, r.node.Triggers.Query(ctx))
 		}
 	}
 
 	// Read the schedule twice: first for its ledger numbers, and again after the
 	// rows, so that its next tick is not one that was decided in between.
-	if k.node.Replica.View(look); b.Schedule != nil {
+	if r.node.Replica.View(read); b.Schedule != nil {
 		own, other := b.Schedule.Ledgers()
-		for t := range node.Walk(k.node, (*store.State).UnflushedTicks) {
+		for t := range node.Walk(r.node, (*store.State).UnflushedTicks) {
 			if t.Schedule == own || t.Schedule == other && other != 0 {
-				b.Recent.Add(t)
+				b.Unflushed.Add(t)
 			}
 		}
-		k.node.Replica.View(look)
+		r.node.Replica.View(read)
 	}
 	if b.Schedule == nil {
 		return nil, store.ErrNotFound
 	}
 
-	b.Wall, b.Elapsed = k.node.Replica.Now()
-	if b.Rule, b.Fault = triggereval.Compile(&b.Schedule.Trigger, env); b.Rule != nil {
+	b.Wall, b.Elapsed = r.node.Replica.Now()
+	if b.Rule, b.RuleErr = triggereval.Compile(&b.Schedule.Trigger, env); b.Rule != nil {
 		b.Zone = b.Rule.Location()
 	}
 	b.AddUndecided()
 	if b.Rule != nil && b.Rule.Err() != nil { // the trigger failed in AddUndecided
-		b.Rule, b.Fault = nil, b.Rule.Err()
+		b.Rule, b.RuleErr = nil, b.Rule.Err()
 	}
 
 	if err := ctx.Err(); err != nil {
@@ -127,7 +127,7 @@ func (k *Keeper) Book(ctx context.Context, id string) (*ledger.Book, error) {
 }
 
 // withContext makes rows yield an error once ctx is done.
-func until(ctx context.Context, rows iter.Seq2[*store.Tick, error]) iter.Seq2[*store.Tick, error] {
+func withContext(ctx context.Context, rows iter.Seq2[*store.Tick, error]) iter.Seq2[*store.Tick, error] {
 	return func(yield func(*store.Tick, error) bool) {
 		for row, err := range rows {
 			if err == nil {
@@ -142,20 +142,20 @@ func until(ctx context.Context, rows iter.Seq2[*store.Tick, error]) iter.Seq2[*s
 
 // Missing calls [ledger.View.Missing] for the past ticks in [from, to). The local
 // state must already include all acknowledged writes.
-func (k *Keeper) Missing(ctx context.Context, id string, from, to int64) (*store.Backfill, int, error) {
+func (r *Reconciler) Missing(ctx context.Context, id string, from, to int64) (*store.Backfill, int, error) {
 	var sc *store.Schedule
-	k.node.Replica.View(func(st *store.State) { sc = st.Schedule(id) })
+	r.node.Replica.View(func(st *store.State) { sc = st.Schedule(id) })
 	if sc == nil {
 		return nil, 0, store.ErrNotFound
 	}
-	wall, elapsed := k.node.Replica.LeaderNow()
+	wall, elapsed := r.node.Replica.LeaderNow()
 
-	book, err := k.Book(ctx, id)
+	view, err := r.Ledger(ctx, id)
 	if err != nil {
 		return nil, 0, err
 	}
-	return book.Missing(sc, from, min(to, clockTime(sc.Trigger.TickClock(), wall, elapsed)+1), func() (pruned int64) {
-		k.node.Replica.View(func(st *store.State) { pruned = st.Meta().Pruned })
+	return view.Missing(sc, from, min(to, clockTime(sc.Trigger.TickClock(), wall, elapsed)+1), func() (pruned int64) {
+		r.node.Replica.View(func(st *store.State) { pruned = st.Meta().Pruned })
 		return pruned
 	})
 }

@@ -27,16 +27,16 @@ func TestFields_RoundTripWithDifferentDefaults(t *testing.T) {
 		`{"task": "report", "times": ["2026-06-01T12:00:00Z"], "input": {"n": 12345678901234567890}, "meta": {"team": "data"}}`,
 	} {
 		t.Run(fields, func(t *testing.T) {
-			made, err := shop.Change("id", nil, []byte(fields))
+			created, err := shop.Change("id", nil, []byte(fields))
 			if err != nil {
 				t.Fatal(err)
 			}
-			written := reconcile.Fields(&made.Schedule)
+			written := reconcile.Fields(&created.Schedule)
 			again, err := other.Change("id", nil, written)
 			if err != nil {
 				t.Fatalf("%s: %v", written, err)
 			}
-			if !store.SameDefinition(&made.Schedule, &again.Schedule) {
+			if !store.SameDefinition(&created.Schedule, &again.Schedule) {
 				t.Errorf("definition after round trip (-want +got):\n%s", cmp.Diff(string(written), string(reconcile.Fields(&again.Schedule))))
 			}
 		})
@@ -45,17 +45,17 @@ func TestFields_RoundTripWithDifferentDefaults(t *testing.T) {
 
 // Omitted fields keep their values even if the defaults have changed.
 func TestChange_PreservesOmittedFields(t *testing.T) {
-	made, err := shop.Change("id", nil, []byte(`{"task": "report", "cron": "0 9 * * *", "overlap": "allow", "timeout": "5m"}`))
+	created, err := shop.Change("id", nil, []byte(`{"task": "report", "cron": "0 9 * * *", "overlap": "allow", "timeout": "5m"}`))
 	if err != nil {
 		t.Fatal(err)
 	}
 	moved := reconcile.Config{Zone: "Asia/Shanghai", MaxPayload: 100}
-	changed, err := moved.Change("id", &made.Schedule, []byte(`{"cron": "0 10 * * *"}`))
+	changed, err := moved.Change("id", &created.Schedule, []byte(`{"cron": "0 10 * * *"}`))
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	want := made.Schedule
+	want := created.Schedule
 	want.Trigger.Expr = "0 10 * * *"
 	if !store.SameDefinition(&want, &changed.Schedule) {
 		t.Errorf("fields (-want +got):\n%s", cmp.Diff(string(reconcile.Fields(&want)), string(reconcile.Fields(&changed.Schedule))))
@@ -86,10 +86,10 @@ func TestChange_RejectsInvalidFields(t *testing.T) {
 
 // The owner set in one file applies to the whole directory.
 func TestConfig_ReadFiles(t *testing.T) {
-	folder := t.TempDir()
+	dir := t.TempDir()
 	write := func(name, text string) {
 		t.Helper()
-		if err := os.WriteFile(filepath.Join(folder, name), []byte(text), 0o600); err != nil {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -97,7 +97,7 @@ func TestConfig_ReadFiles(t *testing.T) {
 	write("b.json", `{"owner": "ops", "generation": 3, "prune": true, "schedules": [{"id": "two", "task": "report", "every": "1h"}]}`)
 	write("notes.txt", "not a file of schedules")
 
-	set, err := shop.ReadFiles(folder)
+	set, err := shop.ReadFiles(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -112,7 +112,7 @@ func TestConfig_ReadFiles(t *testing.T) {
 
 	// Every error is reported with its position.
 	write("c.yaml", "owner: dev\nschedules:\n  - {id: one, task: report, cron: '@daily'}\n  - {id: three, task: report}\n")
-	_, err = shop.ReadFiles(folder)
+	_, err = shop.ReadFiles(dir)
 	if !errors.Is(err, store.ErrDuplicate) || !errors.Is(err, store.ErrConflict) || !errors.Is(err, store.ErrInvalid) {
 		t.Errorf("ReadFiles = %v, want ErrDuplicate, ErrConflict and ErrInvalid", err)
 	}

@@ -24,30 +24,30 @@ import (
 // retried in the background and reported by [Reconciler.Problems].
 //
 // Before [Reconciler.Start], only declarations can be inspected.
-type Keeper struct {
+type Reconciler struct {
 	cfg  *Config
 	node *node.Node
 	log  *slog.Logger
 
-	fault     atomic.Pointer[error]    // why the files were rejected
-	filesHeld atomic.Pointer[error]    // why declarations in files are deferred
-	codeHeld  atomic.Pointer[error]    // why declarations in code are deferred
-	forgotten atomic.Pointer[[]string] // IDs of stored schedules that are no longer declared
+	filesErr      atomic.Pointer[error]    // why the files were rejected
+	filesDeferred atomic.Pointer[error]    // why declarations in files are deferred
+	codeDeferred  atomic.Pointer[error]    // why declarations in code are deferred
+	undeclared    atomic.Pointer[[]string] // IDs of stored schedules that are no longer declared
 
-	unheard atomic.Pointer[error] // why sources are failing
+	sourcesErr atomic.Pointer[error] // why sources are failing
 
 	// Owned by Start, and then by watchFiles.
-	voices []*voice
-	asked  time.Time          // when the sources were last polled
-	names  []string           // referenced iCalendar files
-	stands map[string]stand   // last declared from files, by schedule ID
-	later  []*Definition      // file declarations to retry
-	untidy context.CancelFunc // cancels background pruning
+	sources     []*cachedSource
+	polledAt    time.Time                   // when the sources were last polled
+	icsPaths    []string                    // referenced iCalendar files
+	stamps      map[string]declarationStamp // last declared from files, by schedule ID
+	deferred    []*Definition               // file declarations to retry
+	cancelPrune context.CancelFunc          // cancels background pruning
 }
 
 // New returns a Reconciler for the declarations in cfg.
-func NewKeeper(cfg *Config, n *node.Node) *Keeper {
-	return &Keeper{cfg: cfg, node: n, log: n.Logger(), voices: voices(cfg.Sources)}
+func New(cfg *Config, n *node.Node) *Reconciler {
+	return &Reconciler{cfg: cfg, node: n, log: n.Logger(), sources: newCachedSources(cfg.Sources)}
 }
 
 // Log keys.
@@ -61,62 +61,62 @@ const (
 
 // Start applies the declared calendars and then the schedules. It retries deferred
 // declarations and watches the files until the node stops.
-func (k *Keeper) Start(ctx context.Context) error {
-	if err := k.declareCalendars(ctx); err != nil {
+func (r *Reconciler) Start(ctx context.Context) error {
+	if err := r.declareCalendars(ctx); err != nil {
 		return err
 	}
-	later, err := k.declareAll(ctx, k.cfg.Schedules, &k.codeHeld)
+	deferred, err := r.declareAll(ctx, r.cfg.Schedules, &r.codeDeferred)
 	if err != nil {
 		return err
 	}
 
-	if k.cfg.File == "" && len(k.voices) == 0 {
-		err = k.tidy(ctx, new(Set)) // the empty owner covers declarations from before the application was named
+	if r.cfg.File == "" && len(r.sources) == 0 {
+		err = r.prune(ctx, new(DeclarationSet)) // the empty owner covers declarations from before the application was named
 	} else {
-		k.askSources(ctx)
-		applied := k.applyFiles(ctx)
-		k.node.Go(func(ctx context.Context) { k.followFiles(ctx, applied) })
+		r.pollSources(ctx)
+		applied := r.applyFiles(ctx)
+		r.node.Go(func(ctx context.Context) { r.watchFiles(ctx, applied) })
 	}
-	if err == nil && len(later) > 0 { // after an error Start may be called again
-		k.node.Go(func(ctx context.Context) { k.declareLater(ctx, later) })
+	if err == nil && len(deferred) > 0 { // after an error Start may be called again
+		r.node.Go(func(ctx context.Context) { r.retryDeferred(ctx, deferred) })
 	}
 	return err
 }
 
 // Problems describes the declarations that have not been applied.
-func (k *Keeper) Reasons() (reasons []string) {
-	if fault := k.fault.Load(); fault != nil {
-		reasons = append(reasons, fmt.Sprintf(message.ScheduleFilesRejected, (*fault).Error()))
+func (r *Reconciler) Problems() (reasons []string) {
+	if cause := r.filesErr.Load(); cause != nil {
+		reasons = append(reasons, fmt.Sprintf(message.ScheduleFilesRejected, (*cause).Error()))
 	}
-	if fault := k.unheard.Load(); fault != nil {
-		reasons = append(reasons, fmt.Sprintf(message.SchedulesUnchanged, (*fault).Error()))
+	if cause := r.sourcesErr.Load(); cause != nil {
+		reasons = append(reasons, fmt.Sprintf(message.SchedulesUnchanged, (*cause).Error()))
 	}
-	for _, held := range []*atomic.Pointer[error]{&k.codeHeld, &k.filesHeld} {
-		if fault := held.Load(); fault != nil {
-			reasons = append(reasons, fmt.Sprintf(message.DeclarationPending, (*fault).Error()))
+	for _, status := range []*atomic.Pointer[error]{&r.codeDeferred, &r.filesDeferred} {
+		if cause := status.Load(); cause != nil {
+			reasons = append(reasons, fmt.Sprintf(message.DeclarationPending, (*cause).Error()))
 		}
 	}
 	return reasons
 }
 
 // declareCalendars creates the declared calendars that do not exist yet.
-func (k *Keeper) declareCalendars(ctx context.Context) error {
-	if len(k.cfg.Calendars) == 0 {
+func (r *Reconciler) declareCalendars(ctx context.Context) error {
+	if len(r.cfg.Calendars) == 0 {
 		return nil
 	}
-	if err := k.node.Replica.AwaitAllWrites(ctx); err != nil { // the local state may be stale
+	if err := r.node.Replica.AwaitAllWrites(ctx); err != nil { // the local state may be stale
 		return err
 	}
 
-	for name, except := range k.cfg.Calendars {
-		var there bool
-		k.node.Replica.View(func(st *store.State) { there = st.Calendar(name) != nil })
-		if there {
+	for name, except := range r.cfg.Calendars {
+		var exists bool
+		r.node.Replica.View(func(st *store.State) { exists = st.Calendar(name) != nil })
+		if exists {
 			continue
 		}
 
 		put := &store.PutCalendar{Calendar: store.Calendar{Name: name, Except: except}}
-		if err := k.node.Replica.Call(ctx, store.Command{Kind: store.KindPutCalendar, Calendar: put}); err != nil {
+		if err := r.node.Replica.Call(ctx, store.Command{Kind: store.KindPutCalendar, Calendar: put}); err != nil {
 			return fmt.Errorf("calendar %q: %w", name, err)
 		}
 	}
@@ -125,110 +125,110 @@ func (k *Keeper) declareCalendars(ctx context.Context) error {
 
 // isRetryable reports whether a rejected definition may succeed unchanged: its
 // custom trigger is unavailable, or its tenant or the cluster is at capacity.
-func mayPass(err error) bool {
+func isRetryable(err error) bool {
 	_, busy := errors.AsType[*node.OverloadedError](err)
 	return node.IsTriggerUnavailable(err) || busy
 }
 
 // declareAll applies defs. It returns those that failed with a retryable error, and
 // records their errors in status.
-func (k *Keeper) declareAll(ctx context.Context, defs []*Definition, held *atomic.Pointer[error]) (later []*Definition, err error) {
-	patience := triggereval.Patience
-	var faults []error
+func (r *Reconciler) declareAll(ctx context.Context, defs []*Definition, status *atomic.Pointer[error]) (deferred []*Definition, err error) {
+	timeout := triggereval.Timeout
+	var errs []error
 	for _, d := range defs {
-		once := *d
-		once.Patience = patience
-		if err = k.declare(ctx, &once); err == nil {
+		attempt := *d
+		attempt.Timeout = timeout
+		if err = r.declare(ctx, &attempt); err == nil {
 			continue
 		}
 		if err = fmt.Errorf("schedule %q: %w", d.Schedule.ID, err); d.At.File != "" {
 			err = &schedfile.Error{Pos: d.At, Err: err}
 		}
-		if !mayPass(err) {
+		if !isRetryable(err) {
 			return nil, err
 		}
 
 		// Bound the total delay when many schedules share a hung trigger.
 		if errors.Is(err, dispatch.ErrSlow) {
-			patience = triggereval.Impatient(patience)
+			timeout = triggereval.ReduceTimeout(timeout)
 		}
-		later, faults = append(later, d), append(faults, err)
+		deferred, errs = append(deferred, d), append(errs, err)
 	}
-	k.hold(held, errors.Join(faults...))
-	return later, nil
+	r.recordDeferred(status, errors.Join(errs...))
+	return deferred, nil
 }
 
 // declare applies a declaration, unless it is unchanged since it was last declared.
-func (k *Keeper) declare(ctx context.Context, d *Definition) error {
-	once := *d
+func (r *Reconciler) declare(ctx context.Context, d *Definition) error {
+	attempt := *d
 	var stored *store.Schedule
-	k.node.Replica.View(func(st *store.State) { stored = st.Schedule(d.Schedule.ID) })
-	once.Declared = declarationSum(stored, &d.Schedule, d.Canary)
-	err := k.Put(ctx, &once)
-	if once.Canary != nil && errors.Is(err, store.ErrNotFound) { // a new schedule has no baseline for a canary
-		once.Canary = nil
-		err = k.Put(ctx, &once)
+	r.node.Replica.View(func(st *store.State) { stored = st.Schedule(d.Schedule.ID) })
+	attempt.Declared = declarationSum(stored, &d.Schedule, d.Canary)
+	err := r.Put(ctx, &attempt)
+	if attempt.Canary != nil && errors.Is(err, store.ErrNotFound) { // a new schedule has no baseline for a canary
+		attempt.Canary = nil
+		err = r.Put(ctx, &attempt)
 	}
 	if err != nil {
 		return err
 	}
 
-	var is *store.Schedule
-	k.node.Replica.View(func(st *store.State) { is = st.Schedule(d.Schedule.ID) })
+	var current *store.Schedule
+	r.node.Replica.View(func(st *store.State) { current = st.Schedule(d.Schedule.ID) })
 	switch {
-	case is == nil || is.Stands(&d.Schedule):
-	case is.App == d.Schedule.App && is.Gen > d.Schedule.Gen:
-		k.log.Warn("schedule stays as a later release has declared it: for an earlier one to count, give it a higher generation in WithApp",
-			keyScheduleID, d.Schedule.ID, keyVersion, is.Version)
-	case is.Declared == once.Declared:
-		k.log.Warn("schedule differs from its declaration: the later change is kept",
-			keyScheduleID, d.Schedule.ID, keyVersion, is.Version)
+	case current == nil || current.Stands(&d.Schedule):
+	case current.App == d.Schedule.App && current.Gen > d.Schedule.Gen:
+		r.log.Warn("schedule stays as a later release has declared it: for an earlier one to count, give it a higher generation in WithApp",
+			keyScheduleID, d.Schedule.ID, keyVersion, current.Version)
+	case current.Declared == attempt.Declared:
+		r.log.Warn("schedule differs from its declaration: the later change is kept",
+			keyScheduleID, d.Schedule.ID, keyVersion, current.Version)
 	}
-	if is != nil && d.Schedule.Paused && !is.Paused {
-		k.log.Warn("schedule is declared as paused and runs: only a new one is created so, PauseSchedule pauses this one", keyScheduleID, d.Schedule.ID)
+	if current != nil && d.Schedule.Paused && !current.Paused {
+		r.log.Warn("schedule is declared as paused and runs: only a new one is created so, PauseSchedule pauses this one", keyScheduleID, d.Schedule.ID)
 	}
 	return nil
 }
 
 // recordDeferred stores err in status, or clears it, and logs any change.
-func (k *Keeper) hold(held *atomic.Pointer[error], err error) {
-	last := held.Load()
+func (r *Reconciler) recordDeferred(status *atomic.Pointer[error], err error) {
+	last := status.Load()
 	if err == nil {
-		if held.Store(nil); last != nil {
-			k.log.Info("schedules that had to wait are in force")
+		if status.Store(nil); last != nil {
+			r.log.Info("schedules that had to wait are in force")
 		}
 		return
 	}
-	if held.Store(&err); last == nil || (*last).Error() != err.Error() {
-		k.log.Error("schedules are not in force yet, and are declared again later", keyError, err)
+	if status.Store(&err); last == nil || (*last).Error() != err.Error() {
+		r.log.Error("schedules are not in force yet, and are declared again later", keyError, err)
 	}
 }
 
 // Deferred declarations back off exponentially, as each retry may write to the log.
 const (
-	firstAgain = time.Second
-	lastAgain  = 30 * time.Second
+	minRetryDelay = time.Second
+	maxRetryDelay = 30 * time.Second
 )
 
 // retryDeferred retries declarations from code until all succeed or ctx is done.
-func (k *Keeper) declareLater(ctx context.Context, later []*Definition) {
-	pause := time.NewTimer(firstAgain)
+func (r *Reconciler) retryDeferred(ctx context.Context, deferred []*Definition) {
+	pause := time.NewTimer(minRetryDelay)
 	defer pause.Stop()
-	for next := firstAgain; ; next = min(2*next, lastAgain) {
+	for next := minRetryDelay; ; next = min(2*next, maxRetryDelay) {
 		select {
 		case <-ctx.Done():
 			return
 		case <-pause.C:
 		}
 
-		still, err := k.declareAll(ctx, later, &k.codeHeld)
+		remaining, err := r.declareAll(ctx, deferred, &r.codeDeferred)
 		switch {
 		case err != nil && ctx.Err() == nil:
-			k.hold(&k.codeHeld, err)
-		case err == nil && len(still) == 0:
+			r.recordDeferred(&r.codeDeferred, err)
+		case err == nil && len(remaining) == 0:
 			return
 		case err == nil:
-			later = still
+			deferred = remaining
 		}
 		pause.Reset(next)
 	}

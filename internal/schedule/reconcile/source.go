@@ -18,65 +18,65 @@ type Source struct {
 	Read func(ctx context.Context) ([]byte, error)
 }
 
-const askAgain = 10 * time.Second
+const sourcePollInterval = 10 * time.Second
 
 // A cachedSource is a Source with its last successful result.
-type voice struct {
+type cachedSource struct {
 	Source
-	said    []byte
-	changes int         // changes to data; 0 until first loaded
-	calling chan answer // result of the call in progress, if any
+	data     []byte
+	changes  int               // changes to data; 0 until first loaded
+	inFlight chan sourceResult // result of the call in progress, if any
 }
 
-type answer struct {
+type sourceResult struct {
 	data []byte
 	err  error
 }
 
-func voices(sources []Source) []*voice {
-	list := make([]*voice, len(sources))
+func newCachedSources(sources []Source) []*cachedSource {
+	list := make([]*cachedSource, len(sources))
 	for i, s := range sources {
-		list[i] = &voice{Source: s}
+		list[i] = &cachedSource{Source: s}
 	}
 	return list
 }
 
 // refreshSources calls the sources concurrently, with a timeout. A source that
 // fails keeps its previous data.
-func askAll(ctx context.Context, all []*voice) error {
-	ctx, cancel := context.WithTimeout(ctx, triggereval.Patience)
+func refreshSources(ctx context.Context, all []*cachedSource) error {
+	ctx, cancel := context.WithTimeout(ctx, triggereval.Timeout)
 	defer cancel()
 	for _, v := range all {
 		select {
-		case <-v.calling: // discard the stale result of a timed-out call
-			v.calling = nil
+		case <-v.inFlight: // discard the stale result of a timed-out call
+			v.inFlight = nil
 		default:
 		}
-		if v.calling == nil { // never call a hung source again
-			v.calling = make(chan answer, 1)
-			go func(to chan<- answer) { to <- v.call(ctx) }(v.calling) // abandoned if it hangs
+		if v.inFlight == nil { // never call a hung source again
+			v.inFlight = make(chan sourceResult, 1)
+			go func(to chan<- sourceResult) { to <- v.call(ctx) }(v.inFlight) // abandoned if it hangs
 		}
 	}
 
-	var faults []error
+	var errs []error
 	for _, v := range all {
-		var got answer
+		var got sourceResult
 		select {
-		case got = <-v.calling:
-			v.calling = nil
+		case got = <-v.inFlight:
+			v.inFlight = nil
 		case <-ctx.Done():
 			got.err = fmt.Errorf("it has not returned: %w", ctx.Err())
 		}
 		if got.err != nil {
-			faults = append(faults, fmt.Errorf("schedule source %q: %w", v.Name, got.err))
-		} else if v.changes == 0 || !bytes.Equal(v.said, got.data) {
-			v.said, v.changes = got.data, v.changes+1
+			errs = append(errs, fmt.Errorf("schedule source %q: %w", v.Name, got.err))
+		} else if v.changes == 0 || !bytes.Equal(v.data, got.data) {
+			v.data, v.changes = got.data, v.changes+1
 		}
 	}
-	return errors.Join(faults...)
+	return errors.Join(errs...)
 }
 
-func (v *voice) call(ctx context.Context) (a answer) {
+func (v *cachedSource) call(ctx context.Context) (a sourceResult) {
 	defer func() {
 		if p := recover(); p != nil {
 			a.err = fmt.Errorf("it panics: %v", p)
@@ -91,12 +91,12 @@ func (v *voice) call(ctx context.Context) (a answer) {
 }
 
 // anyUnloaded reports whether some source has never succeeded.
-func silent(all []*voice) bool {
-	return slices.ContainsFunc(all, func(v *voice) bool { return v.changes == 0 })
+func anyUnloaded(all []*cachedSource) bool {
+	return slices.ContainsFunc(all, func(v *cachedSource) bool { return v.changes == 0 })
 }
 
 // origins lists the file path and source names, for logging.
-func (c *Config) places() string {
+func (c *Config) origins() string {
 	var names []string
 	if c.File != "" {
 		names = append(names, c.File)

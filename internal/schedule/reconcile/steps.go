@@ -121,9 +121,9 @@ func (c *Config) step(written *schedfile.Step) (*Step, error) {
 
 	known := c.task(written.Task)
 	if s.From != "" {
-		known = &Task{Spec: known.Spec, Meta: known.Meta, Reads: readsAll} // the input is unknown until run time
+		known = &TaskDefaults{Spec: known.Spec, Meta: known.Meta, CheckInput: acceptAnyInput} // the input is unknown until run time
 	}
-	run, err := resolveRun(&written.Work, written.Task, known, nil)
+	run, err := resolveRun(&written.RunFields, written.Task, known, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -173,7 +173,7 @@ func (s *Steps) encode(written []*schedfile.Step) ([]byte, error) {
 }
 
 // checkTasks returns an error for the first unknown task that d uses.
-func (d *Definition) knowsTasks(known func(task string) bool) error {
+func (d *Definition) checkTasks(known func(task string) bool) error {
 	if task := d.Schedule.Spec.Task; task != StepsTask && !known(task) { // StepsTask is built in
 		return fmt.Errorf("%w %q", store.ErrUnknownTask, task)
 	}

@@ -89,7 +89,7 @@ func Custom(name string, params any) (store.Trigger, error) {
 }
 
 // CheckTrigger validates t, assuming that its calendars and custom trigger exist.
-func Trigger(t *store.Trigger) error {
+func CheckTrigger(t *store.Trigger) error {
 	every := time.Duration(t.Every)
 	interval := t.Kind == store.TriggerEvery || t.Kind == store.TriggerDelay
 	switch {
@@ -111,12 +111,12 @@ func Trigger(t *store.Trigger) error {
 		return fmt.Errorf("the start %v is not before the end %v: %w", instant(t.From), instant(t.Until), store.ErrInvalid)
 	}
 
-	_, err := triggereval.Compile(t, anywhere(""))
+	_, err := triggereval.Compile(t, stubEnv(""))
 	return err
 }
 
 // CheckFires rejects a cron expression that never matches.
-func Fires(rule *trigger.Rule, t *store.Trigger) error {
+func CheckFires(rule *trigger.Rule, t *store.Trigger) error {
 	if c := rule.Cron(); c != nil && c.Next(time.Unix(0, 0)).IsZero() {
 		return fmt.Errorf("cron %q never fires: %w", t.Expr, store.ErrInvalid)
 	}
@@ -124,19 +124,19 @@ func Fires(rule *trigger.Rule, t *store.Trigger) error {
 }
 
 // CheckFires rejects a cron expression that never matches, ignoring other errors.
-func (d *Definition) Fires() error {
-	if d.Refused {
+func (d *Definition) CheckFires() error {
+	if d.Invalid {
 		return nil
 	}
-	rule, err := triggereval.Compile(&d.Schedule.Trigger, anywhere(d.Schedule.ID))
+	rule, err := triggereval.Compile(&d.Schedule.Trigger, stubEnv(d.Schedule.ID))
 	if err != nil {
 		return nil //nolint:nilerr // reported by Check, or the zone exists on other nodes
 	}
-	return Fires(rule, &d.Schedule.Trigger)
+	return CheckFires(rule, &d.Schedule.Trigger)
 }
 
 // setDefaultZone sets the zone of a cron trigger that has none.
-func inZone(t *store.Trigger, id, zone string) {
+func setDefaultZone(t *store.Trigger, id, zone string) {
 	if zone == "" || t.Zone != "" {
 		return
 	}
@@ -149,15 +149,15 @@ func inZone(t *store.Trigger, id, zone string) {
 
 // stubEnv allows validation without a scheduler. Every calendar and custom trigger
 // exists in it, and is empty.
-func anywhere(id string) trigger.Env {
-	return trigger.Env{ID: id, Calendar: anyCalendar, Custom: func(string, []byte) (cron.Schedule, error) { return never{}, nil }}
+func stubEnv(id string) trigger.Env {
+	return trigger.Env{ID: id, Calendar: anyCalendar, Custom: func(string, []byte) (cron.Schedule, error) { return emptySchedule{}, nil }}
 }
 
 func anyCalendar(name string) *store.Calendar { return &store.Calendar{Name: name} }
 
-type never struct{}
+type emptySchedule struct{}
 
-func (never) Next(time.Time) time.Time { return time.Time{} }
+func (emptySchedule) Next(time.Time) time.Time { return time.Time{} }
 
 // instant converts Unix nanoseconds to UTC, and 0 to the zero Time.
 func instant(ns int64) time.Time {

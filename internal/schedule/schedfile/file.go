@@ -24,8 +24,8 @@ const MaxBytes = 4 << 20
 func Read(name string, limit int64) ([]byte, error) { return read(os.OpenFile, name, limit) }
 
 // ReadWithin is like Read, but rejects paths and symlinks that escape dir.
-func ReadWithin(folder, name string, limit int64) ([]byte, error) {
-	root, err := os.OpenRoot(folder)
+func ReadWithin(dir, name string, limit int64) ([]byte, error) {
+	root, err := os.OpenRoot(dir)
 	if err != nil {
 		return nil, err
 	}
@@ -81,7 +81,7 @@ type File struct {
 
 // A Schedule is an entry in a schedule file. Omitted fields are zero.
 type Schedule struct {
-	Work
+	RunFields
 	Steps []*Step // instead of a task
 
 	Custom                  *Custom
@@ -147,7 +147,7 @@ func Parse(name string, data []byte) (*File, error) {
 			}
 		},
 	})
-	if err := errors.Join(p.faults...); err != nil {
+	if err := errors.Join(p.errs...); err != nil {
 		return nil, err
 	}
 	return f, nil
@@ -159,7 +159,7 @@ func (p *parser) document(data []byte) (*yaml.Node, error) {
 		return nil, &Error{Pos: Pos{p.name, 1, 1}, Err: fmt.Errorf("the file has more than %d bytes", MaxBytes)}
 	}
 	if json.Valid(data) && utf8.Valid(data) { // encoding/json would replace invalid UTF-8; YAML rejects it
-		return newTree(data, true).value(""), nil
+		return newJSONNodeBuilder(data, true).value(""), nil
 	}
 	dec := yaml.NewDecoder(bytes.NewReader(data))
 	var doc, more yaml.Node
@@ -167,32 +167,32 @@ func (p *parser) document(data []byte) (*yaml.Node, error) {
 	case errors.Is(err, io.EOF):
 		return nil, &Error{Pos: Pos{p.name, 1, 1}, Err: errors.New("the file is empty")}
 	case err != nil:
-		return nil, p.syntax(err)
+		return nil, p.yamlSyntaxError(err)
 	}
 
 	switch err := dec.Decode(&more); {
 	case err == nil:
-		p.fault(&more, errors.New("a second document: only one is allowed"))
+		p.fail(&more, errors.New("a second document: only one is allowed"))
 	case !errors.Is(err, io.EOF):
-		return nil, p.syntax(err)
+		return nil, p.yamlSyntaxError(err)
 	}
 
 	// Check the expanded size before following any alias.
-	if p.weigh(&doc); len(p.faults) > 0 {
-		return nil, p.faults[0]
+	if p.expandedSize(&doc); len(p.errs) > 0 {
+		return nil, p.errs[0]
 	}
-	keepDays(&doc)
+	timestampsToStrings(&doc)
 	return doc.Content[0], nil
 }
 
 // timestampsToStrings keeps YAML from turning an input such as 2026-01-31 into
 // 2026-01-31T00:00:00Z.
-func keepDays(n *yaml.Node) {
+func timestampsToStrings(n *yaml.Node) {
 	if n.Tag == "!!timestamp" {
 		n.Tag = "!!str"
 	}
-	for _, kid := range n.Content {
-		keepDays(kid)
+	for _, child := range n.Content {
+		timestampsToStrings(child)
 	}
 }
 
@@ -201,19 +201,19 @@ type parser struct {
 	name    string
 	nulls   bool   // allow null fields
 	field   string // current top-level field of a schedule
-	faults  []error
+	errs    []error
 	anchors map[*yaml.Node]int // expanded size of each anchor
 	aliased int                // total expanded size of the aliases so far
 }
 
 func (p *parser) pos(n *yaml.Node) Pos { return Pos{p.name, n.Line, n.Column} }
 
-func (p *parser) fault(n *yaml.Node, err error) {
-	p.faults = append(p.faults, &Error{Pos: p.pos(n), Err: err, Field: p.field})
+func (p *parser) fail(n *yaml.Node, err error) {
+	p.errs = append(p.errs, &Error{Pos: p.pos(n), Err: err, Field: p.field})
 }
 
 // yamlSyntaxError extracts the line number from the YAML library's message.
-func (p *parser) syntax(err error) error {
+func (p *parser) yamlSyntaxError(err error) error {
 	at := Pos{p.name, 1, 1}
 	var rest string
 	if n, _ := fmt.Sscanf(err.Error(), "yaml: line %d: %s", &at.Line, &rest); n == 2 {
@@ -224,14 +224,14 @@ func (p *parser) syntax(err error) error {
 }
 
 // schedule parses an entry and checks that the required fields are present.
-func (p *parser) schedule(n *yaml.Node, wanted ...string) *Schedule {
+func (p *parser) schedule(n *yaml.Node, required ...string) *Schedule {
 	s := new(Schedule)
 	text := func(to *string) func(*yaml.Node) { return func(n *yaml.Node) { *to = p.text(n) } }
 	span := func(to *time.Duration) func(*yaml.Node) { return func(n *yaml.Node) { *to = p.duration(n) } }
 	count := func(to *int) func(*yaml.Node) { return func(n *yaml.Node) { *to = p.count(n) } }
 	moment := func(to *time.Time) func(*yaml.Node) { return func(n *yaml.Node) { *to = p.time(n) } }
 
-	p.work(n, &s.Work, map[string]func(*yaml.Node){
+	p.runFields(n, &s.RunFields, map[string]func(*yaml.Node){
 		"id": text(&s.ID), "cron": text(&s.Cron), "dialect": text(&s.Dialect), "zone": text(&s.Zone), "dst": text(&s.DST), "hash_key": text(&s.HashKey),
 		"every": span(&s.Every), "after": span(&s.After), "jitter": span(&s.Jitter), "start": moment(&s.Start), "end": moment(&s.End),
 		"overlap": text(&s.Overlap), "catch_up": text(&s.CatchUp), "catch_up_age": span(&s.CatchUpAge),
@@ -256,9 +256,9 @@ func (p *parser) schedule(n *yaml.Node, wanted ...string) *Schedule {
 			}
 		},
 	})
-	for _, name := range wanted {
+	for _, name := range required {
 		if !s.Has(name) && n.Kind == yaml.MappingNode && !(name == "task" && s.Has("steps")) {
-			p.fault(n, fmt.Errorf("the schedule has no %s", name))
+			p.fail(n, fmt.Errorf("the schedule has no %s", name))
 		}
 	}
 	return s
@@ -271,7 +271,7 @@ func (p *parser) custom(n *yaml.Node) *Custom {
 		"params": func(n *yaml.Node) { c.Params = p.json(n) },
 	})
 	if c.Name == "" {
-		p.fault(n, errors.New("the trigger has no name"))
+		p.fail(n, errors.New("the trigger has no name"))
 	}
 	return c
 }
@@ -285,7 +285,7 @@ func (p *parser) canary(n *yaml.Node) *Canary {
 		"runs":        func(n *yaml.Node) { c.Runs = p.count(n) },
 	})
 	if c.Share == 0 && n.Kind == yaml.MappingNode {
-		p.fault(n, errors.New("the trial has no share"))
+		p.fail(n, errors.New("the trial has no share"))
 	}
 	return c
 }
@@ -306,8 +306,8 @@ func (p *parser) except(n *yaml.Node) Except {
 
 // fields parses a mapping, rejecting unknown and duplicate keys.
 func (p *parser) fields(n *yaml.Node, known map[string]func(*yaml.Node)) {
-	if n = follow(n); n.Kind != yaml.MappingNode {
-		p.fault(n, errors.New("want a mapping"))
+	if n = resolveAlias(n); n.Kind != yaml.MappingNode {
+		p.fail(n, errors.New("want a mapping"))
 		return
 	}
 
@@ -318,9 +318,9 @@ func (p *parser) fields(n *yaml.Node, known map[string]func(*yaml.Node)) {
 
 		switch {
 		case read == nil:
-			p.fault(key, fmt.Errorf("unknown field %q", key.Value))
+			p.fail(key, fmt.Errorf("unknown field %q", key.Value))
 		case seen[key.Value]:
-			p.fault(key, fmt.Errorf("field %q comes twice", key.Value))
+			p.fail(key, fmt.Errorf("field %q comes twice", key.Value))
 		default:
 			read(value)
 		}
@@ -336,22 +336,22 @@ const (
 )
 
 // expandedSize estimates the size of n in bytes with all aliases expanded.
-func (p *parser) weigh(n *yaml.Node) int {
+func (p *parser) expandedSize(n *yaml.Node) int {
 	size := perValue + len(n.Value)
 	if n.Kind == yaml.AliasNode {
 		whole, closed := p.anchors[n.Alias]
 		p.aliased += whole
-		if !closed && len(p.faults) == 0 {
-			p.fault(n, errors.New("the alias refers to itself"))
+		if !closed && len(p.errs) == 0 {
+			p.fail(n, errors.New("the alias refers to itself"))
 		}
-		if p.aliased > maxAliased && len(p.faults) == 0 {
-			p.fault(n, fmt.Errorf("with its aliases written out, the file has more than %d bytes", maxAliased))
+		if p.aliased > maxAliased && len(p.errs) == 0 {
+			p.fail(n, fmt.Errorf("with its aliases written out, the file has more than %d bytes", maxAliased))
 		}
 		size += whole
 	}
 
-	for _, kid := range n.Content {
-		size = min(size+p.weigh(kid), maxAliased+1)
+	for _, child := range n.Content {
+		size = min(size+p.expandedSize(child), maxAliased+1)
 	}
 
 	if n.Anchor != "" {
@@ -360,7 +360,7 @@ func (p *parser) weigh(n *yaml.Node) int {
 	return size
 }
 
-func follow(n *yaml.Node) *yaml.Node {
+func resolveAlias(n *yaml.Node) *yaml.Node {
 	if n.Kind == yaml.AliasNode {
 		return n.Alias
 	}
@@ -368,8 +368,8 @@ func follow(n *yaml.Node) *yaml.Node {
 }
 
 func (p *parser) items(n *yaml.Node) []*yaml.Node {
-	if n = follow(n); n.Kind != yaml.SequenceNode {
-		p.fault(n, errors.New("want a list"))
+	if n = resolveAlias(n); n.Kind != yaml.SequenceNode {
+		p.fail(n, errors.New("want a list"))
 		return nil
 	}
 	return n.Content
@@ -384,23 +384,23 @@ func (p *parser) list(n *yaml.Node) (all []string) {
 }
 
 func (p *parser) text(n *yaml.Node) string {
-	if at := follow(n); at.Kind == yaml.ScalarNode && at.Tag != "!!null" {
+	if at := resolveAlias(n); at.Kind == yaml.ScalarNode && at.Tag != "!!null" {
 		return at.Value
 	}
-	p.fault(n, errors.New("want a text"))
+	p.fail(n, errors.New("want a text"))
 	return ""
 }
 
-func (p *parser) texts(n *yaml.Node) map[string]string {
+func (p *parser) stringMap(n *yaml.Node) map[string]string {
 	all := make(map[string]string)
-	if n = follow(n); n.Kind != yaml.MappingNode {
-		p.fault(n, errors.New("want a mapping"))
+	if n = resolveAlias(n); n.Kind != yaml.MappingNode {
+		p.fail(n, errors.New("want a mapping"))
 		return nil
 	}
 	for i := 0; i+1 < len(n.Content); i += 2 {
 		key := n.Content[i]
-		if _, twice := all[key.Value]; twice {
-			p.fault(key, fmt.Errorf("key %q comes twice", key.Value))
+		if _, duplicate := all[key.Value]; duplicate {
+			p.fail(key, fmt.Errorf("key %q comes twice", key.Value))
 		}
 		all[key.Value] = p.text(n.Content[i+1])
 	}
@@ -410,7 +410,7 @@ func (p *parser) texts(n *yaml.Node) map[string]string {
 func (p *parser) duration(n *yaml.Node) time.Duration {
 	d, err := time.ParseDuration(p.text(n))
 	if err != nil || d < 0 {
-		p.fault(n, fmt.Errorf("%q is not a duration such as 90s or 1h30m", follow(n).Value))
+		p.fail(n, fmt.Errorf("%q is not a duration such as 90s or 1h30m", resolveAlias(n).Value))
 	}
 	return d
 }
@@ -418,7 +418,7 @@ func (p *parser) duration(n *yaml.Node) time.Duration {
 func (p *parser) time(n *yaml.Node) time.Time {
 	t, err := time.Parse(time.RFC3339, p.text(n))
 	if err != nil {
-		p.fault(n, fmt.Errorf("%q is not a time such as 2026-01-31T09:00:00Z", follow(n).Value))
+		p.fail(n, fmt.Errorf("%q is not a time such as 2026-01-31T09:00:00Z", resolveAlias(n).Value))
 	}
 	return t
 }
@@ -426,7 +426,7 @@ func (p *parser) time(n *yaml.Node) time.Time {
 func (p *parser) count(n *yaml.Node) int {
 	v, err := strconv.ParseInt(p.text(n), 10, 32)
 	if err != nil || v < 0 {
-		p.fault(n, fmt.Errorf("%q is not a number from 0 to 2147483647", follow(n).Value))
+		p.fail(n, fmt.Errorf("%q is not a number from 0 to 2147483647", resolveAlias(n).Value))
 	}
 	return int(v)
 }
@@ -434,7 +434,7 @@ func (p *parser) count(n *yaml.Node) int {
 func (p *parser) number(n *yaml.Node, low, high float64) float64 {
 	v, err := strconv.ParseFloat(p.text(n), 64)
 	if err != nil || !(v >= low && v <= high) {
-		p.fault(n, fmt.Errorf("%q is not a number from %v to %v", follow(n).Value, low, high))
+		p.fail(n, fmt.Errorf("%q is not a number from %v to %v", resolveAlias(n).Value, low, high))
 	}
 	return v
 }
@@ -442,15 +442,15 @@ func (p *parser) number(n *yaml.Node, low, high float64) float64 {
 func (p *parser) share(n *yaml.Node) float64 {
 	v, err := strconv.ParseFloat(p.text(n), 64)
 	if err != nil || !(v >= 0.001 && v <= 1) {
-		p.fault(n, fmt.Errorf("%q is not a share from 0.001 to 1", follow(n).Value))
+		p.fail(n, fmt.Errorf("%q is not a share from 0.001 to 1", resolveAlias(n).Value))
 	}
 	return v
 }
 
 func (p *parser) flag(n *yaml.Node) bool {
 	var v bool
-	if err := follow(n).Decode(&v); err != nil {
-		p.fault(n, errors.New("want true or false"))
+	if err := resolveAlias(n).Decode(&v); err != nil {
+		p.fail(n, errors.New("want true or false"))
 	}
 	return v
 }
@@ -460,8 +460,8 @@ func (p *parser) json(n *yaml.Node) []byte {
 	if n.Tag == rawTag {
 		return []byte(n.Value)
 	}
-	if odd := changed(n); odd != nil {
-		p.fault(odd, fmt.Errorf("the number %s would become another one: write it in quotes", odd.Value))
+	if lossy := findLossyNumber(n); lossy != nil {
+		p.fail(lossy, fmt.Errorf("the number %s would become another one: write it in quotes", lossy.Value))
 		return nil
 	}
 	var v any
@@ -471,22 +471,22 @@ func (p *parser) json(n *yaml.Node) []byte {
 		data, err = json.Marshal(v)
 	}
 	if err != nil {
-		p.fault(n, fmt.Errorf("it has no JSON form: %w", err))
+		p.fail(n, fmt.Errorf("it has no JSON form: %w", err))
 	}
 	return data
 }
 
 // findLossyNumber returns a number that YAML would alter, or nil. YAML reads 0042
 // as 34 and 2026_01 as 202601, and rounds integers beyond 64 bits.
-func changed(n *yaml.Node) *yaml.Node {
-	n = follow(n)
+func findLossyNumber(n *yaml.Node) *yaml.Node {
+	n = resolveAlias(n)
 	whole := strings.Trim(n.Value, "-0123456789") == ""
 	if n.Tag == "!!int" && !json.Valid([]byte(n.Value)) || n.Tag == "!!float" && whole {
 		return n
 	}
-	for _, kid := range n.Content {
-		if odd := changed(kid); odd != nil {
-			return odd
+	for _, child := range n.Content {
+		if lossy := findLossyNumber(child); lossy != nil {
+			return lossy
 		}
 	}
 	return nil

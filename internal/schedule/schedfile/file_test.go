@@ -52,7 +52,7 @@ func TestParse_AcceptsEverySchemaField(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(f.Schedules) != 1 || len(f.Schedules[0].Places) != len(entry) || f.Owner == "" || f.Generation == 0 || !f.Prune {
+	if len(f.Schedules) != 1 || len(f.Schedules[0].Positions) != len(entry) || f.Owner == "" || f.Generation == 0 || !f.Prune {
 		t.Errorf("got %+v", f)
 	}
 	sc := f.Schedules[0]
@@ -65,7 +65,7 @@ func TestParse_AcceptsEverySchemaField(t *testing.T) {
 	if want := (schedfile.Canary{Share: 0.1, Failures: 1, MaxLatency: 30 * time.Second, Runs: 20}); sc.Canary == nil || *sc.Canary != want {
 		t.Errorf("canary %+v", sc.Canary)
 	}
-	if len(sc.Steps) != 1 || len(sc.Steps[0].Places) != len(step) || !sc.Steps[0].Undo || sc.Steps[0].From != "export" {
+	if len(sc.Steps) != 1 || len(sc.Steps[0].Positions) != len(step) || !sc.Steps[0].Undo || sc.Steps[0].From != "export" {
 		t.Errorf("steps %+v", sc.Steps)
 	}
 	if got, want := string(f.Schedules[0].Input), `{"to":["a@example.com"]}`; got != want {

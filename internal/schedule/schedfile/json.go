@@ -18,21 +18,21 @@ func ParseFields(name string, data []byte) (*Schedule, error) {
 	case len(data) > MaxBytes:
 		return nil, &Error{Pos: Pos{name, 1, 1}, Err: fmt.Errorf("they have more than %d bytes", MaxBytes)}
 	case !json.Valid(data):
-		return nil, p.notJSON(data)
+		return nil, p.jsonSyntaxError(data)
 	}
 
-	s := p.schedule(newTree(data, false).value(""))
-	if err := errors.Join(p.faults...); err != nil {
+	s := p.schedule(newJSONNodeBuilder(data, false).value(""))
+	if err := errors.Join(p.errs...); err != nil {
 		return nil, err
 	}
 	return s, nil
 }
 
 // jsonSyntaxError returns the syntax error in data, with its position.
-func (p *parser) notJSON(data []byte) error {
+func (p *parser) jsonSyntaxError(data []byte) error {
 	var none any
 	err := json.Unmarshal(data, &none)
-	t := &tree{data: data}
+	t := &jsonNodeBuilder{data: data}
 	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
 		t.moveTo(max(int(syntax.Offset)-1, 0))
 	}
@@ -41,7 +41,7 @@ func (p *parser) notJSON(data []byte) error {
 
 // A jsonNodeBuilder converts JSON to YAML nodes, so that both formats share a
 // parser. The YAML library itself rejects some valid JSON and rounds long numbers.
-type tree struct {
+type jsonNodeBuilder struct {
 	data []byte
 	dec  *json.Decoder
 	file bool // data is a file rather than a single schedule
@@ -50,14 +50,14 @@ type tree struct {
 }
 
 // newJSONNodeBuilder requires valid JSON.
-func newTree(data []byte, file bool) *tree {
-	t := &tree{data: data, dec: json.NewDecoder(bytes.NewReader(data)), file: file}
+func newJSONNodeBuilder(data []byte, file bool) *jsonNodeBuilder {
+	t := &jsonNodeBuilder{data: data, dec: json.NewDecoder(bytes.NewReader(data)), file: file}
 	t.dec.UseNumber()
 	return t
 }
 
 // moveTo advances the position to the given byte offset.
-func (t *tree) moveTo(at int) {
+func (t *jsonNodeBuilder) moveTo(at int) {
 	for ; t.at < at; t.at++ {
 		if t.data[t.at] == '\n' {
 			t.line, t.begin = t.line+1, t.at+1
@@ -71,16 +71,16 @@ const rawTag = "!json"
 // rawFields may hold any JSON value. Key order affects the definition's hash, so
 // ParseFields preserves it. In files, keys are sorted as for YAML, because a
 // generator may emit them in a different order each time.
-var raw = map[string]bool{".input": true, ".custom.params": true, ".steps[].input": true}
+var rawFields = map[string]bool{".input": true, ".custom.params": true, ".steps[].input": true}
 
 // value converts the next JSON value. path identifies its field.
-func (t *tree) value(path string) *yaml.Node {
+func (t *jsonNodeBuilder) value(path string) *yaml.Node {
 	start := int(t.dec.InputOffset())
 	start += len(t.data[start:]) - len(bytes.TrimLeft(t.data[start:], ":, \t\r\n"))
 	t.moveTo(start)
 	n := &yaml.Node{Kind: yaml.ScalarNode, Line: t.line + 1, Column: t.at - t.begin + 1}
 
-	if raw[strings.TrimPrefix(path, ".schedules[]")] {
+	if rawFields[strings.TrimPrefix(path, ".schedules[]")] {
 		var v any = new(json.RawMessage)
 		if t.file {
 			v = new(any)

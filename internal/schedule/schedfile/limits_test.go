@@ -33,21 +33,21 @@ func TestParse_LimitsAliasExpansion(t *testing.T) {
 }
 
 func TestReadWithin_StaysInDirectory(t *testing.T) {
-	outside, folder := t.TempDir(), t.TempDir()
-	for _, name := range []string{filepath.Join(outside, "secret"), filepath.Join(folder, "real")} {
+	outside, dir := t.TempDir(), t.TempDir()
+	for _, name := range []string{filepath.Join(outside, "secret"), filepath.Join(dir, "real")} {
 		if err := os.WriteFile(name, []byte("text"), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if err := os.Mkdir(filepath.Join(folder, "sub"), 0o700); err != nil {
+	if err := os.Mkdir(filepath.Join(dir, "sub"), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	for link, to := range map[string]string{"away": filepath.Join(outside, "secret"), "here": "real"} {
-		if err := os.Symlink(to, filepath.Join(folder, link)); err != nil {
+		if err := os.Symlink(to, filepath.Join(dir, link)); err != nil {
 			t.Skip("no symbolic links:", err)
 		}
 	}
-	rel, err := filepath.Rel(folder, filepath.Join(outside, "secret"))
+	rel, err := filepath.Rel(dir, filepath.Join(outside, "secret"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -55,7 +55,7 @@ func TestReadWithin_StaysInDirectory(t *testing.T) {
 		"real": true, "here": true, "sub/../real": true,
 		"away": false, rel: false, filepath.Join(outside, "secret"): false, "sub": false, "none": false,
 	} {
-		data, err := schedfile.ReadWithin(folder, name, 100)
+		data, err := schedfile.ReadWithin(dir, name, 100)
 		if (err == nil) != readable || readable && string(data) != "text" {
 			t.Errorf("%s: %q, %v", name, data, err)
 		}

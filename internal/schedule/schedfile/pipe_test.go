@@ -12,15 +12,15 @@ import (
 
 // Opening a FIFO without a writer normally blocks forever.
 func TestRead_RejectsFIFO(t *testing.T) {
-	folder := t.TempDir()
-	pipe := filepath.Join(folder, "pipe")
+	dir := t.TempDir()
+	pipe := filepath.Join(dir, "pipe")
 	if err := syscall.Mkfifo(pipe, 0o600); err != nil {
 		t.Skip("no pipes:", err)
 	}
 	if _, err := schedfile.Read(pipe, 100); err == nil {
 		t.Error("Read of a pipe: accepted")
 	}
-	if _, err := schedfile.ReadWithin(folder, "pipe", 100); err == nil {
+	if _, err := schedfile.ReadWithin(dir, "pipe", 100); err == nil {
 		t.Error("ReadWithin of a pipe: accepted")
 	}
 }

@@ -12,9 +12,9 @@ import (
 )
 
 // RunFields holds the task, input and run options of a schedule or step.
-type Work struct {
-	Pos    Pos
-	Places map[string]Pos // of each field's value
+type RunFields struct {
+	Pos       Pos
+	Positions map[string]Pos // of each field's value
 
 	Task    string
 	Input   []byte // JSON
@@ -23,7 +23,7 @@ type Work struct {
 
 // A Step is one step of a schedule's workflow.
 type Step struct {
-	Work
+	RunFields
 	Name                    string
 	From                    string   // step whose result is the input, if any
 	Needs                   []string // additional dependencies
@@ -31,21 +31,21 @@ type Step struct {
 }
 
 // Has reports whether a field is present, even as null.
-func (w *Work) Has(field string) bool {
-	_, ok := w.Places[field]
+func (w *RunFields) Has(field string) bool {
+	_, ok := w.Positions[field]
 	return ok
 }
 
 // At returns a field's position, or the entry's if the field is absent.
-func (w *Work) At(field string) Pos {
-	if p, ok := w.Places[field]; ok {
+func (w *RunFields) At(field string) Pos {
+	if p, ok := w.Positions[field]; ok {
 		return p
 	}
 	return w.Pos
 }
 
 // FieldError wraps err with a field's name and position. It returns nil for nil.
-func (w *Work) FieldError(field string, err error) error {
+func (w *RunFields) FieldError(field string, err error) error {
 	if err == nil {
 		return nil
 	}
@@ -53,8 +53,8 @@ func (w *Work) FieldError(field string, err error) error {
 }
 
 // runFields parses a mapping of the run fields and the given others.
-func (p *parser) work(n *yaml.Node, w *Work, others map[string]func(*yaml.Node)) {
-	w.Pos, w.Places, w.Options = p.pos(n), make(map[string]Pos), make(runspec.Values)
+func (p *parser) runFields(n *yaml.Node, w *RunFields, others map[string]func(*yaml.Node)) {
+	w.Pos, w.Positions, w.Options = p.pos(n), make(map[string]Pos), make(runspec.Values)
 	known := map[string]func(*yaml.Node){
 		"task":  func(n *yaml.Node) { w.Task = p.text(n) },
 		"input": func(n *yaml.Node) { w.Input = p.json(n) },
@@ -70,8 +70,8 @@ func (p *parser) work(n *yaml.Node, w *Work, others map[string]func(*yaml.Node))
 			if n.Style&(yaml.SingleQuotedStyle|yaml.DoubleQuotedStyle) != 0 {
 				at.Column++ // skip the opening quote
 			}
-			w.Places[name] = at
-			if p.nulls && follow(n).Tag == "!!null" {
+			w.Positions[name] = at
+			if p.nulls && resolveAlias(n).Tag == "!!null" {
 				w.Options[name] = nil // ignored unless it is a run option
 				return
 			}
@@ -86,7 +86,7 @@ func (p *parser) work(n *yaml.Node, w *Work, others map[string]func(*yaml.Node))
 
 func (p *parser) step(n *yaml.Node) *Step {
 	s := new(Step)
-	p.work(n, &s.Work, map[string]func(*yaml.Node){
+	p.runFields(n, &s.RunFields, map[string]func(*yaml.Node){
 		"name":     func(n *yaml.Node) { s.Name = p.text(n) },
 		"from":     func(n *yaml.Node) { s.From = p.text(n) },
 		"needs":    func(n *yaml.Node) { s.Needs = p.list(n) },
@@ -94,8 +94,8 @@ func (p *parser) step(n *yaml.Node) *Step {
 		"finally":  func(n *yaml.Node) { s.Finally = p.flag(n) },
 		"optional": func(n *yaml.Node) { s.Optional = p.flag(n) },
 	})
-	if follow(n).Kind == yaml.MappingNode && (s.Name == "" || s.Task == "") {
-		p.fault(n, errors.New("a step has a name and a task"))
+	if resolveAlias(n).Kind == yaml.MappingNode && (s.Name == "" || s.Task == "") {
+		p.fail(n, errors.New("a step has a name and a task"))
 	}
 	return s
 }
@@ -106,10 +106,10 @@ type nodeDecoder struct {
 	n *yaml.Node
 }
 
-func (d nodeDecoder) Is(keyword string) bool           { return follow(d.n).Value == keyword }
+func (d nodeDecoder) Is(keyword string) bool           { return resolveAlias(d.n).Value == keyword }
 func (d nodeDecoder) Text() string                     { return d.p.text(d.n) }
 func (d nodeDecoder) Bool() bool                       { return d.p.flag(d.n) }
 func (d nodeDecoder) Count() int                       { return d.p.count(d.n) }
 func (d nodeDecoder) Duration() time.Duration          { return d.p.duration(d.n) }
 func (d nodeDecoder) Number(low, high float64) float64 { return d.p.number(d.n, low, high) }
-func (d nodeDecoder) StringMap() map[string]string     { return d.p.texts(d.n) }
+func (d nodeDecoder) StringMap() map[string]string     { return d.p.stringMap(d.n) }

@@ -52,17 +52,17 @@ func (r *Rule) exclude(x *store.Exclusion, env *Env) error {
 		if x.Length <= 0 {
 			return fmt.Errorf("excluded window %q: length %v", x.Expr, time.Duration(x.Length))
 		}
-		r.except = append(r.except, windows{expr, time.Duration(x.Length)})
+		r.except = append(r.except, excludedWindow{expr, time.Duration(x.Length)})
 	case len(x.ICS) > 0:
-		a, err := env.Cache.agenda(x.ICS, r.Location())
+		a, err := env.Cache.calendar(x.ICS, r.Location())
 		if err != nil {
 			return err
 		}
 		r.except = append(r.except, a)
 	case len(x.Days) > 0:
-		r.except = append(r.except, days(x.Days))
+		r.except = append(r.except, excludedDays(x.Days))
 	default:
-		r.except = append(r.except, spans(x.Spans))
+		r.except = append(r.except, excludedSpans(x.Spans))
 	}
 	return nil
 }
@@ -71,9 +71,9 @@ func (r *Rule) exclude(x *store.Exclusion, env *Env) error {
 const windowDialect = cron.Standard&^(cron.Every|cron.Hashed|cron.ZonePrefix) | cron.DialectVersion<<24
 
 // excludedDays is a sorted list of local dates, as returned by [DayOf].
-type days []int32
+type excludedDays []int32
 
-func (d days) until(t time.Time) time.Time {
+func (d excludedDays) until(t time.Time) time.Time {
 	if _, found := slices.BinarySearch(d, DayOf(t)); !found {
 		return time.Time{}
 	}
@@ -88,9 +88,9 @@ func DayOf(t time.Time) int32 {
 }
 
 // excludedSpans is a list of half-open ranges, sorted by start.
-type spans []store.Span
+type excludedSpans []store.Span
 
-func (s spans) until(t time.Time) time.Time {
+func (s excludedSpans) until(t time.Time) time.Time {
 	at := t.UnixNano()
 	end := int64(0)
 	for _, span := range s[:sort.Search(len(s), func(i int) bool { return s[i].From > at })] {
@@ -107,16 +107,16 @@ func (s spans) until(t time.Time) time.Time {
 // An excludedWindow starts whenever an expression matches. Its length is in local
 // time, so a weekend ends at midnight despite a DST transition, and both passes of
 // a repeated hour are excluded.
-type windows struct {
+type excludedWindow struct {
 	expr   *cron.Expr // in UTC; evaluated on local times
 	length time.Duration
 }
 
-func (w windows) until(t time.Time) time.Time {
+func (w excludedWindow) until(t time.Time) time.Time {
 	_, offset := t.Zone()
-	shown := t.Add(time.Duration(offset) * time.Second)
-	from := w.expr.Prev(shown.Add(time.Nanosecond))
-	left := from.Add(w.length).Sub(shown)
+	local := t.Add(time.Duration(offset) * time.Second)
+	from := w.expr.Prev(local.Add(time.Nanosecond))
+	left := from.Add(w.length).Sub(local)
 	if from.IsZero() || left <= 0 {
 		return time.Time{}
 	}

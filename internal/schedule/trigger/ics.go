@@ -17,39 +17,39 @@ import (
 
 // These limits keep the expansion of a calendar year to tens of milliseconds.
 const (
-	MaxICS    = 256 << 10 // bytes
-	maxEvents = 5000
-	maxYearly = 20_000  // occurrences per year
-	maxYear   = 1 << 18 // days examined to expand one year
-	maxCounts = 1 << 20 // days examined to resolve all COUNT rules
+	MaxICS         = 256 << 10 // bytes
+	maxEvents      = 5000
+	maxOccurrences = 20_000  // occurrences per year
+	maxYearSteps   = 1 << 18 // days examined to expand one year
+	maxCountSteps  = 1 << 20 // days examined to resolve all COUNT rules
 )
 
 // An icsEvent is a VEVENT resolved in a time zone.
-type event struct {
+type icsEvent struct {
 	from, to time.Time
 	days     int         // length of an all-day event, or 0
 	rule     *recurrence // nil if it does not recur
 	until    time.Time   // UNTIL, or zero
 	added    []time.Time // RDATE
-	without  []int64     // EXDATE: Unix seconds, sorted
+	excluded []int64     // EXDATE: Unix seconds, sorted
 }
 
 // An ICSError describes an invalid iCalendar file.
 type ICSError struct {
 	Event int    // 1-based index, or 0 for the whole file
-	What  string // never quotes the file
+	Msg   string // never quotes the file
 	Cause error  // optional; may quote the file
 }
 
 // Redacted returns the error without any of the file's contents.
-func (e *ICSError) Bare() error { return &ICSError{Event: e.Event, What: e.What} }
+func (e *ICSError) Redacted() error { return &ICSError{Event: e.Event, Msg: e.Msg} }
 
 func (e *ICSError) Error() string {
 	text := "iCalendar file: "
 	if e.Event > 0 {
 		text += fmt.Sprintf("event %d: ", e.Event)
 	}
-	text += e.What
+	text += e.Msg
 	if e.Cause != nil {
 		text += ": " + e.Cause.Error()
 	}
@@ -58,18 +58,18 @@ func (e *ICSError) Error() string {
 
 // parseICS parses an iCalendar file's events. It recovers from panics, which the
 // library raises on some truncated lines.
-func parseICS(data []byte, zone *time.Location) (events []event, fault *ICSError) {
+func parseICS(data []byte, zone *time.Location) (events []icsEvent, icsErr *ICSError) {
 	defer func() {
 		if p := recover(); p != nil {
-			events, fault = nil, &ICSError{What: "it is damaged", Cause: fmt.Errorf("%v", p)}
+			events, icsErr = nil, &ICSError{Msg: "it is damaged", Cause: fmt.Errorf("%v", p)}
 		}
 	}()
 
 	if len(data) > MaxICS {
-		return nil, &ICSError{What: fmt.Sprintf("it has %d bytes, at most %d are read", len(data), MaxICS)}
+		return nil, &ICSError{Msg: fmt.Sprintf("it has %d bytes, at most %d are read", len(data), MaxICS)}
 	}
 
-	var all cost
+	var all expansionCost
 	dec := ical.NewDecoder(bytes.NewReader(data))
 	for {
 		cal, err := dec.Decode()
@@ -77,62 +77,62 @@ func parseICS(data []byte, zone *time.Location) (events []event, fault *ICSError
 			break
 		}
 		if err != nil {
-			return nil, &ICSError{What: "it cannot be read", Cause: err}
+			return nil, &ICSError{Msg: "it cannot be read", Cause: err}
 		}
 
 		for _, e := range cal.Events() {
-			ev, fault := newEvent(e, zone, &all)
-			if fault == nil {
-				fault = all.check()
+			ev, icsErr := newEvent(e, zone, &all)
+			if icsErr == nil {
+				icsErr = all.check()
 			}
-			if fault != nil {
-				fault.Event = len(events) + 1
-				return nil, fault
+			if icsErr != nil {
+				icsErr.Event = len(events) + 1
+				return nil, icsErr
 			}
 			if events = append(events, ev); len(events) > maxEvents {
-				return nil, &ICSError{What: fmt.Sprintf("it has more than %d events", maxEvents)}
+				return nil, &ICSError{Msg: fmt.Sprintf("it has more than %d events", maxEvents)}
 			}
 		}
 	}
 
 	if len(events) == 0 {
-		return nil, &ICSError{What: "it has no events"}
+		return nil, &ICSError{Msg: "it has no events"}
 	}
 	return events, nil
 }
 
 // expansionCost tracks the work needed to expand a file's events.
-type cost struct {
-	yearly int // occurrences per year
-	year   int // days examined per year
-	counts int // days examined to resolve COUNT rules
+type expansionCost struct {
+	occurrences int // occurrences per year
+	yearSteps   int // days examined per year
+	countSteps  int // days examined to resolve COUNT rules
 }
 
-func (c *cost) check() *ICSError {
+func (c *expansionCost) check() *ICSError {
 	switch {
-	case c.yearly > maxYearly:
-		return &ICSError{What: fmt.Sprintf("with it the events take place more than %d times a year", maxYearly)}
-	case c.year > maxYear:
-		return &ICSError{What: "with it there are more recurrences than can be followed: name their months and days (BYMONTH, BYMONTHDAY)"}
-	case c.counts > maxCounts:
-		return &ICSError{What: "with it there are more recurrences with a COUNT than can be followed: use UNTIL"}
+	case c.occurrences > maxOccurrences:
+		return &ICSError{Msg: fmt.Sprintf("with it the events take place more than %d times a year", maxOccurrences)}
+	case c.yearSteps > maxYearSteps:
+		return &ICSError{Msg: "with it there are more recurrences than can be followed: name their months and days (BYMONTH, BYMONTHDAY)"}
+	case c.countSteps > maxCountSteps:
+		return &ICSError{Msg: "with it there are more recurrences with a COUNT than can be followed: use UNTIL"}
 	}
 	return nil
 }
 
 // newEvent parses an event and adds its cost to all.
-func newEvent(e ical.Event, zone *time.Location, all *cost) (ev event, fault *ICSError) {
+func newEvent(e ical.Event, zone *time.Location, all *expansionCost) (ev icsEvent, icsErr *ICSError) {
 	var err error
 
 	start := e.Props.Get(ical.PropDateTimeStart)
 	if start == nil {
-		return ev, &ICSError{What: "it has no DTSTART"}
+		return ev, &ICSError{Msg: "it has no DTSTART"}
 	}
 	if ev.from, err = e.DateTimeStart(zone); err != nil {
-		return ev, &ICSError{What: "its DTSTART cannot be read", Cause: err}
+		return ev, &ICSError{Msg: "its DTSTART cannot be read", Cause: err}
 	}
 	if ev.to, err = e.DateTimeEnd(zone); err != nil {
-		return ev, &ICSError{What: "its end cannot be read", Cause: err}
+		return ev, &ICSError{Msg: "its end cannot be read", Cause: err}
 	}
 
 	// An all-day event without an end lasts one day.
@@ -149,25 +149,25 @@ func newEvent(e ical.Event, zone *time.Location, all *cost) (ev event, fault *IC
 	switch {
 	case zone != time.UTC:
 	case !ev.to.After(ev.from):
-		return ev, &ICSError{What: "it does not end after it begins"}
+		return ev, &ICSError{Msg: "it does not end after it begins"}
 	case ev.from.Year() < 1970 || ev.to.Year() > 2199:
-		return ev, &ICSError{What: "it is not within the years 1970 to 2199"}
+		return ev, &ICSError{Msg: "it is not within the years 1970 to 2199"}
 	}
-	if ev.without, ev.added, fault = otherDates(e, zone); fault != nil {
-		return ev, fault
+	if ev.excluded, ev.added, icsErr = otherDates(e, zone); icsErr != nil {
+		return ev, icsErr
 	}
 
-	all.yearly += len(ev.added)
+	all.occurrences += len(ev.added)
 	if rule := e.Props.Get(ical.PropRecurrenceRule); rule != nil {
-		fault = ev.recur(rule.Value, all)
+		icsErr = ev.setRecurrence(rule.Value, all)
 	}
-	return ev, fault
+	return ev, icsErr
 }
 
 // setRecurrence parses an RRULE and adds its cost to all.
-func (ev *event) recur(text string, all *cost) *ICSError {
-	if tooFine(text) {
-		return &ICSError{What: "it recurs more often than daily", Cause: errors.New(text)}
+func (ev *icsEvent) setRecurrence(text string, all *expansionCost) *ICSError {
+	if isSubDaily(text) {
+		return &ICSError{Msg: "it recurs more often than daily", Cause: errors.New(text)}
 	}
 
 	o, err := rrule.StrToROptionInLocation(text, ev.from.Location())
@@ -177,11 +177,11 @@ func (ev *event) recur(text string, all *cost) *ICSError {
 
 	switch {
 	case err != nil:
-		return &ICSError{What: "its RRULE cannot be read", Cause: fmt.Errorf("%q: %w", text, err)}
+		return &ICSError{Msg: "its RRULE cannot be read", Cause: fmt.Errorf("%q: %w", text, err)}
 	case len(o.Byeaster) > 0:
-		return &ICSError{What: "it recurs by Easter, which is not of iCalendar"}
+		return &ICSError{Msg: "it recurs by Easter, which is not of iCalendar"}
 	case ev.to.Sub(ev.from) > 366*24*time.Hour:
-		return &ICSError{What: "it recurs, and lasts longer than a year"}
+		return &ICSError{Msg: "it recurs, and lasts longer than a year"}
 	}
 
 	r := newRecurrence(*o, dateOf(ev.from))
@@ -190,23 +190,23 @@ func (ev *event) recur(text string, all *cost) *ICSError {
 	// Estimate the yearly cost from the first year.
 	year := *r
 	year.first, _ = r.period(0)
-	year.walk(year.first, year.first+365, func(date) bool { all.yearly++; return true })
-	all.year += year.steps
+	year.walk(year.first, year.first+365, func(epochDay) bool { all.occurrences++; return true })
+	all.yearSteps += year.steps
 
 	if left := o.Count; left > 0 {
-		r.walk(r.first, r.last, func(d date) bool {
+		r.walk(r.first, r.last, func(d epochDay) bool {
 			if left--; left == 0 {
 				r.last = d
 			}
-			return left > 0 && all.counts+r.steps <= maxCounts
+			return left > 0 && all.countSteps+r.steps <= maxCountSteps
 		})
-		all.counts += r.steps
+		all.countSteps += r.steps
 	}
 	return nil
 }
 
 // otherDates parses EXDATE and RDATE.
-func otherDates(e ical.Event, zone *time.Location) (without []int64, added []time.Time, fault *ICSError) {
+func otherDates(e ical.Event, zone *time.Location) (excluded []int64, added []time.Time, icsErr *ICSError) {
 	for _, name := range []string{ical.PropExceptionDates, ical.PropRecurrenceDates} {
 		for _, prop := range e.Props[name] {
 			for value := range strings.SplitSeq(prop.Value, ",") {
@@ -215,22 +215,22 @@ func otherDates(e ical.Event, zone *time.Location) (without []int64, added []tim
 				at, err := one.DateTime(zone)
 				switch {
 				case err != nil:
-					return nil, nil, &ICSError{What: "its " + name + " cannot be read", Cause: err}
+					return nil, nil, &ICSError{Msg: "its " + name + " cannot be read", Cause: err}
 				case name == ical.PropRecurrenceDates:
 					added = append(added, at)
 				default:
-					without = append(without, at.Unix())
+					excluded = append(excluded, at.Unix())
 				}
 			}
 		}
 	}
 
-	slices.Sort(without)
-	return without, added, nil
+	slices.Sort(excluded)
+	return excluded, added, nil
 }
 
 // isSubDaily reports whether an RRULE uses hours, minutes or seconds.
-func tooFine(rule string) bool {
+func isSubDaily(rule string) bool {
 	for part := range strings.SplitSeq(strings.ToUpper(rule), ";") {
 		switch freq, is := strings.CutPrefix(part, "FREQ="); {
 		case is && (freq == "SECONDLY" || freq == "MINUTELY" || freq == "HOURLY"),
@@ -242,59 +242,59 @@ func tooFine(rule string) bool {
 }
 
 // A timeRange is the half-open range [from, to).
-type stretch struct{ from, to time.Time }
+type timeRange struct{ from, to time.Time }
 
 // A Cache shares expanded iCalendar files between rules with the same file and
 // zone. The zero value is ready to use, and a nil Cache disables caching. It is
 // safe for concurrent use.
 type Cache struct {
-	mu      sync.Mutex
-	agendas map[agendaKey]*agenda
+	mu        sync.Mutex
+	calendars map[cacheKey]*icsCalendar
 }
 
-type agendaKey struct {
+type cacheKey struct {
 	first *byte // identifies the data, which is immutable
 	size  int
 	zone  *time.Location
 }
 
-const maxAgendas = 256
+const maxCachedCalendars = 256
 
-func (c *Cache) agenda(ics []byte, zone *time.Location) (*agenda, error) {
-	key := agendaKey{&ics[0], len(ics), zone}
+func (c *Cache) calendar(ics []byte, zone *time.Location) (*icsCalendar, error) {
+	key := cacheKey{&ics[0], len(ics), zone}
 	if c != nil {
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		if a := c.agendas[key]; a != nil {
+		if a := c.calendars[key]; a != nil {
 			return a, nil
 		}
 	}
 
-	events, fault := parseICS(ics, zone)
-	if fault != nil {
-		return nil, fault
+	events, icsErr := parseICS(ics, zone)
+	if icsErr != nil {
+		return nil, icsErr
 	}
 
-	a := &agenda{events: events, years: make(map[int][]stretch)}
+	a := &icsCalendar{events: events, years: make(map[int][]timeRange)}
 	if c != nil {
-		if c.agendas == nil || len(c.agendas) >= maxAgendas {
-			c.agendas = make(map[agendaKey]*agenda)
+		if c.calendars == nil || len(c.calendars) >= maxCachedCalendars {
+			c.calendars = make(map[cacheKey]*icsCalendar)
 		}
-		c.agendas[key] = a
+		c.calendars[key] = a
 	}
 	return a, nil
 }
 
 // An icsCalendar expands events into time ranges on demand, one year at a time. It
 // is safe for concurrent use.
-type agenda struct {
-	events []event
+type icsCalendar struct {
+	events []icsEvent
 
-	mu    sync.Mutex        // guards years
-	years map[int][]stretch // sorted, merged ranges that overlap each UTC year
+	mu    sync.Mutex          // guards years
+	years map[int][]timeRange // sorted, merged ranges that overlap each UTC year
 }
 
-func (a *agenda) until(t time.Time) time.Time {
+func (a *icsCalendar) until(t time.Time) time.Time {
 	list := a.year(t.UTC().Year())
 	i := sort.Search(len(list), func(i int) bool { return list[i].from.After(t) })
 	if i > 0 && list[i-1].to.After(t) {
@@ -303,32 +303,32 @@ func (a *agenda) until(t time.Time) time.Time {
 	return time.Time{}
 }
 
-const maxYears = 16
+const maxCachedYears = 16
 
-func (a *agenda) year(y int) []stretch {
+func (a *icsCalendar) year(y int) []timeRange {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	list, laid := a.years[y]
-	if !laid {
-		if len(a.years) >= maxYears {
+	list, cached := a.years[y]
+	if !cached {
+		if len(a.years) >= maxCachedYears {
 			clear(a.years)
 		}
-		list = a.lay(y)
+		list = a.expand(y)
 		a.years[y] = list
 	}
 	return list
 }
 
-func (a *agenda) lay(y int) []stretch {
+func (a *icsCalendar) expand(y int) []timeRange {
 	low, high := time.Date(y, 1, 1, 0, 0, 0, 0, time.UTC), time.Date(y+1, 1, 1, 0, 0, 0, 0, time.UTC)
-	var all []stretch
+	var all []timeRange
 	for i := range a.events {
 		all = a.events[i].between(all, low, high)
 	}
-	slices.SortFunc(all, func(x, y stretch) int { return x.from.Compare(y.from) })
+	slices.SortFunc(all, func(x, y timeRange) int { return x.from.Compare(y.from) })
 
 	// Merge adjacent ranges, so that the end of one is never excluded.
-	var merged []stretch
+	var merged []timeRange
 	for _, s := range all {
 		if n := len(merged) - 1; n >= 0 && !s.from.After(merged[n].to) {
 			if s.to.After(merged[n].to) {
@@ -357,16 +357,16 @@ func dayStart(midnight time.Time, days int) time.Time {
 var lastTime = time.Date(2199, 12, 31, 0, 0, 0, 0, time.UTC)
 
 // between appends the occurrences that overlap [low, high).
-func (ev *event) between(all []stretch, low, high time.Time) []stretch {
+func (ev *icsEvent) between(all []timeRange, low, high time.Time) []timeRange {
 	length := ev.to.Sub(ev.from)
 
 	put := func(begin, end time.Time) {
 		if end.After(low) && begin.Before(high) && end.After(begin) {
-			all = append(all, stretch{begin, end})
+			all = append(all, timeRange{begin, end})
 		}
 	}
 	add := func(begin time.Time) {
-		if _, not := slices.BinarySearch(ev.without, begin.Unix()); not {
+		if _, skip := slices.BinarySearch(ev.excluded, begin.Unix()); skip {
 			return
 		}
 		if ev.days > 0 {
@@ -399,7 +399,7 @@ func (ev *event) between(all []stretch, low, high time.Time) []stretch {
 		hour, minute, second = 0, 0, 0 // DST may have skipped the first midnight
 	}
 	zone := ev.from.Location()
-	ev.rule.walk(dateOf(low.Add(-length))-2, dateOf(high)+1, func(d date) bool {
+	ev.rule.walk(dateOf(low.Add(-length))-2, dateOf(high)+1, func(d epochDay) bool {
 		y, m, day := d.utc().Date()
 		begin := time.Date(y, m, day, hour, minute, second, 0, zone)
 		if ev.until.IsZero() || !begin.After(ev.until) {

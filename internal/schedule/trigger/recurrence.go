@@ -12,33 +12,33 @@ import (
 // up to the year 9999 if nothing matches.
 type recurrence struct {
 	rrule.ROption
-	first, last date // inclusive bounds
-	steps       int  // days examined so far
+	first, last epochDay // inclusive bounds
+	steps       int      // days examined so far
 }
 
 // An epochDay is a date in days since 1970-01-01.
-type date int64
+type epochDay int64
 
-func dateOf(t time.Time) date {
+func dateOf(t time.Time) epochDay {
 	y, m, d := t.Date()
 	return dateAt(y, m, d)
 }
 
-func dateAt(y int, m time.Month, d int) date {
-	return date(time.Date(y, m, d, 0, 0, 0, 0, time.UTC).Unix() / 86_400)
+func dateAt(y int, m time.Month, d int) epochDay {
+	return epochDay(time.Date(y, m, d, 0, 0, 0, 0, time.UTC).Unix() / 86_400)
 }
 
-func (d date) utc() time.Time { return time.Unix(int64(d)*86_400, 0).UTC() }
+func (d epochDay) utc() time.Time { return time.Unix(int64(d)*86_400, 0).UTC() }
 
 // weekday returns 0 for Monday, as in rrule-go.
-func (d date) weekday() int { return int((d%7 + 10) % 7) }
+func (d epochDay) weekday() int { return int((d%7 + 10) % 7) }
 
 // maxInterval exceeds the number of supported days.
-const longest = 1 << 20
+const maxInterval = 1 << 20
 
-func newRecurrence(o rrule.ROption, first date) *recurrence {
+func newRecurrence(o rrule.ROption, first epochDay) *recurrence {
 	r := &recurrence{ROption: o, first: first, last: dateOf(lastTime)}
-	r.Interval = min(max(r.Interval, 1), longest)
+	r.Interval = min(max(r.Interval, 1), maxInterval)
 	if len(r.Byweekno)+len(r.Byyearday)+len(r.Bymonthday)+len(r.Byweekday) > 0 {
 		return r
 	}
@@ -61,7 +61,7 @@ func newRecurrence(o rrule.ROption, first date) *recurrence {
 }
 
 // period returns the half-open range of the nth active year, month, week or day.
-func (r *recurrence) period(n int) (from, to date) {
+func (r *recurrence) period(n int) (from, to epochDay) {
 	n *= r.Interval
 	y, m, _ := r.first.utc().Date()
 	switch r.Freq {
@@ -70,15 +70,15 @@ func (r *recurrence) period(n int) (from, to date) {
 	case rrule.MONTHLY:
 		return dateAt(y, m+time.Month(n), 1), dateAt(y, m+time.Month(n+1), 1)
 	case rrule.WEEKLY:
-		from = r.first - date((r.first.weekday()-r.Wkst.Day()+7)%7) + date(7*n)
+		from = r.first - epochDay((r.first.weekday()-r.Wkst.Day()+7)%7) + epochDay(7*n)
 		return from, from + 7
 	default:
-		return r.first + date(n), r.first + date(n+1)
+		return r.first + epochDay(n), r.first + epochDay(n+1)
 	}
 }
 
 // periodIndex returns the last period that starts by d. It requires d >= r.first.
-func (r *recurrence) number(d date) int {
+func (r *recurrence) periodIndex(d epochDay) int {
 	y, m, _ := r.first.utc().Date()
 	now := d.utc()
 	n := int(d - r.first)
@@ -97,14 +97,14 @@ func (r *recurrence) number(d date) int {
 }
 
 // walk calls visit for each occurrence in [from, to], in order, until it returns false.
-func (r *recurrence) walk(from, to date, visit func(date) bool) {
+func (r *recurrence) walk(from, to epochDay, visit func(epochDay) bool) {
 	from, to = max(from, r.first), min(to, r.last)
 	if from > to {
 		return
 	}
 
-	var days []date
-	for n := r.number(from); ; n++ {
+	var days []epochDay
+	for n := r.periodIndex(from); ; n++ {
 		begin, end := r.period(n)
 		if begin > to {
 			return
@@ -125,7 +125,7 @@ func (r *recurrence) walk(from, to date, visit func(date) bool) {
 }
 
 // days appends the matching days in [from, to).
-func (r *recurrence) days(days []date, from, to date) []date {
+func (r *recurrence) days(days []epochDay, from, to epochDay) []epochDay {
 	for d := from; d < to; d++ {
 		r.steps++
 		t := d.utc()
@@ -134,15 +134,15 @@ func (r *recurrence) days(days []date, from, to date) []date {
 
 		// Most rules match one day of one month, so skip ahead where possible.
 		if len(r.Bymonth) > 0 && !slices.Contains(r.Bymonth, int(m)) || len(r.Bymonthday) == 1 && 0 < r.Bymonthday[0] && r.Bymonthday[0] < day {
-			d += date(month - day)
+			d += epochDay(month - day)
 			continue
 		}
 		if len(r.Bymonthday) == 1 && r.Bymonthday[0] > day {
-			d += date(min(r.Bymonthday[0], month+1) - day - 1)
+			d += epochDay(min(r.Bymonthday[0], month+1) - day - 1)
 			continue
 		}
 
-		if named(r.Bymonthday, day, month) && (len(r.Byyearday) == 0 || named(r.Byyearday, t.YearDay(), year)) &&
+		if matchesOrdinal(r.Bymonthday, day, month) && (len(r.Byyearday) == 0 || matchesOrdinal(r.Byyearday, t.YearDay(), year)) &&
 			(len(r.Byweekno) == 0 || r.inWeek(d)) && (len(r.Byweekday) == 0 || r.onWeekday(d, t, month, year)) {
 			days = append(days, d)
 		}
@@ -165,21 +165,21 @@ func lengths(y int, m time.Month) (month, year int) {
 
 // matchesOrdinal reports whether list selects the nth of total items. Negative
 // entries count from the end, and an empty list selects everything.
-func named(list []int, n, of int) bool {
-	return len(list) == 0 || slices.Contains(list, n) || slices.Contains(list, n-of-1)
+func matchesOrdinal(list []int, n, total int) bool {
+	return len(list) == 0 || slices.Contains(list, n) || slices.Contains(list, n-total-1)
 }
 
 // onWeekday reports whether d matches BYDAY.
-func (r *recurrence) onWeekday(d date, t time.Time, month, year int) bool {
-	n, of := t.Day(), month
+func (r *recurrence) onWeekday(d epochDay, t time.Time, month, year int) bool {
+	n, total := t.Day(), month
 	if r.Freq == rrule.YEARLY && len(r.Bymonth) == 0 {
-		n, of = t.YearDay(), year
+		n, total = t.YearDay(), year
 	}
 	for _, w := range r.Byweekday {
 		if w.Day() != d.weekday() {
 			continue
 		}
-		if w.N() == 0 || r.Freq > rrule.MONTHLY || w.N() == (n-1)/7+1 || w.N() == -((of-n)/7+1) {
+		if w.N() == 0 || r.Freq > rrule.MONTHLY || w.N() == (n-1)/7+1 || w.N() == -((total-n)/7+1) {
 			return true
 		}
 	}
@@ -188,9 +188,9 @@ func (r *recurrence) onWeekday(d date, t time.Time, month, year int) bool {
 
 // inWeek reports whether d matches BYWEEKNO. A week belongs to the year that
 // contains most of its days.
-func (r *recurrence) inWeek(d date) bool {
-	middle := (d - date((d.weekday()-r.Wkst.Day()+7)%7) + 3).utc()
+func (r *recurrence) inWeek(d epochDay) bool {
+	middle := (d - epochDay((d.weekday()-r.Wkst.Day()+7)%7) + 3).utc()
 	last := dateAt(middle.Year(), 12, 28) // always in the last week
-	last += 3 - date((last.weekday()-r.Wkst.Day()+7)%7)
-	return named(r.Byweekno, (middle.YearDay()-1)/7+1, (last.utc().YearDay()-1)/7+1)
+	last += 3 - epochDay((last.weekday()-r.Wkst.Day()+7)%7)
+	return matchesOrdinal(r.Byweekno, (middle.YearDay()-1)/7+1, (last.utc().YearDay()-1)/7+1)
 }

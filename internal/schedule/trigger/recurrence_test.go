@@ -69,7 +69,7 @@ func TestRecurrence_MatchesRRuleLibrary(t *testing.T) {
 		for _, at := range rule.Between(from, to, true) {
 			want = append(want, at.Format(time.DateOnly))
 		}
-		newRecurrence(o, dateOf(begin)).walk(dateOf(from), dateOf(to), func(d date) bool {
+		newRecurrence(o, dateOf(begin)).walk(dateOf(from), dateOf(to), func(d epochDay) bool {
 			got = append(got, d.utc().Format(time.DateOnly))
 			return true
 		})
@@ -80,7 +80,7 @@ func TestRecurrence_MatchesRRuleLibrary(t *testing.T) {
 }
 
 // largestFile returns a maximum-size file of events that start in 1970.
-func fullest(rule string) []byte {
+func largestFile(rule string) []byte {
 	var b strings.Builder
 	b.WriteString("BEGIN:VCALENDAR\r\nVERSION:2.0\r\nPRODID:x\r\n")
 	one := "BEGIN:VEVENT\r\nUID:1\r\nDTSTART:19700101T000000Z\r\nDURATION:PT1H\r\nRRULE:" + rule + "\r\nEND:VEVENT\r\n"
@@ -93,13 +93,13 @@ func fullest(rule string) []byte {
 
 // Expanding such a file from its start date would take seconds.
 func TestICS_BoundsExpansionCost(t *testing.T) {
-	for rule, refused := range map[string]bool{
+	for rule, wantErr := range map[string]bool{
 		"FREQ=YEARLY": false, "FREQ=YEARLY;INTERVAL=2": false, "FREQ=YEARLY;BYMONTH=2;BYMONTHDAY=30": false, "FREQ=DAILY;BYMONTH=2;BYMONTHDAY=30": true,
 		"FREQ=YEARLY;COUNT=20": false, "FREQ=WEEKLY;INTERVAL=52": false, "FREQ=YEARLY;BYMONTH=5;BYDAY=-1MO": false,
 		"FREQ=YEARLY;BYDAY=-1MO": true, "FREQ=YEARLY;COUNT=200": true, "FREQ=DAILY": true, "FREQ=WEEKLY": true, "FREQ=YEARLY;INTERVAL=2;BYDAY=MO": true, "FREQ=DAILY;BYMONTH=1;BYMONTHDAY=1;COUNT=200": true,
 	} {
-		a, err := new(Cache).agenda(fullest(rule), time.UTC)
-		if refused != (err != nil) {
+		a, err := new(Cache).calendar(largestFile(rule), time.UTC)
+		if wantErr != (err != nil) {
 			t.Errorf("%s: %v", rule, err)
 		}
 		if err != nil {
@@ -113,18 +113,18 @@ func TestICS_BoundsExpansionCost(t *testing.T) {
 		}
 		before := steps()
 		a.until(time.Date(2026, 7, 1, 0, 0, 0, 0, time.UTC))
-		if n := steps() - before; n > 2*maxYear {
+		if n := steps() - before; n > 2*maxYearSteps {
 			t.Errorf("%s: examined %d days for one year", rule, n)
 		}
 	}
 }
 
-func BenchmarkAgenda(b *testing.B) {
+func BenchmarkICSCalendar(b *testing.B) {
 	for _, rule := range []string{"FREQ=YEARLY", "FREQ=YEARLY;COUNT=20", "FREQ=YEARLY;BYMONTH=5;BYDAY=-1MO"} {
-		file := fullest(rule)
+		file := largestFile(rule)
 		b.Run(rule, func(b *testing.B) {
 			for b.Loop() {
-				a, err := (*Cache)(nil).agenda(file, time.UTC)
+				a, err := (*Cache)(nil).calendar(file, time.UTC)
 				if err != nil {
 					b.Fatal(err)
 				}

@@ -34,12 +34,12 @@ type Env struct {
 // A Rule is a compiled trigger. Its ticks are in ns on the trigger's clock. It is
 // safe for concurrent use if its custom trigger is.
 type Rule struct {
-	data   *store.Trigger
-	loc    *time.Location
-	cron   *cron.Expr
-	custom cron.Schedule
-	fault  func() error // custom's Err method, if any
-	except []exclusion
+	data      *store.Trigger
+	loc       *time.Location
+	cron      *cron.Expr
+	custom    cron.Schedule
+	customErr func() error // custom's Err method, if any
+	except    []exclusion
 }
 
 // Compile returns the rule for t, which it retains. Errors include [ErrUnknown] and
@@ -79,8 +79,8 @@ func Compile(t *store.Trigger, env Env) (*Rule, error) {
 		if err != nil {
 			return nil, err
 		}
-		if may, ok := custom.(interface{ Err() error }); ok {
-			r.fault = may.Err
+		if fallible, ok := custom.(interface{ Err() error }); ok {
+			r.customErr = fallible.Err
 		}
 		r.custom = cron.Adapt(custom)
 	default:
@@ -136,10 +136,10 @@ func Location(t *store.Trigger, id string) (*time.Location, error) {
 // Err returns the custom trigger's failure, if any. Check it after a search: once
 // the trigger has failed, Next returns 0 and Last finds no later ticks.
 func (r *Rule) Err() error {
-	if r.fault == nil {
+	if r.customErr == nil {
 		return nil
 	}
-	return r.fault()
+	return r.customErr()
 }
 
 // Cron returns the cron expression, or nil for other kinds of trigger.

@@ -257,24 +257,24 @@ func TestLast_AgreesWithNext(t *testing.T) {
 }
 
 func TestLast_CostIsIndependentOfTickCount(t *testing.T) {
-	asked := 0
-	custom := func(string, []byte) (cron.Schedule, error) { return counting{&asked}, nil }
+	calls := 0
+	custom := func(string, []byte) (cron.Schedule, error) { return countingTrigger{&calls}, nil }
 	r := compile(t, &store.Trigger{Kind: store.TriggerCustom, Name: "x"}, trigger.Env{Custom: custom})
 	from := instant("2024-01-01 00:00")
 	at := from + int64(50*365*24*time.Hour)
 	if got := r.Last(r.Next(from), at); got != at {
 		t.Errorf("got %v", time.Unix(0, got).UTC())
 	}
-	if asked > 200 {
-		t.Errorf("Next called %d times, want at most 200", asked)
+	if calls > 200 {
+		t.Errorf("Next called %d times, want at most 200", calls)
 	}
 }
 
 // A countingTrigger ticks every second and counts calls.
-type counting struct{ asked *int }
+type countingTrigger struct{ calls *int }
 
-func (c counting) Next(after time.Time) time.Time {
-	*c.asked++
+func (c countingTrigger) Next(after time.Time) time.Time {
+	*c.calls++
 	return after.Truncate(time.Second).Add(time.Second)
 }
 

@@ -15,35 +15,35 @@ import (
 )
 
 // Timeout limits the wait for a custom trigger.
-const Patience = 5 * time.Second
+const Timeout = 5 * time.Second
 
 // resultTTL is how long the result of a timed-out call is cached for a retry.
-const keepAnswer = time.Minute
+const resultTTL = time.Minute
 
 // A callGroup runs each trigger call in a goroutine, which is abandoned if it
 // hangs. Each schedule has at most one call for the dispatcher and one for previews
 // in flight; further calls wait.
-type calls struct {
+type callGroup struct {
 	mu      sync.Mutex // guards running
-	running map[callKey]*call
+	running map[callKey]*triggerCall
 }
 
 type callKey struct {
 	schedule string
-	query    bool
+	preview  bool
 }
 
 // A triggerCall is in flight, or has a result that has not been collected.
-type call struct {
-	question *dispatch.Query // nil for a preview
-	began    time.Time
-	waiting  int           // callers awaiting the result; guarded by callGroup.mu
-	done     chan struct{} // closed once the fields below are set
-	answer   dispatch.QueryResult
-	err      error
+type triggerCall struct {
+	query   *dispatch.Query // nil for a preview
+	began   time.Time
+	waiting int           // callers awaiting the result; guarded by callGroup.mu
+	done    chan struct{} // closed once the fields below are set
+	result  dispatch.QueryResult
+	err     error
 }
 
-func (c *call) over() bool {
+func (c *triggerCall) finished() bool {
 	select {
 	case <-c.done:
 		return true
@@ -55,38 +55,38 @@ func (c *call) over() bool {
 // do runs f, or shares the result of a pending call for an equivalent query. It
 // returns [dispatch.ErrSlow] once timeout has passed, the call has run for
 // [Timeout], or done is closed. A panic in f becomes a [*worker.PanicError].
-func (c *calls) do(done <-chan struct{}, patience time.Duration, key callKey, q *dispatch.Query, f func() (dispatch.QueryResult, error)) (dispatch.QueryResult, error) {
-	for end := time.Now().Add(patience); ; {
+func (c *callGroup) do(done <-chan struct{}, timeout time.Duration, key callKey, q *dispatch.Query, f func() (dispatch.QueryResult, error)) (dispatch.QueryResult, error) {
+	for end := time.Now().Add(timeout); ; {
 		e, mine := c.enter(key, q, f)
-		over := e.wait(done, time.Until(end))
+		finished := e.wait(done, time.Until(end))
 		c.mu.Lock()
 		if mine {
 			e.waiting--
 		}
-		if over && c.running[key] == e {
+		if finished && c.running[key] == e {
 			delete(c.running, key)
 		}
 		c.mu.Unlock()
 		switch {
-		case !over:
+		case !finished:
 			return dispatch.QueryResult{}, dispatch.ErrSlow
 		case mine:
-			return e.answer, e.err
+			return e.result, e.err
 		}
 	}
 }
 
 // enter starts or finds the call for key, and reports whether its result is for q.
-func (c *calls) enter(key callKey, q *dispatch.Query, f func() (dispatch.QueryResult, error)) (e *call, mine bool) {
+func (c *callGroup) enter(key callKey, q *dispatch.Query, f func() (dispatch.QueryResult, error)) (e *triggerCall, mine bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	e = c.running[key]
 	switch {
 	case e == nil:
-		e = &call{question: q, began: time.Now(), done: make(chan struct{}), err: errLeft}
+		e = &triggerCall{query: q, began: time.Now(), done: make(chan struct{}), err: errGoexit}
 		c.running[key] = e
 		go c.run(key, e, f) // abandoned if it hangs
-	case q == nil || !same(e.question, q):
+	case q == nil || !equivalent(e.query, q):
 		return e, false
 	}
 	e.waiting++
@@ -94,34 +94,34 @@ func (c *calls) enter(key callKey, q *dispatch.Query, f func() (dispatch.QueryRe
 }
 
 // wait reports whether the call finished in time.
-func (c *call) wait(done <-chan struct{}, patience time.Duration) bool {
-	left := time.NewTimer(min(patience, Patience-time.Since(c.began)))
+func (c *triggerCall) wait(done <-chan struct{}, timeout time.Duration) bool {
+	left := time.NewTimer(min(timeout, Timeout-time.Since(c.began)))
 	defer left.Stop()
 	select {
 	case <-c.done:
 	case <-left.C:
 	case <-done:
 	}
-	return c.over()
+	return c.finished()
 }
 
-func (c *calls) run(key callKey, e *call, f func() (dispatch.QueryResult, error)) {
+func (c *callGroup) run(key callKey, e *triggerCall, f func() (dispatch.QueryResult, error)) {
 	defer func() {
 		if v := recover(); v != nil {
-			e.err = &panicked{panicked: worker.PanicError{Value: v, Stack: debug.Stack()}}
+			e.err = &triggerPanic{err: worker.PanicError{Value: v, Stack: debug.Stack()}}
 		}
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		close(e.done)
 		if e.waiting == 0 {
-			time.AfterFunc(keepAnswer, func() { c.drop(key, e) })
+			time.AfterFunc(resultTTL, func() { c.drop(key, e) })
 		}
 	}()
-	e.answer, e.err = f()
+	e.result, e.err = f()
 }
 
 // drop removes e, unless it has been replaced.
-func (c *calls) drop(key callKey, e *call) {
+func (c *callGroup) drop(key callKey, e *triggerCall) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.running[key] == e {
@@ -130,40 +130,40 @@ func (c *calls) drop(key callKey, e *call) {
 }
 
 // busy reports whether a call for a different query is in flight.
-func (c *calls) hangs(key callKey, q *dispatch.Query) bool {
+func (c *callGroup) busy(key callKey, q *dispatch.Query) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	e := c.running[key]
-	return e != nil && !e.over() && !same(e.question, q)
+	return e != nil && !e.finished() && !equivalent(e.query, q)
 }
 
 // equivalent reports whether a's result is also valid for the later query b.
-func same(a, b *dispatch.Query) bool {
+func equivalent(a, b *dispatch.Query) bool {
 	x, y := a.Schedule, b.Schedule
 	return a.Kind == b.Kind && a.Excluded == b.Excluded && a.Now <= b.Now && x.Number == y.Number && x.Version == y.Version && x.Next == y.Next && x.Pause == y.Pause &&
 		slices.Equal(x.Decided, y.Decided) && slices.Equal(x.Waiting, y.Waiting) &&
 		store.SameTrigger(&x.Trigger, &y.Trigger) // its calendars may have changed
 }
 
-var errLeft = errors.New("it has left its goroutine")
+var errGoexit = errors.New("it has left its goroutine")
 
 // A triggerPanic wraps a [*worker.PanicError]. The stack appears only in logs.
-type panicked struct {
-	node     string // "" if local
-	panicked worker.PanicError
+type triggerPanic struct {
+	node string // "" if local
+	err  worker.PanicError
 }
 
-func (p *panicked) Error() string {
-	text := fmt.Sprintf("it panics: %v", p.panicked.Value)
+func (p *triggerPanic) Error() string {
+	text := fmt.Sprintf("it panics: %v", p.err.Value)
 	if p.node != "" {
 		text = fmt.Sprintf("node %q: %s", p.node, text)
 	}
 	return text
 }
 
-func (p *panicked) Unwrap() error { return &p.panicked }
+func (p *triggerPanic) Unwrap() error { return &p.err }
 
 // LogValue implements [slog.LogValuer].
-func (p *panicked) LogValue() slog.Value {
-	return slog.StringValue(p.Error() + "\n\n" + string(p.panicked.Stack))
+func (p *triggerPanic) LogValue() slog.Value {
+	return slog.StringValue(p.Error() + "\n\n" + string(p.err.Stack))
 }

@@ -19,8 +19,8 @@ type Config struct {
 	Calendars *trigger.Cache
 	Peers     func() []string // the other nodes
 	// CallPeer sends a request to another node's [Evaluator.Handle].
-	Ask  func(ctx context.Context, node string, asked *Question) (*Reply, error)
-	Told func(*dispatch.Query, dispatch.QueryResult, error)
+	CallPeer func(ctx context.Context, node string, req *Request) (*Response, error)
+	OnResult func(*dispatch.Query, dispatch.QueryResult, error)
 }
 
 // A Func builds a custom trigger from its parameters.
@@ -37,34 +37,34 @@ var (
 )
 
 // peerTimeout limits a peer's request, leaving part of [Timeout] for the round trip.
-const replyTime = 4 * time.Second
+const peerTimeout = 4 * time.Second
 
 // An Evaluator calls local and remote custom triggers. It is safe for concurrent use.
-type Asker struct {
+type Evaluator struct {
 	cfg   Config
-	calls calls
+	calls callGroup
 	ctx   context.Context //nolint:containedctx // parent of all evaluations; set by Start
 	stop  context.CancelFunc
 	work  sync.WaitGroup // excludes the trigger calls, which may never return
 
-	mu    sync.Mutex // guards the fields below
-	near  queue
-	far   queue             // separate, so that an unreachable node cannot block local triggers
-	homes map[string]string // node that last evaluated each trigger
+	mu     sync.Mutex // guards the fields below
+	local  queryQueue
+	remote queryQueue        // separate, so that an unreachable node cannot block local triggers
+	hosts  map[string]string // node that last evaluated each trigger
 }
 
 // New returns an Evaluator. Only previews work before [Evaluator.Start].
-func New(cfg Config) *Asker {
-	return &Asker{cfg: cfg, calls: calls{running: make(map[callKey]*call)}, homes: make(map[string]string)}
+func New(cfg Config) *Evaluator {
+	return &Evaluator{cfg: cfg, calls: callGroup{running: make(map[callKey]*triggerCall)}, hosts: make(map[string]string)}
 }
 
 // Start enables evaluation until [Evaluator.Close]. It ignores ctx's cancellation.
-func (a *Asker) Start(ctx context.Context) {
+func (a *Evaluator) Start(ctx context.Context) {
 	a.ctx, a.stop = context.WithCancel(context.WithoutCancel(ctx))
 }
 
 // Close cancels pending queries and waits for the workers to exit.
-func (a *Asker) Close() {
+func (a *Evaluator) Close() {
 	a.mu.Lock()
 	if a.stop != nil {
 		a.stop()
@@ -74,189 +74,189 @@ func (a *Asker) Close() {
 }
 
 // A queryQueue is a FIFO of pending queries.
-type queue struct {
-	questions []*dispatch.Query
-	askers    int // goroutines serving the queue
+type queryQueue struct {
+	queries []*dispatch.Query
+	workers int // goroutines serving the queue
 }
 
 // maxWorkers limits each queue's concurrency. A node serves at most 1024 concurrent
 // requests per peer.
-const maxAskers = 128
+const maxWorkers = 128
 
 // Begin evaluates q asynchronously and passes the result to OnResult.
-func (a *Asker) Begin(q *dispatch.Query) {
+func (a *Evaluator) Begin(q *dispatch.Query) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.ctx.Err() != nil {
 		return
 	}
-	w := &a.far
+	w := &a.remote
 	if a.cfg.Trigger(q.Schedule.Trigger.Name) != nil {
-		w = &a.near
+		w = &a.local
 	}
-	w.questions = append(w.questions, q)
-	if w.askers < maxAskers {
-		w.askers++
+	w.queries = append(w.queries, q)
+	if w.workers < maxWorkers {
+		w.workers++
 		a.work.Go(func() { a.serve(w) })
 	}
 }
 
 // serve evaluates queries until the queue is empty.
-func (a *Asker) serve(w *queue) {
+func (a *Evaluator) serve(w *queryQueue) {
 	for q := a.next(w); q != nil; q = a.next(w) {
-		ctx, cancel := context.WithTimeout(a.ctx, Patience)
-		answer, err := a.ask(ctx, q)
+		ctx, cancel := context.WithTimeout(a.ctx, Timeout)
+		result, err := a.evaluate(ctx, q)
 		cancel()
-		a.cfg.Told(q, answer, err)
+		a.cfg.OnResult(q, result, err)
 	}
 }
 
 // next pops a query, or returns nil if the worker should exit.
-func (a *Asker) next(w *queue) *dispatch.Query {
+func (a *Evaluator) next(w *queryQueue) *dispatch.Query {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if len(w.questions) == 0 || a.ctx.Err() != nil {
-		w.questions = nil
-		w.askers--
+	if len(w.queries) == 0 || a.ctx.Err() != nil {
+		w.queries = nil
+		w.workers--
 		return nil
 	}
-	q := w.questions[0]
-	w.questions = w.questions[1:]
+	q := w.queries[0]
+	w.queries = w.queries[1:]
 	return q
 }
 
 // First returns the first tick of a new schedule. It fails with [ErrUnavailable],
 // [ErrMissing], the context's error or the trigger's own error.
-func (a *Asker) First(ctx context.Context, q *dispatch.Query, patience time.Duration) (int64, error) {
-	bounded, cancel := context.WithTimeout(ctx, patience)
+func (a *Evaluator) First(ctx context.Context, q *dispatch.Query, timeout time.Duration) (int64, error) {
+	bounded, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	for {
-		answer, err := a.ask(bounded, q)
+		result, err := a.evaluate(bounded, q)
 		switch {
 		case err != nil && ctx.Err() != nil:
 			return 0, ctx.Err()
 		case err != nil:
-			return 0, unavailable(q.Schedule.Trigger.Name, err)
-		case answer.Next == 0 || answer.Next > q.Now: // otherwise the result is stale
-			return answer.Next, nil
+			return 0, wrapError(q.Schedule.Trigger.Name, err)
+		case result.Next == 0 || result.Next > q.Now: // otherwise the result is stale
+			return result.Next, nil
 		}
 	}
 }
 
 // evaluate runs q locally if the trigger is registered here, and otherwise on a
 // peer. If an earlier local call for the schedule is stuck, it tries both.
-func (a *Asker) ask(ctx context.Context, q *dispatch.Query) (dispatch.QueryResult, error) {
+func (a *Evaluator) evaluate(ctx context.Context, q *dispatch.Query) (dispatch.QueryResult, error) {
 	name := q.Schedule.Trigger.Name
-	here := func(ctx context.Context) (dispatch.QueryResult, error) { return a.here(ctx, q) }
+	local := func(ctx context.Context) (dispatch.QueryResult, error) { return a.evalLocal(ctx, q) }
 
 	if a.cfg.Trigger(name) != nil {
-		if !a.calls.hangs(callKey{schedule: q.Schedule.ID}, q) {
-			return here(ctx)
+		if !a.calls.busy(callKey{schedule: q.Schedule.ID}, q) {
+			return local(ctx)
 		}
-		return anyOf(ctx, append(a.others(q, name), here))
+		return firstSuccess(ctx, append(a.peerCalls(q, name), local))
 	}
 
 	a.mu.Lock()
-	home := a.homes[name]
+	host := a.hosts[name]
 	a.mu.Unlock()
-	if home != "" {
-		answer, err := a.there(ctx, q, home)
-		if ranked(err) >= slow {
-			return answer, err
+	if host != "" {
+		result, err := a.evalRemote(ctx, q, host)
+		if rankOf(err) >= rankSlow {
+			return result, err
 		}
-		a.settle(name, "") // no longer available there
+		a.setHost(name, "") // no longer available there
 	}
 
-	answer, err := anyOf(ctx, a.others(q, name))
-	if ranked(err) <= unreachable {
+	result, err := firstSuccess(ctx, a.peerCalls(q, name))
+	if rankOf(err) <= rankUnreachable {
 		err = fmt.Errorf("no node that can be asked has it: %w", err)
 	}
-	return answer, err
+	return result, err
 }
 
 // setHost caches the node that has a trigger. "" clears the entry.
-func (a *Asker) settle(name, node string) {
+func (a *Evaluator) setHost(name, node string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.homes[name] = node; node == "" {
-		delete(a.homes, name)
+	if a.hosts[name] = node; node == "" {
+		delete(a.hosts, name)
 	}
 }
 
 // peerCalls returns one evalFunc per peer.
-func (a *Asker) others(q *dispatch.Query, name string) (list []asker) {
+func (a *Evaluator) peerCalls(q *dispatch.Query, name string) (list []evalFunc) {
 	for _, id := range a.cfg.Peers() {
 		list = append(list, func(ctx context.Context) (dispatch.QueryResult, error) {
-			answer, err := a.there(ctx, q, id)
+			result, err := a.evalRemote(ctx, q, id)
 			if err == nil {
-				a.settle(name, id)
+				a.setHost(name, id)
 			}
-			return answer, err
+			return result, err
 		})
 	}
 	return list
 }
 
-func (a *Asker) there(ctx context.Context, q *dispatch.Query, node string) (dispatch.QueryResult, error) {
+func (a *Evaluator) evalRemote(ctx context.Context, q *dispatch.Query, node string) (dispatch.QueryResult, error) {
 	var none dispatch.QueryResult
-	asked, err := encodeQuestion(q)
+	req, err := encodeRequest(q)
 	if err != nil {
 		return none, err
 	}
-	told, err := a.cfg.Ask(ctx, node, asked)
+	resp, err := a.cfg.CallPeer(ctx, node, req)
 	switch {
 	case err != nil && ctx.Err() != nil:
 		return none, fmt.Errorf("node %q: %w", node, dispatch.ErrSlow)
 	case err != nil:
 		return none, fmt.Errorf("%w %q: %w", errUnreachable, node, err)
 	}
-	return decodeAnswer(told, node)
+	return decodeResponse(resp, node)
 }
 
-func (a *Asker) here(ctx context.Context, q *dispatch.Query) (dispatch.QueryResult, error) {
-	return a.calls.do(ctx.Done(), Patience, callKey{schedule: q.Schedule.ID}, q, func() (answer dispatch.QueryResult, err error) {
+func (a *Evaluator) evalLocal(ctx context.Context, q *dispatch.Query) (dispatch.QueryResult, error) {
+	return a.calls.do(ctx.Done(), Timeout, callKey{schedule: q.Schedule.ID}, q, func() (result dispatch.QueryResult, err error) {
 		rule, err := trigger.Compile(&q.Schedule.Trigger, trigger.Env{ID: q.Schedule.ID, Cache: a.cfg.Calendars, Custom: a.custom})
 		if err != nil {
-			return answer, err
+			return result, err
 		}
 		return q.Evaluate(rule), nil
 	})
 }
 
-func (a *Asker) custom(name string, params []byte) (cron.Schedule, error) {
-	return a.make(name, params)
+func (a *Evaluator) custom(name string, params []byte) (cron.Schedule, error) {
+	return a.build(name, params)
 }
 
 // An evalFunc evaluates a query on one node.
-type asker func(ctx context.Context) (dispatch.QueryResult, error)
+type evalFunc func(ctx context.Context) (dispatch.QueryResult, error)
 
 // firstSuccess runs funcs concurrently and returns the first successful result, or
 // else the highest-ranked error.
-func anyOf(ctx context.Context, askers []asker) (dispatch.QueryResult, error) {
+func firstSuccess(ctx context.Context, funcs []evalFunc) (dispatch.QueryResult, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	type outcome struct {
 		result dispatch.QueryResult
 		err    error
 	}
-	all := make(chan outcome, len(askers)) // senders never block
-	var asking sync.WaitGroup
-	defer asking.Wait()
+	all := make(chan outcome, len(funcs)) // senders never block
+	var inFlight sync.WaitGroup
+	defer inFlight.Wait()
 	defer cancel()
 
-	for _, ask := range askers {
-		asking.Go(func() {
-			answer, err := ask(ctx)
-			all <- outcome{answer, err}
+	for _, eval := range funcs {
+		inFlight.Go(func() {
+			result, err := eval(ctx)
+			all <- outcome{result, err}
 		})
 	}
 
 	failed := ErrMissing
-	for range askers {
+	for range funcs {
 		r := <-all
 		if r.err == nil {
 			return r.result, nil
 		}
-		if ranked(r.err) > ranked(failed) {
+		if rankOf(r.err) > rankOf(failed) {
 			failed = r.err
 		}
 	}
@@ -264,23 +264,23 @@ func anyOf(ctx context.Context, askers []asker) (dispatch.QueryResult, error) {
 }
 
 // An errorRank orders errors by how much they reveal about the trigger.
-type rank int
+type errorRank int
 
 const (
-	lacks       rank = iota // not registered on the node
-	unreachable             // the node did not respond
-	slow                    // registered, but timed out
-	says                    // the trigger ran, successfully or not
+	rankMissing     errorRank = iota // not registered on the node
+	rankUnreachable                  // the node did not respond
+	rankSlow                         // registered, but timed out
+	rankEvaluated                    // the trigger ran, successfully or not
 )
 
-func ranked(err error) rank {
+func rankOf(err error) errorRank {
 	switch {
 	case errors.Is(err, errUnreachable):
-		return unreachable
+		return rankUnreachable
 	case errors.Is(err, ErrMissing):
-		return lacks
+		return rankMissing
 	case errors.Is(err, dispatch.ErrSlow):
-		return slow
+		return rankSlow
 	}
-	return says
+	return rankEvaluated
 }

@@ -25,66 +25,66 @@ import (
 const minute = int64(time.Minute)
 
 // A fakeTrigger ticks every minute, calling its hook first.
-type moody struct {
-	mu    sync.Mutex // guards the fields below
-	mood  func()
-	stuck int // calls that have not returned
-	most  int
+type fakeTrigger struct {
+	mu        sync.Mutex // guards the fields below
+	hook      func()
+	active    int // calls that have not returned
+	maxActive int
 }
 
-func (m *moody) Next(after time.Time) time.Time {
+func (m *fakeTrigger) Next(after time.Time) time.Time {
 	m.mu.Lock()
-	m.stuck++
-	m.most = max(m.most, m.stuck)
-	mood := m.mood
+	m.active++
+	m.maxActive = max(m.maxActive, m.active)
+	hook := m.hook
 	m.mu.Unlock()
 	defer func() {
 		m.mu.Lock()
 		defer m.mu.Unlock()
-		m.stuck--
+		m.active--
 	}()
-	if mood != nil {
-		mood()
+	if hook != nil {
+		hook()
 	}
 	return after.Truncate(time.Minute).Add(time.Minute)
 }
 
-func (m *moody) set(mood func()) {
+func (m *fakeTrigger) set(hook func()) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.mood = mood
+	m.hook = hook
 }
 
 // peak returns the maximum number of concurrent calls.
-func (m *moody) peak() int {
+func (m *fakeTrigger) peak() int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.most
+	return m.maxActive
 }
 
 // A resultRecorder holds the latest result for each schedule.
-type told struct {
+type resultRecorder struct {
 	mu      sync.Mutex // guards the fields below
-	answers map[string]dispatch.QueryResult
+	results map[string]dispatch.QueryResult
 	errs    map[string]error
 }
 
-func (g *told) of(id string) (dispatch.QueryResult, error) {
+func (g *resultRecorder) of(id string) (dispatch.QueryResult, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return g.answers[id], g.errs[id]
+	return g.results[id], g.errs[id]
 }
 
-func (g *told) len() int {
+func (g *resultRecorder) len() int {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return len(g.errs)
 }
 
 // newEvaluator registers m as "fake" and routes other triggers to peer.
-func newAsker(t *testing.T, m *moody, peer func(ctx context.Context, node string, asked *triggereval.Question) (*triggereval.Reply, error)) (*triggereval.Asker, *told) {
+func newEvaluator(t *testing.T, m *fakeTrigger, peer func(ctx context.Context, node string, req *triggereval.Request) (*triggereval.Response, error)) (*triggereval.Evaluator, *resultRecorder) {
 	t.Helper()
-	got := &told{answers: make(map[string]dispatch.QueryResult), errs: make(map[string]error)}
+	got := &resultRecorder{results: make(map[string]dispatch.QueryResult), errs: make(map[string]error)}
 	a := triggereval.New(triggereval.Config{
 		Trigger: func(name string) triggereval.Func {
 			if name != "fake" {
@@ -99,11 +99,11 @@ func newAsker(t *testing.T, m *moody, peer func(ctx context.Context, node string
 			}
 			return []string{"peer"}
 		},
-		Ask: peer,
-		Told: func(q *dispatch.Query, answer dispatch.QueryResult, err error) {
+		CallPeer: peer,
+		OnResult: func(q *dispatch.Query, result dispatch.QueryResult, err error) {
 			got.mu.Lock()
 			defer got.mu.Unlock()
-			got.answers[q.Schedule.ID], got.errs[q.Schedule.ID] = answer, err
+			got.results[q.Schedule.ID], got.errs[q.Schedule.ID] = result, err
 		},
 	})
 	a.Start(t.Context())
@@ -112,7 +112,7 @@ func newAsker(t *testing.T, m *moody, peer func(ctx context.Context, node string
 }
 
 // nextTickQuery requests the first tick after noon, excluding the given minutes.
-func question(id, name string, except ...int64) *dispatch.Query {
+func nextTickQuery(id, name string, except ...int64) *dispatch.Query {
 	sc := &store.Schedule{ID: id, Number: 7, Version: 1, Trigger: store.Trigger{Kind: store.TriggerCustom, Name: name}}
 	for _, at := range except {
 		sc.Trigger.Except = append(sc.Trigger.Except, store.Exclusion{Spans: []store.Span{{From: at * minute, To: at*minute + 1}}})
@@ -123,11 +123,11 @@ func question(id, name string, except ...int64) *dispatch.Query {
 func TestEvaluator_Begin(t *testing.T) {
 	t.Run("changed calendar causes a new call", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			m := &moody{mood: func() { time.Sleep(1500 * time.Millisecond) }}
-			a, got := newAsker(t, m, nil)
-			a.Begin(question("s", "fake"))
+			m := &fakeTrigger{hook: func() { time.Sleep(1500 * time.Millisecond) }}
+			a, got := newEvaluator(t, m, nil)
+			a.Begin(nextTickQuery("s", "fake"))
 			time.Sleep(time.Second)
-			a.Begin(question("s", "fake", 721))
+			a.Begin(nextTickQuery("s", "fake", 721))
 			time.Sleep(time.Minute)
 			if a, err := got.of("s"); a.Next != 722*minute || m.peak() != 1 {
 				t.Errorf("next: noon + %v, %v, %d calls at a time; want noon + 2m and 1", time.Duration(a.Next-720*minute), err, m.peak())
@@ -136,20 +136,20 @@ func TestEvaluator_Begin(t *testing.T) {
 	})
 	t.Run("late result is cached for a retry", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			m := &moody{mood: func() { time.Sleep(8 * time.Second) }}
-			a, got := newAsker(t, m, nil)
+			m := &fakeTrigger{hook: func() { time.Sleep(8 * time.Second) }}
+			a, got := newEvaluator(t, m, nil)
 			for _, id := range []string{"a", "b"} {
-				a.Begin(question(id, "fake"))
+				a.Begin(nextTickQuery(id, "fake"))
 			}
 			time.Sleep(9 * time.Second)
 			if _, err := got.of("a"); !errors.Is(err, dispatch.ErrSlow) || a.Calls() != 2 {
 				t.Errorf("%v, %d calls; want %v and 2", err, a.Calls(), dispatch.ErrSlow)
 			}
 			m.set(func() { t.Error("called again") })
-			a.Begin(question("a", "fake"))
+			a.Begin(nextTickQuery("a", "fake"))
 			synctest.Wait()
-			if answer, err := got.of("a"); err != nil || answer.Next != 721*minute {
-				t.Errorf("retry = %+v, %v, want the cached result", answer, err)
+			if result, err := got.of("a"); err != nil || result.Next != 721*minute {
+				t.Errorf("retry = %+v, %v, want the cached result", result, err)
 			}
 			time.Sleep(time.Minute)
 			if n := a.Calls(); n != 0 {
@@ -159,8 +159,8 @@ func TestEvaluator_Begin(t *testing.T) {
 	})
 	t.Run("panic stack appears only in logs", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			a, got := newAsker(t, &moody{mood: func() { panic("on fire") }}, nil)
-			a.Begin(question("s", "fake"))
+			a, got := newEvaluator(t, &fakeTrigger{hook: func() { panic("on fire") }}, nil)
+			a.Begin(nextTickQuery("s", "fake"))
 			synctest.Wait()
 			_, err := got.of("s")
 			if v, ok := err.(slog.LogValuer); !ok || err.Error() != "it panics: on fire" || !strings.Contains(v.LogValue().String(), "evaluator_test.go") {
@@ -171,31 +171,31 @@ func TestEvaluator_Begin(t *testing.T) {
 	t.Run("limits concurrent peer requests", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			var mu sync.Mutex
-			asking, most := 0, 0
-			a, got := newAsker(t, new(moody), func(ctx context.Context, _ string, _ *triggereval.Question) (*triggereval.Reply, error) {
+			inFlight, peak := 0, 0
+			a, got := newEvaluator(t, new(fakeTrigger), func(ctx context.Context, _ string, _ *triggereval.Request) (*triggereval.Response, error) {
 				mu.Lock()
-				asking++
-				most = max(most, asking)
+				inFlight++
+				peak = max(peak, inFlight)
 				mu.Unlock()
 				<-ctx.Done()
 				mu.Lock()
 				defer mu.Unlock()
-				asking--
+				inFlight--
 				return nil, ctx.Err()
 			})
-			const n = 3 * triggereval.MaxAskers
+			const n = 3 * triggereval.MaxWorkers
 			for i := range n {
-				a.Begin(question(fmt.Sprint(i), "elsewhere"))
+				a.Begin(nextTickQuery(fmt.Sprint(i), "elsewhere"))
 			}
-			a.Begin(question("near", "fake"))
+			a.Begin(nextTickQuery("near", "fake"))
 			synctest.Wait()
-			if answer, _ := got.of("near"); answer.Next == 0 {
+			if result, _ := got.of("near"); result.Next == 0 {
 				t.Error("local trigger was blocked by remote ones")
 			}
-			time.Sleep(3 * triggereval.Patience)
+			time.Sleep(3 * triggereval.Timeout)
 			synctest.Wait()
-			if got.len() != n+1 || most != triggereval.MaxAskers {
-				t.Errorf("failures = %d, peak concurrency = %d; want %d and %d", got.len()-1, most, n, triggereval.MaxAskers)
+			if got.len() != n+1 || peak != triggereval.MaxWorkers {
+				t.Errorf("failures = %d, peak concurrency = %d; want %d and %d", got.len()-1, peak, n, triggereval.MaxWorkers)
 			}
 		})
 	})
@@ -203,17 +203,17 @@ func TestEvaluator_Begin(t *testing.T) {
 
 func TestEvaluator_First(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		m := new(moody)
-		var replier *triggereval.Asker
-		a, _ := newAsker(t, m, func(_ context.Context, _ string, asked *triggereval.Question) (*triggereval.Reply, error) {
+		m := new(fakeTrigger)
+		var replier *triggereval.Evaluator
+		a, _ := newEvaluator(t, m, func(_ context.Context, _ string, req *triggereval.Request) (*triggereval.Response, error) {
 			if replier == nil {
 				return nil, errors.New("no route")
 			}
-			q := *asked
-			return replier.Reply(&q), nil
+			q := *req
+			return replier.Handle(&q), nil
 		})
 		first := func(name string) error {
-			_, err := a.First(t.Context(), question("s", name), triggereval.Patience)
+			_, err := a.First(t.Context(), nextTickQuery("s", name), triggereval.Timeout)
 			return err
 		}
 		want := func(what string, err, is error) {
@@ -223,10 +223,10 @@ func TestEvaluator_First(t *testing.T) {
 			}
 		}
 		want("a peer that cannot be reached", first("elsewhere"), triggereval.ErrUnavailable)
-		replier, _ = newAsker(t, m, nil)
+		replier, _ = newEvaluator(t, m, nil)
 		want("unregistered trigger", first("elsewhere"), triggereval.ErrMissing)
 		m.set(func() { panic("on fire") })
-		_, err := a.First(t.Context(), question("s", "fake"), triggereval.Patience)
+		_, err := a.First(t.Context(), nextTickQuery("s", "fake"), triggereval.Timeout)
 		want("a panic", err, triggereval.ErrUnavailable)
 		p, ok := errors.AsType[*worker.PanicError](err)
 		if !ok || p.Value != "on fire" || !strings.Contains(string(p.Stack), "fakeTrigger") || strings.Contains(err.Error(), "goroutine") {
@@ -240,7 +240,7 @@ func TestEvaluator_First(t *testing.T) {
 		want("hung trigger", first("fake"), triggereval.ErrUnavailable)
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
-		_, err = a.First(ctx, question("other", "fake"), triggereval.Patience)
+		_, err = a.First(ctx, nextTickQuery("other", "fake"), triggereval.Timeout)
 		want("a call that is canceled", err, context.Canceled)
 		time.Sleep(2 * time.Hour)
 	})
@@ -248,53 +248,53 @@ func TestEvaluator_First(t *testing.T) {
 
 func TestEvaluator_PropagatesPeerResults(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		m := new(moody)
-		has, _ := newAsker(t, m, nil)
-		rename := func(asked *triggereval.Question) *triggereval.Question {
+		m := new(fakeTrigger)
+		has, _ := newEvaluator(t, m, nil)
+		rename := func(req *triggereval.Request) *triggereval.Request {
 			sc := new(store.Schedule)
-			if _, err := sc.UnmarshalMsg(asked.Schedule); err != nil {
+			if _, err := sc.UnmarshalMsg(req.Schedule); err != nil {
 				t.Error(err)
 			}
 			sc.Trigger.Name = "fake" // its name on the peer
-			q := *asked
+			q := *req
 			q.Schedule, _ = sc.MarshalMsg(nil)
 			return &q
 		}
-		a, _ := newAsker(t, m, func(_ context.Context, _ string, asked *triggereval.Question) (*triggereval.Reply, error) {
-			return has.Reply(rename(asked)), nil
+		a, _ := newEvaluator(t, m, func(_ context.Context, _ string, req *triggereval.Request) (*triggereval.Response, error) {
+			return has.Handle(rename(req)), nil
 		})
-		next, err := a.First(t.Context(), question("s", "there", 721), triggereval.Patience)
+		next, err := a.First(t.Context(), nextTickQuery("s", "there", 721), triggereval.Timeout)
 		if err != nil || next != 722*minute {
 			t.Errorf("First = %v, %v, want noon + 2m", next, err)
 		}
 		m.set(func() { panic("on fire") })
-		_, err = a.First(t.Context(), question("s", "there"), triggereval.Patience)
+		_, err = a.First(t.Context(), nextTickQuery("s", "there"), triggereval.Timeout)
 		p, ok := errors.AsType[*worker.PanicError](err)
 		if !ok || p.Value != "on fire" || len(p.Stack) == 0 || !errors.Is(err, triggereval.ErrUnavailable) || !strings.Contains(err.Error(), `node "peer": it panics: on fire`) {
 			t.Errorf("a panic: %v", err)
 		}
 		m.set(func() { time.Sleep(time.Hour) })
-		if _, err = a.First(t.Context(), question("s", "there"), triggereval.Patience); !errors.Is(err, dispatch.ErrSlow) || !errors.Is(err, triggereval.ErrUnavailable) {
+		if _, err = a.First(t.Context(), nextTickQuery("s", "there"), triggereval.Timeout); !errors.Is(err, dispatch.ErrSlow) || !errors.Is(err, triggereval.ErrUnavailable) {
 			t.Errorf("hung trigger: %v", err)
 		}
 		time.Sleep(2 * time.Hour)
 	})
 }
 
-func TestQuery(t *testing.T) {
+func TestPreview(t *testing.T) {
 	t.Run("hung triggers cost bounded goroutines and time", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			release := make(chan struct{})
-			m := &moody{mood: func() { <-release }}
-			a, _ := newAsker(t, m, nil)
+			m := &fakeTrigger{hook: func() { <-release }}
+			a, _ := newEvaluator(t, m, nil)
 			const schedules = 20
 			var queries sync.WaitGroup
 			began := time.Now()
 			for range 10 {
 				queries.Go(func() {
-					q := a.Query(t.Context())
+					q := a.Preview(t.Context())
 					for i := range schedules {
-						s, err := q.Make(fmt.Sprint(i), "fake", nil)
+						s, err := q.Build(fmt.Sprint(i), "fake", nil)
 						if err != nil {
 							continue // blocked by another preview's call
 						}
@@ -305,7 +305,7 @@ func TestQuery(t *testing.T) {
 				})
 			}
 			queries.Wait()
-			if took := time.Since(began); m.peak() > schedules || took > 2*triggereval.Patience+schedules*10*time.Millisecond {
+			if took := time.Since(began); m.peak() > schedules || took > 2*triggereval.Timeout+schedules*10*time.Millisecond {
 				t.Errorf("%d calls hang, and the queries took %v", m.peak(), took)
 			}
 			close(release)
@@ -313,11 +313,11 @@ func TestQuery(t *testing.T) {
 	})
 	t.Run("stops when the context is done", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			m := &moody{mood: func() { time.Sleep(time.Second) }}
-			a, _ := newAsker(t, m, nil)
+			m := &fakeTrigger{hook: func() { time.Sleep(time.Second) }}
+			a, _ := newEvaluator(t, m, nil)
 			ctx, cancel := context.WithTimeout(t.Context(), 2500*time.Millisecond)
 			defer cancel()
-			s, err := a.Query(ctx).Make("s", "fake", nil)
+			s, err := a.Preview(ctx).Build("s", "fake", nil)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -330,7 +330,7 @@ func TestQuery(t *testing.T) {
 	})
 	t.Run("before Start", func(t *testing.T) {
 		a := triggereval.New(triggereval.Config{Trigger: func(string) triggereval.Func { return func(json.RawMessage) (cron.Schedule, error) { panic("no") } }})
-		if _, err := a.Query(t.Context()).Make("s", "any", nil); !errors.Is(err, triggereval.ErrUnavailable) {
+		if _, err := a.Preview(t.Context()).Build("s", "any", nil); !errors.Is(err, triggereval.ErrUnavailable) {
 			t.Errorf("Build of a panicking trigger = %v, want ErrUnavailable", err)
 		}
 		a.Close()

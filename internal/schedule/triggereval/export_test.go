@@ -1,9 +1,9 @@
 package triggereval
 
-const MaxAskers = maxAskers
+const MaxWorkers = maxWorkers
 
 // Calls returns the number of in-flight and uncollected calls.
-func (a *Asker) Calls() int {
+func (a *Evaluator) Calls() int {
 	a.calls.mu.Lock()
 	defer a.calls.mu.Unlock()
 	return len(a.calls.running)

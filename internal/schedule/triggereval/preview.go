@@ -13,55 +13,57 @@ import (
 
 // A Preview evaluates local custom triggers for one read-only operation, such as a
 // forecast. Each timeout halves the next. It is not safe for concurrent use.
-type Query struct {
-	a        *Asker
-	done     <-chan struct{} // the context's Done
-	ended    func() error    // the context's Err
-	patience time.Duration
+type Preview struct {
+	evaluator *Evaluator
+	done      <-chan struct{} // the context's Done
+	ctxErr    func() error    // the context's Err
+	timeout   time.Duration
 }
 
 // Preview returns a Preview that is valid until ctx is done.
-func (a *Asker) Query(ctx context.Context) *Query { return &Query{a, ctx.Done(), ctx.Err, Patience} }
+func (a *Evaluator) Preview(ctx context.Context) *Preview {
+	return &Preview{a, ctx.Done(), ctx.Err, Timeout}
+}
 
-const minPatience = 10 * time.Millisecond
+const minTimeout = 10 * time.Millisecond
 
 // ReduceTimeout returns the timeout to use after a trigger has timed out.
-func Impatient(patience time.Duration) time.Duration { return max(patience/2, minPatience) }
+func ReduceTimeout(timeout time.Duration) time.Duration { return max(timeout/2, minTimeout) }
 
 // Build returns a schedule's custom trigger, which reports later failures through
 // [trigger.Rule.Err]. It returns [ErrUnavailable] if the trigger times out, panics
 // or is not registered locally, and otherwise the context's or function's error.
-func (q *Query) Make(id, name string, params []byte) (cron.Schedule, error) {
-	made := make(chan cron.Schedule, 1) // the function may return after the timeout
-	t := &queried{q: q, id: id, name: name}
+func (q *Preview) Build(id, name string, params []byte) (cron.Schedule, error) {
+	built := make(chan cron.Schedule, 1) // the function may return after the timeout
+	t := &guardedTrigger{preview: q, id: id, name: name}
 	t.call(func() error {
-		s, err := q.a.make(name, params)
-		made <- s
+		s, err := q.evaluator.build(name, params)
+		built <- s
 		return err
 	})
 	if t.err != nil {
 		return nil, t.err
 	}
-	t.made = <-made
+	t.inner = <-built
 	return t, nil
 }
 
 // A guardedTrigger adds timeouts and panic recovery to a custom trigger.
-type queried struct {
-	q        *Query
+type guardedTrigger struct {
+	preview  *Preview
 	id, name string
-	made     cron.Schedule
+	inner    cron.Schedule
 	err      error // first failure
 }
 
 // Next implements [cron.Schedule].
-func (t *queried) Next(after time.Time) time.Time {
+func (t *guardedTrigger) Next(after time.Time) time.Time {
 	if t.err != nil {
 		return time.Time{}
 	}
 	next := make(chan time.Time, 1) // Next may return after the timeout
 	t.call(func() error {
-		next <- t.made.Next(after)
+		next <- t.inner.Next(after)
 		return nil
 	})
 	if t.err != nil {
@@ -71,42 +73,42 @@ func (t *queried) Next(after time.Time) time.Time {
 }
 
 // Err returns the trigger's first failure, if any.
-func (t *queried) Err() error { return t.err }
+func (t *guardedTrigger) Err() error { return t.err }
 
-func (t *queried) call(f func() error) {
-	q := t.q
-	_, err := q.a.calls.do(q.done, q.patience, callKey{t.id, true}, nil, func() (dispatch.QueryResult, error) { return dispatch.QueryResult{}, f() })
+func (t *guardedTrigger) call(f func() error) {
+	q := t.preview
+	_, err := q.evaluator.calls.do(q.done, q.timeout, callKey{t.id, true}, nil, func() (dispatch.QueryResult, error) { return dispatch.QueryResult{}, f() })
 	switch {
 	case err == nil:
-	case q.ended() != nil:
-		t.err = q.ended()
+	case q.ctxErr() != nil:
+		t.err = q.ctxErr()
 	default:
 		if errors.Is(err, dispatch.ErrSlow) {
-			q.patience = Impatient(q.patience)
+			q.timeout = ReduceTimeout(q.timeout)
 		}
-		if t.err = unavailable(t.name, err); errors.Is(err, ErrMissing) { // another node may have it
+		if t.err = wrapError(t.name, err); errors.Is(err, ErrMissing) { // another node may have it
 			t.err = fmt.Errorf("trigger %q: %w: %w", t.name, ErrUnavailable, err)
 		}
 	}
 }
 
 // wrapError adds the trigger's name, and [ErrUnavailable] if err is transient.
-func unavailable(name string, err error) error {
-	if ranked(err) == slow || ranked(err) == unreachable || errors.As(err, new(*panicked)) {
+func wrapError(name string, err error) error {
+	if rankOf(err) == rankSlow || rankOf(err) == rankUnreachable || errors.As(err, new(*triggerPanic)) {
 		return fmt.Errorf("trigger %q: %w: %w", name, ErrUnavailable, err)
 	}
 	return fmt.Errorf("trigger %q: %w", name, err)
 }
 
 // build calls the function registered under name.
-func (a *Asker) make(name string, params json.RawMessage) (cron.Schedule, error) {
+func (a *Evaluator) build(name string, params json.RawMessage) (cron.Schedule, error) {
 	f := a.cfg.Trigger(name)
 	if f == nil {
 		return nil, ErrMissing
 	}
-	made, err := f(params)
-	if err == nil && made == nil {
+	built, err := f(params)
+	if err == nil && built == nil {
 		err = errors.New("it is nil")
 	}
-	return made, err
+	return built, err
 }

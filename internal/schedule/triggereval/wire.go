@@ -12,20 +12,20 @@ import (
 )
 
 // A Request is the wire form of a [dispatch.Query]. Unknown fields are ignored.
-type Question struct {
+type Request struct {
 	Kind     dispatch.QueryKind `json:"kind"`
 	Now      int64              `json:"now"`
 	Schedule []byte             `json:"schedule"` // encoded store.Schedule
-	Fell     bool               `json:"fell,omitempty"`
+	Excluded bool               `json:"fell,omitempty"`
 }
 
 // A Response is the wire form of a [dispatch.QueryResult] or an error.
-type Reply struct {
+type Response struct {
 	Unknown bool   `json:"unknown,omitempty"` // the node cannot evaluate this query
 	Slow    bool   `json:"slow,omitempty"`
 	Panic   string `json:"panic,omitempty"`
 	Stack   []byte `json:"stack,omitempty"` // of Panic
-	Fault   string `json:"fault,omitempty"`
+	Err     string `json:"fault,omitempty"`
 
 	Tick  []byte  `json:"tick,omitempty"` // encoded store.TickCommand
 	Next  int64   `json:"next,omitempty"`
@@ -33,48 +33,48 @@ type Reply struct {
 	Rest  bool    `json:"rest,omitempty"`
 }
 
-func encodeQuestion(q *dispatch.Query) (*Question, error) {
+func encodeRequest(q *dispatch.Query) (*Request, error) {
 	sc, err := q.Schedule.MarshalMsg(nil)
 	if err != nil {
 		return nil, fmt.Errorf("question of the trigger: %w", err)
 	}
-	return &Question{q.Kind, q.Now, sc, q.Excluded}, nil
+	return &Request{q.Kind, q.Now, sc, q.Excluded}, nil
 }
 
 // Handle evaluates a peer's request.
-func (a *Asker) Reply(asked *Question) *Reply {
-	q := &dispatch.Query{Kind: asked.Kind, Now: asked.Now, Excluded: asked.Fell, Schedule: new(store.Schedule)}
-	if _, err := q.Schedule.UnmarshalMsg(asked.Schedule); err != nil || !q.Valid() {
-		return &Reply{Unknown: true} // from a newer release
+func (a *Evaluator) Handle(req *Request) *Response {
+	q := &dispatch.Query{Kind: req.Kind, Now: req.Now, Excluded: req.Excluded, Schedule: new(store.Schedule)}
+	if _, err := q.Schedule.UnmarshalMsg(req.Schedule); err != nil || !q.Valid() {
+		return &Response{Unknown: true} // from a newer release
 	}
 	if a.cfg.Trigger(q.Schedule.Trigger.Name) == nil {
-		return &Reply{Unknown: true}
+		return &Response{Unknown: true}
 	}
 
-	ctx, cancel := context.WithTimeout(a.ctx, replyTime)
+	ctx, cancel := context.WithTimeout(a.ctx, peerTimeout)
 	defer cancel()
-	answer, err := a.here(ctx, q)
+	result, err := a.evalLocal(ctx, q)
 
-	told := &Reply{Next: answer.Next, Ticks: answer.Ticks, Rest: answer.Rest}
-	if err == nil && answer.Tick != nil {
-		told.Tick, err = answer.Tick.MarshalMsg(nil)
+	resp := &Response{Next: result.Next, Ticks: result.Ticks, Rest: result.Rest}
+	if err == nil && result.Tick != nil {
+		resp.Tick, err = result.Tick.MarshalMsg(nil)
 	}
 
 	if err == nil {
-		return told
+		return resp
 	}
 
-	told = &Reply{
-		Unknown: errors.Is(err, ErrMissing) || errors.Is(err, trigger.ErrUnknown), Slow: errors.Is(err, dispatch.ErrSlow), Fault: err.Error(),
+	resp = &Response{
+		Unknown: errors.Is(err, ErrMissing) || errors.Is(err, trigger.ErrUnknown), Slow: errors.Is(err, dispatch.ErrSlow), Err: err.Error(),
 	}
 	if p, ok := errors.AsType[*worker.PanicError](err); ok {
-		told.Panic, told.Stack = fmt.Sprint(p.Value), p.Stack
+		resp.Panic, resp.Stack = fmt.Sprint(p.Value), p.Stack
 	}
-	return told
+	return resp
 }
 
 // decodeResponse converts a peer's response, which is nil from an older release.
-func decodeAnswer(r *Reply, node string) (dispatch.QueryResult, error) {
+func decodeResponse(r *Response, node string) (dispatch.QueryResult, error) {
 	var none dispatch.QueryResult
 	switch {
 	case r == nil || r.Unknown:
@@ -82,16 +82,16 @@ func decodeAnswer(r *Reply, node string) (dispatch.QueryResult, error) {
 	case r.Slow:
 		return none, fmt.Errorf("node %q: %w", node, dispatch.ErrSlow)
 	case r.Panic != "":
-		return none, &panicked{node, worker.PanicError{Value: r.Panic, Stack: r.Stack}}
-	case r.Fault != "":
-		return none, fmt.Errorf("node %q: %s", node, r.Fault)
+		return none, &triggerPanic{node, worker.PanicError{Value: r.Panic, Stack: r.Stack}}
+	case r.Err != "":
+		return none, fmt.Errorf("node %q: %s", node, r.Err)
 	}
-	said := dispatch.QueryResult{Next: r.Next, Ticks: r.Ticks, Rest: r.Rest}
+	result := dispatch.QueryResult{Next: r.Next, Ticks: r.Ticks, Rest: r.Rest}
 	if r.Tick != nil {
-		said.Tick = new(store.TickCommand)
-		if _, err := said.Tick.UnmarshalMsg(r.Tick); err != nil {
+		result.Tick = new(store.TickCommand)
+		if _, err := result.Tick.UnmarshalMsg(r.Tick); err != nil {
 			return none, fmt.Errorf("answer of node %q: %w", node, err)
 		}
 	}
-	return said, nil
+	return result, nil
 }
