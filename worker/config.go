@@ -83,6 +83,9 @@ type Observer struct {
 	// Reported is called when an executed attempt's report is committed, with the
 	// time since the attempt finished.
 	Reported func(delay time.Duration)
+	// Finished is called after the handler exits with err, before the report is
+	// sent. The report's Outcome is 0 if the lease was lost.
+	Finished func(x *Execution, report store.Report, err error)
 }
 
 const (

@@ -244,6 +244,9 @@ func (p *Pool) finish(g *executor, x *Execution, result []byte, err error) *Exec
 	x.closeLog()
 	now := p.now()
 	rep := x.conclude(result, err, now)
+	if f := p.cfg.Observer.Finished; f != nil {
+		f(x, rep, err)
+	}
 	p.logFinished(x, &rep, time.Duration(now.at-x.started.at))
 
 	p.mu.Lock()

@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"time"
 
@@ -15,12 +14,21 @@ import (
 // caller adds the callbacks that write to the log. Each handler is wrapped in the
 // middleware and then in a span.
 func (c *Config) Pool(tel *telemetry.Telemetry) worker.Config {
+	observer := worker.Observer{
+		Started:  func(r *store.Run, late time.Duration) { tel.Started(r.Spec.Task, late) },
+		Reported: tel.Reported,
+	}
+	tracer := &attemptTracer{tel: tel}
+	if c.Tracers != nil {
+		observer.Finished = tracer.finish
+	}
+
 	handlers := make(map[string]worker.Handler, len(c.Handlers))
 	for task, f := range c.Handlers {
 		if task != store.Locks { // internal handler
 			f = withMiddleware(f, c.Middleware)
 			if c.Tracers != nil {
-				f = traced(f, tel)
+				f = tracer.wrap(f)
 			}
 		}
 		handlers[task] = f
@@ -38,10 +46,7 @@ func (c *Config) Pool(tel *telemetry.Telemetry) worker.Config {
 		MaxResult:     c.MaxPayload,
 		MaxCheckpoint: c.MaxPayload,
 		Grace:         drainGrace,
-		Observer: worker.Observer{
-			Started:  func(r *store.Run, late time.Duration) { tel.Started(r.Spec.Task, late) },
-			Reported: tel.Reported,
-		},
+		Observer:      observer,
 	}
 }
 
@@ -64,30 +69,4 @@ func withMiddleware(h worker.Handler, all []Middleware) worker.Handler {
 		}
 	}
 	return h
-}
-
-// traced wraps each attempt in a span linked to the enqueuing span.
-func traced(f worker.Handler, tel *telemetry.Telemetry) worker.Handler {
-	return func(ctx context.Context, x *worker.Execution) ([]byte, error) {
-		r := x.Run()
-		from := ""
-		if r.More != nil {
-			from = r.More.Trace
-		}
-		ctx, span := tel.StartAttempt(ctx, r.Spec.Task, from, r.ID, r.Attempt)
-		failure := worker.ErrPanic // unless the handler returns
-		defer func() {
-			if x.Left() {
-				failure = nil // it waits for its steps
-			}
-			span.End(failure)
-		}()
-
-		result, err := f(ctx, x)
-		failure = err
-		if worker.IsSnooze(err) || ctx.Err() != nil && !errors.Is(context.Cause(ctx), worker.ErrTimeout) {
-			failure = nil // it did not fail: it waits, or was stopped
-		}
-		return result, err
-	}
 }

@@ -119,7 +119,7 @@ func (s Span) End(err error) {
 }
 
 // EndAttempt ends an attempt's span with its outcome and the handler's error, if
-// any. Only failures and crashes set the Error status.
+// any. Only failures and crashes set the Error status. Outcome 0 is a lost lease.
 func (s Span) EndAttempt(outcome store.Outcome, err error) {
 	if s.span == nil {
 		return
@@ -129,6 +129,9 @@ func (s Span) EndAttempt(outcome store.Outcome, err error) {
 
 func (s Span) endAttempt(outcome store.Outcome, err error) {
 	word := outcome.String()
+	if outcome == 0 {
+		word = "lease_lost"
+	}
 	if s.span.IsRecording() {
 		s.span.SetAttributes(attribute.String("escapement.outcome", word))
 		switch outcome {
