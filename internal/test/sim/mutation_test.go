@@ -187,7 +187,7 @@ var mutants = []struct {
 		{"store/apply_schedule.go", `verdict := n.mayStart(WaitRetried); verdict == startsNow {`, `verdict := n.mayStart(WaitRetried); verdict <= startsInstead {`},
 	}},
 	{"tick that ran is backfilled", singleNode, []patch{
-		{"internal/schedule/ledger/backfill.go", `if mayHaveRun(at) || Waits(of, at) {`, `if mayHaveRun(at) && false || Waits(of, at) {`},
+		{"internal/schedule/ledger/backfill.go", `if mayHaveRun(at) || IsQueued(sc, at) {`, `if mayHaveRun(at) && false || IsQueued(sc, at) {`},
 	}},
 	{"calendar change does not rearm ticks", singleNode, []patch{
 		{"internal/dispatch/rearm.go", `	a.schedules.setID(sc.Number, sc.ID)
