@@ -8,12 +8,19 @@ import (
 	"sort"
 )
 
-// Audit rows are stored as records, in spaces that no tool can name. Their keys
-// are one sequence across both spaces.
+// An auditClass is a group of audit rows with its own retention limit, so that
+// neither a busy application nor a denied user can evict operators' changes.
+type auditClass int
+
 const (
-	auditSpace        = "\x01audit"
-	routineAuditSpace = "\x01audit-routine" // level 2, see [Command.isRoutine]
+	auditChanges auditClass = iota // at level 1, all rows
+	auditRoutine                   // see [Command.isRoutine]
+	auditDenials
 )
+
+// Audit rows are stored as records, in spaces that no tool can name. Their keys
+// are one sequence across all spaces.
+var auditSpaces = [...]string{auditChanges: "\x01audit", auditRoutine: "\x01audit-routine", auditDenials: "\x01audit-denials"}
 
 const (
 	// maxAuditValue is the size in bytes of the largest signal value in a row. A
@@ -24,34 +31,27 @@ const (
 	bulkLookback = 64
 )
 
-// auditLog records who changed what. Routine rows have their own limit, so that an
-// application that cancels or signals many runs cannot evict operators' changes.
+// auditLog records who changed what.
 type auditLog struct {
 	*base
-	rows, routine []*Record // oldest first, at most MaxChanges each
+	rows [len(auditSpaces)][]*Record // by class, oldest first, at most MaxChanges each
 }
 
 // load adds a stored record and reports whether it is an audit row. Call sort
 // after the last one.
 func (s *auditLog) load(r *Record) bool {
-	if r.Space != auditSpace && r.Space != routineAuditSpace {
+	class := slices.Index(auditSpaces[:], r.Space)
+	if class < 0 {
 		return false
 	}
-	rows := s.space(r.Space)
-	*rows = append(*rows, r)
+	s.rows[class] = append(s.rows[class], r)
 	return true
 }
 
 func (s *auditLog) sort() {
-	slices.SortFunc(s.rows, compareKeys)
-	slices.SortFunc(s.routine, compareKeys)
-}
-
-func (s *auditLog) space(name string) *[]*Record {
-	if name == routineAuditSpace {
-		return &s.routine
+	for _, rows := range s.rows {
+		slices.SortFunc(rows, compareKeys)
 	}
-	return &s.rows
 }
 
 // applyAudited applies a command that has an author, and records it if it changed
@@ -117,54 +117,57 @@ func (n *Change) setSignal(signal *Signal, to *Run) {
 func (s *auditLog) add(n Change, routine bool) {
 	s.emit(Event{Kind: EventChanged, Change: &n})
 	if routine {
-		s.append(routineAuditSpace, &n)
+		s.append(auditRoutine, &n)
 		return
 	}
 
-	bulk, lookback := n.Author.Operation != 0, 1
-	if bulk {
+	class, bulk, lookback := auditChanges, n.Author.Operation != 0, 0
+	switch {
+	case n.Refused:
+		class, lookback = auditDenials, 1
+	case bulk:
 		lookback = bulkLookback
 	}
-	row := n
-	for i := len(s.rows) - 1; i >= max(len(s.rows)-lookback, 0); i-- {
-		earlier := s.rows[i].change()
+	row, rows := n, s.rows[class]
+	for i := len(rows) - 1; i >= max(len(rows)-lookback, 0); i-- {
+		earlier := rows[i].change()
 		if bulk && n.Author == earlier.Author && n.Action == earlier.Action || n.Refused && n.Target == earlier.Target && n.continues(&earlier) {
-			s.absorb(&row, &earlier, i)
+			s.absorb(class, &row, &earlier, i)
 			break
 		}
 	}
-	s.append(auditSpace, &row)
+	s.append(class, &row)
 }
 
 // addLevel1 is the frozen behavior of level 1, which merges changes to different
 // targets.
 func (s *auditLog) addLevel1(n Change) {
-	if i := len(s.rows) - 1; i >= 0 {
-		if earlier := s.rows[i].change(); n.continues(&earlier) {
-			s.absorb(&n, &earlier, i)
+	if i := len(s.rows[auditChanges]) - 1; i >= 0 {
+		if earlier := s.rows[auditChanges][i].change(); n.continues(&earlier) {
+			s.absorb(auditChanges, &n, &earlier, i)
 		}
 	}
-	s.append(auditSpace, &n)
+	s.append(auditChanges, &n)
 	s.emit(Event{Kind: EventChanged, Change: &n})
 }
 
 // absorb merges earlier, which is row i, into n and deletes that row.
-func (s *auditLog) absorb(n, earlier *Change, i int) {
+func (s *auditLog) absorb(class auditClass, n, earlier *Change, i int) {
 	n.Target, n.Detail, n.At, n.Until, n.Count = earlier.Target, earlier.Detail, earlier.At, n.At, earlier.Count+n.Count
-	s.dirty.Records[s.rows[i].ID()] = nil
-	s.rows = slices.Delete(s.rows, i, i+1)
+	s.dirty.Records[s.rows[class][i].ID()] = nil
+	s.rows[class] = slices.Delete(s.rows[class], i, i+1)
 }
 
-func (s *auditLog) append(space string, n *Change) {
+func (s *auditLog) append(class auditClass, n *Change) {
 	data, err := n.MarshalMsg(nil)
 	if err != nil {
 		panic("store: encode change: " + err.Error()) // no field can fail to encode
 	}
-	key := binary.BigEndian.AppendUint64(nil, max(nextAuditKey(s.rows), nextAuditKey(s.routine)))
-	row := &Record{Space: space, Key: string(key), Version: s.meta.Index, Changed: s.meta.Wall, Data: data}
+	key := binary.BigEndian.AppendUint64(nil, s.nextKey())
+	row := &Record{Space: auditSpaces[class], Key: string(key), Version: s.meta.Index, Changed: s.meta.Wall, Data: data}
 	s.dirty.Records[row.ID()] = row
 
-	rows := s.space(space)
+	rows := &s.rows[class]
 	if *rows = append(*rows, row); len(*rows) > MaxChanges {
 		s.dirty.Records[(*rows)[0].ID()] = nil
 		*rows = (*rows)[1:]
@@ -173,28 +176,34 @@ func (s *auditLog) append(space string, n *Change) {
 
 // Changes yields the audit rows last changed after a log index, oldest first.
 func (s *State) Changes(after uint64) iter.Seq[Change] {
-	since := func(rows []*Record) []*Record { // a copy, because merging deletes rows
-		return slices.Clone(rows[sort.Search(len(rows), func(i int) bool { return rows[i].Version > after }):])
+	recent := s.audit.rows
+	for class, rows := range recent { // copies, because merging deletes rows
+		recent[class] = slices.Clone(rows[sort.Search(len(rows), func(i int) bool { return rows[i].Version > after }):])
 	}
-	rows, routine := since(s.audit.rows), since(s.audit.routine)
 
 	return func(yield func(Change) bool) {
-		for a, b := rows, routine; len(a)+len(b) > 0; a = a[1:] {
-			if len(a) == 0 || len(b) > 0 && b[0].Key < a[0].Key {
-				a, b = b, a
+		for rest := recent; ; {
+			oldest := -1
+			for class, rows := range rest {
+				if len(rows) > 0 && (oldest < 0 || rows[0].Key < rest[oldest][0].Key) {
+					oldest = class
+				}
 			}
-			if !yield(a[0].change()) {
+			if oldest < 0 || !yield(rest[oldest][0].change()) {
 				return
 			}
+			rest[oldest] = rest[oldest][1:]
 		}
 	}
 }
 
-func nextAuditKey(rows []*Record) uint64 {
-	if len(rows) == 0 {
-		return 0
+func (s *auditLog) nextKey() (key uint64) {
+	for _, rows := range s.rows {
+		if len(rows) > 0 {
+			key = max(key, binary.BigEndian.Uint64([]byte(rows[len(rows)-1].Key))+1)
+		}
 	}
-	return binary.BigEndian.Uint64([]byte(rows[len(rows)-1].Key)) + 1
+	return key
 }
 
 func compareKeys(a, b *Record) int { return cmp.Compare(a.Key, b.Key) }

@@ -69,3 +69,14 @@ func TestAuditLog_OmitsLargeSignalValues(t *testing.T) {
 		t.Errorf("got %+v, want only the first value", rows)
 	}
 }
+
+func TestAuditLog_DenialsDoNotEvictOtherRows(t *testing.T) {
+	m, by := newMachineAt(t, store.Level2), &store.Author{Name: "ann"}
+	m.ok(pause("payroll", true, by))
+	for i := range store.MaxChanges + 1 {
+		m.ok(store.Command{Kind: store.KindRefused, By: by, Refused: &store.Change{Action: "cancel", Target: fmt.Sprint("run ", i)}})
+	}
+	if rows := changes(m.s); len(rows) != store.MaxChanges+1 || rows[0].Target != "payroll" || rows[1].Target != "run 1" {
+		t.Errorf("got %d rows starting with %+v", len(rows), rows[:2])
+	}
+}

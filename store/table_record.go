@@ -70,7 +70,7 @@ func (s *recordTable) load(r *Record) {
 
 // sortedRecords returns all records, including audit rows, ordered by ID.
 func (s *State) sortedRecords() []*Record {
-	all := slices.AppendSeq(slices.Concat(s.audit.rows, s.audit.routine), s.Records())
+	all := slices.AppendSeq(slices.Concat(s.audit.rows[:]...), s.Records())
 	slices.SortFunc(all, func(a, b *Record) int { return cmp.Compare(a.ID(), b.ID()) })
 	return all
 }
