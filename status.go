@@ -183,8 +183,8 @@ type EventFilter struct {
 
 // Events yields matching events, oldest first. The journal retains the latest 64
 // MiB, or 16 MiB without a data directory. A filter for only the kinds "changed"
-// and "refused" reads the audit log, which retains 20,000 rows, plus 20,000 for
-// calls on single runs that have neither a note nor a console user.
+// and "refused" reads the audit log, which retains 20,000 rows, plus 20,000 each for
+// denials and for calls on single runs with neither a note nor a console user.
 //
 // Older events remain in the [WithBackups] archive, which is too costly to search
 // automatically. Query [Scheduler.At] at the times in the [Run] record.

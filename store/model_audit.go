@@ -67,8 +67,8 @@ type Change struct {
 
 const (
 	// MaxChanges is how many rows the audit log retains. It retains as many again for
-	// the application's own calls on single runs. There is no age limit, because a
-	// briefly wrong clock would delete rows.
+	// denials, and for the application's own calls on single runs. There is no age
+	// limit, because a briefly wrong clock would delete rows.
 	MaxChanges = 20_000
 
 	// auditMergeWindow is the longest gap between actions that share a row.
