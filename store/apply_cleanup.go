@@ -47,7 +47,7 @@ func (s *stepIndex) hasCleanup(id RunID) bool {
 	return false
 }
 
-// insertCleanup adds a live cleanup step to the family of its owner, at the
+// insertCleanup adds a live cleanup step to the group of its owner, at the
 // position where [stepIndex.load] would put it.
 func (s *stepIndex) insertCleanup(r *Run) {
 	f := s.ensure(r.Step.Owner())

@@ -9,7 +9,7 @@ package store
 //go:generate go run github.com/tinylib/msgp@v1.6.5 -file model_node.go -io=false -tests=false -o model_node_gen.go
 //go:generate go run github.com/tinylib/msgp@v1.6.5 -file model_step.go -io=false -tests=false -o model_step_gen.go
 //go:generate go run github.com/tinylib/msgp@v1.6.5 -file model_record.go -io=false -tests=false -o model_record_gen.go
-//go:generate go run github.com/tinylib/msgp@v1.6.5 -file model_audit.go -io=false -tests=false -o model_audit_gen.go
+//go:generate go run github.com/tinylib/msgp@v1.6.5 -file model_audit.go -unexported -io=false -tests=false -o model_audit_gen.go
 //go:generate go run github.com/tinylib/msgp@v1.6.5 -file clock_leap.go -io=false -tests=false -o clock_leap_gen.go
 //go:generate go run github.com/tinylib/msgp@v1.6.5 -file model_queue.go -io=false -tests=false -o model_queue_gen.go
 //go:generate go run github.com/tinylib/msgp@v1.6.5 -file model_wait.go -io=false -tests=false -o model_wait_gen.go

@@ -1,5 +1,7 @@
 package store
 
+//msgp:ignore Author
+
 import (
 	"cmp"
 	"fmt"
@@ -22,6 +24,25 @@ type Author struct {
 	Operation uint64 `msg:"op,omitempty"` // random ID shared by the commands of a bulk operation
 	Filter    string `msg:"fi,omitempty"` // how that operation selected its runs
 }
+
+// authorBody has the generated codec of an Author. The generator uses pointer
+// receivers above three fields, but the released methods have value receivers.
+type authorBody struct {
+	Name      string `msg:"n"`
+	Note      string `msg:"t,omitempty"`
+	From      string `msg:"f,omitempty"`
+	Operation uint64 `msg:"op,omitempty"`
+	Filter    string `msg:"fi,omitempty"`
+}
+
+// MarshalMsg implements msgp.Marshaler.
+func (a Author) MarshalMsg(b []byte) ([]byte, error) { return (*authorBody)(&a).MarshalMsg(b) }
+
+// UnmarshalMsg implements msgp.Unmarshaler.
+func (a *Author) UnmarshalMsg(b []byte) ([]byte, error) { return (*authorBody)(a).UnmarshalMsg(b) }
+
+// Msgsize implements msgp.Sizer.
+func (a Author) Msgsize() int { return (*authorBody)(&a).Msgsize() }
 
 // Check validates the name and note. A nil Author is valid.
 func (a *Author) Check() error {
