@@ -213,7 +213,7 @@ const maxRefreshes = 4
 func newSpawner(s *scheduler.Scheduler) func(func(context.Context)) bool {
 	permits := make(chan struct{}, maxRefreshes)
 	return func(refresh func(context.Context)) bool {
-		return internals.Node(s).While(func(ctx context.Context) {
+		return internals.Node(s).TryGo(func(ctx context.Context) {
 			select {
 			case permits <- struct{}{}:
 				defer func() { <-permits }()

@@ -51,7 +51,7 @@ func (d *denialLog) record(q *request, err error) {
 		return
 	}
 	d.write(q, err, target, 1)
-	if !internals.Node(d.sched).While(func(ctx context.Context) { d.flushRepeats(ctx, q, err, key, target) }) {
+	if !internals.Node(d.sched).TryGo(func(ctx context.Context) { d.flushRepeats(ctx, q, err, key, target) }) {
 		d.mu.Lock() // the scheduler is not running, so nothing would flush the entry
 		d.forgetLocked(key, target)
 		d.mu.Unlock()

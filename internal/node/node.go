@@ -86,7 +86,7 @@ func New(cfg Config) (*Node, error) {
 		n.dispatch.Deliver(q, res, err)
 	})
 
-	n.Locks = &Locks{runs: n.Runs, worker: n.worker, tryGo: n.While}
+	n.Locks = &Locks{runs: n.Runs, worker: n.worker, tryGo: n.TryGo}
 	if cfg.hasWorker() {
 		n.cfg.Handlers = maps.Clone(cfg.Handlers)
 		n.cfg.Handlers[store.Locks] = n.Locks.hold
@@ -246,7 +246,7 @@ func (n *Node) Go(f func(ctx context.Context)) {
 // TryGo is like Go but safe to call at any time. It reports false, without calling
 // f, unless the node is running. f may still make final calls after its context is
 // canceled.
-func (n *Node) While(f func(ctx context.Context)) bool {
+func (n *Node) TryGo(f func(ctx context.Context)) bool {
 	if !n.lifecycle.tryAdd(&n.loops) {
 		return false
 	}
