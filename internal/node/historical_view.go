@@ -161,10 +161,10 @@ func (noopWorker) Cancel(*store.Run, uint64)  {}
 func (noopWorker) Preempt(*store.Run, uint64) {}
 
 // historicalLogs yields the live node's log lines for a run, up to the view's time.
-func (n *Node) historicalLogs(ctx context.Context, id store.RunID, f LogFilter) iter.Seq2[runlog.Told, error] {
-	return func(yield func(runlog.Told, error) bool) {
+func (n *Node) historicalLogs(ctx context.Context, id store.RunID, f LogFilter) iter.Seq2[runlog.Entry, error] {
+	return func(yield func(runlog.Entry, error) bool) {
 		if _, err := n.Runs.Get(ctx, id); err != nil {
-			yield(runlog.Told{}, err)
+			yield(runlog.Entry{}, err)
 			return
 		}
 		if n.live == nil { // a replay has no logs
@@ -174,7 +174,7 @@ func (n *Node) historicalLogs(ctx context.Context, id store.RunID, f LogFilter) 
 		end := n.Replica.clock.Now().UnixNano()
 		last := f.Last
 		f.Last, f.Follow = 0, false // apply Last after filtering by time
-		var lines []runlog.Told
+		var lines []runlog.Entry
 		for line, err := range n.live.Logs(ctx, id, f) {
 			if err != nil {
 				yield(line, err)

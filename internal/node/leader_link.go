@@ -60,7 +60,7 @@ func (l *leaderLink) open() *session.Client {
 }
 
 // dialLeader connects to a remote leader.
-func (l *leaderLink) dialLeader(ctx context.Context) (session.Line, error) {
+func (l *leaderLink) dialLeader(ctx context.Context) (session.Conn, error) {
 	conn, err := l.replica.raft.DialLeader(ctx)
 	if err != nil {
 		return nil, err
@@ -95,7 +95,7 @@ func (l *leaderLink) serve(ctx context.Context, conn net.Conn, from string) {
 }
 
 // serveStream handles a session until ctx is done, the stream closes or leadership is lost.
-func (l *leaderLink) serveStream(ctx context.Context, line session.Line) error {
+func (l *leaderLink) serveStream(ctx context.Context, line session.Conn) error {
 	l.mu.Lock()
 	termCtx := l.termCtx
 	l.mu.Unlock()

@@ -122,7 +122,7 @@ func (n *Node) DrainTimeout() time.Duration { return n.cfg.DrainTimeout }
 func (n *Node) Logger() *slog.Logger { return n.log }
 
 // Logs yields the log lines of a run's attempts. Errors: those of [Runs.Get].
-func (n *Node) Logs(ctx context.Context, id store.RunID, f LogFilter) iter.Seq2[runlog.Told, error] {
+func (n *Node) Logs(ctx context.Context, id store.RunID, f LogFilter) iter.Seq2[runlog.Entry, error] {
 	if n.Replica.historical {
 		return n.historicalLogs(ctx, id, f)
 	}

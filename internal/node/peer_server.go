@@ -40,7 +40,7 @@ type peerResponse struct {
 	Running []worker.Running      `json:"running,omitempty"`
 
 	Ready          map[string]dispatch.ReadyRuns `json:"ready,omitzero"` // by queue; nil only if the node does not lead
-	RemoteProgress []session.Said                `json:"said,omitempty"`
+	RemoteProgress []session.HandlerProgress     `json:"said,omitempty"`
 	Workers        map[uint64]dispatch.Attached  `json:"workers,omitempty"` // by session
 	Log            runlog.Page                   `json:"log,omitzero"`
 }
@@ -84,7 +84,7 @@ func (p *peerServer) serve(requested []byte) ([]byte, error) {
 		a.Ready = p.dispatch.Ready()
 	}
 	if q.RemoteProgress != 0 {
-		a.RemoteProgress = p.sessions.Said(q.RemoteProgress)
+		a.RemoteProgress = p.sessions.Progress(q.RemoteProgress)
 	}
 	if q.Workers {
 		a.Workers = p.dispatch.Attached()

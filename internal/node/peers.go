@@ -30,7 +30,7 @@ type Peers struct {
 
 // remoteProgress returns the progress that a remote worker reported to the leader.
 func (p *Peers) remoteProgress(ctx context.Context, session uint64) (list []worker.Running) {
-	all := p.sessions.Said(session)
+	all := p.sessions.Progress(session)
 	if !p.replica.raft.Leading() {
 		all = p.tryRequest(ctx, "", peerRequest{RemoteProgress: session}).RemoteProgress
 	}

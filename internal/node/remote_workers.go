@@ -133,7 +133,7 @@ const leaderTimeout = time.Second
 // ServeWorker serves a worker's session, or relays it to the leader. It returns
 // when ctx is done, the stream closes, the leader changes or shutdown begins. The
 // worker then reconnects.
-func (g *RemoteWorkers) ServeWorker(ctx context.Context, line session.Line) error {
+func (g *RemoteWorkers) ServeWorker(ctx context.Context, line session.Conn) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	stop := context.AfterFunc(g.link.serving, cancel) //nolint:contextcheck // merges two contexts
@@ -142,7 +142,7 @@ func (g *RemoteWorkers) ServeWorker(ctx context.Context, line session.Line) erro
 	upstream, local, err := g.leader(ctx)
 	switch {
 	case err != nil:
-		return line.Send(&session.Refused{Why: session.RefusedNotLeading})
+		return line.Send(&session.Refused{Reason: session.RefusedNotLeading})
 	case local:
 		return g.link.serveStream(ctx, line)
 	}
@@ -153,7 +153,7 @@ func (g *RemoteWorkers) ServeWorker(ctx context.Context, line session.Line) erro
 
 // leader returns a stream to the leader, or reports that this node leads. It waits
 // up to leaderTimeout.
-func (g *RemoteWorkers) leader(ctx context.Context) (upstream session.Line, local bool, err error) {
+func (g *RemoteWorkers) leader(ctx context.Context) (upstream session.Conn, local bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, leaderTimeout)
 	defer cancel()
 	again := time.NewTicker(leaderTimeout / 50)

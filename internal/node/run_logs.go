@@ -102,10 +102,10 @@ type LogFilter struct {
 }
 
 // read implements [Node.Logs].
-func (l *runLogs) read(ctx context.Context, id store.RunID, f LogFilter) iter.Seq2[runlog.Told, error] {
-	return func(yield func(runlog.Told, error) bool) {
+func (l *runLogs) read(ctx context.Context, id store.RunID, f LogFilter) iter.Seq2[runlog.Entry, error] {
+	return func(yield func(runlog.Entry, error) bool) {
 		if _, err := l.runs.Get(ctx, id); err != nil {
-			yield(runlog.Told{}, err)
+			yield(runlog.Entry{}, err)
 			return
 		}
 
@@ -119,7 +119,7 @@ func (l *runLogs) read(ctx context.Context, id store.RunID, f LogFilter) iter.Se
 			r.query.Wait = !again && !ended
 			more, err := r.next(ctx)
 			if err != nil {
-				yield(runlog.Told{}, err)
+				yield(runlog.Entry{}, err)
 				return
 			}
 

@@ -8,13 +8,13 @@ import (
 )
 
 // An Entry is a line together with the attempt that logged it.
-type Told struct {
+type Entry struct {
 	Fence   uint64
 	Attempt int
 	Line
 }
 
-func compare(a, b Told) int {
+func compare(a, b Entry) int {
 	return cmp.Or(cmp.Compare(a.Fence, b.Fence), cmp.Compare(a.Number, b.Number))
 }
 
@@ -24,10 +24,10 @@ func compare(a, b Told) int {
 type Merger struct {
 	Unreachable []string // nodes whose stores did not respond
 
-	pending  []Told           // added but not yet returned
-	until    *Told            // unread pages may follow this entry; nil if there are none
+	pending  []Entry          // added but not yet returned
+	until    *Entry           // unread pages may follow this entry; nil if there are none
 	returned map[uint64]int64 // last line number returned, by fence
-	last     Told             // last entry returned
+	last     Entry            // last entry returned
 	first    uint64           // fence of the first requested attempt
 	newest   int              // initial tail length; 0 means all
 	evicted  bool             // a store may have evicted lines of this run
@@ -39,11 +39,11 @@ func NewMerger(newest int) *Merger { return &Merger{newest: newest, returned: ma
 
 // Add adds a page read from a store.
 func (m *Merger) Add(p *Page) {
-	var last Told
+	var last Entry
 	for i := range p.Chunks {
 		c := &p.Chunks[i]
 		for _, l := range c.Lines {
-			last = Told{c.Fence, c.Attempt, l}
+			last = Entry{c.Fence, c.Attempt, l}
 			m.pending = append(m.pending, last)
 		}
 	}
@@ -55,7 +55,7 @@ func (m *Merger) Add(p *Page) {
 
 // Next returns the next entries. Unless final is set, it stops before a gap and
 // sets held, because the missing lines may have reached a store after it was read.
-func (m *Merger) Next(final bool) (lines []Told, held bool) {
+func (m *Merger) Next(final bool) (lines []Entry, held bool) {
 	slices.SortStableFunc(m.pending, compare)
 	if m.newest > 0 && len(m.pending) > 0 { // lines before the tail are skipped, not missing
 		m.pending = m.pending[max(len(m.pending)-m.newest, 0):]
@@ -116,7 +116,7 @@ func (m *Merger) unreachableReason() string {
 }
 
 // gap returns a placeholder for missing lines of l's attempt.
-func gap(l Told, from, to int64, reason string) Told {
+func gap(l Entry, from, to int64, reason string) Entry {
 	l.Number, l.Source, l.Level = to, Gap, 0
 	l.Text = fmt.Sprintf("lines %d to %d are missing: %s", from, to, reason)
 	if from == to {
@@ -126,7 +126,7 @@ func gap(l Told, from, to int64, reason string) Told {
 }
 
 // End returns a final gap entry if more lines may be missing.
-func (m *Merger) End() (l Told, missing bool) {
+func (m *Merger) End() (l Entry, missing bool) {
 	l = m.last
 	l.Source, l.Level = Gap, 0
 	switch {

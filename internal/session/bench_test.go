@@ -57,7 +57,7 @@ func connectPool(b *testing.B, started func(run *store.Run), reported func(n int
 	}
 	client := session.NewClient(session.ClientConfig{
 		Pool: pool, Session: func() uint64 { return 1 }, Slots: 64,
-		Dial: func(ctx context.Context) (session.Line, error) {
+		Dial: func(ctx context.Context) (session.Conn, error) {
 			conn, err := new(net.Dialer).DialContext(ctx, "tcp", lis.Addr().String())
 			return session.NewConn(conn, 0), err
 		},

@@ -16,7 +16,7 @@ import (
 // ClientConfig configures a [Client]. Zero durations select the defaults.
 type ClientConfig struct {
 	// Dial connects to the current leader. It must return when ctx is done.
-	Dial func(ctx context.Context) (Line, error)
+	Dial func(ctx context.Context) (Conn, error)
 	// Session returns the worker's session ID, or 0 if it has none yet.
 	Session        func() uint64
 	Pool           *worker.Pool

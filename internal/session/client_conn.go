@@ -12,7 +12,7 @@ import (
 // A clientConn is the worker side of one connection.
 type clientConn struct {
 	*Client
-	conn       Line
+	conn       Conn
 	session    uint64
 	sentCredit Credit      // last credit sent; owned by write after attach
 	offset     clockOffset // owned by read
@@ -124,7 +124,7 @@ func (k *clientConn) ping() *Ping {
 	}
 	for _, r := range k.cfg.Pool.Snapshot().Running {
 		if (r.Progress != 0 || r.Note != "") && len(p.Progress) < maxProgress {
-			p.Progress = append(p.Progress, Said{r.Fence, r.Progress, r.Note})
+			p.Progress = append(p.Progress, HandlerProgress{r.Fence, r.Progress, r.Note})
 		}
 	}
 	return p
@@ -219,15 +219,15 @@ func (k *clientConn) extendDeadlines(sent int64) {
 }
 
 func (k *clientConn) refused(f *Refused) error {
-	if f.Why == RefusedEnded {
+	if f.Reason == RefusedEnded {
 		// The session cannot resume, and its leases are being reassigned.
 		for _, h := range k.cfg.Pool.Held() {
 			k.cfg.Pool.Cancel(h.Run, h.Fence, worker.ErrLeaseLost)
 		}
 	}
 
-	if f.Why != RefusedNotLeading && k.cfg.OnSessionLost != nil {
+	if f.Reason != RefusedNotLeading && k.cfg.OnSessionLost != nil {
 		k.cfg.OnSessionLost(k.session)
 	}
-	return fmt.Errorf("%w: %v", ErrRefused, f.Why)
+	return fmt.Errorf("%w: %v", ErrRefused, f.Reason)
 }

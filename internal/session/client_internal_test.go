@@ -78,7 +78,7 @@ func newClientFixture(t *testing.T, change ...func(*ClientConfig)) *clientFixtur
 	return s
 }
 
-func (s *clientFixture) dial(context.Context) (Line, error) {
+func (s *clientFixture) dial(context.Context) (Conn, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.dialed = append(s.dialed, time.Now())

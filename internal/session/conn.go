@@ -18,7 +18,7 @@ type Frame interface{ kind() frameKind }
 //
 // Send and Receive time out if the peer stops reading or sending. A Conn is
 // unusable after an error.
-type Line interface {
+type Conn interface {
 	Send(f Frame) error
 	Receive() (Frame, error) // io.EOF after the peer closes
 	Close() error            // unblocks Send and Receive; safe at any time
@@ -43,7 +43,7 @@ func (c *IdleGrace) Extend(d time.Duration) time.Duration { return d + time.Dura
 
 // NewConn wraps a connection between nodes. The timeout applies to each read and
 // write, and defaults to 3 s.
-func NewConn(conn net.Conn, timeout time.Duration) Line {
+func NewConn(conn net.Conn, timeout time.Duration) Conn {
 	return &framedConn{conn: conn, in: newFrameReader(conn), timeout: cmp.Or(timeout, defaultTimeout)}
 }
 
@@ -100,10 +100,10 @@ func (s *framedConn) Receive() (Frame, error) {
 // Relay copies frames in both directions until either connection fails, then closes
 // both and returns the first error. Followers use it to connect workers to the
 // leader. It never answers or alters frames, so timing guarantees hold end to end.
-func Relay(near, far Line) error {
+func Relay(near, far Conn) error {
 	var first sync.Once
 	var reason error
-	carry := func(from, to Line) {
+	carry := func(from, to Conn) {
 		err := copyFrames(from, to)
 		first.Do(func() { reason = err })
 		_ = near.Close() // Send and Receive report failures
@@ -117,7 +117,7 @@ func Relay(near, far Line) error {
 	return reason
 }
 
-func copyFrames(from, to Line) error {
+func copyFrames(from, to Conn) error {
 	for {
 		f, err := from.Receive()
 		if err != nil {

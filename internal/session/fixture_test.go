@@ -234,7 +234,7 @@ func (r *fixture) depose() {
 }
 
 // dial connects the node to the leader.
-func (r *fixture) dial(context.Context) (session.Line, error) {
+func (r *fixture) dial(context.Context) (session.Conn, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	l := r.leader

@@ -23,7 +23,7 @@ func frames() []wireFrame {
 	return []wireFrame{
 		&Attach{Session: 3, Term: 2, Tasks: []string{"work"}, Slots: 4, Capacity: 3, Reserved: 1, Held: []Lease{{id, 7}}},
 		&Credit{5, 1, 4},
-		&Ping{Sent: 9, Wall: 10, Progress: []Said{{7, 0.5, "half"}}},
+		&Ping{Sent: 9, Wall: 10, Progress: []HandlerProgress{{7, 0.5, "half"}}},
 		new(Retire),
 		&Attached{Term: 2, Ended: []EndedLease{{id, 7, CauseLost}}},
 		&Refused{RefusedEnded},

@@ -77,7 +77,7 @@ func NewServer(cfg ServerConfig) *Server {
 // It returns nil if the worker closed the connection. Otherwise it returns
 // [ErrReplaced], [ErrRefused], [ErrSlow], [ErrProtocol], the cause of ctx, or a
 // connection error.
-func (s *Server) Serve(ctx context.Context, conn Line) error {
+func (s *Server) Serve(ctx context.Context, conn Conn) error {
 	ctx, fail := context.WithCancelCause(ctx)
 	l := newServerConn(conn, s.clock, fail)
 
@@ -153,7 +153,7 @@ func (s *Server) readLoop(ctx context.Context, l *serverConn, wg *sync.WaitGroup
 }
 
 // Progress returns the handler progress that a session last reported, if any.
-func (s *Server) Said(session uint64) []Said {
+func (s *Server) Progress(session uint64) []HandlerProgress {
 	s.mu.Lock()
 	l := s.conns[session]
 	s.mu.Unlock()

@@ -13,7 +13,7 @@ import (
 
 // A serverConn is the leader side of one connection and a [dispatch.Worker].
 type serverConn struct {
-	conn  Line
+	conn  Conn
 	clock monotonicClock
 	// fail closes the connection; the first cause wins. It does not block and may
 	// be called under any lock.
@@ -24,7 +24,7 @@ type serverConn struct {
 	held    map[Lease]struct{} // leases held at attach, which are not resent
 
 	wake     chan struct{} // capacity 1; signals a non-empty queue
-	progress atomic.Pointer[[]Said]
+	progress atomic.Pointer[[]HandlerProgress]
 
 	mu    sync.Mutex // leaf lock
 	queue []message
@@ -47,7 +47,7 @@ const (
 	maxPacked = 32 << 10 // target bytes of runs per frame, so that the worker can start early
 )
 
-func newServerConn(conn Line, clock monotonicClock, fail context.CancelCauseFunc) *serverConn {
+func newServerConn(conn Conn, clock monotonicClock, fail context.CancelCauseFunc) *serverConn {
 	return &serverConn{conn: conn, clock: clock, fail: fail, wake: make(chan struct{}, 1)}
 }
 
@@ -134,7 +134,7 @@ func (l *serverConn) write(ctx context.Context, greeting Frame) error {
 		for rest := queue; len(rest) > 0; {
 			f, n := l.pack(rest)
 			if r, ok := f.(*Refused); ok {
-				return l.refuse(r.Why)
+				return l.refuse(r.Reason)
 			}
 			if err := l.conn.Send(f); err != nil {
 				return err

@@ -211,8 +211,8 @@ func TestServer_RefusesInvalidSessionOrTerm(t *testing.T) {
 		t.Helper()
 		p := k.connect(t)
 		p.send(t, hello)
-		if got := receive[*Refused](t, p); got.Why != want {
-			t.Fatalf("got %v, want %v", got.Why, want)
+		if got := receive[*Refused](t, p); got.Reason != want {
+			t.Fatalf("got %v, want %v", got.Reason, want)
 		}
 		p.wantEnd(t, ErrRefused)
 		k.d.want(t)

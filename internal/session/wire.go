@@ -6,7 +6,7 @@ import "github.com/escapement-go/scheduler/store"
 
 // Reject corrupt lengths before allocating.
 //msgp:limit arrays:131072 maps:64
-//msgp:tuple Lease EndedLease Said wireGrant
+//msgp:tuple Lease EndedLease HandlerProgress wireGrant
 //msgp:ignore frameKind Frame wireFrame Assign Grant
 
 // maxListed limits list lengths. It must match the msgp limit above.
@@ -57,14 +57,14 @@ type Ping struct {
 	Sent int64 `msg:"s"` // ns on the worker's monotonic clock
 	Wall int64 `msg:"w"` // worker's wall clock at Sent, Unix ns
 
-	Progress []Said `msg:"n,omitempty"` // sent only by remote workers
-	Pause    int64  `msg:"p,omitempty"` // extra ns until an idle worker's next ping
+	Progress []HandlerProgress `msg:"n,omitempty"` // sent only by remote workers
+	Pause    int64             `msg:"p,omitempty"` // extra ns until an idle worker's next ping
 
 	Health int `msg:"h,omitempty"` // percent; 0 if not reported
 }
 
 // HandlerProgress is the progress reported by a running handler.
-type Said struct {
+type HandlerProgress struct {
 	Fence    uint64  `msg:"g"`
 	Progress float64 `msg:"p"`
 	Note     string  `msg:"n"`
@@ -99,7 +99,7 @@ const (
 
 // Refused is the last frame of a rejected connection.
 type Refused struct {
-	Why Refusal `msg:"w"`
+	Reason Refusal `msg:"w"`
 }
 
 // A Refusal is the reason a connection was rejected.

@@ -285,7 +285,7 @@ func (z *Attached) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					var zb0004 uint8
 					zb0004, bts, err = msgp.ReadUint8Bytes(bts)
 					if err != nil {
-						err = msgp.WrapError(err, "Ended", za0001, "Why")
+						err = msgp.WrapError(err, "Ended", za0001, "Reason")
 						return
 					}
 					z.Ended[za0001].Reason = Cause(zb0004)
@@ -396,7 +396,7 @@ func (z *Cancel) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					var zb0004 uint8
 					zb0004, bts, err = msgp.ReadUint8Bytes(bts)
 					if err != nil {
-						err = msgp.WrapError(err, "Ended", za0001, "Why")
+						err = msgp.WrapError(err, "Ended", za0001, "Reason")
 						return
 					}
 					z.Ended[za0001].Reason = Cause(zb0004)
@@ -566,7 +566,7 @@ func (z *EndedLease) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		var zb0002 uint8
 		zb0002, bts, err = msgp.ReadUint8Bytes(bts)
 		if err != nil {
-			err = msgp.WrapError(err, "Why")
+			err = msgp.WrapError(err, "Reason")
 			return
 		}
 		z.Reason = Cause(zb0002)
@@ -578,6 +578,54 @@ func (z *EndedLease) UnmarshalMsg(bts []byte) (o []byte, err error) {
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *EndedLease) Msgsize() (s int) {
 	s = 1 + z.Run.Msgsize() + msgp.Uint64Size + msgp.Uint8Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z HandlerProgress) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 3
+	o = append(o, 0x93)
+	o = msgp.AppendUint64(o, z.Fence)
+	o = msgp.AppendFloat64(o, z.Progress)
+	o = msgp.AppendString(o, z.Note)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *HandlerProgress) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 3 {
+		err = msgp.ArrayError{Wanted: 3, Got: zb0001}
+		return
+	}
+	z.Fence, bts, err = msgp.ReadUint64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Fence")
+		return
+	}
+	z.Progress, bts, err = msgp.ReadFloat64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Progress")
+		return
+	}
+	z.Note, bts, err = msgp.ReadStringBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Note")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z HandlerProgress) Msgsize() (s int) {
+	s = 1 + msgp.Uint64Size + msgp.Float64Size + msgp.StringPrefixSize + len(z.Note)
 	return
 }
 
@@ -721,7 +769,7 @@ func (z *Ping) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			var zb0002 uint32
 			zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
 			if err != nil {
-				err = msgp.WrapError(err, "Said")
+				err = msgp.WrapError(err, "Progress")
 				return
 			}
 			if zb0002 > z5817a858limitArrays {
@@ -731,13 +779,13 @@ func (z *Ping) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			if cap(z.Progress) >= int(zb0002) {
 				z.Progress = (z.Progress)[:zb0002]
 			} else {
-				z.Progress = make([]Said, zb0002)
+				z.Progress = make([]HandlerProgress, zb0002)
 			}
 			for za0001 := range z.Progress {
 				var zb0003 uint32
 				zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
 				if err != nil {
-					err = msgp.WrapError(err, "Said", za0001)
+					err = msgp.WrapError(err, "Progress", za0001)
 					return
 				}
 				if zb0003 != 3 {
@@ -746,17 +794,17 @@ func (z *Ping) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				}
 				z.Progress[za0001].Fence, bts, err = msgp.ReadUint64Bytes(bts)
 				if err != nil {
-					err = msgp.WrapError(err, "Said", za0001, "Fence")
+					err = msgp.WrapError(err, "Progress", za0001, "Fence")
 					return
 				}
 				z.Progress[za0001].Progress, bts, err = msgp.ReadFloat64Bytes(bts)
 				if err != nil {
-					err = msgp.WrapError(err, "Said", za0001, "Progress")
+					err = msgp.WrapError(err, "Progress", za0001, "Progress")
 					return
 				}
 				z.Progress[za0001].Note, bts, err = msgp.ReadStringBytes(bts)
 				if err != nil {
-					err = msgp.WrapError(err, "Said", za0001, "Note")
+					err = msgp.WrapError(err, "Progress", za0001, "Note")
 					return
 				}
 			}
@@ -920,7 +968,7 @@ func (z Refused) MarshalMsg(b []byte) (o []byte, err error) {
 	// map header, size 1
 	// string "w"
 	o = append(o, 0x81, 0xa1, 0x77)
-	o = msgp.AppendUint8(o, uint8(z.Why))
+	o = msgp.AppendUint8(o, uint8(z.Reason))
 	return
 }
 
@@ -951,10 +999,10 @@ func (z *Refused) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				var zb0002 uint8
 				zb0002, bts, err = msgp.ReadUint8Bytes(bts)
 				if err != nil {
-					err = msgp.WrapError(err, "Why")
+					err = msgp.WrapError(err, "Reason")
 					return
 				}
-				z.Why = Refusal(zb0002)
+				z.Reason = Refusal(zb0002)
 			}
 		default:
 			bts, err = msgp.Skip(bts)
@@ -1069,54 +1117,6 @@ func (z *Retired) UnmarshalMsg(bts []byte) (o []byte, err error) {
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z Retired) Msgsize() (s int) {
 	s = 1
-	return
-}
-
-// MarshalMsg implements msgp.Marshaler
-func (z Said) MarshalMsg(b []byte) (o []byte, err error) {
-	o = msgp.Require(b, z.Msgsize())
-	// array header, size 3
-	o = append(o, 0x93)
-	o = msgp.AppendUint64(o, z.Fence)
-	o = msgp.AppendFloat64(o, z.Progress)
-	o = msgp.AppendString(o, z.Note)
-	return
-}
-
-// UnmarshalMsg implements msgp.Unmarshaler
-func (z *Said) UnmarshalMsg(bts []byte) (o []byte, err error) {
-	var zb0001 uint32
-	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err)
-		return
-	}
-	if zb0001 != 3 {
-		err = msgp.ArrayError{Wanted: 3, Got: zb0001}
-		return
-	}
-	z.Fence, bts, err = msgp.ReadUint64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Fence")
-		return
-	}
-	z.Progress, bts, err = msgp.ReadFloat64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Progress")
-		return
-	}
-	z.Note, bts, err = msgp.ReadStringBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Note")
-		return
-	}
-	o = bts
-	return
-}
-
-// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
-func (z Said) Msgsize() (s int) {
-	s = 1 + msgp.Uint64Size + msgp.Float64Size + msgp.StringPrefixSize + len(z.Note)
 	return
 }
 

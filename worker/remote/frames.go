@@ -30,7 +30,7 @@ func fromWorker(m *pb.FromWorker) session.Frame {
 			if !(at >= 0) { // includes NaN, which JSON cannot encode
 				at = 0
 			}
-			p.Progress = append(p.Progress, session.Said{Fence: s.Fence, Progress: min(at, 1), Note: s.Note})
+			p.Progress = append(p.Progress, session.HandlerProgress{Fence: s.Fence, Progress: min(at, 1), Note: s.Note})
 		}
 		return p
 	case *pb.FromWorker_Retire:
@@ -79,7 +79,7 @@ func toWorker(f session.Frame, records bool) *pb.FromLeader {
 	case *session.Attached:
 		return &pb.FromLeader{Frame: &pb.FromLeader_Attached{Attached: &pb.Attached{Term: f.Term, Ended: endedOf(f.Ended)}}}
 	case *session.Refused:
-		return &pb.FromLeader{Frame: &pb.FromLeader_Refused{Refused: &pb.Refused{Why: pb.Refused_Why(f.Why)}}}
+		return &pb.FromLeader{Frame: &pb.FromLeader_Refused{Refused: &pb.Refused{Why: pb.Refused_Why(f.Reason)}}}
 	case *session.Assign:
 		return &pb.FromLeader{Frame: &pb.FromLeader_Assign{Assign: assign(f, records)}}
 	case *session.Cancel:
@@ -150,7 +150,7 @@ func (r *frameDecoder) fromLeader(m *pb.FromLeader) (session.Frame, error) {
 	case *pb.FromLeader_Attached:
 		return &session.Attached{Term: f.Attached.Term, Ended: toEnded(f.Attached.Ended)}, nil
 	case *pb.FromLeader_Refused:
-		return &session.Refused{Why: session.Refusal(f.Refused.Why)}, nil
+		return &session.Refused{Reason: session.Refusal(f.Refused.Why)}, nil
 	case *pb.FromLeader_Assign:
 		return r.runs.Decode(f.Assign.Records)
 	case *pb.FromLeader_Cancel:

@@ -34,7 +34,7 @@ func (w *Worker) poolConfig(maxPayload int) worker.Config {
 }
 
 // dial opens a stream to the leader through the current node.
-func (w *Worker) dial(ctx context.Context) (session.Line, error) {
+func (w *Worker) dial(ctx context.Context) (session.Conn, error) {
 	conn, err := w.client.nodes.current()
 	if err != nil {
 		return nil, err
@@ -67,7 +67,7 @@ type leaderConn struct {
 func (c *leaderConn) Receive() (session.Frame, error) {
 	f, err := c.streamConn.Receive()
 	switch refused, _ := f.(*session.Refused); {
-	case err != nil && !errors.Is(err, io.EOF), refused != nil && refused.Why == session.RefusedNotLeading:
+	case err != nil && !errors.Is(err, io.EOF), refused != nil && refused.Reason == session.RefusedNotLeading:
 		c.failOver()
 	}
 	return f, errorOf(err)
