@@ -1,6 +1,6 @@
-// Package apitest is what the tests of the public API share: schedulers in virtual time, clusters of them, handlers that wait, and
-// short questions. The tests lie in the packages below it, by subject. They are an application's: they reach the scheduler as
-// one does, except for its clock and its disks, which come through [door].
+// Package apitest provides shared fixtures for black-box tests of the public API:
+// schedulers and clusters in virtual time, handlers and assertions. The tests are
+// in its subpackages. They inject clocks and disks through [bridge].
 package apitest
 
 import (
@@ -25,10 +25,10 @@ import (
 	"github.com/escapement-go/scheduler/internal/node"
 )
 
-// Root is what packages beside the scheduler can do.
+// Root gives access to the scheduler's internals.
 var Root = bridge.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call, scheduler.RunFilter, scheduler.Run]()
 
-// WithClock sets the time of day of a node.
+// WithClock overrides a node's clock.
 func WithClock(c clock.Clock) scheduler.Option { return Root.Override(bridge.Overrides{Clock: c}) }
 
 // WithMaxLevel holds a node, and any cluster it belongs to, at a format level.
@@ -37,12 +37,12 @@ func WithMaxLevel(level uint16) scheduler.Option {
 	return Root.Override(bridge.Overrides{MaxLevel: level})
 }
 
-// WithDisk has a node keep everything on a disk of the test's.
+// WithDisk overrides a node's Raft log and storage.
 func WithDisk(log func() (cluster.LogStore, error), storage func() (node.Storage, error)) scheduler.Option {
 	return Root.Override(bridge.Overrides{OpenLog: log, Storage: storage})
 }
 
-// Epoch is when every bubble begins: midnight of a Saturday.
+// Epoch is the initial time of a synctest bubble: midnight on a Saturday.
 var Epoch = time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)
 
 // Echo is a task whose handler returns its input.
@@ -50,14 +50,13 @@ var Echo = scheduler.NewTask[string, string]("echo")
 
 func Echoes(_ context.Context, in string) (string, error) { return in, nil }
 
-// Quiet keeps warnings that a test expects out of its output.
+// Quiet discards the scheduler's log output.
 var Quiet = scheduler.WithLogger(slog.New(slog.DiscardHandler))
 
-// NewScheduler is scheduler.New for a bubble of synctest, whose virtual time begins
-// at epoch and moves only while everything waits.
+// NewScheduler creates an unstarted scheduler inside a synctest bubble.
 func NewScheduler(t *testing.T, opts ...scheduler.Option) *scheduler.Scheduler {
 	t.Helper()
-	// Cleanups run last first: this one gives what was shut down time to go.
+	// This cleanup runs last and lets background goroutines exit.
 	t.Cleanup(func() { time.Sleep(time.Hour) })
 	s, err := scheduler.New(append([]scheduler.Option{Quiet}, opts...)...)
 	if err != nil {
@@ -66,7 +65,7 @@ func NewScheduler(t *testing.T, opts ...scheduler.Option) *scheduler.Scheduler {
 	return s
 }
 
-// Start starts a scheduler that lives until the test or the bubble ends.
+// Start starts a scheduler and shuts it down when the test ends.
 func Start(t *testing.T, opts ...scheduler.Option) *scheduler.Scheduler {
 	t.Helper()
 	s := NewScheduler(t, opts...)
@@ -77,7 +76,7 @@ func Start(t *testing.T, opts ...scheduler.Option) *scheduler.Scheduler {
 	return s
 }
 
-// Shutdown stops s, which must lose nothing.
+// Shutdown stops s and fails the test on error.
 func Shutdown(t *testing.T, s *scheduler.Scheduler) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(t.Context()), time.Minute)
@@ -87,12 +86,12 @@ func Shutdown(t *testing.T, s *scheduler.Scheduler) {
 	}
 }
 
-// At returns a clock that shows the given time now.
+// ClockAt returns an adjustable clock that currently reads now.
 func At(now time.Time) *clock.Skewed {
 	return clock.NewSkewed(clock.System, time.Until(now))
 }
 
-// Enqueue asks for a run of the task and fails the test if it is refused.
+// Enqueue enqueues a run and fails the test on error.
 func Enqueue[In, Out any](t *testing.T, s *scheduler.Scheduler, task scheduler.Task[In, Out], in In, opts ...scheduler.RunOption) scheduler.Future[Out] {
 	t.Helper()
 	f, err := task.Enqueue(t.Context(), s, in, opts...)
@@ -102,7 +101,7 @@ func Enqueue[In, Out any](t *testing.T, s *scheduler.Scheduler, task scheduler.T
 	return f
 }
 
-// Get returns the run as it is now.
+// Get returns a run and fails the test on error.
 func Get(t *testing.T, s *scheduler.Scheduler, id scheduler.RunID) scheduler.Run {
 	t.Helper()
 	r, err := s.Get(t.Context(), id)
@@ -120,7 +119,7 @@ func WantState(t *testing.T, s *scheduler.Scheduler, id scheduler.RunID, want sc
 	}
 }
 
-// Closed returns the gate that holds a run, the zero Gate if none does.
+// ClosedGate returns the first gate blocking a run, or the zero Gate.
 func Closed(e scheduler.Explanation) scheduler.Gate {
 	for _, g := range e.Gates {
 		if !g.Open {
@@ -130,7 +129,7 @@ func Closed(e scheduler.Explanation) scheduler.Gate {
 	return scheduler.Gate{}
 }
 
-// WantErr fails the test unless err is the target.
+// WantErr fails the test unless errors.Is(err, target).
 func WantErr(t *testing.T, what string, err, target error) {
 	t.Helper()
 	if !errors.Is(err, target) {
@@ -138,7 +137,7 @@ func WantErr(t *testing.T, what string, err, target error) {
 	}
 }
 
-// Collect returns what a listing yields.
+// Collect returns the values of seq and fails the test on error.
 func Collect[T any](t *testing.T, seq iter.Seq2[T, error]) []T {
 	t.Helper()
 	var all []T
@@ -151,7 +150,7 @@ func Collect[T any](t *testing.T, seq iter.Seq2[T, error]) []T {
 	return all
 }
 
-// Live returns how many runs have not ended.
+// Live returns the number of unfinished runs.
 func Live(t *testing.T, s *scheduler.Scheduler) int {
 	t.Helper()
 	stats, err := s.Stats(t.Context())
@@ -161,7 +160,7 @@ func Live(t *testing.T, s *scheduler.Scheduler) int {
 	return stats.Live
 }
 
-// A Journal notes what handlers did, in order.
+// A Journal records lines in order. Its methods are safe for concurrent use.
 type Journal struct {
 	mu    sync.Mutex // guards lines
 	Lines []string
@@ -173,7 +172,7 @@ func (j *Journal) Add(format string, args ...any) {
 	j.Lines = append(j.Lines, fmt.Sprintf(format, args...))
 }
 
-// Take returns what was noted since the last call.
+// Take returns and clears the recorded lines.
 func (j *Journal) Take() []string {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -182,7 +181,7 @@ func (j *Journal) Take() []string {
 	return lines
 }
 
-// WantLines fails the test unless the lines are these.
+// WantLines fails the test unless got equals want.
 func WantLines(t *testing.T, what string, got []string, want ...string) {
 	t.Helper()
 	if diff := cmp.Diff(want, got, cmpopts.EquateEmpty()); diff != "" {
@@ -190,16 +189,15 @@ func WantLines(t *testing.T, what string, got []string, want ...string) {
 	}
 }
 
-// Exact is a backoff without jitter, so that tests can name the instants.
+// ExactBackoff disables jitter so that retry times are predictable.
 func Exact(initial time.Duration, attempts uint32) scheduler.RunOption {
 	return scheduler.Retry(scheduler.Backoff{Initial: initial, Jitter: scheduler.NoJitter, Attempts: attempts})
 }
 
-// Block is a task whose handler waits until its context ends, or a channel says
-// go on.
+// Block is a task for use with [Blocker].
 var Block = scheduler.NewTask[int, int]("block")
 
-// Blocker is a handler of block and the channel that lets one of its calls go.
+// Blocker returns a handler that blocks until released or canceled.
 func Blocker() (handle func(context.Context, int) (int, error), release chan struct{}) {
 	release = make(chan struct{})
 	return func(ctx context.Context, n int) (int, error) {
@@ -214,7 +212,7 @@ func Blocker() (handle func(context.Context, int) (int, error), release chan str
 
 const Year = 365 * 24 * time.Hour
 
-// Handle is a slog.Handler without attributes.
+// LogHandler adapts a function to slog.Handler, ignoring bound attributes.
 type Handle func(slog.Record)
 
 func (Handle) Enabled(context.Context, slog.Level) bool { return true }
@@ -227,11 +225,8 @@ func (h Handle) Handle(_ context.Context, r slog.Record) error {
 func (h Handle) WithAttrs([]slog.Attr) slog.Handler { return h }
 func (h Handle) WithGroup(string) slog.Handler      { return h }
 
-// These tests named TestFieldBugN (see rows_test.go) are the ones about processes
-// that are killed.
-
-// Killed copies the folder of a scheduler at rest, which is what is left of it
-// when its process is killed now.
+// CrashCopy waits for the scheduler to be idle and returns a copy of its data
+// directory, as kill -9 would leave it.
 func Killed(t *testing.T, dir string) string {
 	t.Helper()
 	synctest.Wait()

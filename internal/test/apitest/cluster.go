@@ -16,7 +16,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/sim"
 )
 
-// Hang is how long a test waits before it reports a hang.
+// HangTimeout is how long a test waits before it reports a hang.
 const Hang = 5 * time.Minute
 
 // Secret is the cluster secret used in tests.
@@ -29,7 +29,7 @@ func Within(t *testing.T) context.Context {
 	return ctx
 }
 
-// Several is a cluster with real data directories. It uses a simulated network
+// DiskCluster is a cluster with real data directories. It uses a simulated network
 // inside a synctest bubble and loopback ports otherwise.
 type Several struct {
 	T     *testing.T
@@ -40,7 +40,7 @@ type Several struct {
 	opts  func(id string) []scheduler.Option
 }
 
-// StartSeveral starts nodes a, b and c, and stops them when the test ends.
+// StartDiskCluster starts nodes a, b and c, and stops them when the test ends.
 func StartSeveral(t *testing.T, opts func(id string) []scheduler.Option) *Several {
 	t.Helper()
 	c := &Several{T: t, Dirs: make(map[string]string), Nodes: make(map[string]*scheduler.Scheduler), opts: opts}
@@ -90,7 +90,7 @@ func (c *Several) Start(id string, more ...scheduler.Option) *scheduler.Schedule
 	return s
 }
 
-// Make creates a node on its existing data directory without starting it.
+// NewNode creates a node on its existing data directory without starting it.
 func (c *Several) Make(id string, more ...scheduler.Option) *scheduler.Scheduler {
 	cfg := cluster.Config{ID: id, Peers: c.Peers, Secret: Secret}
 	for _, p := range c.Peers {
@@ -136,7 +136,7 @@ func (c *Several) Leader() string {
 	}
 }
 
-// World is a cluster of schedulers in virtual time, over a simulated network.
+// SimCluster is a cluster in virtual time with a simulated network and disks.
 type World struct {
 	T     *testing.T
 	Net   *sim.Network
@@ -147,7 +147,7 @@ type World struct {
 	opts  func(id string) []scheduler.Option
 }
 
-// InBubble runs a test against running nodes a, b and c. The test must use w.T.
+// RunSimCluster runs a test against nodes a, b and c. The test must use w.T.
 func InBubble(t *testing.T, opts func(id string) []scheduler.Option, run func(w *World)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -185,7 +185,7 @@ func (w *World) Peers() (peers []cluster.Peer) {
 	return peers
 }
 
-// Make creates a node without starting it.
+// NewNode creates a node without starting it.
 func (w *World) Make(id string, c cluster.Config) *scheduler.Scheduler {
 	w.T.Helper()
 	mount := w.disks[id].Mount()
@@ -249,14 +249,14 @@ func (w *World) Followers() []string {
 	return slices.DeleteFunc(slices.Clone(w.Ids), func(id string) bool { return id == leader })
 }
 
-// Soon returns a context that times out after d.
+// Timeout returns a context that times out after d.
 func (w *World) Soon(d time.Duration) context.Context {
 	ctx, cancel := context.WithTimeout(w.T.Context(), d)
 	w.T.Cleanup(cancel)
 	return ctx
 }
 
-// CutOff partitions a node from the others.
+// Isolate partitions a node from the others.
 func (w *World) CutOff(id string) {
 	for _, other := range w.Ids {
 		if other != id {

@@ -7,8 +7,7 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// Ledger returns the ticks of a schedule in [from, to), as lines with times since
-// epoch.
+// Ledger formats a schedule's ticks in [from, to). Times are relative to Epoch.
 func Ledger(t *testing.T, s *scheduler.Scheduler, id string, from, to time.Duration) []string {
 	t.Helper()
 	var lines []string
@@ -29,7 +28,7 @@ func Ledger(t *testing.T, s *scheduler.Scheduler, id string, from, to time.Durat
 	return lines
 }
 
-// MustSchedule sets a schedule of echo.
+// MustSchedule schedules Echo and fails the test on error.
 func MustSchedule(t *testing.T, s *scheduler.Scheduler, id string, trigger scheduler.Trigger, opts ...scheduler.ScheduleOption) {
 	t.Helper()
 	if err := s.Schedule(t.Context(), id, trigger, Echo.With(id), opts...); err != nil {

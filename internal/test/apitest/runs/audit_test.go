@@ -18,7 +18,7 @@ func audit(t *testing.T, s *scheduler.Scheduler) (rows []string) {
 	return rows
 }
 
-func TestEvents_the_audit_log_says_who_has_done_what(t *testing.T) {
+func TestAudit_RecordsAuthorAndAction(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := scheduler.WithDataDir(t.TempDir())
 		opts := []scheduler.Option{dir, scheduler.WithApp("shop", 7), scheduler.WithHandler(apitest.Echo, apitest.Echoes), scheduler.WithQueue("mail", scheduler.Queue{Limit: 3})}
@@ -28,7 +28,7 @@ func TestEvents_the_audit_log_says_who_has_done_what(t *testing.T) {
 		}
 
 		ann := scheduler.By(t.Context(), "ann", "the bank is down")
-		run := apitest.Enqueue(t, s, apitest.Echo, "later", scheduler.In(time.Hour)) // an application's own runs are no changes
+		run := apitest.Enqueue(t, s, apitest.Echo, "later", scheduler.In(time.Hour)) // not audited
 		for _, err := range []error{
 			s.PauseQueue(ann, "mail"), s.PauseQueue(ann, "mail"), s.Cancel(ann, run.ID()),
 			s.Schedule(ann, "nightly", scheduler.Cron("0 2 * * *"), apitest.Echo.With("")), s.DeleteSchedule(t.Context(), "nightly"),
@@ -37,7 +37,7 @@ func TestEvents_the_audit_log_says_who_has_done_what(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		apitest.WantErr(t, "a cancel that came too late", s.Cancel(ann, run.ID()), scheduler.ErrConflict)
+		apitest.WantErr(t, "second Cancel", s.Cancel(ann, run.ID()), scheduler.ErrConflict)
 
 		want := []string{
 			"shop/7: set queue mail", "ann: pause queue mail the bank is down", "ann: cancel " + run.ID().String() + " the bank is down",
@@ -51,7 +51,7 @@ func TestEvents_the_audit_log_says_who_has_done_what(t *testing.T) {
 	})
 }
 
-func TestEvents_kinds(t *testing.T) {
+func TestEvents_FiltersByKind(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
 		if _, err := apitest.Enqueue(t, s, apitest.Echo, "x").Wait(t.Context()); err != nil {
@@ -59,7 +59,7 @@ func TestEvents_kinds(t *testing.T) {
 		}
 		got := apitest.Collect(t, s.Events(t.Context(), scheduler.EventFilter{Kinds: []string{"finished"}}))
 		if len(got) != 1 || got[0].Kind != "finished" {
-			t.Errorf("got %+v, want the end of the run", got)
+			t.Errorf("got %+v, want one finished event", got)
 		}
 		for _, err := range s.Events(t.Context(), scheduler.EventFilter{Kinds: []string{"finnished"}}) {
 			apitest.WantErr(t, "a kind that does not exist", err, scheduler.ErrInvalid)

@@ -14,7 +14,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// What follows a scheduler begins where it is called, misses nothing, and has its last look when it is told to stop.
+// Follow starts at the Events call, misses no event, and drains on cancellation.
 func TestEvents_Follow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithHandler(apitest.Echo, apitest.Echoes))
@@ -62,7 +62,7 @@ func TestEvents_Follow(t *testing.T) {
 		synctest.Wait()
 		apitest.WantLines(t, "at the end", told.Take(), "echo  succeeded", "true")
 
-		// It goes on where it was, and ends with the scheduler.
+		// After resumes the stream, which ends on shutdown.
 		wait("meanwhile")
 		finished.After = last.Index
 		again := s.Events(t.Context(), finished)
@@ -78,8 +78,7 @@ func TestEvents_Follow(t *testing.T) {
 	})
 }
 
-// A loop that is at work when it is told to stop misses nothing either.
-func TestEvents_Follow_that_is_ended_at_work(t *testing.T) {
+func TestEvents_FollowDrainsWhenCanceledMidLoop(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
 		ctx, cancel := context.WithCancel(t.Context())
@@ -101,7 +100,7 @@ func TestEvents_Follow_that_is_ended_at_work(t *testing.T) {
 			n++
 		}
 		if n != 3 {
-			t.Errorf("got %d events, want all 3 that were before", n)
+			t.Errorf("got %d events, want 3", n)
 		}
 	})
 }
@@ -129,8 +128,7 @@ func TestWithBackground(t *testing.T) {
 	})
 }
 
-// A relay that cannot work is no secret: the process ends, and its supervisor sees why.
-func TestWithBackground_an_error_ends_Run(t *testing.T) {
+func TestWithBackground_ErrorStopsRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.NewScheduler(t, scheduler.WithBackground(func(context.Context, *scheduler.Scheduler) error {
 			time.Sleep(time.Minute)
@@ -144,8 +142,7 @@ func TestWithBackground_an_error_ends_Run(t *testing.T) {
 	})
 }
 
-// A panic must not kill the handlers of the process.
-func TestWithBackground_a_panic_is_an_error(t *testing.T) {
+func TestWithBackground_RecoversPanic(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.NewScheduler(t, scheduler.WithBackground(func(context.Context, *scheduler.Scheduler) error { panic("no map") }))
 		err := s.Run(t.Context())
@@ -155,8 +152,7 @@ func TestWithBackground_a_panic_is_an_error(t *testing.T) {
 	})
 }
 
-// Who has called Start alone is told by Health.
-func TestWithBackground_an_error_is_in_Health(t *testing.T) {
+func TestWithBackground_HealthReportsError(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.NewScheduler(t, scheduler.WithBackground(func(context.Context, *scheduler.Scheduler) error { return errors.New("no database") }))
 		if err := s.Start(t.Context()); err != nil {
@@ -168,13 +164,12 @@ func TestWithBackground_an_error_is_in_Health(t *testing.T) {
 			t.Errorf("got OK %t and %q, want true and %q", h.OK, h.Reasons, want)
 		}
 		if err := s.Shutdown(t.Context()); err == nil {
-			t.Error("the shutdown does not return the error")
+			t.Error("Shutdown = nil, want an error")
 		}
 	})
 }
 
-// A function that uses t.FailNow, or what does the same, is over and has not returned.
-func TestWithBackground_the_end_of_its_goroutine_is_an_error(t *testing.T) {
+func TestWithBackground_ReportsGoexit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.NewScheduler(t, scheduler.WithBackground(func(context.Context, *scheduler.Scheduler) error {
 			runtime.Goexit()
@@ -188,7 +183,7 @@ func TestWithBackground_the_end_of_its_goroutine_is_an_error(t *testing.T) {
 	})
 }
 
-func TestWithBackground_who_does_not_return_is_given_up(t *testing.T) {
+func TestWithBackground_ShutdownAbandonsStuckFunc(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		release := make(chan struct{})
 		s := apitest.Start(t, scheduler.WithBackground(func(context.Context, *scheduler.Scheduler) error { <-release; return nil }))
@@ -199,7 +194,7 @@ func TestWithBackground_who_does_not_return_is_given_up(t *testing.T) {
 			t.Error(err)
 		}
 		if took := time.Since(began); took < time.Minute || took > 2*time.Minute {
-			t.Errorf("it took %v, want a minute and a little more", took)
+			t.Errorf("Shutdown took %v, want 1m to 2m", took)
 		}
 		close(release)
 	})

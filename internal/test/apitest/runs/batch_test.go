@@ -19,13 +19,13 @@ import (
 
 var embed = scheduler.NewTask[int, int]("embed", apitest.Exact(time.Minute, 3))
 
-// batches notes the inputs of each call, and when it began.
+// batchRecorder records the start time and inputs of each batch.
 type batches struct {
 	mu    sync.Mutex
 	calls []string
 }
 
-// square is a function that takes a second. What then ends it early is the end of its context.
+// square is a batch handler that takes one second unless canceled.
 func (b *batches) square(ctx context.Context, in []int) ([]int, error) {
 	b.mu.Lock()
 	sorted := slices.Sorted(slices.Values(in))
@@ -62,8 +62,7 @@ func ask(t *testing.T, s *scheduler.Scheduler, in ...int) []scheduler.Future[int
 	return fs
 }
 
-// A GPU takes one call at a time. What it gets must be full all the same, although a run that waits has no slot.
-func TestBatch_is_as_full_as_it_can_be(t *testing.T) {
+func TestBatch_FillsWithSingleSlot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var b batches
 		s := apitest.Start(t, scheduler.WithConcurrency(1), scheduler.WithBatch(embed, 4, 100*time.Millisecond, b.square))
@@ -77,8 +76,8 @@ func TestBatch_is_as_full_as_it_can_be(t *testing.T) {
 	})
 }
 
-// A run that is executed alone, since another failure would end it, takes nobody away from the batch that gathers meanwhile.
-func TestBatch_is_as_full_beside_a_run_alone(t *testing.T) {
+// A run's last attempt executes alone and must not split the pending batch.
+func TestBatch_FillsDuringIsolatedAttempt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var b batches
 		twice := scheduler.NewTask[int, int]("embed", apitest.Exact(time.Minute, 2))
@@ -100,11 +99,11 @@ func TestBatch_is_as_full_beside_a_run_alone(t *testing.T) {
 	})
 }
 
-func TestBatch_each_run_has_its_own_end(t *testing.T) {
+func TestBatch_PerRunOutcomes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var b batches
 		s := apitest.Start(t, scheduler.WithBatch(embed, 5, time.Second, func(ctx context.Context, in []int) ([]int, error) {
-			out, _ := b.square(ctx, in) // nothing ends it
+			out, _ := b.square(ctx, in) // never canceled
 			errs := make(scheduler.BatchError, len(in))
 			for i, n := range in {
 				switch {
@@ -125,7 +124,7 @@ func TestBatch_each_run_has_its_own_end(t *testing.T) {
 	})
 }
 
-func TestBatch_cancel(t *testing.T) {
+func TestBatch_Cancel(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var b batches
 		s := apitest.Start(t, scheduler.WithBatch(embed, 10, time.Second, b.square))
@@ -138,15 +137,15 @@ func TestBatch_cancel(t *testing.T) {
 			}
 		}
 		time.Sleep(500 * time.Millisecond)
-		cancel(fs[0]) // while it waits for others
+		cancel(fs[0]) // while the batch fills
 		time.Sleep(time.Second)
-		cancel(fs[1]) // while the call goes on
+		cancel(fs[1]) // while the handler runs
 		if got, err := fs[2].Wait(t.Context()); got != 9 || err != nil {
 			t.Errorf("the run that is left: got %d, %v", got, err)
 		}
 		b.want(t, "1s [2 3]")
 
-		// The call is told to stop when nobody wants its results any more.
+		// Canceling every run cancels the handler.
 		begun := time.Now()
 		fs = ask(t, s, 4, 5)
 		time.Sleep(1500 * time.Millisecond)
@@ -156,7 +155,7 @@ func TestBatch_cancel(t *testing.T) {
 		time.Sleep(time.Minute)
 		b.want(t, "1s [2 3]", fmt.Sprintf("%v [4 5]", begun.Sub(apitest.Epoch)+time.Second), fmt.Sprintf("%v [6]", begun.Sub(apitest.Epoch)+2500*time.Millisecond))
 
-		// And it does not begin when nobody is left that waits for it.
+		// A fully canceled batch never starts.
 		fs = ask(t, s, 7, 8)
 		time.Sleep(500 * time.Millisecond)
 		cancel(fs...)
@@ -169,18 +168,18 @@ func TestBatch_cancel(t *testing.T) {
 	})
 }
 
-// What a function does wrong costs its runs one attempt, and the process nothing.
-func TestBatch_a_function_that_fails(t *testing.T) {
+// A faulty handler costs each run one attempt.
+func TestBatch_HandlerFailure(t *testing.T) {
 	for name, c := range map[string]struct {
 		do   func(in []int) ([]int, error)
 		want string
 	}{
-		"an error":          {func([]int) ([]int, error) { return nil, errors.New("no GPU") }, "no GPU"},
-		"a panic":           {func([]int) ([]int, error) { panic("no GPU") }, "handler panicked: no GPU"},
-		"too few results":   {func(in []int) ([]int, error) { return in[1:], nil }, "batch has 3 runs, but the handler returned 2 results"},
-		"too many results":  {func(in []int) ([]int, error) { return append(in, 0), nil }, "batch has 3 runs, but the handler returned 4 results"},
-		"too few errors":    {func(in []int) ([]int, error) { return in, scheduler.BatchError{nil} }, "batch has 3 runs, but the handler returned 1 errors"},
-		"errors of nothing": {func([]int) ([]int, error) { return nil, make(scheduler.BatchError, 3) }, "batch has 3 runs, but the handler returned 0 results"},
+		"an error":                   {func([]int) ([]int, error) { return nil, errors.New("no GPU") }, "no GPU"},
+		"a panic":                    {func([]int) ([]int, error) { panic("no GPU") }, "handler panicked: no GPU"},
+		"too few results":            {func(in []int) ([]int, error) { return in[1:], nil }, "batch has 3 runs, but the handler returned 2 results"},
+		"too many results":           {func(in []int) ([]int, error) { return append(in, 0), nil }, "batch has 3 runs, but the handler returned 4 results"},
+		"too few errors":             {func(in []int) ([]int, error) { return in, scheduler.BatchError{nil} }, "batch has 3 runs, but the handler returned 1 errors"},
+		"nil errors without results": {func([]int) ([]int, error) { return nil, make(scheduler.BatchError, 3) }, "batch has 3 runs, but the handler returned 0 results"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -207,8 +206,7 @@ func TestBatch_a_function_that_fails(t *testing.T) {
 	}
 }
 
-// An input that no call survives has the others fail with it, but not for good.
-func TestBatch_one_run_does_not_end_others(t *testing.T) {
+func TestBatch_IsolatesPoisonInput(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithBatch(embed, 3, time.Second, func(_ context.Context, in []int) ([]int, error) {
 			if slices.Contains(in, 13) {
@@ -224,8 +222,8 @@ func TestBatch_one_run_does_not_end_others(t *testing.T) {
 	})
 }
 
-// A scheduler that stops lets a call finish, and gives back what waits for one.
-func TestBatch_drain(t *testing.T) {
+// Shutdown finishes the running batch and releases the pending one.
+func TestBatch_Drain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var b batches
 		s := apitest.NewScheduler(t, scheduler.WithBatch(embed, 2, time.Minute, b.square))
@@ -233,13 +231,13 @@ func TestBatch_drain(t *testing.T) {
 			t.Fatal(err)
 		}
 		fs := ask(t, s, 1, 2)
-		synctest.Wait() // they are alike, so which of three are first would be chance
+		synctest.Wait() // keep run 3 out of the first batch
 		fs = append(fs, ask(t, s, 3)...)
 		time.Sleep(500 * time.Millisecond)
 
 		ended := make(chan scheduler.Run, 3)
 		for _, f := range fs[:2] {
-			go func() { // ends with the call
+			go func() {
 				run, err := s.Await(t.Context(), f.ID())
 				if err != nil {
 					t.Error(err)
@@ -250,7 +248,7 @@ func TestBatch_drain(t *testing.T) {
 		synctest.Wait()
 		apitest.Shutdown(t, s)
 		if at := time.Since(apitest.Epoch); at < time.Second || at > 2*time.Second {
-			t.Errorf("it has stopped after %v, want soon after the call of a second", at)
+			t.Errorf("stopped after %v, want 1s to 2s", at)
 		}
 		for range 2 {
 			if run := <-ended; run.State != scheduler.Succeeded {
@@ -261,8 +259,7 @@ func TestBatch_drain(t *testing.T) {
 	})
 }
 
-// Two schedulers of a process may have the same options. Their runs are not executed together.
-func TestBatch_of_two_schedulers(t *testing.T) {
+func TestBatch_NotSharedBetweenSchedulers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var b batches
 		option := scheduler.WithBatch(embed, 2, time.Minute, b.square)

@@ -13,8 +13,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// Two hours of an outage cost the runs that wait none of their attempts, and once it is over all of them succeed.
-func TestBreaker_spares_the_attempts_of_what_waits(t *testing.T) {
+func TestBreaker_PreservesAttemptsDuringOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var down atomic.Bool
 		var calls atomic.Int64
@@ -34,11 +33,11 @@ func TestBreaker_spares_the_attempts_of_what_waits(t *testing.T) {
 		}
 		time.Sleep(5 * time.Second)
 		if got := strings.Join(s.Health(t.Context()).Reasons, "\n"); !strings.Contains(got, `circuit breaker of queue "partner" tripped`) {
-			t.Errorf("Health says %q", got)
+			t.Errorf("Health reasons = %q, want a tripped breaker", got)
 		}
 		why, err := s.Explain(t.Context(), runs[499].ID())
 		if err != nil || !strings.HasPrefix(why.Reason, `circuit breaker of queue "partner" tripped after 10 of 10 attempts failed: next probe run in `) {
-			t.Errorf("a run that waits: %q, %v", why.Reason, err)
+			t.Errorf("Explain = %q, %v", why.Reason, err)
 		}
 
 		time.Sleep(2 * time.Hour)
@@ -53,7 +52,7 @@ func TestBreaker_spares_the_attempts_of_what_waits(t *testing.T) {
 			}
 		}
 		if h := s.Health(t.Context()); !h.OK || strings.Contains(strings.Join(h.Reasons, ""), "partner") {
-			t.Errorf("after the outage Health says %q", h.Reasons)
+			t.Errorf("Health reasons after the outage = %q", h.Reasons)
 		}
 	})
 }

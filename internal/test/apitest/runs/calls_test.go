@@ -53,7 +53,7 @@ func TestEnqueue(t *testing.T) {
 			}
 		})
 	})
-	t.Run("At starts exactly at its time, at once if that has passed", func(t *testing.T) {
+	t.Run("At starts on time, or immediately if past", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
 			due := apitest.Epoch.Add(time.Hour)
@@ -67,11 +67,11 @@ func TestEnqueue(t *testing.T) {
 				t.Error(err)
 			}
 			if !time.Now().Equal(due) {
-				t.Errorf("a time that has passed was waited for until %v", time.Now())
+				t.Errorf("overdue run was delayed until %v", time.Now())
 			}
 		})
 	})
-	t.Run("all its options are found again on the run", func(t *testing.T) {
+	t.Run("options are stored on the run", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s := apitest.Start(t, scheduler.WithTasks("echo"))
 			id := apitest.Get(t, s, apitest.Enqueue(t, s, apitest.Echo, "").ID()).ID // any valid ID
@@ -90,7 +90,7 @@ func TestEnqueue(t *testing.T) {
 			}
 		})
 	})
-	t.Run("options of a call come on top of its task's", func(t *testing.T) {
+	t.Run("call options override task options", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			task := scheduler.NewTask[string, string]("echo", scheduler.InQueue("slow"), scheduler.Meta("from", "task"))
 			s := apitest.Start(t, scheduler.WithTasks("echo"))
@@ -144,12 +144,12 @@ func TestEnqueue_WithID(t *testing.T) {
 		_, err := s.EnqueueMany(t.Context(), calls)
 		apitest.WantErr(t, "one ID twice in a call", err, scheduler.ErrConflict)
 		_, err = s.Get(t.Context(), id)
-		apitest.WantErr(t, "a run of a refused call", err, scheduler.ErrNotFound)
+		apitest.WantErr(t, "Get after rejected call", err, scheduler.ErrNotFound)
 	})
 }
 
-// Of many calls for one ID at a time one is accepted, however soon its run ends.
-func TestEnqueue_WithIDByManyAtOnce(t *testing.T) {
+// Exactly one call is accepted, however quickly its run finishes.
+func TestEnqueue_ConcurrentWithID(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var runs atomic.Int64
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, func(context.Context, string) (string, error) {
@@ -206,7 +206,7 @@ func TestEnqueueMany(t *testing.T) {
 			var last scheduler.RunID
 			mint := func(what string) {
 				t.Helper()
-				for range 10 { // without a moment between them
+				for range 10 { // virtual time does not advance
 					futures, err := apitest.Echo.EnqueueMany(t.Context(), s, make([]string, 1000))
 					if err != nil {
 						t.Fatal(err)
@@ -230,7 +230,7 @@ func TestEnqueueMany(t *testing.T) {
 			}
 		})
 	})
-	t.Run("none of them is there when one is refused", func(t *testing.T) {
+	t.Run("is atomic", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			other := scheduler.NewTask[string, string]("unknown")
 			s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
@@ -254,7 +254,7 @@ func TestEnqueueMany(t *testing.T) {
 			}
 		})
 	})
-	t.Run("of tasks of several kinds and options", func(t *testing.T) {
+	t.Run("mixed tasks and options", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s := apitest.Start(t, scheduler.WithTasks("echo", "block"))
 			ids, err := s.EnqueueMany(t.Context(), []scheduler.Call{
@@ -271,7 +271,7 @@ func TestEnqueueMany(t *testing.T) {
 			apitest.WantLines(t, "runs", got, `echo default 1 "a"`, `block q 1 1`, `echo default 0 "b"`, `echo default 1 "c"`)
 		})
 	})
-	t.Run("none is no fault", func(t *testing.T) {
+	t.Run("empty input", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s := apitest.Start(t)
 			if ids, err := s.EnqueueMany(t.Context(), nil); err != nil || ids != nil {
@@ -279,7 +279,7 @@ func TestEnqueueMany(t *testing.T) {
 			}
 		})
 	})
-	t.Run("small calls count as what they take", func(t *testing.T) {
+	t.Run("many small calls fit in one entry", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			nothing := scheduler.NewJob[scheduler.None]("nothing")
 			s := apitest.Start(t, scheduler.WithTasks("nothing"))
@@ -292,7 +292,7 @@ func TestEnqueueMany(t *testing.T) {
 			}
 		})
 	})
-	t.Run("over the bound of an entry it is refused", func(t *testing.T) {
+	t.Run("rejects an oversized log entry", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s := apitest.Start(t, scheduler.WithTasks("echo"))
 			in := make([]string, 25)
@@ -305,7 +305,7 @@ func TestEnqueueMany(t *testing.T) {
 				t.Errorf("the error: got %s, want the size and the limit", text)
 			}
 			if n := apitest.Live(t, s); n != 0 {
-				t.Errorf("%d runs are there", n)
+				t.Errorf("live runs = %d, want 0", n)
 			}
 			apitest.Enqueue(t, s, apitest.Echo, "x")
 		})
@@ -328,17 +328,17 @@ func TestTask_Future(t *testing.T) {
 		}
 		id[15] ^= 1
 		_, err = apitest.Echo.Future(s, id).Wait(t.Context())
-		apitest.WantErr(t, "of no run", err, scheduler.ErrNotFound)
+		apitest.WantErr(t, "unknown run", err, scheduler.ErrNotFound)
 		_, err = scheduler.Future[string]{}.Wait(t.Context())
 		apitest.WantErr(t, "zero Future", err, scheduler.ErrInvalid)
 		apitest.WantErr(t, "zero Future", scheduler.Future[string]{}.Cancel(t.Context()), scheduler.ErrInvalid)
 		if _, err := scheduler.ParseRunID("nonsense"); err == nil {
-			t.Error("ParseRunID took nonsense")
+			t.Error("ParseRunID accepted an invalid ID")
 		}
 	})
 }
 
-func TestFuture_WaitByThousandsThatLeave(t *testing.T) {
+func TestFuture_CancelingManyWaitersIsCheap(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithTasks("echo"))
 		f := apitest.Enqueue(t, s, apitest.Echo, "")
@@ -354,13 +354,13 @@ func TestFuture_WaitByThousandsThatLeave(t *testing.T) {
 		all.Wait()
 		runtime.ReadMemStats(&after)
 		if got := (after.TotalAlloc - before.TotalAlloc) >> 20; got > 50 {
-			t.Errorf("letting them go took %d MB", got)
+			t.Errorf("cancellation allocated %d MB, want at most 50", got)
 		}
 	})
 }
 
 func TestFuture_Wait(t *testing.T) {
-	t.Run("ends with its context", func(t *testing.T) {
+	t.Run("honors its context", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s := apitest.Start(t, scheduler.WithTasks("echo"))
 			f := apitest.Enqueue(t, s, apitest.Echo, "x")
@@ -391,7 +391,7 @@ func TestFuture_Wait(t *testing.T) {
 			}
 		})
 	})
-	t.Run("the scheduler's end lets everybody go", func(t *testing.T) {
+	t.Run("shutdown unblocks waiters", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s := apitest.Start(t, scheduler.WithTasks("echo"))
 			f := apitest.Enqueue(t, s, apitest.Echo, "x")
@@ -459,7 +459,7 @@ func TestEnqueue_ExpireAfter(t *testing.T) {
 		time.Sleep(time.Minute - time.Millisecond)
 		apitest.WantState(t, s, second.ID(), scheduler.Ready)
 		time.Sleep(200 * time.Millisecond)
-		apitest.WantState(t, s, first.ID(), scheduler.Running) // it has started in time
+		apitest.WantState(t, s, first.ID(), scheduler.Running) // started before expiry
 		apitest.WantState(t, s, second.ID(), scheduler.Expired)
 		apitest.WantState(t, s, delayed.ID(), scheduler.Expired)
 		_, err := second.Wait(t.Context())
@@ -484,7 +484,7 @@ func TestEnqueue_UnknownTask(t *testing.T) {
 	})
 }
 
-func TestEnqueue_ContextEnded(t *testing.T) {
+func TestEnqueue_CanceledContext(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithTasks("echo"))
 		ctx, cancel := context.WithCancel(t.Context())
@@ -501,7 +501,7 @@ func TestEnqueue_ContextEnded(t *testing.T) {
 		synctest.Wait()
 		stats, err := s.Stats(t.Context())
 		if err != nil || stats.Live != 0 || stats.Schedules != 0 || len(stats.Queues) != 0 {
-			t.Errorf("something was done: %+v, %v", stats, err)
+			t.Errorf("Stats = %+v, %v; want empty", stats, err)
 		}
 	})
 }
@@ -516,9 +516,9 @@ func TestEnqueue_AtAndInWhenTheClockSteps(t *testing.T) {
 		abs := apitest.Enqueue(t, s, apitest.Echo, "", scheduler.At(apitest.Epoch.Add(time.Hour)))
 		far := apitest.Enqueue(t, s, apitest.Echo, "", scheduler.At(apitest.Epoch.Add(90*time.Minute)))
 		c.Step(-time.Hour)
-		time.Sleep(90 * time.Minute) // the clock shows half an hour
+		time.Sleep(90 * time.Minute) // clock reads 00:30
 		apitest.WantState(t, s, abs.ID(), scheduler.Scheduled)
-		c.Step(45 * time.Minute) // an hour and a quarter
+		c.Step(45 * time.Minute) // 01:15
 		time.Sleep(2 * time.Second)
 		synctest.Wait()
 		apitest.WantState(t, s, abs.ID(), scheduler.Succeeded)

@@ -16,7 +16,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// mirror is a codec that turns data round, and notes whose they were.
+// reverseCodec reverses and inverts bytes, and reports the run that owns them.
 type mirror struct{ owners chan string }
 
 func (m mirror) Encode(_ context.Context, r scheduler.Run, plain []byte) ([]byte, error) {
@@ -39,7 +39,7 @@ func turned(data []byte) []byte {
 	return out
 }
 
-func TestWithCodec_nothing_leaves_the_process_in_plain_text(t *testing.T) {
+func TestWithCodec_StoresNoPlaintext(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		type secret struct{ Word string }
 		const word = "xyzzy"
@@ -75,7 +75,7 @@ func TestWithCodec_nothing_leaves_the_process_in_plain_text(t *testing.T) {
 
 		f := apitest.Enqueue(t, s, outer, secret{word}, scheduler.ForTenant("acme"), scheduler.Meta("customer", "ann"))
 		if owner := <-codec.owners; owner != "outer/acme/ann" {
-			t.Errorf("the codec was told of %q", owner)
+			t.Errorf("owner = %q, want outer/acme/buyer", owner)
 		}
 		time.Sleep(time.Minute)
 		if err := answer.Send(t.Context(), s, f.ID(), secret{"plugh"}); err != nil {
@@ -95,7 +95,7 @@ func TestWithCodec_nothing_leaves_the_process_in_plain_text(t *testing.T) {
 			}
 			steps++
 			if text := string(r.Input) + string(r.Result); strings.Contains(text, word) || strings.Contains(text, "plugh") {
-				t.Errorf("%s %s is kept as %s", r.Task, r.Step, text)
+				t.Errorf("%s %s is stored as %s", r.Task, r.Step, text)
 			}
 			plain, err := r.Plain(t.Context(), s)
 			if err != nil || !strings.Contains(string(plain.Result), `"Word"`) {
@@ -108,14 +108,14 @@ func TestWithCodec_nothing_leaves_the_process_in_plain_text(t *testing.T) {
 		apitest.Root.Node(s).Replica.View(func(st *store.State) {
 			for r := range st.LiveRuns() {
 				if r.More != nil && bytes.Contains(r.More.Checkpoint, []byte(word)) {
-					t.Error("the checkpoint is kept in plain text")
+					t.Error("checkpoint is stored in plaintext")
 				}
 			}
 		})
 	})
 }
 
-func TestWithCodec_a_text_that_looks_encoded(t *testing.T) {
+func TestWithCodec_InputResemblingEnvelope(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithCodec(mirror{}), scheduler.WithHandler(apitest.Echo, func(_ context.Context, in string) (string, error) {
 			return in, nil
@@ -128,7 +128,7 @@ func TestWithCodec_a_text_that_looks_encoded(t *testing.T) {
 	})
 }
 
-// away is a codec that cannot reach its keys when it is to decode a checkpoint for the first time.
+// flakyCodec fails the first time it decodes a checkpoint.
 type away struct {
 	mirror
 	asked atomic.Bool
@@ -142,7 +142,7 @@ func (a *away) Decode(ctx context.Context, r scheduler.Run, data []byte) ([]byte
 	return plain, err
 }
 
-func TestWithCodec_a_checkpoint_that_cannot_be_read_now_is_not_none(t *testing.T) {
+func TestWithCodec_DecodeErrorPreservesCheckpoint(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		begun := 0
 		s := apitest.Start(t, scheduler.WithCodec(new(away)), scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
@@ -156,12 +156,12 @@ func TestWithCodec_a_checkpoint_that_cannot_be_read_now_is_not_none(t *testing.T
 		out, err := apitest.Enqueue(t, s, apitest.Echo, "hello").Wait(t.Context())
 		synctest.Wait()
 		if out != "half" || err != nil || begun != 1 {
-			t.Errorf("got %q, %v; the handler has begun %d times, want 1", out, err, begun)
+			t.Errorf("got %q, %v after %d fresh starts, want 1", out, err, begun)
 		}
 	})
 }
 
-func TestWithCodec_that_a_process_lacks(t *testing.T) {
+func TestWithCodec_MissingCodecLeavesRunPending(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		with := apitest.NewScheduler(t, scheduler.WithDataDir(dir), scheduler.WithCodec(mirror{}), scheduler.WithTasks("echo"))
@@ -180,8 +180,8 @@ func TestWithCodec_that_a_process_lacks(t *testing.T) {
 	})
 }
 
-// The type of a salary was changed while runs of it wait, and while a workflow waits for its step.
-func TestWithCodec_an_error_of_decoding_quotes_nothing(t *testing.T) {
+// Input and step result types change while runs are pending.
+func TestWithCodec_DecodeErrorOmitsPayload(t *testing.T) {
 	before, after := scheduler.NewTask[float64, float64]("salary"), scheduler.NewTask[int, int]("salary")
 	outer := scheduler.NewTask[float64, int]("outer")
 	synctest.Test(t, func(t *testing.T) {
@@ -205,7 +205,7 @@ func TestWithCodec_an_error_of_decoding_quotes_nothing(t *testing.T) {
 	})
 }
 
-func TestWithCodec_the_log_quotes_no_checkpoint(t *testing.T) {
+func TestWithCodec_LogOmitsCheckpoint(t *testing.T) {
 	var said bytes.Buffer
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithCodec(mirror{}), scheduler.WithLogger(slog.New(slog.NewTextHandler(&said, nil))),
@@ -213,7 +213,7 @@ func TestWithCodec_the_log_quotes_no_checkpoint(t *testing.T) {
 				if x := scheduler.Current(ctx); x.Attempt() == 1 {
 					return in, errors.Join(x.Checkpoint(5000.5), errors.New("once more"))
 				}
-				var cents int // in this release
+				var cents int // previously a float
 				scheduler.Current(ctx).Resume(&cents)
 				return in, nil
 			}))
@@ -222,12 +222,12 @@ func TestWithCodec_the_log_quotes_no_checkpoint(t *testing.T) {
 		}
 		apitest.Shutdown(t, s)
 		if text := said.String(); !strings.Contains(text, "cannot decode checkpoint") || strings.Contains(text, "5000") {
-			t.Errorf("the log says %s", text)
+			t.Errorf("log = %s", text)
 		}
 	})
 }
 
-// distant is a codec whose keys are elsewhere: it asks for them as long as its context lasts.
+// remoteCodec fails once its context is done, like a remote key service.
 type distant struct{ mirror }
 
 func (d distant) Encode(ctx context.Context, r scheduler.Run, plain []byte) ([]byte, error) {
@@ -237,8 +237,7 @@ func (d distant) Encode(ctx context.Context, r scheduler.Run, plain []byte) ([]b
 	return d.mirror.Encode(ctx, r, plain)
 }
 
-// A handler may still save where it was once its context has ended, and what it returns then counts.
-func TestWithCodec_encodes_what_a_handler_leaves_when_its_time_is_over(t *testing.T) {
+func TestWithCodec_EncodesCheckpointAndResultAfterTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		calls := 0
 		s := apitest.Start(t, scheduler.WithCodec(distant{}), scheduler.WithHandler(apitest.Echo, func(ctx context.Context, in string) (string, error) {
@@ -253,8 +252,7 @@ func TestWithCodec_encodes_what_a_handler_leaves_when_its_time_is_over(t *testin
 	})
 }
 
-// A handler may ask for what tidies up when it is told that its time is over.
-func TestWithCodec_encodes_what_a_handler_asks_for_at_its_end(t *testing.T) {
+func TestWithCodec_EncodesCleanupStepAfterTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		shop := new(shop)
 		s := apitest.Start(t, append(shop.options(), scheduler.WithCodec(distant{}),

@@ -11,9 +11,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// inState makes a run of the task "work" that is in the given state, on a
-// scheduler of its own with one slot. The handler of the run does as its input
-// says, and what it says by then.
+// runInState returns a new single-slot scheduler and a run in the given state.
 func inState(t *testing.T, state string) (*scheduler.Scheduler, scheduler.Future[string]) {
 	t.Helper()
 	work := scheduler.NewTask[string, string]("work")
@@ -91,7 +89,7 @@ func TestCancel(t *testing.T) {
 				before := apitest.Get(t, s, f.ID()).Attempt
 				apitest.WantErr(t, "Cancel", f.Cancel(t.Context()), want.err)
 				apitest.WantState(t, s, f.ID(), want.end)
-				time.Sleep(2 * time.Hour) // in which it must not come back
+				time.Sleep(2 * time.Hour) // the run must not restart
 				r := apitest.Get(t, s, f.ID())
 				if r.State != want.end || r.Attempt != before {
 					t.Errorf("two hours later: %v, attempt %d of %d", r.State, r.Attempt, before)
@@ -125,9 +123,9 @@ func TestCancel_FreesTheSlot(t *testing.T) {
 	})
 }
 
-// A handler that goes on after it was canceled keeps its slot. Nothing is leased
-// for that slot meanwhile, only to be handed back.
-func TestCancel_OfAHandlerThatGoesOn(t *testing.T) {
+// A canceled handler holds its slot until it returns, so the next run must not be
+// repeatedly leased and released.
+func TestCancel_IgnoredByHandler(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithConcurrency(1), scheduler.WithHandler(apitest.Echo, func(_ context.Context, in string) (string, error) {
 			if in == "long" {
@@ -142,7 +140,7 @@ func TestCancel_OfAHandlerThatGoesOn(t *testing.T) {
 		}
 		next := apitest.Enqueue(t, s, apitest.Echo, "next")
 		time.Sleep(time.Minute)
-		if r := apitest.Get(t, s, next.ID()); r.State != scheduler.Ready || r.Fence > 2 { // one lease at most, before the pool has told
+		if r := apitest.Get(t, s, next.ID()); r.State != scheduler.Ready || r.Fence > 2 { // one lease may precede the pool's report
 			t.Errorf("the next run is %v with fence %d", r.State, r.Fence)
 		}
 		if got, err := next.Wait(t.Context()); got != "next" || err != nil {
@@ -162,7 +160,7 @@ func TestRetryNow(t *testing.T) {
 		"assigned":            {scheduler.ErrConflict, scheduler.Assigned},
 		"running":             {scheduler.ErrConflict, scheduler.Running},
 		"succeeded":           {scheduler.ErrConflict, scheduler.Succeeded},
-		"failed":              {nil, scheduler.Failed}, // once more
+		"failed":              {nil, scheduler.Failed}, // fails again
 		"canceled":            {nil, scheduler.Succeeded},
 		"expired":             {nil, scheduler.Succeeded},
 	} {
@@ -183,7 +181,7 @@ func TestRetryNow(t *testing.T) {
 				case "ready":
 				case "failed":
 					if r.Attempt != 2 || r.Failures != 1 || len(r.Attempts) != 2 {
-						t.Errorf("a failed run has fresh budgets and keeps its past: %+v", r)
+						t.Errorf("got %+v, want failures reset and attempts retained", r)
 					}
 				default:
 					if r.Attempt != before.Attempt+1 || r.Fence <= before.Fence {
@@ -229,13 +227,13 @@ func TestRetryNow_FromTheHistory(t *testing.T) {
 		s = apitest.Start(t, opts...)
 		runs := apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{}))
 		if len(runs) != 1 || runs[0].State != scheduler.Succeeded {
-			t.Errorf("after all: %+v", runs)
+			t.Errorf("runs = %+v, want one succeeded", runs)
 		}
-		apitest.WantErr(t, "RetryNow of what has succeeded", s.RetryNow(t.Context(), f.ID()), scheduler.ErrConflict)
+		apitest.WantErr(t, "RetryNow after success", s.RetryNow(t.Context(), f.ID()), scheduler.ErrConflict)
 	})
 }
 
-func TestRetryNow_OfARunWhoseUniqueKeyIsTaken(t *testing.T) {
+func TestRetryNow_UniqueKeyConflict(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithTasks("echo"))
 		first := apitest.Enqueue(t, s, apitest.Echo, "", scheduler.Unique("k"))
@@ -263,7 +261,7 @@ func TestRetryNow_WhileTheCanceledHandlerStillRuns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		release := make(chan string)
 		s := apitest.Start(t, scheduler.WithConcurrency(2), scheduler.WithHandler(apitest.Echo, func(context.Context, string) (string, error) {
-			return <-release, nil // deaf to its context
+			return <-release, nil // ignores cancellation
 		}))
 		f := apitest.Enqueue(t, s, apitest.Echo, "")
 		synctest.Wait()
@@ -274,7 +272,7 @@ func TestRetryNow_WhileTheCanceledHandlerStillRuns(t *testing.T) {
 			t.Fatal(err)
 		}
 		synctest.Wait()
-		release <- "from the canceled attempt" // the first one receives first
+		release <- "from the canceled attempt" // receivers are served in order
 		synctest.Wait()
 		apitest.WantState(t, s, f.ID(), scheduler.Running)
 		release <- "from the second"
@@ -284,7 +282,7 @@ func TestRetryNow_WhileTheCanceledHandlerStillRuns(t *testing.T) {
 	})
 }
 
-func TestSchedule_OverlapSeesARunTakenUpAgain(t *testing.T) {
+func TestSchedule_OverlapCountsRetriedRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		first := true
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
@@ -306,7 +304,7 @@ func TestSchedule_OverlapSeesARunTakenUpAgain(t *testing.T) {
 	})
 }
 
-func TestCancel_WhileItEnds(t *testing.T) {
+func TestCancel_RacesWithCompletion(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
 		for range 300 {

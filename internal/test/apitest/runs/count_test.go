@@ -14,7 +14,8 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// startMixed has a run in most states, on disk and not yet there, of two tasks, failing for two causes.
+// startMixed creates flushed and unflushed runs of two tasks, in several states and
+// with two failure causes.
 func startMixed(t *testing.T, opts ...scheduler.Option) *scheduler.Scheduler {
 	t.Helper()
 	charge := scheduler.NewTask[int, string]("billing.charge", scheduler.ForTenant("acme"))
@@ -43,12 +44,11 @@ func startMixed(t *testing.T, opts ...scheduler.Option) *scheduler.Scheduler {
 	return s
 }
 
-// What Count says is what one gets by looking at each run.
-func TestCount_is_that_of_the_runs_that_are_listed(t *testing.T) {
+func TestCount_MatchesListing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for place, opts := range map[string][]scheduler.Option{"memory": nil, "disk": {scheduler.WithDataDir(t.TempDir())}} {
 			s := startMixed(t, opts...)
-			synctest.Wait() // a run that ends between two questions is counted otherwise
+			synctest.Wait() // no run may finish between the queries
 			for _, f := range []scheduler.RunFilter{
 				{}, {Tasks: []string{"echo"}}, {States: []scheduler.RunState{scheduler.Failed}}, {Took: 5 * time.Second}, {Text: "declined"},
 			} {
@@ -87,7 +87,7 @@ func TestCount_is_that_of_the_runs_that_are_listed(t *testing.T) {
 	})
 }
 
-// alike returns what a run has in common with others, as text.
+// groupKey returns the run's key when grouping by the given fields.
 func alike(r *scheduler.Run, by []string) string {
 	has := func(name, value string) string {
 		if slices.Contains(by, name) {
@@ -106,7 +106,7 @@ func alike(r *scheduler.Run, by []string) string {
 	}, "|")
 }
 
-func TestCount_finds_causes_and_times(t *testing.T) {
+func TestCount_CausesAndDurations(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := startMixed(t)
 		failed := scheduler.RunFilter{States: []scheduler.RunState{scheduler.Failed}}
@@ -137,8 +137,8 @@ func TestCount_finds_causes_and_times(t *testing.T) {
 
 func errorOf(_ []scheduler.Count, err error) error { return err }
 
-// While much changes, a question has all changes written first, which runs wait for. A relaxed one does without.
-func TestCount_relaxed_has_nothing_written(t *testing.T) {
+// Under heavy load Count forces a flush, which delays runs, unless it is Relaxed.
+func TestCount_RelaxedSkipsFlush(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const runs = 3000
 		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithHandler(apitest.Echo, apitest.Echoes))
@@ -166,14 +166,14 @@ func TestCount_relaxed_has_nothing_written(t *testing.T) {
 			return n, stats.Unflushed
 		}
 		if n, left := count(scheduler.Relaxed(t.Context())); n != 0 || left < runs {
-			t.Errorf("a relaxed question counts %d runs and leaves %d changes to be written, want 0 and %d", n, left, runs)
+			t.Errorf("relaxed Count = %d with %d unflushed, want 0 and %d", n, left, runs)
 		}
 		if n, left := count(t.Context()); n != runs || left >= runs {
-			t.Errorf("another question counts %d runs and leaves %d changes to be written, want %d and nearly none", n, left, runs)
+			t.Errorf("Count = %d with %d unflushed, want %d and almost none", n, left, runs)
 		}
-		time.Sleep(10 * time.Second) // all is written within a second or two
+		time.Sleep(10 * time.Second) // wait for the periodic flush
 		if n, _ := count(scheduler.Relaxed(t.Context())); n != runs {
-			t.Errorf("later, a relaxed question counts %d runs, want %d", n, runs)
+			t.Errorf("relaxed Count after flush = %d, want %d", n, runs)
 		}
 	})
 }

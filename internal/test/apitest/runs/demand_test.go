@@ -12,7 +12,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// What waits for a limit calls for no worker.
+// Runs blocked by a limit create no demand for workers.
 func TestDemand(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		minute := scheduler.NewJob[int]("minute")
@@ -24,7 +24,7 @@ func TestDemand(t *testing.T) {
 				}
 				return nil
 			}))
-		apitest.Enqueue(t, s, minute, 0) // so that it is known how long one takes
+		apitest.Enqueue(t, s, minute, 0) // seed the duration estimate
 		time.Sleep(time.Minute)
 		if err := s.PauseQueue(t.Context(), "paused"); err != nil {
 			t.Fatal(err)
@@ -48,13 +48,13 @@ func TestDemand(t *testing.T) {
 			t.Errorf("demand (-want +got):\n%s", diff)
 		}
 		if n := got[0].Slots(time.Minute); n != 3 {
-			t.Errorf("%d slots would have all started within a minute, want 3", n)
+			t.Errorf("Slots = %d, want 3", n)
 		}
 	})
 }
 
-// A lock is kept as a run, but takes no slot: it must not call for workers for as long as somebody has it.
-func TestDemand_of_locks(t *testing.T) {
+// A lock is stored as a run but occupies no slot.
+func TestDemand_IgnoresLocks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
 		lock, err := s.Lock(t.Context(), "reindex")
@@ -68,14 +68,14 @@ func TestDemand_of_locks(t *testing.T) {
 		}
 		for _, d := range all {
 			if n := d.Slots(time.Minute); n != 0 {
-				t.Errorf("queue %q wants %d slots, and nothing runs", d.Queue, n)
+				t.Errorf("queue %q: Slots = %d, want 0", d.Queue, n)
 			}
 		}
 	})
 }
 
-// A rate lets one run start every six seconds, each of which takes two: whoever asks, and when, is told that one slot is enough.
-func TestDemand_of_a_rate_is_steady(t *testing.T) {
+// A two-second run every six seconds needs one slot, whenever it is sampled.
+func TestDemand_StableUnderRateLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		brief := scheduler.NewJob[int]("brief", scheduler.InQueue("slow"))
 		s := apitest.Start(t, scheduler.WithConcurrency(2), scheduler.WithQueue("slow", scheduler.Queue{Rate: scheduler.Rate{N: 10, Per: time.Minute}}),
@@ -83,7 +83,7 @@ func TestDemand_of_a_rate_is_steady(t *testing.T) {
 		if _, err := brief.EnqueueMany(t.Context(), s, make([]int, 1000)); err != nil {
 			t.Fatal(err)
 		}
-		time.Sleep(2500 * time.Millisecond) // so that it is known how long one takes
+		time.Sleep(2500 * time.Millisecond) // seed the duration estimate
 		for range 40 {
 			time.Sleep(time.Second)
 			all, err := s.Demand(t.Context())
@@ -91,14 +91,14 @@ func TestDemand_of_a_rate_is_steady(t *testing.T) {
 				t.Fatal(err)
 			}
 			if d := all[len(all)-1]; d.Queue != "slow" || d.Ready < 9 || d.Ready > 10 || d.Slots(time.Minute) != 1+d.Running {
-				t.Errorf("got %+v and %d slots, want 10 that may start within a minute, and one slot beside what runs", d, d.Slots(time.Minute))
+				t.Errorf("got %+v and %d slots, want 9 or 10 ready and Running+1 slots", d, d.Slots(time.Minute))
 			}
 		}
 	})
 }
 
-// Runs of a minute and of a second wait in the same queues. Whoever asks twice is told the same, whatever is looked at first.
-func TestDemand_of_several_tasks_is_steady(t *testing.T) {
+// The estimate must not depend on the order in which tasks are scanned.
+func TestDemand_StableWithMixedTasks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		lasts := func(d time.Duration) func(context.Context, int) error {
 			return func(ctx context.Context, _ int) error {
@@ -113,7 +113,7 @@ func TestDemand_of_several_tasks_is_steady(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithConcurrency(2), scheduler.WithQueue("narrow", scheduler.Queue{Limit: 3}),
 			scheduler.WithQueue("slow", scheduler.Queue{Rate: scheduler.Rate{N: 10, Per: time.Minute}}),
 			scheduler.WithFunc(long, lasts(time.Minute)), scheduler.WithFunc(short, lasts(time.Second)))
-		apitest.Enqueue(t, s, long, 0) // so that it is known how long one takes
+		apitest.Enqueue(t, s, long, 0) // seed the duration estimate
 		apitest.Enqueue(t, s, short, 0)
 		time.Sleep(2 * time.Minute)
 		for _, queue := range []string{"narrow", "slow"} {
@@ -141,7 +141,7 @@ func TestDemand_of_several_tasks_is_steady(t *testing.T) {
 		}
 		for _, d := range first {
 			if d.Queue == "narrow" && d.Work < 90*time.Minute {
-				t.Errorf("got %+v, want the work of all runs that wait", d)
+				t.Errorf("got %+v, want Work to cover all pending runs", d)
 			}
 		}
 	})

@@ -19,14 +19,13 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// charge is tried twice, the second time after a second.
+// charge has two attempts, one second apart.
 var charge = scheduler.NewTask[string, string]("charge",
 	scheduler.Retry(scheduler.Backoff{Initial: time.Second, Jitter: scheduler.NoJitter, Attempts: 2}))
 
 func declines(context.Context, string) (string, error) { return "", errors.New("card declined") }
 
-// A newcomer who sets no logger has to see why nothing works.
-func TestNew_without_a_logger_failures_are_seen(t *testing.T) {
+func TestNew_DefaultLoggerReportsFailures(t *testing.T) {
 	var out bytes.Buffer
 	log.SetOutput(&out) // where slog.Default writes
 	log.SetFlags(0)
@@ -53,7 +52,7 @@ func TestNew_without_a_logger_failures_are_seen(t *testing.T) {
 		f := apitest.Enqueue(t, s, charge, "the secret input")
 		_, err = f.Wait(t.Context())
 		if err == nil {
-			t.Error("the run has succeeded")
+			t.Error("run succeeded, want failure")
 		}
 		apitest.Shutdown(t, s)
 
@@ -74,18 +73,18 @@ func TestNew_without_a_logger_failures_are_seen(t *testing.T) {
 	})
 }
 
-// No handler can report that its worker is gone. The leader does, in the log and to the application.
-func TestWithOnFailed_is_told_once_in_a_cluster_also_of_lost_workers(t *testing.T) {
+// The leader reports failures, including those caused by a lost worker.
+func TestWithOnFailed_CalledOncePerCluster(t *testing.T) {
 	once := scheduler.NewTask[string, string]("once", scheduler.Retry(scheduler.Backoff{Attempts: 1}))
 	var told, logged apitest.Journal
-	var started chan string // the node that has begun with one
-	var leader string       // does not hang with it for long
+	var started chan string // receives the executing node's ID
+	var leader string       // its handler does not block
 	opts := func(id string) []scheduler.Option {
 		return []scheduler.Option{
 			scheduler.WithHandler(charge, declines),
 			scheduler.WithHandler(once, func(ctx context.Context, _ string) (string, error) {
 				if started <- id; id == leader {
-					time.Sleep(time.Second) // so that the next one is for another node
+					time.Sleep(time.Second) // steer the next run to another node
 					return "", nil
 				}
 				<-ctx.Done()
@@ -101,8 +100,8 @@ func TestWithOnFailed_is_told_once_in_a_cluster_also_of_lost_workers(t *testing.
 	}
 	apitest.InBubble(t, opts, func(w *apitest.World) {
 		t := w.T
-		started = make(chan string, 1) // of the bubble
-		time.Sleep(3 * time.Second)    // all are in contact
+		started = make(chan string, 1) // must be created in the bubble
+		time.Sleep(3 * time.Second)    // let all nodes connect
 		for id, s := range w.Nodes {
 			apitest.Enqueue(t, s, charge, id)
 		}
@@ -122,12 +121,11 @@ func TestWithOnFailed_is_told_once_in_a_cluster_also_of_lost_workers(t *testing.
 		apitest.WantLines(t, "told", told.Take(), "once failed: worker lost: nobody knows how far it came; RetryNow runs it again, if that is safe")
 		apitest.WantLines(t, "logged", logged.Take(), "run failed permanently")
 		w.Net.Heal()
-		time.Sleep(time.Minute) // the handler learns that the run is not its any more
+		time.Sleep(time.Minute) // let the handler notice its lost lease
 	})
 }
 
-// One that ends its goroutine, as t.FailNow does, is called again all the same.
-func TestWithOnFailed_outlives_its_goroutine(t *testing.T) {
+func TestWithOnFailed_SurvivesGoexit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var told apitest.Journal
 		s := apitest.Start(t, scheduler.WithHandler(doomed, fails), scheduler.WithOnFailed(func(_ context.Context, r scheduler.Run) {
@@ -143,7 +141,7 @@ func TestWithOnFailed_outlives_its_goroutine(t *testing.T) {
 	})
 }
 
-func TestWithOnFailed_holds_up_nothing(t *testing.T) {
+func TestWithOnFailed_DoesNotBlockRuns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var told, logged apitest.Journal
 		hangs := make(chan struct{})
@@ -160,7 +158,7 @@ func TestWithOnFailed_holds_up_nothing(t *testing.T) {
 					logged.Add("%s", r.Message)
 				}
 			}))))
-		for _, n := range []int{1, 1000 + 5} { // the function has the first one when the others come
+		for _, n := range []int{1, 1000 + 5} { // block the callback, then overflow its queue
 			if _, err := doomed.EnqueueMany(t.Context(), s, make([]string, n)); err != nil {
 				t.Fatal(err)
 			}
@@ -168,20 +166,19 @@ func TestWithOnFailed_holds_up_nothing(t *testing.T) {
 		}
 		time.Sleep(time.Minute)
 		if n := apitest.Live(t, s); n != 0 {
-			t.Errorf("%d runs wait for the function", n)
+			t.Errorf("%d runs are blocked by the callback", n)
 		}
 		close(hangs)
 		synctest.Wait()
 		if n := len(told.Take()); n != 1001 {
-			t.Errorf("told of %d runs, want 1001", n)
+			t.Errorf("got %d alerts, want 1001", n)
 		}
 		apitest.WantLines(t, "logged", logged.Take(),
 			"alert queue is full; dropping alerts", "alert callback panicked", "alerts dropped because a callback was too slow")
 	})
 }
 
-// An alert for a nightly job has to come when the job does not.
-func TestWithOnMissed_is_told_of_ticks_that_do_no_work(t *testing.T) {
+func TestWithOnMissed_ReportsSkippedAndMissedTicks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var told apitest.Journal
 		opts := []scheduler.Option{
@@ -209,14 +206,14 @@ func TestWithOnMissed_is_told_of_ticks_that_do_no_work(t *testing.T) {
 		time.Sleep(4 * time.Hour)
 		apitest.Start(t, opts...)
 		synctest.Wait()
-		apitest.WantLines(t, "told after an outage", told.Take(), "slow 12:00…15:00 missed: the scheduler was not running")
+		apitest.WantLines(t, "alerts after an outage", told.Take(), "slow 12:00…15:00 missed: the scheduler was not running")
 	})
 }
 
-func TestShutdown_waits_for_the_function_of_WithOnFailed_within_its_bound(t *testing.T) {
+func TestShutdown_WaitsForOnFailedUntilDeadline(t *testing.T) {
 	for name, c := range map[string]struct{ takes, want time.Duration }{
 		"in time":             {3 * time.Second, 3 * time.Second},
-		"heeds its context":   {time.Hour, 10 * time.Second},
+		"honors its context":  {time.Hour, 10 * time.Second},
 		"ignores its context": {-time.Hour, 11 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -251,14 +248,14 @@ func TestShutdown_waits_for_the_function_of_WithOnFailed_within_its_bound(t *tes
 					t.Errorf("Shutdown took %v, want %v", took, c.want)
 				}
 				if cut := c.takes > c.want; cut != errors.Is(cause, scheduler.ErrShutdown) || call != nil {
-					t.Errorf("its context has ended with %v, a call with %v", cause, call)
+					t.Errorf("context cause = %v, Get error = %v", cause, call)
 				}
 			})
 		})
 	}
 }
 
-func TestWithMiddleware_is_around_each_attempt(t *testing.T) {
+func TestWithMiddleware_WrapsEachAttempt(t *testing.T) {
 	type key struct{}
 	synctest.Test(t, func(t *testing.T) {
 		var seen apitest.Journal
@@ -290,19 +287,19 @@ func TestWithMiddleware_is_around_each_attempt(t *testing.T) {
 	})
 }
 
-func TestWithMiddleware_decides_how_the_attempt_ends(t *testing.T) {
+func TestWithMiddleware_ControlsOutcome(t *testing.T) {
 	for name, c := range map[string]struct {
 		f     func(ctx context.Context, next func(context.Context) error) error
 		out   string
 		state scheduler.RunState
 	}{
-		"passes on":    {func(ctx context.Context, next func(context.Context) error) error { return next(ctx) }, "in", scheduler.Succeeded},
-		"refuses":      {func(context.Context, func(context.Context) error) error { return scheduler.Permanent(errors.New("no")) }, "", scheduler.Failed},
-		"does without": {func(context.Context, func(context.Context) error) error { return nil }, "", scheduler.Succeeded},
-		"fails after it": {func(ctx context.Context, next func(context.Context) error) error {
+		"calls next": {func(ctx context.Context, next func(context.Context) error) error { return next(ctx) }, "in", scheduler.Succeeded},
+		"refuses":    {func(context.Context, func(context.Context) error) error { return scheduler.Permanent(errors.New("no")) }, "", scheduler.Failed},
+		"skips next": {func(context.Context, func(context.Context) error) error { return nil }, "", scheduler.Succeeded},
+		"fails after next": {func(ctx context.Context, next func(context.Context) error) error {
 			return errors.Join(next(ctx), errors.New("no"))
 		}, "", scheduler.Failed},
-		"tries once more": {func(ctx context.Context, next func(context.Context) error) error { _ = next(ctx); return next(ctx) }, "in", scheduler.Succeeded},
+		"calls next twice": {func(ctx context.Context, next func(context.Context) error) error { _ = next(ctx); return next(ctx) }, "in", scheduler.Succeeded},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -317,7 +314,7 @@ func TestWithMiddleware_decides_how_the_attempt_ends(t *testing.T) {
 	}
 }
 
-func TestNew_refuses_functions_that_are_nil(t *testing.T) {
+func TestNew_RejectsNilFuncs(t *testing.T) {
 	for name, o := range map[string]scheduler.Option{
 		"WithMiddleware": scheduler.WithMiddleware(nil), "WithOnFailed": scheduler.WithOnFailed(nil), "WithOnMissed": scheduler.WithOnMissed(nil),
 		"WithBackground": scheduler.WithBackground(nil),
@@ -327,8 +324,7 @@ func TestNew_refuses_functions_that_are_nil(t *testing.T) {
 	}
 }
 
-// Who has to decide what becomes of a run needs to know what went wrong, and not only that its time is over.
-func TestTotalTimeout_keeps_the_last_error(t *testing.T) {
+func TestTotalTimeout_PreservesLastError(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		call := scheduler.NewJob[string]("call")
 		s := apitest.Start(t, scheduler.WithFunc(call, func(_ context.Context, text string) error { return errors.New(text) }))
@@ -343,7 +339,7 @@ func TestTotalTimeout_keeps_the_last_error(t *testing.T) {
 			causes[r.Cause()] = true
 		}
 		if len(causes) != 2 {
-			t.Errorf("two faults have %d causes", len(causes))
+			t.Errorf("got %d causes, want 2", len(causes))
 		}
 	})
 }

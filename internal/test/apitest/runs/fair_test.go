@@ -10,15 +10,15 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// A queue has a rate, and one tenant has asked for a hundred runs. Another tenant's run comes next, however long the runs take.
-func TestForTenant_InAQueueWithARate(t *testing.T) {
+// One tenant's backlog must not delay another tenant, regardless of run duration.
+func TestForTenant_FairUnderRateLimit(t *testing.T) {
 	for _, takes := range []time.Duration{0, 100 * time.Millisecond, 700 * time.Millisecond} {
 		t.Run(takes.String(), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				mail := scheduler.NewJob[string]("mail", scheduler.InQueue("mail"))
 				s := apitest.Start(t, scheduler.WithQueue("mail", scheduler.Queue{Limit: 5, Rate: scheduler.Rate{N: 10, Per: time.Second}}),
 					scheduler.WithHandler(apitest.Echo, apitest.Echoes), scheduler.WithFunc(mail, func(context.Context, string) error { time.Sleep(takes); return nil }))
-				// At first the tenant has all slots, and does nothing with them for long.
+				// The tenant first occupies every slot with short runs.
 				if _, err := apitest.Enqueue(t, s, apitest.Echo, "").Wait(t.Context()); err != nil {
 					t.Fatal(err)
 				}
@@ -40,7 +40,7 @@ func TestForTenant_InAQueueWithARate(t *testing.T) {
 						t.Fatal(err)
 					}
 					if waited := time.Since(began) - takes; waited > time.Second {
-						t.Errorf("it waited for %v", waited)
+						t.Errorf("run waited %v, want at most 1s", waited)
 					}
 				}
 			})

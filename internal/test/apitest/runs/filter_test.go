@@ -48,19 +48,19 @@ func TestRunFilter(t *testing.T) {
 			f    scheduler.RunFilter
 			want []string
 		}{
-			"tenants":                {scheduler.RunFilter{Tenants: []string{"x", "y"}}, []string{b, a}},
-			"meta":                   {scheduler.RunFilter{Meta: map[string]string{"k": "1"}}, []string{b, a}},
-			"all of the meta":        {scheduler.RunFilter{Meta: map[string]string{"k": "1", "l": "2"}}, []string{a}},
-			"another value":          {scheduler.RunFilter{Meta: map[string]string{"k": "2"}}, nil},
-			"ended since then":       {scheduler.RunFilter{FinishedSince: apitest.Epoch.Add(time.Second)}, []string{c, b}},
-			"text of an input":       {scheduler.RunFilter{Text: "late"}, []string{later}},
-			"text as it reads":       {scheduler.RunFilter{Text: `"<ü`}, []string{b}},
-			"text of a result":       {scheduler.RunFilter{Text: "a!"}, []string{a}},
-			"text of an error":       {scheduler.RunFilter{Text: "declined"}, []string{c}},
-			"the newest":             {scheduler.RunFilter{Limit: 1}, []string{later}},
-			"before a run":           {scheduler.RunFilter{Before: ids[2]}, []string{b, a}},
-			"a page":                 {scheduler.RunFilter{Before: ids[3], Limit: 2}, []string{c, b}},
-			"a page of those chosen": {scheduler.RunFilter{Before: ids[3], Limit: 1, Tenants: []string{"x"}}, []string{a}},
+			"tenants":          {scheduler.RunFilter{Tenants: []string{"x", "y"}}, []string{b, a}},
+			"meta":             {scheduler.RunFilter{Meta: map[string]string{"k": "1"}}, []string{b, a}},
+			"all of the meta":  {scheduler.RunFilter{Meta: map[string]string{"k": "1", "l": "2"}}, []string{a}},
+			"another value":    {scheduler.RunFilter{Meta: map[string]string{"k": "2"}}, nil},
+			"finished since":   {scheduler.RunFilter{FinishedSince: apitest.Epoch.Add(time.Second)}, []string{c, b}},
+			"text of an input": {scheduler.RunFilter{Text: "late"}, []string{later}},
+			"unescaped text":   {scheduler.RunFilter{Text: `"<ü`}, []string{b}},
+			"text of a result": {scheduler.RunFilter{Text: "a!"}, []string{a}},
+			"text of an error": {scheduler.RunFilter{Text: "declined"}, []string{c}},
+			"the newest":       {scheduler.RunFilter{Limit: 1}, []string{later}},
+			"before a run":     {scheduler.RunFilter{Before: ids[2]}, []string{b, a}},
+			"a page":           {scheduler.RunFilter{Before: ids[3], Limit: 2}, []string{c, b}},
+			"filtered page":    {scheduler.RunFilter{Before: ids[3], Limit: 1, Tenants: []string{"x"}}, []string{a}},
 		} {
 			apitest.WantLines(t, what, inputs(t, s, look.f), look.want...)
 		}
@@ -70,8 +70,8 @@ func TestRunFilter(t *testing.T) {
 	})
 }
 
-// Pages of any size are all runs once, also where memory and history meet.
-func TestRunFilter_Before_pages(t *testing.T) {
+// Paging returns each run exactly once across memory and history.
+func TestRunFilter_Pagination(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
 		for i := range 30 {
@@ -129,14 +129,13 @@ func TestRetryMany(t *testing.T) {
 		}
 		failed := scheduler.RunFilter{States: []scheduler.RunState{scheduler.Failed}, Text: "down", Limit: 1}
 		retry("the newest", failed, 1)
-		retry("those of the task, of which two have succeeded", scheduler.RunFilter{Tasks: []string{"echo"}}, 2)
+		retry("by task, skipping succeeded runs", scheduler.RunFilter{Tasks: []string{"echo"}}, 2)
 		retry("none is left", failed, 0)
 		apitest.WantLines(t, "succeeded", inputs(t, s, scheduler.RunFilter{States: []scheduler.RunState{scheduler.Succeeded}}), `"c"`, `"good"`, `"b"`, `"a"`)
 	})
 }
 
-// An error says how many runs were retried before it.
-func TestRetryMany_ends_with_its_context(t *testing.T) {
+func TestRetryMany_CanceledContext(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
 		apitest.Enqueue(t, s, apitest.Echo, "", scheduler.In(time.Hour))
@@ -155,7 +154,7 @@ func TestCancelMany(t *testing.T) {
 		if _, err := ended.Wait(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		calls := make([]string, 600) // more than are canceled at a time
+		calls := make([]string, 600) // more than one batch
 		if _, err := apitest.Echo.EnqueueMany(t.Context(), s, calls, scheduler.In(time.Hour), scheduler.ForTenant("acme")); err != nil {
 			t.Fatal(err)
 		}
@@ -169,7 +168,7 @@ func TestCancelMany(t *testing.T) {
 		apitest.WantState(t, s, other.ID(), scheduler.Scheduled)
 		apitest.WantState(t, s, ended.ID(), scheduler.Succeeded)
 		_, err := s.CancelMany(t.Context(), scheduler.RunFilter{Limit: 3})
-		apitest.WantErr(t, "a filter that chooses nothing", err, scheduler.ErrInvalid)
+		apitest.WantErr(t, "empty filter", err, scheduler.ErrInvalid)
 		apitest.Shutdown(t, s)
 	})
 }

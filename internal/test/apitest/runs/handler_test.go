@@ -20,8 +20,8 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// attempts runs one run of echo whose handler is f and returns the run after its
-// end, and when its attempts started, from the first.
+// runAttempts executes a run with handler f. It returns the finished run and the
+// start time of each attempt, relative to Epoch.
 func attempts(t *testing.T, f func(ctx context.Context, attempt int) error, opts ...scheduler.RunOption) (run scheduler.Run, starts []time.Duration, err error) {
 	t.Helper()
 	s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
@@ -55,8 +55,8 @@ func TestHandler_Error(t *testing.T) {
 	})
 }
 
-// The ID of its own run is the first that a handler has at hand. "It is there already" would be taken for success.
-func TestWithID_is_not_that_of_the_run_that_asks(t *testing.T) {
+// ErrConflict here would be mistaken for successful deduplication.
+func TestWithID_RejectsCallersOwnID(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, _, err := attempts(t, func(ctx context.Context, _ int) error {
 			run := scheduler.Current(ctx)
@@ -185,7 +185,7 @@ func TestHandler_Panic(t *testing.T) {
 	}
 }
 
-func TestHandler_PanicIsOnRecord(t *testing.T) {
+func TestHandler_RecordsPanic(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		run, _, err := attempts(t, func(context.Context, int) error { panic("kaput") }, apitest.Exact(time.Minute, 1))
 		if run.State != scheduler.Failed || !run.Panicked || !strings.Contains(run.Error, "kaput") {
@@ -198,7 +198,7 @@ func TestHandler_PanicIsOnRecord(t *testing.T) {
 	})
 }
 
-// A transfer as one release knows it, and as the next does.
+// Two incompatible versions of an input type.
 type (
 	oldTransfer struct {
 		To     string
@@ -216,10 +216,10 @@ var (
 	newTransfers = scheduler.NewJob[newTransfer]("transfer", apitest.Exact(time.Minute, 1))
 )
 
-// Runs may wait while the type of their input is changed, even those that may be attempted once.
-func TestHandler_an_input_that_does_not_fit_costs_no_run(t *testing.T) {
+// Pending runs survive a change of input type, even with a single attempt.
+func TestHandler_UndecodableInputIsRetried(t *testing.T) {
 	const wrong = "decode input: field Amount is a JSON string, but runs_test.oldTransfer expects int (did the input type change?)"
-	t.Run("before it is mended", func(t *testing.T) {
+	t.Run("until the type is fixed", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			dir := t.TempDir()
 			s := apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithFunc(oldTransfers, func(context.Context, oldTransfer) error {
@@ -245,10 +245,10 @@ func TestHandler_an_input_that_does_not_fit_costs_no_run(t *testing.T) {
 			if r, err := s.Await(t.Context(), id); err != nil || r.State != scheduler.Succeeded || time.Since(began) > time.Second {
 				t.Errorf("with the right type: got %+v, %v, after %v", r, err, time.Since(began))
 			}
-			apitest.WantLines(t, "reasons once it is mended", s.Health(t.Context()).Reasons)
+			apitest.WantLines(t, "reasons after the fix", s.Health(t.Context()).Reasons)
 		})
 	})
-	t.Run("and at last it fails", func(t *testing.T) {
+	t.Run("eventually fails", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s := apitest.Start(t, scheduler.WithFunc(oldTransfers, func(context.Context, oldTransfer) error { return nil }))
 			id, err := s.Enqueue(t.Context(), newTransfers.With(newTransfer{"Jane", "9.50", ""}))
@@ -260,7 +260,7 @@ func TestHandler_an_input_that_does_not_fit_costs_no_run(t *testing.T) {
 			}
 		})
 	})
-	t.Run("while nodes of both releases run", func(t *testing.T) {
+	t.Run("during a rolling upgrade", func(t *testing.T) {
 		apitest.InBubble(t, func(id string) []scheduler.Option {
 			if id == "a" {
 				return []scheduler.Option{scheduler.WithFunc(newTransfers, func(context.Context, newTransfer) error { return nil })}
@@ -268,7 +268,7 @@ func TestHandler_an_input_that_does_not_fit_costs_no_run(t *testing.T) {
 			return []scheduler.Option{scheduler.WithFunc(oldTransfers, func(context.Context, oldTransfer) error { return nil })}
 		}, func(w *apitest.World) {
 			t := w.T
-			time.Sleep(3 * time.Second) // all are in contact
+			time.Sleep(3 * time.Second) // let all nodes connect
 			ids, err := w.Nodes["a"].EnqueueMany(t.Context(), slices.Repeat([]scheduler.Call{newTransfers.With(newTransfer{"Jane", "9.50", ""})}, 3))
 			if err != nil {
 				t.Fatal(err)
@@ -282,7 +282,7 @@ func TestHandler_an_input_that_does_not_fit_costs_no_run(t *testing.T) {
 	})
 }
 
-func TestHandler_warns_once_of_fields_that_get_lost(t *testing.T) {
+func TestHandler_WarnsOnceAboutUnknownFields(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log lines
 		s := apitest.Start(t, scheduler.WithLogger(slog.New(slog.NewTextHandler(&log, nil))),
@@ -313,7 +313,7 @@ func TestHandler_warns_once_of_fields_that_get_lost(t *testing.T) {
 }
 
 func TestHandler_Result(t *testing.T) {
-	t.Run("at the limit it is kept, above it the run fails for good", func(t *testing.T) {
+	t.Run("size limit", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			sized := scheduler.NewTask[int, string]("sized")
 			calls := 0
@@ -330,7 +330,7 @@ func TestHandler_Result(t *testing.T) {
 			}
 		})
 	})
-	t.Run("one that cannot be encoded fails the run for good", func(t *testing.T) {
+	t.Run("unencodable result fails permanently", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			bad := scheduler.NewTask[int, chan int]("bad")
 			calls := 0
@@ -344,7 +344,7 @@ func TestHandler_Result(t *testing.T) {
 			}
 		})
 	})
-	t.Run("one that the handler has written itself, and that is not JSON, fails the run for good", func(t *testing.T) {
+	t.Run("invalid raw JSON fails permanently", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			raw := scheduler.NewTask[string, json.RawMessage]("raw")
 			s := apitest.Start(t, scheduler.WithHandler(raw, func(_ context.Context, text string) (json.RawMessage, error) {
@@ -358,7 +358,7 @@ func TestHandler_Result(t *testing.T) {
 				t.Errorf("no JSON: got %+v, %v", run, err)
 			}
 			if _, err := json.Marshal(run); err != nil {
-				t.Errorf("the run cannot be shown: %v", err)
+				t.Errorf("Marshal: %v", err)
 			}
 		})
 	})
@@ -387,11 +387,11 @@ func TestHandler_Timeout(t *testing.T) {
 func TestHandler_TimeoutIgnored(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		run, starts, err := attempts(t, func(context.Context, int) error {
-			time.Sleep(time.Hour) // deaf
+			time.Sleep(time.Hour) // ignores cancellation
 			return nil
 		}, scheduler.Timeout(time.Minute))
 		if err != nil || len(starts) != 1 || run.State != scheduler.Succeeded {
-			t.Errorf("what it did in the end counts: got %+v, %v", run, err)
+			t.Errorf("got %+v, %v; want success", run, err)
 		}
 	})
 }

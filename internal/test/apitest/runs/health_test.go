@@ -15,7 +15,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/sim"
 )
 
-func TestHealth_tells_that_the_disk_hangs(t *testing.T) {
+func TestHealth_ReportsUnresponsiveDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := sim.NewDisk(1, time.Millisecond, 0)
 		mount := disk.Mount()
@@ -41,7 +41,7 @@ func TestHealth_tells_that_the_disk_hangs(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		h := s.Health(t.Context())
 		if h.OK || h.Role != "stopped" || h.Leader != "" || len(h.Reasons) != 1 || !strings.Contains(h.Reasons[0], "disk is unresponsive") {
-			t.Errorf("health: got %+v, want one that is stopped since its disk hangs", h)
+			t.Errorf("Health = %+v, want stopped with an unresponsive disk", h)
 		}
 		if _, err := later.Enqueue(t.Context(), s, 2); !errors.Is(err, scheduler.ErrStorage) {
 			t.Errorf("enqueue: got %v, want %v", err, scheduler.ErrStorage)
@@ -49,11 +49,11 @@ func TestHealth_tells_that_the_disk_hangs(t *testing.T) {
 
 		disk.Hang(false)
 		if err := <-patient; err != nil {
-			t.Errorf("the call that has waited: %v", err)
+			t.Errorf("blocked Enqueue: %v", err)
 		}
 		time.Sleep(10 * time.Second)
 		if h := s.Health(t.Context()); !h.OK || h.Role != "leader" {
-			t.Errorf("health once the disk goes on: got %+v, want a leader that is well", h)
+			t.Errorf("Health after recovery = %+v, want a healthy leader", h)
 		}
 		if err := s.Shutdown(t.Context()); err != nil {
 			t.Error(err)
@@ -62,7 +62,7 @@ func TestHealth_tells_that_the_disk_hangs(t *testing.T) {
 	})
 }
 
-func TestHealth_names_a_handler_that_ignores_the_end_of_its_context(t *testing.T) {
+func TestHealth_ReportsHandlerIgnoringCancellation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		handle, release := apitest.Blocker()
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Block, func(ctx context.Context, n int) (int, error) { return handle(context.WithoutCancel(ctx), n) }))

@@ -9,10 +9,10 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// An application's own test: in a bubble, hours pass in no time.
-func TestScheduler_in_a_bubble(t *testing.T) {
+// Applications can test in virtual time without any fixture.
+func TestScheduler_WorksWithSynctest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		paid := make(chan string, 10) // more than are paid
+		paid := make(chan string, 10) // never fills
 		payroll := scheduler.NewJob[struct{}]("payroll")
 		s, err := scheduler.New(
 			scheduler.WithFunc(payroll, func(ctx context.Context, _ struct{}) error {

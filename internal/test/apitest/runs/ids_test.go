@@ -15,12 +15,12 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// counted is a cluster that counts how often its runs are executed.
+// countingCluster counts handler executions.
 type counted struct {
 	*apitest.Several
 	runs     atomic.Int64
 	lead     *scheduler.Scheduler
-	slow     *scheduler.Scheduler // hears late of what happens
+	slow     *scheduler.Scheduler // lagging follower
 	slowNode string
 }
 
@@ -40,7 +40,7 @@ func startCounted(t *testing.T) *counted {
 	return c
 }
 
-// once fails the test unless each of so many IDs has run once, and nothing more comes.
+// wantExecutions checks the execution count once the cluster has settled.
 func (c *counted) once(ids int) {
 	c.T.Helper()
 	time.Sleep(5 * time.Second)
@@ -49,7 +49,7 @@ func (c *counted) once(ids int) {
 	}
 }
 
-func TestWithID_is_known_to_a_node_that_lags(t *testing.T) {
+func TestWithID_ConflictsOnLaggingNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCounted(t)
 		const rounds = 50
@@ -59,14 +59,13 @@ func TestWithID_is_known_to_a_node_that_lags(t *testing.T) {
 				t.Fatal(err)
 			}
 			_, err := apitest.Echo.Enqueue(t.Context(), c.slow, "", scheduler.WithID(id))
-			apitest.WantErr(t, "an ID of a run that has ended elsewhere", err, scheduler.ErrConflict)
+			apitest.WantErr(t, "ID of a finished run", err, scheduler.ErrConflict)
 		}
 		c.once(rounds)
 	})
 }
 
-// A call that named no ID is repeated by the one that it was told.
-func TestWithID_repeats_a_call_that_gave_none(t *testing.T) {
+func TestWithID_ConflictsWithGeneratedID(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCounted(t)
 		f := apitest.Enqueue(t, c.lead, apitest.Echo, "")
@@ -79,9 +78,8 @@ func TestWithID_repeats_a_call_that_gave_none(t *testing.T) {
 	})
 }
 
-// Calls for one ID are under way from three nodes, and the first run has ended before
-// the others' calls arrive.
-func TestWithID_is_given_once_by_many_nodes_at_once(t *testing.T) {
+// The first run finishes before the other nodes' requests arrive.
+func TestWithID_AcceptedOnceAcrossNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCounted(t)
 		const rounds = 50
@@ -108,7 +106,7 @@ func TestWithID_is_given_once_by_many_nodes_at_once(t *testing.T) {
 	})
 }
 
-func TestWithID_that_is_known_refuses_all_of_a_bulk_call(t *testing.T) {
+func TestWithID_ConflictRejectsWholeBatch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCounted(t)
 		f := apitest.Enqueue(t, c.lead, apitest.Echo, "", scheduler.WithID(scheduler.NewRunID()))
@@ -121,9 +119,9 @@ func TestWithID_that_is_known_refuses_all_of_a_bulk_call(t *testing.T) {
 	})
 }
 
-// A call is on its way while its run is made by another, ends, and all nodes but the
-// caller's restart: the state remembers it, though not from memory.
-func TestWithID_outlives_a_restart(t *testing.T) {
+// While a request is in flight, a run with the same ID finishes and the other nodes
+// restart. The duplicate must be detected from persisted state.
+func TestWithID_SurvivesRestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCounted(t)
 		id := scheduler.NewRunID()
@@ -139,7 +137,7 @@ func TestWithID_outlives_a_restart(t *testing.T) {
 			_, err := apitest.Echo.Enqueue(t.Context(), c.slow, "", scheduler.WithID(id))
 			late <- err
 		}()
-		time.Sleep(time.Millisecond) // it has looked
+		time.Sleep(time.Millisecond) // let the local duplicate check pass
 		if _, err := apitest.Enqueue(t, c.lead, apitest.Echo, "", scheduler.WithID(id)).Wait(t.Context()); err != nil {
 			t.Fatal(err)
 		}
@@ -154,7 +152,7 @@ func TestWithID_outlives_a_restart(t *testing.T) {
 			t.Fatal("the call has arrived before the restarts")
 		}
 		cut(false)
-		apitest.WantErr(t, "a call that was on its way", <-late, scheduler.ErrConflict)
+		apitest.WantErr(t, "in-flight call", <-late, scheduler.ErrConflict)
 		for node, s := range c.Nodes {
 			_, err := apitest.Echo.Enqueue(t.Context(), s, "", scheduler.WithID(id))
 			apitest.WantErr(t, "a later call of "+node, err, scheduler.ErrConflict)
@@ -163,9 +161,8 @@ func TestWithID_outlives_a_restart(t *testing.T) {
 	})
 }
 
-// A call that was on its way for so long that nobody remembers what has happened since
-// looks again, and is carried out once.
-func TestEnqueue_that_comes_very_late(t *testing.T) {
+// A request older than the deduplication window is rechecked and applied once.
+func TestEnqueue_RetriesStaleRequest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithTasks(apitest.Echo.Name()))
 		apitest.Enqueue(t, s, apitest.Echo, "", scheduler.WithID(scheduler.NewRunID()))

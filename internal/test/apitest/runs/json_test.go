@@ -19,7 +19,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/golden"
 )
 
-// What programs answer with is a contract: one of each type, full and empty.
+// The JSON encoding of the public types is part of the API.
 func TestJSON(t *testing.T) {
 	id, err := scheduler.ParseRunID("019b0000-0000-7000-8000-000000000001")
 	if err != nil {
@@ -101,7 +101,7 @@ func TestJSON(t *testing.T) {
 	wantBack(t, scheduler.Event{Index: 9, Kind: "finished", Run: id, State: scheduler.Failed})
 }
 
-// Words are those of the state behind them, and are read back.
+// Enum names round-trip through their text encoding.
 func TestWords(t *testing.T) {
 	wantWords(t, scheduler.Scheduled, scheduler.Expired, "scheduled ready assigned running succeeded failed canceled expired")
 	wantWords(t, scheduler.Low, scheduler.Critical, "low normal high critical")
@@ -136,7 +136,7 @@ func wantWords[T interface {
 	apitest.WantLines(t, fmt.Sprintf("words of %T", first), got, strings.Fields(words)...)
 }
 
-// wantBack fails the test unless the JSON of v reads as v.
+// wantRoundTrip fails the test unless v round-trips through JSON.
 func wantBack[T any](t *testing.T, v T) {
 	t.Helper()
 	data, err := json.Marshal(v)

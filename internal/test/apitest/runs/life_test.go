@@ -16,8 +16,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// Who wants no limit of handlers may say so by the largest number.
-func TestWithConcurrency_without_a_limit(t *testing.T) {
+func TestWithConcurrency_AcceptsMaxInt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithConcurrency(math.MaxInt), scheduler.WithHandler(apitest.Echo, apitest.Echoes))
 		f := apitest.Enqueue(t, s, apitest.Echo, "")
@@ -26,7 +25,7 @@ func TestWithConcurrency_without_a_limit(t *testing.T) {
 	})
 }
 
-func TestNew_ReportsAllFaultsAtOnce(t *testing.T) {
+func TestNew_ReportsAllInvalidOptions(t *testing.T) {
 	bad := scheduler.NewTask[string, string]("")
 	_, err := scheduler.New(
 		scheduler.WithDataDir(""),
@@ -48,18 +47,18 @@ func TestNew_ReportsAllFaultsAtOnce(t *testing.T) {
 	)
 	apitest.WantErr(t, "New", err, scheduler.ErrInvalid)
 	if _, ok := errors.AsType[*cron.SyntaxError](err); !ok {
-		t.Error("the cron expression's fault is not among them")
+		t.Error("missing cron.SyntaxError")
 	}
 	joined, ok := err.(interface{ Unwrap() []error })
 	if !ok {
 		t.Fatalf("not joined: %v", err)
 	}
 	if got := len(joined.Unwrap()); got != 16 {
-		t.Errorf("%d faults, want 16:\n%v", got, err)
+		t.Errorf("got %d errors, want 16:\n%v", got, err)
 	}
 	for line := range strings.SplitSeq(err.Error(), "\n") {
 		if !strings.HasPrefix(line, "scheduler: ") || strings.Count(line, "scheduler: ") != 1 {
-			t.Errorf("fault does not say once where it is from: %s", line)
+			t.Errorf("want exactly one package prefix: %s", line)
 		}
 	}
 }
@@ -82,30 +81,30 @@ func TestNew_Duplicates(t *testing.T) {
 // badCalls are calls that can never be accepted.
 func badCalls() map[string]scheduler.Call {
 	return map[string]scheduler.Call{
-		"zero Call":           {},
-		"zero Task":           scheduler.Task[int, int]{}.With(1),
-		"empty task name":     scheduler.NewTask[int, int]("").With(1),
-		"control character":   scheduler.NewTask[int, int]("a\x00b").With(1),
-		"invalid UTF-8":       scheduler.NewTask[int, int]("a\xffb").With(1),
-		"name of 256 bytes":   scheduler.NewTask[int, int](strings.Repeat("x", 256)).With(1),
-		"input without JSON":  scheduler.NewTask[func(), int]("f").With(func() {}),
-		"nil option":          apitest.Echo.With("", nil),
-		"negative timeout":    apitest.Echo.With("", scheduler.Timeout(-1)),
-		"zero timeout":        apitest.Echo.With("", scheduler.Timeout(0)),
-		"zero expiry":         apitest.Echo.With("", scheduler.ExpireAfter(0)),
-		"zero unique window":  apitest.Echo.With("", scheduler.Unique("k"), scheduler.UniqueFor(0)),
-		"empty unique key":    apitest.Echo.With("", scheduler.Unique("")),
-		"empty queue":         apitest.Echo.With("", scheduler.InQueue("")),
-		"empty tenant":        apitest.Echo.With("", scheduler.ForTenant("")),
-		"empty meta key":      apitest.Echo.With("", scheduler.Meta("", "v")),
-		"class above all":     apitest.Echo.With("", scheduler.Priority(scheduler.Critical+1)),
-		"zero time":           apitest.Echo.With("", scheduler.At(time.Time{})),
-		"time beyond int64":   apitest.Echo.With("", scheduler.At(time.Date(2300, 1, 1, 0, 0, 0, 0, time.UTC))),
-		"zero ID":             apitest.Echo.With("", scheduler.WithID(scheduler.RunID{})),
-		"negative backoff":    apitest.Echo.With("", scheduler.Retry(scheduler.Backoff{Initial: -1})),
-		"shrinking backoff":   apitest.Echo.With("", scheduler.Retry(scheduler.Backoff{Factor: 0.5})),
-		"jitter above 1":      apitest.Echo.With("", scheduler.Retry(scheduler.Backoff{Jitter: 1.5})),
-		"default of the task": scheduler.NewTask[int, int]("t", scheduler.Timeout(-1)).With(1),
+		"zero Call":             {},
+		"zero Task":             scheduler.Task[int, int]{}.With(1),
+		"empty task name":       scheduler.NewTask[int, int]("").With(1),
+		"control character":     scheduler.NewTask[int, int]("a\x00b").With(1),
+		"invalid UTF-8":         scheduler.NewTask[int, int]("a\xffb").With(1),
+		"name of 256 bytes":     scheduler.NewTask[int, int](strings.Repeat("x", 256)).With(1),
+		"input without JSON":    scheduler.NewTask[func(), int]("f").With(func() {}),
+		"nil option":            apitest.Echo.With("", nil),
+		"negative timeout":      apitest.Echo.With("", scheduler.Timeout(-1)),
+		"zero timeout":          apitest.Echo.With("", scheduler.Timeout(0)),
+		"zero expiry":           apitest.Echo.With("", scheduler.ExpireAfter(0)),
+		"zero unique window":    apitest.Echo.With("", scheduler.Unique("k"), scheduler.UniqueFor(0)),
+		"empty unique key":      apitest.Echo.With("", scheduler.Unique("")),
+		"empty queue":           apitest.Echo.With("", scheduler.InQueue("")),
+		"empty tenant":          apitest.Echo.With("", scheduler.ForTenant("")),
+		"empty meta key":        apitest.Echo.With("", scheduler.Meta("", "v")),
+		"priority out of range": apitest.Echo.With("", scheduler.Priority(scheduler.Critical+1)),
+		"zero time":             apitest.Echo.With("", scheduler.At(time.Time{})),
+		"time beyond int64":     apitest.Echo.With("", scheduler.At(time.Date(2300, 1, 1, 0, 0, 0, 0, time.UTC))),
+		"zero ID":               apitest.Echo.With("", scheduler.WithID(scheduler.RunID{})),
+		"negative backoff":      apitest.Echo.With("", scheduler.Retry(scheduler.Backoff{Initial: -1})),
+		"shrinking backoff":     apitest.Echo.With("", scheduler.Retry(scheduler.Backoff{Factor: 0.5})),
+		"jitter above 1":        apitest.Echo.With("", scheduler.Retry(scheduler.Backoff{Jitter: 1.5})),
+		"default of the task":   scheduler.NewTask[int, int]("t", scheduler.Timeout(-1)).With(1),
 	}
 }
 
@@ -118,10 +117,10 @@ func TestEnqueue_BadInput(t *testing.T) {
 			apitest.WantErr(t, name+" in a schedule", s.Schedule(t.Context(), "s", scheduler.Every(time.Hour), call), scheduler.ErrInvalid)
 		}
 		if n := apitest.Live(t, s); n != 0 {
-			t.Errorf("%d runs are there", n)
+			t.Errorf("live runs = %d, want 0", n)
 		}
 		if got := apitest.Collect(t, s.Schedules(t.Context())); len(got) != 0 {
-			t.Errorf("schedules are there: %v", got)
+			t.Errorf("schedules = %v, want none", got)
 		}
 	})
 }
@@ -141,7 +140,7 @@ func TestEnqueue_PayloadLimit(t *testing.T) {
 		_, err = scheduler.New(scheduler.WithMaxPayload(100), scheduler.WithTasks("echo"),
 			scheduler.WithSchedule("s", scheduler.Every(time.Hour), apitest.Echo.With(strings.Repeat("x", 99))))
 		apitest.WantErr(t, "WithSchedule", err, scheduler.ErrPayloadTooLarge)
-		_, err = scheduler.New(scheduler.WithTasks("echo"), // options come in any order
+		_, err = scheduler.New(scheduler.WithTasks("echo"), // option order is irrelevant
 			scheduler.WithSchedule("s", scheduler.Every(time.Hour), apitest.Echo.With(strings.Repeat("x", 99))), scheduler.WithMaxPayload(100))
 		apitest.WantErr(t, "WithSchedule before WithMaxPayload", err, scheduler.ErrPayloadTooLarge)
 		if n := apitest.Live(t, s); n != 1 {
@@ -206,7 +205,7 @@ func TestScheduler_Closed(t *testing.T) {
 			t.Fatal(err)
 		}
 		apitest.Shutdown(t, s)
-		apitest.Shutdown(t, s) // again
+		apitest.Shutdown(t, s) // idempotent
 		for name, call := range everyCall(t.Context(), s) {
 			apitest.WantErr(t, name+" after Shutdown", call(), scheduler.ErrClosed)
 		}
@@ -227,7 +226,7 @@ func TestStart_Twice(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
 		apitest.WantErr(t, "a second Start", s.Start(t.Context()), scheduler.ErrClosed)
 		if _, err := apitest.Enqueue(t, s, apitest.Echo, "").Wait(t.Context()); err != nil {
-			t.Errorf("the second Start has harmed the first: %v", err)
+			t.Errorf("Wait after second Start: %v", err)
 		}
 	})
 }
@@ -248,7 +247,7 @@ func TestStart_Ready(t *testing.T) {
 	})
 }
 
-func TestStart_ContextEnded(t *testing.T) {
+func TestStart_CanceledContext(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
@@ -256,11 +255,11 @@ func TestStart_ContextEnded(t *testing.T) {
 		s := apitest.NewScheduler(t, scheduler.WithDataDir(dir))
 		apitest.WantErr(t, "Start", s.Start(ctx), context.Canceled)
 		apitest.Shutdown(t, s)
-		apitest.Shutdown(t, apitest.Start(t, scheduler.WithDataDir(dir))) // the folder was let go
+		apitest.Shutdown(t, apitest.Start(t, scheduler.WithDataDir(dir))) // the directory lock was released
 	})
 }
 
-func TestStart_Folder(t *testing.T) {
+func TestStart_DataDir(t *testing.T) {
 	t.Run("in use", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			dir := t.TempDir()
@@ -268,7 +267,7 @@ func TestStart_Folder(t *testing.T) {
 			second := apitest.NewScheduler(t, scheduler.WithDataDir(dir))
 			apitest.WantErr(t, "Start", second.Start(t.Context()), scheduler.ErrInUse)
 			if _, err := apitest.Enqueue(t, first, apitest.Echo, "").Wait(t.Context()); err != nil {
-				t.Errorf("the second has harmed the first: %v", err)
+				t.Errorf("Wait on the first scheduler: %v", err)
 			}
 			apitest.Shutdown(t, first)
 			apitest.Shutdown(t, apitest.Start(t, scheduler.WithDataDir(dir)))
@@ -352,15 +351,15 @@ func TestShutdown_Drain(t *testing.T) {
 			}
 			s = apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithTasks("echo"))
 			if r := apitest.Get(t, s, running.ID()); r.State != scheduler.Succeeded || string(r.Result) != `"running"` {
-				t.Errorf("what ran: %+v", r)
+				t.Errorf("drained run: %+v", r)
 			}
 			if r := apitest.Get(t, s, waiting.ID()); r.State != scheduler.Ready || r.Attempt != 0 {
-				t.Errorf("what waited: %+v", r)
+				t.Errorf("pending run: %+v", r)
 			}
 			apitest.WantState(t, s, child, scheduler.Ready)
 		})
 	})
-	t.Run("stops those that take too long, without spending a retry", func(t *testing.T) {
+	t.Run("interrupts slow handlers without consuming a retry", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			dir := t.TempDir()
 			var cause error

@@ -12,7 +12,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-func TestKeyLimit_keeps_runs_about_the_same_thing_apart(t *testing.T) {
+func TestKeyLimit_SerializesRunsWithSameKey(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		handle, release := apitest.Blocker()
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Block, handle), scheduler.WithQueue("sync", scheduler.Queue{KeyLimit: 1}))
@@ -46,8 +46,7 @@ func TestKeyLimit_keeps_runs_about_the_same_thing_apart(t *testing.T) {
 	})
 }
 
-// Keys matter as soon as their queue has bounds for them, also those of runs that were there before.
-func TestKeyLimit_set_while_runs_wait(t *testing.T) {
+func TestKeyLimit_AppliesToExistingRuns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		handle, release := apitest.Blocker()
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Block, handle), scheduler.WithQueue("sync", scheduler.Queue{Limit: 1}))
@@ -74,8 +73,8 @@ func TestKeyLimit_set_while_runs_wait(t *testing.T) {
 	})
 }
 
-// A run that waits for one of its own key stood still for ever, if it kept the key meanwhile.
-func TestKeyLimit_parent_and_child(t *testing.T) {
+// A waiting parent must release its key, or it would deadlock with its child.
+func TestKeyLimit_ParentWaitsForChild(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		family := scheduler.NewTask[int, int]("family", scheduler.InQueue("sync"), scheduler.Key("a"))
 		var s *scheduler.Scheduler
@@ -96,7 +95,7 @@ func TestKeyLimit_parent_and_child(t *testing.T) {
 	})
 }
 
-// Starts are spaced by their rate, also over a restart, and whoever asks.
+// The rate limit holds across a restart.
 func TestRate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var starts apitest.Journal
@@ -129,7 +128,7 @@ func TestRate(t *testing.T) {
 		began := starts.Take()
 		slices.Sort(began) // the first two start at the same moment
 		apitest.WantLines(t, "starts", began, "a at 0s", "b at 0s", "c at 10s", "d at 20s", "e at 30s")
-		for range 2 { // after a pause two may start at once again
+		for range 2 { // the burst has refilled
 			apitest.Enqueue(t, s, mail, "f")
 		}
 		synctest.Wait()
@@ -137,8 +136,8 @@ func TestRate(t *testing.T) {
 	})
 }
 
-// A run that a deploy has interrupted goes on at once, and not when its rate lets the next one start: that may be a day later.
-func TestRate_lets_interrupted_runs_go_on(t *testing.T) {
+// An interrupted run must not wait for the next token, which may take a day.
+func TestRate_ExemptsInterruptedRuns(t *testing.T) {
 	daily := scheduler.Rate{N: 1, Per: 24 * time.Hour}
 	for name, queue := range map[string]scheduler.Queue{"of a key": {KeyRate: daily}, "of a queue": {Rate: daily}} {
 		t.Run(name, func(t *testing.T) {
@@ -173,8 +172,7 @@ func TestRate_lets_interrupted_runs_go_on(t *testing.T) {
 	}
 }
 
-// Nor does one wait for a day whose process was killed.
-func TestRate_lets_runs_go_on_after_a_crash(t *testing.T) {
+func TestRate_ExemptsCrashedRuns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		handle, release := apitest.Blocker()
 		defer close(release)
@@ -195,8 +193,7 @@ func TestRate_lets_runs_go_on_after_a_crash(t *testing.T) {
 	})
 }
 
-// What a schedule starts and what callers ask for is apart if it is about the same thing.
-func TestKey_of_a_schedule(t *testing.T) {
+func TestKey_SharedByScheduledAndEnqueuedRuns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		handle, release := apitest.Blocker()
 		about := []scheduler.RunOption{scheduler.InQueue("sync"), scheduler.Key("a")}
@@ -213,9 +210,9 @@ func TestKey_of_a_schedule(t *testing.T) {
 	})
 }
 
-// A worker with short runs is given more than it has slots for. Still there are never more at work than the limit says, which is as many as there
-// are slots, and those that only urgent runs may have would be too many.
-func TestLimit_of_all_slots_is_never_passed(t *testing.T) {
+// Neither prefetching nor the slots reserved for critical runs may exceed a queue
+// limit equal to the worker's concurrency.
+func TestLimit_HoldsForCriticalRuns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const slots = 8
 		var mu sync.Mutex // guards both
@@ -251,27 +248,27 @@ func TestLimit_of_all_slots_is_never_passed(t *testing.T) {
 		}
 		synctest.Wait()
 		if most != slots {
-			t.Errorf("handlers at work: got up to %d, want %d", most, slots)
+			t.Errorf("peak concurrency = %d, want %d", most, slots)
 		}
 	})
 }
 
-// What a rate holds back was due long ago: its gate opens with the next start.
-func TestExplain_says_when_a_rate_opens(t *testing.T) {
+// Until is the next permitted start, not the run's due time.
+func TestExplain_ReportsRateLimitWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes),
 			scheduler.WithQueue("hourly", scheduler.Queue{Rate: scheduler.Rate{N: 1, Per: time.Hour}}))
 		began := time.Now()
-		for _, due := range []scheduler.RunOption{scheduler.In(0), scheduler.At(began)} { // each clock
+		for _, due := range []scheduler.RunOption{scheduler.In(0), scheduler.At(began)} { // relative and absolute
 			first := apitest.Enqueue(t, s, apitest.Echo, "", scheduler.InQueue("hourly"))
 			second := apitest.Enqueue(t, s, apitest.Echo, "", scheduler.InQueue("hourly"), due)
 			time.Sleep(time.Minute)
 			e, err := s.Explain(t.Context(), second.ID())
 			if g := apitest.Closed(e); err != nil || g.Name != "queue_rate" || g.Until.Sub(began).Round(time.Minute) != time.Hour {
-				t.Errorf("got %+v, %v, want that it opens an hour after %v", g, err, began)
+				t.Errorf("got %+v, %v; want Until one hour after %v", g, err, began)
 			}
 			for _, id := range []scheduler.RunID{first.ID(), second.ID()} {
-				_ = s.Cancel(t.Context(), id) // the first one has ended in the first round
+				_ = s.Cancel(t.Context(), id) // may already have finished
 			}
 		}
 	})

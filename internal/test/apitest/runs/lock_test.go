@@ -10,8 +10,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// Callers have a lock one after the other, in the order in which they asked, and each fence is higher than the one before.
-func TestLock_TakesTurns(t *testing.T) {
+func TestLock_FIFOWithIncreasingFences(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t)
 		first, err := s.Lock(t.Context(), "reindex")
@@ -27,11 +26,11 @@ func TestLock_TakesTurns(t *testing.T) {
 		short, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
 		_, err = s.Lock(short, "reindex")
-		apitest.WantErr(t, "a lock that another one has", err, context.DeadlineExceeded)
+		apitest.WantErr(t, "held lock", err, context.DeadlineExceeded)
 
 		turns, last := make(chan int), first.Fence()
 		for i := range 3 {
-			go func() { // ends when it has had its turn
+			go func() {
 				lock, err := s.Lock(t.Context(), "reindex")
 				if err != nil {
 					t.Error(err)
@@ -48,12 +47,12 @@ func TestLock_TakesTurns(t *testing.T) {
 			synctest.Wait()
 		}
 		if first.Context().Err() != nil {
-			t.Error("the lock has ended before Unlock")
+			t.Error("context is done before Unlock")
 		}
 		first.Unlock()
 		first.Unlock()
 		if first.Context().Err() == nil {
-			t.Error("the context goes on after Unlock")
+			t.Error("context is not done after Unlock")
 		}
 		for i := range 3 {
 			if got := <-turns; got != i {
@@ -63,8 +62,8 @@ func TestLock_TakesTurns(t *testing.T) {
 	})
 }
 
-// Handlers that wait for a lock leave their slots and places to the one that has it, and no limit of tenants holds for locks.
-func TestLock_OfHandlersWithOneSlot(t *testing.T) {
+// Waiters release their slots and permits. Tenant limits do not apply to locks.
+func TestLock_NoDeadlockWithSingleSlot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var s *scheduler.Scheduler
 		job, part := scheduler.NewJob[int]("job"), scheduler.NewJob[int]("part")
@@ -79,10 +78,10 @@ func TestLock_OfHandlersWithOneSlot(t *testing.T) {
 				}
 				defer lock.Unlock()
 				if busy++; busy > 1 {
-					t.Error("two have the lock")
+					t.Error("lock has two holders")
 				}
 				defer func() { busy-- }()
-				child, err := part.Enqueue(lock.Context(), s, n) // it needs the slot and the place of those that wait
+				child, err := part.Enqueue(lock.Context(), s, n) // needs the waiters' slot and permit
 				if err != nil {
 					return err
 				}
@@ -101,8 +100,7 @@ func TestLock_OfHandlersWithOneSlot(t *testing.T) {
 	})
 }
 
-// What is done under a lock may need the only slot, also if its caller is no handler.
-func TestLock_LeavesTheSlotToOthers(t *testing.T) {
+func TestLock_OccupiesNoSlot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithConcurrency(1), scheduler.WithHandler(apitest.Echo, apitest.Echoes))
 		lock, err := s.Lock(t.Context(), "reindex")
@@ -114,12 +112,12 @@ func TestLock_LeavesTheSlotToOthers(t *testing.T) {
 		within, cancel := context.WithTimeout(lock.Context(), time.Hour)
 		defer cancel()
 		if _, err := apitest.Enqueue(t, s, apitest.Echo, "").Wait(within); err != nil {
-			t.Errorf("a run while somebody has a lock: %v", err)
+			t.Errorf("Wait while holding a lock: %v", err)
 		}
 	})
 }
 
-// Who has a lock and who waits is seen like all runs, and can be ended like them.
+// Holders and waiters can be listed, explained and canceled like other runs.
 func TestLock_IsARun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t)
@@ -128,7 +126,7 @@ func TestLock_IsARun(t *testing.T) {
 			t.Fatal(err)
 		}
 		refused := make(chan error, 1)
-		go func() { // ends when its run is canceled
+		go func() {
 			_, err := s.Lock(t.Context(), "reindex")
 			refused <- err
 		}()
@@ -140,24 +138,24 @@ func TestLock_IsARun(t *testing.T) {
 		}
 		why, err := s.Explain(t.Context(), all[0].ID)
 		if want := `lock "reindex" is held by run ` + all[1].ID.String(); err != nil || why.Reason != want {
-			t.Errorf("why it waits: %q, %v; want %q", why.Reason, err, want)
+			t.Errorf("Explain = %q, %v; want %q", why.Reason, err, want)
 		}
 		if err := s.SetQueue(t.Context(), all[0].Queue, scheduler.Queue{KeyLimit: 5}); err != nil {
 			t.Fatal(err)
 		}
 		synctest.Wait()
-		apitest.WantState(t, s, all[0].ID, scheduler.Ready) // two holders are no lock
+		apitest.WantState(t, s, all[0].ID, scheduler.Ready) // KeyLimit cannot admit a second holder
 
 		if err := s.Cancel(t.Context(), all[0].ID); err != nil {
 			t.Fatal(err)
 		}
-		apitest.WantErr(t, "the one that waited", <-refused, scheduler.ErrCanceled)
+		apitest.WantErr(t, "waiter", <-refused, scheduler.ErrCanceled)
 		lock.Unlock()
 	})
 }
 
-// Whoever has a lock is asked for it if its run is canceled, and nobody else has it before he gives it back.
-func TestLock_IsAskedForAndNotTaken(t *testing.T) {
+// Cancel notifies the holder but does not release the lock.
+func TestLock_HeldUntilUnlockAfterCancel(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t)
 		lock, err := s.Lock(t.Context(), "reindex")
@@ -166,7 +164,7 @@ func TestLock_IsAskedForAndNotTaken(t *testing.T) {
 		}
 		held := apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{}))[0].ID
 		next := make(chan *scheduler.Lock, 1)
-		go func() { // ends when it has the lock
+		go func() {
 			second, err := s.Lock(t.Context(), "reindex")
 			if err != nil {
 				t.Error(err)
@@ -179,17 +177,17 @@ func TestLock_IsAskedForAndNotTaken(t *testing.T) {
 			t.Fatal(err)
 		}
 		<-lock.Context().Done()
-		apitest.WantErr(t, "the one that has it", context.Cause(lock.Context()), scheduler.ErrCanceled)
+		apitest.WantErr(t, "holder", context.Cause(lock.Context()), scheduler.ErrCanceled)
 		time.Sleep(time.Minute)
 		if len(next) > 0 {
-			t.Error("two have the lock")
+			t.Error("lock has two holders")
 		}
 		lock.Unlock()
 		(<-next).Unlock()
 	})
 }
 
-func TestLock_RefusesWhatIsWrong(t *testing.T) {
+func TestLock_RejectsInvalidUse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, err := apitest.Start(t).Lock(t.Context(), "")
 		apitest.WantErr(t, "a lock without a name", err, scheduler.ErrInvalid)

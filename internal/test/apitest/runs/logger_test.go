@@ -16,9 +16,8 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// A stuck is code of the application that does not return while somebody holds the lock: a logger that writes to a pipe
-// which nobody reads, meters that wait for a collector.
-// It is a channel, for which virtual time does not wait.
+// chanMutex blocks application code, such as a logger, while it is held. Unlike
+// sync.Mutex, waiting on it lets virtual time advance.
 type stuck chan struct{}
 
 func newStuck() stuck { return make(stuck, 1) }
@@ -31,7 +30,7 @@ func (s stuck) pass() {
 	defer s.unlock()
 }
 
-// pipe is a slog.Handler on a stuck; asks says that its Enabled is as stuck as the rest.
+// blockingLogHandler blocks on a chanMutex, optionally in Enabled too.
 type pipe struct {
 	stuck
 	asks bool
@@ -56,7 +55,7 @@ func (p pipe) WithAttrs([]slog.Attr) slog.Handler {
 
 func (p pipe) WithGroup(string) slog.Handler { return p }
 
-// stuckMeters have histograms on a stuck.
+// stuckMeters provides histograms that block on a chanMutex.
 type (
 	stuckMeters struct {
 		noop.MeterProvider
@@ -84,7 +83,7 @@ func (h stuckHistogram) Record(context.Context, float64, ...metric.RecordOption)
 
 var doomed = scheduler.NewTask[string, string]("doomed", scheduler.Retry(scheduler.Backoff{Initial: time.Millisecond, Attempts: 2}))
 
-// mustFail asks for runs that fail, of which the log tells, and waits for their ends.
+// mustFail enqueues runs that log a failure and waits for them.
 func mustFail(t *testing.T, s *scheduler.Scheduler) {
 	t.Helper()
 	ctx := apitest.Within(t)
@@ -101,11 +100,11 @@ func mustFail(t *testing.T, s *scheduler.Scheduler) {
 
 func fails(context.Context, string) (string, error) { return "", errors.New("as it must") }
 
-func TestScheduler_works_while_code_of_the_application_hangs(t *testing.T) {
+func TestScheduler_ToleratesBlockedTelemetry(t *testing.T) {
 	for name, with := range map[string]func(stuck) scheduler.Option{
-		"logger":               func(s stuck) scheduler.Option { return scheduler.WithLogger(slog.New(pipe{s, false})) },
-		"question for a level": func(s stuck) scheduler.Option { return scheduler.WithLogger(slog.New(pipe{s, true})) },
-		"meters":               func(s stuck) scheduler.Option { return scheduler.WithMeterProvider(stuckMeters{stuck: s}) },
+		"logger":         func(s stuck) scheduler.Option { return scheduler.WithLogger(slog.New(pipe{s, false})) },
+		"logger Enabled": func(s stuck) scheduler.Option { return scheduler.WithLogger(slog.New(pipe{s, true})) },
+		"meters":         func(s stuck) scheduler.Option { return scheduler.WithMeterProvider(stuckMeters{stuck: s}) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			hangs := newStuck()
@@ -126,8 +125,7 @@ func TestScheduler_works_while_code_of_the_application_hangs(t *testing.T) {
 	}
 }
 
-// Nobody has to take over from a leader whose logger hangs.
-func TestSeveral_work_while_the_logger_of_the_leader_hangs(t *testing.T) {
+func TestCluster_ToleratesBlockedLeaderLogger(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		logs := map[string]stuck{"a": newStuck(), "b": newStuck(), "c": newStuck()}
 		c := apitest.StartSeveral(t, func(id string) []scheduler.Option {
@@ -142,7 +140,6 @@ func TestSeveral_work_while_the_logger_of_the_leader_hangs(t *testing.T) {
 	})
 }
 
-// A logger that is full of lines keeps Shutdown waiting for a second, and no longer.
 func TestShutdown_WaitsASecondForTheLogger(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		reads := make(chan struct{})
@@ -156,7 +153,7 @@ func TestShutdown_WaitsASecondForTheLogger(t *testing.T) {
 	})
 }
 
-// An application may make a run of each error that is logged.
+// An application may enqueue a run for each logged error.
 func TestWithLogger_MayCallTheScheduler(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var s *scheduler.Scheduler

@@ -17,7 +17,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// told returns the lines of a run's log, with their numbers and where they come from.
+// runLogs returns a run's formatted log lines.
 func told(t *testing.T, s *scheduler.Scheduler, id scheduler.RunID, f scheduler.LogFilter) (lines []string) {
 	t.Helper()
 	for _, l := range apitest.Collect(t, s.Logs(t.Context(), id, f)) {
@@ -26,7 +26,7 @@ func told(t *testing.T, s *scheduler.Scheduler, id scheduler.RunID, f scheduler.
 	return lines
 }
 
-// speaks says something in all ways, and fails at first.
+// loggingHandler writes to its logger and output, and fails its first attempt.
 func speaks(ctx context.Context, in string) (string, error) {
 	x := scheduler.Current(ctx)
 	log := x.Logger().With("file", "a b").WithGroup("size")
@@ -40,7 +40,7 @@ func speaks(ctx context.Context, in string) (string, error) {
 	return in, nil
 }
 
-func TestLogs_have_what_handlers_say(t *testing.T) {
+func TestLogs_CapturesLoggerAndOutput(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var passed apitest.Journal
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, speaks), scheduler.WithLogger(slog.New(apitest.Handle(func(r slog.Record) {
@@ -72,7 +72,7 @@ func TestLogs_have_what_handlers_say(t *testing.T) {
 	})
 }
 
-func TestLogs_are_followed_while_the_run_works(t *testing.T) {
+func TestLogs_Follow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, func(ctx context.Context, in string) (string, error) {
 			for i := range 3 {
@@ -90,16 +90,16 @@ func TestLogs_are_followed_while_the_run_works(t *testing.T) {
 			}
 			n++
 			if late := time.Since(begun) - time.Hour - time.Duration(n)*time.Minute; l.Text != fmt.Sprint(n-1) || late > 300*time.Millisecond {
-				t.Errorf("line %d is %q, and comes %v late", n, l.Text, late)
+				t.Errorf("line %d = %q, delayed by %v", n, l.Text, late)
 			}
 		}
 		if late := time.Since(begun) - time.Hour - 4*time.Minute; n != 3 || late > 10*time.Millisecond {
-			t.Errorf("%d lines; the end comes %v after that of the run", n, late)
+			t.Errorf("got %d lines; stream ended %v after the run", n, late)
 		}
 	})
 }
 
-func TestLogs_survive(t *testing.T) {
+func TestLogs_SurviveRestartAndCrash(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		opts := []scheduler.Option{scheduler.WithDataDir(dir), scheduler.WithHandler(apitest.Echo, func(ctx context.Context, in string) (string, error) {
@@ -118,7 +118,7 @@ func TestLogs_survive(t *testing.T) {
 		time.Sleep(time.Second)
 		killed := apitest.Killed(t, dir)
 
-		// What was said last is there too after a shutdown.
+		// Shutdown flushes the last lines.
 		short := apitest.Enqueue(t, s, apitest.Echo, "short")
 		if _, err := short.Wait(t.Context()); err != nil {
 			t.Fatal(err)
@@ -130,7 +130,7 @@ func TestLogs_survive(t *testing.T) {
 		again := apitest.Start(t, opts...)
 		apitest.WantLines(t, "after a restart", told(t, again, short.ID(), scheduler.LogFilter{}), "1.1 output INFO short")
 
-		// And what was said a moment before the end is there after a kill.
+		// Lines written a second before a crash survive it.
 		opts[0] = scheduler.WithDataDir(killed)
 		other := apitest.Start(t, opts...)
 		lines := told(t, other, long.ID(), scheduler.LogFilter{Attempt: 1})
@@ -138,9 +138,9 @@ func TestLogs_survive(t *testing.T) {
 	})
 }
 
-func TestLogs_go_with_the_history(t *testing.T) {
+func TestLogs_ExpireWithHistory(t *testing.T) {
 	hourly := scheduler.WithCron("hourly", "@hourly", func(context.Context) error { return nil })
-	for name, others := range map[string]scheduler.Option{"others go on": hourly, "nothing else happens": apitest.Quiet} {
+	for name, others := range map[string]scheduler.Option{"busy": hourly, "idle": apitest.Quiet} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) { testLogsGo(t, others) })
 		})
@@ -162,7 +162,7 @@ func testLogsGo(t *testing.T, others scheduler.Option) {
 
 	time.Sleep(48 * time.Hour)
 	for _, err := range s.Logs(t.Context(), f.ID(), scheduler.LogFilter{}) {
-		apitest.WantErr(t, "a run that is gone", err, scheduler.ErrNotFound)
+		apitest.WantErr(t, "pruned run", err, scheduler.ErrNotFound)
 	}
 	apitest.Shutdown(t, s)
 	wantForgotten(t, dir, f.ID())
@@ -172,15 +172,16 @@ func wantForgotten(t *testing.T, dir string, id scheduler.RunID) {
 	t.Helper()
 	kept := runlog.NewStore(filepath.Join(dir, "logs.db"), slog.New(slog.DiscardHandler))
 	if p, err := kept.Read(runlog.Query{Run: store.RunID(id)}); err != nil || len(p.Chunks) > 0 {
-		t.Errorf("of a run that is gone there is %+v, %v", p, err)
+		t.Errorf("logs of pruned run = %+v, %v; want none", p, err)
 	}
 	if err := kept.Close(); err != nil {
 		t.Error(err)
 	}
 }
 
-// The history has an hour again in which an old run was asked for. That says nothing of the hours since then.
-func TestLogs_go_though_an_older_run_has_just_ended(t *testing.T) {
+// An old run that finishes late recreates its hour in the history. That must not
+// retain the logs of later hours.
+func TestLogs_ExpireDespiteLateOlderRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		s := apitest.Start(t, scheduler.WithRetention(scheduler.Retention{MaxAge: 24 * time.Hour}), scheduler.WithDataDir(dir), scheduler.WithHandler(apitest.Echo, speaks))

@@ -19,17 +19,18 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A misuse is something that a newcomer does. The error's text is in testdata/errors.golden: it has to say what to do.
+// A misuse is an invalid call. Its error is pinned in testdata/errors.golden.
 type misuse struct {
 	what string
 	do   func() error
 	want error
 }
 
-// secrets is a type that looks as if it could travel, and loses all that it has.
+// secrets has no exported fields, so JSON encoding would lose its data.
 type secrets struct{ user, password string } //nolint:unused // that is its fault
 
-// misuses are calls of a scheduler that has started, with the tasks "bill" and "echo" and a limit of 100 bytes.
+// misuses returns invalid calls on s, which must be running with the tasks "bill"
+// and "echo" and a 100-byte payload limit.
 func misuses(t *testing.T, s *scheduler.Scheduler) []misuse {
 	t.Helper()
 	ctx := t.Context()
@@ -113,7 +114,7 @@ func misuses(t *testing.T, s *scheduler.Scheduler) []misuse {
 	}
 }
 
-// wrongOptions are options that New refuses.
+// invalidOptions returns options that New rejects.
 func wrongOptions() []misuse {
 	refused := func(what string, opts ...scheduler.Option) misuse {
 		return misuse{what, func() error { _, err := scheduler.New(opts...); return err }, scheduler.ErrInvalid}
@@ -174,7 +175,7 @@ func enqueueAndWait(t *testing.T, s *scheduler.Scheduler) scheduler.RunID {
 	return f.ID()
 }
 
-// What was asked for is said once, then the cause, then what to do. No text names an inner package.
+// Errors state the operation once, then the cause and the remedy.
 func TestMisuse(t *testing.T) {
 	var texts bytes.Buffer
 	check := func(m misuse) {
@@ -187,11 +188,11 @@ func TestMisuse(t *testing.T) {
 		fmt.Fprintf(&texts, "%s\n\t%s\n", m.what, strings.ReplaceAll(text, "\n", "\n\t"))
 		for line := range strings.Lines(text) {
 			if !strings.HasPrefix(line, "scheduler: ") || strings.Count(line, "scheduler: ") != 1 {
-				t.Errorf("%s: the text does not begin with the package's name, or has it twice: %s", m.what, line)
+				t.Errorf("%s: want exactly one package prefix: %s", m.what, line)
 			}
 		}
 		if inner := regexp.MustCompile(`\b(cluster|worker|store|boltstore|memstore|seglog|session|dispatch|ask): `).FindString(text); inner != "" {
-			t.Errorf("%s: the text names an inner package: %s", m.what, text)
+			t.Errorf("%s: error names an internal package: %s", m.what, text)
 		}
 	}
 	for _, m := range wrongOptions() {
@@ -216,9 +217,7 @@ func TestMisuse(t *testing.T) {
 	golden.Check(t, "testdata/errors.golden", texts.String())
 }
 
-// A result that is too large has cost its work already. The run keeps an error that says what to set, and it can be taken up
-// again.
-func TestMisuse_of_a_result_that_is_too_large(t *testing.T) {
+func TestMisuse_OversizedResult(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithMaxPayload(100), scheduler.WithHandler(apitest.Echo, func(context.Context, string) (string, error) {
 			return strings.Repeat("x", 200), nil
@@ -226,7 +225,7 @@ func TestMisuse_of_a_result_that_is_too_large(t *testing.T) {
 		_, err := apitest.Enqueue(t, s, apitest.Echo, "").Wait(t.Context())
 		ended, ok := errors.AsType[*scheduler.RunError](err)
 		if !ok || ended.Attempt != 1 {
-			t.Fatalf("got %v, want that the run failed at its first attempt", err)
+			t.Fatalf("got %v, want a failure on attempt 1", err)
 		}
 		if want := "result of 202 bytes exceeds the limit of 100: raise WithMaxPayload, or store the data elsewhere"; ended.Err.Error() != want {
 			t.Errorf("got %q, want %q", ended.Err, want)

@@ -13,9 +13,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// Each of these scenes went wrong in silence when somebody met the library for the first time.
-
-func TestSignal_of_a_misspelled_name_is_explained(t *testing.T) {
+func TestSignal_ExplainReportsMisspelledName(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		publish := scheduler.NewTask[string, string]("publish")
 		approve, aprove := scheduler.NewSignal[scheduler.Approval]("approve"), scheduler.NewSignal[scheduler.Approval]("aprove")
@@ -27,7 +25,7 @@ func TestSignal_of_a_misspelled_name_is_explained(t *testing.T) {
 		synctest.Wait()
 		step := apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{Parent: run.ID()}))[0].ID
 
-		// It may be for later, so it is no error. But whoever asks why the run waits gets to know of it.
+		// A later step may consume the signal, so it is accepted but reported.
 		ann := scheduler.Approval{Approved: true, By: "ann"}
 		if err := aprove.Send(t.Context(), s, run.ID(), ann); err != nil {
 			t.Fatal(err)
@@ -35,10 +33,10 @@ func TestSignal_of_a_misspelled_name_is_explained(t *testing.T) {
 		const unasked = `; signal "aprove" was received, but no step is waiting for it`
 		explain(t, s, run.ID(), unasked)
 		explain(t, s, step, `waiting for signal "approve"`+unasked)
-		time.Sleep(time.Hour) // its handler has left
+		time.Sleep(time.Hour) // the handler is suspended
 		explain(t, s, run.ID(), unasked)
 
-		// The step knows its name.
+		// A signal sent directly to the step must match its name.
 		err := aprove.Send(t.Context(), s, step, ann)
 		if !errors.Is(err, scheduler.ErrInvalid) || !strings.Contains(err.Error(), `it waits for signal "approve"`) {
 			t.Errorf("sent to the step: got %v, want ErrInvalid and the right name", err)
@@ -52,7 +50,7 @@ func TestSignal_of_a_misspelled_name_is_explained(t *testing.T) {
 	})
 }
 
-// While a fault lasts, most runs that it concerns have not failed for good: they try again.
+// Retrying finds the runs affected by an ongoing outage.
 func TestRunFilter_Retrying(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		down := true
@@ -71,7 +69,7 @@ func TestRunFilter_Retrying(t *testing.T) {
 			synctest.Wait()
 			got := apitest.Collect(t, s.Runs(t.Context(), retrying))
 			if len(got) != 1 || got[0].ID != again.ID() {
-				t.Errorf("in %s: got %d runs, want the one that is tried again", where, len(got))
+				t.Errorf("in %s: got %d retrying runs, want 1", where, len(got))
 			}
 			counts, err := s.Count(t.Context(), retrying, "task")
 			if err != nil || len(counts) != 1 || counts[0].N != 1 {
@@ -80,7 +78,7 @@ func TestRunFilter_Retrying(t *testing.T) {
 			for _, since := range []time.Time{{}, time.Now().Add(-5 * time.Hour)} {
 				tonight := scheduler.RunFilter{States: []scheduler.RunState{scheduler.Failed}, Retrying: true, FinishedSince: since}
 				if all := apitest.Collect(t, s.Runs(t.Context(), tonight)); len(all) != 2 {
-					t.Errorf("in %s: with those that have failed for good since %v: got %d runs, want 2", where, since, len(all))
+					t.Errorf("in %s: retrying or failed since %v: got %d runs, want 2", where, since, len(all))
 				}
 			}
 			time.Sleep(time.Hour)
@@ -96,8 +94,7 @@ func TestRunFilter_Retrying(t *testing.T) {
 	})
 }
 
-// Nothing is wrong with a run that a deploy has interrupted.
-func TestRunFilter_Retrying_leaves_out_what_was_interrupted(t *testing.T) {
+func TestRunFilter_RetryingExcludesInterruptedRuns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		options := []scheduler.Option{
 			scheduler.WithDataDir(t.TempDir()), scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
@@ -111,7 +108,7 @@ func TestRunFilter_Retrying_leaves_out_what_was_interrupted(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
 		if err := s.Shutdown(ctx); err != nil {
-			t.Log(err) // it had no time
+			t.Log(err) // ctx is already canceled
 		}
 
 		s = apitest.Start(t, options...)
@@ -120,7 +117,7 @@ func TestRunFilter_Retrying_leaves_out_what_was_interrupted(t *testing.T) {
 			t.Errorf("got %d interrupts, error %q, cause %q and %d attempts; want one interrupted attempt and no error", r.Interrupts, r.Error, r.Cause(), len(r.Attempts))
 		}
 		if got := apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{Retrying: true})); len(got) != 0 {
-			t.Errorf("got %d runs that are tried again, want none", len(got))
+			t.Errorf("got %d retrying runs, want 0", len(got))
 		}
 		if err := s.Cancel(t.Context(), run.ID()); err != nil {
 			t.Error(err)
@@ -128,8 +125,8 @@ func TestRunFilter_Retrying_leaves_out_what_was_interrupted(t *testing.T) {
 	})
 }
 
-// Ann clicks twice, and the run asks twice. The second click must not answer the second question.
-func TestExplain_names_the_question(t *testing.T) {
+// A duplicate approval must not satisfy the run's next wait.
+func TestExplain_IdentifiesSignalStep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		publish := scheduler.NewTask[string, string]("publish")
 		approve := scheduler.NewSignal[scheduler.Approval]("approve")
@@ -150,7 +147,7 @@ func TestExplain_names_the_question(t *testing.T) {
 				t.Fatalf("got %q and question %v, %v", e.Reason, e.Question, err)
 			}
 			if of, err := s.Explain(t.Context(), e.Question); err != nil || of.Question != e.Question {
-				t.Errorf("the question of the question: got %v, %v; want itself", of.Question, err)
+				t.Errorf("Question of the step = %v, %v; want its own ID", of.Question, err)
 			}
 			return e.Question
 		}
@@ -172,12 +169,12 @@ func TestExplain_names_the_question(t *testing.T) {
 			t.Errorf("got %q, %v", got, err)
 		}
 		if e, err := s.Explain(t.Context(), run.ID()); err != nil || !e.Question.IsZero() {
-			t.Errorf("a run that has ended asks %v, %v", e.Question, err)
+			t.Errorf("Question of a finished run = %v, %v; want zero", e.Question, err)
 		}
 	})
 }
 
-// Steps that were asked for together have the same times.
+// StepNumber orders steps that share a timestamp.
 func TestRun_StepNumber(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fan := scheduler.NewTask[int, string]("fan")
@@ -203,14 +200,14 @@ func TestRun_StepNumber(t *testing.T) {
 	})
 }
 
-// An order whose steps were undone cannot go on where it was. RetryMany says so, and what does help.
-func TestRunAgain_begins_what_was_undone(t *testing.T) {
+// A compensated workflow cannot be retried. The error suggests RunAgain.
+func TestRunAgain_RestartsCompensatedWorkflow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		shop := &shop{fail: "ship"}
 		s := apitest.Start(t, shop.options()...)
 		undone := apitest.Enqueue(t, s, order, "visa", scheduler.Meta("customer", "7"), scheduler.Key("seven"))
 		if _, err := undone.Wait(t.Context()); err == nil {
-			t.Fatal("the order has not failed")
+			t.Fatal("order succeeded, want failure")
 		}
 		shop.fail = ""
 
@@ -223,7 +220,7 @@ func TestRunAgain_begins_what_was_undone(t *testing.T) {
 		}
 
 		id := scheduler.NewRunID()
-		for _, want := range []error{nil, scheduler.ErrConflict} { // the second call is the first one repeated
+		for _, want := range []error{nil, scheduler.ErrConflict} { // the second call is a duplicate
 			if _, err := s.RunAgain(t.Context(), undone.ID(), scheduler.WithID(id)); !errors.Is(err, want) {
 				t.Errorf("RunAgain: got %v, want %v", err, want)
 			}
@@ -235,21 +232,20 @@ func TestRunAgain_begins_what_was_undone(t *testing.T) {
 			t.Errorf("the new order has Meta %v and Key %q, want those of the old one", r.Meta, r.Key)
 		}
 
-		// What a step works with is the business of its run.
+		// A step cannot run without its workflow.
 		for r, err := range s.Runs(t.Context(), scheduler.RunFilter{Parent: id, Tasks: []string{"ship"}}) {
 			if err != nil {
 				t.Fatal(err)
 			}
 			_, err = s.RunAgain(t.Context(), r.ID)
-			apitest.WantErr(t, "a step again", err, scheduler.ErrInvalid)
+			apitest.WantErr(t, "RunAgain of a step", err, scheduler.ErrInvalid)
 		}
 		_, err = s.RunAgain(t.Context(), scheduler.NewRunID())
-		apitest.WantErr(t, "no run again", err, scheduler.ErrNotFound)
+		apitest.WantErr(t, "RunAgain of an unknown run", err, scheduler.ErrNotFound)
 	})
 }
 
-// Runs that wait for each other pass an error on. It is still one line that a person can read.
-func TestWait_says_once_what_went_wrong(t *testing.T) {
+func TestWait_KeepsNestedErrorsConcise(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var s *scheduler.Scheduler
 		dig := scheduler.NewTask[int, string]("dig")
@@ -281,7 +277,7 @@ func TestWait_says_once_what_went_wrong(t *testing.T) {
 	})
 }
 
-// A job of each minute that fails for an hour is one alarm and one all-clear, if the application wants it so.
+// FailedInARow lets an application alert once per outage and once on recovery.
 func TestWithOnRecovered(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var told apitest.Journal
@@ -305,7 +301,7 @@ func TestWithOnRecovered(t *testing.T) {
 		synctest.Wait()
 		apitest.WantLines(t, "told", told.Take(), "sync has failed 1 times", "sync has failed 30 times", "sync is succeeded after 59 failures")
 
-		// A schedule that has been changed has the same past.
+		// Editing the schedule triggers no new alert.
 		if err := s.DefineSchedule(t.Context(), "sync", 0, []byte(`{"cron": "*/5 * * * *"}`)); err != nil {
 			t.Fatal(err)
 		}

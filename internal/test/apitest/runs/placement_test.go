@@ -15,8 +15,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// Two runs that use GPUs of one machine have others each, and there are never more than it has.
-func TestUses_GivesEachRunUnitsOfItsOwn(t *testing.T) {
+func TestUses_AssignsDistinctUnits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		train := scheduler.NewTask[int, []int]("train", scheduler.Uses("gpu", 2))
 		s := apitest.Start(t, scheduler.WithResource("gpu", 5), scheduler.WithLabel("kind", "h100"),
@@ -47,7 +46,7 @@ func TestUses_GivesEachRunUnitsOfItsOwn(t *testing.T) {
 			t.Errorf("units (-want +got):\n%s", diff)
 		}
 		if took := time.Since(began); took < 2*time.Second {
-			t.Errorf("four runs that use two of five have taken %v", took)
+			t.Errorf("runs took %v, want at least 2s", took)
 		}
 
 		workers, err := s.Workers(t.Context())
@@ -57,8 +56,7 @@ func TestUses_GivesEachRunUnitsOfItsOwn(t *testing.T) {
 	})
 }
 
-// A run can have all the memory of its worker, or nearly so.
-func TestUses_AllThatAWorkerHas(t *testing.T) {
+func TestUses_FullWorkerCapacity(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes), scheduler.WithResource("memory_mb", 16384))
 		for _, mb := range []int{16384, 16383, 16001} {
@@ -71,14 +69,13 @@ func TestUses_AllThatAWorkerHas(t *testing.T) {
 	})
 }
 
-// A handler that ignores its end still has its GPU, and nobody else gets it meanwhile.
-func TestUses_KeepsWhatAHandlerHasThatWasCanceled(t *testing.T) {
+func TestUses_HeldUntilCanceledHandlerReturns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var busy int // only one handler at a time
 		page := scheduler.NewJob[time.Duration]("print", scheduler.Uses("printer", 1))
 		s := apitest.Start(t, scheduler.WithResource("printer", 1), scheduler.WithFunc(page, func(_ context.Context, d time.Duration) error {
 			if busy++; busy > 1 {
-				t.Error("two have the printer")
+				t.Error("resource has two holders")
 			}
 			time.Sleep(d)
 			busy--
@@ -95,8 +92,7 @@ func TestUses_KeepsWhatAHandlerHasThatWasCanceled(t *testing.T) {
 	})
 }
 
-// What no worker has is a reason, and not a silent wait.
-func TestRequires_SaysWhatNoWorkerHas(t *testing.T) {
+func TestRequires_ExplainsUnmetRequirements(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes), scheduler.WithLabel("zone", "eu"), scheduler.WithResource("gpu", 2))
 		for want, opts := range map[string][]scheduler.RunOption{
@@ -111,11 +107,11 @@ func TestRequires_SaysWhatNoWorkerHas(t *testing.T) {
 				t.Errorf("got %q, %v; want %q", why.Reason, err, want)
 			}
 			if all := strings.Join(s.Health(t.Context()).Reasons, "\n"); !strings.Contains(all, `task "echo" cannot run (1 pending): `+want) {
-				t.Errorf("health says %q, and not %q", all, want)
+				t.Errorf("Health reasons = %q, want %q", all, want)
 			}
 		}
 
-		// The call's own wishes take the place of the task's.
+		// Call requirements override task requirements.
 		near := scheduler.NewTask[string, string]("echo", scheduler.Requires("zone", "us"), scheduler.Uses("gpu", 9))
 		if _, err := apitest.Enqueue(t, s, near, "", scheduler.Requires("zone", "eu"), scheduler.Uses("gpu", 0)).Wait(t.Context()); err != nil {
 			t.Error(err)
@@ -123,10 +119,10 @@ func TestRequires_SaysWhatNoWorkerHas(t *testing.T) {
 	})
 }
 
-func TestPlacement_RefusesWhatIsWrong(t *testing.T) {
+func TestPlacement_RejectsInvalidOptions(t *testing.T) {
 	for what, o := range map[string]scheduler.Option{
 		"a label without a name": scheduler.WithLabel("", "x"), "a label without a value": scheduler.WithLabel("zone", ""),
-		"none of a resource": scheduler.WithResource("gpu", 0), "a resource without a name": scheduler.WithResource("", 1),
+		"zero capacity": scheduler.WithResource("gpu", 0), "a resource without a name": scheduler.WithResource("", 1),
 	} {
 		_, err := scheduler.New(o)
 		apitest.WantErr(t, what, err, scheduler.ErrInvalid)
@@ -139,7 +135,7 @@ func TestPlacement_RefusesWhatIsWrong(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
 		for what, o := range map[string]scheduler.RunOption{
-			"less than nothing": scheduler.Uses("gpu", -1), "a use of nothing": scheduler.Uses("", 1),
+			"negative amount": scheduler.Uses("gpu", -1), "empty resource name": scheduler.Uses("", 1),
 			"no label": scheduler.Requires(""), "an empty value": scheduler.Requires("zone", ""),
 		} {
 			_, err := apitest.Echo.Enqueue(t.Context(), s, "", o)
@@ -148,8 +144,7 @@ func TestPlacement_RefusesWhatIsWrong(t *testing.T) {
 	})
 }
 
-// A long run makes room for an urgent one, and goes on from where it was.
-func TestPreemptible_MakesRoomAndGoesOn(t *testing.T) {
+func TestPreemptible_YieldsAndResumesFromCheckpoint(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		render := scheduler.NewTask[int, int]("render", scheduler.Preemptible(), scheduler.Retry(scheduler.Backoff{Attempts: 1}))
 		s := apitest.Start(t, scheduler.WithConcurrency(1), scheduler.WithHandler(apitest.Echo, apitest.Echoes),
@@ -160,7 +155,7 @@ func TestPreemptible_MakesRoomAndGoesOn(t *testing.T) {
 					select {
 					case <-time.After(time.Second):
 					case <-ctx.Done():
-						apitest.WantErr(t, "why it is to stop", context.Cause(ctx), scheduler.ErrPreempted)
+						apitest.WantErr(t, "cause", context.Cause(ctx), scheduler.ErrPreempted)
 						return 0, errors.Join(context.Cause(ctx), x.Checkpoint(done))
 					}
 				}

@@ -11,8 +11,8 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// However a run ends, the next one of its queue, its tenant and its key starts.
-func TestFieldBug12_places_are_free_after_each_end(t *testing.T) {
+// Every outcome releases the queue, tenant and key concurrency permits.
+func TestFieldBug12_PermitsReleasedOnEveryOutcome(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t,
 			scheduler.WithTenant("acme", scheduler.Tenant{Limit: 1}), scheduler.WithQueue("narrow", scheduler.Queue{Limit: 1, KeyLimit: 1}),

@@ -13,11 +13,11 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// A node whose memory runs out refuses new runs, the least urgent first, and says so. Once there is memory again it takes all.
+// Under memory pressure a node rejects new runs, lowest priority first, until it recovers.
 func TestPressure(t *testing.T) {
 	limit := debug.SetMemoryLimit(-1)
 	defer debug.SetMemoryLimit(limit)
-	ballast := make([]byte, 64<<20) // beside which nothing else matters
+	ballast := make([]byte, 64<<20) // dominates the live heap
 	use := func(part float64) {
 		runtime.GC()
 		live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
@@ -31,7 +31,7 @@ func TestPressure(t *testing.T) {
 			t.Helper()
 			h := s.Health(t.Context())
 			if h.Pressure != level || level != "" && !strings.Contains(strings.Join(h.Reasons, ""), "memory usage is at") {
-				t.Errorf("Health says %q: %q, want %q", h.Pressure, h.Reasons, level)
+				t.Errorf("Pressure = %q (%q), want %q", h.Pressure, h.Reasons, level)
 			}
 			taken := map[scheduler.PriorityClass]bool{}
 			for _, class := range want {
@@ -45,7 +45,7 @@ func TestPressure(t *testing.T) {
 				if taken[class] {
 					t.Errorf("at level %q, class %v: %v", level, class, err)
 				} else if busy := overloaded(t, "class "+class.String(), err); busy.Tenant != "" || busy.RetryAfter < 100*time.Millisecond {
-					t.Errorf("got %+v, want a time to come back, and nobody's quota", busy)
+					t.Errorf("got %+v, want RetryAfter and no tenant", busy)
 				}
 			}
 		}
@@ -54,13 +54,13 @@ func TestPressure(t *testing.T) {
 		takes("", scheduler.Low, scheduler.Normal, scheduler.Critical)
 		use(0.77)
 		takes("yellow", scheduler.Normal, scheduler.Critical)
-		for range 2 { // whoever is alone has all that waits, and no more than its share
+		for range 2 { // a sole tenant never exceeds its fair share
 			if _, err := apitest.Echo.EnqueueMany(t.Context(), s, make([]string, 5), scheduler.In(time.Hour)); err != nil {
 				t.Errorf("the only tenant: %v", err)
 			}
 		}
 
-		// A tenant that is alone has its share, also if nothing waited a moment ago. Beside others it may have too much.
+		// A tenant can exceed its share only once other tenants have pending runs.
 		later := func(n int, tenant string) error {
 			_, err := apitest.Echo.EnqueueMany(t.Context(), s, make([]string, n), scheduler.ForTenant(tenant), scheduler.In(time.Hour))
 			return err
@@ -69,7 +69,7 @@ func TestPressure(t *testing.T) {
 		s.Health(t.Context())
 		for range 3 {
 			if err := later(10, "loud"); err != nil {
-				t.Errorf("a tenant that is alone: %v", err)
+				t.Errorf("sole tenant: %v", err)
 			}
 		}
 		for _, quiet := range []string{"a", "b"} {
@@ -80,13 +80,13 @@ func TestPressure(t *testing.T) {
 		s.Health(t.Context())
 		overloaded(t, "a tenant with more than twice its share", later(1, "loud"))
 		if err := later(1, "a"); err != nil {
-			t.Errorf("beside it, tenant a: %v", err)
+			t.Errorf("tenant within its share: %v", err)
 		}
 
 		use(0.95)
 		takes("red", scheduler.Critical)
 		if lock, err := s.Lock(t.Context(), "tidy"); err != nil {
-			t.Errorf("a lock, which may be what brings relief: %v", err)
+			t.Errorf("Lock under pressure: %v", err)
 		} else {
 			lock.Unlock()
 		}

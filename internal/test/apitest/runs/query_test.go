@@ -29,7 +29,7 @@ func TestRuns(t *testing.T) {
 		note := func(name string, id scheduler.RunID) { names[id] = name }
 		note("old", apitest.Enqueue(t, s, apitest.Echo, "").ID())
 		note("later", apitest.Enqueue(t, s, apitest.Echo, "", scheduler.In(24*time.Hour)).ID())
-		time.Sleep(time.Hour) // long flushed
+		time.Sleep(time.Hour) // flush to disk
 		note("failed", apitest.Enqueue(t, s, fails, "").ID())
 		time.Sleep(time.Minute)
 		if err := s.Schedule(t.Context(), "sched", scheduler.Times(time.Now().Add(time.Second)), apitest.Echo.With("")); err != nil {
@@ -37,7 +37,7 @@ func TestRuns(t *testing.T) {
 		}
 		time.Sleep(time.Second + time.Millisecond) // the scheduled run has an ID of its nominal time
 		note("recent", apitest.Enqueue(t, s, apitest.Echo, "").ID())
-		synctest.Wait() // ended, and not flushed yet
+		synctest.Wait() // finished but not yet flushed
 
 		type states = []scheduler.RunState
 		for _, c := range []struct {
@@ -49,12 +49,12 @@ func TestRuns(t *testing.T) {
 			{"by task", scheduler.RunFilter{Tasks: []string{"fails", "none"}}, "failed"},
 			{"by queue", scheduler.RunFilter{Queues: []string{"default"}}, "recent scheduled later old"},
 			{"by state", scheduler.RunFilter{States: states{scheduler.Failed, scheduler.Scheduled}}, "failed later"},
-			{"that live", scheduler.RunFilter{States: states{scheduler.Scheduled, scheduler.Ready, scheduler.Running}}, "later"},
+			{"unfinished", scheduler.RunFilter{States: states{scheduler.Scheduled, scheduler.Ready, scheduler.Running}}, "later"},
 			{"by schedule", scheduler.RunFilter{Schedule: "sched"}, "scheduled"},
 			{"from a time on", scheduler.RunFilter{From: apitest.Epoch.Add(time.Hour)}, "recent scheduled failed"},
 			{"before a time", scheduler.RunFilter{To: apitest.Epoch.Add(time.Hour)}, "later old"},
 			{"in a range", scheduler.RunFilter{From: apitest.Epoch.Add(time.Hour), To: apitest.Epoch.Add(time.Hour + time.Minute)}, "failed"},
-			{"by several", scheduler.RunFilter{Tasks: []string{"echo"}, States: states{scheduler.Succeeded}, To: apitest.Epoch.Add(time.Minute)}, "old"},
+			{"by several fields", scheduler.RunFilter{Tasks: []string{"echo"}, States: states{scheduler.Succeeded}, To: apitest.Epoch.Add(time.Minute)}, "old"},
 			{"none", scheduler.RunFilter{Tasks: []string{"none"}}, ""},
 		} {
 			var got []string
@@ -73,12 +73,12 @@ func TestRuns(t *testing.T) {
 			if err != nil {
 				t.Error(err)
 			}
-			break // leaving early is no fault
+			break // stopping early is allowed
 		}
 	})
 }
 
-func TestGet_FromEachPlace(t *testing.T) {
+func TestGet_FromMemoryAndHistory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		opts := []scheduler.Option{scheduler.WithDataDir(dir), scheduler.WithHandler(apitest.Echo, apitest.Echoes)}
@@ -142,19 +142,19 @@ func TestExplain(t *testing.T) {
 			`scheduled [due] run is not due yet until 1h0m1s`,
 			`ready [handler] no live worker has a handler for task "nobody"`)
 		if e, err := s.Explain(t.Context(), running.ID()); err != nil || !e.Run.Started.Equal(apitest.Epoch) {
-			t.Errorf("a run that executes has begun at %v, %v", e.Run.Started, err)
+			t.Errorf("Explain: Started = %v, %v; want Epoch", e.Run.Started, err)
 		}
 		if r := apitest.Get(t, s, running.ID()); !r.Started.Equal(apitest.Epoch) {
-			t.Errorf("Get: a run that executes has begun at %v", r.Started)
+			t.Errorf("Get: Started = %v, want Epoch", r.Started)
 		}
 		for r, err := range s.Runs(t.Context(), scheduler.RunFilter{States: []scheduler.RunState{scheduler.Running}}) {
 			if err != nil || !r.Started.Equal(apitest.Epoch) {
-				t.Errorf("Runs: a run that executes has begun at %v, %v", r.Started, err)
+				t.Errorf("Runs: Started = %v, %v; want Epoch", r.Started, err)
 			}
 		}
 		close(release)
 		if _, err := retried.Wait(t.Context()); err == nil {
-			t.Error("flaky has succeeded")
+			t.Error("run succeeded, want failure")
 		}
 		if err := later.Cancel(t.Context()); err != nil {
 			t.Error(err)
@@ -162,7 +162,7 @@ func TestExplain(t *testing.T) {
 		apitest.WantLines(t, "explanations", []string{explain(retried.ID()), explain(busy.ID()), explain(later.ID())},
 			`failed [] run failed: first line`, `succeeded [] run succeeded`, `canceled [] run was canceled`)
 		_, err := s.Explain(t.Context(), scheduler.RunID{})
-		apitest.WantErr(t, "Explain of no run", err, scheduler.ErrNotFound)
+		apitest.WantErr(t, "Explain of an unknown run", err, scheduler.ErrNotFound)
 	})
 }
 
@@ -178,7 +178,7 @@ func TestEvents(t *testing.T) {
 		s := apitest.Start(t, opts...)
 		f := apitest.Enqueue(t, s, apitest.Echo, "fail", apitest.Exact(time.Minute, 2))
 		if _, err := f.Wait(t.Context()); err == nil {
-			t.Fatal("it has succeeded")
+			t.Fatal("run succeeded, want failure")
 		}
 		history := func() (lines []string, last uint64) {
 			for _, e := range apitest.Collect(t, s.Events(t.Context(), scheduler.EventFilter{Run: f.ID()})) {
@@ -192,13 +192,13 @@ func TestEvents(t *testing.T) {
 			"1m0s leased running  2", "1m0s finished failed failed 2",
 		}
 		got, last := history()
-		if len(got) == len(want) { // the lease is granted a moment ahead
+		if len(got) == len(want) { // the lease is granted slightly early
 			want[3] = strings.Replace(got[3], "59.99s", "1m0s", 1)
 		}
-		apitest.WantLines(t, "at once", got, append(slices.Clone(want[:3]), got[3], want[4])...)
+		apitest.WantLines(t, "from memory", got, append(slices.Clone(want[:3]), got[3], want[4])...)
 		time.Sleep(time.Hour)
 		flushed, _ := history()
-		apitest.WantLines(t, "from the folder", flushed, got...)
+		apitest.WantLines(t, "from disk", flushed, got...)
 		apitest.Shutdown(t, s)
 		s = apitest.Start(t, opts...)
 		again, _ := history()
@@ -214,19 +214,18 @@ func TestEvents(t *testing.T) {
 	})
 }
 
-// A reader that begins with what a young scheduler says of its log has missed nothing.
-func TestEvents_after_the_start_of_a_new_scheduler(t *testing.T) {
+func TestEvents_AfterInitialAppliedIndex(t *testing.T) {
 	for name, opts := range map[string][]scheduler.Option{
-		"with a handler":    {scheduler.WithHandler(apitest.Echo, apitest.Echoes)},
-		"without a handler": {scheduler.WithTasks(apitest.Echo.Name())},
-		"with a folder":     {scheduler.WithTasks(apitest.Echo.Name()), scheduler.WithDataDir(t.TempDir())},
+		"with a handler":        {scheduler.WithHandler(apitest.Echo, apitest.Echoes)},
+		"without a handler":     {scheduler.WithTasks(apitest.Echo.Name())},
+		"with a data directory": {scheduler.WithTasks(apitest.Echo.Name()), scheduler.WithDataDir(t.TempDir())},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				s := apitest.Start(t, opts...)
 				at := s.Health(t.Context()).Applied
 				apitest.Enqueue(t, s, apitest.Echo, "")
-				time.Sleep(time.Hour) // it is in the storage by then
+				time.Sleep(time.Hour) // flush to storage
 				if got := apitest.Collect(t, s.Events(t.Context(), scheduler.EventFilter{After: at, Kinds: []string{"enqueued"}})); len(got) != 1 {
 					t.Errorf("got %d events, want 1", len(got))
 				}
@@ -255,8 +254,7 @@ func TestStats(t *testing.T) {
 	})
 }
 
-// A run that is taken up again is no part of the history until it has ended again.
-func TestStats_OfARunThatWasTakenUpAgain(t *testing.T) {
+func TestStats_RetriedRunLeavesHistory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		s := apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithTasks("echo"))
@@ -304,7 +302,7 @@ func TestBackup(t *testing.T) {
 
 var errFull = errors.New("no room")
 
-// failing is a writer that fails after some bytes.
+// failingWriter fails after a given number of bytes.
 type failing struct {
 	w    *bytes.Buffer
 	left int
@@ -337,8 +335,7 @@ func TestHealth(t *testing.T) {
 	})
 }
 
-// A run that was taken up again is what it has become, not what its older row says.
-func TestRuns_of_a_run_that_has_ended_twice(t *testing.T) {
+func TestRuns_RetriedRunShadowsHistoryRow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		broken := true
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, func(_ context.Context, in string) (string, error) {

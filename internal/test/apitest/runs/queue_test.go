@@ -68,7 +68,7 @@ func TestQueueLimit(t *testing.T) {
 	})
 }
 
-func TestWorkers_say_who_executes_what(t *testing.T) {
+func TestWorkers_ListsTasksAndSlots(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithNodeID("a"), scheduler.WithApp("shop", 7), scheduler.WithConcurrency(3), scheduler.WithHandler(apitest.Echo, apitest.Echoes))
 		want := []scheduler.Worker{{Node: "a", App: "shop", Generation: 7, Connected: true, Slots: 3, Tasks: []string{"echo"}, Since: apitest.Epoch, Health: 100}}
@@ -86,7 +86,7 @@ func TestPauseQueue(t *testing.T) {
 		first := apitest.Enqueue(t, s, apitest.Block, 1, scheduler.InQueue("q"))
 		delayed := apitest.Enqueue(t, s, apitest.Block, 2, scheduler.InQueue("q"), scheduler.In(time.Minute))
 		synctest.Wait()
-		for range 2 { // pausing twice is no fault
+		for range 2 { // idempotent
 			if err := s.PauseQueue(t.Context(), "q"); err != nil {
 				t.Fatal(err)
 			}
@@ -110,11 +110,11 @@ func TestPauseQueue(t *testing.T) {
 	})
 }
 
-func TestPauseQueue_InTheLastMoment(t *testing.T) {
+func TestExplain_AssignedRunWaitsUntilDue(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
 		f := apitest.Enqueue(t, s, apitest.Echo, "", scheduler.In(time.Minute), scheduler.InQueue("q"))
-		time.Sleep(time.Minute - 5*time.Millisecond) // released ahead already
+		time.Sleep(time.Minute - 5*time.Millisecond) // already leased
 		apitest.WantState(t, s, f.ID(), scheduler.Assigned)
 		if e, err := s.Explain(t.Context(), f.ID()); err != nil || apitest.Closed(e).Name != "due" || !apitest.Closed(e).Until.Equal(apitest.Epoch.Add(time.Minute)) {
 			t.Errorf("Explain: got %+v, %v", e, err)
@@ -150,7 +150,7 @@ func TestPriority(t *testing.T) {
 			apitest.WantLines(t, "order", notes.Take(), "3.0", "3.1", "2.0", "2.1", "1.0", "1.1", "0.0", "0.1")
 		})
 	})
-	t.Run("waiting raises the class, so nothing starves", func(t *testing.T) {
+	t.Run("aging prevents starvation", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			hold := scheduler.NewTask[string, string]("hold")
 			s := apitest.Start(t, scheduler.WithConcurrency(1), scheduler.WithHandler(hold, func(_ context.Context, in string) (string, error) {
@@ -158,7 +158,7 @@ func TestPriority(t *testing.T) {
 				return "", nil
 			}))
 			var low scheduler.Future[string]
-			for i := range 300 { // twice as much High work as there is room for
+			for i := range 300 { // High runs arrive at twice the capacity
 				apitest.Enqueue(t, s, hold, "", scheduler.Priority(scheduler.High))
 				if i == 0 {
 					low = apitest.Enqueue(t, s, hold, "", scheduler.Priority(scheduler.Low))
@@ -202,7 +202,7 @@ func TestWithQueue_AfterRestart(t *testing.T) {
 		apitest.Shutdown(t, s)
 		s = apitest.Start(t, opts(4)...)
 		if got := queueStats(t, s, "q"); got.Limit != 9 {
-			t.Errorf("the limit that was set by hand is %d after a restart, want 9", got.Limit)
+			t.Errorf("manually set limit after restart = %d, want 9", got.Limit)
 		}
 	})
 }
@@ -215,8 +215,7 @@ func TestSetQueue(t *testing.T) {
 			apitest.Enqueue(t, s, apitest.Block, i, scheduler.InQueue("q"))
 		}
 
-		// A change holds at once: more runs start under a higher limit, and those that have
-		// started go on under a lower one.
+		// Changes apply immediately, but a lower limit does not interrupt runs.
 		for _, c := range []struct{ limit, running int }{{1, 1}, {3, 3}, {2, 3}, {0, 5}} {
 			if err := s.SetQueue(t.Context(), "q", scheduler.Queue{Limit: c.limit}); err != nil {
 				t.Fatal(err)
@@ -233,18 +232,17 @@ func TestSetQueue(t *testing.T) {
 	})
 }
 
-// A queue that is to run 20 at a time runs 20, and a critical run does not wait for one of them.
-func TestWithConcurrency_IsOrdinaryRuns(t *testing.T) {
+func TestWithConcurrency_ExcludesCriticalReserve(t *testing.T) {
 	limit := func(n int) scheduler.Option { return scheduler.WithQueue("default", scheduler.Queue{Limit: n}) }
 	for name, c := range map[string]struct {
 		opts   []scheduler.Option
 		want   int
 		warned bool
 	}{
-		"as many as are asked for": {[]scheduler.Option{scheduler.WithConcurrency(20)}, 20, false},
+		"explicit":                 {[]scheduler.Option{scheduler.WithConcurrency(20)}, 20, false},
 		"32 by default":            {nil, max(32, 4*runtime.GOMAXPROCS(0)), false},
-		"as many as the queue may": {[]scheduler.Option{scheduler.WithConcurrency(20), limit(20)}, 20, false},
-		"fewer than the queue may": {[]scheduler.Option{scheduler.WithConcurrency(20), limit(21)}, 20, true},
+		"equal to the queue limit": {[]scheduler.Option{scheduler.WithConcurrency(20), limit(20)}, 20, false},
+		"below the queue limit":    {[]scheduler.Option{scheduler.WithConcurrency(20), limit(21)}, 20, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -270,15 +268,14 @@ func TestWithConcurrency_IsOrdinaryRuns(t *testing.T) {
 	}
 }
 
-// A program that pauses each queue that there is would stop at that one.
-func TestPauseQueue_that_is_refused_makes_no_queue(t *testing.T) {
+func TestPauseQueue_DoesNotCreateUnknownQueue(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t)
 		if err := s.PauseQueue(t.Context(), "mial"); !errors.Is(err, scheduler.ErrNotFound) {
 			t.Errorf("got %v, want ErrNotFound", err)
 		}
 		if stats, err := s.Stats(t.Context()); err != nil || len(stats.Queues) > 0 {
-			t.Errorf("there are the queues %+v, %v; want none", stats.Queues, err)
+			t.Errorf("queues = %+v, %v; want none", stats.Queues, err)
 		}
 	})
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// overloaded returns the error of a call that a quota has refused.
+// wantOverloaded asserts that err is an OverloadedError and returns it.
 func overloaded(t *testing.T, what string, err error) scheduler.OverloadedError {
 	t.Helper()
 	busy := new(scheduler.OverloadedError)
@@ -22,7 +22,7 @@ func overloaded(t *testing.T, what string, err error) scheduler.OverloadedError 
 	return *busy
 }
 
-func TestMaxWaiting_refuses_new_runs_alone(t *testing.T) {
+func TestMaxWaiting_RejectsExcessRuns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		handle, release := apitest.Blocker()
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Block, handle),
@@ -38,7 +38,7 @@ func TestMaxWaiting_refuses_new_runs_alone(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		busy := overloaded(t, "a run too many", ask(1, acme))
+		busy := overloaded(t, "over the tenant quota", ask(1, acme))
 		if busy.Tenant != "acme" || busy.What != `tenant "acme" has 3 runs waiting, and may have 3` || busy.RetryAfter < 800*time.Millisecond || busy.RetryAfter > 1200*time.Millisecond {
 			t.Errorf("got %+v, want the quota of acme and about a second", busy)
 		}
@@ -48,7 +48,7 @@ func TestMaxWaiting_refuses_new_runs_alone(t *testing.T) {
 		release <- struct{}{}
 		synctest.Wait()
 		if err := ask(1, acme); err != nil {
-			t.Errorf("once there is room: %v", err)
+			t.Errorf("with free capacity: %v", err)
 		}
 
 		for _, ok := range []bool{true, true, false} {
@@ -56,15 +56,14 @@ func TestMaxWaiting_refuses_new_runs_alone(t *testing.T) {
 				t.Errorf("a run in the small queue: %v, want it accepted: %v", err, ok)
 			}
 		}
-		if busy := overloaded(t, "a run too many in the queue", ask(1, small)); busy.Tenant != "" {
-			t.Errorf("the queue is full, and not the quota of tenant %q", busy.Tenant)
+		if busy := overloaded(t, "over the queue limit", ask(1, small)); busy.Tenant != "" {
+			t.Errorf("Tenant = %q, want empty for a full queue", busy.Tenant)
 		}
 		close(release)
 	})
 }
 
-// A schedule goes on ticking whatever waits, and its ledger says what became of each tick.
-func TestMaxWaiting_blocks_ticks(t *testing.T) {
+func TestMaxWaiting_BlocksTicks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes), scheduler.WithTenant("acme", scheduler.Tenant{MaxWaiting: 1}),
 			scheduler.WithSchedule("hourly", scheduler.Every(time.Hour), apitest.Echo.With("", scheduler.ForTenant("acme"))))
@@ -85,8 +84,7 @@ func TestMaxWaiting_blocks_ticks(t *testing.T) {
 	})
 }
 
-// The tick that an outage has cost is late anyway: it waits until there is room.
-func TestMaxWaiting_does_not_block_the_tick_that_was_missed(t *testing.T) {
+func TestMaxWaiting_QueuesCatchUpTick(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		opts := []scheduler.Option{
 			scheduler.WithDataDir(t.TempDir()), scheduler.WithHandler(apitest.Echo, apitest.Echoes),
@@ -113,13 +111,12 @@ func TestMaxWaiting_does_not_block_the_tick_that_was_missed(t *testing.T) {
 		}
 		time.Sleep(time.Minute)
 		if tick, err = s.ExplainTick(t.Context(), "payroll", two); err != nil || tick.Outcome != scheduler.TickRan {
-			t.Errorf("once there is room: %+v, %v", tick, err)
+			t.Errorf("with free capacity: %+v, %v", tick, err)
 		}
 	})
 }
 
-// What is asked for by hand is refused, and ticks that are made up later wait until there is room.
-func TestMaxWaiting_holds_for_all_starts_of_a_schedule(t *testing.T) {
+func TestMaxWaiting_RejectsRunNowAndQueuesBackfill(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes), scheduler.WithTenant("acme", scheduler.Tenant{MaxWaiting: 1}),
 			scheduler.WithSchedule("hourly", scheduler.Cron("0 * * * *"), apitest.Echo.With("", scheduler.ForTenant("acme"))))
@@ -130,7 +127,7 @@ func TestMaxWaiting_holds_for_all_starts_of_a_schedule(t *testing.T) {
 		apitest.Enqueue(t, s, apitest.Echo, "", scheduler.ForTenant("acme"))
 		time.Sleep(3*time.Hour + time.Minute)
 		_, err := s.RunNow(t.Context(), "hourly")
-		if busy := overloaded(t, "a run by hand", err); busy.Tenant != "acme" {
+		if busy := overloaded(t, "RunNow", err); busy.Tenant != "acme" {
 			t.Errorf("got %+v, want the tenant's quota", busy)
 		}
 		if n, err := s.Backfill(t.Context(), "hourly", from, time.Now(), 0); n != 3 || err != nil {
@@ -139,7 +136,7 @@ func TestMaxWaiting_holds_for_all_starts_of_a_schedule(t *testing.T) {
 		time.Sleep(time.Minute)
 		stats, err := s.Stats(t.Context())
 		if err != nil || stats.Live != 1 {
-			t.Errorf("while the tenant has as many as it may: %d runs, %v, want the first alone", stats.Live, err)
+			t.Errorf("live runs at the quota = %d, %v; want 1", stats.Live, err)
 		}
 
 		if err := s.ResumeTenant(t.Context(), "acme"); err != nil {
@@ -153,13 +150,12 @@ func TestMaxWaiting_holds_for_all_starts_of_a_schedule(t *testing.T) {
 			}
 		}
 		if ran != 3 {
-			t.Errorf("once there was room, %d of 3 ticks ran", ran)
+			t.Errorf("%d ticks ran after resume, want 3", ran)
 		}
 	})
 }
 
-// Of ticks that may run beside each other, no more are made up at a time than there is room for.
-func TestMaxWaiting_holds_for_ticks_made_up_together(t *testing.T) {
+func TestMaxWaiting_LimitsOverlappingBackfill(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes), scheduler.WithTenant("acme", scheduler.Tenant{MaxWaiting: 2}),
 			scheduler.WithSchedule("hourly", scheduler.Cron("0 * * * *"), apitest.Echo.With("", scheduler.ForTenant("acme")),
@@ -183,13 +179,12 @@ func TestMaxWaiting_holds_for_ticks_made_up_together(t *testing.T) {
 		}
 		time.Sleep(time.Minute)
 		if n := apitest.Live(t, s); n != 2 {
-			t.Errorf("%d runs of the tenant wait, want the 2 that may", n)
+			t.Errorf("live runs = %d, want 2", n)
 		}
 	})
 }
 
-// The last part of a queue's room is not for runs of class Low.
-func TestMaxWaiting_keeps_room_for_others(t *testing.T) {
+func TestMaxWaiting_ReservesCapacityForHigherPriorities(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes), scheduler.WithQueue("small", scheduler.Queue{MaxWaiting: 10}))
 		if err := s.PauseQueue(t.Context(), "small"); err != nil {
@@ -203,14 +198,14 @@ func TestMaxWaiting_keeps_room_for_others(t *testing.T) {
 			t.Fatal(err)
 		}
 		overloaded(t, "a run of class Low beyond 7", ask(1, scheduler.Low))
-		apitest.WantErr(t, "more of class Low than there is ever room for", ask(8, scheduler.Low), scheduler.ErrInvalid)
+		apitest.WantErr(t, "batch larger than the Low capacity", ask(8, scheduler.Low), scheduler.ErrInvalid)
 		if err := ask(3, scheduler.Normal); err != nil {
 			t.Errorf("runs of class Normal: %v", err)
 		}
 	})
 }
 
-func TestCalls_and_MaxSchedules(t *testing.T) {
+func TestTenant_CallsAndMaxSchedules(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes),
 			scheduler.WithTenant("acme", scheduler.Tenant{Calls: scheduler.Rate{N: 1, Per: time.Second}, MaxSchedules: 1}))
@@ -220,7 +215,7 @@ func TestCalls_and_MaxSchedules(t *testing.T) {
 		}
 		_, err := apitest.Echo.Enqueue(t.Context(), s, "", acme)
 		if busy := overloaded(t, "a call too soon", err); busy.RetryAfter != 10*time.Second || busy.Tenant != "acme" {
-			t.Errorf("got %+v, want to come back in 10s", busy)
+			t.Errorf("got %+v, want RetryAfter 10s", busy)
 		}
 		time.Sleep(10 * time.Second)
 
@@ -230,21 +225,20 @@ func TestCalls_and_MaxSchedules(t *testing.T) {
 		if err := hourly("first"); err != nil {
 			t.Fatal(err)
 		}
-		if busy := overloaded(t, "a schedule too many", hourly("second")); busy.RetryAfter != 0 {
-			t.Errorf("got %+v, want to be told that waiting does not help", busy)
+		if busy := overloaded(t, "over the schedule quota", hourly("second")); busy.RetryAfter != 0 {
+			t.Errorf("got %+v, want zero RetryAfter", busy)
 		}
 		if err := s.DeleteSchedule(t.Context(), "first"); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Second)
 		if err := hourly("second"); err != nil {
-			t.Errorf("in the place of a deleted one: %v", err)
+			t.Errorf("Schedule after delete: %v", err)
 		}
 	})
 }
 
-// A schedule that gets another tenant is one more of that tenant.
-func TestMaxSchedules_holds_for_schedules_that_change_hands(t *testing.T) {
+func TestMaxSchedules_AppliesOnTenantChange(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes), scheduler.WithTenant("acme", scheduler.Tenant{MaxSchedules: 1}))
 		set := func(id, input string, opts ...scheduler.RunOption) error {
@@ -257,7 +251,7 @@ func TestMaxSchedules_holds_for_schedules_that_change_hands(t *testing.T) {
 			}
 		}
 		err := s.Schedule(t.Context(), "second", scheduler.Every(time.Hour), apitest.Echo.With("", acme), scheduler.Canary{Share: 1})
-		if busy := overloaded(t, "a trial for the tenant", err); busy.Tenant != "acme" {
+		if busy := overloaded(t, "canary for the tenant", err); busy.Tenant != "acme" {
 			t.Errorf("got %+v, want the quota of acme", busy)
 		}
 		if busy := overloaded(t, "a second schedule for the tenant", set("second", "", acme)); busy.Tenant != "acme" {
@@ -266,9 +260,9 @@ func TestMaxSchedules_holds_for_schedules_that_change_hands(t *testing.T) {
 	})
 }
 
-// Whoever changes schedules asks as often as who makes them. What the application declares is no call of the tenant: a release may have
-// thousands of new schedules, and the tenant's own calls must not wait for them.
-func TestCalls_count_what_is_asked_of_schedules(t *testing.T) {
+// Schedule edits count against the call rate. Declarations do not, because a
+// release may add thousands.
+func TestCalls_CountsScheduleOperations(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		opts := []scheduler.Option{
 			scheduler.WithHandler(apitest.Echo, apitest.Echoes),
@@ -289,7 +283,7 @@ func TestCalls_count_what_is_asked_of_schedules(t *testing.T) {
 			t.Fatal(err)
 		}
 		if busy := overloaded(t, "a second change", set("two")); busy.RetryAfter != time.Hour {
-			t.Errorf("got %+v, want to come back in an hour", busy)
+			t.Errorf("got %+v, want RetryAfter 1h", busy)
 		}
 		time.Sleep(time.Hour)
 		if err := set("two"); err != nil {
@@ -297,37 +291,37 @@ func TestCalls_count_what_is_asked_of_schedules(t *testing.T) {
 		}
 		time.Sleep(time.Minute) // no tick is due now
 		_, err := s.RunNow(t.Context(), "b")
-		overloaded(t, "a start by hand, which is a call too", err)
+		overloaded(t, "RunNow", err)
 		time.Sleep(time.Hour)
 		if _, err := s.RunNow(t.Context(), "b"); err != nil {
-			t.Errorf("a start by hand another hour later: %v", err)
+			t.Errorf("RunNow an hour later: %v", err)
 		}
 		_, err = apitest.Echo.Enqueue(t.Context(), s, "")
 		overloaded(t, "a call after it", err)
 	})
 }
 
-// What holds for all tenants holds for schedules without one too. That must not keep the application from starting.
-func TestMaxSchedules_lets_the_application_start(t *testing.T) {
+// The AnyTenant quota also covers schedules without a tenant.
+func TestMaxSchedules_DoesNotFailStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes), scheduler.WithTenant(scheduler.AnyTenant, scheduler.Tenant{MaxSchedules: 1}),
 			scheduler.WithSchedule("first", scheduler.Every(time.Hour), apitest.Echo.With("")),
 			scheduler.WithSchedule("second", scheduler.Every(time.Hour), apitest.Echo.With("")))
 		if h := s.Health(t.Context()); !h.OK || len(h.Reasons) != 1 || !strings.Contains(h.Reasons[0], `"second"`) {
-			t.Errorf("Health: got %+v, want the schedule that is not in force", h)
+			t.Errorf("Health = %+v, want the inactive schedule reported", h)
 		}
 		if err := s.SetTenant(t.Context(), "", scheduler.Tenant{MaxSchedules: scheduler.Unlimited}); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Minute)
 		if h := s.Health(t.Context()); len(h.Reasons) > 0 {
-			t.Errorf("once there is room: %q", h.Reasons)
+			t.Errorf("reasons after raising the quota = %q", h.Reasons)
 		}
 	})
 }
 
-// A node that refuses a call asks nobody, and nothing is written meanwhile. So it must know itself what time it is.
-func TestCalls_are_free_again_while_nothing_else_happens(t *testing.T) {
+// Rejections are local and append nothing, so refills cannot rely on log time.
+func TestCalls_RefillWhileIdle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes),
 			scheduler.WithTenant("acme", scheduler.Tenant{Calls: scheduler.Rate{N: 1, Per: time.Minute}}))
@@ -340,20 +334,19 @@ func TestCalls_are_free_again_while_nothing_else_happens(t *testing.T) {
 	})
 }
 
-// To wait would not help a call that is larger than its quota: a handler that came back with it would do so for ever.
-func TestMaxWaiting_refuses_for_good_what_never_fits(t *testing.T) {
+// A retryable error would make a handler retry forever.
+func TestMaxWaiting_BatchLargerThanQuotaIsInvalid(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes), scheduler.WithTenant("acme", scheduler.Tenant{MaxWaiting: 3}))
 		_, err := apitest.Echo.EnqueueMany(t.Context(), s, make([]string, 4), scheduler.ForTenant("acme"))
 		apitest.WantErr(t, "4 runs where 3 may wait", err, scheduler.ErrInvalid)
 		if _, err := apitest.Echo.EnqueueMany(t.Context(), s, make([]string, 3), scheduler.ForTenant("acme")); err != nil {
-			t.Errorf("as many as may wait: %v", err)
+			t.Errorf("batch at the quota: %v", err)
 		}
 	})
 }
 
-// A handler that is refused comes back when there may be room, and spends no attempt.
-func TestOverloaded_handler_is_called_again(t *testing.T) {
+func TestOverloaded_SnoozesHandler(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		spread := scheduler.NewJob[int]("spread", scheduler.ForTenant("acme"), scheduler.Retry(scheduler.Backoff{Attempts: 1}))
 		var s *scheduler.Scheduler
@@ -373,8 +366,8 @@ func TestOverloaded_handler_is_called_again(t *testing.T) {
 	})
 }
 
-// Who is refused comes back when there is probably room: a run takes ten seconds here, and one after the other starts.
-func TestMaxWaiting_says_when_there_is_room(t *testing.T) {
+// The queue drains one run every ten seconds.
+func TestMaxWaiting_EstimatesRetryAfter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		long := scheduler.NewJob[int]("long", scheduler.InQueue("small"))
 		s := apitest.Start(t, scheduler.WithQueue("small", scheduler.Queue{Limit: 1, MaxWaiting: 10}),
@@ -389,9 +382,9 @@ func TestMaxWaiting_says_when_there_is_room(t *testing.T) {
 		}
 		ask(4)
 		time.Sleep(30 * time.Second)
-		for n, want := range map[int]time.Duration{5: 10 * time.Second, 7: 30 * time.Second} { // six wait, and ten may
+		for n, want := range map[int]time.Duration{5: 10 * time.Second, 7: 30 * time.Second} { // six pending, limit ten
 			if got := ask(n); got < want*8/10 || got > want*12/10 {
-				t.Errorf("%d runs: come back in %v, want about %v", n, got, want)
+				t.Errorf("%d runs: RetryAfter = %v, want about %v", n, got, want)
 			}
 		}
 	})

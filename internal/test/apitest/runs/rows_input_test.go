@@ -19,10 +19,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// These tests named TestFieldBugN (see rows_test.go) are the ones about what is
-// handed in: zones, inputs, errors and names.
-
-// lines is a log that keeps what it is told.
+// logBuffer is a concurrency-safe buffer for log output.
 type lines struct {
 	mu sync.Mutex // guards b
 	b  strings.Builder
@@ -42,7 +39,7 @@ func (l *lines) String() string {
 
 var _ io.Writer = (*lines)(nil)
 
-// moveToMars gives a schedule a zone that this build does not know, as another build would.
+// setUnknownZone stores a time zone that is missing from this build.
 func moveToMars(t *testing.T, s *scheduler.Scheduler, id string) {
 	t.Helper()
 	put := new(store.PutSchedule)
@@ -53,8 +50,8 @@ func moveToMars(t *testing.T, s *scheduler.Scheduler, id string) {
 	}
 }
 
-// Zones come with the library, one that is unknown is refused, and a schedule
-// whose zone this build does not know stands still, is reported, and stops nobody.
+// Time zones are embedded. A stored schedule with an unknown zone stalls and is
+// reported without affecting the others.
 func TestFieldBug19_UnknownZone(t *testing.T) {
 	if _, err := scheduler.Cron("0 9 * * *", scheduler.Zone("Europe/Isle_of_Man")).Next(apitest.Epoch, 1); err != nil {
 		t.Errorf("Europe/Isle_of_Man: %v", err)
@@ -90,16 +87,16 @@ func TestFieldBug19_UnknownZone(t *testing.T) {
 		if n := len(apitest.Collect(t, s.Schedules(t.Context()))); n != 100 {
 			t.Errorf("%d schedules are listed", n)
 		}
-		apitest.MustSchedule(t, s, "odd", scheduler.Cron("0 * * * *")) // mended
+		apitest.MustSchedule(t, s, "odd", scheduler.Cron("0 * * * *")) // fix the zone
 		time.Sleep(time.Hour)
 		synctest.Wait()
 		if done["odd"] != 1 {
-			t.Errorf("after it was mended: %d runs", done["odd"])
+			t.Errorf("runs after the fix = %d, want 1", done["odd"])
 		}
 	})
 }
 
-// Texts of errors are cut, with a mark; inputs over the limit are refused.
+// Long errors are truncated with a marker. Oversized inputs are rejected.
 func TestFieldBug20_HugePayloads(t *testing.T) {
 	for _, size := range []int{2 << 10, 1 << 20, 64 << 20} {
 		t.Run(fmt.Sprintf("error of %d KiB", size>>10), func(t *testing.T) {
@@ -133,12 +130,12 @@ func TestFieldBug20_HugePayloads(t *testing.T) {
 			apitest.WantErr(t, fmt.Sprintf("%d bytes", n), err, scheduler.ErrPayloadTooLarge)
 		}
 		if got, err := apitest.Enqueue(t, s, apitest.Echo, "after").Wait(t.Context()); got != "after" || err != nil {
-			t.Errorf("after the refusals: %q, %v", got, err)
+			t.Errorf("after the rejections: %q, %v", got, err)
 		}
 	})
 }
 
-// A name is taken as it is and found again under exactly that name, or refused.
+// A name is either preserved exactly or rejected.
 func TestFieldBug21_SpecialNames(t *testing.T) {
 	names := []string{
 		".", "..", "a/b", "a b", " ", "#x", "%00", "🗓", "שלום", "jobs", "all", "1am", "Case", "case", "é", "e\u0301",

@@ -12,8 +12,8 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// The attempt of a killed node is declared lost, the retry policy applies, and
-// later ticks run. Nobody resets anything by hand.
+// A killed node's attempt is recorded as lost and retried automatically, and later
+// ticks run.
 func TestFieldBug05_KilledInTheMiddleOfARun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
@@ -44,7 +44,7 @@ func TestFieldBug05_KilledInTheMiddleOfARun(t *testing.T) {
 			lost := r.Nominal.Equal(apitest.Epoch.Add(10 * time.Second))
 			found = found || lost
 			if lost && (r.Crashes != 1 || r.Attempts[0].Outcome != "crashed" || r.Attempts[0].Error != "worker lost") {
-				t.Errorf("the lost attempt is not on record: %+v", r)
+				t.Errorf("lost attempt was not recorded: %+v", r)
 			}
 		}
 		if !found {
@@ -53,9 +53,9 @@ func TestFieldBug05_KilledInTheMiddleOfARun(t *testing.T) {
 	})
 }
 
-// A queued job whose worker is killed is taken over; if it was killed after the
-// handler's return the handler may run twice, but one result is kept.
-func TestFieldBug10_KilledWithATaskInHand(t *testing.T) {
+// A killed worker's run is retried. The handler may execute twice, but only one
+// result is stored.
+func TestFieldBug10_KilledWhileHoldingLease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		handle, release := apitest.Blocker()
@@ -76,8 +76,7 @@ func TestFieldBug10_KilledWithATaskInHand(t *testing.T) {
 	})
 }
 
-// A handler that only waits has no part in the loss of its process, however often that happens.
-func TestKilledWhileAHandlerWaits_TheRunGoesOn(t *testing.T) {
+func TestCrash_NotCountedAgainstWaitingHandler(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		flow := scheduler.NewTask[string, string]("flow")
@@ -97,7 +96,7 @@ func TestKilledWhileAHandlerWaits_TheRunGoesOn(t *testing.T) {
 			left := apitest.Killed(t, dir)
 			ctx, cancel := context.WithCancel(t.Context())
 			cancel()
-			s.Shutdown(ctx) // the old process is of no interest any more
+			s.Shutdown(ctx) // discard the crashed instance
 			dir = left
 			s = apitest.Start(t, opts(dir)...)
 		}
@@ -108,8 +107,7 @@ func TestKilledWhileAHandlerWaits_TheRunGoesOn(t *testing.T) {
 	})
 }
 
-// A run that kills its process is stopped by the number of its attempts, with the
-// reason; the healthy ones beside it run.
+// A run that keeps crashing its process eventually fails, and other runs proceed.
 func TestFieldBug16_PoisonRun(t *testing.T) {
 	for attempts, starts := range map[uint32]int{1: 1, 2: 2, 3: 3, 25: 3} {
 		t.Run(fmt.Sprintf("%d attempts", attempts), func(t *testing.T) {
@@ -123,7 +121,7 @@ func TestFieldBug16_PoisonRun(t *testing.T) {
 						scheduler.WithHandler(work, func(ctx context.Context, in string) (string, error) {
 							if in == "poison" {
 								started++
-								<-ctx.Done() // the copy of the folder is as if it had ended the process
+								<-ctx.Done() // CrashCopy simulates a crash at this point
 								return "", ctx.Err()
 							}
 							return "", nil
@@ -142,7 +140,7 @@ func TestFieldBug16_PoisonRun(t *testing.T) {
 					left := apitest.Killed(t, dir)
 					ctx, cancel := context.WithCancel(t.Context())
 					cancel()
-					s.Shutdown(ctx) // the old process is of no interest any more
+					s.Shutdown(ctx) // discard the crashed instance
 					time.Sleep(time.Minute)
 					dir = left
 					s = apitest.Start(t, opts(dir)...)

@@ -15,13 +15,11 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// The tests named TestFieldBugN are after faults that people have reported of
-// job schedulers; what is in their comments is the right behaviour. Those about
-// time are in rows_clock_test.go, those about killed processes in rows_kill_test.go,
-// those about what is handed in in rows_input_test.go.
+// The TestFieldBugN tests cover bugs reported against other job schedulers. Their
+// comments describe the correct behavior.
 
-// Canceled is final, whatever the handler says; what was stored before stands.
-func TestFieldBug13_CancelAgainstTheHandler(t *testing.T) {
+// Cancellation is final, whatever the handler returns.
+func TestFieldBug13_CancelOverridesHandlerResult(t *testing.T) {
 	for name, answer := range map[string]func(ctx context.Context) error{
 		"the context's error":     func(ctx context.Context) error { return ctx.Err() },
 		"the context's cause":     func(ctx context.Context) error { return context.Cause(ctx) },
@@ -58,8 +56,7 @@ func TestFieldBug13_CancelAgainstTheHandler(t *testing.T) {
 	}
 }
 
-// A unique key is free the moment its holder has ended, however that was, and no
-// key is without a holder after a restart.
+// Every outcome releases a unique key, and restarts leave no orphaned keys.
 func TestFieldBug14_UniqueKeyWithoutHolder(t *testing.T) {
 	endings := map[string]func(t *testing.T, s *scheduler.Scheduler) []scheduler.RunOption{
 		"canceled while delayed": func(*testing.T, *scheduler.Scheduler) []scheduler.RunOption {
@@ -154,10 +151,9 @@ func TestFieldBug14_UniqueKeyWithoutHolder(t *testing.T) {
 	})
 }
 
-// However many attempts there were, the next is not before the smallest delay and
-// not after the cap.
+// Retry delays stay within their limits after any number of attempts.
 func TestFieldBug15_BackoffThatOverflows(t *testing.T) {
-	const count = 200 // a delay that doubles is over 64 bits long before
+	const count = 200 // enough doublings to overflow int64
 	for _, b := range []scheduler.Backoff{
 		{Initial: time.Second, Max: 10 * time.Second, Factor: 2, Jitter: scheduler.NoJitter},
 		{Initial: time.Second, Max: 10 * time.Second, Factor: 16, Jitter: scheduler.NoJitter},
@@ -208,8 +204,8 @@ func TestFieldBug15_BackoffThatOverflows(t *testing.T) {
 	})
 }
 
-// Critical runs start though every slot is taken by long ones that wait for them,
-// and a low one gets its turn in a stream of critical ones.
+// Critical runs start even when their parents occupy every slot, and a stream of
+// critical runs does not starve a low-priority one.
 func TestFieldBug17_Starvation(t *testing.T) {
 	t.Run("parents in the low queue", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
@@ -254,7 +250,7 @@ func TestFieldBug17_Starvation(t *testing.T) {
 	t.Run("a low run in a stream of critical ones", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s := apitest.Start(t, scheduler.WithConcurrency(2), scheduler.WithHandler(apitest.Block, func(_ context.Context, n int) (int, error) {
-				time.Sleep(4 * time.Second) // twice as much work as there is room for
+				time.Sleep(4 * time.Second) // load is twice the capacity
 				return n, nil
 			}))
 			var low scheduler.Future[int]
@@ -277,8 +273,7 @@ func TestFieldBug17_Starvation(t *testing.T) {
 	})
 }
 
-// A handler that panics or leaves its goroutine gives back all it holds, and the
-// next tick runs.
+// A panic or Goexit releases the run's resources, and the next tick runs.
 func TestFieldBug18_PanicUnderOverlapGuard(t *testing.T) {
 	var none map[string]int
 	for name, fault := range map[string]func(){
@@ -287,7 +282,7 @@ func TestFieldBug18_PanicUnderOverlapGuard(t *testing.T) {
 		"nil":             func() { panic(nil) }, //nolint:govet // that is the case
 		"a runtime error": func() { none["x"]++ },
 		"Goexit":          runtime.Goexit,
-		"in a goroutine that hands it on": func() {
+		"propagated from a goroutine": func() {
 			failed := make(chan any)
 			go func() {
 				defer func() { failed <- recover() }()

@@ -12,10 +12,10 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// branch is the task of all steps of this test: it gives on what it gets, with its own letter, unless that fails.
+// branch echoes its input, or fails if the input contains "fails".
 var branch = scheduler.NewTask[string, string]("branch", apitest.Exact(time.Second, 3))
 
-// branches asks for A, then B and C, and after B for D and then E.
+// branches declares the graph A → B → D → E and A → C.
 func branches(ctx context.Context, fails string) []scheduler.Future[string] {
 	give := func(name string, opts ...scheduler.StepOption) scheduler.Future[string] {
 		if strings.Contains(fails, name) {
@@ -30,7 +30,7 @@ func branches(ctx context.Context, fails string) []scheduler.Future[string] {
 	return []scheduler.Future[string]{a, b, c, d, branch.From(ctx, "E", d)}
 }
 
-// No step stays pending in a workflow that is over, and the workflow is over once all that can still run has ended.
+// A workflow finishes once no step can run, and leaves none pending.
 func TestFieldBug25_StepsBehindAFailure(t *testing.T) {
 	waits, hands := scheduler.NewTask[string, string]("waits"), scheduler.NewTask[string, string]("hands over")
 	for _, tt := range []struct {

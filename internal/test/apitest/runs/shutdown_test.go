@@ -14,7 +14,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// untilStopped is a handler that goes on until its context ends, and tells why.
+// untilStopped returns a handler that waits for cancellation and sends the cause.
 func untilStopped(causes chan<- error) func(context.Context, string) (string, error) {
 	return func(ctx context.Context, _ string) (string, error) {
 		<-ctx.Done()
@@ -23,9 +23,8 @@ func untilStopped(causes chan<- error) func(context.Context, string) (string, er
 	}
 }
 
-// Calls of Shutdown share one, and the context that ends first counts for all.
-func TestShutdown_TheEarliestDeadlineCounts(t *testing.T) {
-	for name, first := range map[string]time.Duration{"after one without": 0, "after a later one": time.Hour, "after an earlier one": time.Second} {
+func TestShutdown_ConcurrentCallsUseEarliestDeadline(t *testing.T) {
+	for name, first := range map[string]time.Duration{"first call has no deadline": 0, "first call has a later deadline": time.Hour, "first call has an earlier deadline": time.Second} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				causes := make(chan error, 1)
@@ -62,7 +61,7 @@ func TestShutdown_TheEarliestDeadlineCounts(t *testing.T) {
 	}
 }
 
-func TestShutdown_SaysWhatItWaitsFor(t *testing.T) {
+func TestShutdown_LogsRunningHandlers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log lines
 		causes := make(chan error, 2)
@@ -98,7 +97,7 @@ func TestShutdown_InHandler(t *testing.T) {
 			s, err := call(t, func(ctx context.Context, s *scheduler.Scheduler) error { return s.Shutdown(context.WithoutCancel(ctx)) })
 			apitest.WantErr(t, "Shutdown", err, scheduler.ErrInHandler)
 			if h := s.Health(t.Context()); !h.OK {
-				t.Errorf("Health: got %+v, want that it goes on", h)
+				t.Errorf("Health = %+v, want OK", h)
 			}
 		})
 	})
@@ -127,7 +126,7 @@ func TestShutdown_InHandler(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			result := make(chan error, 1)
 			_, err := call(t, func(ctx context.Context, s *scheduler.Scheduler) error {
-				go func() { result <- s.Shutdown(context.WithoutCancel(ctx)) }() // ends with the scheduler
+				go func() { result <- s.Shutdown(context.WithoutCancel(ctx)) }()
 				return nil
 			})
 			if err := errors.Join(err, <-result); err != nil {

@@ -13,8 +13,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// What waited when a scheduler was stopped is started the moment it is back, and
-// may call it.
+// Pending runs start immediately on restart and may call the scheduler.
 func TestStart_HandlersMayCall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
@@ -27,7 +26,7 @@ func TestStart_HandlersMayCall(t *testing.T) {
 			opts = append(opts, scheduler.WithSchedule(id, scheduler.Every(time.Hour), child.With("")))
 		}
 		s = apitest.Start(t, append(opts, scheduler.WithHandler(apitest.Echo, func(ctx context.Context, in string) (string, error) {
-			_, err := child.Enqueue(ctx, scheduler.Current(ctx).Client(), in) // s may still be the one before
+			_, err := child.Enqueue(ctx, scheduler.Current(ctx).Client(), in) // s may still be the old instance
 			return in, err
 		}))...)
 		if _, err := apitest.Echo.Future(s, f.ID()).Wait(t.Context()); err != nil {
@@ -39,15 +38,14 @@ func TestStart_HandlersMayCall(t *testing.T) {
 	})
 }
 
-// A run that is being leased when an idle pool drains is handed back: its lease
-// is not lost, which would be a crash.
+// A lease granted during a drain is released, not counted as a crash.
 func TestShutdown_LosesNoLease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		for range 20 {
 			s := apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithHandler(apitest.Echo, apitest.Echoes))
 			var caller sync.WaitGroup
-			caller.Go(func() { _, _ = apitest.Echo.Enqueue(t.Context(), s, "") }) // before the shutdown, or after
+			caller.Go(func() { _, _ = apitest.Echo.Enqueue(t.Context(), s, "") }) // races with Shutdown
 			runtime.Gosched()
 			apitest.Shutdown(t, s)
 			caller.Wait()
@@ -62,15 +60,15 @@ func TestShutdown_LosesNoLease(t *testing.T) {
 }
 
 // A process that was killed may still be writing when its supervisor starts the next one.
-func TestStart_waits_until_the_folder_is_let_go(t *testing.T) {
+func TestStart_WaitsForDataDirLock(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		first := apitest.Start(t, scheduler.WithDataDir(dir))
 		second := apitest.NewScheduler(t, scheduler.WithDataDir(dir))
 		err := second.Start(t.Context())
-		apitest.WantErr(t, "start beside another", err, scheduler.ErrInUse)
+		apitest.WantErr(t, "Start while locked", err, scheduler.ErrInUse)
 		if want := "in use: another Scheduler of this process has locked " + dir + "; stop it first"; !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "store") {
-			t.Errorf("start beside another: got %q, want %q and nothing of inner packages", err, want)
+			t.Errorf("Start = %q, want %q without internal package names", err, want)
 		}
 
 		third := apitest.NewScheduler(t, scheduler.WithDataDir(dir))
@@ -82,7 +80,7 @@ func TestStart_waits_until_the_folder_is_let_go(t *testing.T) {
 		}
 		apitest.Shutdown(t, first)
 		if err := <-started; err != nil {
-			t.Errorf("start once the folder is free: %v", err)
+			t.Errorf("Start after unlock: %v", err)
 		}
 		apitest.Shutdown(t, third)
 	})

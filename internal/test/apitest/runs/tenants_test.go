@@ -21,8 +21,8 @@ func tenantStats(t *testing.T, s *scheduler.Scheduler) []scheduler.TenantStats {
 	return stats.Tenants
 }
 
-// A tier is a tenant that others are like: what is set of it holds for them at once.
-func TestTenants_are_like_others(t *testing.T) {
+// Changes to a tier apply immediately to the tenants that inherit from it.
+func TestTenants_InheritSettings(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		handle, release := apitest.Blocker()
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Block, handle), scheduler.WithConcurrency(20),
@@ -57,17 +57,17 @@ func TestTenants_are_like_others(t *testing.T) {
 				t.Errorf("tenant %s: %d are running, want %d", got.Name, got.Leased, want)
 			}
 		}
-		apitest.WantErr(t, "a tenant like an unknown one", s.SetTenant(t.Context(), "x", scheduler.Tenant{Like: "por"}), scheduler.ErrInvalid)
-		apitest.WantErr(t, "a tenant like one that is like another", s.SetTenant(t.Context(), "x", scheduler.Tenant{Like: "acme"}), scheduler.ErrInvalid)
-		apitest.WantErr(t, "all others like one", s.SetTenant(t.Context(), scheduler.AnyTenant, scheduler.Tenant{Like: "pro"}), scheduler.ErrInvalid)
+		apitest.WantErr(t, "unknown tier", s.SetTenant(t.Context(), "x", scheduler.Tenant{Like: "por"}), scheduler.ErrInvalid)
+		apitest.WantErr(t, "chained inheritance", s.SetTenant(t.Context(), "x", scheduler.Tenant{Like: "acme"}), scheduler.ErrInvalid)
+		apitest.WantErr(t, "AnyTenant inherits", s.SetTenant(t.Context(), scheduler.AnyTenant, scheduler.Tenant{Like: "pro"}), scheduler.ErrInvalid)
 		apitest.WantErr(t, "a pause of an unknown tenant", s.PauseTenant(t.Context(), "x"), scheduler.ErrNotFound)
 		apitest.WantErr(t, "a pause of all tenants", s.PauseTenant(t.Context(), scheduler.AnyTenant), scheduler.ErrInvalid)
 		close(release)
 	})
 }
 
-// A tier may move into another one. Its customers were without any limit then.
-func TestTenants_are_like_one_that_is_like_another_now(t *testing.T) {
+// Tenants keep a limit when their tier later inherits from another.
+func TestTenants_InheritThroughChangedTier(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		handle, release := apitest.Blocker()
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Block, handle), scheduler.WithTenant("large", scheduler.Tenant{Limit: 2}),
@@ -88,8 +88,8 @@ func TestTenants_are_like_one_that_is_like_another_now(t *testing.T) {
 	})
 }
 
-// Parents and children under one limit of their tenant stood still for ever, if parents kept their places while they wait.
-func TestTenants_parents_and_children_under_one_limit(t *testing.T) {
+// Waiting parents must release their permits, or they would deadlock.
+func TestTenants_ParentsAndChildrenShareLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		family := scheduler.NewTask[int, int]("family")
 		var s *scheduler.Scheduler
@@ -97,7 +97,7 @@ func TestTenants_parents_and_children_under_one_limit(t *testing.T) {
 			time.Sleep(time.Second)
 			sum := 1
 			var children []scheduler.Future[int]
-			for range below { // they are the tenant's too
+			for range below { // children inherit the tenant
 				child, err := family.Enqueue(ctx, s, below-1)
 				if err != nil {
 					return 0, err
@@ -114,7 +114,7 @@ func TestTenants_parents_and_children_under_one_limit(t *testing.T) {
 			return sum, nil
 		}))
 		first := apitest.Enqueue(t, s, family, 3, scheduler.ForTenant("acme"))
-		gates := make(map[string]bool) // that have kept one which had waited from going on
+		gates := make(map[string]bool) // gates that blocked a resuming run
 		for range 40 {
 			time.Sleep(250 * time.Millisecond)
 			for _, r := range apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{States: []scheduler.RunState{scheduler.Running}})) {
@@ -126,7 +126,7 @@ func TestTenants_parents_and_children_under_one_limit(t *testing.T) {
 			}
 		}
 		if !gates["tenant_limit"] {
-			t.Errorf("no run was told to wait for the limit of its tenant: %v", gates)
+			t.Errorf("gates = %v, want tenant_limit", gates)
 		}
 		if n, err := first.Wait(t.Context()); n != 16 || err != nil {
 			t.Errorf("got %d runs, %v, want 16", n, err)

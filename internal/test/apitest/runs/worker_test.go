@@ -8,7 +8,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-func TestRun_Worker_names_who_has_executed_it(t *testing.T) {
+func TestRun_RecordsWorker(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes), scheduler.WithNodeID("berlin"))
 		f, err := apitest.Echo.Enqueue(t.Context(), s, "hello")

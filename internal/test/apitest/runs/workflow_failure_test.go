@@ -14,9 +14,8 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// A step that fails again and again is what somebody looks for who asks why its run takes so long: while the handler still waits in its place,
-// and after it has left.
-func TestWorkflow_SaysWhyAStepIsTriedAgain(t *testing.T) {
+// The step's error is reported both before and after the handler is suspended.
+func TestWorkflow_ExplainsRetryingStep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		pay := scheduler.NewTask[string, string]("pay", scheduler.Retry(scheduler.Backoff{Initial: 20 * time.Second, Factor: 1, Jitter: scheduler.NoJitter, Attempts: 9}))
 		s := apitest.Start(t,
@@ -32,8 +31,7 @@ func TestWorkflow_SaysWhyAStepIsTriedAgain(t *testing.T) {
 	})
 }
 
-// A handler adds to the error of its step what it was about. The step is named all the same, and nobody has to look up a run's ID.
-func TestWorkflow_NamesTheStepInAnErrorThatWasWrapped(t *testing.T) {
+func TestWorkflow_NamesStepInWrappedError(t *testing.T) {
 	for name, wrap := range map[string]func(error) error{
 		`step "salary": no money`:                  func(err error) error { return err },
 		`pay ann: step "salary": no money (again)`: func(err error) error { return fmt.Errorf("pay ann: %w (again)", err) },
@@ -56,7 +54,7 @@ func TestWorkflow_NamesTheStepInAnErrorThatWasWrapped(t *testing.T) {
 	}
 }
 
-// Whoever repairs it has to know of each step that has failed. A run of its own that has failed too does not have them tried again.
+// Joining an unrelated run's error must not hide or retry the failed steps.
 func TestWorkflow_NamesAllStepsOfAJoinedError(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		pay := scheduler.NewTask[string, string]("pay")
@@ -82,7 +80,7 @@ func TestWorkflow_NamesAllStepsOfAJoinedError(t *testing.T) {
 	})
 }
 
-// The error of one step is why many others are skipped. With a stack in it for each of them they would fit into no entry of the log.
+// Copying the stack trace to every skipped step would overflow a log entry.
 func TestWorkflow_ManyStepsAreSkippedForOneLongError(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		pay := scheduler.NewTask[string, string]("pay")
@@ -106,8 +104,7 @@ func TestWorkflow_ManyStepsAreSkippedForOneLongError(t *testing.T) {
 	})
 }
 
-// Who looks at a step that never ran wants to know why, and so does he whose run has succeeded but for what tidies up.
-func TestWorkflow_SaysWhyAStepHasNotRun(t *testing.T) {
+func TestWorkflow_ExplainsSkippedStepAndFailedCleanup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		tidy := scheduler.NewTask[string, string]("tidy")
 		shop := &shop{fail: "charge"}
@@ -133,8 +130,8 @@ func TestWorkflow_SaysWhyAStepHasNotRun(t *testing.T) {
 	})
 }
 
-// The steps of all tries have numbers. After a retry nobody can tell from them how many there are this time.
-func TestExplain_counts_no_steps_of_earlier_tries(t *testing.T) {
+// Step numbers span retries, so they do not give the current step count.
+func TestExplain_OmitsStepCountAfterRetry(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		pay := scheduler.NewTask[string, string]("pay")
 		var open atomic.Bool

@@ -10,8 +10,8 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// A workflow that takes a month finds what its first step has returned, while the runs of everybody else in that hour are dropped.
-func TestWorkflow_History_IsKeptForAsLongAsItLives(t *testing.T) {
+// Step results outlive retention while other runs from that hour are pruned.
+func TestWorkflow_RetainsStepsUntilFinished(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		shop := new(shop)
 		long := scheduler.NewTask[string, string]("long")

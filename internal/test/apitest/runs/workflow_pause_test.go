@@ -13,7 +13,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// A paused run keeps still through a restart, with all of its steps, and then goes on where it was.
+// The pause survives a restart, and resuming repeats no step.
 func TestPauseRun_HoldsTheRunAndItsSteps(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		shop := new(shop)
@@ -49,12 +49,11 @@ func TestPauseRun_HoldsTheRunAndItsSteps(t *testing.T) {
 		if got, err := slow.Future(s, run.ID()).Wait(t.Context()); err != nil || shop.log() != "charge, charge" {
 			t.Errorf("got %q, %v after %s", got, err, shop.log())
 		}
-		apitest.WantErr(t, "pause of what has ended", s.PauseRun(t.Context(), run.ID()), scheduler.ErrConflict)
+		apitest.WantErr(t, "PauseRun of a finished run", s.PauseRun(t.Context(), run.ID()), scheduler.ErrConflict)
 	})
 }
 
-// What is due while its run is paused must not keep others from starting.
-func TestPauseRun_IsNotInTheWayOfOthers(t *testing.T) {
+func TestPauseRun_DoesNotBlockOtherRuns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithConcurrency(1), scheduler.WithHandler(apitest.Echo, func(_ context.Context, in string) (string, error) { return in, nil }))
 		late := apitest.Enqueue(t, s, apitest.Echo, "a", scheduler.In(time.Minute))
@@ -110,7 +109,7 @@ func TestTotalTimeout(t *testing.T) {
 			}
 			synctest.Wait() // the handler has returned
 			if name == "hangs" && !errors.Is(cause, scheduler.ErrTimeout) {
-				t.Errorf("the handler's context has ended for %v", cause)
+				t.Errorf("cause = %v, want ErrTimeout", cause)
 			}
 		}
 		if got, want := shop.log(), "charge, refund payment of visa"; got != want {

@@ -13,9 +13,8 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// A release in which a step's name means another task does not fail the run, which would undo its work: the run waits for
-// code that fits.
-func TestWorkflow_ANameThatMeansAnotherTask_WaitsForCodeThatFits(t *testing.T) {
+// Failing the run would compensate its work, so it waits instead.
+func TestWorkflow_ChangedStepTaskWaitsForCompatibleCode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		buy := scheduler.NewTask[string, string]("buy")
 		dir := t.TempDir()
@@ -42,7 +41,7 @@ func TestWorkflow_ANameThatMeansAnotherTask_WaitsForCodeThatFits(t *testing.T) {
 		const want = `step "pay" was a run of task "charge", but this release declares task "echo"`
 		explain(t, s, run.ID(), want)
 		if h := s.Health(t.Context()); !slices.ContainsFunc(h.Reasons, func(r string) bool { return strings.Contains(r, want) }) {
-			t.Errorf("Health says %q, want %q", h.Reasons, want)
+			t.Errorf("Health reasons = %q, want %q", h.Reasons, want)
 		}
 		if r, err := s.Get(t.Context(), run.ID()); err != nil || r.State.Final() || r.Failures != 0 {
 			t.Errorf("it is %v after %d failures, %v", r.State, r.Failures, err)
@@ -60,8 +59,7 @@ func TestWorkflow_ANameThatMeansAnotherTask_WaitsForCodeThatFits(t *testing.T) {
 	})
 }
 
-// Likewise if the type of a result was changed: a step that cannot be read has not failed.
-func TestWorkflow_AResultThatDoesNotDecode_WaitsForCodeThatFits(t *testing.T) {
+func TestWorkflow_UndecodableResultWaitsForCompatibleCode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		count, report := scheduler.NewTask[string, int]("count"), scheduler.NewTask[string, string]("report")
 		changed := scheduler.NewTask[string, string]("count")
@@ -87,8 +85,7 @@ func TestWorkflow_AResultThatDoesNotDecode_WaitsForCodeThatFits(t *testing.T) {
 	})
 }
 
-// A step may wait for code that can read its input. Who has mended that need not wait for its next try.
-func TestWorkflow_AStepWhoseInputDoesNotFit_GoesOnByRetryMany(t *testing.T) {
+func TestWorkflow_RetryManyResumesUndecodableStep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		number, text := scheduler.NewTask[int, string]("pay", apitest.Exact(time.Hour, 1)), scheduler.NewTask[string, string]("pay", apitest.Exact(time.Hour, 1))
 		buy := scheduler.NewTask[string, string]("buy")
@@ -103,7 +100,7 @@ func TestWorkflow_AStepWhoseInputDoesNotFit_GoesOnByRetryMany(t *testing.T) {
 		if h := s.Health(t.Context()); !slices.ContainsFunc(h.Reasons, func(r string) bool {
 			return strings.HasPrefix(r, `no worker can decode the input of task "pay" (1 pending)`)
 		}) {
-			t.Errorf("Health says %q, want the step", h.Reasons)
+			t.Errorf("Health reasons = %q, want the step reported", h.Reasons)
 		}
 		apitest.Shutdown(t, s)
 
@@ -118,8 +115,9 @@ func TestWorkflow_AStepWhoseInputDoesNotFit_GoesOnByRetryMany(t *testing.T) {
 	})
 }
 
-// A step that a release leaves out is canceled, which is no failure of the run, also where the log judges the steps.
-func TestWorkflow_AStepThatIsLeftOut_FailsNothing(t *testing.T) {
+// A removed step is canceled without failing the run, even when the state machine
+// decides the outcome.
+func TestWorkflow_UpgradeRemovesStep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		nightly := scheduler.NewTask[string, string]("nightly")
 		dir := t.TempDir()
@@ -147,8 +145,7 @@ func TestWorkflow_AStepThatIsLeftOut_FailsNothing(t *testing.T) {
 	})
 }
 
-// So it is with a release that needs no steps at all any more. The run does not wait for what the old one had asked for.
-func TestWorkflow_AReleaseWithoutSteps_WaitsForNone(t *testing.T) {
+func TestWorkflow_UpgradeRemovesAllSteps(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		nightly := scheduler.NewTask[string, string]("nightly")
 		dir := t.TempDir()
@@ -170,12 +167,12 @@ func TestWorkflow_AReleaseWithoutSteps_WaitsForNone(t *testing.T) {
 		s = release(true)
 		time.Sleep(2 * time.Hour)
 		if r := apitest.Get(t, s, run.ID()); r.State != scheduler.Succeeded {
-			t.Errorf("it is %v, and waits for steps that this release does not ask for", r.State)
+			t.Errorf("state = %v, want succeeded", r.State)
 		}
 	})
 }
 
-// reports returns a handler that reads the result of its first step late.
+// reportHandler returns a handler that sleeps before reading a step's result.
 func reports[T any](count scheduler.Task[string, T], after time.Duration) func(context.Context, string) (string, error) {
 	return func(ctx context.Context, _ string) (string, error) {
 		counted := count.Step(ctx, "count", "")

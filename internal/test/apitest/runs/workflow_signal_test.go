@@ -16,14 +16,14 @@ import (
 
 var goesLive = scheduler.NewSignal[scheduler.Approval]("go-live")
 
-// releases asks whether something may go live while the tests still run, which take an hour.
+// releaseWorkflow deploys after the tests pass and an approval arrives.
 func releases(ctx context.Context, version string) (scheduler.Future[string], error) {
 	tests := apitest.Echo.Step(ctx, "tests", version)
 	ok := goesLive.Next(ctx, scheduler.Needs(tests))
 	return charge.Step(ctx, "deploy", version, scheduler.Needs(ok)), nil
 }
 
-func TestSignal_CountsOnceTheTestsHaveSucceeded(t *testing.T) {
+func TestSignal_WaitsForDependencies(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		shop, publish := new(shop), scheduler.NewTask[string, string]("publish")
 		s := apitest.Start(t, append(shop.options(), scheduler.WithWorkflow(publish, releases), scheduler.WithHandler(apitest.Echo,
@@ -67,8 +67,8 @@ func TestSignal_CountsOnceTheTestsHaveSucceeded(t *testing.T) {
 	})
 }
 
-// Who approves early is told that this was accepted. So it counts for the run that is tried again, too.
-func TestSignal_ThatNobodyHasRead_OutlivesAFailure(t *testing.T) {
+// An accepted signal still counts when the run is retried.
+func TestSignal_UnconsumedSurvivesFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var broken atomic.Bool
 		broken.Store(true)
@@ -86,7 +86,7 @@ func TestSignal_ThatNobodyHasRead_OutlivesAFailure(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, err := run.Wait(t.Context()); err == nil {
-			t.Fatal("it has not failed")
+			t.Fatal("run succeeded, want failure")
 		}
 
 		broken.Store(false)
@@ -99,7 +99,7 @@ func TestSignal_ThatNobodyHasRead_OutlivesAFailure(t *testing.T) {
 	})
 }
 
-// byCustomer is a codec with a key for each customer.
+// customerCodec requires a tenant and customer to select its key.
 type byCustomer struct{ mirror }
 
 func (c byCustomer) Encode(ctx context.Context, r scheduler.Run, plain []byte) ([]byte, error) {
@@ -109,8 +109,7 @@ func (c byCustomer) Encode(ctx context.Context, r scheduler.Run, plain []byte) (
 	return c.mirror.Encode(ctx, r, plain)
 }
 
-// A workflow is said once whose data it has. All its steps and the answers to them are encoded for the same customer.
-func TestWithCodec_a_key_for_each_customer(t *testing.T) {
+func TestWithCodec_StepsAndSignalsInheritOwner(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		publish := scheduler.NewTask[string, string]("publish")
 		s := apitest.Start(t, scheduler.WithCodec(byCustomer{}), scheduler.WithHandler(apitest.Echo, apitest.Echoes),
@@ -141,8 +140,8 @@ func TestWithCodec_a_key_for_each_customer(t *testing.T) {
 	})
 }
 
-// The money moves, whoever cancels the step that is at it. So it comes to its end, as it does when its run alone is canceled, and is undone then.
-func TestCancelMany_WhileSomethingIsDoneThatHasToBeUndone(t *testing.T) {
+// A running step with a compensation finishes first, as it does with Cancel.
+func TestCancelMany_CompensatesRunningStep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var refunds atomic.Int32
 		buy := scheduler.NewTask[string, string]("buy")
@@ -181,8 +180,7 @@ func TestCancelMany_WhileSomethingIsDoneThatHasToBeUndone(t *testing.T) {
 	})
 }
 
-// A step of a step ends with the whole workflow too, if that is canceled by the same call.
-func TestCancelMany_LeavesStepsOfStepsToTheirWorkflow(t *testing.T) {
+func TestCancelMany_CancelsNestedStepsThroughRoot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		buy, trip := scheduler.NewTask[string, string]("buy"), scheduler.NewTask[string, string]("trip")
 		refunded := ""
@@ -208,10 +206,10 @@ func TestCancelMany_LeavesStepsOfStepsToTheirWorkflow(t *testing.T) {
 			t.Errorf("canceled %d, %v, want the trip alone", n, err)
 		}
 
-		// Nobody tries again what is being undone, so it is not among what is tried again either.
+		// A compensating run is not listed as retrying.
 		time.Sleep(90 * time.Second)
 		for r, err := range s.Runs(t.Context(), scheduler.RunFilter{Retrying: true}) {
-			t.Errorf("task %q is tried again for %q, %v", r.Task, r.Error, err)
+			t.Errorf("task %q is retrying after %q, %v", r.Task, r.Error, err)
 		}
 		if r := apitest.Get(t, s, run.ID()); !r.Canceled || r.State != scheduler.Running || r.Cause() != "" {
 			t.Errorf("the trip is %v, canceled %v, for the cause %q", r.State, r.Canceled, r.Cause())
@@ -221,13 +219,12 @@ func TestCancelMany_LeavesStepsOfStepsToTheirWorkflow(t *testing.T) {
 			t.Errorf("got %v, want it canceled", err)
 		}
 		if refunded != "visa" {
-			t.Error("nobody has refunded the charge")
+			t.Error("charge was not refunded")
 		}
 	})
 }
 
-// Who cancels all runs of a tenant cancels workflows. What they have done is undone all the same.
-func TestCancelMany_LeavesWhatUndoes(t *testing.T) {
+func TestCancelMany_PreservesCompensations(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		shop, wait := new(shop), scheduler.NewTask[string, string]("wait")
 		s := apitest.Start(t, append(shop.options(), scheduler.WithHandler(wait, func(ctx context.Context, card string) (string, error) {
@@ -239,7 +236,7 @@ func TestCancelMany_LeavesWhatUndoes(t *testing.T) {
 			return "", scheduler.Sleep(ctx, "calm", 100*time.Hour)
 		}))...)
 		var runs []scheduler.Future[string]
-		for range 8 { // in the list a step is before its run or after it, by chance
+		for range 8 { // steps may sort before or after their parent
 			runs = append(runs, apitest.Enqueue(t, s, wait, "visa", scheduler.ForTenant("acme")))
 		}
 		time.Sleep(time.Hour)
@@ -257,8 +254,8 @@ func TestCancelMany_LeavesWhatUndoes(t *testing.T) {
 	})
 }
 
-// The newest runs may all be steps of one workflow. A limit is one of what is canceled, or a call would do nothing, and so would all after it.
-func TestCancelMany_WithALimit_CountsNoSteps(t *testing.T) {
+// If steps counted toward the limit, repeated calls could make no progress.
+func TestCancelMany_LimitExcludesSteps(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		many := scheduler.NewTask[string, string]("many")
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes),

@@ -11,8 +11,8 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// A deploy in the middle of what a handler does itself is no failure of that. So a handler that would go on without it does not.
-func TestStep_AShutdownIsNoFailure(t *testing.T) {
+// An interrupted inline step must not trigger the handler's error fallback.
+func TestStep_ShutdownIsNotAFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ask, dir := scheduler.NewTask[string, string]("ask"), t.TempDir()
 		release := func(answers bool) *scheduler.Scheduler {
@@ -37,13 +37,13 @@ func TestStep_AShutdownIsNoFailure(t *testing.T) {
 
 		s = release(true)
 		if got, err := ask.Future(s, run.ID()).Wait(t.Context()); got != "yes" || err != nil {
-			t.Errorf("got %q, %v; want what the model says", got, err)
+			t.Errorf("got %q, %v; want yes", got, err)
 		}
 	})
 }
 
-// A payment that a deploy cuts off may have been made. If its function says that nobody must try again, the run has failed for good.
-func TestStep_WhatADeployCutsOffIsNotRepeatedIfItSaysSo(t *testing.T) {
+// An interrupted payment may have gone through, so it must not be repeated.
+func TestStep_HonorsPermanentErrorDuringShutdown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		pay, dir, calls := scheduler.NewTask[string, string]("pay"), t.TempDir(), 0
 		release := func() *scheduler.Scheduler {
@@ -69,8 +69,8 @@ func TestStep_WhatADeployCutsOffIsNotRepeatedIfItSaysSo(t *testing.T) {
 	})
 }
 
-// A handler whose time is over leaves at its next wait. If that was its last attempt, what it had asked for to tidy up runs all the same.
-func TestWorkflow_TidiesUpAfterATimeout(t *testing.T) {
+// A timed-out handler exits at its next wait. Its cleanup steps still run.
+func TestWorkflow_CleansUpAfterTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		shop, slow := new(shop), scheduler.NewTask[string, string]("slow", apitest.Exact(0, 1), scheduler.Timeout(time.Minute))
 		s := apitest.Start(t, append(shop.options(), scheduler.WithHandler(slow, func(ctx context.Context, card string) (string, error) {
@@ -86,8 +86,8 @@ func TestWorkflow_TidiesUpAfterATimeout(t *testing.T) {
 	})
 }
 
-// A handler may bound a wait by a context, however long the time is. It goes on when that is over, also after a deploy.
-func TestWorkflow_AContextBoundsAWait(t *testing.T) {
+// Deadlines apply to long waits, even across a restart.
+func TestWorkflow_WaitHonorsContextDeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		publish, dir := scheduler.NewTask[string, string]("publish"), t.TempDir()
 		release := func() *scheduler.Scheduler {
@@ -112,14 +112,14 @@ func TestWorkflow_AContextBoundsAWait(t *testing.T) {
 		time.Sleep(3 * time.Hour)
 		for _, run := range []scheduler.RunID{first.ID(), second.ID()} {
 			if r := apitest.Get(t, s, run); r.State != scheduler.Succeeded {
-				t.Errorf("it is %v, and its time is long over", r.State)
+				t.Errorf("state = %v, want succeeded", r.State)
 			}
 		}
 	})
 }
 
-// What was done is undone only after the steps that may still do something. These must not go on trying for days, also if they are steps of a step.
-func TestCancel_waits_for_no_retry_of_steps(t *testing.T) {
+// Compensation waits for active steps, so even nested ones must stop retrying.
+func TestCancel_DoesNotWaitForStepBackoff(t *testing.T) {
 	create, remove := scheduler.NewJob[string]("create"), scheduler.NewJob[string]("remove")
 	account, onboard := scheduler.NewJob[string]("account"), scheduler.NewJob[string]("onboard")
 	synctest.Test(t, func(t *testing.T) {
@@ -147,17 +147,16 @@ func TestCancel_waits_for_no_retry_of_steps(t *testing.T) {
 		time.Sleep(time.Minute)
 		synctest.Wait()
 		if r := apitest.Get(t, s, run.ID()); r.State != scheduler.Canceled || calls != 2 || removed != 1 {
-			t.Errorf("a minute later it is %v after %d calls, and %d were undone; want it canceled after a last call, and one undone", r.State, calls, removed)
+			t.Errorf("got %v, %d calls, %d compensations; want canceled, 2, 1", r.State, calls, removed)
 		}
 	})
 }
 
-// Who has mended a bug does not want to look for the steps that wait for their next attempts, whether the handler of their run waits in its place or
-// has left it, and whatever the steps wait for.
-func TestRetryNow_of_a_workflow_that_waits_hastens_its_steps(t *testing.T) {
+// This holds both before and after the handler is suspended.
+func TestRetryNow_RetriesPendingSteps(t *testing.T) {
 	send, shop := scheduler.NewJob[picky]("send"), scheduler.NewJob[string]("shop")
 	for why, bug := range map[string]error{
-		"a failure": errors.New("a bug"), "an answer that it is too early": scheduler.Snooze(10 * time.Hour), "an input that does not fit": errMisfit,
+		"a failure": errors.New("a bug"), "a snooze": scheduler.Snooze(10 * time.Hour), "an undecodable input": errMisfit,
 	} {
 		for _, later := range []time.Duration{10 * time.Second, time.Hour} {
 			t.Run(why+" after "+later.String(), func(t *testing.T) {
@@ -188,7 +187,7 @@ func TestRetryNow_of_a_workflow_that_waits_hastens_its_steps(t *testing.T) {
 	}
 }
 
-// picky is an input that handlers can read only at some times.
+// flakyInput fails to decode while failDecode returns true.
 type picky struct{}
 
 var (

@@ -28,11 +28,11 @@ type parcel struct {
 	Stock scheduler.Future[string]
 }
 
-// A shop's handlers write down what they have done.
+// shop provides order handlers and records their actions.
 type shop struct {
 	mu   sync.Mutex
 	done []string
-	fail string // what does not work
+	fail string // prefix of the action that fails
 }
 
 func (s *shop) do(what string) error {
@@ -107,7 +107,7 @@ func TestWorkflow_Saga(t *testing.T) {
 	}
 }
 
-// A handler that waits for long leaves its slot, and what it has done is not done again.
+// A long wait suspends the handler, and resuming repeats no completed step.
 func TestWorkflow_WaitsForHours(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		approval := scheduler.NewSignal[scheduler.Approval]("go-live")
@@ -147,14 +147,14 @@ func TestWorkflow_WaitsForHours(t *testing.T) {
 			}
 		}
 		if r := apitest.Get(t, s, run.ID()); r.Steps != 2 || !slices.Equal(waits, []string{"go-live"}) {
-			t.Errorf("of its %d steps those that wait for a signal: got %q, want go-live of 2", r.Steps, waits)
+			t.Errorf("got %d steps awaiting signals %q, want 2 and go-live", r.Steps, waits)
 		}
 		apitest.Shutdown(t, s)
 
 		s = apitest.Start(t, options...)
 		time.Sleep(time.Hour)
 		if err := s.Signal(t.Context(), run.ID(), "approval", []byte("yes")); !errors.Is(err, scheduler.ErrInvalid) {
-			t.Errorf("a message that is no JSON, and that nobody could list: got %v, want ErrInvalid", err)
+			t.Errorf("Signal with invalid JSON = %v, want ErrInvalid", err)
 		}
 		if err := approval.Send(t.Context(), s, run.ID(), scheduler.Approval{Approved: true, By: "ann"}); err != nil {
 			t.Fatal(err)
@@ -179,8 +179,7 @@ func TestWorkflow_WaitsForHours(t *testing.T) {
 	})
 }
 
-// While a handler waits for a step that runs, people see how far it is.
-func TestWorkflow_SaysHowFarItIs(t *testing.T) {
+func TestWorkflow_ExplainsProgress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		shop := new(shop)
 		slow, waits := scheduler.NewTask[string, string]("slow"), scheduler.NewTask[string, string]("waits")
@@ -228,7 +227,6 @@ func TestWorkflow_FanOut(t *testing.T) {
 	})
 }
 
-// Graphs that are long, and graphs that are wide.
 func TestWorkflow_LargeGraphs(t *testing.T) {
 	side := thorough.Rounds(t, 30, 100)
 	add := scheduler.NewTask[[]scheduler.Future[int], int]("add")
@@ -266,7 +264,7 @@ func TestWorkflow_LargeGraphs(t *testing.T) {
 	})
 }
 
-// A step ends, and the next one is leased, in one entry of the log: so a chain costs an fsync for each step.
+// One log entry finishes a step and leases the next: one fsync per step.
 func TestWorkflow_AStepTakesOneEntry(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const steps = 20
@@ -287,15 +285,15 @@ func TestWorkflow_AStepTakesOneEntry(t *testing.T) {
 			t.Fatalf("got %d, %v; want %d", got, err, steps)
 		}
 
-		// One for each step, one for the run, one for its steps, and one for its own report. On a busy machine a report now and then misses the
-		// entry that is being made. If the end of a step and the start of the next one were two entries, there would be twice as many.
+		// Expect steps+3 entries, plus slack for reports that miss a batch under
+		// load. Separate finish and lease entries would double the count.
 		if got := s.Health(t.Context()).Applied - before; got > steps*3/2 {
 			t.Errorf("%d steps took %d entries, want about one for each", steps, got)
 		}
 	})
 }
 
-// A graph that was handed over goes on without its handler.
+// A submitted graph executes without calling its handler again.
 func TestWorkflow_Graph(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		word := scheduler.NewTask[string, string]("word")
@@ -331,8 +329,7 @@ func TestWorkflow_Graph(t *testing.T) {
 	})
 }
 
-// The step that gives the result may be over before the run's handler has reported that it is.
-func TestWorkflow_TheStepOfTheResultHasEnded(t *testing.T) {
+func TestWorkflow_ResultStepFinishesBeforeHandler(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		hasty := scheduler.NewTask[string, string]("hasty")
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, func(_ context.Context, in string) (string, error) {
@@ -356,7 +353,7 @@ func TestWorkflow_TheStepOfTheResultHasEnded(t *testing.T) {
 	})
 }
 
-func TestWorkflow_Cancel_UndoesWhatWasDone(t *testing.T) {
+func TestWorkflow_CancelCompensates(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		shop := new(shop)
 		wait := scheduler.NewTask[string, string]("wait")
@@ -374,7 +371,7 @@ func TestWorkflow_Cancel_UndoesWhatWasDone(t *testing.T) {
 		if err := s.Cancel(t.Context(), run.ID()); err != nil {
 			t.Fatal(err)
 		}
-		if err := s.Cancel(t.Context(), run.ID()); !errors.Is(err, scheduler.ErrConflict) { // who has pressed twice must not stop the refund
+		if err := s.Cancel(t.Context(), run.ID()); !errors.Is(err, scheduler.ErrConflict) { // must not stop the refund
 			t.Errorf("a second cancel: got %v, want ErrConflict", err)
 		}
 		if _, err := run.Wait(t.Context()); !errors.Is(err, scheduler.ErrCanceled) {
@@ -386,7 +383,7 @@ func TestWorkflow_Cancel_UndoesWhatWasDone(t *testing.T) {
 	})
 }
 
-func TestWorkflow_RetryNow_DoesNotRepeatWhatHasSucceeded(t *testing.T) {
+func TestWorkflow_RetrySkipsSucceededSteps(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		shop := &shop{fail: "ship"}
 		plain := scheduler.NewTask[string, string]("plain")
@@ -399,7 +396,7 @@ func TestWorkflow_RetryNow_DoesNotRepeatWhatHasSucceeded(t *testing.T) {
 		}))...)
 		run := apitest.Enqueue(t, s, plain, "")
 		if _, err := run.Wait(t.Context()); err == nil {
-			t.Fatal("it has succeeded")
+			t.Fatal("run succeeded, want failure")
 		}
 		shop.fail = ""
 		if err := s.RetryNow(t.Context(), run.ID()); err != nil {
@@ -414,8 +411,8 @@ func TestWorkflow_RetryNow_DoesNotRepeatWhatHasSucceeded(t *testing.T) {
 	})
 }
 
-// A payment may have been made although its step has failed: the answer was lost. The payment service knows it by the key.
-func TestIdempotencyKey_outlives_a_retry_of_the_workflow(t *testing.T) {
+// A failed step may have taken effect, so its retry needs the same key.
+func TestIdempotencyKey_SurvivesWorkflowRetry(t *testing.T) {
 	lock, pay, shop := scheduler.NewJob[string]("lock"), scheduler.NewJob[string]("pay"), scheduler.NewJob[string]("shop")
 	for _, tidies := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
@@ -431,7 +428,7 @@ func TestIdempotencyKey_outlives_a_retry_of_the_workflow(t *testing.T) {
 				}),
 				scheduler.WithFunc(shop, func(ctx context.Context, _ string) error {
 					locked := lock.Step(ctx, "lock", "")
-					if tidies { // what needs the lock is done again with it
+					if tidies { // dependents of a cleaned-up step get new keys
 						lock.Step(ctx, "unlock", "", scheduler.Needs(locked), scheduler.Finally())
 					}
 					_, err := pay.Step(ctx, "pay", "", scheduler.Needs(locked)).Wait(ctx)
@@ -440,7 +437,7 @@ func TestIdempotencyKey_outlives_a_retry_of_the_workflow(t *testing.T) {
 			run := apitest.Enqueue(t, s, shop, "")
 			for range 2 {
 				if _, err := run.Wait(t.Context()); err == nil {
-					t.Fatal("it has succeeded")
+					t.Fatal("run succeeded, want failure")
 				}
 				if err := s.RetryNow(t.Context(), run.ID()); err != nil {
 					t.Fatal(err)
@@ -454,15 +451,15 @@ func TestIdempotencyKey_outlives_a_retry_of_the_workflow(t *testing.T) {
 				want = ids
 			}
 			if ids[0] == ids[1] || ids[1] == ids[2] || !slices.Equal(keys, want) {
-				t.Errorf("with a step that tidies %v: the runs %v had the keys %v, want %v", tidies, ids, keys, want)
+				t.Errorf("cleanup %v: runs %v had keys %v, want %v", tidies, ids, keys, want)
 			}
 		})
 	}
 }
 
-// What a step tidies up that comes last is gone. A retry does it again, with all that needs it, and tidies it up again.
-func TestWorkflow_RetryNow_RepeatsWhatWasTidiedUp(t *testing.T) {
-	for _, waits := range []bool{false, true} { // the step that comes last is asked for before, or after, what it needs has succeeded
+// A retry repeats a cleaned-up step, its dependents and its Finally step.
+func TestWorkflow_RetryRepeatsCleanedUpSteps(t *testing.T) {
+	for _, waits := range []bool{false, true} { // declare Finally before or after its dependency succeeds
 		synctest.Test(t, func(t *testing.T) {
 			shop := &shop{fail: "ship"}
 			site := scheduler.NewTask[string, string]("site")
@@ -479,13 +476,13 @@ func TestWorkflow_RetryNow_RepeatsWhatWasTidiedUp(t *testing.T) {
 			}))...)
 			run := apitest.Enqueue(t, s, site, "")
 			if _, err := run.Wait(t.Context()); err == nil {
-				t.Fatal("it has succeeded")
+				t.Fatal("run succeeded, want failure")
 			}
 			if err := s.RetryNow(t.Context(), run.ID()); err != nil {
 				t.Fatal(err)
 			}
 			if _, err := run.Wait(t.Context()); err == nil {
-				t.Fatal("it has succeeded")
+				t.Fatal("run succeeded, want failure")
 			}
 			shop.fail = ""
 			if err := s.RetryNow(t.Context(), run.ID()); err != nil {
@@ -502,13 +499,12 @@ func TestWorkflow_RetryNow_RepeatsWhatWasTidiedUp(t *testing.T) {
 	}
 }
 
-// Likewise if the handler leaves in the middle of the retry, and finds the lock that the retry has taken when it is called again.
-func TestWorkflow_RetryNow_RepeatsWhatNeedsAStepThatWasRepeated(t *testing.T) {
+func TestWorkflow_RetryRepeatsDependentsAfterSuspension(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		shop := &shop{fail: "ship"}
 		lock, site := scheduler.NewTask[string, string]("lock"), scheduler.NewTask[string, string]("site")
 		s := apitest.Start(t, append(shop.options(), scheduler.WithHandler(lock, func(_ context.Context, in string) (string, error) {
-			time.Sleep(10 * time.Minute) // nobody waits in memory for so long
+			time.Sleep(10 * time.Minute) // long enough to suspend the parent
 			return in, shop.do("lock")
 		}), scheduler.WithHandler(site, func(ctx context.Context, _ string) (string, error) {
 			locked := lock.Step(ctx, "lock", "site")
@@ -521,7 +517,7 @@ func TestWorkflow_RetryNow_RepeatsWhatNeedsAStepThatWasRepeated(t *testing.T) {
 		}))...)
 		run := apitest.Enqueue(t, s, site, "")
 		if _, err := run.Wait(t.Context()); err == nil {
-			t.Fatal("it has succeeded")
+			t.Fatal("run succeeded, want failure")
 		}
 		shop.fail = ""
 		if err := s.RetryNow(t.Context(), run.ID()); err != nil {
@@ -571,7 +567,7 @@ func TestWorkflow_Misuse(t *testing.T) {
 		other := apitest.Enqueue(t, s, reserve, 1, scheduler.In(time.Hour))
 		_, err = apitest.Enqueue(t, s, strange, other).Wait(t.Context())
 		if err == nil || !strings.Contains(err.Error(), fmt.Sprintf("step \"release\" needs run %v, which is not a step of this run", other.ID())) {
-			t.Errorf("a step that needs a run which is none: got %v", err)
+			t.Errorf("dependency on an unrelated run: got %v", err)
 		}
 		if _, err := reserve.Step(t.Context(), "outside", 1).Wait(t.Context()); !errors.Is(err, scheduler.ErrInvalid) {
 			t.Errorf("outside of a handler: got %v, want ErrInvalid", err)
@@ -579,7 +575,7 @@ func TestWorkflow_Misuse(t *testing.T) {
 	})
 }
 
-// Whoever needs a step may get a value in its place, and a step that could not be asked for says why.
+// Needs accepts a Value and propagates the error of an invalid step.
 func TestNeeds_AFutureWithoutARun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		shop, buy := new(shop), scheduler.NewTask[string, string]("buy", apitest.Exact(0, 1))
@@ -599,9 +595,8 @@ func TestNeeds_AFutureWithoutARun(t *testing.T) {
 	})
 }
 
-// A step that runs at the end of its run comes too late for the handler and for the result. Who wants it all the same is told, and does not
-// wait for ever.
-func TestWorkflow_NobodyWaitsForTheEnd(t *testing.T) {
+// Waiting for a Finally step, or returning it as the result, would deadlock.
+func TestWorkflow_RejectsWaitOnFinallyStep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		waits := scheduler.NewTask[string, string]("waits", apitest.Exact(0, 1))
 		follows := scheduler.NewTask[string, string]("follows", apitest.Exact(0, 1))
@@ -623,9 +618,9 @@ func TestWorkflow_NobodyWaitsForTheEnd(t *testing.T) {
 	})
 }
 
-// A handler that fails before its steps are in the log may have done something itself. What was to tidy up after it runs all the same;
-// other steps never begin, and so nothing of them is undone.
-func TestWorkflow_TidiesUpAfterAnError(t *testing.T) {
+// If a handler fails before its steps are committed, Finally steps still run. Other
+// steps never start and are not compensated.
+func TestWorkflow_CleansUpAfterError(t *testing.T) {
 	for _, final := range []bool{true, false} {
 		synctest.Test(t, func(t *testing.T) {
 			shop := new(shop)
@@ -654,8 +649,8 @@ func TestWorkflow_TidiesUpAfterAnError(t *testing.T) {
 	}
 }
 
-// A step that the log refuses takes nothing with it: what the handler has done itself is not done twice, and is tidied up after.
-func TestWorkflow_KeepsWhatIsBesideARefusedStep(t *testing.T) {
+// Inline results and cleanup steps submitted with a rejected step are persisted.
+func TestWorkflow_RejectedStepPreservesSiblings(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		shop := new(shop)
 		unheard := scheduler.NewTask[string, string]("unheard-of")
@@ -677,8 +672,8 @@ func TestWorkflow_KeepsWhatIsBesideARefusedStep(t *testing.T) {
 	})
 }
 
-// What a handler does itself may be cut short by a cancel, or by the end of the process. Who was to tidy up after it is known by then.
-func TestStep_IsTidiedUpAfterACancel(t *testing.T) {
+// Cleanup steps are persisted before an inline step starts.
+func TestStep_CompensatedAfterCancel(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		shop := new(shop)
 		payroll := scheduler.NewTask[string, int]("payroll")
@@ -704,7 +699,7 @@ func TestStep_IsTidiedUpAfterACancel(t *testing.T) {
 	})
 }
 
-func TestWorkflow_TidiesUpAfterAPanic(t *testing.T) {
+func TestWorkflow_CleansUpAfterPanic(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		shop := new(shop)
 		panics := scheduler.NewTask[string, string]("panics")
@@ -720,8 +715,7 @@ func TestWorkflow_TidiesUpAfterAPanic(t *testing.T) {
 	})
 }
 
-// People expect it, as they do of runs that they ask for one by one.
-func TestStep_under_a_limit_begin_in_the_order_asked_for(t *testing.T) {
+func TestStep_StartsInDeclarationOrderUnderLimit(t *testing.T) {
 	letter, spell := scheduler.NewJob[string]("letter"), scheduler.NewJob[string]("spell")
 	var spelt strings.Builder
 	synctest.Test(t, func(t *testing.T) {
@@ -746,7 +740,7 @@ func TestStep_under_a_limit_begin_in_the_order_asked_for(t *testing.T) {
 	})
 }
 
-func TestExplain_says_that_a_run_is_being_undone_and_who_canceled_it(t *testing.T) {
+func TestExplain_ReportsCompensationAndCancelAuthor(t *testing.T) {
 	act, undo, flow := scheduler.NewJob[string]("act"), scheduler.NewJob[string]("undo"), scheduler.NewJob[string]("flow")
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t,
@@ -795,6 +789,6 @@ func TestExplain_says_that_a_run_is_being_undone_and_who_canceled_it(t *testing.
 			}
 			return
 		}
-		t.Error("the events of the run do not say who has changed it")
+		t.Error("missing audit event")
 	})
 }

@@ -13,11 +13,10 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// tree is a task whose runs ask for as many runs below them and wait for each. Its
-// result is the number of runs in all.
+// A tree run enqueues n children, waits for them and returns the subtree size.
 var tree = scheduler.NewTask[int, int]("tree", scheduler.InQueue("narrow"))
 
-// forest counts the handlers at work: those that do not wait for others.
+// treeWorker handles tree runs and tracks peak concurrency, excluding waits.
 type forest struct {
 	s       *scheduler.Scheduler
 	working atomic.Int32
@@ -54,9 +53,7 @@ func (f *forest) handle(ctx context.Context, below int) (int, error) {
 	return sum, nil
 }
 
-// Runs that wait for others in their own queue stood still for ever once they had filled
-// it.
-func TestYield_in_a_full_queue(t *testing.T) {
+func TestYield_AvoidsDeadlockInFullQueue(t *testing.T) {
 	for _, limit := range []int{1, 3} {
 		synctest.Test(t, func(t *testing.T) {
 			f := new(forest)
@@ -74,18 +71,18 @@ func TestYield_in_a_full_queue(t *testing.T) {
 				}
 			}
 			if most := f.most.Load(); most != int32(limit) {
-				t.Errorf("%d were at work at a time, the limit is %d", most, limit)
+				t.Errorf("peak concurrency = %d, want %d", most, limit)
 			}
 		})
 	}
 }
 
-// A run that may be attempted once, and one whose queue spaces its starts, get a slot that is free and no place in line for one. The slot
-// that a waiting handler has given back is free, so the two do not wait for each other.
-func TestYield_frees_a_slot_for_runs_that_want_it_at_once(t *testing.T) {
+// Single-attempt and rate-limited runs are not prefetched. A yielded slot must
+// count as free for them.
+func TestYield_FreesSlotForNonPrefetchedRuns(t *testing.T) {
 	for name, like := range map[string]scheduler.RunOption{
-		"one attempt":   scheduler.Retry(scheduler.Backoff{Attempts: 1}),
-		"spaced starts": scheduler.InQueue("mail"),
+		"one attempt":  scheduler.Retry(scheduler.Backoff{Attempts: 1}),
+		"rate limited": scheduler.InQueue("mail"),
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -110,7 +107,7 @@ func TestYield_frees_a_slot_for_runs_that_want_it_at_once(t *testing.T) {
 	}
 }
 
-// kinds returns how many events of each kind the run has.
+// eventCounts counts a run's events by kind.
 func kinds(t *testing.T, s *scheduler.Scheduler, id scheduler.RunID) map[string]int {
 	t.Helper()
 	n := make(map[string]int)
@@ -120,9 +117,8 @@ func kinds(t *testing.T, s *scheduler.Scheduler, id scheduler.RunID) map[string]
 	return n
 }
 
-func TestYield_follows_the_limit(t *testing.T) {
-	// The parent waits for a child in its queue, which starts after half a minute and takes
-	// a whole one, and works for another minute. A short child takes half a second in all.
+func TestYield_DependsOnQueueLimit(t *testing.T) {
+	// The parent waits 90s for a child (500ms if short), then works for 1m.
 	begin := func(t *testing.T, opts ...scheduler.Option) (s *scheduler.Scheduler, parent scheduler.Future[string]) {
 		t.Helper()
 		child := scheduler.NewTask[string, string]("child", scheduler.InQueue("narrow"))
@@ -152,7 +148,7 @@ func TestYield_follows_the_limit(t *testing.T) {
 		return s, parent
 	}
 
-	t.Run("without one only a long wait is written", func(t *testing.T) {
+	t.Run("without a limit only long waits are recorded", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s, parent := begin(t)
 			time.Sleep(time.Hour)
@@ -170,7 +166,7 @@ func TestYield_follows_the_limit(t *testing.T) {
 		})
 	})
 
-	t.Run("one that is set while it waits", func(t *testing.T) {
+	t.Run("limit set during the wait", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s, parent := begin(t, scheduler.WithConcurrency(2))
 			time.Sleep(10 * time.Second)
@@ -185,7 +181,7 @@ func TestYield_follows_the_limit(t *testing.T) {
 		})
 	})
 
-	t.Run("it says what it waits for", func(t *testing.T) {
+	t.Run("Explain reports the wait", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s, parent := begin(t, scheduler.WithQueue("narrow", scheduler.Queue{Limit: 1}))
 			explain := func(id scheduler.RunID, gate, reason string) {
@@ -198,13 +194,13 @@ func TestYield_follows_the_limit(t *testing.T) {
 			explain(parent.ID(), "", `; handler is waiting and has released its concurrency permit in queue "narrow"`)
 			slow := scheduler.NewTask[string, string]("child", scheduler.InQueue("narrow"))
 			next := apitest.Enqueue(t, s, slow, "")
-			if err := s.PauseQueue(t.Context(), "narrow"); err != nil { // it keeps runs from starting, and the parent has
+			if err := s.PauseQueue(t.Context(), "narrow"); err != nil { // does not block resuming
 				t.Fatal(err)
 			}
 			time.Sleep(time.Minute)
 			apitest.WantState(t, s, next.ID(), scheduler.Ready)
 			if n := kinds(t, s, parent.ID()); n["yielded"] != 1 || n["resumed"] != 1 {
-				t.Errorf("events: %v, want that it goes on", n)
+				t.Errorf("events = %v, want one yielded and one resumed", n)
 			}
 			time.Sleep(time.Hour)
 			apitest.WantState(t, s, parent.ID(), scheduler.Succeeded)
@@ -212,9 +208,8 @@ func TestYield_follows_the_limit(t *testing.T) {
 	})
 }
 
-// A handler whose context ends while it waits for its place does not stand still, and
-// leaves nothing behind.
-func TestYield_heeds_the_handlers_context(t *testing.T) {
+// A handler canceled while reacquiring its permit returns and leaks nothing.
+func TestYield_HonorsHandlerContext(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		long := scheduler.NewJob[int]("long", scheduler.InQueue("narrow"))
 		var s *scheduler.Scheduler

@@ -11,8 +11,8 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// Times have a zone for their calendars, and to be shown in.
-func TestTimes_in_a_zone(t *testing.T) {
+// The zone applies to calendars and to reported times.
+func TestTimes_WithZone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithTasks("echo"))
 		tokyo := scheduler.Zone("Asia/Tokyo") // nine hours ahead
@@ -26,8 +26,7 @@ func TestTimes_in_a_zone(t *testing.T) {
 	})
 }
 
-// A schedule that is declared with a named calendar starts on an empty folder, and what
-// was set later stays.
+// A declared calendar exists on first start and does not overwrite later edits.
 func TestWithCalendar(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
@@ -50,13 +49,12 @@ func TestWithCalendar(t *testing.T) {
 			t.Errorf("next after a restart: %s", got)
 		}
 		_, err := scheduler.New(scheduler.WithCalendar("a", newYear), scheduler.WithCalendar("a", scheduler.Days("2000-01-01")))
-		apitest.WantErr(t, "a named one in a named one", err, scheduler.ErrInvalid)
+		apitest.WantErr(t, "nested named calendar", err, scheduler.ErrInvalid)
 		apitest.WantErr(t, "one name twice", err, scheduler.ErrDuplicate)
 	})
 }
 
-// Whoever changes a calendar that others have set begins with what is there.
-func TestCalendar_is_read_as_files_have_it(t *testing.T) {
+func TestCalendar_MarshalsInFileFormat(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithCalendar("holidays", scheduler.Calendars(
 			scheduler.Days("2000-01-02", "2000-12-25"), scheduler.BlackoutWindow("0 22 * * FRI", 8*time.Hour),
@@ -79,9 +77,7 @@ func TestCalendar_is_read_as_files_have_it(t *testing.T) {
 	})
 }
 
-// A schedule that has made all its runs makes no more, though a calendar that it
-// excludes is changed, or the node starts again.
-func TestSetCalendar_revives_no_schedule_that_is_over(t *testing.T) {
+func TestSetCalendar_DoesNotReviveExhaustedSchedule(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir, runs := t.TempDir(), make(chan struct{}, 10)
 		up := func() *scheduler.Scheduler {

@@ -13,7 +13,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// An application has its days pass in a bubble, to see what its schedules do.
+// simulateDays runs an application for n virtual days and returns its bill count.
 func days(t *testing.T, n int, opts ...scheduler.Option) int {
 	t.Helper()
 	var bills, cleaned atomic.Int32
@@ -47,7 +47,7 @@ func TestDays(t *testing.T) {
 	dir := t.TempDir()
 	for name, opts := range map[string][]scheduler.Option{
 		"in memory":    nil,
-		"in a folder":  {scheduler.WithDataDir(dir)},
+		"on disk":      {scheduler.WithDataDir(dir)},
 		"with boltlog": {scheduler.WithDataDir(t.TempDir()), scheduler.WithLog(boltlog.Open)},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -58,8 +58,7 @@ func TestDays(t *testing.T) {
 	}
 }
 
-// Within a bubble a scheduler may stop and start again on its folder, as it does when an application is deployed.
-func TestWithDataDir_in_a_bubble(t *testing.T) {
+func TestWithDataDir_RestartsInVirtualTime(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		at := scheduler.WithDataDir(dir)
@@ -84,7 +83,7 @@ func TestWithDataDir_in_a_bubble(t *testing.T) {
 	})
 }
 
-// BenchmarkDays is three days of an application in a bubble: with a hundred runs, and with 4,320 more.
+// BenchmarkDays simulates three days with about 100 runs, and with 4,320 more.
 func BenchmarkDays(b *testing.B) {
 	for name, opts := range map[string][]scheduler.Option{
 		"few runs":    nil,
@@ -94,7 +93,7 @@ func BenchmarkDays(b *testing.B) {
 			for b.Loop() {
 				all := func(string, string) (bool, error) { return true, nil }
 				if !testing.RunTests(all, []testing.InternalTest{{Name: "Days", F: func(t *testing.T) { t.Helper(); days(t, 3, opts...) }}}) {
-					b.Fatal("they do not pass")
+					b.Fatal("simulation failed")
 				}
 			}
 		})

@@ -43,14 +43,14 @@ func TestWithSchedule(t *testing.T) {
 
 		s = release(1, declared(time.Hour))
 		if sc := schedule(t, s, "s"); sc.Version != 2 || !sc.Next.Equal(apitest.Epoch.Add(100*time.Minute)) {
-			t.Errorf("an older generation has taken it back: version %d, next %v", sc.Version, sc.Next)
+			t.Errorf("an older generation reverted the schedule: version %d, next %v", sc.Version, sc.Next)
 		}
 		apitest.Shutdown(t, s)
 
 		s = release(3)
 		time.Sleep(20 * time.Minute)
 		synctest.Wait()
-		apitest.WantLines(t, "starts, of a schedule that is not declared any more too", notes.Take(), "1h0m0s", "1h40m0s", "1h50m0s")
+		apitest.WantLines(t, "starts", notes.Take(), "1h0m0s", "1h40m0s", "1h50m0s")
 		apitest.Shutdown(t, s)
 	})
 }
@@ -62,7 +62,7 @@ func TestStart_DeclaredScheduleOfAnUnknownTask(t *testing.T) {
 		apitest.WantErr(t, "Start", s.Start(t.Context()), scheduler.ErrUnknownTask)
 		s = apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithTasks("echo"))
 		if n := len(apitest.Collect(t, s.Schedules(t.Context()))); n != 0 {
-			t.Errorf("%d schedules are there", n)
+			t.Errorf("got %d schedules, want 0", n)
 		}
 	})
 }
@@ -81,20 +81,19 @@ func TestWithApp_NewGenerationOfTheSameSchedule(t *testing.T) {
 	})
 }
 
-func TestSchedule_SetByHandOverADeclaredOne(t *testing.T) {
+func TestSchedule_MatchingDeclarationKeepsVersion(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithTasks("echo"), scheduler.WithApp("app", 1),
 			scheduler.WithSchedule("s", scheduler.Every(time.Hour), apitest.Echo.With("s")))
-		apitest.MustSchedule(t, s, "s", scheduler.Every(time.Hour)) // the same
+		apitest.MustSchedule(t, s, "s", scheduler.Every(time.Hour)) // identical definition
 		if sc := schedule(t, s, "s"); sc.Version != 1 {
 			t.Errorf("version %d of an unchanged schedule", sc.Version)
 		}
 	})
 }
 
-// What somebody has changed by hand, in an emergency perhaps, is not undone because a
-// process starts again; only another declaration does that.
-func TestWithSchedule_ADeclarationCountsOnce(t *testing.T) {
+// Only a changed declaration overrides a manual edit; a restart does not.
+func TestWithSchedule_AppliesDeclarationOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		for _, life := range []struct {
@@ -102,21 +101,21 @@ func TestWithSchedule_ADeclarationCountsOnce(t *testing.T) {
 			every   time.Duration
 			change  func(s *scheduler.Scheduler) error
 			version int
-			want    time.Duration // of the trigger, before the change
+			want    time.Duration // interval before the change
 		}{
 			{"new", time.Hour, nil, 1, time.Hour},
-			{"declared otherwise, rolled back", 2 * time.Hour, func(s *scheduler.Scheduler) error {
+			{"redeclared, rolled back", 2 * time.Hour, func(s *scheduler.Scheduler) error {
 				return s.RollbackSchedule(t.Context(), "s", 1)
 			}, 2, 2 * time.Hour},
 			{"a restart", 2 * time.Hour, nil, 3, time.Hour},
 			{"declared as it is", time.Hour, nil, 3, time.Hour},
-			{"declared otherwise again, changed by hand", 2 * time.Hour, func(s *scheduler.Scheduler) error {
+			{"redeclared, edited manually", 2 * time.Hour, func(s *scheduler.Scheduler) error {
 				return s.Schedule(t.Context(), "s", scheduler.Every(5*time.Hour), apitest.Echo.With(""))
 			}, 4, 2 * time.Hour},
 			{"another restart, deleted", 2 * time.Hour, func(s *scheduler.Scheduler) error {
 				return s.DeleteSchedule(t.Context(), "s")
 			}, 5, 5 * time.Hour},
-			{"made again", 2 * time.Hour, nil, 6, 2 * time.Hour},
+			{"recreated", 2 * time.Hour, nil, 6, 2 * time.Hour},
 		} {
 			s := apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithTasks("echo"),
 				scheduler.WithSchedule("s", scheduler.Every(life.every), apitest.Echo.With("")))
@@ -134,8 +133,8 @@ func TestWithSchedule_ADeclarationCountsOnce(t *testing.T) {
 	})
 }
 
-// The same for files: a change elsewhere in them touches nothing else.
-func TestWithScheduleFile_ADeclarationCountsOnce(t *testing.T) {
+// Editing one entry does not reapply the others.
+func TestWithScheduleFile_AppliesDeclarationOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "schedules.yaml")
 		write(t, path, dailyA)
@@ -157,9 +156,8 @@ func TestWithScheduleFile_ADeclarationCountsOnce(t *testing.T) {
 	})
 }
 
-// A trial that a declaration asks for goes with it; one that was begun by hand goes with
-// the next declaration that is another one.
-func TestWithSchedule_ATrialEndsWithItsDeclaration(t *testing.T) {
+// Both declared and manual canaries end when the declaration changes.
+func TestWithSchedule_CanaryEndsWithDeclaration(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		trial := scheduler.Canary{Share: 0.5}
@@ -182,21 +180,21 @@ func TestWithSchedule_ATrialEndsWithItsDeclaration(t *testing.T) {
 			}
 		}
 		life("new", "a", 1, 0)
-		life("on trial", "b", 1, 2, trial)
-		life("taken back", "a", 1, 0)
-		life("taken back, a restart", "a", 1, 0)
+		life("canary", "b", 1, 2, trial)
+		life("reverted", "a", 1, 0)
+		life("reverted, restarted", "a", 1, 0)
 		byHand("c")
-		life("on trial by hand", "a", 1, 3)
-		life("nothing to try", "a", 1, 0, trial)
-		life("on trial again", "b", 1, 4, trial)
+		life("manual canary", "a", 1, 3)
+		life("canary without changes", "a", 1, 0, trial)
+		life("second canary", "b", 1, 4, trial)
 		life("with another share", "b", 1, 5, scheduler.Canary{Share: 0.1})
-		life("without a trial", "b", 6, 0)
-		life("with a trial that is over", "b", 6, 0, trial)
+		life("without a canary", "b", 6, 0)
+		life("finished canary", "b", 6, 0, trial)
 		byHand("d")
 		if err := s.PromoteSchedule(t.Context(), "s"); err != nil {
 			t.Fatal(err)
 		}
-		life("promoted by hand", "b", 7, 0, trial)
+		life("promoted manually", "b", 7, 0, trial)
 		if err := s.DeleteSchedule(t.Context(), "s"); err != nil {
 			t.Fatal(err)
 		}
@@ -204,8 +202,7 @@ func TestWithSchedule_ATrialEndsWithItsDeclaration(t *testing.T) {
 	})
 }
 
-// What was changed by hand may be so by deleting it first.
-func TestWithSchedule_MadeAgainByHand(t *testing.T) {
+func TestWithSchedule_KeepsManuallyRecreatedSchedule(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log bytes.Buffer
 		opts := []scheduler.Option{
@@ -224,14 +221,13 @@ func TestWithSchedule_MadeAgainByHand(t *testing.T) {
 		}
 		apitest.Shutdown(t, s)
 		if n := strings.Count(log.String(), "differs from its declaration"); n != 1 {
-			t.Errorf("the log tells %d times of it, want once:\n%s", n, log.String())
+			t.Errorf("got %d warnings, want 1:\n%s", n, log.String())
 		}
 	})
 }
 
-// A file whose trials are long over is no obstacle to a change of when its schedule runs
-// that was made by hand, nor the other way around.
-func TestWithScheduleFile_ATriggerChangedByHand(t *testing.T) {
+// A finished canary in the file does not conflict with a manual trigger change.
+func TestWithScheduleFile_KeepsManualTriggerChange(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "schedules.yaml")
 		const tried = "schedules:\n  - {id: s, cron: '@daily', task: echo, input: new, canary: {share: 1, runs: 3}}\n"
@@ -254,8 +250,7 @@ func TestWithScheduleFile_ATriggerChangedByHand(t *testing.T) {
 	})
 }
 
-// The Go trigger of a declaration that changes nothing is not asked.
-func TestCustom_IsNotAskedForADeclarationThatCountsNoMore(t *testing.T) {
+func TestCustom_NotCalledForOverriddenDeclaration(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var m moody
 		path := filepath.Join(t.TempDir(), "schedules.yaml")
@@ -270,8 +265,8 @@ func TestCustom_IsNotAskedForADeclarationThatCountsNoMore(t *testing.T) {
 			apitest.MustSchedule(t, s, id, scheduler.Cron("@daily"))
 		}
 		apitest.Shutdown(t, s)
-		synctest.Wait() // a question that was on its way
-		m.set(func() { t.Error("it was asked") })
+		synctest.Wait() // let in-flight calls finish
+		m.set(func() { t.Error("trigger was called") })
 		s = apitest.Start(t, opts...)
 		write(t, path, custom+hourlyB)
 		time.Sleep(3 * time.Second)
@@ -305,7 +300,7 @@ func TestMaxRuns_Changed(t *testing.T) {
 	})
 }
 
-func TestMaxRuns_DeclaredWithMore(t *testing.T) {
+func TestMaxRuns_RaisedByDeclaration(t *testing.T) {
 	for name, trigger := range map[string]scheduler.Trigger{
 		"cron": scheduler.Cron("* * * * *"), "every": scheduler.Every(time.Minute), "after": scheduler.After(time.Minute),
 		"custom": scheduler.Custom("each", map[string]any{"Every": time.Minute}),
@@ -320,7 +315,7 @@ func TestMaxRuns_DeclaredWithMore(t *testing.T) {
 					time.Sleep(3 * time.Minute)
 					synctest.Wait()
 					if n, want := len(notes.Take()), []int{1, 0, 1, 0}[life]; n != want {
-						t.Errorf("life %d, at most %d runs: %d, want %d", life, most, n, want)
+						t.Errorf("start %d, MaxRuns(%d): got %d runs, want %d", life, most, n, want)
 					}
 					apitest.Shutdown(t, s)
 				}
@@ -329,19 +324,17 @@ func TestMaxRuns_DeclaredWithMore(t *testing.T) {
 	}
 }
 
-// What is wrong with a declaration is told by New, together with all else, not by Start.
-func TestNew_RefusesAScheduleThatNeverFires(t *testing.T) {
+func TestNew_RejectsScheduleThatNeverFires(t *testing.T) {
 	_, err := scheduler.New(scheduler.WithTasks("echo"), scheduler.WithConcurrency(-1),
 		scheduler.WithSchedule("s", scheduler.Cron("0 0 31 2 *"), apitest.Echo.With("")))
 	apitest.WantErr(t, "31 February", err, scheduler.ErrInvalid)
 	if want := `schedule "s": cron "0 0 31 2 *" never fires`; err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), "concurrency -1") {
-		t.Errorf("New: %v, want %s, and the other fault", err, want)
+		t.Errorf("New = %v, want %s and the concurrency error", err, want)
 	}
 }
 
-// A time that has passed is no fault: it stays in the code after it has come. But nobody
-// should have to wait for it.
-func TestSchedule_WithoutAnyTickIsToldOf(t *testing.T) {
+// Past times are valid, because they remain in the code after they fire.
+func TestSchedule_WarnsWithoutFutureTicks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var logged apitest.Journal
 		opts := []scheduler.Option{
@@ -362,14 +355,14 @@ func TestSchedule_WithoutAnyTickIsToldOf(t *testing.T) {
 	})
 }
 
-// Each entry of the log is a write to the disk that a start waits for.
-func TestWithSchedule_of_many_costs_a_restart_nothing(t *testing.T) {
+// Each log entry is a disk write that delays Start.
+func TestWithSchedule_RestartSkipsUnchangedDeclarations(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir()), scheduler.WithTasks("echo"), scheduler.WithApp("app", 1)}
 		for i := range 50 {
 			opts = append(opts, scheduler.WithSchedule(fmt.Sprint("s", i), scheduler.Cron("@daily"), apitest.Echo.With("")))
 		}
-		var entries []uint64 // in the log after each start
+		var entries []uint64 // applied index after each start
 		for range 2 {
 			s := apitest.Start(t, opts...)
 			entries = append(entries, s.Health(t.Context()).Applied)
@@ -381,8 +374,7 @@ func TestWithSchedule_of_many_costs_a_restart_nothing(t *testing.T) {
 	})
 }
 
-// Whoever writes that a schedule is paused, where it is there already, must not believe that it is.
-func TestPaused_of_a_schedule_that_exists_is_told_of(t *testing.T) {
+func TestPaused_WarnsForExistingSchedule(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var logged apitest.Journal
 		path := filepath.Join(t.TempDir(), "schedules.yaml")
@@ -412,8 +404,7 @@ func TestPaused_of_a_schedule_that_exists_is_told_of(t *testing.T) {
 	})
 }
 
-// Whoever takes a bad release back has to know that its schedules stay.
-func TestWithApp_an_older_release_says_what_it_does_not_change(t *testing.T) {
+func TestWithApp_OlderGenerationWarnsOfIgnoredChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var logged apitest.Journal
 		dir := t.TempDir()

@@ -39,7 +39,7 @@ func TestTrigger_DescribeIn(t *testing.T) {
 	}
 	for want, trigger := range map[string]scheduler.Trigger{"0-23": scheduler.Cron("0 25 * * *"), "no expression": {}} {
 		if got := trigger.DescribeIn(cron.Chinese); !strings.Contains(got, want) {
-			t.Errorf("a faulty trigger: %q, want %q", got, want)
+			t.Errorf("invalid trigger: got %q, want %q", got, want)
 		}
 	}
 }

@@ -10,7 +10,6 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// Why did it not run at 02:00?
 func TestExplainTick(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir())}
@@ -71,19 +70,19 @@ func TestExplainTick(t *testing.T) {
 		time.Sleep(time.Second)
 		explain("skips", 3*time.Hour, "tick did not run (merged): the scheduler was not running")
 		_, err := s.ExplainTick(t.Context(), "none", apitest.Epoch.Add(two))
-		apitest.WantErr(t, "ExplainTick of none", err, scheduler.ErrNotFound)
+		apitest.WantErr(t, "unknown schedule", err, scheduler.ErrNotFound)
 		_, err = s.ExplainTick(t.Context(), "skips", time.Time{})
-		apitest.WantErr(t, "ExplainTick of no time", err, scheduler.ErrInvalid)
+		apitest.WantErr(t, "zero time", err, scheduler.ErrInvalid)
 	})
 }
 
-func TestExplainTick_InTheNightOfTheClock(t *testing.T) {
+func TestExplainTick_DSTGap(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := apitest.At(time.Date(2024, 3, 9, 12, 0, 0, 0, time.UTC))
 		s := apitest.Start(t, apitest.WithClock(c), scheduler.WithHandler(apitest.Echo, apitest.Echoes))
 		apitest.MustSchedule(t, s, "s", scheduler.Cron("0 2 * * *", scheduler.Zone("America/New_York")))
 		time.Sleep(24 * time.Hour)
-		e, err := s.ExplainTick(t.Context(), "s", time.Date(2024, 3, 10, 6, 0, 0, 0, time.UTC)) // 01:00 there
+		e, err := s.ExplainTick(t.Context(), "s", time.Date(2024, 3, 10, 6, 0, 0, 0, time.UTC)) // 01:00 local time
 		want := "no tick at this time: the next one is at 2024-03-10 03:00:00 EDT; clocks in America/New_York move forward by 1h0m0s at 2024-03-10 03:00:00 EDT"
 		if err != nil || e.Reason != want {
 			t.Errorf("got %q, %v; want %q", e.Reason, err, want)

@@ -34,7 +34,7 @@ func TestForecast(t *testing.T) {
 		}
 		off := apitest.Epoch.Add(39 * time.Second)
 		if _, err := s.Forecast(t.Context(), off, off.Add(35*24*time.Hour)); err != nil {
-			t.Errorf("35 days from within a minute on: %v", err)
+			t.Errorf("unaligned 35-day window: %v", err)
 		}
 		for _, to := range []time.Time{apitest.Epoch, apitest.Epoch.Add(-time.Hour), apitest.Epoch.AddDate(1, 0, 0), {}} {
 			_, err := s.Forecast(t.Context(), apitest.Epoch, to)
@@ -43,8 +43,7 @@ func TestForecast(t *testing.T) {
 	})
 }
 
-// What is not applied yet can be counted: the load of a new schedule before it is deployed.
-func TestForecast_of_declarations(t *testing.T) {
+func TestForecast_IncludesUnappliedDeclarations(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.NewScheduler(t, scheduler.WithTasks("echo"), scheduler.WithSchedule("old", scheduler.Cron("@hourly"), apitest.Echo.With("")))
 		busier := scheduler.WithSchedule("new", scheduler.Cron("0,30 * * * *"), apitest.Echo.With(""))
@@ -72,7 +71,7 @@ func TestForecast_of_declarations(t *testing.T) {
 	})
 }
 
-func TestForecast_of_a_window_to_come(t *testing.T) {
+func TestForecast_FutureWindow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithTasks("echo"))
 		apitest.MustSchedule(t, s, "delay", scheduler.After(20*time.Minute))
@@ -86,7 +85,7 @@ func TestForecast_of_a_window_to_come(t *testing.T) {
 			ticks += l.N
 		}
 		if ticks != 3 {
-			t.Errorf("%d ticks (%+v), want three of the delay: the other has had its two by then", ticks, loads)
+			t.Errorf("got %d ticks (%+v), want 3, all from the After trigger", ticks, loads)
 		}
 	})
 }

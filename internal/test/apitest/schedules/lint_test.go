@@ -15,8 +15,8 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// findings returns what Lint finds as lines, up to the first colon of the text, with the
-// places relative to a folder.
+// findings formats Lint results with paths relative to dir and each message cut at
+// its first colon.
 func findings(t *testing.T, s *scheduler.Scheduler, dir string, declared ...scheduler.Option) (lines []string) {
 	t.Helper()
 	found, err := s.Lint(t.Context(), declared...)
@@ -30,7 +30,7 @@ func findings(t *testing.T, s *scheduler.Scheduler, dir string, declared ...sche
 	return lines
 }
 
-// atFour are n schedules that tick in the same minute.
+// sameMinuteEntries returns YAML for n schedules that fire in the same minute.
 func atFour(prefix string, n int) string {
 	var b strings.Builder
 	for i := range n {
@@ -39,8 +39,7 @@ func atFour(prefix string, n int) string {
 	return b.String()
 }
 
-// Files can be checked where nothing runs.
-func TestLint_before_Start(t *testing.T) {
+func TestLint_BeforeStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		path := filepath.Join(dir, "schedules.yaml")
@@ -79,12 +78,12 @@ func TestLint_before_Start(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := findings(t, bare, dir, file); len(got) != len(want)-1 {
-			t.Errorf("without tasks: %q, want no word of unknown ones", got)
+			t.Errorf("without tasks: got %q, want no unknown-task finding", got)
 		}
 	})
 }
 
-func TestLint_of_the_options(t *testing.T) {
+func TestLint_ChecksConstructorOptions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		write(t, filepath.Join(dir, "a.yaml"), "schedules:\n  - {id: file, cron: '0 0 31 2 *', task: echo}\n")
@@ -114,8 +113,8 @@ func TestLint_of_the_options(t *testing.T) {
 	})
 }
 
-// What is declared is looked at beside the schedules that exist, and not applied.
-func TestLint_beside_what_exists(t *testing.T) {
+// Declarations are checked alongside stored schedules, without being applied.
+func TestLint_WithStoredSchedules(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		path := filepath.Join(dir, "schedules.yaml")
@@ -129,12 +128,12 @@ func TestLint_beside_what_exists(t *testing.T) {
 		const trap = "trap: warning: either-day: fires on the 13th of the month and also on Fridays because the day fields are ORed; use +FRI to require both"
 		const hot = "note: hot-minute: %d schedules start in the same minute at 2000-01-01 04"
 		exist := []string{trap, fmt.Sprintf(hot, 15)}
-		apitest.WantLines(t, "what exists", findings(t, s, dir), exist...)
+		apitest.WantLines(t, "stored", findings(t, s, dir), exist...)
 		for what, c := range map[string]struct {
 			file string
 			want []string
 		}{
-			"one changes, more come": {
+			"edit and additions": {
 				"schedules:\n  - {id: trap, cron: '0 0 13 * +FRI', task: echo}\n" + atFour("more", 10), []string{
 					"schedules.yaml:2:10: trap: warning: missing-days: skips some months (no matching day)", fmt.Sprintf(hot, 25),
 				},
@@ -142,23 +141,23 @@ func TestLint_beside_what_exists(t *testing.T) {
 			"of another owner, and in code too": {"owner: other\nschedules:\n  - {id: code, cron: '0 9 * * *', task: echo}\n", append([]string{
 				"schedules.yaml:3:10: code: fault: refused: declaration would be rejected", "schedules.yaml:3:10: code: fault: refused: declaration would be rejected",
 			}, exist...)},
-			"of no known task":         {"schedules:\n  - {id: x, cron: '0 9 * * *', task: x}\n", append([]string{"schedules.yaml:2:10: x: fault: refused: declaration would be rejected"}, exist...)},
-			"some are taken out":       {"prune: true\ngeneration: 5\nschedules: []", exist},
-			"paused as it exists":      {"schedules:\n  - {id: hot1, cron: '7 4 * * *', task: echo, paused: true}\n", exist},
-			"a calendar that is not":   {"schedules:\n  - {id: x, cron: '0 9 * * *', task: echo, except: [{calendar: x}]}\n", append([]string{"schedules.yaml:2:10: x: fault: blocked: cannot evaluate the trigger"}, exist...)},
-			"a new one that is paused": {"schedules:\n  - {id: x, cron: '7 4 * * *', task: echo, paused: true}\n", exist},
+			"of no known task":                  {"schedules:\n  - {id: x, cron: '0 9 * * *', task: x}\n", append([]string{"schedules.yaml:2:10: x: fault: refused: declaration would be rejected"}, exist...)},
+			"prune":                             {"prune: true\ngeneration: 5\nschedules: []", exist},
+			"existing schedule declared paused": {"schedules:\n  - {id: hot1, cron: '7 4 * * *', task: echo, paused: true}\n", exist},
+			"unknown calendar":                  {"schedules:\n  - {id: x, cron: '0 9 * * *', task: echo, except: [{calendar: x}]}\n", append([]string{"schedules.yaml:2:10: x: fault: blocked: cannot evaluate the trigger"}, exist...)},
+			"a new one that is paused":          {"schedules:\n  - {id: x, cron: '7 4 * * *', task: echo, paused: true}\n", exist},
 		} {
 			write(t, path, c.file)
 			apitest.WantLines(t, what, findings(t, s, dir, scheduler.WithScheduleFile(path)), c.want...)
 		}
-		apitest.WantLines(t, "what exists, untouched", findings(t, s, dir), exist...)
+		apitest.WantLines(t, "stored, unchanged", findings(t, s, dir), exist...)
 		code := scheduler.WithSchedule("trap", scheduler.Cron("0 9 * * *"), apitest.Echo.With(""))
 		apitest.WantLines(t, "in code", findings(t, s, dir, code), exist[1])
 	})
 }
 
-// The file and the sources of an application are one set. So a file that prunes takes away nothing that a source declares.
-func TestLint_of_a_file_beside_a_source(t *testing.T) {
+// Files and sources form one set, so a file cannot prune a source's schedules.
+func TestForecast_CombinesFileAndSource(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		path := filepath.Join(dir, "schedules.yaml")
@@ -189,8 +188,8 @@ func TestLint_of_a_file_beside_a_source(t *testing.T) {
 	})
 }
 
-// Schedules that jitter, or have an H, are not hot: each is spread by its own ID.
-func TestLint_of_what_is_spread(t *testing.T) {
+// Jitter and H spread schedules by their IDs.
+func TestLint_SpreadSchedulesAreNotHot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithTasks("echo"))
 		for i := range 15 {
@@ -200,7 +199,7 @@ func TestLint_of_what_is_spread(t *testing.T) {
 		apitest.WantLines(t, "spread", findings(t, s, ""))
 		loads, err := s.Forecast(t.Context(), apitest.Epoch, apitest.Epoch.Add(24*time.Hour))
 		if err != nil || len(loads) < 10 {
-			t.Errorf("forecast %+v, %v: want a minute of many and those of H", loads, err)
+			t.Errorf("Forecast = %+v, %v; want at least 10 distinct minutes", loads, err)
 		}
 		for i := range 15 {
 			apitest.MustSchedule(t, s, fmt.Sprint("jitter", i), scheduler.Cron("7 4 * * *", scheduler.Jitter(time.Hour), scheduler.HashKey("all")))
@@ -212,7 +211,7 @@ func TestLint_of_what_is_spread(t *testing.T) {
 	})
 }
 
-func TestLint_of_another_generation(t *testing.T) {
+func TestLint_AcrossGenerations(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		begin := func(generation uint64, opts ...scheduler.Option) *scheduler.Scheduler {
@@ -236,7 +235,7 @@ func TestLint_of_another_generation(t *testing.T) {
 	})
 }
 
-func TestLint_Faults(t *testing.T) {
+func TestLint_Errors(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, err := scheduler.New()
 		if err != nil {
@@ -245,16 +244,16 @@ func TestLint_Faults(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "schedules.yaml")
 		write(t, path, "schedules:\n  - {id: a, cron: '* 25 * * *', task: echo}\n  - {id: b, cron: '0 9 * * *', zone: Mars, task: echo}\n")
 		_, err = s.Lint(t.Context(), scheduler.WithScheduleFile(path))
-		apitest.WantErr(t, "a faulty file", err, scheduler.ErrInvalid)
+		apitest.WantErr(t, "invalid file", err, scheduler.ErrInvalid)
 		for _, want := range []string{"schedules.yaml:2:22: ", "25 is outside 0-23", "schedules.yaml:3:38: ", `zone "Mars"`} {
 			if !strings.Contains(err.Error(), want) {
-				t.Errorf("a faulty file: %v, want %s", err, want)
+				t.Errorf("invalid file: got %v, want %s", err, want)
 			}
 		}
 		_, err = s.Lint(t.Context(), nil, scheduler.WithScheduleFile(""))
 		apitest.WantErr(t, "no declaration", err, scheduler.ErrInvalid)
 		_, err = s.Lint(t.Context(), scheduler.WithSchedule("x", scheduler.Cron("x"), apitest.Echo.With("")))
-		apitest.WantErr(t, "a faulty trigger", err, scheduler.ErrInvalid)
+		apitest.WantErr(t, "invalid trigger", err, scheduler.ErrInvalid)
 		apitest.Shutdown(t, s)
 		_, err = s.Lint(t.Context())
 		apitest.WantErr(t, "after Shutdown", err, scheduler.ErrClosed)

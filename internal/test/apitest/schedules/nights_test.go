@@ -18,8 +18,8 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
-// nights are some weeks of a payroll team, by chance: outages, releases that declare something else, a full queue, and handlers that fail
-// or hang. The log of a test that fails tells the story.
+// simulation exercises schedules with weeks of seeded outages, redeclarations, full
+// queues, and handlers that fail or hang. It logs each step.
 type nights struct {
 	t   *testing.T
 	rnd *rand.Rand
@@ -27,24 +27,24 @@ type nights struct {
 	s   *scheduler.Scheduler
 
 	releases uint64
-	declared map[string]*plan // by schedule: as the last release that had it declares it
-	eras     map[string][]era // what was in force, and when
+	declared map[string]*plan // by schedule ID, from the latest release
+	eras     map[string][]era // history of active plans
 
-	over    chan struct{} // closed: from now on every run succeeds at once
-	mu      sync.Mutex    // guards what follows
+	over    chan struct{} // once closed, every run succeeds immediately
+	mu      sync.Mutex    // guards the fields below
 	missed  map[string][]scheduler.Tick
 	periods map[scheduler.RunID]period
 }
 
-// A plan is a definition of a schedule.
+// A schedulePlan is a schedule definition.
 type plan struct {
 	when   scheduler.Trigger
-	wall   bool // the trigger alone says which ticks there are
-	beside bool // runs may overlap, and their periods with them
+	wall   bool // ticks depend only on the wall clock
+	beside bool // runs and their periods may overlap
 	opts   []scheduler.ScheduleOption
 }
 
-// An era is a time in which a plan was in force; to is zero if it still is.
+// A planSpan is the interval in which a plan was active; to is zero if it still is.
 type era struct {
 	*plan
 	from, to time.Time
@@ -54,7 +54,7 @@ type period struct{ since, to time.Time }
 
 var payroll = scheduler.NewJob[scheduler.None]("payroll")
 
-func TestNights_each_tick_has_one_outcome_and_periods_join(t *testing.T) {
+func TestSchedule_RandomizedTickAndPeriodInvariants(t *testing.T) {
 	for seed := range uint64(thorough.Rounds(t, 3, 40)) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -62,7 +62,7 @@ func TestNights_each_tick_has_one_outcome_and_periods_join(t *testing.T) {
 					t: t, rnd: rand.New(rand.NewPCG(seed, 1)), dir: t.TempDir(), declared: make(map[string]*plan), eras: make(map[string][]era),
 					over: make(chan struct{}), missed: make(map[string][]scheduler.Tick), periods: make(map[scheduler.RunID]period),
 				}
-				time.Sleep(time.Until(time.Date(2000, time.Month(3+7*n.rnd.IntN(2)), 24, 12, 0, 1, 0, time.UTC))) // clocks change soon
+				time.Sleep(time.Until(time.Date(2000, time.Month(3+7*n.rnd.IntN(2)), 24, 12, 0, 1, 0, time.UTC))) // shortly before a DST change
 				n.release()
 				for range 10 {
 					n.step()
@@ -140,7 +140,7 @@ func (n *nights) release() {
 	}
 }
 
-// follows notes that a plan is in force from now on; nil: the schedule is gone.
+// activate records that p is now active, or that the schedule was deleted if nil.
 func (n *nights) follows(id string, p *plan) {
 	if all := n.eras[id]; len(all) > 0 && all[len(all)-1].to.IsZero() {
 		all[len(all)-1].to = time.Now()
@@ -151,7 +151,7 @@ func (n *nights) follows(id string, p *plan) {
 	n.t.Logf("%v: %s has another plan: %v", time.Now().UTC(), id, p != nil)
 }
 
-// step is one thing that happens.
+// step performs one random operation.
 func (n *nights) step() {
 	id, ctx := pick(n, "a", "b", "c"), n.t.Context()
 	var err error
@@ -182,7 +182,7 @@ func (n *nights) step() {
 	}
 }
 
-// pay is the handler.
+// pay is a handler that randomly succeeds, fails, snoozes, panics or hangs.
 func (n *nights) pay(ctx context.Context, _ scheduler.None) error {
 	run := scheduler.Current(ctx)
 	n.mu.Lock()
@@ -219,7 +219,7 @@ func (n *nights) pay(ctx context.Context, _ scheduler.None) error {
 	return nil
 }
 
-// settle lets all work be done.
+// settle lets all pending work finish.
 func (n *nights) settle() {
 	close(n.over)
 	if err := n.s.SetQueue(n.t.Context(), "money", scheduler.Queue{}); err != nil {
@@ -234,7 +234,7 @@ func (n *nights) settle() {
 	synctest.Wait()
 }
 
-// wantReasons looks for runs that wait and cannot say what for.
+// wantReasons checks that Explain gives a reason for every pending run.
 func (n *nights) wantReasons() {
 	for _, r := range apitest.Collect(n.t, n.s.Runs(n.t.Context(), scheduler.RunFilter{States: []scheduler.RunState{scheduler.Scheduled, scheduler.Ready}})) {
 		if e, err := n.s.Explain(n.t.Context(), r.ID); err != nil || apitest.Closed(e).Reason == "" {
@@ -243,7 +243,7 @@ func (n *nights) wantReasons() {
 	}
 }
 
-// outcomes returns how many of the ticks, or spans of them, have a time.
+// outcomes counts the ticks and tick spans that cover at.
 func outcomes(ticks []scheduler.Tick, at time.Time) (n int) {
 	for _, t := range ticks {
 		if t.Nominal.Equal(at) || !at.Before(t.Nominal) && !at.After(t.Until) {
@@ -275,12 +275,12 @@ func (n *nights) wantOutcomes(id string) {
 	idle := []scheduler.TickOutcome{scheduler.TickSkipped, scheduler.TickMissed, scheduler.TickBlocked}
 	for _, t := range ticks {
 		if told := outcomes(n.missed[id], t.Nominal); told > 1 || slices.Contains(idle, t.Outcome) != (told == 1) {
-			n.t.Errorf("%s at %v was %v: %s; WithOnMissed was told %d times", id, t.Nominal, t.Outcome, t.Reason, told)
+			n.t.Errorf("%s at %v was %v: %s; WithOnMissed was called %d times", id, t.Nominal, t.Outcome, t.Reason, told)
 		}
 	}
 }
 
-// wantPeriods looks whether each run that has succeeded began where the one before ended, or had nothing left to do.
+// wantPeriods checks that the periods of successful runs are contiguous or empty.
 func (n *nights) wantPeriods(id string) {
 	runs := apitest.Collect(n.t, n.s.Runs(n.t.Context(), scheduler.RunFilter{Schedule: id, States: []scheduler.RunState{scheduler.Succeeded}}))
 	if slices.ContainsFunc(n.eras[id], func(e era) bool { return e.beside }) {
@@ -294,7 +294,7 @@ func (n *nights) wantPeriods(id string) {
 	for _, r := range runs {
 		p := n.periods[r.ID]
 		if !done.IsZero() && !p.since.Equal(done) && !p.since.Equal(p.to) {
-			n.t.Errorf("%s: the work from %v to %v was done after that up to %v", id, p.since, p.to, done)
+			n.t.Errorf("%s: period %v to %v, want it to start at %v", id, p.since, p.to, done)
 		}
 		if p.to.After(done) {
 			done = p.to

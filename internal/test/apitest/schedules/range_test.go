@@ -10,7 +10,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// Times and durations at the ends of what can be named, and beyond.
+// Times and durations at and beyond the representable range.
 func TestRangeOfTime(t *testing.T) {
 	t.Run("a run due long ago is due at once", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
@@ -22,7 +22,7 @@ func TestRangeOfTime(t *testing.T) {
 			}
 		})
 	})
-	t.Run("a delay without end does not end", func(t *testing.T) {
+	t.Run("maximum delay saturates", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
 			f := apitest.Enqueue(t, s, apitest.Echo, "", scheduler.In(math.MaxInt64), scheduler.ExpireAfter(math.MaxInt64))
@@ -52,7 +52,7 @@ func TestRangeOfTime(t *testing.T) {
 	})
 }
 
-func TestEvery_BetweenEndsWhileNobodyIsThere(t *testing.T) {
+func TestEvery_BetweenEndsDuringOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		s := apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithHandler(apitest.Echo, apitest.Echoes))

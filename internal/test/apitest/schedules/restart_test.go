@@ -11,9 +11,8 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// A tick that came while the scheduler was down runs as the program says that is started then: it may be there to correct what the one
-// before would have done.
-func TestWithSchedule_a_missed_tick_runs_as_the_new_program_declares_it(t *testing.T) {
+// The new release may have been deployed to correct the old declaration.
+func TestWithSchedule_CatchUpUsesNewDeclaration(t *testing.T) {
 	var (
 		pay   = scheduler.NewJob[string]("pay")
 		payV2 = scheduler.NewJob[string]("pay.v2")
@@ -49,7 +48,7 @@ func TestWithSchedule_a_missed_tick_runs_as_the_new_program_declares_it(t *testi
 			[]string{"26h30m0s pay right for 26h0m0s", "49h0m0s pay right for 49h0m0s"},
 		},
 		{
-			"each of those that are made up", code(scheduler.Cron("0 */8 * * *"), pay.With("wrong"), scheduler.CatchUp{Policy: scheduler.CatchUpAll}),
+			"CatchUpAll", code(scheduler.Cron("0 */8 * * *"), pay.With("wrong"), scheduler.CatchUp{Policy: scheduler.CatchUpAll}),
 			code(scheduler.Cron("0 */8 * * *"), pay.With("right"), scheduler.CatchUp{Policy: scheduler.CatchUpAll}),
 			[]string{
 				"26h30m0s pay right for 8h0m0s", "26h30m0s pay right for 16h0m0s", "26h30m0s pay right for 24h0m0s",
@@ -57,7 +56,7 @@ func TestWithSchedule_a_missed_tick_runs_as_the_new_program_declares_it(t *testi
 			},
 		},
 		{
-			"each of those that are made up, from now on at another time", code(scheduler.Cron("0 */8 * * *"), pay.With("wrong"), scheduler.CatchUp{Policy: scheduler.CatchUpAll}),
+			"CatchUpAll with a new trigger", code(scheduler.Cron("0 */8 * * *"), pay.With("wrong"), scheduler.CatchUp{Policy: scheduler.CatchUpAll}),
 			code(scheduler.Cron("0 3 * * *"), pay.With("right"), scheduler.CatchUp{Policy: scheduler.CatchUpAll}),
 			[]string{
 				"26h30m0s pay right for 8h0m0s", "26h30m0s pay right for 16h0m0s", "26h30m0s pay right for 24h0m0s",
@@ -65,13 +64,13 @@ func TestWithSchedule_a_missed_tick_runs_as_the_new_program_declares_it(t *testi
 			},
 		},
 		{
-			"each of those that are made up, once another time has used up all runs",
+			"CatchUpAll with a new trigger and lower MaxRuns",
 			code(scheduler.Cron("0 */8 * * *"), pay.With("wrong"), scheduler.CatchUp{Policy: scheduler.CatchUpAll}, scheduler.MaxRuns(5)),
 			code(scheduler.Cron("0 3 * * *"), pay.With("right"), scheduler.CatchUp{Policy: scheduler.CatchUpAll}, scheduler.MaxRuns(2)),
 			[]string{"26h30m0s pay right for 8h0m0s", "26h30m0s pay right for 16h0m0s"},
 		},
 		{
-			"another time of a Go trigger, which the leader has to ask", code(scheduler.Custom("each", map[string]any{"Every": 24 * time.Hour}), pay.With("wrong")),
+			"changed custom trigger", code(scheduler.Custom("each", map[string]any{"Every": 24 * time.Hour}), pay.With("wrong")),
 			code(scheduler.Custom("each", map[string]any{"Every": 100 * time.Hour}), pay.With("right")),
 			[]string{"26h30m0s pay right for 24h0m0s", "44h0m0s pay right for 44h0m0s"},
 		},
@@ -122,8 +121,8 @@ func TestWithSchedule_a_missed_tick_runs_as_the_new_program_declares_it(t *testi
 	}
 }
 
-// Ticks that wait to be made up stay those of the trigger that had them. If their schedule ends before their turn, the ledger still has them.
-func TestDeleteSchedule_TicksOfAnEarlierTriggerThatWaitedAreMissed(t *testing.T) {
+// Queued catch-up ticks keep the times of the trigger that produced them.
+func TestDeleteSchedule_RecordsQueuedCatchUpAsMissed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		block, _ := apitest.Blocker()
 		dir := t.TempDir()

@@ -17,11 +17,10 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// The tests named TestFieldBugN are after faults that people have reported of
-// job schedulers; what is in their comments is the right behaviour. These are the
-// ones about time.
+// The TestFieldBugN tests cover bugs reported against other job schedulers. Their
+// comments describe the correct behavior.
 
-// ticker is a handler of echo that notes the nominal times of its runs.
+// recordTicks registers an Echo handler that records each run's nominal time.
 func ticker(notes *apitest.Journal, c *clock.Skewed) scheduler.Option {
 	return scheduler.WithHandler(apitest.Echo, func(ctx context.Context, in string) (string, error) {
 		tick := scheduler.Current(ctx).ScheduledAt().UTC()
@@ -33,7 +32,7 @@ func ticker(notes *apitest.Journal, c *clock.Skewed) scheduler.Option {
 	})
 }
 
-// jump sets the clock forward to a time in steps, a few seconds apart.
+// advanceClock steps c forward to the given time, a few seconds apart.
 func jump(c *clock.Skewed, to time.Time, step time.Duration) {
 	for c.Now().Before(to) {
 		const between = 3 * time.Second
@@ -43,9 +42,8 @@ func jump(c *clock.Skewed, to time.Time, step time.Duration) {
 	time.Sleep(3 * time.Second)
 }
 
-// The made-up hour of the spring night runs once after it; then the next day. The
-// scheduler does little more than that.
-func TestFieldBug01_SpringNight(t *testing.T) {
+// A tick in the DST gap fires once after it, without busy-looping.
+func TestFieldBug01_SpringForward(t *testing.T) {
 	zone, err := time.LoadLocation("America/New_York")
 	if err != nil {
 		t.Fatal(err)
@@ -73,7 +71,7 @@ func TestFieldBug01_SpringNight(t *testing.T) {
 	}
 }
 
-// Each month once, whatever its last day is.
+// L fires once a month, whatever the month's length.
 func TestFieldBug02_LastDayOfTheMonth(t *testing.T) {
 	from := time.Date(2024, 1, 19, 0, 0, 0, 0, time.UTC)
 	for expr, want := range map[string]string{
@@ -102,8 +100,7 @@ func TestFieldBug02_LastDayOfTheMonth(t *testing.T) {
 	})
 }
 
-// What is counted in elapsed time keeps its beat, what is counted in minutes is
-// back at once, and no instant runs a second time.
+// Intervals keep their cadence, cron resumes promptly, and no tick fires twice.
 func TestFieldBug03_ClockSetBack(t *testing.T) {
 	for _, back := range []time.Duration{3 * time.Second, 2 * time.Hour, 400 * 24 * time.Hour} {
 		t.Run(back.String(), func(t *testing.T) {
@@ -143,7 +140,7 @@ func TestFieldBug03_ClockSetBack(t *testing.T) {
 						first[r.job] = r.after
 					}
 					if before := last[r.job]; r.job == "beat" && before != 0 && r.after-before != 10*time.Second {
-						t.Errorf("the beat of 10 s was %v at %v", r.after-before, r.after)
+						t.Errorf("10s interval took %v at %v", r.after-before, r.after)
 					}
 					last[r.job] = r.after
 				}
@@ -151,15 +148,15 @@ func TestFieldBug03_ClockSetBack(t *testing.T) {
 					t.Errorf("the minute job was back %v after the step", first["minute"]-2*time.Minute)
 				}
 				if now := 12 * time.Minute; last["minute"] < now-time.Minute || last["beat"] < now-10*time.Second {
-					t.Errorf("silent at the end: last starts %v of %v", last, now)
+					t.Errorf("schedules stalled: last starts %v at %v", last, now)
 				}
 			})
 		})
 	}
 }
 
-// Work and memory do not grow with the instants that were jumped over: the policy
-// decides of one make-up run or none, and the next is counted from now.
+// Cost does not grow with the size of the jump. The catch-up policy decides which
+// ticks run, and the schedule resumes from the new time.
 func TestFieldBug04_ClockJumpsForward(t *testing.T) {
 	for _, by := range []time.Duration{time.Hour, 10 * 365 * 24 * time.Hour, 50 * 365 * 24 * time.Hour} {
 		for name, c := range map[string]struct {
@@ -196,7 +193,7 @@ func TestFieldBug04_ClockJumpsForward(t *testing.T) {
 					for len(ran) > 0 {
 						got = append(got, (<-ran).Sub(jumped))
 					}
-					slices.Sort(got) // what is made up beside others starts in no order
+					slices.Sort(got) // overlapping catch-up runs start in any order
 					if diff := cmp.Diff(c.made, got); diff != "" {
 						t.Errorf("instants that ran (-want +got):\n%s", diff)
 					}
@@ -213,7 +210,7 @@ func TestFieldBug04_ClockJumpsForward(t *testing.T) {
 						}
 					}
 					if n != 1000 {
-						t.Errorf("%d ticks are on record, want each of them", n)
+						t.Errorf("got %d recorded ticks, want 1000", n)
 					}
 				})
 			})
@@ -221,7 +218,7 @@ func TestFieldBug04_ClockJumpsForward(t *testing.T) {
 	}
 }
 
-// allOf are the last n instants at the jump, and the two after it.
+// catchUpOffsets returns the last n ticks before the jump and the two after it.
 func allOf(n int) (made []time.Duration) {
 	for i := range n + 2 {
 		made = append(made, time.Duration(i-n+1)*time.Second-500*time.Millisecond)
@@ -229,8 +226,7 @@ func allOf(n int) (made []time.Duration) {
 	return made
 }
 
-// What was decided before the clock was set back is not decided again, and does not
-// stand in the way when it is right again.
+// Recorded ticks are not repeated, and do not block ticks after the correction.
 func TestFieldBug03_ClockSetBackAndForward(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := apitest.At(apitest.Epoch.Add(12 * time.Hour))
@@ -254,7 +250,7 @@ func TestFieldBug03_ClockSetBackAndForward(t *testing.T) {
 	})
 }
 
-// A run that has to wait for its time again does not hold up those behind it.
+// A run that is no longer due does not block the runs behind it.
 func TestFieldBug03_ClockSetBackWhileRunsWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := apitest.At(time.Date(2024, 5, 10, 12, 0, 0, 0, time.UTC))
@@ -278,8 +274,7 @@ func TestFieldBug03_ClockSetBackWhileRunsWait(t *testing.T) {
 	})
 }
 
-// The ledger of a pause over instants of which some had been decided before the
-// clock was set back has each of them once.
+// A pause that spans already recorded ticks does not duplicate them.
 func TestFieldBug03_ClockSetBackAndPaused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := apitest.At(apitest.Epoch.Add(12*time.Hour + 10*time.Second))
@@ -310,8 +305,7 @@ func TestFieldBug03_ClockSetBackAndPaused(t *testing.T) {
 	})
 }
 
-// Last fired instants travel as instants: a restart at nine is no reason to run
-// the job of eight again, in whatever zone.
+// A restart at 09:00 does not repeat the 08:00 tick, in any zone.
 func TestFieldBug07_RestartAfterTheRun(t *testing.T) {
 	for _, zone := range []string{"Europe/Paris", "America/Los_Angeles", "Pacific/Kiritimati", "Pacific/Pago_Pago"} {
 		t.Run(zone, func(t *testing.T) {
@@ -335,7 +329,7 @@ func TestFieldBug07_RestartAfterTheRun(t *testing.T) {
 					c.Step(20 * time.Minute)
 					s = apitest.Start(t, opts...)
 					if restart == 1 {
-						apitest.MustSchedule(t, s, "s", trigger) // saved once more, too
+						apitest.MustSchedule(t, s, "s", trigger) // save unchanged
 					}
 					time.Sleep(time.Minute)
 				}
@@ -348,8 +342,7 @@ func TestFieldBug07_RestartAfterTheRun(t *testing.T) {
 	}
 }
 
-// A job of each week runs each week, however often its process is restarted; what
-// was due during a restart runs under its own instant.
+// Restarts do not reset an interval, and late ticks keep their nominal time.
 func TestFieldBug09_RestartsMoreOftenThanRuns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
@@ -381,8 +374,7 @@ func TestFieldBug09_RestartsMoreOftenThanRuns(t *testing.T) {
 	})
 }
 
-// After a pause, or a time in which nothing ran, the next run comes within a
-// minute, and the policy bounds what is made up.
+// Ticks resume promptly after a pause, and the policy limits catch-up.
 func TestFieldBug22_PauseAndResume(t *testing.T) {
 	for _, c := range []struct {
 		policy scheduler.CatchUp
@@ -453,8 +445,7 @@ func TestFieldBug22_DownFor36Hours(t *testing.T) {
 	}
 }
 
-// An edit counts from itself: nothing is missed under the new rule that was due
-// before, and saving it unchanged changes nothing.
+// Edits are not retroactive, and saving an unchanged schedule is a no-op.
 func TestFieldBug23_ScheduleEdited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := apitest.At(time.Date(2024, 5, 9, 0, 0, 0, 0, time.UTC)) // a Thursday
@@ -492,7 +483,7 @@ func TestFieldBug23_ScheduleEdited(t *testing.T) {
 	})
 }
 
-// A retry of an old run is not touched by an edit.
+// An edit does not affect retries of existing runs.
 func TestFieldBug23_RetryOfAnOldRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var notes apitest.Journal
@@ -513,7 +504,7 @@ func TestFieldBug23_RetryOfAnOldRun(t *testing.T) {
 	})
 }
 
-// Saving a schedule while its tick is on its way neither loses nor doubles it.
+// Saving a schedule neither loses nor duplicates an in-flight tick.
 func TestFieldBug23_SavedWhileTheTickIsReleased(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var notes apitest.Journal
@@ -531,8 +522,7 @@ func TestFieldBug23_SavedWhileTheTickIsReleased(t *testing.T) {
 	})
 }
 
-// A clock that was far ahead for a while lets nothing freeze once it is right
-// again: the ticks that it had let go come about.
+// Ticks resume once a clock that ran far ahead is corrected.
 func TestFieldBug04_ClockJumpsForwardAndBack(t *testing.T) {
 	for _, by := range []time.Duration{time.Hour, 50 * 365 * 24 * time.Hour} {
 		synctest.Test(t, func(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// A report runs once a day, when both of its sources are there, also if one comes after a restart.
+// The report runs daily once both dependencies succeed, even across a restart.
 func TestAfterAll_RunsOnceTheOthersHaveSucceeded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var reports atomic.Int32
@@ -27,7 +27,7 @@ func TestAfterAll_RunsOnceTheOthersHaveSucceeded(t *testing.T) {
 			scheduler.WithSchedule("report", scheduler.AfterAll("exports", "rates"), job.With(1)),
 		}
 		s := apitest.Start(t, options...)
-		time.Sleep(3*time.Hour + time.Second) // at 3:00, or so
+		time.Sleep(3*time.Hour + time.Second) // about 03:00
 		e, err := s.ExplainTick(t.Context(), "report", time.Now())
 		if want := `waiting for schedule "rates" to succeed`; err != nil || !strings.Contains(e.Reason, want) {
 			t.Errorf("got %q, %v; want %q", e.Reason, err, want)
@@ -49,24 +49,24 @@ func TestAfterAll_RunsOnceTheOthersHaveSucceeded(t *testing.T) {
 		err = s.Schedule(t.Context(), "exports", scheduler.AfterAll("report"), job.With(1))
 		cycle, ok := errors.AsType[*dag.CycleError](err)
 		if !ok || !errors.Is(err, scheduler.ErrInvalid) || len(cycle.Path) != 3 {
-			t.Errorf("got %v, want the path of the circle", err)
+			t.Errorf("got %v, want a CycleError with its path", err)
 		}
 	})
 }
 
-func TestLint_TellsOfAnAfterAllThatWaitsForNothing(t *testing.T) {
+func TestLint_ReportsMissingAfterAllDependency(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithTasks("echo"))
 		apitest.MustSchedule(t, s, "report", scheduler.AfterAll("exports", "rates"))
 		apitest.MustSchedule(t, s, "rates", scheduler.Cron("@daily"))
-		apitest.WantLines(t, "one of two is there", findings(t, s, ""),
+		apitest.WantLines(t, "one dependency missing", findings(t, s, ""),
 			`report: warning: never: depends on schedule "exports", which does not exist`)
 		apitest.WantLines(t, "Health", s.Health(t.Context()).Reasons, `schedule "report" cannot fire: it depends on schedule "exports", which does not exist`)
 		apitest.MustSchedule(t, s, "exports", scheduler.Cron("@daily"))
-		apitest.WantLines(t, "both are there", findings(t, s, ""))
+		apitest.WantLines(t, "both dependencies exist", findings(t, s, ""))
 		apitest.WantLines(t, "Health with both", s.Health(t.Context()).Reasons)
 
-		if err := s.DeleteSchedule(t.Context(), "rates"); err != nil { // as who has renamed it
+		if err := s.DeleteSchedule(t.Context(), "rates"); err != nil { // as a rename would
 			t.Fatal(err)
 		}
 		apitest.WantLines(t, "Health without one", s.Health(t.Context()).Reasons, `schedule "report" cannot fire: it depends on schedule "rates", which does not exist`)

@@ -11,12 +11,10 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// An expiry counts from the time for which a tick was promised, not from when somebody came
-// to make its run.
-func TestExpireAfter_OfASchedule(t *testing.T) {
+func TestExpireAfter_MeasuredFromNominalTime(t *testing.T) {
 	const missed = " missed: it had expired before it could start"
 	inTime := apitest.Echo.With("", scheduler.ExpireAfter(10*time.Minute))
-	t.Run("a process that was down for too long does not make up for it", func(t *testing.T) {
+	t.Run("expired ticks are not caught up", func(t *testing.T) {
 		for _, c := range []struct {
 			policy scheduler.CatchUpPolicy
 			back   time.Duration // after the tick of 3h
@@ -39,7 +37,7 @@ func TestExpireAfter_OfASchedule(t *testing.T) {
 				time.Sleep(time.Second)
 				apitest.WantLines(t, "ledger", apitest.Ledger(t, s, "s", 0, 4*time.Hour), c.want...)
 
-				// What somebody asks for counts from its turn.
+				// A backfilled tick's expiry starts when it is dequeued.
 				notes.Take()
 				if n, err := s.Backfill(t.Context(), "s", apitest.Epoch.Add(time.Hour), apitest.Epoch.Add(2*time.Hour), 0); n != 1 || err != nil {
 					t.Fatalf("Backfill: %d, %v", n, err)
@@ -49,7 +47,7 @@ func TestExpireAfter_OfASchedule(t *testing.T) {
 			})
 		}
 	})
-	t.Run("a late run has what is left of its time", func(t *testing.T) {
+	t.Run("a late run gets the remaining time", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir()), scheduler.WithTasks("echo")}
 			s := apitest.Start(t, opts...)
@@ -75,14 +73,14 @@ func TestExpireAfter_OfASchedule(t *testing.T) {
 			apitest.WantState(t, s, run.ID, scheduler.Expired)
 		})
 	})
-	t.Run("a run that had started has its time again when it is taken up", func(t *testing.T) {
+	t.Run("RetryNow resets the expiry", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, func(context.Context, string) (string, error) {
 				return "", errors.New("no")
 			}))
 			run := apitest.Enqueue(t, s, apitest.Echo, "", scheduler.ExpireAfter(10*time.Minute), apitest.Exact(time.Hour, 2))
 			time.Sleep(2 * time.Hour)
-			apitest.WantState(t, s, run.ID(), scheduler.Failed) // its second attempt was not too late: it had started
+			apitest.WantState(t, s, run.ID(), scheduler.Failed) // started runs do not expire
 			if err := s.PauseQueue(t.Context(), scheduler.DefaultQueue); err != nil {
 				t.Fatal(err)
 			}
@@ -95,7 +93,7 @@ func TestExpireAfter_OfASchedule(t *testing.T) {
 			apitest.WantState(t, s, run.ID(), scheduler.Expired)
 		})
 	})
-	t.Run("a tick that waits too long for its turn is missed, and a start by hand is not", func(t *testing.T) {
+	t.Run("queued ticks expire but manual runs do not", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			slow := true
 			s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, func(context.Context, string) (string, error) {

@@ -12,7 +12,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// idOf returns an ID from which H in an expression draws a time of day.
+// idHashingTo returns a schedule ID for which expr first fires at want.
 func idOf(t *testing.T, expr, want string) (id string) {
 	t.Helper()
 	for i := range 10_000 {
@@ -21,13 +21,12 @@ func idOf(t *testing.T, expr, want string) (id string) {
 			return id
 		}
 	}
-	t.Fatalf("no ID draws %s from %s", want, expr)
+	t.Fatalf("no ID hashes to %s in %s", want, expr)
 	return ""
 }
 
-// Whatever evaluates the trigger of a schedule draws H from the schedule's ID, or from the
-// hash key that it names.
-func TestSchedules_draw_H_from_their_ID(t *testing.T) {
+// Every API derives H from the schedule's ID or explicit hash key.
+func TestSchedule_HashesConsistently(t *testing.T) {
 	const expr = "30 H * * *"
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithTasks("echo"))

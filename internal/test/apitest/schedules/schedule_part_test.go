@@ -12,15 +12,14 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// An invoice has the date that the expression means, in winter and in summer.
 func TestScheduledAt_IsInTheZoneOfTheTrigger(t *testing.T) {
 	const layout = "2006-01-02 15:04 MST"
 	for name, trigger := range map[string]scheduler.Trigger{
-		"an option":                scheduler.Cron("30 0 * * *", scheduler.Zone("Europe/Berlin")),
-		"a prefix":                 scheduler.Cron("TZ=Europe/Berlin 30 0 * * *"),
-		"that of all expressions":  scheduler.Cron("30 0 * * *"),
-		"a list of times":          scheduler.Times(apitest.Epoch.Add(23*time.Hour + 30*time.Minute)).With(scheduler.Zone("Europe/Berlin")),
-		"and after it was changed": scheduler.Cron("30 0 * * *"),
+		"an option":           scheduler.Cron("30 0 * * *", scheduler.Zone("Europe/Berlin")),
+		"a prefix":            scheduler.Cron("TZ=Europe/Berlin 30 0 * * *"),
+		"the default zone":    scheduler.Cron("30 0 * * *"),
+		"a list of times":     scheduler.Times(apitest.Epoch.Add(23*time.Hour + 30*time.Minute)).With(scheduler.Zone("Europe/Berlin")),
+		"after a zone change": scheduler.Cron("30 0 * * *"),
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -29,7 +28,7 @@ func TestScheduledAt_IsInTheZoneOfTheTrigger(t *testing.T) {
 					notes.Add("%s", scheduler.Current(ctx).ScheduledAt().Format(layout))
 					return "", nil
 				}))
-				if name == "and after it was changed" {
+				if name == "after a zone change" {
 					apitest.MustSchedule(t, s, "s", scheduler.Cron("30 0 * * *", scheduler.Zone("Asia/Tokyo")))
 				}
 				apitest.MustSchedule(t, s, "s", trigger)
@@ -47,7 +46,7 @@ func TestScheduledAt_IsInTheZoneOfTheTrigger(t *testing.T) {
 	}
 }
 
-// The parts of the runs that succeed add up to all there is, whatever comes between.
+// The periods of successful runs are contiguous across failures and outages.
 func TestSince_LeavesNoGap(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var notes apitest.Journal
@@ -70,7 +69,7 @@ func TestSince_LeavesNoGap(t *testing.T) {
 		apitest.WantLines(t, "first runs", notes.Take(), "0s to 1h0m0s", "1h0m0s to 2h0m0s")
 
 		down.Store(true)
-		time.Sleep(3 * time.Hour) // the run of 3h tries at 4h and at 5h, and has failed for good
+		time.Sleep(3 * time.Hour) // the 3h run retries at 4h and 5h, then fails permanently
 		down.Store(false)
 		time.Sleep(time.Hour)
 		apitest.WantLines(t, "after a run that has failed", notes.Take(), "2h0m0s to 6h0m0s")
@@ -85,7 +84,7 @@ func TestSince_LeavesNoGap(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Hour)
-		apitest.WantLines(t, "by hand, and after it", notes.Take(), "10h0m0s to 10h31m0s", "10h31m0s to 11h0m0s")
+		apitest.WantLines(t, "manual run and next tick", notes.Take(), "10h0m0s to 10h31m0s", "10h31m0s to 11h0m0s")
 
 		apitest.MustSchedule(t, s, "s", scheduler.Every(2*time.Hour))
 		time.Sleep(150 * time.Minute)
@@ -103,7 +102,7 @@ func TestSince_LeavesNoGap(t *testing.T) {
 	})
 }
 
-// What was missed before the first run is its part too.
+// The first run's period includes any ticks missed before it.
 func TestSince_BeginsOnePeriodBeforeTheFirstTick(t *testing.T) {
 	berlin := scheduler.Zone("Europe/Berlin")
 	feb := time.Date(2000, 2, 1, 0, 0, 0, 0, time.UTC)
@@ -111,12 +110,12 @@ func TestSince_BeginsOnePeriodBeforeTheFirstTick(t *testing.T) {
 		trigger scheduler.Trigger
 		want    string
 	}{
-		"each day":               {scheduler.Cron("0 6 * * *", berlin), "12-31 06:00 to 01-03 06:00"},
-		"without a day":          {scheduler.Cron("0 6 * * *", berlin, scheduler.Except(scheduler.Days("1999-12-31"))), "12-30 06:00 to 01-03 06:00"},
-		"from a day on":          {scheduler.Cron("0 6 * * *", berlin, scheduler.Between(feb, time.Time{})), "01-31 06:00 to 02-01 06:00"},
-		"from a day on, without": {scheduler.Cron("0 6 * * *", berlin, scheduler.Between(feb, time.Time{}), scheduler.Except(scheduler.Days("2000-01-31"))), "01-30 06:00 to 02-01 06:00"},
-		"an interval":            {scheduler.Every(24 * time.Hour), "01-01 00:00 to 01-03 00:00"},
-		"once":                   {scheduler.Times(apitest.Epoch.Add(24 * time.Hour)), "01-01 00:00 to 01-02 00:00"},
+		"each day":                           {scheduler.Cron("0 6 * * *", berlin), "12-31 06:00 to 01-03 06:00"},
+		"with an exclusion":                  {scheduler.Cron("0 6 * * *", berlin, scheduler.Except(scheduler.Days("1999-12-31"))), "12-30 06:00 to 01-03 06:00"},
+		"with a start date":                  {scheduler.Cron("0 6 * * *", berlin, scheduler.Between(feb, time.Time{})), "01-31 06:00 to 02-01 06:00"},
+		"with a start date and an exclusion": {scheduler.Cron("0 6 * * *", berlin, scheduler.Between(feb, time.Time{}), scheduler.Except(scheduler.Days("2000-01-31"))), "01-30 06:00 to 02-01 06:00"},
+		"an interval":                        {scheduler.Every(24 * time.Hour), "01-01 00:00 to 01-03 00:00"},
+		"once":                               {scheduler.Times(apitest.Epoch.Add(24 * time.Hour)), "01-01 00:00 to 01-02 00:00"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -134,14 +133,13 @@ func TestSince_BeginsOnePeriodBeforeTheFirstTick(t *testing.T) {
 				time.Sleep(60 * time.Hour)
 				apitest.Start(t, opts...)
 				time.Sleep(30 * 24 * time.Hour)
-				apitest.WantLines(t, "first part", notes.Take()[:1], c.want)
+				apitest.WantLines(t, "first period", notes.Take()[:1], c.want)
 			})
 		})
 	}
 }
 
-// What a start by hand has done in a pause is not done once more by the tick that runs late.
-func TestSince_IsNotBeforeAStartByHand(t *testing.T) {
+func TestSince_CatchUpDoesNotRepeatManualRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var notes apitest.Journal
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
@@ -167,8 +165,7 @@ func TestSince_IsNotBeforeAStartByHand(t *testing.T) {
 	})
 }
 
-// The runs of a clock that was wrong for an hour say nothing of the work that is done by the right one.
-func TestSince_GoesOnOnceTheClockIsRight(t *testing.T) {
+func TestSince_RecoversAfterClockCorrection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var notes apitest.Journal
 		c := apitest.At(apitest.Epoch)

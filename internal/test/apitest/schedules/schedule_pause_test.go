@@ -10,8 +10,8 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// Who has paused or deleted a schedule sees no run of it start any more.
-func TestSchedule_StandsStillOnceACallHasReturned(t *testing.T) {
+// No run may start after PauseSchedule or DeleteSchedule returns.
+func TestSchedule_PauseAndDeleteWaitForReleasedTick(t *testing.T) {
 	for name, stop := range map[string]func(*scheduler.Scheduler, context.Context, string) error{
 		"pause": (*scheduler.Scheduler).PauseSchedule, "delete": (*scheduler.Scheduler).DeleteSchedule,
 	} {

@@ -25,7 +25,7 @@ func scheduleIDs(t *testing.T, s *scheduler.Scheduler) (ids []string) {
 	return ids
 }
 
-// What is renamed in code must not run twice, or not silently.
+// A renamed schedule must not silently run under both names.
 func TestWithPrune(t *testing.T) {
 	daily := func(id string) scheduler.Option {
 		return scheduler.WithSchedule(id, scheduler.Cron("@daily"), apitest.Echo.With(id))
@@ -47,7 +47,7 @@ func TestWithPrune(t *testing.T) {
 		apitest.Shutdown(t, s)
 
 		s = release(2, daily("invoices-daily"))
-		apitest.WantLines(t, "without it all stay", scheduleIDs(t, s), "by hand", "daily-invoices", "invoices-daily", "paused")
+		apitest.WantLines(t, "without WithPrune", scheduleIDs(t, s), "by hand", "daily-invoices", "invoices-daily", "paused")
 		found, err := s.Lint(t.Context())
 		if err != nil {
 			t.Fatal(err)
@@ -64,7 +64,7 @@ func TestWithPrune(t *testing.T) {
 			t.Errorf("log:\n%s", text)
 		}
 
-		s = release(1, daily("daily-invoices"), scheduler.WithPrune()) // an older release takes nothing away
+		s = release(1, daily("daily-invoices"), scheduler.WithPrune()) // cannot prune a newer generation
 		apitest.WantLines(t, "an older generation", scheduleIDs(t, s), "by hand", "daily-invoices", "invoices-daily")
 		apitest.Shutdown(t, s)
 
@@ -76,8 +76,7 @@ func TestWithPrune(t *testing.T) {
 	apitest.WantErr(t, "WithPrune without WithApp", err, scheduler.ErrInvalid)
 }
 
-// What a release takes away does not run once more for the time before it, and people are told.
-func TestWithPrune_TellsOfTheTickThatWasMissed(t *testing.T) {
+func TestWithPrune_ReportsCatchUpTickAsMissed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var missed apitest.Journal
 		opts := []scheduler.Option{
@@ -104,7 +103,7 @@ func TestWithPrune_TellsOfTheTickThatWasMissed(t *testing.T) {
 	})
 }
 
-// A release that is rolled out must not take away what the one before still declares.
+// A rolling upgrade must not prune schedules that older nodes still declare.
 func TestWithPrune_WaitsForOlderNodes(t *testing.T) {
 	generation := uint64(1)
 	opts := func(string) []scheduler.Option {
@@ -144,7 +143,7 @@ func TestHealth_NamesTasksWithoutAHandler(t *testing.T) {
 	})
 }
 
-// A task is renamed while runs of it wait. Nothing fails, so the log has to say it.
+// Renaming a task strands its pending runs without failing them.
 func TestStart_LogsTasksWithoutAHandler(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()

@@ -14,8 +14,7 @@ import (
 
 var errDown = errors.New("the database is down")
 
-// A database that is back is used from the next tick on, however long it was down.
-func TestSchedule_WorksAgainWithTheNextTickAfterAnOutage(t *testing.T) {
+func TestSchedule_RecoversByNextTickAfterOutage(t *testing.T) {
 	for _, back := range []time.Duration{7*time.Hour + time.Minute, 7*time.Hour + 27*time.Minute, 7*time.Hour + 44*time.Minute} {
 		synctest.Test(t, func(t *testing.T) {
 			var at atomic.Int64 // the first success
@@ -45,8 +44,8 @@ func TestSchedule_WorksAgainWithTheNextTickAfterAnOutage(t *testing.T) {
 	}
 }
 
-// Ticks must not use up the tries of a run whose input no worker can read yet.
-func TestSchedule_AnInputThatDoesNotFitWaitsForAnotherRelease(t *testing.T) {
+// Ticks must not exhaust the attempts of a run that no worker can decode yet.
+func TestSchedule_UndecodableInputStaysPending(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		old, next := scheduler.NewTask[string, string]("echo"), scheduler.NewTask[int, string]("echo")
@@ -65,8 +64,7 @@ func TestSchedule_AnInputThatDoesNotFitWaitsForAnotherRelease(t *testing.T) {
 	})
 }
 
-// What a tick does that meets a run which waits.
-func TestSchedule_OverlapWithARunThatWaits(t *testing.T) {
+func TestSchedule_OverlapWithPendingRun(t *testing.T) {
 	const (
 		merged = " merged: the run of 00:01 "
 		again  = merged + "tries again now"
@@ -81,22 +79,22 @@ func TestSchedule_OverlapWithARunThatWaits(t *testing.T) {
 		opts    []scheduler.ScheduleOption
 		want    []string
 	}{
-		"it tries again until it has failed for good": {
+		"ticks trigger retries until attempts run out": {
 			fails(errDown),
 			[]scheduler.ScheduleOption{apitest.Exact(time.Hour, 3)},
 			[]string{"1m0s ran", "2m0s" + again, "3m0s" + again, "4m0s ran", "5m0s merged: the run of 00:04 tries again now"},
 		},
-		"it has one attempt": {
+		"single attempt": {
 			fails(errDown),
 			[]scheduler.ScheduleOption{apitest.Exact(time.Hour, 1)},
 			[]string{"1m0s ran", "2m0s ran", "3m0s ran", "4m0s ran", "5m0s ran"},
 		},
-		"its handler has asked for a time": {
+		"RetryAfter": {
 			fails(scheduler.RetryAfter(errDown, 150*time.Second)),
 			[]scheduler.ScheduleOption{apitest.Exact(time.Hour, 2)},
 			[]string{"1m0s ran", "2m0s" + asked, "3m0s" + asked, "4m0s ran", "5m0s merged: the run of 00:04 tries again when its handler has asked for"},
 		},
-		"its handler has snoozed": {
+		"Snooze": {
 			fails(scheduler.Snooze(time.Hour)), nil,
 			[]string{"1m0s ran", "2m0s" + asked, "3m0s" + asked, "4m0s" + asked, "5m0s" + asked},
 		},
@@ -107,7 +105,7 @@ func TestSchedule_OverlapWithARunThatWaits(t *testing.T) {
 				"4m0s" + merged + "has not started yet", "5m0s" + merged + "has not started yet",
 			},
 		},
-		"no worker has a handler, and a later run takes the place of an earlier one": {
+		"OverlapReplace without a handler": {
 			scheduler.WithTasks("echo"),
 			[]scheduler.ScheduleOption{scheduler.Overlap(scheduler.OverlapReplace)},
 			[]string{
@@ -115,12 +113,12 @@ func TestSchedule_OverlapWithARunThatWaits(t *testing.T) {
 				"4m0s" + merged + "has not started yet", "5m0s" + merged + "has not started yet",
 			},
 		},
-		"the tick waits for its turn": {
+		"OverlapQueue": {
 			fails(errDown),
 			[]scheduler.ScheduleOption{apitest.Exact(time.Hour, 2), scheduler.Overlap(scheduler.OverlapQueue(3))},
 			[]string{"1m0s ran", "2m0s" + queued, "3m0s" + queued, "4m0s" + queued, "5m0s" + queued},
 		},
-		"the tick takes its place": {
+		"OverlapReplace": {
 			fails(errDown),
 			[]scheduler.ScheduleOption{apitest.Exact(time.Hour, 2), scheduler.Overlap(scheduler.OverlapReplace)},
 			[]string{
@@ -140,8 +138,8 @@ func TestSchedule_OverlapWithARunThatWaits(t *testing.T) {
 	}
 }
 
-// No tick comes to a run whose end its schedule waits for, so it waits no longer itself.
-func TestAfter_TriesAgainAsOftenAsItWouldRun(t *testing.T) {
+// After has no ticks during a run that could shorten its backoff.
+func TestAfter_CapsBackoffAtInterval(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var notes apitest.Journal
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, func(context.Context, string) (string, error) {

@@ -13,7 +13,7 @@ import (
 )
 
 func TestTrigger(t *testing.T) {
-	t.Run("starts a run now, paused or not, that is no tick", func(t *testing.T) {
+	t.Run("runs while paused without recording a tick", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			var notes apitest.Journal
 			s := apitest.Start(t, beat(&notes))
@@ -31,7 +31,7 @@ func TestTrigger(t *testing.T) {
 			apitest.WantLines(t, "starts", notes.Take(), "1m30s")
 			apitest.WantLines(t, "ledger", apitest.Ledger(t, s, "s", 0, time.Hour))
 			_, err = s.RunNow(t.Context(), "none")
-			apitest.WantErr(t, "Trigger of none", err, scheduler.ErrNotFound)
+			apitest.WantErr(t, "unknown schedule", err, scheduler.ErrNotFound)
 		})
 	})
 	for _, c := range []struct {
@@ -44,7 +44,7 @@ func TestTrigger(t *testing.T) {
 		{scheduler.OverlapQueue(1), 2, 1},
 		{scheduler.OverlapReplace, 3, 1},
 	} {
-		t.Run("passes the gate: "+c.policy.String(), func(t *testing.T) {
+		t.Run("overlap policy "+c.policy.String(), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				handle, release := apitest.Blocker()
 				s := apitest.Start(t, scheduler.WithHandler(apitest.Block, handle))
@@ -80,7 +80,7 @@ func TestTrigger(t *testing.T) {
 	}
 }
 
-// The history forgets after seven days which ticks have run. The schedule does not.
+// Deduplication outlives the seven-day history retention.
 func TestBackfill_RunsNoTickTwice(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var notes apitest.Journal
@@ -88,10 +88,10 @@ func TestBackfill_RunsNoTickTwice(t *testing.T) {
 		apitest.MustSchedule(t, s, "s", scheduler.Cron("0 6 * * *"))
 		time.Sleep(12 * 24 * time.Hour)
 		if kept := len(apitest.Ledger(t, s, "s", 0, 12*24*time.Hour)); kept == 12 {
-			t.Fatal("the ledger has all ticks still")
+			t.Fatal("ledger was not pruned")
 		}
 		notes.Take()
-		for _, want := range []int{2, 0} { // those of before the schedule was made, and once
+		for _, want := range []int{2, 0} { // only the ticks that predate the schedule, once
 			n, err := s.Backfill(t.Context(), "s", apitest.Epoch.Add(-48*time.Hour), time.Now(), 0)
 			if err != nil || n != want {
 				t.Errorf("Backfill: %d ticks, %v; want %d", n, err, want)
@@ -111,7 +111,7 @@ func TestBackfill(t *testing.T) {
 		}
 	}
 	const minute = time.Minute
-	t.Run("runs what has not run, and says what had become of it", func(t *testing.T) {
+	t.Run("runs missing ticks and records their previous outcome", func(t *testing.T) {
 		for _, restart := range []bool{false, true} {
 			synctest.Test(t, func(t *testing.T) {
 				opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir())}
@@ -126,7 +126,7 @@ func TestBackfill(t *testing.T) {
 				time.Sleep(20 * time.Second) // 5m10s
 				notes.Take()
 				backfill(t, s, -2*minute, 10*minute, 30*time.Second, 5)
-				backfill(t, s, -2*minute, 10*minute, 0, 0) // all of it waits already
+				backfill(t, s, -2*minute, 10*minute, 0, 0) // already queued
 				time.Sleep(35 * time.Second)               // 5m45s
 				if restart {
 					apitest.Shutdown(t, s)
@@ -146,7 +146,7 @@ func TestBackfill(t *testing.T) {
 			})
 		}
 	})
-	t.Run("runs do not overlap, and go behind the ticks", func(t *testing.T) {
+	t.Run("runs serially, behind regular ticks", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			var notes apitest.Journal
 			s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
@@ -165,7 +165,7 @@ func TestBackfill(t *testing.T) {
 			}
 		})
 	})
-	t.Run("lets a tick go first that comes at the same moment", func(t *testing.T) {
+	t.Run("yields to a simultaneous tick", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			var notes apitest.Journal
 			s := apitest.Start(t, slowly(&notes))
@@ -188,7 +188,7 @@ func TestBackfill(t *testing.T) {
 			apitest.WantLines(t, "ledger", apitest.Ledger(t, s, "s", 0, 4*time.Hour), "1h0m0s ran", "2h0m0s ran", "3h0m0s ran late 20m0s: the schedule was paused")
 		})
 	})
-	t.Run("is kept by a pause, and ended by a deletion", func(t *testing.T) {
+	t.Run("is suspended by pause and canceled by delete", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			var notes apitest.Journal
 			s := apitest.Start(t, beat(&notes))
@@ -213,7 +213,7 @@ func TestBackfill(t *testing.T) {
 			apitest.WantLines(t, "starts", notes.Take())
 		})
 	})
-	t.Run("is refused where it makes no sense", func(t *testing.T) {
+	t.Run("rejects invalid arguments", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s := apitest.Start(t, scheduler.WithTasks("echo"))
 			apitest.MustSchedule(t, s, "interval", scheduler.Every(minute))
@@ -236,7 +236,7 @@ func TestBackfill(t *testing.T) {
 	})
 }
 
-// What waits for its turn is told of when its schedule changes under it.
+// Queued ticks are recorded as missed.
 func TestSchedule_ChangedWhileTicksWait(t *testing.T) {
 	for name, change := range map[string]func(t *testing.T, s *scheduler.Scheduler){
 		"the trigger was changed": func(t *testing.T, s *scheduler.Scheduler) {

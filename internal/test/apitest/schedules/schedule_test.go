@@ -17,7 +17,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// schedule returns the named schedule.
+// getSchedule returns the named schedule.
 func schedule(t *testing.T, s *scheduler.Scheduler, id string) scheduler.Schedule {
 	t.Helper()
 	for _, sc := range apitest.Collect(t, s.Schedules(t.Context())) {
@@ -29,8 +29,8 @@ func schedule(t *testing.T, s *scheduler.Scheduler, id string) scheduler.Schedul
 	return scheduler.Schedule{}
 }
 
-// beat is a handler of echo that notes the start of each run and for which tick
-// it is, since epoch.
+// recordStarts registers an Echo handler that records each run's start time and, if
+// different, its nominal time, relative to Epoch.
 func beat(notes *apitest.Journal) scheduler.Option {
 	return scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
 		now, tick := time.Since(apitest.Epoch), scheduler.Current(ctx).ScheduledAt().Sub(apitest.Epoch)
@@ -92,7 +92,7 @@ func TestSchedule_Triggers(t *testing.T) {
 	}
 }
 
-func TestSchedule_RunsAreAsTheCallSays(t *testing.T) {
+func TestSchedule_RunsUseCallOptions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithTasks("echo"))
 		call := apitest.Echo.With("x", scheduler.InQueue("q"), scheduler.Priority(scheduler.High), scheduler.Meta("k", "v"),
@@ -146,7 +146,7 @@ func TestSchedule_Overlap(t *testing.T) {
 		{scheduler.OverlapQueue(1), "10s 35s 1m0s", []string{
 			"10s ran", "20s ran late 15s" + waited, "30s" + full, "40s ran late 20s" + waited, "50s" + full,
 		}},
-		{scheduler.OverlapQueue(9), "10s 35s 1m0s", []string{ // 40 s and 50 s still wait
+		{scheduler.OverlapQueue(9), "10s 35s 1m0s", []string{ // 40s and 50s are still queued
 			"10s ran", "20s ran late 15s" + waited, "30s ran late 30s" + waited,
 		}},
 		{scheduler.OverlapReplace, "10s 20s 30s 40s 50s 1m0s", []string{
@@ -168,7 +168,7 @@ func TestSchedule_Overlap(t *testing.T) {
 					s := apitest.Start(t, opts...)
 					apitest.MustSchedule(t, s, "s", scheduler.Cron("*/10 * * * * *"), scheduler.Overlap(c.policy))
 					time.Sleep(34 * time.Second)
-					if restart { // what waits is in the state
+					if restart { // queued ticks are persisted
 						time.Sleep(200 * time.Millisecond)
 						apitest.Shutdown(t, s)
 						s = apitest.Start(t, opts...)
@@ -181,7 +181,7 @@ func TestSchedule_Overlap(t *testing.T) {
 					if c.policy == scheduler.OverlapSkip {
 						ticks := apitest.Collect(t, s.Ticks(t.Context(), "s", apitest.Epoch, apitest.Epoch.Add(time.Minute)))
 						if ticks[1].Run != ticks[0].Run || ticks[2].Run != ticks[0].Run {
-							t.Errorf("a skipped tick names the run that was in its way: %+v", ticks)
+							t.Errorf("ticks = %+v, want skipped ticks to name the blocking run", ticks)
 						}
 					}
 					time.Sleep(3 * time.Minute)
@@ -191,7 +191,7 @@ func TestSchedule_Overlap(t *testing.T) {
 						}
 					}
 					if n := schedule(t, s, "s").Waiting; n > 9 {
-						t.Errorf("%d starts wait", n)
+						t.Errorf("Waiting = %d, want at most 9", n)
 					}
 				})
 			})
@@ -201,7 +201,7 @@ func TestSchedule_Overlap(t *testing.T) {
 
 func TestSchedule_OverlapDecidedAtTheDueTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		// The run before ends a moment before the tick, within the release ahead.
+		// The previous run finishes within the tick's lookahead window.
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, func(context.Context, string) (string, error) {
 			time.Sleep(10*time.Second - time.Millisecond)
 			return "", nil
@@ -249,7 +249,7 @@ func TestSchedule_Versions(t *testing.T) {
 	})
 }
 
-// What becomes of the ticks met in a pause is for the catch-up policy to say.
+// The catch-up policy decides the outcome of ticks during a pause.
 func TestPauseSchedule(t *testing.T) {
 	const paused = " paused: the schedule was paused"
 	for _, c := range []struct {
@@ -299,7 +299,7 @@ func TestPauseSchedule(t *testing.T) {
 					t.Errorf("paused: %+v", sc)
 				}
 				time.Sleep(160 * time.Second)
-				apitest.WantLines(t, "starts before the end", notes.Take(), "1m0s")
+				apitest.WantLines(t, "starts before resume", notes.Take(), "1m0s")
 				apitest.WantLines(t, "ledger of the pause", apitest.Ledger(t, s, "s", 61*time.Second, time.Hour), "2m0s paused: the schedule is paused",
 					"3m0s paused: the schedule is paused", "4m0s paused: the schedule is paused")
 				for range 2 {
@@ -319,13 +319,12 @@ func TestPauseSchedule(t *testing.T) {
 	}
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t)
-		apitest.WantErr(t, "PauseSchedule of none", s.PauseSchedule(t.Context(), "none"), scheduler.ErrNotFound)
-		apitest.WantErr(t, "ResumeSchedule of none", s.ResumeSchedule(t.Context(), "none"), scheduler.ErrNotFound)
+		apitest.WantErr(t, "pause unknown schedule", s.PauseSchedule(t.Context(), "none"), scheduler.ErrNotFound)
+		apitest.WantErr(t, "resume unknown schedule", s.ResumeSchedule(t.Context(), "none"), scheduler.ErrNotFound)
 	})
 }
 
-// wantStarts compares starts that beat has noted; what is made up may start some
-// hundredths of a second later than it could.
+// wantStarts checks recordStarts output, allowing late runs 100ms of slack.
 func wantStarts(t *testing.T, got []string, want ...string) {
 	t.Helper()
 	for i, line := range got {
@@ -350,7 +349,7 @@ func TestPaused(t *testing.T) {
 		}
 		synctest.Wait()
 		apitest.WantLines(t, "starts", notes.Take(), "2m30s for 2m0s")
-		apitest.MustSchedule(t, s, "s", scheduler.Cron("* * * * *"), scheduler.Paused()) // of one that exists
+		apitest.MustSchedule(t, s, "s", scheduler.Cron("* * * * *"), scheduler.Paused()) // ignored for an existing schedule
 		time.Sleep(time.Minute)
 		synctest.Wait()
 		apitest.WantLines(t, "starts", notes.Take(), "3m0s")
@@ -371,7 +370,7 @@ func TestDeleteSchedule(t *testing.T) {
 			t.Fatal(err)
 		}
 		apitest.WantErr(t, "DeleteSchedule again", s.DeleteSchedule(t.Context(), "s"), scheduler.ErrNotFound)
-		apitest.WantLines(t, "ledger of the deleted", apitest.Ledger(t, s, "s", 0, time.Hour), "1m0s ran")
+		apitest.WantLines(t, "ledger after delete", apitest.Ledger(t, s, "s", 0, time.Hour), "1m0s ran")
 		time.Sleep(time.Hour)
 		apitest.WantState(t, s, run, scheduler.Running)
 		if n := len(apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{}))); n != 1 {
@@ -385,13 +384,13 @@ func TestDeleteSchedule(t *testing.T) {
 			t.Fatal(err)
 		}
 		if sc := schedule(t, s, "s"); sc.Version != 2 || len(sc.Live) != 0 {
-			t.Errorf("the new one does not go on after the old: %+v", sc)
+			t.Errorf("recreated schedule = %+v, want version 2 and no live runs", sc)
 		}
-		apitest.WantLines(t, "ledger that goes on", apitest.Ledger(t, s, "s", 0, 24*time.Hour), "1m0s ran")
+		apitest.WantLines(t, "ledger after recreate", apitest.Ledger(t, s, "s", 0, 24*time.Hour), "1m0s ran")
 	})
 }
 
-func TestDeleteSchedule_AndCreateWhileItsRunIsLive(t *testing.T) {
+func TestDeleteSchedule_RecreateWithLiveRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		handle, release := apitest.Blocker()
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Block, handle))
@@ -405,15 +404,15 @@ func TestDeleteSchedule_AndCreateWhileItsRunIsLive(t *testing.T) {
 			}
 		}
 		if n := apitest.Live(t, s); n != 1 {
-			t.Errorf("%d live runs: the second schedule does not know that of the first", n)
+			t.Errorf("live runs = %d, want 1", n)
 		}
 		close(release)
 	})
 }
 
-// The key of the ledger is the schedule's ID and the nominal time: a tick that was
-// released ahead is not decided again for one that is made under the same ID.
-func TestDeleteSchedule_AndCreateWhileTheTickIsReleased(t *testing.T) {
+// The ledger is keyed by schedule ID and nominal time, so a tick released early
+// does not fire again.
+func TestDeleteSchedule_RecreateWithReleasedTick(t *testing.T) {
 	for kind, trigger := range map[string]scheduler.Trigger{
 		"cron": scheduler.Cron("* * * * *"), "another cron": scheduler.Cron("*/2 * * * *"), "every": scheduler.Every(time.Minute),
 	} {
@@ -443,8 +442,8 @@ func TestDeleteSchedule_AndCreateWhileTheTickIsReleased(t *testing.T) {
 	}
 }
 
-// What was decided stays so over a deletion, also if the clock is set back.
-func TestDeleteSchedule_AndCreateAfterTheClockWasSetBack(t *testing.T) {
+// Recorded ticks survive deletion and do not fire again.
+func TestDeleteSchedule_RecreateAfterClockSetBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := apitest.At(apitest.Epoch)
 		var notes apitest.Journal
@@ -477,7 +476,7 @@ func TestCatchUp(t *testing.T) {
 		{"none", scheduler.CatchUp{Policy: scheduler.CatchUpNone}, 200 * time.Second, []string{"5m0s"}, []string{
 			"1m0s ran", "2m0s missed: " + gone, "3m0s missed: " + gone, "4m0s missed: " + gone, "5m0s ran",
 		}},
-		{"none, the last one hardly late", scheduler.CatchUp{Policy: scheduler.CatchUpNone}, 155 * time.Second, []string{"4m5s for 4m0s", "5m0s"}, []string{
+		{"none, last tick within the grace period", scheduler.CatchUp{Policy: scheduler.CatchUpNone}, 155 * time.Second, []string{"4m5s for 4m0s", "5m0s"}, []string{
 			"1m0s ran", "2m0s missed: " + gone, "3m0s missed: " + gone, "4m0s ran late 5s", "5m0s ran",
 		}},
 		{"too old", scheduler.CatchUp{MaxAge: 49 * time.Second}, 200 * time.Second, []string{"5m0s"}, []string{
@@ -510,7 +509,7 @@ func TestCatchUp(t *testing.T) {
 }
 
 func TestTicks(t *testing.T) {
-	t.Run("a span is taken apart within the range that is asked for", func(t *testing.T) {
+	t.Run("expands spans within the requested range", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			dir := t.TempDir()
 			opts := []scheduler.Option{scheduler.WithDataDir(dir), scheduler.WithHandler(apitest.Echo, apitest.Echoes)}
@@ -526,15 +525,15 @@ func TestTicks(t *testing.T) {
 					time.Sleep(time.Minute)
 				}
 				apitest.WantLines(t, "in the middle", apitest.Ledger(t, s, "s", 100*time.Hour, 100*time.Hour+20*time.Minute), "100h0m0s"+gone, "100h10m0s"+gone)
-				apitest.WantLines(t, "off the beat", apitest.Ledger(t, s, "s", 100*time.Hour+1, 100*time.Hour+20*time.Minute+1), "100h10m0s"+gone, "100h20m0s"+gone)
-				apitest.WantLines(t, "nothing there", apitest.Ledger(t, s, "s", 100*time.Hour+1, 100*time.Hour+10*time.Minute))
+				apitest.WantLines(t, "unaligned", apitest.Ledger(t, s, "s", 100*time.Hour+1, 100*time.Hour+20*time.Minute+1), "100h10m0s"+gone, "100h20m0s"+gone)
+				apitest.WantLines(t, "empty", apitest.Ledger(t, s, "s", 100*time.Hour+1, 100*time.Hour+10*time.Minute))
 				if got := len(apitest.Ledger(t, s, "s", 0, 31*24*time.Hour)); got != 30*24*6 {
 					t.Errorf("%d ticks in all, want %d", got, 30*24*6)
 				}
 			}
 		})
 	})
-	t.Run("those of an older version stay readable, and do not spoil the newer ones", func(t *testing.T) {
+	t.Run("spans from multiple versions", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
 			pause := func() {
@@ -597,7 +596,7 @@ func TestSchedule_BadInput(t *testing.T) {
 			"newline in ID":          {"a\nb", hourly, apitest.Echo.With(""), nil, scheduler.ErrInvalid},
 			"zero trigger":           {"s", scheduler.Trigger{}, apitest.Echo.With(""), nil, scheduler.ErrInvalid},
 			"no times":               {"s", scheduler.Times(), apitest.Echo.With(""), nil, scheduler.ErrInvalid},
-			"interval of nothing":    {"s", scheduler.Every(0), apitest.Echo.With(""), nil, scheduler.ErrInvalid},
+			"zero interval":          {"s", scheduler.Every(0), apitest.Echo.With(""), nil, scheduler.ErrInvalid},
 			"negative interval":      {"s", scheduler.Cron("@every -1h"), apitest.Echo.With(""), nil, scheduler.ErrInvalid},
 			"interval not a time":    {"s", scheduler.Cron("@every soon"), apitest.Echo.With(""), nil, scheduler.ErrInvalid},
 			"delay":                  {"s", hourly, apitest.Echo.With("", scheduler.In(time.Hour)), nil, scheduler.ErrInvalid},
@@ -627,7 +626,7 @@ func TestSchedule_BadInput(t *testing.T) {
 			}()
 		}
 		if got := apitest.Collect(t, s.Schedules(t.Context())); len(got) != 0 {
-			t.Errorf("schedules are there: %v", got)
+			t.Errorf("schedules = %v, want none", got)
 		}
 	})
 }
@@ -668,7 +667,7 @@ func TestSchedule_BadCron(t *testing.T) {
 	})
 }
 
-func TestTicks_ZeroTimesAreNoBounds(t *testing.T) {
+func TestTicks_ZeroTimesAreUnbounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
 		apitest.MustSchedule(t, s, "s", scheduler.Every(time.Minute))
@@ -682,8 +681,8 @@ func TestTicks_ZeroTimesAreNoBounds(t *testing.T) {
 	})
 }
 
-// A tick is released a little before it is due. An edit in that moment, and back,
-// does not bring it about again.
+// Ticks are released slightly early. Editing and reverting the schedule in that
+// window must not duplicate the tick.
 func TestSchedule_EditedWhileATickIsReleasedAhead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
@@ -714,8 +713,8 @@ func TestSchedule_EditedWhileATickIsReleasedAhead(t *testing.T) {
 	})
 }
 
-// A schedule whose handlers ignore that they are replaced filled the pool, one slot a tick.
-func TestOverlapReplace_leaves_room_for_others(t *testing.T) {
+// Handlers that ignore cancellation must not consume one more slot per tick.
+func TestOverlapReplace_DoesNotExhaustSlots(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		deaf := scheduler.NewJob[int]("deaf")
 		var began atomic.Int32
@@ -727,11 +726,11 @@ func TestOverlapReplace_leaves_room_for_others(t *testing.T) {
 		time.Sleep(time.Minute)
 		apitest.WantState(t, s, f.ID(), scheduler.Succeeded)
 		if n := began.Load(); n != 2 {
-			t.Errorf("%d handlers ignore their end, want 2", n)
+			t.Errorf("%d handlers started, want 2", n)
 		}
 		time.Sleep(10 * time.Minute)
 		if n := began.Load(); n < 3 {
-			t.Error("the schedule does not go on once they have returned")
+			t.Error("schedule did not resume after its handlers returned")
 		}
 		if err := s.PauseSchedule(t.Context(), "s"); err != nil {
 			t.Fatal(err)

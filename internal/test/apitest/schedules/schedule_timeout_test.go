@@ -14,9 +14,8 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// A run of a schedule may take up to the third tick after its own unless a timeout says
-// otherwise.
-func TestTimeout_OfASchedule(t *testing.T) {
+// By default, a scheduled run times out at the third tick after its own.
+func TestTimeout_DefaultForScheduledRuns(t *testing.T) {
 	never := 24 * 7 * time.Hour
 	for name, c := range map[string]struct {
 		trigger scheduler.Trigger
@@ -31,8 +30,8 @@ func TestTimeout_OfASchedule(t *testing.T) {
 		"after the end of a run":     {scheduler.After(10 * time.Minute), nil, time.Hour},
 		"a Go trigger":               {scheduler.Custom("each", map[string]any{"Every": time.Hour}), nil, 24 * time.Hour},
 		"the last tick":              {scheduler.Times(apitest.Epoch.Add(time.Hour)), nil, never},
-		"a timeout of its own":       {scheduler.Cron("*/5 * * * *"), []scheduler.ScheduleOption{scheduler.Timeout(time.Second)}, time.Second},
-		"none at all":                {scheduler.Cron("*/5 * * * *"), []scheduler.ScheduleOption{scheduler.Timeout(scheduler.NoTimeout)}, never},
+		"explicit timeout":           {scheduler.Cron("*/5 * * * *"), []scheduler.ScheduleOption{scheduler.Timeout(time.Second)}, time.Second},
+		"NoTimeout":                  {scheduler.Cron("*/5 * * * *"), []scheduler.ScheduleOption{scheduler.Timeout(scheduler.NoTimeout)}, never},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -50,34 +49,33 @@ func TestTimeout_OfASchedule(t *testing.T) {
 				}))
 				apitest.MustSchedule(t, s, "s", c.trigger, c.opts...)
 				if left := <-got; left != c.want {
-					t.Errorf("the handler of a tick has %v, want %v", left, c.want)
+					t.Errorf("tick timeout = %v, want %v", left, c.want)
 				}
 				if name == "the last tick" {
 					return
 				}
-				time.Sleep(time.Second) // it has ended
+				time.Sleep(time.Second) // let the run finish
 				id, err := s.RunNow(t.Context(), "s")
 				if err != nil {
 					t.Fatal(err)
 				}
 				left := <-got
 				if left < min(c.want, time.Hour) {
-					t.Errorf("the handler of a start by hand has %v", left)
+					t.Errorf("RunNow timeout = %v, too short", left)
 				}
 				time.Sleep(time.Second)
 				if _, err := s.RunAgain(t.Context(), id); err != nil {
 					t.Fatal(err)
 				}
 				if again := <-got; again != left {
-					t.Errorf("the handler of the same run again has %v, want %v", again, left)
+					t.Errorf("RunAgain timeout = %v, want %v", again, left)
 				}
 			})
 		})
 	}
 }
 
-// A handler that hangs does not silence its schedule for ever, and does not do so silently.
-func TestSchedule_WhoseHandlerHangs(t *testing.T) {
+func TestSchedule_ReportsAndTimesOutHungHandler(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log bytes.Buffer
 		var notes apitest.Journal
@@ -96,7 +94,7 @@ func TestSchedule_WhoseHandlerHangs(t *testing.T) {
 		time.Sleep(21 * time.Minute)
 		const want = `has skipped 4 ticks in a row: run `
 		if h := s.Health(t.Context()); len(h.Reasons) != 1 || !strings.Contains(h.Reasons[0], want) {
-			t.Errorf("Health: %q, want it to say that the schedule %s", h.Reasons, want)
+			t.Errorf("Health: %q, want one containing: %s", h.Reasons, want)
 		}
 		found, err := s.Lint(t.Context())
 		if err != nil || len(found) != 1 || found[0].Rule != scheduler.RuleSilenced || !strings.Contains(found[0].Text, want) {
@@ -111,13 +109,12 @@ func TestSchedule_WhoseHandlerHangs(t *testing.T) {
 		}
 		apitest.Shutdown(t, s)
 		if n := strings.Count(log.String(), "schedule skipped 3 ticks in a row"); n != 1 {
-			t.Errorf("%d lines are about it:\n%s", n, &log)
+			t.Errorf("got %d warnings, want 1:\n%s", n, &log)
 		}
 	})
 }
 
-// A run that hangs is no matter of its schedule once the others run beside it.
-func TestSchedule_that_ticks_again_beside_a_run_that_hangs(t *testing.T) {
+func TestSchedule_HealthRecoversWhenOverlapAllowed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		hang := make(chan struct{})
 		var another atomic.Bool

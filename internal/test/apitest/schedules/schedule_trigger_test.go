@@ -33,20 +33,19 @@ func TestAfter(t *testing.T) {
 		if sc := schedule(t, s, "s"); !sc.Next.Equal(apitest.Epoch.Add(140 * time.Second)) {
 			t.Errorf("next %v", sc.Next)
 		}
-		apitest.Shutdown(t, s) // an outage over the tick
+		apitest.Shutdown(t, s) // outage spanning the tick
 		time.Sleep(10 * time.Minute)
 		s = apitest.Start(t, opts...)
 		time.Sleep(time.Minute + 5*time.Second)
 		apitest.WantLines(t, "starts", notes.Take(), "12m0s", "12m15s", "12m55s")
 		if _, err := s.RunNow(t.Context(), "s"); !errors.Is(err, scheduler.ErrConflict) {
-			t.Errorf("Trigger beside a run: %v", err)
+			t.Errorf("RunNow during a run = %v, want ErrConflict", err)
 		}
 	})
 }
 
-// A start by hand is a run before the next tick too, whether it ends before the time for
-// which that was armed or after it.
-func TestAfter_ARunThatWasStartedByHand(t *testing.T) {
+// This holds whether the run finishes before or after the armed tick.
+func TestAfter_ManualRunResetsDelay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var notes apitest.Journal
 		s := apitest.Start(t, slowly(&notes))
@@ -73,14 +72,14 @@ func TestMaxRuns(t *testing.T) {
 		time.Sleep(5*time.Minute + time.Second)
 		apitest.WantLines(t, "starts", notes.Take(), "1m0s", "2m0s")
 		if sc := schedule(t, s, "s"); !sc.Next.IsZero() {
-			t.Errorf("it goes on at %v", sc.Next)
+			t.Errorf("Next = %v, want zero", sc.Next)
 		}
 		apitest.MustSchedule(t, s, "s", minutely, scheduler.MaxRuns(3))
 		time.Sleep(5 * time.Minute)
 		apitest.WantLines(t, "starts", notes.Take(), "6m0s")
 		apitest.WantLines(t, "ledger", apitest.Ledger(t, s, "s", 0, time.Hour), "1m0s ran", "2m0s ran", "6m0s ran")
 	})
-	synctest.Test(t, func(t *testing.T) { // what is made up counts
+	synctest.Test(t, func(t *testing.T) { // catch-up runs count
 		var notes apitest.Journal
 		s := apitest.Start(t, beat(&notes))
 		apitest.MustSchedule(t, s, "s", scheduler.Cron("* * * * *"), scheduler.MaxRuns(2), scheduler.Paused(),
@@ -109,8 +108,7 @@ func TestSchedule_Between(t *testing.T) {
 	})
 }
 
-// Whatever a trigger or a run may have, a schedule may have too.
-func TestSchedule_ItsOptionsWinOverThoseOfTriggerAndCall(t *testing.T) {
+func TestSchedule_OptionsOverrideTriggerAndCall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
 		at9 := scheduler.Cron("0 9 * * *", scheduler.Zone("Europe/Berlin"))
@@ -136,14 +134,14 @@ func TestSchedule_ItsOptionsWinOverThoseOfTriggerAndCall(t *testing.T) {
 		for name, o := range map[string]scheduler.ScheduleOption{
 			"In": scheduler.In(time.Hour), "At": scheduler.At(apitest.Epoch.Add(time.Hour)), "Unique": scheduler.Unique("k"),
 			"WithID": scheduler.WithID(scheduler.NewRunID()), "a negative timeout": scheduler.Timeout(-1),
-			"a zone of an interval": scheduler.Dialect(cron.Quartz),
+			"dialect on an interval": scheduler.Dialect(cron.Quartz),
 		} {
 			apitest.WantErr(t, name, s.Schedule(t.Context(), "refused", scheduler.Every(time.Hour), apitest.Echo.With(""), o), scheduler.ErrInvalid)
 		}
 	})
 }
 
-// The share of a tick depends on the schedule and the tick alone.
+// Jitter depends only on the schedule and the tick.
 func TestJitter(t *testing.T) {
 	starts := func(t *testing.T, ids ...string) (starts []string) {
 		t.Helper()
@@ -178,11 +176,11 @@ func TestJitter(t *testing.T) {
 	}
 	for _, line := range all {
 		if !seen[line] {
-			t.Errorf("%s differs beside another schedule: %v", line, again)
+			t.Errorf("%s changed after adding a schedule: %v", line, again)
 		}
 	}
 	if len(seen) != 6 {
-		t.Errorf("starts come together: %v", again)
+		t.Errorf("duplicate jitter: %v", again)
 	}
 }
 
@@ -198,15 +196,15 @@ func TestExcept(t *testing.T) {
 			scheduler.BlackoutWindow("0 22 * * *", 4*time.Hour), scheduler.Blackout(apitest.Epoch.Add(12*time.Hour), apitest.Epoch.Add(13*time.Hour)))))
 		time.Sleep(4*24*time.Hour - time.Hour)
 		got := notes.Take()
-		slices.SortStableFunc(got, func(a, b string) int { // those of one time start in any order
+		slices.SortStableFunc(got, func(a, b string) int { // simultaneous runs start in any order
 			return cmp.Or(strings.Compare(a[len(a)-len("02 15"):], b[len(b)-len("02 15"):]), strings.Compare(a, b))
 		})
 		apitest.WantLines(t, "starts", got, "days 01 12", "window 02 12", "window 03 12", "days 04 12", "window 04 12")
 	})
 	for what, c := range map[string]scheduler.Calendar{
-		"zero": {}, "no days": scheduler.Days(), "no day": scheduler.Days("2000-13-01"), "no length": scheduler.BlackoutWindow("0 0 * * *", 0),
-		"no expression": scheduler.BlackoutWindow("x", time.Hour), "no file": scheduler.ICS(nil), "no calendar": scheduler.ICS([]byte("x")),
-		"no time": scheduler.Blackout(apitest.Epoch, apitest.Epoch), "no name": scheduler.NamedCalendar(""),
+		"zero": {}, "no days": scheduler.Days(), "invalid day": scheduler.Days("2000-13-01"), "no length": scheduler.BlackoutWindow("0 0 * * *", 0),
+		"invalid expression": scheduler.BlackoutWindow("x", time.Hour), "no file": scheduler.ICS(nil), "invalid ICS": scheduler.ICS([]byte("x")),
+		"empty blackout": scheduler.Blackout(apitest.Epoch, apitest.Epoch), "no name": scheduler.NamedCalendar(""),
 	} {
 		_, err := scheduler.Cron("@daily", scheduler.Except(c)).Next(apitest.Epoch, 1)
 		apitest.WantErr(t, what, err, scheduler.ErrInvalid)
@@ -223,7 +221,7 @@ func TestSetCalendar(t *testing.T) {
 		opts := []scheduler.Option{scheduler.WithDataDir(dir), beat(&notes)}
 		s := apitest.Start(t, opts...)
 		daily := scheduler.Cron("0 12 * * *", scheduler.Except(scheduler.NamedCalendar("holidays")))
-		apitest.WantErr(t, "a calendar that nobody knows", s.Schedule(t.Context(), "s", daily, apitest.Echo.With("")), scheduler.ErrInvalid)
+		apitest.WantErr(t, "unknown calendar", s.Schedule(t.Context(), "s", daily, apitest.Echo.With("")), scheduler.ErrInvalid)
 		set := func(days ...string) {
 			t.Helper()
 			if err := s.SetCalendar(t.Context(), "holidays", scheduler.Days(days...)); err != nil {
@@ -255,7 +253,7 @@ func TestSetCalendar(t *testing.T) {
 			t.Errorf("version %d", sc.Version)
 		}
 		apitest.WantErr(t, "DeleteCalendar of one in use", s.DeleteCalendar(t.Context(), "holidays"), scheduler.ErrConflict)
-		apitest.WantErr(t, "DeleteCalendar of none", s.DeleteCalendar(t.Context(), "none"), scheduler.ErrNotFound)
+		apitest.WantErr(t, "delete unknown calendar", s.DeleteCalendar(t.Context(), "none"), scheduler.ErrNotFound)
 		apitest.WantErr(t, "a calendar of calendars", s.SetCalendar(t.Context(), "x", scheduler.NamedCalendar("holidays")), scheduler.ErrInvalid)
 		apitest.MustSchedule(t, s, "s", scheduler.Cron("0 12 * * *"))
 		if err := s.DeleteCalendar(t.Context(), "holidays"); err != nil {
@@ -267,9 +265,9 @@ func TestSetCalendar(t *testing.T) {
 	})
 }
 
-// Each clock has its own ticks: what was decided on one of them stays so while the
-// trigger is on the other, though the wall clock is set meanwhile, and two alike are two.
-func TestSchedule_changes_its_clock(t *testing.T) {
+// Wall-clock and elapsed-time ticks have separate ledgers. Both survive trigger
+// changes and clock steps, and may contain the same time.
+func TestSchedule_SwitchesBetweenWallAndElapsedTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var notes apitest.Journal
 		wall := apitest.At(apitest.Epoch)
@@ -297,23 +295,22 @@ func TestSchedule_changes_its_clock(t *testing.T) {
 		apitest.WantLines(t, "ledger", apitest.Ledger(t, s, "s", 0, time.Hour),
 			"1m0s ran", "2m0s ran", "3m0s ran", "3m1s ran", "4m1s ran", "4m1s ran", "5m1s ran", "5m1s ran")
 		if n, err := s.Backfill(t.Context(), "s", apitest.Epoch.Add(2*time.Minute), apitest.Epoch.Add(3*time.Minute), 0); n != 1 || err != nil {
-			t.Errorf("Backfill of 2m1s: %d, %v", n, err) // the elapsed clock had no part in it
+			t.Errorf("Backfill of 2m1s: %d, %v", n, err) // unaffected by the elapsed-time ledger
 		}
 		time.Sleep(time.Second)
 		apitest.MustSchedule(t, s, "s", every)
 		if err := s.DeleteSchedule(t.Context(), "s"); err != nil {
 			t.Fatal(err)
 		}
-		apitest.MustSchedule(t, s, "s", minutely) // goes on with both ledgers
+		apitest.MustSchedule(t, s, "s", minutely) // retains both ledgers
 		if got := len(apitest.Ledger(t, s, "s", 0, 6*time.Minute)); got != 9 {
 			t.Errorf("%d ticks, want 9", got)
 		}
 	})
 }
 
-// The limits of a trigger are times of day, also of an interval, whose ticks are not: a clock
-// that was wrong and is set right must not keep it from beginning, or from ending.
-func TestSchedule_BetweenOfAnIntervalAfterTheClockWasSet(t *testing.T) {
+// Between uses wall-clock time even when the trigger uses elapsed time.
+func TestBetween_IntervalCreatedAfterClockStep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var notes apitest.Journal
 		c := apitest.At(apitest.Epoch)
@@ -341,9 +338,7 @@ func TestSchedule_BetweenOfAnIntervalAfterTheClockWasSet(t *testing.T) {
 	})
 }
 
-// A clock that was wrong when a schedule was made, and is set right, must not have it begin or end
-// at another time of day than it says.
-func TestSchedule_BetweenOfAnIntervalMadeWhileTheClockWasWrong(t *testing.T) {
+func TestBetween_IntervalCreatedBeforeClockStep(t *testing.T) {
 	for name, off := range map[string]time.Duration{"ahead": 24 * time.Hour, "behind": -24 * time.Hour} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -14,8 +14,8 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// slowly is a handler of echo that notes what it is given and for when; the input "slow"
-// takes it ten minutes.
+// recordInputs registers an Echo handler that records its input and nominal time.
+// The input "slow" takes ten minutes.
 func slowly(notes *apitest.Journal) scheduler.Option {
 	return scheduler.WithHandler(apitest.Echo, func(ctx context.Context, in string) (string, error) {
 		notes.Add("%s for %v", in, scheduler.Current(ctx).ScheduledAt().Sub(apitest.Epoch))
@@ -30,9 +30,9 @@ func slowly(notes *apitest.Journal) scheduler.Option {
 	})
 }
 
-// behind has two starts by hand and a backfill of three ticks wait behind the run of a tick
-// of "s", and returns the IDs of the former. The schedule's first version has the input
-// "new" and another trigger.
+// queueStarts queues two manual runs and three backfilled ticks behind a slow run
+// of schedule "s", and returns the manual runs. Version 1 of the schedule has the
+// input "new" and a different trigger.
 func behind(t *testing.T, s *scheduler.Scheduler, hourly scheduler.Trigger) []scheduler.RunID {
 	t.Helper()
 	overlap := scheduler.Overlap(scheduler.OverlapQueue(5))
@@ -60,9 +60,8 @@ func behind(t *testing.T, s *scheduler.Scheduler, hourly scheduler.Trigger) []sc
 	return ids
 }
 
-// What was asked for is not lost when its schedule changes: it runs, for the times for which
-// it was asked, as the schedule is by then.
-func TestSchedule_ChangedWhileWhatWasAskedForWaits(t *testing.T) {
+// Manual runs and backfills keep their nominal times and use the new definition.
+func TestSchedule_EditPreservesQueuedStarts(t *testing.T) {
 	hourly := scheduler.Cron("@hourly")
 	set := func(trigger scheduler.Trigger, opts ...scheduler.ScheduleOption) func(*testing.T, *scheduler.Scheduler, ...scheduler.Option) *scheduler.Scheduler {
 		return func(t *testing.T, s *scheduler.Scheduler, _ ...scheduler.Option) *scheduler.Scheduler {
@@ -81,7 +80,7 @@ func TestSchedule_ChangedWhileWhatWasAskedForWaits(t *testing.T) {
 		"another expression":     {hourly, set(scheduler.Cron("0 7 * * MON"))},
 		"another clock":          {hourly, set(scheduler.Every(1000 * time.Hour))},
 		"fewer runs":             {hourly, set(hourly, scheduler.MaxRuns(1))},
-		"one Go trigger no more": {scheduler.Custom("each", map[string]any{"Every": time.Hour}), set(hourly)},
+		"custom trigger removed": {scheduler.Custom("each", map[string]any{"Every": time.Hour}), set(hourly)},
 		"a rollback": {hourly, func(t *testing.T, s *scheduler.Scheduler, _ ...scheduler.Option) *scheduler.Scheduler {
 			t.Helper()
 			if err := s.RollbackSchedule(t.Context(), "s", 1); err != nil {
@@ -111,7 +110,7 @@ func TestSchedule_ChangedWhileWhatWasAskedForWaits(t *testing.T) {
 
 				var got []string
 				for _, line := range notes.Take() {
-					if !strings.HasPrefix(line, "slow") { // the run that was live goes on after a restart
+					if !strings.HasPrefix(line, "slow") { // the slow run is retried after a restart
 						got = append(got, line)
 					}
 				}
@@ -129,22 +128,21 @@ func TestSchedule_ChangedWhileWhatWasAskedForWaits(t *testing.T) {
 	}
 }
 
-// What a schedule's deletion ends before its turn says so.
-func TestDeleteSchedule_WhileStartsWait(t *testing.T) {
+func TestDeleteSchedule_CancelsQueuedStarts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var notes apitest.Journal
 		s := apitest.Start(t, slowly(&notes))
 		ids := behind(t, s, scheduler.Cron("@hourly"))
 		for _, id := range ids {
 			if r := apitest.Get(t, s, id); r.State != scheduler.Scheduled || !r.Due.IsZero() || r.Created.Sub(apitest.Epoch) < time.Hour {
-				t.Errorf("a run that waits for its turn: %+v", r)
+				t.Errorf("queued run: %+v", r)
 			}
 		}
 		if err := s.Cancel(t.Context(), ids[0]); err != nil {
 			t.Fatal(err)
 		}
 		if n := schedule(t, s, "s").Waiting; n != 2 {
-			t.Errorf("%d starts wait after one was canceled, want a run and a span", n)
+			t.Errorf("Waiting after Cancel = %d, want 2 (a run and a span)", n)
 		}
 		if err := s.DeleteSchedule(t.Context(), "s"); err != nil {
 			t.Fatal(err)
@@ -167,8 +165,7 @@ func TestDeleteSchedule_WhileStartsWait(t *testing.T) {
 	})
 }
 
-// A tick that waits for its turn when its schedule is deleted does no work, and people are told.
-func TestDeleteSchedule_TellsOfTheTickThatWaited(t *testing.T) {
+func TestDeleteSchedule_ReportsQueuedTickAsMissed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var notes, missed apitest.Journal
 		s := apitest.Start(t, slowly(&notes), scheduler.WithOnMissed(func(_ context.Context, schedule string, tick scheduler.Tick) {
@@ -184,8 +181,8 @@ func TestDeleteSchedule_TellsOfTheTickThatWaited(t *testing.T) {
 	})
 }
 
-// A run goes on when its schedule is deleted. The schedule that is made in its place begins where that run has ended.
-func TestDeleteSchedule_WhatItsLastRunDoesIsNotDoneAgain(t *testing.T) {
+// A recreated schedule continues from the run that outlived the deletion.
+func TestDeleteSchedule_RecreateDoesNotRepeatPeriod(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var periods apitest.Journal
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, func(ctx context.Context, in string) (string, error) {
@@ -206,8 +203,8 @@ func TestDeleteSchedule_WhatItsLastRunDoesIsNotDoneAgain(t *testing.T) {
 	})
 }
 
-// A pause and a message leave something in the record of a run, as steps do. It waits for its turn all the same.
-func TestExplain_OfARunThatWaitsForItsTurn(t *testing.T) {
+// Pauses and signals add workflow state to a run, which must not hide the gate.
+func TestExplain_QueuedRunReportsOverlapGate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var notes apitest.Journal
 		s := apitest.Start(t, slowly(&notes))
@@ -245,8 +242,7 @@ func failThrice(t *testing.T, s *scheduler.Scheduler, overlap scheduler.OverlapP
 	return failed
 }
 
-// Retried runs pass the gate of their schedule, as all starts do.
-func TestRetryNow_OfASchedule(t *testing.T) {
+func TestRetryNow_HonorsOverlapPolicy(t *testing.T) {
 	for _, overlap := range []scheduler.OverlapPolicy{scheduler.OverlapSkip, scheduler.OverlapQueue(1), scheduler.OverlapReplace, scheduler.OverlapAllow} {
 		t.Run(overlap.String(), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -270,7 +266,7 @@ func TestRetryNow_OfASchedule(t *testing.T) {
 					t.Fatal(err)
 				}
 				time.Sleep(time.Second)
-				if err := s.PauseSchedule(t.Context(), "s"); err != nil { // which holds back no run that was asked for
+				if err := s.PauseSchedule(t.Context(), "s"); err != nil { // does not block manual retries
 					t.Fatal(err)
 				}
 				for _, id := range failed {
@@ -283,7 +279,7 @@ func TestRetryNow_OfASchedule(t *testing.T) {
 				if overlap == scheduler.OverlapAllow {
 					time.Sleep(time.Second)
 					if n := running.Load(); n != 4 {
-						t.Errorf("%d runs at a time, want all", n)
+						t.Errorf("%d concurrent runs, want 4", n)
 					}
 					return
 				}
@@ -298,12 +294,12 @@ func TestRetryNow_OfASchedule(t *testing.T) {
 					apitest.WantState(t, s, id, scheduler.Succeeded)
 				}
 				if n := beside.Load(); n != 0 {
-					t.Errorf("%d runs started beside another one", n)
+					t.Errorf("%d runs overlapped", n)
 				}
 			})
 		})
 	}
-	t.Run("whose schedule is deleted before its turn", func(t *testing.T) {
+	t.Run("schedule deleted while queued", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			var notes apitest.Journal
 			s := apitest.Start(t, slowly(&notes))
@@ -322,7 +318,7 @@ func TestRetryNow_OfASchedule(t *testing.T) {
 				t.Fatal(err)
 			}
 			time.Sleep(time.Second)
-			apitest.WantState(t, s, ids[0], scheduler.Running) // nothing holds it any more
+			apitest.WantState(t, s, ids[0], scheduler.Running) // no longer blocked
 		})
 	})
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// write writes a file of schedules; each call has another modification time.
+// writeFile writes a file and sets its modification time to the virtual time.
 func write(t *testing.T, path, text string) {
 	t.Helper()
 	if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
@@ -27,7 +27,7 @@ func write(t *testing.T, path, text string) {
 	}
 }
 
-// listed returns the schedules as lines.
+// scheduleLines formats each schedule's ID, version and trigger.
 func listed(t *testing.T, s *scheduler.Scheduler) (lines []string) {
 	t.Helper()
 	for _, sc := range apitest.Collect(t, s.Schedules(t.Context())) {
@@ -80,10 +80,10 @@ func TestWithScheduleFile(t *testing.T) {
 			dailyA + "  - {id: c, cron: '@daily', task: echo, dst: sometimes}\n":                    `schedules.yaml:3:46: policy "sometimes"`,
 		} {
 			change(text)
-			apitest.WantLines(t, "after a fault", listed(t, s), "a v2 at 00:00 every day", b)
+			apitest.WantLines(t, "after an invalid edit", listed(t, s), "a v2 at 00:00 every day", b)
 			fault(want)
 		}
-		change(dailyA) // b is not in it, and stays
+		change(dailyA) // b is omitted but not pruned
 		apitest.WantLines(t, "without prune", listed(t, s), "a v3 at 00:00 every day", b)
 		fault("")
 		apitest.MustSchedule(t, s, "by hand", scheduler.Cron("@yearly"))
@@ -96,13 +96,13 @@ func TestWithScheduleFile(t *testing.T) {
 		apitest.WantLines(t, "the file is gone", listed(t, s), "a v3 at 00:00 every day", "by hand v1 at 00:00 on the 1st of January")
 		fault("no such file")
 		time.Sleep(25 * time.Hour)
-		if got := notes.Take(); len(got) != 1 { // of a: b was deleted within its first hour
+		if got := notes.Take(); len(got) != 1 { // only a ran; b was deleted before its first tick
 			t.Errorf("starts %q", got)
 		}
 	})
 }
 
-func TestWithScheduleFile_prunes_nothing_that_is_in_code(t *testing.T) {
+func TestWithScheduleFile_DoesNotPruneCodeDeclarations(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "schedules.yaml")
 		write(t, path, "prune: true\n"+dailyA)
@@ -113,7 +113,7 @@ func TestWithScheduleFile_prunes_nothing_that_is_in_code(t *testing.T) {
 	})
 }
 
-func TestWithScheduleFile_applies_all_or_nothing(t *testing.T) {
+func TestWithScheduleFile_AppliesAtomically(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "schedules.yaml")
 		write(t, path, dailyA+"  - {id: never, cron: '0 0 30 2 *', task: echo}\n")
@@ -121,10 +121,10 @@ func TestWithScheduleFile_applies_all_or_nothing(t *testing.T) {
 		time.Sleep(3 * time.Second)
 		apitest.WantLines(t, "with one that never fires", listed(t, s))
 		if h := s.Health(t.Context()); !strings.Contains(strings.Join(h.Reasons, ";"), ":3:") {
-			t.Errorf("health: %q, want the line of the fault", h.Reasons)
+			t.Errorf("Health reasons = %q, want the line number", h.Reasons)
 		}
 
-		// What a file names may come to be later.
+		// A missing calendar may be created later.
 		write(t, path, dailyA+"  - {id: work, cron: '@daily', task: echo, except: [{calendar: holidays}]}\n")
 		time.Sleep(3 * time.Second)
 		apitest.WantLines(t, "without its calendar", listed(t, s))
@@ -138,7 +138,7 @@ func TestWithScheduleFile_applies_all_or_nothing(t *testing.T) {
 	})
 }
 
-func TestWithScheduleFile_Folder(t *testing.T) {
+func TestWithScheduleFile_Directory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir, data := t.TempDir(), t.TempDir()
 		write(t, filepath.Join(dir, "a.yaml"), dailyA)
@@ -154,10 +154,10 @@ func TestWithScheduleFile_Folder(t *testing.T) {
 		}
 		time.Sleep(3 * time.Second)
 		want = []string{"a v1 at 00:00 every day", "c v1 1m after the previous run finishes"}
-		apitest.WantLines(t, "a file more and one less", listed(t, s), want...)
+		apitest.WantLines(t, "one file added, one removed", listed(t, s), want...)
 		apitest.Shutdown(t, s)
 
-		// An older release that comes back takes nothing back; another owner takes nothing.
+		// Neither an older generation nor another owner can change the schedules.
 		write(t, filepath.Join(dir, "c.yml"), "prune: true\nschedules: []\n")
 		write(t, filepath.Join(dir, "a.yaml"), "schedules:\n  - {id: a, cron: '@hourly', task: echo}\n")
 		s = apitest.Start(t, append(opts, scheduler.WithApp("mailer", 1), scheduler.WithScheduleFile(dir))...)
@@ -192,13 +192,13 @@ func TestWithScheduleFile_Calendars(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithScheduleFile(path), beat(&notes))
 		time.Sleep(6*time.Minute + time.Second)
 		apitest.WantLines(t, "starts", notes.Take(), "1m0s", "5m0s", "6m0s")
-		write(t, holidays, holiday("08")) // the file of schedules itself is left alone
+		write(t, holidays, holiday("08")) // the schedule file is unchanged
 		time.Sleep(3 * time.Minute)
 		apitest.WantLines(t, "starts", notes.Take(), "7m0s", "9m0s")
 		const forms = ":2:53: want one of days, calendar, window with length, from with to, and ics"
 		for text, want := range map[string]string{
 			"{ics: none.ics}":                   "none.ics: no such file",
-			"{ics: schedules.yaml}":             ":2:53: schedules.yaml: invalid: iCalendar file: it cannot be read", // and no word of it
+			"{ics: schedules.yaml}":             ":2:53: schedules.yaml: invalid: iCalendar file: it cannot be read", // contents are not quoted
 			"{ics: ../secret.ics}":              ":2:53: openat ../secret.ics: path escapes from parent",
 			"{from: 2000-01-03T00:00:00Z}":      ":2:53: time 0001-01-01",
 			"{days: [2000-01-01], calendar: x}": forms,
@@ -232,8 +232,7 @@ func TestWithScheduleFile_Custom(t *testing.T) {
 	})
 }
 
-// A trial that a file asks for is made once: neither a change of the file elsewhere nor a
-// restart starts it again.
+// Neither unrelated edits nor restarts repeat a declared canary.
 func TestWithScheduleFile_Canary(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "schedules.yaml")
@@ -270,7 +269,7 @@ func TestWithScheduleFile_Canary(t *testing.T) {
 		time.Sleep(4 * time.Minute)
 		state("after three runs", 2, 0)
 		change(entry("better", ""))
-		state("what has taken over", 2, 0)
+		state("promoted", 2, 0)
 		change(entry("bad", ""))
 		state("another change", 2, 3)
 		time.Sleep(2 * time.Minute)
@@ -278,7 +277,7 @@ func TestWithScheduleFile_Canary(t *testing.T) {
 		change(entry("bad", hourlyB))
 		apitest.Shutdown(t, s)
 		s = apitest.Start(t, opts...)
-		state("what was reverted", 2, 0)
+		state("reverted", 2, 0)
 		wantReason(t, s, "")
 		change(entry("best", ""))
 		state("a further change", 2, 4)
@@ -291,7 +290,7 @@ func TestWithScheduleFile_Owners(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		write(t, filepath.Join(dir, "a.yaml"), "owner: mail\n"+dailyA)
-		write(t, filepath.Join(dir, "b.yaml"), "schedules:\n"+hourlyB) // goes with the other
+		write(t, filepath.Join(dir, "b.yaml"), "schedules:\n"+hourlyB) // inherits the owner
 		s := apitest.Start(t, scheduler.WithTasks("echo"), scheduler.WithScheduleFile(dir),
 			scheduler.WithSchedule("in code", scheduler.Cron("@yearly"), apitest.Echo.With("")))
 		wantReason(t, s, "")
@@ -302,13 +301,12 @@ func TestWithScheduleFile_Owners(t *testing.T) {
 		write(t, filepath.Join(dir, "c.yaml"), "prune: true\nschedules:\n  - {id: in code, cron: '@daily', task: echo}\n")
 		time.Sleep(3 * time.Second)
 		wantReason(t, s, `c.yaml:3:10: schedule "in code": declared twice: it is in the code too. Leave it out of one of them; its time can be changed in the console`)
-		apitest.WantLines(t, "after faults", listed(t, s), want...)
+		apitest.WantLines(t, "after invalid edits", listed(t, s), want...)
 	})
 }
 
-// A folder whose files are swapped by a link, as a ConfigMap's are, has changed though no
-// size and no time did.
-func TestWithScheduleFile_Links(t *testing.T) {
+// A ConfigMap-style symlink swap is detected despite equal size and mtime.
+func TestWithScheduleFile_Symlinks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		at := time.Now()
@@ -339,8 +337,8 @@ func TestWithScheduleFile_Links(t *testing.T) {
 	})
 }
 
-// A folder that is not mounted looks empty.
-func TestWithScheduleFile_an_empty_folder_deletes_nothing(t *testing.T) {
+// An unmounted volume looks like an empty directory.
+func TestWithScheduleFile_EmptyDirectoryPrunesNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		path := filepath.Join(dir, "a.yaml")
@@ -399,7 +397,7 @@ func TestWithScheduleSource(t *testing.T) {
 		ask.Store(new(func() ([]byte, error) { panic("on fire") }))
 		want(s, "it panics: on fire", a, b)
 
-		// What it declares is not known after a start, and must not be taken for gone.
+		// A source that is unavailable at startup must not be treated as empty.
 		apitest.Shutdown(t, s)
 		says("", errors.New("connection refused"))
 		write(t, file, "prune: true\n"+dailyA)
@@ -412,7 +410,7 @@ func TestWithScheduleSource(t *testing.T) {
 		ask.Store(new(func() ([]byte, error) { <-hang; return []byte("schedules:\n" + hourlyB), nil }))
 		want(s, "it has not returned", a)
 		close(hang)
-		want(s, "", a, "b v2 every hour") // its versions outlive it
+		want(s, "", a, "b v2 every hour") // versions survive deletion
 	})
 
 	f := func(context.Context) ([]byte, error) { return nil, nil }
@@ -424,9 +422,9 @@ func TestWithScheduleSource(t *testing.T) {
 	apitest.WantErr(t, "one name twice", err, scheduler.ErrDuplicate)
 }
 
-// What a source says after its time may be out of date, and must not take back what has changed since.
-func TestWithScheduleSource_an_answer_that_comes_too_late_does_not_count(t *testing.T) {
-	for when, after := range map[string]time.Duration{"between two questions": 22 * time.Second, "while it is waited for": 27 * time.Second} {
+// A response after the timeout may be stale and must not revert newer changes.
+func TestWithScheduleSource_IgnoresLateResponse(t *testing.T) {
+	for when, after := range map[string]time.Duration{"between polls": 22 * time.Second, "during a poll": 27 * time.Second} {
 		t.Run(when, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				now := func() []byte { return []byte("schedules:\n" + hourlyB) }
@@ -447,7 +445,7 @@ func TestWithScheduleSource_an_answer_that_comes_too_late_does_not_count(t *test
 	}
 }
 
-func TestWithScheduleSource_may_use_its_buffer_again(t *testing.T) {
+func TestWithScheduleSource_AllowsBufferReuse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var hour atomic.Int32
 		var buf []byte
@@ -461,8 +459,8 @@ func TestWithScheduleSource_may_use_its_buffer_again(t *testing.T) {
 	})
 }
 
-// A customer may have more schedules in the table than his quota allows. That is no matter of the customers after him, and it ends as soon as there is room.
-func TestWithScheduleSource_a_quota_holds_up_its_own_tenant_alone(t *testing.T) {
+// Schedules over the quota are applied once capacity is available.
+func TestWithScheduleSource_QuotaBlocksOnlyItsTenant(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const first, second = "  - {id: a1, cron: '@daily', task: echo, tenant: acme}\n", "  - {id: a2, cron: '@daily', task: echo, tenant: acme}\n"
 		var text atomic.Pointer[string]

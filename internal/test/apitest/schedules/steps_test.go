@@ -23,7 +23,7 @@ var (
 	tidy    = scheduler.NewJob[any]("sales.tidy")
 )
 
-// sales are the handlers of those tasks. Each notes what it does.
+// salesHandlers returns handlers that record their calls. The broken one fails.
 func sales(notes *apitest.Journal, broken string) []scheduler.Option {
 	do := func(ctx context.Context, task string, in any) error {
 		notes.Add("%s %v", task, in)
@@ -68,7 +68,7 @@ func lastRun(t *testing.T, s *scheduler.Scheduler, id string) (run scheduler.Run
 	return runs[0], steps
 }
 
-func TestSteps_of_a_file_run(t *testing.T) {
+func TestSteps_RunFromScheduleFile(t *testing.T) {
 	for _, tt := range []struct {
 		broken, log string
 		state       scheduler.RunState
@@ -100,8 +100,7 @@ func TestSteps_of_a_file_run(t *testing.T) {
 	}
 }
 
-// A run has the steps that its schedule had when it began, also after the file has changed and the process has died.
-func TestSteps_of_a_live_run_stay(t *testing.T) {
+func TestSteps_LiveRunSurvivesEditAndCrash(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "schedules.yaml")
 		write(t, path, nightly)
@@ -135,7 +134,7 @@ func TestSteps_of_a_live_run_stay(t *testing.T) {
 		}
 		time.Sleep(time.Minute)
 		if run, steps := lastRun(t, s, "nightly"); run.State != scheduler.Succeeded || len(steps) != 6 {
-			t.Errorf("the run that lived is %v, with %d steps", run.State, len(steps))
+			t.Errorf("the existing run is %v, with %d steps", run.State, len(steps))
 		}
 		time.Sleep(24 * time.Hour)
 		if run, steps := lastRun(t, s, "nightly"); run.State != scheduler.Succeeded || len(steps) != 1 {
@@ -144,7 +143,7 @@ func TestSteps_of_a_live_run_stay(t *testing.T) {
 	})
 }
 
-func TestSteps_Faults(t *testing.T) {
+func TestSteps_Errors(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "schedules.yaml")
 		const begin = "schedules:\n  - id: a\n    cron: '@daily'\n    steps:\n"
@@ -177,7 +176,7 @@ func TestSteps_Faults(t *testing.T) {
 	})
 }
 
-// A schedule with steps can be read, made again, and changed by field as any other one.
+// A schedule with steps can be exported, recreated and patched.
 func TestSteps_Definition(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var notes apitest.Journal
@@ -192,15 +191,15 @@ func TestSteps_Definition(t *testing.T) {
 			}
 		}
 		if strings.Contains(string(first), "schedule.steps") {
-			t.Errorf("the definition has the task of the steps: %s", first)
+			t.Errorf("definition exposes the internal steps task: %s", first)
 		}
 		define(t, s, "a", string(first))
 		if v := find(t, s, "a").Version; v != 1 {
-			t.Errorf("the same definition has made version %d", v)
+			t.Errorf("identical definition created version %d", v)
 		}
 		define(t, s, "b", strings.Replace(string(first), `"id":"a"`, `"id":"b"`, 1))
 		if diff := cmp.Diff(strings.Replace(string(first), `"id":"a"`, `"id":"b"`, 1), string(find(t, s, "b").Definition())); diff != "" {
-			t.Errorf("made again (-first +second):\n%s", diff)
+			t.Errorf("recreated (-first +second):\n%s", diff)
 		}
 
 		define(t, s, "a", `{"overlap": "allow", "queue": "other"}`)

@@ -18,7 +18,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
-// each ticks at the multiples of its parameter.
+// newPeriodicTrigger creates a trigger that fires at multiples of Every.
 func each(params json.RawMessage) (cron.Schedule, error) {
 	var p struct{ Every time.Duration }
 	if err := json.Unmarshal(params, &p); err != nil || p.Every <= 0 {
@@ -50,7 +50,7 @@ func TestCustom(t *testing.T) {
 		}
 		apitest.Shutdown(t, s)
 
-		// A build without it: the schedule stands still and says so, others go on.
+		// Without the trigger, the schedule is blocked and others keep running.
 		s = apitest.Start(t, opts...)
 		apitest.MustSchedule(t, s, "other", scheduler.Cron("* * * * *"))
 		time.Sleep(400*time.Second - time.Since(apitest.Epoch))
@@ -64,14 +64,14 @@ func TestCustom(t *testing.T) {
 		apitest.Start(t, with...)
 		time.Sleep(time.Second)
 		if got := notes.Take(); len(got) != 2 {
-			t.Errorf("starts: %v, want the ticks of 4m30s and 6m0s to be made up", got)
+			t.Errorf("starts = %v, want catch-up runs for 4m30s and 6m0s", got)
 		}
 	})
 }
 
-// moody ticks each minute, in the way that its mood says.
+// fakeTrigger fires every minute. Its hook can make it slow, hang or panic.
 type moody struct {
-	mood  atomic.Pointer[func()] // called before each answer; nil: nothing
+	mood  atomic.Pointer[func()] // called by Next if set
 	stuck atomic.Int64           // calls that have not returned
 }
 
@@ -90,8 +90,8 @@ func (m *moody) Next(after time.Time) time.Time {
 	return after.Truncate(time.Minute).Add(time.Minute)
 }
 
-// wantReason fails the test unless one of the reasons of the node's health has the text;
-// "" is for none at all.
+// wantReason checks that a Health reason contains text, or that there are none if
+// text is empty.
 func wantReason(t *testing.T, s *scheduler.Scheduler, text string) {
 	t.Helper()
 	h := s.Health(t.Context())
@@ -100,7 +100,7 @@ func wantReason(t *testing.T, s *scheduler.Scheduler, text string) {
 	}
 }
 
-// wantExplained fails the test unless the explanation of a tick has the text.
+// wantExplained checks that a tick's explanation contains text.
 func wantExplained(t *testing.T, s *scheduler.Scheduler, id string, at time.Duration, text string) {
 	t.Helper()
 	e, err := s.ExplainTick(t.Context(), id, apitest.Epoch.Add(at))
@@ -109,7 +109,7 @@ func wantExplained(t *testing.T, s *scheduler.Scheduler, id string, at time.Dura
 	}
 }
 
-func TestCustom_a_panic_holds_up_its_own_schedule_alone(t *testing.T) {
+func TestCustom_PanicBlocksOnlyItsSchedule(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var notes apitest.Journal
 		var m moody
@@ -119,14 +119,14 @@ func TestCustom_a_panic_holds_up_its_own_schedule_alone(t *testing.T) {
 		apitest.MustSchedule(t, s, "other", scheduler.Cron("*/4 * * * *"))
 		err := s.Schedule(t.Context(), "x", scheduler.Custom("at once", nil), apitest.Echo.With(""))
 		if p, ok := errors.AsType[*scheduler.PanicError](err); !ok || p.Value != "no" || !bytes.Contains(p.Stack, []byte("triggers_test.go")) {
-			t.Errorf("a trigger that panics when it is made: got %v", err)
+			t.Errorf("panicking constructor: got %v", err)
 		}
 		time.Sleep(90 * time.Second)
 		m.set(func() { panic("on fire") })
 		time.Sleep(40 * time.Second)
 		wantExplained(t, s, "s", 3*time.Minute, `tick is due in 50s, but trigger "moody" has not responded for `)
 		time.Sleep(2*time.Minute + 21*time.Second)
-		apitest.WantLines(t, "starts", notes.Take(), "1m0s", "2m0s", "4m0s") // what follows 2m was known
+		apitest.WantLines(t, "starts", notes.Take(), "1m0s", "2m0s", "4m0s") // the 2m tick was already evaluated
 		const told = `trigger "moody" has not responded for `
 		wantReason(t, s, `schedule "s" is blocked: `+told)
 		wantReason(t, s, "it panics: on fire")
@@ -142,7 +142,7 @@ func TestCustom_a_panic_holds_up_its_own_schedule_alone(t *testing.T) {
 	})
 }
 
-func TestCustom_one_that_hangs_holds_up_its_own_schedule_alone(t *testing.T) {
+func TestCustom_HangBlocksOnlyItsSchedule(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var notes apitest.Journal
 		var m moody
@@ -161,7 +161,7 @@ func TestCustom_one_that_hangs_holds_up_its_own_schedule_alone(t *testing.T) {
 		if len(loads) != 30 {
 			t.Errorf("Forecast: %d minutes, want the thirty of the other schedule", len(loads))
 		}
-		for range 10 { // queries do not pile up what hangs
+		for range 10 { // hung calls must not accumulate
 			err := s.Schedule(t.Context(), "s", scheduler.Custom("moody", 1), apitest.Echo.With(""))
 			if !errors.Is(err, scheduler.ErrTriggerUnavailable) || errors.Is(err, scheduler.ErrInvalid) {
 				t.Errorf("Schedule: %v", err)
@@ -179,9 +179,9 @@ func TestCustom_one_that_hangs_holds_up_its_own_schedule_alone(t *testing.T) {
 		wantReason(t, s, "")
 		time.Sleep(2 * time.Minute)
 		if got := notes.Take(); len(got) < 3 {
-			t.Errorf("starts after it has come back: %v", got)
+			t.Errorf("starts after recovery: %v", got)
 		}
-		release = make(chan struct{}) // it hangs over the shutdown
+		release = make(chan struct{}) // hang during shutdown
 		m.set(func() { <-release })
 		time.Sleep(5 * time.Minute)
 		apitest.Shutdown(t, s)
@@ -189,9 +189,8 @@ func TestCustom_one_that_hangs_holds_up_its_own_schedule_alone(t *testing.T) {
 	})
 }
 
-// One that needs longer than the patience for a question, and less than an interval,
-// makes no tick late.
-func TestCustom_a_slow_one_is_asked_in_time(t *testing.T) {
+// The trigger takes longer than the call timeout but less than its interval.
+func TestCustom_SlowTriggerDoesNotDelayTicks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var notes apitest.Journal
 		var m moody
@@ -201,7 +200,7 @@ func TestCustom_a_slow_one_is_asked_in_time(t *testing.T) {
 		m.set(func() { time.Sleep(12 * time.Second) })
 		time.Sleep(4*time.Minute + time.Second)
 		apitest.WantLines(t, "starts", notes.Take(), "1m0s", "2m0s", "3m0s", "4m0s")
-		apitest.Shutdown(t, s) // an outage: it takes a few calls to find out what was missed
+		apitest.Shutdown(t, s) // catching up takes several calls
 		time.Sleep(3 * time.Minute)
 		s = apitest.Start(t, opts...)
 		time.Sleep(5 * time.Minute)
@@ -218,16 +217,15 @@ func TestCustom_a_slow_one_is_asked_in_time(t *testing.T) {
 	})
 }
 
-// What is asked of an older definition is no answer for the newer one; a pause has its
-// say over ticks that were asked for before it.
-func TestCustom_changed_while_it_is_asked(t *testing.T) {
+// An in-flight result must not override a pause or a newer definition.
+func TestCustom_ChangedDuringEvaluation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var notes apitest.Journal
 		var m moody
 		s := apitest.Start(t, beat(&notes), m.trigger("moody"), scheduler.WithTrigger("each", each))
 		apitest.MustSchedule(t, s, "s", scheduler.Custom("moody", nil), scheduler.CatchUp{Policy: scheduler.CatchUpNone})
 		m.set(func() { time.Sleep(4 * time.Second) })
-		time.Sleep(61 * time.Second) // 2m is armed, and asked about
+		time.Sleep(61 * time.Second) // 2m is armed and being evaluated
 		if err := s.PauseSchedule(t.Context(), "s"); err != nil {
 			t.Fatal(err)
 		}
@@ -243,14 +241,14 @@ func TestCustom_changed_while_it_is_asked(t *testing.T) {
 		const why = " paused: the schedule was paused"
 		apitest.WantLines(t, "ledger", apitest.Ledger(t, s, "s", 0, 7*time.Minute), "1m0s ran", "2m0s"+why, "3m0s"+why, "4m0s"+why, "5m0s"+why, "6m0s"+why)
 		m.set(func() { time.Sleep(4 * time.Second) })
-		time.Sleep(time.Until(apitest.Epoch.Add(8*time.Minute + 2*time.Second))) // 9m is armed, and asked about
+		time.Sleep(time.Until(apitest.Epoch.Add(8*time.Minute + 2*time.Second))) // 9m is armed and being evaluated
 		apitest.MustSchedule(t, s, "s", scheduler.Custom("each", map[string]any{"Every": 90 * time.Second}))
 		time.Sleep(5 * time.Minute)
 		apitest.WantLines(t, "starts", notes.Take(), "8m0s", "9m0s", "10m30s", "12m0s")
 	})
 }
 
-func TestCustom_is_asked_of_a_node_that_has_it(t *testing.T) {
+func TestCustom_EvaluatedOnNodeThatRegistersIt(t *testing.T) {
 	thorough.Only(t)
 	synctest.Test(t, func(t *testing.T) {
 		var notes apitest.Journal
@@ -275,13 +273,13 @@ func TestCustom_is_asked_of_a_node_that_has_it(t *testing.T) {
 		apitest.WantLines(t, "starts", notes.Take(), "2m0s", "3m0s", "4m0s")
 		wantReason(t, first, "")
 
-		// It goes away, and comes back.
+		// Stop and restart that follower.
 		c.Stop(has)
 		wait(7*time.Minute + time.Second)
 		apitest.WantLines(t, "starts", notes.Take(), "5m0s")
 		wantReason(t, first, "no node that can be asked has it")
-		apitest.WantErr(t, "a trigger that no node has that is there", first.Schedule(t.Context(), "x", minutely, apitest.Echo.With("")), scheduler.ErrTriggerUnavailable)
-		apitest.MustSchedule(t, first, "s", minutely) // as it is
+		apitest.WantErr(t, "trigger only on a stopped node", first.Schedule(t.Context(), "x", minutely, apitest.Echo.With("")), scheduler.ErrTriggerUnavailable)
+		apitest.MustSchedule(t, first, "s", minutely) // unchanged
 		apitest.MustSchedule(t, first, "s", minutely, scheduler.Overlap(scheduler.OverlapAllow))
 		for id, s := range c.Nodes {
 			if e, err := s.ExplainTick(t.Context(), "s", apitest.Epoch.Add(6*time.Minute)); err != nil || e.Outcome != scheduler.TickBlocked ||
@@ -290,13 +288,13 @@ func TestCustom_is_asked_of_a_node_that_has_it(t *testing.T) {
 			}
 		}
 		with()
-		time.Sleep(5 * time.Second) // long before the pause of a question is over
+		time.Sleep(5 * time.Second) // well within the retry backoff
 		if got := notes.Take(); len(got) != 1 {
 			t.Errorf("starts: %v, want the last that was missed", got)
 		}
 		wantReason(t, first, "")
 
-		// Another leads, that lacks it too or has it.
+		// Fail over to a leader that may or may not have the trigger.
 		c.Stop(lead)
 		time.Sleep(5 * time.Second)
 		wait(at().Truncate(time.Minute) + 3*time.Minute + time.Second)
@@ -316,8 +314,7 @@ func TestCustom_is_asked_of_a_node_that_has_it(t *testing.T) {
 	})
 }
 
-// A calendar that a follower has just set is found by what it asks next.
-func TestCustom_finds_the_calendar_that_was_just_set(t *testing.T) {
+func TestCustom_FollowerSeesItsCalendarWrite(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var notes apitest.Journal
 		c := apitest.StartSeveral(t, func(string) []scheduler.Option {
@@ -337,8 +334,8 @@ func TestCustom_finds_the_calendar_that_was_just_set(t *testing.T) {
 	})
 }
 
-// A trigger that cannot be asked keeps its own schedule out of force, not the scheduler
-// from starting. One that was in force before is not asked.
+// An unavailable trigger leaves its schedule inactive but does not fail Start.
+// Start does not reevaluate active schedules.
 func TestWithSchedule_Custom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var notes apitest.Journal
@@ -372,17 +369,17 @@ func TestWithSchedule_Custom(t *testing.T) {
 		began := time.Now()
 		s = apitest.Start(t, opts...)
 		if took := time.Since(began); took > time.Second {
-			t.Errorf("a start with schedules that are in force took %v", took)
+			t.Errorf("Start with active schedules took %v", took)
 		}
 		m.set(nil)
 		close(release)
 
 		bad := apitest.NewScheduler(t, scheduler.WithTrigger("each", each), scheduler.WithSchedule("bad", scheduler.Custom("each", 1), apitest.Echo.With("")))
-		apitest.WantErr(t, "a parameter that the trigger does not take", bad.Start(t.Context()), scheduler.ErrInvalid)
+		apitest.WantErr(t, "invalid trigger parameter", bad.Start(t.Context()), scheduler.ErrInvalid)
 	})
 }
 
-func TestWithScheduleFile_a_trigger_holds_up_its_own_schedule_alone(t *testing.T) {
+func TestWithScheduleFile_TriggerBlocksOnlyItsSchedule(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "schedules.yaml")
 		custom := func(id, trigger string) string {
@@ -416,7 +413,7 @@ func TestWithScheduleFile_a_trigger_holds_up_its_own_schedule_alone(t *testing.T
 		time.Sleep(10 * time.Second)
 		apitest.WantLines(t, "schedules", ids(), "b v1", "hangs v1", "panics v1", "well v1")
 
-		// What is in force is not asked again when something else changes.
+		// Unrelated edits do not reevaluate active schedules.
 		release = make(chan struct{})
 		m.set(func() { <-release })
 		write(t, path, head+custom("hangs", "moody")+custom("new", "each"))
@@ -426,7 +423,7 @@ func TestWithScheduleFile_a_trigger_holds_up_its_own_schedule_alone(t *testing.T
 		m.set(nil)
 		close(release)
 
-		// What a trigger does not take is a fault of the files.
+		// Invalid trigger parameters reject the whole file.
 		write(t, path, head+"  - {id: bad, custom: {name: each, params: 1}, task: echo}\n")
 		time.Sleep(3 * time.Second)
 		apitest.WantLines(t, "schedules", ids(), "b v1", "hangs v1", "new v1")

@@ -57,8 +57,8 @@ func TestScheduleVersions(t *testing.T) {
 		if got := versions(t, s, "s"); len(got) != 4 || !strings.HasPrefix(got[3], "4 at 1m3s by eve: back to version 1; expression: @hourly → @daily; input: \"b\" → \"a\"") {
 			t.Errorf("got %q", got)
 		}
-		apitest.WantErr(t, "a version that never was", s.RollbackSchedule(t.Context(), "s", 9), scheduler.ErrNotFound)
-		apitest.WantErr(t, "a schedule that never was", s.RollbackSchedule(t.Context(), "none", 1), scheduler.ErrNotFound)
+		apitest.WantErr(t, "unknown version", s.RollbackSchedule(t.Context(), "s", 9), scheduler.ErrNotFound)
+		apitest.WantErr(t, "unknown schedule", s.RollbackSchedule(t.Context(), "none", 1), scheduler.ErrNotFound)
 		for i := range 60 {
 			set(t.Context(), "@daily", fmt.Sprint(i))
 		}
@@ -75,9 +75,9 @@ func TestCanary(t *testing.T) {
 	for name, c := range map[string]struct {
 		trial   scheduler.Canary
 		handler func(in string) error // of "new"
-		version int                   // in force at the end
+		version int                   // final active version
 		trialed int                   // runs of the new version
-		about   int                   // or about so many
+		about   int                   // approximate count, if not exact
 		note    string
 	}{
 		"a fifth of the ticks": {trial: scheduler.Canary{Share: 0.2}, version: 1, about: ticks / 5},
@@ -109,7 +109,7 @@ func TestCanary(t *testing.T) {
 					t.Fatal(err)
 				}
 				if sc := schedule(t, s, "s"); sc.Version != 1 || sc.Trial != 2 {
-					t.Errorf("on trial: %+v", sc)
+					t.Errorf("during the canary: %+v", sc)
 				}
 				time.Sleep(ticks*time.Minute + 10*time.Second)
 				sc := schedule(t, s, "s")
@@ -120,7 +120,7 @@ func TestCanary(t *testing.T) {
 				}
 				v := apitest.Collect(t, s.ScheduleVersions(t.Context(), "s"))
 				if len(v) != 2 || v[1].Trial != c.note || (sc.Trial == 0) != (c.note != "") {
-					t.Errorf("versions %+v, on trial %d", v, sc.Trial)
+					t.Errorf("versions %+v, canary %d", v, sc.Trial)
 				}
 			})
 		})
@@ -133,8 +133,8 @@ func TestCanary(t *testing.T) {
 		}
 		apitest.WantErr(t, "another trigger", change("@hourly", "x", 0.5), scheduler.ErrInvalid)
 		apitest.WantErr(t, "no share", change("@daily", "x", 0), scheduler.ErrInvalid)
-		apitest.WantErr(t, "more than all", change("@daily", "x", 1.1), scheduler.ErrInvalid)
-		apitest.WantErr(t, "no trial", s.PromoteSchedule(t.Context(), "s"), scheduler.ErrConflict)
+		apitest.WantErr(t, "share above 1", change("@daily", "x", 1.1), scheduler.ErrInvalid)
+		apitest.WantErr(t, "no canary", s.PromoteSchedule(t.Context(), "s"), scheduler.ErrConflict)
 		for i, end := range []func(context.Context, string) error{s.RevertSchedule, s.PromoteSchedule} {
 			if err := change("@daily", fmt.Sprint("x", i), 0.5); err != nil {
 				t.Fatal(err)
@@ -147,7 +147,7 @@ func TestCanary(t *testing.T) {
 			t.Errorf("%+v", sc)
 		}
 
-		// A rollback to what is in force ends a trial as any other does.
+		// Rolling back to the active version also ends a canary.
 		if err := change("@daily", "y", 0.5); err != nil {
 			t.Fatal(err)
 		}
@@ -155,7 +155,7 @@ func TestCanary(t *testing.T) {
 			t.Fatal(err)
 		}
 		if sc := schedule(t, s, "s"); sc.Trial != 0 || sc.Version != 3 {
-			t.Errorf("rolled back to the version in force: %+v", sc)
+			t.Errorf("rolled back to the active version: %+v", sc)
 		}
 		if got := versions(t, s, "s"); !strings.Contains(got[3], "(reverted by eve)") {
 			t.Errorf("got %q", got)

@@ -30,7 +30,7 @@ func TestWithCron(t *testing.T) {
 	})
 }
 
-func TestWithCron_refuses_what_its_parts_do(t *testing.T) {
+func TestWithCron_RejectsInvalidArguments(t *testing.T) {
 	work := func(context.Context) error { return nil }
 	for what, c := range map[string]struct {
 		opts []scheduler.Option
@@ -47,8 +47,8 @@ func TestWithCron_refuses_what_its_parts_do(t *testing.T) {
 	}
 }
 
-// The zone of the scheduler is that of every cron expression that names none, wherever it
-// comes from and in whichever order the options are.
+// WithZone is the default for all cron expressions, regardless of their source or
+// of option order.
 func TestWithZone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "schedules.yaml")
@@ -74,9 +74,7 @@ func TestWithZone(t *testing.T) {
 	})
 }
 
-// What is stored is in force whoever reads it: a trigger that is given back as it was read
-// stays in the zone that it had.
-func TestWithZone_leaves_what_is_stored(t *testing.T) {
+func TestWithZone_PreservesStoredTriggerZone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		was := apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithTasks("echo"))
@@ -86,13 +84,13 @@ func TestWithZone_leaves_what_is_stored(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithTasks("echo"), scheduler.WithZone("Asia/Shanghai"))
 		sc := apitest.Collect(t, s.Schedules(t.Context()))[0]
 		apitest.MustSchedule(t, s, "old", sc.Trigger)
-		apitest.WantLines(t, "given back", listed(t, s), "old v1 at 09:00 every day")
+		apitest.WantLines(t, "stored trigger reapplied", listed(t, s), "old v1 at 09:00 every day")
 		apitest.MustSchedule(t, s, "old", scheduler.Cron("0 9 * * *"))
 		apitest.WantLines(t, "set again", listed(t, s), "old v2 at 09:00 every day (Asia/Shanghai)")
 	})
 }
 
-func TestWithZone_unknown(t *testing.T) {
+func TestWithZone_RejectsUnknownZone(t *testing.T) {
 	for _, zone := range []string{"Atlantis/Town", "Local"} {
 		_, err := scheduler.New(scheduler.WithZone(zone))
 		if !errors.Is(err, scheduler.ErrInvalid) || !strings.Contains(err.Error(), zone) {
@@ -101,9 +99,8 @@ func TestWithZone_unknown(t *testing.T) {
 	}
 }
 
-// Declarations are linted in the zone of the scheduler, or of a zone declared with them, and
-// with the handlers that come with them.
-func TestLint_of_WithCron_and_WithZone(t *testing.T) {
+// Lint uses the zone and handlers passed to it, or else the scheduler's zone.
+func TestLint_WithCronAndWithZone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		path := filepath.Join(dir, "schedules.yaml")
