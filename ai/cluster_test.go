@@ -21,7 +21,7 @@ func nodeOptions(string) []scheduler.Option { return new(testApp).options() }
 // advisors briefly act as leader.
 func TestApprove_AppliesAtMostOnceDuringPartition(t *testing.T) {
 	for round := range thorough.Rounds(t, 2, 20) {
-		apitest.InBubble(t, nodeOptions, func(w *apitest.World) {
+		apitest.RunSimCluster(t, nodeOptions, func(w *apitest.SimCluster) {
 			t := w.T
 			time.Sleep(3 * time.Second) // let the cluster connect
 			leader := w.Leader()
@@ -41,12 +41,12 @@ func TestApprove_AppliesAtMostOnceDuringPartition(t *testing.T) {
 			approved := make(chan error)
 			for id, a := range advisors {
 				go func() {
-					_, err := a.Approve(w.Soon(20*time.Second), p.ID, p.Digest, "bob of "+id)
+					_, err := a.Approve(w.Timeout(20*time.Second), p.ID, p.Digest, "bob of "+id)
 					approved <- err
 				}()
 			}
 			time.Sleep(time.Duration(2*round+1) * time.Millisecond)
-			w.CutOff(leader)
+			w.Isolate(leader)
 			done := 0
 			for range advisors {
 				if err := <-approved; err == nil {
@@ -93,7 +93,7 @@ func (h approvalHook) Handle(_ context.Context, r slog.Record) error {
 
 // The monitor treats a just-stored approval as interrupted and races to apply it.
 func TestApprove_RacesWithMonitor(t *testing.T) {
-	apitest.InBubble(t, nodeOptions, func(w *apitest.World) {
+	apitest.RunSimCluster(t, nodeOptions, func(w *apitest.SimCluster) {
 		t := w.T
 		time.Sleep(3 * time.Second)
 		s := w.Nodes[w.Leader()]
@@ -127,7 +127,7 @@ func TestFindings_ArePartialIfRuleFails(t *testing.T) {
 	odd := func(string) []scheduler.Option {
 		return append(new(testApp).options(), scheduler.WithSchedule("odd", scheduler.Cron("* 9 * * *"), Pay.With(1)))
 	}
-	apitest.InBubble(t, odd, func(w *apitest.World) {
+	apitest.RunSimCluster(t, odd, func(w *apitest.SimCluster) {
 		t := w.T
 		time.Sleep(3 * time.Second)
 		id := w.Followers()[0]
@@ -135,7 +135,7 @@ func TestFindings_ArePartialIfRuleFails(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		w.CutOff(id)
+		w.Isolate(id)
 		defer w.Net.Heal()
 
 		for _, tool := range []string{"overview", "findings"} {
@@ -155,12 +155,12 @@ func TestFindings_ArePartialIfRuleFails(t *testing.T) {
 
 // The token refund cannot commit and must time out.
 func TestAsk_ReturnsWithoutQuorum(t *testing.T) {
-	apitest.InBubble(t, nodeOptions, func(w *apitest.World) {
+	apitest.RunSimCluster(t, nodeOptions, func(w *apitest.SimCluster) {
 		t := w.T
 		time.Sleep(3 * time.Second)
 		id := w.Leader()
 		model := ai.ModelFunc(func(context.Context, ai.Request) (ai.Reply, error) {
-			w.CutOff(id)
+			w.Isolate(id)
 			return ai.Reply{Text: "No problems found."}, nil
 		})
 		a, err := ai.New(w.Nodes[id], ai.Config{Model: model, Logger: slog.New(slog.DiscardHandler)})

@@ -307,7 +307,7 @@ func TestRelay_KeepsRetryingNewerFormat(t *testing.T) {
 
 func TestRelay_SurvivesLeaderFailure(t *testing.T) {
 	opts := func(string) []scheduler.Option { return []scheduler.Option{scheduler.WithHandler(ship, doShip)} }
-	apitest.InBubble(t, opts, func(w *apitest.World) {
+	apitest.RunSimCluster(t, opts, func(w *apitest.SimCluster) {
 		t, p := w.T, newSQLiteFixture(w.T)
 		stop := make(map[string]func())
 		for id, s := range w.Nodes {

@@ -14,7 +14,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
-var chaosTask = scheduler.NewTask[time.Duration, int]("chaos", apitest.Exact(0, 100))
+var chaosTask = scheduler.NewTask[time.Duration, int]("chaos", apitest.ExactBackoff(0, 100))
 
 // A chaosRun injects random faults into a cluster and records handler activity.
 type chaosRun struct {
@@ -48,7 +48,7 @@ func (w *chaosRun) run(t *testing.T) {
 	for _, name := range names {
 		w.startChaosWorker(t, name)
 	}
-	client := w.client(w.Ids...)
+	client := w.client(w.IDs...)
 	var runs []scheduler.Future[int]
 	for range 60 {
 		var opts []scheduler.RunOption
@@ -60,7 +60,7 @@ func (w *chaosRun) run(t *testing.T) {
 		name := names[w.rng.IntN(len(names))]
 		switch w.rng.IntN(12) {
 		case 0, 1, 2, 3: // partition the worker, sometimes in one direction only
-			for _, node := range w.Ids {
+			for _, node := range w.IDs {
 				w.partition(name, node, true)
 				if w.rng.IntN(3) == 0 {
 					w.net.SetCut(name, node+"-rpc", false)
@@ -72,7 +72,7 @@ func (w *chaosRun) run(t *testing.T) {
 		case 5: // replace the worker without stopping it
 			w.startChaosWorker(t, name)
 		case 6:
-			w.CutOff(w.Leader())
+			w.Isolate(w.Leader())
 		case 7, 8, 9:
 			w.net.Heal()
 		}
@@ -81,7 +81,7 @@ func (w *chaosRun) run(t *testing.T) {
 
 	w.net.Heal()
 	for _, f := range runs {
-		run, err := client.Await(w.Soon(time.Hour), f.ID())
+		run, err := client.Await(w.Timeout(time.Hour), f.ID())
 		lost := run.State == scheduler.Failed && run.Crashes == 3 // these faults can exhaust the crash limit
 		if err != nil || run.State != scheduler.Succeeded && !lost {
 			t.Errorf("run %v: %+v, %v", f.ID(), run, err)
@@ -95,10 +95,10 @@ func (w *chaosRun) enqueue(t *testing.T, client scheduler.Client, d time.Duratio
 	t.Helper()
 	id := scheduler.NewRunID()
 	opts = append(opts, scheduler.WithID(id))
-	_, err := chaosTask.Enqueue(w.Soon(time.Minute), client, d, opts...)
+	_, err := chaosTask.Enqueue(w.Timeout(time.Minute), client, d, opts...)
 	if errors.Is(err, scheduler.ErrOutcomeUnknown) || errors.Is(err, scheduler.ErrNoLeader) {
 		w.net.Heal()
-		_, err = chaosTask.Enqueue(w.Soon(time.Minute), client, d, opts...)
+		_, err = chaosTask.Enqueue(w.Timeout(time.Minute), client, d, opts...)
 	}
 	if err != nil && !errors.Is(err, scheduler.ErrConflict) {
 		t.Fatal(err)
@@ -110,7 +110,7 @@ func (w *chaosRun) enqueue(t *testing.T, client scheduler.Client, d time.Duratio
 func (w *chaosRun) startChaosWorker(t *testing.T, name string) {
 	const slots = 2
 	executing := 0
-	w.workers[name] = w.startWorker(w.config(name, w.Ids...), scheduler.WithConcurrency(slots), scheduler.WithDrainTimeout(3*time.Second),
+	w.workers[name] = w.startWorker(w.config(name, w.IDs...), scheduler.WithConcurrency(slots), scheduler.WithDrainTimeout(3*time.Second),
 		scheduler.WithHandler(chaosTask, func(ctx context.Context, d time.Duration) (int, error) {
 			x := scheduler.Current(ctx)
 			w.mu.Lock()

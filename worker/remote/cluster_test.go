@@ -15,7 +15,7 @@ import (
 // A clusterFixture is three nodes that each serve remote workers.
 type clusterFixture struct {
 	*fixture
-	*apitest.World
+	*apitest.SimCluster
 
 	mu       sync.Mutex
 	lastNode string // node of the latest Work stream
@@ -27,8 +27,8 @@ func withCluster(t *testing.T, test func(t *testing.T, w *clusterFixture)) {
 	opts := func(string) []scheduler.Option {
 		return []scheduler.Option{scheduler.WithConcurrency(scheduler.NoWorkers), scheduler.WithTasks(echo.Name(), block.Name())}
 	}
-	apitest.InBubble(t, opts, func(c *apitest.World) {
-		w := &clusterFixture{fixture: &fixture{t: c.T, net: c.Net}, World: c}
+	apitest.RunSimCluster(t, opts, func(c *apitest.SimCluster) {
+		w := &clusterFixture{fixture: &fixture{t: c.T, net: c.Net}, SimCluster: c}
 		for id, s := range c.Nodes {
 			w.serve(id, s, remote.Authorize(func(_ context.Context, a remote.Access) error {
 				if a.Method == "Work" {
@@ -70,19 +70,19 @@ func TestWorker_SurvivesNodeFailure(t *testing.T) {
 		"connected node stopped":     func(w *clusterFixture) { w.Stop(w.connectedNode()) },
 		"leader stopped":             func(w *clusterFixture) { w.Stop(w.Leader()) },
 		"connected node unreachable": func(w *clusterFixture) { w.partition("worker", w.connectedNode(), true) },
-		"leader partitioned":         func(w *clusterFixture) { w.CutOff(w.Leader()) },
-		"connected node partitioned": func(w *clusterFixture) { w.CutOff(w.connectedNode()) },
+		"leader partitioned":         func(w *clusterFixture) { w.Isolate(w.Leader()) },
+		"connected node partitioned": func(w *clusterFixture) { w.Isolate(w.connectedNode()) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			withCluster(t, func(t *testing.T, w *clusterFixture) {
 				var starts atomic.Int32
-				w.startWorker(w.config("worker", w.Ids...), echoHandler, scheduler.WithHandler(block, func(context.Context, int) (int, error) {
+				w.startWorker(w.config("worker", w.IDs...), echoHandler, scheduler.WithHandler(block, func(context.Context, int) (int, error) {
 					starts.Add(1)
 					time.Sleep(20 * time.Second)
 					return 7, nil
 				}))
-				c := w.client(w.Ids...)
-				long, err := block.Enqueue(w.Soon(time.Minute), c, 0)
+				c := w.client(w.IDs...)
+				long, err := block.Enqueue(w.Timeout(time.Minute), c, 0)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -90,7 +90,7 @@ func TestWorker_SurvivesNodeFailure(t *testing.T) {
 
 				end(w)
 				begin := time.Now()
-				next, err := echo.Enqueue(w.Soon(time.Minute), c, "next")
+				next, err := echo.Enqueue(w.Timeout(time.Minute), c, "next")
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -101,7 +101,7 @@ func TestWorker_SurvivesNodeFailure(t *testing.T) {
 				if got := result(w.fixture, long); got != 7 {
 					t.Errorf("result: got %d, want 7", got)
 				}
-				run, err := c.Get(w.Soon(time.Minute), long.ID())
+				run, err := c.Get(w.Timeout(time.Minute), long.ID())
 				if err != nil || run.Attempt != 1 || run.Crashes != 0 || starts.Load() != 1 {
 					t.Errorf("it started %d times: %+v, %v; want one attempt", starts.Load(), run, err)
 				}
@@ -113,7 +113,7 @@ func TestWorker_SurvivesNodeFailure(t *testing.T) {
 // Slower idle pings must not time out at the leader or at a relay.
 func TestWorker_StaysConnectedWhileIdle(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *clusterFixture) {
-		for _, node := range w.Ids {
+		for _, node := range w.IDs {
 			w.startWorker(w.config("worker-"+node, node), echoHandler)
 		}
 		time.Sleep(10 * time.Second)
@@ -135,17 +135,17 @@ func TestWorker_FailsTogetherWithLeader(t *testing.T) {
 			}
 			return 7, nil
 		})
-		w.startWorker(w.config("first", w.Ids...), works)
-		c := w.client(w.Ids...)
-		f, err := block.Enqueue(w.Soon(time.Minute), c, 0, apitest.Exact(0, 3))
+		w.startWorker(w.config("first", w.IDs...), works)
+		c := w.client(w.IDs...)
+		f, err := block.Enqueue(w.Timeout(time.Minute), c, 0, apitest.ExactBackoff(0, 3))
 		if err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Second)
-		w.startWorker(w.config("second", w.Ids...), works)
+		w.startWorker(w.config("second", w.IDs...), works)
 
 		begin := time.Now()
-		for _, node := range w.Ids {
+		for _, node := range w.IDs {
 			w.partition("first", node, true)
 		}
 		w.kill(w.Leader())
@@ -155,7 +155,7 @@ func TestWorker_FailsTogetherWithLeader(t *testing.T) {
 		if took := time.Since(begin); took < 10*time.Second || took > 20*time.Second {
 			t.Errorf("reassigned after %v, want 10 s after the election", took)
 		}
-		run, err := c.Get(w.Soon(time.Minute), f.ID())
+		run, err := c.Get(w.Timeout(time.Minute), f.ID())
 		if err != nil || run.Attempt != 2 || run.Crashes != 1 {
 			t.Errorf("run: got %+v, %v; want 2 attempts and 1 crash", run, err)
 		}

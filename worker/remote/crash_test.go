@@ -88,9 +88,9 @@ func TestWorker_KilledWorkerLosesNoRun(t *testing.T) {
 	for _, as := range []string{"dies before", "dies after"} {
 		t.Run(as, func(t *testing.T) {
 			t.Parallel()
-			ctx := apitest.Within(t)
+			ctx := apitest.Context(t)
 			s, address := serveTCP(t, block.Name(), echo.Name())
-			run, err := block.Enqueue(ctx, s, 0, apitest.Exact(0, 3))
+			run, err := block.Enqueue(ctx, s, 0, apitest.ExactBackoff(0, 3))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -123,9 +123,9 @@ func TestWorker_CrashesCountTowardAttemptLimit(t *testing.T) {
 		limit := attempts + 1
 		t.Run(fmt.Sprint(limit), func(t *testing.T) {
 			t.Parallel()
-			ctx := apitest.Within(t)
+			ctx := apitest.Context(t)
 			s, address := serveTCP(t, block.Name(), echo.Name())
-			crashing, err := block.Enqueue(ctx, s, 0, apitest.Exact(0, uint32(limit)))
+			crashing, err := block.Enqueue(ctx, s, 0, apitest.ExactBackoff(0, uint32(limit)))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -170,9 +170,9 @@ func TestWorker_FrozenWorkerIsFenced(t *testing.T) {
 		t.Skip("takes 15 s; set ESCAPEMENT_THOROUGH")
 	}
 	t.Parallel()
-	ctx := apitest.Within(t)
+	ctx := apitest.Context(t)
 	s, address := serveTCP(t, block.Name())
-	run, err := block.Enqueue(ctx, s, 0, apitest.Exact(0, 5))
+	run, err := block.Enqueue(ctx, s, 0, apitest.ExactBackoff(0, 5))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -230,7 +230,7 @@ func TestWorker_EnforcesPayloadLimits(t *testing.T) {
 	const limit = 256 << 10
 	withNode(t, func(t *testing.T, w *fixture) {
 		var attempts atomic.Int32
-		size := scheduler.NewTask[int, string]("size", apitest.Exact(0, 2))
+		size := scheduler.NewTask[int, string]("size", apitest.ExactBackoff(0, 2))
 		w.startWorker(w.config("worker"), scheduler.WithHandler(size, func(_ context.Context, n int) (string, error) {
 			if n < 0 && attempts.Add(1) == 1 {
 				return "", errors.New(strings.Repeat("x", -n))

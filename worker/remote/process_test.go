@@ -112,7 +112,7 @@ func startProcess(t *testing.T, as, address, dir string) *exec.Cmd {
 // The worker and then the node are killed in the middle of a run.
 func TestProcesses(t *testing.T) {
 	t.Parallel()
-	ctx := apitest.Within(t)
+	ctx := apitest.Context(t)
 	address, dir := harness.FreeAddress(), t.TempDir()
 	killNode := spawn(t, "node", address, dir)
 	c, err := remote.NewClient(remote.Config{Addresses: []string{address}})
@@ -120,7 +120,7 @@ func TestProcesses(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer c.Close()
-	run, err := block.Enqueue(ctx, c, 7, apitest.Exact(0, 5))
+	run, err := block.Enqueue(ctx, c, 7, apitest.ExactBackoff(0, 5))
 	if err != nil {
 		t.Fatal(err)
 	}

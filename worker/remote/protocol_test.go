@@ -111,7 +111,7 @@ func TestProtocol(t *testing.T) {
 		}
 
 		// A spurious CANCELED outcome fails the run, with the error truncated.
-		f = apitest.Enqueue(t, w.s, echo, "hello", apitest.Exact(0, 1))
+		f = apitest.Enqueue(t, w.s, echo, "hello", apitest.ExactBackoff(0, 1))
 		for run = nil; run == nil; {
 			m, err := stream.Recv()
 			if err != nil {
@@ -199,8 +199,8 @@ func TestProtocol_RejectsForeignLeases(t *testing.T) {
 
 func TestProtocol_EveryNodeRefusesUnknownSession(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *clusterFixture) {
-		for _, node := range w.Ids {
-			stream, err := w.rawClient("worker", node).Work(w.Soon(time.Minute))
+		for _, node := range w.IDs {
+			stream, err := w.rawClient("worker", node).Work(w.Timeout(time.Minute))
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -28,7 +28,7 @@ func findPython(t *testing.T) string {
 // TestPython runs the Python example against the published protocol.
 func TestPython(t *testing.T) {
 	t.Parallel()
-	python, ctx := findPython(t), apitest.Within(t)
+	python, ctx := findPython(t), apitest.Context(t)
 	resize := scheduler.NewTask[string, string]("image.resize")
 	s, address := serveTCP(t, resize.Name())
 

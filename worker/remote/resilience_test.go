@@ -70,7 +70,7 @@ func TestWorker_ExclusiveDuringPartition(t *testing.T) {
 				return 0, ctx.Err()
 			})
 			w.startWorker(w.config("first"), work)
-			f := apitest.Enqueue(t, w.s, block, 0, scheduler.Exclusive(), apitest.Exact(0, 5))
+			f := apitest.Enqueue(t, w.s, block, 0, scheduler.Exclusive(), apitest.ExactBackoff(0, 5))
 			time.Sleep(time.Second)
 			w.startWorker(w.config("second"), work)
 			w.partition("first", "a", true)
@@ -104,7 +104,7 @@ func TestWorker_ExclusiveDuringReplacement(t *testing.T) {
 				return 1, nil
 			})
 			w.startWorker(w.config("press"), work)
-			f := apitest.Enqueue(t, w.s, block, 0, scheduler.Exclusive(), apitest.Exact(0, 5))
+			f := apitest.Enqueue(t, w.s, block, 0, scheduler.Exclusive(), apitest.ExactBackoff(0, 5))
 			time.Sleep(time.Second)
 			w.partition("press", "a", cut)
 			again := w.config("press again")
@@ -233,7 +233,7 @@ func TestWorker_SplitsOversizedReports(t *testing.T) {
 		w := &fixture{t: t, net: newNetwork(), options: []grpc.ServerOption{grpc.MaxRecvMsgSize(100 << 10)}}
 		w.s = apitest.Start(t, scheduler.WithConcurrency(scheduler.NoWorkers))
 		w.serve("a", w.s)
-		size := scheduler.NewTask[int, string]("size", apitest.Exact(0, 3))
+		size := scheduler.NewTask[int, string]("size", apitest.ExactBackoff(0, 3))
 		w.startWorker(w.config("worker"), scheduler.WithHandler(size, func(_ context.Context, n int) (string, error) {
 			return strings.Repeat("x", n), nil
 		}))

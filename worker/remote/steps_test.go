@@ -110,7 +110,7 @@ func TestWorker_AddsStepsOnceAcrossFailover(t *testing.T) {
 		flow := scheduler.NewTask[int, int]("flow")
 		var calls atomic.Int32
 		count := scheduler.NewTask[int, int]("count")
-		w.startWorker(w.config("worker", w.Ids...),
+		w.startWorker(w.config("worker", w.IDs...),
 			scheduler.WithHandler(count, func(_ context.Context, n int) (int, error) { calls.Add(1); return n, nil }),
 			scheduler.WithHandler(flow, func(ctx context.Context, n int) (sum int, err error) {
 				for i := range n {
@@ -122,13 +122,13 @@ func TestWorker_AddsStepsOnceAcrossFailover(t *testing.T) {
 				}
 				return sum, nil
 			}))
-		run, err := flow.Enqueue(w.Soon(time.Minute), w.Nodes["a"], 200)
+		run, err := flow.Enqueue(w.Timeout(time.Minute), w.Nodes["a"], 200)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for i := range 20 { // force failovers in the middle of requests
 			time.Sleep(time.Duration(37*i) * time.Millisecond)
-			id := w.Ids[i%len(w.Ids)]
+			id := w.IDs[i%len(w.IDs)]
 			w.partition("worker", id, true)
 			time.Sleep(100 * time.Millisecond)
 			w.net.Reset("worker", id+"-rpc")
@@ -146,7 +146,7 @@ func TestWorker_AddsStepsOnceAcrossFailover(t *testing.T) {
 func TestWorker_AuthorizesStepTasks(t *testing.T) {
 	accesses := make(chan string, 100)
 	withNode(t, func(t *testing.T, w *fixture) {
-		flow := scheduler.NewTask[string, string]("flow", apitest.Exact(0, 1))
+		flow := scheduler.NewTask[string, string]("flow", apitest.ExactBackoff(0, 1))
 		w.startWorker(w.config("worker"), echoHandler, scheduler.WithHandler(flow, func(ctx context.Context, in string) (string, error) {
 			return echo.Step(ctx, "forbidden", in).Wait(ctx)
 		}))

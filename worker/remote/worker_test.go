@@ -29,7 +29,7 @@ var (
 func TestWorker_HandlerSeesFullRun(t *testing.T) {
 	withNode(t, func(t *testing.T, w *fixture) {
 		type progress struct{ Done int }
-		task := scheduler.NewTask[string, string]("work", apitest.Exact(time.Second, 3), scheduler.ForTenant("acme"))
+		task := scheduler.NewTask[string, string]("work", apitest.ExactBackoff(time.Second, 3), scheduler.ForTenant("acme"))
 		var seen []scheduler.Run
 		w.startWorker(w.config("worker"), scheduler.WithHandler(task, func(ctx context.Context, in string) (string, error) {
 			x := scheduler.Current(ctx)
@@ -66,12 +66,12 @@ func TestWorker_HandlerSeesFullRun(t *testing.T) {
 
 func TestWorker_ReportsProgressAndStatus(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *clusterFixture) {
-		w.startWorker(w.config("worker", w.Ids...), scheduler.WithConcurrency(3), scheduler.WithHandler(block, func(ctx context.Context, _ int) (int, error) {
+		w.startWorker(w.config("worker", w.IDs...), scheduler.WithConcurrency(3), scheduler.WithHandler(block, func(ctx context.Context, _ int) (int, error) {
 			scheduler.Current(ctx).Progress(0.5, "half way")
 			time.Sleep(time.Minute)
 			return 0, nil
 		}))
-		f, err := block.Enqueue(w.Soon(time.Minute), w.Nodes["a"], 0)
+		f, err := block.Enqueue(w.Timeout(time.Minute), w.Nodes["a"], 0)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -188,7 +188,7 @@ func TestWorker_LostRunsAreReassigned(t *testing.T) {
 	t.Run("after ten seconds", func(t *testing.T) {
 		withNode(t, func(t *testing.T, w *fixture) {
 			first := w.startWorker(w.config("first"), hang)
-			f := apitest.Enqueue(t, w.s, echo, "it", apitest.Exact(0, 3))
+			f := apitest.Enqueue(t, w.s, echo, "it", apitest.ExactBackoff(0, 3))
 			time.Sleep(time.Second)
 			w.startWorker(w.config("second"), echoHandler)
 			cut := time.Now()
@@ -217,7 +217,7 @@ func TestWorker_LostRunsAreReassigned(t *testing.T) {
 	t.Run("immediately on restart", func(t *testing.T) {
 		withNode(t, func(t *testing.T, w *fixture) {
 			first := w.startWorker(w.config("press"), hang)
-			f := apitest.Enqueue(t, w.s, echo, "it", apitest.Exact(0, 3))
+			f := apitest.Enqueue(t, w.s, echo, "it", apitest.ExactBackoff(0, 3))
 			time.Sleep(time.Second)
 			w.partition("press", "a", true)
 			cfg := w.config("press again")

@@ -87,7 +87,7 @@ func Shutdown(t *testing.T, s *scheduler.Scheduler) {
 }
 
 // ClockAt returns an adjustable clock that currently reads now.
-func At(now time.Time) *clock.Skewed {
+func ClockAt(now time.Time) *clock.Skewed {
 	return clock.NewSkewed(clock.System, time.Until(now))
 }
 
@@ -120,7 +120,7 @@ func WantState(t *testing.T, s *scheduler.Scheduler, id scheduler.RunID, want sc
 }
 
 // ClosedGate returns the first gate blocking a run, or the zero Gate.
-func Closed(e scheduler.Explanation) scheduler.Gate {
+func ClosedGate(e scheduler.Explanation) scheduler.Gate {
 	for _, g := range e.Gates {
 		if !g.Open {
 			return g
@@ -190,7 +190,7 @@ func WantLines(t *testing.T, what string, got []string, want ...string) {
 }
 
 // ExactBackoff disables jitter so that retry times are predictable.
-func Exact(initial time.Duration, attempts uint32) scheduler.RunOption {
+func ExactBackoff(initial time.Duration, attempts uint32) scheduler.RunOption {
 	return scheduler.Retry(scheduler.Backoff{Initial: initial, Jitter: scheduler.NoJitter, Attempts: attempts})
 }
 
@@ -213,21 +213,21 @@ func Blocker() (handle func(context.Context, int) (int, error), release chan str
 const Year = 365 * 24 * time.Hour
 
 // LogHandler adapts a function to slog.Handler, ignoring bound attributes.
-type Handle func(slog.Record)
+type LogHandler func(slog.Record)
 
-func (Handle) Enabled(context.Context, slog.Level) bool { return true }
+func (LogHandler) Enabled(context.Context, slog.Level) bool { return true }
 
-func (h Handle) Handle(_ context.Context, r slog.Record) error {
+func (h LogHandler) Handle(_ context.Context, r slog.Record) error {
 	h(r)
 	return nil
 }
 
-func (h Handle) WithAttrs([]slog.Attr) slog.Handler { return h }
-func (h Handle) WithGroup(string) slog.Handler      { return h }
+func (h LogHandler) WithAttrs([]slog.Attr) slog.Handler { return h }
+func (h LogHandler) WithGroup(string) slog.Handler      { return h }
 
 // CrashCopy waits for the scheduler to be idle and returns a copy of its data
 // directory, as kill -9 would leave it.
-func Killed(t *testing.T, dir string) string {
+func CrashCopy(t *testing.T, dir string) string {
 	t.Helper()
 	synctest.Wait()
 	copied := t.TempDir()

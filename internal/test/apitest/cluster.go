@@ -17,21 +17,22 @@ import (
 )
 
 // HangTimeout is how long a test waits before it reports a hang.
-const Hang = 5 * time.Minute
+const HangTimeout = 5 * time.Minute
 
 // Secret is the cluster secret used in tests.
 const Secret = "known to the nodes of the tests"
 
-func Within(t *testing.T) context.Context {
+// Context returns a context that expires after HangTimeout.
+func Context(t *testing.T) context.Context {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), Hang)
+	ctx, cancel := context.WithTimeout(t.Context(), HangTimeout)
 	t.Cleanup(cancel)
 	return ctx
 }
 
 // DiskCluster is a cluster with real data directories. It uses a simulated network
 // inside a synctest bubble and loopback ports otherwise.
-type Several struct {
+type DiskCluster struct {
 	T     *testing.T
 	Net   *sim.Network // nil outside a bubble
 	Peers []cluster.Peer
@@ -41,9 +42,9 @@ type Several struct {
 }
 
 // StartDiskCluster starts nodes a, b and c, and stops them when the test ends.
-func StartSeveral(t *testing.T, opts func(id string) []scheduler.Option) *Several {
+func StartDiskCluster(t *testing.T, opts func(id string) []scheduler.Option) *DiskCluster {
 	t.Helper()
-	c := &Several{T: t, Dirs: make(map[string]string), Nodes: make(map[string]*scheduler.Scheduler), opts: opts}
+	c := &DiskCluster{T: t, Dirs: make(map[string]string), Nodes: make(map[string]*scheduler.Scheduler), opts: opts}
 	if clock.Virtual() {
 		c.Net = sim.NewNetwork(1, sim.Path{Latency: time.Millisecond})
 		t.Cleanup(func() { time.Sleep(time.Hour) }) // runs last; lets background goroutines exit
@@ -79,19 +80,19 @@ func StartSeveral(t *testing.T, opts func(id string) []scheduler.Option) *Severa
 }
 
 // Start creates and starts a node. The caller adds it to Nodes.
-func (c *Several) Start(id string, more ...scheduler.Option) *scheduler.Scheduler {
-	s := c.Make(id, more...)
+func (c *DiskCluster) Start(id string, more ...scheduler.Option) *scheduler.Scheduler {
+	s := c.NewNode(id, more...)
 	if s == nil {
 		return nil
 	}
-	if err := s.Start(Within(c.T)); err != nil {
+	if err := s.Start(Context(c.T)); err != nil {
 		c.T.Errorf("start %s: %v", id, err)
 	}
 	return s
 }
 
 // NewNode creates a node on its existing data directory without starting it.
-func (c *Several) Make(id string, more ...scheduler.Option) *scheduler.Scheduler {
+func (c *DiskCluster) NewNode(id string, more ...scheduler.Option) *scheduler.Scheduler {
 	cfg := cluster.Config{ID: id, Peers: c.Peers, Secret: Secret}
 	for _, p := range c.Peers {
 		if p.ID == id {
@@ -110,8 +111,8 @@ func (c *Several) Make(id string, more ...scheduler.Option) *scheduler.Scheduler
 	return s
 }
 
-func (c *Several) Stop(id string) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(c.T.Context()), Hang)
+func (c *DiskCluster) Stop(id string) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(c.T.Context()), HangTimeout)
 	defer cancel()
 	if err := c.Nodes[id].Shutdown(ctx); err != nil {
 		c.T.Errorf("shutdown %s: %v", id, err)
@@ -119,9 +120,9 @@ func (c *Several) Stop(id string) {
 	delete(c.Nodes, id)
 }
 
-func (c *Several) Leader() string {
+func (c *DiskCluster) Leader() string {
 	c.T.Helper()
-	ctx := Within(c.T)
+	ctx := Context(c.T)
 	for {
 		for id, s := range c.Nodes {
 			if s.Health(ctx).Role == "leader" {
@@ -137,10 +138,10 @@ func (c *Several) Leader() string {
 }
 
 // SimCluster is a cluster in virtual time with a simulated network and disks.
-type World struct {
+type SimCluster struct {
 	T     *testing.T
 	Net   *sim.Network
-	Ids   []string
+	IDs   []string
 	disks map[string]*sim.Disk
 	hosts map[string]*sim.Host // only nodes without a custom network
 	Nodes map[string]*scheduler.Scheduler
@@ -148,21 +149,21 @@ type World struct {
 }
 
 // RunSimCluster runs a test against nodes a, b and c. The test must use w.T.
-func InBubble(t *testing.T, opts func(id string) []scheduler.Option, run func(w *World)) {
+func RunSimCluster(t *testing.T, opts func(id string) []scheduler.Option, run func(w *SimCluster)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		w := &World{
-			T: t, Net: sim.NewNetwork(1, sim.Path{Latency: time.Millisecond}), Ids: []string{"a", "b", "c"},
+		w := &SimCluster{
+			T: t, Net: sim.NewNetwork(1, sim.Path{Latency: time.Millisecond}), IDs: []string{"a", "b", "c"},
 			disks: make(map[string]*sim.Disk), hosts: make(map[string]*sim.Host), Nodes: make(map[string]*scheduler.Scheduler), opts: opts,
 		}
 
-		started := make(chan error, len(w.Ids))
-		for i, id := range w.Ids {
+		started := make(chan error, len(w.IDs))
+		for i, id := range w.IDs {
 			w.disks[id] = sim.NewDisk(uint64(i), time.Millisecond, 0)
-			s := w.Make(id, cluster.Config{Peers: w.Peers()})
+			s := w.NewNode(id, cluster.Config{Peers: w.Peers()})
 			go func() { started <- s.Start(t.Context()) }()
 		}
-		for range w.Ids {
+		for range w.IDs {
 			if err := <-started; err != nil {
 				t.Fatal(err)
 			}
@@ -178,15 +179,15 @@ func InBubble(t *testing.T, opts func(id string) []scheduler.Option, run func(w 
 	})
 }
 
-func (w *World) Peers() (peers []cluster.Peer) {
-	for _, id := range w.Ids {
+func (w *SimCluster) Peers() (peers []cluster.Peer) {
+	for _, id := range w.IDs {
 		peers = append(peers, cluster.Peer{ID: id, Address: id + ":1"})
 	}
 	return peers
 }
 
 // NewNode creates a node without starting it.
-func (w *World) Make(id string, c cluster.Config) *scheduler.Scheduler {
+func (w *SimCluster) NewNode(id string, c cluster.Config) *scheduler.Scheduler {
 	w.T.Helper()
 	mount := w.disks[id].Mount()
 	c.ID, c.Bind = id, id+":1"
@@ -208,7 +209,7 @@ func (w *World) Make(id string, c cluster.Config) *scheduler.Scheduler {
 	return s
 }
 
-func (w *World) Stop(id string) {
+func (w *SimCluster) Stop(id string) {
 	w.T.Helper()
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(w.T.Context()), time.Minute)
 	defer cancel()
@@ -219,10 +220,10 @@ func (w *World) Stop(id string) {
 }
 
 // Disk returns the disk of a node.
-func (w *World) Disk(id string) *sim.Disk { return w.disks[id] }
+func (w *SimCluster) Disk(id string) *sim.Disk { return w.disks[id] }
 
 // Kill simulates kill -9: the node's later actions have no effect.
-func (w *World) Kill(id string) {
+func (w *SimCluster) Kill(id string) {
 	w.disks[id].Crash()
 	w.hosts[id].Kill(false)
 	ctx, cancel := context.WithCancel(w.T.Context())
@@ -232,7 +233,7 @@ func (w *World) Kill(id string) {
 }
 
 // Leader waits for a leader and returns its ID.
-func (w *World) Leader() string {
+func (w *SimCluster) Leader() string {
 	for {
 		for id, s := range w.Nodes {
 			if s.Health(w.T.Context()).Role == "leader" {
@@ -244,21 +245,21 @@ func (w *World) Leader() string {
 }
 
 // Followers returns the IDs of the other nodes.
-func (w *World) Followers() []string {
+func (w *SimCluster) Followers() []string {
 	leader := w.Leader()
-	return slices.DeleteFunc(slices.Clone(w.Ids), func(id string) bool { return id == leader })
+	return slices.DeleteFunc(slices.Clone(w.IDs), func(id string) bool { return id == leader })
 }
 
 // Timeout returns a context that times out after d.
-func (w *World) Soon(d time.Duration) context.Context {
+func (w *SimCluster) Timeout(d time.Duration) context.Context {
 	ctx, cancel := context.WithTimeout(w.T.Context(), d)
 	w.T.Cleanup(cancel)
 	return ctx
 }
 
 // Isolate partitions a node from the others.
-func (w *World) CutOff(id string) {
-	for _, other := range w.Ids {
+func (w *SimCluster) Isolate(id string) {
+	for _, other := range w.IDs {
 		if other != id {
 			w.Net.SetCut(id, other, true)
 			w.Net.SetCut(other, id, true)

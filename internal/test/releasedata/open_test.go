@@ -87,7 +87,7 @@ func TestCluster_ConvergesAndFinishesWork(t *testing.T) {
 		for _, s := range nodes {
 			t.Cleanup(func() { apitest.Shutdown(t, s) })
 			wg.Go(func() {
-				if err := s.Start(apitest.Within(t)); err != nil {
+				if err := s.Start(apitest.Context(t)); err != nil {
 					t.Error(err)
 				}
 			})
@@ -137,7 +137,7 @@ func (a *app) options(age time.Duration) []scheduler.Option {
 		return in, nil
 	}
 	return slices.Concat(declarations(), workflows(func(effect string) { a.effects.Add("%s", effect) }), []scheduler.Option{
-		apitest.Quiet, apitest.WithClock(apitest.At(a.written.Taken.Add(age))),
+		apitest.Quiet, apitest.WithClock(apitest.ClockAt(a.written.Taken.Add(age))),
 		scheduler.WithHandler(echo, handle), scheduler.WithHandler(flaky, handle), scheduler.WithHandler(hold, handle),
 		scheduler.WithHandler(email, func(ctx context.Context, in map[string]string) (string, error) { return handle(ctx, in["To"]) }),
 	})

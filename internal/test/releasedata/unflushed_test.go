@@ -57,8 +57,8 @@ func TestMigration_ResumesAfterKill(t *testing.T) {
 
 	synctest.Test(t, func(t *testing.T) {
 		a := &app{written: written, resume: make(chan struct{})}
-		s := apitest.Start(t, apitest.Quiet, apitest.WithClock(apitest.At(written.Taken)), scheduler.WithDataDir(dir))
-		killed := apitest.Killed(t, dir)
+		s := apitest.Start(t, apitest.Quiet, apitest.WithClock(apitest.ClockAt(written.Taken)), scheduler.WithDataDir(dir))
+		killed := apitest.CrashCopy(t, dir)
 		apitest.Shutdown(t, s)
 
 		s = apitest.Start(t, append(a.options(time.Second), scheduler.WithDataDir(killed))...)

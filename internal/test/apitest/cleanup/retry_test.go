@@ -57,7 +57,7 @@ func TestRetryNow_DuringCleanupAlsoSkipsBackoff(t *testing.T) {
 			return f.after(0, in)
 		},
 		order: func(ctx context.Context, f *fixture, in string) error {
-			declare(ctx, payment, "void", scheduler.Undo(), apitest.Exact(time.Hour, 2))
+			declare(ctx, payment, "void", scheduler.Undo(), apitest.ExactBackoff(time.Hour, 2))
 			return failsToCompensate(ctx, f, in)
 		},
 	}.runLocal(t, func(f *fixture) {
@@ -122,7 +122,7 @@ func TestRetryBudget_ResetsOnlyOnProgress(t *testing.T) {
 		}
 		return errors.New("throttled")
 	}}.run(t, func(f *fixture) {
-		id := f.start("", apitest.Exact(time.Second, budget))
+		id := f.start("", apitest.ExactBackoff(time.Second, budget))
 		f.Advance(time.Minute)
 		f.wantState(id, scheduler.Failed)
 		if got, want := calls.Swap(0), int64(pages+budget-1); got != want {

@@ -186,7 +186,7 @@ func TestWithBackups_NewNodeKeepsPredecessorsBackups(t *testing.T) {
 func TestWithBackups_IntervalSurvivesRestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
-		c := apitest.At(apitest.Epoch.Add(apitest.Year))
+		c := apitest.ClockAt(apitest.Epoch.Add(apitest.Year))
 		opts := []scheduler.Option{
 			scheduler.WithDataDir(t.TempDir()), scheduler.WithNodeID("a"), scheduler.WithBackups(dir, time.Hour, 10), apitest.WithClock(c),
 		}

@@ -147,7 +147,7 @@ func TestClockSkew_AtBoot(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				c := apitest.At(apitest.Epoch.Add(time.Hour - 30*time.Second)) // history is retained in hourly buckets
+				c := apitest.ClockAt(apitest.Epoch.Add(time.Hour - 30*time.Second)) // history is retained in hourly buckets
 				c.SetSynchronised(tt.synchronized)
 				opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir()), apitest.WithClock(c), scheduler.WithHandler(apitest.Echo, apitest.Echoes)}
 				s := apitest.NewScheduler(t, opts...)
@@ -185,8 +185,8 @@ func TestClockSkew_AtBoot(t *testing.T) {
 				}
 				lost("unverified", false)
 				apitest.WantState(t, s, waits.ID(), scheduler.Ready)
-				if e, err := s.Explain(t.Context(), waits.ID()); err != nil || apitest.Closed(e).Name != "clock" {
-					t.Errorf("Explain: got gate %q, %s (%v), want clock", apitest.Closed(e).Name, e.Reason, err)
+				if e, err := s.Explain(t.Context(), waits.ID()); err != nil || apitest.ClosedGate(e).Name != "clock" {
+					t.Errorf("Explain: got gate %q, %s (%v), want clock", apitest.ClosedGate(e).Name, e.Reason, err)
 				}
 				if h := s.Health(t.Context()); !h.OK || len(h.Reasons) != 1 {
 					t.Errorf("Health() = %+v, want OK with the unverified clock as the only reason", h)
@@ -234,7 +234,7 @@ func TestClockSkew_AtShutdown(t *testing.T) {
 	for name, synchronized := range map[string]bool{"synchronized at start": true, "verified later": false} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				c := apitest.At(apitest.Epoch.Add(apitest.Year))
+				c := apitest.ClockAt(apitest.Epoch.Add(apitest.Year))
 				opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir()), apitest.WithClock(c), scheduler.WithHandler(apitest.Echo, apitest.Echoes)}
 				s := apitest.Start(t, opts...)
 				ended := apitest.Enqueue(t, s, apitest.Echo, "ended")
@@ -267,7 +267,7 @@ func TestClockSkew_AtShutdown(t *testing.T) {
 // Ticks decided under a wrong clock must not silence a schedule after the correction.
 func TestClockSkew_Repeated(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := apitest.At(apitest.Epoch)
+		c := apitest.ClockAt(apitest.Epoch)
 		var runs atomic.Int32
 		opts := []scheduler.Option{
 			scheduler.WithDataDir(t.TempDir()), apitest.WithClock(c),

@@ -24,14 +24,14 @@ var square = scheduler.NewTask[int, int]("square")
 func TestCluster_EveryNodeExecutesRuns(t *testing.T) {
 	t.Parallel()
 	var done [3]atomic.Int64
-	c := apitest.StartSeveral(t, func(id string) []scheduler.Option {
+	c := apitest.StartDiskCluster(t, func(id string) []scheduler.Option {
 		return []scheduler.Option{scheduler.WithConcurrency(4), scheduler.WithHandler(square, func(_ context.Context, n int) (int, error) {
 			done[id[0]-'a'].Add(1)
 			time.Sleep(time.Millisecond)
 			return n * n, nil
 		})}
 	})
-	ctx := apitest.Within(t)
+	ctx := apitest.Context(t)
 	ask := func(id string, s *scheduler.Scheduler) {
 		futures, err := square.EnqueueMany(ctx, s, []int{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20})
 		if err != nil {
@@ -55,13 +55,13 @@ func TestCluster_EveryNodeExecutesRuns(t *testing.T) {
 
 func TestCluster_RoutesRunsByHandler(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := apitest.StartSeveral(t, func(id string) []scheduler.Option {
+		c := apitest.StartDiskCluster(t, func(id string) []scheduler.Option {
 			if id != "b" {
 				return nil
 			}
 			return []scheduler.Option{scheduler.WithHandler(square, func(_ context.Context, n int) (int, error) { return n * n, nil })}
 		})
-		ctx := apitest.Within(t)
+		ctx := apitest.Context(t)
 		for id, s := range c.Nodes {
 			f, err := square.Enqueue(ctx, s, 7)
 			if err != nil {
@@ -77,7 +77,7 @@ func TestCluster_RoutesRunsByHandler(t *testing.T) {
 func TestCluster_RollingRestartUnderLoad(t *testing.T) {
 	t.Parallel()
 	var starts sync.Map // runs by input
-	c := apitest.StartSeveral(t, func(string) []scheduler.Option {
+	c := apitest.StartDiskCluster(t, func(string) []scheduler.Option {
 		return []scheduler.Option{scheduler.WithConcurrency(8), scheduler.WithHandler(square, func(_ context.Context, n int) (int, error) {
 			if _, twice := starts.LoadOrStore(n, true); twice {
 				return 0, scheduler.Permanent(fmt.Errorf("run %d executed twice", n))
@@ -85,7 +85,7 @@ func TestCluster_RollingRestartUnderLoad(t *testing.T) {
 			return n * n, nil
 		})}
 	})
-	ctx := apitest.Within(t)
+	ctx := apitest.Context(t)
 	var enqueued []scheduler.Future[int] // element i squares i+1
 	stop := make(chan struct{})
 	var load sync.WaitGroup
@@ -143,7 +143,7 @@ func TestCluster_OneOutcomePerTickAcrossFailover(t *testing.T) {
 		var mu sync.Mutex
 		ran := make(map[time.Time]int)
 		task := scheduler.NewJob[int]("tick")
-		c := apitest.StartSeveral(t, func(string) []scheduler.Option {
+		c := apitest.StartDiskCluster(t, func(string) []scheduler.Option {
 			return []scheduler.Option{
 				scheduler.WithFunc(task, func(ctx context.Context, _ int) error {
 					mu.Lock()
@@ -154,7 +154,7 @@ func TestCluster_OneOutcomePerTickAcrossFailover(t *testing.T) {
 				scheduler.WithSchedule("each", scheduler.Every(100*time.Millisecond), task.With(1)),
 			}
 		})
-		ctx := apitest.Within(t)
+		ctx := apitest.Context(t)
 		for range 3 {
 			id := c.Leader()
 			c.Stop(id)
@@ -203,13 +203,13 @@ func TestCluster_OneOutcomePerTickAcrossFailover(t *testing.T) {
 
 func TestCluster_AnyNodeExplainsWaitingRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := apitest.StartSeveral(t, func(string) []scheduler.Option {
+		c := apitest.StartDiskCluster(t, func(string) []scheduler.Option {
 			return []scheduler.Option{
 				scheduler.WithFunc(scheduler.NewJob[int]("other"), func(context.Context, int) error { return nil }),
 				scheduler.WithTasks("square"),
 			}
 		})
-		ctx := apitest.Within(t)
+		ctx := apitest.Context(t)
 		for id, s := range c.Nodes {
 			f, err := square.Enqueue(ctx, s, 7)
 			if err != nil {
@@ -217,7 +217,7 @@ func TestCluster_AnyNodeExplainsWaitingRun(t *testing.T) {
 			}
 			for other, s := range c.Nodes {
 				e, err := s.Explain(scheduler.Linearizable(ctx), f.ID())
-				if err != nil || apitest.Closed(e).Name != "handler" {
+				if err != nil || apitest.ClosedGate(e).Name != "handler" {
 					t.Errorf("node %s, run enqueued on %s: %+v, %v", other, id, e, err)
 				}
 			}
@@ -227,10 +227,10 @@ func TestCluster_AnyNodeExplainsWaitingRun(t *testing.T) {
 
 func TestCluster_GrowsFromRestoredBackup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := apitest.StartSeveral(t, func(string) []scheduler.Option {
+		c := apitest.StartDiskCluster(t, func(string) []scheduler.Option {
 			return []scheduler.Option{scheduler.WithHandler(square, func(_ context.Context, n int) (int, error) { return n * n, nil })}
 		})
-		ctx := apitest.Within(t)
+		ctx := apitest.Context(t)
 		done, err := square.Enqueue(ctx, c.Nodes["b"], 7)
 		if err != nil {
 			t.Fatal(err)
@@ -323,7 +323,7 @@ func TestStart_ShutdownInterruptsBootstrap(t *testing.T) {
 	}
 	started := make(chan error)
 	go func() { started <- s.Start(t.Context()) }()
-	if err := s.Shutdown(apitest.Within(t)); err != nil {
+	if err := s.Shutdown(apitest.Context(t)); err != nil {
 		t.Errorf("shutdown: %v", err)
 	}
 	if err := <-started; !errors.Is(err, scheduler.ErrClosed) {
@@ -342,7 +342,7 @@ func TestStart_ReportsMissingPeers(t *testing.T) {
 	started := make(chan error, 1)
 	go func() { started <- s.Start(ctx) }()
 	const want = "1 of 2 nodes reachable; b at 127.0.0.1:1: connection refused"
-	for deadline := apitest.Within(t); !strings.Contains(strings.Join(s.Health(ctx).Reasons, "; "), want) && deadline.Err() == nil; {
+	for deadline := apitest.Context(t); !strings.Contains(strings.Join(s.Health(ctx).Reasons, "; "), want) && deadline.Err() == nil; {
 		<-time.After(time.Millisecond)
 	}
 	cancel()
@@ -353,10 +353,10 @@ func TestStart_ReportsMissingPeers(t *testing.T) {
 
 func TestRemoveNode_RejoinsWithEmptyDataDir(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := apitest.StartSeveral(t, func(string) []scheduler.Option {
+		c := apitest.StartDiskCluster(t, func(string) []scheduler.Option {
 			return []scheduler.Option{scheduler.WithHandler(square, func(_ context.Context, n int) (int, error) { return n * n, nil })}
 		})
-		ctx := apitest.Within(t)
+		ctx := apitest.Context(t)
 		id := "a"
 		if c.Leader() == id {
 			id = "b"
@@ -381,7 +381,7 @@ func TestRemoveNode_RejoinsWithEmptyDataDir(t *testing.T) {
 			t.Errorf("removed twice: %v", err)
 		}
 		c.Stop(id)
-		again := c.Make(id)
+		again := c.NewNode(id)
 		if err := again.Start(ctx); !errors.Is(err, cluster.ErrNotMember) || errors.Is(err, scheduler.ErrCorrupt) || !strings.Contains(err.Error(), "with an empty data directory") {
 			t.Errorf("start with the old directory: got %v, want %v with instructions", err, cluster.ErrNotMember)
 		}
@@ -402,19 +402,19 @@ func TestRemoveNode_RejoinsWithEmptyDataDir(t *testing.T) {
 
 func TestCluster_NoLeaderWithoutQuorum(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := apitest.StartSeveral(t, func(string) []scheduler.Option { return nil })
+		c := apitest.StartDiskCluster(t, func(string) []scheduler.Option { return nil })
 		for _, id := range []string{"b", "c"} {
 			c.Stop(id)
 		}
 		s := c.Nodes["a"]
-		for ctx := apitest.Within(t); s.Health(ctx).Role == "leader"; {
+		for ctx := apitest.Context(t); s.Health(ctx).Role == "leader"; {
 			select {
 			case <-time.After(time.Millisecond):
 			case <-ctx.Done():
 				t.Fatal("node is still leader without quorum")
 			}
 		}
-		for deadline := apitest.Within(t); ; {
+		for deadline := apitest.Context(t); ; {
 			ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 			_, err := s.Enqueue(ctx, scheduler.NewJob[int]("job").With(1))
 			cancel()

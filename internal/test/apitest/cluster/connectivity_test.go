@@ -50,13 +50,13 @@ func (w *firewall) block(to string) {
 // Heartbeats arrive on connections that the leader dials, while calls and runs use
 // connections that the follower dials. A bad firewall rule can block only the latter.
 func TestHealth_FollowerCannotDialLeader(t *testing.T) {
-	apitest.InBubble(t, squares, func(w *apitest.World) {
+	apitest.RunSimCluster(t, squares, func(w *apitest.SimCluster) {
 		t := w.T
 		leader, id := w.Leader(), w.Followers()[0]
 		w.Stop(id)
 		network := &firewall{Network: w.Net.Host(id)}
-		s := w.Make(id, cluster.Config{Peers: w.Peers(), Network: network})
-		if err := s.Start(w.Soon(time.Minute)); err != nil {
+		s := w.NewNode(id, cluster.Config{Peers: w.Peers(), Network: network})
+		if err := s.Start(w.Timeout(time.Minute)); err != nil {
 			t.Fatal(err)
 		}
 		network.block(leader + ":1")
@@ -73,12 +73,12 @@ func TestHealth_FollowerCannotDialLeader(t *testing.T) {
 }
 
 func TestStart_ReportsSecretMismatch(t *testing.T) {
-	apitest.InBubble(t, squares, func(w *apitest.World) {
+	apitest.RunSimCluster(t, squares, func(w *apitest.SimCluster) {
 		t := w.T
 		id := w.Followers()[0]
 		w.Stop(id)
-		s := w.Make(id, cluster.Config{Peers: w.Peers(), Secret: "a secret the others do not have"})
-		if err := s.Start(w.Soon(10 * time.Second)); err == nil || !strings.Contains(err.Error(), "do not have the same Secret") {
+		s := w.NewNode(id, cluster.Config{Peers: w.Peers(), Secret: "a secret the others do not have"})
+		if err := s.Start(w.Timeout(10 * time.Second)); err == nil || !strings.Contains(err.Error(), "do not have the same Secret") {
 			t.Errorf("Start() = %v, want a secret mismatch", err)
 		}
 	})

@@ -13,15 +13,15 @@ import (
 // A node that restarts on the old release during a rollout must not revert queue limits.
 func TestWithApp_OlderGenerationDoesNotRevertQueues(t *testing.T) {
 	release := make(map[string]int)
-	apitest.InBubble(t, func(id string) []scheduler.Option {
+	apitest.RunSimCluster(t, func(id string) []scheduler.Option {
 		return []scheduler.Option{
 			scheduler.WithApp("pay", uint64(1+release[id])), scheduler.WithQueue("bank", scheduler.Queue{Limit: 5 - 4*release[id]}),
 		}
-	}, func(w *apitest.World) {
+	}, func(w *apitest.SimCluster) {
 		t := w.T
 		again := func(id string) {
 			w.Stop(id)
-			if err := w.Make(id, cluster.Config{Peers: w.Peers()}).Start(w.Soon(time.Minute)); err != nil {
+			if err := w.NewNode(id, cluster.Config{Peers: w.Peers()}).Start(w.Timeout(time.Minute)); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -40,7 +40,7 @@ func TestWithApp_OlderGenerationDoesNotRevertQueues(t *testing.T) {
 func TestWithSchedule_MissedTickUsesNewDeclaration(t *testing.T) {
 	var notes apitest.Journal
 	release, inputs := uint64(1), []string{1: "wrong", 2: "right"}
-	apitest.InBubble(t, func(id string) []scheduler.Option {
+	apitest.RunSimCluster(t, func(id string) []scheduler.Option {
 		return []scheduler.Option{
 			scheduler.WithApp("pay", release), scheduler.WithSchedule("payroll", scheduler.Cron("@hourly"), apitest.Echo.With(inputs[release])),
 			scheduler.WithHandler(apitest.Echo, func(ctx context.Context, in string) (string, error) {
@@ -48,20 +48,20 @@ func TestWithSchedule_MissedTickUsesNewDeclaration(t *testing.T) {
 				return "", nil
 			}),
 		}
-	}, func(w *apitest.World) {
+	}, func(w *apitest.SimCluster) {
 		t := w.T
-		for _, id := range w.Ids {
+		for _, id := range w.IDs {
 			w.Stop(id)
 		}
 		time.Sleep(90 * time.Minute)
 
 		release = 2
-		started := make(chan error, len(w.Ids))
-		for _, id := range w.Ids {
-			s := w.Make(id, cluster.Config{Peers: w.Peers()})
-			go func() { started <- s.Start(w.Soon(time.Minute)) }()
+		started := make(chan error, len(w.IDs))
+		for _, id := range w.IDs {
+			s := w.NewNode(id, cluster.Config{Peers: w.Peers()})
+			go func() { started <- s.Start(w.Timeout(time.Minute)) }()
 		}
-		for range w.Ids {
+		for range w.IDs {
 			if err := <-started; err != nil {
 				t.Fatal(err)
 			}

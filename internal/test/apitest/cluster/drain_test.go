@@ -54,7 +54,7 @@ func TestShutdown_KillDuringDrainCostsNoAttempt(t *testing.T) {
 					defer close(stopped)
 					_ = s.Shutdown(ctx) // the process counts as killed
 				}()
-				left := apitest.Killed(t, dir)
+				left := apitest.CrashCopy(t, dir)
 				cancel()
 				<-stopped
 
@@ -65,12 +65,12 @@ func TestShutdown_KillDuringDrainCostsNoAttempt(t *testing.T) {
 		})
 	})
 	t.Run("cluster", func(t *testing.T) {
-		apitest.InBubble(t, func(id string) []scheduler.Option {
+		apitest.RunSimCluster(t, func(id string) []scheduler.Option {
 			if id != "b" {
 				return nil
 			}
 			return []scheduler.Option{handler}
-		}, func(w *apitest.World) {
+		}, func(w *apitest.SimCluster) {
 			t := w.T
 			id, err := w.Nodes["a"].Enqueue(t.Context(), once.With(1))
 			if err != nil {
@@ -82,7 +82,7 @@ func TestShutdown_KillDuringDrainCostsNoAttempt(t *testing.T) {
 				go func() { _ = s.Shutdown(context.WithoutCancel(t.Context())) }() // returns when the node is killed
 				time.Sleep(3 * time.Second)
 				w.Kill("b")
-				if err := w.Make("b", cluster.Config{Peers: w.Peers()}).Start(w.Soon(time.Minute)); err != nil {
+				if err := w.NewNode("b", cluster.Config{Peers: w.Peers()}).Start(w.Timeout(time.Minute)); err != nil {
 					t.Fatal(err)
 				}
 			}
@@ -96,7 +96,7 @@ func TestShutdown_GivesUpWithoutQuorum(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		began, end := make(chan struct{}), make(chan struct{})
 		slow := scheduler.NewJob[int]("slow")
-		c := apitest.StartSeveral(t, func(id string) []scheduler.Option {
+		c := apitest.StartDiskCluster(t, func(id string) []scheduler.Option {
 			if id != "a" {
 				return nil
 			}

@@ -20,11 +20,11 @@ func (hourly) Next(t time.Time) time.Time { return t.Truncate(time.Hour).Add(tim
 func TestFollower_ComputesTicksWithLeaderClock(t *testing.T) {
 	for _, off := range []time.Duration{3 * time.Hour, -3 * time.Hour} {
 		clocks := make(map[string]*sim.Clock)
-		apitest.InBubble(t, func(id string) []scheduler.Option {
+		apitest.RunSimCluster(t, func(id string) []scheduler.Option {
 			clocks[id] = sim.NewClock()
 			return append(squares(id), apitest.WithClock(clocks[id]),
 				scheduler.WithTrigger("hourly", func(json.RawMessage) (cron.Schedule, error) { return hourly{}, nil }))
-		}, func(w *apitest.World) {
+		}, func(w *apitest.SimCluster) {
 			t := w.T
 			id := w.Followers()[0]
 			clocks[id].Step(off)

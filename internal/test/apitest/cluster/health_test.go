@@ -54,15 +54,15 @@ func (n *logBuffer) option() scheduler.Option {
 func TestStart_ReportsMissingQuorum(t *testing.T) {
 	const want = "waiting for quorum: 1 of 3 nodes reachable; b at b:1: "
 	var log logBuffer
-	apitest.InBubble(t, func(string) []scheduler.Option { return []scheduler.Option{log.option()} }, func(w *apitest.World) {
+	apitest.RunSimCluster(t, func(string) []scheduler.Option { return []scheduler.Option{log.option()} }, func(w *apitest.SimCluster) {
 		t := w.T
-		for _, id := range w.Ids {
+		for _, id := range w.IDs {
 			w.Stop(id)
 		}
 		log.clear()
-		s := w.Make("a", cluster.Config{Peers: w.Peers()})
+		s := w.NewNode("a", cluster.Config{Peers: w.Peers()})
 		started := make(chan error, 1)
-		go func() { started <- s.Start(w.Soon(70 * time.Second)) }()
+		go func() { started <- s.Start(w.Timeout(70 * time.Second)) }()
 
 		time.Sleep(5 * time.Second)
 		if h := s.Health(t.Context()); h.OK || h.Role != "starting" || h.Node != "a" || len(h.Reasons) != 1 || !strings.Contains(h.Reasons[0], want) {
@@ -81,11 +81,11 @@ func TestStart_ReportsMissingQuorum(t *testing.T) {
 }
 
 func TestRun_ReturnsWhenNodeIsRemoved(t *testing.T) {
-	apitest.InBubble(t, squares, func(w *apitest.World) {
+	apitest.RunSimCluster(t, squares, func(w *apitest.SimCluster) {
 		t := w.T
 		id := w.Followers()[0]
 		w.Stop(id)
-		s := w.Make(id, cluster.Config{Peers: w.Peers()})
+		s := w.NewNode(id, cluster.Config{Peers: w.Peers()})
 		ended := make(chan error, 1)
 		go func() { ended <- s.Run(t.Context()) }()
 		<-s.Ready()
@@ -102,7 +102,7 @@ func TestRun_ReturnsWhenNodeIsRemoved(t *testing.T) {
 // The cluster works with one of three nodes down, but operators need to know that
 // another failure would stop it.
 func TestHealth_NamesUnreachableNode(t *testing.T) {
-	apitest.InBubble(t, squares, func(w *apitest.World) {
+	apitest.RunSimCluster(t, squares, func(w *apitest.SimCluster) {
 		t, lost := w.T, w.Followers()[0]
 		leads := w.Nodes[w.Leader()]
 		time.Sleep(time.Minute)
@@ -122,8 +122,8 @@ func TestHealth_NamesUnreachableNode(t *testing.T) {
 // Disaster recovery must not require reconfiguring every node.
 func TestRestore_WorksWithOriginalConfig(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := apitest.StartSeveral(t, squares)
-		ctx := apitest.Within(t)
+		c := apitest.StartDiskCluster(t, squares)
+		ctx := apitest.Context(t)
 		f, err := square.Enqueue(ctx, c.Nodes["a"], 3)
 		if err != nil {
 			t.Fatal(err)

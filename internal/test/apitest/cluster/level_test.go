@@ -38,7 +38,7 @@ func TestFormatLevel_SingleNodeUpgradesDuringStart(t *testing.T) {
 
 func TestFormatLevel_NewClusterStartsAtHighestLevel(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		for _, s := range apitest.StartSeveral(t, func(string) []scheduler.Option { return nil }).Nodes {
+		for _, s := range apitest.StartDiskCluster(t, func(string) []scheduler.Option { return nil }).Nodes {
 			wantLevel(t, s, store.FormatLevel)
 		}
 	})
@@ -47,7 +47,7 @@ func TestFormatLevel_NewClusterStartsAtHighestLevel(t *testing.T) {
 func TestFormatLevel_RisesAfterLastMemberUpgrades(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		opts := []scheduler.Option{apitest.WithMaxLevel(store.Level1)}
-		c := apitest.StartSeveral(t, func(string) []scheduler.Option { return opts })
+		c := apitest.StartDiskCluster(t, func(string) []scheduler.Option { return opts })
 
 		opts = nil
 		for _, id := range []string{"a", "b", "c"} {

@@ -14,10 +14,10 @@ import (
 // A partitioned holder learns that it lost the lock before anyone else acquires it.
 // A killed holder's lock is released.
 func TestLock_HolderLost(t *testing.T) {
-	apitest.InBubble(t, func(string) []scheduler.Option { return nil }, func(w *apitest.World) {
+	apitest.RunSimCluster(t, func(string) []scheduler.Option { return nil }, func(w *apitest.SimCluster) {
 		others := w.Followers()
 		lost, next := w.Nodes[others[0]], w.Nodes[others[1]]
-		lock, err := lost.Lock(w.Soon(time.Minute), "reindex")
+		lock, err := lost.Lock(w.Timeout(time.Minute), "reindex")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -28,8 +28,8 @@ func TestLock_HolderLost(t *testing.T) {
 			ended = time.Now()
 		}()
 
-		w.CutOff(others[0])
-		second, err := next.Lock(w.Soon(time.Minute), "reindex")
+		w.Isolate(others[0])
+		second, err := next.Lock(w.Timeout(time.Minute), "reindex")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -46,7 +46,7 @@ func TestLock_HolderLost(t *testing.T) {
 
 		w.Net.Heal()
 		w.Kill(others[1]) // while it holds the lock
-		third, err := w.Nodes[w.Leader()].Lock(w.Soon(time.Minute), "reindex")
+		third, err := w.Nodes[w.Leader()].Lock(w.Timeout(time.Minute), "reindex")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -56,10 +56,10 @@ func TestLock_HolderLost(t *testing.T) {
 
 // A holder on a stopping node needs time to finish. The lock stays held until it unlocks.
 func TestLock_HolderShutsDown(t *testing.T) {
-	apitest.InBubble(t, func(string) []scheduler.Option { return nil }, func(w *apitest.World) {
+	apitest.RunSimCluster(t, func(string) []scheduler.Option { return nil }, func(w *apitest.SimCluster) {
 		t, others := w.T, w.Followers()
 		stops, next := w.Nodes[others[0]], w.Nodes[others[1]]
-		lock, err := stops.Lock(w.Soon(time.Minute), "reindex")
+		lock, err := stops.Lock(w.Timeout(time.Minute), "reindex")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -78,7 +78,7 @@ func TestLock_HolderShutsDown(t *testing.T) {
 			defer close(closed)
 			_ = stops.Shutdown(now) // may fail because the context is canceled
 		}()
-		second, err := next.Lock(w.Soon(time.Minute), "reindex")
+		second, err := next.Lock(w.Timeout(time.Minute), "reindex")
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -34,14 +34,14 @@ func countingHandler(node string) scheduler.Option {
 func countingHandlers(id string) []scheduler.Option { return []scheduler.Option{countingHandler(id)} }
 
 func TestLogs_SameOnEveryNode(t *testing.T) {
-	apitest.InBubble(t, countingHandlers, func(w *apitest.World) {
+	apitest.RunSimCluster(t, countingHandlers, func(w *apitest.SimCluster) {
 		f := apitest.Enqueue(w.T, w.Nodes["a"], apitest.Echo, "")
 		time.Sleep(50 * time.Millisecond) // let the run replicate
 		var reading sync.WaitGroup
 		for id, s := range w.Nodes {
 			reading.Go(func() {
 				n := 0
-				for l, err := range s.Logs(w.Soon(time.Minute), f.ID(), scheduler.LogFilter{Follow: true}) {
+				for l, err := range s.Logs(w.Timeout(time.Minute), f.ID(), scheduler.LogFilter{Follow: true}) {
 					if n++; err != nil || !strings.HasSuffix(l.Text, fmt.Sprintf(" %d", n)) || time.Since(l.Time) > 400*time.Millisecond {
 						w.T.Errorf("node %s: line %d is %+v, %v, at %v", id, n, l, err, time.Now())
 					}
@@ -56,18 +56,18 @@ func TestLogs_SameOnEveryNode(t *testing.T) {
 }
 
 func TestLogs_ReportUnreachableNode(t *testing.T) {
-	apitest.InBubble(t, countingHandlers, func(w *apitest.World) {
+	apitest.RunSimCluster(t, countingHandlers, func(w *apitest.SimCluster) {
 		f := apitest.Enqueue(w.T, w.Nodes["a"], apitest.Echo, "")
-		at, err := f.Wait(w.Soon(time.Minute))
+		at, err := f.Wait(w.Timeout(time.Minute))
 		if err != nil {
 			w.T.Fatal(err)
 		}
-		w.CutOff(at)
+		w.Isolate(at)
 		for id, s := range w.Nodes {
 			if id == at {
 				continue
 			}
-			lines := apitest.Collect(w.T, s.Logs(w.Soon(time.Minute), f.ID(), scheduler.LogFilter{}))
+			lines := apitest.Collect(w.T, s.Logs(w.Timeout(time.Minute), f.ID(), scheduler.LogFilter{}))
 			if want := fmt.Sprintf("there may be more lines: node %s is unreachable", at); len(lines) != 1 || lines[0].Text != want || lines[0].Source != "gap" {
 				w.T.Errorf("node %s: got %+v, want %q", id, lines, want)
 			}
@@ -80,18 +80,18 @@ func TestLogs_ReportUnreachableNode(t *testing.T) {
 func TestLogs_ReportEveryGap(t *testing.T) {
 	for seed := range uint64(thorough.Rounds(t, 1, 20)) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			apitest.InBubble(t, countingHandlers, func(w *apitest.World) {
+			apitest.RunSimCluster(t, countingHandlers, func(w *apitest.SimCluster) {
 				rnd := rand.New(rand.NewPCG(seed, 0))
 				var reading sync.WaitGroup
 				for range 5 {
-					id := w.Ids[rnd.IntN(3)]
-					f, err := apitest.Echo.Enqueue(w.Soon(10*time.Minute), w.Nodes[id], "")
+					id := w.IDs[rnd.IntN(3)]
+					f, err := apitest.Echo.Enqueue(w.Timeout(10*time.Minute), w.Nodes[id], "")
 					if err != nil {
 						w.T.Fatal(err)
 					}
 					for id, s := range w.Nodes {
 						reading.Go(func() {
-							if _, err := s.Get(scheduler.Linearizable(w.Soon(time.Hour)), f.ID()); err != nil { // the run may not have replicated yet
+							if _, err := s.Get(scheduler.Linearizable(w.Timeout(time.Hour)), f.ID()); err != nil { // the run may not have replicated yet
 								w.T.Errorf("node %s: %v", id, err)
 							}
 							checkLog(w, s, id, f.ID(), scheduler.LogFilter{Follow: true})
@@ -99,7 +99,7 @@ func TestLogs_ReportEveryGap(t *testing.T) {
 						})
 					}
 					time.Sleep(time.Duration(rnd.IntN(5000)) * time.Millisecond)
-					w.CutOff(w.Ids[rnd.IntN(3)])
+					w.Isolate(w.IDs[rnd.IntN(3)])
 					time.Sleep(time.Duration(rnd.IntN(15_000)) * time.Millisecond)
 					w.Net.Heal()
 				}
@@ -109,9 +109,9 @@ func TestLogs_ReportEveryGap(t *testing.T) {
 	}
 }
 
-func checkLog(w *apitest.World, s *scheduler.Scheduler, node string, id scheduler.RunID, f scheduler.LogFilter) {
+func checkLog(w *apitest.SimCluster, s *scheduler.Scheduler, node string, id scheduler.RunID, f scheduler.LogFilter) {
 	last := make(map[int]int64) // by attempt
-	for l, err := range s.Logs(w.Soon(time.Hour), id, f) {
+	for l, err := range s.Logs(w.Timeout(time.Hour), id, f) {
 		if err != nil {
 			w.T.Errorf("node %s: %v", node, err)
 			return

@@ -582,7 +582,7 @@ func TestAt_OpensAbandonedTimeline(t *testing.T) {
 
 func TestRestoreAt_ClockBehind(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		backups, ahead := t.TempDir(), apitest.At(apitest.Epoch.Add(30*apitest.Year))
+		backups, ahead := t.TempDir(), apitest.ClockAt(apitest.Epoch.Add(30*apitest.Year))
 		var issued fenceRecorder
 		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithNodeID("a"), apitest.WithClock(ahead), issued.handler(), scheduler.WithBackups(backups, time.Hour, 5))
 		runTen(t, s)
@@ -668,7 +668,7 @@ func TestAt_AcrossLeaderFailure(t *testing.T) {
 	options := func(string) []scheduler.Option {
 		return []scheduler.Option{scheduler.WithHandler(apitest.Echo, flaky), scheduler.WithBackups(backups, time.Hour, 5)}
 	}
-	apitest.InBubble(t, options, func(w *apitest.World) {
+	apitest.RunSimCluster(t, options, func(w *apitest.SimCluster) {
 		t := w.T
 		time.Sleep(5 * time.Second) // wait for the cluster ID and for archiving to start
 		var times []time.Time

@@ -15,13 +15,13 @@ import (
 // An isolated node serves stale local reads but no linearizable ones.
 func TestLinearizable_RequiresQuorum(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := apitest.StartSeveral(t, func(string) []scheduler.Option {
+		c := apitest.StartDiskCluster(t, func(string) []scheduler.Option {
 			return []scheduler.Option{
 				scheduler.WithHandler(square, func(_ context.Context, n int) (int, error) { return n * n, nil }),
 				scheduler.WithSchedule("each", scheduler.Every(time.Hour), square.With(1)),
 			}
 		})
-		f, err := square.Enqueue(apitest.Within(t), c.Nodes["c"], 3)
+		f, err := square.Enqueue(apitest.Context(t), c.Nodes["c"], 3)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -55,10 +55,10 @@ func TestLinearizable_RequiresQuorum(t *testing.T) {
 			"nodes":   func(ctx context.Context) error { _, err := s.Nodes(ctx); return err },
 		}
 		for name, read := range reads {
-			if err := read(apitest.Within(t)); err != nil {
+			if err := read(apitest.Context(t)); err != nil {
 				t.Errorf("local %s: %v", name, err)
 			}
-			short, cancel := context.WithTimeout(apitest.Within(t), 50*time.Millisecond)
+			short, cancel := context.WithTimeout(apitest.Context(t), 50*time.Millisecond)
 			err := read(scheduler.Linearizable(short))
 			cancel()
 			if !errors.Is(err, scheduler.ErrNoLeader) && !errors.Is(err, context.DeadlineExceeded) {
@@ -71,7 +71,7 @@ func TestLinearizable_RequiresQuorum(t *testing.T) {
 // A canceled stream first delivers every acknowledged event, even those the node
 // has not applied yet. It also terminates without a leader.
 func TestEvents_FollowEndsOnCancel(t *testing.T) {
-	apitest.InBubble(t, func(string) []scheduler.Option { return []scheduler.Option{scheduler.WithTasks("echo")} }, func(w *apitest.World) {
+	apitest.RunSimCluster(t, func(string) []scheduler.Option { return []scheduler.Option{scheduler.WithTasks("echo")} }, func(w *apitest.SimCluster) {
 		t := w.T
 		follower := w.Followers()[0]
 		s := w.Nodes[follower]
@@ -92,7 +92,7 @@ func TestEvents_FollowEndsOnCancel(t *testing.T) {
 			apitest.Enqueue(t, s, apitest.Echo, "")
 			if alone {
 				time.Sleep(time.Second)
-				w.CutOff(follower)
+				w.Isolate(follower)
 				time.Sleep(time.Minute)
 			}
 			cancel()
@@ -113,7 +113,7 @@ func TestEvents_FollowEndsOnCancel(t *testing.T) {
 // none blocks when that node is unreachable.
 func TestProgress_VisibleOnEveryNode(t *testing.T) {
 	load := scheduler.NewJob[int]("import")
-	apitest.InBubble(t, func(id string) []scheduler.Option {
+	apitest.RunSimCluster(t, func(id string) []scheduler.Option {
 		if id != "b" {
 			return []scheduler.Option{scheduler.WithTasks("import")}
 		}
@@ -122,7 +122,7 @@ func TestProgress_VisibleOnEveryNode(t *testing.T) {
 			<-ctx.Done()
 			return ctx.Err()
 		})}
-	}, func(w *apitest.World) {
+	}, func(w *apitest.SimCluster) {
 		t := w.T
 		time.Sleep(3 * time.Second) // let all nodes connect
 		ids := make(map[scheduler.RunID]float64)
@@ -163,7 +163,7 @@ func TestProgress_VisibleOnEveryNode(t *testing.T) {
 		}
 		w.Net.Heal()
 		for run := range ids {
-			if err := w.Nodes["a"].Cancel(w.Soon(time.Minute), run); err != nil {
+			if err := w.Nodes["a"].Cancel(w.Timeout(time.Minute), run); err != nil {
 				t.Error(err)
 			}
 		}
@@ -172,10 +172,10 @@ func TestProgress_VisibleOnEveryNode(t *testing.T) {
 
 // An autoscaler may query any node, even when the backlog is empty.
 func TestDemand_EmptyBacklogOnEveryNode(t *testing.T) {
-	apitest.InBubble(t, squares, func(w *apitest.World) {
+	apitest.RunSimCluster(t, squares, func(w *apitest.SimCluster) {
 		t := w.T
 		time.Sleep(3 * time.Second) // let all nodes connect
-		for _, id := range w.Ids {
+		for _, id := range w.IDs {
 			if _, err := w.Nodes[id].Demand(t.Context()); err != nil {
 				t.Errorf("node %s: %v", id, err)
 			}

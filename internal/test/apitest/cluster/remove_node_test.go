@@ -32,11 +32,11 @@ func removalOffsets(t *testing.T) iter.Seq[time.Duration] {
 // A canceled removal must not leave a member that executes nothing and fails every call.
 func TestRemoveNode_AtomicWhenCanceled(t *testing.T) {
 	for after := range removalOffsets(t) {
-		apitest.InBubble(t, squares, func(w *apitest.World) {
+		apitest.RunSimCluster(t, squares, func(w *apitest.SimCluster) {
 			t := w.T
 			time.Sleep(3 * time.Second) // let all nodes connect
 			id := w.Followers()[0]
-			_ = w.Nodes[w.Leader()].RemoveNode(w.Soon(after), id) // either outcome is valid
+			_ = w.Nodes[w.Leader()].RemoveNode(w.Timeout(after), id) // either outcome is valid
 			time.Sleep(5 * time.Second)
 
 			s := w.Nodes[id]
@@ -44,9 +44,9 @@ func TestRemoveNode_AtomicWhenCanceled(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			f, err := square.Enqueue(w.Soon(10*time.Second), s, 3)
+			f, err := square.Enqueue(w.Timeout(10*time.Second), s, 3)
 			if err == nil {
-				_, err = f.Wait(w.Soon(10 * time.Second))
+				_, err = f.Wait(w.Timeout(10 * time.Second))
 			}
 			if member := len(nodes) == 3; member != (err == nil) || member != s.Health(t.Context()).OK || !member && !errors.Is(err, scheduler.ErrParked) {
 				t.Errorf("canceled after %v: %d nodes, call: %v, health %+v", after, len(nodes), err, s.Health(t.Context()))
@@ -57,7 +57,7 @@ func TestRemoveNode_AtomicWhenCanceled(t *testing.T) {
 
 func TestRemoveNode_SucceedsDespiteLostResponse(t *testing.T) {
 	for after := range removalOffsets(t) {
-		apitest.InBubble(t, squares, func(w *apitest.World) {
+		apitest.RunSimCluster(t, squares, func(w *apitest.SimCluster) {
 			t := w.T
 			time.Sleep(3 * time.Second) // let all nodes connect
 			leader, others := w.Leader(), w.Followers()
@@ -73,7 +73,7 @@ func TestRemoveNode_SucceedsDespiteLostResponse(t *testing.T) {
 }
 
 func TestRemoveNode_FailsWaitingCallers(t *testing.T) {
-	apitest.InBubble(t, squares, func(w *apitest.World) {
+	apitest.RunSimCluster(t, squares, func(w *apitest.SimCluster) {
 		t := w.T
 		id := w.Followers()[0]
 		f, err := square.Enqueue(t.Context(), w.Nodes[id], 3, scheduler.In(time.Hour))
@@ -82,7 +82,7 @@ func TestRemoveNode_FailsWaitingCallers(t *testing.T) {
 		}
 		waited := make(chan error, 1)
 		go func() {
-			_, err := f.Wait(w.Soon(time.Minute))
+			_, err := f.Wait(w.Timeout(time.Minute))
 			waited <- err
 		}()
 		if err := w.Nodes[w.Leader()].RemoveNode(t.Context(), id); err != nil {
@@ -98,7 +98,7 @@ func TestRemoveNode_FailsWaitingCallers(t *testing.T) {
 func TestRemoveNode_LeaderCancelsItsHandlers(t *testing.T) {
 	causes := make(map[string]chan error) // handler cancellation causes, by node
 	var free chan struct{}
-	apitest.InBubble(t, func(id string) []scheduler.Option {
+	apitest.RunSimCluster(t, func(id string) []scheduler.Option {
 		if free == nil {
 			free = make(chan struct{})
 		}
@@ -112,7 +112,7 @@ func TestRemoveNode_LeaderCancelsItsHandlers(t *testing.T) {
 			}
 			return n * n, ctx.Err()
 		})}
-	}, func(w *apitest.World) {
+	}, func(w *apitest.SimCluster) {
 		t := w.T
 		leader := w.Leader()
 		time.Sleep(3 * time.Second) // let all nodes connect
@@ -135,7 +135,7 @@ func TestRemoveNode_LeaderCancelsItsHandlers(t *testing.T) {
 		}
 		close(free)
 		for _, f := range futures {
-			if _, err := square.Future(w.Nodes[w.Leader()], f.ID()).Wait(w.Soon(time.Minute)); err != nil {
+			if _, err := square.Future(w.Nodes[w.Leader()], f.ID()).Wait(w.Timeout(time.Minute)); err != nil {
 				t.Error(err)
 			}
 		}

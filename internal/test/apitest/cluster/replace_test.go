@@ -11,10 +11,10 @@ import (
 )
 
 // startEmpty starts a stopped node with an empty disk, in the background.
-func startEmpty(w *apitest.World, id string) *scheduler.Scheduler {
+func startEmpty(w *apitest.SimCluster, id string) *scheduler.Scheduler {
 	w.Disk(id).Wipe()
-	s := w.Make(id, cluster.Config{Peers: w.Peers()})
-	ctx := w.Soon(time.Minute)
+	s := w.NewNode(id, cluster.Config{Peers: w.Peers()})
+	ctx := w.Timeout(time.Minute)
 	go func() {
 		if err := s.Start(ctx); err != nil {
 			w.T.Errorf("start %s: %v", id, err)
@@ -24,9 +24,9 @@ func startEmpty(w *apitest.World, id string) *scheduler.Scheduler {
 }
 
 // awaitHealthy polls Health.OK, as a readiness probe would.
-func awaitHealthy(w *apitest.World, s *scheduler.Scheduler) {
+func awaitHealthy(w *apitest.SimCluster, s *scheduler.Scheduler) {
 	w.T.Helper()
-	for ctx := w.Soon(time.Minute); !s.Health(ctx).OK; time.Sleep(time.Millisecond) {
+	for ctx := w.Timeout(time.Minute); !s.Health(ctx).OK; time.Sleep(time.Millisecond) {
 		if ctx.Err() != nil {
 			w.T.Fatalf("node is not ready: %+v", s.Health(ctx))
 		}
@@ -34,15 +34,15 @@ func awaitHealthy(w *apitest.World, s *scheduler.Scheduler) {
 }
 
 func TestReplace_EveryNodeTwiceGatedOnReadiness(t *testing.T) {
-	for name, stop := range map[string]func(*apitest.World, string){
-		"shutdown": (*apitest.World).Stop,
-		"kill":     (*apitest.World).Kill,
+	for name, stop := range map[string]func(*apitest.SimCluster, string){
+		"shutdown": (*apitest.SimCluster).Stop,
+		"kill":     (*apitest.SimCluster).Kill,
 	} {
 		t.Run(name, func(t *testing.T) {
-			apitest.InBubble(t, squares, func(w *apitest.World) {
+			apitest.RunSimCluster(t, squares, func(w *apitest.SimCluster) {
 				var runs []scheduler.RunID
-				for i, id := range slices.Repeat(w.Ids, 2) {
-					f, err := square.Enqueue(w.Soon(time.Minute), w.Nodes[id], i, scheduler.In(10*time.Second))
+				for i, id := range slices.Repeat(w.IDs, 2) {
+					f, err := square.Enqueue(w.Timeout(time.Minute), w.Nodes[id], i, scheduler.In(10*time.Second))
 					if err != nil {
 						w.T.Fatal(err)
 					}
@@ -53,7 +53,7 @@ func TestReplace_EveryNodeTwiceGatedOnReadiness(t *testing.T) {
 				}
 
 				for i, id := range runs {
-					if got, err := square.Future(w.Nodes["a"], id).Wait(w.Soon(time.Minute)); err != nil || got != i*i {
+					if got, err := square.Future(w.Nodes["a"], id).Wait(w.Timeout(time.Minute)); err != nil || got != i*i {
 						w.T.Errorf("run %d: got %d, %v, want %d", i, got, err, i*i)
 					}
 				}
@@ -65,7 +65,7 @@ func TestReplace_EveryNodeTwiceGatedOnReadiness(t *testing.T) {
 // The leader and the new node commit the promotion on their own. The third node
 // must then vote for a node that its own log lists as a non-voter.
 func TestReplace_LeaderBeforePromotionReachesFollower(t *testing.T) {
-	apitest.InBubble(t, squares, func(w *apitest.World) {
+	apitest.RunSimCluster(t, squares, func(w *apitest.SimCluster) {
 		leader, followers := w.Leader(), w.Followers()
 		replaced, lagging := followers[0], followers[1]
 
@@ -85,7 +85,7 @@ func TestReplace_LeaderBeforePromotionReachesFollower(t *testing.T) {
 		awaitHealthy(w, s)
 
 		w.Kill(leader)
-		if err := w.Make(lagging, cluster.Config{Peers: w.Peers()}).Start(w.Soon(time.Minute)); err != nil {
+		if err := w.NewNode(lagging, cluster.Config{Peers: w.Peers()}).Start(w.Timeout(time.Minute)); err != nil {
 			w.T.Fatal(err)
 		}
 		awaitHealthy(w, startEmpty(w, leader))

@@ -221,8 +221,8 @@ func TestRestore_RejectsInvalidNodeID(t *testing.T) {
 // A returning former member would bring back the abandoned timeline.
 func TestRestore_IsolatedFromOldMembers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := apitest.StartSeveral(t, func(string) []scheduler.Option { return nil })
-		ctx := apitest.Within(t)
+		c := apitest.StartDiskCluster(t, func(string) []scheduler.Option { return nil })
+		ctx := apitest.Context(t)
 		var backup bytes.Buffer
 		if err := c.Nodes["a"].Backup(ctx, &backup); err != nil {
 			t.Fatal(err)

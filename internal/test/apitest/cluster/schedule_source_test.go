@@ -42,7 +42,7 @@ func (s *source) options(id string) []scheduler.Option {
 
 // wantSchedules compares each node's schedules with lines such as "x v1 at 01:00
 // every day".
-func wantSchedules(w *apitest.World, what string, want ...string) {
+func wantSchedules(w *apitest.SimCluster, what string, want ...string) {
 	w.T.Helper()
 	for id, s := range w.Nodes {
 		var got []string
@@ -62,7 +62,7 @@ func TestWithScheduleSource_StaleReadRevertsNothing(t *testing.T) {
 	}
 	table := &source{responses: make(map[string][]string)}
 	table.set("abc", rows(1, 1))
-	apitest.InBubble(t, table.options, func(w *apitest.World) {
+	apitest.RunSimCluster(t, table.options, func(w *apitest.SimCluster) {
 		time.Sleep(20 * time.Second)
 		wantSchedules(w, "initially", "x v1 at 01:00 every day", "y v1 at 01:00 every day")
 		table.set("bc", rows(2, 2))
@@ -81,7 +81,7 @@ func TestWithScheduleSource_StaleReadPrunesNothing(t *testing.T) {
 	}
 	table := &source{responses: make(map[string][]string)}
 	table.set("abc", rows(1))
-	apitest.InBubble(t, table.options, func(w *apitest.World) {
+	apitest.RunSimCluster(t, table.options, func(w *apitest.SimCluster) {
 		wantSchedules(w, "initially", old)
 		table.set("bc", rows(1)+more)
 		time.Sleep(20 * time.Second)

@@ -24,7 +24,7 @@ type workflowCase struct {
 var (
 	flow = scheduler.NewTask[string, string]("flow")
 	// act is the task behind every step. It returns its input with a "+" appended.
-	act    = scheduler.NewTask[string, string]("act", apitest.Exact(time.Second, 25))
+	act    = scheduler.NewTask[string, string]("act", apitest.ExactBackoff(time.Second, 25))
 	goLive = scheduler.NewSignal[scheduler.Approval]("go-live")
 )
 

@@ -37,9 +37,9 @@ func checkout(newer bool) func(context.Context, string) (string, error) {
 func TestWorkflow_StepsChangeDuringRollingDeploy(t *testing.T) {
 	var done effects
 	deployed := make(map[string]bool)
-	apitest.InBubble(t, func(id string) []scheduler.Option {
+	apitest.RunSimCluster(t, func(id string) []scheduler.Option {
 		return []scheduler.Option{scheduler.WithHandler(flow, checkout(deployed[id])), scheduler.WithHandler(act, done.act)}
-	}, func(w *apitest.World) {
+	}, func(w *apitest.SimCluster) {
 		t := w.T
 		names := append(w.Followers(), w.Leader())
 		var ids []scheduler.RunID
@@ -50,14 +50,14 @@ func TestWorkflow_StepsChangeDuringRollingDeploy(t *testing.T) {
 			time.Sleep(50 * time.Second)
 			w.Stop(id)
 			deployed[id] = true
-			if err := w.Make(id, cluster.Config{Peers: w.Peers()}).Start(w.Soon(time.Minute)); err != nil {
+			if err := w.NewNode(id, cluster.Config{Peers: w.Peers()}).Start(w.Timeout(time.Minute)); err != nil {
 				t.Fatal(err)
 			}
 		}
 
 		s := w.Nodes[names[0]]
 		for _, id := range ids {
-			if got, err := flow.Future(s, id).Wait(w.Soon(time.Hour)); got != "visa+" || err != nil {
+			if got, err := flow.Future(s, id).Wait(w.Timeout(time.Hour)); got != "visa+" || err != nil {
 				t.Errorf("got %q, %v", got, err)
 			}
 			got := make(map[string]string)

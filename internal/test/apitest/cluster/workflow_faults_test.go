@@ -44,7 +44,7 @@ var faults = []fault{
 		p.restart(p.names[0])
 	}},
 	{"leader is partitioned", false, false, func(p *scenario) {
-		p.w.CutOff(p.names[0])
+		p.w.Isolate(p.names[0])
 		time.Sleep(20 * time.Second) // until its worker is declared lost
 		p.w.Net.Heal()
 	}},
@@ -76,7 +76,7 @@ type scenario struct {
 	triggered chan struct{} // closed at that entry
 
 	s     *scheduler.Scheduler // set for a single node
-	w     *apitest.World       // set for three nodes
+	w     *apitest.SimCluster       // set for three nodes
 	names []string             // node IDs, leader first
 }
 
@@ -183,7 +183,7 @@ func (p *scenario) startNode() {
 
 func (p *scenario) onCluster(t *testing.T, body func()) {
 	t.Helper()
-	apitest.InBubble(t, func(string) []scheduler.Option { return p.options(&p.done) }, func(w *apitest.World) {
+	apitest.RunSimCluster(t, func(string) []scheduler.Option { return p.options(&p.done) }, func(w *apitest.SimCluster) {
 		p.t, p.w = w.T, w
 		p.names = append([]string{w.Leader()}, w.Followers()...)
 		p.disk = w.Disk(p.names[0])
@@ -195,7 +195,7 @@ func (p *scenario) onCluster(t *testing.T, body func()) {
 
 // restart starts a cluster node that was stopped or killed.
 func (p *scenario) restart(id string) {
-	if err := p.w.Make(id, cluster.Config{Peers: p.w.Peers()}).Start(p.w.Soon(time.Minute)); err != nil {
+	if err := p.w.NewNode(id, cluster.Config{Peers: p.w.Peers()}).Start(p.w.Timeout(time.Minute)); err != nil {
 		p.t.Errorf("start %s: %v", id, err)
 	}
 }

@@ -19,7 +19,7 @@ import (
 type part struct{ Round, N int }
 
 var (
-	work          = scheduler.NewTask[part, int]("work", apitest.Exact(time.Second, 3))
+	work          = scheduler.NewTask[part, int]("work", apitest.ExactBackoff(time.Second, 3))
 	join          = scheduler.NewTask[[]scheduler.Future[int], int]("join")
 	waitingGroup  = scheduler.NewTask[part, int]("waiting group")
 	declaredGroup = scheduler.NewTask[part, int]("declared group")
@@ -83,7 +83,7 @@ func TestFieldBug24_JoinOfAGroup(t *testing.T) {
 	e := &joinRecorder{last: make(map[int][]string), joins: make(map[scheduler.RunID]int)}
 	rounds := thorough.Rounds(t, 6, 200)
 	apart := 0
-	apitest.InBubble(t, e.options, func(w *apitest.World) {
+	apitest.RunSimCluster(t, e.options, func(w *apitest.SimCluster) {
 		t := w.T
 		time.Sleep(3 * time.Second) // let all nodes connect
 		for round := range rounds {
@@ -102,11 +102,11 @@ func TestFieldBug24_JoinOfAGroup(t *testing.T) {
 			// they finish.
 			time.Sleep(3*time.Second - 5*time.Millisecond + time.Duration(round%20)*time.Millisecond)
 			w.Stop(leader)
-			if err := w.Make(leader, cluster.Config{Peers: w.Peers()}).Start(w.Soon(time.Minute)); err != nil {
+			if err := w.NewNode(leader, cluster.Config{Peers: w.Peers()}).Start(w.Timeout(time.Minute)); err != nil {
 				t.Fatal(err)
 			}
 			for _, run := range runs {
-				if got, err := run.Wait(w.Soon(time.Minute)); got != n || err != nil {
+				if got, err := run.Wait(w.Timeout(time.Minute)); got != n || err != nil {
 					t.Errorf("round %d: %d results, %v; want %d", round, got, err, n)
 				}
 			}

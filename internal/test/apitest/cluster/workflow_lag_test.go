@@ -12,10 +12,10 @@ import (
 // A node with a slow disk may receive a step before it has applied the step's
 // dependencies. That must not use up the step's only attempt.
 func TestWorkflow_StepOnLaggingNode(t *testing.T) {
-	last := scheduler.NewTask[string, string]("last", apitest.Exact(0, 1))
-	join := scheduler.NewTask[[]scheduler.Future[string], string]("join", apitest.Exact(0, 1))
-	both := scheduler.NewTask[string, string]("both", apitest.Exact(0, 1))
-	apitest.InBubble(t, func(id string) []scheduler.Option {
+	last := scheduler.NewTask[string, string]("last", apitest.ExactBackoff(0, 1))
+	join := scheduler.NewTask[[]scheduler.Future[string], string]("join", apitest.ExactBackoff(0, 1))
+	both := scheduler.NewTask[string, string]("both", apitest.ExactBackoff(0, 1))
+	apitest.RunSimCluster(t, func(id string) []scheduler.Option {
 		if id == "a" {
 			return []scheduler.Option{
 				scheduler.WithHandler(last, apitest.Echoes),
@@ -39,16 +39,16 @@ func TestWorkflow_StepOnLaggingNode(t *testing.T) {
 				return with.Wait(ctx)
 			}),
 		}
-	}, func(w *apitest.World) {
+	}, func(w *apitest.SimCluster) {
 		t := w.T
 		if w.Leader() == "a" { // a leader cannot lag
-			w.CutOff("a")
+			w.Isolate("a")
 			time.Sleep(20 * time.Second)
 			w.Net.Heal()
 		}
 		time.Sleep(3 * time.Second) // let all nodes connect
 		w.Disk("a").SetLatency(300*time.Millisecond, 0)
-		got, err := apitest.Enqueue(t, w.Nodes["b"], both, "x").Wait(w.Soon(time.Minute))
+		got, err := apitest.Enqueue(t, w.Nodes["b"], both, "x").Wait(w.Timeout(time.Minute))
 		if got != "x" || err != nil {
 			t.Errorf("got %q, %v", got, err)
 		}

@@ -10,7 +10,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-func audit(t *testing.T, s *scheduler.Scheduler) (rows []string) {
+func auditLines(t *testing.T, s *scheduler.Scheduler) (rows []string) {
 	t.Helper()
 	for _, e := range apitest.Collect(t, s.Events(t.Context(), scheduler.EventFilter{Kinds: []string{"changed"}})) {
 		rows = append(rows, strings.TrimSpace(e.Author+": "+e.Action+" "+e.Target+" "+e.Note))
@@ -27,26 +27,26 @@ func TestAudit_RecordsAuthorAndAction(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		ann := scheduler.By(t.Context(), "ann", "the bank is down")
+		operator := scheduler.By(t.Context(), "operator", "the bank is down")
 		run := apitest.Enqueue(t, s, apitest.Echo, "later", scheduler.In(time.Hour)) // not audited
 		for _, err := range []error{
-			s.PauseQueue(ann, "mail"), s.PauseQueue(ann, "mail"), s.Cancel(ann, run.ID()),
-			s.Schedule(ann, "nightly", scheduler.Cron("0 2 * * *"), apitest.Echo.With("")), s.DeleteSchedule(t.Context(), "nightly"),
+			s.PauseQueue(operator, "mail"), s.PauseQueue(operator, "mail"), s.Cancel(operator, run.ID()),
+			s.Schedule(operator, "nightly", scheduler.Cron("0 2 * * *"), apitest.Echo.With("")), s.DeleteSchedule(t.Context(), "nightly"),
 		} {
 			if err != nil {
 				t.Fatal(err)
 			}
 		}
-		apitest.WantErr(t, "second Cancel", s.Cancel(ann, run.ID()), scheduler.ErrConflict)
+		apitest.WantErr(t, "second Cancel", s.Cancel(operator, run.ID()), scheduler.ErrConflict)
 
 		want := []string{
-			"shop/7: set queue mail", "ann: pause queue mail the bank is down", "ann: cancel " + run.ID().String() + " the bank is down",
-			"ann: set schedule nightly the bank is down", "shop/7: delete schedule nightly",
+			"shop/7: set queue mail", "operator: pause queue mail the bank is down", "operator: cancel " + run.ID().String() + " the bank is down",
+			"operator: set schedule nightly the bank is down", "shop/7: delete schedule nightly",
 		}
-		apitest.WantLines(t, "the audit log", audit(t, s), want...)
+		apitest.WantLines(t, "the audit log", auditLines(t, s), want...)
 		apitest.Shutdown(t, s)
 		s = apitest.Start(t, opts...)
-		apitest.WantLines(t, "after a restart", audit(t, s), want...)
+		apitest.WantLines(t, "after a restart", auditLines(t, s), want...)
 		apitest.Shutdown(t, s)
 	})
 }

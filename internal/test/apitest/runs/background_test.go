@@ -33,34 +33,34 @@ func TestEvents_Follow(t *testing.T) {
 		finished := scheduler.EventFilter{Follow: true, Kinds: []string{"finished"}}
 		events := s.Events(ctx, finished)
 		first := wait("before the loop")
-		var told apitest.Journal
+		var received apitest.Journal
 		names := map[scheduler.RunID]string{first: "first"}
 		var last scheduler.Event
 		go func() {
 			for e, err := range events {
 				if err != nil {
-					told.Add("%v", errors.Is(err, context.Canceled))
+					received.Add("%v", errors.Is(err, context.Canceled))
 					return
 				}
 				last = e
-				told.Add("%s %s %v", e.Task, names[e.Run], e.State)
+				received.Add("%s %s %v", e.Task, names[e.Run], e.State)
 			}
 		}()
 		synctest.Wait()
-		apitest.WantLines(t, "what came before the loop", told.Take(), "echo first succeeded")
+		apitest.WantLines(t, "what came before the loop", received.Take(), "echo first succeeded")
 
 		time.Sleep(time.Hour)
 		for range 3 {
 			wait("later")
 		}
 		time.Sleep(time.Second)
-		apitest.WantLines(t, "later", told.Take(), "echo  succeeded", "echo  succeeded", "echo  succeeded")
+		apitest.WantLines(t, "later", received.Take(), "echo  succeeded", "echo  succeeded", "echo  succeeded")
 
 		wait("at the end")
 		cancel()
 		time.Sleep(time.Second)
 		synctest.Wait()
-		apitest.WantLines(t, "at the end", told.Take(), "echo  succeeded", "true")
+		apitest.WantLines(t, "at the end", received.Take(), "echo  succeeded", "true")
 
 		// After resumes the stream, which ends on shutdown.
 		wait("meanwhile")
@@ -68,13 +68,13 @@ func TestEvents_Follow(t *testing.T) {
 		again := s.Events(t.Context(), finished)
 		go func() {
 			for e, err := range again {
-				told.Add("%s %v", e.Task, errors.Is(err, scheduler.ErrClosed))
+				received.Add("%s %v", e.Task, errors.Is(err, scheduler.ErrClosed))
 			}
 		}()
 		synctest.Wait()
 		apitest.Shutdown(t, s)
 		time.Sleep(time.Second)
-		apitest.WantLines(t, "until the shutdown", told.Take(), "echo false", " true")
+		apitest.WantLines(t, "until the shutdown", received.Take(), "echo false", " true")
 	})
 }
 
@@ -107,24 +107,24 @@ func TestEvents_FollowDrainsWhenCanceledMidLoop(t *testing.T) {
 
 func TestWithBackground(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var told apitest.Journal
+		var received apitest.Journal
 		s := apitest.Start(t,
 			scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
 				time.Sleep(time.Second)
-				told.Add("the handler is done")
+				received.Add("the handler is done")
 				return "", nil
 			}),
 			scheduler.WithBackground(func(ctx context.Context, s *scheduler.Scheduler) error {
 				_, err := apitest.Echo.Enqueue(ctx, s, "")
 				<-ctx.Done()
 				_, last := apitest.Echo.Enqueue(context.WithoutCancel(ctx), s, "")
-				told.Add("%v, %v, %v", err, context.Cause(ctx), last)
+				received.Add("%v, %v, %v", err, context.Cause(ctx), last)
 				return ctx.Err()
 			}),
 			scheduler.WithBackground(func(context.Context, *scheduler.Scheduler) error { return nil }))
 		synctest.Wait()
 		apitest.Shutdown(t, s)
-		apitest.WantLines(t, "in their order", told.Take(), "the handler is done", fmt.Sprintf("<nil>, %v, <nil>", scheduler.ErrShutdown))
+		apitest.WantLines(t, "in their order", received.Take(), "the handler is done", fmt.Sprintf("<nil>, %v, <nil>", scheduler.ErrShutdown))
 	})
 }
 

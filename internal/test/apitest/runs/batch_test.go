@@ -17,16 +17,16 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-var embed = scheduler.NewTask[int, int]("embed", apitest.Exact(time.Minute, 3))
+var embed = scheduler.NewTask[int, int]("embed", apitest.ExactBackoff(time.Minute, 3))
 
 // batchRecorder records the start time and inputs of each batch.
-type batches struct {
+type batchRecorder struct {
 	mu    sync.Mutex
 	calls []string
 }
 
 // square is a batch handler that takes one second unless canceled.
-func (b *batches) square(ctx context.Context, in []int) ([]int, error) {
+func (b *batchRecorder) square(ctx context.Context, in []int) ([]int, error) {
 	b.mu.Lock()
 	sorted := slices.Sorted(slices.Values(in))
 	b.calls = append(b.calls, fmt.Sprintf("%v %v", time.Since(apitest.Epoch).Round(time.Millisecond), sorted))
@@ -44,7 +44,7 @@ func (b *batches) square(ctx context.Context, in []int) ([]int, error) {
 	return out, nil
 }
 
-func (b *batches) want(t *testing.T, want ...string) {
+func (b *batchRecorder) want(t *testing.T, want ...string) {
 	t.Helper()
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -53,7 +53,7 @@ func (b *batches) want(t *testing.T, want ...string) {
 	}
 }
 
-func ask(t *testing.T, s *scheduler.Scheduler, in ...int) []scheduler.Future[int] {
+func enqueueEmbeds(t *testing.T, s *scheduler.Scheduler, in ...int) []scheduler.Future[int] {
 	t.Helper()
 	fs, err := embed.EnqueueMany(t.Context(), s, in)
 	if err != nil {
@@ -64,9 +64,9 @@ func ask(t *testing.T, s *scheduler.Scheduler, in ...int) []scheduler.Future[int
 
 func TestBatch_FillsWithSingleSlot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var b batches
+		var b batchRecorder
 		s := apitest.Start(t, scheduler.WithConcurrency(1), scheduler.WithBatch(embed, 4, 100*time.Millisecond, b.square))
-		fs := ask(t, s, 1, 2, 3, 4, 5, 6)
+		fs := enqueueEmbeds(t, s, 1, 2, 3, 4, 5, 6)
 		for i, f := range fs {
 			if got, err := f.Wait(t.Context()); got != (i+1)*(i+1) || err != nil {
 				t.Errorf("result of %d: got %d, %v", i+1, got, err)
@@ -79,12 +79,12 @@ func TestBatch_FillsWithSingleSlot(t *testing.T) {
 // A run's last attempt executes alone and must not split the pending batch.
 func TestBatch_FillsDuringIsolatedAttempt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var b batches
-		twice := scheduler.NewTask[int, int]("embed", apitest.Exact(time.Minute, 2))
+		var b batchRecorder
+		twice := scheduler.NewTask[int, int]("embed", apitest.ExactBackoff(time.Minute, 2))
 		s := apitest.Start(t, scheduler.WithConcurrency(2), scheduler.WithBatch(twice, 3, 10*time.Second, func(ctx context.Context, in []int) ([]int, error) {
 			out, err := b.square(ctx, in)
 			if in[0] == 1 && time.Since(apitest.Epoch) < time.Minute {
-				err = errors.New("once more")
+				err = errors.New("transient failure")
 			}
 			return out, err
 		}))
@@ -101,7 +101,7 @@ func TestBatch_FillsDuringIsolatedAttempt(t *testing.T) {
 
 func TestBatch_PerRunOutcomes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var b batches
+		var b batchRecorder
 		s := apitest.Start(t, scheduler.WithBatch(embed, 5, time.Second, func(ctx context.Context, in []int) ([]int, error) {
 			out, _ := b.square(ctx, in) // never canceled
 			errs := make(scheduler.BatchError, len(in))
@@ -115,7 +115,7 @@ func TestBatch_PerRunOutcomes(t *testing.T) {
 			}
 			return out, errs
 		}))
-		fs := ask(t, s, 1, 2, 3, 4, 5)
+		fs := enqueueEmbeds(t, s, 1, 2, 3, 4, 5)
 		time.Sleep(time.Hour)
 		for i, want := range []scheduler.RunState{scheduler.Succeeded, scheduler.Failed, scheduler.Succeeded, scheduler.Succeeded, scheduler.Succeeded} {
 			apitest.WantState(t, s, fs[i].ID(), want)
@@ -126,9 +126,9 @@ func TestBatch_PerRunOutcomes(t *testing.T) {
 
 func TestBatch_Cancel(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var b batches
+		var b batchRecorder
 		s := apitest.Start(t, scheduler.WithBatch(embed, 10, time.Second, b.square))
-		fs := ask(t, s, 1, 2, 3)
+		fs := enqueueEmbeds(t, s, 1, 2, 3)
 		cancel := func(fs ...scheduler.Future[int]) {
 			for _, f := range fs {
 				if err := f.Cancel(t.Context()); err != nil {
@@ -147,16 +147,16 @@ func TestBatch_Cancel(t *testing.T) {
 
 		// Canceling every run cancels the handler.
 		begun := time.Now()
-		fs = ask(t, s, 4, 5)
+		fs = enqueueEmbeds(t, s, 4, 5)
 		time.Sleep(1500 * time.Millisecond)
 		cancel(fs...)
 		synctest.Wait()
-		ask(t, s, 6)
+		enqueueEmbeds(t, s, 6)
 		time.Sleep(time.Minute)
 		b.want(t, "1s [2 3]", fmt.Sprintf("%v [4 5]", begun.Sub(apitest.Epoch)+time.Second), fmt.Sprintf("%v [6]", begun.Sub(apitest.Epoch)+2500*time.Millisecond))
 
 		// A fully canceled batch never starts.
-		fs = ask(t, s, 7, 8)
+		fs = enqueueEmbeds(t, s, 7, 8)
 		time.Sleep(500 * time.Millisecond)
 		cancel(fs...)
 		time.Sleep(time.Minute)
@@ -183,14 +183,14 @@ func TestBatch_HandlerFailure(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				var b batches
+				var b batchRecorder
 				s := apitest.Start(t, scheduler.WithBatch(embed, 3, time.Second, func(ctx context.Context, in []int) ([]int, error) {
 					if scheduler.CurrentBatch(ctx)[0].Attempt() == 1 {
 						return c.do(in)
 					}
 					return b.square(ctx, in)
 				}))
-				fs := ask(t, s, 1, 2, 3)
+				fs := enqueueEmbeds(t, s, 1, 2, 3)
 				time.Sleep(time.Second)
 				for _, f := range fs {
 					if got := apitest.Get(t, s, f.ID()).Error; !strings.HasPrefix(got, c.want) {
@@ -214,7 +214,7 @@ func TestBatch_IsolatesPoisonInput(t *testing.T) {
 			}
 			return in, nil
 		}))
-		fs := ask(t, s, 1, 13, 2)
+		fs := enqueueEmbeds(t, s, 1, 13, 2)
 		time.Sleep(time.Hour)
 		for i, want := range []scheduler.RunState{scheduler.Succeeded, scheduler.Failed, scheduler.Succeeded} {
 			apitest.WantState(t, s, fs[i].ID(), want)
@@ -225,14 +225,14 @@ func TestBatch_IsolatesPoisonInput(t *testing.T) {
 // Shutdown finishes the running batch and releases the pending one.
 func TestBatch_Drain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var b batches
+		var b batchRecorder
 		s := apitest.NewScheduler(t, scheduler.WithBatch(embed, 2, time.Minute, b.square))
 		if err := s.Start(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		fs := ask(t, s, 1, 2)
+		fs := enqueueEmbeds(t, s, 1, 2)
 		synctest.Wait() // keep run 3 out of the first batch
-		fs = append(fs, ask(t, s, 3)...)
+		fs = append(fs, enqueueEmbeds(t, s, 3)...)
 		time.Sleep(500 * time.Millisecond)
 
 		ended := make(chan scheduler.Run, 3)
@@ -261,12 +261,12 @@ func TestBatch_Drain(t *testing.T) {
 
 func TestBatch_NotSharedBetweenSchedulers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var b batches
+		var b batchRecorder
 		option := scheduler.WithBatch(embed, 2, time.Minute, b.square)
 		first, second := apitest.Start(t, option), apitest.Start(t, option)
-		fs := ask(t, first, 1)
+		fs := enqueueEmbeds(t, first, 1)
 		time.Sleep(time.Second)
-		fs = append(fs, ask(t, second, 2)...)
+		fs = append(fs, enqueueEmbeds(t, second, 2)...)
 		for i, f := range fs {
 			if got, err := f.Wait(t.Context()); got != (i+1)*(i+1) || err != nil {
 				t.Errorf("result of %d: got %d, %v", i+1, got, err)

@@ -201,7 +201,7 @@ func TestEnqueueMany(t *testing.T) {
 	})
 	t.Run("IDs ascend, within a millisecond too", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			c := apitest.At(apitest.Epoch)
+			c := apitest.ClockAt(apitest.Epoch)
 			s := apitest.Start(t, scheduler.WithTasks("echo"), apitest.WithClock(c))
 			var last scheduler.RunID
 			mint := func(what string) {
@@ -478,7 +478,7 @@ func TestEnqueue_UnknownTask(t *testing.T) {
 		apitest.WantErr(t, "never seen", err, scheduler.ErrUnknownTask)
 		f := apitest.Enqueue(t, s, scheduler.NewTask[string, string]("declared"), "x")
 		e, err := s.Explain(t.Context(), f.ID())
-		if err != nil || apitest.Closed(e).Name != "handler" || !strings.Contains(e.Reason, `"declared"`) {
+		if err != nil || apitest.ClosedGate(e).Name != "handler" || !strings.Contains(e.Reason, `"declared"`) {
 			t.Errorf("Explain: got %+v, %v", e, err)
 		}
 	})
@@ -509,7 +509,7 @@ func TestEnqueue_CanceledContext(t *testing.T) {
 func TestEnqueue_AtAndInWhenTheClockSteps(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
-		c := apitest.At(apitest.Epoch)
+		c := apitest.ClockAt(apitest.Epoch)
 		opts := []scheduler.Option{scheduler.WithDataDir(dir), apitest.WithClock(c), scheduler.WithHandler(apitest.Echo, apitest.Echoes)}
 		s := apitest.Start(t, opts...)
 		in := apitest.Enqueue(t, s, apitest.Echo, "", scheduler.In(3*time.Hour))

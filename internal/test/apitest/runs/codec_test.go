@@ -17,21 +17,21 @@ import (
 )
 
 // reverseCodec reverses and inverts bytes, and reports the run that owns them.
-type mirror struct{ owners chan string }
+type reverseCodec struct{ owners chan string }
 
-func (m mirror) Encode(_ context.Context, r scheduler.Run, plain []byte) ([]byte, error) {
+func (m reverseCodec) Encode(_ context.Context, r scheduler.Run, plain []byte) ([]byte, error) {
 	select {
 	case m.owners <- r.Task + "/" + r.Tenant + "/" + r.Meta["customer"]:
 	default:
 	}
-	return turned(plain), nil
+	return reverseBytes(plain), nil
 }
 
-func (m mirror) Decode(_ context.Context, _ scheduler.Run, data []byte) ([]byte, error) {
-	return turned(data), nil
+func (m reverseCodec) Decode(_ context.Context, _ scheduler.Run, data []byte) ([]byte, error) {
+	return reverseBytes(data), nil
 }
 
-func turned(data []byte) []byte {
+func reverseBytes(data []byte) []byte {
 	out := make([]byte, len(data))
 	for i, b := range data {
 		out[len(data)-1-i] = b ^ 0xff
@@ -49,14 +49,14 @@ func TestWithCodec_StoresNoPlaintext(t *testing.T) {
 		echo := func(_ context.Context, in secret) (secret, error) { return in, nil }
 		var resumed []string
 
-		codec := mirror{make(chan string, 1)}
+		codec := reverseCodec{make(chan string, 1)}
 		s := apitest.Start(t, scheduler.WithCodec(codec), scheduler.WithHandler(inner, echo),
 			scheduler.WithHandler(outer, func(ctx context.Context, in secret) (secret, error) {
 				var saved secret
 				x := scheduler.Current(ctx)
 				if x.Resume(&saved) {
 					resumed = append(resumed, saved.Word)
-				} else if err := errors.Join(x.Checkpoint(in), errors.New("once more")); err != nil {
+				} else if err := errors.Join(x.Checkpoint(in), errors.New("transient failure")); err != nil {
 					return in, err
 				}
 
@@ -69,12 +69,12 @@ func TestWithCodec_StoresNoPlaintext(t *testing.T) {
 				if err != nil {
 					return in, err
 				}
-				told, err := answer.Next(ctx).Wait(ctx)
-				return secret{second.Word + " " + told.Word}, err
+				received, err := answer.Next(ctx).Wait(ctx)
+				return secret{second.Word + " " + received.Word}, err
 			}))
 
-		f := apitest.Enqueue(t, s, outer, secret{word}, scheduler.ForTenant("acme"), scheduler.Meta("customer", "ann"))
-		if owner := <-codec.owners; owner != "outer/acme/ann" {
+		f := apitest.Enqueue(t, s, outer, secret{word}, scheduler.ForTenant("acme"), scheduler.Meta("customer", "buyer"))
+		if owner := <-codec.owners; owner != "outer/acme/buyer" {
 			t.Errorf("owner = %q, want outer/acme/buyer", owner)
 		}
 		time.Sleep(time.Minute)
@@ -117,7 +117,7 @@ func TestWithCodec_StoresNoPlaintext(t *testing.T) {
 
 func TestWithCodec_InputResemblingEnvelope(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := apitest.Start(t, scheduler.WithCodec(mirror{}), scheduler.WithHandler(apitest.Echo, func(_ context.Context, in string) (string, error) {
+		s := apitest.Start(t, scheduler.WithCodec(reverseCodec{}), scheduler.WithHandler(apitest.Echo, func(_ context.Context, in string) (string, error) {
 			return in, nil
 		}))
 		for _, text := range []string{"$codec:", `\u0024codec:`} {
@@ -129,14 +129,14 @@ func TestWithCodec_InputResemblingEnvelope(t *testing.T) {
 }
 
 // flakyCodec fails the first time it decodes a checkpoint.
-type away struct {
-	mirror
-	asked atomic.Bool
+type flakyCodec struct {
+	reverseCodec
+	failed atomic.Bool
 }
 
-func (a *away) Decode(ctx context.Context, r scheduler.Run, data []byte) ([]byte, error) {
-	plain, err := a.mirror.Decode(ctx, r, data)
-	if string(plain) == `"half"` && !a.asked.Swap(true) {
+func (a *flakyCodec) Decode(ctx context.Context, r scheduler.Run, data []byte) ([]byte, error) {
+	plain, err := a.reverseCodec.Decode(ctx, r, data)
+	if string(plain) == `"half"` && !a.failed.Swap(true) {
 		return nil, errors.New("the keys cannot be reached")
 	}
 	return plain, err
@@ -145,11 +145,11 @@ func (a *away) Decode(ctx context.Context, r scheduler.Run, data []byte) ([]byte
 func TestWithCodec_DecodeErrorPreservesCheckpoint(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		begun := 0
-		s := apitest.Start(t, scheduler.WithCodec(new(away)), scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
+		s := apitest.Start(t, scheduler.WithCodec(new(flakyCodec)), scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
 			var done string
 			if x := scheduler.Current(ctx); !x.Resume(&done) {
 				begun++
-				return "", errors.Join(x.Checkpoint("half"), errors.New("once more"))
+				return "", errors.Join(x.Checkpoint("half"), errors.New("transient failure"))
 			}
 			return done, nil
 		}))
@@ -164,7 +164,7 @@ func TestWithCodec_DecodeErrorPreservesCheckpoint(t *testing.T) {
 func TestWithCodec_MissingCodecLeavesRunPending(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
-		with := apitest.NewScheduler(t, scheduler.WithDataDir(dir), scheduler.WithCodec(mirror{}), scheduler.WithTasks("echo"))
+		with := apitest.NewScheduler(t, scheduler.WithDataDir(dir), scheduler.WithCodec(reverseCodec{}), scheduler.WithTasks("echo"))
 		if err := with.Start(t.Context()); err != nil {
 			t.Fatal(err)
 		}
@@ -185,14 +185,14 @@ func TestWithCodec_DecodeErrorOmitsPayload(t *testing.T) {
 	before, after := scheduler.NewTask[float64, float64]("salary"), scheduler.NewTask[int, int]("salary")
 	outer := scheduler.NewTask[float64, int]("outer")
 	synctest.Test(t, func(t *testing.T) {
-		s := apitest.Start(t, scheduler.WithCodec(mirror{}),
+		s := apitest.Start(t, scheduler.WithCodec(reverseCodec{}),
 			scheduler.WithHandler(after, func(_ context.Context, n int) (int, error) { return n, nil }),
 			scheduler.WithHandler(outer, func(ctx context.Context, n float64) (int, error) {
 				if scheduler.Current(ctx).Attempt() > 1 {
 					return scheduler.Step(ctx, "half", func(context.Context) (int, error) { return 0, nil })
 				}
 				_, err := scheduler.Step(ctx, "half", func(context.Context) (float64, error) { return n / 2, nil })
-				return 0, errors.Join(err, errors.New("once more"))
+				return 0, errors.Join(err, errors.New("transient failure"))
 			}))
 		input := apitest.Enqueue(t, s, before, 5000.5)
 		result := apitest.Enqueue(t, s, outer, 10001)
@@ -206,12 +206,12 @@ func TestWithCodec_DecodeErrorOmitsPayload(t *testing.T) {
 }
 
 func TestWithCodec_LogOmitsCheckpoint(t *testing.T) {
-	var said bytes.Buffer
+	var output bytes.Buffer
 	synctest.Test(t, func(t *testing.T) {
-		s := apitest.Start(t, scheduler.WithCodec(mirror{}), scheduler.WithLogger(slog.New(slog.NewTextHandler(&said, nil))),
+		s := apitest.Start(t, scheduler.WithCodec(reverseCodec{}), scheduler.WithLogger(slog.New(slog.NewTextHandler(&output, nil))),
 			scheduler.WithHandler(apitest.Echo, func(ctx context.Context, in string) (string, error) {
 				if x := scheduler.Current(ctx); x.Attempt() == 1 {
-					return in, errors.Join(x.Checkpoint(5000.5), errors.New("once more"))
+					return in, errors.Join(x.Checkpoint(5000.5), errors.New("transient failure"))
 				}
 				var cents int // previously a float
 				scheduler.Current(ctx).Resume(&cents)
@@ -221,26 +221,26 @@ func TestWithCodec_LogOmitsCheckpoint(t *testing.T) {
 			t.Error(err)
 		}
 		apitest.Shutdown(t, s)
-		if text := said.String(); !strings.Contains(text, "cannot decode checkpoint") || strings.Contains(text, "5000") {
+		if text := output.String(); !strings.Contains(text, "cannot decode checkpoint") || strings.Contains(text, "5000") {
 			t.Errorf("log = %s", text)
 		}
 	})
 }
 
 // remoteCodec fails once its context is done, like a remote key service.
-type distant struct{ mirror }
+type remoteCodec struct{ reverseCodec }
 
-func (d distant) Encode(ctx context.Context, r scheduler.Run, plain []byte) ([]byte, error) {
+func (d remoteCodec) Encode(ctx context.Context, r scheduler.Run, plain []byte) ([]byte, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	return d.mirror.Encode(ctx, r, plain)
+	return d.reverseCodec.Encode(ctx, r, plain)
 }
 
 func TestWithCodec_EncodesCheckpointAndResultAfterTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		calls := 0
-		s := apitest.Start(t, scheduler.WithCodec(distant{}), scheduler.WithHandler(apitest.Echo, func(ctx context.Context, in string) (string, error) {
+		s := apitest.Start(t, scheduler.WithCodec(remoteCodec{}), scheduler.WithHandler(apitest.Echo, func(ctx context.Context, in string) (string, error) {
 			calls++
 			<-ctx.Done()
 			return in, scheduler.Current(ctx).Checkpoint("half")
@@ -255,13 +255,13 @@ func TestWithCodec_EncodesCheckpointAndResultAfterTimeout(t *testing.T) {
 func TestWithCodec_EncodesCleanupStepAfterTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		shop := new(shop)
-		s := apitest.Start(t, append(shop.options(), scheduler.WithCodec(distant{}),
+		s := apitest.Start(t, append(shop.options(), scheduler.WithCodec(remoteCodec{}),
 			scheduler.WithHandler(apitest.Echo, func(ctx context.Context, in string) (string, error) {
 				<-ctx.Done()
 				refund.Step(ctx, "refund", in, scheduler.Finally())
 				return "", ctx.Err()
 			}))...)
-		_, err := apitest.Enqueue(t, s, apitest.Echo, "visa", scheduler.Timeout(time.Second), apitest.Exact(0, 1)).Wait(t.Context())
+		_, err := apitest.Enqueue(t, s, apitest.Echo, "visa", scheduler.Timeout(time.Second), apitest.ExactBackoff(0, 1)).Wait(t.Context())
 		if shop.log() != "refund visa" || err == nil {
 			t.Errorf("done: %q, %v; want the refund", shop.log(), err)
 		}

@@ -12,7 +12,7 @@ import (
 )
 
 // runInState returns a new single-slot scheduler and a run in the given state.
-func inState(t *testing.T, state string) (*scheduler.Scheduler, scheduler.Future[string]) {
+func runInState(t *testing.T, state string) (*scheduler.Scheduler, scheduler.Future[string]) {
 	t.Helper()
 	work := scheduler.NewTask[string, string]("work")
 	s := apitest.Start(t, scheduler.WithConcurrency(1), scheduler.WithHandler(work, func(ctx context.Context, in string) (string, error) {
@@ -30,7 +30,7 @@ func inState(t *testing.T, state string) (*scheduler.Scheduler, scheduler.Future
 	case "scheduled":
 		f = apitest.Enqueue(t, s, work, "", scheduler.In(time.Hour))
 	case "waiting for a retry":
-		f = apitest.Enqueue(t, s, work, "fail", apitest.Exact(time.Hour, 3))
+		f = apitest.Enqueue(t, s, work, "fail", apitest.ExactBackoff(time.Hour, 3))
 	case "ready":
 		apitest.Enqueue(t, s, work, "busy")
 		f = apitest.Enqueue(t, s, work, "")
@@ -43,7 +43,7 @@ func inState(t *testing.T, state string) (*scheduler.Scheduler, scheduler.Future
 	case "succeeded":
 		f = apitest.Enqueue(t, s, work, "")
 	case "failed":
-		f = apitest.Enqueue(t, s, work, "fail", apitest.Exact(time.Second, 1))
+		f = apitest.Enqueue(t, s, work, "fail", apitest.ExactBackoff(time.Second, 1))
 	case "canceled":
 		f = apitest.Enqueue(t, s, work, "", scheduler.In(time.Hour))
 		if err := f.Cancel(t.Context()); err != nil {
@@ -85,7 +85,7 @@ func TestCancel(t *testing.T) {
 	} {
 		t.Run(state, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				s, f := inState(t, state)
+				s, f := runInState(t, state)
 				before := apitest.Get(t, s, f.ID()).Attempt
 				apitest.WantErr(t, "Cancel", f.Cancel(t.Context()), want.err)
 				apitest.WantState(t, s, f.ID(), want.end)
@@ -112,7 +112,7 @@ func TestCancel(t *testing.T) {
 
 func TestCancel_FreesTheSlot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, f := inState(t, "running")
+		s, f := runInState(t, "running")
 		next := apitest.Enqueue(t, s, scheduler.NewTask[string, string]("work"), "")
 		if err := f.Cancel(t.Context()); err != nil {
 			t.Fatal(err)
@@ -166,7 +166,7 @@ func TestRetryNow(t *testing.T) {
 	} {
 		t.Run(state, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				s, f := inState(t, state)
+				s, f := runInState(t, state)
 				before := apitest.Get(t, s, f.ID())
 				apitest.WantErr(t, "RetryNow", s.RetryNow(t.Context(), f.ID()), want.err)
 				synctest.Wait()

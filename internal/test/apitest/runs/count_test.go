@@ -58,7 +58,7 @@ func TestCount_MatchesListing(t *testing.T) {
 						if err != nil {
 							t.Fatal(err)
 						}
-						want[alike(&r, by)]++
+						want[groupKey(&r, by)]++
 					}
 					counts, err := s.Count(t.Context(), f, by...)
 					if err != nil {
@@ -88,7 +88,7 @@ func TestCount_MatchesListing(t *testing.T) {
 }
 
 // groupKey returns the run's key when grouping by the given fields.
-func alike(r *scheduler.Run, by []string) string {
+func groupKey(r *scheduler.Run, by []string) string {
 	has := func(name, value string) string {
 		if slices.Contains(by, name) {
 			return value

@@ -23,7 +23,7 @@ import (
 var charge = scheduler.NewTask[string, string]("charge",
 	scheduler.Retry(scheduler.Backoff{Initial: time.Second, Jitter: scheduler.NoJitter, Attempts: 2}))
 
-func declines(context.Context, string) (string, error) { return "", errors.New("card declined") }
+func declineCard(context.Context, string) (string, error) { return "", errors.New("card declined") }
 
 func TestNew_DefaultLoggerReportsFailures(t *testing.T) {
 	var out bytes.Buffer
@@ -39,9 +39,9 @@ func TestNew_DefaultLoggerReportsFailures(t *testing.T) {
 				scheduler.Current(ctx).Logger().Info("charges")
 				var paid map[string]bool
 				if scheduler.Current(ctx).Attempt() == 2 {
-					paid[in] = true //nolint:staticcheck // it is to panic
+					paid[in] = true //nolint:staticcheck // intentional panic
 				}
-				return declines(ctx, in)
+				return declineCard(ctx, in)
 			}))
 		if err != nil {
 			t.Fatal(err)
@@ -76,12 +76,12 @@ func TestNew_DefaultLoggerReportsFailures(t *testing.T) {
 // The leader reports failures, including those caused by a lost worker.
 func TestWithOnFailed_CalledOncePerCluster(t *testing.T) {
 	once := scheduler.NewTask[string, string]("once", scheduler.Retry(scheduler.Backoff{Attempts: 1}))
-	var told, logged apitest.Journal
+	var received, logged apitest.Journal
 	var started chan string // receives the executing node's ID
 	var leader string       // its handler does not block
 	opts := func(id string) []scheduler.Option {
 		return []scheduler.Option{
-			scheduler.WithHandler(charge, declines),
+			scheduler.WithHandler(charge, declineCard),
 			scheduler.WithHandler(once, func(ctx context.Context, _ string) (string, error) {
 				if started <- id; id == leader {
 					time.Sleep(time.Second) // steer the next run to another node
@@ -90,15 +90,15 @@ func TestWithOnFailed_CalledOncePerCluster(t *testing.T) {
 				<-ctx.Done()
 				return "", ctx.Err()
 			}),
-			scheduler.WithLogger(slog.New(apitest.Handle(func(r slog.Record) {
+			scheduler.WithLogger(slog.New(apitest.LogHandler(func(r slog.Record) {
 				if r.Level == slog.LevelError {
 					logged.Add("%s", r.Message)
 				}
 			}))),
-			scheduler.WithOnFailed(func(_ context.Context, r scheduler.Run) { told.Add("%s %v: %s", r.Task, r.State, r.Error) }),
+			scheduler.WithOnFailed(func(_ context.Context, r scheduler.Run) { received.Add("%s %v: %s", r.Task, r.State, r.Error) }),
 		}
 	}
-	apitest.InBubble(t, opts, func(w *apitest.World) {
+	apitest.RunSimCluster(t, opts, func(w *apitest.SimCluster) {
 		t := w.T
 		started = make(chan string, 1) // must be created in the bubble
 		time.Sleep(3 * time.Second)    // let all nodes connect
@@ -106,7 +106,7 @@ func TestWithOnFailed_CalledOncePerCluster(t *testing.T) {
 			apitest.Enqueue(t, s, charge, id)
 		}
 		time.Sleep(10 * time.Second)
-		apitest.WantLines(t, "told", told.Take(), slices.Repeat([]string{"charge failed: card declined"}, 3)...)
+		apitest.WantLines(t, "alerts", received.Take(), slices.Repeat([]string{"charge failed: card declined"}, 3)...)
 
 		leader = w.Leader()
 		lost := leader
@@ -115,10 +115,10 @@ func TestWithOnFailed_CalledOncePerCluster(t *testing.T) {
 			lost = <-started
 		}
 		logged.Take()
-		told.Take()
-		w.CutOff(lost)
+		received.Take()
+		w.Isolate(lost)
 		time.Sleep(time.Minute)
-		apitest.WantLines(t, "told", told.Take(), "once failed: worker lost: nobody knows how far it came; RetryNow runs it again, if that is safe")
+		apitest.WantLines(t, "alerts", received.Take(), "once failed: worker lost: nobody knows how far it came; RetryNow runs it again, if that is safe")
 		apitest.WantLines(t, "logged", logged.Take(), "run failed permanently")
 		w.Net.Heal()
 		time.Sleep(time.Minute) // let the handler notice its lost lease
@@ -127,39 +127,39 @@ func TestWithOnFailed_CalledOncePerCluster(t *testing.T) {
 
 func TestWithOnFailed_SurvivesGoexit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var told apitest.Journal
-		s := apitest.Start(t, scheduler.WithHandler(doomed, fails), scheduler.WithOnFailed(func(_ context.Context, r scheduler.Run) {
-			told.Add("%v", r.State)
+		var received apitest.Journal
+		s := apitest.Start(t, scheduler.WithHandler(failingTask, alwaysFail), scheduler.WithOnFailed(func(_ context.Context, r scheduler.Run) {
+			received.Add("%v", r.State)
 			runtime.Goexit()
 		}))
 		for range 3 {
-			apitest.Enqueue(t, s, doomed, "")
+			apitest.Enqueue(t, s, failingTask, "")
 		}
 		time.Sleep(time.Minute)
 		apitest.Shutdown(t, s)
-		apitest.WantLines(t, "told", told.Take(), "failed", "failed", "failed")
+		apitest.WantLines(t, "alerts", received.Take(), "failed", "failed", "failed")
 	})
 }
 
 func TestWithOnFailed_DoesNotBlockRuns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var told, logged apitest.Journal
+		var received, logged apitest.Journal
 		hangs := make(chan struct{})
-		s := apitest.Start(t, scheduler.WithHandler(doomed, fails),
+		s := apitest.Start(t, scheduler.WithHandler(failingTask, alwaysFail),
 			scheduler.WithOnFailed(func(_ context.Context, r scheduler.Run) {
 				<-hangs
-				told.Add("%v", r.ID)
-				if len(told.Lines) == 1 {
+				received.Add("%v", r.ID)
+				if len(received.Lines) == 1 {
 					panic("no mail server")
 				}
 			}),
-			scheduler.WithLogger(slog.New(apitest.Handle(func(r slog.Record) {
+			scheduler.WithLogger(slog.New(apitest.LogHandler(func(r slog.Record) {
 				if strings.Contains(r.Message, "alert") {
 					logged.Add("%s", r.Message)
 				}
 			}))))
 		for _, n := range []int{1, 1000 + 5} { // block the callback, then overflow its queue
-			if _, err := doomed.EnqueueMany(t.Context(), s, make([]string, n)); err != nil {
+			if _, err := failingTask.EnqueueMany(t.Context(), s, make([]string, n)); err != nil {
 				t.Fatal(err)
 			}
 			synctest.Wait()
@@ -170,7 +170,7 @@ func TestWithOnFailed_DoesNotBlockRuns(t *testing.T) {
 		}
 		close(hangs)
 		synctest.Wait()
-		if n := len(told.Take()); n != 1001 {
+		if n := len(received.Take()); n != 1001 {
 			t.Errorf("got %d alerts, want 1001", n)
 		}
 		apitest.WantLines(t, "logged", logged.Take(),
@@ -180,7 +180,7 @@ func TestWithOnFailed_DoesNotBlockRuns(t *testing.T) {
 
 func TestWithOnMissed_ReportsSkippedAndMissedTicks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var told apitest.Journal
+		var received apitest.Journal
 		opts := []scheduler.Option{
 			scheduler.WithDataDir(t.TempDir()), scheduler.WithApp("app", 1),
 			scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
@@ -192,7 +192,7 @@ func TestWithOnMissed_ReportsSkippedAndMissedTicks(t *testing.T) {
 				if !tick.Until.IsZero() {
 					span = tick.Until.Format("…15:04")
 				}
-				told.Add("%s %s%s %v: %s", schedule, tick.Nominal.Format("15:04"), span, tick.Outcome, tick.Reason)
+				received.Add("%s %s%s %v: %s", schedule, tick.Nominal.Format("15:04"), span, tick.Outcome, tick.Reason)
 			}),
 		}
 		s := apitest.Start(t, opts...)
@@ -200,13 +200,13 @@ func TestWithOnMissed_ReportsSkippedAndMissedTicks(t *testing.T) {
 		apitest.MustSchedule(t, s, "slow", hourly, scheduler.Timeout(90*time.Minute), scheduler.CatchUp{Policy: scheduler.CatchUpNone})
 		apitest.MustSchedule(t, s, "latest", hourly, scheduler.Timeout(time.Minute))
 		time.Sleep(150*time.Minute + time.Second)
-		apitest.WantLines(t, "told", told.Take(), "slow 11:00 skipped: an earlier run has not ended")
+		apitest.WantLines(t, "alerts", received.Take(), "slow 11:00 skipped: an earlier run has not ended")
 
 		apitest.Shutdown(t, s)
 		time.Sleep(4 * time.Hour)
 		apitest.Start(t, opts...)
 		synctest.Wait()
-		apitest.WantLines(t, "alerts after an outage", told.Take(), "slow 12:00…15:00 missed: the scheduler was not running")
+		apitest.WantLines(t, "alerts after an outage", received.Take(), "slow 12:00…15:00 missed: the scheduler was not running")
 	})
 }
 
@@ -220,7 +220,7 @@ func TestShutdown_WaitsForOnFailedUntilDeadline(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var s *scheduler.Scheduler
 				var cause, call error
-				s = apitest.NewScheduler(t, scheduler.WithHandler(charge, declines), scheduler.WithTasks("alert"),
+				s = apitest.NewScheduler(t, scheduler.WithHandler(charge, declineCard), scheduler.WithTasks("alert"),
 					scheduler.WithOnFailed(func(ctx context.Context, r scheduler.Run) {
 						if c.takes < 0 {
 							time.Sleep(-c.takes)
@@ -294,7 +294,7 @@ func TestWithMiddleware_ControlsOutcome(t *testing.T) {
 		state scheduler.RunState
 	}{
 		"calls next": {func(ctx context.Context, next func(context.Context) error) error { return next(ctx) }, "in", scheduler.Succeeded},
-		"refuses":    {func(context.Context, func(context.Context) error) error { return scheduler.Permanent(errors.New("no")) }, "", scheduler.Failed},
+		"rejects":    {func(context.Context, func(context.Context) error) error { return scheduler.Permanent(errors.New("no")) }, "", scheduler.Failed},
 		"skips next": {func(context.Context, func(context.Context) error) error { return nil }, "", scheduler.Succeeded},
 		"fails after next": {func(ctx context.Context, next func(context.Context) error) error {
 			return errors.Join(next(ctx), errors.New("no"))

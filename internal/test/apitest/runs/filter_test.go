@@ -23,13 +23,13 @@ func inputs(t *testing.T, s *scheduler.Scheduler, f scheduler.RunFilter) (lines 
 
 func TestRunFilter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		refuses := func(_ context.Context, in string) (string, error) {
+		handler := func(_ context.Context, in string) (string, error) {
 			if in == "c" {
 				return "", scheduler.Permanent(errors.New("card declined"))
 			}
 			return in + "!", nil
 		}
-		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, refuses))
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, handler))
 		var ids []scheduler.RunID
 		for _, r := range []struct {
 			in   string

@@ -22,7 +22,7 @@ import (
 
 // runAttempts executes a run with handler f. It returns the finished run and the
 // start time of each attempt, relative to Epoch.
-func attempts(t *testing.T, f func(ctx context.Context, attempt int) error, opts ...scheduler.RunOption) (run scheduler.Run, starts []time.Duration, err error) {
+func runAttempts(t *testing.T, f func(ctx context.Context, attempt int) error, opts ...scheduler.RunOption) (run scheduler.Run, starts []time.Duration, err error) {
 	t.Helper()
 	s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
 		starts = append(starts, time.Since(apitest.Epoch))
@@ -35,7 +35,7 @@ func attempts(t *testing.T, f func(ctx context.Context, attempt int) error, opts
 
 func TestHandler_Error(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		run, starts, err := attempts(t, func(_ context.Context, n int) error { return fmt.Errorf("failure %d", n) },
+		run, starts, err := runAttempts(t, func(_ context.Context, n int) error { return fmt.Errorf("failure %d", n) },
 			scheduler.Retry(scheduler.Backoff{Initial: time.Second, Max: 3 * time.Second, Factor: 2, Jitter: scheduler.NoJitter, Attempts: 4}))
 		if diff := cmp.Diff([]time.Duration{0, time.Second, 3 * time.Second, 6 * time.Second}, starts); diff != "" {
 			t.Errorf("attempts (-want +got):\n%s", diff)
@@ -58,7 +58,7 @@ func TestHandler_Error(t *testing.T) {
 // ErrConflict here would be mistaken for successful deduplication.
 func TestWithID_RejectsCallersOwnID(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		_, _, err := attempts(t, func(ctx context.Context, _ int) error {
+		_, _, err := runAttempts(t, func(ctx context.Context, _ int) error {
 			run := scheduler.Current(ctx)
 			for name, id := range map[string]scheduler.RunID{"its ID": run.ID(), "its key": run.IdempotencyKey()} {
 				if _, err := apitest.Echo.Enqueue(ctx, run.Client(), "", scheduler.WithID(id)); !errors.Is(err, scheduler.ErrInvalid) {
@@ -75,7 +75,7 @@ func TestWithID_RejectsCallersOwnID(t *testing.T) {
 
 func TestHandler_ErrorThenSuccess(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		run, _, err := attempts(t, func(_ context.Context, n int) error {
+		run, _, err := runAttempts(t, func(_ context.Context, n int) error {
 			if n < 3 {
 				return errors.New("not yet")
 			}
@@ -89,7 +89,7 @@ func TestHandler_ErrorThenSuccess(t *testing.T) {
 
 func TestHandler_BackoffJitter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		_, starts, _ := attempts(t, func(context.Context, int) error { return errors.New("no") },
+		_, starts, _ := runAttempts(t, func(context.Context, int) error { return errors.New("no") },
 			scheduler.Retry(scheduler.Backoff{Initial: time.Second, Max: time.Minute, Jitter: 0.5, Attempts: 100}))
 		distinct := make(map[time.Duration]bool)
 		for i := 1; i < len(starts); i++ {
@@ -108,7 +108,7 @@ func TestHandler_BackoffJitter(t *testing.T) {
 
 func TestHandler_Permanent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		run, starts, _ := attempts(t, func(context.Context, int) error {
+		run, starts, _ := runAttempts(t, func(context.Context, int) error {
 			return fmt.Errorf("wrapped: %w", scheduler.Permanent(errors.New("bad address")))
 		})
 		if len(starts) != 1 || run.State != scheduler.Failed || run.Error != "wrapped: bad address" {
@@ -119,7 +119,7 @@ func TestHandler_Permanent(t *testing.T) {
 
 func TestHandler_RetryAfter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		run, starts, _ := attempts(t, func(context.Context, int) error {
+		run, starts, _ := runAttempts(t, func(context.Context, int) error {
 			return scheduler.RetryAfter(errors.New("busy"), 42*time.Minute)
 		}, scheduler.Retry(scheduler.Backoff{Attempts: 2}))
 		if diff := cmp.Diff([]time.Duration{0, 42 * time.Minute}, starts); diff != "" {
@@ -133,7 +133,7 @@ func TestHandler_RetryAfter(t *testing.T) {
 
 func TestHandler_Snooze(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		run, starts, err := attempts(t, func(_ context.Context, n int) error {
+		run, starts, err := runAttempts(t, func(_ context.Context, n int) error {
 			if n <= 50 {
 				return scheduler.Snooze(time.Minute)
 			}
@@ -154,19 +154,19 @@ func TestHandler_Panic(t *testing.T) {
 	}{
 		"an error":        {func() { panic(errors.New("kaput")) }, "kaput"},
 		"a string":        {func() { panic("text") }, "text"},
-		"nil":             {func() { panic(nil) }, "nil"}, //nolint:govet // that is the case
+		"nil":             {func() { panic(nil) }, "nil"}, //nolint:govet // intentional nil panic
 		"a value":         {func() { panic(custom{7}) }, "{7}"},
 		"a runtime error": {func() { m["x"] = 1 }, "nil map"},
 		"Goexit":          {runtime.Goexit, "left its goroutine"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				run, starts, _ := attempts(t, func(_ context.Context, n int) error {
+				run, starts, _ := runAttempts(t, func(_ context.Context, n int) error {
 					if n == 1 {
 						c.panics()
 					}
 					return errors.New("an ordinary error")
-				}, apitest.Exact(time.Minute, 2))
+				}, apitest.ExactBackoff(time.Minute, 2))
 				if diff := cmp.Diff([]time.Duration{0, time.Minute}, starts); diff != "" {
 					t.Errorf("attempts (-want +got):\n%s", diff)
 				}
@@ -187,7 +187,7 @@ func TestHandler_Panic(t *testing.T) {
 
 func TestHandler_RecordsPanic(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		run, _, err := attempts(t, func(context.Context, int) error { panic("kaput") }, apitest.Exact(time.Minute, 1))
+		run, _, err := runAttempts(t, func(context.Context, int) error { panic("kaput") }, apitest.ExactBackoff(time.Minute, 1))
 		if run.State != scheduler.Failed || !run.Panicked || !strings.Contains(run.Error, "kaput") {
 			t.Errorf("run: %+v", run)
 		}
@@ -212,8 +212,8 @@ type (
 )
 
 var (
-	oldTransfers = scheduler.NewJob[oldTransfer]("transfer", apitest.Exact(time.Minute, 1))
-	newTransfers = scheduler.NewJob[newTransfer]("transfer", apitest.Exact(time.Minute, 1))
+	oldTransfers = scheduler.NewJob[oldTransfer]("transfer", apitest.ExactBackoff(time.Minute, 1))
+	newTransfers = scheduler.NewJob[newTransfer]("transfer", apitest.ExactBackoff(time.Minute, 1))
 )
 
 // Pending runs survive a change of input type, even with a single attempt.
@@ -226,7 +226,7 @@ func TestHandler_UndecodableInputIsRetried(t *testing.T) {
 				t.Error("the handler was called")
 				return nil
 			}))
-			id, err := s.Enqueue(t.Context(), newTransfers.With(newTransfer{"Jane", "9.50", ""}))
+			id, err := s.Enqueue(t.Context(), newTransfers.With(newTransfer{"supplier", "9.50", ""}))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -251,7 +251,7 @@ func TestHandler_UndecodableInputIsRetried(t *testing.T) {
 	t.Run("eventually fails", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s := apitest.Start(t, scheduler.WithFunc(oldTransfers, func(context.Context, oldTransfer) error { return nil }))
-			id, err := s.Enqueue(t.Context(), newTransfers.With(newTransfer{"Jane", "9.50", ""}))
+			id, err := s.Enqueue(t.Context(), newTransfers.With(newTransfer{"supplier", "9.50", ""}))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -261,15 +261,15 @@ func TestHandler_UndecodableInputIsRetried(t *testing.T) {
 		})
 	})
 	t.Run("during a rolling upgrade", func(t *testing.T) {
-		apitest.InBubble(t, func(id string) []scheduler.Option {
+		apitest.RunSimCluster(t, func(id string) []scheduler.Option {
 			if id == "a" {
 				return []scheduler.Option{scheduler.WithFunc(newTransfers, func(context.Context, newTransfer) error { return nil })}
 			}
 			return []scheduler.Option{scheduler.WithFunc(oldTransfers, func(context.Context, oldTransfer) error { return nil })}
-		}, func(w *apitest.World) {
+		}, func(w *apitest.SimCluster) {
 			t := w.T
 			time.Sleep(3 * time.Second) // let all nodes connect
-			ids, err := w.Nodes["a"].EnqueueMany(t.Context(), slices.Repeat([]scheduler.Call{newTransfers.With(newTransfer{"Jane", "9.50", ""})}, 3))
+			ids, err := w.Nodes["a"].EnqueueMany(t.Context(), slices.Repeat([]scheduler.Call{newTransfers.With(newTransfer{"supplier", "9.50", ""})}, 3))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -284,7 +284,7 @@ func TestHandler_UndecodableInputIsRetried(t *testing.T) {
 
 func TestHandler_WarnsOnceAboutUnknownFields(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var log lines
+		var log logBuffer
 		s := apitest.Start(t, scheduler.WithLogger(slog.New(slog.NewTextHandler(&log, nil))),
 			scheduler.WithFunc(newTransfers, func(context.Context, newTransfer) error { return nil }))
 		type renamed struct {
@@ -292,9 +292,9 @@ func TestHandler_WarnsOnceAboutUnknownFields(t *testing.T) {
 			Currency          string
 		}
 		for _, call := range []scheduler.Call{
-			newTransfers.With(newTransfer{"Jane", "9.50", ""}),
-			scheduler.NewJob[renamed]("transfer").With(renamed{"Jane", "9.50", "EUR"}),
-			scheduler.NewJob[renamed]("transfer").With(renamed{"Joe", "9.50", "EUR"}),
+			newTransfers.With(newTransfer{"supplier", "9.50", ""}),
+			scheduler.NewJob[renamed]("transfer").With(renamed{"supplier", "9.50", "EUR"}),
+			scheduler.NewJob[renamed]("transfer").With(renamed{"landlord", "9.50", "EUR"}),
 		} {
 			id, err := s.Enqueue(t.Context(), call)
 			if err != nil {
@@ -367,11 +367,11 @@ func TestHandler_Result(t *testing.T) {
 func TestHandler_Timeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var causes []error
-		run, starts, _ := attempts(t, func(ctx context.Context, _ int) error {
+		run, starts, _ := runAttempts(t, func(ctx context.Context, _ int) error {
 			<-ctx.Done()
 			causes = append(causes, context.Cause(ctx))
 			return ctx.Err()
-		}, scheduler.Timeout(time.Minute), apitest.Exact(time.Second, 2))
+		}, scheduler.Timeout(time.Minute), apitest.ExactBackoff(time.Second, 2))
 		if diff := cmp.Diff([]time.Duration{0, 61 * time.Second}, starts); diff != "" {
 			t.Errorf("attempts (-want +got):\n%s", diff)
 		}
@@ -386,7 +386,7 @@ func TestHandler_Timeout(t *testing.T) {
 
 func TestHandler_TimeoutIgnored(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		run, starts, err := attempts(t, func(context.Context, int) error {
+		run, starts, err := runAttempts(t, func(context.Context, int) error {
 			time.Sleep(time.Hour) // ignores cancellation
 			return nil
 		}, scheduler.Timeout(time.Minute))
@@ -422,7 +422,7 @@ func TestCurrent(t *testing.T) {
 			}
 			return x.ID().String(), nil
 		}))
-		f := apitest.Enqueue(t, s, apitest.Echo, "", apitest.Exact(time.Minute, 3))
+		f := apitest.Enqueue(t, s, apitest.Echo, "", apitest.ExactBackoff(time.Minute, 3))
 		if got, err := f.Wait(t.Context()); err != nil || got != f.ID().String() {
 			t.Errorf("got %q, %v", got, err)
 		}
@@ -436,13 +436,13 @@ func TestCurrent(t *testing.T) {
 
 func TestCurrent_CheckpointTooLarge(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var refused error
-		_, _, err := attempts(t, func(ctx context.Context, _ int) error {
-			refused = scheduler.Current(ctx).Checkpoint(strings.Repeat("x", 1<<20))
+		var rejected error
+		_, _, err := runAttempts(t, func(ctx context.Context, _ int) error {
+			rejected = scheduler.Current(ctx).Checkpoint(strings.Repeat("x", 1<<20))
 			return nil
 		})
-		if err != nil || refused == nil {
-			t.Errorf("checkpoint of 1 MiB: got %v; run %v", refused, err)
+		if err != nil || rejected == nil {
+			t.Errorf("checkpoint of 1 MiB: got %v; run %v", rejected, err)
 		}
 	})
 }

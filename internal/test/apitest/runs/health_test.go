@@ -33,10 +33,10 @@ func TestHealth_ReportsUnresponsiveDisk(t *testing.T) {
 		later := scheduler.NewTask[int, int]("later")
 
 		disk.Hang(true)
-		patient := make(chan error, 1)
+		blocked := make(chan error, 1)
 		go func() {
 			_, err := later.Enqueue(t.Context(), s, 1)
-			patient <- err
+			blocked <- err
 		}()
 		time.Sleep(10 * time.Second)
 		h := s.Health(t.Context())
@@ -48,7 +48,7 @@ func TestHealth_ReportsUnresponsiveDisk(t *testing.T) {
 		}
 
 		disk.Hang(false)
-		if err := <-patient; err != nil {
+		if err := <-blocked; err != nil {
 			t.Errorf("blocked Enqueue: %v", err)
 		}
 		time.Sleep(10 * time.Second)

@@ -16,18 +16,18 @@ import (
 )
 
 // countingCluster counts handler executions.
-type counted struct {
-	*apitest.Several
+type countingCluster struct {
+	*apitest.DiskCluster
 	runs     atomic.Int64
 	lead     *scheduler.Scheduler
 	slow     *scheduler.Scheduler // lagging follower
 	slowNode string
 }
 
-func startCounted(t *testing.T) *counted {
+func startCountingCluster(t *testing.T) *countingCluster {
 	t.Helper()
-	c := new(counted)
-	c.Several = apitest.StartSeveral(t, func(string) []scheduler.Option {
+	c := new(countingCluster)
+	c.DiskCluster = apitest.StartDiskCluster(t, func(string) []scheduler.Option {
 		return []scheduler.Option{scheduler.WithHandler(apitest.Echo, func(_ context.Context, in string) (string, error) {
 			c.runs.Add(1)
 			return in, nil
@@ -41,7 +41,7 @@ func startCounted(t *testing.T) *counted {
 }
 
 // wantExecutions checks the execution count once the cluster has settled.
-func (c *counted) once(ids int) {
+func (c *countingCluster) wantExecutions(ids int) {
 	c.T.Helper()
 	time.Sleep(5 * time.Second)
 	if got := int(c.runs.Load()); got != ids {
@@ -51,7 +51,7 @@ func (c *counted) once(ids int) {
 
 func TestWithID_ConflictsOnLaggingNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := startCounted(t)
+		c := startCountingCluster(t)
 		const rounds = 50
 		for range rounds {
 			id := scheduler.NewRunID()
@@ -61,27 +61,27 @@ func TestWithID_ConflictsOnLaggingNode(t *testing.T) {
 			_, err := apitest.Echo.Enqueue(t.Context(), c.slow, "", scheduler.WithID(id))
 			apitest.WantErr(t, "ID of a finished run", err, scheduler.ErrConflict)
 		}
-		c.once(rounds)
+		c.wantExecutions(rounds)
 	})
 }
 
 func TestWithID_ConflictsWithGeneratedID(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := startCounted(t)
+		c := startCountingCluster(t)
 		f := apitest.Enqueue(t, c.lead, apitest.Echo, "")
 		if _, err := f.Wait(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		_, err := apitest.Echo.Enqueue(t.Context(), c.slow, "", scheduler.WithID(f.ID()))
 		apitest.WantErr(t, "the ID of an earlier call", err, scheduler.ErrConflict)
-		c.once(1)
+		c.wantExecutions(1)
 	})
 }
 
 // The first run finishes before the other nodes' requests arrive.
 func TestWithID_AcceptedOnceAcrossNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := startCounted(t)
+		c := startCountingCluster(t)
 		const rounds = 50
 		for range rounds {
 			id := scheduler.NewRunID()
@@ -102,20 +102,20 @@ func TestWithID_AcceptedOnceAcrossNodes(t *testing.T) {
 				t.Errorf("%d calls for one ID were accepted", n)
 			}
 		}
-		c.once(rounds)
+		c.wantExecutions(rounds)
 	})
 }
 
 func TestWithID_ConflictRejectsWholeBatch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := startCounted(t)
+		c := startCountingCluster(t)
 		f := apitest.Enqueue(t, c.lead, apitest.Echo, "", scheduler.WithID(scheduler.NewRunID()))
 		if _, err := f.Wait(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		_, err := c.slow.EnqueueMany(t.Context(), []scheduler.Call{apitest.Echo.With(""), apitest.Echo.With("", scheduler.WithID(f.ID()))})
 		apitest.WantErr(t, "a bulk call with a known ID", err, scheduler.ErrConflict)
-		c.once(1)
+		c.wantExecutions(1)
 	})
 }
 
@@ -123,7 +123,7 @@ func TestWithID_ConflictRejectsWholeBatch(t *testing.T) {
 // restart. The duplicate must be detected from persisted state.
 func TestWithID_SurvivesRestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := startCounted(t)
+		c := startCountingCluster(t)
 		id := scheduler.NewRunID()
 		cut := func(cut bool) {
 			for node := range c.Dirs {
@@ -157,7 +157,7 @@ func TestWithID_SurvivesRestart(t *testing.T) {
 			_, err := apitest.Echo.Enqueue(t.Context(), s, "", scheduler.WithID(id))
 			apitest.WantErr(t, "a later call of "+node, err, scheduler.ErrConflict)
 		}
-		c.once(1)
+		c.wantExecutions(1)
 	})
 }
 

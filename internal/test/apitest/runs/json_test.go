@@ -80,7 +80,7 @@ func TestJSON(t *testing.T) {
 			Severity: cron.Warning, Rule: cron.RuleGap, Field: cron.FieldHour, Text: "the clock jumps over it", Times: []time.Time{at(0)},
 		}},
 		scheduler.ScheduleVersion{
-			Version: 2, At: at(0), Author: "ann", Trigger: scheduler.Every(time.Minute), Task: "billing.charge", Queue: "billing",
+			Version: 2, At: at(0), Author: "operator", Trigger: scheduler.Every(time.Minute), Task: "billing.charge", Queue: "billing",
 			Input: json.RawMessage(`{"amount":5}`), Changes: []scheduler.Change{{Field: "task", From: "billing.bill", To: "billing.charge"}},
 		},
 		scheduler.Explanation{
@@ -97,15 +97,15 @@ func TestJSON(t *testing.T) {
 
 	golden.Check(t, "testdata/json.golden", got.String())
 
-	wantBack(t, tick)
-	wantBack(t, scheduler.Event{Index: 9, Kind: "finished", Run: id, State: scheduler.Failed})
+	wantRoundTrip(t, tick)
+	wantRoundTrip(t, scheduler.Event{Index: 9, Kind: "finished", Run: id, State: scheduler.Failed})
 }
 
 // Enum names round-trip through their text encoding.
-func TestWords(t *testing.T) {
-	wantWords(t, scheduler.Scheduled, scheduler.Expired, "scheduled ready assigned running succeeded failed canceled expired")
-	wantWords(t, scheduler.Low, scheduler.Critical, "low normal high critical")
-	wantWords(t, scheduler.TickRan, scheduler.TickBlocked, "ran skipped merged missed paused blocked")
+func TestEnums_TextRoundTrip(t *testing.T) {
+	wantEnumNames(t, scheduler.Scheduled, scheduler.Expired, "scheduled ready assigned running succeeded failed canceled expired")
+	wantEnumNames(t, scheduler.Low, scheduler.Critical, "low normal high critical")
+	wantEnumNames(t, scheduler.TickRan, scheduler.TickBlocked, "ran skipped merged missed paused blocked")
 	if got := fmt.Sprint(scheduler.CatchUpLatest, scheduler.CatchUpNone, scheduler.CatchUpAll); got != "latest none all" {
 		t.Errorf("catch-up policies: %s", got)
 	}
@@ -115,7 +115,7 @@ func TestWords(t *testing.T) {
 	apitest.WantErr(t, "no run ID", id.UnmarshalText([]byte("5")), scheduler.ErrInvalid)
 }
 
-func wantWords[T interface {
+func wantEnumNames[T interface {
 	~uint8
 	fmt.Stringer
 	encoding.TextMarshaler
@@ -137,7 +137,7 @@ func wantWords[T interface {
 }
 
 // wantRoundTrip fails the test unless v round-trips through JSON.
-func wantBack[T any](t *testing.T, v T) {
+func wantRoundTrip[T any](t *testing.T, v T) {
 	t.Helper()
 	data, err := json.Marshal(v)
 	if err != nil {

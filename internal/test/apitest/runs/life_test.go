@@ -301,14 +301,14 @@ func TestStart_DataDir(t *testing.T) {
 		}
 		synctest.Test(t, func(t *testing.T) {
 			dir := t.TempDir()
-			if err := os.Chmod(dir, 0o500); err != nil { //nolint:gosec // not writable is the case
+			if err := os.Chmod(dir, 0o500); err != nil { //nolint:gosec // intentionally read-only
 				t.Fatal(err)
 			}
 			s := apitest.NewScheduler(t, scheduler.WithDataDir(filepath.Join(dir, "data")))
 			apitest.WantErr(t, "Start", s.Start(t.Context()), os.ErrPermission)
 		})
 	})
-	t.Run("damaged", func(t *testing.T) {
+	t.Run("corrupt", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			dir := t.TempDir()
 			s := apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithTasks("echo"))
@@ -368,7 +368,7 @@ func TestShutdown_Drain(t *testing.T) {
 				cause = context.Cause(ctx)
 				return "", ctx.Err()
 			}))
-			f := apitest.Enqueue(t, s, apitest.Echo, "", apitest.Exact(time.Second, 1))
+			f := apitest.Enqueue(t, s, apitest.Echo, "", apitest.ExactBackoff(time.Second, 1))
 			synctest.Wait()
 			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 			defer cancel()

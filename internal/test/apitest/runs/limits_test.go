@@ -30,10 +30,10 @@ func TestKeyLimit_SerializesRunsWithSameKey(t *testing.T) {
 		}
 		e, err := s.Explain(t.Context(), second)
 		want := `key "a" in queue "sync" is at its concurrency limit of 1 (held by run ` + first.String() + `)`
-		if err != nil || apitest.Closed(e).Name != "key_limit" || e.Reason != want {
+		if err != nil || apitest.ClosedGate(e).Name != "key_limit" || e.Reason != want {
 			t.Errorf("Explain: got %+v, %v, want %s", e, err, want)
 		}
-		if g := apitest.Closed(e); g.Have != 1 || g.Most != 1 || g.By != first {
+		if g := apitest.ClosedGate(e); g.Have != 1 || g.Most != 1 || g.By != first {
 			t.Errorf("the gate has %d of %d by %v, want 1 of 1 by %v", g.Have, g.Most, g.By, first)
 		}
 
@@ -116,7 +116,7 @@ func TestRate(t *testing.T) {
 		}
 		synctest.Wait()
 		e, err := s.Explain(t.Context(), waits)
-		if err != nil || apitest.Closed(e).Name != "queue_rate" || e.Reason != `queue "mail" is rate limited to 6 per 1m0s (next start in 10s)` {
+		if err != nil || apitest.ClosedGate(e).Name != "queue_rate" || e.Reason != `queue "mail" is rate limited to 6 per 1m0s (next start in 10s)` {
 			t.Errorf("Explain: got %+v, %v", e, err)
 		}
 		time.Sleep(15 * time.Second)
@@ -184,7 +184,7 @@ func TestRate_ExemptsCrashedRuns(t *testing.T) {
 		run := apitest.Enqueue(t, start(dir), apitest.Block, 0, scheduler.InQueue("reports"), scheduler.Key("a")).ID()
 		time.Sleep(time.Minute)
 
-		s := start(apitest.Killed(t, dir))
+		s := start(apitest.CrashCopy(t, dir))
 		time.Sleep(10 * time.Minute)
 		apitest.WantState(t, s, run, scheduler.Running)
 		if r, err := s.Get(t.Context(), run); err != nil || len(r.Attempts) != 1 {
@@ -216,13 +216,13 @@ func TestLimit_HoldsForCriticalRuns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const slots = 8
 		var mu sync.Mutex // guards both
-		var busy, most int
+		var busy, peak int
 		job := scheduler.NewJob[int]("short", scheduler.InQueue("api"))
 		s := apitest.Start(t, scheduler.WithConcurrency(slots), scheduler.WithQueue("api", scheduler.Queue{Limit: slots}),
 			scheduler.WithFunc(job, func(context.Context, int) error {
 				mu.Lock()
 				busy++
-				most = max(most, busy)
+				peak = max(peak, busy)
 				mu.Unlock()
 				time.Sleep(100 * time.Microsecond)
 				mu.Lock()
@@ -247,8 +247,8 @@ func TestLimit_HoldsForCriticalRuns(t *testing.T) {
 			}
 		}
 		synctest.Wait()
-		if most != slots {
-			t.Errorf("peak concurrency = %d, want %d", most, slots)
+		if peak != slots {
+			t.Errorf("peak concurrency = %d, want %d", peak, slots)
 		}
 	})
 }
@@ -264,7 +264,7 @@ func TestExplain_ReportsRateLimitWait(t *testing.T) {
 			second := apitest.Enqueue(t, s, apitest.Echo, "", scheduler.InQueue("hourly"), due)
 			time.Sleep(time.Minute)
 			e, err := s.Explain(t.Context(), second.ID())
-			if g := apitest.Closed(e); err != nil || g.Name != "queue_rate" || g.Until.Sub(began).Round(time.Minute) != time.Hour {
+			if g := apitest.ClosedGate(e); err != nil || g.Name != "queue_rate" || g.Until.Sub(began).Round(time.Minute) != time.Hour {
 				t.Errorf("got %+v, %v; want Until one hour after %v", g, err, began)
 			}
 			for _, id := range []scheduler.RunID{first.ID(), second.ID()} {

@@ -125,10 +125,10 @@ func TestLock_IsARun(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		refused := make(chan error, 1)
+		rejected := make(chan error, 1)
 		go func() {
 			_, err := s.Lock(t.Context(), "reindex")
-			refused <- err
+			rejected <- err
 		}()
 		synctest.Wait()
 
@@ -149,7 +149,7 @@ func TestLock_IsARun(t *testing.T) {
 		if err := s.Cancel(t.Context(), all[0].ID); err != nil {
 			t.Fatal(err)
 		}
-		apitest.WantErr(t, "waiter", <-refused, scheduler.ErrCanceled)
+		apitest.WantErr(t, "waiter", <-rejected, scheduler.ErrCanceled)
 		lock.Unlock()
 	})
 }

@@ -18,77 +18,77 @@ import (
 
 // chanMutex blocks application code, such as a logger, while it is held. Unlike
 // sync.Mutex, waiting on it lets virtual time advance.
-type stuck chan struct{}
+type chanMutex chan struct{}
 
-func newStuck() stuck { return make(stuck, 1) }
+func newChanMutex() chanMutex { return make(chanMutex, 1) }
 
-func (s stuck) lock()   { s <- struct{}{} }
-func (s stuck) unlock() { <-s }
+func (s chanMutex) lock()   { s <- struct{}{} }
+func (s chanMutex) unlock() { <-s }
 
-func (s stuck) pass() {
+func (s chanMutex) wait() {
 	s.lock()
 	defer s.unlock()
 }
 
 // blockingLogHandler blocks on a chanMutex, optionally in Enabled too.
-type pipe struct {
-	stuck
-	asks bool
+type blockingLogHandler struct {
+	chanMutex
+	blockEnabled bool
 }
 
-func (p pipe) Enabled(context.Context, slog.Level) bool {
-	if p.asks {
-		p.pass()
+func (p blockingLogHandler) Enabled(context.Context, slog.Level) bool {
+	if p.blockEnabled {
+		p.wait()
 	}
 	return true
 }
 
-func (p pipe) Handle(context.Context, slog.Record) error {
-	p.pass()
+func (p blockingLogHandler) Handle(context.Context, slog.Record) error {
+	p.wait()
 	return nil
 }
 
-func (p pipe) WithAttrs([]slog.Attr) slog.Handler {
-	p.pass()
+func (p blockingLogHandler) WithAttrs([]slog.Attr) slog.Handler {
+	p.wait()
 	return p
 }
 
-func (p pipe) WithGroup(string) slog.Handler { return p }
+func (p blockingLogHandler) WithGroup(string) slog.Handler { return p }
 
 // stuckMeters provides histograms that block on a chanMutex.
 type (
 	stuckMeters struct {
 		noop.MeterProvider
-		stuck
+		chanMutex
 	}
 	stuckMeter struct {
 		noop.Meter
-		stuck
+		chanMutex
 	}
 	stuckHistogram struct {
 		noop.Float64Histogram
-		stuck
+		chanMutex
 	}
 )
 
 func (m stuckMeters) Meter(string, ...metric.MeterOption) metric.Meter {
-	return stuckMeter{stuck: m.stuck}
+	return stuckMeter{chanMutex: m.chanMutex}
 }
 
 func (m stuckMeter) Float64Histogram(string, ...metric.Float64HistogramOption) (metric.Float64Histogram, error) {
-	return stuckHistogram{stuck: m.stuck}, nil
+	return stuckHistogram{chanMutex: m.chanMutex}, nil
 }
 
-func (h stuckHistogram) Record(context.Context, float64, ...metric.RecordOption) { h.pass() }
+func (h stuckHistogram) Record(context.Context, float64, ...metric.RecordOption) { h.wait() }
 
-var doomed = scheduler.NewTask[string, string]("doomed", scheduler.Retry(scheduler.Backoff{Initial: time.Millisecond, Attempts: 2}))
+var failingTask = scheduler.NewTask[string, string]("doomed", scheduler.Retry(scheduler.Backoff{Initial: time.Millisecond, Attempts: 2}))
 
 // mustFail enqueues runs that log a failure and waits for them.
 func mustFail(t *testing.T, s *scheduler.Scheduler) {
 	t.Helper()
-	ctx := apitest.Within(t)
+	ctx := apitest.Context(t)
 	for range 20 {
-		f, err := doomed.Enqueue(ctx, s, "")
+		f, err := failingTask.Enqueue(ctx, s, "")
 		if err != nil {
 			t.Fatalf("Enqueue: %v", err)
 		}
@@ -98,24 +98,26 @@ func mustFail(t *testing.T, s *scheduler.Scheduler) {
 	}
 }
 
-func fails(context.Context, string) (string, error) { return "", errors.New("as it must") }
+func alwaysFail(context.Context, string) (string, error) { return "", errors.New("expected failure") }
 
 func TestScheduler_ToleratesBlockedTelemetry(t *testing.T) {
-	for name, with := range map[string]func(stuck) scheduler.Option{
-		"logger":         func(s stuck) scheduler.Option { return scheduler.WithLogger(slog.New(pipe{s, false})) },
-		"logger Enabled": func(s stuck) scheduler.Option { return scheduler.WithLogger(slog.New(pipe{s, true})) },
-		"meters":         func(s stuck) scheduler.Option { return scheduler.WithMeterProvider(stuckMeters{stuck: s}) },
+	for name, with := range map[string]func(chanMutex) scheduler.Option{
+		"logger": func(s chanMutex) scheduler.Option {
+			return scheduler.WithLogger(slog.New(blockingLogHandler{s, false}))
+		},
+		"logger Enabled": func(s chanMutex) scheduler.Option { return scheduler.WithLogger(slog.New(blockingLogHandler{s, true})) },
+		"meters":         func(s chanMutex) scheduler.Option { return scheduler.WithMeterProvider(stuckMeters{chanMutex: s}) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			hangs := newStuck()
-			s, err := scheduler.New(scheduler.WithHandler(doomed, fails), with(hangs))
+			hangs := newChanMutex()
+			s, err := scheduler.New(scheduler.WithHandler(failingTask, alwaysFail), with(hangs))
 			if err != nil {
 				t.Fatal(err)
 			}
 			hangs.lock()
 			release := sync.OnceFunc(hangs.unlock)
 			defer release()
-			if err := s.Start(apitest.Within(t)); err != nil {
+			if err := s.Start(apitest.Context(t)); err != nil {
 				t.Fatal(err)
 			}
 			mustFail(t, s)
@@ -127,9 +129,9 @@ func TestScheduler_ToleratesBlockedTelemetry(t *testing.T) {
 
 func TestCluster_ToleratesBlockedLeaderLogger(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		logs := map[string]stuck{"a": newStuck(), "b": newStuck(), "c": newStuck()}
-		c := apitest.StartSeveral(t, func(id string) []scheduler.Option {
-			return []scheduler.Option{scheduler.WithHandler(doomed, fails), scheduler.WithLogger(slog.New(pipe{logs[id], false}))}
+		logs := map[string]chanMutex{"a": newChanMutex(), "b": newChanMutex(), "c": newChanMutex()}
+		c := apitest.StartDiskCluster(t, func(id string) []scheduler.Option {
+			return []scheduler.Option{scheduler.WithHandler(failingTask, alwaysFail), scheduler.WithLogger(slog.New(blockingLogHandler{logs[id], false}))}
 		})
 		leader := c.Leader()
 		logs[leader].lock()
@@ -143,7 +145,7 @@ func TestCluster_ToleratesBlockedLeaderLogger(t *testing.T) {
 func TestShutdown_WaitsASecondForTheLogger(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		reads := make(chan struct{})
-		s := apitest.Start(t, scheduler.WithLogger(slog.New(apitest.Handle(func(slog.Record) { <-reads }))))
+		s := apitest.Start(t, scheduler.WithLogger(slog.New(apitest.LogHandler(func(slog.Record) { <-reads }))))
 		began := time.Now()
 		apitest.Shutdown(t, s)
 		if got := time.Since(began); got != time.Second {
@@ -160,12 +162,12 @@ func TestWithLogger_MayCallTheScheduler(t *testing.T) {
 		var alerts apitest.Journal
 		alert := scheduler.NewTask[string, string]("alert")
 		s = apitest.NewScheduler(t,
-			scheduler.WithHandler(doomed, fails),
+			scheduler.WithHandler(failingTask, alwaysFail),
 			scheduler.WithHandler(alert, func(_ context.Context, text string) (string, error) {
 				alerts.Add("%s", text)
 				return "", nil
 			}),
-			scheduler.WithLogger(slog.New(apitest.Handle(func(r slog.Record) {
+			scheduler.WithLogger(slog.New(apitest.LogHandler(func(r slog.Record) {
 				if r.Level == slog.LevelError {
 					apitest.Enqueue(t, s, alert, r.Message)
 				}
@@ -174,7 +176,7 @@ func TestWithLogger_MayCallTheScheduler(t *testing.T) {
 		if err := s.Start(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		apitest.Enqueue(t, s, doomed, "")
+		apitest.Enqueue(t, s, failingTask, "")
 		time.Sleep(time.Minute)
 		synctest.Wait()
 		apitest.WantLines(t, "alerts", alerts.Take(), "run failed permanently")

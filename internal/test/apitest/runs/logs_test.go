@@ -18,7 +18,7 @@ import (
 )
 
 // runLogs returns a run's formatted log lines.
-func told(t *testing.T, s *scheduler.Scheduler, id scheduler.RunID, f scheduler.LogFilter) (lines []string) {
+func runLogs(t *testing.T, s *scheduler.Scheduler, id scheduler.RunID, f scheduler.LogFilter) (lines []string) {
 	t.Helper()
 	for _, l := range apitest.Collect(t, s.Logs(t.Context(), id, f)) {
 		lines = append(lines, fmt.Sprintf("%d.%d %s %v %s", l.Attempt, l.Number, l.Source, l.Level, l.Text))
@@ -27,10 +27,10 @@ func told(t *testing.T, s *scheduler.Scheduler, id scheduler.RunID, f scheduler.
 }
 
 // loggingHandler writes to its logger and output, and fails its first attempt.
-func speaks(ctx context.Context, in string) (string, error) {
+func loggingHandler(ctx context.Context, in string) (string, error) {
 	x := scheduler.Current(ctx)
 	log := x.Logger().With("file", "a b").WithGroup("size")
-	log.Debug("nobody needs this")
+	log.Debug("debug detail")
 	log.Info("reads", "rows", 3, slog.Group("of", "table", "t"), "at", apitest.Epoch)
 	x.Logger().Warn("that was slow")
 	fmt.Fprint(x.Output(), "one\ntwo\nno end")
@@ -43,12 +43,12 @@ func speaks(ctx context.Context, in string) (string, error) {
 func TestLogs_CapturesLoggerAndOutput(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var passed apitest.Journal
-		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, speaks), scheduler.WithLogger(slog.New(apitest.Handle(func(r slog.Record) {
+		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, loggingHandler), scheduler.WithLogger(slog.New(apitest.LogHandler(func(r slog.Record) {
 			if r.Level == slog.LevelDebug && r.Message == "output" {
 				passed.Add("output")
 			}
 		}))))
-		f := apitest.Enqueue(t, s, apitest.Echo, "", apitest.Exact(time.Minute, 2))
+		f := apitest.Enqueue(t, s, apitest.Echo, "", apitest.ExactBackoff(time.Minute, 2))
 		if _, err := f.Wait(t.Context()); err != nil {
 			t.Fatal(err)
 		}
@@ -62,10 +62,10 @@ func TestLogs_CapturesLoggerAndOutput(t *testing.T) {
 			both = append(both, "1"+line[1:])
 		}
 		both = append(both, second...)
-		apitest.WantLines(t, "all", told(t, s, f.ID(), scheduler.LogFilter{}), both...)
-		apitest.WantLines(t, "the second attempt", told(t, s, f.ID(), scheduler.LogFilter{Attempt: 2}), second...)
-		apitest.WantLines(t, "the newest lines", told(t, s, f.ID(), scheduler.LogFilter{Last: 7}), both[3:]...)
-		apitest.WantLines(t, "a log that is followed to its end", told(t, s, f.ID(), scheduler.LogFilter{Follow: true}), both...)
+		apitest.WantLines(t, "all", runLogs(t, s, f.ID(), scheduler.LogFilter{}), both...)
+		apitest.WantLines(t, "the second attempt", runLogs(t, s, f.ID(), scheduler.LogFilter{Attempt: 2}), second...)
+		apitest.WantLines(t, "the newest lines", runLogs(t, s, f.ID(), scheduler.LogFilter{Last: 7}), both[3:]...)
+		apitest.WantLines(t, "a log that is followed to its end", runLogs(t, s, f.ID(), scheduler.LogFilter{Follow: true}), both...)
 		if n := len(passed.Take()); n != 6 {
 			t.Errorf("the application's logger got %d lines of output, want 6", n)
 		}
@@ -116,7 +116,7 @@ func TestLogs_SurviveRestartAndCrash(t *testing.T) {
 		}
 		long := apitest.Enqueue(t, s, apitest.Echo, "long")
 		time.Sleep(time.Second)
-		killed := apitest.Killed(t, dir)
+		killed := apitest.CrashCopy(t, dir)
 
 		// Shutdown flushes the last lines.
 		short := apitest.Enqueue(t, s, apitest.Echo, "short")
@@ -128,12 +128,12 @@ func TestLogs_SurviveRestartAndCrash(t *testing.T) {
 			apitest.WantErr(t, "a scheduler that is shut down", err, scheduler.ErrClosed)
 		}
 		again := apitest.Start(t, opts...)
-		apitest.WantLines(t, "after a restart", told(t, again, short.ID(), scheduler.LogFilter{}), "1.1 output INFO short")
+		apitest.WantLines(t, "after a restart", runLogs(t, again, short.ID(), scheduler.LogFilter{}), "1.1 output INFO short")
 
 		// Lines written a second before a crash survive it.
 		opts[0] = scheduler.WithDataDir(killed)
 		other := apitest.Start(t, opts...)
-		lines := told(t, other, long.ID(), scheduler.LogFilter{Attempt: 1})
+		lines := runLogs(t, other, long.ID(), scheduler.LogFilter{Attempt: 1})
 		apitest.WantLines(t, "after a kill", lines, "1.1 output INFO long way")
 	})
 }
@@ -142,21 +142,21 @@ func TestLogs_ExpireWithHistory(t *testing.T) {
 	hourly := scheduler.WithCron("hourly", "@hourly", func(context.Context) error { return nil })
 	for name, others := range map[string]scheduler.Option{"busy": hourly, "idle": apitest.Quiet} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) { testLogsGo(t, others) })
+			synctest.Test(t, func(t *testing.T) { testLogsExpire(t, others) })
 		})
 	}
 }
 
-func testLogsGo(t *testing.T, others scheduler.Option) {
+func testLogsExpire(t *testing.T, others scheduler.Option) {
 	dir := t.TempDir()
 	s := apitest.NewScheduler(t, scheduler.WithRetention(scheduler.Retention{MaxAge: 24 * time.Hour}), scheduler.WithDataDir(dir),
-		scheduler.WithHandler(apitest.Echo, speaks), others)
+		scheduler.WithHandler(apitest.Echo, loggingHandler), others)
 	if err := s.Start(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	f := apitest.Enqueue(t, s, apitest.Echo, "")
 	time.Sleep(20 * time.Hour)
-	if lines := told(t, s, f.ID(), scheduler.LogFilter{}); len(lines) != 10 {
+	if lines := runLogs(t, s, f.ID(), scheduler.LogFilter{}); len(lines) != 10 {
 		t.Errorf("there are %d lines, want 10", len(lines))
 	}
 
@@ -165,10 +165,10 @@ func testLogsGo(t *testing.T, others scheduler.Option) {
 		apitest.WantErr(t, "pruned run", err, scheduler.ErrNotFound)
 	}
 	apitest.Shutdown(t, s)
-	wantForgotten(t, dir, f.ID())
+	wantLogsPruned(t, dir, f.ID())
 }
 
-func wantForgotten(t *testing.T, dir string, id scheduler.RunID) {
+func wantLogsPruned(t *testing.T, dir string, id scheduler.RunID) {
 	t.Helper()
 	kept := runlog.NewStore(filepath.Join(dir, "logs.db"), slog.New(slog.DiscardHandler))
 	if p, err := kept.Read(runlog.Query{Run: store.RunID(id)}); err != nil || len(p.Chunks) > 0 {
@@ -184,12 +184,12 @@ func wantForgotten(t *testing.T, dir string, id scheduler.RunID) {
 func TestLogs_ExpireDespiteLateOlderRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
-		s := apitest.Start(t, scheduler.WithRetention(scheduler.Retention{MaxAge: 24 * time.Hour}), scheduler.WithDataDir(dir), scheduler.WithHandler(apitest.Echo, speaks))
+		s := apitest.Start(t, scheduler.WithRetention(scheduler.Retention{MaxAge: 24 * time.Hour}), scheduler.WithDataDir(dir), scheduler.WithHandler(apitest.Echo, loggingHandler))
 		apitest.Enqueue(t, s, apitest.Echo, "", scheduler.In(25*time.Hour))
 		time.Sleep(2 * time.Hour)
 		f := apitest.Enqueue(t, s, apitest.Echo, "")
 		time.Sleep(30 * time.Hour)
 		apitest.Shutdown(t, s)
-		wantForgotten(t, dir, f.ID())
+		wantLogsPruned(t, dir, f.ID())
 	})
 }

@@ -27,7 +27,7 @@ type misuse struct {
 }
 
 // secrets has no exported fields, so JSON encoding would lose its data.
-type secrets struct{ user, password string } //nolint:unused // that is its fault
+type secrets struct{ user, password string } //nolint:unused // intentionally unexported
 
 // misuses returns invalid calls on s, which must be running with the tasks "bill"
 // and "echo" and a 100-byte payload limit.
@@ -104,7 +104,7 @@ func misuses(t *testing.T, s *scheduler.Scheduler) []misuse {
 			return s.Schedule(scheduler.By(ctx, strings.Repeat("a", 1<<20), ""), "daily", scheduler.Cron("@daily"), bill.With(""))
 		}, scheduler.ErrInvalid},
 		{"a note of 1 MiB", func() error {
-			return s.RollbackSchedule(scheduler.By(ctx, "ann", strings.Repeat("n", 1<<20)), "daily", 1)
+			return s.RollbackSchedule(scheduler.By(ctx, "operator", strings.Repeat("n", 1<<20)), "daily", 1)
 		}, scheduler.ErrInvalid},
 		{"a trial's end by an author with a line break", func() error {
 			return s.PromoteSchedule(scheduler.By(ctx, "an\nn", ""), "daily")
@@ -115,48 +115,48 @@ func misuses(t *testing.T, s *scheduler.Scheduler) []misuse {
 }
 
 // invalidOptions returns options that New rejects.
-func wrongOptions() []misuse {
-	refused := func(what string, opts ...scheduler.Option) misuse {
+func invalidOptions() []misuse {
+	rejected := func(what string, opts ...scheduler.Option) misuse {
 		return misuse{what, func() error { _, err := scheduler.New(opts...); return err }, scheduler.ErrInvalid}
 	}
 	twice := func(what string, o scheduler.Option) misuse {
-		m := refused(what, o, o)
+		m := rejected(what, o, o)
 		m.want = scheduler.ErrDuplicate
 		return m
 	}
 	nothing := func(context.Context) error { return nil }
 	return []misuse{
-		refused("a nil option", nil),
-		refused("an empty path", scheduler.WithDataDir("")),
-		refused("a nil handler", scheduler.WithHandler(apitest.Echo, nil)),
-		refused("a handler of a zero Task", scheduler.WithHandler(scheduler.Task[string, string]{}, apitest.Echoes)),
-		refused("a concurrency of -1", scheduler.WithConcurrency(-1)),
-		refused("a drain timeout of -1 s", scheduler.WithDrainTimeout(-time.Second)),
-		refused("a payload of 2 MiB", scheduler.WithMaxPayload(2<<20)),
-		refused("a retention of -1 run", scheduler.WithRetention(scheduler.Retention{MaxRuns: -1})),
-		refused("an unknown zone", scheduler.WithZone("Mars/Olympus_Mons")),
-		refused("a node ID with a line break", scheduler.WithNodeID("a\nb")),
-		refused("a nil logger", scheduler.WithLogger(nil)),
-		refused("a nil middleware", scheduler.WithMiddleware(nil)),
-		refused("nil functions for alerts", scheduler.WithOnFailed(nil), scheduler.WithOnRecovered(nil), scheduler.WithOnMissed(nil)),
-		refused("a nil trigger", scheduler.WithTrigger("moon", nil)),
-		refused("a queue with a limit of -1", scheduler.WithQueue("mail", scheduler.Queue{Limit: -1})),
-		refused("a limit of -1 for each key", scheduler.WithQueue("mail", scheduler.Queue{KeyLimit: -1})),
-		refused("a tenant like itself", scheduler.WithTenant("acme", scheduler.Tenant{Like: "acme"})),
-		refused("a tenant with fewer than no runs", scheduler.WithTenant("acme", scheduler.Tenant{MaxWaiting: -1})),
-		refused("a breaker with a share of 80", scheduler.WithQueue("mail", scheduler.Queue{Breaker: scheduler.Breaker{Share: 80}})),
-		refused("a rate without a time", scheduler.WithQueue("mail", scheduler.Queue{Rate: scheduler.Rate{N: 10}})),
-		refused("a rate of no runs", scheduler.WithQueue("mail", scheduler.Queue{KeyRate: scheduler.Rate{Per: time.Second}})),
-		refused("backups without a folder of data", scheduler.WithBackups("copies", time.Hour, 1)),
-		refused("backups every millisecond, of which none is kept", scheduler.WithDataDir("data"), scheduler.WithBackups("copies", time.Millisecond, 0)),
-		refused("the scheduler's own label", scheduler.WithLabel(store.SessionLabel, "7")),
-		refused("a label without a value", scheduler.WithLabel("zone", "")),
-		refused("no GPUs", scheduler.WithResource("gpu", 0)),
-		refused("an unknown routing", scheduler.WithQueue("mail", scheduler.Queue{Routing: "nearest"})),
-		refused("a nil log", scheduler.WithLog(nil)),
-		refused("one of several nodes without a folder", scheduler.WithCluster(cluster.Config{ID: "a", Bind: "127.0.0.1:0", Secret: "s"})),
-		refused("pruning for nobody", scheduler.WithPrune()),
-		refused("a cron expression that never fires", scheduler.WithCron("party", "0 0 30 2 *", nothing)),
+		rejected("a nil option", nil),
+		rejected("an empty path", scheduler.WithDataDir("")),
+		rejected("a nil handler", scheduler.WithHandler(apitest.Echo, nil)),
+		rejected("a handler of a zero Task", scheduler.WithHandler(scheduler.Task[string, string]{}, apitest.Echoes)),
+		rejected("a concurrency of -1", scheduler.WithConcurrency(-1)),
+		rejected("a drain timeout of -1 s", scheduler.WithDrainTimeout(-time.Second)),
+		rejected("a payload of 2 MiB", scheduler.WithMaxPayload(2<<20)),
+		rejected("a retention of -1 run", scheduler.WithRetention(scheduler.Retention{MaxRuns: -1})),
+		rejected("an unknown zone", scheduler.WithZone("Mars/Olympus_Mons")),
+		rejected("a node ID with a line break", scheduler.WithNodeID("a\nb")),
+		rejected("a nil logger", scheduler.WithLogger(nil)),
+		rejected("a nil middleware", scheduler.WithMiddleware(nil)),
+		rejected("nil functions for alerts", scheduler.WithOnFailed(nil), scheduler.WithOnRecovered(nil), scheduler.WithOnMissed(nil)),
+		rejected("a nil trigger", scheduler.WithTrigger("moon", nil)),
+		rejected("a queue with a limit of -1", scheduler.WithQueue("mail", scheduler.Queue{Limit: -1})),
+		rejected("a limit of -1 for each key", scheduler.WithQueue("mail", scheduler.Queue{KeyLimit: -1})),
+		rejected("a tenant like itself", scheduler.WithTenant("acme", scheduler.Tenant{Like: "acme"})),
+		rejected("a tenant with fewer than no runs", scheduler.WithTenant("acme", scheduler.Tenant{MaxWaiting: -1})),
+		rejected("a breaker with a share of 80", scheduler.WithQueue("mail", scheduler.Queue{Breaker: scheduler.Breaker{Share: 80}})),
+		rejected("a rate without a time", scheduler.WithQueue("mail", scheduler.Queue{Rate: scheduler.Rate{N: 10}})),
+		rejected("a rate of no runs", scheduler.WithQueue("mail", scheduler.Queue{KeyRate: scheduler.Rate{Per: time.Second}})),
+		rejected("backups without a folder of data", scheduler.WithBackups("copies", time.Hour, 1)),
+		rejected("backups every millisecond, of which none is kept", scheduler.WithDataDir("data"), scheduler.WithBackups("copies", time.Millisecond, 0)),
+		rejected("the scheduler's own label", scheduler.WithLabel(store.SessionLabel, "7")),
+		rejected("a label without a value", scheduler.WithLabel("zone", "")),
+		rejected("no GPUs", scheduler.WithResource("gpu", 0)),
+		rejected("an unknown routing", scheduler.WithQueue("mail", scheduler.Queue{Routing: "nearest"})),
+		rejected("a nil log", scheduler.WithLog(nil)),
+		rejected("one of several nodes without a folder", scheduler.WithCluster(cluster.Config{ID: "a", Bind: "127.0.0.1:0", Secret: "s"})),
+		rejected("pruning for nobody", scheduler.WithPrune()),
+		rejected("a cron expression that never fires", scheduler.WithCron("party", "0 0 30 2 *", nothing)),
 		twice("a schedule declared twice", scheduler.WithCron("party", "@yearly", nothing)),
 		twice("a handler registered twice", scheduler.WithHandler(apitest.Echo, apitest.Echoes)),
 		twice("a queue declared twice", scheduler.WithQueue("mail", scheduler.Queue{})),
@@ -195,7 +195,7 @@ func TestMisuse(t *testing.T) {
 			t.Errorf("%s: error names an internal package: %s", m.what, text)
 		}
 	}
-	for _, m := range wrongOptions() {
+	for _, m := range invalidOptions() {
 		check(m)
 	}
 	synctest.Test(t, func(t *testing.T) {

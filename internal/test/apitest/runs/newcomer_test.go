@@ -26,26 +26,26 @@ func TestSignal_ExplainReportsMisspelledName(t *testing.T) {
 		step := apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{Parent: run.ID()}))[0].ID
 
 		// A later step may consume the signal, so it is accepted but reported.
-		ann := scheduler.Approval{Approved: true, By: "ann"}
-		if err := aprove.Send(t.Context(), s, run.ID(), ann); err != nil {
+		operator := scheduler.Approval{Approved: true, By: "operator"}
+		if err := aprove.Send(t.Context(), s, run.ID(), operator); err != nil {
 			t.Fatal(err)
 		}
-		const unasked = `; signal "aprove" was received, but no step is waiting for it`
-		explain(t, s, run.ID(), unasked)
-		explain(t, s, step, `waiting for signal "approve"`+unasked)
+		const unconsumed = `; signal "aprove" was received, but no step is waiting for it`
+		wantExplanation(t, s, run.ID(), unconsumed)
+		wantExplanation(t, s, step, `waiting for signal "approve"`+unconsumed)
 		time.Sleep(time.Hour) // the handler is suspended
-		explain(t, s, run.ID(), unasked)
+		wantExplanation(t, s, run.ID(), unconsumed)
 
 		// A signal sent directly to the step must match its name.
-		err := aprove.Send(t.Context(), s, step, ann)
+		err := aprove.Send(t.Context(), s, step, operator)
 		if !errors.Is(err, scheduler.ErrInvalid) || !strings.Contains(err.Error(), `it waits for signal "approve"`) {
 			t.Errorf("sent to the step: got %v, want ErrInvalid and the right name", err)
 		}
-		if err := approve.Send(t.Context(), s, step, ann); err != nil {
+		if err := approve.Send(t.Context(), s, step, operator); err != nil {
 			t.Fatal(err)
 		}
-		if got, err := run.Wait(t.Context()); got != "ann" || err != nil {
-			t.Errorf("got %q, %v; want ann", got, err)
+		if got, err := run.Wait(t.Context()); got != "operator" || err != nil {
+			t.Errorf("got %q, %v; want operator", got, err)
 		}
 	})
 }
@@ -60,8 +60,8 @@ func TestRunFilter_Retrying(t *testing.T) {
 			}
 			return in, nil
 		}))
-		again := apitest.Enqueue(t, s, apitest.Echo, "again", apitest.Exact(10*time.Hour, 2))
-		apitest.Enqueue(t, s, apitest.Echo, "failed", apitest.Exact(time.Hour, 1))
+		again := apitest.Enqueue(t, s, apitest.Echo, "again", apitest.ExactBackoff(10*time.Hour, 2))
+		apitest.Enqueue(t, s, apitest.Echo, "failed", apitest.ExactBackoff(time.Hour, 1))
 		apitest.Enqueue(t, s, apitest.Echo, "well")
 		apitest.Enqueue(t, s, apitest.Echo, "later", scheduler.In(10*time.Hour))
 		retrying := scheduler.RunFilter{Retrying: true}
@@ -153,19 +153,19 @@ func TestExplain_IdentifiesSignalStep(t *testing.T) {
 		}
 
 		first := ask()
-		if err := approve.Send(t.Context(), s, first, scheduler.Approval{By: "ann"}); err != nil {
+		if err := approve.Send(t.Context(), s, first, scheduler.Approval{By: "operator"}); err != nil {
 			t.Fatal(err)
 		}
 		second := ask()
-		apitest.WantErr(t, "the second click", approve.Send(t.Context(), s, first, scheduler.Approval{By: "ann"}), scheduler.ErrConflict)
+		apitest.WantErr(t, "the second click", approve.Send(t.Context(), s, first, scheduler.Approval{By: "operator"}), scheduler.ErrConflict)
 		if again := ask(); again != second || second == first {
 			t.Errorf("the second question is %v and then %v, the first one was %v", second, again, first)
 		}
 
-		if err := approve.Send(t.Context(), s, second, scheduler.Approval{By: "bob"}); err != nil {
+		if err := approve.Send(t.Context(), s, second, scheduler.Approval{By: "reviewer"}); err != nil {
 			t.Fatal(err)
 		}
-		if got, err := run.Wait(t.Context()); got != "ann and bob" || err != nil {
+		if got, err := run.Wait(t.Context()); got != "operator and reviewer" || err != nil {
 			t.Errorf("got %q, %v", got, err)
 		}
 		if e, err := s.Explain(t.Context(), run.ID()); err != nil || !e.Question.IsZero() {
@@ -280,7 +280,7 @@ func TestWait_KeepsNestedErrorsConcise(t *testing.T) {
 // FailedInARow lets an application alert once per outage and once on recovery.
 func TestWithOnRecovered(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var told apitest.Journal
+		var received apitest.Journal
 		began := time.Now()
 		s := apitest.Start(t,
 			scheduler.WithCron("sync", "* * * * *", func(context.Context) error {
@@ -291,21 +291,21 @@ func TestWithOnRecovered(t *testing.T) {
 			}, scheduler.Retry(scheduler.Backoff{Attempts: 1})),
 			scheduler.WithOnFailed(func(_ context.Context, r scheduler.Run) {
 				if r.FailedInARow == 1 || r.FailedInARow%30 == 0 {
-					told.Add("%s has failed %d times", r.Schedule, r.FailedInARow)
+					received.Add("%s has failed %d times", r.Schedule, r.FailedInARow)
 				}
 			}),
 			scheduler.WithOnRecovered(func(_ context.Context, r scheduler.Run) {
-				told.Add("%s is %v after %d failures", r.Schedule, r.State, r.FailedInARow)
+				received.Add("%s is %v after %d failures", r.Schedule, r.State, r.FailedInARow)
 			}))
 		time.Sleep(2 * time.Hour)
 		synctest.Wait()
-		apitest.WantLines(t, "told", told.Take(), "sync has failed 1 times", "sync has failed 30 times", "sync is succeeded after 59 failures")
+		apitest.WantLines(t, "alerts", received.Take(), "sync has failed 1 times", "sync has failed 30 times", "sync is succeeded after 59 failures")
 
 		// Editing the schedule triggers no new alert.
 		if err := s.DefineSchedule(t.Context(), "sync", 0, []byte(`{"cron": "*/5 * * * *"}`)); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Hour)
-		apitest.WantLines(t, "told", told.Take())
+		apitest.WantLines(t, "alerts", received.Take())
 	})
 }

@@ -34,7 +34,7 @@ func TestFieldBug12_PermitsReleasedOnEveryOutcome(t *testing.T) {
 			}))
 		ask := func(how string, opts ...scheduler.RunOption) scheduler.Future[string] {
 			return apitest.Enqueue(t, s, apitest.Echo, how, append(opts, scheduler.InQueue("narrow"), scheduler.ForTenant("acme"), scheduler.Key("a"),
-				apitest.Exact(time.Second, 1))...)
+				apitest.ExactBackoff(time.Second, 1))...)
 		}
 
 		for _, how := range []string{"panic", "permanent", "snooze", "cancel", "timeout", "expire"} {

@@ -44,7 +44,7 @@ func TestPressure(t *testing.T) {
 				}
 				if taken[class] {
 					t.Errorf("at level %q, class %v: %v", level, class, err)
-				} else if busy := overloaded(t, "class "+class.String(), err); busy.Tenant != "" || busy.RetryAfter < 100*time.Millisecond {
+				} else if busy := wantOverloaded(t, "class "+class.String(), err); busy.Tenant != "" || busy.RetryAfter < 100*time.Millisecond {
 					t.Errorf("got %+v, want RetryAfter and no tenant", busy)
 				}
 			}
@@ -78,7 +78,7 @@ func TestPressure(t *testing.T) {
 			}
 		}
 		s.Health(t.Context())
-		overloaded(t, "a tenant with more than twice its share", later(1, "loud"))
+		wantOverloaded(t, "a tenant with more than twice its share", later(1, "loud"))
 		if err := later(1, "a"); err != nil {
 			t.Errorf("tenant within its share: %v", err)
 		}

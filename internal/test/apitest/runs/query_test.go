@@ -120,12 +120,12 @@ func TestExplain(t *testing.T) {
 				return err.Error()
 			}
 			until := ""
-			if !apitest.Closed(e).Until.IsZero() {
-				until = " until " + apitest.Closed(e).Until.Sub(apitest.Epoch).String()
+			if !apitest.ClosedGate(e).Until.IsZero() {
+				until = " until " + apitest.ClosedGate(e).Until.Sub(apitest.Epoch).String()
 			}
-			return fmt.Sprintf("%v [%s] %s%s", e.Run.State, apitest.Closed(e).Name, e.Reason, until)
+			return fmt.Sprintf("%v [%s] %s%s", e.Run.State, apitest.ClosedGate(e).Name, e.Reason, until)
 		}
-		retried := apitest.Enqueue(t, s, flaky, "", apitest.Exact(time.Minute, 2))
+		retried := apitest.Enqueue(t, s, flaky, "", apitest.ExactBackoff(time.Minute, 2))
 		synctest.Wait()
 		running := apitest.Enqueue(t, s, apitest.Block, 1)
 		synctest.Wait()
@@ -176,7 +176,7 @@ func TestEvents(t *testing.T) {
 			return "", nil
 		})}
 		s := apitest.Start(t, opts...)
-		f := apitest.Enqueue(t, s, apitest.Echo, "fail", apitest.Exact(time.Minute, 2))
+		f := apitest.Enqueue(t, s, apitest.Echo, "fail", apitest.ExactBackoff(time.Minute, 2))
 		if _, err := f.Wait(t.Context()); err == nil {
 			t.Fatal("run succeeded, want failure")
 		}
@@ -291,7 +291,7 @@ func TestBackup(t *testing.T) {
 		if err := s.Backup(t.Context(), &whole); err != nil || whole.Len() == 0 {
 			t.Errorf("Backup: %d bytes, %v", whole.Len(), err)
 		}
-		if err := s.Backup(t.Context(), &failing{w: &cut, left: whole.Len() / 2}); !errors.Is(err, errFull) {
+		if err := s.Backup(t.Context(), &failingWriter{w: &cut, left: whole.Len() / 2}); !errors.Is(err, errFull) {
 			t.Errorf("Backup to a writer that fails: %v", err)
 		}
 		if _, err := apitest.Enqueue(t, s, apitest.Echo, "").Wait(t.Context()); err != nil {
@@ -303,12 +303,12 @@ func TestBackup(t *testing.T) {
 var errFull = errors.New("no room")
 
 // failingWriter fails after a given number of bytes.
-type failing struct {
+type failingWriter struct {
 	w    *bytes.Buffer
 	left int
 }
 
-func (f *failing) Write(b []byte) (int, error) {
+func (f *failingWriter) Write(b []byte) (int, error) {
 	if f.left -= len(b); f.left < 0 {
 		return 0, errFull
 	}

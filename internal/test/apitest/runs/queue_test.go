@@ -50,7 +50,7 @@ func TestQueueLimit(t *testing.T) {
 		}
 		apitest.WantState(t, s, other.ID(), scheduler.Running)
 		e, err := s.Explain(t.Context(), futures[4].ID())
-		if err != nil || apitest.Closed(e).Name != "queue_limit" || e.Reason != `queue "narrow" is at its concurrency limit of 2 (2 running)` || e.Ahead != 2 {
+		if err != nil || apitest.ClosedGate(e).Name != "queue_limit" || e.Reason != `queue "narrow" is at its concurrency limit of 2 (2 running)` || e.Ahead != 2 {
 			t.Errorf("Explain: got %+v, %v", e, err)
 		}
 		for i := range 6 {
@@ -96,7 +96,7 @@ func TestPauseQueue(t *testing.T) {
 		apitest.WantState(t, s, first.ID(), scheduler.Running)
 		apitest.WantState(t, s, second.ID(), scheduler.Ready)
 		apitest.WantState(t, s, delayed.ID(), scheduler.Ready)
-		if e, err := s.Explain(t.Context(), second.ID()); err != nil || apitest.Closed(e).Name != "paused" || e.Reason != `queue "q" is paused` {
+		if e, err := s.Explain(t.Context(), second.ID()); err != nil || apitest.ClosedGate(e).Name != "paused" || e.Reason != `queue "q" is paused` {
 			t.Errorf("Explain: got %+v, %v", e, err)
 		}
 		if err := s.ResumeQueue(t.Context(), "q"); err != nil {
@@ -116,7 +116,7 @@ func TestExplain_AssignedRunWaitsUntilDue(t *testing.T) {
 		f := apitest.Enqueue(t, s, apitest.Echo, "", scheduler.In(time.Minute), scheduler.InQueue("q"))
 		time.Sleep(time.Minute - 5*time.Millisecond) // already leased
 		apitest.WantState(t, s, f.ID(), scheduler.Assigned)
-		if e, err := s.Explain(t.Context(), f.ID()); err != nil || apitest.Closed(e).Name != "due" || !apitest.Closed(e).Until.Equal(apitest.Epoch.Add(time.Minute)) {
+		if e, err := s.Explain(t.Context(), f.ID()); err != nil || apitest.ClosedGate(e).Name != "due" || !apitest.ClosedGate(e).Until.Equal(apitest.Epoch.Add(time.Minute)) {
 			t.Errorf("Explain: got %+v, %v", e, err)
 		}
 		time.Sleep(5 * time.Millisecond)
@@ -246,7 +246,7 @@ func TestWithConcurrency_ExcludesCriticalReserve(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				var log lines
+				var log logBuffer
 				handle, release := apitest.Blocker()
 				s := apitest.Start(t, append(c.opts, scheduler.WithHandler(apitest.Block, handle), scheduler.WithLogger(slog.New(slog.NewTextHandler(&log, nil))))...)
 				for i := range 2 * c.want {

@@ -13,7 +13,7 @@ import (
 )
 
 // wantOverloaded asserts that err is an OverloadedError and returns it.
-func overloaded(t *testing.T, what string, err error) scheduler.OverloadedError {
+func wantOverloaded(t *testing.T, what string, err error) scheduler.OverloadedError {
 	t.Helper()
 	busy := new(scheduler.OverloadedError)
 	if !errors.As(err, &busy) {
@@ -38,7 +38,7 @@ func TestMaxWaiting_RejectsExcessRuns(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		busy := overloaded(t, "over the tenant quota", ask(1, acme))
+		busy := wantOverloaded(t, "over the tenant quota", ask(1, acme))
 		if busy.Tenant != "acme" || busy.What != `tenant "acme" has 3 runs waiting, and may have 3` || busy.RetryAfter < 800*time.Millisecond || busy.RetryAfter > 1200*time.Millisecond {
 			t.Errorf("got %+v, want the quota of acme and about a second", busy)
 		}
@@ -56,7 +56,7 @@ func TestMaxWaiting_RejectsExcessRuns(t *testing.T) {
 				t.Errorf("a run in the small queue: %v, want it accepted: %v", err, ok)
 			}
 		}
-		if busy := overloaded(t, "over the queue limit", ask(1, small)); busy.Tenant != "" {
+		if busy := wantOverloaded(t, "over the queue limit", ask(1, small)); busy.Tenant != "" {
 			t.Errorf("Tenant = %q, want empty for a full queue", busy.Tenant)
 		}
 		close(release)
@@ -127,7 +127,7 @@ func TestMaxWaiting_RejectsRunNowAndQueuesBackfill(t *testing.T) {
 		apitest.Enqueue(t, s, apitest.Echo, "", scheduler.ForTenant("acme"))
 		time.Sleep(3*time.Hour + time.Minute)
 		_, err := s.RunNow(t.Context(), "hourly")
-		if busy := overloaded(t, "RunNow", err); busy.Tenant != "acme" {
+		if busy := wantOverloaded(t, "RunNow", err); busy.Tenant != "acme" {
 			t.Errorf("got %+v, want the tenant's quota", busy)
 		}
 		if n, err := s.Backfill(t.Context(), "hourly", from, time.Now(), 0); n != 3 || err != nil {
@@ -197,7 +197,7 @@ func TestMaxWaiting_ReservesCapacityForHigherPriorities(t *testing.T) {
 		if err := ask(7, scheduler.Low); err != nil {
 			t.Fatal(err)
 		}
-		overloaded(t, "a run of class Low beyond 7", ask(1, scheduler.Low))
+		wantOverloaded(t, "a run of class Low beyond 7", ask(1, scheduler.Low))
 		apitest.WantErr(t, "batch larger than the Low capacity", ask(8, scheduler.Low), scheduler.ErrInvalid)
 		if err := ask(3, scheduler.Normal); err != nil {
 			t.Errorf("runs of class Normal: %v", err)
@@ -214,7 +214,7 @@ func TestTenant_CallsAndMaxSchedules(t *testing.T) {
 			t.Fatalf("many runs in one call: %v", err)
 		}
 		_, err := apitest.Echo.Enqueue(t.Context(), s, "", acme)
-		if busy := overloaded(t, "a call too soon", err); busy.RetryAfter != 10*time.Second || busy.Tenant != "acme" {
+		if busy := wantOverloaded(t, "a call too soon", err); busy.RetryAfter != 10*time.Second || busy.Tenant != "acme" {
 			t.Errorf("got %+v, want RetryAfter 10s", busy)
 		}
 		time.Sleep(10 * time.Second)
@@ -225,7 +225,7 @@ func TestTenant_CallsAndMaxSchedules(t *testing.T) {
 		if err := hourly("first"); err != nil {
 			t.Fatal(err)
 		}
-		if busy := overloaded(t, "over the schedule quota", hourly("second")); busy.RetryAfter != 0 {
+		if busy := wantOverloaded(t, "over the schedule quota", hourly("second")); busy.RetryAfter != 0 {
 			t.Errorf("got %+v, want zero RetryAfter", busy)
 		}
 		if err := s.DeleteSchedule(t.Context(), "first"); err != nil {
@@ -251,10 +251,10 @@ func TestMaxSchedules_AppliesOnTenantChange(t *testing.T) {
 			}
 		}
 		err := s.Schedule(t.Context(), "second", scheduler.Every(time.Hour), apitest.Echo.With("", acme), scheduler.Canary{Share: 1})
-		if busy := overloaded(t, "canary for the tenant", err); busy.Tenant != "acme" {
+		if busy := wantOverloaded(t, "canary for the tenant", err); busy.Tenant != "acme" {
 			t.Errorf("got %+v, want the quota of acme", busy)
 		}
-		if busy := overloaded(t, "a second schedule for the tenant", set("second", "", acme)); busy.Tenant != "acme" {
+		if busy := wantOverloaded(t, "a second schedule for the tenant", set("second", "", acme)); busy.Tenant != "acme" {
 			t.Errorf("got %+v, want the quota of acme", busy)
 		}
 	})
@@ -282,7 +282,7 @@ func TestCalls_CountsScheduleOperations(t *testing.T) {
 		if err := set("one"); err != nil {
 			t.Fatal(err)
 		}
-		if busy := overloaded(t, "a second change", set("two")); busy.RetryAfter != time.Hour {
+		if busy := wantOverloaded(t, "a second change", set("two")); busy.RetryAfter != time.Hour {
 			t.Errorf("got %+v, want RetryAfter 1h", busy)
 		}
 		time.Sleep(time.Hour)
@@ -291,13 +291,13 @@ func TestCalls_CountsScheduleOperations(t *testing.T) {
 		}
 		time.Sleep(time.Minute) // no tick is due now
 		_, err := s.RunNow(t.Context(), "b")
-		overloaded(t, "RunNow", err)
+		wantOverloaded(t, "RunNow", err)
 		time.Sleep(time.Hour)
 		if _, err := s.RunNow(t.Context(), "b"); err != nil {
 			t.Errorf("RunNow an hour later: %v", err)
 		}
 		_, err = apitest.Echo.Enqueue(t.Context(), s, "")
-		overloaded(t, "a call after it", err)
+		wantOverloaded(t, "a call after it", err)
 	})
 }
 
@@ -378,7 +378,7 @@ func TestMaxWaiting_EstimatesRetryAfter(t *testing.T) {
 		time.Sleep(5 * time.Second)
 		ask := func(n int) time.Duration {
 			_, err := long.EnqueueMany(t.Context(), s, make([]int, n))
-			return overloaded(t, "too many", err).RetryAfter
+			return wantOverloaded(t, "too many", err).RetryAfter
 		}
 		ask(4)
 		time.Sleep(30 * time.Second)

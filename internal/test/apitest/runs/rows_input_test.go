@@ -20,27 +20,27 @@ import (
 )
 
 // logBuffer is a concurrency-safe buffer for log output.
-type lines struct {
+type logBuffer struct {
 	mu sync.Mutex // guards b
 	b  strings.Builder
 }
 
-func (l *lines) Write(b []byte) (int, error) {
+func (l *logBuffer) Write(b []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.b.Write(b)
 }
 
-func (l *lines) String() string {
+func (l *logBuffer) String() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.b.String()
 }
 
-var _ io.Writer = (*lines)(nil)
+var _ io.Writer = (*logBuffer)(nil)
 
 // setUnknownZone stores a time zone that is missing from this build.
-func moveToMars(t *testing.T, s *scheduler.Scheduler, id string) {
+func setUnknownZone(t *testing.T, s *scheduler.Scheduler, id string) {
 	t.Helper()
 	put := new(store.PutSchedule)
 	apitest.Root.Node(s).Replica.View(func(st *store.State) { put.Schedule = *st.Schedule(id) })
@@ -63,10 +63,10 @@ func TestFieldBug19_UnknownZone(t *testing.T) {
 			apitest.MustSchedule(t, s, fmt.Sprintf("good %d", i), scheduler.Cron("0 * * * *", scheduler.Zone("Europe/Paris")))
 		}
 		apitest.MustSchedule(t, s, "odd", scheduler.Cron("0 * * * *"))
-		moveToMars(t, s, "odd")
+		setUnknownZone(t, s, "odd")
 		apitest.Shutdown(t, s)
 
-		var log lines
+		var log logBuffer
 		done := make(map[string]int)
 		s = apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithConcurrency(1), scheduler.WithLogger(slog.New(slog.NewTextHandler(&log, nil))),
 			scheduler.WithHandler(apitest.Echo, func(_ context.Context, in string) (string, error) {
@@ -101,12 +101,12 @@ func TestFieldBug20_HugePayloads(t *testing.T) {
 	for _, size := range []int{2 << 10, 1 << 20, 64 << 20} {
 		t.Run(fmt.Sprintf("error of %d KiB", size>>10), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				run, starts, err := attempts(t, func(_ context.Context, n int) error {
+				run, starts, err := runAttempts(t, func(_ context.Context, n int) error {
 					if n == 1 {
 						return errors.New(strings.Repeat("ü", size/2))
 					}
 					return nil
-				}, apitest.Exact(time.Second, 2))
+				}, apitest.ExactBackoff(time.Second, 2))
 				if err != nil || len(starts) != 2 {
 					t.Fatalf("%d attempts, %v", len(starts), err)
 				}
@@ -141,7 +141,7 @@ func TestFieldBug21_SpecialNames(t *testing.T) {
 		".", "..", "a/b", "a b", " ", "#x", "%00", "🗓", "שלום", "jobs", "all", "1am", "Case", "case", "é", "e\u0301",
 		"\u202eright to left", strings.Repeat("x", 255),
 	}
-	refused := []string{"", "a\nb", "\x00", "\x7f", "\xff\xfe", strings.Repeat("x", 256), strings.Repeat("x", 10<<10)}
+	rejected := []string{"", "a\nb", "\x00", "\x7f", "\xff\xfe", strings.Repeat("x", 256), strings.Repeat("x", 10<<10)}
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		opts := []scheduler.Option{scheduler.WithDataDir(dir)}
@@ -197,16 +197,16 @@ func TestFieldBug21_SpecialNames(t *testing.T) {
 			}
 		}
 		task := scheduler.NewTask[string, string]("all")
-		for _, name := range refused {
+		for _, name := range rejected {
 			for what, err := range map[string]error{
 				"schedule": s.Schedule(t.Context(), name, scheduler.Every(time.Hour), task.With("")),
 				"pause":    s.PauseQueue(t.Context(), name),
-				"queue":    second(task.Enqueue(t.Context(), s, "", scheduler.InQueue(name))),
-				"unique":   second(task.Enqueue(t.Context(), s, "", scheduler.Unique(name))),
-				"key":      second(task.Enqueue(t.Context(), s, "", scheduler.Key(name))),
-				"tenant":   second(task.Enqueue(t.Context(), s, "", scheduler.ForTenant(name))),
-				"meta":     second(task.Enqueue(t.Context(), s, "", scheduler.Meta(name, ""))),
-				"task":     second(scheduler.NewTask[string, string](name).Enqueue(t.Context(), s, "")),
+				"queue":    errOnly(task.Enqueue(t.Context(), s, "", scheduler.InQueue(name))),
+				"unique":   errOnly(task.Enqueue(t.Context(), s, "", scheduler.Unique(name))),
+				"key":      errOnly(task.Enqueue(t.Context(), s, "", scheduler.Key(name))),
+				"tenant":   errOnly(task.Enqueue(t.Context(), s, "", scheduler.ForTenant(name))),
+				"meta":     errOnly(task.Enqueue(t.Context(), s, "", scheduler.Meta(name, ""))),
+				"task":     errOnly(scheduler.NewTask[string, string](name).Enqueue(t.Context(), s, "")),
 			} {
 				apitest.WantErr(t, fmt.Sprintf("%s %.20q", what, name), err, scheduler.ErrInvalid)
 			}
@@ -217,4 +217,4 @@ func TestFieldBug21_SpecialNames(t *testing.T) {
 	})
 }
 
-func second[T any](_ T, err error) error { return err }
+func errOnly[T any](_ T, err error) error { return err }

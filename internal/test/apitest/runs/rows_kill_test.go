@@ -29,7 +29,7 @@ func TestFieldBug05_KilledInTheMiddleOfARun(t *testing.T) {
 		s := apitest.Start(t, opts(dir)...)
 		apitest.MustSchedule(t, s, "s", scheduler.Cron("*/10 * * * * *"))
 		time.Sleep(15 * time.Second)
-		left := apitest.Killed(t, dir)
+		left := apitest.CrashCopy(t, dir)
 		apitest.Shutdown(t, s) // takes until 60 s
 		notes.Take()
 		time.Sleep(5 * time.Second)
@@ -61,7 +61,7 @@ func TestFieldBug10_KilledWhileHoldingLease(t *testing.T) {
 		handle, release := apitest.Blocker()
 		s := apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithHandler(apitest.Block, handle))
 		f := apitest.Enqueue(t, s, apitest.Block, 7)
-		left := apitest.Killed(t, dir)
+		left := apitest.CrashCopy(t, dir)
 		close(release)
 		if _, err := f.Wait(t.Context()); err != nil {
 			t.Error(err)
@@ -90,10 +90,10 @@ func TestCrash_NotCountedAgainstWaitingHandler(t *testing.T) {
 		}
 
 		s := apitest.Start(t, opts(dir)...)
-		f := apitest.Enqueue(t, s, flow, "done", apitest.Exact(time.Second, 1))
+		f := apitest.Enqueue(t, s, flow, "done", apitest.ExactBackoff(time.Second, 1))
 		for range 4 {
 			time.Sleep(10 * time.Second)
-			left := apitest.Killed(t, dir)
+			left := apitest.CrashCopy(t, dir)
 			ctx, cancel := context.WithCancel(t.Context())
 			cancel()
 			s.Shutdown(ctx) // discard the crashed instance
@@ -129,7 +129,7 @@ func TestFieldBug16_PoisonRun(t *testing.T) {
 					}
 				}
 				s := apitest.Start(t, opts(dir)...)
-				poison := apitest.Enqueue(t, s, work, "poison", apitest.Exact(time.Second, attempts))
+				poison := apitest.Enqueue(t, s, work, "poison", apitest.ExactBackoff(time.Second, attempts))
 				var healthy []scheduler.Future[string]
 				for range 10 {
 					healthy = append(healthy, apitest.Enqueue(t, s, work, ""))
@@ -137,7 +137,7 @@ func TestFieldBug16_PoisonRun(t *testing.T) {
 				for range 5 {
 					synctest.Wait()
 					time.Sleep(time.Minute)
-					left := apitest.Killed(t, dir)
+					left := apitest.CrashCopy(t, dir)
 					ctx, cancel := context.WithCancel(t.Context())
 					cancel()
 					s.Shutdown(ctx) // discard the crashed instance

@@ -40,7 +40,7 @@ func TestFieldBug13_CancelOverridesHandlerResult(t *testing.T) {
 					apitest.WantErr(t, "cause", context.Cause(ctx), scheduler.ErrCanceled)
 					return in, answer(ctx)
 				}))
-				f := apitest.Enqueue(t, s, apitest.Echo, "x", apitest.Exact(time.Second, 5))
+				f := apitest.Enqueue(t, s, apitest.Echo, "x", apitest.ExactBackoff(time.Second, 5))
 				synctest.Wait()
 				if err := f.Cancel(t.Context()); err != nil {
 					t.Fatal(err)
@@ -73,7 +73,7 @@ func TestFieldBug14_UniqueKeyWithoutHolder(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				dir := t.TempDir()
-				work := scheduler.NewTask[string, string]("work", apitest.Exact(time.Second, 1), scheduler.Unique("K"))
+				work := scheduler.NewTask[string, string]("work", apitest.ExactBackoff(time.Second, 1), scheduler.Unique("K"))
 				opts := []scheduler.Option{scheduler.WithDataDir(dir), scheduler.WithHandler(work, func(ctx context.Context, in string) (string, error) {
 					switch in {
 					case "failed":
@@ -137,14 +137,14 @@ func TestFieldBug14_UniqueKeyWithoutHolder(t *testing.T) {
 			work := scheduler.NewTask[string, string]("work", scheduler.Unique("K"))
 			s := apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithTasks("work"))
 			f := apitest.Enqueue(t, s, work, "")
-			left := apitest.Killed(t, dir)
+			left := apitest.CrashCopy(t, dir)
 			s = apitest.Start(t, scheduler.WithDataDir(left), scheduler.WithTasks("work"))
 			_, err := work.Enqueue(t.Context(), s, "")
 			apitest.WantErr(t, "after the kill", err, scheduler.ErrConflict)
 			if err := s.Cancel(t.Context(), f.ID()); err != nil {
 				t.Fatal(err)
 			}
-			left = apitest.Killed(t, left)
+			left = apitest.CrashCopy(t, left)
 			s = apitest.Start(t, scheduler.WithDataDir(left), scheduler.WithTasks("work"))
 			apitest.Enqueue(t, s, work, "")
 		})
@@ -276,10 +276,10 @@ func TestFieldBug17_Starvation(t *testing.T) {
 // A panic or Goexit releases the run's resources, and the next tick runs.
 func TestFieldBug18_PanicUnderOverlapGuard(t *testing.T) {
 	var none map[string]int
-	for name, fault := range map[string]func(){
+	for name, inject := range map[string]func(){
 		"an error":        func() { panic(errors.New("kaput")) },
 		"a string":        func() { panic("kaput") },
-		"nil":             func() { panic(nil) }, //nolint:govet // that is the case
+		"nil":             func() { panic(nil) }, //nolint:govet // intentional nil panic
 		"a runtime error": func() { none["x"]++ },
 		"Goexit":          runtime.Goexit,
 		"propagated from a goroutine": func() {
@@ -297,11 +297,11 @@ func TestFieldBug18_PanicUnderOverlapGuard(t *testing.T) {
 				s := apitest.Start(t, scheduler.WithConcurrency(1), scheduler.WithQueue("q", scheduler.Queue{Limit: 1}),
 					scheduler.WithHandler(apitest.Echo, func(context.Context, string) (string, error) {
 						if runs++; runs == 3 {
-							fault()
+							inject()
 						}
 						return "", nil
 					}))
-				call := apitest.Echo.With("", apitest.Exact(time.Second, 1), scheduler.InQueue("q"))
+				call := apitest.Echo.With("", apitest.ExactBackoff(time.Second, 1), scheduler.InQueue("q"))
 				if err := s.Schedule(t.Context(), "s", scheduler.Cron("* * * * * *"), call); err != nil {
 					t.Fatal(err)
 				}

@@ -13,7 +13,7 @@ import (
 )
 
 // branch echoes its input, or fails if the input contains "fails".
-var branch = scheduler.NewTask[string, string]("branch", apitest.Exact(time.Second, 3))
+var branch = scheduler.NewTask[string, string]("branch", apitest.ExactBackoff(time.Second, 3))
 
 // branches declares the graph A → B → D → E and A → C.
 func branches(ctx context.Context, fails string) []scheduler.Future[string] {

@@ -63,7 +63,7 @@ func TestShutdown_ConcurrentCallsUseEarliestDeadline(t *testing.T) {
 
 func TestShutdown_LogsRunningHandlers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var log lines
+		var log logBuffer
 		causes := make(chan error, 2)
 		s := apitest.Start(t, scheduler.WithNodeID("a"), scheduler.WithHandler(apitest.Echo, untilStopped(causes)), scheduler.WithLogger(slog.New(slog.NewTextHandler(&log, nil))))
 		apitest.Enqueue(t, s, apitest.Echo, "")

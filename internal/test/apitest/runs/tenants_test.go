@@ -122,7 +122,7 @@ func TestTenants_ParentsAndChildrenShareLimit(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				gates[apitest.Closed(e).Name] = true
+				gates[apitest.ClosedGate(e).Name] = true
 			}
 		}
 		if !gates["tenant_limit"] {

@@ -25,16 +25,16 @@ func TestWorkflow_ExplainsRetryingStep(t *testing.T) {
 			scheduler.WithHandler(order, func(ctx context.Context, card string) (string, error) { return pay.Step(ctx, "salary", card).Wait(ctx) }))
 		run := apitest.Enqueue(t, s, order, "visa")
 		synctest.Wait()
-		explain(t, s, run.ID(), `0 of 1 steps finished, waiting for "salary"; retrying "salary" after attempt 1: bank closed`)
+		wantExplanation(t, s, run.ID(), `0 of 1 steps finished, waiting for "salary"; retrying "salary" after attempt 1: bank closed`)
 		time.Sleep(90 * time.Second)
-		explain(t, s, run.ID(), `waiting for step "salary"; retrying "salary" after attempt 5: bank closed`)
+		wantExplanation(t, s, run.ID(), `waiting for step "salary"; retrying "salary" after attempt 5: bank closed`)
 	})
 }
 
 func TestWorkflow_NamesStepInWrappedError(t *testing.T) {
 	for name, wrap := range map[string]func(error) error{
 		`step "salary": no money`:                  func(err error) error { return err },
-		`pay ann: step "salary": no money (again)`: func(err error) error { return fmt.Errorf("pay ann: %w (again)", err) },
+		`pay employee: step "salary": no money (again)`: func(err error) error { return fmt.Errorf("pay employee: %w (again)", err) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -63,18 +63,18 @@ func TestWorkflow_NamesAllStepsOfAJoinedError(t *testing.T) {
 				return "", scheduler.Permanent(errors.New("no money for " + to))
 			}),
 			scheduler.WithHandler(order, func(ctx context.Context, _ string) (string, error) {
-				run, err := pay.Enqueue(ctx, scheduler.Current(ctx).Client(), "cid")
+				run, err := pay.Enqueue(ctx, scheduler.Current(ctx).Client(), "supplier")
 				if err != nil {
 					return "", err
 				}
 				_, other := run.Wait(ctx)
-				a, b := pay.Step(ctx, "salary", "ann"), pay.Step(ctx, "rent", "bob")
+				a, b := pay.Step(ctx, "salary", "employee"), pay.Step(ctx, "rent", "landlord")
 				_, first := a.Wait(ctx)
 				_, second := b.Wait(ctx)
 				return "", errors.Join(other, first, second)
 			}))
 		_, err := apitest.Enqueue(t, s, order, "visa").Wait(t.Context())
-		if want := `: no money for cid; step "salary": no money for ann; step "rent": no money for bob`; err == nil || !strings.HasSuffix(err.Error(), want) {
+		if want := `: no money for supplier; step "salary": no money for employee; step "rent": no money for landlord`; err == nil || !strings.HasSuffix(err.Error(), want) {
 			t.Errorf("got %v, want it to end with %q", err, want)
 		}
 	})
@@ -120,12 +120,12 @@ func TestWorkflow_ExplainsSkippedStepAndFailedCleanup(t *testing.T) {
 		succeeded := apitest.Enqueue(t, s, scheduler.NewTask[string, string]("tidies"), "")
 		time.Sleep(time.Minute)
 
-		explain(t, s, succeeded.ID(), `run succeeded; step "sweep" failed: no broom`)
+		wantExplanation(t, s, succeeded.ID(), `run succeeded; step "sweep" failed: no broom`)
 		for r, err := range s.Runs(t.Context(), scheduler.RunFilter{Parent: failed.ID(), States: []scheduler.RunState{scheduler.Skipped}}) {
 			if err != nil || r.Step != "refund" {
 				t.Errorf("step %q was skipped, %v", r.Step, err)
 			}
-			explain(t, s, r.ID, `run was skipped: step "charge" failed: no charge`)
+			wantExplanation(t, s, r.ID, `run was skipped: step "charge" failed: no charge`)
 		}
 	})
 }
@@ -151,6 +151,6 @@ func TestExplain_OmitsStepCountAfterRetry(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Second)
-		explain(t, s, run.ID(), `Z; run will finish after step "salary"`)
+		wantExplanation(t, s, run.ID(), `Z; run will finish after step "salary"`)
 	})
 }

@@ -23,7 +23,7 @@ func TestPauseRun_HoldsTheRunAndItsSteps(t *testing.T) {
 				if _, err := charge.Step(ctx, "first", card).Wait(ctx); err != nil {
 					return "", err
 				}
-				if err := scheduler.Sleep(ctx, "calm", time.Hour); err != nil {
+				if err := scheduler.Sleep(ctx, "cooldown", time.Hour); err != nil {
 					return "", err
 				}
 				return charge.Step(ctx, "second", card).Wait(ctx)
@@ -35,7 +35,7 @@ func TestPauseRun_HoldsTheRunAndItsSteps(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(3 * time.Hour)
-		explain(t, s, run.ID(), "run is paused until ResumeRun is called")
+		wantExplanation(t, s, run.ID(), "run is paused until ResumeRun is called")
 		apitest.Shutdown(t, s)
 
 		s = apitest.Start(t, options...)
@@ -64,7 +64,7 @@ func TestPauseRun_DoesNotBlockOtherRuns(t *testing.T) {
 		if got, err := apitest.Enqueue(t, s, apitest.Echo, "b").Wait(t.Context()); got != "b" || err != nil {
 			t.Errorf("got %q, %v", got, err)
 		}
-		explain(t, s, late.ID(), "run is paused")
+		wantExplanation(t, s, late.ID(), "run is paused")
 		if err := s.ResumeRun(t.Context(), late.ID()); err != nil {
 			t.Fatal(err)
 		}

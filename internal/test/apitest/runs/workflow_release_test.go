@@ -24,7 +24,7 @@ func TestWorkflow_ChangedStepTaskWaitsForCompatibleCode(t *testing.T) {
 				scheduler.WithHandler(buy, func(ctx context.Context, card string) (string, error) {
 					paid := pay.Step(ctx, "pay", card)
 					refund.From(ctx, "refund", paid, scheduler.Undo())
-					if err := scheduler.Sleep(ctx, "calm", time.Hour); err != nil {
+					if err := scheduler.Sleep(ctx, "cooldown", time.Hour); err != nil {
 						return "", err
 					}
 					return paid.Wait(ctx)
@@ -39,7 +39,7 @@ func TestWorkflow_ChangedStepTaskWaitsForCompatibleCode(t *testing.T) {
 		s = release(second, apitest.Echo)
 		time.Sleep(5 * time.Hour)
 		const want = `step "pay" was a run of task "charge", but this release declares task "echo"`
-		explain(t, s, run.ID(), want)
+		wantExplanation(t, s, run.ID(), want)
 		if h := s.Health(t.Context()); !slices.ContainsFunc(h.Reasons, func(r string) bool { return strings.Contains(r, want) }) {
 			t.Errorf("Health reasons = %q, want %q", h.Reasons, want)
 		}
@@ -68,17 +68,17 @@ func TestWorkflow_UndecodableResultWaitsForCompatibleCode(t *testing.T) {
 		release := func(opts ...scheduler.Option) *scheduler.Scheduler {
 			return apitest.Start(t, append(opts, scheduler.WithDataDir(dir), scheduler.WithNodeID("a"))...)
 		}
-		s := release(scheduler.WithHandler(count, counts), scheduler.WithHandler(report, reports(count, time.Hour)))
+		s := release(scheduler.WithHandler(count, counts), scheduler.WithHandler(report, reportHandler(count, time.Hour)))
 		run := apitest.Enqueue(t, s, report, "")
 		time.Sleep(10 * time.Minute)
 		apitest.Shutdown(t, s)
 
-		s = release(scheduler.WithHandler(changed, apitest.Echoes), scheduler.WithHandler(report, reports(changed, time.Hour)))
+		s = release(scheduler.WithHandler(changed, apitest.Echoes), scheduler.WithHandler(report, reportHandler(changed, time.Hour)))
 		time.Sleep(5 * time.Hour)
-		explain(t, s, run.ID(), `step "count" has a result that this release cannot read`)
+		wantExplanation(t, s, run.ID(), `step "count" has a result that this release cannot read`)
 		apitest.Shutdown(t, s)
 
-		s = release(scheduler.WithHandler(count, counts), scheduler.WithHandler(report, reports(count, time.Hour)))
+		s = release(scheduler.WithHandler(count, counts), scheduler.WithHandler(report, reportHandler(count, time.Hour)))
 		if got, err := report.Future(s, run.ID()).Wait(t.Context()); got != "it is 7" || err != nil {
 			t.Errorf("got %q, %v", got, err)
 		}
@@ -87,7 +87,7 @@ func TestWorkflow_UndecodableResultWaitsForCompatibleCode(t *testing.T) {
 
 func TestWorkflow_RetryManyResumesUndecodableStep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		number, text := scheduler.NewTask[int, string]("pay", apitest.Exact(time.Hour, 1)), scheduler.NewTask[string, string]("pay", apitest.Exact(time.Hour, 1))
+		number, text := scheduler.NewTask[int, string]("pay", apitest.ExactBackoff(time.Hour, 1)), scheduler.NewTask[string, string]("pay", apitest.ExactBackoff(time.Hour, 1))
 		buy := scheduler.NewTask[string, string]("buy")
 		dir := t.TempDir()
 		release := func(pay scheduler.Option) *scheduler.Scheduler {
@@ -127,7 +127,7 @@ func TestWorkflow_UpgradeRemovesStep(t *testing.T) {
 					if !newer {
 						apitest.Echo.Step(ctx, "survey", "was it good?", scheduler.In(100*time.Hour))
 					}
-					if err := scheduler.Sleep(ctx, "calm", time.Hour); err != nil {
+					if err := scheduler.Sleep(ctx, "cooldown", time.Hour); err != nil {
 						return last, err
 					}
 					return apitest.Echo.Step(ctx, "report", in), nil
@@ -156,7 +156,7 @@ func TestWorkflow_UpgradeRemovesAllSteps(t *testing.T) {
 						return in, nil
 					}
 					apitest.Echo.Step(ctx, "survey", "was it good?", scheduler.In(100*time.Hour))
-					return "", scheduler.Sleep(ctx, "calm", time.Hour)
+					return "", scheduler.Sleep(ctx, "cooldown", time.Hour)
 				}))
 		}
 		s := release(false)
@@ -173,10 +173,10 @@ func TestWorkflow_UpgradeRemovesAllSteps(t *testing.T) {
 }
 
 // reportHandler returns a handler that sleeps before reading a step's result.
-func reports[T any](count scheduler.Task[string, T], after time.Duration) func(context.Context, string) (string, error) {
+func reportHandler[T any](count scheduler.Task[string, T], after time.Duration) func(context.Context, string) (string, error) {
 	return func(ctx context.Context, _ string) (string, error) {
 		counted := count.Step(ctx, "count", "")
-		if err := scheduler.Sleep(ctx, "calm", after); err != nil {
+		if err := scheduler.Sleep(ctx, "cooldown", after); err != nil {
 			return "", err
 		}
 		n, err := counted.Wait(ctx)

@@ -14,19 +14,19 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-var goesLive = scheduler.NewSignal[scheduler.Approval]("go-live")
+var goLiveSignal = scheduler.NewSignal[scheduler.Approval]("go-live")
 
 // releaseWorkflow deploys after the tests pass and an approval arrives.
-func releases(ctx context.Context, version string) (scheduler.Future[string], error) {
+func releaseWorkflow(ctx context.Context, version string) (scheduler.Future[string], error) {
 	tests := apitest.Echo.Step(ctx, "tests", version)
-	ok := goesLive.Next(ctx, scheduler.Needs(tests))
+	ok := goLiveSignal.Next(ctx, scheduler.Needs(tests))
 	return charge.Step(ctx, "deploy", version, scheduler.Needs(ok)), nil
 }
 
 func TestSignal_WaitsForDependencies(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		shop, publish := new(shop), scheduler.NewTask[string, string]("publish")
-		s := apitest.Start(t, append(shop.options(), scheduler.WithWorkflow(publish, releases), scheduler.WithHandler(apitest.Echo,
+		s := apitest.Start(t, append(shop.options(), scheduler.WithWorkflow(publish, releaseWorkflow), scheduler.WithHandler(apitest.Echo,
 			func(_ context.Context, version string) (string, error) {
 				if time.Sleep(time.Hour); version == "bad" {
 					return "", scheduler.Permanent(errors.New("a test has failed"))
@@ -36,18 +36,18 @@ func TestSignal_WaitsForDependencies(t *testing.T) {
 		good, bad := apitest.Enqueue(t, s, publish, "good"), apitest.Enqueue(t, s, publish, "bad")
 		time.Sleep(time.Minute)
 
-		ctx := scheduler.By(t.Context(), "ann", "")
-		yes := scheduler.Approval{Approved: true, By: "ann"}
+		ctx := scheduler.By(t.Context(), "operator", "")
+		yes := scheduler.Approval{Approved: true, By: "operator"}
 		var question scheduler.RunID
 		for _, r := range apitest.Collect(t, s.Runs(ctx, scheduler.RunFilter{Parent: good.ID(), Tasks: []string{"go-live"}})) {
 			question = r.ID
 		}
-		explain(t, s, question, `step depends on step "tests"`)
-		if err := errors.Join(goesLive.Send(ctx, s, question, yes), goesLive.Send(ctx, s, bad.ID(), yes)); err != nil {
+		wantExplanation(t, s, question, `step depends on step "tests"`)
+		if err := errors.Join(goLiveSignal.Send(ctx, s, question, yes), goLiveSignal.Send(ctx, s, bad.ID(), yes)); err != nil {
 			t.Fatal(err)
 		}
-		explain(t, s, question, `signal received from ann, but the step still depends on step "tests"`)
-		explain(t, s, bad.ID(), `run will finish after step "tests"`)
+		wantExplanation(t, s, question, `signal received from operator, but the step still depends on step "tests"`)
+		wantExplanation(t, s, bad.ID(), `run will finish after step "tests"`)
 
 		_, failed := bad.Wait(ctx)
 		_, err := good.Wait(ctx)
@@ -55,11 +55,11 @@ func TestSignal_WaitsForDependencies(t *testing.T) {
 			t.Errorf("got %v and %v, and it did %q; want one charge, where the tests have succeeded", failed, err, shop.log())
 		}
 		for _, run := range []scheduler.RunID{question, good.ID()} {
-			want := "already answered by ann at 2000-01-01T00:01:00Z"
+			want := "already answered by operator at 2000-01-01T00:01:00Z"
 			if run != question {
 				want = "run already finished (succeeded)"
 			}
-			err := goesLive.Send(ctx, s, run, yes)
+			err := goLiveSignal.Send(ctx, s, run, yes)
 			if apitest.WantErr(t, "a second answer", err, scheduler.ErrConflict); !strings.Contains(fmt.Sprint(err), want) {
 				t.Errorf("got %v, want %q", err, want)
 			}
@@ -77,12 +77,12 @@ func TestSignal_UnconsumedSurvivesFailure(t *testing.T) {
 			if time.Sleep(time.Hour); broken.Load() {
 				return "", scheduler.Permanent(errors.New("no disk"))
 			}
-			ok, err := goesLive.Next(ctx).Wait(ctx)
+			ok, err := goLiveSignal.Next(ctx).Wait(ctx)
 			return version + " by " + ok.By, err
 		}))
 		run := apitest.Enqueue(t, s, publish, "v2")
 		time.Sleep(time.Minute)
-		if err := goesLive.Send(t.Context(), s, run.ID(), scheduler.Approval{Approved: true, By: "ann"}); err != nil {
+		if err := goLiveSignal.Send(t.Context(), s, run.ID(), scheduler.Approval{Approved: true, By: "operator"}); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := run.Wait(t.Context()); err == nil {
@@ -93,36 +93,36 @@ func TestSignal_UnconsumedSurvivesFailure(t *testing.T) {
 		if err := s.RetryNow(t.Context(), run.ID()); err != nil {
 			t.Fatal(err)
 		}
-		if got, err := run.Wait(t.Context()); got != "v2 by ann" || err != nil {
+		if got, err := run.Wait(t.Context()); got != "v2 by operator" || err != nil {
 			t.Errorf("got %q, %v", got, err)
 		}
 	})
 }
 
 // customerCodec requires a tenant and customer to select its key.
-type byCustomer struct{ mirror }
+type customerCodec struct{ reverseCodec }
 
-func (c byCustomer) Encode(ctx context.Context, r scheduler.Run, plain []byte) ([]byte, error) {
+func (c customerCodec) Encode(ctx context.Context, r scheduler.Run, plain []byte) ([]byte, error) {
 	if r.Meta["customer"] == "" || r.Tenant == "" {
 		return nil, fmt.Errorf("customer %q of tenant %q has no key", r.Meta["customer"], r.Tenant)
 	}
-	return c.mirror.Encode(ctx, r, plain)
+	return c.reverseCodec.Encode(ctx, r, plain)
 }
 
 func TestWithCodec_StepsAndSignalsInheritOwner(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		publish := scheduler.NewTask[string, string]("publish")
-		s := apitest.Start(t, scheduler.WithCodec(byCustomer{}), scheduler.WithHandler(apitest.Echo, apitest.Echoes),
+		s := apitest.Start(t, scheduler.WithCodec(customerCodec{}), scheduler.WithHandler(apitest.Echo, apitest.Echoes),
 			scheduler.WithHandler(publish, func(ctx context.Context, version string) (string, error) {
 				built, err := apitest.Echo.Step(ctx, "build", version, scheduler.Meta("os", "linux")).Wait(ctx)
 				if err != nil {
 					return "", err
 				}
-				answer, err := goesLive.Next(ctx).Wait(ctx)
+				answer, err := goLiveSignal.Next(ctx).Wait(ctx)
 				return built + " " + answer.By, err
 			}))
 		for _, toStep := range []bool{false, true} {
-			run := apitest.Enqueue(t, s, publish, "v2", scheduler.ForTenant("acme"), scheduler.Meta("customer", "ann"))
+			run := apitest.Enqueue(t, s, publish, "v2", scheduler.ForTenant("acme"), scheduler.Meta("customer", "buyer"))
 			time.Sleep(time.Minute)
 			to := run.ID()
 			for _, r := range apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{Parent: run.ID(), Tasks: []string{"go-live"}})) {
@@ -130,10 +130,10 @@ func TestWithCodec_StepsAndSignalsInheritOwner(t *testing.T) {
 					to = r.ID
 				}
 			}
-			if err := goesLive.Send(t.Context(), s, to, scheduler.Approval{By: "bob"}); err != nil {
+			if err := goLiveSignal.Send(t.Context(), s, to, scheduler.Approval{By: "reviewer"}); err != nil {
 				t.Fatal(err)
 			}
-			if got, err := run.Wait(t.Context()); got != "v2 bob" || err != nil {
+			if got, err := run.Wait(t.Context()); got != "v2 reviewer" || err != nil {
 				t.Errorf("got %q, %v", got, err)
 			}
 		}
@@ -233,7 +233,7 @@ func TestCancelMany_PreservesCompensations(t *testing.T) {
 			if _, err := paid.Wait(ctx); err != nil {
 				return "", err
 			}
-			return "", scheduler.Sleep(ctx, "calm", 100*time.Hour)
+			return "", scheduler.Sleep(ctx, "cooldown", 100*time.Hour)
 		}))...)
 		var runs []scheduler.Future[string]
 		for range 8 { // steps may sort before or after their parent
@@ -263,7 +263,7 @@ func TestCancelMany_LimitExcludesSteps(t *testing.T) {
 				for n := range 20 {
 					apitest.Echo.Step(ctx, fmt.Sprint("echo ", n), in, scheduler.In(1000*time.Hour))
 				}
-				return "", scheduler.Sleep(ctx, "calm", 100*time.Hour)
+				return "", scheduler.Sleep(ctx, "cooldown", 100*time.Hour)
 			}))
 		for range 4 {
 			apitest.Enqueue(t, s, many, "", scheduler.ForTenant("acme"))

@@ -25,7 +25,7 @@ func TestStep_ShutdownIsNotAFailure(t *testing.T) {
 						return "yes", ctx.Err()
 					})
 					if err != nil {
-						reply = "nobody knows"
+						reply = "fallback"
 					}
 					return reply, nil
 				}))
@@ -52,7 +52,7 @@ func TestStep_HonorsPermanentErrorDuringShutdown(t *testing.T) {
 					return scheduler.Step(ctx, "bank", func(ctx context.Context) (string, error) {
 						calls++
 						<-ctx.Done()
-						return "", scheduler.Permanent(errors.New("nobody knows whether it was paid"))
+						return "", scheduler.Permanent(errors.New("payment outcome unknown"))
 					})
 				}))
 		}
@@ -72,15 +72,15 @@ func TestStep_HonorsPermanentErrorDuringShutdown(t *testing.T) {
 // A timed-out handler exits at its next wait. Its cleanup steps still run.
 func TestWorkflow_CleansUpAfterTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		shop, slow := new(shop), scheduler.NewTask[string, string]("slow", apitest.Exact(0, 1), scheduler.Timeout(time.Minute))
+		shop, slow := new(shop), scheduler.NewTask[string, string]("slow", apitest.ExactBackoff(0, 1), scheduler.Timeout(time.Minute))
 		s := apitest.Start(t, append(shop.options(), scheduler.WithHandler(slow, func(ctx context.Context, card string) (string, error) {
-			refund.Step(ctx, "refund", "by hand", scheduler.Finally())
+			refund.Step(ctx, "refund", "manual", scheduler.Finally())
 			time.Sleep(2 * time.Minute)
 			return charge.Step(ctx, "charge", card).Wait(ctx)
 		}))...)
 
 		_, err := apitest.Enqueue(t, s, slow, "visa").Wait(t.Context())
-		if log, want := shop.log(), "refund by hand"; log != want || err == nil {
+		if log, want := shop.log(), "refund manual"; log != want || err == nil {
 			t.Errorf("done: %q, %v\nwant: %q", log, err, want)
 		}
 	})
@@ -95,10 +95,10 @@ func TestWorkflow_WaitHonorsContextDeadline(t *testing.T) {
 				scheduler.WithHandler(publish, func(ctx context.Context, _ string) (string, error) {
 					short, cancel := context.WithTimeout(ctx, 2*time.Hour)
 					defer cancel()
-					if _, err := goesLive.Next(ctx).Wait(short); !errors.Is(err, context.DeadlineExceeded) {
+					if _, err := goLiveSignal.Next(ctx).Wait(short); !errors.Is(err, context.DeadlineExceeded) {
 						return "", err
 					}
-					return "nobody has answered", nil
+					return "no approval", nil
 				}))
 		}
 		s := release()
@@ -139,7 +139,7 @@ func TestCancel_DoesNotWaitForStepBackoff(t *testing.T) {
 				_, err := made.Wait(ctx)
 				return err
 			}))
-		run := apitest.Enqueue(t, s, onboard, "ann")
+		run := apitest.Enqueue(t, s, onboard, "employee")
 		time.Sleep(time.Hour)
 		if err := s.Cancel(t.Context(), run.ID()); err != nil {
 			t.Fatal(err)
@@ -154,28 +154,28 @@ func TestCancel_DoesNotWaitForStepBackoff(t *testing.T) {
 
 // This holds both before and after the handler is suspended.
 func TestRetryNow_RetriesPendingSteps(t *testing.T) {
-	send, shop := scheduler.NewJob[picky]("send"), scheduler.NewJob[string]("shop")
+	send, shop := scheduler.NewJob[flakyInput]("send"), scheduler.NewJob[string]("shop")
 	for why, bug := range map[string]error{
-		"a failure": errors.New("a bug"), "a snooze": scheduler.Snooze(10 * time.Hour), "an undecodable input": errMisfit,
+		"a failure": errors.New("a bug"), "a snooze": scheduler.Snooze(10 * time.Hour), "an undecodable input": errUndecodable,
 	} {
 		for _, later := range []time.Duration{10 * time.Second, time.Hour} {
 			t.Run(why+" after "+later.String(), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
-					mended := false
-					unfit = func() bool { return !mended && errors.Is(bug, errMisfit) }
-					s := apitest.Start(t, scheduler.WithFunc(send, func(context.Context, picky) error {
-						if !mended {
+					fixed := false
+					failDecode = func() bool { return !fixed && errors.Is(bug, errUndecodable) }
+					s := apitest.Start(t, scheduler.WithFunc(send, func(context.Context, flakyInput) error {
+						if !fixed {
 							return bug
 						}
 						return nil
 					}), scheduler.WithFunc(shop, func(ctx context.Context, _ string) error {
-						_, err := send.Step(ctx, "send", picky{}, apitest.Exact(10*time.Hour, 5)).Wait(ctx)
+						_, err := send.Step(ctx, "send", flakyInput{}, apitest.ExactBackoff(10*time.Hour, 5)).Wait(ctx)
 						return err
 					}))
 					run := apitest.Enqueue(t, s, shop, "")
 					time.Sleep(later)
 					synctest.Wait()
-					mended = true
+					fixed = true
 					if err := s.RetryNow(t.Context(), run.ID()); err != nil {
 						t.Fatal(err)
 					}
@@ -188,16 +188,16 @@ func TestRetryNow_RetriesPendingSteps(t *testing.T) {
 }
 
 // flakyInput fails to decode while failDecode returns true.
-type picky struct{}
+type flakyInput struct{}
 
 var (
-	errMisfit = errors.New("it does not fit")
-	unfit     func() bool
+	errUndecodable = errors.New("it does not fit")
+	failDecode     func() bool
 )
 
-func (*picky) UnmarshalJSON([]byte) error {
-	if unfit() {
-		return errMisfit
+func (*flakyInput) UnmarshalJSON([]byte) error {
+	if failDecode() {
+		return errUndecodable
 	}
 	return nil
 }

@@ -66,11 +66,11 @@ func (s *shop) options() []scheduler.Option {
 			}
 			return "parcel with " + stock, s.do("ship " + stock)
 		}),
-		scheduler.WithHandler(order, fulfil),
+		scheduler.WithHandler(order, fulfillOrder),
 	}
 }
 
-func fulfil(ctx context.Context, card string) (string, error) {
+func fulfillOrder(ctx context.Context, card string) (string, error) {
 	stock := reserve.Step(ctx, "reserve", 2)
 	release.From(ctx, "release", stock, scheduler.Undo())
 	paid := charge.Step(ctx, "charge", card, scheduler.Needs(stock))
@@ -126,16 +126,16 @@ func TestWorkflow_WaitsForHours(t *testing.T) {
 					why := err.Error()[strings.LastIndex(err.Error(), ": ")+2:]
 					return why, nil
 				}
-				if err := scheduler.Sleep(ctx, "calm", time.Hour); err != nil {
+				if err := scheduler.Sleep(ctx, "cooldown", time.Hour); err != nil {
 					return "", err
 				}
-				return version + " is live, says " + answer.By, err
+				return version + " is live, approved by " + answer.By, err
 			}),
 		}
 		s := apitest.Start(t, options...)
 		run, silent := apitest.Enqueue(t, s, publish, "v2"), apitest.Enqueue(t, s, publish, "v3")
 		time.Sleep(2 * time.Hour)
-		explain(t, s, run.ID(), `waiting for signal "go-live"`)
+		wantExplanation(t, s, run.ID(), `waiting for signal "go-live"`)
 		if r, err := s.Get(t.Context(), run.ID()); err != nil || r.State != scheduler.Running {
 			t.Errorf("it is %v, %v; want it running", r.State, err)
 		}
@@ -156,11 +156,11 @@ func TestWorkflow_WaitsForHours(t *testing.T) {
 		if err := s.Signal(t.Context(), run.ID(), "approval", []byte("yes")); !errors.Is(err, scheduler.ErrInvalid) {
 			t.Errorf("Signal with invalid JSON = %v, want ErrInvalid", err)
 		}
-		if err := approval.Send(t.Context(), s, run.ID(), scheduler.Approval{Approved: true, By: "ann"}); err != nil {
+		if err := approval.Send(t.Context(), s, run.ID(), scheduler.Approval{Approved: true, By: "operator"}); err != nil {
 			t.Fatal(err)
 		}
 		got, err := publish.Future(s, run.ID()).Wait(t.Context())
-		if want := "v2 is live, says ann"; got != want || err != nil {
+		if want := "v2 is live, approved by operator"; got != want || err != nil {
 			t.Errorf("got %q, %v; want %q", got, err, want)
 		}
 		got, err = publish.Future(s, silent.ID()).Wait(t.Context())
@@ -171,7 +171,7 @@ func TestWorkflow_WaitsForHours(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			explain(t, s, r.ID, `timed out waiting for signal "go-live"`)
+			wantExplanation(t, s, r.ID, `timed out waiting for signal "go-live"`)
 		}
 		if built != 2 || calls > 8 {
 			t.Errorf("built %d times in %d calls, want 2 times", built, calls)
@@ -190,11 +190,11 @@ func TestWorkflow_ExplainsProgress(t *testing.T) {
 			}))...)
 		run := apitest.Enqueue(t, s, waits, "visa")
 		time.Sleep(10 * time.Second)
-		explain(t, s, run.ID(), `1 of 2 steps finished, waiting for "slow"`)
+		wantExplanation(t, s, run.ID(), `1 of 2 steps finished, waiting for "slow"`)
 	})
 }
 
-func explain(t *testing.T, s *scheduler.Scheduler, id scheduler.RunID, want string) {
+func wantExplanation(t *testing.T, s *scheduler.Scheduler, id scheduler.RunID, want string) {
 	t.Helper()
 	e, err := s.Explain(t.Context(), id)
 	if err != nil || !strings.Contains(e.Reason, want) {
@@ -364,7 +364,7 @@ func TestWorkflow_CancelCompensates(t *testing.T) {
 			if _, err := paid.Wait(ctx); err != nil {
 				return "", err
 			}
-			return "", scheduler.Sleep(ctx, "calm", 100*time.Hour)
+			return "", scheduler.Sleep(ctx, "cooldown", 100*time.Hour)
 		}))...)
 		run := apitest.Enqueue(t, s, wait, "visa")
 		time.Sleep(time.Hour)
@@ -414,7 +414,7 @@ func TestWorkflow_RetrySkipsSucceededSteps(t *testing.T) {
 // A failed step may have taken effect, so its retry needs the same key.
 func TestIdempotencyKey_SurvivesWorkflowRetry(t *testing.T) {
 	lock, pay, shop := scheduler.NewJob[string]("lock"), scheduler.NewJob[string]("pay"), scheduler.NewJob[string]("shop")
-	for _, tidies := range []bool{false, true} {
+	for _, cleanup := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
 			var ids, keys []scheduler.RunID
 			s := apitest.Start(t,
@@ -428,7 +428,7 @@ func TestIdempotencyKey_SurvivesWorkflowRetry(t *testing.T) {
 				}),
 				scheduler.WithFunc(shop, func(ctx context.Context, _ string) error {
 					locked := lock.Step(ctx, "lock", "")
-					if tidies { // dependents of a cleaned-up step get new keys
+					if cleanup { // dependents of a cleaned-up step get new keys
 						lock.Step(ctx, "unlock", "", scheduler.Needs(locked), scheduler.Finally())
 					}
 					_, err := pay.Step(ctx, "pay", "", scheduler.Needs(locked)).Wait(ctx)
@@ -447,11 +447,11 @@ func TestIdempotencyKey_SurvivesWorkflowRetry(t *testing.T) {
 				t.Fatal(err)
 			}
 			want := []scheduler.RunID{ids[0], ids[0], ids[0]}
-			if tidies {
+			if cleanup {
 				want = ids
 			}
 			if ids[0] == ids[1] || ids[1] == ids[2] || !slices.Equal(keys, want) {
-				t.Errorf("cleanup %v: runs %v had keys %v, want %v", tidies, ids, keys, want)
+				t.Errorf("cleanup %v: runs %v had keys %v, want %v", cleanup, ids, keys, want)
 			}
 		})
 	}
@@ -537,20 +537,20 @@ func TestWorkflow_Misuse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		misuse := scheduler.NewTask[string, []string]("misuse")
 		shop := new(shop)
-		strange := scheduler.NewTask[scheduler.Future[string], scheduler.None]("strange", apitest.Exact(0, 1))
+		strange := scheduler.NewTask[scheduler.Future[string], scheduler.None]("strange", apitest.ExactBackoff(0, 1))
 		s := apitest.Start(t, append(shop.options(), scheduler.WithFunc(strange, func(ctx context.Context, f scheduler.Future[string]) error {
 			_, err := release.From(ctx, "release", f).Wait(ctx)
 			return err
 		}), scheduler.WithHandler(misuse, func(ctx context.Context, _ string) (errs []string, _ error) {
-			say := func(f scheduler.Future[string]) {
+			record := func(f scheduler.Future[string]) {
 				_, err := f.Wait(ctx)
 				errs = append(errs, fmt.Sprint(err))
 			}
 			reserve.Step(ctx, "twice", 1)
-			say(reserve.Step(ctx, "twice", 1))
-			say(reserve.Step(ctx, "", 1))
-			say(reserve.Step(ctx, "unique", 1, scheduler.Unique("key")))
-			say(reserve.Step(ctx, "plain", 1, nil))
+			record(reserve.Step(ctx, "twice", 1))
+			record(reserve.Step(ctx, "", 1))
+			record(reserve.Step(ctx, "unique", 1, scheduler.Unique("key")))
+			record(reserve.Step(ctx, "plain", 1, nil))
 			return errs, nil
 		}))...)
 		got, err := apitest.Enqueue(t, s, misuse, "").Wait(t.Context())
@@ -578,7 +578,7 @@ func TestWorkflow_Misuse(t *testing.T) {
 // Needs accepts a Value and propagates the error of an invalid step.
 func TestNeeds_AFutureWithoutARun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		shop, buy := new(shop), scheduler.NewTask[string, string]("buy", apitest.Exact(0, 1))
+		shop, buy := new(shop), scheduler.NewTask[string, string]("buy", apitest.ExactBackoff(0, 1))
 		s := apitest.Start(t, append(shop.options(), scheduler.WithHandler(buy, func(ctx context.Context, card string) (string, error) {
 			stock := scheduler.Value("shoes")
 			if card == "" {
@@ -598,8 +598,8 @@ func TestNeeds_AFutureWithoutARun(t *testing.T) {
 // Waiting for a Finally step, or returning it as the result, would deadlock.
 func TestWorkflow_RejectsWaitOnFinallyStep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		waits := scheduler.NewTask[string, string]("waits", apitest.Exact(0, 1))
-		follows := scheduler.NewTask[string, string]("follows", apitest.Exact(0, 1))
+		waits := scheduler.NewTask[string, string]("waits", apitest.ExactBackoff(0, 1))
+		follows := scheduler.NewTask[string, string]("follows", apitest.ExactBackoff(0, 1))
 		s := apitest.Start(t,
 			scheduler.WithHandler(apitest.Echo, func(_ context.Context, in string) (string, error) { return in, nil }),
 			scheduler.WithHandler(waits, func(ctx context.Context, in string) (string, error) {
@@ -626,7 +626,7 @@ func TestWorkflow_CleansUpAfterError(t *testing.T) {
 			shop := new(shop)
 			fails := scheduler.NewTask[string, string]("fails")
 			s := apitest.Start(t, append(shop.options(), scheduler.WithHandler(fails, func(ctx context.Context, _ string) (string, error) {
-				refund.Step(ctx, "refund", "by hand", scheduler.Finally())
+				refund.Step(ctx, "refund", "manual", scheduler.Finally())
 				release.From(ctx, "release", reserve.Step(ctx, "reserve", 2), scheduler.Undo())
 				err := shop.do("fail")
 				if final || scheduler.Current(ctx).Attempt() == 2 {
@@ -638,9 +638,9 @@ func TestWorkflow_CleansUpAfterError(t *testing.T) {
 			}))...)
 
 			_, err := apitest.Enqueue(t, s, fails, "").Wait(t.Context())
-			want := "fail, refund by hand"
+			want := "fail, refund manual"
 			if !final {
-				want = "fail, fail, refund by hand"
+				want = "fail, fail, refund manual"
 			}
 			if log := shop.log(); log != want || err == nil || !strings.Contains(err.Error(), "broken") {
 				t.Errorf("done: %s, %v\nwant: %s", log, err, want)
@@ -653,11 +653,11 @@ func TestWorkflow_CleansUpAfterError(t *testing.T) {
 func TestWorkflow_RejectedStepPreservesSiblings(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		shop := new(shop)
-		unheard := scheduler.NewTask[string, string]("unheard-of")
+		unknown := scheduler.NewTask[string, string]("unheard-of")
 		payroll := scheduler.NewTask[string, int]("payroll")
 		s := apitest.Start(t, append(shop.options(), scheduler.WithHandler(payroll, func(ctx context.Context, _ string) (int, error) {
-			refund.Step(ctx, "refund", "by hand", scheduler.Finally())
-			unheard.Step(ctx, "unheard", "")
+			refund.Step(ctx, "refund", "manual", scheduler.Finally())
+			unknown.Step(ctx, "unheard", "")
 			n, err := scheduler.Step(ctx, "pay", func(context.Context) (int, error) { return 1, shop.do("pay") })
 			if scheduler.Current(ctx).Attempt() == 3 {
 				err = scheduler.Permanent(errors.New("broken"))
@@ -666,7 +666,7 @@ func TestWorkflow_RejectedStepPreservesSiblings(t *testing.T) {
 		}))...)
 
 		_, err := apitest.Enqueue(t, s, payroll, "").Wait(t.Context())
-		if log, want := shop.log(), "pay, refund by hand"; log != want || err == nil {
+		if log, want := shop.log(), "pay, refund manual"; log != want || err == nil {
 			t.Errorf("done: %s, %v\nwant: %s", log, err, want)
 		}
 	})
@@ -678,7 +678,7 @@ func TestStep_CompensatedAfterCancel(t *testing.T) {
 		shop := new(shop)
 		payroll := scheduler.NewTask[string, int]("payroll")
 		s := apitest.Start(t, append(shop.options(), scheduler.WithHandler(payroll, func(ctx context.Context, _ string) (int, error) {
-			refund.Step(ctx, "refund", "by hand", scheduler.Undo())
+			refund.Step(ctx, "refund", "manual", scheduler.Undo())
 			return scheduler.Step(ctx, "pay", func(ctx context.Context) (int, error) {
 				err := shop.do("pay")
 				<-ctx.Done()
@@ -693,7 +693,7 @@ func TestStep_CompensatedAfterCancel(t *testing.T) {
 		if _, err := run.Wait(t.Context()); !errors.Is(err, scheduler.ErrCanceled) {
 			t.Errorf("got %v, want it canceled", err)
 		}
-		if got, want := shop.log(), "pay, refund by hand"; got != want {
+		if got, want := shop.log(), "pay, refund manual"; got != want {
 			t.Errorf("done: %s\nwant: %s", got, want)
 		}
 	})
@@ -704,12 +704,12 @@ func TestWorkflow_CleansUpAfterPanic(t *testing.T) {
 		shop := new(shop)
 		panics := scheduler.NewTask[string, string]("panics")
 		s := apitest.Start(t, append(shop.options(), scheduler.WithHandler(panics, func(ctx context.Context, _ string) (string, error) {
-			refund.Step(ctx, "refund", "by hand", scheduler.Finally())
+			refund.Step(ctx, "refund", "manual", scheduler.Finally())
 			panic("broken")
 		}))...)
 
 		_, err := apitest.Enqueue(t, s, panics, "", scheduler.Retry(scheduler.Backoff{Attempts: 1})).Wait(t.Context())
-		if log, want := shop.log(), "refund by hand"; log != want || err == nil {
+		if log, want := shop.log(), "refund manual"; log != want || err == nil {
 			t.Errorf("done: %s, %v\nwant: %s", log, err, want)
 		}
 	})
@@ -758,7 +758,7 @@ func TestExplain_ReportsCompensationAndCancelAuthor(t *testing.T) {
 			}))
 		run := apitest.Enqueue(t, s, flow, "")
 		time.Sleep(time.Second)
-		if err := s.Cancel(scheduler.By(t.Context(), "desk", "he has changed his mind"), run.ID()); err != nil {
+		if err := s.Cancel(scheduler.By(t.Context(), "desk", "customer request"), run.ID()); err != nil {
 			t.Fatal(err)
 		}
 
@@ -766,9 +766,9 @@ func TestExplain_ReportsCompensationAndCancelAuthor(t *testing.T) {
 			after time.Duration
 			want  string
 		}{
-			{time.Second, `run was canceled by desk: he has changed his mind; compensation in progress: step "undo b" and 1 more`},
-			{time.Minute, `run was canceled by desk: he has changed his mind; compensation in progress: step "undo a"`},
-			{time.Minute, `run was canceled by desk: he has changed his mind`},
+			{time.Second, `run was canceled by desk: customer request; compensation in progress: step "undo b" and 1 more`},
+			{time.Minute, `run was canceled by desk: customer request; compensation in progress: step "undo a"`},
+			{time.Minute, `run was canceled by desk: customer request`},
 		} {
 			time.Sleep(c.after)
 			if why, err := s.Explain(t.Context(), run.ID()); err != nil || why.Reason != c.want || !why.Run.Canceled {
@@ -778,8 +778,8 @@ func TestExplain_ReportsCompensationAndCancelAuthor(t *testing.T) {
 
 		plain, next := apitest.Enqueue(t, s, act, "", scheduler.In(time.Hour)), apitest.Enqueue(t, s, act, "", scheduler.In(time.Hour))
 		for _, run := range []scheduler.RunID{plain.ID(), next.ID()} {
-			err := s.Cancel(scheduler.By(t.Context(), "desk", "he has changed his mind"), run)
-			if why, lost := s.Explain(t.Context(), run); err != nil || lost != nil || why.Reason != "run was canceled by desk: he has changed his mind" {
+			err := s.Cancel(scheduler.By(t.Context(), "desk", "customer request"), run)
+			if why, lost := s.Explain(t.Context(), run); err != nil || lost != nil || why.Reason != "run was canceled by desk: customer request" {
 				t.Errorf("got %q, %v, %v", why.Reason, err, lost)
 			}
 		}

@@ -17,33 +17,33 @@ import (
 var tree = scheduler.NewTask[int, int]("tree", scheduler.InQueue("narrow"))
 
 // treeWorker handles tree runs and tracks peak concurrency, excluding waits.
-type forest struct {
+type treeWorker struct {
 	s       *scheduler.Scheduler
 	working atomic.Int32
-	most    atomic.Int32
+	peak    atomic.Int32
 }
 
-func (f *forest) work(d time.Duration) {
+func (f *treeWorker) work(d time.Duration) {
 	n := f.working.Add(1)
-	for most := f.most.Load(); n > most && !f.most.CompareAndSwap(most, n); most = f.most.Load() {
+	for peak := f.peak.Load(); n > peak && !f.peak.CompareAndSwap(peak, n); peak = f.peak.Load() {
 	}
 	time.Sleep(d)
 	f.working.Add(-1)
 }
 
-func (f *forest) handle(ctx context.Context, below int) (int, error) {
+func (f *treeWorker) handle(ctx context.Context, below int) (int, error) {
 	f.work(10 * time.Millisecond)
 	sum := 1
-	var kids []scheduler.Future[int]
+	var children []scheduler.Future[int]
 	for range below {
-		kid, err := tree.Enqueue(ctx, f.s, below-1)
+		childRun, err := tree.Enqueue(ctx, f.s, below-1)
 		if err != nil {
 			return 0, err
 		}
-		kids = append(kids, kid)
+		children = append(children, childRun)
 	}
-	for _, kid := range kids {
-		n, err := kid.Wait(ctx)
+	for _, childRun := range children {
+		n, err := childRun.Wait(ctx)
 		if err != nil {
 			return 0, err
 		}
@@ -56,7 +56,7 @@ func (f *forest) handle(ctx context.Context, below int) (int, error) {
 func TestYield_AvoidsDeadlockInFullQueue(t *testing.T) {
 	for _, limit := range []int{1, 3} {
 		synctest.Test(t, func(t *testing.T) {
-			f := new(forest)
+			f := new(treeWorker)
 			f.s = apitest.Start(t, scheduler.WithHandler(tree, f.handle), scheduler.WithConcurrency(4),
 				scheduler.WithQueue("narrow", scheduler.Queue{Limit: limit}))
 			var roots []scheduler.Future[int]
@@ -70,8 +70,8 @@ func TestYield_AvoidsDeadlockInFullQueue(t *testing.T) {
 					t.Errorf("got %d runs, %v, want 16", n, err)
 				}
 			}
-			if most := f.most.Load(); most != int32(limit) {
-				t.Errorf("peak concurrency = %d, want %d", most, limit)
+			if peak := f.peak.Load(); peak != int32(limit) {
+				t.Errorf("peak concurrency = %d, want %d", peak, limit)
 			}
 		})
 	}
@@ -108,7 +108,7 @@ func TestYield_FreesSlotForNonPrefetchedRuns(t *testing.T) {
 }
 
 // eventCounts counts a run's events by kind.
-func kinds(t *testing.T, s *scheduler.Scheduler, id scheduler.RunID) map[string]int {
+func eventCounts(t *testing.T, s *scheduler.Scheduler, id scheduler.RunID) map[string]int {
 	t.Helper()
 	n := make(map[string]int)
 	for _, e := range apitest.Collect(t, s.Events(t.Context(), scheduler.EventFilter{Run: id})) {
@@ -134,11 +134,11 @@ func TestYield_DependsOnQueueLimit(t *testing.T) {
 			if in == "short" {
 				delay = 0
 			}
-			kid, err := child.Enqueue(ctx, s, in, scheduler.In(delay))
+			childRun, err := child.Enqueue(ctx, s, in, scheduler.In(delay))
 			if err != nil {
 				return "", err
 			}
-			_, err = kid.Wait(ctx)
+			_, err = childRun.Wait(ctx)
 			if err == nil {
 				time.Sleep(time.Minute)
 			}
@@ -153,14 +153,14 @@ func TestYield_DependsOnQueueLimit(t *testing.T) {
 			s, parent := begin(t)
 			time.Sleep(time.Hour)
 			apitest.WantState(t, s, parent.ID(), scheduler.Succeeded)
-			if n := kinds(t, s, parent.ID()); n["yielded"] != 1 || n["resumed"] != 1 {
+			if n := eventCounts(t, s, parent.ID()); n["yielded"] != 1 || n["resumed"] != 1 {
 				t.Errorf("events of a wait for a minute and a half: %v", n)
 			}
 
 			short := apitest.Enqueue(t, s, apitest.Echo, "short")
 			time.Sleep(time.Hour)
 			apitest.WantState(t, s, short.ID(), scheduler.Succeeded)
-			if n := kinds(t, s, short.ID()); n["yielded"]+n["resuming"]+n["resumed"] != 0 {
+			if n := eventCounts(t, s, short.ID()); n["yielded"]+n["resuming"]+n["resumed"] != 0 {
 				t.Errorf("events of a wait for half a second: %v", n)
 			}
 		})
@@ -175,7 +175,7 @@ func TestYield_DependsOnQueueLimit(t *testing.T) {
 			}
 			time.Sleep(time.Hour)
 			apitest.WantState(t, s, parent.ID(), scheduler.Succeeded)
-			if n := kinds(t, s, parent.ID()); n["yielded"] != 1 || n["resumed"] != 1 {
+			if n := eventCounts(t, s, parent.ID()); n["yielded"] != 1 || n["resumed"] != 1 {
 				t.Errorf("events: %v", n)
 			}
 		})
@@ -186,7 +186,7 @@ func TestYield_DependsOnQueueLimit(t *testing.T) {
 			s, parent := begin(t, scheduler.WithQueue("narrow", scheduler.Queue{Limit: 1}))
 			explain := func(id scheduler.RunID, gate, reason string) {
 				t.Helper()
-				if e, err := s.Explain(t.Context(), id); err != nil || apitest.Closed(e).Name != gate || !strings.HasSuffix(e.Reason, reason) {
+				if e, err := s.Explain(t.Context(), id); err != nil || apitest.ClosedGate(e).Name != gate || !strings.HasSuffix(e.Reason, reason) {
 					t.Errorf("Explain: got %+v, %v, want gate %q and %q", e, err, gate, reason)
 				}
 			}
@@ -199,7 +199,7 @@ func TestYield_DependsOnQueueLimit(t *testing.T) {
 			}
 			time.Sleep(time.Minute)
 			apitest.WantState(t, s, next.ID(), scheduler.Ready)
-			if n := kinds(t, s, parent.ID()); n["yielded"] != 1 || n["resumed"] != 1 {
+			if n := eventCounts(t, s, parent.ID()); n["yielded"] != 1 || n["resumed"] != 1 {
 				t.Errorf("events = %v, want one yielded and one resumed", n)
 			}
 			time.Sleep(time.Hour)
@@ -217,19 +217,19 @@ func TestYield_HonorsHandlerContext(t *testing.T) {
 		s = apitest.Start(t, scheduler.WithQueue("narrow", scheduler.Queue{Limit: 1}),
 			scheduler.WithFunc(long, func(context.Context, int) error { time.Sleep(time.Hour); return nil }),
 			scheduler.WithHandler(apitest.Echo, func(ctx context.Context, in string) (string, error) {
-				kid, err := long.Enqueue(ctx, s, 0)
+				childRun, err := long.Enqueue(ctx, s, 0)
 				if err != nil {
 					return "", err
 				}
-				patience, cancel := context.WithTimeout(ctx, time.Second)
+				waitCtx, cancel := context.WithTimeout(ctx, time.Second)
 				defer cancel()
-				_, err = kid.Wait(patience)
+				_, err = childRun.Wait(waitCtx)
 				errs <- err
 				return in, err
 			}))
 		parent := apitest.Enqueue(t, s, apitest.Echo, "", scheduler.InQueue("narrow"), scheduler.Timeout(time.Minute), scheduler.Retry(scheduler.Backoff{Attempts: 1}))
 		time.Sleep(30 * time.Second)
-		if e, err := s.Explain(t.Context(), parent.ID()); err != nil || apitest.Closed(e).Name != "queue_limit" ||
+		if e, err := s.Explain(t.Context(), parent.ID()); err != nil || apitest.ClosedGate(e).Name != "queue_limit" ||
 			!strings.HasSuffix(e.Reason, `waiting to resume: queue "narrow" is at its concurrency limit of 1 (1 running)`) {
 			t.Errorf("Explain: got %+v, %v", e, err)
 		}

@@ -23,7 +23,7 @@ func days(t *testing.T, n int, opts ...scheduler.Option) int {
 		s = apitest.NewScheduler(t, append(opts,
 			scheduler.WithFunc(bill, func(context.Context, string) error { bills.Add(1); return nil }),
 			scheduler.WithCron("bills", "0 2 * * *", func(ctx context.Context) error {
-				_, err := bill.EnqueueMany(ctx, s, []string{"ann", "bob", "cat"})
+				_, err := bill.EnqueueMany(ctx, s, []string{"retailer", "wholesaler", "reseller"})
 				return err
 			}, scheduler.Zone("Europe/Berlin")),
 			scheduler.WithCron("sync", "@hourly", func(context.Context) error { return nil }),

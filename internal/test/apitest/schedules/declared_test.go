@@ -339,7 +339,7 @@ func TestSchedule_WarnsWithoutFutureTicks(t *testing.T) {
 		var logged apitest.Journal
 		opts := []scheduler.Option{
 			scheduler.WithDataDir(t.TempDir()), scheduler.WithTasks("echo"),
-			scheduler.WithLogger(slog.New(apitest.Handle(func(r slog.Record) {
+			scheduler.WithLogger(slog.New(apitest.LogHandler(func(r slog.Record) {
 				if r.Level == slog.LevelWarn {
 					logged.Add("%s", r.Message)
 				}
@@ -383,7 +383,7 @@ func TestPaused_WarnsForExistingSchedule(t *testing.T) {
 		life := func() *scheduler.Scheduler {
 			return apitest.Start(t, scheduler.WithDataDir(filepath.Join(filepath.Dir(path), "data")), scheduler.WithTasks("echo"), scheduler.WithScheduleFile(path),
 				scheduler.WithSchedule("s", scheduler.Cron("@daily"), apitest.Echo.With(""), declares...),
-				scheduler.WithLogger(slog.New(apitest.Handle(func(r slog.Record) {
+				scheduler.WithLogger(slog.New(apitest.LogHandler(func(r slog.Record) {
 					if r.Level == slog.LevelWarn {
 						r.Attrs(func(a slog.Attr) bool { logged.Add("%s: %s", a.Value, r.Message); return true })
 					}
@@ -421,7 +421,7 @@ func TestWithApp_OlderGenerationWarnsOfIgnoredChanges(t *testing.T) {
 		} {
 			s := apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithTasks("echo"), scheduler.WithApp("app", life.generation),
 				scheduler.WithSchedule("payroll", scheduler.Cron("@daily"), apitest.Echo.With(life.input)),
-				scheduler.WithLogger(slog.New(apitest.Handle(func(r slog.Record) {
+				scheduler.WithLogger(slog.New(apitest.LogHandler(func(r slog.Record) {
 					if r.Level == slog.LevelWarn {
 						logged.Add("%s", r.Message)
 					}

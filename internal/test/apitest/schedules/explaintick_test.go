@@ -78,7 +78,7 @@ func TestExplainTick(t *testing.T) {
 
 func TestExplainTick_DSTGap(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := apitest.At(time.Date(2024, 3, 9, 12, 0, 0, 0, time.UTC))
+		c := apitest.ClockAt(time.Date(2024, 3, 9, 12, 0, 0, 0, time.UTC))
 		s := apitest.Start(t, apitest.WithClock(c), scheduler.WithHandler(apitest.Echo, apitest.Echoes))
 		apitest.MustSchedule(t, s, "s", scheduler.Cron("0 2 * * *", scheduler.Zone("America/New_York")))
 		time.Sleep(24 * time.Hour)

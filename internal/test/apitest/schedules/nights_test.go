@@ -237,7 +237,7 @@ func (n *nights) settle() {
 // wantReasons checks that Explain gives a reason for every pending run.
 func (n *nights) wantReasons() {
 	for _, r := range apitest.Collect(n.t, n.s.Runs(n.t.Context(), scheduler.RunFilter{States: []scheduler.RunState{scheduler.Scheduled, scheduler.Ready}})) {
-		if e, err := n.s.Explain(n.t.Context(), r.ID); err != nil || apitest.Closed(e).Reason == "" {
+		if e, err := n.s.Explain(n.t.Context(), r.ID); err != nil || apitest.ClosedGate(e).Reason == "" {
 			n.t.Errorf("the run of %s for %v waits: %q, %v", r.Schedule, r.Nominal, e.Reason, err)
 		}
 	}

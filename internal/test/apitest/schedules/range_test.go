@@ -73,7 +73,7 @@ func TestEvery_BetweenEndsDuringOutage(t *testing.T) {
 
 func TestResumeSchedule_ClockSetBackDuringThePause(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := apitest.At(apitest.Epoch.Add(12*time.Hour + 10*time.Second))
+		c := apitest.ClockAt(apitest.Epoch.Add(12*time.Hour + 10*time.Second))
 		s := apitest.Start(t, apitest.WithClock(c), scheduler.WithHandler(apitest.Echo, apitest.Echoes))
 		apitest.MustSchedule(t, s, "s", scheduler.Cron("* * * * *"))
 		time.Sleep(150 * time.Second) // 12:02:40

@@ -56,7 +56,7 @@ func TestFieldBug01_SpringForward(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				c := apitest.At(from)
+				c := apitest.ClockAt(from)
 				var notes apitest.Journal
 				s := apitest.Start(t, apitest.WithClock(c), ticker(&notes, c))
 				apitest.MustSchedule(t, s, "nightly", scheduler.Cron("0 2 * * *", scheduler.Zone("America/New_York")))
@@ -90,7 +90,7 @@ func TestFieldBug02_LastDayOfTheMonth(t *testing.T) {
 		apitest.WantLines(t, "ticks of "+expr, got, strings.Fields(want)...)
 	}
 	synctest.Test(t, func(t *testing.T) {
-		c := apitest.At(from)
+		c := apitest.ClockAt(from)
 		var notes apitest.Journal
 		s := apitest.Start(t, apitest.WithClock(c), ticker(&notes, c))
 		apitest.MustSchedule(t, s, "last", scheduler.Cron("0 0 L * *"))
@@ -105,7 +105,7 @@ func TestFieldBug03_ClockSetBack(t *testing.T) {
 	for _, back := range []time.Duration{3 * time.Second, 2 * time.Hour, 400 * 24 * time.Hour} {
 		t.Run(back.String(), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				c := apitest.At(time.Date(2024, 5, 10, 11, 59, 15, 0, time.UTC))
+				c := apitest.ClockAt(time.Date(2024, 5, 10, 11, 59, 15, 0, time.UTC))
 				type firing struct {
 					job        string
 					after, due time.Duration
@@ -174,7 +174,7 @@ func TestFieldBug04_ClockJumpsForward(t *testing.T) {
 		} {
 			t.Run(fmt.Sprintf("%v/%s", by, name), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
-					clk := apitest.At(apitest.Epoch)
+					clk := apitest.ClockAt(apitest.Epoch)
 					ran := make(chan time.Time, 1000)
 					s := apitest.Start(t, apitest.WithClock(clk), scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
 						ran <- scheduler.Current(ctx).ScheduledAt()
@@ -229,7 +229,7 @@ func allOf(n int) (made []time.Duration) {
 // Recorded ticks are not repeated, and do not block ticks after the correction.
 func TestFieldBug03_ClockSetBackAndForward(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := apitest.At(apitest.Epoch.Add(12 * time.Hour))
+		c := apitest.ClockAt(apitest.Epoch.Add(12 * time.Hour))
 		var notes apitest.Journal
 		s := apitest.Start(t, apitest.WithClock(c), ticker(&notes, c))
 		apitest.MustSchedule(t, s, "s", scheduler.Cron("* * * * *"))
@@ -253,7 +253,7 @@ func TestFieldBug03_ClockSetBackAndForward(t *testing.T) {
 // A run that is no longer due does not block the runs behind it.
 func TestFieldBug03_ClockSetBackWhileRunsWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := apitest.At(time.Date(2024, 5, 10, 12, 0, 0, 0, time.UTC))
+		c := apitest.ClockAt(time.Date(2024, 5, 10, 12, 0, 0, 0, time.UTC))
 		s := apitest.Start(t, apitest.WithClock(c), scheduler.WithConcurrency(1), scheduler.WithHandler(apitest.Echo, func(_ context.Context, in string) (string, error) {
 			if in == "long" {
 				time.Sleep(10 * time.Second)
@@ -277,7 +277,7 @@ func TestFieldBug03_ClockSetBackWhileRunsWait(t *testing.T) {
 // A pause that spans already recorded ticks does not duplicate them.
 func TestFieldBug03_ClockSetBackAndPaused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := apitest.At(apitest.Epoch.Add(12*time.Hour + 10*time.Second))
+		c := apitest.ClockAt(apitest.Epoch.Add(12*time.Hour + 10*time.Second))
 		s := apitest.Start(t, apitest.WithClock(c), scheduler.WithHandler(apitest.Echo, apitest.Echoes))
 		apitest.MustSchedule(t, s, "s", scheduler.Cron("* * * * *"), scheduler.CatchUp{Policy: scheduler.CatchUpNone})
 		time.Sleep(150 * time.Second) // 12:02:40
@@ -315,7 +315,7 @@ func TestFieldBug07_RestartAfterTheRun(t *testing.T) {
 			}
 			synctest.Test(t, func(t *testing.T) {
 				dir := t.TempDir()
-				c := apitest.At(time.Date(2024, 6, 3, 7, 59, 0, 0, loc))
+				c := apitest.ClockAt(time.Date(2024, 6, 3, 7, 59, 0, 0, loc))
 				var notes apitest.Journal
 				opts := []scheduler.Option{scheduler.WithDataDir(dir), apitest.WithClock(c), ticker(&notes, c)}
 				s := apitest.Start(t, opts...)
@@ -389,7 +389,7 @@ func TestFieldBug22_PauseAndResume(t *testing.T) {
 	} {
 		t.Run(fmt.Sprint(c.policy), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				clk := apitest.At(apitest.Epoch)
+				clk := apitest.ClockAt(apitest.Epoch)
 				var notes apitest.Journal
 				s := apitest.Start(t, apitest.WithClock(clk), ticker(&notes, clk))
 				apitest.MustSchedule(t, s, "s", scheduler.Cron("* * * * *"), c.policy)
@@ -425,7 +425,7 @@ func TestFieldBug22_DownFor36Hours(t *testing.T) {
 			t.Run(fmt.Sprintf("policy %d, %s", policy, cause), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					dir := t.TempDir()
-					c := apitest.At(apitest.Epoch)
+					c := apitest.ClockAt(apitest.Epoch)
 					var notes apitest.Journal
 					opts := []scheduler.Option{scheduler.WithDataDir(dir), apitest.WithClock(c), ticker(&notes, c)}
 					s := apitest.Start(t, opts...)
@@ -448,7 +448,7 @@ func TestFieldBug22_DownFor36Hours(t *testing.T) {
 // Edits are not retroactive, and saving an unchanged schedule is a no-op.
 func TestFieldBug23_ScheduleEdited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := apitest.At(time.Date(2024, 5, 9, 0, 0, 0, 0, time.UTC)) // a Thursday
+		c := apitest.ClockAt(time.Date(2024, 5, 9, 0, 0, 0, 0, time.UTC)) // a Thursday
 		var notes apitest.Journal
 		s := apitest.Start(t, apitest.WithClock(c), ticker(&notes, c))
 		friday := time.Date(2024, 5, 10, 0, 0, 0, 0, time.UTC)
@@ -492,11 +492,11 @@ func TestFieldBug23_RetryOfAnOldRun(t *testing.T) {
 			return "", fmt.Errorf("no")
 		}))
 		hourly := scheduler.Cron("@hourly")
-		if err := s.Schedule(t.Context(), "s", hourly, apitest.Echo.With("old", apitest.Exact(20*time.Minute, 2))); err != nil {
+		if err := s.Schedule(t.Context(), "s", hourly, apitest.Echo.With("old", apitest.ExactBackoff(20*time.Minute, 2))); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(70 * time.Minute)
-		if err := s.Schedule(t.Context(), "s", hourly, apitest.Echo.With("new", apitest.Exact(20*time.Minute, 1))); err != nil {
+		if err := s.Schedule(t.Context(), "s", hourly, apitest.Echo.With("new", apitest.ExactBackoff(20*time.Minute, 1))); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(60 * time.Minute)
@@ -526,7 +526,7 @@ func TestFieldBug23_SavedWhileTheTickIsReleased(t *testing.T) {
 func TestFieldBug04_ClockJumpsForwardAndBack(t *testing.T) {
 	for _, by := range []time.Duration{time.Hour, 50 * 365 * 24 * time.Hour} {
 		synctest.Test(t, func(t *testing.T) {
-			c := apitest.At(apitest.Epoch)
+			c := apitest.ClockAt(apitest.Epoch)
 			var notes apitest.Journal
 			s := apitest.Start(t, apitest.WithClock(c), ticker(&notes, c))
 			apitest.MustSchedule(t, s, "s", scheduler.Cron("* * * * *"))

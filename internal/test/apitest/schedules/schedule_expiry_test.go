@@ -78,7 +78,7 @@ func TestExpireAfter_MeasuredFromNominalTime(t *testing.T) {
 			s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, func(context.Context, string) (string, error) {
 				return "", errors.New("no")
 			}))
-			run := apitest.Enqueue(t, s, apitest.Echo, "", scheduler.ExpireAfter(10*time.Minute), apitest.Exact(time.Hour, 2))
+			run := apitest.Enqueue(t, s, apitest.Echo, "", scheduler.ExpireAfter(10*time.Minute), apitest.ExactBackoff(time.Hour, 2))
 			time.Sleep(2 * time.Hour)
 			apitest.WantState(t, s, run.ID(), scheduler.Failed) // started runs do not expire
 			if err := s.PauseQueue(t.Context(), scheduler.DefaultQueue); err != nil {

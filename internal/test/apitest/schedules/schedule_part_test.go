@@ -64,7 +64,7 @@ func TestSince_LeavesNoGap(t *testing.T) {
 			return "", nil
 		})}
 		s := apitest.Start(t, opts...)
-		apitest.MustSchedule(t, s, "s", scheduler.Cron("@hourly"), apitest.Exact(10*time.Hour, 3))
+		apitest.MustSchedule(t, s, "s", scheduler.Cron("@hourly"), apitest.ExactBackoff(10*time.Hour, 3))
 		time.Sleep(150 * time.Minute)
 		apitest.WantLines(t, "first runs", notes.Take(), "0s to 1h0m0s", "1h0m0s to 2h0m0s")
 
@@ -161,14 +161,14 @@ func TestSince_CatchUpDoesNotRepeatManualRun(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Hour)
-		apitest.WantLines(t, "parts", notes.Take(), "0s to 1h0m0s", "1h0m0s to 2h30m0s", "2h0m0s to 2h0m0s", "2h30m0s to 3h0m0s")
+		apitest.WantLines(t, "periods", notes.Take(), "0s to 1h0m0s", "1h0m0s to 2h30m0s", "2h0m0s to 2h0m0s", "2h30m0s to 3h0m0s")
 	})
 }
 
 func TestSince_RecoversAfterClockCorrection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var notes apitest.Journal
-		c := apitest.At(apitest.Epoch)
+		c := apitest.ClockAt(apitest.Epoch)
 		s := apitest.Start(t, apitest.WithClock(c), scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
 			x := scheduler.Current(ctx)
 			part := "chosen by the handler"
@@ -186,6 +186,6 @@ func TestSince_RecoversAfterClockCorrection(t *testing.T) {
 
 		c.Step(-10 * apitest.Year)
 		time.Sleep(3 * time.Hour)
-		apitest.WantLines(t, "parts", notes.Take(), "2000 03:00: 1h0m0s", "2000 04:00: 1h0m0s", "2000 05:00: 1h0m0s")
+		apitest.WantLines(t, "periods", notes.Take(), "2000 03:00: 1h0m0s", "2000 04:00: 1h0m0s", "2000 05:00: 1h0m0s")
 	})
 }

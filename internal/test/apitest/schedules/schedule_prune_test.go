@@ -91,7 +91,7 @@ func TestWithPrune_ReportsCatchUpTickAsMissed(t *testing.T) {
 
 		s = apitest.Start(t, opts...)
 		synctest.Wait()
-		apitest.WantLines(t, "told", missed.Take(), "payroll of 24h0m0s: the schedule was deleted")
+		apitest.WantLines(t, "alerts", missed.Take(), "payroll of 24h0m0s: the schedule was deleted")
 		tick, err := s.ExplainTick(t.Context(), "payroll", apitest.Epoch.Add(24*time.Hour))
 		if err != nil || tick.Outcome != scheduler.TickMissed {
 			t.Fatalf("got %+v, %v, want a missed tick", tick, err)
@@ -112,21 +112,21 @@ func TestWithPrune_WaitsForOlderNodes(t *testing.T) {
 			scheduler.WithSchedule(fmt.Sprint("of ", generation), scheduler.Cron("@daily"), apitest.Echo.With("")),
 		}
 	}
-	apitest.InBubble(t, opts, func(w *apitest.World) {
+	apitest.RunSimCluster(t, opts, func(w *apitest.SimCluster) {
 		t := w.T
 		generation = 2
-		for i, id := range w.Ids {
+		for i, id := range w.IDs {
 			w.Stop(id)
-			if err := w.Make(id, cluster.Config{Peers: w.Peers()}).Start(w.Soon(time.Minute)); err != nil {
+			if err := w.NewNode(id, cluster.Config{Peers: w.Peers()}).Start(w.Timeout(time.Minute)); err != nil {
 				t.Fatal(err)
 			}
 			time.Sleep(time.Minute)
 			want := []string{"of 1", "of 2"}
-			if i == len(w.Ids)-1 {
+			if i == len(w.IDs)-1 {
 				want = want[1:]
 			}
 			if got := scheduleIDs(t, w.Nodes[id]); !slices.Equal(got, want) {
-				t.Errorf("after %d of %d nodes: got %q, want %q", i+1, len(w.Ids), got, want)
+				t.Errorf("after %d of %d nodes: got %q, want %q", i+1, len(w.IDs), got, want)
 			}
 		}
 	})
@@ -155,7 +155,7 @@ func TestStart_LogsTasksWithoutAHandler(t *testing.T) {
 
 		var log apitest.Journal
 		s = apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithFunc(scheduler.NewJob[string]("echoes"), func(context.Context, string) error { return nil }),
-			scheduler.WithLogger(slog.New(apitest.Handle(func(r slog.Record) {
+			scheduler.WithLogger(slog.New(apitest.LogHandler(func(r slog.Record) {
 				if r.Level >= slog.LevelWarn {
 					r.Attrs(func(a slog.Attr) bool { log.Add("%s: %s", r.Message, a.Value); return true })
 				}

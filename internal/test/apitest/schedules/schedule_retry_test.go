@@ -81,17 +81,17 @@ func TestSchedule_OverlapWithPendingRun(t *testing.T) {
 	}{
 		"ticks trigger retries until attempts run out": {
 			fails(errDown),
-			[]scheduler.ScheduleOption{apitest.Exact(time.Hour, 3)},
+			[]scheduler.ScheduleOption{apitest.ExactBackoff(time.Hour, 3)},
 			[]string{"1m0s ran", "2m0s" + again, "3m0s" + again, "4m0s ran", "5m0s merged: the run of 00:04 tries again now"},
 		},
 		"single attempt": {
 			fails(errDown),
-			[]scheduler.ScheduleOption{apitest.Exact(time.Hour, 1)},
+			[]scheduler.ScheduleOption{apitest.ExactBackoff(time.Hour, 1)},
 			[]string{"1m0s ran", "2m0s ran", "3m0s ran", "4m0s ran", "5m0s ran"},
 		},
 		"RetryAfter": {
 			fails(scheduler.RetryAfter(errDown, 150*time.Second)),
-			[]scheduler.ScheduleOption{apitest.Exact(time.Hour, 2)},
+			[]scheduler.ScheduleOption{apitest.ExactBackoff(time.Hour, 2)},
 			[]string{"1m0s ran", "2m0s" + asked, "3m0s" + asked, "4m0s ran", "5m0s merged: the run of 00:04 tries again when its handler has asked for"},
 		},
 		"Snooze": {
@@ -115,12 +115,12 @@ func TestSchedule_OverlapWithPendingRun(t *testing.T) {
 		},
 		"OverlapQueue": {
 			fails(errDown),
-			[]scheduler.ScheduleOption{apitest.Exact(time.Hour, 2), scheduler.Overlap(scheduler.OverlapQueue(3))},
+			[]scheduler.ScheduleOption{apitest.ExactBackoff(time.Hour, 2), scheduler.Overlap(scheduler.OverlapQueue(3))},
 			[]string{"1m0s ran", "2m0s" + queued, "3m0s" + queued, "4m0s" + queued, "5m0s" + queued},
 		},
 		"OverlapReplace": {
 			fails(errDown),
-			[]scheduler.ScheduleOption{apitest.Exact(time.Hour, 2), scheduler.Overlap(scheduler.OverlapReplace)},
+			[]scheduler.ScheduleOption{apitest.ExactBackoff(time.Hour, 2), scheduler.Overlap(scheduler.OverlapReplace)},
 			[]string{
 				"1m0s ran", "2m0s ran: it took the place of an earlier run", "3m0s ran: it took the place of an earlier run",
 				"4m0s ran: it took the place of an earlier run", "5m0s ran: it took the place of an earlier run",
@@ -146,7 +146,7 @@ func TestAfter_CapsBackoffAtInterval(t *testing.T) {
 			notes.Add("%v", time.Since(apitest.Epoch))
 			return "", errDown
 		}))
-		apitest.MustSchedule(t, s, "s", scheduler.After(10*time.Minute), apitest.Exact(time.Hour, 2))
+		apitest.MustSchedule(t, s, "s", scheduler.After(10*time.Minute), apitest.ExactBackoff(time.Hour, 2))
 		time.Sleep(45 * time.Minute)
 		apitest.WantLines(t, "attempts", notes.Take(), "10m0s", "20m0s", "30m0s", "40m0s")
 	})

@@ -68,7 +68,7 @@ func TestSchedule_Triggers(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				clk := apitest.At(apitest.Epoch.Add(c.from))
+				clk := apitest.ClockAt(apitest.Epoch.Add(c.from))
 				var notes apitest.Journal
 				s := apitest.Start(t, apitest.WithClock(clk), scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
 					now, tick := clk.Now().Sub(apitest.Epoch), scheduler.Current(ctx).ScheduledAt().Sub(apitest.Epoch)
@@ -445,7 +445,7 @@ func TestDeleteSchedule_RecreateWithReleasedTick(t *testing.T) {
 // Recorded ticks survive deletion and do not fire again.
 func TestDeleteSchedule_RecreateAfterClockSetBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := apitest.At(apitest.Epoch)
+		c := apitest.ClockAt(apitest.Epoch)
 		var notes apitest.Journal
 		s := apitest.Start(t, apitest.WithClock(c), ticker(&notes, c))
 		apitest.MustSchedule(t, s, "s", scheduler.Cron("* * * * *"))
@@ -716,11 +716,11 @@ func TestSchedule_EditedWhileATickIsReleasedAhead(t *testing.T) {
 // Handlers that ignore cancellation must not consume one more slot per tick.
 func TestOverlapReplace_DoesNotExhaustSlots(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		deaf := scheduler.NewJob[int]("deaf")
+		stuck := scheduler.NewJob[int]("stuck")
 		var began atomic.Int32
 		s := apitest.Start(t, scheduler.WithConcurrency(6), scheduler.WithHandler(apitest.Echo, apitest.Echoes),
-			scheduler.WithFunc(deaf, func(context.Context, int) error { began.Add(1); time.Sleep(10 * time.Minute); return nil }),
-			scheduler.WithSchedule("s", scheduler.Every(time.Second), deaf.With(1), scheduler.Overlap(scheduler.OverlapReplace)))
+			scheduler.WithFunc(stuck, func(context.Context, int) error { began.Add(1); time.Sleep(10 * time.Minute); return nil }),
+			scheduler.WithSchedule("s", scheduler.Every(time.Second), stuck.With(1), scheduler.Overlap(scheduler.OverlapReplace)))
 		time.Sleep(time.Minute)
 		f := apitest.Enqueue(t, s, apitest.Echo, "")
 		time.Sleep(time.Minute)

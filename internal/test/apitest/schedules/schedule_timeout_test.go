@@ -85,7 +85,7 @@ func TestSchedule_ReportsAndTimesOutHungHandler(t *testing.T) {
 				<-ctx.Done()
 				return "", ctx.Err()
 			}))
-		apitest.MustSchedule(t, s, "s", scheduler.Every(11*time.Minute), apitest.Exact(time.Hour, 1))
+		apitest.MustSchedule(t, s, "s", scheduler.Every(11*time.Minute), apitest.ExactBackoff(time.Hour, 1))
 		time.Sleep(35 * time.Minute)
 		if h := s.Health(t.Context()); !h.OK || len(h.Reasons) != 0 {
 			t.Errorf("after two ticks that were skipped: %+v", h)

@@ -24,7 +24,7 @@ func TestAfter(t *testing.T) {
 			return "", errors.New("failed")
 		})}
 		s := apitest.Start(t, opts...)
-		if err := s.Schedule(t.Context(), "s", scheduler.After(30*time.Second), apitest.Echo.With("", apitest.Exact(5*time.Second, 2))); err != nil {
+		if err := s.Schedule(t.Context(), "s", scheduler.After(30*time.Second), apitest.Echo.With("", apitest.ExactBackoff(5*time.Second, 2))); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(2 * time.Minute)
@@ -270,7 +270,7 @@ func TestSetCalendar(t *testing.T) {
 func TestSchedule_SwitchesBetweenWallAndElapsedTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var notes apitest.Journal
-		wall := apitest.At(apitest.Epoch)
+		wall := apitest.ClockAt(apitest.Epoch)
 		opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir()), beat(&notes), apitest.WithClock(wall)}
 		s := apitest.Start(t, opts...)
 		minutely, every := scheduler.Cron("* * * * *"), scheduler.Every(time.Minute)
@@ -313,7 +313,7 @@ func TestSchedule_SwitchesBetweenWallAndElapsedTime(t *testing.T) {
 func TestBetween_IntervalCreatedAfterClockStep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var notes apitest.Journal
-		c := apitest.At(apitest.Epoch)
+		c := apitest.ClockAt(apitest.Epoch)
 		s := apitest.Start(t, beat(&notes), apitest.WithClock(c))
 		time.Sleep(time.Minute)
 		jump(c, apitest.Epoch.Add(24*time.Hour), time.Second)
@@ -343,7 +343,7 @@ func TestBetween_IntervalCreatedBeforeClockStep(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var notes apitest.Journal
-				c := apitest.At(apitest.Epoch.Add(off))
+				c := apitest.ClockAt(apitest.Epoch.Add(off))
 				s := apitest.Start(t, beat(&notes), apitest.WithClock(c))
 				from := apitest.Epoch.Add(150 * time.Minute)
 				trigger := scheduler.Every(time.Hour, scheduler.Between(from, from.Add(150*time.Minute)))

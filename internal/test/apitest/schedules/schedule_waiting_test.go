@@ -177,7 +177,7 @@ func TestDeleteSchedule_ReportsQueuedTickAsMissed(t *testing.T) {
 			t.Fatal(err)
 		}
 		synctest.Wait()
-		apitest.WantLines(t, "told", missed.Take(), "slow of 10m0s: the schedule was deleted")
+		apitest.WantLines(t, "alerts", missed.Take(), "slow of 10m0s: the schedule was deleted")
 	})
 }
 
@@ -218,7 +218,7 @@ func TestExplain_QueuedRunReportsOverlapGate(t *testing.T) {
 			}
 		}
 		for _, id := range ids {
-			if e, err := s.Explain(t.Context(), id); err != nil || apitest.Closed(e).Name != "overlap" {
+			if e, err := s.Explain(t.Context(), id); err != nil || apitest.ClosedGate(e).Name != "overlap" {
 				t.Errorf("got %q, %v; want the gate overlap", e.Reason, err)
 			}
 		}
@@ -285,8 +285,8 @@ func TestRetryNow_HonorsOverlapPolicy(t *testing.T) {
 				}
 				for _, id := range failed {
 					e, err := s.Explain(t.Context(), id)
-					if want := fmt.Sprintf("waiting for run %v of the same schedule to finish", first); err != nil || apitest.Closed(e).Name != "overlap" || e.Reason != want {
-						t.Errorf("Explain: got %q, %q, %v; want %q", apitest.Closed(e).Name, e.Reason, err, want)
+					if want := fmt.Sprintf("waiting for run %v of the same schedule to finish", first); err != nil || apitest.ClosedGate(e).Name != "overlap" || e.Reason != want {
+						t.Errorf("Explain: got %q, %q, %v; want %q", apitest.ClosedGate(e).Name, e.Reason, err, want)
 					}
 				}
 				time.Sleep(10 * time.Minute)

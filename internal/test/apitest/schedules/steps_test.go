@@ -124,7 +124,7 @@ func TestSteps_LiveRunSurvivesEditAndCrash(t *testing.T) {
 		}
 		write(t, path, "schedules:\n  - {id: nightly, cron: 0 2 * * *, steps: [{name: only, task: sales.tidy}]}\n")
 		time.Sleep(3 * time.Second)
-		left := apitest.Killed(t, dir)
+		left := apitest.CrashCopy(t, dir)
 		apitest.Shutdown(t, first)
 		notes.Take()
 

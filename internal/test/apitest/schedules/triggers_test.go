@@ -252,7 +252,7 @@ func TestCustom_EvaluatedOnNodeThatRegistersIt(t *testing.T) {
 	thorough.Only(t)
 	synctest.Test(t, func(t *testing.T) {
 		var notes apitest.Journal
-		c := apitest.StartSeveral(t, func(string) []scheduler.Option { return []scheduler.Option{beat(&notes)} })
+		c := apitest.StartDiskCluster(t, func(string) []scheduler.Option { return []scheduler.Option{beat(&notes)} })
 		// One of the followers is replaced by a build that has the trigger.
 		lead := c.Leader()
 		has := map[string]string{"a": "b", "b": "c", "c": "a"}[lead]
@@ -317,7 +317,7 @@ func TestCustom_EvaluatedOnNodeThatRegistersIt(t *testing.T) {
 func TestCustom_FollowerSeesItsCalendarWrite(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var notes apitest.Journal
-		c := apitest.StartSeveral(t, func(string) []scheduler.Option {
+		c := apitest.StartDiskCluster(t, func(string) []scheduler.Option {
 			return []scheduler.Option{beat(&notes), scheduler.WithTrigger("each", each)}
 		})
 		lead := c.Leader()

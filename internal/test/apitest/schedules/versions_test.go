@@ -42,19 +42,19 @@ func TestScheduleVersions(t *testing.T) {
 			}
 		}
 		set(t.Context(), "@daily", "a")
-		set(scheduler.By(t.Context(), "ann", "other words"), "@daily", "b")
-		set(scheduler.By(t.Context(), "bob", ""), "@hourly", "b")
-		apitest.WantLines(t, "versions", versions(t, s, "s"), "1 at 1s by mailer/3: ", `2 at 2s by ann: other words; input: "a" → "b"`,
-			"3 at 3s by bob: ; expression: @daily → @hourly; trigger: at 00:00 every day → every hour")
+		set(scheduler.By(t.Context(), "operator", "other words"), "@daily", "b")
+		set(scheduler.By(t.Context(), "reviewer", ""), "@hourly", "b")
+		apitest.WantLines(t, "versions", versions(t, s, "s"), "1 at 1s by mailer/3: ", `2 at 2s by operator: other words; input: "a" → "b"`,
+			"3 at 3s by reviewer: ; expression: @daily → @hourly; trigger: at 00:00 every day → every hour")
 		time.Sleep(time.Minute) // flushed
-		if err := s.RollbackSchedule(scheduler.By(t.Context(), "eve", ""), "s", 1); err != nil {
+		if err := s.RollbackSchedule(scheduler.By(t.Context(), "admin", ""), "s", 1); err != nil {
 			t.Fatal(err)
 		}
 		sc := schedule(t, s, "s")
 		if sc.Version != 4 || !sc.Next.Equal(apitest.Epoch.Add(24*time.Hour)) {
 			t.Errorf("rolled back: %+v", sc)
 		}
-		if got := versions(t, s, "s"); len(got) != 4 || !strings.HasPrefix(got[3], "4 at 1m3s by eve: back to version 1; expression: @hourly → @daily; input: \"b\" → \"a\"") {
+		if got := versions(t, s, "s"); len(got) != 4 || !strings.HasPrefix(got[3], "4 at 1m3s by admin: back to version 1; expression: @hourly → @daily; input: \"b\" → \"a\"") {
 			t.Errorf("got %q", got)
 		}
 		apitest.WantErr(t, "unknown version", s.RollbackSchedule(t.Context(), "s", 9), scheduler.ErrNotFound)
@@ -151,13 +151,13 @@ func TestCanary(t *testing.T) {
 		if err := change("@daily", "y", 0.5); err != nil {
 			t.Fatal(err)
 		}
-		if err := s.RollbackSchedule(scheduler.By(t.Context(), "eve", ""), "s", 3); err != nil {
+		if err := s.RollbackSchedule(scheduler.By(t.Context(), "admin", ""), "s", 3); err != nil {
 			t.Fatal(err)
 		}
 		if sc := schedule(t, s, "s"); sc.Trial != 0 || sc.Version != 3 {
 			t.Errorf("rolled back to the active version: %+v", sc)
 		}
-		if got := versions(t, s, "s"); !strings.Contains(got[3], "(reverted by eve)") {
+		if got := versions(t, s, "s"); !strings.Contains(got[3], "(reverted by admin)") {
 			t.Errorf("got %q", got)
 		}
 	})
