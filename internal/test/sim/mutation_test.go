@@ -79,7 +79,7 @@ var mutants = []struct {
 		{"internal/dispatch/worker.go", `w.retired || !w.hasFree(l.group.uses)`, `w.retired`},
 		{"store/apply_attempt.go", `len(r.Spec.Uses)+len(r.Spec.Labels) > 0 && `, `false && `},
 	}},
-	{"critical runs exceed the queue limit", "./internal/test/apitest/runs TestLimit_of_all_slots_is_never_passed", []patch{
+	{"critical runs exceed the queue limit", "./internal/test/apitest/runs TestLimit_HoldsForCriticalRuns", []patch{
 		{"store/table_queue.go", `class < Critical && s.slots+uint64(q.critical) <= uint64(limit)`, `s.slots <= uint64(limit)`},
 		{"internal/dispatch/usage.go", `return l.class < store.Critical && q.urgent == 0 && q.permits[store.PlaceResuming] == 0 && l.slots+uint64(q.critical) <=`, `return l.slots <=`},
 	}},
