@@ -76,7 +76,7 @@ type scenario struct {
 	triggered chan struct{} // closed at that entry
 
 	s     *scheduler.Scheduler // set for a single node
-	w     *apitest.SimCluster       // set for three nodes
+	w     *apitest.SimCluster  // set for three nodes
 	names []string             // node IDs, leader first
 }
 

@@ -16,14 +16,14 @@ func TestKeyLimit_SerializesRunsWithSameKey(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		handle, release := apitest.Blocker()
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Block, handle), scheduler.WithQueue("sync", scheduler.Queue{KeyLimit: 1}))
-		ask := func(key, tenant string) scheduler.RunID {
+		enqueue := func(key, tenant string) scheduler.RunID {
 			opts := []scheduler.RunOption{scheduler.InQueue("sync"), scheduler.Key(key)}
 			if tenant != "" {
 				opts = append(opts, scheduler.ForTenant(tenant))
 			}
 			return apitest.Enqueue(t, s, apitest.Block, 0, opts...).ID()
 		}
-		first, second, other, elsewhere := ask("a", ""), ask("a", ""), ask("b", ""), ask("a", "acme")
+		first, second, other, elsewhere := enqueue("a", ""), enqueue("a", ""), enqueue("b", ""), enqueue("a", "acme")
 		synctest.Wait()
 		for _, id := range []scheduler.RunID{first, other, elsewhere} {
 			apitest.WantState(t, s, id, scheduler.Running)
@@ -147,10 +147,10 @@ func TestRate_ExemptsInterruptedRuns(t *testing.T) {
 					scheduler.WithDataDir(t.TempDir()), scheduler.WithHandler(apitest.Block, handle), scheduler.WithQueue("reports", queue),
 				}
 				s := apitest.Start(t, opts...)
-				ask := func() scheduler.RunID {
+				enqueue := func() scheduler.RunID {
 					return apitest.Enqueue(t, s, apitest.Block, 0, scheduler.InQueue("reports"), scheduler.Key("a")).ID()
 				}
-				first, second := ask(), ask()
+				first, second := enqueue(), enqueue()
 				for range 3 { // deploys
 					time.Sleep(time.Minute)
 					apitest.WantState(t, s, first, scheduler.Running)

@@ -32,15 +32,15 @@ func TestFieldBug12_PermitsReleasedOnEveryOutcome(t *testing.T) {
 				}
 				return how, nil
 			}))
-		ask := func(how string, opts ...scheduler.RunOption) scheduler.Future[string] {
+		enqueue := func(how string, opts ...scheduler.RunOption) scheduler.Future[string] {
 			return apitest.Enqueue(t, s, apitest.Echo, how, append(opts, scheduler.InQueue("narrow"), scheduler.ForTenant("acme"), scheduler.Key("a"),
 				apitest.ExactBackoff(time.Second, 1))...)
 		}
 
 		for _, how := range []string{"panic", "permanent", "snooze", "cancel", "timeout", "expire"} {
-			first := ask(how, scheduler.Timeout(10*time.Second))
+			first := enqueue(how, scheduler.Timeout(10*time.Second))
 			if how == "expire" { // while the first one runs
-				ask("late", scheduler.ExpireAfter(time.Second))
+				enqueue("late", scheduler.ExpireAfter(time.Second))
 			}
 			synctest.Wait()
 			if how == "cancel" {
@@ -50,7 +50,7 @@ func TestFieldBug12_PermitsReleasedOnEveryOutcome(t *testing.T) {
 			}
 
 			within, cancel := context.WithTimeout(t.Context(), 30*time.Second)
-			if got, err := ask("next").Wait(within); got != "next" || err != nil {
+			if got, err := enqueue("next").Wait(within); got != "next" || err != nil {
 				t.Errorf("after %q: got %q, %v, want the next run to succeed", how, got, err)
 			}
 			cancel()

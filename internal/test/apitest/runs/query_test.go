@@ -112,7 +112,7 @@ func TestExplain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		handle, release := apitest.Blocker()
 		flaky := scheduler.NewTask[string, string]("flaky")
-		s := apitest.Start(t, scheduler.WithConcurrency(1), scheduler.WithHandler(apitest.Block, handle), scheduler.WithTasks("nobody"),
+		s := apitest.Start(t, scheduler.WithConcurrency(1), scheduler.WithHandler(apitest.Block, handle), scheduler.WithTasks("unhandled"),
 			scheduler.WithHandler(flaky, func(context.Context, string) (string, error) { return "", errors.New("first line\nsecond") }))
 		explain := func(id scheduler.RunID) string {
 			e, err := s.Explain(t.Context(), id)
@@ -132,15 +132,15 @@ func TestExplain(t *testing.T) {
 		busy := apitest.Enqueue(t, s, apitest.Block, 2)
 		time.Sleep(time.Second)
 		later := apitest.Enqueue(t, s, apitest.Block, 3, scheduler.In(time.Hour))
-		nobody := apitest.Enqueue(t, s, scheduler.NewTask[int, int]("nobody"), 1)
+		unhandled := apitest.Enqueue(t, s, scheduler.NewTask[int, int]("unhandled"), 1)
 		apitest.WantLines(t, "explanations", []string{
-			explain(retried.ID()), explain(running.ID()), explain(busy.ID()), explain(later.ID()), explain(nobody.ID()),
+			explain(retried.ID()), explain(running.ID()), explain(busy.ID()), explain(later.ID()), explain(unhandled.ID()),
 		},
 			`scheduled [due] waiting to retry after error: first line until 1m0s`,
 			`running [] attempt 1 has been running since 2000-01-01T00:00:00Z`,
 			`ready [worker] the only slot for task "block" is in use; raise WithConcurrency`,
 			`scheduled [due] run is not due yet until 1h0m1s`,
-			`ready [handler] no live worker has a handler for task "nobody"`)
+			`ready [handler] no live worker has a handler for task "unhandled"`)
 		if e, err := s.Explain(t.Context(), running.ID()); err != nil || !e.Run.Started.Equal(apitest.Epoch) {
 			t.Errorf("Explain: Started = %v, %v; want Epoch", e.Run.Started, err)
 		}

@@ -27,36 +27,36 @@ func TestMaxWaiting_RejectsExcessRuns(t *testing.T) {
 		handle, release := apitest.Blocker()
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Block, handle),
 			scheduler.WithTenant("acme", scheduler.Tenant{Limit: 1, MaxWaiting: 3}), scheduler.WithQueue("small", scheduler.Queue{Limit: 1, MaxWaiting: 1}))
-		ask := func(n int, opts ...scheduler.RunOption) error {
+		enqueue := func(n int, opts ...scheduler.RunOption) error {
 			_, err := apitest.Block.EnqueueMany(t.Context(), s, make([]int, n), opts...)
 			synctest.Wait()
 			return err
 		}
 		acme, small := scheduler.ForTenant("acme"), scheduler.InQueue("small")
 		for _, n := range []int{1, 2, 1} { // the first one runs
-			if err := ask(n, acme); err != nil {
+			if err := enqueue(n, acme); err != nil {
 				t.Fatal(err)
 			}
 		}
-		busy := wantOverloaded(t, "over the tenant quota", ask(1, acme))
+		busy := wantOverloaded(t, "over the tenant quota", enqueue(1, acme))
 		if busy.Tenant != "acme" || busy.What != `tenant "acme" has 3 runs waiting, and may have 3` || busy.RetryAfter < 800*time.Millisecond || busy.RetryAfter > 1200*time.Millisecond {
 			t.Errorf("got %+v, want the quota of acme and about a second", busy)
 		}
-		if err := ask(1); err != nil {
+		if err := enqueue(1); err != nil {
 			t.Errorf("a run of another tenant: %v", err)
 		}
 		release <- struct{}{}
 		synctest.Wait()
-		if err := ask(1, acme); err != nil {
+		if err := enqueue(1, acme); err != nil {
 			t.Errorf("with free capacity: %v", err)
 		}
 
 		for _, ok := range []bool{true, true, false} {
-			if err := ask(1, small); (err == nil) != ok {
+			if err := enqueue(1, small); (err == nil) != ok {
 				t.Errorf("a run in the small queue: %v, want it accepted: %v", err, ok)
 			}
 		}
-		if busy := wantOverloaded(t, "over the queue limit", ask(1, small)); busy.Tenant != "" {
+		if busy := wantOverloaded(t, "over the queue limit", enqueue(1, small)); busy.Tenant != "" {
 			t.Errorf("Tenant = %q, want empty for a full queue", busy.Tenant)
 		}
 		close(release)
@@ -190,16 +190,16 @@ func TestMaxWaiting_ReservesCapacityForHigherPriorities(t *testing.T) {
 		if err := s.PauseQueue(t.Context(), "small"); err != nil {
 			t.Fatal(err)
 		}
-		ask := func(n int, class scheduler.PriorityClass) error {
+		enqueue := func(n int, class scheduler.PriorityClass) error {
 			_, err := apitest.Echo.EnqueueMany(t.Context(), s, make([]string, n), scheduler.InQueue("small"), scheduler.Priority(class))
 			return err
 		}
-		if err := ask(7, scheduler.Low); err != nil {
+		if err := enqueue(7, scheduler.Low); err != nil {
 			t.Fatal(err)
 		}
-		wantOverloaded(t, "a run of class Low beyond 7", ask(1, scheduler.Low))
-		apitest.WantErr(t, "batch larger than the Low capacity", ask(8, scheduler.Low), scheduler.ErrInvalid)
-		if err := ask(3, scheduler.Normal); err != nil {
+		wantOverloaded(t, "a run of class Low beyond 7", enqueue(1, scheduler.Low))
+		apitest.WantErr(t, "batch larger than the Low capacity", enqueue(8, scheduler.Low), scheduler.ErrInvalid)
+		if err := enqueue(3, scheduler.Normal); err != nil {
 			t.Errorf("runs of class Normal: %v", err)
 		}
 	})
@@ -376,14 +376,14 @@ func TestMaxWaiting_EstimatesRetryAfter(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(5 * time.Second)
-		ask := func(n int) time.Duration {
+		enqueue := func(n int) time.Duration {
 			_, err := long.EnqueueMany(t.Context(), s, make([]int, n))
 			return wantOverloaded(t, "too many", err).RetryAfter
 		}
-		ask(4)
+		enqueue(4)
 		time.Sleep(30 * time.Second)
 		for n, want := range map[int]time.Duration{5: 10 * time.Second, 7: 30 * time.Second} { // six pending, limit ten
-			if got := ask(n); got < want*8/10 || got > want*12/10 {
+			if got := enqueue(n); got < want*8/10 || got > want*12/10 {
 				t.Errorf("%d runs: RetryAfter = %v, want about %v", n, got, want)
 			}
 		}

@@ -20,7 +20,7 @@ func TestWorkflow_ExplainsRetryingStep(t *testing.T) {
 		pay := scheduler.NewTask[string, string]("pay", scheduler.Retry(scheduler.Backoff{Initial: 20 * time.Second, Factor: 1, Jitter: scheduler.NoJitter, Attempts: 9}))
 		s := apitest.Start(t,
 			scheduler.WithHandler(pay, func(context.Context, string) (string, error) {
-				return "", errors.New("bank closed\nat the back door too")
+				return "", errors.New("bank closed\nsecond line")
 			}),
 			scheduler.WithHandler(order, func(ctx context.Context, card string) (string, error) { return pay.Step(ctx, "salary", card).Wait(ctx) }))
 		run := apitest.Enqueue(t, s, order, "visa")
@@ -33,7 +33,7 @@ func TestWorkflow_ExplainsRetryingStep(t *testing.T) {
 
 func TestWorkflow_NamesStepInWrappedError(t *testing.T) {
 	for name, wrap := range map[string]func(error) error{
-		`step "salary": no money`:                  func(err error) error { return err },
+		`step "salary": no money`:                       func(err error) error { return err },
 		`pay employee: step "salary": no money (again)`: func(err error) error { return fmt.Errorf("pay employee: %w (again)", err) },
 	} {
 		t.Run(name, func(t *testing.T) {

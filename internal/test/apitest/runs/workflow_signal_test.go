@@ -60,7 +60,7 @@ func TestSignal_WaitsForDependencies(t *testing.T) {
 				want = "run already finished (succeeded)"
 			}
 			err := goLiveSignal.Send(ctx, s, run, yes)
-			if apitest.WantErr(t, "a second answer", err, scheduler.ErrConflict); !strings.Contains(fmt.Sprint(err), want) {
+			if apitest.WantErr(t, "second signal", err, scheduler.ErrConflict); !strings.Contains(fmt.Sprint(err), want) {
 				t.Errorf("got %v, want %q", err, want)
 			}
 		}

@@ -612,7 +612,7 @@ func TestWorkflow_RejectsWaitOnFinallyStep(t *testing.T) {
 		defer cancel()
 		for _, task := range []scheduler.Task[string, string]{waits, follows} {
 			if _, err := apitest.Enqueue(t, s, task, "x").Wait(ctx); err == nil || !strings.Contains(err.Error(), "at the end") {
-				t.Errorf("task %q: got %v, want an error that says when the step runs", task.Name(), err)
+				t.Errorf("task %q: got %v, want an error about waiting for a cleanup step", task.Name(), err)
 			}
 		}
 	})

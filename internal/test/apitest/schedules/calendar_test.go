@@ -18,7 +18,7 @@ func TestTimes_WithZone(t *testing.T) {
 		tokyo := scheduler.Zone("Asia/Tokyo") // nine hours ahead
 		times := scheduler.Times(apitest.Epoch.Add(14*time.Hour), apitest.Epoch.Add(16*time.Hour), apitest.Epoch.Add(40*time.Hour))
 		apitest.MustSchedule(t, s, "s", times.With(tokyo, scheduler.Except(scheduler.Days("2000-01-01"))))
-		if got := schedule(t, s, "s").Next.Format(time.DateTime); got != "2000-01-02 01:00:00" {
+		if got := getSchedule(t, s, "s").Next.Format(time.DateTime); got != "2000-01-02 01:00:00" {
 			t.Errorf("next %s", got)
 		}
 		_, err := times.With(scheduler.Zone("Mars")).Next(apitest.Epoch, 1)
@@ -37,7 +37,7 @@ func TestWithCalendar(t *testing.T) {
 			scheduler.WithSchedule("s", scheduler.Cron("0 9 * * *", scheduler.Except(newYear)), apitest.Echo.With("")),
 		}
 		s := apitest.Start(t, opts...)
-		if got := schedule(t, s, "s").Next.Format(time.DateTime); got != "2000-01-01 09:00:00" {
+		if got := getSchedule(t, s, "s").Next.Format(time.DateTime); got != "2000-01-01 09:00:00" {
 			t.Errorf("next %s", got)
 		}
 		if err := s.SetCalendar(t.Context(), "holidays", scheduler.Days("2000-01-01")); err != nil {
@@ -45,7 +45,7 @@ func TestWithCalendar(t *testing.T) {
 		}
 		apitest.Shutdown(t, s)
 		s = apitest.Start(t, opts...)
-		if got := schedule(t, s, "s").Next.Format(time.DateTime); got != "2000-01-02 09:00:00" {
+		if got := getSchedule(t, s, "s").Next.Format(time.DateTime); got != "2000-01-02 09:00:00" {
 			t.Errorf("next after a restart: %s", got)
 		}
 		_, err := scheduler.New(scheduler.WithCalendar("a", newYear), scheduler.WithCalendar("a", scheduler.Days("2000-01-01")))
@@ -94,7 +94,7 @@ func TestSetCalendar_DoesNotReviveExhaustedSchedule(t *testing.T) {
 		apitest.Shutdown(t, s)
 		s = up()
 		time.Sleep(2 * time.Hour)
-		if got := schedule(t, s, "s").Next; !got.IsZero() || len(runs) != 1 {
+		if got := getSchedule(t, s, "s").Next; !got.IsZero() || len(runs) != 1 {
 			t.Errorf("%d runs, next %v, want one, and none to come", len(runs), got)
 		}
 	})

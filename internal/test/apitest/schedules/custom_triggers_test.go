@@ -19,30 +19,30 @@ import (
 )
 
 // newPeriodicTrigger creates a trigger that fires at multiples of Every.
-func each(params json.RawMessage) (cron.Schedule, error) {
+func newPeriodicTrigger(params json.RawMessage) (cron.Schedule, error) {
 	var p struct{ Every time.Duration }
 	if err := json.Unmarshal(params, &p); err != nil || p.Every <= 0 {
 		return nil, fmt.Errorf("want a period: %w", errors.Join(err))
 	}
-	return beats(p.Every), nil
+	return periodicTrigger(p.Every), nil
 }
 
-type beats time.Duration
+type periodicTrigger time.Duration
 
-func (b beats) Next(after time.Time) time.Time {
+func (b periodicTrigger) Next(after time.Time) time.Time {
 	return after.Truncate(time.Duration(b)).Add(time.Duration(b))
 }
 
 func TestCustom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var notes apitest.Journal
-		opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir()), beat(&notes)}
-		with := append(opts, scheduler.WithTrigger("each", each))
+		var journal apitest.Journal
+		opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir()), recordStarts(&journal)}
+		with := append(opts, scheduler.WithTrigger("each", newPeriodicTrigger))
 		s := apitest.Start(t, with...)
 		custom := scheduler.Custom("each", map[string]any{"Every": 90 * time.Second})
 		apitest.MustSchedule(t, s, "s", custom, scheduler.CatchUp{Policy: scheduler.CatchUpAll})
 		time.Sleep(200 * time.Second)
-		apitest.WantLines(t, "starts", notes.Take(), "1m30s", "3m0s")
+		apitest.WantLines(t, "starts", journal.Take(), "1m30s", "3m0s")
 		for what, trigger := range map[string]scheduler.Trigger{
 			"another name": scheduler.Custom("none", nil), "bad parameters": scheduler.Custom("each", 1), "no JSON": scheduler.Custom("each", func() {}),
 		} {
@@ -54,7 +54,7 @@ func TestCustom(t *testing.T) {
 		s = apitest.Start(t, opts...)
 		apitest.MustSchedule(t, s, "other", scheduler.Cron("* * * * *"))
 		time.Sleep(400*time.Second - time.Since(apitest.Epoch))
-		apitest.WantLines(t, "starts of the other", notes.Take(), "4m0s", "5m0s", "6m0s")
+		apitest.WantLines(t, "starts of the other", journal.Take(), "4m0s", "5m0s", "6m0s")
 		ticks := apitest.Collect(t, s.Ticks(t.Context(), "s", apitest.Epoch.Add(200*time.Second), apitest.Epoch.Add(time.Hour)))
 		if len(ticks) != 1 || ticks[0].Outcome != scheduler.TickBlocked || ticks[0].Nominal.Sub(apitest.Epoch) != 270*time.Second {
 			t.Errorf("ledger: got %+v, want the tick of 4m30s to be blocked", ticks)
@@ -63,26 +63,26 @@ func TestCustom(t *testing.T) {
 
 		apitest.Start(t, with...)
 		time.Sleep(time.Second)
-		if got := notes.Take(); len(got) != 2 {
+		if got := journal.Take(); len(got) != 2 {
 			t.Errorf("starts = %v, want catch-up runs for 4m30s and 6m0s", got)
 		}
 	})
 }
 
 // fakeTrigger fires every minute. Its hook can make it slow, hang or panic.
-type moody struct {
-	mood  atomic.Pointer[func()] // called by Next if set
+type fakeTrigger struct {
+	hook  atomic.Pointer[func()] // called by Next if set
 	stuck atomic.Int64           // calls that have not returned
 }
 
-func (m *moody) set(f func()) { m.mood.Store(&f) }
+func (m *fakeTrigger) set(f func()) { m.hook.Store(&f) }
 
-func (m *moody) trigger(name string) scheduler.Option {
+func (m *fakeTrigger) trigger(name string) scheduler.Option {
 	return scheduler.WithTrigger(name, func(json.RawMessage) (cron.Schedule, error) { return m, nil })
 }
 
-func (m *moody) Next(after time.Time) time.Time {
-	if f := m.mood.Load(); f != nil && *f != nil {
+func (m *fakeTrigger) Next(after time.Time) time.Time {
+	if f := m.hook.Load(); f != nil && *f != nil {
 		m.stuck.Add(1)
 		defer m.stuck.Add(-1)
 		(*f)()
@@ -111,9 +111,9 @@ func wantExplained(t *testing.T, s *scheduler.Scheduler, id string, at time.Dura
 
 func TestCustom_PanicBlocksOnlyItsSchedule(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var notes apitest.Journal
-		var m moody
-		s := apitest.Start(t, beat(&notes), m.trigger("moody"),
+		var journal apitest.Journal
+		var m fakeTrigger
+		s := apitest.Start(t, recordStarts(&journal), m.trigger("moody"),
 			scheduler.WithTrigger("at once", func(json.RawMessage) (cron.Schedule, error) { panic("no") }))
 		apitest.MustSchedule(t, s, "s", scheduler.Custom("moody", nil))
 		apitest.MustSchedule(t, s, "other", scheduler.Cron("*/4 * * * *"))
@@ -126,15 +126,15 @@ func TestCustom_PanicBlocksOnlyItsSchedule(t *testing.T) {
 		time.Sleep(40 * time.Second)
 		wantExplained(t, s, "s", 3*time.Minute, `tick is due in 50s, but trigger "moody" has not responded for `)
 		time.Sleep(2*time.Minute + 21*time.Second)
-		apitest.WantLines(t, "starts", notes.Take(), "1m0s", "2m0s", "4m0s") // the 2m tick was already evaluated
-		const told = `trigger "moody" has not responded for `
-		wantReason(t, s, `schedule "s" is blocked: `+told)
+		apitest.WantLines(t, "starts", journal.Take(), "1m0s", "2m0s", "4m0s") // the 2m tick was already evaluated
+		const reported = `trigger "moody" has not responded for `
+		wantReason(t, s, `schedule "s" is blocked: `+reported)
 		wantReason(t, s, "it panics: on fire")
-		wantExplained(t, s, "s", 3*time.Minute, "(blocked): "+told)
+		wantExplained(t, s, "s", 3*time.Minute, "(blocked): "+reported)
 		m.set(nil)
 		time.Sleep(31 * time.Second)
 		wantReason(t, s, "")
-		if got := notes.Take(); len(got) != 1 {
+		if got := journal.Take(); len(got) != 1 {
 			t.Errorf("starts: %v, want the last that was missed", got)
 		}
 		const why = "the trigger had given no answer"
@@ -144,16 +144,16 @@ func TestCustom_PanicBlocksOnlyItsSchedule(t *testing.T) {
 
 func TestCustom_HangBlocksOnlyItsSchedule(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var notes apitest.Journal
-		var m moody
+		var journal apitest.Journal
+		var m fakeTrigger
 		release := make(chan struct{})
-		s := apitest.Start(t, beat(&notes), m.trigger("moody"))
+		s := apitest.Start(t, recordStarts(&journal), m.trigger("moody"))
 		apitest.MustSchedule(t, s, "s", scheduler.Custom("moody", nil))
 		apitest.MustSchedule(t, s, "other", scheduler.Cron("*/2 * * * *"))
 		time.Sleep(time.Second)
 		m.set(func() { <-release })
 		time.Sleep(10*time.Minute + time.Second)
-		apitest.WantLines(t, "starts", notes.Take(), "1m0s", "2m0s", "4m0s", "6m0s", "8m0s", "10m0s")
+		apitest.WantLines(t, "starts", journal.Take(), "1m0s", "2m0s", "4m0s", "6m0s", "8m0s", "10m0s")
 		wantReason(t, s, "it has not answered in time")
 		wantExplained(t, s, "s", 2*time.Minute, "(blocked): ")
 		loads, err := s.Forecast(t.Context(), time.Now(), time.Now().Add(time.Hour))
@@ -178,7 +178,7 @@ func TestCustom_HangBlocksOnlyItsSchedule(t *testing.T) {
 		time.Sleep(31 * time.Second)
 		wantReason(t, s, "")
 		time.Sleep(2 * time.Minute)
-		if got := notes.Take(); len(got) < 3 {
+		if got := journal.Take(); len(got) < 3 {
 			t.Errorf("starts after recovery: %v", got)
 		}
 		release = make(chan struct{}) // hang during shutdown
@@ -192,19 +192,19 @@ func TestCustom_HangBlocksOnlyItsSchedule(t *testing.T) {
 // The trigger takes longer than the call timeout but less than its interval.
 func TestCustom_SlowTriggerDoesNotDelayTicks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var notes apitest.Journal
-		var m moody
-		opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir()), beat(&notes), m.trigger("moody")}
+		var journal apitest.Journal
+		var m fakeTrigger
+		opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir()), recordStarts(&journal), m.trigger("moody")}
 		s := apitest.Start(t, opts...)
 		apitest.MustSchedule(t, s, "s", scheduler.Custom("moody", nil))
 		m.set(func() { time.Sleep(12 * time.Second) })
 		time.Sleep(4*time.Minute + time.Second)
-		apitest.WantLines(t, "starts", notes.Take(), "1m0s", "2m0s", "3m0s", "4m0s")
+		apitest.WantLines(t, "starts", journal.Take(), "1m0s", "2m0s", "3m0s", "4m0s")
 		apitest.Shutdown(t, s) // catching up takes several calls
 		time.Sleep(3 * time.Minute)
 		s = apitest.Start(t, opts...)
 		time.Sleep(5 * time.Minute)
-		got := notes.Take()
+		got := journal.Take()
 		if len(got) < 3 {
 			t.Errorf("starts after the outage: %v", got)
 		}
@@ -220,9 +220,9 @@ func TestCustom_SlowTriggerDoesNotDelayTicks(t *testing.T) {
 // An in-flight result must not override a pause or a newer definition.
 func TestCustom_ChangedDuringEvaluation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var notes apitest.Journal
-		var m moody
-		s := apitest.Start(t, beat(&notes), m.trigger("moody"), scheduler.WithTrigger("each", each))
+		var journal apitest.Journal
+		var m fakeTrigger
+		s := apitest.Start(t, recordStarts(&journal), m.trigger("moody"), scheduler.WithTrigger("each", newPeriodicTrigger))
 		apitest.MustSchedule(t, s, "s", scheduler.Custom("moody", nil), scheduler.CatchUp{Policy: scheduler.CatchUpNone})
 		m.set(func() { time.Sleep(4 * time.Second) })
 		time.Sleep(61 * time.Second) // 2m is armed and being evaluated
@@ -234,7 +234,7 @@ func TestCustom_ChangedDuringEvaluation(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(70 * time.Second)
-		if got := notes.Take(); len(got) != 2 { // 1m and 7m
+		if got := journal.Take(); len(got) != 2 { // 1m and 7m
 			t.Errorf("starts: %v", got)
 		}
 		m.set(nil)
@@ -244,15 +244,15 @@ func TestCustom_ChangedDuringEvaluation(t *testing.T) {
 		time.Sleep(time.Until(apitest.Epoch.Add(8*time.Minute + 2*time.Second))) // 9m is armed and being evaluated
 		apitest.MustSchedule(t, s, "s", scheduler.Custom("each", map[string]any{"Every": 90 * time.Second}))
 		time.Sleep(5 * time.Minute)
-		apitest.WantLines(t, "starts", notes.Take(), "8m0s", "9m0s", "10m30s", "12m0s")
+		apitest.WantLines(t, "starts", journal.Take(), "8m0s", "9m0s", "10m30s", "12m0s")
 	})
 }
 
 func TestCustom_EvaluatedOnNodeThatRegistersIt(t *testing.T) {
 	thorough.Only(t)
 	synctest.Test(t, func(t *testing.T) {
-		var notes apitest.Journal
-		c := apitest.StartDiskCluster(t, func(string) []scheduler.Option { return []scheduler.Option{beat(&notes)} })
+		var journal apitest.Journal
+		c := apitest.StartDiskCluster(t, func(string) []scheduler.Option { return []scheduler.Option{recordStarts(&journal)} })
 		// One of the followers is replaced by a build that has the trigger.
 		lead := c.Leader()
 		has := map[string]string{"a": "b", "b": "c", "c": "a"}[lead]
@@ -260,7 +260,7 @@ func TestCustom_EvaluatedOnNodeThatRegistersIt(t *testing.T) {
 		minutely := scheduler.Custom("each", map[string]any{"Every": time.Minute})
 		apitest.WantErr(t, "a trigger that no node has", first.Schedule(t.Context(), "s", minutely, apitest.Echo.With("")), scheduler.ErrInvalid)
 		c.Stop(has)
-		with := func() { c.Nodes[has] = c.Start(has, scheduler.WithTrigger("each", each)) }
+		with := func() { c.Nodes[has] = c.Start(has, scheduler.WithTrigger("each", newPeriodicTrigger)) }
 		with()
 		if c.Leader() != lead {
 			t.Fatalf("%s leads, want %s", c.Leader(), lead)
@@ -270,13 +270,13 @@ func TestCustom_EvaluatedOnNodeThatRegistersIt(t *testing.T) {
 		wait(time.Minute)
 		apitest.MustSchedule(t, first, "s", minutely) // by a node that lacks it
 		wait(4*time.Minute + time.Second)
-		apitest.WantLines(t, "starts", notes.Take(), "2m0s", "3m0s", "4m0s")
+		apitest.WantLines(t, "starts", journal.Take(), "2m0s", "3m0s", "4m0s")
 		wantReason(t, first, "")
 
 		// Stop and restart that follower.
 		c.Stop(has)
 		wait(7*time.Minute + time.Second)
-		apitest.WantLines(t, "starts", notes.Take(), "5m0s")
+		apitest.WantLines(t, "starts", journal.Take(), "5m0s")
 		wantReason(t, first, "no node that can be asked has it")
 		apitest.WantErr(t, "trigger only on a stopped node", first.Schedule(t.Context(), "x", minutely, apitest.Echo.With("")), scheduler.ErrTriggerUnavailable)
 		apitest.MustSchedule(t, first, "s", minutely) // unchanged
@@ -289,7 +289,7 @@ func TestCustom_EvaluatedOnNodeThatRegistersIt(t *testing.T) {
 		}
 		with()
 		time.Sleep(5 * time.Second) // well within the retry backoff
-		if got := notes.Take(); len(got) != 1 {
+		if got := journal.Take(); len(got) != 1 {
 			t.Errorf("starts: %v, want the last that was missed", got)
 		}
 		wantReason(t, first, "")
@@ -298,7 +298,7 @@ func TestCustom_EvaluatedOnNodeThatRegistersIt(t *testing.T) {
 		c.Stop(lead)
 		time.Sleep(5 * time.Second)
 		wait(at().Truncate(time.Minute) + 3*time.Minute + time.Second)
-		if got := notes.Take(); len(got) != 3 {
+		if got := journal.Take(); len(got) != 3 {
 			t.Errorf("starts under another leader: %v, want three", got)
 		}
 		for id, s := range c.Nodes {
@@ -316,9 +316,9 @@ func TestCustom_EvaluatedOnNodeThatRegistersIt(t *testing.T) {
 
 func TestCustom_FollowerSeesItsCalendarWrite(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var notes apitest.Journal
+		var journal apitest.Journal
 		c := apitest.StartDiskCluster(t, func(string) []scheduler.Option {
-			return []scheduler.Option{beat(&notes), scheduler.WithTrigger("each", each)}
+			return []scheduler.Option{recordStarts(&journal), scheduler.WithTrigger("each", newPeriodicTrigger)}
 		})
 		lead := c.Leader()
 		for id, s := range c.Nodes {
@@ -338,12 +338,12 @@ func TestCustom_FollowerSeesItsCalendarWrite(t *testing.T) {
 // Start does not reevaluate active schedules.
 func TestWithSchedule_Custom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var notes apitest.Journal
-		var m moody
+		var journal apitest.Journal
+		var m fakeTrigger
 		release := make(chan struct{})
 		m.set(func() { <-release })
 		opts := []scheduler.Option{
-			scheduler.WithDataDir(t.TempDir()), beat(&notes), m.trigger("moody"), scheduler.WithTrigger("each", each),
+			scheduler.WithDataDir(t.TempDir()), recordStarts(&journal), m.trigger("moody"), scheduler.WithTrigger("each", newPeriodicTrigger),
 			scheduler.WithSchedule("hangs", scheduler.Custom("moody", nil), apitest.Echo.With("")),
 			scheduler.WithSchedule("missing", scheduler.Custom("none", nil), apitest.Echo.With("")),
 			scheduler.WithSchedule("well", scheduler.Custom("each", map[string]any{"Every": time.Hour}), apitest.Echo.With("")),
@@ -374,7 +374,7 @@ func TestWithSchedule_Custom(t *testing.T) {
 		m.set(nil)
 		close(release)
 
-		bad := apitest.NewScheduler(t, scheduler.WithTrigger("each", each), scheduler.WithSchedule("bad", scheduler.Custom("each", 1), apitest.Echo.With("")))
+		bad := apitest.NewScheduler(t, scheduler.WithTrigger("each", newPeriodicTrigger), scheduler.WithSchedule("bad", scheduler.Custom("each", 1), apitest.Echo.With("")))
 		apitest.WantErr(t, "invalid trigger parameter", bad.Start(t.Context()), scheduler.ErrInvalid)
 	})
 }
@@ -386,13 +386,13 @@ func TestWithScheduleFile_TriggerBlocksOnlyItsSchedule(t *testing.T) {
 			return fmt.Sprintf("  - {id: %s, custom: {name: %s, params: {Every: 60000000000}}, task: echo}\n", id, trigger)
 		}
 		head := "owner: mail\nprune: true\nschedules:\n" + hourlyB
-		write(t, path, head+custom("hangs", "moody")+custom("missing", "none")+custom("panics", "fire")+custom("well", "each"))
-		var notes apitest.Journal
-		var m, fire moody
+		writeFile(t, path, head+custom("hangs", "moody")+custom("missing", "none")+custom("panics", "fire")+custom("well", "each"))
+		var journal apitest.Journal
+		var m, fire fakeTrigger
 		release := make(chan struct{})
 		m.set(func() { <-release })
 		fire.set(func() { panic("on fire") })
-		s := apitest.Start(t, beat(&notes), m.trigger("moody"), fire.trigger("fire"), scheduler.WithTrigger("each", each), scheduler.WithScheduleFile(path))
+		s := apitest.Start(t, recordStarts(&journal), m.trigger("moody"), fire.trigger("fire"), scheduler.WithTrigger("each", newPeriodicTrigger), scheduler.WithScheduleFile(path))
 		ids := func() (ids []string) {
 			for _, sc := range apitest.Collect(t, s.Schedules(t.Context())) {
 				ids = append(ids, fmt.Sprint(sc.ID, " v", sc.Version))
@@ -416,7 +416,7 @@ func TestWithScheduleFile_TriggerBlocksOnlyItsSchedule(t *testing.T) {
 		// Unrelated edits do not reevaluate active schedules.
 		release = make(chan struct{})
 		m.set(func() { <-release })
-		write(t, path, head+custom("hangs", "moody")+custom("new", "each"))
+		writeFile(t, path, head+custom("hangs", "moody")+custom("new", "each"))
 		time.Sleep(3 * time.Second)
 		wantReason(t, s, "")
 		apitest.WantLines(t, "schedules", ids(), "b v1", "hangs v1", "new v1")
@@ -424,7 +424,7 @@ func TestWithScheduleFile_TriggerBlocksOnlyItsSchedule(t *testing.T) {
 		close(release)
 
 		// Invalid trigger parameters reject the whole file.
-		write(t, path, head+"  - {id: bad, custom: {name: each, params: 1}, task: echo}\n")
+		writeFile(t, path, head+"  - {id: bad, custom: {name: each, params: 1}, task: echo}\n")
 		time.Sleep(3 * time.Second)
 		apitest.WantLines(t, "schedules", ids(), "b v1", "hangs v1", "new v1")
 		wantReason(t, s, "schedule files were not applied: ")

@@ -18,9 +18,9 @@ import (
 func TestWithSchedule(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
-		var notes apitest.Journal
+		var journal apitest.Journal
 		release := func(generation uint64, opts ...scheduler.Option) *scheduler.Scheduler {
-			return apitest.Start(t, append(opts, scheduler.WithDataDir(dir), beat(&notes), scheduler.WithApp("app", generation))...)
+			return apitest.Start(t, append(opts, scheduler.WithDataDir(dir), recordStarts(&journal), scheduler.WithApp("app", generation))...)
 		}
 		declared := func(every time.Duration) scheduler.Option {
 			return scheduler.WithSchedule("s", scheduler.Every(every), apitest.Echo.With(""))
@@ -30,19 +30,19 @@ func TestWithSchedule(t *testing.T) {
 		apitest.Shutdown(t, s)
 
 		s = release(1, declared(time.Hour))
-		if sc := schedule(t, s, "s"); sc.Version != 1 || !sc.Next.Equal(apitest.Epoch.Add(2*time.Hour)) {
+		if sc := getSchedule(t, s, "s"); sc.Version != 1 || !sc.Next.Equal(apitest.Epoch.Add(2*time.Hour)) {
 			t.Errorf("unchanged: version %d, next %v", sc.Version, sc.Next)
 		}
 		apitest.Shutdown(t, s)
 
 		s = release(2, declared(10*time.Minute))
-		if sc := schedule(t, s, "s"); sc.Version != 2 || !sc.Next.Equal(apitest.Epoch.Add(100*time.Minute)) {
+		if sc := getSchedule(t, s, "s"); sc.Version != 2 || !sc.Next.Equal(apitest.Epoch.Add(100*time.Minute)) {
 			t.Errorf("a newer generation: version %d, next %v", sc.Version, sc.Next)
 		}
 		apitest.Shutdown(t, s)
 
 		s = release(1, declared(time.Hour))
-		if sc := schedule(t, s, "s"); sc.Version != 2 || !sc.Next.Equal(apitest.Epoch.Add(100*time.Minute)) {
+		if sc := getSchedule(t, s, "s"); sc.Version != 2 || !sc.Next.Equal(apitest.Epoch.Add(100*time.Minute)) {
 			t.Errorf("an older generation reverted the schedule: version %d, next %v", sc.Version, sc.Next)
 		}
 		apitest.Shutdown(t, s)
@@ -50,7 +50,7 @@ func TestWithSchedule(t *testing.T) {
 		s = release(3)
 		time.Sleep(20 * time.Minute)
 		synctest.Wait()
-		apitest.WantLines(t, "starts", notes.Take(), "1h0m0s", "1h40m0s", "1h50m0s")
+		apitest.WantLines(t, "starts", journal.Take(), "1h0m0s", "1h40m0s", "1h50m0s")
 		apitest.Shutdown(t, s)
 	})
 }
@@ -73,7 +73,7 @@ func TestWithApp_NewGenerationOfTheSameSchedule(t *testing.T) {
 		for generation := range uint64(3) {
 			s := apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithTasks("echo"), scheduler.WithApp("app", generation),
 				scheduler.WithSchedule("s", scheduler.Every(time.Hour), apitest.Echo.With("")))
-			if sc := schedule(t, s, "s"); sc.Version != 1 {
+			if sc := getSchedule(t, s, "s"); sc.Version != 1 {
 				t.Errorf("generation %d: version %d of an unchanged schedule", generation, sc.Version)
 			}
 			apitest.Shutdown(t, s)
@@ -86,7 +86,7 @@ func TestSchedule_MatchingDeclarationKeepsVersion(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithTasks("echo"), scheduler.WithApp("app", 1),
 			scheduler.WithSchedule("s", scheduler.Every(time.Hour), apitest.Echo.With("s")))
 		apitest.MustSchedule(t, s, "s", scheduler.Every(time.Hour)) // identical definition
-		if sc := schedule(t, s, "s"); sc.Version != 1 {
+		if sc := getSchedule(t, s, "s"); sc.Version != 1 {
 			t.Errorf("version %d of an unchanged schedule", sc.Version)
 		}
 	})
@@ -96,7 +96,7 @@ func TestSchedule_MatchingDeclarationKeepsVersion(t *testing.T) {
 func TestWithSchedule_AppliesDeclarationOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
-		for _, life := range []struct {
+		for _, boot := range []struct {
 			what    string
 			every   time.Duration
 			change  func(s *scheduler.Scheduler) error
@@ -118,14 +118,14 @@ func TestWithSchedule_AppliesDeclarationOnce(t *testing.T) {
 			{"recreated", 2 * time.Hour, nil, 6, 2 * time.Hour},
 		} {
 			s := apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithTasks("echo"),
-				scheduler.WithSchedule("s", scheduler.Every(life.every), apitest.Echo.With("")))
-			sc := schedule(t, s, "s")
-			if want := scheduler.Every(life.want).Describe(); sc.Version != life.version || sc.Trigger.Describe() != want {
-				t.Errorf("%s: version %d, %v; want version %d, %s", life.what, sc.Version, sc.Trigger.Describe(), life.version, want)
+				scheduler.WithSchedule("s", scheduler.Every(boot.every), apitest.Echo.With("")))
+			sc := getSchedule(t, s, "s")
+			if want := scheduler.Every(boot.want).Describe(); sc.Version != boot.version || sc.Trigger.Describe() != want {
+				t.Errorf("%s: version %d, %v; want version %d, %s", boot.what, sc.Version, sc.Trigger.Describe(), boot.version, want)
 			}
-			if life.change != nil {
-				if err := life.change(s); err != nil {
-					t.Errorf("%s: %v", life.what, err)
+			if boot.change != nil {
+				if err := boot.change(s); err != nil {
+					t.Errorf("%s: %v", boot.what, err)
 				}
 			}
 			apitest.Shutdown(t, s)
@@ -137,14 +137,14 @@ func TestWithSchedule_AppliesDeclarationOnce(t *testing.T) {
 func TestWithScheduleFile_AppliesDeclarationOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "schedules.yaml")
-		write(t, path, dailyA)
+		writeFile(t, path, dailyA)
 		s := apitest.Start(t, scheduler.WithTasks("echo"), scheduler.WithScheduleFile(path))
 		if err := s.Schedule(t.Context(), "a", scheduler.Every(time.Hour), apitest.Echo.With("")); err != nil {
 			t.Fatal(err)
 		}
-		write(t, path, dailyA+hourlyB)
+		writeFile(t, path, dailyA+hourlyB)
 		time.Sleep(3 * time.Second)
-		if a, b := schedule(t, s, "a"), schedule(t, s, "b"); a.Version != 2 || b.Version != 1 {
+		if a, b := getSchedule(t, s, "a"), getSchedule(t, s, "b"); a.Version != 2 || b.Version != 1 {
 			t.Errorf("versions %d and %d, want 2 and 1", a.Version, b.Version)
 		}
 		findings, err := s.Lint(t.Context(), scheduler.WithScheduleFile(path))
@@ -162,43 +162,43 @@ func TestWithSchedule_CanaryEndsWithDeclaration(t *testing.T) {
 		dir := t.TempDir()
 		trial := scheduler.Canary{Share: 0.5}
 		var s *scheduler.Scheduler
-		life := func(what, input string, version, trialed int, opts ...scheduler.ScheduleOption) {
+		boot := func(what, input string, version, trialed int, opts ...scheduler.ScheduleOption) {
 			t.Helper()
 			if s != nil {
 				apitest.Shutdown(t, s)
 			}
 			s = apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithTasks("echo"),
 				scheduler.WithSchedule("s", scheduler.Cron("@daily"), apitest.Echo.With(input), opts...))
-			if sc := schedule(t, s, "s"); sc.Version != version || sc.Trial != trialed {
+			if sc := getSchedule(t, s, "s"); sc.Version != version || sc.Trial != trialed {
 				t.Errorf("%s: version %d, trial %d; want %d and %d", what, sc.Version, sc.Trial, version, trialed)
 			}
 		}
-		byHand := func(input string) {
+		startCanary := func(input string) {
 			t.Helper()
 			if err := s.Schedule(t.Context(), "s", scheduler.Cron("@daily"), apitest.Echo.With(input), trial); err != nil {
 				t.Fatal(err)
 			}
 		}
-		life("new", "a", 1, 0)
-		life("canary", "b", 1, 2, trial)
-		life("reverted", "a", 1, 0)
-		life("reverted, restarted", "a", 1, 0)
-		byHand("c")
-		life("manual canary", "a", 1, 3)
-		life("canary without changes", "a", 1, 0, trial)
-		life("second canary", "b", 1, 4, trial)
-		life("with another share", "b", 1, 5, scheduler.Canary{Share: 0.1})
-		life("without a canary", "b", 6, 0)
-		life("finished canary", "b", 6, 0, trial)
-		byHand("d")
+		boot("new", "a", 1, 0)
+		boot("canary", "b", 1, 2, trial)
+		boot("reverted", "a", 1, 0)
+		boot("reverted, restarted", "a", 1, 0)
+		startCanary("c")
+		boot("manual canary", "a", 1, 3)
+		boot("canary without changes", "a", 1, 0, trial)
+		boot("second canary", "b", 1, 4, trial)
+		boot("with another share", "b", 1, 5, scheduler.Canary{Share: 0.1})
+		boot("without a canary", "b", 6, 0)
+		boot("finished canary", "b", 6, 0, trial)
+		startCanary("d")
 		if err := s.PromoteSchedule(t.Context(), "s"); err != nil {
 			t.Fatal(err)
 		}
-		life("promoted manually", "b", 7, 0, trial)
+		boot("promoted manually", "b", 7, 0, trial)
 		if err := s.DeleteSchedule(t.Context(), "s"); err != nil {
 			t.Fatal(err)
 		}
-		life("deleted", "b", 8, 0, trial)
+		boot("deleted", "b", 8, 0, trial)
 	})
 }
 
@@ -216,7 +216,7 @@ func TestWithSchedule_KeepsManuallyRecreatedSchedule(t *testing.T) {
 		apitest.MustSchedule(t, s, "s", scheduler.Every(2*time.Hour))
 		apitest.Shutdown(t, s)
 		s = apitest.Start(t, opts...)
-		if sc := schedule(t, s, "s"); sc.Version != 2 {
+		if sc := getSchedule(t, s, "s"); sc.Version != 2 {
 			t.Errorf("version %d, want 2", sc.Version)
 		}
 		apitest.Shutdown(t, s)
@@ -231,20 +231,20 @@ func TestWithScheduleFile_KeepsManualTriggerChange(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "schedules.yaml")
 		const tried = "schedules:\n  - {id: s, cron: '@daily', task: echo, input: new, canary: {share: 1, runs: 3}}\n"
-		write(t, path, tried)
+		writeFile(t, path, tried)
 		opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir()), scheduler.WithTasks("echo"), scheduler.WithScheduleFile(path)}
 		s := apitest.Start(t, opts...)
 		apitest.MustSchedule(t, s, "s", scheduler.Cron("@hourly"))
-		write(t, path, tried+hourlyB)
+		writeFile(t, path, tried+hourlyB)
 		time.Sleep(3 * time.Second)
 		wantReason(t, s, "")
-		if sc := schedule(t, s, "s"); sc.Version != 2 || len(listed(t, s)) != 2 {
-			t.Errorf("version %d, %v", sc.Version, listed(t, s))
+		if sc := getSchedule(t, s, "s"); sc.Version != 2 || len(scheduleLines(t, s)) != 2 {
+			t.Errorf("version %d, %v", sc.Version, scheduleLines(t, s))
 		}
 		apitest.Shutdown(t, s)
 		s = apitest.Start(t, opts...)
 		wantReason(t, s, "")
-		if sc := schedule(t, s, "s"); sc.Version != 2 {
+		if sc := getSchedule(t, s, "s"); sc.Version != 2 {
 			t.Errorf("after a restart: version %d", sc.Version)
 		}
 	})
@@ -252,10 +252,10 @@ func TestWithScheduleFile_KeepsManualTriggerChange(t *testing.T) {
 
 func TestCustom_NotCalledForOverriddenDeclaration(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var m moody
+		var m fakeTrigger
 		path := filepath.Join(t.TempDir(), "schedules.yaml")
 		const custom = "schedules:\n  - {id: f, custom: {name: moody}, task: echo}\n"
-		write(t, path, custom)
+		writeFile(t, path, custom)
 		opts := []scheduler.Option{
 			scheduler.WithDataDir(t.TempDir()), scheduler.WithTasks("echo"), m.trigger("moody"),
 			scheduler.WithScheduleFile(path), scheduler.WithSchedule("s", scheduler.Custom("moody", nil), apitest.Echo.With("")),
@@ -268,19 +268,19 @@ func TestCustom_NotCalledForOverriddenDeclaration(t *testing.T) {
 		synctest.Wait() // let in-flight calls finish
 		m.set(func() { t.Error("trigger was called") })
 		s = apitest.Start(t, opts...)
-		write(t, path, custom+hourlyB)
+		writeFile(t, path, custom+hourlyB)
 		time.Sleep(3 * time.Second)
 		wantReason(t, s, "")
-		if a, b := schedule(t, s, "s"), schedule(t, s, "f"); a.Version != 2 || b.Version != 2 || len(listed(t, s)) != 3 {
-			t.Errorf("versions %d and %d, %v", a.Version, b.Version, listed(t, s))
+		if a, b := getSchedule(t, s, "s"), getSchedule(t, s, "f"); a.Version != 2 || b.Version != 2 || len(scheduleLines(t, s)) != 3 {
+			t.Errorf("versions %d and %d, %v", a.Version, b.Version, scheduleLines(t, s))
 		}
 	})
 }
 
 func TestMaxRuns_Changed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var notes apitest.Journal
-		s := apitest.Start(t, beat(&notes))
+		var journal apitest.Journal
+		s := apitest.Start(t, recordStarts(&journal))
 		for _, c := range []struct {
 			what  string
 			every time.Duration
@@ -295,7 +295,7 @@ func TestMaxRuns_Changed(t *testing.T) {
 			apitest.MustSchedule(t, s, "s", scheduler.Every(c.every), scheduler.MaxRuns(c.most))
 			time.Sleep(200 * time.Second)
 			synctest.Wait()
-			apitest.WantLines(t, c.what, notes.Take(), c.want...)
+			apitest.WantLines(t, c.what, journal.Take(), c.want...)
 		}
 	})
 }
@@ -307,15 +307,15 @@ func TestMaxRuns_RaisedByDeclaration(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				var notes apitest.Journal
+				var journal apitest.Journal
 				dir := t.TempDir()
-				for life, most := range []int{1, 1, 2, 2} {
-					s := apitest.Start(t, beat(&notes), scheduler.WithDataDir(dir), scheduler.WithTrigger("each", each),
-						scheduler.WithSchedule("s", trigger, apitest.Echo.With(""), scheduler.MaxRuns(most)))
+				for boot, maxRuns := range []int{1, 1, 2, 2} {
+					s := apitest.Start(t, recordStarts(&journal), scheduler.WithDataDir(dir), scheduler.WithTrigger("each", newPeriodicTrigger),
+						scheduler.WithSchedule("s", trigger, apitest.Echo.With(""), scheduler.MaxRuns(maxRuns)))
 					time.Sleep(3 * time.Minute)
 					synctest.Wait()
-					if n, want := len(notes.Take()), []int{1, 0, 1, 0}[life]; n != want {
-						t.Errorf("start %d, MaxRuns(%d): got %d runs, want %d", life, most, n, want)
+					if n, want := len(journal.Take()), []int{1, 0, 1, 0}[boot]; n != want {
+						t.Errorf("start %d, MaxRuns(%d): got %d runs, want %d", boot, maxRuns, n, want)
 					}
 					apitest.Shutdown(t, s)
 				}
@@ -378,9 +378,9 @@ func TestPaused_WarnsForExistingSchedule(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var logged apitest.Journal
 		path := filepath.Join(t.TempDir(), "schedules.yaml")
-		write(t, path, dailyA)
+		writeFile(t, path, dailyA)
 		declares := []scheduler.ScheduleOption{}
-		life := func() *scheduler.Scheduler {
+		boot := func() *scheduler.Scheduler {
 			return apitest.Start(t, scheduler.WithDataDir(filepath.Join(filepath.Dir(path), "data")), scheduler.WithTasks("echo"), scheduler.WithScheduleFile(path),
 				scheduler.WithSchedule("s", scheduler.Cron("@daily"), apitest.Echo.With(""), declares...),
 				scheduler.WithLogger(slog.New(apitest.LogHandler(func(r slog.Record) {
@@ -389,18 +389,18 @@ func TestPaused_WarnsForExistingSchedule(t *testing.T) {
 					}
 				}))))
 		}
-		const told = ": schedule is declared as paused and runs: only a new one is created so, PauseSchedule pauses this one"
-		s := life()
-		write(t, path, strings.Replace(dailyA, "input: x", "input: x, paused: true", 1))
+		const reported = ": schedule is declared as paused and runs: only a new one is created so, PauseSchedule pauses this one"
+		s := boot()
+		writeFile(t, path, strings.Replace(dailyA, "input: x", "input: x, paused: true", 1))
 		time.Sleep(5 * time.Second)
 		synctest.Wait()
-		apitest.WantLines(t, "a file", logged.Take(), "a"+told)
+		apitest.WantLines(t, "a file", logged.Take(), "a"+reported)
 		apitest.Shutdown(t, s)
 
 		declares = append(declares, scheduler.Paused())
-		s = life()
+		s = boot()
 		apitest.Shutdown(t, s)
-		apitest.WantLines(t, "a start", logged.Take(), "s"+told, "a"+told)
+		apitest.WantLines(t, "a start", logged.Take(), "s"+reported, "a"+reported)
 	})
 }
 
@@ -408,7 +408,7 @@ func TestWithApp_OlderGenerationWarnsOfIgnoredChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var logged apitest.Journal
 		dir := t.TempDir()
-		for _, life := range []struct {
+		for _, boot := range []struct {
 			generation uint64
 			input      string
 			told       []string
@@ -419,15 +419,15 @@ func TestWithApp_OlderGenerationWarnsOfIgnoredChanges(t *testing.T) {
 			{1, "wrong", nil},
 			{3, "right", nil},
 		} {
-			s := apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithTasks("echo"), scheduler.WithApp("app", life.generation),
-				scheduler.WithSchedule("payroll", scheduler.Cron("@daily"), apitest.Echo.With(life.input)),
+			s := apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithTasks("echo"), scheduler.WithApp("app", boot.generation),
+				scheduler.WithSchedule("payroll", scheduler.Cron("@daily"), apitest.Echo.With(boot.input)),
 				scheduler.WithLogger(slog.New(apitest.LogHandler(func(r slog.Record) {
 					if r.Level == slog.LevelWarn {
 						logged.Add("%s", r.Message)
 					}
 				}))))
 			apitest.Shutdown(t, s)
-			apitest.WantLines(t, fmt.Sprintf("generation %d, %s", life.generation, life.input), logged.Take(), life.told...)
+			apitest.WantLines(t, fmt.Sprintf("generation %d, %s", boot.generation, boot.input), logged.Take(), boot.told...)
 		}
 	})
 }

@@ -19,19 +19,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// find returns a schedule.
-func find(t *testing.T, s *scheduler.Scheduler, id string) scheduler.Schedule {
-	t.Helper()
-	for _, sc := range apitest.Collect(t, s.Schedules(t.Context())) {
-		if sc.ID == id {
-			return sc
-		}
-	}
-	t.Fatalf("there is no schedule %q", id)
-	return scheduler.Schedule{}
-}
-
-// define changes fields of a schedule, whatever its version.
+// define patches a schedule without a version check.
 func define(t *testing.T, s *scheduler.Scheduler, id, fields string) {
 	t.Helper()
 	if err := s.DefineSchedule(t.Context(), id, 0, json.RawMessage(fields)); err != nil {
@@ -41,7 +29,8 @@ func define(t *testing.T, s *scheduler.Scheduler, id, fields string) {
 
 const holidays = "BEGIN:VCALENDAR\r\nBEGIN:VEVENT\r\nDTSTART;VALUE=DATE:20000501\r\nEND:VEVENT\r\nEND:VCALENDAR\r\n"
 
-// triggers and options are all that a schedule can be made of, with values that are easily lost on the way.
+// triggers and options cover every schedule setting, with values that are hard to
+// round-trip.
 func triggers() []scheduler.Trigger {
 	at := apitest.Epoch.Add(time.Hour + time.Nanosecond)
 	return []scheduler.Trigger{
@@ -75,47 +64,47 @@ func options() []scheduler.ScheduleOption {
 	}
 }
 
-var anything = scheduler.NewTask[json.RawMessage, json.RawMessage]("anything",
+var rawTask = scheduler.NewTask[json.RawMessage, json.RawMessage]("anything",
 	scheduler.InQueue("usual"), scheduler.Priority(scheduler.High), scheduler.Retry(scheduler.Backoff{Attempts: 3}))
 
 var inputs = []string{`null`, `"<a>"`, `{"z": 12345678901234567890, "a": [1.0, 1e400, "\ud83d\ude00"], "A": {"input": null}}`}
 
-// What Definition says makes the same schedule again, beside the one that is there and in the place of one that is gone.
-func TestDefinition_loses_nothing(t *testing.T) {
+// Reapplying a Definition is a no-op, and recreates a deleted schedule exactly.
+func TestDefinition_RoundTrips(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := apitest.Start(t, scheduler.WithTasks(anything.Name()), scheduler.WithCalendar("closed", scheduler.Days("2000-01-01")),
+		s := apitest.Start(t, scheduler.WithTasks(rawTask.Name()), scheduler.WithCalendar("closed", scheduler.Days("2000-01-01")),
 			scheduler.WithTrigger("hourly", func(json.RawMessage) (cron.Schedule, error) { return cron.MustParse("@hourly"), nil }))
 		random := rand.New(rand.NewPCG(1, 2))
-		said := make(map[string]bool)
+		covered := make(map[string]bool)
 
 		for n := 0; n < 150; {
 			id, all := fmt.Sprint("s", n), options()
 			when := triggers()[random.IntN(len(triggers()))]
 			random.Shuffle(len(all), func(i, k int) { all[i], all[k] = all[k], all[i] })
-			call := anything.With(json.RawMessage(inputs[random.IntN(len(inputs))]))
+			call := rawTask.With(json.RawMessage(inputs[random.IntN(len(inputs))]))
 			if err := s.Schedule(t.Context(), id, when, call, all[:random.IntN(6)]...); err != nil {
-				continue // options that do not go together
+				continue // incompatible options
 			}
 			n++
 
-			first := find(t, s, id).Definition()
+			first := getSchedule(t, s, id).Definition()
 			if err := s.DefineSchedule(t.Context(), id, 1, first); err != nil {
 				t.Fatalf("%s: %v", first, err)
 			}
-			if v := find(t, s, id).Version; v != 1 {
-				t.Fatalf("%s has made version %d", first, v)
+			if v := getSchedule(t, s, id).Version; v != 1 {
+				t.Fatalf("%s created version %d", first, v)
 			}
 			if err := s.DeleteSchedule(t.Context(), id); err != nil {
 				t.Fatal(err)
 			}
 			define(t, s, id, string(first))
-			if diff := cmp.Diff(string(first), string(find(t, s, id).Definition())); diff != "" {
-				t.Fatalf("made again (-first +second):\n%s", diff)
+			if diff := cmp.Diff(string(first), string(getSchedule(t, s, id).Definition())); diff != "" {
+				t.Fatalf("recreated (-first +second):\n%s", diff)
 			}
 			versions := apitest.Collect(t, s.ScheduleVersions(t.Context(), id))
 			for _, c := range versions[len(versions)-1].Changes {
-				if c.Field != "expression" || strings.TrimPrefix(c.To, "UTC ") != c.From { // no zone is UTC
-					t.Fatalf("%s made again: %v", first, c)
+				if c.Field != "expression" || strings.TrimPrefix(c.To, "UTC ") != c.From { // an empty zone means UTC
+					t.Fatalf("%s recreated: %v", first, c)
 				}
 			}
 
@@ -124,19 +113,19 @@ func TestDefinition_loses_nothing(t *testing.T) {
 				t.Fatal(err)
 			}
 			for name := range fields {
-				said[name] = true
+				covered[name] = true
 			}
 		}
 
 		for _, name := range schemaFields(t) {
-			if !said[name] && name != "note" && name != "canary" && name != "steps" { // the first two are of a change, and code has no steps
+			if !covered[name] && name != "note" && name != "canary" && name != "steps" { // edit-only and file-only fields
 				t.Errorf("no definition has the field %q", name)
 			}
 		}
 	})
 }
 
-// schemaFields returns the names that the published form of schedule files has for a schedule.
+// schemaFields returns the schedule fields in the published JSON schema.
 func schemaFields(t *testing.T) (names []string) {
 	t.Helper()
 	data, err := os.ReadFile("../../../schedule/schedfile/schedules.schema.json")
@@ -158,14 +147,14 @@ func schemaFields(t *testing.T) (names []string) {
 	return names
 }
 
-func TestDefineSchedule_changes_what_is_named(t *testing.T) {
+func TestDefineSchedule_PatchesNamedFields(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithZone("Europe/Berlin"), scheduler.WithHandler(apitest.Echo, apitest.Echoes))
 		define(t, s, "a", `{"cron": "0 9 * * *", "task": "echo", "input": "x", "timeout": "1m", "jitter": "5s", "meta": {"k": "v"}}`)
 		for _, x := range []struct{ change, want string }{
 			{`{"timeout": "2m"}`, `"cron":"0 9 * * *","zone":"Europe/Berlin","jitter":"5s" "timeout":"2m0s"`},
 			{`{"timeout": null, "zone": "Asia/Tokyo"}`, `"cron":"0 9 * * *","zone":"Asia/Tokyo","jitter":"5s"`},
-			{`{"cron": "0 10 * * *", "dialect": "quartz|year?"}`, ""}, // five fields are none of it
+			{`{"cron": "0 10 * * *", "dialect": "quartz|year?"}`, ""}, // Quartz needs six fields
 			{`{"cron": "0 10 * * *"}`, `"cron":"0 10 * * *","zone":"Asia/Tokyo","jitter":"5s"`},
 			{`{"every": "1h"}`, `"every":"1h0m0s","jitter":"5s"`},
 			{`{"jitter": null, "overlap": "queue(2)", "catch_up": "all"}`, `"every":"1h0m0s" "overlap":"queue(2)","catch_up":"all"`},
@@ -175,20 +164,20 @@ func TestDefineSchedule_changes_what_is_named(t *testing.T) {
 			if (err == nil) != (x.want != "") {
 				t.Errorf("%s: %v", x.change, err)
 			}
-			got := string(find(t, s, "a").Definition())
+			got := string(getSchedule(t, s, "a").Definition())
 			for part := range strings.SplitSeq(x.want, " \"") {
 				if !strings.Contains(got, part) {
 					t.Errorf("%s: got %s, want %s", x.change, got, part)
 				}
 			}
 		}
-		if got := string(find(t, s, "a").Definition()); !strings.Contains(got, `"input":"x"`) || strings.Contains(got, "meta") || strings.Contains(got, "overlap") {
+		if got := string(getSchedule(t, s, "a").Definition()); !strings.Contains(got, `"input":"x"`) || strings.Contains(got, "meta") || strings.Contains(got, "overlap") {
 			t.Errorf("in the end: %s", got)
 		}
 	})
 }
 
-func TestDefineSchedule_refuses(t *testing.T) {
+func TestDefineSchedule_RejectsInvalidFields(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
 		apitest.MustSchedule(t, s, "a", scheduler.Cron("@daily"))
@@ -224,19 +213,18 @@ func TestDefineSchedule_refuses(t *testing.T) {
 				t.Errorf("%s: %v; want %q in it", x.fields, err, x.text)
 			}
 			if x.text == "none" || strings.Contains(x.text, "trial") {
-				continue // only the state knows
+				continue // detected only when applied
 			}
 			_, _, err = s.PreviewSchedule(t.Context(), x.id, x.version, json.RawMessage(x.fields))
 			apitest.WantErr(t, "preview "+x.fields, err, x.err)
 		}
-		if sc := find(t, s, "a"); sc.Version != 1 {
+		if sc := getSchedule(t, s, "a"); sc.Version != 1 {
 			t.Errorf("version %d, want 1: nothing was changed", sc.Version)
 		}
 	})
 }
 
-// Each of many callers changes a field of its own. No change is lost, though each is written with all that the caller has read.
-func TestDefineSchedule_keeps_what_others_change_meanwhile(t *testing.T) {
+func TestDefineSchedule_MergesConcurrentEdits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
 		apitest.MustSchedule(t, s, "a", scheduler.Cron("@daily"))
@@ -250,7 +238,7 @@ func TestDefineSchedule_keeps_what_others_change_meanwhile(t *testing.T) {
 			})
 		}
 		all.Wait()
-		got := string(find(t, s, "a").Definition())
+		got := string(getSchedule(t, s, "a").Definition())
 		for _, field := range fields {
 			if !strings.Contains(got, field) {
 				t.Errorf("%s is lost: %s", field, got)
@@ -259,35 +247,35 @@ func TestDefineSchedule_keeps_what_others_change_meanwhile(t *testing.T) {
 	})
 }
 
-func TestPreviewSchedule_shows_what_a_change_would_do(t *testing.T) {
+func TestPreviewSchedule_MatchesAppliedChange(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
 		apitest.MustSchedule(t, s, "a", scheduler.Cron("@daily"))
 		fields := json.RawMessage(`{"cron": "0 25-30/9 * * *"}`)
 		if _, _, err := s.PreviewSchedule(t.Context(), "a", 1, fields); err == nil {
-			t.Error("an expression that cannot be is shown")
+			t.Error("preview accepted an invalid expression")
 		}
 
 		fields = json.RawMessage(`{"cron": "* 6 * * *", "timeout": "1m"}`)
-		meant, found, err := s.PreviewSchedule(t.Context(), "a", 1, fields)
+		preview, found, err := s.PreviewSchedule(t.Context(), "a", 1, fields)
 		if err != nil {
 			t.Fatal(err)
 		}
 		if !slices.ContainsFunc(found, func(f scheduler.Finding) bool { return f.Rule == cron.RuleStarMinute }) {
-			t.Errorf("found %v, want what the expression probably does not mean", found)
+			t.Errorf("findings = %v, want RuleStarMinute", found)
 		}
-		if sc := find(t, s, "a"); sc.Version != 1 || string(sc.Definition()) == string(meant.Definition()) {
+		if sc := getSchedule(t, s, "a"); sc.Version != 1 || string(sc.Definition()) == string(preview.Definition()) {
 			t.Errorf("the preview has changed the schedule: %s", sc.Definition())
 		}
 
 		define(t, s, "a", string(fields))
-		if sc := find(t, s, "a"); string(sc.Definition()) != string(meant.Definition()) {
-			t.Errorf("it was shown as\n%s\nand is\n%s", meant.Definition(), sc.Definition())
+		if sc := getSchedule(t, s, "a"); string(sc.Definition()) != string(preview.Definition()) {
+			t.Errorf("preview:\n%s\napplied:\n%s", preview.Definition(), sc.Definition())
 		}
 
 		_, found, err = s.PreviewSchedule(t.Context(), "new", 0, json.RawMessage(`{"cron": "@daily", "task": "none"}`))
 		if err != nil || len(found) != 1 || found[0].Rule != scheduler.RuleRefused {
-			t.Errorf("a schedule with an unknown task: %v, %v; want that it would be refused", found, err)
+			t.Errorf("unknown task: got %v, %v; want RuleRefused", found, err)
 		}
 	})
 }

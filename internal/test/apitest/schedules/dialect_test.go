@@ -17,12 +17,12 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// The dialect is stored with the trigger: it holds after a restart, and in versions.
+// The dialect is persisted and versioned with the trigger.
 func TestDialect(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var notes apitest.Journal
+		var journal apitest.Journal
 		opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir()), scheduler.WithHandler(apitest.Echo, func(ctx context.Context, id string) (string, error) {
-			notes.Add("%s %s", id, scheduler.Current(ctx).ScheduledAt().Format("01-02 15:04:05"))
+			journal.Add("%s %s", id, scheduler.Current(ctx).ScheduledAt().Format("01-02 15:04:05"))
 			return "", nil
 		})}
 		s := apitest.Start(t, opts...)
@@ -35,9 +35,9 @@ func TestDialect(t *testing.T) {
 		apitest.Shutdown(t, s)
 		s = apitest.Start(t, opts...)
 		time.Sleep(37 * time.Hour)
-		apitest.WantLines(t, "starts", notes.Take(), "either 01-02 05:00:00", "both 01-02 06:00:00", "quartz 01-02 12:00:30")
+		apitest.WantLines(t, "starts", journal.Take(), "either 01-02 05:00:00", "both 01-02 06:00:00", "quartz 01-02 12:00:30")
 		for id, want := range map[string]string{"either": "2000-01-03 05:00:00", "both": "2000-04-02 06:00:00", "own": "2000-01-03 12:00:30", "quartz": "2000-01-09 12:00:30"} {
-			if got := schedule(t, s, id).Next.Format(time.DateTime); got != want {
+			if got := getSchedule(t, s, id).Next.Format(time.DateTime); got != want {
 				t.Errorf("%s: next %s, want %s", id, got, want)
 			}
 		}
@@ -47,29 +47,29 @@ func TestDialect(t *testing.T) {
 			t.Errorf("versions %q, want %q", got, want)
 		}
 		apitest.MustSchedule(t, s, "own", scheduler.Cron(expr, scheduler.Dialect(cron.Quartz.Pinned())))
-		if v := schedule(t, s, "own").Version; v != 2 {
-			t.Errorf("version %d: the same dialect is a change", v)
+		if v := getSchedule(t, s, "own").Version; v != 2 {
+			t.Errorf("version after reapplying the dialect = %d, want 2", v)
 		}
 	})
 }
 
-func TestDialect_Faults(t *testing.T) {
+func TestDialect_Errors(t *testing.T) {
 	syntax := func(err error) bool { _, ok := errors.AsType[*cron.SyntaxError](err); return ok }
 	option := func(err error) bool { _, ok := errors.AsType[*cron.OptionError](err); return ok }
 	for what, c := range map[string]struct {
 		trigger scheduler.Trigger
 		typed   func(error) bool
 	}{
-		"five fields in Quartz":    {scheduler.Cron("0 9 * * *", scheduler.Dialect(cron.Quartz)), syntax},
-		"six fields in Plain":      {scheduler.Cron("0 0 9 * * *", scheduler.Dialect(cron.Plain)), syntax},
-		"a year by default":        {scheduler.Cron("0 0 9 * * * 2026"), syntax},
-		"H in Plain":               {scheduler.Cron("H 9 * * *", scheduler.Dialect(cron.Plain)), syntax},
-		"no duration":              {scheduler.Cron("@every 5"), syntax},
-		"a flag that is not known": {scheduler.Cron("* * * * *", scheduler.Dialect(1<<20)), option},
-		"a version of the future":  {scheduler.Cron("* * * * *", scheduler.Dialect(cron.Standard|99<<24)), option},
-		"@every in Quartz":         {scheduler.Cron("@every 5m", scheduler.Dialect(cron.Quartz)), nil},
-		"times":                    {scheduler.Times(apitest.Epoch).With(scheduler.Dialect(cron.Standard)), nil},
-		"a delay":                  {scheduler.After(time.Minute, scheduler.Dialect(cron.Standard)), nil},
+		"five fields in Quartz": {scheduler.Cron("0 9 * * *", scheduler.Dialect(cron.Quartz)), syntax},
+		"six fields in Plain":   {scheduler.Cron("0 0 9 * * *", scheduler.Dialect(cron.Plain)), syntax},
+		"a year by default":     {scheduler.Cron("0 0 9 * * * 2026"), syntax},
+		"H in Plain":            {scheduler.Cron("H 9 * * *", scheduler.Dialect(cron.Plain)), syntax},
+		"no duration":           {scheduler.Cron("@every 5"), syntax},
+		"unknown flag":          {scheduler.Cron("* * * * *", scheduler.Dialect(1<<20)), option},
+		"future version":        {scheduler.Cron("* * * * *", scheduler.Dialect(cron.Standard|99<<24)), option},
+		"@every in Quartz":      {scheduler.Cron("@every 5m", scheduler.Dialect(cron.Quartz)), nil},
+		"times":                 {scheduler.Times(apitest.Epoch).With(scheduler.Dialect(cron.Standard)), nil},
+		"a delay":               {scheduler.After(time.Minute, scheduler.Dialect(cron.Standard)), nil},
 	} {
 		_, err := c.trigger.Next(apitest.Epoch, 1)
 		apitest.WantErr(t, what, err, scheduler.ErrInvalid)
@@ -82,21 +82,21 @@ func TestDialect_Faults(t *testing.T) {
 	}
 }
 
-func TestDialect_of_a_file(t *testing.T) {
+func TestDialect_InScheduleFile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "schedules.yaml")
-		write(t, path, `schedules:
+		writeFile(t, path, `schedules:
   - {id: a, cron: '30 0 12 ? * 1', dialect: quartz, task: echo}
   - {id: b, cron: '0 6 2 * SUN 2000', dialect: standard|year|and, task: echo}
 `)
 		s := apitest.Start(t, scheduler.WithTasks("echo"), scheduler.WithScheduleFile(path))
-		apitest.WantLines(t, "schedules", listed(t, s), "a v1 at 12:00:30 on Sundays", "b v1 at 06:00 on the 2nd of every month if it is a Sunday in 2000")
+		apitest.WantLines(t, "schedules", scheduleLines(t, s), "a v1 at 12:00:30 on Sundays", "b v1 at 06:00 on the 2nd of every month if it is a Sunday in 2000")
 		for entry, want := range map[string]string{
 			"cron: '0 9 * * *', dialect: quarz":  `schedules.yaml:2:53: invalid: cron: option dialect: unknown name "quarz"`,
 			"cron: '0 9 * * *', dialect: quartz": "schedules.yaml:2:32: invalid: cron: parse",
 			"every: 1m, dialect: quartz":         "only cron expressions have one",
 		} {
-			write(t, path, "schedules:\n  - {id: a, task: echo, "+entry+"}\n")
+			writeFile(t, path, "schedules:\n  - {id: a, task: echo, "+entry+"}\n")
 			if _, err := s.Lint(t.Context(), scheduler.WithScheduleFile(path)); err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("%s: %v, want %s", entry, err, want)
 			}
@@ -104,8 +104,7 @@ func TestDialect_of_a_file(t *testing.T) {
 	})
 }
 
-// The published form of files accepts the names that are read.
-func TestDialect_of_the_schema(t *testing.T) {
+func TestDialect_SchemaMatchesParser(t *testing.T) {
 	data, err := os.ReadFile("../../../schedule/schedfile/schedules.schema.json")
 	if err != nil {
 		t.Fatal(err)
@@ -124,7 +123,7 @@ func TestDialect_of_the_schema(t *testing.T) {
 	_, all, _ := strings.Cut((cron.Quartz | 1<<11 - 1).String(), " ") // every flag
 	for _, text := range []string{all, "plain", "standard | year?", "quartz|and", "", "Quartz", "standard|", "v1 plain", "quartz,and"} {
 		if _, err := cron.ParseDialect(text); (err == nil) != pattern.MatchString(text) {
-			t.Errorf("%q: read with %v, the form says %v", text, err, pattern.MatchString(text))
+			t.Errorf("%q: parse error = %v, schema match = %v", text, err, pattern.MatchString(text))
 		}
 	}
 }

@@ -25,8 +25,8 @@ func TestExpireAfter_MeasuredFromNominalTime(t *testing.T) {
 			{scheduler.CatchUpAll, 5 * time.Minute, []string{"1h0m0s" + missed, "2h0m0s" + missed, "3h0m0s ran late 5m0s: the scheduler was not running"}},
 		} {
 			synctest.Test(t, func(t *testing.T) {
-				var notes apitest.Journal
-				opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir()), beat(&notes)}
+				var journal apitest.Journal
+				opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir()), recordStarts(&journal)}
 				s := apitest.Start(t, opts...)
 				if err := s.Schedule(t.Context(), "s", scheduler.Cron("@hourly"), inTime, scheduler.CatchUp{Policy: c.policy}); err != nil {
 					t.Fatal(err)
@@ -38,12 +38,12 @@ func TestExpireAfter_MeasuredFromNominalTime(t *testing.T) {
 				apitest.WantLines(t, "ledger", apitest.Ledger(t, s, "s", 0, 4*time.Hour), c.want...)
 
 				// A backfilled tick's expiry starts when it is dequeued.
-				notes.Take()
+				journal.Take()
 				if n, err := s.Backfill(t.Context(), "s", apitest.Epoch.Add(time.Hour), apitest.Epoch.Add(2*time.Hour), 0); n != 1 || err != nil {
 					t.Fatalf("Backfill: %d, %v", n, err)
 				}
 				time.Sleep(time.Second)
-				wantStarts(t, notes.Take(), (3*time.Hour+c.back+time.Second).String()+" for 1h0m0s")
+				wantStarts(t, journal.Take(), (3*time.Hour+c.back+time.Second).String()+" for 1h0m0s")
 			})
 		}
 	})

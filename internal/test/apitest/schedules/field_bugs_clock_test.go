@@ -21,19 +21,19 @@ import (
 // comments describe the correct behavior.
 
 // recordTicks registers an Echo handler that records each run's nominal time.
-func ticker(notes *apitest.Journal, c *clock.Skewed) scheduler.Option {
+func recordTicks(journal *apitest.Journal, c *clock.Skewed) scheduler.Option {
 	return scheduler.WithHandler(apitest.Echo, func(ctx context.Context, in string) (string, error) {
 		tick := scheduler.Current(ctx).ScheduledAt().UTC()
 		if c.Now().Before(tick) {
-			notes.Add("%s early: %s", in, tick.Format(time.RFC3339))
+			journal.Add("%s early: %s", in, tick.Format(time.RFC3339))
 		}
-		notes.Add("%s %s", in, tick.Format(time.RFC3339))
+		journal.Add("%s %s", in, tick.Format(time.RFC3339))
 		return "", nil
 	})
 }
 
 // advanceClock steps c forward to the given time, a few seconds apart.
-func jump(c *clock.Skewed, to time.Time, step time.Duration) {
+func advanceClock(c *clock.Skewed, to time.Time, step time.Duration) {
 	for c.Now().Before(to) {
 		const between = 3 * time.Second
 		time.Sleep(between)
@@ -52,17 +52,17 @@ func TestFieldBug01_SpringForward(t *testing.T) {
 	to := from.Add(47 * time.Hour) // noon of the 11th, after a day of 23 hours
 	for name, pass := range map[string]func(c *clock.Skewed){
 		"second by second": func(c *clock.Skewed) { time.Sleep(to.Sub(c.Now())) },
-		"in jumps":         func(c *clock.Skewed) { jump(c, to, 10*time.Minute) },
+		"in jumps":         func(c *clock.Skewed) { advanceClock(c, to, 10*time.Minute) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c := apitest.ClockAt(from)
-				var notes apitest.Journal
-				s := apitest.Start(t, apitest.WithClock(c), ticker(&notes, c))
+				var journal apitest.Journal
+				s := apitest.Start(t, apitest.WithClock(c), recordTicks(&journal, c))
 				apitest.MustSchedule(t, s, "nightly", scheduler.Cron("0 2 * * *", scheduler.Zone("America/New_York")))
 				before := s.Health(t.Context()).Applied
 				pass(c)
-				apitest.WantLines(t, "firings", notes.Take(), "nightly 2024-03-10T07:00:00Z", "nightly 2024-03-11T06:00:00Z")
+				apitest.WantLines(t, "firings", journal.Take(), "nightly 2024-03-10T07:00:00Z", "nightly 2024-03-11T06:00:00Z")
 				if n := s.Health(t.Context()).Applied - before; n > 20 {
 					t.Errorf("%d log entries for two firings", n)
 				}
@@ -91,11 +91,11 @@ func TestFieldBug02_LastDayOfTheMonth(t *testing.T) {
 	}
 	synctest.Test(t, func(t *testing.T) {
 		c := apitest.ClockAt(from)
-		var notes apitest.Journal
-		s := apitest.Start(t, apitest.WithClock(c), ticker(&notes, c))
+		var journal apitest.Journal
+		s := apitest.Start(t, apitest.WithClock(c), recordTicks(&journal, c))
 		apitest.MustSchedule(t, s, "last", scheduler.Cron("0 0 L * *"))
-		jump(c, time.Date(2024, 7, 1, 0, 0, 0, 0, time.UTC), 6*time.Hour)
-		apitest.WantLines(t, "firings", notes.Take(), "last 2024-01-31T00:00:00Z", "last 2024-02-29T00:00:00Z", "last 2024-03-31T00:00:00Z",
+		advanceClock(c, time.Date(2024, 7, 1, 0, 0, 0, 0, time.UTC), 6*time.Hour)
+		apitest.WantLines(t, "firings", journal.Take(), "last 2024-01-31T00:00:00Z", "last 2024-02-29T00:00:00Z", "last 2024-03-31T00:00:00Z",
 			"last 2024-04-30T00:00:00Z", "last 2024-05-31T00:00:00Z", "last 2024-06-30T00:00:00Z")
 	})
 }
@@ -165,7 +165,7 @@ func TestFieldBug04_ClockJumpsForward(t *testing.T) {
 		}{
 			"latest": {scheduler.CatchUp{}, []time.Duration{-500 * time.Millisecond, 500 * time.Millisecond, 1500 * time.Millisecond}},
 			"all, at most 100": {
-				scheduler.CatchUp{Policy: scheduler.CatchUpAll, MaxCount: 100}, allOf(100),
+				scheduler.CatchUp{Policy: scheduler.CatchUpAll, MaxCount: 100}, catchUpOffsets(100),
 			},
 			"none, the last instant is not missed": {
 				scheduler.CatchUp{Policy: scheduler.CatchUpNone},
@@ -219,7 +219,7 @@ func TestFieldBug04_ClockJumpsForward(t *testing.T) {
 }
 
 // catchUpOffsets returns the last n ticks before the jump and the two after it.
-func allOf(n int) (made []time.Duration) {
+func catchUpOffsets(n int) (made []time.Duration) {
 	for i := range n + 2 {
 		made = append(made, time.Duration(i-n+1)*time.Second-500*time.Millisecond)
 	}
@@ -230,16 +230,16 @@ func allOf(n int) (made []time.Duration) {
 func TestFieldBug03_ClockSetBackAndForward(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := apitest.ClockAt(apitest.Epoch.Add(12 * time.Hour))
-		var notes apitest.Journal
-		s := apitest.Start(t, apitest.WithClock(c), ticker(&notes, c))
+		var journal apitest.Journal
+		s := apitest.Start(t, apitest.WithClock(c), recordTicks(&journal, c))
 		apitest.MustSchedule(t, s, "s", scheduler.Cron("* * * * *"))
 		time.Sleep(150 * time.Second) // 12:02:30
 		c.Step(-2 * time.Hour)
 		time.Sleep(2 * time.Minute) // 10:04:30
-		notes.Take()
+		journal.Take()
 		c.Step(2 * time.Hour)
 		time.Sleep(2 * time.Minute) // 12:06:30
-		apitest.WantLines(t, "firings", notes.Take(), "s 2000-01-01T12:04:00Z", "s 2000-01-01T12:05:00Z", "s 2000-01-01T12:06:00Z")
+		apitest.WantLines(t, "firings", journal.Take(), "s 2000-01-01T12:04:00Z", "s 2000-01-01T12:05:00Z", "s 2000-01-01T12:06:00Z")
 		seen := make(map[time.Time]bool)
 		for _, tick := range apitest.Collect(t, s.Ticks(t.Context(), "s", apitest.Epoch, apitest.Epoch.Add(24*time.Hour))) {
 			if seen[tick.Nominal] {
@@ -296,7 +296,7 @@ func TestFieldBug03_ClockSetBackAndPaused(t *testing.T) {
 		for i, tick := range apitest.Collect(t, s.Ticks(t.Context(), "s", apitest.Epoch, apitest.Epoch.Add(24*time.Hour))) {
 			counts[tick.Outcome]++
 			if want := apitest.Epoch.Add(11*time.Hour + time.Duration(i+3)*time.Minute); !tick.Nominal.Equal(want) || !tick.Until.IsZero() {
-				t.Fatalf("tick %d: got %+v, want that of %v", i, tick, want)
+				t.Fatalf("tick %d: got %+v, want %v", i, tick, want)
 			}
 		}
 		if diff := cmp.Diff(map[scheduler.TickOutcome]int{scheduler.TickRan: 4, scheduler.TickPaused: 119}, counts); diff != "" {
@@ -316,14 +316,14 @@ func TestFieldBug07_RestartAfterTheRun(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				dir := t.TempDir()
 				c := apitest.ClockAt(time.Date(2024, 6, 3, 7, 59, 0, 0, loc))
-				var notes apitest.Journal
-				opts := []scheduler.Option{scheduler.WithDataDir(dir), apitest.WithClock(c), ticker(&notes, c)}
+				var journal apitest.Journal
+				opts := []scheduler.Option{scheduler.WithDataDir(dir), apitest.WithClock(c), recordTicks(&journal, c)}
 				s := apitest.Start(t, opts...)
 				trigger := scheduler.Cron("0 8 * * *", scheduler.Zone(zone))
 				apitest.MustSchedule(t, s, "s", trigger)
 				time.Sleep(2 * time.Minute)
 				eight := time.Date(2024, 6, 3, 8, 0, 0, 0, loc)
-				apitest.WantLines(t, "firings", notes.Take(), "s "+eight.UTC().Format(time.RFC3339))
+				apitest.WantLines(t, "firings", journal.Take(), "s "+eight.UTC().Format(time.RFC3339))
 				for restart := range 3 {
 					apitest.Shutdown(t, s)
 					c.Step(20 * time.Minute)
@@ -333,10 +333,10 @@ func TestFieldBug07_RestartAfterTheRun(t *testing.T) {
 					}
 					time.Sleep(time.Minute)
 				}
-				jump(c, eight.Add(23*time.Hour), time.Hour)
-				apitest.WantLines(t, "firings before the next day", notes.Take())
-				jump(c, eight.Add(24*time.Hour), time.Hour)
-				apitest.WantLines(t, "firings", notes.Take(), "s "+eight.Add(24*time.Hour).UTC().Format(time.RFC3339))
+				advanceClock(c, eight.Add(23*time.Hour), time.Hour)
+				apitest.WantLines(t, "firings before the next day", journal.Take())
+				advanceClock(c, eight.Add(24*time.Hour), time.Hour)
+				apitest.WantLines(t, "firings", journal.Take(), "s "+eight.Add(24*time.Hour).UTC().Format(time.RFC3339))
 			})
 		})
 	}
@@ -346,8 +346,8 @@ func TestFieldBug07_RestartAfterTheRun(t *testing.T) {
 func TestFieldBug09_RestartsMoreOftenThanRuns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
-		var notes apitest.Journal
-		opts := []scheduler.Option{scheduler.WithDataDir(dir), beat(&notes)}
+		var journal apitest.Journal
+		opts := []scheduler.Option{scheduler.WithDataDir(dir), recordStarts(&journal)}
 		s := apitest.Start(t, opts...)
 		apitest.MustSchedule(t, s, "weekly", scheduler.Cron("@every 168h"))
 		for range 22 {
@@ -357,19 +357,19 @@ func TestFieldBug09_RestartsMoreOftenThanRuns(t *testing.T) {
 			s = apitest.Start(t, opts...)
 		}
 		synctest.Wait()
-		apitest.WantLines(t, "starts", notes.Take(), "168h0m0s", "336h0m0s", "504h0m0s")
+		apitest.WantLines(t, "starts", journal.Take(), "168h0m0s", "336h0m0s", "504h0m0s")
 	})
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
-		var notes apitest.Journal
-		opts := []scheduler.Option{scheduler.WithDataDir(dir), beat(&notes)}
+		var journal apitest.Journal
+		opts := []scheduler.Option{scheduler.WithDataDir(dir), recordStarts(&journal)}
 		s := apitest.Start(t, opts...)
 		apitest.MustSchedule(t, s, "noon", scheduler.Cron("0 12 * * *"))
 		apitest.Shutdown(t, s)
 		time.Sleep(12*time.Hour + 40*time.Second)
 		s = apitest.Start(t, opts...)
 		synctest.Wait()
-		apitest.WantLines(t, "starts", notes.Take(), "12h0m40s for 12h0m0s")
+		apitest.WantLines(t, "starts", journal.Take(), "12h0m40s for 12h0m0s")
 		apitest.WantLines(t, "ledger", apitest.Ledger(t, s, "noon", 0, 24*time.Hour), "12h0m0s ran late 40s: the scheduler was not running")
 	})
 }
@@ -390,19 +390,19 @@ func TestFieldBug22_PauseAndResume(t *testing.T) {
 		t.Run(fmt.Sprint(c.policy), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				clk := apitest.ClockAt(apitest.Epoch)
-				var notes apitest.Journal
-				s := apitest.Start(t, apitest.WithClock(clk), ticker(&notes, clk))
+				var journal apitest.Journal
+				s := apitest.Start(t, apitest.WithClock(clk), recordTicks(&journal, clk))
 				apitest.MustSchedule(t, s, "s", scheduler.Cron("* * * * *"), c.policy)
 				time.Sleep(30 * time.Second)
 				if err := s.PauseSchedule(t.Context(), "s"); err != nil {
 					t.Fatal(err)
 				}
-				jump(clk, apitest.Epoch.Add(36*time.Hour), 10*time.Minute)
+				advanceClock(clk, apitest.Epoch.Add(36*time.Hour), 10*time.Minute)
 				if err := s.ResumeSchedule(t.Context(), "s"); err != nil {
 					t.Fatal(err)
 				}
 				time.Sleep(2*time.Minute + time.Second)
-				apitest.WantLines(t, "firings", notes.Take(), append(c.madeUp, "s 2000-01-02T12:01:00Z", "s 2000-01-02T12:02:00Z")...)
+				apitest.WantLines(t, "firings", journal.Take(), append(c.madeUp, "s 2000-01-02T12:01:00Z", "s 2000-01-02T12:02:00Z")...)
 				outcomes := make(map[scheduler.TickOutcome]int)
 				for _, tick := range apitest.Collect(t, s.Ticks(t.Context(), "s", apitest.Epoch, clk.Now())) {
 					outcomes[tick.Outcome]++
@@ -426,8 +426,8 @@ func TestFieldBug22_DownFor36Hours(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					dir := t.TempDir()
 					c := apitest.ClockAt(apitest.Epoch)
-					var notes apitest.Journal
-					opts := []scheduler.Option{scheduler.WithDataDir(dir), apitest.WithClock(c), ticker(&notes, c)}
+					var journal apitest.Journal
+					opts := []scheduler.Option{scheduler.WithDataDir(dir), apitest.WithClock(c), recordTicks(&journal, c)}
 					s := apitest.Start(t, opts...)
 					apitest.MustSchedule(t, s, "s", scheduler.Cron("* * * * *"), scheduler.CatchUp{Policy: policy})
 					apitest.Shutdown(t, s)
@@ -438,7 +438,7 @@ func TestFieldBug22_DownFor36Hours(t *testing.T) {
 					}
 					apitest.Start(t, opts...)
 					time.Sleep(2 * time.Minute)
-					apitest.WantLines(t, "firings", notes.Take(), made...)
+					apitest.WantLines(t, "firings", journal.Take(), made...)
 				})
 			})
 		}
@@ -449,21 +449,21 @@ func TestFieldBug22_DownFor36Hours(t *testing.T) {
 func TestFieldBug23_ScheduleEdited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := apitest.ClockAt(time.Date(2024, 5, 9, 0, 0, 0, 0, time.UTC)) // a Thursday
-		var notes apitest.Journal
-		s := apitest.Start(t, apitest.WithClock(c), ticker(&notes, c))
+		var journal apitest.Journal
+		s := apitest.Start(t, apitest.WithClock(c), recordTicks(&journal, c))
 		friday := time.Date(2024, 5, 10, 0, 0, 0, 0, time.UTC)
 		apitest.MustSchedule(t, s, "s", scheduler.Cron("30 11 * * 5"))
-		jump(c, friday.Add(12*time.Hour), time.Hour)
-		apitest.WantLines(t, "firings", notes.Take(), "s 2024-05-10T11:30:00Z")
-		jump(c, friday.Add(7*24*time.Hour-11*time.Minute), 12*time.Hour) // Thursday, 23:49
+		advanceClock(c, friday.Add(12*time.Hour), time.Hour)
+		apitest.WantLines(t, "firings", journal.Take(), "s 2024-05-10T11:30:00Z")
+		advanceClock(c, friday.Add(7*24*time.Hour-11*time.Minute), 12*time.Hour) // Thursday, 23:49
 
 		expect := func(what string, next time.Time) {
 			t.Helper()
 			time.Sleep(5 * time.Second)
-			if sc := schedule(t, s, "s"); !sc.Next.Equal(next) {
+			if sc := getSchedule(t, s, "s"); !sc.Next.Equal(next) {
 				t.Errorf("%s: next %v, want %v", what, sc.Next, next)
 			}
-			apitest.WantLines(t, "firings after: "+what, notes.Take())
+			apitest.WantLines(t, "firings after: "+what, journal.Take())
 		}
 		next := friday.Add(7 * 24 * time.Hour)
 		apitest.MustSchedule(t, s, "s", scheduler.Cron("0 11 * * 5"))
@@ -478,17 +478,17 @@ func TestFieldBug23_ScheduleEdited(t *testing.T) {
 			t.Fatal(err)
 		}
 		expect("another input", next.Add(11*time.Hour+30*time.Minute))
-		jump(c, next.Add(12*time.Hour), time.Hour)
-		apitest.WantLines(t, "firings", notes.Take(), "other 2024-05-17T11:30:00Z")
+		advanceClock(c, next.Add(12*time.Hour), time.Hour)
+		apitest.WantLines(t, "firings", journal.Take(), "other 2024-05-17T11:30:00Z")
 	})
 }
 
 // An edit does not affect retries of existing runs.
 func TestFieldBug23_RetryOfAnOldRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var notes apitest.Journal
+		var journal apitest.Journal
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, func(ctx context.Context, in string) (string, error) {
-			notes.Add("%v %s", time.Since(apitest.Epoch), in)
+			journal.Add("%v %s", time.Since(apitest.Epoch), in)
 			return "", fmt.Errorf("no")
 		}))
 		hourly := scheduler.Cron("@hourly")
@@ -500,15 +500,15 @@ func TestFieldBug23_RetryOfAnOldRun(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(60 * time.Minute)
-		apitest.WantLines(t, "attempts", notes.Take(), "1h0m0s old", "1h20m0s old", "2h0m0s new")
+		apitest.WantLines(t, "attempts", journal.Take(), "1h0m0s old", "1h20m0s old", "2h0m0s new")
 	})
 }
 
 // Saving a schedule neither loses nor duplicates an in-flight tick.
 func TestFieldBug23_SavedWhileTheTickIsReleased(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var notes apitest.Journal
-		s := apitest.Start(t, beat(&notes))
+		var journal apitest.Journal
+		s := apitest.Start(t, recordStarts(&journal))
 		for i := range 60 {
 			trigger := scheduler.Cron("*/10 * * * * *")
 			apitest.MustSchedule(t, s, "s", trigger)
@@ -518,7 +518,7 @@ func TestFieldBug23_SavedWhileTheTickIsReleased(t *testing.T) {
 			time.Sleep(time.Second - time.Duration(i)*time.Millisecond)
 		}
 		synctest.Wait()
-		apitest.WantLines(t, "starts", notes.Take(), "10s", "20s", "30s", "40s", "50s")
+		apitest.WantLines(t, "starts", journal.Take(), "10s", "20s", "30s", "40s", "50s")
 	})
 }
 
@@ -527,16 +527,16 @@ func TestFieldBug04_ClockJumpsForwardAndBack(t *testing.T) {
 	for _, by := range []time.Duration{time.Hour, 50 * 365 * 24 * time.Hour} {
 		synctest.Test(t, func(t *testing.T) {
 			c := apitest.ClockAt(apitest.Epoch)
-			var notes apitest.Journal
-			s := apitest.Start(t, apitest.WithClock(c), ticker(&notes, c))
+			var journal apitest.Journal
+			s := apitest.Start(t, apitest.WithClock(c), recordTicks(&journal, c))
 			apitest.MustSchedule(t, s, "s", scheduler.Cron("* * * * *"))
 			time.Sleep(90 * time.Second)
 			c.Step(by)
 			time.Sleep(80 * time.Second)
 			c.Step(-by)
-			notes.Take()
+			journal.Take()
 			time.Sleep(3 * time.Minute)
-			apitest.WantLines(t, "firings", notes.Take(), "s 2000-01-01T00:03:00Z", "s 2000-01-01T00:04:00Z", "s 2000-01-01T00:05:00Z")
+			apitest.WantLines(t, "firings", journal.Take(), "s 2000-01-01T00:03:00Z", "s 2000-01-01T00:04:00Z", "s 2000-01-01T00:05:00Z")
 			var got []string
 			for tick, err := range s.Ticks(t.Context(), "s", apitest.Epoch, apitest.Epoch.Add(8*time.Minute)) {
 				if err != nil {

@@ -13,7 +13,7 @@ import (
 )
 
 // idHashingTo returns a schedule ID for which expr first fires at want.
-func idOf(t *testing.T, expr, want string) (id string) {
+func idHashingTo(t *testing.T, expr, want string) (id string) {
 	t.Helper()
 	for i := range 10_000 {
 		id = fmt.Sprint("report/", i)
@@ -30,7 +30,7 @@ func TestSchedule_HashesConsistently(t *testing.T) {
 	const expr = "30 H * * *"
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithTasks("echo"))
-		own, keyed := idOf(t, expr, "02:30"), idOf(t, expr, "05:30")
+		own, keyed := idHashingTo(t, expr, "02:30"), idHashingTo(t, expr, "05:30")
 		zone := scheduler.Zone("America/New_York")
 		apitest.MustSchedule(t, s, own, scheduler.Cron(expr, zone))
 		apitest.MustSchedule(t, s, keyed, scheduler.Cron(expr, zone, scheduler.HashKey(own)))
@@ -44,7 +44,7 @@ func TestSchedule_HashesConsistently(t *testing.T) {
 			gaps[f.Schedule] = gaps[f.Schedule] || f.Rule == cron.RuleGap
 		}
 		for _, id := range []string{own, keyed, "plain"} {
-			sc := schedule(t, s, id)
+			sc := getSchedule(t, s, id)
 			versions := apitest.Collect(t, s.ScheduleVersions(t.Context(), id))
 			if got := sc.Next.Format("15:04 MST"); got != "02:30 EST" {
 				t.Errorf("%s: the next tick is at %s", id, got)
@@ -65,7 +65,7 @@ func TestSchedule_HashesConsistently(t *testing.T) {
 			}
 		}
 		loads, err := s.Forecast(t.Context(), apitest.Epoch, apitest.Epoch.Add(24*time.Hour))
-		if err != nil || len(loads) != 1 || loads[0].Schedules != 3 || !loads[0].Time.Equal(schedule(t, s, "plain").Next) {
+		if err != nil || len(loads) != 1 || loads[0].Schedules != 3 || !loads[0].Time.Equal(getSchedule(t, s, "plain").Next) {
 			t.Errorf("forecast %+v, %v, want three in one minute", loads, err)
 		}
 		apitest.MustSchedule(t, s, own, scheduler.Cron("45 H * * *", zone))
@@ -75,7 +75,7 @@ func TestSchedule_HashesConsistently(t *testing.T) {
 		if err := s.RollbackSchedule(t.Context(), own, 1); err != nil {
 			t.Fatal(err)
 		}
-		if got := schedule(t, s, own).Next.Format("15:04"); got != "02:30" {
+		if got := getSchedule(t, s, own).Next.Format("15:04"); got != "02:30" {
 			t.Errorf("rolled back, the next tick is at %s", got)
 		}
 	})

@@ -31,7 +31,7 @@ func findings(t *testing.T, s *scheduler.Scheduler, dir string, declared ...sche
 }
 
 // sameMinuteEntries returns YAML for n schedules that fire in the same minute.
-func atFour(prefix string, n int) string {
+func sameMinuteEntries(prefix string, n int) string {
 	var b strings.Builder
 	for i := range n {
 		fmt.Fprintf(&b, "  - {id: %s%d, cron: '7 4 * * *', task: echo}\n", prefix, i)
@@ -44,14 +44,14 @@ func TestLint_BeforeStart(t *testing.T) {
 		dir := t.TempDir()
 		path := filepath.Join(dir, "schedules.yaml")
 		file := scheduler.WithScheduleFile(path)
-		write(t, path, `schedules:
+		writeFile(t, path, `schedules:
   - {id: never, cron: '0 0 31 2 *', task: echo}
   - {id: over, cron: '@daily', end: 1999-01-01T00:00:00Z, task: echo}
   - {id: trap, cron: '0 0 13 * FRI', end: 1999-01-01T00:00:00Z, task: echo}
   - {id: night, cron: '30 2 * * *', zone: America/New_York, task: echo}
   - {id: holidays, cron: '@daily', except: [{calendar: holidays}], task: echo}
   - {id: task, cron: '@daily', task: other}
-`+atFour("hot", 20))
+`+sameMinuteEntries("hot", 20))
 		want := []string{
 			"schedules.yaml:7:10: task: fault: refused: declaration would be rejected",
 			"schedules.yaml:2:10: never: fault: never: never fires",
@@ -86,8 +86,8 @@ func TestLint_BeforeStart(t *testing.T) {
 func TestLint_ChecksConstructorOptions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
-		write(t, filepath.Join(dir, "a.yaml"), "schedules:\n  - {id: file, cron: '0 0 31 2 *', task: echo}\n")
-		s, err := scheduler.New(scheduler.WithTasks("echo"), scheduler.WithScheduleFile(dir), scheduler.WithTrigger("each", each),
+		writeFile(t, filepath.Join(dir, "a.yaml"), "schedules:\n  - {id: file, cron: '0 0 31 2 *', task: echo}\n")
+		s, err := scheduler.New(scheduler.WithTasks("echo"), scheduler.WithScheduleFile(dir), scheduler.WithTrigger("each", newPeriodicTrigger),
 			scheduler.WithTrigger("nil", func(json.RawMessage) (cron.Schedule, error) { return nil, nil }),
 			scheduler.WithSchedule("code", scheduler.Cron("0 0 13 * FRI"), apitest.Echo.With("")),
 			scheduler.WithSchedule("go", scheduler.Custom("each", map[string]any{"Every": time.Hour}), apitest.Echo.With("")),
@@ -102,7 +102,7 @@ func TestLint_ChecksConstructorOptions(t *testing.T) {
 		}
 		apitest.WantLines(t, "the options", findings(t, s, dir), append([]string{"a.yaml:2:10: file: fault: never: never fires"}, code...)...)
 		other := filepath.Join(t.TempDir(), "b.yaml")
-		write(t, other, "schedules: []")
+		writeFile(t, other, "schedules: []")
 		apitest.WantLines(t, "another file", findings(t, s, dir, scheduler.WithScheduleFile(other)), code...)
 		more := scheduler.WithSchedule("more", scheduler.Cron("0 0 30 2 *"), apitest.Echo.With(""))
 		if got := findings(t, s, dir, more); len(got) != 5 {
@@ -134,7 +134,7 @@ func TestLint_WithStoredSchedules(t *testing.T) {
 			want []string
 		}{
 			"edit and additions": {
-				"schedules:\n  - {id: trap, cron: '0 0 13 * +FRI', task: echo}\n" + atFour("more", 10), []string{
+				"schedules:\n  - {id: trap, cron: '0 0 13 * +FRI', task: echo}\n" + sameMinuteEntries("more", 10), []string{
 					"schedules.yaml:2:10: trap: warning: missing-days: skips some months (no matching day)", fmt.Sprintf(hot, 25),
 				},
 			},
@@ -147,7 +147,7 @@ func TestLint_WithStoredSchedules(t *testing.T) {
 			"unknown calendar":                  {"schedules:\n  - {id: x, cron: '0 9 * * *', task: echo, except: [{calendar: x}]}\n", append([]string{"schedules.yaml:2:10: x: fault: blocked: cannot evaluate the trigger"}, exist...)},
 			"a new one that is paused":          {"schedules:\n  - {id: x, cron: '7 4 * * *', task: echo, paused: true}\n", exist},
 		} {
-			write(t, path, c.file)
+			writeFile(t, path, c.file)
 			apitest.WantLines(t, what, findings(t, s, dir, scheduler.WithScheduleFile(path)), c.want...)
 		}
 		apitest.WantLines(t, "stored, unchanged", findings(t, s, dir), exist...)
@@ -161,7 +161,7 @@ func TestForecast_CombinesFileAndSource(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		path := filepath.Join(dir, "schedules.yaml")
-		write(t, path, "schedules: []")
+		writeFile(t, path, "schedules: []")
 		s := apitest.Start(t, scheduler.WithTasks("echo"), scheduler.WithApp("mailer", 1), scheduler.WithScheduleFile(path),
 			scheduler.WithScheduleSource("table", func(context.Context) ([]byte, error) { return []byte("schedules:\n" + hourlyB), nil }))
 		count := func(declared scheduler.Option) (n int) {
@@ -177,7 +177,7 @@ func TestForecast_CombinesFileAndSource(t *testing.T) {
 		}
 
 		next := filepath.Join(dir, "next.yaml")
-		write(t, next, "prune: true\n"+dailyA)
+		writeFile(t, next, "prune: true\n"+dailyA)
 		if n := count(scheduler.WithScheduleFile(next)); n != 23 {
 			t.Errorf("%d ticks until midnight with another file, want one each hour", n)
 		}
@@ -228,9 +228,9 @@ func TestLint_AcrossGenerations(t *testing.T) {
 		s = begin(6)
 		apitest.WantLines(t, "a newer one", findings(t, s, dir, better))
 		path := filepath.Join(dir, "schedules.yaml")
-		write(t, path, "schedules: []")
+		writeFile(t, path, "schedules: []")
 		apitest.WantLines(t, "a file without it", findings(t, s, dir, scheduler.WithScheduleFile(path)), append(exists, "trap: warning: undeclared: schedule is no longer declared")...)
-		write(t, path, "prune: true\nschedules: []")
+		writeFile(t, path, "prune: true\nschedules: []")
 		apitest.WantLines(t, "a file that deletes it", findings(t, s, dir, scheduler.WithScheduleFile(path)))
 	})
 }
@@ -242,7 +242,7 @@ func TestLint_Errors(t *testing.T) {
 			t.Fatal(err)
 		}
 		path := filepath.Join(t.TempDir(), "schedules.yaml")
-		write(t, path, "schedules:\n  - {id: a, cron: '* 25 * * *', task: echo}\n  - {id: b, cron: '0 9 * * *', zone: Mars, task: echo}\n")
+		writeFile(t, path, "schedules:\n  - {id: a, cron: '* 25 * * *', task: echo}\n  - {id: b, cron: '0 9 * * *', zone: Mars, task: echo}\n")
 		_, err = s.Lint(t.Context(), scheduler.WithScheduleFile(path))
 		apitest.WantErr(t, "invalid file", err, scheduler.ErrInvalid)
 		for _, want := range []string{"schedules.yaml:2:22: ", "25 is outside 0-23", "schedules.yaml:3:38: ", `zone "Mars"`} {

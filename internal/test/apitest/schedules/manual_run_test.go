@@ -12,11 +12,11 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-func TestTrigger(t *testing.T) {
+func TestRunNow(t *testing.T) {
 	t.Run("runs while paused without recording a tick", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			var notes apitest.Journal
-			s := apitest.Start(t, beat(&notes))
+			var journal apitest.Journal
+			s := apitest.Start(t, recordStarts(&journal))
 			apitest.MustSchedule(t, s, "s", scheduler.Cron("@hourly"), scheduler.Paused())
 			time.Sleep(90 * time.Second)
 			id, err := s.RunNow(t.Context(), "s")
@@ -28,7 +28,7 @@ func TestTrigger(t *testing.T) {
 			if r.State != scheduler.Succeeded || r.Schedule != "s" || !r.Nominal.IsZero() {
 				t.Errorf("got %+v", r)
 			}
-			apitest.WantLines(t, "starts", notes.Take(), "1m30s")
+			apitest.WantLines(t, "starts", journal.Take(), "1m30s")
 			apitest.WantLines(t, "ledger", apitest.Ledger(t, s, "s", 0, time.Hour))
 			_, err = s.RunNow(t.Context(), "none")
 			apitest.WantErr(t, "unknown schedule", err, scheduler.ErrNotFound)
@@ -63,7 +63,7 @@ func TestTrigger(t *testing.T) {
 					}
 				}
 				time.Sleep(time.Second)
-				if n := len(schedule(t, s, "s").Live); len(ids) != c.runs || n != c.live {
+				if n := len(getSchedule(t, s, "s").Live); len(ids) != c.runs || n != c.live {
 					t.Errorf("%d calls were accepted and %d runs are live, want %d and %d", len(ids), n, c.runs, c.live)
 				}
 				close(release)
@@ -83,14 +83,14 @@ func TestTrigger(t *testing.T) {
 // Deduplication outlives the seven-day history retention.
 func TestBackfill_RunsNoTickTwice(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var notes apitest.Journal
-		s := apitest.Start(t, beat(&notes))
+		var journal apitest.Journal
+		s := apitest.Start(t, recordStarts(&journal))
 		apitest.MustSchedule(t, s, "s", scheduler.Cron("0 6 * * *"))
 		time.Sleep(12 * 24 * time.Hour)
 		if kept := len(apitest.Ledger(t, s, "s", 0, 12*24*time.Hour)); kept == 12 {
 			t.Fatal("ledger was not pruned")
 		}
-		notes.Take()
+		journal.Take()
 		for _, want := range []int{2, 0} { // only the ticks that predate the schedule, once
 			n, err := s.Backfill(t.Context(), "s", apitest.Epoch.Add(-48*time.Hour), time.Now(), 0)
 			if err != nil || n != want {
@@ -98,7 +98,7 @@ func TestBackfill_RunsNoTickTwice(t *testing.T) {
 			}
 			time.Sleep(time.Second)
 		}
-		wantStarts(t, notes.Take(), "288h0m0s for -42h0m0s", "288h0m0s for -18h0m0s")
+		wantStarts(t, journal.Take(), "288h0m0s for -42h0m0s", "288h0m0s for -18h0m0s")
 	})
 }
 
@@ -115,8 +115,8 @@ func TestBackfill(t *testing.T) {
 		for _, restart := range []bool{false, true} {
 			synctest.Test(t, func(t *testing.T) {
 				opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir())}
-				var notes apitest.Journal
-				opts = append(opts, beat(&notes))
+				var journal apitest.Journal
+				opts = append(opts, recordStarts(&journal))
 				s := apitest.Start(t, opts...)
 				apitest.MustSchedule(t, s, "s", scheduler.Cron("* * * * *"))
 				time.Sleep(90 * time.Second)
@@ -124,7 +124,7 @@ func TestBackfill(t *testing.T) {
 				time.Sleep(200 * time.Second) // until 4m50s
 				s = apitest.Start(t, opts...)
 				time.Sleep(20 * time.Second) // 5m10s
-				notes.Take()
+				journal.Take()
 				backfill(t, s, -2*minute, 10*minute, 30*time.Second, 5)
 				backfill(t, s, -2*minute, 10*minute, 0, 0) // already queued
 				time.Sleep(35 * time.Second)               // 5m45s
@@ -133,7 +133,7 @@ func TestBackfill(t *testing.T) {
 					s = apitest.Start(t, opts...)
 				}
 				time.Sleep(2 * minute)
-				wantStarts(t, notes.Take(), "5m10s for -2m0s", "5m40s for -1m0s", "6m0s", "6m10s for 0s", "6m40s for 2m0s", "7m0s", "7m10s for 3m0s")
+				wantStarts(t, journal.Take(), "5m10s for -2m0s", "5m40s for -1m0s", "6m0s", "6m10s for 0s", "6m40s for 2m0s", "7m0s", "7m10s for 3m0s")
 				const was = "it was backfilled; it was merged before: the scheduler was not running"
 				var got []string
 				for _, tick := range apitest.Collect(t, s.Ticks(t.Context(), "s", apitest.Epoch.Add(-time.Hour), apitest.Epoch.Add(7*minute))) {
@@ -148,9 +148,9 @@ func TestBackfill(t *testing.T) {
 	})
 	t.Run("runs serially, behind regular ticks", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			var notes apitest.Journal
+			var journal apitest.Journal
 			s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
-				notes.Add("%v", scheduler.Current(ctx).ScheduledAt().Sub(apitest.Epoch))
+				journal.Add("%v", scheduler.Current(ctx).ScheduledAt().Sub(apitest.Epoch))
 				time.Sleep(24 * time.Second)
 				return "", nil
 			}))
@@ -158,7 +158,7 @@ func TestBackfill(t *testing.T) {
 			time.Sleep(10 * time.Second)
 			backfill(t, s, -5*minute, 0, 0, 5)
 			time.Sleep(125 * time.Second)
-			apitest.WantLines(t, "starts", notes.Take(), "-5m0s", "-4m0s", "-3m0s", "1m0s", "-2m0s", "2m0s")
+			apitest.WantLines(t, "starts", journal.Take(), "-5m0s", "-4m0s", "-3m0s", "1m0s", "-2m0s", "2m0s")
 			ticks := apitest.Collect(t, s.Ticks(t.Context(), "s", apitest.Epoch, apitest.Epoch.Add(2*minute)))
 			if len(ticks) != 1 || ticks[0].Late.Round(time.Second) != 22*time.Second || ticks[0].Reason != "it waited for an earlier run" {
 				t.Errorf("ledger: got %+v", ticks)
@@ -167,8 +167,8 @@ func TestBackfill(t *testing.T) {
 	})
 	t.Run("yields to a simultaneous tick", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			var notes apitest.Journal
-			s := apitest.Start(t, slowly(&notes))
+			var journal apitest.Journal
+			s := apitest.Start(t, recordInputs(&journal))
 			if err := s.Schedule(t.Context(), "s", scheduler.Cron("@hourly"), apitest.Echo.With("slow")); err != nil {
 				t.Fatal(err)
 			}
@@ -183,15 +183,15 @@ func TestBackfill(t *testing.T) {
 				t.Fatal(err)
 			}
 			time.Sleep(30 * minute)
-			apitest.WantLines(t, "starts", notes.Take(), "slow for 1h0m0s", "slow for -3h0m0s", "slow for 2h0m0s", "slow for -2h0m0s",
+			apitest.WantLines(t, "starts", journal.Take(), "slow for 1h0m0s", "slow for -3h0m0s", "slow for 2h0m0s", "slow for -2h0m0s",
 				"slow for 3h0m0s", "slow for -1h0m0s")
 			apitest.WantLines(t, "ledger", apitest.Ledger(t, s, "s", 0, 4*time.Hour), "1h0m0s ran", "2h0m0s ran", "3h0m0s ran late 20m0s: the schedule was paused")
 		})
 	})
 	t.Run("is suspended by pause and canceled by delete", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			var notes apitest.Journal
-			s := apitest.Start(t, beat(&notes))
+			var journal apitest.Journal
+			s := apitest.Start(t, recordStarts(&journal))
 			apitest.MustSchedule(t, s, "s", scheduler.Cron("@hourly"))
 			backfill(t, s, -3*time.Hour, 0, minute, 3)
 			time.Sleep(10 * time.Second)
@@ -199,18 +199,18 @@ func TestBackfill(t *testing.T) {
 				t.Fatal(err)
 			}
 			time.Sleep(10 * minute)
-			wantStarts(t, notes.Take(), "0s for -3h0m0s")
+			wantStarts(t, journal.Take(), "0s for -3h0m0s")
 			if err := s.ResumeSchedule(t.Context(), "s"); err != nil {
 				t.Fatal(err)
 			}
 			time.Sleep(10 * time.Second)
-			wantStarts(t, notes.Take(), "10m10s for -2h0m0s")
+			wantStarts(t, journal.Take(), "10m10s for -2h0m0s")
 			if err := s.DeleteSchedule(t.Context(), "s"); err != nil {
 				t.Fatal(err)
 			}
 			apitest.MustSchedule(t, s, "s", scheduler.Cron("@hourly"))
 			time.Sleep(10 * minute)
-			apitest.WantLines(t, "starts", notes.Take())
+			apitest.WantLines(t, "starts", journal.Take())
 		})
 	})
 	t.Run("rejects invalid arguments", func(t *testing.T) {

@@ -23,9 +23,9 @@ func TestScheduledAt_IsInTheZoneOfTheTrigger(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				var notes apitest.Journal
+				var journal apitest.Journal
 				s := apitest.Start(t, scheduler.WithZone("Europe/Berlin"), scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
-					notes.Add("%s", scheduler.Current(ctx).ScheduledAt().Format(layout))
+					journal.Add("%s", scheduler.Current(ctx).ScheduledAt().Format(layout))
 					return "", nil
 				}))
 				if name == "after a zone change" {
@@ -33,7 +33,7 @@ func TestScheduledAt_IsInTheZoneOfTheTrigger(t *testing.T) {
 				}
 				apitest.MustSchedule(t, s, "s", trigger)
 				time.Sleep(24 * time.Hour)
-				apitest.WantLines(t, "ScheduledAt", notes.Take(), "2000-01-02 00:30 CET")
+				apitest.WantLines(t, "ScheduledAt", journal.Take(), "2000-01-02 00:30 CET")
 				run := apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{Schedule: "s"}))[0]
 				tick := apitest.Collect(t, s.Ticks(t.Context(), "s", time.Time{}, time.Time{}))[0]
 				for what, at := range map[string]time.Time{"Run.Nominal": run.Nominal, "Tick.Nominal": tick.Nominal} {
@@ -49,7 +49,7 @@ func TestScheduledAt_IsInTheZoneOfTheTrigger(t *testing.T) {
 // The periods of successful runs are contiguous across failures and outages.
 func TestSince_LeavesNoGap(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var notes apitest.Journal
+		var journal apitest.Journal
 		var down atomic.Bool
 		opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir()), scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
 			if down.Load() {
@@ -60,35 +60,35 @@ func TestSince_LeavesNoGap(t *testing.T) {
 			if !x.Since().IsZero() {
 				since = x.Since().Sub(apitest.Epoch).String()
 			}
-			notes.Add("%s to %v", since, x.ScheduledAt().Sub(apitest.Epoch))
+			journal.Add("%s to %v", since, x.ScheduledAt().Sub(apitest.Epoch))
 			return "", nil
 		})}
 		s := apitest.Start(t, opts...)
 		apitest.MustSchedule(t, s, "s", scheduler.Cron("@hourly"), apitest.ExactBackoff(10*time.Hour, 3))
 		time.Sleep(150 * time.Minute)
-		apitest.WantLines(t, "first runs", notes.Take(), "0s to 1h0m0s", "1h0m0s to 2h0m0s")
+		apitest.WantLines(t, "first runs", journal.Take(), "0s to 1h0m0s", "1h0m0s to 2h0m0s")
 
 		down.Store(true)
 		time.Sleep(3 * time.Hour) // the 3h run retries at 4h and 5h, then fails permanently
 		down.Store(false)
 		time.Sleep(time.Hour)
-		apitest.WantLines(t, "after a run that has failed", notes.Take(), "2h0m0s to 6h0m0s")
+		apitest.WantLines(t, "after a run that has failed", journal.Take(), "2h0m0s to 6h0m0s")
 
 		apitest.Shutdown(t, s)
 		time.Sleep(4 * time.Hour)
 		s = apitest.Start(t, opts...)
 		time.Sleep(time.Minute)
-		apitest.WantLines(t, "after an outage", notes.Take(), "6h0m0s to 10h0m0s")
+		apitest.WantLines(t, "after an outage", journal.Take(), "6h0m0s to 10h0m0s")
 
 		if _, err := s.RunNow(t.Context(), "s"); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Hour)
-		apitest.WantLines(t, "manual run and next tick", notes.Take(), "10h0m0s to 10h31m0s", "10h31m0s to 11h0m0s")
+		apitest.WantLines(t, "manual run and next tick", journal.Take(), "10h0m0s to 10h31m0s", "10h31m0s to 11h0m0s")
 
 		apitest.MustSchedule(t, s, "s", scheduler.Every(2*time.Hour))
 		time.Sleep(150 * time.Minute)
-		apitest.WantLines(t, "with another trigger", notes.Take(), "11h0m0s to 13h31m0s")
+		apitest.WantLines(t, "with another trigger", journal.Take(), "11h0m0s to 13h31m0s")
 
 		if n, err := s.Backfill(t.Context(), "s", apitest.Epoch, apitest.Epoch.Add(time.Hour), 0); err == nil {
 			t.Errorf("an interval is backfilled: %d", n)
@@ -98,7 +98,7 @@ func TestSince_LeavesNoGap(t *testing.T) {
 			t.Fatalf("Backfill: %d, %v", n, err)
 		}
 		time.Sleep(time.Second)
-		apitest.WantLines(t, "backfilled", notes.Take(), "-24h0m0s to 0s")
+		apitest.WantLines(t, "backfilled", journal.Take(), "-24h0m0s to 0s")
 	})
 }
 
@@ -119,11 +119,11 @@ func TestSince_BeginsOnePeriodBeforeTheFirstTick(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				var notes apitest.Journal
+				var journal apitest.Journal
 				opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir()), scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
 					const layout = "01-02 15:04"
 					x := scheduler.Current(ctx)
-					notes.Add("%s to %s", x.Since().Format(layout), x.ScheduledAt().Format(layout))
+					journal.Add("%s to %s", x.Since().Format(layout), x.ScheduledAt().Format(layout))
 					return "", nil
 				})}
 				s := apitest.Start(t, opts...)
@@ -133,7 +133,7 @@ func TestSince_BeginsOnePeriodBeforeTheFirstTick(t *testing.T) {
 				time.Sleep(60 * time.Hour)
 				apitest.Start(t, opts...)
 				time.Sleep(30 * 24 * time.Hour)
-				apitest.WantLines(t, "first period", notes.Take()[:1], c.want)
+				apitest.WantLines(t, "first period", journal.Take()[:1], c.want)
 			})
 		})
 	}
@@ -141,10 +141,10 @@ func TestSince_BeginsOnePeriodBeforeTheFirstTick(t *testing.T) {
 
 func TestSince_CatchUpDoesNotRepeatManualRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var notes apitest.Journal
+		var journal apitest.Journal
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
 			x := scheduler.Current(ctx)
-			notes.Add("%v to %v", x.Since().Sub(apitest.Epoch), x.ScheduledAt().Sub(apitest.Epoch))
+			journal.Add("%v to %v", x.Since().Sub(apitest.Epoch), x.ScheduledAt().Sub(apitest.Epoch))
 			return "", nil
 		}))
 		apitest.MustSchedule(t, s, "s", scheduler.Cron("@hourly"))
@@ -161,13 +161,13 @@ func TestSince_CatchUpDoesNotRepeatManualRun(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Hour)
-		apitest.WantLines(t, "periods", notes.Take(), "0s to 1h0m0s", "1h0m0s to 2h30m0s", "2h0m0s to 2h0m0s", "2h30m0s to 3h0m0s")
+		apitest.WantLines(t, "periods", journal.Take(), "0s to 1h0m0s", "1h0m0s to 2h30m0s", "2h0m0s to 2h0m0s", "2h30m0s to 3h0m0s")
 	})
 }
 
 func TestSince_RecoversAfterClockCorrection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var notes apitest.Journal
+		var journal apitest.Journal
 		c := apitest.ClockAt(apitest.Epoch)
 		s := apitest.Start(t, apitest.WithClock(c), scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
 			x := scheduler.Current(ctx)
@@ -175,17 +175,17 @@ func TestSince_RecoversAfterClockCorrection(t *testing.T) {
 			if !x.Since().IsZero() {
 				part = x.ScheduledAt().Sub(x.Since()).String()
 			}
-			notes.Add("%s: %s", x.ScheduledAt().Format("2006 15:04"), part)
+			journal.Add("%s: %s", x.ScheduledAt().Format("2006 15:04"), part)
 			return "", nil
 		}))
 		apitest.MustSchedule(t, s, "s", scheduler.Cron("@hourly"))
 		time.Sleep(90 * time.Minute)
 		c.Step(10 * apitest.Year)
 		time.Sleep(time.Hour)
-		notes.Take()
+		journal.Take()
 
 		c.Step(-10 * apitest.Year)
 		time.Sleep(3 * time.Hour)
-		apitest.WantLines(t, "periods", notes.Take(), "2000 03:00: 1h0m0s", "2000 04:00: 1h0m0s", "2000 05:00: 1h0m0s")
+		apitest.WantLines(t, "periods", journal.Take(), "2000 03:00: 1h0m0s", "2000 04:00: 1h0m0s", "2000 05:00: 1h0m0s")
 	})
 }

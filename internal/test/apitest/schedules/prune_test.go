@@ -40,14 +40,14 @@ func TestWithPrune(t *testing.T) {
 				scheduler.WithLogger(slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelWarn}))))...)
 		}
 		s := release(1, daily("daily-invoices"), daily("paused"))
-		apitest.MustSchedule(t, s, "by hand", scheduler.Cron("@daily"))
+		apitest.MustSchedule(t, s, "custom", scheduler.Cron("@daily"))
 		if err := s.PauseSchedule(t.Context(), "paused"); err != nil {
 			t.Fatal(err)
 		}
 		apitest.Shutdown(t, s)
 
 		s = release(2, daily("invoices-daily"))
-		apitest.WantLines(t, "without WithPrune", scheduleIDs(t, s), "by hand", "daily-invoices", "invoices-daily", "paused")
+		apitest.WantLines(t, "without WithPrune", scheduleIDs(t, s), "custom", "daily-invoices", "invoices-daily", "paused")
 		found, err := s.Lint(t.Context())
 		if err != nil {
 			t.Fatal(err)
@@ -65,11 +65,11 @@ func TestWithPrune(t *testing.T) {
 		}
 
 		s = release(1, daily("daily-invoices"), scheduler.WithPrune()) // cannot prune a newer generation
-		apitest.WantLines(t, "an older generation", scheduleIDs(t, s), "by hand", "daily-invoices", "invoices-daily")
+		apitest.WantLines(t, "an older generation", scheduleIDs(t, s), "custom", "daily-invoices", "invoices-daily")
 		apitest.Shutdown(t, s)
 
 		s = release(2, daily("invoices-daily"), scheduler.WithPrune())
-		apitest.WantLines(t, "a newer generation", scheduleIDs(t, s), "by hand", "invoices-daily")
+		apitest.WantLines(t, "a newer generation", scheduleIDs(t, s), "custom", "invoices-daily")
 	})
 
 	_, err := scheduler.New(scheduler.WithPrune())

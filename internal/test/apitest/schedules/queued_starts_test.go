@@ -16,9 +16,9 @@ import (
 
 // recordInputs registers an Echo handler that records its input and nominal time.
 // The input "slow" takes ten minutes.
-func slowly(notes *apitest.Journal) scheduler.Option {
+func recordInputs(journal *apitest.Journal) scheduler.Option {
 	return scheduler.WithHandler(apitest.Echo, func(ctx context.Context, in string) (string, error) {
-		notes.Add("%s for %v", in, scheduler.Current(ctx).ScheduledAt().Sub(apitest.Epoch))
+		journal.Add("%s for %v", in, scheduler.Current(ctx).ScheduledAt().Sub(apitest.Epoch))
 		if in == "slow" {
 			select {
 			case <-time.After(10 * time.Minute):
@@ -33,7 +33,7 @@ func slowly(notes *apitest.Journal) scheduler.Option {
 // queueStarts queues two manual runs and three backfilled ticks behind a slow run
 // of schedule "s", and returns the manual runs. Version 1 of the schedule has the
 // input "new" and a different trigger.
-func behind(t *testing.T, s *scheduler.Scheduler, hourly scheduler.Trigger) []scheduler.RunID {
+func queueStarts(t *testing.T, s *scheduler.Scheduler, hourly scheduler.Trigger) []scheduler.RunID {
 	t.Helper()
 	overlap := scheduler.Overlap(scheduler.OverlapQueue(5))
 	for _, err := range []error{
@@ -100,16 +100,16 @@ func TestSchedule_EditPreservesQueuedStarts(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				var notes apitest.Journal
-				opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir()), slowly(&notes), scheduler.WithTrigger("each", each)}
+				var journal apitest.Journal
+				opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir()), recordInputs(&journal), scheduler.WithTrigger("each", newPeriodicTrigger)}
 				s := apitest.Start(t, opts...)
-				ids := behind(t, s, c.from)
+				ids := queueStarts(t, s, c.from)
 				s = c.change(t, s, opts...)
-				notes.Take()
+				journal.Take()
 				time.Sleep(45 * time.Minute)
 
 				var got []string
-				for _, line := range notes.Take() {
+				for _, line := range journal.Take() {
 					if !strings.HasPrefix(line, "slow") { // the slow run is retried after a restart
 						got = append(got, line)
 					}
@@ -130,9 +130,9 @@ func TestSchedule_EditPreservesQueuedStarts(t *testing.T) {
 
 func TestDeleteSchedule_CancelsQueuedStarts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var notes apitest.Journal
-		s := apitest.Start(t, slowly(&notes))
-		ids := behind(t, s, scheduler.Cron("@hourly"))
+		var journal apitest.Journal
+		s := apitest.Start(t, recordInputs(&journal))
+		ids := queueStarts(t, s, scheduler.Cron("@hourly"))
 		for _, id := range ids {
 			if r := apitest.Get(t, s, id); r.State != scheduler.Scheduled || !r.Due.IsZero() || r.Created.Sub(apitest.Epoch) < time.Hour {
 				t.Errorf("queued run: %+v", r)
@@ -141,7 +141,7 @@ func TestDeleteSchedule_CancelsQueuedStarts(t *testing.T) {
 		if err := s.Cancel(t.Context(), ids[0]); err != nil {
 			t.Fatal(err)
 		}
-		if n := schedule(t, s, "s").Waiting; n != 2 {
+		if n := getSchedule(t, s, "s").Waiting; n != 2 {
 			t.Errorf("Waiting after Cancel = %d, want 2 (a run and a span)", n)
 		}
 		if err := s.DeleteSchedule(t.Context(), "s"); err != nil {
@@ -150,15 +150,15 @@ func TestDeleteSchedule_CancelsQueuedStarts(t *testing.T) {
 		if r := apitest.Get(t, s, ids[1]); r.State != scheduler.Canceled || r.Error != "canceled: the schedule was deleted before its turn came" {
 			t.Errorf("a run whose schedule was deleted: %v, %q", r.State, r.Error)
 		}
-		var told []string
+		var reported []string
 		for _, e := range apitest.Collect(t, s.Events(t.Context(), scheduler.EventFilter{Schedule: "s"})) {
 			if e.Kind == "tick" && e.Nominal.Before(apitest.Epoch) {
-				told = append(told, e.Outcome)
+				reported = append(reported, e.Outcome)
 			}
 		}
-		apitest.WantLines(t, "events of backfilled ticks", told, "missed")
+		apitest.WantLines(t, "events of backfilled ticks", reported, "missed")
 		time.Sleep(45 * time.Minute)
-		apitest.WantLines(t, "starts", notes.Take(), "slow for 1h0m0s")
+		apitest.WantLines(t, "starts", journal.Take(), "slow for 1h0m0s")
 		if n := apitest.Live(t, s); n != 0 {
 			t.Errorf("%d runs are live", n)
 		}
@@ -167,8 +167,8 @@ func TestDeleteSchedule_CancelsQueuedStarts(t *testing.T) {
 
 func TestDeleteSchedule_ReportsQueuedTickAsMissed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var notes, missed apitest.Journal
-		s := apitest.Start(t, slowly(&notes), scheduler.WithOnMissed(func(_ context.Context, schedule string, tick scheduler.Tick) {
+		var journal, missed apitest.Journal
+		s := apitest.Start(t, recordInputs(&journal), scheduler.WithOnMissed(func(_ context.Context, schedule string, tick scheduler.Tick) {
 			missed.Add("%s of %v: %s", schedule, tick.Nominal.Sub(apitest.Epoch), tick.Reason)
 		}))
 		apitest.MustSchedule(t, s, "slow", scheduler.Cron("*/5 * * * *"), scheduler.Overlap(scheduler.OverlapQueue(5)))
@@ -206,9 +206,9 @@ func TestDeleteSchedule_RecreateDoesNotRepeatPeriod(t *testing.T) {
 // Pauses and signals add workflow state to a run, which must not hide the gate.
 func TestExplain_QueuedRunReportsOverlapGate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var notes apitest.Journal
-		s := apitest.Start(t, slowly(&notes))
-		ids := behind(t, s, scheduler.Cron("@hourly"))
+		var journal apitest.Journal
+		s := apitest.Start(t, recordInputs(&journal))
+		ids := queueStarts(t, s, scheduler.Cron("@hourly"))
 		for _, err := range []error{
 			s.PauseRun(t.Context(), ids[0]), s.ResumeRun(t.Context(), ids[0]),
 			s.Signal(t.Context(), ids[1], "go", nil),
@@ -247,13 +247,13 @@ func TestRetryNow_HonorsOverlapPolicy(t *testing.T) {
 		t.Run(overlap.String(), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var ok atomic.Bool
-				var running, beside atomic.Int32
+				var running, overlapping atomic.Int32
 				s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithHandler(apitest.Echo, func(context.Context, string) (string, error) {
 					if !ok.Load() {
 						return "", scheduler.Permanent(errors.New("no"))
 					}
 					if running.Add(1) > 1 {
-						beside.Add(1)
+						overlapping.Add(1)
 					}
 					time.Sleep(time.Minute)
 					running.Add(-1)
@@ -293,7 +293,7 @@ func TestRetryNow_HonorsOverlapPolicy(t *testing.T) {
 				for _, id := range append(failed, first) {
 					apitest.WantState(t, s, id, scheduler.Succeeded)
 				}
-				if n := beside.Load(); n != 0 {
+				if n := overlapping.Load(); n != 0 {
 					t.Errorf("%d runs overlapped", n)
 				}
 			})
@@ -301,9 +301,9 @@ func TestRetryNow_HonorsOverlapPolicy(t *testing.T) {
 	}
 	t.Run("schedule deleted while queued", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			var notes apitest.Journal
-			s := apitest.Start(t, slowly(&notes))
-			ids := behind(t, s, scheduler.Cron("@hourly"))
+			var journal apitest.Journal
+			s := apitest.Start(t, recordInputs(&journal))
+			ids := queueStarts(t, s, scheduler.Cron("@hourly"))
 			if err := s.Cancel(t.Context(), ids[0]); err != nil {
 				t.Fatal(err)
 			}

@@ -21,7 +21,7 @@ func TestWithSchedule_CatchUpUsesNewDeclaration(t *testing.T) {
 	file := func(text string) func(*testing.T, string) scheduler.Option {
 		return func(t *testing.T, dir string) scheduler.Option {
 			path := filepath.Join(dir, "schedules.yaml")
-			write(t, path, text)
+			writeFile(t, path, text)
 			return scheduler.WithScheduleFile(path)
 		}
 	}
@@ -94,28 +94,28 @@ func TestWithSchedule_CatchUpUsesNewDeclaration(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				var notes apitest.Journal
+				var journal apitest.Journal
 				work := func(ctx context.Context, in string) error {
 					run := scheduler.Current(ctx)
-					notes.Add("%v %s %s for %v", time.Since(apitest.Epoch).Truncate(time.Second), run.Task(), in, run.ScheduledAt().Sub(apitest.Epoch))
+					journal.Add("%v %s %s for %v", time.Since(apitest.Epoch).Truncate(time.Second), run.Task(), in, run.ScheduledAt().Sub(apitest.Epoch))
 					return nil
 				}
 				dir := t.TempDir()
-				life := func(generation uint64, declares func(*testing.T, string) scheduler.Option) *scheduler.Scheduler {
+				boot := func(generation uint64, declares func(*testing.T, string) scheduler.Option) *scheduler.Scheduler {
 					return apitest.Start(t, scheduler.WithDataDir(filepath.Join(dir, "data")), scheduler.WithApp("app", generation),
-						scheduler.WithFunc(pay, work), scheduler.WithFunc(payV2, work), scheduler.WithTrigger("each", each), declares(t, dir))
+						scheduler.WithFunc(pay, work), scheduler.WithFunc(payV2, work), scheduler.WithTrigger("each", newPeriodicTrigger), declares(t, dir))
 				}
 
-				s := life(1, c.was)
+				s := boot(1, c.was)
 				time.Sleep(3 * time.Hour)
 				apitest.Shutdown(t, s)
-				notes.Take()
+				journal.Take()
 				time.Sleep(23*time.Hour + 30*time.Minute)
 
-				life(2, c.is)
+				boot(2, c.is)
 				time.Sleep(24 * time.Hour)
 				synctest.Wait()
-				apitest.WantLines(t, "runs", notes.Take(), c.want...)
+				apitest.WantLines(t, "runs", journal.Take(), c.want...)
 			})
 		})
 	}
@@ -126,14 +126,14 @@ func TestDeleteSchedule_RecordsQueuedCatchUpAsMissed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		block, _ := apitest.Blocker()
 		dir := t.TempDir()
-		life := func(when scheduler.Trigger) *scheduler.Scheduler {
+		boot := func(when scheduler.Trigger) *scheduler.Scheduler {
 			return apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithHandler(apitest.Block, block),
 				scheduler.WithSchedule("payroll", when, apitest.Block.With(0), scheduler.CatchUp{Policy: scheduler.CatchUpAll}))
 		}
 
-		apitest.Shutdown(t, life(scheduler.Cron("@hourly")))
+		apitest.Shutdown(t, boot(scheduler.Cron("@hourly")))
 		time.Sleep(4*time.Hour + time.Minute)
-		s := life(scheduler.Cron("30 12 * * *"))
+		s := boot(scheduler.Cron("30 12 * * *"))
 		time.Sleep(time.Minute)
 		if err := s.DeleteSchedule(t.Context(), "payroll"); err != nil {
 			t.Fatal(err)

@@ -141,13 +141,13 @@ func TestSchedule_OverlapWithPendingRun(t *testing.T) {
 // After has no ticks during a run that could shorten its backoff.
 func TestAfter_CapsBackoffAtInterval(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var notes apitest.Journal
+		var journal apitest.Journal
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, func(context.Context, string) (string, error) {
-			notes.Add("%v", time.Since(apitest.Epoch))
+			journal.Add("%v", time.Since(apitest.Epoch))
 			return "", errDown
 		}))
 		apitest.MustSchedule(t, s, "s", scheduler.After(10*time.Minute), apitest.ExactBackoff(time.Hour, 2))
 		time.Sleep(45 * time.Minute)
-		apitest.WantLines(t, "attempts", notes.Take(), "10m0s", "20m0s", "30m0s", "40m0s")
+		apitest.WantLines(t, "attempts", journal.Take(), "10m0s", "20m0s", "30m0s", "40m0s")
 	})
 }

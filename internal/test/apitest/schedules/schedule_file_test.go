@@ -17,7 +17,7 @@ import (
 )
 
 // writeFile writes a file and sets its modification time to the virtual time.
-func write(t *testing.T, path, text string) {
+func writeFile(t *testing.T, path, text string) {
 	t.Helper()
 	if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
 		t.Fatal(err)
@@ -28,7 +28,7 @@ func write(t *testing.T, path, text string) {
 }
 
 // scheduleLines formats each schedule's ID, version and trigger.
-func listed(t *testing.T, s *scheduler.Scheduler) (lines []string) {
+func scheduleLines(t *testing.T, s *scheduler.Scheduler) (lines []string) {
 	t.Helper()
 	for _, sc := range apitest.Collect(t, s.Schedules(t.Context())) {
 		lines = append(lines, fmt.Sprintf("%s v%d %s", sc.ID, sc.Version, sc.Trigger.Describe()))
@@ -44,12 +44,12 @@ const (
 func TestWithScheduleFile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "schedules.yaml")
-		write(t, path, dailyA+hourlyB)
-		var notes apitest.Journal
-		s := apitest.Start(t, beat(&notes), scheduler.WithApp("mailer", 1), scheduler.WithScheduleFile(path))
+		writeFile(t, path, dailyA+hourlyB)
+		var journal apitest.Journal
+		s := apitest.Start(t, recordStarts(&journal), scheduler.WithApp("mailer", 1), scheduler.WithScheduleFile(path))
 		const a, b = "a v1 at 00:00 every day", "b v1 every hour"
-		apitest.WantLines(t, "at the start", listed(t, s), a, b)
-		fault := func(want string) {
+		apitest.WantLines(t, "at the start", scheduleLines(t, s), a, b)
+		wantHealth := func(want string) {
 			t.Helper()
 			h := s.Health(t.Context())
 			if got := strings.Join(h.Reasons, "; "); !h.OK || !strings.Contains(got, want) || want == "" && got != "" {
@@ -59,12 +59,12 @@ func TestWithScheduleFile(t *testing.T) {
 		change := func(text string) {
 			t.Helper()
 			time.Sleep(time.Second)
-			write(t, path, text)
+			writeFile(t, path, text)
 			time.Sleep(3 * time.Second)
 		}
 		change("schedules:\n  - {id: a, cron: '@daily', task: echo, input: z}\n" + hourlyB)
-		apitest.WantLines(t, "one has changed", listed(t, s), "a v2 at 00:00 every day", b)
-		fault("")
+		apitest.WantLines(t, "one has changed", scheduleLines(t, s), "a v2 at 00:00 every day", b)
+		wantHealth("")
 		for text, want := range map[string]string{
 			"schedules: [": "schedules.yaml:",
 			dailyA + "  - {id: c, cron: '* 25 * * *', task: echo}\n":                                "schedules.yaml:3:22: invalid: ",
@@ -80,23 +80,23 @@ func TestWithScheduleFile(t *testing.T) {
 			dailyA + "  - {id: c, cron: '@daily', task: echo, dst: sometimes}\n":                    `schedules.yaml:3:46: policy "sometimes"`,
 		} {
 			change(text)
-			apitest.WantLines(t, "after an invalid edit", listed(t, s), "a v2 at 00:00 every day", b)
-			fault(want)
+			apitest.WantLines(t, "after an invalid edit", scheduleLines(t, s), "a v2 at 00:00 every day", b)
+			wantHealth(want)
 		}
 		change(dailyA) // b is omitted but not pruned
-		apitest.WantLines(t, "without prune", listed(t, s), "a v3 at 00:00 every day", b)
-		fault("")
-		apitest.MustSchedule(t, s, "by hand", scheduler.Cron("@yearly"))
+		apitest.WantLines(t, "without prune", scheduleLines(t, s), "a v3 at 00:00 every day", b)
+		wantHealth("")
+		apitest.MustSchedule(t, s, "custom", scheduler.Cron("@yearly"))
 		change("prune: true\n" + dailyA)
-		apitest.WantLines(t, "pruned", listed(t, s), "a v3 at 00:00 every day", "by hand v1 at 00:00 on the 1st of January")
+		apitest.WantLines(t, "pruned", scheduleLines(t, s), "a v3 at 00:00 every day", "custom v1 at 00:00 on the 1st of January")
 		if err := os.Remove(path); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(3 * time.Second)
-		apitest.WantLines(t, "the file is gone", listed(t, s), "a v3 at 00:00 every day", "by hand v1 at 00:00 on the 1st of January")
-		fault("no such file")
+		apitest.WantLines(t, "the file is gone", scheduleLines(t, s), "a v3 at 00:00 every day", "custom v1 at 00:00 on the 1st of January")
+		wantHealth("no such file")
 		time.Sleep(25 * time.Hour)
-		if got := notes.Take(); len(got) != 1 { // only a ran; b was deleted before its first tick
+		if got := journal.Take(); len(got) != 1 { // only a ran; b was deleted before its first tick
 			t.Errorf("starts %q", got)
 		}
 	})
@@ -105,34 +105,34 @@ func TestWithScheduleFile(t *testing.T) {
 func TestWithScheduleFile_DoesNotPruneCodeDeclarations(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "schedules.yaml")
-		write(t, path, "prune: true\n"+dailyA)
+		writeFile(t, path, "prune: true\n"+dailyA)
 		s := apitest.Start(t, scheduler.WithTasks("echo"), scheduler.WithApp("mailer", 1), scheduler.WithScheduleFile(path),
 			scheduler.WithSchedule("in code", scheduler.Cron("@yearly"), apitest.Echo.With("")))
 		time.Sleep(3 * time.Second)
-		apitest.WantLines(t, "schedules", listed(t, s), "a v1 at 00:00 every day", "in code v1 at 00:00 on the 1st of January")
+		apitest.WantLines(t, "schedules", scheduleLines(t, s), "a v1 at 00:00 every day", "in code v1 at 00:00 on the 1st of January")
 	})
 }
 
 func TestWithScheduleFile_AppliesAtomically(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "schedules.yaml")
-		write(t, path, dailyA+"  - {id: never, cron: '0 0 30 2 *', task: echo}\n")
+		writeFile(t, path, dailyA+"  - {id: never, cron: '0 0 30 2 *', task: echo}\n")
 		s := apitest.Start(t, scheduler.WithTasks("echo"), scheduler.WithScheduleFile(path))
 		time.Sleep(3 * time.Second)
-		apitest.WantLines(t, "with one that never fires", listed(t, s))
+		apitest.WantLines(t, "with one that never fires", scheduleLines(t, s))
 		if h := s.Health(t.Context()); !strings.Contains(strings.Join(h.Reasons, ";"), ":3:") {
 			t.Errorf("Health reasons = %q, want the line number", h.Reasons)
 		}
 
 		// A missing calendar may be created later.
-		write(t, path, dailyA+"  - {id: work, cron: '@daily', task: echo, except: [{calendar: holidays}]}\n")
+		writeFile(t, path, dailyA+"  - {id: work, cron: '@daily', task: echo, except: [{calendar: holidays}]}\n")
 		time.Sleep(3 * time.Second)
-		apitest.WantLines(t, "without its calendar", listed(t, s))
+		apitest.WantLines(t, "without its calendar", scheduleLines(t, s))
 		if err := s.SetCalendar(t.Context(), "holidays", scheduler.Days("2000-01-02")); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(3 * time.Second)
-		if got := listed(t, s); len(got) != 2 {
+		if got := scheduleLines(t, s); len(got) != 2 {
 			t.Errorf("with its calendar: %q", got)
 		}
 	})
@@ -141,30 +141,30 @@ func TestWithScheduleFile_AppliesAtomically(t *testing.T) {
 func TestWithScheduleFile_Directory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir, data := t.TempDir(), t.TempDir()
-		write(t, filepath.Join(dir, "a.yaml"), dailyA)
-		write(t, filepath.Join(dir, "b.json"), `{"schedules": [{"id": "b", "every": "90s", "task": "echo", "input": {"n": 1}}]}`)
-		write(t, filepath.Join(dir, "notes.txt"), "nonsense")
+		writeFile(t, filepath.Join(dir, "a.yaml"), dailyA)
+		writeFile(t, filepath.Join(dir, "b.json"), `{"schedules": [{"id": "b", "every": "90s", "task": "echo", "input": {"n": 1}}]}`)
+		writeFile(t, filepath.Join(dir, "notes.txt"), "nonsense")
 		opts := []scheduler.Option{scheduler.WithDataDir(data), scheduler.WithTasks("echo")}
 		s := apitest.Start(t, append(opts, scheduler.WithApp("mailer", 2), scheduler.WithScheduleFile(dir))...)
 		want := []string{"a v1 at 00:00 every day", "b v1 every 1m30s"}
-		apitest.WantLines(t, "of both files", listed(t, s), want...)
-		write(t, filepath.Join(dir, "c.yml"), "prune: true\nschedules:\n  - {id: c, after: 1m, task: echo}\n")
+		apitest.WantLines(t, "of both files", scheduleLines(t, s), want...)
+		writeFile(t, filepath.Join(dir, "c.yml"), "prune: true\nschedules:\n  - {id: c, after: 1m, task: echo}\n")
 		if err := os.Remove(filepath.Join(dir, "b.json")); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(3 * time.Second)
 		want = []string{"a v1 at 00:00 every day", "c v1 1m after the previous run finishes"}
-		apitest.WantLines(t, "one file added, one removed", listed(t, s), want...)
+		apitest.WantLines(t, "one file added, one removed", scheduleLines(t, s), want...)
 		apitest.Shutdown(t, s)
 
 		// Neither an older generation nor another owner can change the schedules.
-		write(t, filepath.Join(dir, "c.yml"), "prune: true\nschedules: []\n")
-		write(t, filepath.Join(dir, "a.yaml"), "schedules:\n  - {id: a, cron: '@hourly', task: echo}\n")
+		writeFile(t, filepath.Join(dir, "c.yml"), "prune: true\nschedules: []\n")
+		writeFile(t, filepath.Join(dir, "a.yaml"), "schedules:\n  - {id: a, cron: '@hourly', task: echo}\n")
 		s = apitest.Start(t, append(opts, scheduler.WithApp("mailer", 1), scheduler.WithScheduleFile(dir))...)
-		apitest.WantLines(t, "an older release", listed(t, s), want...)
+		apitest.WantLines(t, "an older release", scheduleLines(t, s), want...)
 		apitest.Shutdown(t, s)
 		s = apitest.Start(t, append(opts, scheduler.WithApp("other", 9), scheduler.WithScheduleFile(dir))...)
-		apitest.WantLines(t, "another owner", listed(t, s), want...)
+		apitest.WantLines(t, "another owner", scheduleLines(t, s), want...)
 		if h := s.Health(t.Context()); len(h.Reasons) != 1 || !strings.Contains(h.Reasons[0], `a.yaml:2:10: schedule "a": it is declared by "mailer"`) {
 			t.Errorf("health: %q", h.Reasons)
 		}
@@ -186,15 +186,15 @@ func TestWithScheduleFile_Calendars(t *testing.T) {
 		entry := func(except string) string {
 			return "schedules:\n  - {id: a, cron: '* * * * *', task: echo, except: [" + except + "]}\n"
 		}
-		write(t, holidays, holiday("02"))
-		write(t, path, entry("{ics: holidays.ics}, {from: 2000-01-01T00:03:00Z, to: 2000-01-01T00:05:00Z}"))
-		var notes apitest.Journal
-		s := apitest.Start(t, scheduler.WithScheduleFile(path), beat(&notes))
+		writeFile(t, holidays, holiday("02"))
+		writeFile(t, path, entry("{ics: holidays.ics}, {from: 2000-01-01T00:03:00Z, to: 2000-01-01T00:05:00Z}"))
+		var journal apitest.Journal
+		s := apitest.Start(t, scheduler.WithScheduleFile(path), recordStarts(&journal))
 		time.Sleep(6*time.Minute + time.Second)
-		apitest.WantLines(t, "starts", notes.Take(), "1m0s", "5m0s", "6m0s")
-		write(t, holidays, holiday("08")) // the schedule file is unchanged
+		apitest.WantLines(t, "starts", journal.Take(), "1m0s", "5m0s", "6m0s")
+		writeFile(t, holidays, holiday("08")) // the schedule file is unchanged
 		time.Sleep(3 * time.Minute)
-		apitest.WantLines(t, "starts", notes.Take(), "7m0s", "9m0s")
+		apitest.WantLines(t, "starts", journal.Take(), "7m0s", "9m0s")
 		const forms = ":2:53: want one of days, calendar, window with length, from with to, and ics"
 		for text, want := range map[string]string{
 			"{ics: none.ics}":                   "none.ics: no such file",
@@ -208,7 +208,7 @@ func TestWithScheduleFile_Calendars(t *testing.T) {
 			"{}":                                forms,
 			"{ics: holidays.ics, window: '@daily', length: 1h}": forms,
 		} {
-			write(t, path, entry(text))
+			writeFile(t, path, entry(text))
 			time.Sleep(3 * time.Second)
 			wantReason(t, s, want)
 		}
@@ -218,15 +218,15 @@ func TestWithScheduleFile_Calendars(t *testing.T) {
 func TestWithScheduleFile_Custom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "schedules.json")
-		write(t, path, `{"schedules": [{"id": "s", "custom": {"name": "each", "params": {"Every": 90000000000}}, "task": "echo"}]}`)
-		var notes apitest.Journal
-		s := apitest.Start(t, beat(&notes), scheduler.WithTrigger("each", each), scheduler.WithScheduleFile(path))
+		writeFile(t, path, `{"schedules": [{"id": "s", "custom": {"name": "each", "params": {"Every": 90000000000}}, "task": "echo"}]}`)
+		var journal apitest.Journal
+		s := apitest.Start(t, recordStarts(&journal), scheduler.WithTrigger("each", newPeriodicTrigger), scheduler.WithScheduleFile(path))
 		time.Sleep(200 * time.Second)
-		apitest.WantLines(t, "starts", notes.Take(), "1m30s", "3m0s")
-		write(t, path, `{"schedules": [{"id": "s", "custom": {"name": "none"}, "task": "echo"}]}`)
+		apitest.WantLines(t, "starts", journal.Take(), "1m30s", "3m0s")
+		writeFile(t, path, `{"schedules": [{"id": "s", "custom": {"name": "none"}, "task": "echo"}]}`)
 		time.Sleep(3 * time.Second)
 		wantReason(t, s, `schedules.json:1:24: schedule "s": invalid: trigger "none": no node that can be asked has it`)
-		write(t, path, `{"schedules": [{"id": "s", "custom": {"name": "each", "params": 1}, "task": "echo"}]}`)
+		writeFile(t, path, `{"schedules": [{"id": "s", "custom": {"name": "each", "params": 1}, "task": "echo"}]}`)
 		time.Sleep(3 * time.Second)
 		wantReason(t, s, `want a period`)
 	})
@@ -246,16 +246,16 @@ func TestWithScheduleFile_Canary(t *testing.T) {
 		entry := func(input, more string) string {
 			return "schedules:\n  - {id: s, cron: '* * * * *', task: echo, input: " + input + ", canary: {share: 1, runs: 3}}\n" + more
 		}
-		write(t, path, entry("good", ""))
+		writeFile(t, path, entry("good", ""))
 		s := apitest.Start(t, opts...)
 		state := func(what string, version, trial int) {
 			t.Helper()
-			if sc := schedule(t, s, "s"); sc.Version != version || sc.Trial != trial {
+			if sc := getSchedule(t, s, "s"); sc.Version != version || sc.Trial != trial {
 				t.Errorf("%s: version %d, trial %d; want %d and %d", what, sc.Version, sc.Trial, version, trial)
 			}
 		}
 		change := func(text string) {
-			write(t, path, text)
+			writeFile(t, path, text)
 			time.Sleep(3 * time.Second)
 		}
 		state("a new schedule", 1, 0)
@@ -289,19 +289,19 @@ func TestWithScheduleFile_Canary(t *testing.T) {
 func TestWithScheduleFile_Owners(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
-		write(t, filepath.Join(dir, "a.yaml"), "owner: mail\n"+dailyA)
-		write(t, filepath.Join(dir, "b.yaml"), "schedules:\n"+hourlyB) // inherits the owner
+		writeFile(t, filepath.Join(dir, "a.yaml"), "owner: mail\n"+dailyA)
+		writeFile(t, filepath.Join(dir, "b.yaml"), "schedules:\n"+hourlyB) // inherits the owner
 		s := apitest.Start(t, scheduler.WithTasks("echo"), scheduler.WithScheduleFile(dir),
 			scheduler.WithSchedule("in code", scheduler.Cron("@yearly"), apitest.Echo.With("")))
 		wantReason(t, s, "")
-		want := listed(t, s)
-		write(t, filepath.Join(dir, "c.yaml"), "prune: true\nowner: ops\nschedules: []\n")
+		want := scheduleLines(t, s)
+		writeFile(t, filepath.Join(dir, "c.yaml"), "prune: true\nowner: ops\nschedules: []\n")
 		time.Sleep(3 * time.Second)
 		wantReason(t, s, `c.yaml:2:8: owner "ops": it is "mail" in `)
-		write(t, filepath.Join(dir, "c.yaml"), "prune: true\nschedules:\n  - {id: in code, cron: '@daily', task: echo}\n")
+		writeFile(t, filepath.Join(dir, "c.yaml"), "prune: true\nschedules:\n  - {id: in code, cron: '@daily', task: echo}\n")
 		time.Sleep(3 * time.Second)
 		wantReason(t, s, `c.yaml:3:10: schedule "in code": declared twice: it is in the code too. Leave it out of one of them; its time can be changed in the console`)
-		apitest.WantLines(t, "after invalid edits", listed(t, s), want...)
+		apitest.WantLines(t, "after invalid edits", scheduleLines(t, s), want...)
 	})
 }
 
@@ -311,12 +311,12 @@ func TestWithScheduleFile_Symlinks(t *testing.T) {
 		dir := t.TempDir()
 		at := time.Now()
 		version := func(name, cron string) {
-			folder := filepath.Join(dir, name)
-			if err := os.Mkdir(folder, 0o755); err != nil {
+			subdir := filepath.Join(dir, name)
+			if err := os.Mkdir(subdir, 0o755); err != nil {
 				t.Fatal(err)
 			}
-			write(t, filepath.Join(folder, "s.yaml"), "schedules:\n  - {id: s, cron: '"+cron+"', task: echo}\n")
-			if err := os.Chtimes(filepath.Join(folder, "s.yaml"), at, at); err != nil {
+			writeFile(t, filepath.Join(subdir, "s.yaml"), "schedules:\n  - {id: s, cron: '"+cron+"', task: echo}\n")
+			if err := os.Chtimes(filepath.Join(subdir, "s.yaml"), at, at); err != nil {
 				t.Fatal(err)
 			}
 			link := filepath.Join(dir, "..new")
@@ -329,11 +329,11 @@ func TestWithScheduleFile_Symlinks(t *testing.T) {
 			t.Fatal(err)
 		}
 		s := apitest.Start(t, scheduler.WithTasks("echo"), scheduler.WithScheduleFile(dir))
-		apitest.WantLines(t, "at first", listed(t, s), "s v1 at 01:00 every day")
+		apitest.WantLines(t, "at first", scheduleLines(t, s), "s v1 at 01:00 every day")
 		time.Sleep(5 * time.Second)
 		version("..2", "0 2 * * *")
 		time.Sleep(3 * time.Second)
-		apitest.WantLines(t, "swapped", listed(t, s), "s v2 at 02:00 every day")
+		apitest.WantLines(t, "swapped", scheduleLines(t, s), "s v2 at 02:00 every day")
 	})
 }
 
@@ -342,72 +342,72 @@ func TestWithScheduleFile_EmptyDirectoryPrunesNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		path := filepath.Join(dir, "a.yaml")
-		write(t, path, dailyA)
+		writeFile(t, path, dailyA)
 		s := apitest.Start(t, scheduler.WithTasks("echo"), scheduler.WithApp("mailer", 1), scheduler.WithPrune(), scheduler.WithScheduleFile(dir))
 		if err := os.Remove(path); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Minute)
-		apitest.WantLines(t, "without files", listed(t, s), "a v1 at 00:00 every day")
+		apitest.WantLines(t, "without files", scheduleLines(t, s), "a v1 at 00:00 every day")
 		if got := strings.Join(s.Health(t.Context()).Reasons, "; "); !strings.Contains(got, "has no schedule files") {
 			t.Errorf("health %q", got)
 		}
 
-		write(t, path, "schedules: []")
+		writeFile(t, path, "schedules: []")
 		time.Sleep(time.Minute)
-		apitest.WantLines(t, "without schedules", listed(t, s))
+		apitest.WantLines(t, "without schedules", scheduleLines(t, s))
 	})
 }
 
 func TestWithScheduleSource(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var ask atomic.Pointer[func() ([]byte, error)]
-		says := func(text string, err error) {
-			ask.Store(new(func() ([]byte, error) { return []byte(text), err }))
+		var source atomic.Pointer[func() ([]byte, error)]
+		respond := func(text string, err error) {
+			source.Store(new(func() ([]byte, error) { return []byte(text), err }))
 		}
 		dir := t.TempDir()
 		file := filepath.Join(dir, "schedules.yaml")
-		write(t, file, dailyA)
+		writeFile(t, file, dailyA)
 		begin := func() *scheduler.Scheduler {
 			t.Helper()
 			return apitest.Start(t, scheduler.WithTasks("echo"), scheduler.WithApp("mailer", 1), scheduler.WithDataDir(filepath.Join(dir, "data")),
 				scheduler.WithScheduleFile(file),
-				scheduler.WithScheduleSource("table", func(context.Context) ([]byte, error) { return (*ask.Load())() }))
+				scheduler.WithScheduleSource("table", func(context.Context) ([]byte, error) { return (*source.Load())() }))
 		}
 		const a, b = "a v1 at 00:00 every day", "b v1 every hour"
 		want := func(s *scheduler.Scheduler, reason string, lines ...string) {
 			t.Helper()
 			time.Sleep(20 * time.Second)
-			apitest.WantLines(t, "schedules", listed(t, s), lines...)
+			apitest.WantLines(t, "schedules", scheduleLines(t, s), lines...)
 			h := s.Health(t.Context())
 			if got := strings.Join(h.Reasons, "; "); !h.OK || !strings.Contains(got, reason) || reason == "" && got != "" {
 				t.Errorf("health %v, %q; want %q", h.OK, got, reason)
 			}
 		}
 
-		says("prune: true\nschedules:\n"+hourlyB, nil)
+		respond("prune: true\nschedules:\n"+hourlyB, nil)
 		s := begin()
-		apitest.WantLines(t, "at the start", listed(t, s), a, b)
-		says("", errors.New("connection refused"))
+		apitest.WantLines(t, "at the start", scheduleLines(t, s), a, b)
+		respond("", errors.New("connection refused"))
 		want(s, `schedule source "table": connection refused`, a, b)
-		says("schedules:\n  - {id: b, cron: '@hourly', task: none}\n", nil)
+		respond("schedules:\n  - {id: b, cron: '@hourly', task: none}\n", nil)
 		want(s, `table:2:10: schedule "b": unknown task "none"`, a, b)
-		says("schedules:\n  - {id: b, cron: '@hourly', task: echo, except: [{ics: schedules.yaml}]}\n", nil)
+		respond("schedules:\n  - {id: b, cron: '@hourly', task: echo, except: [{ics: schedules.yaml}]}\n", nil)
 		want(s, `"schedules.yaml" is not the text of an iCalendar file`, a, b)
-		ask.Store(new(func() ([]byte, error) { panic("on fire") }))
+		source.Store(new(func() ([]byte, error) { panic("on fire") }))
 		want(s, "it panics: on fire", a, b)
 
 		// A source that is unavailable at startup must not be treated as empty.
 		apitest.Shutdown(t, s)
-		says("", errors.New("connection refused"))
-		write(t, file, "prune: true\n"+dailyA)
+		respond("", errors.New("connection refused"))
+		writeFile(t, file, "prune: true\n"+dailyA)
 		s = begin()
 		want(s, "connection refused", a, b)
-		says("schedules: []", nil)
+		respond("schedules: []", nil)
 		want(s, "", a)
 
 		hang := make(chan struct{})
-		ask.Store(new(func() ([]byte, error) { <-hang; return []byte("schedules:\n" + hourlyB), nil }))
+		source.Store(new(func() ([]byte, error) { <-hang; return []byte("schedules:\n" + hourlyB), nil }))
 		want(s, "it has not returned", a)
 		close(hang)
 		want(s, "", a, "b v2 every hour") // versions survive deletion
@@ -428,18 +428,18 @@ func TestWithScheduleSource_IgnoresLateResponse(t *testing.T) {
 		t.Run(when, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				now := func() []byte { return []byte("schedules:\n" + hourlyB) }
-				var ask atomic.Pointer[func() []byte]
-				ask.Store(&now)
+				var source atomic.Pointer[func() []byte]
+				source.Store(&now)
 				s := apitest.Start(t, scheduler.WithTasks("echo"),
-					scheduler.WithScheduleSource("table", func(context.Context) ([]byte, error) { return (*ask.Load())(), nil }))
+					scheduler.WithScheduleSource("table", func(context.Context) ([]byte, error) { return (*source.Load())(), nil }))
 
 				hang := make(chan struct{})
-				ask.Store(new(func() []byte { <-hang; return []byte(dailyA) }))
+				source.Store(new(func() []byte { <-hang; return []byte(dailyA) }))
 				time.Sleep(after)
-				ask.Store(&now)
+				source.Store(&now)
 				close(hang)
 				time.Sleep(time.Minute)
-				apitest.WantLines(t, "schedules", listed(t, s), "b v1 every hour")
+				apitest.WantLines(t, "schedules", scheduleLines(t, s), "b v1 every hour")
 			})
 		})
 	}
@@ -455,7 +455,7 @@ func TestWithScheduleSource_AllowsBufferReuse(t *testing.T) {
 		}))
 		hour.Store(5)
 		time.Sleep(20 * time.Second)
-		apitest.WantLines(t, "schedules", listed(t, s), "a v2 at 05:00 every day")
+		apitest.WantLines(t, "schedules", scheduleLines(t, s), "a v2 at 05:00 every day")
 	})
 }
 
@@ -471,7 +471,7 @@ func TestWithScheduleSource_QuotaBlocksOnlyItsTenant(t *testing.T) {
 		const b, c = "b v1 every hour", "c v1 every 1h"
 		want := func(reason string, lines ...string) {
 			t.Helper()
-			apitest.WantLines(t, "schedules", listed(t, s), lines...)
+			apitest.WantLines(t, "schedules", scheduleLines(t, s), lines...)
 			if got := strings.Join(s.Health(t.Context()).Reasons, "; "); !strings.Contains(got, reason) || reason == "" && got != "" {
 				t.Errorf("health %q, want %q", got, reason)
 			}

@@ -18,7 +18,7 @@ import (
 )
 
 // getSchedule returns the named schedule.
-func schedule(t *testing.T, s *scheduler.Scheduler, id string) scheduler.Schedule {
+func getSchedule(t *testing.T, s *scheduler.Scheduler, id string) scheduler.Schedule {
 	t.Helper()
 	for _, sc := range apitest.Collect(t, s.Schedules(t.Context())) {
 		if sc.ID == id {
@@ -31,13 +31,13 @@ func schedule(t *testing.T, s *scheduler.Scheduler, id string) scheduler.Schedul
 
 // recordStarts registers an Echo handler that records each run's start time and, if
 // different, its nominal time, relative to Epoch.
-func beat(notes *apitest.Journal) scheduler.Option {
+func recordStarts(journal *apitest.Journal) scheduler.Option {
 	return scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
 		now, tick := time.Since(apitest.Epoch), scheduler.Current(ctx).ScheduledAt().Sub(apitest.Epoch)
 		if now == tick {
-			notes.Add("%v", now)
+			journal.Add("%v", now)
 		} else {
-			notes.Add("%v for %v", now, tick)
+			journal.Add("%v for %v", now, tick)
 		}
 		return "", nil
 	})
@@ -69,13 +69,13 @@ func TestSchedule_Triggers(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				clk := apitest.ClockAt(apitest.Epoch.Add(c.from))
-				var notes apitest.Journal
+				var journal apitest.Journal
 				s := apitest.Start(t, apitest.WithClock(clk), scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
 					now, tick := clk.Now().Sub(apitest.Epoch), scheduler.Current(ctx).ScheduledAt().Sub(apitest.Epoch)
 					if now != tick {
-						notes.Add("at %v:", now)
+						journal.Add("at %v:", now)
 					}
-					notes.Add("%v", tick)
+					journal.Add("%v", tick)
 					return "", nil
 				}))
 				apitest.MustSchedule(t, s, "s", c.trigger)
@@ -86,7 +86,7 @@ func TestSchedule_Triggers(t *testing.T) {
 					want = append(want, at+" ran")
 				}
 				apitest.WantLines(t, "ledger", apitest.Ledger(t, s, "s", -24*time.Hour, 1000*time.Hour), want...)
-				apitest.WantLines(t, "starts", notes.Take(), strings.Fields(c.want)...)
+				apitest.WantLines(t, "starts", journal.Take(), strings.Fields(c.want)...)
 			})
 		})
 	}
@@ -156,9 +156,9 @@ func TestSchedule_Overlap(t *testing.T) {
 		for _, restart := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%v, restart %v", c.policy, restart), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
-					var notes apitest.Journal
+					var journal apitest.Journal
 					opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir()), scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
-						notes.Add("%v", time.Since(apitest.Epoch).Truncate(time.Millisecond))
+						journal.Add("%v", time.Since(apitest.Epoch).Truncate(time.Millisecond))
 						select {
 						case <-time.After(25 * time.Second):
 						case <-ctx.Done():
@@ -175,7 +175,7 @@ func TestSchedule_Overlap(t *testing.T) {
 					}
 					time.Sleep(61*time.Second - time.Since(apitest.Epoch))
 					if !restart {
-						apitest.WantLines(t, "starts", notes.Take(), strings.Fields(c.starts)...)
+						apitest.WantLines(t, "starts", journal.Take(), strings.Fields(c.starts)...)
 						apitest.WantLines(t, "ledger", apitest.Ledger(t, s, "s", 0, time.Minute), c.ledger...)
 					}
 					if c.policy == scheduler.OverlapSkip {
@@ -187,10 +187,10 @@ func TestSchedule_Overlap(t *testing.T) {
 					time.Sleep(3 * time.Minute)
 					for i, tick := range apitest.Collect(t, s.Ticks(t.Context(), "s", apitest.Epoch, apitest.Epoch.Add(2*time.Minute))) {
 						if want := apitest.Epoch.Add(time.Duration(i+1) * 10 * time.Second); !tick.Nominal.Equal(want) {
-							t.Fatalf("outcome %d is of %v, want that of %v", i, tick.Nominal, want)
+							t.Fatalf("tick %d is at %v, want %v", i, tick.Nominal, want)
 						}
 					}
-					if n := schedule(t, s, "s").Waiting; n > 9 {
+					if n := getSchedule(t, s, "s").Waiting; n > 9 {
 						t.Errorf("Waiting = %d, want at most 9", n)
 					}
 				})
@@ -221,7 +221,7 @@ func TestSchedule_Versions(t *testing.T) {
 			if err := s.Schedule(t.Context(), "s", trigger, call, opts...); err != nil {
 				t.Fatal(err)
 			}
-			return schedule(t, s, "s").Version
+			return getSchedule(t, s, "s").Version
 		}
 		daily := scheduler.Cron("@daily")
 		for i, c := range []struct {
@@ -242,7 +242,7 @@ func TestSchedule_Versions(t *testing.T) {
 				t.Errorf("step %d, %s: version %d, want %d", i, c.what, c.got, c.want)
 			}
 		}
-		sc := schedule(t, s, "s")
+		sc := getSchedule(t, s, "s")
 		if !sc.Created.Equal(apitest.Epoch.Add(time.Second)) || !sc.Changed.Equal(apitest.Epoch.Add(7*time.Second)) || sc.Task != "echo" {
 			t.Errorf("got %+v", sc)
 		}
@@ -286,8 +286,8 @@ func TestPauseSchedule(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				var notes apitest.Journal
-				s := apitest.Start(t, beat(&notes))
+				var journal apitest.Journal
+				s := apitest.Start(t, recordStarts(&journal))
 				apitest.MustSchedule(t, s, "s", scheduler.Cron("* * * * *"), c.policy)
 				time.Sleep(90 * time.Second)
 				for range 2 {
@@ -295,11 +295,11 @@ func TestPauseSchedule(t *testing.T) {
 						t.Fatal(err)
 					}
 				}
-				if sc := schedule(t, s, "s"); !sc.Paused || !sc.Next.IsZero() {
+				if sc := getSchedule(t, s, "s"); !sc.Paused || !sc.Next.IsZero() {
 					t.Errorf("paused: %+v", sc)
 				}
 				time.Sleep(160 * time.Second)
-				apitest.WantLines(t, "starts before resume", notes.Take(), "1m0s")
+				apitest.WantLines(t, "starts before resume", journal.Take(), "1m0s")
 				apitest.WantLines(t, "ledger of the pause", apitest.Ledger(t, s, "s", 61*time.Second, time.Hour), "2m0s paused: the schedule is paused",
 					"3m0s paused: the schedule is paused", "4m0s paused: the schedule is paused")
 				for range 2 {
@@ -308,11 +308,11 @@ func TestPauseSchedule(t *testing.T) {
 					}
 				}
 				time.Sleep(45 * time.Second)
-				if sc := schedule(t, s, "s"); sc.Paused || !sc.Next.Equal(apitest.Epoch.Add(5*time.Minute)) || sc.Version != 1 {
+				if sc := getSchedule(t, s, "s"); sc.Paused || !sc.Next.Equal(apitest.Epoch.Add(5*time.Minute)) || sc.Version != 1 {
 					t.Errorf("resumed: %+v", sc)
 				}
 				time.Sleep(30 * time.Second)
-				wantStarts(t, notes.Take(), append(c.starts, "5m0s")...)
+				wantStarts(t, journal.Take(), append(c.starts, "5m0s")...)
 				apitest.WantLines(t, "ledger", apitest.Ledger(t, s, "s", 0, time.Hour), append(append([]string{"1m0s ran"}, c.ledger...), "5m0s ran")...)
 			})
 		})
@@ -339,20 +339,20 @@ func wantStarts(t *testing.T, got []string, want ...string) {
 
 func TestPaused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var notes apitest.Journal
-		s := apitest.Start(t, beat(&notes))
+		var journal apitest.Journal
+		s := apitest.Start(t, recordStarts(&journal))
 		apitest.MustSchedule(t, s, "s", scheduler.Cron("* * * * *"), scheduler.Paused())
 		time.Sleep(150 * time.Second)
-		apitest.WantLines(t, "starts", notes.Take())
+		apitest.WantLines(t, "starts", journal.Take())
 		if err := s.ResumeSchedule(t.Context(), "s"); err != nil {
 			t.Fatal(err)
 		}
 		synctest.Wait()
-		apitest.WantLines(t, "starts", notes.Take(), "2m30s for 2m0s")
+		apitest.WantLines(t, "starts", journal.Take(), "2m30s for 2m0s")
 		apitest.MustSchedule(t, s, "s", scheduler.Cron("* * * * *"), scheduler.Paused()) // ignored for an existing schedule
 		time.Sleep(time.Minute)
 		synctest.Wait()
-		apitest.WantLines(t, "starts", notes.Take(), "3m0s")
+		apitest.WantLines(t, "starts", journal.Take(), "3m0s")
 	})
 }
 
@@ -365,7 +365,7 @@ func TestDeleteSchedule(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(90 * time.Second)
-		run := schedule(t, s, "s").Live[0]
+		run := getSchedule(t, s, "s").Live[0]
 		if err := s.DeleteSchedule(t.Context(), "s"); err != nil {
 			t.Fatal(err)
 		}
@@ -383,7 +383,7 @@ func TestDeleteSchedule(t *testing.T) {
 		if err := s.Schedule(t.Context(), "s", every, apitest.Block.With(1)); err != nil { // under the same name
 			t.Fatal(err)
 		}
-		if sc := schedule(t, s, "s"); sc.Version != 2 || len(sc.Live) != 0 {
+		if sc := getSchedule(t, s, "s"); sc.Version != 2 || len(sc.Live) != 0 {
 			t.Errorf("recreated schedule = %+v, want version 2 and no live runs", sc)
 		}
 		apitest.WantLines(t, "ledger after recreate", apitest.Ledger(t, s, "s", 0, 24*time.Hour), "1m0s ran")
@@ -420,8 +420,8 @@ func TestDeleteSchedule_RecreateWithReleasedTick(t *testing.T) {
 			t.Run(fmt.Sprintf("%s, restart %v", kind, restart), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					dir := t.TempDir()
-					var notes apitest.Journal
-					s := apitest.Start(t, scheduler.WithDataDir(dir), beat(&notes))
+					var journal apitest.Journal
+					s := apitest.Start(t, scheduler.WithDataDir(dir), recordStarts(&journal))
 					apitest.MustSchedule(t, s, "s", scheduler.Cron("* * * * *"))
 					time.Sleep(2*time.Minute - 20*time.Millisecond)
 					if err := s.DeleteSchedule(t.Context(), "s"); err != nil {
@@ -429,12 +429,12 @@ func TestDeleteSchedule_RecreateWithReleasedTick(t *testing.T) {
 					}
 					if restart {
 						apitest.Shutdown(t, s)
-						s = apitest.Start(t, scheduler.WithDataDir(dir), beat(&notes))
+						s = apitest.Start(t, scheduler.WithDataDir(dir), recordStarts(&journal))
 					}
 					apitest.MustSchedule(t, s, "s", trigger)
 					time.Sleep(30 * time.Second)
 					synctest.Wait()
-					apitest.WantLines(t, "starts", notes.Take(), "1m0s", "2m0s")
+					apitest.WantLines(t, "starts", journal.Take(), "1m0s", "2m0s")
 					apitest.WantLines(t, "ledger", apitest.Ledger(t, s, "s", 0, 150*time.Second), "1m0s ran", "2m0s ran")
 				})
 			})
@@ -446,18 +446,18 @@ func TestDeleteSchedule_RecreateWithReleasedTick(t *testing.T) {
 func TestDeleteSchedule_RecreateAfterClockSetBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := apitest.ClockAt(apitest.Epoch)
-		var notes apitest.Journal
-		s := apitest.Start(t, apitest.WithClock(c), ticker(&notes, c))
+		var journal apitest.Journal
+		s := apitest.Start(t, apitest.WithClock(c), recordTicks(&journal, c))
 		apitest.MustSchedule(t, s, "s", scheduler.Cron("* * * * *"))
 		time.Sleep(150 * time.Second)
-		notes.Take()
+		journal.Take()
 		if err := s.DeleteSchedule(t.Context(), "s"); err != nil {
 			t.Fatal(err)
 		}
 		c.Step(-time.Minute)
 		apitest.MustSchedule(t, s, "s", scheduler.Cron("* * * * *"))
 		time.Sleep(2 * time.Minute)
-		apitest.WantLines(t, "firings", notes.Take(), "s 2000-01-01T00:03:00Z")
+		apitest.WantLines(t, "firings", journal.Take(), "s 2000-01-01T00:03:00Z")
 	})
 }
 
@@ -491,16 +491,16 @@ func TestCatchUp(t *testing.T) {
 			t.Run(c.name+" of "+kind, func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					dir := t.TempDir()
-					var notes apitest.Journal
-					s := apitest.Start(t, scheduler.WithDataDir(dir), beat(&notes))
+					var journal apitest.Journal
+					s := apitest.Start(t, scheduler.WithDataDir(dir), recordStarts(&journal))
 					apitest.MustSchedule(t, s, "s", trigger, c.policy)
 					time.Sleep(90 * time.Second)
-					notes.Take()
+					journal.Take()
 					apitest.Shutdown(t, s)
 					time.Sleep(c.down)
-					s = apitest.Start(t, scheduler.WithDataDir(dir), beat(&notes))
+					s = apitest.Start(t, scheduler.WithDataDir(dir), recordStarts(&journal))
 					time.Sleep(330*time.Second - time.Since(apitest.Epoch))
-					apitest.WantLines(t, "starts", notes.Take(), c.starts...)
+					apitest.WantLines(t, "starts", journal.Take(), c.starts...)
 					apitest.WantLines(t, "ledger", apitest.Ledger(t, s, "s", 0, time.Hour), c.ledger...)
 				})
 			})
@@ -573,7 +573,7 @@ func TestSchedules(t *testing.T) {
 			got = append(got, fmt.Sprintf("%s %s %s", sc.ID, sc.Task, next))
 		}
 		apitest.WantLines(t, "schedules", got, "a echo 1h0m0s", "b echo 24h0m0s", "c echo never")
-		ticks, err := schedule(t, s, "b").Trigger.Next(apitest.Epoch, 2)
+		ticks, err := getSchedule(t, s, "b").Trigger.Next(apitest.Epoch, 2)
 		if err != nil || len(ticks) != 2 || !ticks[1].Equal(apitest.Epoch.Add(48*time.Hour)) {
 			t.Errorf("Trigger of a schedule that was read: got %v, %v", ticks, err)
 		}

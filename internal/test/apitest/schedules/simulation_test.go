@@ -20,33 +20,33 @@ import (
 
 // simulation exercises schedules with weeks of seeded outages, redeclarations, full
 // queues, and handlers that fail or hang. It logs each step.
-type nights struct {
+type simulation struct {
 	t   *testing.T
 	rnd *rand.Rand
 	dir string
 	s   *scheduler.Scheduler
 
 	releases uint64
-	declared map[string]*plan // by schedule ID, from the latest release
-	eras     map[string][]era // history of active plans
+	declared map[string]*schedulePlan // by schedule ID, from the latest release
+	spans    map[string][]planSpan    // history of active plans
 
-	over    chan struct{} // once closed, every run succeeds immediately
+	settled chan struct{} // once closed, every run succeeds immediately
 	mu      sync.Mutex    // guards the fields below
 	missed  map[string][]scheduler.Tick
 	periods map[scheduler.RunID]period
 }
 
 // A schedulePlan is a schedule definition.
-type plan struct {
-	when   scheduler.Trigger
-	wall   bool // ticks depend only on the wall clock
-	beside bool // runs and their periods may overlap
-	opts   []scheduler.ScheduleOption
+type schedulePlan struct {
+	when     scheduler.Trigger
+	wall     bool // ticks depend only on the wall clock
+	overlaps bool // runs and their periods may overlap
+	opts     []scheduler.ScheduleOption
 }
 
 // A planSpan is the interval in which a plan was active; to is zero if it still is.
-type era struct {
-	*plan
+type planSpan struct {
+	*schedulePlan
 	from, to time.Time
 }
 
@@ -58,9 +58,9 @@ func TestSchedule_RandomizedTickAndPeriodInvariants(t *testing.T) {
 	for seed := range uint64(thorough.Rounds(t, 3, 40)) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				n := &nights{
-					t: t, rnd: rand.New(rand.NewPCG(seed, 1)), dir: t.TempDir(), declared: make(map[string]*plan), eras: make(map[string][]era),
-					over: make(chan struct{}), missed: make(map[string][]scheduler.Tick), periods: make(map[scheduler.RunID]period),
+				n := &simulation{
+					t: t, rnd: rand.New(rand.NewPCG(seed, 1)), dir: t.TempDir(), declared: make(map[string]*schedulePlan), spans: make(map[string][]planSpan),
+					settled: make(chan struct{}), missed: make(map[string][]scheduler.Tick), periods: make(map[scheduler.RunID]period),
 				}
 				time.Sleep(time.Until(time.Date(2000, time.Month(3+7*n.rnd.IntN(2)), 24, 12, 0, 1, 0, time.UTC))) // shortly before a DST change
 				n.release()
@@ -71,7 +71,7 @@ func TestSchedule_RandomizedTickAndPeriodInvariants(t *testing.T) {
 					n.wantReasons()
 				}
 				n.settle()
-				for id := range n.eras {
+				for id := range n.spans {
 					n.wantOutcomes(id)
 					n.wantPeriods(id)
 				}
@@ -80,10 +80,10 @@ func TestSchedule_RandomizedTickAndPeriodInvariants(t *testing.T) {
 	}
 }
 
-func pick[T any](n *nights, of ...T) T { return of[n.rnd.IntN(len(of))] }
+func pick[T any](n *simulation, of ...T) T { return of[n.rnd.IntN(len(of))] }
 
-func (n *nights) plan() *plan {
-	p := &plan{wall: n.rnd.IntN(4) > 0}
+func (n *simulation) randomPlan() *schedulePlan {
+	p := &schedulePlan{wall: n.rnd.IntN(4) > 0}
 	if p.wall {
 		p.when = scheduler.Cron(pick(n, "30 2 * * *", "0 */3 * * *", "15 1,3 * * *", "*/30 * * * *", "0 9 * * MON-FRI", "0 0 1,15 * *"),
 			scheduler.Zone(pick(n, "UTC", "Europe/Berlin", "America/New_York", "Australia/Lord_Howe")),
@@ -95,7 +95,7 @@ func (n *nights) plan() *plan {
 	}
 
 	overlap := pick(n, scheduler.OverlapSkip, scheduler.OverlapAllow, scheduler.OverlapQueue(2), scheduler.OverlapReplace)
-	p.beside = overlap == scheduler.OverlapAllow
+	p.overlaps = overlap == scheduler.OverlapAllow
 	late := scheduler.CatchUp{Policy: pick(n, scheduler.CatchUpLatest, scheduler.CatchUpNone, scheduler.CatchUpAll), MaxAge: pick(n, 0, 0, 12*time.Hour)}
 	if late.Policy == scheduler.CatchUpAll {
 		late.MaxCount, late.Pace = pick(n, 0, 5), pick(n, 0, 10*time.Minute)
@@ -109,7 +109,7 @@ func (n *nights) plan() *plan {
 }
 
 // release starts the next release of the program.
-func (n *nights) release() {
+func (n *simulation) release() {
 	n.releases++
 	opts := []scheduler.Option{
 		scheduler.WithDataDir(n.dir), scheduler.WithApp("payroll", n.releases), scheduler.WithFunc(payroll, n.pay), scheduler.WithPrune(),
@@ -119,7 +119,7 @@ func (n *nights) release() {
 			n.missed[id] = append(n.missed[id], tick)
 		}),
 	}
-	before, now := n.declared, make(map[string]*plan)
+	before, now := n.declared, make(map[string]*schedulePlan)
 	for _, id := range []string{"a", "b", "c"} {
 		switch had := before[id]; {
 		case n.rnd.IntN(8) == 0:
@@ -127,7 +127,7 @@ func (n *nights) release() {
 		case had != nil && n.rnd.IntN(3) > 0:
 			now[id] = had
 		default:
-			now[id] = n.plan()
+			now[id] = n.randomPlan()
 		}
 		opts = append(opts, scheduler.WithSchedule(id, now[id].when, payroll.With(scheduler.None{}), now[id].opts...))
 	}
@@ -135,24 +135,24 @@ func (n *nights) release() {
 	n.s, n.declared = apitest.Start(n.t, opts...), now
 	for _, id := range []string{"a", "b", "c"} {
 		if before[id] != now[id] {
-			n.follows(id, now[id])
+			n.activate(id, now[id])
 		}
 	}
 }
 
 // activate records that p is now active, or that the schedule was deleted if nil.
-func (n *nights) follows(id string, p *plan) {
-	if all := n.eras[id]; len(all) > 0 && all[len(all)-1].to.IsZero() {
+func (n *simulation) activate(id string, p *schedulePlan) {
+	if all := n.spans[id]; len(all) > 0 && all[len(all)-1].to.IsZero() {
 		all[len(all)-1].to = time.Now()
 	}
 	if p != nil {
-		n.eras[id] = append(n.eras[id], era{plan: p, from: time.Now()})
+		n.spans[id] = append(n.spans[id], planSpan{schedulePlan: p, from: time.Now()})
 	}
 	n.t.Logf("%v: %s has another plan: %v", time.Now().UTC(), id, p != nil)
 }
 
 // step performs one random operation.
-func (n *nights) step() {
+func (n *simulation) step() {
 	id, ctx := pick(n, "a", "b", "c"), n.t.Context()
 	var err error
 	what := n.rnd.IntN(8)
@@ -172,9 +172,9 @@ func (n *nights) step() {
 		err = n.s.SetQueue(ctx, "money", scheduler.Queue{Limit: n.rnd.IntN(2), MaxWaiting: n.rnd.IntN(3), Rate: scheduler.Rate{N: 1, Per: 10 * time.Minute}})
 	case 7:
 		if n.declared[id] != nil {
-			p := n.plan()
+			p := n.randomPlan()
 			err = n.s.Schedule(ctx, id, p.when, payroll.With(scheduler.None{}), p.opts...)
-			n.follows(id, p)
+			n.activate(id, p)
 		}
 	}
 	if err != nil && !errors.Is(err, scheduler.ErrNotFound) && !errors.Is(err, scheduler.ErrConflict) && !errors.Is(err, scheduler.ErrOverloaded) {
@@ -183,13 +183,13 @@ func (n *nights) step() {
 }
 
 // pay is a handler that randomly succeeds, fails, snoozes, panics or hangs.
-func (n *nights) pay(ctx context.Context, _ scheduler.None) error {
+func (n *simulation) pay(ctx context.Context, _ scheduler.None) error {
 	run := scheduler.Current(ctx)
 	n.mu.Lock()
 	n.periods[run.ID()] = period{run.Since(), run.ScheduledAt()}
 	n.mu.Unlock()
 	select {
-	case <-n.over:
+	case <-n.settled:
 		return nil
 	default:
 	}
@@ -212,7 +212,7 @@ func (n *nights) pay(ctx context.Context, _ scheduler.None) error {
 	}
 	select {
 	case <-time.After(takes):
-	case <-n.over:
+	case <-n.settled:
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
@@ -220,8 +220,8 @@ func (n *nights) pay(ctx context.Context, _ scheduler.None) error {
 }
 
 // settle lets all pending work finish.
-func (n *nights) settle() {
-	close(n.over)
+func (n *simulation) settle() {
+	close(n.settled)
 	if err := n.s.SetQueue(n.t.Context(), "money", scheduler.Queue{}); err != nil {
 		n.t.Error(err)
 	}
@@ -235,7 +235,7 @@ func (n *nights) settle() {
 }
 
 // wantReasons checks that Explain gives a reason for every pending run.
-func (n *nights) wantReasons() {
+func (n *simulation) wantReasons() {
 	for _, r := range apitest.Collect(n.t, n.s.Runs(n.t.Context(), scheduler.RunFilter{States: []scheduler.RunState{scheduler.Scheduled, scheduler.Ready}})) {
 		if e, err := n.s.Explain(n.t.Context(), r.ID); err != nil || apitest.ClosedGate(e).Reason == "" {
 			n.t.Errorf("the run of %s for %v waits: %q, %v", r.Schedule, r.Nominal, e.Reason, err)
@@ -253,9 +253,9 @@ func outcomes(ticks []scheduler.Tick, at time.Time) (n int) {
 	return n
 }
 
-func (n *nights) wantOutcomes(id string) {
+func (n *simulation) wantOutcomes(id string) {
 	ticks := apitest.Collect(n.t, n.s.Ticks(n.t.Context(), id, time.Time{}, time.Time{}))
-	for _, e := range n.eras[id] {
+	for _, e := range n.spans[id] {
 		if e.to.IsZero() {
 			e.to = time.Now()
 		}
@@ -274,16 +274,16 @@ func (n *nights) wantOutcomes(id string) {
 
 	idle := []scheduler.TickOutcome{scheduler.TickSkipped, scheduler.TickMissed, scheduler.TickBlocked}
 	for _, t := range ticks {
-		if told := outcomes(n.missed[id], t.Nominal); told > 1 || slices.Contains(idle, t.Outcome) != (told == 1) {
-			n.t.Errorf("%s at %v was %v: %s; WithOnMissed was called %d times", id, t.Nominal, t.Outcome, t.Reason, told)
+		if reported := outcomes(n.missed[id], t.Nominal); reported > 1 || slices.Contains(idle, t.Outcome) != (reported == 1) {
+			n.t.Errorf("%s at %v was %v: %s; WithOnMissed was called %d times", id, t.Nominal, t.Outcome, t.Reason, reported)
 		}
 	}
 }
 
 // wantPeriods checks that the periods of successful runs are contiguous or empty.
-func (n *nights) wantPeriods(id string) {
+func (n *simulation) wantPeriods(id string) {
 	runs := apitest.Collect(n.t, n.s.Runs(n.t.Context(), scheduler.RunFilter{Schedule: id, States: []scheduler.RunState{scheduler.Succeeded}}))
-	if slices.ContainsFunc(n.eras[id], func(e era) bool { return e.beside }) {
+	if slices.ContainsFunc(n.spans[id], func(e planSpan) bool { return e.overlaps }) {
 		return
 	}
 	slices.SortFunc(runs, func(a, b scheduler.Run) int {

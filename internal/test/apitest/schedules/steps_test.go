@@ -24,9 +24,9 @@ var (
 )
 
 // salesHandlers returns handlers that record their calls. The broken one fails.
-func sales(notes *apitest.Journal, broken string) []scheduler.Option {
+func salesHandlers(journal *apitest.Journal, broken string) []scheduler.Option {
 	do := func(ctx context.Context, task string, in any) error {
-		notes.Add("%s %v", task, in)
+		journal.Add("%s %v", task, in)
 		if task == broken {
 			return scheduler.Permanent(errors.New("broken"))
 		}
@@ -80,13 +80,13 @@ func TestSteps_RunFromScheduleFile(t *testing.T) {
 		t.Run("broken "+tt.broken, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				path := filepath.Join(t.TempDir(), "schedules.yaml")
-				write(t, path, nightly)
-				var notes apitest.Journal
-				s := apitest.Start(t, append(sales(&notes, tt.broken), scheduler.WithScheduleFile(path))...)
+				writeFile(t, path, nightly)
+				var journal apitest.Journal
+				s := apitest.Start(t, append(salesHandlers(&journal, tt.broken), scheduler.WithScheduleFile(path))...)
 				time.Sleep(3 * time.Hour)
 
 				run, steps := lastRun(t, s, "nightly")
-				if got := strings.Join(notes.Take(), ", "); got != tt.log {
+				if got := strings.Join(journal.Take(), ", "); got != tt.log {
 					t.Errorf("done: %s\nwant: %s", got, tt.log)
 				}
 				if run.State != tt.state || len(steps) != 6 || steps["export"].Queue != "slow" {
@@ -103,11 +103,11 @@ func TestSteps_RunFromScheduleFile(t *testing.T) {
 func TestSteps_LiveRunSurvivesEditAndCrash(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "schedules.yaml")
-		write(t, path, nightly)
+		writeFile(t, path, nightly)
 		dir := t.TempDir()
-		var notes apitest.Journal
+		var journal apitest.Journal
 		options := func(dir string) []scheduler.Option {
-			return append(sales(&notes, ""), scheduler.WithScheduleFile(path), scheduler.WithDataDir(dir), scheduler.WithNodeID("a"),
+			return append(salesHandlers(&journal, ""), scheduler.WithScheduleFile(path), scheduler.WithDataDir(dir), scheduler.WithNodeID("a"),
 				scheduler.WithQueue("slow", scheduler.Queue{Limit: 1}))
 		}
 		first := apitest.NewScheduler(t, options(dir)...)
@@ -122,11 +122,11 @@ func TestSteps_LiveRunSurvivesEditAndCrash(t *testing.T) {
 		if err != nil || !strings.Contains(why.Reason, "export") {
 			t.Errorf("Explain: %q, %v", why.Reason, err)
 		}
-		write(t, path, "schedules:\n  - {id: nightly, cron: 0 2 * * *, steps: [{name: only, task: sales.tidy}]}\n")
+		writeFile(t, path, "schedules:\n  - {id: nightly, cron: 0 2 * * *, steps: [{name: only, task: sales.tidy}]}\n")
 		time.Sleep(3 * time.Second)
 		left := apitest.CrashCopy(t, dir)
 		apitest.Shutdown(t, first)
-		notes.Take()
+		journal.Take()
 
 		s := apitest.Start(t, options(left)...)
 		if err := s.ResumeQueue(t.Context(), "slow"); err != nil {
@@ -148,9 +148,9 @@ func TestSteps_Errors(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "schedules.yaml")
 		const begin = "schedules:\n  - id: a\n    cron: '@daily'\n    steps:\n"
 		const ok = begin + "      - {name: x, task: sales.tidy}\n"
-		write(t, path, ok)
-		var notes apitest.Journal
-		s := apitest.Start(t, append(sales(&notes, ""), scheduler.WithScheduleFile(path))...)
+		writeFile(t, path, ok)
+		var journal apitest.Journal
+		s := apitest.Start(t, append(salesHandlers(&journal, ""), scheduler.WithScheduleFile(path))...)
 		for text, want := range map[string]string{
 			begin + "      - {name: x, task: sales.clean, from: y}\n      - {name: y, task: sales.clean, needs: [x]}\n": `:6:45: steps would wait for each other: cycle: x → y → x`,
 			ok + "      - {name: x, task: sales.tidy}\n":                                                                `:6:16: step "x": declared twice`,
@@ -167,7 +167,7 @@ func TestSteps_Errors(t *testing.T) {
 			ok + "      - {name: u, task: sales.tidy, undo: true}\n      - {name: y, task: sales.tidy, needs: [u]}\n":   `:7:44: step "y" needs step "u", which runs at the end`,
 			"schedules:\n  - {id: a, cron: '@daily', steps: []}\n":                                                      `:2:5: task name is empty`,
 		} {
-			write(t, path, text)
+			writeFile(t, path, text)
 			time.Sleep(3 * time.Second)
 			if got := strings.Join(s.Health(t.Context()).Reasons, "; "); !strings.Contains(got, "schedules.yaml"+want) {
 				t.Errorf("%s\n got %s\nwant %s", text, got, want)
@@ -179,12 +179,12 @@ func TestSteps_Errors(t *testing.T) {
 // A schedule with steps can be exported, recreated and patched.
 func TestSteps_Definition(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var notes apitest.Journal
-		s := apitest.Start(t, sales(&notes, "")...)
+		var journal apitest.Journal
+		s := apitest.Start(t, salesHandlers(&journal, "")...)
 		define(t, s, "a", `{"cron": "@hourly", "steps": [
 			{"name": "export", "task": "sales.export", "input": "Berlin", "attempts": 3, "timeout": "none", "backoff_jitter": 0},
 			{"name": "clean", "task": "sales.clean", "from": "export", "total_timeout": "1h", "meta": {"k": "v"}}]}`)
-		first := find(t, s, "a").Definition()
+		first := getSchedule(t, s, "a").Definition()
 		for _, want := range []string{`"steps":[{"name":"export","task":"sales.export","input":"Berlin","queue":"slow"`, `"from":"export"`, `"meta":{"k":"v"}`} {
 			if !strings.Contains(string(first), want) {
 				t.Errorf("no %s in %s", want, first)
@@ -194,20 +194,20 @@ func TestSteps_Definition(t *testing.T) {
 			t.Errorf("definition exposes the internal steps task: %s", first)
 		}
 		define(t, s, "a", string(first))
-		if v := find(t, s, "a").Version; v != 1 {
+		if v := getSchedule(t, s, "a").Version; v != 1 {
 			t.Errorf("identical definition created version %d", v)
 		}
 		define(t, s, "b", strings.Replace(string(first), `"id":"a"`, `"id":"b"`, 1))
-		if diff := cmp.Diff(strings.Replace(string(first), `"id":"a"`, `"id":"b"`, 1), string(find(t, s, "b").Definition())); diff != "" {
+		if diff := cmp.Diff(strings.Replace(string(first), `"id":"a"`, `"id":"b"`, 1), string(getSchedule(t, s, "b").Definition())); diff != "" {
 			t.Errorf("recreated (-first +second):\n%s", diff)
 		}
 
 		define(t, s, "a", `{"overlap": "allow", "queue": "other"}`)
-		if got := string(find(t, s, "a").Definition()); !strings.Contains(got, `"steps":[{"name":"export"`) || !strings.Contains(got, `"queue":"other"`) {
+		if got := string(getSchedule(t, s, "a").Definition()); !strings.Contains(got, `"steps":[{"name":"export"`) || !strings.Contains(got, `"queue":"other"`) {
 			t.Errorf("with another queue: %s", got)
 		}
 		define(t, s, "a", `{"task": "sales.tidy"}`)
-		if got := string(find(t, s, "a").Definition()); strings.Contains(got, "steps") || !strings.Contains(got, `"task":"sales.tidy","input":null`) {
+		if got := string(getSchedule(t, s, "a").Definition()); strings.Contains(got, "steps") || !strings.Contains(got, `"task":"sales.tidy","input":null`) {
 			t.Errorf("with a task: %s", got)
 		}
 		err := s.DefineSchedule(t.Context(), "b", 0, json.RawMessage(`{"steps": [{"name": "x", "task": "none"}]}`))

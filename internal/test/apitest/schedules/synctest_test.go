@@ -14,7 +14,7 @@ import (
 )
 
 // simulateDays runs an application for n virtual days and returns its bill count.
-func days(t *testing.T, n int, opts ...scheduler.Option) int {
+func simulateDays(t *testing.T, n int, opts ...scheduler.Option) int {
 	t.Helper()
 	var bills, cleaned atomic.Int32
 	synctest.Test(t, func(t *testing.T) {
@@ -51,7 +51,7 @@ func TestDays(t *testing.T) {
 		"with boltlog": {scheduler.WithDataDir(t.TempDir()), scheduler.WithLog(boltlog.Open)},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if got, want := days(t, 3, opts...), 9; got != want {
+			if got, want := simulateDays(t, 3, opts...), 9; got != want {
 				t.Errorf("bills of three days: got %d, want %d", got, want)
 			}
 		})
@@ -92,7 +92,7 @@ func BenchmarkDays(b *testing.B) {
 		b.Run(name, func(b *testing.B) {
 			for b.Loop() {
 				all := func(string, string) (bool, error) { return true, nil }
-				if !testing.RunTests(all, []testing.InternalTest{{Name: "Days", F: func(t *testing.T) { t.Helper(); days(t, 3, opts...) }}}) {
+				if !testing.RunTests(all, []testing.InternalTest{{Name: "Days", F: func(t *testing.T) { t.Helper(); simulateDays(t, 3, opts...) }}}) {
 					b.Fatal("simulation failed")
 				}
 			}

@@ -36,7 +36,7 @@ func TestTimeout_DefaultForScheduledRuns(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				got := make(chan time.Duration, 1)
-				s := apitest.Start(t, scheduler.WithTrigger("each", each), scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
+				s := apitest.Start(t, scheduler.WithTrigger("each", newPeriodicTrigger), scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
 					left := never
 					if deadline, ok := ctx.Deadline(); ok {
 						left = time.Until(deadline)
@@ -78,10 +78,10 @@ func TestTimeout_DefaultForScheduledRuns(t *testing.T) {
 func TestSchedule_ReportsAndTimesOutHungHandler(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log bytes.Buffer
-		var notes apitest.Journal
+		var journal apitest.Journal
 		s := apitest.Start(t, scheduler.WithLogger(slog.New(slog.NewTextHandler(&log, nil))),
 			scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
-				notes.Add("%v", time.Since(apitest.Epoch))
+				journal.Add("%v", time.Since(apitest.Epoch))
 				<-ctx.Done()
 				return "", ctx.Err()
 			}))
@@ -102,7 +102,7 @@ func TestSchedule_ReportsAndTimesOutHungHandler(t *testing.T) {
 		}
 
 		time.Sleep(40 * time.Minute)
-		apitest.WantLines(t, "starts", notes.Take(), "11m0s", "1h17m0s")
+		apitest.WantLines(t, "starts", journal.Take(), "11m0s", "1h17m0s")
 		failed := apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{States: []scheduler.RunState{scheduler.Failed}}))
 		if len(failed) != 1 || !strings.Contains(failed[0].Error, "timed out after 1h0m0s, the default for runs of its schedule: set scheduler.Timeout") {
 			t.Errorf("the run that hung: %+v", failed)

@@ -17,9 +17,9 @@ import (
 
 func TestAfter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var notes apitest.Journal
+		var journal apitest.Journal
 		opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir()), scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
-			notes.Add("%v", time.Since(apitest.Epoch))
+			journal.Add("%v", time.Since(apitest.Epoch))
 			time.Sleep(10 * time.Second)
 			return "", errors.New("failed")
 		})}
@@ -28,16 +28,16 @@ func TestAfter(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(2 * time.Minute)
-		apitest.WantLines(t, "starts", notes.Take(), "30s", "45s", "1m25s", "1m40s") // each run has two attempts
+		apitest.WantLines(t, "starts", journal.Take(), "30s", "45s", "1m25s", "1m40s") // each run has two attempts
 		apitest.WantLines(t, "ledger", apitest.Ledger(t, s, "s", 0, time.Hour), "30s ran", "1m25s ran")
-		if sc := schedule(t, s, "s"); !sc.Next.Equal(apitest.Epoch.Add(140 * time.Second)) {
+		if sc := getSchedule(t, s, "s"); !sc.Next.Equal(apitest.Epoch.Add(140 * time.Second)) {
 			t.Errorf("next %v", sc.Next)
 		}
 		apitest.Shutdown(t, s) // outage spanning the tick
 		time.Sleep(10 * time.Minute)
 		s = apitest.Start(t, opts...)
 		time.Sleep(time.Minute + 5*time.Second)
-		apitest.WantLines(t, "starts", notes.Take(), "12m0s", "12m15s", "12m55s")
+		apitest.WantLines(t, "starts", journal.Take(), "12m0s", "12m15s", "12m55s")
 		if _, err := s.RunNow(t.Context(), "s"); !errors.Is(err, scheduler.ErrConflict) {
 			t.Errorf("RunNow during a run = %v, want ErrConflict", err)
 		}
@@ -47,8 +47,8 @@ func TestAfter(t *testing.T) {
 // This holds whether the run finishes before or after the armed tick.
 func TestAfter_ManualRunResetsDelay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var notes apitest.Journal
-		s := apitest.Start(t, slowly(&notes))
+		var journal apitest.Journal
+		s := apitest.Start(t, recordInputs(&journal))
 		if err := s.Schedule(t.Context(), "s", scheduler.After(time.Hour), apitest.Echo.With("slow")); err != nil {
 			t.Fatal(err)
 		}
@@ -59,29 +59,29 @@ func TestAfter_ManualRunResetsDelay(t *testing.T) {
 			}
 		}
 		time.Sleep(2 * time.Hour)
-		apitest.WantLines(t, "starts", notes.Take(), "slow for 40m0s", "slow for 1h45m0s", "slow for 2h55m0s")
+		apitest.WantLines(t, "starts", journal.Take(), "slow for 40m0s", "slow for 1h45m0s", "slow for 2h55m0s")
 	})
 }
 
 func TestMaxRuns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var notes apitest.Journal
-		s := apitest.Start(t, beat(&notes))
+		var journal apitest.Journal
+		s := apitest.Start(t, recordStarts(&journal))
 		minutely := scheduler.Cron("* * * * *")
 		apitest.MustSchedule(t, s, "s", minutely, scheduler.MaxRuns(2))
 		time.Sleep(5*time.Minute + time.Second)
-		apitest.WantLines(t, "starts", notes.Take(), "1m0s", "2m0s")
-		if sc := schedule(t, s, "s"); !sc.Next.IsZero() {
+		apitest.WantLines(t, "starts", journal.Take(), "1m0s", "2m0s")
+		if sc := getSchedule(t, s, "s"); !sc.Next.IsZero() {
 			t.Errorf("Next = %v, want zero", sc.Next)
 		}
 		apitest.MustSchedule(t, s, "s", minutely, scheduler.MaxRuns(3))
 		time.Sleep(5 * time.Minute)
-		apitest.WantLines(t, "starts", notes.Take(), "6m0s")
+		apitest.WantLines(t, "starts", journal.Take(), "6m0s")
 		apitest.WantLines(t, "ledger", apitest.Ledger(t, s, "s", 0, time.Hour), "1m0s ran", "2m0s ran", "6m0s ran")
 	})
 	synctest.Test(t, func(t *testing.T) { // catch-up runs count
-		var notes apitest.Journal
-		s := apitest.Start(t, beat(&notes))
+		var journal apitest.Journal
+		s := apitest.Start(t, recordStarts(&journal))
 		apitest.MustSchedule(t, s, "s", scheduler.Cron("* * * * *"), scheduler.MaxRuns(2), scheduler.Paused(),
 			scheduler.CatchUp{Policy: scheduler.CatchUpAll})
 		time.Sleep(4*time.Minute + time.Second)
@@ -89,7 +89,7 @@ func TestMaxRuns(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(5 * time.Minute)
-		wantStarts(t, notes.Take(), "4m1s for 1m0s", "4m1s for 2m0s")
+		wantStarts(t, journal.Take(), "4m1s for 1m0s", "4m1s for 2m0s")
 		const last = " missed: the schedule had made its last run"
 		apitest.WantLines(t, "ledger", apitest.Ledger(t, s, "s", 0, time.Hour), "1m0s ran late 3m1s: it was made up", "2m0s ran late 2m1s: it was made up",
 			"3m0s"+last, "4m0s"+last)
@@ -98,11 +98,11 @@ func TestMaxRuns(t *testing.T) {
 
 func TestSchedule_Between(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var notes apitest.Journal
-		s := apitest.Start(t, beat(&notes))
+		var journal apitest.Journal
+		s := apitest.Start(t, recordStarts(&journal))
 		apitest.MustSchedule(t, s, "s", scheduler.Cron("* * * * *"), scheduler.Between(apitest.Epoch.Add(3*time.Minute), apitest.Epoch.Add(5*time.Minute)))
 		time.Sleep(10 * time.Minute)
-		apitest.WantLines(t, "starts", notes.Take(), "3m0s", "4m0s")
+		apitest.WantLines(t, "starts", journal.Take(), "3m0s", "4m0s")
 		err := s.Schedule(t.Context(), "s", scheduler.Cron("* * * * *"), apitest.Echo.With(""), scheduler.Between(apitest.Epoch.Add(1), apitest.Epoch.Add(1)))
 		apitest.WantErr(t, "an end before the start", err, scheduler.ErrInvalid)
 	})
@@ -118,7 +118,7 @@ func TestSchedule_OptionsOverrideTriggerAndCall(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		sc := schedule(t, s, "s")
+		sc := getSchedule(t, s, "s")
 		if want := time.Date(2000, 1, 1, 1, 0, 0, 0, time.UTC); !sc.Next.Equal(want) {
 			t.Errorf("the next tick: got %v, want %v", sc.Next, want)
 		}
@@ -146,20 +146,20 @@ func TestJitter(t *testing.T) {
 	starts := func(t *testing.T, ids ...string) (starts []string) {
 		t.Helper()
 		synctest.Test(t, func(t *testing.T) {
-			var notes apitest.Journal
+			var journal apitest.Journal
 			s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, func(ctx context.Context, id string) (string, error) {
 				late := time.Since(apitest.Epoch) - scheduler.Current(ctx).ScheduledAt().Sub(apitest.Epoch)
 				if late < 0 || late >= 30*time.Second {
 					t.Errorf("a start %v after its tick", late)
 				}
-				notes.Add("%v %s", late, id)
+				journal.Add("%v %s", late, id)
 				return "", nil
 			}))
 			for _, id := range ids {
 				apitest.MustSchedule(t, s, id, scheduler.Cron("* * * * *", scheduler.Jitter(30*time.Second)))
 			}
 			time.Sleep(3*time.Minute + 31*time.Second)
-			starts = notes.Take()
+			starts = journal.Take()
 			if got := len(apitest.Ledger(t, s, ids[0], 0, 3*time.Minute+time.Second)); got != 3 {
 				t.Errorf("%d ticks, want 3", got)
 			}
@@ -186,16 +186,16 @@ func TestJitter(t *testing.T) {
 
 func TestExcept(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var notes apitest.Journal
+		var journal apitest.Journal
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, func(ctx context.Context, id string) (string, error) {
-			notes.Add("%s %s", id, scheduler.Current(ctx).ScheduledAt().Format("02 15"))
+			journal.Add("%s %s", id, scheduler.Current(ctx).ScheduledAt().Format("02 15"))
 			return "", nil
 		}))
 		apitest.MustSchedule(t, s, "days", scheduler.Cron("0 12 * * *", scheduler.Except(scheduler.Days("2000-01-02", "2000-01-03"))))
 		apitest.MustSchedule(t, s, "window", scheduler.Cron("0 */12 * * *", scheduler.Except(
 			scheduler.BlackoutWindow("0 22 * * *", 4*time.Hour), scheduler.Blackout(apitest.Epoch.Add(12*time.Hour), apitest.Epoch.Add(13*time.Hour)))))
 		time.Sleep(4*24*time.Hour - time.Hour)
-		got := notes.Take()
+		got := journal.Take()
 		slices.SortStableFunc(got, func(a, b string) int { // simultaneous runs start in any order
 			return cmp.Or(strings.Compare(a[len(a)-len("02 15"):], b[len(b)-len("02 15"):]), strings.Compare(a, b))
 		})
@@ -217,8 +217,8 @@ func TestExcept(t *testing.T) {
 func TestSetCalendar(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
-		var notes apitest.Journal
-		opts := []scheduler.Option{scheduler.WithDataDir(dir), beat(&notes)}
+		var journal apitest.Journal
+		opts := []scheduler.Option{scheduler.WithDataDir(dir), recordStarts(&journal)}
 		s := apitest.Start(t, opts...)
 		daily := scheduler.Cron("0 12 * * *", scheduler.Except(scheduler.NamedCalendar("holidays")))
 		apitest.WantErr(t, "unknown calendar", s.Schedule(t.Context(), "s", daily, apitest.Echo.With("")), scheduler.ErrInvalid)
@@ -231,7 +231,7 @@ func TestSetCalendar(t *testing.T) {
 		}
 		next := func(want string) {
 			t.Helper()
-			if got := schedule(t, s, "s").Next.Format("01-02"); got != want {
+			if got := getSchedule(t, s, "s").Next.Format("01-02"); got != want {
 				t.Errorf("next %s, want %s", got, want)
 			}
 		}
@@ -248,8 +248,8 @@ func TestSetCalendar(t *testing.T) {
 		set("2000-01-01")
 		next("01-02")
 		time.Sleep(3 * 24 * time.Hour)
-		apitest.WantLines(t, "starts", notes.Take(), "36h0m0s", "60h0m0s")
-		if sc := schedule(t, s, "s"); sc.Version != 1 {
+		apitest.WantLines(t, "starts", journal.Take(), "36h0m0s", "60h0m0s")
+		if sc := getSchedule(t, s, "s"); sc.Version != 1 {
 			t.Errorf("version %d", sc.Version)
 		}
 		apitest.WantErr(t, "DeleteCalendar of one in use", s.DeleteCalendar(t.Context(), "holidays"), scheduler.ErrConflict)
@@ -269,9 +269,9 @@ func TestSetCalendar(t *testing.T) {
 // changes and clock steps, and may contain the same time.
 func TestSchedule_SwitchesBetweenWallAndElapsedTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var notes apitest.Journal
+		var journal apitest.Journal
 		wall := apitest.ClockAt(apitest.Epoch)
-		opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir()), beat(&notes), apitest.WithClock(wall)}
+		opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir()), recordStarts(&journal), apitest.WithClock(wall)}
 		s := apitest.Start(t, opts...)
 		minutely, every := scheduler.Cron("* * * * *"), scheduler.Every(time.Minute)
 		apitest.MustSchedule(t, s, "s", minutely)
@@ -287,7 +287,7 @@ func TestSchedule_SwitchesBetweenWallAndElapsedTime(t *testing.T) {
 		s = apitest.Start(t, opts...)
 		time.Sleep(3 * time.Minute) // to 5m32s: all seconds of 3m, 4m and 5m are new
 		want := []string{"1m0s", "2m0s", "3m0s", "4m1s", "5m1s", "3m1s", "4m1s", "5m1s"}
-		got := notes.Take()
+		got := journal.Take()
 		for i, line := range got {
 			got[i] = line[strings.LastIndex(line, " ")+1:] // nominal
 		}
@@ -312,11 +312,11 @@ func TestSchedule_SwitchesBetweenWallAndElapsedTime(t *testing.T) {
 // Between uses wall-clock time even when the trigger uses elapsed time.
 func TestBetween_IntervalCreatedAfterClockStep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var notes apitest.Journal
+		var journal apitest.Journal
 		c := apitest.ClockAt(apitest.Epoch)
-		s := apitest.Start(t, beat(&notes), apitest.WithClock(c))
+		s := apitest.Start(t, recordStarts(&journal), apitest.WithClock(c))
 		time.Sleep(time.Minute)
-		jump(c, apitest.Epoch.Add(24*time.Hour), time.Second)
+		advanceClock(c, apitest.Epoch.Add(24*time.Hour), time.Second)
 		time.Sleep(time.Minute)
 		soon := c.Now().Add(150 * time.Minute)
 		for id, trigger := range map[string]scheduler.Trigger{
@@ -342,9 +342,9 @@ func TestBetween_IntervalCreatedBeforeClockStep(t *testing.T) {
 	for name, off := range map[string]time.Duration{"ahead": 24 * time.Hour, "behind": -24 * time.Hour} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				var notes apitest.Journal
+				var journal apitest.Journal
 				c := apitest.ClockAt(apitest.Epoch.Add(off))
-				s := apitest.Start(t, beat(&notes), apitest.WithClock(c))
+				s := apitest.Start(t, recordStarts(&journal), apitest.WithClock(c))
 				from := apitest.Epoch.Add(150 * time.Minute)
 				trigger := scheduler.Every(time.Hour, scheduler.Between(from, from.Add(150*time.Minute)))
 				if err := s.Schedule(t.Context(), "s", trigger, apitest.Echo.With("")); err != nil {
@@ -353,7 +353,7 @@ func TestBetween_IntervalCreatedBeforeClockStep(t *testing.T) {
 				time.Sleep(time.Minute)
 				c.Step(-off)
 				time.Sleep(8 * time.Hour)
-				if got := notes.Take(); len(got) != 2 {
+				if got := journal.Take(); len(got) != 2 {
 					t.Errorf("runs %q, want two, an hour apart, from %v on", got, from.Add(time.Hour))
 				}
 			})

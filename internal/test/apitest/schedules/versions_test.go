@@ -50,7 +50,7 @@ func TestScheduleVersions(t *testing.T) {
 		if err := s.RollbackSchedule(scheduler.By(t.Context(), "admin", ""), "s", 1); err != nil {
 			t.Fatal(err)
 		}
-		sc := schedule(t, s, "s")
+		sc := getSchedule(t, s, "s")
 		if sc.Version != 4 || !sc.Next.Equal(apitest.Epoch.Add(24*time.Hour)) {
 			t.Errorf("rolled back: %+v", sc)
 		}
@@ -108,11 +108,11 @@ func TestCanary(t *testing.T) {
 				if err := s.Schedule(t.Context(), "s", minutely, apitest.Echo.With("new"), c.trial); err != nil {
 					t.Fatal(err)
 				}
-				if sc := schedule(t, s, "s"); sc.Version != 1 || sc.Trial != 2 {
+				if sc := getSchedule(t, s, "s"); sc.Version != 1 || sc.Trial != 2 {
 					t.Errorf("during the canary: %+v", sc)
 				}
 				time.Sleep(ticks*time.Minute + 10*time.Second)
-				sc := schedule(t, s, "s")
+				sc := getSchedule(t, s, "s")
 				n := runs["new"]
 				if sc.Version != c.version || runs["old"]+n != ticks ||
 					c.about == 0 && n != c.trialed || c.about != 0 && (n < c.about*3/4 || n > c.about*5/4) {
@@ -143,7 +143,7 @@ func TestCanary(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if sc := schedule(t, s, "s"); sc.Trial != 0 || sc.Version != 3 {
+		if sc := getSchedule(t, s, "s"); sc.Trial != 0 || sc.Version != 3 {
 			t.Errorf("%+v", sc)
 		}
 
@@ -154,7 +154,7 @@ func TestCanary(t *testing.T) {
 		if err := s.RollbackSchedule(scheduler.By(t.Context(), "admin", ""), "s", 3); err != nil {
 			t.Fatal(err)
 		}
-		if sc := schedule(t, s, "s"); sc.Trial != 0 || sc.Version != 3 {
+		if sc := getSchedule(t, s, "s"); sc.Trial != 0 || sc.Version != 3 {
 			t.Errorf("rolled back to the active version: %+v", sc)
 		}
 		if got := versions(t, s, "s"); !strings.Contains(got[3], "(reverted by admin)") {

@@ -15,13 +15,13 @@ import (
 
 func TestWithCron(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var notes apitest.Journal
+		var journal apitest.Journal
 		s := apitest.Start(t, scheduler.WithCron("sync", "30 9 * * *", func(ctx context.Context) error {
-			notes.Add("%s at %s", scheduler.Current(ctx).Schedule(), time.Now().UTC().Format(time.TimeOnly))
+			journal.Add("%s at %s", scheduler.Current(ctx).Schedule(), time.Now().UTC().Format(time.TimeOnly))
 			return nil
 		}, scheduler.Zone("Asia/Shanghai"), scheduler.ForTenant("a")))
 		time.Sleep(24 * time.Hour)
-		apitest.WantLines(t, "a day", notes.Take(), "sync at 01:30:00")
+		apitest.WantLines(t, "a day", journal.Take(), "sync at 01:30:00")
 		for _, r := range apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{Tasks: []string{"sync"}})) {
 			if r.Schedule != "sync" || r.State != scheduler.Succeeded || r.Tenant != "a" {
 				t.Errorf("got a run of schedule %q that has %v, tenant %q", r.Schedule, r.State, r.Tenant)
@@ -52,7 +52,7 @@ func TestWithCron_RejectsInvalidArguments(t *testing.T) {
 func TestWithZone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "schedules.yaml")
-		write(t, path, `schedules:
+		writeFile(t, path, `schedules:
   - {id: file, cron: '0 9 * * *', task: echo}
   - {id: file-zone, cron: '0 9 * * *', zone: America/New_York, task: echo}
 `)
@@ -84,9 +84,9 @@ func TestWithZone_PreservesStoredTriggerZone(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithTasks("echo"), scheduler.WithZone("Asia/Shanghai"))
 		sc := apitest.Collect(t, s.Schedules(t.Context()))[0]
 		apitest.MustSchedule(t, s, "old", sc.Trigger)
-		apitest.WantLines(t, "stored trigger reapplied", listed(t, s), "old v1 at 09:00 every day")
+		apitest.WantLines(t, "stored trigger reapplied", scheduleLines(t, s), "old v1 at 09:00 every day")
 		apitest.MustSchedule(t, s, "old", scheduler.Cron("0 9 * * *"))
-		apitest.WantLines(t, "set again", listed(t, s), "old v2 at 09:00 every day (Asia/Shanghai)")
+		apitest.WantLines(t, "set again", scheduleLines(t, s), "old v2 at 09:00 every day (Asia/Shanghai)")
 	})
 }
 
@@ -104,7 +104,7 @@ func TestLint_WithCronAndWithZone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		path := filepath.Join(dir, "schedules.yaml")
-		write(t, path, "schedules:\n  - {id: file, cron: '30 2 * * *', task: echo}\n")
+		writeFile(t, path, "schedules:\n  - {id: file, cron: '30 2 * * *', task: echo}\n")
 		night := scheduler.WithCron("night", "30 2 * * *", func(context.Context) error { return nil })
 		file := scheduler.WithScheduleFile(path)
 		berlin := scheduler.WithZone("Europe/Berlin")
