@@ -208,7 +208,7 @@ var mutants = []struct {
 `, ``},
 	}},
 	{"snapshot omits history", snapshots, []patch{
-		{"store/memstore/copy.go", `		add(frames.Tick, &at, t)`, `		_, _ = at, t`},
+		{"store/memstore/backup.go", `		add(frames.Tick, &at, t)`, `		_, _ = at, t`},
 	}},
 	{"removed node keeps its session", members, []patch{
 		{"store/model_node.go", `		s.sessionTable.endAll(id, false)`, `		_ = id`},
