@@ -27,7 +27,7 @@ const (
 	defaultJitter   = 1
 
 	maxFactor    = 1e300  // JSON cannot represent infinity
-	explicitZero = 1e-300 // stands for 0 where 0 would select the default
+	explicitZero = 1e-300 // represents 0 where 0 would select the default
 )
 
 // Retry validates b and converts it to its stored form.

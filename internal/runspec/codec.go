@@ -92,7 +92,7 @@ func numberCodec(low, high, def float64, field func(*Template) *float64) codec {
 	return c
 }
 
-// withKeyword extends base with a keyword that stands for a special value.
+// withKeyword extends base with a keyword that represents a special value.
 func withKeyword[T comparable](base codec, field func(*Template) *T, keyword string, value T) codec {
 	c := base
 	c.parse = func(d Decoder) any {

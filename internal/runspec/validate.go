@@ -50,7 +50,7 @@ func isASCIIName(name string) bool {
 // CheckUnreservedName is like [CheckName], but also rejects internal names.
 func CheckUnreservedName(what, name string) error {
 	if name == store.Locks || name == store.SessionLabel {
-		return fmt.Errorf("%s %q is the scheduler's own: %w", what, name, store.ErrInvalid)
+		return fmt.Errorf("%s %q is reserved: %w", what, name, store.ErrInvalid)
 	}
 	return CheckName(what, name)
 }
@@ -63,13 +63,13 @@ func CheckRequirements(spec *store.Spec) (err error) {
 	}
 	for i, l := range spec.Labels {
 		if i > 0 && cmp.Or(cmp.Compare(spec.Labels[i-1].Key, l.Key), cmp.Compare(spec.Labels[i-1].Value, l.Value)) >= 0 {
-			err = cmp.Or(err, fmt.Errorf("labels are not in order: %w", store.ErrInvalid))
+			err = cmp.Or(err, fmt.Errorf("labels must be sorted and unique: %w", store.ErrInvalid))
 		}
 		err = cmp.Or(err, CheckUnreservedName("label", l.Key))
 	}
 	for i, u := range spec.Uses {
 		if i > 0 && spec.Uses[i-1].Name >= u.Name || u.N == 0 {
-			err = cmp.Or(err, fmt.Errorf("resources are not in order, or none of one is used: %w", store.ErrInvalid))
+			err = cmp.Or(err, fmt.Errorf("resources must be sorted, unique and have positive amounts: %w", store.ErrInvalid))
 		}
 		err = cmp.Or(err, CheckName("resource", u.Name))
 	}
@@ -121,6 +121,6 @@ func CheckPayload(input []byte, meta []store.Pair, limit int) error {
 
 // PayloadTooLarge returns an error that wraps [store.ErrPayloadTooLarge].
 func PayloadTooLarge(what string, size, limit int) error {
-	return fmt.Errorf("%w: %s of %d bytes, and %d are the most: raise it with WithMaxPayload, or pass where the data is",
+	return fmt.Errorf("%w: %s of %d bytes exceeds the limit of %d: raise it with WithMaxPayload, or pass a reference to the data",
 		store.ErrPayloadTooLarge, what, size, limit)
 }

@@ -214,11 +214,13 @@ export type Fields = {
     from: string;
     to: string;
   }>;
+  exclusive?: boolean;
   expire_after?: string;
   hash_key?: string;
   id?: string;
   input?: unknown;
   jitter?: string;
+  key?: string;
   max_backoff?: string;
   max_runs?: number;
   meta?: Record<string, string>;
@@ -689,10 +691,12 @@ export type StepFields = {
   backoff?: Fields['backoff'];
   backoff_factor?: Fields['backoff_factor'];
   backoff_jitter?: Fields['backoff_jitter'];
+  exclusive?: Fields['exclusive'];
   expire_after?: Fields['expire_after'];
   finally?: boolean;
   from?: string;
   input?: Fields['input'];
+  key?: Fields['key'];
   max_backoff?: Fields['max_backoff'];
   meta?: Fields['meta'];
   name: string;

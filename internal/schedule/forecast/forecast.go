@@ -34,7 +34,7 @@ func Ticks(ctx context.Context, all []Schedule, from, to time.Time) ([]Minute, e
 	return countByMinute(ctx, all, (*Schedule).ticks, from, to)
 }
 
-// countByMinute buckets the wall times that of yields for each unpaused schedule.
+// countByMinute buckets the wall times yielded for each unpaused schedule.
 func countByMinute(ctx context.Context, all []Schedule, of func(sc *Schedule, from, to int64) iter.Seq[int64], from, to time.Time) ([]Minute, error) {
 	minutes := make([]Minute, (to.Sub(from)+time.Minute-1)/time.Minute)
 	for i := range minutes {

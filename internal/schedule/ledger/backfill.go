@@ -27,7 +27,7 @@ func (v *View) Missing(sc *store.Schedule, from, to int64, pruned func() int64) 
 	case v.Rule == nil:
 		return nil, 0, v.RuleErr
 	case sc.Trigger.TickClock() == store.Elapsed:
-		return nil, 0, fmt.Errorf("an interval has only the ticks that it had: %w", store.ErrInvalid)
+		return nil, 0, fmt.Errorf("an interval schedule cannot be backfilled: %w", store.ErrInvalid)
 	case sc.Next != 0:
 		to = min(to, sc.Next)
 	}
@@ -63,7 +63,7 @@ func (v *View) Missing(sc *store.Schedule, from, to int64, pruned func() int64) 
 		open = true
 
 		if n > maxBackfill || len(missing.Spans) > maxBackfillSpans {
-			return nil, 0, fmt.Errorf("more than %d ticks, or %d spans: %w", maxBackfill, maxBackfillSpans, store.ErrInvalid)
+			return nil, 0, fmt.Errorf("a backfill is limited to %d ticks and %d spans: %w", maxBackfill, maxBackfillSpans, store.ErrInvalid)
 		}
 	}
 	return missing, n, rule.Err()
@@ -78,7 +78,7 @@ func (v *View) outcomes(from, to int64) (map[int64]store.TickOutcome, error) {
 			return nil, err
 		}
 		if outcomes[tick.From] = tick.Outcome; len(outcomes) > maxBackfill {
-			return nil, fmt.Errorf("more than %d ticks of the range have their outcome already: %w", maxBackfill, store.ErrInvalid)
+			return nil, fmt.Errorf("the range contains more than %d recorded ticks: %w", maxBackfill, store.ErrInvalid)
 		}
 	}
 	return outcomes, nil

@@ -118,7 +118,7 @@ func (r *rowExpander) canExpand(row *store.Tick) bool {
 }
 
 // errInconsistentTrigger indicates a nondeterministic or modified custom trigger.
-var errInconsistentTrigger = errors.New("the trigger does not know ticks that it had")
+var errInconsistentTrigger = errors.New("the trigger no longer produces its recorded ticks")
 
 // ticks yields a row's ticks within the range, or only its first if the row cannot
 // be expanded.

@@ -17,12 +17,12 @@ func Days(days []string) (x store.Exclusion, err error) {
 	for _, text := range days {
 		day, err := time.Parse(time.DateOnly, text)
 		if err != nil {
-			return x, fmt.Errorf("day %q: %w: want the form 2026-12-25; for a day of each year there is BlackoutWindow", text, store.ErrInvalid)
+			return x, fmt.Errorf("day %q: %w: want a date such as 2026-12-25; use BlackoutWindow for a yearly date", text, store.ErrInvalid)
 		}
 		x.Days = append(x.Days, trigger.DayOf(day))
 	}
 	if len(days) == 0 {
-		return x, fmt.Errorf("no days: %w", store.ErrInvalid)
+		return x, fmt.Errorf("at least one day is required: %w", store.ErrInvalid)
 	}
 	slices.Sort(x.Days)
 	x.Days = slices.Compact(x.Days)

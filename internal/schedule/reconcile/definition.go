@@ -36,10 +36,10 @@ func (d *Definition) Check() error {
 	}
 
 	if c := d.Canary; c != nil && (c.Share < 1 || c.Share > 1000) {
-		return fmt.Errorf("a trial for %d of a thousand ticks: %w", c.Share, store.ErrInvalid)
+		return fmt.Errorf("canary share must be between 0.001 and 1, got %d/1000: %w", c.Share, store.ErrInvalid)
 	}
 	if limit := int64(sc.MaxRuns); limit < 0 || limit > math.MaxInt32 {
-		return fmt.Errorf("%d runs at most: %w", limit, store.ErrInvalid)
+		return fmt.Errorf("MaxRuns must be between 0 and 2147483647, got %d: %w", limit, store.ErrInvalid)
 	}
 
 	return cmp.Or(checkOverlap(sc), checkCatchUp(sc))
@@ -51,7 +51,7 @@ const maxQueue = 1000
 func checkOverlap(sc *store.Schedule) error {
 	queues := sc.Overlap == store.OverlapQueue
 	if sc.Overlap > store.OverlapReplace || queues != (sc.QueueMax > 0) || sc.QueueMax > maxQueue {
-		return fmt.Errorf("overlap policy %v: %w", OverlapText(sc.Overlap, sc.QueueMax), store.ErrInvalid)
+		return fmt.Errorf("overlap policy %v is not supported: %w", OverlapText(sc.Overlap, sc.QueueMax), store.ErrInvalid)
 	}
 	return nil
 }
@@ -79,7 +79,7 @@ func setOverlap(sc *store.Schedule, text string) error {
 	}
 	sc.Overlap, sc.QueueMax = kind, queue
 	if OverlapText(kind, queue) != text || checkOverlap(sc) != nil {
-		return fmt.Errorf("overlap policy %q: want skip, allow, replace or queue(n): %w", text, store.ErrInvalid)
+		return fmt.Errorf("overlap policy %q is not supported: want skip, allow, replace or queue(n): %w", text, store.ErrInvalid)
 	}
 	return nil
 }
@@ -90,15 +90,15 @@ func checkCatchUp(sc *store.Schedule) error {
 	age, count, pace := time.Duration(sc.MaxAge), int32(sc.MaxCount), time.Duration(sc.Pace)
 	switch {
 	case sc.CatchUp > store.CatchUpAll:
-		return fmt.Errorf("catch-up policy %d: %w", sc.CatchUp, store.ErrInvalid)
+		return fmt.Errorf("unknown catch-up policy %d: %w", sc.CatchUp, store.ErrInvalid)
 	case age < 0:
-		return fmt.Errorf("catch-up age %v: %w", age, store.ErrInvalid)
+		return fmt.Errorf("catch-up age must not be negative, got %v: %w", age, store.ErrInvalid)
 	case count < 0 || count > maxCatchUp:
-		return fmt.Errorf("catch-up count %d is not within 0 … %d: %w", count, maxCatchUp, store.ErrInvalid)
+		return fmt.Errorf("catch-up count %d must be between 0 and %d: %w", count, maxCatchUp, store.ErrInvalid)
 	case pace < 0:
-		return fmt.Errorf("catch-up pace %v: %w", pace, store.ErrInvalid)
+		return fmt.Errorf("catch-up pace must not be negative, got %v: %w", pace, store.ErrInvalid)
 	case sc.CatchUp != store.CatchUpAll && (count != 0 || pace != 0):
-		return fmt.Errorf("catch-up count %d, pace %v: only CatchUpAll takes them: %w", count, pace, store.ErrInvalid)
+		return fmt.Errorf("catch-up count %d, pace %v: these require CatchUpAll: %w", count, pace, store.ErrInvalid)
 	}
 	return nil
 }

@@ -26,7 +26,7 @@ func (c *Config) Change(id string, old *store.Schedule, fields []byte) (*Definit
 	}
 	parsed.ID = id
 	if old != nil && parsed.Has("paused") && parsed.Paused != old.Paused {
-		return nil, fmt.Errorf("paused is only for a new schedule: use PauseSchedule or ResumeSchedule: %w", store.ErrInvalid)
+		return nil, fmt.Errorf("paused can only be set on a new schedule: use PauseSchedule or ResumeSchedule: %w", store.ErrInvalid)
 	}
 
 	d, err := c.define(&schedulePatch{Schedule: parsed, old: old, ics: inlineICS})

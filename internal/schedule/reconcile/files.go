@@ -36,7 +36,7 @@ func (c *Config) ReadFiles(path string, sources ...*cachedSource) (*DeclarationS
 	r := &setBuilder{cfg: c, set: &DeclarationSet{Owner: c.App, Generation: c.Generation}, positions: make(map[string]schedfile.Pos)}
 	names := scheduleFiles(path)
 	if path != "" && len(names) == 0 { // the volume may not be mounted or populated yet
-		r.errs = append(r.errs, fmt.Errorf("folder %s has no schedule files: %w", path, store.ErrInvalid))
+		r.errs = append(r.errs, fmt.Errorf("directory %s has no schedule files: %w", path, store.ErrInvalid))
 	}
 	for _, name := range names {
 		f, err := readFile(name)
@@ -80,7 +80,7 @@ func (r *setBuilder) add(f *schedfile.File, err error, ics func(*schedfile.Excep
 	case f.Owner == "":
 	case r.owner.File != "" && f.Owner != set.Owner:
 		r.errs = append(r.errs, &schedfile.Error{
-			Pos: f.OwnerAt, Err: fmt.Errorf("owner %q: it is %q in %v: %w", f.Owner, set.Owner, r.owner, store.ErrConflict),
+			Pos: f.OwnerAt, Err: fmt.Errorf("owner %q differs from %q at %v: %w", f.Owner, set.Owner, r.owner, store.ErrConflict),
 		})
 	default:
 		set.Owner, r.owner = f.Owner, f.OwnerAt
@@ -91,7 +91,7 @@ func (r *setBuilder) add(f *schedfile.File, err error, ics func(*schedfile.Excep
 	for _, e := range f.Schedules {
 		if at, duplicate := r.positions[e.ID]; duplicate {
 			r.errs = append(r.errs, &schedfile.Error{
-				Pos: e.At("id"), Err: fmt.Errorf("schedule %q: %w: it is in %v already", e.ID, store.ErrDuplicate, at),
+				Pos: e.At("id"), Err: fmt.Errorf("schedule %q: %w: first defined at %v", e.ID, store.ErrDuplicate, at),
 			})
 			continue
 		}
@@ -122,7 +122,7 @@ func (s *DeclarationSet) readICS(x *schedfile.Except) ([]byte, error) {
 // inlineICS accepts only inline data, so that API callers cannot read local files.
 func inlineICS(x *schedfile.Except) ([]byte, error) {
 	if !x.Inline() {
-		return nil, fmt.Errorf("ics %.64q is not the text of an iCalendar file: %w", x.ICS, store.ErrInvalid)
+		return nil, fmt.Errorf("ics %.64q must be inline iCalendar data: %w", x.ICS, store.ErrInvalid)
 	}
 	return []byte(x.ICS), nil
 }

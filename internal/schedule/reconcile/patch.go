@@ -65,7 +65,7 @@ func (c *Config) define(e *schedulePatch) (*Definition, error) {
 func (c *Config) resolveTask(d *Definition, e *schedulePatch) (task string, err error) {
 	if len(e.Steps) > 0 {
 		if e.Task != "" || e.Input != nil {
-			return "", e.FieldError("steps", fmt.Errorf("want steps, or task with input: %w", store.ErrInvalid))
+			return "", e.FieldError("steps", fmt.Errorf("steps cannot be combined with task or input: %w", store.ErrInvalid))
 		}
 		if d.steps, err = c.steps(e.Schedule); err != nil {
 			if cause, ok := errors.AsType[*schedfile.Error](err); ok {
@@ -206,7 +206,7 @@ func (e *schedulePatch) parseTrigger() (t store.Trigger, field string, err error
 		}
 	}
 	if n > 1 || n == 0 && e.old == nil {
-		return t, "", &schedfile.Error{Pos: e.Pos, Err: fmt.Errorf("want one of cron, every, after, after_all, times and custom: %w", store.ErrInvalid)}
+		return t, "", &schedfile.Error{Pos: e.Pos, Err: fmt.Errorf("exactly one of cron, every, after, after_all, times or custom is required: %w", store.ErrInvalid)}
 	}
 
 	switch field {
@@ -299,7 +299,7 @@ func (e *schedulePatch) exclusion(x *schedfile.Except) (out store.Exclusion, err
 	})
 
 	if forms != 1 || x.Length != 0 && x.Window == "" {
-		return out, fmt.Errorf("want one of days, calendar, window with length, from with to, and ics: %w", store.ErrInvalid)
+		return out, fmt.Errorf("exactly one of days, calendar, window and length, from and to, or ics is required: %w", store.ErrInvalid)
 	}
 	return out, err
 }
@@ -316,7 +316,7 @@ func (e *schedulePatch) applyPolicies(sc *store.Schedule) error {
 		words := []string{store.CatchUpLatest.String(), store.CatchUpNone.String(), store.CatchUpAll.String()}
 		policy := slices.Index(words, cmp.Or(e.CatchUp, words[0]))
 		if policy < 0 {
-			return e.FieldError("catch_up", fmt.Errorf("catch-up policy %q: want latest, none or all: %w", e.CatchUp, store.ErrInvalid))
+			return e.FieldError("catch_up", fmt.Errorf("unknown catch-up policy %q: want latest, none or all: %w", e.CatchUp, store.ErrInvalid))
 		}
 		sc.CatchUp = store.CatchUp(policy)
 	}

@@ -31,7 +31,7 @@ type Plan struct {
 // not started, it uses only the declarations and takes now as the current time. The
 // error joins all problems with the files and sources.
 func (r *Reconciler) Plan(ctx context.Context, proposed *Config, started bool, now int64) (*Plan, error) {
-	var files *DeclarationSet // nil if there are none
+	var files *DeclarationSet // nil without files or sources
 	if proposed.File != "" || len(proposed.Sources) > 0 {
 		sources := newCachedSources(proposed.Sources)
 		if err := refreshSources(ctx, sources); err != nil {
@@ -152,7 +152,7 @@ func (p *Plan) TriggerErrors() error {
 	if n == 0 {
 		return nil
 	}
-	return fmt.Errorf("%d schedules are left out: %w", n, errors.Join(errs...))
+	return fmt.Errorf("%d schedules were omitted: %w", n, errors.Join(errs...))
 }
 
 // A candidateSchedule is a definition that has been checked but not applied.
@@ -213,10 +213,10 @@ func (r *Reconciler) candidates(ctx context.Context, c *Config, defs []*Definiti
 
 			fromFile := d.At.File != ""
 			if fromFile && p.old != nil && p.old.App != "" && p.old.App != d.Schedule.App {
-				p.errs = append(p.errs, fmt.Errorf("it is declared by %q: %w", p.old.App, store.ErrConflict))
+				p.errs = append(p.errs, fmt.Errorf("already declared by %q: %w", p.old.App, store.ErrConflict))
 			}
 			if fromFile && inCode[d.Schedule.ID] {
-				p.errs = append(p.errs, fmt.Errorf("%w: it is in the code too. Leave it out of one of them; its time can be changed in the console", store.ErrDuplicate))
+				p.errs = append(p.errs, fmt.Errorf("%w: also declared in code; remove one declaration, or use the console to override its trigger", store.ErrDuplicate))
 			}
 			if err := d.checkTasks(func(task string) bool { return anyTask || c.HasTask(task) || st.KnownTask(task) }); err != nil {
 				p.errs = append(p.errs, err)

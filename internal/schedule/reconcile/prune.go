@@ -102,7 +102,7 @@ func (r *Reconciler) pruneOnce(ctx context.Context, files *DeclarationSet, sourc
 		if !f.owner.Prune {
 			ids = append(ids, f.sc.ID)
 			if warn && f.sc.Next != 0 && !f.sc.Paused && len(ids) <= maxUndeclaredWarnings {
-				r.log.Warn("schedule is no longer declared and still runs: DeleteSchedule, or scheduler.WithPrune()", keyScheduleID, f.sc.ID)
+				r.log.Warn("schedule is no longer declared but is still active; remove it with DeleteSchedule or WithPrune", keyScheduleID, f.sc.ID)
 			}
 			continue
 		}
@@ -115,7 +115,7 @@ func (r *Reconciler) pruneOnce(ctx context.Context, files *DeclarationSet, sourc
 		err := r.node.Replica.Call(ctx, store.Command{Kind: store.KindDeleteSchedule, Delete: remove})
 		switch {
 		case err == nil:
-			r.log.Info("schedule is no longer declared, and deleted", keyScheduleID, f.sc.ID)
+			r.log.Info("schedule deleted because it is no longer declared", keyScheduleID, f.sc.ID)
 		case !errors.Is(err, store.ErrNotFound) && !errors.Is(err, store.ErrConflict): // ignore concurrent deletions and declarations
 			return deferred, fmt.Errorf("delete schedule %q: %w", f.sc.ID, err)
 		}

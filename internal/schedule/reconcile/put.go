@@ -54,7 +54,7 @@ func (r *Reconciler) Put(ctx context.Context, d *Definition) error {
 	put.Next = rule.Next(clockTime(put.Schedule.Trigger.TickClock(), wall, elapsed))
 	err = r.node.Replica.Call(ctx, store.Command{Kind: store.KindPutSchedule, Schedule: &put})
 	if err == nil && put.Next == 0 && !put.Again(old) { // not an error: code may declare a finished schedule
-		r.log.Warn("schedule has no tick: all its times have passed, or are excluded", keyScheduleID, put.Schedule.ID)
+		r.log.Warn("schedule has no future ticks; all its times have passed or are excluded", keyScheduleID, put.Schedule.ID)
 	}
 	return err
 }

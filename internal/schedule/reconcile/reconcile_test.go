@@ -64,13 +64,13 @@ func TestChange_PreservesOmittedFields(t *testing.T) {
 
 func TestChange_RejectsInvalidFields(t *testing.T) {
 	for _, tc := range []struct{ fields, want string }{
-		{`{"task": "report"}`, "want one of cron, every, after, after_all, times and custom"},
-		{`{"task": "report", "cron": "@daily", "every": "1h"}`, "want one of cron, every, after, after_all, times and custom"},
+		{`{"task": "report"}`, "exactly one of cron, every, after, after_all, times or custom is required"},
+		{`{"task": "report", "cron": "@daily", "every": "1h"}`, "exactly one of cron, every, after, after_all, times or custom is required"},
 		{`{"task": "report", "cron": "0 25 * * *"}`, "25 is outside 0-23"},
 		{`{"task": "report", "every": "1h", "zone": "UTC"}`, "an interval has no zone or DST policy"},
 		{`{"task": "report", "every": "1h", "start": "2026-06-02T00:00:00Z", "end": "2026-06-01T00:00:00Z"}`, "is not before the end"},
 		{`{"task": "report", "cron": "@daily", "overlap": "wait"}`, "want skip, allow, replace or queue(n)"},
-		{`{"task": "report", "cron": "@daily", "catch_up_count": 5}`, "only CatchUpAll takes them"},
+		{`{"task": "report", "cron": "@daily", "catch_up_count": 5}`, "these require CatchUpAll"},
 		{`{"task": "report", "cron": "@daily", "tsak": "x"}`, `unknown field "tsak"`},
 		{`{"task": "report", "cron": "@daily", "input": "` + strings.Repeat("x", 99) + `"}`, "input of 101 bytes"},
 		{`{"id": "another", "task": "report", "cron": "@daily"}`, `the fields belong to schedule "another"`},

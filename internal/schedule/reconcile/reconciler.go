@@ -178,14 +178,14 @@ func (r *Reconciler) declare(ctx context.Context, d *Definition) error {
 	switch {
 	case current == nil || current.Stands(&d.Schedule):
 	case current.App == d.Schedule.App && current.Gen > d.Schedule.Gen:
-		r.log.Warn("schedule stays as a later release has declared it: for an earlier one to count, give it a higher generation in WithApp",
+		r.log.Warn("declaration ignored because a newer generation owns the schedule; raise the generation in WithApp to override it",
 			keyScheduleID, d.Schedule.ID, keyVersion, current.Version)
 	case current.Declared == attempt.Declared:
 		r.log.Warn("schedule differs from its declaration: the later change is kept",
 			keyScheduleID, d.Schedule.ID, keyVersion, current.Version)
 	}
 	if current != nil && d.Schedule.Paused && !current.Paused {
-		r.log.Warn("schedule is declared as paused and runs: only a new one is created so, PauseSchedule pauses this one", keyScheduleID, d.Schedule.ID)
+		r.log.Warn("schedule is declared as paused but is active; use PauseSchedule to pause an existing schedule", keyScheduleID, d.Schedule.ID)
 	}
 	return nil
 }
@@ -195,12 +195,12 @@ func (r *Reconciler) recordDeferred(status *atomic.Pointer[error], err error) {
 	last := status.Load()
 	if err == nil {
 		if status.Store(nil); last != nil {
-			r.log.Info("schedules that had to wait are in force")
+			r.log.Info("deferred schedule declarations applied")
 		}
 		return
 	}
 	if status.Store(&err); last == nil || (*last).Error() != err.Error() {
-		r.log.Error("schedules are not in force yet, and are declared again later", keyError, err)
+		r.log.Error("schedule declarations deferred; will retry", keyError, err)
 	}
 }
 

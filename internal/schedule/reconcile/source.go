@@ -65,7 +65,7 @@ func refreshSources(ctx context.Context, all []*cachedSource) error {
 		case got = <-v.inFlight:
 			v.inFlight = nil
 		case <-ctx.Done():
-			got.err = fmt.Errorf("it has not returned: %w", ctx.Err())
+			got.err = fmt.Errorf("did not return in time: %w", ctx.Err())
 		}
 		if got.err != nil {
 			errs = append(errs, fmt.Errorf("schedule source %q: %w", v.Name, got.err))
@@ -79,12 +79,12 @@ func refreshSources(ctx context.Context, all []*cachedSource) error {
 func (v *cachedSource) call(ctx context.Context) (a sourceResult) {
 	defer func() {
 		if p := recover(); p != nil {
-			a.err = fmt.Errorf("it panics: %v", p)
+			a.err = fmt.Errorf("panic: %v", p)
 		}
 	}()
 	a.data, a.err = v.Read(ctx)
 	if a.err == nil && ctx.Err() != nil {
-		a.err = fmt.Errorf("its answer has come too late: %w", ctx.Err())
+		a.err = fmt.Errorf("returned after the deadline: %w", ctx.Err())
 	}
 	a.data = bytes.Clone(a.data) // the source may reuse its buffer
 	return a

@@ -46,7 +46,7 @@ func ReadSteps(input []byte) (*Steps, error) {
 // steps validates and orders a schedule's steps. Errors include their position.
 func (c *Config) steps(e *schedfile.Schedule) (*Steps, error) {
 	if len(e.Steps) == 0 {
-		return nil, &schedfile.Error{Pos: e.At("steps"), Err: fmt.Errorf("no steps: %w", store.ErrInvalid)}
+		return nil, &schedfile.Error{Pos: e.At("steps"), Err: fmt.Errorf("at least one step is required: %w", store.ErrInvalid)}
 	}
 	out := new(Steps)
 	known := make(map[string]*Step, len(e.Steps))
@@ -65,7 +65,7 @@ func (c *Config) steps(e *schedfile.Schedule) (*Steps, error) {
 		}
 	}
 	if out.Result == "" {
-		return nil, &schedfile.Error{Pos: e.At("steps"), Err: fmt.Errorf("all steps are for the end of the run: %w", store.ErrInvalid)}
+		return nil, &schedfile.Error{Pos: e.At("steps"), Err: fmt.Errorf("at least one step must be neither undo nor finally: %w", store.ErrInvalid)}
 	}
 
 	for _, written := range e.Steps {
@@ -91,12 +91,12 @@ func connect(order *dag.Graph, known map[string]*Step, s *schedfile.Step, field,
 	other := known[need]
 	switch {
 	case other == nil:
-		return s.FieldError(field, fmt.Errorf("step %q needs step %q, which is not there: %w", s.Name, need, store.ErrInvalid))
+		return s.FieldError(field, fmt.Errorf("step %q needs step %q, which does not exist: %w", s.Name, need, store.ErrInvalid))
 	case other.When != store.StepNow:
-		return s.FieldError(field, fmt.Errorf("step %q needs step %q, which runs at the end: %w", s.Name, need, store.ErrInvalid))
+		return s.FieldError(field, fmt.Errorf("step %q needs step %q, which is an undo or finally step: %w", s.Name, need, store.ErrInvalid))
 	}
 	if err := order.Connect(need, s.Name); err != nil {
-		return s.FieldError(field, fmt.Errorf("steps would wait for each other: %w: %w", err, store.ErrInvalid))
+		return s.FieldError(field, fmt.Errorf("steps have a circular dependency: %w: %w", err, store.ErrInvalid))
 	}
 	return nil
 }
@@ -109,14 +109,14 @@ func (c *Config) step(written *schedfile.Step) (*Step, error) {
 	s := &Step{Name: written.Name, From: written.From, Needs: written.Needs, Optional: written.Optional, task: written.At("task")}
 	switch {
 	case written.Undo && written.Finally:
-		return nil, written.FieldError("finally", fmt.Errorf("step %q: want undo or finally: %w", s.Name, store.ErrInvalid))
+		return nil, written.FieldError("finally", fmt.Errorf("step %q: undo and finally are mutually exclusive: %w", s.Name, store.ErrInvalid))
 	case written.Undo:
 		s.When = store.StepUndo
 	case written.Finally:
 		s.When = store.StepFinally
 	}
 	if s.From != "" && written.Input != nil {
-		return nil, written.FieldError("input", fmt.Errorf("step %q: want from or input: %w", s.Name, store.ErrInvalid))
+		return nil, written.FieldError("input", fmt.Errorf("step %q: from and input are mutually exclusive: %w", s.Name, store.ErrInvalid))
 	}
 
 	known := c.task(written.Task)

@@ -38,7 +38,7 @@ func SetDialect(t *store.Trigger, d cron.Dialect) error {
 		t.Dialect, t.Version = uint32(stored), uint32(stored.Version())
 	case t.Kind == store.TriggerEvery && d.Has(cron.Every): // may have come from @every
 	default:
-		return fmt.Errorf("dialect %v: only cron expressions have one: %w", d, store.ErrInvalid)
+		return fmt.Errorf("dialect %v: applies only to cron triggers: %w", d, store.ErrInvalid)
 	}
 	return nil
 }
@@ -47,7 +47,7 @@ func SetDialect(t *store.Trigger, d cron.Dialect) error {
 func Times(times []time.Time) (store.Trigger, error) {
 	t := store.Trigger{Kind: store.TriggerTimes}
 	if len(times) == 0 {
-		return t, fmt.Errorf("no times: %w", store.ErrInvalid)
+		return t, fmt.Errorf("at least one time is required: %w", store.ErrInvalid)
 	}
 	for _, at := range times {
 		if err := runspec.CheckTime(at); err != nil {
@@ -64,7 +64,7 @@ func Times(times []time.Time) (store.Trigger, error) {
 func AfterAll(ids []string) (store.Trigger, error) {
 	t := store.Trigger{Kind: store.TriggerAfterAll, After: slices.Compact(slices.Sorted(slices.Values(ids)))}
 	if len(ids) == 0 {
-		return t, fmt.Errorf("after all of no schedules: %w", store.ErrInvalid)
+		return t, fmt.Errorf("AfterAll requires at least one schedule: %w", store.ErrInvalid)
 	}
 	for _, id := range ids {
 		if err := runspec.CheckName("schedule ID", id); err != nil {
@@ -100,13 +100,13 @@ func CheckTrigger(t *store.Trigger) error {
 	case t.Kind == store.TriggerDelay && every < time.Millisecond:
 		return fmt.Errorf("after %v: %w: shorter than a millisecond", every, store.ErrInvalid)
 	case t.Kind == store.TriggerAfterAll && (t.Zone != "" || t.DST != 0 || len(t.Except) > 0):
-		return fmt.Errorf("after all of other schedules: it has no time of day, and so no zone, DST policy or calendar: %w", store.ErrInvalid)
+		return fmt.Errorf("an AfterAll trigger cannot have a zone, DST policy or calendar: %w", store.ErrInvalid)
 	case interval && (t.Zone != "" || t.DST != 0):
 		return fmt.Errorf("every %v: an interval has no zone or DST policy: %w", every, store.ErrInvalid)
 	case t.Kind == store.TriggerEvery && t.HashKey != "" && t.Jitter == 0:
-		return fmt.Errorf("every %v: an interval without jitter has no use for a hash key: %w", every, store.ErrInvalid)
+		return fmt.Errorf("every %v: a hash key on an interval requires jitter: %w", every, store.ErrInvalid)
 	case t.Jitter < 0:
-		return fmt.Errorf("jitter %v: %w", time.Duration(t.Jitter), store.ErrInvalid)
+		return fmt.Errorf("jitter must not be negative, got %v: %w", time.Duration(t.Jitter), store.ErrInvalid)
 	case t.From != 0 && t.Until != 0 && t.From >= t.Until:
 		return fmt.Errorf("the start %v is not before the end %v: %w", instant(t.From), instant(t.Until), store.ErrInvalid)
 	}

@@ -76,7 +76,7 @@ func (r *Reconciler) pollSources(ctx context.Context) {
 	if err == nil {
 		r.sourcesErr.Store(nil)
 	} else if last := r.sourcesErr.Swap(&err); ctx.Err() == nil && (last == nil || (*last).Error() != err.Error()) {
-		r.log.Warn("schedule sources give no answer: the last one counts", keyError, err)
+		r.log.Warn("schedule source failed; using its last result", keyError, err)
 	}
 }
 
@@ -147,7 +147,7 @@ func (r *Reconciler) declareChanged(ctx context.Context, defs []*Definition) (er
 func (r *Reconciler) rejectFiles(err error) {
 	r.filesDeferred.Store(nil)
 	if last := r.filesErr.Swap(&err); last == nil || (*last).Error() != err.Error() {
-		r.log.Error("schedule files are not in force", keyPath, r.cfg.origins(), keyError, err)
+		r.log.Error("schedule files rejected", keyPath, r.cfg.origins(), keyError, err)
 	}
 }
 
@@ -169,7 +169,7 @@ func (r *Reconciler) readFiles(ctx context.Context) (*DeclarationSet, error) {
 		}
 
 		if p.old != nil && p.def.Canary != nil && !p.unchanged() && !onlyRunsDiffer(p.old, p.sc) {
-			p.errs = append(p.errs, fmt.Errorf("%w: a trial changes what runs, not when", store.ErrInvalid))
+			p.errs = append(p.errs, fmt.Errorf("%w: a canary can change only the task, input and run options", store.ErrInvalid))
 		}
 
 		for _, err := range p.errs {

@@ -103,7 +103,7 @@ type Schedule struct {
 // Custom refers to a registered custom trigger.
 type Custom struct {
 	Name   string
-	Params []byte // JSON; nil if there are none
+	Params []byte // JSON, or nil
 }
 
 // Canary configures the gradual rollout of a change.
@@ -172,7 +172,7 @@ func (p *parser) document(data []byte) (*yaml.Node, error) {
 
 	switch err := dec.Decode(&more); {
 	case err == nil:
-		p.fail(&more, errors.New("a second document: only one is allowed"))
+		p.fail(&more, errors.New("only one YAML document is allowed"))
 	case !errors.Is(err, io.EOF):
 		return nil, p.yamlSyntaxError(err)
 	}
@@ -285,7 +285,7 @@ func (p *parser) canary(n *yaml.Node) *Canary {
 		"runs":        func(n *yaml.Node) { c.Runs = p.count(n) },
 	})
 	if c.Share == 0 && n.Kind == yaml.MappingNode {
-		p.fail(n, errors.New("the trial has no share"))
+		p.fail(n, errors.New("canary share is required"))
 	}
 	return c
 }
@@ -320,7 +320,7 @@ func (p *parser) fields(n *yaml.Node, known map[string]func(*yaml.Node)) {
 		case read == nil:
 			p.fail(key, fmt.Errorf("unknown field %q", key.Value))
 		case seen[key.Value]:
-			p.fail(key, fmt.Errorf("field %q comes twice", key.Value))
+			p.fail(key, fmt.Errorf("duplicate field %q", key.Value))
 		default:
 			read(value)
 		}
@@ -345,7 +345,7 @@ func (p *parser) expandedSize(n *yaml.Node) int {
 			p.fail(n, errors.New("the alias refers to itself"))
 		}
 		if p.aliased > maxAliased && len(p.errs) == 0 {
-			p.fail(n, fmt.Errorf("with its aliases written out, the file has more than %d bytes", maxAliased))
+			p.fail(n, fmt.Errorf("YAML aliases expand to more than %d bytes", maxAliased))
 		}
 		size += whole
 	}
@@ -387,7 +387,7 @@ func (p *parser) text(n *yaml.Node) string {
 	if at := resolveAlias(n); at.Kind == yaml.ScalarNode && at.Tag != "!!null" {
 		return at.Value
 	}
-	p.fail(n, errors.New("want a text"))
+	p.fail(n, errors.New("want a string"))
 	return ""
 }
 
@@ -400,7 +400,7 @@ func (p *parser) stringMap(n *yaml.Node) map[string]string {
 	for i := 0; i+1 < len(n.Content); i += 2 {
 		key := n.Content[i]
 		if _, duplicate := all[key.Value]; duplicate {
-			p.fail(key, fmt.Errorf("key %q comes twice", key.Value))
+			p.fail(key, fmt.Errorf("duplicate key %q", key.Value))
 		}
 		all[key.Value] = p.text(n.Content[i+1])
 	}
@@ -461,7 +461,7 @@ func (p *parser) json(n *yaml.Node) []byte {
 		return []byte(n.Value)
 	}
 	if lossy := findLossyNumber(n); lossy != nil {
-		p.fail(lossy, fmt.Errorf("the number %s would become another one: write it in quotes", lossy.Value))
+		p.fail(lossy, fmt.Errorf("the number %s would be altered by YAML: quote it", lossy.Value))
 		return nil
 	}
 	var v any
@@ -471,7 +471,7 @@ func (p *parser) json(n *yaml.Node) []byte {
 		data, err = json.Marshal(v)
 	}
 	if err != nil {
-		p.fail(n, fmt.Errorf("it has no JSON form: %w", err))
+		p.fail(n, fmt.Errorf("value cannot be encoded as JSON: %w", err))
 	}
 	return data
 }

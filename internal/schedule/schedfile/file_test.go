@@ -13,7 +13,7 @@ import (
 )
 
 func TestParse_AcceptsEverySchemaField(t *testing.T) {
-	data, err := os.ReadFile("schedules.schema.json")
+	data, err := os.ReadFile(schemaFile)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -77,23 +77,23 @@ func TestParse_ReportsErrorPositions(t *testing.T) {
 	for text, want := range map[string]string{
 		"":                        "x:1:1: the file is empty",
 		"- a":                     "x:1:1: want a mapping",
-		"schedules:\n  - id: [1]": "x:2:9: want a text; x:2:5: the schedule has no task",
+		"schedules:\n  - id: [1]": "x:2:9: want a string; x:2:5: the schedule has no task",
 		"schedules:\n  - id: a\n    task: b\n    nmae: c":                `x:4:5: unknown field "nmae"`,
 		"schedules:\n  - {id: a, task: b, every: 5}":                     `x:2:29: "5" is not a duration such as 90s or 1h30m`,
-		"schedules:\n  - {id: a, task: b, id: c}":                        `x:2:22: field "id" comes twice`,
+		"schedules:\n  - {id: a, task: b, id: c}":                        `x:2:22: duplicate field "id"`,
 		"schedules:\n  - {id: a, task: b, times: [yesterday]}":           `x:2:30: "yesterday" is not a time such as 2026-01-31T09:00:00Z`,
 		"schedules:\n  - {id: a, task: b, attempts: -1, paused: some}":   `x:2:32: "-1" is not a number from 0 to 2147483647; x:2:44: want true or false`,
-		"schedules:\n  - {id: a, task: b, meta: {x: y, x: z}}":           `x:2:35: key "x" comes twice`,
+		"schedules:\n  - {id: a, task: b, meta: {x: y, x: z}}":           `x:2:35: duplicate key "x"`,
 		"schedules:\n  - {id: a, task: b, custom: {params: 1}}":          "x:2:30: the trigger has no name",
-		"schedules:\n  - {id: a, task: b, canary: {runs: 1}}":            "x:2:30: the trial has no share",
+		"schedules:\n  - {id: a, task: b, canary: {runs: 1}}":            "x:2:30: canary share is required",
 		"schedules:\n  - {id: a, task: b, canary: {share: 2, runs: -1}}": `x:2:38: "2" is not a share from 0.001 to 1; x:2:47: "-1" is not a number from 0 to 2147483647`,
 		"schedules:\n  - {id: a, task: b, except: [{since: x}]}":         `x:2:32: unknown field "since"`,
-		"schedules:\n  - {id: a, task: b, input: {n: [7, 0042]}}":        "x:2:37: the number 0042 would become another one: write it in quotes",
-		"schedules:\n  - {id: a, task: b, input: 2026_01}":               "x:2:29: the number 2026_01 would become another one: write it in quotes",
-		"schedules:\n  - {id: a, task: b, input: 36893488147419103233}":  "x:2:29: the number 36893488147419103233 would become another one: write it in quotes",
+		"schedules:\n  - {id: a, task: b, input: {n: [7, 0042]}}":        "x:2:37: the number 0042 would be altered by YAML: quote it",
+		"schedules:\n  - {id: a, task: b, input: 2026_01}":               "x:2:29: the number 2026_01 would be altered by YAML: quote it",
+		"schedules:\n  - {id: a, task: b, input: 36893488147419103233}":  "x:2:29: the number 36893488147419103233 would be altered by YAML: quote it",
 		"schedules: {a: b}":                       "x:1:12: want a list",
 		"{\"owner\": \"caf\xe9\"}":                "x:1:1: yaml: invalid trailing UTF-8 octet",
-		"prune: true\n---\nprune: true":           "x:2:1: a second document: only one is allowed",
+		"prune: true\n---\nprune: true":           "x:2:1: only one YAML document is allowed",
 		"schedules: []\n---\n a: [b\n":            "x:2:1: did not find expected ',' or ']'",
 		"schedules:\n  - id: a\n\ttask: b":        "x:2:1: found a tab character that violates indentation",
 		`{"schedules": [{"id": "a", "task": "b"}`: "x:1:1: did not find expected ',' or ']'",

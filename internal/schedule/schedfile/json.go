@@ -16,7 +16,7 @@ func ParseFields(name string, data []byte) (*Schedule, error) {
 	p := &parser{name: name, nulls: true}
 	switch {
 	case len(data) > MaxBytes:
-		return nil, &Error{Pos: Pos{name, 1, 1}, Err: fmt.Errorf("they have more than %d bytes", MaxBytes)}
+		return nil, &Error{Pos: Pos{name, 1, 1}, Err: fmt.Errorf("the fields exceed %d bytes", MaxBytes)}
 	case !json.Valid(data):
 		return nil, p.jsonSyntaxError(data)
 	}

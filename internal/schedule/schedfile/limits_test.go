@@ -13,7 +13,7 @@ import (
 func TestParse_LimitsAliasExpansion(t *testing.T) {
 	entry := "schedules:\n  - id: a\n    task: b\n    input:\n"
 	product := entry + "      - &a [" + strings.Repeat("1,", 2000) + "1]\n      - &b [" + strings.Repeat("*a,", 2000) + "*a]\n"
-	if _, err := schedfile.Parse("x", []byte(product)); err == nil || !strings.Contains(err.Error(), "with its aliases written out, the file has more than 1048576 bytes") {
+	if _, err := schedfile.Parse("x", []byte(product)); err == nil || !strings.Contains(err.Error(), "YAML aliases expand to more than 1048576 bytes") {
 		t.Errorf("quadratic aliases: got %v, want a size error", err)
 	}
 	tower := []byte(entry + "      - &a0 x\n")

@@ -95,7 +95,7 @@ func (p *parser) step(n *yaml.Node) *Step {
 		"optional": func(n *yaml.Node) { s.Optional = p.flag(n) },
 	})
 	if resolveAlias(n).Kind == yaml.MappingNode && (s.Name == "" || s.Task == "") {
-		p.fail(n, errors.New("a step has a name and a task"))
+		p.fail(n, errors.New("a step requires a name and a task"))
 	}
 	return s
 }

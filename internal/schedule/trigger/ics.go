@@ -61,12 +61,12 @@ func (e *ICSError) Error() string {
 func parseICS(data []byte, zone *time.Location) (events []icsEvent, icsErr *ICSError) {
 	defer func() {
 		if p := recover(); p != nil {
-			events, icsErr = nil, &ICSError{Msg: "it is damaged", Cause: fmt.Errorf("%v", p)}
+			events, icsErr = nil, &ICSError{Msg: "malformed data", Cause: fmt.Errorf("%v", p)}
 		}
 	}()
 
 	if len(data) > MaxICS {
-		return nil, &ICSError{Msg: fmt.Sprintf("it has %d bytes, at most %d are read", len(data), MaxICS)}
+		return nil, &ICSError{Msg: fmt.Sprintf("size of %d bytes exceeds the limit of %d", len(data), MaxICS)}
 	}
 
 	var all expansionCost
@@ -77,7 +77,7 @@ func parseICS(data []byte, zone *time.Location) (events []icsEvent, icsErr *ICSE
 			break
 		}
 		if err != nil {
-			return nil, &ICSError{Msg: "it cannot be read", Cause: err}
+			return nil, &ICSError{Msg: "invalid syntax", Cause: err}
 		}
 
 		for _, e := range cal.Events() {
@@ -90,13 +90,13 @@ func parseICS(data []byte, zone *time.Location) (events []icsEvent, icsErr *ICSE
 				return nil, icsErr
 			}
 			if events = append(events, ev); len(events) > maxEvents {
-				return nil, &ICSError{Msg: fmt.Sprintf("it has more than %d events", maxEvents)}
+				return nil, &ICSError{Msg: fmt.Sprintf("more than %d events", maxEvents)}
 			}
 		}
 	}
 
 	if len(events) == 0 {
-		return nil, &ICSError{Msg: "it has no events"}
+		return nil, &ICSError{Msg: "no events found"}
 	}
 	return events, nil
 }
@@ -111,11 +111,11 @@ type expansionCost struct {
 func (c *expansionCost) check() *ICSError {
 	switch {
 	case c.occurrences > maxOccurrences:
-		return &ICSError{Msg: fmt.Sprintf("with it the events take place more than %d times a year", maxOccurrences)}
+		return &ICSError{Msg: fmt.Sprintf("the file exceeds %d occurrences per year", maxOccurrences)}
 	case c.yearSteps > maxYearSteps:
-		return &ICSError{Msg: "with it there are more recurrences than can be followed: name their months and days (BYMONTH, BYMONTHDAY)"}
+		return &ICSError{Msg: "recurrences are too expensive to expand: narrow them with BYMONTH and BYMONTHDAY"}
 	case c.countSteps > maxCountSteps:
-		return &ICSError{Msg: "with it there are more recurrences with a COUNT than can be followed: use UNTIL"}
+		return &ICSError{Msg: "recurrences with COUNT are too expensive to expand: use UNTIL"}
 	}
 	return nil
 }
@@ -126,13 +126,13 @@ func newEvent(e ical.Event, zone *time.Location, all *expansionCost) (ev icsEven
 
 	start := e.Props.Get(ical.PropDateTimeStart)
 	if start == nil {
-		return ev, &ICSError{Msg: "it has no DTSTART"}
+		return ev, &ICSError{Msg: "missing DTSTART"}
 	}
 	if ev.from, err = e.DateTimeStart(zone); err != nil {
-		return ev, &ICSError{Msg: "its DTSTART cannot be read", Cause: err}
+		return ev, &ICSError{Msg: "invalid DTSTART", Cause: err}
 	}
 	if ev.to, err = e.DateTimeEnd(zone); err != nil {
-		return ev, &ICSError{Msg: "its end cannot be read", Cause: err}
+		return ev, &ICSError{Msg: "invalid DTEND or DURATION", Cause: err}
 	}
 
 	// An all-day event without an end lasts one day.
@@ -149,9 +149,9 @@ func newEvent(e ical.Event, zone *time.Location, all *expansionCost) (ev icsEven
 	switch {
 	case zone != time.UTC:
 	case !ev.to.After(ev.from):
-		return ev, &ICSError{Msg: "it does not end after it begins"}
+		return ev, &ICSError{Msg: "end must be after start"}
 	case ev.from.Year() < 1970 || ev.to.Year() > 2199:
-		return ev, &ICSError{Msg: "it is not within the years 1970 to 2199"}
+		return ev, &ICSError{Msg: "must be within the years 1970 to 2199"}
 	}
 	if ev.excluded, ev.added, icsErr = otherDates(e, zone); icsErr != nil {
 		return ev, icsErr
@@ -167,7 +167,7 @@ func newEvent(e ical.Event, zone *time.Location, all *expansionCost) (ev icsEven
 // setRecurrence parses an RRULE and adds its cost to all.
 func (ev *icsEvent) setRecurrence(text string, all *expansionCost) *ICSError {
 	if isSubDaily(text) {
-		return &ICSError{Msg: "it recurs more often than daily", Cause: errors.New(text)}
+		return &ICSError{Msg: "recurrences more frequent than daily are not supported", Cause: errors.New(text)}
 	}
 
 	o, err := rrule.StrToROptionInLocation(text, ev.from.Location())
@@ -177,11 +177,11 @@ func (ev *icsEvent) setRecurrence(text string, all *expansionCost) *ICSError {
 
 	switch {
 	case err != nil:
-		return &ICSError{Msg: "its RRULE cannot be read", Cause: fmt.Errorf("%q: %w", text, err)}
+		return &ICSError{Msg: "invalid RRULE", Cause: fmt.Errorf("%q: %w", text, err)}
 	case len(o.Byeaster) > 0:
-		return &ICSError{Msg: "it recurs by Easter, which is not of iCalendar"}
+		return &ICSError{Msg: "BYEASTER is not supported"}
 	case ev.to.Sub(ev.from) > 366*24*time.Hour:
-		return &ICSError{Msg: "it recurs, and lasts longer than a year"}
+		return &ICSError{Msg: "a recurring event cannot last longer than a year"}
 	}
 
 	r := newRecurrence(*o, dateOf(ev.from))
@@ -215,7 +215,7 @@ func otherDates(e ical.Event, zone *time.Location) (excluded []int64, added []ti
 				at, err := one.DateTime(zone)
 				switch {
 				case err != nil:
-					return nil, nil, &ICSError{Msg: "its " + name + " cannot be read", Cause: err}
+					return nil, nil, &ICSError{Msg: "invalid " + name, Cause: err}
 				case name == ical.PropRecurrenceDates:
 					added = append(added, at)
 				default:

@@ -51,7 +51,7 @@ func Compile(t *store.Trigger, env Env) (*Rule, error) {
 	switch t.Kind {
 	case store.TriggerEvery, store.TriggerDelay, store.TriggerAfterAll:
 		if len(t.Except) > 0 {
-			return nil, errors.New("an interval is not on the wall clock, so that no calendar fits it")
+			return nil, errors.New("an interval trigger cannot have calendar exclusions")
 		}
 		if t.From != 0 || t.Until != 0 {
 			own := *t
@@ -70,7 +70,7 @@ func Compile(t *store.Trigger, env Env) (*Rule, error) {
 		r.loc = r.cron.Location()
 	case store.TriggerCustom:
 		if env.Custom == nil {
-			return nil, fmt.Errorf("%w trigger %q: this process has no such Go trigger", ErrUnknown, t.Name)
+			return nil, fmt.Errorf("%w trigger %q: not registered in this process", ErrUnknown, t.Name)
 		}
 		if r.loc, err = Location(t, env.ID); err != nil {
 			return nil, err

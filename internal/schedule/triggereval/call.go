@@ -145,7 +145,7 @@ func equivalent(a, b *dispatch.Query) bool {
 		store.SameTrigger(&x.Trigger, &y.Trigger) // its calendars may have changed
 }
 
-var errGoexit = errors.New("it has left its goroutine")
+var errGoexit = errors.New("trigger called runtime.Goexit")
 
 // A triggerPanic wraps a [*worker.PanicError]. The stack appears only in logs.
 type triggerPanic struct {
@@ -154,7 +154,7 @@ type triggerPanic struct {
 }
 
 func (p *triggerPanic) Error() string {
-	text := fmt.Sprintf("it panics: %v", p.err.Value)
+	text := fmt.Sprintf("panic: %v", p.err.Value)
 	if p.node != "" {
 		text = fmt.Sprintf("node %q: %s", p.node, text)
 	}

@@ -29,11 +29,11 @@ type Func = func(params json.RawMessage) (cron.Schedule, error)
 var (
 	// ErrUnavailable is a transient failure: the custom trigger timed out or
 	// panicked, or a node that may have it is unreachable.
-	ErrUnavailable = errors.New("no answer of the Go trigger")
+	ErrUnavailable = errors.New("custom trigger unavailable")
 	// ErrMissing means that no reachable node has registered the custom trigger.
-	ErrMissing = errors.New("unknown Go trigger: see WithTrigger")
+	ErrMissing = errors.New("unknown custom trigger: see WithTrigger")
 
-	errUnreachable = errors.New("node cannot be asked")
+	errUnreachable = errors.New("cannot reach node")
 )
 
 // peerTimeout limits a peer's request, leaving part of [Timeout] for the round trip.
@@ -169,7 +169,7 @@ func (a *Evaluator) evaluate(ctx context.Context, q *dispatch.Query) (dispatch.Q
 
 	result, err := firstSuccess(ctx, a.peerCalls(q, name))
 	if rankOf(err) <= rankUnreachable {
-		err = fmt.Errorf("no node that can be asked has it: %w", err)
+		err = fmt.Errorf("not found on any reachable node: %w", err)
 	}
 	return result, err
 }

@@ -163,7 +163,7 @@ func TestEvaluator_Begin(t *testing.T) {
 			a.Begin(nextTickQuery("s", "fake"))
 			synctest.Wait()
 			_, err := got.of("s")
-			if v, ok := err.(slog.LogValuer); !ok || err.Error() != "it panics: on fire" || !strings.Contains(v.LogValue().String(), "evaluator_test.go") {
+			if v, ok := err.(slog.LogValuer); !ok || err.Error() != "panic: on fire" || !strings.Contains(v.LogValue().String(), "evaluator_test.go") {
 				t.Errorf("%v", err)
 			}
 		})
@@ -233,7 +233,7 @@ func TestEvaluator_First(t *testing.T) {
 			t.Errorf("a panic: %v", err)
 		}
 		m.set(runtime.Goexit)
-		if err = first("fake"); err == nil || !strings.Contains(err.Error(), "it has left its goroutine") {
+		if err = first("fake"); err == nil || !strings.Contains(err.Error(), "trigger called runtime.Goexit") {
 			t.Errorf("Goexit: %v", err)
 		}
 		m.set(func() { time.Sleep(time.Hour) })
@@ -270,7 +270,7 @@ func TestEvaluator_PropagatesPeerResults(t *testing.T) {
 		m.set(func() { panic("on fire") })
 		_, err = a.First(t.Context(), nextTickQuery("s", "there"), triggereval.Timeout)
 		p, ok := errors.AsType[*worker.PanicError](err)
-		if !ok || p.Value != "on fire" || len(p.Stack) == 0 || !errors.Is(err, triggereval.ErrUnavailable) || !strings.Contains(err.Error(), `node "peer": it panics: on fire`) {
+		if !ok || p.Value != "on fire" || len(p.Stack) == 0 || !errors.Is(err, triggereval.ErrUnavailable) || !strings.Contains(err.Error(), `node "peer": panic: on fire`) {
 			t.Errorf("a panic: %v", err)
 		}
 		m.set(func() { time.Sleep(time.Hour) })

@@ -108,7 +108,7 @@ func (a *Evaluator) build(name string, params json.RawMessage) (cron.Schedule, e
 	}
 	built, err := f(params)
 	if err == nil && built == nil {
-		err = errors.New("it is nil")
+		err = errors.New("trigger function returned nil")
 	}
 	return built, err
 }

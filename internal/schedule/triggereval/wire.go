@@ -36,7 +36,7 @@ type Response struct {
 func encodeRequest(q *dispatch.Query) (*Request, error) {
 	sc, err := q.Schedule.MarshalMsg(nil)
 	if err != nil {
-		return nil, fmt.Errorf("question of the trigger: %w", err)
+		return nil, fmt.Errorf("encode trigger request: %w", err)
 	}
 	return &Request{q.Kind, q.Now, sc, q.Excluded}, nil
 }
@@ -90,7 +90,7 @@ func decodeResponse(r *Response, node string) (dispatch.QueryResult, error) {
 	if r.Tick != nil {
 		result.Tick = new(store.TickCommand)
 		if _, err := result.Tick.UnmarshalMsg(r.Tick); err != nil {
-			return none, fmt.Errorf("answer of node %q: %w", node, err)
+			return none, fmt.Errorf("decode response from node %q: %w", node, err)
 		}
 	}
 	return result, nil

@@ -129,7 +129,7 @@ func TestCustom_PanicBlocksOnlyItsSchedule(t *testing.T) {
 		apitest.WantLines(t, "starts", journal.Take(), "1m0s", "2m0s", "4m0s") // the 2m tick was already evaluated
 		const reported = `trigger "moody" has not responded for `
 		wantReason(t, s, `schedule "s" is blocked: `+reported)
-		wantReason(t, s, "it panics: on fire")
+		wantReason(t, s, "panic: on fire")
 		wantExplained(t, s, "s", 3*time.Minute, "(blocked): "+reported)
 		m.set(nil)
 		time.Sleep(31 * time.Second)
@@ -277,13 +277,13 @@ func TestCustom_EvaluatedOnNodeThatRegistersIt(t *testing.T) {
 		c.Stop(has)
 		wait(7*time.Minute + time.Second)
 		apitest.WantLines(t, "starts", journal.Take(), "5m0s")
-		wantReason(t, first, "no node that can be asked has it")
+		wantReason(t, first, "not found on any reachable node")
 		apitest.WantErr(t, "trigger only on a stopped node", first.Schedule(t.Context(), "x", minutely, apitest.Echo.With("")), scheduler.ErrTriggerUnavailable)
 		apitest.MustSchedule(t, first, "s", minutely) // unchanged
 		apitest.MustSchedule(t, first, "s", minutely, scheduler.Overlap(scheduler.OverlapAllow))
 		for id, s := range c.Nodes {
 			if e, err := s.ExplainTick(t.Context(), "s", apitest.Epoch.Add(6*time.Minute)); err != nil || e.Outcome != scheduler.TickBlocked ||
-				!strings.Contains(e.Reason, "no node that can be asked has it") {
+				!strings.Contains(e.Reason, "not found on any reachable node") {
 				t.Errorf("node %s: tick of 6m: %+v, %v", id, e, err)
 			}
 		}
@@ -356,8 +356,8 @@ func TestWithSchedule_Custom(t *testing.T) {
 			return ids
 		}
 		apitest.WantLines(t, "schedules", ids(), "well")
-		wantReason(t, s, `declaration not applied yet: schedule "hangs": trigger "moody": no answer of the Go trigger: it has not answered in time`)
-		wantReason(t, s, `schedule "missing": invalid: trigger "none": no node that can be asked has it`)
+		wantReason(t, s, `declaration not applied yet: schedule "hangs": trigger "moody": custom trigger unavailable: it has not answered in time`)
+		wantReason(t, s, `schedule "missing": invalid: trigger "none": not found on any reachable node`)
 		m.set(nil)
 		close(release)
 		time.Sleep(40 * time.Second)
@@ -401,9 +401,9 @@ func TestWithScheduleFile_TriggerBlocksOnlyItsSchedule(t *testing.T) {
 		}
 		apitest.WantLines(t, "schedules", ids(), "b v1", "well v1")
 		for _, why := range []string{
-			`schedules.yaml:5:10: schedule "hangs": trigger "moody": no answer of the Go trigger: it has not answered in time`,
-			`schedules.yaml:6:10: schedule "missing": invalid: trigger "none": no node that can be asked has it`,
-			`schedules.yaml:7:10: schedule "panics": trigger "fire": no answer of the Go trigger: it panics: on fire`,
+			`schedules.yaml:5:10: schedule "hangs": trigger "moody": custom trigger unavailable: it has not answered in time`,
+			`schedules.yaml:6:10: schedule "missing": invalid: trigger "none": not found on any reachable node`,
+			`schedules.yaml:7:10: schedule "panics": trigger "fire": custom trigger unavailable: panic: on fire`,
 		} {
 			wantReason(t, s, why)
 		}

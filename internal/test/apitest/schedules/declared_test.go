@@ -351,7 +351,7 @@ func TestSchedule_WarnsWithoutFutureTicks(t *testing.T) {
 			apitest.Shutdown(t, apitest.Start(t, opts...))
 			time.Sleep(2 * time.Hour)
 		}
-		apitest.WantLines(t, "warnings", logged.Take(), "schedule has no tick: all its times have passed, or are excluded")
+		apitest.WantLines(t, "warnings", logged.Take(), "schedule has no future ticks; all its times have passed or are excluded")
 	})
 }
 
@@ -389,7 +389,7 @@ func TestPaused_WarnsForExistingSchedule(t *testing.T) {
 					}
 				}))))
 		}
-		const reported = ": schedule is declared as paused and runs: only a new one is created so, PauseSchedule pauses this one"
+		const reported = ": schedule is declared as paused but is active; use PauseSchedule to pause an existing schedule"
 		s := boot()
 		writeFile(t, path, strings.Replace(dailyA, "input: x", "input: x, paused: true", 1))
 		time.Sleep(5 * time.Second)
@@ -415,7 +415,7 @@ func TestWithApp_OlderGenerationWarnsOfIgnoredChanges(t *testing.T) {
 		}{
 			{1, "right", nil},
 			{2, "wrong", nil},
-			{1, "right", []string{"schedule stays as a later release has declared it: for an earlier one to count, give it a higher generation in WithApp"}},
+			{1, "right", []string{"declaration ignored because a newer generation owns the schedule; raise the generation in WithApp to override it"}},
 			{1, "wrong", nil},
 			{3, "right", nil},
 		} {

@@ -94,7 +94,7 @@ func TestDialect_InScheduleFile(t *testing.T) {
 		for entry, want := range map[string]string{
 			"cron: '0 9 * * *', dialect: quarz":  `schedules.yaml:2:53: invalid: cron: option dialect: unknown name "quarz"`,
 			"cron: '0 9 * * *', dialect: quartz": "schedules.yaml:2:32: invalid: cron: parse",
-			"every: 1m, dialect: quartz":         "only cron expressions have one",
+			"every: 1m, dialect: quartz":         "applies only to cron triggers",
 		} {
 			writeFile(t, path, "schedules:\n  - {id: a, task: echo, "+entry+"}\n")
 			if _, err := s.Lint(t.Context(), scheduler.WithScheduleFile(path)); err == nil || !strings.Contains(err.Error(), want) {

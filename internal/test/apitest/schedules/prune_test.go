@@ -60,7 +60,7 @@ func TestWithPrune(t *testing.T) {
 		}
 		apitest.WantLines(t, "Lint", undeclared, "daily-invoices", "paused")
 		apitest.Shutdown(t, s)
-		if text := log.String(); strings.Count(text, "is no longer declared and still runs") != 1 || !strings.Contains(text, "schedule_id=daily-invoices") {
+		if text := log.String(); strings.Count(text, "is no longer declared but is still active") != 1 || !strings.Contains(text, "schedule_id=daily-invoices") {
 			t.Errorf("log:\n%s", text)
 		}
 

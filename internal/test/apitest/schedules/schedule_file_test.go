@@ -69,8 +69,8 @@ func TestWithScheduleFile(t *testing.T) {
 			"schedules: [": "schedules.yaml:",
 			dailyA + "  - {id: c, cron: '* 25 * * *', task: echo}\n":                                "schedules.yaml:3:22: invalid: ",
 			dailyA + "  - {id: c, cron: '@daily', task: none}\n":                                    `schedules.yaml:3:10: schedule "c": unknown task "none"`,
-			dailyA + "  - {id: c, task: echo}\n":                                                    "schedules.yaml:3:5: want one of cron, every, after, after_all, times and custom",
-			dailyA + "  - {id: a, cron: '@daily', task: echo}\n":                                    `schedules.yaml:3:10: schedule "a": declared twice: it is in `,
+			dailyA + "  - {id: c, task: echo}\n":                                                    "schedules.yaml:3:5: exactly one of cron, every, after, after_all, times or custom is required",
+			dailyA + "  - {id: a, cron: '@daily', task: echo}\n":                                    `schedules.yaml:3:10: schedule "a": declared twice: first defined at `,
 			dailyA + "  - {id: c, cron: '@daily', task: echo, overlap: queue(0)}\n":                 `schedules.yaml:3:50: overlap policy "queue(0)"`,
 			dailyA + "  - {id: c, cron: '@daily', task: echo, except: [{calendar: none}]}\n":        `schedules.yaml:3:10: schedule "c": invalid: unknown calendar "none"`,
 			dailyA + "  - {id: c, cron: '@daily', task: echo, zone: Atlantis/Town}\n":               "schedules.yaml:3:47: invalid: ",
@@ -165,7 +165,7 @@ func TestWithScheduleFile_Directory(t *testing.T) {
 		apitest.Shutdown(t, s)
 		s = apitest.Start(t, append(opts, scheduler.WithApp("other", 9), scheduler.WithScheduleFile(dir))...)
 		apitest.WantLines(t, "another owner", scheduleLines(t, s), want...)
-		if h := s.Health(t.Context()); len(h.Reasons) != 1 || !strings.Contains(h.Reasons[0], `a.yaml:2:10: schedule "a": it is declared by "mailer"`) {
+		if h := s.Health(t.Context()); len(h.Reasons) != 1 || !strings.Contains(h.Reasons[0], `a.yaml:2:10: schedule "a": already declared by "mailer"`) {
 			t.Errorf("health: %q", h.Reasons)
 		}
 	})
@@ -195,10 +195,10 @@ func TestWithScheduleFile_Calendars(t *testing.T) {
 		writeFile(t, holidays, holiday("08")) // the schedule file is unchanged
 		time.Sleep(3 * time.Minute)
 		apitest.WantLines(t, "starts", journal.Take(), "7m0s", "9m0s")
-		const forms = ":2:53: want one of days, calendar, window with length, from with to, and ics"
+		const forms = ":2:53: exactly one of days, calendar, window and length, from and to, or ics is required"
 		for text, want := range map[string]string{
 			"{ics: none.ics}":                   "none.ics: no such file",
-			"{ics: schedules.yaml}":             ":2:53: schedules.yaml: invalid: iCalendar file: it cannot be read", // contents are not quoted
+			"{ics: schedules.yaml}":             ":2:53: schedules.yaml: invalid: iCalendar file: invalid syntax", // contents are not quoted
 			"{ics: ../secret.ics}":              ":2:53: openat ../secret.ics: path escapes from parent",
 			"{from: 2000-01-03T00:00:00Z}":      ":2:53: time 0001-01-01",
 			"{days: [2000-01-01], calendar: x}": forms,
@@ -225,7 +225,7 @@ func TestWithScheduleFile_Custom(t *testing.T) {
 		apitest.WantLines(t, "starts", journal.Take(), "1m30s", "3m0s")
 		writeFile(t, path, `{"schedules": [{"id": "s", "custom": {"name": "none"}, "task": "echo"}]}`)
 		time.Sleep(3 * time.Second)
-		wantReason(t, s, `schedules.json:1:24: schedule "s": invalid: trigger "none": no node that can be asked has it`)
+		wantReason(t, s, `schedules.json:1:24: schedule "s": invalid: trigger "none": not found on any reachable node`)
 		writeFile(t, path, `{"schedules": [{"id": "s", "custom": {"name": "each", "params": 1}, "task": "echo"}]}`)
 		time.Sleep(3 * time.Second)
 		wantReason(t, s, `want a period`)
@@ -282,7 +282,7 @@ func TestWithScheduleFile_Canary(t *testing.T) {
 		change(entry("best", ""))
 		state("a further change", 2, 4)
 		change(strings.ReplaceAll(entry("bad", ""), "'* * * * *'", "'@hourly'"))
-		wantReason(t, s, `schedules.yaml:2:10: schedule "s": invalid: a trial changes what runs, not when`)
+		wantReason(t, s, `schedules.yaml:2:10: schedule "s": invalid: a canary can change only the task, input and run options`)
 	})
 }
 
@@ -297,10 +297,10 @@ func TestWithScheduleFile_Owners(t *testing.T) {
 		want := scheduleLines(t, s)
 		writeFile(t, filepath.Join(dir, "c.yaml"), "prune: true\nowner: ops\nschedules: []\n")
 		time.Sleep(3 * time.Second)
-		wantReason(t, s, `c.yaml:2:8: owner "ops": it is "mail" in `)
+		wantReason(t, s, `c.yaml:2:8: owner "ops" differs from "mail" at `)
 		writeFile(t, filepath.Join(dir, "c.yaml"), "prune: true\nschedules:\n  - {id: in code, cron: '@daily', task: echo}\n")
 		time.Sleep(3 * time.Second)
-		wantReason(t, s, `c.yaml:3:10: schedule "in code": declared twice: it is in the code too. Leave it out of one of them; its time can be changed in the console`)
+		wantReason(t, s, `c.yaml:3:10: schedule "in code": declared twice: also declared in code; remove one declaration, or use the console to override its trigger`)
 		apitest.WantLines(t, "after invalid edits", scheduleLines(t, s), want...)
 	})
 }
@@ -393,9 +393,9 @@ func TestWithScheduleSource(t *testing.T) {
 		respond("schedules:\n  - {id: b, cron: '@hourly', task: none}\n", nil)
 		want(s, `table:2:10: schedule "b": unknown task "none"`, a, b)
 		respond("schedules:\n  - {id: b, cron: '@hourly', task: echo, except: [{ics: schedules.yaml}]}\n", nil)
-		want(s, `"schedules.yaml" is not the text of an iCalendar file`, a, b)
+		want(s, `"schedules.yaml" must be inline iCalendar data`, a, b)
 		source.Store(new(func() ([]byte, error) { panic("on fire") }))
-		want(s, "it panics: on fire", a, b)
+		want(s, "panic: on fire", a, b)
 
 		// A source that is unavailable at startup must not be treated as empty.
 		apitest.Shutdown(t, s)
@@ -408,7 +408,7 @@ func TestWithScheduleSource(t *testing.T) {
 
 		hang := make(chan struct{})
 		source.Store(new(func() ([]byte, error) { <-hang; return []byte("schedules:\n" + hourlyB), nil }))
-		want(s, "it has not returned", a)
+		want(s, "did not return in time", a)
 		close(hang)
 		want(s, "", a, "b v2 every hour") // versions survive deletion
 	})

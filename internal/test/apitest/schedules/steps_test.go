@@ -152,19 +152,19 @@ func TestSteps_Errors(t *testing.T) {
 		var journal apitest.Journal
 		s := apitest.Start(t, append(salesHandlers(&journal, ""), scheduler.WithScheduleFile(path))...)
 		for text, want := range map[string]string{
-			begin + "      - {name: x, task: sales.clean, from: y}\n      - {name: y, task: sales.clean, needs: [x]}\n": `:6:45: steps would wait for each other: cycle: x → y → x`,
+			begin + "      - {name: x, task: sales.clean, from: y}\n      - {name: y, task: sales.clean, needs: [x]}\n": `:6:45: steps have a circular dependency: cycle: x → y → x`,
 			ok + "      - {name: x, task: sales.tidy}\n":                                                                `:6:16: step "x": declared twice`,
-			ok + "      - {name: y, task: sales.tidy, needs: [x, z]}\n":                                                 `:6:44: step "y" needs step "z", which is not there`,
+			ok + "      - {name: y, task: sales.tidy, needs: [x, z]}\n":                                                 `:6:44: step "y" needs step "z", which does not exist`,
 			ok + "      - {name: y, task: sales.tdy}\n":                                                                 `:6:25: schedule "a": step "y": unknown task "sales.tdy"`,
 			ok + "      - {name: y, task: sales.export, input: 5}\n":                                                    `:6:46: input of task "sales.export"`,
-			ok + "      - {name: y, task: sales.export, from: x, input: a}\n":                                           `:6:55: step "y": want from or input`,
-			ok + "      - {name: y, task: sales.tidy, undo: true, finally: true}\n":                                     `:6:58: step "y": want undo or finally`,
+			ok + "      - {name: y, task: sales.export, from: x, input: a}\n":                                           `:6:55: step "y": from and input are mutually exclusive`,
+			ok + "      - {name: y, task: sales.tidy, undo: true, finally: true}\n":                                     `:6:58: step "y": undo and finally are mutually exclusive`,
 			ok + "      - {name: y, task: sales.tidy, priority: urgent}\n":                                              `:6:47: priority "urgent"`,
-			ok + "      - {name: y}\n":                                                                                  `:6:9: a step has a name and a task`,
+			ok + "      - {name: y}\n":                                                                                  `:6:9: a step requires a name and a task`,
 			ok + "      - {name: y, task: sales.tidy, cron: '@daily'}\n":                                                `:6:37: unknown field "cron"`,
-			ok + "    task: sales.tidy\n":                                                                               `:5:7: want steps, or task with input`,
-			begin + "      - {name: x, task: sales.tidy, undo: true}\n":                                                 `:5:7: all steps are for the end of the run`,
-			ok + "      - {name: u, task: sales.tidy, undo: true}\n      - {name: y, task: sales.tidy, needs: [u]}\n":   `:7:44: step "y" needs step "u", which runs at the end`,
+			ok + "    task: sales.tidy\n":                                                                               `:5:7: steps cannot be combined with task or input`,
+			begin + "      - {name: x, task: sales.tidy, undo: true}\n":                                                 `:5:7: at least one step must be neither undo nor finally`,
+			ok + "      - {name: u, task: sales.tidy, undo: true}\n      - {name: y, task: sales.tidy, needs: [u]}\n":   `:7:44: step "y" needs step "u", which is an undo or finally step`,
 			"schedules:\n  - {id: a, cron: '@daily', steps: []}\n":                                                      `:2:5: task name is empty`,
 		} {
 			writeFile(t, path, text)
