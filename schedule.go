@@ -129,7 +129,7 @@ func Paused() ScheduleOption {
 // directory's .yaml, .yml and .json files. The files and the iCalendar files they
 // reference are polled every second and reloaded once stable for a second. As with
 // [WithSchedule], only changed declarations are applied. The JSON Schema is
-// internal/schedule/schedfile/schedules.schema.json.
+// internal/schedfile/schedules.schema.json.
 //
 // If any file is invalid, nothing is applied, and the log and [Scheduler.Health]
 // report the line and column. An empty directory is an error, since it may be an

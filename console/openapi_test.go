@@ -298,7 +298,7 @@ func (d *document) schema(t reflect.Type) object {
 func (d *document) scheduleFields() object {
 	const name = "Fields"
 	if d.schemas[name] == nil {
-		data, err := os.ReadFile("../internal/schedule/schedfile/schedules.schema.json")
+		data, err := os.ReadFile("../internal/schedfile/schedules.schema.json")
 		if err != nil {
 			panic(err)
 		}

@@ -9,7 +9,8 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/golden"
 )
 
-const schemaFile = "schedules.schema.json"
+// schemaFile must not move: editors load it by its repository URL.
+const schemaFile = "../../schedfile/schedules.schema.json"
 
 // With -update, this test regenerates the schema's run options from
 // [runspec.Fields]. The rest of the schema is maintained manually.

@@ -128,7 +128,7 @@ func TestDefinition_RoundTrips(t *testing.T) {
 // schemaFields returns the schedule fields in the published JSON schema.
 func schemaFields(t *testing.T) (names []string) {
 	t.Helper()
-	data, err := os.ReadFile("../../../schedule/schedfile/schedules.schema.json")
+	data, err := os.ReadFile("../../../schedfile/schedules.schema.json")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -105,7 +105,7 @@ func TestDialect_InScheduleFile(t *testing.T) {
 }
 
 func TestDialect_SchemaMatchesParser(t *testing.T) {
-	data, err := os.ReadFile("../../../schedule/schedfile/schedules.schema.json")
+	data, err := os.ReadFile("../../../schedfile/schedules.schema.json")
 	if err != nil {
 		t.Fatal(err)
 	}
