@@ -57,7 +57,7 @@ func misuses(t *testing.T, s *scheduler.Scheduler) []misuse {
 	return []misuse{
 		{"an input that is too large", enqueue(bill.With(strings.Repeat("x", 200))), scheduler.ErrPayloadTooLarge},
 		{"Meta that is too large", enqueue(bill.With("", scheduler.Meta("k", strings.Repeat("x", 200)))), scheduler.ErrPayloadTooLarge},
-		{"more than an entry of the log takes", func() error {
+		{"a batch larger than a log entry", func() error {
 			return second(bill.EnqueueMany(ctx, s, slices.Repeat([]string{strings.Repeat("x", 90)}, 50_000)))
 		}, scheduler.ErrPayloadTooLarge},
 		{"an input without exported fields", enqueue(scheduler.NewJob[secrets]("bill").With(secrets{})), scheduler.ErrInvalid},
@@ -68,7 +68,7 @@ func misuses(t *testing.T, s *scheduler.Scheduler) []misuse {
 		{"a timeout of zero", enqueue(bill.With("", scheduler.Timeout(0))), scheduler.ErrInvalid},
 		{"a run in the queue of locks", enqueue(bill.With("", scheduler.InQueue(store.Locks))), scheduler.ErrInvalid},
 		{"a misspelled task", enqueue(scheduler.NewJob[string]("bil").With("")), scheduler.ErrUnknownTask},
-		{"a task that nobody has", enqueue(scheduler.NewJob[string]("report").With("")), scheduler.ErrUnknownTask},
+		{"an unknown task", enqueue(scheduler.NewJob[string]("report").With("")), scheduler.ErrUnknownTask},
 		{"a schedule of a misspelled task", func() error {
 			return s.Schedule(ctx, "daily", scheduler.Cron("@daily"), scheduler.NewJob[string]("bil").With(""))
 		}, scheduler.ErrUnknownTask},
@@ -79,37 +79,37 @@ func misuses(t *testing.T, s *scheduler.Scheduler) []misuse {
 			return s.Schedule(ctx, "daily", scheduler.Cron("@daily"), bill.With(strings.Repeat("x", 200)))
 		}, scheduler.ErrPayloadTooLarge},
 		{"a pause of a misspelled queue", func() error { return s.PauseQueue(ctx, "mial") }, scheduler.ErrNotFound},
-		{"a pause of a queue that nobody has named", func() error { return s.PauseQueue(ctx, "customer-17") }, scheduler.ErrNotFound},
+		{"a pause of an unknown queue", func() error { return s.PauseQueue(ctx, "customer-17") }, scheduler.ErrNotFound},
 		{"no client", func() error { return second(bill.Enqueue(ctx, nil, "")) }, scheduler.ErrInvalid},
-		{"no client for many", func() error { return second(bill.EnqueueMany(ctx, nil, []string{""})) }, scheduler.ErrInvalid},
-		{"an answer without a client", func() error {
+		{"EnqueueMany without a client", func() error { return second(bill.EnqueueMany(ctx, nil, []string{""})) }, scheduler.ErrInvalid},
+		{"a signal without a client", func() error {
 			return scheduler.NewSignal[string]("go").Send(ctx, nil, done, "yes")
 		}, scheduler.ErrInvalid},
-		{"a scheduler that is not set yet", func() error {
+		{"a nil scheduler", func() error {
 			return second(bill.Enqueue(ctx, (*scheduler.Scheduler)(nil), ""))
 		}, scheduler.ErrInvalid},
 		{"a zero Future", func() error { return second(scheduler.Future[string]{}.Wait(ctx)) }, scheduler.ErrInvalid},
 		{"a unique key that is held", enqueue(apitest.Echo.With("", scheduler.Unique("k"))), scheduler.ErrConflict},
-		{"a time for a unique key that is missing", enqueue(apitest.Echo.With("", scheduler.UniqueFor(time.Hour))), scheduler.ErrInvalid},
+		{"UniqueFor without Unique", enqueue(apitest.Echo.With("", scheduler.UniqueFor(time.Hour))), scheduler.ErrInvalid},
 		{"an ID that is used", enqueue(apitest.Echo.With("", scheduler.WithID(held))), scheduler.ErrConflict},
-		{"the end of a run that has ended", func() error { return s.Cancel(ctx, done) }, scheduler.ErrConflict},
+		{"canceling a finished run", func() error { return s.Cancel(ctx, done) }, scheduler.ErrConflict},
 		{"a retry of a run that has succeeded", func() error { return s.RetryNow(ctx, done) }, scheduler.ErrConflict},
-		{"a run that is not there", func() error { return second(s.Get(ctx, scheduler.NewRunID())) }, scheduler.ErrNotFound},
-		{"a wait for a run that is not there", func() error { return second(s.Await(ctx, scheduler.NewRunID())) }, scheduler.ErrNotFound},
-		{"the log of a run that is not there", logOf(scheduler.NewRunID(), scheduler.LogFilter{}), scheduler.ErrNotFound},
+		{"an unknown run", func() error { return second(s.Get(ctx, scheduler.NewRunID())) }, scheduler.ErrNotFound},
+		{"a wait for an unknown run", func() error { return second(s.Await(ctx, scheduler.NewRunID())) }, scheduler.ErrNotFound},
+		{"the log of an unknown run", logOf(scheduler.NewRunID(), scheduler.LogFilter{}), scheduler.ErrNotFound},
 		{"the last -1 lines of a log", logOf(done, scheduler.LogFilter{Last: -1}), scheduler.ErrInvalid},
 		{"a retry of all runs", func() error { return second(s.RetryMany(ctx, scheduler.RunFilter{})) }, scheduler.ErrInvalid},
-		{"a schedule that is not there", func() error { return s.PauseSchedule(ctx, "weekly") }, scheduler.ErrNotFound},
+		{"an unknown schedule", func() error { return s.PauseSchedule(ctx, "weekly") }, scheduler.ErrNotFound},
 		{"an author of 1 MiB", func() error {
 			return s.Schedule(scheduler.By(ctx, strings.Repeat("a", 1<<20), ""), "daily", scheduler.Cron("@daily"), bill.With(""))
 		}, scheduler.ErrInvalid},
 		{"a note of 1 MiB", func() error {
 			return s.RollbackSchedule(scheduler.By(ctx, "operator", strings.Repeat("n", 1<<20)), "daily", 1)
 		}, scheduler.ErrInvalid},
-		{"a trial's end by an author with a line break", func() error {
+		{"a promotion by an author with a line break", func() error {
 			return s.PromoteSchedule(scheduler.By(ctx, "an\nn", ""), "daily")
 		}, scheduler.ErrInvalid},
-		{"a text that is no ID", func() error { return second(scheduler.ParseRunID("17")) }, scheduler.ErrInvalid},
+		{"an invalid run ID", func() error { return second(scheduler.ParseRunID("17")) }, scheduler.ErrInvalid},
 		{"a second Start", func() error { return s.Start(ctx) }, scheduler.ErrClosed},
 	}
 }
@@ -143,19 +143,19 @@ func invalidOptions() []misuse {
 		rejected("a queue with a limit of -1", scheduler.WithQueue("mail", scheduler.Queue{Limit: -1})),
 		rejected("a limit of -1 for each key", scheduler.WithQueue("mail", scheduler.Queue{KeyLimit: -1})),
 		rejected("a tenant like itself", scheduler.WithTenant("acme", scheduler.Tenant{Like: "acme"})),
-		rejected("a tenant with fewer than no runs", scheduler.WithTenant("acme", scheduler.Tenant{MaxWaiting: -1})),
+		rejected("a negative MaxWaiting", scheduler.WithTenant("acme", scheduler.Tenant{MaxWaiting: -1})),
 		rejected("a breaker with a share of 80", scheduler.WithQueue("mail", scheduler.Queue{Breaker: scheduler.Breaker{Share: 80}})),
-		rejected("a rate without a time", scheduler.WithQueue("mail", scheduler.Queue{Rate: scheduler.Rate{N: 10}})),
+		rejected("a rate without a period", scheduler.WithQueue("mail", scheduler.Queue{Rate: scheduler.Rate{N: 10}})),
 		rejected("a rate of no runs", scheduler.WithQueue("mail", scheduler.Queue{KeyRate: scheduler.Rate{Per: time.Second}})),
-		rejected("backups without a folder of data", scheduler.WithBackups("copies", time.Hour, 1)),
+		rejected("backups without a data directory", scheduler.WithBackups("copies", time.Hour, 1)),
 		rejected("backups every millisecond, of which none is kept", scheduler.WithDataDir("data"), scheduler.WithBackups("copies", time.Millisecond, 0)),
 		rejected("the scheduler's own label", scheduler.WithLabel(store.SessionLabel, "7")),
 		rejected("a label without a value", scheduler.WithLabel("zone", "")),
 		rejected("no GPUs", scheduler.WithResource("gpu", 0)),
 		rejected("an unknown routing", scheduler.WithQueue("mail", scheduler.Queue{Routing: "nearest"})),
 		rejected("a nil log", scheduler.WithLog(nil)),
-		rejected("one of several nodes without a folder", scheduler.WithCluster(cluster.Config{ID: "a", Bind: "127.0.0.1:0", Secret: "s"})),
-		rejected("pruning for nobody", scheduler.WithPrune()),
+		rejected("a cluster node without a data directory", scheduler.WithCluster(cluster.Config{ID: "a", Bind: "127.0.0.1:0", Secret: "s"})),
+		rejected("WithPrune without WithApp", scheduler.WithPrune()),
 		rejected("a cron expression that never fires", scheduler.WithCron("party", "0 0 30 2 *", nothing)),
 		twice("a schedule declared twice", scheduler.WithCron("party", "@yearly", nothing)),
 		twice("a handler registered twice", scheduler.WithHandler(apitest.Echo, apitest.Echoes)),
