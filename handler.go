@@ -90,7 +90,7 @@ func callHandler[In, Out any](ctx context.Context, x *worker.Execution, f func(c
 		if !ok {
 			return
 		}
-		steps.Exit(returned && err == nil)
+		steps.Exit(ctx, returned && err == nil)
 		if !returned && !x.Left() {
 			_ = steps.Fail(ctx) // the panic takes precedence
 		}

@@ -135,11 +135,15 @@ func (c Call) from(id RunID, o *stepSettings) Call {
 // a stand-in with the same message:
 //
 //   - [errors.Is] matches the errors that the original wrapped, by type and
-//     message. For a custom Is method, it matches the targets that the handler
-//     tested before its next step or wait; Step wraps such errors to note them.
+//     message. A custom Is method is called on a copy with the original's
+//     booleans, numbers and strings, exported or not. Maps, fields tagged
+//     json:"-" and pointers to anything but errors are not recorded.
 //   - [errors.As] matches concrete types. It restores exported fields that hold
 //     booleans, numbers, strings, lists of those, or the wrapped error.
-//   - Comparison with == and type assertions do not match.
+//   - Comparison with ==, type assertions and interfaces do not match.
+//
+// If f succeeds after the run was canceled, Step still records and returns the
+// result, so that the handler can declare its [Undo]. No further step starts.
 //
 // If f fails after the handler's context is done, as in a shutdown, Step does
 // not return. The attempt ends as if the handler had returned the error, so the

@@ -79,6 +79,10 @@ func (*flow) Failure(step *store.Run) error { return newRunError(ended(step)) }
 func (*flow) ValueSpec() *store.Spec        { return &inlineSettings.spec }
 func (f *flow) MaxPayload() int             { return f.maxPayload }
 
+func (*flow) FailureWithCause(step *store.Run, cause error) error {
+	return &RunError{Run: RunID(step.ID), Err: cause}
+}
+
 func (*flow) AttemptError(err error) error {
 	if busy, ok := errors.AsType[*OverloadedError](toPublicError(err)); ok && busy.RetryAfter > 0 {
 		return worker.Snooze(busy.RetryAfter)
@@ -152,9 +156,30 @@ func (f *flow) encodeInput(ctx context.Context, name string, call Call) ([]byte,
 		Task: call.Task(), Queue: call.settings.spec.Queue, Tenant: cmp.Or(call.settings.spec.Tenant, parent.Spec.Tenant),
 		Parent: RunID(parent.ID), Step: name, Meta: metaOf(meta),
 	}
-	ctx, cancel := f.attempt.Lasting(ctx) // a handler that has timed out may still declare cleanup
+	return f.encode(ctx, r, call.input)
+}
+
+func (f *flow) EncodeResult(ctx context.Context, value []byte) ([]byte, error) {
+	if f.client.Codec() == nil {
+		return value, nil
+	}
+	return f.encode(ctx, Current(ctx).Run(), value)
+}
+
+// encode applies the codec. A handler that has timed out or was canceled may
+// still record inline results and declare cleanup.
+func (f *flow) encode(ctx context.Context, r Run, plain []byte) ([]byte, error) {
+	lasting, cancel := f.attempt.Lasting(ctx)
 	defer cancel()
-	return worker.Seal(ctx, f.client.Codec(), r, call.input)
+	data, err := worker.Seal(lasting, f.client.Codec(), r, plain)
+	cause := context.Cause(f.attempt.Context()) //nolint:contextcheck // the attempt's context, not the caller's
+	if err == nil || !errors.Is(cause, worker.ErrCanceled) && !errors.Is(cause, worker.ErrLeaseLost) {
+		return data, err
+	}
+
+	final, cancel := workflow.FinalContext(ctx)
+	defer cancel()
+	return worker.Seal(final, f.client.Codec(), r, plain)
 }
 
 // undecodable releases the attempt, since another release may be able to decode

@@ -190,7 +190,7 @@ func addsWork(kind store.Kind) bool {
 func sizeOf(cmd *store.Command) (int, error) {
 	size := cmd.Msgsize()
 	if size <= MaxEntryBytes {
-		if cmd.Steps != nil {
+		if cmd.Steps != nil && !carriesRows(cmd.Steps) {
 			size = min(size, sizeOfSteps(cmd.Steps))
 		}
 		return size, nil
@@ -212,6 +212,12 @@ func sizeOf(cmd *store.Command) (int, error) {
 func sizeOfSteps(a *store.AddSteps) int {
 	const each = 64 // ID, field names and small integers
 	size := each * (1 + len(a.Steps))
+	if a.Publish != nil {
+		size += len(a.Publish.Value)
+	}
+	if w := a.Waits; w != nil && (w.Next != nil || len(w.Handled)+len(w.Causes)+len(w.Withdraw) > 0) {
+		size += w.Msgsize()
+	}
 	for _, spec := range a.Specs {
 		size += len(spec)
 	}

@@ -91,7 +91,7 @@ func (f *fsm) batch(l *raft.Log, own *batch) (b *store.Batch, err error) {
 // must never be modified, even after an error.
 func canSkipDecode(b *store.Batch) bool {
 	for i := range b.Commands {
-		if c := &b.Commands[i]; c.Steps != nil && c.Steps.Waits != nil && len(c.Steps.Waits.Resume) > 0 || c.Enqueue != nil && c.Enqueue.Signal != nil {
+		if c := &b.Commands[i]; c.Steps != nil && carriesRows(c.Steps) || c.Enqueue != nil && c.Enqueue.Signal != nil {
 			return false
 		}
 		switch b.Commands[i].Kind {
@@ -102,6 +102,10 @@ func canSkipDecode(b *store.Batch) bool {
 		}
 	}
 	return true
+}
+
+func carriesRows(a *store.AddSteps) bool {
+	return a.Late != nil || a.Waits != nil && len(a.Waits.Resume) > 0
 }
 
 // StoreConfiguration implements [raft.ConfigurationStore].

@@ -38,7 +38,7 @@ func (s *finisher) cancelRun(c *RunCommand, by *Author) Result {
 	if r.State == Running && r.Spec.Task == Locks { // the leader notifies the holder
 		return Result{N: r.Session}
 	}
-	if s.cleaningUp(r) {
+	if s.cleaningUp(r) && !r.continues() {
 		return Result{Code: CodeConflict, Text: "it has ended already, and its steps clean up"}
 	}
 	if c.Dropped && r.Step != nil { // its parent may succeed without it
@@ -53,6 +53,10 @@ func (s *finisher) cancelRun(c *RunCommand, by *Author) Result {
 		if by.Note != "" {
 			reason += ": " + by.Note
 		}
+	}
+	if s.cleaningUp(r) {
+		s.cancelSuccessor(r, reason)
+		return Result{}
 	}
 	s.cancel(r, reason)
 

@@ -201,8 +201,5 @@ func (s *stepIndex) hasWork(id RunID) bool {
 // that it has completed, but it starts nothing.
 func (s *stepRules) acceptsRevoked(r *Run, a *AddSteps) bool {
 	entry := s.stepIndex.revoked[a.Fence]
-	return entry.Run == r.ID && entry.holder == r.ID && len(a.Steps) > 0 && a.Publish == nil &&
-		!slices.ContainsFunc(a.Steps, func(n NewStep) bool {
-			return n.Step.When == StepNow && (n.Step.Kind != StepValue || n.Error != "")
-		})
+	return entry.Run == r.ID && entry.holder == r.ID && a.Publish == nil && SurvivesCancel(a.Steps)
 }

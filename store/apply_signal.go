@@ -76,17 +76,37 @@ func (s *stepRules) deliver(r *Run, message Signal) Result {
 
 	step, st := s.findWait(r.ID, message.Name), r.Steps()
 	switch {
-	case step == nil && st != nil && st.Ending != 0 && !r.continues(): // nothing will read it
+	case step == nil && st != nil && st.Ending != 0 && (!r.continues() || r.Waits().Next.Canceled != ""): // nothing will read it
 		return Result{Code: CodeFinal, Run: r.ID, N: uint64(st.Ending)}
-	case step != nil && (st.Ending != 0 || s.stepIndex.needed(step)) && !step.Step.accepts(message.Value):
-		// In the other cases the handler sees the value first. It decides, because
-		// its type may have changed since it declared the wait.
+	case step != nil && s.bypassesHandler(r, step) && !step.Step.accepts(message.Value):
 		return wrongShape(step)
 	case step != nil && step.Step.node.open == 0:
 		s.finisher.completeWait(step, message)
 		return Result{}
 	}
 	return s.buffer(r, message)
+}
+
+// bypassesHandler reports whether a signal for a wait takes effect before the
+// run's handler sees it. Otherwise the handler validates it, because its type
+// may have changed since it declared the wait.
+func (s *stepRules) bypassesHandler(run, wait *Run) bool {
+	return run.Steps().Ending != 0 || s.stepIndex.needed(wait)
+}
+
+// CheckSignal validates the decoded value of a signal that a codec has encoded,
+// which [State.Apply] cannot read. It changes nothing.
+func (s *State) CheckSignal(id RunID, name string, value []byte) Result {
+	wait := s.runTable.live[id]
+	if run := wait; run != nil && !run.IsSignalWait() {
+		if wait = s.steps.findWait(id, name); wait != nil && !s.steps.bypassesHandler(run, wait) {
+			return Result{}
+		}
+	}
+	if wait != nil && wait.Spec.Task == name && !wait.Step.accepts(value) {
+		return wrongShape(wait)
+	}
+	return Result{}
 }
 
 func wrongShape(wait *Run) Result {

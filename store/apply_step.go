@@ -14,9 +14,9 @@ type stepRules struct {
 
 // add atomically adds steps to a run.
 func (s *stepRules) add(a *AddSteps) Result {
-	r := s.runs.live[a.Run]
-	if r == nil || r.Fence != a.Fence || r.State != Running && !s.acceptsRevoked(r, a) {
-		return Result{Code: CodeStale, Run: a.Run}
+	r, code := s.recipient(a)
+	if code != OK {
+		return Result{Code: code, Run: a.Run}
 	}
 	if a.Publish != nil {
 		return s.publishState(r, *a.Publish)
@@ -48,11 +48,17 @@ func (s *stepRules) add(a *AddSteps) Result {
 	st, updatesWaits := n.steps(), a.Waits != nil && r.State == Running
 	if updatesWaits {
 		st.updateWaits(a.Waits)
+	} else if a.Waits != nil { // the failures that led to these steps stay handled
+		st.updateWaits(&WaitUpdate{Handled: a.Waits.Handled, Causes: r.Waits().Causes})
 	}
 	first := st.Added
 	st.Added += uint32(len(a.Steps))
 	f, nodes := s.stepIndex.ensure(r.ID), make([]stepNode, len(a.Steps))
-	s.runs.publish(r, &n, EventSteps)
+	if r.State.Final() {
+		s.amend(&n, a)
+	} else {
+		s.runs.publish(r, &n, EventSteps)
+	}
 	if updatesWaits {
 		s.updateWaitSteps(r.ID, a.Waits)
 	}
@@ -63,6 +69,9 @@ func (s *stepRules) add(a *AddSteps) Result {
 	}
 	for i := range a.Steps {
 		s.addOne(&a.Steps[i], specs[a.Steps[i].Run.Spec], f, &nodes[i], first+uint32(i)+1, more)
+	}
+	if r.State.Final() {
+		s.finisher.continueRetries(r.ID)
 	}
 	return Result{}
 }

@@ -32,15 +32,18 @@ func (a *AddSteps) onlyRecordsWaits() bool {
 }
 
 // mayUpdateWaits validates a.Waits, and adds the children that it resumes to
-// the steps that others may need. The update of a revoked lease is ignored.
+// the steps that others may need. Under a revoked lease, only Handled applies.
 func (s *stepRules) mayUpdateWaits(r *Run, a *AddSteps, needable map[RunID]StepWhen) Result {
 	u := a.Waits
-	if u == nil || r.State != Running {
+	if u == nil {
 		return Result{}
 	}
 	invalid := Result{Code: CodeInvalid, Run: r.ID, Text: "invalid wait update"}
 	if len(u.Handled) > 0 && int(slices.Max(u.Handled)) > int(a.Before)+len(a.Steps) {
 		return invalid
+	}
+	if r.State != Running {
+		return Result{}
 	}
 	if next := u.Next; next != nil && (!next.Run.Valid() || s.runs.live[next.Run] != nil || !r.CanContinue()) {
 		return invalid
@@ -83,7 +86,7 @@ func (st *Steps) updateWaits(u *WaitUpdate) {
 	w := st.waits()
 	w.Handled, w.Causes = w.Handled.With(u.Handled...), slices.Concat(u.Causes)
 	if u.Next != nil {
-		w.Next = &Continuation{u.Next.Run, u.Next.Fence, nilIfEmpty(u.Next.Input)}
+		w.Next = &Continuation{Run: u.Next.Run, Fence: u.Next.Fence, Input: nilIfEmpty(u.Next.Input)}
 	}
 
 	for _, wd := range slices.Backward(u.Withdraw) {
@@ -190,7 +193,7 @@ func (s *finisher) successor(n *Run) *Run {
 	w := st.waits()
 	next := &Run{
 		ID: w.Next.Run, Spec: n.Spec, Input: w.Next.Input, Key: n.Key, Clock: Elapsed, Due: s.meta.Elapsed, Created: s.meta.Wall,
-		More: &RunMore{Unique: n.More.Unique, Meta: n.More.Meta, Steps: &Steps{
+		More: &RunMore{Unique: n.More.Unique, Meta: n.More.Meta, Error: w.Next.Canceled, Steps: &Steps{
 			Signals: st.Signals, Paused: st.Paused,
 			Waits: &Waits{Origin: cmp.Or(w.Origin, n.ID), SignalKeys: w.SignalKeys},
 		}},
@@ -208,6 +211,19 @@ func (s *finisher) startSuccessor(next *Run) {
 	}
 	s.stepIndex.ensure(next.ID)
 	s.runs.publish(nil, next, EventEnqueued)
+	if reason := next.More.Error; reason != "" {
+		s.cancel(next, reason)
+	}
+}
+
+// cancelSuccessor ends the chain of a run that has succeeded but is still
+// cleaning up. Its successor is canceled as soon as it is created.
+func (s *finisher) cancelSuccessor(r *Run, reason string) {
+	s.updateSteps(s.pause(r, false), func(st *Steps) {
+		w := st.waits()
+		w.Next = new(*w.Next)
+		w.Next.Canceled = reason
+	})
 }
 
 // countSuccessor adds a live run to the index of successors, or removes it.

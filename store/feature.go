@@ -54,6 +54,7 @@ var features = []feature{
 	{"WaitAny", Level2, usesWaitAny},
 	{"an idempotency key for a signal", Level2, func(c *Command) bool { return c.Signal != nil && c.Signal.Signal.Key != "" }},
 	{"SendOrStart", Level2, func(c *Command) bool { return c.Enqueue != nil && c.Enqueue.Signal != nil }},
+	{"adding steps to a canceled run", Level2, func(c *Command) bool { return c.Steps != nil && c.Steps.Late != nil }},
 	{"Publish", Level2, func(c *Command) bool { return c.Steps != nil && c.Steps.Publish != nil }},
 }
 

@@ -16,6 +16,8 @@ func TestFormat2_CleanupRecordsMatchGoldens(t *testing.T) {
 			Revoked: []store.RevokedLease{{Run: id(1), Fence: 2, Session: 3}}, StopBy: 4, HoldsKey: true,
 			FailedCleanup: []store.FailedCleanup{{Run: id(5), Name: "refund", Undo: true}}, Published: published,
 		},
-		"publish": &store.AddSteps{Run: id(1), Fence: 2, Publish: published},
+		"late_steps":   &store.AddSteps{Run: id(1), Fence: 2, Late: &store.RunCommand{ID: id(1), AsOf: 3}},
+		"forced_waits": &store.Waits{Forced: []store.RunID{id(1)}, ForcedIn: 2, Next: &store.Continuation{Run: id(3), Canceled: "canceled"}},
+		"publish":      &store.AddSteps{Run: id(1), Fence: 2, Publish: published},
 	})
 }

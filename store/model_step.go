@@ -160,6 +160,11 @@ type AddSteps struct {
 	Publish *Published `msg:"cp,omitempty"`
 
 	Waits *WaitUpdate `msg:"ww,omitempty"` // requires format level 2
+
+	// Late adds the steps although the attempt has lost its lease, subject to
+	// [SurvivesCancel] and [Run.AcceptsLateSteps]. It carries the row of a
+	// finished run, and requires format level 2.
+	Late *RunCommand `msg:"cl,omitempty"`
 }
 
 // NewStep is a step to add. The state assigns its Number and Parent.

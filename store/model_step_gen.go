@@ -10,8 +10,8 @@ import (
 func (z *AddSteps) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(7)
-	var zb0001Mask uint8 /* 7 bits */
+	zb0001Len := uint32(8)
+	var zb0001Mask uint8 /* 8 bits */
 	_ = zb0001Mask
 	if z.Before == 0 {
 		zb0001Len--
@@ -24,6 +24,10 @@ func (z *AddSteps) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Waits == nil {
 		zb0001Len--
 		zb0001Mask |= 0x40
+	}
+	if z.Late == nil {
+		zb0001Len--
+		zb0001Mask |= 0x80
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -88,6 +92,19 @@ func (z *AddSteps) MarshalMsg(b []byte) (o []byte, err error) {
 				o, err = z.Waits.MarshalMsg(o)
 				if err != nil {
 					err = msgp.WrapError(err, "Waits")
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x80) == 0 { // if not omitted
+			// string "cl"
+			o = append(o, 0xa2, 0x63, 0x6c)
+			if z.Late == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Late.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Late")
 					return
 				}
 			}
@@ -239,6 +256,23 @@ func (z *AddSteps) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "cl":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Late = nil
+			} else {
+				if z.Late == nil {
+					z.Late = new(RunCommand)
+				}
+				bts, err = z.Late.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Late")
+					return
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -272,6 +306,12 @@ func (z *AddSteps) Msgsize() (s int) {
 		s += msgp.NilSize
 	} else {
 		s += z.Waits.Msgsize()
+	}
+	s += 3
+	if z.Late == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Late.Msgsize()
 	}
 	return
 }

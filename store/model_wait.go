@@ -17,6 +17,10 @@ type Waits struct {
 	// Retrying the finished run moves them to Repeat.
 	Causes []RunID `msg:"c,omitempty"`
 	Repeat []RunID `msg:"r,omitempty"`
+	// Forced holds the descendants that a retry was told to repeat. It applies
+	// while [RunMore].Revived equals ForcedIn, and passes to resumed children.
+	Forced   []RunID `msg:"f,omitempty"`
+	ForcedIn uint32  `msg:"g,omitempty"`
 
 	Withdrawn  StepSet  `msg:"w,omitempty"` // see [Withdrawal]
 	Rejected   []Signal `msg:"x,omitempty"` // the latest undecodable signals
@@ -56,6 +60,8 @@ type Continuation struct {
 	Run   RunID  `msg:"i"`
 	Fence uint64 `msg:"g"`
 	Input []byte `msg:"n,omitempty"`
+
+	Canceled string `msg:"c,omitempty"` // the reason, if it was canceled before it existed
 }
 
 // StepMore holds the fields that few steps have. It is immutable.

@@ -10,12 +10,16 @@ import (
 func (z *Continuation) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(3)
-	var zb0001Mask uint8 /* 3 bits */
+	zb0001Len := uint32(4)
+	var zb0001Mask uint8 /* 4 bits */
 	_ = zb0001Mask
 	if z.Input == nil {
 		zb0001Len--
 		zb0001Mask |= 0x4
+	}
+	if z.Canceled == "" {
+		zb0001Len--
+		zb0001Mask |= 0x8
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -36,6 +40,11 @@ func (z *Continuation) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "n"
 			o = append(o, 0xa1, 0x6e)
 			o = msgp.AppendBytes(o, z.Input)
+		}
+		if (zb0001Mask & 0x8) == 0 { // if not omitted
+			// string "c"
+			o = append(o, 0xa1, 0x63)
+			o = msgp.AppendString(o, z.Canceled)
 		}
 	}
 	return
@@ -77,6 +86,12 @@ func (z *Continuation) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Input")
 				return
 			}
+		case "c":
+			z.Canceled, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Canceled")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -91,7 +106,7 @@ func (z *Continuation) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Continuation) Msgsize() (s int) {
-	s = 1 + 2 + z.Run.Msgsize() + 2 + msgp.Uint64Size + 2 + msgp.BytesPrefixSize + len(z.Input)
+	s = 1 + 2 + z.Run.Msgsize() + 2 + msgp.Uint64Size + 2 + msgp.BytesPrefixSize + len(z.Input) + 2 + msgp.StringPrefixSize + len(z.Canceled)
 	return
 }
 
@@ -452,34 +467,10 @@ func (z *WaitUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 			if z.Next == nil {
 				o = msgp.AppendNil(o)
 			} else {
-				// check for omitted fields
-				zb0002Len := uint32(3)
-				var zb0002Mask uint8 /* 3 bits */
-				_ = zb0002Mask
-				if z.Next.Input == nil {
-					zb0002Len--
-					zb0002Mask |= 0x4
-				}
-				// variable map header, size zb0002Len
-				o = append(o, 0x80|uint8(zb0002Len))
-
-				// skip if no fields are to be emitted
-				if zb0002Len != 0 {
-					// string "i"
-					o = append(o, 0xa1, 0x69)
-					o, err = z.Next.Run.MarshalMsg(o)
-					if err != nil {
-						err = msgp.WrapError(err, "Next", "Run")
-						return
-					}
-					// string "g"
-					o = append(o, 0xa1, 0x67)
-					o = msgp.AppendUint64(o, z.Next.Fence)
-					if (zb0002Mask & 0x4) == 0 { // if not omitted
-						// string "n"
-						o = append(o, 0xa1, 0x6e)
-						o = msgp.AppendBytes(o, z.Next.Input)
-					}
+				o, err = z.Next.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Next")
+					return
 				}
 			}
 		}
@@ -585,58 +576,23 @@ func (z *WaitUpdate) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.Next == nil {
 					z.Next = new(Continuation)
 				}
-				var zb0005 uint32
-				zb0005, bts, err = msgp.ReadMapHeaderBytes(bts)
+				bts, err = z.Next.UnmarshalMsg(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "Next")
 					return
 				}
-				for zb0005 > 0 {
-					zb0005--
-					field, bts, err = msgp.ReadMapKeyZC(bts)
-					if err != nil {
-						err = msgp.WrapError(err, "Next")
-						return
-					}
-					switch msgp.UnsafeString(field) {
-					case "i":
-						bts, err = z.Next.Run.UnmarshalMsg(bts)
-						if err != nil {
-							err = msgp.WrapError(err, "Next", "Run")
-							return
-						}
-					case "g":
-						z.Next.Fence, bts, err = msgp.ReadUint64Bytes(bts)
-						if err != nil {
-							err = msgp.WrapError(err, "Next", "Fence")
-							return
-						}
-					case "n":
-						z.Next.Input, bts, err = msgp.ReadBytesBytes(bts, z.Next.Input)
-						if err != nil {
-							err = msgp.WrapError(err, "Next", "Input")
-							return
-						}
-					default:
-						bts, err = msgp.Skip(bts)
-						if err != nil {
-							err = msgp.WrapError(err, "Next")
-							return
-						}
-					}
-				}
 			}
 		case "r":
-			var zb0006 uint32
-			zb0006, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			var zb0005 uint32
+			zb0005, bts, err = msgp.ReadArrayHeaderBytes(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "Resume")
 				return
 			}
-			if cap(z.Resume) >= int(zb0006) {
-				z.Resume = (z.Resume)[:zb0006]
+			if cap(z.Resume) >= int(zb0005) {
+				z.Resume = (z.Resume)[:zb0005]
 			} else {
-				z.Resume = make([]RunCommand, zb0006)
+				z.Resume = make([]RunCommand, zb0005)
 			}
 			for za0004 := range z.Resume {
 				bts, err = z.Resume[za0004].UnmarshalMsg(bts)
@@ -671,7 +627,7 @@ func (z *WaitUpdate) Msgsize() (s int) {
 	if z.Next == nil {
 		s += msgp.NilSize
 	} else {
-		s += 1 + 2 + z.Next.Run.Msgsize() + 2 + msgp.Uint64Size + 2 + msgp.BytesPrefixSize + len(z.Next.Input)
+		s += z.Next.Msgsize()
 	}
 	s += 2 + msgp.ArrayHeaderSize
 	for za0004 := range z.Resume {
@@ -684,8 +640,8 @@ func (z *WaitUpdate) Msgsize() (s int) {
 func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(9)
-	var zb0001Mask uint16 /* 9 bits */
+	zb0001Len := uint32(11)
+	var zb0001Mask uint16 /* 11 bits */
 	_ = zb0001Mask
 	if z.Handled == nil {
 		zb0001Len--
@@ -699,29 +655,37 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x4
 	}
-	if z.Withdrawn == nil {
+	if z.Forced == nil {
 		zb0001Len--
 		zb0001Mask |= 0x8
 	}
-	if z.Rejected == nil {
+	if z.ForcedIn == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x10
 	}
-	if z.SignalKeys == nil {
+	if z.Withdrawn == nil {
 		zb0001Len--
 		zb0001Mask |= 0x20
 	}
-	if z.Origin.IsZero() {
+	if z.Rejected == nil {
 		zb0001Len--
 		zb0001Mask |= 0x40
 	}
-	if z.Next == nil {
+	if z.SignalKeys == nil {
 		zb0001Len--
 		zb0001Mask |= 0x80
 	}
-	if z.ContinuedAs.IsZero() {
+	if z.Origin.IsZero() {
 		zb0001Len--
 		zb0001Mask |= 0x100
+	}
+	if z.Next == nil {
+		zb0001Len--
+		zb0001Mask |= 0x200
+	}
+	if z.ContinuedAs.IsZero() {
+		zb0001Len--
+		zb0001Mask |= 0x400
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -761,34 +725,51 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 			}
 		}
 		if (zb0001Mask & 0x8) == 0 { // if not omitted
-			// string "w"
-			o = append(o, 0xa1, 0x77)
-			o = msgp.AppendArrayHeader(o, uint32(len(z.Withdrawn)))
-			for za0004 := range z.Withdrawn {
-				o = msgp.AppendUint64(o, z.Withdrawn[za0004])
-			}
-		}
-		if (zb0001Mask & 0x10) == 0 { // if not omitted
-			// string "x"
-			o = append(o, 0xa1, 0x78)
-			o = msgp.AppendArrayHeader(o, uint32(len(z.Rejected)))
-			for za0005 := range z.Rejected {
-				o, err = z.Rejected[za0005].MarshalMsg(o)
+			// string "f"
+			o = append(o, 0xa1, 0x66)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Forced)))
+			for za0004 := range z.Forced {
+				o, err = z.Forced[za0004].MarshalMsg(o)
 				if err != nil {
-					err = msgp.WrapError(err, "Rejected", za0005)
+					err = msgp.WrapError(err, "Forced", za0004)
 					return
 				}
 			}
 		}
+		if (zb0001Mask & 0x10) == 0 { // if not omitted
+			// string "g"
+			o = append(o, 0xa1, 0x67)
+			o = msgp.AppendUint32(o, z.ForcedIn)
+		}
 		if (zb0001Mask & 0x20) == 0 { // if not omitted
-			// string "k"
-			o = append(o, 0xa1, 0x6b)
-			o = msgp.AppendArrayHeader(o, uint32(len(z.SignalKeys)))
-			for za0006 := range z.SignalKeys {
-				o = msgp.AppendUint64(o, z.SignalKeys[za0006])
+			// string "w"
+			o = append(o, 0xa1, 0x77)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Withdrawn)))
+			for za0005 := range z.Withdrawn {
+				o = msgp.AppendUint64(o, z.Withdrawn[za0005])
 			}
 		}
 		if (zb0001Mask & 0x40) == 0 { // if not omitted
+			// string "x"
+			o = append(o, 0xa1, 0x78)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Rejected)))
+			for za0006 := range z.Rejected {
+				o, err = z.Rejected[za0006].MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Rejected", za0006)
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x80) == 0 { // if not omitted
+			// string "k"
+			o = append(o, 0xa1, 0x6b)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.SignalKeys)))
+			for za0007 := range z.SignalKeys {
+				o = msgp.AppendUint64(o, z.SignalKeys[za0007])
+			}
+		}
+		if (zb0001Mask & 0x100) == 0 { // if not omitted
 			// string "o"
 			o = append(o, 0xa1, 0x6f)
 			o, err = z.Origin.MarshalMsg(o)
@@ -797,44 +778,20 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 				return
 			}
 		}
-		if (zb0001Mask & 0x80) == 0 { // if not omitted
+		if (zb0001Mask & 0x200) == 0 { // if not omitted
 			// string "n"
 			o = append(o, 0xa1, 0x6e)
 			if z.Next == nil {
 				o = msgp.AppendNil(o)
 			} else {
-				// check for omitted fields
-				zb0002Len := uint32(3)
-				var zb0002Mask uint8 /* 3 bits */
-				_ = zb0002Mask
-				if z.Next.Input == nil {
-					zb0002Len--
-					zb0002Mask |= 0x4
-				}
-				// variable map header, size zb0002Len
-				o = append(o, 0x80|uint8(zb0002Len))
-
-				// skip if no fields are to be emitted
-				if zb0002Len != 0 {
-					// string "i"
-					o = append(o, 0xa1, 0x69)
-					o, err = z.Next.Run.MarshalMsg(o)
-					if err != nil {
-						err = msgp.WrapError(err, "Next", "Run")
-						return
-					}
-					// string "g"
-					o = append(o, 0xa1, 0x67)
-					o = msgp.AppendUint64(o, z.Next.Fence)
-					if (zb0002Mask & 0x4) == 0 { // if not omitted
-						// string "n"
-						o = append(o, 0xa1, 0x6e)
-						o = msgp.AppendBytes(o, z.Next.Input)
-					}
+				o, err = z.Next.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Next")
+					return
 				}
 			}
 		}
-		if (zb0001Mask & 0x100) == 0 { // if not omitted
+		if (zb0001Mask & 0x400) == 0 { // if not omitted
 			// string "s"
 			o = append(o, 0xa1, 0x73)
 			o, err = z.ContinuedAs.MarshalMsg(o)
@@ -922,60 +879,85 @@ func (z *Waits) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
-		case "w":
+		case "f":
 			var zb0005 uint32
 			zb0005, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Forced")
+				return
+			}
+			if cap(z.Forced) >= int(zb0005) {
+				z.Forced = (z.Forced)[:zb0005]
+			} else {
+				z.Forced = make([]RunID, zb0005)
+			}
+			for za0004 := range z.Forced {
+				bts, err = z.Forced[za0004].UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Forced", za0004)
+					return
+				}
+			}
+		case "g":
+			z.ForcedIn, bts, err = msgp.ReadUint32Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "ForcedIn")
+				return
+			}
+		case "w":
+			var zb0006 uint32
+			zb0006, bts, err = msgp.ReadArrayHeaderBytes(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "Withdrawn")
 				return
 			}
-			if cap(z.Withdrawn) >= int(zb0005) {
-				z.Withdrawn = (z.Withdrawn)[:zb0005]
+			if cap(z.Withdrawn) >= int(zb0006) {
+				z.Withdrawn = (z.Withdrawn)[:zb0006]
 			} else {
-				z.Withdrawn = make(StepSet, zb0005)
+				z.Withdrawn = make(StepSet, zb0006)
 			}
-			for za0004 := range z.Withdrawn {
-				z.Withdrawn[za0004], bts, err = msgp.ReadUint64Bytes(bts)
+			for za0005 := range z.Withdrawn {
+				z.Withdrawn[za0005], bts, err = msgp.ReadUint64Bytes(bts)
 				if err != nil {
-					err = msgp.WrapError(err, "Withdrawn", za0004)
+					err = msgp.WrapError(err, "Withdrawn", za0005)
 					return
 				}
 			}
 		case "x":
-			var zb0006 uint32
-			zb0006, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			var zb0007 uint32
+			zb0007, bts, err = msgp.ReadArrayHeaderBytes(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "Rejected")
 				return
 			}
-			if cap(z.Rejected) >= int(zb0006) {
-				z.Rejected = (z.Rejected)[:zb0006]
+			if cap(z.Rejected) >= int(zb0007) {
+				z.Rejected = (z.Rejected)[:zb0007]
 			} else {
-				z.Rejected = make([]Signal, zb0006)
+				z.Rejected = make([]Signal, zb0007)
 			}
-			for za0005 := range z.Rejected {
-				bts, err = z.Rejected[za0005].UnmarshalMsg(bts)
+			for za0006 := range z.Rejected {
+				bts, err = z.Rejected[za0006].UnmarshalMsg(bts)
 				if err != nil {
-					err = msgp.WrapError(err, "Rejected", za0005)
+					err = msgp.WrapError(err, "Rejected", za0006)
 					return
 				}
 			}
 		case "k":
-			var zb0007 uint32
-			zb0007, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			var zb0008 uint32
+			zb0008, bts, err = msgp.ReadArrayHeaderBytes(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "SignalKeys")
 				return
 			}
-			if cap(z.SignalKeys) >= int(zb0007) {
-				z.SignalKeys = (z.SignalKeys)[:zb0007]
+			if cap(z.SignalKeys) >= int(zb0008) {
+				z.SignalKeys = (z.SignalKeys)[:zb0008]
 			} else {
-				z.SignalKeys = make([]uint64, zb0007)
+				z.SignalKeys = make([]uint64, zb0008)
 			}
-			for za0006 := range z.SignalKeys {
-				z.SignalKeys[za0006], bts, err = msgp.ReadUint64Bytes(bts)
+			for za0007 := range z.SignalKeys {
+				z.SignalKeys[za0007], bts, err = msgp.ReadUint64Bytes(bts)
 				if err != nil {
-					err = msgp.WrapError(err, "SignalKeys", za0006)
+					err = msgp.WrapError(err, "SignalKeys", za0007)
 					return
 				}
 			}
@@ -996,45 +978,10 @@ func (z *Waits) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.Next == nil {
 					z.Next = new(Continuation)
 				}
-				var zb0008 uint32
-				zb0008, bts, err = msgp.ReadMapHeaderBytes(bts)
+				bts, err = z.Next.UnmarshalMsg(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "Next")
 					return
-				}
-				for zb0008 > 0 {
-					zb0008--
-					field, bts, err = msgp.ReadMapKeyZC(bts)
-					if err != nil {
-						err = msgp.WrapError(err, "Next")
-						return
-					}
-					switch msgp.UnsafeString(field) {
-					case "i":
-						bts, err = z.Next.Run.UnmarshalMsg(bts)
-						if err != nil {
-							err = msgp.WrapError(err, "Next", "Run")
-							return
-						}
-					case "g":
-						z.Next.Fence, bts, err = msgp.ReadUint64Bytes(bts)
-						if err != nil {
-							err = msgp.WrapError(err, "Next", "Fence")
-							return
-						}
-					case "n":
-						z.Next.Input, bts, err = msgp.ReadBytesBytes(bts, z.Next.Input)
-						if err != nil {
-							err = msgp.WrapError(err, "Next", "Input")
-							return
-						}
-					default:
-						bts, err = msgp.Skip(bts)
-						if err != nil {
-							err = msgp.WrapError(err, "Next")
-							return
-						}
-					}
 				}
 			}
 		case "s":
@@ -1065,15 +1012,19 @@ func (z *Waits) Msgsize() (s int) {
 	for za0003 := range z.Repeat {
 		s += z.Repeat[za0003].Msgsize()
 	}
-	s += 2 + msgp.ArrayHeaderSize + (len(z.Withdrawn) * (msgp.Uint64Size)) + 2 + msgp.ArrayHeaderSize
-	for za0005 := range z.Rejected {
-		s += z.Rejected[za0005].Msgsize()
+	s += 2 + msgp.ArrayHeaderSize
+	for za0004 := range z.Forced {
+		s += z.Forced[za0004].Msgsize()
+	}
+	s += 2 + msgp.Uint32Size + 2 + msgp.ArrayHeaderSize + (len(z.Withdrawn) * (msgp.Uint64Size)) + 2 + msgp.ArrayHeaderSize
+	for za0006 := range z.Rejected {
+		s += z.Rejected[za0006].Msgsize()
 	}
 	s += 2 + msgp.ArrayHeaderSize + (len(z.SignalKeys) * (msgp.Uint64Size)) + 2 + z.Origin.Msgsize() + 2
 	if z.Next == nil {
 		s += msgp.NilSize
 	} else {
-		s += 1 + 2 + z.Next.Run.Msgsize() + 2 + msgp.Uint64Size + 2 + msgp.BytesPrefixSize + len(z.Next.Input)
+		s += z.Next.Msgsize()
 	}
 	s += 2 + z.ContinuedAs.Msgsize()
 	return

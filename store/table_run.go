@@ -91,6 +91,14 @@ func (s *runTable) archive(r, n *Run, seg SegmentKey) {
 	s.dirty.finished.add(s.dirty.Runs, n.slot)
 }
 
+// rearchive stores a new row for a run that has already finished.
+func (s *runTable) rearchive(n *Run, seg SegmentKey) {
+	n.window, n.listed = s.window, 0
+	s.recent.add(n.ID) // invalidates the commands that carry the old row
+	*s.changed(n) = ChangedRun{ID: n.ID, Run: n, Final: true, Segment: seg}
+	s.dirty.finished.add(s.dirty.Runs, n.slot)
+}
+
 // changed returns the slot of the unpublished n in the next flush.
 func (s *runTable) changed(n *Run) *ChangedRun {
 	if n.listed != s.window {

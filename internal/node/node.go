@@ -79,9 +79,9 @@ func New(cfg Config) (*Node, error) {
 	sender := runlog.NewSender(func(_ context.Context, chunks []runlog.Chunk) error { return logStore.Put(chunks) })
 	n.worker = &localWorker{replica: replica, cfg: &n.cfg, tel: tel, log: n.log, permits: n.permits, logSender: sender}
 	n.Peers = &Peers{replica: replica, worker: n.worker}
-	n.Runs = &Runs{replica: replica, peers: n.Peers, waiters: n.waiters, tel: tel}
+	n.Runs = &Runs{replica: replica, codec: cfg.Codec, peers: n.Peers, waiters: n.waiters, tel: tel}
 	n.logs = &runLogs{replica: replica, runs: n.Runs, peers: n.Peers, waiters: n.waiters, store: logStore, sender: sender}
-	n.RemoteWorkers = &RemoteWorkers{replica: replica, permits: n.permits, maxPayload: cfg.MaxPayload}
+	n.RemoteWorkers = &RemoteWorkers{replica: replica, runs: n.Runs, permits: n.permits, maxPayload: cfg.MaxPayload}
 	n.Triggers = newTriggers(replica, n.Peers, cfg.Triggers, func(q *dispatch.Query, res dispatch.QueryResult, err error) {
 		n.dispatch.Deliver(q, res, err)
 	})

@@ -14,6 +14,7 @@ import (
 // RemoteWorkers serves out-of-process workers. They may connect to any node, which
 // proposes their commands and relays their sessions to the leader.
 type RemoteWorkers struct {
+	runs       *Runs
 	replica    *Replica
 	link       *leaderLink
 	permits    *permitTracker
@@ -104,10 +105,17 @@ func (g *RemoteWorkers) CheckLease(ctx context.Context, session uint64, run stor
 		}
 		g.replica.View(read)
 	}
-	if !holds {
-		return worker.ErrLeaseLost
+	if holds {
+		return nil
 	}
-	return nil
+
+	switch r, err := g.runs.Find(run); {
+	case err != nil && !errors.Is(err, store.ErrNotFound):
+		return err
+	case err == nil && r.Session == session && r.AcceptsLateSteps(fence):
+		return nil
+	}
+	return worker.ErrLeaseLost
 }
 
 // CloseWorker ends the session of a drained worker.

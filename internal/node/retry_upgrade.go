@@ -53,9 +53,5 @@ func (r *Runs) withHandledFailures(ctx context.Context, row *store.Run) (*store.
 		}
 	}
 
-	row = new(*row)
-	row.More = new(*row.More)
-	row.More.Steps = new(*row.More.Steps)
-	row.More.Steps.Waits = &store.Waits{Handled: store.StepSet(nil).With(handled...)}
-	return row, nil
+	return withWaits(row, &store.Waits{Handled: store.StepSet(nil).With(handled...)}), nil
 }

@@ -18,6 +18,7 @@ import (
 // Runs enqueues, queries and changes runs. Live runs are in the state and finished
 // runs in storage; a run is briefly in both.
 type Runs struct {
+	codec      worker.Codec // may be nil
 	replica    *Replica
 	peers      *Peers
 	waiters    *runWaiters

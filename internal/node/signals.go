@@ -10,6 +10,7 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/store"
+	"github.com/escapement-go/scheduler/worker"
 )
 
 // Signal sends a signal to a run or to one of its waits, following any
@@ -21,6 +22,9 @@ func (r *Runs) Signal(ctx context.Context, id store.RunID, signal store.Signal) 
 	for {
 		if next := r.liveSuccessor(id); next != nil {
 			id = next.ID
+		}
+		if err := r.checkEncodedSignal(ctx, id, &signal); err != nil {
+			return id, err
 		}
 		err := r.replica.Call(ctx, store.Command{Kind: store.KindSignal, Signal: &store.SendSignal{Run: id, Signal: signal}})
 		if !errors.Is(err, store.ErrNotFound) && !errors.Is(err, store.ErrConflict) {
@@ -52,6 +56,24 @@ func (r *Runs) Signal(ctx context.Context, id store.RunID, signal store.Signal) 
 		}
 		return id, err
 	}
+}
+
+// checkEncodedSignal validates a value that the state machine cannot read. What
+// this node cannot decode either is left to the handler.
+func (r *Runs) checkEncodedSignal(ctx context.Context, id store.RunID, signal *store.Signal) error {
+	if r.codec == nil {
+		return nil
+	}
+	var res store.Result
+	if run := r.inMemory(id); run != nil && !run.HasReceived(signal) {
+		if value, err := worker.Open(ctx, r.codec, run, signal.Value); err == nil {
+			r.replica.View(func(st *store.State) { res = st.CheckSignal(id, signal.Name, value) })
+		}
+	}
+	if res.Code != store.OK {
+		return ResultError(res)
+	}
+	return nil
 }
 
 // replacement returns the live step that replaces a withdrawn wait, or else

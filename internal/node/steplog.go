@@ -59,6 +59,11 @@ func (l stepLog) Add(ctx context.Context, steps *store.AddSteps) (outdated bool,
 			return false, err
 		}
 	}
+	if steps.Late != nil {
+		if steps, err = l.withOwnRow(ctx, *steps); err != nil {
+			return false, err
+		}
+	}
 	res, err := l.replica.raft.Call(ctx, store.Command{Kind: store.KindAddSteps, Steps: steps})
 	if err != nil {
 		return false, callError(err)
@@ -73,6 +78,23 @@ func (l stepLog) Add(ctx context.Context, steps *store.AddSteps) (outdated bool,
 	default:
 		return false, fmt.Errorf("steps of run %v: %w", l.run, ResultError(res))
 	}
+}
+
+// withOwnRow attaches the stored row of the run, if it has finished.
+func (l stepLog) withOwnRow(ctx context.Context, add store.AddSteps) (*store.AddSteps, error) {
+	late := store.RunCommand{ID: l.run}
+	run, err := l.runs.Get(Linearizable(ctx), l.run)
+	if err == nil && !run.AcceptsLateSteps(add.Fence) {
+		return nil, worker.ErrLeaseLost
+	}
+	if err == nil && run.State.Final() {
+		late, err = l.runs.finalRow(ctx, l.run)
+	}
+	if errors.Is(err, store.ErrNotFound) { // retried, or dropped by retention
+		return nil, worker.ErrLeaseLost
+	}
+	add.Late = &late
+	return &add, err
 }
 
 // withChildRows attaches the stored rows of the children to resume, because
@@ -102,6 +124,11 @@ func (l stepLog) withChildRows(ctx context.Context, add store.AddSteps) (*store.
 		}
 		if row, err = l.runs.withHandledFailures(ctx, row); err != nil {
 			return nil, err
+		}
+		if w := parent.Waits(); w.ForcedIn == parent.More.Revived {
+			if row, err = l.runs.withForced(row, w.Forced); err != nil {
+				return nil, err
+			}
 		}
 		update.Resume = append(update.Resume, store.RunCommand{ID: c.ID, Row: row, Segment: segment, AsOf: asOf})
 	}

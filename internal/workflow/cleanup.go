@@ -8,13 +8,13 @@ import (
 
 // declareCleanupLocked declares an Undo or Finally step.
 //
-// The log accepts cleanup steps from a canceled handler for as long as its run
-// is live, and one pending cleanup step keeps it live. The first is therefore
-// written immediately, unless that would start or record anything else.
+// A pending cleanup step keeps a canceled run live until its handler has
+// returned, and survives a crash. The first is therefore written immediately,
+// unless that would start or record anything else.
 func (f *Flow) declareCleanupLocked(ctx context.Context, n store.NewStep, spec *store.Spec) (store.RunID, error) {
 	if f.x.Ended() {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), finalWriteTimeout)
+		ctx, cancel = FinalContext(ctx)
 		defer cancel()
 	}
 
@@ -24,27 +24,24 @@ func (f *Flow) declareCleanupLocked(ctx context.Context, n store.NewStep, spec *
 		return found.id, err
 	}
 	f.wroteCleanup = true
-	if err := f.flushLocked(ctx); !isRejection(err) {
+	if err := f.flushLocked(ctx); !isRejection(err) && !f.interruptedLocked(err) {
 		return found.id, err
 	}
-	return found.id, nil // the next flush reports the invalid step
+	return found.id, nil // the next flush reports or salvages the step
 }
 
-// executeInline calls an inline function, which [Flow.Exit] may wait for.
-func (f *Flow) executeInline(ctx context.Context, in *scope, fn InlineFunc) ([]byte, error) {
-	defer func() {
-		f.mu.Lock()
-		defer f.mu.Unlock()
-		f.executing--
-		f.inlineReturned.Broadcast()
-	}()
-	return callInScope(ctx, in, fn)
+// inlineDone ends an inline step, which [Flow.Exit] may be waiting for.
+func (f *Flow) inlineDone() {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.executing--
+	f.inlineReturned.Broadcast()
 }
 
 // Exit is called on the handler's goroutine when the handler has returned,
 // panicked or been suspended. If the attempt was interrupted, Exit waits for the
 // inline steps on other goroutines, because its report lets cleanup start.
-func (f *Flow) Exit(succeeded bool) {
+func (f *Flow) Exit(ctx context.Context, succeeded bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for f.executing > 0 && f.x.Ended() {
@@ -52,5 +49,14 @@ func (f *Flow) Exit(succeeded bool) {
 	}
 	if f.replay != nil {
 		f.replay.exit(f.declared, succeeded, f.x.Left() && !f.x.Ended() && len(f.batch.steps) == 0)
+	}
+
+	// Neither Finish nor Fail follows for a handler that has left.
+	if f.exited = true; f.x.Left() && !f.misfit && (f.x.Ended() || f.interruption != nil) {
+		ctx, cancel := FinalContext(ctx)
+		defer cancel()
+		if f.discardLocked(); len(f.batch.steps) > 0 {
+			_ = f.flushFinalLocked(ctx) // the attempt already has its outcome
+		}
 	}
 }

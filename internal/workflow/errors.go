@@ -10,7 +10,6 @@ import (
 	"reflect"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -26,6 +25,7 @@ type recordedError struct {
 	Fields  map[string]json.RawMessage `json:"fields,omitempty"` // exported plain fields
 	Matches []errorKey                 `json:"is,omitempty"`     // targets that an Is method accepted
 	Wrapped []*recordedError           `json:"wraps,omitempty"`
+	Matcher *matcherRecord             `json:"matcher,omitempty"`
 }
 
 // An errorKey identifies an error value across processes.
@@ -52,13 +52,8 @@ func recordError(err error) *recordedError {
 
 func recordNode(err error, budget *int) *recordedError {
 	*budget--
-	switch e := err.(type) { //nolint:errorlint // one node at a time
-	case *recordedError:
+	if e, ok := err.(*recordedError); ok { //nolint:errorlint // one node at a time
 		return new(*e)
-	case *watchedError:
-		r := recordNode(e.error, budget)
-		r.Matches = slices.Concat(r.Matches, e.matched())
-		return r
 	}
 
 	r := &recordedError{errorKey: keyOf(err)}
@@ -68,11 +63,7 @@ func recordNode(err error, budget *int) *recordedError {
 	}
 	r.recordValue(v)
 	if m, ok := err.(matcher); ok {
-		for _, target := range standardTargets {
-			if m.Is(target) {
-				r.Matches = append(r.Matches, keyOf(target))
-			}
-		}
+		r.recordMatcher(m, v)
 	}
 	for _, child := range unwrap(err) {
 		if child != nil && *budget > 0 {
@@ -129,7 +120,7 @@ func (r *recordedError) Is(target error) bool {
 	if r.Type == "" {
 		return r.Text == key.Text || strings.HasSuffix(r.Text, ": "+key.Text)
 	}
-	return key == r.errorKey || slices.Contains(r.Matches, key)
+	return key == r.errorKey || slices.Contains(r.Matches, key) || r.Matcher != nil && r.Matcher.is(r.Type, target)
 }
 
 // retryRequests are the types that request another attempt, which could not
@@ -164,64 +155,6 @@ func (r *recordedError) As(target any) bool {
 		}
 	}
 	return true
-}
-
-type matcher interface{ Is(target error) bool }
-
-// A watchedError notes the targets that the handler matches an error against.
-// A custom Is method cannot be stored, but its results can.
-type watchedError struct {
-	error
-	onMatch func() // called after a new target has matched
-
-	mu      sync.Mutex
-	targets []errorKey
-}
-
-// needsWatching reports whether err's tree has an Is method that
-// standardTargets does not cover. Other errors reach the handler unwrapped.
-func needsWatching(err error) (found bool) {
-	walk(err, func(e error) {
-		if _, ok := e.(matcher); !ok {
-			return
-		}
-		t := reflect.TypeOf(e)
-		if t.Kind() == reflect.Pointer {
-			t = t.Elem()
-		}
-		switch t.PkgPath() {
-		case "syscall", "net", "net/http", reflect.TypeFor[worker.Execution]().PkgPath():
-		default:
-			found = true
-		}
-	})
-	return found
-}
-
-func (w *watchedError) Unwrap() error { return w.error }
-
-func (w *watchedError) Is(target error) bool {
-	if !errors.Is(w.error, target) {
-		return false
-	}
-	key := keyOf(target)
-	w.mu.Lock()
-	isNew := !slices.Contains(w.targets, key)
-	if isNew {
-		w.targets = append(w.targets, key)
-	}
-	w.mu.Unlock()
-
-	if isNew {
-		w.onMatch()
-	}
-	return true
-}
-
-func (w *watchedError) matched() []errorKey {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return slices.Clone(w.targets)
 }
 
 // walk visits every error in a tree.

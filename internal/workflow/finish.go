@@ -17,6 +17,11 @@ import (
 // its context, whose end may be the reason that it returned.
 const finalWriteTimeout = 10 * time.Second
 
+// FinalContext returns the context for the last writes of an attempt.
+func FinalContext(ctx context.Context) (context.Context, context.CancelFunc) {
+	return context.WithTimeout(context.WithoutCancel(ctx), finalWriteTimeout)
+}
+
 // A FinalError is a handler's error that wraps a recorded failure. Another
 // attempt would replay that failure, so the run is not retried automatically.
 type FinalError struct {
@@ -53,7 +58,7 @@ func (f *Flow) Follow(ctx context.Context, id store.RunID) (r *store.Run, err er
 // Finish completes the attempt after the handler has returned err, and returns
 // the error to report. If next is not nil, the run continues as that new run.
 func (f *Flow) Finish(ctx context.Context, err error, next *store.Continuation) error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), finalWriteTimeout)
+	ctx, cancel := FinalContext(ctx)
 	defer cancel()
 	f.mu.Lock() // the handler may have left goroutines behind
 	defer f.mu.Unlock()
@@ -82,7 +87,7 @@ func (f *Flow) Finish(ctx context.Context, err error, next *store.Continuation) 
 	if !ambiguous {
 		f.outcomes.blame(causes, dropped, f.history.replaying())
 	}
-	if lost := f.flushLocked(ctx); lost != nil {
+	if lost := f.flushFinalLocked(ctx); lost != nil {
 		// Without another attempt the cleanup steps would be lost, so err, which
 		// may be permanent, is not wrapped.
 		return fmt.Errorf("%w; the handler had failed: %v", lost, err)
@@ -126,7 +131,7 @@ func IsFinal(err error) bool {
 // Fail completes an attempt whose handler did not return, as after a panic. It
 // writes inline results and cleanup steps. Other buffered steps never start.
 func (f *Flow) Fail(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), finalWriteTimeout)
+	ctx, cancel := FinalContext(ctx)
 	defer cancel()
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -134,7 +139,7 @@ func (f *Flow) Fail(ctx context.Context) error {
 		return nil
 	}
 	f.outcomes.blame(nil, f.discardLocked(), f.x.Ended() || f.history.replaying())
-	return f.flushLocked(ctx)
+	return f.flushFinalLocked(ctx)
 }
 
 func (f *Flow) discardLocked() set[store.RunID] {
@@ -150,11 +155,7 @@ func (f *Flow) succeedLocked(ctx context.Context, next *store.Continuation) erro
 		f.batch.discard() // outcomes of other runs, which no step depends on
 	}
 	f.batch.next = next
-	if err := f.flushLocked(ctx); err != nil {
-		if errors.Is(err, worker.ErrLeaseLost) { // a canceled run still accepts cleanup steps
-			f.discardLocked()
-			_ = f.flushLocked(ctx)
-		}
+	if err := f.flushFinalLocked(ctx); err != nil {
 		return err
 	}
 	if err := f.releaseUnreadLocked(ctx); err != nil {

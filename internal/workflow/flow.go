@@ -42,8 +42,11 @@ type Flow struct {
 	publisher  publisher
 	versions   map[string]int
 
-	wroteCleanup   bool // see declareCleanupLocked
-	executing      int  // inline functions that have not returned
+	wroteCleanup   bool  // see declareCleanupLocked
+	interruption   error // see interruptedLocked
+	exited         bool  // see Exit
+	late           bool  // see salvageLocked
+	executing      int   // inline steps whose outcome is not recorded yet
 	inlineReturned sync.Cond
 	replay         *forcedReplay // nil outside of tests
 }

@@ -173,3 +173,24 @@ func TestFinish_LeavesStepsOfLaterAttempts(t *testing.T) {
 		t.Errorf("Finish = %v with %d steps canceled, want ErrLeaseLost with 1", err, log.canceled)
 	}
 }
+
+var errRunFailed = errors.New("run failed")
+
+// fakeHost describes steps that have no stored result.
+type fakeHost struct{ Host }
+
+func (fakeHost) Result(context.Context, *store.Run) ([]byte, error) { return nil, nil }
+func (fakeHost) FailureWithCause(_ *store.Run, cause error) error {
+	return errors.Join(errRunFailed, cause)
+}
+
+func TestInline_ReplaysErrorOfEarlierReleaseAsRunFailure(t *testing.T) {
+	f := testFlow(nil)
+	f.host = fakeHost{}
+	out, err := f.replayInlineLocked(t.Context(), nil, &store.Run{
+		State: store.Failed, Step: &store.Step{Kind: store.StepValue}, More: &store.RunMore{Error: errors.ErrUnsupported.Error()},
+	})
+	if err != nil || !errors.Is(out.Err, errRunFailed) || !errors.Is(out.Err, errors.ErrUnsupported) {
+		t.Errorf("replay = %v, %v, want a run failure that wraps the original", out.Err, err)
+	}
+}

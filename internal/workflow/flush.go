@@ -87,6 +87,9 @@ func (f *Flow) commandLocked(ctx context.Context) (*store.AddSteps, error) {
 		return add, nil
 	}
 
+	if f.late {
+		add.Late = &store.RunCommand{ID: f.run.ID}
+	}
 	update := store.WaitUpdate{Handled: f.outcomes.newlyHandled(add), Causes: f.outcomes.causes, Next: b.next}
 	for _, id := range b.resume {
 		update.Resume = append(update.Resume, store.RunCommand{ID: id})

@@ -48,9 +48,19 @@ func (f *Flow) Inline(ctx context.Context, name string, fn InlineFunc) (out Inli
 		return out, err
 	}
 
-	value, failed := f.executeInline(ctx, in, fn)
+	if out, err = f.executeInline(ctx, in, n, fn); err == nil && out.Err == nil {
+		f.forceReplay(ctx, n.Run.ID)
+	}
+	return out, err
+}
+
+// executeInline calls an inline function and records its outcome.
+func (f *Flow) executeInline(ctx context.Context, in *scope, n store.NewStep, fn InlineFunc) (out InlineOutcome, err error) {
+	defer f.inlineDone()
+	name := n.Step.Name
+	value, failed := callInScope(ctx, in, fn)
 	if failed == nil {
-		if n.Result, err = f.x.Seal(ctx, value); err != nil {
+		if n.Result, err = f.host.EncodeResult(ctx, value); err != nil {
 			return out, f.abort(ctx, fmt.Errorf("scheduler: step %q: encode result: %w", name, err))
 		}
 		if size, limit := len(n.Result), f.host.MaxPayload(); size > limit {
@@ -66,17 +76,16 @@ func (f *Flow) Inline(ctx context.Context, name string, fn InlineFunc) (out Inli
 	f.outcomes.act()
 	f.addInlineLocked(in, n)
 	f.mu.Unlock()
-	if err := f.Flush(ctx); err != nil {
-		return out, err
-	}
-	f.forceReplay(ctx, n.Run.ID)
-	return out, nil
+	return out, f.locked(ctx, f.flushResultLocked)
 }
 
 // prepareInlineLocked writes the records needed before an inline function has
 // its effects: cleanup steps, and the outcomes that led the handler here.
 // Failures of concurrent inline steps did not, so they remain retryable.
 func (f *Flow) prepareInlineLocked(ctx context.Context) error {
+	if f.interruption != nil {
+		return f.interruption
+	}
 	if err := f.flushPublishedLocked(ctx); err != nil {
 		return err
 	}
@@ -110,11 +119,6 @@ func (f *Flow) failInline(ctx context.Context, in *scope, n store.NewStep, value
 
 	rec := failureRecord{Error: recordError(failed), Value: value}
 	n.Error = cmp.Or(rec.Error.Text, "error without a text")
-	if needsWatching(failed) {
-		watched := &watchedError{error: failed}
-		watched.onMatch = func() { f.amendFailure(ctx, n.Run.ID, failureRecord{recordError(watched), rec.Value, rec.Steps}) }
-		failed = watched
-	}
 
 	err := f.locked(ctx, func(op context.Context) (err error) {
 		steps := []stepRef{{id: n.Run.ID}}
@@ -139,18 +143,6 @@ func (f *Flow) failInline(ctx context.Context, in *scope, n store.NewStep, value
 	return InlineOutcome{Err: failed}, err
 }
 
-// amendFailure replaces the record of a failure that has not been sent yet.
-func (f *Flow) amendFailure(ctx context.Context, id store.RunID, rec failureRecord) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	for i := f.batch.sent; i < len(f.batch.steps); i++ {
-		if n := &f.batch.steps[i]; n.Run.ID == id {
-			data, err := f.sealFailure(ctx, rec)
-			n.Result, f.aborted = data, cmp.Or(f.aborted, err)
-		}
-	}
-}
-
 func (f *Flow) replayInlineLocked(ctx context.Context, in *scope, r *store.Run) (InlineOutcome, error) {
 	if r.Step.Kind != store.StepValue {
 		return InlineOutcome{}, misfitf("step %q was a run of task %q, but this release executes it inline", r.Step.Name, r.Spec.Task)
@@ -173,6 +165,12 @@ func (f *Flow) replayInlineLocked(ctx context.Context, in *scope, r *store.Run) 
 	for _, id := range rec.Steps {
 		steps = append(steps, stepRef{id: id})
 	}
-	f.outcomes.observe(failure{err: rec.Error, text: fmt.Sprintf("step %q: %v", r.Step.Name, rec.Error), steps: steps})
-	return InlineOutcome{Replayed: true, Value: rec.Value, Err: rec.Error}, nil
+	var failed error = rec.Error
+	if len(r.More.Result) == 0 {
+		// The release that stored only the message replayed it as the failure of
+		// a run, and the handler may have acted on that.
+		failed = f.host.FailureWithCause(r, rec.Error)
+	}
+	f.outcomes.observe(failure{err: failed, text: fmt.Sprintf("step %q: %v", r.Step.Name, rec.Error), steps: steps})
+	return InlineOutcome{Replayed: true, Value: rec.Value, Err: failed}, nil
 }

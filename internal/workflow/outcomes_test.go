@@ -445,3 +445,61 @@ func TestRetry_RepeatsUnobservedFailures(t *testing.T) {
 		f.returns("label")
 	})
 }
+
+func TestStep_ReturnsOriginalError(t *testing.T) {
+	everywhere(t, func(t *testing.T, f *fixture) {
+		f.run(func(ctx context.Context, _ string) (string, error) {
+			var want error = &statusError{500}
+			_, got := scheduler.Step(ctx, "card", func(context.Context) (int, error) { return 0, want })
+			return fmt.Sprint(got == want), nil //nolint:errorlint // identity is the point
+		})
+		f.returns("true")
+	})
+}
+
+func TestStep_ReplaysIsMethodTestedAfterLaterSteps(t *testing.T) {
+	everywhere(t, func(t *testing.T, f *fixture) {
+		f.run(func(ctx context.Context, _ string) (string, error) {
+			_, declined := scheduler.Step(ctx, "card", func(context.Context) (int, error) { return 0, &statusError{500} })
+			err := scheduler.Sleep(ctx, "pause", long)
+			return fmt.Sprint(errors.Is(declined, errBroken)), err
+		})
+		f.returns("true")
+	})
+}
+
+func TestRetrySteps_RepeatsOnlyNamedFailures(t *testing.T) {
+	order := func(ctx context.Context, _ string) (string, error) {
+		out, err := checkout(step, step)(ctx, "")
+		if err != nil {
+			_, _ = step(ctx, "alert")
+			return "", scheduler.Permanent(errors.New("order failed"))
+		}
+		return out, nil
+	}
+	for name, handler := range map[string]handlerFunc{
+		"own step":        order,
+		"step of a child": func(ctx context.Context, _ string) (string, error) { return child.Step(ctx, "order", "").Wait(ctx) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			everywhere(t, func(t *testing.T, f *fixture) {
+				f.breaks("card", "ship")
+				f.run(handler, scheduler.WithHandler(child, order))
+				f.retry(scheduler.Failed)
+				f.finishes(scheduler.Failed)
+
+				ids := make(map[string]scheduler.RunID)
+				for run, err := range f.s.Runs(t.Context(), scheduler.RunFilter{}) {
+					f.must(err)
+					ids[run.Step] = run.ID
+				}
+				apitest.WantErr(t, "no steps", f.s.RetrySteps(t.Context(), f.id), scheduler.ErrInvalid)
+				apitest.WantErr(t, "the run itself", f.s.RetrySteps(t.Context(), f.id, f.id), scheduler.ErrInvalid)
+				apitest.WantErr(t, "successful step", f.s.RetrySteps(t.Context(), f.id, ids["wallet"]), scheduler.ErrConflict)
+				f.must(f.s.RetrySteps(t.Context(), f.id, ids["ship"]))
+				f.returns("ship")
+				f.wantEffects("wallet", "alert", "ship")
+			})
+		})
+	}
+}

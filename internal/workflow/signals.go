@@ -35,6 +35,7 @@ type signalWaits struct {
 	withdrawing []*signalWait // with the next flush
 	rejecting   []store.Withdrawal
 	withdrawn   store.StepSet // as stored
+	decodable   set[string]   // names for which inboxDecodes was true
 }
 
 // Kinds of replacement steps.
@@ -200,15 +201,65 @@ func (f *Flow) BindInput(ctx context.Context, input []byte, needs []store.RunID)
 		return input, nil
 	}
 	err := f.locked(ctx, func(op context.Context) error {
-		err := f.activateLocked(op, needs)
+		if err := f.activateLocked(op, needs); err != nil {
+			return err
+		}
 		for _, id := range needs {
+			if err := f.screenNeedLocked(op, id); err != nil {
+				return err
+			}
 			if current := f.signals.current(id); current != id {
 				input = bytes.ReplaceAll(input, []byte(id.String()), []byte(current.String()))
 			}
 		}
-		return err
+		return nil
 	})
 	return input, err
+}
+
+// screenNeedLocked sets aside the undecodable signals that have already arrived
+// for a wait, before they release its first dependent.
+func (f *Flow) screenNeedLocked(ctx context.Context, id store.RunID) error {
+	w := f.signals.byStep[id]
+	if w == nil || w.used || f.x.Ended() || f.history.replaying() || f.batch.has(w.id) && f.inboxDecodes(ctx, w) {
+		return nil
+	}
+	for {
+		if f.batch.has(w.id) {
+			if err := f.flushLocked(ctx); err != nil {
+				return err
+			}
+		}
+		r, err := f.log.Step(ctx, w.id)
+		if err != nil {
+			return err
+		}
+		if replaced, err := f.screenLocked(ctx, r); !replaced || err != nil {
+			return err
+		}
+	}
+}
+
+// inboxDecodes reports whether w can read the signals of its name that the run
+// had when it was leased.
+func (f *Flow) inboxDecodes(ctx context.Context, w *signalWait) bool {
+	st := f.run.Steps()
+	if st == nil || f.signals.decodable[w.spec.Task] {
+		return true
+	}
+	ok := !slices.ContainsFunc(st.Signals, func(s store.Signal) bool {
+		if s.Name != w.spec.Task {
+			return false
+		}
+		holder := *f.run
+		holder.More = &store.RunMore{Meta: f.run.More.Meta, Result: s.Value}
+		value, err := f.host.Result(ctx, &holder)
+		return err != nil || !w.decodes(value)
+	})
+	if ok {
+		f.signals.decodable.add(w.spec.Task)
+	}
+	return ok
 }
 
 // screenLocked replaces a finished signal step whose signal the handler must

@@ -399,3 +399,24 @@ func TestSignal_LargeInboxFitsInResponse(t *testing.T) {
 		f.wantUnread(large, large, large, large, "", "small")
 	})
 }
+
+func TestSignal_UndecodableEncodedValueReleasesNoStep(t *testing.T) {
+	everywhere(t, func(t *testing.T, f *fixture) {
+		if f.codec = (flakyCodec{}); f.remote {
+			f.node = append(f.node, scheduler.WithCodec(f.codec))
+		}
+		f.run(func(ctx context.Context, _ string) (string, error) {
+			_ = scheduler.Sleep(ctx, "pause", long)
+			return effect.From(ctx, "pay", reply.Receive(ctx, "approval")).Wait(ctx)
+		})
+		wrong := scheduler.NewSignal[int](reply.Name())
+		f.must(wrong.Send(t.Context(), f.client, f.id, 1)) // buffered
+		time.Sleep(2 * long)
+		apitest.WantErr(t, "Send", wrong.Send(t.Context(), f.client, f.id, 2), scheduler.ErrInvalid)
+		f.send("card")
+		f.returns("card")
+		if unread := f.explain().Run.UnreadSignals; len(unread) != 1 || !unread[0].Undecodable {
+			t.Errorf("UnreadSignals = %+v, want one that is undecodable", unread)
+		}
+	})
+}

@@ -36,9 +36,13 @@ type StepLog interface {
 type Host interface {
 	// Result returns the result of a finished step, decoded by the codec.
 	Result(ctx context.Context, step *store.Run) ([]byte, error)
+	// EncodeResult applies the codec, even if the run was canceled.
+	EncodeResult(ctx context.Context, value []byte) ([]byte, error)
 	// Failure returns a new error that describes an unsuccessful step and
 	// unwraps to the reason.
 	Failure(step *store.Run) error
+	// FailureWithCause is Failure with the given reason.
+	FailureWithCause(step *store.Run, cause error) error
 	// AttemptError returns the error with which err ends an attempt. Backpressure
 	// becomes a snooze.
 	AttemptError(err error) error

@@ -1,0 +1,108 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/escapement-go/scheduler/store"
+)
+
+// RetrySteps retries a finished run and repeats some of its descendants, even
+// if their failures were handled.
+func (r *Runs) RetrySteps(ctx context.Context, id store.RunID, steps []store.RunID) error {
+	if err := r.replica.RequireLevel(ctx, store.Level2, "RetrySteps"); err != nil {
+		return err
+	}
+	for {
+		run, err := r.Get(Linearizable(ctx), id)
+		if err != nil {
+			return err
+		}
+		forced, err := r.withAncestors(id, steps)
+		if err != nil {
+			return err
+		}
+		if err := r.checkResumable(run); err != nil {
+			return err
+		}
+
+		c, err := r.finalRow(ctx, id)
+		if err != nil {
+			return err
+		}
+		if c.Row, err = r.withForced(c.Row, forced); err != nil {
+			return err
+		}
+		if err := r.replica.Call(ctx, store.Command{Kind: store.KindRetryNow, Run: &c}); !errors.Is(err, errOutdated) {
+			return err
+		}
+	}
+}
+
+// checkResumable rejects a run that has not finished or still owes a compensation.
+func (r *Runs) checkResumable(run *store.Run) error {
+	if !run.State.Final() {
+		return fmt.Errorf("the run has not finished: %w", store.ErrConflict)
+	}
+	for _, c := range run.Steps().FailedCleanup {
+		switch step, err := r.Find(c.Run); {
+		case !c.Undo, errors.Is(err, store.ErrNotFound):
+		case err != nil:
+			return err
+		case step.State != store.Succeeded:
+			return fmt.Errorf("compensation %q must be retried first: %w", c.Name, store.ErrConflict)
+		}
+	}
+	return nil
+}
+
+// withAncestors validates steps and adds the child workflows between them and root.
+func (r *Runs) withAncestors(root store.RunID, steps []store.RunID) (all []store.RunID, _ error) {
+	for _, first := range steps {
+		for id := first; id == first || id != root; {
+			step, err := r.Find(id)
+			switch {
+			case err != nil:
+				return nil, fmt.Errorf("step %v: %w", id, err)
+			case step.Step == nil || step.Step.When != store.StepNow:
+				return nil, fmt.Errorf("%v is not an ordinary step of the run or its children: %w", first, store.ErrInvalid)
+			case step.State == store.Succeeded:
+				return nil, fmt.Errorf("step %q has succeeded: %w", step.Step.Name, store.ErrConflict)
+			}
+			all, id = append(all, id), step.Step.Parent
+		}
+	}
+	slices.SortFunc(all, store.RunID.Compare)
+	return slices.Compact(all), nil
+}
+
+// withForced prepares the row of a finished workflow so that its next retry
+// repeats its own steps among forced, and passes the list on to its children.
+func (r *Runs) withForced(row *store.Run, forced []store.RunID) (*store.Run, error) {
+	if len(forced) == 0 || row.Steps() == nil {
+		return row, nil
+	}
+	waits := *row.Waits()
+	waits.Forced, waits.ForcedIn, waits.Causes = forced, row.More.Revived+1, slices.Clip(waits.Causes)
+	for _, id := range forced {
+		step, err := r.Find(id)
+		if err != nil {
+			return nil, fmt.Errorf("step %v: %w", id, err)
+		}
+		if step.Step.Parent == row.ID {
+			waits.Causes = append(waits.Causes, id)
+		}
+	}
+	return withWaits(row, &waits), nil
+}
+
+// withWaits returns a copy of a workflow's row with another wait state.
+func withWaits(row *store.Run, waits *store.Waits) *store.Run {
+	row = new(*row)
+	row.More = new(*row.More)
+	row.More.Steps = new(*row.More.Steps)
+	row.More.Steps.Waits = waits
+	return row
+}

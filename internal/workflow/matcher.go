@@ -1,0 +1,97 @@
+package workflow
+
+import (
+	"encoding/json"
+	"reflect"
+	"slices"
+
+	"github.com/escapement-go/scheduler/worker"
+)
+
+// maxMatcherDepth limits how deeply nested fields are recorded.
+const maxMatcherDepth = 4
+
+// A matcher is an error with an Is method.
+type matcher interface{ Is(target error) bool }
+
+// A matcherRecord holds what a replay needs to call the Is method of an error.
+// Its JSON form is a storage format.
+//
+// Recording the method's results instead would take a wrapper around the
+// original, which breaks == and type assertions in the handler.
+type matcherRecord struct {
+	Package string                     `json:"package"`
+	Fields  map[string]json.RawMessage `json:"fields,omitempty"` // plain data, by path
+}
+
+// recordMatcher records the Is method of an error whose value is v.
+func (r *recordedError) recordMatcher(m matcher, v reflect.Value) {
+	targets := slices.Clone(standardTargets[:])
+	switch pkg := v.Type().PkgPath(); pkg {
+	case "syscall", "net", "net/http", reflect.TypeFor[worker.Execution]().PkgPath():
+		// standardTargets covers these, also on another operating system.
+	default:
+		r.Matcher = &matcherRecord{Package: pkg, Fields: make(map[string]json.RawMessage)}
+		addressable := reflect.New(v.Type()).Elem()
+		addressable.Set(v)
+		visitFields(addressable, "", maxMatcherDepth, func(path string, field reflect.Value) {
+			if data := plainJSON(field); data != nil {
+				r.Matcher.Fields[path] = data
+			} else if held, ok := reflect.TypeAssert[error](field); ok && !field.IsZero() {
+				// A sentinel cannot be rebuilt, so it is tested now.
+				walk(held, func(e error) { targets = append(targets, e) })
+				if field.Kind() == reflect.Pointer {
+					r.Matcher.Fields[path] = json.RawMessage("{}")
+				}
+			}
+		})
+	}
+
+	for _, target := range targets {
+		if tryIs(m, target) {
+			r.Matches = append(r.Matches, keyOf(target))
+		}
+	}
+}
+
+// is rebuilds an error of the named type and calls its Is method.
+func (m *matcherRecord) is(typeName string, target error) bool {
+	t := findMatcherType(m.Package, typeName)
+	if t == nil { // this release no longer has it
+		return false
+	}
+	rebuilt := reflect.New(t)
+	visitFields(rebuilt.Elem(), "", maxMatcherDepth, func(path string, field reflect.Value) {
+		if data, ok := m.Fields[path]; ok && field.Kind() == reflect.Pointer {
+			field.Set(reflect.New(field.Type().Elem()))
+		} else if ok {
+			_ = json.Unmarshal(data, field.Addr().Interface()) // stays zero if its type has changed
+		}
+	})
+	return tryIs(rebuilt.Interface().(matcher), target)
+}
+
+// tryIs calls an Is method that may dereference a field which was not recorded.
+func tryIs(m matcher, target error) (matches bool) {
+	defer func() { _ = recover() }()
+	return m.Is(target)
+}
+
+// visitFields visits the exported and unexported fields within an addressable
+// value. It follows only pointers to errors, after visiting them: others may
+// lead to a client and its credentials.
+func visitFields(v reflect.Value, path string, depth int, visit func(path string, field reflect.Value)) {
+	if v.Kind() != reflect.Struct {
+		visit(path, v)
+		if v.Kind() == reflect.Pointer && !v.IsNil() && v.Type().Implements(reflect.TypeFor[error]()) {
+			visitFields(v.Elem(), path+"*", depth, visit)
+		}
+		return
+	}
+	for field, value := range v.Fields() {
+		if depth > 0 && field.Tag.Get("json") != "-" {
+			settable := reflect.NewAt(field.Type, value.Addr().UnsafePointer()).Elem()
+			visitFields(settable, path+"."+field.Name, depth-1, visit)
+		}
+	}
+}

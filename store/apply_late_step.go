@@ -1,0 +1,71 @@
+package store
+
+import "slices"
+
+// A run without pending cleanup finishes as soon as it is canceled, while its
+// handler may be completing an inline step and declaring the compensation. Such
+// late steps amend the finished run, and execute like retried cleanup steps.
+//
+// Keeping every canceled run live until its handler returns would delay the
+// outcome, unique key and schedule of all the runs that never declare cleanup.
+
+// SurvivesCancel reports whether all steps are cleanup steps or results of
+// inline steps, which a handler may record after losing its lease.
+func SurvivesCancel(steps []NewStep) bool {
+	return len(steps) > 0 && !slices.ContainsFunc(steps, func(n NewStep) bool {
+		return n.Step.When == StepNow && (n.Step.Kind != StepValue || n.Error != "" || n.Step.Marker)
+	})
+}
+
+// AcceptsLateSteps reports whether the run was canceled or timed out, and fence
+// is that of its last attempt.
+func (r *Run) AcceptsLateSteps(fence uint64) bool {
+	return fence != 0 && r.Fence == fence && (r.Becomes() == Canceled || r.Becomes() == Failed && r.More != nil && r.More.TimedOut)
+}
+
+// recipient returns the run that a command adds steps to, or else a rejection.
+func (s *stepRules) recipient(a *AddSteps) (*Run, Code) {
+	r, late := s.runs.live[a.Run], a.Late
+	if r != nil && r.Fence == a.Fence && (r.State == Running || s.acceptsRevoked(r, a)) {
+		return r, OK
+	}
+	if late == nil || a.Publish != nil || !SurvivesCancel(a.Steps) {
+		return nil, CodeStale
+	}
+
+	if r == nil {
+		if r = late.Row; r == nil || late.AsOf < s.meta.Forgotten || s.runs.recent.arrivedAfter(a.Run, late.AsOf) {
+			return nil, CodeOutdated
+		}
+		if r.ID != a.Run || r.Spec == nil || !r.State.Final() || s.finisher.history.segments[late.Segment] == nil {
+			return nil, CodeStale
+		}
+	}
+	if !r.AcceptsLateSteps(a.Fence) {
+		return nil, CodeStale
+	}
+	return r, OK
+}
+
+// amend replaces the row of a finished run with n, whose Steps are unpublished.
+// It emits no event, because the run's outcome has already been reported.
+func (s *stepRules) amend(n *Run, a *AddSteps) {
+	st := n.More.Steps
+	for i := range a.Steps {
+		switch step := &a.Steps[i]; {
+		case step.Skipped != "":
+		case step.Step.When == StepUndo:
+			st.Undone = true
+		case step.Step.When == StepFinally:
+			st.Tidied = slices.Concat(st.Tidied, step.Step.Needs)
+		}
+	}
+
+	history, old := s.finisher.history, a.Late
+	history.dropRow(old.Segment, old.Row.weight())
+	if n.Step != nil {
+		history.dropStep(old.Segment, old.Row.weight())
+	}
+	n.Spec, n.More.Home = s.specs.share(n.Spec), old.Segment.Part+1
+	s.runs.rearchive(n, history.addRun(n))
+}

@@ -1,0 +1,37 @@
+package scheduler
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/escapement-go/scheduler/store"
+)
+
+// RetrySteps is [Scheduler.RetryNow] for a finished workflow, but also repeats
+// the given unsuccessful steps although the handler has acted on their failures.
+// They may belong to child workflows. Include any steps that were skipped
+// because of them.
+//
+// Use it when a handler reported a failure in another step and then returned an
+// error that does not wrap it. The scheduler cannot tell that from a fallback,
+// so the caller must: repeating a declined card payment after the wallet has
+// paid charges twice.
+//
+// Errors: [ErrInvalid] without steps, with more than 10,000, or for one that is
+// a cleanup step or belongs to another run; [ErrConflict] if a step or its parent
+// has succeeded, or the run is unfinished or has a failed compensation;
+// [ErrFormatLevel]; those of RetryNow.
+func (s *Scheduler) RetrySteps(ctx context.Context, run RunID, steps ...RunID) (err error) {
+	defer annotate(&err, "retry steps of run %v", run)
+	if err := s.checkFor(ctx, run); err != nil {
+		return err
+	}
+	if len(steps) == 0 || len(steps) > store.MaxNeeds {
+		return fmt.Errorf("need 1 to %d steps, got %d: %w", store.MaxNeeds, len(steps), ErrInvalid)
+	}
+	ids := make([]store.RunID, len(steps))
+	for i, id := range steps {
+		ids[i] = store.RunID(id)
+	}
+	return componentsOf(s).node.Runs.RetrySteps(ctx, store.RunID(run), ids)
+}
