@@ -27,7 +27,8 @@ type callerKey struct{}
 // Handler serves the tools over stateless streamable HTTP, under any path.
 //
 // Every request needs a bearer token, which who maps to a caller. If who returns an
-// error, the response is 401. Callers see only the tools they may use.
+// error, the response is 401. Callers see only the tools they may use. The token is
+// the only access control, so who must verify it even on a loopback listener.
 //
 // Proposals are also available as the resource escapement://proposals/{id}. Closing
 // a request cancels its tool call.
@@ -35,10 +36,15 @@ func Handler(a *ai.Advisor, who func(ctx context.Context, token string) (ai.Call
 	serve := mcp.NewStreamableHTTPHandler(func(r *http.Request) *mcp.Server {
 		c, _ := r.Context().Value(callerKey{}).(ai.Caller)
 		return serverFor(r.Context(), a, c)
-	}, &mcp.StreamableHTTPOptions{Stateless: true, JSONResponse: true})
+	}, &mcp.StreamableHTTPOptions{
+		Stateless: true, JSONResponse: true,
+		// The SDK's DNS rebinding check also rejects a local reverse proxy that
+		// forwards Host. A rebinding page has no token, so the check is redundant.
+		DisableLocalhostProtection: true,
+	})
 
 	return http.NewCrossOriginProtection().Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		token, given := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
+		token, given := bearerToken(r)
 		c, err := ai.Caller{}, error(nil)
 		if given {
 			c, err = who(r.Context(), token)
@@ -53,10 +59,19 @@ func Handler(a *ai.Advisor, who func(ctx context.Context, token string) (ai.Call
 	}))
 }
 
+// bearerToken returns the request's token. The scheme is case-insensitive.
+func bearerToken(r *http.Request) (token string, ok bool) {
+	scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " ")
+	token = strings.TrimLeft(token, " ")
+	return token, strings.EqualFold(scheme, "Bearer") && token != ""
+}
+
 // newServer returns a server without tools.
 func newServer() *mcp.Server {
 	return mcp.NewServer(&mcp.Implementation{Name: "escapement", Title: "Job scheduler", Version: "1"}, &mcp.ServerOptions{
 		Instructions: instructions, Capabilities: &mcp.ServerCapabilities{Tools: &mcp.ToolCapabilities{}, Resources: &mcp.ResourceCapabilities{}},
+		// Results depend on the token, so shared caches must not store them.
+		SetCacheable: func(_ context.Context, _ mcp.Request, c *mcp.Cacheable) { c.CacheScope = "private" },
 	})
 }
 
