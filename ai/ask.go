@@ -41,6 +41,9 @@ type Step struct {
 	Proposal string          `json:"proposal,omitzero"` // for result: ID of the proposal created
 	Doubts   []string        `json:"doubts,omitempty"`  // for answer: quotes and IDs found in no tool result
 	Tokens   int             `json:"tokens,omitzero"`   // for answer: total tokens used
+
+	// Truncated marks an answer that was cut off by a token limit.
+	Truncated bool `json:"truncated,omitzero"`
 }
 
 // assistant runs model conversations within the token and concurrency budget.
@@ -105,7 +108,7 @@ func (as *assistant) ask(ctx context.Context, q Question) iter.Seq2[Step, error]
 				as.log.WarnContext(ctx, "failed to refund unused tokens", slog.Any(keyError, err))
 			}
 		}()
-		if t.run(ctx); key != "" && t.answered.Text != "" {
+		if t.run(ctx); key != "" && t.answered.Text != "" && !t.answered.Truncated {
 			ctx, cancel := detach(ctx)
 			defer cancel()
 			as.answers.put(ctx, key, t.answered)

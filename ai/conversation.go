@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	_ "embed"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"regexp"
 	"strings"
@@ -20,7 +21,14 @@ const (
 	maxResult       = 12 << 10
 	truncatedResult = 300 // bytes kept of an old result when the context is full
 	answerNow       = "Answer now, using the tool results so far. No more tool calls are available."
+	readyToAnswer   = "I am ready to answer."
+
+	// reasoningTokens is the reply limit for a model that exhausts the default one
+	// before it produces any output.
+	reasoningTokens = 25_000
 )
+
+var errTokenLimit = errors.New("the model reached its token limit before answering; increase Config.Window and Budget.Tokens, or reduce its reasoning effort")
 
 // A conversation is the tool-calling loop for one question.
 type conversation struct {
@@ -39,6 +47,7 @@ type conversation struct {
 	answered Step                       // unset if the fallback answered
 	subject  Subject                    // subject of the latest tool call
 	window   int                        // context window in tokens
+	reasons  bool                       // the model needs reasoningTokens
 	seen     map[[sha256.Size]byte]bool // digests of tool results so far
 	sources  strings.Builder            // text that the answer may legitimately quote
 }
@@ -71,12 +80,16 @@ func (t *conversation) run(ctx context.Context) {
 	stale := 0 // consecutive rounds without a new tool result
 	for round := 0; round < budget.Rounds && stale < 2 && t.tokens < budget.Tokens*4/5 && !t.stopped; round++ {
 		reply, err := t.chat(toolCtx, t.tools)
+		if errors.Is(err, errTokenLimit) && round == 0 { // another request would end the same way
+			t.answerWithoutModel(ctx, err)
+			return
+		}
 		if err != nil {
 			t.emit(Step{Kind: "note", Text: "model request failed: " + t.redact.clean(err.Error())})
 			break
 		}
-		if len(reply.Calls) == 0 && strings.TrimSpace(reply.Text) != "" {
-			t.answered = t.answer(reply.Text)
+		if isAnswer(reply) {
+			t.answered = t.answer(reply)
 			return
 		}
 		if stale++; t.callTools(toolCtx, reply) {
@@ -87,29 +100,83 @@ func (t *conversation) run(ctx context.Context) {
 		return
 	}
 
-	t.messages = append(t.messages, Message{Role: User, Text: answerNow})
+	// Some servers accept a user message only after an assistant message.
+	t.messages = append(t.messages, Message{Role: Assistant, Text: readyToAnswer}, Message{Role: User, Text: answerNow})
 	reply, err := t.chat(ctx, nil)
 	if err != nil || strings.TrimSpace(reply.Text) == "" {
-		t.emit(Step{Kind: "note", Text: "the model did not answer; showing rule findings instead"})
-		ctx, cancel := detach(ctx)
-		defer cancel()
-		t.answer(t.fallback(ctx, t.caller, t.subject))
+		t.answerWithoutModel(ctx, err)
 		return
 	}
-	t.answered = t.answer(reply.Text)
+	t.answered = t.answer(reply)
+}
+
+func isAnswer(r Reply) bool { return len(r.Calls) == 0 && strings.TrimSpace(r.Text) != "" }
+
+// answerWithoutModel answers from the rules. cause may be nil.
+func (t *conversation) answerWithoutModel(ctx context.Context, cause error) {
+	note := "the model did not answer; showing rule findings instead"
+	if cause != nil {
+		note += " (" + t.redact.clean(cause.Error()) + ")"
+	}
+	t.emit(Step{Kind: "note", Text: note})
+
+	ctx, cancel := detach(ctx)
+	defer cancel()
+	t.answer(Reply{Text: t.fallback(ctx, t.caller, t.subject)})
 }
 
 func (t *conversation) emit(s Step) { t.stopped = t.stopped || !t.yield(s) }
 
-// chat sends one request to the model and accounts for its tokens.
+// chat returns the model's next reply. Reasoning counts against the reply limit,
+// so a request that is cut off before an answer begins is repeated once with a
+// higher limit. Truncated tool calls are never returned.
 func (t *conversation) chat(ctx context.Context, tools []Tool) (Reply, error) {
 	t.shrink()
-	all, streamed := t.budget.Tokens, 0
-	left := all*4/5 - t.tokens
-	if len(tools) == 0 { // the answer always gets at least a fifth of the budget
-		left = max(all-t.tokens, all/5)
+	limit := t.replyLimit(tools)
+	reply, err := t.send(ctx, tools, limit)
+	if err != nil || !reply.Truncated || isAnswer(reply) {
+		return reply, err
 	}
-	reply, err := t.model.Chat(ctx, Request{Messages: t.messages, Tools: tools, Most: max(t.window/4, 256)}, func(chunk string) bool {
+
+	t.reasons = true
+	raised := t.replyLimit(tools)
+	if raised <= limit || t.stopped {
+		return Reply{}, errTokenLimit
+	}
+	reply, err = t.send(ctx, tools, raised)
+	if err != nil {
+		t.reasons = false // the server may not allow that many tokens
+		return Reply{}, fmt.Errorf("retry with the token limit raised from %d to %d: %w", limit, raised, err)
+	}
+	if reply.Truncated && !isAnswer(reply) {
+		return Reply{}, errTokenLimit
+	}
+	return reply, nil
+}
+
+// tokensLeft returns the budget of the next request. The final one, which has no
+// tools, always gets at least a fifth of the total.
+func (t *conversation) tokensLeft(tools []Tool) int {
+	all := t.budget.Tokens
+	if len(tools) == 0 {
+		return max(all-t.tokens, all/5)
+	}
+	return all*4/5 - t.tokens
+}
+
+// replyLimit returns the maximum number of tokens in the next reply.
+func (t *conversation) replyLimit(tools []Tool) int {
+	limit := max(t.window/4, 256)
+	if t.reasons {
+		return max(limit, min(reasoningTokens, t.tokensLeft(tools)-t.size()/3))
+	}
+	return limit
+}
+
+// send sends one request to the model and accounts for its tokens.
+func (t *conversation) send(ctx context.Context, tools []Tool, limit int) (Reply, error) {
+	left, streamed := t.tokensLeft(tools), 0
+	reply, err := t.model.Chat(ctx, Request{Messages: t.messages, Tools: tools, Most: limit}, func(chunk string) bool {
 		t.emit(Step{Kind: "text", Text: chunk})
 		streamed += max(len(chunk)/3, 1) // estimated tokens
 		return !t.stopped && streamed < left
@@ -117,7 +184,10 @@ func (t *conversation) chat(ctx context.Context, tools []Tool) (Reply, error) {
 
 	in, out := reply.In, reply.Out
 	if in == 0 { // some servers do not report usage
-		in, out = t.size()/3, len(reply.Text)/3
+		in, out = t.size()/3, (len(reply.Text)+len(reply.Extra))/3
+		if reply.Truncated {
+			out = limit
+		}
 	}
 	if err != nil { // an aborted stream reports no usage but still costs tokens
 		out = max(out, streamed)
@@ -126,7 +196,7 @@ func (t *conversation) chat(ctx context.Context, tools []Tool) (Reply, error) {
 		t.window = in
 		t.emit(Step{Kind: "note", Text: fmt.Sprintf("the server truncated the conversation to %d tokens; increase the model's context length", in)})
 	}
-	t.tokens += in + out
+	t.tokens += in + out + reply.Discarded
 	return reply, err
 }
 
@@ -156,8 +226,12 @@ func (t *conversation) shrink() {
 
 // callTools executes a reply's tool calls and reports whether any result is new.
 func (t *conversation) callTools(ctx context.Context, reply Reply) (progress bool) {
+	if len(reply.Calls) == 0 { // servers may reject an empty assistant message
+		return false
+	}
+
 	reply.Calls = reply.Calls[:min(len(reply.Calls), maxCalls)]
-	t.messages = append(t.messages, Message{Role: Assistant, Text: reply.Text, Calls: reply.Calls})
+	t.messages = append(t.messages, Message{Role: Assistant, Text: reply.Text, Calls: reply.Calls, Extra: reply.Extra})
 	for _, c := range reply.Calls {
 		if t.stopped {
 			return false
@@ -198,9 +272,12 @@ func (t *conversation) callTool(ctx context.Context, c Call) (text json.RawMessa
 }
 
 // answer emits the final step.
-func (t *conversation) answer(text string) Step {
-	text = strings.TrimSpace(text)
-	last := Step{Kind: "answer", Text: text, Doubts: unsupportedClaims(text, t.sources.String()), Tokens: t.tokens}
+func (t *conversation) answer(reply Reply) Step {
+	if reply.Truncated {
+		t.emit(Step{Kind: "note", Text: "the answer was cut off at the token limit; increase Config.Window or ask a narrower question"})
+	}
+	text := strings.TrimSpace(reply.Text)
+	last := Step{Kind: "answer", Text: text, Doubts: unsupportedClaims(text, t.sources.String()), Tokens: t.tokens, Truncated: reply.Truncated}
 	t.emit(last)
 	return last
 }

@@ -94,7 +94,7 @@ type analysisQuery struct {
 }
 
 func (h *httpAPI) serveAnalysis(ctx context.Context, _ Caller, in analysisQuery) (any, error) {
-	subject := Subject{Run: in.Run, Task: in.Task, Schedule: in.Schedule, Queue: in.Queue}
+	subject := Subject(in)
 	if !slices.Contains([]Subject{{Run: in.Run}, {Task: in.Task}, {Schedule: in.Schedule}, {Queue: in.Queue}}, subject) {
 		return nil, fmt.Errorf("set only one of run, task, schedule and queue: %w", scheduler.ErrInvalid)
 	}

@@ -34,6 +34,9 @@ type Message struct {
 	Text  string
 	Calls []Call // for [Assistant] messages
 	Of    string // for [Result] messages: the ID of the call
+
+	// Extra is the [Reply].Extra of an [Assistant] message.
+	Extra json.RawMessage
 }
 
 // Role identifies the author of a message.
@@ -52,6 +55,7 @@ type Call struct {
 	ID    string
 	Tool  string
 	Input json.RawMessage
+	Extra json.RawMessage // opaque, like [Reply].Extra
 }
 
 // A Reply is a model's response.
@@ -59,5 +63,16 @@ type Reply struct {
 	Text  string
 	Calls []Call
 	In    int // prompt tokens; 0 if not reported
-	Out   int // completion tokens
+	Out   int // completion tokens, including reasoning
+
+	// Discarded counts the tokens of earlier requests that Chat had to repeat.
+	// They are charged to the budget even if Chat returns an error.
+	Discarded int
+
+	// Truncated reports that the reply was cut off by a token limit.
+	Truncated bool
+
+	// Extra is opaque provider data, such as reasoning, that is passed back to the
+	// model in the conversation's later requests. It is never shown or stored.
+	Extra json.RawMessage
 }

@@ -5,12 +5,13 @@
 package openai
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
-	"strings"
+	"net/url"
 	"sync"
 	"time"
 
@@ -22,7 +23,7 @@ import (
 
 // Config selects a server and model. Environment variables are not read.
 type Config struct {
-	BaseURL string       // such as http://localhost:11434/v1. Default: https://api.openai.com/v1
+	BaseURL string       // such as http://localhost:11434/v1; may have a query. Default: https://api.openai.com/v1
 	Model   string       // model name
 	Key     string       // API key, if required
 	Client  *http.Client // Default: [http.DefaultClient]
@@ -33,17 +34,11 @@ type Model struct {
 	service openai.ChatCompletionService
 	name    string
 
-	mu       sync.Mutex // guards the fields below
-	quirks   serverQuirks
-	failures int // consecutive
-	retryAt  time.Time
-}
-
-// serverQuirks are the incompatibilities detected so far.
-type serverQuirks struct {
-	noTools          bool // rejects tools, so calls are emulated in text
-	noStreams        bool // corrupts streamed tool calls
-	completionTokens bool // requires max_completion_tokens instead of max_tokens
+	mu           sync.Mutex // guards the fields below
+	quirks       serverQuirks
+	quirksExpire time.Time
+	failures     int // consecutive
+	retryAt      time.Time
 }
 
 const (
@@ -51,6 +46,8 @@ const (
 	bytesPerToken     = 512     // additional allowance for stream framing
 	maxFailures       = 5
 	breakerCooldown   = time.Minute
+	quirkLifetime     = 15 * time.Minute // servers get upgraded, and detection can be wrong
+	maxBadCalls       = 2                // retries after the server rejects a generated tool call
 )
 
 // New returns a model without contacting the server.
@@ -64,24 +61,43 @@ func New(c Config) *Model {
 	options := []option.RequestOption{
 		option.WithBaseURL(c.BaseURL), option.WithHTTPClient(c.Client), option.WithMaxRetries(2), option.WithMaxRetryDelay(10 * time.Second),
 	}
+	// The SDK drops the query, which holds Azure's api-version. It reports an
+	// invalid URL on each request.
+	if u, err := url.Parse(c.BaseURL); err == nil {
+		for key, values := range u.Query() {
+			for _, value := range values {
+				options = append(options, option.WithQueryAdd(key, value))
+			}
+		}
+	}
 	if c.Key != "" {
 		options = append(options, option.WithAPIKey(c.Key))
 	}
 	return &Model{service: openai.NewChatCompletionService(options...), name: c.Model}
 }
 
-// limitResponse caps the response size, which the SDK does not.
-func limitResponse(tokens int) option.RequestOption {
-	return option.WithMiddleware(func(r *http.Request, next option.MiddlewareNext) (*http.Response, error) {
-		res, err := next(r)
-		if err == nil && res.Body != nil {
-			res.Body = struct {
-				io.Reader
-				io.Closer
-			}{&limitedReader{res.Body, baseResponseBytes + bytesPerToken*tokens}, res.Body}
-		}
+// intercept is SDK middleware that caps the response size and records error
+// responses, of which the SDK parses only OpenAI's format.
+func (t *turn) intercept(r *http.Request, next option.MiddlewareNext) (*http.Response, error) {
+	t.rejection = nil
+	res, err := next(r)
+	if err != nil || res.Body == nil {
 		return res, err
-	})
+	}
+
+	var body io.Reader = &limitedReader{res.Body, baseResponseBytes + bytesPerToken*t.request.Most}
+	if res.StatusCode >= http.StatusBadRequest {
+		data, _ := io.ReadAll(body) // the status is meaningful even with a partial body
+		body, t.rejection = bytes.NewReader(data), parseServerError(res.StatusCode, data)
+		if t.workaround() != t.quirks && res.Header != nil {
+			res.Header.Set("X-Should-Retry", "false") // the SDK would repeat a 500 unchanged
+		}
+	}
+	res.Body = struct {
+		io.Reader
+		io.Closer
+	}{body, res.Body}
+	return res, nil
 }
 
 type limitedReader struct {
@@ -101,42 +117,62 @@ func (l *limitedReader) Read(p []byte) (int, error) {
 }
 
 // Chat implements [ai.Model]. If the server rejects a feature or corrupts a tool
-// call, Chat retries without that feature. After five consecutive failures or
-// timeouts, it fails fast for a minute.
+// call, Chat retries without that feature and, if that helps, avoids it for 15
+// minutes. After five consecutive failures or timeouts, it fails fast for a minute.
 func (m *Model) Chat(ctx context.Context, r ai.Request, text func(chunk string) bool) (ai.Reply, error) {
-	for {
-		m.mu.Lock()
-		h, wait := m.quirks, time.Until(m.retryAt)
-		m.mu.Unlock()
-		if wait > 0 {
-			return ai.Reply{}, fmt.Errorf("openai: server failed %d times in a row; retry in %v", maxFailures, wait.Round(time.Second))
-		}
+	known, err := m.admit()
+	if err != nil {
+		return ai.Reply{}, err
+	}
 
-		t := &turn{request: &r, quirks: h, text: text}
+	quirks, discarded, badCalls := known, 0, 0
+	for {
+		t := &turn{request: &r, quirks: quirks, text: text}
 		reply, err := t.send(ctx, m)
-		learned := h
-		if t.malformed && !h.noStreams {
-			learned.noStreams = true
-		} else if err != nil {
-			learned = h.afterError(err)
+		quirks = t.workaround()
+		switch {
+		case t.rejection.isBadCall() && badCalls < maxBadCalls:
+			badCalls++
+		case quirks == t.quirks:
+			m.record(err)
+			reply.Discarded = discarded
+			if err != nil {
+				return reply, fmt.Errorf("openai: %w", err)
+			}
+			if quirks != known && !t.malformed {
+				m.remember(quirks)
+			}
+			return reply, nil
 		}
-		again := learned != h
-		m.record(learned, again, err)
-		if !again {
-			return reply, sanitizeError(err)
-		}
+		discarded += t.cost(reply)
 	}
 }
 
-// record updates the quirks and the circuit breaker after a request.
-func (m *Model) record(h serverQuirks, changed bool, err error) {
+// admit returns the current quirks, or an error if the circuit breaker is open.
+func (m *Model) admit() (serverQuirks, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if changed {
-		m.quirks = h
+	if wait := time.Until(m.retryAt); wait > 0 {
+		return serverQuirks{}, fmt.Errorf("openai: server failed %d times in a row; retry in %v", maxFailures, wait.Round(time.Second))
 	}
+	if time.Now().After(m.quirksExpire) {
+		return serverQuirks{}, nil
+	}
+	return m.quirks, nil
+}
+
+func (m *Model) remember(quirks serverQuirks) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.quirks, m.quirksExpire = quirks, time.Now().Add(quirkLifetime)
+}
+
+// record updates the circuit breaker.
+func (m *Model) record(err error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
 	switch {
-	case err == nil || changed:
+	case err == nil:
 		m.failures = 0
 	case errors.Is(err, context.Canceled): // not a server failure
 	default:
@@ -144,31 +180,4 @@ func (m *Model) record(h serverQuirks, changed bool, err error) {
 			m.failures, m.retryAt = 0, time.Now().Add(breakerCooldown)
 		}
 	}
-}
-
-// afterError adds the quirk that a 4xx response reveals, if any.
-func (h serverQuirks) afterError(err error) serverQuirks {
-	apiErr, ok := errors.AsType[*openai.Error](err)
-	if !ok || apiErr.StatusCode < 400 || apiErr.StatusCode >= 500 {
-		return h
-	}
-	msg := strings.ToLower(apiErr.Message + " " + apiErr.RawJSON())
-	switch {
-	case !h.completionTokens && strings.Contains(msg, "max_tokens"):
-		h.completionTokens = true
-	case !h.noTools && strings.Contains(msg, "tool"):
-		h.noTools = true
-	}
-	return h
-}
-
-// sanitizeError drops the response body, which may echo the conversation.
-func sanitizeError(err error) error {
-	if apiErr, ok := errors.AsType[*openai.Error](err); ok {
-		return fmt.Errorf("openai: server returned %d %s", apiErr.StatusCode, http.StatusText(apiErr.StatusCode))
-	}
-	if err != nil {
-		return fmt.Errorf("openai: %w", err)
-	}
-	return nil
 }

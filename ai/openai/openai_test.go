@@ -20,7 +20,13 @@ type request struct {
 	MaxCompletionTokens int `json:"max_completion_tokens"`
 	Messages            []struct {
 		Role, Content string
-		ToolCallID    string `json:"tool_call_id"`
+		ToolCallID    string          `json:"tool_call_id"`
+		Reasoning     *string         `json:"reasoning_content"`
+		Details       json.RawMessage `json:"reasoning_details"`
+		Channel       string
+		ToolCalls     []struct {
+			Extra json.RawMessage `json:"extra_content"`
+		} `json:"tool_calls"`
 	}
 }
 

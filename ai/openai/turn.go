@@ -1,13 +1,18 @@
 package openai
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"net/http"
 	"strings"
 
 	"github.com/openai/openai-go/v3"
+	"github.com/openai/openai-go/v3/option"
 	"github.com/openai/openai-go/v3/packages/param"
+	"github.com/openai/openai-go/v3/packages/ssestream"
 	"github.com/openai/openai-go/v3/shared"
 
 	"github.com/escapement-go/scheduler/ai"
@@ -15,10 +20,14 @@ import (
 
 // A turn is one request to the server.
 type turn struct {
-	request   *ai.Request
-	quirks    serverQuirks
-	text      func(chunk string) bool
-	malformed bool // the reply was empty or had a call with invalid JSON
+	request *ai.Request
+	quirks  serverQuirks
+	text    func(chunk string) bool
+
+	sentExtras   bool         // the request had vendor-specific fields
+	finishReason string       // empty if the server sent none
+	rejection    *serverError // nil unless the server returned an error
+	malformed    bool         // the reply was empty or had a call with invalid JSON
 }
 
 func (t *turn) send(ctx context.Context, m *Model) (ai.Reply, error) {
@@ -45,8 +54,18 @@ func (t *turn) send(ctx context.Context, m *Model) (ai.Reply, error) {
 		read = t.complete
 	}
 	reply, err := read(ctx, m, p)
+	if t.rejection != nil && ctx.Err() == nil {
+		return reply, t.rejection
+	}
 	if err != nil {
 		return reply, err
+	}
+
+	switch t.finishReason {
+	case "length", "model_length":
+		reply.Truncated = true
+	case "content_filter", "insufficient_system_resource", "error":
+		return reply, fmt.Errorf("server interrupted the reply: %s", t.finishReason)
 	}
 
 	for i := range reply.Calls {
@@ -63,21 +82,45 @@ func (t *turn) send(ctx context.Context, m *Model) (ai.Reply, error) {
 		t.malformed = t.malformed || reply.Text == "" // some servers do not support streaming
 		reply.Calls, reply.Text = t.extractCalls(reply.Text)
 	}
+	t.malformed = t.malformed && !reply.Truncated
 	return reply, nil
+}
+
+// cost returns the tokens that the turn used, estimating them if the server
+// generated a reply without reporting usage.
+func (t *turn) cost(reply ai.Reply) int {
+	if reply.In > 0 || t.rejection != nil && !t.rejection.isBadCall() {
+		return reply.In + reply.Out
+	}
+	size := len(reply.Text) + len(reply.Extra)
+	for _, m := range t.request.Messages {
+		size += len(m.Text)
+	}
+	return size / 3
+}
+
+// tokens splits usage into input and output. Some servers count reasoning only in
+// the total.
+func tokens(u openai.CompletionUsage) (in, out int) {
+	return int(u.PromptTokens), int(max(u.CompletionTokens, u.TotalTokens-u.PromptTokens))
 }
 
 // complete sends a non-streaming request.
 func (t *turn) complete(ctx context.Context, m *Model, p openai.ChatCompletionNewParams) (ai.Reply, error) {
-	res, err := m.service.New(ctx, p, limitResponse(t.request.Most))
+	res, err := m.service.New(ctx, p, option.WithMiddleware(t.intercept))
 	if err != nil {
 		return ai.Reply{}, err
 	}
-	reply := ai.Reply{In: int(res.Usage.PromptTokens), Out: int(res.Usage.CompletionTokens)}
+	var reply ai.Reply
+	reply.In, reply.Out = tokens(res.Usage)
 	if len(res.Choices) > 0 {
 		msg := res.Choices[0].Message
-		reply.Text = msg.Content + msg.Refusal
+		t.finishReason = res.Choices[0].FinishReason
+		reply.Text, reply.Extra = msg.Content+msg.Refusal, extrasOf(msg.RawJSON())
 		for _, c := range msg.ToolCalls {
-			reply.Calls = append(reply.Calls, ai.Call{ID: c.ID, Tool: c.Function.Name, Input: json.RawMessage(c.Function.Arguments)})
+			reply.Calls = append(reply.Calls, ai.Call{
+				ID: c.ID, Tool: c.Function.Name, Input: json.RawMessage(c.Function.Arguments), Extra: extrasOf(c.RawJSON()),
+			})
 		}
 	}
 	return reply, nil
@@ -85,20 +128,22 @@ func (t *turn) complete(ctx context.Context, m *Model, p openai.ChatCompletionNe
 
 func (t *turn) stream(ctx context.Context, m *Model, p openai.ChatCompletionNewParams) (reply ai.Reply, err error) {
 	p.StreamOptions.IncludeUsage = param.NewOpt(true)
-	s := m.service.NewStreaming(ctx, p, limitResponse(t.request.Most))
+	s := m.service.NewStreaming(ctx, p, option.WithMiddleware(t.intercept))
 	defer func() { _ = s.Close() }()
 	var text strings.Builder
-	emitted := 0
+	extra, emitted := make(extras), 0
 
 	for s.Next() {
 		chunk := s.Current()
-		if n := int(chunk.Usage.PromptTokens); n > 0 {
-			reply.In, reply.Out = n, int(chunk.Usage.CompletionTokens)
+		if chunk.Usage.PromptTokens > 0 {
+			reply.In, reply.Out = tokens(chunk.Usage)
 		}
 		if len(chunk.Choices) == 0 {
 			continue
 		}
 		msg := chunk.Choices[0].Delta
+		t.finishReason = cmp.Or(chunk.Choices[0].FinishReason, t.finishReason)
+		extra.merge(msg.RawJSON())
 		for _, c := range msg.ToolCalls {
 			reply.Calls = mergeDelta(reply.Calls, c)
 		}
@@ -116,7 +161,10 @@ func (t *turn) stream(ctx context.Context, m *Model, p openai.ChatCompletionNewP
 			}
 		}
 	}
-	reply.Text = text.String()
+	reply.Text, reply.Extra = text.String(), extra.encode()
+	if failed, ok := errors.AsType[*ssestream.StreamError](s.Err()); ok {
+		t.rejection = parseServerError(http.StatusOK, failed.Event.Data)
+	}
 	return reply, s.Err()
 }
 
@@ -139,10 +187,14 @@ func mergeDelta(calls []ai.Call, chunk openai.ChatCompletionChunkChoiceDeltaTool
 		c.Tool = chunk.Function.Name
 	}
 	c.Input = append(c.Input, chunk.Function.Arguments...)
+	if extra := extrasOf(chunk.RawJSON()); extra != nil {
+		c.Extra = extrasOf(string(c.Extra), string(extra))
+	}
 	return calls
 }
 
 func (t *turn) messages() (list []openai.ChatCompletionMessageParamUnion) {
+	thinking := false
 	for i, m := range t.request.Messages {
 		switch m.Role {
 		case ai.System:
@@ -159,7 +211,16 @@ func (t *turn) messages() (list []openai.ChatCompletionMessageParamUnion) {
 				list = append(list, openai.ToolMessage(m.Text, m.Of))
 			}
 		case ai.Assistant:
-			list = append(list, t.assistant(m))
+			// Once DeepSeek has reasoned, it expects the field in every assistant
+			// message, including those that it did not write.
+			msg, fields := t.assistant(m), t.extraFields(m.Extra)
+			if fields[reasoningField] != nil {
+				thinking = true
+			} else if thinking {
+				fields[reasoningField] = ""
+			}
+			msg.OfAssistant.SetExtraFields(fields)
+			list = append(list, msg)
 		}
 	}
 	return list
@@ -175,11 +236,24 @@ func (t *turn) assistant(m ai.Message) openai.ChatCompletionMessageParamUnion {
 
 	msg := openai.AssistantMessage(m.Text)
 	for _, c := range m.Calls {
-		msg.OfAssistant.ToolCalls = append(msg.OfAssistant.ToolCalls, openai.ChatCompletionMessageToolCallUnionParam{
-			OfFunction: &openai.ChatCompletionMessageFunctionToolCallParam{
-				ID: c.ID, Function: openai.ChatCompletionMessageFunctionToolCallFunctionParam{Name: c.Tool, Arguments: string(c.Input)},
-			},
-		})
+		call := &openai.ChatCompletionMessageFunctionToolCallParam{
+			ID: c.ID, Function: openai.ChatCompletionMessageFunctionToolCallFunctionParam{Name: c.Tool, Arguments: string(c.Input)},
+		}
+		call.SetExtraFields(t.extraFields(c.Extra))
+		msg.OfAssistant.ToolCalls = append(msg.OfAssistant.ToolCalls, openai.ChatCompletionMessageToolCallUnionParam{OfFunction: call})
 	}
 	return msg
+}
+
+// extraFields returns the vendor-specific fields to send back. It is never nil.
+func (t *turn) extraFields(extra json.RawMessage) map[string]any {
+	fields := make(map[string]any)
+	var decoded extras
+	if t.quirks.noExtras || json.Unmarshal(extra, &decoded) != nil {
+		return fields
+	}
+	for name, value := range decoded {
+		fields[name], t.sentExtras = value, true
+	}
+	return fields
 }
