@@ -27,7 +27,8 @@ type Box struct {
 	seal     func(context.Context, *store.Enqueue) error // encodes inputs; nil without a codec
 	err      error                                       // configuration error, returned by every call
 
-	ids node.IDGenerator
+	ids       node.IDGenerator
+	onceCalls onceTracker
 
 	mu     sync.Mutex // guards relays
 	relays map[*relay]struct{}
@@ -105,7 +106,8 @@ func (f Exec) ExecContext(ctx context.Context, query string, args ...any) (sql.R
 //
 // [scheduler.In] counts from this call, using the local clock. A call with
 // [scheduler.Unique] is dropped if another run holds the key when it is relayed,
-// even one that started before tx.
+// even one that started before tx or belongs to another tenant. The relay logs and
+// counts such duplicates.
 //
 // Errors: [scheduler.ErrInvalid], [scheduler.ErrPayloadTooLarge] and database
 // errors. Others, such as an unknown task, surface in [Box.Relay].
@@ -197,21 +199,21 @@ func encode(spec []byte, run store.NewRun) ([]byte, error) {
 
 // decode parses a row's body. tried is the earliest possible time of a previous
 // delivery in Unix nanoseconds, or 0.
-func decode(body []byte, specs *store.Specs, tried int64) (scheduler.Call, error) {
+func decode(body []byte, specs *store.Specs, tried int64) (call scheduler.Call, unique string, err error) {
 	b, err := store.DecodeBatch(body)
 	if err != nil {
-		return scheduler.Call{}, err
+		return scheduler.Call{}, "", err
 	}
 	if len(b.Commands) != 1 || b.Commands[0].Enqueue == nil || len(b.Commands[0].Enqueue.Specs) != 1 || len(b.Commands[0].Enqueue.Runs) != 1 {
-		return scheduler.Call{}, fmt.Errorf("%w: row must contain exactly one call", store.ErrFormat)
+		return scheduler.Call{}, "", fmt.Errorf("%w: row must contain exactly one call", store.ErrFormat)
 	}
 
 	e := b.Commands[0].Enqueue
 	spec, err := specs.Intern(e.Specs[0])
 	if err != nil {
-		return scheduler.Call{}, err
+		return scheduler.Call{}, "", err
 	}
 	run := &e.Runs[0]
 	run.Tried = tried
-	return root.Call(spec, run), nil
+	return root.Call(spec, run), run.Unique, nil
 }

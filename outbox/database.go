@@ -16,7 +16,7 @@ type Database uint8
 const (
 	_        Database = iota
 	Postgres          // 9.5 or later
-	MySQL             // MySQL 8.0 or later, MariaDB 10.6 or later
+	MySQL             // MySQL 8.0 or later, MariaDB 10.6 or later; binlog_format ROW or MIXED
 	SQLite            // 3.32 or later
 )
 
@@ -166,6 +166,19 @@ func (b *Box) claim(ctx context.Context, db *sql.DB) (*sql.Tx, error) {
 		opts = nil
 	}
 	return b.begin(ctx, db, opts)
+}
+
+// explainClaimError adds the remedy if the server's configuration prevents claims:
+// InnoDB cannot write at READ COMMITTED with statement-based logging.
+func (b *Box) explainClaimError(ctx context.Context, db *sql.DB, err error) error {
+	if b.database != MySQL {
+		return err
+	}
+	var unsupported bool
+	if db.QueryRowContext(ctx, "SELECT @@log_bin AND @@binlog_format = 'STATEMENT'").Scan(&unsupported) == nil && unsupported {
+		return fmt.Errorf("binlog_format must be ROW or MIXED, got STATEMENT: %w", err)
+	}
+	return err
 }
 
 // begin begins a write transaction.

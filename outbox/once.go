@@ -17,7 +17,8 @@ type querier interface {
 
 // Once applies a handler's database writes exactly once across all attempts of a
 // run. It calls f in a transaction and commits f's result with it. Later attempts
-// return that result without calling f. name distinguishes calls within a run.
+// return that result without calling f. name distinguishes calls within a run:
+// reusing one returns the first result, and logs a warning within one attempt.
 //
 // f must have no side effects outside tx and must not commit. An error rolls tx
 // back. Outside a handler, Once only wraps f in a transaction.
@@ -29,6 +30,14 @@ type querier interface {
 // In a [scheduler.WithBatch] handler, Once returns [scheduler.ErrInvalid], because
 // a batch's members vary between attempts.
 func Once[T any](ctx context.Context, b *Box, db *sql.DB, name string, f func(ctx context.Context, tx *sql.Tx) (T, error)) (T, error) {
+	out, err := transactOnce(ctx, b, db, name, f)
+	if err == nil { // repeating a failed call is an ordinary retry
+		b.onceCalls.record(ctx, db, name)
+	}
+	return out, err
+}
+
+func transactOnce[T any](ctx context.Context, b *Box, db *sql.DB, name string, f func(ctx context.Context, tx *sql.Tx) (T, error)) (T, error) {
 	var out, none T
 	if b.err != nil {
 		return out, b.err

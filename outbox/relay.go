@@ -38,6 +38,7 @@ type relay struct {
 
 	// Owned by the relay's goroutine.
 	specs           store.Specs
+	duplicates      duplicateReporter
 	nextMaintenance time.Time
 	batchSize       int  // rows per claim
 	requeued        bool // set-aside rows were retried at startup
@@ -78,6 +79,7 @@ func (b *Box) Relay(ctx context.Context, db *sql.DB, to scheduler.Client) error 
 	r := &relay{box: b, db: db, to: to, woken: make(chan struct{}, 1), batchSize: maxRows}
 	if local {
 		r.log = root.Node(s).Logger()
+		r.duplicates.metrics = root.Node(s).Telemetry()
 		if root.Node(s).Dir() == "" {
 			r.log.Warn("outbox is relaying to an in-memory scheduler; runs are lost on exit without WithDataDir")
 		}
@@ -91,6 +93,8 @@ func (b *Box) Relay(ctx context.Context, db *sql.DB, to scheduler.Client) error 
 	} else {
 		r.log = slog.New(telemetry.Standard(slog.LevelWarn))
 	}
+	r.duplicates.log = r.log
+	defer r.duplicates.flush()
 
 	b.mu.Lock()
 	b.relays[r] = struct{}{}
@@ -133,6 +137,7 @@ func (r *relay) run(ctx context.Context) {
 			return
 		}
 		r.setStatus(err)
+		r.duplicates.flushIfDue()
 
 		pause := maxPollInterval
 		switch {
@@ -167,8 +172,11 @@ func (r *relay) round(ctx context.Context) (int, error) {
 	}
 
 	rows, err := r.claimRows(queryCtx)
-	if err != nil || len(rows) == 0 {
-		return 0, err
+	if err != nil {
+		return 0, r.box.explainClaimError(queryCtx, r.db, err)
+	}
+	if len(rows) == 0 {
+		return 0, nil
 	}
 
 	// Deliver claimed rows even if ctx is done.
@@ -245,10 +253,12 @@ func (r *relay) pruneResults(ctx context.Context, before int64) (more bool, err 
 
 // Log attribute keys.
 const (
-	keyCalls = "calls"
-	keyError = "error"
-	keyRun   = "run_id"
-	keyTask  = "task"
+	keyCalls  = "calls"
+	keyError  = "error"
+	keyHolder = "holder_id"
+	keyName   = "name"
+	keyRun    = "run_id"
+	keyTask   = "task"
 )
 
 // setStatus records a delivery error, logging only transitions.

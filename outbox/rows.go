@@ -5,7 +5,6 @@ import (
 	"errors"
 	"math"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/escapement-go/scheduler"
@@ -21,6 +20,9 @@ type row struct {
 	tried int64 // time of the first earlier claim; 0 if none
 	tries int
 	err   error // why delivery failed
+
+	unique      string          // see [scheduler.Unique]
+	duplicateOf scheduler.RunID // holder of the unique key, if the row was dropped
 }
 
 // Batch limits, chosen to fit a 4 MiB log entry.
@@ -87,7 +89,7 @@ func (r *relay) read(ctx context.Context, tx querier, now time.Time) ([]row, err
 			return nil, err
 		}
 		if row := at[id]; row != nil {
-			row.call, row.err = decode(body, &r.specs, earliestDelivery(row.tried))
+			row.call, row.unique, row.err = decode(body, &r.specs, earliestDelivery(row.tried))
 		}
 	}
 	return rows, found.Err()
@@ -134,36 +136,61 @@ func (r *relay) deliver(ctx context.Context, rows []row) error {
 	return errors.Join(err, r.settle(settleCtx, rows))
 }
 
-// enqueue submits rows as one batch, bisecting on rejection. The halves run
-// concurrently, because many rows may conflict and each call waits for a commit.
+// errDeferred marks a row that was claimed but not submitted.
+var errDeferred = errors.New("deferred to the next round")
+
+// enqueue submits rows strictly in order and records each outcome in its row. A
+// rejection applies to a whole call, so the call size is halved until the
+// offending row is isolated, and doubled after each success.
 func (r *relay) enqueue(ctx context.Context, rows []row) error {
-	calls := make([]scheduler.Call, 0, len(rows))
+	var pending []*row
 	for i := range rows {
 		if rows[i].err == nil {
-			calls = append(calls, rows[i].call)
+			rows[i].err = errDeferred
+			pending = append(pending, &rows[i])
 		}
 	}
-	_, err := r.to.EnqueueMany(ctx, calls)
-	switch {
-	case err == nil:
-	case isUnavailable(err):
-		for i := range rows {
-			rows[i].err = err
+
+	start := time.Now()
+	for size := len(pending); len(pending) > 0; {
+		batch := pending[:min(size, len(pending))]
+		calls := make([]scheduler.Call, len(batch))
+		for i, row := range batch {
+			calls[i] = row.call
 		}
-		return err
-	case len(rows) > 1:
-		half := len(rows) / 2
-		var first error
-		var wg sync.WaitGroup
-		wg.Go(func() { first = r.enqueue(ctx, rows[:half]) })
-		second := r.enqueue(ctx, rows[half:])
-		wg.Wait()
-		return errors.Join(first, second)
-	case errors.Is(err, scheduler.ErrConflict): // already delivered, or deduplicated by its unique key
-	default:
-		rows[0].err = err
+		_, err := r.to.EnqueueMany(ctx, calls)
+		held, duplicate := errors.AsType[*scheduler.UniqueError](err)
+		switch {
+		case err == nil:
+			size = 2 * len(batch)
+			pending = resolve(pending, len(batch), nil)
+		case isUnavailable(err):
+			resolve(pending, len(batch), err)
+			return err
+		case len(batch) > 1:
+			size = len(batch) / 2
+			continue
+		case duplicate && batch[0].unique != "":
+			pending = dropDuplicates(pending, held.Holder)
+		case errors.Is(err, scheduler.ErrConflict): // already delivered
+			pending = resolve(pending, 1, nil)
+		default:
+			pending = resolve(pending, 1, err)
+		}
+
+		if time.Since(start) > callTimeout/2 { // settle the progress rather than time out
+			break
+		}
 	}
 	return nil
+}
+
+// resolve sets the outcome of the first n rows and returns the rest.
+func resolve(rows []*row, n int, err error) []*row {
+	for _, row := range rows[:n] {
+		row.err = err
+	}
+	return rows[n:]
 }
 
 // settle deletes delivered rows and reschedules the rest.
@@ -177,7 +204,7 @@ func (r *relay) settle(ctx context.Context, rows []row) error {
 			done = append(done, row)
 		case errors.Is(row.err, scheduler.ErrOutcomeUnknown):
 			unsure = append(unsure, row)
-		case isUnavailable(row.err):
+		case isUnavailable(row.err), errors.Is(row.err, errDeferred):
 			later = append(later, row)
 		default:
 			rej := rejectionOf(row, now)
@@ -185,8 +212,11 @@ func (r *relay) settle(ctx context.Context, rows []row) error {
 		}
 	}
 
-	err := errors.Join(
-		r.execRows(ctx, "DELETE FROM {box} WHERE ", done),
+	err := r.execRows(ctx, "DELETE FROM {box} WHERE ", done)
+	if err == nil { // otherwise the rows are delivered again
+		r.duplicates.add(done)
+	}
+	err = errors.Join(err,
 		r.execRows(ctx, "UPDATE {box} SET due = 0 WHERE ", unsure),
 		r.execRows(ctx, "UPDATE {box} SET due = 0, "+untried+" WHERE ", later, rows[0].taken),
 	)

@@ -102,6 +102,9 @@ func (m *meters) reportCounters(_ context.Context, o metric.Observer) error {
 		t.attempts.report(o, m.attempts)
 		t.finished.report(o, m.finished)
 	}
+	for _, s := range m.duplicates.all() {
+		s.report(o, m.outboxDuplicates)
+	}
 	m.leases.report(o, m.leaseEnds)
 	m.ticks.report(o, m.tickRows)
 	m.flushErrors.report(o, m.flushFaults)

@@ -18,6 +18,14 @@ func (t *Telemetry) Enqueued(task string, n int) {
 
 func (m *meters) runsEnqueued(task string, n int) { m.tasks.get(task).enqueued.n.Add(int64(n)) }
 
+// OutboxDuplicate counts an outbox row that was dropped because of its unique key.
+func (t *Telemetry) OutboxDuplicate(task string) {
+	if t == nil || t.meters == nil {
+		return
+	}
+	t.meters.duplicates.get(task).n.Add(1)
+}
+
 // Leased records the time from a run's due time to its lease.
 func (t *Telemetry) Leased(task string, waited time.Duration) {
 	if t == nil || t.meters == nil {

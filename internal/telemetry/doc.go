@@ -22,6 +22,7 @@
 //	escapement.flush.duration       histogram  s                          writing a flush to disk
 //	escapement.flush.rows           histogram  {row}                      rows written by a flush
 //	escapement.flush.errors         counter    {error}                    flushes that failed
+//	escapement.outbox.duplicates    counter    {row}      task            outbox rows dropped as duplicates
 //	escapement.leader               updown     {leader}                   1 while this process leads, else 0
 //	escapement.leader.changes       counter    {change}                   times this process won or lost leadership
 //	escapement.queue.depth          updown     {run}      queue, state    live runs of a queue; from the leader

@@ -11,6 +11,7 @@ type instruments struct {
 	enqueued, started, finished, attempts metric.Int64ObservableCounter
 	leaseEnds, tickRows                   metric.Int64ObservableCounter
 	flushFaults, leaderChanges            metric.Int64ObservableCounter
+	outboxDuplicates                      metric.Int64ObservableCounter
 
 	leader metric.Int64ObservableUpDownCounter
 	depth  metric.Int64ObservableUpDownCounter
@@ -56,7 +57,7 @@ func (i *instruments) present() []metric.Observable {
 // counters are the instruments that [meters.reportCounters] observes.
 func (i *instruments) counters() []metric.Observable {
 	return []metric.Observable{
-		i.enqueued, i.started, i.finished, i.attempts, i.leaseEnds, i.tickRows, i.flushFaults, i.leaderChanges,
+		i.enqueued, i.started, i.finished, i.attempts, i.leaseEnds, i.tickRows, i.flushFaults, i.leaderChanges, i.outboxDuplicates,
 	}
 }
 
@@ -71,6 +72,7 @@ func (i *instruments) make(m metric.Meter) error {
 	i.tickRows = k.counter("ticks", "{tick}", "Rows of the tick ledger, by outcome.")
 	i.flushFaults = k.counter("flush.errors", "{error}", "Flushes to disk that failed.")
 	i.leaderChanges = k.counter("leader.changes", "{change}", "Times this process won or lost leadership.")
+	i.outboxDuplicates = k.counter("outbox.duplicates", "{row}", "Outbox rows dropped because another run held their unique key.")
 
 	i.leader = k.upDown("leader", "{leader}", "1 while this process leads, else 0.")
 	i.depth = k.upDown("queue.depth", "{run}", "Live runs of a queue, by state.")

@@ -19,6 +19,7 @@ type meters struct {
 	leases *enumSeries[store.Outcome]
 	ticks  *enumSeries[store.TickOutcome]
 
+	duplicates  *nameTable[*series] // outbox rows, by task
 	flushErrors *series
 	leadChanges *series
 	leading     atomic.Bool
@@ -56,6 +57,7 @@ func newMeters(meter metric.Meter) (*meters, error) {
 		tasks:       newTable(maxNames, newTaskSeries),
 		leases:      newEnumSeries[store.Outcome](outcomePlaces, "outcome"),
 		ticks:       newEnumSeries[store.TickOutcome](tickPlaces, "outcome"),
+		duplicates:  newTable(maxNames, func(task string) *series { return newSeries(attribute.String("task", task)) }),
 		flushErrors: newSeries(),
 		leadChanges: newSeries(),
 		used:        newSeries(attribute.String("state", "used")),

@@ -138,6 +138,7 @@ func TestMetrics(t *testing.T) {
 // touchAll makes every metric have a value.
 func touchAll(tel *telemetry.Telemetry) {
 	touchCounters(tel)
+	tel.OutboxDuplicate("mail")
 	tel.Leased("mail", time.Second)
 	tel.Reported(time.Millisecond)
 	tel.ObserveNodes(func() []telemetry.NodeGauge { return []telemetry.NodeGauge{{Node: "b", Clock: true}} })

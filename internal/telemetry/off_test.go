@@ -30,6 +30,7 @@ func noQueues() []telemetry.QueueGauge { return nil }
 // counting are the calls made for every run or commit.
 var counting = []call{
 	{"Enqueued", func(_ context.Context, t *telemetry.Telemetry) { t.Enqueued("mail", 1) }},
+	{"OutboxDuplicate", func(_ context.Context, t *telemetry.Telemetry) { t.OutboxDuplicate("mail") }},
 	{"Leased", func(_ context.Context, t *telemetry.Telemetry) { t.Leased("mail", time.Millisecond) }},
 	{"Reported", func(_ context.Context, t *telemetry.Telemetry) { t.Reported(time.Millisecond) }},
 	{"Started", func(_ context.Context, t *telemetry.Telemetry) { t.Started("mail", time.Millisecond) }},

@@ -31,8 +31,8 @@ type server struct {
 	driver   string
 	dsn      string
 	dir      string
-	prepare  []string // initialization command; nil for SQLite
-	serve    []string // server command
+	prepare  []string // initialization command, if any
+	serve    []string // server command; nil for SQLite
 	quit     syscall.Signal
 	process  *os.Process
 	ended    chan struct{} // closed when the process exits
@@ -47,7 +47,7 @@ var kinds = []struct {
 func postgres(dir string) (*server, error) {
 	initdb, serve := findProgram("initdb"), findProgram("postgres")
 	if initdb == "" || serve == "" {
-		return nil, errors.New("PostgreSQL not found; on Debian, install postgresql")
+		return nil, fmt.Errorf("%w; on Debian, install postgresql", exec.ErrNotFound)
 	}
 	data := filepath.Join(dir, "data")
 	return &server{
@@ -61,7 +61,7 @@ func postgres(dir string) (*server, error) {
 func mariadb(dir string) (*server, error) {
 	install, serve := findProgram("mariadb-install-db"), findProgram("mariadbd")
 	if install == "" || serve == "" {
-		return nil, errors.New("MariaDB not found; on Debian, install mariadb-server")
+		return nil, fmt.Errorf("%w; on Debian, install mariadb-server", exec.ErrNotFound)
 	}
 	data, socket := filepath.Join(dir, "data"), filepath.Join(dir, "socket")
 	return &server{
@@ -69,6 +69,7 @@ func mariadb(dir string) (*server, error) {
 		prepare: []string{install, "--no-defaults", "--datadir=" + data, "--auth-root-authentication-method=normal", "--skip-test-db"},
 		serve: []string{
 			serve, "--no-defaults", "--datadir=" + data, "--socket=" + socket, "--pid-file=" + filepath.Join(dir, "pid"), "--skip-networking",
+			"--log-bin=binlog", "--server-id=1",
 		},
 		quit: syscall.SIGKILL,
 	}, nil
@@ -110,7 +111,7 @@ func newServer(begin func(dir string) (*server, error)) (s *server, err error) {
 		return nil, err
 	}
 	s.dir = dir
-	if s.prepare == nil {
+	if s.serve == nil {
 		return s, nil
 	}
 
@@ -123,9 +124,10 @@ func newServer(begin func(dir string) (*server, error)) (s *server, err error) {
 			return nil, err
 		}
 	}
-	prepare := s.command(s.prepare, as)
-	if out, err := prepare.CombinedOutput(); err != nil {
-		return nil, fmt.Errorf("%v: %w: %s", s.prepare, err, out)
+	if s.prepare != nil {
+		if out, err := s.command(s.prepare, as).CombinedOutput(); err != nil {
+			return nil, fmt.Errorf("%v: %w: %s", s.prepare, err, out)
+		}
 	}
 	return s, s.start()
 }
@@ -189,7 +191,7 @@ func (s *server) start() error {
 		}()
 		s.process, s.ended = cmd.Process, ended
 
-		for alive := true; alive; {
+		for alive := true; alive && time.Now().Before(end); {
 			if err = db.Ping(); err == nil {
 				return nil
 			}
@@ -200,6 +202,7 @@ func (s *server) start() error {
 			}
 		}
 	}
+	s.end(s.quit)
 	text, _ := os.ReadFile(log.Name())
 	return fmt.Errorf("%s failed to start: %w\n%s", s.driver, err, text)
 }
@@ -235,8 +238,10 @@ func shared(tb testing.TB, name string, begin func(dir string) (*server, error))
 	if servers.started[name] == nil && servers.faults[name] == nil {
 		servers.started[name], servers.faults[name] = newServer(begin)
 	}
-	if err := servers.faults[name]; err != nil {
+	if err := servers.faults[name]; errors.Is(err, exec.ErrNotFound) {
 		tb.Skip(err)
+	} else if err != nil {
+		tb.Fatal(err)
 	}
 	return servers.started[name]
 }

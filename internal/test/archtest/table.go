@@ -116,7 +116,7 @@ var Escapement = Table{
 		{Path: "ai/bench/...", May: []string{".", "ai"}},
 		{Path: "console", May: []string{".", "engine/cron", "dag", "records", "store", "internal/node", "internal/bridge", "internal/httpbind", "internal/schedule/schedfile"}},
 		{Path: "schedulertest", May: []string{".", "store", "internal/bridge", "internal/node", "internal/workflow"}},
-		{Path: "outbox", May: []string{".", "store", "internal/bridge", "internal/node", "internal/telemetry"}},
+		{Path: "outbox", May: []string{".", "store", "worker", "internal/bridge", "internal/node", "internal/telemetry"}},
 		{Path: "records", May: []string{".", "store", "internal/bridge", "internal/node"}},
 		{Path: "docs/...", May: []string{".", "cluster", "console", "schedulertest", "worker/exec"}},
 		{Path: "examples/...", May: []string{
