@@ -3,13 +3,13 @@ package exec
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"net/url"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/escapement-go/scheduler"
@@ -21,11 +21,19 @@ import (
 //
 // It has no network by default. Its root file system is read-only except for /tmp,
 // and its processes have no capabilities and cannot gain privileges.
+//
+// A stop that does not come from the scheduler, such as "docker stop" or an engine
+// shutdown, kills the program with exit code 137, so that interrupted work cannot
+// be mistaken for success.
 type Container struct {
 	Image   string   // such as registry.internal/render@sha256:…; pulled if missing
 	Socket  string   // Docker or Podman socket; default: /var/run/docker.sock
 	Network string   // network name; default: none
 	Volumes []string // bind mounts or named volumes, such as "/srv/in:/in:ro"
+
+	// NoInit runs the program as PID 1, for images that bring their own init. By
+	// default the engine's init, if it has one, forwards signals and reaps zombies.
+	NoInit bool
 }
 
 // WithContainer registers a handler that runs p in a new container for each
@@ -51,6 +59,8 @@ type containerRunner struct {
 	Program
 	container Container
 	orphans   orphanSweeper
+
+	initMissing atomic.Bool // the engine has no init binary
 }
 
 // Container labels.
@@ -74,6 +84,20 @@ func (c *containerRunner) run(ctx context.Context, in Args) (Exit, error) {
 		return Exit{}, err
 	}
 
+	// PID 1 ignores SIGTERM unless it installs a handler, so prefer an init.
+	if !c.container.NoInit && !c.initMissing.Load() {
+		exit, err := c.runContainer(ctx, e, c.spec(ctx, in, args, secrets, true), in.Stdin, secrets)
+		if !isInitMissing(err) {
+			return exit, err
+		}
+		c.initMissing.Store(true)
+		logger(ctx).Warn("container engine has no init; programs without a signal handler cannot be stopped gracefully", keyError, err)
+	}
+	return c.runContainer(ctx, e, c.spec(ctx, in, args, secrets, false), in.Stdin, secrets)
+}
+
+// runContainer creates, runs and removes one container.
+func (c *containerRunner) runContainer(ctx context.Context, e *engineClient, spec map[string]any, stdin string, secrets map[string]string) (Exit, error) {
 	// Choosing the name lets us remove the container even if the create response is
 	// lost. It must not outlive the attempt, so removal ignores cancellation.
 	x := scheduler.Current(ctx)
@@ -83,17 +107,17 @@ func (c *containerRunner) run(ctx context.Context, in Args) (Exit, error) {
 			logger(ctx).Warn(msgRemoveFailed, keyContainer, name, keyError, err)
 		}
 	}()
-	if err := c.create(ctx, e, name, c.spec(ctx, in, args, secrets)); err != nil {
+	if err := c.create(ctx, e, name, spec); err != nil {
 		return Exit{}, err
 	}
 
 	out, errs := newOutputWriters(ctx, secrets)
-	code, end, err := c.execute(ctx, e, name, in.Stdin, out, errs)
+	code, end, err := c.execute(ctx, e, name, stdin, out, errs)
+	out.close()
+	errs.close()
 	if err != nil {
 		return Exit{}, err
 	}
-	out.close()
-	errs.close()
 	exit := Exit{Code: code, Output: out.last()}
 	return exit, exitError(ctx, &c.Program, exit, end, errs)
 }
@@ -194,13 +218,22 @@ func (c *containerRunner) create(ctx context.Context, e *engineClient, name stri
 }
 
 // spec returns the body of the create request.
-func (c *containerRunner) spec(ctx context.Context, in Args, args []string, secrets map[string]string) map[string]any {
+func (c *containerRunner) spec(ctx context.Context, in Args, args []string, secrets map[string]string, withInit bool) map[string]any {
 	spec := map[string]any{
 		"Image": c.container.Image, "Cmd": args, "Env": c.environment(ctx, in, secrets), "User": c.User, "WorkingDir": c.Dir,
 		"Labels":       map[string]string{labelRun: scheduler.Current(ctx).ID().String(), labelTag: string(newAttemptTag())},
 		"AttachStdout": true, "AttachStderr": true, "AttachStdin": c.Stdin, "OpenStdin": c.Stdin, "StdinOnce": c.Stdin,
+
+		// Many programs exit with 0 on SIGTERM, and engines do not reliably report
+		// that they sent it: Podman 4 often omits the stop event, and Docker loses
+		// its events on restart. SIGKILL makes an external stop visible in the exit
+		// code. The scheduler's own stop is still graceful; see terminate.
+		"StopSignal": "SIGKILL",
+
 		"HostConfig": map[string]any{
-			"NetworkMode": cmp.Or(c.container.Network, "none"), "Binds": c.container.Volumes, "Tmpfs": map[string]string{"/tmp": ""}, "ReadonlyRootfs": true,
+			"Init":        withInit,
+			"Tmpfs":       map[string]string{"/tmp": "exec"}, // Docker defaults to noexec
+			"NetworkMode": cmp.Or(c.container.Network, "none"), "Binds": c.container.Volumes, "ReadonlyRootfs": true,
 			"CapDrop": []string{"ALL"}, "SecurityOpt": []string{"no-new-privileges"},
 			"LogConfig": map[string]any{"Type": "none"}, // output goes to the run log
 			"Memory":    c.Limits.Memory, "MemorySwap": c.Limits.Memory, "NanoCpus": int64(c.Limits.CPU * 1e9), "PidsLimit": c.Limits.Processes,
@@ -214,26 +247,12 @@ func (c *containerRunner) spec(ctx context.Context, in Args, args []string, secr
 
 // await waits for the container to exit, stopping it when ctx is done.
 func (c *containerRunner) await(ctx context.Context, e *engineClient, name string) (code int, end termination, err error) {
-	var ended struct{ StatusCode int }
-	err = e.wait(ctx, name, &ended)
+	code, err = e.wait(ctx, name)
 	if err != nil && ctx.Err() != nil {
-		grace := stopGrace(ctx, c.Grace)
-		last, cancel := context.WithTimeout(context.WithoutCancel(ctx), grace+callTimeout)
-		defer cancel()
-		go func() { // exits when await returns
-			select {
-			case <-worker.Current(ctx).Lost():
-				cancel() // skip the grace period: another worker may start the run
-			case <-last.Done():
-			}
-		}()
-		seconds := int((grace + time.Second - 1) / time.Second)
-		if end.stopped, err = e.stop(last, name, seconds); err == nil {
-			err = e.wait(last, name, &ended)
-		}
+		code, end.stopped, err = c.terminate(ctx, e, name)
 	}
 	if err != nil || end.stopped || c.Limits.Memory == 0 {
-		return ended.StatusCode, end, err
+		return code, end, err
 	}
 
 	// The program has finished, so a failed inspection must not cause a retry.
@@ -242,25 +261,36 @@ func (c *containerRunner) await(ctx context.Context, e *engineClient, name strin
 		logger(ctx).Warn("cannot check whether the container ran out of memory", keyError, err)
 	}
 	end.oomKilled = seen.State.OOMKilled
-	return ended.StatusCode, end, nil
+	return code, end, nil
 }
 
-// maxEngineOutage is how long the engine may be unreachable during an attempt.
-const maxEngineOutage = time.Minute
+// terminate sends the image's stop signal, then SIGKILL once the grace period
+// elapses or the lease is lost. stopped is false if the container had already exited.
+func (c *containerRunner) terminate(ctx context.Context, e *engineClient, name string) (code int, stopped bool, err error) {
+	grace, lost := stopGrace(ctx, c.Grace), worker.Current(ctx).Lost()
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), grace+callTimeout)
+	defer cancel()
 
-// wait blocks until the container exits or ctx is done.
-func (e *engineClient) wait(ctx context.Context, name string, ended any) error {
-	for until := time.Now().Add(maxEngineOutage); ; {
-		sent := time.Now()
-		err := e.do(ctx, http.MethodPost, "/containers/"+name+"/wait", nil, ended)
-		if _, answered := errors.AsType[*engineError](err); err == nil || answered || ctx.Err() != nil || sent.After(until) {
-			return err
+	if grace > 0 {
+		graceCtx, endGrace := context.WithTimeout(ctx, grace)
+		defer endGrace()
+		go func() { // exits when terminate returns
+			select {
+			case <-lost:
+				endGrace() // another worker may start the run
+			case <-graceCtx.Done():
+			}
+		}()
+		if stopped, err = e.kill(graceCtx, name, e.stopSignal(graceCtx, c.container.Image)); err == nil {
+			if code, err = e.wait(graceCtx, name); err == nil {
+				return code, stopped, nil
+			}
 		}
-
-		const again = time.Second
-		if time.Since(sent) > again { // the engine was reachable until now
-			until = time.Now().Add(maxEngineOutage)
-		}
-		clock.Sleep(ctx, again)
 	}
+
+	killed, err := e.kill(ctx, name, "SIGKILL")
+	if err == nil {
+		code, err = e.wait(ctx, name)
+	}
+	return code, stopped || killed, err
 }

@@ -22,24 +22,33 @@ import (
 // callEngine sends a request to an engine and returns the response body.
 func callEngine(t *testing.T, socket, method, path, body string) []byte {
 	t.Helper()
+	text, err := tryEngine(context.WithoutCancel(t.Context()), socket, method, path, body)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return text
+}
+
+// tryEngine is callEngine for requests that may fail.
+func tryEngine(ctx context.Context, socket, method, path, body string) ([]byte, error) {
 	client := http.Client{Transport: &http.Transport{DisableKeepAlives: true, DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return new(net.Dialer).DialContext(ctx, "unix", socket)
 	}}}
-	r, err := http.NewRequestWithContext(context.WithoutCancel(t.Context()), method, "http://engine/v1.41"+path, strings.NewReader(body))
+	r, err := http.NewRequestWithContext(ctx, method, "http://engine/v1.41"+path, strings.NewReader(body))
 	if err != nil {
-		t.Fatal(err)
+		return nil, err
 	}
 	r.Header.Set("Content-Type", "application/json")
 	resp, err := client.Do(r)
 	if err != nil {
-		t.Fatal(err)
+		return nil, err
 	}
 	defer resp.Body.Close()
 	text, err := io.ReadAll(resp.Body)
 	if err != nil || resp.StatusCode >= 400 {
-		t.Fatalf("%s %s: %s %v", method, path, text, err)
+		return nil, fmt.Errorf("%s %s: %s %v", method, path, text, err)
 	}
-	return text
+	return text, nil
 }
 
 // noContainers asserts that the engine has no containers.
@@ -97,6 +106,8 @@ func TestContainer(t *testing.T) {
 
 			t.Run("fails if it cannot start", func(t *testing.T) {
 				task := exec.Command("t", retryOnce)
+				in := in
+				in.NoInit = true // an init would start, and report the failure as an exit code
 				s, _ := start(t, exec.WithContainer(task, in, exec.Program{Path: "/no/such/program"}))
 				run, _, err := runTask(t, s, task, exec.Args{})
 				if err == nil {
@@ -142,9 +153,13 @@ func TestContainer(t *testing.T) {
 				noContainers(t, socket)
 			})
 
+			t.Run("fails if stopped externally", func(t *testing.T) { testExternalStop(t, in) })
+
 			if name == "fake" {
 				return // the fake provides no isolation
 			}
+			t.Run("signals the program", func(t *testing.T) { testStopSignals(t, socket) })
+
 			t.Run("is isolated", func(t *testing.T) {
 				task := exec.Command("t")
 				s, _ := start(t, exec.WithContainer(task, in, shell(`touch /here 2>/dev/null && echo writes; echo x > /tmp/file && cat /tmp/file; ls /sys/class/net; grep CapEff /proc/self/status`)))
@@ -184,6 +199,11 @@ func TestContainer_RecoversFromEngineFaults(t *testing.T) {
 		"disconnect during attach": {"POST attach", lost, 2, "EOF"},
 		"start fails":              {"POST start", fails(500, "no space left"), 2, "container engine: no space left"},
 		"disconnect during wait":   {"POST wait", lost, 1, ""},
+		"wait reports an error":    {"POST wait", responds(`{"StatusCode": 0, "Error": {"Message": "removed"}}`), 2, "wait: removed"},
+		"wait has no exit code":    {"POST wait", responds("{}"), 2, "no exit code"},
+		"wait has an empty error":  {"POST wait", responds(`{"StatusCode": 0, "Error": {"Message": ""}}`), 1, ""},
+		"Podman has no init":       {"POST create", fails(500, "container-init binary not found on the host"), 1, ""},
+		"Docker has no init":       {"POST start", fails(400, `exec: "docker-init": executable file not found`), 1, ""},
 		"image missing":            {"POST create", fails(404, "no such image"), 1, ""},
 		"remove fails":             {"DELETE", fails(500, "busy"), 1, ""},
 	} {
@@ -213,6 +233,46 @@ func TestContainer_RecoversFromEngineFaults(t *testing.T) {
 				contains(t, "first error", fmt.Sprint(first), c.want)
 			}
 		})
+	}
+}
+
+func TestContainer_ReportsPullError(t *testing.T) {
+	for _, failure := range []string{`{"error": "denied"}`, `{"errorDetail": {"message": "denied"}}`} {
+		e := newFakeEngine(t)
+		e.intercept = func(call string, w http.ResponseWriter, r *http.Request) bool {
+			if strings.HasSuffix(r.URL.Path, "/images/create") {
+				fmt.Fprint(w, `{"status": "pulling"}`, failure)
+			} else if call == "POST create" {
+				writeError(w, http.StatusNotFound, "no such image")
+			}
+			return call == "POST create"
+		}
+		task := exec.Command("t", retryOnce)
+		s, _ := start(t, exec.WithContainer(task, exec.Container{Image: "i", Socket: e.socket}, shell("true")))
+		run, _, _ := runTask(t, s, task, exec.Args{})
+		contains(t, failure, run.Error, "pull i:latest: denied")
+	}
+}
+
+func TestContainer_RequestsExecutableTmpAndOptionalInit(t *testing.T) {
+	e := newFakeEngine(t)
+	specs := make(chan string, 3) // two attempts, the first with a fallback
+	e.intercept = func(call string, w http.ResponseWriter, r *http.Request) bool {
+		if call != "POST create" {
+			return false
+		}
+		spec, _ := io.ReadAll(r.Body)
+		specs <- string(spec)
+		writeError(w, http.StatusInternalServerError, "container-init binary not found on the host")
+		return true
+	}
+	task := exec.Command("t", retryOnce)
+	s, _ := start(t, exec.WithContainer(task, exec.Container{Image: "i", Socket: e.socket}, shell("true")))
+	if _, _, err := runTask(t, s, task, exec.Args{}); err == nil || len(specs) != 3 {
+		t.Fatalf("got %v after %d requests, want an error after 3", err, len(specs))
+	}
+	for _, want := range []string{`"Init":true`, `"Init":false`, `"Init":false`} {
+		contains(t, "create request", <-specs, want, `"Tmpfs":{"/tmp":"exec"}`)
 	}
 }
 

@@ -3,6 +3,7 @@ package exec
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/binary"
 	"encoding/json"
@@ -12,8 +13,11 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"regexp"
 	"strings"
 	"time"
+
+	"github.com/escapement-go/scheduler/internal/clock"
 )
 
 // An engineClient calls the Docker Engine API (Docker or Podman) on a Unix socket.
@@ -80,6 +84,15 @@ func hasStatus(err error, status int) bool {
 	return ok && r.status == status
 }
 
+var initBinary = regexp.MustCompile(`init binary|docker-init|catatonit`)
+
+// isInitMissing reports whether the engine rejected a container for lack of an init
+// binary. Podman does so on create and Docker on start, neither with an error code.
+func isInitMissing(err error) bool {
+	r, ok := errors.AsType[*engineError](err)
+	return ok && initBinary.MatchString(r.message)
+}
+
 // send sends a request. The caller closes the response body.
 func (e *engineClient) send(ctx context.Context, method, path string, body any) (*http.Response, error) {
 	var content io.Reader
@@ -133,13 +146,58 @@ func (e *engineClient) do(ctx context.Context, method, path string, body, into a
 	return nil
 }
 
-// stop stops a container. It returns false if the container had already exited.
-func (e *engineClient) stop(ctx context.Context, name string, grace int) (stopped bool, err error) {
-	resp, err := e.send(ctx, http.MethodPost, fmt.Sprintf("%s/containers/%s/stop?t=%d", e.version, name, grace), nil)
-	if err != nil {
-		return true, err
+// maxEngineOutage is how long the engine may be unreachable during an attempt.
+const maxEngineOutage = time.Minute
+
+// wait blocks until the container exits or ctx is done, and returns the exit code.
+func (e *engineClient) wait(ctx context.Context, name string) (int, error) {
+	for until := time.Now().Add(maxEngineOutage); ; {
+		sent := time.Now()
+		var resp waitResponse
+		err := e.do(ctx, http.MethodPost, "/containers/"+name+"/wait", nil, &resp)
+		if err == nil {
+			return resp.exitCode()
+		}
+		if _, rejected := errors.AsType[*engineError](err); rejected || ctx.Err() != nil || sent.After(until) {
+			return 0, err
+		}
+
+		const retryDelay = time.Second
+		if time.Since(sent) > retryDelay { // the engine was reachable until now
+			until = time.Now().Add(maxEngineOutage)
+		}
+		clock.Sleep(ctx, retryDelay)
 	}
-	return resp.StatusCode != http.StatusNotModified, resp.Body.Close()
+}
+
+// A waitResponse is the result of a wait request. Engines send status 200 before
+// they start waiting, so failures arrive here, possibly with a StatusCode of 0.
+type waitResponse struct {
+	StatusCode *int
+	Error      struct{ Message string }
+}
+
+func (r waitResponse) exitCode() (int, error) {
+	if r.Error.Message != "" || r.StatusCode == nil {
+		return 0, fmt.Errorf("container engine: wait: %s", cmp.Or(r.Error.Message, "response has no exit code"))
+	}
+	return *r.StatusCode, nil
+}
+
+// kill signals a container. It returns false only if the container was not running.
+func (e *engineClient) kill(ctx context.Context, name, signal string) (signaled bool, err error) {
+	err = e.do(ctx, http.MethodPost, "/containers/"+name+"/kill?signal="+url.QueryEscape(signal), nil, nil)
+	if hasStatus(err, http.StatusConflict) {
+		return false, nil
+	}
+	return true, err
+}
+
+// stopSignal returns an image's STOPSIGNAL, or SIGTERM if it is unset or unreadable.
+func (e *engineClient) stopSignal(ctx context.Context, image string) string {
+	var resp struct{ Config struct{ StopSignal string } }
+	_ = e.do(ctx, http.MethodGet, "/images/"+image+"/json", nil, &resp) // must not prevent the stop
+	return cmp.Or(resp.Config.StopSignal, "SIGTERM")
 }
 
 // pull pulls an image. Failures arrive in the streamed response body.
@@ -153,15 +211,19 @@ func (e *engineClient) pull(ctx context.Context, image string) error {
 	}
 	defer resp.Body.Close() //nolint:errcheck // read-only
 	for steps := json.NewDecoder(resp.Body); ; {
-		var step struct{ Error string }
+		var step struct {
+			Error       string // deprecated since API 1.48
+			ErrorDetail struct{ Message string }
+		}
 		err := steps.Decode(&step)
+		failure := cmp.Or(step.ErrorDetail.Message, step.Error)
 		switch {
 		case errors.Is(err, io.EOF):
 			return nil
 		case err != nil:
 			return fmt.Errorf("container engine: pull %s: %w", image, err)
-		case step.Error != "":
-			return fmt.Errorf("container engine: pull %s: %s", image, step.Error)
+		case failure != "":
+			return fmt.Errorf("container engine: pull %s: %s", image, failure)
 		}
 	}
 }

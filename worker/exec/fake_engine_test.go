@@ -38,6 +38,7 @@ type fakeEngine struct {
 type fakeContainer struct {
 	Entrypoint, Cmd, Env []string
 	Labels               map[string]string
+	StopSignal           string
 
 	cmd    *osexec.Cmd
 	stream net.Conn
@@ -114,13 +115,13 @@ func (e *fakeEngine) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			fmt.Fprintf(w, `{"StatusCode": %d}`, c.code)
 		case <-r.Context().Done():
 		}
-	case "POST stop":
+	case "POST stop", "POST kill":
 		select {
 		case <-c.ended:
-			w.WriteHeader(http.StatusNotModified)
+			writeError(w, http.StatusConflict, "container is not running")
 		default:
-			_ = c.cmd.Process.Signal(syscall.SIGTERM)
-			<-c.ended
+			signals := map[string]syscall.Signal{"SIGTERM": syscall.SIGTERM, "SIGKILL": syscall.SIGKILL}
+			_ = c.cmd.Process.Signal(signals[cmp.Or(r.URL.Query().Get("signal"), c.StopSignal, "SIGTERM")])
 		}
 	case "GET json":
 		e.mu.Lock()
@@ -201,7 +202,8 @@ func (c *fakeContainer) start() error {
 	return nil
 }
 
-// newPodman starts Podman with the image "localhost/busybox", or skips the test.
+// newPodman starts Podman with the image "localhost/busybox" and a variant with a
+// STOPSIGNAL, "localhost/sighup", or skips the test.
 func newPodman(t *testing.T) (socket string) {
 	t.Helper()
 	for _, program := range []string{"podman", "runc", "conmon", "busybox"} {
@@ -228,6 +230,7 @@ func newPodman(t *testing.T) (socket string) {
 	for _, step := range []*osexec.Cmd{
 		osexec.CommandContext(t.Context(), "sh", "-c", `mkdir $0/image && cp "$(command -v busybox)" $0/image/busybox && tar -C $0/image -cf $0/image.tar busybox`, dir),
 		podman("import", "--change", `ENTRYPOINT ["/busybox"]`, dir+"/image.tar", "localhost/busybox"),
+		podman("import", "--change", `ENTRYPOINT ["/busybox"]`, "--change", "STOPSIGNAL SIGHUP", dir+"/image.tar", "localhost/sighup"),
 		podman("run", "--rm", "--network=none", "localhost/busybox", "true"),
 	} {
 		if output, err := step.CombinedOutput(); err != nil {
